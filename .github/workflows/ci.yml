@@ -13,7 +13,7 @@ permissions:
 jobs:
   run:
     runs-on: ubuntu-latest
-    timeout-minutes: 90
+    timeout-minutes: 180
     steps:
       - uses: actions/checkout@v5
         with:
@@ -23,6 +23,7 @@ jobs:
           go-version-file: go.mod
           cache-dependency-path: "**/go.sum"
       - run: .ci/run
+      - run: make soak
+        if: ${{ !cancelled() && github.event_name == 'schedule' }}
         env:
-          # Only the nightly run rotates seeds and samples.
-          TURN: ${{ github.event_name == 'schedule' && github.run_number || 0 }}
+          TURN: ${{ github.run_number }} # rotates the seeds and samples

@@ -26,6 +26,7 @@ var notInCI = map[string]string{
 	"git clone":          "CI already has the repository",
 	"cd":                 "has no effect of its own",
 	"make check":         "runs CI",
+	"make soak":          "runs CI's nightly suites",
 	"make learn":         "runs go tool workshop",
 	"make slides":        "serves until stopped; make slides-test renders each deck with the same program",
 	"make test-chapter1": untilSolved,

@@ -18,9 +18,14 @@ test test-long: export GORACE ?= atexit_sleep_ms=10
 
 LONG = $(shell $(GO) list $(addprefix ./,$(sort $(dir $(shell grep -rl --include='*_test.go' 'testing\.Short()' pkg cmd)))))
 
-.PHONY: check test-long test-repeat
-check: ## Run everything that CI runs (needs Docker; installs missing Debian packages)
-	@.ci/run
+# STEPS selects steps of make check and make soak by substring, as in STEPS='explore simulate'.
+STEPS ?=
+
+.PHONY: check soak test-long test-repeat
+check: ## Run the checks that CI runs on every change (needs Docker; installs missing Debian packages)
+	@.ci/run $(STEPS)
+soak: ## Run the long and randomized suites that CI runs nightly (same requirements)
+	@.ci/run --soak $(STEPS)
 test-long: ## Run the tests that make test shortens or skips
 	$(TEST) $(RACE) $(filter-out $(SEQUENTIAL),$(LONG))
 	$(TEST) $(filter $(SEQUENTIAL),$(LONG))

@@ -7,9 +7,15 @@ CHAOS ?= 5m
 STORE ?= etcd
 ONLY ?=
 
-.PHONY: test-integration chaos chaos-state
-test-integration: $(CONSUL) $(KUBERNETES) $(BIN)/kustomize $(RELEASED) $(PROMETHEUS) ## Test against real servers and processes (10 min)
-	@GO=$(GO) CHAOS=$(CHAOS) tools/scripts/test-integration.sh $(BIN)/test-integration.log $(RACE)
+SERVERS = $(filter-out $(PROCESSES),$(sort $(dir $(shell grep -rl --include='*_test.go' '^//go:build integration' ./pkg ./cmd))))
+INTEGRATION = GO=$(GO) tools/scripts/test-integration.sh $(BIN)/$@.log $(RACE)
+
+.PHONY: test-integration test-servers test-processes chaos chaos-state
+test-integration: test-servers test-processes ## Run both of the next two targets
+test-servers: $(CONSUL) $(KUBERNETES) $(BIN)/kustomize $(RELEASED) $(PROMETHEUS) ## Test against real servers and released versions
+	@$(INTEGRATION) -parallel=8 -timeout=20m $(SERVERS)
+test-processes: $(CONSUL) $(KUBERNETES) ## Inject faults into real processes, for CHAOS and longer
+	@CHAOS=$(CHAOS) $(INTEGRATION) -timeout=0 $(PROCESSES)
 chaos: $(CONSUL) $(KUBERNETES) ## Inject faults into a cluster on STORE for CHAOS
 	STORE=$(STORE) CHAOS=$(CHAOS) CHAOS_ONLY='$(ONLY)' $(GO) test $(RACE) -v -count=1 -tags=integration -timeout=0 -run='^TestChaos$$' $(PROCESSES)
 chaos-state: $(CONSUL) ## Inject faults into members and their database for CHAOS, with SQLite and then PostgreSQL
