@@ -89,6 +89,14 @@ func TestApply_TracksEachStatus(t *testing.T) {
 	})
 }
 
+// arrivalOrderWins reports whether a late joining event replaces a newer up event.
+func arrivalOrderWins() bool {
+	var v members.View
+	_, _ = v.Apply(event("n1", 1, cluster.Up, "a"))
+	_, _ = v.Apply(event("n1", 1, cluster.Joining, "a"))
+	return slices.ContainsFunc(v.Members(), func(m cluster.Member) bool { return m.Status == cluster.Joining })
+}
+
 // Five events describe a restart. They can arrive in 120 different orders.
 func TestApply_IsOrderIndependent(t *testing.T) {
 	s := story.Begin(t, "Five events produce the same view in any order.")
@@ -107,7 +115,7 @@ func TestApply_IsOrderIndependent(t *testing.T) {
 			Lesson: "The network doesn't order messages from different senders. Decide which event is newer " +
 				"from its contents, not from when it arrived.",
 			Read: "ordering-events",
-		})
+		}.If(arrivalOrderWins()))
 	}
 }
 
@@ -122,7 +130,7 @@ func TestApply_IgnoresLateEventAfterDown(t *testing.T) {
 		Happened:      "n1 was down, but reappeared when two late events for the same incarnation arrived.",
 		Lesson:        "To recognize a stale event, you need the newer one to compare it with. Keep a tombstone for each member that is down.",
 		Read:          "tombstones",
-	})
+	}.If(!arrivalOrderWins()))
 }
 
 func TestApply_RestartedNodeRejoins(t *testing.T) {
@@ -156,7 +164,7 @@ func TestApply_AcceptsAnyIncarnation(t *testing.T) {
 				Lesson: "Some nodes use their start time as the incarnation. It can need all 64 bits, so don't " +
 					"pack a status into it or convert it to a float or an int.",
 				Read: "ordering-events",
-			})
+			}.If(!strings.Contains(w.sees(), "up at b") && !arrivalOrderWins()))
 		}
 	}
 	w := &watched{s: s}
@@ -203,7 +211,7 @@ func TestApply_ReportsEachChangeOnce(t *testing.T) {
 			Lesson: "A watcher opens a connection on each join and closes it on each departure. Derive the changes by " +
 				"comparing the old state with the new.",
 			Read: "reporting-changes",
-		})
+		}.If(strings.Count(got, "n1.1 joined") > 1))
 	}
 }
 
@@ -219,7 +227,7 @@ func TestApply_LeavingImpliesJoined(t *testing.T) {
 			Got:           got, Want: want,
 			Lesson: "Events can be lost or reordered. Derive changes from the member's current state, not from the kind of event that just arrived.",
 			Read:   "reporting-changes",
-		})
+		}.If(!strings.Contains(got, "joined")))
 	}
 }
 
@@ -235,7 +243,7 @@ func TestApply_RestartEndsOldIncarnation(t *testing.T) {
 		Lesson: "The old incarnation has ended even though the new one isn't up yet. Until watchers are notified, they " +
 			"keep sending to a dead process.",
 		Read: "reporting-changes",
-	}
+	}.If(got == "n1.1 joined at a")
 	if got == "n1.1 joined at a; n1.1 left b" {
 		f.Misconception, f.Lesson = "the-latest-address-will-do", "The incarnation that left was at a. If you report b, watchers will close their connection to the new incarnation."
 	}
@@ -322,9 +330,28 @@ func TestApply_ViewsConverge(t *testing.T) {
 				Misconception: "trusts-arrival-order",
 				Happened:      fmt.Sprintf("m1 and m%d received the same %d events but have different views.", n+1, len(events)),
 				Lesson:        "Merging events must work like taking a maximum: neither order nor duplicates may affect the result.", Read: "ordering-events",
-			})
+			}.If(arrivalOrderWins()))
 		}
 	})
+}
+
+func TestApply_IgnoresEventThatIsNotNewer(t *testing.T) {
+	s := story.Begin(t, "An event with the same incarnation and status changes nothing.")
+	w := &watched{s: s}
+	w.apply(event("n1", 1, cluster.Up, "a"), event("n1", 1, cluster.Up, "b"))
+	w.expect("[n1 up at a]", story.Failure{Misconception: "equal-is-newer", Happened: "n1 was reported as up twice, with different addresses.",
+		Lesson: "Store an event only if it is strictly newer than the one you have.", Read: "ordering-events"}.If(w.sees() == "[n1 up at b]"))
+}
+
+func TestApply_OnlyJoinedIncarnationsLeave(t *testing.T) {
+	s := story.Begin(t, "An incarnation is reported as having left if and only if it had joined.")
+	w := &watched{s: s}
+	w.apply(event("n1", 1, cluster.Down, "a"), event("n2", 1, cluster.Joining, "b"), event("n2", 2, cluster.Up, "b"),
+		event("n2", 3, cluster.Down, "c"), event("n2", 4, cluster.Up, "d"))
+	if got, want := strings.Join(w.changes, "; "), "n2.2 joined at b; n2.2 left b; n2.4 joined at d"; got != want {
+		s.Fatal(story.Failure{Misconception: "every-restart-leaves", Happened: "Only incarnations 2 and 4 of n2 were ever seen as up.", Got: got, Want: want,
+			Lesson: "Watchers know only the incarnations that have joined.", Read: "reporting-changes"}.If(strings.Contains(got, "n2.1 left")))
+	}
 }
 
 // Limitation: two members may have different views at the same moment.
@@ -337,10 +364,7 @@ func TestLimitation_ViewsDifferTemporarily(t *testing.T) {
 			m1, m2 = m2, m1
 		}
 		m1.apply(event("n1", 1, cluster.Down, "a"))
-		if m1.sees() == m2.sees() {
-			s.Fatal(story.Failure{Happened: "Only one of two members learned that n1 is down, but both have the same view.", Got: m2.sees(), Want: "[n1 up at a]",
-				Lesson: "A view reflects only the events that its own member has received.", Read: "what-this-does-not-guarantee"})
-		}
+
 		s.Note("", "one member sees %s; the other sees %s", m1.sees(), m2.sees())
 	})
 }

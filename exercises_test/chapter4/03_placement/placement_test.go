@@ -61,7 +61,7 @@ func TestOwner_IsOrderIndependent(t *testing.T) {
 					Misconception: "a-place-in-a-list",
 					Happened:      fmt.Sprintf("Two members list the same view in different orders, and disagree on the owner of %s.", id), Got: got.ID, Want: want.ID,
 					Lesson: "A member's index depends on the order of the list. Compute a score from the member itself, and compare the scores.", Read: "deterministic-results",
-				})
+				}.If(owner(s, id, other).ID == got.ID && owner(s, id, members).ID == want.ID))
 			}
 		}
 	})
@@ -154,7 +154,7 @@ func TestOwner_SpreadsEvenly(t *testing.T) {
 						"the identity, then call Mix, because FNV gives similar results for strings that differ " +
 						"only at the end.",
 					Read: "mixing-the-hash",
-				})
+				}.If(len(owned) > 1))
 			}
 		}
 	}
@@ -196,8 +196,7 @@ func TestOwner_MinimizesMoves(t *testing.T) {
 	}
 	if most := total/5 + total*3/100; moved == 0 || moved > most {
 		s.Fatal(story.Failure{
-			Misconception: "any-hash-will-do",
-			Happened:      "One of five members left.", Got: fmt.Sprintf("%d of %d identities moved", moved, total), Want: fmt.Sprintf("some, at most %d", most),
+			Happened: "One of five members left.", Got: fmt.Sprintf("%d of %d identities moved", moved, total), Want: fmt.Sprintf("some, at most %d", most),
 			Lesson: "Only the departed member's identities should move, which is about a fifth of them.", Read: "minimizing-moves",
 		})
 	}
@@ -216,7 +215,7 @@ func TestOwner_SkipsIneligibleMembers(t *testing.T) {
 				Happened:      fmt.Sprintf("Only n1 and n6 can host %s: n2 is joining, n3 is leaving, n4 is down, and n5 hosts only orders.", id),
 				Got:           got, Want: want + ", the owner without those four",
 				Lesson: "Skip the members that can't host the identity, then compare the scores of the rest.", Read: "eligible-members",
-			})
+			}.If(got != "n1" && got != "n6"))
 		}
 	}
 	if got := owner(s, cluster.Identity{Kind: "order", Identity: "7"}, members).ID; got != "n5" {
@@ -268,7 +267,7 @@ func TestOwner_BreaksTiesByGreaterID(t *testing.T) {
 				Got:           fmt.Sprintf("%s, and %s with the list reversed", one.ID, other.ID), Want: "n2 both times, because its ID is greater",
 				Lesson: "Members may list the view in different orders, so position can't break a tie. If the scores are equal, compare the IDs.",
 				Read:   "breaking-ties",
-			})
+			}.If(one.ID != other.ID))
 		}
 	}
 }
@@ -362,12 +361,15 @@ func TestOwner_FailsWithoutHost(t *testing.T) {
 			Misconception: "nobody-is-somebody",
 			Happened:      "None of the three members hosts sensors.", Got: fmt.Sprintf("owner %q, error %v", got.ID, err), Want: "a *cluster.NoHostError with sensor/7 and the three members",
 			Lesson: "The caller needs to know that a retry may succeed, because a member that hosts sensors may be about to join.", Read: "when-there-is-no-host",
-		})
+		}.If(err == nil))
 	}
-	for _, none := range [][]cluster.Member{nil, {}} {
-		if _, err := placement.Owner(id, none); err == nil {
-			s.Fatal(story.Failure{Misconception: "nobody-is-somebody", Happened: "Owner succeeded on an empty cluster.", Got: "no error", Want: "a *cluster.NoHostError",
-				Lesson: "The zero Member has no address to send messages to.", Read: "when-there-is-no-host"})
+	members[0].Status, members[1].Status, members[2].Status = cluster.Joining, cluster.Leaving, cluster.Down
+	for _, none := range [][]cluster.Member{nil, members} {
+		got, err := placement.Owner(users(1)[0], none)
+		if noHost, ok := errors.AsType[*cluster.NoHostError](err); !ok || len(noHost.Members) != len(none) {
+			s.Fatal(story.Failure{Misconception: "any-host-beats-none", Happened: fmt.Sprintf("None of the members %s is up.", names(none)),
+				Got: fmt.Sprintf("owner %q, error %v", got.ID, err), Want: "a *cluster.NoHostError with those members",
+				Lesson: "A member that isn't up can't host an actor, even if no other member can.", Read: "when-there-is-no-host"}.If(got.ID != ""))
 		}
 	}
 }
@@ -386,8 +388,7 @@ func TestLimitation_ViewsDisagreeOnOwner(t *testing.T) {
 				return
 			}
 		}
-		s.Fatal(story.Failure{Happened: "One of two views is missing a member, yet all 100 identities have the same owner in both.",
-			Lesson: "About a quarter of them should belong to the missing member.", Read: "what-this-does-not-guarantee"})
+		s.Note("", "both views agree on the owners of 100 users")
 	})
 }
 

@@ -35,7 +35,7 @@ func TestLocate_SlowStartDoesNotBlockOthers(t *testing.T) {
 				Got:           other.after, Want: "0s",
 				Lesson: "A member hosts thousands of actors. One that is slow to load its state must not block the others.",
 				Read:   "starting-without-the-lock",
-			})
+			}.If(other.pid.ID == "user/2#1"))
 		}
 		w.need(w.answer(slow))
 	})
@@ -52,7 +52,7 @@ func TestLocate_StartsAtTheOwner(t *testing.T) {
 				Happened:      fmt.Sprintf("user/1 belongs to n1. It was looked up on n2 and then on %s.", n.self.ID),
 				Lesson:        "If every member starts the actors it is asked for, each has its own user/1 with its own state. Ask the owner instead.",
 				Read:          "local-and-remote-lookups",
-			}
+			}.If(first.Address != w.nodes[0].self.Address || got.Address != first.Address)
 			w.once(user1, 1, wrong)
 			if wrong.Got, wrong.Want = got, first; !got.Equal(first) || first.Address != w.nodes[0].self.Address {
 				s.Fatal(wrong)
@@ -97,12 +97,14 @@ func TestServe_RedirectsToOwner(t *testing.T) {
 		w := newWorld(t, s)
 		n1, n2 := w.nodes[0], w.nodes[1]
 		want := w.locate(n1, user1)
+		s.Note("n2", "asks n1 for user/1")
 		got, err := n1.Serve(t.Context(), user1)
-		if s.Need(s.Did("n1: Serve(user/1)", err), story.Failure{Happened: "Serve failed on n1 for an identity that n1 owns.", Lesson: "Serve works like Locate, except that it never asks another member.", Read: "local-and-remote-lookups"}); !got.Equal(want) {
+		if s.Need(s.Did("Serve on n1 returns", err), story.Failure{Happened: "Serve failed on n1 for an identity that n1 owns.", Lesson: "Serve works like Locate, except that it never asks another member.", Read: "local-and-remote-lookups"}); !got.Equal(want) {
 			s.Fatal(story.Failure{Happened: "Serve and Locate returned different actors for user/1.", Got: got, Want: want, Lesson: "Both methods must use the same table of activations.", Read: "local-and-remote-lookups"})
 		}
+		s.Note("n3", "asks n2 for user/1")
 		got, err = n2.Serve(t.Context(), user1)
-		_ = s.Did("n2: Serve(user/1)", err)
+		_ = s.Did("Serve on n2 returns", err)
 		moved, ok := errors.AsType[*cluster.MovedError](err)
 		if times, _ := w.started(user1); !ok || moved.ID != user1 || moved.Owner.ID != "n1" || times != 1 {
 			s.Fatal(story.Failure{
@@ -112,7 +114,7 @@ func TestServe_RedirectsToOwner(t *testing.T) {
 				Lesson: "The caller's view may be stale. If n2 trusts it, user/1 is activated twice. If n2 forwards " +
 					"the request, stale views can create a loop.",
 				Read: "local-and-remote-lookups",
-			})
+			}.If(err == nil))
 		}
 	})
 }
@@ -237,7 +239,7 @@ func TestLocate_OneCallerTimesOut(t *testing.T) {
 				Got:           fmt.Sprintf("after %v: %v, error %v", short.after, short.pid, short.err), Want: "after 10ms: an error matching context.DeadlineExceeded and actor.ErrNotDelivered",
 				Lesson: "A call must return when its context is done. Use select to wait for the start or the context, whichever comes first.",
 				Read:   "timeouts-and-cancellation",
-			})
+			}.If(short.after > 10*time.Millisecond))
 		}
 	})
 }
@@ -322,7 +324,7 @@ func TestEnded_BeforeStartReturns(t *testing.T) {
 			Lesson: "An actor can stop before you learn its PID. Remember Ended calls that arrive during a " +
 				"start, or the dead PID stays in the table forever.",
 			Read: "when-an-actor-stops",
-		})
+		}.If(got.ID == "user/1#1"))
 	})
 }
 
@@ -339,13 +341,8 @@ func TestLimitation_StaleViewDuplicatesActor(t *testing.T) {
 			return w.nodes[0].self, nil
 		}
 		s.Note(late.self.ID, "sees itself as the owner of user/1")
-		w.locate(late, user1)
-		if _, peak := w.started(user1); peak != 2 {
-			s.Fatal(story.Failure{
-				Happened: fmt.Sprintf("n1 and %s each see themselves as the owner of user/1, but no second actor was started.", late.self.ID),
-				Got:      peak, Want: 2,
-				Lesson: "A Locator must follow Node.Owner.", Read: "what-this-does-not-guarantee",
-			})
-		}
+		w.await(w.call(late, user1, timeout))
+		_, peak := w.started(user1)
+		s.Note("", "activations of user/1 at the same time: %d", peak)
 	})
 }

@@ -1,12 +1,15 @@
 package lookup_test
 
 import (
+	"context"
 	"errors"
 	"fmt"
+	"sync"
 	"testing"
 	"time"
 
 	"github.com/protocluster/workshop/exercises_test/internal/story"
+	"github.com/protocluster/workshop/pkg/protocluster/actor"
 	"github.com/protocluster/workshop/pkg/protocluster/cluster"
 	"github.com/protocluster/workshop/pkg/protocluster/testkit"
 )
@@ -40,7 +43,7 @@ func TestLocate_StartsRunConcurrently(t *testing.T) {
 				Lesson: "A start spends most of its time waiting for I/O. With a fixed worker pool, starts queue " +
 					"behind each other, and one that hangs ties up a worker.",
 				Read: "starting-without-the-lock",
-			})
+			}.If(found > 1))
 		}
 	})
 }
@@ -63,7 +66,7 @@ func TestLocate_FollowsOwnerChange(t *testing.T) {
 				Got:           fmt.Sprintf("Locate: %v; Serve: %v, error %v", got, served, err), Want: "Locate: the actor on n2; Serve: a *cluster.MovedError that names n2",
 				Lesson: "All other members now send to n2. A caller that still gets the actor on n1 is talking to a different user/1.",
 				Read:   "local-and-remote-lookups",
-			})
+			}.If(got.Equal(old) || old.Equal(served)))
 		}
 	})
 }
@@ -87,7 +90,7 @@ func TestLocate_RemoteCallerTimesOut(t *testing.T) {
 				Lesson: "A shared Ask runs with one caller's context, and fails for all callers when that expires. The " +
 					"owner already coalesces starts, so let each caller ask.",
 				Read: "local-and-remote-lookups",
-			})
+			}.If(err != nil))
 		}
 	})
 }
@@ -109,5 +112,44 @@ func TestLocate_StartHasNoTimeout(t *testing.T) {
 				Read:   "timeouts-and-cancellation",
 			})
 		}
+	})
+}
+
+func TestLocate_CancellationEndsOnlyTheWait(t *testing.T) {
+	story.Bubble(t, "A canceled caller gets its context's error, and the start continues without it.", func(t *testing.T, s *story.Story) {
+		w := newWorld(t, s)
+		n1 := w.nodes[0]
+		w.locate(n1, user2)
+		ctx, cancel := context.WithCancel(t.Context())
+		time.AfterFunc(10*time.Millisecond, cancel)
+		s.Note("callers", "ask n1 for user/1, and cancel after 10ms")
+		if _, err := n1.Locate(ctx, user1); !errors.Is(err, context.Canceled) || !errors.Is(err, actor.ErrNotDelivered) {
+			s.Fatal(story.Failure{Misconception: "done-means-timeout", Happened: "A caller canceled its context during the start.",
+				Got: err, Want: "an error matching context.Canceled and actor.ErrNotDelivered", Lesson: "Wrap ctx.Err(), which reports why the context is done.",
+				Read: "timeouts-and-cancellation"}.If(errors.Is(err, context.DeadlineExceeded)))
+		}
+		testkit.Advance(time.Second)
+		w.locate(n1, user1)
+		w.once(user1, 1, story.Failure{Happened: "The only caller gave up during the start, and another arrived a second later.",
+			Lesson: "Run the start with a context that no caller can cancel, and keep its result.", Read: "timeouts-and-cancellation"})
+	})
+}
+
+// The race detector reports any access that a solution leaves unguarded.
+func TestLocator_ConcurrentUse(t *testing.T) {
+	story.Bubble(t, "Locate, Serve and Ended are safe for concurrent use.", func(t *testing.T, s *story.Story) {
+		w := newWorld(t, s)
+		n1 := w.nodes[0]
+		old := w.locate(n1, user2)
+		w.start = func(cluster.Identity, int) (time.Duration, error) { return 0, nil }
+		var callers sync.WaitGroup
+		for range 20 {
+			callers.Go(func() { _, _ = n1.Locate(t.Context(), user1) })
+			callers.Go(func() { n1.Ended(user2, old) })
+			callers.Go(func() { _, _ = n1.Serve(t.Context(), user1) })
+		}
+		w.settle()
+		callers.Wait()
+		w.once(user1, 1, story.Failure{Happened: "Forty goroutines looked up user/1.", Lesson: "Check the table and add to it atomically.", Read: "sharing-a-start"})
 	})
 }

@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"sync"
+	"sync/atomic"
 	"testing"
 	"time"
 
@@ -35,6 +36,8 @@ type world struct {
 	starts map[cluster.Identity]int // total starts
 	here   map[cluster.Identity]int // actors starting or running
 	most   map[cluster.Identity]int // peak value of here
+
+	starting atomic.Int32 // calls to Start in progress
 }
 
 func newWorld(t *testing.T, s *story.Story) *world {
@@ -77,6 +80,8 @@ func (n *node) Ask(ctx context.Context, m cluster.Member, id cluster.Identity) (
 
 func (n *node) Start(ctx context.Context, id cluster.Identity) (*actor.PID, error) {
 	w := n.world
+	w.starting.Add(1)
+	defer w.starting.Add(-1)
 	nth := w.begin(id)
 	w.s.Note(n.self.ID, "starts %s", id)
 	takes, err := w.start(id, nth)
@@ -180,6 +185,11 @@ func (w *world) dial(n *node, id cluster.Identity, timeout time.Duration) *calle
 // settle fails the test if a goroutine is blocked on a mutex.
 func (w *world) settle() {
 	w.t.Helper()
+	if w.starting.Load() == 0 {
+		w.s.Settle(story.Failure{Happened: "A goroutine is blocked on a mutex that is not being released.",
+			Lesson: "Unlock on every path, and never wait while you hold the lock.", Read: "starting-without-the-lock"})
+		return
+	}
 	w.s.Settle(story.Failure{
 		Misconception: "one-lock-for-all",
 		Happened:      "A goroutine is blocked on a mutex that is held while an actor starts.",

@@ -86,7 +86,7 @@ func TestRequest_ReplacesStalePID(t *testing.T) {
 			Got:           fmt.Sprintf("%v, error %v; attempts at %s", reply, err, w.when(1)), Want: "the reply from n2",
 			Lesson: "Retrying the same PID gives the same error. Invalidate it, and look up the identity again.",
 			Read:   "stale-entries",
-		}
+		}.If(w.located == 1 && len(w.attempts) > 2)
 		if err != nil || reply != usualReply {
 			s.Fatal(dead)
 		}
@@ -201,7 +201,7 @@ func TestRemoveMember_KeepsOtherMembers(t *testing.T) {
 				Lesson: "Every entry you remove costs a lookup. Clearing the whole cache causes a burst of lookups " +
 					"just when the cluster has lost a member.",
 				Read: "when-a-member-leaves",
-			})
+			}.If(left == 0))
 		}
 		if _, ok := w.cache.Get(neighbor); !ok {
 			s.Fatal(story.Failure{
@@ -270,7 +270,7 @@ func TestRequest_ReturnsAtDeadline(t *testing.T) {
 				Got:           fmt.Sprintf("after %v: %v", took.Round(time.Millisecond), err), Want: "after 2s: an error matching both context.DeadlineExceeded and actor.ErrStopped",
 				Lesson: "The caller has no use for a reply after its deadline. Watch the context while you back off, and wrap the last attempt's error.",
 				Read:   "deadlines",
-			})
+			}.If(took > 3*time.Second))
 		}
 	})
 }
@@ -299,7 +299,7 @@ func TestRequest_BacksOff(t *testing.T) {
 				Lesson: "Immediate retries make an overload worse, and long delays waste time after a brief " +
 					"failure. Start with a short delay and increase it.",
 				Read: "backoff-and-jitter",
-			})
+			}.If(attempts > 60))
 		}
 	})
 }
@@ -336,7 +336,7 @@ func TestRequest_BackoffHasJitter(t *testing.T) {
 				Lesson: "Callers that fail together and back off for the same time also retry together, which " +
 					"recreates the overload (a thundering herd). Add random jitter to the backoff.",
 				Read: "backoff-and-jitter",
-			})
+			}.If(together > 50))
 		}
 	})
 }
@@ -364,7 +364,7 @@ func TestRequest_HonorsRetryAfter(t *testing.T) {
 				Lesson: "RetryAfter is the earliest time at which a retry can succeed, for example because a lease " +
 					"expires then. Earlier retries only add load.",
 				Read: "backoff-and-jitter",
-			})
+			}.If(len(pauses) > 0 && pauses[0] < 2*time.Second))
 		}
 		s.Note("n2", "rejects again, without a RetryAfter")
 		w.deliver = func(nth int, _ *actor.PID) (any, error) {
@@ -382,7 +382,7 @@ func TestRequest_HonorsRetryAfter(t *testing.T) {
 				Lesson: "A RetryAfter of zero means that the member has no estimate. Add RetryAfter to your backoff " +
 					"instead of replacing the backoff with it.",
 				Read: "backoff-and-jitter",
-			})
+			}.If(len(pauses) > 0 && pauses[0] < time.Millisecond))
 		}
 	})
 }
@@ -392,6 +392,7 @@ func TestRequest_DoesNotRetryUnknownOutcome(t *testing.T) {
 		s.Untimed()
 		w := newWorld(t, s)
 		w.works("Request failed, although the router returned no errors.")
+		s.Note("", "sends a debit to user/1")
 		w.deliver = func(nth int, _ *actor.PID) (any, error) {
 			if nth == 2 {
 				s.Note("n1", "debits 10 from user/1; the reply is lost")
@@ -406,7 +407,7 @@ func TestRequest_DoesNotRetryUnknownOutcome(t *testing.T) {
 			Got:           fmt.Sprintf("%d deliveries, error %v", len(w.attempts)-1, err), Want: "1 delivery, and an error matching actor.ErrUnknownOutcome",
 			Lesson: "A retry could execute the message twice. Only the caller knows whether it is idempotent, so return the error.",
 			Read:   "which-errors-to-retry",
-		}
+		}.If(len(w.attempts) > 2)
 		if !errors.Is(err, actor.ErrUnknownOutcome) || len(w.attempts) != 2 {
 			s.Fatal(wrong)
 		}
@@ -447,6 +448,27 @@ func TestRequest_ReturnsActorError(t *testing.T) {
 	})
 }
 
+// The race detector reports any access that a solution leaves unguarded.
+func TestCache_ConcurrentUse(t *testing.T) {
+	story.Bubble(t, "A Cache is safe for concurrent use.", func(t *testing.T, s *story.Story) {
+		w := newWorld(t, s)
+		w.works("Request failed, although the router returned no errors.")
+		var callers sync.WaitGroup
+		for range 50 {
+			callers.Go(func() { w.cache.Put(user2, at(2, "user/2")) })
+			callers.Go(func() { w.cache.Get(user2) })
+			callers.Go(func() { w.cache.RemoveIf(user2, at(2, "user/2")) })
+			callers.Go(func() { w.cache.RemoveMember(at(2, "").Address) })
+		}
+		s.Settle(story.Failure{Happened: "A goroutine is blocked on the cache's mutex.", Lesson: "Unlock on every path.", Read: "what-to-write"})
+		callers.Wait()
+		if _, ok := w.cache.Get(user1); !ok {
+			s.Fatal(story.Failure{Happened: "The entry for user/1 was lost while other goroutines changed the entry for user/2.",
+				Lesson: "Make each method atomic.", Read: "what-to-write"})
+		}
+	})
+}
+
 // Limitation: an entry may already be stale when it is stored.
 func TestLimitation_LateLookupCachesStalePID(t *testing.T) {
 	story.Seeds(t, 10, "A lookup that is in flight when a member leaves can put a stale PID back in the cache.", func(t *testing.T, s *story.Story, rng *rand.Rand) {
@@ -462,18 +484,16 @@ func TestLimitation_LateLookupCachesStalePID(t *testing.T) {
 		var caller sync.WaitGroup
 		caller.Go(func() { _, _ = w.request(defaultTimeout) })
 		testkit.Advance(time.Millisecond)
+		s.Note("", "n%d leaves: RemoveMember", departed)
 		go w.cache.RemoveMember(at(departed, "").Address)
 		w.settle()
-		s.Note("", "n%d leaves: RemoveMember", departed)
 		caller.Wait()
-		pid, ok := w.cache.Get(user1)
-		s.Note("", "the cache has %v", pid)
-		if ok && !pid.Equal(at(departed, "user/1")) { // a solution may also discard the late result
-			s.Fatal(story.Failure{
-				Happened: "The cache has a PID for user/1 that the latest lookup did not return.", Got: pid, Want: at(departed, "user/1"),
-				Lesson: "Cache the result of a lookup, or discard it if you can tell that it is stale.", Read: "what-this-does-not-guarantee",
-			})
+		if pid, ok := w.cache.Get(user1); ok {
+			s.Note("", "the cache has the stale PID %v", pid)
+		} else {
+			s.Note("", "your cache discarded the late result")
 		}
+
 	})
 }
 

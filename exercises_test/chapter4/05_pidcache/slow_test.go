@@ -25,7 +25,7 @@ func (w *slow) Locate(ctx context.Context, id cluster.Identity) (*actor.PID, err
 	if err := w.wait(ctx, w.lookupDelay, actor.ErrNotDelivered); err != nil {
 		return nil, err
 	}
-	return w.world.Locate(ctx, id)
+	return at(1, id.String()), nil
 }
 
 func (w *slow) Deliver(ctx context.Context, _ *actor.PID, _ any) (any, error) {
@@ -42,11 +42,11 @@ func TestRequest_WaitsForSlowReply(t *testing.T) {
 		ctx, cancel := context.WithTimeout(t.Context(), time.Hour)
 		defer cancel()
 		began := time.Now()
-		reply, err := pidcache.Request(ctx, w.cache, &slow{world: w, answer: 30 * time.Minute}, user1, "ping")
+		reply, err := pidcache.Request(ctx, w.cache, &slow{world: w, lookupDelay: 20 * time.Minute, answer: 10 * time.Minute}, user2, "ping")
 		if err != nil || reply != usualReply {
 			s.Fatal(story.Failure{
 				Misconception: "a-time-limit-of-its-own",
-				Happened:      "user/1 took 30 minutes to reply. The request had a one-hour timeout.",
+				Happened:      "user/2 took 20 minutes to look up and 10 minutes to reply. The request had a one-hour timeout.",
 				Got:           fmt.Sprintf("after %v: %v, error %v", time.Since(began), reply, err), Want: "after 30m0s: the reply",
 				Lesson: "Only the caller knows how long a reply is worth waiting for. Use its context, and add no timeout of your own.",
 				Read:   "deadlines",
@@ -102,7 +102,7 @@ func TestRequest_DeadlineOverridesRetryAfter(t *testing.T) {
 				Got:           fmt.Sprintf("after %v: %v", took.Round(time.Millisecond), err), Want: "after 2s: an error matching context.DeadlineExceeded",
 				Lesson: "RetryAfter is the earliest useful time to retry. It doesn't extend the caller's deadline.",
 				Read:   "deadlines",
-			})
+			}.If(took >= time.Minute))
 		}
 	})
 }
@@ -131,6 +131,45 @@ func TestRequest_BackoffStaysAtMaximum(t *testing.T) {
 				f.Lesson = "Jitter spreads retries out, and backoff limits their rate. Randomize only half of the delay, so that it can't drop to zero."
 			}
 			s.Fatal(f)
+		}
+	})
+}
+
+func TestRequest_ReturnsWhenCanceled(t *testing.T) {
+	story.Bubble(t, "A canceled request returns immediately, whatever it is waiting for.", func(t *testing.T, s *story.Story) {
+		w := newWorld(t, s)
+		w.works("Request failed, although the router returned no errors.")
+		w.deliver = func(int, *actor.PID) (any, error) {
+			return nil, &actor.RejectedError{Reason: errStopped, RetryAfter: 10 * time.Second}
+		}
+		for i, r := range []pidcache.Router{&slow{world: w, lookupDelay: 10 * time.Second}, &slow{world: w, answer: 10 * time.Second}, w} {
+			ctx, cancel := context.WithCancel(t.Context())
+			time.AfterFunc(time.Second, cancel)
+			began := time.Now()
+			if _, err := pidcache.Request(ctx, w.cache, r, user2, "ping"); err == nil || time.Since(began) != time.Second {
+				s.Fatal(story.Failure{Misconception: "only-the-backoff-waits",
+					Happened: fmt.Sprintf("The caller canceled its context after 1s, during a slow %s.", []string{"lookup", "delivery", "backoff"}[i]),
+					Got:      fmt.Sprintf("after %v: %v", time.Since(began), err), Want: "after 1s: an error",
+					Lesson: "Pass ctx to Locate and Deliver, which can block too.", Read: "deadlines"}.If(i < 2))
+			}
+		}
+	})
+}
+
+func TestRequest_BacksOffAfterFailedLookup(t *testing.T) {
+	story.Bubble(t, "RetryAfter also applies when it is the lookup that is rejected.", func(t *testing.T, s *story.Story) {
+		s.Untimed()
+		w := newWorld(t, s)
+		w.works("Request failed, although the router returned no errors.")
+		w.cache.RemoveMember(at(1, "").Address)
+		w.locate = func(int) (*actor.PID, error) {
+			return nil, &actor.RejectedError{Reason: errStopped, RetryAfter: 2 * time.Second}
+		}
+		_, _ = w.request(3 * time.Second)
+		if lookups := w.located - 1; lookups != 2 {
+			s.Fatal(story.Failure{Misconception: "lookups-are-free", Happened: "Every lookup was rejected with RetryAfter 2s. The request had a 3s timeout.",
+				Got: fmt.Sprint(lookups, " lookups"), Want: "2 lookups", Lesson: "Back off after every failed attempt, whichever step failed.",
+				Read: "backoff-and-jitter"}.If(lookups > 2))
 		}
 	})
 }

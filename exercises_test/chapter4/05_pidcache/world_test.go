@@ -160,7 +160,7 @@ func (w *world) early(err error, took, timeout time.Duration) {
 			Got:           fmt.Sprintf("%v, after attempts at %s", err, w.when(1)), Want: "retries until the deadline",
 			Lesson: "Don't limit the number of attempts. The caller's context determines how long to retry.",
 			Read:   "deadlines",
-		})
+		}.If(took < timeout-300*time.Millisecond))
 	}
 }
 

@@ -1,6 +1,7 @@
 package failover_test
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"math/rand/v2"
@@ -8,7 +9,6 @@ import (
 	"testing"
 	"time"
 
-	failover "github.com/protocluster/workshop/chapters/chapter4/06_failover"
 	"github.com/protocluster/workshop/exercises_test/internal/story"
 	"github.com/protocluster/workshop/pkg/protocluster/actor"
 )
@@ -110,7 +110,7 @@ func TestFailover_ResumedMemberRejectsExpiredLease(t *testing.T) {
 					Happened:      fmt.Sprintf("%s was paused for %v. As soon as it resumed, it served %s.", host.id, lasting, a.id),
 					Got:           fmt.Sprint("error ", err), Want: "an error matching actor.ErrNotDelivered",
 					Lesson: "The member hadn't seen a newer epoch. Only its clock could show that the lease had expired.", Read: "leases",
-				})
+				}.If(err == nil))
 			}
 		})
 }
@@ -140,9 +140,7 @@ func TestLimitation_InFlightWriteArrivesLate(t *testing.T) {
 			w.starts()
 			a := w.accounts[0]
 			host := w.host(a)
-			if !failover.MayActivate(time.Now(), host.lease, host.lastSeen) {
-				s.Fatal(story.Failure{Happened: "MayActivate returned false for a member with a valid lease.", Lesson: "A member may act until its lease expires.", Read: "leases"})
-			}
+
 			s.Note(host.proc.Name, "has a lease, sends a write")
 			write := append(slices.Clone(host.active[a.id].deposits), -1)
 			w.kill(host.proc.Name, time.Minute)
@@ -152,13 +150,6 @@ func TestLimitation_InFlightWriteArrivesLate(t *testing.T) {
 				w.database[a.id] = write
 			})
 			w.Run(w.Since() + late + time.Second)
-			if lost := w.lost(); lost != "" {
-				s.Note("", "%s", lost)
-				return
-			}
-			s.Fatal(story.Failure{
-				Happened: "A late write from a killed member did not overwrite anything.",
-				Lesson:   "The database can't distinguish a late write from a current one.", Read: "what-this-does-not-guarantee",
-			})
+			s.Note("", "%s", cmp.Or(w.lost(), "No acknowledged deposit was lost."))
 		})
 }

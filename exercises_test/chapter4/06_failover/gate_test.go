@@ -6,6 +6,7 @@ import (
 	"slices"
 	"strings"
 	"sync"
+	"sync/atomic"
 	"testing"
 	"time"
 
@@ -128,7 +129,7 @@ func (g *gated) retryable(err error, d time.Duration, id cluster.Identity) {
 		Got:           fmt.Sprintf("%T: %v", err, err), Want: fmt.Sprintf("an *actor.RejectedError matching actor.ErrNotDelivered, with RetryAfter %v", d),
 		Lesson: "Nothing was executed, so a retry is safe. An exact RetryAfter saves the caller from guessing or polling.",
 		Read:   "retryable-errors",
-	}
+	}.If(!ok || !errors.Is(err, actor.ErrNotDelivered) || rejected.RetryAfter == 0)
 	if !ok {
 		g.s.Need(err, f)
 	}
@@ -194,6 +195,8 @@ func TestChange_ReturnsDepartedMembers(t *testing.T) {
 		{view(3, "n1", "n4"), "[]", "this view is older than the current one"},
 		{view(4, "n1"), "[]", "this view is not newer than the current one"},
 		{view(6, "n1", "n5.2"), "[n4 n5]", "n4 is missing, and n5 restarted under a new ID"},
+		{view(7, "n1", "n5.2 leaving", "n6 joining"), "[]", "no member is missing"},
+		{view(8, "n1"), "[n5.2 n6]", "n5.2 and n6 are missing, whatever their status was"},
 	} {
 		if got := g.change(0, row.view); got != row.want {
 			if got == "[]" {
@@ -205,7 +208,7 @@ func TestChange_ReturnsDepartedMembers(t *testing.T) {
 				Got:           got, Want: row.want,
 				Lesson: "The caller uses this list to invalidate cached PIDs. Without it, requests keep going to members that are gone.",
 				Read:   "reporting-departed-members",
-			})
+			}.If(len(got) < len(row.want)))
 		}
 	}
 	s.Need(g.admit(term, user1), story.Failure{Happened: "No owner of user/1 has failed.", Read: "what-to-write"})
@@ -218,13 +221,13 @@ func TestAdmit_RequiresValidLease(t *testing.T) {
 	wantRejected := func(what, misconception string, lease failover.Lease, now time.Time) {
 		err := s.Did(what, g.gate.Admit(now, lease, user1))
 		rejected, ok := errors.AsType[*actor.RejectedError](err)
-		if err != nil && ok && errors.Is(err, actor.ErrNotDelivered) && rejected.RetryAfter >= 0 && rejected.RetryAfter <= term {
+		if err != nil && ok && errors.Is(err, actor.ErrNotDelivered) && rejected.RetryAfter > 0 && rejected.RetryAfter <= term {
 			return
 		}
 		f := story.Failure{
 			Misconception: "an-error-is-an-error", Happened: "Admit was called " + what + ".",
 			Got:    fmt.Sprintf("%T: %v", err, err),
-			Want:   "an *actor.RejectedError matching actor.ErrNotDelivered, with RetryAfter at most one lease duration",
+			Want:   "an *actor.RejectedError matching actor.ErrNotDelivered, with a positive RetryAfter of at most one lease duration",
 			Lesson: "Nothing was executed, so a retry is safe. Unless the error shows that, the caller has to give up.", Read: "retryable-errors",
 		}
 		if err == nil {
@@ -272,10 +275,9 @@ func TestAdmit_WaitsForFailedOwner(t *testing.T) {
 	g.change(20*time.Second, view(3, "n2 down", "n3"))
 	g.change(20500*time.Millisecond, view(4, "n3"))
 	g.opens(20*time.Second+term, user2, story.Failure{
-		Misconception: "timeout-is-death",
-		Happened:      "n2, the owner of user/2, was marked as down at 20s and is missing from the next view.",
-		Lesson:        "A member that is marked as down may still be running, just like one that is missing from the view.", Read: "leases",
-	}, story.Failure{Misconception: "waits-for-ever", Happened: "n2 has been down for one lease duration.", Lesson: "Its lease has expired.", Read: "waiting-for-previous-owners"})
+		Happened: "n2, the owner of user/2, was marked as down at 20s and is missing from the next view.",
+		Lesson:   "A member that is marked as down may still be running, just like one that is missing from the view.", Read: "leases",
+	}, story.Failure{Happened: "n2 has been down for one lease duration.", Lesson: "Its lease has expired.", Read: "waiting-for-previous-owners"})
 }
 
 func TestAdmit_CallsOwnerWithoutLock(t *testing.T) {
@@ -375,6 +377,7 @@ func TestAdmit_NewMemberWaits(t *testing.T) {
 	s := story.Begin(t, "A new member waits one lease duration, because it can't know which members failed before it joined.")
 	g := gate(s, (&places{lists: map[cluster.Identity]string{user1: "n4"}}).owner)
 	g.change(10*time.Second, view(9, "n2", "n3", "n4"))
+	g.change(11*time.Second, view(10, "n2", "n3", "n4", "n5")) // neither ends nor restarts the wait
 	g.opens(10*time.Second+term, user1, story.Failure{
 		Misconception: "the-newcomer-knows-all",
 		Happened:      "n4 joined at 10s. It can't see that n1, the owner of user/1, failed just before that.",
@@ -437,6 +440,31 @@ func TestGate_DiscardsExpiredViews(t *testing.T) {
 	}
 }
 
+func TestAdmit_WaitsForLastLease(t *testing.T) {
+	s := story.Begin(t, "After two owners have failed, RetryAfter covers the lease that expires last.")
+	g := gate(s, (&places{lists: map[cluster.Identity]string{user1: "n1 n2 n3"}}).owner)
+	g.change(0, view(1, "n1", "n2", "n3"))
+	g.change(10*time.Second, view(2, "n2", "n3"))
+	g.change(11*time.Second, view(3, "n3"))
+	err := g.admit(11*time.Second, user1)
+	if r, ok := errors.AsType[*actor.RejectedError](err); ok && r.RetryAfter == term-time.Second {
+		s.Fatal(story.Failure{Misconception: "the-first-lease-decides", Happened: "user/1 belonged to n1, which failed at 10s, and then to n2, which failed at 11s.",
+			Got: r.RetryAfter, Want: term, Lesson: "A retry succeeds only after every one of those leases has expired.", Read: "retryable-errors"})
+	}
+	g.retryable(err, term, user1)
+}
+
+func TestAdmit_NoWaitWithoutPreviousOwner(t *testing.T) {
+	s := story.Begin(t, "An identity that had no owner is admitted immediately.")
+	g := gate(s, (&places{lists: map[cluster.Identity]string{user1: "n2"}}).owner)
+	g.change(0, view(1, "n1"))
+	g.change(10*time.Second, view(2, "n1", "n2"))
+	s.Need(g.admit(10*time.Second, user1), story.Failure{Misconception: "no-owner-is-a-failed-owner",
+		Happened: "No member could host user/1 until n2 joined at 10s, so Owner returned an error for the first view.",
+		Lesson:   "If an identity had no owner, no member holds a lease on it.", Read: "waiting-for-previous-owners"})
+}
+
+// The race detector reports any access that a solution leaves unguarded.
 func TestGate_ConcurrentUse(t *testing.T) {
 	story.Bubble(t, "Admit and Change are safe for concurrent use.", func(_ *testing.T, s *story.Story) {
 		g := failover.New(func(_ cluster.Identity, members []cluster.Member) (cluster.Member, error) { return members[0], nil }, term)
@@ -444,21 +472,25 @@ func TestGate_ConcurrentUse(t *testing.T) {
 		lease := failover.Lease{Epoch: 1, Until: noon().Add(2 * term)}
 		s.Need(g.Admit(noon().Add(term), lease, user1), story.Failure{Happened: "No owner of user/1 has failed.", Read: "what-to-write"})
 		var callers sync.WaitGroup
-		var admitted sync.Map
+		var admitted atomic.Bool
+		var epoch atomic.Uint64
 		for range 4 {
 			callers.Go(func() {
 				for range 100 {
+					_ = g.Admit(noon().Add(term), failover.Lease{Epoch: epoch.Load(), Until: lease.Until}, user1) // reads the replaced views
 					if err := g.Admit(noon().Add(term), failover.Lease{Epoch: 1, Until: noon()}, user1); err == nil {
-						admitted.Store(user1, true)
+						admitted.Store(true)
 					}
 				}
 			})
 		}
 		for i := range uint64(100) {
-			g.Change(noon().Add(term), view(i+2, "n1", "n2"))
+			epoch.Store(i + 2)
+			callers.Go(func() { g.Change(noon().Add(term), view(1, "n1", "n2")) })
+			g.Change(noon().Add(term+time.Duration(i)*term/2), view(i+2, "n1", "n2"))
 		}
 		callers.Wait()
-		if _, wrong := admitted.Load(user1); wrong {
+		if admitted.Load() {
 			s.Fatal(story.Failure{Happened: "Admit accepted an expired lease.", Lesson: "An expired lease is invalid in every view.", Read: "leases"})
 		}
 	})

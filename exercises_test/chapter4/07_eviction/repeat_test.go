@@ -2,7 +2,9 @@ package eviction_test
 
 import (
 	"fmt"
+	"sync"
 	"testing"
+	"time"
 
 	eviction "github.com/protocluster/workshop/chapters/chapter4/07_eviction"
 	"github.com/protocluster/workshop/exercises_test/internal/story"
@@ -51,6 +53,65 @@ func TestRun_IdleEvictionCountsTowardLimit(t *testing.T) {
 				Got:           got, Want: want,
 				Lesson: "Evicting the two idle actors already brings the count down to three. Check the limit again after each eviction.", Read: "limiting-the-number-of-actors",
 			})
+		}
+	})
+}
+
+func TestRun_LimitSparesBusyActors(t *testing.T) {
+	story.Bubble(t, "Actors over the limit are evicted only once they have finished their work.", func(t *testing.T, s *story.Story) {
+		w := newWorld(t, s, eviction.Policy{Sweep: sweep, Most: 1})
+		for n := range 2 {
+			w.start(user(n))
+			w.queue(user(n), "work")
+		}
+		w.pass(2 * sweep)
+		busy := story.Failure{Happened: "Two actors are active, the limit is one, and user/0 is busy.", Lesson: "Never evict a busy actor.", Read: "limiting-the-number-of-actors"}
+		w.spared(user(0), busy)
+		w.use(user(0), probe{})
+		w.pass(sweep)
+		w.spared(user(0), story.Failure{Misconception: "a-quiet-message-is-work-done", Happened: "user/0 handled a health check while another message was still queued.",
+			Lesson: "A quiet message was never counted as pending, so handling it must not reduce the count.", Read: "quiet-messages"})
+		w.handle(user(1), "work")
+		if w.pass(sweep); w.stoppedNames() != "[user/1]" {
+			busy.Got, busy.Want, busy.Lesson = w.stoppedNames(), "[user/1]", "user/1 has finished its work, so it can be evicted."
+			s.Fatal(busy)
+		}
+	})
+}
+
+func TestRun_EvictsAtExactlyIdle(t *testing.T) {
+	story.Bubble(t, "An actor that has been idle for exactly Policy.Idle is evicted.", func(t *testing.T, s *story.Story) {
+		w := newWorld(t, s, eviction.Policy{Idle: sweep - tick, Sweep: sweep})
+		w.start(user(1))
+		if w.pass(sweep); w.stops() == 0 {
+			w.pass(sweep)
+			s.Fatal(story.Failure{Misconception: "longer-than-idle", Happened: "At the first sweep, user/1 had been idle for exactly Policy.Idle, and was not stopped.",
+				Lesson: "Evict an actor that has been idle for at least that long.", Read: "when-an-actor-is-idle"}.If(w.stops() > 0))
+		}
+	})
+}
+
+// The race detector reports any access that a solution leaves unguarded.
+func TestPassivator_ConcurrentUse(t *testing.T) {
+	story.Bubble(t, "A Passivator is safe for concurrent use.", func(t *testing.T, s *story.Story) {
+		w := newWorld(t, s, byIdle)
+		w.start(user(0))
+		var callers sync.WaitGroup
+		for n := 1; n <= 20; n++ {
+			callers.Go(func() { // each step runs at the same instant as a sweep, and as different steps of other actors
+				<-time.After(time.Duration(n%4+1)*sweep - tick)
+				for _, step := range []func(){func() { _ = w.Started(user(n)) }, func() { w.Deliver(user(n), "m") },
+					func() { w.Handled(user(n), "m") }, func() { w.Ended(user(n)) }} {
+					step()
+					<-time.After(sweep)
+				}
+			})
+		}
+		w.pass(2 * idle)
+		callers.Wait()
+		if got := w.stoppedNames(); got != "[user/0]" {
+			s.Fatal(story.Failure{Happened: "user/0 was idle while twenty other actors started, handled a message and ended.", Got: got, Want: "[user/0]",
+				Lesson: "Make each method atomic.", Read: "what-to-write"})
 		}
 	})
 }

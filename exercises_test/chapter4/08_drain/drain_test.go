@@ -23,6 +23,7 @@ func TestAdmit_RejectsDuringDrain(t *testing.T) {
 		d := admitting(m)
 		var drains sync.WaitGroup
 		var err error
+		s.Note("", "calls Drain")
 		drains.Go(func() { err = d.Drain(t.Context()) })
 		for _, when := range []string{"the member is being cordoned", "the drain has finished"} {
 			testkit.Advance(time.Second)
@@ -38,7 +39,7 @@ func TestAdmit_RejectsDuringDrain(t *testing.T) {
 					Misconception: "everybody-is-welcome",
 					Happened:      "Drain was called, and " + when + ". Then Admit was called for user/2.", Got: fmt.Sprint("error ", got), Want: "an error matching actor.ErrNotDelivered",
 					Lesson: "An actor that starts now would have to stop again right away. A retryable error lets the caller start it on another member.", Read: "rejecting-new-activations",
-				})
+				}.If(got == nil))
 			}
 			testkit.Advance(2 * time.Second)
 		}
@@ -138,7 +139,7 @@ func TestDrain_ContinuesAfterErrors(t *testing.T) {
 			for _, ctx := range []context.Context{t.Context(), ended} {
 				m := newMember(s, user(1), user(2), user(3))
 				m.fails = map[string]error{"Cordon": cordon, "Stop user/1": stop1, "Stop user/2": stop2, "Withdraw": withdraw}
-				err := s.Did("Drain", admitting(m).Drain(ctx))
+				err := m.drain(ctx)
 				for _, what := range []string{"Cordon", "Stop user/1", "Stop user/2", "Stop user/3", "Withdraw"} {
 					m.one(what, "the-first-error-is-the-end")
 				}
@@ -173,7 +174,8 @@ func hangs(t *testing.T, s *story.Story, limit time.Duration, hanging, misconcep
 	}
 	ctx, cancel := context.WithTimeout(t.Context(), limit)
 	begin := time.Now()
-	err := s.Did(fmt.Sprintf("Drain within %v, %q hangs", limit, hanging), admitting(m).Drain(ctx))
+	s.Note("", "the timeout is %v, and %q will hang", limit, hanging)
+	err := m.drain(ctx)
 	cancel()
 	if took := time.Since(begin); took > limit {
 		s.Fatal(story.Failure{
@@ -188,7 +190,7 @@ func hangs(t *testing.T, s *story.Story, limit time.Duration, hanging, misconcep
 			Happened:      fmt.Sprintf("The hanging step is %q. Of the %v available, Cordon takes %v and stopping user/2 takes %v.", hanging, limit, limit/5, limit*2/5),
 			Got:           err, Want: "context.DeadlineExceeded if and only if a step hangs",
 			Lesson: "A step may use time that earlier steps didn't need. If a step does time out, return its error.", Read: "sharing-the-deadline",
-		})
+		}.If(hanging != ""))
 	}
 	for _, what := range []string{"Cordon", "Stop user/1", "Stop user/2", "Withdraw"} {
 		if st := m.one(what, "the-first-error-is-the-end"); !st.live {
@@ -211,7 +213,7 @@ func TestDrain_LateActivationsGetTimeToStop(t *testing.T) {
 		m.after[user(1)] = user(2)
 		ctx, cancel := context.WithTimeout(t.Context(), limit)
 		defer cancel()
-		err := s.Did("Drain", admitting(m).Drain(ctx))
+		err := m.drain(ctx)
 		s.Need(notImplemented(err), story.Failure{Read: "sharing-the-deadline"})
 		late, withdraw := m.one("Stop user/2", "looks-once"), m.one("Withdraw", "")
 		if took := late.to - late.from; took < limit/16 || !withdraw.live {
@@ -220,7 +222,27 @@ func TestDrain_LateActivationsGetTimeToStop(t *testing.T) {
 				Happened:      fmt.Sprintf("user/1 hung until its context expired at %v. Then user/2 appeared, and needs %v to finish its work.", late.from, limit/16),
 				Got:           fmt.Sprintf("%v for user/2; Withdraw had time left: %v", took, withdraw.live), Want: fmt.Sprintf("a share of the remaining %v for each", limit-late.from),
 				Lesson: "user/2 was admitted like any other activation. Give each round of stops a new timeout.", Read: "sharing-the-deadline",
-			})
+			}.If(!late.live))
+		}
+	})
+}
+
+func TestDrain_GivesEachStepItsShare(t *testing.T) {
+	story.Bubble(t, "Cordon gets a quarter of the time, each round of stops three quarters of what remains, and Withdraw the rest.", func(t *testing.T, s *story.Story) {
+		m := newMember(s, user(1))
+		m.after[user(1)] = user(2)
+		steps, shares := []string{"Cordon", "Stop user/1", "Stop user/2", "Withdraw"}, []time.Duration{16, 36, 9, 3}
+		for _, what := range steps {
+			m.takes[what] = time.Hour
+		}
+		ctx, cancel := context.WithTimeout(t.Context(), 64*time.Second)
+		defer cancel()
+		_ = m.drain(ctx)
+		for i, what := range steps {
+			if st, want := m.one(what, ""), shares[i]*time.Second; (st.to - st.from).Round(time.Second/10) != want {
+				s.Fatal(story.Failure{Misconception: "any-share-will-do", Happened: fmt.Sprintf("Drain had 64s, and every step hung. %s started at %v.", what, st.from),
+					Got: st.to - st.from, Want: want, Lesson: "Most of the time belongs to the activations, which have work to finish.", Read: "sharing-the-deadline"})
+			}
 		}
 	})
 }
@@ -231,7 +253,7 @@ func TestDrain_HasNoDefaultTimeout(t *testing.T) {
 		for _, what := range []string{"Cordon", "Stop user/1", "Withdraw"} {
 			m.takes[what] = 2 * time.Minute
 		}
-		err := s.Did("Drain", admitting(m).Drain(t.Context()))
+		err := m.drain(t.Context())
 		s.Need(err, story.Failure{
 			Misconception: "nobody-waits-for-ever",
 			Happened:      "Each step took two minutes, and the context passed to Drain had no deadline.",
@@ -250,7 +272,8 @@ func TestDrain_IsIdempotent(t *testing.T) {
 		errs, took := make([]error, 4), make([]time.Duration, 4)
 		call := func(i int, ctx context.Context) {
 			begin := time.Now()
-			errs[i] = s.Did(fmt.Sprintf("Drain call %d", i+1), d.Drain(ctx))
+			s.Note("", "Drain call %d", i+1)
+			errs[i] = s.Did(fmt.Sprintf("Drain call %d returns", i+1), d.Drain(ctx))
 			took[i] = time.Since(begin)
 		}
 		var calls sync.WaitGroup
@@ -285,7 +308,7 @@ func TestDrain_IsIdempotent(t *testing.T) {
 					Happened:      fmt.Sprintf("Drain call %d: %s", i+1, want.why),
 					Got:           fmt.Sprintf("%v after %v", errs[i], took[i]), Want: fmt.Sprintf("%v after %v", want.err, want.took),
 					Lesson: "A signal handler and an operator may both call Drain. Each will exit the process when its call returns, so both calls must wait.", Read: "calling-drain-twice",
-				})
+				}.If(i > 0 && errs[i] == nil))
 			}
 		}
 	})
@@ -297,6 +320,7 @@ func TestDrainer_ConcurrentUse(t *testing.T) {
 		m.takes["Stop user/1"] = time.Second
 		m.releaseOnCleanup(t)
 		d := admitting(m)
+		s.Note("", "eight goroutines call Drain")
 		errs := make([]error, 8)
 		var callers sync.WaitGroup
 		for i := range errs {

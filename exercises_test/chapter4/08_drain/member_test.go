@@ -168,7 +168,7 @@ func (m *member) all(what string, many int, misconception string) []step {
 			Happened:      fmt.Sprintf("Drain called %s the wrong number of times.", what),
 			Got:           len(found), Want: many,
 			Lesson: "Run every step exactly once. A skipped step leaves cleanup to the other members, and a repeated one is wasted.", Read: "the-steps",
-		})
+		}.If(misconception == "" || (len(found) > many) == (misconception == "twice-is-twice")))
 	}
 	return found
 }
@@ -185,9 +185,16 @@ func admitting(m *member) *drain.Drainer {
 	return d
 }
 
+// drain calls Drain on a new Drainer for m.
+func (m *member) drain(ctx context.Context) error {
+	d := admitting(m)
+	m.s.Note("", "calls Drain")
+	return m.s.Did("Drain returns", d.Drain(ctx))
+}
+
 // drained drains m, and fails the test on error.
 func drained(ctx context.Context, m *member) {
-	m.s.Need(m.s.Did("Drain", admitting(m).Drain(ctx)), story.Failure{
+	m.s.Need(m.drain(ctx), story.Failure{
 		Happened: "Drain returned an error although every step succeeded.", Lesson: "Combine the steps' errors with errors.Join, which returns nil if they are all nil.", Read: "the-steps",
 	})
 }

@@ -1,6 +1,7 @@
 package minority_test
 
 import (
+	"errors"
 	"fmt"
 	"strings"
 	"sync"
@@ -67,8 +68,8 @@ func (q *voted) granted(sent time.Duration, members string) {
 // until checks that, at the given time, the lease expires one lease duration after since.
 // If since is never, it checks that there is no lease.
 func (q *voted) until(at, since time.Duration, f story.Failure) {
-	got := "none"
-	if end := q.quorum.Until(noon().Add(at)); !end.IsZero() {
+	got, end := "none", q.quorum.Until(noon().Add(at))
+	if !end.IsZero() {
 		got = fmt.Sprint("until ", end.Sub(noon()))
 	}
 	want := "none"
@@ -78,6 +79,14 @@ func (q *voted) until(at, since time.Duration, f story.Failure) {
 	q.s.Note("", "at %v: lease %s", at, got)
 	if got != want {
 		f.Got, f.Want = got, want
+		switch longer := got != "none" && (since == never || end.After(noon().Add(since+term))); f.Misconception {
+		case "nobody-asks-himself":
+			f = f.If(got == "none")
+		case "stops-on-one-missed-beat", "never-restarts", "the-old-decide-alone":
+			f = f.If(!longer)
+		case "one-answer-is-enough", "half-is-enough", "always-an-elector", "every-vote-counts", "yesterdays-majority", "the-new-outvote-the-old":
+			f = f.If(longer)
+		}
 		q.s.Fatal(f)
 	}
 }
@@ -232,9 +241,8 @@ func TestChange_OneOfTwoLeavesGracefully(t *testing.T) {
 	q.granted(1100*time.Millisecond, "n2")
 	q.change(1500*time.Millisecond, "n1")
 	q.until(3*time.Second, 3*time.Second, story.Failure{
-		Misconception: "the-first-electors-for-ever",
-		Happened:      "n2 started leaving at 1s, granted the request sent at 1.1s, and was gone at 1.5s.",
-		Lesson:        "While n2 was leaving, both members voted, which made n1 the only voter.", Read: "changing-the-voters",
+		Happened: "n2 started leaving at 1s, granted the request sent at 1.1s, and was gone at 1.5s.",
+		Lesson:   "While n2 was leaving, both members voted, which made n1 the only voter.", Read: "changing-the-voters",
 	})
 }
 
@@ -388,6 +396,34 @@ func TestChange_RepeatedProposalKeepsVotes(t *testing.T) {
 	})
 }
 
+func TestChange_ApprovalStartsAtLatestProposal(t *testing.T) {
+	s := story.Begin(t, "A proposal is approved by requests sent at or after its view change, and then the former voters are rejected.")
+	q := quorum(s, "n1, n2, n3, n4, n5")
+	q.change(time.Second, "n1, n2, n3, n4")
+	q.granted(1100*time.Millisecond, "n2")
+	q.change(2*time.Second, "n1, n2, n3")
+	q.granted(2*time.Second, "n3")
+	s.Need(s.Did("n5 grants the request sent at 0s", q.quorum.Granted("n5", noon())), story.Failure{Misconception: "one-vote-for-all-proposals",
+		Happened: "Only n1 and n3 have voted since the proposal at 2s, so n5 is still a voter, but its vote was rejected.",
+		Lesson:   "n2 voted on the previous proposal. A different proposal starts a new vote.", Read: "changing-the-voters"})
+	q.granted(2*time.Second, "n2")
+	if s.Did("n5 grants the request sent at 2s", q.quorum.Granted("n5", noon().Add(2*time.Second))) == nil {
+		s.Fatal(story.Failure{Happened: "n1, n2 and n3 were proposed at 2s, and granted a request sent at 2s. Then Granted accepted a vote from n5.",
+			Lesson: "A request sent at the instant of the view change counts, and a replaced voter can no longer vote.", Read: "changing-the-voters"})
+	}
+}
+
+func TestGranted_ForgetsRejectedVotes(t *testing.T) {
+	s := story.Begin(t, "A rejected vote does not count when its member later becomes a voter.")
+	quorum(s, "n1").granted(0, "n1")
+	q := quorum(s, "n1 joining")
+	_ = s.Did("n2 grants the request sent at 10ms", q.quorum.Granted("n2", noon().Add(10*time.Millisecond)))
+	q.change(20*time.Millisecond, "n1, n2, n3")
+	q.until(30*time.Millisecond, never, story.Failure{Misconception: "records-rejected-votes", Happened: "n2 voted only before it was a voter.",
+		Lesson: "Check that the member may vote before you record anything.", Read: "the-voting-set"})
+}
+
+// The race detector reports any access that a solution leaves unguarded.
 func TestQuorum_ConcurrentUse(t *testing.T) {
 	story.Bubble(t, "A Quorum is safe for concurrent use.", func(_ *testing.T, s *story.Story) {
 		q := quorum(s, "n1, n2, n3")
@@ -397,9 +433,10 @@ func TestQuorum_ConcurrentUse(t *testing.T) {
 			callers.Go(func() {
 				for n := range 100 {
 					_ = q.quorum.Granted("n2", noon().Add(time.Duration(i*100+99-n))) // the newest vote never arrives last
-					_ = q.quorum.Until(noon())
 				}
 			})
+			callers.Go(func() { _ = q.quorum.Until(noon()) })
+			callers.Go(func() { q.quorum.Change(noon(), view(1, "n1, n2, n3")) })
 		}
 		for n := range uint64(100) {
 			q.quorum.Change(noon(), view(n+2, "n1, n2, n3"))
@@ -420,9 +457,9 @@ func TestLimitation_ShiftingPartition(t *testing.T) {
 	n3.change(time.Second, "n3, n4, n5")
 	n3.granted(2*time.Second, "n4, n5")
 	s.Note("", "n5 switches sides: n1 n2 n5 | n3 n4; n3 and n1 request votes")
-	n3.granted(5*time.Second, "n4")
-	n1.granted(5*time.Second, "n2, n5")
 	at := noon().Add(5 * time.Second)
+	_ = s.Did("n4 votes for n3", n3.quorum.Granted("n4", at))
+	_ = s.Did("n2 and n5 vote for n1", errors.Join(n1.quorum.Granted("n2", at), n1.quorum.Granted("n5", at)))
 	s.Note("n1", "has a lease: %v", n1.quorum.Until(at).After(at))
 	s.Note("n3", "has a lease: %v", n3.quorum.Until(at).After(at))
 }

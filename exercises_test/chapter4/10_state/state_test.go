@@ -55,7 +55,7 @@ func TestApply_SavesBeforeReturning(t *testing.T) {
 			Got:           fmt.Sprintf("%+v, error %v; stored version %d", got, err, stored.Version), Want: "the balance, and version 1 stored",
 			Lesson: "If you reply before the save completes, a crash loses a deposit that the caller believes is safe.",
 			Read:   "save-before-replying",
-		}
+		}.If(err == nil)
 		if err != nil || stored.Version != 1 {
 			s.Fatal(lost)
 		}
@@ -127,7 +127,8 @@ func TestLoad_FailureIsNotEmptyAccount(t *testing.T) {
 		}
 		second := state.NewAccount(savings, b.store)
 		b.script([]fault{before, before}, nil)
-		if err := s.Did("Load", second.Load(t.Context())); !errors.Is(err, errStore) {
+		s.Note("second", "loads")
+		if err := s.Did("Load returns", second.Load(t.Context())); !errors.Is(err, errStore) {
 			s.Fatal(story.Failure{Misconception: empty.Misconception, Happened: "The store was unavailable, but Load did not return its error.", Got: err, Want: errStore, Lesson: empty.Lesson, Read: empty.Read})
 		}
 		check("The store was unavailable both during Load and when a deposit arrived.", second, errStore)
@@ -135,14 +136,16 @@ func TestLoad_FailureIsNotEmptyAccount(t *testing.T) {
 		b.gets("second", second, "r2", 10, state.Balance{Amount: 110, Version: 2}, empty)
 
 		b.script([]fault{before, before}, nil)
-		s.Note("second", "%s", outcome("Load", second.Load(t.Context())))
+		s.Note("second", "loads")
+		_ = s.Did("Load returns", second.Load(t.Context()))
 		check("The store was unavailable both during a reload and when a deposit arrived.", second, errStore)
 
 		kept, _ := b.stored()
 		b.put(state.Snapshot{Version: kept.Version, Data: []byte("<account amount=110/>")})
 		s.Note("store", "snapshot is replaced by another format")
 		third := state.NewAccount(savings, b.store)
-		if err := s.Did("Load", third.Load(t.Context())); err == nil {
+		s.Note("third", "loads")
+		if err := s.Did("Load returns", third.Load(t.Context())); err == nil {
 			s.Fatal(story.Failure{Misconception: empty.Misconception, Happened: "The snapshot can't be decoded, but Load returned no error.", Got: "no error", Want: "an error", Lesson: empty.Lesson, Read: empty.Read})
 		}
 		check("A deposit arrived for an account whose snapshot can't be decoded.", third, nil)
@@ -181,6 +184,10 @@ func TestApply_ReloadsAfterUnknownOutcome(t *testing.T) {
 		}
 		b.gets("first", a, "r2", 5, state.Balance{Amount: 15, Version: 2}, nobody)
 		b.gets("first", a, "r3", 1, state.Balance{Amount: 16, Version: 3}, nobody)
+		b.script(nil, []fault{late})
+		_, _ = b.deposit("first", a, "r4", 4)
+		b.gets("first", a, "r5", 1, state.Balance{Amount: 21, Version: 5}, story.Failure{Misconception: "a-timeout-saved-nothing",
+			Happened: "Deposit r4 of 4 was saved, but Save timed out. Then r5 arrived.", Lesson: "A timeout is an unknown outcome like any other error.", Read: "unknown-outcomes"})
 	})
 }
 
@@ -199,7 +206,7 @@ func TestApply_StaleActivationCannotSave(t *testing.T) {
 			Got:           fmt.Sprintf("%+v, error %v", got, err), Want: "no balance, and ErrStale",
 			Lesson: "Base the new version on the one you loaded, not on the one that is stored now. Only then can the store detect the conflict.",
 			Read:   "stale-activations",
-		}
+		}.If(err == nil)
 		if !errors.Is(err, state.ErrStale) || got != (state.Balance{}) {
 			s.Fatal(blind)
 		}
@@ -223,6 +230,21 @@ func TestApply_StaleActivationCannotSave(t *testing.T) {
 	})
 }
 
+func TestLoad_DoesNotReviveStaleActivation(t *testing.T) {
+	story.Bubble(t, "A stale activation stays stale, even after a call to Load.", func(t *testing.T, s *story.Story) {
+		b := newBank(t, s)
+		zombie := b.open("zombie")
+		_, _ = b.deposit("successor", b.open("successor"), "r1", 10)
+		_, first := b.deposit("zombie", zombie, "r2", 5)
+		s.Note("zombie", "loads")
+		_ = zombie.Load(t.Context())
+		if _, err := b.deposit("zombie", zombie, "r2", 5); !errors.Is(err, state.ErrStale) {
+			s.Fatal(story.Failure{Misconception: "loading-starts-afresh", Happened: "An activation was replaced. Then Load and Apply were called on it.", Got: err, Want: state.ErrStale,
+				Lesson: "Reloading doesn't stop the other activation.", Read: "stale-activations"}.If(errors.Is(first, state.ErrStale)))
+		}
+	})
+}
+
 func TestApply_ReturnsAtDeadline(t *testing.T) {
 	story.Bubble(t, "Apply returns at its deadline, even if the store is slow.", func(t *testing.T, s *story.Story) {
 		b := newBank(t, s)
@@ -233,9 +255,10 @@ func TestApply_ReturnsAtDeadline(t *testing.T) {
 			account *state.Account
 		}{{"Save", a}, {"Load", state.NewAccount(savings, b.store)}} {
 			ctx, cancel := context.WithTimeout(t.Context(), 5*time.Millisecond)
+			s.Note("first", "gets r2 +5, with a 5ms timeout")
 			got, err := row.account.Apply(ctx, state.Deposit{Request: "r2", Amount: 5})
 			cancel()
-			s.Note("first", "%s", outcome("r2 +5, within 5ms", err))
+			s.Note("first", "%s", outcome("r2", err))
 			if !errors.Is(err, context.DeadlineExceeded) {
 				s.Fatal(story.Failure{
 					Misconception: "a-context-of-its-own",
@@ -243,7 +266,7 @@ func TestApply_ReturnsAtDeadline(t *testing.T) {
 					Got:           fmt.Sprintf("%+v, error %v", got, err), Want: context.DeadlineExceeded,
 					Lesson: "An account handles one message at a time, so a store call that hangs blocks every queued message. Pass ctx to the store.",
 					Read:   "unknown-outcomes",
-				})
+				}.If(err == nil))
 			}
 		}
 		b.gets("first", a, "r2", 5, state.Balance{Amount: 15, Version: 2}, story.Failure{
@@ -310,10 +333,12 @@ func TestReceive_LoadsAndStopsWhenStale(t *testing.T) {
 		system := actor.NewSystem(actor.WithLogger(slog.New(slog.DiscardHandler)))
 		// nothing is running that could block it
 		t.Cleanup(func() { _ = system.Shutdown(context.WithoutCancel(t.Context())) })
+		s.Note("actor", "starts")
 		pid := system.Spawn(actor.PropsFromProducer(func() actor.Actor { return state.NewAccount(savings, b.store) }))
 		ask := func(request string) (*state.Balance, error) {
 			ctx, cancel := context.WithTimeout(t.Context(), time.Minute)
 			defer cancel()
+			s.Note("actor", "gets %s +10", request)
 			return actor.Ask[*state.Balance](ctx, system, pid, &state.Deposit{Request: request, Amount: 10})
 		}
 		got, err := ask("r2")
@@ -335,7 +360,7 @@ func TestReceive_LoadsAndStopsWhenStale(t *testing.T) {
 				Happened:      "Another activation saved. Then the actor received two deposits.",
 				Got:           fmt.Sprintf("%v, then %v", err, late), Want: "actor.ErrNotDelivered twice, because the actor has stopped",
 				Lesson: "A stale account must execute nothing, so that callers can safely retry on the new activation.", Read: "stale-activations",
-			})
+			}.If(err == nil))
 		}
 	})
 }
@@ -410,20 +435,15 @@ func TestLimitation_LateDuplicateIsExecuted(t *testing.T) {
 	story.Seeds(t, 5, "A duplicate that arrives after a hundred other deposits is executed again.", func(t *testing.T, s *story.Story, rng *rand.Rand) {
 		b := newBank(t, s)
 		a := b.open("first")
-		f := story.Failure{Happened: "A deposit was not applied.", Lesson: "Each deposit has a different request ID.", Read: "deduplicating-requests"}
 		amount := int64(10 + rng.IntN(90))
-		b.gets("first", a, "r0", amount, state.Balance{Amount: amount, Version: 1}, f)
-		others := 100 + rng.IntN(20)
-		for n := 1; n <= others; n++ {
-			b.gets("first", a, fmt.Sprint("r", n), 1, state.Balance{Amount: amount + int64(n), Version: uint64(n + 1)}, f)
+		_, _ = b.deposit("first", a, "r0", amount)
+		s.Note("first", "gets a hundred deposits of 1")
+		b.quiet.Store(true)
+		for n := 1; n <= 100; n++ {
+			_, _ = a.Apply(t.Context(), state.Deposit{Request: fmt.Sprint("r", n), Amount: 1})
 		}
-		got, err := b.deposit("first", a, "r0", amount)
-		first := state.Balance{Amount: amount, Version: 1} // a solution may remember more than 100 requests
-		if want := 2*amount + int64(others); err != nil || got.Amount != want && got != first {
-			s.Fatal(story.Failure{
-				Happened: fmt.Sprintf("r0 was retried after %d other deposits.", others), Got: fmt.Sprintf("%+v, error %v", got, err), Want: want,
-				Lesson: "Only the last 100 requests have to be remembered.", Read: "what-this-does-not-guarantee",
-			})
-		}
+		b.quiet.Store(false)
+		got, _ := b.deposit("first", a, "r0", amount)
+		s.Note("", "r0 was executed twice: %v", got.Amount == 2*amount+100)
 	})
 }

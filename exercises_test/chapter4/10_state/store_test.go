@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"sync"
+	"sync/atomic"
 	"testing"
 	"time"
 
@@ -25,14 +26,16 @@ const (
 	none   fault = ""
 	before fault = "fails"                 // the call has no effect
 	after  fault = "is applied, but fails" // the response is lost
+	late   fault = "is applied, but times out"
 )
 
 // store is a scripted state.Store. Load takes 20ms. Save takes 10ms plus a microsecond
 // per version, which keeps the order deterministic if an account issues saves without
 // waiting for them.
 type store struct {
-	s    *story.Story
-	over chan struct{}
+	s     *story.Story
+	over  chan struct{}
+	quiet atomic.Bool // omits successful saves from the trace
 
 	mu        sync.Mutex
 	snapshots map[cluster.Identity]state.Snapshot
@@ -79,11 +82,13 @@ func (st *store) Save(ctx context.Context, id cluster.Identity, s state.Snapshot
 		return fmt.Errorf("version %d after %d: %w", s.Version, now, state.ErrStale)
 	}
 	st.snapshots[id] = state.Snapshot{Version: s.Version, Data: append([]byte(nil), s.Data...)}
-	if what == after {
+	if what != none {
 		st.s.Note("store", "Save of version %d %s", s.Version, what)
-		return errStore
+		return map[fault]error{after: errStore, late: context.DeadlineExceeded}[what]
 	}
-	st.s.Note("store", "Save of version %d", s.Version)
+	if !st.quiet.Load() {
+		st.s.Note("store", "Save of version %d", s.Version)
+	}
 	return nil
 }
 
@@ -141,9 +146,8 @@ func newBank(t *testing.T, s *story.Story) *bank { return &bank{t, s, newStore(t
 func (b *bank) open(who string) *state.Account {
 	b.t.Helper()
 	a := state.NewAccount(savings, b.store)
-	err := a.Load(b.t.Context())
-	b.s.Note(who, "%s", outcome("loads", err))
-	b.s.Need(err, story.Failure{Happened: "Load failed although the store is healthy.", Lesson: "Decode the stored snapshot. If there is none, the account is empty.", Read: "what-to-write"})
+	b.s.Note(who, "loads")
+	b.s.Need(a.Load(b.t.Context()), story.Failure{Happened: "Load failed although the store is healthy.", Lesson: "Decode the stored snapshot. If there is none, the account is empty.", Read: "what-to-write"})
 	return a
 }
 
@@ -156,12 +160,13 @@ func outcome(what string, err error) string {
 
 // deposit applies a deposit and adds the result to the trace.
 func (b *bank) deposit(who string, a *state.Account, request string, amount int64) (state.Balance, error) {
+	b.s.Note(who, "gets %s %+d", request, amount)
 	got, err := a.Apply(b.t.Context(), state.Deposit{Request: request, Amount: amount})
 	if err != nil {
-		b.s.Note(who, "%s +%d: error", request, amount)
+		b.s.Note(who, "%s: error", request)
 		return got, err
 	}
-	b.s.Note(who, "%s +%d: balance %d", request, amount, got.Amount)
+	b.s.Note(who, "%s: balance %d", request, got.Amount)
 	return got, nil
 }
 
@@ -171,6 +176,12 @@ func (b *bank) gets(who string, a *state.Account, request string, amount int64, 
 	got, err := b.deposit(who, a, request, amount)
 	if err != nil || got != want {
 		f.Got, f.Want = fmt.Sprintf("%+v, error %v", got, err), fmt.Sprintf("%+v", want)
+		switch f.Misconception {
+		case "executes-each-copy", "remembers-in-memory":
+			f = f.If(got.Version > want.Version)
+		case "a-number-is-a-float", "counts-what-was-not-saved":
+			f = f.If(got.Amount != want.Amount && err == nil)
+		}
 		b.s.Fatal(f)
 	}
 }

@@ -38,7 +38,7 @@ func TestShow_HasItsOwnSeats(t *testing.T) {
 			Lesson:        "The function passed to NewShowKind is called for each activation. It must return a new value every time.", Read: "implementing-the-grain",
 		}
 		for i := range 6 { // enough shows to use both members
-			o.books(fmt.Sprint("evening ", i), 10, house-10, own)
+			o.books(fmt.Sprint("evening ", i), 10, house-10, own.If(i > 0))
 		}
 		o.frees("evening 0", house-10, own)
 	})
@@ -60,7 +60,7 @@ func TestBook_RejectsOverbooking(t *testing.T) {
 				Lesson: "Programs check the status code, not the message. A plain error arrives as Unknown, the same " +
 					"code as when a member crashes in the middle of a call.",
 				Read: "rejecting-a-booking",
-			})
+			}.If(code == codes.Unknown))
 		}
 		none := story.Failure{
 			Misconception: "an-error-takes-it-back",
@@ -75,7 +75,7 @@ func TestBook_RejectsOverbooking(t *testing.T) {
 				Lesson: "Adding to a large int32 overflows to a negative number, which passes the check. Compare the " +
 					"request with the number of free seats instead.",
 				Read: "rejecting-a-booking",
-			})
+			}.If(err == nil))
 		}
 		o.books("hamlet", 2, 0, none)
 	})
@@ -100,7 +100,7 @@ func TestBook_RequiresAtLeastOneSeat(t *testing.T) {
 					Misconception: "an-error-is-an-error",
 					Happened:      fmt.Sprintf("A client tried to book %d seats.", seats), Got: fmt.Sprintf("%s: %s", code, status.Convert(err).Message()), Want: codes.InvalidArgument,
 					Lesson: "Programs check the status code, not the message. InvalidArgument means that the same call can never succeed.", Read: "rejecting-a-booking",
-				})
+				}.If(code == codes.Unknown))
 			}
 		}
 		o.frees("hamlet", house-1, story.Failure{Happened: "Two bookings were rejected.", Lesson: "A rejected booking must not change the state.", Read: "rejecting-a-booking"})
@@ -121,7 +121,7 @@ func TestBook_IsNotRetried(t *testing.T) {
 				Happened:      "Four seats were booked in two calls. The reply to the second call was lost.",
 				Got:           fmt.Sprintf("%s for the caller, and %d free seats", status.Code(err), free), Want: fmt.Sprintf("%s, and %d", codes.Unknown, house-4),
 				Lesson: "Setting idempotency_level declares that a method is safe to execute twice. The cluster relies on that, and retries it.", Read: "idempotency",
-			})
+			}.If(free < house-4))
 		}
 	})
 }
@@ -163,7 +163,7 @@ func TestBook_PropagatesDeadline(t *testing.T) {
 				Happened:      "The show took 3s, and the caller had a 1s timeout.",
 				Got:           fmt.Sprintf("%s after %v", status.Code(err), took), Want: fmt.Sprintf("%s after 1s", codes.DeadlineExceeded),
 				Lesson: "Derive the call's context from the caller's. gRPC then propagates the deadline to the gateway, and the gateway to the show.", Read: "calling-the-service",
-			})
+			}.If(took > time.Second))
 		}
 	})
 }
@@ -215,7 +215,6 @@ func TestLimitation_CrashLosesBookings(t *testing.T) {
 		o.books("hamlet", 1, house-1, f)
 		o.cluster.Kill(o.cluster.NodeOf(o.cluster.Node(members), cluster.Identity{Kind: o.kind.Name, Identity: "hamlet"}))
 		s.Note("member", "crashes")
-		f.Happened, f.Lesson = "The member hosting the show crashed.", "The show is reactivated on another member, with all its seats free."
-		o.frees("hamlet", house, f)
+		_, _ = o.free("hamlet")
 	})
 }

@@ -42,7 +42,7 @@ func TestShop_CatchesReorderedReports(t *testing.T) {
 		Happened:      "Shipped arrived before Packed.",
 		Lesson:        "If you skip messages until one matches, you can't detect reordered or extra messages.",
 		Read:          "expecting-a-message",
-	})
+	}.If(judge.Try(t, shipsFirst.Name).Ending == judge.Passed))
 }
 
 func TestShop_CatchesDuplicateReport(t *testing.T) {
@@ -60,7 +60,7 @@ func TestShop_CatchesMissingReport(t *testing.T) {
 		Happened:      "No message arrived after Packed.",
 		Lesson:        "FailNow stops only the goroutine that calls it. Make assertions on the test's own goroutine.",
 		Read:          "asserting-on-the-test-goroutine",
-	})
+	}.If(judge.Try(t, neverShips.Name).Ending != judge.Passed))
 }
 
 func TestShop_FailureNamesMissingReport(t *testing.T) {
@@ -120,6 +120,13 @@ func TestShop_CatchesWrongSender(t *testing.T) {
 			Read:          "checking-the-sender",
 		})
 	}
+}
+
+func TestShop_CatchesExtraReport(t *testing.T) {
+	accepted(t, "Your test catches an extra report between Packed and Shipped.").Catches(packsTwice, story.Failure{
+		Misconception: "fishes-for-the-last", Happened: "Packed arrived twice, followed by Shipped.",
+		Lesson: "The shop sends nothing else, so Shipped must be the very next message.", Read: "expecting-a-message",
+	}.If(judge.Try(t, packsTwice.Name).Ending == judge.Passed))
 }
 
 // Limitation: a test can't see messages that arrive after it stops waiting.

@@ -15,14 +15,15 @@ type shop struct {
 	reports *actor.PID
 	pace    time.Duration // delay before each report
 
-	orders    int           // number of orders received
-	first     int           // ID of the first order
-	backwards bool          // ships before it packs
-	again     time.Duration // delay before a duplicate Shipped
-	packsOnly bool
-	mixes     int  // offset added to the ID in each report
-	remembers bool // always reports the first order's ID
-	noSender  bool // sends reports without a sender
+	orders     int           // number of orders received
+	first      int           // ID of the first order
+	backwards  bool          // ships before it packs
+	again      time.Duration // delay before a duplicate Shipped
+	packsOnly  bool
+	packsTwice bool
+	mixes      int  // offset added to the ID in each report
+	remembers  bool // always reports the first order's ID
+	noSender   bool // sends reports without a sender
 
 	only string // limits mixes and noSender to "Packed" or "Shipped"; empty means both
 }
@@ -70,6 +71,9 @@ func (s *shop) take(ctx actor.Context, id int) {
 	if s.backwards {
 		steps[0], steps[1] = steps[1], steps[0]
 	}
+	if s.packsTwice {
+		steps = []string{"Packed", "Packed", "Shipped"}
+	}
 	if s.packsOnly {
 		steps = steps[:1]
 	}
@@ -106,6 +110,7 @@ const step = time.Millisecond
 var (
 	shipsFirst         = subject("ships-first", "ships before it packs", shop{pace: step, backwards: true})
 	shipsTwice         = subject("ships-twice", "ships twice", shop{pace: step, again: 300 * time.Millisecond})
+	packsTwice         = subject("packs-twice", "packs twice", shop{pace: step, packsTwice: true})
 	neverShips         = subject("never-ships", "packs but never ships", shop{pace: step, packsOnly: true})
 	mixesOrders        = subject("mixes-orders", "reports the wrong order ID", shop{pace: step, mixes: 1})
 	remembersTheFirst  = subject("remembers-the-first", "always reports the ID of its first order", shop{pace: step, remembers: true})
@@ -121,7 +126,7 @@ var (
 func TestMain(m *testing.M) {
 	judge.Main(m, []judge.Subject{
 		subject("prompt", "", shop{pace: step}), subject("slow", "", shop{pace: 400 * time.Millisecond}),
-		shipsFirst, shipsTwice, neverShips, mixesOrders, remembersTheFirst, wrongSender, shipsAgainTomorrow,
+		shipsFirst, shipsTwice, packsTwice, neverShips, mixesOrders, remembersTheFirst, wrongSender, shipsAgainTomorrow,
 		wrongPackedID, wrongShippedID, wrongPackedSender, wrongShippedSender,
 	})
 }

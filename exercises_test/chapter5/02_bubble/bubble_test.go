@@ -37,7 +37,7 @@ func TestCache_AcceptsCorrectCache(t *testing.T) {
 		Happened:      "This cache sweeps its entries once a second.",
 		Lesson:        "Only goroutines and timers created inside a bubble use its virtual clock.",
 		Read:          "running-in-a-bubble",
-	})
+	}.If(judge.Try(t, witness.Name).Mentions("in a bubble: false")))
 }
 
 func TestCache_AcceptsAsyncCallbacks(t *testing.T) {
@@ -69,7 +69,7 @@ func TestCache_CatchesEarlyExpiry(t *testing.T) {
 		Happened:      "This cache caps the idle timeout, which only shows when the timeout is long.",
 		Lesson:        "With virtual time, a test can use the same durations as production.",
 		Read:          "using-real-durations",
-	})
+	}.If(judge.Try(t, witness.Name).Mentions("short timeout: true")))
 }
 
 func TestCache_CatchesLateExpiry(t *testing.T) {
@@ -78,7 +78,7 @@ func TestCache_CatchesLateExpiry(t *testing.T) {
 		Happened:      "An entry that should have expired is still there after 41s, but is gone after 81s.",
 		Lesson:        "Sleeping is free in a bubble, but if you wait longer than the contract allows, you miss late expiry.",
 		Read:          "the-caches-contract",
-	})
+	}.If(judge.Try(t, neverExpires.Name).Ending == judge.Failed))
 }
 
 func TestCache_CatchesExpiryOfAllEntries(t *testing.T) {
@@ -132,6 +132,24 @@ func TestCache_CatchesPinnedEntry(t *testing.T) {
 func TestCache_CatchesDelayedDrop(t *testing.T) {
 	accepted(t, "Your test checks that Drop takes effect immediately.").Catches(dropsLater, story.Failure{
 		Happened: "This cache calls forgotten up to a second after Drop.", Lesson: "Check before you sleep. synctest.Wait lets other goroutines run without advancing the clock.", Read: "waiting-for-other-goroutines",
+	})
+}
+
+func TestCache_CatchesSlightlyLateExpiry(t *testing.T) {
+	accepted(t, "Your test allows expiry to be only a second late.").Catches(lags, story.Failure{
+		Happened: "An unused entry is still there after 44s.", Lesson: "Check just after the latest time that the contract allows.", Read: "the-caches-contract",
+	})
+}
+
+func TestCache_CatchesExpiryDespiteWrites(t *testing.T) {
+	accepted(t, "Your test checks that Put counts as a use.").Catches(ignoresWrites, story.Failure{Misconception: "one-put-is-enough",
+		Happened: "An entry expires 40s after its first Put, even if it is overwritten.", Lesson: "Put a key a second time.", Read: "the-caches-contract",
+	})
+}
+
+func TestCache_CatchesRetainedDrop(t *testing.T) {
+	accepted(t, "Your test checks that a dropped entry is really gone.").Catches(keepsDropped, story.Failure{Misconception: "reported-is-removed",
+		Happened: "Get still finds an entry after Drop.", Lesson: "Check the cache's contents as well as its callbacks.", Read: "the-caches-contract",
 	})
 }
 

@@ -1,6 +1,7 @@
 package bubble_test
 
 import (
+	"fmt"
 	"slices"
 	"sync"
 	"testing"
@@ -12,16 +13,19 @@ import (
 
 // flaws selects the bugs of a sweeper. The zero value is correct.
 type flaws struct {
-	limit      time.Duration // caps the idle timeout
-	late       bool          // doubles the idle timeout
-	all        bool          // removes all entries when one expires
-	byAge      bool          // Get doesn't count as a use
-	keeps      bool          // calls forgotten but keeps the entry
-	again      bool          // calls forgotten twice
-	never      bool          // never expires entries
-	pins       bool          // never expires an entry that has been read
-	dropsLater bool          // reports dropped keys at the next sweep
-	calculates int           // iterations of busywork per sweep
+	limit        time.Duration // caps the idle timeout
+	late         bool          // doubles the idle timeout
+	lag          time.Duration // extends the idle timeout
+	byFirstPut   bool          // only the first Put counts as a use
+	keepsDropped bool          // reports dropped keys but keeps their entries
+	all          bool          // removes all entries when one expires
+	byAge        bool          // Get doesn't count as a use
+	keeps        bool          // calls forgotten but keeps the entry
+	again        bool          // calls forgotten twice
+	never        bool          // never expires entries
+	pins         bool          // never expires an entry that has been read
+	dropsLater   bool          // reports dropped keys at the next sweep
+	calculates   int           // iterations of busywork per sweep
 }
 
 // sweeper is a cache that checks all its entries once a second.
@@ -52,7 +56,7 @@ func openSweeper(f flaws) bubble.Open {
 		if f.late {
 			idle *= 2
 		}
-		s := &sweeper{flaws: f, idle: idle, forgotten: forgotten, stop: make(chan struct{}), values: map[string]*value{}}
+		s := &sweeper{flaws: f, idle: idle + f.lag, forgotten: forgotten, stop: make(chan struct{}), values: map[string]*value{}}
 		s.sweeping.Go(s.run)
 		return s
 	}
@@ -115,6 +119,10 @@ func (s *sweeper) forget(key string) {
 func (s *sweeper) Put(key, text string) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
+	if v := s.values[key]; v != nil && s.byFirstPut {
+		v.text = text
+		return
+	}
 	s.values[key] = &value{text: text, used: time.Now()}
 }
 
@@ -134,8 +142,12 @@ func (s *sweeper) Get(key string) (string, bool) {
 
 func (s *sweeper) Drop(key string) {
 	s.mu.Lock()
-	_, kept := s.values[key]
-	delete(s.values, key)
+	v, kept := s.values[key]
+	if kept && s.keepsDropped {
+		v.reported = true
+	} else {
+		delete(s.values, key)
+	}
 	if s.dropsLater {
 		s.dropped, kept = append(s.dropped, key), false
 	}
@@ -252,12 +264,21 @@ var (
 	neverExpires   = subject("never-forgets", "never expires entries", openSweeper(flaws{never: true}))
 	dropsLater     = subject("drops-later", "reports dropped entries late", openSweeper(flaws{dropsLater: true}))
 	pinsWhatIsRead = subject("pins-what-is-read", "never expires an entry that has been read", openSweeper(flaws{pins: true}))
-	slow           = subject("slow", "is slow", openSweeper(flaws{calculates: 1000}))
+	lags           = subject("lags", "expires entries five seconds late", openSweeper(flaws{lag: 5 * time.Second}))
+	ignoresWrites  = subject("ignores-writes", "expires entries that are still being written", openSweeper(flaws{byFirstPut: true}))
+	keepsDropped   = subject("keeps-dropped", "reports dropped entries but keeps them", openSweeper(flaws{keepsDropped: true}))
+
+	// witness is not a cache. It reports how the learner's test calls Open.
+	witness = subject("witness", "", func(idle time.Duration, _ func(string)) bubble.Cache {
+		panic(fmt.Sprintf("in a bubble: %v, short timeout: %v", time.Now().Year() == 2000, idle <= 30*time.Second))
+	})
+	slow = subject("slow", "is slow", openSweeper(flaws{calculates: 1000}))
 )
 
 func TestMain(m *testing.M) {
 	judge.Main(m, []judge.Subject{
 		subject("sweeper", "", openSweeper(flaws{})), subject("timers", "", openTimers),
 		expiresEarly, expiresLate, expiresAll, ignoresReads, keepsExpired, reportsTwice, neverExpires, pinsWhatIsRead, dropsLater, slow,
+		lags, ignoresWrites, keepsDropped, witness,
 	})
 }

@@ -69,7 +69,7 @@ func mixedUp(s *story.Story, found nemesis.Schedule) {
 
 // broken runs Break, and fails the test unless the result breaks f.
 func broken(s *story.Story, f failover, seed uint64) nemesis.Schedule {
-	found, _, err := search(s, f, seed)
+	found, runs, err := search(s, f, seed)
 	err = s.Did(fmt.Sprintf("Break with seed %d", seed), err)
 	if len(found) > 0 {
 		s.Need(err, story.Failure{
@@ -83,7 +83,7 @@ func broken(s *story.Story, f failover, seed uint64) nemesis.Schedule {
 		Happened:      "Some of a thousand random schedules break this failover.",
 		Lesson:        "As few as one schedule in fourteen may break it, so one attempt is not enough.",
 		Read:          "searching",
-	})
+	}.If(runs < nemesis.Tries))
 	if f.world(found) == nil {
 		mixedUp(s, found)
 		s.Fatal(story.Failure{
@@ -122,7 +122,7 @@ func TestBreak_ReturnsAtMostThreeFaults(t *testing.T) {
 				Got:           fmt.Sprintf("%d faults", len(found)), Want: "at most three",
 				Lesson: "Shrink it: remove a fault, and check whether the rest still breaks the cluster.",
 				Read:   "shrinking",
-			})
+			}.If(len(found) >= nemesis.Faults))
 		}
 	}
 }
@@ -193,9 +193,9 @@ func TestBreak_AcceptsCorrectFailover(t *testing.T) {
 				Got:           fmt.Sprintf("%q, %v", found, err), Want: nemesis.ErrHolds,
 				Lesson: "If none of the thousand schedules fails, return ErrHolds.",
 				Read:   "searching",
-			})
+			}.If(err == nil))
 		}
-		if runs < nemesis.Tries/2 {
+		if runs < nemesis.Tries {
 			s.Fatal(story.Failure{
 				Misconception: "gives-up-early",
 				Happened:      "Break returned ErrHolds after too few attempts.",

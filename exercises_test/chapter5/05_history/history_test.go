@@ -53,6 +53,9 @@ func impossible(s *story.Story, ops []history.Op, f story.Failure) {
 	}
 }
 
+// accepts reports whether Check accepts ops. Tests use it to tell similar mistakes apart.
+func accepts(ops ...history.Op) bool { return history.Check(ops) == nil }
+
 func tell(s *story.Story, ops []history.Op) {
 	for _, op := range ops {
 		s.Note("", "%v", op)
@@ -81,7 +84,7 @@ func TestCheck_LaterStartMayComeFirst(t *testing.T) {
 		Happened:      "ann sent her Add first, but bob's read reached the counter before it.",
 		Lesson:        "The start time is only a lower bound on when an operation took effect.",
 		Read:          "ordering-operations",
-	})
+	}.If(accepts(add("ann", 1, 0, 100), read("bob", 1, 10, 90))))
 }
 
 func TestCheck_LaterEndMayComeFirst(t *testing.T) {
@@ -91,7 +94,7 @@ func TestCheck_LaterEndMayComeFirst(t *testing.T) {
 		Happened:      "ann's Add took effect immediately, but its reply was slow.",
 		Lesson:        "The end time is only an upper bound on when an operation took effect.",
 		Read:          "ordering-operations",
-	})
+	}.If(accepts(add("ann", 1, 0, 100), read("bob", 0, 10, 90))))
 }
 
 func TestCheck_UnknownAddMayApply(t *testing.T) {
@@ -101,7 +104,7 @@ func TestCheck_UnknownAddMayApply(t *testing.T) {
 		Happened:      "ann timed out after 100ms. Her Add arrived after 250ms.",
 		Lesson:        "A timeout doesn't show whether or when an operation took effect.",
 		Read:          "operations-with-no-reply",
-	})
+	}.If(!accepts(lost("ann", 5, 0, 100), read("bob", 5, 200, 210))))
 }
 
 func TestCheck_UnknownAddMayBeLost(t *testing.T) {
@@ -121,7 +124,7 @@ func TestCheck_RejectsStaleRead(t *testing.T) {
 		Happened:      "ann's Add was acknowledged, and then bob read the old value.",
 		Lesson:        "Ordering bob before ann explains the values, but violates real-time order.",
 		Read:          "ordering-operations",
-	})
+	}.If(!accepts(add("ann", 1, 0, 10), read("bob", 7, 20, 30))))
 }
 
 func TestCheck_RejectsReadGoingBackward(t *testing.T) {
@@ -131,7 +134,7 @@ func TestCheck_RejectsReadGoingBackward(t *testing.T) {
 		Happened:      "While ann's Add was in flight, bob read 1, and then cid read 0.",
 		Lesson:        "Each read is valid by itself, but one ordering has to explain both.",
 		Read:          "ordering-operations",
-	})
+	}.If(!accepts(add("ann", 1, 0, 10), read("bob", 0, 20, 30), read("bob", 1, 40, 50))))
 }
 
 func TestCheck_RequiresSingleOrder(t *testing.T) {
@@ -212,6 +215,17 @@ func TestCheck_AcceptsGeneratedHistories(t *testing.T) {
 		tell(s, ops)
 		s.Need(s.Did("Check", history.Check(ops)), story.Failure{Happened: "This history came from a counter that executes one operation at a time.", Lesson: "Which ordering does your search skip?", Read: "ordering-operations"})
 	})
+}
+
+func TestCheck_HandlesSixtyFourOperations(t *testing.T) {
+	s := story.Begin(t, "Check handles a history of the maximum length, 64 operations.")
+	var ops []history.Op
+	for n := range 63 {
+		ops = append(ops, add("ann", 1, 10*n, 10*n+5))
+	}
+	impossible(s, append(ops, read("bob", 62, 700, 710)), story.Failure{Misconception: "forty-is-the-most", Happened: "There were 63 Adds of 1, and then bob read 62.",
+		Lesson: "A history may have up to 64 operations, and every one of them counts.", Read: "pruning-the-search",
+	}.If(!accepts(ops[0], read("bob", 0, 700, 710))))
 }
 
 // Limitation: a linearizable history doesn't prove that the counter is correct.

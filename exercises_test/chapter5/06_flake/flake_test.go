@@ -46,7 +46,7 @@ func TestMailer_CatchesLostFirstLetter(t *testing.T) {
 		Happened:      "The very first letter is lost, and all later ones arrive.",
 		Lesson:        "Retrying until the test passes hides bugs that affect only the first attempt.",
 		Read:          "keeping-the-test-strict",
-	})
+	}.If(judge.Try(t, garbles.Name).Ending == judge.Failed))
 }
 
 func TestMailer_CatchesLostSecondLetter(t *testing.T) {
@@ -92,6 +92,18 @@ func TestMailer_CatchesLateDelivery(t *testing.T) {
 		Lesson:        "The contract sets a deadline. If you check later than that, or skip slow runs, you can't catch a slow mailer.",
 		Read:          "keeping-the-test-strict",
 	})
+}
+
+func TestMailer_CatchesMissedFirstSubscriber(t *testing.T) {
+	accepted(t, "Your test checks the first subscriber too.").Catches(forgetsAnn, story.Failure{Misconception: "the-last-speaks-for-all",
+		Happened: "bob receives every letter, and ann receives none.", Lesson: "Check every inbox.", Read: "the-mailers-contract",
+	}.If(judge.Try(t, forgetsBob.Name).Ending == judge.Failed))
+}
+
+func TestMailer_CatchesWrongLetter(t *testing.T) {
+	accepted(t, "Your test checks what the letters say.").Catches(garbles, story.Failure{Misconception: "counting-is-enough",
+		Happened: "Each inbox has two letters, but one of them was never published.", Lesson: "The original test compared the letters.", Read: "keeping-the-test-strict",
+	}.If(judge.Try(t, losesTheSecond.Name).Ending == judge.Failed))
 }
 
 // Limitation: a thousand runs may not be enough.

@@ -16,6 +16,8 @@ type flaws struct {
 	losesTheFirst  bool          // drops the first letter published
 	losesTheSecond bool          // drops the second letter published
 	twice          time.Duration // delay before a duplicate; 1ns is effectively immediate
+	forgetsAnn     bool          // ignores the first subscriber
+	garbles        bool          // changes the text of the second letter
 	forgetsBob     bool          // ignores the second subscriber
 }
 
@@ -41,8 +43,11 @@ func (m *mailer) Publish(letter string) {
 	defer m.mu.Unlock()
 	n := m.published
 	m.published++
+	if m.garbles && n == 1 {
+		letter += "?"
+	}
 	for i, name := range m.names {
-		if m.losesTheFirst && n == 0 || m.losesTheSecond && n == 1 || m.forgetsBob && i == 1 {
+		if m.losesTheFirst && n == 0 || m.losesTheSecond && n == 1 || m.forgetsAnn && i == 0 || m.forgetsBob && i == 1 {
 			continue
 		}
 		after := m.delay(n)
@@ -124,6 +129,8 @@ var (
 	twiceAtOnce    = subject("twice-at-once", "delivers each letter twice", 1, 1, flaws{twice: time.Nanosecond}, quick)
 	twiceLater     = subject("twice-later", "delivers each letter again after 60ms", 1, 1, flaws{twice: 60 * time.Millisecond}, quick)
 	forgetsBob     = subject("forgets-bob", "ignores its second subscriber", 1, 1, flaws{forgetsBob: true}, quick)
+	forgetsAnn     = subject("forgets-ann", "ignores its first subscriber", 1, 1, flaws{forgetsAnn: true}, quick)
+	garbles        = subject("garbles", "changes the text of a letter", 1, 1, flaws{garbles: true}, quick)
 	late           = subject("late", "takes 63ms per letter", 1, 1, flaws{}, steady(63*time.Millisecond))
 	anHourLater    = subject("an-hour-later", "delivers each letter again after an hour", 1, 1, flaws{twice: time.Hour}, quick)
 )
@@ -133,6 +140,6 @@ func TestMain(m *testing.M) {
 		subject("five-hundred-runs", "", 1, 500, flaws{}, rare(map[int]time.Duration{137: 12 * time.Millisecond, 301: 16 * time.Millisecond, 420: 14 * time.Millisecond})),
 		subject("the-next-five-hundred", "", 501, 1000, flaws{}, rare(map[int]time.Duration{733: 49 * time.Millisecond})),
 		subject("overtaking", "", 1, 5, flaws{}, overtaking),
-		losesTheFirst, losesTheSecond, twiceAtOnce, twiceLater, forgetsBob, late, anHourLater,
+		losesTheFirst, losesTheSecond, twiceAtOnce, twiceLater, forgetsAnn, forgetsBob, garbles, late, anHourLater,
 	})
 }

@@ -81,14 +81,14 @@ func (c *Cache) RemoveMember(address string) {
 // All other errors are returned immediately. In particular, the caller decides whether to
 // retry a message that may have been executed.
 func Request(ctx context.Context, c *Cache, r Router, id cluster.Identity, message any) (any, error) {
-	for pause := minBackoff; ; pause = min(2*pause, maxBackoff) {
-		reply, err := try(ctx, c, r, id, message)
+	for backoff := minBackoff; ; backoff = min(2*backoff, maxBackoff) {
+		reply, err := attempt(ctx, c, r, id, message)
 		if !errors.Is(err, actor.ErrNotDelivered) {
 			return reply, err
 		}
-		wait := pause/2 + rand.N(pause/2) // jitter avoids a thundering herd
-		if busy, ok := errors.AsType[*actor.RejectedError](err); ok {
-			wait += busy.RetryAfter
+		wait := backoff/2 + rand.N(backoff/2) // jitter avoids a thundering herd
+		if rejected, ok := errors.AsType[*actor.RejectedError](err); ok {
+			wait += rejected.RetryAfter
 		}
 		select {
 		case <-time.After(wait):
@@ -103,10 +103,10 @@ const (
 	maxBackoff = 250 * time.Millisecond
 )
 
-// try makes one attempt. It keeps the PID cached only if the actor replies.
-func try(ctx context.Context, c *Cache, r Router, id cluster.Identity, message any) (any, error) {
-	pid, known := c.Get(id)
-	if !known {
+// attempt makes one attempt. It keeps the PID cached only if the actor replies.
+func attempt(ctx context.Context, c *Cache, r Router, id cluster.Identity, message any) (any, error) {
+	pid, cached := c.Get(id)
+	if !cached {
 		var err error
 		if pid, err = r.Locate(ctx, id); err != nil {
 			return nil, err

@@ -67,8 +67,9 @@ func (g *Gate) Change(now time.Time, view *cluster.View) (gone []cluster.Member)
 			}
 		}
 	}
-	open := slices.DeleteFunc(slices.Clone(g.views), func(r replaced) bool { return !now.Before(r.expires) })
-	g.views = append(open, replaced{view: g.view, expires: now.Add(g.term)})
+	// Modify a copy, because Admit reads the old slice without the lock.
+	unexpired := slices.DeleteFunc(slices.Clone(g.views), func(r replaced) bool { return !now.Before(r.expires) })
+	g.views = append(unexpired, replaced{view: g.view, expires: now.Add(g.term)})
 	g.view = view
 	return gone
 }

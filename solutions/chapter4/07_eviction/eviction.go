@@ -79,12 +79,12 @@ func (p *Passivator) Run(ctx context.Context) {
 func (p *Passivator) sweep() (gone []cluster.Identity) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	longest := func(x, y cluster.Identity) int { return p.active[x].used.Compare(p.active[y].used) }
-	for _, id := range slices.SortedFunc(maps.Keys(p.active), longest) {
+	byLastUse := func(x, y cluster.Identity) int { return p.active[x].used.Compare(p.active[y].used) }
+	for _, id := range slices.SortedFunc(maps.Keys(p.active), byLastUse) {
 		a := p.active[id]
-		due := p.policy.Idle > 0 && time.Since(a.used) >= p.policy.Idle
-		surplus := p.policy.Most > 0 && len(p.active) > p.policy.Most
-		if a.busy == 0 && (due || surplus) {
+		expired := p.policy.Idle > 0 && time.Since(a.used) >= p.policy.Idle
+		overLimit := p.policy.Most > 0 && len(p.active) > p.policy.Most
+		if a.busy == 0 && (expired || overLimit) {
 			delete(p.active, id)
 			p.stopping[id] = nil
 			gone = append(gone, id)
@@ -114,8 +114,8 @@ func (p *Passivator) Deliver(id cluster.Identity, message any) (held bool) {
 	if quiet(message) {
 		return false
 	}
-	if kept, stopping := p.stopping[id]; stopping {
-		p.stopping[id] = append(kept, message)
+	if buffered, stopping := p.stopping[id]; stopping {
+		p.stopping[id] = append(buffered, message)
 		return true
 	}
 	if a := p.active[id]; a != nil {

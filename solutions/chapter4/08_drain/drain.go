@@ -77,23 +77,24 @@ func (d *Drainer) Drain(ctx context.Context) error {
 	}
 }
 
+// drain runs the steps of a drain. It is called only once.
 func (d *Drainer) drain(ctx context.Context) error {
-	ahead, cancel := part(ctx, 0.25)
+	cordonCtx, cancel := withShare(ctx, 0.25)
 	defer cancel()
-	errs := []error{d.member.Cordon(ahead)}
+	errs := []error{d.member.Cordon(cordonCtx)}
 
-	known := make(map[cluster.Identity]bool)
-	for ids := d.unknown(known); len(ids) > 0; ids = d.unknown(known) { // activations admitted earlier may still appear
+	seen := make(map[cluster.Identity]bool)
+	for ids := d.unseen(seen); len(ids) > 0; ids = d.unseen(seen) { // activations admitted earlier may still appear
 		errs = append(errs, d.stop(ctx, ids))
 	}
 	return errors.Join(append(errs, d.member.Withdraw(ctx))...)
 }
 
-// unknown returns the activations that are not in known, and adds them to it.
-func (d *Drainer) unknown(known map[cluster.Identity]bool) (ids []cluster.Identity) {
+// unseen returns the activations that are not in seen, and adds them to it.
+func (d *Drainer) unseen(seen map[cluster.Identity]bool) (ids []cluster.Identity) {
 	for _, id := range d.member.Activations() {
-		if !known[id] {
-			known[id] = true
+		if !seen[id] {
+			seen[id] = true
 			ids = append(ids, id)
 		}
 	}
@@ -103,7 +104,7 @@ func (d *Drainer) unknown(known map[cluster.Identity]bool) (ids []cluster.Identi
 // stop stops ids concurrently. Each call gets a new timeout, because an earlier round may
 // have used up its own.
 func (d *Drainer) stop(ctx context.Context, ids []cluster.Identity) error {
-	ctx, cancel := part(ctx, 0.75)
+	ctx, cancel := withShare(ctx, 0.75)
 	defer cancel()
 	errs := make([]error, len(ids))
 	var stops sync.WaitGroup
@@ -114,8 +115,8 @@ func (d *Drainer) stop(ctx context.Context, ids []cluster.Identity) error {
 	return errors.Join(errs...)
 }
 
-// part returns a context that expires after the given share of ctx's remaining time.
-func part(ctx context.Context, share float64) (context.Context, context.CancelFunc) {
+// withShare returns a context that expires after the given share of ctx's remaining time.
+func withShare(ctx context.Context, share float64) (context.Context, context.CancelFunc) {
 	if deadline, ok := ctx.Deadline(); ok {
 		return context.WithTimeout(ctx, time.Duration(share*float64(time.Until(deadline))))
 	}

@@ -71,8 +71,8 @@ func (q *Quorum) Granted(member string, sent time.Time) error {
 	if sent.After(q.votes[member]) {
 		q.votes[member] = sent
 	}
-	agree := func(voters []string) bool { return !q.since(voters, sent).Before(q.proposed) }
-	if len(q.next) > 0 && agree(q.voters) && agree(q.next) {
+	approved := func(voters []string) bool { return !q.majorityTime(voters, sent).Before(q.proposed) }
+	if len(q.next) > 0 && approved(q.voters) && approved(q.next) {
 		q.voters, q.next = q.next, nil
 	}
 	return nil
@@ -84,22 +84,23 @@ func (q *Quorum) Granted(member string, sent time.Time) error {
 func (q *Quorum) Until(now time.Time) time.Time {
 	q.mu.Lock()
 	defer q.mu.Unlock()
-	if at := q.since(q.voters, now); !at.IsZero() {
+	if at := q.majorityTime(q.voters, now); !at.IsZero() {
 		return at.Add(q.term)
 	}
 	return time.Time{}
 }
 
-// since returns the latest time t for which a majority of voters have granted a request
-// sent at or after t, or the zero time if there is none. This member's own vote counts as
-// sent at now.
-func (q *Quorum) since(voters []string, now time.Time) time.Time {
+// majorityTime returns the latest time t for which a majority of voters have granted a
+// request sent at or after t, or the zero time if there is none. This member's own vote
+// counts as sent at now.
+func (q *Quorum) majorityTime(voters []string, now time.Time) time.Time {
 	if len(voters) == 0 {
 		return time.Time{}
 	}
 	times := make([]time.Time, len(voters))
 	for i, id := range voters {
-		if times[i] = q.votes[id]; id == q.self {
+		times[i] = q.votes[id]
+		if id == q.self {
 			times[i] = now
 		}
 	}

@@ -52,16 +52,16 @@ type Account struct {
 	id    cluster.Identity
 	store Store
 
-	loaded  bool // whether version and book match the store
-	version uint64
-	book    book
-	stale   bool // another activation has taken over
+	loaded   bool // whether version and contents match the store
+	version  uint64
+	contents contents
+	stale    bool // another activation has taken over
 }
 
-// book is the content of a snapshot.
-type book struct {
+// contents is the decoded Data of a snapshot.
+type contents struct {
 	Amount int64
-	Done   []entry // the most recent deposits, at most remembered
+	Done   []entry // the most recent deposits, at most maxRemembered
 }
 
 // entry records a deposit's request ID and its reply.
@@ -70,7 +70,8 @@ type entry struct {
 	Balance Balance
 }
 
-const remembered = 100
+// maxRemembered is the number of deposits whose duplicates are detected.
+const maxRemembered = 100
 
 // NewAccount returns the account for id, without loading it.
 func NewAccount(id cluster.Identity, store Store) *Account { return &Account{id: id, store: store} }
@@ -103,13 +104,13 @@ func (a *Account) Load(ctx context.Context) error {
 	if err != nil {
 		return fmt.Errorf("state: load %s: %w", a.id, err)
 	}
-	var b book
+	var b contents
 	if s.Version > 0 {
 		if err := json.Unmarshal(s.Data, &b); err != nil {
 			return fmt.Errorf("state: decode %s: %w", a.id, err)
 		}
 	}
-	a.loaded, a.version, a.book = true, s.Version, b
+	a.loaded, a.version, a.contents = true, s.Version, b
 	return nil
 }
 
@@ -133,12 +134,12 @@ func (a *Account) Apply(ctx context.Context, d Deposit) (Balance, error) {
 			return Balance{}, err
 		}
 	}
-	if i := slices.IndexFunc(a.book.Done, func(e entry) bool { return e.Request == d.Request }); i >= 0 {
-		return a.book.Done[i].Balance, nil
+	if i := slices.IndexFunc(a.contents.Done, func(e entry) bool { return e.Request == d.Request }); i >= 0 {
+		return a.contents.Done[i].Balance, nil
 	}
-	reply := Balance{Amount: a.book.Amount + d.Amount, Version: a.version + 1}
-	done := append(slices.Clone(a.book.Done), entry{d.Request, reply})
-	next := book{Amount: reply.Amount, Done: done[max(0, len(done)-remembered):]}
+	reply := Balance{Amount: a.contents.Amount + d.Amount, Version: a.version + 1}
+	done := append(slices.Clone(a.contents.Done), entry{d.Request, reply})
+	next := contents{Amount: reply.Amount, Done: done[max(0, len(done)-maxRemembered):]}
 	data, err := json.Marshal(next)
 	if err == nil {
 		err = a.store.Save(ctx, a.id, Snapshot{Version: reply.Version, Data: data})
@@ -147,6 +148,6 @@ func (a *Account) Apply(ctx context.Context, d Deposit) (Balance, error) {
 		a.loaded, a.stale = false, errors.Is(err, ErrStale)
 		return Balance{}, fmt.Errorf("state: save %s: %w", a.id, err)
 	}
-	a.version, a.book = reply.Version, next
+	a.version, a.contents = reply.Version, next
 	return reply, nil
 }

@@ -53,6 +53,9 @@ func TestCache(t *testing.T, open Open) {
 		cache.Put("idle", "2")
 		cache.Put("dropped", "3")
 		cache.Drop("dropped")
+		if _, kept := cache.Get("dropped"); kept {
+			t.Fatal("dropped is still cached")
+		}
 		expect(map[string]int{"dropped": 1})
 
 		time.Sleep(39 * time.Second)
@@ -66,5 +69,13 @@ func TestCache(t *testing.T, open Open) {
 
 		time.Sleep(3 * time.Second)
 		expect(map[string]int{"dropped": 1, "idle": 1, "used": 1})
+
+		for range 2 {
+			cache.Put("rewritten", "4")
+			time.Sleep(39 * time.Second)
+		}
+		if _, kept := cache.Get("rewritten"); !kept {
+			t.Fatal("rewritten expired 39s after its second Put")
+		}
 	})
 }

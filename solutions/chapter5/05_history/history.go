@@ -40,30 +40,32 @@ var ErrImpossible = errors.New("history: not linearizable: no order of the opera
 // operations.
 func Check(ops []Op) error {
 	seen := map[uint64]bool{} // sets of completed operations already explored
-	var explain func(done uint64, value int) bool
-	explain = func(done uint64, value int) bool {
+	// search reports whether the remaining operations can follow those in the bit set
+	// done, which leave the counter at value.
+	var search func(done uint64, value int) bool
+	search = func(done uint64, value int) bool {
 		if seen[done] {
 			return false
 		}
 		seen[done] = true
-		next := time.Duration(math.MaxInt64) // earliest end among the remaining operations
+		firstEnd := time.Duration(math.MaxInt64) // earliest end among the remaining operations
 		for i, op := range ops {
 			if done>>i&1 == 0 && !op.Unknown {
-				next = min(next, op.End)
+				firstEnd = min(firstEnd, op.End)
 			}
 		}
-		if next == math.MaxInt64 {
-			return true
+		if firstEnd == math.MaxInt64 {
+			return true // any remaining operations got no reply, and may never take effect
 		}
 		for i, op := range ops {
-			possible := done>>i&1 == 0 && op.Start <= next && (op.Add > 0 || op.Read == value)
-			if possible && explain(done|1<<i, value+op.Add) {
+			possible := done>>i&1 == 0 && op.Start <= firstEnd && (op.Add > 0 || op.Read == value)
+			if possible && search(done|1<<i, value+op.Add) {
 				return true
 			}
 		}
 		return false
 	}
-	if !explain(0, 0) {
+	if !search(0, 0) {
 		return ErrImpossible
 	}
 	return nil

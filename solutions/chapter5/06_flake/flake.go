@@ -24,12 +24,12 @@ func TestMailer(t *testing.T, m Mailer) {
 	m.Subscribe("bob")
 	m.Publish("hello")
 	m.Publish("goodbye")
-	const promised = 50 * time.Millisecond
-	time.Sleep(promised + time.Millisecond)
+	const deadline = 50 * time.Millisecond
+	time.Sleep(deadline + time.Millisecond)
 	for _, name := range []string{"ann", "bob"} {
-		require.ElementsMatch(t, []string{"hello", "goodbye"}, m.Inbox(name), "inbox of %s after %v", name, promised)
+		require.ElementsMatch(t, []string{"hello", "goodbye"}, m.Inbox(name), "inbox of %s after %v", name, deadline)
 	}
-	time.Sleep(promised) // long enough for a duplicate to arrive
+	time.Sleep(deadline) // long enough for a duplicate to arrive
 	for _, name := range []string{"ann", "bob"} {
 		require.Len(t, m.Inbox(name), 2, "%s must receive no more letters", name)
 	}

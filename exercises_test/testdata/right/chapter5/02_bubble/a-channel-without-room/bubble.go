@@ -56,6 +56,8 @@ func TestCache(t *testing.T, open Open) {
 
 		cache.Put("used", "")
 		cache.Put("idle", "")
+		_, dropped := cache.Get("dropped")
+		require.False(t, dropped, "dropped is cached")
 		time.Sleep(39 * time.Second)
 		_, used := cache.Get("used")
 		next(2*time.Second, "idle")
@@ -63,6 +65,9 @@ func TestCache(t *testing.T, open Open) {
 		require.True(t, used && !idle, "used is cached: %v, idle is cached: %v", used, idle)
 		next(36*time.Second, "nothing")
 		next(5*time.Second, "used")
-		next(2*time.Second, "nothing")
+		cache.Put("written", "")
+		next(39*time.Second, "nothing")
+		cache.Put("written", "")
+		next(39*time.Second, "nothing")
 	})
 }

@@ -42,6 +42,8 @@ func TestCache(t *testing.T, open Open) {
 		cache := open(40*time.Second, func(key string) { note("forgets " + key) })
 		time.Sleep(time.Millisecond) // offset the test from the cache's sweeps
 		cache.Put("a", "A")
+		time.Sleep(35 * time.Second)
+		cache.Put("a", "A")
 		for range 4 {
 			time.Sleep(35 * time.Second)
 			value, kept := cache.Get("a")
@@ -50,7 +52,9 @@ func TestCache(t *testing.T, open Open) {
 		cache.Put("b", "B")
 		cache.Drop("b")
 		synctest.Wait()
-		note("no time has passed")
+		if _, kept := cache.Get("b"); !kept {
+			note("no time has passed")
+		}
 		time.Sleep(20 * time.Second)
 		cache.Put("c", "C")
 		time.Sleep(19 * time.Second)

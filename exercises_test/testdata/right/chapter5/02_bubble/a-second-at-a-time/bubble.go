@@ -43,6 +43,7 @@ func TestCache(t *testing.T, open Open) {
 		defer cache.Close()
 		cache.Put("left alone", "")
 		cache.Put("read", "")
+		cache.Put("written", "")
 		cache.Put("dropped", "")
 		time.Sleep(time.Millisecond) // avoid simultaneous events
 		for range 100 {
@@ -59,7 +60,10 @@ func TestCache(t *testing.T, open Open) {
 				mu.Lock()
 				assert.Len(t, gone["dropped"], 1, "callbacks for the dropped key")
 				mu.Unlock()
+				_, kept := cache.Get("dropped")
+				assert.False(t, kept, "dropped")
 			case 20:
+				cache.Put("written", "")
 				_, kept := cache.Get("read")
 				assert.True(t, kept, "read after 20 s")
 			case 50:
@@ -70,7 +74,7 @@ func TestCache(t *testing.T, open Open) {
 		synctest.Wait()
 		mu.Lock()
 		defer mu.Unlock()
-		for key, when := range map[string]int{"left alone": 40, "read": 60, "dropped": 5} {
+		for key, when := range map[string]int{"left alone": 40, "read": 60, "written": 60, "dropped": 5} {
 			if assert.Len(t, gone[key], 1, key) {
 				assert.InDelta(t, when, gone[key][0], 1, key)
 			}

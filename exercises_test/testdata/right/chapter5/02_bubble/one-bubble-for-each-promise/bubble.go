@@ -40,10 +40,14 @@ func TestCache(t *testing.T, open Open) {
 	for name, check := range map[string]func(t *testing.T, c Cache, forgotten <-chan string){
 		"idle entries expire on time": func(t *testing.T, c Cache, forgotten <-chan string) {
 			c.Put("a", "")
+			time.Sleep(30 * time.Second)
+			c.Put("a", "")
 			c.Put("b", "")
 			began := time.Now()
-			keys := []string{next(forgotten), next(forgotten)}
-			if took := time.Since(began); took < 40*time.Second || took > 41*time.Second {
+			keys := []string{next(forgotten)}
+			first := time.Since(began)
+			keys = append(keys, next(forgotten))
+			if took := time.Since(began); first < 40*time.Second || took > 41*time.Second {
 				t.Errorf("forgotten after %v", took)
 			}
 			if slices.Sort(keys); !slices.Equal(keys, []string{"a", "b"}) {
@@ -70,7 +74,8 @@ func TestCache(t *testing.T, open Open) {
 			c.Put("a", "")
 			began := time.Now()
 			c.Drop("a")
-			if key := next(forgotten); key != "a" || time.Since(began) > 0 {
+			_, kept := c.Get("a")
+			if key := next(forgotten); kept || key != "a" || time.Since(began) > 0 {
 				t.Errorf("forgotten: %s, after %v", key, time.Since(began))
 			}
 		},

@@ -1,0 +1,149 @@
+package sessions_test
+
+import (
+	"context"
+	"fmt"
+	"slices"
+	"strings"
+	"testing"
+	"time"
+
+	sessions "github.com/protocluster/workshop/chapters/chapter4/00_sessions"
+	"github.com/protocluster/workshop/exercises_test/internal/story"
+	"github.com/protocluster/workshop/pkg/protocluster/cluster"
+	"github.com/protocluster/workshop/pkg/protocluster/cluster/clusterproviders/test"
+	"github.com/protocluster/workshop/pkg/protocluster/cluster/identitylookup/disthash"
+	"github.com/protocluster/workshop/pkg/protocluster/remote"
+	"github.com/protocluster/workshop/pkg/protocluster/testkit"
+)
+
+// shop is a cluster of two members, started by the learner's Join on a simulated network.
+type shop struct {
+	t     *testing.T
+	s     *story.Story
+	nodes []*cluster.Cluster
+}
+
+// run calls f with a new shop, in a bubble.
+func run(t *testing.T, claim string, f func(c *shop, s *story.Story)) {
+	t.Helper()
+	story.Bubble(t, claim, func(t *testing.T, s *story.Story) {
+		s.Untimed()
+		c, network, provider := &shop{t: t, s: s}, testkit.NewNetwork(), test.NewTestProvider(test.NewInMemAgent())
+		for _, host := range []string{"n1", "n2"} {
+			node, err := sessions.Join(t.Context(), provider, disthash.New(), remote.Configure(host, 8090, remote.WithNetwork(network.Host(host))))
+			s.Need(s.Did("Join on "+host, err), story.Failure{Happened: "Join failed.", Lesson: "The error explains what to change.", Read: "joining-a-cluster"})
+			if node != nil {
+				t.Cleanup(func() { _ = node.Close() })
+			}
+			if node == nil || !slices.ContainsFunc(node.View().Hosts("session"), func(m cluster.Member) bool { return m.Address == host+":8090" }) {
+				s.Fatal(story.Failure{Misconception: "a-kind-registers-itself", Happened: fmt.Sprintf(`Join returned, but %s is not a member that hosts "session".`, host),
+					Lesson: "A member hosts only the kinds in its configuration.", Read: "joining-a-cluster"}.If(node != nil && len(node.View().Members) > 0))
+			}
+			c.nodes = append(c.nodes, node)
+		}
+		testkit.Advance(time.Second)
+		f(c, s)
+	})
+}
+
+// call visits user's session through node n, which is 1 or 2.
+func (c *shop) call(n int, user string) *sessions.Session {
+	c.s.Note(fmt.Sprint("n", n), "calls session/%s", user)
+	got, err := sessions.Call(c.t.Context(), c.nodes[n-1], user)
+	c.s.Need(err, story.Failure{Misconception: "any-type-can-travel", Happened: fmt.Sprintf("A call through n%d failed.", n),
+		Lesson: "A message that crosses the network must have a registered type.", Read: "calling-a-grain",
+	}.If(strings.Contains(fmt.Sprint(err), "WithTypes")))
+	if got == nil || got.Host != "n1:8090" && got.Host != "n2:8090" {
+		c.s.Fatal(story.Failure{Happened: "The reply does not name the session's host.", Got: got, Want: "n1:8090 or n2:8090 as the Host", Read: "the-session-grain"})
+	}
+	c.s.Note(got.Host[:2], "session/%s replies: visit %d", user, got.Visits)
+	return got
+}
+
+// want fails the test unless got is that visit.
+func (c *shop) want(got *sessions.Session, visits int, f story.Failure) {
+	if got.Visits != visits {
+		f.Got, f.Want = fmt.Sprint("visit ", got.Visits), fmt.Sprint("visit ", visits)
+		c.s.Fatal(f)
+	}
+}
+
+func TestJoin_StartsMemberOrFails(t *testing.T) {
+	run(t, "Join starts a member of the cluster shop with the given parts, or returns an error.", func(c *shop, s *story.Story) {
+		network := remote.Configure("n3", 8090, remote.WithNetwork(testkit.NewNetwork().Host("n3")))
+		node, err := sessions.Join(c.t.Context(), test.NewTestProvider(test.NewInMemAgent()), nil, network)
+		if node != nil {
+			defer node.Close() //nolint:errcheck // the node has not joined
+		}
+		if !strings.Contains(fmt.Sprint(err), `join "shop"`) {
+			s.Fatal(story.Failure{Happened: "Join was called without a lookup.", Got: err, Want: `the library's error for the cluster "shop"`,
+				Lesson: "Use the cluster name and the arguments as given, and return the error from the node's Join.", Read: "joining-a-cluster"})
+		}
+	})
+}
+
+func TestCall_ReachesOneGrainFromBothNodes(t *testing.T) {
+	run(t, "Both nodes reach the same session, and each user has their own.", func(c *shop, _ *story.Story) {
+		for i, user := range []string{"ann", "bob", "cid", "dan"} {
+			c.want(c.call(1, user), 1, story.Failure{Misconception: "one-actor-for-all", Happened: "This was the first visit of " + user + ".",
+				Lesson: "The producer is called for each activation, and must return a new actor.", Read: "the-session-grain"}.If(i > 0))
+			c.want(c.call(2, user), 2, story.Failure{Happened: user + " visited through n1, and then through n2.",
+				Lesson: "Both calls must use the same identity, and its actor must keep the count.", Read: "calling-a-grain"})
+		}
+		for _, node := range c.nodes {
+			if got, _ := cluster.Request[*sessions.Session](c.t.Context(), node, cluster.Identity{Kind: "session", Identity: "ann"}, &sessions.Visit{}); got == nil || got.Visits < 3 {
+				c.s.Fatal(story.Failure{Happened: "Call did not use the identity session/ann for ann.", Got: got, Want: "at least 3 visits", Read: "calling-a-grain"})
+			}
+		}
+	})
+}
+
+func TestCall_UsesContext(t *testing.T) {
+	run(t, "Call gives up when its context is done.", func(c *shop, s *story.Story) {
+		ctx, cancel := context.WithCancel(c.t.Context())
+		cancel()
+		if _, err := sessions.Call(ctx, c.nodes[0], "ann"); err == nil {
+			s.Fatal(story.Failure{Happened: "Call succeeded with a canceled context.", Lesson: "Pass ctx to the request.", Read: "calling-a-grain"})
+		}
+	})
+}
+
+func TestSession_StopsOnlyWhenIdle(t *testing.T) {
+	run(t, "A session stays active while it is in use, and stops when it is idle.", func(c *shop, s *story.Story) {
+		for visits := 1; visits <= 3; visits++ {
+			c.want(c.call(1, "ann"), visits, story.Failure{Happened: "ann visited every 19s.", Lesson: "Each visit restarts the timeout.", Read: "evicting-idle-sessions"})
+			testkit.Advance(sessions.Idle - time.Second)
+		}
+		testkit.Advance(2 * time.Second)
+		s.Note("", "21s have passed without a visit")
+		got := c.call(2, "ann")
+		if c.nodes[0].Stats().Activations+c.nodes[1].Stats().Activations < 2 {
+			s.Fatal(story.Failure{Misconception: "the-timeout-stops-it", Happened: "The session of ann was still active after 21s without a visit.",
+				Lesson: "The actor has to ask for a receive timeout, and to stop itself when it gets one.", Read: "evicting-idle-sessions"})
+		}
+		c.want(got, 1, story.Failure{Happened: "ann returned after her session had stopped.", Lesson: "Keep the count in the actor.", Read: "the-session-grain"})
+	})
+}
+
+func TestConsul_GuaranteesSingleActivation(t *testing.T) {
+	run(t, "Consul returns the Consul provider and the partition lookup.", func(_ *shop, s *story.Story) {
+		provider, lookup := sessions.Consul()
+		if got, want := fmt.Sprintf("%T, %T", provider, lookup), "*consul.Provider, *partition.Lookup"; got != want {
+			s.Fatal(story.Failure{Misconception: "consul-alone-is-enough", Happened: "Consul returned the wrong parts.", Got: got, Want: want,
+				Lesson: "The provider only stores the view. It is the lookup that waits for a failed member's lease.", Read: "switching-to-consul",
+			}.If(got == "*consul.Provider, *disthash.Lookup"))
+		}
+	})
+}
+
+// Limitation: a grain's state ends with its activation.
+func TestLimitation_CountIsLostWithItsHost(t *testing.T) {
+	run(t, "When its host stops, a session starts again on the other member, without its count.", func(c *shop, s *story.Story) {
+		c.call(1, "ann")
+		host := slices.Index([]string{"n1:8090", "n2:8090"}, c.call(2, "ann").Host)
+		s.Note(fmt.Sprint("n", host+1), "shuts down")
+		_ = c.nodes[host].Leave(c.t.Context())
+		c.call(2-host, "ann")
+	})
+}
