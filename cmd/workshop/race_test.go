@@ -78,3 +78,20 @@ func TestIt(*testing.T) {
 	l.run(1, "", "test").has("9.1 One: data race", "Two goroutines accessed the same memory", "one.go:12 in TestIt.func1")
 	l.run(0, "", "list").excludes("done")
 }
+
+// A crash of the race detector itself is retried, and is never reported as the learner's failure.
+func TestRace_DetectorCrashIsRetried(t *testing.T) {
+	if !detects(t.Context()) {
+		t.Skip("the race detector needs a C compiler")
+	}
+	l := workshop(t)
+	l.solve()
+	crashWhen := func(condition, message string) {
+		fixture.Write(t, l.root, "chapters/chapter9/01_one/crash.go", "//go:build race\n\npackage one\n\nimport \"os\"\n\n"+
+			"func init() {\n\tif "+condition+" {\n\t\tprintln(`"+message+"`)\n\t\tos.Exit(66)\n\t}\n}\n")
+	}
+	crashWhen(`os.Mkdir("crashed", 0o700) == nil`, "ThreadSanitizer: CHECK failed: tsan_rtl.cpp:346")
+	l.run(0, "", "test", "-race", "9.1").has("all 1 tests pass").excludes("Not checked")
+	crashWhen("true", "SIGSEGV: segmentation violation\n\ngoroutine 0 gp=0x1 m=4 mp=0x2 [idle]:")
+	l.run(0, "", "test", "9.1").has("all 1 tests pass", "Not checked for data races: the race detector crashed")
+}

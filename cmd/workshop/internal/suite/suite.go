@@ -56,8 +56,29 @@ func Timeout(exercises ...*course.Exercise) time.Duration {
 }
 
 // Run tests the exercises and returns their results in the same order. It returns an
-// error only if go test itself could not run, not if tests fail.
+// error only if go test itself could not run, not if tests fail. It reruns an exercise
+// whose run ended because the race detector crashed.
 func Run(ctx context.Context, root string, exercises []*course.Exercise, o Options) ([]*Result, error) {
+	results, err := run(ctx, root, exercises, o)
+	if err != nil || !o.Race {
+		return results, err
+	}
+	for i := range results {
+		for attempt := 1; results[i].detectorCrashed(); attempt++ {
+			if attempt == maxAttempts {
+				return nil, errDetector
+			}
+			again, err := run(ctx, root, exercises[i:i+1], o)
+			if err != nil {
+				return nil, err
+			}
+			results[i] = again[0]
+		}
+	}
+	return results, nil
+}
+
+func run(ctx context.Context, root string, exercises []*course.Exercise, o Options) ([]*Result, error) {
 	if len(exercises) == 0 {
 		return nil, nil
 	}
