@@ -56,7 +56,7 @@ func (a *app) testChapter(ctx context.Context, c *course.Chapter, o suite.Option
 	var unfinished []*course.Exercise // optional exercises that are started and fail
 	unraced := ""
 	for _, e := range exercises {
-		if failure != nil && e.IsStage() {
+		if failure != nil && (e.IsStage() || !e.HasCode() && slices.Contains(e.Needs, failure.Exercise.ID)) {
 			a.verdictLine(e, faint, "-", "builds on "+failure.Exercise.ID)
 			continue
 		}

@@ -84,6 +84,9 @@ func (a *app) result(r *suite.Result) error {
 	e := r.Exercise
 	if v := diagnose.Of(r); v != nil {
 		a.interrupted(r, v)
+		if v.Kind != diagnose.Untested && !e.IsStage() {
+			fmt.Fprintln(a.out, "\nOther exercises are not affected.")
+		}
 		return nil
 	}
 	if r.Solved() {
@@ -173,9 +176,6 @@ func (a *app) printDiagnosis(v *diagnose.Diagnosis, in *suite.Test) {
 		for _, step := range in.Steps {
 			fmt.Fprintln(a.out, a.wrap(step, "    "))
 		}
-	}
-	if v.Kind != diagnose.Untested {
-		fmt.Fprintln(a.out, "\nOther exercises are not affected.")
 	}
 }
 

@@ -9,7 +9,6 @@ import (
 	"os"
 	"path"
 	"slices"
-	"strings"
 	"time"
 
 	"github.com/protocluster/workshop/cmd/workshop/internal/atomicfile"
@@ -35,14 +34,15 @@ func reset(ctx context.Context, a *app, args []string) error {
 	}
 	what := title(e)
 	if e.IsStage() && e.HasCode() {
-		what = e.LearnerDir() + ", the project of all stages,"
+		what = e.LearnerDir() + " (the project of all stages)"
 	}
 	if same {
 		fmt.Fprintf(a.out, "%s is in its original state.\n", what)
 		return nil
 	}
 	if !yes {
-		if yes, err = a.ask(ctx, fmt.Sprintf("Reset %s? Your files will be backed up first.", strings.TrimSuffix(what, ","))); err != nil || !yes {
+		question := fmt.Sprintf("Reset %s? Your files will be backed up first.", what)
+		if yes, err = a.ask(ctx, question); err != nil || !yes {
 			return err
 		}
 	}
