@@ -37,7 +37,7 @@ func Write(e *course.Exercise) ([]string, error) {
 	}
 	data := map[string]any{
 		"ID": e.ID, "Title": e.Title, "Objective": e.Objective, "Minutes": e.Minutes, "Package": e.Package(),
-		"Learner": e.LearnerDir(), "Tests": e.TestDir(), "Example": example,
+		"Learner": e.LearnerDir(), "Solution": e.SolutionDir(), "Tests": e.TestDir(), "Example": example,
 	}
 	var written []string
 	for _, target := range targets {

@@ -64,7 +64,24 @@ func readme(e *course.Exercise) []string {
 	if !bytes.Contains(text, []byte(fmt.Sprintf("%d minutes", e.Minutes))) {
 		problems = append(problems, fmt.Sprintf("%s does not mention its estimate of %d minutes", file, e.Minutes))
 	}
-	return append(problems, anchors(e, string(text))...)
+	return slices.Concat(problems, links(e, file, string(text)), anchors(e, string(text)))
+}
+
+// links checks that a README leads to the reference solution, and ends with the library's
+// code for the same idea.
+func links(e *course.Exercise, file, text string) []string {
+	var problems []string
+	if e.HasCode() && !strings.Contains(text, "](../../../"+e.SolutionDir()) {
+		problems = append(problems, fmt.Sprintf("%s does not link to its solution in %s", file, e.SolutionDir()))
+	}
+	if command := "go tool workshop diff " + e.ID; e.HasCode() && !strings.Contains(strings.Join(strings.Fields(text), " "), command) {
+		problems = append(problems, fmt.Sprintf("%s does not mention %q", file, command))
+	}
+	last := text[strings.LastIndex(text, "\n## ")+1:]
+	if !strings.HasPrefix(last, "## In the library\n") || !strings.Contains(last, "](../../../pkg/") {
+		problems = append(problems, file+` does not end with a section "## In the library" that links to code in pkg`)
+	}
+	return problems
 }
 
 var read = regexp.MustCompile(`\bRead:\s*"([^"]*)"`)
