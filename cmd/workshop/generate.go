@@ -143,7 +143,9 @@ func generatedOf(e *course.Exercise) (files []string, err error) {
 // protogen runs the generator and returns the errors it found in the .proto files.
 func (a *app) protogen(ctx context.Context, e *course.Exercise) (problems []string, err error) {
 	bin := filepath.Join(a.course.Root, ".bin") + string(filepath.Separator)
-	for _, build := range [][]string{{"-C", "tools/protogen", "-o", bin, ".", "tool"}, {"-o", bin, "./cmd/protoc-gen-go-grain"}} {
+	for _, build := range [][]string{
+		{"-C", "tools/protoplugins", "-o", bin, "tool"}, {"-o", bin, "./tools/protogen", "./cmd/protoc-gen-go-grain"},
+	} {
 		failure, err := a.runQuietly(ctx, "go", append([]string{"build"}, build...)...)
 		if err != nil {
 			return nil, err

@@ -16,9 +16,9 @@ $(BIN)/kustomize: tools/kustomize/go.mod tools/kustomize/go.sum
 	$(GO) build -C tools/kustomize -o $(ABS_BIN)/ tool
 	@touch $@
 
-$(BIN)/protogen: tools/protogen/go.mod tools/protogen/go.sum tools/protogen/main.go $(wildcard cmd/protoc-gen-go-grain/*.go)
-	$(GO) build -C tools/protogen -o $(ABS_BIN)/ . tool
-	$(GO) build -o $(BIN)/ ./cmd/protoc-gen-go-grain
+$(BIN)/protogen: tools/protoplugins/go.mod tools/protoplugins/go.sum tools/protogen/main.go $(wildcard cmd/protoc-gen-go-grain/*.go)
+	$(GO) build -C tools/protoplugins -o $(ABS_BIN)/ tool
+	$(GO) build -o $(BIN)/ ./tools/protogen ./cmd/protoc-gen-go-grain
 	@touch $@
 
 # Each variable is empty if the server is already installed, and otherwise names the file to build.
