@@ -111,6 +111,7 @@ func TestConfig_InvalidLabFlags(t *testing.T) {
 	}{
 		{[]string{"-load", "-1"}, "-load -1 must not be negative"},
 		{[]string{"-parent", "-provider", "consul", "-load", "3"}, "cannot be used with -load 3"},
+		{[]string{"state", "user/123"}, "member state -store shop.db user/123"},
 		{[]string{"-ledger", "ledger:7070"}, "use http://host:port/ledger"},
 		{[]string{"-dashboard-published"}, "add -dashboard 0.0.0.0:8080"},
 	}

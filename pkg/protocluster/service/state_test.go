@@ -39,7 +39,7 @@ func TestShowState(t *testing.T) {
 		{"unknown identity", []string{"-store", path, "user/c"}, []string{"member: no stored state for user/c"}},
 		{"no identity", []string{"-store", path}, []string{"member state -store shop.db user/123"}},
 		{"no kind", []string{"-store", path, "123"}, []string{"use the form kind/identity"}},
-		{"no store", []string{"user/123"}, []string{"member state -store shop.db user/123"}},
+		{"default store", []string{"user/123"}, []string{"member: -store: ", "member.db"}},
 		{"missing file", []string{"-store", path + "x", "user/123"}, []string{"member: -store: ", "its directory exists"}},
 	}
 	for _, row := range rows {
