@@ -21,6 +21,9 @@ func TestSave_RoundTrips(t *testing.T) {
 	got, err := trace.ReadFile(file)
 	require.NoError(t, err)
 	assert.Equal(t, want, got)
+	page, err := os.ReadFile(file)
+	require.NoError(t, err)
+	assert.NotContains(t, string(page), "</script><!--")
 
 	require.NoError(t, os.WriteFile(file, []byte("<p>"), 0o600))
 	_, err = trace.ReadFile(file)

@@ -18,13 +18,14 @@ const label = (e) => (e.lost && !/\blost\b/.test(e.text) ? `${e.text} (lost)` : 
 
 // stepsOf returns the events of trace, with a step for each lease that expires and for the failure.
 function stepsOf(trace) {
-  const steps = [], leases = new Map();
+  const steps = [], leases = new Map(), expired = new Set();
   const add = (e) => steps.push({ lane: "", text: "", until: 0, took: 0, ...e, i: steps.length });
   const end = trace.failure ? [{ kind: "failure", at: trace.failure.at, text: trace.failure.happened }] : [];
   for (let e of [...(trace.events ?? []), ...end]) {
     for (const [key, expiry] of [...leases].filter(([, { at }]) => at <= e.at).sort((a, b) => a[1].at - b[1].at)) {
       add(expiry);
       leases.delete(key);
+      expired.add(key);
     }
     if (e.kind === "kill" && leases.has(e.lane)) { // A restarted process gets a lease of its own.
       leases.set(e, { ...leases.get(e.lane), killed: true, text: "the killed process's lease expires" });
@@ -32,11 +33,13 @@ function stepsOf(trace) {
     }
     if (e.kind === "lease") {
       if (!leases.has(e.lane) && !(e.until > e.at)) continue;
-      e = { ...e, until: Math.max(e.until ?? 0, e.at), routine: true, text: `lease valid until ${seconds(e.until ?? 0)}` };
+      const routine = !expired.delete(e.lane), until = Math.max(e.until ?? 0, e.at);
+      e = { ...e, until, routine, text: `${routine ? "" : "new "}lease until ${seconds(until)}` };
       leases.set(e.lane, { kind: "expiry", lane: e.lane, at: e.until, text: "lease expires" });
     }
     add(e);
   }
+  if (!steps.length) add({ at: 0, text: "No events were recorded." });
   return steps;
 }
 
@@ -67,7 +70,6 @@ function spansOf(steps) {
         break;
       case "lease":
         if (!all("lease").length) begin("lease", e);
-        all("lease")[0].until = e.until;
         if (lapsed.delete(e.lane)) change({});
         break;
       case "expiry":
@@ -120,7 +122,7 @@ function newRun(trace) {
 // ignores the order of simultaneous steps, which depends on goroutine scheduling.
 function markDifference(runs) {
   const key = (e) => JSON.stringify([runs[0].trace.untimed ? 0 : e.at, e.lane, e.to, e.identity, label(e)]);
-  const compared = (e) => !e.routine && e.kind !== "failure" && !(runs[0].trace.untimed && e.kind === "expiry");
+  const compared = (e) => !e.routine && e.kind !== "failure" && !(runs[0].trace.untimed && ["lease", "expiry"].includes(e.kind));
   const lists = runs.map((run) => run.steps.filter(compared));
   const extra = lists.map((list, n) => {
     const counts = new Map();
@@ -165,10 +167,11 @@ function knownAt(view, e) {
   const known = new Map(view.run.lanes.map((lane) => [lane, {}]));
   for (const past of view.run.steps.slice(0, e.i + 1)) {
     if (["lease", "view"].includes(past.kind) && past.lane) known.get(past.lane)[past.kind] = past;
-    if (past.kind === "kill" && past.lane) known.get(past.lane).view = known.get(past.lane).last = undefined;
+    if (past.kind === "kill" && past.lane) Object.assign(known.get(past.lane), { view: undefined, killed: past.i });
   }
   for (const past of view.steps.filter((s) => s.i <= e.i && !s.routine && !s.lost && (!s.kind || s.kind === "message"))) {
-    if (known.has(past.to ?? past.lane)) known.get(past.to ?? past.lane).last = past;
+    const facts = known.get(past.to ?? past.lane);
+    if (facts && !(facts.killed > past.i)) facts.last = past;
   }
   const holding = Map.groupBy(view.spans.filter((s) => s.from <= e.i && e.i < s.to), (s) => s.lane);
   return [...known].map(([lane, { lease, view: sees, last }]) => {

@@ -16,6 +16,7 @@ function drawRows(parent, view, first, last, current) {
     const n = search(rows, (e) => e.i >= i);
     return rows[n]?.i === i ? n + 0.5 : n;
   };
+  const charsPerLane = (parent.clientWidth / rem() - 5) / column.size / charWidth;
   parent.replaceChildren();
   for (const x of column.values()) element(parent, "i", "lifeline", "", { x });
   const visible = view.spans.filter((s) => s.from <= rows[last].i && s.to >= rows[first].i).slice(-500);
@@ -44,9 +45,12 @@ function drawRows(parent, view, first, last, current) {
     } else {
       element(row, "i", "dot", "", { x });
     }
-    // Text that would run off the right edge goes to the left of its lane.
-    const flip = e.kind !== "message" && x > column.size / 2 && column.size - x < 1;
+    // Text that would run off the right edge moves left: along its arrow, or to the other side of its lane.
+    const suffix = e.identity && run.identities.length > 1 && !`${e.lane} ${e.text}`.includes(e.identity) ? ` ${e.identity}` : "";
+    const excess = start + (label(e).length + suffix.length + 3) / charsPerLane - column.size;
+    const flip = e.kind !== "message" && excess > 0 && x > column.size / 2;
+    if (e.kind === "message" && excess > 0) start = Math.max(0.2, start - excess);
     const text = element(row, "p", flip ? "text flip" : "text", label(e), { x: start, shift: view.tracks(e.lane) });
-    if (e.identity && run.identities.length > 1 && !`${e.lane} ${e.text}`.includes(e.identity)) element(text, "small", "", ` ${e.identity}`);
+    if (suffix) element(text, "small", "", suffix);
   }
 }

@@ -5,6 +5,9 @@ const color = {
   green: "#17794f", paleGreen: "#c9ecd9", yellow: "#fddd00", amber: "#946800", purple: "#6f42c1",
 };
 
+const lookAhead = 1.12; // the timeline extends past the last step, to show what holds there
+const charWidth = 0.56; // average, relative to the font size
+
 // shape appends an SVG element to parent.
 function shape(parent, name, attributes, text = "") {
   const e = document.createElementNS("http://www.w3.org/2000/svg", name);
@@ -18,12 +21,11 @@ function shape(parent, name, attributes, text = "") {
 // to 1. Part of the width is divided by time and the rest by step, so that bursts remain readable.
 function scaleOf(view) {
   const steps = view.steps, last = steps.at(-1), start = Math.min(steps[0].at, 0);
-  const until = view.spans.reduce((most, s) => (s.type === "lease" && s.to === Infinity ? Math.max(most, s.until) : most), last.at);
-  const end = Math.min(until, last.at * 1.15), share = end > start ? (steps.length > 60 ? 0.85 : 0.3) : 0;
+  const end = last.at * lookAhead, share = end > start ? (steps.length > 40 ? 0.8 : 0.18) : 0;
   return (at, i) => {
     const n = search(steps, (e) => (i === undefined ? e.at >= at : e.i >= i));
     const between = steps[n]?.i === i || !steps[n] || !n ? 0 : (steps[n].at - at) / (steps[n].at - steps[n - 1].at || 1);
-    return share * Math.min(1, (at - start) / (end - start || 1)) + (1 - share) * (n - between + 0.5) / (steps.length + 0.5);
+    return share * Math.min(1, (at - start) / (end - start || 1)) + (1 - share) * (n - between + 0.5) / (steps.length + 1);
   };
 }
 
@@ -36,6 +38,12 @@ function search(items, test) {
     else low = middle + 1;
   }
   return low;
+}
+
+// abbreviations returns ever shorter forms of a message's text: with all its fields, with the first, and with none.
+function abbreviations(text) {
+  const whole = text.replace(/^(save|load) version /, "$1 v").replace(/^reply [a-z]+ (?=[^{])/, "reply ").replace(/ \w+:null/g, "");
+  return [whole, whole.replace(/(\{\S+) .*/, "$1…}"), whole.replace(/ \{.*|(?<!^again): .*/, "")];
 }
 
 // drawTimeline returns the image, and a function that returns the x coordinate of a step. All sizes
@@ -51,10 +59,11 @@ function drawTimeline(view, { width, em, laneHeight }) {
   const svg = shape(null, "svg", { width, height, viewBox: `0 0 ${width} ${height}`, "font-size": em, fill: color.ink, role: "img" });
   shape(svg, "title", {}, "Timeline of the run");
   const [axes, bars, arrows, labels] = [0, 1, 2, 3].map(() => shape(svg, "g", {}));
+  // Each label records in data-x where the step that it belongs to is.
   const write = (text, px, py, room, more) => {
-    const fits = Math.floor(room / (0.54 * (more["font-size"] ?? em)));
+    const fits = Math.floor(room / (charWidth * (more["font-size"] ?? em)));
     if (fits < Math.min(text.length, 6)) return;
-    shape(labels, "text", { x: px, y: py, "dominant-baseline": "central", ...more }, text.length > fits ? `${text.slice(0, fits - 1)}…` : text);
+    shape(labels, "text", { x: px, y: py, "data-x": px - em / 2, "dominant-baseline": "central", ...more }, text.length > fits ? `${text.slice(0, fits - 1)}…` : text);
   };
   const halo = { stroke: "#fff", "stroke-width": em / 4, "paint-order": "stroke", "stroke-linejoin": "round" };
 
@@ -72,14 +81,17 @@ function drawTimeline(view, { width, em, laneHeight }) {
     free = x(e) + em * 6;
   }
 
-  const thick = Math.min(laneHeight * 0.62, em * 1.5), order = ["outage", "lease", "activation", "overlap"];
+  const thick = Math.min(laneHeight * 0.62, em * 1.5), order = ["lease", "activation", "outage", "overlap"];
+  const outages = view.spans.filter((s) => s.type === "outage");
+  const covered = new Set(view.spans.map((s) => s.of));
   for (const s of order.flatMap((type) => view.spans.filter((s) => s.type === type))) {
-    const from = x(steps[s.from]), to = s.to < Infinity ? x(steps[s.to]) : s.type === "lease" ? Math.min(right, xAt(s.until)) : right;
+    const from = x(steps[s.from]), to = s.to < Infinity ? x(steps[s.to]) : right;
     const box = (py, h, more) => shape(bars, "rect", { x: from, y: py, width: Math.max(2, to - from), height: h, rx: em / 6, ...more });
     if (s.type === "outage") {
       const [py, h] = row.has(s.lane) ? [y(s.lane) - laneHeight / 2 + 1, laneHeight - 2] : [top, bottom - top];
       box(py, h, { fill: color.gray, "fill-opacity": 0.16 });
-      shape(labels, "path", { d: `M${from} ${py}v${h}`, stroke: color.red, "stroke-width": em / 5 });
+      shape(labels, "path", { d: `M${from} ${py}v${h}`, "data-x": from, stroke: color.red, "stroke-width": em / 5 });
+      box(py, 1.5, { fill: color.red });
       write(s.text, from + em * 0.4, row.has(s.lane) ? y(s.lane) : py + em * 0.3, Math.max(to - from, em * 6), { fill: color.red, "font-weight": "bold", "font-size": em * 0.85, ...halo });
     } else if (row.has(s.lane) && s.type === "lease") {
       box(y(s.lane) + thick / 2 + 1, em / 4, { fill: color.yellow, stroke: color.amber, "stroke-width": 0.6 });
@@ -89,13 +101,15 @@ function drawTimeline(view, { width, em, laneHeight }) {
         fill: s.unleased || s.killed ? "#fff" : color.paleGreen, stroke: s.unleased ? color.gray : color.green,
         "stroke-dasharray": s.unleased || s.killed ? "4 3" : "none",
       });
-      const text = twice ? "active twice" : s.unleased ? "lease expired" : s.first ? "" : s.text;
-      if (text && h > em * 0.8) write(text, from + em * 0.3, py + h / 2, to - from - em * 0.3, { "font-size": em * 0.8, fill: twice ? "#fff" : color.ink });
+      const text = twice ? "overlap" : s.unleased ? "lease expired" : s.first || covered.has(s) ? "" : s.text;
+      const fault = outages.find((o) => o.lane === s.lane && o.to > s.from && o.from < s.to), faultX = fault && x(steps[fault.from]);
+      const start = faultX <= from ? Math.max(from, faultX + fault.text.length * em * 0.6) : from, end = faultX > from ? faultX : to;
+      if (text && h > em * 0.8) write(text, start + em * 0.3, py + h / 2, end - start - em * 0.3, { "font-size": em * 0.8, fill: twice ? "#fff" : color.ink });
     }
   }
 
   // All arrows of one color share a path, which keeps a long run fast.
-  const few = messages.length <= 60;
+  const few = messages.length <= 30;
   const paths = { sent: "", lost: "", crosses: "", notes: "" }, tip = em / (few ? 3.5 : 6);
   for (const e of messages) {
     const x1 = e.took > (few ? 1e8 : 0) ? Math.min(x(e), xAt(e.at - e.took)) : x(e), y1 = y(e.lane), x2 = x(e);
@@ -119,13 +133,14 @@ function drawTimeline(view, { width, em, laneHeight }) {
     const outer = [lanes[0], lanes.at(-1)].find((lane) => lane === e.lane || lane === e.to), side = outer === lanes[0] ? -1 : 1;
     if (outer === undefined) continue;
     const next = lines.get(outer) ?? [width, width], line = next[0] >= next[1] ? 0 : 1, from = x(e) - em * 0.5;
-    const text = label(e).replace(/^(save|load) version /, "$1 v").replace(/^reply [a-z]+ (?!$)/, "reply "), size = em * 0.8;
-    write(text, from, y(outer) + side * (line * size * 1.15 + em * 0.15), next[line] - from - em * 0.3, { "font-size": size, fill: e.lost ? color.red : color.ink, ...halo });
+    const size = em * 0.8, room = next[line] - from - em * 0.3, fill = e.lost || / fails: /.test(e.text) ? color.red : color.ink;
+    const text = abbreviations(label(e)).find((text, n, all) => text.length <= room / (charWidth * size) || n === all.length - 1);
+    write(text, from, y(outer) + side * (line * size * 1.15 + em * 0.15), room, { "data-x": x(e), "font-size": size, fill, ...halo });
     next[line] = from;
     lines.set(outer, next);
   }
   for (const [e, stroke] of [[differs, color.purple], [failure, color.red]]) {
     if (e) shape(labels, "path", { d: `M${x(e)} 0V${bottom}`, stroke, "stroke-width": 2, "stroke-dasharray": "5 3" });
   }
-  return { svg, x, left, bottom };
+  return { svg, x, left, bottom, labels };
 }

@@ -12,7 +12,7 @@ const step = () => view.rows[current];
 // show displays run with the current filters, at the first row for which position is true.
 function show(run, position) {
   view = viewOf(run, $("identity").value, $("everything").checked);
-  if (!view.rows.length) view.rows = view.steps = [{ lane: "", i: 0, at: 0, text: "No events were recorded." }];
+  if (!view.rows.length) view.rows = view.steps = [{ lane: "", i: 0, at: 0, text: "No events match the filter." }];
   const failed = run.trace.failure;
   $("verdict").textContent = failed ? "Violated" : "Holds";
   document.body.classList.toggle("failed", !!failed);
@@ -40,6 +40,7 @@ function layOut() {
   const laneHeight = slide ? (box.clientHeight - em * 3.1) / lanes.length : em * Math.max(1.4, Math.min(3.2, 10 / lanes.length));
   timeline = drawTimeline(view, { width: box.clientWidth, em, laneHeight });
   veil = shape(timeline.svg, "rect", { width: "100%", height: timeline.bottom, fill: "#fff", opacity: slide ? 0.88 : 0.55, class: "moving" });
+  timeline.labels.before(veil);
   cursor = shape(timeline.svg, "rect", { width: 2, height: timeline.bottom, fill: color.ink, class: "moving" });
   box.replaceChildren(timeline.svg);
 }
@@ -55,6 +56,7 @@ function go(n, center) {
   cursor.style.translate = `${x - 1}px`;
   cursor.style.opacity = atEnd ? 0 : 1;
   veil.style.translate = `${atEnd ? innerWidth : x + rem() / 2}px`;
+  for (const text of timeline.labels.children) text.classList.toggle("future", text.dataset.x > x + 1);
   $("caption").textContent = slide ? `${seconds(e.at)}  ${describe(e)}` : `Step ${current + 1} of ${view.rows.length}`;
 
   document.body.classList.toggle("stepping", !atEnd);

@@ -1,0 +1,144 @@
+//go:build integration || pictures
+
+package browser_test
+
+import (
+	"bytes"
+	"encoding/json"
+	"fmt"
+	"os"
+	"path/filepath"
+	"strings"
+	"testing"
+	"text/template"
+	"time"
+
+	"github.com/chromedp/chromedp/kb"
+
+	"github.com/protocluster/workshop/tools/browser"
+)
+
+// object is a JSON object in the format of package trace, which is in another module.
+type object = map[string]any
+
+// tracePage writes the viewer's page for trace, and returns its URL.
+func tracePage(t *testing.T, trace any) string {
+	t.Helper()
+	data, err := json.Marshal(trace)
+	must(t, err)
+	viewer, err := template.ParseGlob(filepath.Join(root, "internal", "trace", "viewer", "*"))
+	must(t, err)
+	var page bytes.Buffer
+	must(t, viewer.ExecuteTemplate(&page, "viewer.html", string(data)))
+	file := filepath.Join(t.TempDir(), "trace.html")
+	must(t, os.WriteFile(file, page.Bytes(), 0o600))
+	return "file://" + file
+}
+
+func must(t *testing.T, err error) {
+	t.Helper()
+	if err != nil {
+		t.Fatal(err)
+	}
+}
+
+// takeover returns a run in which n2 starts user/1 at the given time. The lease of n1 expires at 5s.
+func takeover(at time.Duration) object {
+	return object{"title": "Takeover", "claim": "One activation at a time.", "events": []object{
+		{"at": 0, "lane": "n1", "kind": "lease", "until": 5e9},
+		{"at": 1e9, "lane": "n1", "kind": "start", "identity": "user/1", "text": "starts user/1"},
+		{"at": 1e9, "lane": "n2", "kind": "start", "identity": "user/2", "text": "starts user/2"},
+		{"at": 2e9, "lane": "n1", "kind": "fault", "text": "paused"},
+		{"at": 3e9, "lane": "n2", "kind": "message", "to": "n1", "identity": "user/1", "text": "release", "lost": true},
+		{"at": at, "lane": "n2", "kind": "start", "identity": "user/1", "text": "starts user/1"},
+	}}
+}
+
+// sees checks that the element contains the text.
+func (b *tab) sees(selector, want string) {
+	b.t.Helper()
+	if got := b.text(selector); !strings.Contains(got, want) {
+		b.t.Errorf("%s shows %q, want it to contain %q", selector, got, want)
+	}
+}
+
+const selected = `.row[aria-selected="true"]`
+
+func TestViewer(t *testing.T) {
+	b := openTab(t, browser.Screen{Width: 1280, Height: 720})
+	for name, check := range map[string]func(*tab){"steps": checkSteps, "hostile text": checkHostileText, "long run": checkLongRun} {
+		t.Run(name, func(t *testing.T) { check(&tab{b.Tab, t}) })
+	}
+	for _, message := range b.Console() {
+		t.Errorf("console: %s", message)
+	}
+}
+
+func checkSteps(b *tab) {
+	trace := takeover(4 * time.Second)
+	trace["failure"], trace["reference"] = object{"at": 4e9, "happened": "user/1 was active twice."}, takeover(6*time.Second)
+	b.load(tracePage(b.t, trace))
+	b.save("viewer.png")
+	b.sees(selected, "user/1 was active twice.")
+	b.sees("#known .overlap", "user/1")
+	for _, step := range []struct{ keys, selector, want string }{
+		{kb.ArrowLeft + kb.ArrowLeft, selected, "release (lost)"},
+		{"", "#known", "n1pauseduser/1lease until 5.000sn2user/2"},
+		{kb.Home + kb.ArrowRight, "#caption", "Step 2 of 6"},
+		{"d", selected + ".differs", "4.000sstarts user/1"},
+		{"r", selected + ".differs", "5.000slease expires"},
+		{kb.End, "#known .unleased", "user/1"},
+		{"", "#verdict", "Holds"},
+		{"rm" + kb.Home, selected, "lease until 5.000s"},
+		{"m/" + kb.End, "#rows", "starts user/2"},
+		{"", "#caption", " of 4"}, // includes the fault, the first difference and the failure
+	} {
+		must(b.t, b.Keys(step.keys))
+		b.sees(step.selector, step.want)
+	}
+	must(b.t, b.Click("#play"))
+	b.await("the animation to end", `document.querySelector('#play').textContent === 'Play'`)
+	b.sees("#caption", "Step 4 of 4")
+}
+
+func checkHostileText(b *tab) {
+	const text = `</script><img src=x onerror="document.title='run'"><!--`
+	events := []object{{"at": 0, "lane": "__proto__", "kind": text, "text": text}}
+	for _, kind := range []string{"start", "message", "view", "fault"} {
+		events = append(events, object{"at": 1, "lane": text, "to": text + "2", "kind": kind, "identity": text + kind, "text": text})
+	}
+	b.load(tracePage(b.t, object{
+		"title": text, "claim": text, "replay": text, "schedule": text, "events": events, "reference": object{},
+		"failure": object{"at": 1, "happened": text, "got": text, "want": text, "lesson": text},
+	}))
+	for _, selector := range []string{"title", "#claim", "#lanes", "#rows", "#identity", "#failure", "#difference", "#known", "#replay"} {
+		b.sees(selector, text)
+	}
+	if n := value[int](b, `document.querySelectorAll("img").length`); n != 0 {
+		b.t.Errorf("the trace's text created %d img elements", n)
+	}
+	must(b.t, b.Keys("r"))
+	b.sees(selected, "No events")
+}
+
+func checkLongRun(b *tab) {
+	const length, presses = 10_000, 50
+	var events []object
+	for i := range length {
+		events = append(events, object{
+			"at": i * 1e6, "lane": fmt.Sprint("n", i/4%5), "to": fmt.Sprint("n", i%3), "identity": fmt.Sprint("user/", i/4%500),
+			"kind": []string{"start", "message", "", "stop"}[i%4], "text": fmt.Sprint("event ", i),
+		})
+	}
+	url := tracePage(b.t, object{"title": "Long", "events": events, "reference": object{"events": events[:length-1]}})
+	b.load(url)
+	loaded := b.scriptTime()
+	must(b.t, b.Keys(strings.Repeat(kb.ArrowLeft, presses)))
+	perStep := (b.scriptTime() - loaded) / presses
+	b.sees(selected, fmt.Sprint("event ", length-1-presses))
+	rows := value[int](b, `document.querySelectorAll(".row").length`)
+	b.t.Logf("script time: %v to load, %v per step; %d rows in the document", loaded, perStep, rows)
+	if loaded > 2*time.Second || perStep > 50*time.Millisecond || rows > 50 {
+		b.t.Error("want at most 2s to load, 50ms per step and 50 rows")
+	}
+}
