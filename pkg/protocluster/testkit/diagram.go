@@ -27,7 +27,7 @@ func (o outcome) savePage(t *testing.T) string {
 	if o.err != nil {
 		p.Failure = &page.Failure{Happened: o.err.Error(), Lesson: "The scenario failed without any fault."}
 		if len(o.injected) > 0 {
-			p.Failure.Lesson = "Explore injected the faults below. Follow what the actors and their callers did next."
+			p.Failure.Lesson = o.injected[len(o.injected)-1].consequence()
 		}
 		if len(o.trace) > 0 {
 			p.Failure.At = o.trace[len(o.trace)-1].at
@@ -42,6 +42,23 @@ func (o outcome) savePage(t *testing.T) string {
 	}
 	t.Attr(page.Attr, file)
 	return "\n\nTo step through the run, open this file in a browser:\n\n\t" + file
+}
+
+// consequence explains what a service must expect from the fault f.
+func (f injection) consequence() string {
+	switch {
+	case f.at.boundary == beforeSend:
+		return "A one-way message was lost. It is never resent, and the sender gets no error."
+	case f.at.boundary == beforeReply:
+		return "A reply was lost after the handler had run. The caller cannot tell whether it ran, and a retry runs it again."
+	case f.action == lose || f.action == outage:
+		return "A call to the store failed. If retries fail too, the actor loses its unsaved changes, but their side effects remain."
+	case f.action == move:
+		return "A member left, so its actors were reactivated elsewhere with only their saved state. Their timers did not move."
+	case f.action == kill:
+		return "A member was killed, so its actors lost their timers and everything they had not saved. Requests in flight may run again."
+	}
+	return "A member was unreachable for longer than its lease. Its actors moved, but handlers that were already running continued."
 }
 
 // A diagram converts a trace for the viewer, which draws a message as one arrow, not as an
@@ -89,9 +106,9 @@ func (d *diagram) add(e event, p *page.Event) {
 	case eventReturn:
 		d.returned(e, p)
 	case eventLoad:
-		p.Kind, p.Lane, p.To, p.Text = page.Message, storeLane, e.lane, "load "+e.text
+		p.Kind, p.Lane, p.To, p.Text = page.Message, storeLane, e.lane, storeText(e)
 	case eventSave:
-		p.Kind, p.To, p.Text = page.Message, storeLane, "save "+e.text
+		p.Kind, p.To, p.Text = page.Message, storeLane, storeText(e)
 	case eventStart:
 		p.Kind, p.Text = page.Start, "starts "+p.Identity
 	case eventStop:
@@ -106,6 +123,13 @@ func (d *diagram) add(e event, p *page.Event) {
 		p.Lane, p.Text = "", "The faults are over, and Check begins"
 	case eventPanic:
 	}
+}
+
+func storeText(e event) string {
+	if reason, failed := strings.CutPrefix(e.text, "error: "); failed {
+		return fmt.Sprint(e.kind, " fails: ", reason)
+	}
+	return fmt.Sprint(e.kind, " ", e.text)
 }
 
 // find returns the oldest call to e's identity that matches, or nil.
@@ -171,7 +195,9 @@ func (d *diagram) fault(e event, p *page.Event) {
 		d.reply(e, p)
 	default:
 		p.Kind, p.Lost = page.Message, true
-		if c := d.find(e, func(c *drawnCall) bool { return c.kind == eventSend && c.lane == e.lane && c.receiver == "" }); c != nil {
+		c := d.find(e, func(c *drawnCall) bool { return c.kind == eventSend && c.lane == e.lane && c.receiver == "" })
+		if c != nil && f.at.boundary == beforeSend {
+			p.Text, d.events[c.index] = c.text, page.Event{}
 			d.calls = slices.DeleteFunc(d.calls, func(other *drawnCall) bool { return other == c })
 		}
 	}

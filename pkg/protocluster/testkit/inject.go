@@ -128,7 +128,7 @@ func (r *trial) inject(f injection, n *Node) (text string, repair func() string)
 		return "goes down", afterFault("is up again", r.store.Up)
 	case suspend:
 		r.locked(func() {
-			r.paused[n] = time.Now().Add(faultTime)
+			r.paused[n] = time.Now().Add(faultTime + time.Microsecond) // handlers continue after the member has resumed
 			c.Pause(n.number)
 		})
 		return "paused", afterFault("resumed", func() { r.locked(func() { c.Resume(n.number) }) })
