@@ -40,7 +40,7 @@ func (w *world) send(number uint64, message any) error {
 		return w.fail
 	}
 	w.sent[message] = number
-	w.s.Note("table", "sends %v", message)
+	w.s.NoteTo("table", "node", "sends %v", message)
 	return nil
 }
 
@@ -78,7 +78,7 @@ func (w *world) startAsk(who, message string) <-chan answer {
 
 // goAsk calls Ask in a new goroutine.
 func (w *world) goAsk(who, message string) <-chan answer {
-	w.s.Note(who, "asks %s", message)
+	w.s.NoteTo(who, "table", "asks %s", message)
 	answered := make(chan answer, 1)
 	go func() {
 		ctx, cancel := context.WithTimeout(w.t.Context(), timeout)
@@ -104,6 +104,6 @@ func (w *world) poll(who string, answered <-chan answer) (a answer, ok bool) {
 // deliver delivers the remote node's reply to a request.
 func (w *world) deliver(message, reply string) {
 	number, _ := w.number(message)
-	w.s.Note("node", "replies to %s: %s", message, reply)
+	w.s.NoteTo("node", "table", "replies to %s: %s", message, reply)
 	w.Reply(number, reply)
 }

@@ -224,7 +224,7 @@ func TestDo_RetriesSameRequest(t *testing.T) {
 			copies = append(copies, r)
 			answered := len(copies) >= answeredAt
 			mu.Unlock()
-			s.Note("Ann", "sends request %d: %v", r.Number, r.Message)
+			s.NoteTo("Ann", "account", "sends request %d: %v", r.Number, r.Message)
 			if !answered {
 				<-time.After(timeout)
 				return nil, errNoAnswer

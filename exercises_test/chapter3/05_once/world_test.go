@@ -55,7 +55,7 @@ func (a *account) handle(r once.Request) (any, error) {
 	a.mu.Lock()
 	defer a.mu.Unlock()
 	reply, err := a.window.Handle(r, a.execute)
-	a.s.Note("account", "%s's request %d: %v; %d left", r.Client, r.Number, map[bool]any{true: reply, false: err}[err == nil], a.balance)
+	a.s.NoteTo("account", r.Client, "%s's request %d: %v; %d left", r.Client, r.Number, map[bool]any{true: reply, false: err}[err == nil], a.balance)
 	return reply, err
 }
 

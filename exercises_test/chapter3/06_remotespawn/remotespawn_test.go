@@ -52,7 +52,7 @@ func (n *node) SpawnNamed(props *actor.Props, name string) (*actor.PID, error) {
 // different address.
 func (n *node) request(id, kind, name string) (*actor.PID, error) {
 	pid, err := n.Spawn(remotespawn.Request{ID: id, Kind: kind, Name: name})
-	n.s.Note("caller", "request %s for a %s named %q: %v, %v", id, kind, name, pid, err)
+	n.s.NoteTo("caller", "node", "request %s for a %s named %q: %v, %v", id, kind, name, pid, err)
 	if first := n.replies[id]; first != nil && pid != nil && pid.ID == first.ID && pid.Address != first.Address {
 		n.s.Fatal(story.Failure{
 			Misconception: "remembers-the-local-pid",

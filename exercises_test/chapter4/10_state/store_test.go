@@ -11,6 +11,7 @@ import (
 
 	state "github.com/protocluster/workshop/chapters/chapter4/10_state"
 	"github.com/protocluster/workshop/exercises_test/internal/story"
+	"github.com/protocluster/workshop/internal/trace"
 	"github.com/protocluster/workshop/pkg/protocluster/cluster"
 )
 
@@ -133,6 +134,17 @@ func (st *store) stored() (s state.Snapshot, saves int) {
 	return st.snapshots[savings], st.saved
 }
 
+// connection is one activation's view of the store. It draws the activation's saves.
+type connection struct {
+	*store
+	who string
+}
+
+func (c connection) Save(ctx context.Context, id cluster.Identity, s state.Snapshot) error {
+	c.s.Draw(trace.Event{Kind: trace.Message, Lane: c.who, To: "store", Text: fmt.Sprint("saves version ", s.Version)})
+	return c.store.Save(ctx, id, s)
+}
+
 // bank creates activations of a single account.
 type bank struct {
 	t *testing.T
@@ -145,8 +157,8 @@ func newBank(t *testing.T, s *story.Story) *bank { return &bank{t, s, newStore(t
 // open returns a new activation that has loaded its state.
 func (b *bank) open(who string) *state.Account {
 	b.t.Helper()
-	a := state.NewAccount(savings, b.store)
-	b.s.Note(who, "loads")
+	a := state.NewAccount(savings, connection{b.store, who})
+	b.s.NoteTo(who, "store", "loads")
 	b.s.Need(a.Load(b.t.Context()), story.Failure{Happened: "Load failed although the store is healthy.", Lesson: "Decode the stored snapshot. If there is none, the account is empty.", Read: "what-to-write"})
 	return a
 }

@@ -61,9 +61,10 @@ func interpret(e trace.Event) trace.Event {
 		}
 	}
 	if m := requestWording.FindStringSubmatch(e.Text); m != nil {
-		e.Kind, e.To = trace.Message, m[1]
-	} else if lossWording.MatchString(e.Text) {
-		e.Kind, e.Lost = trace.Message, true
+		e.To = m[1]
+	}
+	if e.Lost = lossWording.MatchString(e.Text); e.Lost || e.To != "" {
+		e.Kind = trace.Message
 	}
 	return e
 }

@@ -64,12 +64,16 @@ func start(t *testing.T, claim string, seed uint64) *Story {
 
 // Note adds an event to the trace at the current time. The participant is who, or the
 // test itself if who is empty.
-func (s *Story) Note(who, format string, args ...any) {
+func (s *Story) Note(who, format string, args ...any) { s.NoteTo(who, "", format, args...) }
+
+// NoteTo is like [Story.Note], but the trace's page draws the note as a message to another
+// participant.
+func (s *Story) NoteTo(who, to, format string, args ...any) {
 	e := event{at: time.Since(s.begin), who: who, what: fmt.Sprintf(format, args...)}
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	s.events = append(s.events, e)
-	s.drawn = append(s.drawn, drawn{trace.Event{At: s.elapsed(), Lane: who, Text: e.what}, true})
+	s.drawn = append(s.drawn, drawn{trace.Event{At: s.elapsed(), Lane: who, To: to, Text: e.what}, true})
 	if os.Getenv(stepsVariable) != "" {
 		s.printStep(e)
 	}
