@@ -5,6 +5,7 @@ package slides
 import (
 	"fmt"
 	"net/http/httptest"
+	"strings"
 	"testing"
 
 	"github.com/protocluster/workshop/tools/browser"
@@ -67,6 +68,7 @@ func TestBrowser(t *testing.T) {
 			}
 			checkSpeakerNotes(t, tab, server.URL)
 			checkHashingFigure(t, tab, server.URL)
+			checkTraces(t, tab, server.URL)
 			for _, message := range tab.Console() {
 				t.Errorf("console: %s", message)
 			}
@@ -83,6 +85,24 @@ func checkSpeakerNotes(t *testing.T, tab *browser.Tab, url string) {
 	want := fmt.Sprintf("#3 %d min.", d.Slides[1].Minutes) // Slide 1 is the cover.
 	if got := evaluate[string](t, tab, `location.hash + " " + notes.innerText.match(/\d+ min\./)`); got != want {
 		t.Errorf("after pressing the space bar, the notes show %q, want %q", got, want)
+	}
+}
+
+// checkTraces checks that the deck's keys step through each embedded trace.
+func checkTraces(t *testing.T, tab *browser.Tab, url string) {
+	t.Helper()
+	must(t, tab.Load(url+"/chapter4.slide"))
+	for name, want := range map[string]string{"failover": "killed", "pause": "save fails", "duplicate": "again: Deposit"} {
+		frame := fmt.Sprintf(`document.querySelector("iframe[src^='traces/%s']")`, name)
+		evaluate[bool](t, tab, "show(slides.indexOf("+frame+".closest('.slide'))), true")
+		caption := ""
+		for step := 0; step < 30 && !strings.Contains(caption, want); step++ {
+			must(t, tab.Keys("."))
+			caption = evaluate[string](t, tab, frame+`.contentDocument.getElementById("caption").textContent`)
+		}
+		if !strings.Contains(caption, want) {
+			t.Errorf("stepping through the trace %s never showed %q", name, want)
+		}
 	}
 }
 

@@ -9,6 +9,7 @@ import (
 	"net/http"
 	"os"
 	"path/filepath"
+	text "text/template"
 
 	"golang.org/x/image/font/gofont/gobold"
 	"golang.org/x/image/font/gofont/gomono"
@@ -26,6 +27,9 @@ func Handler(dir string) http.Handler {
 	for name, font := range map[string][]byte{"regular": goregular.TTF, "bold": gobold.TTF, "mono": gomono.TTF} {
 		mux.HandleFunc("GET /fonts/"+name+".ttf", func(w http.ResponseWriter, _ *http.Request) { _, _ = w.Write(font) })
 	}
+	mux.HandleFunc("GET /traces/{name}", func(w http.ResponseWriter, r *http.Request) {
+		writeError(w, renderTrace(w, dir, r.PathValue("name")))
+	})
 	mux.HandleFunc("GET /{$}", func(w http.ResponseWriter, _ *http.Request) {
 		decks, err := ReadAll(dir)
 		if err == nil {
@@ -62,6 +66,19 @@ func ReadAll(dir string) ([]*Deck, error) {
 		}
 	}
 	return decks, nil
+}
+
+// renderTrace writes the trace viewer's page for the named file in the directory traces.
+func renderTrace(w http.ResponseWriter, dir, name string) error {
+	data, err := fs.ReadFile(os.DirFS(filepath.Join(dir, "traces")), name)
+	if err != nil {
+		return err
+	}
+	viewer, err := text.ParseFS(os.DirFS(filepath.Join(dir, "..")), "internal/trace/viewer/*")
+	if err != nil {
+		return fmt.Errorf("slides: %w", err)
+	}
+	return viewer.ExecuteTemplate(w, "viewer.html", string(data))
 }
 
 // writeError responds with err, unless it is nil.

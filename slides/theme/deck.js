@@ -28,9 +28,12 @@ function resize() {
 
 const next = () => go(current + 1);
 const previous = () => go(current - 1);
+// press clicks a button of the trace on the current slide, if there is one.
+const press = (id) => () => slides[current].querySelector("iframe")?.contentDocument.getElementById(id)?.click();
 const keys = {
   arrowright: next, arrowdown: next, pagedown: next, " ": next,
   arrowleft: previous, arrowup: previous, pageup: previous,
+  p: press("play"), ",": press("back"), ".": press("forward"),
   home: () => go(0),
   end: () => go(slides.length - 1),
   n: () => open(`?notes#${current + 1}`, "notes", "width=1120,height=630"),
@@ -38,11 +41,17 @@ const keys = {
   f: () => document.fullscreenElement ? document.exitFullscreen() : document.documentElement.requestFullscreen(),
 };
 
-addEventListener("keydown", (event) => {
+function onKey(event) {
   const action = keys[event.key.toLowerCase()];
   if (!action || event.ctrlKey || event.metaKey || event.altKey) return;
   event.preventDefault();
   action();
+}
+
+addEventListener("keydown", onKey);
+// A click on a trace moves the focus into its frame, where the keys must keep working.
+addEventListener("load", () => {
+  for (const frame of document.querySelectorAll("iframe[src^='traces/']")) frame.contentWindow.addEventListener("keydown", onKey);
 });
 slides.forEach((slide, i) => {
   slide.dataset.number = i + 1;
