@@ -29,12 +29,11 @@ learn: ### Show your progress in the workshop and what to do next
 
 # RAW=1 prints the output of go test instead, and records no progress.
 RAW ?=
-COURSE := test-chapter1 test-chapter2 test-chapter3 test-chapter4 test-chapter5 test-capstone
 
-.PHONY: $(COURSE)
+.PHONY: test-chapter1 test-chapter2 test-chapter3 test-chapter4 test-chapter5 test-capstone
 test-chapter1: ### Test your solutions to chapter 1 (also 2 to 5; RAW=1 runs plain go test)
 test-capstone: ### Test your capstone project
-$(COURSE):
+test-chapter1 test-chapter2 test-chapter3 test-chapter4 test-chapter5 test-capstone:
 ifeq ($(filter-out 0,$(RAW)),)
 	@echo 'Starting the workshop tool, which is compiled on first use.'
 	@$(GO) tool workshop test $(@:test-%=%)
