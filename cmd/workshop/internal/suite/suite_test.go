@@ -117,10 +117,10 @@ func TestOptions(t *testing.T) {
 		t.Errorf("arguments = %s\nwant %s", args, want)
 	}
 	env := strings.Join(o.environment(), " ")
-	if want := "WORKSHOP_SEED=7 WORKSHOP_SEEDS=200 WORKSHOP_TRACE=1 WORKSHOP_STEPS=1 WORKSHOP_FIRST= WORKSHOP_WIDTH= WORKSHOP_PRICE= GOPROXY=off GOTOOLCHAIN=local"; env != want {
+	if want := "WORKSHOP_SEED=7 WORKSHOP_SEEDS=200 WORKSHOP_TRACE=1 WORKSHOP_STEPS=1 WORKSHOP_FIRST= WORKSHOP_WIDTH= WORKSHOP_PRICE= TESTKIT_TRACES= TESTKIT_REPLAY= GOPROXY=off GOTOOLCHAIN=local"; env != want {
 		t.Errorf("environment = %s\nwant %s", env, want)
 	}
-	if plain := strings.Join(Options{}.environment(), " "); plain != "WORKSHOP_SEED= WORKSHOP_SEEDS= WORKSHOP_TRACE= WORKSHOP_STEPS= WORKSHOP_FIRST= WORKSHOP_WIDTH= WORKSHOP_PRICE=" {
+	if plain := strings.Join(Options{}.environment(), " "); plain != "WORKSHOP_SEED= WORKSHOP_SEEDS= WORKSHOP_TRACE= WORKSHOP_STEPS= WORKSHOP_FIRST= WORKSHOP_WIDTH= WORKSHOP_PRICE= TESTKIT_TRACES= TESTKIT_REPLAY=" {
 		t.Errorf("environment = %s, want all variables cleared", plain)
 	}
 }
