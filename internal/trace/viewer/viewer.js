@@ -54,7 +54,7 @@ function go(n, center) {
   redrawRows();
   const x = timeline.x(e), atEnd = current === view.rows.length - 1;
   cursor.style.translate = `${x - 1}px`;
-  cursor.style.opacity = atEnd ? 0 : 1;
+  cursor.style.opacity = atEnd || slide ? 0 : 1;
   veil.style.translate = `${atEnd ? innerWidth : x + rem() / 2}px`;
   for (const text of timeline.labels.children) text.classList.toggle("future", text.dataset.x > x + 1);
   $("caption").textContent = slide ? `${seconds(e.at)}  ${describe(e)}` : `Step ${current + 1} of ${view.rows.length}`;
