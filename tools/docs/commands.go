@@ -46,7 +46,7 @@ var notInCI = map[string]string{
 }
 
 var (
-	rule       = regexp.MustCompile(`^([a-z][a-z0-9-]*):([^=]*)$`)
+	rule       = regexp.MustCompile(`^([a-z][a-z0-9 -]*):([^=]*)$`)
 	included   = regexp.MustCompile(`tools/make/\w+\.mk`)
 	makes      = regexp.MustCompile(`\bmake ([a-z][a-z0-9-]*)`)
 	inlineMake = regexp.MustCompile("`make ([a-z][a-z0-9-]*)")
@@ -83,8 +83,9 @@ func parseCommands(makefile, ci string) *commands {
 		}
 		line, _, _ = strings.Cut(line, "#")
 		if match := rule.FindStringSubmatch(strings.TrimSpace(line)); match != nil {
-			name = match[1]
-			c.targets[name] = target{needs: strings.Fields(match[2])}
+			for _, name = range strings.Fields(match[1]) {
+				c.targets[name] = target{needs: strings.Fields(match[2])}
+			}
 		}
 	}
 	for _, line := range unfold(ci) {
