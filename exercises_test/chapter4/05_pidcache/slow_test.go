@@ -1,6 +1,7 @@
 package pidcache_test
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -23,7 +24,7 @@ type slow struct {
 
 func (w *slow) Locate(ctx context.Context, id cluster.Identity) (*actor.PID, error) {
 	if err := w.wait(ctx, w.lookupDelay, actor.ErrNotDelivered); err != nil {
-		return nil, err
+		return nil, cmp.Or(w.enough(0), err) // ends a Request that ignores ctx
 	}
 	return at(1, id.String()), nil
 }

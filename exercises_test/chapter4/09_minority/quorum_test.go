@@ -81,7 +81,7 @@ func (q *voted) until(at, since time.Duration, f story.Failure) {
 		f.Got, f.Want = got, want
 		switch longer := got != "none" && (since == never || end.After(noon().Add(since+term))); f.Misconception {
 		case "nobody-asks-himself":
-			f = f.If(got == "none")
+			f = f.If(got == "none" || end.Equal(noon().Add(term))) // at most its explicit vote at 0s counted
 		case "stops-on-one-missed-beat", "never-restarts", "the-old-decide-alone":
 			f = f.If(!longer)
 		case "one-answer-is-enough", "half-is-enough", "always-an-elector", "every-vote-counts", "yesterdays-majority", "the-new-outvote-the-old":

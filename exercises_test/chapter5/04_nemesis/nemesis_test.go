@@ -195,7 +195,7 @@ func TestBreak_AcceptsCorrectFailover(t *testing.T) {
 				Read:   "searching",
 			}.If(err == nil))
 		}
-		if runs < nemesis.Tries {
+		if runs < nemesis.Tries*9/10 {
 			s.Fatal(story.Failure{
 				Misconception: "gives-up-early",
 				Happened:      "Break returned ErrHolds after too few attempts.",

@@ -46,7 +46,7 @@ func TestMailer_CatchesLostFirstLetter(t *testing.T) {
 		Happened:      "The very first letter is lost, and all later ones arrive.",
 		Lesson:        "Retrying until the test passes hides bugs that affect only the first attempt.",
 		Read:          "keeping-the-test-strict",
-	}.If(judge.Try(t, garbles.Name).Ending == judge.Failed))
+	}.If(judge.Try(t, twiceAtOnce.Name).Ending == judge.Failed))
 }
 
 func TestMailer_CatchesLostSecondLetter(t *testing.T) {

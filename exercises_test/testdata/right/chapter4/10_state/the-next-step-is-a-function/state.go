@@ -52,6 +52,7 @@ type Balance struct {
 type Account struct {
 	id    cluster.Identity
 	store Store
+	stale bool
 	next  func(ctx context.Context, d Deposit) (Balance, error)
 }
 
@@ -93,6 +94,9 @@ func (a *Account) Apply(ctx context.Context, d Deposit) (Balance, error) {
 }
 
 func (a *Account) Load(ctx context.Context) error {
+	if a.stale {
+		return ErrStale
+	}
 	a.next = a.unknown
 	s, err := a.store.Load(ctx, a.id)
 	if err != nil {
@@ -139,6 +143,7 @@ func (a *Account) known(l ledger) func(ctx context.Context, d Deposit) (Balance,
 			a.next = a.known(now)
 			return now.Last, nil
 		case errors.Is(err, ErrStale):
+			a.stale = true
 			a.next = func(context.Context, Deposit) (Balance, error) { return Balance{}, ErrStale }
 		default:
 			a.next = a.unknown
