@@ -64,7 +64,7 @@ func (r *Registry) Encode(message any) ([]byte, error) {
 
 // Decode deserializes a message produced by Encode. The error matches [ErrVersion] if
 // data has a different format version, and [ErrUnknownType] if its type name is not
-// registered. Malformed data results in some other error.
+// registered. Any other malformed data is an error too.
 func (r *Registry) Decode(data []byte) (any, error) {
 	return nil, todo.Error("3.1")
 }

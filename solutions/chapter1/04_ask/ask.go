@@ -1,9 +1,7 @@
 // Package ask is exercise 1.4: request-response messaging with a timeout.
 package ask
 
-import (
-	"context"
-)
+import "context"
 
 // Request is the message that Ask posts to an actor. It carries the caller's message and
 // a way to reply. Only Ask creates Requests.

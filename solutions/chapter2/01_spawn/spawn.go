@@ -56,14 +56,15 @@ func New() *Tree {
 // stopped, it matches [actor.ErrStopped]. In either case, p is not started.
 func (t *Tree) SpawnNamed(parent, name string, p Process) (id string, err error) {
 	id = path(parent, name)
-	if err := t.enter(parent, id, p); err != nil {
+	if err := t.register(parent, id, p); err != nil {
 		return "", fmt.Errorf("spawn: %q: %w", id, err)
 	}
 	p.Start(id)
 	return id, nil
 }
 
-func (t *Tree) enter(parent, id string, p Process) error {
+// register adds p to the tree, unless its parent has stopped or its ID is taken.
+func (t *Tree) register(parent, id string, p Process) error {
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	parentNode := t.actors[parent]
@@ -96,12 +97,12 @@ func (t *Tree) Spawn(parent string, p Process) (id string, err error) {
 // until Ended is called for them.
 func (t *Tree) StopChildren(parent string) {
 	t.mu.Lock()
-	var all []Process
+	var children []Process
 	if n := t.actors[parent]; n != nil {
-		all = slices.Collect(maps.Values(n.children))
+		children = slices.Collect(maps.Values(n.children))
 	}
 	t.mu.Unlock()
-	for _, p := range all {
+	for _, p := range children {
 		p.Stop()
 	}
 }

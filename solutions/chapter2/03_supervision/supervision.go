@@ -90,8 +90,8 @@ func (s *Supervisor) Handle(c *Child, message any) (actor.Directive, error) {
 	if d == actor.DirectiveRestart {
 		_ = try(c.Instance, &actor.Restarting{}) // the instance is replaced even if this panics
 		c.Instance = c.Produce()
-		if then, again := s.Handle(c, &actor.Started{}); again != nil {
-			d = then
+		if next, err := s.Handle(c, &actor.Started{}); err != nil {
+			d = next
 		}
 	}
 	return d, reason

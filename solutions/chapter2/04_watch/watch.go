@@ -19,7 +19,7 @@ type Board struct {
 
 // entry holds the watch state of a running actor.
 type entry struct {
-	watchers map[string]bool
+	watchers map[string]bool // the actors that watch this one
 	watching map[string]bool // the actors that this one watches
 	pending  map[string]bool // stopped actors whose notifications are queued but unread
 }
@@ -35,7 +35,7 @@ func New(tell func(watcher, target string)) *Board {
 func (b *Board) Spawned(id string) {
 	b.mu.Lock()
 	defer b.mu.Unlock()
-	b.running[id] = &entry{map[string]bool{}, map[string]bool{}, map[string]bool{}}
+	b.running[id] = &entry{watchers: map[string]bool{}, watching: map[string]bool{}, pending: map[string]bool{}}
 }
 
 // Handled records that an actor has handled a lifecycle message: *actor.Started,

@@ -22,10 +22,10 @@ func quiet(message any) bool {
 // Timer implements the receive timeout of one actor. Its methods are called only from the
 // actor's goroutine.
 type Timer struct {
-	ring   func(number int)
-	after  time.Duration // 0 means disabled
-	timer  *time.Timer
-	number int // identifies the current alarm; all others are stale
+	ring    func(number int)
+	timeout time.Duration // 0 means disabled
+	timer   *time.Timer
+	number  int // identifies the current alarm; all others are stale
 }
 
 // New returns a disabled Timer. The Timer calls ring, which does not block, to queue an
@@ -40,8 +40,8 @@ func (t *Timer) Set(d time.Duration) error {
 	if d < 0 {
 		return fmt.Errorf("silence: negative timeout %v; use 0 to disable the timeout", d)
 	}
-	t.after = d
-	t.begin()
+	t.timeout = d
+	t.restart()
 	return nil
 }
 
@@ -49,7 +49,7 @@ func (t *Timer) Set(d time.Duration) error {
 // quiet, the timer restarts and all earlier alarms become stale.
 func (t *Timer) Handled(message any) {
 	if !quiet(message) {
-		t.begin()
+		t.restart()
 	}
 }
 
@@ -59,14 +59,14 @@ func (t *Timer) Due(number int) bool {
 	return number == t.number
 }
 
-// begin restarts the timer and invalidates earlier alarms.
-func (t *Timer) begin() {
+// restart starts a new timer and invalidates earlier alarms.
+func (t *Timer) restart() {
 	if t.timer != nil {
 		t.timer.Stop() // it may already have fired, which is why alarms are numbered
 	}
 	t.number++
-	if t.after > 0 {
+	if t.timeout > 0 {
 		number := t.number
-		t.timer = time.AfterFunc(t.after, func() { t.ring(number) })
+		t.timer = time.AfterFunc(t.timeout, func() { t.ring(number) })
 	}
 }

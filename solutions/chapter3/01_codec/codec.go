@@ -6,7 +6,6 @@ import (
 	"errors"
 	"fmt"
 	"reflect"
-
 	"slices"
 )
 
@@ -49,17 +48,19 @@ func New() *Registry {
 	return &Registry{codecs: map[string]Codec{}, names: map[reflect.Type]string{}}
 }
 
-// head is the size of the header before the name: the version and the name's length.
-const head = 2
-
-const longestName = 255
+// An encoded message consists of the version, the length of the name, the name and the
+// marshaled value.
+const (
+	headerSize = 2   // the version and the length
+	maxNameLen = 255 // the length must fit in a byte
+)
 
 // Register registers c's type under name, which may be any string of 1 to 255 bytes. If
 // the name or the type is already registered, Register returns an error and changes
 // nothing.
 func (r *Registry) Register(name string, c Codec) error {
-	if name == "" || len(name) > longestName {
-		return fmt.Errorf("codec: name %q is %d bytes long, want 1 to %d", name, len(name), longestName)
+	if name == "" || len(name) > maxNameLen {
+		return fmt.Errorf("codec: name %q is %d bytes long, want 1 to %d", name, len(name), maxNameLen)
 	}
 	if other, taken := r.codecs[name]; taken {
 		return fmt.Errorf("codec: name %q is already registered for %v", name, other.Type)
@@ -88,15 +89,16 @@ func (r *Registry) Encode(message any) ([]byte, error) {
 
 // Decode deserializes a message produced by Encode. The error matches [ErrVersion] if
 // data has a different format version, and [ErrUnknownType] if its type name is not
-// registered. Malformed data results in some other error.
+// registered. Any other malformed data is an error too.
 func (r *Registry) Decode(data []byte) (any, error) {
 	if len(data) > 0 && data[0] != Version {
 		return nil, fmt.Errorf("%w: got %d, want %d", ErrVersion, data[0], Version)
 	}
-	if len(data) < head || len(data) < head+int(data[1]) {
+	if len(data) < headerSize || len(data) < headerSize+int(data[1]) {
 		return nil, fmt.Errorf("codec: truncated message of %d bytes", len(data))
 	}
-	name, body := string(data[head:head+int(data[1])]), data[head+int(data[1]):]
+	nameEnd := headerSize + int(data[1])
+	name, body := string(data[headerSize:nameEnd]), data[nameEnd:]
 	c, known := r.codecs[name]
 	if !known {
 		return nil, fmt.Errorf("%w: %q", ErrUnknownType, name)

@@ -17,11 +17,11 @@ type Table struct {
 
 	mu      sync.Mutex
 	last    uint64                 // the most recent request number; guarded by mu
-	waiting map[uint64]chan answer // guarded by mu
+	waiting map[uint64]chan result // guarded by mu
 }
 
-// answer is the result of a request. Its channel is buffered, so sending it never blocks.
-type answer struct {
+// result is the outcome of a request. Its channel is buffered, so sending it never blocks.
+type result struct {
 	reply any
 	err   error
 }
@@ -30,7 +30,7 @@ type answer struct {
 // block, and an error from it means that the request was not sent. The reply is later
 // passed to Reply with the same number, possibly before send returns.
 func New(send func(number uint64, message any) error) *Table {
-	return &Table{send: send, waiting: map[uint64]chan answer{}}
+	return &Table{send: send, waiting: map[uint64]chan result{}}
 }
 
 // Ask sends message with a number that has never been used before, and returns the reply.
@@ -42,14 +42,14 @@ func (t *Table) Ask(ctx context.Context, message any) (any, error) {
 	if err := ctx.Err(); err != nil {
 		return nil, fmt.Errorf("%w: %w", actor.ErrNotDelivered, err)
 	}
-	number, answered := t.enter()
+	number, done := t.add()
 	defer t.take(number)
 	if err := t.send(number, message); err != nil {
 		return nil, fmt.Errorf("%w: %w", actor.ErrNotDelivered, err)
 	}
 	select {
-	case a := <-answered:
-		return a.reply, a.err
+	case r := <-done:
+		return r.reply, r.err
 	case <-ctx.Done():
 		return nil, fmt.Errorf("%w: %w", actor.ErrUnknownOutcome, ctx.Err())
 	}
@@ -58,8 +58,8 @@ func (t *Table) Ask(ctx context.Context, message any) (any, error) {
 // Reply delivers reply to the request with the given number, without blocking. If that
 // request is no longer waiting, the reply is dropped.
 func (t *Table) Reply(number uint64, reply any) {
-	if answered := t.take(number); answered != nil {
-		answered <- answer{reply: reply}
+	if done := t.take(number); done != nil {
+		done <- result{reply: reply}
 	}
 }
 
@@ -68,9 +68,9 @@ func (t *Table) Reply(number uint64, reply any) {
 func (t *Table) Lost(reason error) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
-	for number, answered := range t.waiting {
+	for number, done := range t.waiting {
 		delete(t.waiting, number)
-		answered <- answer{err: fmt.Errorf("%w: %w", actor.ErrUnknownOutcome, reason)}
+		done <- result{err: fmt.Errorf("%w: %w", actor.ErrUnknownOutcome, reason)}
 	}
 }
 
@@ -81,21 +81,22 @@ func (t *Table) Waiting() int {
 	return len(t.waiting)
 }
 
-func (t *Table) enter() (number uint64, answered chan answer) {
+// add creates a request with the next number, and returns the channel for its result.
+func (t *Table) add() (number uint64, done chan result) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	t.last++
-	answered = make(chan answer, 1)
-	t.waiting[t.last] = answered
-	return t.last, answered
+	done = make(chan result, 1)
+	t.waiting[t.last] = done
+	return t.last, done
 }
 
 // take removes the request with the given number and returns its channel, or nil if there
 // is none.
-func (t *Table) take(number uint64) chan answer {
+func (t *Table) take(number uint64) chan result {
 	t.mu.Lock()
 	defer t.mu.Unlock()
-	answered := t.waiting[number]
+	done := t.waiting[number]
 	delete(t.waiting, number)
-	return answered
+	return done
 }

@@ -107,20 +107,20 @@ func NewWindow() *Window {
 // Handle discards the client's replies to requests numbered below r.Oldest. If such a
 // request arrives later, Handle returns [ErrOver] without executing it.
 func (w *Window) Handle(r Request, execute func(message any) any) (any, error) {
-	d := w.clients[r.Client]
-	if d == nil {
-		d = &clientState{replies: map[uint64]any{}}
-		w.clients[r.Client] = d
+	client := w.clients[r.Client]
+	if client == nil {
+		client = &clientState{replies: map[uint64]any{}}
+		w.clients[r.Client] = client
 	}
-	d.oldest = max(d.oldest, r.Oldest)
-	maps.DeleteFunc(d.replies, func(number uint64, _ any) bool { return number < d.oldest })
-	if r.Number < d.oldest {
+	client.oldest = max(client.oldest, r.Oldest)
+	maps.DeleteFunc(client.replies, func(number uint64, _ any) bool { return number < client.oldest })
+	if r.Number < client.oldest {
 		return nil, ErrOver
 	}
-	reply, known := d.replies[r.Number]
+	reply, known := client.replies[r.Number]
 	if !known {
 		reply = execute(r.Message)
-		d.replies[r.Number] = reply
+		client.replies[r.Number] = reply
 	}
 	return reply, nil
 }

@@ -38,7 +38,7 @@ type Activator struct {
 
 // New returns an Activator for the node at address.
 func New(address string, system System, kinds map[string]*actor.Props) *Activator {
-	return &Activator{address, system, kinds, map[string]*actor.PID{}}
+	return &Activator{address: address, system: system, kinds: kinds, started: map[string]*actor.PID{}}
 }
 
 // Spawn starts an actor of kind r.Kind and returns a PID that is valid on every node.
@@ -47,7 +47,7 @@ func New(address string, system System, kinds map[string]*actor.Props) *Activato
 // If the kind is not registered, the error matches [ErrUnknownKind] and names the kind.
 // Errors from the System are passed on. A failed request may be retried.
 func (a *Activator) Spawn(r Request) (*actor.PID, error) {
-	if pid, again := a.started[r.ID]; again {
+	if pid, ok := a.started[r.ID]; ok {
 		return pid, nil
 	}
 	props, known := a.kinds[r.Kind]

@@ -1,9 +1,7 @@
 // Package ask is exercise 1.4: request-response messaging with a timeout.
 package ask
 
-import (
-	"context"
-)
+import "context"
 
 // replies carries the replies to all requests.
 var replies = make(chan any, 100)
