@@ -173,6 +173,19 @@ func TestCounts_ReturnsNewCopyEachTime(t *testing.T) {
 	})
 }
 
+func TestCounts_EmptyMapIsWritable(t *testing.T) {
+	story.Bubble(t, "The caller may modify the reply to Counts, even if the bank is empty.", func(t *testing.T, s *story.Story) {
+		w := open(t, s)
+		if w.counts(w.bank(), story.Failure{}) == nil {
+			s.Fatal(story.Failure{
+				Misconception: "nil-is-an-empty-map",
+				Happened:      "A new bank was asked for its counts.", Got: "a nil map", Want: "an empty map",
+				Lesson: "Writing to a nil map panics, and maps.Clone of a nil map is nil. Create the map in New.", Read: "private-state",
+			})
+		}
+	})
+}
+
 func TestBank_DoesNotShareCounters(t *testing.T) {
 	story.Bubble(t, "Banks do not share counters.", func(t *testing.T, s *story.Story) {
 		w := open(t, s)
@@ -193,7 +206,7 @@ func TestPour_MovesAllCounters(t *testing.T) {
 	story.Bubble(t, "Pour moves every counter to the other bank and leaves the source empty.", func(t *testing.T, s *story.Story) {
 		w := open(t, s)
 		from, into := w.bank(), w.bank()
-		tea, more, milk := w.add(from, "tea", 3), w.add(into, "tea", 5), w.add(from, "milk", 2)
+		tea, more, milk := w.add(from, "tea", 3), w.add(into, "tea", 5), w.add(from, "milk", -2)
 		w.system.Send(from, counter.Pour{Into: into})
 		left := w.counts(from, story.Failure{})
 		got := w.counts(into, story.Failure{})
@@ -217,10 +230,27 @@ func TestPour_MovesAllCounters(t *testing.T) {
 		switch {
 		case len(left) == 2 && left["tea"] == tea && maps.Equal(got, want):
 			f.Misconception, f.Lesson = "keeps-what-it-poured", "The same tea is now counted in both banks."
+		case len(left) == 0 && maps.Equal(got, map[string]int{"tea": tea + more}):
+			f.Misconception, f.Lesson = "pours-only-the-positive", "The milk counter was negative, and it disappeared. Move every counter, whatever its value."
 		case len(left) == 0 && maps.Equal(got, map[string]int{"tea": more}):
 			f.Misconception, f.Lesson = "an-assignment-copies", "The counters left one bank but never reached the other. What was in your map when you looped over it?"
 		}
 		s.Fatal(f)
+	})
+}
+
+func TestPour_HasNoReply(t *testing.T) {
+	story.Bubble(t, "A bank doesn't reply to Pour.", func(t *testing.T, s *story.Story) {
+		w := open(t, s)
+		bank := w.bank()
+		w.add(bank, "tea", 3)
+		if reply, err := w.system.RequestFuture(bank, counter.Pour{Into: w.bank()}, time.Second).Result(); err == nil {
+			s.Fatal(story.Failure{
+				Misconception: "confirms-the-pour",
+				Happened:      "The bank replied to a Pour.", Got: fmt.Sprintf("%#v", reply), Want: "no reply",
+				Lesson: "A reply would suggest that the counters have arrived, but the other bank may not have handled them yet.", Read: "what-to-write",
+			})
+		}
 	})
 }
 

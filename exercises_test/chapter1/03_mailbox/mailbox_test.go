@@ -81,6 +81,9 @@ func TestRun_FirstInFirstOut(t *testing.T) {
 	}
 	if slices.Equal(got, []any{want[2], want[1], want[0]}) {
 		f.Misconception = "last-in-first-out"
+	} else if len(got) < len(want) {
+		f.Happened = "Three messages were posted, and the mailbox was closed before Run was called."
+		f.Lesson, f.Read = "Run must handle every message that Post accepted, even after Close.", "closing-the-mailbox"
 	}
 	s.Fatal(f)
 }
@@ -98,7 +101,7 @@ func TestRun_HandlesNilMessage(t *testing.T) {
 			Misconception: "nil-is-the-end",
 			Happened:      "Three messages were posted, and the second was nil.", Got: got, Want: want,
 			Lesson: "Post accepted nil, so Run must handle it. How else can Run tell that the mailbox is closed?", Read: "handling-messages",
-		})
+		}.If(len(got) > 0 && !slices.Contains(got, nil)))
 	}
 }
 
@@ -145,9 +148,18 @@ func TestRun_DoesNotPoll(t *testing.T) {
 		}()
 		t.Cleanup(func() { m.Close(); <-ran })
 		synctest.Wait()
-		s.Note("", "the mailbox is empty, so Run blocks")
+		s.Note("", "Run is called on an empty mailbox")
 		s.Need(s.Did("Post(1)", m.Post(1)), story.Failure{Happened: "Post rejected a message, although the mailbox is open and empty.", Lesson: "Reject a message only if the mailbox is full or closed.", Read: "posting-a-message"})
 		synctest.Wait() // let every goroutine run, without advancing the clock
+		select {
+		case <-ran:
+			s.Fatal(story.Failure{
+				Misconception: "returns-when-empty",
+				Happened:      "Run returned, although the mailbox is still open.",
+				Lesson:        "An empty mailbox may receive more messages. Run must block until one arrives or the mailbox is closed.", Read: "handling-messages",
+			})
+		default:
+		}
 		if handled.Load() != 1 {
 			s.Fatal(story.Failure{
 				Misconception: "looks-now-and-then",
@@ -188,6 +200,28 @@ func TestPost_ReturnsErrFull(t *testing.T) {
 	s.Fatal(f)
 }
 
+func TestPost_RejectedMessageTakesNoRoom(t *testing.T) {
+	s := story.Begin(t, "A sender that got ErrFull can retry once there is room.")
+	m := mailbox.New(2)
+	post(s, m, 1)
+	post(s, m, 2)
+	var first, retry error
+	s.Returns(func() {
+		first = errors.Join(s.Did("Post(3)", m.Post(3)), s.Did("Post(4)", m.Post(4)))
+		m.Run(func(message any) {
+			if message == 2 {
+				retry = s.Did("while message 2 is being handled, Post(3)", m.Post(3))
+				go m.Close() // in a goroutine, because TestClose_DoesNotWait covers a Close that blocks
+			}
+		})
+	}, story.Failure{Happened: "A call to Post or Run never returned.", Lesson: "Post must never block, and Run must return after Close.", Read: "backpressure"})
+	s.Need(retry, story.Failure{
+		Misconception: "rejected-still-counts",
+		Happened:      "A full mailbox rejected two messages. After the queue had emptied, it rejected the retry too.",
+		Lesson:        "Only queued messages count toward the limit. Does a rejected message change your count?", Read: "backpressure",
+	}.If(errors.Is(first, mailbox.ErrFull) && errors.Is(retry, mailbox.ErrFull)))
+}
+
 func TestPost_LimitExcludesCurrentMessage(t *testing.T) {
 	s := story.Begin(t, "Only queued messages count toward the limit.")
 	m := mailbox.New(4)
@@ -224,7 +258,7 @@ func TestPost_LimitExcludesCurrentMessage(t *testing.T) {
 				Got: fmt.Sprintf("Post(%d): %v", n, err), Want: "no error",
 				Lesson: "A message that is being handled is no longer queued. Otherwise, with a limit of one, a " +
 					"handler could never post to its own mailbox.", Read: "backpressure",
-			})
+			}.If(n == 5 && errors.Is(err, mailbox.ErrFull)))
 		}
 	}
 	unblock()
@@ -237,7 +271,7 @@ func TestPost_LimitExcludesCurrentMessage(t *testing.T) {
 			Misconception: "an-emptied-slice-is-another",
 			Happened:      "Messages 4 and 5 were posted while Run was handling earlier messages.", Got: handled, Want: want,
 			Lesson: "A message was overwritten before it was handled. Do two of your slices share a backing array?", Read: "handling-messages",
-		})
+		}.If(len(handled) == len(want) && !slices.Contains(handled, any(2))))
 	}
 }
 
@@ -383,7 +417,7 @@ func TestClose_RejectsLaterPosts(t *testing.T) {
 			Misconception: "full-comes-first",
 			Happened:      "A message was posted to a mailbox that is both full and closed.", Got: err, Want: mailbox.ErrClosed,
 			Lesson: "ErrFull invites the sender to retry later, but a retry can never succeed on a closed mailbox.", Read: "closing-the-mailbox",
-		})
+		}.If(errors.Is(err, mailbox.ErrFull)))
 	}
 }
 
@@ -426,7 +460,7 @@ func TestClose_ConcurrentWithPost(t *testing.T) {
 				Got:           fmt.Sprint(got-handled, " left unhandled"), Want: "none",
 				Lesson: "This is a check-then-act race: another goroutine can close the mailbox after you check that " +
 					"it is open and before you queue the message.", Read: "closing-the-mailbox",
-			})
+			}.If(got > handled))
 		}
 	}
 }

@@ -90,6 +90,12 @@ var answered = story.Failure{
 	Lesson:   "How does the value passed to Reply reach Ask?", Read: "returning-the-reply",
 }
 
+var stillWaiting = story.Failure{
+	Misconception: "ignores-ctx",
+	Happened:      "ctx was done before any reply arrived, but Ask is still waiting.",
+	Lesson:        "The caller uses ctx to limit how long it waits. Ask must wait for either the reply or ctx.Done().", Read: "timeouts-and-cancellation",
+}
+
 // describe formats a reply so that an error value is recognizable as an error.
 func describe(reply any) string {
 	if err, ok := reply.(error); ok {
@@ -160,7 +166,7 @@ func TestAsk_MatchesReplyToCaller(t *testing.T) {
 				Happened:      "Ann and Bob sent the same message concurrently, and the actor replied to Bob first.",
 				Got:           fmt.Sprintf("Ann received %q, Bob received %q", ann.reply, bob.reply), Want: "each receives their own reply",
 				Lesson: "How is a reply matched to its request?", Read: "returning-the-reply",
-			})
+			}.If(ann.reply == "Bob has 20" || bob.reply == "Ann has 10"))
 		}
 	}
 	s.Note("", "Ann and Bob call Ask; the actor replies to Bob, then to Ann")
@@ -175,11 +181,7 @@ func TestAsk_ReturnsWhenCanceled(t *testing.T) {
 	s.Note("", "a caller sends a request; the actor does not reply")
 	cancel()
 	s.Note("", "ctx is canceled")
-	got := d.await(waits, story.Failure{
-		Misconception: "ignores-ctx",
-		Happened:      "ctx was canceled before any reply arrived, but Ask is still waiting.",
-		Lesson:        "The caller uses ctx to limit how long it waits. Ask must wait for either the reply or ctx.Done().", Read: "timeouts-and-cancellation",
-	})
+	got := d.await(waits, stillWaiting)
 	if errors.Is(got.err, context.Canceled) {
 		return
 	}
@@ -191,6 +193,35 @@ func TestAsk_ReturnsWhenCanceled(t *testing.T) {
 		f.Misconception, f.Lesson = "no-answer-is-an-answer", "An actor may reply with nil. How can the caller tell that apart from no reply?"
 	}
 	s.Fatal(f)
+}
+
+// expiring is a context whose deadline passes when the test cancels the embedded context.
+type expiring struct{ context.Context }
+
+func (expiring) Value(any) any { return nil } // hides the embedded context from derived ones
+
+func (c expiring) Err() error {
+	if c.Context.Err() != nil {
+		return context.DeadlineExceeded
+	}
+	return nil
+}
+
+func TestAsk_ReportsDeadline(t *testing.T) {
+	s := story.Begin(t, "If the deadline passes while Ask is waiting, the error reports a timeout.")
+	d := open(s)
+	ctx, expire := context.WithCancel(t.Context())
+	defer expire()
+	_, waits := d.startAsk(expiring{ctx}, "is there tea?")
+	s.Note("", "a caller sends a request, and its deadline passes")
+	expire()
+	if got := d.await(waits, stillWaiting); !errors.Is(got.err, context.DeadlineExceeded) {
+		s.Fatal(story.Failure{
+			Misconception: "done-means-canceled",
+			Happened:      "The deadline of ctx passed before any reply arrived.", Got: got.err, Want: context.DeadlineExceeded,
+			Lesson: "A context can be done for two reasons, and the caller needs to know which. Return ctx.Err().", Read: "timeouts-and-cancellation",
+		}.If(errors.Is(got.err, context.Canceled)))
+	}
 }
 
 func TestAsk_DoesNotPostAfterDeadline(t *testing.T) {
@@ -246,7 +277,7 @@ func TestReply_LateReplyIsDropped(t *testing.T) {
 	ctx, cancel := context.WithCancel(t.Context())
 	request, waits := d.startAsk(ctx, "is there tea?")
 	cancel()
-	d.await(waits, story.Failure{Misconception: "ignores-ctx", Happened: "ctx was canceled before any reply arrived, but Ask is still waiting.", Lesson: "Ask must wait for either the reply or ctx.Done().", Read: "timeouts-and-cancellation"})
+	d.await(waits, stillWaiting)
 	s.Note("", "a caller sends a request, then gives up")
 	d.mustReply(request, "yes", story.Failure{
 		Misconception: "a-late-answer-waits",
@@ -261,7 +292,7 @@ func TestReply_LateReplyIsDropped(t *testing.T) {
 			Misconception: "one-channel-for-all",
 			Happened:      "A late reply to one request was returned as the reply to the next.", Got: got.reply, Want: "no",
 			Lesson: "How is a reply matched to its request?", Read: "returning-the-reply",
-		})
+		}.If(got.reply == "yes"))
 	}
 }
 
@@ -316,7 +347,7 @@ func TestAsk_DoesNotLeakGoroutines(t *testing.T) {
 		ctx, cancel := context.WithCancel(t.Context())
 		_, waits := d.startAsk(ctx, "is there milk?")
 		cancel()
-		d.await(waits, story.Failure{Misconception: "ignores-ctx", Happened: "ctx was canceled before any reply arrived, but Ask is still waiting.", Lesson: "Ask must wait for either the reply or ctx.Done().", Read: "timeouts-and-cancellation"})
+		d.await(waits, stillWaiting)
 	}
 	s.Note("", "a hundred callers give up without a reply")
 	s.Returns(func() {
@@ -340,7 +371,7 @@ func TestLimitation_CanceledRequestMayStillRun(t *testing.T) {
 	_, waits := d.startAsk(ctx, "withdraw 10")
 	s.Note("", "a caller asks to withdraw 10 from a balance of 100")
 	cancel()
-	s.Note("", "the caller gives up: %v", d.await(waits, answered).err)
+	s.Note("", "the caller gives up: %v", d.await(waits, stillWaiting).err)
 	balance -= 10
 	s.Note("", "the actor handles the request anyway; the balance is %d", balance)
 }

@@ -72,7 +72,7 @@ func TestParse_DoesNotNormalize(t *testing.T) {
 	s := story.Begin(t, "Different strings parse to different identities.")
 	parse(s, "user/123")
 	for _, row := range []struct{ one, other, misconception string }{
-		{"user/ann", "user/ ann", "tidies-up"}, {"user/a", "user//a", "tidies-up"}, {"user/aB3", "user/Ab3", "capitals-do-not-matter"},
+		{"user/ann", "user/ ann", "tidies-up"}, {"user/ann", "user /ann", "tidies-up"}, {"user/a", "user//a", "tidies-up"}, {"user/aB3", "user/Ab3", "capitals-do-not-matter"},
 	} {
 		one, other := parse(s, row.one), parse(s, row.other)
 		if one == other {
@@ -95,7 +95,20 @@ func TestString_IsUnambiguous(t *testing.T) {
 			Misconception: "joins-without-a-mark",
 			Happened:      "Kind a with name bc formats the same as kind ab with name c.", Got: fmt.Sprintf("%q for both", one), Want: "two different strings",
 			Lesson: "Without a separator, Parse can't tell where the kind ends.", Read: "what-to-write",
-		})
+		}.If(one.String() == "abc"))
+	}
+}
+
+func TestString_DoesNotEscape(t *testing.T) {
+	s := story.Begin(t, "String returns the kind, a slash and the name, all unchanged.")
+	parse(s, "user/123")
+	id, want := identity.Identity{Kind: "file", Name: "docs/100% tea.txt"}, "file/docs/100% tea.txt"
+	if back, _ := identity.Parse(id.String()); id.String() != want {
+		s.Fatal(story.Failure{
+			Misconception: "escapes-both-ways",
+			Happened:      "The identity with " + describe(id) + " was formatted.", Got: id.String(), Want: want,
+			Lesson: "Your Parse undoes the escaping, but another program's won't. The first slash already makes the string unambiguous.", Read: "no-normalization",
+		}.If(back == id))
 	}
 }
 
@@ -134,5 +147,7 @@ func TestString_RoundTrips(t *testing.T) {
 // A valid identity does not imply that any member hosts its kind.
 func TestLimitation_KindMayNotExist(t *testing.T) {
 	s := story.Begin(t, "An identity can be valid even if no member hosts its kind.")
-	s.Note("", "%s is a valid address, even if no member hosts the kind unicorn", parse(s, "unicorn/1"))
+	parse(s, "user/123")
+	id, err := identity.Parse("unicorn/1")
+	s.Note("", `no member hosts the kind unicorn; Parse("unicorn/1") returns %s, %v`, describe(id), err)
 }

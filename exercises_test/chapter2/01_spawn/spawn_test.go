@@ -26,7 +26,7 @@ func TestSpawnNamed_NamesAreScopedToParent(t *testing.T) {
 			Got:           outcome(err), Want: "started as shop/teller",
 			Lesson: "A parent shouldn't need to know every name in the system. Only the ID must be unique, and it includes the parent's ID.",
 			Read:   "unique-names",
-		})
+		}.If(errors.Is(err, actor.ErrNameTaken)))
 	}
 }
 
@@ -50,13 +50,27 @@ func TestSpawnNamed_RejectsDuplicateName(t *testing.T) {
 	})
 }
 
+func TestSpawnNamed_RejectionChangesNothing(t *testing.T) {
+	s := story.Begin(t, "After a duplicate name is rejected, the name still refers to the original actor.")
+	w := newWorld(t, s)
+	w.start("", "bank", "bank")
+	w.start("bank", "teller", "bank/teller")
+	_, err := w.try("bank", "teller")
+	if got := w.stopChildren("bank"); got != "bank/teller" {
+		s.Fatal(story.Failure{
+			Misconception: "registers-before-it-checks",
+			Happened:      "A second bank/teller was spawned, and then StopChildren was called for bank.", Got: "Stop called on: " + got, Want: "Stop called on: bank/teller",
+			Lesson: "The rejected actor took the original's place among the children. Check the name before you change anything.", Read: "unique-names",
+		}.If(err != nil && strings.Contains(got, "rejected")))
+	}
+}
+
 func TestSpawnNamed_NameIsReservedUntilEnded(t *testing.T) {
 	s := story.Begin(t, "An actor keeps its name until it has finished stopping.")
 	w := newWorld(t, s)
 	w.start("", "bank", "bank")
 	w.start("bank", "teller", "bank/teller")
-	w.StopChildren("bank")
-	if got := w.stopCalls(); got != "bank/teller" {
+	if got := w.stopChildren("bank"); got != "bank/teller" {
 		s.Fatal(story.Failure{Happened: "StopChildren was called for bank.", Got: "Stop called on: " + got, Want: "Stop called on: bank/teller", Lesson: "Call Stop once on each child.", Read: "children"})
 	}
 	w.mustReject("bank", "teller", actor.ErrNameTaken, story.Failure{
@@ -76,8 +90,7 @@ func TestSpawn_NeverReusesName(t *testing.T) {
 	w := newWorld(t, s)
 	had := map[string]bool{}
 	for n := range 6 {
-		id, err := w.Spawn("", &process{w: w})
-		s.Need(s.Did("Spawn, which returns "+id, err), story.Failure{Happened: "Spawn returned an error.", Lesson: "Spawn can always generate an unused name.", Read: "generated-names"})
+		id := w.generate("")
 		if had[id] {
 			s.Fatal(story.Failure{
 				Misconception: "counts-the-living",
@@ -94,35 +107,61 @@ func TestSpawn_NeverReusesName(t *testing.T) {
 	}
 }
 
+func TestSpawn_UnderParent(t *testing.T) {
+	s := story.Begin(t, "A generated name belongs to a child of the given parent, and isn't reused under a new parent.")
+	w := newWorld(t, s)
+	var ids []string
+	for range 2 {
+		w.start("", "bank", "bank")
+		id := w.generate("bank")
+		if got := w.stopChildren("bank"); got != id || !strings.HasPrefix(id, "bank/") {
+			s.Fatal(story.Failure{
+				Misconception: "generated-is-a-root",
+				Happened:      "Spawn started " + id + " with bank as the parent, and then StopChildren was called for bank.", Got: "Stop called on: " + got, Want: "Stop called on the new child of bank",
+				Lesson: "Apart from its name, the actor must be registered just as SpawnNamed would register it.", Read: "generated-names",
+			}.If(!strings.HasPrefix(id, "bank/")))
+		}
+		w.Ended(id)
+		w.Ended("bank")
+		s.Note("bank", "has stopped")
+		ids = append(ids, id)
+	}
+	if ids[0] == ids[1] {
+		s.Fatal(story.Failure{
+			Misconception: "counts-for-each-parent",
+			Happened:      "bank stopped, and the first child of a new bank got the same ID as the old bank's: " + ids[0] + ".",
+			Lesson:        "A message for the old child would reach the new one. Does your counter outlive the parent?", Read: "generated-names",
+		})
+	}
+}
+
 func TestSpawn_SkipsTakenNames(t *testing.T) {
 	s := story.Begin(t, "Spawn succeeds even if callers have taken names that look generated.")
 	w := newWorld(t, s)
 	var picked []string
 	for range 3 {
-		id, err := w.Spawn("", &process{w: w})
-		s.Need(s.Did("Spawn, which returns "+id, err), story.Failure{Happened: "Spawn returned an error.", Lesson: "Spawn can always generate an unused name.", Read: "generated-names"})
-		picked = append(picked, id)
+		picked = append(picked, w.generate(""))
 	}
 	s.Note("", "in a new tree, a caller passes the same names to SpawnNamed:")
 	w = newWorld(t, s)
 	for _, name := range picked {
 		w.start("", name, name)
 	}
-	if id, err := w.Spawn("", &process{w: w}); s.Did("Spawn, which returns "+id, err) != nil {
+	s.Note("", `Spawn("")`)
+	if _, err := w.Spawn("", &process{w: w}); err != nil {
 		s.Fatal(story.Failure{
 			Misconception: "nobody-else-writes-that",
 			Happened:      "Spawn failed after a caller had chosen the names " + strings.Join(picked, ", ") + " for its own actors.",
 			Got:           err, Want: "started with an unused name",
 			Lesson: "The caller of Spawn didn't choose the name and can't fix the conflict. If a generated name is taken, try the next one.", Read: "generated-names",
-		})
+		}.If(errors.Is(err, actor.ErrNameTaken)))
 	}
 }
 
 func TestSpawn_ConcurrentCallsGetUniqueNames(t *testing.T) {
 	s := story.Begin(t, "Fifty concurrent calls to Spawn get fifty different names.")
 	w := newWorld(t, s)
-	_, err := w.Spawn("", &process{w: w})
-	s.Need(s.Did("Spawn", err), story.Failure{Happened: "Spawn returned an error.", Lesson: "Spawn can always generate an unused name.", Read: "generated-names"})
+	w.generate("")
 	ids, errs := make([]string, 50), make([]error, 50)
 	var all sync.WaitGroup
 	for n := range ids {
@@ -153,6 +192,7 @@ func TestSpawnNamed_StartCanSpawnChildren(t *testing.T) {
 		returned := make(chan struct{})
 		go func() {
 			defer close(returned)
+			s.Note("", `SpawnNamed("", "bank")`)
 			_, parentErr = w.SpawnNamed("", "bank", p)
 		}()
 		s.Settle(story.Failure{
@@ -170,6 +210,34 @@ func TestSpawnNamed_StartCanSpawnChildren(t *testing.T) {
 				Got:           fmt.Sprintf("bank: %s; its child: %s", outcome(parentErr), outcome(child)), Want: "both started",
 				Lesson: "Register the actor before you call Start. Otherwise it runs for a while without being in the tree.",
 				Read:   "calling-start-safely",
+			}.If(errors.Is(child, actor.ErrStopped)))
+		}
+	})
+}
+
+func TestSpawn_StartCanCallBack(t *testing.T) {
+	story.Bubble(t, "An actor with a generated name can spawn a child, and even stop, before Start returns.", func(t *testing.T, s *story.Story) {
+		w := newWorld(t, s)
+		w.start("", "bank", "bank")
+		s.Note("", `Spawn("bank")`)
+		go func() {
+			_, _ = w.Spawn("bank", &process{w: w, begin: func(id string) {
+				child, _ := w.Spawn(id, &process{w: w})
+				w.Ended(child)
+				w.Ended(id)
+				s.Note(id, "has stopped")
+			}})
+		}()
+		s.Settle(story.Failure{
+			Misconception: "generates-under-its-lock",
+			Happened:      "An actor that was started by Spawn called Spawn from within Start, and deadlocked on a mutex.",
+			Lesson:        "Like SpawnNamed, Spawn must release every lock before it calls Start.", Read: "calling-start-safely",
+		})
+		if got := w.stopChildren("bank"); got != "" {
+			s.Fatal(story.Failure{
+				Misconception: "a-child-after-the-start",
+				Happened:      "A child of bank stopped before its Start returned. Later, StopChildren was called for bank.", Got: "Stop called on: " + got, Want: "no calls to Stop",
+				Lesson: "The stopped actor is still among its parent's children. Add it before you call Start, and remove it in Ended.", Read: "calling-start-safely",
 			})
 		}
 	})
@@ -185,11 +253,7 @@ func TestStopChildren_StopsOnlyDirectChildren(t *testing.T) {
 	w.start("bank/north", "teller", "bank/north/teller")
 	w.start("bank2", "teller", "bank2/teller")
 	w.start("", "bank/west", "bank/west") // a root actor, despite its name
-	w.StopChildren("bank")
-	w.mu.Lock()
-	slices.Sort(w.stopped)
-	w.mu.Unlock()
-	if got := w.stopCalls(); got != "bank/north bank/south" {
+	if got := w.stopChildren("bank"); got != "bank/north bank/south" {
 		s.Fatal(story.Failure{
 			Misconception: "begins-with",
 			Happened:      "bank has the children north and south, and north has a child named teller. There are also root actors named bank2 and bank/west.",
@@ -197,18 +261,16 @@ func TestStopChildren_StopsOnlyDirectChildren(t *testing.T) {
 			Lesson: "An ID prefix doesn't identify an actor's children, so record them explicitly. Leave grandchildren " +
 				"to their own parent, which may need them while it stops.",
 			Read: "children",
-		})
+		}.If(strings.Contains(got, "teller") || strings.Contains(got, "west")))
 	}
 	w.Ended("bank2/teller")
 	w.Ended("bank2")
 	w.Ended("bank/south")
 	s.Note("bank/south", "has stopped, as have bank2 and its teller")
-	w.StopChildren("bank2")
-	w.StopChildren("bank")
-	if got := w.stopCalls(); got != "bank/north bank/south bank/north" {
+	if got := w.stopChildren("bank2") + w.stopChildren("bank"); got != "bank/north" {
 		s.Fatal(story.Failure{
 			Happened: "StopChildren was called for bank again, after bank/south had stopped.",
-			Got:      "all calls to Stop: " + got, Want: "all calls to Stop: bank/north bank/south bank/north",
+			Got:      "Stop called on: " + got, Want: "Stop called on: bank/north",
 			Lesson: "Ended must remove an actor from its parent's children.",
 			Read:   "children",
 		})
@@ -276,15 +338,12 @@ func TestSpawnNamed_RejectsStoppedParent(t *testing.T) {
 func TestLimitation_NamesCanBeReused(t *testing.T) {
 	story.Seeds(t, 10, "A name can refer to different actors over time.", func(t *testing.T, s *story.Story, rng *rand.Rand) {
 		w := newWorld(t, s)
-		lives := 2 + rng.IntN(4)
-		for range lives {
-			w.start("", "bank", "bank")
+		w.start("", "bank", "bank")
+		for range 1 + rng.IntN(4) {
 			w.Ended("bank")
 			s.Note("bank", "has stopped")
+			_, _ = w.try("", "bank")
 		}
-		if got, want := strings.Join(w.started, " "), strings.TrimSpace(strings.Repeat("bank ", lives)); got != want {
-			s.Fatal(story.Failure{Happened: "An actor stopped, and another was spawned with the same name.", Got: got, Want: want, Lesson: "A name becomes available again after Ended.", Read: "what-this-does-not-guarantee"})
-		}
-		s.Note("", "%d different actors have had the name bank", lives)
+		s.Note("", "%d different actors have had the name bank", w.starts())
 	})
 }

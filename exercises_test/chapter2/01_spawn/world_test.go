@@ -65,6 +65,9 @@ func (p *process) Stop() {
 	p.mu.Lock()
 	id := p.id
 	p.mu.Unlock()
+	if id == "" {
+		id = "a rejected actor"
+	}
 	p.w.s.Note(id, "is told to stop")
 	p.w.mu.Lock()
 	defer p.w.mu.Unlock()
@@ -73,8 +76,35 @@ func (p *process) Stop() {
 
 // try spawns an actor that does nothing and returns the result.
 func (w *world) try(parent, name string) (id string, err error) {
-	id, err = w.SpawnNamed(parent, name, &process{w: w})
-	return id, w.s.Did(fmt.Sprintf("SpawnNamed(%q, %q)", parent, name), err)
+	w.s.Note("", "SpawnNamed(%q, %q)", parent, name)
+	if id, err = w.SpawnNamed(parent, name, &process{w: w}); err != nil {
+		_ = w.s.Did("the call fails", err)
+	}
+	return id, err
+}
+
+// generate calls Spawn, and fails the test unless an actor starts with the returned ID.
+func (w *world) generate(parent string) string {
+	w.s.Note("", "Spawn(%q)", parent)
+	id, err := w.Spawn(parent, &process{w: w})
+	w.s.Need(err, story.Failure{Happened: "Spawn returned an error.", Lesson: "Spawn can always generate an unused name.", Read: "generated-names"})
+	if !w.has(id) {
+		w.s.Fatal(story.Failure{Happened: fmt.Sprintf("Spawn returned %q, but no actor has started with that ID.", id), Lesson: "Call Start with the ID before you return it.", Read: "generated-names"})
+	}
+	return id
+}
+
+// stopChildren calls StopChildren and returns the sorted IDs of the actors that it told to
+// stop, separated by spaces.
+func (w *world) stopChildren(parent string) string {
+	w.s.Note("", "StopChildren(%q)", parent)
+	w.StopChildren(parent)
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	stopped := w.stopped
+	w.stopped = nil
+	slices.Sort(stopped)
+	return strings.Join(stopped, " ")
 }
 
 // start spawns an actor and fails the test unless it starts with the ID want.
@@ -105,8 +135,10 @@ func (w *world) mustReject(parent, name string, reason error, f story.Failure) {
 		f.Lesson = "Rejecting the spawn is correct, but callers use errors.Is to find out why. Return or wrap the error named in the doc comment."
 	case !errors.Is(err, reason):
 		f.Got, f.Want = outcome(err), outcome(reason)
+		f = f.If(err == nil)
 	case w.starts() != before:
 		f.Got, f.Want = "an error, but the actor was started", "an error, and no actor started"
+		f.Misconception, f.Lesson = "", "Call Start only after the actor has been registered successfully."
 	default:
 		return
 	}
@@ -136,11 +168,4 @@ func (w *world) starts() int {
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	return len(w.started)
-}
-
-// stopCalls returns the IDs of the actors that were told to stop, separated by spaces.
-func (w *world) stopCalls() string {
-	w.mu.Lock()
-	defer w.mu.Unlock()
-	return strings.Join(w.stopped, " ")
 }

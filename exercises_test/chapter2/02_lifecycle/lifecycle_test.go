@@ -21,12 +21,7 @@ func TestStart_StartedComesFirst(t *testing.T) {
 	h := newHost(s)
 	h.begin()
 	h.run()
-	h.expect("Started m1", story.Failure{
-		Misconception: "started-waits-its-turn",
-		Happened:      "m1 was queued before the actor started.",
-		Lesson:        "An actor opens files and loads its state in Started, so it isn't ready for m1 before then.",
-		Read:          "starting",
-	})
+	h.expect("Started m1", "m1", story.Failure{Happened: "m1 was queued before the actor started.", Lesson: "Start must pass &actor.Started{} to the actor.", Read: "starting"})
 }
 
 func TestReceive_PoisonPillWaitsItsTurn(t *testing.T) {
@@ -37,17 +32,13 @@ func TestReceive_PoisonPillWaitsItsTurn(t *testing.T) {
 	h.Post(&actor.PoisonPill{})
 	h.Post(userMessage("m3"))
 	h.run()
-	f := story.Failure{
-		Misconception: "works-while-it-stops",
-		Happened:      "The actor was sent m2, a poison pill and m3, in that order.",
-		Lesson:        "An actor saves its state in Stopping, so any work it does after that is lost.",
-		Read:          "the-shutdown-sequence",
+	f := story.Failure{Happened: "The actor was sent m2, a poison pill and m3, in that order.", Lesson: "A poison pill must start the shutdown sequence.", Read: "stop"}
+	h.expect("Started m1 m2 Stopping children Stopped host", "Started m1 m2 m3", f)
+	if len(h.rejected) != 1 {
+		f.Misconception, f.Got, f.Want = "a-pill-ends-quietly", "Receive did not return actor.ErrStopped for m3", actor.ErrStopped
+		f.Lesson, f.Read = "However an actor was stopped, the sender of an unhandled message must find out.", "rejecting-unhandled-messages"
+		s.Fatal(f)
 	}
-	if slices.Contains(h.log, "PoisonPill") {
-		f.Misconception, f.Read = "", "stop"
-		f.Lesson = "Handle the poison pill in Receive instead of passing it to the actor. It arrives as a pointer, *actor.PoisonPill."
-	}
-	h.expect("Started m1 m2 Stopping children Stopped host", f)
 }
 
 func TestStop_SkipsQueuedMessages(t *testing.T) {
@@ -56,10 +47,9 @@ func TestStop_SkipsQueuedMessages(t *testing.T) {
 	h.begin()
 	h.Post(userMessage("m2"))
 	h.Post(userMessage("m3"))
-	h.Stop()
-	s.Note("", "Stop")
+	h.stop()
 	h.run()
-	h.expect(fullLifecycle, story.Failure{
+	h.expect(fullLifecycle, "Started m1 m2 m3 Stopping children Stopped host", story.Failure{
 		Misconception: "stop-waits-its-turn",
 		Happened:      "m2 and m3 were queued when Stop was called.",
 		Lesson: "Stop is for an actor that must not continue, even with a thousand messages queued. A caller " +
@@ -74,8 +64,7 @@ func TestStop_RejectsUnhandledMessages(t *testing.T) {
 	h.begin()
 	h.Post(userMessage("m2"))
 	h.Post(userMessage("m3"))
-	h.Stop()
-	s.Note("", "Stop")
+	h.stop()
 	h.run()
 	h.Post(userMessage("m4"))
 	_, _, err := h.next()
@@ -87,7 +76,7 @@ func TestStop_RejectsUnhandledMessages(t *testing.T) {
 			Lesson: "The sender may be waiting for a reply. Without an error, it waits until it times out and can't " +
 				"tell whether the message was handled.",
 			Read: "rejecting-unhandled-messages",
-		})
+		}.If(!slices.ContainsFunc(h.log, func(m string) bool { return m == "m2" || m == "m4" })))
 	}
 }
 
@@ -95,25 +84,13 @@ func TestStop_ChildrenStopBeforeParent(t *testing.T) {
 	s := story.Begin(t, "An actor receives Stopping before its children stop, and Stopped after.")
 	h := newHost(s)
 	h.begin()
-	h.Stop()
+	h.stop()
 	h.run()
-	f := story.Failure{
-		Misconception: "parents-first",
-		Happened:      "An actor with children was stopped.",
-		Lesson: "Children may depend on their parent until they have stopped, for example by writing to a file " +
-			"that it opened. The parent closes the file in Stopped.",
-		Read: "the-shutdown-sequence",
-	}
-	if h.log[len(h.log)-1] == "Stopped" {
-		f.Misconception = "gone-before-stopped"
-		f.Lesson = "Ended releases the name and notifies watchers. They may start a replacement immediately, while " +
-			"this actor is still closing its file."
-	}
-	if h.log[len(h.log)-1] == "m1" {
-		f.Misconception, f.Happened, f.Read = "somebody-will-look", "An idle actor was told to stop, but never did.", "stop"
-		f.Lesson = "Receive is called only when there is a message. If the mailbox is empty, what makes the actor notice the stop?"
-	}
-	h.expect(fullLifecycle, f)
+	h.expect(fullLifecycle, "Started m1", story.Failure{
+		Misconception: "somebody-will-look",
+		Happened:      "An idle actor with children was told to stop.",
+		Lesson:        "Receive is called only when there is a message. If the mailbox is empty, what makes the actor notice the stop?", Read: "stop",
+	})
 }
 
 func TestStop_IsIdempotent(t *testing.T) {
@@ -121,18 +98,13 @@ func TestStop_IsIdempotent(t *testing.T) {
 	h := newHost(s)
 	h.begin()
 	h.Post(&actor.PoisonPill{})
-	h.Stop()
-	h.Stop()
+	h.stop()
+	h.stop()
 	h.Post(&actor.PoisonPill{})
 	h.run()
-	h.Stop()
+	h.stop()
 	h.run()
-	h.expect(fullLifecycle, story.Failure{
-		Misconception: "stopped-twice",
-		Happened:      "An actor received two poison pills, and Stop was called three times.",
-		Lesson:        "An actor releases its resources in Stopped. By the second time, they may belong to another actor.",
-		Read:          "stop",
-	})
+	h.expect(fullLifecycle, "", story.Failure{Happened: "An actor received two poison pills, and Stop was called three times.", Read: "stop"})
 }
 
 func TestStop_FinishesCurrentMessage(t *testing.T) {
@@ -141,8 +113,8 @@ func TestStop_FinishesCurrentMessage(t *testing.T) {
 	h.begin()
 	h.work = func(m any) {
 		if m == userMessage("last") {
-			h.Stop()
-			s.Note("actor", "has called Stop and is still in its handler")
+			h.stop()
+			s.Note("actor", "is still in its handler")
 		}
 	}
 	h.Post(userMessage("last"))
@@ -157,7 +129,35 @@ func TestStop_FinishesCurrentMessage(t *testing.T) {
 			Read: "stop",
 		})
 	}
-	h.expect("Started m1 last Stopping children Stopped host", story.Failure{Happened: "An actor called Stop while handling the message \"last\".", Lesson: "The actor must stop once that handler returns.", Read: "stop"})
+	h.expect("Started m1 last Stopping children Stopped host", "Started m1 last", story.Failure{Happened: "An actor called Stop while handling the message \"last\".", Lesson: "The actor must stop once that handler returns.", Read: "stop"})
+}
+
+func TestStop_LeavesShutdownToReceive(t *testing.T) {
+	s := story.Begin(t, "Stop only records the request, even if the actor is idle.")
+	h := newHost(s)
+	h.begin()
+	h.stop()
+	h.expect("Started m1", fullLifecycle, story.Failure{
+		Misconception: "idle-stops-at-once",
+		Happened:      "Stop was called on an idle actor, and Receive has not been called since.",
+		Lesson:        "Stop ran the actor's handlers on the caller's goroutine, and made the caller wait for them. Leave that to Receive.", Read: "stop",
+	})
+}
+
+func TestStop_BeforeStart(t *testing.T) {
+	s := story.Begin(t, "An actor that is told to stop before it starts handles Started, and then stops.")
+	newHost(s).begin()
+	s.Note("", "a second actor has m1 queued, but has not started")
+	h := newHost(s)
+	h.Post(userMessage("m1"))
+	h.stop()
+	h.Start()
+	h.run()
+	h.expect("Started Stopping children Stopped host", "Started m1", story.Failure{
+		Misconception: "start-comes-before-stop",
+		Happened:      "Stop was called before Start.",
+		Lesson:        "Another goroutine may call Stop at any time. Does Start overwrite the request?", Read: "stop",
+	})
 }
 
 func TestStop_ConcurrentCalls(t *testing.T) {
@@ -202,15 +202,11 @@ func TestLimitation_StopDoesNotInterruptHandler(t *testing.T) {
 		h.work = func(m any) {
 			if m == userMessage("slow") {
 				<-time.After(busy)
+				s.Note("actor", "returns from its handler after %v", busy)
 			}
 		}
 		h.Post(userMessage("slow"))
-		began := time.Now()
-		time.AfterFunc(time.Millisecond, h.Stop)
+		time.AfterFunc(time.Millisecond, h.stop)
 		h.run()
-		h.expect("Started m1 slow Stopping children Stopped host", story.Failure{
-			Happened: "An actor was stopped while handling a message.", Lesson: "The actor must stop once that handler returns.", Read: "what-this-does-not-guarantee",
-		})
-		s.Note("", "Stop was called after 1ms, and the actor stopped after %v", time.Since(began))
 	})
 }

@@ -1,12 +1,15 @@
 package lifecycle_test
 
 import (
+	"errors"
 	"fmt"
+	"regexp"
 	"strings"
 	"sync"
 
 	lifecycle "github.com/protocluster/workshop/chapters/chapter2/02_lifecycle"
 	"github.com/protocluster/workshop/exercises_test/internal/story"
+	"github.com/protocluster/workshop/pkg/protocluster/actor"
 )
 
 // userMessage is a user message, as opposed to one that Life posts for itself.
@@ -86,7 +89,7 @@ func (h *host) next() (any, bool, error) {
 	h.queue = h.queue[1:]
 	h.mu.Unlock()
 	err := h.Receive(m)
-	if _, sent := m.(userMessage); err != nil && sent { // ignore messages that Life posted for itself
+	if _, sent := m.(userMessage); errors.Is(err, actor.ErrStopped) && sent { // ignore messages that Life posted for itself
 		h.s.Note("actor", "rejects %s", name(m))
 		h.rejected = append(h.rejected, name(m))
 	}
@@ -101,6 +104,12 @@ func (h *host) begin() {
 	h.s.Need(err, story.Failure{Happened: "A newly started actor rejected its first message.", Lesson: "The actor hasn't been stopped, so Receive must handle the message and return nil.", Read: "starting"})
 }
 
+// stop notes a call to Stop and then makes it.
+func (h *host) stop() {
+	h.s.Note("", "Stop")
+	h.Stop()
+}
+
 // run delivers messages until the queue is empty.
 func (h *host) run() {
 	for more := true; more; {
@@ -108,13 +117,34 @@ func (h *host) run() {
 	}
 }
 
-// expect fails the test with f unless the log equals want.
-func (h *host) expect(want string, f story.Failure) {
+// mistakes holds the misconceptions that a wrong log reveals. The first match applies.
+var mistakes = []struct{ symptom, misconception, read, lesson string }{
+	{`m1 Started`, "started-waits-its-turn", "starting", "An actor opens files and loads its state in Started, so it isn't ready for m1 before then."},
+	{`PoisonPill`, "", "stop", "Handle the poison pill in Receive instead of passing it to the actor. It arrives as a pointer, *actor.PoisonPill."},
+	{`Stopping.* m\d`, "works-while-it-stops", "the-shutdown-sequence", "An actor saves its state in Stopping, so any work it does after that is lost."},
+	{`Stopped.* Stopped`, "stopped-twice", "stop", "An actor releases its resources in Stopped. By the second time, they may belong to another actor."},
+	{`Stopped children`, "parents-first", "the-shutdown-sequence", "Children may depend on their parent until they have stopped, for example by " +
+		"writing to a file that it opened. The parent closes the file in Stopped."},
+	{`host Stopped`, "gone-before-stopped", "the-shutdown-sequence", "Ended releases the name and notifies watchers. They may start a replacement " +
+		"immediately, while this actor is still closing its file."},
+}
+
+// expect fails the test unless the log equals want. It reports f if the log equals symptom,
+// and otherwise looks for a known mistake in the log.
+func (h *host) expect(want, symptom string, f story.Failure) {
 	h.mu.Lock()
 	got := strings.Join(h.log, " ")
 	h.mu.Unlock()
-	if got != want {
-		f.Got, f.Want = got, want
-		h.s.Fatal(f)
+	if got == want {
+		return
 	}
+	f = f.If(got == symptom)
+	f.Got, f.Want = got, want
+	for _, m := range mistakes {
+		if got != symptom && regexp.MustCompile(m.symptom).MatchString(got) {
+			f.Misconception, f.Read, f.Lesson = m.misconception, m.read, m.lesson
+			break
+		}
+	}
+	h.s.Fatal(f)
 }

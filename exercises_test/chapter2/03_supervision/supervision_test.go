@@ -32,7 +32,7 @@ func TestHandle_RestartResetsState(t *testing.T) {
 			Got:           fmt.Sprintf("%s, sum %d", outcome, c.sum), Want: "restarted, sum 1",
 			Lesson: "The failed instance's state may be corrupt in unknown ways. Only a new instance is known to be good.",
 			Read:   "restarting-a-child",
-		})
+		}.If(c.sum == 6))
 	}
 }
 
@@ -41,7 +41,7 @@ func TestHandle_DoesNotRetryFailedMessage(t *testing.T) {
 	by, c := supervision.New(twice), newClerk(s, "clerk")
 	c.start(by)
 	outcome := c.handle(by, "boom")
-	booms := strings.Count(strings.Join(c.log, " "), "boom")
+	booms := strings.Count(c.history(), "boom")
 	if booms != 1 || outcome != "restarted" {
 		s.Fatal(story.Failure{
 			Misconception: "the-poison-again",
@@ -49,7 +49,7 @@ func TestHandle_DoesNotRetryFailedMessage(t *testing.T) {
 			Got:           fmt.Sprintf("%d attempts; %s", booms, outcome), Want: "1 attempt; restarted",
 			Lesson: "A poison message would crash the new instance too, and the first attempt may already have had side effects.",
 			Read:   "the-message-that-failed",
-		})
+		}.If(booms > 1))
 	}
 }
 
@@ -61,18 +61,23 @@ func TestHandle_SendsRestartingAndStarted(t *testing.T) {
 	f := story.Failure{
 		Misconception: "forgets-the-old-one",
 		Happened:      "A clerk panicked and was restarted.",
-		Got:           strings.Join(c.log, " "), Want: "1:Started 1:boom 1:Restarting 2:Started",
+		Got:           c.history(), Want: "1:Started 1:boom 1:Restarting 2:Started",
 		Lesson: "The old instance may have a file open. Restarting is its last message and its only chance to clean up.",
 		Read:   "restarting-a-child",
 	}
-	if slices.Contains(c.log, "1:Restarting") {
+	if f = f.If(f.Got == "1:Started 1:boom 2:Started"); f.Got == "1:Started 1:boom 1:Restarting" && c.made == 2 {
 		f.Misconception = "begins-without-started"
 		f.Lesson = "An actor opens files and loads its state in Started. The new instance needs that just as the first one did."
 	}
-	if log := strings.Join(c.log, " "); strings.Contains(log, ":actor.") {
+	if log := c.history(); strings.Contains(log, ":actor.") {
 		f.Misconception, f.Lesson = "", "Send lifecycle messages as pointers, such as &actor.Restarting{}. That is the type that actors match on."
 	}
 	if f.Got != f.Want {
+		s.Fatal(f)
+	}
+	if c.overlapped {
+		f.Misconception, f.Got, f.Want = "produces-too-early", "Produce, then Restarting", "Restarting, then Produce"
+		f.Lesson = "Produce may open the file that the old instance closes in Restarting."
 		s.Fatal(f)
 	}
 }
@@ -93,7 +98,25 @@ func TestDecide_StopsAtRestartLimit(t *testing.T) {
 				Got:           got, Want: want,
 				Lesson: "The limit counts restarts, not failures. The second failure causes the second restart, which is allowed.",
 				Read:   "the-restart-limit",
-			})
+			}.If(outcome[0] == "restarted" && outcome[1] == "stopped"))
+		}
+	})
+}
+
+func TestDecide_UsesStrategyLimits(t *testing.T) {
+	story.Bubble(t, "The limit and the window come from the strategy.", func(t *testing.T, s *story.Story) {
+		by, c := supervision.New(actor.Strategy{MaxRestarts: 4, Within: time.Hour}), newClerk(s, "clerk")
+		c.start(by)
+		for range 5 {
+			<-time.After(time.Minute)
+			c.handle(by, "boom")
+		}
+		if c.made != 5 {
+			s.Fatal(story.Failure{
+				Misconception: "the-window-is-ten-seconds",
+				Happened:      "The limit is four restarts in an hour, and a clerk failed five times in five minutes.", Got: fmt.Sprint(c.made-1, " restarts"), Want: "4 restarts",
+				Lesson: "The fifth failure exceeds the limit. Does your code use the strategy's MaxRestarts and Within?", Read: "the-restart-limit",
+			}.If(c.made == 6))
 		}
 	})
 }
@@ -114,7 +137,7 @@ func TestDecide_UsesSlidingWindow(t *testing.T) {
 				Got:           got, Want: want,
 				Lesson: "At 11s, the last 10s contain only the restart at 8s. At 12s they contain two, at 8s and 11s, so a third is not allowed.",
 				Read:   "the-restart-limit",
-			})
+			}.If(got == "[restarted restarted restarted restarted]"))
 		}
 	})
 }
@@ -132,7 +155,7 @@ func TestDecide_OldRestartsExpire(t *testing.T) {
 					Got:           outcome, Want: "restarted",
 					Lesson: "The limit exists to break a crash loop. A child that has run for a while has recovered, so old restarts must expire.",
 					Read:   "the-restart-limit",
-				})
+				}.If(n > 1 && outcome == "stopped"))
 			}
 		}
 	})
@@ -155,7 +178,7 @@ func TestDecide_LimitIsPerChild(t *testing.T) {
 				Got:           "south was " + outcome, Want: "restarted",
 				Lesson: "Among a hundred children, one may fail every second without any of them being in a crash loop.",
 				Read:   "the-restart-limit",
-			})
+			}.If(outcome == "stopped"))
 		}
 	})
 }
@@ -183,7 +206,7 @@ func TestDecide_OnlyRestartsCount(t *testing.T) {
 				Got:           outcome, Want: "resumed",
 				Lesson: "Resume means that the failure was harmless. Count only restarts.",
 				Read:   "the-restart-limit",
-			})
+			}.If(n > 0 && outcome == "stopped"))
 		}
 	}
 	if d := by.Decide("clerk", errors.New("a fault")); d != actor.DirectiveRestart {
@@ -192,7 +215,7 @@ func TestDecide_OnlyRestartsCount(t *testing.T) {
 			Happened:      "The limit is two restarts. A clerk was resumed five times, and now needs its first restart.",
 			Got:           d, Want: actor.DirectiveRestart,
 			Lesson: "Resume means that the failure was harmless. Count only restarts.", Read: "the-restart-limit",
-		})
+		}.If(d == actor.DirectiveStop))
 	}
 	if outcome := c.handle(by, "boom"); outcome != "escalated" || c.sum != 5 || c.made != 1 {
 		s.Fatal(story.Failure{
@@ -204,7 +227,7 @@ func TestDecide_OnlyRestartsCount(t *testing.T) {
 		s.Fatal(story.Failure{
 			Misconception: "every-failure-is-a-goodbye",
 			Happened:      "A clerk was resumed five times and never restarted.",
-			Got:           strings.Join(c.log, " "), Want: "no Restarting",
+			Got:           c.history(), Want: "no Restarting",
 			Lesson: "An actor closes its files in Restarting, because that is its last message. A resumed actor still needs them.",
 			Read:   "restarting-a-child",
 		})
@@ -226,6 +249,11 @@ func TestHandle_PanicInStarted(t *testing.T) {
 	}
 	if f.Got != f.Want || c.made != 3 {
 		f.Got = fmt.Sprintf("%v; %d instances", f.Got, c.made)
+		s.Fatal(f.If(c.crashed))
+	}
+	if !slices.Contains(c.log, "2:Restarting") {
+		f.Misconception, f.Got, f.Want = "never-started-needs-no-goodbye", c.history(), "2:Restarting before 3:Started"
+		f.Lesson = "Started may have opened a file before it panicked. Restart that instance like any other."
 		s.Fatal(f)
 	}
 	c = newClerk(s, "hopeless")
@@ -248,7 +276,15 @@ func TestHandle_PanicInRestarting(t *testing.T) {
 			Got:           fmt.Sprintf("%s; %d instances", outcome, c.made), Want: "restarted; 2 instances",
 			Lesson: "An instance that has already failed may fail again. Recover from panics in every call to the actor's code.",
 			Read:   "restarting-a-child",
-		})
+		}.If(c.crashed))
+	}
+	if outcome := c.handle(by, "boom"); outcome != "restarted" || !strings.Contains(c.reason.Error(), "boom") {
+		s.Fatal(story.Failure{
+			Misconception: "restarting-is-a-failure",
+			Happened:      "The limit is two restarts. A clerk failed twice, and each time it also panicked in Restarting.",
+			Got:           fmt.Sprintf("%s: %v", outcome, c.reason), Want: "restarted, with the error boom",
+			Lesson: "The instance is being replaced anyway, so ignore a panic in Restarting. Don't count it or report it.", Read: "restarting-a-child",
+		}.If(c.made == 2 || c.reason != nil && outcome == "restarted"))
 	}
 }
 
@@ -264,7 +300,7 @@ func TestHandle_ReturnsOriginalError(t *testing.T) {
 			Happened:      "A clerk panicked on a message, and the next instance panicked in Started.",
 			Got:           outcome, Want: "restarted, with the message's error",
 			Lesson: "Recover from panics in every call to the actor's code.", Read: "restarting-a-child",
-		})
+		}.If(c.crashed))
 	}
 	if !strings.Contains(c.reason.Error(), "boom") {
 		s.Fatal(story.Failure{
@@ -272,7 +308,7 @@ func TestHandle_ReturnsOriginalError(t *testing.T) {
 			Happened:      `A clerk panicked with "boom", and the next instance panicked in Started with "the file is locked".`,
 			Got:           c.reason, Want: "the message's error, boom",
 			Lesson: "The sender needs to know why its own message failed. The new instance's error is only for Decide.", Read: "the-message-that-failed",
-		})
+		}.If(strings.Contains(c.reason.Error(), "locked")))
 	}
 }
 
@@ -337,6 +373,7 @@ func TestLimitation_RestartDoesNotUndoSideEffects(t *testing.T) {
 						return
 					}
 					if n == fails {
+						s.Note("post", "panics after %d of %d letters", sent, letters)
 						panic("out of stamps")
 					}
 					sent++
@@ -346,10 +383,8 @@ func TestLimitation_RestartDoesNotUndoSideEffects(t *testing.T) {
 		by, child := supervision.New(twice), &supervision.Child{Name: "post", Produce: produce, Instance: produce()}
 		_, err := by.Handle(child, &actor.Started{})
 		s.Need(err, story.Failure{Happened: "Handle returned an error for Started.", Lesson: "The child didn't panic, so Handle must return a nil error.", Read: "restarting-a-child"})
-		d, err := by.Handle(child, "send ten letters")
-		s.Note("post", "panicked after %d of %d letters and was restarted", sent, letters)
-		if d != actor.DirectiveRestart || err == nil || sent != fails {
-			s.Fatal(story.Failure{Happened: "An actor panicked partway through a message.", Got: fmt.Sprint(d, err), Want: "a restart and an error", Lesson: "Return the error, so that the sender can be told.", Read: "what-this-does-not-guarantee"})
-		}
+		s.Note("", "asks for ten letters to be mailed")
+		_, err = by.Handle(child, "send ten letters")
+		s.Note("", "gets the error %q, but %d letters have been mailed", fmt.Sprint(err), sent)
 	})
 }

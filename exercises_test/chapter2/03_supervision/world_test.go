@@ -19,6 +19,9 @@ type clerk struct {
 	failStarts     int      // the number of upcoming instances that panic in Started
 	failRestarting bool     // whether instances panic in Restarting
 
+	crashed    bool // whether a panic escaped from Handle
+	overlapped bool // whether an instance handled a message after its replacement was created
+
 	reason error // the error from the last message
 }
 
@@ -43,7 +46,7 @@ func (c *clerk) produce() supervision.Instance {
 		}
 		c.log = append(c.log, fmt.Sprint(number, ":", what))
 		c.s.Note(c.child.Name, "instance %d handles %s", number, what)
-		c.sum = sum
+		c.sum, c.overlapped = sum, c.overlapped || number != c.made
 		_, started := message.(*actor.Started)
 		if started && c.failStarts > 0 {
 			c.failStarts--
@@ -58,6 +61,9 @@ func (c *clerk) produce() supervision.Instance {
 	}
 }
 
+// history returns the log as one string.
+func (c *clerk) history() string { return strings.Join(c.log, " ") }
+
 // start delivers Started to the child and fails the test on an error.
 func (c *clerk) start(by *supervision.Supervisor) {
 	_, err := by.Handle(c.child, &actor.Started{})
@@ -69,6 +75,7 @@ func (c *clerk) handle(by *supervision.Supervisor, message any) (outcome string)
 	defer func() {
 		if v := recover(); v != nil {
 			c.s.Note(c.child.Name, "crashes its supervisor")
+			c.crashed = true
 			outcome = fmt.Sprint("the supervisor panicked: ", v)
 		}
 	}()

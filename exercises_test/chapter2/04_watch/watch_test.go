@@ -16,22 +16,19 @@ func TestWatch_NotifiesAfterStopped(t *testing.T) {
 	w := newWorld(s, "boss", "worker")
 	w.watch("boss", "worker")
 	w.expect("boss", "", story.Failure{Happened: "worker is still running.", Lesson: "There is nothing to report yet.", Read: "when-an-actor-has-stopped"})
-	w.Handled("worker", &actor.Stopping{})
-	s.Note("worker", "has handled Stopping")
+	w.handled("worker", &actor.Stopping{})
 	w.expect("boss", "", story.Failure{
 		Misconception: "before-stopped",
 		Happened:      "worker had only handled Stopping. Its children were still running, and its file was still open.",
 		Lesson:        "A watcher may start a replacement as soon as it is notified, and then two actors would use the same file.",
 		Read:          "when-an-actor-has-stopped",
 	})
-	w.Handled("worker", &actor.Stopped{})
-	s.Note("worker", "has handled Stopped")
+	w.handled("worker", &actor.Stopped{})
 	w.expect("boss", "worker", story.Failure{
 		Happened: "worker has stopped.", Lesson: "Notify the watchers when Handled is called with an *actor.Stopped. Which type does your code check for?", Read: "when-an-actor-has-stopped",
 	})
 
-	w.Spawned("worker")
-	s.Note("worker", "is spawned again")
+	w.respawn("worker")
 	w.watch("boss", "worker")
 	w.end("worker")
 	w.expect("boss", "worker", story.Failure{
@@ -43,9 +40,7 @@ func TestWatch_IgnoresRestart(t *testing.T) {
 	s := story.Begin(t, "A restart does not notify watchers.")
 	w := newWorld(s, "boss", "worker")
 	w.watch("boss", "worker")
-	w.Handled("worker", &actor.Restarting{})
-	w.Handled("worker", &actor.Started{})
-	s.Note("worker", "was restarted")
+	w.handled("worker", &actor.Restarting{}, &actor.Started{})
 	w.expect("boss", "", story.Failure{
 		Misconception: "a-restart-is-an-end",
 		Happened:      "worker panicked, and its supervisor restarted it.",
@@ -85,10 +80,9 @@ func TestWatch_IsIdempotent(t *testing.T) {
 	w.end("worker")
 	w.watch("boss", "worker")
 	w.expect("boss", "worker", story.Failure{
-		Misconception: "told-twice",
-		Happened:      "boss watched worker twice. After worker stopped, boss watched it again before reading its mailbox.",
-		Lesson:        "A watcher that starts a replacement for each notification would now have two.",
-		Read:          "one-notification-per-stop",
+		Happened: "boss watched worker twice. After worker stopped, boss watched it again before reading its mailbox.",
+		Lesson:   "Repeating a Watch must not cancel the notification.",
+		Read:     "one-notification-per-stop",
 	})
 }
 
@@ -97,8 +91,7 @@ func TestUnwatch_CancelsQueuedNotification(t *testing.T) {
 	w := newWorld(s, "boss", "worker")
 	w.watch("boss", "worker")
 	w.end("worker")
-	w.Unwatch("boss", "worker")
-	s.Note("", "Unwatch(boss, worker)")
+	w.unwatch("boss", "worker")
 	w.expect("boss", "", story.Failure{
 		Misconception: "what-is-queued-is-due",
 		Happened:      "worker stopped while boss was busy. boss called Unwatch, then read its mailbox.",
@@ -113,13 +106,13 @@ func TestWatch_NotifiesEveryWatcher(t *testing.T) {
 	w.watch("boss", "worker")
 	w.watch("auditor", "worker")
 	w.end("worker")
-	for _, watcher := range []string{"boss", "auditor"} {
-		w.expect(watcher, "worker", story.Failure{
+	if boss, auditor := w.receive("boss"), w.receive("auditor"); boss != "worker" || auditor != "worker" {
+		s.Fatal(story.Failure{
 			Misconception: "the-last-watcher-wins",
 			Happened:      "boss and auditor both watched worker, which then stopped.",
-			Lesson:        "Watchers don't know about each other, so one watch must not replace another.",
-			Read:          "watchers",
-		})
+			Got:           fmt.Sprintf("boss is notified about [%s], and auditor about [%s]", boss, auditor), Want: "[worker] for both",
+			Lesson: "Watchers don't know about each other, so one watch must not replace another.", Read: "watchers",
+		}.If(boss+auditor == "worker"))
 	}
 }
 
@@ -129,8 +122,7 @@ func TestUnwatch_DoesNotAffectOtherWatchers(t *testing.T) {
 	w.watch("boss", "worker")
 	w.watch("boss", "other")
 	w.watch("auditor", "worker")
-	w.Unwatch("auditor", "worker")
-	s.Note("", "Unwatch(auditor, worker)")
+	w.unwatch("auditor", "worker")
 	w.end("worker")
 	w.expect("auditor", "", story.Failure{Happened: "auditor called Unwatch before worker stopped.", Lesson: "It must not be notified.", Read: "unwatch"})
 	w.expect("boss", "worker", story.Failure{
@@ -140,6 +132,35 @@ func TestUnwatch_DoesNotAffectOtherWatchers(t *testing.T) {
 		Read:          "unwatch",
 	})
 	w.end("auditor") // must not trip over a stale entry for worker
+}
+
+func TestUnwatch_KeepsOtherWatches(t *testing.T) {
+	s := story.Begin(t, "Unwatch cancels only the watch that it names.")
+	w := newWorld(s, "boss", "worker", "other")
+	w.watch("boss", "worker")
+	w.watch("boss", "other")
+	w.end("worker")
+	w.unwatch("boss", "other")
+	w.expect("boss", "worker", story.Failure{
+		Misconception: "unwatch-ends-every-watch",
+		Happened:      "boss watched two actors. worker stopped, and boss called Unwatch for the other one.",
+		Lesson:        "Each pair of a watcher and a target is a separate watch, with its own notification.", Read: "unwatch",
+	})
+}
+
+func TestUnwatch_NewWatchDoesNotReviveNotification(t *testing.T) {
+	s := story.Begin(t, "A canceled notification stays canceled when the watcher watches a replacement.")
+	w := newWorld(s, "boss", "worker")
+	w.watch("boss", "worker")
+	w.end("worker")
+	w.unwatch("boss", "worker")
+	w.respawn("worker")
+	w.watch("boss", "worker")
+	w.expect("boss", "", story.Failure{
+		Misconception: "a-new-watch-revives",
+		Happened:      "worker stopped, and boss called Unwatch. It then watched a new worker, which is still running.",
+		Lesson:        "The queued notification is about the old worker. Wants must check for a stop, not merely for a watch.", Read: "unwatch",
+	})
 }
 
 func TestWatch_StoppedWatcherIsNotNotified(t *testing.T) {
@@ -160,15 +181,13 @@ func TestWatch_StoppedWatcherIsNotNotified(t *testing.T) {
 			Read:   "watchers",
 		})
 	}
-	w.Spawned("boss")
-	s.Note("boss", "is spawned again")
+	w.respawn("boss")
 	w.watch("boss", "worker")
 	w.end("boss") // with a notification still queued
 	w.mu.Lock()
 	w.queued["boss"] = nil // the mailbox is discarded with the actor
 	w.mu.Unlock()
-	w.Spawned("boss")
-	s.Note("boss", "is spawned again")
+	w.respawn("boss")
 	w.watch("boss", "worker")
 	w.expect("boss", "worker", story.Failure{
 		Misconception: "a-name-remembers",
@@ -187,8 +206,7 @@ func TestWatch_ReplacementWithSameName(t *testing.T) {
 	w := newWorld(s, "boss", "worker")
 	w.watch("boss", "worker")
 	w.end("worker")
-	w.Spawned("worker")
-	s.Note("worker", "is spawned again")
+	w.respawn("worker")
 	w.watch("boss", "worker")
 	w.expect("boss", "worker", story.Failure{
 		Happened: "worker stopped, and boss watched its replacement before reading the first notification.", Lesson: "The notification for the first worker must still be delivered.", Read: "one-notification-per-stop",
@@ -208,14 +226,29 @@ func TestWatch_WatchesAreNotInherited(t *testing.T) {
 	w := newWorld(s, "boss", "worker")
 	w.watch("boss", "worker")
 	w.end("boss")
-	w.Spawned("boss")
-	s.Note("boss", "is spawned again")
+	w.respawn("boss")
 	w.end("worker")
 	w.expect("boss", "", story.Failure{
 		Misconception: "a-look-at-the-living-will-do",
 		Happened:      "boss watched worker and then stopped. A new actor took the name boss, and then worker stopped.",
 		Lesson:        "The new boss never watched worker. Is the old boss's name still in worker's set of watchers?",
 		Read:          "watchers",
+	})
+}
+
+func TestWatch_WatchersAreNotInherited(t *testing.T) {
+	story.Bubble(t, "A watch ends with its actor, and doesn't pass to a new actor with the same name.", func(_ *testing.T, s *story.Story) {
+		w := newWorld(s, "boss", "worker")
+		w.watch("boss", "worker")
+		w.end("worker")
+		w.receive("boss")
+		w.respawn("worker")
+		w.end("worker")
+		w.expect("boss", "", story.Failure{
+			Misconception: "a-watch-follows-the-name",
+			Happened:      "boss watched the first worker, but not its replacement. Then the replacement stopped.",
+			Lesson:        "A notification ends the watch. What is left of the old worker's set of watchers?", Read: "one-notification-per-stop",
+		})
 	})
 }
 
@@ -271,12 +304,11 @@ func TestLimitation_NameMayBeReusedBeforeNotification(t *testing.T) {
 		w.end("worker")
 		successors := 1 + rng.IntN(4)
 		for range successors {
-			w.Spawned("worker")
-			s.Note("worker", "is spawned again")
+			w.respawn("worker")
 			w.end("worker")
 		}
-		w.Spawned("worker")
-		w.expect("boss", "worker", story.Failure{Happened: "worker stopped, and its name was reused.", Lesson: "boss watched the first worker, so it must be notified.", Read: "what-this-does-not-guarantee"})
-		s.Note("boss", "is notified that worker stopped, while worker number %d is running", successors+2)
+		w.respawn("worker")
+		s.Note("", "worker number %d is running when boss reads its mailbox", successors+2)
+		w.receive("boss")
 	})
 }

@@ -3,6 +3,7 @@ package silence_test
 import (
 	"fmt"
 	"math/rand/v2"
+	"slices"
 	"testing"
 	"time"
 
@@ -22,7 +23,7 @@ func TestSet_StartsTimer(t *testing.T) {
 			Happened:      "An actor set a receive timeout of 1s and received no messages.",
 			Lesson:        "Start the timer in Set. Otherwise an actor whose first message never arrives waits forever.",
 			Read:          "setting-the-timeout",
-		}, time.Second)
+		}.If(len(w.timeouts) == 0), time.Second)
 		w.set(time.Second) // at 1.5s
 		w.advance(700 * ms)
 		w.expect(story.Failure{
@@ -30,7 +31,7 @@ func TestSet_StartsTimer(t *testing.T) {
 			Happened:      "An actor with a receive timeout of 1s set it to 1s again at 1.5s.",
 			Lesson:        "Set always restarts the timer, even if the duration hasn't changed.",
 			Read:          "setting-the-timeout",
-		}, time.Second)
+		}.If(slices.Contains(w.timeouts, 2*time.Second)), time.Second)
 	})
 }
 
@@ -44,7 +45,7 @@ func TestSet_RepeatsWhileIdle(t *testing.T) {
 			Happened:      "An actor set a receive timeout of 1s and received no messages for 3.5s.",
 			Lesson:        "An actor may ignore the first timeout because it still expects a message. Without another timeout, it would never wake up.",
 			Read:          "setting-the-timeout",
-		}, time.Second, 2*time.Second, 3*time.Second)
+		}.If(len(w.timeouts) == 1), time.Second, 2*time.Second, 3*time.Second)
 	})
 }
 
@@ -62,7 +63,7 @@ func TestHandled_ResetsTimer(t *testing.T) {
 			Happened:      "An actor set a receive timeout of 1s. It received a message every 0.7s, the last one at 3.5s.",
 			Lesson:        "Measure the time since the last message, not the time since the last alarm.",
 			Read:          "resetting-the-timer",
-		}, 4500*ms)
+		}.If(len(w.timeouts) > 1), 4500*ms)
 	})
 }
 
@@ -80,7 +81,21 @@ func TestHandled_IgnoresQuietMessages(t *testing.T) {
 			Happened:      "An actor set a receive timeout of 1s and received a quiet message every 0.3s.",
 			Lesson:        "Health checks never stop coming. If they reset the timeout, the actor would never become idle.",
 			Read:          "resetting-the-timer",
-		}, time.Second)
+		}.If(len(w.timeouts) == 0), time.Second)
+	})
+}
+
+func TestHandled_QuietMessageKeepsAlarm(t *testing.T) {
+	story.Bubble(t, "An alarm that fires during a quiet message is still valid.", func(t *testing.T, s *story.Story) {
+		w := newWorld(t, s)
+		w.set(time.Second)
+		w.work(probe{}, 1200*ms)
+		w.advance(500 * ms)
+		w.expect(story.Failure{
+			Misconception: "quiet-makes-it-stale",
+			Happened:      "An actor set a receive timeout of 1s, then spent 1.2s on a health check.",
+			Lesson:        "No one has used the actor, so the queued alarm is still valid. A quiet message must change nothing.", Read: "resetting-the-timer",
+		}.If(len(w.timeouts) == 0), 1200*ms)
 	})
 }
 
@@ -95,7 +110,7 @@ func TestDue_BusyActorIsNotIdle(t *testing.T) {
 			Happened:      "An actor set a receive timeout of 1s, then spent 5.5s handling one message.",
 			Lesson:        "The alarm fired while the actor was busy, and waited in the mailbox. By the time it is read, it is stale.",
 			Read:          "stale-alarms",
-		}, 6500*ms)
+		}.If(slices.Contains(w.timeouts, 5500*ms)), 6500*ms)
 	})
 }
 
@@ -112,7 +127,7 @@ func TestSet_InvalidatesEarlierAlarms(t *testing.T) {
 			Happened:      "An actor had a receive timeout of 1s. The alarm fired while it was busy, and then it changed the timeout to 10s.",
 			Lesson:        "Stopping a timer doesn't remove an alarm that is already in the mailbox. Use the number to recognize stale alarms.",
 			Read:          "stale-alarms",
-		})
+		}.If(slices.Contains(w.timeouts, 1200*ms)))
 		w.advance(8500 * ms)
 		w.expect(story.Failure{Happened: "An actor set a timeout of 10s at 1.2s.", Lesson: "The new timeout must fire 10s after the call to Set.", Read: "setting-the-timeout"}, 11200*ms)
 	})
@@ -131,15 +146,7 @@ func TestSet_ZeroDisablesTimeout(t *testing.T) {
 			Happened:      "An actor set a timeout of 1s, then called Set(0) at 0.5s.",
 			Lesson:        "A timer with a zero duration fires immediately. When the timeout is disabled, don't start a timer.",
 			Read:          "setting-the-timeout",
-		})
-		w.set(time.Second)
-		if err := w.Set(-time.Second); err == nil {
-			s.Fatal(story.Failure{Happened: "An actor called Set with -1s.", Got: "no error", Want: "an error", Lesson: "A negative duration is a bug in the caller, so report it.", Read: "setting-the-timeout"})
-		}
-		w.advance(1500 * ms)
-		w.expect(story.Failure{
-			Happened: "An actor set a timeout of 1s at 10.5s, then called Set with -1s, which is an error.", Lesson: "A failed call must leave the existing timeout unchanged.", Read: "setting-the-timeout",
-		}, 11500*ms)
+		}.If(len(w.timeouts) > 0 && w.timeouts[0] < time.Second))
 		s.Note("", "a second actor:")
 		w = newWorld(t, s)
 		w.set(time.Second)
@@ -152,7 +159,25 @@ func TestSet_ZeroDisablesTimeout(t *testing.T) {
 			Happened:      "An actor had a receive timeout of 1s. The alarm fired while it was busy, and then it called Set(0).",
 			Lesson:        "The timer is gone, but its alarm is still in the mailbox. How does Due know that it is stale?",
 			Read:          "stale-alarms",
-		})
+		}.If(slices.Contains(w.timeouts, 1200*ms)))
+	})
+}
+
+func TestSet_RejectsNegativeDuration(t *testing.T) {
+	story.Bubble(t, "Set returns an error for a negative duration, and changes nothing.", func(t *testing.T, s *story.Story) {
+		w := newWorld(t, s)
+		w.work("m1", 0) // must work before the first call to Set
+		w.set(time.Second)
+		w.advance(400 * ms)
+		if s.Did("Set(-1s)", w.Set(-time.Second)) == nil {
+			s.Fatal(story.Failure{Happened: "An actor called Set with -1s.", Got: "no error", Want: "an error", Lesson: "A negative duration is a bug in the caller, so report it.", Read: "setting-the-timeout"})
+		}
+		w.advance(1200 * ms)
+		w.expect(story.Failure{
+			Misconception: "rejects-too-late",
+			Happened:      "An actor set a timeout of 1s. At 0.4s, it called Set with -1s, which is an error.",
+			Lesson:        "A failed call must leave the running timer alone. Check the argument before you change anything.", Read: "setting-the-timeout",
+		}, time.Second)
 	})
 }
 
@@ -172,13 +197,28 @@ func TestHandled_OneTimerAtATime(t *testing.T) {
 			Read:   "one-timer-per-actor",
 		}
 		if w.rung != 1 {
-			s.Fatal(f)
+			s.Fatal(f.If(w.rung > 1))
 		}
 		w.set(0)
 		w.advance(time.Minute)
 		if w.rung != 1 {
 			f.Happened, f.Got, f.Want = "The actor disabled its timeout.", fmt.Sprint(w.rung-1, " more alarms"), "none"
 			s.Fatal(f)
+		}
+	})
+}
+
+func TestSet_OneTimerAtATime(t *testing.T) {
+	story.Bubble(t, "Set stops the previous timer.", func(t *testing.T, s *story.Story) {
+		w := newWorld(t, s)
+		w.set(time.Second)
+		w.set(time.Minute)
+		if w.advance(1500 * ms); w.rung > 0 {
+			s.Fatal(story.Failure{
+				Misconception: "set-leaves-the-old-timer",
+				Happened:      "An actor changed its timeout from 1s to a minute.", Got: "an alarm within 1.5s", Want: "no alarm",
+				Lesson: "The first timer is still running. Stop it whenever you replace it.", Read: "one-timer-per-actor",
+			})
 		}
 	})
 }
@@ -191,9 +231,6 @@ func TestLimitation_TimeoutMayArriveLate(t *testing.T) {
 		busy := time.Duration(1100+rng.IntN(20_000)) * ms
 		w.work(&actor.Terminated{}, busy)
 		w.advance(ms)
-		w.expect(story.Failure{
-			Happened: "The actor spent a long time handling a Terminated message.", Lesson: "A quiet message doesn't reset the timeout, but it does delay the alarm.", Read: "what-this-does-not-guarantee",
-		}, busy)
-		s.Note("", "the timeout is 1s, but the actor received it after %v", busy)
+		s.Note("", "the timeout is 1s, and the actor received it at %v", w.timeouts)
 	})
 }

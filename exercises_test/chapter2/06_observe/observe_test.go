@@ -1,6 +1,7 @@
 package observe_test
 
 import (
+	"context"
 	"errors"
 	"fmt"
 	"math/rand/v2"
@@ -27,7 +28,7 @@ func TestMiddleware_CountsUserMessages(t *testing.T) {
 			Happened:      "A worker started and was sent three messages.",
 			Lesson:        "Started is not useful work. If you count it, an actor in a crash loop looks busy.",
 			Read:          "counting-messages",
-		})
+		}, 4)
 	})
 }
 
@@ -43,7 +44,7 @@ func TestMiddleware_CountsPanics(t *testing.T) {
 			Happened:      "A worker handled one message and panicked on another.",
 			Lesson:        "After a panic in next, only deferred code runs. Failures are what you most need to see, so count in a deferred function.",
 			Read:          "counting-failures",
-		})
+		}, "1 handled, 0 failed", "1 handled, 1 failed")
 	})
 }
 
@@ -62,7 +63,7 @@ func TestMiddleware_PropagatesPanics(t *testing.T) {
 				Lesson: "If you recover from the panic, the actor isn't restarted and the caller isn't told. You can " +
 					"count a panic without calling recover.",
 				Read: "counting-failures",
-			})
+			}.If(err == nil || errors.Is(err, context.DeadlineExceeded)))
 		}
 		if reason, _ := failure.Value.(error); !errors.Is(reason, errDeliberate) {
 			s.Fatal(story.Failure{
@@ -96,7 +97,7 @@ func TestMiddleware_CountsPanicInStarted(t *testing.T) {
 			Happened:      "A worker panicked in Started, before receiving any user message.",
 			Lesson:        "An actor that can't start fails over and over, and no other metric would show it.",
 			Read:          "counting-failures",
-		})
+		}, "0 handled, 0 failed")
 		w.expect(stats.Living, 1, story.Failure{
 			Happened: "A worker panicked in Started, was restarted, and is now running.",
 			Lesson:   "The failed instance still receives Restarting, which decrements Living. Its Started must count, even though it panicked.",
@@ -118,7 +119,7 @@ func TestMiddleware_PropsCanShareLabel(t *testing.T) {
 			Happened:      "Two workers handled three messages in total. Each has its own Props, with middleware for the label worker.",
 			Lesson:        "Middleware is called once per Props. A second call for the same label must add to the existing counts.",
 			Read:          "labels",
-		})
+		}, 1, 2)
 	})
 }
 
@@ -135,9 +136,10 @@ func TestMiddleware_RestartDoesNotChangeLiving(t *testing.T) {
 			Lesson:        "Each instance receives Started once. Which message does an instance receive last when it is replaced?",
 			Read:          "counting-running-actors",
 		}
-		w.expect(w.read("worker").Living, 2, f)
+		w.expect(w.read("worker").Living, 2, f, 5)
 		w.stop(other)
 		f.Happened += " The other one then stopped."
+		f.Misconception, f.Lesson = "", "An actor is no longer running once it has handled Stopped."
 		w.expect(w.read("worker").Living, 1, f)
 	})
 }
@@ -155,7 +157,7 @@ func TestMiddleware_SeparatesLabels(t *testing.T) {
 			Happened:      "A reader handled one message, and two writers handled one each.",
 			Lesson:        "A single total tells you that something is slow, but not what.",
 			Read:          "labels",
-		})
+		}, "3 and 3")
 		if _, err := w.Read("nobody"); err == nil {
 			s.Fatal(story.Failure{Happened: "Read was called with a label that has no middleware.", Got: "no error", Want: "an error", Lesson: "Without an error, a misspelled label would look like an idle actor.", Read: "labels"})
 		}
@@ -177,9 +179,11 @@ func (w *world) stopSlowWorker() {
 		}
 	}, actor.WithReceiverMiddleware(w.Middleware("worker")))
 	_ = w.read("worker")
+	w.s.Note("worker", "takes a minute to start")
 	pid := w.system.Spawn(slow)
 	<-time.After(2 * time.Minute)
-	w.s.Note("worker", "takes a minute to start")
+	w.expect(w.read("worker").Living, 1, story.Failure{Happened: "A worker has handled Started.", Lesson: "Count an actor as running when it starts.", Read: "counting-running-actors"})
+	w.s.Note("", "stops the worker")
 	w.system.Stop(pid)
 	<-time.After(time.Second)
 	w.s.Note("worker", "has handled Stopping and is waiting for its child")
@@ -194,7 +198,7 @@ func TestMiddleware_StoppingActorIsStillLiving(t *testing.T) {
 			Happened:      "A worker has handled Stopping and is waiting for its child, which takes a minute to stop.",
 			Lesson:        "A parent stops only after its children. If a child never stops, Living is how you find out.",
 			Read:          "counting-running-actors",
-		})
+		}, 0)
 	})
 }
 
@@ -203,12 +207,30 @@ func TestMiddleware_BusyExcludesLifecycleMessages(t *testing.T) {
 		w := newWorld(t, s)
 		w.stopSlowWorker()
 		<-time.After(time.Minute)
-		w.expect(w.read("worker"), observe.Stats{}, story.Failure{
+		stats := w.read("worker")
+		w.expect(stats, observe.Stats{}, story.Failure{
 			Misconception: "counts-its-own-life",
 			Happened:      "A worker took a minute to start and later stopped, without receiving any user message.",
 			Lesson:        "Busy and Handled must cover the same messages, so that dividing one by the other gives the average time per message.",
 			Read:          "counting-messages",
-		})
+		}.If(stats.Busy > 0 || stats.Handled > 0))
+	})
+}
+
+func TestMiddleware_BusyIncludesFailedMessages(t *testing.T) {
+	story.Bubble(t, "Time spent on a message that ends in a panic counts as Busy.", func(t *testing.T, s *story.Story) {
+		w := newWorld(t, s)
+		_ = w.ask(w.system.Spawn(actor.PropsFromFunc(func(ctx actor.Context) {
+			if ctx.Message() == "a job that fails" {
+				w.work(time.Second)
+				panic(errDeliberate)
+			}
+		}, actor.WithReceiverMiddleware(w.Middleware("worker")))), "a job that fails")
+		w.expect(w.read("worker").Busy, time.Second, story.Failure{
+			Misconception: "failures-take-no-time",
+			Happened:      "A worker spent a second on a message and then panicked.",
+			Lesson:        "Busy must cover every message that Handled counts. A message that fails slowly keeps the actor busy too.", Read: "counting-messages",
+		}, time.Duration(0))
 	})
 }
 
@@ -233,7 +255,7 @@ func TestMiddleware_TimesMessagesIndependently(t *testing.T) {
 			Happened:      "One worker was busy for 10s. During that time, another was busy for 1s.",
 			Lesson:        "All actors with the same Props share one middleware. Declare per-message variables in the innermost function.",
 			Read:          "locking",
-		})
+		}, 6*time.Second)
 	})
 }
 
@@ -342,7 +364,7 @@ func TestEvent_CountsOnlyDeadLetters(t *testing.T) {
 			Happened:      "Two messages were sent to a stopped worker, and one unrelated event was published.",
 			Lesson:        "The event stream carries many types of events, and more may be added. Count only the type you recognize.",
 			Read:          "dead-letters",
-		})
+		}, 3)
 		w.system.Send(pid, "much too late")
 		w.expect(w.Lost(), 3, story.Failure{Happened: "A third message was sent to the stopped worker.", Lesson: "Reading the count must not reset it.", Read: "dead-letters"})
 	})

@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"log/slog"
+	"slices"
 	"testing"
 	"time"
 
@@ -72,8 +73,8 @@ func (w *world) spawn(label string) *actor.PID {
 func (w *world) ask(pid *actor.PID, message any) error {
 	ctx, cancel := context.WithTimeout(w.t.Context(), time.Minute)
 	defer cancel()
+	w.s.Note("", "sends %v", message)
 	_, err := w.system.Ask(ctx, pid, message)
-	w.s.Note("", "sends %v (failed: %t)", message, err != nil)
 	return err
 }
 
@@ -107,10 +108,11 @@ var blocked = story.Failure{
 	Read:          "locking",
 }
 
-// expect fails the test with f unless got equals want.
-func (w *world) expect(got, want any, f story.Failure) {
+// expect fails the test with f unless got equals want. If there are symptoms, got must be
+// one of them for the failure to name f's misconception.
+func (w *world) expect(got, want any, f story.Failure, symptoms ...any) {
 	if got != want {
 		f.Got, f.Want = got, want
-		w.s.Fatal(f)
+		w.s.Fatal(f.If(len(symptoms) == 0 || slices.Contains(symptoms, got)))
 	}
 }

@@ -1,13 +1,16 @@
 package codec_test
 
 import (
+	"encoding/json"
 	"errors"
 	"fmt"
 	"math"
 	"math/rand/v2"
 	"reflect"
+	"regexp"
 	"strings"
 	"testing"
+	"time"
 
 	codec "github.com/protocluster/workshop/chapters/chapter3/01_codec"
 	"github.com/protocluster/workshop/exercises_test/internal/story"
@@ -132,14 +135,14 @@ func TestEncode_RejectsUnknownType(t *testing.T) {
 			Misconception: "drops-what-it-cannot-encode",
 			Happened:      "The type invoice is not registered.", Got: fmt.Sprintf("%d bytes, %v", len(data), err), Want: codec.ErrUnknownType,
 			Lesson: "Only the sender can fix this, and Encode is your only chance to tell it.", Read: "unknown-types",
-		})
+		}.If(err == nil))
 	}
 	if data, err := r.Encode(&tea); !errors.Is(s.Did("Encode(&order)", err), codec.ErrUnknownType) {
 		s.Fatal(story.Failure{
 			Misconception: "a-pointer-is-its-value",
 			Happened:      "The type order is registered, but the message is a *order.", Got: fmt.Sprintf("%d bytes, %v", len(data), err), Want: codec.ErrUnknownType,
 			Lesson: "order and *order are different types. The receiver would get an order, which doesn't match a case for *order.", Read: "unknown-types",
-		})
+		}.If(err == nil))
 	}
 	if !strings.Contains(err.Error(), "invoice") {
 		s.Fatal(story.Failure{Happened: "The error doesn't name the type.", Got: err, Want: "an error that mentions invoice", Lesson: "In a program with a hundred message types, the error must show which one to register.", Read: "unknown-types"})
@@ -150,11 +153,13 @@ func TestEncode_ReturnsMarshalError(t *testing.T) {
 	s := story.Begin(t, "Encode returns the error from Marshal.")
 	r := newRegistry(s, "reading", 0.0)
 	encode(s, r, 36.6)
-	if data, err := r.Encode(math.NaN()); s.Did("Encode(NaN)", err) == nil {
+	_, err := r.Encode(math.NaN())
+	if _, ok := errors.AsType[*json.UnsupportedValueError](s.Did("Encode(NaN)", err)); !ok {
 		s.Fatal(story.Failure{
-			Happened: "The message is NaN, which JSON can't represent.", Got: fmt.Sprintf("%q, no error", data), Want: "the error from Marshal",
-			Lesson: "Marshal can fail. Return its error to the caller.", Read: "unknown-types",
-		})
+			Misconception: "hides-the-marshal-error",
+			Happened:      "The message is NaN, which JSON can't represent.", Got: fmt.Sprintf("%T: %[1]v", err), Want: "the error from Marshal, or one that wraps it",
+			Lesson: "The caller may inspect the error with errors.Is or errors.As. Wrap it with %w.", Read: "unknown-types",
+		}.If(err != nil))
 	}
 }
 
@@ -170,7 +175,7 @@ func TestDecode_UsesRegisteredName(t *testing.T) {
 			Happened:      "One program calls the type order, and the other calls it purchase. Both registered it as \"order\".",
 			Got:           describe(got, panicked, err), Want: fmt.Sprintf("%#v", want),
 			Lesson: "A type may be renamed or moved to another package while other nodes still run the old program. Send the registered name.", Read: "type-names",
-		})
+		}.If(errors.Is(err, codec.ErrUnknownType)))
 	}
 }
 
@@ -184,7 +189,7 @@ func TestDecode_RejectsUnknownName(t *testing.T) {
 			Misconception: "guesses-what-it-does-not-know",
 			Happened:      "An order arrived at a node that hasn't registered that name.", Got: describe(got, panicked, err), Want: codec.ErrUnknownType,
 			Lesson: "If you guess a type, the actor's type switch won't match it, and the order will be lost silently.", Read: "unknown-types",
-		})
+		}.If(err == nil && panicked == nil))
 	}
 }
 
@@ -202,7 +207,7 @@ func TestDecode_RejectsOtherVersions(t *testing.T) {
 			Misconception: "the-version-is-for-later",
 			Happened:      "A node with a newer format version sent an order.", Got: describe(got, panicked, err), Want: codec.ErrVersion,
 			Lesson: "Check the version from the start. By the time the format changes, this program will already be deployed.", Read: "the-version-byte",
-		})
+		}.If(err == nil && panicked == nil))
 	}
 	data[0] = codec.Version - 1
 	if got, panicked, err := decode(r, data); !errors.Is(err, codec.ErrVersion) || panicked != nil {
@@ -210,7 +215,7 @@ func TestDecode_RejectsOtherVersions(t *testing.T) {
 			Misconception: "older-is-fine",
 			Happened:      "A node with an older format version sent an order.", Got: describe(got, panicked, err), Want: codec.ErrVersion,
 			Lesson: "This program implements only one version of the format, so it can't read an older one either.", Read: "the-version-byte",
-		})
+		}.If(err == nil && panicked == nil))
 	}
 }
 
@@ -236,6 +241,25 @@ func TestDecode_RejectsTruncatedInput(t *testing.T) {
 	s.Note("", "every proper prefix of the message is rejected")
 }
 
+func TestDecode_SurvivesCorruptInput(t *testing.T) {
+	s := story.Begin(t, "Decode never panics on a corrupt message.")
+	r := newRegistry(s, "order", order{})
+	good := encode(s, r, tea)
+	for at := range good {
+		for _, junk := range []string{"\x00", "\x80", "\xff", strings.Repeat("\xff", 9) + "\x01"} {
+			data := []byte(string(good))
+			copy(data[at:], junk)
+			if _, panicked, _ := decode(r, data); panicked != nil {
+				s.Fatal(story.Failure{
+					Misconception: "a-length-is-never-negative",
+					Happened:      fmt.Sprintf("A message was overwritten with % x at offset %d.", junk, at), Got: fmt.Sprint("panic: ", panicked), Want: "no panic",
+					Lesson: "A length from the network can have any value. Can it overflow when you convert it or add to it?", Read: "untrusted-input",
+				}.If(regexp.MustCompile(`[[:]-\d`).MatchString(fmt.Sprint(panicked))))
+			}
+		}
+	}
+}
+
 func TestEncode_DoesNotReuseBuffer(t *testing.T) {
 	s := story.Begin(t, "Encoding a message doesn't overwrite an earlier result.")
 	r := newRegistry(s, "order", order{})
@@ -247,6 +271,27 @@ func TestEncode_DoesNotReuseBuffer(t *testing.T) {
 			Misconception: "one-buffer-for-all",
 			Happened:      "The bytes of one order changed when a second order was encoded.", Got: fmt.Sprintf("%q", first), Want: fmt.Sprintf("%q", before),
 			Lesson: "Encoded messages may wait in a queue, so don't reuse their memory.", Read: "ownership-of-the-result",
+		})
+	}
+}
+
+func TestEncode_ConcurrentCalls(t *testing.T) {
+	s := story.Begin(t, "Concurrent calls to Encode don't affect each other.")
+	r, slow, done := newRegistry(s, "order", order{}), raw, make(chan struct{}, 10)
+	slow.Marshal = func(value any) ([]byte, error) {
+		go func() { _, _ = r.Encode(tea); done <- struct{}{} }()
+		select {
+		case <-done:
+		case <-time.After(50 * time.Millisecond): // the other call is waiting for a lock
+		}
+		return raw.Marshal(value)
+	}
+	_ = r.Register("picture", slow)
+	if got, panicked, err := decode(r, encode(s, r, picture("cat"))); got != picture("cat") {
+		s.Fatal(story.Failure{
+			Misconception: "one-scratch-buffer",
+			Happened:      "While one goroutine was encoding a picture, another encoded an order.", Got: describe(got, panicked, err), Want: "the picture",
+			Lesson: "Concurrent calls must not write to the same memory. Does Encode modify a field of the Registry?", Read: "ownership-of-the-result",
 		})
 	}
 }
@@ -315,14 +360,20 @@ func TestRegister_AcceptsAnyBytesInName(t *testing.T) {
 			}
 			if len(name) == 255 {
 				f.Misconception, f.Lesson = "", "Shorter names work. Does arithmetic on a byte overflow somewhere?"
+			} else if name == "\xff\xfe" {
+				f.Misconception, f.Lesson = "", "This name isn't valid UTF-8. Does your format preserve its bytes?"
 			}
 			s.Fatal(f)
 		}
 	}
 	r := newRegistry(s, "order", order{})
-	for _, name := range []string{"", strings.Repeat("n", 256)} {
+	for _, name := range []string{"", strings.Repeat("n", 256), strings.Repeat("é", 128)} {
 		if err := r.Register(name, codec.JSON(invoice{})); s.Did("Register("+short(name)+", invoice)", err) == nil {
-			s.Fatal(story.Failure{Happened: "Register accepted a name that is empty or 256 bytes long.", Got: "no error", Want: "an error", Lesson: "A name must be 1 to 255 bytes long.", Read: "type-names"})
+			f := story.Failure{Happened: fmt.Sprintf("Register accepted a name of %d bytes.", len(name)), Got: "no error", Want: "an error", Lesson: "A name must be 1 to 255 bytes long.", Read: "type-names"}
+			if strings.HasPrefix(name, "é") {
+				f.Misconception, f.Lesson = "counts-characters", "The limit is in bytes, and each of these 128 characters takes two."
+			}
+			s.Fatal(f)
 		}
 	}
 }
@@ -334,7 +385,6 @@ func TestLimitation_UnknownFieldsAreDropped(t *testing.T) {
 		here, there := newRegistry(s, "order", order{}), newRegistry(s, "order", older{})
 		sent := order{Item: "tea", Count: 1 + rng.IntN(9)}
 		got, _, err := decode(there, encode(s, here, sent))
-		s.Need(err, story.Failure{Happened: "Decode failed on a node whose order type has fewer fields.", Lesson: "JSON ignores unknown fields.", Read: "what-this-does-not-guarantee"})
-		s.Note("", "the node with the older program decodes %+v, without the count", got)
+		s.Note("", "a node whose order type has no Count decodes it: %+v, %v", got, err)
 	})
 }

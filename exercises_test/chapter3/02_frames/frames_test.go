@@ -8,6 +8,7 @@ import (
 	"io"
 	"math/rand/v2"
 	"runtime"
+	"slices"
 	"strings"
 	"testing"
 	"testing/iotest"
@@ -49,20 +50,16 @@ func read(r io.Reader) (payloads []string, err error) {
 }
 
 // expect fails the test with f unless r yields the payloads in want, followed by io.EOF.
-func expect(s *story.Story, r io.Reader, want []string, f story.Failure) {
-	got, err := read(r)
-	if f.Got == nil {
+// The failure keeps its explanation only if symptom accepts the payloads that were read.
+func expect(s *story.Story, r io.Reader, want []string, symptom func(got []string) bool, f story.Failure) {
+	if got, err := read(r); !errors.Is(err, io.EOF) || !slices.Equal(got, want) {
 		f.Got, f.Want = fmt.Sprintf("%.60q, then %v", got, err), fmt.Sprintf("%.60q, then EOF", want)
-	}
-	if !errors.Is(err, io.EOF) || len(got) != len(want) {
-		s.Fatal(f)
-	}
-	for i := range want {
-		if got[i] != want[i] {
-			s.Fatal(f)
-		}
+		s.Fatal(f.If(symptom(got)))
 	}
 }
+
+// onlyFirst reports whether the frame "one" was read, and nothing after it.
+func onlyFirst(got []string) bool { return slices.Equal(got, []string{"one"}) }
 
 func TestWrite_UsesLengthPrefix(t *testing.T) {
 	s := story.Begin(t, "A frame is a four-byte big-endian length followed by the payload.")
@@ -90,7 +87,8 @@ func TestRead_HandlesShortReads(t *testing.T) {
 		{"one byte at a time", iotest.OneByteReader(bytes.NewReader(data))},
 		{"in halves", iotest.HalfReader(bytes.NewReader(data))},
 	} {
-		expect(s, arrival.r, payloads, story.Failure{
+		symptom := func(got []string) bool { return arrival.how != "all at once" || len(got) == 1 && !onlyFirst(got) }
+		expect(s, arrival.r, payloads, symptom, story.Failure{
 			Misconception: "one-read-is-one-message",
 			Happened:      "Three frames arrived " + arrival.how + ".",
 			Lesson:        "TCP preserves the order of bytes, but not message boundaries. How many bytes is one call to r.Read guaranteed to return?", Read: "reading-from-a-stream",
@@ -102,19 +100,19 @@ func TestRead_DoesNotReadAhead(t *testing.T) {
 	s := story.Begin(t, "Read consumes exactly one frame.")
 	data := stream(s, "one", "two", "three")
 	r := bytes.NewReader(data)
-	if _, err := frames.Read(r); s.Did("Read", err) != nil || r.Len() != len(data)-len("one")-frames.Head {
+	if first, err := frames.Read(r); s.Did("Read", err) != nil || r.Len() != len(data)-len("one")-frames.Head {
 		s.Fatal(story.Failure{
 			Misconception: "a-new-buffer-each-time",
 			Happened:      "Read was called once on a stream of three frames.", Got: fmt.Sprintf("%d bytes remain", r.Len()), Want: len(data) - len("one") - frames.Head,
 			Lesson: "Any bytes that you read ahead and don't return are lost to the next call.", Read: "reading-from-a-stream",
-		})
+		}.If(r.Len() == 0 && string(first) == "one"))
 	}
 }
 
 func TestRead_ReturnsFinalFrame(t *testing.T) {
 	s := story.Begin(t, "Read returns the last frame even if io.EOF arrives with it.")
 	payloads := []string{"one", "goodbye"}
-	expect(s, iotest.DataErrReader(bytes.NewReader(stream(s, payloads...))), payloads, story.Failure{
+	expect(s, iotest.DataErrReader(bytes.NewReader(stream(s, payloads...))), payloads, onlyFirst, story.Failure{
 		Misconception: "loses-the-last-frame",
 		Happened:      "The other node sent a final frame and closed the connection. One call to r.Read returned both the last bytes and io.EOF.",
 		Lesson:        "An io.Reader may return data and an error together. Process the data first.", Read: "end-of-stream",
@@ -124,7 +122,7 @@ func TestRead_ReturnsFinalFrame(t *testing.T) {
 func TestRead_AcceptsEmptyPayload(t *testing.T) {
 	s := story.Begin(t, "A frame may have an empty payload.")
 	payloads := []string{"one", "", "three"}
-	expect(s, bytes.NewReader(stream(s, payloads...)), payloads, story.Failure{
+	expect(s, bytes.NewReader(stream(s, payloads...)), payloads, onlyFirst, story.Failure{
 		Misconception: "nothing-is-the-end",
 		Happened:      "The second of three frames was empty.",
 		Lesson:        "An empty message can be meaningful, for example as a heartbeat. It doesn't mark the end of the stream.", Read: "end-of-stream",
@@ -166,12 +164,12 @@ func TestRead_RejectsOversizedFrame(t *testing.T) {
 	_, err := frames.Read(bytes.NewReader(append(head, "tiny"...)))
 	runtime.ReadMemStats(&after)
 	s.Note("", "a header announces %d MiB, followed by four bytes: %v", announced>>20, err)
-	if after.TotalAlloc-before.TotalAlloc > announced/2 {
+	if allocated := after.TotalAlloc - before.TotalAlloc; allocated >= frames.Limit {
 		s.Fatal(story.Failure{
 			Misconception: "allocates-what-the-length-says",
-			Happened:      "A header announced a payload of 256 MiB.", Got: "256 MiB allocated", Want: "ErrTooLarge, with nothing allocated",
+			Happened:      "A header announced a payload of 256 MiB.", Got: fmt.Sprint(allocated>>20, " MiB allocated"), Want: "ErrTooLarge, with nothing allocated",
 			Lesson: "The sender controls the length, and a hundred connections could each do the same. Check the limit before you allocate.", Read: "the-size-limit",
-		})
+		}.If(allocated >= announced))
 	}
 	if !errors.Is(err, frames.ErrTooLarge) {
 		s.Fatal(story.Failure{Happened: "A header announced a payload larger than Limit.", Got: err, Want: frames.ErrTooLarge, Lesson: "The reader must enforce the limit.", Read: "the-size-limit"})
@@ -193,14 +191,27 @@ func TestRead_RejectsOversizedFrame(t *testing.T) {
 			Misconception: "less-than-nothing",
 			Happened:      "A header announced a length of 0xffffffff, about four gigabytes.", Got: got, Want: frames.ErrTooLarge,
 			Lesson: "As an int32, that number is -1, which passes a check against Limit. Keep the length unsigned.", Read: "the-size-limit",
-		})
+		}.If(strings.HasPrefix(got, "panic")))
+	}
+}
+
+func TestRead_EnforcesExactLimit(t *testing.T) {
+	s := story.Begin(t, "Read rejects a payload that is one byte over the limit.")
+	stream(s, "one")
+	frame := append(binary.BigEndian.AppendUint32(nil, frames.Limit+1), make([]byte, frames.Limit+1)...)
+	if _, err := frames.Read(bytes.NewReader(frame)); !errors.Is(err, frames.ErrTooLarge) {
+		s.Fatal(story.Failure{
+			Misconception: "the-header-adds-to-the-limit",
+			Happened:      "A frame arrived with a payload of Limit+1 bytes.", Got: fmt.Sprint(err), Want: frames.ErrTooLarge,
+			Lesson: "The length in the header counts only the payload, so compare it with Limit itself.", Read: "the-size-limit",
+		}.If(err == nil))
 	}
 }
 
 func TestWrite_EnforcesLimit(t *testing.T) {
 	s := story.Begin(t, "Write accepts a payload of exactly Limit bytes and rejects a larger one.")
 	largest := strings.Repeat("x", frames.Limit)
-	expect(s, bytes.NewReader(stream(s, largest)), []string{largest}, story.Failure{
+	expect(s, bytes.NewReader(stream(s, largest)), []string{largest}, func(got []string) bool { return got == nil }, story.Failure{
 		Happened: "A payload had exactly Limit bytes.", Lesson: "The limit is inclusive.", Read: "the-size-limit",
 	})
 	var sent bytes.Buffer
@@ -210,7 +221,7 @@ func TestWrite_EnforcesLimit(t *testing.T) {
 			Misconception: "the-reader-will-tell",
 			Happened:      "A payload was one byte over the limit.", Got: fmt.Sprintf("%d bytes sent, %v", sent.Len(), err), Want: frames.ErrTooLarge,
 			Lesson: "The reader would reject the frame and lose its place in the stream. That breaks the connection for every other message too.", Read: "the-size-limit",
-		})
+		}.If(sent.Len() > 0))
 	}
 }
 
@@ -232,8 +243,8 @@ func TestWrite_MakesSingleCall(t *testing.T) {
 				Misconception: "head-and-payload-apart",
 				Happened:      "A frame was written with a payload of " + short(payload) + ".", Got: fmt.Sprintf("%d calls to w.Write, %v", c.count, err), Want: "one call",
 				Lesson: "Another goroutine's frame could land between your two calls, which would corrupt the stream.", Read: "atomic-writes",
-			}
-			if len(payload) == frames.Limit {
+			}.If(c.count > 1)
+			if len(payload) == frames.Limit && c.count > 1 {
 				f.Misconception = "a-buffer-holds-it-all"
 			}
 			s.Fatal(f)
@@ -245,7 +256,7 @@ func TestWrite_MakesSingleCall(t *testing.T) {
 			Misconception: "what-is-behind-it-is-free",
 			Happened:      `Write was called with the first three bytes of the slice "tea and milk".`, Got: fmt.Sprintf("the slice is now %q, %v", text, err), Want: "the slice unchanged",
 			Lesson: "The payload may be part of a larger slice. If it has spare capacity, append overwrites the caller's data.", Read: "atomic-writes",
-		})
+		}.If(err == nil))
 	}
 	broken := errors.New("broken pipe")
 	if err := frames.Write(failing{broken}, []byte("x")); !errors.Is(err, broken) {
@@ -274,7 +285,6 @@ func TestLimitation_NoChecksum(t *testing.T) {
 		data := stream(s, "pay 100 to Ann")
 		data[len("pay ")+frames.Head] ^= 1 << rng.IntN(4)
 		got, err := frames.Read(bytes.NewReader(data))
-		s.Need(err, story.Failure{Happened: "Read failed after a bit of the payload was flipped.", Lesson: "The header is intact, so the frame is still valid.", Read: "what-this-does-not-guarantee"})
-		s.Note("", "one bit flips in transit; Read returns %q", got)
+		s.Note("", "one bit flips in transit; Read returns %q, %v", got, err)
 	})
 }

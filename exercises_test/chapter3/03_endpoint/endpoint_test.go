@@ -41,6 +41,24 @@ func TestRun_ReusesConnection(t *testing.T) {
 				Misconception: "a-connection-for-each-message",
 				Happened:      "Fifteen messages were sent.", Got: fmt.Sprint(got.dials, " connections"), Want: 1,
 				Lesson: "Messages on different connections can overtake each other, and each new connection costs a handshake. Reuse the connection.", Read: "reusing-the-connection",
+			}.If(got.dials == 15))
+		}
+	})
+}
+
+func TestRun_DialsOnDemand(t *testing.T) {
+	story.Bubble(t, "The endpoint dials only when it has a message to send.", func(t *testing.T, s *story.Story) {
+		w := newWorld(t, s, true)
+		before := w.after(patience).dials
+		w.mu.Lock()
+		w.breaks = 1
+		w.mu.Unlock()
+		w.post(1, 1)
+		if got := w.after(patience); before > 0 || got.dials > 1 && len(got.got) == 1 { // a resend is another test's subject
+			s.Fatal(story.Failure{
+				Misconception: "dials-in-advance",
+				Happened:      "An idle endpoint was given one message, after which the connection broke.", Got: fmt.Sprintf("%d dials before the message, %d in total", before, got.dials), Want: "0 before, 1 in total",
+				Lesson: "An endpoint with nothing to send shouldn't use a connection, or give up on a node that no one needs.", Read: "reusing-the-connection",
 			})
 		}
 	})
@@ -75,6 +93,13 @@ func TestPost_QueueIsBounded(t *testing.T) {
 				Misconception: "an-endless-queue",
 				Happened:      "The node is down, and senders keep posting messages for it.", Got: fmt.Sprintf("%d more messages accepted, then: %v", accepted, rejection), Want: fmt.Sprintf("at most %d, then ErrFull", queue),
 				Lesson: "If the node stays down for an hour, an unbounded queue exhausts this node's memory. Apply backpressure by returning ErrFull.", Read: "backpressure",
+			}.If(rejection == nil))
+		}
+		if accepted < queue { // accepted includes the rejected message, and so makes up for the first one
+			s.Fatal(story.Failure{
+				Misconception: "a-smaller-queue",
+				Happened:      fmt.Sprintf("Queue is %d, and the node is down.", queue), Got: fmt.Sprint("ErrFull after ", accepted, " messages"), Want: fmt.Sprint("at least ", queue, " accepted"),
+				Lesson: "Post must accept messages until Queue of them are waiting.", Read: "backpressure",
 			})
 		}
 	})
@@ -86,13 +111,12 @@ func TestRun_KeepsOrderAcrossOutage(t *testing.T) {
 		w.post(1, 5)
 		testkit.Advance(3 * pause)
 		w.set(true)
-		s.Note("node", "comes up")
 		if got := w.after(patience); !slices.Equal(got.got, all(1, 5)) {
 			s.Fatal(story.Failure{
 				Misconception: "reorders-when-it-reconnects",
 				Happened:      "Five messages were posted while the node was down, and then it came up.", Got: got.got, Want: all(1, 5),
 				Lesson: "If you dequeue a message and can't connect, hold on to it. Putting it back moves it to the end of the queue.", Read: "ordering",
-			})
+			}.If(len(got.got) == 5))
 		}
 	})
 }
@@ -133,7 +157,7 @@ func TestRun_Reconnects(t *testing.T) {
 				Happened:      "A connection broke, but the node stayed up.", Got: fmt.Sprintf("%d calls to Ended, %d of 3 messages sent", len(got.ends), len(got.got)), Want: "no call to Ended, 3 messages sent",
 				Lesson: "Ended tells watchers that the node is dead, so they may restart its actors elsewhere. " +
 					"Connections fail far more often than nodes do.", Read: "giving-up",
-			})
+			}.If(len(got.ends) > 0))
 		}
 		if got.open != 1 {
 			s.Fatal(story.Failure{Happened: "A connection broke, and the endpoint opened a new one.", Got: fmt.Sprint(got.open, " open connections"), Want: 1, Lesson: "Close a broken connection, or it leaks.", Read: "reconnecting"})
@@ -147,11 +171,15 @@ func TestRun_GivesUpAfterPatience(t *testing.T) {
 		w.post(1, 1)
 		testkit.Advance(time.Hour)
 		w.set(false)
-		s.Note("node", "is killed")
 		w.post(2, 5)
-		if early := w.after(patience / 2); len(early.ends) > 0 {
-			s.Fatal(story.Failure{Happened: "The endpoint gave up after the node had been down for only half of Patience.", Got: patience / 2, Want: patience, Lesson: "The node may be restarting. Measure Patience from the start of the current outage.", Read: "giving-up"})
+		if early := w.after(patience - 2*pause); len(early.ends) > 0 {
+			s.Fatal(story.Failure{
+				Misconception: "gives-up-early",
+				Happened:      "The endpoint gave up before the node had been down for Patience.", Got: fmt.Sprint("Ended within ", patience-2*pause), Want: fmt.Sprint("Ended after ", patience),
+				Lesson: "The node may be restarting. Measure Patience from the start of the current outage.", Read: "giving-up",
+			})
 		}
+		onTime := len(w.after(5*pause).ends) > 0
 		got := w.after(10 * patience)
 		switch {
 		case len(got.ends) == 0:
@@ -160,6 +188,8 @@ func TestRun_GivesUpAfterPatience(t *testing.T) {
 				Happened:      "The node was killed eleven seconds ago and will not come back.", Got: "Ended was not called", Want: fmt.Sprintf("a call to Ended after %v", patience),
 				Lesson: "Actors that watch that node are waiting for a notification. If you retry forever, they never get it.", Read: "giving-up",
 			})
+		case !onTime:
+			s.Fatal(story.Failure{Happened: "The endpoint gave up long after Patience had elapsed.", Lesson: "Check the elapsed time after every failed Dial.", Read: "giving-up"})
 		case len(got.ends) > 1:
 			s.Fatal(story.Failure{Happened: "The node was killed once.", Got: fmt.Sprint(len(got.ends), " calls to Ended"), Want: 1, Lesson: "Each call may cause a watcher to start a replacement.", Read: "giving-up"})
 		case !errors.Is(got.ends[0], errRefused):
@@ -180,7 +210,7 @@ func TestRun_PatienceIncludesDialTime(t *testing.T) {
 				Got:           "Ended was not called", Want: fmt.Sprintf("a call to Ended after about %v", patience),
 				Lesson: "A dial to a dead machine can hang until it times out. Measure elapsed time instead of counting attempts.",
 				Read:   "giving-up",
-			})
+			}.If(len(w.after(20*patience).ends) > 0))
 		}
 	})
 }
@@ -198,6 +228,26 @@ func TestPost_FailsAfterStop(t *testing.T) {
 				Misconception: "takes-what-nobody-sends",
 				Happened:      "A message was posted after the endpoint had stopped.", Got: err, Want: endpoint.ErrEnded,
 				Lesson: "Nothing will ever send this message, and Post is your only chance to tell the caller.", Read: "giving-up",
+			}.If(err == nil))
+		}
+	})
+}
+
+func TestPost_EndedTakesPrecedenceOverFull(t *testing.T) {
+	story.Bubble(t, "Post returns ErrEnded once the endpoint has stopped, even if the queue is full.", func(t *testing.T, s *story.Story) {
+		w := newWorld(t, s, false)
+		w.post(1, 1)
+		testkit.Advance(pause)
+		go func() { // in a goroutine, because TestPost_QueueIsBounded covers a Post that blocks
+			for range queue {
+				_ = w.Post([]byte("more"))
+			}
+		}()
+		if len(w.after(2*patience).ends) > 0 && errors.Is(s.Did("Post(2)", w.Post([]byte("2"))), endpoint.ErrFull) {
+			s.Fatal(story.Failure{
+				Misconception: "full-comes-first",
+				Happened:      "The queue filled up while the node was down, and then the endpoint gave up.", Got: endpoint.ErrFull, Want: endpoint.ErrEnded,
+				Lesson: "ErrFull invites the caller to retry, but a retry can never succeed on an endpoint that has stopped.", Read: "giving-up",
 			})
 		}
 	})
@@ -213,7 +263,7 @@ func TestRun_BacksOffBetweenDials(t *testing.T) {
 				Misconception: "dials-without-a-pause",
 				Happened:      fmt.Sprintf("The node was down for %v.", patience), Got: fmt.Sprint(got.dials, " dials"), Want: fmt.Sprintf("one every %v, about %d in total", pause, most-2),
 				Lesson: "A restarting node would be overwhelmed by a hundred peers dialing in a tight loop. Wait for Pause after each failed attempt.", Read: "reconnecting",
-			})
+			}.If(got.dials > most))
 		}
 	})
 }
@@ -241,7 +291,7 @@ func TestRun_RejectsPostsBeforeCallingEnded(t *testing.T) {
 			Misconception: "tells-it-too-early",
 			Happened:      "The Ended callback called Post.", Got: late, Want: endpoint.ErrEnded,
 			Lesson: "Mark the endpoint as stopped before you call Ended.", Read: "giving-up",
-		})
+		}.If(late == nil))
 	}
 }
 
@@ -252,8 +302,8 @@ func TestRun_StopsWhenCanceled(t *testing.T) {
 			w := newWorld(t, s, up)
 			w.post(1, 1)
 			testkit.Advance(pause / 2)
-			w.stop()
 			s.Note("", "ctx is canceled")
+			w.stop()
 			got := w.after(pause / 4)
 			select {
 			case <-w.over:
@@ -266,6 +316,24 @@ func TestRun_StopsWhenCanceled(t *testing.T) {
 					Lesson: "Close the connection, or it leaks on both nodes. Then call Ended with the reason.", Read: "giving-up",
 				})
 			}
+		}
+	})
+}
+
+func TestRun_CancelsDial(t *testing.T) {
+	story.Bubble(t, "Canceling ctx interrupts a slow Dial.", func(t *testing.T, s *story.Story) {
+		w := newWorld(t, s, true)
+		w.dialTime = patience
+		w.post(1, 1)
+		testkit.Advance(pause)
+		s.Note("", "ctx is canceled while Dial is running")
+		w.stop()
+		if len(w.after(2*pause).ends) == 0 {
+			s.Fatal(story.Failure{
+				Misconception: "dials-without-ctx",
+				Happened:      "ctx was canceled during a slow Dial.", Got: "Ended was not called", Want: "a prompt call to Ended",
+				Lesson: "Dial ran to completion. It returns early only if you pass it Run's ctx.", Read: "giving-up",
+			}.If(w.after(patience).dials > 0))
 		}
 	})
 }

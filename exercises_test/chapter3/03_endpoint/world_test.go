@@ -5,6 +5,7 @@ import (
 	"errors"
 	"slices"
 	"strconv"
+	"strings"
 	"sync"
 	"testing"
 	"time"
@@ -74,6 +75,9 @@ func (w *world) ended(reason error) {
 func (w *world) set(up bool) {
 	w.mu.Lock()
 	defer w.mu.Unlock()
+	if w.up != up {
+		w.s.Note("node", "%s", map[bool]string{true: "comes up", false: "goes down"}[up])
+	}
 	w.up = up
 }
 
@@ -133,6 +137,7 @@ func (c *connection) Close() error {
 // post posts the messages numbered first through last, and fails the test if any is
 // rejected.
 func (w *world) post(first, last int) {
+	w.s.Note("", "posts %s", strings.Join(all(first, last), ", "))
 	for n := first; n <= last; n++ {
 		err := w.Post([]byte(strconv.Itoa(n)))
 		if err != nil {

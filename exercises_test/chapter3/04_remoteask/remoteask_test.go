@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"math/rand/v2"
 	"sync"
+	"sync/atomic"
 	"testing"
 	"time"
 
@@ -97,7 +98,7 @@ func TestAsk_DoesNotLeakEntries(t *testing.T) {
 				Misconception: "leaks-the-table",
 				Happened:      fmt.Sprintf("%d requests timed out without a reply.", many), Got: fmt.Sprint(got, " entries in the table"), Want: 0,
 				Lesson: "If only Reply removes entries, every request that gets no reply is a memory leak.", Read: "cleaning-up",
-			})
+			}.If(got == many))
 		}
 		answered := w.startAsk("", "one more")
 		w.deliver("one more", "yes")
@@ -145,9 +146,17 @@ func (d *recorder) startAsk(ctx context.Context, message string) (number uint64,
 func (d *recorder) askAndCancel(t *testing.T, message string) (number uint64) {
 	ctx, cancel := context.WithCancel(t.Context())
 	number, ended := d.startAsk(ctx, message)
-	cancel()
-	d.s.Returns(func() { <-ended }, story.Failure{Happened: "ctx was canceled, but Ask is still waiting.", Lesson: "Ask must wait for either the reply or ctx.Done().", Read: "unknown-outcomes"})
 	d.s.Note("", "the caller gives up")
+	cancel()
+	var got answer
+	d.s.Returns(func() { got = <-ended }, story.Failure{Happened: "ctx was canceled, but Ask is still waiting.", Lesson: "Ask must wait for either the reply or ctx.Done().", Read: "unknown-outcomes"})
+	if !errors.Is(got.err, context.Canceled) || !errors.Is(got.err, actor.ErrUnknownOutcome) {
+		d.s.Fatal(story.Failure{
+			Misconception: "done-means-timed-out",
+			Happened:      "ctx was canceled after the request had been sent.", Got: got, Want: "an error that wraps actor.ErrUnknownOutcome and context.Canceled",
+			Lesson: "A context can be done for two reasons, and the caller needs to know which. Wrap ctx.Err().", Read: "unknown-outcomes",
+		}.If(errors.Is(got.err, context.DeadlineExceeded)))
+	}
 	return number
 }
 
@@ -173,7 +182,7 @@ func TestReply_DropsLateReply(t *testing.T) {
 			Misconception: "reuses-ids",
 			Happened:      "Ann's request was canceled, and Bob sent a new one. Then the reply to Ann arrived.", Got: fmt.Sprint("Bob received ", got.reply), Want: 5,
 			Lesson: "Never reuse a request number. A reply with that number may still be in flight.", Read: "request-numbers",
-		})
+		}.If(ann == bob))
 	}
 }
 
@@ -197,11 +206,15 @@ func TestAsk_ReplyBeforeSendReturns(t *testing.T) {
 	story.Bubble(t, "A reply that arrives before send returns is not lost.", func(t *testing.T, s *story.Story) {
 		sending := make(chan struct{})
 		var table *remoteask.Table
+		var replies atomic.Int32 // the calls to Reply that have returned
 		table = remoteask.New(func(number uint64, _ any) error {
 			s.Note("table", "the request is sent")
 			go func() {
+				s.Note("node", "replies twice")
 				table.Reply(number, "yes")
-				s.Note("node", "has replied")
+				replies.Add(1)
+				table.Reply(number, "yes")
+				replies.Add(1)
 			}()
 			<-sending
 			s.Note("table", "send returns")
@@ -217,6 +230,7 @@ func TestAsk_ReplyBeforeSendReturns(t *testing.T) {
 		release := func() { close(sending) }
 		defer func() { release() }()
 		s.Settle(locked)
+		returned := replies.Load()
 		release()
 		release = func() {}
 		testkit.Advance(2 * timeout)
@@ -225,7 +239,14 @@ func TestAsk_ReplyBeforeSendReturns(t *testing.T) {
 				Misconception: "enters-after-it-sends",
 				Happened:      "The reply arrived before send returned.", Got: got, Want: "yes",
 				Lesson: "Add the request to the table before you call send.", Read: "delivering-replies",
-			})
+			}.If(errors.Is(got.err, context.DeadlineExceeded)))
+		}
+		if returned < 2 {
+			s.Fatal(story.Failure{
+				Misconception: "replies-come-once",
+				Happened:      "A reply and its duplicate arrived before send returned, and Reply blocked until Ask was ready.",
+				Lesson:        "Reply must never wait for the caller. Remove the request as soon as it has a reply, so that a duplicate is dropped.", Read: "delivering-replies",
+			}.If(returned == 1))
 		}
 	})
 }
@@ -242,7 +263,7 @@ func TestAsk_UnsentRequestIsNotDelivered(t *testing.T) {
 				Misconception: "a-refusal-may-have-arrived",
 				Happened:      "send returned an error.", Got: got, Want: "an error that wraps actor.ErrNotDelivered and the error from send",
 				Lesson: "A request that was never sent can't have been executed. Tell the caller that it is safe to retry.", Read: "requests-that-were-not-sent",
-			})
+			}.If(errors.Is(got.err, actor.ErrUnknownOutcome)))
 		}
 		if waiting := w.Waiting(); waiting != 1 {
 			s.Fatal(story.Failure{
@@ -254,8 +275,15 @@ func TestAsk_UnsentRequestIsNotDelivered(t *testing.T) {
 		ctx, cancel := context.WithCancel(t.Context())
 		cancel()
 		_, err := w.Ask(ctx, "is there sugar?")
-		if _, sent := w.number("is there sugar?"); sent || !errors.Is(err, actor.ErrNotDelivered) || !errors.Is(err, context.Canceled) {
+		if _, sent := w.number("is there sugar?"); sent || !errors.Is(err, actor.ErrNotDelivered) || !errors.Is(err, context.Canceled) || errors.Is(err, actor.ErrUnknownOutcome) {
 			s.Fatal(story.Failure{Happened: "ctx was already done when Ask was called.", Got: fmt.Sprintf("sent: %v, %v", sent, err), Want: "not sent, and an error that wraps actor.ErrNotDelivered and ctx.Err()", Lesson: "Don't send a request whose caller has already given up.", Read: "requests-that-were-not-sent"})
+		}
+		if waiting := w.Waiting(); waiting != 1 {
+			s.Fatal(story.Failure{
+				Misconception: "an-early-return-leaks",
+				Happened:      "One request is waiting for its reply, and the ctx of another was already done.", Got: fmt.Sprint(waiting, " in the table"), Want: 1,
+				Lesson: "Every path out of Ask must remove the request, including the early ones.", Read: "cleaning-up",
+			}.If(waiting == 2))
 		}
 		// no trace here, because its lock could hide a data race
 		away := remoteask.New(func(uint64, any) error { return full })
@@ -275,8 +303,8 @@ func TestLost_FailsPendingRequests(t *testing.T) {
 		w := newWorld(t, s)
 		ann, bob := w.startAsk("Ann", "is there tea?"), w.startAsk("Bob", "is there milk?")
 		killed := errors.New("node n2 is lost")
-		w.Lost(killed)
 		s.Note("node", "is killed")
+		w.Lost(killed)
 		for _, waits := range []struct {
 			who      string
 			answered <-chan answer
@@ -306,6 +334,13 @@ func TestLost_FailsPendingRequests(t *testing.T) {
 			})
 		}
 		next := w.startAsk("Ann", "is there tea now?")
+		if number := w.sent["is there tea now?"]; number == w.sent["is there tea?"] || number == w.sent["is there milk?"] {
+			s.Fatal(story.Failure{
+				Misconception: "lost-starts-over",
+				Happened:      fmt.Sprintf("After the node was lost, a new request got the number %d again.", number),
+				Lesson:        "The node may only have been slow, and its reply to the old request may still arrive. Never reuse a number.", Read: "request-numbers",
+			})
+		}
 		w.deliver("is there tea now?", "yes")
 		if got, _ := w.poll("Ann", next); got.reply != "yes" {
 			s.Fatal(story.Failure{Happened: "A request was sent after the lost node had come back.", Got: got, Want: "yes", Lesson: "Lost affects only the requests that are pending when it is called.", Read: "when-the-node-is-lost"})
@@ -346,7 +381,7 @@ func TestLost_KeepsEarlierReplies(t *testing.T) {
 					Happened:      fmt.Sprintf("%d replies arrived and then the node was lost, all before send returned.", many),
 					Got:           map[bool]any{true: got, false: "Ask is still waiting"}[ok], Want: "yes, and no error",
 					Lesson: "When two channels are ready, select picks one at random. Decide each request's result when the first event happens.", Read: "when-the-node-is-lost",
-				})
+				}.If(errors.Is(got.err, actor.ErrUnknownOutcome)))
 			}
 		}
 	})

@@ -32,14 +32,14 @@ func TestHandle_DeduplicatesRetries(t *testing.T) {
 				Misconception: "retries-without-a-memory",
 				Happened:      "Ann asked to withdraw 10 and got no reply, so her client retried.", Got: fmt.Sprintf("%d of 100 left", a.balance), Want: 90,
 				Lesson: "Without deduplication, a retry looks like a new request. How can the account tell them apart?", Read: "deduplicating",
-			})
+			}.If(a.executed > 1))
 		}
 		if err != nil || again != first {
 			s.Fatal(story.Failure{
 				Misconception: "a-copy-gets-no-answer",
 				Happened:      "Ann's withdrawal succeeded, but the reply was lost, so her client retried.", Got: fmt.Sprintf("%v, %v", again, err), Want: first,
 				Lesson: "The client retries until it gets a reply, so a duplicate needs the original reply.", Read: "deduplicating",
-			})
+			}.If(again == nil))
 		}
 	}
 }
@@ -54,7 +54,7 @@ func TestHandle_DoesNotDeduplicateByContent(t *testing.T) {
 			Misconception: "goes-by-content",
 			Happened:      "Ann withdrew 10, then made a second request to withdraw another 10.", Got: fmt.Sprintf("%d of 100 left", a.balance), Want: 80,
 			Lesson: "Identify duplicates by client and number, not by content.", Read: "deduplicating",
-		})
+		}.If(a.balance == 90))
 	}
 }
 
@@ -69,7 +69,7 @@ func TestHandle_NumbersArePerClient(t *testing.T) {
 			Misconception: "one-count-for-all",
 			Happened:      "Ann withdrew 10 twice. Then Bob asked to withdraw 30, in his request number 1.", Got: fmt.Sprintf("%d of 100 left, %v", a.balance, err), Want: 50,
 			Lesson: "Every client numbers its requests from 1, independently of the others.", Read: "deduplicating",
-		})
+		}.If(a.balance == 80))
 	}
 	a.must(ann(10, 10, withdraw(10)))
 	if _, err := a.handle(bob); err != nil || a.balance != 40 {
@@ -77,7 +77,7 @@ func TestHandle_NumbersArePerClient(t *testing.T) {
 			Misconception: "forgets-for-everybody",
 			Happened:      "Bob got no reply. Ann withdrew another 10, and then Bob's request arrived again.", Got: fmt.Sprintf("%d of 100 left, %v", a.balance, err), Want: 40,
 			Lesson: "A request's Oldest field applies only to the client that sent it.", Read: "discarding-old-replies",
-		})
+		}.If(a.balance == 10 || errors.Is(err, once.ErrOver)))
 	}
 }
 
@@ -90,7 +90,7 @@ func TestHandle_AcceptsReorderedRequests(t *testing.T) {
 			Misconception: "the-highest-so-far",
 			Happened:      "Ann sent two requests concurrently, and the second one arrived first.", Got: fmt.Sprintf("reply to the first: %v, %v; %d of 100 left", reply, err, a.balance), Want: "paid; left: 70",
 			Lesson: "Seeing a higher number doesn't mean that you have seen this one.", Read: "deduplicating",
-		})
+		}.If(a.balance == 80))
 	}
 }
 
@@ -107,7 +107,7 @@ func TestHandle_CachesNilReply(t *testing.T) {
 			Misconception: "nil-is-not-there",
 			Happened:      "Three copies of a request arrived at an account that replies nil.", Got: fmt.Sprintf("executed %d times", executed), Want: "once",
 			Lesson: "A map lookup returns nil both for a missing key and for a stored nil. Use the two-value form.", Read: "deduplicating",
-		})
+		}.If(executed > 1))
 	}
 }
 
@@ -125,7 +125,7 @@ func TestHandle_CachesErrorReply(t *testing.T) {
 			Happened:      "Ann's request to withdraw 50 was declined. A delayed duplicate arrived after a deposit.",
 			Got:           fmt.Sprintf("%v; %d left", again, a.balance), Want: fmt.Sprintf("%v; 120 left", no),
 			Lesson: "Ann has already acted on the first reply. Cache errors just like any other reply.", Read: "deduplicating",
-		})
+		}.If(a.balance == 70))
 	}
 }
 
@@ -141,7 +141,7 @@ func TestHandle_RejectsExpiredDuplicate(t *testing.T) {
 			Misconception: "forgets-too-early",
 			Happened:      "Ann withdrew 10, then 20. Then a delayed duplicate of her first request arrived.", Got: fmt.Sprintf("%d of 100 left", a.balance), Want: 70,
 			Lesson: "You can discard the reply, but you must remember that the request has expired.", Read: "discarding-old-replies",
-		})
+		}.If(a.balance == 60))
 	}
 	if !errors.Is(err, once.ErrOver) {
 		s.Fatal(story.Failure{Happened: "A duplicate arrived for a request that the client is no longer waiting for.", Got: err, Want: once.ErrOver, Lesson: "Its reply has been discarded, so return ErrOver.", Read: "discarding-old-replies"})
@@ -158,7 +158,7 @@ func TestHandle_RejectsAbandonedRequest(t *testing.T) {
 			Misconception: "better-late-than-never",
 			Happened:      "Ann gave up on her first request and withdrew 20 with her second. Then the first one arrived.", Got: fmt.Sprintf("%d of 100 left, %v", a.balance, err), Want: fmt.Sprintf("80, %v", once.ErrOver),
 			Lesson: "Ann has moved on and no longer expects that withdrawal. Reject every request below Oldest, even one you have never seen.", Read: "discarding-old-replies",
-		})
+		}.If(a.balance == 70))
 	}
 }
 
@@ -238,7 +238,7 @@ func TestDo_RetriesSameRequest(t *testing.T) {
 				Misconception: "three-tries-are-enough",
 				Happened:      "The network was down for a second and a half, and ctx had no deadline.", Got: fmt.Sprintf("%v, %v after %d attempts", reply, err, len(copies)), Want: fmt.Sprintf("paid after %d attempts", answeredAt),
 				Lesson: "Don't limit the number of attempts. The caller uses ctx to decide how long to keep trying.", Read: "retrying",
-			})
+			}.If(len(copies) < answeredAt))
 			s.Fatal(story.Failure{Happened: fmt.Sprintf("The reply arrived on attempt %d.", answeredAt), Got: fmt.Sprintf("%v after %d attempts", reply, len(copies)), Want: "paid", Lesson: "Return the reply from the first call to send that succeeds.", Read: "retrying"})
 		}
 		for _, r := range copies {
@@ -250,15 +250,16 @@ func TestDo_RetriesSameRequest(t *testing.T) {
 				})
 			}
 		}
-		if took, least := time.Since(began), (answeredAt-1)*(timeout+once.Pause); took < least || took > 2*least {
-			lesson := "Back off between attempts. The other node may be slow because it is overloaded."
-			if took > least {
-				lesson = "Longer pauses delay the caller. Wait for exactly Pause each time."
-			}
-			s.Fatal(story.Failure{
+		if took, least := time.Since(began), (answeredAt-1)*(timeout+once.Pause); took != least {
+			f := story.Failure{
 				Happened: fmt.Sprintf("Do made %d attempts. Each failed attempt timed out after %v.", answeredAt, timeout),
-				Got:      took, Want: fmt.Sprintf("%v, including a Pause after each failed attempt", least), Lesson: lesson, Read: "retrying",
-			})
+				Got:      took, Want: fmt.Sprintf("%v, including a Pause after each failed attempt", least),
+				Lesson: "Back off after each failed attempt. The other node may be slow because it is overloaded.", Read: "retrying",
+			}
+			if took > least {
+				f.Misconception, f.Lesson = "longer-pauses", "Longer pauses delay the caller. Wait for exactly Pause each time."
+			}
+			s.Fatal(f)
 		}
 		if _, err := c.Do(t.Context(), withdraw(10)); err != nil || copies[answeredAt].Number == copies[0].Number || copies[answeredAt].Oldest != copies[answeredAt].Number {
 			s.Fatal(story.Failure{Happened: "Ann's first request completed, and she made a second one.", Got: fmt.Sprintf("%+v, %v", copies[answeredAt], err), Want: "a new Number, with Oldest equal to it", Lesson: "Pair every call to begin with a call to end.", Read: "idempotency-keys"})
@@ -304,6 +305,40 @@ func TestDo_StopsAtDeadline(t *testing.T) {
 				Misconception: "only-an-answer-ends-it",
 				Happened:      "Ann gave up on her first request and made a second one.", Got: fmt.Sprintf("the second request has Oldest %d, %v", r.Oldest, err), Want: fmt.Sprintf("Oldest %d", r.Number),
 				Lesson: "Call end when you give up, too. Otherwise Oldest never advances, and the account must keep every reply.", Read: "discarding-old-replies",
+			}.If(err == nil && r.Oldest == 1))
+		}
+	})
+}
+
+func TestDo_OnlyCallerEndsRetries(t *testing.T) {
+	story.Bubble(t, "An attempt that times out is retried, and one that hangs ends with the caller's context.", func(t *testing.T, s *story.Story) {
+		var attempts atomic.Int32
+		c := once.NewClient("Ann", func(ctx context.Context, _ once.Request) (any, error) {
+			if attempts.Add(1) == 1 {
+				return nil, s.Did("attempt 1", context.DeadlineExceeded)
+			}
+			s.Note("", "attempt 2 hangs")
+			select {
+			case <-ctx.Done():
+			case <-time.After(time.Hour):
+			}
+			return nil, errNoAnswer
+		})
+		ctx, cancel := context.WithTimeout(t.Context(), time.Second)
+		defer cancel()
+		began := time.Now()
+		if _, err := c.Do(ctx, withdraw(10)); attempts.Load() < 2 {
+			s.Need(err, story.Failure{
+				Misconception: "a-timeout-is-the-end",
+				Happened:      "The first attempt timed out with context.DeadlineExceeded, but the caller's ctx was not done.", Got: "no retry", Want: "a retry",
+				Lesson: "Each attempt has its own timeout. Check ctx itself, not the error from send.", Read: "retrying",
+			}.If(errors.Is(err, context.DeadlineExceeded)))
+		}
+		if took := time.Since(began); took >= time.Hour {
+			s.Fatal(story.Failure{
+				Misconception: "sends-without-ctx",
+				Happened:      "An attempt hung, and the caller's deadline passed after a second.", Got: "Do returned after an hour", Want: "Do returns at the deadline",
+				Lesson: "send returns early only if you pass it the caller's ctx.", Read: "retrying",
 			})
 		}
 	})
@@ -329,6 +364,13 @@ func TestDo_DoesNotRetryErrorReply(t *testing.T) {
 				Happened:      "Ann asked to withdraw 10, and the account replied with an insufficient-funds error.", Got: fmt.Sprintf("%v, %v after %d attempts", reply, err, attempts.Load()), Want: "that reply, after 1 attempt",
 				Lesson: "Retry only when send's error result is non-nil. A reply that happens to be an error value is still a reply.", Read: "retrying",
 			})
+		}
+		if _, declined := reply.(error); !declined || err != nil {
+			s.Fatal(story.Failure{
+				Misconception: "an-error-reply-is-an-error",
+				Happened:      "The account replied with an insufficient-funds error.", Got: fmt.Sprintf("reply %v, error %v", reply, err), Want: "that reply, and no error",
+				Lesson: "Do's own error means that the outcome is unknown. A declined payment has a known outcome.", Read: "retrying",
+			}.If(err != nil))
 		}
 	})
 }
@@ -382,6 +424,6 @@ func TestLimitation_WindowIsLostOnRestart(t *testing.T) {
 		a.must(r)
 		a.window = once.NewWindow()
 		s.Note("account", "restarts; only its balance was saved")
-		a.must(r)
+		_, _ = a.handle(r)
 	})
 }

@@ -51,8 +51,9 @@ func (n *node) SpawnNamed(props *actor.Props, name string) (*actor.PID, error) {
 // request sends a spawn request. It fails the test if a retry returns the same actor with a
 // different address.
 func (n *node) request(id, kind, name string) (*actor.PID, error) {
+	n.s.NoteTo("caller", "node", "sends request %s for a %s named %q", id, kind, name)
 	pid, err := n.Spawn(remotespawn.Request{ID: id, Kind: kind, Name: name})
-	n.s.NoteTo("caller", "node", "request %s for a %s named %q: %v, %v", id, kind, name, pid, err)
+	n.s.NoteTo("node", "caller", "replies %v, %v", pid, err)
 	if first := n.replies[id]; first != nil && pid != nil && pid.ID == first.ID && pid.Address != first.Address {
 		n.s.Fatal(story.Failure{
 			Misconception: "remembers-the-local-pid",
@@ -65,7 +66,7 @@ func (n *node) request(id, kind, name string) (*actor.PID, error) {
 	return pid, err
 }
 
-// must is like asks, but fails the test unless it gets a PID.
+// must is like request, but fails the test unless it gets a PID.
 func (n *node) must(id, kind, name string) *actor.PID {
 	pid, err := n.request(id, kind, name)
 	n.s.Need(err, story.Failure{Happened: "Spawn failed for a registered kind.", Lesson: "The request is valid, so it must succeed.", Read: "kinds"})
@@ -102,7 +103,7 @@ func TestSpawn_RejectsUnknownKind(t *testing.T) {
 				Misconception: "any-kind-will-do",
 				Happened:      fmt.Sprintf("The node has the kinds cart and clerk, and the request was for %q.", kind), Got: fmt.Sprintf("%v, %v; %d more started", pid, err, n.count-1), Want: fmt.Sprintf("%v; none started", remotespawn.ErrUnknownKind),
 				Lesson: "Anyone who can reach the node can send a request, so start only the exact kinds that it has registered.", Read: "kinds",
-			})
+			}.If(n.count > 1))
 		}
 		if !strings.Contains(err.Error(), kind) {
 			s.Fatal(story.Failure{Happened: "The error doesn't name the kind.", Got: err, Want: fmt.Sprintf("an error that mentions %q", kind), Lesson: "The caller is on another node and may need to spot a typo.", Read: "kinds"})
@@ -118,7 +119,7 @@ func TestSpawn_ReturnsRoutableAddress(t *testing.T) {
 			Misconception: "a-pid-with-the-callers-address",
 			Happened:      "The node at " + address + " started an actor for another node.", Got: pid, Want: address + "/42",
 			Lesson: "On the caller's node, \"local\" refers to that node. Return a PID with this node's network address.", Read: "returning-a-routable-pid",
-		})
+		}.If(pid.Address == "local"))
 	}
 	if n.last.Address != "local" {
 		s.Fatal(story.Failure{
@@ -148,7 +149,21 @@ func TestSpawn_IsIdempotent(t *testing.T) {
 			f.Misconception, f.Happened = "one-repeat-is-enough", fmt.Sprintf("The request arrived %d times.", copies)
 			f.Lesson = "The reply can be lost any number of times, so keep the PID after the first retry."
 		}
-		s.Fatal(f)
+		s.Fatal(f.If(n.count > 1))
+	}
+}
+
+func TestSpawn_RetryAfterOtherRequests(t *testing.T) {
+	s := story.Begin(t, "A retry returns the same PID, even if other requests arrived in between.")
+	n := newNode(s)
+	first := n.must("1", "cart", "")
+	n.must("2", "clerk", "joe")
+	if again := n.must("1", "cart", ""); !again.Equal(first) || n.count != 2 {
+		s.Fatal(story.Failure{
+			Misconception: "remembers-only-the-last",
+			Happened:      "Ann's reply was lost, and Bob's request arrived before her retry.", Got: fmt.Sprintf("%v; %d actors", again, n.count), Want: fmt.Sprintf("%v; 2 actors", first),
+			Lesson: "Many callers send requests to this node, so remember the PID for each request ID.", Read: "duplicate-requests",
+		}.If(n.count == 3))
 	}
 }
 
@@ -162,7 +177,7 @@ func TestSpawn_RetryIsNotNameConflict(t *testing.T) {
 			Misconception: "a-repeat-is-a-conflict",
 			Happened:      "The reply was lost, and the caller retried.", Got: fmt.Sprintf("%v, %v", again, err), Want: first,
 			Lesson: "The name is taken by the first copy of this same request. Check for a duplicate before you spawn.", Read: "duplicate-requests",
-		})
+		}.If(errors.Is(err, actor.ErrNameTaken)))
 	}
 }
 
@@ -175,7 +190,7 @@ func TestSpawn_RejectsTakenName(t *testing.T) {
 			Misconception: "takes-over-the-namesake",
 			Happened:      "Ann spawned a cart named 42, and then Bob requested a cart with the same name.", Got: fmt.Sprintf("%v, %v", second, err), Want: actor.ErrNameTaken,
 			Lesson: "If you return the existing actor, Bob finds Ann's items in his new cart.", Read: "names",
-		})
+		}.If(err == nil && first.Equal(second)))
 	}
 	if again := n.must("1", "cart", "42"); !again.Equal(first) {
 		s.Fatal(story.Failure{Happened: "Bob's request failed, and then Ann retried hers.", Got: again, Want: first, Lesson: "A failed request must not affect any other.", Read: "names"})
@@ -196,7 +211,7 @@ func TestSpawn_DoesNotCacheErrors(t *testing.T) {
 			Misconception: "an-error-is-for-ever",
 			Happened:      "A request failed because its name was taken. It was retried after the name became available.", Got: err, Want: "a PID",
 			Lesson: "A failed request has no effect, so there is nothing to deduplicate. Remember only successes.", Read: "duplicate-requests",
-		})
+		}.If(errors.Is(err, actor.ErrNameTaken)))
 	}
 }
 
@@ -210,7 +225,7 @@ func TestSpawn_GeneratesMissingName(t *testing.T) {
 			Misconception: "one-name-for-the-unnamed",
 			Happened:      "Ann and Bob each requested a cart without specifying a name.", Got: fmt.Sprintf("%v, %v", second, err), Want: "another cart",
 			Lesson: "Pass the empty name to SpawnNamed, and the system generates a unique one.", Read: "names",
-		})
+		}.If(errors.Is(err, actor.ErrNameTaken)))
 	}
 	n.must("3", "cart", "4")
 	if pid, err := n.request("4", "cart", ""); err != nil {
@@ -218,7 +233,7 @@ func TestSpawn_GeneratesMissingName(t *testing.T) {
 			Misconception: "called-after-its-request",
 			Happened:      "Ann has a cart named 4. Bob requested a cart without a name, and his request ID is also 4.", Got: fmt.Sprintf("%v, %v", pid, err), Want: "another cart",
 			Lesson: "A name that you make up may collide with one that a caller chose. Let the system generate it.", Read: "names",
-		})
+		}.If(errors.Is(err, actor.ErrNameTaken)))
 	}
 }
 
@@ -230,6 +245,6 @@ func TestLimitation_ActorMayHaveStopped(t *testing.T) {
 		n.must("1", "cart", name)
 		delete(n.running, name)
 		s.Note("node", "%s stops", name)
-		n.must("1", "cart", name)
+		_, _ = n.request("1", "cart", name)
 	})
 }
