@@ -38,6 +38,7 @@ var notInCI = map[string]string{
 	"make test-capstone":   untilSolved,
 	"go run ./chapters/chapter2/07_system/compare":     "measures the learner's code; the tests of 2.7 run it on the solutions",
 	"go run ./chapters/chapter4/hello":                 "runs the learner's code interactively; the tests of 4.0 check that code",
+	"go run ./chapters/chapter3/hello":                 "runs until stopped; the tests of 3.0 call the same functions in two processes",
 	"go run ./chapters/chapter3/07_processes/pingpong": "runs the learner's code; the tests of 3.7 run it on the solutions",
 	"go tool workshop":                                 "the tests of cmd/workshop run each command",
 	"go get github.com/protocluster/workshop":          "TestFirstProgram runs it in a module of its own",
