@@ -33,7 +33,9 @@ import (
 func TestTutorial(t *testing.T) {
 	tutorial, err := os.ReadFile("../../docs/tutorial.md")
 	require.NoError(t, err)
-	quote := func(pattern string) string { return regexp.MustCompile(pattern).FindStringSubmatch(string(tutorial))[1] }
+	quote := func(pattern string) string {
+		return regexp.MustCompile(pattern).FindStringSubmatch(string(tutorial))[1]
+	}
 	publish(t)
 	t.Chdir(t.TempDir())
 	seeds, err := ports.Free(t.Context(), 2)
