@@ -80,7 +80,7 @@ var layers = []layer{
 		ours: []string{"actor", "remote", "internal/background", "internal/latest", "internal/sealedview", "internal/membership", "internal/gossip",
 			"internal/pidcache", "internal/singleflight", "internal/lru", "internal/inspect",
 			"internal/memo", "internal/slowop", "internal/tally", "internal/timers", "internal/grains",
-			"internal/backoff", "internal/mpsc", "internal/absence", "internal/family", "internal/wire", "internal/gen/"},
+			"internal/backoff", "internal/mpsc", "internal/absence", "internal/logs", "internal/family", "internal/wire", "internal/gen/"},
 		modules: []string{protobuf},
 	},
 	{pkg: "cluster/parent", ours: []string{"internal/family", "internal/logs", "internal/gen/"}, modules: []string{grpc, "golang.org/x/sys/"}},
@@ -139,7 +139,7 @@ var layers = []layer{
 	},
 	{
 		pkg:     "state",
-		ours:    []string{"actor", "cluster", "internal/background", "internal/backoff", "internal/gen/", "internal/grains", "internal/inspect"},
+		ours:    []string{"actor", "cluster", "internal/background", "internal/backoff", "internal/gen/", "internal/grains", "internal/inspect", "internal/logs"},
 		modules: []string{protobuf},
 	},
 	{pkg: "state/internal/", ours: []string{"actor", "internal/background"}},

@@ -12,6 +12,7 @@ import (
 	"github.com/protocluster/workshop/pkg/protocluster/internal/background"
 	"github.com/protocluster/workshop/pkg/protocluster/internal/inspect"
 	"github.com/protocluster/workshop/pkg/protocluster/internal/latest"
+	"github.com/protocluster/workshop/pkg/protocluster/internal/logs"
 	"github.com/protocluster/workshop/pkg/protocluster/remote"
 )
 
@@ -31,7 +32,7 @@ type Cluster struct {
 	node   atomic.Pointer[node] // nil before Join or Connect, and after leaving
 	stats  counters
 
-	startFailed throttle // limits warnings about StartMember and StartClient
+	startFailed logs.Throttle // limits warnings about StartMember and StartClient
 
 	lifecycle *lifecycle    // serializes Join, Connect, Leave and Close; closed by Close or once shutdown has begun
 	done      chan struct{} // closed once the node has left and the fields below are final

@@ -18,6 +18,7 @@ import (
 	"github.com/protocluster/workshop/pkg/protocluster/internal/grains"
 	"github.com/protocluster/workshop/pkg/protocluster/internal/inspect"
 	"github.com/protocluster/workshop/pkg/protocluster/internal/latest"
+	"github.com/protocluster/workshop/pkg/protocluster/internal/logs"
 	"github.com/protocluster/workshop/pkg/protocluster/internal/pidcache"
 	"github.com/protocluster/workshop/pkg/protocluster/internal/singleflight"
 	"github.com/protocluster/workshop/pkg/protocluster/remote"
@@ -70,7 +71,7 @@ type node struct {
 	keys            keyring
 	retries         retryBudget // for requests rejected because of overload
 
-	misaddressed throttle // limits warnings about application messages sent to the endpoint
+	misaddressed logs.Throttle // limits warnings about application messages sent to the endpoint
 
 	handedOff  bool                  // the member is leaving gracefully
 	calls      *background.Turnstile // the application's requests, sends and lookups in flight

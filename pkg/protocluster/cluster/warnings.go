@@ -3,7 +3,6 @@ package cluster
 import (
 	"fmt"
 	"reflect"
-	"sync/atomic"
 	"time"
 
 	"github.com/protocluster/workshop/pkg/protocluster/actor"
@@ -12,19 +11,13 @@ import (
 
 // This file warns about mistakes that would otherwise go unnoticed.
 
-// throttle limits a warning to one per minute. The zero value is ready to use.
-type throttle struct{ next atomic.Int64 }
-
-// allow reports whether the warning may be logged now.
-func (t *throttle) allow() bool {
-	now, next := time.Now(), t.next.Load()
-	return now.UnixNano() >= next && t.next.CompareAndSwap(next, now.Add(time.Minute).UnixNano())
-}
+// warnEvery is the minimum interval between two warnings about the same mistake.
+const warnEvery = time.Minute
 
 // logStartFailure logs err, unless it is nil, and returns it. In protoactor-go,
 // StartMember and StartClient have no result, so ported code tends to ignore it.
 func (c *Cluster) logStartFailure(method string, err error) error {
-	if err != nil && c.system != nil && c.startFailed.allow() {
+	if err != nil && c.system != nil && c.startFailed.Allow(warnEvery) {
 		c.system.Logger().Warn("cluster: "+method+" failed; check the error it returns before using this node", "error", err)
 	}
 	return err
@@ -57,7 +50,7 @@ func (n *node) rejectMisaddressed(ctx actor.Context) {
 	}
 	err := fmt.Errorf("cluster: the actor name %q is reserved and does not accept %T; give your actor another name: %w",
 		endpointName, ctx.Message(), actor.ErrPermanent)
-	if n.misaddressed.allow() {
+	if n.misaddressed.Allow(warnEvery) {
 		n.Logger().Warn("cluster: rejected a message sent to a reserved name", "error", err)
 	}
 	n.system.Refuse(ctx.Self(), ctx.Envelope(), err)

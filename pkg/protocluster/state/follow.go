@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/protocluster/workshop/pkg/protocluster/internal/background"
+	"github.com/protocluster/workshop/pkg/protocluster/internal/logs"
 )
 
 // followInterval is how often Follow polls for new events.
@@ -30,12 +31,12 @@ func Follow[E any](ctx context.Context, store Store, kind string, t Type[E], aft
 	if err != nil {
 		return fmt.Errorf("state: follow %q: %w", kind, err)
 	}
-	var warned rateLimiter
+	var warned logs.Throttle
 	for ctx.Err() == nil {
 		events, err := store.Feed(ctx, kind, after, pageSize)
 		if errors.Is(err, ErrRefused) {
 			return fmt.Errorf("state: follow %q: %w", kind, err)
-		} else if err != nil && ctx.Err() == nil && warned.allow() {
+		} else if err != nil && ctx.Err() == nil && warned.Allow(warnEvery) {
 			slog.WarnContext(ctx, "state: events are delayed because the store is failing", "kind", kind, "error", err)
 		}
 		for _, e := range events {

@@ -10,6 +10,7 @@ import (
 	"github.com/protocluster/workshop/pkg/protocluster/actor"
 	"github.com/protocluster/workshop/pkg/protocluster/cluster"
 	"github.com/protocluster/workshop/pkg/protocluster/internal/grains"
+	"github.com/protocluster/workshop/pkg/protocluster/internal/logs"
 )
 
 // Keep gives each virtual actor of a kind a value of type T that is persisted in store.
@@ -107,7 +108,7 @@ type keeper struct {
 	retention       time.Duration // of replies; zero unless the kind uses Deduplicate
 	readOnlyMethods map[string]*readOnlyMethod
 
-	warned, storeChecked rateLimiter
+	warned, storeChecked logs.Throttle
 
 	mu     sync.RWMutex
 	active map[place]*activation

@@ -8,6 +8,7 @@ import (
 	"google.golang.org/protobuf/types/descriptorpb"
 
 	"github.com/protocluster/workshop/pkg/protocluster/actor"
+	"github.com/protocluster/workshop/pkg/protocluster/internal/logs"
 )
 
 // ReadOnly declares that the current handler or continuation does not modify the state, so
@@ -26,7 +27,7 @@ func ReadOnly(ctx context.Context) {
 
 // A readOnlyMethod is a method that is marked NO_SIDE_EFFECTS.
 type readOnlyMethod struct {
-	audits rateLimiter
+	audits logs.Throttle
 	writes atomic.Bool // an audit found a change
 }
 
@@ -50,7 +51,7 @@ func readOnlyMethods(service protoreflect.ServiceDescriptor) map[string]*readOnl
 func (a *activation) run(ctx actor.Context, next actor.ReceiveFunc) {
 	m, r := a.readOnlyMethods[ctx.Method()], a.request
 	a.readOnly = m != nil && !m.writes.Load()
-	audit := a.readOnly && !a.manual && !a.touched && (r.audited || m.audits.allow())
+	audit := a.readOnly && !a.manual && !a.touched && (r.audited || m.audits.Allow(warnEvery))
 	next(ctx)
 	if audit {
 		r.audited = true

@@ -15,6 +15,7 @@ import (
 	"github.com/protocluster/workshop/pkg/protocluster/internal/background"
 	"github.com/protocluster/workshop/pkg/protocluster/internal/gen/statepb"
 	"github.com/protocluster/workshop/pkg/protocluster/internal/inspect"
+	"github.com/protocluster/workshop/pkg/protocluster/internal/logs"
 )
 
 const (
@@ -40,7 +41,7 @@ func NamedReminders(name string, store Store) cluster.Kind {
 }
 
 func newSchedulerKind(kind string, store Store) cluster.Kind {
-	warned := new(rateLimiter)
+	warned := new(logs.Throttle)
 	props := actor.PropsFromProducer(func() actor.Actor { return &scheduler{store: store, warned: warned} })
 	k := cluster.NewKind(kind, props, cluster.WithBackground(func(ctx context.Context, c *cluster.Cluster) {
 		key := &servedStore{c, store}
@@ -111,7 +112,7 @@ func (a *activation) warnIfNotServed() {
 	if !slices.ContainsFunc(a.node.View().Members, hostsSchedulers) {
 		a.warnOnce("state: no member delivers reminders, sweeps the outbox or deletes expired replies;" +
 			" add the kind returned by state.Reminders to the members")
-	} else if a.storeChecked.allow() {
+	} else if a.storeChecked.Allow(warnEvery) {
 		time.AfterFunc(pollEvery, a.warnIfStoreNotServed) // a member that has just joined may not be in served yet
 	}
 }

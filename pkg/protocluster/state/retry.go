@@ -61,20 +61,13 @@ func observe(node *cluster.Cluster, err error) error {
 
 // warnOnce logs a warning, unless the kind has logged one within the last warnEvery.
 func (a *activation) warnOnce(text string, args ...any) {
-	if a.warned.allow() {
+	if a.warned.Allow(warnEvery) {
 		a.node.System().Logger().Warn(text, append(args, "kind", a.id.Kind)...)
 	}
 }
 
-// A rateLimiter allows one warning per warnEvery. It is safe for concurrent use.
-type rateLimiter struct{ last atomic.Int64 }
-
+// warnEvery is the minimum interval between two warnings about the same problem.
 const warnEvery = 10 * time.Second
-
-func (r *rateLimiter) allow() bool {
-	before, now := r.last.Load(), time.Now().UnixNano()
-	return now-before >= int64(warnEvery) && r.last.CompareAndSwap(before, now)
-}
 
 // retry calls f until it succeeds, fails permanently, or storeTimeout has passed. If any
 // attempt may have taken effect, the error does not match actor.ErrNotDelivered.

@@ -15,6 +15,7 @@ import (
 	"github.com/protocluster/workshop/pkg/protocluster/internal/gen/statepb"
 	"github.com/protocluster/workshop/pkg/protocluster/internal/grains"
 	"github.com/protocluster/workshop/pkg/protocluster/internal/inspect"
+	"github.com/protocluster/workshop/pkg/protocluster/internal/logs"
 )
 
 // The limits apply to each scheduler separately.
@@ -49,7 +50,7 @@ type scheduler struct {
 	grains.Private
 
 	store  Store
-	warned *rateLimiter      // shared by all slots, which would log the same problems
+	warned *logs.Throttle    // shared by all slots, which would log the same problems
 	tasks  *background.Tasks // store calls and deliveries
 	slot   int
 
@@ -158,7 +159,7 @@ func (s *scheduler) poll(ctx actor.Context) {
 		s.polling = false
 		if err := v.(outcome).err; err != nil {
 			s.results = append(results, s.results...) // Settle is idempotent
-			if s.warned.allow() {
+			if s.warned.Allow(warnEvery) {
 				ctx.System().Logger().Warn("state: reminders are delayed because the store is failing", "error", err)
 			}
 			return
@@ -190,7 +191,7 @@ func (s *scheduler) enqueue(ctx actor.Context, due []Appointment) {
 		if f := s.failed[keyOf(r)]; hosted && (!f.outdated || !now.Before(f.retryAt)) {
 			return false
 		}
-		if !hosted && now.Sub(r.Wake) > maxRetryDelay && s.warned.allow() {
+		if !hosted && now.Sub(r.Wake) > maxRetryDelay && s.warned.Allow(warnEvery) {
 			ctx.System().Logger().Warn("state: reminders are overdue for a kind that no member hosts", "kind", r.ID.Kind)
 		}
 		s.skipped++

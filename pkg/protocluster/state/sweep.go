@@ -9,6 +9,7 @@ import (
 	"github.com/protocluster/workshop/pkg/protocluster/cluster"
 	"github.com/protocluster/workshop/pkg/protocluster/internal/background"
 	"github.com/protocluster/workshop/pkg/protocluster/internal/inspect"
+	"github.com/protocluster/workshop/pkg/protocluster/internal/logs"
 )
 
 const (
@@ -26,7 +27,7 @@ type sweeper struct {
 	node   *cluster.Cluster
 	kind   string
 	store  EffectStore
-	warned rateLimiter
+	warned logs.Throttle
 
 	nudges map[cluster.Identity]*actor.Future // sent, with a result that has not been checked
 }
@@ -128,7 +129,7 @@ func (s *sweeper) call(ctx context.Context, f func(ctx context.Context) error) b
 }
 
 func (s *sweeper) warn(text string, args ...any) {
-	if s.warned.allow() {
+	if s.warned.Allow(warnEvery) {
 		s.node.System().Logger().Warn(text, args...)
 	}
 }

@@ -1,5 +1,5 @@
 // Package logs keeps a blocked log destination from blocking the program. Otherwise, a
-// full pipe would stall every goroutine that logs.
+// full pipe would stall every goroutine that logs. It also throttles recurring warnings.
 package logs
 
 import (
