@@ -140,20 +140,23 @@ func (c *Cluster) Do(ctx context.Context, call *Call) (reply any, err error) {
 	return c.do(ctx, nil, call)
 }
 
-// do implements Do. As in request, n is the result of c.enter, or nil if c.enter has not
-// been called yet.
+// do is the entry point of every call. If the caller has already called c.enter, n is the
+// node it returned. Otherwise n is nil, and c.enter is called here.
+//
+// The fast path, where the PID is cached, keeps no retry state on the stack. With many
+// concurrent callers, their stacks would not fit in the CPU cache.
 func (c *Cluster) do(ctx context.Context, n *node, call *Call) (reply any, err error) {
 	if n == nil {
 		if n, err = c.enter(); err != nil {
 			return nil, err
 		}
 	}
-	began := n.activations.began.Add(time.Since(n.activations.began))
+	began := n.activations.began.Add(time.Since(n.activations.began)) // cheaper than time.Now, which reads two clocks
 	defer n.calls.Leave()
 	var pid *actor.PID
-	keyed := !call.Idempotent && n.keys.kind(call.ID.Kind) != nil // only the slow path handles idempotency keys
-	if !keyed && !call.OneWay && call.passes == nil && (call.header == nil || n.config.checkHeader(call) == nil) {
-		pid = n.fastPathPID(call.ID)
+	keyed := !call.Idempotent && n.keys.kind(call.ID.Kind) != nil // only the general path adds idempotency keys
+	if !keyed && !call.OneWay && n.outgoing == nil && call.passes == nil && (call.header == nil || n.config.checkHeader(call) == nil) {
+		pid = n.known(call.ID)
 	}
 	if pid != nil {
 		meta := actor.Meta{Header: call.headers(), Method: call.Method}
@@ -165,41 +168,40 @@ func (c *Cluster) do(ctx context.Context, n *node, call *Call) (reply any, err e
 		}
 		n.stats.hits.Add(1)
 	}
-	return n.doSlow(ctx, call, began, pid, err)
-}
-
-// doSlow is the slow path of do. If pid is not nil, a first attempt was sent to pid
-// and failed with err.
-func (n *node) doSlow(ctx context.Context, call *Call, began time.Time, pid *actor.PID, err error) (any, error) {
-	own := *call
-	return n.throughFilters(ctx, &own, began, pid, err)
-}
-
-// throughFilters passes call, which it may modify, through the outgoing filters and
-// delivers it. If pid is not nil, a first attempt was sent to pid and failed with err.
-func (n *node) throughFilters(ctx context.Context, call *Call, began time.Time, pid *actor.PID, err error) (any, error) {
-	call.pass(ctx)
-	if n.outgoing != nil && !skipsOutgoing(call.Message) {
-		if err := n.unwrap(call); err != nil {
-			return nil, err
-		}
-		return n.outgoing(ctx, call)
+	own := new(*call)
+	if n.outgoing != nil && !skipsOutgoing(own.Message) {
+		return n.filter(ctx, own)
 	}
-	return n.deliver(ctx, call, began, pid, err)
+	return n.deliver(ctx, own, began, pid, err)
 }
 
-// deliver performs call once it has passed the filters.
-func (n *node) deliver(ctx context.Context, call *Call, began time.Time, pid *actor.PID, err error) (reply any, cause error) {
+// filter passes call through the outgoing filters, the last of which delivers it.
+func (n *node) filter(ctx context.Context, call *Call) (any, error) {
+	call.pass(ctx)
+	if err := n.unwrap(call); err != nil {
+		return nil, err
+	}
+	return n.outgoing(ctx, call)
+}
+
+// deliver is the general path. If the fast path has failed, tried is the PID that it used
+// and cause is its error.
+func (n *node) deliver(ctx context.Context, call *Call, began time.Time, tried *actor.PID, cause error) (reply any, err error) {
 	call.pass(ctx)
 	d := newDelivery(ctx, n, call, began)
-	if call.OneWay {
-		reply, cause = d.send(ctx)
-	} else {
-		reply, cause = d.ask(ctx, pid, err)
+	if !call.OneWay && !isTick(call.Message) {
+		defer n.stats.calls.end(call.ID.Kind, began, &err)
 	}
-	call.Tries = d.failed.Tries
-	if cause == nil {
+	if tried != nil {
+		err = d.fail(ctx, tried, cause)
+	}
+	if call.OneWay {
+		reply, err = d.send(ctx)
+	} else if err == nil {
+		reply, err = d.ask(ctx)
+	}
+	if call.Tries = d.failed.Tries; err == nil {
 		call.Tries++
 	}
-	return reply, cause
+	return reply, err
 }

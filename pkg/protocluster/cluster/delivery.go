@@ -48,17 +48,11 @@ func (d *delivery) send(ctx context.Context) (any, error) {
 	})
 }
 
-// ask delivers the message and waits for the reply. If pid is not nil, a first attempt
-// was sent to pid and failed with err.
-func (d *delivery) ask(ctx context.Context, pid *actor.PID, err error) (reply any, cause error) {
-	if !isTick(d.call.Message) {
-		defer d.stats.calls.end(d.id.Kind, d.failed.began, &cause)
-	}
-	if pid == nil {
+// ask delivers the message and waits for the reply.
+func (d *delivery) ask(ctx context.Context) (any, error) {
+	if d.failed.Tries == 0 {
 		end, _, _ := timers.End(ctx, d.until)
 		d.direct = end.Sub(d.failed.began) >= minDirectTimeout && d.mayGoDirect()
-	} else if err = d.fail(ctx, pid, err); err != nil {
-		return nil, err
 	}
 	message, meta := d.call.outbound(), &actor.Meta{Header: d.call.headers(), Method: d.call.Method}
 	return d.deliver(ctx, func(pid *actor.PID) (any, error) {

@@ -16,10 +16,6 @@ var errClosed = fmt.Errorf("%w: %w", actor.ErrNotDelivered, ErrClosed)
 // known returns the PID of id's activation if it is cached for the current view, or nil.
 func (n *node) known(id Identity) *actor.PID { return n.cache.Get(id, n.View().Epoch) }
 
-// fastPathPID is like known, for the fast path. If the node has outgoing filters, it always
-// returns nil, so nodes without filters need no extra check.
-func (n *node) fastPathPID(id Identity) *actor.PID { return n.front.Get(id, n.View().Epoch) }
-
 // locate returns the PID of id's activation. It tries the cache first. On a miss, it
 // returns the destination of a direct request if one is allowed, and otherwise performs a
 // lookup with the given deadline.

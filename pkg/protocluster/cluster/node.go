@@ -58,8 +58,7 @@ type node struct {
 	providerErr atomic.Pointer[error] // the provider's fatal error; nil while it is running
 
 	cache           *pidcache.Cache[Identity]
-	front           *pidcache.Cache[Identity] // cache for the fast path; always empty if there are outgoing filters
-	outgoing        CallFunc                  // nil if there are no outgoing filters
+	outgoing        CallFunc // nil if there are no outgoing filters
 	lookups         *singleflight.Group[lookupKey]
 	activations     *activations
 	parking         *parking
@@ -84,13 +83,9 @@ func newNode(ctx context.Context, c *Cluster, client bool) *node {
 		self: latest.New(Member{}), reported: latest.New(report{}), cache: pidcache.New(maxPIDs, Identity.isAt),
 		calls:      background.NewTurnstile(),
 		announcing: background.NewTasks(ctx), tasks: background.NewTasks(ctx)}
-	n.front = n.cache
 	n.outgoing = filtered(c.config.Outgoing, func(ctx context.Context, call *Call) (any, error) {
 		return n.deliver(ctx, call, time.Now(), nil, nil)
 	})
-	if n.outgoing != nil {
-		n.front = pidcache.New(1, Identity.isAt)
-	}
 	n.lookups = singleflight.New[lookupKey](c.system, n.tasks)
 	n.parking = newParking(n, background.NewTasks(ctx))
 	n.strict = newStrictKinds(n)

@@ -73,7 +73,7 @@ func (c *Cluster) RequestFuture(id Identity, message any, timeout time.Duration)
 	if n.tasks.Go("request", func(ctx context.Context) {
 		ctx, cancel := context.WithTimeout(ctx, cmp.Or(timeout, c.config.requestTimeout()))
 		defer cancel()
-		if reply, err := c.request(ctx, n, id, message, nil); err != nil {
+		if reply, err := c.do(ctx, n, &Call{ID: id, Message: message}); err != nil {
 			f.Fail(err)
 		} else {
 			f.Complete(reply)

@@ -27,7 +27,7 @@ import (
 // If the actor is on this node, it receives message itself rather than a copy, so the
 // caller must not modify message after calling Request.
 func Request[R any](ctx context.Context, c *Cluster, id Identity, message any, opts ...CallOption) (R, error) {
-	reply, err := c.request(ctx, nil, id, message, opts)
+	reply, err := c.Request(ctx, id, message, opts...)
 	r, ok := reply.(R)
 	if err == nil && !ok {
 		err = wrongReply(id, message, reply, reflect.TypeFor[R]())
@@ -43,45 +43,10 @@ func wrongReply(id Identity, message, reply any, want reflect.Type) error {
 
 // Request is like the package-level [Request], but accepts a reply of any type.
 func (c *Cluster) Request(ctx context.Context, id Identity, message any, opts ...CallOption) (any, error) {
-	return c.request(ctx, nil, id, message, opts)
-}
-
-// request implements Request. If the caller has already called c.enter, n is the node it
-// returned. Otherwise n is nil, and c.enter is called here.
-//
-// The fast path, where the PID of id is cached, keeps no retry state on the stack. With
-// many concurrent callers, their stacks would not fit in the CPU cache.
-func (c *Cluster) request(ctx context.Context, n *node, id Identity, message any, opts []CallOption) (reply any, err error) {
 	if len(opts) > 0 {
-		return c.do(ctx, n, newCall(ctx, id, message, opts))
+		return c.Do(ctx, newCall(ctx, id, message, opts))
 	}
-	if n == nil {
-		if n, err = c.enter(); err != nil {
-			return nil, err
-		}
-	}
-	began := n.activations.began.Add(time.Since(n.activations.began)) // cheaper than time.Now, which reads two clocks
-	defer n.calls.Leave()
-	pid := n.fastPathPID(id)
-	if pid != nil && n.keys.kind(id.Kind) != nil {
-		pid = nil // the slow path adds an idempotency key
-	}
-	if pid != nil {
-		if reply, err = n.system.AskUntil(ctx, n.deadline(ctx, began), pid, message); err == nil {
-			if !isTick(message) {
-				n.stats.calls.known(id.Kind, time.Since(began))
-			}
-			return reply, nil
-		}
-		n.stats.hits.Add(1)
-	}
-	return n.requestSlow(ctx, id, message, began, pid, err)
-}
-
-// requestSlow is the slow path of request. If pid is not nil, a first attempt was sent to pid
-// and failed with err.
-func (n *node) requestSlow(ctx context.Context, id Identity, message any, began time.Time, pid *actor.PID, err error) (any, error) {
-	return n.throughFilters(ctx, &Call{ID: id, Message: message}, began, pid, err)
+	return c.Do(ctx, &Call{ID: id, Message: message}) // stays on the stack
 }
 
 // deadline returns the default deadline for a call that started at began, or the zero time
@@ -103,18 +68,14 @@ func (c *Cluster) Send(ctx context.Context, id Identity, message any) error {
 // necessary. The PID is valid only until the activation stops or moves. Prefer
 // [Cluster.Send] and [Request], which detect a stale PID.
 func (c *Cluster) Locate(ctx context.Context, id Identity) (*actor.PID, error) {
-	pid, err := c.call(ctx, id, func(pid *actor.PID) (any, error) { return pid, nil })
-	found, _ := pid.(*actor.PID)
-	return found, err
-}
-
-func (c *Cluster) call(ctx context.Context, id Identity, deliver func(pid *actor.PID) (any, error)) (any, error) {
 	n, err := c.enter()
 	if err != nil {
 		return nil, err
 	}
 	defer n.calls.Leave()
-	return n.call(ctx, id, deliver)
+	pid, err := n.call(ctx, id, func(pid *actor.PID) (any, error) { return pid, nil })
+	found, _ := pid.(*actor.PID)
+	return found, err
 }
 
 // call locates id and calls deliver with its PID.
