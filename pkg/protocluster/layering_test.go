@@ -52,14 +52,13 @@ var layers = []layer{
 	{pkg: "internal/ports"},
 	{pkg: "internal/daemon"},
 	{pkg: "internal/logs"},
-	{pkg: "internal/absence"},
 	{pkg: "internal/tally"},
-	{pkg: "internal/inspect", ours: []string{"internal/tally"}},
 	{pkg: "internal/family", modules: []string{"golang.org/x/sys/"}},
 	{pkg: "internal/keepalive", ours: []string{"internal/background", "internal/backoff"}},
 	{pkg: "actor", ours: []string{"internal/mpsc", "internal/dispatch", "internal/outputgate", "internal/lifetime", "internal/names", "internal/timers",
 		"internal/backoff", "internal/grains", "internal/logs"}},
 	{pkg: "router", ours: []string{"actor"}},
+	{pkg: "internal/inspect", ours: []string{"actor", "internal/tally"}},
 	{pkg: "internal/wire", ours: []string{"actor", "internal/gen/"}, modules: []string{protobuf, grpc + "codes/", grpc + "status/"}},
 	{pkg: "internal/refusal", modules: []string{grpc + "codes/", grpc + "status/"}},
 	{pkg: "internal/link", ours: []string{"actor", "internal/backoff", "internal/refusal", "internal/grains", "internal/wire", "internal/gen/"}, modules: []string{protobuf, grpc}},
@@ -70,21 +69,23 @@ var layers = []layer{
 		pkg:  "internal/membership",
 		ours: []string{"internal/background", "internal/backoff", "internal/latest", "internal/refusal", "internal/sealedview", "internal/family", "internal/gen/"}, modules: []string{protobuf, grpc, "golang.org/x/sys/"},
 	},
-	{pkg: "internal/lru"},
-	{pkg: "internal/slowop", ours: []string{"internal/background"}},
 	{pkg: "internal/gossip", ours: []string{"internal/gen/"}},
-	{pkg: "internal/pidcache", ours: []string{"actor"}},
-	{pkg: "internal/singleflight", ours: []string{"actor", "internal/background"}},
+	// The parts of a node. None of them imports cluster.
+	{pkg: "cluster/internal/roster", ours: []string{"actor", "internal/latest", "internal/sealedview"}},
+	{pkg: "cluster/internal/activation", ours: part("internal/backoff", "internal/inspect")},
+	{pkg: "cluster/internal/ownership", ours: part("cluster/internal/activation", "remote", "internal/family", "internal/gossip",
+		"internal/membership", "internal/memo", "internal/mpsc", "internal/sealedview")},
+	{pkg: "cluster/internal/directory", ours: part("cluster/internal/activation", "remote", "internal/inspect", "internal/timers")},
+	{pkg: "cluster/internal/peers", ours: part("cluster/internal/activation", "remote", "internal/gossip", "internal/logs"), modules: []string{protobuf}},
 	{
 		pkg: "cluster",
-		ours: []string{"actor", "remote", "internal/background", "internal/latest", "internal/sealedview", "internal/membership", "internal/gossip",
-			"internal/pidcache", "internal/singleflight", "internal/lru", "internal/inspect",
-			"internal/memo", "internal/slowop", "internal/tally", "internal/timers", "internal/grains",
-			"internal/backoff", "internal/mpsc", "internal/absence", "internal/logs", "internal/family", "internal/wire", "internal/gen/"},
+		ours: part("cluster/internal/activation", "cluster/internal/ownership", "cluster/internal/directory", "cluster/internal/peers",
+			"remote", "internal/backoff", "internal/inspect", "internal/latest", "internal/logs", "internal/membership",
+			"internal/tally", "internal/timers", "internal/wire"),
 		modules: []string{protobuf},
 	},
 	{pkg: "cluster/parent", ours: []string{"internal/family", "internal/logs", "internal/gen/"}, modules: []string{grpc, "golang.org/x/sys/"}},
-	{pkg: "cluster/grain", ours: []string{"actor", "cluster", "cluster/internal/grpcstatus", "internal/grains", "internal/gen/"}, modules: []string{protobuf}},
+	{pkg: "cluster/grain", ours: []string{"actor", "cluster", "cluster/internal/activation", "cluster/internal/grpcstatus", "internal/grains", "internal/gen/"}, modules: []string{protobuf}},
 	{pkg: "cluster/internal/grpcstatus", ours: []string{"actor", "remote", "cluster"}, modules: []string{grpc}},
 	{pkg: "cluster/grain/internal/gen/", ours: []string{"cluster", "cluster/grain"}, modules: []string{protobuf}},
 	// The OpenTelemetry API only. The application chooses the SDK.
@@ -157,6 +158,11 @@ var layers = []layer{
 	{pkg: "integration/internal/checker", modules: []string{"golang.org/x/sys/"}},
 	{pkg: "integration/internal/faultnet", ours: []string{"remote"}},
 	{pkg: "testkit", ours: []string{"actor", "remote", "cluster/", "internal/", "state", "state/memory"}, modules: []string{protobuf, grpc, "github.com/protocluster/workshop/internal/trace"}},
+}
+
+// part returns the packages that every part of a node may import, and more.
+func part(more ...string) []string {
+	return append(more, "actor", "cluster/internal/roster", "internal/background", "internal/bridge", "internal/gen/", "internal/grains")
 }
 
 // inTests lists additional packages that in-package tests may import. External tests

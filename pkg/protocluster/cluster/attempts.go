@@ -16,6 +16,11 @@ const (
 	maxAttempts = 16 // number of attempts that a RequestError keeps
 	minBackoff  = 5 * time.Millisecond
 	maxBackoff  = 250 * time.Millisecond
+
+	// A node retries up to retryBurst overloaded requests at once, and after that one per
+	// retryInterval.
+	retryBurst    = 100
+	retryInterval = 100 * time.Millisecond
 )
 
 // note records a failed attempt.
@@ -98,4 +103,15 @@ func (a Attempt) text(end error) string {
 		when += ": " + cause
 	}
 	return who + " (" + when + ")"
+}
+
+// transient reports whether a retry is both safe and able to succeed.
+func (e *RequestError) transient(idempotent bool) bool {
+	_, failed := errors.AsType[*ActivationError](e.Err)
+	_, cycle := errors.AsType[*actor.CycleError](e.Err)
+	nobody, nowhere := errors.AsType[*NoHostError](e.Err)
+	if failed || cycle || nowhere && nobody.swapped() || errors.Is(e.Err, actor.ErrPermanent) {
+		return false
+	}
+	return errors.Is(e.Err, actor.ErrNotDelivered) || idempotent && errors.Is(e.Err, actor.ErrUnknownOutcome)
 }

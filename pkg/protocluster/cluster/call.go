@@ -5,9 +5,9 @@ import (
 	"maps"
 	"slices"
 	"strings"
-	"time"
 
 	"github.com/protocluster/workshop/pkg/protocluster/actor"
+	"github.com/protocluster/workshop/pkg/protocluster/internal/grains"
 )
 
 // A Call describes one call to a virtual actor. A [CallOption] modifies it, a [Filter]
@@ -62,6 +62,19 @@ type CallOption func(*Call)
 // when its outcome is unknown.
 func Idempotent() CallOption { return func(c *Call) { c.Idempotent = true } }
 
+// WithIdempotencyKey identifies a request, so that repeating it has no further effect and
+// returns the first reply. The key must be nonempty UTF-8, and unique among the requests to
+// one identity. Using it for a different request fails with [ErrKeyReused].
+//
+// The kind must use state.Deduplicate; other kinds and one-way messages ignore the key.
+// Such a kind gets a generated key by default, which covers the retries within one call.
+// Supply your own key to cover repeated calls too.
+func WithIdempotencyKey(key string) CallOption { return WithHeader(grains.Key, key) }
+
+// ErrKeyReused is the reply to a request whose idempotency key was already used for a
+// different request. The handler did not run.
+var ErrKeyReused = grains.ErrKeyReused
+
 // WithHeader sets a header on the call, like [Call.SetHeader].
 func WithHeader(key, value string) CallOption {
 	return func(c *Call) { c.SetHeader(key, value) }
@@ -110,98 +123,9 @@ func (c *Call) pass(ctx context.Context) {
 	}
 	for key, value := range from.Envelope().Meta.Header {
 		_, has := header[key]
-		if !has && !strings.HasPrefix(key, "protocluster-") && wanted(passes, key) {
+		if !has && !strings.HasPrefix(key, "protocluster-") && (slices.Contains(passes, key) || slices.Contains(passes, "")) {
 			header[key] = value
 		}
 	}
 	c.header = &header
-}
-
-func wanted(passes []string, key string) bool {
-	for _, pass := range passes {
-		if pass == key || pass == "" {
-			return true
-		}
-	}
-	return false
-}
-
-// Send is like [Cluster.Send], but accepts options.
-func Send(ctx context.Context, c *Cluster, id Identity, message any, opts ...CallOption) error {
-	call := newCall(ctx, id, message, opts)
-	call.OneWay = true
-	_, err := c.Do(ctx, call)
-	return err
-}
-
-// Do performs call like [Request], or like [Cluster.Send] if call.OneWay is set. It does
-// not retain or modify call. The caller must not modify call.Message afterward.
-func (c *Cluster) Do(ctx context.Context, call *Call) (reply any, err error) {
-	return c.do(ctx, nil, call)
-}
-
-// do is the entry point of every call. If the caller has already called c.enter, n is the
-// node it returned. Otherwise n is nil, and c.enter is called here.
-//
-// The fast path, where the PID is cached, keeps no retry state on the stack. With many
-// concurrent callers, their stacks would not fit in the CPU cache.
-func (c *Cluster) do(ctx context.Context, n *node, call *Call) (reply any, err error) {
-	if n == nil {
-		if n, err = c.enter(); err != nil {
-			return nil, err
-		}
-	}
-	began := n.activations.began.Add(time.Since(n.activations.began)) // cheaper than time.Now, which reads two clocks
-	defer n.calls.Leave()
-	var pid *actor.PID
-	keyed := !call.Idempotent && n.keys.kind(call.ID.Kind) != nil // only the general path adds idempotency keys
-	if !keyed && !call.OneWay && n.outgoing == nil && call.passes == nil && (call.header == nil || n.config.checkHeader(call) == nil) {
-		pid = n.known(call.ID)
-	}
-	if pid != nil {
-		meta := actor.Meta{Header: call.headers(), Method: call.Method}
-		if reply, err = n.system.AskWith(ctx, n.deadline(ctx, began), pid, call.Message, &meta); err == nil {
-			if !isTick(call.Message) {
-				n.stats.calls.known(call.ID.Kind, time.Since(began))
-			}
-			return reply, nil
-		}
-		n.stats.hits.Add(1)
-	}
-	own := new(*call)
-	if n.outgoing != nil && !skipsOutgoing(own.Message) {
-		return n.filter(ctx, own)
-	}
-	return n.deliver(ctx, own, began, pid, err)
-}
-
-// filter passes call through the outgoing filters, the last of which delivers it.
-func (n *node) filter(ctx context.Context, call *Call) (any, error) {
-	call.pass(ctx)
-	if err := n.unwrap(call); err != nil {
-		return nil, err
-	}
-	return n.outgoing(ctx, call)
-}
-
-// deliver is the general path. If the fast path has failed, tried is the PID that it used
-// and cause is its error.
-func (n *node) deliver(ctx context.Context, call *Call, began time.Time, tried *actor.PID, cause error) (reply any, err error) {
-	call.pass(ctx)
-	d := newDelivery(ctx, n, call, began)
-	if !call.OneWay && !isTick(call.Message) {
-		defer n.stats.calls.end(call.ID.Kind, began, &err)
-	}
-	if tried != nil {
-		err = d.fail(ctx, tried, cause)
-	}
-	if call.OneWay {
-		reply, err = d.send(ctx)
-	} else if err == nil {
-		reply, err = d.ask(ctx)
-	}
-	if call.Tries = d.failed.Tries; err == nil {
-		call.Tries++
-	}
-	return reply, err
 }

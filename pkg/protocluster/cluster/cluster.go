@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/protocluster/workshop/pkg/protocluster/actor"
+	"github.com/protocluster/workshop/pkg/protocluster/cluster/internal/roster"
 	"github.com/protocluster/workshop/pkg/protocluster/internal/background"
 	"github.com/protocluster/workshop/pkg/protocluster/internal/inspect"
 	"github.com/protocluster/workshop/pkg/protocluster/internal/latest"
@@ -28,14 +29,14 @@ const (
 type Cluster struct {
 	system *actor.System
 	config *Config
-	view   *latest.Value[*View]
+	view   *latest.Value[*roster.View]
 	node   atomic.Pointer[node] // nil before Join or Connect, and after leaving
-	stats  counters
+	stats  inspect.Counters
 
 	startFailed logs.Throttle // limits warnings about StartMember and StartClient
 
-	lifecycle *lifecycle    // serializes Join, Connect, Leave and Close; closed by Close or once shutdown has begun
-	done      chan struct{} // closed once the node has left and the fields below are final
+	lifecycle *background.Serial // serializes Join, Connect, Leave and Close; closed by Close or once shutdown has begun
+	done      chan struct{}      // closed once the node has left and the fields below are final
 
 	claimed    *actor.PID // set while this node owns the system; this and the fields below are guarded by lifecycle
 	ended      bool
@@ -55,8 +56,8 @@ func New(system *actor.System, config *Config) *Cluster {
 	if config == nil {
 		config = new(Config)
 	}
-	return &Cluster{system: system, config: config, view: latest.New(new(View)),
-		lifecycle: newLifecycle(), done: make(chan struct{})}
+	return &Cluster{system: system, config: config, view: latest.New(&roster.View{Public: new(View)}),
+		lifecycle: background.NewSerial(ErrClosed), done: make(chan struct{})}
 }
 
 // System returns the node's actor system.
@@ -75,13 +76,15 @@ func (c *Cluster) Remote() *remote.Remote {
 // node has joined.
 func (c *Cluster) View() *View {
 	view, _ := c.view.Load()
-	return view
+	return view.Public.(*View)
 }
 
 // Views returns an iterator that yields the current view and then each newer one, until
 // ctx is done or the node has left. A slow consumer skips to the latest view.
 func (c *Cluster) Views(ctx context.Context) iter.Seq[*View] {
-	return c.view.All(ctx, c.done)
+	return func(yield func(*View) bool) {
+		c.view.All(ctx, c.done)(func(v *roster.View) bool { return yield(v.Public.(*View)) })
+	}
 }
 
 // Join makes the node a member. It starts listening, announces the node to the provider,
@@ -101,13 +104,13 @@ func (c *Cluster) Join(ctx context.Context) error { return c.start(ctx, false) }
 func (c *Cluster) Connect(ctx context.Context) error { return c.start(ctx, true) }
 
 func (c *Cluster) start(ctx context.Context, client bool) error {
-	ctx, release, err := c.lifecycle.begin(ctx)
+	ctx, release, err := c.lifecycle.Begin(ctx)
 	if err != nil {
-		return err
+		return fmt.Errorf("cluster: another Join or Leave is in progress: %w", err)
 	}
 	defer release()
 	switch {
-	case c.lifecycle.closed():
+	case c.lifecycle.Closed():
 		return ErrClosed
 	case c.node.Load() != nil:
 		return ErrJoined
@@ -148,7 +151,7 @@ func (c *Cluster) Leave(ctx context.Context) error {
 // Close shuts the node down like [Cluster.Leave], but without handing off identities or
 // waiting for work to finish. It interrupts any Join or Leave in progress.
 func (c *Cluster) Close() error {
-	c.lifecycle.abort()
+	c.lifecycle.Abort()
 	ctx := context.Background() //nolint:forbidigo // Close is usually deferred and takes no context
 	if c.calledFromHandler() {
 		c.leaveLater(ctx, false)
@@ -186,9 +189,9 @@ func (c *Cluster) leaveLater(ctx context.Context, drain bool) {
 }
 
 func (c *Cluster) leave(ctx context.Context, drain bool) error {
-	ctx, release, err := c.lifecycle.begin(ctx)
+	ctx, release, err := c.lifecycle.Begin(ctx)
 	if err != nil {
-		return err
+		return fmt.Errorf("cluster: another Join or Leave is in progress: %w", err)
 	}
 	defer release()
 	if !c.ended {
@@ -206,12 +209,12 @@ func (c *Cluster) end(ctx context.Context, drain bool) {
 		if drain {
 			c.unfinished = c.failure("leave", n.handOff(ctx))
 		}
-		c.lifecycle.close()
+		c.lifecycle.Close()
 		c.node.Store(nil)
 		stopped = n.stop(ctx)
 	}
 	c.outcome = c.failure("leave", stopped, c.shutSystemDown(ctx))
-	c.lifecycle.close()
+	c.lifecycle.Close()
 	c.ended = true
 	close(c.done)
 }
@@ -233,8 +236,56 @@ func (c *Cluster) enter() (*node, error) {
 	switch n := c.node.Load(); {
 	case n != nil && n.calls.Enter():
 		return n, nil
-	case n != nil || c.lifecycle.closed():
+	case n != nil || c.lifecycle.Closed():
 		return nil, ErrClosed
 	}
 	return nil, ErrNotJoined
+}
+
+// claimName is the name of a no-op actor that marks an actor system as taken. Names are
+// unique, so the node that spawns it owns the system.
+const claimName = roster.EndpointName + "/node"
+
+var (
+	errNoSystem    = errors.New("cluster: the actor system is nil; pass the result of actor.NewSystem to New")
+	errSystemInUse = errors.New("cluster: the actor system is in use by another node; create a new one with actor.NewSystem")
+	errShutDown    = errors.New("cluster: the actor system has been shut down; create a new one with actor.NewSystem")
+)
+
+// claimSystem takes ownership of the actor system for the lifetime of this node.
+func (c *Cluster) claimSystem() error {
+	switch {
+	case c.system == nil:
+		return errNoSystem
+	case c.claimed != nil:
+		return nil
+	}
+	pid, err := c.system.SpawnNamed(actor.PropsFromFunc(func(actor.Context) {}), claimName)
+	switch {
+	case errors.Is(err, actor.ErrNameTaken):
+		return errSystemInUse
+	case errors.Is(err, actor.ErrStopped):
+		return errShutDown
+	}
+	c.claimed = pid
+	return err
+}
+
+// releaseSystem gives up ownership of the actor system, so that it can be claimed again.
+func (c *Cluster) releaseSystem(ctx context.Context) error {
+	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), closeTimeout)
+	defer cancel()
+	err := c.system.StopAndWait(ctx, c.claimed)
+	c.claimed = nil
+	return err
+}
+
+// shutSystemDown shuts down the actor system, unless another node owns it.
+func (c *Cluster) shutSystemDown(ctx context.Context) error {
+	if err := c.claimSystem(); errors.Is(err, errNoSystem) || errors.Is(err, errSystemInUse) {
+		return nil
+	}
+	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), closeTimeout)
+	defer cancel()
+	return c.system.Shutdown(ctx)
 }

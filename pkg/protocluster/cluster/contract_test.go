@@ -1,10 +1,8 @@
 package cluster_test
 
 import (
-	"bytes"
 	"log/slog"
 	"strings"
-	"sync"
 	"testing"
 	"time"
 
@@ -64,15 +62,15 @@ func TestJoin_WarnsAboutIncompatibleService(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			kind := newRecorder().kind("user")
 			kind.Service = service(t, "A", fields{"Add": number})
-			log := new(logged)
+			log := new(logs)
 			testkit.Run(t, 1, func(t *testing.T, c *testkit.Cluster) {
-				assert.Empty(t, log.text(), "a single member should log nothing")
+				assert.Empty(t, log.String(), "a single member should log nothing")
 				c.Add(func(c *cluster.Config) { c.Kinds[0].Service = service(t, row.reply, row.has) })
 				testkit.Advance(time.Second)
 				if row.want == "" {
-					assert.NotContains(t, log.text(), "incompatible version of a service")
+					assert.NotContains(t, log.String(), "incompatible version of a service")
 				} else {
-					assert.Contains(t, log.text(), row.want)
+					assert.Contains(t, log.String(), row.want)
 				}
 			}, testkit.WithKinds(kind), testkit.WithClusterLogger(slog.New(slog.NewTextHandler(log, nil))))
 		})
@@ -84,29 +82,11 @@ func TestJoin_ComparesServiceWithFewMembers(t *testing.T) {
 	has := fields{"Add": descriptorpb.FieldDescriptorProto_TYPE_INT64}
 	kind := newRecorder().kind("user")
 	kind.Service = service(t, "A", has)
-	log := new(logged)
+	log := new(logs)
 	testkit.Run(t, 8, func(t *testing.T, c *testkit.Cluster) {
 		testkit.Advance(time.Second)
 		c.Add(func(c *cluster.Config) { c.Kinds[0].Service = service(t, "B", has) })
 		testkit.Advance(time.Second)
-		assert.Equal(t, 5, strings.Count(log.text(), "incompatible version of a service"))
+		assert.Equal(t, 5, strings.Count(log.String(), "incompatible version of a service"))
 	}, testkit.WithKinds(kind), testkit.WithClusterLogger(slog.New(slog.NewTextHandler(log, nil))))
-}
-
-// logged collects the log output of several nodes.
-type logged struct {
-	mu  sync.Mutex
-	all bytes.Buffer
-}
-
-func (l *logged) Write(p []byte) (int, error) {
-	l.mu.Lock()
-	defer l.mu.Unlock()
-	return l.all.Write(p)
-}
-
-func (l *logged) text() string {
-	l.mu.Lock()
-	defer l.mu.Unlock()
-	return l.all.String()
 }

@@ -4,27 +4,30 @@ import (
 	"cmp"
 	"context"
 	"errors"
+	"fmt"
 	"slices"
 	"time"
 
 	"github.com/protocluster/workshop/pkg/protocluster/actor"
+	"github.com/protocluster/workshop/pkg/protocluster/cluster/internal/directory"
+	"github.com/protocluster/workshop/pkg/protocluster/cluster/internal/roster"
 	"github.com/protocluster/workshop/pkg/protocluster/internal/timers"
 	"github.com/protocluster/workshop/pkg/protocluster/internal/wire"
 )
+
+var errIgnoresKey = fmt.Errorf("cluster: the new host does not deduplicate requests to this kind: %w", actor.ErrNotDelivered)
 
 // delivery is one call in progress. It locates the activation and delivers the message,
 // and retries both with backoff as long as the message is known not to have been
 // executed.
 type delivery struct {
-	*node
+	node   *node
 	call   *Call
 	id     Identity
 	until  time.Time     // deadline; zero if the context has one
 	direct bool          // the next attempt may be a direct request
 	failed *RequestError // the failed attempts so far
-
-	key          string // the generated idempotency key; empty until one is needed
-	deduplicated bool   // the latest attempt had a key that its host honors
+	key    directory.CallKey
 }
 
 func newDelivery(ctx context.Context, n *node, call *Call, began time.Time) *delivery {
@@ -39,12 +42,12 @@ func (d *delivery) send(ctx context.Context) (any, error) {
 	}
 	return d.deliver(ctx, func(pid *actor.PID) (_ any, err error) {
 		e := e
-		if raw, ok := e.Message.(*wire.Raw); ok && pid.Address == d.system.Address() { // no other node will decode it
-			if e.Message, err = d.remote.Types().Decode(raw.Type, raw.Payload); err != nil {
+		if raw, ok := e.Message.(*wire.Raw); ok && pid.Address == d.node.system.Address() { // no other node will decode it
+			if e.Message, err = d.node.remote.Types().Decode(raw.Type, raw.Payload); err != nil {
 				return nil, err
 			}
 		}
-		return nil, d.system.TrySendEnvelope(pid, e)
+		return nil, d.node.system.TrySendEnvelope(pid, e)
 	})
 }
 
@@ -52,40 +55,41 @@ func (d *delivery) send(ctx context.Context) (any, error) {
 func (d *delivery) ask(ctx context.Context) (any, error) {
 	if d.failed.Tries == 0 {
 		end, _, _ := timers.End(ctx, d.until)
-		d.direct = end.Sub(d.failed.began) >= minDirectTimeout && d.mayGoDirect()
+		d.direct = end.Sub(d.failed.began) >= directory.MinDirectTimeout && d.node.directory.MayGoDirect(d.id.internal(), d.call.headers())
 	}
+	d.key.Unneeded = d.call.Idempotent || skipsOutgoing(d.call.Message)
 	message, meta := d.call.outbound(), &actor.Meta{Header: d.call.headers(), Method: d.call.Method}
 	return d.deliver(ctx, func(pid *actor.PID) (any, error) {
-		keyed, err := d.withKey(pid, meta)
-		if err != nil {
-			return nil, err
+		keyed := d.node.directory.WithKey(&d.key, d.id.Kind, pid, meta, d.failed.unknown)
+		if !d.key.Honored && d.failed.unknown && !d.call.Idempotent { // the request could be executed twice
+			return nil, errIgnoresKey
 		}
-		return d.system.AskWith(ctx, d.until, pid, message, keyed)
+		return d.node.system.AskWith(ctx, d.until, pid, message, keyed)
 	})
 }
 
 // deliver locates the activation and calls to with its PID. It retries transient failures
 // until ctx is done.
 func (d *delivery) deliver(ctx context.Context, to func(pid *actor.PID) (any, error)) (any, error) {
-	if err := cmp.Or(d.config.checkIdentity(d.id), d.id.Validate()); err != nil {
+	if err := cmp.Or(d.node.config.checkIdentity(d.id), d.id.Validate()); err != nil {
 		return nil, err
 	}
-	if err := d.config.checkHeader(d.call); err != nil {
+	if err := d.node.config.checkHeader(d.call); err != nil {
 		return nil, d.fail(ctx, nil, err)
 	}
 	for try := ctx; ; d.direct = false {
-		pid, direct, err := d.locate(try, d.until, d.id, d.direct)
+		pid, direct, err := d.node.directory.Locate(try, d.until, d.id.internal(), d.direct)
 		var reply any
 		if err == nil {
 			reply, err = to(pid)
 		}
 		if direct {
-			pid, reply, err = d.directReply(d.id, pid, reply, err)
+			pid, reply, err = d.node.directory.DirectReply(d.id.internal(), pid, reply, err)
 		}
 		if err == nil {
 			return reply, nil
-		} else if bounced, ok := err.(*bouncedError); ok { //nolint:errorlint // the error is never wrapped
-			try = bounced.in(ctx)
+		} else if bounced, ok := err.(*directory.BouncedError); ok { //nolint:errorlint // the error is never wrapped
+			try = bounced.In(ctx)
 			continue
 		}
 		if err = d.fail(ctx, pid, err); err != nil {
@@ -104,11 +108,11 @@ func (d *delivery) fail(ctx context.Context, pid *actor.PID, err error) error {
 			return err
 		}
 		if !errors.Is(err, actor.ErrMailboxFull) { // otherwise the PID is right, and a lookup would add load
-			d.cache.Remove(d.id, pid)
+			d.node.directory.Forget(d.id.internal(), pid)
 		}
 	}
-	d.failed.note(d.View(), pid, err)
-	if d.cluster.node.Load() != d.node {
+	d.failed.note(d.node.cluster.View(), pid, err)
+	if d.node.cluster.node.Load() != d.node {
 		return d.failed.because(ErrClosed)
 	}
 	if !d.retryable(ctx, err) {
@@ -117,7 +121,7 @@ func (d *delivery) fail(ctx context.Context, pid *actor.PID, err error) error {
 	if cause := d.pause(ctx, err); cause != nil {
 		return d.failed.because(cause)
 	}
-	d.stats.retries.Add(1)
+	d.node.stats.Retries.Add(1)
 	return nil
 }
 
@@ -125,12 +129,25 @@ func (d *delivery) fail(ctx context.Context, pid *actor.PID, err error) error {
 // can resolve the unknown outcome of a deduplicated request, so such a request also waits out
 // overload and failed activations, which are common while the database is down.
 func (d *delivery) retryable(ctx context.Context, err error) bool {
-	transient := d.failed.transient(d.call.Idempotent || d.deduplicated)
-	if d.deduplicated && d.failed.unknown {
+	transient := d.failed.transient(d.call.Idempotent || d.key.Honored)
+	if d.key.Honored && d.failed.unknown {
 		_, failed := errors.AsType[*ActivationError](err)
 		return transient || failed && !errors.Is(err, actor.ErrPermanent)
 	}
 	return transient && !d.overloaded(ctx, err)
+}
+
+// overloaded reports whether err is an overload rejection that should end the call. A request
+// is retried only within the budget, and only in the first half of its time, since a later
+// attempt would lose to fresh requests. A one-way message keeps being retried, which slows
+// its sender down.
+func (d *delivery) overloaded(ctx context.Context, err error) bool {
+	rejected, ok := errors.AsType[*actor.RejectedError](err)
+	if !ok || d.call.OneWay || !errors.Is(err, actor.ErrOverloaded) {
+		return false
+	}
+	end, _, _ := timers.End(ctx, d.until)
+	return time.Until(end)-rejected.RetryAfter < end.Sub(d.failed.began)/2 || !d.node.retries.Take(retryBurst, retryInterval)
 }
 
 // pause waits until a retry after err is worthwhile, or returns an error if there should
@@ -140,30 +157,19 @@ func (d *delivery) retryable(ctx context.Context, err error) bool {
 func (d *delivery) pause(ctx context.Context, err error) error {
 	hosted := func(v *View) bool { return len(v.Hosts(d.id.Kind)) > 0 }
 	joins := func(m Member) bool { return m.Status == Joining && m.Hosts(d.id.Kind) }
-	if _, nowhere := errors.AsType[*NoHostError](err); !nowhere || hosted(d.View()) {
-		_, changed := d.cluster.view.Load()
+	if _, nowhere := errors.AsType[*NoHostError](err); !nowhere || hosted(d.node.cluster.View()) {
+		_, changed := d.node.cluster.view.Load()
 		return backOff(ctx, d.until, d.failed.Tries, err, changed)
 	}
 	ctx, cancel := timers.Bound(ctx, d.until)
 	defer cancel()
-	for view := range d.cluster.Views(ctx) {
+	for view := range d.node.cluster.Views(ctx) {
 		switch {
 		case hosted(view):
 			return nil
-		case d.node.Self().Status == Leaving && !slices.ContainsFunc(view.Members, joins):
+		case d.node.roster.Self().Status == roster.Leaving && !slices.ContainsFunc(view.Members, joins):
 			return err // members leaving together would otherwise wait for each other
 		}
 	}
 	return ctx.Err()
-}
-
-// transient reports whether a retry is both safe and able to succeed.
-func (e *RequestError) transient(idempotent bool) bool {
-	_, failed := errors.AsType[*ActivationError](e.Err)
-	_, cycle := errors.AsType[*actor.CycleError](e.Err)
-	nobody, nowhere := errors.AsType[*NoHostError](e.Err)
-	if failed || cycle || nowhere && nobody.swapped() || errors.Is(e.Err, actor.ErrPermanent) {
-		return false
-	}
-	return errors.Is(e.Err, actor.ErrNotDelivered) || idempotent && errors.Is(e.Err, actor.ErrUnknownOutcome)
 }

@@ -115,12 +115,10 @@
 // # Reading the code
 //
 //   - Basic types: identity.go, kind.go, view.go.
-//   - The path of a message: request.go, call.go, filter.go, delivery.go, locate.go,
-//     direct.go, activations.go, activation.go, parking.go. Every route creates its
-//     activation in activations.claim.
-//   - The lifecycle of a node: cluster.go, node.go, follow.go, departures.go, ready.go,
-//     connect.go.
+//   - The path of a call: request.go, call.go, filter.go, delivery.go, attempts.go.
+//   - The lifecycle of a node: cluster.go, node.go, wiring.go, ready.go.
 //   - Extension points: provider.go, lookup.go, viewstore.go.
-//   - Strict kinds: strict.go, keep.go, handoff.go.
-//   - Eventual kinds: eventual.go, absence.go.
+//
+// The parts of a node are in the internal directory. Read them in the order roster,
+// activation, ownership, directory, peers.
 package cluster

@@ -8,7 +8,8 @@ import (
 	"time"
 
 	"github.com/protocluster/workshop/pkg/protocluster/actor"
-	"github.com/protocluster/workshop/pkg/protocluster/internal/membership"
+	"github.com/protocluster/workshop/pkg/protocluster/cluster/internal/ownership"
+	"github.com/protocluster/workshop/pkg/protocluster/cluster/internal/roster"
 )
 
 var (
@@ -22,7 +23,7 @@ var (
 	// connected.
 	ErrJoined = errors.New("cluster: already joined; call New to create another node")
 	// ErrClosed is returned once the node has left the cluster.
-	ErrClosed = errors.New("cluster: closed; this node has left")
+	ErrClosed = roster.ErrClosed
 )
 
 // ErrInvalidIdentity matches the error for an identity that is malformed (see
@@ -58,11 +59,11 @@ func (e strandedError) Is(target error) bool { return target == ErrStranded }
 func (e strandedError) Unwrap() error { return e.error }
 
 // ErrConflict is returned by [Store.Write] if the record has changed since it was read.
-var ErrConflict = errors.New("cluster: the view store's record has changed")
+var ErrConflict = ownership.ErrConflict
 
 // ErrDenied indicates that this node lacks a permission in the view store. The error that
 // wraps it names the permission. Join and Connect fail immediately with it.
-var ErrDenied = errors.New("cluster: the view store denied access")
+var ErrDenied = ownership.ErrDenied
 
 // A RequestError is returned when a call gets no reply from its virtual actor. It lists
 // the attempts that were made and why each one failed.
@@ -100,7 +101,7 @@ func (e *RequestError) Error() string {
 	case errors.Is(e.Err, actor.ErrUnknownOutcome):
 		what = "got no reply"
 	}
-	return fmt.Sprintf("cluster: request to %s %s: %v", e.ID.text(), what, e.Err) + attemptsText(e.Attempts, e.Err)
+	return fmt.Sprintf("cluster: request to %s %s: %v", e.ID.internal().Text(), what, e.Err) + attemptsText(e.Attempts, e.Err)
 }
 
 // Unwrap returns the final error.
@@ -190,7 +191,7 @@ type ActivationError struct {
 }
 
 func (e *ActivationError) Error() string {
-	return fmt.Sprintf("cluster: activation of %s failed: %v", e.ID.text(), e.Err)
+	return fmt.Sprintf("cluster: activation of %s failed: %v", e.ID.internal().Text(), e.Err)
 }
 
 // Is reports whether target is [actor.ErrNotDelivered] or matches the cause.
@@ -242,16 +243,14 @@ type FencedError struct {
 	Member Member
 	Epoch  uint64   // epoch of the member's view; 0 if it has none yet
 	Owing  []string // IDs of the members that have yet to release the identity; empty if the lease is missing
-
-	claim membership.Claimed
 }
 
 func (e *FencedError) Error() string {
 	if len(e.Owing) > 0 {
 		return fmt.Sprintf("cluster: %s is waiting on %s in "+
-			"epoch %d for %v to release it", e.ID.text(), e.Member.Address, e.Epoch, e.Owing)
+			"epoch %d for %v to release it", e.ID.internal().Text(), e.Member.Address, e.Epoch, e.Owing)
 	}
-	return fmt.Sprintf("cluster: %s is waiting on %s, which has no lease in epoch %d", e.ID.text(), e.Member.Address, e.Epoch)
+	return fmt.Sprintf("cluster: %s is waiting on %s, which has no lease in epoch %d", e.ID.internal().Text(), e.Member.Address, e.Epoch)
 }
 
 // Is reports whether target is [actor.ErrNotDelivered].

@@ -2,12 +2,14 @@ package cluster
 
 import (
 	"context"
-	"errors"
 	"slices"
-	"sync"
 
 	"github.com/protocluster/workshop/pkg/protocluster/actor"
+	"github.com/protocluster/workshop/pkg/protocluster/cluster/internal/activation"
+	"github.com/protocluster/workshop/pkg/protocluster/internal/gen/clusterpb"
+	"github.com/protocluster/workshop/pkg/protocluster/internal/gen/statepb"
 	"github.com/protocluster/workshop/pkg/protocluster/internal/grains"
+	"github.com/protocluster/workshop/pkg/protocluster/internal/wire"
 )
 
 // A CallFunc performs or handles a call and returns its reply.
@@ -63,22 +65,11 @@ func filtered(filters []Filter, last CallFunc) CallFunc {
 	return last
 }
 
-// handling is the state of one message as it passes through the incoming filters.
-type handling struct {
-	ctx  actor.Context
-	next actor.ReceiveFunc
-
-	mu      sync.Mutex
-	reached bool  // the filters have called the handler
-	replies []any // buffered replies from the handler
-	over    bool  // replies are no longer buffered
-}
-
-type handlingKey struct{}
-
-// filterIncoming returns the options that wrap an actor's handler in filters.
-func filterIncoming(filters []Filter) []actor.PropsOption {
-	through := filtered(filters, handle)
+// filterIncoming returns the options that wrap an actor's handler in the incoming filters.
+func (n *node) filterIncoming() []actor.PropsOption {
+	through := filtered(n.config.Incoming, func(ctx context.Context, call *Call) (any, error) {
+		return activation.Handle(ctx, call.outbound())
+	})
 	if through == nil {
 		return nil
 	}
@@ -86,117 +77,83 @@ func filterIncoming(filters []Filter) []actor.PropsOption {
 		return func(ctx actor.Context) {
 			if skipsIncoming(ctx) {
 				next(ctx)
-				return
+			} else if call, err := n.incomingCall(ctx); err != nil {
+				ctx.Respond(err)
+			} else {
+				activation.Intercept(ctx, next, func(ctx context.Context) (any, error) { return through(ctx, call) })
 			}
-			(&handling{ctx: ctx, next: next}).run(through)
 		}
 	}
-	return []actor.PropsOption{actor.WithOuterSenderMiddleware(keepReplies), actor.WithReceiverMiddleware(wrap),
+	return []actor.PropsOption{actor.WithOuterSenderMiddleware(activation.KeepReplies), actor.WithReceiverMiddleware(wrap),
 		actor.WithValue(grains.Filters{}, wrap)}
 }
 
-// isLifecycle reports whether message is a lifecycle message.
-func isLifecycle(message any) bool {
+// incomingCall describes the message of ctx to the incoming filters.
+func (n *node) incomingCall(ctx actor.Context) (call *Call, err error) {
+	e := ctx.Envelope()
+	id, _ := IdentityOf(ctx)
+	call = &Call{ID: id, Message: e.Message, OneWay: e.Sender == nil}
+	if e.Meta != nil {
+		call.header, call.Method = &e.Meta.Header, e.Meta.Method
+	}
+	if grains.IsPrivate(ctx.Actor()) {
+		err = n.unwrap(call)
+	}
+	return call, err
+}
+
+// The rest of this file decides what call filters see of the library's own traffic. Control
+// messages are hidden. A publication carries an application message, so filters
+// see that message in its place.
+
+// skipsOutgoing reports whether message is hidden from outgoing filters.
+func skipsOutgoing(message any) bool {
 	switch message.(type) {
-	case *actor.Started, *actor.Stopping, *actor.Stopped, *actor.Restarting, *actor.Terminated, *actor.ReceiveTimeout:
+	case *clusterpb.Subscriptions, *statepb.Look, *statepb.Reminder:
+		return true
+	}
+	return grains.IsPrivate(message)
+}
+
+// isTick reports whether message is periodic work of the library, which the request
+// counts leave out.
+func isTick(message any) bool {
+	switch message.(type) {
+	case *statepb.Look, *statepb.Reminder:
 		return true
 	}
 	return false
 }
 
-func (h *handling) run(through CallFunc) {
-	returned := false
-	defer func() {
-		if !returned { // replies sent before a panic still count
-			h.release()
-		}
-	}()
-	e := h.ctx.Envelope()
-	id, _ := IdentityOf(h.ctx)
-	call := &Call{ID: id, Message: e.Message, OneWay: e.Sender == nil}
-	if e.Meta != nil {
-		call.header, call.Method = &e.Meta.Header, e.Meta.Method
+// skipsIncoming reports whether the message of ctx is hidden from incoming
+// filters. It never trusts the type of a message that can arrive over the network,
+// because any peer could send such a message to an application's actor.
+func skipsIncoming(ctx actor.Context) bool {
+	if _, ok := ctx.Message().(*clusterpb.Publication); ok {
+		return false
 	}
-	if grains.IsPrivate(h.ctx.Actor()) {
-		if err := activationOf(h.ctx).node.unwrap(call); err != nil {
-			h.ctx.Respond(err)
-			return
-		}
-	}
-	reply, err := through(context.WithValue(h.ctx, handlingKey{}, h), call)
-	returned = true
-	h.mu.Lock()
-	answered, rejected := len(h.replies) > 0, err != nil && !h.reached
-	if answered {
-		h.replies = h.replies[1:]
-	}
-	h.mu.Unlock()
-	if rejected {
-		if store, ok := h.ctx.Value(grains.StateKey{}).(grains.ReplyStore); ok {
-			store.SkipReply(h.ctx)
-		}
-	}
-	if err != nil {
-		h.ctx.Respond(err)
-	} else if reply != nil || answered {
-		h.ctx.Respond(reply)
-	}
-	h.release()
+	return activation.IsLifecycle(ctx.Message()) || grains.IsPrivate(ctx.Message()) || grains.IsPrivate(ctx.Actor())
 }
 
-// release sends the buffered replies and stops buffering.
-func (h *handling) release() {
-	h.mu.Lock()
-	replies := h.replies
-	h.replies, h.over = nil, true
-	h.mu.Unlock()
-	for _, reply := range replies {
-		h.ctx.Respond(reply)
+// unwrap prepares call for the filters. If its message carries an encoded
+// application message, unwrap moves the carrier aside and decodes the payload
+// into call.Message.
+func (n *node) unwrap(call *Call) (err error) {
+	switch m := call.Message.(type) {
+	case *clusterpb.Publication:
+		call.carrier = m
+		call.Message, err = n.remote.Types().Decode(m.GetType(), m.GetPayload())
+	case *wire.Raw:
+		call.carrier = m
+		call.Message, err = n.remote.Types().Decode(m.Type, m.Payload)
 	}
+	return err
 }
 
-// keep buffers a reply. It returns false if the filters have already returned.
-func (h *handling) keep(reply any) bool {
-	h.mu.Lock()
-	defer h.mu.Unlock()
-	if !h.over {
-		h.replies = append(h.replies, reply)
+// outbound returns the message to deliver once the filters have run.
+func (c *Call) outbound() any {
+	if c.carrier != nil {
+		return c.carrier
 	}
-	return !h.over
-}
-
-// keepReplies is sender middleware that captures the handler's replies for the filters.
-func keepReplies(next actor.SendFunc) actor.SendFunc {
-	return func(from actor.Context, to *actor.PID, e actor.Envelope) {
-		if to != nil && to == from.Sender() {
-			if h, ok := from.Value(handlingKey{}).(*handling); ok && h.keep(e.Message) {
-				return
-			}
-		}
-		next(from, to, e)
-	}
-}
-
-var errForeignContext = errors.New("cluster: an incoming filter called next with an unrelated context; pass the " +
-	"filter's own context or one derived from it")
-
-// handle is the innermost CallFunc of the incoming filters. It runs the handler.
-func handle(ctx context.Context, call *Call) (reply any, err error) {
-	h, ok := ctx.Value(handlingKey{}).(*handling)
-	if !ok {
-		return nil, errForeignContext
-	}
-	h.mu.Lock()
-	h.reached, h.replies = true, nil // discard replies from an earlier call to next
-	h.mu.Unlock()
-	h.next(h.ctx.WithValues(ctx).WithMessage(call.outbound()))
-	h.mu.Lock()
-	defer h.mu.Unlock()
-	if len(h.replies) == 0 {
-		return nil, nil
-	}
-	if err, failed := h.replies[0].(error); failed {
-		return nil, err
-	}
-	return h.replies[0], nil
+	return c.Message
 }

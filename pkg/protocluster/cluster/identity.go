@@ -6,8 +6,7 @@ import (
 	"fmt"
 	"strings"
 
-	"github.com/protocluster/workshop/pkg/protocluster/actor"
-	"github.com/protocluster/workshop/pkg/protocluster/internal/grains"
+	"github.com/protocluster/workshop/pkg/protocluster/cluster/internal/activation"
 )
 
 // An Identity addresses a virtual actor. For example, "user/123" has the kind "user" and
@@ -38,34 +37,13 @@ func (id Identity) Validate() error {
 		"kind/identity, such as user/123", id)))
 }
 
-// grain returns the actor ID for id.
-func (id Identity) grain() string { return grains.ID(id.Kind, id.Identity) }
-
-// isAt reports whether pid refers to an activation of id.
-func (id Identity) isAt(pid *actor.PID) bool { return grains.Is(pid.ID, id.Kind, id.Identity) }
-
-// parseGrain is the inverse of Identity.grain. It returns false if s is not the ID of a
-// virtual actor.
-func parseGrain(s string) (Identity, bool) {
-	kind, name, ok := grains.Parse(s)
-	id := Identity{Kind: kind, Identity: name}
-	return id, ok && id.Validate() == nil
-}
-
-// text formats id for error messages, truncating it if it is long.
-func (id Identity) text() string {
-	const most = 100
-	if s := id.String(); len(s) <= most {
-		return s
-	}
-	return fmt.Sprintf("%.*s… (%d bytes)", most, id.String(), len(id.String()))
-}
+func (id Identity) internal() activation.Identity { return activation.Identity(id) }
 
 // IdentityOf returns the identity of the current virtual actor. It returns false unless
 // ctx is, or is derived from, the context of a virtual actor's handler.
 func IdentityOf(ctx context.Context) (Identity, bool) {
-	if a := activationOf(ctx); a != nil {
-		return a.id, true
+	if a := activation.Of(ctx); a != nil {
+		return Identity(a.ID), true
 	}
 	return Identity{}, false
 }
@@ -74,16 +52,8 @@ func IdentityOf(ctx context.Context) (Identity, bool) {
 // unless ctx is, or is derived from, the context of a virtual actor's handler. Plain
 // actors and other code must be given the [Cluster] explicitly.
 func FromContext(ctx context.Context) *Cluster {
-	if a := activationOf(ctx); a != nil {
-		return a.node.cluster
+	if a := activation.Of(ctx); a != nil {
+		return a.Host().(*Cluster)
 	}
 	return nil
-}
-
-type activationKey = grains.ActivationKey
-
-// activationOf returns the current activation, or nil outside a virtual actor.
-func activationOf(ctx context.Context) *activation {
-	a, _ := ctx.Value(activationKey{}).(*activation)
-	return a
 }

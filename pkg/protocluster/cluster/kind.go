@@ -89,6 +89,18 @@ func WithIdleTimeout(d time.Duration) KindOption { return func(k *Kind) { k.Idle
 // Zero, the default, means no limit.
 func WithMaxActive(n int) KindOption { return func(k *Kind) { k.MaxActive = n } }
 
+// WithMaxQueuedBytes limits the estimated size of the one-way messages that are waiting
+// for one activation. Further messages are rejected with [actor.ErrOverloaded]. Zero, the
+// default, means 64 MiB. Use [math.MaxInt] for no limit.
+func WithMaxQueuedBytes(n int) KindOption { return func(k *Kind) { k.MaxQueuedBytes = n } }
+
+const defaultMaxQueuedBytes = 64 << 20
+
+// WithoutLoadShedding makes the kind queue every request, even one that is unlikely to be
+// answered before its deadline. By default, such a request fails early with
+// [actor.ErrOverloaded].
+func WithoutLoadShedding() KindOption { return func(k *Kind) { k.NoLoadShedding = true } }
+
 // WithBackground runs f in its own goroutine on each member that hosts the kind, once the
 // member is up. The context is canceled when the member leaves, and [Cluster.Leave] waits
 // for f to return.

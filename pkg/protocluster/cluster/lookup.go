@@ -4,6 +4,7 @@ import (
 	"context"
 
 	"github.com/protocluster/workshop/pkg/protocluster/actor"
+	"github.com/protocluster/workshop/pkg/protocluster/cluster/internal/activation"
 )
 
 // An IdentityLookup decides which member hosts each identity. It holds no per-node state.
@@ -68,4 +69,22 @@ type Host interface {
 	// Retain deactivates the activations of eventual kinds for which keep returns false.
 	// Each handles its queued messages and then stops. Retain does not block.
 	Retain(keep func(Identity) bool)
+}
+
+// locatorHost implements [Host].
+type locatorHost struct{ n *node }
+
+func (h locatorHost) Self() Member { return exportMember(h.n.roster.Self()) }
+func (h locatorHost) View() *View  { return h.n.cluster.View() }
+
+func (h locatorHost) Activate(ctx context.Context, id Identity) (*actor.PID, error) {
+	return h.n.owners.Activate(ctx, id.internal(), h.n.directory.Mark(ctx))
+}
+
+func (h locatorHost) Ask(ctx context.Context, member Member, id Identity) (*actor.PID, error) {
+	return h.n.directory.Ask(ctx, member.internal(), id.internal())
+}
+
+func (h locatorHost) Retain(keep func(Identity) bool) {
+	h.n.table.Retain(func(id activation.Identity) bool { return keep(Identity(id)) })
 }

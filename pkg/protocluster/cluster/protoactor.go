@@ -3,9 +3,11 @@ package cluster
 import (
 	"cmp"
 	"context"
+	"sync"
 	"time"
 
 	"github.com/protocluster/workshop/pkg/protocluster/actor"
+	"github.com/protocluster/workshop/pkg/protocluster/internal/background"
 )
 
 // ClusterConfig is Proto.Actor's name for [Config].
@@ -46,6 +48,39 @@ func withStartTimeout(do func(ctx context.Context) error) error {
 	ctx, cancel := context.WithTimeout(context.Background(), startTimeout)
 	defer cancel()
 	return do(ctx)
+}
+
+const (
+	startTimeout = 30 * time.Second
+	// takeoverMargin is the extra time allowed for joining after a takeover.
+	takeoverMargin = 10 * time.Second
+)
+
+// joinWithTakeover calls Join with a timeout of startTimeout, which it extends while the node
+// is waiting to replace unresponsive members.
+func (c *Cluster) joinWithTakeover() error {
+	ctx, cancel := context.WithCancelCause(context.Background())
+	var clock sync.WaitGroup
+	clock.Go(func() {
+		for left := startTimeout; background.Sleep(ctx, left); {
+			if left = c.takeover(); left == 0 {
+				cancel(context.DeadlineExceeded)
+			}
+			left += takeoverMargin
+		}
+	})
+	defer clock.Wait()
+	defer cancel(nil)
+	return c.Join(ctx)
+}
+
+// logStartFailure logs err, unless it is nil, and returns it. In protoactor-go,
+// StartMember and StartClient have no result, so ported code tends to ignore it.
+func (c *Cluster) logStartFailure(method string, err error) error {
+	if err != nil && c.system != nil && c.startFailed.Allow(time.Minute) {
+		c.system.Logger().Warn("cluster: "+method+" failed; check the error it returns before using this node", "error", err)
+	}
+	return err
 }
 
 // Root returns the actor system, which takes the place of Proto.Actor's root context.

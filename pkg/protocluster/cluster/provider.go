@@ -4,6 +4,7 @@ import (
 	"context"
 	"log/slog"
 
+	"github.com/protocluster/workshop/pkg/protocluster/cluster/internal/roster"
 	"github.com/protocluster/workshop/pkg/protocluster/remote"
 )
 
@@ -43,4 +44,33 @@ type Node interface {
 	// Strict reports whether the node enforces single activation, which requires a
 	// [ViewStore] that calls [Keep].
 	Strict() bool
+}
+
+// providerNode implements [Node].
+type providerNode struct{ n *node }
+
+func (p providerNode) ClusterName() string      { return p.n.config.Name }
+func (p providerNode) Self() Member             { return exportMember(p.n.roster.Self()) }
+func (p providerNode) Client() bool             { return p.n.roster.Client }
+func (p providerNode) Changed() <-chan struct{} { return p.n.roster.SelfChanged() }
+func (p providerNode) Logger() *slog.Logger     { return p.n.system.Logger() }
+
+func (p providerNode) Report(members []Member) {
+	report := make([]roster.Member, len(members))
+	for i, m := range members {
+		report[i] = m.internal()
+	}
+	p.n.roster.Reported.Store(roster.Report{Members: report})
+}
+
+func (p providerNode) Network() remote.Network {
+	if p.n.config.Remote.Network == nil {
+		return remote.TCP{}
+	}
+	return p.n.config.Remote.Network
+}
+
+func (p providerNode) Strict() bool {
+	_, ok := p.n.locator.(Placer)
+	return ok
 }

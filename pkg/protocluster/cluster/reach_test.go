@@ -341,6 +341,8 @@ func (l *logs) Write(p []byte) (int, error) {
 	return l.text.Write(p)
 }
 
+func (l *logs) String() string { return strings.Join(l.lines(), "") }
+
 // lines returns the log lines that contain all of the given strings.
 func (l *logs) lines(texts ...string) []string {
 	l.mu.Lock()

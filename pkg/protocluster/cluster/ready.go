@@ -4,8 +4,9 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"slices"
 	"time"
+
+	"github.com/protocluster/workshop/pkg/protocluster/internal/membership"
 )
 
 // Self returns this node's entry in its own view. It returns false for a client, before
@@ -17,7 +18,7 @@ func (c *Cluster) Self() (Member, bool) {
 	if n == nil {
 		return Member{}, false
 	}
-	return n.View().Member(n.Self().ID)
+	return c.View().Member(n.roster.Self().ID)
 }
 
 // Ready returns nil if the node can serve requests, and otherwise an error that explains
@@ -36,7 +37,7 @@ func (c *Cluster) Ready() error {
 			return fmt.Errorf("cluster: %q: %w", c.config.Name, cause)
 		}
 		return nil
-	case c.lifecycle.closed():
+	case c.lifecycle.Closed():
 		return ErrClosed
 	}
 	return ErrNotJoined
@@ -69,41 +70,46 @@ func (c *Cluster) AwaitReady(ctx context.Context) error {
 
 // unready returns the reason why the node is not ready, or nil.
 func (n *node) unready() error {
-	view := n.View()
-	me, in := view.Member(n.Self().ID)
+	view := n.cluster.View()
+	me, in := view.Member(n.roster.Self().ID)
 	switch cause := n.providerErr.Load(); {
 	case cause != nil:
 		return strandedError{fmt.Errorf("%w; restart this node", *cause)}
-	case n.client && !slices.ContainsFunc(view.Members, func(m Member) bool { return m.Status == Up }):
-		return n.because("no member is up")
-	case n.client:
+	case n.roster.Client && !n.roster.View().AnyUp():
+		return n.explain(errors.New("no member is up"))
+	case n.roster.Client:
 		return nil
-	case !in && n.strict.membership.Load() != nil && view.Epoch > 0:
-		return n.because("this member was removed in epoch %d and is rejoining", view.Epoch)
+	case !in && n.owners.Sealed.Active() && view.Epoch > 0:
+		return n.explain(fmt.Errorf("this member was removed in epoch %d and is rejoining", view.Epoch))
 	case !in:
-		return n.because("this member has not joined yet")
+		return n.explain(errors.New("this member has not joined yet"))
 	case me.Status != Up:
-		return n.because("this member is %s", me.Status)
-	case !n.strict.leased():
-		return n.because("this member has no lease in epoch %d, so messages to strict kinds are waiting", view.Epoch)
+		return n.explain(fmt.Errorf("this member is %s", me.Status))
+	case !n.owners.Sealed.Leased():
+		return n.explain(fmt.Errorf("this member has no lease in epoch %d, so messages to strict kinds are waiting", view.Epoch))
 	}
 	return nil
 }
 
-// leased reports whether this member holds a lease or does not need one.
-func (t *strictKinds) leased() bool {
-	s := t.membership.Load()
-	return len(t.kinds) == 0 || s != nil && s.Serves()
+// explain appends any current view store or connectivity problem to err.
+func (n *node) explain(err error) error {
+	_, unreached := n.remote.Unreached()
+	return n.owners.Sealed.Explain(err, unreached)
 }
 
-// because formats an error and appends any current view store or connectivity problem.
-func (n *node) because(format string, args ...any) error {
-	err := fmt.Errorf(format, args...)
-	if storeErr := n.strict.storeErr.Load(); storeErr != nil {
-		err = fmt.Errorf("%w; view store: %w", err, *storeErr)
+// membership returns the node's membership protocol, or nil if it runs none.
+func (c *Cluster) membership() *membership.Membership {
+	if n := c.node.Load(); n != nil {
+		return n.owners.Sealed.Membership()
 	}
-	if cause := n.reach.obstacle(); cause != nil {
-		err = fmt.Errorf("%w; %w", err, cause)
+	return nil
+}
+
+// takeover returns how long the node must still wait before it can replace unresponsive
+// members, or 0 if it is not waiting for that.
+func (c *Cluster) takeover() time.Duration {
+	if m := c.membership(); m != nil {
+		return m.Takeover()
 	}
-	return err
+	return 0
 }

@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/protocluster/workshop/pkg/protocluster/actor"
+	"github.com/protocluster/workshop/pkg/protocluster/cluster/internal/activation"
 	"github.com/protocluster/workshop/pkg/protocluster/internal/timers"
 )
 
@@ -38,7 +39,7 @@ func Request[R any](ctx context.Context, c *Cluster, id Identity, message any, o
 // wrongReply returns the error for a reply of an unexpected type. It is a separate
 // function so that formatting the error adds nothing to Request's stack frame.
 func wrongReply(id Identity, message, reply any, want reflect.Type) error {
-	return fmt.Errorf("cluster: %s replied to %T with %T, want %v", id.text(), message, reply, want)
+	return fmt.Errorf("cluster: %s replied to %T with %T, want %v", id.internal().Text(), message, reply, want)
 }
 
 // Request is like the package-level [Request], but accepts a reply of any type.
@@ -47,12 +48,6 @@ func (c *Cluster) Request(ctx context.Context, id Identity, message any, opts ..
 		return c.Do(ctx, newCall(ctx, id, message, opts))
 	}
 	return c.Do(ctx, &Call{ID: id, Message: message}) // stays on the stack
-}
-
-// deadline returns the default deadline for a call that started at began, or the zero time
-// if ctx has a deadline of its own.
-func (n *node) deadline(ctx context.Context, began time.Time) time.Time {
-	return timers.Unless(ctx, began.Add(n.config.requestTimeout()))
 }
 
 // Send sends message to the virtual actor id without waiting for a reply. It returns nil
@@ -64,6 +59,92 @@ func (c *Cluster) Send(ctx context.Context, id Identity, message any) error {
 	return err
 }
 
+// Send is like [Cluster.Send], but accepts options.
+func Send(ctx context.Context, c *Cluster, id Identity, message any, opts ...CallOption) error {
+	call := newCall(ctx, id, message, opts)
+	call.OneWay = true
+	_, err := c.Do(ctx, call)
+	return err
+}
+
+// Do performs call like [Request], or like [Cluster.Send] if call.OneWay is set. It does
+// not retain or modify call. The caller must not modify call.Message afterward.
+func (c *Cluster) Do(ctx context.Context, call *Call) (reply any, err error) {
+	return c.do(ctx, nil, call)
+}
+
+// do is the entry point of every call. If the caller has already called c.enter, n is the
+// node it returned. Otherwise n is nil, and c.enter is called here.
+//
+// The fast path, where the PID is cached, keeps no retry state on the stack. With many
+// concurrent callers, their stacks would not fit in the CPU cache.
+func (c *Cluster) do(ctx context.Context, n *node, call *Call) (reply any, err error) {
+	if n == nil {
+		if n, err = c.enter(); err != nil {
+			return nil, err
+		}
+	}
+	began := n.began.Add(time.Since(n.began)) // cheaper than time.Now, which reads two clocks
+	defer n.calls.Leave()
+	var pid *actor.PID
+	keyed := !call.Idempotent && n.directory.Keyed(call.ID.Kind) // only the general path adds idempotency keys
+	if !keyed && !call.OneWay && n.outgoing == nil && call.passes == nil && (call.header == nil || n.config.checkHeader(call) == nil) {
+		pid = n.directory.Cached(call.ID.internal())
+	}
+	if pid != nil {
+		meta := actor.Meta{Header: call.headers(), Method: call.Method}
+		if reply, err = n.system.AskWith(ctx, n.deadline(ctx, began), pid, call.Message, &meta); err == nil {
+			if !isTick(call.Message) {
+				n.stats.Calls.Known(call.ID.Kind, time.Since(began))
+			}
+			return reply, nil
+		}
+		n.stats.Hits.Add(1)
+	}
+	own := new(*call)
+	if n.outgoing != nil && !skipsOutgoing(own.Message) {
+		return n.filter(ctx, own)
+	}
+	return n.deliver(ctx, own, began, pid, err)
+}
+
+// filter passes call through the outgoing filters, the last of which delivers it.
+func (n *node) filter(ctx context.Context, call *Call) (any, error) {
+	call.pass(ctx)
+	if err := n.unwrap(call); err != nil {
+		return nil, err
+	}
+	return n.outgoing(ctx, call)
+}
+
+// deliver is the general path. If the fast path has failed, tried is the PID that it used
+// and cause is its error.
+func (n *node) deliver(ctx context.Context, call *Call, began time.Time, tried *actor.PID, cause error) (reply any, err error) {
+	call.pass(ctx)
+	d := newDelivery(ctx, n, call, began)
+	if !call.OneWay && !isTick(call.Message) {
+		defer n.stats.Calls.End(call.ID.Kind, began, &err)
+	}
+	if tried != nil {
+		err = d.fail(ctx, tried, cause)
+	}
+	if call.OneWay {
+		reply, err = d.send(ctx)
+	} else if err == nil {
+		reply, err = d.ask(ctx)
+	}
+	if call.Tries = d.failed.Tries; err == nil {
+		call.Tries++
+	}
+	return reply, err
+}
+
+// deadline returns the default deadline for a call that started at began, or the zero time
+// if ctx has a deadline of its own.
+func (n *node) deadline(ctx context.Context, began time.Time) time.Time {
+	return timers.Unless(ctx, began.Add(n.config.requestTimeout()))
+}
+
 // Locate returns the PID of id's activation, first activating it on its owner if
 // necessary. The PID is valid only until the activation stops or moves. Prefer
 // [Cluster.Send] and [Request], which detect a stale PID.
@@ -73,12 +154,16 @@ func (c *Cluster) Locate(ctx context.Context, id Identity) (*actor.PID, error) {
 		return nil, err
 	}
 	defer n.calls.Leave()
-	pid, err := n.call(ctx, id, func(pid *actor.PID) (any, error) { return pid, nil })
-	found, _ := pid.(*actor.PID)
+	var found *actor.PID
+	err = n.locate(ctx, id.internal(), func(pid *actor.PID) { found = pid })
 	return found, err
 }
 
-// call locates id and calls deliver with its PID.
-func (n *node) call(ctx context.Context, id Identity, deliver func(pid *actor.PID) (any, error)) (any, error) {
-	return newDelivery(ctx, n, &Call{ID: id}, time.Now()).deliver(ctx, deliver)
+// locate finds the activation of id, with retries, and calls found with its PID.
+func (n *node) locate(ctx context.Context, id activation.Identity, found func(pid *actor.PID)) error {
+	_, err := newDelivery(ctx, n, &Call{ID: Identity(id)}, time.Now()).deliver(ctx, func(pid *actor.PID) (any, error) {
+		found(pid)
+		return nil, nil
+	})
+	return err
 }

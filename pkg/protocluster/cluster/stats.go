@@ -1,7 +1,6 @@
 package cluster
 
 import (
-	"sync/atomic"
 	"time"
 
 	"github.com/protocluster/workshop/pkg/protocluster/internal/tally"
@@ -39,29 +38,73 @@ type Stats struct {
 //	And(more Latency) Latency         // sum of two histograms
 type Latency = tally.Counts
 
-type counters struct {
-	retries, hits, misses, activations, displaced atomic.Uint64
-
-	calls kindCalls // requests; each one on the fast path also counts as a cache hit
-}
-
 // Stats returns a snapshot of the node's counters.
 func (c *Cluster) Stats() Stats {
 	s := &c.stats
 	stats := Stats{
-		Retries: s.retries.Load(), CacheHits: s.hits.Load(), CacheMisses: s.misses.Load(),
-		Activations: s.activations.Load(), Displaced: s.displaced.Load(),
+		Retries: s.Retries.Load(), CacheHits: s.Hits.Load(), CacheMisses: s.Misses.Load(),
+		Activations: s.Activations.Load(), Displaced: s.Displaced.Load(),
 	}
-	for _, calls := range s.calls.all() {
-		took, known, failures, unknown := calls.counts()
+	for _, calls := range s.Calls.All() {
+		took, known, failures, unknown := calls.Counts()
 		stats.Requests += took.Total()
 		stats.Failures += failures
 		stats.Unknown += unknown
 		stats.Latency = stats.Latency.And(took)
 		stats.CacheHits += known
 	}
-	if n := c.node.Load(); n != nil {
-		n.strict.count(&stats)
+	if m := c.membership(); m != nil {
+		from := m.Stats()
+		stats.Lapses, stats.Evictions, stats.Violations, stats.Barred = from.Lapses, from.Evictions, from.Violations, from.Barred
+		stats.StoreErrors, stats.StoreWrites, stats.StoreAge, stats.StoreOut = from.StoreErrors, from.StoreWrites, from.StoreAge, from.StoreOut
+		stats.Lease = m.Lease()
 	}
 	return stats
+}
+
+// KindStats counts the requests that a node has made to virtual actors of one kind.
+type KindStats struct {
+	Requests uint64  // completed requests
+	Failures uint64  // requests that returned an error, including the actor's own
+	Unknown  uint64  // failed requests whose outcome is unknown
+	Latency  Latency // latency of all completed requests
+}
+
+// KindStats returns the request counts by kind since the node was created. The key ""
+// collects failed requests to kinds that have never had a successful one, since those
+// kinds may not exist, and all requests to kinds beyond the first 100.
+func (c *Cluster) KindStats() map[string]KindStats {
+	stats := make(map[string]KindStats)
+	for kind, calls := range c.stats.Calls.All() {
+		took, _, failures, unknown := calls.Counts()
+		if kind != "" || took.Total() > 0 {
+			stats[kind] = KindStats{Requests: took.Total(), Failures: failures, Unknown: unknown, Latency: took}
+		}
+	}
+	return stats
+}
+
+// Load is a member's own report of how busy it is. It is informational only.
+type Load struct {
+	Heartbeat   uint64         // increases with each gossip round
+	Activations map[string]int // number of activations by kind
+	Pressure    float64        // runnable goroutines per processor
+}
+
+// Loads returns the latest known load of each member, keyed by member ID. Updates take a
+// few gossip intervals to spread, so a member that has just joined may be missing.
+func (c *Cluster) Loads() map[string]Load {
+	n := c.node.Load()
+	if n == nil {
+		return nil
+	}
+	loads := make(map[string]Load)
+	for _, l := range n.loads.All() {
+		load := Load{Heartbeat: l.GetHeartbeat(), Pressure: l.GetPressure(), Activations: make(map[string]int)}
+		for kind, count := range l.GetActivations() {
+			load.Activations[kind] = int(count)
+		}
+		loads[l.GetMember()] = load
+	}
+	return loads
 }

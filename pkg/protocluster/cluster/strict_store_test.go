@@ -86,12 +86,12 @@ func TestStrict_FencesDuringLongStoreOutage(t *testing.T) {
 // A store outage during shutdown is only a warning, because the node's entries expire by
 // themselves.
 func TestStrict_StoreOutageDuringClose(t *testing.T) {
-	var log logged
+	var log logs
 	testkit.Run(t, 3, func(t *testing.T, c *testkit.Cluster) {
 		c.Agent.Store().Stall()
 		_ = c.Node(2).Close()
 		testkit.Advance(time.Second)
-		if text := log.text(); strings.Contains(text, "level=ERROR") || !strings.Contains(text, "failed to close the view store") {
+		if text := log.String(); strings.Contains(text, "level=ERROR") || !strings.Contains(text, "failed to close the view store") {
 			t.Errorf("got log:\n%s\nwant a warning and no error", text)
 		}
 		c.Agent.Store().Heal()

@@ -2,10 +2,9 @@ package cluster
 
 import (
 	"cmp"
-	"maps"
 	"slices"
 
-	"github.com/protocluster/workshop/pkg/protocluster/internal/sealedview"
+	"github.com/protocluster/workshop/pkg/protocluster/cluster/internal/roster"
 )
 
 // Status is a member's stage in its lifecycle.
@@ -42,8 +41,6 @@ func (m Member) Hosts(kind string) bool { return slices.Contains(m.Kinds, kind) 
 type View struct {
 	Epoch   uint64
 	Members []Member
-
-	stamp sealedview.Stamp // identifies a sealed view; zero for other views
 }
 
 // MemberJoined is published on the event stream when a member becomes [Up].
@@ -92,28 +89,19 @@ func (v *View) Hosts(kind string) []Member {
 	return hosts
 }
 
-// next returns the view that follows v on the node self after a report, or v itself if
-// nothing has changed. If several members have the same address, the last one reported
-// wins, because a restarted node can appear before its old entry has gone.
-func (v *View) next(report []Member, self Member) *View {
-	known, byAddress := make(map[string]Member), make(map[string]string)
-	for _, m := range slices.Backward(report) {
-		_, twice := known[m.ID]
-		_, taken := byAddress[m.Address]
-		foreign := m.Address == self.Address && m.ID != self.ID
-		if m.Status != Down && !twice && !taken && !foreign {
-			known[m.ID], byAddress[m.Address] = m, m.ID
-		}
+// exportView converts a view to a *View, which [roster.View.Public] then holds.
+func exportView(v *roster.View) any {
+	view := &View{Epoch: v.Epoch}
+	for _, m := range v.Members {
+		view.Members = append(view.Members, exportMember(m))
 	}
-	members := slices.SortedFunc(maps.Values(known), byID)
-	if slices.EqualFunc(members, v.Members, Member.equal) {
-		return v
-	}
-	return &View{Epoch: v.Epoch + 1, Members: members}
+	return view
 }
 
-func byID(a, b Member) int { return cmp.Compare(a.ID, b.ID) }
+func exportMember(m roster.Member) Member {
+	return Member{ID: m.ID, Address: m.Address, Kinds: m.Kinds, Status: Status(m.Status), Weight: m.Weight}
+}
 
-func (m Member) equal(o Member) bool {
-	return m.ID == o.ID && m.Address == o.Address && m.Status == o.Status && m.Weight == o.Weight && slices.Equal(m.Kinds, o.Kinds)
+func (m Member) internal() roster.Member {
+	return roster.Member{ID: m.ID, Address: m.Address, Kinds: m.Kinds, Status: roster.Status(m.Status), Weight: m.Weight}
 }

@@ -2,7 +2,11 @@ package cluster
 
 import (
 	"context"
+	"errors"
+	"time"
 
+	"github.com/protocluster/workshop/pkg/protocluster/cluster/internal/ownership"
+	"github.com/protocluster/workshop/pkg/protocluster/cluster/internal/roster"
 	"github.com/protocluster/workshop/pkg/protocluster/internal/membership"
 )
 
@@ -56,3 +60,26 @@ type Store interface {
 // announcements in no particular order. Revision covers both the data and the
 // announcements, and is used by [Store.Wait].
 type Record = membership.Record
+
+// Keep runs the membership protocol against store until ctx is done. A [ViewStore] calls
+// it from its Run method. When ctx is done, Keep removes the member from the view, closes
+// the store and returns within a few seconds. It retries transient failures itself, and
+// returns only errors that waiting cannot fix.
+func Keep(ctx context.Context, self Node, store Store) error {
+	p, ok := self.(providerNode)
+	if !ok {
+		return errors.New("cluster: Keep must be called with the Node that was passed to Run")
+	}
+	n := p.n
+	err := n.owners.Sealed.Keep(ctx, ownership.Transport{
+		Store: store, Service: n.service, Remote: n.remote, Network: p.Network(),
+		Show: func(ctx context.Context, m roster.Member) error { return store.Show(ctx, exportMember(m)) },
+	})
+	// any entries left behind expire on their own
+	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), time.Second)
+	defer cancel()
+	if err := store.Close(ctx); err != nil {
+		n.system.Logger().Warn("cluster: failed to close the view store; this node's entries will remain until they expire", "error", err)
+	}
+	return err
+}

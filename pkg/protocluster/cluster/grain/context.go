@@ -3,6 +3,7 @@ package grain
 import (
 	"github.com/protocluster/workshop/pkg/protocluster/actor"
 	"github.com/protocluster/workshop/pkg/protocluster/cluster"
+	"github.com/protocluster/workshop/pkg/protocluster/cluster/internal/activation"
 	"github.com/protocluster/workshop/pkg/protocluster/internal/grains"
 )
 
@@ -14,22 +15,13 @@ import (
 // which returns the fencing token for writes to external systems.
 type Context struct{ actor.Context } // No other fields, so that it fits in registers along with a grain and a request.
 
-// activation is the cluster's record of a grain, stored in the context under
-// grains.ActivationKey.
-type activation interface {
-	Identity() cluster.Identity
-	Cluster() *cluster.Cluster
-	End() grains.End
-	KeepActive() (release func())
-}
-
-func (c Context) activation() activation {
-	a, _ := c.Value(grains.ActivationKey{}).(activation)
+func (c Context) activation() *activation.Activation {
+	a, _ := c.Value(grains.ActivationKey{}).(*activation.Activation)
 	return a
 }
 
 // Identity returns the grain's kind and identity.
-func (c Context) Identity() cluster.Identity { return c.activation().Identity() }
+func (c Context) Identity() cluster.Identity { return cluster.Identity(c.activation().ID) }
 
 // Cluster returns the node that hosts the grain. Use it to call other grains.
-func (c Context) Cluster() *cluster.Cluster { return c.activation().Cluster() }
+func (c Context) Cluster() *cluster.Cluster { return c.activation().Host().(*cluster.Cluster) }

@@ -1,0 +1,234 @@
+package activation
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"runtime/debug"
+	"sync/atomic"
+	"time"
+
+	"github.com/protocluster/workshop/pkg/protocluster/actor"
+	"github.com/protocluster/workshop/pkg/protocluster/internal/background"
+	"github.com/protocluster/workshop/pkg/protocluster/internal/grains"
+)
+
+// An Activation is one actor for an identity, from before it starts until it has stopped.
+type Activation struct {
+	table *Table
+	kind  *Kind
+	lease *Lease // nil unless the kind is strict
+
+	use lruItem[*Activation] // time of last use, relative to Table.began
+
+	ID      Identity
+	props   actor.Props      // embedded by value to give the garbage collector one less object
+	started background.Latch // opens once *Started has been handled or never will be
+	pid     *actor.PID       // pid and err are set before started opens; guarded by Table.mu
+	err     error
+	ended   background.Latch
+
+	ending       bool             // accepts no more messages; this and the fields below are guarded by Table.mu
+	endRequested bool             // the cluster ended it; it did not stop itself
+	idle         bool             // it was ended for being idle or least recently used
+	how          end              // how it is being ended
+	waiting      []actor.Envelope // direct requests that are waiting for it to start
+	slow         bool             // it is slow to start, so further direct requests are bounced
+	waits        []actor.Envelope // placeholders for other handlers that are waiting for it to start or stop
+	hook         *actor.Context   // context of the running *Started or *Stopping handler
+
+	pins atomic.Int32 // number of KeepActive calls not yet released
+
+	unloaded bool        // a restart has not loaded the state, so nothing may be saved; used only by the actor itself
+	refused  atomic.Bool // after a restart, the *Started handler responded with an error
+}
+
+// Of returns the activation whose handler ctx belongs to, or nil outside a virtual actor.
+func Of(ctx context.Context) *Activation {
+	a, _ := ctx.Value(grains.ActivationKey{}).(*Activation)
+	return a
+}
+
+// Host returns [Config.Host].
+func (a *Activation) Host() any { return a.table.Host }
+
+// Strict reports whether the activation's kind is strict.
+func (a *Activation) Strict() bool { return a.kind.Strict }
+
+// Eventual reports whether the activation's kind is eventual.
+func (a *Activation) Eventual() bool { return !a.kind.Strict }
+
+// Spawn starts the actor of a new activation. A caller that already has the actor's ID
+// passes it as grain. If grain is in canonical form, the actor reuses that string, which
+// also backs its identity, instead of allocating a copy.
+func (a *Activation) Spawn(grain string) {
+	t := a.table
+	t.Counters.Activations.Add(1)
+	if !grains.Is(grain, a.ID.Kind, a.ID.Identity) {
+		grain = a.ID.Grain()
+	}
+	if _, err := t.System.SpawnNamed(&a.props, grain); err != nil {
+		if a.err = err; !errors.Is(err, actor.ErrStopped) { // after ErrStopped, another member may succeed
+			a.err = t.Errors.Failed(a.ID, err)
+		}
+		a.remove()
+	}
+}
+
+// lifecycleHook is the lifecycle hook shared by all kinds. It records when an activation starts
+// and stops.
+func lifecycleHook(ctx actor.Context, next actor.ReceiveFunc) {
+	a := Of(ctx)
+	switch ctx.Message().(type) {
+	case *actor.Started:
+		if a.pid == nil {
+			a.start(ctx, next)
+		} else {
+			a.restart(ctx, next)
+		}
+		return
+	case *actor.Stopping:
+		a.markEnding()
+		if a.unloaded {
+			return
+		}
+		a.attachWaiters(ctx)
+	}
+	next(ctx)
+}
+
+// IsLifecycle reports whether message is a lifecycle message.
+func IsLifecycle(message any) bool {
+	switch message.(type) {
+	case *actor.Started, *actor.Stopping, *actor.Stopped, *actor.Restarting, *actor.Terminated, *actor.ReceiveTimeout:
+		return true
+	}
+	return false
+}
+
+// start delivers the first *Started. A panic ends the activation, since a restart would
+// most likely fail too. The activation also ends if the member's lease has already
+// expired.
+func (a *Activation) start(ctx actor.Context, next actor.ReceiveFunc) {
+	if a.lease != nil {
+		if err := a.lease.Check(a.ID); err != nil {
+			a.err = err
+			ctx.System().Kill(ctx.Self())
+			return
+		}
+	}
+	a.kind.warnUnusedMethods(ctx)
+	done := false
+	defer func() {
+		if done {
+			return
+		}
+		a.err = a.table.Errors.Failed(a.ID, &actor.PanicError{Value: recover(), Stack: string(debug.Stack())})
+		ctx.System().Kill(ctx.Self()) // it must not save state that it never loaded
+	}()
+	a.attachWaiters(ctx)
+	next(ctx)
+	done = true
+	if a.startRejected(ctx) {
+		ctx.System().Kill(ctx.Self())
+		return
+	}
+	if parked := a.table.Parking.take(a.ID); len(parked) > 0 {
+		ctx.HandleNext(parked) // newer messages are already in the mailbox
+	}
+	waiting, idle, how := a.joined(ctx.Self())
+	for _, e := range waiting {
+		_ = ctx.System().SendEnvelope(ctx.Self(), e)
+	}
+	a.started.Open()
+	for _, a := range idle {
+		a.finish(how)
+	}
+}
+
+// recordStartError observes replies that have no recipient. An error response to *Started is
+// recorded as the possible reason why the actor stops.
+func recordStartError(ctx actor.Context, reply any) (taken bool) {
+	_, starting := ctx.Message().(*actor.Started)
+	cause, failed := reply.(error)
+	if a := Of(ctx); starting && failed {
+		a.table.mu.Lock()
+		defer a.table.mu.Unlock()
+		if a.pid == nil {
+			a.err = a.table.Errors.Failed(a.ID, cause)
+		}
+		a.refused.Store(true)
+	}
+	return false
+}
+
+// startRejected reports whether the *Started handler responded with an error and stopped the
+// actor.
+func (a *Activation) startRejected(ctx actor.Context) bool {
+	a.table.mu.Lock()
+	defer a.table.mu.Unlock()
+	if a.err != nil && ctx.Err() == nil {
+		a.err = nil // the actor did not stop, so it keeps running
+	}
+	return a.err != nil
+}
+
+// joined marks a as started. It returns the messages that were waiting for it, and the
+// activations that must now be ended.
+func (a *Activation) joined(pid *actor.PID) (waiting []actor.Envelope, idle []*Activation, how end) {
+	a.table.mu.Lock()
+	defer a.table.mu.Unlock()
+	a.pid, a.hook, waiting, a.waiting = pid, nil, a.waiting, nil
+	if a.ending { // it was ended while it was still starting
+		return waiting, []*Activation{a}, a.how
+	}
+	a.use.Use(time.Since(a.table.began))
+	return waiting, a.kind.push(a), drained
+}
+
+// restart delivers *Started to the actor's new instance. The supervisor deals with a
+// panic here as with any other, but until an instance has started successfully there is
+// no state to save.
+func (a *Activation) restart(ctx actor.Context, next actor.ReceiveFunc) {
+	a.unloaded = true
+	a.refused.Store(false)
+	next(ctx)
+	a.unloaded = a.refused.Load() && ctx.Err() != nil // an actor that reports an error without stopping keeps running
+}
+
+// markEnding records that a is stopping.
+func (a *Activation) markEnding() {
+	a.table.mu.Lock()
+	defer a.table.mu.Unlock()
+	a.ending = true
+	a.kind.drop(a)
+}
+
+// remove deletes a from the table and wakes the goroutines waiting for it to start or
+// stop.
+func (a *Activation) remove() {
+	t := a.table
+	t.mu.Lock()
+	if a.err != nil && t.Errors.IsFailed(a.err) {
+		t.Failures.add(a.ID, a.err) // before the next activation can begin
+	}
+	waiting := a.waiting
+	a.waiting, a.ending = nil, true
+	a.kind.drop(a)
+	a.kind.active--
+	delete(t.active, a.ID)
+	if a.err != nil {
+		a.started.Open()
+	}
+	a.ended.Open()
+	if t.closed && len(t.active) == 0 {
+		close(t.none)
+	}
+	t.mu.Unlock()
+	t.Parking.Bounce(a.ID, waiting, a.err, 0)
+}
+
+// errStoppedEarly is the error for an activation that stopped itself before handling any
+// message.
+var errStoppedEarly = fmt.Errorf("cluster: the actor stopped itself before handling any message; if it cannot start, call "+
+	"Respond(err) before stopping to report the reason: %w", actor.ErrNotDelivered)

@@ -1,0 +1,18 @@
+// Package activation hosts the virtual actors of one node. It guarantees that an identity
+// has at most one activation on this node, and that no message is lost between one
+// activation and the next. Package ownership decides whether an identity may be activated
+// here at all.
+//
+// The package starts goroutines only through the two task groups of its [Config]. They
+// time out slow starts and handoffs, and forward parked messages.
+//
+// Read the files in this order:
+//
+//   - kind.go: the names and types of virtual actors.
+//   - table.go: the table, and how an activation enters it.
+//   - activation.go: one activation, from its start until it has stopped.
+//   - waiters.go, slowstarts.go, failures.go: callers that wait for a start.
+//   - intercept.go: how incoming filters wrap a handler.
+//   - ending.go, idle.go: deactivation.
+//   - parking.go: messages that arrive between two activations.
+package activation

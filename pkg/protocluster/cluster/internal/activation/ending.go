@@ -1,0 +1,175 @@
+package activation
+
+import (
+	"context"
+	"fmt"
+	"slices"
+	"time"
+
+	"github.com/protocluster/workshop/pkg/protocluster/cluster/internal/roster"
+	"github.com/protocluster/workshop/pkg/protocluster/internal/grains"
+)
+
+// end is the way in which an activation is ended, from gentlest to harshest.
+type end uint8
+
+const (
+	drained   end = iota // handles its queued messages first
+	finished             // finishes work in progress; queued messages go to the next activation
+	displaced            // like the previous mode, but abandons work in progress
+	dropped              // like the previous mode, but saves nothing, because it may no longer act
+)
+
+// finishTimeout is how long a strict activation that is moving has to complete its work in
+// progress.
+const finishTimeout = 10 * time.Second
+
+// End returns the reason why the activation is ending.
+func (a *Activation) End() grains.End {
+	a.table.mu.Lock()
+	defer a.table.mu.Unlock()
+	switch {
+	case !a.endRequested:
+		return grains.Itself
+	case a.idle:
+		return grains.Idle
+	case a.table.closed || a.table.Roster.Self().Status == roster.Leaving:
+		return grains.Leaving
+	}
+	return grains.Moved
+}
+
+// Retain deactivates the eventual activations for which keep returns false. It does not
+// block.
+func (t *Table) Retain(keep func(Identity) bool) {
+	list := t.Filter(func(a *Activation) bool { return a.Eventual() && !keep(a.ID) })
+	t.end(list, drained)
+	t.Counters.Displaced.Add(uint64(len(list)))
+}
+
+// Finish ends the given strict activations and waits for them to stop. It returns false if
+// ctx is done first. Each has finishTimeout from the first such call to complete its work
+// in progress, regardless of how long any caller waits, because views can change faster
+// than that.
+func (t *Table) Finish(ctx context.Context, list []*Activation) bool {
+	t.mu.Lock()
+	fresh := slices.DeleteFunc(slices.Clone(list), func(a *Activation) bool { return a.how >= finished })
+	t.mu.Unlock()
+	t.end(list, finished)
+	if len(fresh) > 0 {
+		t.Tasks.Go("displace", func(ctx context.Context) {
+			bounded, cancel := context.WithTimeout(ctx, finishTimeout)
+			defer cancel()
+			if !AwaitStop(bounded, fresh) && ctx.Err() == nil {
+				t.end(slices.DeleteFunc(fresh, func(a *Activation) bool { return a.ended.IsOpen() }), displaced)
+			}
+		})
+	}
+	return AwaitStop(ctx, list)
+}
+
+// Displace ends all strict activations without letting them complete their work, and
+// waits for them to stop. It returns false if ctx is done first.
+func (t *Table) Displace(ctx context.Context) bool {
+	list := t.Filter((*Activation).Strict)
+	t.end(list, displaced)
+	return AwaitStop(ctx, list)
+}
+
+// Drop ends the given activations without letting them save.
+func (t *Table) Drop(list []*Activation) { t.end(list, dropped) }
+
+// Reset ends all activations without letting them save, because other members have served
+// their identities in the meantime. If the node is closing, no other member has taken
+// over its eventual activations, so those are left to finish.
+func (t *Table) Reset() []*Activation {
+	t.mu.Lock()
+	closed := t.closed
+	t.mu.Unlock()
+	list := t.Filter(func(a *Activation) bool { return a.kind.Strict || !closed })
+	t.end(list, dropped)
+	return list
+}
+
+// Drain closes the table, deactivates everything and waits for the actors to stop. If ctx
+// is done first, it returns an error, and the actors are later stopped with messages
+// still queued.
+func (t *Table) Drain(ctx context.Context) error {
+	t.Close()
+	t.end(t.Filter(func(*Activation) bool { return true }), drained)
+	select {
+	case <-t.none:
+		return nil
+	case <-ctx.Done():
+	}
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	if len(t.active) == 0 {
+		return nil
+	}
+	return fmt.Errorf("%d activations still have queued messages: %w", len(t.active), context.Cause(ctx))
+}
+
+// Close prevents further activations.
+func (t *Table) Close() {
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	if !t.closed && len(t.active) == 0 {
+		close(t.none)
+	}
+	t.closed = true
+}
+
+// end ends the given activations. One that is still starting is ended once it has
+// started. One that is already ending is escalated if how is harsher.
+func (t *Table) end(list []*Activation, how end) {
+	if how > drained { // the next activations will be elsewhere, so there is no point in waiting for these to start
+		t.bounceWaiting(list)
+	}
+	t.mu.Lock()
+	var started []*Activation
+	for _, a := range list {
+		if a.pid != nil && (!a.ending || how > a.how) {
+			started = append(started, a)
+		}
+		a.ending, a.endRequested, a.how = true, true, max(a.how, how)
+		a.kind.drop(a)
+	}
+	t.mu.Unlock()
+	for _, a := range started {
+		a.finish(how)
+	}
+}
+
+// finish stops the actor of an activation that is ending.
+func (a *Activation) finish(how end) {
+	switch how {
+	case drained:
+		a.table.System.Poison(a.pid)
+	case finished:
+		a.table.System.Finish(a.pid)
+	case displaced:
+		a.table.System.Stop(a.pid)
+	case dropped:
+		a.table.System.Kill(a.pid)
+	}
+}
+
+// AwaitStop waits for the given activations to stop. It returns false if ctx is done first.
+func AwaitStop(ctx context.Context, list []*Activation) bool {
+	for _, a := range list {
+		if a.ended.Wait(ctx) != nil {
+			return false
+		}
+	}
+	return true
+}
+
+// AwaitEnding is like [AwaitStop], but ignores the activations that are not ending. It
+// modifies list.
+func (t *Table) AwaitEnding(ctx context.Context, list []*Activation) bool {
+	t.mu.Lock()
+	list = slices.DeleteFunc(list, func(a *Activation) bool { return !a.ending })
+	t.mu.Unlock()
+	return AwaitStop(ctx, list)
+}

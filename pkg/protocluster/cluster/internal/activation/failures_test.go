@@ -1,0 +1,142 @@
+package activation
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"testing"
+	"testing/synctest"
+	"time"
+
+	"github.com/protocluster/workshop/pkg/protocluster/actor"
+)
+
+var errDown = errors.New("the storage is down")
+
+func TestStartFailures(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		var s Failures
+		tries := func(d time.Duration) (n int) {
+			for begin := time.Now(); time.Since(begin) < d; n++ {
+				if err := s.Wait(t.Context(), Identity{"user", "a"}, s.Mark()); err != nil {
+					t.Fatalf("wait = %v, want nil", err)
+				}
+				s.add(Identity{"user", "a"}, errDown)
+			}
+			return n
+		}
+		if got := tries(5 * time.Second); got < 8 || got > 14 {
+			t.Errorf("got %d attempts in 5s, want a backoff that grows to 1s", got)
+		}
+		if pause, cause := s.Last(Identity{"user", "b"}); pause != 0 || cause != nil {
+			t.Errorf("last for another identity = %v, %v, want 0, nil", pause, cause)
+		}
+		<-time.After(time.Minute)
+		if pause, cause := s.Last(Identity{"user", "a"}); pause != 0 || cause != nil {
+			t.Errorf("last after a minute = %v, %v, want 0, nil", pause, cause)
+		}
+		if got := tries(100 * time.Millisecond); got < 3 {
+			t.Errorf("got %d attempts in 100ms after a quiet minute, want the backoff to have been reset", got)
+		}
+	})
+}
+
+// Of several waiting callers, one attempts the start and the others get its result.
+func TestStartFailures_AreShared(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		var s Failures
+		s.add(Identity{"user", "a"}, errDown)
+		outcomes := make(chan error, 2)
+		for _, late := range []time.Duration{0, time.Microsecond} {
+			go func() {
+				<-time.After(late)
+				ctx, cancel := context.WithTimeout(t.Context(), time.Second)
+				defer cancel()
+				err := s.Wait(ctx, Identity{"user", "a"}, s.Mark())
+				if err == nil {
+					s.add(Identity{"user", "a"}, errDown)
+				}
+				outcomes <- err
+			}()
+		}
+		if first, second := <-outcomes, <-outcomes; (first == nil) == (second == nil) {
+			t.Errorf("wait = %v and %v, want one nil and one error", first, second)
+		}
+	})
+}
+
+// A caller whose deadline is before the end of the backoff gets the last error
+// immediately.
+func TestStartFailures_WaitReturnsLastError(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		var s Failures
+		s.add(Identity{"user", "a"}, errDown)
+		ctx, cancel := context.WithTimeout(t.Context(), time.Millisecond)
+		defer cancel()
+		begin := time.Now()
+		if err := s.Wait(ctx, Identity{"user", "a"}, s.Mark()); !errors.Is(err, errDown) || time.Since(begin) > 0 {
+			t.Errorf("wait = %v after %v, want the start error immediately", err, time.Since(begin))
+		}
+	})
+}
+
+func TestStartFailures_Expire(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		var s Failures
+		for i := range 10000 {
+			s.add(Identity{"user", fmt.Sprint(i)}, errDown)
+			<-time.After(100 * time.Millisecond)
+		}
+		if got := len(s.records); got > 200 {
+			t.Errorf("kept %d records, want only the most recent", got)
+		}
+	})
+}
+
+// A caller that was waiting before a start failed gets that error and triggers no new
+// start. A later caller does trigger one.
+func TestStartFailures_ReachEarlierCallers(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		id, other := Identity{"user", "a"}, Identity{"user", "b"}
+		all := &Table{active: make(map[Identity]*Activation)}
+		kind := &Kind{Name: "user", Props: actor.PropsFromFunc(func(actor.Context) {})}
+		before := all.Failures.Mark()
+		all.Failures.add(id, errDown)
+		after := all.Failures.Mark()
+		for _, row := range []struct {
+			id   Identity
+			mark uint64
+			want error
+		}{{id, before, errDown}, {id, after, nil}, {other, before, nil}, {other, after, nil}} {
+			if got := all.Failures.since(row.id, row.mark); got != row.want { //nolint:errorlint // the exact error is expected
+				t.Errorf("since(%s, %d) = %v, want %v", row.id, row.mark, got, row.want)
+			}
+		}
+		began := time.Now()
+		if err := all.Failures.Wait(t.Context(), id, before); !errors.Is(err, errDown) || time.Since(began) > 0 {
+			t.Errorf("wait = %v after %v, want the start error immediately", err, time.Since(began))
+		}
+		if c, err := all.Begin(id, kind, before, nil, actor.Token{}); c.New || !errors.Is(err, errDown) {
+			t.Errorf("begin = %v, %v, want the start error", c.New, err)
+		}
+		if c, err := all.Begin(id, kind, after, nil, actor.Token{}); !c.New || err != nil {
+			t.Errorf("begin for a later caller = %v, %v, want a new start", c.New, err)
+		}
+		all.Failures.add(other, errStoppedEarly)
+		if err := all.Failures.since(other, after); err != nil {
+			t.Errorf("since = %v, want nil because the actor did start", err)
+		}
+	})
+}
+
+func TestStartFailures_AreBounded(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		var s Failures
+		for i := range 200_000 {
+			s.add(Identity{"user", fmt.Sprint(i)}, errDown)
+		}
+		if got := len(s.records); got > maxStartFailures {
+			t.Errorf("kept %d records, want at most %d", got, maxStartFailures)
+		}
+	})
+}

@@ -1,0 +1,112 @@
+package activation
+
+import (
+	"context"
+	"errors"
+	"sync"
+
+	"github.com/protocluster/workshop/pkg/protocluster/actor"
+	"github.com/protocluster/workshop/pkg/protocluster/internal/grains"
+)
+
+// handling is the state of one message as it passes through the incoming filters.
+type handling struct {
+	ctx  actor.Context
+	next actor.ReceiveFunc
+
+	mu      sync.Mutex
+	reached bool  // the filters have called the handler
+	replies []any // buffered replies from the handler
+	over    bool  // replies are no longer buffered
+}
+
+type handlingKey struct{}
+
+// Intercept handles the message of ctx by calling filters, which may call [Handle] to run
+// next. The result of filters replaces the handler's first reply. The actor must have the
+// sender middleware [KeepReplies].
+func Intercept(ctx actor.Context, next actor.ReceiveFunc, filters func(ctx context.Context) (any, error)) {
+	h := &handling{ctx: ctx, next: next}
+	returned := false
+	defer func() {
+		if !returned { // replies sent before a panic still count
+			h.release()
+		}
+	}()
+	reply, err := filters(context.WithValue(h.ctx, handlingKey{}, h))
+	returned = true
+	h.mu.Lock()
+	answered, rejected := len(h.replies) > 0, err != nil && !h.reached
+	if answered {
+		h.replies = h.replies[1:]
+	}
+	h.mu.Unlock()
+	if rejected {
+		if store, ok := h.ctx.Value(grains.StateKey{}).(grains.ReplyStore); ok {
+			store.SkipReply(h.ctx)
+		}
+	}
+	if err != nil {
+		h.ctx.Respond(err)
+	} else if reply != nil || answered {
+		h.ctx.Respond(reply)
+	}
+	h.release()
+}
+
+// release sends the buffered replies and stops buffering.
+func (h *handling) release() {
+	h.mu.Lock()
+	replies := h.replies
+	h.replies, h.over = nil, true
+	h.mu.Unlock()
+	for _, reply := range replies {
+		h.ctx.Respond(reply)
+	}
+}
+
+// keep buffers a reply. It returns false if the filters have already returned.
+func (h *handling) keep(reply any) bool {
+	h.mu.Lock()
+	defer h.mu.Unlock()
+	if !h.over {
+		h.replies = append(h.replies, reply)
+	}
+	return !h.over
+}
+
+// KeepReplies is sender middleware that captures the handler's replies for the filters.
+func KeepReplies(next actor.SendFunc) actor.SendFunc {
+	return func(from actor.Context, to *actor.PID, e actor.Envelope) {
+		if to != nil && to == from.Sender() {
+			if h, ok := from.Value(handlingKey{}).(*handling); ok && h.keep(e.Message) {
+				return
+			}
+		}
+		next(from, to, e)
+	}
+}
+
+var errForeignContext = errors.New("cluster: an incoming filter called next with an unrelated context; pass the " +
+	"filter's own context or one derived from it")
+
+// Handle runs the intercepted handler on message, and returns its first reply.
+func Handle(ctx context.Context, message any) (reply any, err error) {
+	h, ok := ctx.Value(handlingKey{}).(*handling)
+	if !ok {
+		return nil, errForeignContext
+	}
+	h.mu.Lock()
+	h.reached, h.replies = true, nil // discard replies from an earlier call to next
+	h.mu.Unlock()
+	h.next(h.ctx.WithValues(ctx).WithMessage(message))
+	h.mu.Lock()
+	defer h.mu.Unlock()
+	if len(h.replies) == 0 {
+		return nil, nil
+	}
+	if err, failed := h.replies[0].(error); failed {
+		return nil, err
+	}
+	return h.replies[0], nil
+}

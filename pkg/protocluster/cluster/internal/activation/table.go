@@ -1,0 +1,233 @@
+package activation
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+	"sync"
+	"time"
+
+	"github.com/protocluster/workshop/pkg/protocluster/actor"
+	"github.com/protocluster/workshop/pkg/protocluster/cluster/internal/roster"
+	"github.com/protocluster/workshop/pkg/protocluster/internal/background"
+	"github.com/protocluster/workshop/pkg/protocluster/internal/gen/clusterpb"
+	"github.com/protocluster/workshop/pkg/protocluster/internal/grains"
+	"github.com/protocluster/workshop/pkg/protocluster/internal/inspect"
+)
+
+// Config is what a [Table] needs from its node.
+type Config struct {
+	System     *actor.System
+	Roster     *roster.Roster
+	Tasks      *background.Tasks
+	Forwarding *background.Tasks // forwards parked messages, which a leaving member waits for
+	Counters   *inspect.Counters
+	Errors     Errors
+	Host       any // the *cluster.Cluster that handlers can get from their context
+
+	// Check returns an error if the node does not accept id.
+	Check func(id Identity) error
+	// Forget reports that pid no longer refers to an activation of id.
+	Forget func(id Identity, pid *actor.PID)
+	// Locate finds or creates the activation of id, on any member, and calls found.
+	Locate func(ctx context.Context, id Identity, found func(pid *actor.PID)) error
+}
+
+// Errors creates and recognizes the public errors of package cluster.
+type Errors interface {
+	Failed(id Identity, cause error) error // returns a *cluster.ActivationError
+	IsFailed(err error) bool
+	Encode(err error) *clusterpb.LocateReply // for a caller on another node
+}
+
+// Table holds the virtual actors hosted on this node. An identity has at most
+// one activation here, and the next one starts only after the previous one has stopped.
+// Each goes through these steps:
+//
+//	begin   it enters the table, which prevents a second activation
+//	spawn   its actor is created
+//	start   the actor handles *Started, then receives the waiting messages
+//	end     it accepts no more messages, and is drained, stopped or dropped
+//	remove  its actor has stopped, and the next activation may start
+type Table struct {
+	Config
+	Kinds    map[string]*Kind // read-only
+	Failures Failures
+	Parking  *Parking
+
+	began      time.Time
+	slowStarts *slowDetector[*Activation] // watches the activations that have direct requests waiting
+
+	mu     sync.Mutex
+	active map[Identity]*Activation
+	closed bool
+	none   chan struct{} // closed once the table is closed and empty
+}
+
+// NewTable returns an empty table that hosts kinds, which it takes ownership of.
+func NewTable(config Config, kinds []*Kind) *Table {
+	t := &Table{Config: config, Kinds: make(map[string]*Kind), began: time.Now(),
+		active: make(map[Identity]*Activation), none: make(chan struct{})}
+	for _, k := range kinds { // the options are applied once per kind rather than once per activation
+		k.Props = k.Props.With(actor.WithLifecycle(lifecycleHook), actor.WithAfterStop(t.afterStop), actor.WithUnasked(recordStartError))
+		t.Kinds[k.Name] = k
+	}
+	t.slowStarts = newSlowDetector(t.Tasks, t.bounceWaiting)
+	t.Parking = newParking(&t.Config, &t.Failures)
+	return t
+}
+
+// A Claim is an activation as a caller found or created it.
+type Claim struct {
+	Activation *Activation
+	New        bool // the caller created it, and must spawn it
+	Ending     bool // it accepts no more messages
+}
+
+// Find returns the activation of id or, if there is none, the kind to activate. It returns
+// an error if this member cannot activate id.
+func (t *Table) Find(id Identity) (Claim, *Kind, error) {
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	a, kind := t.active[id], t.Kinds[id.Kind]
+	switch {
+	case a != nil:
+		return Claim{Activation: a, Ending: a.ending}, nil, nil
+	case t.closed:
+		return Claim{}, nil, t.cannotActivate(id, "is leaving")
+	case kind == nil:
+		return Claim{}, nil, t.cannotActivate(id, "does not host that kind")
+	}
+	if err := t.Check(id); err != nil {
+		return Claim{}, nil, t.Errors.Failed(id, err)
+	}
+	return Claim{}, kind, nil
+}
+
+func (t *Table) cannotActivate(id Identity, cause string) error {
+	return fmt.Errorf("cluster: cannot activate %s on %s, which %s: %w", id.Text(), t.Roster.Self().Address, cause, actor.ErrNotDelivered)
+}
+
+// A Lease is the permission under which activations of strict kinds run.
+type Lease struct {
+	Guard actor.Guard             // consulted before each message
+	Check func(id Identity) error // returns an error if id may not start now
+}
+
+// Begin returns the activation of id, adding one to the table if necessary. It does not
+// block. If a start has failed since the given mark (see [Failures.Mark]), it returns that
+// failure instead. An activation of a strict kind has a lease and a fencing token.
+func (t *Table) Begin(id Identity, kind *Kind, mark uint64, lease *Lease, token actor.Token) (Claim, error) {
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	if a := t.active[id]; a != nil {
+		return Claim{Activation: a, Ending: a.ending}, nil
+	} else if t.closed {
+		return Claim{}, t.cannotActivate(id, "is leaving")
+	}
+	if err := t.Failures.since(id, mark); err != nil {
+		return Claim{}, err
+	}
+	id.Kind = kind.Name // share one copy of the string among all activations
+	a := &Activation{ID: id, table: t, kind: kind, lease: lease}
+	kind.Props.Into(&a.props, actor.WithValue(grains.ActivationKey{}, a))
+	if lease != nil {
+		actor.WithGuard(lease.Guard)(&a.props)
+		actor.WithFence(token)(&a.props)
+	}
+	if kind.limited() {
+		actor.WithReceiverMiddleware(a.stamp)(&a.props)
+	}
+	t.active[id] = a
+	kind.active++
+	return Claim{Activation: a, New: true}, nil
+}
+
+// afterStop is called when an activation's actor has stopped. Messages that were queued
+// behind the stop go to the next activation, ahead of any that arrived later.
+func (t *Table) afterStop(self *actor.PID, reason error, progress bool, waiting []actor.Envelope) {
+	id, _ := ParseGrain(self.ID)
+	a := t.get(id) // it stays in the table until this function removes it
+	if a.pid == nil && a.err == nil {
+		a.err = t.Errors.Failed(id, cmp.Or(reason, errors.New("the actor stopped before it finished starting")))
+	}
+	if a.err != nil {
+		t.Parking.refuse(id, waiting, a.err)
+	} else {
+		a.markEnding() // a killed actor receives no *Stopping
+		t.Forget(id, a.pid)
+		if !progress && !a.endRequested {
+			waiting = t.stoppedEarly(id, waiting)
+		}
+		t.Parking.requeue(id, waiting, progress)
+	}
+	a.remove()
+}
+
+// stoppedEarly records that the activation of id stopped itself before handling any message. It
+// rejects the waiting requests, which their callers may retry, and returns the remaining
+// messages.
+func (t *Table) stoppedEarly(id Identity, waiting []actor.Envelope) (others []actor.Envelope) {
+	t.Failures.add(id, errStoppedEarly)
+	for _, e := range waiting {
+		if e.Sender.IsFuture() {
+			t.Parking.refuse(id, []actor.Envelope{e}, errStoppedEarly)
+		} else {
+			others = append(others, e)
+		}
+	}
+	return others
+}
+
+// get returns the activation of id, or nil.
+func (t *Table) get(id Identity) *Activation {
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	return t.active[id]
+}
+
+// Only returns the activation of id, if it exists and its kind's strictness matches. It
+// avoids a scan of the whole table, which would be too slow when thousands of identities
+// are handed off.
+func (t *Table) Only(id Identity, strict bool) []*Activation {
+	if a := t.get(id); a != nil && a.kind.Strict == strict {
+		return []*Activation{a}
+	}
+	return nil
+}
+
+// Filter returns the activations that satisfy the predicate, which is called without the
+// lock held.
+func (t *Table) Filter(is func(a *Activation) bool) []*Activation {
+	t.mu.Lock()
+	all := make([]*Activation, 0, len(t.active))
+	for _, a := range t.active {
+		all = append(all, a)
+	}
+	t.mu.Unlock()
+	return slices.DeleteFunc(all, func(a *Activation) bool { return !is(a) })
+}
+
+// Counts returns the number of activations per kind.
+func (t *Table) Counts() map[string]uint64 {
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	counts := make(map[string]uint64, len(t.Kinds))
+	for name, k := range t.Kinds {
+		counts[name] = uint64(k.active)
+	}
+	return counts
+}
+
+// Hottest returns up to limit activations that have queued messages, longest queue first.
+func (t *Table) Hottest(_ context.Context, limit int) (hot []inspect.Heat) {
+	for _, a := range t.Filter(func(a *Activation) bool { return a.started.IsOpen() && !a.kind.private.Load() }) {
+		if queued := t.System.Queued(a.pid); queued > 0 {
+			hot = append(hot, inspect.Heat{Kind: a.ID.Kind, Identity: a.ID.Identity, Queued: queued})
+		}
+	}
+	slices.SortFunc(hot, func(a, b inspect.Heat) int { return cmp.Compare(b.Queued, a.Queued) })
+	return hot[:min(len(hot), max(limit, 0))]
+}

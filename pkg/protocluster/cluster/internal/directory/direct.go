@@ -1,0 +1,125 @@
+package directory
+
+import (
+	"context"
+	"errors"
+	"strings"
+
+	"github.com/protocluster/workshop/pkg/protocluster/actor"
+	"github.com/protocluster/workshop/pkg/protocluster/cluster/internal/activation"
+	"github.com/protocluster/workshop/pkg/protocluster/cluster/internal/roster"
+	"github.com/protocluster/workshop/pkg/protocluster/internal/gen/clusterpb"
+	"github.com/protocluster/workshop/pkg/protocluster/internal/grains"
+)
+
+// A direct request saves a round trip when the PID is not cached. It goes straight to the
+// identity's owner, which activates the identity and delivers the message. If the owner
+// cannot do that promptly, it bounces the request unhandled, and the caller falls back to
+// a lookup. All long waits therefore happen in lookups.
+
+// MinDirectTimeout is the minimum timeout for a direct request. It leaves time for a lookup
+// if the request is bounced late.
+const MinDirectTimeout = 2 * activation.MaxStartDelay
+
+// BouncedError is activation.ErrBounced as the caller receives it. The lookup that follows carries
+// it in its context, so that the lookup observes the failure of a start that was already
+// in progress.
+type BouncedError struct {
+	by       string // address of the member that bounced the request
+	failures uint64 // that member's activation.Failures.Mark at the time; 0 if unknown
+}
+
+func (*BouncedError) Error() string { return activation.ErrBounced.Error() }
+
+// In returns a context that carries e, or ctx itself if e has no failure mark.
+func (e *BouncedError) In(ctx context.Context) context.Context {
+	if e.failures == 0 {
+		return ctx
+	}
+	return context.WithValue(ctx, bouncedKey{}, e)
+}
+
+type bouncedKey struct{}
+
+func bouncedFrom(ctx context.Context) *BouncedError {
+	e, _ := ctx.Value(bouncedKey{}).(*BouncedError)
+	return e
+}
+
+// Mark returns the failure mark (see [activation.Failures.Mark]) from when the caller began
+// waiting for an activation on this node.
+func (d *Directory) Mark(ctx context.Context) uint64 {
+	if bounced := bouncedFrom(ctx); bounced != nil && bounced.by == d.System.Address() {
+		return bounced.failures
+	}
+	return d.Table.Failures.Mark()
+}
+
+// direct returns the destination of a direct request for id, or nil if the owner is
+// unknown.
+func (d *Directory) direct(id identity) *actor.PID {
+	if owner, ok := d.Owners.Route(id); ok {
+		return actor.NewPID(owner.Address, grains.Direct+id.Grain())
+	}
+	return nil
+}
+
+// DirectReply interprets the result of a direct request that was sent to the given PID.
+// It also returns the PID of the activation, if the request reached one.
+func (d *Directory) DirectReply(id identity, to *actor.PID, reply any, err error) (*actor.PID, any, error) {
+	name, _ := strings.CutPrefix(to.ID, grains.Direct)
+	failures := uint64(0)
+	if v, ok := reply.(*clusterpb.LocateReply); ok {
+		reply, failures = nil, v.GetFailures()
+		_, err = d.decode(roster.Member{Address: to.Address}, id, v)
+	}
+	failed := err != nil && d.Errors.IsFailed(err)
+	_, busy := errors.AsType[*actor.RejectedError](err) // the actor exists, and rejected the message itself
+	_, cycle := errors.AsType[*actor.CycleError](err)
+	if !failed && errors.Is(err, actor.ErrPermanent) {
+		return to, nil, err
+	}
+	if !failed && !busy && !cycle && errors.Is(err, actor.ErrNotDelivered) {
+		return nil, nil, &BouncedError{by: to.Address, failures: failures}
+	}
+	if d.Counters.Misses.Add(1); failed {
+		return nil, nil, err
+	}
+	pid, epoch := actor.NewPID(to.Address, name), d.Roster.View().Epoch
+	if owner, ok := d.Owners.Route(id); ok && owner.Address == pid.Address {
+		d.cache.Put(id, pid, epoch)
+	}
+	return pid, reply, err
+}
+
+// TakeDirect accepts or bounces an incoming direct request for the actor with the given
+// name. It returns false if that is not the name of a virtual actor.
+func (d *Directory) TakeDirect(name string, e actor.Envelope) (taken bool) {
+	grain := name[len(grains.Direct):]
+	id, ok := activation.ParseGrain(grain)
+	if !ok {
+		return false
+	}
+	mark := d.Table.Failures.Mark()
+	keyless := !activation.HasKey(e) && d.Deduplicates(id.Kind, d.System.Address()) // the lookup tells the caller to add a key
+	if keyless || !d.attach(id, grain, mark, e) {
+		d.Table.Parking.Bounce(id, []actor.Envelope{e}, activation.ErrBounced, mark)
+	}
+	return true
+}
+
+// attach delivers e to the activation of id, creating it if necessary. The argument grain
+// is the actor ID as the message spells it. attach returns false if it would have to wait.
+func (d *Directory) attach(id identity, grain string, mark uint64, e actor.Envelope) bool {
+	c, ok := d.Owners.TryClaim(id, mark)
+	if !ok {
+		return false
+	}
+	taken := c.Activation.Attach(e) // attach before spawning, so that the caller is notified if the start fails
+	if c.New {
+		if c.Activation.Spawn(grain); c.Activation.Eventual() {
+			d.Owners.Confirm(id)
+		}
+	}
+	return taken
+}

@@ -1,0 +1,197 @@
+package directory
+
+import (
+	"context"
+	"fmt"
+	"time"
+
+	"github.com/protocluster/workshop/pkg/protocluster/actor"
+	"github.com/protocluster/workshop/pkg/protocluster/cluster/internal/activation"
+	"github.com/protocluster/workshop/pkg/protocluster/cluster/internal/roster"
+	"github.com/protocluster/workshop/pkg/protocluster/internal/background"
+	"github.com/protocluster/workshop/pkg/protocluster/internal/gen/clusterpb"
+	"github.com/protocluster/workshop/pkg/protocluster/internal/grains"
+	"github.com/protocluster/workshop/pkg/protocluster/internal/inspect"
+	"github.com/protocluster/workshop/pkg/protocluster/internal/timers"
+)
+
+type identity = activation.Identity
+
+// maxPIDs is the capacity of the PID cache.
+const maxPIDs = 100_000
+
+// errClosed fails lookups when the node leaves. The message has not been executed.
+var errClosed = fmt.Errorf("%w: %w", actor.ErrNotDelivered, roster.ErrClosed)
+
+// Config is what a [Directory] needs from its node.
+type Config struct {
+	System   *actor.System
+	Roster   *roster.Roster
+	Table    *activation.Table
+	Tasks    *background.Tasks
+	Counters *inspect.Counters
+	Owners   Owners
+	Errors   Errors
+
+	// LookUp and Serve call the methods Locate and Serve of the node's cluster.Locator.
+	LookUp, Serve func(ctx context.Context, id identity) (*actor.PID, error)
+}
+
+// Owners is the part of ownership.Owners that the directory uses.
+type Owners interface {
+	Route(id identity) (roster.Member, bool)
+	TryClaim(id identity, mark uint64) (activation.Claim, bool)
+	Confirm(id identity) bool
+}
+
+// Errors creates and recognizes the public errors of package cluster.
+type Errors interface {
+	activation.Errors
+	Decode(from roster.Member, id identity, reply *clusterpb.LocateReply) error // the inverse of Encode
+	Unanswered(from roster.Member, cause error) error
+}
+
+// A Directory locates activations for one node. It is safe for concurrent use.
+type Directory struct {
+	Config
+	cache   *cache[identity]
+	lookups *group[lookupKey]
+	keys    keyring
+}
+
+// New returns a directory with an empty cache.
+func New(config Config) *Directory {
+	isAt := func(id identity, pid *actor.PID) bool { return grains.Is(pid.ID, id.Kind, id.Identity) }
+	d := &Directory{Config: config, cache: newCache(maxPIDs, isAt), lookups: newGroup[lookupKey](config.System, config.Tasks)}
+	for name, k := range d.Table.Kinds {
+		if k.Deduplicates {
+			d.keys.add(d.Roster.View(), name, "")
+		}
+	}
+	return d
+}
+
+// Cached returns the PID of id's activation if it is cached for the current view, or nil.
+func (d *Directory) Cached(id identity) *actor.PID { return d.cache.Get(id, d.Roster.View().Epoch) }
+
+// Forget removes the cached PID of id if it is pid.
+func (d *Directory) Forget(id identity, pid *actor.PID) { d.cache.Remove(id, pid) }
+
+// Locate returns the PID of id's activation. It tries the cache first. On a miss, it
+// returns the destination of a direct request if one is allowed, and otherwise performs a
+// lookup with the given deadline. Pass the result of a direct request to DirectReply.
+func (d *Directory) Locate(ctx context.Context, until time.Time, id identity, mayGoDirect bool) (
+	pid *actor.PID, direct bool, err error,
+) {
+	if pid := d.Cached(id); pid != nil {
+		d.Counters.Hits.Add(1)
+		return pid, false, nil
+	}
+	if mayGoDirect {
+		if pid = d.direct(id); pid != nil {
+			return pid, true, nil
+		}
+	}
+	d.Counters.Misses.Add(1)
+	bounced, lookUp := bouncedFrom(ctx), d.lookUp
+	if bounced != nil {
+		lookUp = func(ctx context.Context, s lookupKey) (*actor.PID, error) { return d.lookUp(bounced.In(ctx), s) }
+	}
+	if ctx.Err() == nil && activation.CallersFrom(ctx) == "" {
+		if a := d.activateLocally(ctx, id); a != nil {
+			if pid, err = d.outcome(a); pid != nil || err != nil {
+				return pid, false, err
+			}
+			lookUp = d.lookUpAfter(a)
+		}
+	}
+	ctx, cancel := timers.Bound(ctx, until)
+	defer cancel()
+	s := lookupKey{id: id, callers: activation.CallersFrom(ctx)}
+	if s.callers != "" {
+		s.until, _ = ctx.Deadline()
+	}
+	pid, err = d.lookups.Do(ctx, s, errClosed, lookUp)
+	if err != nil && ctx.Err() != nil {
+		err = fmt.Errorf("cluster: %s: %w", id.Text(), err)
+		if _, cause := d.Table.Failures.Last(id); cause != nil {
+			err = fmt.Errorf("%w; the last start failed: %v", err, cause) //nolint:errorlint // this attempt failed because it timed out
+		}
+	}
+	return pid, false, err
+}
+
+// activateLocally returns the activation of id if this node owns it, creating it if
+// necessary. It yields while the activation starts, which is usually enough, so that the
+// lookup needs no goroutine. It returns nil if a full lookup is required.
+func (d *Directory) activateLocally(ctx context.Context, id identity) *activation.Activation {
+	c, ok := d.Owners.TryClaim(id, d.Mark(ctx))
+	if !ok {
+		return nil // the full lookup reports any error that persists
+	}
+	if c.New {
+		c.Activation.Spawn("")
+		d.System.GiveWay(c.Activation.Started().IsOpen)
+	}
+	return c.Activation
+}
+
+// outcome returns the result of starting a. Both results are nil if a is still starting
+// or has moved to another member.
+func (d *Directory) outcome(a *activation.Activation) (*actor.PID, error) {
+	epoch := d.Roster.View().Epoch
+	if !d.Owners.Confirm(a.ID) || !a.Started().IsOpen() {
+		return nil, nil
+	}
+	pid, err := a.Result()
+	if err != nil {
+		return nil, err
+	}
+	d.cache.Put(a.ID, pid, epoch)
+	return pid, nil
+}
+
+// lookUpAfter returns a lookup that first waits for a to start. Otherwise the lookup
+// could find that a has already failed, and start another activation.
+func (d *Directory) lookUpAfter(a *activation.Activation) lookUpFunc[lookupKey] {
+	return func(ctx context.Context, s lookupKey) (*actor.PID, error) {
+		if owner, ok := d.Owners.Route(a.ID); ok && owner.ID == d.Roster.Self().ID {
+			if a.Started().Wait(ctx) != nil {
+				return nil, errClosed // or all callers have given up
+			}
+			if pid, err := d.outcome(a); pid != nil || err != nil {
+				return pid, err
+			}
+		}
+		return d.lookUp(ctx, s)
+	}
+}
+
+// lookupKey is the key under which lookups are shared. Lookups from different handlers are
+// not shared, because deadlock detection needs to know which handler is waiting.
+type lookupKey struct {
+	id      identity
+	callers string    // see grains.Waiting
+	until   time.Time // the handler's deadline; zero outside a handler
+}
+
+// lookUp calls the locator and caches the result under the epoch in which the lookup
+// began.
+func (d *Directory) lookUp(ctx context.Context, s lookupKey) (*actor.PID, error) {
+	id, epoch := s.id, d.Roster.View().Epoch
+	within, cancel := timers.Bound(ctx, s.until)
+	defer cancel()
+	pid, err := d.LookUp(activation.WithCallers(within, s.callers), id)
+	switch {
+	case ctx.Err() != nil:
+		return nil, errClosed // or all callers have given up
+	case err != nil:
+		return nil, err
+	}
+	if !d.Roster.IsMember(pid.Address) {
+		return nil, fmt.Errorf("cluster: %s was located at %s, which is not a member's address: %w",
+			id.Text(), pid.Address, actor.ErrNotDelivered)
+	}
+	d.cache.Put(id, pid, epoch)
+	return pid, nil
+}

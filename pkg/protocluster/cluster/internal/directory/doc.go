@@ -1,0 +1,14 @@
+// Package directory finds the activation of an identity. It tries, in order, its cache of
+// PIDs, a direct request to the owner, an activation on this node, and a lookup that
+// concurrent callers share. It also answers the direct requests and lookups of other nodes.
+// Each call makes one attempt, and package cluster decides whether to retry.
+//
+// Shared lookups run in [Config.Tasks]. The package starts no other goroutines.
+//
+// Read the files in this order:
+//
+//   - directory.go: the order of the routes, and lookups on the caller's side.
+//   - cache.go, group.go: the cache and the sharing of lookups.
+//   - direct.go, ask.go: the two exchanges between nodes.
+//   - keys.go: idempotency keys, and which members honor them.
+package directory

@@ -1,0 +1,15 @@
+// Package ownership decides whether this member may activate an identity, and hands
+// identities over when the membership changes. There is one protocol for strict kinds and
+// one for eventual kinds, and [Owners] selects between them.
+//
+// The package starts goroutines only through [Config.Tasks]. They ask previous owners to
+// release identities, send barriers and reconcile with returning members.
+//
+// Read the files in this order:
+//
+//   - owners.go: the entry point, and the interface of the two protocols.
+//   - eventual.go: eventual kinds.
+//   - absences.go, tracker.go: members that return after a pause or a partition.
+//   - sealed.go, incarnation.go: sealed views and leases, as package membership provides them.
+//   - strict.go, handoff.go: strict kinds. docs/protocol.md explains why they are safe.
+package ownership

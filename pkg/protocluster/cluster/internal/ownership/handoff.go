@@ -1,0 +1,133 @@
+package ownership
+
+import (
+	"context"
+	"errors"
+	"sync"
+	"time"
+
+	"github.com/protocluster/workshop/pkg/protocluster/internal/background"
+	"github.com/protocluster/workshop/pkg/protocluster/internal/membership"
+	"github.com/protocluster/workshop/pkg/protocluster/internal/sealedview"
+)
+
+const (
+	// handoffTimeout is how long a lookup waits for previous owners to release an
+	// identity.
+	handoffTimeout = 5 * time.Second
+	// maxHandoffWaiters is the maximum number of lookups that may wait for one identity.
+	maxHandoffWaiters = 64
+)
+
+// errHandoffTimeout reports that handoffTimeout has passed.
+var errHandoffTimeout = errors.New("the handoff timed out")
+
+// handoffs tracks the lookups on this node that are waiting for a handoff. It is safe
+// for concurrent use.
+type handoffs struct {
+	tasks *background.Tasks // runs one task per release request
+	ask   askToRelease
+
+	mu      sync.Mutex
+	waiting map[identity]int
+}
+
+// askToRelease asks a member to release id in a view, and reports whether it did.
+type askToRelease func(ctx context.Context, id identity, member string, view sealedview.Stamp) bool
+
+func newHandoffs(tasks *background.Tasks, ask askToRelease) *handoffs {
+	return &handoffs{tasks: tasks, ask: ask, waiting: make(map[identity]int)}
+}
+
+// begin starts a wait for id, which the caller must close. It returns nil if too many
+// lookups are already waiting for id.
+func (hs *handoffs) begin(id identity) *handoff {
+	hs.mu.Lock()
+	defer hs.mu.Unlock()
+	if hs.waiting[id] >= maxHandoffWaiters {
+		return nil
+	}
+	hs.waiting[id]++
+	return &handoff{
+		all: hs, id: id, deadline: time.Now().Add(handoffTimeout), answers: make(chan membership.Answer), over: make(chan struct{}),
+	}
+}
+
+func (hs *handoffs) end(id identity) {
+	hs.mu.Lock()
+	defer hs.mu.Unlock()
+	if hs.waiting[id]--; hs.waiting[id] == 0 {
+		delete(hs.waiting, id)
+	}
+}
+
+// handoff is one lookup's wait for one identity. It is not safe for concurrent use. A
+// nil value means that the wait has not started.
+type handoff struct {
+	all      *handoffs
+	id       identity
+	deadline time.Time
+	stamp    sealedview.Stamp    // the view that the next two fields refer to
+	asked    map[string]bool     // members that have been asked
+	got      []membership.Answer // confirmations received so far
+	answers  chan membership.Answer
+	over     chan struct{}
+}
+
+// close ends the wait.
+func (h *handoff) close() {
+	if h != nil {
+		close(h.over)
+		h.all.end(h.id)
+	}
+}
+
+// confirmations returns the release confirmations received so far.
+func (h *handoff) confirmations() []membership.Answer {
+	if h == nil {
+		return nil
+	}
+	return h.got
+}
+
+// wait sends a release request to each member that blocked the claim c. It returns nil
+// when the claim should be retried, or an error if the handoff times out or ctx is done.
+func (h *handoff) wait(ctx context.Context, c membership.Claimed) error {
+	if h.stamp != c.Stamp {
+		h.stamp, h.asked, h.got = c.Stamp, make(map[string]bool), nil
+	}
+	for _, member := range c.Owing {
+		if !h.asked[member] {
+			h.asked[member] = true
+			h.send(membership.Answer{View: h.stamp, Member: member})
+		}
+	}
+	enough := time.NewTimer(time.Until(h.deadline))
+	defer enough.Stop()
+	select {
+	case a := <-h.answers:
+		h.got = append(h.got, a)
+	case <-c.Changed:
+	case <-enough.C:
+		return errHandoffTimeout
+	case <-ctx.Done():
+		return ctx.Err()
+	}
+	return nil
+}
+
+// send sends a release request to one member. If the request fails, the lookup falls back
+// to waiting for that member's barrier.
+func (h *handoff) send(a membership.Answer) {
+	h.all.tasks.Go("handoff", func(ctx context.Context) {
+		ctx, cancel := context.WithDeadline(ctx, h.deadline)
+		defer cancel()
+		if !h.all.ask(ctx, h.id, a.Member, a.View) {
+			return
+		}
+		select {
+		case h.answers <- a:
+		case <-h.over:
+		}
+	})
+}

@@ -1,0 +1,212 @@
+package ownership
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"maps"
+	"slices"
+	"sync/atomic"
+
+	"github.com/protocluster/workshop/pkg/protocluster/actor"
+	"github.com/protocluster/workshop/pkg/protocluster/cluster/internal/activation"
+	"github.com/protocluster/workshop/pkg/protocluster/cluster/internal/roster"
+	"github.com/protocluster/workshop/pkg/protocluster/internal/family"
+	"github.com/protocluster/workshop/pkg/protocluster/internal/membership"
+	"github.com/protocluster/workshop/pkg/protocluster/internal/memo"
+	"github.com/protocluster/workshop/pkg/protocluster/internal/mpsc"
+	"github.com/protocluster/workshop/pkg/protocluster/internal/sealedview"
+	"github.com/protocluster/workshop/pkg/protocluster/remote"
+)
+
+// These errors are exported by package cluster.
+var (
+	ErrConflict = errors.New("cluster: the view store's record has changed")
+	ErrDenied   = errors.New("cluster: the view store denied access")
+)
+
+// maxViews limits the number of cached views. Far fewer are in use at any time.
+const maxViews = 256
+
+// Sealed connects a node to package membership, which maintains sealed views and the leases
+// granted in them. A sealed view is one that is committed to the view store. A node with a
+// view store uses sealed views even if it hosts no strict kinds. On other nodes, Keep is
+// never called and the remaining methods do nothing.
+type Sealed struct {
+	*Config
+	reset func() []*activation.Activation
+
+	membership  atomic.Pointer[membership.Membership] // nil until Keep is called, and on a client
+	incarnation atomic.Pointer[incarnation]           // the current incarnation; set before membership
+	storeErr    atomic.Pointer[error]                 // the current store error, or nil
+
+	views *memo.Memo[*sealedview.View, sealedview.Stamp, *roster.View] // returns the same pointer for the same stamp
+	held  mpsc.List[*actor.PID]                                        // actors that are waiting for the lease
+}
+
+func newSealed(c *Config, reset func() []*activation.Activation) *Sealed {
+	stamp := func(v *sealedview.View) sealedview.Stamp { return v.Stamp }
+	return &Sealed{Config: c, reset: reset, views: memo.New(maxViews, stamp, func(v *sealedview.View) *roster.View {
+		var members []roster.Member
+		for i := range v.Members {
+			m := memberOf(&v.Members[i])
+			if v.Members[i].State == sealedview.Leaving {
+				m.Status = roster.Leaving
+			}
+			members = append(members, m)
+		}
+		return c.Roster.NewView(v.Epoch, v.Stamp, members)
+	})}
+}
+
+func memberOf(m *sealedview.Member) roster.Member {
+	return roster.Member{ID: m.ID, Address: m.Address, Kinds: m.Kinds, Status: roster.Up, Weight: m.Weight}
+}
+
+// Transport is how the membership protocol reaches the view store and the other members.
+type Transport struct {
+	Store   membership.Store
+	Show    func(ctx context.Context, self roster.Member) error // see cluster.Store.Show
+	Service *membership.Service
+	Remote  *remote.Remote
+	Network remote.Network
+}
+
+// rejection is the reason why the store or the other members rejected a join.
+type rejection struct{ error }
+
+// Keep runs the membership protocol until ctx is done. A client only follows the stored
+// views.
+func (s *Sealed) Keep(ctx context.Context, t Transport) (err error) {
+	ctx, fail := context.WithCancelCause(ctx)
+	defer fail(nil)
+	t.Store = s.recordErrors(t.Store, fail)
+	if s.Roster.Client {
+		membership.Watch(ctx, t.Store, s.System.Logger(), s.report)
+	} else {
+		err = s.run(ctx, t, fail)
+	}
+	if cause, ok := errors.AsType[rejection](context.Cause(ctx)); ok {
+		return cause.error
+	}
+	return err
+}
+
+// run runs the membership protocol for a member.
+func (s *Sealed) run(ctx context.Context, t Transport, fail context.CancelCauseFunc) error {
+	self, log := s.Roster.Self(), s.System.Logger()
+	strict := s.strictKinds()
+	processes, _ := t.Network.(membership.Processes) // a simulated network provides its own process table
+	_, tcp := t.Network.(remote.TCP)
+	parent := family.Find()
+	defer parent.Close()
+	m, err := membership.New(membership.Config{
+		Name: s.Name, Alarm: tcp,
+		Self: sealedview.Member{ID: self.ID, Address: self.Address, Kinds: self.Kinds, Strict: strict, Weight: self.Weight,
+			Parent: parent.Digest()},
+		Store: t.Store, Conflict: ErrConflict,
+		Clash: func(kind string, with *sealedview.Member) {
+			fail(rejection{s.Errors.MixedKind(kind, slices.Contains(strict, kind), memberOf(with))})
+		},
+		Host: membership.Child{Parent: parent, Name: self.ID,
+			Host: &membership.Logged{Host: membershipHost{s, t.Show}, Logger: log, Strict: s.placement.Owner != nil}},
+		Service: t.Service, Dial: t.Remote.Dial, Explain: remote.Explain, Verify: t.Remote.Verify, Processes: processes, Logger: log,
+	})
+	if err != nil {
+		return err
+	}
+	s.incarnation.Store(newIncarnation(s, m))
+	s.membership.Store(m)
+	return m.Run(ctx)
+}
+
+// strictKinds returns the sorted names of the strict kinds that this member hosts.
+func (s *Sealed) strictKinds() []string {
+	return slices.DeleteFunc(slices.Sorted(maps.Keys(s.Table.Kinds)), func(name string) bool { return !s.Table.Kinds[name].Strict })
+}
+
+// recordErrors wraps store to record its latest error, and to abort a join when access is
+// denied.
+func (s *Sealed) recordErrors(store membership.Store, fail context.CancelCauseFunc) membership.Store {
+	return membership.Noting{Store: store, Note: func(err error) {
+		switch {
+		case err == nil:
+			s.storeErr.Store(nil)
+		case !errors.Is(err, context.Canceled) && !errors.Is(err, ErrConflict):
+			s.storeErr.Store(&err)
+		}
+		if errors.Is(err, ErrDenied) && s.Roster.View().Epoch == 0 {
+			fail(rejection{err})
+		}
+	}}
+}
+
+func (s *Sealed) report(v *sealedview.View) {
+	s.Roster.Reported.Store(roster.Report{View: s.views.Get(v)})
+}
+
+// installed returns the membership service's current view, or an empty view.
+func (s *Sealed) installed() *roster.View {
+	if m := s.membership.Load(); m != nil {
+		if _, v := m.View(); v != nil {
+			return s.views.Get(v)
+		}
+	}
+	return new(roster.View)
+}
+
+// Active reports whether this node is a member that uses sealed views.
+func (s *Sealed) Active() bool { return s.membership.Load() != nil }
+
+// Membership returns the running protocol, or nil if Active is false.
+func (s *Sealed) Membership() *membership.Membership { return s.membership.Load() }
+
+// Leased reports whether this member holds a lease or does not need one.
+func (s *Sealed) Leased() bool {
+	m := s.membership.Load()
+	return m != nil && m.Serves() || len(s.strictKinds()) == 0
+}
+
+// Explain appends to err any current problem with the view store. It also appends unreached,
+// the reason why others cannot dial this node, or else any problem in reaching them.
+func (s *Sealed) Explain(err, unreached error) error {
+	if cause := s.storeErr.Load(); cause != nil && !errors.Is(err, *cause) {
+		err = fmt.Errorf("%w; view store: %w", err, *cause)
+	}
+	if m := s.membership.Load(); unreached == nil && m != nil {
+		unreached = m.Obstacle()
+	}
+	if unreached != nil {
+		err = fmt.Errorf("%w; %w", err, unreached)
+	}
+	return err
+}
+
+// StepAside hands this member's identities to other members. The member stays in the view
+// until all of its activations have stopped, so that the new owners wait for them. A strict
+// handler that never returns therefore blocks StepAside.
+func (s *Sealed) StepAside(ctx context.Context) {
+	m, r := s.membership.Load(), s.Roster
+	if m == nil {
+		return
+	}
+	m.StepAside()
+	up := r.Seen(roster.Up, roster.Joining)
+	if !r.Await(ctx, func(v *roster.View) bool { return !up(v) }) || !r.Seen(roster.Leaving)(r.View()) {
+		return // the node is stopping, or the others have already removed it
+	}
+	if !s.Table.Displace(ctx) {
+		return
+	}
+	bounded, cancel := context.WithTimeout(ctx, endTimeout)
+	defer cancel()
+	s.Table.AwaitEnding(bounded, s.Table.Filter((*activation.Activation).Eventual))
+	m.Drained()
+}
+
+// StepBack lets a member that has stepped aside rejoin.
+func (s *Sealed) StepBack() {
+	if m := s.membership.Load(); m != nil {
+		m.StepBack()
+	}
+}

@@ -1,0 +1,157 @@
+package ownership
+
+import (
+	"context"
+	"fmt"
+	"sync/atomic"
+
+	"github.com/protocluster/workshop/pkg/protocluster/actor"
+	"github.com/protocluster/workshop/pkg/protocluster/cluster/internal/activation"
+	"github.com/protocluster/workshop/pkg/protocluster/cluster/internal/roster"
+	"github.com/protocluster/workshop/pkg/protocluster/internal/gen/clusterpb"
+	"github.com/protocluster/workshop/pkg/protocluster/internal/membership"
+	"github.com/protocluster/workshop/pkg/protocluster/internal/sealedview"
+)
+
+// strict is the protocol of strict kinds. When an identity moves, it can be activated only
+// after its previous owners have released it. Each owner eventually sends a barrier, which
+// releases everything that moved in a view. To avoid waiting for that, the new owner asks
+// them to release the one identity that it needs.
+type strict struct {
+	*Config
+	sealed   *Sealed
+	handoffs *handoffs
+	tokens   atomic.Uint64
+
+	cancelBarrier context.CancelFunc // nil if there is no barrier to cancel
+}
+
+func newStrict(c *Config, sealed *Sealed) *strict {
+	s := &strict{Config: c, sealed: sealed}
+	s.handoffs = newHandoffs(c.Tasks, s.askFor)
+	return s
+}
+
+func (s *strict) tryClaim(id identity, mark uint64) (activation.Claim, bool) {
+	c, _, err := s.claim(id, mark, nil)
+	return c, err == nil
+}
+
+func (s *strict) activate(ctx context.Context, id identity, mark uint64) (*actor.PID, error) {
+	var wait *handoff
+	defer func() { wait.close() }()
+	for {
+		if err := s.Table.Failures.Wait(ctx, id, mark); err != nil {
+			return nil, err
+		}
+		c, blocked, err := s.claim(id, mark, wait.confirmations())
+		if blocked != nil {
+			if wait, err = s.awaitHandoff(ctx, wait, id, *blocked, err); err == nil {
+				continue
+			}
+		}
+		if err != nil {
+			return nil, err
+		}
+		if pid, err := c.Await(ctx); pid != nil || err != nil {
+			return pid, err
+		}
+	}
+}
+
+// claim returns the activation of id, creating it if this member may do so now. The answers
+// are release confirmations from previous owners. If some are missing, blocked describes
+// them, along with the error.
+func (s *strict) claim(id identity, mark uint64, answers []membership.Answer) (
+	claim activation.Claim, blocked *membership.Claimed, err error,
+) {
+	claim, kind, err := s.Table.Find(id)
+	if kind == nil {
+		return claim, nil, err
+	}
+	m := s.sealed.membership.Load()
+	if m == nil {
+		return claim, nil, s.Errors.Fenced(id, s.Roster.Self(), 0, nil)
+	}
+	owner := func(v *sealedview.View) string { return s.placement.Owner(s.sealed.views.Get(v), id).ID }
+	c := m.Claim(owner, func(epoch uint64) { // no view can be installed while this runs
+		token := actor.Token{Epoch: epoch, Counter: s.tokens.Add(1)}
+		claim, err = s.Table.Begin(id, kind, mark, &s.sealed.incarnation.Load().lease, token)
+	}, answers...)
+	switch {
+	case c.Held():
+		return claim, nil, err
+	case c.Serves && !c.Mine:
+		return claim, nil, s.Errors.Moved(id, s.placement.Owner(s.Roster.View(), id), c.Epoch)
+	case len(c.Owing) > 0:
+		blocked = new(c)
+	}
+	return claim, blocked, s.Errors.Fenced(id, s.Roster.Self(), c.Epoch, c.Owing)
+}
+
+// awaitHandoff asks the previous owners to release an identity, and waits until another
+// claim may succeed. If w is nil, it starts a new wait, which the caller must close.
+func (s *strict) awaitHandoff(ctx context.Context, w *handoff, id identity, blocked membership.Claimed, cause error) (*handoff, error) {
+	if w == nil {
+		w = s.handoffs.begin(id)
+	}
+	if w == nil {
+		return nil, &actor.RejectedError{Reason: fmt.Errorf("cluster: %d lookups are already waiting for the handoff of %s: %w",
+			maxHandoffWaiters, id.Text(), actor.ErrNotDelivered)}
+	}
+	if err := w.wait(ctx, blocked); err != nil {
+		return w, fmt.Errorf("%w: %w", cause, err)
+	}
+	return w, nil
+}
+
+// askFor asks a member to release id in the given view, and reports whether it did.
+func (s *strict) askFor(ctx context.Context, id identity, member string, view sealedview.Stamp) bool {
+	m, ok := s.sealed.installed().Member(member)
+	if !ok {
+		return false
+	}
+	request := &clusterpb.ReleaseRequest{Grain: id.Grain(), Epoch: view.Epoch, Seal: view.Seal}
+	reply, err := actor.Ask[*clusterpb.ReleaseReply](ctx, s.System, roster.Endpoint(m.Address), request)
+	return err == nil && reply.GetReleased()
+}
+
+// release confirms that this node has installed the requested view and no longer hosts the
+// identity.
+func (s *strict) release(ctx context.Context, m *clusterpb.ReleaseRequest, _ string) *clusterpb.ReleaseReply {
+	id, ok := activation.ParseGrain(m.GetGrain())
+	stamp := sealedview.Stamp{Epoch: m.GetEpoch(), Seal: m.GetSeal()}
+	if !ok || s.placement.Owner == nil {
+		return &clusterpb.ReleaseReply{}
+	}
+	seen := s.Roster.Await(ctx, func(v *roster.View) bool { return v.Stamp == stamp || v.Epoch > stamp.Epoch })
+	if view := s.Roster.View(); !seen || view.Stamp != stamp || !s.gone(view, id) {
+		return &clusterpb.ReleaseReply{}
+	}
+	// Any activation from an older view is in the table by now, and this view allows no
+	// new one.
+	return &clusterpb.ReleaseReply{Released: s.Table.Finish(ctx, s.Table.Only(id, true)) && s.sealed.installed().Stamp == stamp}
+}
+
+// sendBarrier sends this member's barrier for view once every strict activation that the
+// view assigns elsewhere has stopped. It supersedes the barrier of the previous view.
+func (s *strict) sendBarrier(view *roster.View) {
+	if s.cancelBarrier != nil {
+		s.cancelBarrier()
+	}
+	m := s.sealed.membership.Load()
+	if m == nil || view.Stamp.Epoch == 0 {
+		return
+	}
+	s.cancelBarrier = s.Tasks.Go("release", func(ctx context.Context) {
+		moved := func(a *activation.Activation) bool { return a.Strict() && s.gone(view, a.ID) }
+		if s.placement.Owner == nil || s.Table.Finish(ctx, s.Table.Filter(moved)) {
+			m.Released(view.Stamp, "")
+		}
+	})
+}
+
+// gone reports whether view does not assign id to this member.
+func (s *strict) gone(view *roster.View, id identity) bool {
+	return s.placement.Owner(view, id).ID != s.Roster.Self().ID
+}

@@ -1,0 +1,15 @@
+// Package peers maintains a node's relations with the other members. It turns the
+// provider's reports into views, manages connections as members come and go, and exchanges
+// information that no guarantee depends on.
+//
+// The node runs the methods that take a context in its own tasks. Any further goroutines
+// are started through [Config.Tasks], or end before the method returns.
+//
+// Read the files in this order:
+//
+//   - follow.go, departures.go: from reports to views.
+//   - endpoint.go: the messages that nodes send each other.
+//   - reach.go: members that others cannot dial.
+//   - loads.go: gossip about each member's load, and the connections of a client.
+//   - contract.go: warnings about incompatible versions of a service.
+package peers

@@ -1,0 +1,84 @@
+package peers
+
+import (
+	"context"
+	"fmt"
+	"time"
+
+	"github.com/protocluster/workshop/pkg/protocluster/actor"
+	"github.com/protocluster/workshop/pkg/protocluster/cluster/internal/activation"
+	"github.com/protocluster/workshop/pkg/protocluster/cluster/internal/roster"
+	"github.com/protocluster/workshop/pkg/protocluster/internal/gen/clusterpb"
+	"github.com/protocluster/workshop/pkg/protocluster/internal/logs"
+)
+
+// Endpoint is the actor that receives cluster messages from other nodes. It passes each to
+// the part of the node that handles it.
+type Endpoint struct {
+	Config
+	Follower  *Follower
+	Contracts *Contracts
+	Locate    func(ctx context.Context, m *clusterpb.LocateRequest) *clusterpb.LocateReply
+	Release   func(ctx context.Context, m *clusterpb.ReleaseRequest, from string) *clusterpb.ReleaseReply
+
+	misaddressed logs.Throttle // limits warnings about application messages
+}
+
+// Receive handles messages from other nodes. Slow requests are answered asynchronously.
+func (e *Endpoint) Receive(ctx actor.Context) {
+	from := ""
+	if sender := ctx.Sender(); sender != nil {
+		from = sender.Address
+	}
+	switch m := ctx.Message().(type) {
+	case *clusterpb.LocateRequest:
+		e.answer(ctx, func(ctx context.Context) any { return e.Locate(ctx, m) })
+	case *clusterpb.ReleaseRequest:
+		e.answer(ctx, func(ctx context.Context) any { return e.Release(ctx, m, from) })
+	case *clusterpb.Retiring:
+		e.answer(ctx, func(ctx context.Context) any {
+			e.Follower.RecordDeparture(ctx, m.GetMember(), from)
+			return m
+		})
+	case *clusterpb.Missed:
+		e.answer(ctx, func(ctx context.Context) any { return e.Follower.Absences.Missed(ctx, m) })
+	case *clusterpb.ContractRequest:
+		ctx.Respond(e.Contracts.Of(m.GetKinds()))
+	case *clusterpb.GossipRequest:
+		e.Follower.Absences.Hear()
+		ctx.Respond(e.Follower.Loads.Tell())
+	case *clusterpb.Gossip:
+		e.Follower.Absences.Hear()
+		e.Follower.Loads.Hear(m)
+	default:
+		e.rejectMisaddressed(ctx)
+	}
+}
+
+// answer runs f on a new goroutine and responds with its result.
+func (e *Endpoint) answer(ctx actor.Context, f func(ctx context.Context) any) {
+	work := func(task context.Context) {
+		if deadline, ok := ctx.Deadline(); ok {
+			var cancel context.CancelFunc
+			task, cancel = context.WithDeadline(task, deadline)
+			defer cancel()
+		}
+		ctx.Respond(f(task))
+	}
+	if e.Tasks.Go("answer", work) == nil {
+		ctx.Respond(&actor.RejectedError{Reason: fmt.Errorf("%w: %w", actor.ErrNotDelivered, roster.ErrClosed)})
+	}
+}
+
+// rejectMisaddressed rejects an application message that was sent to the endpoint.
+func (e *Endpoint) rejectMisaddressed(ctx actor.Context) {
+	if activation.IsLifecycle(ctx.Message()) {
+		return
+	}
+	err := fmt.Errorf("cluster: the actor name %q is reserved and does not accept %T; give your actor another name: %w",
+		roster.EndpointName, ctx.Message(), actor.ErrPermanent)
+	if e.misaddressed.Allow(time.Minute) {
+		e.System.Logger().Warn("cluster: rejected a message sent to a reserved name", "error", err)
+	}
+	e.System.Refuse(ctx.Self(), ctx.Envelope(), err)
+}

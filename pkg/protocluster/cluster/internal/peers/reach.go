@@ -1,0 +1,175 @@
+package peers
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"math/rand/v2"
+	"slices"
+	"sync"
+	"sync/atomic"
+	"time"
+
+	"github.com/protocluster/workshop/pkg/protocluster/cluster/internal/roster"
+	"github.com/protocluster/workshop/pkg/protocluster/internal/background"
+)
+
+const (
+	// settling is how long other members must consistently report that they cannot dial a
+	// member before it acts on that.
+	settling = 250 * time.Millisecond
+	// minStepAside is the minimum time for which an unreachable member steps aside. It
+	// doubles on each recurrence up to maxStepAside, and resets once the member has been
+	// healthy for that long.
+	minStepAside = 5 * time.Second
+	maxStepAside = 2 * time.Minute
+	// dialTimeout is the time allowed for connecting to a departing member.
+	dialTimeout = time.Second
+	// dialProbes is the number of members that are asked to dial a joining member.
+	dialProbes = 3
+)
+
+// Reach monitors whether other members can dial this one, and reacts when they
+// cannot.
+type Reach struct {
+	Config
+	Sealed Sealed
+}
+
+// Sealed is the part of the membership protocol that lets a member step aside. Its methods
+// do nothing unless Active returns true.
+type Sealed interface {
+	Active() bool
+	StepAside(ctx context.Context)
+	StepBack()
+}
+
+// Watch makes this member step aside while the others cannot dial it, so that its
+// identities move to reachable members. Such a member may still work over outgoing and
+// established connections, but a node that needs a new connection, such as a new client,
+// could not reach its actors.
+func (r *Reach) Watch(ctx context.Context) {
+	r.Tasks.Go("redirect", r.redirect)
+	if r.Roster.Client {
+		return
+	}
+	rest, back := minStepAside, time.Now()
+	for cause := r.verdict(ctx, true); cause != nil; cause = r.verdict(ctx, true) {
+		if time.Since(back) > maxStepAside {
+			rest = minStepAside
+		}
+		r.System.Logger().Warn("cluster: other members cannot reach this member; moving its actors elsewhere until they can",
+			"address", r.Roster.Self().Address, "cause", cause)
+		r.Roster.Become(roster.Joining)
+		r.Sealed.StepAside(ctx)
+		if !background.Sleep(ctx, rest) {
+			return
+		}
+		_ = r.verdict(ctx, false) // always nil when waiting for recovery
+		if r.Prove(ctx) != nil {
+			return // ctx is done
+		}
+		r.Sealed.StepBack()
+		r.Roster.Become(roster.Up)
+		back, rest = time.Now(), min(2*rest, maxStepAside)
+		r.System.Logger().Info("cluster: this member is reachable again and has resumed hosting actors", "address", r.Roster.Self().Address)
+	}
+}
+
+// redirect reroutes messages that are waiting for a connection to a member that has
+// stepped aside. In a sealed view, such a member is indistinguishable from a departing
+// one, which can still be dialed, so redirect allows time for the dial first.
+func (r *Reach) redirect(ctx context.Context) {
+	before := new(roster.View)
+	for view := range r.Roster.Watch(ctx) {
+		for _, m := range view.Members {
+			if old, _ := before.Member(m.ID); old.Status != roster.Up || m.Status == roster.Up {
+				continue
+			}
+			if m.Status == roster.Joining {
+				r.Remote.Redirect(m.Address, errors.New("the member has stepped aside"))
+				continue
+			}
+			r.Tasks.Go("redirect", func(ctx context.Context) {
+				if !background.Sleep(ctx, dialTimeout) {
+					return
+				}
+				if now, in := r.Roster.View().Member(m.ID); in && now.Status == roster.Leaving {
+					r.Remote.Redirect(m.Address, errors.New("the member is leaving"))
+				}
+			})
+		}
+		before = view
+	}
+}
+
+// verdict waits until the other members report that they cannot dial this node and
+// returns the reason. If against is false, it waits until they can. It returns nil when
+// ctx is done.
+func (r *Reach) verdict(ctx context.Context, against bool) error {
+	for ctx.Err() == nil {
+		look, cause := r.Remote.Unreached()
+		if (cause != nil) == against {
+			background.Sleep(ctx, settling)
+			if _, cause = r.Remote.Unreached(); (cause != nil) == against {
+				return cause
+			}
+			continue
+		}
+		select {
+		case <-look:
+		case <-ctx.Done():
+		}
+	}
+	return nil
+}
+
+// Prove waits until another member has successfully dialed this one, or there are no
+// other members. With a view store, the membership protocol performs this check instead.
+func (r *Reach) Prove(ctx context.Context) error {
+	if r.Sealed.Active() {
+		return nil
+	}
+	for last := error(nil); ; {
+		err := r.proven(ctx)
+		if err == nil {
+			return nil
+		}
+		if last == nil || ctx.Err() == nil {
+			last = err
+		}
+		if !background.Sleep(ctx, settling) {
+			return fmt.Errorf("other members cannot reach this member: %w: %w", last, context.Cause(ctx))
+		}
+	}
+}
+
+// proven asks a few members to dial this one. It succeeds if any of them does, or if none
+// answers, since older versions do not support the request.
+func (r *Reach) proven(ctx context.Context) error {
+	others := slices.DeleteFunc(slices.Clone(r.Roster.View().Members), func(m roster.Member) bool { return m.ID == r.Roster.Self().ID || m.Status != roster.Up })
+	if len(others) == 0 {
+		return nil
+	}
+	rand.Shuffle(len(others), func(i, j int) { others[i], others[j] = others[j], others[i] })
+	others = others[:min(len(others), dialProbes)]
+	ctx, cancel := context.WithTimeout(ctx, minStepAside)
+	defer cancel()
+	errs := make([]error, len(others))
+	var asked sync.WaitGroup
+	var reached atomic.Bool
+	for i, m := range others {
+		asked.Go(func() {
+			proven, err := r.Remote.Prove(ctx, m.Address)
+			if errs[i] = err; proven {
+				reached.Store(true)
+				cancel()
+			}
+		})
+	}
+	asked.Wait()
+	if reached.Load() {
+		return nil
+	}
+	return errors.Join(errs...)
+}

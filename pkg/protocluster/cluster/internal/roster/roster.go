@@ -1,0 +1,175 @@
+package roster
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"iter"
+	"maps"
+	"slices"
+	"sync"
+
+	"github.com/protocluster/workshop/pkg/protocluster/actor"
+	"github.com/protocluster/workshop/pkg/protocluster/internal/latest"
+	"github.com/protocluster/workshop/pkg/protocluster/internal/sealedview"
+)
+
+// EndpointName is the name of the actor through which nodes exchange cluster messages.
+const EndpointName = "cluster"
+
+// Endpoint returns the PID of that actor on the node at address.
+func Endpoint(address string) *actor.PID { return actor.NewPID(address, EndpointName) }
+
+// ErrClosed is cluster.ErrClosed.
+var ErrClosed = errors.New("cluster: closed; this node has left")
+
+// A Report is the membership according to the provider.
+type Report struct {
+	Members []Member // nil before the first report
+	View    *View    // set instead of Members for a sealed view
+}
+
+// A Roster is one node's knowledge of the membership. It is safe for concurrent use.
+type Roster struct {
+	Client   bool                  // the node only watches the membership
+	Views    *latest.Value[*View]  // the installed view; only peers.Follower replaces it
+	Reported *latest.Value[Report] // the input from which the next view is built
+	Again    chan struct{}         // signals that the last report should be reevaluated
+
+	export func(*View) any
+	done   <-chan struct{}
+
+	mu   sync.Mutex // held while modifying self
+	self *latest.Value[Member]
+}
+
+// New returns a roster whose views continue those in views. The function export creates
+// [View.Public]. Closing done ends all waits for a view.
+func New(client bool, views *latest.Value[*View], export func(*View) any, done <-chan struct{}) *Roster {
+	return &Roster{Client: client, Views: views, Reported: latest.New(Report{}), Again: make(chan struct{}, 1),
+		export: export, done: done, self: latest.New(Member{})}
+}
+
+// Self returns this node's entry as the provider should announce it.
+func (r *Roster) Self() Member {
+	m, _ := r.self.Load()
+	return m
+}
+
+// SelfChanged returns a channel that is closed the next time Self changes.
+func (r *Roster) SelfChanged() <-chan struct{} {
+	_, changed := r.self.Load()
+	return changed
+}
+
+// SetSelf sets this node's first entry.
+func (r *Roster) SetSelf(m Member) { r.self.Store(m) }
+
+// Become sets this member's status. It returns false if the member is already leaving.
+func (r *Roster) Become(s Status) bool {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	self := r.Self()
+	if self.Status == Leaving {
+		return false
+	}
+	self.Status = s
+	r.self.Store(self)
+	return true
+}
+
+// Rename sets the node's member ID and reports whether it changed.
+func (r *Roster) Rename(id string) bool {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	self := r.Self()
+	if self.ID == id {
+		return false
+	}
+	self.ID = id
+	r.self.Store(self)
+	return true
+}
+
+// View returns the installed view.
+func (r *Roster) View() *View {
+	view, _ := r.Views.Load()
+	return view
+}
+
+// IsMember reports whether a member of the installed view has the given address.
+func (r *Roster) IsMember(address string) bool {
+	_, ok := r.View().At(address)
+	return ok
+}
+
+// MayDial returns an error for an address outside the view of the named cluster.
+func (r *Roster) MayDial(cluster, address string) error {
+	if !r.IsMember(address) {
+		return fmt.Errorf("cluster: %s is not a member's address in epoch %d of %q", address, r.View().Epoch, cluster)
+	}
+	return nil
+}
+
+// Watch yields the installed view and then each newer one, until ctx is done.
+func (r *Roster) Watch(ctx context.Context) iter.Seq[*View] { return r.Views.All(ctx, r.done) }
+
+// Await waits for a view that satisfies the predicate. It returns false if ctx is done
+// first.
+func (r *Roster) Await(ctx context.Context, is func(*View) bool) bool {
+	for view := range r.Watch(ctx) {
+		if is(view) {
+			return true
+		}
+	}
+	return false
+}
+
+// Seen returns a predicate that reports whether a view shows this member with one of the
+// given statuses.
+func (r *Roster) Seen(statuses ...Status) func(*View) bool {
+	return func(v *View) bool {
+		m, ok := v.Member(r.Self().ID)
+		return ok && slices.Contains(statuses, m.Status)
+	}
+}
+
+// Reevaluate schedules a rebuild of the view from the last report.
+func (r *Roster) Reevaluate() {
+	select {
+	case r.Again <- struct{}{}:
+	default:
+	}
+}
+
+// NewView returns a view of members, which it sorts in place.
+func (r *Roster) NewView(epoch uint64, stamp sealedview.Stamp, members []Member) *View {
+	slices.SortFunc(members, byID)
+	view := &View{Epoch: epoch, Members: members, Stamp: stamp}
+	view.Public = r.export(view)
+	return view
+}
+
+// Next returns the view that results from a provider's report, or the installed view if
+// nothing has changed. If several members have the same address, the last one reported
+// wins, because a restarted node can appear before its old entry has gone.
+func (r *Roster) Next(report []Member) *View {
+	v, self := r.View(), r.Self()
+	known, byAddress := make(map[string]Member), make(map[string]string)
+	for _, m := range slices.Backward(report) {
+		_, twice := known[m.ID]
+		_, taken := byAddress[m.Address]
+		foreign := m.Address == self.Address && m.ID != self.ID
+		if m.Status != Down && !twice && !taken && !foreign {
+			known[m.ID], byAddress[m.Address] = m, m.ID
+		}
+	}
+	members := slices.SortedFunc(maps.Values(known), byID)
+	if slices.EqualFunc(members, v.Members, Member.equal) {
+		return v
+	}
+	return r.NewView(v.Epoch+1, sealedview.Stamp{}, members)
+}
+
+func byID(a, b Member) int { return cmp.Compare(a.ID, b.ID) }

@@ -1,0 +1,236 @@
+package cluster
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"maps"
+	"slices"
+	"time"
+
+	"google.golang.org/protobuf/reflect/protoreflect"
+
+	"github.com/protocluster/workshop/pkg/protocluster/actor"
+	"github.com/protocluster/workshop/pkg/protocluster/cluster/internal/activation"
+	"github.com/protocluster/workshop/pkg/protocluster/cluster/internal/directory"
+	"github.com/protocluster/workshop/pkg/protocluster/cluster/internal/ownership"
+	"github.com/protocluster/workshop/pkg/protocluster/cluster/internal/peers"
+	"github.com/protocluster/workshop/pkg/protocluster/cluster/internal/roster"
+	"github.com/protocluster/workshop/pkg/protocluster/internal/gen/clusterpb"
+	"github.com/protocluster/workshop/pkg/protocluster/internal/grains"
+	"github.com/protocluster/workshop/pkg/protocluster/internal/inspect"
+	"github.com/protocluster/workshop/pkg/protocluster/internal/wire"
+	"github.com/protocluster/workshop/pkg/protocluster/remote"
+)
+
+// open validates the configuration, starts listening and sets up everything that does not
+// depend on the provider.
+func (n *node) open(ctx context.Context) (err error) {
+	c := n.config
+	_, stores := c.Provider.(ViewStore)
+	errs := []error{c.Validate()}
+	if c.Remote != nil {
+		options := []remote.Option{remote.WithClusterName(c.Name), remote.WithMembership(n.roster.IsMember),
+			remote.WithDialFilter(func(address string) error { return n.roster.MayDial(c.Name, address) })}
+		if n.roster.Client {
+			options = append(options, remote.WithoutListener())
+		} else if stores {
+			options = append(options, remote.WithService(n.service.Desc(), n.service))
+		}
+		n.remote = remote.New(n.system, c.Remote.With(options...))
+		errs = append(errs, n.remote.Start(ctx))
+		if checker, ok := c.Provider.(Checker); ok && !isNil(c.Provider) {
+			errs = append(errs, checker.Check(ctx, providerNode{n}.Network()))
+		}
+	}
+	if err := errors.Join(errs...); err != nil {
+		return err
+	}
+	var kinds []Kind
+	if !n.roster.Client {
+		kinds = c.Kinds
+	}
+	n.wireActivations(kinds)
+	n.wirePeers(kinds)
+	self := roster.Member{ID: n.system.ID(), Address: n.remote.Address(), Kinds: slices.Sorted(maps.Keys(n.table.Kinds))}
+	if stores {
+		self.Weight = c.Weight
+	}
+	n.roster.SetSelf(self)
+	if err := n.bind(kinds, stores); err != nil {
+		return err
+	}
+	endpoint := &peers.Endpoint{Config: n.follower.Config, Follower: n.follower, Contracts: n.contracts,
+		Locate: n.directory.Answer, Release: n.owners.Release}
+	n.endpoint, err = n.system.SpawnNamed(actor.PropsFromFunc(endpoint.Receive), roster.EndpointName)
+	n.system.HandleMissing(grains.Prefix, n.table.Parking.Park)
+	n.system.HandleMissing(grains.Direct, func(name string, e actor.Envelope) bool {
+		return n.cluster.node.Load() == n && n.directory.TakeDirect(name, e) // n may be left over from an earlier, failed Join
+	})
+	return err
+}
+
+// wireActivations creates the parts that host, own and locate activations.
+func (n *node) wireActivations(kinds []Kind) {
+	var hosted []*activation.Kind
+	filters := n.filterIncoming()
+	for _, k := range kinds {
+		deduplicates, _ := k.Props.Value(grains.Deduplicates{}).(bool)
+		hosted = append(hosted, &activation.Kind{Name: k.Name, Props: k.Props.With(filters...).With(n.shedding(k)),
+			IdleTimeout: k.IdleTimeout, MaxActive: k.MaxActive, Deduplicates: deduplicates})
+	}
+	errs := publicErrors{n.remote}
+	n.table = activation.NewTable(activation.Config{
+		System: n.system, Roster: n.roster, Tasks: n.tasks, Forwarding: n.forwarding, Counters: n.stats, Errors: errs, Host: n.cluster,
+		Check:  func(id activation.Identity) error { return n.config.checkIdentity(Identity(id)) },
+		Forget: func(id activation.Identity, pid *actor.PID) { n.directory.Forget(id, pid) },
+		Locate: n.locate,
+	}, hosted)
+	n.owners = ownership.New(ownership.Config{
+		Name: n.config.Name, System: n.system, Roster: n.roster, Table: n.table, Tasks: n.tasks, Errors: errs,
+		Quiet: 3 * n.config.gossipInterval(),
+	})
+	n.directory = directory.New(directory.Config{
+		System: n.system, Roster: n.roster, Table: n.table, Tasks: n.tasks, Counters: n.stats, Owners: n.owners, Errors: errs,
+		LookUp: func(ctx context.Context, id activation.Identity) (*actor.PID, error) {
+			return n.locator.Locate(ctx, Identity(id))
+		},
+		Serve: func(ctx context.Context, id activation.Identity) (*actor.PID, error) {
+			return n.locator.Serve(ctx, Identity(id))
+		},
+	})
+}
+
+// shedding returns the option that protects the mailboxes of k's activations. Membership,
+// leases and lookups do not pass through those mailboxes, so they are never shed.
+func (n *node) shedding(k Kind) actor.PropsOption {
+	measured := inspect.Of(n.cluster)
+	return actor.WithValue(nil, &grains.Shedding{
+		Deadlines: !k.NoLoadShedding,
+		MaxBytes:  cmp.Or(k.MaxQueuedBytes, defaultMaxQueuedBytes),
+		Size:      func(message any) int { return wire.SizeOf(n.remote.Types(), message) },
+		Waiting:   func(wait time.Duration) { measured.QueueWait.Observe(int64(wait)) },
+		Shed:      func() { measured.Shed.Add(1) },
+	})
+}
+
+// wirePeers creates the parts that follow the membership.
+func (n *node) wirePeers(kinds []Kind) {
+	config, events := peers.Config{System: n.system, Remote: n.remote, Roster: n.roster, Tasks: n.tasks}, n.system.Events()
+	n.loads = &peers.Loads{Config: config, Interval: n.config.gossipInterval(), Activations: n.table.Counts}
+	n.reach = &peers.Reach{Config: config, Sealed: n.owners.Sealed}
+	n.follower = &peers.Follower{
+		Config: config, Ownership: n.owners, Loads: n.loads, Absences: n.owners.Absences,
+		Update: func(v *roster.View) { n.locator.Update(v.Public.(*View)) },
+		Joined: func(m roster.Member, epoch uint64) { events.Publish(&MemberJoined{exportMember(m), epoch}) },
+		Left: func(m roster.Member, epoch uint64, lost bool) {
+			events.Publish(&MemberLeft{exportMember(m), epoch, lost})
+		},
+	}
+	n.contracts = &peers.Contracts{Config: config, Services: make(map[string]protoreflect.ServiceDescriptor)}
+	for _, k := range kinds {
+		if k.Service != nil {
+			n.contracts.Services[k.Name] = k.Service
+		}
+	}
+}
+
+// bind creates the locator and determines which kinds are strict. It returns an error if
+// the lookup or the provider, which may have a view store, cannot support them.
+func (n *node) bind(kinds []Kind, stores bool) (err error) {
+	switch n.locator, err = n.config.Lookup.Bind(locatorHost{n}); {
+	case err != nil:
+		return fmt.Errorf("bind the identity lookup: %w", err)
+	case n.locator == nil:
+		return fmt.Errorf("cluster: %T.Bind returned neither a Locator nor an error", n.config.Lookup)
+	}
+	var placement ownership.Placement
+	if router, ok := n.locator.(Router); ok {
+		placement.Route = func(id activation.Identity) (roster.Member, bool) {
+			m, ok := router.Route(Identity(id))
+			return m.internal(), ok
+		}
+	}
+	placer, _ := n.locator.(Placer)
+	if placer != nil {
+		placement.Owner = func(v *roster.View, id activation.Identity) roster.Member {
+			m, _ := placer.Owner(v.Public.(*View), Identity(id))
+			return m.internal()
+		}
+	}
+	n.owners.SetPlacement(placement)
+	var errs []error
+	for _, k := range kinds {
+		n.table.Kinds[k.Name].Strict = placer != nil && k.Consistency != OneInTheEnd
+		if placer == nil && k.Consistency == OneAtMost {
+			errs = append(errs, fmt.Errorf("cluster: kind %q is Strict, but %T cannot guarantee a single activation; "+
+				"use partition.New() as the lookup", k.Name, n.config.Lookup))
+		}
+	}
+	if placer != nil && !stores {
+		errs = append(errs, fmt.Errorf("cluster: %T guarantees a single activation, which requires a provider with "+
+			"a view store, such as consul.New() or test.NewTestProvider(agent), but %T has none; change the "+
+			"provider or use disthash.New()",
+			n.config.Lookup, n.config.Provider))
+	}
+	return errors.Join(errs...)
+}
+
+// publicErrors lets the node's parts, which cannot import this package, create its errors
+// and send them to other nodes.
+type publicErrors struct{ remote *remote.Remote }
+
+func (publicErrors) Failed(id activation.Identity, cause error) error {
+	return &ActivationError{ID: Identity(id), Err: cause}
+}
+
+func (publicErrors) IsFailed(err error) bool {
+	_, failed := errors.AsType[*ActivationError](err)
+	return failed
+}
+
+func (publicErrors) Unanswered(from roster.Member, cause error) error {
+	return &UnansweredError{Member: exportMember(from), Err: cause}
+}
+
+func (publicErrors) Moved(id activation.Identity, owner roster.Member, epoch uint64) error {
+	return &MovedError{ID: Identity(id), Owner: exportMember(owner), Epoch: epoch}
+}
+
+func (publicErrors) Fenced(id activation.Identity, self roster.Member, epoch uint64, owing []string) error {
+	return &FencedError{ID: Identity(id), Member: exportMember(self), Epoch: epoch, Owing: owing}
+}
+
+func (publicErrors) MixedKind(kind string, strict bool, other roster.Member) error {
+	return &MixedKindError{Kind: kind, Strict: strict, Member: exportMember(other)}
+}
+
+// Encode encodes for another node why an identity was not activated.
+func (p publicErrors) Encode(err error) *clusterpb.LocateReply {
+	if moved, ok := errors.AsType[*MovedError](err); ok {
+		owner := moved.Owner
+		return &clusterpb.LocateReply{Outcome: clusterpb.LocateReply_MOVED, Owner: owner.ID, Address: owner.Address, Epoch: moved.Epoch}
+	}
+	if failed, ok := errors.AsType[*ActivationError](err); ok {
+		failure := p.remote.Types().PackReason(failed.Err)
+		return &clusterpb.LocateReply{Outcome: clusterpb.LocateReply_FAILED, Reason: failed.Err.Error(), Failure: failure}
+	}
+	return &clusterpb.LocateReply{Outcome: clusterpb.LocateReply_REFUSED, Reason: err.Error()}
+}
+
+// Decode is the inverse of Encode.
+func (p publicErrors) Decode(from roster.Member, id activation.Identity, reply *clusterpb.LocateReply) error {
+	switch reply.GetOutcome() {
+	case clusterpb.LocateReply_MOVED:
+		return p.Moved(id, roster.Member{ID: reply.GetOwner(), Address: reply.GetAddress()}, reply.GetEpoch())
+	case clusterpb.LocateReply_FAILED:
+		cause := p.remote.Types().UnpackReason(reply.GetFailure())
+		if cause == nil {
+			cause = errors.New(reply.GetReason())
+		}
+		return p.Failed(id, fmt.Errorf("on %s: %w", from.Address, cause))
+	default:
+		return p.Unanswered(from, errors.New(reply.GetReason()))
+	}
+}
