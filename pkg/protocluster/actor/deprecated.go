@@ -73,11 +73,6 @@ func (s *System) Caller() *PID { return s.callerPID() }
 // Deprecated: Only the library needs this method.
 func (s *System) Busy(pid *PID) bool { return s.busy(pid) }
 
-// Queued returns the approximate length of a local actor's mailbox.
-//
-// Deprecated: Only the library needs this method.
-func (s *System) Queued(pid *PID) int { return s.queued(pid) }
-
 // Resume makes a local actor that was blocked by its [Guard] consult the guard again.
 //
 // Deprecated: Only the library needs this method.

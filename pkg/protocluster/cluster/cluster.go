@@ -11,6 +11,7 @@ import (
 	"github.com/protocluster/workshop/pkg/protocluster/actor"
 	"github.com/protocluster/workshop/pkg/protocluster/cluster/internal/roster"
 	"github.com/protocluster/workshop/pkg/protocluster/internal/background"
+	"github.com/protocluster/workshop/pkg/protocluster/internal/bridge"
 	"github.com/protocluster/workshop/pkg/protocluster/internal/inspect"
 	"github.com/protocluster/workshop/pkg/protocluster/internal/latest"
 	"github.com/protocluster/workshop/pkg/protocluster/internal/logs"
@@ -164,7 +165,7 @@ func (c *Cluster) Close() error {
 // because it is running a handler or an event subscriber called by one of the node's
 // tasks.
 func (c *Cluster) calledFromHandler() bool {
-	return c.system != nil && c.system.Caller() != nil || background.InTask()
+	return c.system != nil && c.system.Internal(bridge.Key{}).Caller() != nil || background.InTask()
 }
 
 // leaveLater shuts the node down on a new goroutine. The next call to Leave or Close
@@ -181,7 +182,7 @@ func (c *Cluster) leaveLater(ctx context.Context, drain bool) {
 			c.system.Logger().Warn("cluster: Leave or Close called from a handler failed", "error", err)
 		}
 	}()
-	if c.system != nil && c.system.Caller() != nil { // sleeping in a task would delay other work
+	if c.system != nil && c.system.Internal(bridge.Key{}).Caller() != nil { // sleeping in a task would delay other work
 		// so that a caller who gets the handler's reply sends its next request to another
 		// member
 		background.Sleep(ctx, forwardFor)

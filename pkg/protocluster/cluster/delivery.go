@@ -11,6 +11,7 @@ import (
 	"github.com/protocluster/workshop/pkg/protocluster/actor"
 	"github.com/protocluster/workshop/pkg/protocluster/cluster/internal/directory"
 	"github.com/protocluster/workshop/pkg/protocluster/cluster/internal/roster"
+	"github.com/protocluster/workshop/pkg/protocluster/internal/bridge"
 	"github.com/protocluster/workshop/pkg/protocluster/internal/timers"
 	"github.com/protocluster/workshop/pkg/protocluster/internal/wire"
 )
@@ -47,7 +48,7 @@ func (d *delivery) send(ctx context.Context) (any, error) {
 				return nil, err
 			}
 		}
-		return nil, d.node.system.TrySendEnvelope(pid, e)
+		return nil, d.node.system.Internal(bridge.Key{}).TrySendEnvelope(pid, e)
 	})
 }
 
@@ -64,7 +65,7 @@ func (d *delivery) ask(ctx context.Context) (any, error) {
 		if !d.key.Honored && d.failed.unknown && !d.call.Idempotent { // the request could be executed twice
 			return nil, errIgnoresKey
 		}
-		return d.node.system.AskWith(ctx, d.until, pid, message, keyed)
+		return d.node.system.Internal(bridge.Key{}).AskWith(ctx, d.until, pid, message, keyed)
 	})
 }
 

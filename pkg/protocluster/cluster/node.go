@@ -15,6 +15,7 @@ import (
 	"github.com/protocluster/workshop/pkg/protocluster/cluster/internal/roster"
 	"github.com/protocluster/workshop/pkg/protocluster/internal/background"
 	"github.com/protocluster/workshop/pkg/protocluster/internal/backoff"
+	"github.com/protocluster/workshop/pkg/protocluster/internal/bridge"
 	"github.com/protocluster/workshop/pkg/protocluster/internal/grains"
 	"github.com/protocluster/workshop/pkg/protocluster/internal/inspect"
 	"github.com/protocluster/workshop/pkg/protocluster/internal/membership"
@@ -186,8 +187,8 @@ func (n *node) stop(ctx context.Context) error {
 		errs = append(errs, n.remote.Stop(ctx)) // flush first, because peers disconnect from a member once it has withdrawn
 	}
 	errs = append(errs, n.announcing.Stop(ctx))
-	n.system.HandleMissing(grains.Prefix, nil) // the system keeps running after a failed Join
-	n.system.HandleMissing(grains.Direct, nil)
+	n.system.Internal(bridge.Key{}).HandleMissing(grains.Prefix, nil) // the system keeps running after a failed Join
+	n.system.Internal(bridge.Key{}).HandleMissing(grains.Direct, nil)
 	if n.endpoint != nil {
 		errs = append(errs, n.system.StopAndWait(ctx, n.endpoint))
 	}

@@ -8,6 +8,7 @@ import (
 
 	"github.com/protocluster/workshop/pkg/protocluster/actor"
 	"github.com/protocluster/workshop/pkg/protocluster/cluster/internal/activation"
+	"github.com/protocluster/workshop/pkg/protocluster/internal/bridge"
 	"github.com/protocluster/workshop/pkg/protocluster/internal/timers"
 )
 
@@ -93,7 +94,7 @@ func (c *Cluster) do(ctx context.Context, n *node, call *Call) (reply any, err e
 	}
 	if pid != nil {
 		meta := actor.Meta{Header: call.headers(), Method: call.Method}
-		if reply, err = n.system.AskWith(ctx, n.deadline(ctx, began), pid, call.Message, &meta); err == nil {
+		if reply, err = n.system.Internal(bridge.Key{}).AskWith(ctx, n.deadline(ctx, began), pid, call.Message, &meta); err == nil {
 			if !isTick(call.Message) {
 				n.stats.Calls.Known(call.ID.Kind, time.Since(began))
 			}

@@ -17,6 +17,7 @@ import (
 	"github.com/protocluster/workshop/pkg/protocluster/cluster/internal/ownership"
 	"github.com/protocluster/workshop/pkg/protocluster/cluster/internal/peers"
 	"github.com/protocluster/workshop/pkg/protocluster/cluster/internal/roster"
+	"github.com/protocluster/workshop/pkg/protocluster/internal/bridge"
 	"github.com/protocluster/workshop/pkg/protocluster/internal/gen/clusterpb"
 	"github.com/protocluster/workshop/pkg/protocluster/internal/grains"
 	"github.com/protocluster/workshop/pkg/protocluster/internal/inspect"
@@ -64,8 +65,8 @@ func (n *node) open(ctx context.Context) (err error) {
 	endpoint := &peers.Endpoint{Config: n.follower.Config, Follower: n.follower, Contracts: n.contracts,
 		Locate: n.directory.Answer, Release: n.owners.Release}
 	n.endpoint, err = n.system.SpawnNamed(actor.PropsFromFunc(endpoint.Receive), roster.EndpointName)
-	n.system.HandleMissing(grains.Prefix, n.table.Parking.Park)
-	n.system.HandleMissing(grains.Direct, func(name string, e actor.Envelope) bool {
+	n.system.Internal(bridge.Key{}).HandleMissing(grains.Prefix, n.table.Parking.Park)
+	n.system.Internal(bridge.Key{}).HandleMissing(grains.Direct, func(name string, e actor.Envelope) bool {
 		return n.cluster.node.Load() == n && n.directory.TakeDirect(name, e) // n may be left over from an earlier, failed Join
 	})
 	return err

@@ -10,6 +10,7 @@ import (
 
 	"github.com/protocluster/workshop/pkg/protocluster/actor"
 	"github.com/protocluster/workshop/pkg/protocluster/internal/background"
+	"github.com/protocluster/workshop/pkg/protocluster/internal/bridge"
 	"github.com/protocluster/workshop/pkg/protocluster/internal/grains"
 )
 
@@ -113,7 +114,7 @@ func (a *Activation) start(ctx actor.Context, next actor.ReceiveFunc) {
 	if a.lease != nil {
 		if err := a.lease.Check(a.ID); err != nil {
 			a.err = err
-			ctx.System().Kill(ctx.Self())
+			ctx.System().Internal(bridge.Key{}).Kill(ctx.Self())
 			return
 		}
 	}
@@ -124,13 +125,13 @@ func (a *Activation) start(ctx actor.Context, next actor.ReceiveFunc) {
 			return
 		}
 		a.err = a.table.Errors.Failed(a.ID, &actor.PanicError{Value: recover(), Stack: string(debug.Stack())})
-		ctx.System().Kill(ctx.Self()) // it must not save state that it never loaded
+		ctx.System().Internal(bridge.Key{}).Kill(ctx.Self()) // it must not save state that it never loaded
 	}()
 	a.attachWaiters(ctx)
 	next(ctx)
 	done = true
 	if a.startRejected(ctx) {
-		ctx.System().Kill(ctx.Self())
+		ctx.System().Internal(bridge.Key{}).Kill(ctx.Self())
 		return
 	}
 	if parked := a.table.Parking.take(a.ID); len(parked) > 0 {

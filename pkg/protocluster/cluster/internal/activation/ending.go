@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/protocluster/workshop/pkg/protocluster/cluster/internal/roster"
+	"github.com/protocluster/workshop/pkg/protocluster/internal/bridge"
 	"github.com/protocluster/workshop/pkg/protocluster/internal/grains"
 )
 
@@ -147,11 +148,11 @@ func (a *Activation) finish(how end) {
 	case drained:
 		a.table.System.Poison(a.pid)
 	case finished:
-		a.table.System.Finish(a.pid)
+		a.table.System.Internal(bridge.Key{}).Finish(a.pid)
 	case displaced:
 		a.table.System.Stop(a.pid)
 	case dropped:
-		a.table.System.Kill(a.pid)
+		a.table.System.Internal(bridge.Key{}).Kill(a.pid)
 	}
 }
 

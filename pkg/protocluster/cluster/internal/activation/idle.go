@@ -8,6 +8,7 @@ import (
 
 	"github.com/protocluster/workshop/pkg/protocluster/actor"
 	"github.com/protocluster/workshop/pkg/protocluster/internal/background"
+	"github.com/protocluster/workshop/pkg/protocluster/internal/bridge"
 )
 
 // A kind with an idle timeout or an activation limit keeps its activations in a heap,
@@ -59,7 +60,7 @@ func (t *Table) deactivateIdle(now time.Duration) (pause time.Duration) {
 			pause = min(pause, oldest+k.IdleTimeout-now)
 			for _, a := range idle {
 				// pinned, handling a message or waiting for a continuation
-				if a.pins.Load() > 0 || t.System.Busy(a.pid) {
+				if a.pins.Load() > 0 || t.System.Internal(bridge.Key{}).Busy(a.pid) {
 					a.use.Use(now)
 					k.used.Push(&a.use, a)
 					continue

@@ -11,6 +11,7 @@ import (
 	"github.com/protocluster/workshop/pkg/protocluster/actor"
 	"github.com/protocluster/workshop/pkg/protocluster/cluster/internal/roster"
 	"github.com/protocluster/workshop/pkg/protocluster/internal/background"
+	"github.com/protocluster/workshop/pkg/protocluster/internal/bridge"
 	"github.com/protocluster/workshop/pkg/protocluster/internal/grains"
 )
 
@@ -99,7 +100,7 @@ func (p *Parking) refuse(id Identity, es []actor.Envelope, cause error) {
 		cause = fmt.Errorf("%w: %w", actor.ErrNotDelivered, cause)
 	}
 	for _, e := range es {
-		p.System.Refuse(id.At(p.System.Address()), e, cause)
+		p.System.Internal(bridge.Key{}).Refuse(id.At(p.System.Address()), e, cause)
 	}
 }
 

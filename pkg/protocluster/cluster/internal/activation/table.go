@@ -12,6 +12,7 @@ import (
 	"github.com/protocluster/workshop/pkg/protocluster/actor"
 	"github.com/protocluster/workshop/pkg/protocluster/cluster/internal/roster"
 	"github.com/protocluster/workshop/pkg/protocluster/internal/background"
+	"github.com/protocluster/workshop/pkg/protocluster/internal/bridge"
 	"github.com/protocluster/workshop/pkg/protocluster/internal/gen/clusterpb"
 	"github.com/protocluster/workshop/pkg/protocluster/internal/grains"
 	"github.com/protocluster/workshop/pkg/protocluster/internal/inspect"
@@ -224,7 +225,7 @@ func (t *Table) Counts() map[string]uint64 {
 // Hottest returns up to limit activations that have queued messages, longest queue first.
 func (t *Table) Hottest(_ context.Context, limit int) (hot []inspect.Heat) {
 	for _, a := range t.Filter(func(a *Activation) bool { return a.started.IsOpen() && !a.kind.private.Load() }) {
-		if queued := t.System.Queued(a.pid); queued > 0 {
+		if queued := t.System.Internal(bridge.Key{}).Queued(a.pid); queued > 0 {
 			hot = append(hot, inspect.Heat{Kind: a.ID.Kind, Identity: a.ID.Identity, Queued: queued})
 		}
 	}

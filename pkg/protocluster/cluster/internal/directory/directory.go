@@ -9,6 +9,7 @@ import (
 	"github.com/protocluster/workshop/pkg/protocluster/cluster/internal/activation"
 	"github.com/protocluster/workshop/pkg/protocluster/cluster/internal/roster"
 	"github.com/protocluster/workshop/pkg/protocluster/internal/background"
+	"github.com/protocluster/workshop/pkg/protocluster/internal/bridge"
 	"github.com/protocluster/workshop/pkg/protocluster/internal/gen/clusterpb"
 	"github.com/protocluster/workshop/pkg/protocluster/internal/grains"
 	"github.com/protocluster/workshop/pkg/protocluster/internal/inspect"
@@ -131,7 +132,7 @@ func (d *Directory) activateLocally(ctx context.Context, id identity) *activatio
 	}
 	if c.New {
 		c.Activation.Spawn("")
-		d.System.GiveWay(c.Activation.Started().IsOpen)
+		d.System.Internal(bridge.Key{}).GiveWay(c.Activation.Started().IsOpen)
 	}
 	return c.Activation
 }

@@ -8,6 +8,7 @@ import (
 	"github.com/protocluster/workshop/pkg/protocluster/actor"
 	"github.com/protocluster/workshop/pkg/protocluster/cluster/internal/activation"
 	"github.com/protocluster/workshop/pkg/protocluster/cluster/internal/roster"
+	"github.com/protocluster/workshop/pkg/protocluster/internal/bridge"
 	"github.com/protocluster/workshop/pkg/protocluster/internal/membership"
 	"github.com/protocluster/workshop/pkg/protocluster/internal/sealedview"
 )
@@ -45,7 +46,7 @@ func (i *incarnation) Admit(self *actor.PID) bool {
 	}
 	i.sealed.held.Push(self)
 	if i.serves() { // check again, in case Regained ran before the Push
-		i.sealed.System.Resume(self)
+		i.sealed.System.Internal(bridge.Key{}).Resume(self)
 	}
 	return false
 }
@@ -87,7 +88,7 @@ func (s membershipHost) Evicted(_ string, v *sealedview.View) {
 // strict kinds.
 func (s membershipHost) Lapsed() {
 	for _, a := range s.Table.Filter((*activation.Activation).Strict) {
-		s.System.Suspend(a.ID.At(s.System.Address()))
+		s.System.Internal(bridge.Key{}).Suspend(a.ID.At(s.System.Address()))
 	}
 }
 
@@ -95,6 +96,6 @@ func (s membershipHost) Lapsed() {
 // lease.
 func (s membershipHost) Regained() {
 	for _, pid := range s.held.Take() {
-		s.System.Resume(pid)
+		s.System.Internal(bridge.Key{}).Resume(pid)
 	}
 }

@@ -8,6 +8,7 @@ import (
 	"github.com/protocluster/workshop/pkg/protocluster/actor"
 	"github.com/protocluster/workshop/pkg/protocluster/cluster/internal/activation"
 	"github.com/protocluster/workshop/pkg/protocluster/cluster/internal/roster"
+	"github.com/protocluster/workshop/pkg/protocluster/internal/bridge"
 	"github.com/protocluster/workshop/pkg/protocluster/internal/gen/clusterpb"
 	"github.com/protocluster/workshop/pkg/protocluster/internal/logs"
 )
@@ -80,5 +81,5 @@ func (e *Endpoint) rejectMisaddressed(ctx actor.Context) {
 	if e.misaddressed.Allow(time.Minute) {
 		e.System.Logger().Warn("cluster: rejected a message sent to a reserved name", "error", err)
 	}
-	e.System.Refuse(ctx.Self(), ctx.Envelope(), err)
+	e.System.Internal(bridge.Key{}).Refuse(ctx.Self(), ctx.Envelope(), err)
 }

@@ -8,6 +8,7 @@ import (
 	"github.com/protocluster/workshop/pkg/protocluster/actor"
 	"github.com/protocluster/workshop/pkg/protocluster/cluster/internal/roster"
 	"github.com/protocluster/workshop/pkg/protocluster/internal/background"
+	"github.com/protocluster/workshop/pkg/protocluster/internal/bridge"
 	"github.com/protocluster/workshop/pkg/protocluster/internal/gen/clusterpb"
 	"github.com/protocluster/workshop/pkg/protocluster/remote"
 )
@@ -59,7 +60,7 @@ func (f *Follower) Run(ctx context.Context) {
 		if view != nil && view != f.Roster.View() {
 			f.Ownership.Prepare(view)
 			if self := f.Roster.Self().ID; self != f.System.ID() {
-				f.System.Rename(self)
+				f.System.Internal(bridge.Key{}).Rename(self)
 			}
 			f.install(view, joined)
 			f.Ownership.Installed(view)
