@@ -72,15 +72,15 @@ var layers = []layer{
 	{pkg: "internal/gossip", ours: []string{"internal/gen/"}},
 	// The parts of a node. None of them imports cluster.
 	{pkg: "cluster/internal/roster", ours: []string{"actor", "internal/latest", "internal/sealedview"}},
-	{pkg: "cluster/internal/activation", ours: part("internal/backoff", "internal/inspect")},
+	{pkg: "cluster/internal/activation", ours: part("internal/backoff")},
 	{pkg: "cluster/internal/ownership", ours: part("cluster/internal/activation", "remote", "internal/family", "internal/gossip",
 		"internal/membership", "internal/memo", "internal/mpsc", "internal/sealedview")},
-	{pkg: "cluster/internal/directory", ours: part("cluster/internal/activation", "remote", "internal/inspect", "internal/timers")},
+	{pkg: "cluster/internal/directory", ours: part("cluster/internal/activation", "remote", "internal/timers")},
 	{pkg: "cluster/internal/peers", ours: part("cluster/internal/activation", "remote", "internal/gossip", "internal/logs"), modules: []string{protobuf}},
 	{
 		pkg: "cluster",
 		ours: part("cluster/internal/activation", "cluster/internal/ownership", "cluster/internal/directory", "cluster/internal/peers",
-			"remote", "internal/backoff", "internal/inspect", "internal/latest", "internal/logs", "internal/membership",
+			"remote", "internal/backoff", "internal/logs", "internal/membership",
 			"internal/tally", "internal/timers", "internal/wire"),
 		modules: []string{protobuf},
 	},
@@ -162,7 +162,8 @@ var layers = []layer{
 
 // part returns the packages that every part of a node may import, and more.
 func part(more ...string) []string {
-	return append(more, "actor", "cluster/internal/roster", "internal/background", "internal/bridge", "internal/gen/", "internal/grains")
+	return append(more, "actor", "cluster/internal/roster", "internal/background", "internal/bridge", "internal/gen/", "internal/grains",
+		"internal/inspect", "internal/latest")
 }
 
 // inTests lists additional packages that in-package tests may import. External tests

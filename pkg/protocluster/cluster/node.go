@@ -35,7 +35,7 @@ const (
 )
 
 // node is the running state of a Cluster, from Join or Connect until it leaves. It starts
-// and stops the parts, and routes calls through them. The parts have no access to it.
+// and stops the parts, and routes calls through them. They see only what wiring.go gives them.
 type node struct {
 	cluster *Cluster
 	config  *Config
@@ -143,7 +143,7 @@ func (n *node) awaitView(ctx context.Context, missing string, is func(*roster.Vi
 		err = fmt.Errorf("%w; no member of the view is responding, and this node can replace them in %v: restart it to "+
 			"resume the wait", err, left.Round(time.Second))
 	}
-	return n.explain(err)
+	return n.owners.Sealed.Explain(n.remote, err)
 }
 
 // handOff hands off a member's identities and waits for work in progress to finish.

@@ -76,25 +76,19 @@ func (n *node) unready() error {
 	case cause != nil:
 		return strandedError{fmt.Errorf("%w; restart this node", *cause)}
 	case n.roster.Client && !n.roster.View().AnyUp():
-		return n.explain(errors.New("no member is up"))
+		return n.owners.Sealed.Explain(n.remote, errors.New("no member is up"))
 	case n.roster.Client:
 		return nil
 	case !in && n.owners.Sealed.Active() && view.Epoch > 0:
-		return n.explain(fmt.Errorf("this member was removed in epoch %d and is rejoining", view.Epoch))
+		return n.owners.Sealed.Explain(n.remote, fmt.Errorf("this member was removed in epoch %d and is rejoining", view.Epoch))
 	case !in:
-		return n.explain(errors.New("this member has not joined yet"))
+		return n.owners.Sealed.Explain(n.remote, errors.New("this member has not joined yet"))
 	case me.Status != Up:
-		return n.explain(fmt.Errorf("this member is %s", me.Status))
+		return n.owners.Sealed.Explain(n.remote, fmt.Errorf("this member is %s", me.Status))
 	case !n.owners.Sealed.Leased():
-		return n.explain(fmt.Errorf("this member has no lease in epoch %d, so messages to strict kinds are waiting", view.Epoch))
+		return n.owners.Sealed.Explain(n.remote, fmt.Errorf("this member has no lease in epoch %d, so messages to strict kinds are waiting", view.Epoch))
 	}
 	return nil
-}
-
-// explain appends any current view store or connectivity problem to err.
-func (n *node) explain(err error) error {
-	_, unreached := n.remote.Unreached()
-	return n.owners.Sealed.Explain(err, unreached)
 }
 
 // membership returns the node's membership protocol, or nil if it runs none.

@@ -11,7 +11,7 @@
 //   - kind.go: the names and types of virtual actors.
 //   - table.go: the table, and how an activation enters it.
 //   - activation.go: one activation, from its start until it has stopped.
-//   - waiters.go, slowstarts.go, failures.go: callers that wait for a start.
+//   - waiters.go, failures.go: callers that wait for a start.
 //   - intercept.go: how incoming filters wrap a handler.
 //   - ending.go, idle.go: deactivation.
 //   - parking.go: messages that arrive between two activations.

@@ -5,8 +5,16 @@ import (
 	"math/rand/v2"
 	"sync"
 	"testing"
+	"time"
+
+	"github.com/stretchr/testify/assert"
+	"github.com/stretchr/testify/require"
 
 	"github.com/protocluster/workshop/pkg/protocluster/actor"
+	"github.com/protocluster/workshop/pkg/protocluster/cluster/internal/activation"
+	"github.com/protocluster/workshop/pkg/protocluster/cluster/internal/roster"
+	"github.com/protocluster/workshop/pkg/protocluster/internal/inspect"
+	"github.com/protocluster/workshop/pkg/protocluster/internal/latest"
 )
 
 // newCache returns a cache of the given size whose keys are actor IDs.
@@ -166,4 +174,21 @@ func TestCache_BoundsLongIDsByBytes(t *testing.T) {
 	if want := size * 128 / length; kept != want {
 		t.Errorf("kept %d entries of %d bytes, want %d", kept, length, want)
 	}
+}
+
+type routeTo struct{ Owners }
+
+func (routeTo) Route(identity) (roster.Member, bool) { return roster.Member{Address: "b:1"}, true }
+
+// The reply to a direct request fills the cache, until the view changes.
+func TestDirectory_CachesAfterDirectRequest(t *testing.T) {
+	r, id := roster.New(false, latest.New(new(roster.View)), nil, nil), identity{Kind: "user", Identity: "1"}
+	d := New(Config{Roster: r, Table: new(activation.Table), Counters: new(inspect.Counters), Owners: routeTo{}})
+	to, direct, err := d.Locate(t.Context(), time.Time{}, id, true)
+	require.True(t, direct && err == nil, "Locate: direct = %v, error = %v", direct, err)
+	_, _, err = d.DirectReply(id, to, "reply", nil)
+	require.NoError(t, err)
+	assert.True(t, id.At("b:1").Equal(d.Cached(id)), "cached PID = %v", d.Cached(id))
+	r.Views.Store(&roster.View{Epoch: 1})
+	assert.Nil(t, d.Cached(id))
 }

@@ -21,9 +21,9 @@ import (
 // if the request is bounced late.
 const MinDirectTimeout = 2 * activation.MaxStartDelay
 
-// BouncedError is activation.ErrBounced as the caller receives it. The lookup that follows carries
-// it in its context, so that the lookup observes the failure of a start that was already
-// in progress.
+// BouncedError is [activation.ErrBounced] as the caller receives it. The lookup that follows
+// carries it in its context, so that the lookup observes the failure of a start that was
+// already in progress.
 type BouncedError struct {
 	by       string // address of the member that bounced the request
 	failures uint64 // that member's activation.Failures.Mark at the time; 0 if unknown

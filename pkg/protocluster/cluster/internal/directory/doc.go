@@ -7,8 +7,8 @@
 //
 // Read the files in this order:
 //
-//   - directory.go: the order of the routes, and lookups on the caller's side.
+//   - directory.go: the order of the routes, and both sides of a lookup.
 //   - cache.go, group.go: the cache and the sharing of lookups.
-//   - direct.go, ask.go: the two exchanges between nodes.
+//   - direct.go: both sides of a direct request.
 //   - keys.go: idempotency keys, and which members honor them.
 package directory

@@ -5,6 +5,14 @@ import (
 	"testing"
 	"testing/synctest"
 	"time"
+
+	"github.com/stretchr/testify/assert"
+
+	"github.com/protocluster/workshop/pkg/protocluster/actor"
+	"github.com/protocluster/workshop/pkg/protocluster/cluster/internal/activation"
+	"github.com/protocluster/workshop/pkg/protocluster/cluster/internal/roster"
+	"github.com/protocluster/workshop/pkg/protocluster/internal/inspect"
+	"github.com/protocluster/workshop/pkg/protocluster/internal/latest"
 )
 
 func TestPreviousOwners(t *testing.T) {
@@ -35,5 +43,28 @@ func TestPreviousOwners(t *testing.T) {
 		want("c")
 		<-time.After(endTimeout)
 		want()
+	})
+}
+
+// An activation whose identity has moved is deactivated, and no new one begins.
+func TestOwners_FollowThePlacement(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		system, r := actor.NewSystem(), roster.New(false, latest.New(new(roster.View)), nil, nil)
+		defer system.Shutdown(t.Context())
+		table := activation.NewTable(activation.Config{System: system, Roster: r, Counters: new(inspect.Counters),
+			Check: func(identity) error { return nil }, Forget: func(identity, *actor.PID) {}},
+			[]*activation.Kind{{Name: "user", Props: actor.PropsFromFunc(func(actor.Context) {})}})
+		o, owner, id := New(Config{Roster: r, Table: table}), r.Self(), identity{Kind: "user", Identity: "1"}
+		o.SetPlacement(Placement{Route: func(identity) (roster.Member, bool) { return owner, true }})
+		_, err := o.Activate(t.Context(), id, table.Failures.Mark())
+		assert.NoError(t, err)
+		c, ok := o.TryClaim(id, table.Failures.Mark())
+		assert.True(t, ok && !c.New, "a second caller shares the activation")
+		owner.ID = "another"
+		assert.False(t, o.Confirm(id))
+		synctest.Wait()
+		_, ok = o.TryClaim(id, table.Failures.Mark())
+		assert.False(t, ok)
+		assert.Zero(t, table.Counts()["user"])
 	})
 }

@@ -167,12 +167,12 @@ func (s *Sealed) Leased() bool {
 	return m != nil && m.Serves() || len(s.strictKinds()) == 0
 }
 
-// Explain appends to err any current problem with the view store. It also appends unreached,
-// the reason why others cannot dial this node, or else any problem in reaching them.
-func (s *Sealed) Explain(err, unreached error) error {
+// Explain appends to err any current problem with the view store or with the connections of r.
+func (s *Sealed) Explain(r *remote.Remote, err error) error {
 	if cause := s.storeErr.Load(); cause != nil && !errors.Is(err, *cause) {
 		err = fmt.Errorf("%w; view store: %w", err, *cause)
 	}
+	_, unreached := r.Unreached()
 	if m := s.membership.Load(); unreached == nil && m != nil {
 		unreached = m.Obstacle()
 	}

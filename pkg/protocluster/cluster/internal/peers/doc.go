@@ -7,7 +7,7 @@
 //
 // Read the files in this order:
 //
-//   - follow.go, departures.go: from reports to views.
+//   - follow.go: from reports to views.
 //   - endpoint.go: the messages that nodes send each other.
 //   - reach.go: members that others cannot dial.
 //   - loads.go: gossip about each member's load, and the connections of a client.

@@ -3,5 +3,5 @@
 // instead of reaching for each other. It starts no goroutines.
 //
 // [Member] and [View] mirror the public types of package cluster, which this package
-// cannot import. Read view.go, then roster.go.
+// cannot import. Everything is in roster.go.
 package roster

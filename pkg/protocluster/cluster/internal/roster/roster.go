@@ -15,6 +15,66 @@ import (
 	"github.com/protocluster/workshop/pkg/protocluster/internal/sealedview"
 )
 
+// Status mirrors cluster.Status.
+type Status uint8
+
+// The statuses, in lifecycle order.
+const (
+	Joining Status = iota
+	Up
+	Leaving
+	Down
+)
+
+// Member mirrors cluster.Member.
+type Member struct {
+	ID, Address string
+	Kinds       []string
+	Status      Status
+	Weight      float64
+}
+
+// A View is an immutable snapshot of the membership. Members is sorted by ID.
+type View struct {
+	Epoch   uint64
+	Members []Member
+	Stamp   sealedview.Stamp // identifies a sealed view; zero for other views
+	Public  any              // the same view as a *cluster.View
+}
+
+// Member returns the member with the given ID.
+func (v *View) Member(id string) (Member, bool) {
+	i, ok := slices.BinarySearchFunc(v.Members, id, func(m Member, id string) int { return cmp.Compare(m.ID, id) })
+	if !ok {
+		return Member{}, false
+	}
+	return v.Members[i], true
+}
+
+// At returns the member with the given address.
+func (v *View) At(address string) (Member, bool) {
+	i := slices.IndexFunc(v.Members, func(m Member) bool { return m.Address == address })
+	if i < 0 {
+		return Member{}, false
+	}
+	return v.Members[i], true
+}
+
+// Has reports whether a member has the given ID.
+func (v *View) Has(id string) bool {
+	_, in := v.Member(id)
+	return in
+}
+
+// AnyUp reports whether at least one member is up.
+func (v *View) AnyUp() bool {
+	return slices.ContainsFunc(v.Members, func(m Member) bool { return m.Status == Up })
+}
+
+func (m Member) equal(o Member) bool {
+	return m.ID == o.ID && m.Address == o.Address && m.Status == o.Status && m.Weight == o.Weight && slices.Equal(m.Kinds, o.Kinds)
+}
+
 // EndpointName is the name of the actor through which nodes exchange cluster messages.
 const EndpointName = "cluster"
 
@@ -66,17 +126,14 @@ func (r *Roster) SelfChanged() <-chan struct{} {
 // SetSelf sets this node's first entry.
 func (r *Roster) SetSelf(m Member) { r.self.Store(m) }
 
-// Become sets this member's status. It returns false if the member is already leaving.
-func (r *Roster) Become(s Status) bool {
+// Become sets this member's status, unless it is already leaving.
+func (r *Roster) Become(s Status) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	self := r.Self()
-	if self.Status == Leaving {
-		return false
+	if self := r.Self(); self.Status != Leaving {
+		self.Status = s
+		r.self.Store(self)
 	}
-	self.Status = s
-	r.self.Store(self)
-	return true
 }
 
 // Rename sets the node's member ID and reports whether it changed.
