@@ -70,23 +70,24 @@ func (c *Cluster) AwaitReady(ctx context.Context) error {
 
 // unready returns the reason why the node is not ready, or nil.
 func (n *node) unready() error {
-	view := n.cluster.View()
+	view, sealed := n.cluster.View(), n.owners.Sealed
 	me, in := view.Member(n.roster.Self().ID)
 	switch cause := n.providerErr.Load(); {
 	case cause != nil:
 		return strandedError{fmt.Errorf("%w; restart this node", *cause)}
 	case n.roster.Client && !n.roster.View().AnyUp():
-		return n.owners.Sealed.Explain(n.remote, errors.New("no member is up"))
+		return sealed.Explain(n.remote, errors.New("no member is up"))
 	case n.roster.Client:
 		return nil
-	case !in && n.owners.Sealed.Active() && view.Epoch > 0:
-		return n.owners.Sealed.Explain(n.remote, fmt.Errorf("this member was removed in epoch %d and is rejoining", view.Epoch))
+	case !in && sealed.Active() && view.Epoch > 0:
+		return sealed.Explain(n.remote, fmt.Errorf("this member was removed in epoch %d and is rejoining", view.Epoch))
 	case !in:
-		return n.owners.Sealed.Explain(n.remote, errors.New("this member has not joined yet"))
+		return sealed.Explain(n.remote, errors.New("this member has not joined yet"))
 	case me.Status != Up:
-		return n.owners.Sealed.Explain(n.remote, fmt.Errorf("this member is %s", me.Status))
-	case !n.owners.Sealed.Leased():
-		return n.owners.Sealed.Explain(n.remote, fmt.Errorf("this member has no lease in epoch %d, so messages to strict kinds are waiting", view.Epoch))
+		return sealed.Explain(n.remote, fmt.Errorf("this member is %s", me.Status))
+	case !sealed.Leased():
+		return sealed.Explain(n.remote, fmt.Errorf("this member has no lease in epoch %d, so messages to strict kinds are waiting",
+			view.Epoch))
 	}
 	return nil
 }

@@ -54,9 +54,9 @@ func (c *Cluster) Stats() Stats {
 		stats.CacheHits += known
 	}
 	if m := c.membership(); m != nil {
-		from := m.Stats()
-		stats.Lapses, stats.Evictions, stats.Violations, stats.Barred = from.Lapses, from.Evictions, from.Violations, from.Barred
-		stats.StoreErrors, stats.StoreWrites, stats.StoreAge, stats.StoreOut = from.StoreErrors, from.StoreWrites, from.StoreAge, from.StoreOut
+		f := m.Stats()
+		stats.Lapses, stats.Evictions, stats.Violations, stats.Barred = f.Lapses, f.Evictions, f.Violations, f.Barred
+		stats.StoreErrors, stats.StoreWrites, stats.StoreAge, stats.StoreOut = f.StoreErrors, f.StoreWrites, f.StoreAge, f.StoreOut
 		stats.Lease = m.Lease()
 	}
 	return stats

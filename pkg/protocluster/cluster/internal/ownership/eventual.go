@@ -184,10 +184,7 @@ func (s *eventual) takeOver(from []roster.Member) {
 			ids = append(ids, m.ID)
 		}
 	}
-	if len(ids) == 0 {
-		return
-	}
-	if !s.previous.add(ids) { // the running task will ask these members too
+	if len(ids) == 0 || !s.previous.add(ids) { // a task that is already running will ask these members too
 		return
 	}
 	s.Tasks.Go("await release", func(ctx context.Context) {

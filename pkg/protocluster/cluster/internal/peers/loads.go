@@ -26,8 +26,7 @@ type Loads struct {
 // Run gossips until ctx is done. A member pushes loads to its peers, and a client
 // polls a random member.
 func (l *Loads) Run(ctx context.Context) {
-	interval := l.Interval
-	for background.Sleep(ctx, interval-interval/8+rand.N(interval/4)) {
+	for background.Sleep(ctx, l.Interval-l.Interval/8+rand.N(l.Interval/4)) {
 		view := l.Roster.View()
 		switch {
 		case !l.Roster.Client:
@@ -39,7 +38,7 @@ func (l *Loads) Run(ctx context.Context) {
 		case len(view.Members) > 0:
 			// an unconnected member may have just left
 			if m := view.Members[rand.IntN(len(view.Members))]; l.Remote.Connected(m.Address) {
-				l.fetch(ctx, m, interval)
+				l.fetch(ctx, m, l.Interval)
 			}
 		}
 	}

@@ -147,7 +147,8 @@ func (r *Reach) Prove(ctx context.Context) error {
 // proven asks a few members to dial this one. It succeeds if any of them does, or if none
 // answers, since older versions do not support the request.
 func (r *Reach) proven(ctx context.Context) error {
-	others := slices.DeleteFunc(slices.Clone(r.Roster.View().Members), func(m roster.Member) bool { return m.ID == r.Roster.Self().ID || m.Status != roster.Up })
+	self, members := r.Roster.Self().ID, slices.Clone(r.Roster.View().Members)
+	others := slices.DeleteFunc(members, func(m roster.Member) bool { return m.ID == self || m.Status != roster.Up })
 	if len(others) == 0 {
 		return nil
 	}
