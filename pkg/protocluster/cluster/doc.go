@@ -9,7 +9,8 @@
 //
 //   - A message is delivered at most once, unless the call is marked [Idempotent] or its
 //     kind deduplicates requests (see [WithIdempotencyKey]). An activation receives the
-//     messages from any one node in the order they were sent.
+//     messages from any one node in the order they were sent, except that a message that
+//     is forwarded from the identity's previous host can arrive out of order.
 //   - Concurrent first messages create a single activation.
 //   - A message that arrives during a deactivation or a handoff, or while its member is
 //     leaving, is delivered to the next activation.
