@@ -71,15 +71,15 @@ func (c Config) complete() (Config, error) {
 	if c.Clock == nil {
 		c.Clock = newMachine()
 	}
+	if c.Logger == nil {
+		c.Logger = slog.New(slog.DiscardHandler)
+	}
 	if c.Processes == nil {
-		c.Processes = newMachineProcesses()
+		c.Processes = withLock(newMachineProcesses(), c.Logger)
 	}
 	c.Self.Process = c.Processes.Process()
 	if c.Explain == nil {
 		c.Explain = func(err error) string { return status.Convert(err).Message() }
-	}
-	if c.Logger == nil {
-		c.Logger = slog.New(slog.DiscardHandler)
 	}
 	faults := []error{c.Params.Check()}
 	if err := checkSender(c.Self.ID, c.Self.Address); err != nil {
