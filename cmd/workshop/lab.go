@@ -25,7 +25,7 @@ var labCommands = []struct{ name, args, brief string }{
 	{"heal", "[MEMBER FROM]", "heal one partition, or all of them"},
 	{"restart", "[MEMBER|all]", "restart a member gracefully, or all members one at a time"},
 	{"check", "", "check the cluster's guarantees and score your prediction"},
-	{"down", "", "remove the lab's containers, networks and volume"},
+	{"down", "", "remove the lab's containers, networks and volumes"},
 }
 
 // labOptions holds the flags shared by all lab subcommands.
@@ -159,12 +159,7 @@ func labDo(ctx context.Context, a *app, l *lab.Lab, verb lab.Verb, args []string
 	case verb == lab.Heal && who == "":
 		return labHealAll(ctx, a, l)
 	case verb == lab.Restart && (who == "" || who == "all"):
-		for _, name := range lab.Members {
-			if err := labDo(ctx, a, l, lab.Restart, []string{name}); err != nil {
-				return err
-			}
-		}
-		return nil
+		return l.RestartAll(ctx)
 	case who == "owner":
 		owner, err := l.Owner(ctx, lab.Watched)
 		if err != nil {
@@ -262,8 +257,10 @@ func labCheck(ctx context.Context, a *app, l *lab.Lab) error {
 		mark := a.paint(green, "ok  ")
 		if !f.OK {
 			mark = a.paint(red, "FAIL")
+		} else if f.Warn {
+			mark = a.paint(bold, "warn")
 		}
-		fmt.Fprintf(a.out, "  %s  %s\n", mark, f.Text)
+		fmt.Fprintf(a.out, "  %s  %s\n", mark, strings.ReplaceAll(f.Text, "\n", "\n        "))
 	}
 	fmt.Fprintf(a.out, "\nFull report: %s\n", c.File)
 	if c.Prediction != nil {

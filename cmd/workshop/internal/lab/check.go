@@ -13,10 +13,6 @@ import (
 	"github.com/protocluster/workshop/cmd/workshop/internal/atomicfile"
 )
 
-// maxOutage is the longest outage that still counts as a normal failover. It is far above
-// the expected failover time, so that a busy machine does not fail the check.
-const maxOutage = 15 * time.Second
-
 // Checked is the result of a check, based on what the client observed.
 type Checked struct {
 	Facts    *Facts
@@ -32,6 +28,7 @@ type Checked struct {
 type Finding struct {
 	OK   bool
 	Text string
+	Warn bool `json:",omitempty"` // OK, but worse than the faults should cause; Text explains why
 }
 
 // OK reports whether every guarantee held.
@@ -59,9 +56,10 @@ func (l *Lab) Check(ctx context.Context) (*Checked, error) {
 	if err != nil {
 		return nil, errors.Join(settle, err)
 	}
-	c := evaluate(s.Code, r, actions)
+	overload := l.overloadNote()
+	c := evaluate(s.Code, r, actions, overload)
 	if settle != nil {
-		c.Findings = append(c.Findings, Finding{false, settle.Error() + overloadNote()})
+		c.Findings = append(c.Findings, Finding{Text: settle.Error() + overload})
 	}
 	if p := s.Prediction; p != nil {
 		scenario, err := FindScenario(p.Scenario)
@@ -98,8 +96,9 @@ func (l *Lab) settle(ctx context.Context) error {
 	}
 }
 
-// evaluate compares the client's observations with the cluster's guarantees.
-func evaluate(code Code, r *checker.Report, actions []Action) *Checked {
+// evaluate compares the client's observations with the cluster's guarantees. The
+// overload note is empty unless the machine is overloaded.
+func evaluate(code Code, r *checker.Report, actions []Action, overload string) *Checked {
 	f := &Facts{
 		Code: code, Users: r.Users, Total: r.Total(), OutageSummary: r.OutageSummary(),
 		Overlaps: r.Broken(checker.Overlap), Stale: r.Broken(checker.Stale), Lost: r.Broken(checker.Lost),
@@ -133,7 +132,7 @@ func evaluate(code Code, r *checker.Report, actions []Action) *Checked {
 	}
 	c := &Checked{Facts: f, Timeline: timeline(r, actions)}
 	find := func(ok bool, format string, args ...any) {
-		c.Findings = append(c.Findings, Finding{ok, fmt.Sprintf(format, args...)})
+		c.Findings = append(c.Findings, Finding{OK: ok, Text: fmt.Sprintf(format, args...)})
 	}
 	find(f.Total.Answered > 0, "%d requests succeeded; %d were not executed, %d had an unknown outcome, and %d were rejected",
 		f.Total.Answered, f.Total.NotExecuted, f.Total.Unknown, f.Total.Failed)
@@ -145,19 +144,9 @@ func evaluate(code Code, r *checker.Report, actions []Action) *Checked {
 			f.Forgotten, f.Total.Visited)
 	}
 	find(true, "%d late writes from stale activations were rejected by the ledger", f.Total.Refused)
-	if f.OutageSummary.Users == 0 {
-		find(true, "no user was unavailable")
-	} else {
-		why := ""
-		if f.OutageSummary.Longest > maxOutage {
-			why = overloadNote()
-		}
-		find(f.OutageSummary.Longest <= maxOutage,
-			"%d of %d users were unavailable; the longest outage lasted %s and the median %s%s",
-			f.OutageSummary.Users, f.Users, seconds(f.OutageSummary.Longest), seconds(f.OutageSummary.Median), why)
-		if f.Back > 0 {
-			find(true, "all users were available again %s after the first action", seconds(f.Back))
-		}
+	c.Findings = append(c.Findings, availability(r, actions, overload))
+	if f.Back > 0 {
+		find(true, "all users were available again %s after the first action", seconds(f.Back))
 	}
 	return c
 }

@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"github.com/protocluster/workshop/cmd/internal/checker"
+	"github.com/protocluster/workshop/cmd/workshop/internal/fixture"
 	"github.com/protocluster/workshop/cmd/workshop/internal/lab"
 )
 
@@ -177,6 +178,50 @@ func TestCheck_DetectsViolations(t *testing.T) {
 			}
 			if len(r.Violations) > 0 && !strings.Contains(c.Timeline, "VIOLATED") {
 				t.Errorf("timeline does not show the violation:\n%s", c.Timeline)
+			}
+		})
+	}
+}
+
+// The verdict on availability depends on what the injected faults should cause.
+func TestCheck_ComparesOutagesWithFaults(t *testing.T) {
+	cut := func(verb lab.Verb, who, with string) lab.Action {
+		return lab.Action{At: at(2000), Verb: verb, Who: who, With: with}
+	}
+	consul := []lab.Action{cut(lab.Partition, "member-2", "consul"), cut(lab.Heal, "member-2", "consul")}
+	split := []lab.Action{cut(lab.Partition, "member-1", "member-2"), cut(lab.Heal, "member-2", "member-1")}
+	for _, row := range []struct {
+		name          string
+		actions       []lab.Action
+		users, millis int
+		load          string
+		verdict, want string
+	}{
+		{"Consul cut", consul, 995, 2000, "0", "FAIL", "should leave every user available, but 995 users waited"},
+		{"Consul cut, overloaded", consul, 995, 2000, "9999", "warn", "this machine is overloaded"},
+		{"Consul cut, slow replies", consul, 995, 400, "0", "warn", "slow replies count as outages too"},
+		{"split", split, 1, 2000, "0", "FAIL", "should leave every user available"},
+		{"two cuts", slices.Concat(consul, split), 995, 2000, "0", "ok", "can affect any user"},
+		{"kill", []lab.Action{killed()}, 340, 2000, "0", "ok", "as expected"},
+		{"kill affects everyone", []lab.Action{killed()}, 995, 2000, "0", "FAIL", "only its own users"},
+		{"database", []lab.Action{cut(lab.Kill, "postgres", "")}, 1000, 3000, "0", "ok", "every user needs PostgreSQL"},
+		{"no fault", nil, 995, 2000, "0", "warn", "the lab injected no fault"},
+	} {
+		t.Run(row.name, func(t *testing.T) {
+			f := machine(t, "none) ;;")
+			f.runs(1, 1)
+			fixture.Write(t, f.root, "loadavg", row.load)
+			r := failover()
+			r.Users, r.Outages = 1000, nil
+			for user := range row.users {
+				r.Outages = append(r.Outages, checker.Outage{User: fmt.Sprint(user), From: at(2000), To: at(2000 + row.millis)})
+			}
+			f.sees(r)
+			f.did(row.actions...)
+			all := f.checks().Findings
+			got := all[slices.IndexFunc(all, func(f lab.Finding) bool { return strings.Contains(f.Text, "were unavailable") })]
+			if got.OK == (row.verdict == "FAIL") || got.Warn != (row.verdict == "warn") || !strings.Contains(got.Text, row.want) {
+				t.Errorf("finding = %+v, want %s with %q", got, row.verdict, row.want)
 			}
 		})
 	}

@@ -10,8 +10,8 @@ import (
 	"path/filepath"
 	"regexp"
 	"strings"
+	"sync/atomic"
 
-	"github.com/protocluster/workshop/cmd/workshop/internal/atomicfile"
 	"github.com/protocluster/workshop/cmd/workshop/internal/variant"
 )
 
@@ -59,18 +59,13 @@ func (l *Lab) memberImage(ctx context.Context, c Code, arch string) error {
 	if err := l.build(ctx, c, arch, filepath.Join(dir, "member")); err != nil {
 		return err
 	}
-	const dockerfile = "FROM scratch\nCOPY member /member\nUSER 65532:65532\nENTRYPOINT [\"/member\"]\n"
-	if err := atomicfile.Write(filepath.Join(dir, "Dockerfile"), []byte(dockerfile)); err != nil {
-		return err
-	}
-	_, err := l.docker.command(ctx, "build", "--quiet", "--tag", c.image(), "--label", "protocluster.lab=true", dir)
-	return err
+	return l.imageOf(ctx, dir, c.image(), "FROM scratch\nCOPY member /member\nUSER 65532:65532\nENTRYPOINT [\"/member\"]\n")
 }
 
 // build compiles the member program for the Docker host's architecture.
 func (l *Lab) build(ctx context.Context, c Code, arch, program string) error {
 	// Omit -trimpath, which would force the standard library to be recompiled.
-	args := []string{"build", "-ldflags=-s -w", "-o", program}
+	args := []string{"build", "-v", "-ldflags=-s -w", "-o", program}
 	if c != Library {
 		args = append(args, "-tags=chapter4")
 	}
@@ -93,13 +88,27 @@ func (l *Lab) build(ctx context.Context, c Code, arch, program string) error {
 	command := exec.CommandContext(ctx, "go", append(args, "./cmd/member")...)
 	command.Dir = l.Root
 	command.Env = append(os.Environ(), "CGO_ENABLED=0", "GOOS=linux", "GOARCH="+arch)
-	var output bytes.Buffer
-	command.Stdout, command.Stderr = &output, &output
+	var log buildLog
+	command.Stdout, command.Stderr = &log, &log
+	defer l.progress(func() string { return fmt.Sprintf("%d packages compiled", log.lines.Load()) })()
 	if err := command.Run(); err != nil {
-		return compileError(c, output.String(), err)
+		return compileError(c, packageLine.ReplaceAllString(log.text.String(), ""), err)
 	}
 	return nil
 }
+
+// buildLog collects the output of go build -v, which prints a line for each package.
+type buildLog struct {
+	text  bytes.Buffer
+	lines atomic.Int64
+}
+
+func (b *buildLog) Write(p []byte) (int, error) {
+	b.lines.Add(int64(bytes.Count(p, []byte("\n"))))
+	return b.text.Write(p)
+}
+
+var packageLine = regexp.MustCompile(`(?m)^\S+\n`)
 
 var place = regexp.MustCompile(`(?m)^(\S+\.go:\d+)(?::\d+)?: (.*)$`)
 

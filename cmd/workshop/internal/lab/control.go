@@ -181,7 +181,7 @@ func (c *control) act(w http.ResponseWriter, r *http.Request) {
 	}
 	who, with, _ := strings.Cut(order.Target, separator)
 	// closing the page must not cancel the action
-	ctx, cancel := context.WithTimeout(context.WithoutCancel(r.Context()), time.Minute)
+	ctx, cancel := context.WithTimeout(context.WithoutCancel(r.Context()), restartTimeout+time.Minute)
 	defer cancel()
 	if err := c.lab.Do(ctx, order.ID, who, with); err != nil {
 		reply(w, http.StatusConflict, "error", err.Error())

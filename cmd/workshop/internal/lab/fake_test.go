@@ -81,6 +81,7 @@ func machine(t *testing.T, cases string) *fake {
 		t.Fatal(err)
 	}
 	f.Lab = lab.Open(c, "test", func(format string, args ...any) { f.logged = append(f.logged, fmt.Sprintf(format, args...)) })
+	f.LoadFile = filepath.Join(f.root, "loadavg")
 	return f
 }
 

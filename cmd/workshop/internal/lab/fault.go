@@ -1,11 +1,14 @@
 package lab
 
 import (
+	"cmp"
 	"context"
+	"encoding/json"
 	"errors"
 	"fmt"
 	"slices"
 	"strings"
+	"sync"
 	"time"
 )
 
@@ -110,7 +113,7 @@ func (l *Lab) restart(ctx context.Context, c container) error {
 	if _, err := l.docker.command(ctx, verb...); err != nil {
 		return err
 	}
-	return l.await(ctx, func(all map[string]container) bool { return all[c.Service].Health == "healthy" })
+	return l.awaitReady(ctx, c)
 }
 
 // link returns the name of the network that connects the member who to the service with.
@@ -197,21 +200,31 @@ func (l *Lab) linked(ctx context.Context, containers ...container) (map[string][
 	return linked, err
 }
 
-// await waits up to 30 seconds for the containers to satisfy ok.
-func (l *Lab) await(ctx context.Context, ok func(map[string]container) bool) error {
-	ctx, cancel := context.WithTimeoutCause(ctx, 30*time.Second,
-		errors.New("a container did not come up within 30 s; run \"go tool workshop lab status\" to see which, and "+
-			"\"docker logs\" to see why"))
+// restartTimeout outlasts the 82 s that a member waits to replace a lost majority.
+const restartTimeout = 2 * time.Minute
+
+// awaitReady waits until a container is healthy. If that is slow, it prints the container's
+// latest log message, which gives the reason.
+func (l *Lab) awaitReady(ctx context.Context, c container) error {
+	ctx, cancel := context.WithTimeoutCause(ctx, restartTimeout,
+		fmt.Errorf("%s did not come up within two minutes; run \"docker logs %.12s\" to see why", c.Service, c.ID))
 	defer cancel()
+	defer l.progress(func() string {
+		line := lastLine(l.docker.logs(ctx, c.ID), "no log output")
+		var record struct{ Msg, Error string }
+		if json.Unmarshal([]byte(line), &record) == nil {
+			line = cmp.Or(record.Error, record.Msg)
+		}
+		return fmt.Sprintf("waiting for %s: %s", c.Service, line)
+	})()
 	next := time.NewTicker(200 * time.Millisecond)
 	defer next.Stop()
 	for {
-		all, err := l.containers(ctx)
-		if err != nil {
+		switch now, err := l.container(ctx, c.Service); {
+		case err != nil || now.Health == "healthy":
 			return err
-		}
-		if ok(all) {
-			return nil
+		case now.State == "exited":
+			return fmt.Errorf("%s exited on startup; last log line: %s", c.Service, lastLogLine(l.docker.logs(ctx, c.ID)))
 		}
 		select {
 		case <-next.C:
@@ -219,6 +232,34 @@ func (l *Lab) await(ctx context.Context, ok func(map[string]container) bool) err
 			return context.Cause(ctx)
 		}
 	}
+}
+
+// RestartAll restarts the running members one at a time. It first starts all stopped members
+// together, because none of them can become healthy while a majority is missing.
+func (l *Lab) RestartAll(ctx context.Context) error {
+	all, err := l.containers(ctx)
+	if err != nil {
+		return err
+	}
+	var stopped, rest []string
+	for _, name := range Members {
+		if all[name].State == "exited" {
+			stopped = append(stopped, name)
+		} else {
+			rest = append(rest, name)
+		}
+	}
+	errs := make([]error, len(stopped))
+	var starting sync.WaitGroup
+	for i, name := range stopped {
+		starting.Go(func() { errs[i] = l.step(ctx, Restart, name, "") })
+	}
+	starting.Wait()
+	err = errors.Join(errs...)
+	for i := 0; err == nil && i < len(rest); i++ {
+		err = l.step(ctx, Restart, rest[i], "")
+	}
+	return err
 }
 
 // cuts returns the pairs of services that are currently partitioned.

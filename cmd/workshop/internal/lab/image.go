@@ -87,6 +87,7 @@ func (l *Lab) choose(ctx context.Context, i image) (string, error) {
 		return i.substitute, l.substitute(ctx, i)
 	}
 	l.Logf("pulling %s", name)
+	defer l.progress(func() string { return "Docker is pulling the image" })()
 	if _, err := l.docker.command(ctx, "pull", "--quiet", name); err != nil {
 		if ctx.Err() != nil {
 			return "", context.Cause(ctx)
@@ -139,6 +140,7 @@ func (l *Lab) imageOf(ctx context.Context, dir, name, dockerfile string) error {
 	if err := atomicfile.Write(filepath.Join(dir, "Dockerfile"), []byte(dockerfile)); err != nil {
 		return err
 	}
+	defer l.progress(func() string { return "Docker is building the image" })()
 	_, err := l.docker.command(ctx, "build", "--quiet", "--tag", name, "--label", "protocluster.lab=true", dir)
 	return err
 }

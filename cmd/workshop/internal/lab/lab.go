@@ -3,6 +3,7 @@ package lab
 import (
 	"bufio"
 	"bytes"
+	"cmp"
 	"context"
 	"encoding/json"
 	"errors"
@@ -13,6 +14,7 @@ import (
 	"slices"
 	"strconv"
 	"strings"
+	"sync"
 	"time"
 
 	"github.com/protocluster/workshop/cmd/internal/checker"
@@ -39,18 +41,46 @@ const database = "postgres"
 
 // Lab is a cluster that runs in containers.
 type Lab struct {
-	Course  *course.Course
-	Root    string // repository root
-	Project string // Compose project that labels all of the lab's resources
-	Logf    func(format string, args ...any)
-	Now     func() time.Time // nil means time.Now
+	Course   *course.Course
+	Root     string // repository root
+	Project  string // Compose project that labels all of the lab's resources
+	Logf     func(format string, args ...any)
+	Now      func() time.Time // nil means time.Now
+	LoadFile string           // holds the load average; "" means /proc/loadavg
+	Interval time.Duration    // between progress reports; 0 means 10 s
 
 	docker docker
 }
 
 // Open returns the lab for the given project, whether or not it is running.
 func Open(c *course.Course, project string, logf func(format string, args ...any)) *Lab {
-	return &Lab{Course: c, Root: c.Root, Project: project, Logf: logf, docker: docker{dir: c.Root}}
+	var mu sync.Mutex
+	return &Lab{Course: c, Root: c.Root, Project: project, docker: docker{dir: c.Root}, Logf: func(format string, args ...any) {
+		mu.Lock()
+		defer mu.Unlock()
+		logf(format, args...)
+	}}
+}
+
+// progress prints status and the elapsed time periodically, until stop is called.
+func (l *Lab) progress(status func() string) (stop func()) {
+	began, next, done := time.Now(), time.NewTicker(cmp.Or(l.Interval, 10*time.Second)), make(chan struct{})
+	var printing sync.WaitGroup
+	printing.Go(func() {
+		for {
+			select {
+			case <-next.C:
+				l.Logf("  %3.0f s: %s", time.Since(began).Seconds(), status())
+			case <-done:
+				return
+			}
+		}
+	})
+	return func() {
+		next.Stop()
+		close(done)
+		printing.Wait()
+	}
 }
 
 // ErrDown is returned when the lab is not running.

@@ -1,6 +1,7 @@
 package lab
 
 import (
+	"cmp"
 	"fmt"
 	"os"
 	"runtime"
@@ -8,11 +9,11 @@ import (
 	"strings"
 )
 
-// overloadNote returns a clause to append to a message about a long outage, pointing out that
+// overloadNote returns a line to append to a message about an outage, pointing out that
 // this machine is overloaded and the cluster may be fine. It returns "" if the load is
 // normal or unknown.
-func overloadNote() string {
-	text, err := os.ReadFile("/proc/loadavg")
+func (l *Lab) overloadNote() string {
+	text, err := os.ReadFile(cmp.Or(l.LoadFile, "/proc/loadavg"))
 	if err != nil {
 		return ""
 	}
@@ -26,6 +27,6 @@ func loadNote(loadavg string, processors int) string {
 	if err != nil || load < 3*float64(processors) {
 		return ""
 	}
-	return fmt.Sprintf("; this machine is overloaded, which may be the cause (load average %.0f on %d CPUs); stop "+
+	return fmt.Sprintf("\nthis machine is overloaded, which may be the cause (load average %.0f on %d CPUs)\nstop "+
 		"other programs and play the scenario again", load, processors)
 }

@@ -108,6 +108,7 @@ func (l *Lab) start(ctx context.Context, env, services []string) error {
 	ctx, cancel := context.WithTimeoutCause(ctx, 2*time.Minute,
 		errors.New("the lab did not come up within two minutes; check \"docker ps\" and retry"))
 	defer cancel()
+	defer l.progress(func() string { return "waiting for the containers to become healthy" })()
 	ended := make(chan error, 1)
 	go func() { ended <- l.compose(ctx, env, append([]string{"up", "--detach", "--no-build"}, services...)...) }()
 	next := time.NewTicker(time.Second)
@@ -189,7 +190,7 @@ func (l *Lab) awaitHealthy(ctx context.Context, timeout time.Duration) error {
 	}
 }
 
-// Down stops the control server and removes the lab's containers, networks and volume, if
+// Down stops the control server and removes the lab's containers, networks and volumes, if
 // they exist. It touches nothing else and can be retried after an error.
 func (l *Lab) Down(ctx context.Context) error {
 	if err := l.stopControl(ctx); err != nil {

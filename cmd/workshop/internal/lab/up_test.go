@@ -8,6 +8,7 @@ import (
 	"slices"
 	"strings"
 	"testing"
+	"time"
 
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
@@ -216,4 +217,28 @@ func TestDo_HealRestoresAliases(t *testing.T) {
 			t.Errorf("docker calls = %q, want them to include %q", calls, want)
 		}
 	}
+}
+
+// A slow restart reports why the member is waiting.
+func TestDo_RestartExplainsWait(t *testing.T) {
+	f := machine(t, `ps*) [ -e $ROOT/told ] && cat $ROOT/ps || echo 'c1|member-1|running|Up 1 second (health: starting)' ;;`+
+		` logs*) touch $ROOT/told; echo '{"level":"WARN","msg":"taking over in 1m17s"}' ;;`)
+	f.Interval = time.Millisecond
+	require.NoError(t, f.Do(t.Context(), lab.Restart, "member-1", ""))
+	assert.Contains(t, strings.Join(f.logged, "\n"), "waiting for member-1: taking over in 1m17s")
+}
+
+// After all members were killed, none becomes healthy until all three have started.
+func TestRestartAll_StartsStoppedMembersTogether(t *testing.T) {
+	f := machine(t, `start*) touch $ROOT/$2 ;; ps*) cd $ROOT; if [ -e c1 -a -e c2 -a -e c3 ]; then cat ps; else for n in 1 2 3; do`+
+		` [ -e c$n ] && echo "c$n|member-$n|running|Up (health: starting)" || echo "c$n|member-$n|exited|Exited (137)"; done; fi ;;`)
+	require.NoError(t, f.RestartAll(t.Context()))
+	assert.Subset(t, f.calls(), []string{"start c1", "start c2", "start c3"})
+}
+
+func TestUp_ReportsBuildProgress(t *testing.T) {
+	f := machine(t, `ps*) ;; *" up "*) exit 1 ;;`)
+	f.Interval = time.Millisecond
+	require.Error(t, f.Up(t.Context(), lab.Options{Code: lab.Library, Port: port(t)}), "the fake Compose always fails")
+	assert.Regexp(t, `\d+ s: \d+ packages compiled`, strings.Join(f.logged, "\n"))
 }
