@@ -9,9 +9,6 @@
 
 x-node: &node
   image: ${MEMBER_IMAGE:-protocluster-lab/member:latest}
-  build:
-    context: .
-    dockerfile: cmd/member/Dockerfile
   user: "65532:65532"
   read_only: true
   cap_drop: [ALL]
@@ -35,12 +32,16 @@ x-member-environment: &member
   MEMBER_MAX_ACTIVE: "10000"
   MEMBER_DASHBOARD_REPORTS: "true"
   MEMBER_DASHBOARD_NAMES: "true"
+  # Each member locks its own volume, which proves that its previous process has exited.
+  PROTOCLUSTER_LOCK_DIR: /lock
 
 x-member-health: &member-health
   test: ["CMD", "/member", "-probe", "127.0.0.1:7000"]
   interval: 2s
   timeout: 4s
   retries: 15
+  # Without that proof, as after a reboot, the members wait 82 s for their old leases to expire.
+  start_period: 2m
 
 services:
   consul:
@@ -93,10 +94,14 @@ services:
 
   member-1:
     <<: *node
+    build: # the other nodes use this image too
+      context: .
+      dockerfile: cmd/member/Dockerfile
     environment:
       <<: *member
       MEMBER_NAME: member-1
       MEMBER_ADVERTISE: member-1.lab:7000
+    volumes: ["lock-1:/lock:ro"]
     networks:
       store: {}
       state: {}
@@ -109,10 +114,12 @@ services:
 
   member-2:
     <<: *node
+    pull_policy: never # built by member-1
     environment:
       <<: *member
       MEMBER_NAME: member-2
       MEMBER_ADVERTISE: member-2.lab:7000
+    volumes: ["lock-2:/lock:ro"]
     networks:
       store: {}
       state: {}
@@ -125,10 +132,12 @@ services:
 
   member-3:
     <<: *node
+    pull_policy: never # built by member-1
     environment:
       <<: *member
       MEMBER_NAME: member-3
       MEMBER_ADVERTISE: member-3.lab:7000
+    volumes: ["lock-3:/lock:ro"]
     networks:
       store: {}
       state: {}
@@ -141,6 +150,7 @@ services:
 
   client:
     <<: *node
+    pull_policy: never # built by member-1
     environment:
       MEMBER_CLUSTER: lab
       MEMBER_NAME: client
@@ -183,3 +193,6 @@ networks:
 volumes:
   consul: {labels: *labels}
   postgres: {labels: *labels}
+  lock-1: {labels: *labels}
+  lock-2: {labels: *labels}
+  lock-3: {labels: *labels}

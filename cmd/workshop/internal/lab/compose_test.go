@@ -1,0 +1,37 @@
+package lab_test
+
+import (
+	"os"
+	"testing"
+	"time"
+
+	"github.com/stretchr/testify/assert"
+	"github.com/stretchr/testify/require"
+	"go.yaml.in/yaml/v3"
+
+	"github.com/protocluster/workshop/cmd/workshop/internal/lab"
+)
+
+func TestComposeFile(t *testing.T) {
+	text, err := os.ReadFile("../../../../docker-compose.yml")
+	require.NoError(t, err)
+	var file struct {
+		Services map[string]struct {
+			Build       *struct{ Dockerfile string }
+			Healthcheck struct {
+				StartPeriod time.Duration `yaml:"start_period"`
+			}
+		}
+	}
+	require.NoError(t, yaml.Unmarshal(text, &file))
+	var builders []string
+	for name, service := range file.Services {
+		if service.Build != nil {
+			builders = append(builders, name)
+		}
+	}
+	assert.Len(t, builders, 1, "Compose's parallel builder rejects several builds of one tag")
+	for _, name := range lab.Members {
+		assert.Greater(t, file.Services[name].Healthcheck.StartPeriod, 90*time.Second, "%s's health check must outlast an override", name)
+	}
+}
