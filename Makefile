@@ -48,10 +48,10 @@ PAGE ?= 127.0.0.1:8080
 
 .PHONY: demo page
 demo: $(SERVERS_$(PROVIDER)) ### Start three members, kill one, and watch its actors fail over
-	@$(GO) build -o $(BIN)/ ./cmd/member ./cmd/demo
+	@$(PROGRESS) 'Building the demo' $(GO) build -v -o $(BIN)/ ./cmd/member ./cmd/demo
 	@$(BIN)/demo -member $(ABS_BIN)/member -provider $(PROVIDER) $(DEMO)
 page: $(SERVERS_$(PROVIDER)) ### Run three members and serve their dashboard at http://127.0.0.1:8080
-	@$(GO) build -o $(BIN)/ ./cmd/member ./cmd/demo
+	@$(PROGRESS) 'Building the demo' $(GO) build -v -o $(BIN)/ ./cmd/member ./cmd/demo
 	@$(BIN)/demo -page $(PAGE) -plain -member $(ABS_BIN)/member -provider $(PROVIDER) $(DEMO)
 
 LAB ?=
@@ -77,7 +77,9 @@ slides-pdf: ## Export the slides to .bin/slides-pdf (needs Chromium)
 .PHONY: test
 test: ### Run the tests that need only Go (exercises excluded)
 	@$(if $(RACE),,echo 'No C compiler found; testing without the race detector.')
-	$(TEST) -short $(RACE) $(filter-out $(SEQUENTIAL),$(shell $(GO) list $(PACKAGES)))
+	@echo 'The first run compiles everything, which takes several minutes.'
+	@$(PROGRESS) 'Compiling' $(GO) build -v $(RACE) $(PACKAGES)
+	@INTERVAL=30 $(PROGRESS) 'Testing' $(TEST) -short $(RACE) $(filter-out $(SEQUENTIAL),$(shell $(GO) list $(PACKAGES)))
 	$(TEST) -short $(SEQUENTIAL)
 	$(TEST) -short -tags=purego ./pkg/protocluster/internal/dispatch
 	@echo 'The exercises were not tested, because they fail until you solve them. Run "make learn" to start.'

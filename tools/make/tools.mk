@@ -1,15 +1,18 @@
 # Programs that other targets need. Each third-party tool is pinned in its own module under
 # tools, so that users of the library do not download it.
 
+# PROGRESS LABEL COMMAND reports on a slow command while it runs.
+PROGRESS := tools/scripts/progress.sh
+
 # Targets run this binary rather than "go tool workshop", because in Go 1.26 go tool reports
 # success when a signal kills the tool.
 WORKSHOP := $(BIN)/workshop
 .PHONY: $(WORKSHOP)
 $(WORKSHOP):
-	@$(GO) build -o $@ ./cmd/workshop
+	@$(PROGRESS) 'Building the workshop tool' $(GO) build -v -o $@ ./cmd/workshop
 
 $(BIN)/golangci-lint: tools/lint/go.mod tools/lint/go.sum
-	$(GO) build -C tools/lint -o $(ABS_BIN)/ tool
+	@$(PROGRESS) 'Building the linters' $(GO) build -C tools/lint -v -o $(ABS_BIN)/ tool
 	@touch $@
 
 $(BIN)/kustomize: tools/kustomize/go.mod tools/kustomize/go.sum

@@ -19,7 +19,8 @@ if [ -n "${PREBUILT:-}" ] && [ -f "$archive" ] && command -v xz >/dev/null &&
 	echo "$(cat "$module/prebuilt.sha256")  $partial" | sha256sum -c --quiet -
 else
 	echo "Building $name. This takes up to ten minutes, and is needed only once."
-	CGO_ENABLED=0 "$go" build -C "$module" -trimpath -ldflags='-s -w' -o "$partial" "$package"
+	CGO_ENABLED=0 "$(dirname "$0")/progress.sh" "Building $name" \
+		"$go" build -C "$module" -v -trimpath -ldflags='-s -w' -o "$partial" "$package"
 fi
 chmod +x "$partial"
 mv "$partial" "$output"
