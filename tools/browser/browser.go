@@ -97,9 +97,7 @@ func (t *Tab) begin(screen Screen) error {
 		}
 	}()
 	_, err := chromedp.Call(t.ctx, performance.Enable, performance.EnableParams{TimeDomain: performance.EnableTimeDomainThreadTicks})
-	_, size := chromedp.Call(t.ctx, emulation.SetDeviceMetricsOverride,
-		emulation.SetDeviceMetricsOverrideParams{Width: screen.Width, Height: screen.Height, DeviceScaleFactor: 1})
-	err = errors.Join(err, size)
+	err = errors.Join(err, t.Resize(screen.Width, screen.Height))
 	if screen.NoJavaScript {
 		_, off := chromedp.Call(t.ctx, emulation.SetScriptExecutionDisabled, emulation.SetScriptExecutionDisabledParams{Value: true})
 		err = errors.Join(err, off)
@@ -110,6 +108,13 @@ func (t *Tab) begin(screen Screen) error {
 		err = errors.Join(err, add)
 	}
 	return errors.Join(err, t.Scheme(screen.Dark))
+}
+
+// Resize sets the size of the viewport.
+func (t *Tab) Resize(width, height int64) error {
+	_, err := chromedp.Call(t.ctx, emulation.SetDeviceMetricsOverride,
+		emulation.SetDeviceMetricsOverrideParams{Width: width, Height: height, DeviceScaleFactor: 1})
+	return err
 }
 
 // Scheme switches between the dark and light color schemes.

@@ -1,14 +1,23 @@
 // The lab's buttons. Outside a lab this URL returns 404, and no buttons are shown.
 const address = "lab/actions";
+const separator = " from "; // between the two sides of a partition
+
+const element = (tag, className, textContent = "") => Object.assign(document.createElement(tag), { className, textContent });
+
+// Sets an element's children, and leaves it alone if they are unchanged, to preserve focus.
+function fill(parent, children) {
+  if (children.length !== parent.childElementCount || children.some((e, i) => e !== parent.children[i])) parent.replaceChildren(...children);
+}
 
 export class Lab {
   actions = [];
-  fields = new Map(); // button containers by member name
+  cards = new Map(); // by member name, in display order
   buttons = new Map(); // every button created so far, by action and target
-  labels = new Map(); // toolbar labels by action
+  groups = new Map(); // the toolbar's groups, by label
+  cuts = new Map(); // the partitions that are drawn, by target
 
-  constructor(bar, emit, done) {
-    Object.assign(this, { bar, emit, done });
+  constructor(bar, lane, emit, done) {
+    Object.assign(this, { bar, lane, emit, done });
     this.load();
   }
 
@@ -26,14 +35,50 @@ export class Lab {
     this.timer = setTimeout(() => this.load(), 3000);
   }
 
-  place(fields) {
-    this.fields = fields;
+  place(cards) {
+    this.cards = cards;
     if (this.buttons.size || this.actions.length) this.draw();
   }
 
-  // A button goes in its target member's card, or else in the toolbar. Unavailable buttons are
-  // disabled rather than removed, so that the others do not shift under the pointer.
+  // Returns the two sides of each active partition. A partition is active if it can be healed.
+  partitions() {
+    const targets = this.actions.find((a) => a.id === "heal")?.targets ?? [];
+    return targets.map((t) => t.split(separator)).filter((sides) => sides.length === 2);
+  }
+
+  // Draws a partition between two members as a bracket that joins their cards, and any other
+  // partition in its member's card.
+  drawCuts() {
+    const old = this.cuts, names = [...this.cards.keys()];
+    this.cuts = new Map();
+    for (const [a, b] of this.partitions()) {
+      if (!this.cards.has(a)) continue;
+      const target = a + separator + b, i = names.indexOf(a), j = names.indexOf(b);
+      let cut = old.get(target);
+      if (!cut || (cut.parentNode === this.lane) !== (j >= 0)) {
+        cut = element("div", "cut");
+        cut.title = `Partition between ${a} and ${b}`;
+        cut.append(element("span", "", j >= 0 ? `${a} | ${b}` : b));
+      }
+      this.cuts.set(target, cut);
+      if (j < 0) {
+        const { card, acts } = this.cards.get(a);
+        if (cut.parentNode !== card) acts.before(cut);
+        continue;
+      }
+      const place = { "--from": 2 * Math.min(i, j) + 2, "--to": 2 * Math.max(i, j) + 2, "--span": Math.abs(i - j) };
+      for (const [name, value] of Object.entries(place)) cut.style.setProperty(name, value);
+      if (cut.parentNode !== this.lane) this.lane.append(cut);
+    }
+    for (const [target, cut] of old) if (this.cuts.get(target) !== cut) cut.remove();
+    this.lane.hidden = !this.lane.childElementCount;
+  }
+
+  // A button goes in its target member's card, on the partition that it heals, or else in the
+  // toolbar. Other unavailable buttons are disabled rather than removed, so that the rest do not
+  // shift under the pointer.
   draw() {
+    this.drawCuts();
     const live = new Set();
     for (const a of this.actions) {
       for (const t of a.targets ?? [""]) {
@@ -43,22 +88,25 @@ export class Lab {
         this.buttons.get(key).action = a;
       }
     }
-    const rest = new Map(); // by action
+    const rest = new Map(); // by group label
     for (const [key, b] of this.buttons) {
-      const field = this.fields.get(b.dataset.target);
+      const { id, label } = b.action, { target } = b.dataset;
+      if (id === "heal" && !live.has(key)) { b.remove(); this.buttons.delete(key); continue; }
+      const home = this.cards.get(target)?.acts ?? (id === "heal" ? this.cuts.get(target)?.firstChild : undefined);
+      const [group, text] = !home && target.includes(separator) ? [label, target] : [target, label];
       b.disabled = b.busy || !live.has(key);
-      const text = field || !b.dataset.target ? b.action.label : b.dataset.target;
       if (b.textContent !== text) b.textContent = text;
-      if (live.has(key)) b.dataset.action = b.action.id; else delete b.dataset.action;
-      if (field) { if (b.parentNode !== field) field.append(b); } else rest.set(b.action.id, [...(rest.get(b.action.id) || []), b]);
+      if (live.has(key)) b.dataset.action = id; else delete b.dataset.action;
+      if (!home) rest.set(group, [...(rest.get(group) || []), b]);
+      else if (b.parentNode !== home) home.append(b);
     }
-    const bar = [...rest.values()].flatMap((buttons) => {
-      const { id, label } = buttons[0].action;
-      if (!this.labels.has(id)) this.labels.set(id, Object.assign(document.createElement("span"), { className: "what", textContent: label }));
-      return buttons[0].dataset.target ? [this.labels.get(id), ...buttons] : buttons;
-    });
-    this.bar.hidden = !bar.length;
-    if (bar.length !== this.bar.childElementCount || bar.some((e, i) => e !== this.bar.children[i])) this.bar.replaceChildren(...bar);
+    fill(this.bar, [...rest].map(([label, buttons]) => {
+      if (!this.groups.has(label)) this.groups.set(label, [element("div", ""), element("span", "what", label)]);
+      const [group, what] = this.groups.get(label);
+      fill(group, [what, ...buttons]);
+      return group;
+    }));
+    this.bar.hidden = !rest.size;
   }
 
   button(action, target) {

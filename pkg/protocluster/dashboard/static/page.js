@@ -21,7 +21,7 @@ const seconds = (ms) => (ms < 9950 ? (ms / 1000).toFixed(1) : Math.round(ms / 10
 
 const map = new DotMap($("dots"), $("map"), $("tip"), (name) => find(name));
 const charts = new Charts();
-const lab = new Lab($("lab"), (text, bad) => notice(text, bad), (done) => showDeeds(done));
+const lab = new Lab($("lab"), $("cuts"), (text, bad) => notice(text, bad), (done) => showDeeds(done));
 const cards = new Map(); // by address
 let state;
 
@@ -117,7 +117,7 @@ function showState(s) {
   set($("fact-identities"), whole(s.identities));
   const host = $("cards"), seen = new Set(), n = s.members.length;
   const columns = n <= 4 ? Math.max(1, n) : n <= 6 ? 3 : n <= 8 ? 4 : n <= 15 ? 5 : 5;
-  host.style.setProperty("--columns", columns);
+  $("map").style.setProperty("--columns", columns);
   host.classList.toggle("many", n > 6);
   s.members.forEach((m, i) => {
     const c = showCard(m);
@@ -128,7 +128,7 @@ function showState(s) {
   if (n === 0) host.replaceChildren(make("p", "", "No members yet."));
   else if (host.firstChild && !host.firstChild.dataset.address) host.firstChild.remove();
   map.members(s.members.map((m) => ({ address: m.address, name: m.name, colour: m.colour, acts: m.answers && !(m.leases && !m.leased && m.identities > 0), away: (m.status === "out" ? 1e9 : 0) + m.silent, field: cards.get(m.address).field })), s.twice > 0);
-  lab.place(new Map(s.members.map((m) => [m.name, cards.get(m.address).acts])));
+  lab.place(new Map(s.members.map((m) => [m.name, cards.get(m.address)])));
   $("legend").hidden = false;
   set($("legend-dots"), (s.each > 1 ? `Each dot represents ${whole(s.each)} identities, sampled by hash.` : "Each dot is an identity.") +
     " A ring marks a recent move, and a hollow dot a last known location." +
@@ -271,9 +271,16 @@ function age() {
 setInterval(age, 500);
 
 function showVerdict(s) {
-  $("verdict").className = s.verdict.weight;
-  set($("verdict"), s.verdict.text);
-  document.title = `${{ good: "", plain: "" }[s.verdict.weight] ?? "▼ "}${s.cluster} · live`;
+  let { weight, text } = s.verdict;
+  const cuts = lab.partitions(); // the members may all be serving, so only the lab can report these
+  if (cuts.length) {
+    const what = cuts.length > 1 ? `${cuts.length} network partitions` : `Partition between ${cuts[0].join(" and ")}`;
+    text = weight === "good" ? `${what}: still serving ${text.replace(/^Healthy: /, "")}` : `${what}. ${text}`;
+    if (weight !== "worst") weight = "bad";
+  }
+  $("verdict").className = weight;
+  set($("verdict"), text);
+  document.title = `${{ good: "", plain: "" }[weight] ?? "▼ "}${s.cluster} · live`;
 }
 
 const news = {
