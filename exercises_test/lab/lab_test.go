@@ -45,6 +45,7 @@ func open(t *testing.T) *lab {
 	build.Dir = root
 	out, err := build.CombinedOutput()
 	require.NoError(t, err, "%s", out)
+	require.NoError(t, os.RemoveAll(filepath.Join(root, ".workshop/lab", project, "check.json")))
 	t.Cleanup(func() {
 		ctx, cancel := context.WithTimeout(context.Background(), time.Minute)
 		defer cancel()
@@ -147,6 +148,29 @@ func (l *lab) get(path, host string) (int, string) {
 		l.Fatal(err)
 	}
 	return response.StatusCode, string(text)
+}
+
+// TestSmoke kills one member under a light load. It asserts only what must hold however slow
+// the machine is: the failover completes, and no safety guarantee is violated.
+func TestSmoke(t *testing.T) {
+	t.Setenv("LAB_USERS", "200")
+	l := open(t)
+	l.does("up")
+	l.does("kill", "owner")
+	l.engine.MaxWait = time.Minute
+	require.NoError(t, l.engine.Retry(func() error {
+		if out := l.does("status"); !strings.Contains(out, " 0 users  not in the view") {
+			return fmt.Errorf("the killed member's users have not moved:\n%s", out)
+		}
+		return nil
+	}))
+	out, err := l.run(t.Context(), "", "check")
+	t.Logf("lab check: %v\n%s", err, out)
+	f := l.facts()
+	assert.True(t, f.Evicted, "the killed member was removed")
+	assert.Positive(t, f.Total.Visited, "visits stored in PostgreSQL")
+	assert.Zero(t, f.Overlaps+f.Stale+f.Lost+f.Forgotten, "violations in %+v", f)
+	assert.NotContains(t, out, "still unavailable")
 }
 
 // The library's lookup keeps its guarantees under every fault.
@@ -293,17 +317,7 @@ func TestCompose_ServesDashboard(t *testing.T) {
 	require.NoError(t, os.WriteFile(filepath.Join(config, "config.json"),
 		[]byte(`{"proxies": {"default": {"httpProxy": "`+proxy+`", "httpsProxy": "`+proxy+`"}}}`), 0o600))
 	t.Setenv("DOCKER_CONFIG", config)
-	command := exec.CommandContext(t.Context(), "docker-compose")
-	if exec.CommandContext(t.Context(), "docker", "compose", "version").Run() == nil {
-		command = exec.CommandContext(t.Context(), "docker", "compose")
-	}
-	command.Args = append(command.Args, "--project-name", project, "up", "--detach", "--no-build")
-	command.Dir = l.root
-	command.Env = append(os.Environ(), fmt.Sprint("LAB_PORT=", l.port),
-		"CONSUL_IMAGE="+l.engine.image(t, "CONSUL_IMAGE"), "POSTGRES_IMAGE="+l.engine.image(t, "POSTGRES_IMAGE"))
-	if out, err := command.CombinedOutput(); err != nil {
-		t.Fatalf("%v: %s", err, out)
-	}
+	l.compose(t, "up", "--detach", "--no-build")
 	l.engine.MaxWait = 30 * time.Second
 	require.NoError(t, l.engine.Retry(func() error {
 		if status, page := l.get("/", ""); status != http.StatusOK || strings.Count(page, "member-") < 3 {
@@ -320,4 +334,38 @@ func TestCompose_ServesDashboard(t *testing.T) {
 	for _, service := range []string{"consul", "postgres", "client", "member-1", "member-2", "member-3"} {
 		l.engine.isConfined(t, l.engine.container(t, service))
 	}
+}
+
+// After every container is killed, the members prove that their old processes have exited,
+// instead of waiting 82 s for their leases to expire.
+func TestCompose_RecoversFromKill(t *testing.T) {
+	t.Setenv("LAB_USERS", "200")
+	l := open(t)
+	l.compose(t, "up", "--detach", "--no-build")
+	l.compose(t, "kill")
+	l.compose(t, "up", "--detach", "--no-build")
+	var logs []byte
+	for _, name := range []string{"member-1", "member-2", "member-3"} {
+		out, err := exec.CommandContext(t.Context(), "docker", "logs", l.engine.container(t, name)).CombinedOutput()
+		require.NoError(t, err)
+		logs = append(logs, out...)
+	}
+	assert.Regexp(t, `the processes of all 3 members of epoch \d+ have exited`, string(logs))
+}
+
+// compose runs Docker Compose on the test's project.
+func (l *lab) compose(t *testing.T, args ...string) {
+	t.Helper()
+	command := exec.CommandContext(t.Context(), "docker-compose")
+	if exec.CommandContext(t.Context(), "docker", "compose", "version").Run() == nil {
+		command = exec.CommandContext(t.Context(), "docker", "compose")
+	}
+	command.Args = append(append(command.Args, "--project-name", project), args...)
+	command.Dir = l.root
+	command.Env = append(os.Environ(), fmt.Sprint("LAB_PORT=", l.port),
+		"CONSUL_IMAGE="+l.engine.image(t, "CONSUL_IMAGE"), "POSTGRES_IMAGE="+l.engine.image(t, "POSTGRES_IMAGE"))
+	began := time.Now()
+	out, err := command.CombinedOutput()
+	require.NoError(t, err, "%s", out)
+	t.Logf("compose %s: %.1f s", args[0], time.Since(began).Seconds())
 }

@@ -21,13 +21,15 @@ chaos: $(CONSUL) $(KUBERNETES) ## Inject faults into a cluster on STORE for CHAO
 chaos-state: $(CONSUL) ## Inject faults into members and their database for CHAOS, with SQLite and then PostgreSQL
 	STATE_CHAOS=$(CHAOS) $(GO) test $(RACE) -v -count=1 -tags=integration -timeout=0 -run='^TestStateChaos$$' $(PROCESSES)
 
-.PHONY: images verify-lab test-lab
+.PHONY: images verify-lab test-lab test-lab-smoke
 images: $(WORKSHOP) $(BIN)/consul ## Build the lab's images from local programs, without a registry
 	@$(WORKSHOP) lab images
 verify-lab: images ## Run the reference solutions through every lab scenario (3 min)
 	$(WORKSHOP) verify -lab
 test-lab: images ## Test the lab with real containers (4 min)
 	$(GO) test -C exercises_test/lab -v -count=1 -tags=integration -timeout=20m .
+test-lab-smoke: images ## Start the lab, kill one member, check the guarantees and stop (1 min)
+	$(GO) test -C exercises_test/lab -v -count=1 -tags=integration -run='^TestSmoke$$' .
 
 BROWSER := $(GO) test -C tools/browser -v -count=1 -timeout=10m
 
