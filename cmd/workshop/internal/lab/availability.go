@@ -38,8 +38,8 @@ func availability(r *checker.Report, actions []Action, overload string) Finding 
 	case s.Users <= most:
 		return Finding{OK: true, Text: text + "as expected: " + promise}
 	case timedOut <= most:
-		return warn(fmt.Sprintf("%s, but slow replies count as outages too\n%d users waited for a second or more after the fault, and "+
-			"the rest for more than %v", promise, timedOut, checker.Slow))
+		return warn(fmt.Sprintf("%s, but slow replies count as outages too\n%d users waited for a second or more after the fault\n"+
+			"the rest waited for more than %v, or were delayed before the fault", promise, timedOut, checker.Slow))
 	case overload != "":
 		return warn(promise)
 	default:
