@@ -19,8 +19,6 @@ type Config struct {
 	// Self is the node's member record. Each time the node rejoins, it appends .2, .3 and
 	// so on to this ID.
 	Self sealedview.Member
-	// Mode applies if this node creates the cluster. The default is Council.
-	Mode sealedview.Mode
 	// Params must be the same on all nodes. The zero value means Defaults.
 	Params sealedview.Params
 	Store  Store
@@ -62,9 +60,6 @@ type Config struct {
 // complete returns c with defaults filled in, and an error that lists every invalid
 // setting.
 func (c Config) complete() (Config, error) {
-	if c.Mode == "" {
-		c.Mode = sealedview.Council
-	}
 	if c.Params == (sealedview.Params{}) {
 		c.Params = sealedview.Defaults()
 	}
@@ -84,9 +79,6 @@ func (c Config) complete() (Config, error) {
 	faults := []error{c.Params.Check()}
 	if err := checkSender(c.Self.ID, c.Self.Address); err != nil {
 		faults = append(faults, fmt.Errorf("membership: %w", err))
-	}
-	if c.Mode != sealedview.Council && c.Mode != sealedview.Store {
-		faults = append(faults, fmt.Errorf("membership: unknown mode %q", c.Mode))
 	}
 	if c.Store == nil || c.Conflict == nil || c.Host == nil || c.Service == nil || c.Dial == nil || c.Verify == nil {
 		faults = append(faults, errors.New("membership: Store, Conflict, Host, Service, Dial and Verify are required"))

@@ -137,7 +137,7 @@ func (m *Membership) renew() {
 		m.self.Was = m.node.Past()
 	}
 	m.node = sealedview.NewNode(sealedview.Config{
-		Self: m.self, Mode: m.config.Mode, Cluster: rand.Text(), Params: m.config.Params,
+		Self: m.self, Cluster: rand.Text(), Params: m.config.Params,
 		Started: uint64(max(0, m.zero.Add(m.slept).UnixMilli())), Stagger: m.config.Params.Renew / 5,
 	})
 	m.place.Store(&place{self: m.self.ID})

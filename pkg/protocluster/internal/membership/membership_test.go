@@ -54,24 +54,9 @@ func TestMembership_NineStartConcurrently(t *testing.T) {
 	})
 }
 
-func TestMembership_StoreMode(t *testing.T) {
-	inWorld(t, func(w *world) {
-		inStore := func(c *membership.Config) { c.Mode = sealedview.Store }
-		a, b := w.start("a", inStore), w.start("b", inStore)
-		w.converge(5*time.Second, a, b)
-		w.store.Stall()
-		w.pass(1100 * time.Millisecond)
-		if a.Serves() || b.Serves() {
-			t.Error("a member serves although the only voter is down")
-		}
-		w.store.Heal()
-		w.converge(5*time.Second, a, b)
-	})
-}
-
 func TestNew_ReportsAllErrors(t *testing.T) {
-	_, err := membership.New(membership.Config{Self: sealedview.Member{ID: "$store"}, Mode: "king", Params: sealedview.Params{Lease: 1}})
-	for _, text := range []string{"invalid member ID", "unknown mode", "Store, Conflict", "renewal interval"} {
+	_, err := membership.New(membership.Config{Self: sealedview.Member{ID: "$store"}, Params: sealedview.Params{Lease: 1}})
+	for _, text := range []string{"invalid member ID", "Store, Conflict", "renewal interval"} {
 		if err == nil || !strings.Contains(err.Error(), text) {
 			t.Errorf("New = %v, want an error containing %q", err, text)
 		}

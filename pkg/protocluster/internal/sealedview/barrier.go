@@ -13,8 +13,7 @@ type outgoing struct {
 //
 // A barrier addressed to all members is sent only to the monitors, which relay it.
 // Sending it directly would need a connection between every pair of members on every view
-// change. In Store mode it is sent directly, because the cluster must work without its
-// monitors.
+// change.
 func (n *Node) release(e Released) {
 	if n.view == nil || e.View != n.view.Stamp {
 		return // the view has been superseded
@@ -24,7 +23,7 @@ func (n *Node) release(e Released) {
 		n.gather(n.config.Self.ID, e.View)
 	}
 	for _, p := range n.others {
-		if e.To == p.ID || all && (p.isMonitor || n.view.Mode == Store) {
+		if e.To == p.ID || all && p.isMonitor {
 			p.barrier = outgoing{due: true, all: all}
 		}
 	}
@@ -33,7 +32,7 @@ func (n *Node) release(e Released) {
 // relay schedules a monitor to forward the barriers it has collected to the non-monitors.
 func (n *Node) relay() {
 	for _, p := range n.others {
-		if n.isMonitor && !p.isMonitor && n.view.Mode != Store {
+		if n.isMonitor && !p.isMonitor {
 			p.relay = outgoing{due: true, all: true, sent: n.now, pause: n.retransmitDelay()}
 		}
 	}

@@ -87,7 +87,7 @@ func (n *Node) inquire() {
 // removeExited removes exited members from the view. Like a graceful leave, this needs neither
 // exclusion by the voters nor a wait for leases to expire.
 func (n *Node) removeExited() {
-	if len(n.ended.ids) == 0 || !n.leasing || !n.isMonitor && !n.takesOver() || n.now-n.ended.news < n.staggerDelay() || !n.mayWrite() {
+	if len(n.ended.ids) == 0 || !n.leasing || !n.isMonitor || n.now-n.ended.news < n.staggerDelay() || !n.mayWrite() {
 		return
 	}
 	if gone := n.dead(); len(gone) > 0 {

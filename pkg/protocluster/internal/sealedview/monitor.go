@@ -12,13 +12,12 @@ const maxRemovals = 64
 // one acts if nothing happens. If the store is a voter, the node need not wait for its
 // own lease, because the store's grant to the target takes longer to expire anyway.
 func (n *Node) detectFailures() {
-	if !n.leasing && !slices.Contains(n.lease.voters, StoreVoter) {
+	if !n.isMonitor || !n.leasing && !slices.Contains(n.lease.voters, StoreVoter) {
 		return
 	}
 	wait := time.Duration(-1)
-	for _, p := range n.watched() {
-		barred := n.barred(p.ID)
-		if len(n.removals) >= maxRemovals || n.ended.ids[p.ID] || !barred && !n.accuses(p) || n.removing(p.ID) {
+	for _, p := range n.others {
+		if len(n.removals) >= maxRemovals || n.ended.ids[p.ID] || !n.accuses(p) || n.removing(p.ID) {
 			continue
 		}
 		if wait < 0 {
@@ -33,32 +32,6 @@ func (n *Node) detectFailures() {
 		n.removals = append(n.removals, r)
 		n.asked, n.record.wanted = never, true
 	}
-}
-
-// barred reports whether a member can no longer get a lease in this view, even if it is
-// responsive again, because the store is the only voter and excludes it.
-func (n *Node) barred(id string) bool {
-	_, excluded := n.excluded[id]
-	return excluded && n.view.Mode == Store
-}
-
-// watched returns the peers that this node monitors. A monitor watches all of them.
-// Another member watches the monitors if it is taking over from them.
-func (n *Node) watched() []*peer {
-	switch {
-	case n.isMonitor:
-		return n.others
-	case n.takesOver():
-		return n.monitors
-	}
-	return nil
-}
-
-// takesOver reports whether this non-monitor must act because every monitor is
-// unresponsive. That is possible only in Store mode.
-func (n *Node) takesOver() bool {
-	alive := func(p *peer) bool { return n.silent(p) < n.p.Suspect+n.p.Lease }
-	return n.view.Mode == Store && !n.isMonitor && !slices.ContainsFunc(n.monitors, alive)
 }
 
 // removes reports whether any node is about to remove a member. Less urgent view changes
@@ -159,10 +132,10 @@ func (n *Node) excludeMyself(r *removal) {
 	r.answer(n.p, n.now, self, a)
 }
 
-// seconded reports whether the accusation has enough support: another member agrees, the
-// store has already barred the target, or no other monitor is responsive.
+// seconded reports whether the accusation has enough support: another member agrees, or
+// no other monitor is responsive.
 func (n *Node) seconded(r *removal) bool {
-	return r.seconded || n.barred(r.target) || !slices.ContainsFunc(n.monitors, func(p *peer) bool {
+	return r.seconded || !slices.ContainsFunc(n.monitors, func(p *peer) bool {
 		return p.ID != r.target && n.silent(p) < n.p.Suspect
 	})
 }
@@ -172,7 +145,7 @@ func (n *Node) seconded(r *removal) bool {
 // duration.
 func (n *Node) removable() []string {
 	var ready []string
-	first, wait := maxTime, slices.ContainsFunc(n.watched(), n.nearlySuspect)
+	first, wait := maxTime, slices.ContainsFunc(n.others, n.nearlySuspect)
 	for _, r := range n.removals {
 		switch due := r.due(n.p, n.lease.sealed); {
 		case due == maxTime || !n.seconded(r):
@@ -202,7 +175,7 @@ func (n *Node) unlock() {
 	if !n.canRecover() {
 		n.overrideState.recoverableSince = n.now
 	}
-	if n.leasing || !n.isMonitor && !n.takesOver() {
+	if n.leasing || !n.isMonitor {
 		return
 	}
 	locked := n.now-max(n.served, n.overrideState.recoverableSince, n.grantable()) >= n.p.Lease+n.staggerDelay()
@@ -215,7 +188,7 @@ func (n *Node) unlock() {
 // clusters that may need its grant. Until the store has settled, lacking a lease does not
 // mean being locked out.
 func (n *Node) grantable() time.Duration {
-	if n.view.Mode == Store || len(n.view.Members) <= 2 {
+	if len(n.view.Members) <= 2 {
 		return n.record.since + n.p.Outlast(n.p.Settle)
 	}
 	return never

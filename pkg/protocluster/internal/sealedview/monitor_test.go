@@ -1,7 +1,6 @@
 package sealedview_test
 
 import (
-	"slices"
 	"testing"
 	"time"
 
@@ -41,17 +40,13 @@ func TestMonitor_BatchesRemovals(t *testing.T) {
 }
 
 func TestMonitor_RequiresTwoAccusers(t *testing.T) {
-	for _, mode := range []sealedview.Mode{sealedview.Council, sealedview.Store} {
-		s := newStage(t)
-		s.mode = mode
-		s.enter("a", "b", "c")
-		before := s.view.Stamp
-		s.cut([]string{"a"}, "c")
-		s.advance(30 * time.Second)
-		if s.view.Stamp != before || !s.onOneView("a", "b", "c") {
-			t.Errorf("mode %s, a and c partitioned: members = %s, all serve = %t, want no change",
-				mode, s.members(), s.onOneView("a", "b", "c"))
-		}
+	s := newStage(t)
+	s.enter("a", "b", "c")
+	before := s.view.Stamp
+	s.cut([]string{"a"}, "c")
+	s.advance(30 * time.Second)
+	if s.view.Stamp != before || !s.onOneView("a", "b", "c") {
+		t.Errorf("a and c partitioned: members = %s, all serve = %t, want no change", s.members(), s.onOneView("a", "b", "c"))
 	}
 }
 
@@ -199,45 +194,7 @@ func TestMonitor_TwoMemberFailover(t *testing.T) {
 	}
 }
 
-func TestStoreMode(t *testing.T) {
-	s := newStage(t)
-	s.mode = sealedview.Store
-	s.enter("a", "b", "c")
-	s.activate("a")
-	s.crash("a")
-	took := s.until("b may activate the identity", func() bool { return s.may("b") })
-	if s.wantMembers("b, c"); took > 3*time.Second {
-		t.Errorf("took %v, want at most 3s", took)
-	}
-	s.cut([]string{"store"}, "b", "c")
-	s.advance(s.params.Lease)
-	if s.serves("b") || s.serves("c") {
-		t.Errorf("without the store, b serves = %t, c serves = %t, want neither", s.serves("b"), s.serves("c"))
-	}
-	s.heal([]string{"store"}, "b", "c")
-	s.until("both serve again", func() bool { return s.onOneView("b", "c") })
-}
-
-// A member that is waiting for the store to settle is not locked out. It must not write a
-// new view, which would restart other members' pending changes.
-func TestStoreMode_NoViewChangeWhileSettling(t *testing.T) {
-	s := newStage(t)
-	s.mode = sealedview.Store
-	s.enter("a", "b", "c")
-	before := s.view
-	s.cut([]string{"a"}, "store")
-	s.advance(1500 * time.Millisecond)
-	if s.serves("a") {
-		t.Fatal("a serves without the store")
-	}
-	s.heal([]string{"a"}, "store")
-	took := s.until("a serves again", func() bool { return s.serves("a") })
-	if limit := s.params.Outlast(s.params.Settle) + 2*s.params.Renew; took > limit || s.view != before {
-		t.Errorf("took %v and ended in epoch %d after %d; want at most %v and no view change", took, s.view.Epoch, before.Epoch, limit)
-	}
-}
-
-func TestCouncilMode_ToleratesStoreOutage(t *testing.T) {
+func TestLease_ToleratesStoreOutage(t *testing.T) {
 	s := newStage(t)
 	s.enter("a", "b", "c")
 	all := []string{"a", "b", "c"}
@@ -265,49 +222,4 @@ func TestCouncilMode_ToleratesStoreOutage(t *testing.T) {
 	s.heal(all, "store")
 	s.until("all serve again", func() bool { return s.onOneView(all...) })
 	s.wantMembers("a, b, c")
-}
-
-// In Store mode, the last survivor recovers even if it is not a monitor and the others
-// excluded it before they crashed.
-func TestStoreMode_ExcludedSurvivorRecovers(t *testing.T) {
-	s := newStage(t)
-	s.mode = sealedview.Store
-	s.enter("a", "b", "c", "d", "e", "f", "g")
-	others := []string{"a", "b", "c", "d", "e", "f"}
-	s.cut([]string{"g"}, others...)
-	s.applied = func(string) {
-		if len(s.view.Excluded) > 0 {
-			s.applied = nil
-			s.crash(others...)
-		}
-	}
-	s.until("g is excluded", func() bool { return s.applied == nil })
-	took := s.until("g serves alone", func() bool { return s.members() == "g" && s.serves("g") })
-	if s.view.Forced || took > 15*time.Second {
-		t.Errorf("took %v, Forced = %t; want at most 15s without an override", took, s.view.Forced)
-	}
-}
-
-// A member that reappears just as the store excludes it cannot get a lease in that view,
-// so it is removed promptly.
-func TestStoreMode_RemovesExcludedMemberThatReturns(t *testing.T) {
-	s := newStage(t)
-	s.mode = sealedview.Store
-	s.enter("a", "b")
-	s.cut([]string{"b"}, "a", "store")
-	s.applied = func(author string) {
-		if slices.Contains(s.view.Excluded, "b") {
-			s.applied = nil
-			s.heal([]string{"b"}, "a", "store")
-			a, b := s.player(author), s.player("b")
-			s.take(a, sealedview.Received{From: &b.self, Message: sealedview.Renew{View: b.View().Stamp, Seq: 1}})
-			s.now += step
-			s.take(a, sealedview.Tick{})
-		}
-	}
-	s.until("b is excluded", func() bool { return s.applied == nil })
-	took := s.until("a serves alone", func() bool { return s.members() == "a" && s.serves("a") })
-	if limit := s.params.Outlast(s.params.Lease) + s.params.Renew; took > limit {
-		t.Errorf("took %v, want at most %v", took, limit)
-	}
 }

@@ -10,7 +10,6 @@ import (
 // Config configures a Node.
 type Config struct {
 	Self    Member
-	Mode    Mode          // used if this node creates the cluster
 	Cluster string        // the cluster ID to use in that case
 	Params  Params        // must be the same on all nodes
 	Started uint64        // Unix milliseconds when the node's clock read 0; may be inaccurate

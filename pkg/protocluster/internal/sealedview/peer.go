@@ -76,29 +76,9 @@ func (n *Node) overdue(p *peer) time.Duration {
 }
 
 // accuses reports whether this node thinks that p should be removed. A node that was
-// itself late, or that cannot hear a majority of the voters, accuses no one. In Store
-// mode, a node that cannot hear a majority of the monitors gives them time to act first.
+// itself late, or that cannot hear a majority of the voters, accuses no one.
 func (n *Node) accuses(p *peer) bool {
-	late := n.overdue(p)
-	if late < 0 || n.now < n.doubt || !n.hearsMajority() {
-		return false
-	}
-	return n.view.Mode != Store || n.hearsMonitors() || late >= n.p.recoveryTimeout()
-}
-
-// hearsMonitors reports whether a majority of the monitors is responsive. With two
-// monitors, one is enough.
-func (n *Node) hearsMonitors() bool {
-	size, heard := len(n.monitors), 0
-	if n.isMonitor {
-		size, heard = size+1, 1
-	}
-	for _, p := range n.monitors {
-		if n.silent(p) < n.p.Suspect {
-			heard++
-		}
-	}
-	return size <= 2 || heard >= Quorum(size)
+	return n.overdue(p) >= 0 && n.now >= n.doubt && n.hearsMajority()
 }
 
 // hearsMajority reports whether a majority of the voters is responsive.

@@ -54,7 +54,7 @@ func (v *View) Check() error {
 	fault(v.Before.Epoch >= max(v.Epoch, 1), "has previous epoch %d, which is not less than its epoch %d", v.Before.Epoch, v.Epoch)
 	fault((v.Before.Epoch == 0) != (v.Before.Seal == ""), "has an incomplete stamp for the previous view")
 	fault(v.Stood < 0, "has a negative override age %v", v.Stood)
-	fault(v.Mode != Council && v.Mode != Store, "has an unknown mode %q", v.Mode)
+	fault(v.Mode != Council, "has an unknown mode %q", v.Mode)
 	fault(len(v.Previous) > maxMonitors, "lists %d previous voters; the limit is %d", len(v.Previous), maxMonitors)
 	fault(len(v.Excluded) > len(v.Members), "excludes %d of %d members", len(v.Excluded), len(v.Members))
 	fault(len(v.Members) > maxMembers, "has %d members; the limit is %d", len(v.Members), maxMembers)

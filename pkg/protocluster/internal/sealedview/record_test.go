@@ -140,7 +140,7 @@ func feedRecord(t testing.TB, v *sealedview.View) {
 	selves := []sealedview.Member{{ID: "nobody else", Address: "x:1"}}
 	selves = append(selves, v.Members[:min(len(v.Members), 3)]...)
 	for _, self := range selves {
-		n := sealedview.NewNode(sealedview.Config{Self: self, Mode: v.Mode, Params: sealedview.Defaults(), Cluster: v.Cluster})
+		n := sealedview.NewNode(sealedview.Config{Self: self, Params: sealedview.Defaults(), Cluster: v.Cluster})
 		n.Step(0, sealedview.Tick{})
 		for _, e := range n.Step(1, sealedview.Read{View: v, Version: 1}) {
 			if bad, ok := e.(sealedview.Violated); ok {

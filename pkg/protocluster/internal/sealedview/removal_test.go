@@ -40,8 +40,8 @@ func TestRemoval_WaitsForMajorityAndGrantExpiry(t *testing.T) {
 func TestRemoval_WaitsUntilTheViewWasSealedForALease(t *testing.T) {
 	p := Defaults()
 	v := viewFor(3, Stamp{2, "s2"}, "a", "b")
-	v.Mode = Store
 	r := newRemoval(v, "b", 0)
+	r.answer(&p, 0, "a", Excluded{View: v.Stamp, Excluded: true})
 	r.stored(&p, 0, true)
 	if got := r.due(&p, maxTime); got != maxTime {
 		t.Errorf("unsealed view: due = %v, want maxTime", got)

@@ -27,7 +27,7 @@ func (n *Node) begin() {
 	nonce := n.nonce()
 	n.write(&View{
 		Cluster: n.config.Cluster, Stamp: Stamp{max(1, n.millis()), nonce}, Nonce: nonce,
-		Mode: n.config.Mode, Members: []Member{n.config.Self},
+		Mode: Council, Members: []Member{n.config.Self},
 	})
 }
 

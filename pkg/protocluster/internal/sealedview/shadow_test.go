@@ -49,9 +49,6 @@ func newShadow(t testing.TB, s *stage, ranking string) *shadow {
 		Nodes: model.Nodes, Initial: len(s.view.Members), Changes: 6, Lease: leaseTicks, Horizon: storeTicks,
 		Ranking: ranking, Leaving: true, Ending: true, Override: true, Cancel: true, Variant: model.OverrideCloses,
 	}
-	if s.mode == sealedview.Store {
-		config.Store = model.StoreOnly
-	}
 	m, err := model.New(config)
 	if err != nil {
 		t.Fatal(err)
@@ -123,7 +120,7 @@ func (w *shadow) compare() {
 // stepped mirrors one step of a node.
 func (w *shadow) stepped(p *player, e sealedview.Event, effects []sealedview.Effect) {
 	i, ok := w.number[p.self.ID]
-	if !ok {
+	if !ok || w.over {
 		return
 	}
 	for _, effect := range effects {
@@ -257,11 +254,11 @@ func (w *shadow) amended(before, after *sealedview.View) {
 }
 
 // play runs a shadowed stage under random faults.
-func play(t testing.TB, seed uint64, mode sealedview.Mode, adjust ...func(*sealedview.Params)) *shadow {
+func play(t testing.TB, seed uint64, adjust ...func(*sealedview.Params)) *shadow {
 	t.Helper()
 	rng := rand.New(rand.NewPCG(seed, 3))
 	s := newStage(t, append([]func(*sealedview.Params){shadowParams}, adjust...)...)
-	s.mode, s.stagger = mode, step
+	s.stagger = step
 	all := []string{"a", "b", "c", "d"}
 	s.enter(all[:1+rng.IntN(3)]...)
 	ranked, ranking := make([]string, len(all)), make([]byte, len(all))
@@ -329,15 +326,13 @@ func TestShadow_NodesRefineModel(t *testing.T) {
 		plays = 15
 	}
 	taken := make(map[model.Kind]int)
-	for _, mode := range []sealedview.Mode{sealedview.Council, sealedview.Store} {
-		for seed := range plays {
-			w := play(t, seed, mode)
-			if w.fault != "" {
-				t.Fatalf("seed %d, mode %s: %s", seed, mode, w.fault)
-			}
-			for kind, n := range w.taken {
-				taken[kind] += n
-			}
+	for seed := range 2 * plays {
+		w := play(t, seed)
+		if w.fault != "" {
+			t.Fatalf("seed %d: %s", seed, w.fault)
+		}
+		for kind, n := range w.taken {
+			taken[kind] += n
 		}
 	}
 	t.Logf("steps by kind: %v", taken)
@@ -357,12 +352,10 @@ func TestShadow_DetectsDisabledRules(t *testing.T) {
 	} {
 		t.Run(rule, func(t *testing.T) {
 			t.Parallel()
-			for seed := range uint64(150) {
-				for _, mode := range []sealedview.Mode{sealedview.Council, sealedview.Store} {
-					if w := play(t, seed, mode, rules[rule]); w.fault != "" {
-						t.Logf("seed %d, mode %s: %s", seed, mode, w.fault)
-						return
-					}
+			for seed := range uint64(300) {
+				if w := play(t, seed, rules[rule]); w.fault != "" {
+					t.Logf("seed %d: %s", seed, w.fault)
+					return
 				}
 			}
 			t.Errorf("the shadow did not detect the disabled rule")

@@ -7,7 +7,7 @@ import (
 	"github.com/protocluster/workshop/pkg/protocluster/internal/sealedview"
 )
 
-// alone is a single-member cluster in Store mode. The test plays the part of the store.
+// alone is a single-member cluster. The test plays the part of the store.
 type alone struct {
 	testing.TB
 	*sealedview.Node
@@ -21,7 +21,6 @@ func newAlone(t testing.TB) *alone {
 	t.Helper()
 	a := &alone{TB: t, Node: sealedview.NewNode(sealedview.Config{
 		Self:   sealedview.Member{ID: "a", Address: "a:1"},
-		Mode:   sealedview.Store,
 		Params: sealedview.Defaults(), Cluster: "c",
 	})}
 	for range 1000 {

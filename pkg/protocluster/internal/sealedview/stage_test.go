@@ -16,7 +16,6 @@ import (
 type stage struct {
 	testing.TB
 	params  sealedview.Params
-	mode    sealedview.Mode
 	now     time.Duration
 	players []*player
 	mail    []letter
@@ -64,7 +63,7 @@ const step = 5 * time.Millisecond
 
 func newStage(t testing.TB, adjust ...func(*sealedview.Params)) *stage {
 	t.Helper()
-	s := &stage{TB: t, params: sealedview.Defaults(), mode: sealedview.Council, cuts: make(map[[2]string]bool), stagger: 20 * time.Millisecond}
+	s := &stage{TB: t, params: sealedview.Defaults(), cuts: make(map[[2]string]bool), stagger: 20 * time.Millisecond}
 	for _, a := range adjust {
 		a(&s.params)
 	}
@@ -100,7 +99,7 @@ func (s *stage) announce(id string) {
 	p := &player{self: sealedview.Member{ID: id, Address: id + ":1", State: sealedview.Active, Process: "process of " + id, Was: s.was}}
 	p.self.Kinds, p.self.Strict = s.kinds[id].Kinds, s.kinds[id].Strict
 	p.Node = sealedview.NewNode(sealedview.Config{
-		Self: p.self, Mode: s.mode, Cluster: "cluster of " + id, Params: s.params,
+		Self: p.self, Cluster: "cluster of " + id, Params: s.params,
 		Started: uint64(1_700_000_000_000 + s.ahead[id].Milliseconds()), Stagger: s.stagger,
 	})
 	s.was = sealedview.Past{}

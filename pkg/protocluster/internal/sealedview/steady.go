@@ -30,7 +30,7 @@ func (n *Node) sendRenewals() {
 func (n *Node) isSteady() bool {
 	last := n.sent[n.seq%uint64(len(n.sent))]
 	missing := func(p *peer) bool { return p.chosen && n.lease.granted(p.ID) < last.at }
-	return n.view.Mode == Council && len(n.view.Members) > 2 && n.leasing && n.lease.doubt == maxTime && !n.record.rolledBack &&
+	return len(n.view.Members) > 2 && n.leasing && n.lease.doubt == maxTime && !n.record.rolledBack &&
 		n.now-n.lease.confirmed <= n.p.refresh(maxMonitors) && !slices.ContainsFunc(n.monitors, missing)
 }
 

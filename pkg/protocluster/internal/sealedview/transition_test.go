@@ -15,7 +15,6 @@ func twinConfigs() []model.Config {
 		{Nodes: 3, Changes: 6, Leaving: true},
 		{Nodes: 4, Initial: 2, Changes: 6, Leaving: true, Ranking: "3201", Lease: 3},
 		{Nodes: 4, Initial: 1, Changes: 6, Leaving: true, Ranking: "2103", Batch: 2},
-		{Nodes: 3, Initial: 2, Changes: 6, Store: model.StoreOnly, Leaving: true, Ranking: "201"},
 		{Nodes: 4, Initial: 3, Changes: 6, Horizon: 4, Override: true, Cancel: true, Ranking: "3021"},
 	}
 }

@@ -12,18 +12,8 @@ const StoreVoter = "$store"
 // maxMonitors is the maximum number of monitors, and therefore of voters.
 const maxMonitors = 5
 
-// Mode selects who grants leases.
-type Mode string
-
-// The lease modes.
-const (
-	// Council mode uses the oldest members as voters. In a cluster of two, the store is
-	// the third voter.
-	Council Mode = "council"
-	// Store mode uses the store as the only voter, so members serve only while it is
-	// available.
-	Store Mode = "store"
-)
+// Council is the only valid [View.Mode]. Released versions require the field.
+const Council = "council"
 
 // State is a member's status in a view.
 type State string
@@ -81,7 +71,7 @@ type View struct {
 	Stamp
 	Nonce    string   `json:"nonce"`    // identifies the last write, so that its author can tell that it succeeded
 	Revision uint64   `json:"revision"` // counts writes
-	Mode     Mode     `json:"mode"`
+	Mode     string   `json:"mode"`
 	Members  []Member `json:"members"`            // oldest first
 	Before   Stamp    `json:"before,omitzero"`    // the previous view; zero for the first
 	Previous []string `json:"previous,omitempty"` // the previous view's voters; empty if no lease in that view can be valid
@@ -126,11 +116,8 @@ func (v *View) Monitors() []string {
 }
 
 // Voters returns the IDs of the voters, which grant leases. They are the oldest
-// members, and their number is always odd.
+// members, and their number is always odd. In a cluster of two, the store is the third.
 func (v *View) Voters() []string {
-	if v.Mode == Store {
-		return []string{StoreVoter}
-	}
 	ids := v.Monitors()
 	switch {
 	case len(ids) == 2:

@@ -8,23 +8,20 @@ import (
 func TestView_Voters(t *testing.T) {
 	for _, row := range []struct {
 		name    string
-		mode    Mode
 		members []string
 		want    []string
 	}{
-		{"nobody", Council, nil, nil},
-		{"one", Council, []string{"a"}, []string{"a"}},
-		{"two and the store", Council, []string{"a", "b"}, []string{"a", "b", StoreVoter}},
-		{"three", Council, []string{"a", "b", "c"}, []string{"a", "b", "c"}},
-		{"four members", Council, []string{"a", "b", "c", "d"}, []string{"a", "b", "c"}},
-		{"six members", Council, []string{"a", "b", "c", "d", "e", "f"}, []string{"a", "b", "c", "d", "e"}},
-		{"store mode", Store, []string{"a", "b", "c"}, []string{StoreVoter}},
+		{"nobody", nil, nil},
+		{"one", []string{"a"}, []string{"a"}},
+		{"two and the store", []string{"a", "b"}, []string{"a", "b", StoreVoter}},
+		{"three", []string{"a", "b", "c"}, []string{"a", "b", "c"}},
+		{"four members", []string{"a", "b", "c", "d"}, []string{"a", "b", "c"}},
+		{"six members", []string{"a", "b", "c", "d", "e", "f"}, []string{"a", "b", "c", "d", "e"}},
 	} {
 		t.Run(row.name, func(t *testing.T) {
 			v := viewFor(1, Stamp{}, row.members...)
-			v.Mode = row.mode
 			if got := v.Voters(); !slices.Equal(got, row.want) {
-				t.Errorf("Grantors = %v, want %v", got, row.want)
+				t.Errorf("Voters = %v, want %v", got, row.want)
 			}
 		})
 	}

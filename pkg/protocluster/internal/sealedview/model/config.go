@@ -14,8 +14,8 @@ type StoreMode uint8
 
 // The store modes.
 const (
-	StoreThird StoreMode = iota // as the third voter in a cluster of two (council mode)
-	StoreOnly                   // as the only voter (store mode)
+	StoreThird StoreMode = iota // as the third voter in a cluster of two, as implemented
+	StoreOnly                   // as the only voter, which keeps searches over many view changes small
 	StoreNever                  // never, so two members need each other's grants
 )
 

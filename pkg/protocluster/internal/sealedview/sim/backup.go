@@ -73,7 +73,7 @@ func (w *world) deleteGarbage() {
 // would remember the write.
 func (w *world) mayGoBack(r record) bool {
 	alone := func(v *sealedview.View) bool {
-		return v == nil || len(v.Members) < 3 || v.Mode == sealedview.Store
+		return v == nil || len(v.Members) < 3
 	}
 	return w.reached() && (w.now-w.store.changed > 3*w.plan.params.Lease || !alone(w.store.view) && !alone(r.view) && w.remembered())
 }

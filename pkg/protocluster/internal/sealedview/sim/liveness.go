@@ -24,9 +24,6 @@ const recovery = 3 * time.Second
 // allows for an override if a majority was lost or the store may have rolled back.
 func (w *world) bound() time.Duration {
 	b := recovery
-	if w.plan.voters == sealedview.Store {
-		b += w.plan.params.Outlast(w.plan.params.Settle) // a removed member must wait for the store to settle again
-	}
 	if w.liveness.queued {
 		b += w.plan.params.Suspect + w.plan.params.Outlast(w.plan.params.Lease)
 	}
@@ -65,8 +62,7 @@ func (w *world) removalsQueued() bool {
 }
 
 // lostMajority reports whether recovery needs an override, because a majority is dead
-// among the current view's voters, or among the previous voters of an unsealed view. In
-// Store mode, losing a majority of the monitors also delays recovery.
+// among the current view's voters, or among the previous voters of an unsealed view.
 func (w *world) lostMajority() bool {
 	v := w.store.view
 	if v == nil {
@@ -78,9 +74,6 @@ func (w *world) lostMajority() bool {
 		u := p.node.View()
 		alive = alive || !p.dead
 		sealed = sealed || !p.dead && u != nil && u.Stamp == v.Stamp && p.node.Until() > never
-	}
-	if v.Mode == sealedview.Store && !w.most(v.Monitors(), nil) {
-		return true
 	}
 	return !alive || !w.most(v.Voters(), nil) || !sealed && !w.most(v.Previous, nil)
 }

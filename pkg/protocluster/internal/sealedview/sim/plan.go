@@ -59,7 +59,6 @@ func Profiles() []Profile { return []Profile{Faults, Churn, Majority, Backup} }
 // plan holds the parameters derived from a seed.
 type plan struct {
 	profile    Profile
-	voters     sealedview.Mode
 	params     sealedview.Params
 	stagger    time.Duration
 	machines   int           // number started initially
@@ -85,10 +84,8 @@ type plan struct {
 
 // randomPlan generates a random plan.
 func randomPlan(rng *rand.Rand, profile Profile, mode Mode) plan {
-	p := plan{profile: profile, params: sealedview.Defaults(), voters: sealedview.Council}
-	if rng.IntN(5) == 0 {
-		p.voters = sealedview.Store
-	}
+	p := plan{profile: profile, params: sealedview.Defaults()}
+	rng.IntN(5) // unused, but the regression seeds depend on this draw
 	p.machines = 3 + rng.IntN(maxMachines-2)
 	if rng.IntN(4) == 0 {
 		p.machines = 1 + rng.IntN(3)
@@ -117,7 +114,7 @@ func randomPlan(rng *rand.Rand, profile Profile, mode Mode) plan {
 		p.every = between(rng, 200*time.Millisecond, 3*time.Second)
 	case Calm, Rolling:
 		p.every = between(rng, 300*time.Millisecond, 5*time.Second)
-		p.faultPhase, p.voters, p.params = time.Minute, sealedview.Council, sealedview.Defaults()
+		p.faultPhase, p.params = time.Minute, sealedview.Defaults()
 		p.arrivals, p.lateAnswers = 10*time.Second, 100*time.Millisecond
 	}
 	if mode == Liveness {
@@ -147,8 +144,8 @@ func between(rng *rand.Rand, low, high time.Duration) time.Duration {
 
 // String summarizes the plan in one line.
 func (p plan) String() string {
-	return fmt.Sprintf("%s, %d machines, %s leases of %v, suspect %v, store %v, clocks ±%d ppm, latency %v, store %v, "+
+	return fmt.Sprintf("%s, %d machines, leases of %v, suspect %v, store %v, clocks ±%d ppm, latency %v, store %v, "+
 		"a fault every %v for %v, %d identities, pulls %t",
-		p.profile, p.machines, p.voters, p.params.Lease, p.params.Suspect, p.params.Store, p.ppm, p.latency, p.storeLatency,
+		p.profile, p.machines, p.params.Lease, p.params.Suspect, p.params.Store, p.ppm, p.latency, p.storeLatency,
 		p.every, p.lasts, p.identities, p.pulls)
 }

@@ -93,7 +93,7 @@ func (w *world) spawn(machine int, was sealedview.Past) {
 	}
 	p.host.answers, p.host.told = make(map[string]identities), make(map[string]bool)
 	p.node = sealedview.NewNode(sealedview.Config{
-		Self: p.self, Mode: w.plan.voters, Cluster: fmt.Sprintf("cluster of %s", p.self.ID), Params: w.plan.params,
+		Self: p.self, Cluster: fmt.Sprintf("cluster of %s", p.self.ID), Params: w.plan.params,
 		Started: w.wallClock(p), Stagger: w.plan.stagger,
 	})
 	w.procs = append(w.procs, p)

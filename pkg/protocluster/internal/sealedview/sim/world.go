@@ -27,8 +27,6 @@ type Config struct {
 	Mode    Mode
 	Profile Profile   // if empty, chosen by the seed
 	Trace   io.Writer // receives every event, if non-nil
-	// Voters selects the lease mode. If it is empty, the seed chooses.
-	Voters sealedview.Mode
 
 	// Adjust modifies the protocol parameters, for tests.
 	Adjust func(*sealedview.Params)
@@ -116,9 +114,6 @@ func build(c Config) *world {
 	}
 	if c.Rate != 0 {
 		w.plan.ppm = c.Rate
-	}
-	if c.Voters != "" {
-		w.plan.voters = c.Voters
 	}
 	if c.Adjust != nil {
 		c.Adjust(&w.plan.params)
@@ -248,9 +243,6 @@ func (c Config) Replay() string {
 	s := fmt.Sprintf("go run ./pkg/protocluster/internal/sealedview/simulate -mode %s -seed %d -trace", c.Mode, c.Seed)
 	if c.Profile != "" {
 		s += " -profile " + string(c.Profile)
-	}
-	if c.Voters != "" {
-		s += " -grantors " + string(c.Voters)
 	}
 	if c.Rate != 0 {
 		s += fmt.Sprintf(" -rate %d", c.Rate)

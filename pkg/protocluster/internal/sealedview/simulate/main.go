@@ -13,7 +13,6 @@ import (
 	"sync/atomic"
 	"time"
 
-	"github.com/protocluster/workshop/pkg/protocluster/internal/sealedview"
 	"github.com/protocluster/workshop/pkg/protocluster/internal/sealedview/sim"
 )
 
@@ -28,7 +27,6 @@ func run(args []string, out io.Writer) error {
 	flags := flag.NewFlagSet("simulate", flag.ContinueOnError)
 	mode := flags.String("mode", "safety", "safety (faults throughout) or liveness (faults, then recovery)")
 	profile := flags.String("profile", "", "faults, churn, majority, backup, calm or rolling (default: chosen by the seed)")
-	grantors := flags.String("grantors", "", "lease mode: council or store (default: chosen by the seed)")
 	seed := flags.Uint64("seed", 1, "the first seed")
 	seeds := flags.Uint64("seeds", 1, "number of consecutive seeds")
 	workers := flags.Int("workers", runtime.GOMAXPROCS(0), "number of parallel runs")
@@ -37,7 +35,7 @@ func run(args []string, out io.Writer) error {
 	if err := flags.Parse(args); err != nil {
 		return err
 	}
-	config := sim.Config{Mode: sim.Mode(*mode), Profile: sim.Profile(*profile), Voters: sealedview.Mode(*grantors), Rate: *rate}
+	config := sim.Config{Mode: sim.Mode(*mode), Profile: sim.Profile(*profile), Rate: *rate}
 	if *trace {
 		config.Trace, *workers = out, 1
 	}
