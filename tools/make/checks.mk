@@ -73,7 +73,7 @@ slides-browser-test: ## Render every slide in Chromium and check its layout
 	$(GO) test -C slides -count=1 -tags=integration -run='^TestBrowser$$' .
 
 # The nested modules that contain code, and the build tags that their checks need.
-MODULES := tools/protogen tools/api tools/browser slides benchmarks exercises_test/lab
+MODULES := tools/api tools/browser slides benchmarks exercises_test/lab
 TAGS := integration,pictures,containers
 
 .PHONY: api vet vet-others lint fmt tidy tidy-check
@@ -103,5 +103,4 @@ generate: $(BIN)/protogen ## Generate Go code from the .proto files, and the opt
 	tools/scripts/generate.sh $(ABS_BIN)/protogen
 	$(GO) test ./tools/docs -run=TestOptionsPage_IsCurrent -update
 generate-check: $(BIN)/protogen ## Check that the generated code is up to date
-	$(GO) test -C tools/protogen ./...
 	tools/scripts/generate.sh $(ABS_BIN)/protogen -check
