@@ -114,7 +114,7 @@ linters:
       - path: _test\.go$
         linters: [containedctx, dupword, forbidigo, funlen, gochecknoglobals, lll, noctx]
       # Programs, and the two files whose APIs take no context, may create a root context.
-      - path: ^(benchmarks|cmd|slides/cmd|tools)/|^chapters/chapter\d/hello/|(system|protoactor)\.go$
+      - path: ^(benchmarks|cmd|slides/cmd|tools)/|^chapters/chapter\d/hello/|^chapters/capstone/lab/|(system|protoactor)\.go$
         linters: [forbidigo]
         text: context\.
       # actor.ActorSystem is Proto.Actor's name.
@@ -125,7 +125,7 @@ linters:
       - path: ^(chapters|solutions)/chapter5/|^exercises_test/internal/judge/
         linters: [forbidigo, gochecknoglobals]
       # Programs print and exit.
-      - path: ^(benchmarks|cmd|slides/cmd|tools)/|^chapters/chapter\d/hello/
+      - path: ^(benchmarks|cmd|slides/cmd|tools)/|^chapters/chapter\d/hello/|^chapters/capstone/lab/
         linters: [forbidigo, gochecknoglobals]
 
 formatters:

@@ -21,11 +21,13 @@ chaos: $(CONSUL) $(KUBERNETES) ## Inject faults into a cluster on STORE for CHAO
 chaos-state: $(CONSUL) ## Inject faults into members and their database for CHAOS, with SQLite and then PostgreSQL
 	STATE_CHAOS=$(CHAOS) $(GO) test $(RACE) -v -count=1 -tags=integration -timeout=0 -run='^TestStateChaos$$' $(PROCESSES)
 
-.PHONY: images verify-lab test-lab test-lab-smoke
+.PHONY: images verify-lab test-lab test-lab-smoke test-capstone-lab
 images: $(WORKSHOP) $(BIN)/consul ## Build the lab's images from local programs, without a registry
 	@$(WORKSHOP) lab images
 verify-lab: images ## Run the reference solutions through every lab scenario (3 min)
 	$(WORKSHOP) verify -lab
+test-capstone-lab: images ## Kill members of the sample application in Docker, and audit the result (2 min)
+	$(GO) run ./chapters/capstone/lab -code solutions
 test-lab: images ## Test the lab with real containers (4 min)
 	$(GO) test -C exercises_test/lab -v -count=1 -tags=integration -timeout=20m .
 test-lab-smoke: images ## Start the lab, kill one member, check the guarantees and stop (1 min)

@@ -12,6 +12,7 @@ grain=protoc-gen-go,protoc-gen-go-grain
 "$@" -module $module $library/remote/actorpb/proto
 "$@" -module $module -plugins $grain $library/cluster/grain/internal/proto cmd/internal/proto
 "$@" -module $module -plugins $grain,protoc-gen-go-grpc $library/cluster/gateway/internal/proto
+"$@" -plugins $grain chapters/capstone/theater
 
 # In exercises, the generated code goes next to each solution.
 for file in solutions/*/*/*.proto exercises_test/testdata/*/*/*/*/*.proto; do dirname "$file"; done |

@@ -1,0 +1,31 @@
+// Command capstone runs your box office, with a seat map at http://127.0.0.1:8080.
+// It keeps its state in capstone.db. Run it with -help to list its flags.
+package main
+
+import (
+	"flag"
+	"time"
+
+	"github.com/protocluster/workshop/chapters/capstone/boxoffice"
+	"github.com/protocluster/workshop/chapters/capstone/payments"
+	"github.com/protocluster/workshop/chapters/capstone/theater"
+	"github.com/protocluster/workshop/chapters/capstone/web"
+	"github.com/protocluster/workshop/pkg/protocluster/cluster"
+	"github.com/protocluster/workshop/pkg/protocluster/remote"
+	"github.com/protocluster/workshop/pkg/protocluster/service"
+	"github.com/protocluster/workshop/pkg/protocluster/state"
+)
+
+func main() {
+	var provider string
+	var holdFor time.Duration
+	flags := func(f *flag.FlagSet) {
+		f.StringVar(&provider, "payments", "", "`URL` of the payment provider; if empty, a fake runs in this process")
+		f.DurationVar(&holdFor, "hold", 10*time.Minute, "how long an unpaid seat is held")
+	}
+	kinds := func(store state.Store) []cluster.Kind {
+		return boxoffice.Kinds(theater.Env{Store: store, Payments: payments.At(provider), HoldFor: holdFor})
+	}
+	service.Main("capstone", kinds,
+		service.WithFlags(flags), service.WithRemote(remote.WithTypes(boxoffice.Messages()...)), service.WithRoutes(web.Routes))
+}

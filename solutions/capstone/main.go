@@ -1,0 +1,31 @@
+// Command capstone runs the finished box office, with a seat map at http://127.0.0.1:8080.
+// It keeps its state in boxoffice.db. Run it with -help to list its flags.
+package main
+
+import (
+	"flag"
+	"time"
+
+	"github.com/protocluster/workshop/chapters/capstone/payments"
+	"github.com/protocluster/workshop/chapters/capstone/theater"
+	"github.com/protocluster/workshop/chapters/capstone/web"
+	"github.com/protocluster/workshop/pkg/protocluster/cluster"
+	"github.com/protocluster/workshop/pkg/protocluster/remote"
+	"github.com/protocluster/workshop/pkg/protocluster/service"
+	"github.com/protocluster/workshop/pkg/protocluster/state"
+	"github.com/protocluster/workshop/solutions/capstone/boxoffice"
+)
+
+func main() {
+	var provider string
+	var holdFor time.Duration
+	flags := func(f *flag.FlagSet) {
+		f.StringVar(&provider, "payments", "", "`URL` of the payment provider; if empty, a fake runs in this process")
+		f.DurationVar(&holdFor, "hold", 10*time.Minute, "how long an unpaid seat is held")
+	}
+	kinds := func(store state.Store) []cluster.Kind {
+		return boxoffice.Kinds(theater.Env{Store: store, Payments: payments.At(provider), HoldFor: holdFor})
+	}
+	service.Main("boxoffice", kinds,
+		service.WithFlags(flags), service.WithRemote(remote.WithTypes(boxoffice.Messages()...)), service.WithRoutes(web.Routes))
+}

@@ -1,0 +1,56 @@
+package main
+
+import (
+	"bufio"
+	"io"
+	"net/http"
+	"os"
+	"os/exec"
+	"regexp"
+	"strings"
+	"testing"
+)
+
+func TestMain(m *testing.M) {
+	if os.Getenv("RUN_BOX_OFFICE") != "" {
+		main()
+		return
+	}
+	m.Run()
+}
+
+func TestBoxOffice_KeepsBookingAfterKill(t *testing.T) {
+	dir := t.TempDir()
+	for _, want := range []string{`"HELD"`, "seat 7 is taken"} {
+		program := exec.CommandContext(t.Context(), os.Args[0], "-api", "127.0.0.1:0")
+		program.Dir, program.Env = dir, append(os.Environ(), "RUN_BOX_OFFICE=1")
+		log, _ := program.StderrPipe() // fails only if the program has started
+		program.Stdout = program.Stderr
+		if err := program.Start(); err != nil {
+			t.Fatal(err)
+		}
+		var url string
+		for lines := bufio.NewScanner(log); lines.Scan() && !strings.Contains(lines.Text(), `"up"`); {
+			url += regexp.MustCompile(`http://[\d.:]+/`).FindString(lines.Text())
+			t.Log(lines.Text())
+		}
+		expect(t, http.MethodGet, url, "<title>Box office")
+		expect(t, http.MethodPost, url+"boxoffice.Show/Book", want)
+		_ = program.Process.Kill()
+		_ = program.Wait() // reports the kill
+	}
+}
+
+func expect(t *testing.T, method, url, want string) {
+	t.Helper()
+	request, _ := http.NewRequest(method, url, strings.NewReader(`{"customer": "ann", "seat": 7}`))
+	request.Header = http.Header{"Content-Type": {"application/json"}, "Grain-Identity": {"hamlet"}, "Connect-Timeout-Ms": {"60000"}}
+	response, err := http.DefaultClient.Do(request)
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer response.Body.Close()
+	if body, err := io.ReadAll(response.Body); !strings.Contains(string(body), want) {
+		t.Errorf("%s %s = %.200s, %v; want %s", method, url, body, err, want)
+	}
+}
