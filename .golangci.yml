@@ -124,6 +124,9 @@ linters:
       # In chapter 5 learners write tests, which the judge runs as programs.
       - path: ^(chapters|solutions)/chapter5/|^exercises_test/internal/judge/
         linters: [forbidigo, gochecknoglobals]
+      # A stub declares names for the learner's code to use.
+      - path: ^chapters/chapter2/00_bank/
+        linters: [unused]
       # Programs print and exit.
       - path: ^(benchmarks|cmd|slides/cmd|tools)/|^chapters/chapter\d/hello/|^chapters/capstone/lab/
         linters: [forbidigo, gochecknoglobals]

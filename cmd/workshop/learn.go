@@ -138,7 +138,8 @@ func list(_ context.Context, a *app, args []string) error {
 	}
 	only := a.course.Chapter(strings.Join(names, " "))
 	if len(names) > 0 && only == nil {
-		return &usageError{fmt.Sprintf("unknown chapter %q; use a chapter number, such as %s", strings.Join(names, " "), a.course.Chapters[0].ID)}
+		return &usageError{fmt.Sprintf("unknown chapter %q; use a chapter number, such as %s",
+			strings.Join(names, " "), a.course.Chapters[0].ID)}
 	}
 	p, err := a.progress()
 	if err != nil {

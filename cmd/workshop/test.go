@@ -244,7 +244,9 @@ func examples(r *suite.Result) []*suite.Test {
 	if first := r.First(); first != nil {
 		return []*suite.Test{first}
 	}
-	limitations := slices.DeleteFunc(slices.Clone(r.Tests), func(t *suite.Test) bool { return !strings.HasPrefix(t.Name, "TestLimitation") })
+	limitations := slices.DeleteFunc(slices.Clone(r.Tests), func(t *suite.Test) bool {
+		return !strings.HasPrefix(t.Name, "TestLimitation")
+	})
 	if len(limitations) == 0 {
 		return r.Tests
 	}

@@ -84,7 +84,7 @@ func parseCommands(makefile, ci string) *commands {
 		}
 		line, _, _ = strings.Cut(line, "#")
 		if match := rule.FindStringSubmatch(strings.TrimSpace(line)); match != nil {
-			for _, name = range strings.Fields(match[1]) {
+			for name = range strings.FieldsSeq(match[1]) {
 				c.targets[name] = target{needs: strings.Fields(match[2])}
 			}
 		}

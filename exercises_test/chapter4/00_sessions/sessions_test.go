@@ -74,7 +74,7 @@ func TestJoin_StartsMemberOrFails(t *testing.T) {
 		network := remote.Configure("n3", 8090, remote.WithNetwork(testkit.NewNetwork().Host("n3")))
 		node, err := sessions.Join(c.t.Context(), test.NewTestProvider(test.NewInMemAgent()), nil, network)
 		if node != nil {
-			defer node.Close() //nolint:errcheck // the node has not joined
+			defer node.Close()
 		}
 		if !strings.Contains(fmt.Sprint(err), `join "shop"`) {
 			s.Fatal(story.Failure{Happened: "Join was called without a lookup.", Got: err, Want: `the library's error for the cluster "shop"`,

@@ -14,7 +14,7 @@ import (
 
 // vocabulary lists the wordings of notes that the trace viewer draws as more than text. The
 // first match applies.
-var vocabulary = []struct {
+var vocabulary = []struct { //nolint:gochecknoglobals // a compiled table
 	wording *regexp.Regexp
 	kind    trace.Kind
 }{

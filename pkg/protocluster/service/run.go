@@ -125,12 +125,11 @@ func logEvent(logger *slog.Logger, event any) {
 	case *cluster.MemberJoined:
 		logger.Info("member joined", "id", e.Member.ID, "address", e.Member.Address, "epoch", e.Epoch)
 	case *cluster.MemberLeft:
-		level := slog.LevelInfo
+		log := logger.Info
 		if e.Lost {
-			level = slog.LevelWarn
+			log = logger.Warn
 		}
-		logger.Log(context.Background(), level, "member left",
-			"id", e.Member.ID, "address", e.Member.Address, "epoch", e.Epoch, "lost", e.Lost)
+		log("member left", "id", e.Member.ID, "address", e.Member.Address, "epoch", e.Epoch, "lost", e.Lost)
 	case *actor.DeadLetter:
 		logger.Debug("dead letter", "to", e.To.String(), "message", fmt.Sprintf("%T", e.Message), "reason", e.Reason)
 	}

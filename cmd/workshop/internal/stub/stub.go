@@ -43,7 +43,8 @@ func Compare(stub, solution map[string][]byte) (written []Line, problems []strin
 	for _, name := range slices.Sorted(maps.Keys(given)) {
 		rest, missing := subtract(solved[name], given[name])
 		if missing != nil {
-			problems = append(problems, fmt.Sprintf("%s:%d: %s differs between the stub and the solution", missing.File, missing.Number, name))
+			problems = append(problems,
+				fmt.Sprintf("%s:%d: %s differs between the stub and the solution", missing.File, missing.Number, name))
 		}
 		solved[name] = rest
 	}

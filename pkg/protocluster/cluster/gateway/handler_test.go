@@ -198,7 +198,7 @@ func TestNewHandler_StreamsAndLimits(t *testing.T) {
 
 		stalled, writer := io.Pipe()
 		defer func() { _ = writer.Close() }()
-		response, err := w.Post(base+"Add", "application/json", stalled) //nolint:noctx // the server ends the request
+		response, err := w.Post(base+"Add", "application/json", stalled)
 		require.NoError(t, err)
 		w.expect(bufio.NewReader(response.Body), "did not arrive within 1s")
 		require.NoError(t, response.Body.Close())
