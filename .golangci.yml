@@ -125,7 +125,7 @@ linters:
       - path: ^(chapters|solutions)/chapter5/|^exercises_test/internal/judge/
         linters: [forbidigo, gochecknoglobals]
       # A stub declares names for the learner's code to use.
-      - path: ^chapters/chapter2/00_bank/
+      - path: ^chapters/(chapter2/00_bank|capstone/boxoffice)/
         linters: [unused]
       # Programs print and exit.
       - path: ^(benchmarks|cmd|slides/cmd|tools)/|^chapters/chapter\d/hello/|^chapters/capstone/lab/

@@ -37,9 +37,9 @@ func At(url string) Provider {
 
 type client string
 
-func (url client) Charge(ctx context.Context, c Charge) error {
+func (u client) Charge(ctx context.Context, c Charge) error {
 	body, _ := json.Marshal(c) // strings and integers always encode
-	request, err := http.NewRequestWithContext(ctx, http.MethodPost, string(url), bytes.NewReader(body))
+	request, err := http.NewRequestWithContext(ctx, http.MethodPost, string(u), bytes.NewReader(body))
 	if err != nil {
 		return err
 	}
