@@ -97,12 +97,18 @@ const slowJoinThreshold = 3 * time.Second
 // startNode calls begin, which is Join or Connect, without a timeout. If the call is
 // slow, it logs what the node is waiting for.
 func startNode(ctx context.Context, begin func(context.Context) error, ready func() error, logger *slog.Logger) error {
+	logged := make(chan struct{})
 	timer := time.AfterFunc(slowJoinThreshold, func() {
+		defer close(logged)
 		if why := ready(); why != nil {
 			logger.Warn("not ready", "error", why)
 		}
 	})
-	defer timer.Stop()
+	defer func() {
+		if !timer.Stop() {
+			<-logged
+		}
+	}()
 	return begin(ctx)
 }
 
