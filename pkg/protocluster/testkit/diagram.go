@@ -76,6 +76,7 @@ type drawnCall struct {
 	index    int    // in diagram.events
 	receiver string // the lane that last received it
 	replied  bool
+	lost     bool // the last reply was lost
 }
 
 // draw returns the events of t in the viewer's format.
@@ -168,8 +169,9 @@ func (d *diagram) reply(e event, p *page.Event) {
 	if e.kind == eventReply {
 		p.Text = "reply " + e.text
 	}
-	if c := d.find(e, func(c *drawnCall) bool { return c.kind == eventCall && c.receiver == e.lane && !c.replied }); c != nil {
-		p.To, c.replied = c.lane, true
+	waiting := func(c *drawnCall) bool { return c.kind == eventCall && c.receiver == e.lane && (!c.replied || c.lost) }
+	if c := d.find(e, waiting); c != nil {
+		p.To, c.replied, c.lost = c.lane, true, p.Lost
 	}
 }
 
@@ -179,7 +181,9 @@ func (d *diagram) returned(e event, p *page.Event) {
 	d.calls = slices.DeleteFunc(d.calls, func(other *drawnCall) bool { return other == c })
 	if p.Text = "gets " + e.text; c != nil && !failed {
 		delete(d.delivered, page.Event{Identity: p.Identity, Text: c.text})
-		*p = page.Event{}
+		if p.Text = "retries, and gets the stored reply " + e.text; !c.lost {
+			*p = page.Event{}
+		}
 	}
 }
 
