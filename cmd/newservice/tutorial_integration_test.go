@@ -59,7 +59,7 @@ func TestTutorial(t *testing.T) {
 	assert.Equal(t, `{"count":"6"}`, call("shop.Cart/Add", second))
 	stopFirst(syscall.SIGKILL)
 	assert.Equal(t, `{"count":"8"}`, call("shop.Cart/Add", second))
-	assert.Contains(t, stopSecond(syscall.SIGKILL), "member left")
+	assert.Contains(t, stopSecond(syscall.SIGKILL, "member left"), "member left")
 	assert.Contains(t, sh(t, "go run . state shop.Cart/ada"), `"tea": 8`)
 
 	proto := strings.NewReplacer("package shop;\n", "package shop;\n"+quote(`(?m)^(import "google.*\n)`),
@@ -88,8 +88,9 @@ func sh(t *testing.T, command string) string {
 }
 
 // start runs "go run ." until it is up, and returns its URL. The stop function signals its
-// process group, as a terminal does, and returns the messages that it logged.
-func start(t *testing.T) (url string, stop func(syscall.Signal) []string) {
+// process group, as a terminal does, once it has logged the given messages. It returns all of
+// the messages that were logged.
+func start(t *testing.T) (url string, stop func(syscall.Signal, ...string) []string) {
 	t.Helper()
 	cmd := exec.Command("go", "run", ".")
 	cmd.Stderr, cmd.SysProcAttr = os.Stderr, &syscall.SysProcAttr{Setpgid: true}
@@ -108,8 +109,11 @@ func start(t *testing.T) (url string, stop func(syscall.Signal) []string) {
 		}
 	}
 	var once sync.Once
-	stop = func(signal syscall.Signal) []string {
+	stop = func(signal syscall.Signal, after ...string) []string {
 		once.Do(func() {
+			for _, message := range after {
+				readUntil(message)
+			}
 			assert.NoError(t, syscall.Kill(-cmd.Process.Pid, signal))
 			readUntil("")
 			_ = cmd.Wait() // go run fails when it is interrupted

@@ -273,7 +273,7 @@ func TestRun_RejectsPostsBeforeCallingEnded(t *testing.T) {
 	var e *endpoint.Endpoint
 	var late error
 	e = endpoint.New(endpoint.Config{
-		Dial:  func(ctx context.Context) (endpoint.Connection, error) { return nil, ctx.Err() },
+		Dial:  func(context.Context) (endpoint.Connection, error) { return nil, errRefused },
 		Queue: 10, Pause: time.Hour, Patience: time.Hour,
 		Ended: func(error) { late = e.Post([]byte("2")) },
 	})
