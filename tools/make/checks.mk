@@ -55,6 +55,8 @@ simulate: ## Simulate SEEDS clusters each for safety, liveness and rolling resta
 
 EACH ?= 200
 TIMES ?= 300
+# CHECKS limits make verify-workshop to some checks, as in CHECKS='-texts -wrong'.
+CHECKS ?=
 # CHAPTERS limits make verify-mutants to some chapters, as in CHAPTERS=4.
 CHAPTERS ?=
 MUTATED = $(foreach c,$(CHAPTERS),$(shell sed -n 's/^ *"id": "\($(c)\.[0-9]*\)".*/\1/p' chapters/chapter$(c)/exercises.json))
@@ -63,7 +65,7 @@ MUTATED = $(foreach c,$(CHAPTERS),$(shell sed -n 's/^ *"id": "\($(c)\.[0-9]*\)".
 test-solutions: $(WORKSHOP) ## Test the reference solutions with EACH seeds
 	$(WORKSHOP) verify -solutions -seeds=$(EACH) -turn=$(TURN) $(RACE)
 verify-workshop: $(WORKSHOP) ## Check that each exercise rejects its stub and the incorrect solutions
-	$(WORKSHOP) verify -times=$(TIMES) -sample=$(SAMPLE) -turn=$(TURN) -load
+	$(WORKSHOP) verify $(CHECKS) -times=$(TIMES) -sample=$(SAMPLE) -turn=$(TURN) -load
 verify-mutants: $(WORKSHOP) ## Check that the exercise tests catch 90% of the solutions' mutants
 	$(WORKSHOP) verify -mutants -sample=$(SAMPLE) -turn=$(TURN) $(MUTATED)
 # The results are not cached, because go test does not track files outside the module.
