@@ -93,7 +93,7 @@ func (p *project) write(ctx context.Context, files map[string][]byte) error {
 		return err != nil
 	})
 	if len(existing) > 0 {
-		return fmt.Errorf("refusing to overwrite %s; move what is there, or name another directory", strings.Join(existing, ", "))
+		return fmt.Errorf("refusing to overwrite %s; move the existing files, or name another directory", strings.Join(existing, ", "))
 	}
 	if err := os.MkdirAll(p.dir, 0o755); err != nil {
 		return err

@@ -17,7 +17,7 @@ type Report struct {
 	SoldTwice  int      // seats that were promised to one customer and also went to another
 	Unfinished int      // purchases that were accepted but never completed
 	Lost       int64    // cents that customers paid and got nothing for
-	Unpaid     int64    // cents' worth of seats and credit that nobody paid for
+	Unpaid     int64    // value in cents of the seats and credit that have no payment
 	Findings   []string // one sentence per violation; empty if the books balance
 
 	Shows map[string]*theater.SeatMap // the seat maps that were audited

@@ -46,7 +46,7 @@ func TestHold_OutlastsEarlierHold(t *testing.T) {
 		o.OK(o.Book("ann", 7))
 		o.Wait(20 * time.Second)
 		o.Expect("7 HELD ann", story.Failure{Misconception: "the-customer-identifies-the-hold", Happened: "Ann's second hold ended when her first would have.",
-			Lesson: "The seat, the status and the customer are all the same as before. What tells the two holds apart?", Read: "stale-messages"})
+			Lesson: "The seat, the status and the customer are all the same as before. How can the show distinguish the two holds?", Read: "stale-messages"})
 	})
 }
 

@@ -53,7 +53,7 @@ func TestBook_SurvivesOpeningNight(t *testing.T) {
 			Got: fmt.Sprintf(format, booked.Load(), soldOut.Load(), shed.Load(), late.Load()), Want: fmt.Sprintf(format, theater.House, 1000-theater.House, 0, 0),
 			Lesson: "500 requests arrive per second. How many commits can one show make in that time?", Read: "sharing-a-commit"}
 		if shed.Load() == 0 && late.Load() > 0 {
-			f.Misconception, f.Lesson = "a-longer-queue-helps", "Nobody was turned away, but a queue only delays work. It doesn't make the show faster."
+			f.Misconception, f.Lesson = "a-longer-queue-helps", "No request was rejected, but a queue only delays work. It doesn't make the show faster."
 		}
 		if f.Got != f.Want {
 			o.Fatal(f)
@@ -77,7 +77,7 @@ func TestBuy_SlowCardDelaysNobodyElse(t *testing.T) {
 		customers.Wait()
 		if charged := len(o.Payments.Charged()); charged < 10 {
 			o.Fatal(story.Failure{Misconception: "the-provider-is-fast", Happened: "The payments were made one after another.", Got: fmt.Sprint(charged, " cards charged"), Want: 10,
-				Lesson: "A grain handles one message at a time. Which grain is waiting for the provider, and who is waiting for that grain?", Read: "keeping-slow-work-away"})
+				Lesson: "A grain handles one message at a time. Which grain is waiting for the provider, and which callers are waiting for that grain?", Read: "keeping-slow-work-away"})
 		}
 		o.Balanced(story.Failure{Happened: "Not every purchase was completed in time.", Lesson: "Each one needs only three seconds.", Read: "keeping-slow-work-away"})
 	})
