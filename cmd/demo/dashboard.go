@@ -89,7 +89,7 @@ func (d *demo) supervise(ctx context.Context, i int) {
 	m, _ := d.others(i)
 	for {
 		select {
-		case <-m.ended:
+		case <-m.Done():
 		case <-ctx.Done():
 			return
 		}
@@ -105,7 +105,7 @@ func (d *demo) supervise(ctx context.Context, i int) {
 			d.board.logf("failed to restart %s: %v", m.name, err)
 			continue
 		}
-		d.board.logf("%s is up at %s, process %d", next.name, next.address, next.cmd.Process.Pid)
+		d.board.logf("%s is up at %s, process %d", next.name, next.address, next.Pid())
 		d.logDashboard(next)
 		d.dashboardMode.mu.Lock()
 		m, d.members[i] = next, next

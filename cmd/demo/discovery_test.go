@@ -1,8 +1,6 @@
 package main
 
 import (
-	"os"
-	"path/filepath"
 	"strings"
 	"testing"
 
@@ -37,34 +35,4 @@ func TestDiscovery_ProviderAndLookup(t *testing.T) {
 			}
 		})
 	}
-}
-
-func TestFindServer_SearchOrder(t *testing.T) {
-	t.Chdir(t.TempDir())
-	t.Setenv("CONSUL_BIN", "")
-	t.Setenv("PATH", t.TempDir())
-	expect := func(given, want string) {
-		t.Helper()
-		if got, err := findServer("consul", given); got != want || (err != nil) != (want == "") {
-			t.Errorf("findServer(%q) = %q, %v, want %q", given, got, err, want)
-		}
-	}
-	program := func(path string) {
-		t.Helper()
-		if err := os.WriteFile(path, nil, 0o700); err != nil {
-			t.Fatal(err)
-		}
-	}
-	expect("", "")
-	if err := os.Mkdir(".bin", 0o700); err != nil {
-		t.Fatal(err)
-	}
-	program(".bin/consul")
-	expect("", ".bin/consul")
-	inPath := filepath.Join(os.Getenv("PATH"), "consul")
-	program(inPath)
-	expect("", inPath)
-	t.Setenv("CONSUL_BIN", "/opt/consul")
-	expect("", "/opt/consul")
-	expect("/mine", "/mine")
 }

@@ -5,7 +5,8 @@ import (
 	"fmt"
 	"net/http"
 
-	"github.com/protocluster/workshop/cmd/internal/ports"
+	"github.com/protocluster/workshop/internal/ports"
+	"github.com/protocluster/workshop/internal/servers"
 )
 
 // startEtcd starts a single etcd server that stores its data in dir.
@@ -15,10 +16,8 @@ func startEtcd(ctx context.Context, program, dir string) (*agent, error) {
 		return nil, fmt.Errorf("demo: %w", err)
 	}
 	peer := fmt.Sprint("http://127.0.0.1:", free[1])
-	a := &agent{process: process{name: "etcd"}, url: fmt.Sprint("http://127.0.0.1:", free[0]), health: "/health", status: http.StatusOK}
-	err = a.start(func(string) {}, program, "--data-dir", dir, "--log-level", "warn",
-		"--listen-client-urls", a.url, "--advertise-client-urls", a.url,
-		"--listen-peer-urls", peer, "--initial-advertise-peer-urls", peer, "--initial-cluster", "default="+peer)
+	a := &agent{url: fmt.Sprint("http://127.0.0.1:", free[0]), health: "/health", status: http.StatusOK}
+	a.Process, err = start(nil, program, append(servers.EtcdArgs(dir, a.url, peer), "--initial-cluster", "default="+peer)...)
 	if err != nil {
 		return nil, fmt.Errorf("demo: start %s: %w; set ETCD_BIN to a working etcd binary", program, err)
 	}

@@ -4,12 +4,15 @@ import (
 	"context"
 	"encoding/json"
 	"fmt"
+
+	"github.com/protocluster/workshop/internal/process"
 )
 
 // A member is a cluster member that runs in its own process.
 type member struct {
-	process
+	*process.Process
 
+	name     string
 	address  string // its remote address
 	endpoint string // its gossip address, which other nodes use as a seed
 	page     string // the URL of its dashboard, if any
@@ -17,11 +20,11 @@ type member struct {
 
 // startMember starts program and waits until it logs that it is up.
 func startMember(ctx context.Context, program, name string, flags []string) (*member, error) {
-	m := &member{process: process{name: name}}
+	m := &member{name: name}
 	up := make(chan struct{})
-	read := func(line string) {
+	read := func(line []byte) {
 		var entry struct{ Msg, Address, Endpoint, URL string }
-		if json.Unmarshal([]byte(line), &entry) != nil {
+		if json.Unmarshal(line, &entry) != nil {
 			return // not a JSON log line
 		}
 		switch {
@@ -36,11 +39,20 @@ func startMember(ctx context.Context, program, name string, flags []string) (*me
 		}
 	}
 	args := append([]string{"-name", name, "-cluster", clusterName, "-log-level", "debug"}, flags...)
-	if err := m.start(read, program, args...); err != nil {
+	var err error
+	if m.Process, err = start(&lineWriter{handle: read}, program, args...); err != nil {
 		return nil, fmt.Errorf("demo: start %s: %w; run \"make demo\" to build it", program, err)
 	}
-	if err := m.ready(ctx, up); err != nil {
-		return nil, err
+	err = m.Await(ctx, func(ctx context.Context) bool {
+		select {
+		case <-up:
+			return true
+		case <-ctx.Done():
+			return false
+		}
+	})
+	if err != nil {
+		return nil, fmt.Errorf("demo: %s: %w", name, err)
 	}
 	return m, nil
 }
@@ -48,17 +60,17 @@ func startMember(ctx context.Context, program, name string, flags []string) (*me
 // drain asks the member to leave and waits for it to exit. It returns an error if the
 // exit status is not 0.
 func (m *member) drain(ctx context.Context) error {
-	if err := m.terminate(); err != nil {
+	if err := m.Terminate(); err != nil {
 		return fmt.Errorf("demo: failed to ask %s to leave: %w", m.name, err)
 	}
 	select {
-	case <-m.ended:
+	case <-m.Done():
 	case <-ctx.Done():
-		m.kill()
-		return fmt.Errorf("demo: %s did not leave in time; recent output:\n%s", m.name, m.recentOutput())
+		m.Kill()
+		return fmt.Errorf("demo: %s did not leave in time; recent output:\n%s", m.name, m.Output())
 	}
-	if m.err != nil {
-		return fmt.Errorf("demo: %s failed while leaving: %w; recent output:\n%s", m.name, m.err, m.recentOutput())
+	if err := m.Wait(); err != nil {
+		return fmt.Errorf("demo: %s failed while leaving: %w; recent output:\n%s", m.name, err, m.Output())
 	}
 	return nil
 }

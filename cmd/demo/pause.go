@@ -19,8 +19,8 @@ func (d *demo) pauseMember(ctx context.Context) (string, error) {
 	lost := usersOn(m, before)
 	d.board.logf("kill -STOP %s, which hosts user/123 and %d other users, for %v", m.name, len(lost)-1, pauseDuration)
 	d.board.mark(m.name, "paused")
-	if err := m.stop(); err != nil {
-		return "", err
+	if err := m.Pause(); err != nil {
+		return "", fmt.Errorf("demo: %w", err)
 	}
 	pausedAt := time.Now()
 	back, err := d.replaced(ctx, m, before, lost)
@@ -34,8 +34,8 @@ func (d *demo) pauseMember(ctx context.Context) (string, error) {
 	}
 	d.board.logf("kill -CONT %s: it resumes with an outdated view and an expired lease", m.name)
 	d.board.mark(m.name, "")
-	if err := m.resume(); err != nil {
-		return "", err
+	if err := m.Resume(); err != nil {
+		return "", fmt.Errorf("demo: %w", err)
 	}
 	if err := d.returned(ctx, m); err != nil {
 		return "", err

@@ -4,8 +4,6 @@ package main
 
 import (
 	"bufio"
-	"context"
-	"fmt"
 	"os"
 	"os/exec"
 	"path/filepath"
@@ -14,55 +12,9 @@ import (
 	"strings"
 	"syscall"
 	"testing"
-	"time"
+
+	"github.com/protocluster/workshop/internal/servers"
 )
-
-// sleeper starts a long-running process.
-func sleeper(t *testing.T) *process {
-	t.Helper()
-	p := &process{name: "sleeper"}
-	if err := p.start(func(string) {}, "sleep", "60"); err != nil {
-		t.Fatal(err)
-	}
-	t.Cleanup(p.kill)
-	return p
-}
-
-func TestProcess_KillWorksWhilePaused(t *testing.T) {
-	p := sleeper(t)
-	if err := p.stop(); err != nil {
-		t.Fatal(err)
-	}
-	p.kill()
-	if !p.exited() {
-		t.Error("the paused process is still running after kill")
-	}
-}
-
-func TestProcess_KilledIfNotReadyInTime(t *testing.T) {
-	p := sleeper(t)
-	ctx, cancel := context.WithTimeoutCause(t.Context(), 50*time.Millisecond, errTooLong)
-	defer cancel()
-	if err := p.ready(ctx, nil); err == nil || !strings.Contains(err.Error(), errTooLong.Error()) {
-		t.Errorf("ready = %v, want the cause", err)
-	}
-	if !p.exited() {
-		t.Error("the process is still running after ready timed out")
-	}
-}
-
-func TestProcess_StartupErrorIncludesOutput(t *testing.T) {
-	p := &process{name: "sh"}
-	if err := p.start(func(string) {}, "sh", "-c", "echo no luck >&2; exit 3"); err != nil {
-		t.Fatal(err)
-	}
-	err := p.ready(t.Context(), nil)
-	for _, want := range []string{"sh exited during startup", "exit status 3", "no luck"} {
-		if !strings.Contains(fmt.Sprint(err), want) {
-			t.Errorf("ready = %v, want it to contain %q", err, want)
-		}
-	}
-}
 
 // The demo stops all its child processes, even if it is interrupted partway through.
 func TestDemo_StopsAllProcessesWhenInterrupted(t *testing.T) {
@@ -120,8 +72,7 @@ func interrupt(t *testing.T, bin, provider string) {
 // is none.
 func consulOrSkip(t *testing.T) string {
 	t.Helper()
-	t.Chdir("../..")
-	program, err := findServer("consul", "")
+	program, err := servers.Find("consul")
 	if err != nil {
 		if os.Getenv("CI") == "true" {
 			t.Fatal(err)

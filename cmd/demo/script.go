@@ -123,7 +123,7 @@ func (d *demo) crash(ctx context.Context) (string, error) {
 	victim := m.name
 	d.board.logf("kill -9 %s, which hosts user/123 and %d other users", victim, before.hosts[victim]-1)
 	d.board.mark(victim, "killed")
-	m.kill()
+	m.Kill()
 	killed := time.Now()
 	again, err := d.await(ctx, "user/123 did not recover", func(s state) bool { return s.answers[user123].Member != victim })
 	if err != nil {
@@ -187,7 +187,7 @@ func (d *demo) grow(ctx context.Context) (string, error) {
 // leave drains the members one at a time.
 func (d *demo) leave(ctx context.Context) error {
 	for _, m := range d.members {
-		if m.exited() {
+		if m.Exited() {
 			continue // it was killed
 		}
 		err := m.drain(ctx)

@@ -18,7 +18,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
-	"github.com/protocluster/workshop/cmd/internal/ports"
+	"github.com/protocluster/workshop/internal/ports"
 	"github.com/protocluster/workshop/pkg/protocluster/cluster/clusterproviders/consul/consultest"
 )
 

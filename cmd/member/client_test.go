@@ -11,7 +11,7 @@ import (
 	"time"
 
 	"github.com/protocluster/workshop/cmd/internal/checker"
-	"github.com/protocluster/workshop/cmd/internal/ports"
+	"github.com/protocluster/workshop/internal/ports"
 	"github.com/protocluster/workshop/pkg/protocluster/cluster"
 )
 

@@ -2,7 +2,6 @@
 package pgserver
 
 import (
-	"bytes"
 	"context"
 	"errors"
 	"fmt"
@@ -14,15 +13,16 @@ import (
 	"time"
 
 	"github.com/jackc/pgx/v5"
+
+	"github.com/protocluster/workshop/internal/process"
 )
 
 // A Server is a PostgreSQL server that keeps its files in a temporary directory and
 // listens only on a Unix socket there. It is not safe for concurrent use.
 type Server struct {
-	dir    string // kept short because socket paths have a length limit
-	binary string
-	cmd    *exec.Cmd     // nil while the server is stopped
-	output *bytes.Buffer // the server's log; read it only after the process exits
+	dir     string // kept short because socket paths have a length limit
+	binary  string
+	process *process.Process // nil while the server is stopped
 }
 
 // New initializes an empty database for the given server binary, but does not start it.
@@ -66,29 +66,16 @@ func (s *Server) command(ctx context.Context, name string, args ...string) *exec
 // Start starts the server and waits up to a minute for it to accept connections. It may
 // be called again after End.
 func (s *Server) Start(ctx context.Context) error {
-	s.output = new(bytes.Buffer)
-	s.cmd = s.command(ctx, s.binary, "-D", s.data())
-	s.cmd.Stdout, s.cmd.Stderr = s.output, s.output
-	if err := s.cmd.Start(); err != nil {
-		s.cmd = nil
+	var err error
+	if s.process, err = process.Start(s.command(ctx, s.binary, "-D", s.data())); err != nil {
 		return err
 	}
 	ctx, cancel := context.WithTimeout(ctx, time.Minute)
 	defer cancel()
-	ticker := time.NewTicker(50 * time.Millisecond)
-	defer ticker.Stop()
-	for {
+	return s.process.Await(ctx, func(ctx context.Context) bool {
 		conn, err := pgx.Connect(ctx, s.Place())
-		if err == nil {
-			return conn.Close(ctx)
-		}
-		select {
-		case <-ticker.C:
-		case <-ctx.Done():
-			s.End(os.Kill)
-			return fmt.Errorf("PostgreSQL did not start: %w\n%s", err, s.output)
-		}
-	}
+		return err == nil && conn.Close(ctx) == nil
+	})
 }
 
 // SetStandby selects whether the next Start runs the server as a read-only standby.
@@ -100,9 +87,9 @@ func (s *Server) SetStandby(standby bool) error {
 	return os.Remove(signal)
 }
 
-// PgBouncer returns a command that runs binary in transaction mode in front of
-// the server, and the connection string for it. Its sessions use the given schema.
-func (s *Server) PgBouncer(ctx context.Context, binary, schema string) (cmd *exec.Cmd, url string, err error) {
+// StartPgBouncer runs binary in transaction mode in front of the server, and returns its
+// process and connection string. Its sessions use the given schema.
+func (s *Server) StartPgBouncer(ctx context.Context, binary, schema string) (p *process.Process, url string, err error) {
 	config := filepath.Join(s.dir, "pgbouncer.ini")
 	err = os.WriteFile(config, fmt.Appendf(nil, `[databases]
 postgres = host=%[1]s user=shop connect_query='SET search_path = %[2]s'
@@ -113,7 +100,10 @@ auth_type = any
 pool_mode = transaction
 default_pool_size = 2
 `, s.dir, schema), 0o644) //nolint:gosec // PgBouncer may run as another user
-	return s.command(ctx, binary, config), s.Place() + " port=6432", err
+	if err == nil {
+		p, err = process.Start(s.command(ctx, binary, config))
+	}
+	return p, s.Place() + " port=6432", err
 }
 
 // Place returns the server's connection string.
@@ -124,10 +114,10 @@ func (s *Server) Place() string {
 // End signals the server, if it is running, and waits for it to exit. Use os.Interrupt
 // for a fast shutdown that drops connections, or os.Kill to simulate a crash.
 func (s *Server) End(with os.Signal) {
-	if s.cmd != nil {
-		_ = s.cmd.Process.Signal(with) // it may have exited already
-		_ = s.cmd.Wait()               // a nonzero exit status is expected
-		s.cmd = nil
+	if s.process != nil {
+		_ = s.process.Signal(with) // it may have exited already
+		_ = s.process.Wait()       // a nonzero exit status is expected
+		s.process = nil
 	}
 }
 

@@ -28,6 +28,7 @@ const (
 	protobuf = "google.golang.org/protobuf/"
 	grpc     = "google.golang.org/grpc/"
 	otel     = "go.opentelemetry.io/otel"
+	shared   = "github.com/protocluster/workshop/internal/" // also used by the commands
 )
 
 // layers defines the allowed imports. A package may import only packages listed before
@@ -49,8 +50,7 @@ var layers = []layer{
 	{pkg: "internal/memo"},
 	{pkg: "internal/backoff"},
 	{pkg: "internal/latest"},
-	{pkg: "internal/ports"},
-	{pkg: "internal/daemon"},
+	{pkg: "internal/daemon", modules: []string{shared + "process", shared + "servers"}},
 	{pkg: "internal/logs"},
 	{pkg: "internal/tally"},
 	{pkg: "internal/family", modules: []string{"golang.org/x/sys/"}},
@@ -64,7 +64,7 @@ var layers = []layer{
 	{pkg: "internal/link", ours: []string{"actor", "internal/backoff", "internal/refusal", "internal/grains", "internal/wire", "internal/gen/"}, modules: []string{protobuf, grpc}},
 	{pkg: "remote", ours: []string{"actor", "internal/wire", "internal/link", "internal/gen/"}, modules: []string{grpc}},
 	{pkg: "remote/actorpb", ours: []string{"actor"}, modules: []string{protobuf}},
-	{pkg: "remote/certificates", modules: []string{"github.com/protocluster/workshop/internal/textfile"}},
+	{pkg: "remote/certificates", modules: []string{shared + "textfile"}},
 	{
 		pkg:  "internal/membership",
 		ours: []string{"internal/background", "internal/backoff", "internal/latest", "internal/refusal", "internal/sealedview", "internal/family", "internal/gen/"}, modules: []string{protobuf, grpc, "golang.org/x/sys/"},
@@ -93,7 +93,7 @@ var layers = []layer{
 		pkg: "cluster/otelcluster", ours: []string{"actor", "cluster"},
 		modules: []string{otel, otel + "/attribute", otel + "/codes", otel + "/propagation", otel + "/semconv/", otel + "/trace"},
 	},
-	{pkg: "cluster/gateway", ours: []string{"actor", "remote", "cluster", "cluster/grain", "cluster/internal/grpcstatus"}, modules: []string{protobuf, grpc, "connectrpc.com/connect", "github.com/protocluster/workshop/internal/textfile"}},
+	{pkg: "cluster/gateway", ours: []string{"actor", "remote", "cluster", "cluster/grain", "cluster/internal/grpcstatus"}, modules: []string{protobuf, grpc, "connectrpc.com/connect", shared + "textfile"}},
 	{pkg: "cluster/gateway/internal/gen/", ours: []string{"cluster", "cluster/grain"}, modules: []string{protobuf, grpc}},
 	{pkg: "cluster/pubsub", ours: []string{"actor", "remote", "cluster", "internal/gen/", "internal/grains", "internal/membership", "internal/wire"}, modules: []string{protobuf}},
 	{pkg: "dashboard/internal/journal", ours: []string{"actor", "cluster", "internal/background", "internal/gen/", "internal/grains", "internal/tally"}},
@@ -113,26 +113,27 @@ var layers = []layer{
 	},
 	{
 		pkg:     "cluster/clusterproviders/consul/",
-		ours:    []string{"cluster", "remote", "internal/background", "internal/keepalive", "cluster/clusterproviders/internal/redact"},
-		modules: []string{"github.com/hashicorp/consul/api/", "github.com/protocluster/workshop/internal/textfile"},
+		ours:    []string{"cluster", "remote", "internal/background", "internal/keepalive", "cluster/clusterproviders/internal/"},
+		modules: []string{"github.com/hashicorp/consul/api/", shared + "textfile"},
 	},
 	{
 		pkg:     "cluster/clusterproviders/etcd/",
-		ours:    []string{"cluster", "remote", "internal/background", "internal/keepalive", "cluster/clusterproviders/internal/redact"},
-		modules: []string{"go.etcd.io/etcd/", "go.uber.org/zap/", grpc, "github.com/protocluster/workshop/internal/textfile"},
+		ours:    []string{"cluster", "remote", "internal/background", "internal/keepalive", "cluster/clusterproviders/internal/"},
+		modules: []string{"go.etcd.io/etcd/", "go.uber.org/zap/", grpc, shared + "textfile"},
 	},
 	{
 		pkg:     "cluster/clusterproviders/kubernetes/",
-		ours:    []string{"cluster", "remote", "internal/background", "internal/backoff", "internal/keepalive", "cluster/clusterproviders/internal/redact"},
-		modules: []string{"github.com/protocluster/workshop/internal/textfile"},
+		ours:    []string{"cluster", "remote", "internal/background", "internal/backoff", "internal/keepalive", "cluster/clusterproviders/internal/"},
+		modules: []string{shared + "textfile"},
 	},
 	{pkg: "cluster/clusterproviders/internal/redact"},
-	{pkg: "cluster/clusterproviders/etcd/etcdtest", ours: []string{"internal/daemon", "internal/ports"}},
+	{pkg: "cluster/clusterproviders/internal/viewstore", ours: []string{"cluster"}},
+	{pkg: "cluster/clusterproviders/etcd/etcdtest", ours: []string{"internal/daemon"}, modules: []string{shared}},
 	{
 		pkg:  "cluster/clusterproviders/kubernetes/kubetest",
-		ours: []string{"cluster/clusterproviders/etcd/etcdtest", "internal/daemon", "internal/ports"}, modules: []string{"go.yaml.in/yaml/"},
+		ours: []string{"cluster/clusterproviders/etcd/etcdtest", "internal/daemon"}, modules: []string{shared, "go.yaml.in/yaml/"},
 	},
-	{pkg: "cluster/clusterproviders/consul/consultest", ours: []string{"remote", "internal/ports"}},
+	{pkg: "cluster/clusterproviders/consul/consultest", ours: []string{"remote", "internal/daemon"}, modules: []string{shared}},
 	{pkg: "cluster/clusterproviders/internal/storetest", ours: []string{"cluster", "remote", "cluster/clusterproviders/consul/consultest"}},
 	{
 		pkg:  "cluster/identitylookup/",
@@ -144,20 +145,20 @@ var layers = []layer{
 		modules: []string{protobuf},
 	},
 	{pkg: "state/internal/", ours: []string{"actor", "internal/background"}},
-	{pkg: "internal/postgrestest", modules: []string{"github.com/protocluster/workshop/internal/", "github.com/jackc/pgx/v5/"}},
+	{pkg: "internal/postgrestest", ours: []string{"internal/daemon"}, modules: []string{shared, "github.com/jackc/pgx/v5/"}},
 	{pkg: "state/internal/measure", ours: []string{"actor", "remote", "cluster/", "state"}},
 	{pkg: "state/statetest", ours: []string{"actor", "cluster", "state"}},
 	{pkg: "state/memory", ours: []string{"actor", "cluster", "state"}},
 	{pkg: "state/sqlite", ours: []string{"actor", "cluster", "state", "state/internal/", "internal/background"}, modules: []string{"modernc.org/sqlite"}},
 	{pkg: "state/postgres", ours: []string{"actor", "cluster", "state", "state/internal/"}, modules: []string{"github.com/jackc/pgx/v5/"}},
 	{
-		pkg: "service", ours: []string{"actor", "admin", "cluster/", "dashboard", "internal/ports", "monitor", "remote/", "state/"},
-		modules: []string{grpc, "github.com/jackc/pgx/v5/", "github.com/protocluster/workshop/internal/"},
+		pkg: "service", ours: []string{"actor", "admin", "cluster/", "dashboard", "monitor", "remote/", "state/"},
+		modules: []string{grpc, "github.com/jackc/pgx/v5/", shared},
 	},
 	{pkg: "integration"},
 	{pkg: "integration/internal/checker", modules: []string{"golang.org/x/sys/"}},
 	{pkg: "integration/internal/faultnet", ours: []string{"remote"}},
-	{pkg: "testkit", ours: []string{"actor", "remote", "cluster/", "internal/", "state", "state/memory"}, modules: []string{protobuf, grpc, "github.com/protocluster/workshop/internal/trace"}},
+	{pkg: "testkit", ours: []string{"actor", "remote", "cluster/", "internal/", "state", "state/memory"}, modules: []string{protobuf, grpc, shared + "trace"}},
 }
 
 // part returns the packages that every part of a node may import, and more.

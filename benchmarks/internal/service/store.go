@@ -9,8 +9,8 @@ import (
 
 	_ "github.com/jackc/pgx/v5/stdlib" // registers the "pgx" driver
 
-	"github.com/protocluster/workshop/internal/installed"
 	"github.com/protocluster/workshop/internal/pgserver"
+	"github.com/protocluster/workshop/internal/servers"
 	"github.com/protocluster/workshop/pkg/protocluster/state"
 	"github.com/protocluster/workshop/pkg/protocluster/state/postgres"
 	"github.com/protocluster/workshop/pkg/protocluster/state/sqlite"
@@ -47,7 +47,7 @@ func stores() []store {
 		},
 		connections: 1,
 	}}
-	if server, err := installed.Postgres(); err == nil {
+	if server, err := servers.FindPostgres(); err == nil {
 		all = append(all, store{
 			name: "postgres", title: "PostgreSQL",
 			open:        func(ctx context.Context) (string, func() error, error) { return serve(ctx, server) },

@@ -8,10 +8,10 @@ import (
 	"testing"
 	"time"
 
+	"github.com/protocluster/workshop/internal/ports"
 	"github.com/protocluster/workshop/internal/program"
 	"github.com/protocluster/workshop/pkg/protocluster/cluster"
 	"github.com/protocluster/workshop/pkg/protocluster/cluster/identitylookup/partition"
-	"github.com/protocluster/workshop/pkg/protocluster/internal/ports"
 	"github.com/protocluster/workshop/pkg/protocluster/state"
 )
 

@@ -13,10 +13,10 @@ import (
 	"time"
 
 	"github.com/protocluster/workshop/cmd/internal/checker"
-	"github.com/protocluster/workshop/cmd/internal/ports"
 	"github.com/protocluster/workshop/cmd/workshop/internal/course"
 	"github.com/protocluster/workshop/cmd/workshop/internal/fixture"
 	"github.com/protocluster/workshop/cmd/workshop/internal/lab"
+	"github.com/protocluster/workshop/internal/ports"
 )
 
 // fake is a lab whose PATH contains only Go and a shell script that stands in for docker.

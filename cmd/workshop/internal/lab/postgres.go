@@ -15,7 +15,7 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/protocluster/workshop/internal/installed"
+	"github.com/protocluster/workshop/internal/servers"
 )
 
 // PostgreSQL is dynamically linked, so its image contains the locally installed files
@@ -24,7 +24,7 @@ import (
 // postgresFolder returns the directory of the installed PostgreSQL binaries, or "" if
 // there is none.
 func postgresFolder() string {
-	server, err := installed.Postgres()
+	server, err := servers.FindPostgres()
 	if err != nil {
 		return ""
 	}

@@ -12,7 +12,7 @@ import (
 	"strings"
 	"time"
 
-	"github.com/protocluster/workshop/cmd/internal/ports"
+	"github.com/protocluster/workshop/internal/ports"
 )
 
 // Options configures [Lab.Up].

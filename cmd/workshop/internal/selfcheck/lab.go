@@ -6,8 +6,8 @@ import (
 	"fmt"
 	"time"
 
-	"github.com/protocluster/workshop/cmd/internal/ports"
 	"github.com/protocluster/workshop/cmd/workshop/internal/lab"
+	"github.com/protocluster/workshop/internal/ports"
 )
 
 // verified is the Compose project used for verification. It is separate from the

@@ -10,7 +10,6 @@ import (
 	"testing"
 
 	"github.com/stretchr/testify/assert"
-	"github.com/stretchr/testify/require"
 
 	"github.com/protocluster/workshop/pkg/protocluster/internal/daemon"
 )
@@ -25,20 +24,10 @@ func TestDaemon_KillAndRestart(t *testing.T) {
 			text, err := os.ReadFile(log)
 			return err == nil && strings.Count(string(text), "ready \n") == n
 		})
-		d.Halt()
+		d.Pause()
 		d.Resume()
-		assert.True(t, d.Runs())
+		assert.True(t, d.Running())
 		d.Kill()
-		assert.False(t, d.Runs())
+		assert.False(t, d.Running())
 	}
-}
-
-func TestFind_PrefersEnvironmentVariable(t *testing.T) {
-	t.Setenv("KUBE_APISERVER_BIN", "/x/y")
-	assert.Equal(t, "/x/y", daemon.Find(t, "kube-apiserver"))
-	dir := t.TempDir()
-	t.Setenv("PATH", dir)
-	program := filepath.Join(dir, "some-server")
-	require.NoError(t, os.WriteFile(program, nil, 0o700))
-	assert.Equal(t, program, daemon.Find(t, "some-server"))
 }

@@ -13,8 +13,9 @@ import (
 
 	"github.com/jackc/pgx/v5"
 
-	"github.com/protocluster/workshop/internal/installed"
 	"github.com/protocluster/workshop/internal/pgserver"
+	"github.com/protocluster/workshop/internal/servers"
+	"github.com/protocluster/workshop/pkg/protocluster/internal/daemon"
 )
 
 // A Server is a PostgreSQL server. Call its methods only from the test's goroutine.
@@ -30,9 +31,9 @@ type Server struct {
 // environment variable is "true".
 func Start(t testing.TB, settings ...string) *Server {
 	t.Helper()
-	binary, err := installed.Postgres()
+	binary, err := servers.FindPostgres()
 	if err != nil {
-		missing(t, "PostgreSQL is not installed; run apt-get install postgresql, or set POSTGRES_BIN", err)
+		daemon.Missing(t, "PostgreSQL is not installed; run apt-get install postgresql, or set POSTGRES_BIN: %v", err)
 	}
 	server, err := pgserver.New(t.Context(), binary, append([]string{"max_connections = 50", "shared_buffers = 32MB"}, settings...)...)
 	if err != nil {
@@ -42,15 +43,6 @@ func Start(t testing.TB, settings ...string) *Server {
 	s := &Server{t: t, ctx: t.Context(), server: server}
 	s.Restart()
 	return s
-}
-
-// missing skips the test, or fails it in CI.
-func missing(t testing.TB, advice string, err error) {
-	t.Helper()
-	if os.Getenv("CI") == "true" {
-		t.Fatalf("%s: %v", advice, err)
-	}
-	t.Skipf("%s: %v", advice, err)
 }
 
 // RestartAs restarts the server, either as a read-only standby or as a primary again.
@@ -73,20 +65,14 @@ func (s *Server) PgBouncer(t testing.TB) string {
 		binary, err = exec.LookPath("/usr/sbin/pgbouncer")
 	}
 	if err != nil {
-		missing(t, "PgBouncer is not installed; run apt-get install pgbouncer", err)
+		daemon.Missing(t, "PgBouncer is not installed; run apt-get install pgbouncer: %v", err)
 	}
 	_, schema, _ := strings.Cut(s.URL(), "search_path=")
-	cmd, url, err := s.server.PgBouncer(s.ctx, binary, schema)
-	if err == nil {
-		err = cmd.Start()
-	}
+	bouncer, url, err := s.server.StartPgBouncer(s.ctx, binary, schema)
 	if err != nil {
 		t.Fatal(err)
 	}
-	t.Cleanup(func() {
-		_ = cmd.Process.Kill()
-		_ = cmd.Wait()
-	})
+	t.Cleanup(bouncer.Kill)
 	return url
 }
 

@@ -11,8 +11,8 @@ import (
 	"testing"
 	"time"
 
+	"github.com/protocluster/workshop/internal/ports"
 	"github.com/protocluster/workshop/pkg/protocluster/cluster"
-	"github.com/protocluster/workshop/pkg/protocluster/internal/ports"
 	"github.com/protocluster/workshop/pkg/protocluster/remote"
 )
 

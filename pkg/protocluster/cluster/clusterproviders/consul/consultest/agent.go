@@ -2,25 +2,20 @@ package consultest
 
 import (
 	"bytes"
-	"cmp"
 	"context"
 	"encoding/json"
-	"errors"
 	"fmt"
-	"io"
 	"net/http"
 	"os"
-	"os/exec"
 	"path/filepath"
 	"strings"
 	"testing"
 	"time"
 
-	"github.com/protocluster/workshop/pkg/protocluster/internal/ports"
+	"github.com/protocluster/workshop/internal/ports"
+	"github.com/protocluster/workshop/internal/servers"
+	"github.com/protocluster/workshop/pkg/protocluster/internal/daemon"
 )
-
-// readiness is how long an agent may take to elect a leader.
-const readiness = 30 * time.Second
 
 // An Agent is a real Consul process that acts as both agent and server. Call its methods
 // only from the test's goroutine.
@@ -31,35 +26,13 @@ type Agent struct {
 	Token string
 
 	t      testing.TB
-	args   []string
 	ctx    context.Context //nolint:containedctx // the server lives only as long as the test
-	cmd    *exec.Cmd
-	log    io.Writer    // if not nil, also receives the log
-	output bytes.Buffer // the server's log; read it only after the process exits
+	daemon *daemon.Daemon
 }
 
 // Binary returns the path of the Consul executable. It tries $CONSUL_BIN, then $PATH,
 // then .bin/consul in the module's root directory, where "make consul" installs it.
-func Binary() (string, error) {
-	if path := os.Getenv("CONSUL_BIN"); path != "" {
-		return path, nil
-	}
-	if path, err := exec.LookPath("consul"); err == nil {
-		return path, nil
-	}
-	dir, err := os.Getwd()
-	for ; err == nil; dir = filepath.Dir(dir) {
-		if _, err := os.Stat(filepath.Join(dir, "go.mod")); err == nil {
-			path := filepath.Join(dir, ".bin", "consul")
-			_, err = os.Stat(path)
-			return path, err
-		}
-		if dir == filepath.Dir(dir) {
-			break
-		}
-	}
-	return "", errors.New("consultest: no go.mod above the working directory")
-}
+func Binary() (string, error) { return servers.Find("consul") }
 
 // Config configures an [Agent].
 type Config struct {
@@ -75,56 +48,52 @@ type Config struct {
 // variable is "true".
 func Start(t testing.TB, config Config) *Agent {
 	t.Helper()
-	binary := find(t)
-	extra := filepath.Join(t.TempDir(), "extra.hcl")
-	if err := os.WriteFile(extra, []byte(config.HCL), 0o600); err != nil {
-		t.Fatal(err)
-	}
 	mode := []string{"-dev"}
 	if config.Dir != "" {
 		mode = []string{"-server", "-bootstrap", "-data-dir", config.Dir}
 	}
-	ports := ports.Reserve(t, 3)
-	a := &Agent{t: t, ctx: t.Context(), Address: fmt.Sprint("127.0.0.1:", ports[0])}
-	a.args = append([]string{binary, "agent", "-bind=127.0.0.1", "-node=test", "-log-level=warn", "-config-file=" + extra,
-		fmt.Sprint("-http-port=", ports[0]), fmt.Sprint("-server-port=", ports[1]), fmt.Sprint("-serf-lan-port=", ports[2]),
-		"-serf-wan-port=-1", "-grpc-port=-1", "-grpc-tls-port=-1", "-dns-port=-1"}, mode...)
-	if err := a.start(); err != nil {
-		t.Fatalf("Consul did not start: %v\n%s", err, a.output.String())
-	}
-	t.Cleanup(a.Kill)
+	a := newAgent(t, t.TempDir(), "test", "127.0.0.1", ports.Reserve(t, 3), config.HCL, append(mode, "-log-level=warn"))
+	a.Restart()
 	return a
 }
 
-// find is like Binary, but skips the test if Consul is not installed, or fails it in CI.
-func find(t testing.TB) string {
+// newAgent returns an agent that has not been started. It listens on host, at an HTTP, a
+// server and a Serf port, and keeps its configuration and log in dir.
+func newAgent(t testing.TB, dir, name, host string, ports []int, hcl string, flags []string) *Agent {
 	t.Helper()
-	binary, err := Binary()
-	if err != nil {
-		skip := t.Skipf
-		if os.Getenv("CI") == "true" {
-			skip = t.Fatalf
-		}
-		skip("Consul is not installed; run make consul, or set CONSUL_BIN: %v", err)
+	program := daemon.Find(t, "consul")
+	config := filepath.Join(dir, name+".hcl")
+	if err := os.WriteFile(config, []byte(hcl), 0o600); err != nil {
+		t.Fatal(err)
 	}
-	return binary
+	args := append(servers.ConsulArgs(host, ports[0], ports[1], ports[2]), "-node="+name, "-config-file="+config)
+	a := &Agent{t: t, ctx: t.Context(), Address: fmt.Sprint(host, ":", ports[0])}
+	a.daemon = daemon.New(t, filepath.Join(dir, name+".log"), program, append(args, flags...)...)
+	a.daemon.Env = os.Environ() // Consul Enterprise reads its license from the environment
+	return a
 }
 
 // Restart starts the process again after [Agent.Kill].
 func (a *Agent) Restart() {
 	a.t.Helper()
-	if err := a.start(); err != nil {
-		a.t.Fatalf("Consul did not restart: %v\n%s", err, a.output.String())
-	}
+	a.daemon.Start()
+	a.daemon.Await(a.ready)
 }
 
 // Kill kills the process and waits for it to exit.
-func (a *Agent) Kill() {
-	if a.cmd != nil {
-		_ = a.cmd.Process.Kill()
-		_ = a.cmd.Wait() // the process was killed
-		a.cmd = nil
-	}
+func (a *Agent) Kill() { a.daemon.Kill() }
+
+// Pause suspends the process until [Agent.Resume] is called. Calls to Pause and Resume
+// must alternate. Pause skips the test on a system that cannot pause processes.
+func (a *Agent) Pause() {
+	a.t.Helper()
+	a.daemon.Pause()
+}
+
+// Resume undoes [Agent.Pause].
+func (a *Agent) Resume() {
+	a.t.Helper()
+	a.daemon.Resume()
 }
 
 // Get sends a GET request for path, which is relative to /v1/, and returns the response
@@ -189,49 +158,17 @@ func (a *Agent) request(ctx context.Context, method, path string, body []byte) (
 	return response.StatusCode, answer.Bytes(), err
 }
 
-// start launches the agent and waits until it is ready.
-func (a *Agent) start() error {
-	if err := a.launch(); err != nil {
-		return err
-	}
-	return a.await()
-}
-
-// launch starts the process.
-func (a *Agent) launch() error {
-	a.cmd = exec.CommandContext(a.ctx, a.args[0], a.args[1:]...)
-	var out io.Writer = &a.output
-	if a.log != nil {
-		out = io.MultiWriter(out, a.log)
-	}
-	a.cmd.Stdout, a.cmd.Stderr = out, out
-	if err := a.cmd.Start(); err != nil {
-		a.cmd = nil
-		return err
-	}
-	return nil
-}
-
-// await waits until the agent has a leader and accepts writes. On timeout, it kills the
-// agent.
-func (a *Agent) await() error {
-	tick := time.NewTicker(50 * time.Millisecond)
-	defer tick.Stop()
-	for begin := time.Now(); time.Since(begin) < readiness; <-tick.C {
-		status, answer, err := a.request(a.ctx, http.MethodGet, "status/leader", nil)
-		if err == nil && status == http.StatusOK && strings.Contains(string(answer), ":") && a.writes() {
-			return nil
-		}
-	}
-	a.Kill()
-	return cmp.Or(a.ctx.Err(), fmt.Errorf("no leader after %v", readiness))
+// ready reports whether the agent has a leader and accepts writes.
+func (a *Agent) ready(ctx context.Context) bool {
+	status, answer, err := a.request(ctx, http.MethodGet, "status/leader", nil)
+	return err == nil && status == http.StatusOK && strings.Contains(string(answer), ":") && a.writes(ctx)
 }
 
 // writes reports whether the agent can create sessions. That requires the leader to have
 // registered the agent's node, which happens shortly after the election. A permission
 // error also counts as ready.
-func (a *Agent) writes() bool {
-	status, answer, err := a.request(a.ctx, http.MethodPut, "session/create", []byte(`{"Name": "consultest/ready", "NodeChecks": []}`))
+func (a *Agent) writes(ctx context.Context) bool {
+	status, answer, err := a.request(ctx, http.MethodPut, "session/create", []byte(`{"Name": "consultest/ready", "NodeChecks": []}`))
 	if err != nil || status != http.StatusOK {
 		return err == nil && status == http.StatusForbidden
 	}
@@ -239,6 +176,6 @@ func (a *Agent) writes() bool {
 	if err := json.Unmarshal(answer, &session); err != nil {
 		return false
 	}
-	status, _, err = a.request(a.ctx, http.MethodPut, "session/destroy/"+session.ID, nil)
+	status, _, err = a.request(ctx, http.MethodPut, "session/destroy/"+session.ID, nil)
 	return err == nil && status == http.StatusOK
 }

@@ -2,10 +2,8 @@ package consultest
 
 import (
 	"encoding/json"
-	"errors"
 	"fmt"
 	"net"
-	"os"
 	"path/filepath"
 	"slices"
 	"testing"
@@ -38,33 +36,17 @@ type Servers struct {
 // environment variable is "true".
 func StartServers(t testing.TB, dir string, hosts ...string) *Servers {
 	t.Helper()
-	binary := find(t)
+	// Elect a leader within a second or two, and let dead servers rejoin.
+	const hcl = "performance { raft_multiplier = 1 }\nautopilot { cleanup_dead_servers = false }\n"
 	s := &Servers{t: t, hosts: hosts}
 	for i, host := range hosts {
 		name := fmt.Sprint("consul-", i+1)
-		extra := filepath.Join(dir, name+".hcl")
-		// Elect a leader within a second or two, and let dead servers rejoin.
-		config := "performance { raft_multiplier = 1 }\nautopilot { cleanup_dead_servers = false }\n"
-		if err := os.WriteFile(extra, []byte(config), 0o600); err != nil {
-			t.Fatal(err)
-		}
-		log, err := os.Create(filepath.Join(dir, name+".log"))
-		if err != nil {
-			t.Fatal(err)
-		}
-		a := &Agent{t: t, ctx: t.Context(), Address: fmt.Sprint(host, ":", httpPort), log: log}
-		a.args = []string{binary, "agent", "-server", fmt.Sprint("-bootstrap-expect=", len(hosts)), "-node=" + name,
-			"-bind=" + host, "-client=" + host, "-data-dir=" + filepath.Join(dir, name), "-log-level=info", "-config-file=" + extra,
-			fmt.Sprint("-http-port=", httpPort), fmt.Sprint("-server-port=", serverPort), fmt.Sprint("-serf-lan-port=", serfPort),
-			"-serf-wan-port=-1", "-grpc-port=-1", "-grpc-tls-port=-1", "-dns-port=-1", "-retry-interval=1s"}
+		flags := []string{"-server", fmt.Sprint("-bootstrap-expect=", len(hosts)), "-data-dir=" + filepath.Join(dir, name),
+			"-log-level=info", "-retry-interval=1s"}
 		for _, other := range hosts {
-			a.args = append(a.args, "-retry-join="+other)
+			flags = append(flags, "-retry-join="+other)
 		}
-		s.Agents = append(s.Agents, a)
-		t.Cleanup(func() {
-			a.Kill()
-			_ = log.Close()
-		})
+		s.Agents = append(s.Agents, newAgent(t, dir, name, host, []int{httpPort, serverPort, serfPort}, hcl, flags))
 	}
 	s.Restart()
 	return s
@@ -73,19 +55,15 @@ func StartServers(t testing.TB, dir string, hosts ...string) *Servers {
 // Restart restarts the servers that were killed and waits until they have a leader.
 func (s *Servers) Restart() {
 	s.t.Helper()
-	var errs []error
 	var started []*Agent
 	for _, a := range s.Agents {
-		if a.cmd == nil {
+		if !a.daemon.Running() {
 			started = append(started, a)
-			errs = append(errs, a.launch())
+			a.daemon.Start()
 		}
 	}
 	for _, a := range started {
-		errs = append(errs, a.await())
-	}
-	if err := errors.Join(errs...); err != nil {
-		s.t.Fatalf("Consul servers did not start: %v", err)
+		a.daemon.Await(a.ready)
 	}
 }
 
@@ -104,13 +82,13 @@ func (s *Servers) Leader(d time.Duration) *Agent {
 	for begin := time.Now(); time.Since(begin) < d; <-tick.C {
 		leaders := make(map[*Agent]bool)
 		for _, a := range s.Agents {
-			if a.cmd != nil {
+			if a.daemon.Running() {
 				leaders[s.leaderOf(a)] = true
 			}
 		}
 		if len(leaders) == 1 {
 			for leader := range leaders {
-				if leader != nil && leader.cmd != nil {
+				if leader != nil && leader.daemon.Running() {
 					return leader
 				}
 			}

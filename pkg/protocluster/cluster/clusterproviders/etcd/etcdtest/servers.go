@@ -1,5 +1,5 @@
 // Package etcdtest runs real etcd servers for tests. Each server is a separate process.
-// The package starts no goroutines.
+// The goroutines that copy a server's log exit with the server.
 package etcdtest
 
 import (
@@ -14,8 +14,9 @@ import (
 	"testing"
 	"time"
 
+	"github.com/protocluster/workshop/internal/ports"
+	"github.com/protocluster/workshop/internal/servers"
 	"github.com/protocluster/workshop/pkg/protocluster/internal/daemon"
-	"github.com/protocluster/workshop/pkg/protocluster/internal/ports"
 )
 
 // Config configures [Servers].
@@ -67,15 +68,11 @@ func Start(t testing.TB, config Config) *Servers {
 		members = append(members, name+"="+peers[i])
 	}
 	for i, name := range names {
-		client := "http://" + s.Endpoints[i]
-		s.servers = append(s.servers, daemon.New(t, filepath.Join(s.dir, name+".log"), append([]string{
-			program, "--name", name, "--data-dir", s.data(i), "--log-level", "warn",
-			"--listen-client-urls", client, "--advertise-client-urls", client,
-			"--listen-peer-urls", peers[i], "--initial-advertise-peer-urls", peers[i], "--initial-cluster", strings.Join(members, ","),
-			// Tests don't need to survive a power failure. Elect a leader within a
-			// second.
-			"--unsafe-no-fsync", "--heartbeat-interval", "50", "--election-timeout", "500",
-		}, config.Args...)...))
+		args := append(servers.EtcdArgs(s.data(i), "http://"+s.Endpoints[i], peers[i]),
+			"--name", name, "--initial-cluster", strings.Join(members, ","),
+			// Tests don't need to survive a power failure. Elect a leader within a second.
+			"--unsafe-no-fsync", "--heartbeat-interval", "50", "--election-timeout", "500")
+		s.servers = append(s.servers, daemon.New(t, filepath.Join(s.dir, name+".log"), program, append(args, config.Args...)...))
 	}
 	s.Restart()
 	return s
@@ -87,9 +84,7 @@ func (s *Servers) data(server int) string { return filepath.Join(s.dir, fmt.Spri
 func (s *Servers) Restart() {
 	s.t.Helper()
 	for _, server := range s.servers {
-		if !server.Runs() {
-			server.Start()
-		}
+		server.Start()
 	}
 	for i, server := range s.servers {
 		server.Await(func(ctx context.Context) bool {
@@ -111,7 +106,7 @@ func (s *Servers) Kill(servers ...int) {
 func (s *Servers) Halt(servers ...int) {
 	s.t.Helper()
 	for _, i := range s.or(servers) {
-		s.servers[i].Halt()
+		s.servers[i].Pause()
 	}
 }
 
@@ -184,7 +179,7 @@ func (s *Servers) Leader(d time.Duration) int {
 	defer tick.Stop()
 	for ctx.Err() == nil {
 		for i, server := range s.servers {
-			if !server.Runs() {
+			if !server.Running() {
 				continue
 			}
 			answer, err := ask(ctx, http.MethodPost, "http://"+s.Endpoints[i]+"/v3/maintenance/status")

@@ -1,17 +1,13 @@
 // Package kubetest runs a real Kubernetes API server for tests, with its own etcd and
 // with RBAC enabled. There are no nodes, so pods can be created but never run. The
-// package starts no goroutines.
+// goroutines that copy a server's log exit with the server.
 package kubetest
 
 import (
 	"bytes"
 	"context"
-	"crypto/rand"
-	"crypto/rsa"
 	"crypto/tls"
-	"crypto/x509"
 	"encoding/json"
-	"encoding/pem"
 	"fmt"
 	"io"
 	"net"
@@ -22,9 +18,10 @@ import (
 	"testing"
 	"time"
 
+	"github.com/protocluster/workshop/internal/ports"
+	"github.com/protocluster/workshop/internal/servers"
 	"github.com/protocluster/workshop/pkg/protocluster/cluster/clusterproviders/etcd/etcdtest"
 	"github.com/protocluster/workshop/pkg/protocluster/internal/daemon"
-	"github.com/protocluster/workshop/pkg/protocluster/internal/ports"
 )
 
 // adminToken is the bearer token of a cluster administrator.
@@ -48,6 +45,7 @@ type Server struct {
 
 	t      testing.TB
 	dir    string
+	server servers.APIServer
 	daemon *daemon.Daemon
 }
 
@@ -71,18 +69,12 @@ func Start(t testing.TB, config Config) *Server {
 	}
 	s.Etcd = etcdtest.Start(t, etcdtest.Config{Hosts: hosts, Dir: s.dir})
 	s.URL = fmt.Sprintf("https://%s:%d", host, port)
-	key, err := rsa.GenerateKey(rand.Reader, 2048)
+	s.server = servers.APIServer{Dir: s.dir, Host: host, Port: port, Etcd: "http://" + s.Etcd.Endpoints[0], Token: adminToken}
+	args, err := s.server.Prepare()
 	if err != nil {
 		t.Fatal(err)
 	}
-	s.write("sa.key", pem.EncodeToMemory(&pem.Block{Type: "RSA PRIVATE KEY", Bytes: x509.MarshalPKCS1PrivateKey(key)}))
-	s.write("tokens", []byte(adminToken+`,admin,1,"system:masters"`+"\n"))
-	s.daemon = daemon.New(t, s.path("kube-apiserver.log"), program, "--etcd-servers", "http://"+s.Etcd.Endpoints[0],
-		"--bind-address", host, "--secure-port", fmt.Sprint(port), "--cert-dir", s.path("certificates"),
-		"--endpoint-reconciler-type", "none",
-		"--service-account-issuer", "https://kubernetes.default.svc", "--service-account-key-file", s.path("sa.key"),
-		"--service-account-signing-key-file", s.path("sa.key"), "--authorization-mode", "RBAC", "--token-auth-file", s.path("tokens"),
-		"--service-cluster-ip-range", "10.0.0.0/24", "--disable-admission-plugins", "ServiceAccount")
+	s.daemon = daemon.New(t, s.path("kube-apiserver.log"), program, args...)
 	s.Restart()
 	return s
 }
@@ -101,9 +93,7 @@ func (s *Server) write(name string, data []byte) {
 func (s *Server) Restart() {
 	s.t.Helper()
 	s.Etcd.Restart()
-	if !s.daemon.Runs() {
-		s.daemon.Start()
-	}
+	s.daemon.Start()
 	s.daemon.Await(func(ctx context.Context) bool {
 		status, answer, err := s.request(ctx, http.MethodGet, "/readyz", "", nil)
 		return err == nil && status == http.StatusOK && string(answer) == "ok"
@@ -114,7 +104,7 @@ func (s *Server) Restart() {
 func (s *Server) Kill() { s.daemon.Kill() }
 
 // Halt pauses the API server until [Server.Resume] is called.
-func (s *Server) Halt() { s.daemon.Halt() }
+func (s *Server) Halt() { s.daemon.Pause() }
 
 // Resume undoes Halt.
 func (s *Server) Resume() { s.daemon.Resume() }
@@ -141,7 +131,7 @@ func (s *Server) request(ctx context.Context, method, path, contentType string, 
 	r.Header.Set("Content-Type", contentType)
 	client := http.Client{Transport: &http.Transport{
 		DisableKeepAlives: true, DialContext: new(net.Dialer).DialContext,
-		TLSClientConfig: &tls.Config{MinVersion: tls.VersionTLS12, RootCAs: s.authority()},
+		TLSClientConfig: &tls.Config{MinVersion: tls.VersionTLS12, RootCAs: s.server.Roots()},
 	}}
 	response, err := client.Do(r)
 	if err != nil {
@@ -150,15 +140,6 @@ func (s *Server) request(ctx context.Context, method, path, contentType string, 
 	defer response.Body.Close()
 	answer, err := io.ReadAll(response.Body)
 	return response.StatusCode, answer, err
-}
-
-// authority returns a pool with the self-signed certificate that the server creates at
-// startup.
-func (s *Server) authority() *x509.CertPool {
-	pool := x509.NewCertPool()
-	text, _ := os.ReadFile(s.path("certificates/apiserver.crt")) // it may not exist yet
-	pool.AppendCertsFromPEM(text)
-	return pool
 }
 
 // Account returns a directory with the files that a pod of the given service account
@@ -175,7 +156,7 @@ func (s *Server) Account(namespace, name string) (dir string) {
 	if err := json.Unmarshal(answer, &token); err != nil || token.Status.Token == "" {
 		s.t.Fatalf("the API server returned no token: %s, %v", answer, err)
 	}
-	certificate, err := os.ReadFile(s.path("certificates/apiserver.crt"))
+	certificate, err := os.ReadFile(s.server.Certificate())
 	if err != nil {
 		s.t.Fatal(err)
 	}

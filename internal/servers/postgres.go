@@ -1,6 +1,4 @@
-// Package installed locates programs installed on this machine. It depends only on the
-// standard library, because the workshop command imports it.
-package installed
+package servers
 
 import (
 	"cmp"
@@ -13,10 +11,10 @@ import (
 	"strconv"
 )
 
-// Postgres returns the path of the PostgreSQL server. It tries $POSTGRES_BIN, then PATH,
+// FindPostgres returns the path of the PostgreSQL server. It tries $POSTGRES_BIN, then PATH,
 // then the newest version in Debian's install location. The other PostgreSQL programs are
 // in the same directory.
-func Postgres() (string, error) {
+func FindPostgres() (string, error) {
 	if runtime.GOOS == "windows" {
 		return "", errors.New("running PostgreSQL is not supported on Windows")
 	}

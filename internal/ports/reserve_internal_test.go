@@ -16,21 +16,21 @@ func TestReserve_ReturnsDistinctPorts(t *testing.T) {
 	}
 }
 
-func TestFree(t *testing.T) {
-	port := Reserve(t, 2)[0]
-	if !free(t, port, 2) {
+func TestUnused(t *testing.T) {
+	port := Reserve(t, 1)[0]
+	if !unused(t.Context(), port) {
 		t.Errorf("reserved port %d is not free", port)
 	}
 	for network, listen := range map[string]func() (io.Closer, error){
-		"tcp": func() (io.Closer, error) { return net.Listen("tcp", at(port+1)) },
-		"udp": func() (io.Closer, error) { return net.ListenPacket("udp", at(port+1)) },
+		"tcp": func() (io.Closer, error) { return net.Listen("tcp", address(port)) },
+		"udp": func() (io.Closer, error) { return net.ListenPacket("udp", address(port)) },
 	} {
 		taken, err := listen()
 		if err != nil {
 			t.Fatal(err)
 		}
-		if free(t, port, 2) {
-			t.Errorf("port %d is reported free despite a %s listener", port+1, network)
+		if unused(t.Context(), port) {
+			t.Errorf("port %d is reported free despite a %s listener", port, network)
 		}
 		_ = taken.Close()
 	}

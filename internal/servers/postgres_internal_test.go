@@ -1,4 +1,4 @@
-package installed
+package servers
 
 import (
 	"os"

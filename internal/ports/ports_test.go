@@ -6,7 +6,7 @@ import (
 	"slices"
 	"testing"
 
-	"github.com/protocluster/workshop/cmd/internal/ports"
+	"github.com/protocluster/workshop/internal/ports"
 )
 
 func TestFree(t *testing.T) {
