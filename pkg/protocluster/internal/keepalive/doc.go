@@ -1,6 +1,7 @@
 // Package keepalive provides helpers shared by the view store providers. A [Renewer]
-// periodically renews an entry that would otherwise expire, an [Outage] logs the start
-// and end of a series of failures, and a [Pace] rate-limits a polling loop.
+// periodically renews an entry that would otherwise expire, and a [Slot] also creates,
+// replaces and deletes that entry. An [Outage] logs the start and end of a series of
+// failures, and a [Pace] rate-limits a polling loop.
 //
-// Only [Start] starts a goroutine, and [Renewer.Stop] stops it.
+// Each Renewer has a goroutine, which [Renewer.Stop] stops.
 package keepalive

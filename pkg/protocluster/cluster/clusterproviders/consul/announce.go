@@ -23,8 +23,7 @@ type announcement struct {
 	store   *store
 	key     string
 	data    []byte
-	session string // empty until created; owned by the renewer while it runs
-	renewer *keepalive.Renewer
+	session string // empty until created
 }
 
 // ttl is the TTL of health checks and sessions. Consul enforces it exactly for a check,
@@ -36,51 +35,25 @@ var errTaken = errors.New("another session holds the join request for this ID; e
 // Announce implements [cluster.Store]. It starts a goroutine that runs until Withdraw or
 // Close.
 func (s *store) Announce(ctx context.Context, id string, data []byte) error {
-	if err := s.begin(ctx); err != nil {
-		return err
-	}
-	defer s.end()
-	if err := s.withdraw(ctx); err != nil {
-		return err
-	}
-	a := &announcement{store: s, key: s.joiner(id), data: data}
-	s.announced = a
-	if err := a.make(ctx); err != nil {
-		return err
-	}
-	s.announcing.Works()
-	a.renewer = keepalive.Start(ctx, s.announcing, a.renew)
-	return nil
+	return s.announced.Set(ctx, &announcement{store: s, key: s.joiner(id), data: data})
 }
 
 // Withdraw implements [cluster.Store].
-func (s *store) Withdraw(ctx context.Context) error {
-	if err := s.begin(ctx); err != nil {
-		return err
-	}
-	defer s.end()
-	return s.withdraw(ctx)
-}
+func (s *store) Withdraw(ctx context.Context) error { return s.announced.Clear(ctx) }
 
-// withdraw destroys the session, which deletes the key.
-func (s *store) withdraw(ctx context.Context) error {
-	a := s.announced
-	if a == nil {
+// Delete destroys the session, which deletes the key.
+func (a *announcement) Delete(ctx context.Context) error {
+	if a.session == "" {
 		return nil
 	}
-	a.renewer.Stop()
-	if a.session != "" {
-		if _, err := s.Session().Destroy(a.session, new(api.WriteOptions).WithContext(ctx)); err != nil {
-			return s.failed("withdraw "+a.key, s.sessions(), err)
-		}
+	if _, err := a.store.Session().Destroy(a.session, new(api.WriteOptions).WithContext(ctx)); err != nil {
+		return a.store.failed("withdraw "+a.key, a.store.sessions(), err)
 	}
-	s.announced = nil
-	s.announcing.Over()
 	return nil
 }
 
-// make creates the session and the key.
-func (a *announcement) make(ctx context.Context) error {
+// Create creates the session and the key.
+func (a *announcement) Create(ctx context.Context) error {
 	// The session has no checks, so that it does not depend on the agent's health.
 	session := &api.SessionEntry{Name: a.key, TTL: ttl.String(), Behavior: api.SessionBehaviorDelete, LockDelay: lockDelay}
 	id, _, err := a.store.Session().CreateNoChecks(session, new(api.WriteOptions).WithContext(ctx))
@@ -114,13 +87,13 @@ func (a *announcement) acquire(ctx context.Context) error {
 	return nil
 }
 
-// renew renews the session, replacing it if it has expired, and restores the key if it
+// Renew renews the session, replacing it if it has expired, and restores the key if it
 // was deleted.
-func (a *announcement) renew(ctx context.Context) error {
+func (a *announcement) Renew(ctx context.Context) error {
 	// Avoid api's Renew method, whose errors omit Consul's message.
 	_, err := a.store.Raw().Write("/v1/session/renew/"+a.session, nil, nil, new(api.WriteOptions).WithContext(ctx))
 	if status, ok := errors.AsType[api.StatusError](err); ok && status.Code == http.StatusNotFound {
-		return a.make(ctx)
+		return a.Create(ctx)
 	}
 	if err != nil {
 		return a.store.failed("renew the session for "+a.key, a.store.sessions(), err)

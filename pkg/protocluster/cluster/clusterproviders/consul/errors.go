@@ -4,15 +4,14 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
-	"net"
 	"net/http"
 	"net/url"
 	"strings"
-	"syscall"
 
 	"github.com/hashicorp/consul/api"
 
 	"github.com/protocluster/workshop/pkg/protocluster/cluster"
+	"github.com/protocluster/workshop/pkg/protocluster/cluster/clusterproviders/internal/viewstore"
 )
 
 // A PermissionError reports that Consul's ACL system denied an operation. The operation
@@ -98,11 +97,7 @@ func isDecodeError(err error) bool {
 
 // hint returns advice if err suggests that the address is wrong.
 func hint(err error) string {
-	_, unknown := errors.AsType[*net.DNSError](err)
-	if unknown || errors.Is(err, syscall.ECONNREFUSED) {
-		return " (is Consul listening there? see WithAddress and " + api.HTTPAddrEnvName + ")"
-	}
-	return ""
+	return viewstore.Hint(err, "is Consul listening there? see WithAddress and "+api.HTTPAddrEnvName)
 }
 
 // denied reports whether text is an ACL error from Consul 1.8 or later.

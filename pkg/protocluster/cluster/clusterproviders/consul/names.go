@@ -4,7 +4,6 @@ import (
 	"context"
 	"errors"
 	"net/http"
-	"net/url"
 	"slices"
 	"strings"
 
@@ -16,14 +15,6 @@ import (
 // and returns them in prefix listings. The provider uses those workarounds instead of
 // renaming the keys, so members of all versions share the same data.
 const plain = "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789,_./-?&="
-
-// segment escapes name for use as one path segment of a key.
-func segment(name string) string {
-	if name == "." || name == ".." { // Consul would treat these as relative paths
-		return strings.ReplaceAll(name, ".", "%2E")
-	}
-	return url.PathEscape(name)
-}
 
 // refusesName reports whether err means that Consul rejected a key name.
 func refusesName(err error) bool {

@@ -4,6 +4,7 @@ import (
 	"context"
 
 	"github.com/protocluster/workshop/pkg/protocluster/cluster"
+	"github.com/protocluster/workshop/pkg/protocluster/cluster/clusterproviders/internal/viewstore"
 	"github.com/protocluster/workshop/pkg/protocluster/internal/keepalive"
 	"github.com/protocluster/workshop/pkg/protocluster/remote"
 )
@@ -37,11 +38,7 @@ func (p *Provider) Check(_ context.Context, network remote.Network) error {
 
 // Run implements [cluster.Provider].
 func (p *Provider) Run(ctx context.Context, node cluster.Node) error {
-	store, err := p.OpenStore(node)
-	if err != nil {
-		return err
-	}
-	return cluster.Keep(ctx, node, store)
+	return viewstore.Run(ctx, p, node)
 }
 
 // OpenStore implements [cluster.ViewStore].
@@ -51,10 +48,10 @@ func (p *Provider) OpenStore(node cluster.Node) (cluster.Store, error) {
 		return nil, err
 	}
 	name := node.ClusterName()
-	s := &store{agent: agent, opMu: keepalive.NewMutex(), log: node.Logger().With("cluster", name, "consul", agent.address)}
-	s.announcing = keepalive.NewOutage(s.log, "consul", "join request")
+	s := &store{agent: agent, showMu: keepalive.NewMutex(), log: node.Logger().With("cluster", name, "consul", agent.address)}
+	s.announced = keepalive.NewSlot(keepalive.NewOutage(s.log, "consul", "join request"), s.lockFailed)
 	s.showing = keepalive.NewOutage(s.log, "consul", "service registration")
-	s.folder = p.config.prefix() + "/" + segment(name) + "/"
+	s.folder = p.config.prefix() + "/" + viewstore.Segment(name) + "/"
 	s.cluster, s.service = name, p.config.Service
 	s.access = "write"
 	if node.Client() {

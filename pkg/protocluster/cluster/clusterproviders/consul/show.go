@@ -13,6 +13,7 @@ import (
 	"github.com/hashicorp/consul/api"
 
 	"github.com/protocluster/workshop/pkg/protocluster/cluster"
+	"github.com/protocluster/workshop/pkg/protocluster/cluster/clusterproviders/internal/viewstore"
 	"github.com/protocluster/workshop/pkg/protocluster/internal/keepalive"
 )
 
@@ -36,10 +37,10 @@ type registration struct {
 
 // Show implements [cluster.Store]. It starts a goroutine that runs until Close.
 func (s *store) Show(ctx context.Context, m cluster.Member) error {
-	if err := s.begin(ctx); err != nil {
-		return err
+	if err := s.showMu.Lock(ctx); err != nil {
+		return s.lockFailed("wait for another call", err)
 	}
-	defer s.end()
+	defer s.showMu.Unlock()
 	a := s.registration(m)
 	if old := s.shown; old != nil {
 		old.renewer.Stop()
@@ -62,10 +63,10 @@ func (s *store) Show(ctx context.Context, m cluster.Member) error {
 
 // hide undoes Show.
 func (s *store) hide(ctx context.Context) error {
-	if err := s.begin(ctx); err != nil {
-		return err
+	if err := s.showMu.Lock(ctx); err != nil {
+		return s.lockFailed("wait for another call", err)
 	}
-	defer s.end()
+	defer s.showMu.Unlock()
 	if s.shown == nil {
 		return nil
 	}
@@ -80,7 +81,7 @@ func (s *store) hide(ctx context.Context) error {
 func (s *store) registration(m cluster.Member) *registration {
 	a := &registration{store: s, output: fmt.Sprintf("%s, hosts %d kinds", m.Status, len(m.Kinds))}
 	a.service = &api.AgentServiceRegistration{
-		ID:   segment(cmp.Or(s.service, s.cluster)) + "-" + segment(m.ID),
+		ID:   viewstore.Segment(cmp.Or(s.service, s.cluster)) + "-" + viewstore.Segment(m.ID),
 		Name: cmp.Or(s.service, s.cluster+serviceSuffix),
 		Tags: m.Kinds,
 		Meta: map[string]string{"member": m.ID, "status": m.Status.String()},

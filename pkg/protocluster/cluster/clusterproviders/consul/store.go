@@ -14,6 +14,7 @@ import (
 	"github.com/hashicorp/consul/api"
 
 	"github.com/protocluster/workshop/pkg/protocluster/cluster"
+	"github.com/protocluster/workshop/pkg/protocluster/cluster/clusterproviders/internal/viewstore"
 	"github.com/protocluster/workshop/pkg/protocluster/internal/keepalive"
 )
 
@@ -45,17 +46,17 @@ type store struct {
 	waits       keepalive.Pace
 	strictNames atomic.Bool // Consul rejects this cluster's key names in paths
 
-	announcing, showing *keepalive.Outage // track failures of the periodic renewals
+	announced *keepalive.Slot
 
-	opMu      keepalive.Mutex // serializes changes to announced and shown
-	announced *announcement   // guarded by opMu
-	shown     *registration   // guarded by opMu
+	showing *keepalive.Outage
+	showMu  keepalive.Mutex
+	shown   *registration // guarded by showMu
 }
 
 var _ cluster.Store = (*store)(nil)
 
 func (s *store) view() string            { return s.folder + "view" }
-func (s *store) joiner(id string) string { return s.folder + "join/" + segment(id) }
+func (s *store) joiner(id string) string { return s.folder + "join/" + viewstore.Segment(id) }
 
 // Read implements [cluster.Store] with one consistent listing, which Consul serves from a
 // single snapshot.
@@ -175,15 +176,8 @@ func (s *store) Close(ctx context.Context) error {
 	return err
 }
 
-// begin acquires the lock that serializes Announce, Withdraw and Show.
-func (s *store) begin(ctx context.Context) error {
-	if err := s.opMu.Lock(ctx); err != nil {
-		return s.failed("wait for another call", "", err)
-	}
-	return nil
-}
-
-func (s *store) end() { s.opMu.Unlock() }
+// lockFailed wraps the error of a call that timed out while waiting for a lock.
+func (s *store) lockFailed(operation string, err error) error { return s.failed(operation, "", err) }
 
 // checkIndexes returns errUnexpectedResponse if a response has a zero index. Consul's indexes start at
 // 1.

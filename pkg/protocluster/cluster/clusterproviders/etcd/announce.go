@@ -18,62 +18,35 @@ const ttl = 4 * keepalive.Interval
 // An announcement is a join request, stored as a key that etcd deletes when its lease
 // expires. That happens ttl after the last renewal, or later if etcd's leader changes.
 type announcement struct {
-	store   *store
-	key     string
-	data    []byte
-	lease   int64 // 0 until granted; owned by the renewer while it runs
-	renewer *keepalive.Renewer
+	store *store
+	key   string
+	data  []byte
+	lease int64 // 0 until granted
 }
 
 // Announce implements [cluster.Store]. It starts a goroutine that runs until Withdraw or
 // Close.
 func (s *store) Announce(ctx context.Context, id string, data []byte) error {
-	if err := s.opMu.Lock(ctx); err != nil {
-		return s.failed("wait for another call", err)
-	}
-	defer s.opMu.Unlock()
-	if err := s.withdraw(ctx); err != nil {
-		return err
-	}
-	a := &announcement{store: s, key: s.joiner(id), data: data}
-	s.announced = a
-	if err := a.make(ctx); err != nil {
-		return err
-	}
-	s.announcing.Works()
-	a.renewer = keepalive.Start(ctx, s.announcing, a.renew)
-	return nil
+	return s.announced.Set(ctx, &announcement{store: s, key: s.joiner(id), data: data})
 }
 
 // Withdraw implements [cluster.Store].
-func (s *store) Withdraw(ctx context.Context) error {
-	if err := s.opMu.Lock(ctx); err != nil {
-		return s.failed("wait for another call", err)
-	}
-	defer s.opMu.Unlock()
-	return s.withdraw(ctx)
-}
+func (s *store) Withdraw(ctx context.Context) error { return s.announced.Clear(ctx) }
 
-// withdraw revokes the lease, which deletes the key.
-func (s *store) withdraw(ctx context.Context) error {
-	a := s.announced
-	if a == nil {
+// Delete revokes the lease, which deletes the key.
+func (a *announcement) Delete(ctx context.Context) error {
+	if a.lease == 0 {
 		return nil
 	}
-	a.renewer.Stop()
-	if a.lease != 0 {
-		_, err := s.leases.LeaseRevoke(ctx, &pb.LeaseRevokeRequest{ID: a.lease})
-		if err = clientv3.ContextError(ctx, err); err != nil && !errors.Is(err, rpctypes.ErrLeaseNotFound) {
-			return s.failed("withdraw "+a.key, err)
-		}
+	_, err := a.store.leases.LeaseRevoke(ctx, &pb.LeaseRevokeRequest{ID: a.lease})
+	if err = clientv3.ContextError(ctx, err); err != nil && !errors.Is(err, rpctypes.ErrLeaseNotFound) {
+		return a.store.failed("withdraw "+a.key, err)
 	}
-	s.announced = nil
-	s.announcing.Over()
 	return nil
 }
 
-// make creates a lease and writes the key.
-func (a *announcement) make(ctx context.Context) error {
+// Create creates a lease and writes the key.
+func (a *announcement) Create(ctx context.Context) error {
 	lease, err := a.store.leases.LeaseGrant(ctx, &pb.LeaseGrantRequest{TTL: int64(ttl / time.Second)})
 	if err == nil && lease.GetID() == 0 {
 		err = errUnexpectedResponse
@@ -97,9 +70,9 @@ func (a *announcement) put(ctx context.Context) error {
 	return nil
 }
 
-// renew renews the lease, replacing it if it has expired, and restores the key if it was
+// Renew renews the lease, replacing it if it has expired, and restores the key if it was
 // deleted.
-func (a *announcement) renew(ctx context.Context) error {
+func (a *announcement) Renew(ctx context.Context) error {
 	var left *pb.LeaseKeepAliveResponse
 	err := a.store.call(ctx, func(ctx context.Context) error {
 		ctx, cancel := context.WithCancel(ctx)
@@ -116,7 +89,7 @@ func (a *announcement) renew(ctx context.Context) error {
 		return a.store.failed("renew the lease for "+a.key, clientv3.ContextError(ctx, err))
 	}
 	if left.GetTTL() <= 0 {
-		return a.make(ctx)
+		return a.Create(ctx)
 	}
 	return a.put(ctx)
 }

@@ -4,14 +4,13 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"net"
-	"syscall"
 
 	"go.etcd.io/etcd/api/v3/v3rpc/rpctypes"
 	"google.golang.org/grpc/codes"
 	"google.golang.org/grpc/status"
 
 	"github.com/protocluster/workshop/pkg/protocluster/cluster"
+	"github.com/protocluster/workshop/pkg/protocluster/cluster/clusterproviders/internal/viewstore"
 )
 
 // A PermissionError reports that etcd's access control denied an operation. The operation
@@ -76,9 +75,5 @@ func (s *store) failed(doing string, err error) error {
 
 // hint returns advice if err suggests that the endpoints are wrong.
 func hint(err error) string {
-	_, unknown := errors.AsType[*net.DNSError](err)
-	if unknown || errors.Is(err, syscall.ECONNREFUSED) {
-		return " (is etcd listening there? see WithEndpoints and " + endpointsVariable + ")"
-	}
-	return ""
+	return viewstore.Hint(err, "is etcd listening there? see WithEndpoints and "+endpointsVariable)
 }

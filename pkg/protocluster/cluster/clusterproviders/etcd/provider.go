@@ -2,13 +2,12 @@ package etcd
 
 import (
 	"context"
-	"net/url"
-	"strings"
 
 	pb "go.etcd.io/etcd/api/v3/etcdserverpb"
 	clientv3 "go.etcd.io/etcd/client/v3"
 
 	"github.com/protocluster/workshop/pkg/protocluster/cluster"
+	"github.com/protocluster/workshop/pkg/protocluster/cluster/clusterproviders/internal/viewstore"
 	"github.com/protocluster/workshop/pkg/protocluster/internal/keepalive"
 	"github.com/protocluster/workshop/pkg/protocluster/remote"
 )
@@ -42,11 +41,7 @@ func (p *Provider) Check(_ context.Context, network remote.Network) error {
 
 // Run implements [cluster.Provider].
 func (p *Provider) Run(ctx context.Context, node cluster.Node) error {
-	store, err := p.OpenStore(node)
-	if err != nil {
-		return err
-	}
-	return cluster.Keep(ctx, node, store)
+	return viewstore.Run(ctx, p, node)
 }
 
 // OpenStore implements [cluster.ViewStore].
@@ -58,20 +53,11 @@ func (p *Provider) OpenStore(node cluster.Node) (cluster.Store, error) {
 	log := node.Logger().With("cluster", node.ClusterName(), "etcd", a.address)
 	s := &store{
 		agent: a, keys: clientv3.NewKVFromKVClient(pb.NewKVClient(a), nil), watches: pb.NewWatchClient(a), leases: pb.NewLeaseClient(a),
-		folder: p.config.prefix() + "/" + segment(node.ClusterName()) + "/", access: "readwrite",
-		announcing: keepalive.NewOutage(log, "etcd", "join request"), opMu: keepalive.NewMutex(),
+		folder: p.config.prefix() + "/" + viewstore.Segment(node.ClusterName()) + "/", access: "readwrite",
 	}
+	s.announced = keepalive.NewSlot(keepalive.NewOutage(log, "etcd", "join request"), s.failed)
 	if node.Client() {
 		s.access = "read"
 	}
 	return s, nil
-}
-
-// segment escapes name for use as one path segment of a key, in the same way as package
-// consul.
-func segment(name string) string {
-	if name == "." || name == ".." {
-		return strings.ReplaceAll(name, ".", "%2E")
-	}
-	return url.PathEscape(name)
 }

@@ -12,6 +12,7 @@ import (
 	clientv3 "go.etcd.io/etcd/client/v3"
 
 	"github.com/protocluster/workshop/pkg/protocluster/cluster"
+	"github.com/protocluster/workshop/pkg/protocluster/cluster/clusterproviders/internal/viewstore"
 	"github.com/protocluster/workshop/pkg/protocluster/internal/keepalive"
 )
 
@@ -36,16 +37,13 @@ type store struct {
 	access  string // the permission that the node needs: "read" or "readwrite"
 	pace    keepalive.Pace
 
-	announcing *keepalive.Outage
-
-	opMu      keepalive.Mutex // serializes changes to announced
-	announced *announcement   // guarded by opMu
+	announced *keepalive.Slot
 }
 
 var _ cluster.Store = (*store)(nil)
 
 func (s *store) view() string            { return s.folder + "view" }
-func (s *store) joiner(id string) string { return s.folder + "join/" + segment(id) }
+func (s *store) joiner(id string) string { return s.folder + "join/" + viewstore.Segment(id) }
 
 // Read implements [cluster.Store] with one linearizable range request, which reads a
 // single revision.

@@ -21,11 +21,9 @@ const joinTTL = 4 * keepalive.Interval
 // entries, so each reader uses its own clock to notice when the counter stops changing,
 // and members then delete the entry.
 type announcement struct {
-	store   *store
-	key     string
-	data    []byte
-	count   uint64
-	renewer *keepalive.Renewer
+	store *store
+	key   string
+	data  []byte
 }
 
 // A sighting records when an announcement's counter was first seen at its current value.
@@ -37,50 +35,27 @@ type sighting struct {
 // Announce implements [cluster.Store]. It starts a goroutine that runs until Withdraw or
 // Close.
 func (s *store) Announce(ctx context.Context, id string, data []byte) error {
-	if err := s.opMu.Lock(ctx); err != nil {
-		return s.failed("wait for another call", err)
-	}
-	defer s.opMu.Unlock()
-	if err := s.withdraw(ctx); err != nil {
-		return err
-	}
-	a := &announcement{store: s, key: key(id), data: data, count: s.renewals}
-	s.announced = a
-	if err := a.renew(ctx); err != nil {
-		return err
-	}
-	s.announcing.Works()
-	a.renewer = keepalive.Start(ctx, s.announcing, a.renew)
-	return nil
+	return s.announced.Set(ctx, &announcement{store: s, key: key(id), data: data})
 }
 
 // Withdraw implements [cluster.Store].
-func (s *store) Withdraw(ctx context.Context) error {
-	if err := s.opMu.Lock(ctx); err != nil {
-		return s.failed("wait for another call", err)
-	}
-	defer s.opMu.Unlock()
-	return s.withdraw(ctx)
-}
+func (s *store) Withdraw(ctx context.Context) error { return s.announced.Clear(ctx) }
 
-func (s *store) withdraw(ctx context.Context) error {
-	a := s.announced
-	if a == nil {
-		return nil
+// Delete removes the entry.
+func (a *announcement) Delete(ctx context.Context) error {
+	if err := a.store.change(ctx, newChange().remove(a.key)); err != nil && !refused(err, http.StatusNotFound) {
+		return a.store.failed("withdraw "+a.key+" from "+a.store.join, err)
 	}
-	a.renewer.Stop()
-	if err := s.change(ctx, newChange().remove(a.key)); err != nil && !refused(err, http.StatusNotFound) {
-		return s.failed("withdraw "+a.key+" from "+s.join, err)
-	}
-	s.announced, s.renewals = nil, a.count
-	s.announcing.Over()
 	return nil
 }
 
-// renew writes the entry with the next counter value.
-func (a *announcement) renew(ctx context.Context) error {
-	a.count++
-	c := newChange().set(a.key, append(strconv.AppendUint(nil, a.count, 10), "\n"+string(a.data)...))
+// Create writes the entry.
+func (a *announcement) Create(ctx context.Context) error { return a.Renew(ctx) }
+
+// Renew writes the entry with the next counter value.
+func (a *announcement) Renew(ctx context.Context) error {
+	a.store.renewals++
+	c := newChange().set(a.key, append(strconv.AppendUint(nil, a.store.renewals, 10), "\n"+string(a.data)...))
 	err := a.store.change(ctx, c)
 	if refused(err, http.StatusNotFound) {
 		if _, err = a.store.api.make(ctx, a.store.join); err == nil {

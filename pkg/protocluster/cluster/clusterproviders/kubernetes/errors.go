@@ -3,13 +3,12 @@ package kubernetes
 import (
 	"errors"
 	"fmt"
-	"net"
 	"net/http"
 	"net/url"
 	"strings"
-	"syscall"
 
 	"github.com/protocluster/workshop/pkg/protocluster/cluster"
+	"github.com/protocluster/workshop/pkg/protocluster/cluster/clusterproviders/internal/viewstore"
 )
 
 // A PermissionError reports that the API server denied an operation. The operation had no
@@ -86,9 +85,5 @@ func (s *store) rule() string {
 
 // hint returns advice if err suggests that the server's address is wrong.
 func hint(err error) string {
-	_, unknown := errors.AsType[*net.DNSError](err)
-	if unknown || errors.Is(err, syscall.ECONNREFUSED) {
-		return " (is the API server listening there? see Config.Server)"
-	}
-	return ""
+	return viewstore.Hint(err, "is the API server listening there? see Config.Server")
 }

@@ -5,6 +5,7 @@ import (
 
 	"github.com/protocluster/workshop/pkg/protocluster/cluster"
 	"github.com/protocluster/workshop/pkg/protocluster/cluster/clusterproviders/internal/redact"
+	"github.com/protocluster/workshop/pkg/protocluster/cluster/clusterproviders/internal/viewstore"
 	"github.com/protocluster/workshop/pkg/protocluster/internal/keepalive"
 	"github.com/protocluster/workshop/pkg/protocluster/remote"
 )
@@ -38,11 +39,7 @@ func (p *Provider) Check(context.Context, remote.Network) error {
 
 // Run implements [cluster.Provider].
 func (p *Provider) Run(ctx context.Context, node cluster.Node) error {
-	store, err := p.OpenStore(node)
-	if err != nil {
-		return err
-	}
-	return cluster.Keep(ctx, node, store)
+	return viewstore.Run(ctx, p, node)
 }
 
 // OpenStore implements [cluster.ViewStore].
@@ -52,10 +49,8 @@ func (p *Provider) OpenStore(node cluster.Node) (cluster.Store, error) {
 		return nil, err
 	}
 	log := node.Logger().With("cluster", node.ClusterName(), "kubernetes", redact.URL(config.Server))
-	s := &store{
-		api: newAPI(config, node.Network()), client: node.Client(), sightings: make(map[string]sighting),
-		announcing: keepalive.NewOutage(log, "kubernetes", "join request"), opMu: keepalive.NewMutex(),
-	}
+	s := &store{api: newAPI(config, node.Network()), client: node.Client(), sightings: make(map[string]sighting)}
+	s.announced = keepalive.NewSlot(keepalive.NewOutage(log, "kubernetes", "join request"), s.failed)
 	s.view, s.join = mapNames(node.ClusterName())
 	return s, nil
 }

@@ -31,11 +31,8 @@ type store struct {
 	mu        sync.Mutex
 	sightings map[string]sighting // by join request key; guarded by mu
 
-	announcing *keepalive.Outage
-
-	opMu      keepalive.Mutex // serializes changes to announced
-	announced *announcement   // guarded by opMu
-	renewals  uint64          // final counter of the previous announcement; guarded by opMu
+	announced *keepalive.Slot
+	renewals  uint64 // the counter that the current or previous announcement last wrote
 }
 
 var _ cluster.Store = (*store)(nil)

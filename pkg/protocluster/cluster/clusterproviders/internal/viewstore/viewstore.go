@@ -1,0 +1,42 @@
+// Package viewstore holds the code that the Consul, etcd and Kubernetes providers share.
+// It starts no goroutines.
+package viewstore
+
+import (
+	"context"
+	"errors"
+	"net"
+	"net/url"
+	"strings"
+	"syscall"
+
+	"github.com/protocluster/workshop/pkg/protocluster/cluster"
+)
+
+// Run implements the Run method of p.
+func Run(ctx context.Context, p cluster.ViewStore, node cluster.Node) error {
+	store, err := p.OpenStore(node)
+	if err != nil {
+		return err
+	}
+	return cluster.Keep(ctx, node, store)
+}
+
+// Segment escapes name for use as one path segment of a key. The result is part of the
+// stored format.
+func Segment(name string) string {
+	if name == "." || name == ".." { // Consul would treat these as relative paths
+		return strings.ReplaceAll(name, ".", "%2E")
+	}
+	return url.PathEscape(name)
+}
+
+// Hint returns advice in parentheses if err suggests that the store's address is wrong,
+// and otherwise the empty string.
+func Hint(err error, advice string) string {
+	_, unknown := errors.AsType[*net.DNSError](err)
+	if unknown || errors.Is(err, syscall.ECONNREFUSED) {
+		return " (" + advice + ")"
+	}
+	return ""
+}
