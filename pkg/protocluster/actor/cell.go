@@ -53,7 +53,7 @@ type cell struct {
 	waiting   atomic.Int32  // number of messages in user and run; maintained only with a mailbox limit
 	work      atomic.Uint32 // idle, busy or over
 	limit     int32         // mailbox limit; 0 means the default
-	checkFrom atomic.Int32  // queue length from which requests are screened, or -1 for all; 0 if the actor never sheds load
+	checkFrom threshold     // queue length from which requests are screened
 
 	pid    PID
 	system *System
@@ -138,12 +138,12 @@ func (c *cell) post(e Envelope) error {
 		room = 0
 	}
 	unchecked := room
-	if !free && c.checkFrom.Load() != 0 {
-		unchecked = min(room, c.unchecked(e.Sender))
+	if !free && c.checkFrom.enabled() {
+		unchecked = min(room, c.checkFrom.unchecked(e.Sender))
 	}
 	err := c.user.Push(e.Message, attached{e.Sender, e.Meta}, unchecked)
 	if unchecked < room && errors.Is(err, mpsc.ErrFull) {
-		item, rejected := c.screen(e)
+		item, rejected := c.ensureMeter().screen(e)
 		if rejected != nil {
 			c.waiting.Add(-1)
 			return rejected
@@ -277,7 +277,9 @@ func (c *cell) deliver() {
 		c.returned(with.sender)
 	}
 	if c.countdown != 0 && !skipped {
-		c.measure()
+		if c.countdown--; c.countdown == 0 {
+			c.countdown = c.ensureMeter().measure(c.run.Len())
+		}
 	}
 	if c.extras != nil && c.extras.timer != nil {
 		if _, quiet := message.(NotInfluenceReceiveTimeout); !quiet {

@@ -96,7 +96,7 @@ func (s *System) RequestFuture(to *PID, message any, timeout time.Duration) *Fut
 // returns the error and also fails the request or publishes a [DeadLetter].
 func (s *System) SendEnvelope(to *PID, e Envelope) error {
 	if c := cellOf(to); c != nil && c.system == s && c.limit == 0 && FutureOf(e.Sender).MarkSent() &&
-		c.user.Push(e.Message, attached{e.Sender, e.Meta}, c.unchecked(e.Sender)) == nil {
+		c.user.Push(e.Message, attached{e.Sender, e.Meta}, c.checkFrom.unchecked(e.Sender)) == nil {
 		c.wake()
 		// This fast path saves most messages two calls. The slow path below handles the
 		// other cases and reports errors.
@@ -220,8 +220,8 @@ func (s *System) receiveRun(id string, run []Envelope) bool {
 		return false
 	}
 	room := defaultMailboxLimit
-	for i := 0; i < len(run) && c.checkFrom.Load() != 0; i++ {
-		room = min(room, c.unchecked(run[i].Sender)+len(run)-1) // only a backlog before the run counts
+	for i := 0; i < len(run) && c.checkFrom.enabled(); i++ {
+		room = min(room, c.checkFrom.unchecked(run[i].Sender)+len(run)-1) // only a backlog before the run counts
 	}
 	if c.user.PushAll(len(run), at, room) != nil {
 		return false

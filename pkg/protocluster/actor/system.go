@@ -190,7 +190,7 @@ func (s *System) spawn(p *Props, parent *cell, id string) (*cell, error) {
 	c.system, c.props, c.parent, c.Turn = s, p, parent, c
 	c.limit, c.wraps = int32(min(p.mailboxLimit, math.MaxInt32)), len(p.senders) > 0
 	if p.shedding != nil {
-		c.checkFrom.Store(defaultMailboxLimit)
+		c.checkFrom.set(defaultMailboxLimit)
 	}
 	c.pid.Address, c.pid.ID = s.Address(), id
 	c.pid.cell.Store(c)
