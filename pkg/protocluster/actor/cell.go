@@ -104,8 +104,7 @@ const (
 // extras holds the state that most actors never need.
 type extras struct {
 	children  map[*cell]struct{}
-	watchers  map[pidKey]*PID
-	watching  map[pidKey]*PID
+	watches   watches
 	behaviors []ReceiveFunc
 	stash     messages
 	behind    messages        // queued after the PoisonPill of a finishing actor

@@ -218,11 +218,7 @@ func (c Context) Poison(pid *PID) { c.Send(pid, &PoisonPill{}) }
 // A watch belongs to a name. If you reuse the name of a watched actor, wait for its
 // Terminated before you watch the new actor, or that message ends the new watch too.
 func (c Context) Watch(pid *PID) {
-	extras := c.cell.ensureExtras()
-	if extras.watching == nil {
-		extras.watching = make(map[pidKey]*PID, 1)
-	}
-	extras.watching[c.cell.system.key(pid)] = pid
+	c.cell.ensureExtras().watches.watching.add(c.cell.system.key(pid), pid)
 	c.cell.system.sendSystem(pid, &Watch{Watcher: c.Self()})
 }
 
@@ -230,7 +226,7 @@ func (c Context) Watch(pid *PID) {
 // returns.
 func (c Context) Unwatch(pid *PID) {
 	if c.cell.extras != nil {
-		delete(c.cell.extras.watching, c.cell.system.key(pid))
+		delete(c.cell.extras.watches.watching, c.cell.system.key(pid))
 	}
 	c.cell.system.sendSystem(pid, &Unwatch{Watcher: c.Self()})
 }

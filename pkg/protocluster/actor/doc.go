@@ -47,7 +47,7 @@
 // # Source layout
 //
 // Start with actor.go and context.go. The lifecycle is in cell.go, lifecycle.go and
-// supervision.go, reentrancy in reenter.go, deadlock detection in cycle.go, load shedding
-// in shedding.go and meter.go, and support for single activations in guard.go and
-// fence.go.
+// supervision.go, watches in watch.go, reentrancy in reenter.go, deadlock detection in
+// cycle.go, load shedding in shedding.go and meter.go, and support for single activations
+// in guard.go and fence.go.
 package actor

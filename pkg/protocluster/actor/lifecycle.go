@@ -16,10 +16,15 @@ func (c *cell) handleSystem() {
 		c.addWatcher(m.Watcher)
 	case *Unwatch:
 		if c.extras != nil {
-			delete(c.extras.watchers, m.Watcher.key())
+			delete(c.extras.watches.watchers, m.Watcher.key())
 		}
 	case *Terminated:
-		c.terminated(m)
+		if c.extras == nil {
+			return
+		}
+		if m, watched := c.extras.watches.end(c.system.key(m.Who), m); watched {
+			c.deliverTerminated(m)
+		}
 	case inTurn:
 		m()
 	}
@@ -213,12 +218,7 @@ func (c *cell) notifyWatchers() {
 			c.addWatcher(w.Watcher)
 		}
 	}
-	for _, w := range c.extras.watchers {
-		c.system.sendSystem(w, terminated)
-	}
-	for _, who := range c.extras.watching {
-		c.system.sendSystem(who, &Unwatch{Watcher: &c.pid})
-	}
+	c.extras.watches.notify(&c.pid, terminated, c.system.sendSystem)
 	c.extras = nil
 }
 
@@ -226,33 +226,7 @@ func (c *cell) addWatcher(w *PID) {
 	if c.parent != nil && w == &c.parent.pid {
 		return // the parent is always notified
 	}
-	extras := c.ensureExtras()
-	if extras.watchers == nil {
-		extras.watchers = make(map[pidKey]*PID, 1)
-	}
-	extras.watchers[w.key()] = w
-}
-
-// terminated handles the termination of a watched actor.
-func (c *cell) terminated(m *Terminated) {
-	if c.extras == nil {
-		return
-	}
-	if m, watched := c.unwatch(m); watched {
-		c.deliverTerminated(m)
-	}
-}
-
-// unwatch removes the watch that m ends, if any, and returns m with the PID that was
-// passed to Watch.
-func (c *cell) unwatch(m *Terminated) (_ *Terminated, watched bool) {
-	key := c.system.key(m.Who)
-	who, watched := c.extras.watching[key]
-	delete(c.extras.watching, key)
-	if watched && !who.Equal(m.Who) {
-		m = &Terminated{Who: who, Reason: m.Reason}
-	}
-	return m, watched
+	c.ensureExtras().watches.watchers.add(w.key(), w)
 }
 
 // childEnded handles the termination of a child. The next instance is not told about
@@ -261,7 +235,7 @@ func (c *cell) childEnded(child *cell, m *Terminated) {
 	defer c.settle()
 	delete(c.extras.children, child)
 	delete(c.extras.failures, child)
-	m, _ = c.unwatch(m)
+	m, _ = c.extras.watches.end(c.system.key(m.Who), m)
 	if c.phase != restarting && (c.phase != finishing || !c.props.poisonChildren) {
 		c.deliverTerminated(m)
 	}

@@ -1,0 +1,40 @@
+package actor
+
+// watches records the watches that an actor takes part in, in both directions. The zero
+// value has none.
+type watches struct {
+	watchers pidSet // the actors and futures to notify when the actor stops
+	watching pidSet // the PIDs that the actor passed to Watch
+}
+
+// end removes the watch that m ends, if any, and returns m with the PID that was passed to
+// Watch. key identifies m.Who.
+func (w *watches) end(key pidKey, m *Terminated) (_ *Terminated, watched bool) {
+	who, watched := w.watching[key]
+	delete(w.watching, key)
+	if watched && !who.Equal(m.Who) {
+		m = &Terminated{Who: who, Reason: m.Reason}
+	}
+	return m, watched
+}
+
+// notify sends m to the watchers of self, which has stopped, and cancels its watches
+// of other actors.
+func (w *watches) notify(self *PID, m *Terminated, send func(to *PID, m SystemMessage)) {
+	for _, watcher := range w.watchers {
+		send(watcher, m)
+	}
+	for _, who := range w.watching {
+		send(who, &Unwatch{Watcher: self})
+	}
+}
+
+// A pidSet is a set of PIDs. The zero value is empty.
+type pidSet map[pidKey]*PID
+
+func (s *pidSet) add(key pidKey, pid *PID) {
+	if *s == nil {
+		*s = make(pidSet, 1)
+	}
+	(*s)[key] = pid
+}
