@@ -107,9 +107,9 @@ type extras struct {
 	watches   watches
 	behaviors []ReceiveFunc
 	stash     messages
-	behind    messages        // queued after the PoisonPill of a finishing actor
-	pending   []*continuation // continuations that have not run yet
-	timers    timers.Owner    // the actor's timers in the Scheduler
+	behind    messages      // queued after the PoisonPill of a finishing actor
+	pending   continuations // continuations that have not run yet
+	timers    timers.Owner  // the actor's timers in the Scheduler
 	timer     *receiveTimer
 	failures  map[*cell][]pastFailure // recent failures of its children, and its own if it is a root actor
 	lastUsed  time.Time

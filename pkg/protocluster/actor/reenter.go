@@ -35,7 +35,26 @@ type continuation struct {
 	sender      *PID   // the original message's sender, which may be waiting for a reply
 	number      uint64 // belongs to that message
 	incarnation uint64 // the instance that registered the continuation
-	place       int    // index in extras.pending
+	place       int    // index in its continuations set
+}
+
+// continuations is an unordered set with constant-time insertion and removal.
+type continuations []*continuation
+
+// add adds k and returns the new size of the set.
+func (s *continuations) add(k *continuation) int32 {
+	k.place = len(*s)
+	*s = append(*s, k)
+	return int32(len(*s))
+}
+
+// remove removes k, which must be in the set, and returns the new size of the set.
+func (s *continuations) remove(k *continuation) int32 {
+	all, last := *s, len(*s)-1
+	all[last].place = k.place
+	all[k.place], all[last] = all[last], nil
+	*s = all[:last]
+	return int32(last)
 }
 
 // ReenterAfter arranges for then to be called with the result of f. The continuation runs
@@ -51,7 +70,7 @@ func (c Context) ReenterAfter(f *Future, then func(value any, err error)) {
 		then = wrap(c, then)
 	}
 	k := &continuation{then: then, sender: c.sender, number: c.number, incarnation: c.cell.incarnation}
-	c.cell.expect(k)
+	c.cell.pending.Store(c.cell.ensureExtras().pending.add(k))
 	f.onDone(func(value any, err error) {
 		k.value, k.err = value, err
 		_ = c.cell.post(Envelope{Message: k, Sender: c.sender, Meta: c.meta})
@@ -65,14 +84,6 @@ func (s *System) busy(pid *PID) bool {
 	return c != nil && (c.work.Load() == busy || c.pending.Load() > 0)
 }
 
-// expect registers k as pending.
-func (c *cell) expect(k *continuation) {
-	extras := c.ensureExtras()
-	k.place = len(extras.pending)
-	extras.pending = append(extras.pending, k)
-	c.pending.Store(int32(len(extras.pending)))
-}
-
 // reenter runs k unless it belongs to a previous instance.
 func (c *cell) reenter(k *continuation) {
 	if c.guarded != nil {
@@ -81,12 +92,7 @@ func (c *cell) reenter(k *continuation) {
 	if k.incarnation != c.incarnation {
 		return
 	}
-	all := c.extras.pending
-	last := len(all) - 1
-	all[last].place = k.place
-	all[k.place], all[last] = all[last], nil
-	c.extras.pending = all[:last]
-	c.pending.Store(int32(last))
+	c.pending.Store(c.extras.pending.remove(k))
 	k.then(k.value, k.err)
 }
 
