@@ -76,11 +76,11 @@ type cell struct {
 	receive   ReceiveFunc // if nil, actor.Receive is called directly
 	run       messages    // messages taken from user
 	extras    *extras
-	pending   atomic.Int32            // len(extras.pending); any goroutine may read
-	countdown int16                   // messages until the next clock reading; 0 if there is no backlog
-	current   uint8                   // index in lifecycleMessages of the message being handled; 0 for any other
-	meter     atomic.Pointer[meter]   // nil until there has been a backlog; any goroutine may set it
-	awaits    atomic.Pointer[awaited] // handlers waiting for this actor to start or stop; may be nil
+	pending   atomic.Int32          // len(extras.pending); any goroutine may read
+	countdown int16                 // messages until the next clock reading; 0 if there is no backlog
+	current   uint8                 // index in lifecycleMessages of the message being handled; 0 for any other
+	meter     atomic.Pointer[meter] // nil until there has been a backlog; any goroutine may set it
+	awaits    latestAwaited         // handlers waiting for this actor to start or stop; any goroutine may use it
 
 	incarnation uint64 // identifies the instance: the system's failure count when it started
 }

@@ -76,18 +76,22 @@ type awaited struct {
 	asked []*Future  // futures that the lifecycle handler has waited for
 }
 
-// awaited returns the record for the lifecycle message with the given number.
-func (c *cell) awaited(hook uint64) *awaited {
+// latestAwaited holds the record for an actor's latest lifecycle message. It is safe for
+// concurrent use, and the zero value is empty.
+type latestAwaited struct{ record atomic.Pointer[awaited] }
+
+// get returns the record for the lifecycle message with the given number.
+func (l *latestAwaited) get(hook uint64) *awaited {
 	for {
-		w := c.awaits.Load()
+		w := l.record.Load()
 		switch {
 		case w != nil && w.hook == hook:
 			return w
 		case w != nil && w.hook > hook:
 			return &awaited{hook: hook} // already handled, so the record is discarded
 		}
-		if c.awaits.CompareAndSwap(w, &awaited{hook: hook}) {
-			return c.awaits.Load()
+		if l.record.CompareAndSwap(w, &awaited{hook: hook}) {
+			return l.record.Load()
 		}
 	}
 }
@@ -103,7 +107,7 @@ func (c Context) OnBehalf(e Envelope) Context {
 	if f := FutureOf(e.Sender); (f == nil || f.requester.Load() == nil) && (e.Meta == nil || e.Meta.Header[grains.Callers] == "") {
 		return c // no handler is waiting for e
 	}
-	w := c.cell.awaited(c.number)
+	w := c.cell.awaits.get(c.number)
 	w.mu.Lock()
 	w.by = append(slices.DeleteFunc(w.by, Envelope.over), e)
 	w.asked = slices.DeleteFunc(w.asked, (*Future).Completed)
@@ -221,7 +225,7 @@ func (a *requester) cyclePath(to *PID, asked *Future, limit int) []*PID {
 	if a.hook == 0 {
 		return a.cell.system.cyclePath(Envelope{Sender: a.sender, Meta: a.meta}, to, asked, limit)
 	}
-	for _, e := range a.cell.awaited(a.hook).waiters(asked) {
+	for _, e := range a.cell.awaits.get(a.hook).waiters(asked) {
 		if cyclePath := a.cell.system.cyclePath(e, to, asked, limit); cyclePath != nil {
 			return cyclePath
 		}
@@ -315,7 +319,7 @@ func (f *Future) chains(limit int) []string {
 func (a *requester) chains(limit int) (chains []string) {
 	waits := []Envelope{{Sender: a.sender, Meta: a.meta}}
 	if a.hook != 0 {
-		waits = a.cell.awaited(a.hook).waiters(nil)
+		waits = a.cell.awaits.get(a.hook).waiters(nil)
 	}
 	for _, e := range waits {
 		if f := FutureOf(e.Sender); f != nil && f.requester.Load() != nil {
