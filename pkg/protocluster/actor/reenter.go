@@ -154,8 +154,10 @@ func (s *System) finishActor(pid *PID) {
 // it.
 func (c *cell) poison() { _ = c.post(Envelope{Message: &PoisonPill{}}) }
 
+// unfinished reports whether the actor has pending continuations, poisoned children, or
+// replies that its guard is holding.
 func (c *cell) unfinished() bool {
-	return c.pending.Load() > 0 || c.awaitsChildren() || c.keepsReplies()
+	return c.pending.Load() > 0 || c.awaitsChildren() || c.held && c.guarded != nil && c.guarded.replies.Waits()
 }
 
 func (c *cell) awaitsChildren() bool {

@@ -47,13 +47,6 @@ type Strategy struct {
 	MaxBackoff time.Duration
 }
 
-func (c *cell) strategy() *Strategy {
-	if c.props.supervisor != nil {
-		return c.props.supervisor
-	}
-	return &Strategy{}
-}
-
 // failure is an actor failure that awaits a directive.
 type failure struct {
 	reason      error
@@ -71,7 +64,7 @@ type pastFailure struct {
 // anyway.
 func (c *cell) childFailed(child *cell, f failure) {
 	if c.phase == running || c.phase == finishing || c.phase == failing {
-		c.strategy().decide(c, child, f)
+		cmp.Or(c.props.supervisor, &Strategy{}).decide(c, child, f)
 	}
 }
 
