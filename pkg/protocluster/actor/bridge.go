@@ -15,10 +15,6 @@ func (s *System) Internal(bridge.Key) internals { return internals{s} } //nolint
 // interface, so that calls are inlined and their arguments do not escape.
 type internals struct{ s *System }
 
-func (i internals) AskUntil(ctx context.Context, until time.Time, to *PID, message any) (any, error) {
-	return i.s.askUntil(ctx, until, to, message)
-}
-
 func (i internals) AskWith(ctx context.Context, until time.Time, to *PID, message any, meta *Meta) (any, error) {
 	return i.s.askWith(ctx, until, to, message, meta)
 }
