@@ -52,8 +52,8 @@ func authorNew(a *app, args []string) error {
 	if err != nil {
 		return err
 	}
-	fmt.Fprintf(a.out, "Created %s %s:\n  %s\n", e.ID, e.Title, strings.Join(files, "\n  "))
-	fmt.Fprintf(a.out, "Fill in these files, remove \"draft\" from %s, then run \"go tool workshop author check %s\".\nSee "+
+	a.term.printf("Created %s %s:\n  %s\n", e.ID, e.Title, strings.Join(files, "\n  "))
+	a.term.printf("Fill in these files, remove \"draft\" from %s, then run \"go tool workshop author check %s\".\nSee "+
 		"chapters/AUTHORING.md for details.\n",
 		course.Contents, e.ID)
 	return nil
@@ -62,7 +62,7 @@ func authorNew(a *app, args []string) error {
 // authorStubs records the stubs and test checksums of the named exercises, or of all
 // exercises if args is empty.
 func authorStubs(a *app, args []string) error {
-	exercises, err := a.exercises(args)
+	exercises, err := selectExercises(a.course, args)
 	if err != nil {
 		return err
 	}
@@ -75,7 +75,7 @@ func authorStubs(a *app, args []string) error {
 		if err := checksum.Write(e); err != nil {
 			return err
 		}
-		fmt.Fprintf(a.out, "%s %s: recorded stubs and %s\n", e.ID, e.Title, checksum.Name)
+		a.term.printf("%s %s: recorded stubs and %s\n", e.ID, e.Title, checksum.Name)
 	}
 	return nil
 }
@@ -86,7 +86,7 @@ func convertIncorrect(a *app, command string, args []string, convert func(*cours
 	if len(args) == 0 {
 		return &usageError{"author " + command + " needs an exercise, such as 4.4, optionally followed by misconceptions"}
 	}
-	exercises, err := a.exercises(args[:1])
+	exercises, err := selectExercises(a.course, args[:1])
 	if err != nil {
 		return err
 	}
@@ -112,10 +112,10 @@ func convertIncorrect(a *app, command string, args []string, convert func(*cours
 		}
 	}
 	if len(written) == 0 {
-		fmt.Fprintln(a.out, "Nothing to convert.")
+		a.term.println("Nothing to convert.")
 		return nil
 	}
-	fmt.Fprintf(a.out, "Wrote:\n  %s\n", strings.Join(written, "\n  "))
+	a.term.printf("Wrote:\n  %s\n", strings.Join(written, "\n  "))
 	return nil
 }
 
@@ -127,7 +127,7 @@ func authorCheck(ctx context.Context, a *app, args []string) error {
 	}
 	p := &selfcheck.Checker{Course: a.course}
 	var err error
-	if p.Exercises, err = a.exercises(args); err != nil {
+	if p.Exercises, err = selectExercises(a.course, args); err != nil {
 		return err
 	}
 	err = p.EachIncorrect(ctx, func(r *suite.Result, w course.Wrong) error { return misconception.WriteFailedTests(r, w.Misconception) })

@@ -13,51 +13,23 @@ import (
 	"github.com/protocluster/workshop/cmd/workshop/internal/suite"
 )
 
-// chapterStates returns the exercises of c and the status of every exercise.
-func (a *app) chapterStates(c *course.Chapter) ([]*course.Exercise, states, error) {
-	exercises, err := a.exercises([]string{c.ID})
-	if err != nil || len(exercises) == 0 {
-		return nil, nil, &usageError{c.Heading() + " has no exercises yet"}
-	}
-	p, err := a.progress()
-	if err != nil {
-		return nil, nil, err
-	}
-	s, err := a.states(p)
-	return exercises, s, err
-}
-
-// currentIn is like current, but stays within c.
-func (a *app) currentIn(c *course.Chapter) (*course.Exercise, error) {
-	exercises, s, err := a.chapterStates(c)
-	if err != nil {
-		return nil, err
-	}
-	for _, e := range exercises {
-		if s[e] != passed && !s.skipped(e, exercises) {
-			return e, nil
-		}
-	}
-	return exercises[len(exercises)-1], nil
-}
-
 // testChapter tests the exercises of c in order and prints a line for each, followed by the
 // first failure of a required exercise.
 func (a *app) testChapter(ctx context.Context, c *course.Chapter, o suite.Options) error {
 	if o.Run != "" {
 		return &usageError{fmt.Sprintf("-run needs one exercise, such as %s.1", c.ID)}
 	}
-	exercises, before, err := a.chapterStates(c)
+	exercises, before, err := a.tracker.chapterStates(c)
 	if err != nil {
 		return err
 	}
-	fmt.Fprintf(a.out, "%s\nCompiling and testing. The first run can take a few minutes.\n\n", a.paint(bold, c.Heading()))
+	a.term.printf("%s\nCompiling and testing. The first run can take a few minutes.\n\n", a.term.paint(bold, c.Heading()))
 	var failure *suite.Result
 	var unfinished []*course.Exercise // optional exercises that are started and fail
 	unraced := ""
 	for _, e := range exercises {
 		if failure != nil && (e.IsStage() || !e.HasCode() && slices.Contains(e.Needs, failure.Exercise.ID)) {
-			a.verdictLine(e, faint, "-", "builds on "+failure.Exercise.ID)
+			printVerdictLine(a.term, e, faint, "-", "builds on "+failure.Exercise.ID)
 			continue
 		}
 		optional := e.Level == course.Stretch || before.skipped(e, exercises)
@@ -65,36 +37,36 @@ func (a *app) testChapter(ctx context.Context, c *course.Chapter, o suite.Option
 		if err != nil {
 			return err
 		}
-		r, err := a.attempt(ctx, e, o, len(modified) == 0, func(r *suite.Result) bool {
+		r, err := a.runner.attempt(ctx, e, o, len(modified) == 0, func(r *suite.Result) bool {
 			return r.Solved() && before[e] != passed || !r.Solved() && !optional && failure == nil
 		})
 		if err != nil {
 			return err
 		}
-		switch solved := a.verdict(r, before[e], optional, len(modified) > 0); {
+		switch solved := printVerdict(a.term, r, before[e], optional, len(modified) > 0); {
 		case !solved && !optional:
 			failure = cmp.Or(failure, r)
 		case !solved && before[e] != untouched:
 			unfinished = append(unfinished, e)
 		}
-		unraced = cmp.Or(unraced, a.raceSkipReason)
+		unraced = cmp.Or(unraced, a.runner.raceSkipReason)
 	}
 	if unraced != "" {
-		fmt.Fprintf(a.out, "\n%s\n", a.wrap("Not checked for data races: "+unraced, ""))
+		a.term.printf("\n%s\n", a.term.wrap("Not checked for data races: "+unraced, ""))
 	}
 	if failure != nil {
 		a.notifyRoom(ctx, failure)
 		return a.chapterFailed(failure)
 	}
 	for _, e := range unfinished {
-		fmt.Fprintf(a.out, "\nTo see why the optional %s fails, run: go tool workshop test %s\n", title(e), e.ID)
+		a.term.printf("\nTo see why the optional %s fails, run: go tool workshop test %s\n", title(e), e.ID)
 	}
 	a.chapterPassed(exercises)
 	return nil
 }
 
-// verdict prints the line for r and reports whether its exercise counts as solved.
-func (a *app) verdict(r *suite.Result, s state, optional, modified bool) (solved bool) {
+// printVerdict prints the line for r and reports whether its exercise counts as solved.
+func printVerdict(term *terminal, r *suite.Result, s state, optional, modified bool) (solved bool) {
 	e := r.Exercise
 	color, mark, remark := red, "FAIL", fmt.Sprintf("%d of %d tests pass", r.Count(), len(e.Tests))
 	switch v := diagnose.Of(r); {
@@ -110,39 +82,39 @@ func (a *app) verdict(r *suite.Result, s state, optional, modified bool) (solved
 	if optional {
 		remark += " (optional)"
 	}
-	a.verdictLine(e, color, mark, remark)
+	printVerdictLine(term, e, color, mark, remark)
 	return solved
 }
 
-func (a *app) verdictLine(e *course.Exercise, color, mark, remark string) {
-	fmt.Fprintf(a.out, "  %s %-5s %-20s %s\n", a.paint(color, fmt.Sprintf("%-5s", mark)), e.ID, e.Title, remark)
+func printVerdictLine(term *terminal, e *course.Exercise, color, mark, remark string) {
+	term.printf("  %s %-5s %-20s %s\n", term.paint(color, fmt.Sprintf("%-5s", mark)), e.ID, e.Title, remark)
 }
 
 // chapterFailed explains the first failure of a chapter and returns errFailed.
 func (a *app) chapterFailed(r *suite.Result) error {
 	e := r.Exercise
-	fmt.Fprintln(a.out)
-	if _, err := a.untouched(e); err != nil {
+	a.term.println()
+	if _, err := a.runner.testsIntact(e); err != nil {
 		return err
 	}
 	if v := diagnose.Of(r); v != nil {
-		a.interrupted(r, v)
+		printInterrupted(a.term, r, v)
 	} else if r.First() != nil {
-		fmt.Fprintf(a.out, "The first failure is in %s.\n", a.paint(bold, title(e)))
-		if err := a.firstFailure(r); err != nil {
+		a.term.printf("The first failure is in %s.\n", a.term.paint(bold, title(e)))
+		if err := printFirstFailure(a.term, r); err != nil {
 			return err
 		}
 	}
-	fmt.Fprintf(a.out, "\nNext, read %s/README.md and run:\n  go tool workshop watch %s\n", e.TextDir(), e.ID)
+	a.term.printf("\nNext, read %s/README.md and run:\n  go tool workshop watch %s\n", e.TextDir(), e.ID)
 	return errFailed
 }
 
 // chapterPassed points to the reference solutions of a chapter's exercises, and to the next chapter.
 func (a *app) chapterPassed(exercises []*course.Exercise) {
 	first := exercises[0]
-	fmt.Fprintf(a.out, "\n%s\n\nCompare with a reference solution: go tool workshop diff %s\nRead the reference solutions:      %s/\n",
-		a.paint(green, "All required exercises pass."), first.ID, path.Dir(first.SolutionDir()))
+	a.term.printf("\n%s\n\nCompare with a reference solution: go tool workshop diff %s\nRead the reference solutions:      %s/\n",
+		a.term.paint(green, "All required exercises pass."), first.ID, path.Dir(first.SolutionDir()))
 	if later := a.course.Chapters[slices.Index(a.course.Chapters, first.Chapter())+1:]; len(later) > 0 {
-		fmt.Fprintf(a.out, "\nNext, read chapters/%s/README.md and run:\n  go tool workshop watch %[1]s\n", later[0].Dir)
+		a.term.printf("\nNext, read chapters/%s/README.md and run:\n  go tool workshop watch %[1]s\n", later[0].Dir)
 	}
 }

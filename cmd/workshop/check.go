@@ -19,10 +19,10 @@ type check struct{ what, fix string }
 
 // checks returns the prerequisite checks in the order they run.
 func (a *app) checks() []func(ctx context.Context) check {
-	return []func(ctx context.Context) check{a.hasGo, a.builds, a.findsRaces, a.canSaveProgress, opensPorts, hasDocker}
+	return []func(ctx context.Context) check{hasGo, a.builds, a.findsRaces, a.canSaveProgress, opensPorts, hasDocker}
 }
 
-func (a *app) hasGo(ctx context.Context) check {
+func hasGo(ctx context.Context) check {
 	out, err := exec.CommandContext(ctx, "go", "env", "GOVERSION").Output()
 	if err != nil {
 		return check{"Go was not found in PATH", "Install Go 1.26 or later from https://go.dev/dl, then open a new terminal."}
@@ -32,7 +32,7 @@ func (a *app) hasGo(ctx context.Context) check {
 
 // builds compiles the packages that all exercises depend on, showing its progress.
 func (a *app) builds(ctx context.Context) check {
-	fmt.Fprintln(a.out, "      Compiling dependencies. This takes a minute or two the first time…")
+	a.term.println("      Compiling dependencies. This takes a minute or two the first time…")
 	build := exec.CommandContext(ctx, "go", "build", "-v", "./chapters/todo", "./exercises_test/internal/...", "./pkg/protocluster/actor",
 		"github.com/stretchr/testify/require") // used by a test in chapter 5
 	build.Dir = a.course.Root
@@ -45,10 +45,10 @@ func (a *app) builds(ctx context.Context) check {
 		lines := bufio.NewScanner(output)
 		for count := 1; lines.Scan(); count++ {
 			last = lines.Text()
-			a.note(fmt.Sprintf("      %d packages, compiling %s", count, last))
+			a.term.note(fmt.Sprintf("      %d packages, compiling %s", count, last))
 		}
 		err = build.Wait()
-		a.erase()
+		a.term.erase()
 	}
 	if err != nil {
 		return check{"The workshop failed to build: " + last,
@@ -58,7 +58,7 @@ func (a *app) builds(ctx context.Context) check {
 }
 
 func (a *app) findsRaces(context.Context) check {
-	if !a.detector() {
+	if !a.runner.detector() {
 		return check{"No C compiler was found, so the race detector is unavailable",
 			"All exercises work without it. If you install gcc or clang, solved exercises will be checked for data races."}
 	}

@@ -36,7 +36,7 @@ func diff(ctx context.Context, a *app, args []string) error {
 		return err
 	}
 	if !e.HasCode() {
-		fmt.Fprintf(a.out, "%s has no code to write, so there is nothing to compare.\n", title(e))
+		a.term.printf("%s has no code to write, so there is nothing to compare.\n", title(e))
 		return nil
 	}
 	if !withStub && !yes {
@@ -62,13 +62,13 @@ func diff(ctx context.Context, a *app, args []string) error {
 		same = false
 		other := map[bool]string{true: "stub", false: "solution"}[withStub]
 		if side {
-			a.sideBySide(name, other, hunks)
+			printSideBySide(a.term, name, other, hunks)
 		} else {
-			a.unified(e.LearnerDir()+"/"+name, other, hunks)
+			printUnified(a.term, e.LearnerDir()+"/"+name, other, hunks)
 		}
 	}
 	if same {
-		fmt.Fprintln(a.out, "No differences.")
+		a.term.println("No differences.")
 	}
 	return nil
 }
@@ -84,66 +84,48 @@ func references(e *course.Exercise, withStub bool) (map[string][]byte, error) {
 // confirmShowSolution reports whether to show the solution. It asks the learner if e is not solved
 // yet.
 func (a *app) confirmShowSolution(ctx context.Context, e *course.Exercise) (bool, error) {
-	p, err := a.progress()
+	p, err := a.tracker.progress()
 	if err != nil {
 		return false, err
 	}
-	if s, err := a.state(e, p); err != nil || s == passed {
+	if s, err := a.tracker.state(e, p); err != nil || s == passed {
 		return err == nil, err
 	}
-	return a.ask(ctx, fmt.Sprintf("You haven't solved %s yet, and you'll remember it better if you work it out "+
+	return a.term.ask(ctx, fmt.Sprintf("You haven't solved %s yet, and you'll remember it better if you work it out "+
 		"yourself. Show the solution anyway?", title(e)))
 }
 
-// ask asks a yes-or-no question. Any answer that does not start with y means no.
-func (a *app) ask(ctx context.Context, question string) (bool, error) {
-	fmt.Fprintf(a.out, "%s [y/N] ", question)
-	answer, err := a.readLine(ctx)
-	if ctx.Err() != nil {
-		return false, ctx.Err()
-	}
-	if err != nil && answer == "" {
-		fmt.Fprintln(a.out, "no")
-		return false, nil
-	}
-	yes := strings.HasPrefix(strings.ToLower(strings.TrimSpace(answer)), "y")
-	if !yes {
-		fmt.Fprintln(a.out, "Canceled.")
-	}
-	return yes, nil
-}
-
-func (a *app) unified(mine, other string, hunks []linediff.Hunk) {
+func printUnified(term *terminal, mine, other string, hunks []linediff.Hunk) {
 	colors := map[linediff.Kind]string{linediff.Before: red, linediff.After: green, linediff.Both: normal}
-	fmt.Fprintf(a.out, "--- %s (yours)\n+++ %s\n", mine, other)
+	term.printf("--- %s (yours)\n+++ %s\n", mine, other)
 	for _, h := range hunks {
-		fmt.Fprintln(a.out, a.paint(faint, fmt.Sprintf("@@ yours: line %d, %s: line %d @@", h.Before, other, h.After)))
+		term.println(term.paint(faint, fmt.Sprintf("@@ yours: line %d, %s: line %d @@", h.Before, other, h.After)))
 		for _, l := range h.Lines {
-			fmt.Fprintln(a.out, a.paint(colors[l.Kind], string(l.Kind)+l.Text))
+			term.println(term.paint(colors[l.Kind], string(l.Kind)+l.Text))
 		}
 	}
 }
 
-// sideBySide prints the hunks in two columns that fill the terminal.
-func (a *app) sideBySide(name, other string, hunks []linediff.Hunk) {
+// printSideBySide prints the hunks in two columns that fill the terminal.
+func printSideBySide(term *terminal, name, other string, hunks []linediff.Hunk) {
 	const minimum, defaultWidth = 60, 160
 	width := defaultWidth
-	if a.width >= minimum {
-		width = a.width
+	if term.width >= minimum {
+		width = term.width
 	}
 	if columns, err := strconv.Atoi(os.Getenv("COLUMNS")); err == nil && columns >= minimum {
 		width = columns
 	}
 	half := (width - 3) / 2
-	fmt.Fprintf(a.out, "%s | %s\n", fit(name+" (yours)", half), other)
+	term.printf("%s | %s\n", fit(name+" (yours)", half), other)
 	for _, h := range hunks {
-		fmt.Fprintln(a.out, a.paint(faint, fit(fmt.Sprint("line ", h.Before), half)+" | "+fmt.Sprint("line ", h.After)))
+		term.println(term.paint(faint, fit(fmt.Sprint("line ", h.Before), half)+" | "+fmt.Sprint("line ", h.After)))
 		for _, p := range linediff.Pairs(h.Lines) {
 			mark, left, right := "|", fit(p.Left, half), fit(p.Right, half)
 			if p.Changed {
-				mark, left, right = "*", a.paint(red, left), a.paint(green, right)
+				mark, left, right = "*", term.paint(red, left), term.paint(green, right)
 			}
-			fmt.Fprintln(a.out, strings.TrimRight(left+" "+mark+" "+right, " "))
+			term.println(strings.TrimRight(left+" "+mark+" "+right, " "))
 		}
 	}
 }

@@ -36,29 +36,29 @@ func generate(ctx context.Context, a *app, args []string) error {
 	if len(names) == 0 {
 		return &usageError{fmt.Sprintf("%s has no .proto file, so there is nothing to generate", title(e))}
 	}
-	problems, err := a.protogen(ctx, e)
+	problems, err := protogen(ctx, a.course.Root, e)
 	if err != nil {
 		return err
 	}
 	if len(problems) > 0 {
-		fmt.Fprintln(a.stderr, strings.Join(problems, "\n"))
+		fmt.Fprintln(a.term.stderr, strings.Join(problems, "\n"))
 		return errFailed
 	}
 	return nil
 }
 
-// generated regenerates the exercise's Go code if its .proto files have changed. Errors
+// regenerate regenerates the exercise's Go code if its .proto files have changed. Errors
 // in those files are returned as a result, like a build failure. The result is nil if
 // there are none.
-func (a *app) generated(ctx context.Context, e *course.Exercise) (*suite.Result, error) {
+func (rn *runner) regenerate(ctx context.Context, e *course.Exercise) (*suite.Result, error) {
 	if old, err := outdated(e); !old || err != nil {
 		return nil, err
 	}
-	a.note("Generating code for " + title(e) + "…")
-	problems, err := a.protogen(ctx, e)
-	a.erase()
+	rn.term.note("Generating code for " + title(e) + "…")
+	problems, err := protogen(ctx, rn.course.Root, e)
+	rn.term.erase()
 	if errors.Is(err, errNoGenerator) && cloned(e) {
-		fmt.Fprintf(a.stderr, "%v\nThe generated code for %s is newer than its .proto file, so using it as is.\n", err, title(e))
+		fmt.Fprintf(rn.term.stderr, "%v\nThe generated code for %s is newer than its .proto file, so using it as is.\n", err, title(e))
 		return nil, nil
 	}
 	if err != nil || len(problems) == 0 {
@@ -141,12 +141,12 @@ func generatedOf(e *course.Exercise) (files []string, err error) {
 }
 
 // protogen runs the generator and returns the errors it found in the .proto files.
-func (a *app) protogen(ctx context.Context, e *course.Exercise) (problems []string, err error) {
-	bin := filepath.Join(a.course.Root, ".bin") + string(filepath.Separator)
+func protogen(ctx context.Context, root string, e *course.Exercise) (problems []string, err error) {
+	bin := filepath.Join(root, ".bin") + string(filepath.Separator)
 	for _, build := range [][]string{
 		{"-C", "tools/protoplugins", "-o", bin, "tool"}, {"-o", bin, "./tools/protogen", "./cmd/protoc-gen-go-grain"},
 	} {
-		failure, err := a.runQuietly(ctx, "go", append([]string{"build"}, build...)...)
+		failure, err := runQuietly(ctx, root, "go", append([]string{"build"}, build...)...)
 		if err != nil {
 			return nil, err
 		}
@@ -159,7 +159,7 @@ func (a *app) protogen(ctx context.Context, e *course.Exercise) (problems []stri
 		return nil, err
 	}
 	written := newest(names) // the generator may miss anything saved after this point
-	failure, err := a.runQuietly(ctx, bin+"protogen", "-plugins=protoc-gen-go,protoc-gen-go-grpc,protoc-gen-go-grain", e.LearnerDir())
+	failure, err := runQuietly(ctx, root, bin+"protogen", "-plugins=protoc-gen-go,protoc-gen-go-grpc,protoc-gen-go-grain", e.LearnerDir())
 	if err != nil || failure != "" {
 		return strings.Split(strings.TrimPrefix(failure, "protogen: "), "\n"), err
 	}
@@ -170,11 +170,10 @@ func (a *app) protogen(ctx context.Context, e *course.Exercise) (problems []stri
 	return nil, err
 }
 
-// runQuietly runs a program in the workshop's root directory and returns its output if it
-// fails.
-func (a *app) runQuietly(ctx context.Context, name string, args ...string) (failure string, err error) {
+// runQuietly runs a program in dir and returns its output if it fails.
+func runQuietly(ctx context.Context, dir, name string, args ...string) (failure string, err error) {
 	cmd := exec.CommandContext(ctx, name, args...)
-	cmd.Dir = a.course.Root
+	cmd.Dir = dir
 	out, err := cmd.CombinedOutput()
 	if ctx.Err() != nil {
 		return "", ctx.Err()

@@ -5,8 +5,6 @@ import (
 	"errors"
 	"flag"
 	"fmt"
-	"io"
-	"os"
 	"slices"
 	"strings"
 )
@@ -19,38 +17,34 @@ func (e *helpError) Error() string { return "help requested for " + e.flags.Name
 func asksForHelp(arg string) bool { return slices.Contains([]string{"-h", "-help", "--help"}, arg) }
 
 // help prints the commands in groups.
-func help(out io.Writer) {
+func help(term *terminal) {
 	headings := map[string]string{ // keyed by the first command of each group
 		"start": "Exercises",
 		"demo":  "Running a cluster",
 		"join":  "In a class with an instructor",
 		"room":  "For instructors and authors",
 	}
-	a := app{out: out}
-	if terminal(out) {
-		a.width = columns(out.(*os.File))
-	}
-	fmt.Fprintln(out, a.wrap("go tool workshop guides you through the exercises. Run it without a command to see what to do next.", ""))
+	term.println(term.wrap("go tool workshop guides you through the exercises. Run it without a command to see what to do next.", ""))
 	for _, c := range commands() {
 		if heading := headings[c.name]; heading != "" {
-			fmt.Fprintf(out, "\n%s:\n", heading)
+			term.printf("\n%s:\n", heading)
 		}
 		const indent = "                             "
 		what := fmt.Sprintf("  %-*s", len(indent)-2, strings.TrimSpace(c.name+" "+c.args))
-		fmt.Fprintln(out, what+strings.TrimPrefix(a.wrap(c.brief, indent), indent))
+		term.println(what + strings.TrimPrefix(term.wrap(c.brief, indent), indent))
 	}
-	fmt.Fprintln(out, "\n"+a.wrap("You can name an exercise as 4.1, 01_kinds or kinds. The default is your current "+
+	term.println("\n" + term.wrap("You can name an exercise as 4.1, 01_kinds or kinds. The default is your current "+
 		"exercise. Run a command with -h to list its flags.", ""))
 }
 
 // explain prints a command's usage and flags.
 func (a *app) explain(ctx context.Context, c command, args []string) error {
-	fmt.Fprintf(a.out, "%s\n%s\n", strings.TrimSpace("go tool workshop "+c.name+" "+c.args), a.wrap(c.brief, "  "))
+	a.term.printf("%s\n%s\n", strings.TrimSpace("go tool workshop "+c.name+" "+c.args), a.term.wrap(c.brief, "  "))
 	if c.args == "" {
 		return nil
 	}
 	if c.name == "lab" && len(args) == 1 {
-		fmt.Fprintln(a.out)
+		a.term.println()
 		return c.run(ctx, a, nil) // lists the lab's subcommands
 	}
 	err := c.run(ctx, a, args)
@@ -60,12 +54,12 @@ func (a *app) explain(ctx context.Context, c command, args []string) error {
 			if !slices.Contains([]string{"", "0", "false"}, f.DefValue) {
 				text += " (default " + f.DefValue + ")"
 			}
-			fmt.Fprintf(a.out, "\n  %s\n%s\n", strings.TrimSpace("-"+f.Name+" "+value), a.wrap(text, "      "))
+			a.term.printf("\n  %s\n%s\n", strings.TrimSpace("-"+f.Name+" "+value), a.term.wrap(text, "      "))
 		})
 		return nil
 	}
 	if u, ok := errors.AsType[*usageError](err); ok { // the command has no flags; show its usage message
-		fmt.Fprintln(a.out, a.wrap(u.text, "  "))
+		a.term.println(a.term.wrap(u.text, "  "))
 		return nil
 	}
 	return err

@@ -21,7 +21,7 @@ func TestPlace_KeepsWholeObjective(t *testing.T) {
 		{70, "", title + objective + "\n"},
 		{40, "", title + "One thing at a time,\n" + title + "in order.\n"},
 	} {
-		beside, below := (&app{width: row.width}).place(objective)
+		beside, below := placeObjective(&terminal{width: row.width}, objective)
 		assert.Equal(t, [2]string{row.beside, row.below}, [2]string{beside, below}, "with %d columns", row.width)
 	}
 }

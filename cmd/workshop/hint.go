@@ -26,10 +26,10 @@ func hint(_ context.Context, a *app, args []string) error {
 		return err
 	}
 	if !e.HasCode() {
-		fmt.Fprintf(a.out, "%s has no code to write, so it has no hints. See its README.\n", title(e))
+		a.term.printf("%s has no code to write, so it has no hints. See its README.\n", title(e))
 		return nil
 	}
-	p, err := a.progress()
+	p, err := a.tracker.progress()
 	if err != nil {
 		return err
 	}
@@ -43,14 +43,14 @@ func hint(_ context.Context, a *app, args []string) error {
 	if err != nil {
 		return err
 	}
-	heading := a.paint(bold, fmt.Sprintf("%s, hint %d of %d", title(e), level, levels))
-	fmt.Fprintf(a.out, "%s\n\n%s\n\n", heading, a.wrap(section(string(text), fmt.Sprintf("## %d. ", level)), ""))
+	heading := a.term.paint(bold, fmt.Sprintf("%s, hint %d of %d", title(e), level, levels))
+	a.term.printf("%s\n\n%s\n\n", heading, a.term.wrap(section(string(text), fmt.Sprintf("## %d. ", level)), ""))
 	if level < levels {
-		fmt.Fprintf(a.out, "Give it some thought. If you're still stuck, get the next hint:\n  go tool workshop hint %s\n", e.ID)
+		a.term.printf("Give it some thought. If you're still stuck, get the next hint:\n  go tool workshop hint %s\n", e.ID)
 	} else {
-		fmt.Fprintf(a.out, "That was the last hint. If you're still stuck, compare with the solution:\n  go tool "+
+		a.term.printf("That was the last hint. If you're still stuck, compare with the solution:\n  go tool "+
 			"workshop diff %s\n", e.ID)
 	}
-	a.update(e, func(r *progress.Record) { r.Hints = max(r.Hints, level) })
+	a.tracker.update(e, func(r *progress.Record) { r.Hints = max(r.Hints, level) })
 	return nil
 }

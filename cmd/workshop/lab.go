@@ -50,7 +50,7 @@ func runLab(ctx context.Context, a *app, args []string) error {
 	if err != nil {
 		return err
 	}
-	l := lab.Open(a.course, o.project, func(format string, args ...any) { fmt.Fprintf(a.out, format+"\n", args...) })
+	l := lab.Open(a.course, o.project, func(format string, args ...any) { a.term.printf(format+"\n", args...) })
 	if len(rest) == 0 {
 		return labHelp(ctx, a, l)
 	}
@@ -73,7 +73,7 @@ func runLab(ctx context.Context, a *app, args []string) error {
 		if err := l.Down(ctx); err != nil {
 			return err
 		}
-		fmt.Fprintln(a.out, "The lab has been removed.")
+		a.term.println("The lab has been removed.")
 		return nil
 	default:
 		if slices.Contains(lab.Verbs, lab.Verb(verb)) {
@@ -84,14 +84,14 @@ func runLab(ctx context.Context, a *app, args []string) error {
 }
 
 func labHelp(ctx context.Context, a *app, l *lab.Lab) error {
-	fmt.Fprint(a.out, "The lab runs a cluster in containers: Consul, PostgreSQL, three members, and a\nclient that "+
+	fmt.Fprint(a.term.out, "The lab runs a cluster in containers: Consul, PostgreSQL, three members, and a\nclient that "+
 		"sends requests to 1,000 users and serves a dashboard.\n\n")
 	for _, c := range labCommands {
-		fmt.Fprintf(a.out, "  lab %-28s %s\n", strings.TrimSpace(c.name+" "+c.args), c.brief)
+		a.term.printf("  lab %-28s %s\n", strings.TrimSpace(c.name+" "+c.args), c.brief)
 	}
-	fmt.Fprintln(a.out, "\nSee chapters/chapter4/11_lab/README.md for a walkthrough.")
+	a.term.println("\nSee chapters/chapter4/11_lab/README.md for a walkthrough.")
 	if s, err := l.Status(ctx); err == nil {
-		fmt.Fprintf(a.out, "The lab is running with -code %s at %s\n", s.Code, s.Page)
+		a.term.printf("The lab is running with -code %s at %s\n", s.Code, s.Page)
 	}
 	return nil
 }
@@ -104,8 +104,8 @@ func labUp(ctx context.Context, a *app, l *lab.Lab, o labOptions) error {
 	if err := l.Up(ctx, lab.Options{Code: lab.Code(o.code), Port: o.port, Lookup: o.lookup, Forget: o.forget}); err != nil {
 		return err
 	}
-	fmt.Fprintf(a.out, "The lab started in %.1f s. Dashboard: http://127.0.0.1:%d\n", time.Since(began).Seconds(), o.port)
-	fmt.Fprint(a.out, "Next, run \"go tool workshop lab predict kill\" or inject a fault yourself.\nWhen you're done, run "+
+	a.term.printf("The lab started in %.1f s. Dashboard: http://127.0.0.1:%d\n", time.Since(began).Seconds(), o.port)
+	fmt.Fprint(a.term.out, "Next, run \"go tool workshop lab predict kill\" or inject a fault yourself.\nWhen you're done, run "+
 		"\"go tool workshop lab down\".\n")
 	return nil
 }
@@ -115,7 +115,7 @@ func labStatus(ctx context.Context, a *app, l *lab.Lab) error {
 	if err != nil {
 		return err
 	}
-	fmt.Fprint(a.out, statusText(s))
+	fmt.Fprint(a.term.out, statusText(s))
 	return nil
 }
 
@@ -174,7 +174,7 @@ func labDo(ctx context.Context, a *app, l *lab.Lab, verb lab.Verb, args []string
 	if with != "" {
 		text += " from " + with
 	}
-	fmt.Fprintf(a.out, "%s %s: done\n", verb, text)
+	a.term.printf("%s %s: done\n", verb, text)
 	return nil
 }
 
@@ -184,7 +184,7 @@ func labHealAll(ctx context.Context, a *app, l *lab.Lab) error {
 		return err
 	}
 	if len(s.Cuts) == 0 {
-		fmt.Fprintln(a.out, "There are no partitions to heal.")
+		a.term.println("There are no partitions to heal.")
 	}
 	for _, cut := range s.Cuts {
 		who, with, _ := strings.Cut(cut, " from ")
@@ -217,18 +217,18 @@ func labPredict(ctx context.Context, a *app, l *lab.Lab, args []string) error {
 	if err := l.Predictable(); err != nil { // fail before asking any questions
 		return err
 	}
-	fmt.Fprintf(a.out, "%s: %s.\n", a.paint(bold, s.Name), s.Title)
-	fmt.Fprint(a.out, "How likely is each outcome? Enter a percentage from 0 to 100 (default 50).\n\n")
+	a.term.printf("%s: %s.\n", a.term.paint(bold, s.Name), s.Title)
+	fmt.Fprint(a.term.out, "How likely is each outcome? Enter a percentage from 0 to 100 (default 50).\n\n")
 	p := &lab.Prediction{Scenario: s.Name, Sure: make([]float64, len(s.Statements))}
 	for i, statement := range s.Statements {
-		if p.Sure[i], err = a.percent(ctx, statement.Text); err != nil {
+		if p.Sure[i], err = a.term.percent(ctx, statement.Text); err != nil {
 			return err
 		}
 	}
 	if err := l.Predict(p); err != nil {
 		return err
 	}
-	fmt.Fprintf(a.out, "\nNow inject the fault, by hand or with \"go tool workshop lab play %s\".\nThen run \"go tool "+
+	a.term.printf("\nNow inject the fault, by hand or with \"go tool workshop lab play %s\".\nThen run \"go tool "+
 		"workshop lab check\".\n", s.Name)
 	return nil
 }
@@ -252,17 +252,17 @@ func labCheck(ctx context.Context, a *app, l *lab.Lab) error {
 	if err != nil {
 		return err
 	}
-	fmt.Fprintf(a.out, "%s\n\n", c.Timeline)
+	a.term.printf("%s\n\n", c.Timeline)
 	for _, f := range c.Findings {
-		mark := a.paint(green, "ok  ")
+		mark := a.term.paint(green, "ok  ")
 		if !f.OK {
-			mark = a.paint(red, "FAIL")
+			mark = a.term.paint(red, "FAIL")
 		} else if f.Warn {
-			mark = a.paint(bold, "warn")
+			mark = a.term.paint(bold, "warn")
 		}
-		fmt.Fprintf(a.out, "  %s  %s\n", mark, strings.ReplaceAll(f.Text, "\n", "\n        "))
+		a.term.printf("  %s  %s\n", mark, strings.ReplaceAll(f.Text, "\n", "\n        "))
 	}
-	fmt.Fprintf(a.out, "\nFull report: %s\n", c.File)
+	a.term.printf("\nFull report: %s\n", c.File)
 	if c.Prediction != nil {
 		a.printScore(c)
 	}
@@ -274,21 +274,21 @@ func labCheck(ctx context.Context, a *app, l *lab.Lab) error {
 
 // printScore prints and saves the score of a prediction.
 func (a *app) printScore(c *lab.Checked) {
-	fmt.Fprintf(a.out, "\nYour predictions for %s:\n", c.Scenario.Name)
+	a.term.printf("\nYour predictions for %s:\n", c.Scenario.Name)
 	for i, s := range c.Scenario.Statements {
 		outcome := "no "
 		if s.True(c.Facts) {
 			outcome = "yes"
 		}
-		fmt.Fprintf(a.out, "  %s  you said %3.0f%%  %s\n", outcome, 100*c.Prediction.Sure[i], s.Text)
+		a.term.printf("  %s  you said %3.0f%%  %s\n", outcome, 100*c.Prediction.Sure[i], s.Text)
 	}
 	score := c.Prediction.Score(*c.Scenario, c.Facts)
-	fmt.Fprintf(a.out, "Your score: %.2f (0 is perfect; always answering 50 scores 0.25).\n", score)
+	a.term.printf("Your score: %.2f (0 is perfect; always answering 50 scores 0.25).\n", score)
 	e, err := a.course.Exercise("lab")
 	if err != nil {
 		return // without a lab exercise, there is no record to save the score in
 	}
-	a.update(e, func(r *progress.Record) {
+	a.tracker.update(e, func(r *progress.Record) {
 		r.Predictions = append(r.Predictions, progress.Prediction{At: time.Now().UTC(), Tests: len(c.Scenario.Statements), Score: score})
 	})
 }

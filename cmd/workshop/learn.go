@@ -17,38 +17,38 @@ import (
 func start(ctx context.Context, a *app, _ []string) error {
 	const welcome = "Welcome! You'll start with a single actor, build your own cluster, and finish by writing tests " +
 		"that find bugs in one. First, let's check your setup."
-	fmt.Fprintf(a.out, "%s\n\n", a.wrap(welcome, ""))
+	a.term.printf("%s\n\n", a.term.wrap(welcome, ""))
 	for _, runAndShow := range a.checks() {
 		c := runAndShow(ctx)
 		if ctx.Err() != nil {
 			return ctx.Err()
 		}
-		mark := a.paint(green, "ok")
+		mark := a.term.paint(green, "ok")
 		if c.fix != "" {
-			mark = a.paint(red, "--")
+			mark = a.term.paint(red, "--")
 		}
-		fmt.Fprintf(a.out, "  %s  %s\n", mark, strings.TrimSpace(a.wrap(c.what, "      ")))
+		a.term.printf("  %s  %s\n", mark, strings.TrimSpace(a.term.wrap(c.what, "      ")))
 		if c.fix != "" {
-			fmt.Fprintln(a.out, a.wrap(c.fix, "      "))
+			a.term.println(a.term.wrap(c.fix, "      "))
 		}
 	}
-	fmt.Fprintln(a.out)
+	a.term.println()
 	return next(ctx, a, nil)
 }
 
 // next prints the learner's progress and current exercise.
 func next(_ context.Context, a *app, _ []string) error {
-	p, err := a.progress()
+	p, err := a.tracker.progress()
 	if err != nil {
 		return err
 	}
-	e, err := a.current()
+	e, err := a.tracker.current()
 	if err != nil {
 		return err
 	}
 	done, count, minutes, whole := 0, 0, 0, 0
 	for _, one := range a.course.Exercises() {
-		s, err := a.state(one, p)
+		s, err := a.tracker.state(one, p)
 		if err != nil {
 			return err
 		}
@@ -58,9 +58,9 @@ func next(_ context.Context, a *app, _ []string) error {
 		}
 	}
 	far := fmt.Sprintf("%s %d of %d exercises done (%d of %d minutes).", bar(minutes, whole), done, count, minutes, whole)
-	fmt.Fprintln(a.out, a.wrap(far, "")+"\n")
+	a.term.println(a.term.wrap(far, "") + "\n")
 	if done == count {
-		a.printCompletion()
+		printCompletion(a.term)
 		return nil
 	}
 	a.announce(e)
@@ -68,9 +68,9 @@ func next(_ context.Context, a *app, _ []string) error {
 }
 
 // printCompletion suggests what to do after the last exercise.
-func (a *app) printCompletion() {
-	fmt.Fprintf(a.out, "You've finished the workshop! %s\n", a.paint(green, "You built a cluster and learned how to test it."))
-	fmt.Fprint(a.out, "  run      go run -tags=chapter4 ./cmd/member -lookup chapter4\n           go run "+
+func printCompletion(term *terminal) {
+	term.printf("You've finished the workshop! %s\n", term.paint(green, "You built a cluster and learned how to test it."))
+	fmt.Fprint(term.out, "  run      go run -tags=chapter4 ./cmd/member -lookup chapter4\n           go run "+
 		"./chapters/chapter3/07_processes/pingpong\n  compare  go tool workshop diff 1.3 (or any other exercise)\n  "+
 		"break    chapters/chapter5/README.md#several-members\n  read     "+
 		"chapters/chapter4/README.md#what-is-not-guaranteed\n  build    pkg/protocluster/README.md (use the library "+
@@ -79,31 +79,31 @@ func (a *app) printCompletion() {
 
 // announce introduces an exercise and lists the steps to start it.
 func (a *app) announce(e *course.Exercise) {
-	where := a.wrap(fmt.Sprintf("You are on %s: %s About %d minutes.", title(e), e.Objective, e.Minutes), "")
-	fmt.Fprintln(a.out, strings.Replace(where, title(e)+":", a.paint(bold, title(e)+":"), 1))
-	if p, err := a.progress(); err == nil {
-		if s, err := a.state(e, p); err == nil && s == changed {
-			fmt.Fprintln(a.out, a.wrap("This exercise passed before, but its code or tests have changed. Run \"go tool "+
+	where := a.term.wrap(fmt.Sprintf("You are on %s: %s About %d minutes.", title(e), e.Objective, e.Minutes), "")
+	a.term.println(strings.Replace(where, title(e)+":", a.term.paint(bold, title(e)+":"), 1))
+	if p, err := a.tracker.progress(); err == nil {
+		if s, err := a.tracker.state(e, p); err == nil && s == changed {
+			a.term.println(a.term.wrap("This exercise passed before, but its code or tests have changed. Run \"go tool "+
 				"workshop test "+e.ID+
 				"\" to recheck it, or \"go tool workshop report\" to recheck everything.", "  "))
 		}
 	}
 	if c := e.Chapter(); c.Exercises[0] == e {
-		fmt.Fprintf(a.out, "  about  %s/README.md (%s)\n", path.Dir(e.TextDir()), c.Heading())
+		a.term.printf("  about  %s/README.md (%s)\n", path.Dir(e.TextDir()), c.Heading())
 	}
 	if e.Try != "" {
-		fmt.Fprintf(a.out, "  first  %s\n", e.Try)
+		a.term.printf("  first  %s\n", e.Try)
 	}
-	fmt.Fprintf(a.out, "  read   %s/README.md\n", e.TextDir())
+	a.term.printf("  read   %s/README.md\n", e.TextDir())
 	if e.HasCode() {
-		fmt.Fprintf(a.out, "  write  %s\n", mainFile(e, e.LearnerDir()))
+		a.term.printf("  write  %s\n", mainFile(e, e.LearnerDir()))
 	}
-	fmt.Fprint(a.out, "  test   go tool workshop watch (on every save)\n         go tool workshop test (once)\n")
+	fmt.Fprint(a.term.out, "  test   go tool workshop watch (on every save)\n         go tool workshop test (once)\n")
 	if e.HasCode() {
-		fmt.Fprintf(a.out, "  hint   go tool workshop hint %s\n", e.ID)
+		a.term.printf("  hint   go tool workshop hint %s\n", e.ID)
 	}
-	if further := a.without(e); further != nil {
-		fmt.Fprintf(a.out, "  skip   go tool workshop watch %s (this exercise is optional)\n", further.ID)
+	if further := nextRequired(a.course, e); further != nil {
+		a.term.printf("  skip   go tool workshop watch %s (this exercise is optional)\n", further.ID)
 	}
 }
 
@@ -115,13 +115,13 @@ func mainFile(e *course.Exercise, dir string) string {
 	return path.Join(dir, e.Package()+".go")
 }
 
-// without returns the exercise to continue with if the learner skips e. It returns nil if
+// nextRequired returns the exercise to continue with if the learner skips e. It returns nil if
 // e is not optional or no required exercise follows it.
-func (a *app) without(e *course.Exercise) *course.Exercise {
+func nextRequired(c *course.Course, e *course.Exercise) *course.Exercise {
 	if e.Level != course.Stretch {
 		return nil
 	}
-	all := a.course.Exercises()
+	all := c.Exercises()
 	for _, further := range all[slices.Index(all, e)+1:] {
 		if further.Level != course.Stretch {
 			return further
@@ -141,11 +141,11 @@ func list(_ context.Context, a *app, args []string) error {
 		return &usageError{fmt.Sprintf("unknown chapter %q; use a chapter number, such as %s",
 			strings.Join(names, " "), a.course.Chapters[0].ID)}
 	}
-	p, err := a.progress()
+	p, err := a.tracker.progress()
 	if err != nil {
 		return err
 	}
-	here, err := a.current()
+	here, err := a.tracker.current()
 	if err != nil {
 		return err
 	}
@@ -153,7 +153,7 @@ func list(_ context.Context, a *app, args []string) error {
 		if only != nil && only != chapter {
 			continue
 		}
-		fmt.Fprintln(a.out, chapter.Heading())
+		a.term.println(chapter.Heading())
 		for _, e := range chapter.Exercises {
 			if e.Draft {
 				continue
@@ -167,7 +167,7 @@ func list(_ context.Context, a *app, args []string) error {
 }
 
 func (a *app) row(e *course.Exercise, p progress.Progress, here bool) error {
-	s, err := a.state(e, p)
+	s, err := a.tracker.state(e, p)
 	if err != nil {
 		return err
 	}
@@ -180,25 +180,25 @@ func (a *app) row(e *course.Exercise, p progress.Progress, here bool) error {
 		arrow = "> "
 	}
 	level := map[course.Level]string{course.Stretch: "optional", course.Lab: "lab"}[e.Level]
-	mark = a.paint(color, fmt.Sprintf("%-7s", mark))
-	beside, below := a.place(e.Objective)
+	mark = a.term.paint(color, fmt.Sprintf("%-7s", mark))
+	beside, below := placeObjective(a.term, e.Objective)
 	line := fmt.Sprintf("%-5s %-15s %3d min  %-8s %s", e.ID, e.Title, e.Minutes, level, beside)
-	fmt.Fprintf(a.out, "%s%s  %s\n%s", arrow, mark, strings.TrimRight(line, " "), below)
+	a.term.printf("%s%s  %s\n%s", arrow, mark, strings.TrimRight(line, " "), below)
 	return nil
 }
 
-// place lays out an objective for list. It returns the text for the last column and any
+// placeObjective lays out an objective for list. It returns the text for the last column and any
 // continuation lines. If that column is too narrow, the whole objective goes below the
 // title.
-func (a *app) place(objective string) (beside, below string) {
+func placeObjective(term *terminal, objective string) (beside, below string) {
 	const title, last, minimum = 17, 51, 20 // start of the title and last columns, and the last column's minimum width
 	switch {
-	case a.width == 0 || utf8.RuneCountInString(objective) < a.width-last:
+	case term.width == 0 || utf8.RuneCountInString(objective) < term.width-last:
 		return objective, ""
-	case a.width-last < minimum:
-		return "", a.wrap(objective, strings.Repeat(" ", title)) + "\n"
+	case term.width-last < minimum:
+		return "", term.wrap(objective, strings.Repeat(" ", title)) + "\n"
 	}
-	first, rest, _ := strings.Cut(wrap(objective, strings.Repeat(" ", last), a.width-1), "\n")
+	first, rest, _ := strings.Cut(wrap(objective, strings.Repeat(" ", last), term.width-1), "\n")
 	if rest != "" {
 		rest += "\n"
 	}

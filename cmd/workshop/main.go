@@ -1,9 +1,13 @@
 // Command workshop guides a learner through the exercises. Run "go tool workshop" in the
 // cloned repository to see your progress and what to do next.
+//
+// Start reading at main.go, which lists the commands. They are built from three parts, each
+// of which depends only on earlier ones: terminal.go handles input and output, state.go tracks
+// the learner's progress, and runner.go runs tests. Then read test.go, a typical command, and
+// output.go, which prints its results.
 package main
 
 import (
-	"bufio"
 	"context"
 	"errors"
 	"flag"
@@ -18,7 +22,6 @@ import (
 	"github.com/protocluster/workshop/cmd/workshop/internal/course"
 	"github.com/protocluster/workshop/cmd/workshop/internal/progress"
 	"github.com/protocluster/workshop/cmd/workshop/internal/room"
-	"github.com/protocluster/workshop/internal/console"
 )
 
 // command is a subcommand of the program.
@@ -82,7 +85,7 @@ func main() {
 // run executes the command in args and returns the exit status: 0 for success, 1 for a
 // failure, and 2 for a usage error.
 func run(ctx context.Context, args []string, in io.Reader, out, stderr io.Writer) int {
-	err := dispatch(ctx, args, in, out, stderr)
+	err := dispatch(ctx, args, newTerminal(in, out, stderr))
 	_, usage := errors.AsType[*usageError](err)
 	switch {
 	case err == nil:
@@ -100,25 +103,24 @@ func run(ctx context.Context, args []string, in io.Reader, out, stderr io.Writer
 	return 1
 }
 
-func dispatch(ctx context.Context, args []string, in io.Reader, out, stderr io.Writer) error {
+func dispatch(ctx context.Context, args []string, term *terminal) error {
 	name := "next"
 	if len(args) > 0 {
 		name, args = args[0], args[1:]
 	}
 	if name == "help" || asksForHelp(name) {
 		if len(args) == 0 {
-			help(out)
+			help(term)
 			return nil
 		}
 		name, args = args[0], []string{"-h"} // "help test" is the same as "test -h"
 	}
 	for _, c := range commands() {
 		if c.name == name {
-			a, err := newApp(in, out, stderr)
+			a, err := newApp(ctx, term)
 			if err != nil {
 				return err
 			}
-			a.detector = sync.OnceValue(func() bool { return detects(ctx) })
 			if slices.ContainsFunc(args, asksForHelp) && c.name != "demo" { // demo prints its own help
 				return a.explain(ctx, c, args)
 			}
@@ -126,7 +128,7 @@ func dispatch(ctx context.Context, args []string, in io.Reader, out, stderr io.W
 				return &usageError{fmt.Sprintf("%s takes no arguments, got %q", c.name, args[0])}
 			}
 			if usesProgress(c.name) {
-				if err := a.recheck(ctx); err != nil {
+				if err := a.runner.recheck(ctx); err != nil {
 					return err
 				}
 			}
@@ -160,23 +162,16 @@ func near(a, b string) bool {
 	return len(a)-len(b) == 1 || len(b)-len(a) == 1
 }
 
-// app holds the state shared by all commands.
+// app holds the parts that the commands use. No part refers back to it.
 type app struct {
-	course *course.Course
-	store  *progress.Store
-	in     *bufio.Reader
-	out    io.Writer
-	stderr io.Writer // for diagnostics, because a program may be parsing out
-	screen bool      // out is a terminal that supports escape sequences
-	color  bool
-	width  int // terminal width in columns; 0 if unknown
-	room   *room.Reporter
-
-	detector       func() bool // reports whether the race detector is available
-	raceSkipReason string      // why passing code was not checked for data races, or ""
+	course  *course.Course
+	term    *terminal
+	tracker *tracker
+	runner  *runner
+	room    *room.Reporter
 }
 
-func newApp(in io.Reader, out, stderr io.Writer) (*app, error) {
+func newApp(ctx context.Context, term *terminal) (*app, error) {
 	dir, err := os.Getwd()
 	if err != nil {
 		return nil, err
@@ -189,38 +184,11 @@ func newApp(in io.Reader, out, stderr io.Writer) (*app, error) {
 	if err != nil {
 		return nil, err
 	}
-	a := &app{course: c, store: progress.Open(root), in: bufio.NewReader(in), out: out, stderr: stderr,
-		room: room.NewReporter(root, room.NewClient(nil))}
-	if a.screen = terminal(out); a.screen {
-		a.color = os.Getenv("NO_COLOR") == ""
-		a.width = columns(out.(*os.File))
-	}
+	detector := sync.OnceValue(func() bool { return detects(ctx) })
+	a := &app{course: c, term: term, room: room.NewReporter(root, room.NewClient(nil))}
+	a.tracker = &tracker{course: c, store: progress.Open(root), stderr: term.stderr, detector: detector}
+	a.runner = &runner{course: c, tracker: a.tracker, term: term, room: a.room, detector: detector}
 	return a, nil
-}
-
-// terminal reports whether out is an interactive terminal.
-func terminal(out io.Writer) bool {
-	f, ok := out.(*os.File)
-	return ok && console.Screen(f)
-}
-
-// progress loads the learner's progress. If the file was unreadable, it prints a warning
-// and returns empty progress.
-func (a *app) progress() (progress.Progress, error) {
-	p, err := a.store.Load()
-	if lost, ok := errors.AsType[*progress.CorruptError](err); ok {
-		fmt.Fprintln(a.stderr, lost)
-		return p, nil
-	}
-	return p, err
-}
-
-// update changes the record for e. A failure to save is only a warning, so that the
-// learner can keep working.
-func (a *app) update(e *course.Exercise, change func(r *progress.Record)) {
-	if err := a.store.Update(e.ID, change); err != nil {
-		fmt.Fprintln(a.stderr, err)
-	}
 }
 
 // flags parses a command's flags, which may appear anywhere in args, and returns the
@@ -250,38 +218,19 @@ func flags(name string, args []string, define func(f *flag.FlagSet)) ([]string, 
 	}
 }
 
-// readLine reads the next line of input, returning early if ctx is done. A read from a
-// terminal cannot be interrupted, so the goroutine then remains until input arrives or
-// the program exits.
-func (a *app) readLine(ctx context.Context) (string, error) {
-	var text string
-	var err error
-	read := make(chan struct{})
-	go func() {
-		defer close(read)
-		text, err = a.in.ReadString('\n')
-	}()
-	select {
-	case <-read:
-		return text, err
-	case <-ctx.Done():
-		return "", ctx.Err()
-	}
-}
-
-// exercises returns the named exercises and those of the named chapters, or all exercises
+// selectExercises returns the named exercises and those of the named chapters, or all exercises
 // if names is empty.
-func (a *app) exercises(names []string) ([]*course.Exercise, error) {
+func selectExercises(c *course.Course, names []string) ([]*course.Exercise, error) {
 	if len(names) == 0 {
-		return a.course.Exercises(), nil
+		return c.Exercises(), nil
 	}
 	var all []*course.Exercise
 	for _, name := range names {
-		if c := a.course.Chapter(name); c != nil {
-			all = append(all, slices.DeleteFunc(a.course.Exercises(), func(e *course.Exercise) bool { return e.Chapter() != c })...)
+		if chapter := c.Chapter(name); chapter != nil {
+			all = append(all, slices.DeleteFunc(c.Exercises(), func(e *course.Exercise) bool { return e.Chapter() != chapter })...)
 			continue
 		}
-		e, err := a.course.Exercise(name)
+		e, err := c.Exercise(name)
 		if err != nil {
 			return nil, &usageError{err.Error()}
 		}
@@ -294,10 +243,10 @@ func (a *app) exercises(names []string) ([]*course.Exercise, error) {
 func (a *app) one(command string, names []string) (*course.Exercise, error) {
 	switch len(names) {
 	case 0:
-		return a.current()
+		return a.tracker.current()
 	case 1:
 		if c := a.course.Chapter(names[0]); c != nil {
-			return a.currentIn(c)
+			return a.tracker.currentIn(c)
 		}
 		e, err := a.course.Exercise(names[0])
 		if err != nil {

@@ -442,15 +442,15 @@ func TestWatch_RunsAtEachSave(t *testing.T) {
 
 func TestWatch_SaveCancelsRun(t *testing.T) {
 	l := workshop(t)
-	a, err := newApp(strings.NewReader(""), io.Discard, io.Discard)
+	a, err := newApp(t.Context(), newTerminal(strings.NewReader(""), io.Discard, io.Discard))
 	if err != nil {
 		t.Fatal(err)
 	}
-	seen, err := a.seen()
+	seen, err := takeSnapshot(a.course.Exercises())
 	if err != nil {
 		t.Fatal(err)
 	}
-	err = a.untilSaved(t.Context(), seen, func(ctx context.Context) error {
+	err = seen.untilSaved(t.Context(), func(ctx context.Context) error {
 		l.solve()
 		<-ctx.Done() // simulates an infinite loop
 		return ctx.Err()
@@ -460,7 +460,7 @@ func TestWatch_SaveCancelsRun(t *testing.T) {
 	}
 	stopped, stop := context.WithCancel(t.Context())
 	stop()
-	if err := a.untilSaved(stopped, seen, func(ctx context.Context) error { return ctx.Err() }); !errors.Is(err, context.Canceled) {
+	if err := seen.untilSaved(stopped, func(ctx context.Context) error { return ctx.Err() }); !errors.Is(err, context.Canceled) {
 		t.Errorf("error = %v, want context.Canceled", err)
 	}
 }

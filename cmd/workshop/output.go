@@ -12,39 +12,6 @@ import (
 	"github.com/protocluster/workshop/cmd/workshop/internal/suite"
 )
 
-// ANSI text attributes, used only when the output is a terminal.
-const (
-	normal = "0"
-	bold   = "1"
-	faint  = "2"
-	red    = "31"
-	green  = "32"
-)
-
-func (a *app) paint(color, text string) string {
-	if !a.color || text == "" {
-		return text
-	}
-	return "\x1b[" + color + "m" + text + "\x1b[0m"
-}
-
-// note shows a one-line status message on a terminal until erase is called.
-func (a *app) note(text string) {
-	if letters := []rune(text); a.width > 1 && len(letters) >= a.width {
-		text = string(letters[:a.width-2]) + "…"
-	}
-	if a.screen {
-		fmt.Fprint(a.out, "\r\x1b[2K"+a.paint(faint, text))
-	}
-}
-
-// erase clears the message shown by note.
-func (a *app) erase() {
-	if a.screen {
-		fmt.Fprint(a.out, "\r\x1b[2K")
-	}
-}
-
 // title returns the display name of an exercise.
 func title(e *course.Exercise) string { return e.ID + " " + e.Title }
 
@@ -78,74 +45,74 @@ func splitCamelCase(s string) string {
 	return b.String()
 }
 
-// result prints the status of each test in r, followed by the report of the first
+// printResult prints the status of each test in r, followed by the report of the first
 // failure.
-func (a *app) result(r *suite.Result) error {
+func printResult(term *terminal, r *suite.Result, raceSkipReason string) error {
 	e := r.Exercise
 	if v := diagnose.Of(r); v != nil {
-		a.interrupted(r, v)
+		printInterrupted(term, r, v)
 		if v.Kind != diagnose.Untested && !e.IsStage() {
-			fmt.Fprintln(a.out, "\nOther exercises are not affected.")
+			term.println("\nOther exercises are not affected.")
 		}
 		return nil
 	}
 	if r.Solved() {
-		fmt.Fprintf(a.out, "%s %s\n", a.paint(bold, title(e)+":"), a.paint(green, fmt.Sprintf("all %d tests pass", len(r.Tests))))
-		if a.raceSkipReason != "" {
-			fmt.Fprintln(a.out, a.wrap("Not checked for data races: "+a.raceSkipReason, ""))
+		term.printf("%s %s\n", term.paint(bold, title(e)+":"), term.paint(green, fmt.Sprintf("all %d tests pass", len(r.Tests))))
+		if raceSkipReason != "" {
+			term.println(term.wrap("Not checked for data races: "+raceSkipReason, ""))
 		}
 		return nil
 	}
-	fmt.Fprintf(a.out, "%s %d of %d tests pass\n\n", a.paint(bold, title(e)+":"), r.Count(), len(e.Tests))
+	term.printf("%s %d of %d tests pass\n\n", term.paint(bold, title(e)+":"), r.Count(), len(e.Tests))
 	for _, name := range e.Tests {
-		a.line(r.Test(name), name)
+		printTestStatus(term, r.Test(name), name)
 	}
-	return a.firstFailure(r)
+	return printFirstFailure(term, r)
 }
 
-// firstFailure prints the report of r's first failing test, and the likely misconception.
-func (a *app) firstFailure(r *suite.Result) error {
+// printFirstFailure prints the report of r's first failing test, and the likely misconception.
+func printFirstFailure(term *terminal, r *suite.Result) error {
 	first := r.First()
 	if first == nil {
 		return nil
 	}
-	fmt.Fprintf(a.out, "\n%s\n", a.paint(bold, words(first.Name)))
+	term.printf("\n%s\n", term.paint(bold, words(first.Name)))
 	for _, line := range first.Output {
-		fmt.Fprintln(a.out, strings.TrimRight(line, " "))
+		term.println(strings.TrimRight(line, " "))
 	}
 	if first.TraceFile != "" {
-		fmt.Fprintf(a.out, "\nStep through this failure: go tool workshop trace %s\n", r.Exercise.ID)
+		term.printf("\nStep through this failure: go tool workshop trace %s\n", r.Exercise.ID)
 	}
 	b, err := misconception.Match(r)
 	if err != nil || b == nil {
 		return err
 	}
-	fmt.Fprintf(a.out, "\n%s\n%s\n", a.wrap("You may be assuming "+b.Text, ""), a.wrap("Ask yourself: "+b.Question, ""))
+	term.printf("\n%s\n%s\n", term.wrap("You may be assuming "+b.Text, ""), term.wrap("Ask yourself: "+b.Question, ""))
 	return nil
 }
 
-// interrupted explains why the tests could not run to completion. If the last test had
+// printInterrupted explains why the tests could not run to completion. If the last test had
 // already failed, its report comes first, because the crash may be only a consequence.
-func (a *app) interrupted(r *suite.Result, v *diagnose.Diagnosis) {
+func printInterrupted(term *terminal, r *suite.Result, v *diagnose.Diagnosis) {
 	last, story := r.Last(), []string(nil)
 	if last != nil {
 		story = last.Story()
 	}
 	if len(story) == 0 {
-		fmt.Fprintf(a.out, "%s %s\n\n", a.paint(bold, title(r.Exercise)+":"), a.paint(red, v.Kind.Title()))
-		a.printDiagnosis(v, last)
+		term.printf("%s %s\n\n", term.paint(bold, title(r.Exercise)+":"), term.paint(red, v.Kind.Title()))
+		printDiagnosis(term, v, last)
 		return
 	}
-	fmt.Fprintf(a.out, "%s %s\n\n", a.paint(bold, title(r.Exercise)+":"), a.paint(red, "a test failed, and the rest could not run"))
-	fmt.Fprintln(a.out, a.paint(bold, words(last.Name)))
+	term.printf("%s %s\n\n", term.paint(bold, title(r.Exercise)+":"), term.paint(red, "a test failed, and the rest could not run"))
+	term.println(term.paint(bold, words(last.Name)))
 	for _, line := range story {
-		fmt.Fprintln(a.out, strings.TrimRight(line, " "))
+		term.println(strings.TrimRight(line, " "))
 	}
-	fmt.Fprintf(a.out, "\nAfter that failure: %s\n", a.paint(red, v.Kind.Title()))
-	a.printDiagnosis(v, nil)
+	term.printf("\nAfter that failure: %s\n", term.paint(red, v.Kind.Title()))
+	printDiagnosis(term, v, nil)
 }
 
-func (a *app) line(t *suite.Test, name string) {
+func printTestStatus(term *terminal, t *suite.Test, name string) {
 	mark, color := "-", faint // did not run
 	if t != nil {
 		switch t.Ended {
@@ -157,24 +124,24 @@ func (a *app) line(t *suite.Test, name string) {
 			mark, color = "FAIL", red
 		}
 	}
-	fmt.Fprintf(a.out, "  %s %s\n", a.paint(color, fmt.Sprintf("%-5s", mark)), words(name))
+	term.printf("  %s %s\n", term.paint(color, fmt.Sprintf("%-5s", mark)), words(name))
 }
 
 // printDiagnosis prints v and, if in is not nil, the test in which it happened and that test's
 // last steps.
-func (a *app) printDiagnosis(v *diagnose.Diagnosis, in *suite.Test) {
-	fmt.Fprintln(a.out, a.wrap(v.Message, "  "))
+func printDiagnosis(term *terminal, v *diagnose.Diagnosis, in *suite.Test) {
+	term.println(term.wrap(v.Message, "  "))
 	for _, where := range v.Where {
-		fmt.Fprintf(a.out, "    %s\n", a.paint(faint, where))
+		term.printf("    %s\n", term.paint(faint, where))
 	}
 	if in != nil {
-		fmt.Fprintf(a.out, "\nThis happened in %q", words(in.Name))
+		term.printf("\nThis happened in %q", words(in.Name))
 		if len(in.Steps) > 0 {
-			fmt.Fprint(a.out, ", after:")
+			fmt.Fprint(term.out, ", after:")
 		}
-		fmt.Fprintln(a.out)
+		term.println()
 		for _, step := range in.Steps {
-			fmt.Fprintln(a.out, a.wrap(step, "    "))
+			term.println(term.wrap(step, "    "))
 		}
 	}
 }

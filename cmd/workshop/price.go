@@ -25,7 +25,7 @@ func showPrice(ctx context.Context, a *app, args []string) error {
 	}
 	var e *course.Exercise
 	if len(names) == 0 {
-		e, err = a.newestPriced()
+		e, err = a.tracker.newestPriced()
 	} else {
 		e, err = a.one("price", names)
 	}
@@ -33,22 +33,22 @@ func showPrice(ctx context.Context, a *app, args []string) error {
 		return err
 	}
 	if !e.HasCostMetrics() {
-		fmt.Fprintf(a.out, "%s has no cost metrics.\nThese exercises do: %s.\n",
-			title(e), strings.Join(a.priced(), ", "))
+		a.term.printf("%s has no cost metrics.\nThese exercises do: %s.\n",
+			title(e), strings.Join(pricedIDs(a.course), ", "))
 		return nil
 	}
-	p, err := a.progress()
+	p, err := a.tracker.progress()
 	if err != nil {
 		return err
 	}
-	if s, err := a.state(e, p); err != nil {
+	if s, err := a.tracker.state(e, p); err != nil {
 		return err
 	} else if s != passed {
-		fmt.Fprintf(a.out, "%s must pass its tests before its cost can be measured.\nRun: go tool workshop test %s\n",
+		a.term.printf("%s must pass its tests before its cost can be measured.\nRun: go tool workshop test %s\n",
 			title(e), e.ID)
 		return errFailed
 	}
-	yours, err := a.price(ctx, e, new(variant.Plan))
+	yours, err := a.runner.price(ctx, e, new(variant.Plan))
 	if err != nil {
 		return err
 	}
@@ -56,17 +56,17 @@ func showPrice(ctx context.Context, a *app, args []string) error {
 	if err := plan.Solution(e); err != nil {
 		return err
 	}
-	ours, err := a.price(ctx, e, plan)
+	ours, err := a.runner.price(ctx, e, plan)
 	if err != nil {
 		return err
 	}
-	a.printCosts(e, yours, ours)
+	printCosts(a.term, e, yours, ours)
 	return nil
 }
 
-// priced returns the IDs of the exercises that have cost metrics.
-func (a *app) priced() (ids []string) {
-	for _, e := range a.course.Exercises() {
+// pricedIDs returns the IDs of the exercises that have cost metrics.
+func pricedIDs(c *course.Course) (ids []string) {
+	for _, e := range c.Exercises() {
 		if e.HasCostMetrics() {
 			ids = append(ids, e.ID)
 		}
@@ -74,38 +74,16 @@ func (a *app) priced() (ids []string) {
 	return ids
 }
 
-// newestPriced returns the most recently solved exercise that has cost metrics.
-func (a *app) newestPriced() (newest *course.Exercise, err error) {
-	p, err := a.progress()
-	if err != nil {
-		return nil, err
-	}
-	var last time.Time
-	for _, e := range a.course.Exercises() {
-		if !e.HasCostMetrics() || !p.Exercises[e.ID].Last.After(last) {
-			continue
-		}
-		if s, err := a.state(e, p); err != nil {
-			return nil, err
-		} else if s == passed {
-			newest, last = e, p.Exercises[e.ID].Last
-		}
-	}
-	if newest == nil {
-		return nil, fmt.Errorf("first solve an exercise that has cost metrics: %s", strings.Join(a.priced(), ", "))
-	}
-	return newest, nil
-}
-
 // price measures the cost metrics of the code that plan selects for e.
-func (a *app) price(ctx context.Context, e *course.Exercise, plan *variant.Plan) (*suite.Price, error) {
-	overlay, err := plan.Write(a.course.Root)
+func (rn *runner) price(ctx context.Context, e *course.Exercise, plan *variant.Plan) (*suite.Price, error) {
+	overlay, err := plan.Write(rn.course.Root)
 	if err != nil {
 		return nil, err
 	}
-	a.note("Measuring the cost of " + title(e) + "…")
-	results, err := suite.Run(ctx, a.course.Root, []*course.Exercise{e}, suite.Options{Price: true, Run: suite.OnlyPrice, Overlay: overlay})
-	a.erase()
+	rn.term.note("Measuring the cost of " + title(e) + "…")
+	o := suite.Options{Price: true, Run: suite.OnlyPrice, Overlay: overlay}
+	results, err := suite.Run(ctx, rn.course.Root, []*course.Exercise{e}, o)
+	rn.term.erase()
 	if err != nil {
 		return nil, err
 	}
@@ -121,38 +99,39 @@ func (a *app) price(ctx context.Context, e *course.Exercise, plan *variant.Plan)
 }
 
 // printCosts prints both sets of metrics as a table, followed by explanations.
-func (a *app) printCosts(e *course.Exercise, yours, ours *suite.Price) {
-	fmt.Fprintf(a.out, "%s\n%s\n\n", a.paint(bold, title(e)+": cost metrics"), a.wrap(yours.Scenario, ""))
+func printCosts(term *terminal, e *course.Exercise, yours, ours *suite.Price) {
+	term.printf("%s\n%s\n\n", term.paint(bold, title(e)+": cost metrics"), term.wrap(yours.Scenario, ""))
 	rows := [][]string{{"", "yours", "solution", "minimum"}}
 	for i, c := range yours.Costs {
 		rows = append(rows, []string{c.What, amount(c, c.Is), amount(c, ours.Costs[i].Is), amount(c, c.Least)})
 	}
 	for i, line := range columnsOf(rows) {
 		if i == 0 {
-			line = a.paint(faint, line)
+			line = term.paint(faint, line)
 		}
-		fmt.Fprintln(a.out, line)
+		term.println(line)
 	}
 	names := "" // consecutive metrics that share the same notes
 	for i, c := range yours.Costs {
-		names += "\n" + a.paint(bold, c.What)
-		if notes := a.notes(c, ours.Costs[i]); i+1 == len(yours.Costs) || notes != a.notes(yours.Costs[i+1], ours.Costs[i+1]) {
-			fmt.Fprintf(a.out, "%s\n%s", names, notes)
+		names += "\n" + term.paint(bold, c.What)
+		notes := costNotes(term, c, ours.Costs[i])
+		if i+1 == len(yours.Costs) || notes != costNotes(term, yours.Costs[i+1], ours.Costs[i+1]) {
+			term.printf("%s\n%s", names, notes)
 			names = ""
 		}
 	}
 	if yours.Nondeterministic {
-		fmt.Fprintln(a.out, "\n"+a.wrap("Your code's cost varies between runs. These numbers are from a single run.", ""))
+		term.println("\n" + term.wrap("Your code's cost varies between runs. These numbers are from a single run.", ""))
 	}
 }
 
-// notes explains a metric's minimum and the cause of any cost above it.
-func (a *app) notes(yours, ours suite.Cost) string {
-	minimum := a.remark("minimum", yours.Why)
+// costNotes explains a metric's minimum and the cause of any cost above it.
+func costNotes(term *terminal, yours, ours suite.Cost) string {
+	minimum := labeledParagraph(term, "minimum", yours.Why)
 	if yours.Source == ours.Source {
-		return minimum + a.remark("both", ours.Source)
+		return minimum + labeledParagraph(term, "both", ours.Source)
 	}
-	return minimum + a.remark("yours", yours.Source) + a.remark("solution", ours.Source)
+	return minimum + labeledParagraph(term, "yours", yours.Source) + labeledParagraph(term, "solution", ours.Source)
 }
 
 // amount formats n in the unit of c.
@@ -187,11 +166,11 @@ func columnsOf(rows [][]string) (lines []string) {
 	return lines
 }
 
-// remark formats text as a paragraph labeled with word. It returns "" if text is empty.
-func (a *app) remark(word, text string) string {
+// labeledParagraph formats text as a paragraph labeled with word. It returns "" if text is empty.
+func labeledParagraph(term *terminal, word, text string) string {
 	const indent = "            "
 	if text == "" {
 		return ""
 	}
-	return fmt.Sprintf("  %-*s", len(indent)-2, word) + strings.TrimPrefix(a.wrap(text, indent), indent) + "\n"
+	return fmt.Sprintf("  %-*s", len(indent)-2, word) + strings.TrimPrefix(term.wrap(text, indent), indent) + "\n"
 }

@@ -37,7 +37,7 @@ func slides(ctx context.Context, a *app, args []string) error {
 	if err := a.program(ctx, "slides", "go", "build", "-o", bin+string(filepath.Separator), "./cmd/slides"); err != nil {
 		return err
 	}
-	fmt.Fprintf(a.out, "Serving the slides at http://%s. Press Ctrl-C to stop.\n", address)
+	a.term.printf("Serving the slides at http://%s. Press Ctrl-C to stop.\n", address)
 	return a.program(ctx, "", filepath.Join(bin, "slides"), "-http="+address)
 }
 
@@ -46,7 +46,7 @@ func slides(ctx context.Context, a *app, args []string) error {
 func (a *app) program(ctx context.Context, dir, name string, args ...string) error {
 	cmd := exec.CommandContext(ctx, name, args...)
 	cmd.Dir = filepath.Join(a.course.Root, dir)
-	cmd.Stdout, cmd.Stderr = a.out, a.stderr
+	cmd.Stdout, cmd.Stderr = a.term.out, a.term.stderr
 	const grace = 10 * time.Second // time for the demo to stop its members
 	cmd.Cancel = func() error {
 		_ = cmd.Process.Signal(os.Interrupt) // fails on Windows, where Ctrl-C reaches the program directly

@@ -12,27 +12,27 @@ import (
 
 // races reruns the passing exercises with the race detector and replaces the result of
 // any that has a data race, since such code does not count as solved. If the detector
-// cannot run, races records the reason in a.raceSkipReason.
-func (a *app) races(ctx context.Context, results []*suite.Result) error {
+// cannot run, races records the reason in rn.raceSkipReason.
+func (rn *runner) races(ctx context.Context, results []*suite.Result) error {
 	var green []*course.Exercise
 	for _, r := range results {
 		if r.Solved() {
 			green = append(green, r.Exercise)
 		}
 	}
-	a.raceSkipReason = ""
+	rn.raceSkipReason = ""
 	if len(green) == 0 {
 		return nil
 	}
-	if !a.detector() {
-		a.raceSkipReason = "no C compiler was found. Install gcc or clang, then run the tests again."
+	if !rn.detector() {
+		rn.raceSkipReason = "no C compiler was found. Install gcc or clang, then run the tests again."
 		return ctx.Err()
 	}
-	a.note("Tests pass. Checking for data races, which takes a minute the first time…")
-	defer a.erase()
-	raced, err := suite.Run(ctx, a.course.Root, green, suite.Options{Race: true})
+	rn.term.note("Tests pass. Checking for data races, which takes a minute the first time…")
+	defer rn.term.erase()
+	raced, err := suite.Run(ctx, rn.course.Root, green, suite.Options{Race: true})
 	if err != nil {
-		a.raceSkipReason = err.Error() // unsupported platform, or not enough disk space
+		rn.raceSkipReason = err.Error() // unsupported platform, or not enough disk space
 		return ctx.Err()
 	}
 	for _, again := range raced {

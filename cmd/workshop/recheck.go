@@ -4,9 +4,8 @@ import (
 	"context"
 	"fmt"
 
-	"github.com/protocluster/workshop/cmd/workshop/internal/checksum"
 	"github.com/protocluster/workshop/cmd/workshop/internal/course"
-	"github.com/protocluster/workshop/cmd/workshop/internal/progress"
+	"github.com/protocluster/workshop/cmd/workshop/internal/suite"
 )
 
 // usesProgress reports whether a command depends on which exercises are solved.
@@ -22,61 +21,61 @@ func usesProgress(command string) bool {
 // recheck reruns solved exercises whose tests have been replaced by an update of
 // the workshop, so that those that still pass remain solved. Each exercise is
 // rechecked once per update. Errors other than cancellation are only warnings.
-func (a *app) recheck(ctx context.Context) error {
-	stale, err := a.stale()
+func (rn *runner) recheck(ctx context.Context) error {
+	stale, err := rn.tracker.stale()
 	if err != nil || len(stale) == 0 {
 		return nil //nolint:nilerr // the command itself reports unreadable files
 	}
-	fmt.Fprintln(a.stderr, a.wrap("The workshop has been updated. Rechecking the exercises you solved, which can take a few minutes…", ""))
-	if _, err := a.grade(ctx, stale); err != nil && ctx.Err() == nil {
-		fmt.Fprintln(a.stderr, err)
+	const notice = "The workshop has been updated. Rechecking the exercises you solved, which can take a few minutes…"
+	fmt.Fprintln(rn.term.stderr, rn.term.wrap(notice, ""))
+	if _, err := rn.grade(ctx, stale); err != nil && ctx.Err() == nil {
+		fmt.Fprintln(rn.term.stderr, err)
 	}
 	return ctx.Err()
 }
 
-// stale returns the exercises that passed an earlier version of their tests and
-// have not been run since. It skips tests that the learner has modified.
-func (a *app) stale() ([]*course.Exercise, error) {
-	p, err := a.progress()
-	if err != nil {
-		return nil, err
-	}
-	var stale []*course.Exercise
-	for _, e := range a.course.Exercises() {
-		record := p.Exercises[e.ID]
-		if record.Passed == "" {
-			continue
-		}
-		tests, err := progress.TestsFingerprint(e)
-		if err != nil {
-			return nil, err
-		}
-		modified, err := checksum.Changes(e)
-		if err != nil {
-			return nil, err
-		}
-		if record.Tests != tests && len(modified) == 0 {
-			stale = append(stale, e)
-		}
-	}
-	return stale, nil
-}
-
 // recheckStages reruns the stages before e, which share its code. It reports those that
 // fail and returns errFailed if there are any.
-func (a *app) recheckStages(ctx context.Context, e *course.Exercise) error {
+func (rn *runner) recheckStages(ctx context.Context, e *course.Exercise) error {
 	earlier, _ := e.Stages()
 	if len(earlier) == 0 {
 		return nil
 	}
-	a.note("Rechecking the earlier stages…")
-	all, err := a.grade(ctx, earlier)
-	a.erase()
+	rn.term.note("Rechecking the earlier stages…")
+	all, err := rn.grade(ctx, earlier)
+	rn.term.erase()
 	for _, g := range all {
 		if !g.Solved {
-			fmt.Fprintf(a.out, "The earlier stage %s fails. Run: go tool workshop test %s\n", a.paint(red, g.ID+" "+g.Title), g.ID)
+			rn.term.printf("The earlier stage %s fails. Run: go tool workshop test %s\n", rn.term.paint(red, g.ID+" "+g.Title), g.ID)
 			err = errFailed
 		}
 	}
 	return err
+}
+
+// recheckChanged reports previously passing exercises, other than but, that now fail.
+func (rn *runner) recheckChanged(ctx context.Context, but *course.Exercise) error {
+	p, err := rn.tracker.progress()
+	if err != nil {
+		return err
+	}
+	before := "\n"
+	for _, e := range rn.course.Exercises() {
+		s, err := rn.tracker.state(e, p)
+		if err != nil {
+			return err
+		}
+		if e == but || s != changed {
+			continue
+		}
+		r, err := rn.try(ctx, e, suite.Options{})
+		if err != nil {
+			return err
+		}
+		if !r.Solved() {
+			rn.term.printf("%s%s no longer passes. Run: go tool workshop test %s\n", before, rn.term.paint(red, title(e)), e.ID)
+			before = ""
+		}
+	}
+	return nil
 }

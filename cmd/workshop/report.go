@@ -45,16 +45,16 @@ func report(ctx context.Context, a *app, args []string) error {
 	if err != nil {
 		return err
 	}
-	exercises, err := a.exercises(names)
+	exercises, err := selectExercises(a.course, names)
 	if err != nil {
 		return err
 	}
-	all, err := a.grade(ctx, exercises)
+	all, err := a.runner.grade(ctx, exercises)
 	if err != nil {
 		return err
 	}
 	if asJSON {
-		encoder := json.NewEncoder(a.out)
+		encoder := json.NewEncoder(a.term.out)
 		encoder.SetIndent("", "  ")
 		return encoder.Encode(struct {
 			Version   int       `json:"version"`
@@ -62,17 +62,17 @@ func report(ctx context.Context, a *app, args []string) error {
 			Exercises []graded  `json:"exercises"`
 		}{1, time.Now().UTC().Truncate(time.Second), all})
 	}
-	a.table(all)
+	printGrades(a.term, all, a.runner.raceSkipReason)
 	return nil
 }
 
-func (a *app) grade(ctx context.Context, exercises []*course.Exercise) ([]graded, error) {
+func (rn *runner) grade(ctx context.Context, exercises []*course.Exercise) ([]graded, error) {
 	prints, broken := map[*course.Exercise]string{}, map[*course.Exercise]*suite.Result{}
 	unknown := map[*course.Exercise]bool{} // exercises whose generated code may be stale
 	for _, e := range exercises {
 		var err error
-		if broken[e], err = a.generated(ctx, e); err != nil {
-			fmt.Fprintln(a.stderr, err)
+		if broken[e], err = rn.regenerate(ctx, e); err != nil {
+			fmt.Fprintln(rn.term.stderr, err)
 			unknown[e] = true
 		}
 		mark, err := progress.Fingerprint(e)
@@ -81,17 +81,17 @@ func (a *app) grade(ctx context.Context, exercises []*course.Exercise) ([]graded
 		}
 		prints[e] = mark
 	}
-	results, err := suite.Run(ctx, a.course.Root, exercises, suite.Options{})
+	results, err := suite.Run(ctx, rn.course.Root, exercises, suite.Options{})
 	for i, r := range results {
 		results[i] = cmp.Or(broken[r.Exercise], r) // r ran against stale generated code
 	}
 	if err == nil {
-		err = a.races(ctx, results)
+		err = rn.races(ctx, results)
 	}
 	if err != nil {
 		return nil, err
 	}
-	p, err := a.store.Load()
+	p, err := rn.tracker.store.Load()
 	if err != nil && len(p.Exercises) > 0 {
 		return nil, err
 	}
@@ -109,10 +109,10 @@ func (a *app) grade(ctx context.Context, exercises []*course.Exercise) ([]graded
 			return nil, err
 		}
 		if g.Solved || p.Exercises[g.ID].Passed != "" {
-			a.update(r.Exercise, func(record *progress.Record) {
+			rn.tracker.update(r.Exercise, func(record *progress.Record) {
 				record.Tests = tests
 				if g.Solved {
-					record.Passed, record.RaceUnchecked = prints[r.Exercise], a.raceSkipReason != ""
+					record.Passed, record.RaceUnchecked = prints[r.Exercise], rn.raceSkipReason != ""
 				} else if r.Exercise.IsStage() {
 					record.Passed = ""
 				}
@@ -149,9 +149,9 @@ func grade(r *suite.Result, record progress.Record) (graded, error) {
 	return g, err
 }
 
-func (a *app) table(all []graded) {
+func printGrades(term *terminal, all []graded, raceSkipReason string) {
 	solved := 0
-	fmt.Fprintf(a.out, "%-5s %-15s %-8s %-7s %5s %5s  %s\n", "", "exercise", "state", "tests", "hints", "min", "note")
+	term.printf("%-5s %-15s %-8s %-7s %5s %5s  %s\n", "", "exercise", "state", "tests", "hints", "min", "note")
 	for _, g := range all {
 		state, remark := "failing", g.Misconception
 		if g.Solved {
@@ -164,11 +164,11 @@ func (a *app) table(all []graded) {
 		if len(g.Tampered) > 0 {
 			remark = "tests were modified"
 		}
-		fmt.Fprintf(a.out, "%-5s %-15s %-8s %3d/%-3d %5d %5d  %s\n",
+		term.printf("%-5s %-15s %-8s %3d/%-3d %5d %5d  %s\n",
 			g.ID, g.Title, state, g.Passed, len(g.Tests), g.Hints, g.ActiveMinutes, remark)
 	}
-	fmt.Fprintf(a.out, "%d of %d solved.\n", solved, len(all))
-	if a.raceSkipReason != "" {
-		fmt.Fprintln(a.out, a.wrap("Not checked for data races: "+a.raceSkipReason, ""))
+	term.printf("%d of %d solved.\n", solved, len(all))
+	if raceSkipReason != "" {
+		term.println(term.wrap("Not checked for data races: "+raceSkipReason, ""))
 	}
 }

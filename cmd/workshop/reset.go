@@ -37,12 +37,12 @@ func reset(ctx context.Context, a *app, args []string) error {
 		what = e.LearnerDir() + " (the project of all stages)"
 	}
 	if same {
-		fmt.Fprintf(a.out, "%s is in its original state.\n", what)
+		a.term.printf("%s is in its original state.\n", what)
 		return nil
 	}
 	if !yes {
 		question := fmt.Sprintf("Reset %s? Your files will be backed up first.", what)
-		if yes, err = a.ask(ctx, question); err != nil || !yes {
+		if yes, err = a.term.ask(ctx, question); err != nil || !yes {
 			return err
 		}
 	}
@@ -62,13 +62,13 @@ func reset(ctx context.Context, a *app, args []string) error {
 	}
 	earlier, later := e.Stages()
 	for _, one := range slices.Concat(earlier, later, []*course.Exercise{e}) {
-		a.update(one, func(r *progress.Record) { r.Passed = "" })
+		a.tracker.update(one, func(r *progress.Record) { r.Passed = "" })
 	}
-	fmt.Fprintf(a.out, "%s is in its original state.\n", what)
+	a.term.printf("%s is in its original state.\n", what)
 	if copied != "" {
-		fmt.Fprintf(a.out, "Your code was saved in %s.\nTo restore it, run:\n", copied)
+		a.term.printf("Your code was saved in %s.\nTo restore it, run:\n", copied)
 		for _, name := range names {
-			fmt.Fprintf(a.out, "  cp %s/%s.txt %s/%s\n", copied, name, e.LearnerDir(), name)
+			a.term.printf("  cp %s/%s.txt %s/%s\n", copied, name, e.LearnerDir(), name)
 		}
 	}
 	return nil

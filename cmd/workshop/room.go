@@ -55,14 +55,14 @@ func openRoom(ctx context.Context, a *app, args []string) error {
 	if err != nil {
 		return err
 	}
-	fmt.Fprintf(a.out, "The room is open. Show this page to the class:\n\n  %s\n\nIt displays the command that learners "+
+	a.term.printf("The room is open. Show this page to the class:\n\n  %s\n\nIt displays the command that learners "+
 		"run to join:\n\n  %s\n\n",
-		r.Page(l), a.paint(bold, r.Line()))
+		r.Page(l), a.term.paint(bold, r.Line()))
 	if others := room.Addresses(); len(others) > 1 && strings.HasPrefix(address, ":") {
-		fmt.Fprintln(a.out, a.wrap("This machine has several addresses. If learners can't reach this one, try: go tool "+
-			"workshop room -http "+others[1], "")+"\n")
+		a.term.println(a.term.wrap("This machine has several addresses. If learners can't reach this one, try: go tool "+
+			"workshop room -http "+others[1], "") + "\n")
 	}
-	fmt.Fprintln(a.out, "Press Ctrl-C to close the room. If you reopen it within 12 hours, its state is restored.")
+	a.term.println("Press Ctrl-C to close the room. If you reopen it within 12 hours, its state is restored.")
 	return r.Serve(ctx, l)
 }
 
@@ -80,8 +80,8 @@ func (a *app) rehearse(ctx context.Context, address string, many int) error {
 	if err != nil {
 		return err
 	}
-	fmt.Fprintf(a.out, "Previewing a room at %s\n", r.Page(l))
-	fmt.Fprintln(a.out, "The learners are simulated, and an hour passes in two minutes. Press Ctrl-C to stop.")
+	a.term.printf("Previewing a room at %s\n", r.Page(l))
+	a.term.println("The learners are simulated, and an hour passes in two minutes. Press Ctrl-C to stop.")
 	ctx, cancel := context.WithCancel(ctx)
 	var play sync.WaitGroup
 	var fault error
@@ -135,9 +135,9 @@ func join(ctx context.Context, a *app, args []string) error {
 	if err != nil {
 		return err
 	}
-	fmt.Fprintf(a.out, "You joined the room anonymously as %s.\n\n", a.paint(bold, j.Sign))
-	fmt.Fprintf(a.out, "After each test run, only this record is sent to the instructor's machine:\n\n  %s\n\n", text)
-	fmt.Fprint(a.out, "  ask for help  go tool workshop hand\n  leave         go tool workshop leave (automatic after 12 hours)\n")
+	a.term.printf("You joined the room anonymously as %s.\n\n", a.term.paint(bold, j.Sign))
+	a.term.printf("After each test run, only this record is sent to the instructor's machine:\n\n  %s\n\n", text)
+	fmt.Fprint(a.term.out, "  ask for help  go tool workshop hand\n  leave         go tool workshop leave (automatic after 12 hours)\n")
 	return nil
 }
 
@@ -166,13 +166,13 @@ func leave(ctx context.Context, a *app, _ []string) error {
 	j, err := room.NewClient(nil).Leave(ctx, a.course.Root)
 	switch {
 	case j == nil && err == nil:
-		fmt.Fprintln(a.out, "You are not in a room.")
+		a.term.println("You are not in a room.")
 	case j == nil:
 		return err
 	default:
-		fmt.Fprintln(a.out, "You left the room. Nothing more will be sent.")
+		a.term.println("You left the room. Nothing more will be sent.")
 		if err != nil {
-			fmt.Fprintln(a.out, "The room could not be notified, so it will show you as inactive for a while.")
+			a.term.println("The room could not be notified, so it will show you as inactive for a while.")
 		}
 	}
 	return nil
@@ -198,19 +198,19 @@ func hand(ctx context.Context, a *app, args []string) error {
 	case err != nil:
 		return fmt.Errorf("could not notify the room (%w); raise your real hand instead", rootCause(err))
 	case !up:
-		fmt.Fprintln(a.out, "Your hand is down.")
+		a.term.println("Your hand is down.")
 	case ahead == 0:
-		fmt.Fprintf(a.out, "Your hand is raised, %s, and you're next. To lower it: go tool workshop hand down\n", a.paint(bold, j.Sign))
+		a.term.printf("Your hand is raised, %s, and you're next. To lower it: go tool workshop hand down\n", a.term.paint(bold, j.Sign))
 	default:
-		fmt.Fprintf(a.out, "Your hand is raised, %s, with %d ahead of you. "+
-			"To lower it: go tool workshop hand down\n", a.paint(bold, j.Sign), ahead)
+		a.term.printf("Your hand is raised, %s, with %d ahead of you. "+
+			"To lower it: go tool workshop hand down\n", a.term.paint(bold, j.Sign), ahead)
 	}
 	return nil
 }
 
 // where returns the learner's current position, to send when joining.
 func (a *app) where() (room.Where, error) {
-	e, err := a.current()
+	e, err := a.tracker.current()
 	if err != nil {
 		return room.Where{}, err
 	}
@@ -218,11 +218,11 @@ func (a *app) where() (room.Where, error) {
 }
 
 func (a *app) at(e *course.Exercise) (room.Where, error) {
-	p, err := a.progress()
+	p, err := a.tracker.progress()
 	if err != nil {
 		return room.Where{}, err
 	}
-	s, err := a.state(e, p)
+	s, err := a.tracker.state(e, p)
 	if s == passed {
 		return room.Where{Exercise: e.ID, State: room.Solved}, err
 	}
@@ -250,7 +250,8 @@ func (a *app) notifyRoom(ctx context.Context, r *suite.Result) {
 // closeReporter prints a one-line notice if the last update did not reach the room.
 func (a *app) closeReporter() {
 	if err := a.room.Close(); err != nil {
-		fmt.Fprintf(a.stderr, "(Could not update the room: %s. You can ignore this, or run \"go tool workshop leave\".)\n", rootCause(err))
+		fmt.Fprintf(a.term.stderr, "(Could not update the room: %s. You can ignore this, or run \"go tool workshop leave\".)\n",
+			rootCause(err))
 	}
 }
 

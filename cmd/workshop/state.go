@@ -3,14 +3,45 @@ package main
 import (
 	"errors"
 	"fmt"
+	"io"
 	"os"
 	"slices"
+	"strings"
+	"time"
 
 	"github.com/protocluster/workshop/cmd/workshop/internal/checksum"
 	"github.com/protocluster/workshop/cmd/workshop/internal/course"
 	"github.com/protocluster/workshop/cmd/workshop/internal/progress"
 	"github.com/protocluster/workshop/cmd/workshop/internal/variant"
 )
+
+// tracker reads and updates the learner's progress, and derives the status of each exercise
+// from it.
+type tracker struct {
+	course   *course.Course
+	store    *progress.Store
+	stderr   io.Writer   // for warnings about the store
+	detector func() bool // reports whether the race detector is available
+}
+
+// progress loads the learner's progress. If the file was unreadable, it prints a warning
+// and returns empty progress.
+func (tr *tracker) progress() (progress.Progress, error) {
+	p, err := tr.store.Load()
+	if lost, ok := errors.AsType[*progress.CorruptError](err); ok {
+		fmt.Fprintln(tr.stderr, lost)
+		return p, nil
+	}
+	return p, err
+}
+
+// update changes the record for e. A failure to save is only a warning, so that the
+// learner can keep working.
+func (tr *tracker) update(e *course.Exercise, change func(r *progress.Record)) {
+	if err := tr.store.Update(e.ID, change); err != nil {
+		fmt.Fprintln(tr.stderr, err)
+	}
+}
 
 // state is a learner's status on an exercise.
 type state string
@@ -23,7 +54,7 @@ const (
 )
 
 // state returns the status of e by comparing its files with those that last passed.
-func (a *app) state(e *course.Exercise, p progress.Progress) (state, error) {
+func (tr *tracker) state(e *course.Exercise, p progress.Progress) (state, error) {
 	mark, err := progress.Fingerprint(e)
 	if err != nil {
 		return untouched, err
@@ -31,7 +62,7 @@ func (a *app) state(e *course.Exercise, p progress.Progress) (state, error) {
 	r := p.Exercises[e.ID]
 	switch earlier, _ := e.Stages(); {
 	case r.Passed == mark, r.Passed != "" && e.IsStage(): // later stages change the code, so a stage stays passed until it fails
-		if r.RaceUnchecked && a.detector() {
+		if r.RaceUnchecked && tr.detector() {
 			return changed, nil // the race detector has become available, so recheck
 		}
 		return passed, nil
@@ -81,11 +112,11 @@ func isStub(e *course.Exercise, same func(a, b []byte) bool) (bool, error) {
 // states holds the status of every exercise.
 type states map[*course.Exercise]state
 
-func (a *app) states(p progress.Progress) (states, error) {
+func (tr *tracker) states(p progress.Progress) (states, error) {
 	all := states{}
-	for _, e := range a.course.Exercises() {
+	for _, e := range tr.course.Exercises() {
 		var err error
-		if all[e], err = a.state(e, p); err != nil {
+		if all[e], err = tr.state(e, p); err != nil {
 			return nil, fmt.Errorf("%s: %w", e.ID, err)
 		}
 	}
@@ -103,16 +134,16 @@ func (s states) skipped(e *course.Exercise, exercises []*course.Exercise) bool {
 // current returns the exercise that the learner should work on. That is the first one that
 // has neither passed nor been skipped, searching from the start of the learner's chapter and
 // wrapping around. If all have passed, current returns the last exercise.
-func (a *app) current() (*course.Exercise, error) {
-	p, err := a.progress()
+func (tr *tracker) current() (*course.Exercise, error) {
+	p, err := tr.progress()
 	if err != nil {
 		return nil, err
 	}
-	all := a.course.Exercises()
+	all := tr.course.Exercises()
 	if len(all) == 0 {
 		return nil, errors.New("the course has no exercises yet")
 	}
-	s, err := a.states(p)
+	s, err := tr.states(p)
 	if err != nil {
 		return nil, err
 	}
@@ -135,4 +166,83 @@ func (a *app) current() (*course.Exercise, error) {
 		return order[i], nil
 	}
 	return all[len(all)-1], nil
+}
+
+// currentIn is like current, but stays within c.
+func (tr *tracker) currentIn(c *course.Chapter) (*course.Exercise, error) {
+	exercises, s, err := tr.chapterStates(c)
+	if err != nil {
+		return nil, err
+	}
+	for _, e := range exercises {
+		if s[e] != passed && !s.skipped(e, exercises) {
+			return e, nil
+		}
+	}
+	return exercises[len(exercises)-1], nil
+}
+
+// chapterStates returns the exercises of c and the status of every exercise.
+func (tr *tracker) chapterStates(c *course.Chapter) ([]*course.Exercise, states, error) {
+	exercises, err := selectExercises(tr.course, []string{c.ID})
+	if err != nil || len(exercises) == 0 {
+		return nil, nil, &usageError{c.Heading() + " has no exercises yet"}
+	}
+	p, err := tr.progress()
+	if err != nil {
+		return nil, nil, err
+	}
+	s, err := tr.states(p)
+	return exercises, s, err
+}
+
+// stale returns the exercises that passed an earlier version of their tests and
+// have not been run since. It skips tests that the learner has modified.
+func (tr *tracker) stale() ([]*course.Exercise, error) {
+	p, err := tr.progress()
+	if err != nil {
+		return nil, err
+	}
+	var stale []*course.Exercise
+	for _, e := range tr.course.Exercises() {
+		record := p.Exercises[e.ID]
+		if record.Passed == "" {
+			continue
+		}
+		tests, err := progress.TestsFingerprint(e)
+		if err != nil {
+			return nil, err
+		}
+		modified, err := checksum.Changes(e)
+		if err != nil {
+			return nil, err
+		}
+		if record.Tests != tests && len(modified) == 0 {
+			stale = append(stale, e)
+		}
+	}
+	return stale, nil
+}
+
+// newestPriced returns the most recently solved exercise that has cost metrics.
+func (tr *tracker) newestPriced() (newest *course.Exercise, err error) {
+	p, err := tr.progress()
+	if err != nil {
+		return nil, err
+	}
+	var last time.Time
+	for _, e := range tr.course.Exercises() {
+		if !e.HasCostMetrics() || !p.Exercises[e.ID].Last.After(last) {
+			continue
+		}
+		if s, err := tr.state(e, p); err != nil {
+			return nil, err
+		} else if s == passed {
+			newest, last = e, p.Exercises[e.ID].Last
+		}
+	}
+	if newest == nil {
+		return nil, fmt.Errorf("first solve an exercise that has cost metrics: %s", strings.Join(pricedIDs(tr.course), ", "))
+	}
+	return newest, nil
 }

@@ -56,21 +56,21 @@ func TestCurrent_LabDependsOnImports(t *testing.T) {
 		"package uses\n\nimport _ \"github.com/protocluster/workshop/chapters/chapter9/03_piece\"\n")
 	l.solve()
 	l.run(0, "", "test", "9.1").has("all 1 tests pass")
-	a, err := newApp(strings.NewReader(""), io.Discard, io.Discard)
+	a, err := newApp(t.Context(), newTerminal(strings.NewReader(""), io.Discard, io.Discard))
 	require.NoError(t, err)
 	lab, other := a.course.Exercises()[0], a.course.Exercises()[1]
-	before, err := a.seen()
+	before, err := takeSnapshot(a.course.Exercises())
 	require.NoError(t, err)
 
 	fixture.Write(t, l.root, two, fixture.Read(t, l.root, two)+"\nvar begun int\n")
 	l.run(0, "", "next").has("You are on 9.2 Two")
-	now, err := a.seen()
+	now, err := takeSnapshot(a.course.Exercises())
 	require.NoError(t, err)
 	assert.Same(t, other, saved(lab, before, now), "watch should switch to the saved exercise")
 
 	fixture.Write(t, l.root, piece, "package piece\n\nvar more int\n")
 	l.run(0, "", "list").has("changed  9.1")
-	later, err := a.seen()
+	later, err := takeSnapshot(a.course.Exercises())
 	require.NoError(t, err)
 	assert.Same(t, lab, saved(lab, now, later), "watch should stay on the lab that imports the saved exercise")
 }

@@ -10,9 +10,7 @@ import (
 	"strconv"
 	"strings"
 
-	"github.com/protocluster/workshop/cmd/workshop/internal/checksum"
 	"github.com/protocluster/workshop/cmd/workshop/internal/course"
-	"github.com/protocluster/workshop/cmd/workshop/internal/progress"
 	"github.com/protocluster/workshop/cmd/workshop/internal/suite"
 )
 
@@ -40,77 +38,21 @@ func test(ctx context.Context, a *app, args []string) error {
 	if err := matches(e, o.Run); err != nil {
 		return err
 	}
-	r, err := a.try(ctx, e, o)
+	r, err := a.runner.try(ctx, e, o)
 	if err != nil {
 		return err
 	}
 	a.notifyRoom(ctx, r)
-	if err := a.result(r); err != nil {
+	if err := printResult(a.term, r, a.runner.raceSkipReason); err != nil {
 		return err
 	}
 	if !r.Solved() {
 		return errFailed
 	}
-	if err := a.recheckStages(ctx, e); err != nil {
+	if err := a.runner.recheckStages(ctx, e); err != nil {
 		return err
 	}
 	return a.solved(e)
-}
-
-// try runs an exercise's tests and records the attempt, marking the exercise as passed if
-// it is solved.
-func (a *app) try(ctx context.Context, e *course.Exercise, o suite.Options) (*suite.Result, error) {
-	whole, err := a.untouched(e)
-	if err != nil {
-		return nil, err
-	}
-	return a.attempt(ctx, e, o, whole, func(*suite.Result) bool { return true })
-}
-
-// attempt is like try, but does not check for modified tests, and counts the run as work on
-// e only if counts returns true. A pass is recorded only if the tests are intact.
-func (a *app) attempt(ctx context.Context, e *course.Exercise, o suite.Options, intact bool,
-	counts func(*suite.Result) bool,
-) (*suite.Result, error) {
-	if broken, err := a.generated(ctx, e); broken != nil || err != nil {
-		return broken, err
-	}
-	before, err := progress.Fingerprint(e)
-	if err != nil {
-		return nil, err
-	}
-	tests, err := progress.TestsFingerprint(e)
-	if err != nil {
-		return nil, err
-	}
-	o.Width = a.width
-	a.room.Begin(ctx)
-	a.note(fmt.Sprintf("Compiling and testing %s (%.0f s timeout)…", title(e), suite.Timeout(e).Seconds()))
-	results, err := suite.Run(ctx, a.course.Root, []*course.Exercise{e}, o)
-	a.erase()
-	if a.raceSkipReason = ""; err == nil && o.Seed == 0 && !o.Race {
-		err = a.races(ctx, results)
-	}
-	if err != nil {
-		return nil, err
-	}
-	r := results[0]
-	if err := a.steps(ctx, r, o); err != nil {
-		return nil, err
-	}
-	if !counts(r) {
-		return r, nil
-	}
-	a.update(e, func(record *progress.Record) {
-		record.Runs++
-		record.Tests = tests
-		if r.Solved() && intact && o.Seed == 0 {
-			record.Passed, record.RaceUnchecked = before, a.raceSkipReason != ""
-		} else if r.Ended != suite.Passed && e.IsStage() {
-			record.Passed = ""
-		}
-	})
-	return r, nil
 }
 
 // matches returns a usage error if pattern matches none of e's tests.
@@ -125,44 +67,20 @@ func matches(e *course.Exercise, pattern string) error {
 	return nil
 }
 
-// untouched reports whether e's tests are unmodified, and prints a warning if they are
-// not.
-func (a *app) untouched(e *course.Exercise) (bool, error) {
-	broken, err := checksum.Changes(e)
-	if err != nil || len(broken) == 0 {
-		return err == nil, err
-	}
-	var added []string // git checkout does not remove added files
-	for _, fault := range broken {
-		if name, ok := strings.CutSuffix(fault, " was added"); ok {
-			added = append(added, name)
-		}
-	}
-	text := fmt.Sprintf("In %s, %s. A passing result won't count until the tests are restored.", e.TestDir(), strings.Join(broken, ", "))
-	if len(added) > 0 {
-		text += fmt.Sprintf(" Move %s elsewhere.", strings.Join(added, ", "))
-	}
-	if len(added) < len(broken) {
-		text += fmt.Sprintf(" Run \"git checkout %s\" to restore them.", e.TestDir())
-	}
-	fmt.Fprintf(a.out, "%s\n\n", a.wrap(text, ""))
-	return false, nil
-}
-
 // solved prints the limitations of a solved exercise and introduces the next one.
 func (a *app) solved(e *course.Exercise) error {
-	a.printLimitations(e)
-	following, err := a.current()
+	printLimitations(a.term, e)
+	following, err := a.tracker.current()
 	if err != nil || following == e {
 		return err
 	}
-	p, err := a.progress()
+	p, err := a.tracker.progress()
 	if err != nil {
 		return err
 	}
-	fmt.Fprintln(a.out)
-	if s, err := a.state(following, p); err != nil || s == passed {
-		a.printCompletion()
+	a.term.println()
+	if s, err := a.tracker.state(following, p); err != nil || s == passed {
+		printCompletion(a.term)
 		return err
 	}
 	a.announce(following)
@@ -171,19 +89,19 @@ func (a *app) solved(e *course.Exercise) error {
 
 // printLimitations prints what an exercise does not guarantee, and the commands for comparing
 // solutions.
-func (a *app) printLimitations(e *course.Exercise) {
+func printLimitations(term *terminal, e *course.Exercise) {
 	text, err := os.ReadFile(e.Path(e.TextDir(), "README.md"))
 	if err == nil {
 		if not := section(string(text), "## What this does not guarantee"); not != "" {
-			fmt.Fprintf(a.out, "\nWhat this does not guarantee:\n%s\n", a.wrap(not, "  "))
+			term.printf("\nWhat this does not guarantee:\n%s\n", term.wrap(not, "  "))
 		}
 	}
 	if e.HasCode() {
-		fmt.Fprintf(a.out, "\nCompare with the reference solution: go tool workshop diff %s\n", e.ID)
-		fmt.Fprintf(a.out, "Read the reference solution:         %s\n", mainFile(e, e.SolutionDir()))
+		term.printf("\nCompare with the reference solution: go tool workshop diff %s\n", e.ID)
+		term.printf("Read the reference solution:         %s\n", mainFile(e, e.SolutionDir()))
 	}
 	if e.HasCostMetrics() {
-		fmt.Fprintf(a.out, "See your solution's cost metrics:    go tool workshop price %s\n", e.ID)
+		term.printf("See your solution's cost metrics:    go tool workshop price %s\n", e.ID)
 	}
 }
 
@@ -213,7 +131,7 @@ func replay(ctx context.Context, a *app, args []string) error {
 	if err := matches(e, o.Run); err != nil {
 		return err
 	}
-	r, err := a.try(ctx, e, o)
+	r, err := a.runner.try(ctx, e, o)
 	if err != nil {
 		return err
 	}
@@ -223,12 +141,12 @@ func replay(ctx context.Context, a *app, args []string) error {
 	}
 	for _, t := range shown {
 		if text := strings.TrimSpace(strings.Join(t.Output, "\n")); text != "" {
-			fmt.Fprintf(a.out, "%s\n%s\n\n", a.paint(bold, words(t.Name)), strings.Join(t.Output, "\n"))
+			a.term.printf("%s\n%s\n\n", a.term.paint(bold, words(t.Name)), strings.Join(t.Output, "\n"))
 			told++
 		}
 	}
 	if told == 0 {
-		if err := a.result(r); err != nil {
+		if err := printResult(a.term, r, a.runner.raceSkipReason); err != nil {
 			return err
 		}
 	}

@@ -36,7 +36,7 @@ func showTrace(ctx context.Context, a *app, args []string) error {
 		return err
 	}
 	o.Trace = o.Run != ""
-	r, err := a.try(ctx, e, o)
+	r, err := a.runner.try(ctx, e, o)
 	if err != nil {
 		return err
 	}
@@ -45,16 +45,17 @@ func showTrace(ctx context.Context, a *app, args []string) error {
 	case t == nil && r.Ended == suite.Passed:
 		return fmt.Errorf("no test of %s failed; to see a passing test that has a timeline, name it with -run", e.ID)
 	case t == nil:
-		return errors.Join(a.result(r), errors.New("there is no trace, because the tests stopped before they recorded a step"))
+		return errors.Join(printResult(a.term, r, a.runner.raceSkipReason),
+			errors.New("there is no trace, because the tests stopped before they recorded a step"))
 	}
 	if compare && e.HasCode() {
-		if err := a.addReference(ctx, e, t); err != nil {
-			fmt.Fprintf(a.stderr, "The trace omits the reference solution: %v\n", err)
+		if err := a.runner.addReference(ctx, e, t); err != nil {
+			fmt.Fprintf(a.term.stderr, "The trace omits the reference solution: %v\n", err)
 		}
 	}
-	fmt.Fprintf(a.out, "%s\n%s\n", a.paint(bold, words(t.Name)), t.TraceFile)
+	a.term.printf("%s\n%s\n", a.term.paint(bold, words(t.Name)), t.TraceFile)
 	if !open || browse(ctx, t.TraceFile) != nil {
-		fmt.Fprintln(a.out, "Open this file in a browser.")
+		a.term.println("Open this file in a browser.")
 	}
 	return ctx.Err()
 }
@@ -74,13 +75,13 @@ func tracedTest(r *suite.Result) (passing *suite.Test) {
 }
 
 // addReference repeats t's run with the reference solutions, and adds the result to t's trace.
-func (a *app) addReference(ctx context.Context, e *course.Exercise, t *suite.Test) error {
+func (rn *runner) addReference(ctx context.Context, e *course.Exercise, t *suite.Test) error {
 	own, err := trace.ReadFile(t.TraceFile)
 	if err != nil {
 		return err
 	}
 	var plan variant.Plan
-	for _, other := range a.course.Exercises() { // an exercise may build on earlier ones
+	for _, other := range rn.course.Exercises() { // an exercise may build on earlier ones
 		if other.HasCode() {
 			err = errors.Join(err, plan.Solution(other))
 		}
@@ -88,15 +89,15 @@ func (a *app) addReference(ctx context.Context, e *course.Exercise, t *suite.Tes
 			break
 		}
 	}
-	overlay, writeErr := plan.Write(a.course.Root)
+	overlay, writeErr := plan.Write(rn.course.Root)
 	dir, dirErr := os.MkdirTemp("", "workshop-reference-")
 	defer os.RemoveAll(dir)
 	if err := errors.Join(err, writeErr, dirErr); err != nil {
 		return err
 	}
-	a.note("Running the reference solution…")
-	defer a.erase()
-	_, err = suite.Run(ctx, a.course.Root, []*course.Exercise{e}, suite.Options{
+	rn.term.note("Running the reference solution…")
+	defer rn.term.erase()
+	_, err = suite.Run(ctx, rn.course.Root, []*course.Exercise{e}, suite.Options{
 		Overlay: overlay, Run: "^" + t.Name + "$", Seed: own.Seed, Schedule: own.Schedule, Trace: true, TraceDir: dir, Fresh: true,
 	})
 	if err != nil {

@@ -42,22 +42,22 @@ func update(ctx context.Context, a *app, args []string) error {
 		return fmt.Errorf("your clone shares no history with the update; %s", startOver)
 	}
 	if base == latest {
-		fmt.Fprintln(a.out, "The workshop is up to date.")
+		a.term.println("The workshop is up to date.")
 		return nil
 	}
 	edited, incoming := c.changed(ctx, base), c.changed(ctx, base, latest)
 	if err := c.merge(context.WithoutCancel(ctx), base, latest); err != nil { // stopping halfway would leave edits in the stash
 		return err
 	}
-	fmt.Fprintln(a.out, "The workshop has been updated. Your solutions and progress were kept.")
+	a.term.println("The workshop has been updated. Your solutions and progress were kept.")
 	kept := slices.DeleteFunc(edited, func(file string) bool {
 		return !strings.HasPrefix(file, "chapters/") || !slices.Contains(incoming, file)
 	})
 	if len(kept) > 0 {
-		fmt.Fprintf(a.out, "\nYou edited these files, so they were not updated:\n  %s\nTo see an exercise's new stub, run: "+
+		a.term.printf("\nYou edited these files, so they were not updated:\n  %s\nTo see an exercise's new stub, run: "+
 			"go tool workshop diff -stub EXERCISE\n", strings.Join(kept, "\n  "))
 	}
-	fmt.Fprintln(a.out, "\nTo recheck your solutions and continue, run: go tool workshop")
+	a.term.println("\nTo recheck your solutions and continue, run: go tool workshop")
 	return nil
 }
 

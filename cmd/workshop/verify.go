@@ -14,7 +14,7 @@ import (
 // default, all but the slow ones. It is meant for authors and CI, and ignores the
 // learner's code.
 func verify(ctx context.Context, a *app, args []string) error {
-	p := &selfcheck.Checker{Course: a.course, Logf: func(format string, args ...any) { fmt.Fprintf(a.out, "      "+format+"\n", args...) }}
+	p := &selfcheck.Checker{Course: a.course, Logf: func(format string, args ...any) { a.term.printf("      "+format+"\n", args...) }}
 	chosen := map[string]*bool{}
 	names, err := flags("verify", args, func(f *flag.FlagSet) {
 		for _, one := range p.All() {
@@ -30,7 +30,7 @@ func verify(ctx context.Context, a *app, args []string) error {
 	if err != nil {
 		return err
 	}
-	if p.Exercises, err = a.exercises(names); err != nil {
+	if p.Exercises, err = selectExercises(a.course, names); err != nil {
 		return err
 	}
 	some := false
@@ -42,7 +42,7 @@ func verify(ctx context.Context, a *app, args []string) error {
 		if some && !*chosen[one.Name] || !some && one.Slow {
 			continue
 		}
-		ok, err := a.runCheck(ctx, one)
+		ok, err := runCheck(ctx, a.term, one)
 		if err != nil {
 			return err
 		}
@@ -55,7 +55,7 @@ func verify(ctx context.Context, a *app, args []string) error {
 }
 
 // runCheck runs one check, prints its result, and reports whether it passed.
-func (a *app) runCheck(ctx context.Context, one selfcheck.Check) (ok bool, err error) {
+func runCheck(ctx context.Context, term *terminal, one selfcheck.Check) (ok bool, err error) {
 	began := time.Now()
 	found, err := one.Run(ctx)
 	if err != nil {
@@ -63,12 +63,12 @@ func (a *app) runCheck(ctx context.Context, one selfcheck.Check) (ok bool, err e
 	}
 	took := time.Since(began).Round(100 * time.Millisecond)
 	if len(found.Problems) == 0 {
-		fmt.Fprintf(a.out, "ok    %-10s %s (%v)\n", one.Name, found.Summary, took)
+		term.printf("ok    %-10s %s (%v)\n", one.Name, found.Summary, took)
 		return true, nil
 	}
-	fmt.Fprintf(a.out, "FAIL  %-10s expected: %s (%v)\n", one.Name, one.Property, took)
+	term.printf("FAIL  %-10s expected: %s (%v)\n", one.Name, one.Property, took)
 	for _, fault := range found.Problems {
-		fmt.Fprintf(a.out, "      %s\n", strings.ReplaceAll(fault, "\n", "\n      "))
+		term.printf("      %s\n", strings.ReplaceAll(fault, "\n", "\n      "))
 	}
 	return false, nil
 }

@@ -17,14 +17,6 @@ var (
 	link = regexp.MustCompile("`[^`]*`|" + `\[([^\]]+)\]\([^)]+\)`) // also matches code spans, to skip their brackets
 )
 
-// wrap wraps text to fit the learner's terminal.
-func (a *app) wrap(text, indent string) string {
-	if a.width == 0 {
-		return wrap(text, indent, textWidth)
-	}
-	return wrap(text, indent, min(textWidth, max(a.width-1, minWidth)))
-}
-
 // unlink replaces each Markdown link in line with the link's text.
 func unlink(line string) string {
 	return link.ReplaceAllStringFunc(line, func(found string) string {

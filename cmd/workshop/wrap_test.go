@@ -18,7 +18,7 @@ func TestWrap(t *testing.T) {
 			t.Errorf("%s: wrap = \n%s\nwant\n%s", row.name, got, row.want)
 		}
 	}
-	narrow := &app{width: 24}
+	narrow := &terminal{width: 24}
 	if got, want := narrow.wrap("One two three four five six.", "  "), "  One two three four\n  five six."; got != want {
 		t.Errorf("wrap for a narrow terminal =\n%s\nwant\n%s", got, want)
 	}

@@ -1,0 +1,126 @@
+package main
+
+import (
+	"context"
+	"fmt"
+	"strings"
+
+	"github.com/protocluster/workshop/cmd/workshop/internal/checksum"
+	"github.com/protocluster/workshop/cmd/workshop/internal/course"
+	"github.com/protocluster/workshop/cmd/workshop/internal/diagnose"
+	"github.com/protocluster/workshop/cmd/workshop/internal/progress"
+	"github.com/protocluster/workshop/cmd/workshop/internal/room"
+	"github.com/protocluster/workshop/cmd/workshop/internal/suite"
+)
+
+// runner runs the tests of exercises and records the outcomes in the tracker. Its methods
+// print status messages and warnings, and leave printing the test results to the caller.
+type runner struct {
+	course   *course.Course
+	tracker  *tracker
+	term     *terminal
+	room     *room.Reporter
+	detector func() bool // reports whether the race detector is available
+
+	raceSkipReason string // why the last run's passing code was not checked for data races, or ""
+}
+
+// try runs an exercise's tests and records the attempt, marking the exercise as passed if
+// it is solved.
+func (rn *runner) try(ctx context.Context, e *course.Exercise, o suite.Options) (*suite.Result, error) {
+	whole, err := rn.testsIntact(e)
+	if err != nil {
+		return nil, err
+	}
+	return rn.attempt(ctx, e, o, whole, func(*suite.Result) bool { return true })
+}
+
+// attempt is like try, but does not check for modified tests, and counts the run as work on
+// e only if counts returns true. A pass is recorded only if the tests are intact.
+func (rn *runner) attempt(ctx context.Context, e *course.Exercise, o suite.Options, intact bool,
+	counts func(*suite.Result) bool,
+) (*suite.Result, error) {
+	if broken, err := rn.regenerate(ctx, e); broken != nil || err != nil {
+		return broken, err
+	}
+	before, err := progress.Fingerprint(e)
+	if err != nil {
+		return nil, err
+	}
+	tests, err := progress.TestsFingerprint(e)
+	if err != nil {
+		return nil, err
+	}
+	o.Width = rn.term.width
+	rn.room.Begin(ctx)
+	rn.term.note(fmt.Sprintf("Compiling and testing %s (%.0f s timeout)…", title(e), suite.Timeout(e).Seconds()))
+	results, err := suite.Run(ctx, rn.course.Root, []*course.Exercise{e}, o)
+	rn.term.erase()
+	if rn.raceSkipReason = ""; err == nil && o.Seed == 0 && !o.Race {
+		err = rn.races(ctx, results)
+	}
+	if err != nil {
+		return nil, err
+	}
+	r := results[0]
+	if err := rn.steps(ctx, r, o); err != nil {
+		return nil, err
+	}
+	if !counts(r) {
+		return r, nil
+	}
+	rn.tracker.update(e, func(record *progress.Record) {
+		record.Runs++
+		record.Tests = tests
+		if r.Solved() && intact && o.Seed == 0 {
+			record.Passed, record.RaceUnchecked = before, rn.raceSkipReason != ""
+		} else if r.Ended != suite.Passed && e.IsStage() {
+			record.Passed = ""
+		}
+	})
+	return r, nil
+}
+
+// testsIntact reports whether e's tests are unmodified, and prints a warning if they are
+// not.
+func (rn *runner) testsIntact(e *course.Exercise) (bool, error) {
+	broken, err := checksum.Changes(e)
+	if err != nil || len(broken) == 0 {
+		return err == nil, err
+	}
+	var added []string // git checkout does not remove added files
+	for _, fault := range broken {
+		if name, ok := strings.CutSuffix(fault, " was added"); ok {
+			added = append(added, name)
+		}
+	}
+	text := fmt.Sprintf("In %s, %s. A passing result won't count until the tests are restored.", e.TestDir(), strings.Join(broken, ", "))
+	if len(added) > 0 {
+		text += fmt.Sprintf(" Move %s elsewhere.", strings.Join(added, ", "))
+	}
+	if len(added) < len(broken) {
+		text += fmt.Sprintf(" Run \"git checkout %s\" to restore them.", e.TestDir())
+	}
+	rn.term.printf("%s\n\n", rn.term.wrap(text, ""))
+	return false, nil
+}
+
+// steps finds the steps that led to a crash by rerunning the crashed test with the same
+// seeds and having it print each step immediately. It does not rerun a test that timed
+// out.
+func (rn *runner) steps(ctx context.Context, r *suite.Result, o suite.Options) error {
+	t := r.Last()
+	v := diagnose.Of(r)
+	if t == nil || v == nil || v.TimedOut || r.Ended == suite.Broken {
+		return nil
+	}
+	o.Steps, o.Run = true, "^"+t.Name+"$"
+	again, err := suite.Run(ctx, rn.course.Root, []*course.Exercise{r.Exercise}, o)
+	if err != nil {
+		return err
+	}
+	if same := again[0].Test(t.Name); same != nil {
+		t.Steps = same.Steps
+	}
+	return nil
+}

@@ -1,0 +1,165 @@
+package main
+
+import (
+	"bufio"
+	"context"
+	"fmt"
+	"io"
+	"os"
+	"strconv"
+	"strings"
+
+	"github.com/protocluster/workshop/internal/console"
+)
+
+// terminal formats the program's output and reads the learner's input. It also works when
+// either is redirected.
+type terminal struct {
+	in     *bufio.Reader
+	out    io.Writer
+	stderr io.Writer // for diagnostics, because a program may be parsing out
+	screen bool      // out is a terminal that supports escape sequences
+	color  bool
+	width  int // terminal width in columns; 0 if unknown
+}
+
+func newTerminal(in io.Reader, out, stderr io.Writer) *terminal {
+	t := &terminal{in: bufio.NewReader(in), out: out, stderr: stderr}
+	if f, ok := out.(*os.File); ok && console.Screen(f) {
+		t.screen, t.color, t.width = true, os.Getenv("NO_COLOR") == "", columns(f)
+	}
+	return t
+}
+
+func (t *terminal) printf(format string, args ...any) { fmt.Fprintf(t.out, format, args...) }
+func (t *terminal) println(args ...any)               { fmt.Fprintln(t.out, args...) }
+
+// ANSI text attributes, used only when the output is a terminal.
+const (
+	normal = "0"
+	bold   = "1"
+	faint  = "2"
+	red    = "31"
+	green  = "32"
+)
+
+// wrap wraps text to fit the learner's terminal.
+func (t *terminal) wrap(text, indent string) string {
+	if t.width == 0 {
+		return wrap(text, indent, textWidth)
+	}
+	return wrap(text, indent, min(textWidth, max(t.width-1, minWidth)))
+}
+
+// paint applies an ANSI text attribute to text, if color is enabled.
+func (t *terminal) paint(color, text string) string {
+	if !t.color || text == "" {
+		return text
+	}
+	return "\x1b[" + color + "m" + text + "\x1b[0m"
+}
+
+// note shows a one-line status message on a terminal until erase is called.
+func (t *terminal) note(text string) {
+	if letters := []rune(text); t.width > 1 && len(letters) >= t.width {
+		text = string(letters[:t.width-2]) + "…"
+	}
+	if t.screen {
+		fmt.Fprint(t.out, "\r\x1b[2K"+t.paint(faint, text))
+	}
+}
+
+// erase clears the message shown by note.
+func (t *terminal) erase() {
+	if t.screen {
+		fmt.Fprint(t.out, "\r\x1b[2K")
+	}
+}
+
+// clearScreen erases the screen and moves the cursor to the top.
+func (t *terminal) clearScreen() {
+	if t.screen {
+		fmt.Fprint(t.out, "\x1b[H\x1b[2J")
+	}
+}
+
+// readLine reads the next line of input, returning early if ctx is done. A read from a
+// terminal cannot be interrupted, so the goroutine then remains until input arrives or
+// the program exits.
+func (t *terminal) readLine(ctx context.Context) (string, error) {
+	var text string
+	var err error
+	read := make(chan struct{})
+	go func() {
+		defer close(read)
+		text, err = t.in.ReadString('\n')
+	}()
+	select {
+	case <-read:
+		return text, err
+	case <-ctx.Done():
+		return "", ctx.Err()
+	}
+}
+
+// ask asks a yes-or-no question. Any answer that does not start with y means no.
+func (t *terminal) ask(ctx context.Context, question string) (bool, error) {
+	t.printf("%s [y/N] ", question)
+	answer, err := t.readLine(ctx)
+	if ctx.Err() != nil {
+		return false, ctx.Err()
+	}
+	if err != nil && answer == "" {
+		t.println("no")
+		return false, nil
+	}
+	yes := strings.HasPrefix(strings.ToLower(strings.TrimSpace(answer)), "y")
+	if !yes {
+		t.println("Canceled.")
+	}
+	return yes, nil
+}
+
+// percent prompts until it reads a percentage, and returns it as a probability from 0 to
+// 1.
+func (t *terminal) percent(ctx context.Context, question string) (float64, error) {
+	for {
+		t.printf("  %s? ", question)
+		answer, err := t.readLine(ctx)
+		if ctx.Err() != nil {
+			return 0, ctx.Err()
+		}
+		answer = strings.TrimSuffix(strings.TrimSpace(answer), "%")
+		if err != nil || answer == "" {
+			if err != nil {
+				t.println()
+			}
+			return 0.5, nil
+		}
+		if n, err := strconv.ParseFloat(strings.TrimSpace(answer), 64); err == nil && n >= 0 && n <= 100 {
+			return n / 100, nil
+		}
+		t.printf("  %q is not a number from 0 to 100.\n", answer)
+	}
+}
+
+// keys returns a channel of input lines, trimmed and lowercased. A read from a terminal
+// cannot be interrupted, so the goroutine runs until the input ends or the program exits.
+func (t *terminal) keys(ctx context.Context) <-chan string {
+	keys := make(chan string)
+	go func() {
+		defer close(keys)
+		for {
+			line, err := t.in.ReadString('\n')
+			if err != nil {
+				return
+			}
+			select {
+			case keys <- strings.ToLower(strings.TrimSpace(line)):
+			case <-ctx.Done():
+				return
+			}
+		}
+	}()
+	return keys
+}
