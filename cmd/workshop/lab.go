@@ -238,11 +238,11 @@ func labPlay(ctx context.Context, l *lab.Lab, args []string) error {
 	if err != nil {
 		return err
 	}
-	l.Logf("%s: %s", s.Name, s.Title)
+	l.Log.Printf("%s: %s", s.Name, s.Title)
 	if err := l.Play(ctx, s); err != nil {
 		return err
 	}
-	l.Logf("Run \"go tool workshop lab check\" to see the results.")
+	l.Log.Printf("Run \"go tool workshop lab check\" to see the results.")
 	return nil
 }
 

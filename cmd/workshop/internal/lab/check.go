@@ -44,7 +44,7 @@ func (l *Lab) Check(ctx context.Context) (*Checked, error) {
 		return nil, err
 	}
 	settle := l.settle(ctx)
-	actions, err := l.actions(s.Since)
+	actions, err := l.files.actions(s.Since)
 	if err != nil {
 		return nil, err
 	}
@@ -68,11 +68,11 @@ func (l *Lab) Check(ctx context.Context) (*Checked, error) {
 		}
 		c.Scenario, c.Prediction = &scenario, p
 	}
-	if err := l.keep(c, r, actions); err != nil {
+	if err := l.files.saveCheck(c, r, actions); err != nil {
 		return nil, err
 	}
 	s.Since, s.Prediction = time.Now(), nil
-	return c, l.saveState(s)
+	return c, l.files.saveState(s)
 }
 
 // settle waits until every user responds.
@@ -169,9 +169,9 @@ func share(answers map[string]int, victims map[string]bool, users int) int {
 
 func seconds(d time.Duration) string { return fmt.Sprintf("%.2f s", d.Seconds()) }
 
-// keep writes the full result of a check to a file.
-func (l *Lab) keep(c *Checked, r *checker.Report, actions []Action) error {
-	c.File = l.path("check.json")
+// saveCheck writes the full result of a check to a file.
+func (st store) saveCheck(c *Checked, r *checker.Report, actions []Action) error {
+	c.File = st.path("check.json")
 	text, err := json.MarshalIndent(struct {
 		Facts    *Facts          `json:"facts"`
 		Findings []Finding       `json:"findings"`

@@ -51,19 +51,19 @@ func (c Code) lookup() string {
 
 // memberImage builds the member image for c. The image is based on scratch, so no
 // registry is needed.
-func (l *Lab) memberImage(ctx context.Context, c Code, arch string) error {
-	dir := l.path("image-" + string(c))
+func (b *builder) memberImage(ctx context.Context, c Code, arch string) error {
+	dir := b.files.path("image-" + string(c))
 	if err := os.MkdirAll(dir, 0o755); err != nil {
 		return err
 	}
-	if err := l.build(ctx, c, arch, filepath.Join(dir, "member")); err != nil {
+	if err := b.compile(ctx, c, arch, filepath.Join(dir, "member")); err != nil {
 		return err
 	}
-	return l.imageOf(ctx, dir, c.image(), "FROM scratch\nCOPY member /member\nUSER 65532:65532\nENTRYPOINT [\"/member\"]\n")
+	return b.imageOf(ctx, dir, c.image(), "FROM scratch\nCOPY member /member\nUSER 65532:65532\nENTRYPOINT [\"/member\"]\n")
 }
 
-// build compiles the member program for the Docker host's architecture.
-func (l *Lab) build(ctx context.Context, c Code, arch, program string) error {
+// compile compiles the member program for the Docker host's architecture.
+func (b *builder) compile(ctx context.Context, c Code, arch, program string) error {
 	// Omit -trimpath, which would force the standard library to be recompiled.
 	args := []string{"build", "-v", "-ldflags=-s -w", "-o", program}
 	if c != Library {
@@ -71,7 +71,7 @@ func (l *Lab) build(ctx context.Context, c Code, arch, program string) error {
 	}
 	if c == Solutions {
 		plan := new(variant.Plan)
-		for _, e := range l.Course.Exercises() {
+		for _, e := range b.course.Exercises() {
 			if !e.HasCode() {
 				continue
 			}
@@ -79,18 +79,18 @@ func (l *Lab) build(ctx context.Context, c Code, arch, program string) error {
 				return err
 			}
 		}
-		overlay, err := plan.Write(l.Root)
+		overlay, err := plan.Write(b.course.Root)
 		if err != nil {
 			return err
 		}
 		args = append(args, "-overlay="+overlay)
 	}
 	command := exec.CommandContext(ctx, "go", append(args, "./cmd/member")...)
-	command.Dir = l.Root
+	command.Dir = b.course.Root
 	command.Env = append(os.Environ(), "CGO_ENABLED=0", "GOOS=linux", "GOARCH="+arch)
 	var log buildLog
 	command.Stdout, command.Stderr = &log, &log
-	defer l.progress(func() string { return fmt.Sprintf("%d packages compiled", log.lines.Load()) })()
+	defer b.log.progress(func() string { return fmt.Sprintf("%d packages compiled", log.lines.Load()) })()
 	if err := command.Run(); err != nil {
 		return compileError(c, packageLine.ReplaceAllString(log.text.String(), ""), err)
 	}

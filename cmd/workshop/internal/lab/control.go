@@ -43,15 +43,17 @@ type offer struct {
 
 // control is the control server's HTTP handler.
 type control struct {
-	lab   *Lab
-	state *state
-	page  http.Handler
-	stop  context.CancelFunc
+	project *project
+	files   store
+	do      func(ctx context.Context, verb Verb, who, with string) error // applies a fault or repair
+	state   *state
+	page    http.Handler
+	stop    context.CancelFunc
 }
 
 // Serve runs the lab's control server until ctx is done or [Lab.Down] stops it.
 func (l *Lab) Serve(ctx context.Context) error {
-	s, err := l.state()
+	s, err := l.files.loadState()
 	if err != nil {
 		return err
 	}
@@ -61,7 +63,8 @@ func (l *Lab) Serve(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	server := &http.Server{Handler: newControl(l, s, cancel), ReadHeaderTimeout: 5 * time.Second}
+	handler := &control{project: l.project, files: l.files, do: l.Do, state: s, page: dashboardProxy(s.ClientPort), stop: cancel}
+	server := &http.Server{Handler: handler, ReadHeaderTimeout: 5 * time.Second}
 	ended := make(chan error, 1)
 	go func() { ended <- server.Serve(listener) }()
 	<-ctx.Done()
@@ -76,9 +79,10 @@ func (l *Lab) Serve(ctx context.Context) error {
 	return nil
 }
 
-func newControl(l *Lab, s *state, stop context.CancelFunc) *control {
-	target := &url.URL{Scheme: "http", Host: fmt.Sprintf("127.0.0.1:%d", s.ClientPort)}
-	proxy := &httputil.ReverseProxy{
+// dashboardProxy returns a proxy for the client's dashboard on the given local port.
+func dashboardProxy(port int) http.Handler {
+	target := &url.URL{Scheme: "http", Host: fmt.Sprintf("127.0.0.1:%d", port)}
+	return &httputil.ReverseProxy{
 		Rewrite: func(r *httputil.ProxyRequest) {
 			r.SetURL(target)
 			r.Out.Host = r.In.Host // the dashboard checks Host too
@@ -89,7 +93,6 @@ func newControl(l *Lab, s *state, stop context.CancelFunc) *control {
 		},
 		FlushInterval: -1, // do not buffer the event stream
 	}
-	return &control{lab: l, state: s, page: proxy, stop: stop}
 }
 
 // ServeHTTP implements [http.Handler].
@@ -144,12 +147,12 @@ func (c *control) actions(w http.ResponseWriter, r *http.Request) {
 	w.Header().Set("Cache-Control", "no-store")
 	switch r.Method {
 	case http.MethodGet:
-		offers, err := c.lab.offers(r.Context())
+		offers, err := c.project.offers(r.Context())
 		if err != nil {
 			reply(w, http.StatusServiceUnavailable, "error", err.Error())
 			return
 		}
-		done, err := c.lab.pastActions(c.state.Since)
+		done, err := c.files.pastActions(c.state.Since)
 		if err != nil {
 			reply(w, http.StatusServiceUnavailable, "error", err.Error())
 			return
@@ -183,7 +186,7 @@ func (c *control) act(w http.ResponseWriter, r *http.Request) {
 	// closing the page must not cancel the action
 	ctx, cancel := context.WithTimeout(context.WithoutCancel(r.Context()), restartTimeout+time.Minute)
 	defer cancel()
-	if err := c.lab.Do(ctx, order.ID, who, with); err != nil {
+	if err := c.do(ctx, order.ID, who, with); err != nil {
 		reply(w, http.StatusConflict, "error", err.Error())
 		return
 	}
@@ -198,8 +201,8 @@ type pastAction struct {
 }
 
 // pastActions returns the actions taken since the given time, oldest first.
-func (l *Lab) pastActions(since time.Time) ([]pastAction, error) {
-	actions, err := l.actions(since)
+func (st store) pastActions(since time.Time) ([]pastAction, error) {
+	actions, err := st.actions(since)
 	done := []pastAction{}
 	for _, a := range actions {
 		text := fmt.Sprintf("in the lab: %s %s", a.Verb, a.Who)
@@ -215,12 +218,12 @@ func (l *Lab) pastActions(since time.Time) ([]pastAction, error) {
 const separator = " from "
 
 // offers returns the actions that are possible in the lab's current state.
-func (l *Lab) offers(ctx context.Context) ([]offer, error) {
-	all, err := l.containers(ctx)
+func (p *project) offers(ctx context.Context) ([]offer, error) {
+	all, err := p.containers(ctx)
 	if err != nil {
 		return nil, err
 	}
-	cuts, err := l.cuts(ctx, all)
+	cuts, err := p.cuts(ctx, all)
 	if err != nil {
 		return nil, err
 	}
@@ -271,13 +274,13 @@ func (l *Lab) startControl(ctx context.Context, s *state) error {
 	if err != nil {
 		return err
 	}
-	log, err := os.Create(l.path("control.log"))
+	log, err := os.Create(l.files.path("control.log"))
 	if err != nil {
 		return err
 	}
 	defer log.Close()
-	command := exec.Command(program, "lab", "serve", "-project", l.Project) //nolint:noctx // stopped by Down
-	command.Dir, command.Stdout, command.Stderr = l.Root, log, log
+	command := exec.Command(program, "lab", "serve", "-project", l.project.name) //nolint:noctx // stopped by Down
+	command.Dir, command.Stdout, command.Stderr = l.root, log, log
 	detach(command)
 	if err := command.Start(); err != nil {
 		return fmt.Errorf("failed to start the control server: %w", err)
@@ -285,11 +288,11 @@ func (l *Lab) startControl(ctx context.Context, s *state) error {
 	defer func() { _ = command.Process.Release() }() // the process outlives this one
 	ctx, cancel := context.WithTimeout(ctx, 20*time.Second)
 	defer cancel()
-	for l.do(ctx, s, http.MethodGet, "/lab/ready") != nil {
+	for s.callControl(ctx, http.MethodGet, "/lab/ready") != nil {
 		select {
 		case <-time.After(50 * time.Millisecond):
 		case <-ctx.Done():
-			text, _ := os.ReadFile(l.path("control.log")) // best effort
+			text, _ := os.ReadFile(l.files.path("control.log")) // best effort
 			return fmt.Errorf("the control server is not responding: %s; run \"go tool workshop lab down\", then \"lab "+
 				"up\", to retry",
 				lastLine(string(text), "no log output"))
@@ -300,11 +303,11 @@ func (l *Lab) startControl(ctx context.Context, s *state) error {
 
 // stopControl stops the lab's control server, if it is running.
 func (l *Lab) stopControl(ctx context.Context) error {
-	s, err := l.state()
+	s, err := l.files.loadState()
 	if err != nil {
 		return nil // no state means no control server
 	}
-	if err := l.do(ctx, s, http.MethodPost, "/lab/stop"); err != nil {
+	if err := s.callControl(ctx, http.MethodPost, "/lab/stop"); err != nil {
 		return nil // already stopped, or another program has the port
 	}
 	deadline, cancel := context.WithTimeout(ctx, 5*time.Second)
@@ -319,8 +322,8 @@ func (l *Lab) stopControl(ctx context.Context) error {
 	return nil
 }
 
-// do sends a request to the control server.
-func (l *Lab) do(ctx context.Context, s *state, method, path string) error {
+// callControl sends a request to the control server.
+func (s *state) callControl(ctx context.Context, method, path string) error {
 	ctx, cancel := context.WithTimeout(ctx, 5*time.Second)
 	defer cancel()
 	request, err := http.NewRequestWithContext(ctx, method, fmt.Sprintf("http://127.0.0.1:%d%s", s.Port, path), nil)

@@ -100,18 +100,3 @@ func lastLine(text, otherwise string) string {
 	}
 	return otherwise
 }
-
-// compose runs docker compose, falling back to docker-compose.
-func (l *Lab) compose(ctx context.Context, env []string, args ...string) error {
-	d := docker{dir: l.Root, env: env}
-	args = append([]string{"--project-name", l.Project, "--file", "docker-compose.yml"}, args...)
-	if _, err := d.command(ctx, "compose", "version"); err == nil {
-		_, err = d.command(ctx, append([]string{"compose"}, args...)...)
-		return err
-	}
-	if _, err := exec.LookPath("docker-compose"); err != nil {
-		return errors.New("cannot find Docker Compose; install the docker-compose-v2 plugin or docker-compose, and retry")
-	}
-	_, err := d.run(ctx, "docker-compose", args...)
-	return err
-}

@@ -1,9 +1,7 @@
 package lab
 
 import (
-	"cmp"
 	"context"
-	"encoding/json"
 	"errors"
 	"fmt"
 	"slices"
@@ -47,7 +45,7 @@ func (l *Lab) Do(ctx context.Context, verb Verb, who, with string) error {
 			"tool workshop lab %s %s consul\"",
 			verb, who, verb, who)
 	}
-	c, err := l.container(ctx, who)
+	c, err := l.project.container(ctx, who)
 	if err != nil {
 		return err
 	}
@@ -55,30 +53,30 @@ func (l *Lab) Do(ctx context.Context, verb Verb, who, with string) error {
 		return err
 	}
 	if with == database {
-		if _, err := l.container(ctx, with); err != nil {
+		if _, err := l.project.container(ctx, with); err != nil {
 			return err
 		}
 	}
 	a := Action{At: time.Now(), Verb: verb, Who: who}
 	switch verb {
 	case Kill, Pause:
-		_, err = l.docker.command(ctx, string(verb), c.ID)
+		_, err = l.project.docker.command(ctx, string(verb), c.ID)
 	case Resume:
-		_, err = l.docker.command(ctx, "unpause", c.ID)
+		_, err = l.project.docker.command(ctx, "unpause", c.ID)
 	case Restart:
-		err = l.restart(ctx, c)
+		err = l.project.restart(ctx, c)
 	case Partition:
 		a.With = with
-		err = l.cut(ctx, c, with)
+		err = l.project.cut(ctx, c, with)
 	case Heal:
 		a.With = with
-		err = l.join(ctx, c, with)
+		err = l.project.heal(ctx, c, with)
 	}
 	if err != nil {
 		return err
 	}
 	a.Took = time.Since(a.At)
-	return l.note(a)
+	return l.files.appendAction(a)
 }
 
 // fits returns an error if verb does not apply to the container in its current state.
@@ -100,144 +98,10 @@ func fits(verb Verb, c container) error {
 	return fmt.Errorf("%s is %s; %s", c.Service, c.State, wrong)
 }
 
-// grace is the number of seconds that a member gets to leave gracefully.
-const grace = "15"
-
-// restart stops the container gracefully if it is running, starts it, and waits until it
-// is healthy.
-func (l *Lab) restart(ctx context.Context, c container) error {
-	verb := []string{"restart", "--time", grace, c.ID}
-	if c.State != "running" {
-		verb = []string{"start", c.ID}
-	}
-	if _, err := l.docker.command(ctx, verb...); err != nil {
-		return err
-	}
-	return l.awaitReady(ctx, c)
-}
-
-// link returns the name of the network that connects the member who to the service with.
-func (l *Lab) link(who, with string) string {
-	number := func(name string) string { return strings.TrimPrefix(name, "member-") }
-	switch with {
-	case "consul":
-		return l.Project + "_store"
-	case database:
-		return l.Project + "_state"
-	case "client":
-		return l.Project + "_link-" + number(who) + "-client"
-	}
-	pair := []string{number(who), number(with)}
-	slices.Sort(pair)
-	return l.Project + "_link-" + strings.Join(pair, "-")
-}
-
-// cut disconnects a member from the network that it shares with another service. Packets
-// in flight are lost.
-func (l *Lab) cut(ctx context.Context, c container, with string) error {
-	linked, err := l.linked(ctx, c)
-	if err != nil {
-		return err
-	}
-	if !slices.Contains(linked[c.Service], l.link(c.Service, with)) {
-		return fmt.Errorf("%s is already partitioned from %s; run \"go tool workshop lab heal\" to reconnect them", c.Service, with)
-	}
-	_, err = l.docker.command(ctx, "network", "disconnect", l.link(c.Service, with), c.ID)
-	return err
-}
-
-// join undoes cut, whichever side was disconnected.
-func (l *Lab) join(ctx context.Context, c container, with string) error {
-	ends := []container{c}
-	if slices.Contains(Members, with) {
-		peer, err := l.container(ctx, with)
-		if err != nil {
-			return err
-		}
-		ends = append(ends, peer)
-	}
-	linked, err := l.linked(ctx, ends...)
-	if err != nil {
-		return err
-	}
-	network, done := l.link(c.Service, with), false
-	for _, end := range ends {
-		if slices.Contains(linked[end.Service], network) {
-			continue
-		}
-		args := []string{"network", "connect"}
-		if with != "consul" && with != database {
-			args = append(args, "--alias", end.Service+".lab")
-		}
-		if _, err := l.docker.command(ctx, append(args, network, end.ID)...); err != nil {
-			return err
-		}
-		done = true
-	}
-	if !done {
-		return fmt.Errorf("%s is not partitioned from %s; run \"go tool workshop lab status\" to list the partitions", c.Service, with)
-	}
-	return nil
-}
-
-// linked returns the networks that each container is connected to, keyed by service.
-func (l *Lab) linked(ctx context.Context, containers ...container) (map[string][]string, error) {
-	if len(containers) == 0 {
-		return nil, nil
-	}
-	const format = `{{index .Config.Labels "com.docker.compose.service"}}{{range $name, $_ := .NetworkSettings.Networks}} {{$name}}{{end}}`
-	args := []string{"inspect", "--format", format}
-	for _, c := range containers {
-		args = append(args, c.ID)
-	}
-	out, err := l.docker.command(ctx, args...)
-	linked := make(map[string][]string)
-	for line := range strings.Lines(out) {
-		if fields := strings.Fields(line); len(fields) > 0 {
-			linked[fields[0]] = fields[1:]
-		}
-	}
-	return linked, err
-}
-
-// restartTimeout outlasts the 82 s that a member waits to replace a lost majority.
-const restartTimeout = 2 * time.Minute
-
-// awaitReady waits until a container is healthy. If that is slow, it prints the container's
-// latest log message, which gives the reason.
-func (l *Lab) awaitReady(ctx context.Context, c container) error {
-	ctx, cancel := context.WithTimeoutCause(ctx, restartTimeout,
-		fmt.Errorf("%s did not come up within two minutes; run \"docker logs %.12s\" to see why", c.Service, c.ID))
-	defer cancel()
-	defer l.progress(func() string {
-		line := lastLine(l.docker.logs(ctx, c.ID), "no log output")
-		var record struct{ Msg, Error string }
-		if json.Unmarshal([]byte(line), &record) == nil {
-			line = cmp.Or(record.Error, record.Msg)
-		}
-		return fmt.Sprintf("waiting for %s: %s", c.Service, line)
-	})()
-	next := time.NewTicker(200 * time.Millisecond)
-	defer next.Stop()
-	for {
-		switch now, err := l.container(ctx, c.Service); {
-		case err != nil || now.Health == "healthy":
-			return err
-		case now.State == "exited":
-			return fmt.Errorf("%s exited on startup; last log line: %s", c.Service, lastLogLine(l.docker.logs(ctx, c.ID)))
-		}
-		select {
-		case <-next.C:
-		case <-ctx.Done():
-			return context.Cause(ctx)
-		}
-	}
-}
-
 // RestartAll restarts the running members one at a time. It first starts all stopped members
 // together, because none of them can become healthy while a majority is missing.
 func (l *Lab) RestartAll(ctx context.Context) error {
-	all, err := l.containers(ctx)
+	all, err := l.project.containers(ctx)
 	if err != nil {
 		return err
 	}
@@ -260,35 +124,4 @@ func (l *Lab) RestartAll(ctx context.Context) error {
 		err = l.step(ctx, Restart, rest[i], "")
 	}
 	return err
-}
-
-// cuts returns the pairs of services that are currently partitioned.
-func (l *Lab) cuts(ctx context.Context, all map[string]container) ([][2]string, error) {
-	var members []container
-	for _, name := range Members {
-		if c, ok := all[name]; ok {
-			members = append(members, c)
-		}
-	}
-	on, err := l.linked(ctx, members...)
-	if err != nil {
-		return nil, err
-	}
-	var cuts [][2]string
-	for i, a := range Members {
-		for _, b := range append(slices.Clone(others), Members[i+1:]...) {
-			if b == database && all[b].ID == "" {
-				continue // the lab is running without PostgreSQL
-			}
-			network := l.link(a, b)
-			separator := on[a] != nil && !slices.Contains(on[a], network)
-			if peer, member := on[b]; member {
-				separator = separator || !slices.Contains(peer, network)
-			}
-			if separator {
-				cuts = append(cuts, [2]string{a, b})
-			}
-		}
-	}
-	return cuts, nil
 }

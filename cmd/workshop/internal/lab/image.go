@@ -8,7 +8,16 @@ import (
 	"path/filepath"
 
 	"github.com/protocluster/workshop/cmd/workshop/internal/atomicfile"
+	"github.com/protocluster/workshop/cmd/workshop/internal/course"
 )
+
+// builder builds or pulls the lab's images.
+type builder struct {
+	course *course.Course
+	docker docker
+	files  store // holds the build contexts
+	log    *Logger
+}
 
 // image is a third-party image that the lab can also build locally when it cannot be
 // pulled.
@@ -16,8 +25,8 @@ type image struct {
 	setting    string // environment variable that overrides the image
 	pinned     string // the default, as in docker-compose.yml
 	substitute string // name of the locally built substitute
-	missing    func(l *Lab) error
-	build      func(ctx context.Context, l *Lab) error
+	missing    func(root string) error
+	build      func(ctx context.Context, b *builder) error
 }
 
 func consulImage() image {
@@ -33,62 +42,62 @@ const consulProgram = ".bin/consul"
 
 // Images builds all of the lab's images from files on this machine.
 func (l *Lab) Images(ctx context.Context) error {
-	arch, err := l.arch(ctx)
+	arch, err := l.images.arch(ctx)
 	if err != nil {
 		return err
 	}
-	if err := l.substitute(ctx, consulImage()); err != nil {
+	if err := l.images.substitute(ctx, consulImage()); err != nil {
 		return err
 	}
 	alone := fmt.Sprintf("%s=%s docker compose up", consulImage().setting, consulImage().substitute)
-	if lacks := l.substitute(ctx, postgresImage()); lacks != nil {
-		l.Logf("%v; %s", lacks, noPostgresNote)
+	if lacks := l.images.substitute(ctx, postgresImage()); lacks != nil {
+		l.Log.Printf("%v; %s", lacks, noPostgresNote)
 		alone = "MEMBER_STORE= " + alone + " client"
 	} else {
 		alone = fmt.Sprintf("%s=%s %s", postgresImage().setting, postgresImage().substitute, alone)
 	}
 	for _, c := range []Code{Library, Solutions} {
-		l.Logf("building %s", c.image())
-		if err := l.memberImage(ctx, c, arch); err != nil {
+		l.Log.Printf("building %s", c.image())
+		if err := l.images.memberImage(ctx, c, arch); err != nil {
 			return err
 		}
 	}
-	if _, err = l.docker.command(ctx, "tag", Library.image(), "protocluster-lab/member:latest"); err != nil {
+	if _, err = l.project.docker.command(ctx, "tag", Library.image(), "protocluster-lab/member:latest"); err != nil {
 		return err
 	}
-	l.Logf("use these images with \"go tool workshop lab up\" or with: %s", alone)
+	l.Log.Printf("use these images with \"go tool workshop lab up\" or with: %s", alone)
 	return nil
 }
 
 // arch returns the architecture of the Docker host, which may differ from this machine's.
-func (l *Lab) arch(ctx context.Context) (string, error) {
-	return l.docker.command(ctx, "version", "--format", "{{.Server.Arch}}")
+func (b *builder) arch(ctx context.Context) (string, error) {
+	return b.docker.command(ctx, "version", "--format", "{{.Server.Arch}}")
 }
 
-func (l *Lab) has(ctx context.Context, image string) bool {
-	_, err := l.docker.command(ctx, "image", "inspect", image)
+func (b *builder) has(ctx context.Context, image string) bool {
+	_, err := b.docker.command(ctx, "image", "inspect", image)
 	return err == nil
 }
 
 // choose returns the image to use: the override from the environment, the pinned image or
 // the local substitute, in that order. If none is present, it builds or pulls one.
-func (l *Lab) choose(ctx context.Context, i image) (string, error) {
+func (b *builder) choose(ctx context.Context, i image) (string, error) {
 	asked := os.Getenv(i.setting)
 	name := i.pinned
 	if asked != "" {
 		name = asked
 	}
 	switch {
-	case l.has(ctx, name):
+	case b.has(ctx, name):
 		return name, nil
-	case asked == "" && l.has(ctx, i.substitute):
+	case asked == "" && b.has(ctx, i.substitute):
 		return i.substitute, nil
-	case asked == "" && i.missing(l) == nil:
-		return i.substitute, l.substitute(ctx, i)
+	case asked == "" && i.missing(b.course.Root) == nil:
+		return i.substitute, b.substitute(ctx, i)
 	}
-	l.Logf("pulling %s", name)
-	defer l.progress(func() string { return "Docker is pulling the image" })()
-	if _, err := l.docker.command(ctx, "pull", "--quiet", name); err != nil {
+	b.log.Printf("pulling %s", name)
+	defer b.log.progress(func() string { return "Docker is pulling the image" })()
+	if _, err := b.docker.command(ctx, "pull", "--quiet", name); err != nil {
 		if ctx.Err() != nil {
 			return "", context.Cause(ctx)
 		}
@@ -98,35 +107,49 @@ func (l *Lab) choose(ctx context.Context, i image) (string, error) {
 	return name, nil
 }
 
-// substitute builds the local substitute for i, unless it already exists.
-func (l *Lab) substitute(ctx context.Context, i image) error {
-	if l.has(ctx, i.substitute) {
-		return nil
+// databaseImage returns the PostgreSQL image, or "" if the lab will run without one. If
+// the default image is unavailable, it prints the reason and returns "".
+func (b *builder) databaseImage(ctx context.Context, o Options) (string, error) {
+	if o.Forget {
+		return "", nil
 	}
-	if err := i.missing(l); err != nil {
-		return err
+	name, err := b.choose(ctx, postgresImage())
+	if err != nil && ctx.Err() == nil && os.Getenv(postgresImage().setting) == "" {
+		b.log.Printf("%v; %s", err, noPostgresNote)
+		return "", nil
 	}
-	l.Logf("building %s", i.substitute)
-	return i.build(ctx, l)
+	return name, err
 }
 
-func withoutConsul(l *Lab) error {
-	if _, err := os.Stat(filepath.Join(l.Root, consulProgram)); err != nil {
+// substitute builds the local substitute for i, unless it already exists.
+func (b *builder) substitute(ctx context.Context, i image) error {
+	if b.has(ctx, i.substitute) {
+		return nil
+	}
+	if err := i.missing(b.course.Root); err != nil {
+		return err
+	}
+	b.log.Printf("building %s", i.substitute)
+	return i.build(ctx, b)
+}
+
+func withoutConsul(root string) error {
+	if _, err := os.Stat(filepath.Join(root, consulProgram)); err != nil {
 		return fmt.Errorf("cannot build the Consul image without %s; run \"make images\", which builds it first", consulProgram)
 	}
 	return nil
 }
 
-func buildConsul(ctx context.Context, l *Lab) error {
-	dir := l.path("image-consul")
+func buildConsul(ctx context.Context, b *builder) error {
+	dir := b.files.path("image-consul")
 	if err := os.MkdirAll(filepath.Join(dir, "data"), 0o755); err != nil {
 		return err
 	}
-	if err := copyFile(filepath.Join(l.Root, consulProgram), filepath.Join(dir, "consul")); err != nil {
+	if err := copyFile(filepath.Join(b.course.Root, consulProgram), filepath.Join(dir, "consul")); err != nil {
 		return err
 	}
 	defer os.Remove(filepath.Join(dir, "consul")) // large, and no longer needed once it is in the image
-	return l.imageOf(ctx, dir, consulImage().substitute, `FROM scratch
+	return b.imageOf(ctx, dir, consulImage().substitute, `FROM scratch
 ENV PATH=/bin
 COPY consul /bin/consul
 COPY --chown=100:1000 data /consul/data
@@ -136,12 +159,12 @@ ENTRYPOINT ["consul"]
 }
 
 // imageOf builds an image with dir as the build context.
-func (l *Lab) imageOf(ctx context.Context, dir, name, dockerfile string) error {
+func (b *builder) imageOf(ctx context.Context, dir, name, dockerfile string) error {
 	if err := atomicfile.Write(filepath.Join(dir, "Dockerfile"), []byte(dockerfile)); err != nil {
 		return err
 	}
-	defer l.progress(func() string { return "Docker is building the image" })()
-	_, err := l.docker.command(ctx, "build", "--quiet", "--tag", name, "--label", "protocluster.lab=true", dir)
+	defer b.log.progress(func() string { return "Docker is building the image" })()
+	_, err := b.docker.command(ctx, "build", "--quiet", "--tag", name, "--label", "protocluster.lab=true", dir)
 	return err
 }
 

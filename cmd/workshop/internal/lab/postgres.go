@@ -34,7 +34,7 @@ func postgresFolder() string {
 // noPostgresNote explains the effect of running without PostgreSQL.
 const noPostgresNote = "the lab works without PostgreSQL, but users lose their visit counts when they are deactivated"
 
-func withoutPostgres(*Lab) error {
+func withoutPostgres(string) error {
 	if runtime.GOOS != "linux" || postgresFolder() == "" {
 		return errors.New("cannot build the PostgreSQL image because PostgreSQL is not installed; install it, for " +
 			"example with \"apt-get install postgresql\", and run \"make images\"")
@@ -52,7 +52,7 @@ const postgresStart = `[ -s $PGDATA/PG_VERSION ] || {
 
 // buildPostgres imports the files as a single layer, which is ten times faster than using
 // a Dockerfile.
-func buildPostgres(ctx context.Context, l *Lab) error {
+func buildPostgres(ctx context.Context, b *builder) error {
 	bin := postgresFolder()
 	files, err := postgresFiles(ctx, bin)
 	if err != nil {
@@ -71,7 +71,7 @@ func buildPostgres(ctx context.Context, l *Lab) error {
 	} {
 		args = append(args, "--change", change)
 	}
-	_, err = l.docker.feed(ctx, r, append(args, "-", postgresImage().substitute)...)
+	_, err = b.docker.feed(ctx, r, append(args, "-", postgresImage().substitute)...)
 	return err
 }
 

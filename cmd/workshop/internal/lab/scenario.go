@@ -86,7 +86,7 @@ func (l *Lab) Play(ctx context.Context, s Scenario) error {
 	}
 	if state.Prediction == nil || state.Prediction.Scenario != s.Name {
 		state.Since = time.Now()
-		if err := l.saveState(state); err != nil {
+		if err := l.files.saveState(state); err != nil {
 			return err
 		}
 	}
@@ -99,13 +99,13 @@ func (l *Lab) step(ctx context.Context, verb Verb, who, with string) error {
 	if with != "" {
 		text += separator + with
 	}
-	l.Logf("%s", text)
+	l.Log.Printf("%s", text)
 	return l.Do(ctx, verb, who, with)
 }
 
 // rest announces a wait and sleeps for d.
 func (l *Lab) rest(ctx context.Context, d time.Duration, why string) error {
-	l.Logf("wait %v %s", d, why)
+	l.Log.Printf("wait %v %s", d, why)
 	select {
 	case <-time.After(d):
 		return nil
@@ -207,18 +207,18 @@ type Prediction struct {
 
 // Predict saves a prediction for the next check, which will cover events from now on.
 func (l *Lab) Predict(p *Prediction) error {
-	s, err := l.state()
+	s, err := l.files.loadState()
 	if err != nil {
 		return err
 	}
 	s.Prediction, s.Since = p, time.Now()
-	return l.saveState(s)
+	return l.files.saveState(s)
 }
 
 // Predictable returns an error if there is no lab for [Lab.Predict] to save a prediction
 // in.
 func (l *Lab) Predictable() error {
-	_, err := l.state()
+	_, err := l.files.loadState()
 	return err
 }
 

@@ -34,11 +34,11 @@ func (l *Lab) Status(ctx context.Context) (*Status, error) {
 	if err != nil {
 		return nil, err
 	}
-	all, err := l.containers(ctx)
+	all, err := l.project.containers(ctx)
 	if err != nil {
 		return nil, err
 	}
-	cuts, err := l.cuts(ctx, all)
+	cuts, err := l.project.cuts(ctx, all)
 	if err != nil {
 		return nil, err
 	}

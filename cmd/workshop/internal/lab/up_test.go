@@ -223,7 +223,7 @@ func TestDo_HealRestoresAliases(t *testing.T) {
 func TestDo_RestartExplainsWait(t *testing.T) {
 	f := machine(t, `ps*) [ -e $ROOT/told ] && cat $ROOT/ps || echo 'c1|member-1|running|Up 1 second (health: starting)' ;;`+
 		` logs*) touch $ROOT/told; echo '{"level":"WARN","msg":"taking over in 1m17s"}' ;;`)
-	f.Interval = time.Millisecond
+	f.Log.Interval = time.Millisecond
 	require.NoError(t, f.Do(t.Context(), lab.Restart, "member-1", ""))
 	assert.Contains(t, strings.Join(f.logged, "\n"), "waiting for member-1: taking over in 1m17s")
 }
@@ -238,7 +238,7 @@ func TestRestartAll_StartsStoppedMembersTogether(t *testing.T) {
 
 func TestUp_ReportsBuildProgress(t *testing.T) {
 	f := machine(t, `ps*) ;; *" up "*) exit 1 ;;`)
-	f.Interval = time.Millisecond
+	f.Log.Interval = time.Millisecond
 	require.Error(t, f.Up(t.Context(), lab.Options{Code: lab.Library, Port: port(t)}), "the fake Compose always fails")
 	assert.Regexp(t, `\d+ s: \d+ packages compiled`, strings.Join(f.logged, "\n"))
 }
