@@ -47,7 +47,7 @@ func (s *Story) report(f Failure, page string) string {
 	if page != "" {
 		tail = append(tail, "trace:   "+page)
 	}
-	tail = append(tail, "replay:  "+s.replay(), "read:    "+s.read(f))
+	tail = append(tail, "replay:  "+s.replay(), "read:    "+s.place.readme(f.Read))
 	if !s.place.hintless {
 		tail = append(tail, "hint:    go tool workshop hint "+s.place.exercise)
 	}
@@ -69,14 +69,6 @@ func (s *Story) replay() string {
 		return fmt.Sprintf("go tool workshop replay -run %s %d %s", s.t.Name(), s.seed, s.place.exercise)
 	}
 	return fmt.Sprintf("go test -run %s %s", s.t.Name(), s.place.tests)
-}
-
-func (s *Story) read(f Failure) string {
-	file := s.place.chapter + "/README.md"
-	if f.Read != "" {
-		file += "#" + f.Read
-	}
-	return file
 }
 
 // field formats a labeled value, truncating it to a few lines.

@@ -101,7 +101,7 @@ func (s *Story) Need(err error, f Failure) {
 	case err == nil:
 		return
 	case todo.Is(err):
-		f = Failure{Happened: s.unwritten(err), Read: f.Read}
+		f = Failure{Happened: s.place.unwritten(err), Read: f.Read}
 	case panicked(err) != "":
 		f = Failure{Happened: panicked(err), Lesson: "A handler that panics never replies. Fix the panic first.", Read: f.Read}
 	case f.Got == nil && f.Want == nil:
@@ -134,18 +134,6 @@ func panicked(err error) string {
 		err = next
 	}
 	return ""
-}
-
-// unwritten returns the message for an error from a stub.
-func (s *Story) unwritten(err error) string {
-	if stub, ok := errors.AsType[*todo.UnwrittenError](err); ok && stub.Exercise != s.place.exercise {
-		return fmt.Sprintf("This test needs exercise %s, which is not implemented yet. "+
-			"To work on it first, run: go tool workshop test %[1]s", stub.Exercise)
-	}
-	if strings.HasPrefix(s.place.chapter, "chapters/capstone/") { // all stages share one package
-		return "Not implemented yet. Write your solution in chapters/capstone/boxoffice."
-	}
-	return "Not implemented yet. Write your solution in " + s.place.chapter + "."
 }
 
 // Untimed excludes times and order from the trace's digest. Use it in tests of a whole
@@ -195,4 +183,25 @@ func placeOf(dir string) place {
 		chapter:  "chapters/" + chapter + "/" + exercise,
 		tests:    "./exercises_test/" + chapter + "/" + exercise,
 	}
+}
+
+// unwritten returns the message for an error from a stub.
+func (p place) unwritten(err error) string {
+	if stub, ok := errors.AsType[*todo.UnwrittenError](err); ok && stub.Exercise != p.exercise {
+		return fmt.Sprintf("This test needs exercise %s, which is not implemented yet. "+
+			"To work on it first, run: go tool workshop test %[1]s", stub.Exercise)
+	}
+	if strings.HasPrefix(p.chapter, "chapters/capstone/") { // all stages share one package
+		return "Not implemented yet. Write your solution in chapters/capstone/boxoffice."
+	}
+	return "Not implemented yet. Write your solution in " + p.chapter + "."
+}
+
+// readme returns the path of the exercise's README, followed by the anchor if there is one.
+func (p place) readme(anchor string) string {
+	file := p.chapter + "/README.md"
+	if anchor != "" {
+		file += "#" + anchor
+	}
+	return file
 }
