@@ -1,8 +1,12 @@
 package main
 
 import (
+	"context"
+	"fmt"
+	"os"
 	"strings"
 
+	"github.com/protocluster/workshop/internal/servers"
 	"github.com/protocluster/workshop/pkg/protocluster/cluster"
 	"github.com/protocluster/workshop/pkg/protocluster/cluster/clusterproviders/automanaged"
 	"github.com/protocluster/workshop/pkg/protocluster/cluster/clusterproviders/consul"
@@ -13,10 +17,89 @@ import (
 )
 
 // discovery describes how the nodes find each other: by gossip, or through Consul, etcd
-// or Kubernetes. The latter three also guarantee a single activation per user.
+// or Kubernetes. The latter three also guarantee a single activation per user, and
+// discovery runs their servers.
 type discovery struct {
 	consul, etcd *agent // both nil for gossip
 	kubernetes   *agent // if set, etcd is only its backend
+	data         string // temporary directory for etcd and Kubernetes; may be ""
+}
+
+// start starts the servers that the provider needs. Call stop even if start fails.
+func (m *discovery) start(ctx context.Context, provider, consulBin string, logf func(string, ...any)) error {
+	switch provider {
+	case "automanaged":
+		return nil
+	case "consul", "etcd", "kubernetes":
+	default:
+		return fmt.Errorf("demo: unknown -provider %q; use automanaged, consul, etcd or kubernetes", provider)
+	}
+	for _, variable := range os.Environ() { // drop settings meant for the user's own servers
+		name, _, _ := strings.Cut(variable, "=")
+		if strings.HasPrefix(name, "ETCDCTL_") || strings.HasPrefix(name, "CONSUL_") && name != "CONSUL_BIN" {
+			_ = os.Unsetenv(name) // cannot fail for an existing variable
+		}
+	}
+	switch provider {
+	case "etcd":
+		return m.startEtcd(ctx, logf)
+	case "kubernetes":
+		return m.startKubernetes(ctx, logf)
+	}
+	if consulBin == "" {
+		var err error
+		if consulBin, err = servers.Find("consul"); err != nil {
+			return fmt.Errorf("demo: %w", err)
+		}
+	}
+	agent, err := startConsul(ctx, consulBin)
+	if err != nil {
+		return err
+	}
+	m.consul = agent
+	logf("Consul is up, process %d; its UI is at %s/ui/", agent.Pid(), agent.url)
+	return nil
+}
+
+func (m *discovery) startEtcd(ctx context.Context, logf func(string, ...any)) error {
+	program, err := servers.Find("etcd")
+	if err != nil {
+		return fmt.Errorf("demo: %w", err)
+	}
+	if m.data, err = os.MkdirTemp("", "demo-etcd-"); err != nil {
+		return fmt.Errorf("demo: %w", err)
+	}
+	if m.etcd, err = startEtcd(ctx, program, m.data); err != nil {
+		return err
+	}
+	logf("etcd is up, process %d", m.etcd.Pid())
+	return nil
+}
+
+func (m *discovery) startKubernetes(ctx context.Context, logf func(string, ...any)) error {
+	program, err := servers.Find("kube-apiserver")
+	if err != nil {
+		return fmt.Errorf("demo: %w", err)
+	}
+	if err := m.startEtcd(ctx, logf); err != nil {
+		return err
+	}
+	m.kubernetes, err = startKubernetes(ctx, program, m.etcd, m.data)
+	if err != nil {
+		return err
+	}
+	logf("the Kubernetes API server is up, process %d", m.kubernetes.Pid())
+	return nil
+}
+
+// stop stops the servers and removes their files.
+func (m *discovery) stop() {
+	for _, store := range []*agent{m.consul, m.kubernetes, m.etcd} {
+		if store != nil {
+			store.end()
+		}
+	}
+	_ = os.RemoveAll(m.data) // does nothing for ""
 }
 
 // fenced reports whether the single-activation guarantee applies.
