@@ -23,8 +23,9 @@ func verify(ctx context.Context, a *app, args []string) error {
 		f.IntVar(&p.Seeds, "seeds", 0, "number of `seeds` to run per test; 0 means each test's default")
 		f.BoolVar(&p.Race, "race", false, "run solutions with the race detector")
 		f.IntVar(&p.Traces, "times", 0, "compare the traces of `n` runs of one seed; 0 means 20")
-		f.IntVar(&p.Sample, "sample", 1, "try only one in `n` mutants and incorrect and alternative solutions; -turn selects which")
-		f.IntVar(&p.Turn, "turn", 0, "run `number`, which selects the sample and the seeds")
+		f.IntVar(&p.Sample.OneIn, "sample", 1,
+			"try only one in `n` mutants and incorrect and alternative solutions; -turn selects which")
+		f.IntVar(&p.Sample.Turn, "turn", 0, "run `number`, which selects the sample and the seeds")
 		f.BoolVar(&p.Load, "load", false, "compare traces under full CPU load")
 	})
 	if err != nil {

@@ -22,7 +22,9 @@ const (
 func (p *Checker) right(ctx context.Context) (Result, error) {
 	var f Result
 	seeds := cmp.Or(p.Seeds, alternativeSeeds)
-	how := suite.Options{Race: p.Race, Shuffle: true, Seeds: seeds, From: p.from(), Count: alternativeRuns, Price: !p.Race}
+	how := suite.Options{
+		Race: p.Race, Shuffle: true, Seeds: seeds, From: p.Sample.firstSeed(p.Seeds), Count: alternativeRuns, Price: !p.Race,
+	}
 	count := 0
 	for round := 0; ; round++ {
 		plan, names := new(variant.Plan), map[*course.Exercise]string{}
@@ -43,10 +45,11 @@ func (p *Checker) right(ctx context.Context) (Result, error) {
 			if err := p.assembled(ctx, &f); err != nil {
 				return f, err
 			}
-			f.Summary = fmt.Sprintf("passed with %d seeds: %s with an alternative design%s", seeds, plural(count, "solution"), p.part())
+			f.Summary = fmt.Sprintf("passed with %d seeds: %s with an alternative design%s",
+				seeds, plural(count, "solution"), p.Sample.suffix())
 			return f, nil
 		}
-		if !p.inSample(round) {
+		if !p.Sample.hasIndex(round) {
 			continue
 		}
 		results, err := p.run(ctx, plan, exercises, how)
@@ -67,9 +70,9 @@ func (p *Checker) right(ctx context.Context) (Result, error) {
 // solutions. Each round uses the next alternative of every exercise, or the reference
 // solution once they run out.
 func (p *Checker) assembled(ctx context.Context, f *Result) error {
-	for _, lab := range slices.DeleteFunc(p.labs(), (*course.Exercise).IsStage) {
+	for _, lab := range slices.DeleteFunc(labs(p.Exercises), (*course.Exercise).IsStage) {
 		for round, more := 0, true; more; round++ {
-			plan, err := p.plan(every)
+			plan, err := planFor(p.Course, every)
 			if err != nil {
 				return err
 			}
@@ -88,7 +91,7 @@ func (p *Checker) assembled(ctx context.Context, f *Result) error {
 					return err
 				}
 			}
-			if !more || !p.inSample(round) {
+			if !more || !p.Sample.hasIndex(round) {
 				continue
 			}
 			results, err := p.run(ctx, plan, []*course.Exercise{lab}, suite.Options{})

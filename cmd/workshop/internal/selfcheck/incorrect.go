@@ -36,7 +36,7 @@ func (p *Checker) wrong(ctx context.Context) (Result, error) {
 		}
 		return err
 	})
-	f.Summary = fmt.Sprintf("%s fail for the expected reason%s", plural(count, "incorrect solution"), p.part())
+	f.Summary = fmt.Sprintf("%s fail for the expected reason%s", plural(count, "incorrect solution"), p.Sample.suffix())
 	return f, err
 }
 
@@ -106,7 +106,7 @@ func (p *Checker) eachIncorrect(ctx context.Context, group []*course.Exercise, f
 		if len(exercises) == 0 {
 			return nil
 		}
-		if !p.inSample(round) {
+		if !p.Sample.hasIndex(round) {
 			continue
 		}
 		results, err := p.run(ctx, plan, exercises, suite.Options{})

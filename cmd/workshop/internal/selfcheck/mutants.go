@@ -5,7 +5,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"hash/fnv"
 	"maps"
 	"os"
 	"slices"
@@ -53,7 +52,7 @@ func (p *Checker) mutants(ctx context.Context) (Result, error) {
 		m.judge(&f)
 		dead, count = dead+m.count-len(m.alive), count+m.count
 	}
-	f.Summary = fmt.Sprintf("killed %d of %s%s", dead, plural(count, "mutant"), p.part())
+	f.Summary = fmt.Sprintf("killed %d of %s%s", dead, plural(count, "mutant"), p.Sample.suffix())
 	return f, nil
 }
 
@@ -99,7 +98,7 @@ func (p *Checker) mutantsOf(e *course.Exercise) (*mutated, error) {
 				continue
 			}
 			m.names[one.Name] = true
-			if p.sampled(one.Name) {
+			if p.Sample.hasName(one.Name) {
 				m.mutants = append(m.mutants, mutant{one, name})
 			}
 		}
@@ -115,15 +114,6 @@ func isTest(solution []byte) bool { return bytes.Contains(solution, []byte("\"te
 // not useful, because the values in a test are arbitrary examples.
 func asserts(m mutate.Mutant) bool {
 	return strings.Contains(m.Name, " is left out") && !strings.Contains(m.Name, "t.Helper()")
-}
-
-// sampled reports whether the named mutant is in this turn's sample. The choice depends
-// only on the name, and Sample consecutive turns cover every mutant.
-func (p *Checker) sampled(name string) bool {
-	sum := fnv.New32a()
-	_, _ = sum.Write([]byte(name))
-	parts := max(p.Sample, 1)
-	return int64(sum.Sum32())%int64(parts) == int64(max(p.Turn, 0)%parts)
 }
 
 // tryRound tests the mutant at index round of each exercise, and reports whether any

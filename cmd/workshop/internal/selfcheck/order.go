@@ -44,7 +44,7 @@ func (p *Checker) alone(ctx context.Context) (Result, error) {
 // exactly runs the tests of some, and reports any exercise that fails with its solution
 // or passes without it.
 func (p *Checker) exactly(ctx context.Context, f *Result, some []*course.Exercise, solved map[*course.Exercise]bool, when string) error {
-	plan, err := p.plan(func(e *course.Exercise) bool { return solved[e] })
+	plan, err := planFor(p.Course, func(e *course.Exercise) bool { return solved[e] })
 	if err != nil {
 		return err
 	}

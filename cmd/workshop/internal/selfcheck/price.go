@@ -70,12 +70,12 @@ func (p *Checker) prices(ctx context.Context) (Result, error) {
 			}
 		}
 	}
-	if all := p.Sample <= 1 && len(p.Exercises) == len(p.Course.Exercises()); all && 2*len(costlier) < len(tags) {
+	if all := p.Sample.OneIn <= 1 && len(p.Exercises) == len(p.Course.Exercises()); all && 2*len(costlier) < len(tags) {
 		f.problem("an alternative solution costs more than the reference in %d of %s, want at least half",
 			len(costlier), plural(len(tags), "exercise"))
 	}
 	f.Summary = fmt.Sprintf("stable costs for %s in %s%s; an alternative costs more than the reference in %d",
-		plural(len(builds), "solution"), plural(len(tags), "exercise"), p.part(), len(costlier))
+		plural(len(builds), "solution"), plural(len(tags), "exercise"), p.Sample.suffix(), len(costlier))
 	return f, nil
 }
 
@@ -96,7 +96,7 @@ func (p *Checker) countAll(ctx context.Context) (all []build, err error) {
 				continue
 			}
 			more = true
-			if round > 0 && !p.inSample(round-1) {
+			if round > 0 && !p.Sample.hasIndex(round-1) {
 				continue
 			}
 			b := build{e, alternatives[round]}

@@ -11,7 +11,6 @@
 package selfcheck
 
 import (
-	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -32,9 +31,8 @@ type Checker struct {
 	Seeds     int  // number of seeds per seeded test; 0 means the test's default
 	Race      bool // run solutions with the race detector
 	Traces    int  // number of runs whose traces are compared; 0 means 20
-	Sample    int  // try one in Sample mutants and incorrect and alternative solutions; 0 means all
-	Turn      int  // selects the sample and the seeds that solutions run with
 	Load      bool // compare traces under full CPU load
+	Sample    Sample
 
 	counted map[build]*suite.Price // costs already measured by earlier checks
 
@@ -95,15 +93,15 @@ func (p *Checker) independent() []*course.Exercise {
 }
 
 // labs returns the exercises that have no solution.
-func (p *Checker) labs() []*course.Exercise {
-	return slices.DeleteFunc(slices.Clone(p.Exercises), (*course.Exercise).HasCode)
+func labs(all []*course.Exercise) []*course.Exercise {
+	return slices.DeleteFunc(slices.Clone(all), (*course.Exercise).HasCode)
 }
 
-// plan returns an overlay plan that uses the solution for each exercise that satisfies
+// planFor returns an overlay plan that uses the solution for each exercise that satisfies
 // solved, and the stub for all others. It includes drafts that have a solution.
-func (p *Checker) plan(solved func(*course.Exercise) bool) (*variant.Plan, error) {
+func planFor(c *course.Course, solved func(*course.Exercise) bool) (*variant.Plan, error) {
 	plan := new(variant.Plan)
-	for _, e := range p.Course.All() {
+	for _, e := range c.All() {
 		if files, err := e.GoFiles(e.SolutionDir()); err != nil || len(files) == 0 {
 			if err == nil && (e.Draft || !e.HasCode()) {
 				continue
@@ -142,25 +140,6 @@ func (p *Checker) run(ctx context.Context, plan *variant.Plan, exercises []*cour
 	o.Seeds, o.Count = min(o.Seeds, 1), min(o.Count, 1) // a project's tests are too slow to repeat
 	stages, err := suite.Run(ctx, p.Course.Root, exercises[first:], o)
 	return append(results, stages...), err
-}
-
-// inSample reports whether the item with the given index is in this turn's sample.
-func (p *Checker) inSample(number int) bool {
-	return p.Sample <= 1 || number%p.Sample == max(p.Turn, 0)%p.Sample
-}
-
-// part returns a suffix that describes the sampling rate, or "" if there is no sampling.
-func (p *Checker) part() string {
-	if p.Sample <= 1 {
-		return ""
-	}
-	return fmt.Sprintf(" (sampled 1 in %d)", p.Sample)
-}
-
-// from returns the first seed for solutions. Each turn uses different seeds.
-func (p *Checker) from() uint64 {
-	const turns, usual = 1000, 50
-	return 1 + uint64(max(p.Turn, 0)%turns*cmp.Or(p.Seeds, usual)) //nolint:gosec // never negative
 }
 
 func every(*course.Exercise) bool { return true }

@@ -23,7 +23,7 @@ const maxReportLines = 25
 // with a report that names no misconception.
 func (p *Checker) stubs(ctx context.Context) (Result, error) {
 	var f Result
-	plan, err := p.plan(none)
+	plan, err := planFor(p.Course, none)
 	if err != nil {
 		return f, err
 	}
@@ -100,11 +100,11 @@ func runGo(ctx context.Context, root string, args ...string) (failure string, er
 // solutions checks that the reference solutions pass with the tests in random order.
 func (p *Checker) solutions(ctx context.Context) (Result, error) {
 	var f Result
-	plan, err := p.plan(every)
+	plan, err := planFor(p.Course, every)
 	if err != nil {
 		return f, err
 	}
-	how := suite.Options{Race: p.Race, Shuffle: true, Fresh: true, Price: !p.Race, Seeds: p.Seeds, From: p.from()}
+	how := suite.Options{Race: p.Race, Shuffle: true, Fresh: true, Price: !p.Race, Seeds: p.Seeds, From: p.Sample.firstSeed(p.Seeds)}
 	how.Timeout = 20 * time.Minute
 	results, err := p.run(ctx, plan, p.Exercises, how)
 	if err != nil {

@@ -18,7 +18,7 @@ const defaultTraceRuns = 20
 // load.
 func (p *Checker) traces(ctx context.Context) (Result, error) {
 	var f Result
-	plan, err := p.plan(every)
+	plan, err := planFor(p.Course, every)
 	if err != nil {
 		return f, err
 	}
@@ -30,7 +30,7 @@ func (p *Checker) traces(ctx context.Context) (Result, error) {
 		times = defaultTraceRuns
 	}
 	traces, often := 0, times
-	for _, group := range [][]*course.Exercise{p.independent(), slices.DeleteFunc(p.labs(), (*course.Exercise).IsStage)} {
+	for _, group := range [][]*course.Exercise{p.independent(), slices.DeleteFunc(labs(p.Exercises), (*course.Exercise).IsStage)} {
 		results, err := p.run(ctx, plan, group, suite.Options{Seed: 1, Count: times})
 		if err != nil {
 			return f, err
