@@ -12,7 +12,7 @@
 // is done.
 //
 // Start reading at lab.go, up.go and fault.go. A Lab coordinates three parts: the files in
-// store.go, the containers in project.go and network.go, and the images in image.go. The
+// store.go, the containers in project.go, and the images in image.go. The
 // learner's output comes from scenario.go, check.go and timeline.go, and control.go
 // implements the dashboard's buttons.
 package lab
