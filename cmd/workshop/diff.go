@@ -84,11 +84,7 @@ func references(e *course.Exercise, withStub bool) (map[string][]byte, error) {
 // confirmShowSolution reports whether to show the solution. It asks the learner if e is not solved
 // yet.
 func (a *app) confirmShowSolution(ctx context.Context, e *course.Exercise) (bool, error) {
-	p, err := a.tracker.progress()
-	if err != nil {
-		return false, err
-	}
-	if s, err := a.tracker.state(e, p); err != nil || s == passed {
+	if s, err := a.tracker.loadState(e); err != nil || s == passed {
 		return err == nil, err
 	}
 	return a.term.ask(ctx, fmt.Sprintf("You haven't solved %s yet, and you'll remember it better if you work it out "+

@@ -81,12 +81,10 @@ func printCompletion(term *terminal) {
 func (a *app) announce(e *course.Exercise) {
 	where := a.term.wrap(fmt.Sprintf("You are on %s: %s About %d minutes.", title(e), e.Objective, e.Minutes), "")
 	a.term.println(strings.Replace(where, title(e)+":", a.term.paint(bold, title(e)+":"), 1))
-	if p, err := a.tracker.progress(); err == nil {
-		if s, err := a.tracker.state(e, p); err == nil && s == changed {
-			a.term.println(a.term.wrap("This exercise passed before, but its code or tests have changed. Run \"go tool "+
-				"workshop test "+e.ID+
-				"\" to recheck it, or \"go tool workshop report\" to recheck everything.", "  "))
-		}
+	if s, err := a.tracker.loadState(e); err == nil && s == changed {
+		a.term.println(a.term.wrap("This exercise passed before, but its code or tests have changed. Run \"go tool "+
+			"workshop test "+e.ID+
+			"\" to recheck it, or \"go tool workshop report\" to recheck everything.", "  "))
 	}
 	if c := e.Chapter(); c.Exercises[0] == e {
 		a.term.printf("  about  %s/README.md (%s)\n", path.Dir(e.TextDir()), c.Heading())

@@ -37,11 +37,7 @@ func showPrice(ctx context.Context, a *app, args []string) error {
 			title(e), strings.Join(pricedIDs(a.course), ", "))
 		return nil
 	}
-	p, err := a.tracker.progress()
-	if err != nil {
-		return err
-	}
-	if s, err := a.tracker.state(e, p); err != nil {
+	if s, err := a.tracker.loadState(e); err != nil {
 		return err
 	} else if s != passed {
 		a.term.printf("%s must pass its tests before its cost can be measured.\nRun: go tool workshop test %s\n",

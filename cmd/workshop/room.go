@@ -218,11 +218,7 @@ func (a *app) where() (room.Where, error) {
 }
 
 func (a *app) at(e *course.Exercise) (room.Where, error) {
-	p, err := a.tracker.progress()
-	if err != nil {
-		return room.Where{}, err
-	}
-	s, err := a.tracker.state(e, p)
+	s, err := a.tracker.loadState(e)
 	if s == passed {
 		return room.Where{Exercise: e.ID, State: room.Solved}, err
 	}

@@ -78,6 +78,15 @@ func (tr *tracker) state(e *course.Exercise, p progress.Progress) (state, error)
 	return started, nil
 }
 
+// loadState is like state, but loads the learner's progress first.
+func (tr *tracker) loadState(e *course.Exercise) (state, error) {
+	p, err := tr.progress()
+	if err != nil {
+		return untouched, err
+	}
+	return tr.state(e, p)
+}
+
 // identical reports whether two files are equal apart from line endings.
 func identical(a, b []byte) bool { return checksum.Hash(a) == checksum.Hash(b) }
 
