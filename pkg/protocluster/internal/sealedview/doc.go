@@ -41,10 +41,25 @@
 // # Reading order
 //
 // Start with the types in view.go, event.go and message.go. The core rules are small
-// state machines in lease.go, voter.go, removal.go and gate.go, which node.go combines.
-// Normal operation is in renew.go, steady.go, peer.go, monitor.go, join.go, leave.go,
-// barrier.go and store.go. Recovery from severe failures is in override.go, ended.go and
-// restore.go. protection.go lists the rules that tests can disable.
+// state machines in lease.go, voter.go, removal.go and gate.go.
+//
+// A Node consists of parts that share only the environment in env.go. Each part depends
+// only on earlier ones:
+//
+//   - store.go reads and writes the record, and detects lost writes.
+//   - peer.go and ended.go track which members are responsive and which have exited.
+//   - barrier.go sends and relays barriers.
+//   - keeper.go maintains the node's own lease, and seals the view.
+//   - renew.go and steady.go exchange renewals and grants.
+//   - join.go tracks join requests.
+//   - remover.go detects failures and collects exclusions.
+//   - proposer.go and leave.go write ordinary view changes.
+//   - override.go recovers from the loss of a majority.
+//   - restore.go recovers from lost writes.
+//
+// node.go combines the parts and installs views. It routes messages to them in receive.go,
+// and the store's responses in reconcile.go. protection.go lists the rules that tests can
+// disable.
 //
 // Package model is a finite model of the protocol, which the explore command checks
 // exhaustively. Package sim runs this package's state machines against simulated

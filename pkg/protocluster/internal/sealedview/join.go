@@ -6,6 +6,16 @@ import (
 	"time"
 )
 
+// joinQueue tracks the nodes that have requested to join, and which of them can be
+// admitted. Only monitors add to it.
+type joinQueue struct {
+	*env
+	peers *peerTable
+	lease *leaseKeeper
+
+	byID map[string]*joiner
+}
+
 // joiner is a node that has requested to join.
 type joiner struct {
 	Member
@@ -15,109 +25,75 @@ type joiner struct {
 	clashes  bool          // it disagrees with a member about a kind; the joiner detects and reports that itself
 }
 
-// ask makes a joining node read the store and knock on the monitors.
-func (n *Node) ask() {
-	if n.now < n.renewAt {
-		return
-	}
-	n.renewAt = n.now + n.p.Renew
-	n.record.wanted = true
-	v := n.record.view
-	if v == nil {
-		return
-	}
-	for i := range v.Members[:min(len(v.Members), maxMonitors)] {
-		n.do(Send{&v.Members[i], Knock{}})
+// install drops the joiners that a newly installed view has admitted, and checks the
+// others against its members.
+func (q *joinQueue) install() {
+	maps.DeleteFunc(q.byID, func(id string, _ *joiner) bool { return q.view.Has(id) })
+	for _, j := range q.byID {
+		j.clashes = clashes(&j.Member, q.view.Members)
 	}
 }
 
-// knocked answers a Knock. A monitor reads the store if it does not recognize the sender.
-// A drained member without a lease does not answer, so that it cannot stop a joiner from
-// overriding an otherwise dead cluster.
-func (n *Node) knocked(from *Member) bool {
-	if n.leave == drained && !n.leasing {
-		return false
-	}
-	n.do(Send{from, Answer{}})
-	switch {
-	case n.view == nil:
-		n.record.wanted, n.overrideState.since = true, n.now
-	case n.isMonitor && n.peers[from.ID] == nil && n.joiners[from.ID] == nil:
-		n.record.wanted = true
-	}
-	return false
-}
-
-// updateJoiners updates the set of joiners from the join requests in the store.
-func (n *Node) updateJoiners(announced []Member) {
-	if !n.isMonitor {
-		clear(n.joiners)
+// update updates the set of joiners from the join requests in the store.
+func (q *joinQueue) update(announced []Member) {
+	if !q.peers.isMonitor {
+		clear(q.byID)
 		return
 	}
 	present := make(map[string]bool, len(announced))
 	for _, m := range announced {
 		present[m.ID] = true
-		if w := m.Was; n.view.Before.Epoch >= w.View.Epoch {
-			n.hasMoved(w.ID) // the check above rules out a move to a fork
+		if w := m.Was; q.view.Before.Epoch >= w.View.Epoch {
+			q.lease.hasMoved(w.ID) // the check above rules out a move to a fork
 		}
-		if n.joiners[m.ID] == nil && !n.view.Has(m.ID) {
-			n.joiners[m.ID] = &joiner{Member: m, since: n.now, knocked: never, answered: never, clashes: clashes(&m, n.view.Members)}
+		if q.byID[m.ID] == nil && !q.view.Has(m.ID) {
+			q.byID[m.ID] = &joiner{Member: m, since: q.now, knocked: never, answered: never, clashes: clashes(&m, q.view.Members)}
 		}
 	}
-	maps.DeleteFunc(n.joiners, func(id string, _ *joiner) bool { return !present[id] })
+	maps.DeleteFunc(q.byID, func(id string, _ *joiner) bool { return !present[id] })
 }
 
-// admit adds a batch of joiners that are reachable in both directions. It defers to a
-// pending removal, which admits them in the same view change. The oldest monitor acts
-// first.
-func (n *Node) admit() {
-	if !n.isMonitor || len(n.joiners) == 0 || n.leave == drained && !n.leasing {
-		return
-	}
-	staggerDelay, ready := n.staggerDelay(), false
-	for _, id := range slices.Sorted(maps.Keys(n.joiners)) {
-		j := n.joiners[id]
-		if n.now-j.knocked >= n.p.Renew {
-			j.knocked = n.now
-			n.do(Send{&j.Member, Knock{}})
-		}
-		ready = ready || n.fits(j, len(n.view.Members)) && n.now-j.since >= n.p.Batch+staggerDelay
-	}
-	if ready && n.leasing && !n.removes() && n.mayWrite() {
-		n.change(n.withJoiners(n.view.Members), nil)
-	}
+// hasNew reports whether a monitor has yet to read any of the announced join requests.
+func (q *joinQueue) hasNew(announced []Member) bool {
+	return q.peers.isMonitor && slices.ContainsFunc(announced, func(m Member) bool { return q.byID[m.ID] == nil && !q.view.Has(m.ID) })
 }
 
-func (n *Node) reaches(j *joiner) bool { return n.now-j.answered < 2*n.p.Renew }
+// probe knocks on the joiners, and reports whether a batch of them is ready to be admitted.
+func (q *joinQueue) probe() bool {
+	staggerDelay, ready := q.peers.staggerDelay(), false
+	for _, id := range slices.Sorted(maps.Keys(q.byID)) {
+		j := q.byID[id]
+		if q.now-j.knocked >= q.p.Renew {
+			j.knocked = q.now
+			q.do(Send{&j.Member, Knock{}})
+		}
+		ready = ready || q.fits(j, len(q.view.Members)) && q.now-j.since >= q.p.Batch+staggerDelay
+	}
+	return ready
+}
+
+func (q *joinQueue) reaches(j *joiner) bool { return q.now-j.answered < 2*q.p.Renew }
 
 // fits reports whether j may be added to a view with that many members.
-func (n *Node) fits(j *joiner, members int) bool {
-	return n.reaches(j) && !j.clashes && members < maxMembers
+func (q *joinQueue) fits(j *joiner, members int) bool {
+	return q.reaches(j) && !j.clashes && members < maxMembers
 }
 
 func clashes(m *Member, members []Member) bool {
 	return slices.ContainsFunc(members, func(o Member) bool { _, clash := m.Clash(&o); return clash })
 }
 
-// withJoiners returns members followed by the reachable joiners, up to maxMembers. It
+// appendTo returns members followed by the reachable joiners, up to maxMembers. It
 // skips joiners that disagree about a kind's consistency.
-func (n *Node) withJoiners(members []Member) []Member {
+func (q *joinQueue) appendTo(members []Member) []Member {
 	members = slices.Clone(members)
 	old := len(members)
-	for _, id := range slices.Sorted(maps.Keys(n.joiners)) {
-		if j := n.joiners[id]; n.fits(j, len(members)) && !clashes(&j.Member, members[old:]) {
+	for _, id := range slices.Sorted(maps.Keys(q.byID)) {
+		if j := q.byID[id]; q.fits(j, len(members)) && !clashes(&j.Member, members[old:]) {
 			m := j.Member
 			m.State, m.Was, m.Ended = Active, Past{}, nil
 			members = append(members, m)
 		}
 	}
 	return members
-}
-
-// news reports whether a watch notification contains anything new.
-func (n *Node) news(e Seen) bool {
-	if n.view == nil || e.View == nil || e.View.Nonce != n.view.Nonce {
-		return true
-	}
-	return n.isMonitor && slices.ContainsFunc(e.Joiners, func(m Member) bool { return n.joiners[m.ID] == nil && !n.view.Has(m.ID) })
 }

@@ -13,31 +13,29 @@ const (
 
 // drained handles a Drained event. The event is valid only once the view marks the node
 // as leaving, since until then the host could activate again.
-func (n *Node) drained() {
-	if n.view == nil || n.leave != wantsToLeave {
+func (pr *proposer) drained() {
+	if pr.view == nil || pr.leave != wantsToLeave {
 		return
 	}
-	if self, _ := n.view.Member(n.config.Self.ID); self.State != Leaving {
-		n.do(Violated{"host reported Drained while the node is still active in the view"})
+	if self, _ := pr.view.Member(pr.self); self.State != Leaving {
+		pr.do(Violated{"host reported Drained while the node is still active in the view"})
 		return
 	}
-	n.leave = drained
+	pr.leave = drained
 }
 
 // depart first marks this node as leaving, and then removes it from the view once it has
 // drained. No wait is needed, because a drained node holds nothing.
-func (n *Node) depart() {
-	if n.leave == staying || n.removes() || !n.mayWrite() || !n.leased() {
+func (pr *proposer) depart() {
+	if pr.leave == staying || pr.remover.inProgress() || !pr.store.mayWrite() || !pr.lease.leased() {
 		return
 	}
-	self := n.view.index(n.config.Self.ID)
-	if n.view.Members[self].State == Active {
-		members := slices.Clone(n.view.Members)
+	switch self := pr.view.index(pr.self); {
+	case pr.view.Members[self].State == Active:
+		members := slices.Clone(pr.view.Members)
 		members[self].State = Leaving
-		n.change(members, nil)
-		return
-	}
-	if n.leave == drained {
-		n.change(n.view.without(n.config.Self.ID), nil)
+		pr.change(members, nil)
+	case pr.leave == drained:
+		pr.change(pr.view.without(pr.self), nil)
 	}
 }

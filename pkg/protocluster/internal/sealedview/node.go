@@ -2,15 +2,13 @@ package sealedview
 
 import (
 	"fmt"
-	"maps"
-	"slices"
 	"time"
 )
 
 // Config configures a Node.
 type Config struct {
 	Self    Member
-	Cluster string        // the cluster ID to use in that case
+	Cluster string        // the cluster ID to use if this node creates the cluster
 	Params  Params        // must be the same on all nodes
 	Started uint64        // Unix milliseconds when the node's clock read 0; may be inaccurate
 	Stagger time.Duration // delay between monitors that could make the same view change
@@ -20,91 +18,39 @@ type Config struct {
 // driver must timestamp every event with the same monotonic clock, perform the effects in
 // order, and deliver a Tick at Next. A Node is not safe for concurrent use.
 type Node struct {
-	config  Config
-	p       *Params
+	env
 	evicted bool
+	voter   Voter
 
-	stepState
-	viewState
-	leaseState
-	peerState
-	removalState
-
-	record        record
-	joiners       map[string]*joiner
-	ended         ended
-	leave         leaving
-	overrideState overrideState
-}
-
-// stepState holds the timing and output of the current Step.
-type stepState struct {
-	now    time.Duration
-	wake   time.Duration // when the next Tick is due
-	doubt  time.Duration // the node was late, and suspects no peer until this time
-	out    []Effect
-	warned string // the last warning, to suppress repeats
-}
-
-// viewState holds the installed view and the state tied to it.
-type viewState struct {
-	view  *View         // nil until the node is a member
-	made  time.Duration // when the view was installed; it was written no later than this
-	voter Voter
-	gate  *Gate
-	moved []string // previous voters known to have left the previous view
-}
-
-// leaseState holds the node's own lease and its renewal state.
-type leaseState struct {
-	lease     Lease
-	seq       uint64
-	sent      [8]renewal // recent renewals, indexed by seq
-	renewAt   time.Duration
-	leasing   bool          // the node had a lease at the last check
-	gained    time.Duration // when leasing became true
-	served    time.Duration // when leasing was last true, or the view was installed
-	steady    bool          // the last renewal was in the steady state
-	inherited time.Duration // when the last lease from an earlier view would have expired
-}
-
-// peerState describes the members of the installed view and this node's role.
-type peerState struct {
-	peers    map[string]*peer // the other members
-	others   []*peer          // the same peers, in view order
-	monitors []*peer          // the peers that are monitors
-	rank     int              // this node's index in the view
-	isMonitor,
-	isVoter bool
-}
-
-// removalState tracks the removals in progress.
-type removalState struct {
-	removals []*removal
-	asked    time.Duration            // when this node last sent Exclude requests
-	heardOf  time.Duration            // when this node last received one
-	excluded map[string]time.Duration // members that the store excludes in this view, and when that was first seen
-}
-
-// renewal records a sent Renew.
-type renewal struct {
-	seq uint64
-	at  time.Duration
+	// Each part depends only on parts that are listed before it.
+	store     *storeClient
+	peers     *peerTable
+	barriers  *barrierExchange
+	lease     *leaseKeeper
+	renewer   *renewer
+	joiners   *joinQueue
+	remover   *remover
+	proposer  *proposer
+	overrider *overrider
+	restorer  *restorer
 }
 
 // NewNode returns a Node that has not joined a cluster yet.
 func NewNode(config Config) *Node {
-	n := &Node{
-		config:  config,
-		joiners: make(map[string]*joiner),
-		ended:   ended{ids: make(map[string]bool), news: never, asked: never},
-		record:  record{wanted: true, contact: never},
-	}
-	n.excluded = make(map[string]time.Duration)
-	n.wake = maxTime
-	n.config.Self.State = Active
-	n.p = &n.config.Params
-	n.gate = newGate(config.Self.ID, n.p)
+	config.Self.State = Active
+	n := &Node{env: env{config: config, self: config.Self.ID, wake: maxTime}}
+	en := &n.env
+	en.p = &en.config.Params
+	n.store = &storeClient{env: en, wanted: true, contact: never}
+	n.peers = &peerTable{env: en, ended: ended{ids: make(map[string]bool), news: never, asked: never}}
+	n.barriers = &barrierExchange{env: en, peers: n.peers, gate: newGate(en.self, en.p)}
+	n.lease = &leaseKeeper{env: en, store: n.store, peers: n.peers}
+	n.renewer = &renewer{env: en, store: n.store, peers: n.peers, lease: n.lease, voter: &n.voter}
+	n.joiners = &joinQueue{env: en, peers: n.peers, lease: n.lease, byID: make(map[string]*joiner)}
+	n.remover = &remover{env: en, store: n.store, peers: n.peers, lease: n.lease, voter: &n.voter}
+	n.proposer = &proposer{env: en, store: n.store, peers: n.peers, lease: n.lease, joiners: n.joiners, remover: n.remover}
+	n.overrider = &overrider{env: en, store: n.store, peers: n.peers, lease: n.lease, joiners: n.joiners}
+	n.restorer = &restorer{env: en, store: n.store, lease: n.lease}
 	return n
 }
 
@@ -121,7 +67,7 @@ func (n *Node) Past() Past {
 	if !n.evicted || n.view == nil {
 		return Past{}
 	}
-	return Past{n.config.Self.ID, n.view.Stamp}
+	return Past{n.self, n.view.Stamp}
 }
 
 // Serves reports whether the node may dispatch messages at now.
@@ -129,31 +75,17 @@ func (n *Node) Serves(now time.Duration) bool { return now < n.Until() }
 
 // Until returns when Serves will become false unless the lease is renewed.
 func (n *Node) Until() time.Duration {
-	if n.leave == drained {
+	if n.evicted || n.proposer.leave == drained {
 		return never
 	}
-	return n.leasedUntil()
+	return n.lease.expiry()
 }
-
-// leasedUntil returns when the lease expires. A drained node does not serve, but still
-// needs its lease to change the view.
-func (n *Node) leasedUntil() time.Duration {
-	switch {
-	case n.evicted || n.view == nil:
-		return never
-	case !n.p.keeps(leaseCheck):
-		return maxTime
-	}
-	return n.lease.Until(n.p)
-}
-
-func (n *Node) leased() bool { return n.now < n.leasedUntil() }
 
 // MayActivate reports whether an identity may be activated here at now. owner returns the
 // member to which a view assigns the identity. The result is valid only until the next
 // Step.
 func (n *Node) MayActivate(now time.Duration, owner func(*View) string) bool {
-	return n.Serves(now) && n.gate.Open(owner)
+	return n.Serves(now) && n.barriers.gate.Open(owner)
 }
 
 // Owing reports what an activation is waiting for. mine is true if the node has a lease
@@ -170,13 +102,32 @@ func (n *Node) Owing(now time.Duration, owner func(*View) string) (members []str
 	if !n.Serves(now) {
 		return nil, false
 	}
-	return n.gate.Owing(owner)
+	return n.barriers.gate.Owing(owner)
 }
 
 // Promise returns when this voter's grants to member expire, and whether it excludes
 // member in the installed view. The result is informational only.
 func (n *Node) Promise(member string) (until time.Duration, excluded bool) {
 	return n.voter.until[member], n.voter.excluded[member]
+}
+
+// Confirmation returns the time of the latest view confirmation, that is, when the store was
+// last known to hold the installed view. known is false if there is none. The node stops
+// serving Params.Fresh after that time. The result is informational only.
+func (n *Node) Confirmation() (at time.Duration, known bool) {
+	if n.view == nil || n.lease.confirmed == never {
+		return 0, false
+	}
+	return n.lease.confirmed, true
+}
+
+// Takeover returns how much longer this joining node must wait before it can override
+// unresponsive members, or 0 if it is not waiting for an override.
+func (n *Node) Takeover(now time.Duration) time.Duration {
+	if n.view != nil || n.evicted || n.overrider.intent == "" {
+		return 0
+	}
+	return max(n.overrider.left()-(now-n.now), 1)
 }
 
 // Next returns when the next Tick is due.
@@ -200,12 +151,14 @@ func (n *Node) Step(now time.Duration, e Event) []Effect {
 	if n.now-n.wake > lateTick {
 		// This node is late, so missing heartbeats may be waiting in its own queues. See
 		// Lifeguard (Dadgar, Phillips and Currey, DSN-W 2018).
-		n.doubt = n.now + n.p.doubt()
+		n.remover.holdOff()
 	}
 	if n.take(e) || n.now >= n.wake || n.wake == maxTime {
 		n.runDueWork()
 	}
-	n.readIfNeeded()
+	if !n.evicted {
+		n.store.readIfNeeded()
+	}
 	return n.out
 }
 
@@ -217,19 +170,27 @@ func (n *Node) take(e Event) bool {
 	case Read:
 		n.read(e)
 	case Seen:
-		n.record.wanted = n.record.wanted || n.news(e)
+		n.store.wanted = n.store.wanted || n.store.changed(e.View) || n.joiners.hasNew(e.Joiners)
 	case Wrote:
-		n.wrote(e)
+		if v := n.store.finishWrite(e); v != nil {
+			n.shown(e.Sent, v)
+		}
 	case Released:
-		n.release(e)
+		n.barriers.release(e)
 	case Slept:
-		n.slept(e.For)
+		n.config.Started += uint64(max(0, e.For.Milliseconds())) // correct the estimate of the wall clock
+		n.remover.holdOff()
+		n.store.slept()
+		if n.view != nil {
+			n.lease.slept()
+			n.renewer.restart()
+		}
 	case Ended:
-		n.recordExited(e.Members)
+		n.peers.recordExited(e.Members, n.store.stored)
 	case Leave:
-		n.leave = max(n.leave, wantsToLeave)
+		n.proposer.leave = max(n.proposer.leave, wantsToLeave)
 	case Drained:
-		n.drained()
+		n.proposer.drained()
 	}
 	return true
 }
@@ -239,50 +200,40 @@ func (n *Node) runDueWork() {
 	if n.evicted {
 		return
 	}
-	n.inquire()
+	n.peers.inquire(n.store.stored)
 	if n.view == nil {
-		n.ask()
+		n.renewer.ask()
 	} else {
-		n.checkLease()
-		n.renew()
-		n.repeatBarriers()
-		n.removeExited()
-		n.detectFailures()
-		n.remove()
-		n.admit()
-		n.depart()
-		n.unlock()
+		n.lease.check()
+		n.renewer.renew()
+		n.barriers.retransmit()
+		n.proposer.removeExited()
+		n.remover.detectFailures()
+		n.proposer.removeAccused()
+		n.proposer.admit()
+		n.proposer.depart()
+		n.proposer.unlock()
 	}
-	n.override()
+	n.overrider.run(n.proposer.leave == drained)
 	n.wake = max(n.next(), n.now+time.Millisecond)
 }
 
 // next returns when work will next be due.
 func (n *Node) next() time.Duration {
-	next := n.renewAt
+	next := n.renewer.renewAt
 	switch {
-	case len(n.removals) > 0 || n.isMonitor && len(n.dead()) > 0:
+	case len(n.remover.removals) > 0 || n.peers.isMonitor && len(n.peers.dead()) > 0:
 		next = min(next, n.now+n.p.Renew/50)
-	case len(n.joiners) > 0 || n.leave != staying || n.view == nil || n.hasBarriers():
+	case len(n.joiners.byID) > 0 || n.proposer.leave != staying || n.view == nil || n.barriers.pending():
 		next = min(next, n.now+n.p.Renew/10)
 	}
-	if n.record.wanted && !n.busy() {
-		next = min(next, n.record.retry)
+	if n.store.wanted && !n.store.busy() {
+		next = min(next, n.store.retry)
 	}
-	if n.isMonitor {
-		next = min(next, n.nextSuspicion())
+	if n.peers.isMonitor {
+		next = min(next, n.peers.nextSuspicion())
 	}
 	return next
-}
-
-func (n *Node) do(e Effect) { n.out = append(n.out, e) }
-
-// warn emits a warning unless it repeats the previous one.
-func (n *Node) warn(format string, args ...any) {
-	if text := fmt.Sprintf(format, args...); text != n.warned {
-		n.warned = text
-		n.do(Warn{text})
-	}
 }
 
 // install installs a newer view.
@@ -291,25 +242,20 @@ func (n *Node) install(v *View) {
 		n.do(Violated{fmt.Sprintf("attempted to install epoch %d after epoch %d", v.Epoch, n.view.Epoch)})
 		return
 	}
-	if !v.Has(n.config.Self.ID) {
+	if !v.Has(n.self) {
 		n.evict(v)
 		return
 	}
-	if n.inherited = max(n.inherited, n.leasedUntil()); n.leased() {
-		n.record.rolledBack = false // the node had a lease, so the other members follow this view too
-	}
-	n.view, n.made = v, n.now
+	n.lease.retire()
+	n.view = v
 	n.voter.Install(n.p, v.Stamp)
 	n.voter.Forget(n.now)
-	n.lease = newLease(v)
-	n.gate.install(v)
-	n.rebuildPeers(v)
-	n.seal()
-	n.sent = [8]renewal{}
-	n.leasing, n.served, n.renewAt = false, n.now, n.now
-	n.removals, n.asked, n.heardOf = nil, never, never
-	clear(n.excluded)
-	maps.DeleteFunc(n.ended.ids, func(id string, _ bool) bool { return !v.concerns(id) })
+	n.peers.install()
+	n.barriers.install()
+	n.lease.install()
+	n.renewer.restart()
+	n.joiners.install()
+	n.remover.install()
 	n.do(Installed{v})
 }
 
@@ -324,69 +270,4 @@ func (n *Node) evict(v *View) {
 	for i := range v.Members[:min(len(v.Members), maxMonitors)] {
 		n.do(Send{&v.Members[i], Push{v}})
 	}
-}
-
-// seal starts counting the previous view's voters that have installed this view. A
-// majority seals it, because those voters no longer grant leases in the previous view and
-// reject any other successor of it.
-func (n *Node) seal() {
-	n.moved = n.moved[:0]
-	if len(n.view.Previous) == 0 {
-		n.lease.Seal(n.now)
-	}
-	n.hasMoved(n.config.Self.ID)
-	n.hasMoved(StoreVoter) // the store already holds the view
-}
-
-// hasMoved records that a node has installed this view, or will never install another
-// successor of the previous view.
-func (n *Node) hasMoved(id string) {
-	if n.lease.Sealed() || !slices.Contains(n.view.Previous, id) || slices.Contains(n.moved, id) {
-		return
-	}
-	if n.moved = append(n.moved, id); len(n.moved) >= Quorum(len(n.view.Previous)) {
-		n.lease.Seal(n.now)
-	}
-}
-
-// checkLease updates the state that depends on whether the node has a lease.
-func (n *Node) checkLease() {
-	if n.now >= n.made+n.p.Outlast(n.p.Store) {
-		n.lease.Seal(n.now) // every confirmation of the previous view has expired
-	}
-	n.haveMoved()
-	leasing := n.leased()
-	if leasing && !n.leasing {
-		n.gained, n.warned = n.now, ""
-	}
-	if leasing {
-		n.served = n.now
-		n.overrideState.attempts = 0
-	}
-	if !leasing && n.now-n.served > n.p.Settle {
-		n.lease.Renounce(n.now - n.p.Term())
-	}
-	n.leasing = leasing
-}
-
-// slept invalidates the grants received before a suspension and corrects the node's
-// estimate of the wall clock.
-func (n *Node) slept(d time.Duration) {
-	n.config.Started += uint64(max(0, d.Milliseconds()))
-	n.doubt = n.now + n.p.doubt()
-	n.record.contact, n.record.dated = never, n.busy()
-	if n.view == nil {
-		return
-	}
-	sealed := n.lease.sealed
-	n.lease = newLease(n.view)
-	n.lease.sealed = sealed
-	n.sent = [8]renewal{}
-	n.renewAt, n.inherited = n.now, never
-}
-
-// millis returns the estimated wall clock time in Unix milliseconds. It is capped so that
-// a clock set far in the future cannot exhaust the epochs.
-func (n *Node) millis() uint64 {
-	return min(n.config.Started, 1<<50) + uint64(n.now.Milliseconds())
 }

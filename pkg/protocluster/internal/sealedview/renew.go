@@ -5,23 +5,61 @@ import (
 	"time"
 )
 
-// renew starts a renewal round if one is due. Monitors that are not voters also receive
-// the renewal, as a heartbeat.
-func (n *Node) renew() {
-	if n.now < n.renewAt {
+// renewer exchanges renewals and grants with the monitors. These messages are also the
+// heartbeats, and reveal which peers have not installed the view yet.
+type renewer struct {
+	*env
+	store *storeClient
+	peers *peerTable
+	lease *leaseKeeper
+	voter *Voter
+
+	seq     uint64
+	sent    [8]renewal    // recent renewals, indexed by seq
+	renewAt time.Duration // when the next round is due
+	steady  bool          // the last renewal was in the steady state
+}
+
+// renewal records a sent Renew.
+type renewal struct {
+	seq uint64
+	at  time.Duration
+}
+
+// restart forgets the renewals in flight and makes a new round due immediately.
+func (rn *renewer) restart() { rn.sent, rn.renewAt = [8]renewal{}, rn.now }
+
+// ask replaces renew until the node is a member. In each round, it reads the store and
+// knocks on the monitors.
+func (rn *renewer) ask() {
+	if rn.now < rn.renewAt {
 		return
 	}
-	n.renewAt = n.now + n.p.Renew
-	n.steady = n.isSteady()
-	n.seq++
-	n.sent[n.seq%uint64(len(n.sent))] = renewal{n.seq, n.now}
-	n.sendRenewals()
-	self := n.config.Self.ID
-	if n.isVoter && n.mayGrantItself() && n.voter.Grant(n.p, n.now, n.view.Stamp, self) {
-		n.lease.Grant(self, n.now)
+	rn.renewAt = rn.now + rn.p.Renew
+	rn.store.wanted = true
+	if v := rn.store.stored; v != nil {
+		for i := range v.Members[:min(len(v.Members), maxMonitors)] {
+			rn.do(Send{&v.Members[i], Knock{}})
+		}
 	}
-	if n.needsStore() {
-		n.record.wanted = true
+}
+
+// renew starts a renewal round if one is due. Monitors that are not voters also receive
+// the renewal, as a heartbeat.
+func (rn *renewer) renew() {
+	if rn.now < rn.renewAt {
+		return
+	}
+	rn.renewAt = rn.now + rn.p.Renew
+	rn.steady = rn.isSteady()
+	rn.seq++
+	rn.sent[rn.seq%uint64(len(rn.sent))] = renewal{rn.seq, rn.now}
+	rn.sendRenewals()
+	if rn.lease.isVoter && rn.mayGrantItself() && rn.voter.Grant(rn.p, rn.now, rn.view.Stamp, rn.self) {
+		rn.lease.Grant(rn.self, rn.now)
+	}
+	if rn.needsStore() {
+		rn.store.wanted = true
 	}
 }
 
@@ -29,80 +67,79 @@ func (n *Node) renew() {
 // first confirm that the store still holds its view. The store must normally be settled,
 // but one confirmation is enough while the lease from the previous view would still be
 // valid, because no other cluster can have started in that time.
-func (n *Node) mayGrantItself() bool {
-	unbroken := n.now < n.inherited || n.settled(n.now)
-	return len(n.lease.voters) > 1 || n.leased() || unbroken && n.lease.confirmed > n.now-n.p.Term()
+func (rn *renewer) mayGrantItself() bool {
+	unbroken := rn.now < rn.lease.inherited || rn.store.settled(rn.now)
+	return len(rn.lease.voters) > 1 || rn.lease.leased() || unbroken && rn.lease.confirmed > rn.now-rn.p.Term()
 }
 
 // needsStore reports whether this renewal must read the store. It must if the store is a
 // voter, if there are at most two members (since one may have to detect a rollback
 // alone), if the node has no lease, or if the view confirmation is getting old. In the
 // last case, the oldest member that can reach the store reads it for everyone.
-func (n *Node) needsStore() bool {
-	return len(n.view.Members) <= 2 || n.now-n.served > n.p.Renew || n.now-n.lease.confirmed > n.p.refresh(n.rank) ||
-		slices.Contains(n.lease.voters, StoreVoter)
+func (rn *renewer) needsStore() bool {
+	return len(rn.view.Members) <= 2 || rn.now-rn.lease.served > rn.p.Renew || rn.now-rn.lease.confirmed > rn.p.refresh(rn.peers.rank) ||
+		slices.Contains(rn.lease.voters, StoreVoter)
 }
 
 // grant returns the reply to a member's renewal.
-func (n *Node) grant(member string, r Renew) Grant {
-	g := Grant{View: n.view.Stamp, Seq: r.Seq, Sealed: n.lease.Sealed(), StoreAge: -1}
-	g.Leased = n.leased() && n.lease.doubt == maxTime && !n.record.rolledBack
-	if n.isVoter {
-		g.Granted = n.voter.Grant(n.p, n.now, r.View, member)
+func (rn *renewer) grant(member string, r Renew) Grant {
+	g := Grant{View: rn.view.Stamp, Seq: r.Seq, Sealed: rn.lease.Sealed(), StoreAge: -1}
+	g.Leased = rn.lease.leased() && rn.lease.doubt == maxTime && !rn.store.rolledBack
+	if rn.lease.isVoter {
+		g.Granted = rn.voter.Grant(rn.p, rn.now, r.View, member)
 	}
-	if n.lease.confirmed != never {
-		g.StoreAge = n.now - n.lease.confirmed
+	if rn.lease.confirmed != never {
+		g.StoreAge = rn.now - rn.lease.confirmed
 	}
 	return g
 }
 
 // granted handles a Grant. The grant is measured from when the request was sent.
-func (n *Node) granted(from string, g Grant) {
-	r := n.sent[g.Seq%uint64(len(n.sent))]
-	if r.seq != g.Seq || g.Seq == 0 || g.View != n.view.Stamp && n.p.keeps(sameView) {
+func (rn *renewer) granted(from string, g Grant) {
+	r := rn.sent[g.Seq%uint64(len(rn.sent))]
+	if r.seq != g.Seq || g.Seq == 0 || g.View != rn.view.Stamp && rn.p.keeps(sameView) {
 		return
 	}
-	if !n.p.keeps(fromSending) {
-		r.at = n.now
+	if !rn.p.keeps(fromSending) {
+		r.at = rn.now
 	}
 	if g.Granted {
-		n.lease.Grant(from, r.at)
+		rn.lease.Grant(from, r.at)
 	}
-	if g.StoreAge >= 0 && !n.record.rolledBack {
-		n.lease.Confirmation(r.at - g.StoreAge)
+	if g.StoreAge >= 0 && !rn.store.rolledBack {
+		rn.lease.Confirmation(r.at - g.StoreAge)
 		if g.Leased {
-			n.lease.Vouch(r.at)
+			rn.lease.Vouch(r.at)
 		}
 	}
 	if g.Sealed {
-		n.lease.Seal(n.now)
+		rn.lease.Seal(rn.now)
 	}
 }
 
-// exclude returns the reply to an Exclude. This node acts as the second accuser, so it
-// agrees only if it also suspects the target.
-func (n *Node) exclude(m Exclude) Excluded {
-	a := Excluded{View: n.view.Stamp, Target: m.Target}
-	if m.View == n.view.Stamp {
-		n.heardOf = n.now
-		if p := n.peers[m.Target]; p != nil && n.accuses(p) {
-			n.voter.Exclude(m.View, m.Target)
+// syncView records p's installed view and brings whichever side is behind up to date. A newer
+// view is installed only after it has been read or pushed.
+func (rn *renewer) syncView(p *peer, view Stamp) {
+	switch {
+	case view == rn.view.Stamp:
+		rn.caughtUp(p)
+	case view.Epoch >= rn.view.Epoch:
+		rn.store.wanted = true
+	default:
+		p.behind = true
+		if rn.now-p.pushed >= rn.p.Renew/2 { // an earlier push may be in flight
+			p.pushed = rn.now
+			rn.pushTo(p.Member)
 		}
-		a.Excluded = n.voter.Excludes(m.Target)
 	}
-	a.Remaining = n.voter.Remaining(n.now, m.Target)
-	return a
 }
 
-// nextSuspicion returns the next time at which a peer could become suspect.
-func (n *Node) nextSuspicion() time.Duration {
-	next := maxTime
-	for _, p := range n.others {
-		if due := p.heard + n.p.Suspect; due > n.now {
-			next = min(next, due)
-		} else {
-			next = min(next, n.now+n.p.Renew/10)
-		}
+// caughtUp records that p has installed the current view. If p was behind and this node
+// has no lease, it renews immediately.
+func (rn *renewer) caughtUp(p *peer) {
+	rn.lease.hasMoved(p.ID)
+	if p.behind && !rn.lease.leasing {
+		rn.renewAt, rn.wake = rn.now, rn.now
 	}
-	return next
+	p.behind = false
 }

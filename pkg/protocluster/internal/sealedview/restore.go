@@ -1,85 +1,114 @@
 package sealedview
 
+import "slices"
+
+// restorer handles a record that the node cannot install: one that is missing or corrupt,
+// belongs to another cluster or to a fork, or does not list a joining node. It creates or
+// restores the record when that is safe.
+type restorer struct {
+	*env
+	store *storeClient
+	lease *leaseKeeper
+
+	overwritten string // the ID of another cluster whose record this node overwrote
+}
+
 // lost handles a store whose record is missing, is corrupt or belongs to another cluster.
-// why is nil if the record is missing.
-func (n *Node) lost(why error) {
+// why is nil if the record is missing. lost reports whether another cluster's view evicts
+// the node.
+func (rs *restorer) lost(why error) bool {
 	switch {
-	case n.view == nil && why != nil:
-		n.warn("cannot join: %v; repair the record, or delete it to create a new cluster", why)
-	case n.view == nil && !n.busy():
-		n.begin()
-	case n.view == nil:
-	case n.mayRestore():
-		n.restore(why)
-	case n.record.view != nil: // another cluster has replaced this one
-		n.warn("the store no longer holds this cluster: %v; joining the new cluster", why)
-		n.evict(n.record.view)
+	case rs.view == nil && why != nil:
+		rs.warn("cannot join: %v; repair the record, or delete it to create a new cluster", why)
+	case rs.view == nil && !rs.store.busy():
+		rs.begin()
+	case rs.view == nil:
+	case rs.mayRestore():
+		rs.restore(why)
+	case rs.store.stored != nil: // another cluster has replaced this one
+		rs.warn("the store no longer holds this cluster: %v; joining the new cluster", why)
+		return true
 	case why != nil:
-		n.warn("the store has lost the view of epoch %d: %v; this member cannot serve until the record is repaired or deleted",
-			n.view.Epoch, why)
+		rs.warn("the store has lost the view of epoch %d: %v; this member cannot serve until the record is repaired or deleted",
+			rs.view.Epoch, why)
 	default:
-		n.warn("the store has lost the view of epoch %d; this member cannot serve", n.view.Epoch)
+		rs.warn("the store has lost the view of epoch %d; this member cannot serve", rs.view.Epoch)
 	}
+	return false
 }
 
 // begin writes the first view of a new cluster.
-func (n *Node) begin() {
-	nonce := n.nonce()
-	n.write(&View{
-		Cluster: n.config.Cluster, Stamp: Stamp{max(1, n.millis()), nonce}, Nonce: nonce,
-		Mode: Council, Members: []Member{n.config.Self},
+func (rs *restorer) begin() {
+	nonce := rs.store.nonce()
+	rs.store.write(&View{
+		Cluster: rs.config.Cluster, Stamp: Stamp{max(1, rs.millis()), nonce}, Nonce: nonce,
+		Mode: Council, Members: []Member{rs.config.Self},
 	})
 }
 
-// diverged handles a stored view that does not descend from the installed one. The store
-// was rolled back, for example to a backup, and may have advanced from there.
-func (n *Node) diverged(v *View) {
+// enter handles a stored view that does not list this joining node, and reports whether
+// the view evicts it.
+func (rs *restorer) enter(v *View) bool {
 	switch {
-	case n.mayRestore():
-		n.restore(nil)
-	case !v.Has(n.config.Self.ID) && (v.Epoch > n.view.Epoch || n.overtaken(v)):
-		n.evict(v)
-	default:
-		n.warn("the store was rolled back to epoch %d, possibly from a backup; this member, at epoch %d, cannot serve",
-			v.Epoch, n.view.Epoch)
+	case slices.Contains(v.Previous, rs.self):
+		return true // it was admitted and removed unnoticed, and its vote may be needed to seal v
+	case len(v.Members) == 0 && !rs.store.busy(): // every member has left
+		rs.store.write(v.next([]Member{rs.config.Self}, rs.store.nonce(), rs.millis()))
 	}
+	return false
+}
+
+// diverged handles a stored view that does not descend from the installed one. The store
+// was rolled back, for example to a backup, and may have advanced from there. diverged
+// reports whether v evicts the node.
+func (rs *restorer) diverged(v *View) bool {
+	switch {
+	case rs.mayRestore():
+		rs.restore(nil)
+	case !v.Has(rs.self) && (v.Epoch > rs.view.Epoch || rs.overtaken(v)):
+		return true
+	default:
+		rs.warn("the store was rolled back to epoch %d, possibly from a backup; this member, at epoch %d, cannot serve",
+			v.Epoch, rs.view.Epoch)
+	}
+	return false
 }
 
 // overtaken reports whether v is on a fork that has been in the store for so long that no
 // lease in the installed view can be valid. The fork must branch at or after the
 // installed view's predecessor. Its epoch may be lower, because its author never saw the
 // installed view.
-func (n *Node) overtaken(v *View) bool {
-	return n.settled(n.now) && v.Before.Epoch >= n.view.Before.Epoch
+func (rs *restorer) overtaken(v *View) bool {
+	return rs.store.settled(rs.now) && v.Before.Epoch >= rs.view.Before.Epoch
 }
 
 // mayRestore reports whether this node may write its view back to the store. That is safe
 // if it has a lease, because no fork can then be sealed and serve. It overwrites another
 // cluster's record only once, so that two clusters do not fight over one key.
-func (n *Node) mayRestore() bool {
-	if n.p.keeps(leasedRestore) && !n.leased() {
+func (rs *restorer) mayRestore() bool {
+	if rs.p.keeps(leasedRestore) && !rs.lease.leased() {
 		return false
 	}
-	v := n.record.view
-	return v == nil || v.Cluster == n.view.Cluster || n.overrideState.overwritten != v.Cluster
+	v := rs.store.stored
+	return v == nil || v.Cluster == rs.view.Cluster || rs.overwritten != v.Cluster
 }
 
 // restore writes the installed view back to the store under a new epoch.
-func (n *Node) restore(why error) {
-	if n.busy() {
+func (rs *restorer) restore(why error) {
+	if rs.store.busy() {
 		return
 	}
-	epoch := n.millis()
-	if v := n.record.view; v != nil {
+	epoch := rs.millis()
+	if v := rs.store.stored; v != nil {
 		epoch = max(epoch, v.Epoch+1)
-		if v.Cluster != n.view.Cluster {
-			n.overrideState.overwritten = v.Cluster
+		if v.Cluster != rs.view.Cluster {
+			rs.overwritten = v.Cluster
 		}
 	}
 	if why == nil {
-		n.warn("the store has lost the view of epoch %d; restoring it", n.view.Epoch)
+		rs.warn("the store has lost the view of epoch %d; restoring it", rs.view.Epoch)
 	} else {
-		n.warn("the store has lost the view of epoch %d: %v; restoring it", n.view.Epoch, why)
+		rs.warn("the store has lost the view of epoch %d: %v; restoring it", rs.view.Epoch, why)
 	}
-	n.write(n.view.next(n.view.Members, n.nonce(), epoch))
+	rs.store.write(rs.view.next(rs.view.Members, rs.store.nonce(), epoch))
 }

@@ -8,18 +8,18 @@ import "slices"
 // its grant serve as heartbeats for both.
 
 // sendRenewals sends this round's renewal to the monitors.
-func (n *Node) sendRenewals() {
-	n.choose()
-	for _, p := range n.monitors {
-		ask := Renew{View: n.view.Stamp, Seq: n.seq, Serves: n.leasing, Spares: true}
+func (rn *renewer) sendRenewals() {
+	rn.choose()
+	for _, p := range rn.peers.monitors {
+		ask := Renew{View: rn.view.Stamp, Seq: rn.seq, Serves: rn.lease.leasing, Spares: true}
 		switch {
-		case !n.steady || p.chosen:
-		case !n.isMonitor:
-			ask.Idle, p.heard = true, n.now // no reply is expected
-		case p.spares && n.now-p.asked <= n.p.Renew+n.p.Renew/2:
+		case !rn.steady || p.chosen:
+		case !rn.peers.isMonitor:
+			ask.Idle, p.heard = true, rn.now // no reply is expected
+		case p.spares && rn.now-p.asked <= rn.p.Renew+rn.p.Renew/2:
 			continue // this node's grants serve as its heartbeat
 		}
-		n.do(Send{p.Member, ask})
+		rn.do(Send{p.Member, ask})
 	}
 }
 
@@ -27,33 +27,33 @@ func (n *Node) sendRenewals() {
 // chosen voter granted the last renewal, and the view was confirmed recently. Without a
 // recent confirmation, a voter that is not being asked might be the only one that can
 // reach the store.
-func (n *Node) isSteady() bool {
-	last := n.sent[n.seq%uint64(len(n.sent))]
-	missing := func(p *peer) bool { return p.chosen && n.lease.granted(p.ID) < last.at }
-	return len(n.view.Members) > 2 && n.leasing && n.lease.doubt == maxTime && !n.record.rolledBack &&
-		n.now-n.lease.confirmed <= n.p.refresh(maxMonitors) && !slices.ContainsFunc(n.monitors, missing)
+func (rn *renewer) isSteady() bool {
+	last := rn.sent[rn.seq%uint64(len(rn.sent))]
+	missing := func(p *peer) bool { return p.chosen && rn.lease.granted(p.ID) < last.at }
+	return len(rn.view.Members) > 2 && rn.lease.leasing && rn.lease.doubt == maxTime && !rn.store.rolledBack &&
+		rn.now-rn.lease.confirmed <= rn.p.refresh(maxMonitors) && !slices.ContainsFunc(rn.peers.monitors, missing)
 }
 
 // choose picks the voters to ask in the steady state, which are the node's successors in
 // the ring. A non-monitor rotates its choice every round, so that it soon notices an
 // unreachable voter. With four monitors, the youngest is not a voter and asks all three
 // voters.
-func (n *Node) choose() {
-	for _, p := range n.monitors {
+func (rn *renewer) choose() {
+	for _, p := range rn.peers.monitors {
 		p.chosen = false
 	}
-	voters := n.lease.voters
-	missing, first := Quorum(len(voters)), n.rank+1
+	voters := rn.lease.voters
+	missing, first := Quorum(len(voters)), rn.peers.rank+1
 	switch {
-	case n.isVoter:
+	case rn.lease.isVoter:
 		missing--
-	case n.isMonitor:
+	case rn.peers.isMonitor:
 		missing = len(voters)
 	default:
-		first += int(n.seq%uint64(len(voters))) * missing
+		first += int(rn.seq%uint64(len(voters))) * missing
 	}
 	for i := range missing {
-		if p := n.peers[voters[(first+i)%len(voters)]]; p != nil {
+		if p := rn.peers.byID[voters[(first+i)%len(voters)]]; p != nil {
 			p.chosen = true
 		}
 	}

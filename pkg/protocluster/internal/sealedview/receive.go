@@ -1,0 +1,110 @@
+package sealedview
+
+// This file routes messages from other nodes to the parts of a Node.
+
+// receive handles a message and reports whether it may have made other work due. Only
+// members of the installed view can affect leases and removals.
+func (n *Node) receive(from *Member, m Message) bool {
+	if _, ok := m.(Knock); ok {
+		return n.knocked(from)
+	}
+	if n.view == nil { // the sender knows this node, which may therefore have been admitted
+		n.store.wanted, n.overrider.since = true, n.now
+		return false
+	}
+	switch m := m.(type) {
+	case Answer:
+		if j := n.joiners.byID[from.ID]; j != nil {
+			j.answered = n.now
+		}
+		return true
+	case Push:
+		n.pushed(from, m.View)
+		return true
+	}
+	p := n.peers.byID[from.ID]
+	if p == nil {
+		if r, ok := m.(Renew); ok && r.View.Epoch < n.view.Epoch {
+			n.pushTo(from) // the sender has not learned of its removal yet
+		} else {
+			n.store.wanted = true
+		}
+		return false
+	}
+	p.heard = n.now
+	return n.hear(p, m)
+}
+
+// knocked answers a Knock. A monitor reads the store if it does not recognize the sender.
+// A drained member without a lease does not answer, so that it cannot stop a joiner from
+// overriding an otherwise dead cluster.
+func (n *Node) knocked(from *Member) bool {
+	if n.proposer.leave == drained && !n.lease.leasing {
+		return false
+	}
+	n.do(Send{from, Answer{}})
+	switch {
+	case n.view == nil:
+		n.store.wanted, n.overrider.since = true, n.now
+	case n.peers.isMonitor && n.peers.byID[from.ID] == nil && n.joiners.byID[from.ID] == nil:
+		n.store.wanted = true
+	}
+	return false
+}
+
+// hear handles a message from a member.
+func (n *Node) hear(p *peer, m Message) bool {
+	switch m := m.(type) {
+	case Renew:
+		if m.Serves {
+			p.fit = n.now
+		} else if n.now-n.lease.confirmed > n.p.Renew {
+			n.store.wanted = true // the peer may need a newer confirmation and be unable to reach the store
+		}
+		n.renewer.syncView(p, m.View)
+		if p.spares = m.Spares; !m.Idle {
+			p.asked = n.now
+			n.do(Send{p.Member, n.renewer.grant(p.ID, m)})
+		}
+	case Grant:
+		if m.Leased {
+			p.fit = n.now
+		}
+		n.renewer.syncView(p, m.View)
+		n.renewer.granted(p.ID, m)
+	case Exclude:
+		n.renewer.syncView(p, m.View)
+		n.do(Send{p.Member, n.remover.exclude(m)})
+	case Excluded:
+		n.renewer.syncView(p, m.View)
+		n.remover.answered(p.ID, m)
+		return true
+	case Barrier:
+		n.renewer.syncView(p, m.View)
+		return n.barriers.receive(p, m)
+	case Heard:
+		p.relay.heard(n.view.Stamp, m)
+		p.barrier.heard(n.view.Stamp, m)
+	}
+	return false
+}
+
+// pushed handles a Push.
+func (n *Node) pushed(from *Member, v *View) {
+	switch {
+	case v != nil && v.Stamp == n.view.Stamp:
+		if p := n.peers.byID[from.ID]; p != nil {
+			n.renewer.caughtUp(p)
+		}
+		n.lease.hasMoved(from.ID) // a removed voter also counts toward sealing
+	case v == nil || !n.view.Has(from.ID) || v.Cluster != n.view.Cluster || v.Check() != nil:
+		n.store.wanted = true
+	case n.mayInstall(v):
+		n.install(v)
+		if !n.evicted {
+			n.lease.hasMoved(from.ID)
+		}
+	case v.Epoch >= n.view.Epoch:
+		n.store.wanted = true
+	}
+}

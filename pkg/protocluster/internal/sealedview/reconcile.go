@@ -1,0 +1,84 @@
+package sealedview
+
+import (
+	"fmt"
+	"time"
+)
+
+// This file reconciles the installed view with the record in the store.
+
+// read handles the result of a read.
+func (n *Node) read(e Read) {
+	if !n.store.finishRead(e, n.lease.made, n.lease.doubt != maxTime) {
+		return
+	}
+	if n.view != nil && (e.View == nil || !e.View.succeeds(n.view)) {
+		n.lease.Doubt(e.Sent)
+	}
+	if e.View == nil {
+		n.overrider.intent = ""    // the intent was lost with the record
+		n.restorer.lost(e.Garbled) // only a stored view can evict the node
+	} else {
+		n.shown(e.Sent, e.View)
+	}
+	for i := range e.Joiners {
+		n.peers.recordExited(e.Joiners[i].Ended, n.store.stored)
+	}
+	if n.view != nil && !n.evicted {
+		n.joiners.update(e.Joiners)
+	}
+}
+
+// shown handles a view that the store held at some time after sent.
+func (n *Node) shown(sent time.Duration, v *View) {
+	n.overrider.observe(v)
+	evicted := false
+	switch {
+	case n.view == nil && v.Has(n.self):
+		n.adopt(sent, v)
+	case n.view == nil:
+		evicted = n.restorer.enter(v)
+	case v.Cluster != n.view.Cluster:
+		evicted = n.restorer.lost(fmt.Errorf("the record belongs to another cluster (%s)", v.Cluster))
+	case v.Stamp == n.view.Stamp:
+		n.confirm(sent, v)
+	case n.mayInstall(v):
+		n.adopt(sent, v)
+	default:
+		evicted = n.restorer.diverged(v)
+	}
+	if evicted {
+		n.evict(v)
+	}
+}
+
+// adopt installs a stored view. The view's author pushes it to all its members and to the
+// members that it removed.
+func (n *Node) adopt(sent time.Duration, v *View) {
+	before := n.view
+	n.install(v)
+	if v.Seal == n.store.mine && before != nil {
+		notified := map[string]bool{n.self: true}
+		for _, members := range [][]Member{v.Members, before.Members} {
+			for i := range members {
+				if m := &members[i]; !notified[m.ID] {
+					notified[m.ID] = true
+					if p := n.peers.byID[m.ID]; p != nil {
+						p.pushed = n.now
+					}
+					n.do(Send{m, Push{v}})
+				}
+			}
+		}
+	}
+	if !n.evicted {
+		n.confirm(sent, v)
+	}
+}
+
+// confirm handles a stored record of the installed view.
+func (n *Node) confirm(sent time.Duration, v *View) {
+	n.view = v // the exclusions or the override may have changed
+	n.remover.excludes(v.Excluded)
+	n.lease.confirm(sent)
+}
