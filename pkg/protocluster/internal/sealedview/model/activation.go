@@ -1,23 +1,31 @@
 package model
 
-// MayActivate reports whether node i may activate the identity. The node must own the
+// activationRules define when a node may activate or release the identity, and which
+// barriers it needs.
+type activationRules struct {
+	config *Config
+	views  *viewTable
+	leases *leaseRules
+}
+
+// mayActivate reports whether node i may activate the identity. The node must own the
 // identity in its view, hold a lease, and have barriers from every possible previous
 // holder.
-func (m *Model) MayActivate(s *State, i int) bool {
+func (a *activationRules) mayActivate(s *State, i int) bool {
 	e := int(s.at[i])
 	if e == 0 || e == gone || s.active.Has(i) {
 		return false
 	}
-	return m.Owner(s.View(e)) == i && m.Lease(s, i) && m.barriersGiven(s, i, e)
+	return a.views.owner(s.View(e)) == i && a.leases.held(s, i) && a.barriersGiven(s, i, e)
 }
 
 // barriersGiven implements the activation rule. Every member of view e that owned the
 // identity in any epoch since the last complete one must have sent its barrier for e. A
 // barrier applies only to the view that it names.
-func (m *Model) barriersGiven(s *State, i, e int) bool {
-	awaited := m.awaited(s, i, e)
+func (a *activationRules) barriersGiven(s *State, i, e int) bool {
+	awaited := a.awaited(s, i, e)
 	for k := range Nodes {
-		given := s.Barrier(k, e) || m.mutation == BarrierNewer && m.newerBarrier(s, k, i, e)
+		given := s.Barrier(k, e) || a.config.Mutation == BarrierNewer && a.newerBarrier(s, k, i, e)
 		if awaited.Has(k) && !given {
 			return false
 		}
@@ -27,35 +35,35 @@ func (m *Model) barriersGiven(s *State, i, e int) bool {
 
 // newerBarrier implements the mutation BarrierNewer. It reports whether k could have sent
 // i a barrier for a view after e.
-func (m *Model) newerBarrier(s *State, k, i, e int) bool {
+func (a *activationRules) newerBarrier(s *State, k, i, e int) bool {
 	at := int(s.at[k])
 	v := s.View(at)
-	return at > e && at != gone && v.Members().Has(i) && (!s.active.Has(k) || m.Owner(v) != i)
+	return at > e && at != gone && v.Members().Has(i) && (!s.active.Has(k) || a.views.owner(v) != i)
 }
 
 // awaited returns the members whose barriers node i needs in view e.
-func (m *Model) awaited(s *State, i, e int) Set {
-	if m.mutation == NoBarrier {
+func (a *activationRules) awaited(s *State, i, e int) Set {
+	if a.config.Mutation == NoBarrier {
 		return 0
 	}
 	from, owners := 1, s.past
-	if c := m.complete(s, e); c > 0 {
+	if c := a.complete(s, e); c > 0 {
 		from, owners = c, 0
-		if m.mutation == PruneTooFar {
+		if a.config.Mutation == PruneTooFar {
 			from++
 		}
 	}
-	if m.mutation == BarrierPrevious {
+	if a.config.Mutation == BarrierPrevious {
 		from, owners = e-1, 0
 	}
 	for q := max(from, 1); q < e; q++ {
-		if o := m.Owner(s.View(q)); o >= 0 {
+		if o := a.views.owner(s.View(q)); o >= 0 {
 			owners |= setOf(o)
 		}
 	}
 	v := s.View(e)
 	owners &= v.Members() &^ setOf(i)
-	if m.mutation == LeavingUnasked {
+	if a.config.Mutation == LeavingUnasked {
 		owners &^= v.Leaving()
 	}
 	return owners
@@ -66,8 +74,8 @@ func (m *Model) awaited(s *State, i, e int) Set {
 // for that epoch or a later one up to e. Any holder of the identity must then have owned
 // it in one of those epochs, so earlier ones can be ignored. Barriers for epochs after e
 // prove nothing, because the owner there may be an old holder that never saw e.
-func (m *Model) complete(s *State, e int) int {
-	if m.config.FullHistory {
+func (a *activationRules) complete(s *State, e int) int {
+	if a.config.FullHistory {
 		return 0
 	}
 	still := s.Newest().Members()
@@ -78,11 +86,11 @@ func (m *Model) complete(s *State, e int) int {
 		}
 		ready, asked := 0, v.Members()&still
 		for k := range Nodes {
-			if asked.Has(k) && m.completed(s, k, c, e) {
+			if asked.Has(k) && a.completed(s, k, c, e) {
 				ready++
 			}
 		}
-		if ready == asked.Len() || m.mutation == PruneMajority && ready > asked.Len()/2 {
+		if ready == asked.Len() || a.config.Mutation == PruneMajority && ready > asked.Len()/2 {
 			return c
 		}
 	}
@@ -90,9 +98,9 @@ func (m *Model) complete(s *State, e int) int {
 }
 
 // completed reports whether member k has sent a barrier for some epoch from c to e.
-func (m *Model) completed(s *State, k, c, e int) bool {
+func (a *activationRules) completed(s *State, k, c, e int) bool {
 	said := s.done[k] >> c
-	switch m.mutation {
+	switch a.config.Mutation {
 	case PruneHolding:
 		return int(s.at[k]) >= c
 	case PruneNewer:
@@ -107,17 +115,17 @@ func (m *Model) completed(s *State, k, c, e int) bool {
 
 // learn records every barrier that could be sent. A barrier stays true and only enables
 // more steps, so the model assumes that it reaches every node as early as possible.
-func (m *Model) learn(s *State) {
+func (a *activationRules) learn(s *State) {
 	for k := range Nodes {
 		e := int(s.at[k])
 		if e == 0 || e == gone {
 			continue
 		}
 		v := s.View(e)
-		if v.Members().Has(k) && (!s.active.Has(k) || m.Owner(v) == k || m.mutation == BarrierHolding) {
+		if v.Members().Has(k) && (!s.active.Has(k) || a.views.owner(v) == k || a.config.Mutation == BarrierHolding) {
 			s.done[k] |= 1 << e
 		}
-		if m.mutation == BarrierEarly && !s.active.Has(k) {
+		if a.config.Mutation == BarrierEarly && !s.active.Has(k) {
 			s.done[k] |= 2<<s.epoch - 1
 		}
 	}
@@ -125,7 +133,7 @@ func (m *Model) learn(s *State) {
 
 // mayRelease reports whether node i may drop its activation, because its view assigns the
 // identity to another node.
-func (m *Model) mayRelease(s *State, i int) bool {
+func (a *activationRules) mayRelease(s *State, i int) bool {
 	e := int(s.at[i])
-	return s.active.Has(i) && e != gone && m.Owner(s.View(e)) != i
+	return s.active.Has(i) && e != gone && a.views.owner(s.View(e)) != i
 }

@@ -19,6 +19,10 @@
 // linearizable or are restored from a backup, multiple identities, weights and kinds.
 //
 // The package starts no goroutines. A Model is immutable and safe for concurrent use, but
-// an Expander is not. New reports every invalid setting in a configuration. Read
-// state.go, then lease.go, change.go and activation.go.
+// an Expander is not. New reports every invalid setting in a configuration.
+//
+// Read state.go and views.go first. The rules follow, and each group depends only on
+// earlier ones: lease.go, activation.go, ending.go, change.go and override.go. step.go
+// combines the rules into steps, and invariant.go checks the results. Only searches need
+// expander.go, changes.go, forget.go and horizon.go.
 package model

@@ -39,7 +39,7 @@ func (x *Expander) Expand(s *State) {
 		}
 	}
 	x.exclusions()
-	if x.m.room(s) {
+	if x.m.changes.room(s) {
 		x.changes()
 		x.overrides()
 	}
@@ -54,7 +54,7 @@ func (x *Expander) try(step Step) {
 		x.next.fault = x.m.faultOf(x.from, step, &x.next)
 	}
 	if !x.m.config.Plain {
-		x.m.forget(&x.next, step.Kind)
+		x.m.reducer.forget(&x.next, step.Kind)
 	}
 	if x.next != *x.from {
 		x.visit(step, &x.next)
@@ -65,69 +65,36 @@ func (x *Expander) try(step Step) {
 func (x *Expander) node(i int) {
 	m, s := x.m, x.from
 	for e := 1; e <= int(s.epoch); e++ {
-		if m.mayInstall(s, i, e) {
+		if m.leases.mayInstall(s, i, e) {
 			x.try(Step{Kind: Install, Node: uint8(i), Behind: s.epoch - uint8(e)})
 		}
 	}
-	if m.mayEnd(s, i) && (m.room(s) && s.Newest().Members().Has(i) || m.config.Plain) { // otherwise the exit enables nothing
+	if m.exits.mayEnd(s, i) && (m.changes.room(s) && s.Newest().Members().Has(i) || m.config.Plain) { // otherwise the exit enables nothing
 		x.try(Step{Kind: End, Node: uint8(i)})
 	}
 	if s.at[i] == 0 {
 		return
 	}
-	if m.mayRelease(s, i) {
+	if m.activations.mayRelease(s, i) {
 		x.try(Step{Kind: Release, Node: uint8(i)})
 	}
-	if m.MayActivate(s, i) {
+	if m.activations.mayActivate(s, i) {
 		x.try(Step{Kind: Activate, Node: uint8(i)})
 	}
-	if !m.config.Plain && !m.worthRenewing(s, i) {
+	if !m.config.Plain && !m.reducer.worthRenewing(s, i) {
 		return
 	}
 	for c := range maxVoters {
-		if m.mayRenew(s, i, c) {
+		if m.leases.mayRenew(s, i, c) {
 			x.try(Step{Kind: Renew, Node: uint8(i), Peer: uint8(c)})
 		}
 	}
 }
 
-// worthRenewing reports whether a grant could enable anything for node i.
-func (m *Model) worthRenewing(s *State, i int) bool {
-	e := int(s.at[i])
-	matters := s.active.Has(i) || m.Owner(s.View(e)) == i || m.config.Variant&GrantsOutliveViews != 0
-	return matters && m.canLease(s, i, e)
-}
-
-// canLease reports whether node i can have a lease in view e, now or later, because a
-// majority of the voters has granted or can still grant it. Once false, it stays false,
-// since epochs and exclusions only grow. Most mutations break that property, so canLease
-// is always true under a mutation.
-func (m *Model) canLease(s *State, i, e int) bool {
-	if m.mutation != None {
-		return true
-	}
-	if e < int(s.epoch) && !m.fresh(s, e) {
-		return false
-	}
-	f := &m.facts[s.View(e)]
-	n := 0
-	for c := range maxVoters {
-		if !f.voterSet.Has(c) {
-			continue
-		}
-		has := s.marks.has(counted, c, i) && (e == int(s.at[i]) || m.config.Variant&GrantsOutliveViews != 0)
-		at := s.installed(c)
-		if has || at < e || at == e && !s.marks.has(excluded, c, i) {
-			n++
-		}
-	}
-	return n >= int(f.quorum)
-}
-
 // exclusions tries the exclusions by the voters of the newest view.
 func (x *Expander) exclusions() {
 	m, s := x.m, x.from
-	targets := m.removable(s)
+	targets := x.removable()
 	if targets == 0 {
 		return
 	}
@@ -136,7 +103,7 @@ func (x *Expander) exclusions() {
 			continue
 		}
 		for r := range Nodes {
-			if targets.Has(r) && m.mayExclude(s, c, r) {
+			if targets.Has(r) && m.leases.mayExclude(s, c, r) {
 				x.try(Step{Kind: Exclude, Node: uint8(r), Peer: uint8(c)})
 			}
 		}
@@ -144,12 +111,13 @@ func (x *Expander) exclusions() {
 }
 
 // removable returns the members that the next change could remove.
-func (m *Model) removable(s *State) Set {
+func (x *Expander) removable() Set {
+	m, s := x.m, x.from
 	members := s.Newest().Members()
 	if m.config.Plain {
 		return firstNodes(Nodes)
 	}
-	if !m.room(s) || members.Len() < 2 {
+	if !m.changes.room(s) || members.Len() < 2 {
 		return 0
 	}
 	if len(m.plan) > 0 {
@@ -169,15 +137,15 @@ func (x *Expander) overrides() {
 	if len(m.plan) > 0 {
 		planned = m.plan[s.changes].force
 	}
-	if m.mayIntend(s) {
+	if m.overrides.mayIntend(s) {
 		x.try(Step{Kind: Intend})
 	}
-	if m.mayCancel(s) {
+	if m.overrides.mayCancel(s) {
 		x.try(Step{Kind: Cancel})
 	}
-	members, joiners := s.Newest().Members(), m.unusedNodes(s)
+	members, joiners := s.Newest().Members(), m.changes.unusedNodes(s)
 	for survivors := range subsets(members | joiners) {
-		if (len(m.plan) == 0 || survivors == planned) && m.inOrder(joiners, survivors&^members) && m.MayForce(s, survivors) {
+		if (len(m.plan) == 0 || survivors == planned) && x.inOrder(joiners, survivors&^members) && m.overrides.mayForce(s, survivors) {
 			x.try(Step{Kind: Force, Join: survivors})
 		}
 	}
@@ -186,7 +154,7 @@ func (x *Expander) overrides() {
 // broken tries the steps that exist only under a mutation.
 func (x *Expander) broken() {
 	m, s := x.m, x.from
-	switch m.mutation {
+	switch m.config.Mutation {
 	case VoterRestarts:
 		for c := range m.config.Nodes {
 			if step := (Step{Kind: Restart, Peer: uint8(c)}); m.Enabled(s, step) {

@@ -7,32 +7,32 @@ import "math/bits"
 // each member's latest barrier up to that view, if the barrier helps to complete a newer
 // view than the last complete one. The newest view stands in for future views, whose
 // barriers have not been sent yet.
-func (m *Model) forgetBarriers(s *State) {
-	if m.mutation == EpochsGoBack {
+func (r *reducer) forgetBarriers(s *State) {
+	if r.config.Mutation == EpochsGoBack {
 		return
 	}
 	var keep [Nodes]uint8
-	views := m.undecided(s)
-	if m.leastComplete(s, views) > 0 {
+	views := r.undecided(s)
+	if r.leastComplete(s, views) > 0 {
 		s.past = 0 // owners before the retained views are irrelevant
 	}
 	first := 2 // completing view 1 changes nothing if no view precedes it
-	if s.past != 0 || m.mutation == PruneTooFar {
+	if s.past != 0 || r.config.Mutation == PruneTooFar {
 		first = 1
 	}
 	for e := 1; e <= int(s.epoch); e++ {
 		if views>>e&1 == 0 {
 			continue
 		}
-		if n := m.Owner(s.View(e)); n >= 0 {
-			awaited := m.awaited(s, n, e)
+		if n := r.views.owner(s.View(e)); n >= 0 {
+			awaited := r.activations.awaited(s, n, e)
 			for k := range Nodes {
 				if awaited.Has(k) {
 					keep[k] |= 1 << e
 				}
 			}
 		}
-		complete := m.complete(s, e)
+		complete := r.activations.complete(s, e)
 		for k := range Nodes {
 			if d := bits.Len8(s.done[k]&(2<<e-1)) - 1; d >= max(first, complete) && s.Newest().Members().Has(k) {
 				keep[k] |= 1 << d
@@ -47,10 +47,10 @@ func (m *Model) forgetBarriers(s *State) {
 // undecided returns a bitmap of the newest view and every view whose owner may still
 // activate the identity. An owner never returns to a view that it has left, and keeps the
 // identity until it leaves the view.
-func (m *Model) undecided(s *State) uint8 {
+func (r *reducer) undecided(s *State) uint8 {
 	views := uint8(1) << s.epoch
 	for e := 1; e <= int(s.epoch); e++ {
-		n := m.Owner(s.View(e))
+		n := r.views.owner(s.View(e))
 		if n >= 0 && (int(s.at[n]) < e || int(s.at[n]) == e && !s.active.Has(n)) {
 			views |= 1 << e
 		}
@@ -59,11 +59,11 @@ func (m *Model) undecided(s *State) uint8 {
 }
 
 // leastComplete returns the oldest of the last complete epochs of the given views.
-func (m *Model) leastComplete(s *State, views uint8) int {
+func (r *reducer) leastComplete(s *State, views uint8) int {
 	least := int(s.epoch)
 	for e := 1; e <= int(s.epoch); e++ {
 		if views>>e&1 == 1 {
-			least = min(least, m.complete(s, e))
+			least = min(least, r.activations.complete(s, e))
 		}
 	}
 	return least
@@ -74,13 +74,13 @@ func (m *Model) leastComplete(s *State, views uint8) int {
 // retained view, and reports whether the numbers changed. This is sound because the rules
 // depend only on the order of epochs and on a view's predecessor, which is retained while
 // it matters.
-func (m *Model) forgetViews(s *State) bool {
-	if m.mutation == EpochsGoBack {
+func (r *reducer) forgetViews(s *State) bool {
+	if r.config.Mutation == EpochsGoBack {
 		return false
 	}
-	base, complete := m.oldest(s)
+	base, complete := r.oldest(s)
 	for q := max(complete, 1); q < base; q++ {
-		if o := m.Owner(s.View(q)); o >= 0 {
+		if o := r.views.owner(s.View(q)); o >= 0 {
 			s.past |= setOf(o)
 		}
 	}
@@ -102,29 +102,29 @@ func (m *Model) forgetViews(s *State) bool {
 // install it, if it precedes an unsettled newest view, or if a retained barrier for it
 // can help to complete a view. That complete epoch is also relevant if the undecided
 // views disagree on it.
-func (m *Model) oldest(s *State) (base, complete int) {
+func (r *reducer) oldest(s *State) (base, complete int) {
 	base = int(s.epoch)
 	if s.made != settled {
 		base--
 	}
-	if m.mutation == BlindWrite || m.mutation == BarrierPrevious {
+	if r.config.Mutation == BlindWrite || r.config.Mutation == BarrierPrevious {
 		base = min(base, int(s.epoch)-2)
 	}
-	for i := range m.config.Nodes {
-		if at := m.next(s, i); at != 0 {
+	for i := range r.config.Nodes {
+		if at := s.next(i); at != 0 {
 			base = min(base, at)
 		}
 	}
-	complete = m.leastComplete(s, m.undecided(s))
-	if complete != m.complete(s, int(s.epoch)) {
+	complete = r.leastComplete(s, r.undecided(s))
+	if complete != r.activations.complete(s, int(s.epoch)) {
 		base = min(base, complete)
 	}
 	for k := range Nodes {
-		if later := s.done[k] >> (complete + 1); later != 0 && !m.config.FullHistory {
+		if later := s.done[k] >> (complete + 1); later != 0 && !r.config.FullHistory {
 			base = min(base, complete+1+bits.TrailingZeros8(later))
 		}
 	}
-	if m.mutation == BarrierPrevious {
+	if r.config.Mutation == BarrierPrevious {
 		base--
 	}
 	return max(base, 1), complete
@@ -132,7 +132,7 @@ func (m *Model) oldest(s *State) (base, complete int) {
 
 // next returns the epoch that node i has installed, or else the first that it can
 // install, or 0 if there is none.
-func (m *Model) next(s *State, i int) int {
+func (s *State) next(i int) int {
 	if s.at[i] != 0 || !s.used.Has(i) {
 		return int(s.at[i])
 	}

@@ -40,13 +40,13 @@ func (m *Model) Check(s *State) Fault {
 	if s.active == 0 {
 		return s.fault
 	}
-	serving := m.Serving(s)
+	serving := m.leases.serving(s)
 	switch {
 	case serving.Len() > 1:
 		return TwoServe
 	case s.fault != NoFault:
 		return s.fault
-	case serving&^s.Newest().Members() != 0 && m.mutation == None:
+	case serving&^s.Newest().Members() != 0 && m.config.Mutation == None:
 		return EvictedServes
 	}
 	return NoFault
@@ -56,7 +56,7 @@ func (m *Model) Check(s *State) Fault {
 // checks the consequences of the rules rather than the rules themselves. It is skipped
 // under a mutation, which counts as detected only if it breaks mutual exclusion.
 func (m *Model) faultOf(s *State, step Step, t *State) Fault {
-	if m.mutation != None {
+	if m.config.Mutation != None {
 		return s.fault
 	}
 	switch {
@@ -98,7 +98,7 @@ func epochShrank(s, t *State) bool {
 // view. A member that has drained may keep its lease, because it has nothing to serve.
 func (m *Model) removedWithLease(s *State, removed Set) bool {
 	for r := range Nodes {
-		if removed.Has(r) && m.Lease(s, r) && !m.MayWithdraw(s, r) {
+		if removed.Has(r) && m.leases.held(s, r) && !m.changes.mayWithdraw(s, r) {
 			return true
 		}
 	}
@@ -109,7 +109,7 @@ func (m *Model) removedWithLease(s *State, removed Set) bool {
 // that left gracefully.
 func (m *Model) evictedLease(s *State) bool {
 	for i := range m.config.Nodes {
-		if !s.Newest().Members().Has(i) && m.Lease(s, i) && !s.View(int(s.at[i])).Leaving().Has(i) {
+		if !s.Newest().Members().Has(i) && m.leases.held(s, i) && !s.View(int(s.at[i])).Leaving().Has(i) {
 			return true
 		}
 	}
@@ -119,7 +119,7 @@ func (m *Model) evictedLease(s *State) bool {
 // Describe describes a violation and the nodes involved.
 func (m *Model) Describe(s *State, f Fault) string {
 	if f == TwoServe {
-		return fmt.Sprintf("%s: nodes %v", f, m.Serving(s).list())
+		return fmt.Sprintf("%s: nodes %v", f, m.leases.serving(s).list())
 	}
 	return f.String()
 }

@@ -9,8 +9,8 @@ func TestInvariants_CanBreak(t *testing.T) {
 		t.Fatal(err)
 	}
 	lease := func(s *State, i int) {
-		m.renew(s, i, 0)
-		m.renew(s, i, 1)
+		m.leases.renew(s, i, 0)
+		m.leases.renew(s, i, 1)
 	}
 	rows := []struct {
 		want   Fault
@@ -93,8 +93,8 @@ func TestForget_IsIdempotent(t *testing.T) {
 			known[*s] = true
 			queue = append(queue, *s)
 			again := *s
-			m.learn(&again)
-			m.forget(&again, Change)
+			m.activations.learn(&again)
+			m.reducer.forget(&again, Change)
 			if again != *s {
 				t.Errorf("%v: after %v, forget produced\n%+v from\n%+v", c, step, again, *s)
 			}

@@ -1,23 +1,19 @@
 package model
 
-// Model is the protocol bounded by a Config.
+// Model is the protocol bounded by a Config. It combines the groups of rules into steps,
+// and checks the invariants.
 type Model struct {
-	config   Config
-	mutation Mutation
-	plan     []change
-	endless  bool // the number of view changes is unlimited
-	ripe     uint8
-	start    View
-	facts    [256]facts // indexed by View
-}
+	config Config
+	plan   []change
 
-// facts are the precomputed properties of a view.
-type facts struct {
-	voterSet Set
-	quorum   int8 // for leases
-	exclude  int8 // for removals
-	owner    int8 // the identity's owner, or -1
-	grants   pairs
+	// Each part depends only on parts that are listed before it.
+	views       *viewTable
+	leases      *leaseRules
+	activations *activationRules
+	exits       *exitRules
+	changes     *changeRules
+	overrides   *overrideRules
+	reducer     *reducer
 }
 
 // New returns a model, or an error that lists every invalid setting in config.
@@ -26,82 +22,24 @@ func New(config Config) (*Model, error) {
 	if err != nil {
 		return nil, err
 	}
-	m := &Model{
-		config: c, mutation: c.Mutation, plan: plan, endless: c.Changes == 0,
-		ripe: uint8(max(c.Lease, c.Horizon)), start: viewOf(firstNodes(c.Initial), 0),
-	}
-	for v := range m.facts {
-		m.facts[v] = m.factsOf(View(v))
-	}
+	m := &Model{config: c, plan: plan, views: newViewTable(&c)}
+	m.leases = &leaseRules{&m.config, m.views}
+	m.activations = &activationRules{&m.config, m.views, m.leases}
+	m.exits = &exitRules{&m.config, m.leases}
+	m.changes = &changeRules{&m.config, m.views, m.leases, m.exits}
+	m.overrides = &overrideRules{&m.config, m.views, m.exits, m.changes}
+	m.reducer = &reducer{&m.config, m.views, m.leases, m.activations, m.changes}
 	return m, nil
 }
 
 // Config returns the model's configuration with defaults filled in.
 func (m *Model) Config() Config { return m.config }
 
-func (m *Model) factsOf(v View) facts {
-	f := facts{voterSet: m.voters(v), owner: -1}
-	f.quorum = int8(f.voterSet.Len()/2 + 1)
-	f.exclude = f.quorum
-	if f.quorum > 1 && (m.mutation == QuorumMinusOne || m.mutation == MinorityExcludes) {
-		f.exclude--
-	}
-	if f.quorum > 1 && m.mutation == QuorumMinusOne {
-		f.quorum--
-	}
-	placed := v.Active()
-	if m.mutation == LeavingOwns {
-		placed = v.Members()
-	}
-	for _, r := range m.config.Ranking {
-		if i := int(r - '0'); f.owner < 0 && placed.Has(i) {
-			f.owner = int8(i)
-		}
-	}
-	granting := f.voterSet
-	if m.mutation == AnyMemberGrants {
-		granting |= v.Members()
-	}
-	f.grants = rows(granting) & column(0)
-	return f
-}
-
-// voters returns the voters of a view.
-func (m *Model) voters(v View) Set {
-	if m.config.Store == StoreOnly {
-		return setOf(Store)
-	}
-	from := v.Members()
-	if m.config.Variant&LeavingDoNotVote != 0 && v.Active() != 0 {
-		from = v.Active()
-	}
-	n := from.Len()
-	if n == 2 {
-		if m.config.Store == StoreThird {
-			from |= setOf(Store)
-		}
-		return from
-	}
-	if n%2 == 0 { // use the largest odd number of the oldest members; with four nodes, the cap of five never applies
-		n--
-	}
-	for from.Len() > max(n, 0) {
-		from &^= setOf(from.last())
-	}
-	return from
-}
-
-// Voters returns the voters of v.
-func (m *Model) Voters(v View) Set { return m.facts[v].voterSet }
-
-// Owner returns the node to which v assigns the identity, or -1.
-func (m *Model) Owner(v View) int { return int(m.facts[v].owner) }
-
 // Start returns the initial state, normalized for use with an Expander.
 func (m *Model) Start() State {
 	s := m.Initial()
 	if !m.config.Plain {
-		m.forget(&s, Change)
+		m.reducer.forget(&s, Change)
 	}
 	return s
 }
@@ -109,11 +47,32 @@ func (m *Model) Start() State {
 // Initial returns the state of a new cluster, in which every member has installed the
 // first view and no lease has been requested.
 func (m *Model) Initial() State {
-	s := State{epoch: 1, made: settled, used: m.start.Members()}
-	s.setView(1, m.start)
+	s := State{epoch: 1, made: settled, used: firstNodes(m.config.Initial)}
+	s.setView(1, viewOf(s.used, 0))
 	for i := range m.config.Initial {
 		s.at[i] = 1
 	}
-	m.learn(&s)
+	m.activations.learn(&s)
 	return s
 }
+
+// Voters returns the voters of v.
+func (m *Model) Voters(v View) Set { return m.views.voters(v) }
+
+// Owner returns the node to which v assigns the identity, or -1.
+func (m *Model) Owner(v View) int { return m.views.owner(v) }
+
+// Lease reports whether node i has a lease.
+func (m *Model) Lease(s *State, i int) bool { return m.leases.held(s, i) }
+
+// LeaseAge returns the age of node i's lease in ticks. ok is false if the node has no lease.
+func (m *Model) LeaseAge(s *State, i int) (age int, ok bool) { return m.leases.age(s, i) }
+
+// Serving returns the nodes that can dispatch messages to the identity.
+func (m *Model) Serving(s *State) Set { return m.leases.serving(s) }
+
+// MayActivate reports whether node i may activate the identity.
+func (m *Model) MayActivate(s *State, i int) bool { return m.activations.mayActivate(s, i) }
+
+// MayRemove reports whether member r may be removed without its cooperation.
+func (m *Model) MayRemove(s *State, r int) bool { return m.changes.mayRemove(s, r) }

@@ -43,29 +43,29 @@ func (m *Model) Enabled(s *State, step Step) bool {
 	case Tick:
 		return true
 	case Renew:
-		return m.mayRenew(s, i, c)
+		return m.leases.mayRenew(s, i, c)
 	case Install:
-		return m.mayInstall(s, i, int(s.epoch)-int(step.Behind))
+		return m.leases.mayInstall(s, i, int(s.epoch)-int(step.Behind))
 	case Release:
-		return m.mayRelease(s, i)
+		return m.activations.mayRelease(s, i)
 	case Activate:
-		return m.MayActivate(s, i)
+		return m.activations.mayActivate(s, i)
 	case Exclude:
-		return m.mayExclude(s, c, i)
+		return m.leases.mayExclude(s, c, i)
 	case Change:
-		return m.mayChange(s, step.change())
+		return m.changes.mayChange(s, step.change())
 	case Intend:
-		return m.mayIntend(s)
+		return m.overrides.mayIntend(s)
 	case Cancel:
-		return m.mayCancel(s)
+		return m.overrides.mayCancel(s)
 	case Force:
-		return m.MayForce(s, step.Join)
+		return m.overrides.mayForce(s, step.Join)
 	case Overwrite:
-		return m.mayOverwrite(s, step.change())
+		return m.changes.mayOverwrite(s, step.change())
 	case Restart:
-		return m.mutation == VoterRestarts && c != Store && s.at[c] != 0 && s.at[c] != gone
+		return m.config.Mutation == VoterRestarts && c != Store && s.at[c] != 0 && s.at[c] != gone
 	case End:
-		return m.mayEnd(s, i)
+		return m.exits.mayEnd(s, i)
 	}
 	return false
 }
@@ -86,38 +86,38 @@ func (m *Model) apply(s *State, step Step) {
 		m.tick(s)
 		return
 	case Renew:
-		m.renew(s, i, c)
+		m.leases.renew(s, i, c)
 		return
 	case Exclude:
 		s.marks |= excluded << (12*c + 3*i)
 		return
 	case Install:
-		m.install(s, i, int(s.epoch)-int(step.Behind))
+		m.leases.install(s, i, int(s.epoch)-int(step.Behind))
 	case Release:
 		s.active &^= setOf(i)
 	case Activate:
 		s.active |= setOf(i)
 		s.token = max(s.token, s.at[i])
 	case Change:
-		m.succeed(s, after(s.Newest(), step.change()))
+		m.changes.succeed(s, after(s.Newest(), step.change()))
 	case Intend:
-		m.intend(s)
+		m.overrides.intend(s)
 	case Cancel:
-		m.cancel(s)
+		m.overrides.cancel(s)
 	case Force:
-		m.force(s, step.Join)
+		m.overrides.force(s, step.Join)
 	case Overwrite:
-		m.succeed(s, after(s.View(int(s.epoch)-1), step.change()))
+		m.changes.succeed(s, after(s.View(int(s.epoch)-1), step.change()))
 	case Restart:
-		m.restart(s, c)
+		s.restart(c)
 	case End:
-		m.end(s, i)
+		m.exits.end(s, i)
 	}
-	m.learn(s)
+	m.activations.learn(s)
 }
 
 // restart restarts voter c and discards its in-memory state.
-func (m *Model) restart(s *State, c int) {
+func (s *State) restart(c int) {
 	s.marks &^= row(c)*excluded | column(c)*counted
 	s.marks |= s.until.nonzero() & row(c) * forgotten
 	s.older &^= row(c) * 7
@@ -187,4 +187,28 @@ func (t Step) text(list func(Set) string) string {
 		}
 	}
 	return "a new view " + strings.Join(parts, ", ")
+}
+
+// tick advances time by one tick.
+func (m *Model) tick(s *State) {
+	if m.config.Mutation == EndedEarly {
+		m.exits.stopEarly(s)
+	}
+	s.until, s.older = s.until.tick(), s.older.tick()
+	s.marks &^= (everyPair &^ s.until.nonzero()) * (counted | forgotten)
+	if int(s.made) < max(m.config.Lease, m.config.Horizon) {
+		s.made++
+	}
+	if m.config.Horizon == 0 {
+		return
+	}
+	for e := 1; e <= int(s.epoch); e++ {
+		shown := e == int(s.epoch) && (!s.override || m.config.Mutation == OverrideFreshened)
+		if age := s.Confirmation(e); age < m.config.Horizon && !shown && s.views>>(8*e)&0xff != 0 {
+			s.setConfirmation(e, age+1)
+		}
+	}
+	if s.wait > 0 && int(s.wait) <= m.config.Horizon {
+		s.wait++
+	}
 }
