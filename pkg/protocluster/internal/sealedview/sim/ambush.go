@@ -15,48 +15,48 @@ type ambush func(author *process, v *sealedview.View)
 
 // rewind sets an ambush that rolls the store back by one view and partitions the machines
 // before all of them have seen the change.
-func rewind(w *world) (string, func()) {
-	if w.rng.IntN(2) == 0 {
-		wave(w)
+func rewind(n *nemesis) (string, func()) {
+	if n.rng.IntN(2) == 0 {
+		wave(n)
 	}
-	w.ambush = func(*process, *sealedview.View) {
-		w.later(w.within(4*(w.plan.latency+w.plan.storeLatency)), func() {
-			if !w.mayRewind() {
+	n.store.ambush = func(*process, *sealedview.View) {
+		n.later(n.within(4*(n.plan.latency+n.plan.storeLatency)), func() {
+			if !n.mayRewind() {
 				return
 			}
-			side := w.rng.Uint32()
-			w.later(w.within(6*w.plan.params.Lease), w.part(func(m int) bool { return side>>m&1 == 1 }))
-			w.rewind(fmt.Sprintf("the machines are partitioned: %09b", side&(1<<maxMachines-1)))
+			side := n.rng.Uint32()
+			n.later(n.within(6*n.plan.params.Lease), n.net.partition(func(m int) bool { return side>>m&1 == 1 }))
+			n.rewind(fmt.Sprintf("the machines are partitioned: %09b", side&(1<<maxMachines-1)))
 		})
 	}
 	return "ambush set: the store will roll back", nil
 }
 
-func (w *world) mayRewind() bool {
-	h := w.store.history
-	return len(h) >= 2 && w.now < w.plan.faultPhase && w.mayGoBack(h[len(h)-2])
+func (n *nemesis) mayRewind() bool {
+	h := n.store.history
+	return len(h) >= 2 && n.now < n.plan.faultPhase && n.mayGoBack(h[len(h)-2])
 }
 
 // rewind rolls the store back by one view without notifying watchers.
-func (w *world) rewind(and string) {
-	s := &w.store
-	w.unwatched = true
-	w.goBack(s.history[len(s.history)-2])
-	w.unwatched = false
-	w.note(note{what: noteFault, proc: -1, text: fmt.Sprintf("the store rolls back to %s; %s", viewText(s.view), and)})
+func (n *nemesis) rewind(and string) {
+	s := n.store
+	s.unwatched = true
+	s.restore(s.history[len(s.history)-2])
+	s.unwatched = false
+	n.trace.fault(fmt.Sprintf("the store rolls back to %s; %s", viewText(s.view), and))
 }
 
 // silence sets an ambush that isolates the author of a view change before it learns the
 // result, while other nodes join and carry on from that view.
-func silence(w *world) (string, func()) {
-	wave(w)
-	w.ambush = func(author *process, _ *sealedview.View) {
+func silence(n *nemesis) (string, func()) {
+	wave(n)
+	n.store.ambush = func(author *process, _ *sealedview.View) {
 		m := author.machine
-		lease := w.plan.params.Lease
-		end := w.part(func(i int) bool { return i == m })
-		w.later(w.within(12*lease), endAll([]func(){end, w.cut(m, toStore)}))
-		w.later(w.within(2*lease), func() { wave(w) })
-		w.note(note{what: noteFault, proc: -1, text: fmt.Sprintf("machine %c is isolated from the other machines and the store", 'a'+m)})
+		lease := n.plan.params.Lease
+		end := n.net.partition(func(i int) bool { return i == m })
+		n.later(n.within(12*lease), endAll([]func(){end, n.net.cut(m, toStore)}))
+		n.later(n.within(2*lease), func() { wave(n) })
+		n.trace.fault(fmt.Sprintf("machine %c is isolated from the other machines and the store", 'a'+m))
 	}
 	return "ambush set: the next node to change the view will be isolated", nil
 }
@@ -65,67 +65,63 @@ func silence(w *world) (string, func()) {
 // joiner. One member misses the first join. While it still has a lease, the store rolls
 // back and the member admits the second joiner. Every node except the first joiner then
 // sees the second fork.
-func fork(w *world) (string, func()) {
-	p, first := w.randomProcess(), w.idle()
-	if p == nil || first < 0 || !p.serves(w.now) || !slices.Contains(p.node.View().Monitors(), p.self.ID) {
+func fork(n *nemesis) (string, func()) {
+	p, first := n.procs.random(n.rng), n.procs.idle()
+	if p == nil || first < 0 || !p.serves(n.now) || !slices.Contains(p.node.View().Monitors(), p.self.ID) {
 		return "", nil
 	}
-	w.push(event{at: w.now, kind: start, from: int32(first)})
-	end := sync.OnceFunc(endAll([]func(){w.cut(p.machine, first), w.cut(first, p.machine)}))
-	w.later(2*w.plan.params.Lease, end)
-	w.ambush = func(author *process, v *sealedview.View) {
-		second := w.idle()
-		if p == author || !p.serves(w.now) || !v.Has(p.self.ID) || second < 0 {
+	n.push(event{at: n.now, kind: start, from: int32(first)})
+	end := sync.OnceFunc(endAll([]func(){n.net.cut(p.machine, first), n.net.cut(first, p.machine)}))
+	n.later(2*n.plan.params.Lease, end)
+	n.store.ambush = func(author *process, v *sealedview.View) {
+		second := n.procs.idle()
+		if p == author || !p.serves(n.now) || !v.Has(p.self.ID) || second < 0 {
 			return
 		}
-		there := w.cut(p.machine, toStore)
-		end := sync.OnceFunc(w.part(func(m int) bool { return m == p.machine || m == second }))
-		w.later(2*w.plan.params.Lease, end)
-		w.later(4*(w.plan.latency+w.plan.storeLatency)+w.within(w.plan.params.Lease/4), func() {
+		there := n.net.cut(p.machine, toStore)
+		end := sync.OnceFunc(n.net.partition(func(m int) bool { return m == p.machine || m == second }))
+		n.later(2*n.plan.params.Lease, end)
+		n.later(4*(n.plan.latency+n.plan.storeLatency)+n.within(n.plan.params.Lease/4), func() {
 			there()
-			w.forked(p, v, second, end)
+			n.forked(p, v, second, end)
 		})
-		w.note(note{what: noteFault, proc: -1, text: fmt.Sprintf("%s is prevented from seeing the change", p.self.ID)})
+		n.trace.fault(fmt.Sprintf("%s is prevented from seeing the change", p.self.ID))
 	}
 	return "ambush set: the view will fork", end
 }
 
 // forked is the second phase of fork, after every member but p has installed v. Those
 // members see the rolled-back store slightly later than p.
-func (w *world) forked(p *process, v *sealedview.View, second int, end func()) {
-	if !w.mayRewind() {
+func (n *nemesis) forked(p *process, v *sealedview.View, second int, end func()) {
+	if !n.mayRewind() {
 		return
 	}
-	w.rewind(fmt.Sprintf("only %s missed the lost view", p.self.ID))
+	n.rewind(fmt.Sprintf("only %s missed the lost view", p.self.ID))
 	var ends []func()
-	for _, q := range w.running {
+	for _, q := range n.procs.running {
 		if q != nil && q != p && v.Has(q.self.ID) {
-			ends = append(ends, w.cut(q.machine, toStore))
+			ends = append(ends, n.net.cut(q.machine, toStore))
 		}
 	}
 	again := sync.OnceFunc(endAll(ends))
-	w.later(w.plan.params.Settle/2, again)
-	w.push(event{at: w.now, kind: start, from: int32(second)})
-	w.ambush = func(_ *process, u *sealedview.View) {
+	n.later(n.plan.params.Settle/2, again)
+	n.push(event{at: n.now, kind: start, from: int32(second)})
+	n.store.ambush = func(_ *process, u *sealedview.View) {
 		end()
 		again()
-		w.isolateLosers(v, u)
+		n.isolateLosers(v, u)
 	}
 }
 
-// idle returns a machine with no running process, or -1.
-func (w *world) idle() int { return slices.Index(w.running[:], nil) }
-
 // isolateLosers isolates the members of v that are not in u.
-func (w *world) isolateLosers(v, u *sealedview.View) {
+func (n *nemesis) isolateLosers(v, u *sealedview.View) {
 	var ends []func()
 	for i := range v.Members {
 		if id := v.Members[i].ID; !u.Has(id) {
-			m := w.byID[id].machine
-			ends = append(ends, w.part(func(i int) bool { return i == m }), w.cut(m, toStore))
-			w.note(note{what: noteFault, proc: -1, text: fmt.Sprintf("machine %c is isolated from the other machines "+
-				"and the store", 'a'+m)})
+			m := n.procs.byID[id].machine
+			ends = append(ends, n.net.partition(func(i int) bool { return i == m }), n.net.cut(m, toStore))
+			n.trace.fault(fmt.Sprintf("machine %c is isolated from the other machines and the store", 'a'+m))
 		}
 	}
-	w.later(w.within(4*w.plan.params.Lease)+time.Millisecond, endAll(ends))
+	n.later(n.within(4*n.plan.params.Lease)+time.Millisecond, endAll(ends))
 }

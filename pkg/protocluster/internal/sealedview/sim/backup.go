@@ -8,62 +8,62 @@ import (
 )
 
 // rollBack restores the store from a backup, usually a recent one.
-func rollBack(w *world) (string, func()) {
-	s := &w.store
+func rollBack(n *nemesis) (string, func()) {
+	s := n.store
 	if len(s.history) < 2 {
 		return "", nil
 	}
-	back := 1 + min(int(w.rng.ExpFloat64()*2), len(s.history)-2)
+	back := 1 + min(int(n.rng.ExpFloat64()*2), len(s.history)-2)
 	r := s.history[len(s.history)-1-back]
-	if !w.mayGoBack(r) {
+	if !n.mayGoBack(r) {
 		return "", nil
 	}
-	w.goBack(r)
+	n.store.restore(r)
 	return fmt.Sprintf("the store rolls back to %s", viewText(s.view)), nil
 }
 
-func deleteRecord(w *world) (string, func()) {
-	if !w.mayGoBack(record{}) {
+func deleteRecord(n *nemesis) (string, func()) {
+	if !n.mayGoBack(record{}) {
 		return "", nil
 	}
-	w.goBack(record{})
+	n.store.restore(record{})
 	return "the record is deleted", nil
 }
 
 // replaceCluster deletes the record and starts a node, which can create a new cluster before any
 // member notices.
-func replaceCluster(w *world) (string, func()) {
-	m := w.idle()
-	if m < 0 || !w.mayGoBack(record{}) {
+func replaceCluster(n *nemesis) (string, func()) {
+	m := n.procs.idle()
+	if m < 0 || !n.mayGoBack(record{}) {
 		return "", nil
 	}
-	w.unwatched = true
-	w.goBack(record{})
-	w.unwatched = false
-	w.push(event{at: w.now, kind: start, from: int32(m)})
+	n.store.unwatched = true
+	n.store.restore(record{})
+	n.store.unwatched = false
+	n.push(event{at: n.now, kind: start, from: int32(m)})
 	return fmt.Sprintf("the record is deleted, and machine %c starts", 'a'+m), nil
 }
 
-func garble(w *world) (string, func()) {
-	if !w.mayGoBack(record{}) {
+func garble(n *nemesis) (string, func()) {
+	if !n.mayGoBack(record{}) {
 		return "", nil
 	}
-	w.store.writes++
-	w.goBack(record{garbled: true, version: w.store.writes})
-	w.push(event{at: w.now + w.within(10*time.Second), kind: repair, payload: w.deleteGarbage})
+	n.store.writes++
+	n.store.restore(record{garbled: true, version: n.store.writes})
+	n.push(event{at: n.now + n.within(10*time.Second), kind: repair, payload: n.deleteGarbage})
 	return "the record is garbage", nil
 }
 
 // deleteGarbage simulates an operator deleting a corrupt record that no member could
 // repair.
-func (w *world) deleteGarbage() {
+func (n *nemesis) deleteGarbage() {
 	switch {
-	case !w.store.garbled:
-	case !w.reached():
-		w.push(event{at: w.now + 100*time.Millisecond, kind: repair, payload: w.deleteGarbage})
+	case !n.store.garbled:
+	case !n.reached():
+		n.push(event{at: n.now + 100*time.Millisecond, kind: repair, payload: n.deleteGarbage})
 	default:
-		w.note(note{what: noteFault, proc: -1, text: "the corrupt record is deleted"})
-		w.goBack(record{})
+		n.trace.fault("the corrupt record is deleted")
+		n.store.restore(record{})
 	}
 }
 
@@ -71,18 +71,18 @@ func (w *world) deleteGarbage() {
 // moment. They do not cover losing a recent write when the store is a voter, there is
 // only one member, or the other members have only just joined, because no second node
 // would remember the write.
-func (w *world) mayGoBack(r record) bool {
+func (n *nemesis) mayGoBack(r record) bool {
 	alone := func(v *sealedview.View) bool {
 		return v == nil || len(v.Members) < 3
 	}
-	return w.reached() && (w.now-w.store.changed > 3*w.plan.params.Lease || !alone(w.store.view) && !alone(r.view) && w.remembered())
+	return n.reached() && (n.now-n.store.changed > 3*n.plan.params.Lease || !alone(n.store.view) && !alone(r.view) && n.remembered())
 }
 
 // remembered reports whether more than one running node knows the stored cluster.
-func (w *world) remembered() bool {
+func (n *nemesis) remembered() bool {
 	known := 0
-	for _, p := range w.running {
-		if p != nil && p.node.View() != nil && p.node.View().Cluster == w.store.view.Cluster {
+	for _, p := range n.procs.running {
+		if p != nil && p.node.View() != nil && p.node.View().Cluster == n.store.view.Cluster {
 			known++
 		}
 	}
@@ -90,19 +90,11 @@ func (w *world) remembered() bool {
 }
 
 // reached reports whether every running process can reach the store.
-func (w *world) reached() bool {
-	for _, p := range w.running {
-		if p != nil && w.net.cut[p.machine][toStore] > 0 {
+func (n *nemesis) reached() bool {
+	for _, p := range n.procs.running {
+		if p != nil && n.net.cuts[p.machine][toStore] > 0 {
 			return false
 		}
 	}
 	return true
-}
-
-// goBack replaces the record with r, violating linearizability.
-func (w *world) goBack(r record) {
-	s := &w.store
-	s.back = true
-	s.record, s.changed = r, w.now
-	w.changed()
 }

@@ -27,6 +27,11 @@
 // longer than a view change takes.
 //
 // The simulator does not model real time, disks, kinds, weights or more than nine
-// machines. Read plan.go, world.go, process.go and host.go, then checker.go and
-// liveness.go. The faults are in nemesis.go, targeted.go, ambush.go and backup.go.
+// machines.
+//
+// Read plan.go and world.go for an overview. The parts follow, and each depends only on
+// earlier ones: scheduler.go, process.go, trace.go, checker.go, network.go, store.go and
+// placement.go. cluster.go runs the nodes on those parts, with the hosts' duties in
+// host.go, pull.go and ended.go. The faults are in nemesis.go, targeted.go, ambush.go and
+// backup.go, and liveness.go checks the recovery from them.
 package sim

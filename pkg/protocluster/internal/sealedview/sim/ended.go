@@ -10,17 +10,17 @@ import (
 // inquired makes a host check which members' processes have exited. An honest host
 // reports only dead processes on its own machine. A lying host also reports remote or
 // paused ones.
-func (w *world) inquired(p *process, members []*sealedview.Member) {
+func (c *cluster) inquired(p *process, members []*sealedview.Member) {
 	var found []string
 	for _, m := range members {
-		q := w.byID[m.ID]
+		q := c.procs.byID[m.ID]
 		here := q.machine == p.machine
-		if here && q.dead || w.plan.lie == ElsewhereEnded && !here || w.plan.lie == FrozenEnded && q.paused > w.now {
+		if here && q.dead || c.plan.lie == ElsewhereEnded && !here || c.plan.lie == FrozenEnded && q.paused > c.now {
 			found = append(found, m.ID)
 		}
 	}
 	if len(found) > 0 {
-		w.push(event{at: w.now + w.within(5*time.Millisecond), kind: find, proc: p.id, payload: found})
+		c.push(event{at: c.now + c.within(5*time.Millisecond), kind: find, proc: p.id, payload: found})
 	}
 }
 
@@ -28,11 +28,11 @@ func (w *world) inquired(p *process, members []*sealedview.Member) {
 type ending struct{}
 
 // reportExit makes p's parent report p's exit to the monitors.
-func (w *world) reportExit(p *process) {
+func (c *cluster) reportExit(p *process) {
 	if v := p.node.View(); v != nil {
 		for _, id := range v.Monitors() {
 			if id != p.self.ID {
-				w.carry(p, w.byID[id], ending{})
+				c.net.carry(p, c.procs.byID[id], ending{})
 			}
 		}
 	}
@@ -40,16 +40,10 @@ func (w *world) reportExit(p *process) {
 
 // found reports exited members to a node, and adds them to its join request if it has
 // one.
-func (w *world) found(p *process, ended []string) {
+func (c *cluster) found(p *process, ended []string) {
 	p.self.Ended = append(slices.Clip(p.self.Ended), ended...)
-	for i, m := range w.store.joiners {
-		if m.ID == p.self.ID && w.net.cut[p.machine][toStore] == 0 {
-			w.store.joiners = slices.Clone(w.store.joiners)
-			w.store.joiners[i] = p.self
-			w.changed()
-		}
-	}
-	w.step(p, sealedview.Ended{Members: ended})
+	c.store.updateJoiner(p)
+	c.step(p, sealedview.Ended{Members: ended})
 }
 
 // removedAsExited reports whether v removed a member because its process was reported to have

@@ -29,49 +29,11 @@ type host struct {
 
 func (h *host) drop() { h.held, h.own = 0, 0 }
 
-// owners returns the owner of each identity in v, by rendezvous hashing over the active
-// members.
-func (w *world) owners(v *sealedview.View) []string {
-	if owners, ok := w.placement[v.Stamp]; ok {
-		return owners
-	}
-	owners := make([]string, w.plan.identities)
-	for k := range owners {
-		best := uint64(0)
-		for i := range v.Members {
-			m := &v.Members[i]
-			if m.State != sealedview.Active {
-				continue
-			}
-			if s := score(m.ID, uint64(k)); owners[k] == "" || s > best {
-				owners[k], best = m.ID, s
-			}
-		}
-	}
-	w.placement[v.Stamp] = owners
-	return owners
-}
-
-func score(id string, key uint64) uint64 {
-	h := uint64(14695981039346656037)
-	for i := range len(id) {
-		h = (h ^ uint64(id[i])) * 1099511628211
-	}
-	return mix(mix(h) ^ key*0x9e3779b97f4a7c15)
-}
-
-// mix is the finalizer of SplitMix64.
-func mix(z uint64) uint64 {
-	z = (z ^ z>>30) * 0xbf58476d1ce4e5b9
-	z = (z ^ z>>27) * 0x94d049bb133111eb
-	return z ^ z>>31
-}
-
 // place applies a new view's placement. Each identity that moves away is released after a
 // random delay.
-func (w *world) place(p *process, v *sealedview.View) {
+func (c *cluster) place(p *process, v *sealedview.View) {
 	h := &p.host
-	h.view, h.owners, h.own = v, w.owners(v), 0
+	h.view, h.owners, h.own = v, c.placement.owners(v), 0
 	for k, owner := range h.owners {
 		if owner == p.self.ID {
 			h.own |= 1 << k
@@ -83,30 +45,30 @@ func (w *world) place(p *process, v *sealedview.View) {
 	h.pulls = 0
 	clear(h.answers)
 	clear(h.told)
-	for k := range w.plan.identities {
+	for k := range c.plan.identities {
 		if h.held&^h.own&(1<<k) != 0 {
-			w.push(event{at: w.now + w.within(w.plan.drain), kind: releaseIdentity, proc: p.id, from: int32(k), payload: v})
+			c.push(event{at: c.now + c.within(c.plan.drain), kind: releaseIdentity, proc: p.id, from: int32(k), payload: v})
 		}
 	}
-	w.barriers(p)
+	c.barriers(p)
 }
 
 // released releases an identity, unless a later view has assigned it back.
-func (w *world) released(p *process, k int) {
+func (c *cluster) released(p *process, k int) {
 	h := &p.host
 	if bit := identities(1) << k; h.held&bit != 0 && h.own&bit == 0 {
 		h.held &^= bit
-		w.note(note{what: noteRelease, proc: p.id, number: uint64(k)})
+		c.trace.add(note{what: noteRelease, proc: p.id, number: uint64(k)})
 	}
-	w.barriers(p)
+	c.barriers(p)
 }
 
 // barriers reports Released to the node for each member whose identities the host no
 // longer holds.
-func (w *world) barriers(p *process) {
+func (c *cluster) barriers(p *process) {
 	h := &p.host
 	owed := h.held &^ h.own
-	if w.plan.lie == HeldBarriers {
+	if c.plan.lie == HeldBarriers {
 		owed = 0
 	}
 	view := h.view
@@ -117,17 +79,17 @@ func (w *world) barriers(p *process) {
 		}
 		if !h.told[id] && id != p.self.ID && !h.owes(owed, id) {
 			h.told[id] = true
-			w.step(p, sealedview.Released{View: view.Stamp, To: id})
+			c.step(p, sealedview.Released{View: view.Stamp, To: id})
 		}
 	}
 	if owed == 0 && !h.told[""] && h.view == view && !p.dead {
 		h.told[""] = true
-		w.step(p, sealedview.Released{View: view.Stamp})
+		c.step(p, sealedview.Released{View: view.Stamp})
 	}
 	if h.leaving && !h.drained && h.held == 0 && !p.dead {
 		h.drained = true
-		w.note(note{what: noteDrained, proc: p.id})
-		w.step(p, sealedview.Drained{})
+		c.trace.add(note{what: noteDrained, proc: p.id})
+		c.step(p, sealedview.Drained{})
 	}
 }
 
@@ -143,7 +105,7 @@ func (h *host) owes(owed identities, member string) bool {
 
 // activate activates every identity that the node allows, as if requests were always
 // waiting.
-func (w *world) activate(p *process, local time.Duration) {
+func (c *cluster) activate(p *process, local time.Duration) {
 	h := &p.host
 	wanted := h.own &^ h.held
 	if wanted == 0 || p.dead || !p.node.Serves(local) {
@@ -151,35 +113,35 @@ func (w *world) activate(p *process, local time.Duration) {
 	}
 	for ; wanted != 0; wanted &= wanted - 1 {
 		k := bits.TrailingZeros32(uint32(wanted))
-		if w.mayActivate(p, k) {
+		if c.mayActivate(p, k) {
 			h.held |= 1 << k
-			w.note(note{what: noteActivate, proc: p.id, number: uint64(k)})
-			w.checker.activated(w, p, k)
-			w.dispatch(p, k)
+			c.trace.add(note{what: noteActivate, proc: p.id, number: uint64(k)})
+			c.checker.activated(p, k)
+			c.dispatch(p, k)
 		}
 	}
 }
 
 // dispatch handles a request for an identity that p holds.
-func (w *world) dispatch(p *process, k int) {
+func (c *cluster) dispatch(p *process, k int) {
 	p.host.counter++
-	w.checker.dispatched(w, p, k, token{p.host.epochs[k], p.host.counter})
+	c.checker.dispatched(p, k, token{p.host.epochs[k], p.host.counter})
 }
 
 // requested sends a request to every process that believes it owns identity k. If the
 // plan enables pulls, an owner that is waiting for barriers asks the previous owners
 // directly.
-func (w *world) requested(k int) {
-	defer w.checkAvailability()
-	for _, p := range w.running {
-		if p == nil || p.paused > w.now {
+func (c *cluster) requested(k int) {
+	defer c.checker.checkAvailability()
+	for _, p := range c.procs.running {
+		if p == nil || p.paused > c.now {
 			continue
 		}
 		switch h := &p.host; {
-		case h.held&(1<<k) != 0 && p.serves(w.now):
-			w.dispatch(p, k)
-		case h.own&^h.held&(1<<k) != 0 && w.plan.pulls:
-			w.askFor(p, k)
+		case h.held&(1<<k) != 0 && p.serves(c.now):
+			c.dispatch(p, k)
+		case h.own&^h.held&(1<<k) != 0 && c.plan.pulls:
+			c.askFor(p, k)
 		}
 	}
 }

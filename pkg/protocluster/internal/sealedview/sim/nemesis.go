@@ -8,20 +8,33 @@ import (
 	"github.com/protocluster/workshop/pkg/protocluster/internal/sealedview"
 )
 
+// nemesis injects random faults into the network, the store and the processes. No other
+// part depends on it.
+type nemesis struct {
+	*scheduler
+	plan    *plan
+	procs   *processes
+	trace   *trace
+	net     *network
+	store   *store
+	cluster *cluster
+	faults  []faultKind
+}
+
 // faultKind is a weighted kind of fault. begin starts the fault, and returns a description
 // and a function that ends it, or nil.
 type faultKind struct {
 	weight int
-	begin  func(w *world) (what string, end func())
+	begin  func(n *nemesis) (what string, end func())
 }
 
-// faultKinds returns the faults of the run's profile.
-func (w *world) faultKinds() []faultKind {
+// faultKinds returns the faults of a profile.
+func faultKinds(profile Profile) []faultKind {
 	all := []faultKind{
 		{6, cutOneWay}, {4, cutBothWays}, {4, isolate}, {3, split}, {3, lossy}, {3, slow}, {2, twice}, {2, mixed},
 		{8, pause}, {3, sleep}, {4, crash}, {3, leave}, {3, join}, {2, wave}, {3, mute},
 	}
-	switch w.plan.profile {
+	switch profile {
 	case Rolling:
 		return []faultKind{{1, leave}, {1, join}}
 	case Churn:
@@ -38,255 +51,218 @@ func (w *world) faultKinds() []faultKind {
 }
 
 // injectFault injects a random fault and schedules the next one.
-func (w *world) injectFault() {
-	if w.now >= w.plan.faultPhase {
+func (n *nemesis) injectFault() {
+	if n.now >= n.plan.faultPhase {
 		return
 	}
-	w.push(event{at: w.now + w.exponential(w.plan.every), kind: fault})
+	n.push(event{at: n.now + n.exponential(n.plan.every), kind: fault})
 	total := 0
-	for _, t := range w.faults {
+	for _, t := range n.faults {
 		total += t.weight
 	}
-	pick := w.rng.IntN(total)
-	for _, t := range w.faults {
+	pick := n.rng.IntN(total)
+	for _, t := range n.faults {
 		if pick -= t.weight; pick < 0 {
-			what, end := t.begin(w)
+			what, end := t.begin(n)
 			if what != "" {
-				w.note(note{what: noteFault, proc: -1, text: what})
+				n.trace.fault(what)
 			}
 			if end != nil {
-				w.push(event{at: min(w.now+w.exponential(w.plan.lasts), w.plan.faultPhase), kind: repair, payload: end})
+				n.push(event{at: min(n.now+n.exponential(n.plan.lasts), n.plan.faultPhase), kind: repair, payload: end})
 			}
 			return
 		}
 	}
 }
 
-// exponential returns an exponentially distributed duration with the given mean.
-func (w *world) exponential(mean time.Duration) time.Duration {
-	return min(time.Duration(w.rng.ExpFloat64()*float64(mean)), 10*mean) + 1
-}
-
-// randomProcess returns a random running process, or nil.
-func (w *world) randomProcess() *process {
-	var some []*process
-	for _, p := range w.running {
-		if p != nil {
-			some = append(some, p)
+// heal ends all faults. Each stopped machine randomly restarts or stays down.
+func (n *nemesis) heal() {
+	n.trace.fault("all faults end")
+	n.net.heal()
+	n.store.stalled, n.store.fails, n.store.late, n.store.refused = 0, 0, 0, 0
+	n.store.ambush = nil
+	for m, p := range n.procs.running {
+		if p == nil && m < n.plan.machines && (n.rng.IntN(2) == 0 || n.procs.alive() == 0) {
+			n.push(event{at: n.now, kind: start, from: int32(m)})
+		}
+		if p != nil && p.paused > n.now {
+			p.paused = n.now
+			n.push(event{at: n.now, kind: resume, proc: p.id})
 		}
 	}
-	if len(some) == 0 {
-		return nil
-	}
-	return some[w.rng.IntN(len(some))]
 }
 
-func (w *world) cut(from, to int) func() {
-	w.net.cut[from][to]++
-	return func() { w.net.cut[from][to]-- }
+// later schedules a function to run after d, or when the faults end if that is sooner.
+func (n *nemesis) later(d time.Duration, what func()) {
+	n.push(event{at: min(n.now+d, n.plan.faultPhase), kind: repair, payload: what})
 }
 
-func cutOneWay(w *world) (string, func()) {
-	a, b := w.rng.IntN(maxMachines), w.rng.IntN(maxMachines)
-	return fmt.Sprintf("machine %c cannot reach %c", 'a'+a, 'a'+b), w.cut(a, b)
+func cutOneWay(n *nemesis) (string, func()) {
+	a, b := n.rng.IntN(maxMachines), n.rng.IntN(maxMachines)
+	return fmt.Sprintf("machine %c cannot reach %c", 'a'+a, 'a'+b), n.net.cut(a, b)
 }
 
-func cutBothWays(w *world) (string, func()) {
-	a, b := w.rng.IntN(maxMachines), w.rng.IntN(maxMachines)
-	there, back := w.cut(a, b), w.cut(b, a)
+func cutBothWays(n *nemesis) (string, func()) {
+	a, b := n.rng.IntN(maxMachines), n.rng.IntN(maxMachines)
+	there, back := n.net.cut(a, b), n.net.cut(b, a)
 	return fmt.Sprintf("machines %c and %c are partitioned from each other", 'a'+a, 'a'+b), func() { there(); back() }
 }
 
-func isolate(w *world) (string, func()) {
-	m := w.rng.IntN(maxMachines)
-	return fmt.Sprintf("machine %c is isolated from the other machines", 'a'+m), w.part(func(i int) bool { return i == m })
+func isolate(n *nemesis) (string, func()) {
+	m := n.rng.IntN(maxMachines)
+	return fmt.Sprintf("machine %c is isolated from the other machines", 'a'+m), n.net.partition(func(i int) bool { return i == m })
 }
 
-func split(w *world) (string, func()) {
-	side := w.rng.Uint32()
-	return fmt.Sprintf("the machines are partitioned: %09b", side&(1<<maxMachines-1)), w.part(func(i int) bool { return side>>i&1 == 1 })
+func split(n *nemesis) (string, func()) {
+	side := n.rng.Uint32()
+	return fmt.Sprintf("the machines are partitioned: %09b", side&(1<<maxMachines-1)),
+		n.net.partition(func(i int) bool { return side>>i&1 == 1 })
 }
 
-// part partitions the machines according to side, and returns a function that heals the
-// partition.
-func (w *world) part(side func(int) bool) func() {
-	var ends []func()
-	for a := range maxMachines {
-		for b := range maxMachines {
-			if side(a) != side(b) {
-				ends = append(ends, w.cut(a, b))
-			}
-		}
-	}
-	return func() {
-		for _, end := range ends {
-			end()
-		}
-	}
+func lossy(n *nemesis) (string, func()) {
+	n.net.loss = n.rng.Float64() * 0.5
+	return fmt.Sprintf("%.0f%% of messages are lost", 100*n.net.loss), func() { n.net.loss = 0 }
 }
 
-func lossy(w *world) (string, func()) {
-	w.net.loss = w.rng.Float64() * 0.5
-	return fmt.Sprintf("%.0f%% of messages are lost", 100*w.net.loss), func() { w.net.loss = 0 }
+func slow(n *nemesis) (string, func()) {
+	n.net.delay = n.exponential(100 * time.Millisecond)
+	return fmt.Sprintf("messages take up to %v", n.net.delay), func() { n.net.delay = 0 }
 }
 
-func slow(w *world) (string, func()) {
-	w.net.delay = w.exponential(100 * time.Millisecond)
-	return fmt.Sprintf("messages take up to %v", w.net.delay), func() { w.net.delay = 0 }
+func twice(n *nemesis) (string, func()) {
+	n.net.twice = 0.3
+	return "messages are duplicated", func() { n.net.twice = 0 }
 }
 
-func twice(w *world) (string, func()) {
-	w.net.twice = 0.3
-	return "messages are duplicated", func() { w.net.twice = 0 }
+func mixed(n *nemesis) (string, func()) {
+	n.net.mixed, n.net.delay = true, n.exponential(50*time.Millisecond)
+	return "messages are reordered", func() { n.net.mixed, n.net.delay = false, 0 }
 }
 
-func mixed(w *world) (string, func()) {
-	w.net.mixed, w.net.delay = true, w.exponential(50*time.Millisecond)
-	return "messages are reordered", func() { w.net.mixed, w.net.delay = false, 0 }
-}
-
-func pause(w *world) (string, func()) {
-	p := w.randomProcess()
+func pause(n *nemesis) (string, func()) {
+	p := n.procs.random(n.rng)
 	if p == nil {
 		return "", nil
 	}
-	w.pause(p, w.exponential(w.plan.lasts))
+	n.pause(p, n.exponential(n.plan.lasts))
 	return fmt.Sprintf("%s is paused until %.6f", p.self.ID, p.paused.Seconds()), nil
 }
 
 // sleep suspends a machine, which also stops its clock.
-func sleep(w *world) (string, func()) {
-	p := w.randomProcess()
-	if p == nil || p.paused > w.now {
+func sleep(n *nemesis) (string, func()) {
+	p := n.procs.random(n.rng)
+	if p == nil || p.paused > n.now {
 		return "", nil
 	}
-	p.asleep = w.now
-	w.pause(p, w.exponential(2*w.plan.lasts))
+	p.asleep = n.now
+	n.pause(p, n.exponential(2*n.plan.lasts))
 	return fmt.Sprintf("machine %c is suspended until %.6f", 'a'+p.machine, p.paused.Seconds()), nil
 }
 
-func pauseMost(w *world) (string, func()) {
-	for _, p := range w.running {
-		if p != nil && w.rng.IntN(3) > 0 {
-			w.pause(p, w.exponential(4*w.plan.lasts))
+func pauseMost(n *nemesis) (string, func()) {
+	for _, p := range n.procs.running {
+		if p != nil && n.rng.IntN(3) > 0 {
+			n.pause(p, n.exponential(4*n.plan.lasts))
 		}
 	}
 	return "most processes are paused", nil
 }
 
-func (w *world) pause(p *process, d time.Duration) {
-	p.paused = max(p.paused, min(w.now+d, max(w.now, w.plan.faultPhase)))
-	w.push(event{at: p.paused, kind: resume, proc: p.id})
+func (n *nemesis) pause(p *process, d time.Duration) {
+	p.paused = max(p.paused, min(n.now+d, max(n.now, n.plan.faultPhase)))
+	n.push(event{at: p.paused, kind: resume, proc: p.id})
 }
 
-func crash(w *world) (string, func()) {
-	p := w.randomProcess()
-	if p == nil || w.mode == Liveness && w.plan.profile != Majority && !w.spare(p) {
+func crash(n *nemesis) (string, func()) {
+	p := n.procs.random(n.rng)
+	if p == nil || n.plan.mode == Liveness && n.plan.profile != Majority && !n.spare(p) {
 		return "", nil
 	}
-	w.crash(p)
+	n.crash(p)
 	return "", nil
 }
 
-func crashMost(w *world) (string, func()) {
-	for _, p := range w.running {
-		if p != nil && w.rng.IntN(3) > 0 {
-			w.crash(p)
+func crashMost(n *nemesis) (string, func()) {
+	for _, p := range n.procs.running {
+		if p != nil && n.rng.IntN(3) > 0 {
+			n.crash(p)
 		}
 	}
 	return "most processes have crashed", nil
 }
 
-func (w *world) crash(p *process) {
-	if w.plan.lie == EarlyEnded {
-		w.reportExit(p)
-		w.later(w.exponential(w.plan.lasts), func() {
+func (n *nemesis) crash(p *process) {
+	if n.plan.lie == EarlyEnded {
+		n.cluster.reportExit(p)
+		n.later(n.exponential(n.plan.lasts), func() {
 			if !p.dead {
-				w.stop(p, "crashes")
+				n.cluster.stop(p, "crashes")
 			}
 		})
 		return
 	}
-	w.stop(p, "crashes")
-	if w.plan.parents && w.rng.IntN(4) > 0 { // otherwise the parent died too
-		w.reportExit(p)
+	n.cluster.stop(p, "crashes")
+	if n.plan.parents && n.rng.IntN(4) > 0 { // otherwise the parent died too
+		n.cluster.reportExit(p)
 	}
-	if w.rng.IntN(4) > 0 {
-		w.push(event{at: w.now + w.exponential(2*time.Second), kind: start, from: int32(p.machine)})
+	if n.rng.IntN(4) > 0 {
+		n.push(event{at: n.now + n.exponential(2*time.Second), kind: start, from: int32(p.machine)})
 	}
 }
 
 // spare reports whether the stored view can lose p and still have live majorities of its
 // monitors, its voters and its previous voters.
-func (w *world) spare(p *process) bool {
-	v := w.store.view
+func (n *nemesis) spare(p *process) bool {
+	v := n.store.view
 	if v == nil || !slices.ContainsFunc(v.Members, func(m sealedview.Member) bool {
-		q := w.byID[m.ID]
+		q := n.procs.byID[m.ID]
 		return q != p && !q.dead && !q.leaving
 	}) {
 		return false
 	}
-	return w.most(v.Monitors(), p) && w.most(v.Voters(), p) && w.most(v.Previous, p)
+	return n.procs.majorityAlive(v.Monitors(), p) && n.procs.majorityAlive(v.Voters(), p) && n.procs.majorityAlive(v.Previous, p)
 }
 
-func (w *world) most(voters []string, but *process) bool {
-	alive := 0
-	for _, id := range voters {
-		if id == sealedview.StoreVoter {
-			alive++
-			continue
-		}
-		if q := w.byID[id]; q != but && !q.dead {
-			alive++
-		}
-	}
-	return len(voters) == 0 || alive >= sealedview.Quorum(len(voters))
-}
-
-func leave(w *world) (string, func()) {
-	p := w.randomProcess()
-	if p == nil || p.node.View() == nil || p.leaving || w.mode == Liveness && !w.spare(p) {
+func leave(n *nemesis) (string, func()) {
+	p := n.procs.random(n.rng)
+	if p == nil || p.node.View() == nil || p.leaving || n.plan.mode == Liveness && !n.spare(p) {
 		return "", nil
 	}
 	p.leaving = true
-	if p.paused <= w.now {
-		w.step(p, sealedview.Leave{})
+	if p.paused <= n.now {
+		n.cluster.step(p, sealedview.Leave{})
 	}
 	return p.self.ID + " is asked to leave", nil
 }
 
-func join(w *world) (string, func()) {
-	m := w.rng.IntN(maxMachines)
-	if w.running[m] != nil {
+func join(n *nemesis) (string, func()) {
+	m := n.rng.IntN(maxMachines)
+	if n.procs.running[m] != nil {
 		return "", nil
 	}
-	w.push(event{at: w.now, kind: start, from: int32(m)})
+	n.push(event{at: n.now, kind: start, from: int32(m)})
 	return fmt.Sprintf("machine %c starts", 'a'+m), nil
 }
 
-func storeStalls(w *world) (string, func()) {
-	w.store.stalled = max(w.store.stalled, min(w.now+w.exponential(w.plan.lasts), w.plan.faultPhase))
-	return fmt.Sprintf("the store stalls until %.6f", w.store.stalled.Seconds()), nil
+func storeStalls(n *nemesis) (string, func()) {
+	n.store.stalled = max(n.store.stalled, min(n.now+n.exponential(n.plan.lasts), n.plan.faultPhase))
+	return fmt.Sprintf("the store stalls until %.6f", n.store.stalled.Seconds()), nil
 }
 
-func storeCut(w *world) (string, func()) {
-	if w.rng.IntN(3) == 0 {
+func storeCut(n *nemesis) (string, func()) {
+	if n.rng.IntN(3) == 0 {
 		var ends []func()
 		for m := range maxMachines {
-			ends = append(ends, w.cut(m, toStore))
+			ends = append(ends, n.net.cut(m, toStore))
 		}
-		return "all machines lose the store", func() {
-			for _, end := range ends {
-				end()
-			}
-		}
+		return "all machines lose the store", endAll(ends)
 	}
-	m := w.rng.IntN(maxMachines)
-	return fmt.Sprintf("machine %c loses the store", 'a'+m), w.cut(m, toStore)
+	m := n.rng.IntN(maxMachines)
+	return fmt.Sprintf("machine %c loses the store", 'a'+m), n.net.cut(m, toStore)
 }
 
-func writeFails(w *world) (string, func()) {
-	w.store.fails, w.store.late = w.rng.Float64()/2, w.rng.Float64()/2
+func writeFails(n *nemesis) (string, func()) {
+	n.store.fails, n.store.late = n.rng.Float64()/2, n.rng.Float64()/2
 	return "store writes fail before or after being applied, or are applied late",
-		func() { w.store.fails, w.store.late = 0, 0 }
+		func() { n.store.fails, n.store.late = 0, 0 }
 }

@@ -8,7 +8,10 @@ import (
 
 // network carries messages between machines.
 type network struct {
-	cut    [maxMachines + 1][maxMachines + 1]int   // active faults per (from, to) link; the last index is the store
+	*scheduler
+	latency time.Duration
+
+	cuts   [maxMachines + 1][maxMachines + 1]int   // active faults per (from, to) link; the last index is the store
 	last   [maxMachines][maxMachines]time.Duration // arrival time of each link's last message, to preserve order
 	unseen [maxMachines]int                        // active faults that hide views from each machine
 	muted  [maxMachines][messageTypes + 1]int      // active faults that drop each message type
@@ -23,39 +26,63 @@ const toStore = maxMachines
 
 // send sends a protocol message, subject to the active faults. A node never sends to
 // itself.
-func (w *world) send(p *process, to *sealedview.Member, m sealedview.Message) {
-	q := w.byID[to.ID]
-	if q == nil {
-		w.fail("%s sent a message to unknown member %q", p.self.ID, to.ID)
+func (n *network) send(p, q *process, m sealedview.Message) {
+	if _, push := m.(sealedview.Push); push && n.unseen[q.machine] > 0 || n.muted[q.machine][messageType(m)] > 0 {
 		return
 	}
-	if _, push := m.(sealedview.Push); push && w.net.unseen[q.machine] > 0 || w.net.muted[q.machine][messageType(m)] > 0 {
-		return
-	}
-	w.carry(p, q, m)
+	n.carry(p, q, m)
 }
 
 // carry delivers a payload from p to q zero, one or two times.
-func (w *world) carry(p, q *process, payload any) {
-	n := &w.net
-	if q.dead || n.cut[p.machine][q.machine] > 0 || n.loss > 0 && w.rng.Float64() < n.loss {
+func (n *network) carry(p, q *process, payload any) {
+	if q.dead || n.cuts[p.machine][q.machine] > 0 || n.loss > 0 && n.rng.Float64() < n.loss {
 		return
 	}
-	w.deliver(p, q, payload)
-	if n.twice > 0 && w.rng.Float64() < n.twice {
-		w.deliver(p, q, payload)
+	n.deliver(p, q, payload)
+	if n.twice > 0 && n.rng.Float64() < n.twice {
+		n.deliver(p, q, payload)
 	}
 }
 
-func (w *world) deliver(p, q *process, payload any) {
-	n := &w.net
-	at := w.now + w.plan.latency + w.within(w.plan.latency)
+func (n *network) deliver(p, q *process, payload any) {
+	at := n.now + n.latency + n.within(n.latency)
 	if n.delay > 0 {
-		at += w.within(n.delay)
+		at += n.within(n.delay)
 	}
 	if last := &n.last[p.machine][q.machine]; !n.mixed {
 		at = max(at, *last+1)
 		*last = at
 	}
-	w.push(event{at: at, kind: deliver, proc: q.id, from: p.id, payload: payload})
+	n.push(event{at: at, kind: deliver, proc: q.id, from: p.id, payload: payload})
+}
+
+// cut breaks the link in one direction, and returns a function that repairs it.
+func (n *network) cut(from, to int) func() {
+	n.cuts[from][to]++
+	return func() { n.cuts[from][to]-- }
+}
+
+// partition splits the machines according to side, and returns a function that heals the
+// partition.
+func (n *network) partition(side func(int) bool) func() {
+	var ends []func()
+	for a := range maxMachines {
+		for b := range maxMachines {
+			if side(a) != side(b) {
+				ends = append(ends, n.cut(a, b))
+			}
+		}
+	}
+	return endAll(ends)
+}
+
+// heal ends all network faults.
+func (n *network) heal() { *n = network{scheduler: n.scheduler, latency: n.latency, last: n.last} }
+
+func endAll(ends []func()) func() {
+	return func() {
+		for _, end := range ends {
+			end()
+		}
+	}
 }

@@ -58,6 +58,7 @@ func Profiles() []Profile { return []Profile{Faults, Churn, Majority, Backup} }
 
 // plan holds the parameters derived from a seed.
 type plan struct {
+	mode       Mode
 	profile    Profile
 	params     sealedview.Params
 	stagger    time.Duration
@@ -84,7 +85,7 @@ type plan struct {
 
 // randomPlan generates a random plan.
 func randomPlan(rng *rand.Rand, profile Profile, mode Mode) plan {
-	p := plan{profile: profile, params: sealedview.Defaults()}
+	p := plan{mode: mode, profile: profile, params: sealedview.Defaults()}
 	rng.IntN(5) // unused, but the regression seeds depend on this draw
 	p.machines = 3 + rng.IntN(maxMachines-2)
 	if rng.IntN(4) == 0 {
@@ -137,6 +138,9 @@ func (p *plan) scale(rng *rand.Rand) {
 		p.params.Suspect = between(rng, p.params.Renew+p.params.Renew/10, p.params.Suspect)
 	}
 }
+
+// faultFree reports whether the profile is free of faults.
+func (p *plan) faultFree() bool { return p.profile == Calm || p.profile == Rolling }
 
 func between(rng *rand.Rand, low, high time.Duration) time.Duration {
 	return low + time.Duration(rng.Int64N(int64(high-low)+1))

@@ -1,7 +1,8 @@
 package sim
 
 import (
-	"fmt"
+	"math/rand/v2"
+	"slices"
 	"time"
 
 	"github.com/protocluster/workshop/pkg/protocluster/internal/sealedview"
@@ -56,148 +57,63 @@ func (p *process) serves(at time.Duration) bool {
 	return !p.dead && p.asleep == 0 && p.node.Serves(p.clock.local(at))
 }
 
-// wake restarts a suspended process's clock and reports the suspension to its node.
-func (w *world) wake(p *process) {
-	if p.asleep == 0 {
-		return
-	}
-	slept := p.clock.local(w.now) - p.clock.local(p.asleep)
-	p.clock.offset -= slept
-	p.asleep, p.until = 0, never // a surviving lease counts as regained, so it is rechecked
-	if w.plan.lie != HiddenSleep {
-		w.step(p, sealedview.Slept{For: slept})
-	}
+// processes is the table of all processes that a run has started.
+type processes struct {
+	all     []*process // indexed by id
+	byID    map[string]*process
+	running [maxMachines]*process // indexed by machine
 }
 
-// spawn starts a new incarnation on a machine.
-func (w *world) spawn(machine int, was sealedview.Past) {
-	w.incarnations[machine]++
-	p := &process{
-		id:      int32(len(w.procs)),
-		machine: machine,
-		self: sealedview.Member{
-			ID:      fmt.Sprintf("%c%d", 'a'+machine, w.incarnations[machine]),
-			Address: fmt.Sprintf("10.0.0.%d:4040", machine+1),
-			State:   sealedview.Active,
-			Was:     was,
-		},
-		clock: clock{
-			offset: time.Duration(w.rng.Int64N(int64(time.Hour))),
-			ppm:    time.Duration(w.rng.IntN(2*w.plan.ppm+1) - w.plan.ppm),
-		},
-		tickAt: -1,
-		until:  never,
-	}
-	if w.plan.proofs {
-		p.self.Process = p.self.ID
-	}
-	p.host.answers, p.host.told = make(map[string]identities), make(map[string]bool)
-	p.node = sealedview.NewNode(sealedview.Config{
-		Self: p.self, Cluster: fmt.Sprintf("cluster of %s", p.self.ID), Params: w.plan.params,
-		Started: w.wallClock(p), Stagger: w.plan.stagger,
-	})
-	w.procs = append(w.procs, p)
-	w.byID[p.self.ID] = p
-	w.running[machine] = p
-	w.note(note{what: noteStart, proc: p.id})
-	w.push(event{at: w.now, kind: announce, proc: p.id})
-	w.step(p, sealedview.Tick{})
-}
-
-// wallClock returns p's wall clock time when its monotonic clock reads zero. Depending on
-// the plan, it may be hours off, or zero on every machine to produce equal epochs.
-func (w *world) wallClock(p *process) uint64 {
-	switch {
-	case w.plan.stoppedWallClock:
-		return 0
-	case w.plan.wrongWallClocks:
-		return uint64(1_700_000_000_000 + w.rng.Int64N(7_200_000))
-	}
-	return 1_700_000_000_000 - uint64(p.clock.offset.Milliseconds())
-}
-
-// stop terminates a process.
-func (w *world) stop(p *process, why string) {
-	w.note(note{what: noteStop, proc: p.id, text: why})
-	p.dead = true
-	p.backlog = nil
-	p.host.drop()
-	w.running[p.machine] = nil
-	w.store.forget(w, p)
-}
-
-// step delivers an event to a node and performs the effects.
-func (w *world) step(p *process, e sealedview.Event) {
-	local := p.clock.local(w.now)
-	effects := p.node.Step(local, e)
-	w.steps++
-	var installed *sealedview.View
-	evicted := false
-	for _, effect := range effects {
-		switch effect := effect.(type) {
-		case sealedview.Send:
-			w.send(p, effect.To, effect.Message)
-		case sealedview.ReadStore:
-			w.ask(p, &operation{proc: p, sent: local})
-		case sealedview.WriteStore:
-			w.note(note{what: noteWrite, proc: p.id, view: effect.View})
-			w.ask(p, &operation{proc: p, sent: local, write: effect.View, version: effect.Version})
-		case sealedview.Inquire:
-			w.inquired(p, effect.Members)
-		case sealedview.Installed:
-			installed = effect.View
-			w.note(note{what: noteInstall, proc: p.id, view: effect.View})
-			w.checker.installed(w, p, effect.View)
-		case sealedview.Evicted:
-			w.note(note{what: noteEvicted, proc: p.id, view: effect.View})
-			p.host.drop()
-			evicted = true
-		case sealedview.Warn:
-			w.note(note{what: noteWarn, proc: p.id, text: effect.Text})
-		case sealedview.Violated:
-			w.fail("%s: %s", p.self.ID, effect.Text)
+func (ps *processes) alive() int {
+	n := 0
+	for _, p := range ps.running {
+		if p != nil {
+			n++
 		}
 	}
-	if evicted {
-		w.end(p)
-		return
-	}
-	w.checker.stepped(w, p, local)
-	if installed != nil {
-		w.place(p, installed)
-	}
-	w.activate(p, local)
-	if at := w.realOf(p); p.tickAt < 0 || at < p.tickAt {
-		p.tickAt = at
-		w.push(event{at: at, kind: tick, proc: p.id})
-	}
+	return n
 }
 
-// realOf returns the real time of p's next tick.
-func (w *world) realOf(p *process) time.Duration {
-	return max(w.now+1, p.clock.real(p.node.Next()))
+// idle returns a machine with no running process, or -1.
+func (ps *processes) idle() int { return slices.Index(ps.running[:], nil) }
+
+// random returns a random running process, or nil.
+func (ps *processes) random(rng *rand.Rand) *process {
+	var some []*process
+	for _, p := range ps.running {
+		if p != nil {
+			some = append(some, p)
+		}
+	}
+	if len(some) == 0 {
+		return nil
+	}
+	return some[rng.IntN(len(some))]
 }
 
-// ticked delivers a tick if one is due. The deadline may have moved since the tick was
-// scheduled.
-func (w *world) ticked(p *process) {
-	p.tickAt = -1
-	if at := p.clock.real(p.node.Next()); at > w.now {
-		p.tickAt = at
-		w.push(event{at: at, kind: tick, proc: p.id})
-		return
+// majorityAlive reports whether a majority of the voters is alive. The process
+// without, which may be nil, counts as dead.
+func (ps *processes) majorityAlive(voters []string, without *process) bool {
+	alive := 0
+	for _, id := range voters {
+		if id == sealedview.StoreVoter {
+			alive++
+			continue
+		}
+		if q := ps.byID[id]; q != without && !q.dead {
+			alive++
+		}
 	}
-	w.step(p, sealedview.Tick{})
+	return len(voters) == 0 || alive >= sealedview.Quorum(len(voters))
 }
 
-// end stops a process that has left or been removed, and schedules its restart. A removed
-// process rejoins quickly and reports its previous incarnation.
-func (w *world) end(p *process) {
-	if p.leaving {
-		w.stop(p, "left")
-		w.push(event{at: w.now + w.within(3*time.Second), kind: start, from: int32(p.machine)})
-		return
+// serving returns the identities that some process can serve at the given time.
+func (ps *processes) serving(at time.Duration) identities {
+	var all identities
+	for _, p := range ps.running {
+		if p != nil && p.serves(at) {
+			all |= p.host.held
+		}
 	}
-	w.stop(p, "evicted")
-	w.push(event{at: w.now + w.within(100*time.Millisecond), kind: start, from: int32(p.machine), payload: p.node.Past()})
+	return all
 }

@@ -15,51 +15,47 @@ type pull struct {
 }
 
 // askFor sends a pull for identity k to each member whose barrier is missing.
-func (w *world) askFor(p *process, k int) {
-	owing, mine := p.node.Owing(p.clock.local(w.now), w.ownerOf(k))
+func (c *cluster) askFor(p *process, k int) {
+	owing, mine := p.node.Owing(p.clock.local(c.now), c.placement.ownerOf(k))
 	if !mine {
 		return
 	}
 	for _, id := range owing {
 		if p.host.answers[id]&(1<<k) == 0 {
-			w.carry(p, w.byID[id], pull{view: p.host.view.Stamp, identity: k})
+			c.net.carry(p, c.procs.byID[id], pull{view: p.host.view.Stamp, identity: k})
 		}
 	}
 }
 
 // pulled handles a pull or its answer. Both are ignored unless the views match.
-func (w *world) pulled(p, from *process, m pull) {
+func (c *cluster) pulled(p, from *process, m pull) {
 	h, bit := &p.host, identities(1)<<m.identity
 	if h.view == nil || h.view.Stamp != m.view {
 		return
 	}
 	if m.answer {
-		w.note(note{what: notePulled, proc: p.id, from: from.id, number: uint64(m.identity)})
+		c.trace.add(note{what: notePulled, proc: p.id, from: from.id, number: uint64(m.identity)})
 		h.answers[from.self.ID] |= bit
 		h.pulls |= bit
-		w.activate(p, p.clock.local(w.now))
+		c.activate(p, p.clock.local(c.now))
 		return
 	}
-	if w.plan.lie != HeldPulls {
-		w.released(p, m.identity)
+	if c.plan.lie != HeldPulls {
+		c.released(p, m.identity)
 	}
-	if !p.dead && h.view.Stamp == m.view && (h.held&bit == 0 || w.plan.lie == HeldPulls) {
+	if !p.dead && h.view.Stamp == m.view && (h.held&bit == 0 || c.plan.lie == HeldPulls) {
 		m.answer = true
-		w.carry(p, from, m)
+		c.net.carry(p, from, m)
 	}
 }
 
 // mayActivate reports whether every previous owner of identity k has sent a barrier or an
 // answer.
-func (w *world) mayActivate(p *process, k int) bool {
-	local, h := p.clock.local(w.now), &p.host
+func (c *cluster) mayActivate(p *process, k int) bool {
+	local, h := p.clock.local(c.now), &p.host
 	if h.pulls&(1<<k) == 0 {
-		return p.node.MayActivate(local, w.ownerOf(k))
+		return p.node.MayActivate(local, c.placement.ownerOf(k))
 	}
-	owing, mine := p.node.Owing(local, w.ownerOf(k))
+	owing, mine := p.node.Owing(local, c.placement.ownerOf(k))
 	return mine && !slices.ContainsFunc(owing, func(id string) bool { return h.answers[id]&(1<<k) == 0 })
-}
-
-func (w *world) ownerOf(k int) func(*sealedview.View) string {
-	return func(v *sealedview.View) string { return w.owners(v)[k] }
 }

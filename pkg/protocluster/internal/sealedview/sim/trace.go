@@ -3,6 +3,7 @@ package sim
 import (
 	"fmt"
 	"io"
+	"slices"
 	"strings"
 	"time"
 
@@ -44,15 +45,18 @@ const (
 
 // trace keeps the most recent notes and a digest of all of them.
 type trace struct {
+	now   *time.Duration
+	procs *processes
+
 	ring   [512]note
 	count  uint64
 	digest uint64
 	out    io.Writer // receives every note, if non-nil
 }
 
-func (w *world) note(n note) {
-	n.at = w.now
-	t := &w.trace
+// add records a note at the current time.
+func (t *trace) add(n note) {
+	n.at = *t.now
 	t.ring[t.count%uint64(len(t.ring))] = n
 	t.count++
 	d := t.digest ^ uint64(n.at)<<8 ^ uint64(n.what) ^ uint64(n.proc)<<48 ^ uint64(n.from)<<56 ^ n.number<<20
@@ -61,22 +65,22 @@ func (w *world) note(n note) {
 	}
 	t.digest = mix(d + 0x9e3779b97f4a7c15)
 	if t.out != nil {
-		fmt.Fprintln(t.out, w.line(n))
+		fmt.Fprintln(t.out, t.line(n))
 	}
 }
 
+// fault records the description of a fault.
+func (t *trace) fault(text string) { t.add(note{what: noteFault, proc: -1, text: text}) }
+
 // tail formats the most recent notes, omitting routine messages.
-func (w *world) tail(most int) []string {
+func (t *trace) tail(most int) []string {
 	var lines []string
-	t := &w.trace
 	for i := t.count; i > 0 && t.count-i < uint64(len(t.ring)) && len(lines) < most; i-- {
 		if n := t.ring[(i-1)%uint64(len(t.ring))]; !n.routine() {
-			lines = append(lines, w.line(n))
+			lines = append(lines, t.line(n))
 		}
 	}
-	for i, j := 0, len(lines)-1; i < j; i, j = i+1, j-1 {
-		lines[i], lines[j] = lines[j], lines[i]
-	}
+	slices.Reverse(lines)
 	return lines
 }
 
@@ -90,10 +94,10 @@ func (n *note) routine() bool {
 }
 
 // line formats a note.
-func (w *world) line(n note) string {
+func (t *trace) line(n note) string {
 	who := ""
 	if n.proc >= 0 {
-		who = w.procs[n.proc].self.ID
+		who = t.procs.all[n.proc].self.ID
 	}
 	var text string
 	switch n.what {
@@ -102,7 +106,7 @@ func (w *world) line(n note) string {
 	case noteStop:
 		text = "ends: " + n.text
 	case noteHear:
-		text = fmt.Sprintf("receives from %s: %s", w.procs[n.from].self.ID, describe(n.message))
+		text = fmt.Sprintf("receives from %s: %s", t.procs.all[n.from].self.ID, describe(n.message))
 	case noteInstall:
 		text = "installs " + viewText(n.view)
 	case noteEvicted:
@@ -119,7 +123,7 @@ func (w *world) line(n note) string {
 	case noteRelease:
 		text = fmt.Sprintf("releases identity %d", n.number)
 	case notePulled:
-		text = fmt.Sprintf("learns that %s does not hold identity %d", w.procs[n.from].self.ID, n.number)
+		text = fmt.Sprintf("learns that %s does not hold identity %d", t.procs.all[n.from].self.ID, n.number)
 	case noteDrained:
 		text = "is drained"
 	case noteLease:

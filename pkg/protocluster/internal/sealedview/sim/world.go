@@ -53,27 +53,18 @@ type Result struct {
 	Served      time.Duration // time from the end of the faults until all identities were served
 }
 
-// world is the state of one run.
+// world holds the parts of one run, and passes each event to the part that handles it.
+// Each part depends only on parts that are listed before it.
 type world struct {
-	mode Mode
-	plan plan
-	rng  *rand.Rand
-	now  time.Duration
-	queue
-	procs        []*process // indexed by id
-	byID         map[string]*process
-	running      [maxMachines]*process
-	incarnations [maxMachines]int
-	placement    map[sealedview.Stamp][]string
-	net          network
-	store        store
-	faults       []faultKind
-	ambush       ambush // the pending ambush, or nil
-	unwatched    bool   // suppress watch notifications
-	checker      checker
-	trace        trace
-	steps        int
-	liveness     liveness
+	*scheduler
+	plan     *plan
+	procs    *processes
+	trace    *trace
+	checker  *checker
+	store    *store
+	cluster  *cluster
+	nemesis  *nemesis
+	liveness *liveness
 }
 
 // Run simulates one run. It is deterministic for a given Config.
@@ -83,50 +74,60 @@ func Run(c Config) Result {
 	alive, last := 0, time.Duration(0)
 	end := w.plan.faultPhase
 	if c.Mode == Liveness {
-		end += time.Hour // judge ends the run earlier
+		end += time.Hour // the liveness check ends the run earlier
 	}
 	for len(w.events) > 0 && w.checker.fault == "" && !w.liveness.over && w.events[0].at <= end {
 		e := w.pop()
 		if e.at > last {
 			r.NodeSeconds += float64(alive) * (e.at - last).Seconds()
-			last, alive = e.at, w.alive()
+			last, alive = e.at, w.procs.alive()
 		}
 		w.now = e.at
 		w.execute(e)
 	}
-	r.Fault, r.At, r.Digest, r.Steps, r.Views = w.checker.fault, w.now, w.trace.digest, w.steps, len(w.store.history)
+	r.Fault, r.At, r.Digest, r.Steps, r.Views = w.checker.fault, w.now, w.trace.digest, w.cluster.steps, len(w.store.history)
 	r.Agreed, r.Served = w.liveness.agreed, w.liveness.served
 	if r.Fault != "" {
-		r.Tail = w.tail(40)
+		r.Tail = w.trace.tail(40)
 	}
 	return r
 }
 
+func newWorld(s *scheduler, p *plan, out io.Writer) *world {
+	procs := &processes{byID: make(map[string]*process)}
+	t := &trace{now: &s.now, procs: procs, out: out}
+	net := &network{scheduler: s, latency: p.latency}
+	w := &world{scheduler: s, plan: p, procs: procs, trace: t, checker: newChecker(s, p, procs, t)}
+	w.store = &store{scheduler: s, plan: p, procs: procs, trace: t, checker: w.checker, net: net}
+	w.cluster = &cluster{
+		scheduler: s, plan: p, procs: procs, trace: t, checker: w.checker, net: net, store: w.store,
+		placement: placement{p.identities, make(map[sealedview.Stamp][]string)},
+	}
+	w.nemesis = &nemesis{s, p, procs, t, net, w.store, w.cluster, faultKinds(p.profile)}
+	w.liveness = &liveness{scheduler: s, plan: p, procs: procs, checker: w.checker, store: w.store, agreed: never, served: never}
+	return w
+}
+
+// build chooses the plan and schedules the first events.
 func build(c Config) *world {
 	rng := rand.New(rand.NewPCG(c.Seed, 0x5ea1ed))
 	profile := Profiles()[rng.IntN(len(Profiles()))]
 	if c.Profile != "" {
 		profile = c.Profile
 	}
-	w := &world{
-		mode: c.Mode, rng: rng, plan: randomPlan(rng, profile, c.Mode),
-		byID: make(map[string]*process), placement: make(map[sealedview.Stamp][]string),
-	}
+	p := randomPlan(rng, profile, c.Mode)
 	if c.Rate != 0 {
-		w.plan.ppm = c.Rate
+		p.ppm = c.Rate
 	}
 	if c.Adjust != nil {
-		c.Adjust(&w.plan.params)
+		c.Adjust(&p.params)
 	}
-	w.plan.lie = c.Lie
-	w.plan.proofs = c.Seed%5 == 2 || c.Seed%5 == 4 || c.Lie == FrozenEnded || c.Lie == ElsewhereEnded
-	w.plan.parents = c.Seed%11 == 2 || c.Seed%11 == 5 || c.Lie == EarlyEnded
-	w.plan.pulls = w.plan.pulls || c.Lie == HeldPulls
-	w.trace.out = c.Trace
-	w.checker = newChecker(w.plan.identities)
-	w.liveness = liveness{agreed: never, served: never, reached: make([]time.Duration, w.plan.identities)}
+	p.lie = c.Lie
+	p.proofs = c.Seed%5 == 2 || c.Seed%5 == 4 || c.Lie == FrozenEnded || c.Lie == ElsewhereEnded
+	p.parents = c.Seed%11 == 2 || c.Seed%11 == 5 || c.Lie == EarlyEnded
+	p.pulls = p.pulls || c.Lie == HeldPulls
+	w := newWorld(&scheduler{rng: rng}, &p, c.Trace)
 	if profile != Calm {
-		w.faults = w.faultKinds()
 		w.push(event{at: 2 * time.Second, kind: fault})
 	}
 	for m := range w.plan.machines {
@@ -139,102 +140,30 @@ func build(c Config) *world {
 	return w
 }
 
-// within returns a random duration in [0, d).
-func (w *world) within(d time.Duration) time.Duration {
-	if d <= 0 {
-		return 0
-	}
-	return time.Duration(w.rng.Int64N(int64(d)))
-}
-
-func (w *world) alive() int {
-	n := 0
-	for _, p := range w.running {
-		if p != nil {
-			n++
-		}
-	}
-	return n
-}
-
-// execute executes an event. Events for a paused process are queued until it resumes.
+// execute passes an event to the part that handles it.
 func (w *world) execute(e event) {
 	switch e.kind {
 	case arrive, apply:
-		w.arrived(e.payload.(*operation))
+		w.store.execute(e.payload.(*operation))
 	case start:
 		was, evicted := e.payload.(sealedview.Past)
-		if m := int(e.from); w.running[m] == nil && (w.now <= w.plan.faultPhase || evicted) {
-			w.spawn(m, was)
+		if m := int(e.from); w.procs.running[m] == nil && (w.now <= w.plan.faultPhase || evicted) {
+			w.cluster.spawn(m, was)
 		}
 	case request:
 		w.push(event{at: w.now + 10*time.Millisecond, kind: request})
-		w.requested(w.rng.IntN(w.plan.identities))
+		w.cluster.requested(w.rng.IntN(w.plan.identities))
 	case fault:
-		w.injectFault()
+		w.nemesis.injectFault()
 	case repair:
 		e.payload.(func())()
 	case heal:
-		w.heal()
+		w.nemesis.heal()
+		w.liveness.start()
 	case checkLiveness:
-		w.checkLiveness()
+		w.liveness.check()
 	default:
-		w.executeOn(w.procs[e.proc], e)
-	}
-}
-
-func (w *world) executeOn(p *process, e event) {
-	switch {
-	case p.dead:
-	case p.paused > w.now:
-		if e.kind != resume {
-			p.backlog = append(p.backlog, e)
-		}
-	case e.kind == resume:
-		backlog := p.backlog
-		p.backlog = nil
-		w.wake(p)
-		if p.leaving {
-			w.step(p, sealedview.Leave{})
-		}
-		for _, e := range backlog {
-			w.executeOn(p, e)
-		}
-	case e.kind == tick:
-		if e.at == p.tickAt { // otherwise an earlier tick replaced this one
-			w.ticked(p)
-		}
-	case e.kind == deliver:
-		w.delivered(p, w.procs[e.from], e.payload)
-	case e.kind == respond:
-		w.step(p, e.payload.(*operation).event)
-	case e.kind == watch:
-		w.watched(p)
-	case e.kind == releaseIdentity:
-		if v := e.payload.(*sealedview.View); p.host.view == v {
-			w.released(p, int(e.from))
-		}
-	case e.kind == announce:
-		w.announced(p)
-	case e.kind == find:
-		w.found(p, e.payload.([]string))
-	}
-}
-
-// delivered handles a payload that has arrived at p.
-func (w *world) delivered(p, from *process, payload any) {
-	switch m := payload.(type) {
-	case ending:
-		w.found(p, []string{from.self.ID})
-	case pull:
-		w.pulled(p, from, m)
-	case sealedview.Message:
-		w.note(note{what: noteHear, proc: p.id, from: from.id, message: m})
-		if r, ok := m.(sealedview.Renew); ok {
-			w.trace.digest ^= r.Seq
-		}
-		w.step(p, sealedview.Received{From: &from.self, Message: m})
-		w.checker.promised(w, p, from)
+		w.cluster.executeOn(w.procs.all[e.proc], e)
 	}
 }
 

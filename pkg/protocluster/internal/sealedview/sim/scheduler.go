@@ -1,6 +1,30 @@
 package sim
 
-import "time"
+import (
+	"math/rand/v2"
+	"time"
+)
+
+// scheduler holds a run's simulated time, its pending events and its only source of
+// randomness. Reordering calls to rng or push changes what every seed does.
+type scheduler struct {
+	queue
+	now time.Duration
+	rng *rand.Rand
+}
+
+// within returns a random duration in [0, d).
+func (s *scheduler) within(d time.Duration) time.Duration {
+	if d <= 0 {
+		return 0
+	}
+	return time.Duration(s.rng.Int64N(int64(d)))
+}
+
+// exponential returns an exponentially distributed duration with the given mean.
+func (s *scheduler) exponential(mean time.Duration) time.Duration {
+	return min(time.Duration(s.rng.ExpFloat64()*float64(mean)), 10*mean) + 1
+}
 
 // event is a scheduled occurrence.
 type event struct {
