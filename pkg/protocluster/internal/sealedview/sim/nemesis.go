@@ -75,10 +75,10 @@ func (n *nemesis) injectFault() {
 	}
 }
 
-// heal ends all faults. Each stopped machine randomly restarts or stays down.
+// heal ends the store faults and pauses. Network faults end at the same instant, through
+// their own repair events. Each stopped machine randomly restarts or stays down.
 func (n *nemesis) heal() {
 	n.trace.fault("all faults end")
-	n.net.heal()
 	n.store.stalled, n.store.fails, n.store.late, n.store.refused = 0, 0, 0, 0
 	n.store.ambush = nil
 	for m, p := range n.procs.running {

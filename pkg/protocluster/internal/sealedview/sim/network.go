@@ -76,9 +76,6 @@ func (n *network) partition(side func(int) bool) func() {
 	return endAll(ends)
 }
 
-// heal ends all network faults.
-func (n *network) heal() { *n = network{scheduler: n.scheduler, latency: n.latency, last: n.last} }
-
 func endAll(ends []func()) func() {
 	return func() {
 		for _, end := range ends {
