@@ -41,18 +41,21 @@ func plain(err error) bool {
 	return false
 }
 
-// addError registers err so that errors.Is matches it across nodes. It fails if a
+// sentinels holds the registered errors, which keep their identity across nodes.
+type sentinels map[named]error
+
+// add registers err so that errors.Is matches it across nodes. It fails if a
 // different error has the same type and text.
-func (t *Types) addError(err error) (fault error) {
+func (s sentinels) add(err error) (fault error) {
 	defer func() {
 		_ = recover() // a value passed only for its type may panic in Error
 	}()
 	name := nameOf(err)
-	known := t.errors[name]
+	known := s[name]
 	switch {
 	case !reflect.ValueOf(err).Comparable(): // errors.Is cannot match it
 	case known == nil:
-		t.errors[name] = err
+		s[name] = err
 	case known != err && plain(err): //nolint:errorlint // compares identity
 		return fmt.Errorf("remote: WithTypes got two errors with the text %q; change one of them", name.text)
 	}
@@ -60,12 +63,12 @@ func (t *Types) addError(err error) (fault error) {
 }
 
 // nameOf returns the name by which another node can identify err, if there is one.
-func (t *Types) nameOf(err error) (name named, ok bool) {
+func (s sentinels) nameOf(err error) (name named, ok bool) {
 	if plain(err) {
 		return nameOf(err), true
 	}
 	if reflect.ValueOf(err).Comparable() {
-		for name, known := range t.errors {
+		for name, known := range s {
 			if known == err { //nolint:errorlint // compares identity
 				return name, true
 			}
@@ -120,7 +123,7 @@ func (t *Types) eachCause(err error, yield func(*remotepb.Cause) bool) bool {
 
 // causeItself yields err, without the errors it wraps, if another node can identify it.
 func (t *Types) causeItself(err error, yield func(*remotepb.Cause) bool) bool {
-	if name, ok := t.nameOf(err); ok {
+	if name, ok := t.errors.nameOf(err); ok {
 		return yield(textCause(name))
 	}
 	var message any = err

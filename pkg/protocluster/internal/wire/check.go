@@ -28,11 +28,11 @@ func (t *Types) checkRegistered(rt reflect.Type, seen map[reflect.Type]bool) {
 		of := rt.Field(f.index).Type
 		switch {
 		case f.hidden && sh.locked:
-			t.reportDropped(rt, f, guarded)
+			t.losses.dropped(rt, f, guarded)
 		case f.hidden && f.bound:
-			t.reportDropped(rt, f, processLocal)
+			t.losses.dropped(rt, f, processLocal)
 		case isLocalKind(innermost(of)):
-			t.report(fmt.Sprintf("remote: a %v cannot be sent to another node while its field %s is set: %s; tag the "+
+			t.losses.warn(fmt.Sprintf("remote: a %v cannot be sent to another node while its field %s is set: %s; tag the "+
 				"field `json:\"-\" remote:\"-\"` to keep it local", rt, f.name, processLocal))
 		default:
 			t.checkRegistered(of, seen)

@@ -199,11 +199,11 @@ func (w *writer) fields(v reflect.Value, which func(field, reflect.Value) bool) 
 		}
 	}
 	before := len(w.buf)
-	for _, f := range w.types.hidden(sh, v) {
+	for _, f := range w.types.losses.hidden(sh, v) {
 		if err := w.field(f, reveal(v.Field(f.index))); errors.Is(err, errTooBig) {
 			return err
 		} else if err != nil {
-			w.types.reportDropped(v.Type(), f, err.Error())
+			w.types.losses.dropped(v.Type(), f, err.Error())
 			w.buf = w.buf[:before]
 			break
 		}

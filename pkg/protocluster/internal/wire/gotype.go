@@ -119,7 +119,7 @@ func (t *Types) complete(message any, text []byte, failed error) ([]byte, error)
 		err = w.fields(addressable(s), func(f field, inside reflect.Value) bool { return f.partly || !t.lossless(inside) })
 	}
 	if err != nil && !errors.Is(err, ErrUnknownType) { // only data that JSON omits is affected
-		t.reportDropped(s.Type(), field{name: "one of them"}, err.Error())
+		t.losses.dropped(s.Type(), field{name: "one of them"}, err.Error())
 		return text, nil
 	}
 	return appendWhitespace(text, w.buf), err
@@ -141,7 +141,7 @@ func (t *Types) encodeCompact(message any, limit int) []byte {
 	if err != nil || len(text) > limit {
 		return nil
 	}
-	t.reportDropped(reflect.TypeOf(message), field{name: "one of them"}, errTooBig.Error())
+	t.losses.dropped(reflect.TypeOf(message), field{name: "one of them"}, errTooBig.Error())
 	return text
 }
 
@@ -227,5 +227,5 @@ func (t *Types) losslessFields(v reflect.Value) bool {
 			return false
 		}
 	}
-	return len(t.hidden(sh, v)) == 0
+	return len(t.losses.hidden(sh, v)) == 0
 }

@@ -12,7 +12,7 @@ const (
 	processLocal = "it is meaningful only on its own node"
 )
 
-// losses remembers the types whose dropped fields have been reported.
+// losses reports the fields that are dropped from messages, once per type.
 type losses struct {
 	mu     sync.Mutex
 	logged map[reflect.Type]bool
@@ -22,14 +22,13 @@ type losses struct {
 // TellLosses arranges for tell to be called, once per type, when a message's hidden
 // fields are dropped.
 func TellLosses(t *Types, report func(text string)) {
-	t.left.mu.Lock()
-	defer t.left.mu.Unlock()
-	t.left.report = report
+	t.losses.mu.Lock()
+	defer t.losses.mu.Unlock()
+	t.losses.report = report
 }
 
-// reportDropped reports that the hidden fields of type rt are dropped because of field f.
-func (t *Types) reportDropped(rt reflect.Type, f field, why string) {
-	l := &t.left
+// dropped reports that the hidden fields of type rt are dropped because of field f.
+func (l *losses) dropped(rt reflect.Type, f field, why string) {
 	l.mu.Lock()
 	report, first := l.report, !l.logged[rt]
 	if first && report != nil {
@@ -45,28 +44,28 @@ func (t *Types) reportDropped(rt reflect.Type, f field, why string) {
 	}
 }
 
-// report passes text to the function set by TellLosses.
-func (t *Types) report(text string) {
-	t.left.mu.Lock()
-	report := t.left.report
-	t.left.mu.Unlock()
+// warn passes text to the function set by TellLosses.
+func (l *losses) warn(text string) {
+	l.mu.Lock()
+	report := l.report
+	l.mu.Unlock()
 	if report != nil {
 		report(text)
 	}
 }
 
 // hidden returns the nonzero fields of v that JSON omits, or nil if any of them cannot be
-// sent.
-func (t *Types) hidden(sh *shape, v reflect.Value) (fields []field) {
+// sent, in which case it reports the loss.
+func (l *losses) hidden(sh *shape, v reflect.Value) (fields []field) {
 	for _, f := range sh.fields {
 		switch {
 		case !f.hidden:
 		case sh.locked: // reading the field could be a data race
-			t.reportDropped(v.Type(), f, guarded)
+			l.dropped(v.Type(), f, guarded)
 			return nil
 		case v.Field(f.index).IsZero():
 		case f.bound:
-			t.reportDropped(v.Type(), f, processLocal)
+			l.dropped(v.Type(), f, processLocal)
 			return nil
 		default:
 			fields = append(fields, f)

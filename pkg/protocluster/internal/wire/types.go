@@ -26,10 +26,10 @@ const maxDepth = 100
 type Types struct {
 	byType map[reflect.Type]*goType
 	byName map[string]decoder
-	errors map[named]error // errors that keep their identity across nodes
+	errors sentinels
 	names  *typeNames
 	shapes shapes
-	left   losses
+	losses losses
 	protos sync.Map // cache of decoders by protobuf name
 }
 
@@ -38,7 +38,7 @@ type decoder func(payload []byte) (any, error)
 // NewTypes returns a Types with the types of values registered. The error lists every
 // value that could not be registered.
 func NewTypes(values ...any) (*Types, error) {
-	t := &Types{byType: map[reflect.Type]*goType{}, errors: map[named]error{}, names: newTypeNames(), byName: map[string]decoder{
+	t := &Types{byType: map[reflect.Type]*goType{}, errors: sentinels{}, names: newTypeNames(), byName: map[string]decoder{
 		"string": func(p []byte) (any, error) { return string(p), nil },
 		"bytes":  func(p []byte) (any, error) { return bytes.Clone(p), nil },
 		"bool":   number[bool], "int8": number[int8], "int16": number[int16], "int32": number[int32], "int64": number[int64],
@@ -52,11 +52,11 @@ func NewTypes(values ...any) (*Types, error) {
 	t.byName["error"] = t.decodeError
 	var errs []error
 	for _, err := range builtin {
-		errs = append(errs, t.addError(err))
+		errs = append(errs, t.errors.add(err))
 	}
 	for _, v := range append([]any{&actor.PID{}}, values...) {
 		if err, ok := v.(error); ok {
-			if errs = append(errs, t.addError(err)); plain(err) {
+			if errs = append(errs, t.errors.add(err)); plain(err) {
 				continue
 			}
 		}
