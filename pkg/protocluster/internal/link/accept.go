@@ -27,8 +27,8 @@ type service struct {
 	*Endpoint
 }
 
-func (e *Endpoint) newServer() *grpc.Server {
-	c := e.config
+// newServer returns a gRPC server for remote and the additional services in c.
+func newServer(c *Config, remote remotepb.RemoteServer, b *buffers, n *notices) *grpc.Server {
 	streams := uint32(2 + MaxLanes)
 	if len(c.Services) > 0 {
 		streams += serviceStreams
@@ -36,13 +36,13 @@ func (e *Endpoint) newServer() *grpc.Server {
 	idleTimeout := 12 * c.DeadAfter
 	requests := &requestTimeout{after: idleTimeout, methods: map[string]bool{}}
 	server := grpc.NewServer(
-		grpc.Creds(e.serverTLS()), grpc.ForceServerCodecV2(newCodec(&e.buffers)),
+		grpc.Creds(serverTLS(c.TLS, n)), grpc.ForceServerCodecV2(newCodec(b)),
 		grpc.MaxRecvMsgSize(c.MaxMessageBytes+wire.BatchBytes), grpc.MaxHeaderListSize(maxHeaderBytes),
 		grpc.MaxConcurrentStreams(streams),
 		grpc.InitialWindowSize(streamWindow), grpc.InitialConnWindowSize(connWindow),
 		grpc.ConnectionTimeout(c.DeadAfter), grpc.KeepaliveParams(keepalive.ServerParameters{MaxConnectionIdle: idleTimeout}),
 		grpc.InTapHandle(requests.start), grpc.WaitForHandlers(true))
-	remotepb.RegisterRemoteServer(server, service{Endpoint: e})
+	remotepb.RegisterRemoteServer(server, remote)
 	for _, other := range c.Services {
 		server.RegisterService(requests.wrap(*other.Desc), other.Impl)
 	}

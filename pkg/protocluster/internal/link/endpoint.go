@@ -127,6 +127,7 @@ func New(node Node, config Config) *Endpoint {
 		routeCache: newRouteCache(), routes: map[string]route{}, sessions: map[string]*session{},
 		dead: map[string]error{}, rejected: map[string]int{},
 	}
+	e.notices = notices{clock: &e.clock, logger: node.Logger}
 	e.prober = newProber(e)
 	e.lend = e.buffers.Get
 	e.batches.New = func() any { return &wire.Batch{Lend: e.lend} }
@@ -139,7 +140,7 @@ func (e *Endpoint) Open(ctx context.Context) {
 	e.mu.Lock()
 	defer e.mu.Unlock()
 	ctx, e.cancel = context.WithCancel(context.WithoutCancel(ctx))
-	e.open, e.server = true, e.newServer()
+	e.open, e.server = true, newServer(&e.config, service{Endpoint: e}, &e.buffers, &e.notices)
 	e.run = func(l *Link) { e.work.Go(func() { l.run(ctx) }) }
 	e.prober.open(func(d *suspect) { e.work.Go(func() { e.prober.resolve(ctx, d) }) })
 	e.work.Go(func() { e.beat(ctx) })
@@ -147,7 +148,7 @@ func (e *Endpoint) Open(ctx context.Context) {
 
 // Serve starts accepting connections on l. It must be called after Open.
 func (e *Endpoint) Serve(l net.Listener) {
-	e.work.Go(func() { _ = e.server.Serve(listener{l, e}) }) // returns at Close
+	e.work.Go(func() { _ = e.server.Serve(listener{l, &e.notices}) }) // returns at Close
 }
 
 // Link returns the link to address, creating it if the address may be dialed. A reply to

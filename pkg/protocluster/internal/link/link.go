@@ -105,7 +105,7 @@ func (l *Link) run(ctx context.Context) {
 		wait, final := l.down(err)
 		if final != nil {
 			if refusal.Lasting(err) {
-				l.e.warn("peer rejected this node", l.address, cause{text: reason(err)})
+				l.e.notices.warn("peer rejected this node", l.address, cause{text: reason(err)})
 			}
 			l.close(final, maxBackoff)
 			return

@@ -13,22 +13,22 @@ const tlsHandshake = 22 // the type of the first record on a TLS connection
 // listener is a listener that logs errors from Accept.
 type listener struct {
 	net.Listener
-	e *Endpoint
+	notices *notices
 }
 
 func (d listener) Accept() (net.Conn, error) {
 	conn, err := d.Listener.Accept()
 	if err != nil && !errors.Is(err, net.ErrClosed) {
-		d.e.warn("cannot accept connections", "", explain(err))
+		d.notices.warn("cannot accept connections", "", explain(err))
 	}
 	return conn, err
 }
 
 // logHandshakeError logs a handshake in which either side rejected the other's certificate. It
 // ignores connections that only check whether the port is open.
-func (e *Endpoint) logHandshakeError(conn net.Conn, err error) {
+func (t *notices) logHandshakeError(conn net.Conn, err error) {
 	if why := explain(err); strings.Contains(why.text, "tls: ") || strings.Contains(why.text, "x509: ") {
-		e.warn("incoming connection failed", hostOf(conn.RemoteAddr()), why)
+		t.warn("incoming connection failed", hostOf(conn.RemoteAddr()), why)
 	}
 }
 
@@ -44,22 +44,22 @@ func hostOf(a net.Addr) string {
 // plaintext is insecure credentials that detect peers attempting a TLS handshake.
 type plaintext struct {
 	credentials.TransportCredentials
-	e *Endpoint
+	notices *notices
 }
 
 func (p plaintext) ServerHandshake(conn net.Conn) (net.Conn, credentials.AuthInfo, error) {
 	if first, ok := peek(conn); ok {
-		p.e.checkFirstByte(conn, first)
+		p.notices.checkFirstByte(conn, first)
 		return p.TransportCredentials.ServerHandshake(conn)
 	}
-	return p.TransportCredentials.ServerHandshake(&sniffedConn{Conn: conn, e: p.e})
+	return p.TransportCredentials.ServerHandshake(&sniffedConn{Conn: conn, notices: p.notices})
 }
 
 // checkFirstByte logs a warning if the first byte of a plaintext connection starts a TLS
 // handshake.
-func (e *Endpoint) checkFirstByte(conn net.Conn, first byte) {
+func (t *notices) checkFirstByte(conn net.Conn, first byte) {
 	if first == tlsHandshake {
-		e.warn("incoming connection failed", hostOf(conn.RemoteAddr()),
+		t.warn("incoming connection failed", hostOf(conn.RemoteAddr()),
 			cause{text: "the peer uses TLS, but this node uses plaintext"})
 	}
 }
@@ -67,15 +67,15 @@ func (e *Endpoint) checkFirstByte(conn net.Conn, first byte) {
 // sniffedConn is a connection that inspects the first byte it reads.
 type sniffedConn struct {
 	net.Conn
-	e    *Endpoint
-	seen bool // accessed only by the single reader
+	notices *notices
+	seen    bool // accessed only by the single reader
 }
 
 func (o *sniffedConn) Read(p []byte) (int, error) {
 	n, err := o.Conn.Read(p)
 	if n > 0 && !o.seen {
 		o.seen = true
-		o.e.checkFirstByte(o, p[0])
+		o.notices.checkFirstByte(o, p[0])
 	}
 	return n, err
 }

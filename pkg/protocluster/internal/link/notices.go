@@ -1,6 +1,7 @@
 package link
 
 import (
+	"log/slog"
 	"maps"
 	"sync"
 	"time"
@@ -11,8 +12,11 @@ const (
 	maxNotices     = 1024
 )
 
-// notices suppresses repeated warnings.
+// notices logs warnings about connections, and suppresses repeated ones.
 type notices struct {
+	clock  *clock
+	logger func() *slog.Logger
+
 	mu     sync.Mutex
 	logged map[notice]time.Duration // when each was last logged
 }
@@ -41,15 +45,15 @@ func (t *notices) fresh(n notice, now time.Duration) bool {
 }
 
 // warn logs a problem with peer, at most once a minute for each kind of problem.
-func (e *Endpoint) warn(text, peer string, why cause, more ...any) {
+func (t *notices) warn(text, peer string, why cause, more ...any) {
 	kind := why.hint
 	if kind == "" {
 		kind = why.text
 	}
-	if e.notices.fresh(notice{text, peer, kind}, e.read()) {
+	if t.fresh(notice{text, peer, kind}, t.clock.read()) {
 		if peer != "" {
 			more = append(more, "peer", peer)
 		}
-		e.node.Logger().Warn("remote: "+text, append(more, "cause", why.String())...)
+		t.logger().Warn("remote: "+text, append(more, "cause", why.String())...)
 	}
 }

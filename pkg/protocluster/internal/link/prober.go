@@ -160,7 +160,7 @@ func (s *prober) confirm(d *suspect, why cause) {
 		s.changed()
 	}
 	s.mu.Unlock()
-	s.e.warn("peer is unreachable", d.address, why)
+	s.e.notices.warn("peer is unreachable", d.address, why)
 	s.e.useInbound(d.address, why)
 	if why.blame == local {
 		return
@@ -202,7 +202,7 @@ func (s *prober) observe(from Peer, m *remotepb.Signal) {
 	}
 	s.note(from.Address, why)
 	s.raise(from.Address, false) // ignore the report if the reporter is unreachable itself
-	s.e.warn("peer cannot reach this node", from.Address, explain(status.Error(codes.Unavailable, why)), "address", own)
+	s.e.notices.warn("peer cannot reach this node", from.Address, explain(status.Error(codes.Unavailable, why)), "address", own)
 }
 
 func (s *prober) suspected(address string) bool {

@@ -13,24 +13,23 @@ import (
 
 // serverTLS returns the listener's credentials. With TLS, every peer must present a
 // certificate.
-func (e *Endpoint) serverTLS() credentials.TransportCredentials {
-	c := e.config.TLS
+func serverTLS(c *tls.Config, n *notices) credentials.TransportCredentials {
 	if c == nil {
-		return plaintext{insecure.NewCredentials(), e}
+		return plaintext{insecure.NewCredentials(), n}
 	}
 	c = c.Clone()
 	c.MinVersion, c.ClientAuth = max(c.MinVersion, tls.VersionTLS13), tls.RequireAndVerifyClientCert
 	if c.ClientCAs == nil {
 		c.ClientCAs = c.RootCAs
 	}
-	return alertingCreds{credentials.NewTLS(c), e}
+	return alertingCreds{credentials.NewTLS(c), n}
 }
 
 // alertingCreds is credentials that let a rejected peer read the TLS alert. Closing the
 // connection immediately, with unread data, would reset it and lose the alert.
 type alertingCreds struct {
 	credentials.TransportCredentials
-	e *Endpoint
+	notices *notices
 }
 
 func (p alertingCreds) ServerHandshake(conn net.Conn) (net.Conn, credentials.AuthInfo, error) {
@@ -38,7 +37,7 @@ func (p alertingCreds) ServerHandshake(conn net.Conn) (net.Conn, credentials.Aut
 	if err == nil {
 		return layeredConn{secure, conn}, info, nil
 	}
-	p.e.logHandshakeError(conn, err)
+	p.notices.logHandshakeError(conn, err)
 	if _, plaintext := errors.AsType[tls.RecordHeaderError](err); !plaintext {
 		_ = conn.SetDeadline(time.Now().Add(time.Second))
 		_, _ = io.Copy(io.Discard, conn)
