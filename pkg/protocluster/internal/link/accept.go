@@ -107,9 +107,9 @@ func (e service) hello(st remotepb.Remote_ConnectServer, h *remotepb.Hello) erro
 
 // join serves a data lane of a session.
 func (e service) join(st stream, j *remotepb.Join) error {
-	e.mu.RLock()
-	s := e.sessions[j.Session]
-	e.mu.RUnlock()
+	e.table.mu.RLock()
+	s := e.table.sessions[j.Session]
+	e.table.mu.RUnlock()
 	if s == nil {
 		return e.violation("unknown session", codes.PermissionDenied, "no such session; it may have ended")
 	}
@@ -157,14 +157,14 @@ func (e *Endpoint) identify(ctx context.Context, h *remotepb.Hello) (Peer, error
 				"the peer's certificate is not valid for its address %s: %v", p.Address, err)
 		}
 	}
-	return p, e.alive(p.System)
+	return p, e.table.alive(p.System)
 }
 
 // admit registers a session that a peer opened. It first ends any older session from the
 // same peer, which the peer must have abandoned.
 func (e *Endpoint) admit(ctx context.Context, s *session, lanes int) error {
 	for {
-		old, err := e.register(s, lanes)
+		old, err := e.table.register(s, lanes)
 		switch {
 		case err != nil:
 			return err
@@ -180,36 +180,6 @@ func (e *Endpoint) admit(ctx context.Context, s *session, lanes int) error {
 			return context.Cause(ctx)
 		}
 	}
-}
-
-// register registers s, unless there is an older session from the same peer, which it
-// returns instead.
-func (e *Endpoint) register(s *session, lanes int) (old *session, err error) {
-	e.mu.Lock()
-	defer e.mu.Unlock()
-	known := e.routes[s.Address]
-	l := known.link
-	switch {
-	case !e.open:
-		return nil, e.stopping()
-	case known.accepted != nil:
-		return known.accepted, nil
-	case e.accepted >= maxSessions:
-		return nil, status.Errorf(codes.ResourceExhausted, "remote: %d nodes are already connected to %s", maxSessions, e.node.Address())
-	case s.Client && (l == nil || l.over()):
-		l = newLink(e, s.Address, true, lanes)
-	case !s.Client && l != nil:
-		wakeUp(l.kick) // the peer is up, so dial it now
-	}
-	if s.Client {
-		s.link = l
-	} else {
-		s.replies = newReplies(s, lanes)
-	}
-	e.sessions[s.secret] = s
-	e.accepted++
-	e.change(s.Address, func(w *route) { w.accepted, w.link, w.both = s, l, false })
-	return nil, nil
 }
 
 // recoverPanic recovers from a panic and turns it into an error that ends one stream.

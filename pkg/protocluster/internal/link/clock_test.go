@@ -30,8 +30,8 @@ func TestClock_IgnoresWallClockSteps(t *testing.T) {
 			s.e.config.Heartbeat, s.e.config.DeadAfter = time.Second, 5*time.Second
 			s.e.clock = clock{began: base, now: func() time.Time { return set(base.Add(time.Since(begin)), ahead.Load()) }}
 			l := newLink(s.e, "client-y", true, 1)
-			s.e.remember(s)
-			s.e.change(l.address, func(w *route) { w.link = l })
+			s.e.table.remember(s)
+			s.e.table.change(l.address, func(w *route) { w.link = l })
 			ctx, cancel := context.WithCancel(t.Context())
 			go s.e.beat(ctx)
 			defer cancel()

@@ -75,7 +75,7 @@ func (l *Link) connect(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	l.e.remember(s)
+	l.e.table.remember(s)
 	s.serveControl(streams[0])
 	for i, st := range streams[1:] {
 		s.serveLane(st, i)
@@ -119,5 +119,5 @@ func (l *Link) handshake(ctx context.Context, client remotepb.RemoteClient) (*se
 		_ = st.Send(&remotepb.Frame{Join: &remotepb.Join{Session: f.Welcome.Session, Lane: uint32(i)}})
 		streams = append(streams, st)
 	}
-	return newSession(e, p, l, len(streams)), streams, e.alive(p.System)
+	return newSession(e, p, l, len(streams)), streams, e.table.alive(p.System)
 }

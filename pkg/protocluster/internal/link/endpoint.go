@@ -8,14 +8,11 @@ import (
 	"log/slog"
 	"maps"
 	"net"
-	"slices"
 	"strings"
 	"sync"
 	"time"
 
 	"google.golang.org/grpc"
-	"google.golang.org/grpc/codes"
-	"google.golang.org/grpc/status"
 
 	"github.com/protocluster/workshop/pkg/protocluster/actor"
 	"github.com/protocluster/workshop/pkg/protocluster/internal/gen/remotepb"
@@ -32,8 +29,6 @@ const (
 	MinMessageBytes = wire.BatchBytes
 	MaxMessageBytes = 1 << 30
 )
-
-const maxDead = 1024
 
 // Node is an [Endpoint]'s interface to the local actors. Its methods are called
 // concurrently and must not block.
@@ -93,16 +88,15 @@ type Watch struct{ Watcher, Watched string }
 // An Endpoint manages all of a node's connections. It is safe for concurrent use.
 type Endpoint struct {
 	clock
-	node       Node
-	config     Config
-	seed       maphash.Seed
-	buffers    buffers
-	batches    sync.Pool           // empty *wire.Batch values
-	parcels    sync.Pool           // *[]byte buffers for encoding messages
-	lend       func(n int) *[]byte // buffers.Get
-	routeCache *routeCache         // lock-free cache of address lookups
-	prober     *prober
-	notices    notices
+	node    Node
+	config  Config
+	seed    maphash.Seed
+	buffers buffers
+	batches sync.Pool           // empty *wire.Batch values
+	parcels sync.Pool           // *[]byte buffers for encoding messages
+	lend    func(n int) *[]byte // buffers.Get
+	prober  *prober
+	notices notices
 
 	leaving chan struct{}  // closed when Leave begins
 	work    sync.WaitGroup // tracks every goroutine
@@ -110,22 +104,17 @@ type Endpoint struct {
 	run     func(*Link) // starts a link
 	cancel  context.CancelFunc
 
-	mu       sync.RWMutex
-	open     bool
-	routes   map[string]route    // by address
-	accepted int                 // number of inbound sessions
-	sessions map[string]*session // all sessions, by secret
-	dead     map[string]error    // systems that are permanently gone, with the reason
-	rejected map[string]int
+	table    table
+	rejected map[string]int // by reason; guarded by table.mu
 }
 
 // New returns an Endpoint that rejects everything until it is opened.
 func New(node Node, config Config) *Endpoint {
 	e := &Endpoint{
 		clock: clock{began: time.Now()}, node: node, config: config, seed: maphash.MakeSeed(), leaving: make(chan struct{}),
-		parcels:    sync.Pool{New: func() any { return new([]byte) }},
-		routeCache: newRouteCache(), routes: map[string]route{}, sessions: map[string]*session{},
-		dead: map[string]error{}, rejected: map[string]int{},
+		parcels:  sync.Pool{New: func() any { return new([]byte) }},
+		table:    table{cache: newRouteCache(), routes: map[string]route{}, sessions: map[string]*session{}, dead: map[string]error{}},
+		rejected: map[string]int{},
 	}
 	e.notices = notices{clock: &e.clock, logger: node.Logger}
 	e.prober = newProber(e)
@@ -137,10 +126,10 @@ func New(node Node, config Config) *Endpoint {
 // Open enables the endpoint. It must be called once. Canceling ctx has no effect; call
 // Leave and Close to stop the endpoint.
 func (e *Endpoint) Open(ctx context.Context) {
-	e.mu.Lock()
-	defer e.mu.Unlock()
+	e.table.mu.Lock()
+	defer e.table.mu.Unlock()
 	ctx, e.cancel = context.WithCancel(context.WithoutCancel(ctx))
-	e.open, e.server = true, newServer(&e.config, service{Endpoint: e}, &e.buffers, &e.notices)
+	e.table.open, e.server = true, newServer(&e.config, service{Endpoint: e}, &e.buffers, &e.notices)
 	e.run = func(l *Link) { e.work.Go(func() { l.run(ctx) }) }
 	e.prober.open(func(d *suspect) { e.work.Go(func() { e.prober.resolve(ctx, d) }) })
 	e.work.Go(func() { e.beat(ctx) })
@@ -155,7 +144,7 @@ func (e *Endpoint) Serve(l net.Listener) {
 // a node that has connected to this one uses that connection, which saves a TCP
 // acknowledgment.
 func (e *Endpoint) Link(address string, reply bool) (*Link, error) {
-	w := e.known(address)
+	w := e.table.route(address)
 	l := w.outward(reply)
 	switch {
 	case l != nil && (l != w.link || !l.over() || !l.expire()):
@@ -167,42 +156,23 @@ func (e *Endpoint) Link(address string, reply bool) (*Link, error) {
 			return nil, wire.Fault(wire.ErrUnreachable, "dialing %s is not allowed: %v", address, err)
 		}
 	}
-	e.mu.Lock()
-	defer e.mu.Unlock()
-	if !e.open {
+	e.table.mu.Lock()
+	defer e.table.mu.Unlock()
+	if !e.table.open {
 		return nil, e.stopping()
 	}
-	if now := e.routes[address].link; now != nil && now != w.link {
+	if now := e.table.routes[address].link; now != nil && now != w.link {
 		return now, nil
 	}
 	l = newLink(e, address, false, e.config.Lanes)
-	e.change(address, func(w *route) { w.link = l })
+	e.table.change(address, func(w *route) { w.link = l })
 	e.run(l)
 	return l, nil
 }
 
-// known returns this node's connections to address.
-func (e *Endpoint) known(address string) route { return e.routeCache.find(address, e.lookUp) }
-
-func (e *Endpoint) lookUp(address string) route {
-	e.mu.RLock()
-	defer e.mu.RUnlock()
-	return e.routes[address]
-}
-
-// change updates this node's connections to address. The caller must hold e.mu.
-func (e *Endpoint) change(address string, change func(w *route)) {
-	w := e.routes[address]
-	change(&w)
-	if e.routes[address] = w; w == (route{}) {
-		delete(e.routes, address)
-	}
-	e.routeCache.changed()
-}
-
 // Unwatch cancels a watch of an actor at address.
 func (e *Endpoint) Unwatch(address string, w Watch) {
-	known := e.known(address)
+	known := e.table.route(address)
 	if l := known.outward(false); l != nil && l.unwatch(w) {
 		if s, _ := l.peer(); s != nil {
 			s.signal(remotepb.Signal_UNWATCH, w.Watched, w.Watcher, nil)
@@ -212,7 +182,7 @@ func (e *Endpoint) Unwatch(address string, w Watch) {
 
 // Terminate notifies an actor at address that a local actor it watches has stopped.
 func (e *Endpoint) Terminate(address string, w Watch, reason error) {
-	known := e.known(address)
+	known := e.table.route(address)
 	s := known.accepted
 	if s == nil && known.link != nil {
 		s, _ = known.link.peer()
@@ -225,21 +195,7 @@ func (e *Endpoint) Terminate(address string, w Watch, reason error) {
 // Disconnect implements remote.Remote.Disconnect.
 func (e *Endpoint) Disconnect(address, system string, reason error) {
 	reason = fmt.Errorf("%w: disconnected from %s: %w", wire.ErrUnreachable, address, reason)
-	e.mu.Lock()
-	if system != "" {
-		for id := range e.dead {
-			if len(e.dead) < maxDead {
-				break
-			}
-			delete(e.dead, id) // evict an arbitrary entry; it is probably long gone
-		}
-		e.dead[system] = reason
-	}
-	w := e.routes[address]
-	if w.both && system == "" { // do not wait for a new session
-		e.change(address, func(w *route) { w.both = false })
-	}
-	e.mu.Unlock()
+	w := e.table.disconnect(address, system, reason)
 	if s := w.accepted; s != nil && (system == "" || s.System == system) {
 		s.fail(reason)
 	}
@@ -250,56 +206,18 @@ func (e *Endpoint) Disconnect(address, system string, reason error) {
 	}
 }
 
-// alive returns an error if system is permanently gone.
-func (e *Endpoint) alive(system string) error {
-	e.mu.RLock()
-	defer e.mu.RUnlock()
-	if why, dead := e.dead[system]; dead {
-		return status.Errorf(codes.FailedPrecondition, "remote: node %s: %v", system, why)
-	}
-	return nil
-}
-
 // Reject counts a rejection.
 func (e *Endpoint) Reject(reason string) {
-	e.mu.Lock()
-	defer e.mu.Unlock()
+	e.table.mu.Lock()
+	defer e.table.mu.Unlock()
 	e.rejected[reason]++
 }
 
 // Rejected returns the number of rejections by reason.
 func (e *Endpoint) Rejected() map[string]int {
-	e.mu.RLock()
-	defer e.mu.RUnlock()
+	e.table.mu.RLock()
+	defer e.table.mu.RUnlock()
 	return maps.Clone(e.rejected)
-}
-
-func (e *Endpoint) remember(s *session) {
-	e.mu.Lock()
-	defer e.mu.Unlock()
-	e.sessions[s.secret] = s
-}
-
-func (e *Endpoint) forget(s *session) {
-	e.mu.Lock()
-	defer e.mu.Unlock()
-	delete(e.sessions, s.secret)
-	if e.routes[s.Address].accepted == s {
-		e.accepted--
-		e.change(s.Address, func(w *route) { w.accepted, w.both = nil, false })
-	}
-}
-
-func (e *Endpoint) snapshot() ([]*session, []*Link) {
-	e.mu.RLock()
-	defer e.mu.RUnlock()
-	var links []*Link
-	for _, w := range e.routes {
-		if w.link != nil {
-			links = append(links, w.link)
-		}
-	}
-	return slices.Collect(maps.Values(e.sessions)), links
 }
 
 // beat sends heartbeats, ends the sessions of silent peers, and removes unused links.
@@ -319,7 +237,7 @@ func (e *Endpoint) beat(ctx context.Context) {
 			woke = now
 		}
 		e.prober.age(now)
-		sessions, links := e.snapshot()
+		sessions, links := e.table.snapshot()
 		for _, s := range sessions {
 			if silence := s.silence(); silence > e.config.DeadAfter && now-woke >= e.config.Heartbeat {
 				s.fail(wire.Fault(wire.ErrUnreachable, "%s has been silent for %v", s.Address, silence.Round(time.Millisecond)))
@@ -331,11 +249,7 @@ func (e *Endpoint) beat(ctx context.Context) {
 		}
 		for _, l := range links {
 			if l.expire() {
-				e.mu.Lock()
-				if e.routes[l.address].link == l {
-					e.change(l.address, func(w *route) { w.link = nil })
-				}
-				e.mu.Unlock()
+				e.table.removeLink(l)
 			}
 		}
 	}
@@ -348,11 +262,11 @@ func (e *Endpoint) stopping() error {
 // Leave rejects new messages, flushes the messages queued for connected nodes, and sends
 // Goodbye. It returns when that is done, when ctx is done, or after DeadAfter.
 func (e *Endpoint) Leave(ctx context.Context) error {
-	e.mu.Lock()
-	e.open = false
-	e.mu.Unlock()
+	e.table.mu.Lock()
+	e.table.open = false
+	e.table.mu.Unlock()
 	close(e.leaving)
-	sessions, links := e.snapshot()
+	sessions, links := e.table.snapshot()
 	var ends []<-chan struct{} // closed once the peers have read the Goodbye
 	for _, s := range sessions {
 		ends = append(ends, s.ended)
@@ -377,7 +291,7 @@ func (e *Endpoint) Leave(ctx context.Context) error {
 // Close closes all connections and waits for all goroutines. It must be called after
 // Leave.
 func (e *Endpoint) Close() {
-	sessions, links := e.snapshot()
+	sessions, links := e.table.snapshot()
 	for _, s := range sessions {
 		s.fail(e.stopping())
 	}

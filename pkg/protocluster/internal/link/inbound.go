@@ -9,8 +9,8 @@ import (
 
 // useInbound routes all traffic for an undialable node over the session that the node opened,
 // for as long as that session lasts. It does nothing if the outbound link is connected.
-func (e *Endpoint) useInbound(address string, why cause) {
-	w := e.known(address)
+func (t *table) useInbound(address string, why cause) {
+	w := t.route(address)
 	s, l := w.accepted, w.link
 	if w.both || s == nil || s.replies == nil {
 		return
@@ -21,10 +21,10 @@ func (e *Endpoint) useInbound(address string, why cause) {
 		}
 		l.moveTo(s.replies, wire.Fault(wire.ErrUnreachable, "cannot dial %s: %s", address, why))
 	}
-	e.mu.Lock()
-	defer e.mu.Unlock()
-	if e.routes[address].accepted == s {
-		e.change(address, func(w *route) { w.both = true })
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	if t.routes[address].accepted == s {
+		t.change(address, func(w *route) { w.both = true })
 	}
 }
 
@@ -32,8 +32,8 @@ func (e *Endpoint) useInbound(address string, why cause) {
 // wait keeps the queued messages until the node opens another session, for up to
 // DeadAfter.
 func (e *Endpoint) wait(s *session) {
-	w := e.known(s.Address)
-	if w.accepted != s || !w.both || errors.Is(s.err, actor.ErrStopped) || e.alive(s.System) != nil || s.silence() > e.config.DeadAfter {
+	w := e.table.route(s.Address)
+	if w.accepted != s || !w.both || errors.Is(s.err, actor.ErrStopped) || e.table.alive(s.System) != nil || s.silence() > e.config.DeadAfter {
 		return // no new session is expected
 	}
 	l := w.link
@@ -46,15 +46,15 @@ func (e *Endpoint) wait(s *session) {
 	s.replies.session = nil
 	s.replies.mu.Unlock()
 	s.replies.moveTo(l, wire.Fault(wire.ErrUnreachable, "the connection opened by %s ended: %s", s.Address, reason(s.err)))
-	e.mu.Lock()
-	open := e.open
+	e.table.mu.Lock()
+	open := e.table.open
 	if open {
-		e.change(s.Address, func(w *route) { w.link, w.both = l, false })
+		e.table.change(s.Address, func(w *route) { w.link, w.both = l, false })
 	}
 	if open && !dialed {
 		e.run(l)
 	}
-	e.mu.Unlock()
+	e.table.mu.Unlock()
 	if !open {
 		l.close(e.stopping(), 0)
 	}

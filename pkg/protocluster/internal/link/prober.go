@@ -124,7 +124,7 @@ func (s *prober) stillNeeded(d *suspect) bool {
 	s.mu.Lock()
 	since := s.e.read() - d.raised
 	s.mu.Unlock()
-	if l := s.e.known(d.address).link; l != nil && !l.over() || since < minProbeDuration {
+	if l := s.e.table.route(d.address).link; l != nil && !l.over() || since < minProbeDuration {
 		return true
 	}
 	return since < reportTTL && s.e.permits(d.address)
@@ -145,7 +145,7 @@ func (s *prober) drop(d *suspect, wrong bool) {
 	if logged {
 		s.e.node.Logger().Info("remote: peer is reachable again", "peer", d.address)
 	}
-	if to := s.e.over(d.address); to != nil && (logged || asked) {
+	if to := s.e.table.session(d.address); to != nil && (logged || asked) {
 		to.control.push(&remotepb.Signal{Kind: remotepb.Signal_REACHED, Address: d.address})
 	}
 }
@@ -161,18 +161,18 @@ func (s *prober) confirm(d *suspect, why cause) {
 	}
 	s.mu.Unlock()
 	s.e.notices.warn("peer is unreachable", d.address, why)
-	s.e.useInbound(d.address, why)
+	s.e.table.useInbound(d.address, why)
 	if why.blame == local {
 		return
 	}
 	m := &remotepb.Signal{Kind: remotepb.Signal_UNREACHED, Address: d.address, Failure: &remotepb.Failure{Text: why.text}}
-	if to := s.e.over(d.address); to != nil {
+	if to := s.e.table.session(d.address); to != nil {
 		to.control.push(m)
 	}
 	if !first {
 		return
 	}
-	sessions, _ := s.e.snapshot()
+	sessions, _ := s.e.table.snapshot()
 	for _, other := range sessions {
 		if !other.Client && other.Address != d.address {
 			other.control.push(&remotepb.Signal{Kind: remotepb.Signal_UNREACHED, Address: d.address})
@@ -188,7 +188,7 @@ func (s *prober) observe(from Peer, m *remotepb.Signal) {
 		return // a client may be on any network
 	case m.Address != own:
 		asked := m.Address == from.Address
-		if s.suspected(m.Address) || s.e.permits(m.Address) && (asked || s.e.over(m.Address) != nil) {
+		if s.suspected(m.Address) || s.e.permits(m.Address) && (asked || s.e.table.session(m.Address) != nil) {
 			s.raise(m.Address, asked)
 		}
 		return

@@ -43,7 +43,7 @@ func (u *Unreached) Unwrap() error { return wire.ErrUnreachable }
 // dial it. The channel is closed when the result may have changed.
 func (e *Endpoint) Unreached() (why *Unreached, look <-chan struct{}) {
 	nodes := make(map[string]bool)
-	sessions, _ := e.snapshot()
+	sessions, _ := e.table.snapshot()
 	for _, s := range sessions {
 		if !s.Client {
 			nodes[s.Address] = true
@@ -54,7 +54,7 @@ func (e *Endpoint) Unreached() (why *Unreached, look <-chan struct{}) {
 
 // Connected reports whether this node has an outbound connection to address.
 func (e *Endpoint) Connected(address string) bool {
-	l := e.known(address).link
+	l := e.table.route(address).link
 	if l == nil {
 		return false
 	}
@@ -65,7 +65,7 @@ func (e *Endpoint) Connected(address string) bool {
 // Settle waits until a pending connection to address is established or abandoned, or
 // until ctx is done. It does not start a connection.
 func (e *Endpoint) Settle(ctx context.Context, address string) {
-	if l := e.known(address).link; l != nil {
+	if l := e.table.route(address).link; l != nil {
 		_, _ = l.awaitSession(ctx) // on failure, the senders get the error
 	}
 }
@@ -73,7 +73,7 @@ func (e *Endpoint) Settle(ctx context.Context, address string) {
 // Redirect rejects the messages queued for address, unless it is connected, so that their
 // senders can route them elsewhere.
 func (e *Endpoint) Redirect(address string, reason error) {
-	if l := e.known(address).link; l != nil {
+	if l := e.table.route(address).link; l != nil {
 		if s, _ := l.peer(); s == nil {
 			l.close(wire.Fault(wire.ErrUnreachable, "cannot dial %s: %v", address, reason), 0)
 		}
@@ -174,7 +174,7 @@ func (e *Endpoint) try(ctx context.Context, address string) error {
 // pending waits for the result of a dial to address that is already in progress, if there
 // is one. Reusing that result avoids adding load when many nodes are slow at once.
 func (e *Endpoint) pending(ctx context.Context, address string) (known bool, err error) {
-	l := e.known(address).link
+	l := e.table.route(address).link
 	if l == nil {
 		return false, nil
 	}
@@ -204,16 +204,6 @@ func (e *Endpoint) pending(ctx context.Context, address string) (known bool, err
 // permits reports whether this node may dial address.
 func (e *Endpoint) permits(address string) bool {
 	return e.config.DialFilter == nil || e.config.DialFilter(address) == nil
-}
-
-// over returns a session with the node at address, in either direction, or nil.
-func (e *Endpoint) over(address string) *session {
-	w := e.known(address)
-	if w.accepted != nil || w.link == nil {
-		return w.accepted
-	}
-	s, _ := w.link.peer()
-	return s
 }
 
 // dialAndProbe dials address, and triggers a probe if dialing fails or is slow.

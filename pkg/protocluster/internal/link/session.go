@@ -201,7 +201,7 @@ func (s *session) end() {
 			s.Address, reason(s.err)), 0)
 	}
 	s.lanes.Wait()
-	s.e.forget(s)
+	s.e.table.forget(s)
 	close(s.ended)
 }
 

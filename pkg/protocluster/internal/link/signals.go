@@ -105,7 +105,7 @@ func (s *session) bounced(signal *remotepb.Signal) {
 	switch f := s.asked(signal.To); {
 	case f != nil:
 		f.Fail(err)
-	case s.link == nil && !to.IsFuture() && !s.e.known(s.Address).both: // this session carried only replies
+	case s.link == nil && !to.IsFuture() && !s.e.table.route(s.Address).both: // this session carried only replies
 		s.e.Reject("bounce of nothing")
 	default:
 		m := wire.Message{From: signal.To, To: to.ID, Type: signal.Type}
