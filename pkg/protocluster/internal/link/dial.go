@@ -2,12 +2,10 @@ package link
 
 import (
 	"context"
-	"net"
 	"time"
 
 	"google.golang.org/grpc"
 	"google.golang.org/grpc/codes"
-	"google.golang.org/grpc/credentials"
 	"google.golang.org/grpc/status"
 
 	"github.com/protocluster/workshop/pkg/protocluster/internal/gen/remotepb"
@@ -25,33 +23,15 @@ const (
 // Dial returns a dedicated connection to address, tuned for small messages. The first
 // call establishes the connection, and fails if it cannot.
 func (e *Endpoint) Dial(address string) (*grpc.ClientConn, error) {
-	return e.dial(address, grpc.WithReadBufferSize(smallConnBuffer), grpc.WithWriteBufferSize(smallConnBuffer),
+	return e.dialer.dial(address, grpc.WithReadBufferSize(smallConnBuffer), grpc.WithWriteBufferSize(smallConnBuffer),
 		grpc.WithDefaultCallOptions(grpc.MaxCallRecvMsgSize(e.config.MaxMessageBytes+wire.BatchBytes)))
-}
-
-// dial returns a new connection that triggers a probe of address if it cannot be
-// established.
-func (e *Endpoint) dial(address string, opts ...grpc.DialOption) (*grpc.ClientConn, error) {
-	secure := probingCreds{clientTLS(e.config.TLS), func() { e.prober.raise(address, false) }}
-	return e.client(address, e.dialAndProbe, secure, opts...)
-}
-
-func (e *Endpoint) client(address string, dial func(context.Context, string) (net.Conn, error), secure credentials.TransportCredentials,
-	opts ...grpc.DialOption,
-) (*grpc.ClientConn, error) {
-	return grpc.NewClient("passthrough:///"+address, append(opts,
-		grpc.WithTransportCredentials(secure),
-		grpc.WithContextDialer(dial),
-		grpc.WithInitialWindowSize(streamWindow), grpc.WithInitialConnWindowSize(connWindow),
-		grpc.WithMaxHeaderListSize(maxHeaderBytes),
-		grpc.WithDisableRetry(), grpc.WithDisableServiceConfig(), grpc.WithIdleTimeout(0), grpc.WithNoProxy())...)
 }
 
 // connect dials the link's address and serves a session until it ends. It returns the
 // reason that the session ended or could not be established.
 func (l *Link) connect(ctx context.Context) error {
 	c := l.e.config
-	conn, err := l.e.dial(l.address, grpc.WithDefaultCallOptions(grpc.MaxCallRecvMsgSize(c.MaxMessageBytes+wire.BatchBytes),
+	conn, err := l.e.dialer.dial(l.address, grpc.WithDefaultCallOptions(grpc.MaxCallRecvMsgSize(c.MaxMessageBytes+wire.BatchBytes),
 		grpc.ForceCodecV2(newCodec(&l.e.buffers)), grpc.MaxRetryRPCBufferSize(0))) // buffer nothing for retries
 	if err != nil {
 		return err

@@ -25,8 +25,9 @@
 // Open starts a heartbeat goroutine and Serve a listener goroutine. Each link and each
 // probe has one goroutine, and each stream has one or two. Close waits for all of them.
 //
-// Start reading at endpoint.go and link.go. Sessions are established in dial.go and
-// accept.go, and run in session.go. Outbound data passes through lane.go, outlet.go,
-// outbox.go and codec.go, and signals.go handles the control stream. Reachability is in
-// prober.go and inbound.go.
+// Start reading at endpoint.go, table.go and link.go. Sessions are established in dial.go
+// and accept.go, and run in session.go. Outbound data passes through lane.go, outlet.go,
+// outbox.go and codec.go, and signals.go handles the control stream. For reachability,
+// dialer.go reports failed connections, prober.go probes their addresses, reach.go
+// exposes the results, and inbound.go reroutes the traffic for undialable nodes.
 package link

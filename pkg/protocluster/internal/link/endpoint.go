@@ -95,6 +95,7 @@ type Endpoint struct {
 	batches sync.Pool           // empty *wire.Batch values
 	parcels sync.Pool           // *[]byte buffers for encoding messages
 	lend    func(n int) *[]byte // buffers.Get
+	dialer  dialer
 	prober  *prober
 	notices notices
 
@@ -117,7 +118,11 @@ func New(node Node, config Config) *Endpoint {
 		rejected: map[string]int{},
 	}
 	e.notices = notices{clock: &e.clock, logger: node.Logger}
-	e.prober = newProber(e)
+	e.prober = &prober{
+		config: &e.config, node: node, clock: &e.clock, table: &e.table, notices: &e.notices,
+		suspects: map[string]*suspect{}, reports: map[string]report{}, changes: make(chan struct{}),
+	}
+	e.dialer = dialer{config: &e.config, prober: e.prober}
 	e.lend = e.buffers.Get
 	e.batches.New = func() any { return &wire.Batch{Lend: e.lend} }
 	return e

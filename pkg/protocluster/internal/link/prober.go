@@ -33,7 +33,11 @@ const (
 // connected to this one, and to the other nodes. Only nodes that are connected to the
 // suspect probe it in turn, which limits the load on a slow network.
 type prober struct {
-	e *Endpoint
+	config  *Config
+	node    Node
+	clock   *clock
+	table   *table
+	notices *notices
 
 	mu       sync.Mutex
 	look     func(d *suspect)    // starts a probe goroutine; nil before Open
@@ -63,10 +67,6 @@ func (s *prober) open(look func(d *suspect)) {
 	s.look = look
 }
 
-func newProber(e *Endpoint) *prober {
-	return &prober{e: e, suspects: make(map[string]*suspect), reports: make(map[string]report), changes: make(chan struct{})}
-}
-
 // changed wakes the goroutines that are waiting for a change. The caller must hold s.mu.
 func (s *prober) changed() {
 	close(s.changes)
@@ -75,7 +75,7 @@ func (s *prober) changed() {
 
 // raise marks address as suspect and starts probing it.
 func (s *prober) raise(address string, asked bool) {
-	if strings.HasPrefix(address, ClientPrefix) || address == s.e.node.Address() {
+	if strings.HasPrefix(address, ClientPrefix) || address == s.node.Address() {
 		return
 	}
 	s.mu.Lock()
@@ -87,7 +87,7 @@ func (s *prober) raise(address string, asked bool) {
 		s.look(d)
 	}
 	if d != nil {
-		d.raised, d.asked = s.e.read(), d.asked || asked
+		d.raised, d.asked = s.clock.read(), d.asked || asked
 	}
 }
 
@@ -97,10 +97,12 @@ func (s *prober) resolve(ctx context.Context, d *suspect) {
 	for attempt := 1; ; attempt++ {
 		known, err := false, error(nil)
 		if attempt == 1 {
-			known, err = s.e.pending(ctx, d.address)
+			if l := s.table.route(d.address).link; l != nil {
+				known, err = l.awaitDial(ctx)
+			}
 		}
 		if !known {
-			err = s.e.try(ctx, d.address)
+			err = s.try(ctx, d.address)
 		}
 		if err == nil || ctx.Err() != nil || !s.stillNeeded(d) {
 			s.drop(d, err == nil)
@@ -122,12 +124,12 @@ func (s *prober) resolve(ctx context.Context, d *suspect) {
 // the address or another node asked recently.
 func (s *prober) stillNeeded(d *suspect) bool {
 	s.mu.Lock()
-	since := s.e.read() - d.raised
+	since := s.clock.read() - d.raised
 	s.mu.Unlock()
-	if l := s.e.table.route(d.address).link; l != nil && !l.over() || since < minProbeDuration {
+	if l := s.table.route(d.address).link; l != nil && !l.over() || since < minProbeDuration {
 		return true
 	}
-	return since < reportTTL && s.e.permits(d.address)
+	return since < reportTTL && s.permits(d.address)
 }
 
 // drop stops probing d. If the address turned out to be reachable, drop notifies its
@@ -143,9 +145,9 @@ func (s *prober) drop(d *suspect, wrong bool) {
 		return
 	}
 	if logged {
-		s.e.node.Logger().Info("remote: peer is reachable again", "peer", d.address)
+		s.node.Logger().Info("remote: peer is reachable again", "peer", d.address)
 	}
-	if to := s.e.table.session(d.address); to != nil && (logged || asked) {
+	if to := s.table.session(d.address); to != nil && (logged || asked) {
 		to.control.push(&remotepb.Signal{Kind: remotepb.Signal_REACHED, Address: d.address})
 	}
 }
@@ -160,19 +162,19 @@ func (s *prober) confirm(d *suspect, why cause) {
 		s.changed()
 	}
 	s.mu.Unlock()
-	s.e.notices.warn("peer is unreachable", d.address, why)
-	s.e.table.useInbound(d.address, why)
+	s.notices.warn("peer is unreachable", d.address, why)
+	s.table.useInbound(d.address, why)
 	if why.blame == local {
 		return
 	}
 	m := &remotepb.Signal{Kind: remotepb.Signal_UNREACHED, Address: d.address, Failure: &remotepb.Failure{Text: why.text}}
-	if to := s.e.table.session(d.address); to != nil {
+	if to := s.table.session(d.address); to != nil {
 		to.control.push(m)
 	}
 	if !first {
 		return
 	}
-	sessions, _ := s.e.table.snapshot()
+	sessions, _ := s.table.snapshot()
 	for _, other := range sessions {
 		if !other.Client && other.Address != d.address {
 			other.control.push(&remotepb.Signal{Kind: remotepb.Signal_UNREACHED, Address: d.address})
@@ -182,13 +184,13 @@ func (s *prober) confirm(d *suspect, why cause) {
 
 // observe handles a reachability report from another node.
 func (s *prober) observe(from Peer, m *remotepb.Signal) {
-	own := s.e.node.Address()
+	own := s.node.Address()
 	switch {
 	case from.Client && m.Address == own:
 		return // a client may be on any network
 	case m.Address != own:
 		asked := m.Address == from.Address
-		if s.suspected(m.Address) || s.e.permits(m.Address) && (asked || s.e.table.session(m.Address) != nil) {
+		if s.suspected(m.Address) || s.permits(m.Address) && (asked || s.table.session(m.Address) != nil) {
 			s.raise(m.Address, asked)
 		}
 		return
@@ -202,7 +204,7 @@ func (s *prober) observe(from Peer, m *remotepb.Signal) {
 	}
 	s.note(from.Address, why)
 	s.raise(from.Address, false) // ignore the report if the reporter is unreachable itself
-	s.e.notices.warn("peer cannot reach this node", from.Address, explain(status.Error(codes.Unavailable, why)), "address", own)
+	s.notices.warn("peer cannot reach this node", from.Address, explain(status.Error(codes.Unavailable, why)), "address", own)
 }
 
 func (s *prober) suspected(address string) bool {
@@ -214,7 +216,7 @@ func (s *prober) suspected(address string) bool {
 func (s *prober) note(from, dialError string) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	s.reports[from] = report{s.e.read(), dialError}
+	s.reports[from] = report{s.clock.read(), dialError}
 	s.changed()
 }
 
@@ -236,7 +238,7 @@ func (s *prober) age(now time.Duration) {
 func (s *prober) verdict(nodes map[string]bool) (why *Unreached, look <-chan struct{}) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	u := &Unreached{Address: s.e.node.Address()}
+	u := &Unreached{Address: s.node.Address()}
 	for address, w := range s.reports {
 		if d := s.suspects[address]; w.dialError != "" && (d == nil || d.cause.blame == refused) {
 			u.add(address, w.dialError)
@@ -253,4 +255,37 @@ func (s *prober) verdict(nodes map[string]bool) (why *Unreached, look <-chan str
 		return nil, s.changes
 	}
 	return u, s.changes
+}
+
+// try opens a new connection to address and returns any error. It calls a nonexistent
+// method, so an Unimplemented response counts as success.
+func (s *prober) try(ctx context.Context, address string) error {
+	conn, err := newClient(address, s.config.Dial, clientTLS(s.config.TLS))
+	if err != nil {
+		return err
+	}
+	defer func() { _ = conn.Close() }()
+	ctx, cancel := context.WithTimeout(ctx, probeTimeout)
+	defer cancel()
+	err = conn.Invoke(ctx, "/protocluster.remote.Remote/Try", new(remotepb.Frame), new(remotepb.Frame))
+	if status.Code(err) == codes.Unimplemented {
+		return nil
+	}
+	return err
+}
+
+// permits reports whether this node may dial address.
+func (s *prober) permits(address string) bool {
+	return s.config.DialFilter == nil || s.config.DialFilter(address) == nil
+}
+
+// report returns the latest report about this node from the node at address.
+func (s *prober) report(address string) (report, <-chan struct{}) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	w, said := s.reports[address]
+	if !said {
+		w.at = -1
+	}
+	return w, s.changes
 }

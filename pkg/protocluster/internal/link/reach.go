@@ -5,11 +5,8 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"net"
 	"time"
 
-	"google.golang.org/grpc/codes"
-	"google.golang.org/grpc/credentials"
 	"google.golang.org/grpc/status"
 
 	"github.com/protocluster/workshop/pkg/protocluster/internal/gen/remotepb"
@@ -126,17 +123,6 @@ func (e *Endpoint) Prove(ctx context.Context, address string) (bool, error) {
 	}
 }
 
-// report returns the latest report about this node from the node at address.
-func (s *prober) report(address string) (report, <-chan struct{}) {
-	s.mu.Lock()
-	defer s.mu.Unlock()
-	w, said := s.reports[address]
-	if !said {
-		w.at = -1
-	}
-	return w, s.changes
-}
-
 // awaitSession waits until the link has a session.
 func (l *Link) awaitSession(ctx context.Context) (*session, error) {
 	for pause := time.Millisecond; ; pause = min(2*pause, 50*time.Millisecond) {
@@ -154,30 +140,9 @@ func (l *Link) awaitSession(ctx context.Context) (*session, error) {
 	}
 }
 
-// try opens a new connection to address and returns any error. It calls a nonexistent
-// method, so an Unimplemented response counts as success.
-func (e *Endpoint) try(ctx context.Context, address string) error {
-	conn, err := e.client(address, e.config.Dial, clientTLS(e.config.TLS))
-	if err != nil {
-		return err
-	}
-	defer func() { _ = conn.Close() }()
-	ctx, cancel := context.WithTimeout(ctx, probeTimeout)
-	defer cancel()
-	err = conn.Invoke(ctx, "/protocluster.remote.Remote/Try", new(remotepb.Frame), new(remotepb.Frame))
-	if status.Code(err) == codes.Unimplemented {
-		return nil
-	}
-	return err
-}
-
-// pending waits for the result of a dial to address that is already in progress, if there
-// is one. Reusing that result avoids adding load when many nodes are slow at once.
-func (e *Endpoint) pending(ctx context.Context, address string) (known bool, err error) {
-	l := e.table.route(address).link
-	if l == nil {
-		return false, nil
-	}
+// awaitDial waits for the result of a dial that is already in progress, if there is one.
+// Reusing that result avoids adding load when many nodes are slow at once.
+func (l *Link) awaitDial(ctx context.Context) (known bool, err error) {
 	ctx, cancel := context.WithTimeout(ctx, probeTimeout)
 	defer cancel()
 	for pause := time.Millisecond; ; pause = min(2*pause, 50*time.Millisecond) {
@@ -199,38 +164,4 @@ func (e *Endpoint) pending(ctx context.Context, address string) (known bool, err
 			return true, status.FromContextError(ctx.Err()).Err()
 		}
 	}
-}
-
-// permits reports whether this node may dial address.
-func (e *Endpoint) permits(address string) bool {
-	return e.config.DialFilter == nil || e.config.DialFilter(address) == nil
-}
-
-// dialAndProbe dials address, and triggers a probe if dialing fails or is slow.
-func (e *Endpoint) dialAndProbe(ctx context.Context, address string) (net.Conn, error) {
-	slow := time.AfterFunc(slowDial, func() { e.prober.raise(address, false) })
-	defer slow.Stop()
-	conn, err := e.config.Dial(ctx, address)
-	if err != nil && ctx.Err() == nil {
-		e.prober.raise(address, false)
-	}
-	return conn, err
-}
-
-// probingCreds is credentials that trigger a probe when a handshake fails.
-type probingCreds struct {
-	credentials.TransportCredentials
-	raise func()
-}
-
-func (w probingCreds) ClientHandshake(ctx context.Context, authority string, conn net.Conn) (net.Conn, credentials.AuthInfo, error) {
-	secure, info, err := w.TransportCredentials.ClientHandshake(ctx, authority, conn)
-	if err != nil && ctx.Err() == nil {
-		w.raise()
-	}
-	return secure, info, err
-}
-
-func (w probingCreds) Clone() credentials.TransportCredentials {
-	return probingCreds{w.TransportCredentials.Clone(), w.raise}
 }
