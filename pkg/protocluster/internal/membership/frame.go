@@ -4,6 +4,7 @@ import (
 	"errors"
 	"fmt"
 	"net"
+	"sync/atomic"
 	"time"
 
 	"google.golang.org/protobuf/proto"
@@ -166,4 +167,30 @@ func checkSender(id, address string) error {
 		return fmt.Errorf("address %.100q is not host:port", address)
 	}
 	return nil
+}
+
+// encoder encodes messages. It caches the last view, because each monitor may push the
+// view to every member and its JSON grows with the cluster. It is safe for concurrent use.
+type encoder struct{ last atomic.Pointer[pushed] }
+
+// pushed is a view and its encoded frame.
+type pushed struct {
+	view  *sealedview.View
+	frame *seatpb.Frame
+}
+
+// frame returns the frame for message. The caller must not modify it.
+func (e *encoder) frame(message sealedview.Message) (*seatpb.Frame, error) {
+	p, ok := message.(sealedview.Push)
+	if !ok {
+		return encode(message)
+	}
+	if last := e.last.Load(); last != nil && last.view == p.View {
+		return last.frame, nil
+	}
+	frame, err := encode(message)
+	if err == nil {
+		e.last.Store(&pushed{p.View, frame})
+	}
+	return frame, err
 }

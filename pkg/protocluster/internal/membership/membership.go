@@ -11,25 +11,19 @@ import (
 	"github.com/protocluster/workshop/pkg/protocluster/internal/sealedview"
 )
 
-const (
-	never                = -1 << 61         // the expiry time when there is no lease
-	suspendCheckInterval = time.Millisecond // how long Serves relies on its last check for suspension
-)
-
 // Membership joins a cluster, renews the node's lease, and rejoins under a new ID if the
 // node is removed. Create one with New and call Run. The other methods are safe for
 // concurrent use and do not block.
 type Membership struct {
-	leaseEnd // first, so that the fields read for every message share a cache line
+	lease // first, so that the fields read for every message share a cache line
 	signals
 
-	config Config
-	zero   time.Time // the wall time at which clock read zero
-	tasks  *background.Tasks
-	peers  *peers
-	store  storage
-	place  atomic.Pointer[place]
-	pushed atomic.Pointer[pushed] // the most recently pushed view
+	config  Config
+	tasks   *background.Tasks
+	peers   *peers
+	store   storage
+	place   atomic.Pointer[place]
+	encoder encoder
 
 	mu    sync.Mutex // guards the fields below
 	phase phase
@@ -40,14 +34,6 @@ type Membership struct {
 
 	rejoins rejoins // owned by the goroutine that calls the host
 	stats   Stats   // counters only
-}
-
-// leaseEnd holds the state that Serves reads.
-type leaseEnd struct {
-	until  atomic.Int64 // lease expiry on clock; published before a step's effects run
-	looked atomic.Int64 // when Serves last found no new suspension, on clock
-	clock  Clock
-	asleep atomic.Int64 // total suspended time that has been processed
 }
 
 // signals wake the goroutines of Run.
@@ -97,6 +83,15 @@ type place struct {
 	view *sealedview.View // nil if the node is not a member
 }
 
+// leaving reports whether the view marks this node as leaving.
+func (p *place) leaving() bool {
+	if p.view == nil {
+		return false
+	}
+	self, ok := p.view.Member(p.self)
+	return ok && self.State == sealedview.Leaving
+}
+
 // phase is the state of Run.
 type phase uint8
 
@@ -114,13 +109,10 @@ func New(config Config) (*Membership, error) {
 		return nil, err
 	}
 	m := &Membership{
-		config: config, leaseEnd: leaseEnd{clock: config.Clock}, hostState: hostState{changed: make(chan struct{})},
+		config: config, hostState: hostState{changed: make(chan struct{})},
 		signals: signals{turn: make(chan struct{}, 1), told: make(chan struct{}, 1), asked: make(chan struct{}, 1)},
 	}
-	m.zero = time.Now().Add(-m.clock.Now())
-	m.until.Store(never)
-	m.looked.Store(never)
-	m.asleep.Store(int64(m.clock.Asleep()))
+	m.init(config.Clock, m.turn)
 	m.store.init(m)
 	m.peers = newPeers(&m.config, m)
 	m.renew()
@@ -144,44 +136,6 @@ func (m *Membership) renew() {
 	joinRequest := m.self
 	m.joinRequest = &joinRequest
 	notify(m.asked)
-}
-
-// Serves reports whether the node may dispatch messages now. It can be wrong for up to a
-// millisecond after the machine resumes from suspension, because that check costs several
-// clock readings and is therefore cached.
-func (m *Membership) Serves() bool {
-	now := m.clock.Now()
-	if now >= time.Duration(m.until.Load()) {
-		return false
-	}
-	return now-time.Duration(m.looked.Load()) < suspendCheckInterval || m.awake(now)
-}
-
-// awake reports whether there has been no new suspension.
-func (m *Membership) awake(now time.Duration) bool {
-	if m.suspendPending() { // the next step processes the suspension
-		notify(m.turn)
-		return false
-	}
-	m.looked.Store(int64(now))
-	return true
-}
-
-// Until returns the lease's expiry time, or the zero Time if there is no lease.
-func (m *Membership) Until() time.Time {
-	until := time.Duration(m.until.Load())
-	if until == never {
-		return time.Time{}
-	}
-	return m.zero.Add(until)
-}
-
-// Lease returns the time remaining on the lease, or zero if there is none.
-func (m *Membership) Lease() time.Duration {
-	if !m.Serves() {
-		return 0
-	}
-	return max(time.Until(m.Until()), 0)
 }
 
 // Answer is another member's confirmation, for one identity, that it has installed View,

@@ -4,7 +4,6 @@ import (
 	"context"
 	"time"
 
-	"github.com/protocluster/workshop/pkg/protocluster/internal/gen/seatpb"
 	"github.com/protocluster/workshop/pkg/protocluster/internal/sealedview"
 )
 
@@ -64,7 +63,7 @@ func (m *Membership) advance(e sealedview.Event) followUp {
 		m.feed(&todo, now, sealedview.Slept{For: slept})
 	}
 	m.feed(&todo, now, e)
-	if m.closing && !m.drained && m.isLeaving() {
+	if m.closing && !m.drained && m.place.Load().leaving() {
 		m.drained = true
 		m.feed(&todo, now, sealedview.Drained{})
 	}
@@ -78,21 +77,6 @@ func (m *Membership) advance(e sealedview.Event) followUp {
 	todo.news = len(m.calls) > 0
 	todo.hurry = m.due() < m.wakeAt
 	return todo
-}
-
-// suspendPending reports whether there is a suspension that has not been processed.
-func (m *Membership) suspendPending() bool {
-	return m.clock.Asleep()-time.Duration(m.asleep.Load()) > pauseThreshold
-}
-
-// isLeaving reports whether the view marks this node as leaving.
-func (m *Membership) isLeaving() bool {
-	p := m.place.Load()
-	if p.view == nil {
-		return false
-	}
-	self, ok := p.view.Member(p.self)
-	return ok && self.State == sealedview.Leaving
 }
 
 // due returns the time of the next tick or lapse notification, whichever is earlier.
@@ -162,7 +146,7 @@ func (m *Membership) do(todo followUp) {
 	for _, effect := range todo.effects {
 		switch effect := effect.(type) {
 		case sealedview.Send:
-			frame, err := m.frame(effect.Message)
+			frame, err := m.encoder.frame(effect.Message)
 			if err != nil {
 				m.config.Logger.Error("membership: failed to encode a message", "member", todo.self, "error", err)
 				continue
@@ -194,27 +178,4 @@ func (m *Membership) do(todo followUp) {
 	if todo.hurry {
 		notify(m.turn)
 	}
-}
-
-// pushed is a view and its encoded frame.
-type pushed struct {
-	view  *sealedview.View
-	frame *seatpb.Frame
-}
-
-// frame encodes a message. It caches the last view, because each monitor may push the
-// view to every member and its JSON grows with the cluster.
-func (m *Membership) frame(message sealedview.Message) (*seatpb.Frame, error) {
-	p, ok := message.(sealedview.Push)
-	if !ok {
-		return encode(message)
-	}
-	if last := m.pushed.Load(); last != nil && last.view == p.View {
-		return last.frame, nil
-	}
-	frame, err := encode(message)
-	if err == nil {
-		m.pushed.Store(&pushed{p.View, frame})
-	}
-	return frame, err
 }
