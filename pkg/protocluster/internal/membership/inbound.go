@@ -14,10 +14,8 @@ import (
 // listener is the part of Membership that streams use. Its methods are called
 // concurrently and do not block.
 type listener interface {
-	// checkHello validates a Hello. For an incoming stream, ctx identifies the RPC. For an
-	// outgoing stream, dialed is the address, which the connection has already
-	// authenticated.
-	checkHello(ctx context.Context, h *seatpb.Hello, dialed string) error
+	// View returns this node's current ID and view.
+	View() (self string, view *sealedview.View)
 	// handleMessage handles a message addressed to the member to. It returns an error if the
 	// message is invalid.
 	handleMessage(from *sealedview.Member, to string, f *seatpb.Frame) error
@@ -29,6 +27,7 @@ type listener interface {
 // inbound handles the frames received on one incoming or outgoing stream.
 type inbound struct {
 	listener
+	config  *Config
 	service *Service           // keeps the counters
 	dialed  string             // the address dialed, or "" for an incoming stream
 	from    *sealedview.Member // the sender, or nil before Hello
@@ -58,43 +57,43 @@ func (e *inbound) greet(ctx context.Context, h *seatpb.Hello) error {
 		return e.service.violation("foreign address", codes.PermissionDenied,
 			"peer changed its address from %s to %.100q", e.from.Address, h.GetAddress())
 	}
-	if err := e.checkHello(ctx, h, e.dialed); err != nil {
+	if err := e.checkHello(ctx, h); err != nil {
 		return err
 	}
 	e.from = &sealedview.Member{ID: h.GetMember(), Address: h.GetAddress()}
 	return nil
 }
 
-// checkHello implements listener.
-func (m *Membership) checkHello(ctx context.Context, h *seatpb.Hello, dialed string) error {
-	service := m.config.Service
+// checkHello validates a Hello. For an incoming stream, ctx identifies the RPC.
+func (e *inbound) checkHello(ctx context.Context, h *seatpb.Hello) error {
+	self, _ := e.View()
 	switch {
 	case h.GetVersion() != version:
-		return service.violation("wrong version", codes.FailedPrecondition,
+		return e.service.violation("wrong version", codes.FailedPrecondition,
 			"peer uses protocol version %d, but this node uses version %d; upgrade the older node", h.GetVersion(), version)
-	case h.GetCluster() != m.config.Name:
-		return service.violation("wrong cluster", codes.FailedPrecondition,
-			"peer belongs to cluster %.100q, but this node belongs to %q", h.GetCluster(), m.config.Name)
-	case h.GetAddress() == m.config.Self.Address || h.GetMember() == m.place.Load().self:
-		return service.violation("foreign address", codes.PermissionDenied,
-			"peer claims to be this node (%s)", m.config.Self.Address)
+	case h.GetCluster() != e.config.Name:
+		return e.service.violation("wrong cluster", codes.FailedPrecondition,
+			"peer belongs to cluster %.100q, but this node belongs to %q", h.GetCluster(), e.config.Name)
+	case h.GetAddress() == e.config.Self.Address || h.GetMember() == self:
+		return e.service.violation("foreign address", codes.PermissionDenied,
+			"peer claims to be this node (%s)", e.config.Self.Address)
 	}
 	if err := checkSender(h.GetMember(), h.GetAddress()); err != nil {
-		return service.violation("malformed hello", codes.InvalidArgument, "%v", err)
+		return e.service.violation("malformed hello", codes.InvalidArgument, "%v", err)
 	}
-	if err := m.verifyAddress(ctx, h.GetAddress(), dialed); err != nil {
-		return service.violation("foreign address", codes.PermissionDenied, "%v", err)
+	if err := e.verifyAddress(ctx, h.GetAddress()); err != nil {
+		return e.service.violation("foreign address", codes.PermissionDenied, "%v", err)
 	}
 	return nil
 }
 
 // verifyAddress checks that a peer owns the address it claims.
-func (m *Membership) verifyAddress(ctx context.Context, address, dialed string) error {
-	if dialed == "" {
-		return m.config.Verify(ctx, address)
+func (e *inbound) verifyAddress(ctx context.Context, address string) error {
+	if e.dialed == "" {
+		return e.config.Verify(ctx, address)
 	}
-	if address != dialed { // TLS has authenticated only the dialed address
-		return fmt.Errorf("node dialed at %s reports its address as %.100q", dialed, address)
+	if address != e.dialed { // TLS has authenticated only the dialed address
+		return fmt.Errorf("node dialed at %s reports its address as %.100q", e.dialed, address)
 	}
 	return nil
 }

@@ -226,7 +226,7 @@ func (n *peer) next(lastSender *string) (f *seatpb.Frame, used bool) {
 
 // read handles incoming frames until the stream ends or the peer violates the protocol.
 func (n *peer) read(ctx context.Context, stream seatpb.Seat_TellClient, p *progress) error {
-	e := inbound{listener: n.listener, service: n.service, dialed: n.address}
+	e := inbound{listener: n.listener, config: n.config, service: n.service, dialed: n.address}
 	for {
 		f, err := stream.Recv()
 		switch {

@@ -29,8 +29,8 @@ const (
 // except finish.
 type peers struct {
 	listener     listener
+	config       *Config
 	service      *Service
-	name         string // the cluster's name
 	address      string // this node's address
 	self         string // the ID of this node's first incarnation
 	dial         func(address string) (*grpc.ClientConn, error)
@@ -75,7 +75,7 @@ type queuedMessage struct {
 // newPeers returns the peers of a Membership. Nothing is sent until begin is called.
 func newPeers(c *Config, l listener) *peers {
 	return &peers{
-		listener: l, service: c.Service, name: c.Name, address: c.Self.Address, self: c.Self.ID,
+		listener: l, config: c, service: c.Service, address: c.Self.Address, self: c.Self.ID,
 		dial: c.Dial, explain: c.Explain, log: c.Logger,
 		renew: c.Params.Renew, stallTimeout: time.Duration(stallRenewals * float64(c.Params.Renew)), messageTTL: c.Params.Lease,
 		ending: make(chan struct{}), open: make(map[string]*peer), known: make(map[string]time.Time), conflicts: make(map[string]time.Time),
@@ -214,7 +214,7 @@ func (l *peers) take(n *peer, now time.Time, lastSender *string, fits func(*queu
 		}
 		if p.from != *lastSender {
 			*lastSender = p.from
-			hello := &seatpb.Hello{Version: version, Cluster: l.name, Member: p.from, Address: l.address}
+			hello := &seatpb.Hello{Version: version, Cluster: l.config.Name, Member: p.from, Address: l.address}
 			return &seatpb.Frame{Content: &seatpb.Frame_Hello{Hello: hello}}
 		}
 		f := &seatpb.Frame{To: p.to, Content: p.frame.Content} // a copy, since p.frame may be shared with other peers

@@ -80,7 +80,7 @@ func (s *Service) Tell(stream seatpb.Seat_TellServer) error {
 	}
 	defer s.leave(u)
 	in := &inStream{stream: stream, returnPath: u.peers.openReturnPath(stream.Send, u.work.Go), quiet: time.NewTimer(helloTimeout)}
-	in.inbound = inbound{listener: u.peers.listener, service: s}
+	in.inbound = inbound{listener: u.peers.listener, config: u.peers.config, service: s}
 	defer in.quiet.Stop()
 	defer in.returnPath.close()
 	ended := make(chan error, 1)
