@@ -113,7 +113,7 @@ func New(config Config) (*Membership, error) {
 		signals: signals{turn: make(chan struct{}, 1), told: make(chan struct{}, 1), asked: make(chan struct{}, 1)},
 	}
 	m.init(config.Clock, m.turn)
-	m.store.init(m)
+	m.store.init(&m.config, m.remains)
 	m.peers = newPeers(&m.config, m)
 	m.renew()
 	return m, nil

@@ -58,7 +58,7 @@ func (m *Membership) begin(life context.Context) error {
 	m.mu.Unlock()
 	m.tasks.Go("running the timers", m.runTimers)
 	m.tasks.Go("calling the host", m.deliverHostCalls)
-	m.tasks.Go("watching the view store", m.watch)
+	m.tasks.Go("watching the view store", func(ctx context.Context) { m.store.watch(ctx, func() { m.step(sealedview.Seen{}) }) })
 	m.tasks.Go("publishing the join request", m.announce)
 	if leaving {
 		m.step(sealedview.Leave{})

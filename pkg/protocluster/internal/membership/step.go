@@ -1,7 +1,6 @@
 package membership
 
 import (
-	"context"
 	"time"
 
 	"github.com/protocluster/workshop/pkg/protocluster/internal/sealedview"
@@ -138,44 +137,4 @@ func (m *Membership) evicted(v *sealedview.View) {
 func (m *Membership) signal() {
 	close(m.changed)
 	m.changed = make(chan struct{})
-}
-
-// do performs effects in order, except for host calls, which have their own goroutine. It
-// does not block.
-func (m *Membership) do(todo followUp) {
-	for _, effect := range todo.effects {
-		switch effect := effect.(type) {
-		case sealedview.Send:
-			frame, err := m.encoder.frame(effect.Message)
-			if err != nil {
-				m.config.Logger.Error("membership: failed to encode a message", "member", todo.self, "error", err)
-				continue
-			}
-			_, knock := effect.Message.(sealedview.Knock) // a Knock tests whether this node can dial the recipient
-			m.peers.send(todo.self, effect.To, frame, knock)
-		case sealedview.ReadStore:
-			m.tasks.Go("reading the view store", func(ctx context.Context) { m.store.read(ctx, todo.order) })
-		case sealedview.WriteStore:
-			m.tasks.Go("writing the view store", func(ctx context.Context) { m.store.write(ctx, todo.order, effect) })
-		case sealedview.Inquire:
-			m.tasks.Go("checking for exited processes", func(context.Context) { m.inquire(todo.order, effect.Members) })
-		case sealedview.Installed:
-			m.peers.know(effect.View.Members...)
-		case sealedview.Evicted:
-			m.peers.know(effect.View.Members...)
-			if todo.leaving {
-				m.peers.part()
-			}
-		case sealedview.Warn:
-			m.config.Logger.Warn("membership: "+effect.Text, "member", todo.self)
-		case sealedview.Violated:
-			m.config.Logger.Error("membership: invariant violated: "+effect.Text, "member", todo.self)
-		}
-	}
-	if todo.news {
-		notify(m.told)
-	}
-	if todo.hurry {
-		notify(m.turn)
-	}
 }

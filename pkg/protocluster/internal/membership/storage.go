@@ -5,19 +5,20 @@ import (
 	"context"
 	"encoding/json"
 	"errors"
-	"fmt"
 	"sync"
 	"time"
 
+	"github.com/protocluster/workshop/pkg/protocluster/internal/background"
 	"github.com/protocluster/workshop/pkg/protocluster/internal/latest"
 	"github.com/protocluster/workshop/pkg/protocluster/internal/sealedview"
 )
 
-// storage performs a Membership's store operations. Each runs in its own goroutine, so a
-// slow one blocks nothing else.
+// storage reads, writes and watches the view store, and logs its outages. It is safe for
+// concurrent use.
 type storage struct {
-	membership *Membership
-	last       *latest.Value[*Record] // the latest record read, or nil
+	config  *Config
+	remains func() string          // returns the suffix of the warning that reads are failing
+	last    *latest.Value[*Record] // the latest record read, or nil
 
 	mu        sync.Mutex
 	data      []byte           // the last record parsed
@@ -37,8 +38,8 @@ type outage struct {
 	slow  bool      // responses are slow
 }
 
-func (u *storage) init(s *Membership) {
-	u.membership, u.last = s, latest.New[*Record](nil)
+func (u *storage) init(config *Config, remains func() string) {
+	u.config, u.remains, u.last = config, remains, latest.New[*Record](nil)
 	u.reads.what = "read the view store"
 	u.writes.what = "write to the view store"
 	u.announces.what = "send a join request to the view store"
@@ -46,56 +47,55 @@ func (u *storage) init(s *Membership) {
 
 // bound returns the timeout for reads and writes. The protocol cannot use a later
 // response.
-func (u *storage) bound() time.Duration { return 2 * u.membership.config.Params.Lease }
+func (u *storage) bound() time.Duration { return 2 * u.config.Params.Lease }
 
 // late returns the latency above which a warning is logged. Lease renewal does not
 // involve the store, but every view change does.
-func (u *storage) late() time.Duration { return u.membership.config.Params.Lease / 2 }
+func (u *storage) late() time.Duration { return u.config.Params.Lease / 2 }
 
-// read performs a ReadStore effect.
-func (u *storage) read(ctx context.Context, o order) {
-	e := sealedview.Read{Sent: o.at}
+// read performs a ReadStore effect that was requested at the time sent. It returns the
+// resulting event, and the record if the read succeeded.
+func (u *storage) read(ctx context.Context, sent time.Duration) (sealedview.Read, *Record) {
+	e := sealedview.Read{Sent: sent}
 	ctx, cancel := context.WithTimeout(ctx, u.bound())
 	defer cancel()
 	asked := time.Now()
-	r, err := u.membership.config.Store.Read(ctx)
+	r, err := u.config.Store.Read(ctx)
 	u.took(&u.reads, err, time.Since(asked))
 	u.answered(&u.reads, err, func(s *Stats) { s.StoreReads++ })
 	if err != nil {
 		e.Err = err
-		u.membership.answer(o, e)
-		return
+		return e, nil
 	}
 	e.Version = r.Version
 	if r.Version != 0 {
 		e.View, e.Garbled = u.parse(r.Data)
 	}
 	e.Joiners = u.joiners(r.Joiners)
-	if e.View != nil {
-		u.membership.peers.know(e.View.Members...)
-		u.membership.compare(e.View)
-	}
-	u.membership.peers.know(e.Joiners...)
-	u.membership.answer(o, e)
-	u.last.Store(&r)
+	return e, &r
 }
 
-// compare calls Config.Clash if a member disagrees with this joining node about a kind's
-// consistency. It does nothing until a member has made contact, because the members may
-// all be dead, in which case this node will replace them.
-func (m *Membership) compare(v *sealedview.View) {
-	if m.config.Clash == nil || m.place.Load().view != nil {
-		return
-	}
-	m.mu.Lock()
-	lives := v.Has(m.met)
-	m.mu.Unlock()
-	if !lives {
-		return
-	}
-	for i := range v.Members {
-		if kind, clash := m.config.Self.Clash(&v.Members[i]); clash {
-			m.config.Clash(kind, &v.Members[i])
+// watch calls changed whenever the store may have changed.
+func (u *storage) watch(ctx context.Context, changed func()) {
+	for {
+		last, another := u.last.Load()
+		if last != nil {
+			err := u.config.Store.Wait(ctx, *last)
+			if ctx.Err() != nil {
+				return
+			}
+			if err != nil {
+				u.waited()
+				if !background.Sleep(ctx, u.config.Params.Renew) {
+					return
+				}
+				continue
+			}
+			changed()
+		}
+		select {
+		case <-another:
+		case <-ctx.Done():
 			return
 		}
 	}
@@ -132,7 +132,7 @@ func (u *storage) joiners(announced [][]byte) []sealedview.Member {
 	u.stats.BadJoiners = bad
 	u.mu.Unlock()
 	if bad > before {
-		u.membership.config.Logger.Warn("membership: the view store contains invalid join requests; another program may be writing to it",
+		u.config.Logger.Warn("membership: the view store contains invalid join requests; another program may be writing to it",
 			"count", bad)
 	}
 	return members
@@ -147,29 +147,29 @@ func admissible(m sealedview.Member) bool {
 	return v.Check() == nil
 }
 
-// write performs a WriteStore effect.
-func (u *storage) write(ctx context.Context, o order, w sealedview.WriteStore) {
-	e := sealedview.Wrote{Sent: o.at, Nonce: w.View.Nonce}
+// write performs a WriteStore effect that was requested at the time sent, and returns the
+// resulting event.
+func (u *storage) write(ctx context.Context, sent time.Duration, w sealedview.WriteStore) sealedview.Wrote {
+	e := sealedview.Wrote{Sent: sent, Nonce: w.View.Nonce}
 	ctx, cancel := context.WithTimeout(ctx, u.bound())
 	defer cancel()
 	data, err := w.View.Encode()
 	if err == nil {
 		asked := time.Now()
-		e.Version, err = u.membership.config.Store.Write(ctx, data, w.Version)
+		e.Version, err = u.config.Store.Write(ctx, data, w.Version)
 		u.took(&u.writes, err, time.Since(asked))
 	}
 	switch {
 	case err == nil:
 		e.Applied = true
 		u.answered(&u.writes, nil, func(s *Stats) { s.StoreWrites++ })
-	case errors.Is(err, u.membership.config.Conflict):
+	case errors.Is(err, u.config.Conflict):
 		u.answered(&u.writes, nil, func(s *Stats) { s.StoreConflicts++ })
 	default:
 		e.Err = err
 		u.answered(&u.writes, err, nil)
 	}
-	u.membership.wrote(o)
-	u.membership.answer(o, e)
+	return e
 }
 
 // answered records the result of an operation. It logs when that kind of operation starts
@@ -178,7 +178,7 @@ func (u *storage) answered(kind *outage, err error, count func(*Stats)) {
 	if errors.Is(err, context.Canceled) {
 		return // the node is shutting down
 	}
-	now, log := time.Now(), u.membership.config.Logger
+	now, log := time.Now(), u.config.Logger
 	u.mu.Lock()
 	out, again := kind.since, " now"
 	if kind.once {
@@ -199,7 +199,7 @@ func (u *storage) answered(kind *outage, err error, count func(*Stats)) {
 	case err != nil && out.IsZero():
 		remains := ""
 		if kind == &u.reads {
-			remains = u.membership.remains()
+			remains = u.remains()
 		}
 		log.Warn("membership: cannot "+kind.what+remains, "error", err)
 	case err == nil && !out.IsZero():
@@ -209,7 +209,7 @@ func (u *storage) answered(kind *outage, err error, count func(*Stats)) {
 
 // took logs when an operation becomes slow and when it recovers, with hysteresis.
 func (u *storage) took(kind *outage, err error, d time.Duration) {
-	if err != nil && !errors.Is(err, u.membership.config.Conflict) {
+	if err != nil && !errors.Is(err, u.config.Conflict) {
 		return
 	}
 	u.mu.Lock()
@@ -217,7 +217,7 @@ func (u *storage) took(kind *outage, err error, d time.Duration) {
 	kind.slow = d > u.late() || before && d > u.late()/2
 	now := kind.slow
 	u.mu.Unlock()
-	switch log := u.membership.config.Logger; {
+	switch log := u.config.Logger; {
 	case now && !before:
 		log.Warn("membership: slow to "+kind.what+"; joins, leaves and failover will be delayed",
 			"took", d.Round(time.Millisecond).String())
@@ -240,28 +240,6 @@ func (u *storage) waited() {
 	u.mu.Lock()
 	defer u.mu.Unlock()
 	u.stats.StoreErrors++
-}
-
-// remains returns a log suffix that states how long the node can serve without the store.
-func (m *Membership) remains() string {
-	m.mu.Lock()
-	defer m.mu.Unlock()
-	at, known := m.node.Confirmation()
-	if !known {
-		return ""
-	}
-	left := max(0, at+m.config.Params.Fresh()-m.clock.Now()).Round(time.Millisecond)
-	return fmt.Sprintf("; this node can serve for another %v, or longer if another member can read the store", left)
-}
-
-// wrote records that a write has finished.
-func (m *Membership) wrote(o order) {
-	m.mu.Lock()
-	defer m.mu.Unlock()
-	if o.node == m.node {
-		m.writing--
-	}
-	m.signal()
 }
 
 // report adds the counters to a Stats.

@@ -5,36 +5,9 @@ import (
 	"encoding/json"
 	"time"
 
-	"github.com/protocluster/workshop/pkg/protocluster/internal/background"
 	"github.com/protocluster/workshop/pkg/protocluster/internal/backoff"
 	"github.com/protocluster/workshop/pkg/protocluster/internal/sealedview"
 )
-
-// watch triggers a read whenever the store may have changed.
-func (m *Membership) watch(ctx context.Context) {
-	for {
-		last, another := m.store.last.Load()
-		if last != nil {
-			err := m.config.Store.Wait(ctx, *last)
-			if ctx.Err() != nil {
-				return
-			}
-			if err != nil {
-				m.store.waited()
-				if !background.Sleep(ctx, m.config.Params.Renew) {
-					return
-				}
-				continue
-			}
-			m.step(sealedview.Seen{})
-		}
-		select {
-		case <-another:
-		case <-ctx.Done():
-			return
-		}
-	}
-}
 
 // announce keeps the join request in the store up to date.
 func (m *Membership) announce(ctx context.Context) {
