@@ -5,7 +5,7 @@
 //
 // # Guarantees
 //
-// [Membership.Serves] returns true only if the node holds a lease at the time of the
+// Membership.Serves returns true only if the node holds a lease at the time of the
 // call. It reads the clock and never blocks. [Membership.Claim] registers an activation
 // under the lock that is also held to install views, so the host sees the activation when
 // it is notified of the next view. Lease traffic never waits for the host, the store or a
@@ -67,14 +67,16 @@
 // # Reading the code
 //
 // membership.go has the API that the cluster calls, and host.go and store.go have the
-// interfaces that it provides. step.go is the core: it feeds an event to the state
-// machine, publishes the lease expiry and performs the effects. run.go handles startup,
-// timers and shutdown. The remaining files fall into three groups:
+// interfaces that it provides. lease.go has the lock-free lease check. step.go is the core:
+// it feeds an event to the state machine and publishes the lease expiry. effects.go then
+// performs the effects. run.go handles startup, timers, rejoining and shutdown. The
+// remaining files fall into three groups:
 //
-//   - Host: hostcalls.go and hostlease.go notify the host, logged.go logs for operators,
+//   - Host: notifier.go and hostlease.go notify the host, logged.go logs for operators,
 //     rejoins.go implements the rejoin backoff, and ids.go generates IDs.
-//   - Store: storage.go and watch.go access the store, process.go detects exited
-//     processes, and parent.go accepts exit reports from parent processes.
+//   - Store: storage.go accesses the store, announcer.go publishes the join request,
+//     process.go detects exited processes, and parent.go accepts exit reports from parent
+//     processes.
 //   - Lease traffic: peers.go routes messages, peer.go and progress.go manage outgoing
 //     connections, service.go and returnpath.go manage incoming ones, inbound.go handles
 //     received frames, and frame.go encodes and decodes them. The service is called Seat

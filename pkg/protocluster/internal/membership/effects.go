@@ -41,7 +41,7 @@ func (m *Membership) do(todo followUp) {
 		}
 	}
 	if todo.news {
-		notify(m.told)
+		notify(m.notifier.wake)
 	}
 	if todo.hurry {
 		notify(m.turn)
@@ -92,7 +92,7 @@ func (m *Membership) writeStore(ctx context.Context, o order, w sealedview.Write
 	if o.node == m.node {
 		m.writing--
 	}
-	m.signal()
+	m.mu.broadcast()
 	m.mu.Unlock()
 	m.answer(o, e)
 }

@@ -3,7 +3,6 @@ package membership
 import (
 	"crypto/rand"
 	"slices"
-	"sync"
 	"sync/atomic"
 	"time"
 
@@ -16,57 +15,34 @@ import (
 // concurrent use and do not block.
 type Membership struct {
 	lease // first, so that the fields read for every message share a cache line
-	signals
 
-	config  Config
-	tasks   *background.Tasks
-	peers   *peers
-	store   storage
-	place   atomic.Pointer[place]
-	encoder encoder
+	config    Config
+	tasks     *background.Tasks
+	peers     *peers
+	store     storage
+	place     atomic.Pointer[place]
+	encoder   encoder
+	announcer announcer
+	notifier  notifier
+	turn      chan struct{} // the next tick is due earlier than scheduled
 
-	mu    sync.Mutex // guards the fields below
+	mu    cond // guards the fields below
 	phase phase
 	nodeState
-	hostState
-	announced
 	departure
-
-	rejoins rejoins // owned by the goroutine that calls the host
-	stats   Stats   // counters only
-}
-
-// signals wake the goroutines of Run.
-type signals struct {
-	turn  chan struct{} // the next tick is due earlier than scheduled
-	told  chan struct{} // host calls are pending
-	asked chan struct{} // the join request has changed
+	hostLease hostLease
+	stats     Stats // counters only
 }
 
 // nodeState holds the protocol state.
 type nodeState struct {
-	node   *sealedview.Node
-	self   sealedview.Member // the current incarnation
-	count  int               // number of IDs used so far
-	met    string            // the last sender heard from before node became a member
-	slept  time.Duration     // total suspended time since New
-	wakeAt time.Duration     // when the timer goroutine will next wake
-}
-
-// hostState tracks the notifications sent to, and queued for, the host.
-type hostState struct {
-	hostLease hostLease
-	calls     []call           // pending, in order
-	hostView  *sealedview.View // the latest view that the host has seen
-	changed   chan struct{}    // closed and replaced whenever waiters should recheck
-}
-
-// announced tracks the node's join request in the store.
-type announced struct {
-	joinRequest    *sealedview.Member // the desired request, or nil for none
-	published      *sealedview.Member // the request known to be in the store
-	outcomeUnknown bool               // the last update has an unknown outcome
-	writing        int                // the current node's view writes in flight
+	node    *sealedview.Node
+	self    sealedview.Member // the current incarnation
+	count   int               // number of IDs used so far
+	met     string            // the last sender heard from before node became a member
+	writing int               // the view writes of node that are in flight
+	slept   time.Duration     // total suspended time since New
+	wakeAt  time.Duration     // when the timer goroutine will next wake
 }
 
 // departure tracks the progress of leaving.
@@ -108,12 +84,11 @@ func New(config Config) (*Membership, error) {
 	if err != nil {
 		return nil, err
 	}
-	m := &Membership{
-		config: config, hostState: hostState{changed: make(chan struct{})},
-		signals: signals{turn: make(chan struct{}, 1), told: make(chan struct{}, 1), asked: make(chan struct{}, 1)},
-	}
+	m := &Membership{config: config, turn: make(chan struct{}, 1), mu: cond{changed: make(chan struct{})}}
 	m.init(config.Clock, m.turn)
 	m.store.init(&m.config, m.remains)
+	m.announcer = announcer{config: &m.config, store: &m.store, wake: make(chan struct{}, 1), mu: &m.mu}
+	m.notifier = notifier{config: &m.config, rejoin: m.rejoin, wake: make(chan struct{}, 1), mu: &m.mu}
 	m.peers = newPeers(&m.config, m)
 	m.renew()
 	return m, nil
@@ -134,8 +109,7 @@ func (m *Membership) renew() {
 	})
 	m.place.Store(&place{self: m.self.ID})
 	joinRequest := m.self
-	m.joinRequest = &joinRequest
-	notify(m.asked)
+	m.announcer.set(&joinRequest)
 }
 
 // Answer is another member's confirmation, for one identity, that it has installed View,
@@ -181,9 +155,9 @@ func (m *Membership) claim(owner func(*sealedview.View) string, hold func(epoch 
 	if m.suspendPending() {
 		todo = m.advance(sealedview.Tick{})
 	}
-	c.Changed = m.changed
+	c.Changed = m.mu.changed
 	view := m.place.Load().view
-	if view == nil || view != m.hostView {
+	if view == nil || view != m.notifier.seen {
 		return c, todo
 	}
 	now := m.clock.Now()
@@ -218,10 +192,9 @@ func (m *Membership) Leave() {
 	m.mu.Lock()
 	m.leaving = true
 	if m.place.Load().view == nil {
-		m.joinRequest = nil
-		notify(m.asked)
+		m.announcer.set(nil)
 	}
-	m.signal()
+	m.mu.broadcast()
 	m.mu.Unlock()
 	m.step(sealedview.Leave{})
 }
@@ -241,6 +214,7 @@ func (m *Membership) Takeover() time.Duration {
 func (m *Membership) Stats() Stats {
 	m.mu.Lock()
 	stats := m.stats
+	stats.Lapses, stats.Barred = m.notifier.lapses, m.notifier.barred
 	stats.StoreAge = -1
 	if at, known := m.node.Confirmation(); known {
 		stats.StoreAge = m.clock.Now() - at

@@ -69,11 +69,10 @@ func (m *Membership) inquire(o order, members []*sealedview.Member) {
 		return
 	}
 	m.mu.Lock()
-	if o.node == m.node && m.joinRequest != nil {
-		joinRequest := *m.joinRequest
+	if o.node == m.node && m.announcer.desired != nil {
+		joinRequest := *m.announcer.desired
 		joinRequest.Ended = append(slices.Clip(joinRequest.Ended), ended...)
-		m.joinRequest = &joinRequest
-		notify(m.asked)
+		m.announcer.set(&joinRequest)
 	}
 	m.mu.Unlock()
 	m.answer(o, sealedview.Ended{Members: ended})

@@ -1,7 +1,6 @@
 package membership
 
 import (
-	"context"
 	"time"
 
 	"github.com/protocluster/workshop/pkg/protocluster/internal/backoff"
@@ -33,38 +32,4 @@ func (r *rejoins) evicted(now time.Time) time.Duration {
 		return 0
 	}
 	return backoff.Half(backoff.Delay(r.row-1, minRejoinDelay, maxRejoinDelay))
-}
-
-// awaitRejoin waits for the rejoin backoff, and logs an error if the node is removed too
-// often.
-func (m *Membership) awaitRejoin(ctx context.Context) {
-	now := time.Now()
-	pause := m.rejoins.evicted(now)
-	if pause > 0 {
-		m.mu.Lock()
-		m.stats.Barred = now.Add(pause)
-		m.mu.Unlock()
-	}
-	if m.rejoins.row >= removalsBeforeError {
-		m.config.Logger.Error("membership: this member is being removed repeatedly because it is too slow to renew its "+
-			"lease or cannot connect; check its CPU, memory, file descriptors and network", "times", m.rejoins.row,
-			"within", now.Sub(m.rejoins.startTime).Round(time.Second).String(), "joins in", pause.Round(time.Millisecond).String())
-	}
-	over := time.NewTimer(pause)
-	defer over.Stop()
-	for {
-		m.mu.Lock()
-		leaving, changed := m.leaving, m.changed
-		m.mu.Unlock()
-		if leaving {
-			return
-		}
-		select {
-		case <-over.C:
-			return
-		case <-changed:
-		case <-ctx.Done():
-			return
-		}
-	}
 }

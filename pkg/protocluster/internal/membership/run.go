@@ -31,7 +31,10 @@ func (m *Membership) Run(ctx context.Context) error {
 		return err
 	}
 	if !m.awaitLeave(ctx) {
-		m.leaveNow()
+		m.mu.Lock()
+		m.closing = true
+		m.mu.Unlock()
+		m.Leave()
 		within, cancel := context.WithTimeout(life, leaveLeases*m.config.Params.Lease)
 		m.awaitLeave(within)
 		cancel()
@@ -40,7 +43,7 @@ func (m *Membership) Run(ctx context.Context) error {
 	m.peers.finish()
 	stop()
 	_ = m.tasks.Stop(context.WithoutCancel(ctx)) // waits for all tasks
-	m.withdrawJoinRequest(context.WithoutCancel(ctx))
+	m.announcer.withdraw(context.WithoutCancel(ctx))
 	return nil
 }
 
@@ -57,9 +60,9 @@ func (m *Membership) begin(life context.Context) error {
 	leaving := m.leaving
 	m.mu.Unlock()
 	m.tasks.Go("running the timers", m.runTimers)
-	m.tasks.Go("calling the host", m.deliverHostCalls)
+	m.tasks.Go("calling the host", m.notifier.run)
 	m.tasks.Go("watching the view store", func(ctx context.Context) { m.store.watch(ctx, func() { m.step(sealedview.Seen{}) }) })
-	m.tasks.Go("publishing the join request", m.announce)
+	m.tasks.Go("publishing the join request", m.announcer.run)
 	if leaving {
 		m.step(sealedview.Leave{})
 	} else {
@@ -72,7 +75,10 @@ func (m *Membership) begin(life context.Context) error {
 // false if ctx is done first.
 func (m *Membership) awaitLeave(ctx context.Context) bool {
 	for {
-		done, changed := m.gone()
+		m.mu.Lock()
+		outside := m.node.View() == nil && !m.announcer.mayBePublished() && m.writing == 0
+		done, changed := m.left || m.leaving && outside, m.mu.changed
+		m.mu.Unlock()
 		if done {
 			return true
 		}
@@ -84,23 +90,6 @@ func (m *Membership) awaitLeave(ctx context.Context) bool {
 	}
 }
 
-// gone reports whether leaving is complete, and returns a channel that is closed when
-// that may have changed.
-func (m *Membership) gone() (bool, <-chan struct{}) {
-	m.mu.Lock()
-	defer m.mu.Unlock()
-	outside := m.node.View() == nil && m.published == nil && !m.outcomeUnknown && m.writing == 0
-	return m.left || m.leaving && outside, m.changed
-}
-
-// leaveNow leaves without waiting for the host.
-func (m *Membership) leaveNow() {
-	m.mu.Lock()
-	m.closing = true
-	m.mu.Unlock()
-	m.Leave()
-}
-
 // end invalidates the lease and stops processing events.
 func (m *Membership) end() {
 	m.mu.Lock()
@@ -108,18 +97,8 @@ func (m *Membership) end() {
 	m.phase = over
 	m.until.Store(never)
 	m.place.Store(&place{self: m.self.ID})
-	m.calls = nil
-	m.signal()
-}
-
-// withdrawJoinRequest makes a best-effort attempt to withdraw the join request.
-func (m *Membership) withdrawJoinRequest(ctx context.Context) {
-	m.mu.Lock()
-	published := m.published != nil || m.outcomeUnknown
-	m.mu.Unlock()
-	if published {
-		_ = m.put(ctx, nil) // the request expires anyway
-	}
+	m.notifier.calls = nil
+	m.mu.broadcast()
 }
 
 // runTimers drives the state machine's ticks, including one soon after the machine
@@ -170,4 +149,40 @@ func (m *Membership) tick(alarm alarm) time.Duration {
 	m.mu.Unlock()
 	m.do(todo)
 	return sleepTime
+}
+
+// rejoin runs after the host has discarded its activations. It rejoins under a new ID
+// after pause, or finishes leaving if Leave was called.
+func (m *Membership) rejoin(ctx context.Context, pause time.Duration) {
+	m.awaitRejoin(ctx, pause)
+	m.mu.Lock()
+	if m.leaving {
+		m.left = true
+	} else {
+		m.renew()
+	}
+	m.mu.broadcast()
+	m.mu.Unlock()
+	m.step(sealedview.Tick{})
+}
+
+// awaitRejoin waits until pause has passed, Leave is called or ctx is done.
+func (m *Membership) awaitRejoin(ctx context.Context, pause time.Duration) {
+	over := time.NewTimer(pause)
+	defer over.Stop()
+	for {
+		m.mu.Lock()
+		leaving, changed := m.leaving, m.mu.changed
+		m.mu.Unlock()
+		if leaving {
+			return
+		}
+		select {
+		case <-over.C:
+			return
+		case <-changed:
+		case <-ctx.Done():
+			return
+		}
+	}
 }

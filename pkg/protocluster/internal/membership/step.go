@@ -69,11 +69,11 @@ func (m *Membership) advance(e sealedview.Event) followUp {
 	until := m.node.Until()
 	before := time.Duration(m.until.Swap(int64(until)))
 	gap := m.clock.Now() >= before // Serves may have returned false since the last step
-	if m.hostLease.pass(now, until, gap, m.tell) {
-		m.signal()
+	if m.hostLease.pass(now, until, gap, m.notifier.enqueue) {
+		m.mu.broadcast()
 	}
 	todo.order = order{m.node, now}
-	todo.news = len(m.calls) > 0
+	todo.news = len(m.notifier.calls) > 0
 	todo.hurry = m.due() < m.wakeAt
 	return todo
 }
@@ -108,7 +108,7 @@ func (m *Membership) feed(todo *followUp, now time.Duration, e sealedview.Event)
 	}
 	if r, ok := e.(sealedview.Received); ok {
 		if _, ok := r.Message.(sealedview.Barrier); ok {
-			m.signal() // a claim might now succeed
+			m.mu.broadcast() // a claim might now succeed
 		}
 	}
 }
@@ -117,10 +117,9 @@ func (m *Membership) installed(v *sealedview.View) {
 	m.stats.Views++
 	m.hostLease.renewed(time.Duration(m.until.Load()))
 	m.place.Store(&place{m.self.ID, v})
-	m.tell(call{what: installed, self: m.self.ID, view: v})
-	m.joinRequest = nil
-	notify(m.asked)
-	m.signal()
+	m.notifier.enqueue(call{what: installed, self: m.self.ID, view: v})
+	m.announcer.set(nil)
+	m.mu.broadcast()
 }
 
 func (m *Membership) evicted(v *sealedview.View) {
@@ -129,12 +128,6 @@ func (m *Membership) evicted(v *sealedview.View) {
 	}
 	m.hostLease = hostLease{}
 	m.place.Store(&place{self: m.self.ID})
-	m.tell(call{what: evicted, self: m.self.ID, view: v})
-	m.signal()
-}
-
-// signal wakes the goroutines that are waiting for a state change.
-func (m *Membership) signal() {
-	close(m.changed)
-	m.changed = make(chan struct{})
+	m.notifier.enqueue(call{what: evicted, self: m.self.ID, view: v})
+	m.mu.broadcast()
 }
