@@ -21,8 +21,8 @@ type lease struct {
 	resumed chan struct{} // notified when Serves finds a new suspension
 }
 
-// init prepares an expired lease.
-func (l *lease) init(clock Clock, resumed chan struct{}) {
+// initLease prepares an expired lease.
+func (l *lease) initLease(clock Clock, resumed chan struct{}) {
 	l.clock, l.resumed, l.zero = clock, resumed, time.Now().Add(-clock.Now())
 	l.until.Store(never)
 	l.looked.Store(never)

@@ -85,7 +85,7 @@ func New(config Config) (*Membership, error) {
 		return nil, err
 	}
 	m := &Membership{config: config, turn: make(chan struct{}, 1), mu: cond{changed: make(chan struct{})}}
-	m.init(config.Clock, m.turn)
+	m.initLease(config.Clock, m.turn)
 	m.store.init(&m.config, m.remains)
 	m.announcer = announcer{config: &m.config, store: &m.store, wake: make(chan struct{}, 1), mu: &m.mu}
 	m.notifier = notifier{config: &m.config, rejoin: m.rejoin, wake: make(chan struct{}, 1), mu: &m.mu}
