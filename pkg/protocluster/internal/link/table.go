@@ -15,6 +15,7 @@ const maxDead = 1024
 // gone. It does no I/O. It is safe for concurrent use.
 type table struct {
 	cache *routeCache
+	_     [64]byte // keeps cache, which every send reads, off the cache line of mu
 
 	mu       sync.RWMutex
 	open     bool                // links and inbound sessions may be added
