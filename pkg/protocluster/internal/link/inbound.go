@@ -33,7 +33,8 @@ func (t *table) useInbound(address string, why cause) {
 // DeadAfter.
 func (e *Endpoint) wait(s *session) {
 	w := e.table.route(s.Address)
-	if w.accepted != s || !w.both || errors.Is(s.err, actor.ErrStopped) || e.table.alive(s.System) != nil || s.silence() > e.config.DeadAfter {
+	if w.accepted != s || !w.both || errors.Is(s.err, actor.ErrStopped) ||
+		e.table.alive(s.System) != nil || s.silence() > e.config.DeadAfter {
 		return // no new session is expected
 	}
 	l := w.link
