@@ -118,6 +118,32 @@ func TestKeys_UnknownOutcomeOutlastsFailedActivations(t *testing.T) {
 	}, testkit.WithKinds(kind))
 }
 
+// A request without a key could not be retried, so the caller must not send one to a host
+// that it has not used before.
+func TestKeys_UnconfirmedHostFails(t *testing.T) {
+	kind := new(keyLog).kind(true)
+	testkit.Run(t, 3, func(t *testing.T, c *testkit.Cluster) {
+		hostedOn := func(node int) cluster.Identity {
+			for i := 0; ; i++ {
+				if id := kind.ID(fmt.Sprint(i)); c.NodeOf(c.Node(2), id) == node {
+					return id
+				}
+			}
+		}
+		known, unconfirmed := hostedOn(0), hostedOn(1)
+		client := c.AddClient()
+		_, err := client.Request(t.Context(), known, "ok")
+		require.NoError(t, err)
+
+		c.Pause(1)
+		time.AfterFunc(10*time.Millisecond, func() { c.Kill(1) })
+		ctx, cancel := context.WithTimeout(t.Context(), time.Minute)
+		defer cancel()
+		_, err = client.Request(ctx, unconfirmed, "ok")
+		require.NoError(t, err)
+	}, testkit.WithKinds(kind), testkit.WithLookup(partition.New()))
+}
+
 // During a rolling update, some hosts of a kind ignore keys.
 func TestKeys_MixedHosts(t *testing.T) {
 	for _, row := range []struct{ first, second bool }{{true, true}, {true, false}, {false, true}} {

@@ -124,10 +124,11 @@ func fromLibrary(header map[string]string) bool {
 	return false
 }
 
-// MayGoDirect reports whether a call with the given header can skip the lookup. A call with
-// its own key cannot, until a lookup has shown that the owner honors the key.
+// MayGoDirect reports whether a call with the given header can skip the lookup. A call that
+// has its own key, or may need a generated one, cannot until a lookup has shown that the
+// owner honors keys. If the owner failed, the call could not be retried.
 func (d *Directory) MayGoDirect(id identity, header map[string]string) bool {
-	if header[grains.Key] == "" {
+	if header[grains.Key] == "" && !d.Keyed(id.Kind) {
 		return true
 	}
 	owner, ok := d.Owners.Route(id)
