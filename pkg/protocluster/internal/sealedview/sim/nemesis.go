@@ -225,7 +225,7 @@ func (n *nemesis) spare(p *process) bool {
 
 func leave(n *nemesis) (string, func()) {
 	p := n.procs.random(n.rng)
-	if p == nil || p.node.View() == nil || p.leaving || n.plan.mode == Liveness && !n.spare(p) {
+	if p == nil || p.node.View() == nil || p.leaving || (n.plan.mode == Liveness || n.plan.faultFree()) && !n.spare(p) {
 		return "", nil
 	}
 	p.leaving = true

@@ -100,6 +100,7 @@ func TestRun_Rolling(t *testing.T) {
 // longer reproduce the original scenario. Each bug also has its own regression test.
 func TestRun_RegressionSeeds(t *testing.T) {
 	for _, c := range []sim.Config{
+		{Mode: sim.Safety, Profile: sim.Rolling, Seed: 113},        // the nemesis asked the only member to leave
 		{Mode: sim.Liveness, Profile: sim.Backup, Seed: 388},       // a member was alone in a lost view with the same epoch
 		{Mode: sim.Liveness, Profile: sim.Majority, Seed: 100269},  // a drained member blocked a joiner
 		{Mode: sim.Liveness, Seed: 466},                            // an intent was lost with the record
