@@ -266,9 +266,7 @@ func (c *cell) deliver() {
 		c.reenter(m)
 	case *tick:
 		message = m.message
-		if m.incarnation == c.incarnation {
-			invoke(Context{cell: c, message: message, number: c.life.Number()})
-		}
+		c.ticked(m)
 	default:
 		if skipped = with.sender != nil && (with.expired() || c.countdown != 0 && c.shed(message, with)); !skipped {
 			invoke(Context{cell: c, message: message, sender: with.sender, meta: with.meta, number: c.life.Number()})

@@ -42,7 +42,7 @@ func WithGuard(g Guard) PropsOption { return func(p *Props) { p.guard = g } }
 // resume makes a local actor that was blocked by its [Guard] consult the guard again.
 func (s *System) resume(pid *PID) {
 	if c := s.local(pid); c != nil {
-		c.postSystem(inTurn(func() { c.held = c.guarded != nil && !c.guarded.replies.Release(c.guarded) }))
+		c.postSystem(inTurn(c.readmit))
 	}
 }
 
@@ -83,6 +83,14 @@ func (c *cell) admitted() bool {
 	}
 	return !c.held
 }
+
+// readmit unblocks the actor unless the guard still refuses.
+func (c *cell) readmit() {
+	c.held = c.guarded != nil && !c.guarded.replies.Release(c.guarded)
+}
+
+// keepsReplies reports whether the guard is holding replies until the next Resume.
+func (c *cell) keepsReplies() bool { return c.held && c.guarded != nil && c.guarded.replies.Waits() }
 
 // returned releases the replies to sender after its handler has returned.
 func (c *cell) returned(sender *PID) {

@@ -154,10 +154,8 @@ func (s *System) finishActor(pid *PID) {
 // it.
 func (c *cell) poison() { _ = c.post(Envelope{Message: &PoisonPill{}}) }
 
-// unfinished reports whether the actor has pending continuations, poisoned children, or
-// replies that its guard is holding.
 func (c *cell) unfinished() bool {
-	return c.pending.Load() > 0 || c.awaitsChildren() || c.held && c.guarded != nil && c.guarded.replies.Waits()
+	return c.pending.Load() > 0 || c.awaitsChildren() || c.keepsReplies()
 }
 
 func (c *cell) awaitsChildren() bool {

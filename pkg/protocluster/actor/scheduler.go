@@ -60,3 +60,10 @@ func (c *cell) tick(t *tick) {
 		c.system.refuse(&c.pid, Envelope{Message: t.message}, err)
 	}
 }
+
+// ticked passes t's message to the actor.
+func (c *cell) ticked(t *tick) {
+	if t.incarnation == c.incarnation {
+		invoke(Context{cell: c, message: t.message, number: c.life.Number()})
+	}
+}

@@ -47,6 +47,13 @@ type Strategy struct {
 	MaxBackoff time.Duration
 }
 
+func (c *cell) strategy() *Strategy {
+	if c.props.supervisor != nil {
+		return c.props.supervisor
+	}
+	return &Strategy{}
+}
+
 // failure is an actor failure that awaits a directive.
 type failure struct {
 	reason      error
@@ -64,7 +71,7 @@ type pastFailure struct {
 // anyway.
 func (c *cell) childFailed(child *cell, f failure) {
 	if c.phase == running || c.phase == finishing || c.phase == failing {
-		cmp.Or(c.props.supervisor, &Strategy{}).decide(c, child, f)
+		c.strategy().decide(c, child, f)
 	}
 }
 
