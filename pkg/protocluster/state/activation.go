@@ -22,8 +22,8 @@ import (
 // restarts. Only the actor may access the fields above mu.
 type activation struct {
 	*keeper
-	place
-	token actor.Token
+	client storeClient
+	token  actor.Token
 
 	value   any      // *T; nil until loaded
 	version uint64   // stored version
@@ -71,6 +71,10 @@ type request struct {
 	delivery *delivery // set if the message is a reminder
 	posted   *posted   // set if the message is from the outbox
 	call     *call     // set if the message has an idempotency key
+}
+
+func newActivation(k *keeper) *activation {
+	return &activation{keeper: k, client: storeClient{backend: &k.backend}}
 }
 
 func (a *activation) currentRequest() *request {
@@ -156,9 +160,9 @@ func (a *activation) load(ctx actor.Context) error {
 	if err := checkIdentity(id); err != nil {
 		return err
 	}
-	a.place, a.token = place{cluster.FromContext(ctx), id}, ctx.Fence()
+	a.client.place, a.token = place{cluster.FromContext(ctx), id}, ctx.Fence()
 	var stored Record
-	err := a.callStore(ctx, func(ctx context.Context) (err error) {
+	err := a.client.call(ctx, func(ctx context.Context) (err error) {
 		stored, err = a.store.Load(ctx, id, a.token)
 		return err
 	})
@@ -218,7 +222,7 @@ func (a *activation) save(ctx context.Context, unfinished *request) error {
 	if a.failure != nil {
 		return a.failure
 	}
-	c := &Change{ID: a.id, Token: a.token, Writer: rand.Uint64N(1 << 63), From: a.version,
+	c := &Change{ID: a.client.id, Token: a.token, Writer: rand.Uint64N(1 << 63), From: a.version,
 		Version: a.version + max(1, uint64(len(a.events))), Keep: true, Events: a.events, Appointments: a.reminders,
 		Posted: a.posts, Consumed: a.consumed}
 	began := time.Now()
@@ -227,21 +231,21 @@ func (a *activation) save(ctx context.Context, unfinished *request) error {
 	case err != nil:
 		err = fmt.Errorf("%w: %w", ErrRefused, err)
 	case a.erase:
-		err = a.callStore(ctx, func(ctx context.Context) error { return a.store.(Eraser).Erase(ctx, c) })
+		err = a.client.call(ctx, func(ctx context.Context) error { return a.store.(Eraser).Erase(ctx, c) })
 	case c.Keep && c.attachments() == 0:
 		return nil
 	default:
-		err = a.callStore(ctx, func(ctx context.Context) error { return a.store.Save(ctx, c) })
+		err = a.client.call(ctx, func(ctx context.Context) error { return a.store.Save(ctx, c) })
 	}
-	inspect.Of(a.node).Saves.Add(time.Since(began))
+	inspect.Of(a.client.node).Saves.Add(time.Since(began))
 	if err != nil {
-		a.failure = fmt.Errorf("state: save %s: %w", a.id, err)
+		a.failure = fmt.Errorf("state: save %s: %w", a.client.id, err)
 		return a.failure
 	}
 	for _, s := range a.steps {
 		s.saved = true
 	}
-	a.nudgeReceivers(c.Posted)
+	nudgeReceivers(a.client.node, c.Posted)
 	a.version, a.erase, a.events, a.reminders, a.posts, a.consumed = c.Version, false, nil, nil, nil, nil
 	return nil
 }
@@ -283,7 +287,7 @@ func (a *activation) addState(c *Change) error {
 // reject makes the current step fail because the handler asked for something impossible.
 func (a *activation) reject(err error) {
 	if a.failure == nil {
-		a.failure = fmt.Errorf("state: %s: %w: %w", a.id, ErrRefused, err)
+		a.failure = fmt.Errorf("state: %s: %w: %w", a.client.id, ErrRefused, err)
 		a.culprit = a.currentRequest()
 	}
 }

@@ -181,7 +181,7 @@ func (a *activation) decodeReply(p Payload) any {
 	case nilType:
 		return nil
 	}
-	reply, err := a.node.Remote().Types().Decode(p.Type, p.Data)
+	reply, err := a.client.node.Remote().Types().Decode(p.Type, p.Data)
 	if err != nil {
 		return fmt.Errorf("state: the request was already executed, but its stored reply is unreadable: %w", err)
 	}
@@ -266,7 +266,7 @@ func (a *activation) encodeReply(c *call) (r Reply, err error) {
 	case m == nil:
 		r.Payload.Type = nilType
 	default:
-		if r.Payload.Type, r.Payload.Data, err = a.node.Remote().Types().Encode(m); err != nil {
+		if r.Payload.Type, r.Payload.Data, err = a.client.node.Remote().Types().Encode(m); err != nil {
 			return r, fmt.Errorf("the reply cannot be stored: %v", err) //nolint:errorlint // err is not about the request
 		}
 	}

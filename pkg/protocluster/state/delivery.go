@@ -56,7 +56,7 @@ func (a *activation) remind(ctx actor.Context, m *statepb.Reminder, next actor.R
 		return
 	}
 	// The scheduler reads ahead, so its copy may be stale.
-	switch stored, err := a.findReminder(ctx, m.GetName()); {
+	switch stored, err := a.client.findReminder(ctx, m.GetName()); {
 	case err != nil:
 		ctx.Respond(fmt.Errorf("state: look up reminder: %w", err))
 		return

@@ -92,8 +92,8 @@ func (a *activation) restoreJournal(ctx context.Context, r Record) error {
 			errUnreadable, n, r.Version-r.Taken, r.Taken+1, r.Version)
 	}
 	if h.gaps {
-		a.warnOnce("state: journal has versions without events; this is harmless if an earlier release saved only reminders"+
-			" in those versions, but otherwise events are missing", "identity", a.id.String())
+		a.client.warnOnce("state: journal has versions without events; this is harmless if an earlier release saved only reminders"+
+			" in those versions, but otherwise events are missing", "identity", a.client.id.String())
 	}
 	a.value, a.history = value, h
 	return nil
@@ -106,7 +106,7 @@ func (a *activation) alignReplica() {
 	if err == nil {
 		return
 	}
-	a.warnOnce("state: Journal.Apply is not deterministic, so raising events may fail", "error", err)
+	a.client.warnOnce("state: Journal.Apply is not deterministic, so raising events may fail", "error", err)
 	if snapshot, err := a.codec.value(a.value); err == nil {
 		if replica, err := a.codec.read(snapshot); err == nil {
 			a.history.replica = replica
@@ -156,8 +156,8 @@ func (a *activation) replay(ctx context.Context, snapshot Value, after, last uin
 	}
 	for more := true; more && after < last; {
 		var events []Event
-		if err := a.callStore(ctx, func(ctx context.Context) (err error) {
-			events, err = a.store.Journal(ctx, a.id, after, pageSize)
+		if err := a.client.call(ctx, func(ctx context.Context) (err error) {
+			events, err = a.store.Journal(ctx, a.client.id, after, pageSize)
 			return err
 		}); err != nil {
 			return nil, nil, 0, err

@@ -62,8 +62,8 @@ func (a *activation) checkInbox(ctx actor.Context) {
 // readInbox puts the deliverable messages at the front of the mailbox.
 func (a *activation) readInbox(ctx actor.Context) {
 	var messages []Message
-	if a.callStore(ctx, func(ctx context.Context) (err error) {
-		messages, err = a.effects.Inbox(ctx, a.id, time.Now(), inboxPage)
+	if a.client.call(ctx, func(ctx context.Context) (err error) {
+		messages, err = a.effects.Inbox(ctx, a.client.id, time.Now(), inboxPage)
 		return err
 	}) != nil {
 		return // the sweep will nudge the actor again
@@ -81,7 +81,7 @@ func (a *activation) readInbox(ctx actor.Context) {
 		a.inbox = a.inbox[:rejected] // the mailbox is full
 	}
 	if len(messages) == inboxPage || 0 < len(a.inbox) && len(a.inbox) < len(messages) {
-		nudge(a.node, a.id)
+		nudge(a.client.node, a.client.id)
 	}
 }
 
@@ -94,13 +94,13 @@ func (a *activation) consume(ctx actor.Context, p *posted, next actor.ReceiveFun
 	a.currentRequest().posted, p.running = p, true
 	a.handle(ctx, func(ctx actor.Context) {
 		a.consumed = append(a.consumed, p.ID)
-		message, err := a.node.Remote().Types().Decode(p.Payload.Type, p.Payload.Data)
+		message, err := a.client.node.Remote().Types().Decode(p.Payload.Type, p.Payload.Data)
 		if err == nil {
 			next(ctx.WithMessage(message))
 			err = a.heldError(ctx.Sender())
 		}
 		if a.request.pending > 0 {
-			a.warnOnce("state: the handler of a posted message started a continuation, which a crash would lose; " +
+			a.client.warnOnce("state: the handler of a posted message started a continuation, which a crash would lose; " +
 				"post a follow-up message instead")
 		}
 		switch {
@@ -167,7 +167,7 @@ func (a *activation) postponeFailed(ctx actor.Context, err error) {
 			return // the sweep will nudge the actor again
 		}
 	}
-	nudge(a.node, a.id)
+	nudge(a.client.node, a.client.id)
 }
 
 // postpone schedules another attempt at m, or parks it.
@@ -182,5 +182,5 @@ func (a *activation) postpone(ctx actor.Context, m Message, cause error) error {
 	} else {
 		log.Warn("state: posted message failed and will be retried")
 	}
-	return a.callStore(ctx, func(ctx context.Context) error { return a.effects.Postpone(ctx, m) })
+	return a.client.call(ctx, func(ctx context.Context) error { return a.effects.Postpone(ctx, m) })
 }

@@ -47,7 +47,7 @@ func KeepJournal[T, E any](store Store, j Journal[T, E]) cluster.KindOption {
 	}
 	apply := func(t, event any) { j.Apply(t.(*T), event.(*E)) }
 	untyped := &journal{codec: events, apply: apply, every: uint64(cmp.Or(j.Every, 100))}
-	return kindOption(&keeper{store: store, codec: state, journal: untyped}, err)
+	return kindOption(store, &keeper{codec: state, journal: untyped}, err)
 }
 
 // journal is a Journal without type parameters.
@@ -148,7 +148,7 @@ func (a *activation) addSnapshot(c *Change) error {
 		case a.erase: // without a snapshot, the next activation would skip the new events
 			return err
 		default:
-			a.warnOnce("state: skipped a snapshot that cannot be stored; activations will replay more events", "error", err)
+			a.client.warnOnce("state: skipped a snapshot that cannot be stored; activations will replay more events", "error", err)
 		}
 	}
 	if !h.gaps {

@@ -10,7 +10,6 @@ import (
 	"github.com/protocluster/workshop/pkg/protocluster/actor"
 	"github.com/protocluster/workshop/pkg/protocluster/cluster"
 	"github.com/protocluster/workshop/pkg/protocluster/internal/grains"
-	"github.com/protocluster/workshop/pkg/protocluster/internal/logs"
 )
 
 // Keep gives each virtual actor of a kind a value of type T that is persisted in store.
@@ -25,7 +24,7 @@ import (
 // The caller owns store, and must not close it until the nodes have left the cluster.
 func Keep[T any](store Store, t Type[T]) cluster.KindOption {
 	c, err := t.codec()
-	return kindOption(&keeper{store: store, codec: c, manual: t.Manual}, err)
+	return kindOption(store, &keeper{codec: c, manual: t.Manual}, err)
 }
 
 // NoSideEffects declares that a kind's handlers affect nothing but their own state, events
@@ -46,9 +45,9 @@ func NoSideEffects() cluster.KindOption {
 
 type noSideEffectsKey struct{}
 
-// kindOption returns an option that installs a copy of k, or makes Join fail with err.
-func kindOption(k *keeper, err error) cluster.KindOption {
-	if err == nil && isNil(k.store) {
+// kindOption returns an option that installs a copy of k that uses store, or makes Join fail with err.
+func kindOption(store Store, k *keeper, err error) cluster.KindOption {
+	if err == nil && isNil(store) {
 		err = errors.New(`the store is nil; open one, for example with sqlite.Open(ctx, "shop.db")`)
 	}
 	return func(kind *cluster.Kind) {
@@ -59,9 +58,10 @@ func kindOption(k *keeper, err error) cluster.KindOption {
 		case kind.Props == nil:
 			return // Join reports this
 		}
-		own := &keeper{store: k.store, codec: k.codec, manual: k.manual, journal: k.journal, active: make(map[place]*activation),
+		own := &keeper{codec: k.codec, manual: k.manual, journal: k.journal, active: make(map[place]*activation),
 			readOnlyMethods: readOnlyMethods(kind.Service)}
-		own.effects, own.noEffects = effectsOf(k.store)
+		own.store = store
+		own.effects, own.noEffects = effectsOf(store)
 		kind.Props = kind.Props.With(actor.WithValue(grains.StateKey{}, own),
 			actor.WithReceiverMiddleware(own.receive), actor.WithReentry(own.reenter), actor.WithSenderMiddleware(own.send))
 	}
@@ -96,19 +96,15 @@ func isNil(store Store) bool {
 
 // A keeper holds the configuration of one kind and tracks its activations in this process.
 type keeper struct {
-	store   Store
+	backend
+
 	codec   *codec
 	manual  bool
 	journal *journal // nil unless the kind stores events
 
-	effects   EffectStore // the store, or nil if noEffects is set
-	noEffects error
-
 	batches         bool
 	retention       time.Duration // of replies; zero unless the kind uses Deduplicate
 	readOnlyMethods map[string]*readOnlyMethod
-
-	warned, storeChecked logs.Throttle
 
 	mu     sync.RWMutex
 	active map[place]*activation
@@ -129,20 +125,20 @@ func (k *keeper) at(p place) *activation {
 func (k *keeper) enter(a *activation) {
 	k.mu.Lock()
 	defer k.mu.Unlock()
-	k.active[a.place] = a
+	k.active[a.client.place] = a
 }
 
 func (k *keeper) leave(a *activation) {
 	k.mu.Lock()
 	defer k.mu.Unlock()
-	if k.active[a.place] == a {
-		delete(k.active, a.place)
+	if k.active[a.client.place] == a {
+		delete(k.active, a.client.place)
 	}
 }
 
 // receive is the receiver middleware. It is called again each time the actor restarts.
 func (k *keeper) receive(next actor.ReceiveFunc) actor.ReceiveFunc {
-	a := &activation{keeper: k}
+	a := newActivation(k)
 	return func(ctx actor.Context) { a.receive(ctx, next) }
 }
 

@@ -83,8 +83,8 @@ func (a *activation) findReply(ctx context.Context, key string) (found Reply, er
 	if err := a.loadKeys(ctx, now); err != nil || !a.keys.mayHave(key, now) {
 		return Reply{}, err
 	}
-	err = a.callStore(ctx, func(ctx context.Context) (err error) {
-		found, err = a.effects.FindReply(ctx, a.id, key)
+	err = a.client.call(ctx, func(ctx context.Context) (err error) {
+		found, err = a.effects.FindReply(ctx, a.client.id, key)
 		return err
 	})
 	if err != nil || !found.Expires.After(now) {
@@ -100,14 +100,14 @@ func (a *activation) loadKeys(ctx context.Context, now time.Time) error {
 	}
 	var stored []Reply
 	if a.version > 0 {
-		if err := a.callStore(ctx, func(ctx context.Context) (err error) {
-			stored, err = a.effects.ReplyKeys(ctx, a.id, now, maxLoaded)
+		if err := a.client.call(ctx, func(ctx context.Context) (err error) {
+			stored, err = a.effects.ReplyKeys(ctx, a.client.id, now, maxLoaded)
 			return err
 		}); err != nil {
 			return err
 		}
 	}
-	a.warnIfNotServed()
+	a.client.warnIfNotServed()
 	a.keys.recent = make(map[uint32]int64)
 	if len(stored) == maxLoaded {
 		a.keys.partial, stored = now.Add(max(a.retention, generatedGrace)).UnixMilli(), nil

@@ -77,7 +77,7 @@ func (k *keeper) Post(ctx context.Context, p grains.Post) {
 		return
 	}
 	to, now := cluster.Identity{Kind: p.Kind, Identity: p.Identity}, time.Now()
-	name, data, err := a.node.Remote().Types().Encode(p.Message)
+	name, data, err := a.client.node.Remote().Types().Encode(p.Message)
 	if err == nil && len(data) > maxPostBytes {
 		err = fmt.Errorf("the message has %d bytes, but the limit is %d", len(data), maxPostBytes)
 	}
@@ -85,9 +85,9 @@ func (k *keeper) Post(ctx context.Context, p grains.Post) {
 		a.reject(fmt.Errorf("post %T: %v", p.Message, err)) //nolint:errorlint // the cause doesn't describe the caller's request
 		return
 	}
-	a.warnIfNotServed()
+	a.client.warnIfNotServed()
 	// An undelayed message wakes in the distant past, so that clock skew cannot reorder it.
-	m := Message{ID: rand.Text(), From: a.id, To: to, Method: p.Method, Payload: Payload{name, data},
+	m := Message{ID: rand.Text(), From: a.client.id, To: to, Method: p.Method, Payload: Payload{name, data},
 		Due: now.Add(max(p.Delay, 0)).Truncate(time.Millisecond), Wake: time.Unix(0, 0)}
 	if p.Delay > 0 {
 		m.Delayed, m.Wake = true, m.Due
@@ -96,12 +96,12 @@ func (k *keeper) Post(ctx context.Context, p grains.Post) {
 }
 
 // nudgeReceivers nudges the receivers of the undelayed messages that have just been saved.
-func (a *activation) nudgeReceivers(saved []Message) {
+func nudgeReceivers(node *cluster.Cluster, saved []Message) {
 	nudged := make(map[cluster.Identity]bool)
 	for _, m := range saved {
 		if !m.Delayed && !nudged[m.To] {
 			nudged[m.To] = true
-			nudge(a.node, m.To)
+			nudge(node, m.To)
 		}
 	}
 }

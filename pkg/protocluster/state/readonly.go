@@ -59,7 +59,7 @@ func (a *activation) run(ctx actor.Context, next actor.ReceiveFunc) {
 			a.readOnly = false
 			m.writes.Store(true)
 			ctx.System().Logger().Warn("state: the state changed during or before a method that is marked NO_SIDE_EFFECTS; "+
-				"remove the option from any method that changes the state", "kind", a.id.Kind, "method", ctx.Method())
+				"remove the option from any method that changes the state", "kind", a.client.id.Kind, "method", ctx.Method())
 		}
 	}
 	a.touched = a.touched || !a.readOnly

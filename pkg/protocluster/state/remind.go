@@ -53,13 +53,13 @@ func Remind(ctx context.Context, r Reminder) {
 		a.reject(err)
 		return
 	}
-	a.warnIfNotServed()
+	a.client.warnIfNotServed()
 	at := r.At
 	if at.IsZero() {
 		at = time.Now()
 	}
 	at = at.Truncate(time.Millisecond)
-	a.setReminder(Appointment{ID: a.id, Name: r.Name, Serial: rand.Uint64N(1 << 63), Slot: slotOf(a.id), At: at, Wake: at,
+	a.setReminder(Appointment{ID: a.client.id, Name: r.Name, Serial: rand.Uint64N(1 << 63), Slot: slotOf(a.client.id), At: at, Wake: at,
 		Every: r.Every.Truncate(time.Millisecond), Each: r.EachMissed})
 }
 
@@ -71,7 +71,7 @@ func Forget(ctx context.Context, name string) {
 		logMisuse(ctx, "cannot cancel reminders; add the option state.Keep")
 		return
 	}
-	a.setReminder(Appointment{ID: a.id, Name: name})
+	a.setReminder(Appointment{ID: a.client.id, Name: name})
 }
 
 func (r Reminder) validate() error {
@@ -103,7 +103,7 @@ func (a *activation) deferDueReminders(ctx context.Context) (deferred []Appointm
 			return false
 		}
 		var stored Appointment
-		stored, a.failure = a.findReminder(ctx, r.Name)
+		stored, a.failure = a.client.findReminder(ctx, r.Name)
 		due := !stored.At.IsZero() && time.Until(stored.At) < lookahead
 		if due {
 			deferred = append(deferred, r)
@@ -115,15 +115,15 @@ func (a *activation) deferDueReminders(ctx context.Context) (deferred []Appointm
 
 // findReminder returns the stored reminder with the given name, or the zero Appointment.
 // Unless the store is a ReminderFinder, it finds only reminders that are due soon.
-func (a *activation) findReminder(ctx context.Context, name string) (found Appointment, err error) {
-	err = a.callStore(ctx, func(ctx context.Context) (err error) {
-		if finder, ok := a.store.(ReminderFinder); ok {
-			found, err = finder.FindReminder(ctx, a.id, name)
+func (sc *storeClient) findReminder(ctx context.Context, name string) (found Appointment, err error) {
+	err = sc.call(ctx, func(ctx context.Context) (err error) {
+		if finder, ok := sc.store.(ReminderFinder); ok {
+			found, err = finder.FindReminder(ctx, sc.id, name)
 			return err
 		}
 		for limit := 2 * maxRecent; ; limit *= 4 {
-			due, err := a.store.Due(ctx, slotOf(a.id), time.Now().Add(maxRetryDelay), limit)
-			if i := slices.IndexFunc(due, func(r Appointment) bool { return r.ID == a.id && r.Name == name }); i >= 0 {
+			due, err := sc.store.Due(ctx, slotOf(sc.id), time.Now().Add(maxRetryDelay), limit)
+			if i := slices.IndexFunc(due, func(r Appointment) bool { return r.ID == sc.id && r.Name == name }); i >= 0 {
 				found = due[i]
 				return err
 			}

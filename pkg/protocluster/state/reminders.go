@@ -108,28 +108,28 @@ type servedStore struct {
 }
 
 // warnIfNotServed warns if the cluster seems to lack a Reminders kind for the kind's store.
-func (a *activation) warnIfNotServed() {
-	if !slices.ContainsFunc(a.node.View().Members, hostsSchedulers) {
-		a.warnOnce("state: no member delivers reminders, sweeps the outbox or deletes expired replies;" +
+func (sc *storeClient) warnIfNotServed() {
+	if !slices.ContainsFunc(sc.node.View().Members, hostsSchedulers) {
+		sc.warnOnce("state: no member delivers reminders, sweeps the outbox or deletes expired replies;" +
 			" add the kind returned by state.Reminders to the members")
-	} else if a.storeChecked.Allow(warnEvery) {
-		time.AfterFunc(pollEvery, a.warnIfStoreNotServed) // a member that has just joined may not be in served yet
+	} else if sc.storeChecked.Allow(warnEvery) {
+		time.AfterFunc(pollEvery, sc.warnIfStoreNotServed) // a member that has just joined may not be in served yet
 	}
 }
 
 // warnIfStoreNotServed warns if the member hosts schedulers, but none for the kind's store.
-func (a *activation) warnIfStoreNotServed() {
+func (sc *storeClient) warnIfStoreNotServed() {
 	other := false
 	for key := range served.Range {
-		if s := key.(*servedStore); s.node == a.node {
-			if !reflect.ValueOf(a.store).Comparable() || s.store == a.store {
+		if s := key.(*servedStore); s.node == sc.node {
+			if !reflect.ValueOf(sc.store).Comparable() || s.store == sc.store {
 				return
 			}
 			other = true
 		}
 	}
 	if other {
-		a.warnOnce("state: this member delivers reminders from a different store than the kind uses; unless another member" +
+		sc.warnOnce("state: this member delivers reminders from a different store than the kind uses; unless another member" +
 			" covers the kind's database, add state.NamedReminders for it")
 	}
 }

@@ -72,7 +72,7 @@ func (a *activation) reply(from actor.Context, r heldReply) {
 func (a *activation) report(s step, err error) {
 	ctx, r := s.ctx, s.request
 	if ctx.Sender() == nil || r.answered {
-		ctx.System().Logger().Warn("state: failed to save changes; they may be lost", "identity", a.id.String(),
+		ctx.System().Logger().Warn("state: failed to save changes; they may be lost", "identity", a.client.id.String(),
 			"message", fmt.Sprintf("%T", ctx.Message()), "error", err)
 		return
 	}

@@ -13,6 +13,7 @@ import (
 	"github.com/protocluster/workshop/pkg/protocluster/internal/backoff"
 	"github.com/protocluster/workshop/pkg/protocluster/internal/grains"
 	"github.com/protocluster/workshop/pkg/protocluster/internal/inspect"
+	"github.com/protocluster/workshop/pkg/protocluster/internal/logs"
 )
 
 const (
@@ -27,18 +28,33 @@ const (
 	minBackoff, maxBackoff = 10 * time.Millisecond, 250 * time.Millisecond
 )
 
-// callStore calls f with retries on behalf of a handler. It waits on a future, which frees
+// A backend is the store of one kind. All activations of the kind share it.
+type backend struct {
+	store     Store
+	effects   EffectStore // the store, or nil if noEffects is set
+	noEffects error
+
+	warned, storeChecked logs.Throttle
+}
+
+// A storeClient calls the store for one activation, with retries, and logs its problems.
+type storeClient struct {
+	*backend
+	place // set when the actor starts
+}
+
+// call calls f with retries on behalf of a handler. It waits on a future, which frees
 // the worker to run other actors.
-func (a *activation) callStore(ctx context.Context, f func(ctx context.Context) error) error {
+func (sc *storeClient) call(ctx context.Context, f func(ctx context.Context) error) error {
 	detached := context.WithoutCancel(ctx)
 	var err error
-	done := a.node.System().NewFuture(0)
+	done := sc.node.System().NewFuture(0)
 	go func() {
 		defer done.Complete(true)
 		err = retry(detached, func(ctx context.Context) error {
-			err := observe(a.node, f(ctx))
+			err := observe(sc.node, f(ctx))
 			if err != nil && !errors.Is(err, ErrStale) {
-				a.warnOnce("state: store call failed; requests that need the store are delayed or failing", "error", err)
+				sc.warnOnce("state: store call failed; requests that need the store are delayed or failing", "error", err)
 			}
 			return err
 		})
@@ -60,9 +76,9 @@ func observe(node *cluster.Cluster, err error) error {
 }
 
 // warnOnce logs a warning, unless the kind has logged one within the last warnEvery.
-func (a *activation) warnOnce(text string, args ...any) {
-	if a.warned.Allow(warnEvery) {
-		a.node.System().Logger().Warn(text, append(args, "kind", a.id.Kind)...)
+func (sc *storeClient) warnOnce(text string, args ...any) {
+	if sc.warned.Allow(warnEvery) {
+		sc.node.System().Logger().Warn(text, append(args, "kind", sc.id.Kind)...)
 	}
 }
 
