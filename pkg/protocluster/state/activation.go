@@ -50,13 +50,11 @@ type activation struct {
 	culprit *request // the request that caused failure, if it is known
 	request *request // current request; allocated on demand
 
-	completed map[string]completion // most recently completed reminder of each name
-	pruned    time.Time             // when old entries were last removed from completed
+	deliveries deliveryTable
 
 	mu          sync.Mutex
 	holding     bool // a handler is running, or its changes are being saved
 	held        []heldReply
-	deliveries  []*delivery      // reminders in progress
 	calls       map[string]*call // requests with an idempotency key that are in progress
 	answers     []*call          // those that have a reply
 	callsPruned time.Time        // when expired calls were last removed

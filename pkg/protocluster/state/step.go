@@ -145,7 +145,7 @@ func (a *activation) commit(ctx actor.Context) bool {
 			s.answered = s.answered || repliesTo(held, s.ctx.Sender())
 		} else if d := s.delivery; d != nil {
 			s.delivery = nil
-			a.complete(d)
+			a.deliveries.complete(d)
 		}
 	}
 	a.endBatch(ctx, nil)
@@ -184,7 +184,7 @@ func (a *activation) abandon(ctx actor.Context, err error) {
 	}
 	for _, s := range a.steps {
 		if s.delivery != nil {
-			a.endDelivery(s.delivery) // a supervisor may resume the actor, which must accept a retry
+			a.deliveries.end(s.delivery) // a supervisor may resume the actor, which must accept a retry
 			s.delivery = nil
 		}
 	}
