@@ -50,11 +50,10 @@ type activation struct {
 	culprit *request // the request that caused failure, if it is known
 	request *request // current request; allocated on demand
 
+	replies    replyBuffer
 	deliveries deliveryTable
 
 	mu          sync.Mutex
-	holding     bool // a handler is running, or its changes are being saved
-	held        []heldReply
 	calls       map[string]*call // requests with an idempotency key that are in progress
 	answers     []*call          // those that have a reply
 	callsPruned time.Time        // when expired calls were last removed

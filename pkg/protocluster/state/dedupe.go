@@ -195,15 +195,12 @@ func (a *activation) interceptAnswer(from actor.Context, r heldReply) bool {
 		return false
 	}
 	a.mu.Lock()
-	c, holding := a.calls[from.Header(grains.Key)], a.holding
+	c := a.calls[from.Header(grains.Key)]
 	first := c != nil && c.answer == nil && c.first.Envelope().Meta == from.Envelope().Meta
 	if first {
 		c.answer, a.answers = new(r), append(a.answers, c)
 	}
 	a.mu.Unlock()
-	if first && !holding {
-		from.System().Send(from.Self(), lateReply{})
-	}
 	return first
 }
 

@@ -97,7 +97,7 @@ func (a *activation) consume(ctx actor.Context, p *posted, next actor.ReceiveFun
 		message, err := a.client.node.Remote().Types().Decode(p.Payload.Type, p.Payload.Data)
 		if err == nil {
 			next(ctx.WithMessage(message))
-			err = a.heldError(ctx.Sender())
+			err = a.replies.heldError(ctx.Sender())
 		}
 		if a.request.pending > 0 {
 			a.client.warnOnce("state: the handler of a posted message started a continuation, which a crash would lose; " +
@@ -113,18 +113,6 @@ func (a *activation) consume(ctx actor.Context, p *posted, next actor.ReceiveFun
 			p.err, a.failure = err, errRolledBack
 		}
 	})
-}
-
-// heldError returns the first error that is being held as a reply to caller, if any.
-func (a *activation) heldError(caller *actor.PID) error {
-	a.mu.Lock()
-	defer a.mu.Unlock()
-	for _, r := range a.held {
-		if err, ok := r.message.(error); ok && r.caller.Equal(caller) {
-			return err
-		}
-	}
-	return nil
 }
 
 // unchanged reports whether the handlers have changed nothing since the last save.

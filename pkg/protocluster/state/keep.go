@@ -164,7 +164,7 @@ func (k *keeper) send(next actor.SendFunc) actor.SendFunc {
 		caller := from.Sender()
 		if a := of(from); a != nil && caller != nil && (caller.Equal(to) || caller.Equal(e.Sender)) {
 			r := heldReply{caller: caller, send: func() { next(from, to, e) }, message: e.Message, forwarded: !caller.Equal(to)}
-			if !a.deliveries.intercept(caller, to, e.Message) && !a.interceptAnswer(from, r) {
+			if !a.deliveries.intercept(caller, to, e.Message) {
 				a.reply(from, r)
 			}
 			return

@@ -5,10 +5,20 @@ import (
 	"fmt"
 	"slices"
 	"strings"
+	"sync"
 
 	"github.com/protocluster/workshop/pkg/protocluster/actor"
+	"github.com/protocluster/workshop/pkg/protocluster/cluster"
 	"github.com/protocluster/workshop/pkg/protocluster/internal/bridge"
 )
+
+// A replyBuffer holds replies while a handler is running or its changes are being saved. It is
+// safe for concurrent use, because a handler may reply from another goroutine.
+type replyBuffer struct {
+	mu      sync.Mutex
+	holding bool
+	held    []heldReply
+}
 
 // A heldReply is a reply that is waiting for the state to be saved.
 type heldReply struct {
@@ -30,38 +40,62 @@ type outputGate interface {
 	ReleaseOutput(saved bool)
 }
 
-// hold starts buffering replies and other output.
-func (a *activation) hold(ctx actor.Context) {
-	if gate, ok := ctx.Actor().(outputGate); ok {
-		gate.HoldOutput()
+// hold starts buffering replies.
+func (b *replyBuffer) hold() {
+	b.mu.Lock()
+	defer b.mu.Unlock()
+	b.holding = true
+}
+
+func (b *replyBuffer) isHolding() bool {
+	b.mu.Lock()
+	defer b.mu.Unlock()
+	return b.holding
+}
+
+// add buffers r if replies are being held, and reports whether it did.
+func (b *replyBuffer) add(r heldReply) bool {
+	b.mu.Lock()
+	defer b.mu.Unlock()
+	if b.holding {
+		b.held = append(b.held, r)
 	}
-	a.mu.Lock()
-	defer a.mu.Unlock()
-	a.holding = true
+	return b.holding
+}
+
+// heldError returns the first error that is being held as a reply to caller, if any.
+func (b *replyBuffer) heldError(caller *actor.PID) error {
+	b.mu.Lock()
+	defer b.mu.Unlock()
+	for _, r := range b.held {
+		if err, ok := r.message.(error); ok && r.caller.Equal(caller) {
+			return err
+		}
+	}
+	return nil
 }
 
 // release stops buffering replies and returns the buffered ones.
-func (a *activation) release() []heldReply {
-	a.mu.Lock()
-	defer a.mu.Unlock()
-	held := a.held
-	a.holding, a.held = false, nil
+func (b *replyBuffer) release() []heldReply {
+	b.mu.Lock()
+	defer b.mu.Unlock()
+	held := b.held
+	b.holding, b.held = false, nil
 	return held
 }
 
 // reply sends r as soon as any state that it might reveal has been saved.
 func (a *activation) reply(from actor.Context, r heldReply) {
-	a.mu.Lock()
-	holding := a.holding
-	if holding {
-		a.held = append(a.held, r)
-	}
-	a.mu.Unlock()
 	switch {
-	case holding:
+	case a.interceptAnswer(from, r):
+		// Check only after recording the answer. If a batch is open now, its commit will find it.
+		if !a.replies.isHolding() {
+			from.System().Send(from.Self(), lateReply{})
+		}
+	case a.replies.add(r):
 	case from.System().Internal(bridge.Key{}).Caller() == from.Self() && a.failure != nil: // r may reveal unsaved state
 		from.Stop(from.Self())
-		a.report(step{a.currentRequest(), from}, a.failure)
+		step{a.currentRequest(), from}.report(a.client.id, a.failure)
 	default: // sent by a goroutine, which cannot see the state, or while stopping or restarting
 		r.send()
 	}
@@ -69,10 +103,10 @@ func (a *activation) reply(from actor.Context, r heldReply) {
 
 // report sends the error of a failed save to the caller of s, or logs it if no caller is
 // waiting.
-func (a *activation) report(s step, err error) {
+func (s step) report(id cluster.Identity, err error) {
 	ctx, r := s.ctx, s.request
 	if ctx.Sender() == nil || r.answered {
-		ctx.System().Logger().Warn("state: failed to save changes; they may be lost", "identity", a.client.id.String(),
+		ctx.System().Logger().Warn("state: failed to save changes; they may be lost", "identity", id.String(),
 			"message", fmt.Sprintf("%T", ctx.Message()), "error", err)
 		return
 	}

@@ -52,7 +52,10 @@ var errBatchLost = fmt.Errorf("%w: another message in the batch failed, or the a
 // the changes and releases the replies.
 func (a *activation) handle(ctx actor.Context, next actor.ReceiveFunc) {
 	if len(a.steps) == 0 {
-		a.hold(ctx)
+		if gate, ok := ctx.Actor().(outputGate); ok {
+			gate.HoldOutput()
+		}
+		a.replies.hold()
 	}
 	a.steps = append(a.steps, step{a.currentRequest(), ctx})
 	returned := false
@@ -135,7 +138,7 @@ func (a *activation) commit(ctx actor.Context) bool {
 			return false
 		}
 	}
-	held := a.release()
+	held := a.replies.release()
 	a.releaseAnswers(ctx)
 	for _, reply := range held {
 		reply.send()
@@ -168,7 +171,7 @@ func (a *activation) panicked(ctx actor.Context) {
 // abandon discards the output of the batch and reports err to its callers. If err is nil, the
 // last step has panicked.
 func (a *activation) abandon(ctx actor.Context, err error) {
-	a.release()
+	a.replies.release()
 	steps := a.steps
 	if err == nil {
 		err, steps = errBatchLost, steps[:max(len(steps)-1, 0)]
@@ -177,9 +180,9 @@ func (a *activation) abandon(ctx actor.Context, err error) {
 		switch {
 		case s.posted != nil:
 		case s.request != a.culprit && a.culprit != nil && len(steps) > 1: // s may succeed if it is retried
-			a.report(s, errBatchLost)
+			s.report(a.client.id, errBatchLost)
 		default:
-			a.report(s, err)
+			s.report(a.client.id, err)
 		}
 	}
 	for _, s := range a.steps {
