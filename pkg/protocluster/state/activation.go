@@ -7,7 +7,6 @@ import (
 	"fmt"
 	"math/rand/v2"
 	"strings"
-	"sync"
 	"time"
 	"unicode/utf8"
 
@@ -19,7 +18,7 @@ import (
 )
 
 // An activation holds the state of one actor instance, from its start until it stops or
-// restarts. Only the actor may access the fields above mu.
+// restarts. Only the actor may access it, except where a part says otherwise.
 type activation struct {
 	*keeper
 	client storeClient
@@ -44,7 +43,6 @@ type activation struct {
 
 	inbox  []*posted // outbox messages that are queued in the mailbox
 	nudged bool      // a read of the inbox is scheduled
-	keys   keyIndex
 
 	failure error    // if set, nothing more is saved
 	culprit *request // the request that caused failure, if it is known
@@ -52,11 +50,7 @@ type activation struct {
 
 	replies    replyBuffer
 	deliveries deliveryTable
-
-	mu          sync.Mutex
-	calls       map[string]*call // requests with an idempotency key that are in progress
-	answers     []*call          // those that have a reply
-	callsPruned time.Time        // when expired calls were last removed
+	calls      callTable
 }
 
 // A request tracks a message across its steps: the handler and its continuations.
@@ -71,7 +65,9 @@ type request struct {
 }
 
 func newActivation(k *keeper) *activation {
-	return &activation{keeper: k, client: storeClient{backend: &k.backend}}
+	a := &activation{keeper: k, client: storeClient{backend: &k.backend}}
+	a.calls = callTable{client: &a.client, retention: k.retention}
+	return a
 }
 
 func (a *activation) currentRequest() *request {
@@ -98,7 +94,7 @@ func (a *activation) receive(ctx actor.Context, next actor.ReceiveFunc) {
 			if len(a.steps) > 0 {
 				a.abandon(ctx, errBatchLost)
 			}
-			a.abandonCalls(ctx)
+			a.calls.abandon(ctx)
 			next(ctx)
 		}
 	case *statepb.Reminder:
@@ -257,7 +253,7 @@ func (a *activation) fill(c *Change, unfinished *request) error {
 			return err
 		}
 	}
-	if err := a.addReplies(c, unfinished); err != nil {
+	if err := a.calls.addReplies(c, a.erase || !c.Keep || c.attachments() > 0, a.steps, unfinished); err != nil {
 		return err
 	}
 	if a.journal != nil && (touched || c.attachments() > 0) {

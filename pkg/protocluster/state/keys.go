@@ -77,14 +77,15 @@ func (x *keyIndex) mayHave(key string, now time.Time) bool {
 	})
 }
 
-// findReply returns the unexpired reply that is stored under key, or the zero Reply.
-func (a *activation) findReply(ctx context.Context, key string) (found Reply, err error) {
+// findReply returns the unexpired reply that is stored under key, or the zero Reply. The
+// version is the identity's stored version; if it is zero, nothing is stored yet.
+func (t *callTable) findReply(ctx context.Context, key string, version uint64) (found Reply, err error) {
 	now := time.Now()
-	if err := a.loadKeys(ctx, now); err != nil || !a.keys.mayHave(key, now) {
+	if err := t.loadKeys(ctx, now, version); err != nil || !t.keys.mayHave(key, now) {
 		return Reply{}, err
 	}
-	err = a.client.call(ctx, func(ctx context.Context) (err error) {
-		found, err = a.effects.FindReply(ctx, a.client.id, key)
+	err = t.client.call(ctx, func(ctx context.Context) (err error) {
+		found, err = t.client.effects.FindReply(ctx, t.client.id, key)
 		return err
 	})
 	if err != nil || !found.Expires.After(now) {
@@ -94,26 +95,26 @@ func (a *activation) findReply(ctx context.Context, key string) (found Reply, er
 }
 
 // loadKeys fills the index, unless it is already loaded.
-func (a *activation) loadKeys(ctx context.Context, now time.Time) error {
-	if a.keys.recent != nil {
+func (t *callTable) loadKeys(ctx context.Context, now time.Time, version uint64) error {
+	if t.keys.recent != nil {
 		return nil
 	}
 	var stored []Reply
-	if a.version > 0 {
-		if err := a.client.call(ctx, func(ctx context.Context) (err error) {
-			stored, err = a.effects.ReplyKeys(ctx, a.client.id, now, maxLoaded)
+	if version > 0 {
+		if err := t.client.call(ctx, func(ctx context.Context) (err error) {
+			stored, err = t.client.effects.ReplyKeys(ctx, t.client.id, now, maxLoaded)
 			return err
 		}); err != nil {
 			return err
 		}
 	}
-	a.client.warnIfNotServed()
-	a.keys.recent = make(map[uint32]int64)
+	t.client.warnIfNotServed()
+	t.keys.recent = make(map[uint32]int64)
 	if len(stored) == maxLoaded {
-		a.keys.partial, stored = now.Add(max(a.retention, generatedGrace)).UnixMilli(), nil
+		t.keys.partial, stored = now.Add(max(t.retention, generatedGrace)).UnixMilli(), nil
 	}
 	for _, r := range stored {
-		a.keys.add(r)
+		t.keys.add(r)
 	}
 	return nil
 }

@@ -87,7 +87,7 @@ func (b *replyBuffer) release() []heldReply {
 // reply sends r as soon as any state that it might reveal has been saved.
 func (a *activation) reply(from actor.Context, r heldReply) {
 	switch {
-	case a.interceptAnswer(from, r):
+	case a.calls.intercept(from, r):
 		// Check only after recording the answer. If a batch is open now, its commit will find it.
 		if !a.replies.isHolding() {
 			from.System().Send(from.Self(), lateReply{})

@@ -139,7 +139,7 @@ func (a *activation) commit(ctx actor.Context) bool {
 		}
 	}
 	held := a.replies.release()
-	a.releaseAnswers(ctx)
+	a.calls.release(ctx)
 	for _, reply := range held {
 		reply.send()
 	}
