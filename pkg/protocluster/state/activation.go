@@ -41,14 +41,12 @@ type activation struct {
 	readOnly bool // the current step does not change value
 	internal bool // the continuation being registered is not the application's
 
-	inbox  []*posted // outbox messages that are queued in the mailbox
-	nudged bool      // a read of the inbox is scheduled
-
 	failure error    // if set, nothing more is saved
 	culprit *request // the request that caused failure, if it is known
 	request *request // current request; allocated on demand
 
 	replies    replyBuffer
+	inbox      inbox
 	deliveries deliveryTable
 	calls      callTable
 }
@@ -67,6 +65,7 @@ type request struct {
 func newActivation(k *keeper) *activation {
 	a := &activation{keeper: k, client: storeClient{backend: &k.backend}}
 	a.calls = callTable{client: &a.client, retention: k.retention}
+	a.inbox = inbox{client: &a.client}
 	return a
 }
 

@@ -34,7 +34,7 @@ func Erase(ctx context.Context) {
 	}
 	reflect.ValueOf(a.value).Elem().SetZero()
 	a.erase, a.events, a.reminders = true, nil, nil
-	a.inbox, a.posts = nil, slices.DeleteFunc(a.posts, func(m Message) bool { return m.To == a.client.id })
+	a.inbox.queue, a.posts = nil, slices.DeleteFunc(a.posts, func(m Message) bool { return m.To == a.client.id })
 	a.calls.eraseAnswers(a.request)
 	if a.journal != nil {
 		a.history = history{replica: a.codec.fresh(), counted: true, snapshotDue: true}

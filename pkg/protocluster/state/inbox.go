@@ -27,6 +27,14 @@ const (
 	maxAttempts = 10
 )
 
+// An inbox reads an identity's outbox messages from the store, keeps them in order, and
+// postpones those that fail.
+type inbox struct {
+	client *storeClient
+	queue  []*posted // messages that are in the mailbox
+	nudged bool      // a read is scheduled
+}
+
 // posted is an outbox message on its way through the receiver's mailbox.
 type posted struct {
 	grains.Private
@@ -47,50 +55,23 @@ func (a *activation) checkInbox(ctx actor.Context) {
 	if ctx.Sender() != nil {
 		ctx.System().Send(ctx.Sender(), &statepb.Done{}) // reveals no state, so it need not be held
 	}
-	if a.effects == nil || a.nudged {
+	if a.effects == nil || a.inbox.nudged {
 		return
 	}
-	a.nudged = true
+	a.inbox.nudged = true
 	a.later(ctx, func() {
-		a.nudged = false
+		a.inbox.nudged = false
 		if a.flush(ctx) {
-			a.readInbox(ctx)
+			a.inbox.read(ctx)
 		}
 	})
 }
 
-// readInbox puts the deliverable messages at the front of the mailbox.
-func (a *activation) readInbox(ctx actor.Context) {
-	var messages []Message
-	if a.client.call(ctx, func(ctx context.Context) (err error) {
-		messages, err = a.effects.Inbox(ctx, a.client.id, time.Now(), inboxPage)
-		return err
-	}) != nil {
-		return // the sweep will nudge the actor again
-	}
-	a.inbox = nil
-	var envelopes []actor.Envelope
-	for _, m := range messages {
-		p := &posted{Message: m, reply: ctx.System().NewFuture(0)}
-		a.inbox = append(a.inbox, p)
-		envelopes = append(envelopes, actor.Envelope{Message: p, Sender: p.reply.PID(),
-			Meta: &actor.Meta{Method: m.Method, Header: map[string]string{messageIDHeader: m.ID}}})
-	}
-	ctx.HandleNext(envelopes)
-	if rejected := slices.IndexFunc(a.inbox, func(p *posted) bool { return p.reply.Completed() }); rejected >= 0 {
-		a.inbox = a.inbox[:rejected] // the mailbox is full
-	}
-	if len(messages) == inboxPage || 0 < len(a.inbox) && len(a.inbox) < len(messages) {
-		nudge(a.client.node, a.client.id)
-	}
-}
-
 // consume passes a posted message to the handler.
 func (a *activation) consume(ctx actor.Context, p *posted, next actor.ReceiveFunc) {
-	if len(a.inbox) == 0 || a.inbox[0] != p {
+	if !a.inbox.take(p) {
 		return // an earlier message failed, or p was read by an earlier activation
 	}
-	a.inbox = a.inbox[1:]
 	a.currentRequest().posted, p.running = p, true
 	a.handle(ctx, func(ctx actor.Context) {
 		a.consumed = append(a.consumed, p.ID)
@@ -127,12 +108,50 @@ func (a *activation) unchanged() bool {
 	return err == nil && sha256.Sum256(data) == a.sum
 }
 
+// read puts the deliverable messages at the front of the mailbox.
+func (in *inbox) read(ctx actor.Context) {
+	var messages []Message
+	if in.client.call(ctx, func(ctx context.Context) (err error) {
+		messages, err = in.client.effects.Inbox(ctx, in.client.id, time.Now(), inboxPage)
+		return err
+	}) != nil {
+		return // the sweep will nudge the actor again
+	}
+	in.queue = nil
+	var envelopes []actor.Envelope
+	for _, m := range messages {
+		p := &posted{Message: m, reply: ctx.System().NewFuture(0)}
+		in.queue = append(in.queue, p)
+		envelopes = append(envelopes, actor.Envelope{Message: p, Sender: p.reply.PID(),
+			Meta: &actor.Meta{Method: m.Method, Header: map[string]string{messageIDHeader: m.ID}}})
+	}
+	ctx.HandleNext(envelopes)
+	if rejected := slices.IndexFunc(in.queue, func(p *posted) bool { return p.reply.Completed() }); rejected >= 0 {
+		in.queue = in.queue[:rejected] // the mailbox is full
+	}
+	if len(messages) == inboxPage || 0 < len(in.queue) && len(in.queue) < len(messages) {
+		nudge(in.client.node, in.client.id)
+	}
+}
+
+// take removes p from the queue if it is next, and reports whether it was.
+func (in *inbox) take(p *posted) bool {
+	if len(in.queue) == 0 || in.queue[0] != p {
+		return false
+	}
+	in.queue = in.queue[1:]
+	return true
+}
+
+// nextIsFirstAttempt reports whether there is a next message and it has never failed.
+func (in *inbox) nextIsFirstAttempt() bool { return len(in.queue) > 0 && in.queue[0].Attempts == 0 }
+
 // postponeFailed records a failed attempt for the posted message whose handler failed in this
 // batch. If there is none but the store refused the batch with err, any of its messages may be
 // the cause, so it records an attempt for each. Messages are retried in batches of their own.
-func (a *activation) postponeFailed(ctx actor.Context, err error) {
+func (in *inbox) postponeFailed(ctx actor.Context, steps []step, err error) {
 	var failed []*posted
-	for _, s := range a.steps {
+	for _, s := range steps {
 		p := s.posted
 		if p == nil {
 			continue
@@ -149,17 +168,17 @@ func (a *activation) postponeFailed(ctx actor.Context, err error) {
 	if len(failed) == 0 {
 		return
 	}
-	a.inbox = nil // some of the rest may be held back now
+	in.queue = nil // some of the rest may be held back now
 	for _, p := range failed {
-		if a.postpone(ctx, p.Message, p.err) != nil {
+		if in.postpone(ctx, p.Message, p.err) != nil {
 			return // the sweep will nudge the actor again
 		}
 	}
-	nudge(a.client.node, a.client.id)
+	nudge(in.client.node, in.client.id)
 }
 
 // postpone schedules another attempt at m, or parks it.
-func (a *activation) postpone(ctx actor.Context, m Message, cause error) error {
+func (in *inbox) postpone(ctx actor.Context, m Message, cause error) error {
 	m.Attempts++
 	m.Error = strings.ReplaceAll(strings.ToValidUTF8(fmt.Sprintf("%.1000v", cause), "?"), "\x00", "?")
 	m.Wake = time.Now().Add(backoff.Delay(m.Attempts, minRetryDelay, maxRetryDelay)).Truncate(time.Millisecond)
@@ -170,5 +189,5 @@ func (a *activation) postpone(ctx actor.Context, m Message, cause error) error {
 	} else {
 		log.Warn("state: posted message failed and will be retried")
 	}
-	return a.client.call(ctx, func(ctx context.Context) error { return a.effects.Postpone(ctx, m) })
+	return in.client.call(ctx, func(ctx context.Context) error { return in.client.effects.Postpone(ctx, m) })
 }

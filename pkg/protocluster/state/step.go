@@ -78,7 +78,7 @@ func (a *activation) extendsBatch(ctx actor.Context) bool {
 	may := a.batches && a.touched
 	if p := a.request.posted; p != nil && p.running {
 		p.running = false
-		may = p.err == nil && p.Attempts == 0 && len(a.inbox) > 0 && a.inbox[0].Attempts == 0
+		may = p.err == nil && p.Attempts == 0 && a.inbox.nextIsFirstAttempt()
 	}
 	if _, stopping := ctx.Message().(*actor.Stopping); !may || stopping || a.failure != nil {
 		return false
@@ -202,7 +202,7 @@ func (a *activation) endBatch(ctx actor.Context, err error) {
 	if gate, ok := ctx.Actor().(outputGate); ok {
 		gate.ReleaseOutput(err == nil)
 	}
-	a.postponeFailed(ctx, err)
+	a.inbox.postponeFailed(ctx, a.steps, err)
 	clear(a.steps)
 	a.steps = a.steps[:0]
 }
