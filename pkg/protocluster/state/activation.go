@@ -66,6 +66,7 @@ func newActivation(k *keeper) *activation {
 	a := &activation{keeper: k, client: storeClient{backend: &k.backend}}
 	a.calls = callTable{client: &a.client, retention: k.retention}
 	a.inbox = inbox{client: &a.client}
+	a.history = history{journal: k.journal, client: &a.client}
 	return a
 }
 
@@ -161,8 +162,8 @@ func (a *activation) load(ctx actor.Context) error {
 	switch {
 	case err != nil:
 	case a.journal != nil:
-		if err = a.restoreJournal(ctx, stored); err == nil {
-			a.alignReplica()
+		if a.value, err = a.history.restore(ctx, stored); err == nil {
+			a.history.alignReplica(a.value)
 		}
 	default:
 		err = a.restore(stored.State)
@@ -256,7 +257,7 @@ func (a *activation) fill(c *Change, unfinished *request) error {
 		return err
 	}
 	if a.journal != nil && (touched || c.attachments() > 0) {
-		return a.addSnapshot(c)
+		return a.history.addSnapshot(c, a.value, a.erase)
 	}
 	return nil
 }

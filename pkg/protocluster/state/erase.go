@@ -37,7 +37,7 @@ func Erase(ctx context.Context) {
 	a.inbox.queue, a.posts = nil, slices.DeleteFunc(a.posts, func(m Message) bool { return m.To == a.client.id })
 	a.calls.eraseAnswers(a.request)
 	if a.journal != nil {
-		a.history = history{replica: a.codec.fresh(), counted: true, snapshotDue: true}
+		a.history.reset(a.codec.fresh(), 0)
 	}
 }
 

@@ -10,14 +10,24 @@ import (
 	"math/rand/v2"
 )
 
-// history is an activation's view of its journal.
+// A history rebuilds an activation's state from its journal, checks that only events change the
+// state, and decides when to take a snapshot.
 type history struct {
+	journal *journal // nil unless the kind stores events
+	client  *storeClient
+
 	replica     any    // *T that only events are applied to, for detecting other changes
 	taken       uint64 // version of the most recent snapshot, or attempt at one
-	snapshotDue bool   // the stored snapshot is out of date
-	gaps        bool   // some version since the stored snapshot has no event
 	count       uint64 // number of stored events
 	counted     bool   // count is known
+	snapshotDue bool   // the stored snapshot is out of date
+	gaps        bool   // some version since the stored snapshot has no event
+}
+
+// reset starts a history of count events that has no usable snapshot.
+func (h *history) reset(replica any, count uint64) {
+	h.replica, h.taken, h.count = replica, 0, count
+	h.counted, h.snapshotDue, h.gaps = true, true, false
 }
 
 // A version without an event is not necessarily a lost event, because a change that only
@@ -66,80 +76,80 @@ func readStamp(r Record) (count uint64, stamped bool) {
 	return unknownCount, true
 }
 
-// restoreJournal derives the state from the snapshot in r and the events that follow it. If
+// restore derives the state from the snapshot in r and the events that follow it. If
 // the state type has changed, it prefers to replay all events.
-func (a *activation) restoreJournal(ctx context.Context, r Record) error {
+func (h *history) restore(ctx context.Context, r Record) (any, error) {
 	count, stamped := readStamp(r)
-	if current, unreadable := a.isCurrent(r.State); !current {
-		err := a.rebuild(ctx, r.Version, count)
+	if current, unreadable := h.journal.state.isCurrent(r.State); !current {
+		value, err := h.rebuild(ctx, r.Version, count)
 		if !errors.Is(err, errUnreadable) {
-			return err
+			return value, err
 		}
 		if unreadable != nil {
-			return fmt.Errorf("%w; the snapshot cannot be used either: %w", err, unreadable)
+			return nil, fmt.Errorf("%w; the snapshot cannot be used either: %w", err, unreadable)
 		}
 	}
-	value, replica, n, err := a.replay(ctx, r.State, r.Taken, r.Version)
+	value, replica, n, err := h.replay(ctx, r.State, r.Taken, r.Version)
 	if err != nil {
-		return err
+		return nil, err
 	}
-	h := history{replica: replica, taken: r.Taken, gaps: r.Taken+n < r.Version, count: count, counted: count != unknownCount}
+	h.replica, h.taken, h.gaps = replica, r.Taken, r.Taken+n < r.Version
+	h.count, h.counted = count, count != unknownCount
 	if r.Taken == 0 && r.State.JSON == nil {
 		h.count, h.counted = n, true
 	}
 	if h.gaps && stamped {
-		return fmt.Errorf("%w: gap in the journal: found %d of the %d events from version %d to %d",
+		return nil, fmt.Errorf("%w: gap in the journal: found %d of the %d events from version %d to %d",
 			errUnreadable, n, r.Version-r.Taken, r.Taken+1, r.Version)
 	}
 	if h.gaps {
-		a.client.warnOnce("state: journal has versions without events; this is harmless if an earlier release saved only reminders"+
-			" in those versions, but otherwise events are missing", "identity", a.client.id.String())
+		h.client.warnOnce("state: journal has versions without events; this is harmless if an earlier release saved only reminders"+
+			" in those versions, but otherwise events are missing", "identity", h.client.id.String())
 	}
-	a.value, a.history = value, h
-	return nil
+	return value, nil
 }
 
 // alignReplica lets an actor start even if Apply is not deterministic, by replacing the replica
 // with a copy of the replayed state.
-func (a *activation) alignReplica() {
-	err := a.checkReplica()
+func (h *history) alignReplica(value any) {
+	err := h.checkReplica(value)
 	if err == nil {
 		return
 	}
-	a.client.warnOnce("state: Journal.Apply is not deterministic, so raising events may fail", "error", err)
-	if snapshot, err := a.codec.value(a.value); err == nil {
-		if replica, err := a.codec.read(snapshot); err == nil {
-			a.history.replica = replica
+	h.client.warnOnce("state: Journal.Apply is not deterministic, so raising events may fail", "error", err)
+	if snapshot, err := h.journal.state.value(value); err == nil {
+		if replica, err := h.journal.state.read(snapshot); err == nil {
+			h.replica = replica
 		}
 	}
 }
 
 // isCurrent reports whether this program would write snapshot exactly as it is stored. It
 // returns an error if the snapshot cannot be decoded.
-func (a *activation) isCurrent(snapshot Value) (bool, error) {
+func (c *codec) isCurrent(snapshot Value) (bool, error) {
 	if snapshot.JSON == nil {
 		return true, nil
 	}
-	value, err := a.codec.read(snapshot)
+	value, err := c.read(snapshot)
 	if err != nil {
 		return false, err
 	}
-	now, err := a.codec.value(value)
+	now, err := c.value(value)
 	return err == nil && now.Type == snapshot.Type && bytes.Equal(now.JSON, snapshot.JSON), nil
 }
 
 // rebuild derives the state from events alone. It fails unless it can verify that they are
 // complete, either from count or because every version has an event.
-func (a *activation) rebuild(ctx context.Context, version, count uint64) error {
-	value, replica, n, err := a.replay(ctx, Value{}, 0, version)
+func (h *history) rebuild(ctx context.Context, version, count uint64) (any, error) {
+	value, replica, n, err := h.replay(ctx, Value{}, 0, version)
 	if err != nil {
-		return err
+		return nil, err
 	}
 	if n != version && n != count {
-		return fmt.Errorf("%w: gap in the journal: found %d events for %d versions", errUnreadable, n, version)
+		return nil, fmt.Errorf("%w: gap in the journal: found %d events for %d versions", errUnreadable, n, version)
 	}
-	a.value, a.history = value, history{replica: replica, snapshotDue: true, count: n, counted: true}
-	return nil
+	h.reset(replica, n)
+	return value, nil
 }
 
 // pageSize is the number of events read per store call.
@@ -147,17 +157,17 @@ const pageSize = 1000
 
 // replay applies the events with versions in (after, last] to two copies of snapshot. It
 // returns both copies and the number of events.
-func (a *activation) replay(ctx context.Context, snapshot Value, after, last uint64) (value, replica any, n uint64, err error) {
-	if value, err = a.codec.read(snapshot); err == nil {
-		replica, err = a.codec.read(snapshot)
+func (h *history) replay(ctx context.Context, snapshot Value, after, last uint64) (value, replica any, n uint64, err error) {
+	if value, err = h.journal.state.read(snapshot); err == nil {
+		replica, err = h.journal.state.read(snapshot)
 	}
 	if err != nil {
 		return nil, nil, 0, fmt.Errorf("%w: %w", errUnreadable, err)
 	}
 	for more := true; more && after < last; {
 		var events []Event
-		if err := a.client.call(ctx, func(ctx context.Context) (err error) {
-			events, err = a.store.Journal(ctx, a.client.id, after, pageSize)
+		if err := h.client.call(ctx, func(ctx context.Context) (err error) {
+			events, err = h.client.store.Journal(ctx, h.client.id, after, pageSize)
 			return err
 		}); err != nil {
 			return nil, nil, 0, err
@@ -166,7 +176,7 @@ func (a *activation) replay(ctx context.Context, snapshot Value, after, last uin
 			if after = e.Version; after > last {
 				break // written by another activation
 			}
-			if err := cmp.Or(a.journal.replay(value, e.Value), a.journal.replay(replica, e.Value)); err != nil {
+			if err := cmp.Or(h.journal.replay(value, e.Value), h.journal.replay(replica, e.Value)); err != nil {
 				return nil, nil, 0, fmt.Errorf("%w: event %d: %w", errUnreadable, e.Version, err)
 			}
 			n++
@@ -174,4 +184,56 @@ func (a *activation) replay(ctx context.Context, snapshot Value, after, last uin
 		more = len(events) == pageSize
 	}
 	return value, replica, n, nil
+}
+
+// checkReplica returns an error if value differs from the result of replaying the
+// events.
+func (h *history) checkReplica(value any) error {
+	field, differs := h.journal.state.compare(value, h.replica)
+	if !differs {
+		return nil
+	}
+	// A journal's state need not be storable, so the difference may be in a part that JSON
+	// omits, such as a monotonic clock reading.
+	got, err := h.journal.state.encode(value)
+	want, wantErr := h.journal.state.encode(h.replica)
+	if err == nil && wantErr == nil && bytes.Equal(got, want) {
+		return nil
+	}
+	return fmt.Errorf("%.200s does not match the events; change a journal's state only with state.Raise or state.Erase,"+
+		" and keep Apply deterministic", field)
+}
+
+// addSnapshot adds a snapshot of value to c if one is due, and stamps c with the event count. If
+// erase is set, c deletes the earlier events.
+func (h *history) addSnapshot(c *Change, value any, erase bool) error {
+	if err := h.checkReplica(value); err != nil {
+		return err
+	}
+	if c.attachments() == 0 && !erase {
+		return nil
+	}
+	h.count += uint64(len(c.Events))
+	h.gaps = h.gaps || len(c.Events) == 0
+	if erase {
+		c.Keep = false // never keep the erased snapshot
+	}
+	if h.gaps || h.snapshotDue || c.Version >= h.taken+h.journal.every {
+		h.taken, h.snapshotDue = c.Version, false
+		snapshot, err := h.journal.state.value(value)
+		switch {
+		case erase && len(c.Events) == 0:
+			h.gaps = false
+		case err == nil:
+			c.Keep, c.State, h.gaps = false, snapshot, false
+		case erase: // without a snapshot, the next activation would skip the new events
+			return err
+		default:
+			h.client.warnOnce("state: skipped a snapshot that cannot be stored; activations will replay more events", "error", err)
+		}
+	}
+	if !h.gaps {
+		c.Writer = h.stamp(c.Version)
+	}
+	return nil
 }

@@ -102,7 +102,7 @@ func (a *activation) unchanged() bool {
 		return false
 	}
 	if a.journal != nil {
-		return a.checkReplica() == nil
+		return a.history.checkReplica(a.value) == nil
 	}
 	data, err := a.codec.encode(a.value)
 	return err == nil && sha256.Sum256(data) == a.sum

@@ -1,7 +1,6 @@
 package state
 
 import (
-	"bytes"
 	"cmp"
 	"context"
 	"errors"
@@ -46,15 +45,16 @@ func KeepJournal[T, E any](store Store, j Journal[T, E]) cluster.KindOption {
 		err = errors.Join(err, errors.New("a Journal cannot be Manual; events are always saved before the reply is sent"))
 	}
 	apply := func(t, event any) { j.Apply(t.(*T), event.(*E)) }
-	untyped := &journal{codec: events, apply: apply, every: uint64(cmp.Or(j.Every, 100))}
+	untyped := &journal{state: state, events: events, apply: apply, every: uint64(cmp.Or(j.Every, 100))}
 	return kindOption(store, &keeper{codec: state, journal: untyped}, err)
 }
 
 // journal is a Journal without type parameters.
 type journal struct {
-	codec *codec
-	apply func(value, event any)
-	every uint64
+	state  *codec
+	events *codec
+	apply  func(value, event any)
+	every  uint64
 }
 
 // replay decodes a stored event and applies it to value.
@@ -62,7 +62,7 @@ func (j *journal) replay(value any, stored Value) error {
 	if stored.JSON == nil {
 		return errors.New("event is empty")
 	}
-	event, err := j.codec.read(stored)
+	event, err := j.events.read(stored)
 	if err == nil {
 		j.apply(value, event)
 	}
@@ -91,68 +91,16 @@ func Raise[E any](ctx context.Context, event *E) {
 func (a *activation) raise(raised any) error {
 	var event any
 	if a.journal != nil {
-		event = a.journal.codec.convert(raised)
+		event = a.journal.events.convert(raised)
 	}
 	if event == nil {
 		return fmt.Errorf("the kind has no events of type %v; declare the type in state.KeepJournal", reflect.TypeOf(raised).Elem())
 	}
-	stored, err := a.journal.codec.value(event)
+	stored, err := a.journal.events.value(event)
 	if err != nil {
 		return err
 	}
 	a.events = append(a.events, stored)
 	a.journal.apply(a.value, event)
 	return a.journal.replay(a.history.replica, stored)
-}
-
-// checkReplica returns an error if the state differs from the result of replaying the
-// events.
-func (a *activation) checkReplica() error {
-	field, differs := a.codec.compare(a.value, a.history.replica)
-	if !differs {
-		return nil
-	}
-	// A journal's state need not be storable, so the difference may be in a part that JSON
-	// omits, such as a monotonic clock reading.
-	got, err := a.codec.encode(a.value)
-	want, wantErr := a.codec.encode(a.history.replica)
-	if err == nil && wantErr == nil && bytes.Equal(got, want) {
-		return nil
-	}
-	return fmt.Errorf("%.200s does not match the events; change a journal's state only with state.Raise or state.Erase,"+
-		" and keep Apply deterministic", field)
-}
-
-// addSnapshot adds a snapshot to c if one is due, and stamps c with the event count.
-func (a *activation) addSnapshot(c *Change) error {
-	if err := a.checkReplica(); err != nil {
-		return err
-	}
-	if c.attachments() == 0 && !a.erase {
-		return nil
-	}
-	h := &a.history
-	h.count += uint64(len(c.Events))
-	h.gaps = h.gaps || len(c.Events) == 0
-	if a.erase {
-		c.Keep = false // never keep the erased snapshot
-	}
-	if h.gaps || h.snapshotDue || c.Version >= h.taken+a.journal.every {
-		h.taken, h.snapshotDue = c.Version, false
-		snapshot, err := a.codec.value(a.value)
-		switch {
-		case a.erase && len(c.Events) == 0:
-			h.gaps = false
-		case err == nil:
-			c.Keep, c.State, h.gaps = false, snapshot, false
-		case a.erase: // without a snapshot, the next activation would skip the new events
-			return err
-		default:
-			a.client.warnOnce("state: skipped a snapshot that cannot be stored; activations will replay more events", "error", err)
-		}
-	}
-	if !h.gaps {
-		c.Writer = h.stamp(c.Version)
-	}
-	return nil
 }
