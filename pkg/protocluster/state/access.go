@@ -22,7 +22,7 @@ import (
 // error and returns nil.
 func Of[T any](ctx context.Context) *T {
 	if a := of(ctx); a != nil {
-		if t, ok := a.value.(*T); ok {
+		if t, ok := a.state.value.(*T); ok {
 			return t
 		}
 	}
@@ -38,10 +38,10 @@ func Of[T any](ctx context.Context) *T {
 // error regardless of the handler's reply.
 func Save(ctx context.Context) error {
 	a := of(ctx)
-	if a == nil || a.value == nil {
+	if a == nil || a.state.value == nil {
 		return errors.New("state: actor has no persistent state; add the option state.Keep to its kind")
 	}
-	a.touched = true
+	a.state.touched = true
 	return a.save(ctx, a.request)
 }
 

@@ -61,7 +61,7 @@ func (a *activation) deduplicate(ctx actor.Context, next actor.ReceiveFunc) {
 		a.filterRepeat(ctx, c, func() { current.duplicates = append(current.duplicates, ctx.Sender()) })
 		return
 	}
-	switch stored, err := a.calls.findReply(ctx, c.Key, a.version); {
+	switch stored, err := a.calls.findReply(ctx, c.Key, a.state.version); {
 	case err != nil:
 		why := fmt.Errorf("%w: look up the idempotency key: %w", actor.ErrNotDelivered, &saveError{err})
 		ctx.System().Send(ctx.Sender(), &actor.RejectedError{Reason: why})

@@ -38,8 +38,13 @@
 // # Reading order
 //
 // Start with the package example, then keep.go, access.go and codec.go, which define the
-// API. activation.go loads and saves state, step.go decides when, and journal.go adds events.
+// API. store.go and effects.go are the storage contract.
+//
+// An activation is built from parts that do not refer back to it. retry.go calls the store,
+// workingcopy.go loads and saves the state, journal.go and history.go add events, and reply.go
+// holds replies. activation.go passes messages to the handler, and step.go decides when to
+// save and when to release the replies.
+//
 // remind.go, delivery.go and scheduler.go implement reminders; post.go, inbox.go and sweep.go
-// the outbox; and dedupe.go and keys.go idempotency keys. store.go and effects.go are the
-// storage contract.
+// the outbox; and dedupe.go, calls.go and keys.go idempotency keys.
 package state

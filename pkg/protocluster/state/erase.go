@@ -4,8 +4,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"reflect"
-	"slices"
 
 	"github.com/protocluster/workshop/pkg/protocluster/actor"
 	"github.com/protocluster/workshop/pkg/protocluster/cluster"
@@ -32,13 +30,9 @@ func Erase(ctx context.Context) {
 		a.reject(errNoEraser)
 		return
 	}
-	reflect.ValueOf(a.value).Elem().SetZero()
-	a.erase, a.events, a.reminders = true, nil, nil
-	a.inbox.queue, a.posts = nil, slices.DeleteFunc(a.posts, func(m Message) bool { return m.To == a.client.id })
+	a.state.eraseAll()
+	a.inbox.queue = nil
 	a.calls.eraseAnswers(a.request)
-	if a.journal != nil {
-		a.history.reset(a.codec.fresh(), 0)
-	}
 }
 
 // EraseStored deletes the state, events and reminders of id directly from store. It is

@@ -2,7 +2,6 @@ package state
 
 import (
 	"context"
-	"crypto/sha256"
 	"errors"
 	"fmt"
 	"slices"
@@ -74,7 +73,7 @@ func (a *activation) consume(ctx actor.Context, p *posted, next actor.ReceiveFun
 	}
 	a.currentRequest().posted, p.running = p, true
 	a.handle(ctx, func(ctx actor.Context) {
-		a.consumed = append(a.consumed, p.ID)
+		a.state.consumed = append(a.state.consumed, p.ID)
 		message, err := a.client.node.Remote().Types().Decode(p.Payload.Type, p.Payload.Data)
 		if err == nil {
 			next(ctx.WithMessage(message))
@@ -88,24 +87,12 @@ func (a *activation) consume(ctx actor.Context, p *posted, next actor.ReceiveFun
 		case errors.Is(a.failure, ErrRefused):
 			p.err = a.failure
 		case a.failure != nil || err == nil:
-		case len(a.steps) == 1 && a.request.pending == 0 && a.unchanged():
-			p.err, a.consumed = err, nil
+		case len(a.steps) == 1 && a.request.pending == 0 && a.state.unchanged():
+			p.err, a.state.consumed = err, nil
 		default: // only a new activation can undo the handler's changes
 			p.err, a.failure = err, errRolledBack
 		}
 	})
-}
-
-// unchanged reports whether the handlers have changed nothing since the last save.
-func (a *activation) unchanged() bool {
-	if a.erase || len(a.events)+len(a.reminders)+len(a.posts) > 0 {
-		return false
-	}
-	if a.journal != nil {
-		return a.history.checkReplica(a.value) == nil
-	}
-	data, err := a.codec.encode(a.value)
-	return err == nil && sha256.Sum256(data) == a.sum
 }
 
 // read puts the deliverable messages at the front of the mailbox.

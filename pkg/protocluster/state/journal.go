@@ -4,8 +4,6 @@ import (
 	"cmp"
 	"context"
 	"errors"
-	"fmt"
-	"reflect"
 
 	"github.com/protocluster/workshop/pkg/protocluster/cluster"
 )
@@ -82,25 +80,8 @@ func Raise[E any](ctx context.Context, event *E) {
 		return
 	}
 	if a.failure == nil {
-		if err := a.raise(event); err != nil {
+		if err := a.state.raise(event); err != nil {
 			a.reject(err)
 		}
 	}
-}
-
-func (a *activation) raise(raised any) error {
-	var event any
-	if a.journal != nil {
-		event = a.journal.events.convert(raised)
-	}
-	if event == nil {
-		return fmt.Errorf("the kind has no events of type %v; declare the type in state.KeepJournal", reflect.TypeOf(raised).Elem())
-	}
-	stored, err := a.journal.events.value(event)
-	if err != nil {
-		return err
-	}
-	a.events = append(a.events, stored)
-	a.journal.apply(a.value, event)
-	return a.journal.replay(a.history.replica, stored)
 }

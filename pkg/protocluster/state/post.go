@@ -92,7 +92,7 @@ func (k *keeper) Post(ctx context.Context, p grains.Post) {
 	if p.Delay > 0 {
 		m.Delayed, m.Wake = true, m.Due
 	}
-	a.posts = append(a.posts, m)
+	a.state.posts = append(a.state.posts, m)
 }
 
 // nudgeReceivers nudges the receivers of the undelayed messages that have just been saved.

@@ -51,16 +51,16 @@ func readOnlyMethods(service protoreflect.ServiceDescriptor) map[string]*readOnl
 func (a *activation) run(ctx actor.Context, next actor.ReceiveFunc) {
 	m, r := a.readOnlyMethods[ctx.Method()], a.request
 	a.readOnly = m != nil && !m.writes.Load()
-	audit := a.readOnly && !a.manual && !a.touched && (r.audited || m.audits.Allow(warnEvery))
+	audit := a.readOnly && !a.manual && !a.state.touched && (r.audited || m.audits.Allow(warnEvery))
 	next(ctx)
 	if audit {
 		r.audited = true
-		if !a.unchanged() {
+		if !a.state.unchanged() {
 			a.readOnly = false
 			m.writes.Store(true)
 			ctx.System().Logger().Warn("state: the state changed during or before a method that is marked NO_SIDE_EFFECTS; "+
 				"remove the option from any method that changes the state", "kind", a.client.id.Kind, "method", ctx.Method())
 		}
 	}
-	a.touched = a.touched || !a.readOnly
+	a.state.touched = a.state.touched || !a.readOnly
 }

@@ -59,7 +59,7 @@ func Remind(ctx context.Context, r Reminder) {
 		at = time.Now()
 	}
 	at = at.Truncate(time.Millisecond)
-	a.setReminder(Appointment{ID: a.client.id, Name: r.Name, Serial: rand.Uint64N(1 << 63), Slot: slotOf(a.client.id), At: at, Wake: at,
+	a.state.setReminder(Appointment{ID: a.client.id, Name: r.Name, Serial: rand.Uint64N(1 << 63), Slot: slotOf(a.client.id), At: at, Wake: at,
 		Every: r.Every.Truncate(time.Millisecond), Each: r.EachMissed})
 }
 
@@ -71,7 +71,7 @@ func Forget(ctx context.Context, name string) {
 		logMisuse(ctx, "cannot cancel reminders; add the option state.Keep")
 		return
 	}
-	a.setReminder(Appointment{ID: a.client.id, Name: name})
+	a.state.setReminder(Appointment{ID: a.client.id, Name: name})
 }
 
 func (r Reminder) validate() error {
@@ -86,31 +86,26 @@ func (r Reminder) validate() error {
 	return nil
 }
 
-// setReminder adds r to the unsaved changes, replacing any with the same name.
-func (a *activation) setReminder(r Appointment) {
-	a.reminders = append(slices.DeleteFunc(a.reminders, func(old Appointment) bool { return old.Name == r.Name }), r)
-}
-
 // deferDueReminders removes and returns the unsaved reminders that would replace one that
 // is due. The stored reminder may be what activated the actor. If the *actor.Started handler
 // replaced it on every activation, it would never fire.
-func (a *activation) deferDueReminders(ctx context.Context) (deferred []Appointment) {
-	if a.version == 0 || a.erase {
-		return nil // no reminders are stored
+func (w *workingCopy) deferDueReminders(ctx context.Context) (deferred []Appointment, err error) {
+	if w.version == 0 || w.erase {
+		return nil, nil // no reminders are stored
 	}
-	a.reminders = slices.DeleteFunc(a.reminders, func(r Appointment) bool {
-		if r.At.IsZero() || a.failure != nil {
+	w.reminders = slices.DeleteFunc(w.reminders, func(r Appointment) bool {
+		if r.At.IsZero() || err != nil {
 			return false
 		}
 		var stored Appointment
-		stored, a.failure = a.client.findReminder(ctx, r.Name)
+		stored, err = w.client.findReminder(ctx, r.Name)
 		due := !stored.At.IsZero() && time.Until(stored.At) < lookahead
 		if due {
 			deferred = append(deferred, r)
 		}
 		return due
 	})
-	return deferred
+	return deferred, err
 }
 
 // findReminder returns the stored reminder with the given name, or the zero Appointment.

@@ -75,7 +75,7 @@ func (a *activation) handle(ctx actor.Context, next actor.ReceiveFunc) {
 
 // extendsBatch reports whether the step that has just run may wait for a later commit.
 func (a *activation) extendsBatch(ctx actor.Context) bool {
-	may := a.batches && a.touched
+	may := a.batches && a.state.touched
 	if p := a.request.posted; p != nil && p.running {
 		p.running = false
 		may = p.err == nil && p.Attempts == 0 && a.inbox.nextIsFirstAttempt()
