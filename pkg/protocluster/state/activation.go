@@ -36,6 +36,14 @@ type activation struct {
 	culprit *request // the request that caused failure, if it is known
 }
 
+func newActivation(k *keeper) *activation {
+	a := &activation{keeper: k, client: storeClient{backend: &k.backend}}
+	a.state = workingCopy{client: &a.client, codec: k.codec, history: history{journal: k.journal, client: &a.client}}
+	a.calls = callTable{client: &a.client, retention: k.retention}
+	a.inbox = inbox{client: &a.client}
+	return a
+}
+
 // A request tracks a message across its steps: the handler and its continuations.
 type request struct {
 	saved    bool      // some step has saved a change
@@ -45,14 +53,6 @@ type request struct {
 	delivery *delivery // set if the message is a reminder
 	posted   *posted   // set if the message is from the outbox
 	call     *call     // set if the message has an idempotency key
-}
-
-func newActivation(k *keeper) *activation {
-	a := &activation{keeper: k, client: storeClient{backend: &k.backend}}
-	a.state = workingCopy{client: &a.client, codec: k.codec, history: history{journal: k.journal, client: &a.client}}
-	a.calls = callTable{client: &a.client, retention: k.retention}
-	a.inbox = inbox{client: &a.client}
-	return a
 }
 
 func (a *activation) currentRequest() *request {
@@ -173,14 +173,11 @@ func (a *activation) save(ctx context.Context, unfinished *request) error {
 	saved, err := a.state.save(ctx, func(c *Change, changed bool) error {
 		return a.calls.addReplies(c, changed, a.steps, unfinished)
 	})
-	if err != nil {
-		a.failure = err
-		return err
-	}
 	for _, s := range a.steps {
 		s.saved = s.saved || saved
 	}
-	return nil
+	a.failure = err
+	return err
 }
 
 // reject makes the current step fail because the handler asked for something impossible.

@@ -46,5 +46,5 @@
 // save and when to release the replies.
 //
 // remind.go, delivery.go and scheduler.go implement reminders; post.go, inbox.go and sweep.go
-// the outbox; and dedupe.go, calls.go and keys.go idempotency keys.
+// the outbox; and dedupe.go and keys.go idempotency keys.
 package state

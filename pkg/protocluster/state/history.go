@@ -186,8 +186,7 @@ func (h *history) replay(ctx context.Context, snapshot Value, after, last uint64
 	return value, replica, n, nil
 }
 
-// checkReplica returns an error if value differs from the result of replaying the
-// events.
+// checkReplica returns an error if value differs from the result of replaying the events.
 func (h *history) checkReplica(value any) error {
 	field, differs := h.journal.state.compare(value, h.replica)
 	if !differs {

@@ -58,9 +58,8 @@ func kindOption(store Store, k *keeper, err error) cluster.KindOption {
 		case kind.Props == nil:
 			return // Join reports this
 		}
-		own := &keeper{codec: k.codec, manual: k.manual, journal: k.journal, active: make(map[place]*activation),
-			readOnlyMethods: readOnlyMethods(kind.Service)}
-		own.store = store
+		own := &keeper{backend: backend{store: store}, codec: k.codec, manual: k.manual, journal: k.journal,
+			active: make(map[place]*activation), readOnlyMethods: readOnlyMethods(kind.Service)}
 		own.effects, own.noEffects = effectsOf(store)
 		kind.Props = kind.Props.With(actor.WithValue(grains.StateKey{}, own),
 			actor.WithReceiverMiddleware(own.receive), actor.WithReentry(own.reenter), actor.WithSenderMiddleware(own.send))

@@ -59,8 +59,8 @@ func Remind(ctx context.Context, r Reminder) {
 		at = time.Now()
 	}
 	at = at.Truncate(time.Millisecond)
-	a.state.setReminder(Appointment{ID: a.client.id, Name: r.Name, Serial: rand.Uint64N(1 << 63), Slot: slotOf(a.client.id), At: at, Wake: at,
-		Every: r.Every.Truncate(time.Millisecond), Each: r.EachMissed})
+	a.state.setReminder(Appointment{ID: a.client.id, Name: r.Name, Serial: rand.Uint64N(1 << 63), Slot: slotOf(a.client.id),
+		At: at, Wake: at, Every: r.Every.Truncate(time.Millisecond), Each: r.EachMissed})
 }
 
 // Forget cancels the current virtual actor's reminder with the given name, if there is one.
