@@ -47,7 +47,8 @@ const (
 //
 // A worker runs a cell in turns, one at a time. Fields that senders write, fields that
 // senders only read, and fields that a turn writes are on separate cache lines. A cell
-// must not exceed 384 bytes, the size class that keeps it aligned to them.
+// must not exceed 384 bytes, the size class that keeps it aligned to them. The mailbox
+// spans the first and last group, which is why it is not a type of its own.
 type cell struct {
 	user      mpsc.Queue[any, attached]
 	waiting   atomic.Int32  // number of messages in user and run; maintained only with a mailbox limit
