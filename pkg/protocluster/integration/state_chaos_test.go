@@ -18,6 +18,7 @@ import (
 
 	"github.com/protocluster/workshop/pkg/protocluster/actor"
 	"github.com/protocluster/workshop/pkg/protocluster/cluster"
+	"github.com/protocluster/workshop/pkg/protocluster/integration/internal/faultnet"
 	"github.com/protocluster/workshop/pkg/protocluster/internal/background"
 	"github.com/protocluster/workshop/pkg/protocluster/remote"
 	"github.com/protocluster/workshop/pkg/protocluster/state"
@@ -87,8 +88,9 @@ func (f *testCluster) connect() *cluster.Cluster {
 	f.Helper()
 	c := nodeConfig{Place: f.place(0), Bind: f.host(110) + fmt.Sprint(":", providerPort), Seed: f.host(11) + fmt.Sprint(":", providerPort)}
 	provider, lookup := c.system()
+	network := remote.WithNetwork(faultnet.New(remote.TCP{})) // like the members, which would not receive UDP gossip
 	node := cluster.New(actor.NewSystem(actor.WithLogger(slog.New(slog.DiscardHandler))),
-		cluster.Configure(f.name, provider, lookup, remote.Configure("", 0, remote.WithoutListener(), messages())))
+		cluster.Configure(f.name, provider, lookup, remote.Configure("", 0, remote.WithoutListener(), network, messages())))
 	require.NoError(f, node.Connect(f.Context()))
 	f.Cleanup(func() { _ = node.Close() })
 	return node

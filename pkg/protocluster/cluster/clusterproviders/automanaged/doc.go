@@ -36,6 +36,8 @@
 //   - Without [Config.SecretKey], anyone who can reach an endpoint and knows the
 //     cluster's name can announce members and read all gossip.
 //   - All endpoints must use the same IP version.
+//   - Either all nodes or none must use a custom [remote.Network]. Nodes with one send
+//     their gossip over its connections, and the others send it over UDP.
 //   - If two members announce the same address, only the one that started last is
 //     visible.
 //   - The names of a node's kinds can total at most 64 KiB.
