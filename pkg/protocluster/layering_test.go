@@ -141,7 +141,7 @@ var layers = []layer{
 	},
 	{
 		pkg:     "state",
-		ours:    []string{"actor", "cluster", "internal/background", "internal/backoff", "internal/gen/", "internal/grains", "internal/inspect", "internal/logs"},
+		ours:    []string{"actor", "remote", "cluster", "internal/background", "internal/backoff", "internal/gen/", "internal/grains", "internal/inspect", "internal/logs"},
 		modules: []string{protobuf},
 	},
 	{pkg: "state/internal/", ours: []string{"actor", "internal/background"}},
