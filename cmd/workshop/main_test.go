@@ -474,7 +474,7 @@ func TestVerify_ReportsProblems(t *testing.T) {
 		"ok    stubs", "ok    solutions", "ok    wrong", "ok    order", "ok    alone", "ok    traces")
 	fixture.Write(t, l.root, one, "package one\n\nfunc Do(int) error { return nil }\n")
 	l.run(0, "", "verify", "-stubs", "-wrong").excludes("texts") // the learner's own code is ignored
-	l.run(1, "", "verify", "-texts").has("01_one/one.go does not match the solution")
+	l.run(1, "", "verify", "-texts").has("chapters/chapter9/01_one differs from the recorded stub")
 }
 
 func TestWords(t *testing.T) {
