@@ -197,7 +197,11 @@ func TestLive_Servers(t *testing.T) {
 	require.ErrorContains(t, <-waited, servers.Endpoints[0])
 	_, err := l.store.Read(l.within(time.Second))
 	require.ErrorContains(t, err, "no answer from "+strings.Join(servers.Endpoints, ","))
-	require.ErrorContains(t, err, "connection refused")
+	// The last attempt to connect may have reached a server just before it was killed.
+	require.EventuallyWithT(t, func(c *assert.CollectT) {
+		_, err := l.store.Read(l.within(time.Second))
+		assert.ErrorContains(c, err, "connection refused")
+	}, eventTimeout, 50*time.Millisecond)
 	servers.Restart()
 	l.soon(func(ctx context.Context) error { _, err := l.store.Read(ctx); return err })
 	assert.Equal(t, version, l.read().Version, "the record should survive a restart")
