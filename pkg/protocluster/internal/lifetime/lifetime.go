@@ -111,6 +111,11 @@ func (l *Lifetime) Value(number uint64, deadline time.Time, key any) any {
 	if l.current.Load() == nil && l.cause(number) == nil {
 		return nil
 	}
+	// The contexts hold only package context's own values. For any other key, don't create a
+	// context with a deadline, because it would stay in memory until that deadline.
+	if l.generation(number).ctx.Value(key) == nil {
+		return nil
+	}
 	return l.Context(number, deadline).Value(key)
 }
 

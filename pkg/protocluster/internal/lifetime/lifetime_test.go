@@ -207,3 +207,22 @@ func TestLifetime_Races(t *testing.T) {
 		}
 	}
 }
+
+// A context with a deadline stays in memory until that deadline, so looking up an
+// application's key must not create one.
+func TestValue_UnrelatedKeyCreatesNoContext(t *testing.T) {
+	type key struct{}
+	var l lifetime.Lifetime
+	defer l.Stop()
+	l.Context(l.Next(), time.Time{})
+	deadline := time.Now().Add(time.Hour)
+	allocs := testing.AllocsPerRun(100, func() {
+		deadline = deadline.Add(time.Second)
+		if v := l.Value(l.Next(), deadline, key{}); v != nil {
+			t.Errorf("Value = %v, want nil", v)
+		}
+	})
+	if allocs != 0 {
+		t.Errorf("Value made %v allocations, want 0", allocs)
+	}
+}
