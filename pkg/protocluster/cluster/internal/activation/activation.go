@@ -33,8 +33,8 @@ type Activation struct {
 	endRequested bool             // the cluster ended it; it did not stop itself
 	idle         bool             // it was ended for being idle or least recently used
 	how          end              // how it is being ended
-	waiting      []actor.Envelope // direct requests that are waiting for it to start
 	slow         bool             // it is slow to start, so further direct requests are bounced
+	waiting      []actor.Envelope // direct requests that are waiting for it to start
 	waits        []actor.Envelope // placeholders for other handlers that are waiting for it to start or stop
 	hook         *actor.Context   // context of the running *Started or *Stopping handler
 
