@@ -24,7 +24,7 @@ type Group[K comparable, In, Out any] struct {
 	// distinct. If Run returns an error, every call fails with it.
 	Run func(ctx context.Context, batch []*Call[K, In, Out]) error
 	// Split reports whether a batch's error could have been caused by a single call. If
-	// so, the calls are retried one at a time. If Alone is nil, they never are.
+	// so, the calls are retried one at a time. If Split is nil, they never are.
 	Split func(error) bool
 	// MaxBatch is the maximum number of calls in a batch.
 	MaxBatch int
