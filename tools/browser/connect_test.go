@@ -4,6 +4,7 @@ package browser_test
 
 import (
 	"fmt"
+	"io"
 	"net/http"
 	"net/http/httptest"
 	"os"
@@ -24,6 +25,7 @@ func startGateways(t *testing.T, origin string) map[string]*os.Process {
 	}
 	seed, members := httptest.NewServer(nil), map[string]*os.Process{}
 	seed.Close() // only its free port is needed
+	var outputs []io.Reader
 	for range 4 {
 		command := exec.CommandContext(t.Context(), program, seed.Listener.Addr().String(), origin)
 		out, err := command.StdoutPipe()
@@ -35,7 +37,12 @@ func startGateways(t *testing.T, origin string) map[string]*os.Process {
 		if _, err := fmt.Fscanln(out, &url); err != nil {
 			t.Fatalf("%s printed no URL: %v", command, err)
 		}
-		members[url] = command.Process
+		members[url], outputs = command.Process, append(outputs, out)
+	}
+	for _, out := range outputs { // until all views agree, the counter may move and lose its total
+		if _, err := fmt.Fscanf(out, "ready\n"); err != nil {
+			t.Fatalf("a member did not become ready: %v", err)
+		}
 	}
 	return members
 }

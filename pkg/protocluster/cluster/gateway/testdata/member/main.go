@@ -1,5 +1,6 @@
 // Member serves a counter for the browser test. Its arguments are the seed address and the
-// origin that may call /open/. It prints its URL when it has joined.
+// origin that may call /open/. It prints its URL when it has joined, and "ready" when its view
+// has four hosts.
 package main
 
 import (
@@ -54,5 +55,11 @@ func main() {
 	mux.Handle("/", closed)
 	mux.Handle("/open/", http.StripPrefix("/open", open))
 	fmt.Println(server.URL)
+	for view := range node.Views(context.Background()) {
+		if len(view.Hosts(kinds[0].Name)) == 4 {
+			break
+		}
+	}
+	fmt.Println("ready")
 	select {}
 }
