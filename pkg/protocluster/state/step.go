@@ -138,6 +138,13 @@ func (a *activation) commit(ctx actor.Context) bool {
 			return false
 		}
 	}
+	a.release(ctx)
+	return true
+}
+
+// release sends the output of a batch that has been saved. It is separate from commit to keep
+// its frame off the stack while the state is encoded.
+func (a *activation) release(ctx actor.Context) {
 	held := a.replies.release()
 	a.calls.release(ctx)
 	for _, reply := range held {
@@ -152,7 +159,6 @@ func (a *activation) commit(ctx actor.Context) bool {
 		}
 	}
 	a.endBatch(ctx, nil)
-	return true
 }
 
 // panicked cleans up after the last step has panicked. Package actor reports the panic to
