@@ -100,7 +100,7 @@ func (w *workingCopy) setReminder(r Appointment) {
 	w.reminders = append(slices.DeleteFunc(w.reminders, func(old Appointment) bool { return old.Name == r.Name }), r)
 }
 
-// eraseAll resets the state, and makes the next save delete what is stored.
+// eraseAll resets the state and makes the next save delete the stored data.
 func (w *workingCopy) eraseAll() {
 	reflect.ValueOf(w.value).Elem().SetZero()
 	w.erase, w.events, w.reminders = true, nil, nil
