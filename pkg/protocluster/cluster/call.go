@@ -66,9 +66,10 @@ func Idempotent() CallOption { return func(c *Call) { c.Idempotent = true } }
 // returns the first reply. The key must be nonempty UTF-8, and unique among the requests to
 // one identity. Using it for a different request fails with [ErrKeyReused].
 //
-// The kind must use state.Deduplicate; other kinds and one-way messages ignore the key.
-// Such a kind gets a generated key by default, which covers the retries within one call.
-// Supply your own key to cover repeated calls too.
+// The kind must use state.Deduplicate; other kinds and one-way messages ignore the key,
+// and the caller's node logs a warning. A kind that deduplicates gets a generated key by
+// default, which covers the retries within one call. Supply your own key to cover repeated
+// calls too.
 func WithIdempotencyKey(key string) CallOption { return WithHeader(grains.Key, key) }
 
 // ErrKeyReused is the reply to a request whose idempotency key was already used for a

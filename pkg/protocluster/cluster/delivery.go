@@ -12,6 +12,7 @@ import (
 	"github.com/protocluster/workshop/pkg/protocluster/cluster/internal/directory"
 	"github.com/protocluster/workshop/pkg/protocluster/cluster/internal/roster"
 	"github.com/protocluster/workshop/pkg/protocluster/internal/bridge"
+	"github.com/protocluster/workshop/pkg/protocluster/internal/grains"
 	"github.com/protocluster/workshop/pkg/protocluster/internal/timers"
 	"github.com/protocluster/workshop/pkg/protocluster/internal/wire"
 )
@@ -42,6 +43,7 @@ func (d *delivery) send(ctx context.Context) (any, error) {
 		e.Meta = &actor.Meta{Header: d.call.headers(), Method: d.call.Method}
 	}
 	return d.deliver(ctx, func(pid *actor.PID) (_ any, err error) {
+		d.node.directory.WarnIfIgnored(d.id.Kind, nil, d.call.headers())
 		e := e
 		if raw, ok := e.Message.(*wire.Raw); ok && pid.Address == d.node.system.Address() { // no other node will decode it
 			if e.Message, err = d.node.remote.Types().Decode(raw.Type, raw.Payload); err != nil {
@@ -56,9 +58,9 @@ func (d *delivery) send(ctx context.Context) (any, error) {
 func (d *delivery) ask(ctx context.Context) (any, error) {
 	if d.failed.Tries == 0 {
 		end, _, _ := timers.End(ctx, d.until)
-		d.direct = end.Sub(d.failed.began) >= directory.MinDirectTimeout && d.node.directory.MayGoDirect(d.id.internal(), d.call.headers())
+		d.direct = end.Sub(d.failed.began) >= directory.MinDirectTimeout
 	}
-	d.key.Unneeded = d.call.Idempotent || skipsOutgoing(d.call.Message)
+	d.key.Own, d.key.Unneeded = d.call.Header(grains.Key) != "", d.call.Idempotent || skipsOutgoing(d.call.Message)
 	message, meta := d.call.outbound(), &actor.Meta{Header: d.call.headers(), Method: d.call.Method}
 	return d.deliver(ctx, func(pid *actor.PID) (any, error) {
 		keyed := d.node.directory.WithKey(&d.key, d.id.Kind, pid, meta, d.failed.unknown)
@@ -79,7 +81,7 @@ func (d *delivery) deliver(ctx context.Context, to func(pid *actor.PID) (any, er
 		return nil, d.fail(ctx, nil, err)
 	}
 	for try := ctx; ; d.direct = false {
-		pid, direct, err := d.node.directory.Locate(try, d.until, d.id.internal(), d.direct)
+		pid, direct, err := d.node.directory.Locate(try, d.until, d.id.internal(), d.direct, &d.key)
 		var reply any
 		if err == nil {
 			reply, err = to(pid)

@@ -127,10 +127,13 @@ func (l *recorder) slowKind(d time.Duration, opts ...cluster.KindOption) cluster
 }
 
 // failing returns a kind whose actors fail to start after a delay. It counts the attempts
-// in starts.
+// in starts. The identity "healthy" starts and replies.
 func failing(starts *atomic.Int64) cluster.Kind {
 	return cluster.NewKind("user", actor.PropsFromFunc(func(ctx actor.Context) {
-		if _, ok := ctx.Message().(*actor.Started); ok {
+		if ctx.Message() == "healthy?" {
+			ctx.Respond("yes")
+		}
+		if _, ok := ctx.Message().(*actor.Started); ok && !grains.Is(ctx.Self().ID, "user", "healthy") {
 			starts.Add(1)
 			<-time.After(300 * time.Millisecond)
 			panic("no database")
@@ -146,6 +149,7 @@ func TestDirect_StartFailsBeforeLookup(t *testing.T) {
 			var starts atomic.Int64
 			testkit.Run(t, 1, func(t *testing.T, c *testkit.Cluster) {
 				client := c.AddClient()
+				ask(t, client, user("healthy"), "healthy?") // a client's first call is never direct
 				c.Network.Shape(testkit.Link{Latency: 200 * time.Millisecond})
 				for i, id := range users(3) {
 					_, err := client.Request(t.Context(), id, "x")

@@ -188,3 +188,82 @@ func TestWithIdempotencyKey_NoRetryWithoutDeduplication(t *testing.T) {
 		assert.Len(t, log.take(), 1)
 	}, testkit.WithKinds(kind))
 }
+
+// A node that has never called a kind must not risk a request without a key either.
+func TestKeys_HostFailsDuringFirstCall(t *testing.T) {
+	for _, caller := range []string{"client", "member without the kind"} {
+		t.Run(caller, func(t *testing.T) {
+			kind := new(keyLog).kind(true)
+			testkit.Run(t, 1, func(t *testing.T, c *testkit.Cluster) {
+				c.Add(cluster.WithKinds(kind))
+				c.Add(cluster.WithKinds(kind))
+				c.AwaitMembers(3)
+				id := kind.ID("0")
+				for i := 0; c.NodeOf(c.Node(2), id) != 1; i++ {
+					id.Identity = fmt.Sprint(i)
+				}
+				from := c.Node(0)
+				if caller == "client" {
+					from = c.AddClient()
+				}
+				testkit.Advance(5 * time.Second) // establishes the connections
+				c.Pause(1)
+				time.AfterFunc(10*time.Millisecond, func() { c.Kill(1) })
+				_, err := from.Request(within(t, time.Minute), id, "ok")
+				require.NoError(t, err)
+			}, testkit.WithLookup(partition.New()))
+		})
+	}
+}
+
+// One lookup shows that a host ignores keys. Later identities need none, with or without a key.
+func TestKeys_OtherKindsTakeOneTrip(t *testing.T) {
+	kind := new(keyLog).kind(false)
+	testkit.Run(t, 1, func(t *testing.T, c *testkit.Cluster) {
+		client := c.AddClient()
+		_, err := client.Request(t.Context(), kind.ID("first"), "ok")
+		require.NoError(t, err)
+		c.Network.Shape(testkit.Link{Latency: 10 * time.Millisecond})
+		for i, opt := range []cluster.CallOption{nil, cluster.Idempotent(), cluster.WithIdempotencyKey("order 7")} {
+			began := time.Now()
+			_, err := client.Request(t.Context(), kind.ID(fmt.Sprint(i)), "ok", opt)
+			require.NoError(t, err)
+			assert.Less(t, time.Since(began), 25*time.Millisecond, "request %d", i)
+		}
+	}, testkit.WithKinds(kind))
+}
+
+func TestWithIdempotencyKey_WarnsIfIgnored(t *testing.T) {
+	for _, row := range []struct {
+		name, key            string
+		deduplicates, oneWay bool
+		want                 int
+	}{
+		{name: "ignored", key: "order 7", want: 1},
+		{name: "honored", key: "order 7", deduplicates: true},
+		{name: "automatic", key: grains.AutomaticKey + "7"},
+		{name: "one-way", key: "order 7", deduplicates: true, oneWay: true, want: 1},
+	} {
+		t.Run(row.name, func(t *testing.T) {
+			log, kind := new(logs), new(keyLog).kind(row.deduplicates)
+			testkit.Run(t, 2, func(t *testing.T, c *testkit.Cluster) {
+				want := 0
+				for _, from := range []*testkit.Node{c.Node(0), c.Node(1), c.AddClient()} {
+					_, err := from.Request(t.Context(), kind.ID("cached"), "ok")
+					require.NoError(t, err)
+					for _, identity := range []string{"cached", "new"} {
+						for range 3 {
+							call := &cluster.Call{ID: kind.ID(identity), Message: "ok", OneWay: row.oneWay}
+							cluster.WithIdempotencyKey(row.key)(call)
+							_, err := from.Do(t.Context(), call)
+							require.NoError(t, err)
+						}
+						want += row.want
+						assert.Len(t, log.lines("WARN", "idempotency key", "kind=wallet"), want, identity)
+						testkit.Advance(time.Minute)
+					}
+				}
+			}, testkit.WithKinds(kind), testkit.WithClusterLogger(log.logger()))
+		})
+	}
+}

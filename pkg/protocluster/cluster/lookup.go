@@ -44,7 +44,8 @@ type Placer interface {
 // locally. A first request then goes straight to the owner, which activates the identity
 // if its own Router agrees. Neither Locate nor Serve is called for such a request. Locate
 // is also skipped for an identity that the calling node owns, provided that it starts
-// quickly.
+// quickly. A node that does not host the kind calls Locate until the owner has answered one
+// [Host.Ask] for that kind, which shows whether its requests need idempotency keys.
 type Router interface {
 	// Route returns the owner of id in the view last passed to Update, or false if there
 	// is none. It must not block.

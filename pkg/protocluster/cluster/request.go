@@ -88,11 +88,18 @@ func (c *Cluster) do(ctx context.Context, n *node, call *Call) (reply any, err e
 	began := n.began.Add(time.Since(n.began)) // cheaper than time.Now, which reads two clocks
 	defer n.calls.Leave()
 	var pid *actor.PID
-	keyed := !call.Idempotent && n.directory.Keyed(call.ID.Kind) // only the general path adds idempotency keys
-	if !keyed && !call.OneWay && n.outgoing == nil && call.passes == nil && (call.header == nil || n.config.checkHeader(call) == nil) {
+	if !call.OneWay && n.outgoing == nil && call.passes == nil && (call.header == nil || n.config.checkHeader(call) == nil) {
 		pid = n.directory.Cached(call.ID.internal())
 	}
+	// Only the general path adds idempotency keys. Keyed must be read after the cache, because a
+	// concurrent lookup sets it before it caches the PID.
+	if !call.Idempotent && n.directory.Keyed(call.ID.Kind) {
+		pid = nil
+	}
 	if pid != nil {
+		if call.header != nil {
+			n.directory.WarnIfIgnored(call.ID.Kind, pid, *call.header)
+		}
 		meta := actor.Meta{Header: call.headers(), Method: call.Method}
 		if reply, err = n.system.Internal(bridge.Key{}).AskWith(ctx, n.deadline(ctx, began), pid, call.Message, &meta); err == nil {
 			if !isTick(call.Message) {

@@ -15,6 +15,10 @@ const (
 	Generated = "protocluster-key-generated"
 )
 
+// AutomaticKey is the prefix of the keys that grain.js adds to calls that have none. The script
+// cannot tell which kinds need one, so it is not a mistake if such a key is ignored.
+const AutomaticKey = "grain.js-"
+
 // Values of the Generated header.
 const (
 	FirstAttempt = "first"

@@ -183,8 +183,9 @@ func (routeTo) Route(identity) (roster.Member, bool) { return roster.Member{Addr
 // The reply to a direct request fills the cache, until the view changes.
 func TestDirectory_CachesAfterDirectRequest(t *testing.T) {
 	r, id := roster.New(false, latest.New(new(roster.View)), nil, nil), identity{Kind: "user", Identity: "1"}
-	d := New(Config{Roster: r, Table: new(activation.Table), Counters: new(inspect.Counters), Owners: routeTo{}})
-	to, direct, err := d.Locate(t.Context(), time.Time{}, id, true)
+	table := &activation.Table{Kinds: map[string]*activation.Kind{"user": {}}} // otherwise a lookup comes first
+	d := New(Config{Roster: r, Table: table, Counters: new(inspect.Counters), Owners: routeTo{}})
+	to, direct, err := d.Locate(t.Context(), time.Time{}, id, true, new(CallKey))
 	require.True(t, direct && err == nil, "Locate: direct = %v, error = %v", direct, err)
 	_, _, err = d.DirectReply(id, to, "reply", nil)
 	require.NoError(t, err)

@@ -56,9 +56,9 @@ func (d *Directory) Mark(ctx context.Context) uint64 {
 }
 
 // direct returns the destination of a direct request for id, or nil if the owner is
-// unknown.
-func (d *Directory) direct(id identity) *actor.PID {
-	if owner, ok := d.Owners.Route(id); ok {
+// unknown or the call needs a lookup first.
+func (d *Directory) direct(id identity, key *CallKey) *actor.PID {
+	if owner, ok := d.Owners.Route(id); ok && d.mayGoDirect(key, id.Kind, owner.Address) {
 		return actor.NewPID(owner.Address, grains.Direct+id.Grain())
 	}
 	return nil

@@ -2,6 +2,7 @@ package directory
 
 import (
 	"context"
+	"crypto/rand"
 	"errors"
 	"fmt"
 	"time"
@@ -67,9 +68,10 @@ type Directory struct {
 func New(config Config) *Directory {
 	isAt := func(id identity, pid *actor.PID) bool { return grains.Is(pid.ID, id.Kind, id.Identity) }
 	d := &Directory{Config: config, cache: newCache(maxPIDs, isAt), lookups: newGroup[lookupKey](config.System, config.Tasks)}
+	d.keys.prefix = rand.Text()
 	for name, k := range d.Table.Kinds {
 		if k.Deduplicates {
-			d.keys.add(d.Roster.View(), name, "")
+			d.keys.honoring.add(d.Roster.View(), name, "")
 		}
 	}
 	return d
@@ -84,7 +86,7 @@ func (d *Directory) Forget(id identity, pid *actor.PID) { d.cache.Remove(id, pid
 // Locate returns the PID of id's activation. It tries the cache first. On a miss, it
 // returns the destination of a direct request if one is allowed, and otherwise performs a
 // lookup with the given deadline. Pass the result of a direct request to DirectReply.
-func (d *Directory) Locate(ctx context.Context, until time.Time, id identity, mayGoDirect bool) (
+func (d *Directory) Locate(ctx context.Context, until time.Time, id identity, mayGoDirect bool, key *CallKey) (
 	pid *actor.PID, direct bool, err error,
 ) {
 	if pid := d.Cached(id); pid != nil {
@@ -92,7 +94,7 @@ func (d *Directory) Locate(ctx context.Context, until time.Time, id identity, ma
 		return pid, false, nil
 	}
 	if mayGoDirect {
-		if pid = d.direct(id); pid != nil {
+		if pid = d.direct(id, key); pid != nil {
 			return pid, true, nil
 		}
 	}
@@ -224,8 +226,10 @@ func (d *Directory) decode(member roster.Member, id identity, reply *clusterpb.L
 	}
 	// interned, so that all PIDs share one string that stays in the CPU cache
 	address := unique.Make(reply.GetAddress()).Value()
-	if reply.GetDeduplicates() && !d.Deduplicates(id.Kind, address) {
-		d.keys.add(d.Roster.View(), id.Kind, address)
+	if reply.GetDeduplicates() {
+		d.keys.honoring.add(d.Roster.View(), id.Kind, address)
+	} else if address == member.Address { // a member may not know what another one does
+		d.keys.ignoring.add(d.Roster.View(), id.Kind, address)
 	}
 	return id.At(address), nil
 }

@@ -1,45 +1,52 @@
 package directory
 
 import (
-	"crypto/rand"
 	"maps"
 	"slices"
 	"strconv"
 	"strings"
 	"sync"
 	"sync/atomic"
+	"time"
 
 	"github.com/protocluster/workshop/pkg/protocluster/actor"
 	"github.com/protocluster/workshop/pkg/protocluster/cluster/internal/roster"
 	"github.com/protocluster/workshop/pkg/protocluster/internal/grains"
+	"github.com/protocluster/workshop/pkg/protocluster/internal/logs"
 )
 
 // A kind that deduplicates requests stores each reply under the request's idempotency key,
 // which makes it safe to retry an unknown outcome. Older members ignore keys, so a caller
 // relies on a key only if the host has confirmed that it deduplicates the kind.
 //
-// The host confirms this in its reply to a lookup. It bounces a direct request that has no
-// key, which makes the caller perform a lookup first. Other kinds pay nothing.
+// The host's reply to a lookup shows whether it does. A node therefore performs one lookup for
+// each kind and host before it sends direct requests there. The host also bounces a direct
+// request that has no key, in case the caller has skipped that lookup.
 
 // keyring generates idempotency keys, and records which members honor them.
 type keyring struct {
-	kinds  atomic.Pointer[[]keyedKind] // copy-on-write; nil until one is known
-	prefix string                      // random; set before kinds
-	last   atomic.Uint64
+	honoring, ignoring hostSet
+	prefix             string // random
+	last               atomic.Uint64
+	warnings           sync.Map // a *logs.Throttle for each kind whose keys were ignored
+}
+
+// A hostSet is a set of members for each kind. It is safe for concurrent use.
+type hostSet struct {
+	kinds atomic.Pointer[[]kindHosts] // copy-on-write; nil until one is added
 
 	mu sync.Mutex // held while replacing kinds
 }
 
-// A keyedKind is a kind that at least one member deduplicates.
-type keyedKind struct {
+type kindHosts struct {
 	name  string
-	hosts map[string]string // IDs of those members, by address
+	hosts map[string]string // member IDs, by address
 }
 
-// kind returns the entry for the named kind, or nil. A cluster has few such kinds, so a
-// linear search is faster than a map.
-func (r *keyring) kind(name string) *keyedKind {
-	if kinds := r.kinds.Load(); kinds != nil {
+// kind returns the entry for the named kind, or nil. A cluster has few kinds, so a linear
+// search is faster than a map.
+func (s *hostSet) kind(name string) *kindHosts {
+	if kinds := s.kinds.Load(); kinds != nil {
 		for i := range *kinds {
 			if k := &(*kinds)[i]; k.name == name {
 				return k
@@ -49,45 +56,61 @@ func (r *keyring) kind(name string) *keyedKind {
 	return nil
 }
 
-// add records that the member of view at address deduplicates kind. If there is no such
-// member, it records only the kind.
-func (r *keyring) add(view *roster.View, kind, address string) {
-	r.mu.Lock()
-	defer r.mu.Unlock()
-	var kinds []keyedKind
-	if before := r.kinds.Load(); before != nil {
-		kinds = slices.DeleteFunc(slices.Clone(*before), func(k keyedKind) bool { return k.name == kind })
-	} else {
-		r.prefix = rand.Text()
+// has reports whether the member of view at address was added for kind. A member that restarts
+// gets a new ID, and may run other code.
+func (s *hostSet) has(view *roster.View, kind, address string) bool {
+	k := s.kind(kind)
+	return k != nil && view.Has(k.hosts[address])
+}
+
+// add adds the member of view at address for kind. If there is no such member, it records only
+// the kind.
+func (s *hostSet) add(view *roster.View, kind, address string) {
+	if s.has(view, kind, address) {
+		return
 	}
-	hosts, known := map[string]string{}, r.kind(kind)
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	var kinds []kindHosts
+	if before := s.kinds.Load(); before != nil {
+		kinds = slices.DeleteFunc(slices.Clone(*before), func(k kindHosts) bool { return k.name == kind })
+	}
+	hosts, known := map[string]string{}, s.kind(kind)
 	for _, m := range view.Members {
 		if m.Address == address || known != nil && known.hosts[m.Address] == m.ID {
 			hosts[m.Address] = m.ID
 		}
 	}
-	r.kinds.Store(new(append(kinds, keyedKind{kind, hosts})))
+	s.kinds.Store(new(append(kinds, kindHosts{kind, hosts})))
 }
 
 // Keyed reports whether any member is known to deduplicate kind.
-func (d *Directory) Keyed(kind string) bool { return d.keys.kind(kind) != nil }
+func (d *Directory) Keyed(kind string) bool { return d.keys.honoring.kind(kind) != nil }
 
 // Deduplicates reports whether the member at address is known to deduplicate kind.
 func (d *Directory) Deduplicates(kind, address string) bool {
-	k := d.keys.kind(kind)
-	if k == nil {
+	if !d.Keyed(kind) {
 		return false
 	}
 	if address == d.System.Address() {
 		own := d.Table.Kinds[kind]
 		return own != nil && own.Deduplicates
 	}
-	_, ok := d.Roster.View().Member(k.hosts[address]) // a member that restarts gets a new ID, and may run other code
-	return ok
+	return d.keys.honoring.has(d.Roster.View(), kind, address)
+}
+
+// ignoresKeys reports whether the member at address is known not to deduplicate kind. With
+// presume, it is enough that this node doesn't, and has seen no member that does.
+func (d *Directory) ignoresKeys(kind, address string, presume bool) bool {
+	if own := d.Table.Kinds[kind]; own != nil && !own.Deduplicates && (presume && !d.Keyed(kind) || address == d.System.Address()) {
+		return true
+	}
+	return d.keys.ignoring.has(d.Roster.View(), kind, address)
 }
 
 // A CallKey is the idempotency key of one call, across its attempts.
 type CallKey struct {
+	Own      bool // the caller has chosen the key
 	Unneeded bool // the call is safe to retry without a key, or its reply cannot be stored
 	Honored  bool // the latest attempt had a key that its host honors
 
@@ -97,9 +120,11 @@ type CallKey struct {
 // WithKey returns the metadata for an attempt on pid, and sets key.Honored. The argument
 // unknown reports whether an earlier attempt may have been executed.
 func (d *Directory) WithKey(key *CallKey, kind string, pid *actor.PID, meta *actor.Meta, unknown bool) *actor.Meta {
-	own := meta.Header[grains.Key] != ""
-	key.Honored = d.Deduplicates(kind, pid.Address) && (own || !key.Unneeded && !fromLibrary(meta.Header))
-	if !key.Honored || own {
+	key.Honored = d.Deduplicates(kind, pid.Address) && (key.Own || !key.Unneeded && !fromLibrary(meta.Header))
+	if !key.Honored {
+		d.WarnIfIgnored(kind, pid, meta.Header)
+	}
+	if !key.Honored || key.Own {
 		return meta
 	}
 	if key.generated == "" {
@@ -124,13 +149,30 @@ func fromLibrary(header map[string]string) bool {
 	return false
 }
 
-// MayGoDirect reports whether a call with the given header can skip the lookup. A call that
-// has its own key, or may need a generated one, cannot until a lookup has shown that the
-// owner honors keys. If the owner failed, the call could not be retried.
-func (d *Directory) MayGoDirect(id identity, header map[string]string) bool {
-	if header[grains.Key] == "" && !d.Keyed(id.Kind) {
-		return true
+// mayGoDirect reports whether a call to the member at address can skip the lookup. It cannot
+// until it is known whether that member honors keys. If the member failed, the call could not
+// be retried.
+func (d *Directory) mayGoDirect(key *CallKey, kind, address string) bool {
+	return d.Deduplicates(kind, address) || d.ignoresKeys(kind, address, !key.Own)
+}
+
+// WarnIfIgnored logs a warning if header has a key that the caller chose, and a request to pid
+// will ignore it. A nil pid stands for a one-way message. It logs once a minute for each kind.
+func (d *Directory) WarnIfIgnored(kind string, pid *actor.PID, header map[string]string) {
+	key := header[grains.Key]
+	if key == "" || strings.HasPrefix(key, grains.AutomaticKey) || pid != nil && !d.ignoresKeys(kind, pid.Address, true) {
+		return
 	}
-	owner, ok := d.Owners.Route(id)
-	return ok && d.Deduplicates(id.Kind, owner.Address)
+	throttle, ok := d.keys.warnings.Load(kind)
+	if !ok {
+		throttle, _ = d.keys.warnings.LoadOrStore(kind, new(logs.Throttle))
+	}
+	switch {
+	case !throttle.(*logs.Throttle).Allow(time.Minute):
+	case pid == nil:
+		d.System.Logger().Warn("cluster: a one-way message ignores its idempotency key; use a request or state.Post", "kind", kind)
+	default:
+		d.System.Logger().Warn("cluster: the host ignores a request's idempotency key, so a repeat will run again; "+
+			"add state.Deduplicate to the kind", "kind", kind, "host", pid.Address)
+	}
 }
