@@ -49,8 +49,8 @@ type lateReply struct{ grains.Private }
 
 // deduplicate passes a request with a key to the handler, unless it is a duplicate.
 func (a *activation) deduplicate(ctx actor.Context, next actor.ReceiveFunc) {
-	key := ctx.Header(grains.Key)
-	c, current := a.calls.newCall(ctx, key), a.calls.inProgress(key)
+	key, alias := ctx.Header(grains.Key), ctx.Header(grains.KeyAlias)
+	c, current := a.calls.newCall(ctx, key), cmp.Or(a.calls.inProgress(key), a.calls.inProgress(alias))
 	switch {
 	case current == nil:
 	case current.first.Envelope().Meta == ctx.Envelope().Meta: // the handler stashed it
@@ -65,7 +65,11 @@ func (a *activation) deduplicate(ctx actor.Context, next actor.ReceiveFunc) {
 		a.filterRepeat(ctx, c, func() { current.duplicates = append(current.duplicates, ctx.Sender()) })
 		return
 	}
-	switch stored, err := a.calls.findReply(ctx, c.Key, a.state.version); {
+	stored, err := a.calls.findReply(ctx, c.Key, a.state.version)
+	if err == nil && stored.Key == "" && alias != "" {
+		stored, err = a.calls.findReply(ctx, digest([]byte(alias)), a.state.version)
+	}
+	switch {
 	case err != nil:
 		why := fmt.Errorf("%w: look up the idempotency key: %w", actor.ErrNotDelivered, &saveError{err})
 		ctx.System().Send(ctx.Sender(), &actor.RejectedError{Reason: why})

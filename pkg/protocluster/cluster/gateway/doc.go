@@ -5,7 +5,8 @@
 // gRPC server. Callers name the grain in the metadata key grain-identity, or in
 // grain-identity-bin if the identity is not printable ASCII. The gateway forwards each
 // call, with its deadline, to the member that hosts the grain. For a unary method, it
-// passes the metadata key idempotency-key to [cluster.WithIdempotencyKey].
+// passes the metadata key idempotency-key to [cluster.WithIdempotencyKey]. The values
+// k and "k" are the same key.
 //
 // [NewHandler] serves the same services over HTTP, using the Connect protocol. Both
 // protocols share one call path, so what follows applies to both, with HTTP headers in

@@ -28,9 +28,6 @@ const (
 	binaryIdentityKey = "grain-identity-bin"
 )
 
-// idempotencyKey is the metadata key for a call's idempotency key.
-const idempotencyKey = "idempotency-key"
-
 // resumeKey is the metadata key with which a caller asks the gateway to reopen an
 // interrupted stream. The gateway waits for resumeDelay before it does so.
 const (
@@ -110,14 +107,11 @@ func (m *method) call(ctx context.Context, request any) (any, error) {
 	if err != nil {
 		return nil, rejected(ctx, err)
 	}
-	switch keys := metadata.ValueFromIncomingContext(ctx, idempotencyKey); {
-	case len(keys) == 1 && keys[0] != "" && utf8.ValidString(keys[0]):
-		headers = append(headers, cluster.WithIdempotencyKey(keys[0]))
-	case len(keys) > 0:
-		return nil, rejected(ctx, status.Errorf(codes.InvalidArgument,
-			"gateway: metadata %s must have one nonempty UTF-8 value", idempotencyKey))
+	key, err := m.keyOptions(ctx)
+	if err != nil {
+		return nil, rejected(ctx, err)
 	}
-	reply, err := grain.Call[proto.Message](ctx, client, m.Method, request, headers...)
+	reply, err := grain.Call[proto.Message](ctx, client, m.Method, request, append(headers, key...)...)
 	if err != nil {
 		return nil, failed(ctx, err)
 	}

@@ -10,6 +10,9 @@ import (
 const (
 	// Key holds a request's idempotency key.
 	Key = "protocluster-key"
+	// KeyAlias holds another spelling of the Key. A request is also a repeat of one whose Key
+	// was this value. Its own reply is stored under its Key.
+	KeyAlias = "protocluster-key-alias"
 	// Generated is set if the cluster chose the Key. Its value is FirstAttempt until an
 	// attempt has had an unknown outcome, and LaterAttempt from then on.
 	Generated = "protocluster-key-generated"
