@@ -7,9 +7,12 @@ import (
 	"io"
 	"net/http"
 	"net/http/httptest"
+	"net/http/httputil"
+	"net/url"
 	"os"
 	"os/exec"
 	"path/filepath"
+	"sync/atomic"
 	"syscall"
 	"testing"
 
@@ -47,6 +50,26 @@ func startGateways(t *testing.T, origin string) map[string]*os.Process {
 	return members
 }
 
+// startBreakingProxy returns the URL of a proxy for gateway. It passes on every POST and counts
+// it in posts, but closes the connection instead of responding to the second.
+func startBreakingProxy(t *testing.T, gateway string, posts *atomic.Int32) string {
+	t.Helper()
+	target, err := url.Parse(gateway)
+	if err != nil {
+		t.Fatal(err)
+	}
+	forward := httputil.NewSingleHostReverseProxy(target)
+	proxy := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		if r.Method == http.MethodPost && posts.Add(1) == 2 {
+			forward.ServeHTTP(httptest.NewRecorder(), r)
+			panic(http.ErrAbortHandler)
+		}
+		forward.ServeHTTP(w, r)
+	}))
+	t.Cleanup(proxy.Close)
+	return proxy.URL
+}
+
 // TestConnect calls the HTTP gateway from curl and from web pages, while members fail.
 func TestConnect(t *testing.T) {
 	site := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) { _, _ = fmt.Fprint(w, "<p>Shop") }))
@@ -77,6 +100,23 @@ func TestConnect(t *testing.T) {
 		return (await grain.call("counter.Counter/Add", "Zoë", { count: 1 })).total`, "2")
 	check("an error", `return grain.call("counter.Counter/Add", "Zoë", { cuont: 1 }).catch((e) => e.code + e.notExecuted)`, "invalid_argumenttrue")
 	check("a permanent stream error", `await grain.watch("counter.Counter/Watch", "").next()`, "invalid_argument")
+
+	// Chromium resends a POST if a reused connection breaks. Plain-HTTP pages have no randomUUID.
+	for _, row := range []struct{ name, options, want string }{
+		{"a generated key", ``, "1 2 3"},
+		{"the page's own key", `headers: { "idempotency-key": "k" }`, "1 1 1"},
+		{"no key", `autoKey: false`, "1 3 4"},
+	} {
+		var posts atomic.Int32
+		check("a broken connection with "+row.name, fmt.Sprintf(`delete Crypto.prototype.randomUUID;
+			const options = { server: %q, %s };
+			const add = async () => (await grain.call("counter.Counter/Add", %q, { count: 1 }, options)).total;
+			return [await add(), await add(), await add()].join(" ")`,
+			startBreakingProxy(t, first, &posts)+"/open", row.options, row.name), row.want)
+		if got := posts.Load(); got != 4 {
+			t.Fatalf("with %s, the browser sent %d requests for 3 calls, want 4", row.name, got)
+		}
+	}
 
 	var others []string
 	for url := range members {

@@ -12,10 +12,14 @@ export class GrainError extends Error {
   }
 }
 
-// call calls a unary method, such as "shop.Cart/Add", and returns its reply. It never retries.
-// The options are server (a base URL) and those of fetch, such as headers and signal.
-export async function call(method, identity, request = {}, { server = home, ...init } = {}) {
+// call calls a unary method, such as "shop.Cart/Add", and returns its reply. It never retries,
+// but a browser may resend a request whose connection breaks, so each call has an idempotency key.
+//
+// The options are server (a base URL), autoKey (false to add no key if headers has none) and
+// those of fetch, such as headers and signal.
+export async function call(method, identity, request = {}, { server = home, autoKey = true, ...init } = {}) {
   const message = prepare(server, method, identity, request, init);
+  if (autoKey && !message.headers.has("Idempotency-Key")) message.headers.set("Idempotency-Key", newKey());
   try {
     return await (await send(message)).json();
   } catch (error) {
@@ -65,6 +69,12 @@ function prepare(server, method, identity, request, init) {
   else headers.set("Grain-Identity-Bin", btoa(String.fromCharCode(...new TextEncoder().encode(identity))));
   const url = `${server.replace(/\/$/, "")}/${method.replace(/^\//, "")}`;
   return new Request(url, { ...init, method: "POST", headers, body: JSON.stringify(request) });
+}
+
+// newKey returns a random key. Its prefix tells the gateway that the page did not choose it.
+// crypto.randomUUID is missing on pages that are served without TLS.
+function newKey() {
+  return "grain.js-" + crypto.getRandomValues(new Uint32Array(4)).join("-");
 }
 
 async function send(message) {

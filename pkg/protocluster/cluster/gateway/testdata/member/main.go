@@ -20,6 +20,8 @@ import (
 	"github.com/protocluster/workshop/pkg/protocluster/cluster/grain"
 	"github.com/protocluster/workshop/pkg/protocluster/cluster/identitylookup/disthash"
 	"github.com/protocluster/workshop/pkg/protocluster/remote"
+	"github.com/protocluster/workshop/pkg/protocluster/state"
+	"github.com/protocluster/workshop/pkg/protocluster/state/memory"
 )
 
 // counter puts the URL of its member in each message.
@@ -44,7 +46,8 @@ func (c *counter) Watch(_ grain.Context, _ *counterpb.WatchRequest, stream *grai
 func main() {
 	mux := http.NewServeMux()
 	server := httptest.NewServer(mux)
-	kinds := []cluster.Kind{counterpb.NewCounterKind(func() counterpb.CounterGrain { return &counter{url: server.URL} })}
+	kinds := []cluster.Kind{counterpb.NewCounterKind(func() counterpb.CounterGrain { return &counter{url: server.URL} },
+		state.Keep(memory.New(), state.Type[struct{}]{}), state.Deduplicate(0))} // stores only the replies
 	node := cluster.New(actor.NewSystem(), cluster.Configure("browser", automanaged.New(os.Args[1]), disthash.New(),
 		remote.Configure("127.0.0.1", 0), cluster.WithKinds(kinds...)))
 	closed, closedErr := gateway.NewHandler(node, kinds, gateway.Limits{})
