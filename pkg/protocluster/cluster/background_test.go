@@ -33,3 +33,35 @@ func TestWithBackground(t *testing.T) {
 	}, testkit.WithKinds(kind))
 	assert.Zero(t, running.Load())
 }
+
+func TestWithBackground_AddsToEarlierOnes(t *testing.T) {
+	var running [5]atomic.Int32
+	run := func(i int) cluster.KindOption {
+		return cluster.WithBackground(func(ctx context.Context, _ *cluster.Cluster) {
+			running[i].Add(1)
+			<-ctx.Done()
+			running[i].Add(-1)
+		})
+	}
+	counts := func() (all [len(running)]int32) {
+		for i := range running {
+			all[i] = running[i].Load()
+		}
+		return all
+	}
+	original := cluster.NewKind("user", actor.PropsFromFunc(func(actor.Context) {}), run(0), run(1), run(2))
+	hosted, other := original, original
+	assert.True(t, map[cluster.Kind]bool{original: true}[hosted], "a copy must equal the original")
+	run(3)(&hosted)
+	run(4)(&other)
+	testkit.Run(t, 1, func(t *testing.T, _ *testkit.Cluster) {
+		testkit.Advance(0)
+		assert.Equal(t, [...]int32{1, 1, 1, 1, 0}, counts())
+	}, testkit.WithKinds(hosted))
+	assert.Zero(t, counts())
+}
+
+func TestWithBackground_Nil(t *testing.T) {
+	kind := cluster.NewKind("user", actor.PropsFromFunc(func(actor.Context) {}), cluster.WithBackground(nil))
+	assert.ErrorContains(t, kind.Validate(), "nil background function")
+}

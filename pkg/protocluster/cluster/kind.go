@@ -42,8 +42,15 @@ type Kind struct {
 	// it to expose the service.
 	Service protoreflect.ServiceDescriptor
 
-	background *func(ctx context.Context, c *Cluster) // a pointer, so that Kind is comparable
-	optionErr  error                                  // errors from options
+	background *backgroundFunc // the last one added, or nil
+	optionErr  error           // errors from options
+}
+
+// A backgroundFunc is an element of an immutable list. Unlike a slice, the list keeps Kind
+// comparable, and adding to one copy of a Kind cannot affect another.
+type backgroundFunc struct {
+	run      func(ctx context.Context, c *Cluster)
+	previous *backgroundFunc
 }
 
 // Consistency is a kind's guarantee about duplicate activations of an identity.
@@ -72,7 +79,7 @@ func NewKind(name string, props *actor.Props, opts ...KindOption) Kind {
 	k := Kind{Name: name, Props: props}
 	for _, opt := range opts {
 		if opt == nil {
-			k.optionErr = fmt.Errorf("cluster: kind %q has a nil option; remove it", name)
+			k.Refuse(fmt.Errorf("cluster: kind %q has a nil option; remove it", name))
 			continue
 		}
 		opt(&k)
@@ -103,9 +110,15 @@ func WithoutLoadShedding() KindOption { return func(k *Kind) { k.NoLoadShedding 
 
 // WithBackground runs f in its own goroutine on each member that hosts the kind, once the
 // member is up. The context is canceled when the member leaves, and [Cluster.Leave] waits
-// for f to return.
+// for f to return. If the option is given several times, all the functions run concurrently.
 func WithBackground(f func(ctx context.Context, c *Cluster)) KindOption {
-	return func(k *Kind) { k.background = &f }
+	return func(k *Kind) {
+		if f == nil {
+			k.Refuse(fmt.Errorf("cluster: kind %q has a nil background function; remove the option", k.Name))
+			return
+		}
+		k.background = &backgroundFunc{run: f, previous: k.background}
+	}
 }
 
 // Strict sets the kind's consistency to [OneAtMost].

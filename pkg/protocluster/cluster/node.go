@@ -125,8 +125,8 @@ func (n *node) start(ctx context.Context) error {
 	}
 	n.tasks.Go("contracts", n.contracts.Compare)
 	for _, k := range n.config.Kinds {
-		if k.background != nil {
-			n.tasks.Go("kind "+k.Name, func(ctx context.Context) { (*k.background)(ctx, n.cluster) })
+		for f := k.background; f != nil; f = f.previous {
+			n.tasks.Go("kind "+k.Name, func(ctx context.Context) { f.run(ctx, n.cluster) })
 		}
 	}
 	return nil
