@@ -70,6 +70,7 @@ var layers = []layer{
 		ours: []string{"internal/background", "internal/backoff", "internal/latest", "internal/refusal", "internal/sealedview", "internal/family", "internal/gen/"}, modules: []string{protobuf, grpc, "golang.org/x/sys/"},
 	},
 	{pkg: "internal/gossip", ours: []string{"internal/gen/"}},
+	{pkg: "cluster/internal/grpcstatus", ours: []string{"actor", "remote"}, modules: []string{grpc}},
 	// The parts of a node. None of them imports cluster.
 	{pkg: "cluster/internal/roster", ours: []string{"actor", "internal/latest", "internal/sealedview"}},
 	{pkg: "cluster/internal/activation", ours: part("internal/backoff")},
@@ -80,13 +81,12 @@ var layers = []layer{
 	{
 		pkg: "cluster",
 		ours: part("cluster/internal/activation", "cluster/internal/ownership", "cluster/internal/directory", "cluster/internal/peers",
-			"remote", "internal/backoff", "internal/logs", "internal/membership",
+			"cluster/internal/grpcstatus", "remote", "internal/backoff", "internal/logs", "internal/membership",
 			"internal/tally", "internal/timers", "internal/wire"),
 		modules: []string{protobuf},
 	},
 	{pkg: "cluster/parent", ours: []string{"internal/family", "internal/logs", "internal/gen/"}, modules: []string{grpc, "golang.org/x/sys/"}},
 	{pkg: "cluster/grain", ours: []string{"actor", "cluster", "cluster/internal/activation", "cluster/internal/grpcstatus", "internal/grains", "internal/gen/"}, modules: []string{protobuf}},
-	{pkg: "cluster/internal/grpcstatus", ours: []string{"actor", "remote", "cluster"}, modules: []string{grpc}},
 	{pkg: "cluster/grain/internal/gen/", ours: []string{"cluster", "cluster/grain"}, modules: []string{protobuf}},
 	// The OpenTelemetry API only. The application chooses the SDK.
 	{

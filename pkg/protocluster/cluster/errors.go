@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/protocluster/workshop/pkg/protocluster/actor"
+	"github.com/protocluster/workshop/pkg/protocluster/cluster/internal/grpcstatus"
 	"github.com/protocluster/workshop/pkg/protocluster/cluster/internal/ownership"
 	"github.com/protocluster/workshop/pkg/protocluster/cluster/internal/roster"
 )
@@ -200,7 +201,13 @@ func (e *ActivationError) Is(target error) bool {
 }
 
 // As calls [errors.As] on the cause.
-func (e *ActivationError) As(target any) bool { return errors.As(e.Err, target) }
+func (e *ActivationError) As(target any) bool {
+	if failure, ok := target.(*grpcstatus.StartFailure); ok {
+		failure.Err = e.Err
+		return true
+	}
+	return errors.As(e.Err, target)
+}
 
 // An UnansweredError reports that a member did not activate an identity, because it could
 // not be reached in time or temporarily rejected the lookup.

@@ -8,6 +8,7 @@ import (
 
 	"github.com/protocluster/workshop/pkg/protocluster/actor"
 	"github.com/protocluster/workshop/pkg/protocluster/cluster/internal/activation"
+	"github.com/protocluster/workshop/pkg/protocluster/cluster/internal/grpcstatus"
 	"github.com/protocluster/workshop/pkg/protocluster/internal/bridge"
 	"github.com/protocluster/workshop/pkg/protocluster/internal/timers"
 )
@@ -24,7 +25,8 @@ import (
 // [actor.ErrUnknownOutcome] if the message may have been executed; such a request is
 // retried only if it is marked [Idempotent] or its kind deduplicates requests (see
 // [WithIdempotencyKey]). It matches [actor.ErrOverloaded] if the actor has too long a
-// backlog. An error from the virtual actor itself is returned as an [*actor.ReplyError].
+// backlog. An error from the virtual actor itself is returned as an [*actor.ReplyError]. If
+// it has a gRPC status, its text is the status message, and status.Convert returns the status.
 //
 // If the actor is on this node, it receives message itself rather than a copy, so the
 // caller must not modify message after calling Request.
@@ -143,8 +145,9 @@ func (n *node) deliver(ctx context.Context, call *Call, began time.Time, tried *
 	}
 	if call.Tries = d.failed.Tries; err == nil {
 		call.Tries++
+		return reply, nil
 	}
-	return reply, err
+	return reply, grpcstatus.Expose(err)
 }
 
 // deadline returns the default deadline for a call that started at began, or the zero time

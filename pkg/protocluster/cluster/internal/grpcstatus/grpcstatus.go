@@ -9,16 +9,21 @@ import (
 	"google.golang.org/grpc/status"
 
 	"github.com/protocluster/workshop/pkg/protocluster/actor"
-	"github.com/protocluster/workshop/pkg/protocluster/cluster"
 	"github.com/protocluster/workshop/pkg/protocluster/remote"
 )
+
+// A StartFailure is the cause of a cluster.ActivationError, which converts itself to this type
+// for [errors.As]. This package cannot import package cluster.
+type StartFailure struct{ Err error }
+
+func (e StartFailure) Error() string { return e.Err.Error() }
 
 // Of returns the status of the error with which a grain replied or failed to
 // start, given the error of the call. It reports false if there is no such status.
 func Of(err error) (*status.Status, bool) {
 	// An ActivationError that does not match ErrNotDelivered is the grain's
 	// reply, which propagates the failure of some other grain.
-	if failed, ok := errors.AsType[*cluster.ActivationError](err); ok && errors.Is(err, actor.ErrNotDelivered) {
+	if failed, ok := errors.AsType[StartFailure](err); ok && errors.Is(err, actor.ErrNotDelivered) {
 		return find(failed.Err)
 	}
 	if reply, ok := errors.AsType[*actor.ReplyError](err); ok {
@@ -30,9 +35,32 @@ func Of(err error) (*status.Status, bool) {
 // Attach returns err with a GRPCStatus method if [Of] finds a status, and err
 // itself otherwise. Without the method, [status.FromError] would replace the
 // status message with the full text of err, including the "rpc error:" prefix.
+// If [Expose] has shortened the text of err, Attach restores it.
 func Attach(err error) error {
+	switch e := err.(type) { //nolint:errorlint // undoes Expose, which changes only the outermost error
+	case *statusError:
+		return err
+	case *actor.ReplyError:
+		if short, ok := e.Err.(*messageError); ok { //nolint:errorlint // see above
+			return &statusError{&actor.ReplyError{Err: short.error}, short.status}
+		}
+	}
 	if s, ok := Of(err); ok {
 		return &statusError{err, s}
+	}
+	return err
+}
+
+// Expose is like [Attach], but an [*actor.ReplyError] keeps its type, which callers may assert.
+// That type cannot have a GRPCStatus method, because package actor does not import gRPC. Expose
+// therefore shortens its text to the status message, and [status.FromError] uses the text.
+func Expose(err error) error {
+	reply, ok := err.(*actor.ReplyError) //nolint:errorlint // a wrapped one cannot be asserted
+	if !ok {
+		return Attach(err)
+	}
+	if s, ok := Of(err); ok && (s.Message() != err.Error() || s.Code() != status.Code(err)) {
+		return &actor.ReplyError{Err: &messageError{statusError{reply.Err, s}}}
 	}
 	return err
 }
@@ -45,6 +73,11 @@ type statusError struct {
 
 func (e *statusError) Unwrap() error              { return e.error }
 func (e *statusError) GRPCStatus() *status.Status { return e.status }
+
+// A messageError is a statusError whose text is only the status message.
+type messageError struct{ statusError }
+
+func (e *messageError) Error() string { return e.status.Message() }
 
 // carrier is an error that has a status.
 type carrier interface {
