@@ -95,7 +95,7 @@ var layers = []layer{
 	},
 	{pkg: "cluster/gateway", ours: []string{"actor", "remote", "cluster", "cluster/grain", "cluster/internal/grpcstatus"}, modules: []string{protobuf, grpc, "connectrpc.com/connect", shared + "textfile"}},
 	{pkg: "cluster/gateway/internal/gen/", ours: []string{"cluster", "cluster/grain"}, modules: []string{protobuf, grpc}},
-	{pkg: "cluster/pubsub", ours: []string{"actor", "remote", "cluster", "internal/gen/", "internal/grains", "internal/membership", "internal/wire"}, modules: []string{protobuf}},
+	{pkg: "cluster/pubsub", ours: []string{"actor", "remote", "cluster", "internal/gen/", "internal/grains", "internal/logs", "internal/membership", "internal/wire"}, modules: []string{protobuf}},
 	{pkg: "dashboard/internal/journal", ours: []string{"actor", "cluster", "internal/background", "internal/gen/", "internal/grains", "internal/tally"}},
 	{
 		pkg:     "dashboard",

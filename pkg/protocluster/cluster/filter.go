@@ -2,6 +2,7 @@ package cluster
 
 import (
 	"context"
+	"errors"
 	"slices"
 
 	"github.com/protocluster/workshop/pkg/protocluster/actor"
@@ -22,7 +23,8 @@ type CallFunc func(ctx context.Context, call *Call) (reply any, err error)
 //
 // Filters never see the library's own control messages. A message published to a topic
 // appears as a call to that topic, and again as a call to each subscribed virtual actor.
-// Filters can reject a published message, but cannot replace it.
+// Filters can reject a published message, but cannot replace it. If the topic's member does
+// not know the message's type, its filters see an opaque value as the Call's Message.
 type Filter = func(next CallFunc) CallFunc
 
 // WithOutgoingFilters adds filters that wrap each Request, Send and Do on this node. A
@@ -137,16 +139,23 @@ func skipsIncoming(ctx actor.Context) bool {
 
 // unwrap prepares call for the filters. If its message carries an encoded
 // application message, unwrap moves the carrier aside and decodes the payload
-// into call.Message.
-func (n *node) unwrap(call *Call) (err error) {
+// into call.Message. If this node does not know the payload's type, call.Message
+// becomes a *wire.Raw, so that the node can still pass the payload on.
+func (n *node) unwrap(call *Call) error {
+	var raw wire.Raw
 	switch m := call.Message.(type) {
 	case *clusterpb.Publication:
-		call.carrier = m
-		call.Message, err = n.remote.Types().Decode(m.GetType(), m.GetPayload())
+		raw = wire.Raw{Type: m.GetType(), Payload: m.GetPayload()}
 	case *wire.Raw:
-		call.carrier = m
-		call.Message, err = n.remote.Types().Decode(m.Type, m.Payload)
+		raw = *m
+	default:
+		return nil
 	}
+	message, err := n.remote.Types().Decode(raw.Type, raw.Payload)
+	if errors.Is(err, wire.ErrUnknownType) {
+		message, err = new(raw), nil
+	}
+	call.carrier, call.Message = call.Message, message
 	return err
 }
 

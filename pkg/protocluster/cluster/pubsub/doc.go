@@ -10,8 +10,8 @@
 // Each subscriber receives the messages from any one publisher in order and at most once.
 // A message crosses the network once per node, and the plain actors on that node share
 // it, so they must not modify it. Each virtual actor is sent its own copy. The topic
-// forwards the publisher's encoding unchanged, so fields that its member does not know
-// are preserved.
+// forwards the publisher's encoding unchanged, so its member does not need to know the
+// message's type or all of its fields.
 //
 // Delivery is best effort. A message can be lost if a member crashes while it is in
 // flight, if a node is late in renewing its subscriptions after the topic has moved, or

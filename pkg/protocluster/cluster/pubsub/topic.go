@@ -2,12 +2,14 @@ package pubsub
 
 import (
 	"context"
+	"maps"
 	"time"
 
 	"github.com/protocluster/workshop/pkg/protocluster/actor"
 	"github.com/protocluster/workshop/pkg/protocluster/cluster"
 	"github.com/protocluster/workshop/pkg/protocluster/internal/gen/clusterpb"
 	"github.com/protocluster/workshop/pkg/protocluster/internal/grains"
+	"github.com/protocluster/workshop/pkg/protocluster/internal/logs"
 	"github.com/protocluster/workshop/pkg/protocluster/internal/membership"
 	"github.com/protocluster/workshop/pkg/protocluster/internal/wire"
 )
@@ -20,6 +22,8 @@ const (
 	// settling is how long a topic that may have just moved holds publications, so that
 	// all nodes can renew their subscriptions first.
 	settling = 250 * time.Millisecond
+	// warnEvery is the least time between a topic's warnings about undecodable messages.
+	warnEvery = time.Minute
 )
 
 // topic is the virtual actor behind a topic.
@@ -30,6 +34,7 @@ type topic struct {
 	settling bool // publications are being stashed
 	nodes    map[string]*nodeSubscribers
 	outboxes *outboxes
+	warned   logs.Throttle
 }
 
 // settled tells the topic to release the stashed publications.
@@ -94,10 +99,10 @@ func (t *topic) publish(ctx actor.Context, m *clusterpb.Publication) {
 		ctx.Respond(&actor.RejectedError{Reason: actor.ErrStopped})
 		return
 	}
+	subscribers := t.subscribers(c.View())
 	message, err := r.Types().Decode(m.GetType(), m.GetPayload())
 	if err != nil {
-		ctx.Respond(err)
-		return
+		t.skipLocal(ctx, subscribers, err)
 	}
 	// Other nodes get the publisher's encoding. Encoding message again would drop the
 	// fields that this member's version of its type lacks.
@@ -121,13 +126,25 @@ func (t *topic) publish(ctx actor.Context, m *clusterpb.Publication) {
 		}
 		forRelay = func(subscriber) any { return &clusterpb.Publication{Type: m.GetType(), Payload: m.GetPayload()} }
 	}
-	virtual := fanOut(ctx, m, t.subscribers(c.View()), messageFor, forRelay)
+	virtual := fanOut(ctx, m, subscribers, messageFor, forRelay)
 	sent := t.outboxes.send(ctx, virtual, raw)
 	if sent == nil {
 		ctx.Respond(&clusterpb.Publication{})
 		return
 	}
 	ctx.ReenterAfter(sent, func(any, error) { ctx.Respond(&clusterpb.Publication{}) })
+}
+
+// skipLocal removes the plain actors on this node from subscribers, because the node failed
+// to decode a message with err.
+func (t *topic) skipLocal(ctx actor.Context, subscribers map[subscriber]bool, err error) {
+	before := len(subscribers)
+	maps.DeleteFunc(subscribers, func(to subscriber, _ bool) bool { return to.address == ctx.System().Address() })
+	if len(subscribers) < before && t.warned.Allow(warnEvery) {
+		id, _ := cluster.IdentityOf(ctx)
+		ctx.System().Logger().Warn("pubsub: the subscribers on this node miss messages that it cannot decode",
+			"topic", id.Identity, "error", err)
+	}
 }
 
 // fanOut sends the publication m to the relays and plain actors among all, in the
