@@ -152,7 +152,7 @@ var layers = []layer{
 	{pkg: "state/sqlite", ours: []string{"actor", "cluster", "state", "state/internal/", "internal/background"}, modules: []string{"modernc.org/sqlite"}},
 	{pkg: "state/postgres", ours: []string{"actor", "cluster", "state", "state/internal/"}, modules: []string{"github.com/jackc/pgx/v5/"}},
 	{
-		pkg: "service", ours: []string{"actor", "admin", "cluster/", "dashboard", "monitor", "remote/", "state/"},
+		pkg: "service", ours: []string{"actor", "admin", "cluster/", "dashboard", "internal/inspect", "monitor", "remote/", "state/"},
 		modules: []string{grpc, "github.com/jackc/pgx/v5/", shared},
 	},
 	{pkg: "integration"},

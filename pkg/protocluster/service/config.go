@@ -233,7 +233,5 @@ func (c *config) hostedKinds() (kinds []cluster.Kind, err error) {
 	if c.openedStore == nil {
 		c.openedStore = memory.New()
 	}
-	reminders := state.Reminders(c.openedStore)
-	kinds = slices.DeleteFunc(slices.Clone(c.program.Kinds(c.openedStore)), func(k cluster.Kind) bool { return k.Name == reminders.Name })
-	return append(c.limits.apply(kinds), reminders), nil
+	return c.limits.apply(withReminders(slices.Clone(c.program.Kinds(c.openedStore)), c.openedStore)), nil
 }

@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"errors"
 	"flag"
-	"strings"
 	"time"
 
 	"github.com/protocluster/workshop/pkg/protocluster/cluster"
@@ -32,11 +31,11 @@ func (c *limitsConfig) check() error {
 	return nil
 }
 
-// apply replaces the limits of kinds with those that the flags set. It skips the kinds of
-// state.NamedReminders, whose actors must stay active.
+// apply replaces the limits of kinds with those that the flags set. It skips the kinds that
+// deliver reminders, whose actors must stay active.
 func (c *limitsConfig) apply(kinds []cluster.Kind) []cluster.Kind {
 	for i, k := range kinds {
-		if !strings.HasPrefix(k.Name, "reminders-") {
+		if !deliversReminders(k) {
 			kinds[i].IdleTimeout, kinds[i].MaxActive = cmp.Or(c.idleTimeout, k.IdleTimeout), cmp.Or(c.maxActive, k.MaxActive)
 		}
 	}

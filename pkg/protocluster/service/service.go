@@ -34,7 +34,8 @@ func Main(name string, kinds func(store state.Store) []cluster.Kind, opts ...Opt
 //
 // The name appears in messages, and is the default name of the cluster and of its SQLite
 // file. Run adds [state.Reminders] to the kinds unless they include it, and closes the store
-// before it returns.
+// before it returns. If one of the application's own kinds is named "reminders", Run adds
+// [state.NamedReminders] with the name "service" instead.
 func Run(ctx context.Context, name string, kinds func(store state.Store) []cluster.Kind, opts ...Option) error {
 	p := &program.Program{Name: name, Kinds: kinds, Args: os.Args[1:], Getenv: os.Getenv, Stdout: os.Stdout, Stderr: os.Stderr}
 	for _, opt := range opts {

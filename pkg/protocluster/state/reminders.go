@@ -43,6 +43,7 @@ func NamedReminders(name string, store Store) cluster.Kind {
 func newSchedulerKind(kind string, store Store) cluster.Kind {
 	warned := new(logs.Throttle)
 	props := actor.PropsFromProducer(func() actor.Actor { return &scheduler{store: store, warned: warned} })
+	props = props.With(actor.WithValue(inspect.Scheduler{}, true))
 	k := cluster.NewKind(kind, props, cluster.WithBackground(func(ctx context.Context, c *cluster.Cluster) {
 		key := &servedStore{c, store}
 		served.Store(key, nil)

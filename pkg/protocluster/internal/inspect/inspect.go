@@ -47,6 +47,10 @@ type Node struct {
 	databases map[string]Database
 }
 
+// Scheduler is the key of a value in a kind's Props. The value is true if the kind delivers the
+// reminders of a database.
+type Scheduler struct{}
+
 // Heat describes the load on one activation.
 type Heat struct {
 	Kind, Identity string
