@@ -88,7 +88,8 @@ func (s *session) host(ctx context.Context) (netip.Addr, error) {
 	}
 	addresses, err := s.resolve(ctx, s.self.Address)
 	if err != nil {
-		return netip.Addr{}, fmt.Errorf("automanaged: cannot resolve the node's address %s; set Bind: %w", s.self.Address, err)
+		return netip.Addr{}, fmt.Errorf("automanaged: cannot resolve the node's address %s; set Bind to the address for gossip: %w",
+			s.self.Address, err)
 	}
 	return addresses[0].Addr(), nil
 }
