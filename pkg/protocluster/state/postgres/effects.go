@@ -1,6 +1,7 @@
 package postgres
 
 import (
+	"cmp"
 	"context"
 	"slices"
 	"time"
@@ -56,8 +57,9 @@ const (
 		ORDER BY kind, identity, position LIMIT $4) backlog`
 )
 
-// CheckEffects implements [state.EffectStore].
-func (s *Store) CheckEffects() error { return s.noEffects }
+// CheckEffects implements [state.EffectStore]. It reports the tables and privileges that were
+// missing when the store was opened.
+func (s *Store) CheckEffects() error { return cmp.Or(s.noEffects, s.noGrants) }
 
 // queueEffects adds the statements that write the messages and replies of a batch to p.
 func (s *Store) queueEffects(p *pipeline, batch []*group.Call[cluster.Identity, save, struct{}]) {

@@ -88,6 +88,9 @@ func OpenPool(ctx context.Context, pool *pgxpool.Pool, opts ...Option) (*Store, 
 		}
 	}
 	if err == nil {
+		err = s.checkGrants(ctx)
+	}
+	if err == nil {
 		err = pool.QueryRow(ctx, "SELECT pg_is_in_recovery()", pgx.QueryExecModeExec).Scan(&s.replica)
 	}
 	if err != nil {

@@ -18,7 +18,8 @@ type Store struct {
 	pool      *pgxpool.Pool
 	ownsPool  bool
 	replica   bool  // the server was a standby when the store was opened
-	noEffects error // why the tables of effects.sql cannot be used
+	noEffects error // why the tables of effects.sql are missing
+	noGrants  error // the privileges that the role lacks on those tables
 
 	loads   group.Group[cluster.Identity, load, state.Record]
 	saves   group.Group[cluster.Identity, save, struct{}]

@@ -64,7 +64,17 @@ func (s *Store) migrateEffects(ctx context.Context, create bool) error {
 	return nil
 }
 
-// CheckEffects implements [state.EffectStore].
+// checkWritable returns an error if the file is read-only, which SQLite reports only when a
+// statement tries to write. Other errors, such as a locked file, may be temporary.
+func (s *Store) checkWritable(ctx context.Context) error {
+	if _, err := s.writer.db.ExecContext(ctx, `DELETE FROM grain_outbox WHERE false`); code(err) == codeReadOnly {
+		return fmt.Errorf("%w, and must then be restarted", s.explain(err))
+	}
+	return nil
+}
+
+// CheckEffects implements [state.EffectStore]. It returns an error if tables were missing or the
+// file was read-only when the store was opened.
 func (s *Store) CheckEffects() error { return s.noEffects }
 
 // writeEffects writes the messages and replies of a change.

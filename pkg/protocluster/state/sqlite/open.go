@@ -85,6 +85,9 @@ func Open(ctx context.Context, path string, opts ...Option) (*Store, error) {
 	if err == nil { // from here on, begin does the waiting
 		_, err = s.writer.db.ExecContext(ctx, "PRAGMA busy_timeout = 1")
 	}
+	if err == nil && s.noEffects == nil {
+		s.noEffects = s.checkWritable(ctx)
+	}
 	if err != nil {
 		return nil, errors.Join(fmt.Errorf("sqlite: open %s: %w", path, withAdvice(err)), s.close())
 	}

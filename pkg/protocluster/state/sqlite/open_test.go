@@ -32,6 +32,26 @@ func TestOpen_ConcurrentCreation(t *testing.T) {
 	}
 }
 
+func TestOpen_ReadOnlyFile(t *testing.T) {
+	path := filepath.Join(t.TempDir(), "shop.db")
+	writable := open(t, path)
+	require.NoError(t, writable.CheckEffects())
+	require.NoError(t, writable.Save(t.Context(), change(0, `1`)))
+	require.NoError(t, writable.Close())
+	// Permissions don't restrict root, but SQLite also refuses to write a file whose header has a
+	// newer write version. See https://sqlite.org/fileformat.html#file_format_version_numbers.
+	data, err := os.ReadFile(path)
+	require.NoError(t, err)
+	data[18] = 3
+	require.NoError(t, os.WriteFile(path, data, 0o600))
+
+	s := open(t, path)
+	r, err := s.Load(t.Context(), ada, actor.Token{})
+	require.NoError(t, err)
+	assert.Equal(t, "1", string(r.State.JSON))
+	assert.ErrorContains(t, s.CheckEffects(), "needs write permission")
+}
+
 // The backup command in the manual must finish while the store is being written.
 func TestStore_DocumentedBackup(t *testing.T) {
 	if _, err := osexec.LookPath("sqlite3"); err != nil && os.Getenv("CI") != "true" {

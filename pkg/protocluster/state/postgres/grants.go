@@ -1,0 +1,40 @@
+package postgres
+
+import (
+	"context"
+	"fmt"
+	"log/slog"
+
+	"github.com/jackc/pgx/v5"
+)
+
+// selectMissingGrants returns the statements that give the current role the privileges that it
+// lacks on the tables of effects.sql, or "", and whether the role may save state at all.
+// Privileges on single columns count, because they may cover all that the store uses.
+const selectMissingGrants = `SELECT coalesce(string_agg(statement, ' ' ORDER BY relname), ''),
+		coalesce(has_any_column_privilege(to_regclass('grain_state'), 'UPDATE'), false)
+	FROM (
+		SELECT relname, format('GRANT %s ON %s.%I TO %I;',
+			string_agg(privilege, ', ' ORDER BY n), relnamespace::regnamespace, relname, current_user) AS statement
+		FROM pg_class c, unnest('{SELECT,INSERT,UPDATE,DELETE}'::text[]) WITH ORDINALITY AS p (privilege, n)
+		WHERE relname IN ('grain_outbox', 'grain_reply')
+			AND relnamespace = (SELECT relnamespace FROM pg_class WHERE oid = to_regclass('grain_schema'))
+			AND NOT CASE privilege WHEN 'DELETE' THEN has_table_privilege(c.oid, privilege)
+				ELSE has_any_column_privilege(c.oid, privilege) END
+		GROUP BY relnamespace, relname) missing`
+
+// checkGrants sets s.noGrants if the role lacks a privilege on the tables of effects.sql. It also
+// logs a warning, because Join cannot tell whether a kind will post or receive messages.
+func (s *Store) checkGrants(ctx context.Context) error {
+	var grants string
+	var saves bool
+	if err := s.pool.QueryRow(ctx, selectMissingGrants, pgx.QueryExecModeExec).Scan(&grants, &saves); err != nil || grants == "" {
+		return err
+	}
+	s.noGrants = fmt.Errorf("the database role lacks privileges on the tables for the outbox and replies; "+
+		"run the following as their owner, then restart this program: %s", grants)
+	if saves {
+		slog.WarnContext(ctx, "postgres: posted messages, state.Deduplicate and state.Erase will not work", "error", s.noGrants)
+	}
+	return nil
+}
