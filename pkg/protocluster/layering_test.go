@@ -147,6 +147,7 @@ var layers = []layer{
 	{pkg: "state/internal/", ours: []string{"actor", "internal/background"}},
 	{pkg: "internal/postgrestest", ours: []string{"internal/daemon"}, modules: []string{shared, "github.com/jackc/pgx/v5/"}},
 	{pkg: "state/internal/measure", ours: []string{"actor", "remote", "cluster/", "state"}},
+	{pkg: "state/internal/storetest", ours: []string{"cluster", "state"}},
 	{pkg: "state/statetest", ours: []string{"actor", "cluster", "state"}},
 	{pkg: "state/memory", ours: []string{"actor", "cluster", "state"}},
 	{pkg: "state/sqlite", ours: []string{"actor", "cluster", "state", "state/internal/", "internal/background"}, modules: []string{"modernc.org/sqlite"}},

@@ -12,9 +12,13 @@ import (
 //
 // Its Save and Erase methods must also apply Change.Posted, Change.Consumed and
 // Change.Replies, in the same transaction. A repeated change must not apply them again,
-// because the receiver may have consumed a posted message in between. Erase must first
-// delete the messages addressed to the identity, and clear the Request and Payload of its
-// replies.
+// because the receiver may have consumed a posted message in between.
+//
+// Erase must first clear the Request and Payload of the identity's replies, and delete the
+// messages addressed to it that are delayed or that it posted itself. It should keep the
+// undelayed messages from other identities, even parked ones, unless they are in
+// Change.Consumed. Their senders have already committed, so deleting one could lose half of a
+// transfer. Package statetest also accepts a store that deletes them.
 //
 // A message is deliverable at a given time if it is not parked, its Wake has passed, and it
 // is not held back. An undelayed message is held back by an earlier undelayed message with

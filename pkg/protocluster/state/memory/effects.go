@@ -16,7 +16,7 @@ import (
 func (s *Store) applyEffects(e *entry, c *state.Change, erase bool) {
 	if erase || len(c.Consumed) > 0 {
 		s.outbox = slices.DeleteFunc(s.outbox, func(m state.Message) bool {
-			return m.To == c.ID && (erase || slices.Contains(c.Consumed, m.ID))
+			return m.To == c.ID && (erase && (m.Delayed || m.From == c.ID) || slices.Contains(c.Consumed, m.ID))
 		})
 	}
 	if erase {

@@ -4,6 +4,7 @@ import (
 	"testing"
 
 	"github.com/protocluster/workshop/pkg/protocluster/state"
+	"github.com/protocluster/workshop/pkg/protocluster/state/internal/storetest"
 	"github.com/protocluster/workshop/pkg/protocluster/state/memory"
 	"github.com/protocluster/workshop/pkg/protocluster/state/statetest"
 )
@@ -11,3 +12,5 @@ import (
 func TestStore(t *testing.T) {
 	statetest.TestStore(t, func(testing.TB) state.Store { return memory.New() })
 }
+
+func TestStore_Erase(t *testing.T) { storetest.TestErase(t, memory.New()) }

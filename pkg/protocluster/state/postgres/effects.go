@@ -25,7 +25,7 @@ const (
 		WHERE s.version = c.made_from AND (c.epoch = 0 AND c.counter = 0 OR (s.epoch, s.counter) <= (c.epoch, c.counter))
 		FOR NO KEY UPDATE OF s) `
 	eraseEffects = fresh + `, messages AS (
-			DELETE FROM grain_outbox m USING fresh f WHERE m.kind = f.kind AND m.identity = f.identity
+			DELETE FROM grain_outbox m USING fresh f WHERE m.kind = f.kind AND m.identity = f.identity AND ` + schema.Erasable + `
 		)
 		UPDATE grain_reply r SET request = '', type = '', payload = NULL FROM fresh f WHERE r.kind = f.kind AND r.identity = f.identity`
 	deleteMessages = fresh + `DELETE FROM grain_outbox WHERE id = ANY (ARRAY(

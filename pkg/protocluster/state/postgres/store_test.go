@@ -16,6 +16,7 @@ import (
 	"github.com/protocluster/workshop/pkg/protocluster/cluster"
 	"github.com/protocluster/workshop/pkg/protocluster/internal/postgrestest"
 	"github.com/protocluster/workshop/pkg/protocluster/state"
+	"github.com/protocluster/workshop/pkg/protocluster/state/internal/storetest"
 	"github.com/protocluster/workshop/pkg/protocluster/state/postgres"
 	"github.com/protocluster/workshop/pkg/protocluster/state/statetest"
 )
@@ -43,6 +44,7 @@ func TestPostgres(t *testing.T) {
 			return open(t, server.URL())
 		})
 	})
+	t.Run("erase", func(t *testing.T) { storetest.TestErase(t, open(t, server.URL())) })
 	for name, test := range map[string]func(*testing.T, *postgrestest.Server){
 		"schema versions": versions, "an altered table": changedTable, "a restart": restart, "a wrong address": wrongAddress,
 		"a locked row": lockedRow, "conflicting events": conflictingEvents, "a locked reminder": lockedReminder,

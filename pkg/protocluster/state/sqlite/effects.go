@@ -23,7 +23,7 @@ const (
 		VALUES (?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, 0, '')`
 	deleteMessage = `DELETE FROM grain_outbox WHERE id = ?`
 	upsertReply   = `INSERT OR REPLACE INTO grain_reply (kind, identity, key, request, type, payload, expires) VALUES (?, ?, ?, ?, ?, ?, ?)`
-	eraseMessages = `DELETE FROM grain_outbox WHERE kind = ? AND identity = ?`
+	eraseMessages = `DELETE FROM grain_outbox AS m WHERE kind = ? AND identity = ? AND ` + schema.Erasable
 	eraseReplies  = `UPDATE grain_reply SET request = '', type = '', payload = NULL WHERE kind = ? AND identity = ?`
 
 	// selectMessage must be followed by the payload column, or by NULL.

@@ -14,6 +14,7 @@ import (
 	"github.com/protocluster/workshop/pkg/protocluster/actor"
 	"github.com/protocluster/workshop/pkg/protocluster/cluster"
 	"github.com/protocluster/workshop/pkg/protocluster/state"
+	"github.com/protocluster/workshop/pkg/protocluster/state/internal/storetest"
 	"github.com/protocluster/workshop/pkg/protocluster/state/sqlite"
 	"github.com/protocluster/workshop/pkg/protocluster/state/statetest"
 )
@@ -46,6 +47,10 @@ func TestStore(t *testing.T) {
 		t.Helper()
 		return open(t, filepath.Join(t.TempDir(), "a 100% odd?name#.db"))
 	})
+}
+
+func TestStore_Erase(t *testing.T) {
+	storetest.TestErase(t, open(t, filepath.Join(t.TempDir(), "shop.db")))
 }
 
 func TestOpen_Versions(t *testing.T) {

@@ -188,7 +188,11 @@ func erasedEffects(base *suite) {
 	ada, bob, erase := step("ada", 0, `1`), step("bob", 0, `1`), step("ada", 1, `2`)
 	s.post(ada, "outgoing", "bob", 0)
 	s.post(ada, "own", "ada", time.Hour)
+	s.post(ada, "note", "ada", 0)
+	s.post(bob, "consumed", "ada", 0)
 	s.post(bob, "incoming", "ada", 0)
+	s.post(bob, "timer", "ada", time.Hour)
+	erase.Consumed = []string{"consumed"}
 	s.post(erase, "new", "ada", 0)
 	old := s.reply("old", time.Hour)
 	ada.Replies, bob.Replies, erase.Replies = []state.Reply{old}, []state.Reply{old}, []state.Reply{s.reply("new", time.Hour)}
@@ -198,7 +202,11 @@ func erasedEffects(base *suite) {
 		if err := eraser.Erase(s.Context(), erase); err != nil {
 			s.Fatalf("Erase = %v", err)
 		}
-		s.want("new")(s.inbox("ada", time.Hour))
+		inbox, err := s.inbox("ada", time.Hour)
+		if len(inbox) > 0 && inbox[0].ID == "incoming" { // stores written for earlier releases delete it
+			inbox = inbox[1:]
+		}
+		s.want("new")(inbox, err)
 		s.want("outgoing")(s.inbox("bob", 0))
 		s.wantReply("ada", "old", state.Reply{Key: "old", Expires: old.Expires})
 		s.wantReply("ada", "new", erase.Replies[0])

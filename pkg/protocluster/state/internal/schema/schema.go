@@ -56,3 +56,7 @@ var ErrNoEffects = errors.New("the database lacks the tables grain_outbox and gr
 const NotHeldBack = `(m.delayed OR NOT EXISTS (SELECT 1 FROM grain_outbox b
 	WHERE b.attempts > 0 AND b.kind = m.kind AND b.identity = m.identity AND b.from_kind = m.from_kind AND b.from_identity = m.from_identity
 		AND b.position < m.position AND NOT b.delayed AND (b.wake IS NULL OR b.wake > $1)))`
+
+// Erasable is an SQL condition on a row m of grain_outbox. It is true if erasing the receiver
+// deletes the message.
+const Erasable = `(m.delayed OR m.from_kind = m.kind AND m.from_identity = m.identity)`

@@ -1,0 +1,62 @@
+// Package storetest checks behavior that the library's own stores must have, but that package
+// statetest cannot require, because stores written for earlier releases must still pass it.
+package storetest
+
+import (
+	"slices"
+	"testing"
+	"time"
+
+	"github.com/protocluster/workshop/pkg/protocluster/cluster"
+	"github.com/protocluster/workshop/pkg/protocluster/state"
+)
+
+// A Store has all the methods that the checks need.
+type Store interface {
+	state.Store
+	state.Eraser
+	state.EffectStore
+}
+
+// TestErase checks that Erase keeps exactly the undelayed messages from other identities that
+// it does not consume. The store must be empty.
+func TestErase(t testing.TB, s Store) {
+	t.Helper()
+	ada := cluster.Identity{Kind: "account", Identity: "ada"}
+	bob, namesake := cluster.Identity{Kind: "account", Identity: "bob"}, cluster.Identity{Kind: "cart", Identity: "ada"}
+	now := time.Now().Truncate(time.Millisecond)
+	must := func(err error) {
+		t.Helper()
+		if err != nil {
+			t.Fatal(err)
+		}
+	}
+	want := func(messages []state.Message, err error, ids ...string) {
+		t.Helper()
+		var got []string
+		for _, m := range messages {
+			got = append(got, m.ID)
+		}
+		if err != nil || !slices.Equal(got, ids) {
+			t.Errorf("found the messages %q (error: %v), want %q", got, err, ids)
+		}
+	}
+	for _, posted := range [][]state.Message{
+		{{From: ada, ID: "own"}, {From: ada, ID: "own timer", Delayed: true}},
+		{{From: bob, ID: "consumed"}, {From: bob, ID: "credit"}, {From: bob, ID: "timer", Delayed: true}, {From: bob, ID: "parked"}},
+		{{From: namesake, ID: "order"}},
+	} {
+		for i := range posted {
+			posted[i].To, posted[i].Due, posted[i].Wake = ada, now, now
+		}
+		must(s.Save(t.Context(), &state.Change{ID: posted[0].From, Writer: 1, Version: 1, Posted: posted}))
+	}
+	must(s.Postpone(t.Context(), state.Message{ID: "parked", Attempts: 10}))
+	for range 2 {
+		must(s.Erase(t.Context(), &state.Change{ID: ada, Writer: 2, From: 1, Version: 2, Consumed: []string{"consumed"}}))
+		inbox, err := s.Inbox(t.Context(), ada, now, 10)
+		want(inbox, err, "credit", "order")
+		parked, err := s.Parked(t.Context(), 10)
+		want(parked, err, "parked")
+	}
+}
