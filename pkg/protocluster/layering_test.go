@@ -76,7 +76,7 @@ var layers = []layer{
 	{pkg: "cluster/internal/activation", ours: part("internal/backoff")},
 	{pkg: "cluster/internal/ownership", ours: part("cluster/internal/activation", "remote", "internal/family", "internal/gossip",
 		"internal/membership", "internal/memo", "internal/mpsc", "internal/sealedview")},
-	{pkg: "cluster/internal/directory", ours: part("cluster/internal/activation", "remote", "internal/timers")},
+	{pkg: "cluster/internal/directory", ours: part("cluster/internal/activation", "remote", "internal/logs", "internal/timers")},
 	{pkg: "cluster/internal/peers", ours: part("cluster/internal/activation", "remote", "internal/gossip", "internal/logs"), modules: []string{protobuf}},
 	{
 		pkg: "cluster",
@@ -93,7 +93,7 @@ var layers = []layer{
 		pkg: "cluster/otelcluster", ours: []string{"actor", "cluster"},
 		modules: []string{otel, otel + "/attribute", otel + "/codes", otel + "/propagation", otel + "/semconv/", otel + "/trace"},
 	},
-	{pkg: "cluster/gateway", ours: []string{"actor", "remote", "cluster", "cluster/grain", "cluster/internal/grpcstatus"}, modules: []string{protobuf, grpc, "connectrpc.com/connect", shared + "textfile"}},
+	{pkg: "cluster/gateway", ours: []string{"actor", "remote", "cluster", "cluster/grain", "cluster/internal/grpcstatus", "internal/grains"}, modules: []string{protobuf, grpc, "connectrpc.com/connect", shared + "textfile"}},
 	{pkg: "cluster/gateway/internal/gen/", ours: []string{"cluster", "cluster/grain"}, modules: []string{protobuf, grpc}},
 	{pkg: "cluster/pubsub", ours: []string{"actor", "remote", "cluster", "internal/gen/", "internal/grains", "internal/logs", "internal/membership", "internal/wire"}, modules: []string{protobuf}},
 	{pkg: "dashboard/internal/journal", ours: []string{"actor", "cluster", "internal/background", "internal/gen/", "internal/grains", "internal/tally"}},
