@@ -58,7 +58,7 @@ func (a *activation) deduplicate(ctx actor.Context, next actor.ReceiveFunc) {
 		current.request.call = current
 		a.handle(ctx, next)
 		return
-	case current.Request != c.Request:
+	case current.Request != c.Request && !sameRequest(current.Request, ctx):
 		a.answerRepeat(ctx, c, grains.ErrKeyReused)
 		return
 	default:
@@ -76,7 +76,7 @@ func (a *activation) deduplicate(ctx actor.Context, next actor.ReceiveFunc) {
 	case stored.Key == "":
 		a.calls.begin(c, a.currentRequest())
 		a.handle(ctx, next)
-	case stored.Request != "" && stored.Request != c.Request:
+	case stored.Request != "" && stored.Request != c.Request && !sameRequest(stored.Request, ctx):
 		a.answerRepeat(ctx, c, grains.ErrKeyReused)
 	default:
 		a.answerRepeat(ctx, c, decodeReply(a.client.node.Remote().Types(), stored.Payload))

@@ -4,16 +4,10 @@ import (
 	"context"
 	"crypto/sha256"
 	"encoding/hex"
-	"encoding/json"
-	"fmt"
 	"hash/fnv"
 	"maps"
 	"slices"
 	"time"
-
-	"google.golang.org/protobuf/proto"
-
-	"github.com/protocluster/workshop/pkg/protocluster/actor"
 )
 
 // A keyIndex loads up to maxLoaded keys. It holds up to maxRecentKeys keys in a map, and then
@@ -124,15 +118,4 @@ func (t *callTable) loadKeys(ctx context.Context, now time.Time, version uint64)
 func digest(data []byte) string {
 	sum := sha256.Sum256(data)
 	return hex.EncodeToString(sum[:16])
-}
-
-// requestDigest returns a hash of the method and message of ctx. If the message cannot be
-// encoded, only its type counts.
-func requestDigest(ctx actor.Context) string {
-	if m, ok := ctx.Message().(proto.Message); ok {
-		data, _ := proto.MarshalOptions{Deterministic: true}.Marshal(m)
-		return digest(fmt.Appendf(data, " %s %s", ctx.Method(), proto.MessageName(m)))
-	}
-	data, _ := json.Marshal(ctx.Message()) //nolint:errchkjson // see above
-	return digest(fmt.Appendf(data, " %s %T", ctx.Method(), ctx.Message()))
 }
