@@ -27,8 +27,14 @@ import (
 // buildMember compiles the member command of the source tree in dir and returns its path.
 func buildMember(t *testing.T, dir string) string {
 	t.Helper()
+	return buildProgram(t, dir, "./cmd/member")
+}
+
+// buildProgram compiles a main package or file with the module in dir, and returns the program's path.
+func buildProgram(t *testing.T, dir, main string) string {
+	t.Helper()
 	program := filepath.Join(t.TempDir(), "member")
-	cmd := exec.CommandContext(t.Context(), "go", "build", "-o", program, "./cmd/member")
+	cmd := exec.CommandContext(t.Context(), "go", "build", "-o", program, main)
 	cmd.Dir = dir
 	output, err := cmd.CombinedOutput()
 	require.NoError(t, err, "%s", output)
@@ -155,21 +161,29 @@ func (c client) awaitMembers(ctx context.Context, members int) {
 	}
 }
 
-// During a rolling upgrade or a rollback, a cluster has members of two versions.
-// This test replaces each member in turn, under load, for every release.
-func TestMember_MixedVersions(t *testing.T) {
-	releases, err := filepath.Glob(filepath.Join("..", "..", ".bin", "released-*"))
+// releases returns the source trees of the released versions.
+func releases(t *testing.T) []string {
+	t.Helper()
+	dirs, err := filepath.Glob(filepath.Join("..", "..", ".bin", "released-*"))
 	require.NoError(t, err)
-	if len(releases) == 0 {
+	if len(dirs) == 0 {
 		skip := t.Skip
 		if os.Getenv("CI") == "true" {
 			skip = t.Fatal
 		}
 		skip("no released versions found; run make released")
 	}
+	return dirs
+}
+
+// During a rolling upgrade or a rollback, a cluster has members of two versions.
+// This test replaces each member in turn, under load, for every release.
+func TestMember_MixedVersions(t *testing.T) {
+	all := releases(t)
 	current := buildMember(t, filepath.Join("..", ".."))
-	for _, release := range releases {
+	for _, release := range all {
 		t.Run(filepath.Base(release), func(t *testing.T) {
+			t.Parallel() // most of the time is spent waiting
 			testRollingReplacement(t, map[string]string{"old": buildMember(t, release), "new": current})
 		})
 	}
@@ -179,8 +193,7 @@ func testRollingReplacement(t *testing.T, programs map[string]string) {
 	consul := consultest.Start(t, consultest.Config{})
 	rows := []struct{ name, before, after string }{{"upgraded", "old", "new"}, {"rolled back", "new", "old"}}
 	for _, row := range rows {
-		free, err := ports.Free(t.Context(), 4)
-		require.NoError(t, err)
+		free := ports.Reserve(t, 4)
 		for name, clusterFlags := range map[string][]string{
 			"gossip": {"-seeds", fmt.Sprintf("127.0.0.1:%d,127.0.0.1:%d,127.0.0.1:%d", free[0], free[1], free[2])},
 			"consul": {"-provider", "consul", "-consul", consul.Address, "-lookup", "partition"},
@@ -189,7 +202,7 @@ func testRollingReplacement(t *testing.T, programs map[string]string) {
 				ctx, cancel := context.WithTimeout(t.Context(), 2*time.Minute)
 				defer cancel()
 				observe := fmt.Sprint("127.0.0.1:", free[3])
-				clusterFlags := append([]string{"-cluster", row.before}, clusterFlags...)
+				clusterFlags := append([]string{"-cluster", fmt.Sprint(row.before, free[0])}, clusterFlags...)
 				members := make([]*process, 3)
 				place := func(i int, version string) {
 					members[i] = launch(t, fmt.Sprint(version, i), programs[version], append(clusterFlags, "-ledger", "http://"+observe+"/ledger")...)
