@@ -7,6 +7,8 @@
 //
 // Then dump the databases with "sqlite3 FILE .dump" and "pg_dump --inserts --no-owner".
 // From the second dump, delete the session settings, the psql commands and "public.".
+//
+// Don't rename this package or its message types, because the dumps contain their names.
 package released_test
 
 import (
@@ -15,6 +17,7 @@ import (
 	"flag"
 	"os"
 	"path/filepath"
+	"strings"
 	"testing"
 	"time"
 
@@ -85,7 +88,7 @@ func kinds(store state.Store, fired chan<- string) (profiles, accounts cluster.K
 func join(t *testing.T, kinds ...cluster.Kind) *cluster.Cluster {
 	t.Helper()
 	node := cluster.New(actor.NewSystem(), cluster.Configure("released", test.NewTestProvider(test.NewInMemAgent()), disthash.New(),
-		remote.Configure("127.0.0.1", 0), cluster.WithKinds(kinds...)))
+		remote.Configure("127.0.0.1", 0, remote.WithTypes(profile{}, deposit{}, account{})), cluster.WithKinds(kinds...)))
 	require.NoError(t, node.Join(t.Context()))
 	t.Cleanup(func() { assert.NoError(t, node.Leave(context.Background())) })
 	return node
@@ -172,7 +175,17 @@ func eachDump(t *testing.T, pattern string, f func(t *testing.T, dump string)) {
 	}
 }
 
+// checkDump verifies the data that the release behind dump was able to store.
+func checkDump(t *testing.T, store state.Store, dump string) {
+	t.Helper()
+	t.Run("state", func(t *testing.T) { check(t, store) })
+	if strings.Contains(dump, "grain_outbox") {
+		checkEffects(t, store)
+	}
+}
+
 func TestSQLite(t *testing.T) {
+	t.Parallel()
 	eachDump(t, "*.sqlite.sql", func(t *testing.T, dump string) {
 		path := filepath.Join(t.TempDir(), "state.db")
 		db, err := sql.Open("sqlite", path)
@@ -180,28 +193,37 @@ func TestSQLite(t *testing.T) {
 		_, err = db.ExecContext(t.Context(), dump)
 		require.NoError(t, err)
 		require.NoError(t, db.Close())
-		check(t, openSQLite(t, path))
+		checkDump(t, openSQLite(t, path), dump)
 	})
 }
 
 func TestPostgres(t *testing.T) {
+	t.Parallel()
 	server := postgrestest.Start(t, "fsync = off")
 	eachDump(t, "*.postgres.sql", func(t *testing.T, dump string) {
 		url := server.URL()
 		server.Exec(url, dump)
-		check(t, openPostgres(t, url))
+		checkDump(t, openPostgres(t, url), dump)
 	})
 }
 
 // TestWrite creates the databases for new dumps if the flags name them. Otherwise it checks
 // that this version reads its own data in the same way.
 func TestWrite(t *testing.T) {
+	t.Parallel()
+	writeAll := func(store state.Store) {
+		t.Run("write", func(t *testing.T) {
+			write(t, store)
+			writeEffects(t, store)
+		})
+	}
 	if *sqliteFile != "" {
-		write(t, openSQLite(t, *sqliteFile))
-		write(t, openPostgres(t, *postgresURL))
+		writeAll(openSQLite(t, *sqliteFile))
+		writeAll(openPostgres(t, *postgresURL))
 		return
 	}
 	store := openSQLite(t, filepath.Join(t.TempDir(), "state.db"))
-	t.Run("write", func(t *testing.T) { write(t, store) })
-	check(t, store)
+	writeAll(store)
+	t.Run("state", func(t *testing.T) { check(t, store) })
+	checkEffects(t, store)
 }
