@@ -52,3 +52,17 @@ func (i internals) Suspend(pid *PID) { i.s.suspend(pid) }
 func (i internals) Finish(pid *PID) { i.s.finishActor(pid) }
 
 func (i internals) Kill(pid *PID) { i.s.kill(pid) }
+
+func (i internals) Relay(c Context, then func(reply any)) Context { return c.relay(then) }
+
+// Reply responds to the message of c without passing through the sender middleware.
+func (i internals) Reply(c Context, message any) { sendFrom(c, c.sender, Envelope{Message: message}) }
+
+// Owns reports whether pid is a future of this system.
+func (i internals) Owns(pid *PID) bool { return pid.future != nil && pid.future.system == i.s }
+
+// InTurn reports whether the calling goroutine is running the actor of c.
+func (i internals) InTurn(c Context) bool { return c.cell.InTurn() }
+
+// Interject makes the actor of c call f before its next message, unless the actor stops first.
+func (i internals) Interject(c Context, f func()) { c.cell.postSystem(inTurn(f)) }

@@ -30,9 +30,10 @@ func WhileAwaited(ctx context.Context) (awaited context.Context, cancel context.
 		return awaited, func() { end(nil) }
 	}
 	q, l := &c.cell.system.cancellations, &listener{end}
-	q.listen(c.sender, l)
+	caller := c.sender.origin()
+	q.listen(caller, l)
 	return awaited, func() {
-		q.forget(c.sender, l)
+		q.forget(caller, l)
 		end(nil)
 	}
 }
@@ -55,6 +56,8 @@ func (s *System) standIn(requester *PID, timeout time.Duration) *Future {
 		case errors.Is(err, errCallerCanceled): // the caller is no longer waiting
 		// an actor does not expect to be told about a missing reply
 		case errors.Is(err, ErrUnknownOutcome) && !requester.IsFuture():
+		case err != nil && requester.IsFuture():
+			s.Send(requester, replyFor(err))
 		case err != nil:
 			s.Send(requester, err)
 		default:

@@ -123,6 +123,9 @@ func (c Context) Forward(to *PID) { c.send(to, c.Envelope()) }
 
 func (c Context) send(to *PID, e Envelope) {
 	if c.cell.wraps {
+		if to.IsFuture() {
+			e.Message = asReply(e.Message) // so that middleware sees what the caller will
+		}
 		chain(c.cell.props.senders, sendFrom)(c, to, e)
 		return
 	}
@@ -262,7 +265,11 @@ func (c Context) Stash() {
 	case *Restarting, *Stopping, *Stopped:
 		return
 	}
-	c.cell.ensureExtras().stash.Add(c.Message(), attached{c.sender, c.meta})
+	message := c.Message()
+	if s, ok := c.cell.props.value.get(grains.StateKey{}).(grains.Stasher); ok {
+		message = s.Stash(c)
+	}
+	c.cell.ensureExtras().stash.Add(message, attached{c.sender, c.meta})
 }
 
 // UnstashAll moves the stashed messages to the front of the mailbox, in the order in

@@ -46,7 +46,7 @@ func (e *CycleError) Is(target error) bool {
 	return target == ErrNotDelivered && !e.sent || target == ErrUnknownOutcome && e.sent
 }
 
-// requester is a handler that has made a request.
+// requester is a handler that has made a request. For a relay, only sender is set.
 type requester struct {
 	cell    *cell
 	to      *PID // the target of the request
@@ -235,7 +235,7 @@ func (a *requester) cyclePath(to *PID, asked *Future, limit int) []*PID {
 
 // cyclePath is like Future.cyclePath for the callers that are waiting for a reply to e.
 func (s *System) cyclePath(e Envelope, to *PID, asked *Future, limit int) []*PID {
-	if f := FutureOf(e.Sender); f != nil && f.requester.Load() != nil {
+	if f := FutureOf(e.Sender.origin()); f != nil && f.requester.Load() != nil {
 		return f.cyclePath(to, asked, limit)
 	}
 	for _, chain := range e.Meta.callers() {
@@ -266,7 +266,7 @@ func (m *Meta) callers() []string {
 // withCallers returns e with a header that lists the handlers waiting for its reply, for
 // delivery to another node.
 func (s *System) withCallers(e Envelope) Envelope {
-	f := FutureOf(e.Sender)
+	f := FutureOf(e.Sender.origin())
 	if f == nil || f.requester.Load() == nil {
 		return e
 	}
@@ -322,7 +322,7 @@ func (a *requester) chains(limit int) (chains []string) {
 		waits = a.cell.awaits.get(a.hook).waiters(nil)
 	}
 	for _, e := range waits {
-		if f := FutureOf(e.Sender); f != nil && f.requester.Load() != nil {
+		if f := FutureOf(e.Sender.origin()); f != nil && f.requester.Load() != nil {
 			chains = append(chains, f.chains(limit)...)
 			continue
 		}

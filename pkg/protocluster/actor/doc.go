@@ -48,6 +48,6 @@
 //
 // Start with actor.go and context.go. The lifecycle is in cell.go, lifecycle.go and
 // supervision.go, watches in watch.go, reentrancy in reenter.go, deadlock detection in
-// cycle.go, load shedding in shedding.go and meter.go, and support for single activations
-// in guard.go and fence.go.
+// cycle.go, stand-ins for a sender in relay.go, load shedding in shedding.go and meter.go,
+// and support for single activations in guard.go and fence.go.
 package actor

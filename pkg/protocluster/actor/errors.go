@@ -43,11 +43,35 @@ var (
 )
 
 // A RejectedError reports that a message was rejected without being executed. When an
-// actor replies with one, the caller's request fails as if it had never been delivered.
+// actor replies with one that it has created, the caller's request fails as if it had never
+// been delivered. A rejection that the actor has received describes another message, so its
+// caller gets that in a [*ReplyError].
 type RejectedError struct {
 	Reason     error
 	RetryAfter time.Duration // how long to wait before retrying; zero means no minimum
+
+	original *RejectedError // set in the copy that the sender of the rejected message receives
 }
+
+// received returns err as the sender of the message that failed should see it.
+func received(err error) error {
+	if e, ok := err.(*RejectedError); ok && e != nil && e.original == nil { //nolint:errorlint // a wrapped one is harmless
+		return &RejectedError{Reason: e.Reason, RetryAfter: e.RetryAfter, original: e}
+	}
+	return err
+}
+
+// asReply returns message, unless it is the rejection of another message. That becomes an
+// ordinary error.
+func asReply(message any) any {
+	if e, ok := message.(*RejectedError); ok && e != nil && e.original != nil {
+		return &ReplyError{e}
+	}
+	return message
+}
+
+// Is reports whether target is the rejection that the actor replied with.
+func (e *RejectedError) Is(target error) bool { return e.original != nil && target == e.original }
 
 func (e *RejectedError) Error() string {
 	if e.RetryAfter == 0 {

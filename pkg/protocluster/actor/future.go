@@ -112,9 +112,9 @@ func (f *Future) PID() *PID { return &f.pid }
 func (f *Future) MarkSent() bool { return f == nil || f.state.Or(sent)&late == 0 }
 
 // Complete completes f with value. It returns false if f was already complete. If value
-// is an error other than a [*RejectedError], f fails with a [*ReplyError] that wraps it.
+// is an error other than a new [*RejectedError], f fails with a [*ReplyError] that wraps it.
 func (f *Future) Complete(value any) bool {
-	switch err := value.(type) {
+	switch err := asReply(value).(type) {
 	case *RejectedError:
 		if errors.Is(err, ErrUnknownOutcome) { // see cell.abandon
 			return f.Fail(err.Reason)
@@ -127,7 +127,7 @@ func (f *Future) Complete(value any) bool {
 }
 
 // Fail completes f with err. It returns false if f was already complete.
-func (f *Future) Fail(err error) bool { return f.end(nil, func() error { return err }) }
+func (f *Future) Fail(err error) bool { return f.end(nil, func() error { return received(err) }) }
 
 // end completes f with value or, if err is not nil, with the result of calling err under
 // the lock.
@@ -228,7 +228,7 @@ func (f *Future) waitUntil(ctx context.Context, until time.Time) error {
 	if c, ok := ctx.Value(cellKey{}).(*cell); ok {
 		defer c.Yield()()
 	}
-	if a := f.requester.Load(); a != nil && !f.blocks() && a.cell.InTurn() {
+	if a := f.requester.Load(); a != nil && a.cell != nil && !f.blocks() && a.cell.InTurn() {
 		f.block(a)
 		defer f.state.And(^uint32(blocking))
 	}

@@ -21,7 +21,7 @@ func (s *System) Send(to *PID, message any) {
 // [DeadLetter]. They include [ErrNoActor], [ErrStopped], [ErrMailboxFull] and errors
 // encoding the message for another node.
 func (s *System) TrySend(to *PID, message any) error {
-	return s.send(to, Envelope{Message: message})
+	return received(s.send(to, Envelope{Message: message}))
 }
 
 // trySendEnvelope is like [System.TrySend], but takes an [Envelope].
@@ -106,7 +106,7 @@ func (s *System) SendEnvelope(to *PID, e Envelope) error {
 	if err != nil {
 		s.refuse(to, e, err)
 	}
-	return err
+	return received(err)
 }
 
 func (s *System) send(to *PID, e Envelope) error {
@@ -127,6 +127,9 @@ func (s *System) send(to *PID, e Envelope) error {
 	if o := s.attachment.Load(); !o.local(to.Address) {
 		if o.transport == nil {
 			return fmt.Errorf("actor: %v is on another node, but this system has no remote: %w", to, ErrNotDelivered)
+		}
+		if to.IsFuture() {
+			e.Message = asReply(e.Message)
 		}
 		return o.transport.Deliver(to, s.withCallers(e))
 	}
@@ -193,9 +196,9 @@ func (s *System) refuse(to *PID, e Envelope, err error) {
 	case f != nil:
 		f.Fail(err)
 	case e.Sender.IsFuture():
-		rejected, ok := err.(*RejectedError) //nolint:errorlint // a second wrapper would hide the retry delay
-		if !ok {
-			rejected = &RejectedError{Reason: err}
+		rejected := &RejectedError{Reason: err}
+		if r, ok := err.(*RejectedError); ok { //nolint:errorlint // a second wrapper would hide the retry delay
+			rejected.Reason, rejected.RetryAfter = r.Reason, r.RetryAfter
 		}
 		_ = s.send(e.Sender, Envelope{Message: rejected}) // an error means that the caller is gone
 	case !private(e.Message): // a PoisonPill for a missing actor is not a failure

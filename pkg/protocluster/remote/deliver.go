@@ -36,7 +36,7 @@ func (r *Remote) Deliver(to *actor.PID, e actor.Envelope) error {
 // own returns sender if it is local. Otherwise, it returns a future that relays the reply
 // to sender, because a node may act only for its own actors.
 func (r *Remote) own(sender *actor.PID, meta *actor.Meta) *actor.PID {
-	if a := sender.Address; a == "" || a == localAddress || a == r.Address() {
+	if a := sender.Address; a == "" || a == localAddress || a == r.Address() || r.system.Internal(bridge.Key{}).Owns(sender) {
 		return sender
 	}
 	wait := time.Minute

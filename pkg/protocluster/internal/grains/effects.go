@@ -16,6 +16,9 @@ const (
 	// Generated is set if the cluster chose the Key. Its value is FirstAttempt until an
 	// attempt has had an unknown outcome, and LaterAttempt from then on.
 	Generated = "protocluster-key-generated"
+	// Expires is set if the Key was derived from that of another request. It holds the time at which
+	// that key expires, in Unix milliseconds.
+	Expires = "protocluster-key-expires"
 )
 
 // AutomaticKey is the prefix of the keys that grain.js adds to calls that have none. The script
@@ -31,6 +34,9 @@ const (
 // ErrKeyReused is the reply to a request whose idempotency key belongs to another request.
 var ErrKeyReused = errors.New("cluster: the idempotency key was already used for a different request")
 
+// ErrNoState is the reply of a kind without persistent state when it is told to read its inbox.
+var ErrNoState = errors.New("cluster: the kind has no persistent state, so it cannot receive posted messages; add the option state.Keep")
+
 // Deduplicates is the key of a value in a kind's Props. The value is true if the kind stores
 // its replies under their idempotency keys.
 type Deduplicates struct{}
@@ -44,6 +50,28 @@ type ReplyStore interface {
 	// SkipReply keeps the reply to the current request from being stored, because a filter has
 	// rejected the request.
 	SkipReply(ctx context.Context)
+}
+
+// A Stasher is the value of [StateKey]. It keeps track of the messages that a handler sets aside.
+type Stasher interface {
+	// Stash records that the current message is being stashed, and returns it in the form in which
+	// it arrived.
+	Stash(ctx context.Context) any
+}
+
+// A CallTracker is the value of [StateKey]. It follows the calls that the handler of a keyed
+// request makes.
+type CallTracker interface {
+	// Calls returns the record of the request that ctx belongs to, or nil if it has no key.
+	Calls(ctx context.Context) Calls
+}
+
+// Calls is the record of one keyed request's calls. It is safe for concurrent use.
+type Calls interface {
+	// Derive returns the key for the next call with the given content, and when it may expire.
+	Derive(kind, identity, method string, message any) (key string, expires time.Time)
+	// Ended records a call's error, and whether executing the call again would be harmless.
+	Ended(err error, repeatable bool)
 }
 
 // StateKey is the context key for the [Outbox] of a virtual actor with persistent state.
