@@ -118,6 +118,9 @@ func (h *host[G]) open(ctx Context) (*outlet, error) { return h.streams.open(ctx
 // before each handler.
 func (h *host[G]) HoldOutput() { h.streams.hold() }
 
+// EndStep keeps or discards the stream output since the previous call.
+func (h *host[G]) EndStep(keep bool) { h.streams.endStep(keep) }
+
 // ReleaseOutput delivers the delayed stream output if the state was saved, and
 // discards it otherwise.
 func (h *host[G]) ReleaseOutput(saved bool) { h.streams.release(saved) }

@@ -37,11 +37,13 @@ type outlet struct {
 	mu      sync.Mutex
 	queue   []any           // messages not yet delivered
 	held    int             // number of messages at the end of queue that are held
+	kept    int             // number of held messages that belong to earlier steps
 	extra   int             // temporary buffer capacity for a released batch
 	pending []actor.Context // pending requests from the reader
 	last    any             // final reply, an *End or an error; nil while the stream is open
 	holding bool            // new output is held
 	endHeld bool            // last is held
+	endKept bool            // last is held, and belongs to an earlier step
 	room    chan struct{}   // closed to wake callers of wait; nil if there are none
 }
 
@@ -124,6 +126,20 @@ func (o *outlet) hold() {
 	o.holding = true
 }
 
+// endStep ends one step's share of the held output. Unless keep is true, it drops that share and,
+// if there was any, interrupts the stream after the messages of earlier steps.
+func (o *outlet) endStep(keep bool) {
+	o.mu.Lock()
+	defer o.mu.Unlock()
+	if !keep && (o.held > o.kept || o.endHeld && !o.endKept) {
+		end := &grainpb.End{Why: grainpb.End_FAILED}
+		o.setLast(end)
+		o.queue = o.queue[:len(o.queue)-(o.held-o.kept)]
+		o.last, o.held = end, o.kept
+	}
+	o.kept, o.endKept = o.held, o.endHeld
+}
+
 // release delivers the held output if saved is true, and discards it otherwise.
 func (o *outlet) release(saved bool) {
 	o.mu.Lock()
@@ -131,7 +147,7 @@ func (o *outlet) release(saved bool) {
 		o.discard(grainpb.End_FAILED)
 	}
 	o.extra = max(o.extra, o.held)
-	o.held, o.holding, o.endHeld = 0, false, false
+	o.held, o.kept, o.holding, o.endHeld, o.endKept = 0, 0, false, false, false
 	o.flushAndUnlock()
 }
 
@@ -144,7 +160,7 @@ func (o *outlet) discard(why grainpb.End_Why) {
 	end := &grainpb.End{Why: why}
 	o.setLast(end)
 	o.queue = o.queue[:len(o.queue)-o.held]
-	o.last, o.held, o.endHeld = end, 0, false
+	o.last, o.held, o.kept, o.endHeld = end, 0, 0, false
 }
 
 // setLast records the final reply if there is none yet. The caller must hold o.mu.

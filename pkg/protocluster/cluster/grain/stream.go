@@ -26,7 +26,7 @@ var (
 	// stream has been closed, its reader has gone, or its grain has stopped.
 	ErrStreamEnded = errors.New("grain: the stream has ended")
 
-	errFailed    = errors.New("grain: the grain panicked or failed to save its state")
+	errFailed    = errors.New("grain: the grain panicked, or its changes were not saved")
 	errNoReader  = errors.New("grain: the method returns a stream; call it with the generated client")
 	errBadReader = errors.New("grain: malformed stream reader address")
 )
@@ -127,6 +127,13 @@ func (s *streams) hold() {
 	s.holding = true
 	for _, o := range s.list() {
 		o.hold()
+	}
+}
+
+// endStep keeps or discards the output that has been held since the previous call.
+func (s *streams) endStep(keep bool) {
+	for _, o := range s.list() {
+		o.endStep(keep)
 	}
 }
 
