@@ -1,0 +1,262 @@
+package commit
+
+// A Policy holds the options of a kind that affect outcomes.
+type Policy struct {
+	Rollback      bool // a failed handler changes nothing
+	NoSideEffects bool // a handler whose changes were not written has had no effect
+}
+
+// An Arrival is the way in which a message arrives.
+type Arrival uint8
+
+// The arrivals.
+const (
+	OneWay    Arrival = iota
+	Request           // without a key
+	Keyed             // with the caller's own key
+	Generated         // with a generated key, and no earlier attempt
+	Retried           // with a generated key, after an attempt whose outcome is unknown
+	Posted
+	Reminder
+)
+
+// HasKey reports whether the message is a request with an idempotency key.
+func (a Arrival) HasKey() bool { return a == Keyed || a == Generated || a == Retried }
+
+// Durable reports whether the message stays in the store until it is done.
+func (a Arrival) Durable() bool { return a == Posted || a == Reminder }
+
+// A state is how far a message has come. It only increases, except that a forwarded request is
+// open again when it returns to the actor.
+type state uint8
+
+const (
+	open      state = iota // no answer yet, or for a durable message, no failure yet
+	forwarded              // another actor will answer
+	answered               // a request has its answer, and later steps are kept
+	failed                 // an error was the answer; later steps are kept only if that step was
+	dropped                // like failed, but a durable message will not be retried
+	broken                 // a step panicked or was invalid, and later steps are discarded
+	closed                 // nothing more is stored or reported
+)
+
+// A trace is what a message has left behind. It only increases.
+type trace uint8
+
+const (
+	noTrace trace = iota
+	marked        // the request was forwarded, and only its key is stored
+	kept          // changes or an answer are waiting to be saved
+	written       // something that cannot be undone has happened
+)
+
+// A Message is the state of one message, from its first step until it has an outcome.
+type Message struct {
+	policy  Policy
+	arrival Arrival
+	state   state
+	trace   trace
+}
+
+// New returns the state of a message that has not been handled yet.
+func New(p Policy, a Arrival) Message { return Message{policy: p, arrival: a} }
+
+// Arrival returns the way in which the message arrived.
+func (m *Message) Arrival() Arrival { return m.arrival }
+
+// Undoable reports whether a step that neither panics nor is invalid may have to be discarded.
+func (m *Message) Undoable() bool { return m.policy.Rollback || m.arrival == Posted }
+
+// Unanswered reports whether the message is waiting for an answer.
+func (m *Message) Unanswered() bool { return m.state <= forwarded }
+
+// Forwarded reports whether the message is waiting for the answer of another actor.
+func (m *Message) Forwarded() bool { return m.state == forwarded }
+
+// Traceless reports whether the message has stored nothing and is not about to.
+func (m *Message) Traceless() bool { return m.trace == noTrace }
+
+// Resume records that a message that was stashed or forwarded has returned to the handler.
+func (m *Message) Resume() {
+	if m.state == forwarded {
+		m.state = open
+	}
+}
+
+// End ends a step.
+func (m *Message) End(s Step) Plan {
+	if m.state == closed {
+		return Plan{}
+	}
+	p := Plan{Keep: m.keeps(s)}
+	if p.Keep && s.Changed {
+		m.trace = max(m.trace, kept)
+	}
+	if m.arrival.Durable() {
+		p.Store, p.Then = m.endDurable(s, p.Keep && s.Changed)
+	} else {
+		p.Store, p.Then = m.endRequest(s, p.Keep && s.Changed)
+	}
+	return p
+}
+
+// keeps reports whether the changes of s are saved.
+func (m *Message) keeps(s Step) bool {
+	switch {
+	case s.End == Panicked, s.End == Invalid, s.Repeated, m.state == broken:
+		return false
+	case m.state == failed, m.state == dropped:
+		return !m.Undoable()
+	case m.state == answered:
+		return true
+	}
+	return !s.Answer.Failure() || !m.Undoable()
+}
+
+// endRequest ends a step of a request or a one-way message.
+func (m *Message) endRequest(s Step, changed bool) (Record, Outcome) {
+	unanswered := m.Unanswered()
+	switch {
+	case s.End == Panicked: // package actor tells the caller
+		m.state = broken
+	case s.End == Invalid:
+		if m.state = broken; unanswered && m.arrival != OneWay {
+			return Nothing, Refuse
+		}
+		return Nothing, Log
+	case !unanswered:
+	case s.Answer != None && s.End != Paused:
+		return m.answer(s)
+	case changed && m.arrival.HasKey():
+		return Key, Wait
+	}
+	return Nothing, Wait
+}
+
+// answer gives a request the answer of s.
+func (m *Message) answer(s Step) (Record, Outcome) {
+	if m.state = answered; s.Answer.Failure() {
+		m.state = failed
+	}
+	record, then := m.record(s), Send
+	switch {
+	case s.Answer == Forward:
+		m.state, then = forwarded, Relay
+	case s.Answer == Rejection && m.trace >= kept:
+		then = SendAsError
+	}
+	switch {
+	case !m.arrival.HasKey():
+		return Nothing, then
+	case record == Nothing, record == Rejected:
+	case then == Relay:
+		m.trace = max(m.trace, marked)
+	case m.trace == marked: // the other actor has run
+		m.trace = written
+	default:
+		m.trace = max(m.trace, kept)
+	}
+	return record, then
+}
+
+// record returns what a request with a key stores for the answer of s.
+func (m *Message) record(s Step) Record {
+	// A continuation that has yet to run can change the state, unless its steps are discarded.
+	traceless := m.trace == noTrace && (!s.Pending || m.state == failed && m.policy.Rollback)
+	switch a := s.Answer; {
+	case a == Forward, a == Unknown && !traceless:
+		return Key
+	case a == Rejection && m.trace >= kept:
+		return Answered
+	case a == Rejection && (m.trace == marked || s.Derived):
+		return Rejected
+	case a == Rejection, a == Unknown:
+		return Nothing
+	case !traceless:
+		return Answered
+	case a == Transient, a == Filtered && m.arrival == Keyed, s.Harmless && m.arrival == Generated:
+		return Nothing
+	}
+	return Answered
+}
+
+// endDurable ends a step of a posted message or a reminder.
+func (m *Message) endDurable(s Step, changed bool) (Record, Outcome) {
+	switch {
+	case s.End == Panicked || s.End == Invalid:
+		m.state = broken
+	case s.End == Paused || !m.Unanswered():
+	case s.Answer == Final:
+		m.state = dropped
+	case s.Answer.Failure():
+		m.state = failed
+	case s.Answer == Forward && m.arrival == Reminder:
+		m.state = forwarded
+	}
+	unfinished := s.Pending || s.End == Paused || s.End == Stashed || m.state == forwarded
+	switch {
+	case !unfinished || s.End == Panicked: // a panic ends the continuations
+		return m.finish()
+	case changed && m.arrival == Posted:
+		return Progress, Wait
+	}
+	return Nothing, Wait
+}
+
+// finish ends the current attempt at a durable message.
+func (m *Message) finish() (Record, Outcome) {
+	was, record := m.state, Nothing
+	if m.state = closed; m.arrival == Posted {
+		record = Consumed
+	}
+	switch was {
+	case failed, broken:
+		return Nothing, Retry
+	case dropped:
+		return record, Drop
+	default:
+		return record, Done
+	}
+}
+
+// Answer records an answer that was given outside the message's own steps: by a goroutine, by
+// the handler of another message, or by the actor that it was forwarded to. The argument pending
+// reports whether the message is stashed or has continuations that have yet to run.
+func (m *Message) Answer(a Answer, pending bool) Plan {
+	if !m.Unanswered() {
+		return Plan{Keep: true}
+	}
+	m.Resume()
+	return m.End(Step{Answer: a, Pending: pending})
+}
+
+// Saved records that a step has been saved.
+func (m *Message) Saved() {
+	if m.trace == kept {
+		m.trace = written
+	}
+}
+
+// NotSaved records that the save of a step failed, and returns what replaces the outcome that was
+// planned for it.
+func (m *Message) NotSaved(planned Outcome, f Failure) Outcome {
+	unanswered, wasClosed := m.Unanswered(), m.state == closed
+	m.state = closed
+	switch {
+	case planned == Retry, planned == Refuse, planned == Log: // these do not depend on the save
+		return planned
+	case m.arrival.Durable() && f == Refused:
+		return Retry
+	case planned == Wait && wasClosed:
+		return Wait
+	case m.arrival.Durable():
+		return Redeliver
+	case m.arrival == OneWay, planned == Wait && !unanswered:
+		return Log
+	case f == Refused:
+		return Refuse
+	case f == NotWritten && m.trace != written && (m.trace != marked || planned == Relay) && m.policy.NoSideEffects:
+		return NotDelivered
+	}
+	return Uncertain
+}

@@ -1,0 +1,97 @@
+package commit
+
+// A Step describes one run of a handler or continuation, up to its end or a call to Save.
+type Step struct {
+	End     End
+	Answer  Answer // the message's answer, if the step gave one
+	Changed bool   // it changed the state, events, reminders or outbox
+	Pending bool   // continuations of the message have yet to run
+
+	Harmless bool // running it again would have no further effect outside the store
+	Derived  bool // the message has made calls with derived keys
+	Repeated bool // an earlier attempt at the message has already saved this step
+}
+
+// An End is the way in which a step ends.
+type End uint8
+
+// The ends of a step.
+const (
+	Returned End = iota
+	Paused       // the handler called Save, and continues with another step
+	Stashed      // the handler returned after it had set the message aside
+	Panicked
+	Invalid // its changes cannot be stored
+)
+
+// An Answer classifies the response to a message.
+type Answer uint8
+
+// The answers. Those from Error on are failures.
+const (
+	None Answer = iota
+	Reply
+	Forward   // another actor will answer
+	Error     // any error that is not listed below
+	Final     // an error that must not be retried
+	Transient // an error after a call that got no answer, if all calls are safe to repeat
+	Filtered  // an incoming filter's error, before the handler ran
+	Rejection // a claim that the message was not executed
+	Unknown   // a report that the outcome is unknown
+)
+
+// Failure reports whether a is an error of any kind.
+func (a Answer) Failure() bool { return a >= Error }
+
+// A Plan says what to do with a step.
+type Plan struct {
+	Keep  bool    // save its changes; otherwise discard them
+	Store Record  // what to store in the same transaction
+	Then  Outcome // what to do once that and all earlier steps are saved
+}
+
+// A Record is what a plan stores about the message itself.
+type Record uint8
+
+// The records.
+const (
+	Nothing  Record = iota
+	Key             // the key without an answer, so that the handler does not run again
+	Answered        // the key and the answer
+	Rejected        // the key and a rejection, so that the handler runs again, and derives other keys
+	Progress        // the position of the step, so that a later attempt does not save it again
+	Consumed        // the deletion of the posted message
+)
+
+// An Outcome is what the sender of a message observes.
+type Outcome uint8
+
+// The outcomes.
+const (
+	Wait Outcome = iota // nothing yet, or nothing more
+
+	// For requests.
+	Send         // the caller receives the answer as it was given
+	SendAsError  // the caller receives the rejection as an ordinary error
+	Relay        // the request is forwarded, and its answer must be passed to Message.Answer
+	Refuse       // the caller learns that the changes cannot be stored
+	NotDelivered // the caller learns that the request had no effect
+	Uncertain    // the caller learns that the outcome is unknown
+	Log          // changes were lost, and no caller is waiting
+
+	// For posted messages and reminders.
+	Done
+	Drop      // done, although it failed
+	Retry     // the attempt failed
+	Redeliver // the attempt was interrupted through no fault of the message
+)
+
+// A Failure is the reason that a save failed.
+type Failure uint8
+
+// The failures.
+const (
+	NotWritten   Failure = iota // nothing was written
+	MaybeWritten                // the store did not say
+	Refused                     // nothing was written, and a retry would fail too
+)
