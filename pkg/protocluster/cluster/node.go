@@ -57,10 +57,11 @@ type node struct {
 	locator   Locator
 	endpoint  *actor.PID
 
-	outgoing    CallFunc              // nil if there are no outgoing filters
-	retries     backoff.Budget        // for requests rejected because of overload
-	providerErr atomic.Pointer[error] // the provider's fatal error; nil while it is running
-	handedOff   bool                  // the member is leaving gracefully
+	deduplicates bool                  // it hosts a kind that deduplicates
+	outgoing     CallFunc              // nil if there are no outgoing filters
+	retries      backoff.Budget        // for requests rejected because of overload
+	providerErr  atomic.Pointer[error] // the provider's fatal error; nil while it is running
+	handedOff    bool                  // the member is leaving gracefully
 
 	calls      *background.Turnstile // the application's requests, sends and lookups in flight
 	announcing *background.Tasks     // runs the provider

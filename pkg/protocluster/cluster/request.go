@@ -10,6 +10,7 @@ import (
 	"github.com/protocluster/workshop/pkg/protocluster/cluster/internal/activation"
 	"github.com/protocluster/workshop/pkg/protocluster/cluster/internal/grpcstatus"
 	"github.com/protocluster/workshop/pkg/protocluster/internal/bridge"
+	"github.com/protocluster/workshop/pkg/protocluster/internal/grains"
 	"github.com/protocluster/workshop/pkg/protocluster/internal/timers"
 )
 
@@ -95,7 +96,7 @@ func (c *Cluster) do(ctx context.Context, n *node, call *Call) (reply any, err e
 	}
 	// Only the general path adds idempotency keys. Keyed must be read after the cache, because a
 	// concurrent lookup sets it before it caches the PID.
-	if !call.Idempotent && n.directory.Keyed(call.ID.Kind) {
+	if !call.Idempotent && n.directory.Keyed(call.ID.Kind) || n.deduplicates && callsOf(ctx) != nil {
 		pid = nil
 	}
 	if pid != nil {
@@ -135,6 +136,14 @@ func (n *node) deliver(ctx context.Context, call *Call, began time.Time, tried *
 	if !call.OneWay && !isTick(call.Message) {
 		defer n.stats.Calls.End(call.ID.Kind, began, &err)
 	}
+	if n.deduplicates {
+		if calls := callsOf(ctx); calls != nil {
+			d.key.Derive = func() (string, time.Time) {
+				return calls.Derive(call.ID.Kind, call.ID.Identity, call.Method, call.Message)
+			}
+			defer func() { calls.Ended(err, !call.OneWay && (call.Idempotent || d.key.Honored)) }()
+		}
+	}
 	if tried != nil {
 		err = d.fail(ctx, tried, cause)
 	}
@@ -148,6 +157,14 @@ func (n *node) deliver(ctx context.Context, call *Call, began time.Time, tried *
 		return reply, nil
 	}
 	return reply, grpcstatus.Expose(err)
+}
+
+// callsOf returns the record of the calls of the keyed request that ctx belongs to, or nil.
+func callsOf(ctx context.Context) grains.Calls {
+	if tracker, ok := ctx.Value(grains.StateKey{}).(grains.CallTracker); ok {
+		return tracker.Calls(ctx)
+	}
+	return nil
 }
 
 // deadline returns the default deadline for a call that started at began, or the zero time

@@ -19,6 +19,7 @@ import (
 	"github.com/protocluster/workshop/pkg/protocluster/cluster/internal/roster"
 	"github.com/protocluster/workshop/pkg/protocluster/internal/bridge"
 	"github.com/protocluster/workshop/pkg/protocluster/internal/gen/clusterpb"
+	"github.com/protocluster/workshop/pkg/protocluster/internal/gen/statepb"
 	"github.com/protocluster/workshop/pkg/protocluster/internal/grains"
 	"github.com/protocluster/workshop/pkg/protocluster/internal/inspect"
 	"github.com/protocluster/workshop/pkg/protocluster/internal/wire"
@@ -78,6 +79,10 @@ func (n *node) wireActivations(kinds []Kind) {
 	filters := n.filterIncoming()
 	for _, k := range kinds {
 		deduplicates, _ := k.Props.Value(grains.Deduplicates{}).(bool)
+		n.deduplicates = n.deduplicates || deduplicates
+		if k.Props.Value(grains.StateKey{}) == nil {
+			k.Props = k.Props.With(actor.WithReceiverMiddleware(rejectPosts))
+		}
 		hosted = append(hosted, &activation.Kind{Name: k.Name, Props: k.Props.With(filters...).With(n.shedding(k)),
 			IdleTimeout: k.IdleTimeout, MaxActive: k.MaxActive, Deduplicates: deduplicates})
 	}
@@ -101,6 +106,18 @@ func (n *node) wireActivations(kinds []Kind) {
 			return n.locator.Serve(ctx, Identity(id))
 		},
 	})
+}
+
+// rejectPosts is receiver middleware for a kind without state, which cannot read posted messages. The
+// library's own kinds receive the same notification to keep them active.
+func rejectPosts(next actor.ReceiveFunc) actor.ReceiveFunc {
+	return func(ctx actor.Context) {
+		if _, nudged := ctx.Message().(*statepb.Look); nudged && !grains.IsPrivate(ctx.Actor()) {
+			ctx.Respond(grains.ErrNoState)
+			return
+		}
+		next(ctx)
+	}
 }
 
 // shedding returns the option that protects the mailboxes of k's activations. Membership,

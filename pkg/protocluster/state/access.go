@@ -4,8 +4,10 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"log/slog"
 	"reflect"
 
+	"github.com/protocluster/workshop/pkg/protocluster/actor"
 	"github.com/protocluster/workshop/pkg/protocluster/cluster"
 	"github.com/protocluster/workshop/pkg/protocluster/internal/grains"
 )
@@ -26,7 +28,11 @@ func Of[T any](ctx context.Context) *T {
 			return t
 		}
 	}
-	logMisuse(ctx, fmt.Sprintf("has no state of type %v; add the option state.Keep(store, state.Type[%[1]v]{})", reflect.TypeFor[T]()))
+	if c := cluster.FromContext(ctx); c != nil {
+		id, _ := cluster.IdentityOf(ctx)
+		c.System().Logger().Error(fmt.Sprintf("state: kind %q has no state of type %v; add the option state.Keep(store, state.Type[%[2]v]{})",
+			id.Kind, reflect.TypeFor[T]()))
+	}
 	return nil
 }
 
@@ -34,23 +40,49 @@ func Of[T any](ctx context.Context) *T {
 // that set Type.Manual must call it. Other kinds can call it before they notify anyone
 // other than the caller.
 //
-// If Save fails, the activation stops when the handler returns, and the caller receives an
-// error regardless of the handler's reply.
+// If Save fails, the caller receives an error regardless of the handler's reply, and the
+// handler's later changes are discarded.
 func Save(ctx context.Context) error {
 	a := of(ctx)
 	if a == nil || a.state.value == nil {
 		return errors.New("state: actor has no persistent state; add the option state.Keep to its kind")
 	}
-	a.state.touched = true
-	return a.save(ctx, a.request)
+	if !a.handling() {
+		return errOutsideHandler("Save")
+	}
+	return a.pause(ctx)
 }
 
-// logMisuse logs a problem with the configuration of the current actor's kind.
-func logMisuse(ctx context.Context, problem string) {
-	if c := cluster.FromContext(ctx); c != nil {
-		id, _ := cluster.IdentityOf(ctx)
-		c.System().Logger().Error(fmt.Sprintf("state: kind %q %s", id.Kind, problem))
+// modifying returns the activation whose changes the named function may add to. If there is none,
+// it logs why, fails the current request and returns nil.
+func modifying(ctx context.Context, function string) *activation {
+	var err error
+	id, virtual := cluster.IdentityOf(ctx)
+	switch a := of(ctx); {
+	case a != nil && a.handling():
+		return a
+	case ctx.Value(grains.StateKey{}) != nil || !virtual:
+		err = errOutsideHandler(function)
+	case function == "Raise":
+		err = fmt.Errorf("state: kind %q cannot use state.Raise; add the option state.KeepJournal", id.Kind)
+	default:
+		err = fmt.Errorf("state: kind %q cannot use state.%s; add the option state.Keep", id.Kind, function)
 	}
+	handler, ok := actor.FromContext(ctx)
+	if !ok {
+		slog.ErrorContext(ctx, err.Error())
+		return nil
+	}
+	handler.Logger().Error(err.Error())
+	if handler.Sender().IsFuture() {
+		handler.Respond(err) // a future keeps its first reply
+	}
+	return nil
+}
+
+func errOutsideHandler(function string) error {
+	return fmt.Errorf("state: %s had no effect; call it from a handler or continuation of a virtual actor with state, and pass its context",
+		function)
 }
 
 // of returns the activation that ctx belongs to, or nil if it has no persistent state.

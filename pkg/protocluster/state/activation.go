@@ -1,100 +1,103 @@
 package state
 
 import (
-	"context"
 	"errors"
 	"fmt"
 	"strings"
+	"sync"
 	"unicode/utf8"
 
 	"github.com/protocluster/workshop/pkg/protocluster/actor"
 	"github.com/protocluster/workshop/pkg/protocluster/cluster"
+	"github.com/protocluster/workshop/pkg/protocluster/internal/bridge"
 	"github.com/protocluster/workshop/pkg/protocluster/internal/gen/statepb"
 	"github.com/protocluster/workshop/pkg/protocluster/internal/grains"
+	"github.com/protocluster/workshop/pkg/protocluster/state/internal/commit"
 )
 
 // An activation runs the handlers of one actor instance, from its start until it stops or
-// restarts. It decides when their changes are saved and their replies are sent. Only the actor
-// may access it, except where the comment on a part allows more.
+// restarts. Package commit decides what becomes of each message, and the activation carries that
+// out.
 type activation struct {
 	*keeper
 
-	// The parts. None of them refers to the activation.
-	client     storeClient
-	state      workingCopy
-	replies    replyBuffer
-	calls      callTable
-	inbox      inbox
-	deliveries deliveryTable
+	// These are set when the actor starts.
+	home          actor.Context // of *actor.Started, so it has no sender
+	client        storeClient
+	noSideEffects bool
 
-	batch
-	request  *request // current request; allocated on demand
-	readOnly bool     // the current step does not change the state
-	internal bool     // the continuation being registered is not the application's
+	// Only the actor uses these.
+	state         workingCopy
+	replies       replyTable
+	inbox         inbox
+	continuations int  // of the application, that have yet to run
+	internal      bool // the continuation being registered is not the application's
+	retiring      bool // the activation must be replaced once it has no continuations
 
-	failure error    // if set, nothing more is saved
-	culprit *request // the request that caused failure, if it is known
+	// Answers may be sent, and an overdue batch is committed, by other goroutines.
+	mu       sync.Mutex
+	current  *step // only the actor sets it, so the actor reads it without mu
+	batch    batch
+	requests requestTable
+	late     []output // answers that wait for the actor to record them
+	failure  error    // if set, nothing more is saved
 }
 
 func newActivation(k *keeper) *activation {
 	a := &activation{keeper: k, client: storeClient{backend: &k.backend}}
 	a.state = workingCopy{client: &a.client, codec: k.codec, history: history{journal: k.journal, client: &a.client}}
-	a.calls = callTable{client: &a.client, retention: k.retention}
+	a.replies = replyTable{client: &a.client, retention: k.retention}
 	a.inbox = inbox{client: &a.client}
 	return a
 }
 
-// A request tracks a message across its steps: the handler and its continuations.
-type request struct {
-	saved    bool      // some step has saved a change
-	answered bool      // the caller has received a reply
-	audited  bool      // its read-only steps are checked for changes
-	pending  int       // continuations that have yet to run
-	delivery *delivery // set if the message is a reminder
-	posted   *posted   // set if the message is from the outbox
-	call     *call     // set if the message has an idempotency key
-}
-
-func (a *activation) currentRequest() *request {
-	if a.request == nil {
-		a.request = new(request)
-	}
-	return a.request
-}
+// Reasons for an activation to save nothing more, other than a failed save.
+var (
+	errEnded    = fmt.Errorf("%w: the actor stopped or restarted", actor.ErrNotDelivered)
+	errReplaced = fmt.Errorf("%w: the actor is being replaced because it discarded changes", actor.ErrNotDelivered)
+)
 
 // receive processes one message. The actor's own handler is next.
 func (a *activation) receive(ctx actor.Context, next actor.ReceiveFunc) {
-	a.request = nil
-	switch m := ctx.Message().(type) {
+	switch ctx.Message().(type) {
 	case *actor.Started:
 		a.start(ctx, next)
 	case *actor.Stopping:
-		panicked, _ := ctx.Value(grains.Failed{}).(bool) // the state may be half updated
-		if a.state.value != nil && a.failure == nil && !panicked {
-			a.handle(ctx, next)
-		}
+		a.stop(ctx, next)
 	case *actor.Restarting, *actor.Stopped:
-		if a.state.value != nil {
-			defer a.leave(a)
-			if len(a.steps) > 0 {
-				a.abandon(ctx, errBatchLost)
-			}
-			a.calls.abandon(ctx)
-			next(ctx)
-		}
+		a.end(ctx, next)
+	default:
+		a.dispatch(ctx, next)
+	}
+}
+
+// dispatch processes a message that is not about the actor's lifecycle.
+func (a *activation) dispatch(ctx actor.Context, next actor.ReceiveFunc) {
+	a.mu.Lock()
+	failure, resumed := a.failure, a.requests.bySender[ctx.Sender()]
+	a.mu.Unlock()
+	if failure != nil { // for example, a supervisor has resumed the actor after a panic
+		ctx.HandleNext([]actor.Envelope{ctx.Envelope()}) // for the next activation
+		ctx.Stop(ctx.Self())
+		return
+	}
+	switch m := ctx.Message().(type) {
 	case *statepb.Reminder:
-		a.remind(ctx, m, next)
+		a.remind(ctx, m, resumed, next)
 	case *statepb.Look:
 		a.checkInbox(ctx)
 	case *posted:
-		a.consume(ctx, m, next)
-	case lateReply:
-		a.handle(ctx, func(actor.Context) { a.readOnly = true })
+		a.consume(ctx, m, resumed, next)
 	default:
-		if a.retention > 0 && ctx.Header(grains.Key) != "" && ctx.Sender() != nil && a.readOnlyMethods[ctx.Method()] == nil {
+		switch {
+		case resumed != nil:
+			a.handle(ctx, resumed, next)
+		case ctx.Sender() == nil:
+			a.handle(ctx, a.newRequest(ctx, commit.OneWay), next)
+		case a.retention > 0 && ctx.Header(grains.Key) != "" && a.readOnlyMethods[ctx.Method()] == nil:
 			a.deduplicate(ctx, next)
-		} else {
-			a.handle(ctx, next)
+		default:
+			a.handle(ctx, a.newRequest(ctx, commit.Request), next)
 		}
 	}
 }
@@ -106,30 +109,30 @@ func (a *activation) start(ctx actor.Context, next actor.ReceiveFunc) {
 		ctx.Stop(ctx.Self())
 		return
 	}
-	if a.batches {
-		a.home = new(ctx)
-	}
-	next(ctx)
-	a.state.touched = true
-	if !a.savesNow() || ctx.Err() != nil { // the handler may have refused to start
-		return
-	}
 	var deferred []Appointment
-	if a.failure == nil {
-		deferred, a.failure = a.state.deferDueReminders(ctx)
+	var s *step
+	a.handle(ctx, a.newRequest(ctx, commit.OneWay), func(ctx actor.Context) {
+		next(ctx)
+		if s = a.current; ctx.Err() != nil { // the handler may have refused to start
+			s.saves = false
+		} else if s.saves && s.invalid == nil {
+			var err error
+			if deferred, err = a.state.deferDueReminders(ctx); err != nil {
+				a.fail(err)
+			}
+		}
+	})
+	err := s.invalid
+	if err == nil {
+		err = a.failed()
 	}
-	if err := a.save(ctx, nil); err != nil {
+	if err != nil {
 		if !errors.Is(err, ErrStale) { // otherwise the next activation serves the callers
 			ctx.Respond(err)
 		}
-		ctx.Stop(ctx.Self())
+		a.fail(err)
 	}
-	a.state.reminders = deferred
-}
-
-// savesNow reports whether the current step must end with a call to save.
-func (a *activation) savesNow() bool {
-	return !a.manual || a.state.erase || a.failure != nil || len(a.state.consumed) > 0
+	a.state.draft.reminders = append(a.state.draft.reminders, deferred...)
 }
 
 // load reads the identity's state from the store and registers the activation.
@@ -145,6 +148,8 @@ func (a *activation) load(ctx actor.Context) error {
 	if err := a.state.load(ctx, ctx.Fence()); err != nil {
 		return err
 	}
+	a.home, a.replies.empty = ctx, a.state.version == 0
+	a.noSideEffects = ctx.Value(noSideEffectsKey{}) != nil
 	a.enter(a)
 	return nil
 }
@@ -164,26 +169,74 @@ func checkIdentity(id cluster.Identity) error {
 	return nil
 }
 
-// save writes the changes made since the last save, if there are any. If a handler is still
-// running, unfinished is its request.
-func (a *activation) save(ctx context.Context, unfinished *request) error {
-	if a.failure != nil {
-		return a.failure
+// stop runs the *actor.Stopping handler, unless the state may not match the store.
+func (a *activation) stop(ctx actor.Context, next actor.ReceiveFunc) {
+	if a.state.value == nil {
+		return
 	}
-	saved, err := a.state.save(ctx, func(c *Change, changed bool) error {
-		return a.calls.addReplies(c, changed, a.steps, unfinished)
-	})
-	for _, s := range a.steps {
-		s.saved = s.saved || saved
+	a.recordLate()
+	panicked, _ := ctx.Value(grains.Failed{}).(bool)
+	if a.flush() && !panicked && !a.retiring {
+		a.handle(ctx, a.newRequest(ctx, commit.OneWay), next)
 	}
-	a.failure = err
-	return err
 }
 
-// reject makes the current step fail because the handler asked for something impossible.
-func (a *activation) reject(err error) {
-	if a.failure == nil {
-		a.failure = fmt.Errorf("state: %s: %w: %w", a.client.id, ErrRefused, err)
-		a.culprit = a.currentRequest()
+// end passes the instance's last message to the handler, and gives up on unfinished work.
+func (a *activation) end(ctx actor.Context, next actor.ReceiveFunc) {
+	if a.state.value == nil {
+		return
 	}
+	defer a.leave(a)
+	defer a.abandon()
+	if _, stopped := ctx.Message().(*actor.Stopped); stopped && a.unsaved() {
+		a.setFailure(errEnded) // it was killed, so it must not save
+	}
+	a.flush()
+	next(ctx)
+}
+
+// failed returns the reason that the activation saves nothing more, or nil.
+func (a *activation) failed() error {
+	a.mu.Lock()
+	defer a.mu.Unlock()
+	return a.failure
+}
+
+// setFailure keeps the activation from saving anything more.
+func (a *activation) setFailure(err error) {
+	a.mu.Lock()
+	defer a.mu.Unlock()
+	if a.failure == nil {
+		a.failure = err
+	}
+}
+
+// fail is like setFailure, and also stops the actor. Any goroutine may call it.
+func (a *activation) fail(err error) {
+	a.setFailure(err)
+	a.home.Stop(a.home.Self())
+}
+
+// inTurn reports whether the calling goroutine is running the actor.
+func (a *activation) inTurn() bool { return a.home.System().Internal(bridge.Key{}).InTurn(a.home) }
+
+// handling reports whether the caller may change the state: it is the actor, or a goroutine that
+// a handler could be waiting for.
+func (a *activation) handling() bool {
+	if a.inTurn() {
+		return true
+	}
+	a.mu.Lock()
+	defer a.mu.Unlock()
+	return a.current != nil
+}
+
+// later calls f after the messages that are in the mailbox now. It uses a continuation, which
+// is exempt from the mailbox limit and delays a graceful stop. f is not a step.
+func (a *activation) later(f func()) {
+	done := a.home.System().NewFuture(0)
+	done.Complete(true)
+	a.internal = true
+	a.home.ReenterAfter(done, func(any, error) { f() })
+	a.internal = false
 }

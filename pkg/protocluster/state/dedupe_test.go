@@ -31,6 +31,7 @@ func teller(ctx actor.Context) {
 	balance := a.Cents
 	switch command {
 	case "read":
+		state.ReadOnly(ctx)
 		a.Cents--
 		ctx.Respond(a.Cents)
 	case "fail":
@@ -123,7 +124,7 @@ func TestDeduplicate_KeysExpire(t *testing.T) {
 	})
 }
 
-// A first attempt that changes nothing costs no commit. A later one is stored, because the
+// A first attempt that is read-only costs no commit. A later one is stored, because the
 // first may still arrive.
 func TestDeduplicate_GeneratedKeys(t *testing.T) {
 	runTeller(t, func(s script, store *memory.Store) {

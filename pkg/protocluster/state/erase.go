@@ -14,16 +14,15 @@ import (
 // before the reply is sent, even if the kind sets Type.Manual. Changes that the handler
 // makes after calling Erase are kept.
 //
-// Erase also deletes the actor's stored replies and the outbox messages addressed to it.
-// Messages that it has posted to others are still delivered.
+// Erase also deletes the actor's stored replies, the messages that it has posted to itself, and
+// the delayed messages addressed to it. Other messages are still delivered.
 //
 // The store keeps the identity's name, version and fencing token, so that an earlier
 // activation cannot write the erased data back. If the store is not an [Eraser], the
 // request fails and nothing is deleted.
 func Erase(ctx context.Context) {
-	a := of(ctx)
+	a := modifying(ctx, "Erase")
 	if a == nil {
-		logMisuse(ctx, "has nothing to erase; add the option state.Keep")
 		return
 	}
 	if _, ok := a.store.(Eraser); !ok {
@@ -31,11 +30,9 @@ func Erase(ctx context.Context) {
 		return
 	}
 	a.state.eraseAll()
-	a.inbox.queue = nil
-	a.calls.eraseAnswers(a.request)
 }
 
-// EraseStored deletes the state, events and reminders of id directly from store. It is
+// EraseStored deletes the same data as [Erase], directly from store. It is
 // meant for administrative tools, and works even if the actor cannot start because its
 // data is unreadable.
 //

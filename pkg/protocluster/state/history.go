@@ -16,7 +16,12 @@ type history struct {
 	journal *journal // nil unless the kind stores events
 	client  *storeClient
 
-	replica     any    // *T that only events are applied to, for detecting other changes
+	replica any // *T that only events are applied to, for detecting other changes
+	tally       // as of the last save
+}
+
+// A tally describes the stored part of a history.
+type tally struct {
 	taken       uint64 // version of the most recent snapshot, or attempt at one
 	count       uint64 // number of stored events
 	counted     bool   // count is known
@@ -24,10 +29,9 @@ type history struct {
 	gaps        bool   // some version since the stored snapshot has no event
 }
 
-// reset starts a history of count events that has no usable snapshot.
-func (h *history) reset(replica any, count uint64) {
-	h.replica, h.taken, h.count = replica, 0, count
-	h.counted, h.snapshotDue, h.gaps = true, true, false
+// withoutSnapshot returns the tally of count events that have no usable snapshot.
+func withoutSnapshot(count uint64) tally {
+	return tally{count: count, counted: true, snapshotDue: true}
 }
 
 // A version without an event is not necessarily a lost event, because a change that only
@@ -58,11 +62,11 @@ func stamp(version, count uint64) uint64 {
 // versionHash returns a nonzero 27-bit hash, so that small numbers are never stamps.
 func versionHash(version uint64) uint64 { return max(1, version*0x9e3779b97f4a7c15>>37) }
 
-func (h *history) stamp(version uint64) uint64 {
-	if !h.counted {
+func (t tally) stamp(version uint64) uint64 {
+	if !t.counted {
 		return stamp(version, unknownCount)
 	}
-	return stamp(version, h.count)
+	return stamp(version, t.count)
 }
 
 // readStamp reports whether r is stamped, and returns its event count or unknownCount.
@@ -148,7 +152,7 @@ func (h *history) rebuild(ctx context.Context, version, count uint64) (any, erro
 	if n != version && n != count {
 		return nil, fmt.Errorf("%w: gap in the journal: found %d events for %d versions", errUnreadable, n, version)
 	}
-	h.reset(replica, n)
+	h.replica, h.tally = replica, withoutSnapshot(n)
 	return value, nil
 }
 
@@ -203,36 +207,50 @@ func (h *history) checkReplica(value any) error {
 		" and keep Apply deterministic", field)
 }
 
-// addSnapshot adds a snapshot of value to c if one is due, and stamps c with the event count. If
-// erase is set, c deletes the earlier events.
-func (h *history) addSnapshot(c *Change, value any, erase bool) error {
-	if err := h.checkReplica(value); err != nil {
-		return err
-	}
-	if c.attachments() == 0 && !erase {
+// due reports whether a change that leads to version should include a snapshot.
+func (t tally) due(version, every uint64) bool {
+	return t.gaps || t.snapshotDue || version >= t.taken+every
+}
+
+// snapshot adds a snapshot of value to c if the save of c may need one. The version is an estimate
+// of the one that the save will lead to.
+func (h *history) snapshot(c *changes, value any, version uint64) error {
+	if c.erase && len(c.events) == 0 {
+		c.hasState = true // which deletes the old snapshot
 		return nil
 	}
-	h.count += uint64(len(c.Events))
-	h.gaps = h.gaps || len(c.Events) == 0
-	if erase {
-		c.Keep = false // never keep the erased snapshot
+	if !c.erase && len(c.events) > 0 && !h.due(version, h.journal.every) {
+		return nil
 	}
-	if h.gaps || h.snapshotDue || c.Version >= h.taken+h.journal.every {
-		h.taken, h.snapshotDue = c.Version, false
-		snapshot, err := h.journal.state.value(value)
-		switch {
-		case erase && len(c.Events) == 0:
-			h.gaps = false
-		case err == nil:
-			c.Keep, c.State, h.gaps = false, snapshot, false
-		case erase: // without a snapshot, the next activation would skip the new events
-			return err
-		default:
-			h.client.warnOnce("state: skipped a snapshot that cannot be stored; activations will replay more events", "error", err)
-		}
-	}
-	if !h.gaps {
-		c.Writer = h.stamp(c.Version)
+	snapshot, err := h.journal.state.value(value)
+	if err == nil {
+		c.state, c.hasState = snapshot, true
+	} else if c.noSnapshot = err; c.erase { // without a snapshot, the next activation would skip the new events
+		return err
 	}
 	return nil
+}
+
+// prepare removes the snapshot from c unless one is due, and stamps c with the event count. It
+// returns the tally that applies once c, which holds the changes from, is saved.
+func (h *history) prepare(c *Change, from *changes) tally {
+	t := h.tally
+	if from.erase {
+		t = withoutSnapshot(0)
+	}
+	t.count += uint64(len(c.Events))
+	t.gaps = t.gaps || len(c.Events) == 0
+	switch {
+	case !t.due(c.Version, h.journal.every):
+		c.Keep, c.State = true, Value{}
+	case from.hasState:
+		t.taken, t.snapshotDue, t.gaps = c.Version, false, false
+	case from.noSnapshot != nil:
+		t.taken, t.snapshotDue = c.Version, false
+		h.client.warnOnce("state: skipped a snapshot that cannot be stored; activations will replay more events", "error", from.noSnapshot)
+	}
+	if !t.gaps {
+		c.Writer = t.stamp(c.Version)
+	}
+	return t
 }

@@ -2,16 +2,19 @@ package state
 
 import (
 	"context"
-	"errors"
 	"fmt"
+	"log/slog"
 	"slices"
 	"strings"
+	"sync/atomic"
 	"time"
 
 	"github.com/protocluster/workshop/pkg/protocluster/actor"
 	"github.com/protocluster/workshop/pkg/protocluster/internal/backoff"
 	"github.com/protocluster/workshop/pkg/protocluster/internal/gen/statepb"
 	"github.com/protocluster/workshop/pkg/protocluster/internal/grains"
+	"github.com/protocluster/workshop/pkg/protocluster/internal/logs"
+	"github.com/protocluster/workshop/pkg/protocluster/state/internal/commit"
 )
 
 // A receiver reads its messages from the store, and deletes them with the change that they
@@ -24,89 +27,159 @@ const (
 	inboxPage = 128
 	// maxAttempts is the number of failed attempts after which a message is parked.
 	maxAttempts = 10
+	// holdFor is how long the store holds back the successors of an unfinished message.
+	holdFor = 5 * time.Second
 )
 
 // An inbox reads an identity's outbox messages from the store, keeps them in order, and
 // postpones those that fail.
 type inbox struct {
-	client *storeClient
-	queue  []*posted // messages that are in the mailbox
-	nudged bool      // a read is scheduled
+	client     *storeClient
+	queue      []*posted          // messages that are in the mailbox
+	unfinished map[string]*posted // those that are stashed or have continuations, by ID
+	nudged     bool               // a read is scheduled
 }
 
-// posted is an outbox message on its way through the receiver's mailbox.
+// posted is an outbox message on its way through the receiver's mailbox and handler.
 type posted struct {
 	grains.Private
 	Message
 
 	reply   *actor.Future // stands in for the sender
-	running bool          // its handler is the current step
-	err     error         // why the handler failed
+	stashed bool
+	blocks  bool // a later message from the sender was left in the store because of this one
+
+	handler  *position // of the handler's latest run
+	progress []byte    // positions of the steps that any attempt has saved
+	loaded   bool      // progress includes those of earlier attempts
 }
 
-var (
-	errPanicked   = errors.New("the handler panicked; see the member's log")
-	errRolledBack = fmt.Errorf("%w: a posted message failed, so the unsaved changes were discarded", actor.ErrNotDelivered)
-)
+// precedes reports whether m has to wait until p is done.
+func (p *posted) precedes(m *Message) bool {
+	return p.From == m.From && !p.Delayed && !m.Delayed && !p.stashed
+}
 
-// checkInbox handles a nudge. One read of the inbox serves all the nudges in the mailbox.
+// checkInbox handles a nudge.
 func (a *activation) checkInbox(ctx actor.Context) {
 	if ctx.Sender() != nil {
 		ctx.System().Send(ctx.Sender(), &statepb.Done{}) // reveals no state, so it need not be held
 	}
+	a.readLater()
+}
+
+// readLater reads the inbox after the messages that are in the mailbox now, so that one read serves
+// all their nudges.
+func (a *activation) readLater() {
 	if a.effects == nil || a.inbox.nudged {
 		return
 	}
 	a.inbox.nudged = true
-	a.later(ctx, func() {
+	a.later(func() {
 		a.inbox.nudged = false
-		if a.flush(ctx) {
-			a.inbox.read(ctx)
+		if a.flush() {
+			a.inbox.read(a.home, a.state.draft.consumed)
 		}
 	})
 }
 
-// consume passes a posted message to the handler.
-func (a *activation) consume(ctx actor.Context, p *posted, next actor.ReceiveFunc) {
-	if !a.inbox.take(p) {
-		return // an earlier message failed, or p was read by an earlier activation
+// consume passes a posted message to the handler. If the handler has stashed it, r is its request.
+func (a *activation) consume(ctx actor.Context, p *posted, r *request, next actor.ReceiveFunc) {
+	if r == nil {
+		if !a.inbox.take(p) {
+			return // it has to wait for an earlier message, or was read by an earlier activation
+		}
+		r = a.newRequest(ctx, commit.Posted)
+		r.posted = p
 	}
-	a.currentRequest().posted, p.running = p, true
-	a.handle(ctx, func(ctx actor.Context) {
-		a.state.consumed = append(a.state.consumed, p.ID)
+	a.handle(ctx, r, func(ctx actor.Context) {
 		message, err := a.client.node.Remote().Types().Decode(p.Payload.Type, p.Payload.Data)
-		if err == nil {
-			next(ctx.WithMessage(message))
-			err = a.replies.heldError(ctx.Sender())
+		if err != nil {
+			ctx.Respond(err)
+			return
 		}
-		if a.request.pending > 0 {
-			a.client.warnOnce("state: the handler of a posted message started a continuation, which a crash would lose; " +
-				"post a follow-up message instead")
-		}
-		switch {
-		case errors.Is(a.failure, ErrRefused):
-			p.err = a.failure
-		case a.failure != nil || err == nil:
-		case len(a.steps) == 1 && a.request.pending == 0 && a.state.unchanged():
-			p.err, a.state.consumed = err, nil
-		default: // only a new activation can undo the handler's changes
-			p.err, a.failure = err, errRolledBack
-		}
+		next(ctx.WithMessage(message))
 	})
 }
 
-// read puts the deliverable messages at the front of the mailbox.
-func (in *inbox) read(ctx actor.Context) {
+// advance updates the inbox after a step of a posted message.
+func (a *activation) advance(s *step, plan commit.Plan, facts commit.Step) {
+	p := s.posted
+	if facts.End == commit.Paused {
+		s.position.saves++
+	}
+	if facts.Repeated {
+		s.ctx.Logger().Info("state: discarded changes that an earlier attempt at a posted message has saved", "id", p.ID, "to", p.To.String())
+	}
+	a.warnIfIgnored(s, facts)
+	if plan.Then == commit.Wait {
+		if a.inbox.unfinished == nil {
+			a.inbox.unfinished = make(map[string]*posted)
+		}
+		a.inbox.unfinished[p.ID], p.stashed = p, s.stashed
+		return
+	}
+	a.finishAttempt(p, plan.Then)
+}
+
+// finishAttempt updates the inbox once the attempt at p has the given outcome.
+func (a *activation) finishAttempt(p *posted, outcome commit.Outcome) {
+	delete(a.inbox.unfinished, p.ID)
+	if p.stashed = false; outcome == commit.Retry {
+		a.inbox.queue = slices.DeleteFunc(a.inbox.queue, func(later *posted) bool { return p.precedes(&later.Message) })
+	} else if p.blocks {
+		a.readLater()
+	}
+}
+
+// A postedType is what a kind has seen of one type of posted message.
+type postedType struct {
+	handled atomic.Bool
+	warned  logs.Throttle
+}
+
+// warnIfIgnored warns if no handler has ever reacted to a posted message of this type, as happens
+// when the sender is of a newer release than the receiver.
+func (a *activation) warnIfIgnored(s *step, facts commit.Step) {
+	p := s.posted
+	seen, ok := a.postedTypes.Load(p.Payload.Type)
+	if !ok {
+		seen, _ = a.postedTypes.LoadOrStore(p.Payload.Type, new(postedType))
+	}
+	switch t := seen.(*postedType); {
+	case t.handled.Load():
+	case facts.Changed || facts.Answer != commit.None || facts.Pending || facts.End != commit.Returned || s.readOnly:
+		t.handled.Store(true)
+	case t.warned.Allow(time.Hour):
+		s.ctx.Logger().Warn("state: a posted message was deleted although its handler neither changed anything nor responded; "+
+			"respond to the messages that it handles, and with an error to those that it does not know",
+			"type", p.Payload.Type, "id", p.ID, "from", p.From.String(), "to", p.To.String())
+	}
+}
+
+// read puts the deliverable messages at the front of the mailbox. It skips the unfinished ones, and
+// those that are consumed but wait for a Manual kind to save.
+func (in *inbox) read(ctx actor.Context, consumed []string) {
 	var messages []Message
+	limit := inboxPage + len(in.unfinished) + len(consumed)
 	if in.client.call(ctx, func(ctx context.Context) (err error) {
-		messages, err = in.client.effects.Inbox(ctx, in.client.id, time.Now(), inboxPage)
+		messages, err = in.client.effects.Inbox(ctx, in.client.id, time.Now(), limit)
 		return err
 	}) != nil {
 		return // the sweep will nudge the actor again
 	}
 	in.queue = nil
 	var envelopes []actor.Envelope
+	var blocking []*posted
 	for _, m := range messages {
+		if in.unfinished[m.ID] != nil || slices.Contains(consumed, m.ID) {
+			continue
+		}
+		if first := in.blocker(&m); first != nil {
+			if !slices.Contains(blocking, first) {
+				blocking = append(blocking, first)
+			}
+			continue
+		}
 		p := &posted{Message: m, reply: ctx.System().NewFuture(0)}
 		in.queue = append(in.queue, p)
 		envelopes = append(envelopes, actor.Envelope{Message: p, Sender: p.reply.PID(),
@@ -116,65 +189,77 @@ func (in *inbox) read(ctx actor.Context) {
 	if rejected := slices.IndexFunc(in.queue, func(p *posted) bool { return p.reply.Completed() }); rejected >= 0 {
 		in.queue = in.queue[:rejected] // the mailbox is full
 	}
-	if len(messages) == inboxPage || 0 < len(in.queue) && len(in.queue) < len(messages) {
+	if len(messages) == limit && in.hold(ctx, blocking) || 0 < len(in.queue) && len(in.queue) < len(envelopes) {
 		nudge(in.client.node, in.client.id)
 	}
 }
 
-// take removes p from the queue if it is next, and reports whether it was.
+// hold makes the store hold back the successors of unfinished messages, which would otherwise fill
+// every page and keep the messages of other senders waiting. It reports whether it succeeded.
+func (in *inbox) hold(ctx actor.Context, unfinished []*posted) bool {
+	for _, p := range unfinished {
+		m := p.Message
+		if m.Wake = time.Now().Add(holdFor).Truncate(time.Millisecond); in.postpone(ctx, m) != nil {
+			return false
+		}
+	}
+	return true
+}
+
+// blocker returns the unfinished message that m has to wait for, or nil.
+func (in *inbox) blocker(m *Message) *posted {
+	for _, p := range in.unfinished {
+		if p.precedes(m) {
+			p.blocks = true
+			return p
+		}
+	}
+	return nil
+}
+
+// take removes p from the queue if it is next, and reports whether it may be handled now.
 func (in *inbox) take(p *posted) bool {
 	if len(in.queue) == 0 || in.queue[0] != p {
 		return false
 	}
 	in.queue = in.queue[1:]
-	return true
+	return in.blocker(&p.Message) == nil
 }
 
-// nextIsFirstAttempt reports whether there is a next message and it has never failed.
-func (in *inbox) nextIsFirstAttempt() bool { return len(in.queue) > 0 && in.queue[0].Attempts == 0 }
-
-// postponeFailed records a failed attempt for the posted message whose handler failed in this
-// batch. If there is none but the store refused the batch with err, any of its messages may be
-// the cause, so it records an attempt for each. Messages are retried in batches of their own.
-func (in *inbox) postponeFailed(ctx actor.Context, steps []step, err error) {
-	var failed []*posted
-	for _, s := range steps {
-		p := s.posted
-		if p == nil {
-			continue
-		}
-		s.posted, s.answered = nil, true // later continuations are ordinary steps without a caller
-		switch {
-		case p.err != nil:
-			failed = []*posted{p}
-		case errors.Is(err, ErrRefused):
-			p.err = err
-			failed = append(failed, p)
+// settle acts on the outcomes of attempts. If the activation is ending, the next one takes over.
+func (in *inbox) settle(ctx actor.Context, handled []result, ending bool) {
+	for _, r := range handled {
+		switch m := r.request.posted.Message; r.outcome {
+		case commit.Drop:
+			ctx.Logger().Warn("state: deleted a posted message that failed with a final error",
+				"id", m.ID, "from", m.From.String(), "to", m.To.String(), "error", r.cause)
+		case commit.Retry:
+			if in.postpone(ctx, failAttempt(ctx.Logger(), m, r.cause)) != nil {
+				return // the sweep will nudge the actor again
+			}
+		default:
 		}
 	}
-	if len(failed) == 0 {
-		return
+	if ending && slices.ContainsFunc(handled, func(r result) bool { return r.outcome == commit.Retry || r.outcome == commit.Drop }) {
+		nudge(in.client.node, in.client.id)
 	}
-	in.queue = nil // some of the rest may be held back now
-	for _, p := range failed {
-		if in.postpone(ctx, p.Message, p.err) != nil {
-			return // the sweep will nudge the actor again
-		}
-	}
-	nudge(in.client.node, in.client.id)
 }
 
-// postpone schedules another attempt at m, or parks it.
-func (in *inbox) postpone(ctx actor.Context, m Message, cause error) error {
+func (in *inbox) postpone(ctx actor.Context, m Message) error {
+	return in.client.call(ctx, func(ctx context.Context) error { return in.client.effects.Postpone(ctx, m) })
+}
+
+// failAttempt logs a failed attempt at m, and returns m scheduled for another attempt, or parked.
+func failAttempt(log *slog.Logger, m Message, cause error) Message {
 	m.Attempts++
 	m.Error = strings.ReplaceAll(strings.ToValidUTF8(fmt.Sprintf("%.1000v", cause), "?"), "\x00", "?")
 	m.Wake = time.Now().Add(backoff.Delay(m.Attempts, minRetryDelay, maxRetryDelay)).Truncate(time.Millisecond)
-	log := ctx.System().Logger().With("id", m.ID, "from", m.From.String(), "to", m.To.String(), "attempts", m.Attempts, "error", cause)
+	log = log.With("id", m.ID, "from", m.From.String(), "to", m.To.String(), "attempts", m.Attempts, "error", cause)
 	if m.Attempts >= maxAttempts {
 		m.Wake = time.Time{}
 		log.Error("state: parked a posted message that keeps failing; fix the cause, then retry or drop the message")
 	} else {
 		log.Warn("state: posted message failed and will be retried")
 	}
-	return in.client.call(ctx, func(ctx context.Context) error { return in.client.effects.Postpone(ctx, m) })
+	return m
 }

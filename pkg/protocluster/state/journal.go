@@ -74,12 +74,7 @@ func (j *journal) replay(value any, stored Value) error {
 // If the event cannot be stored, the caller receives an error regardless of the handler's
 // reply.
 func Raise[E any](ctx context.Context, event *E) {
-	a := of(ctx)
-	if a == nil {
-		logMisuse(ctx, "has no journal; add the option state.KeepJournal")
-		return
-	}
-	if a.failure == nil {
+	if a := modifying(ctx, "Raise"); a != nil {
 		if err := a.state.raise(event); err != nil {
 			a.reject(err)
 		}

@@ -1,6 +1,7 @@
 package state
 
 import (
+	"context"
 	"errors"
 	"fmt"
 	"reflect"
@@ -16,10 +17,10 @@ import (
 // Handlers access the value with [Of].
 //
 // The value is loaded before the handler receives *actor.Started. Changes are saved when a
-// handler or continuation returns, even if it responded with an error, and replies are
-// held until the save succeeds. If the save fails, the caller receives an error instead of
-// the reply, and the activation stops without receiving *actor.Stopping. The next
-// activation starts from the stored state.
+// handler or continuation returns, even if it responded with an error (see [RollbackOnError]),
+// and replies are held until the save succeeds. If the save fails, the caller receives an error
+// instead of the reply, and the activation stops without receiving *actor.Stopping. The next
+// activation starts from the stored state. A kind can have only one Keep or [KeepJournal] option.
 //
 // The caller owns store, and must not close it until the nodes have left the cluster.
 func Keep[T any](store Store, t Type[T]) cluster.KindOption {
@@ -34,7 +35,8 @@ func Keep[T any](store Store, t Type[T]) cluster.KindOption {
 // If a save fails and nothing was written, a request to such a kind counts as not
 // executed: the cluster retries it, and reports [actor.ErrNotDelivered] if time runs out.
 // Without this option the caller receives [actor.ErrUnknownOutcome], and only requests
-// marked [cluster.Idempotent] are retried.
+// marked [cluster.Idempotent] are retried. With [Deduplicate], a request that changes nothing
+// needs no commit unless its caller supplied the key.
 func NoSideEffects() cluster.KindOption {
 	return func(kind *cluster.Kind) {
 		if kind.Props != nil { // Join reports missing Props
@@ -57,6 +59,10 @@ func kindOption(store Store, k *keeper, err error) cluster.KindOption {
 			return
 		case kind.Props == nil:
 			return // Join reports this
+		case kind.Props.Value(grains.StateKey{}) != nil:
+			kind.Refuse(fmt.Errorf("state: kind %q has two state.Keep or state.KeepJournal options, but an identity stores one value;"+
+				" combine the types in one struct", kind.Name))
+			return
 		}
 		own := &keeper{backend: backend{store: store}, codec: k.codec, manual: k.manual, journal: k.journal,
 			active: make(map[place]*activation), readOnlyMethods: readOnlyMethods(kind.Service)}
@@ -102,8 +108,10 @@ type keeper struct {
 	journal *journal // nil unless the kind stores events
 
 	batches         bool
+	rollback        bool
 	retention       time.Duration // of replies; zero unless the kind uses Deduplicate
 	readOnlyMethods map[string]*readOnlyMethod
+	postedTypes     sync.Map // *postedType by Payload.Type
 
 	mu     sync.RWMutex
 	active map[place]*activation
@@ -141,33 +149,29 @@ func (k *keeper) receive(next actor.ReceiveFunc) actor.ReceiveFunc {
 	return func(ctx actor.Context) { a.receive(ctx, next) }
 }
 
-// reenter wraps a continuation so that it runs as a further step of the current request.
+// reenter wraps a continuation so that it runs as a further step of the current message.
 func (k *keeper) reenter(ctx actor.Context, then actor.Continuation) actor.Continuation {
-	a := of(ctx)
-	if a == nil || a.internal {
-		return then
+	if a := of(ctx); a != nil {
+		return a.continuation(ctx, then)
 	}
-	r := a.currentRequest()
-	r.pending++
-	return func(value any, err error) {
-		r.pending--
-		a.request = r
-		a.handle(ctx, func(actor.Context) { then(value, err) })
-	}
+	return then
 }
 
 // send is the sender middleware. It holds replies and forwarded requests until the state
 // has been saved.
 func (k *keeper) send(next actor.SendFunc) actor.SendFunc {
 	return func(from actor.Context, to *actor.PID, e actor.Envelope) {
-		caller := from.Sender()
-		if a := of(from); a != nil && caller != nil && (caller.Equal(to) || caller.Equal(e.Sender)) {
-			r := heldReply{caller: caller, send: func() { next(from, to, e) }, message: e.Message, forwarded: !caller.Equal(to)}
-			if !a.deliveries.intercept(caller, to, e.Message) {
-				a.reply(from, r)
-			}
-			return
+		if a := of(from); a == nil || !a.intercept(output{from: from, to: to, Envelope: e, next: next}) {
+			next(from, to, e)
 		}
-		next(from, to, e)
 	}
+}
+
+// Stash implements grains.Stasher.
+func (k *keeper) Stash(ctx context.Context) any {
+	handler, _ := actor.FromContext(ctx)
+	if a := of(ctx); a != nil && a.current != nil && a.current.sender == handler.Sender() {
+		return a.stash(handler)
+	}
+	return handler.Message()
 }

@@ -71,13 +71,26 @@ func (x *keyIndex) mayHave(key string, now time.Time) bool {
 	})
 }
 
-// findReply returns the unexpired reply that is stored under key, or the zero Reply. The
-// version is the identity's stored version; if it is zero, nothing is stored yet.
-func (t *callTable) findReply(ctx context.Context, key string, version uint64) (found Reply, err error) {
+// A replyTable finds the replies that an identity has stored. Only the actor may use it.
+type replyTable struct {
+	client    *storeClient
+	retention time.Duration // zero unless the kind uses Deduplicate
+	empty     bool          // nothing was stored when the activation started
+	keys      keyIndex
+}
+
+// find returns the unexpired reply that is stored under key, or the zero Reply.
+func (t *replyTable) find(ctx context.Context, key string) (Reply, error) {
 	now := time.Now()
-	if err := t.loadKeys(ctx, now, version); err != nil || !t.keys.mayHave(key, now) {
+	if err := t.loadKeys(ctx, now); err != nil || !t.keys.mayHave(key, now) {
 		return Reply{}, err
 	}
+	return t.read(ctx, key)
+}
+
+// read is like find, but does not consult the index.
+func (t *replyTable) read(ctx context.Context, key string) (found Reply, err error) {
+	now := time.Now()
 	err = t.client.call(ctx, func(ctx context.Context) (err error) {
 		found, err = t.client.effects.FindReply(ctx, t.client.id, key)
 		return err
@@ -88,13 +101,20 @@ func (t *callTable) findReply(ctx context.Context, key string, version uint64) (
 	return found, nil
 }
 
+// index adds replies that are about to be stored to the index, if that has been loaded.
+func (t *replyTable) index(replies []Reply) {
+	for i := 0; i < len(replies) && t.keys.recent != nil; i++ {
+		t.keys.add(replies[i])
+	}
+}
+
 // loadKeys fills the index, unless it is already loaded.
-func (t *callTable) loadKeys(ctx context.Context, now time.Time, version uint64) error {
+func (t *replyTable) loadKeys(ctx context.Context, now time.Time) error {
 	if t.keys.recent != nil {
 		return nil
 	}
 	var stored []Reply
-	if version > 0 {
+	if !t.empty {
 		if err := t.client.call(ctx, func(ctx context.Context) (err error) {
 			stored, err = t.client.effects.ReplyKeys(ctx, t.client.id, now, maxLoaded)
 			return err

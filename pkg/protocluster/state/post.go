@@ -33,30 +33,24 @@ func After(d time.Duration) PostOption { return func(p *grains.Post) { p.Delay =
 // is saved together with the current actor's other changes, so it is sent if and only if they
 // are committed. It is deleted in the transaction that saves the receiver's changes, so it
 // changes the receiver's stored state exactly once. Undelayed messages from one sender to one
-// receiver arrive in order. The guarantee covers only what the handler does before it returns
-// or calls [Save], not continuations or a message that it stashes or forwards.
+// receiver arrive in order. A message is done once its handler and continuations have returned.
 //
-// If the receiver's handler panics or responds with an error, its changes are discarded and
-// the message is retried with backoff. After ten attempts, the message is parked until an
-// operator retries or drops it. Other replies are ignored.
+// If one of them panics or responds with an error, its changes are discarded and the message is
+// retried with backoff. After ten attempts, the message is parked until an operator retries or
+// drops it. An error that is marked [Final] deletes the message instead. Other replies are ignored.
 //
 // The receiver must keep its state in the same database, and some member must host the kind
 // returned by [Reminders]. The message must be of a type that can be sent to another node, and
 // at most 1 MiB when encoded. If it cannot be posted, the caller receives an error regardless
 // of the handler's reply.
 func Post(ctx context.Context, to cluster.Identity, message any, opts ...PostOption) {
-	a := of(ctx)
-	if a == nil {
-		logMisuse(ctx, "cannot post messages; add the option state.Keep")
-		return
-	}
 	p := grains.Post{Kind: to.Kind, Identity: to.Identity, Message: message}
 	for _, opt := range opts {
 		if opt != nil {
 			opt(&p)
 		}
 	}
-	a.Post(ctx, p)
+	post(ctx, p)
 }
 
 // MessageID returns the ID of the posted message that is being handled, or "" if the message
@@ -70,10 +64,11 @@ func MessageID(ctx context.Context) string {
 }
 
 // Post implements grains.Outbox.
-func (k *keeper) Post(ctx context.Context, p grains.Post) {
-	a := of(ctx)
+func (k *keeper) Post(ctx context.Context, p grains.Post) { post(ctx, p) }
+
+func post(ctx context.Context, p grains.Post) {
+	a := modifying(ctx, "Post")
 	if a == nil {
-		logMisuse(ctx, "cannot post messages after it has stopped")
 		return
 	}
 	to, now := cluster.Identity{Kind: p.Kind, Identity: p.Identity}, time.Now()
@@ -81,7 +76,7 @@ func (k *keeper) Post(ctx context.Context, p grains.Post) {
 	if err == nil && len(data) > maxPostBytes {
 		err = fmt.Errorf("the message has %d bytes, but the limit is %d", len(data), maxPostBytes)
 	}
-	if err := cmp.Or(k.noEffects, to.Validate(), checkIdentity(to), err); err != nil {
+	if err := cmp.Or(a.noEffects, to.Validate(), checkIdentity(to), err); err != nil {
 		a.reject(fmt.Errorf("post %T: %v", p.Message, err)) //nolint:errorlint // the cause doesn't describe the caller's request
 		return
 	}
@@ -92,7 +87,7 @@ func (k *keeper) Post(ctx context.Context, p grains.Post) {
 	if p.Delay > 0 {
 		m.Delayed, m.Wake = true, m.Due
 	}
-	a.state.posts = append(a.state.posts, m)
+	a.state.draft.posts = append(a.state.draft.posts, m)
 }
 
 // nudgeReceivers nudges the receivers of the undelayed messages that have just been saved.

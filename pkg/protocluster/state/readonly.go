@@ -13,15 +13,16 @@ import (
 
 // ReadOnly declares that the current handler or continuation does not modify the state, so
 // the state is not encoded afterward to look for changes. A change made anyway is saved only
-// with a later message or when the activation stops, so a crash can lose it.
+// with a later message or when the activation stops, so a crash can lose it. With [Deduplicate],
+// the reply is not stored unless the caller supplied the key, so the handler may run again.
 //
 // A typed grain's methods with the option idempotency_level = NO_SIDE_EFFECTS are read-only
 // without this call. The first call of such a method is checked for changes, and so is one
 // call every ten seconds. If it made any, a warning is logged and the method is no longer
 // treated as read-only.
 func ReadOnly(ctx context.Context) {
-	if a := of(ctx); a != nil {
-		a.readOnly = true
+	if a := of(ctx); a != nil && a.current != nil {
+		a.current.readOnly = true
 	}
 }
 
@@ -47,20 +48,18 @@ func readOnlyMethods(service protoreflect.ServiceDescriptor) map[string]*readOnl
 	return methods
 }
 
-// run calls next, and records whether it may have changed the state.
-func (a *activation) run(ctx actor.Context, next actor.ReceiveFunc) {
-	m, r := a.readOnlyMethods[ctx.Method()], a.request
-	a.readOnly = m != nil && !m.writes.Load()
-	audit := a.readOnly && !a.manual && !a.state.touched && (r.audited || m.audits.Allow(warnEvery))
-	next(ctx)
-	if audit {
-		r.audited = true
-		if !a.state.unchanged() {
-			a.readOnly = false
-			m.writes.Store(true)
-			ctx.System().Logger().Warn("state: the state changed during or before a method that is marked NO_SIDE_EFFECTS; "+
-				"remove the option from any method that changes the state", "kind", a.client.id.Kind, "method", ctx.Method())
-		}
+// declareReadOnly marks s as read-only if it belongs to such a method, and decides whether to check
+// that.
+func (a *activation) declareReadOnly(s *step) {
+	m := a.readOnlyMethods[s.ctx.Method()]
+	s.readOnly = m != nil && !m.writes.Load()
+	s.audited = s.audited || s.readOnly && !a.manual && m.audits.Allow(warnEvery)
+}
+
+// reportWrite stops treating the method of ctx as read-only, because an audit found a change.
+func (a *activation) reportWrite(ctx actor.Context) {
+	if m := a.readOnlyMethods[ctx.Method()]; m != nil && !m.writes.Swap(true) {
+		ctx.System().Logger().Warn("state: the state changed during or before a method that is marked NO_SIDE_EFFECTS; "+
+			"remove the option from any method that changes the state", "kind", a.client.id.Kind, "method", ctx.Method())
 	}
-	a.state.touched = a.state.touched || !a.readOnly
 }

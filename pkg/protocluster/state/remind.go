@@ -20,7 +20,8 @@ import (
 // Delivery is at least once. A reminder is done when its handler and all continuations
 // have returned and their changes are saved; there is no deadline. If any of them panics
 // or responds with an error, the reminder is retried with the same ID, after a backoff that
-// grows from one second to one minute.
+// grows from one second to one minute. The changes of a failed attempt are saved unless the kind
+// has [RollbackOnError]. An error that is marked [Final] is not retried.
 type Reminder struct {
 	// Name identifies the reminder within its identity. Setting a reminder replaces any
 	// earlier one with the same name. The default, an empty name, is valid.
@@ -44,9 +45,8 @@ type Reminder struct {
 //
 // Reminders are delivered only while some member hosts the kind returned by [Reminders].
 func Remind(ctx context.Context, r Reminder) {
-	a := of(ctx)
+	a := modifying(ctx, "Remind")
 	if a == nil {
-		logMisuse(ctx, "cannot set reminders; add the option state.Keep")
 		return
 	}
 	if err := r.validate(); err != nil {
@@ -66,12 +66,9 @@ func Remind(ctx context.Context, r Reminder) {
 // Forget cancels the current virtual actor's reminder with the given name, if there is one.
 // Once the cancellation is saved, the reminder does not fire.
 func Forget(ctx context.Context, name string) {
-	a := of(ctx)
-	if a == nil {
-		logMisuse(ctx, "cannot cancel reminders; add the option state.Keep")
-		return
+	if a := modifying(ctx, "Forget"); a != nil {
+		a.state.setReminder(Appointment{ID: a.client.id, Name: name})
 	}
-	a.state.setReminder(Appointment{ID: a.client.id, Name: name})
 }
 
 func (r Reminder) validate() error {
@@ -90,10 +87,10 @@ func (r Reminder) validate() error {
 // is due. The stored reminder may be what activated the actor. If the *actor.Started handler
 // replaced it on every activation, it would never fire.
 func (w *workingCopy) deferDueReminders(ctx context.Context) (deferred []Appointment, err error) {
-	if w.version == 0 || w.erase {
+	if w.version == 0 || w.draft.erase {
 		return nil, nil // no reminders are stored
 	}
-	w.reminders = slices.DeleteFunc(w.reminders, func(r Appointment) bool {
+	w.draft.reminders = slices.DeleteFunc(lastOfEach(w.draft.reminders, reminderName), func(r Appointment) bool {
 		if r.At.IsZero() || err != nil {
 			return false
 		}

@@ -2,138 +2,197 @@ package state
 
 import (
 	"errors"
-	"fmt"
-	"slices"
-	"strings"
-	"sync"
 
 	"github.com/protocluster/workshop/pkg/protocluster/actor"
-	"github.com/protocluster/workshop/pkg/protocluster/cluster"
 	"github.com/protocluster/workshop/pkg/protocluster/internal/bridge"
+	"github.com/protocluster/workshop/pkg/protocluster/state/internal/commit"
 )
 
-// A replyBuffer holds replies while a handler is running or its changes are being saved. It is
-// safe for concurrent use, because a handler may reply from another goroutine.
-type replyBuffer struct {
-	mu      sync.Mutex
-	holding bool
-	held    []heldReply
+// An output is a reply or a forwarded request that may reveal the state, and so waits until that
+// is saved.
+type output struct {
+	actor.Envelope
+
+	answers *request // nil if the activation no longer tracks the request
+	from    actor.Context
+	to      *actor.PID
+	next    actor.SendFunc // nil unless it came through the sender middleware
 }
 
-// A heldReply is a reply that is waiting for the state to be saved.
-type heldReply struct {
-	caller    *actor.PID
-	send      func()
-	message   any
-	forwarded bool // message is the request, and another actor will reply to it
+// forwards reports whether o passes a request on to another actor.
+func (o *output) forwards() bool {
+	return o.Sender != nil && !o.to.IsFuture() && !o.Sender.Equal(o.from.Self())
 }
 
-// repliesTo reports whether held includes a reply to caller.
-func repliesTo(held []heldReply, caller *actor.PID) bool {
-	return slices.ContainsFunc(held, func(r heldReply) bool { return r.caller.Equal(caller) })
-}
-
-// An outputGate is an actor with output other than replies, such as the streams of a typed
-// grain. That output must also wait for the save.
-type outputGate interface {
-	HoldOutput()
-	ReleaseOutput(saved bool)
-}
-
-// hold starts buffering replies.
-func (b *replyBuffer) hold() {
-	b.mu.Lock()
-	defer b.mu.Unlock()
-	b.holding = true
-}
-
-func (b *replyBuffer) isHolding() bool {
-	b.mu.Lock()
-	defer b.mu.Unlock()
-	return b.holding
-}
-
-// add buffers r if replies are being held, and reports whether it did.
-func (b *replyBuffer) add(r heldReply) bool {
-	b.mu.Lock()
-	defer b.mu.Unlock()
-	if b.holding {
-		b.held = append(b.held, r)
+// caller returns the PID that is waiting for o or for the answer to it.
+func (o *output) caller() *actor.PID {
+	if o.forwards() {
+		return o.Sender
 	}
-	return b.holding
+	return o.to
 }
 
-// heldError returns the first error that is being held as a reply to caller, if any.
-func (b *replyBuffer) heldError(caller *actor.PID) error {
-	b.mu.Lock()
-	defer b.mu.Unlock()
-	for _, r := range b.held {
-		if err, ok := r.message.(error); ok && r.caller.Equal(caller) {
-			return err
-		}
-	}
-	return nil
-}
-
-// release stops buffering replies and returns the buffered ones.
-func (b *replyBuffer) release() []heldReply {
-	b.mu.Lock()
-	defer b.mu.Unlock()
-	held := b.held
-	b.holding, b.held = false, nil
-	return held
-}
-
-// reply sends r as soon as any state that it might reveal has been saved.
-func (a *activation) reply(from actor.Context, r heldReply) {
+// classify returns the kind of answer that o is.
+func (o *output) classify() commit.Answer {
+	err, failed := o.Message.(error)
+	_, rejected := err.(*actor.RejectedError) //nolint:errorlint // a wrapped rejection is about another message
 	switch {
-	case a.calls.intercept(from, r):
-		// Check only after recording the answer. If a batch is open now, its commit will find it.
-		if !a.replies.isHolding() {
-			from.System().Send(from.Self(), lateReply{})
-		}
-	case a.replies.add(r):
-	case from.System().Internal(bridge.Key{}).Caller() == from.Self() && a.failure != nil: // r may reveal unsaved state
-		from.Stop(from.Self())
-		step{a.currentRequest(), from}.report(a.client.id, a.failure)
-	default: // sent by a goroutine, which cannot see the state, or while stopping or restarting
-		r.send()
+	case o.forwards():
+		return commit.Forward
+	case !failed:
+		return commit.Reply
+	case rejected && errors.Is(err, actor.ErrUnknownOutcome):
+		return commit.Unknown
+	case rejected:
+		return commit.Rejection
+	case isFinal(err):
+		return commit.Final
+	}
+	return commit.Error
+}
+
+// reply returns the message of o in the form that the caller receives for the given outcome.
+func (o *output) reply(outcome commit.Outcome) any {
+	message := o.Message
+	final, marked := message.(*finalError)
+	if marked {
+		message = final.error
+	}
+	if rejected, ok := message.(*actor.RejectedError); ok && (marked || outcome == commit.SendAsError) {
+		return &actor.ReplyError{Err: rejected}
+	}
+	return message
+}
+
+// send passes o on unchanged.
+func (o *output) send() {
+	if o.next != nil {
+		o.next(o.from, o.to, o.Envelope)
 	}
 }
 
-// report sends the error of a failed save to the caller of s, or logs it if no caller is
-// waiting.
-func (s step) report(id cluster.Identity, err error) {
-	ctx, r := s.ctx, s.request
-	if ctx.Sender() == nil || r.answered {
-		ctx.System().Logger().Warn("state: failed to save changes; they may be lost", "identity", id.String(),
-			"message", fmt.Sprintf("%T", ctx.Message()), "error", err)
+// respond sends reply, in place of o, to the sender of ctx.
+func (o *output) respond(ctx actor.Context, reply any) {
+	if o.next != nil {
+		o.next(ctx, ctx.Sender(), actor.Envelope{Message: reply, Sender: o.Sender, Meta: o.Meta})
+	} else {
+		ctx.System().Internal(bridge.Key{}).Reply(ctx, reply)
+	}
+}
+
+// answerIn returns the index of the output that answers r, or -1. For a posted message or
+// reminder, any error outranks other outputs, and forwarding outranks a reply.
+func (r *request) answerIn(outputs []output) int {
+	best := -1
+	for i := range outputs {
+		switch o := &outputs[i]; {
+		case o.answers != r:
+		case !r.Arrival().Durable() || o.classify().Failure():
+			return i
+		case best < 0 || o.forwards():
+			best = i
+		}
+	}
+	return best
+}
+
+// intercept takes over a message that the actor is sending, if it is an answer. It reports whether
+// it did.
+func (a *activation) intercept(o output) bool {
+	sender := o.from.Sender()
+	switch {
+	case o.to == nil:
+		if _, failed := o.Message.(error); failed && sender == nil && a.inTurn() { // it still becomes a dead letter
+			a.noteError(o.Message)
+		}
+		return false
+	case o.to.IsFuture(), sender != nil && (sender.Equal(o.to) || o.forwards() && sender.Equal(o.Sender)):
+		return a.route(o)
+	}
+	if calls := a.callsOf(o.from); calls != nil {
+		calls.Ended(nil, false)
+	}
+	return false
+}
+
+// noteError records that the current step responded to a one-way message with an error.
+func (a *activation) noteError(err any) {
+	a.mu.Lock()
+	defer a.mu.Unlock()
+	if s := a.current; s != nil && s.Arrival() == commit.OneWay {
+		s.outputs = append(s.outputs, output{answers: s.request, Envelope: actor.Envelope{Message: err}})
+	}
+}
+
+// route sends the answer o as soon as any state that it might reveal has been saved. It returns false
+// if o answers no request that the activation tracks, and the caller should send it now. Any
+// goroutine may call it.
+func (a *activation) route(o output) bool {
+	a.mu.Lock()
+	s, caller := a.current, o.caller()
+	switch {
+	case o.answers != nil:
+	case s != nil && s.sender.Equal(caller):
+		o.answers = s.request
+	default:
+		o.answers = a.requests.bySender[caller]
+	}
+	r := o.answers
+	switch {
+	case s != nil && (r == s.request || a.inTurn()): // only the actor can see the state
+		s.outputs = append(s.outputs, o)
+	case r == nil && a.failure != nil && !errors.Is(a.failure, errPanicked) && a.inTurn():
+		failure := a.failure
+		a.mu.Unlock()
+		o.from.System().Send(caller, uncertain(failure)) // o may reveal changes that were not saved
+		return true
+	case r == nil:
+		a.mu.Unlock()
+		return false
+	case r.unsaved > 0 || a.failure == nil && r.Arrival() != commit.Request:
+		if a.late = append(a.late, o); len(a.late) == 1 {
+			a.home.System().Internal(bridge.Key{}).Interject(a.home, a.recordLate)
+		}
+	default: // there is nothing to store, or no way to store it
+		a.answerAndUnlock(o)
+		return true
+	}
+	a.mu.Unlock()
+	return true
+}
+
+// answerAndUnlock reports the answer o to a request that has no unsaved steps. The caller must hold
+// a.mu.
+func (a *activation) answerAndUnlock(o output) {
+	r := result{request: o.answers, output: o}
+	r.cause, _ = o.Message.(error)
+	r.outcome = r.request.Answer(o.classify(), r.request.pending > 0 || r.request.stashed).Then
+	if _, panicked := o.Message.(*actor.PanicError); panicked && !r.request.told && !r.request.Arrival().Durable() {
+		r.outcome = commit.Send // package actor reports the panic of a continuation to the stand-in
+	}
+	a.concludeAndUnlock(&r)
+}
+
+// recordLate runs a step that gives the answers which arrived from other goroutines.
+func (a *activation) recordLate() {
+	a.mu.Lock()
+	late, failure := a.late, a.failure
+	a.late = nil
+	a.mu.Unlock()
+	if len(late) == 0 {
 		return
 	}
-	r.answered = true
-	var reply error
-	switch {
-	case errors.Is(err, ErrRefused): // a retry would fail too, so send it as the actor's own error
-		reply = &saveError{err}
-	case errors.Is(err, actor.ErrNotDelivered) && !r.saved && ctx.Value(noSideEffectsKey{}) != nil:
-		reply = &actor.RejectedError{Reason: err}
-	default:
-		reply = &actor.RejectedError{Reason: fmt.Errorf("%w: the handler ran, but saving failed: %w",
-			actor.ErrUnknownOutcome, &saveError{err})}
+	if failure != nil {
+		a.flush()
+		for _, o := range late {
+			a.route(o)
+		}
+		return
 	}
-	ctx.System().Send(ctx.Sender(), reply) // ctx.Respond would come back here
+	a.handle(a.home.WithMessage(nil), a.newRequest(a.home, commit.OneWay), func(actor.Context) {
+		a.current.readOnly = true
+		a.mu.Lock()
+		defer a.mu.Unlock()
+		a.current.outputs = append(a.current.outputs, late...)
+	})
 }
-
-// A saveError wraps an error from saving a handler's changes and hides that it is an
-// actor.ErrNotDelivered. That is true of the write, but not of the caller's request.
-type saveError struct{ err error }
-
-func (e *saveError) Error() string {
-	return strings.ReplaceAll(e.err.Error(), actor.ErrNotDelivered.Error()+": ", "")
-}
-
-func (e *saveError) Is(target error) bool {
-	return target != actor.ErrNotDelivered && errors.Is(e.err, target)
-}
-
-func (e *saveError) As(target any) bool { return errors.As(e.err, target) }

@@ -56,28 +56,21 @@ func TestBatchCommits_SavesWaitingMessagesTogether(t *testing.T) {
 	})
 }
 
-func TestBatchCommits_PanicFailsTheBatch(t *testing.T) {
-	steps := []step{addCent, func(ctx actor.Context) { state.ReadOnly(ctx) }, func(actor.Context) { panic("handler bug") }, addCent}
-	runBatch(t, steps, func(s script, store *memory.Store, errs []error) {
-		require.ErrorIs(s, errs[0], actor.ErrUnknownOutcome)
-		require.ErrorIs(s, errs[1], actor.ErrUnknownOutcome, "the read saw an unsaved change")
-		require.ErrorContains(s, errs[2], "handler bug")
-		require.NoError(s, errs[3])
-		assert.JSONEq(s, `{"Cents":2}`, string(stored(s.T, store, ada).State.JSON))
-	})
-	runBatch(t, steps, func(s script, store *memory.Store, errs []error) {
+func TestBatchCommits_PanicFailsAlone(t *testing.T) {
+	panics := func(ctx actor.Context) { addCent(ctx); panic("handler bug") }
+	runBatch(t, []step{addCent, func(ctx actor.Context) { state.ReadOnly(ctx) }, panics, addCent}, func(s script, store *memory.Store, errs []error) {
 		require.NoError(s, errors.Join(errs[0], errs[1], errs[3]))
+		require.ErrorContains(s, errs[2], "handler bug")
 		assert.JSONEq(s, `{"Cents":3}`, string(stored(s.T, store, ada).State.JSON))
-	}, state.NoSideEffects())
+	})
 }
 
-func TestBatchCommits_FailedSaveFailsTheBatch(t *testing.T) {
+func TestBatchCommits_UnstorableStateFailsAlone(t *testing.T) {
 	unstorable := func(ctx actor.Context) { state.Of[Account](ctx).Owner = "\xff" }
 	runBatch(t, []step{addCent, unstorable, addCent}, func(s script, store *memory.Store, errs []error) {
-		for _, err := range errs {
-			require.ErrorIs(s, err, state.ErrRefused)
-		}
-		assert.JSONEq(s, `{"Cents":1}`, string(stored(s.T, store, ada).State.JSON))
+		require.NoError(s, errors.Join(errs[0], errs[2]))
+		require.ErrorIs(s, errs[1], state.ErrRefused)
+		assert.JSONEq(s, `{"Cents":3}`, string(stored(s.T, store, ada).State.JSON))
 	})
 }
 
@@ -87,7 +80,7 @@ func TestBatchCommits_InvalidRequestFailsAlone(t *testing.T) {
 		require.NoError(s, errs[0])
 		require.ErrorIs(s, errs[1], state.ErrRefused)
 		assert.JSONEq(s, `{"Cents":2}`, string(stored(s.T, store, ada).State.JSON))
-	}, state.NoSideEffects())
+	})
 }
 
 func TestBatchCommits_StopSavesTheBatch(t *testing.T) {

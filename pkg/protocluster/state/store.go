@@ -102,11 +102,6 @@ type Change struct {
 	Replies  []Reply   // replies to store, replacing any with the same key
 }
 
-// attachments returns the number of updates in c other than the state.
-func (c *Change) attachments() int {
-	return len(c.Events) + len(c.Appointments) + len(c.Posted) + len(c.Consumed) + len(c.Replies)
-}
-
 // An Event is a journal entry.
 type Event struct {
 	ID       cluster.Identity

@@ -2,12 +2,14 @@ package state
 
 import (
 	"context"
+	"errors"
 	"sync"
 	"time"
 
 	"github.com/protocluster/workshop/pkg/protocluster/actor"
 	"github.com/protocluster/workshop/pkg/protocluster/cluster"
 	"github.com/protocluster/workshop/pkg/protocluster/internal/background"
+	"github.com/protocluster/workshop/pkg/protocluster/internal/grains"
 	"github.com/protocluster/workshop/pkg/protocluster/internal/inspect"
 	"github.com/protocluster/workshop/pkg/protocluster/internal/logs"
 )
@@ -29,7 +31,13 @@ type sweeper struct {
 	store  EffectStore
 	warned logs.Throttle
 
-	nudges map[cluster.Identity]*actor.Future // sent, with a result that has not been checked
+	nudges map[cluster.Identity]sentNudge // those whose result has not been checked
+}
+
+// A sentNudge is a nudge about the first deliverable message of a receiver.
+type sentNudge struct {
+	about  Message
+	result *actor.Future
 }
 
 // run sweeps until ctx is done.
@@ -41,7 +49,7 @@ func (s *sweeper) run(ctx context.Context) {
 			s.tidy(ctx)
 		}
 	})
-	s.nudges = make(map[cluster.Identity]*actor.Future)
+	s.nudges = make(map[cluster.Identity]sentNudge)
 	for last := time.Now(); background.Sleep(ctx, sweepEvery); {
 		if isFirstHost(s.node, s.kind) || time.Since(last) >= standbyEvery {
 			s.sweep(ctx)
@@ -52,7 +60,7 @@ func (s *sweeper) run(ctx context.Context) {
 
 // sweep nudges every receiver that has a deliverable message.
 func (s *sweeper) sweep(ctx context.Context) {
-	s.collect()
+	s.collect(ctx)
 	for after, more := (cluster.Identity{}), true; more; {
 		var backlog []Message
 		if !s.call(ctx, func(ctx context.Context) (err error) {
@@ -66,7 +74,7 @@ func (s *sweeper) sweep(ctx context.Context) {
 				if !background.Sleep(ctx, minPollDelay) {
 					return
 				}
-				s.collect()
+				s.collect(ctx)
 			}
 			s.nudge(m)
 			after = m.To
@@ -82,21 +90,26 @@ func (s *sweeper) nudge(m Message) {
 	// A kind that no member hosts may belong to another service that shares the database.
 	hosted := len(s.node.View().Hosts(m.To.Kind)) > 0
 	if age > maxRetryDelay && m.Attempts == 0 {
-		s.warn("state: a posted message is overdue; its receiver must be hosted and keep its state in the sender's database",
+		s.warn("state: a posted message is overdue; its receiver must be hosted, keep its state in the sender's database"+
+			" and finish handling it",
 			"id", m.ID, "to", m.To.String(), "hosted", hosted)
 	}
-	if hosted && s.nudges[m.To] == nil {
-		s.nudges[m.To] = nudge(s.node, m.To)
+	if _, sent := s.nudges[m.To]; hosted && !sent {
+		s.nudges[m.To] = sentNudge{m, nudge(s.node, m.To)}
 	}
 }
 
-// collect removes the nudges that have completed.
-func (s *sweeper) collect() {
-	for id, f := range s.nudges {
-		if !f.Completed() {
+// collect removes the nudges that have completed. A receiver without state cannot record a failed
+// attempt, so collect does that for it.
+func (s *sweeper) collect(ctx context.Context) {
+	for id, n := range s.nudges {
+		if !n.result.Completed() {
 			continue
 		}
-		if _, err := f.Result(); err != nil {
+		if _, err := n.result.Result(); errors.Is(err, grains.ErrNoState) {
+			m := failAttempt(s.node.System().Logger(), n.about, grains.ErrNoState)
+			s.call(ctx, func(ctx context.Context) error { return s.store.Postpone(ctx, m) })
+		} else if err != nil {
 			s.warn("state: posted messages are delayed because their receiver is not responding", "to", id.String(), "error", err)
 		}
 		delete(s.nudges, id)

@@ -12,27 +12,33 @@ import (
 
 	"github.com/protocluster/workshop/pkg/protocluster/actor"
 	"github.com/protocluster/workshop/pkg/protocluster/internal/inspect"
+	"github.com/protocluster/workshop/pkg/protocluster/state/internal/undo"
 )
 
-// A workingCopy is an identity's state in memory, together with the changes that have not been
-// saved yet. It loads the state, and saves the changes in one transaction.
+// A workingCopy is an identity's state in memory. It loads the state, collects the changes of each
+// step or undoes them, and saves them.
+//
+// Only the actor may use it, except that save may run on another goroutine during a handler.
 type workingCopy struct {
 	client *storeClient
 	codec  *codec
 	token  actor.Token
 
 	value   any      // *T; nil until loaded
-	version uint64   // stored version
-	sum     [32]byte // hash of value's encoding when it was last loaded or saved
+	sum     [32]byte // hash of value's encoding when its changes were last taken
+	draft   changes  // made since then
 	history history  // used only with a journal
 
-	// Changes that have not been saved yet.
-	events    []Value
-	reminders []Appointment
-	posts     []Message
-	consumed  []string // IDs of outbox messages
-	erase     bool
-	touched   bool // value may have changed
+	version  uint64 // stored version
+	expected uint64 // at least the version that the changes taken so far lead to
+
+	undo *undo.Log // nil unless the current step can be undone
+}
+
+// A mark is a working copy at the beginning of a step.
+type mark struct {
+	draft changes
+	sum   [32]byte
 }
 
 var errUnreadable = errors.New("stored data is unreadable and was left untouched")
@@ -57,7 +63,7 @@ func (w *workingCopy) load(ctx context.Context, token actor.Token) error {
 	if err != nil {
 		return fmt.Errorf("state: load %s: %w", w.client.id, err)
 	}
-	w.version = stored.Version
+	w.version, w.expected = stored.Version, stored.Version
 	return nil
 }
 
@@ -90,95 +96,134 @@ func (w *workingCopy) raise(raised any) error {
 	if err != nil {
 		return err
 	}
-	w.events = append(w.events, stored)
+	w.beforeEvent()
+	w.draft.events = append(w.draft.events, stored)
 	w.history.journal.apply(w.value, event)
 	return w.history.journal.replay(w.history.replica, stored)
 }
 
-// setReminder adds r to the unsaved changes, replacing any with the same name.
-func (w *workingCopy) setReminder(r Appointment) {
-	w.reminders = append(slices.DeleteFunc(w.reminders, func(old Appointment) bool { return old.Name == r.Name }), r)
-}
+// setReminder adds r to the draft, where it replaces any with the same name.
+func (w *workingCopy) setReminder(r Appointment) { w.draft.reminders = append(w.draft.reminders, r) }
 
 // eraseAll resets the state and makes the next save delete the stored data.
 func (w *workingCopy) eraseAll() {
+	if w.history.journal != nil {
+		w.beforeEvent()
+		reflect.ValueOf(w.history.replica).Elem().SetZero()
+	}
 	reflect.ValueOf(w.value).Elem().SetZero()
-	w.erase, w.events, w.reminders = true, nil, nil
-	w.posts = slices.DeleteFunc(w.posts, func(m Message) bool { return m.To == w.client.id })
-	if w.history.journal != nil {
-		w.history.reset(w.codec.fresh(), 0)
-	}
+	toOthers := slices.DeleteFunc(slices.Clone(w.draft.posts), func(m Message) bool { return m.To == w.client.id })
+	w.draft = changes{erase: true, posts: toOthers, consumed: w.draft.consumed}
 }
 
-// unchanged reports whether the handlers have changed nothing since the last save.
-func (w *workingCopy) unchanged() bool {
-	if w.erase || len(w.events)+len(w.reminders)+len(w.posts) > 0 {
-		return false
-	}
-	if w.history.journal != nil {
-		return w.history.checkReplica(w.value) == nil
-	}
-	data, err := w.codec.encode(w.value)
-	return err == nil && sha256.Sum256(data) == w.sum
-}
-
-// save writes the changes made since the last save, and reports whether there were any. It calls
-// addReplies to add the replies that must be stored with them. After an error, w no longer
-// matches the store and must not be saved again.
-func (w *workingCopy) save(ctx context.Context, addReplies func(c *Change, changed bool) error) (saved bool, err error) {
-	c := &Change{ID: w.client.id, Token: w.token, Writer: rand.Uint64N(1 << 63), From: w.version,
-		Version: w.version + max(1, uint64(len(w.events))), Keep: true, Events: w.events, Appointments: w.reminders,
-		Posted: w.posts, Consumed: w.consumed}
-	began := time.Now()
-	err = w.fill(c, addReplies)
-	switch {
-	case err != nil:
-		err = fmt.Errorf("%w: %w", ErrRefused, err)
-	case w.erase:
-		err = w.client.call(ctx, func(ctx context.Context) error { return w.client.store.(Eraser).Erase(ctx, c) })
-	case c.Keep && c.attachments() == 0:
-		return false, nil
-	default:
-		err = w.client.call(ctx, func(ctx context.Context) error { return w.client.store.Save(ctx, c) })
-	}
-	inspect.Of(w.client.node).Saves.Add(time.Since(began))
-	if err != nil {
-		return false, fmt.Errorf("state: save %s: %w", w.client.id, err)
-	}
-	nudgeReceivers(w.client.node, c.Posted)
-	w.version, w.erase, w.events, w.reminders, w.posts, w.consumed = c.Version, false, nil, nil, nil, nil
-	return true, nil
-}
-
-// fill adds the state and the replies to c. It updates w as if c were already saved.
-func (w *workingCopy) fill(c *Change, addReplies func(c *Change, changed bool) error) error {
-	touched := w.touched || w.erase || c.attachments() > 0 // even a read-only step must save atomically
-	w.touched = false
-	if w.history.journal == nil && touched {
-		if err := w.addState(c); err != nil {
-			return err
+// begin starts a step. If undoable is set, it prepares for rollBack.
+func (w *workingCopy) begin(undoable bool) mark {
+	if w.undo = nil; undoable {
+		if w.undo = new(undo.Log); w.history.journal == nil {
+			w.undo.Add(w.value)
 		}
 	}
-	if err := addReplies(c, w.erase || !c.Keep || c.attachments() > 0); err != nil {
-		return err
-	}
-	if w.history.journal != nil && (touched || c.attachments() > 0) {
-		return w.history.addSnapshot(c, w.value, w.erase)
-	}
-	return nil
+	return mark{w.draft, w.sum}
 }
 
-// addState adds the state to c if it has changed.
-func (w *workingCopy) addState(c *Change) error {
+// beforeEvent records a journal's state before the step first changes it.
+func (w *workingCopy) beforeEvent() {
+	if w.undo != nil && w.undo.Empty() {
+		w.undo.Add(w.value)
+		w.undo.Add(w.history.replica)
+	}
+}
+
+// An image is the encoded state at the end of a step.
+type image struct {
+	data []byte // nil for a journal
+	sum  [32]byte
+}
+
+// encode encodes the state. It fails if the state has changed in a way that would not be stored.
+func (w *workingCopy) encode() (image, error) {
+	if w.history.journal != nil {
+		return image{}, w.history.checkReplica(w.value)
+	}
 	data, err := w.codec.encode(w.value)
 	if err != nil {
-		return err
+		return image{}, err
 	}
-	sum := sha256.Sum256(data)
-	if sum == w.sum && !w.erase {
-		return w.codec.verifyUnchanged(w.value, data)
+	e := image{data, sha256.Sum256(data)}
+	if e.sum == w.sum {
+		err = w.codec.verifyUnchanged(w.value, data)
 	}
-	w.sum, c.Keep = sum, false
-	c.State, err = w.codec.state(w.value, data)
-	return err
+	return e, err
+}
+
+// drafted reports whether a handler has added to the draft since m.
+func (w *workingCopy) drafted(m *mark) bool { return w.draft.erase || w.draft.made() > m.draft.made() }
+
+// rollBack undoes the changes made since m. It reports whether the stored fields are restored, and
+// whether everything else in the state is too.
+func (w *workingCopy) rollBack(m *mark) (restored, wholly bool) {
+	w.draft = m.draft
+	if w.undo == nil {
+		return false, false
+	}
+	w.undo.Restore()
+	wholly = !w.undo.Partial()
+	e, err := w.encode()
+	// A journal's state and its replica would be wrong in the same way, so comparing them proves nothing.
+	return err == nil && e.sum == m.sum && (wholly || w.history.journal == nil), wholly
+}
+
+// take removes and returns the draft, together with the state, whose encoding is e. If it fails,
+// nothing is removed.
+func (w *workingCopy) take(e image) (changes, error) {
+	c := w.draft
+	var err error
+	switch {
+	case w.history.journal != nil:
+		if c.erase || len(c.events) > 0 {
+			err = w.history.snapshot(&c, w.value, w.expected+uint64(len(c.events)))
+		}
+	case e.sum != w.sum || c.erase:
+		c.hasState = true
+		c.state, err = w.codec.state(w.value, e.data)
+	}
+	if err != nil {
+		return changes{}, err
+	}
+	w.draft, w.sum, w.expected = changes{}, e.sum, max(w.expected, w.version)+uint64(len(c.events))
+	return c, nil
+}
+
+// complete adds a snapshot to a journal's changes if they take a version without an event.
+func (w *workingCopy) complete(c *changes) {
+	if w.history.journal != nil && !c.erase && len(c.events) == 0 && !c.empty() {
+		_ = w.history.snapshot(c, w.value, w.expected) // fails only for an erasure
+	}
+}
+
+// save writes from in one transaction. After an error other than ErrRefused, the stored version is
+// unknown, and nothing more may be saved.
+func (w *workingCopy) save(ctx context.Context, from *changes) error {
+	c := &Change{ID: w.client.id, Token: w.token, Writer: rand.Uint64N(1 << 63), From: w.version,
+		Version: w.version + max(1, uint64(len(from.events))), Keep: !from.hasState, State: from.state, Events: from.events,
+		Appointments: lastOfEach(from.reminders, reminderName), Posted: from.posts, Consumed: from.consumed,
+		Replies: lastOfEach(from.replies, replyKey)}
+	var after tally
+	if w.history.journal != nil {
+		after = w.history.prepare(c, from)
+	}
+	began, erase := time.Now(), from.erase
+	err := w.client.call(ctx, func(ctx context.Context) error {
+		if erase {
+			return w.client.store.(Eraser).Erase(ctx, c)
+		}
+		return w.client.store.Save(ctx, c)
+	})
+	inspect.Of(w.client.node).Saves.Add(time.Since(began))
+	if err != nil {
+		return fmt.Errorf("state: save %s: %w", w.client.id, err)
+	}
+	nudgeReceivers(w.client.node, c.Posted)
+	w.version, w.history.tally = c.Version, after
+	return nil
 }

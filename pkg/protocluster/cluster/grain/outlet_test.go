@@ -121,6 +121,9 @@ func (c *savedCart) Add(ctx grain.Context, request *shoppb.AddRequest) (*shoppb.
 	if request.GetItem() == "close" {
 		c.stream.Close(nil)
 	}
+	if request.GetItem() == "fail" {
+		return nil, errNegative
+	}
 	return nil, err
 }
 
@@ -159,6 +162,30 @@ func TestStream_WaitsForSave(t *testing.T) {
 			}, testkit.WithKinds(kind))
 		})
 	}
+}
+
+// A reader gets the messages of the saved steps in a batch, and none of a step that is rolled back.
+func TestStream_OmitsARolledBackStep(t *testing.T) {
+	kind := shoppb.NewCartKind(func() shoppb.CartGrain { return &savedCart{} },
+		state.Keep(&slowStore{Store: memory.New()}, state.Type[revision]{}), state.BatchCommits(), state.RollbackOnError())
+	testkit.Run(t, 1, func(t *testing.T, c *testkit.Cluster) {
+		ctx, carts := within(t, time.Minute), shoppb.NewCartGrainClient(c.Node(0).Cluster, "1")
+		var got []int64
+		var last error
+		for change, err := range carts.Watch(ctx, &shoppb.WatchRequest{}) {
+			if last = err; err != nil {
+				break
+			}
+			if got = append(got, change.GetRevision()); len(got) == 1 {
+				for _, item := range []string{"tea", "pen", "fail"} { // the last two share a batch
+					go carts.Add(ctx, &shoppb.AddRequest{Item: item}) //nolint:errcheck // the stream shows the outcome
+					testkit.Advance(time.Millisecond)
+				}
+			}
+		}
+		assert.Equal(t, []int64{1, 2, 3}, got)
+		assert.ErrorAs(t, last, new(*grain.InterruptedError))
+	}, testkit.WithKinds(kind))
 }
 
 // Filters see the call that opens a stream, but none of its control messages.

@@ -114,7 +114,11 @@ type CallKey struct {
 	Unneeded bool // the call is safe to retry without a key, or its reply cannot be stored
 	Honored  bool // the latest attempt had a key that its host honors
 
-	generated string // empty until one is needed; no other call in the cluster has it
+	// Derive, if not nil, replaces the generator. It is called at most once.
+	Derive func() (key string, expires time.Time)
+
+	generated string    // empty until one is needed
+	expires   time.Time // of a derived key
 }
 
 // WithKey returns the metadata for an attempt on pid, and sets key.Honored. The argument
@@ -127,12 +131,19 @@ func (d *Directory) WithKey(key *CallKey, kind string, pid *actor.PID, meta *act
 	if !key.Honored || key.Own {
 		return meta
 	}
-	if key.generated == "" {
+	switch {
+	case key.generated != "":
+	case key.Derive != nil:
+		key.generated, key.expires = key.Derive()
+	default:
 		key.generated = d.keys.prefix + strconv.FormatUint(d.keys.last.Add(1), 36)
 	}
 	header := map[string]string{grains.Key: key.generated, grains.Generated: grains.FirstAttempt}
 	if unknown {
 		header[grains.Generated] = grains.LaterAttempt
+	}
+	if key.Derive != nil {
+		header[grains.Expires] = strconv.FormatInt(key.expires.UnixMilli(), 10)
 	}
 	maps.Copy(header, meta.Header)
 	return &actor.Meta{Header: header, Method: meta.Method}

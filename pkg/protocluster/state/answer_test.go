@@ -1,0 +1,229 @@
+package state_test
+
+import (
+	"context"
+	"errors"
+	"sync"
+	"sync/atomic"
+	"testing"
+	"time"
+
+	"github.com/stretchr/testify/assert"
+	"github.com/stretchr/testify/require"
+
+	"github.com/protocluster/workshop/pkg/protocluster/actor"
+	"github.com/protocluster/workshop/pkg/protocluster/cluster"
+	"github.com/protocluster/workshop/pkg/protocluster/state"
+	"github.com/protocluster/workshop/pkg/protocluster/state/memory"
+	"github.com/protocluster/workshop/pkg/protocluster/testkit"
+)
+
+// commanded returns a kind that passes the strings it receives to handle.
+func commanded(name string, handle func(ctx actor.Context, command string), opts ...cluster.KindOption) cluster.Kind {
+	return cluster.NewKind(name, actor.PropsFromFunc(func(ctx actor.Context) {
+		if command, ok := ctx.Message().(string); ok {
+			handle(ctx, command)
+		}
+	}), opts...)
+}
+
+// However a deferred answer is sent, it is stored, and repeats receive it.
+func TestDeduplicate_StoresAnAnswerThatIsSentLater(t *testing.T) {
+	for name, answer := range map[string]func(ctx actor.Context, saved *actor.PID){
+		"Context.Send": func(ctx actor.Context, saved *actor.PID) { ctx.Send(saved, int64(7)) },
+		"System.Send":  func(ctx actor.Context, saved *actor.PID) { ctx.System().Send(saved, int64(7)) },
+		"PipeTo": func(ctx actor.Context, saved *actor.PID) {
+			f := ctx.System().NewFuture(0)
+			f.PipeTo(saved)
+			time.AfterFunc(time.Millisecond, func() { f.Complete(int64(7)) })
+		},
+	} {
+		t.Run(name, func(t *testing.T) {
+			var saved *actor.PID
+			var runs atomic.Int32
+			kind := commanded("account", func(ctx actor.Context, command string) {
+				if command == "wait" {
+					runs.Add(1)
+					saved = ctx.Sender()
+					return
+				}
+				answer(ctx, saved)
+			}, state.Keep(memory.New(), state.Type[Account]{}), state.Deduplicate(0), cluster.WithIdleTimeout(3*time.Second))
+			testkit.Run(t, 1, func(t *testing.T, c *testkit.Cluster) {
+				s := script{t, c.AddClient()}
+				var waiting sync.WaitGroup
+				for range 2 {
+					waiting.Go(func() { s.wantReply(7, "wait", cluster.WithIdempotencyKey("a")) })
+				}
+				testkit.Advance(time.Second)
+				require.NoError(t, s.node.Send(t.Context(), ada, "answer"))
+				waiting.Wait()
+				s.deactivate()
+				s.wantReply(7, "wait", cluster.WithIdempotencyKey("a"))
+				assert.EqualValues(t, 1, runs.Load())
+			}, testkit.WithKinds(kind))
+		})
+	}
+}
+
+func TestKeep_HoldsAnAnswerToASavedSender(t *testing.T) {
+	for _, fault := range []string{"save fails", "rolled back"} {
+		store := memory.New()
+		var saved *actor.PID
+		kind := commanded("account", func(ctx actor.Context, command string) {
+			if command == "wait" {
+				saved = ctx.Sender()
+				return
+			}
+			addCent(ctx)
+			ctx.Send(saved, int64(1))
+			if command == "save fails" {
+				store.Down(nil)
+			} else {
+				ctx.Respond(errOverdrawn)
+			}
+		}, state.Keep(store, state.Type[Account]{}), state.RollbackOnError())
+		runScript(t, func(s script) {
+			time.AfterFunc(time.Millisecond, func() { _ = s.node.Send(s.Context(), ada, fault) })
+			_, err := s.ask("wait")
+			require.ErrorIs(s, err, actor.ErrUnknownOutcome, fault)
+			require.NotErrorIs(s, err, context.DeadlineExceeded, fault)
+		}, kind)
+	}
+}
+
+// A rejection by the other actor is retried only if the forwarding handler changed nothing.
+func TestForward_Rejection(t *testing.T) {
+	for _, opt := range []cluster.KindOption{state.NoSideEffects(), state.Deduplicate(0)} {
+		var attempts atomic.Int32
+		busy := actor.PropsFromFunc(func(ctx actor.Context) {
+			if _, ok := ctx.Message().(string); !ok {
+				return
+			}
+			if attempts.Add(1)%2 == 1 {
+				ctx.Respond(&actor.RejectedError{Reason: actor.ErrMailboxFull})
+			} else {
+				ctx.Respond(int64(7))
+			}
+		})
+		store := memory.New()
+		kind := commanded("account", func(ctx actor.Context, command string) {
+			if command == "change" {
+				addCent(ctx)
+			}
+			ctx.Forward(ctx.Spawn(busy))
+		}, state.Keep(store, state.Type[Account]{}), opt)
+		runScript(t, func(s script) {
+			s.wantReply(7, "only forward")
+			_, err := s.ask("change")
+			require.ErrorIs(s, err, actor.ErrMailboxFull)
+			require.NotErrorIs(s, err, actor.ErrNotDelivered)
+			assert.JSONEq(s, `{"Cents":1}`, string(stored(s.T, store, ada).State.JSON))
+		}, kind)
+	}
+}
+
+// The stand-in for the sender of a keyed request hides nothing about the caller.
+func TestDeduplicate_HandlerStillSeesItsCaller(t *testing.T) {
+	canceled := make(chan error, 1)
+	kind := commanded("account", func(ctx actor.Context, command string) {
+		var err error
+		switch node := cluster.FromContext(ctx); command {
+		case "address":
+			ctx.Respond(ctx.Sender().Address)
+		case "call bob":
+			_, err = node.Request(ctx, cluster.Identity{Kind: "account", Identity: "bob"}, "call ada")
+		case "call ada":
+			_, err = node.Request(ctx, ada, "address")
+		case "wait":
+			awaited, cancel := actor.WhileAwaited(ctx)
+			defer cancel()
+			<-awaited.Done()
+			canceled <- awaited.Err()
+		}
+		if _, cycle := errors.AsType[*actor.CycleError](err); err != nil {
+			ctx.Respond(map[bool]error{true: errOverdrawn, false: err}[cycle])
+		}
+	}, state.Keep(memory.New(), state.Type[Account]{}), state.Deduplicate(0))
+	testkit.Run(t, 1, func(t *testing.T, c *testkit.Cluster) {
+		client := c.AddClient()
+		address, err := client.Request(t.Context(), ada, "address")
+		require.NoError(t, err)
+		assert.Equal(t, client.System().Address(), address)
+
+		_, err = client.Request(t.Context(), ada, "call bob")
+		require.ErrorIs(t, err, errOverdrawn, "the deadlock must be detected")
+
+		ctx, cancel := context.WithCancel(t.Context())
+		time.AfterFunc(time.Second, cancel)
+		_, _ = client.Request(ctx, ada, "wait")
+		testkit.Advance(time.Millisecond)
+		require.Len(t, canceled, 1)
+		require.ErrorIs(t, <-canceled, context.Canceled)
+	}, testkit.WithKinds(kind))
+}
+
+// A handler that runs again does not repeat its calls, unless it has rejected the request.
+func TestDeduplicate_DerivesTheKeysOfNestedCalls(t *testing.T) {
+	cards, card := memory.New(), cluster.Identity{Kind: "card", Identity: "visa"}
+	store, runs := memory.New(), 0
+	customer := commanded("account", func(ctx actor.Context, command string) {
+		var charged int64
+		for range 2 {
+			charged, _ = cluster.Request[int64](ctx, cluster.FromContext(ctx), card, "add")
+		}
+		switch runs++; {
+		case runs%2 == 0:
+			ctx.Respond(charged)
+		case command == "takeover":
+			assert.NoError(t, state.EraseStored(ctx, store, ada))
+			ctx.Respond(charged)
+		case command == "panic":
+			panic("handler bug")
+		default:
+			ctx.Respond(&actor.RejectedError{Reason: actor.ErrMailboxFull})
+		}
+	}, state.Keep(store, state.Type[Account]{}), state.Deduplicate(time.Hour))
+	runScript(t, func(s script) {
+		s.wantReply(2, "takeover")
+		_, err := s.ask("panic", cluster.WithIdempotencyKey("a"))
+		require.Error(s, err)
+		testkit.Advance(10 * time.Minute)
+		s.wantReply(4, "panic", cluster.WithIdempotencyKey("a"))
+		s.wantReply(8, "reject")
+	}, customer, cluster.NewKind("card", actor.PropsFromFunc(teller), state.Keep(cards, state.Type[Account]{}), state.Deduplicate(time.Hour)))
+}
+
+func TestDeduplicate_StoresATimeoutOnlyIfTheCallIsUnsafeToRepeat(t *testing.T) {
+	for _, idempotent := range []bool{true, false} {
+		var calls atomic.Int32
+		prices := commanded("prices", func(ctx actor.Context, _ string) {
+			if calls.Add(1) > 1 {
+				ctx.Respond(int64(5))
+			}
+		})
+		order := commanded("account", func(ctx actor.Context, _ string) {
+			price, err := cluster.FromContext(ctx).Do(ctx, &cluster.Call{ID: prices.ID("tea"), Message: "price", Idempotent: idempotent})
+			if err != nil {
+				price = errors.New("no price: " + err.Error())
+			}
+			ctx.Respond(price)
+		}, state.Keep(memory.New(), state.Type[Account]{}), state.Deduplicate(0))
+		runScript(t, func(s script) {
+			_, err := s.ask("place", cluster.WithIdempotencyKey("a"))
+			require.Error(s, err)
+			testkit.Advance(time.Second)
+			_, err = s.ask("place", cluster.WithIdempotencyKey("a"))
+			assert.Equal(s, idempotent, err == nil, "%v", err)
+		}, order, prices)
+	}
+}
+
+func TestDeduplicate_ReadWithAnUnregisteredReply(t *testing.T) {
+	kind := commanded("account", func(ctx actor.Context, _ string) { ctx.Respond(&Deposit{}) },
+		state.Keep(memory.New(), state.Type[Account]{}), state.Deduplicate(0))
+	runScript(t, func(s script) {
+		_, err := cluster.Request[*Deposit](s.Context(), s.node.Cluster, ada, "read")
+		require.NoError(s, err)
+	}, kind)
+}

@@ -1,0 +1,50 @@
+package state
+
+import (
+	"slices"
+
+	"github.com/protocluster/workshop/pkg/protocluster/cluster"
+)
+
+// RollbackOnError makes a kind discard the changes of a handler or continuation that responds
+// with an error, however the message arrived. That covers the state, events, reminders, posted
+// messages and [Erase], but not the actor's own fields or changes that were saved earlier. It
+// must follow [Keep] or [KeepJournal], and cannot be combined with Type.Manual.
+//
+// By default, such changes are discarded only for a posted message. The option costs a copy of
+// the state for each message.
+func RollbackOnError() cluster.KindOption {
+	return keeperOption("RollbackOnError", func(_ *cluster.Kind, k *keeper) error {
+		k.rollback = true
+		return nil
+	})
+}
+
+// Final marks err as a failure that a retry would not fix, such as insufficient funds. If a
+// handler responds with it, or with an error that wraps it, the error is logged and a posted
+// message or reminder is done. The caller of a request receives err as usual. Final returns nil if
+// err is nil.
+func Final(err error) error {
+	if err == nil {
+		return nil
+	}
+	return &finalError{err}
+}
+
+type finalError struct{ error }
+
+func (e *finalError) Unwrap() error { return e.error }
+
+// isFinal reports whether the handler marked err as final. Unlike errors.As, it does not look
+// inside an actor.ReplyError, whose mark was made by another actor about another message.
+func isFinal(err error) bool {
+	switch e := err.(type) { //nolint:errorlint // walks the tree explicitly
+	case *finalError:
+		return true
+	case interface{ Unwrap() error }:
+		return isFinal(e.Unwrap())
+	case interface{ Unwrap() []error }:
+		return slices.ContainsFunc(e.Unwrap(), isFinal)
+	}
+	return false
+}

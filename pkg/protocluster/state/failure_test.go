@@ -1,0 +1,124 @@
+package state_test
+
+import (
+	"bytes"
+	"context"
+	"errors"
+	"fmt"
+	"log/slog"
+	"math/big"
+	"sync/atomic"
+	"testing"
+	"testing/synctest"
+	"time"
+
+	"github.com/stretchr/testify/assert"
+	"github.com/stretchr/testify/require"
+
+	"github.com/protocluster/workshop/pkg/protocluster/actor"
+	"github.com/protocluster/workshop/pkg/protocluster/cluster"
+	"github.com/protocluster/workshop/pkg/protocluster/cluster/clusterproviders/test"
+	"github.com/protocluster/workshop/pkg/protocluster/cluster/identitylookup/disthash"
+	"github.com/protocluster/workshop/pkg/protocluster/remote"
+	"github.com/protocluster/workshop/pkg/protocluster/state"
+	"github.com/protocluster/workshop/pkg/protocluster/state/memory"
+	"github.com/protocluster/workshop/pkg/protocluster/testkit"
+)
+
+type Shelf struct {
+	Items map[string]*Account
+	Total *big.Int `json:",omitempty"`
+}
+
+// A continuation can keep a pointer into the state while another handler's changes are undone.
+func TestRollbackOnError_RestoresInPlace(t *testing.T) {
+	store := memory.New()
+	runScript(t, func(s script) {
+		s.do(func(ctx actor.Context) {
+			tea := new(Account)
+			state.Of[Shelf](ctx).Items = map[string]*Account{"tea": tea}
+			actor.Reenter(ctx, func(ctx context.Context) (bool, error) { return true, work(ctx, time.Second) }, func(bool, error) { tea.Cents++ })
+		})
+		require.ErrorIs(s, s.try(func(ctx actor.Context) {
+			items := state.Of[Shelf](ctx).Items
+			items["tea"].Cents, items["pen"] = 100, new(Account)
+			remindLater(ctx)
+			state.Erase(ctx)
+			state.Post(ctx, letterbox, "lost")
+			ctx.Respond(errOverdrawn)
+		}), errOverdrawn)
+		testkit.Advance(2 * time.Second)
+		assert.JSONEq(s, `{"Items":{"tea":{"Cents":1}}}`, string(stored(s.T, store, ada).State.JSON))
+		wantEmptyOutbox(s.T, store)
+	}, scripted(nil, state.Keep(store, state.Type[Shelf]{}), state.RollbackOnError()))
+}
+
+func TestRollbackOnError_ReloadsWhatItCannotRestore(t *testing.T) {
+	runScript(t, func(s script) {
+		s.do(func(ctx actor.Context) { state.Of[Shelf](ctx).Total = big.NewInt(5) })
+		require.Error(s, s.try(func(ctx actor.Context) {
+			state.Of[Shelf](ctx).Total.SetInt64(6)
+			ctx.Respond(errOverdrawn)
+		}))
+		s.do(func(ctx actor.Context) { assert.EqualValues(s, 5, state.Of[Shelf](ctx).Total.Int64()) })
+	}, scripted(nil, state.Keep(memory.New(), state.Type[Shelf]{}), state.RollbackOnError()))
+}
+
+func TestFinal(t *testing.T) {
+	require.NoError(t, state.Final(nil))
+	store, runs := memory.New(), new(atomic.Int32)
+	fail := func(ctx actor.Context) {
+		switch ctx.Message().(type) {
+		case string, *state.Reminder:
+			runs.Add(1)
+			addCent(ctx)
+			ctx.Respond(fmt.Errorf("debit: %w", state.Final(errOverdrawn)))
+		}
+	}
+	runScript(t, func(s script) {
+		s.do(func(ctx actor.Context) { remindIn(0)(ctx); state.Post(ctx, ada, "debit") })
+		_, err := s.ask("debit")
+		require.ErrorIs(s, err, errOverdrawn)
+		testkit.Advance(time.Minute)
+		assert.EqualValues(s, 3, runs.Load())
+		s.wantCents(0)
+		wantEmptyOutbox(s.T, store)
+	}, scripted(fail, state.Keep(store, state.Type[Account]{}), state.RollbackOnError()), state.Reminders(store))
+}
+
+func TestKeep_PanicDiscardsChangesWhenTheSupervisorResumes(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		system := actor.NewSystem(actor.WithLogger(slog.New(slog.DiscardHandler)),
+			actor.WithGuardian(actor.Strategy{Decide: func(error) actor.Directive { return actor.DirectiveResume }}))
+		defer system.Shutdown(t.Context())
+		node := cluster.New(system, cluster.Configure("resume", test.NewTestProvider(test.NewInMemAgent()), disthash.New(),
+			remote.Configure("member", 1, remote.WithNetwork(testkit.NewNetwork().Host("member"))),
+			cluster.WithKinds(scripted(nil, state.Keep(memory.New(), state.Type[Account]{})))))
+		require.NoError(t, node.Join(t.Context()))
+		defer node.Close()
+		_, err := node.Request(t.Context(), ada, step(func(ctx actor.Context) { addCent(ctx); panic("handler bug") }))
+		require.ErrorContains(t, err, "handler bug")
+		_, err = node.Request(t.Context(), ada, step(func(ctx actor.Context) { assert.Zero(t, state.Of[Account](ctx).Cents) }))
+		require.NoError(t, err)
+	})
+}
+
+func TestKeep_RejectsASecondState(t *testing.T) {
+	keep := state.Keep(memory.New(), state.Type[Account]{})
+	assert.ErrorContains(t, scripted(nil, keep, keep).Validate(), "two state.Keep")
+}
+
+func TestMisuse_FailsTheRequest(t *testing.T) {
+	log := new(bytes.Buffer)
+	testkit.Run(t, 1, func(t *testing.T, c *testkit.Cluster) {
+		s := script{t, c.Node(0)}
+		for name, f := range map[string]step{"Post": post("a"), "Remind": remindLater, "Raise": book(1), "Erase": erase,
+			"Forget": func(ctx actor.Context) { state.Forget(ctx, "it") }} {
+			err := s.try(f)
+			require.ErrorContains(t, err, "cannot use state."+name)
+			_, own := errors.AsType[*actor.ReplyError](err)
+			assert.True(t, own)
+			assert.Contains(t, log.String(), "cannot use state."+name)
+		}
+	}, testkit.WithKinds(scripted(nil)), warnings(log))
+}

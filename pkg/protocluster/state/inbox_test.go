@@ -1,0 +1,222 @@
+package state_test
+
+import (
+	"bytes"
+	"context"
+	"fmt"
+	"slices"
+	"strings"
+	"sync/atomic"
+	"testing"
+	"time"
+
+	"github.com/stretchr/testify/assert"
+	"github.com/stretchr/testify/require"
+
+	"github.com/protocluster/workshop/pkg/protocluster/actor"
+	"github.com/protocluster/workshop/pkg/protocluster/cluster"
+	"github.com/protocluster/workshop/pkg/protocluster/state"
+	"github.com/protocluster/workshop/pkg/protocluster/state/memory"
+	"github.com/protocluster/workshop/pkg/protocluster/testkit"
+)
+
+func write(ctx actor.Context, text string) {
+	l := state.Of[Letters](ctx)
+	l.Text = strings.TrimSpace(l.Text + " " + text)
+}
+
+// after runs then as a continuation once d has passed.
+func after(ctx actor.Context, d time.Duration, then func()) {
+	actor.Reenter(ctx, func(ctx context.Context) (bool, error) { return true, work(ctx, d) }, func(bool, error) { then() })
+}
+
+// runLetterbox is like runPostOffice, with the given handler and state type for the letterbox.
+func runLetterbox(t *testing.T, kept state.Type[Letters], handle func(ctx actor.Context, text string), f func(o *postOffice)) {
+	t.Helper()
+	o := &postOffice{store: memory.New()}
+	runScript(t, func(s script) { o.script = s; f(o) }, scripted(nil, state.Keep(o.store, state.Type[Account]{})), state.Reminders(o.store),
+		commanded("letterbox", handle, state.Keep(o.store, kept)))
+}
+
+func (o *postOffice) postFrom(sender string, texts ...string) {
+	o.Helper()
+	_, err := o.node.Request(o.Context(), cluster.Identity{Kind: "account", Identity: sender}, post(texts...))
+	require.NoError(o, err)
+}
+
+func (o *postOffice) tell(text string) {
+	o.Helper()
+	require.NoError(o, o.node.Send(o.Context(), letterbox, text))
+}
+
+// An unfinished message holds back its sender's later messages, however many, and nobody else's.
+func TestPost_ContinuationHoldsBackOnlyItsSender(t *testing.T) {
+	later := slices.Repeat([]string{"x"}, 300)
+	runLetterbox(t, state.Type[Letters]{}, func(ctx actor.Context, text string) {
+		if text == "slow" {
+			after(ctx, 20*time.Second, func() { write(ctx, text) })
+		} else {
+			write(ctx, text)
+		}
+	}, func(o *postOffice) {
+		o.postFrom("ada", append([]string{"slow"}, later...)...)
+		testkit.Advance(10 * time.Second)
+		o.postFrom("cy", "other")
+		o.wantAfter(time.Millisecond, "other")
+		o.wantAfter(10*time.Second, "other slow "+strings.Join(later, " "))
+		wantEmptyOutbox(o.T, o.store)
+	})
+}
+
+func TestPost_EachStepIsSavedOnce(t *testing.T) {
+	for _, fault := range []string{"error", "panic", "stop"} {
+		var attempts atomic.Int32
+		runLetterbox(t, state.Type[Letters]{}, func(ctx actor.Context, _ string) {
+			write(ctx, "before")
+			assert.NoError(t, state.Save(ctx))
+			write(ctx, "after")
+			after(ctx, time.Second, func() { write(ctx, "first") })
+			after(ctx, 2*time.Second, func() {
+				switch write(ctx, "second"); {
+				case attempts.Add(1) > 2:
+					after(ctx, time.Second, func() { write(ctx, "last") })
+				case fault == "error":
+					ctx.Respond(errOverdrawn)
+				case fault == "panic":
+					panic("handler bug")
+				default:
+					ctx.ReenterAfter(ctx.System().NewFuture(0), func(any, error) {})
+					ctx.Stop(ctx.Self())
+				}
+			})
+		}, func(o *postOffice) {
+			o.postFrom("ada", "letter")
+			o.wantAfter(time.Minute, "before after first second last")
+			wantEmptyOutbox(o.T, o.store)
+			left, err := o.store.ReplyKeys(o.Context(), letterbox, time.Now(), 10)
+			require.NoError(o, err)
+			assert.Empty(o, left)
+		})
+	}
+}
+
+// A stashed message stays in the store, and is handled once even if the actor restarts or stops.
+func TestPost_Stash(t *testing.T) {
+	for _, between := range []string{"nothing", "panic", "stop"} {
+		runLetterbox(t, state.Type[Letters]{}, func(ctx actor.Context, text string) {
+			switch {
+			case text == "nothing":
+			case text == "panic":
+				panic("handler bug")
+			case text == "stop":
+				ctx.Stop(ctx.Self())
+			case text == "open":
+				write(ctx, text)
+				ctx.UnstashAll()
+			case state.Of[Letters](ctx).Text == "":
+				ctx.Stash()
+			default:
+				write(ctx, text)
+			}
+		}, func(o *postOffice) {
+			o.postFrom("ada", "a", "b")
+			testkit.Advance(3 * time.Second)
+			o.tell(between)
+			testkit.Advance(3 * time.Second)
+			o.postFrom("ada", "open")
+			o.wantAfter(3*time.Second, "open a b")
+			wantEmptyOutbox(o.T, o.store)
+		})
+	}
+}
+
+func TestRemind_Stash(t *testing.T) {
+	for _, between := range []step{func(actor.Context) {}, func(actor.Context) { panic("handler bug") }} {
+		store := memory.New()
+		kind := onReminder(store, new(atomic.Int32), func(ctx actor.Context) {
+			if state.Of[Account](ctx).Owner == "" {
+				ctx.Stash()
+			} else {
+				addCent(ctx)
+			}
+		})
+		kind.IdleTimeout = 0
+		runScript(t, func(s script) {
+			s.do(remindIn(0))
+			testkit.Advance(30 * time.Second)
+			_ = s.try(between)
+			testkit.Advance(30 * time.Second)
+			waiting, err := store.FindReminder(s.Context(), ada, "it")
+			require.NoError(s, err)
+			assert.NotZero(s, waiting)
+			s.do(func(ctx actor.Context) { state.Of[Account](ctx).Owner = "Ada"; ctx.UnstashAll() })
+			testkit.Advance(time.Minute)
+			s.wantCents(1)
+			waiting, err = store.FindReminder(s.Context(), ada, "it")
+			require.NoError(s, err)
+			assert.Zero(s, waiting)
+		}, kind, state.Reminders(store))
+	}
+}
+
+func TestPost_DoesNotSaveTheEarlierChangesOfAManualKind(t *testing.T) {
+	runLetterbox(t, state.Type[Letters]{Manual: true}, func(ctx actor.Context, text string) {
+		switch text {
+		case "save":
+			assert.NoError(t, state.Save(ctx))
+		case "stop":
+			ctx.Stop(ctx.Self())
+		default:
+			write(ctx, text)
+		}
+	}, func(o *postOffice) {
+		o.postFrom("ada", "a")
+		o.wantAfter(time.Second, "a")
+		o.tell("draft")
+		o.postFrom("ada", "b", "c")
+		o.wantAfter(5*time.Second, "a")
+		o.tell("save")
+		o.wantAfter(time.Second, "a draft b c")
+		o.tell("lost")
+		o.postFrom("ada", "d")
+		testkit.Advance(time.Second)
+		o.tell("stop")
+		o.wantAfter(5*time.Second, "a draft b c d")
+		wantEmptyOutbox(o.T, o.store)
+	})
+}
+
+func TestPost_ParksAMessageToAKindWithoutState(t *testing.T) {
+	store := memory.New()
+	stateless := cluster.NewKind("letterbox", actor.PropsFromFunc(func(ctx actor.Context) {
+		assert.Contains(t, fmt.Sprintf("%T", ctx.Message()), "*actor.")
+	}))
+	testkit.Run(t, 3, func(t *testing.T, c *testkit.Cluster) {
+		s := script{t, c.Node(0)}
+		s.node = c.Node(c.NodeOf(s.node, ada))
+		s.do(post("letter"))
+		testkit.Advance(6 * time.Minute)
+		parked, err := store.Parked(t.Context(), 10)
+		require.NoError(t, err)
+		require.Len(t, parked, 1)
+		assert.Contains(t, parked[0].Error, "state.Keep")
+	}, testkit.WithKinds(scripted(nil, state.Keep(store, state.Type[Account]{})), stateless, state.Reminders(store)))
+}
+
+func TestPost_WarnsAboutATypeThatNoHandlerReactsTo(t *testing.T) {
+	store, log := memory.New(), new(bytes.Buffer)
+	receiver := commanded("letterbox", func(ctx actor.Context, text string) {
+		if text != "outdated" {
+			write(ctx, text)
+		}
+	}, state.Keep(store, state.Type[Letters]{}))
+	testkit.Run(t, 1, func(t *testing.T, c *testkit.Cluster) {
+		script{t, c.Node(0)}.do(func(ctx actor.Context) {
+			post("known", "outdated")(ctx)
+			state.Post(ctx, letterbox, 1.5)
+		})
+		testkit.Advance(time.Second)
+	}, testkit.WithKinds(scripted(nil, state.Keep(store, state.Type[Account]{})), receiver, state.Reminders(store)), warnings(log))
+	assert.Equal(t, 1, strings.Count(log.String(), "a posted message was deleted"), "%s", log)
+	assert.Contains(t, log.String(), "type=float64")
+}

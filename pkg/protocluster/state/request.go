@@ -1,0 +1,179 @@
+package state
+
+import (
+	"slices"
+	"time"
+
+	"github.com/protocluster/workshop/pkg/protocluster/actor"
+	"github.com/protocluster/workshop/pkg/protocluster/internal/bridge"
+	"github.com/protocluster/workshop/pkg/protocluster/state/internal/commit"
+)
+
+// A request is a message of any kind, from its first step until its outcome has been reported.
+type request struct {
+	commit.Message
+
+	ctx    actor.Context // as the message arrived
+	sender *actor.PID    // as the handler sees it; a stand-in if the request has a key
+	key    string        // its entry in requestTable.byKey, if it has one
+
+	call   *call   // set if it has an idempotency key
+	posted *posted // set if it is from the outbox
+
+	audited bool  // its read-only steps are checked for changes
+	cause   error // its first failure
+
+	// Guarded by activation.mu, like Message.
+	pending int  // continuations that have yet to run
+	stashed bool // it will return to the handler
+	unsaved int  // steps that are running or waiting for their save
+
+	repeats []actor.Context // later attempts that wait for the outcome
+	told    bool            // the outcome has been reported
+	outcome any             // the reply that reported it
+	expiry  *time.Timer     // ends the wait for another actor's answer
+}
+
+func (a *activation) newRequest(ctx actor.Context, arrival commit.Arrival) *request {
+	policy := commit.Policy{Rollback: a.rollback, NoSideEffects: a.noSideEffects}
+	return &request{Message: commit.New(policy, arrival), ctx: ctx, sender: ctx.Sender()}
+}
+
+// failedWith records that r failed with err, which may be nil, and returns the failure to report.
+// For a posted message or reminder, that is the first one.
+func (r *request) failedWith(err error) error {
+	if r.cause == nil || !r.Arrival().Durable() {
+		r.cause = err
+	}
+	return r.cause
+}
+
+// standIn returns the context of r with a sender whose replies reach the activation, whichever
+// way they are sent.
+func (a *activation) standIn(r *request) actor.Context {
+	return r.ctx.System().Internal(bridge.Key{}).Relay(r.ctx, func(reply any) {
+		a.route(output{answers: r, Envelope: actor.Envelope{Message: reply}})
+	})
+}
+
+// register gives r a key under which its repeats find it, and returns the context for its handler.
+func (a *activation) register(r *request, key string) actor.Context {
+	ctx := a.standIn(r)
+	r.key, r.sender = key, ctx.Sender()
+	a.mu.Lock()
+	defer a.mu.Unlock()
+	if a.requests.byKey == nil {
+		a.requests.byKey = make(map[string]*request)
+	}
+	a.requests.byKey[key] = r
+	return ctx
+}
+
+// inProgress returns the request with the given key, or nil if it has none or it has an outcome.
+func (a *activation) inProgress(key string) *request {
+	a.mu.Lock()
+	defer a.mu.Unlock()
+	return a.requests.byKey[key]
+}
+
+// join makes the caller of repeat receive the outcome of r.
+func (a *activation) join(r *request, repeat actor.Context) {
+	a.mu.Lock()
+	told, outcome := r.told, r.outcome
+	if !told {
+		if r.Arrival() == commit.Reminder {
+			r.repeats = nil // the scheduler waits only for its latest attempt
+		}
+		r.repeats = append(slices.DeleteFunc(r.repeats, gaveUp), repeat)
+	}
+	a.mu.Unlock()
+	if told {
+		repeat.System().Send(repeat.Sender(), outcome)
+	}
+}
+
+// gaveUp reports whether the deadline of the request of ctx has passed.
+func gaveUp(ctx actor.Context) bool {
+	deadline, ok := ctx.Deadline()
+	return ok && time.Until(deadline) <= 0
+}
+
+// A requestTable finds the requests that have no outcome yet.
+type requestTable struct {
+	bySender map[*actor.PID]*request // those that have outlasted a step
+	byKey    map[string]*request     // keyed requests and reminders
+	pruneAt  int                     // size of bySender at which it is next pruned
+
+	completed completions
+}
+
+// keep records that r has outlasted a step.
+func (t *requestTable) keep(r *request) {
+	if !r.sender.IsFuture() { // an actor can be the sender of many messages
+		return
+	}
+	if t.bySender == nil {
+		t.bySender = make(map[*actor.PID]*request)
+	}
+	if len(t.bySender) >= t.pruneAt {
+		t.prune()
+	}
+	t.bySender[r.sender] = r
+}
+
+// prune removes the requests that their handlers seem to have forgotten.
+func (t *requestTable) prune() {
+	now := time.Now()
+	for _, r := range t.bySender {
+		switch f := actor.FutureOf(r.sender); {
+		case r.pending+r.unsaved > 0 || r.stashed:
+		case r.call != nil && r.call.Expires.Before(now), r.call == nil && (gaveUp(r.ctx) || f != nil && f.Completed()):
+			t.remove(r)
+		}
+	}
+	t.pruneAt = 2*len(t.bySender) + 16
+}
+
+func (t *requestTable) remove(r *request) {
+	if !r.stashed {
+		delete(t.bySender, r.sender)
+	}
+	if r.key != "" && t.byKey[r.key] == r {
+		delete(t.byKey, r.key)
+	}
+}
+
+// finish records the outcome of r, and returns the repeats that are waiting for it.
+func (t *requestTable) finish(r *request, outcome any) (repeats []actor.Context) {
+	t.remove(r)
+	if r.expiry != nil {
+		r.expiry.Stop()
+	}
+	repeats, r.repeats, r.told, r.outcome = r.repeats, nil, true, outcome
+	return repeats
+}
+
+// abandon makes the waiting repeats and schedulers try again, because the instance has ended. The
+// first caller of a request keeps waiting, since a goroutine or another actor may still answer it.
+func (a *activation) abandon() {
+	a.setFailure(errEnded)
+	var waiting []actor.Context
+	a.mu.Lock()
+	late := a.late
+	for _, r := range a.requests.byKey {
+		if r.Arrival() == commit.Reminder && len(r.repeats) == 0 && !r.stashed {
+			waiting = append(waiting, r.ctx)
+		}
+		waiting, r.repeats = append(waiting, r.repeats...), nil
+	}
+	a.late, a.requests = nil, requestTable{}
+	a.mu.Unlock()
+	for _, o := range late {
+		a.route(o)
+	}
+	for _, ctx := range waiting {
+		if ctx.Sender().IsFuture() {
+			_ = ctx.System().TrySend(ctx.Sender(), noReply(0)) // fails if the caller is gone
+		}
+	}
+}
