@@ -155,7 +155,7 @@ var layers = []layer{
 	{pkg: "state/statetest", ours: []string{"actor", "cluster", "state"}},
 	{pkg: "state/memory", ours: []string{"actor", "cluster", "state"}},
 	{pkg: "state/sqlite", ours: []string{"actor", "cluster", "state", "state/internal/", "internal/background"}, modules: []string{"modernc.org/sqlite"}},
-	{pkg: "state/postgres", ours: []string{"actor", "cluster", "state", "state/internal/"}, modules: []string{"github.com/jackc/pgx/v5/"}},
+	{pkg: "state/postgres", ours: []string{"internal/grains", "actor", "cluster", "state", "state/internal/"}, modules: []string{"github.com/jackc/pgx/v5/"}},
 	{
 		pkg: "service", ours: []string{"actor", "admin", "cluster/", "dashboard", "internal/inspect", "monitor", "remote/", "state/"},
 		modules: []string{grpc, "github.com/jackc/pgx/v5/", shared},

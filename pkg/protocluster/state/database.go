@@ -29,8 +29,10 @@ func (d database) Reminders(ctx context.Context, limit int) ([]inspect.Reminder,
 
 // outbox returns the store's outbox, or nil if it has none.
 func (d database) outbox() EffectStore {
-	effects, _ := effectsOf(d.store)
-	return effects
+	if e := effectsOf(d.store); e.noOutbox == nil {
+		return e
+	}
+	return nil
 }
 
 // Parked implements inspect.Database.

@@ -41,7 +41,7 @@ func Deduplicate(retention time.Duration) cluster.KindOption {
 		}
 		k.retention = cmp.Or(retention, 24*time.Hour)
 		kind.Props = kind.Props.With(actor.WithValue(grains.Deduplicates{}, true))
-		return k.noEffects
+		return k.effects.noReplies
 	})
 }
 

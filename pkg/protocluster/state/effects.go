@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"github.com/protocluster/workshop/pkg/protocluster/cluster"
+	"github.com/protocluster/workshop/pkg/protocluster/internal/grains"
 )
 
 // An EffectStore is a [Store] that supports [Post] and [Deduplicate].
@@ -83,14 +84,26 @@ type Reply struct {
 	Expires time.Time // has millisecond precision
 }
 
-// effectsOf returns store as an EffectStore that is ready for use.
-func effectsOf(store Store) (EffectStore, error) {
-	effects, ok := store.(EffectStore)
-	if !ok {
-		return nil, errors.New("the store does not implement state.EffectStore")
+// effects is a store as an EffectStore.
+type effects struct {
+	EffectStore // nil if neither feature can be used
+
+	noOutbox, noReplies error // why a feature cannot be used
+}
+
+func effectsOf(store Store) effects {
+	s, ok := store.(EffectStore)
+	err := errors.New("the store does not implement state.EffectStore")
+	if ok {
+		err = s.CheckEffects()
 	}
-	if err := effects.CheckEffects(); err != nil {
-		return nil, err
+	switch partial, ok := errors.AsType[*grains.PartialEffects](err); {
+	case err == nil:
+		return effects{EffectStore: s}
+	case ok && partial.Outbox:
+		return effects{EffectStore: s, noReplies: err}
+	case ok && partial.Replies:
+		return effects{EffectStore: s, noOutbox: err}
 	}
-	return effects, nil
+	return effects{noOutbox: err, noReplies: err}
 }

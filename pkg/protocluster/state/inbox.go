@@ -70,7 +70,7 @@ func (a *activation) checkInbox(ctx actor.Context) {
 // readLater reads the inbox after the messages that are in the mailbox now, so that one read serves
 // all their nudges.
 func (a *activation) readLater() {
-	if a.effects == nil || a.inbox.nudged {
+	if a.effects.noOutbox != nil || a.inbox.nudged {
 		return
 	}
 	a.inbox.nudged = true
@@ -108,7 +108,8 @@ func (a *activation) advance(s *step, plan commit.Plan, facts commit.Step) {
 		s.position.saves++
 	}
 	if facts.Repeated {
-		s.ctx.Logger().Info("state: discarded changes that an earlier attempt at a posted message has saved", "id", p.ID, "to", p.To.String())
+		s.ctx.Logger().Info("state: discarded changes that an earlier attempt at a posted message has saved",
+			"id", p.ID, "to", p.To.String())
 	}
 	a.warnIfIgnored(s, facts)
 	if plan.Then == commit.Wait {

@@ -66,7 +66,7 @@ func kindOption(store Store, k *keeper, err error) cluster.KindOption {
 		}
 		own := &keeper{backend: backend{store: store}, codec: k.codec, manual: k.manual, journal: k.journal,
 			active: make(map[place]*activation), readOnlyMethods: readOnlyMethods(kind.Service)}
-		own.effects, own.noEffects = effectsOf(store)
+		own.effects = effectsOf(store)
 		kind.Props = kind.Props.With(actor.WithValue(grains.StateKey{}, own),
 			actor.WithReceiverMiddleware(own.receive), actor.WithReentry(own.reenter), actor.WithSenderMiddleware(own.send))
 	}

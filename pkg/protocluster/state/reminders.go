@@ -51,8 +51,8 @@ func newSchedulerKind(kind string, store Store) cluster.Kind {
 		inspect.Of(c).AddDatabase(kind, database{store})
 		var sweeping sync.WaitGroup
 		defer sweeping.Wait()
-		if effects, err := effectsOf(store); err == nil {
-			s := &sweeper{node: c, kind: kind, store: effects}
+		if e := effectsOf(store); e.EffectStore != nil {
+			s := &sweeper{node: c, kind: kind, store: e}
 			sweeping.Go(func() { s.run(ctx) })
 		}
 		keepActive(ctx, c, kind, slots)

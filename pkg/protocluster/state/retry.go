@@ -30,9 +30,8 @@ const (
 
 // A backend is the store of one kind. All activations of the kind share it.
 type backend struct {
-	store     Store
-	effects   EffectStore // the store, or nil if noEffects is set
-	noEffects error
+	store   Store
+	effects effects
 
 	warned, storeChecked logs.Throttle
 }

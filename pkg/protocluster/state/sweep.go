@@ -28,7 +28,7 @@ const (
 type sweeper struct {
 	node   *cluster.Cluster
 	kind   string
-	store  EffectStore
+	store  effects
 	warned logs.Throttle
 
 	nudges map[cluster.Identity]sentNudge // those whose result has not been checked
@@ -49,6 +49,9 @@ func (s *sweeper) run(ctx context.Context) {
 			s.tidy(ctx)
 		}
 	})
+	if s.store.noOutbox != nil {
+		return
+	}
 	s.nudges = make(map[cluster.Identity]sentNudge)
 	for last := time.Now(); background.Sleep(ctx, sweepEvery); {
 		if isFirstHost(s.node, s.kind) || time.Since(last) >= standbyEvery {
@@ -118,12 +121,12 @@ func (s *sweeper) collect(ctx context.Context) {
 
 // tidy counts the parked messages, up to pageSize, and deletes the expired replies.
 func (s *sweeper) tidy(ctx context.Context) {
-	more := s.call(ctx, func(ctx context.Context) error {
+	more := s.store.noOutbox != nil || s.call(ctx, func(ctx context.Context) error {
 		parked, err := s.store.Parked(ctx, pageSize)
 		inspect.Of(s.node).Parked.Observe(int64(len(parked)))
 		return err
 	})
-	for now := time.Now(); more; {
+	for now := time.Now(); more && s.store.noReplies == nil; {
 		var n int
 		more = s.call(ctx, func(ctx context.Context) (err error) {
 			n, err = s.store.ExpireReplies(ctx, now, pageSize)

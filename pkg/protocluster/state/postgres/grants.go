@@ -4,14 +4,18 @@ import (
 	"context"
 	"fmt"
 	"log/slog"
+	"slices"
 
 	"github.com/jackc/pgx/v5"
+
+	"github.com/protocluster/workshop/pkg/protocluster/internal/grains"
 )
 
 // selectMissingGrants returns the statements that give the current role the privileges that it
-// lacks on the tables of effects.sql, or "", and whether the role may save state at all.
-// Privileges on single columns count, because they may cover all that the store uses.
-const selectMissingGrants = `SELECT coalesce(string_agg(statement, ' ' ORDER BY relname), ''),
+// lacks on the tables of effects.sql, or ""; the names of those tables; and whether the role may
+// save state at all. Privileges on single columns count, because they may cover all that the store
+// uses.
+const selectMissingGrants = `SELECT coalesce(string_agg(statement, ' ' ORDER BY relname), ''), array_agg(relname::text),
 		coalesce(has_any_column_privilege(to_regclass('grain_state'), 'UPDATE'), false)
 	FROM (
 		SELECT relname, format('GRANT %s ON %s.%I TO %I;',
@@ -27,14 +31,16 @@ const selectMissingGrants = `SELECT coalesce(string_agg(statement, ' ' ORDER BY 
 // logs a warning, because Join cannot tell whether a kind will post or receive messages.
 func (s *Store) checkGrants(ctx context.Context) error {
 	var grants string
+	var tables []string
 	var saves bool
-	if err := s.pool.QueryRow(ctx, selectMissingGrants, pgx.QueryExecModeExec).Scan(&grants, &saves); err != nil || grants == "" {
+	if err := s.pool.QueryRow(ctx, selectMissingGrants, pgx.QueryExecModeExec).Scan(&grants, &tables, &saves); err != nil || grants == "" {
 		return err
 	}
-	s.noGrants = fmt.Errorf("the database role lacks privileges on the tables for the outbox and replies; "+
-		"run the following as their owner, then restart this program: %s", grants)
+	s.noGrants = &grains.PartialEffects{Outbox: !slices.Contains(tables, "grain_outbox"), Replies: !slices.Contains(tables, "grain_reply"),
+		Err: fmt.Errorf("the database role lacks privileges on the tables for the outbox and replies; "+
+			"run the following as their owner, then restart this program: %s", grants)}
 	if saves {
-		slog.WarnContext(ctx, "postgres: posted messages, state.Deduplicate and state.Erase will not work", "error", s.noGrants)
+		slog.WarnContext(ctx, "postgres: posted messages, state.Deduplicate or state.Erase will not work", "error", s.noGrants)
 	}
 	return nil
 }

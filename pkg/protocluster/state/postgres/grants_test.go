@@ -65,8 +65,13 @@ func missingGrants(t *testing.T, server *postgrestest.Server) {
 				owner, user := restricted(t, server, privilege+" ON "+table)
 				s := open(t, user)
 				require.NoError(t, validate(s))
-				err := validate(s, state.Deduplicate(0))
+				err := s.CheckEffects()
 				require.ErrorContains(t, err, "GRANT "+privilege+" ON ")
+				if table == "grain_reply" {
+					require.ErrorContains(t, validate(s, state.Deduplicate(0)), "GRANT "+privilege+" ON ")
+				} else {
+					require.NoError(t, validate(s, state.Deduplicate(0)), "keys need no outbox")
+				}
 				assert.Contains(t, logged.String(), "GRANT "+privilege+" ON ")
 
 				server.Exec(owner+" search_path=public", grantStatements.FindString(err.Error()))
