@@ -42,8 +42,6 @@ func newWorker(start time.Duration, opts ...cluster.KindOption) *worker {
 			w.executed.Add(1)
 			work(time.Duration(m) * time.Microsecond)
 			ctx.Respond(m)
-		case *statepb.Look:
-			ctx.Respond(&statepb.Done{})
 		}
 	}), opts...)
 	return w
@@ -310,7 +308,7 @@ func TestWithMaxQueuedBytes_BacklogSurvivesStop(t *testing.T) {
 }
 
 func TestStats_OmitTicks(t *testing.T) {
-	w := newWorker(0)
+	w := newWorker(0, state.Keep(memory.New(), state.Type[int]{}))
 	testkit.Run(t, 1, func(t *testing.T, c *testkit.Cluster) {
 		for _, opts := range [][]cluster.CallOption{nil, nil, {cluster.Idempotent()}} { // the slow path, then both fast paths
 			_, err := c.Node(0).Request(t.Context(), w.ID("1"), &statepb.Look{}, opts...)

@@ -30,8 +30,8 @@ func Of[T any](ctx context.Context) *T {
 	}
 	if c := cluster.FromContext(ctx); c != nil {
 		id, _ := cluster.IdentityOf(ctx)
-		c.System().Logger().Error(fmt.Sprintf("state: kind %q has no state of type %v; add the option state.Keep(store, state.Type[%[2]v]{})",
-			id.Kind, reflect.TypeFor[T]()))
+		c.System().Logger().Error(fmt.Sprintf("state: kind %q has no state of type %v; "+
+			"add the option state.Keep(store, state.Type[%[2]v]{})", id.Kind, reflect.TypeFor[T]()))
 	}
 	return nil
 }

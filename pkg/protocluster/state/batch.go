@@ -12,10 +12,12 @@ import (
 	"github.com/protocluster/workshop/pkg/protocluster/state/internal/commit"
 )
 
-// A batch is committed once it has maxBatch steps, or its first step ended maxBatchAge ago.
+// A batch is committed once it has maxBatch steps, or its first step ended maxBatchAge ago. If the
+// actor is too busy to notice, a timer commits the batch after overdueAfter.
 const (
-	maxBatch    = 256
-	maxBatchAge = 50 * time.Millisecond
+	maxBatch     = 256
+	maxBatchAge  = 50 * time.Millisecond
+	overdueAfter = 2 * maxBatchAge
 )
 
 // BatchCommits lets each virtual actor of a kind handle all the messages that are waiting,
@@ -36,19 +38,19 @@ func BatchCommits() cluster.KindOption {
 
 // A batch holds the steps that wait for the next commit. Most batches have one.
 //
-// The actor commits it. If the actor is still busy when the batch is due, a timer does, because the
+// The actor commits it. If the actor is still busy when the batch is overdue, a timer does, because the
 // running handler may be waiting for one of the batch's callers. The actor claims the batch whenever
 // it ends a step or commits, so the two never overlap.
 type batch struct {
 	// Guarded by activation.mu.
 	entries []*entry
 	claimed bool
-	due     bool          // the timer fired while the batch was claimed
 	saving  *actor.Future // completes when the timer's commit ends; nil if there is none
 	handled []result      // outcomes of posted messages, which only the actor may act on
 
 	// Only the actor uses these.
-	timer     *time.Timer // running while entries wait
+	began     time.Time   // when the first entry began to wait
+	timer     *time.Timer // nil unless entries have been left waiting since the last flush
 	scheduled bool        // a continuation will commit the batch
 	holding   bool        // the actor's other output is being held
 }
@@ -89,22 +91,17 @@ func (a *activation) claim(s *step, end commit.End) []output {
 func (a *activation) unclaim(s *step, outputs []output) {
 	a.mu.Lock()
 	s.outputs = append(s.outputs, slices.DeleteFunc(outputs, func(o output) bool { return o.answers == s.request })...)
-	due := a.batch.due
-	a.batch.claimed = false
 	a.mu.Unlock()
-	if due {
-		a.flush()
-	}
+	a.flush()
 }
 
-// add appends e to the batch, which must be claimed. It reports whether the batch has something to
-// save and room for more, in which case it gives up the claim. Otherwise the caller must flush.
-func (a *activation) add(e *entry) (room bool) {
+// add appends e to the batch, which must be claimed. If e may wait, and the batch has something to
+// save and room for more, add schedules a commit. Otherwise it flushes.
+func (a *activation) add(e *entry, mayWait bool) {
 	if e.erase { // it deletes the replies and events that precede it
 		a.commitWaiting()
 	}
 	a.mu.Lock()
-	defer a.mu.Unlock()
 	for i, r := range e.results {
 		if r.request != nil && (i > 0 || a.current != nil) { // the first takes over the count of its step, if that has ended
 			r.request.unsaved++
@@ -112,9 +109,16 @@ func (a *activation) add(e *entry) (room bool) {
 	}
 	b := &a.batch
 	b.entries = append(b.entries, e)
-	room = len(b.entries) < maxBatch && !b.due && !b.entries[0].empty() && !e.erase && !e.stop && !a.retiring && a.failure == nil
-	b.claimed = !room
-	return room
+	first := len(b.entries) == 1
+	waits := mayWait && len(b.entries) < maxBatch && !b.entries[0].empty() && !e.erase && !e.stop && !a.retiring && a.failure == nil &&
+		(first || time.Since(b.began) < maxBatchAge)
+	b.claimed = !waits
+	a.mu.Unlock()
+	if waits {
+		a.flushLater(first)
+	} else {
+		a.flush()
+	}
 }
 
 // mayWait reports whether the entry of s may wait for later steps to join its batch.
@@ -137,11 +141,12 @@ func (a *activation) mayWait(s *step, e *entry) bool {
 	return true
 }
 
-// flushLater commits the batch after the messages that are in the mailbox now, or when it is due.
-func (a *activation) flushLater() {
+// flushLater commits the batch after the messages that are in the mailbox now, or when it is overdue.
+// The argument first reports whether the batch has just begun.
+func (a *activation) flushLater(first bool) {
 	b := &a.batch
-	if b.timer == nil {
-		b.timer = time.AfterFunc(maxBatchAge, a.commitOverdue)
+	if first {
+		b.began, b.timer = time.Now(), time.AfterFunc(overdueAfter, a.commitOverdue)
 	}
 	if !b.scheduled {
 		b.scheduled = true
@@ -156,7 +161,7 @@ func (a *activation) flushLater() {
 func (a *activation) commitOverdue() {
 	b := &a.batch
 	a.mu.Lock()
-	if b.due = true; b.claimed || b.saving != nil || len(b.entries) == 0 {
+	if b.claimed || b.saving != nil || len(b.entries) == 0 {
 		a.mu.Unlock()
 		return
 	}
@@ -199,7 +204,7 @@ func (a *activation) flush() bool {
 	stop := a.commitWaiting()
 	a.mu.Lock()
 	handled, failure := b.handled, a.failure
-	b.handled, b.claimed, b.due = nil, false, false
+	b.handled, b.claimed = nil, false
 	a.mu.Unlock()
 	if b.holding && a.current == nil {
 		if gate, ok := a.home.Actor().(outputGate); ok {

@@ -5,8 +5,10 @@
 // stores events instead of state, and [Remind] schedules a durable reminder. Packages
 // sqlite, postgres and memory provide implementations of [Store].
 //
-// [Deduplicate] makes requests safe to retry, [Post] sends a message as part of a change,
-// [Projection] maintains a read model, and [BatchCommits] speeds up a busy identity.
+// [Deduplicate] makes requests safe to retry, [RollbackOnError] undoes a failed handler's
+// changes, [Post] sends a message as part of a change, [Projection] maintains a read model, and
+// [BatchCommits] speeds up a busy identity. docs/exactly-once.md specifies the outcome of every
+// message.
 //
 // # Guarantees
 //
@@ -29,22 +31,25 @@
 //
 // # Goroutines
 //
-// An activation starts one goroutine for the duration of each store call. Each reminder in
-// flight uses one goroutine. A member that hosts the [Reminders] kind runs four more until
-// it leaves, to keep the reminder schedulers active, sweep the outbox and delete expired
-// replies. Each outbox notification in flight uses one goroutine. A [Projection] uses two on
-// each host, and one more while it reads and handles events.
+// An activation starts one goroutine for the duration of each store call, and a timer commits
+// a batch that a slow handler would hold up. Each reminder in flight uses one goroutine. A member
+// that hosts the [Reminders] kind runs four more until it leaves, to keep the reminder schedulers
+// active, sweep the outbox and delete expired replies. Each outbox notification in flight uses one
+// goroutine. A [Projection] uses two on each host, and one more while it reads and handles events.
 //
 // # Reading order
 //
 // Start with the package example, then keep.go, access.go and codec.go, which define the
 // API. store.go and effects.go are the storage contract.
 //
-// An activation is built from parts that do not refer back to it. retry.go calls the store,
-// workingcopy.go loads and saves the state, journal.go and history.go add events, and reply.go
-// holds replies. activation.go passes messages to the handler, and step.go decides when to
-// save and when to release the replies.
+// Package commit decides what becomes of a message, and the rest carries that out. activation.go
+// passes messages to the handler, step.go runs one step, and seal.go turns it into an entry of the
+// batch. batch.go saves the entries, and outcome.go reports their outcomes. reply.go holds answers
+// until then, and request.go tracks the messages that are waiting for one.
 //
-// remind.go, delivery.go and scheduler.go implement reminders; post.go, inbox.go and sweep.go
-// the outbox; and dedupe.go and keys.go idempotency keys.
+// Below them, workingcopy.go loads, undoes and saves the state, journal.go and history.go add
+// events, and retry.go calls the store.
+//
+// remind.go, delivery.go and scheduler.go implement reminders; post.go, inbox.go, progress.go and
+// sweep.go the outbox; and dedupe.go, keys.go, digest.go and nested.go idempotency keys.
 package state

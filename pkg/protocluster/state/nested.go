@@ -60,7 +60,8 @@ func (n *nestedCalls) Derive(kind, identity, method string, message any) (key st
 		n.derived = make(map[string]int)
 	}
 	n.derived[content]++
-	return digest(fmt.Appendf(nil, "%q %s %s %q %s %d", n.id, n.call.Key, n.call.Request, n.salt, content, n.derived[content])), n.call.Expires
+	key = digest(fmt.Appendf(nil, "%q %s %s %q %s %d", n.id, n.call.Key, n.call.Request, n.salt, content, n.derived[content]))
+	return key, n.call.Expires
 }
 
 // Ended implements grains.Calls.

@@ -109,7 +109,7 @@ func (r *result) replyToSender() any {
 	case commit.Send, commit.SendAsError:
 		return r.reply(r.outcome)
 	case commit.Refuse: // a retry would fail too, so send it as the actor's own error
-		return &saveError{r.cause}
+		return &actor.ReplyError{Err: refusal{r.cause}}
 	case commit.NotDelivered:
 		return &actor.RejectedError{Reason: r.cause}
 	case commit.Done, commit.Drop:
@@ -175,3 +175,11 @@ func (e *saveError) Is(target error) bool {
 }
 
 func (e *saveError) As(target any) bool { return errors.As(e.err, target) }
+
+// A refusal is like a saveError inside an actor.ReplyError, which does the hiding. It exposes its
+// cause, so that ErrRefused also matches on another node.
+type refusal struct{ err error }
+
+func (r refusal) Error() string { return (&saveError{r.err}).Error() }
+
+func (r refusal) Unwrap() error { return r.err }

@@ -139,6 +139,7 @@ func (x *sealing) apply(e *entry, plan commit.Plan) error {
 		if x.facts.Changed && x.facts.End != commit.Panicked {
 			e.stop = !x.discard()
 		}
+		x.retiring = x.retiring || x.facts.End == commit.Invalid && !x.rollback
 	case !s.saves:
 		w.draft.add(&record)
 		return nil

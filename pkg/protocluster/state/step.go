@@ -88,8 +88,7 @@ func (a *activation) run(s *step, next actor.ReceiveFunc) {
 	defer func() {
 		if !sealed { // package actor reports the panic to the caller, and restarts the actor
 			a.retiring = false // a restart replaces it
-			a.add(a.seal(s, commit.Panicked))
-			a.flush()
+			a.add(a.seal(s, commit.Panicked), false)
 			a.setFailure(errPanicked)
 		}
 	}()
@@ -102,11 +101,8 @@ func (a *activation) run(s *step, next actor.ReceiveFunc) {
 	}
 	e := a.seal(s, end)
 	mayWait := a.mayWait(s, e)
-	if sealed = true; a.add(e) && mayWait {
-		a.flushLater()
-	} else {
-		a.flush()
-	}
+	sealed = true
+	a.add(e, mayWait)
 }
 
 // begin marks the state at the beginning of s.
@@ -135,8 +131,7 @@ func (a *activation) pause(ctx context.Context) (err error) {
 	if e == nil {
 		return s.invalid
 	}
-	a.add(e)
-	a.flush()
+	a.add(e, false)
 	a.begin(s)
 	return a.failed()
 }

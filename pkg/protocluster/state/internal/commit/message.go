@@ -56,6 +56,7 @@ type Message struct {
 	arrival Arrival
 	state   state
 	trace   trace
+	stashed bool // it will return to the handler, if necessary in the next activation
 }
 
 // New returns the state of a message that has not been handled yet.
@@ -78,7 +79,7 @@ func (m *Message) Traceless() bool { return m.trace == noTrace }
 
 // Resume records that a message that was stashed or forwarded has returned to the handler.
 func (m *Message) Resume() {
-	if m.state == forwarded {
+	if m.stashed = false; m.state == forwarded {
 		m.state = open
 	}
 }
@@ -89,6 +90,7 @@ func (m *Message) End(s Step) Plan {
 		return Plan{}
 	}
 	p := Plan{Keep: m.keeps(s)}
+	m.stashed = m.stashed || s.End == Stashed
 	if p.Keep && s.Changed {
 		m.trace = max(m.trace, kept)
 	}
@@ -107,8 +109,6 @@ func (m *Message) keeps(s Step) bool {
 		return false
 	case m.state == failed, m.state == dropped:
 		return !m.Undoable()
-	case m.state == answered:
-		return true
 	}
 	return !s.Answer.Failure() || !m.Undoable()
 }
@@ -125,6 +125,9 @@ func (m *Message) endRequest(s Step, changed bool) (Record, Outcome) {
 		}
 		return Nothing, Log
 	case !unanswered:
+		if m.state == answered && s.Answer.Failure() && s.End != Paused {
+			m.state = failed
+		}
 	case s.Answer != None && s.End != Paused:
 		return m.answer(s)
 	case changed && m.arrival.HasKey():
@@ -226,7 +229,7 @@ func (m *Message) Answer(a Answer, pending bool) Plan {
 	if !m.Unanswered() {
 		return Plan{Keep: true}
 	}
-	m.Resume()
+	m.state = open
 	return m.End(Step{Answer: a, Pending: pending})
 }
 
@@ -241,6 +244,10 @@ func (m *Message) Saved() {
 // planned for it.
 func (m *Message) NotSaved(planned Outcome, f Failure) Outcome {
 	unanswered, wasClosed := m.Unanswered(), m.state == closed
+	noEffect := f == NotWritten && m.policy.NoSideEffects && m.trace != written && (m.trace != marked || planned == Relay)
+	if noEffect && unanswered && m.stashed && !m.arrival.Durable() {
+		return Wait // the stashed copy is the retry
+	}
 	m.state = closed
 	switch {
 	case planned == Retry, planned == Refuse, planned == Log: // these do not depend on the save
@@ -255,7 +262,7 @@ func (m *Message) NotSaved(planned Outcome, f Failure) Outcome {
 		return Log
 	case f == Refused:
 		return Refuse
-	case f == NotWritten && m.trace != written && (m.trace != marked || planned == Relay) && m.policy.NoSideEffects:
+	case noEffect && !m.stashed:
 		return NotDelivered
 	}
 	return Uncertain

@@ -53,7 +53,7 @@ func (o *observer) next(s commit.Step, result save) (violated string) {
 		o.keyed = plan.Store == commit.Key || plan.Store == commit.Answered || o.keyed && plan.Store != commit.Rejected
 	}
 	first := !o.answered
-	o.failed = o.failed || s.Answer.Failure() && (first || arrival.Durable()) && s.End != commit.Paused
+	o.failed = o.failed || s.Answer.Failure() && s.End != commit.Paused
 	reports := !slices.Contains([]commit.Outcome{commit.Wait, commit.Log, commit.Relay}, outcome)
 	rejected := outcome == commit.Send && s.Answer == commit.Rejection
 	o.answered, o.over = o.answered || reports, result != saved || s.End == commit.Panicked || reports && arrival.Durable()
@@ -62,6 +62,8 @@ func (o *observer) next(s commit.Step, result save) (violated string) {
 		return "a message has one outcome"
 	case (rejected || outcome == commit.NotDelivered) && o.changed:
 		return "a request that is reported as not executed has changed nothing"
+	case outcome == commit.NotDelivered && s.End == commit.Stashed:
+		return "a stashed request is not also retried"
 	case rejected && o.keyed:
 		return "a rejected request can run again"
 	case arrival.HasKey() && changes && first && result == saved && !o.keyed:
