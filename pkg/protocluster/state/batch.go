@@ -141,6 +141,14 @@ func (a *activation) mayWait(s *step, e *entry) bool {
 	return true
 }
 
+// endPostedBatch commits the posted messages that have waited for others which turned out not to be
+// next, unless the kind batches all its steps.
+func (a *activation) endPostedBatch() {
+	if !a.batches && a.batch.timer != nil {
+		a.flush()
+	}
+}
+
 // flushLater commits the batch after the messages that are in the mailbox now, or when it is overdue.
 // The argument first reports whether the batch has just begun.
 func (a *activation) flushLater(first bool) {

@@ -42,13 +42,17 @@ func (a *activation) abort(entries []*entry, err error) {
 			r := &e.results[i]
 			if r.request == nil {
 				if own := e.results[0].request; r.answers != own && r.caller().IsFuture() {
-					_ = e.ctx.System().TrySend(r.caller(), uncertain(err)) // fails if the caller is gone
+					_ = e.ctx.System().TrySend(r.caller(), errVoid()) // fails if the caller is gone
 				}
 				continue
 			}
+			failure, cause := failure, err
+			if i > 0 && failure == commit.Refused { // the step that answered it was refused, not its own
+				failure, cause = commit.MaybeWritten, errEarlierSave
+			}
 			a.mu.Lock()
 			if outcome := r.request.NotSaved(r.outcome, failure); outcome != r.outcome {
-				r.outcome, r.cause = outcome, err
+				r.outcome, r.cause = outcome, cause
 			}
 			r.request.unsaved--
 			a.concludeAndUnlock(r)
@@ -157,7 +161,7 @@ func uncertain(err error) error {
 	return &actor.RejectedError{Reason: fmt.Errorf("%w: the handler ran, but saving failed: %w", actor.ErrUnknownOutcome, &saveError{err})}
 }
 
-// errVoid returns the reply that replaces one from a step whose changes were discarded.
+// errVoid returns the reply that replaces one from a step whose changes were not saved.
 func errVoid() error {
 	return &actor.RejectedError{Reason: fmt.Errorf("%w: the handler that answered the request failed", actor.ErrUnknownOutcome)}
 }

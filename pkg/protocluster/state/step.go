@@ -62,6 +62,7 @@ func (a *activation) continuation(ctx actor.Context, then actor.Continuation) ac
 	r.pending++
 	a.mu.Unlock()
 	return func(value any, err error) {
+		a.endPostedBatch()
 		s := &step{request: r, ctx: ctx, position: at}
 		a.continuations--
 		a.mu.Lock()
