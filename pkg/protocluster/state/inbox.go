@@ -200,6 +200,7 @@ func (in *inbox) read(ctx actor.Context, consumed []string) {
 func (in *inbox) hold(ctx actor.Context, unfinished []*posted) bool {
 	for _, p := range unfinished {
 		m := p.Message
+		m.Attempts = max(m.Attempts, 1) // the SQL stores look only among failed messages for those that hold others back
 		if m.Wake = time.Now().Add(holdFor).Truncate(time.Millisecond); in.postpone(ctx, m) != nil {
 			return false
 		}
