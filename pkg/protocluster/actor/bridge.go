@@ -66,3 +66,6 @@ func (i internals) InTurn(c Context) bool { return c.cell.InTurn() }
 
 // Interject makes the actor of c call f before its next message, unless the actor stops first.
 func (i internals) Interject(c Context, f func()) { c.cell.postSystem(inTurn(f)) }
+
+// SameMessage reports whether c and d belong to one delivery of a message.
+func (i internals) SameMessage(c, d Context) bool { return c.cell == d.cell && c.number == d.number }

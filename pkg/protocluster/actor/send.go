@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"time"
 
+	"github.com/protocluster/workshop/pkg/protocluster/internal/grains"
 	"github.com/protocluster/workshop/pkg/protocluster/internal/timers"
 )
 
@@ -55,10 +56,15 @@ func (s *System) askWith(ctx context.Context, until time.Time, to *PID, message 
 	}
 	end, until, over := timers.End(ctx, until)
 	f.meta.Deadline = end
-	if a, ok := ctx.Value(requesterKey{}).(*requester); ok && over == nil && a.cell.InTurn() {
-		a.to = to
-		f.requester.Store(a)
-		f.block(a)
+	if a, ok := ctx.Value(requesterKey{}).(*requester); ok && over == nil {
+		if meta == nil && a.cell.wraps { // package cluster, which passes meta, reports its calls itself
+			grains.NoteCall(ctx)
+		}
+		if a.cell.InTurn() {
+			a.to = to
+			f.requester.Store(a)
+			f.block(a)
+		}
 	}
 	if over == nil && s.SendEnvelope(to, f.envelope(message)) == nil && cellOf(to) != nil { // an error fails the future
 		s.workers.GiveWay(f.Completed) // a local actor usually replies now, which avoids a wakeup

@@ -36,6 +36,21 @@ func newDelivery(ctx context.Context, n *node, call *Call, began time.Time) *del
 	return &delivery{node: n, call: call, id: call.ID, until: n.deadline(ctx, began), failed: &RequestError{ID: call.ID, began: began}}
 }
 
+// track makes the call one of those of a keyed request. Call the result with the call's error.
+func (d *delivery) track(calls grains.Calls) (ended func(err error)) {
+	release := func() {}
+	d.key.Derive = func() (key string, expires time.Time) {
+		key, expires, release = calls.Derive(d.id.Kind, d.id.Identity, d.call.Method, d.call.Message)
+		return key, expires
+	}
+	return func(err error) {
+		if errors.Is(err, actor.ErrNotDelivered) && !errors.Is(err, actor.ErrUnknownOutcome) {
+			release()
+		}
+		calls.Ended(err, !d.call.OneWay && (d.call.Idempotent || d.key.Honored))
+	}
+}
+
 // send delivers the message without waiting for a reply.
 func (d *delivery) send(ctx context.Context) (any, error) {
 	e := actor.Envelope{Message: d.call.outbound()}

@@ -96,7 +96,7 @@ func (c *Cluster) do(ctx context.Context, n *node, call *Call) (reply any, err e
 	}
 	// Only the general path adds idempotency keys. Keyed must be read after the cache, because a
 	// concurrent lookup sets it before it caches the PID.
-	if !call.Idempotent && n.directory.Keyed(call.ID.Kind) || n.deduplicates && callsOf(ctx) != nil {
+	if !call.Idempotent && n.directory.Keyed(call.ID.Kind) || n.deduplicates && grains.CallsOf(ctx) != nil {
 		pid = nil
 	}
 	if pid != nil {
@@ -137,11 +137,9 @@ func (n *node) deliver(ctx context.Context, call *Call, began time.Time, tried *
 		defer n.stats.Calls.End(call.ID.Kind, began, &err)
 	}
 	if n.deduplicates {
-		if calls := callsOf(ctx); calls != nil {
-			d.key.Derive = func() (string, time.Time) {
-				return calls.Derive(call.ID.Kind, call.ID.Identity, call.Method, call.Message)
-			}
-			defer func() { calls.Ended(err, !call.OneWay && (call.Idempotent || d.key.Honored)) }()
+		if calls := grains.CallsOf(ctx); calls != nil {
+			ended := d.track(calls)
+			defer func() { ended(err) }()
 		}
 	}
 	if tried != nil {
@@ -157,14 +155,6 @@ func (n *node) deliver(ctx context.Context, call *Call, began time.Time, tried *
 		return reply, nil
 	}
 	return reply, grpcstatus.Expose(err)
-}
-
-// callsOf returns the record of the calls of the keyed request that ctx belongs to, or nil.
-func callsOf(ctx context.Context) grains.Calls {
-	if tracker, ok := ctx.Value(grains.StateKey{}).(grains.CallTracker); ok {
-		return tracker.Calls(ctx)
-	}
-	return nil
 }
 
 // deadline returns the default deadline for a call that started at began, or the zero time

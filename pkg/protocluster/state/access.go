@@ -47,7 +47,7 @@ func Save(ctx context.Context) error {
 	if a == nil || a.state.value == nil {
 		return errors.New("state: actor has no persistent state; add the option state.Keep to its kind")
 	}
-	if !a.handling() {
+	if !a.handling(ctx) {
 		return errOutsideHandler("Save")
 	}
 	return a.pause(ctx)
@@ -59,7 +59,7 @@ func modifying(ctx context.Context, function string) *activation {
 	var err error
 	id, virtual := cluster.IdentityOf(ctx)
 	switch a := of(ctx); {
-	case a != nil && a.handling():
+	case a != nil && a.handling(ctx):
 		return a
 	case ctx.Value(grains.StateKey{}) != nil || !virtual:
 		err = errOutsideHandler(function)

@@ -1,6 +1,7 @@
 package state
 
 import (
+	"context"
 	"errors"
 	"fmt"
 	"strings"
@@ -223,15 +224,16 @@ func (a *activation) fail(err error) {
 // inTurn reports whether the calling goroutine is running the actor.
 func (a *activation) inTurn() bool { return a.home.System().Internal(bridge.Key{}).InTurn(a.home) }
 
-// handling reports whether the caller may change the state: it is the actor, or a goroutine that
-// a handler could be waiting for.
-func (a *activation) handling() bool {
+// handling reports whether the caller may change the state: it is the actor, or a goroutine that the
+// running handler, to which ctx belongs, could be waiting for.
+func (a *activation) handling(ctx context.Context) bool {
 	if a.inTurn() {
 		return true
 	}
+	handler, _ := actor.FromContext(ctx)
 	a.mu.Lock()
 	defer a.mu.Unlock()
-	return a.current != nil
+	return a.current != nil && a.home.System().Internal(bridge.Key{}).SameMessage(a.current.ctx, handler)
 }
 
 // later calls f after the messages that are in the mailbox now. It uses a continuation, which

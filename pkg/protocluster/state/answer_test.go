@@ -163,62 +163,6 @@ func TestDeduplicate_HandlerStillSeesItsCaller(t *testing.T) {
 	}, testkit.WithKinds(kind))
 }
 
-// A handler that runs again does not repeat its calls, unless it has rejected the request.
-func TestDeduplicate_DerivesTheKeysOfNestedCalls(t *testing.T) {
-	cards, card := memory.New(), cluster.Identity{Kind: "card", Identity: "visa"}
-	store, runs := memory.New(), 0
-	customer := commanded("account", func(ctx actor.Context, command string) {
-		var charged int64
-		for range 2 {
-			charged, _ = cluster.Request[int64](ctx, cluster.FromContext(ctx), card, "add")
-		}
-		switch runs++; {
-		case runs%2 == 0:
-			ctx.Respond(charged)
-		case command == "takeover":
-			assert.NoError(t, state.EraseStored(ctx, store, ada))
-			ctx.Respond(charged)
-		case command == "panic":
-			panic("handler bug")
-		default:
-			ctx.Respond(&actor.RejectedError{Reason: actor.ErrMailboxFull})
-		}
-	}, state.Keep(store, state.Type[Account]{}), state.Deduplicate(time.Hour))
-	runScript(t, func(s script) {
-		s.wantReply(2, "takeover")
-		_, err := s.ask("panic", cluster.WithIdempotencyKey("a"))
-		require.Error(s, err)
-		testkit.Advance(10 * time.Minute)
-		s.wantReply(4, "panic", cluster.WithIdempotencyKey("a"))
-		s.wantReply(8, "reject")
-	}, customer, cluster.NewKind("card", actor.PropsFromFunc(teller), state.Keep(cards, state.Type[Account]{}), state.Deduplicate(time.Hour)))
-}
-
-func TestDeduplicate_StoresATimeoutOnlyIfTheCallIsUnsafeToRepeat(t *testing.T) {
-	for _, idempotent := range []bool{true, false} {
-		var calls atomic.Int32
-		prices := commanded("prices", func(ctx actor.Context, _ string) {
-			if calls.Add(1) > 1 {
-				ctx.Respond(int64(5))
-			}
-		})
-		order := commanded("account", func(ctx actor.Context, _ string) {
-			price, err := cluster.FromContext(ctx).Do(ctx, &cluster.Call{ID: prices.ID("tea"), Message: "price", Idempotent: idempotent})
-			if err != nil {
-				price = errors.New("no price: " + err.Error())
-			}
-			ctx.Respond(price)
-		}, state.Keep(memory.New(), state.Type[Account]{}), state.Deduplicate(0))
-		runScript(t, func(s script) {
-			_, err := s.ask("place", cluster.WithIdempotencyKey("a"))
-			require.Error(s, err)
-			testkit.Advance(time.Second)
-			_, err = s.ask("place", cluster.WithIdempotencyKey("a"))
-			assert.Equal(s, idempotent, err == nil, "%v", err)
-		}, order, prices)
-	}
-}
-
 func TestDeduplicate_ReadWithAnUnregisteredReply(t *testing.T) {
 	kind := commanded("account", func(ctx actor.Context, _ string) { ctx.Respond(&Deposit{}) },
 		state.Keep(memory.New(), state.Type[Account]{}), state.Deduplicate(0))
@@ -226,4 +170,55 @@ func TestDeduplicate_ReadWithAnUnregisteredReply(t *testing.T) {
 		_, err := cluster.Request[*Deposit](s.Context(), s.node.Cluster, ada, "read")
 		require.NoError(s, err)
 	}, kind)
+}
+
+// Two identities can use one key, even if they forward to the same grain.
+func TestForward_ScopesTheKey(t *testing.T) {
+	store, card := memory.New(), cluster.Identity{Kind: "card", Identity: "visa"}
+	kept := []cluster.KindOption{state.Keep(store, state.Type[Account]{}), state.Deduplicate(0)}
+	runScript(t, func(s script) {
+		for i, name := range []string{"ada", "bob"} {
+			got, err := s.node.Request(s.Context(), cluster.Identity{Kind: "account", Identity: name}, "add", cluster.WithIdempotencyKey("a"))
+			require.NoError(s, err)
+			assert.EqualValues(s, i+1, got)
+		}
+	}, cluster.NewKind("card", actor.PropsFromFunc(teller), kept...), commanded("account", func(ctx actor.Context, _ string) {
+		pid, err := cluster.FromContext(ctx).Locate(ctx, card)
+		assert.NoError(t, err)
+		ctx.Forward(pid)
+	}, kept...))
+}
+
+// runDeferred runs a kind whose command "defer" is answered by a goroutine after two seconds.
+func runDeferred(t *testing.T, f func(s script, runs *atomic.Int32)) {
+	t.Helper()
+	runs := new(atomic.Int32)
+	runScript(t, func(s script) { f(s, runs) }, scripted(func(ctx actor.Context) {
+		if ctx.Message() == "defer" {
+			runs.Add(1)
+			time.AfterFunc(2*time.Second, func() { ctx.Respond(int64(7)) })
+		}
+	}, state.Keep(memory.New(), state.Type[Account]{}), state.Deduplicate(0)))
+}
+
+func TestDeduplicate_DeferredAnswer(t *testing.T) {
+	for name, row := range map[string]struct {
+		meanwhile step
+		stored    bool
+	}{
+		"a slow handler": {func(ctx actor.Context) { _ = work(context.WithoutCancel(ctx), time.Minute) }, true},
+		"a stop":         {func(ctx actor.Context) { ctx.Stop(ctx.Self()) }, false},
+		"an erasure":     {erase, false},
+	} {
+		t.Run(name, func(t *testing.T) {
+			runDeferred(t, func(s script, runs *atomic.Int32) {
+				time.AfterFunc(time.Second, func() { _ = s.node.Send(s.Context(), ada, row.meanwhile) })
+				s.wantReply(7, "defer", cluster.WithIdempotencyKey("a"))
+				testkit.Advance(2 * time.Minute)
+				_, err := s.ask("defer", cluster.WithIdempotencyKey("a"))
+				assert.Equal(s, row.stored, err == nil, "%v", err)
+				assert.EqualValues(s, 1, runs.Load())
+			})
+		})
+	}
 }

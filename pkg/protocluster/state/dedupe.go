@@ -6,6 +6,7 @@ import (
 	"crypto/rand"
 	"errors"
 	"fmt"
+	"maps"
 	"strconv"
 	"time"
 
@@ -50,6 +51,7 @@ type call struct {
 	Reply // what is stored, except for the payload
 
 	nested nestedCalls
+	erased bool // the identity was erased while the request was in progress
 }
 
 // newCall returns the call of the request of ctx, and the way in which it arrived.
@@ -63,11 +65,10 @@ func newCall(ctx actor.Context, retention time.Duration) (*call, commit.Arrival)
 		arrival = commit.Generated
 	}
 	if deadline, ok := ctx.Deadline(); ok && arrival != commit.Keyed {
-		limit := c.Expires
 		c.Expires = deadline.Add(generatedGrace)
-		if header := ctx.Header(grains.Expires); header != "" {
+		if header := ctx.Header(grains.Expires); header != "" { // a derived key lasts as long as its source
 			ms, _ := strconv.ParseInt(header, 10, 64) // zero has no effect
-			c.Expires = time.UnixMilli(max(min(ms, limit.UnixMilli()), c.Expires.UnixMilli()))
+			c.Expires = time.UnixMilli(max(ms, deadline.UnixMilli()))
 		}
 	}
 	c.Expires = c.Expires.Truncate(time.Millisecond)
@@ -113,6 +114,19 @@ func (a *activation) deduplicate(ctx actor.Context, next actor.ReceiveFunc) {
 	r := a.newRequest(ctx, arrival)
 	r.call = c
 	a.handle(a.register(r, key), r, next)
+}
+
+// forwarded returns meta with a key that is unique beyond id, the identity that forwards the request.
+func (c *call) forwarded(meta *actor.Meta, id cluster.Identity) *actor.Meta {
+	if meta == nil {
+		return nil
+	}
+	header := maps.Clone(meta.Header)
+	if header[grains.Key] != "" {
+		header[grains.Key] = digest(fmt.Appendf(nil, "%q %s", id, c.Key))
+		delete(header, grains.KeyAlias)
+	}
+	return &actor.Meta{Deadline: meta.Deadline, Method: meta.Method, Header: header}
 }
 
 // matches reports whether c, the call of ctx, repeats the request with the given digest.
@@ -164,6 +178,8 @@ func noReply(retryAfter time.Duration) error {
 func (c *call) encode(record commit.Record, answer any, types *remote.Types) (Reply, error) {
 	r := c.Reply
 	switch {
+	case c.erased && record != commit.Rejected:
+		return Reply{Key: c.Key, Expires: c.Expires}, nil
 	case record == commit.Key:
 		return r, nil
 	case record == commit.Rejected:

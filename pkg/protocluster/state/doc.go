@@ -50,6 +50,6 @@
 // Below them, workingcopy.go loads, undoes and saves the state, journal.go and history.go add
 // events, and retry.go calls the store.
 //
-// remind.go, delivery.go and scheduler.go implement reminders; post.go, inbox.go, progress.go and
+// remind.go, delivery.go and scheduler.go implement reminders; post.go, inbox.go, begun.go and
 // sweep.go the outbox; and dedupe.go, keys.go, digest.go and nested.go idempotency keys.
 package state

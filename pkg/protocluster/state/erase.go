@@ -58,3 +58,19 @@ func EraseStored(ctx context.Context, store Store, id cluster.Identity) error {
 }
 
 var errNoEraser = errors.New("the store does not implement state.Eraser")
+
+// forgetErased makes the work in progress reflect that the request r has erased the stored data.
+func (a *activation) forgetErased(r *request) {
+	a.mu.Lock()
+	for _, other := range a.requests.byKey {
+		if other != r && other.call != nil && other.Unanswered() {
+			other.call.erased = true
+		}
+	}
+	a.mu.Unlock()
+	for _, p := range a.inbox.unfinished {
+		p.erased = p.erased || p.Delayed || p.From == p.To
+	}
+	a.inbox.queue = nil // some of them are deleted
+	a.readLater()
+}

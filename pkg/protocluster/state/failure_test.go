@@ -122,3 +122,24 @@ func TestMisuse_FailsTheRequest(t *testing.T) {
 		}
 	}, testkit.WithKinds(scripted(nil)), warnings(log))
 }
+
+// A message posted from Reenter's first function must not join the step of another message.
+func TestMisuse_PostFromAGoroutine(t *testing.T) {
+	store := memory.New()
+	runScript(t, func(s script) {
+		time.AfterFunc(time.Millisecond, func() {
+			_ = s.node.Send(s.Context(), ada, step(func(ctx actor.Context) { _ = work(ctx, 2*time.Second) }))
+		})
+		_, err := s.ask("pay")
+		require.ErrorContains(s, err, "Post had no effect")
+		wantEmptyOutbox(s.T, store)
+	}, scripted(func(ctx actor.Context) {
+		if ctx.Message() == "pay" {
+			actor.Reenter(ctx, func(ctx context.Context) (bool, error) {
+				err := work(ctx, time.Second)
+				state.Post(ctx, letterbox, "lost")
+				return true, err
+			}, func(bool, error) { ctx.Respond(int64(1)) })
+		}
+	}, state.Keep(store, state.Type[Account]{})))
+}

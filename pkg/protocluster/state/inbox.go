@@ -36,7 +36,7 @@ const (
 type inbox struct {
 	client     *storeClient
 	queue      []*posted          // messages that are in the mailbox
-	unfinished map[string]*posted // those that are stashed or have continuations, by ID
+	unfinished map[string]*posted // those that are stashed or have continuations, by original ID
 	nudged     bool               // a read is scheduled
 }
 
@@ -46,17 +46,15 @@ type posted struct {
 	Message
 
 	reply   *actor.Future // stands in for the sender
+	mark    *Message      // replaces the message once it has saved changes
 	stashed bool
+	erased  bool // it was deleted while it was unfinished
 	blocks  bool // a later message from the sender was left in the store because of this one
-
-	handler  *position // of the handler's latest run
-	progress []byte    // positions of the steps that any attempt has saved
-	loaded   bool      // progress includes those of earlier attempts
 }
 
-// precedes reports whether m has to wait until p is done.
+// precedes reports whether m has to wait for p.
 func (p *posted) precedes(m *Message) bool {
-	return p.From == m.From && !p.Delayed && !m.Delayed && !p.stashed
+	return p.From == m.From && !p.Delayed && !m.Delayed && !p.stashed && p.mark == nil
 }
 
 // checkInbox handles a nudge.
@@ -92,39 +90,38 @@ func (a *activation) consume(ctx actor.Context, p *posted, r *request, next acto
 		r.posted = p
 	}
 	a.handle(ctx, r, func(ctx actor.Context) {
-		message, err := a.client.node.Remote().Types().Decode(p.Payload.Type, p.Payload.Data)
-		if err != nil {
+		message, err := a.client.node.Remote().Types().Decode(p.messageType(), p.Payload.Data)
+		switch {
+		case p.erased:
+		case err != nil:
 			ctx.Respond(err)
-			return
+		default:
+			next(ctx.WithMessage(message))
 		}
-		next(ctx.WithMessage(message))
 	})
 }
 
 // advance updates the inbox after a step of a posted message.
 func (a *activation) advance(s *step, plan commit.Plan, facts commit.Step) {
 	p := s.posted
-	if facts.End == commit.Paused {
-		s.position.saves++
-	}
-	if facts.Repeated {
-		s.ctx.Logger().Info("state: discarded changes that an earlier attempt at a posted message has saved",
-			"id", p.ID, "to", p.To.String())
-	}
 	a.warnIfIgnored(s, facts)
-	if plan.Then == commit.Wait {
-		if a.inbox.unfinished == nil {
-			a.inbox.unfinished = make(map[string]*posted)
-		}
-		a.inbox.unfinished[p.ID], p.stashed = p, s.stashed
+	if plan.Then != commit.Wait {
+		a.finishAttempt(p, plan.Then)
 		return
 	}
-	a.finishAttempt(p, plan.Then)
+	if a.inbox.unfinished == nil {
+		a.inbox.unfinished = make(map[string]*posted)
+	}
+	a.inbox.unfinished[originalID(p.ID)], p.stashed = p, s.stashed
+	if p.blocks && (p.stashed || p.mark != nil) {
+		p.blocks = false
+		a.readLater()
+	}
 }
 
 // finishAttempt updates the inbox once the attempt at p has the given outcome.
 func (a *activation) finishAttempt(p *posted, outcome commit.Outcome) {
-	delete(a.inbox.unfinished, p.ID)
+	delete(a.inbox.unfinished, originalID(p.ID))
 	if p.stashed = false; outcome == commit.Retry {
 		a.inbox.queue = slices.DeleteFunc(a.inbox.queue, func(later *posted) bool { return p.precedes(&later.Message) })
 	} else if p.blocks {
@@ -172,7 +169,13 @@ func (in *inbox) read(ctx actor.Context, consumed []string) {
 	var envelopes []actor.Envelope
 	var blocking []*posted
 	for _, m := range messages {
-		if in.unfinished[m.ID] != nil || slices.Contains(consumed, m.ID) {
+		if in.unfinished[originalID(m.ID)] != nil || slices.Contains(consumed, m.ID) {
+			continue
+		}
+		if m.interrupted() {
+			if in.postpone(ctx, parkUnfinished(ctx.Logger(), m, errInterrupted)) != nil {
+				break
+			}
 			continue
 		}
 		if first := in.blocker(&m); first != nil {
@@ -184,7 +187,7 @@ func (in *inbox) read(ctx actor.Context, consumed []string) {
 		p := &posted{Message: m, reply: ctx.System().NewFuture(0)}
 		in.queue = append(in.queue, p)
 		envelopes = append(envelopes, actor.Envelope{Message: p, Sender: p.reply.PID(),
-			Meta: &actor.Meta{Method: m.Method, Header: map[string]string{messageIDHeader: m.ID}}})
+			Meta: &actor.Meta{Method: m.Method, Header: map[string]string{messageIDHeader: originalID(m.ID)}}})
 	}
 	ctx.HandleNext(envelopes)
 	if rejected := slices.IndexFunc(in.queue, func(p *posted) bool { return p.reply.Completed() }); rejected >= 0 {
@@ -235,6 +238,8 @@ func (in *inbox) settle(ctx actor.Context, handled []result, ending bool) {
 		case commit.Drop:
 			ctx.Logger().Warn("state: deleted a posted message that failed with a final error",
 				"id", m.ID, "from", m.From.String(), "to", m.To.String(), "error", r.cause)
+		case commit.Park:
+			_ = in.postpone(ctx, parkUnfinished(ctx.Logger(), r.request.posted.stored(), r.cause)) // otherwise the next read parks it
 		case commit.Retry:
 			if in.postpone(ctx, failAttempt(ctx.Logger(), m, r.cause)) != nil {
 				return // the sweep will nudge the actor again
@@ -242,7 +247,7 @@ func (in *inbox) settle(ctx actor.Context, handled []result, ending bool) {
 		default:
 		}
 	}
-	if ending && slices.ContainsFunc(handled, func(r result) bool { return r.outcome == commit.Retry || r.outcome == commit.Drop }) {
+	if ending && slices.ContainsFunc(handled, func(r result) bool { return r.cause != nil && r.outcome != commit.Redeliver }) {
 		nudge(in.client.node, in.client.id)
 	}
 }
@@ -254,7 +259,7 @@ func (in *inbox) postpone(ctx actor.Context, m Message) error {
 // failAttempt logs a failed attempt at m, and returns m scheduled for another attempt, or parked.
 func failAttempt(log *slog.Logger, m Message, cause error) Message {
 	m.Attempts++
-	m.Error = strings.ReplaceAll(strings.ToValidUTF8(fmt.Sprintf("%.1000v", cause), "?"), "\x00", "?")
+	m.Error = storableText(cause)
 	m.Wake = time.Now().Add(backoff.Delay(m.Attempts, minRetryDelay, maxRetryDelay)).Truncate(time.Millisecond)
 	log = log.With("id", m.ID, "from", m.From.String(), "to", m.To.String(), "attempts", m.Attempts, "error", cause)
 	if m.Attempts >= maxAttempts {
@@ -264,4 +269,18 @@ func failAttempt(log *slog.Logger, m Message, cause error) Message {
 		log.Warn("state: posted message failed and will be retried")
 	}
 	return m
+}
+
+// parkUnfinished logs that the message with the mark m cannot be finished, and returns m parked.
+func parkUnfinished(log *slog.Logger, m Message, cause error) Message {
+	log.Error("state: parked a posted message that saved changes and then failed, because another run could repeat them; "+
+		"retry or drop the message, and have its handler change the state only in its last step",
+		"id", m.ID, "to", m.To.String(), "error", cause)
+	m.Attempts, m.Wake = m.Attempts+1, time.Time{}
+	m.Error = storableText(fmt.Errorf("some changes are saved, and a retry runs the handler from the start: %w", cause))
+	return m
+}
+
+func storableText(err error) string {
+	return strings.ReplaceAll(strings.ToValidUTF8(fmt.Sprintf("%.1000v", err), "?"), "\x00", "?")
 }

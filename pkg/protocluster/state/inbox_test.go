@@ -71,36 +71,69 @@ func TestPost_ContinuationHoldsBackOnlyItsSender(t *testing.T) {
 	})
 }
 
-func TestPost_EachStepIsSavedOnce(t *testing.T) {
-	for _, fault := range []string{"error", "panic", "stop"} {
-		var attempts atomic.Int32
-		runLetterbox(t, state.Type[Letters]{}, func(ctx actor.Context, _ string) {
-			write(ctx, "before")
-			assert.NoError(t, state.Save(ctx))
-			write(ctx, "after")
-			after(ctx, time.Second, func() { write(ctx, "first") })
-			after(ctx, 2*time.Second, func() {
-				switch write(ctx, "second"); {
-				case attempts.Add(1) > 2:
-					after(ctx, time.Second, func() { write(ctx, "last") })
-				case fault == "error":
-					ctx.Respond(errOverdrawn)
-				case fault == "panic":
-					panic("handler bug")
-				default:
-					ctx.ReenterAfter(ctx.System().NewFuture(0), func(any, error) {})
-					ctx.Stop(ctx.Self())
+// A message that has saved changes is neither lost nor run again, and does not hold back its sender.
+func TestPost_ParksAMessageThatFailsHalfway(t *testing.T) {
+	for fault, want := range map[string]string{"error": "credit next mail", "panic": "credit next", "stop": "credit next"} {
+		for _, between := range []func(ctx actor.Context, then func()){
+			func(ctx actor.Context, then func()) { after(ctx, time.Second, then) },
+			func(ctx actor.Context, then func()) {
+				assert.NoError(t, state.Save(ctx))
+				after(ctx, time.Second, then)
+			},
+		} {
+			var ids []string
+			runLetterbox(t, state.Type[Letters]{}, func(ctx actor.Context, text string) {
+				if write(ctx, text); text != "credit" {
+					return
 				}
+				ids = append(ids, state.MessageID(ctx))
+				between(ctx, func() {
+					switch {
+					case len(ids) > 1:
+						write(ctx, "mail")
+					case fault == "error":
+						write(ctx, "mail")
+						ctx.Respond(errOverdrawn)
+					case fault == "panic":
+						panic("handler bug")
+					default:
+						ctx.ReenterAfter(ctx.System().NewFuture(0), func(any, error) {})
+						ctx.Stop(ctx.Self())
+					}
+				})
+			}, func(o *postOffice) {
+				o.postFrom("ada", "credit", "next")
+				o.wantAfter(time.Minute, want)
+				parked, err := o.store.Parked(o.Context(), 10)
+				require.NoError(o, err)
+				require.Len(o, parked, 1)
+				o.postFrom("ada", "later")
+				o.wantAfter(time.Millisecond, want+" later")
+
+				_, err = o.store.RetryParked(o.Context(), parked[0].ID)
+				require.NoError(o, err)
+				o.wantAfter(5*time.Second, want+" later credit mail")
+				wantEmptyOutbox(o.T, o.store)
+				assert.Equal(o, []string{ids[0], ids[0]}, ids)
 			})
-		}, func(o *postOffice) {
-			o.postFrom("ada", "letter")
-			o.wantAfter(time.Minute, "before after first second last")
-			wantEmptyOutbox(o.T, o.store)
-			left, err := o.store.ReplyKeys(o.Context(), letterbox, time.Now(), 10)
-			require.NoError(o, err)
-			assert.Empty(o, left)
-		})
+		}
 	}
+}
+
+func TestPost_StashWhileAContinuationLoads(t *testing.T) {
+	loaded := false
+	runLetterbox(t, state.Type[Letters]{}, func(ctx actor.Context, text string) {
+		if loaded {
+			write(ctx, text)
+			return
+		}
+		ctx.Stash()
+		after(ctx, time.Second, func() { loaded = true; ctx.UnstashAll() })
+	}, func(o *postOffice) {
+		o.postFrom("ada", "a")
+		o.wantAfter(2*time.Second, "a")
+		wantEmptyOutbox(o.T, o.store)
+	})
 }
 
 // A stashed message stays in the store, and is handled once even if the actor restarts or stops.
@@ -222,4 +255,44 @@ func TestPost_WarnsAboutATypeThatNoHandlerReactsTo(t *testing.T) {
 	}, testkit.WithKinds(scripted(nil, state.Keep(store, state.Type[Account]{})), receiver, state.Reminders(store)), warnings(log))
 	assert.Equal(t, 1, strings.Count(log.String(), "a posted message was deleted"), "%s", log)
 	assert.Contains(t, log.String(), "type=float64")
+}
+
+func TestPost_FailureKeepsTheUnsavedChangesOfAManualKind(t *testing.T) {
+	runLetterbox(t, state.Type[Letters]{Manual: true}, func(ctx actor.Context, text string) {
+		switch write(ctx, text); text {
+		case "save":
+			assert.NoError(t, state.Save(ctx))
+		case "bad":
+			ctx.Respond(state.Final(errOverdrawn))
+		}
+	}, func(o *postOffice) {
+		o.tell("draft")
+		o.postFrom("ada", "bad")
+		testkit.Advance(time.Second)
+		o.tell("save")
+		o.wantAfter(time.Second, "draft save")
+	})
+}
+
+func TestErase_CancelsAStashedMessageToSelf(t *testing.T) {
+	runLetterbox(t, state.Type[Letters]{}, func(ctx actor.Context, text string) {
+		switch {
+		case text == "plan":
+			state.Post(ctx, letterbox, "secret")
+		case text == "erase":
+			state.Erase(ctx)
+			write(ctx, "erased")
+			ctx.UnstashAll()
+		case state.Of[Letters](ctx).Text == "":
+			ctx.Stash()
+		default:
+			write(ctx, text)
+		}
+	}, func(o *postOffice) {
+		o.tell("plan")
+		o.postFrom("ada", "credit")
+		testkit.Advance(time.Second)
+		o.tell("erase")
+		o.wantAfter(2*time.Second, "erased credit")
+	})
 }

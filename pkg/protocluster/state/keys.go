@@ -80,17 +80,11 @@ type replyTable struct {
 }
 
 // find returns the unexpired reply that is stored under key, or the zero Reply.
-func (t *replyTable) find(ctx context.Context, key string) (Reply, error) {
+func (t *replyTable) find(ctx context.Context, key string) (found Reply, err error) {
 	now := time.Now()
 	if err := t.loadKeys(ctx, now); err != nil || !t.keys.mayHave(key, now) {
 		return Reply{}, err
 	}
-	return t.read(ctx, key)
-}
-
-// read is like find, but does not consult the index.
-func (t *replyTable) read(ctx context.Context, key string) (found Reply, err error) {
-	now := time.Now()
 	err = t.client.call(ctx, func(ctx context.Context) (err error) {
 		found, err = t.client.effects.FindReply(ctx, t.client.id, key)
 		return err

@@ -21,9 +21,10 @@ type nestedCalls struct {
 	salt []byte // the stored rejection of the previous run, if any
 
 	mu         sync.Mutex
-	derived    map[string]int // number of calls with each content
-	unsafe     bool           // running the handler again could repeat the effect of a call
-	unanswered bool           // the last call got no answer
+	derived    map[string]int   // number of calls with each content
+	unused     map[string][]int // numbers of those that were not delivered
+	unsafe     bool             // running the handler again could repeat the effect of a call
+	unanswered bool             // the last call got no answer
 }
 
 func (n *nestedCalls) init(id cluster.Identity, c *call, salt []byte) {
@@ -52,16 +53,26 @@ func (a *activation) callsOf(ctx actor.Context) grains.Calls {
 
 // Derive implements grains.Calls. The key depends on the call's content rather than its position,
 // so a run that makes other calls never receives the reply to a different request.
-func (n *nestedCalls) Derive(kind, identity, method string, message any) (key string, expires time.Time) {
+func (n *nestedCalls) Derive(kind, identity, method string, message any) (key string, expires time.Time, release func()) {
 	content := fmt.Sprintf("%q %q %s", kind, identity, messageDigest(method, message))
 	n.mu.Lock()
 	defer n.mu.Unlock()
 	if n.derived == nil {
-		n.derived = make(map[string]int)
+		n.derived, n.unused = make(map[string]int), make(map[string][]int)
 	}
-	n.derived[content]++
-	key = digest(fmt.Appendf(nil, "%q %s %s %q %s %d", n.id, n.call.Key, n.call.Request, n.salt, content, n.derived[content]))
-	return key, n.call.Expires
+	var number int
+	if unused := n.unused[content]; len(unused) > 0 {
+		number, n.unused[content] = unused[0], unused[1:]
+	} else {
+		n.derived[content]++
+		number = n.derived[content]
+	}
+	key = digest(fmt.Appendf(nil, "%q %s %s %q %s %d", n.id, n.call.Key, n.call.Request, n.salt, content, number))
+	return key, n.call.Expires, func() {
+		n.mu.Lock()
+		defer n.mu.Unlock()
+		n.unused[content] = append(n.unused[content], number)
+	}
 }
 
 // Ended implements grains.Calls.
@@ -80,7 +91,7 @@ func (n *nestedCalls) Ended(err error, repeatable bool) {
 func (n *nestedCalls) describe(s *commit.Step, noSideEffects bool) {
 	n.mu.Lock()
 	defer n.mu.Unlock()
-	s.Derived, s.Harmless = len(n.derived) > 0, noSideEffects || s.Harmless && !n.unsafe
+	s.Called, s.Harmless = len(n.derived) > 0 || n.unsafe, noSideEffects || s.Harmless && !n.unsafe
 	if s.Answer == commit.Error && n.unanswered && !n.unsafe {
 		s.Answer = commit.Transient
 	}

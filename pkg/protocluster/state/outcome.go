@@ -65,7 +65,7 @@ func (a *activation) concludeAndUnlock(r *result) {
 	q := r.request
 	switch r.outcome {
 	case commit.Wait, commit.Log:
-		if q.Arrival() == commit.Request && q.Traceless() && q.unsaved == 0 { // any answer can go straight to the caller
+		if q.arrival == commit.Request && q.Traceless() && q.unsaved == 0 { // any answer can go straight to the caller
 			a.requests.remove(q)
 		}
 		a.mu.Unlock()
@@ -87,8 +87,14 @@ func (a *activation) concludeAndUnlock(r *result) {
 	} else if r.outcome == commit.Done || r.outcome == commit.Drop {
 		a.requests.completed.add(q.ctx.Message().(*statepb.Reminder))
 	}
+	replied := q.replied
 	a.mu.Unlock()
-	a.tell(r, reply, repeats)
+	if !replied {
+		a.tell(r, reply, len(repeats) > 0)
+	}
+	for _, ctx := range repeats {
+		ctx.System().Send(ctx.Sender(), reply)
+	}
 }
 
 // expectAnswer makes the answer to the request that r forwards come back through the activation, if
@@ -100,6 +106,9 @@ func (a *activation) expectAnswer(r *result) {
 			return
 		}
 		r.Sender = a.standIn(q).Sender()
+	}
+	if q.arrival == commit.Keyed {
+		r.Meta = q.call.forwarded(r.Meta, a.client.id)
 	}
 	if deadline, ok := q.ctx.Deadline(); ok && q.expiry == nil {
 		standIn := actor.FutureOf(r.Sender)
@@ -125,26 +134,23 @@ func (r *result) replyToSender() any {
 	}
 }
 
-// tell sends reply to the sender of the request of r, and to its repeats.
-func (a *activation) tell(r *result, reply any, repeats []actor.Context) {
+// tell sends reply to the sender of the request of r.
+func (a *activation) tell(r *result, reply any, repeated bool) {
 	q := r.request
 	switch system := q.ctx.System(); {
-	case q.posted != nil, q.Arrival() == commit.OneWay:
-	case q.Arrival() == commit.Reminder:
+	case q.posted != nil, q.arrival == commit.OneWay:
+	case q.arrival == commit.Reminder:
 		if r.outcome == commit.Drop {
 			system.Logger().Warn("state: reminder failed with a final error and will not be retried", "identity", a.client.id.String(),
 				"name", q.ctx.Message().(*statepb.Reminder).GetName(), "error", r.cause)
 		}
-		if len(repeats) == 0 {
+		if !repeated { // otherwise the first attempt has timed out
 			system.Send(q.ctx.Sender(), reply)
 		}
 	case r.outcome == commit.Send, r.outcome == commit.SendAsError:
 		r.respond(q.ctx, reply)
 	default:
 		system.Send(q.ctx.Sender(), reply) // it reveals no state, so no guard has to admit it
-	}
-	for _, ctx := range repeats {
-		ctx.System().Send(ctx.Sender(), reply)
 	}
 }
 

@@ -38,6 +38,8 @@ func After(d time.Duration) PostOption { return func(p *grains.Post) { p.Delay =
 // If one of them panics or responds with an error, its changes are discarded and the message is
 // retried with backoff. After ten attempts, the message is parked until an operator retries or
 // drops it. An error that is marked [Final] deletes the message instead. Other replies are ignored.
+// A message that fails or is interrupted after it has saved changes, through [Save] or before a
+// continuation, is parked immediately.
 //
 // The receiver must keep its state in the same database, and some member must host the kind
 // returned by [Reminders]. The message must be of a type that can be sent to another node, and

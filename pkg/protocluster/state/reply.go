@@ -87,7 +87,7 @@ func (r *request) answerIn(outputs []output) int {
 	for i := range outputs {
 		switch o := &outputs[i]; {
 		case o.answers != r:
-		case !r.Arrival().Durable() || o.classify().Failure():
+		case !r.arrival.Durable() || o.classify().Failure():
 			return i
 		case best < 0 || o.forwards():
 			best = i
@@ -119,7 +119,7 @@ func (a *activation) intercept(o output) bool {
 func (a *activation) noteError(err any) {
 	a.mu.Lock()
 	defer a.mu.Unlock()
-	if s := a.current; s != nil && s.Arrival() == commit.OneWay {
+	if s := a.current; s != nil && s.arrival == commit.OneWay {
 		s.outputs = append(s.outputs, output{answers: s.request, Envelope: actor.Envelope{Message: err}})
 	}
 }
@@ -148,11 +148,14 @@ func (a *activation) route(o output) bool {
 		return true
 	case r == nil:
 		a.mu.Unlock()
-		return false
-	case r.unsaved > 0 || a.failure == nil && r.Arrival() != commit.Request:
-		if a.late = append(a.late, o); len(a.late) == 1 {
-			a.home.System().Internal(bridge.Key{}).Interject(a.home, a.recordLate)
+		if id := o.from.Header(messageIDHeader); id != "" && o.classify().Failure() {
+			o.from.Logger().Warn("state: a goroutine responded with an error after its posted message was done; use actor.Reenter",
+				"id", id, "to", a.client.id.String(), "error", o.Message)
 		}
+		return false
+	case r.unsaved > 0 || a.failure == nil && r.arrival != commit.Request:
+		a.deferAndUnlock(o)
+		return true
 	default: // there is nothing to store, or no way to store it
 		a.answerAndUnlock(o)
 		return true
@@ -161,13 +164,29 @@ func (a *activation) route(o output) bool {
 	return true
 }
 
+// deferAndUnlock leaves the answer o for the actor to record. The actor may be busy for long, so if
+// the request's key is already stored, the caller gets the answer now. The caller must hold a.mu.
+func (a *activation) deferAndUnlock(o output) {
+	r, early := o.answers, o
+	now := r.Recorded() && r.Unanswered() && r.unsaved == 0 && !r.replied && !o.forwards() && o.classify() != commit.Rejection &&
+		detach(&o.Message)
+	r.replied = r.replied || now
+	if a.late = append(a.late, o); len(a.late) == 1 {
+		a.home.System().Internal(bridge.Key{}).Interject(a.home, a.recordLate)
+	}
+	a.mu.Unlock()
+	if now {
+		early.respond(r.ctx, early.reply(commit.Send))
+	}
+}
+
 // answerAndUnlock reports the answer o to a request that has no unsaved steps. The caller must hold
 // a.mu.
 func (a *activation) answerAndUnlock(o output) {
 	r := result{request: o.answers, output: o}
 	r.cause, _ = o.Message.(error)
-	r.outcome = r.request.Answer(o.classify(), r.request.pending > 0 || r.request.stashed).Then
-	if _, panicked := o.Message.(*actor.PanicError); panicked && !r.request.told && !r.request.Arrival().Durable() {
+	r.outcome = r.request.Answer(o.classify(), r.request.pending > 0).Then
+	if _, panicked := o.Message.(*actor.PanicError); panicked && !r.request.told && !r.request.arrival.Durable() {
 		r.outcome = commit.Send // package actor reports the panic of a continuation to the stand-in
 	}
 	a.concludeAndUnlock(&r)

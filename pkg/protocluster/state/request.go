@@ -13,9 +13,10 @@ import (
 type request struct {
 	commit.Message
 
-	ctx    actor.Context // as the message arrived
-	sender *actor.PID    // as the handler sees it; a stand-in if the request has a key
-	key    string        // its entry in requestTable.byKey, if it has one
+	arrival commit.Arrival
+	ctx     actor.Context // as the message arrived
+	sender  *actor.PID    // as the handler sees it; a stand-in if the request has a key
+	key     string        // its entry in requestTable.byKey, if it has one
 
 	call   *call   // set if it has an idempotency key
 	posted *posted // set if it is from the outbox
@@ -29,6 +30,7 @@ type request struct {
 	unsaved int  // steps that are running or waiting for their save
 
 	repeats []actor.Context // later attempts that wait for the outcome
+	replied bool            // the first caller has its answer, although that is not stored yet
 	told    bool            // the outcome has been reported
 	outcome any             // the reply that reported it
 	expiry  *time.Timer     // ends the wait for another actor's answer
@@ -36,13 +38,13 @@ type request struct {
 
 func (a *activation) newRequest(ctx actor.Context, arrival commit.Arrival) *request {
 	policy := commit.Policy{Rollback: a.rollback, NoSideEffects: a.noSideEffects}
-	return &request{Message: commit.New(policy, arrival), ctx: ctx, sender: ctx.Sender()}
+	return &request{Message: commit.New(policy, arrival), arrival: arrival, ctx: ctx, sender: ctx.Sender()}
 }
 
 // failedWith records that r failed with err, which may be nil, and returns the failure to report.
 // For a posted message or reminder, that is the first one.
 func (r *request) failedWith(err error) error {
-	if r.cause == nil || !r.Arrival().Durable() {
+	if r.cause == nil || !r.arrival.Durable() {
 		r.cause = err
 	}
 	return r.cause
@@ -81,7 +83,7 @@ func (a *activation) join(r *request, repeat actor.Context) {
 	a.mu.Lock()
 	told, outcome := r.told, r.outcome
 	if !told {
-		if r.Arrival() == commit.Reminder {
+		if r.arrival == commit.Reminder {
 			r.repeats = nil // the scheduler waits only for its latest attempt
 		}
 		r.repeats = append(slices.DeleteFunc(r.repeats, gaveUp), repeat)
@@ -161,7 +163,7 @@ func (a *activation) abandon() {
 	a.mu.Lock()
 	late := a.late
 	for _, r := range a.requests.byKey {
-		if r.Arrival() == commit.Reminder && len(r.repeats) == 0 && !r.stashed {
+		if r.arrival == commit.Reminder && len(r.repeats) == 0 && !r.stashed {
 			waiting = append(waiting, r.ctx)
 		}
 		waiting, r.repeats = append(waiting, r.repeats...), nil

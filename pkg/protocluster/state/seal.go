@@ -47,10 +47,6 @@ func (a *activation) seal(s *step, end commit.End) *entry {
 	e := &entry{ctx: s.ctx}
 	message := s.Message
 	plan := message.End(x.facts)
-	if plan.Keep && x.facts.Changed && s.posted != nil && x.repeated() {
-		x.facts.Repeated, message = true, s.Message
-		plan = message.End(x.facts)
-	}
 	if err := x.apply(e, plan); err != nil {
 		if s.invalid = fmt.Errorf("state: save %s: %w: %w", a.client.id, ErrRefused, err); end == commit.Paused {
 			a.unclaim(s, x.outputs)
@@ -67,9 +63,8 @@ func (a *activation) seal(s *step, end commit.End) *entry {
 	if s.posted != nil {
 		a.advance(s, plan, x.facts)
 	}
-	if e.erase { // some of the messages in the mailbox are about to be deleted
-		a.inbox.queue = nil
-		a.readLater()
+	if e.erase {
+		a.forgetErased(s.request)
 	}
 	return e
 }
@@ -83,9 +78,6 @@ func (x *sealing) describe(end commit.End) {
 	}
 	if s.filtered && x.facts.Answer == commit.Error {
 		x.facts.Answer = commit.Filtered
-	}
-	if s.position != nil {
-		s.position.end(end)
 	}
 	if s.call != nil {
 		s.call.nested.describe(&x.facts, x.noSideEffects)
@@ -112,18 +104,9 @@ func (x *sealing) mustCheck() bool {
 	if !s.saves {
 		return s.posted != nil
 	}
-	arrival := s.Arrival()
+	arrival := s.arrival
 	return !s.readOnly || s.audited || x.facts.End != commit.Returned || x.facts.Answer.Failure() || !x.state.draft.empty() ||
 		arrival != commit.OneWay && arrival != commit.Request && arrival != commit.Generated
-}
-
-// repeated reports whether an earlier attempt at the posted message has saved this step.
-func (x *sealing) repeated() bool {
-	saved, err := x.step.posted.hasSaved(x.step, x.facts, &x.replies)
-	if err != nil {
-		x.fail(err)
-	}
-	return saved
 }
 
 // apply moves the changes of the step to e or discards them, and adds the record that plan asks
@@ -131,17 +114,19 @@ func (x *sealing) repeated() bool {
 func (x *sealing) apply(e *entry, plan commit.Plan) error {
 	s, w := x.step, &x.state
 	var record changes
-	if err := x.record(&record, plan); err != nil {
-		return err
+	if s.call != nil {
+		if err := x.recordAnswer(&record, plan); err != nil {
+			return err
+		}
 	}
 	switch {
 	case !plan.Keep:
 		if x.facts.Changed && x.facts.End != commit.Panicked {
 			e.stop = !x.discard()
 		}
-		x.retiring = x.retiring || x.facts.End == commit.Invalid && !x.rollback
-	case !s.saves:
-		w.draft.add(&record)
+		x.retiring = x.retiring || x.facts.End == commit.Invalid && !x.rollback && s.saves
+	case !s.saves: // a Manual kind, which has no keys
+		s.posted.record(&w.draft, plan.Store)
 		return nil
 	case x.broken != nil:
 		return x.broken
@@ -151,50 +136,46 @@ func (x *sealing) apply(e *entry, plan commit.Plan) error {
 			return err
 		}
 	}
-	e.consumed, e.replies = append(e.consumed, record.consumed...), append(e.replies, record.replies...)
+	e.replies = append(e.replies, record.replies...)
+	s.posted.record(&e.changes, plan.Store)
 	return nil
 }
 
-// record adds to c what plan stores about the step's own message.
-func (x *sealing) record(c *changes, plan commit.Plan) error {
+// recordAnswer adds to c what plan stores under the key of the step's request.
+func (x *sealing) recordAnswer(c *changes, plan commit.Plan) error {
 	s := x.step
-	switch plan.Store {
-	case commit.Nothing:
-	case commit.Consumed, commit.Progress:
-		s.posted.record(c, plan.Store, s.position)
-	default:
-		var answer any
-		if x.answer >= 0 {
-			answer = x.outputs[x.answer].reply(plan.Then)
-		}
-		r, err := s.call.encode(plan.Store, answer, x.client.node.Remote().Types())
-		// Without a key of the caller's, a request that changes nothing works with any reply.
-		if err != nil && (s.Arrival() == commit.Keyed || plan.Keep && x.facts.Changed || !s.Traceless()) {
-			return err
-		}
-		c.replies = append(c.replies, r)
+	if plan.Store == commit.Nothing {
+		return nil
 	}
+	var answer any
+	if x.answer >= 0 {
+		answer = x.outputs[x.answer].reply(plan.Then)
+	}
+	r, err := s.call.encode(plan.Store, answer, x.client.node.Remote().Types())
+	// Without a key of the caller's, a request that changes nothing works with any reply.
+	if err != nil && (s.arrival == commit.Keyed || plan.Keep && x.facts.Changed || !s.Traceless()) {
+		return err
+	}
+	c.replies = append(c.replies, r)
 	return nil
 }
 
 // discard undoes the changes of the step, and reports whether it could.
 func (x *sealing) discard() bool {
 	restored, wholly := x.state.rollBack(&x.step.mark)
-	x.retiring = x.retiring || !wholly || !x.rollback && !x.facts.Repeated
+	// Replacing a Manual kind's activation would lose its unsaved changes.
+	x.retiring = x.retiring || x.step.saves && (!wholly || !x.rollback)
 	return restored
 }
 
 // report adds the outcome of the step and its other outputs to e.
 func (x *sealing) report(e *entry, plan commit.Plan) {
 	s := x.step
-	void := !plan.Keep && x.facts.Changed && !x.facts.Repeated // its outputs may reveal what was discarded
+	void := !plan.Keep && x.facts.Changed // its outputs may reveal what was discarded
 	if gate, ok := s.ctx.Actor().(outputGate); ok {
 		gate.EndStep(!void)
 	}
-	own := result{request: s.request, outcome: plan.Then, cause: x.cause(e)}
-	if x.facts.Repeated && e.stop { // delivering it again would end the same way
-		own.outcome = commit.Retry
-	}
+	own := result{request: s.request, outcome: plan.Then, cause: x.cause()}
 	answered := slices.Contains([]commit.Outcome{commit.Send, commit.SendAsError, commit.Relay}, plan.Then)
 	if answered {
 		own.output = x.outputs[x.answer]
@@ -205,7 +186,7 @@ func (x *sealing) report(e *entry, plan commit.Plan) {
 		case o.answers != s.request:
 			x.answerOther(e, o, void)
 		case answered && i == x.answer, void, x.facts.End == commit.Paused, o.next == nil:
-		case s.Arrival() != commit.Reminder || o.forwards():
+		case s.arrival != commit.Reminder || o.forwards():
 			e.results = append(e.results, result{output: o})
 		}
 	}
@@ -217,7 +198,7 @@ func (x *sealing) report(e *entry, plan commit.Plan) {
 
 // cause returns the reason that the step's message has failed, if it has. For a posted message or
 // reminder, that may lie in an earlier step.
-func (x *sealing) cause(e *entry) error {
+func (x *sealing) cause() error {
 	s := x.step
 	var err error
 	switch {
@@ -225,8 +206,6 @@ func (x *sealing) cause(e *entry) error {
 		err = errPanicked
 	case s.invalid != nil:
 		err = s.invalid
-	case x.facts.Repeated && e.stop:
-		err = errCannotRepeat
 	case x.facts.Answer.Failure():
 		err, _ = x.outputs[x.answer].Message.(error)
 	}
@@ -247,12 +226,12 @@ func (x *sealing) answerOther(e *entry, o output, void bool) {
 		return
 	}
 	x.mu.Lock()
-	plan := r.Answer(o.classify(), r.pending > 0 || r.stashed)
+	plan := r.Answer(o.classify(), r.pending > 0)
 	x.mu.Unlock()
 	switch plan.Store {
 	case commit.Nothing:
-	case commit.Consumed, commit.Progress:
-		r.posted.record(&e.changes, plan.Store, nil)
+	case commit.Consumed:
+		r.posted.record(&e.changes, plan.Store)
 	default:
 		stored, _ := r.call.encode(plan.Store, o.reply(plan.Then), x.client.node.Remote().Types()) // the key alone, after an error
 		e.replies = append(e.replies, stored)

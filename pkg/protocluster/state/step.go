@@ -14,9 +14,8 @@ import (
 type step struct {
 	*request
 
-	ctx      actor.Context
-	mark     mark
-	position *position // set for a posted message
+	ctx  actor.Context
+	mark mark
 
 	saves    bool  // its changes are saved when it returns
 	readOnly bool  // it has declared that it does not change the state
@@ -40,9 +39,6 @@ var errPanicked = errors.New("the handler panicked; see the member's log")
 // handle runs next as a step of r, which has arrived or has returned to the handler.
 func (a *activation) handle(ctx actor.Context, r *request, next actor.ReceiveFunc) {
 	s := &step{request: r, ctx: ctx}
-	if r.posted != nil {
-		s.position = r.posted.handlerPosition()
-	}
 	a.mu.Lock()
 	r.Resume()
 	r.stashed, r.unsaved, a.current = false, r.unsaved+1, s
@@ -56,14 +52,14 @@ func (a *activation) continuation(ctx actor.Context, then actor.Continuation) ac
 	if a.internal || parent == nil {
 		return then
 	}
-	r, at := parent.request, parent.position.child()
+	r := parent.request
 	a.continuations++
 	a.mu.Lock()
 	r.pending++
 	a.mu.Unlock()
 	return func(value any, err error) {
 		a.endPostedBatch()
-		s := &step{request: r, ctx: ctx, position: at}
+		s := &step{request: r, ctx: ctx}
 		a.continuations--
 		a.mu.Lock()
 		r.pending, r.unsaved, a.current = r.pending-1, r.unsaved+1, s
@@ -149,7 +145,7 @@ func (a *activation) reject(err error) {
 // arrived rather than as the handler saw it.
 func (a *activation) stash(ctx actor.Context) any {
 	s := a.current
-	if s.stashes = true; s.Arrival().Durable() {
+	if s.stashes = true; s.arrival.Durable() {
 		return s.request.ctx.Message()
 	}
 	return ctx.Message()

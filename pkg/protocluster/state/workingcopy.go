@@ -208,6 +208,7 @@ func (w *workingCopy) save(ctx context.Context, from *changes) error {
 		Version: w.version + max(1, uint64(len(from.events))), Keep: !from.hasState, State: from.state, Events: from.events,
 		Appointments: lastOfEach(from.reminders, reminderName), Posted: from.posts, Consumed: from.consumed,
 		Replies: lastOfEach(from.replies, replyKey)}
+	c.Posted = withoutConsumed(c.Posted, c.Consumed)
 	var after tally
 	if w.history.journal != nil {
 		after = w.history.prepare(c, from)

@@ -66,10 +66,26 @@ type CallTracker interface {
 	Calls(ctx context.Context) Calls
 }
 
+// CallsOf returns the record of the keyed request that ctx belongs to, or nil.
+func CallsOf(ctx context.Context) Calls {
+	if tracker, ok := ctx.Value(StateKey{}).(CallTracker); ok {
+		return tracker.Calls(ctx)
+	}
+	return nil
+}
+
+// NoteCall records that the handler of ctx has sent a message that is not safe to repeat.
+func NoteCall(ctx context.Context) {
+	if calls := CallsOf(ctx); calls != nil {
+		calls.Ended(nil, false)
+	}
+}
+
 // Calls is the record of one keyed request's calls. It is safe for concurrent use.
 type Calls interface {
-	// Derive returns the key for the next call with the given content, and when it may expire.
-	Derive(kind, identity, method string, message any) (key string, expires time.Time)
+	// Derive returns the key for the next call with the given content, and when it may expire. If the
+	// call is not delivered, release makes the next such call get the same key.
+	Derive(kind, identity, method string, message any) (key string, expires time.Time, release func())
 	// Ended records a call's error, and whether executing the call again would be harmless.
 	Ended(err error, repeatable bool)
 }

@@ -45,7 +45,7 @@ type trace uint8
 
 const (
 	noTrace trace = iota
-	marked        // the request was forwarded, and only its key is stored
+	marked        // only its key is stored, because its answer will come from elsewhere
 	kept          // changes or an answer are waiting to be saved
 	written       // something that cannot be undone has happened
 )
@@ -62,11 +62,11 @@ type Message struct {
 // New returns the state of a message that has not been handled yet.
 func New(p Policy, a Arrival) Message { return Message{policy: p, arrival: a} }
 
-// Arrival returns the way in which the message arrived.
-func (m *Message) Arrival() Arrival { return m.arrival }
-
 // Undoable reports whether a step that neither panics nor is invalid may have to be discarded.
-func (m *Message) Undoable() bool { return m.policy.Rollback || m.arrival == Posted }
+// A posted message that has saved nothing must stay that way when it fails, so that it can be retried.
+func (m *Message) Undoable() bool {
+	return m.policy.Rollback || m.arrival == Posted && m.trace == noTrace
+}
 
 // Unanswered reports whether the message is waiting for an answer.
 func (m *Message) Unanswered() bool { return m.state <= forwarded }
@@ -76,6 +76,10 @@ func (m *Message) Forwarded() bool { return m.state == forwarded }
 
 // Traceless reports whether the message has stored nothing and is not about to.
 func (m *Message) Traceless() bool { return m.trace == noTrace }
+
+// Recorded reports whether the store keeps a repeat of the message from running the handler, once
+// its steps so far are saved.
+func (m *Message) Recorded() bool { return m.arrival.HasKey() && m.trace != noTrace }
 
 // Resume records that a message that was stashed or forwarded has returned to the handler.
 func (m *Message) Resume() {
@@ -105,7 +109,7 @@ func (m *Message) End(s Step) Plan {
 // keeps reports whether the changes of s are saved.
 func (m *Message) keeps(s Step) bool {
 	switch {
-	case s.End == Panicked, s.End == Invalid, s.Repeated, m.state == broken:
+	case s.End == Panicked, s.End == Invalid, m.state == broken:
 		return false
 	case m.state == failed, m.state == dropped:
 		return !m.Undoable()
@@ -130,7 +134,11 @@ func (m *Message) endRequest(s Step, changed bool) (Record, Outcome) {
 		}
 	case s.Answer != None && s.End != Paused:
 		return m.answer(s)
-	case changed && m.arrival.HasKey():
+	case !m.arrival.HasKey():
+	case changed:
+		return Key, Wait
+	case s.End == Returned && !s.Pending && !m.stashed && m.trace == noTrace && !s.Harmless:
+		m.trace = marked // a goroutine may be at work, and can outlive the activation
 		return Key, Wait
 	}
 	return Nothing, Wait
@@ -152,9 +160,9 @@ func (m *Message) answer(s Step) (Record, Outcome) {
 	case !m.arrival.HasKey():
 		return Nothing, then
 	case record == Nothing, record == Rejected:
-	case then == Relay:
+	case then == Relay && !s.Called:
 		m.trace = max(m.trace, marked)
-	case m.trace == marked: // the other actor has run
+	case m.trace == marked: // the goroutine or the other actor has done its work
 		m.trace = written
 	default:
 		m.trace = max(m.trace, kept)
@@ -171,7 +179,7 @@ func (m *Message) record(s Step) Record {
 		return Key
 	case a == Rejection && m.trace >= kept:
 		return Answered
-	case a == Rejection && (m.trace == marked || s.Derived):
+	case a == Rejection && (m.trace == marked || s.Called):
 		return Rejected
 	case a == Rejection, a == Unknown:
 		return Nothing
@@ -196,41 +204,43 @@ func (m *Message) endDurable(s Step, changed bool) (Record, Outcome) {
 	case s.Answer == Forward && m.arrival == Reminder:
 		m.state = forwarded
 	}
-	unfinished := s.Pending || s.End == Paused || s.End == Stashed || m.state == forwarded
-	switch {
-	case !unfinished || s.End == Panicked: // a panic ends the continuations
-		return m.finish()
-	case changed && m.arrival == Posted:
-		return Progress, Wait
+	record, then := Nothing, Wait
+	if changed && m.arrival == Posted {
+		record = Begun
 	}
-	return Nothing, Wait
+	unfinished := s.Pending || s.End == Paused || m.stashed || m.state == forwarded
+	if !unfinished || s.End == Panicked { // a panic ends the continuations
+		then = m.finish()
+	}
+	if m.arrival == Posted && (then == Done || then == Drop) {
+		record = Consumed
+	}
+	return record, then
 }
 
 // finish ends the current attempt at a durable message.
-func (m *Message) finish() (Record, Outcome) {
-	was, record := m.state, Nothing
-	if m.state = closed; m.arrival == Posted {
-		record = Consumed
+func (m *Message) finish() Outcome {
+	was := m.state
+	switch m.state = closed; {
+	case was == dropped:
+		return Drop
+	case was != failed && was != broken:
+		return Done
+	case m.arrival == Posted && m.trace != noTrace:
+		return Park
 	}
-	switch was {
-	case failed, broken:
-		return Nothing, Retry
-	case dropped:
-		return record, Drop
-	default:
-		return record, Done
-	}
+	return Retry
 }
 
 // Answer records an answer that was given outside the message's own steps: by a goroutine, by
 // the handler of another message, or by the actor that it was forwarded to. The argument pending
-// reports whether the message is stashed or has continuations that have yet to run.
+// reports whether the message has continuations that have yet to run.
 func (m *Message) Answer(a Answer, pending bool) Plan {
 	if !m.Unanswered() {
 		return Plan{Keep: true}
 	}
 	m.state = open
-	return m.End(Step{Answer: a, Pending: pending})
+	return m.End(Step{Answer: a, Pending: pending || m.stashed})
 }
 
 // Saved records that a step has been saved.

@@ -14,11 +14,13 @@ import (
 type observer struct {
 	message commit.Message
 	policy  commit.Policy
+	arrival commit.Arrival
 
 	changed  bool // changes are, or may be, in the store
 	keyed    bool // so is a record that keeps the handler from running again
 	failed   bool // the message has failed
 	answered bool // the caller has an answer, or the attempt has an outcome
+	stashed  bool // the message has not returned from the stash
 	over     bool // the activation or the attempt has ended
 }
 
@@ -29,9 +31,9 @@ const saved save = 0
 func allSteps() (steps []commit.Step) {
 	for end := commit.Returned; end <= commit.Invalid; end++ {
 		for answer := commit.None; answer <= commit.Unknown; answer++ {
-			for bits := range 1 << 5 {
+			for bits := range 1 << 4 {
 				steps = append(steps, commit.Step{End: end, Answer: answer, Changed: bits&1 != 0, Pending: bits&2 != 0,
-					Harmless: bits&4 != 0, Derived: bits&8 != 0, Repeated: bits&16 != 0})
+					Harmless: bits&4 != 0, Called: bits&8 != 0})
 			}
 		}
 	}
@@ -39,8 +41,13 @@ func allSteps() (steps []commit.Step) {
 }
 
 // next applies a step and the result of its save, and returns the first invariant that they violate.
-func (o *observer) next(s commit.Step, result save) (violated string) {
-	arrival := o.message.Arrival()
+// The step is a run of the handler if resumes is set, and otherwise a continuation.
+func (o *observer) next(s commit.Step, resumes bool, result save) (violated string) {
+	if resumes {
+		o.message.Resume()
+	}
+	o.stashed = o.stashed && !resumes || s.End == commit.Stashed
+	arrival := o.arrival
 	plan := o.message.End(s)
 	outcome, changes := plan.Then, plan.Keep && s.Changed
 	if result == saved {
@@ -62,22 +69,24 @@ func (o *observer) next(s commit.Step, result save) (violated string) {
 		return "a message has one outcome"
 	case (rejected || outcome == commit.NotDelivered) && o.changed:
 		return "a request that is reported as not executed has changed nothing"
-	case outcome == commit.NotDelivered && s.End == commit.Stashed:
+	case outcome == commit.NotDelivered && o.stashed:
 		return "a stashed request is not also retried"
 	case rejected && o.keyed:
 		return "a rejected request can run again"
 	case arrival.HasKey() && changes && first && result == saved && !o.keyed:
 		return "the key is saved with the first change"
-	case changes && (s.End == commit.Panicked || s.End == commit.Invalid || s.Repeated):
-		return "a step that panics, is invalid or was saved before changes nothing"
-	case changes && o.failed && (o.policy.Rollback || arrival == commit.Posted):
+	case changes && (s.End == commit.Panicked || s.End == commit.Invalid):
+		return "a step that panics or is invalid changes nothing"
+	case changes && o.failed && o.policy.Rollback:
 		return "a failed message changes nothing more"
+	case arrival == commit.Posted && plan.Then == commit.Retry && o.changed:
+		return "a posted message is retried only if it has changed nothing"
 	case (plan.Store == commit.Consumed) != (arrival == commit.Posted && (plan.Then == commit.Done || plan.Then == commit.Drop)):
 		return "a posted message is deleted exactly when it is done"
-	case plan.Then == commit.Done && (s.Pending || o.failed || s.End != commit.Returned):
+	case plan.Then == commit.Done && (s.Pending || o.failed || o.stashed || s.End != commit.Returned):
 		return "a message is done only when all its steps have succeeded"
-	case arrival == commit.Posted && changes && plan.Store != commit.Consumed && plan.Store != commit.Progress:
-		return "each change of a posted message is saved with its deletion or its position"
+	case arrival == commit.Posted && changes && plan.Store != commit.Consumed && plan.Store != commit.Begun:
+		return "each change of a posted message is saved with its deletion or its mark"
 	case result != saved && slices.Contains([]commit.Outcome{commit.Send, commit.SendAsError, commit.Relay, commit.Done, commit.Drop}, outcome):
 		return "nothing is acknowledged unless it is saved"
 	}
@@ -93,13 +102,13 @@ func TestMessage_Invariants(t *testing.T) {
 		}
 		visited[o] = true
 		for _, s := range steps {
-			for result := saved; result <= 1+save(commit.Refused); result++ {
-				after := o
-				violated := after.next(s, result)
+			for i := range save(8) {
+				after, resumes, result := o, i >= 4, i%4
+				violated := after.next(s, resumes, result)
 				if violated == "" && (visited[after] || after.over) {
 					continue
 				}
-				longer := fmt.Sprintf("%s\n%+v, save %d", history, s, result)
+				longer := fmt.Sprintf("%s\n%+v, resumes %t, save %d", history, s, resumes, result)
 				if violated != "" {
 					t.Fatalf("violated: %s\n%s", violated, longer)
 				}
@@ -110,8 +119,8 @@ func TestMessage_Invariants(t *testing.T) {
 	for arrival := commit.OneWay; arrival <= commit.Reminder; arrival++ {
 		for bits := range 4 {
 			p := commit.Policy{Rollback: bits&1 != 0, NoSideEffects: bits&2 != 0}
-			search(observer{message: commit.New(p, arrival), policy: p}, fmt.Sprintf("arrival %d, %+v", arrival, p))
+			search(observer{message: commit.New(p, arrival), policy: p, arrival: arrival}, fmt.Sprintf("arrival %d, %+v", arrival, p))
 		}
 	}
-	t.Logf("%d states, %d inputs each", len(visited), 4*len(steps))
+	t.Logf("%d states, %d inputs each", len(visited), 8*len(steps))
 }

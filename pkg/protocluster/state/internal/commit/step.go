@@ -8,8 +8,7 @@ type Step struct {
 	Pending bool   // continuations of the message have yet to run
 
 	Harmless bool // running it again would have no further effect outside the store
-	Derived  bool // the message has made calls with derived keys
-	Repeated bool // an earlier attempt at the message has already saved this step
+	Called   bool // the message has a key, and has made calls that may have had an effect
 }
 
 // An End is the way in which a step ends.
@@ -59,7 +58,7 @@ const (
 	Key             // the key without an answer, so that the handler does not run again
 	Answered        // the key and the answer
 	Rejected        // the key and a rejection, so that the handler runs again, and derives other keys
-	Progress        // the position of the step, so that a later attempt does not save it again
+	Begun           // that the posted message has changed the state, so that it does not run again
 	Consumed        // the deletion of the posted message
 )
 
@@ -83,6 +82,7 @@ const (
 	Done
 	Drop      // done, although it failed
 	Retry     // the attempt failed
+	Park      // the attempt failed after it had saved changes, so only an operator may retry it
 	Redeliver // the attempt was interrupted through no fault of the message
 )
 

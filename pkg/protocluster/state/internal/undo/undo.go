@@ -2,8 +2,8 @@
 //
 // A [Log] holds a shallow copy of each struct, slice and map that can be reached from the value.
 // Restoring writes those copies back, so pointers into the value stay valid, and memory that was
-// attached to it in the meantime is left alone. Unexported fields are restored, but not what they
-// point to.
+// attached to it in the meantime is left alone. Fields that JSON omits are restored, but not what
+// they point to, which need not belong to the value.
 //
 // The package starts no goroutines, and a Log is not safe for concurrent use.
 package undo
@@ -18,7 +18,7 @@ import (
 // A Log records the contents of some values. The zero value is empty.
 type Log struct {
 	copies []shallow
-	seen   map[reference]bool // only references deeper than cycleDepth
+	seen   map[reference]bool // only references after the first few
 	hidden bool
 }
 
@@ -27,14 +27,23 @@ type shallow struct{ at, was reflect.Value }
 
 type reference struct {
 	address uintptr
+	length  int // of a slice
 	typ     reflect.Type
 }
 
-// cycleDepth is the depth from which a Log checks for cycles. Few values are that deep.
-const cycleDepth = 32
+func referenceOf(v reflect.Value) reference {
+	r := reference{address: v.Pointer(), typ: v.Type()}
+	if v.Kind() == reflect.Slice {
+		r.length = v.Len()
+	}
+	return r
+}
+
+// few is the number of copies from which a Log checks for shared and cyclic references.
+const few = 16
 
 // Add records the value that the pointer p points to.
-func (l *Log) Add(p any) { l.walk(reflect.ValueOf(p), 0) }
+func (l *Log) Add(p any) { l.walk(reflect.ValueOf(p)) }
 
 // Empty reports whether nothing has been recorded.
 func (l *Log) Empty() bool { return len(l.copies) == 0 }
@@ -43,23 +52,23 @@ func (l *Log) Empty() bool { return len(l.copies) == 0 }
 func (l *Log) Partial() bool { return l.hidden }
 
 // walk records everything that v refers to.
-func (l *Log) walk(v reflect.Value, depth int) {
+func (l *Log) walk(v reflect.Value) {
 	switch v.Kind() {
 	case reflect.Interface:
 		if !v.IsNil() {
-			l.walk(v.Elem(), depth+1)
+			l.walk(v.Elem())
 		}
 	case reflect.Struct:
-		l.walkFields(v, depth)
+		l.walkFields(v)
 	case reflect.Array:
-		l.walkElements(v, depth)
+		l.walkElements(v)
 	case reflect.Pointer, reflect.Slice, reflect.Map:
 		switch {
 		case v.IsNil():
 		case !v.CanInterface():
 			l.hidden = true
-		case depth < cycleDepth || l.first(v):
-			l.record(v, depth+1)
+		case len(l.copies) < few || l.first(v):
+			l.record(v)
 		}
 	default:
 	}
@@ -67,7 +76,7 @@ func (l *Log) walk(v reflect.Value, depth int) {
 
 // first reports whether this is the first visit to the reference v.
 func (l *Log) first(v reflect.Value) bool {
-	r := reference{v.Pointer(), v.Type()}
+	r := referenceOf(v)
 	if l.seen == nil {
 		l.seen = make(map[reference]bool)
 	}
@@ -76,49 +85,57 @@ func (l *Log) first(v reflect.Value) bool {
 	return first
 }
 
-func (l *Log) walkFields(v reflect.Value, depth int) {
+func (l *Log) walkFields(v reflect.Value) {
 	t := v.Type()
-	if t == reflect.TypeFor[time.Time]() || bookkeeping(t) {
+	if t == reflect.TypeFor[time.Time]() {
 		return
 	}
 	for i := range v.NumField() {
-		if f := v.Field(i); refers(f.Kind()) && (f.CanInterface() || f.Kind() != reflect.Slice || t.Field(i).Name != "unknownFields") {
-			l.walk(f, depth)
+		f := v.Field(i)
+		if !refers(f.Kind()) || bookkeeping(f.Type()) || f.IsZero() {
+			continue
+		}
+		switch field := t.Field(i); {
+		case field.Name == "unknownFields", f.Kind() == reflect.Pointer && f.Type().Elem().PkgPath() == "sync":
+		case field.Tag.Get("json") == "-" && f.Type() != reflect.TypeFor[time.Time]():
+			l.hidden = true
+		default:
+			l.walk(f)
 		}
 	}
 }
 
-func (l *Log) walkElements(v reflect.Value, depth int) {
+func (l *Log) walkElements(v reflect.Value) {
 	if refers(v.Type().Elem().Kind()) {
 		for i := range v.Len() {
-			l.walk(v.Index(i), depth)
+			l.walk(v.Index(i))
 		}
 	}
 }
 
 // record copies what the pointer, slice or map v refers to directly, and walks the copy.
-func (l *Log) record(v reflect.Value, depth int) {
+func (l *Log) record(v reflect.Value) {
 	switch v.Kind() {
 	case reflect.Pointer:
 		was := reflect.New(v.Type().Elem()).Elem()
 		was.Set(v.Elem())
 		l.copies = append(l.copies, shallow{v.Elem(), was})
-		l.walk(was, depth)
+		l.walk(was)
 	case reflect.Slice:
 		was := reflect.MakeSlice(v.Type(), v.Len(), v.Len())
 		reflect.Copy(was, v)
 		l.copies = append(l.copies, shallow{v.Slice(0, v.Len()), was})
-		l.walkElements(was, depth)
+		l.walkElements(was)
 	default:
 		was := reflect.MakeMapWithSize(v.Type(), v.Len())
+		l.copies = append(l.copies, shallow{reflect.ValueOf(v.Interface()), was}) // v may be the field that holds the map
 		key, value := reflect.New(v.Type().Key()).Elem(), reflect.New(v.Type().Elem()).Elem()
 		for it := v.MapRange(); it.Next(); {
 			key.SetIterKey(it)
 			value.SetIterValue(it)
 			was.SetMapIndex(key, value)
-			l.walk(value, depth)
+			l.walk(value)
 		}
-		l.copies = append(l.copies, shallow{reflect.ValueOf(v.Interface()), was}) // v may be the field that holds the map
 	}
 }
 

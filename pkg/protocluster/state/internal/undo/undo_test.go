@@ -109,3 +109,27 @@ func TestPartial(t *testing.T) {
 	log.Add(&struct{ N *big.Int }{big.NewInt(5)})
 	assert.True(t, log.Partial())
 }
+
+func TestAdd_VisitsSharedValuesOnce(t *testing.T) {
+	type cart struct {
+		Lines []*struct{ Cart *cart }
+	}
+	c := new(cart)
+	for range 100 {
+		c.Lines = append(c.Lines, &struct{ Cart *cart }{c})
+	}
+	assert.Less(t, testing.AllocsPerRun(1, func() { new(undo.Log).Add(c) }), 1000.0)
+}
+
+func TestRestore_LeavesOmittedValuesAlone(t *testing.T) {
+	type client struct{ Calls int }
+	v := &struct {
+		Client *client `json:"-"`
+	}{new(client)}
+	var log undo.Log
+	log.Add(v)
+	v.Client.Calls++
+	log.Restore()
+	assert.Equal(t, 1, v.Client.Calls)
+	assert.True(t, log.Partial())
+}
