@@ -114,10 +114,10 @@ func (a *activation) start(ctx actor.Context, next actor.ReceiveFunc) {
 		return
 	}
 	var deferred []Appointment
-	var s *step
-	a.handle(ctx, a.newRequest(ctx, commit.OneWay), func(ctx actor.Context) {
+	r := a.newRequest(ctx, commit.OneWay)
+	a.handle(ctx, r, func(ctx actor.Context) {
 		next(ctx)
-		if s = a.current; ctx.Err() != nil { // the handler may have refused to start
+		if s := a.current; ctx.Err() != nil { // the handler may have refused to start
 			s.saves = false
 		} else if s.saves && s.invalid == nil {
 			var err error
@@ -126,9 +126,9 @@ func (a *activation) start(ctx actor.Context, next actor.ReceiveFunc) {
 			}
 		}
 	})
-	err := s.invalid
-	if err == nil {
-		err = a.failed()
+	err := a.failed()
+	if r.Broken() {
+		err = r.cause
 	}
 	if err != nil {
 		if !errors.Is(err, ErrStale) { // otherwise the next activation serves the callers

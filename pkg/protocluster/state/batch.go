@@ -197,8 +197,9 @@ func (a *activation) commitWaiting() (stop bool) {
 	entries := a.batch.entries
 	a.batch.entries = nil
 	a.mu.Unlock()
+	stop = len(entries) > 0 && entries[len(entries)-1].stop
 	a.commit(entries)
-	return len(entries) > 0 && entries[len(entries)-1].stop
+	return stop
 }
 
 // flush commits the batch and acts on its outcomes. It returns false if the activation can save

@@ -113,6 +113,8 @@ type keeper struct {
 	readOnlyMethods map[string]*readOnlyMethod
 	postedTypes     sync.Map // *postedType by Payload.Type
 
+	steps, entries sync.Pool // allocating them takes a tenth of a batched request's time
+
 	mu     sync.RWMutex
 	active map[place]*activation
 }

@@ -26,6 +26,7 @@ func (a *activation) release(entries []*entry) {
 			r.request.unsaved--
 			a.concludeAndUnlock(r)
 		}
+		a.recycle(e)
 	}
 }
 

@@ -18,6 +18,22 @@ type entry struct {
 	stop    bool     // the state in memory is no longer usable
 }
 
+// newEntry returns an empty entry, which recycle takes back once its results are reported.
+func (k *keeper) newEntry(ctx actor.Context) *entry {
+	e, _ := k.entries.Get().(*entry)
+	if e == nil {
+		e = new(entry)
+	}
+	e.ctx = ctx
+	return e
+}
+
+func (k *keeper) recycle(e *entry) {
+	clear(e.results)
+	*e = entry{results: e.results[:0]}
+	k.entries.Put(e)
+}
+
 // A result is an outcome that waits for a save.
 type result struct {
 	request *request // nil for an output that is simply passed on
@@ -44,7 +60,7 @@ type sealing struct {
 func (a *activation) seal(s *step, end commit.End) *entry {
 	x := sealing{activation: a, step: s, outputs: a.claim(s, end)}
 	x.describe(end)
-	e := &entry{ctx: s.ctx}
+	e := a.newEntry(s.ctx)
 	message := s.Message
 	plan := message.End(x.facts)
 	if err := x.apply(e, plan); err != nil {

@@ -36,9 +36,19 @@ type outputGate interface {
 
 var errPanicked = errors.New("the handler panicked; see the member's log")
 
+// newStep returns a step of r, which run recycles.
+func (k *keeper) newStep(ctx actor.Context, r *request) *step {
+	s, _ := k.steps.Get().(*step)
+	if s == nil {
+		s = new(step)
+	}
+	s.request, s.ctx = r, ctx
+	return s
+}
+
 // handle runs next as a step of r, which has arrived or has returned to the handler.
 func (a *activation) handle(ctx actor.Context, r *request, next actor.ReceiveFunc) {
-	s := &step{request: r, ctx: ctx}
+	s := a.newStep(ctx, r)
 	a.mu.Lock()
 	r.Resume()
 	r.stashed, r.unsaved, a.current = false, r.unsaved+1, s
@@ -59,7 +69,7 @@ func (a *activation) continuation(ctx actor.Context, then actor.Continuation) ac
 	a.mu.Unlock()
 	return func(value any, err error) {
 		a.endPostedBatch()
-		s := &step{request: r, ctx: ctx}
+		s := a.newStep(ctx, r)
 		a.continuations--
 		a.mu.Lock()
 		r.pending, r.unsaved, a.current = r.pending-1, r.unsaved+1, s
@@ -99,6 +109,9 @@ func (a *activation) run(s *step, next actor.ReceiveFunc) {
 	e := a.seal(s, end)
 	mayWait := a.mayWait(s, e)
 	sealed = true
+	clear(s.outputs)
+	*s = step{outputs: s.outputs[:0]}
+	a.steps.Put(s)
 	a.add(e, mayWait)
 }
 

@@ -74,6 +74,9 @@ func (m *Message) Unanswered() bool { return m.state <= forwarded }
 // Forwarded reports whether the message is waiting for the answer of another actor.
 func (m *Message) Forwarded() bool { return m.state == forwarded }
 
+// Broken reports whether a step has panicked or was invalid.
+func (m *Message) Broken() bool { return m.state == broken }
+
 // Traceless reports whether the message has stored nothing and is not about to.
 func (m *Message) Traceless() bool { return m.trace == noTrace }
 
