@@ -151,6 +151,7 @@ var layers = []layer{
 	{pkg: "state/internal/schema", ours: []string{"actor"}},
 	{pkg: "internal/postgrestest", ours: []string{"internal/daemon"}, modules: []string{shared, "github.com/jackc/pgx/v5/"}},
 	{pkg: "state/internal/measure", ours: []string{"actor", "remote", "cluster/", "state"}},
+	{pkg: "state/internal/model"},
 	{pkg: "state/internal/storetest", ours: []string{"cluster", "state"}},
 	{pkg: "state/statetest", ours: []string{"actor", "cluster", "state"}},
 	{pkg: "state/memory", ours: []string{"actor", "cluster", "state"}},

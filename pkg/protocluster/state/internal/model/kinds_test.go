@@ -1,0 +1,134 @@
+package model_test
+
+import (
+	"errors"
+	"slices"
+	"strings"
+	"sync/atomic"
+	"time"
+
+	"github.com/protocluster/workshop/pkg/protocluster/actor"
+	"github.com/protocluster/workshop/pkg/protocluster/cluster"
+	"github.com/protocluster/workshop/pkg/protocluster/state"
+	"github.com/protocluster/workshop/pkg/protocluster/testkit"
+)
+
+// Ledger is the state of the actors under test. Its slice is changed in place, so that a shallow
+// copy can't restore it.
+type Ledger struct {
+	Marks []string `json:",omitempty"`
+	Ratio float64  `json:",omitzero"`
+}
+
+// Edit is their event.
+type Edit struct {
+	Mark  string  `json:",omitzero"`
+	Ratio float64 `json:",omitzero"`
+}
+
+func (l *Ledger) apply(e *Edit) {
+	l.Ratio += e.Ratio
+	if mark, removes := strings.CutPrefix(e.Mark, "-"); !removes && mark != "" {
+		l.Marks = append(l.Marks, mark)
+	} else if i := slices.Index(l.Marks, mark); i >= 0 {
+		l.Marks = slices.Delete(l.Marks, i, i+1)
+	}
+}
+
+func (l *Ledger) answer() answer { return replyOf(strings.Join(l.Marks, "")) }
+
+// edit changes the state of a kind with the options o.
+func (o options) edit(ctx actor.Context, e *Edit) {
+	if o.journal {
+		state.Raise(ctx, e)
+	} else {
+		state.Of[Ledger](ctx).apply(e)
+	}
+}
+
+// kind returns a kind with the options o, which is named after them.
+func (o options) kind(store state.Store, props *actor.Props) cluster.Kind {
+	opts := []cluster.KindOption{cluster.WithoutLoadShedding(), state.Keep(store, state.Type[Ledger]{})}
+	if o.journal {
+		opts[1] = state.KeepJournal(store, state.Journal[Ledger, Edit]{Apply: (*Ledger).apply, Every: 2})
+	}
+	for i, set := range []bool{o.batch, o.dedupe, o.pure, o.rollback} {
+		if set {
+			opts = append(opts, []cluster.KindOption{state.BatchCommits(), state.Deduplicate(time.Hour), state.NoSideEffects(), rollbackOnError()}[i])
+		}
+	}
+	return cluster.NewKind(o.kindName(), props, opts...)
+}
+
+func (o options) kindName() string { return strings.ReplaceAll(o.String(), "+", "-") }
+
+var errFailed = errors.New("the script says to fail")
+
+// respond gives the response that belongs to end, if there is one.
+func respond(ctx actor.Context, end word) {
+	switch ledger := state.Of[Ledger](ctx); end {
+	case reply, nan, badPost, poison:
+		ctx.Respond(&Ledger{Marks: slices.Clone(ledger.Marks)})
+	case alias:
+		ctx.Respond(ledger)
+	case fail:
+		ctx.Respond(errFailed)
+	case final:
+		ctx.Respond(markFinal(errFailed))
+	case reject:
+		ctx.Respond(rejection(0))
+	case busy:
+		ctx.Respond(rejection(time.Hour))
+	case panics:
+		panic("the script says to panic")
+	}
+}
+
+func rejection(retryAfter time.Duration) error {
+	return &actor.RejectedError{Reason: actor.ErrNotDelivered, RetryAfter: retryAfter}
+}
+
+var (
+	card  = cluster.Identity{Kind: "card", Identity: "1"}
+	clerk = cluster.Identity{Kind: "clerk", Identity: "1"}
+)
+
+// posts tells a sender to post a message to some identities.
+type posts struct {
+	message int
+	to      []cluster.Identity
+}
+
+// otherKinds returns the kinds that the actors under test work with.
+func otherKinds(store state.Store) []cluster.Kind {
+	var serial atomic.Int64
+	cards := actor.PropsFromFunc(func(ctx actor.Context) {
+		if ctx.Message() == "charge" {
+			ctx.Respond(int(serial.Add(1)))
+		}
+	})
+	clerks := actor.PropsFromFunc(func(ctx actor.Context) {
+		if delay, ok := ctx.Message().(time.Duration); ok {
+			time.AfterFunc(delay, func() { ctx.Respond(true) })
+		}
+	})
+	senders := actor.PropsFromFunc(func(ctx actor.Context) {
+		if m, ok := ctx.Message().(posts); ok {
+			for _, id := range m.to {
+				state.Post(ctx, id, m.message)
+			}
+		}
+	})
+	keep := func() cluster.KindOption { return state.Keep(store, state.Type[Ledger]{}) }
+	return []cluster.Kind{
+		cluster.NewKind(card.Kind, cards, keep(), state.Deduplicate(time.Hour)),
+		cluster.NewKind(clerk.Kind, clerks), cluster.NewKind("sender", senders, keep()), state.Reminders(store),
+	}
+}
+
+func withLedger() testkit.ClusterOption {
+	return testkit.WithConfig(func(_ int, c *cluster.Config) *cluster.Config {
+		c.Remote.Types = append(c.Remote.Types, &Ledger{})
+		return c
+	})
+}
