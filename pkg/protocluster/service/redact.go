@@ -3,12 +3,19 @@ package service
 import "regexp"
 
 var (
-	urlPassword = regexp.MustCompile(`(://[^/\s:]*:)\S*@`)
+	urlPassword = regexp.MustCompile(`(\w*://[^/\s:]*:)\S*@`)
+	webPath     = regexp.MustCompile(`^https?://[^/\s:]*:\d+/`) // a port and a path, which may contain @
 	namedSecret = regexp.MustCompile(`(?i)((?:password|token|secret)=)('[^']*'|[^\s&"]+)`)
 )
 
 // redact masks passwords in URLs, and the values of parameters such as password=
 // and token=.
 func redact(text string) string {
-	return namedSecret.ReplaceAllString(urlPassword.ReplaceAllString(text, "${1}xxxxx@"), "${1}xxxxx")
+	text = urlPassword.ReplaceAllStringFunc(text, func(url string) string {
+		if start := webPath.FindString(url); start != "" {
+			return start + redact(url[len(start):])
+		}
+		return urlPassword.ReplaceAllString(url, "${1}xxxxx@")
+	})
+	return namedSecret.ReplaceAllString(text, "${1}xxxxx")
 }
