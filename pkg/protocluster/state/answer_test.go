@@ -222,3 +222,19 @@ func TestDeduplicate_DeferredAnswer(t *testing.T) {
 		})
 	}
 }
+
+func TestFilter_KeepsAnAnswerThatArrivesWhileItRuns(t *testing.T) {
+	slow := func(next cluster.CallFunc) cluster.CallFunc {
+		return func(ctx context.Context, call *cluster.Call) (any, error) {
+			defer work(ctx, time.Second) //nolint:errcheck // only a delay
+			return next(ctx, call)
+		}
+	}
+	kind := commanded("account", func(ctx actor.Context, _ string) {
+		time.AfterFunc(time.Millisecond, func() { ctx.Respond(errOverdrawn) })
+	})
+	testkit.Run(t, 1, func(t *testing.T, c *testkit.Cluster) {
+		_, err := c.Node(0).Request(t.Context(), ada, "pay")
+		require.ErrorIs(t, err, errOverdrawn)
+	}, testkit.WithKinds(kind), testkit.WithConfig(func(_ int, c *cluster.Config) *cluster.Config { return c.With(cluster.WithIncomingFilters(slow)) }))
+}

@@ -16,6 +16,7 @@ type handling struct {
 
 	mu      sync.Mutex
 	reached bool  // the filters have called the handler
+	taken   bool  // they have received the first of replies
 	replies []any // buffered replies from the handler
 	over    bool  // replies are no longer buffered
 }
@@ -36,7 +37,7 @@ func Intercept(ctx actor.Context, next actor.ReceiveFunc, filters func(ctx conte
 	reply, err := filters(context.WithValue(h.ctx, handlingKey{}, h))
 	returned = true
 	h.mu.Lock()
-	answered, rejected := len(h.replies) > 0, err != nil && !h.reached
+	answered, rejected := h.taken, err != nil && !h.reached
 	if answered {
 		h.replies = h.replies[1:]
 	}
@@ -97,12 +98,12 @@ func Handle(ctx context.Context, message any) (reply any, err error) {
 		return nil, errForeignContext
 	}
 	h.mu.Lock()
-	h.reached, h.replies = true, nil // discard replies from an earlier call to next
+	h.reached, h.taken, h.replies = true, false, nil // discard replies from an earlier call to next
 	h.mu.Unlock()
 	h.next(h.ctx.WithValues(ctx).WithMessage(message))
 	h.mu.Lock()
 	defer h.mu.Unlock()
-	if len(h.replies) == 0 {
+	if h.taken = len(h.replies) > 0; !h.taken {
 		return nil, nil
 	}
 	if err, failed := h.replies[0].(error); failed {
