@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"strings"
 	"sync"
+	"time"
 	"unicode/utf8"
 
 	"github.com/protocluster/workshop/pkg/protocluster/actor"
@@ -25,7 +26,9 @@ type activation struct {
 	// These are set when the actor starts.
 	home          actor.Context // of *actor.Started, so it has no sender
 	client        storeClient
+	gate          outputGate // nil unless the actor is one
 	noSideEffects bool
+	unbatched     time.Time // steps are not batched before this time
 
 	// Only the actor uses these.
 	state         workingCopy
@@ -94,6 +97,8 @@ func (a *activation) dispatch(ctx actor.Context, next actor.ReceiveFunc) {
 		a.consume(ctx, m, resumed, next)
 	default:
 		switch {
+		case resumed != nil && resumed.call != nil:
+			a.handle(resumed.call.nested.in(ctx), resumed, next)
 		case resumed != nil:
 			a.handle(ctx, resumed, next)
 		case ctx.Sender() == nil:
@@ -154,6 +159,10 @@ func (a *activation) load(ctx actor.Context) error {
 	}
 	a.home, a.replies.empty = ctx, a.state.version == 0
 	a.noSideEffects = ctx.Value(noSideEffectsKey{}) != nil
+	if until, ok := a.refusals.Load(a.client.place); ok {
+		a.unbatched = until.(time.Time)
+	}
+	a.gate, _ = ctx.Actor().(outputGate)
 	a.enter(a)
 	return nil
 }
@@ -233,7 +242,7 @@ func (a *activation) handling(ctx context.Context) bool {
 	handler, _ := actor.FromContext(ctx)
 	a.mu.Lock()
 	defer a.mu.Unlock()
-	return a.current != nil && a.home.System().Internal(bridge.Key{}).SameMessage(a.current.ctx, handler)
+	return a.current != nil && sameMessage(a.current.ctx, handler)
 }
 
 // later calls f after the messages that are in the mailbox now. It uses a continuation, which

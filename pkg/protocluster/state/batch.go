@@ -127,7 +127,7 @@ func (a *activation) mayWait(s *step, e *entry) bool {
 	case *actor.Started, *actor.Stopping:
 		return false
 	}
-	if !a.batches && (s.posted == nil || len(a.inbox.queue) == 0) {
+	if !a.batches && (s.posted == nil || len(a.inbox.queue) == 0) || !a.unbatched.IsZero() && time.Now().Before(a.unbatched) {
 		return false
 	}
 	if e.empty() && !a.batch.scheduled {
@@ -139,6 +139,15 @@ func (a *activation) mayWait(s *step, e *entry) bool {
 		}
 	}
 	return true
+}
+
+// stopBatching makes the identity's next activations save each step separately for a while. The store
+// has refused a step, and in a batch, each further refusal would make the steps after it run again.
+func (a *activation) stopBatching() {
+	const duration = 2 * maxRetryDelay // outlasts the backoff of a posted message
+	until, at := time.Now().Add(duration), a.client.place
+	a.refusals.Store(at, until)
+	time.AfterFunc(duration, func() { a.refusals.CompareAndDelete(at, until) })
 }
 
 // endPostedBatch commits the posted messages that have waited for others which turned out not to be
@@ -176,7 +185,9 @@ func (a *activation) commitOverdue() {
 	entries, done := b.entries, a.home.System().NewFuture(0)
 	b.entries, b.saving = nil, done
 	a.mu.Unlock()
-	a.commit(entries)
+	if a.commit(entries); a.gate != nil && a.failed() == nil {
+		a.gate.ReleaseKept()
+	}
 	a.mu.Lock()
 	b.saving = nil
 	a.mu.Unlock()
@@ -212,16 +223,16 @@ func (a *activation) flush() bool {
 	}
 	stop := a.commitWaiting()
 	a.mu.Lock()
-	handled, failure := b.handled, a.failure
+	handled, failure, retires := b.handled, a.failure, a.retiring && !a.requests.hasStashedKey()
 	b.handled, b.claimed = nil, false
 	a.mu.Unlock()
 	if b.holding && a.current == nil {
-		if gate, ok := a.home.Actor().(outputGate); ok {
-			gate.ReleaseOutput(failure == nil)
+		if a.gate != nil {
+			a.gate.ReleaseOutput(failure == nil)
 		}
 		b.holding = false
 	}
-	if failure == nil && (stop || a.retiring && a.continuations == 0 && a.current == nil) {
+	if failure == nil && (stop || retires && a.continuations == 0 && a.current == nil) {
 		failure = errReplaced
 		a.fail(failure)
 	}
@@ -258,6 +269,9 @@ func (a *activation) commit(entries []*entry) {
 			a.commit(entries[i : i+1])
 		}
 	default:
+		if errors.Is(err, ErrRefused) {
+			a.stopBatching()
+		}
 		a.fail(err)
 		a.abort(entries, err)
 	}

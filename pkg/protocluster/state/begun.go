@@ -15,8 +15,8 @@ import (
 // that saves them therefore replaces the message with a mark: a copy that is parked if it is ever
 // delivered. The last step deletes the mark.
 //
-// A mark is a delayed message, so it holds back no others. Its type has a prefix, which also keeps
-// an earlier release from handling it.
+// A mark is a delayed message, so it holds back no others. Its type has a prefix, which keeps Erase
+// from taking it for a scheduled message, and an earlier release from handling it.
 
 const (
 	markPrefix = "unfinished "
@@ -32,8 +32,8 @@ func (p *posted) record(c *changes, record commit.Record) {
 	case p == nil:
 	case record == commit.Consumed:
 		c.consumed = append(c.consumed, p.stored().ID)
-	case record == commit.Begun && (p.mark == nil || c.erase): // erasing deletes an earlier mark
-		m := Message{ID: originalID(p.ID) + markSeparator + rand.Text()[:8], From: p.To, To: p.To, Method: p.Method,
+	case record == commit.Begun && !p.erased && (p.mark == nil || c.erase): // erasing may delete an earlier mark
+		m := Message{ID: originalID(p.ID) + markSeparator + rand.Text()[:8], From: p.From, To: p.To, Method: p.Method,
 			Payload: Payload{markPrefix + p.messageType(), p.Payload.Data}, Due: time.Now().Truncate(time.Millisecond), Delayed: true}
 		m.Wake = m.Due
 		c.consumed, c.posts, p.mark = append(c.consumed, p.stored().ID), append(c.posts, m), &m
@@ -51,10 +51,10 @@ func (p *posted) stored() Message {
 // messageType returns the type of the message that was posted.
 func (m *Message) messageType() string { return strings.TrimPrefix(m.Payload.Type, markPrefix) }
 
+func (m *Message) isMark() bool { return strings.HasPrefix(m.Payload.Type, markPrefix) }
+
 // interrupted reports whether m is a mark, other than one that an operator has just retried.
-func (m *Message) interrupted() bool {
-	return strings.HasPrefix(m.Payload.Type, markPrefix) && (m.Attempts > 0 || m.Error == "")
-}
+func (m *Message) interrupted() bool { return m.isMark() && (m.Attempts > 0 || m.Error == "") }
 
 // originalID returns the ID with which the message was posted.
 func originalID(id string) string {
@@ -65,10 +65,17 @@ func originalID(id string) string {
 // withoutConsumed returns posts without the marks that the same transaction deletes again.
 func withoutConsumed(posts []Message, consumed []string) []Message {
 	gone := func(m Message) bool {
-		return strings.HasPrefix(m.Payload.Type, markPrefix) && slices.Contains(consumed, m.ID)
+		return m.isMark() && slices.Contains(consumed, m.ID)
 	}
 	if !slices.ContainsFunc(posts, gone) {
 		return posts
 	}
 	return slices.DeleteFunc(slices.Clone(posts), gone)
+}
+
+// noteSaved records that c has been saved, in case it holds the mark of p. It does nothing if p is nil.
+func (p *posted) noteSaved(c *changes) {
+	if p != nil && p.mark != nil && !p.marked {
+		p.marked = slices.ContainsFunc(c.posts, func(m Message) bool { return m.ID == p.mark.ID })
+	}
 }

@@ -7,6 +7,7 @@ import (
 	"errors"
 	"fmt"
 	"maps"
+	"slices"
 	"strconv"
 	"time"
 
@@ -50,6 +51,7 @@ func Deduplicate(retention time.Duration) cluster.KindOption {
 type call struct {
 	Reply // what is stored, except for the payload
 
+	source string // the hash of the key, however it is spelled; other keys are derived from it
 	nested nestedCalls
 	erased bool // the identity was erased while the request was in progress
 }
@@ -91,16 +93,24 @@ func (a *activation) deduplicate(ctx actor.Context, next actor.ReceiveFunc) {
 		}
 		return
 	}
-	stored, err := a.replies.find(ctx, c.Key)
-	if err == nil && stored.Key == "" && alias != "" {
-		stored, err = a.replies.find(ctx, digest([]byte(alias)))
+	spellings := []string{c.Key} // the bare one first
+	if alias != "" {
+		if spellings = append(spellings, digest([]byte(alias))); len(alias) < len(key) {
+			slices.Reverse(spellings)
+		}
 	}
-	if err != nil {
-		why := fmt.Errorf("%w: look up the idempotency key: %w", actor.ErrNotDelivered, &saveError{err})
-		ctx.System().Send(ctx.Sender(), &actor.RejectedError{Reason: why})
-		return
-	}
-	if stored.Key != "" {
+	c.source = spellings[0]
+	var salt []byte
+	for _, spelling := range spellings {
+		stored, err := a.replies.find(ctx, spelling, ctx.Header(grains.Expires) != "")
+		if err != nil {
+			why := fmt.Errorf("%w: look up the idempotency key: %w", actor.ErrNotDelivered, &saveError{err})
+			ctx.System().Send(ctx.Sender(), &actor.RejectedError{Reason: why})
+			return
+		}
+		if stored.Key == "" {
+			continue
+		}
 		reply := decodeReply(a.client.node.Remote().Types(), stored.Payload)
 		if !c.matches(stored.Request, ctx) {
 			reply = grains.ErrKeyReused
@@ -109,11 +119,12 @@ func (a *activation) deduplicate(ctx actor.Context, next actor.ReceiveFunc) {
 			a.answerRepeat(ctx, arrival, reply)
 			return
 		}
+		salt = append(salt, stored.Payload.Data...)
 	}
-	c.nested.init(a.client.id, c, stored.Payload.Data)
+	c.nested.id, c.nested.call, c.nested.salt = a.client.id, c, salt
 	r := a.newRequest(ctx, arrival)
 	r.call = c
-	a.handle(a.register(r, key), r, next)
+	a.handle(c.nested.in(a.register(r, key)), r, next)
 }
 
 // forwarded returns meta with a key that is unique beyond id, the identity that forwards the request.
@@ -123,7 +134,7 @@ func (c *call) forwarded(meta *actor.Meta, id cluster.Identity) *actor.Meta {
 	}
 	header := maps.Clone(meta.Header)
 	if header[grains.Key] != "" {
-		header[grains.Key] = digest(fmt.Appendf(nil, "%q %s", id, c.Key))
+		header[grains.Key] = digest(fmt.Appendf(nil, "%q %s", id, c.source))
 		delete(header, grains.KeyAlias)
 	}
 	return &actor.Meta{Deadline: meta.Deadline, Method: meta.Method, Header: header}

@@ -19,7 +19,8 @@ import (
 // messages addressed to it that are delayed or that it posted itself. It should keep the
 // undelayed messages from other identities, even parked ones, unless they are in
 // Change.Consumed. Their senders have already committed, so deleting one could lose half of a
-// transfer. Package statetest also accepts a store that deletes them.
+// transfer. The same goes for a delayed message whose type begins with "unfinished ", which stands
+// for one that is being handled. Package statetest also accepts a store that deletes them.
 //
 // A message is deliverable at a given time if it is not parked, its Wake has passed, and it
 // is not held back. An undelayed message is held back by an earlier undelayed message with

@@ -69,7 +69,9 @@ func (a *activation) forgetErased(r *request) {
 	}
 	a.mu.Unlock()
 	for _, p := range a.inbox.unfinished {
-		p.erased = p.erased || p.Delayed || p.From == p.To
+		if m := p.stored(); p != r.posted && (m.Delayed && !m.isMark() || m.From == m.To) {
+			p.erased = true
+		}
 	}
 	a.inbox.queue = nil // some of them are deleted
 	a.readLater()

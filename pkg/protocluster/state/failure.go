@@ -3,7 +3,9 @@ package state
 import (
 	"slices"
 
+	"github.com/protocluster/workshop/pkg/protocluster/actor"
 	"github.com/protocluster/workshop/pkg/protocluster/cluster"
+	"github.com/protocluster/workshop/pkg/protocluster/internal/grains"
 )
 
 // RollbackOnError makes a kind discard the changes of a handler or continuation that responds
@@ -14,8 +16,8 @@ import (
 // By default, such changes are discarded only for a posted message. The option costs a copy of
 // the state for each message.
 func RollbackOnError() cluster.KindOption {
-	return keeperOption("RollbackOnError", func(_ *cluster.Kind, k *keeper) error {
-		k.rollback = true
+	return keeperOption("RollbackOnError", func(kind *cluster.Kind, k *keeper) error {
+		k.rollback, kind.Props = true, kind.Props.With(actor.WithValue(grains.RollsBack{}, true))
 		return nil
 	})
 }

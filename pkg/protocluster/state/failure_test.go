@@ -3,10 +3,10 @@ package state_test
 import (
 	"bytes"
 	"context"
+	"encoding/json"
 	"errors"
 	"fmt"
 	"log/slog"
-	"math/big"
 	"sync/atomic"
 	"testing"
 	"testing/synctest"
@@ -27,8 +27,14 @@ import (
 
 type Shelf struct {
 	Items map[string]*Account
-	Total *big.Int `json:",omitempty"`
+	Total *Tally `json:",omitempty"`
 }
+
+// A Tally keeps its stored data where a rollback cannot restore it.
+type Tally struct{ n *int }
+
+func (t Tally) MarshalJSON() ([]byte, error)     { return json.Marshal(t.n) }
+func (t *Tally) UnmarshalJSON(data []byte) error { return json.Unmarshal(data, &t.n) }
 
 // A continuation can keep a pointer into the state while another handler's changes are undone.
 func TestRollbackOnError_RestoresInPlace(t *testing.T) {
@@ -55,12 +61,12 @@ func TestRollbackOnError_RestoresInPlace(t *testing.T) {
 
 func TestRollbackOnError_ReloadsWhatItCannotRestore(t *testing.T) {
 	runScript(t, func(s script) {
-		s.do(func(ctx actor.Context) { state.Of[Shelf](ctx).Total = big.NewInt(5) })
+		s.do(func(ctx actor.Context) { state.Of[Shelf](ctx).Total = &Tally{new(5)} })
 		require.Error(s, s.try(func(ctx actor.Context) {
-			state.Of[Shelf](ctx).Total.SetInt64(6)
+			*state.Of[Shelf](ctx).Total.n = 6
 			ctx.Respond(errOverdrawn)
 		}))
-		s.do(func(ctx actor.Context) { assert.EqualValues(s, 5, state.Of[Shelf](ctx).Total.Int64()) })
+		s.do(func(ctx actor.Context) { assert.EqualValues(s, 5, *state.Of[Shelf](ctx).Total.n) })
 	}, scripted(nil, state.Keep(memory.New(), state.Type[Shelf]{}), state.RollbackOnError()))
 }
 
@@ -142,4 +148,35 @@ func TestMisuse_PostFromAGoroutine(t *testing.T) {
 			}, func(bool, error) { ctx.Respond(int64(1)) })
 		}
 	}, state.Keep(store, state.Type[Account]{})))
+}
+
+func TestRollbackOnError_KeepsAJournalRebuildable(t *testing.T) {
+	store := memory.New()
+	apply := func(s *Shelf, b *Booked) {
+		if s.Total == nil {
+			s.Total = &Tally{new(0)}
+		}
+		*s.Total.n += int(b.Cents)
+	}
+	runScript(t, func(s script) {
+		s.do(book(5))
+		require.ErrorIs(s, s.try(func(ctx actor.Context) { book(1)(ctx); ctx.Respond(errOverdrawn) }), errOverdrawn)
+		s.do(book(2))
+	}, scripted(nil, state.KeepJournal(store, state.Journal[Shelf, Booked]{Apply: apply}), state.RollbackOnError(), state.Deduplicate(0)))
+	rebuilds(t, store, state.Journal[Price, Booked]{Apply: func(p *Price, b *Booked) { p.Amount += b.Cents }}, Price{7})
+}
+
+func TestRollbackOnError_AffectsOnlyTheFailedMessage(t *testing.T) {
+	runScript(t, func(s script) {
+		var first actor.Context
+		require.NoError(s, s.node.Send(s.Context(), ada, step(func(ctx actor.Context) { first = ctx })))
+		require.NoError(s, s.node.Send(s.Context(), ada, step(func(ctx actor.Context) { addCent(ctx); first.Respond(errOverdrawn) })))
+		s.do(func(ctx actor.Context) { state.ReadOnly(ctx); addCent(ctx) })
+		require.Error(s, s.try(func(ctx actor.Context) {
+			ctx.Respond(errOverdrawn)
+			addCent(ctx)
+			assert.ErrorContains(s, state.Save(ctx), "discarded")
+		}))
+		s.wantCents(2)
+	}, scripted(nil, state.Keep(memory.New(), state.Type[Account]{}), state.RollbackOnError()))
 }

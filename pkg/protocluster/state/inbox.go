@@ -47,6 +47,7 @@ type posted struct {
 
 	reply   *actor.Future // stands in for the sender
 	mark    *Message      // replaces the message once it has saved changes
+	marked  bool          // the mark has been saved
 	stashed bool
 	erased  bool // it was deleted while it was unfinished
 	blocks  bool // a later message from the sender was left in the store because of this one
@@ -234,17 +235,17 @@ func (in *inbox) take(p *posted) bool {
 // settle acts on the outcomes of attempts. If the activation is ending, the next one takes over.
 func (in *inbox) settle(ctx actor.Context, handled []result, ending bool) {
 	for _, r := range handled {
-		switch m := r.request.posted.Message; r.outcome {
-		case commit.Drop:
-			ctx.Logger().Warn("state: deleted a posted message that failed with a final error",
-				"id", m.ID, "from", m.From.String(), "to", m.To.String(), "error", r.cause)
-		case commit.Park:
-			_ = in.postpone(ctx, parkUnfinished(ctx.Logger(), r.request.posted.stored(), r.cause)) // otherwise the next read parks it
-		case commit.Retry:
-			if in.postpone(ctx, failAttempt(ctx.Logger(), m, r.cause)) != nil {
-				return // the sweep will nudge the actor again
-			}
-		default:
+		switch p := r.request.posted; {
+		case r.outcome == commit.Done, r.outcome == commit.Redeliver:
+		case r.outcome == commit.Drop, p.erased:
+			ctx.Logger().Warn("state: deleted a posted message that failed with a final error, or after it was erased",
+				"id", p.ID, "from", p.From.String(), "to", p.To.String(), "error", r.cause)
+		case r.outcome == commit.Park, p.marked:
+			_ = in.postpone(ctx, parkUnfinished(ctx.Logger(), p.stored(), r.cause)) // otherwise the next read parks it
+		case p.isMark():
+			_ = in.postpone(ctx, parkUnfinished(ctx.Logger(), p.Message, r.cause)) // otherwise the operator's retry continues
+		case in.postpone(ctx, failAttempt(ctx.Logger(), p.Message, r.cause)) != nil:
+			return // the sweep will nudge the actor again
 		}
 	}
 	if ending && slices.ContainsFunc(handled, func(r result) bool { return r.cause != nil && r.outcome != commit.Redeliver }) {
@@ -275,7 +276,7 @@ func failAttempt(log *slog.Logger, m Message, cause error) Message {
 func parkUnfinished(log *slog.Logger, m Message, cause error) Message {
 	log.Error("state: parked a posted message that saved changes and then failed, because another run could repeat them; "+
 		"retry or drop the message, and have its handler change the state only in its last step",
-		"id", m.ID, "to", m.To.String(), "error", cause)
+		"id", m.ID, "from", m.From.String(), "to", m.To.String(), "error", cause)
 	m.Attempts, m.Wake = m.Attempts+1, time.Time{}
 	m.Error = storableText(fmt.Errorf("some changes are saved, and a retry runs the handler from the start: %w", cause))
 	return m

@@ -296,3 +296,64 @@ func TestErase_CancelsAStashedMessageToSelf(t *testing.T) {
 		o.wantAfter(2*time.Second, "erased credit")
 	})
 }
+
+// A message that another identity has posted outlasts Erase, even halfway. One to itself leaves no copy.
+func TestErase_DuringAPostedMessage(t *testing.T) {
+	runLetterbox(t, state.Type[Letters]{}, func(ctx actor.Context, text string) {
+		switch text {
+		case "plan":
+			state.Post(ctx, letterbox, "secret")
+		case "erase":
+			state.Erase(ctx)
+		default:
+			if text == "credit" {
+				write(ctx, text)
+			}
+			after(ctx, 2*time.Second, func() {
+				write(ctx, text)
+				assert.NoError(t, state.Save(ctx))
+				ctx.Respond(errOverdrawn)
+			})
+		}
+	}, func(o *postOffice) {
+		o.tell("plan")
+		o.postFrom("ada", "credit")
+		testkit.Advance(time.Second)
+		o.tell("erase")
+		testkit.Advance(time.Minute)
+		parked, err := o.store.Parked(o.Context(), 10)
+		require.NoError(o, err)
+		require.Len(o, parked, 1)
+		assert.Equal(o, ada, parked[0].From)
+		assert.Contains(o, parked[0].Error, errOverdrawn.Error())
+	})
+}
+
+// A refusingStore refuses a state that contains "bad", as a constraint would.
+type refusingStore struct{ *memory.Store }
+
+func (s refusingStore) Save(ctx context.Context, c *state.Change) error {
+	if bytes.Contains(c.State.JSON, []byte("bad")) {
+		return state.ErrRefused
+	}
+	return s.Store.Save(ctx, c)
+}
+
+func TestPost_RefusalsDoNotMultiplyTheRunsOfOtherMessages(t *testing.T) {
+	store, runs := refusingStore{memory.New()}, new(atomic.Int32)
+	receiver := commanded("letterbox", func(ctx actor.Context, text string) {
+		if write(ctx, text); text == "good" {
+			runs.Add(1)
+		}
+	}, state.Keep(store, state.Type[Letters]{}))
+	runScript(t, func(s script) {
+		s.do(func(ctx actor.Context) {
+			for _, text := range slices.Concat(slices.Repeat([]string{"bad"}, 10), []string{"good"}) {
+				state.Post(ctx, letterbox, text, state.After(time.Millisecond))
+			}
+		})
+		testkit.Advance(time.Minute)
+		assert.JSONEq(s, `{"Text":"good"}`, string(stored(s.T, store.Store, letterbox).State.JSON))
+		assert.LessOrEqual(s, runs.Load(), int32(2))
+	}, scripted(nil, state.Keep(store, state.Type[Account]{})), receiver, state.Reminders(store))
+}

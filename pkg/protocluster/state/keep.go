@@ -111,6 +111,7 @@ type keeper struct {
 	rollback        bool
 	retention       time.Duration // of replies; zero unless the kind uses Deduplicate
 	readOnlyMethods map[string]*readOnlyMethod
+	refusals        sync.Map // the time.Time until which steps are not batched, by place
 	postedTypes     sync.Map // *postedType by Payload.Type
 
 	steps, entries sync.Pool // allocating them takes a tenth of a batched request's time

@@ -79,10 +79,11 @@ type replyTable struct {
 	keys      keyIndex
 }
 
-// find returns the unexpired reply that is stored under key, or the zero Reply.
-func (t *replyTable) find(ctx context.Context, key string) (found Reply, err error) {
+// find returns the unexpired reply that is stored under key, or the zero Reply. A derived key can
+// outlast the kind's retention, and with it the time for which the index is known to be partial.
+func (t *replyTable) find(ctx context.Context, key string, derived bool) (found Reply, err error) {
 	now := time.Now()
-	if err := t.loadKeys(ctx, now); err != nil || !t.keys.mayHave(key, now) {
+	if err := t.loadKeys(ctx, now); err != nil || !t.keys.mayHave(key, now) && (!derived || t.keys.partial == 0) {
 		return Reply{}, err
 	}
 	err = t.client.call(ctx, func(ctx context.Context) (err error) {

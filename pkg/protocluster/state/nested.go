@@ -1,10 +1,10 @@
 package state
 
 import (
-	"context"
 	"errors"
 	"fmt"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"github.com/protocluster/workshop/pkg/protocluster/actor"
@@ -14,11 +14,13 @@ import (
 )
 
 // nestedCalls follows the calls that one run of a keyed request's handler makes. It implements
-// grains.Calls.
+// grains.Calls. The handler's context holds it, so it also covers a goroutine that outlives the
+// activation.
 type nestedCalls struct {
-	id   cluster.Identity
-	call *call
-	salt []byte // the stored rejection of the previous run, if any
+	id       cluster.Identity
+	call     *call
+	salt     []byte      // the stored rejection of the previous run, if any
+	answered atomic.Bool // the request will not run again
 
 	mu         sync.Mutex
 	derived    map[string]int   // number of calls with each content
@@ -27,28 +29,22 @@ type nestedCalls struct {
 	unanswered bool             // the last call got no answer
 }
 
-func (n *nestedCalls) init(id cluster.Identity, c *call, salt []byte) {
-	n.id, n.call, n.salt = id, c, salt
+// in returns ctx, the context of a run of the handler, with n as its record of calls.
+func (n *nestedCalls) in(ctx actor.Context) actor.Context {
+	return ctx.WithValues(&callsContext{ctx, n})
 }
 
-// Calls implements grains.CallTracker.
-func (k *keeper) Calls(ctx context.Context) grains.Calls {
-	if handler, ok := actor.FromContext(ctx); ok && handler.Header(grains.Key) != "" {
-		if a := of(ctx); a != nil {
-			return a.callsOf(handler)
-		}
-	}
-	return nil
+type callsContext struct {
+	actor.Context
+
+	calls *nestedCalls
 }
 
-// callsOf returns the calls of the request of ctx, or nil unless that has a key and is in progress.
-func (a *activation) callsOf(ctx actor.Context) grains.Calls {
-	if key := ctx.Header(grains.Key); key != "" && a.retention > 0 {
-		if r := a.inProgress(key); r != nil && r.call != nil && r.sender == ctx.Sender() {
-			return &r.call.nested
-		}
+func (c *callsContext) Value(key any) any {
+	if key == (grains.CallsKey{}) && !c.calls.answered.Load() {
+		return c.calls
 	}
-	return nil
+	return c.Context.Value(key)
 }
 
 // Derive implements grains.Calls. The key depends on the call's content rather than its position,
@@ -67,7 +63,7 @@ func (n *nestedCalls) Derive(kind, identity, method string, message any) (key st
 		n.derived[content]++
 		number = n.derived[content]
 	}
-	key = digest(fmt.Appendf(nil, "%q %s %s %q %s %d", n.id, n.call.Key, n.call.Request, n.salt, content, number))
+	key = digest(fmt.Appendf(nil, "%q %s %s %q %s %d", n.id, n.call.source, n.call.Request, n.salt, content, number))
 	return key, n.call.Expires, func() {
 		n.mu.Lock()
 		defer n.mu.Unlock()

@@ -12,6 +12,7 @@ import (
 
 	"github.com/protocluster/workshop/pkg/protocluster/actor"
 	"github.com/protocluster/workshop/pkg/protocluster/cluster"
+	"github.com/protocluster/workshop/pkg/protocluster/internal/grains"
 	"github.com/protocluster/workshop/pkg/protocluster/state"
 	"github.com/protocluster/workshop/pkg/protocluster/state/memory"
 	"github.com/protocluster/workshop/pkg/protocluster/testkit"
@@ -165,4 +166,63 @@ func TestDeduplicate_AskIsUnsafeToRepeat(t *testing.T) {
 		}
 		assert.EqualValues(s, 1, runs.Load())
 	})
+}
+
+func TestDerivedKey_IgnoresTheSpellingOfItsSource(t *testing.T) {
+	bare := []cluster.CallOption{cluster.WithIdempotencyKey("k"), cluster.WithHeader(grains.KeyAlias, `"k"`)}
+	quoted := []cluster.CallOption{cluster.WithIdempotencyKey(`"k"`), cluster.WithHeader(grains.KeyAlias, "k")}
+	runs := 0
+	runCustomer(t, 0, 0, func(ctx actor.Context, charge func(context.Context) int64) {
+		n := charge(ctx)
+		switch runs++; runs {
+		case 1:
+			ctx.Respond(&actor.RejectedError{Reason: actor.ErrPermanent})
+		case 2:
+			panic("handler bug")
+		default:
+			ctx.Respond(n)
+		}
+	}, func(s script) {
+		for range 2 {
+			_, err := s.ask("pay", bare...)
+			require.Error(s, err)
+		}
+		s.wantReply(2, "pay", quoted...)
+		s.wantReply(2, "pay", bare...)
+		assert.Equal(s, 3, runs)
+	})
+}
+
+// A goroutine that outlives its activation uses the same key as the next run.
+func TestDerivedKey_OutlivesARestart(t *testing.T) {
+	runCustomer(t, 0, 0, func(ctx actor.Context, charge func(context.Context) int64) {
+		if ctx.Message() == "panic" {
+			panic("handler bug")
+		}
+		actor.Reenter(ctx, func(ctx context.Context) (int64, error) { return charge(ctx), work(ctx, 0) }, func(int64, error) {})
+		actor.Reenter(ctx, func(ctx context.Context) (int64, error) {
+			err := work(ctx, time.Second)
+			return charge(ctx), err
+		}, func(n int64, _ error) { ctx.Respond(n) })
+	}, func(s script) {
+		time.AfterFunc(time.Millisecond, func() { _ = s.node.Send(s.Context(), ada, "panic") })
+		s.wantReply(2, "pay")
+	})
+}
+
+func TestForward_AndBack(t *testing.T) {
+	kept := []cluster.KindOption{state.Keep(memory.New(), state.Type[Account]{}), state.Deduplicate(0)}
+	forward := func(ctx actor.Context, to cluster.Identity) {
+		pid, err := cluster.FromContext(ctx).Locate(ctx, to)
+		assert.NoError(t, err)
+		ctx.WithMessage(to.Kind).Forward(pid)
+	}
+	checker := commanded("checker", func(ctx actor.Context, _ string) { forward(ctx, ada) }, kept...)
+	runScript(t, func(s script) { s.wantReply(7, "place") }, checker, commanded("account", func(ctx actor.Context, command string) {
+		if command == "place" {
+			forward(ctx, checker.ID("a"))
+		} else {
+			ctx.Respond(int64(7))
+		}
+	}, kept...))
 }

@@ -23,6 +23,7 @@ func (a *activation) release(entries []*entry) {
 			}
 			a.mu.Lock()
 			r.request.Saved()
+			r.request.posted.noteSaved(&e.changes)
 			r.request.unsaved--
 			a.concludeAndUnlock(r)
 		}
@@ -83,6 +84,9 @@ func (a *activation) concludeAndUnlock(r *result) {
 	}
 	reply := r.replyToSender()
 	repeats := a.requests.finish(q, reply)
+	if _, failed := reply.(error); q.call != nil && !failed {
+		q.call.nested.answered.Store(true)
+	}
 	if q.posted != nil {
 		a.batch.handled = append(a.batch.handled, *r)
 	} else if r.outcome == commit.Done || r.outcome == commit.Drop {
@@ -108,7 +112,7 @@ func (a *activation) expectAnswer(r *result) {
 		}
 		r.Sender = a.standIn(q).Sender()
 	}
-	if q.arrival == commit.Keyed {
+	if q.call != nil {
 		r.Meta = q.call.forwarded(r.Meta, a.client.id)
 	}
 	if deadline, ok := q.ctx.Deadline(); ok && q.expiry == nil {

@@ -5,6 +5,7 @@ import (
 
 	"github.com/protocluster/workshop/pkg/protocluster/actor"
 	"github.com/protocluster/workshop/pkg/protocluster/internal/bridge"
+	"github.com/protocluster/workshop/pkg/protocluster/internal/grains"
 	"github.com/protocluster/workshop/pkg/protocluster/state/internal/commit"
 )
 
@@ -103,24 +104,27 @@ func (a *activation) intercept(o output) bool {
 	switch {
 	case o.to == nil:
 		if _, failed := o.Message.(error); failed && sender == nil && a.inTurn() { // it still becomes a dead letter
-			a.noteError(o.Message)
+			a.noteError(o)
 		}
 		return false
 	case o.to.IsFuture(), sender != nil && (sender.Equal(o.to) || o.forwards() && sender.Equal(o.Sender)):
 		return a.route(o)
 	}
-	if calls := a.callsOf(o.from); calls != nil {
-		calls.Ended(nil, false)
+	if a.retention > 0 {
+		grains.NoteCall(o.from)
 	}
 	return false
 }
 
-// noteError records that the current step responded to a one-way message with an error.
-func (a *activation) noteError(err any) {
+// sameMessage reports whether c and d belong to one delivery of a message.
+func sameMessage(c, d actor.Context) bool { return c.System().Internal(bridge.Key{}).SameMessage(c, d) }
+
+// noteError records the error o if it is the current step's response to its one-way message.
+func (a *activation) noteError(o output) {
 	a.mu.Lock()
 	defer a.mu.Unlock()
-	if s := a.current; s != nil && s.arrival == commit.OneWay {
-		s.outputs = append(s.outputs, output{answers: s.request, Envelope: actor.Envelope{Message: err}})
+	if s := a.current; s != nil && s.arrival == commit.OneWay && sameMessage(s.ctx, o.from) {
+		s.outputs = append(s.outputs, output{answers: s.request, Envelope: o.Envelope})
 	}
 }
 
@@ -132,7 +136,7 @@ func (a *activation) route(o output) bool {
 	s, caller := a.current, o.caller()
 	switch {
 	case o.answers != nil:
-	case s != nil && s.sender.Equal(caller):
+	case s != nil && s.sender.Equal(caller) && (caller.IsFuture() || sameMessage(s.ctx, o.from)):
 		o.answers = s.request
 	default:
 		o.answers = a.requests.bySender[caller]

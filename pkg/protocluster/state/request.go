@@ -136,6 +136,17 @@ func (t *requestTable) prune() {
 	t.pruneAt = 2*len(t.bySender) + 16
 }
 
+// hasStashedKey reports whether a stashed request has stored its key, so that no other activation could
+// finish it.
+func (t *requestTable) hasStashedKey() bool {
+	for _, r := range t.byKey {
+		if r.stashed && r.Recorded() {
+			return true
+		}
+	}
+	return false
+}
+
 func (t *requestTable) remove(r *request) {
 	if !r.stashed {
 		delete(t.bySender, r.sender)

@@ -13,9 +13,10 @@ import (
 type entry struct {
 	changes
 
-	ctx     actor.Context
-	results []result // to be reported once the changes are saved
-	stop    bool     // the state in memory is no longer usable
+	ctx       actor.Context
+	results   []result // to be reported once the changes are saved
+	discarded bool     // the step made changes that are not kept
+	stop      bool     // the state in memory is no longer usable
 }
 
 // newEntry returns an empty entry, which recycle takes back once its results are reported.
@@ -138,9 +139,9 @@ func (x *sealing) apply(e *entry, plan commit.Plan) error {
 	switch {
 	case !plan.Keep:
 		if x.facts.Changed && x.facts.End != commit.Panicked {
-			e.stop = !x.discard()
+			e.discarded, e.stop = true, !x.discard()
 		}
-		x.retiring = x.retiring || x.facts.End == commit.Invalid && !x.rollback && s.saves
+		x.retiring = x.retiring || x.facts.End == commit.Invalid && !x.rollback && !s.follows
 	case !s.saves: // a Manual kind, which has no keys
 		s.posted.record(&w.draft, plan.Store)
 		return nil
@@ -180,7 +181,7 @@ func (x *sealing) recordAnswer(c *changes, plan commit.Plan) error {
 func (x *sealing) discard() bool {
 	restored, wholly := x.state.rollBack(&x.step.mark)
 	// Replacing a Manual kind's activation would lose its unsaved changes.
-	x.retiring = x.retiring || x.step.saves && (!wholly || !x.rollback)
+	x.retiring = x.retiring || !x.step.follows && (!wholly || !x.rollback)
 	return restored
 }
 
@@ -188,8 +189,8 @@ func (x *sealing) discard() bool {
 func (x *sealing) report(e *entry, plan commit.Plan) {
 	s := x.step
 	void := !plan.Keep && x.facts.Changed // its outputs may reveal what was discarded
-	if gate, ok := s.ctx.Actor().(outputGate); ok {
-		gate.EndStep(!void)
+	if x.gate != nil {
+		x.gate.EndStep(!void)
 	}
 	own := result{request: s.request, outcome: plan.Then, cause: x.cause()}
 	answered := slices.Contains([]commit.Outcome{commit.Send, commit.SendAsError, commit.Relay}, plan.Then)
@@ -207,9 +208,7 @@ func (x *sealing) report(e *entry, plan commit.Plan) {
 		}
 	}
 	x.replies.index(e.replies)
-	if !e.stop && x.facts.End != commit.Panicked {
-		x.state.complete(&e.changes)
-	}
+	x.state.complete(&e.changes, !e.stop && x.facts.End != commit.Panicked)
 }
 
 // cause returns the reason that the step's message has failed, if it has. For a posted message or

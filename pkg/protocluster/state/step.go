@@ -18,6 +18,7 @@ type step struct {
 	mark mark
 
 	saves    bool  // its changes are saved when it returns
+	follows  bool  // they come after unsaved changes of a Manual kind
 	readOnly bool  // it has declared that it does not change the state
 	filtered bool  // a filter rejected the message before the handler ran
 	stashes  bool  // it has stashed the message
@@ -31,10 +32,14 @@ type step struct {
 type outputGate interface {
 	HoldOutput()
 	EndStep(keep bool)
+	ReleaseKept() // any goroutine may call it
 	ReleaseOutput(saved bool)
 }
 
-var errPanicked = errors.New("the handler panicked; see the member's log")
+var (
+	errPanicked  = errors.New("the handler panicked; see the member's log")
+	errDiscarded = errors.New("state: the changes were discarded instead of saved, because the handler has responded with an error")
+)
 
 // newStep returns a step of r, which run recycles.
 func (k *keeper) newStep(ctx actor.Context, r *request) *step {
@@ -87,8 +92,8 @@ func (a *activation) continuation(ctx actor.Context, then actor.Continuation) ac
 
 // run calls next, ends the step, and commits it unless more steps may join its batch.
 func (a *activation) run(s *step, next actor.ReceiveFunc) {
-	if gate, ok := s.ctx.Actor().(outputGate); ok && !a.batch.holding {
-		gate.HoldOutput()
+	if a.gate != nil && !a.batch.holding {
+		a.gate.HoldOutput()
 	}
 	a.batch.holding = true
 	sealed := false
@@ -123,7 +128,7 @@ func (a *activation) begin(s *step) {
 		// Save may store, both must wait for that.
 		e, err := a.state.encode()
 		s.saves = err == nil && e.sum == s.mark.sum && a.state.draft.empty()
-		s.mark.sum = e.sum
+		s.mark.sum, s.follows = e.sum, !s.saves
 	}
 }
 
@@ -141,9 +146,13 @@ func (a *activation) pause(ctx context.Context) (err error) {
 	if e == nil {
 		return s.invalid
 	}
+	discarded := e.discarded
 	a.add(e, false)
 	a.begin(s)
-	return a.failed()
+	if err := a.failed(); err != nil || !discarded {
+		return err
+	}
+	return errDiscarded
 }
 
 // reject makes the current step fail because the handler asked for something impossible.

@@ -1,6 +1,7 @@
 package state
 
 import (
+	"bytes"
 	"context"
 	"crypto/sha256"
 	"errors"
@@ -32,7 +33,8 @@ type workingCopy struct {
 	version  uint64 // stored version
 	expected uint64 // at least the version that the changes taken so far lead to
 
-	undo *undo.Log // nil unless the current step can be undone
+	undo   *undo.Log // nil unless the current step can be undone
+	before *Value    // a journal's snapshot from before that step, if undo is partial
 }
 
 // A mark is a working copy at the beginning of a step.
@@ -118,7 +120,7 @@ func (w *workingCopy) eraseAll() {
 
 // begin starts a step. If undoable is set, it prepares for rollBack.
 func (w *workingCopy) begin(undoable bool) mark {
-	if w.undo = nil; undoable {
+	if w.undo, w.before = nil, nil; undoable {
 		if w.undo = new(undo.Log); w.history.journal == nil {
 			w.undo.Add(w.value)
 		}
@@ -130,7 +132,12 @@ func (w *workingCopy) begin(undoable bool) mark {
 func (w *workingCopy) beforeEvent() {
 	if w.undo != nil && w.undo.Empty() {
 		w.undo.Add(w.value)
-		w.undo.Add(w.history.replica)
+		if w.undo.Add(w.history.replica); !w.undo.Partial() {
+			return
+		}
+		if before, err := w.history.journal.state.value(w.value); err == nil {
+			w.before = &before
+		}
 	}
 }
 
@@ -168,9 +175,16 @@ func (w *workingCopy) rollBack(m *mark) (restored, wholly bool) {
 	}
 	w.undo.Restore()
 	wholly = !w.undo.Partial()
+	if w.history.journal == nil && wholly {
+		return true, true
+	}
 	e, err := w.encode()
+	if err != nil || e.sum != m.sum || w.history.journal == nil || wholly {
+		return err == nil && e.sum == m.sum, wholly
+	}
 	// A journal's state and its replica would be wrong in the same way, so comparing them proves nothing.
-	return err == nil && e.sum == m.sum && (wholly || w.history.journal == nil), wholly
+	now, err := w.history.journal.state.value(w.value)
+	return err == nil && w.before != nil && bytes.Equal(now.JSON, w.before.JSON), false
 }
 
 // take removes and returns the draft, together with the state, whose encoding is e. If it fails,
@@ -194,10 +208,15 @@ func (w *workingCopy) take(e image) (changes, error) {
 	return c, nil
 }
 
-// complete adds a snapshot to a journal's changes if they take a version without an event.
-func (w *workingCopy) complete(c *changes) {
-	if w.history.journal != nil && !c.erase && len(c.events) == 0 && !c.empty() {
+// complete adds a snapshot to a journal's changes if they take a version without an event. The argument
+// usable reports whether the state in memory matches the events.
+func (w *workingCopy) complete(c *changes, usable bool) {
+	switch {
+	case w.history.journal == nil || c.erase || len(c.events) > 0 || c.empty():
+	case usable:
 		_ = w.history.snapshot(c, w.value, w.expected) // fails only for an erasure
+	case w.before != nil:
+		c.state, c.hasState = *w.before, true
 	}
 }
 

@@ -121,6 +121,13 @@ func (h *host[G]) HoldOutput() { h.streams.hold() }
 // EndStep keeps or discards the stream output since the previous call.
 func (h *host[G]) EndStep(keep bool) { h.streams.endStep(keep) }
 
+// ReleaseKept delivers the stream output of the steps that have ended, and keeps delaying the rest.
+func (h *host[G]) ReleaseKept() {
+	for _, o := range h.streams.list() {
+		o.releaseKept()
+	}
+}
+
 // ReleaseOutput delivers the delayed stream output if the state was saved, and
 // discards it otherwise.
 func (h *host[G]) ReleaseOutput(saved bool) { h.streams.release(saved) }

@@ -11,6 +11,7 @@ import (
 
 	"github.com/protocluster/workshop/pkg/protocluster/actor"
 	"github.com/protocluster/workshop/pkg/protocluster/cluster"
+	"github.com/protocluster/workshop/pkg/protocluster/internal/grains"
 )
 
 // Handlers maps the method names of a service to their handlers for grains of type G.
@@ -54,7 +55,8 @@ func Streaming[G any, Q, R proto.Message](method func(grain G, ctx Context, requ
 		defer o.streams.opened(o)
 		if err := method(grain, ctx, orEmpty(q), &Stream[R]{o}); err != nil {
 			o.end(err)
-			if !o.hasOutput() { // otherwise the reader gets the messages first, then err
+			// The reader gets the messages first, and then err, unless they may reveal changes that are undone.
+			if !o.hasOutput() || ctx.Value(grains.RollsBack{}) != nil {
 				return nil, err
 			}
 		}

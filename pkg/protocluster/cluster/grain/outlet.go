@@ -100,6 +100,9 @@ func (o *outlet) send(m any) error {
 	}
 	o.queue = append(o.queue, m)
 	if o.holding {
+		if o.held == o.kept && o.system.Internal(bridge.Key{}).Caller() != o.grain {
+			o.kept++ // a goroutine cannot see the changes of the running step
+		}
 		o.held++
 	}
 	return nil
@@ -138,6 +141,14 @@ func (o *outlet) endStep(keep bool) {
 		o.last, o.held = end, o.kept
 	}
 	o.kept, o.endKept = o.held, o.endHeld
+}
+
+// releaseKept delivers the held output of the steps that have ended.
+func (o *outlet) releaseKept() {
+	o.mu.Lock()
+	o.extra = max(o.extra, o.kept)
+	o.held, o.kept, o.endHeld, o.endKept = o.held-o.kept, 0, o.endHeld && !o.endKept, false
+	o.flushAndUnlock()
 }
 
 // release delivers the held output if saved is true, and discards it otherwise.

@@ -110,7 +110,7 @@ type savedCart struct {
 
 func (c *savedCart) Watch(ctx grain.Context, _ *shoppb.WatchRequest, stream changeStream) error {
 	c.stream = stream
-	_, err := c.Add(ctx, nil)
+	_, err := c.Add(ctx, &shoppb.AddRequest{Item: ctx.Identity().Identity})
 	return err
 }
 
@@ -185,6 +185,20 @@ func TestStream_OmitsARolledBackStep(t *testing.T) {
 		}
 		assert.Equal(t, []int64{1, 2, 3}, got)
 		assert.ErrorAs(t, last, new(*grain.InterruptedError))
+	}, testkit.WithKinds(kind))
+}
+
+func TestStream_MethodThatSendsAndFailsIsRolledBack(t *testing.T) {
+	store := &slowStore{Store: memory.New()}
+	kind := shoppb.NewCartKind(func() shoppb.CartGrain { return &savedCart{} }, state.Keep(store, state.Type[revision]{}), state.RollbackOnError())
+	testkit.Run(t, 1, func(t *testing.T, c *testkit.Cluster) {
+		var errs []error
+		for _, err := range shoppb.NewCartGrainClient(c.Node(0).Cluster, "fail").Watch(within(t, time.Minute), &shoppb.WatchRequest{}) {
+			errs = append(errs, err)
+		}
+		require.Len(t, errs, 1)
+		require.ErrorIs(t, errs[0], errNegative)
+		assert.Zero(t, store.saves.Load())
 	}, testkit.WithKinds(kind))
 }
 

@@ -41,6 +41,10 @@ var ErrNoState = errors.New("cluster: the kind has no persistent state, so it ca
 // its replies under their idempotency keys.
 type Deduplicates struct{}
 
+// RollsBack is the key of a value in a kind's Props. It has a value if the kind discards the changes of
+// a handler that fails.
+type RollsBack struct{}
+
 // Filters is the context key for the receiver middleware that applies a node's incoming
 // filters. It has no value if the node has none.
 type Filters struct{}
@@ -59,19 +63,13 @@ type Stasher interface {
 	Stash(ctx context.Context) any
 }
 
-// A CallTracker is the value of [StateKey]. It follows the calls that the handler of a keyed
-// request makes.
-type CallTracker interface {
-	// Calls returns the record of the request that ctx belongs to, or nil if it has no key.
-	Calls(ctx context.Context) Calls
-}
+// CallsKey is the context key for the [Calls] of a keyed request's handler.
+type CallsKey struct{}
 
 // CallsOf returns the record of the keyed request that ctx belongs to, or nil.
 func CallsOf(ctx context.Context) Calls {
-	if tracker, ok := ctx.Value(StateKey{}).(CallTracker); ok {
-		return tracker.Calls(ctx)
-	}
-	return nil
+	calls, _ := ctx.Value(CallsKey{}).(Calls)
+	return calls
 }
 
 // NoteCall records that the handler of ctx has sent a message that is not safe to repeat.

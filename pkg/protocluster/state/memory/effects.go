@@ -6,6 +6,7 @@ import (
 	"context"
 	"maps"
 	"slices"
+	"strings"
 	"time"
 
 	"github.com/protocluster/workshop/pkg/protocluster/cluster"
@@ -16,7 +17,8 @@ import (
 func (s *Store) applyEffects(e *entry, c *state.Change, erase bool) {
 	if erase || len(c.Consumed) > 0 {
 		s.outbox = slices.DeleteFunc(s.outbox, func(m state.Message) bool {
-			return m.To == c.ID && (erase && (m.Delayed || m.From == c.ID) || slices.Contains(c.Consumed, m.ID))
+			scheduled := m.Delayed && !strings.HasPrefix(m.Payload.Type, "unfinished ")
+			return m.To == c.ID && (erase && (scheduled || m.From == c.ID) || slices.Contains(c.Consumed, m.ID))
 		})
 	}
 	if erase {

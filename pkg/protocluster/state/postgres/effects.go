@@ -32,10 +32,11 @@ const (
 		SELECT id FROM unnest($6::text[], $7::text[], $8::text[]) AS c (kind, identity, id) JOIN fresh USING (kind, identity)))`
 	insertMessages = fresh + `INSERT INTO grain_outbox
 			(from_kind, from_identity, id, kind, identity, method, type, payload, due, delayed, wake, attempts, error)
-		SELECT kind, identity, id, to_kind, to_identity, method, type, payload, due, delayed, wake, 0, ''
+		SELECT from_kind, from_identity, id, to_kind, to_identity, method, type, payload, due, delayed, wake, 0, ''
 		FROM unnest($6::text[], $7::text[], $8::text[], $9::text[], $10::text[], $11::text[], $12::text[], $13::bytea[],
-				$14::timestamptz[], $15::boolean[], $16::timestamptz[])
-			WITH ORDINALITY AS m (kind, identity, id, to_kind, to_identity, method, type, payload, due, delayed, wake, n)
+				$14::timestamptz[], $15::boolean[], $16::timestamptz[], $17::text[], $18::text[])
+			WITH ORDINALITY AS m (kind, identity, id, to_kind, to_identity, method, type, payload, due, delayed, wake,
+				from_kind, from_identity, n)
 			JOIN fresh USING (kind, identity)
 		ORDER BY n`
 	upsertReplies = fresh + `INSERT INTO grain_reply (kind, identity, key, request, type, payload, expires)
@@ -76,7 +77,8 @@ func (s *Store) queueEffects(p *pipeline, batch []*group.Call[cluster.Identity, 
 			consumed.add(kind, identity, id)
 		}
 		for _, m := range c.Posted {
-			posted.add(kind, identity, m.ID, m.To.Kind, m.To.Identity, m.Method, m.Payload.Type, m.Payload.Data, m.Due, m.Delayed, m.Wake)
+			posted.add(kind, identity, m.ID, m.To.Kind, m.To.Identity, m.Method, m.Payload.Type, m.Payload.Data, m.Due, m.Delayed, m.Wake,
+				m.From.Kind, m.From.Identity)
 		}
 		for _, r := range c.Replies {
 			replies.add(kind, identity, r.Key, r.Request, r.Payload.Type, r.Payload.Data, r.Expires)

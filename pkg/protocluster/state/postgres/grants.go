@@ -12,14 +12,16 @@ import (
 )
 
 // selectMissingGrants returns the statements that give the current role the privileges that it
-// lacks on the tables of effects.sql, or ""; the names of those tables; and whether the role may
-// save state at all. Privileges on single columns count, because they may cover all that the store
-// uses.
-const selectMissingGrants = `SELECT coalesce(string_agg(statement, ' ' ORDER BY relname), ''), array_agg(relname::text),
+// lacks on the tables of effects.sql, or ""; the tables that it cannot use at all; and whether it
+// may save state. A role that only sends, only receives or leaves expiry to others needs fewer
+// privileges. Those on single columns count, because they may cover all that the store uses.
+const selectMissingGrants = `SELECT coalesce(string_agg(statement, ' ' ORDER BY relname), ''),
+		array_agg(relname::text) FILTER (WHERE useless),
 		coalesce(has_any_column_privilege(to_regclass('grain_state'), 'UPDATE'), false)
 	FROM (
 		SELECT relname, format('GRANT %s ON %s.%I TO %I;',
-			string_agg(privilege, ', ' ORDER BY n), relnamespace::regnamespace, relname, current_user) AS statement
+			string_agg(privilege, ', ' ORDER BY n), relnamespace::regnamespace, relname, current_user) AS statement,
+			count(*) = 4 OR relname = 'grain_reply' AND bool_or(privilege <> 'DELETE') AS useless
 		FROM pg_class c, unnest('{SELECT,INSERT,UPDATE,DELETE}'::text[]) WITH ORDINALITY AS p (privilege, n)
 		WHERE relname IN ('grain_outbox', 'grain_reply')
 			AND relnamespace = (SELECT relnamespace FROM pg_class WHERE oid = to_regclass('grain_schema'))
@@ -27,8 +29,8 @@ const selectMissingGrants = `SELECT coalesce(string_agg(statement, ' ' ORDER BY 
 				ELSE has_any_column_privilege(c.oid, privilege) END
 		GROUP BY relnamespace, relname) missing`
 
-// checkGrants sets s.noGrants if the role lacks a privilege on the tables of effects.sql. It also
-// logs a warning, because Join cannot tell whether a kind will post or receive messages.
+// checkGrants sets s.noGrants if the role cannot use a table of effects.sql. It logs a warning for
+// any missing privilege, because Join cannot tell whether a kind will post or receive messages.
 func (s *Store) checkGrants(ctx context.Context) error {
 	var grants string
 	var tables []string
@@ -36,11 +38,14 @@ func (s *Store) checkGrants(ctx context.Context) error {
 	if err := s.pool.QueryRow(ctx, selectMissingGrants, pgx.QueryExecModeExec).Scan(&grants, &tables, &saves); err != nil || grants == "" {
 		return err
 	}
-	s.noGrants = &grains.PartialEffects{Outbox: !slices.Contains(tables, "grain_outbox"), Replies: !slices.Contains(tables, "grain_reply"),
-		Err: fmt.Errorf("the database role lacks privileges on the tables for the outbox and replies; "+
-			"run the following as their owner, then restart this program: %s", grants)}
+	err := fmt.Errorf("the database role lacks privileges on the tables for the outbox and replies; "+
+		"run the following as their owner, then restart this program: %s", grants)
+	if len(tables) > 0 {
+		s.noGrants = &grains.PartialEffects{Err: err,
+			Outbox: !slices.Contains(tables, "grain_outbox"), Replies: !slices.Contains(tables, "grain_reply")}
+	}
 	if saves {
-		slog.WarnContext(ctx, "postgres: posted messages, state.Deduplicate or state.Erase will not work", "error", s.noGrants)
+		slog.WarnContext(ctx, "postgres: posted messages, state.Deduplicate or state.Erase may not work", "error", err)
 	}
 	return nil
 }

@@ -65,16 +65,16 @@ func missingGrants(t *testing.T, server *postgrestest.Server) {
 				owner, user := restricted(t, server, privilege+" ON "+table)
 				s := open(t, user)
 				require.NoError(t, validate(s))
-				err := s.CheckEffects()
-				require.ErrorContains(t, err, "GRANT "+privilege+" ON ")
-				if table == "grain_reply" {
+				if table == "grain_reply" && privilege != "DELETE" {
 					require.ErrorContains(t, validate(s, state.Deduplicate(0)), "GRANT "+privilege+" ON ")
 				} else {
-					require.NoError(t, validate(s, state.Deduplicate(0)), "keys need no outbox")
+					require.NoError(t, s.CheckEffects(), "some programs need no more")
 				}
 				assert.Contains(t, logged.String(), "GRANT "+privilege+" ON ")
 
-				server.Exec(owner+" search_path=public", grantStatements.FindString(err.Error()))
+				server.Exec(owner+" search_path=public", strings.ReplaceAll(grantStatements.FindString(logged.String()), `\"`, `"`))
+				logged.Reset()
+				defer func() { assert.Empty(t, logged.String()) }()
 				require.NoError(t, validate(open(t, user), state.Deduplicate(0)))
 			})
 		}

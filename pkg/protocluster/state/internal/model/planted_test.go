@@ -22,6 +22,6 @@ var mutations = []mutation{
 	{"a discarded step answers another caller", "seal.go", "x.answerOther(e, o, void)", "x.answerOther(e, o, false)"},
 	{"an activation outlives discarded changes", "seal.go", "(!wholly || !x.rollback)", "!wholly"},
 	{"every call is safe to repeat", "nested.go", "n.unsafe || !repeatable && !undelivered", "n.unsafe && undelivered"},
-	{"a derived key ignores the identity", "nested.go", "n.id, n.call, n.salt = id, c, salt", "n.call, n.salt = c, salt"},
+	{"a derived key ignores the identity", "dedupe.go", "c.nested.id, c.nested.call, c.nested.salt = a.client.id, c, salt", "c.nested.call, c.nested.salt = c, salt"},
 	{"a posted message overtakes an unfinished one", "inbox.go", "return in.blocker(&p.Message) == nil", "return true"},
 }

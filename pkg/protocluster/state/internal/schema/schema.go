@@ -58,5 +58,5 @@ const NotHeldBack = `(m.delayed OR NOT EXISTS (SELECT 1 FROM grain_outbox b
 		AND b.position < m.position AND NOT b.delayed AND (b.wake IS NULL OR b.wake > $1)))`
 
 // Erasable is an SQL condition on a row m of grain_outbox. It is true if erasing the receiver
-// deletes the message.
-const Erasable = `(m.delayed OR m.from_kind = m.kind AND m.from_identity = m.identity)`
+// deletes the message. The type's prefix marks a message whose handling has begun.
+const Erasable = `(m.delayed AND m.type NOT LIKE 'unfinished %' OR m.from_kind = m.kind AND m.from_identity = m.identity)`

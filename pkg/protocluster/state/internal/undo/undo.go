@@ -99,6 +99,8 @@ func (l *Log) walkFields(v reflect.Value) {
 		case field.Name == "unknownFields", f.Kind() == reflect.Pointer && f.Type().Elem().PkgPath() == "sync":
 		case field.Tag.Get("json") == "-" && f.Type() != reflect.TypeFor[time.Time]():
 			l.hidden = true
+		case !field.IsExported() && f.CanAddr() && (isBig(t) || isBig(f.Type())):
+			l.walk(reflect.NewAt(f.Type(), f.Addr().UnsafePointer()).Elem())
 		default:
 			l.walk(f)
 		}
@@ -147,6 +149,15 @@ func refers(k reflect.Kind) bool {
 	default:
 		return false
 	}
+}
+
+// isBig reports whether t is, or points to, a number of package math/big. These are common in states, also
+// inside decimal types, and own all that they refer to.
+func isBig(t reflect.Type) bool {
+	if t.Kind() == reflect.Pointer {
+		t = t.Elem()
+	}
+	return t.PkgPath() == "math/big"
 }
 
 // bookkeeping reports whether t holds the runtime state of a protobuf message.

@@ -104,9 +104,26 @@ func TestRestore_Cycle(t *testing.T) {
 	assert.Zero(t, n.N)
 }
 
+func TestRestore_BigNumbers(t *testing.T) {
+	type decimal struct{ value *big.Int }
+	v := &struct {
+		N *big.Int
+		R big.Rat
+		D map[string]decimal
+	}{big.NewInt(5), *big.NewRat(1, 3), map[string]decimal{"a": {big.NewInt(7)}}}
+	var log undo.Log
+	log.Add(v)
+	v.N.SetInt64(6)
+	v.R.SetFrac64(2, 5)
+	v.D["a"].value.SetInt64(8)
+	log.Restore()
+	assert.Equal(t, []string{"5", "1/3", "7"}, []string{v.N.String(), v.R.String(), v.D["a"].value.String()})
+	assert.False(t, log.Partial())
+}
+
 func TestPartial(t *testing.T) {
 	var log undo.Log
-	log.Add(&struct{ N *big.Int }{big.NewInt(5)})
+	log.Add(&struct{ cache map[int]int }{map[int]int{}})
 	assert.True(t, log.Partial())
 }
 
