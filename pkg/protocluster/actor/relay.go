@@ -7,9 +7,13 @@ import "errors"
 // same way. The stand-in has the original's address, and deadlock detection and cancellation
 // see through it.
 func (c Context) relay(then func(reply any)) Context {
-	f := &Future{system: c.cell.system}
+	both := &struct {
+		future    Future
+		requester requester
+	}{Future{system: c.cell.system}, requester{sender: c.sender}}
+	f := &both.future
 	f.pid.Address, f.pid.future = c.sender.Address, f
-	f.requester.Store(&requester{sender: c.sender})
+	f.requester.Store(&both.requester)
 	f.then = func(value any, err error) {
 		if err != nil {
 			value = replyFor(err)

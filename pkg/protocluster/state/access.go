@@ -56,11 +56,11 @@ func Save(ctx context.Context) error {
 // modifying returns the activation whose changes the named function may add to. If there is none,
 // it logs why, fails the current request and returns nil.
 func modifying(ctx context.Context, function string) *activation {
-	var err error
-	id, virtual := cluster.IdentityOf(ctx)
-	switch a := of(ctx); {
-	case a != nil && a.handling(ctx):
+	if a := of(ctx); a != nil && a.handling(ctx) {
 		return a
+	}
+	var err error
+	switch id, virtual := cluster.IdentityOf(ctx); {
 	case ctx.Value(grains.StateKey{}) != nil || !virtual:
 		err = errOutsideHandler(function)
 	case function == "Raise":
@@ -91,6 +91,5 @@ func of(ctx context.Context) *activation {
 	if k == nil {
 		return nil
 	}
-	id, _ := cluster.IdentityOf(ctx)
-	return k.at(place{cluster.FromContext(ctx), id})
+	return k.at(hostOf(ctx))
 }

@@ -77,9 +77,8 @@ func (a *activation) receive(ctx actor.Context, next actor.ReceiveFunc) {
 
 // dispatch processes a message that is not about the actor's lifecycle.
 func (a *activation) dispatch(ctx actor.Context, next actor.ReceiveFunc) {
-	if _, fromOutbox := ctx.Message().(*posted); !fromOutbox {
-		a.endPostedBatch()
-	}
+	_, fromOutbox := ctx.Message().(*posted)
+	a.beforeWork(fromOutbox)
 	a.mu.Lock()
 	failure, resumed := a.failure, a.requests.bySender[ctx.Sender()]
 	a.mu.Unlock()

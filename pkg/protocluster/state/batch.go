@@ -49,8 +49,8 @@ type batch struct {
 	handled []result      // outcomes of posted messages, which only the actor may act on
 
 	// Only the actor uses these.
-	began     time.Time   // when the first entry began to wait
-	timer     *time.Timer // nil unless entries have been left waiting since the last flush
+	began     time.Time   // when the first entry began to wait; zero after a flush
+	timer     *time.Timer // nil unless the actor has begun other work since then
 	scheduled bool        // a continuation will commit the batch
 	holding   bool        // the actor's other output is being held
 }
@@ -134,7 +134,8 @@ func (a *activation) mayWait(s *step, e *entry) bool {
 		return false // there is nothing to wait for, so spare the copies
 	}
 	for i := range e.results {
-		if o := &e.results[i].output; !o.forwards() && !detach(&o.Message) {
+		o := &e.results[i].output
+		if !o.forwards() && !detach(&o.Message) {
 			return false
 		}
 	}
@@ -150,20 +151,24 @@ func (a *activation) stopBatching() {
 	time.AfterFunc(duration, func() { a.refusals.CompareAndDelete(at, until) })
 }
 
-// endPostedBatch commits the posted messages that have waited for others which turned out not to be
-// next, unless the kind batches all its steps.
-func (a *activation) endPostedBatch() {
-	if !a.batches && a.batch.timer != nil {
+// beforeWork prepares the batch for the actor to be busy with another message, which may take any time.
+// Unless the kind batches all its steps, only a posted message may join the batch.
+func (a *activation) beforeWork(posted bool) {
+	switch b := &a.batch; {
+	case b.began.IsZero():
+	case !a.batches && !posted:
 		a.flush()
+	case b.timer == nil:
+		b.timer = time.AfterFunc(overdueAfter-time.Since(b.began), a.commitOverdue)
 	}
 }
 
-// flushLater commits the batch after the messages that are in the mailbox now, or when it is overdue.
+// flushLater commits the batch after the messages that are in the mailbox now.
 // The argument first reports whether the batch has just begun.
 func (a *activation) flushLater(first bool) {
 	b := &a.batch
 	if first {
-		b.began, b.timer = time.Now(), time.AfterFunc(overdueAfter, a.commitOverdue)
+		b.began, b.timer = time.Now(), nil // any earlier timer has fired
 	}
 	if !b.scheduled {
 		b.scheduled = true
@@ -219,8 +224,8 @@ func (a *activation) flush() bool {
 	b := &a.batch
 	if b.timer != nil {
 		b.timer.Stop()
-		b.timer = nil
 	}
+	b.began, b.timer = time.Time{}, nil
 	stop := a.commitWaiting()
 	a.mu.Lock()
 	handled, failure, retires := b.handled, a.failure, a.retiring && !a.requests.hasStashedKey()

@@ -65,7 +65,7 @@ func kindOption(store Store, k *keeper, err error) cluster.KindOption {
 			return
 		}
 		own := &keeper{backend: backend{store: store}, codec: k.codec, manual: k.manual, journal: k.journal,
-			active: make(map[place]*activation), readOnlyMethods: readOnlyMethods(kind.Service)}
+			active: make(map[host]*activation), readOnlyMethods: readOnlyMethods(kind.Service)}
 		own.effects = effectsOf(store)
 		kind.Props = kind.Props.With(actor.WithValue(grains.StateKey{}, own),
 			actor.WithReceiverMiddleware(own.receive), actor.WithReentry(own.reenter), actor.WithSenderMiddleware(own.send))
@@ -117,32 +117,38 @@ type keeper struct {
 	steps, entries sync.Pool // allocating them takes a tenth of a batched request's time
 
 	mu     sync.RWMutex
-	active map[place]*activation
+	active map[host]*activation
 }
 
-// A place identifies an activation. Several nodes in one process may share a keeper.
+// A host is the cluster's record of an activation, which the handler's context provides. It stays the
+// same when the actor restarts.
+type host any
+
+func hostOf(ctx context.Context) host { return ctx.Value(grains.ActivationKey{}) }
+
+// A place is an identity on a node. Several nodes in one process may share a keeper.
 type place struct {
 	node *cluster.Cluster
 	id   cluster.Identity
 }
 
-func (k *keeper) at(p place) *activation {
+func (k *keeper) at(h host) *activation {
 	k.mu.RLock()
 	defer k.mu.RUnlock()
-	return k.active[p]
+	return k.active[h]
 }
 
 func (k *keeper) enter(a *activation) {
 	k.mu.Lock()
 	defer k.mu.Unlock()
-	k.active[a.client.place] = a
+	k.active[hostOf(a.home)] = a
 }
 
 func (k *keeper) leave(a *activation) {
 	k.mu.Lock()
 	defer k.mu.Unlock()
-	if k.active[a.client.place] == a {
-		delete(k.active, a.client.place)
+	if k.active[hostOf(a.home)] == a {
+		delete(k.active, hostOf(a.home))
 	}
 }
 
@@ -154,7 +160,7 @@ func (k *keeper) receive(next actor.ReceiveFunc) actor.ReceiveFunc {
 
 // reenter wraps a continuation so that it runs as a further step of the current message.
 func (k *keeper) reenter(ctx actor.Context, then actor.Continuation) actor.Continuation {
-	if a := of(ctx); a != nil {
+	if a := k.at(hostOf(ctx)); a != nil {
 		return a.continuation(ctx, then)
 	}
 	return then
@@ -164,7 +170,7 @@ func (k *keeper) reenter(ctx actor.Context, then actor.Continuation) actor.Conti
 // has been saved.
 func (k *keeper) send(next actor.SendFunc) actor.SendFunc {
 	return func(from actor.Context, to *actor.PID, e actor.Envelope) {
-		if a := of(from); a == nil || !a.intercept(output{from: from, to: to, Envelope: e, next: next}) {
+		if a := k.at(from.Value(grains.ActivationKey{})); a == nil || !a.intercept(output{from: from, to: to, Envelope: e, next: next}) {
 			next(from, to, e)
 		}
 	}

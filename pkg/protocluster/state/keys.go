@@ -81,11 +81,16 @@ type replyTable struct {
 
 // find returns the unexpired reply that is stored under key, or the zero Reply. A derived key can
 // outlast the kind's retention, and with it the time for which the index is known to be partial.
-func (t *replyTable) find(ctx context.Context, key string, derived bool) (found Reply, err error) {
+func (t *replyTable) find(ctx context.Context, key string, derived bool) (Reply, error) {
 	now := time.Now()
 	if err := t.loadKeys(ctx, now); err != nil || !t.keys.mayHave(key, now) && (!derived || t.keys.partial == 0) {
 		return Reply{}, err
 	}
+	return t.read(ctx, key, now)
+}
+
+// read is like find, but does not consult the index.
+func (t *replyTable) read(ctx context.Context, key string, now time.Time) (found Reply, err error) {
 	err = t.client.call(ctx, func(ctx context.Context) (err error) {
 		found, err = t.client.effects.FindReply(ctx, t.client.id, key)
 		return err

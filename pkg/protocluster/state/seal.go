@@ -153,7 +153,7 @@ func (x *sealing) apply(e *entry, plan commit.Plan) error {
 			return err
 		}
 	}
-	e.replies = append(e.replies, record.replies...)
+	e.replies = record.replies // a draft has none
 	s.posted.record(&e.changes, plan.Store)
 	return nil
 }

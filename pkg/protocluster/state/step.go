@@ -7,6 +7,7 @@ import (
 
 	"github.com/protocluster/workshop/pkg/protocluster/actor"
 	"github.com/protocluster/workshop/pkg/protocluster/state/internal/commit"
+	"github.com/protocluster/workshop/pkg/protocluster/state/internal/undo"
 )
 
 // A step is a handler or continuation that is running. If it calls Save, the same value goes on to
@@ -16,6 +17,7 @@ type step struct {
 
 	ctx  actor.Context
 	mark mark
+	undo undo.Log
 
 	saves    bool  // its changes are saved when it returns
 	follows  bool  // they come after unsaved changes of a Manual kind
@@ -73,7 +75,7 @@ func (a *activation) continuation(ctx actor.Context, then actor.Continuation) ac
 	r.pending++
 	a.mu.Unlock()
 	return func(value any, err error) {
-		a.endPostedBatch()
+		a.beforeWork(false)
 		s := a.newStep(ctx, r)
 		a.continuations--
 		a.mu.Lock()
@@ -115,14 +117,20 @@ func (a *activation) run(s *step, next actor.ReceiveFunc) {
 	mayWait := a.mayWait(s, e)
 	sealed = true
 	clear(s.outputs)
-	*s = step{outputs: s.outputs[:0]}
+	s.undo.Reset()
+	*s, a.state.undo = step{outputs: s.outputs[:0], undo: s.undo}, nil
 	a.steps.Put(s)
 	a.add(e, mayWait)
 }
 
 // begin marks the state at the beginning of s.
 func (a *activation) begin(s *step) {
-	s.mark, s.saves = a.state.begin(s.Undoable() && (!s.readOnly || s.audited || s.posted != nil)), !a.manual
+	var log *undo.Log
+	if s.Undoable() && (!s.readOnly || s.audited || s.posted != nil) {
+		log = &s.undo
+		log.Reset()
+	}
+	s.mark, s.saves = a.state.begin(log), !a.manual
 	if a.manual && s.posted != nil {
 		// The message is consumed together with its changes. If there are earlier changes, which only
 		// Save may store, both must wait for that.

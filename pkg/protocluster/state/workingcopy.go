@@ -118,12 +118,10 @@ func (w *workingCopy) eraseAll() {
 	w.draft = changes{erase: true, posts: toOthers, consumed: w.draft.consumed}
 }
 
-// begin starts a step. If undoable is set, it prepares for rollBack.
-func (w *workingCopy) begin(undoable bool) mark {
-	if w.undo, w.before = nil, nil; undoable {
-		if w.undo = new(undo.Log); w.history.journal == nil {
-			w.undo.Add(w.value)
-		}
+// begin starts a step. Unless log is nil, it uses it to prepare for rollBack.
+func (w *workingCopy) begin(log *undo.Log) mark {
+	if w.undo, w.before = log, nil; log != nil && w.history.journal == nil {
+		log.Add(w.value)
 	}
 	return mark{w.draft, w.sum}
 }

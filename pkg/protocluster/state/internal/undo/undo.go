@@ -45,6 +45,12 @@ const few = 16
 // Add records the value that the pointer p points to.
 func (l *Log) Add(p any) { l.walk(reflect.ValueOf(p)) }
 
+// Reset empties l, and keeps its buffer.
+func (l *Log) Reset() {
+	clear(l.copies)
+	*l = Log{copies: l.copies[:0]}
+}
+
 // Empty reports whether nothing has been recorded.
 func (l *Log) Empty() bool { return len(l.copies) == 0 }
 
