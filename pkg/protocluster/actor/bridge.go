@@ -69,3 +69,11 @@ func (i internals) Interject(c Context, f func()) { c.cell.postSystem(inTurn(f))
 
 // SameMessage reports whether c and d belong to one delivery of a message.
 func (i internals) SameMessage(c, d Context) bool { return c.cell == d.cell && c.number == d.number }
+
+// Yield lets another worker take the place of the handler that ctx belongs to, until resume is called.
+func (i internals) Yield(ctx context.Context) (resume func()) {
+	if c, ok := ctx.Value(cellKey{}).(*cell); ok {
+		return c.Yield()
+	}
+	return func() {}
+}

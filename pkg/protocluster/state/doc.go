@@ -31,11 +31,11 @@
 //
 // # Goroutines
 //
-// An activation starts one goroutine for the duration of each store call, and a timer commits
-// a batch that a slow handler would hold up. Each reminder in flight uses one goroutine. A member
-// that hosts the [Reminders] kind runs four more until it leaves, to keep the reminder schedulers
-// active, sweep the outbox and delete expired replies. Each outbox notification in flight uses one
-// goroutine. A [Projection] uses two on each host, and one more while it reads and handles events.
+// An activation starts no goroutines, but a timer commits a batch that a slow handler would hold
+// up. Each reminder in flight uses one goroutine. A member that hosts the [Reminders] kind runs
+// four more until it leaves, to keep the reminder schedulers active, sweep the outbox and delete
+// expired replies. Each outbox notification in flight uses one goroutine. A [Projection] uses two on
+// each host, and one more while it reads and handles events.
 //
 // # Reading order
 //

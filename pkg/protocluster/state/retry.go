@@ -11,6 +11,7 @@ import (
 	"github.com/protocluster/workshop/pkg/protocluster/cluster"
 	"github.com/protocluster/workshop/pkg/protocluster/internal/background"
 	"github.com/protocluster/workshop/pkg/protocluster/internal/backoff"
+	"github.com/protocluster/workshop/pkg/protocluster/internal/bridge"
 	"github.com/protocluster/workshop/pkg/protocluster/internal/grains"
 	"github.com/protocluster/workshop/pkg/protocluster/internal/inspect"
 	"github.com/protocluster/workshop/pkg/protocluster/internal/logs"
@@ -42,24 +43,16 @@ type storeClient struct {
 	place // set when the actor starts
 }
 
-// call calls f with retries on behalf of a handler. It waits on a future, which frees
-// the worker to run other actors.
+// call calls f with retries on behalf of a handler. Another worker runs the other actors meanwhile.
 func (sc *storeClient) call(ctx context.Context, f func(ctx context.Context) error) error {
-	detached := context.WithoutCancel(ctx)
-	var err error
-	done := sc.node.System().NewFuture(0)
-	go func() {
-		defer done.Complete(true)
-		err = retry(detached, func(ctx context.Context) error {
-			err := observe(sc.node, f(ctx))
-			if err != nil && !errors.Is(err, ErrStale) {
-				sc.warnOnce("state: store call failed; requests that need the store are delayed or failing", "error", err)
-			}
-			return err
-		})
-	}()
-	_, _ = done.Wait(detached)
-	return err
+	defer sc.node.System().Internal(bridge.Key{}).Yield(ctx)()
+	return retry(context.WithoutCancel(ctx), func(ctx context.Context) error {
+		err := observe(sc.node, f(ctx))
+		if err != nil && !errors.Is(err, ErrStale) {
+			sc.warnOnce("state: store call failed; requests that need the store are delayed or failing", "error", err)
+		}
+		return err
+	})
 }
 
 // observe records the result of a store call for monitoring, and returns it.
@@ -117,7 +110,7 @@ func once(ctx context.Context, timeout time.Duration, f func(ctx context.Context
 	ctx, cancel := context.WithTimeout(ctx, timeout)
 	defer cancel()
 	defer func() {
-		if v := recover(); v != nil { // no supervisor covers this goroutine
+		if v := recover(); v != nil { // the fault is not the handler's, and the outcome is unknown
 			err = fmt.Errorf("the store panicked: %v", v)
 		}
 	}()
