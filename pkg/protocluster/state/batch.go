@@ -80,8 +80,7 @@ func (a *activation) claim(s *step, end commit.End) []output {
 		return outputs
 	}
 	a.current, s.stashed = nil, s.stashed || s.stashes
-	if s.stashed || s.arrival.Durable() && (s.pending > 0 || s.key != "") ||
-		!s.arrival.Durable() && s.Unanswered() && (s.answerIn(outputs) < 0 || s.key != "" && outputs[s.answerIn(outputs)].forwards()) {
+	if s.outlasts(outputs) {
 		a.requests.keep(s.request)
 	}
 	return outputs

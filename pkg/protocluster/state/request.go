@@ -50,6 +50,19 @@ func (r *request) failedWith(err error) error {
 	return r.cause
 }
 
+// outlasts reports whether r can still be answered, or return to the handler, after a step with the given
+// outputs. The caller must hold activation.mu.
+func (r *request) outlasts(outputs []output) bool {
+	switch {
+	case r.stashed:
+		return true
+	case r.arrival.Durable():
+		return r.pending > 0 || r.arrival == commit.Reminder
+	}
+	answer := r.answerIn(outputs)
+	return r.Unanswered() && (answer < 0 || r.call != nil && outputs[answer].forwards())
+}
+
 // standIn returns the context of r with a sender whose replies reach the activation, whichever
 // way they are sent.
 func (a *activation) standIn(r *request) actor.Context {
