@@ -126,7 +126,8 @@ func (a *activation) mayWait(s *step, e *entry) bool {
 	case *actor.Started, *actor.Stopping:
 		return false
 	}
-	if !a.batches && (s.posted == nil || len(a.inbox.queue) == 0) || !a.unbatched.IsZero() && time.Now().Before(a.unbatched) {
+	morePosted := len(a.inbox.queue) > 0 || len(a.inbox.unfinished) > 1
+	if !a.batches && (s.posted == nil || !morePosted) || !a.unbatched.IsZero() && time.Now().Before(a.unbatched) {
 		return false
 	}
 	if e.empty() && !a.batch.scheduled {
@@ -227,7 +228,7 @@ func (a *activation) flush() bool {
 	b.began, b.timer = time.Time{}, nil
 	stop := a.commitWaiting()
 	a.mu.Lock()
-	handled, failure, retires := b.handled, a.failure, a.retiring && !a.requests.hasStashedKey()
+	handled, failure, retires := b.handled, a.failure, a.retiring && !a.requests.hasStashedKey() && !a.inbox.hasStashedMark()
 	b.handled, b.claimed = nil, false
 	a.mu.Unlock()
 	if b.holding && a.current == nil {

@@ -2,6 +2,7 @@ package state
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"log/slog"
 	"slices"
@@ -223,6 +224,17 @@ func (in *inbox) blocker(m *Message) *posted {
 	return nil
 }
 
+// hasStashedMark reports whether a stashed message has saved changes, so that no other activation could
+// finish it.
+func (in *inbox) hasStashedMark() bool {
+	for _, p := range in.unfinished {
+		if p.stashed && p.mark != nil {
+			return true
+		}
+	}
+	return false
+}
+
 // take removes p from the queue if it is next, and reports whether it may be handled now.
 func (in *inbox) take(p *posted) bool {
 	if len(in.queue) == 0 || in.queue[0] != p {
@@ -232,7 +244,8 @@ func (in *inbox) take(p *posted) bool {
 	return in.blocker(&p.Message) == nil
 }
 
-// settle acts on the outcomes of attempts. If the activation is ending, the next one takes over.
+// settle acts on the outcomes of attempts. If the activation is ending, as it is after a panic, the next
+// one takes over.
 func (in *inbox) settle(ctx actor.Context, handled []result, ending bool) {
 	for _, r := range handled {
 		switch p := r.request.posted; {
@@ -248,7 +261,9 @@ func (in *inbox) settle(ctx actor.Context, handled []result, ending bool) {
 			return // the sweep will nudge the actor again
 		}
 	}
-	if ending && slices.ContainsFunc(handled, func(r result) bool { return r.cause != nil && r.outcome != commit.Redeliver }) {
+	if slices.ContainsFunc(handled, func(r result) bool {
+		return r.cause != nil && r.outcome != commit.Redeliver && (ending || errors.Is(r.cause, errPanicked))
+	}) {
 		nudge(in.client.node, in.client.id)
 	}
 }

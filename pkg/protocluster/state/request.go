@@ -141,8 +141,9 @@ func (t *requestTable) prune() {
 	now := time.Now()
 	for _, r := range t.bySender {
 		switch f := actor.FutureOf(r.sender); {
-		case r.pending+r.unsaved > 0 || r.stashed:
+		case r.pending+r.unsaved > 0 || r.stashed && r.arrival != commit.Request:
 		case r.call != nil && r.call.Expires.Before(now), r.call == nil && (gaveUp(r.ctx) || f != nil && f.Completed()):
+			r.stashed = false // package actor skips it, since its caller has gone
 			t.remove(r)
 		}
 	}

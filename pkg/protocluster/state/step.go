@@ -75,7 +75,7 @@ func (a *activation) continuation(ctx actor.Context, then actor.Continuation) ac
 	r.pending++
 	a.mu.Unlock()
 	return func(value any, err error) {
-		a.beforeWork(false)
+		a.beforeWork(r.posted != nil)
 		s := a.newStep(ctx, r)
 		a.continuations--
 		a.mu.Lock()
