@@ -80,6 +80,9 @@ func (a *activation) claim(s *step, end commit.End) []output {
 		return outputs
 	}
 	a.current, s.stashed = nil, s.stashed || s.stashes
+	if i := s.answerIn(outputs); i >= 0 && a.holdRejection(outputs[i]) {
+		outputs = slices.Delete(outputs, i, i+1)
+	}
 	if s.outlasts(outputs) {
 		a.requests.keep(s.request)
 	}
@@ -227,6 +230,9 @@ func (a *activation) flush() bool {
 	}
 	b.began, b.timer = time.Time{}, nil
 	stop := a.commitWaiting()
+	if a.retiring && a.manual && a.current == nil && a.state.modified() {
+		a.retiring = false // replacing it would lose the changes that were made while it waited
+	}
 	a.mu.Lock()
 	handled, failure, retires := b.handled, a.failure, a.retiring && !a.requests.hasStashedKey() && !a.inbox.hasStashedMark()
 	b.handled, b.claimed = nil, false

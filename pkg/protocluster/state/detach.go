@@ -14,8 +14,10 @@ func detach(reply *any) bool {
 	case nil, error, string, bool, int, int64: // an error keeps its identity
 		return true
 	case proto.Message:
-		*reply = proto.Clone(m)
-		return true
+		if !embeds(m) {
+			*reply = proto.Clone(m)
+			return true
+		}
 	}
 	v := reflect.New(reflect.TypeOf(*reply)).Elem()
 	v.Set(reflect.ValueOf(*reply))
@@ -24,6 +26,21 @@ func detach(reply *any) bool {
 	}
 	*reply = v.Interface()
 	return true
+}
+
+// embeds reports whether m has an embedded field, and so may only have inherited the method of a
+// protobuf message. proto.Clone would return just that field.
+func embeds(m proto.Message) bool {
+	t := reflect.TypeOf(m)
+	if t.Kind() == reflect.Pointer {
+		t = t.Elem()
+	}
+	for i := 0; t.Kind() == reflect.Struct && i < t.NumField(); i++ {
+		if t.Field(i).Anonymous {
+			return true
+		}
+	}
+	return false
 }
 
 // maxDetachDepth stops unshare on cyclic values.
@@ -63,8 +80,10 @@ func replace(v reflect.Value, depth int) bool {
 	case error:
 		return true
 	case proto.Message:
-		v.Set(reflect.ValueOf(proto.Clone(m)))
-		return true
+		if !embeds(m) {
+			v.Set(reflect.ValueOf(proto.Clone(m)))
+			return true
+		}
 	}
 	switch v.Kind() {
 	case reflect.Slice:

@@ -37,3 +37,19 @@ func TestDetach(t *testing.T) {
 		assert.Same(t, original, reply)
 	}
 }
+
+func TestDetach_KeepsATypeThatEmbedsAMessage(t *testing.T) {
+	type annotated struct {
+		*wrapperspb.StringValue
+
+		Note string
+	}
+	live := &annotated{wrapperspb.String("a"), "note"}
+	var one, list any = live, []*annotated{live}
+	assert.True(t, detach(&one))
+	assert.True(t, detach(&list))
+	live.Value = "b"
+	for _, got := range []*annotated{one.(*annotated), list.([]*annotated)[0]} {
+		assert.Equal(t, "a note", got.GetValue()+" "+got.Note)
+	}
+}

@@ -274,6 +274,30 @@ func TestPost_FailureKeepsTheUnsavedChangesOfAManualKind(t *testing.T) {
 	})
 }
 
+func TestPost_FailureKeepsTheLaterChangesOfAManualKind(t *testing.T) {
+	runLetterbox(t, state.Type[Letters]{Manual: true}, func(ctx actor.Context, text string) {
+		switch text {
+		case "slow": // delays the replacement
+			after(ctx, 3*time.Second, func() {})
+		case "save":
+			assert.NoError(t, state.Save(ctx))
+		case "bad":
+			write(ctx, text)
+			ctx.Respond(state.Final(errOverdrawn))
+		default:
+			write(ctx, text)
+		}
+	}, func(o *postOffice) {
+		o.tell("slow")
+		o.postFrom("ada", "bad")
+		testkit.Advance(time.Second)
+		o.tell("draft")
+		testkit.Advance(5 * time.Second)
+		o.tell("save")
+		o.wantAfter(time.Second, "draft")
+	})
+}
+
 func TestErase_CancelsAStashedMessageToSelf(t *testing.T) {
 	runLetterbox(t, state.Type[Letters]{}, func(ctx actor.Context, text string) {
 		switch {

@@ -97,6 +97,20 @@ func (r *request) answerIn(outputs []output) int {
 	return best
 }
 
+// holdRejection leaves the answer o to the next continuation of its request, if o is a rejection and
+// there is one. Until the last has run, nobody knows whether the request has had no effect. It reports
+// whether it did. The caller must hold a.mu.
+func (a *activation) holdRejection(o output) bool {
+	r := o.answers
+	if r == nil || r.pending == 0 || a.rollback || a.failure != nil || r.rejection != nil || !r.Unanswered() ||
+		r.arrival == commit.OneWay || r.arrival.Durable() || o.classify() != commit.Rejection {
+		return false
+	}
+	held := o // a pointer to o would move every output to the heap
+	r.rejection = &held
+	return true
+}
+
 // intercept takes over a message that the actor is sending, if it is an answer. It reports whether
 // it did.
 func (a *activation) intercept(o output) bool {
@@ -144,7 +158,10 @@ func (a *activation) route(o output) bool {
 	r := o.answers
 	switch {
 	case s != nil && (r == s.request || a.inTurn()): // only the actor can see the state
-		s.outputs = append(s.outputs, o)
+		if r == s.request || !a.holdRejection(o) {
+			s.outputs = append(s.outputs, o)
+		}
+	case a.holdRejection(o):
 	case r == nil && a.failure != nil && !errors.Is(a.failure, errPanicked) && a.inTurn():
 		failure := a.failure
 		a.mu.Unlock()

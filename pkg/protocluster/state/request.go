@@ -29,6 +29,8 @@ type request struct {
 	stashed bool // it will return to the handler
 	unsaved int  // steps that are running or waiting for their save
 
+	rejection *output // waits for the next continuation; see holdRejection
+
 	repeats []actor.Context // later attempts that wait for the outcome
 	replied bool            // the first caller has its answer, although that is not stored yet
 	told    bool            // the outcome has been reported

@@ -80,6 +80,9 @@ func (a *activation) continuation(ctx actor.Context, then actor.Continuation) ac
 		a.continuations--
 		a.mu.Lock()
 		r.pending, r.unsaved, a.current = r.pending-1, r.unsaved+1, s
+		if r.rejection != nil {
+			s.outputs, r.rejection = append(s.outputs, *r.rejection), nil
+		}
 		failure := a.failure
 		a.mu.Unlock()
 		a.run(s, func(actor.Context) {

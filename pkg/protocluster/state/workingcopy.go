@@ -161,6 +161,12 @@ func (w *workingCopy) encode() (image, error) {
 	return e, err
 }
 
+// modified reports whether anything has changed since the last call to take.
+func (w *workingCopy) modified() bool {
+	e, err := w.encode()
+	return err == nil && e.sum != w.sum || !w.draft.empty()
+}
+
 // drafted reports whether a handler has added to the draft since m.
 func (w *workingCopy) drafted(m *mark) bool { return w.draft.erase || w.draft.made() > m.draft.made() }
 

@@ -175,8 +175,8 @@ func (m *Message) answer(s Step) (Record, Outcome) {
 
 // record returns what a request with a key stores for the answer of s.
 func (m *Message) record(s Step) Record {
-	// A continuation that has yet to run can change the state, unless its steps are discarded.
-	traceless := m.trace == noTrace && (!s.Pending || m.state == failed && m.policy.Rollback)
+	// A continuation or a stashed copy can still change the state, unless its steps are discarded.
+	traceless := m.trace == noTrace && (!s.Pending && !m.stashed || m.state == failed && m.policy.Rollback)
 	switch a := s.Answer; {
 	case a == Forward, a == Unknown && !traceless:
 		return Key
