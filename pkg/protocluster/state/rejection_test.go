@@ -50,7 +50,7 @@ func TestKeep_RejectionWithAContinuation(t *testing.T) {
 func testRejection(t *testing.T, options string, reject func(actor.Context), delay time.Duration, changes bool) {
 	t.Helper()
 	opts := []cluster.KindOption{state.Keep(memory.New(), state.Type[Letters]{})}
-	for _, name := range strings.Fields(options) {
+	for name := range strings.FieldsSeq(options) {
 		opts = append(opts, map[string]cluster.KindOption{
 			"key": state.Deduplicate(0), "batch": state.BatchCommits(), "rollback": state.RollbackOnError(),
 		}[name])
@@ -88,7 +88,7 @@ func testRejection(t *testing.T, options string, reject func(actor.Context), del
 // The stashed copy can still change the state, so the reply is stored although nothing has changed yet.
 func TestDeduplicate_StoresTheReplyOfAStashedRequest(t *testing.T) {
 	open := false
-	var cut func()
+	var cut func(actor.Context)
 	kind := commanded(letterbox.Kind, func(ctx actor.Context, command string) {
 		switch {
 		case command == "read":
@@ -100,15 +100,18 @@ func TestDeduplicate_StoresTheReplyOfAStashedRequest(t *testing.T) {
 		case open:
 			write(ctx, command)
 		default:
-			cut()
-			cut = func() {}
+			cut(ctx)
+			cut = func(actor.Context) {}
 			ctx.Respond("queued")
 			ctx.Stash()
 		}
 	}, state.Keep(memory.New(), state.Type[Letters]{}), state.Deduplicate(0), state.NoSideEffects())
 	testkit.Run(t, 1, func(t *testing.T, c *testkit.Cluster) {
 		client := c.AddClient()
-		cut = func() { c.Network.Reset("10.0.0.1", "10.0.0.2"); time.Sleep(10 * time.Millisecond) }
+		cut = func(ctx actor.Context) {
+			c.Network.Reset("10.0.0.1", "10.0.0.2")
+			assert.NoError(t, work(ctx, 10*time.Millisecond))
+		}
 		var reply any
 		for _, command := range []string{"read", "job", "open", "read"} {
 			var err error
