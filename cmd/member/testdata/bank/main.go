@@ -84,5 +84,7 @@ func main() {
 		return []cluster.Kind{cluster.NewKind(kind, actor.PropsFromFunc(receive), state.Keep(store, state.Type[account]{}), state.Deduplicate(0))}
 	}
 	service.Main("bank", kinds, service.WithRoutes(routes), service.WithRemote(remote.WithTypes(transfer{}, credit{}, account{})),
-		service.WithFlags(func(flags *flag.FlagSet) { flags.StringVar(&kind, "kind", "", "`name` of the kind that this member hosts") }))
+		service.WithFlags(func(flags *flag.FlagSet) {
+			flags.StringVar(&kind, "kind", "", "`name` of the kind that this member hosts")
+		}))
 }
