@@ -49,7 +49,7 @@ func Deduplicate(retention time.Duration) cluster.KindOption {
 
 // A call is the idempotency key of a request.
 type call struct {
-	Reply // what is stored, except for the payload
+	Reply // the stored row, without its payload
 
 	source string // the hash of the key, however it is spelled; other keys are derived from it
 	nested nestedCalls
@@ -87,7 +87,7 @@ func (a *activation) deduplicate(ctx actor.Context, next actor.ReceiveFunc) {
 	}
 	if first != nil && first.call != nil {
 		if c.matches(first.call.Request, ctx) {
-			a.joinRepeat(ctx, arrival, first)
+			a.filterRepeat(ctx, arrival, func() { a.join(first, ctx) })
 		} else {
 			a.answerRepeat(ctx, arrival, grains.ErrKeyReused)
 		}
@@ -143,11 +143,6 @@ func (c *call) forwarded(meta *actor.Meta, id cluster.Identity) *actor.Meta {
 // matches reports whether c, the call of ctx, repeats the request with the given digest.
 func (c *call) matches(first string, ctx actor.Context) bool {
 	return first == "" || first == c.Request || c.Request != "" && sameRequest(first, ctx)
-}
-
-// joinRepeat makes a repeat wait for the outcome of first.
-func (a *activation) joinRepeat(ctx actor.Context, arrival commit.Arrival, first *request) {
-	a.filterRepeat(ctx, arrival, func() { a.join(first, ctx) })
 }
 
 // answerRepeat responds to a repeat. The reply reveals no unsaved state, so it is not held.

@@ -61,7 +61,7 @@ func (a *activation) remind(ctx actor.Context, m *statepb.Reminder, r *request, 
 func (a *activation) repeatsReminder(ctx actor.Context, key string, m *statepb.Reminder) bool {
 	a.mu.Lock()
 	first, completed := a.requests.byKey[key], a.requests.completed.has(m)
-	if first != nil && first.Forwarded() && first.pending+first.unsaved == 0 {
+	if first != nil && first.Forwarded() && !first.working() {
 		a.requests.remove(first)
 		first = nil
 	}

@@ -49,7 +49,7 @@ func (o *postOffice) tell(text string) {
 	require.NoError(o, o.node.Send(o.Context(), letterbox, text))
 }
 
-// An unfinished message holds back its sender's later messages, however many, and nobody else's.
+// An unfinished message holds back any number of later messages from its sender, but none from others.
 func TestPost_ContinuationHoldsBackOnlyItsSender(t *testing.T) {
 	later := slices.Repeat([]string{"x"}, 300)
 	runLetterbox(t, state.Type[Letters]{}, func(ctx actor.Context, text string) {

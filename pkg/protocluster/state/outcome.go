@@ -67,7 +67,7 @@ func (a *activation) concludeAndUnlock(r *result) {
 	q := r.request
 	switch r.outcome {
 	case commit.Wait, commit.Log:
-		if q.arrival == commit.Request && q.Traceless() && q.pending+q.unsaved == 0 { // any answer can go straight to the caller
+		if q.arrival == commit.Request && q.Traceless() && !q.working() { // any answer can go straight to the caller
 			a.requests.remove(q)
 		}
 		a.mu.Unlock()
@@ -107,7 +107,7 @@ func (a *activation) concludeAndUnlock(r *result) {
 func (a *activation) expectAnswer(r *result) {
 	q := r.request
 	if q.key == "" {
-		if a.requests.remove(q); q.Traceless() && q.pending+q.unsaved == 0 || !q.sender.IsFuture() {
+		if a.requests.remove(q); q.Traceless() && !q.working() || !q.sender.IsFuture() {
 			return
 		}
 		r.Sender = a.standIn(q).Sender()

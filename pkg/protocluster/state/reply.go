@@ -98,8 +98,8 @@ func (r *request) answerIn(outputs []output) int {
 }
 
 // holdRejection leaves the answer o to the next continuation of its request, if o is a rejection and
-// there is one. Until the last has run, nobody knows whether the request has had no effect. It reports
-// whether it did. The caller must hold a.mu.
+// there is one, because a continuation can still change the state. It reports whether it held o. The
+// caller must hold a.mu.
 func (a *activation) holdRejection(o output) bool {
 	r := o.answers
 	if r == nil || r.pending == 0 || a.rollback || a.failure != nil || r.rejection != nil || !r.Unanswered() ||
@@ -157,11 +157,9 @@ func (a *activation) route(o output) bool {
 	}
 	r := o.answers
 	switch {
+	case (s == nil || r != s.request) && a.holdRejection(o): // claim holds a step's answer to its own request
 	case s != nil && (r == s.request || a.inTurn()): // only the actor can see the state
-		if r == s.request || !a.holdRejection(o) {
-			s.outputs = append(s.outputs, o)
-		}
-	case a.holdRejection(o):
+		s.outputs = append(s.outputs, o)
 	case r == nil && a.failure != nil && !errors.Is(a.failure, errPanicked) && a.inTurn():
 		failure := a.failure
 		a.mu.Unlock()

@@ -52,6 +52,10 @@ func (r *request) failedWith(err error) error {
 	return r.cause
 }
 
+// working reports whether r has a step that has yet to run or to be saved. The caller must hold
+// activation.mu.
+func (r *request) working() bool { return r.pending+r.unsaved > 0 }
+
 // outlasts reports whether r can still be answered, or return to the handler, after a step with the given
 // outputs. The caller must hold activation.mu.
 func (r *request) outlasts(outputs []output) bool {
@@ -143,7 +147,7 @@ func (t *requestTable) prune() {
 	now := time.Now()
 	for _, r := range t.bySender {
 		switch f := actor.FutureOf(r.sender); {
-		case r.pending+r.unsaved > 0 || r.stashed && r.arrival != commit.Request:
+		case r.working() || r.stashed && r.arrival != commit.Request:
 		case r.call != nil && r.call.Expires.Before(now), r.call == nil && (gaveUp(r.ctx) || f != nil && f.Completed()):
 			r.stashed = false // package actor skips it, since its caller has gone
 			t.remove(r)
@@ -182,7 +186,7 @@ func (t *requestTable) finish(r *request, outcome any) (repeats []actor.Context)
 	return repeats
 }
 
-// abandon makes the waiting repeats and schedulers try again, because the instance has ended. The
+// abandon tells the waiting repeats and schedulers to retry, because the instance has ended. The
 // first caller of a request keeps waiting, since a goroutine or another actor may still answer it.
 func (a *activation) abandon() {
 	a.setFailure(errEnded)

@@ -10,8 +10,8 @@ import (
 	"github.com/protocluster/workshop/pkg/protocluster/state/internal/undo"
 )
 
-// A step is a handler or continuation that is running. If it calls Save, the same value goes on to
-// describe the next step.
+// A step is a handler or continuation that is running. If it calls Save, the value is reused for the
+// next step.
 type step struct {
 	*request
 

@@ -5,7 +5,7 @@
 // message has a script for its handler. The tests run histories through a real cluster, and compare
 // what happened with a sequential reference model. The contract leaves the order of the steps
 // open, so the model takes that order from the real run, and derives everything else: which
-// handlers may and must run, the state that each step sees, what is stored, and every answer.
+// handlers may and must run, the state that each step sees, the stored data, and every answer.
 //
 // With -short, the tests run a fixed sample of the histories, and without it a larger one.
 // "make explore-state" runs every single message with all options and faults, and every pair and
