@@ -48,6 +48,9 @@
 //	Crash                            silence; after Restart, ECONNRESET on write
 //	no listener                      ECONNREFUSED after a round trip
 //
+// Real TCP recovers from a partition more slowly, because it waits for its next
+// retransmission. Set [Link.Backoff] to test with that delay.
+//
 // The network starts no goroutines. A test needs to close only the listeners and
 // connections that it opened.
 package testkit

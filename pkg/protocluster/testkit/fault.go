@@ -54,7 +54,8 @@ func (n *Network) cut(r Route) {
 }
 
 // Heal restores traffic between two hosts in both directions. Blocked data is
-// retransmitted immediately, subject to the link's usual delay.
+// retransmitted immediately, subject to the link's usual delay, unless [Link.Backoff] is
+// set.
 func (n *Network) Heal(a, b string) {
 	n.mu.Lock()
 	defer n.mu.Unlock()

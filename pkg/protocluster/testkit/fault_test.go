@@ -78,6 +78,41 @@ func TestPartitionDelaysDataInFlight(t *testing.T) {
 	})
 }
 
+func TestBackoffDelaysBlockedTraffic(t *testing.T) {
+	const ms = time.Millisecond
+	for _, tt := range []struct {
+		name       string
+		healed     time.Duration
+		data, dial time.Duration // when each is retransmitted
+	}{
+		{"before the first retransmission", 100 * ms, 200 * ms, time.Second},
+		{"while dials are retransmitted every second", 3500 * ms, 6200 * ms, 4 * time.Second},
+		{"once dials back off too", 8 * time.Second, 12600 * ms, 11 * time.Second},
+	} {
+		t.Run(tt.name, func(t *testing.T) {
+			synctest.Test(t, func(t *testing.T) {
+				n, a, b := faulty(t)
+				n.Shape(testkit.Link{Latency: latency, Backoff: true})
+				dial := func() {
+					if _, err := n.Host("a").Dial(t.Context(), "b:1"); !errors.Is(err, syscall.ECONNREFUSED) {
+						t.Errorf("dial failed with %v, want %v", err, syscall.ECONNREFUSED)
+					}
+				}
+				n.Partition("a", "b")
+				write(t, a, "blocked ")
+				var w sync.WaitGroup
+				w.Go(func() { takes(t, "the blocked dial", tt.dial+2*latency, dial) })
+				w.Go(func() { takes(t, "the blocked data", tt.data+latency, func() { read(t, b, "blocked later") }) })
+				testkit.Advance(tt.healed)
+				n.Heal("a", "b")
+				write(t, a, "later")
+				takes(t, "a new dial", 2*latency, dial)
+				w.Wait()
+			})
+		})
+	}
+}
+
 func TestDialOfUnreachableHost(t *testing.T) {
 	tests := []struct {
 		name    string

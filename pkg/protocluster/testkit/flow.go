@@ -21,7 +21,24 @@ const (
 type segment struct {
 	kind kind
 	data []byte
+	sent time.Time // time of the first transmission
 	due  time.Time // arrival time; zero while the link is cut
+}
+
+// retransmission returns the first time, from now on, at which TCP would retransmit s.
+func (s segment) retransmission(now time.Time) time.Time {
+	timeout, linear := firstRetry, 1
+	if s.kind == syn || s.kind == synack {
+		timeout, linear = firstSYNRetry, linearRetries
+	}
+	at := s.sent.Add(timeout)
+	for n := 1; at.Before(now); n++ {
+		if n >= linear {
+			timeout = min(2*timeout, maxRetryDelay)
+		}
+		at = at.Add(timeout)
+	}
+	return at
 }
 
 // A flow is one direction of a connection. It is guarded by the network's mutex.
@@ -42,6 +59,7 @@ type flow struct {
 
 // send queues s on the link.
 func (f *flow) send(s segment) {
+	s.sent = time.Now()
 	f.flight = append(f.flight, s)
 	f.size += len(s.data)
 	if f.link.open() {
@@ -108,6 +126,9 @@ func (f *flow) hold() {
 }
 
 func (f *flow) release() {
+	if policy := f.link.policy(); policy.Backoff && len(f.flight) > 0 {
+		f.last = f.flight[0].retransmission(time.Now()).Add(policy.Latency)
+	}
 	for i := range f.flight {
 		f.schedule(&f.flight[i])
 	}

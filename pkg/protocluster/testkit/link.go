@@ -12,6 +12,9 @@ const (
 	defaultWindow = 256 << 10
 	firstRetry    = 200 * time.Millisecond // TCP's minimum retransmission timeout
 	maxRetries    = 8
+	maxRetryDelay = 2 * time.Minute // TCP's maximum retransmission timeout
+	firstSYNRetry = time.Second
+	linearRetries = 5 // SYN retransmissions before the timeout starts to double, as in Linux 6.5
 )
 
 // A Route is one direction between two hosts.
@@ -38,6 +41,12 @@ type Link struct {
 	// Window is the number of unread bytes per connection at which Write blocks. Zero
 	// means 256 KiB.
 	Window int
+	// Backoff makes blocked traffic wait for TCP's next retransmission after the route is
+	// healed, so a dial can time out after the partition has ended, and new connections
+	// can overtake old ones. A dial is retransmitted after 1, 2, 3, 4, 5, 7 and 11 seconds
+	// and so on. Data is retransmitted after 200 ms, and the delay doubles up to two
+	// minutes. By default, blocked traffic resumes immediately.
+	Backoff bool
 }
 
 // delay returns a message's random delay. The result depends only on the key, which
