@@ -24,7 +24,14 @@ func (TCP) Listen(ctx context.Context, address string) (net.Listener, error) {
 	return new(net.ListenConfig).Listen(ctx, "tcp", address)
 }
 
-// Dial connects to a TCP address.
+// Dial connects to a TCP address. It looks up a host name with the settings of
+// [net.DefaultResolver].
 func (TCP) Dial(ctx context.Context, address string) (net.Conn, error) {
-	return new(net.Dialer).DialContext(ctx, "tcp", address)
+	// A Resolver shares one lookup among concurrent dials. A query that was lost in a
+	// partition would then fail new dials for seconds after the partition has healed.
+	own := new(net.Resolver)
+	if r := net.DefaultResolver; r != nil {
+		own.PreferGo, own.StrictErrors, own.Dial = r.PreferGo, r.StrictErrors, r.Dial
+	}
+	return (&net.Dialer{Resolver: own}).DialContext(ctx, "tcp", address)
 }
