@@ -25,6 +25,9 @@ const (
 	maxStepAside = 2 * time.Minute
 	// dialTimeout is the time allowed for connecting to a departing member.
 	dialTimeout = time.Second
+	// fallbackTimeout is the time allowed for finding that a member cannot be dialed, and
+	// falling back to a connection that the member opened.
+	fallbackTimeout = 1500 * time.Millisecond
 	// dialProbes is the number of members that are asked to dial a joining member.
 	dialProbes = 3
 )
@@ -87,20 +90,28 @@ func (r *Reach) redirect(ctx context.Context) {
 				continue
 			}
 			if m.Status == roster.Joining {
-				r.Remote.Redirect(m.Address, errors.New("the member has stepped aside"))
+				aside := errors.New("the member has stepped aside")
+				r.Remote.Redirect(m.Address, aside)
+				r.redirectLater(m.ID, roster.Joining, fallbackTimeout, aside) // for the handoff's own requests
 				continue
 			}
-			r.Tasks.Go("redirect", func(ctx context.Context) {
-				if !background.Sleep(ctx, dialTimeout) {
-					return
-				}
-				if now, in := r.Roster.View().Member(m.ID); in && now.Status == roster.Leaving {
-					r.Remote.Redirect(m.Address, errors.New("the member is leaving"))
-				}
-			})
+			r.redirectLater(m.ID, roster.Leaving, dialTimeout, errors.New("the member is leaving"))
 		}
 		before = view
 	}
+}
+
+// redirectLater reroutes the messages that are waiting for a connection to member id after
+// delay, if the member then has the given status.
+func (r *Reach) redirectLater(id string, status roster.Status, delay time.Duration, reason error) {
+	r.Tasks.Go("redirect", func(ctx context.Context) {
+		if !background.Sleep(ctx, delay) {
+			return
+		}
+		if m, in := r.Roster.View().Member(id); in && m.Status == status {
+			r.Remote.Redirect(m.Address, reason)
+		}
+	})
 }
 
 // verdict waits until the other members report that they cannot dial this node and
