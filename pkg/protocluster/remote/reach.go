@@ -6,8 +6,8 @@ import (
 )
 
 // Unreached returns an error that matches [ErrUnreachable] if most of this node's peers
-// report that they cannot dial it, and nil otherwise. The channel is closed when the
-// result may have changed.
+// repeatedly report that they cannot dial it, and nil otherwise. The channel is closed
+// when the result may have changed.
 func (r *Remote) Unreached() (look <-chan struct{}, why error) {
 	u, look := r.endpoint.Unreached()
 	if u != nil {

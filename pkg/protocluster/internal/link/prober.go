@@ -54,12 +54,6 @@ type suspect struct {
 	asked   bool          // the node itself requested the probe and is waiting for the result
 }
 
-// report is another node's report on whether it can dial this node.
-type report struct {
-	at        time.Duration
-	dialError string // its dial error, or "" if it succeeded
-}
-
 // open sets the function that starts a probe. A nil function disables probing.
 func (s *prober) open(look func(d *suspect)) {
 	s.mu.Lock()
@@ -94,7 +88,8 @@ func (s *prober) raise(address string, asked bool) {
 // resolve dials a suspect address until an attempt succeeds or the result no longer
 // matters.
 func (s *prober) resolve(ctx context.Context, d *suspect) {
-	for attempt := 1; ; attempt++ {
+	var told *session // carried the last report to the suspect node
+	for attempt, step := 1, 1; ; attempt, step = attempt+1, step+1 {
 		known, err := false, error(nil)
 		if attempt == 1 {
 			if l := s.table.route(d.address).link; l != nil {
@@ -109,9 +104,11 @@ func (s *prober) resolve(ctx context.Context, d *suspect) {
 			return
 		}
 		if attempt > 1 || status.Code(err) == codes.DeadlineExceeded {
-			s.confirm(d, explain(err))
+			if to := s.confirm(d, explain(err)); to != nil && to != told {
+				told, step = to, 1 // the node acts only on a second report, so retry soon
+			}
 		}
-		pause := time.NewTimer(backoff.Delay(attempt, minProbeBackoff, maxProbeBackoff))
+		pause := time.NewTimer(backoff.Delay(step, minProbeBackoff, maxProbeBackoff))
 		select {
 		case <-pause.C:
 		case <-ctx.Done():
@@ -153,8 +150,9 @@ func (s *prober) drop(d *suspect, wrong bool) {
 }
 
 // confirm records that d is unreachable, logs it, and notifies the node itself. The first
-// time, it also notifies the other nodes so that they probe too.
-func (s *prober) confirm(d *suspect, why cause) {
+// time, it also notifies the other nodes so that they probe too. It returns the session
+// over which it notified the node, or nil.
+func (s *prober) confirm(d *suspect, why cause) *session {
 	s.mu.Lock()
 	first := d.cause.text == ""
 	d.cause = why
@@ -165,14 +163,15 @@ func (s *prober) confirm(d *suspect, why cause) {
 	s.notices.warn("peer is unreachable", d.address, why)
 	s.table.useInbound(d.address, why)
 	if why.blame == local {
-		return
+		return nil
 	}
 	m := &remotepb.Signal{Kind: remotepb.Signal_UNREACHED, Address: d.address, Failure: &remotepb.Failure{Text: why.text}}
-	if to := s.table.session(d.address); to != nil {
+	to := s.table.session(d.address)
+	if to != nil {
 		to.control.push(m)
 	}
 	if !first {
-		return
+		return to
 	}
 	sessions, _ := s.table.snapshot()
 	for _, other := range sessions {
@@ -180,10 +179,11 @@ func (s *prober) confirm(d *suspect, why cause) {
 			other.control.push(&remotepb.Signal{Kind: remotepb.Signal_UNREACHED, Address: d.address})
 		}
 	}
+	return to
 }
 
 // observe handles a reachability report from another node.
-func (s *prober) observe(from Peer, m *remotepb.Signal) {
+func (s *prober) observe(from *session, m *remotepb.Signal) {
 	own := s.node.Address()
 	switch {
 	case from.Client && m.Address == own:
@@ -195,14 +195,14 @@ func (s *prober) observe(from Peer, m *remotepb.Signal) {
 		}
 		return
 	case m.Kind == remotepb.Signal_REACHED:
-		s.note(from.Address, "")
+		s.note(from, "")
 		return
 	}
 	why := m.Failure.GetText()
 	if why == "" {
 		why = "no reason given"
 	}
-	s.note(from.Address, why)
+	s.note(from, why)
 	s.raise(from.Address, false) // ignore the report if the reporter is unreachable itself
 	s.notices.warn("peer cannot reach this node", from.Address, explain(status.Error(codes.Unavailable, why)), "address", own)
 }
@@ -213,10 +213,10 @@ func (s *prober) suspected(address string) bool {
 	return s.suspects[address] != nil
 }
 
-func (s *prober) note(from, dialError string) {
+func (s *prober) note(from *session, dialError string) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	s.reports[from] = report{s.clock.read(), dialError}
+	s.reports[from.Address] = report{at: s.clock.read(), dialError: dialError, via: from}.after(s.reports[from.Address])
 	s.changed()
 }
 
@@ -232,21 +232,21 @@ func (s *prober) age(now time.Duration) {
 	s.changed()
 }
 
-// verdict returns a non-nil result if most peers cannot dial this node. Reports from
-// peers that are themselves unreachable are ignored, unless those peers reject this
-// node's certificate.
+// verdict returns a non-nil result if most peers have confirmed that they cannot dial
+// this node. Reports from peers that are themselves unreachable are ignored, unless those
+// peers reject this node's certificate.
 func (s *prober) verdict(nodes map[string]bool) (why *Unreached, look <-chan struct{}) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	u := &Unreached{Address: s.node.Address()}
 	for address, w := range s.reports {
-		if d := s.suspects[address]; w.dialError != "" && (d == nil || d.cause.blame == refused) {
+		if d := s.suspects[address]; w.confirmed && (d == nil || d.cause.blame == refused) {
 			u.add(address, w.dialError)
 			nodes[address] = true
 		}
 	}
 	for address, d := range s.suspects {
-		if d.cause.blame == refused && s.reports[address].dialError == "" {
+		if d.cause.blame == refused && !s.reports[address].confirmed {
 			u.add(address, d.cause.String())
 			nodes[address] = true
 		}

@@ -36,8 +36,8 @@ func (u *Unreached) Error() string {
 // Unwrap returns ErrUnreachable.
 func (u *Unreached) Unwrap() error { return wire.ErrUnreachable }
 
-// Unreached returns a non-nil result if most of this node's peers report that they cannot
-// dial it. The channel is closed when the result may have changed.
+// Unreached returns a non-nil result if most of this node's peers repeatedly report that
+// they cannot dial it. The channel is closed when the result may have changed.
 func (e *Endpoint) Unreached() (why *Unreached, look <-chan struct{}) {
 	nodes := make(map[string]bool)
 	sessions, _ := e.table.snapshot()

@@ -49,7 +49,7 @@ func (s *session) readControl(f *inbound) error {
 		case remotepb.Signal_BOUNCE:
 			s.bounced(signal)
 		case remotepb.Signal_UNREACHED, remotepb.Signal_REACHED:
-			s.e.prober.observe(s.Peer, signal)
+			s.e.prober.observe(s, signal)
 		case remotepb.Signal_GAVE_UP:
 			s.e.node.GaveUp(s.Address, signal.From)
 		default:
