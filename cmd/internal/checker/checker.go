@@ -248,6 +248,9 @@ func (w *Checker) Report(since time.Time) *Report {
 	r.Outages = append(r.Outages, after(w.outages, since, func(o Outage) time.Time { return o.To })...)
 	r.Violations = after(w.violations, since, func(b Violation) time.Time { return b.At })
 	r.Views = after(w.views, since, func(v View) time.Time { return v.At })
+	if older := len(w.views) - len(r.Views); older > 0 {
+		r.Before = w.views[older-1].Members
+	}
 	return r
 }
 

@@ -155,6 +155,19 @@ func TestChecker_MeasuresOutages(t *testing.T) {
 	})
 }
 
+func TestChecker_ReportsPrecedingView(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		w := checker.New(3)
+		w.Saw(2, []string{"m1"})
+		w.Saw(3, []string{"m1", "m2"})
+		testkit.Advance(time.Second)
+		w.Saw(4, []string{"m2"})
+		if r := w.Report(time.Now()); len(r.Views) != 1 || !slices.Equal(r.Before, []string{"m1", "m2"}) {
+			t.Errorf("views = %v after %v, want one after m1 and m2", r.Views, r.Before)
+		}
+	})
+}
+
 func TestChecker_DiscardsOldCells(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		w := checker.New(3)

@@ -21,6 +21,7 @@ type Report struct {
 	Outages     []Outage          `json:"outages"`
 	Violations  []Violation       `json:"breaches"`
 	Views       []View            `json:"views"`
+	Before      []string          `json:"before,omitempty"` // members of the view that precedes Views
 }
 
 // A Cell holds the events of one [Tick].

@@ -14,6 +14,8 @@ const (
 	maxOutage = 15 * time.Second
 	// requestTimeout is the client's timeout. A shorter outage is only a delay.
 	requestTimeout = time.Second
+
+	noFault = "the lab injected no fault, so the cause is its startup, a docker command or a slow machine"
 )
 
 // availability compares the outages in r with those that the actions should cause. A
@@ -31,7 +33,7 @@ func availability(r *checker.Report, actions []Action, overload string) Finding 
 	case s.Longest > maxOutage:
 		return Finding{Text: fmt.Sprintf("%sno failover should take more than %v%s", text, maxOutage, overload)}
 	case len(actions) == 0:
-		return warn("the lab injected no fault, so the cause is its startup, a docker command or a slow machine")
+		return warn(noFault)
 	}
 	most, promise := expectation(actions, r.Users)
 	switch timedOut := timedOut(r, actions[0].At); {
@@ -50,13 +52,13 @@ func availability(r *checker.Report, actions []Action, overload string) Finding 
 // expectation returns how many of the users the actions may make unavailable, and why. It
 // goes by the actions rather than a scenario's name, because faults can be injected by hand.
 func expectation(actions []Action, users int) (most int, promise string) {
-	targets, cuts, harmless := map[string]bool{}, map[[2]string]bool{}, true
+	targets, cuts, harmless := map[string]bool{}, faults{}, true
 	for _, a := range actions {
 		if a.With == "" {
 			targets[a.Who] = true
 			continue
 		}
-		cuts[[2]string{min(a.Who, a.With), max(a.Who, a.With)}] = true
+		cuts[targetOf(a.Who, a.With)] = true
 		harmless = harmless && (a.With == "consul" || slices.Contains(Members, a.With))
 	}
 	switch {

@@ -44,11 +44,11 @@ func (l *Lab) Check(ctx context.Context) (*Checked, error) {
 		return nil, err
 	}
 	settle := l.settle(ctx)
-	actions, err := l.files.actions(s.Since)
+	history, err := l.files.actions()
 	if err != nil {
 		return nil, err
 	}
-	since := s.Since
+	actions, since := actionsSince(history, s.Since), s.Since
 	if len(actions) > 0 && actions[0].At.Add(-margin).After(since) {
 		since = actions[0].At.Add(-margin)
 	}
@@ -58,6 +58,7 @@ func (l *Lab) Check(ctx context.Context) (*Checked, error) {
 	}
 	overload := l.overloadNote()
 	c := evaluate(s.Code, r, actions, overload)
+	c.Findings = append(c.Findings, departures(r, history, overload))
 	if settle != nil {
 		c.Findings = append(c.Findings, Finding{Text: settle.Error() + overload})
 	}

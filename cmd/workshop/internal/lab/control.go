@@ -202,9 +202,9 @@ type pastAction struct {
 
 // pastActions returns the actions taken since the given time, oldest first.
 func (st store) pastActions(since time.Time) ([]pastAction, error) {
-	actions, err := st.actions(since)
+	actions, err := st.actions()
 	done := []pastAction{}
-	for _, a := range actions {
+	for _, a := range actionsSince(actions, since) {
 		text := fmt.Sprintf("in the lab: %s %s", a.Verb, a.Who)
 		if a.With != "" {
 			text += separator + a.With

@@ -8,6 +8,7 @@ import (
 	"fmt"
 	"os"
 	"path/filepath"
+	"slices"
 	"time"
 
 	"github.com/protocluster/workshop/cmd/workshop/internal/atomicfile"
@@ -80,8 +81,8 @@ func (st store) appendAction(a Action) error {
 	return errors.Join(err, file.Close())
 }
 
-// actions returns the actions taken since the given time.
-func (st store) actions(since time.Time) ([]Action, error) {
+// actions returns the actions taken since the lab started.
+func (st store) actions() ([]Action, error) {
 	text, err := os.ReadFile(st.path("actions.jsonl"))
 	if errors.Is(err, os.ErrNotExist) {
 		return nil, nil
@@ -92,9 +93,12 @@ func (st store) actions(since time.Time) ([]Action, error) {
 		if err := json.Unmarshal(lines.Bytes(), &a); err != nil {
 			return nil, fmt.Errorf("cannot read %s: %w", st.path("actions.jsonl"), err)
 		}
-		if !a.At.Before(since) {
-			all = append(all, a)
-		}
+		all = append(all, a)
 	}
 	return all, err
+}
+
+// actionsSince returns the actions that began at or after the given time.
+func actionsSince(all []Action, since time.Time) []Action {
+	return slices.DeleteFunc(slices.Clone(all), func(a Action) bool { return a.At.Before(since) })
 }
