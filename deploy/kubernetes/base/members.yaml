@@ -24,8 +24,9 @@ spec:
         prometheus.io/port: "9090"
     spec:
       serviceAccountName: member
-      # On SIGTERM, a member hands off its actors for up to MEMBER_DRAIN and then exits.
-      terminationGracePeriodSeconds: 40
+      # On SIGTERM, a member may keep serving for MEMBER_SHUTDOWN_DELAY (5s), wait 5s for calls
+      # in flight, and hand off its actors for MEMBER_DRAIN (30s).
+      terminationGracePeriodSeconds: 45
       # Spread the members out, so that one machine failure takes down as few as possible.
       topologySpreadConstraints:
         - maxSkew: 1

@@ -94,9 +94,10 @@ func (c *config) apiHandler(leaving context.Context, node *cluster.Cluster, kind
 	return mux, nil
 }
 
-// serveAPI starts the public HTTP server. The grains' streams end when leaving is done. The
-// returned function stops the server after waiting briefly for requests in flight.
-func (c *config) serveAPI(leaving context.Context, node *cluster.Cluster, config *cluster.Config, logger *slog.Logger) (
+// serveAPI starts the public HTTP server. It stops keeping connections alive when unready is
+// done, and ends the grains' streams when leaving is done. The returned function stops the
+// server after waiting briefly for requests in flight.
+func (c *config) serveAPI(unready, leaving context.Context, node *cluster.Cluster, config *cluster.Config, logger *slog.Logger) (
 	stop func(), err error,
 ) {
 	if c.api.address == "" {
@@ -106,7 +107,7 @@ func (c *config) serveAPI(leaving context.Context, node *cluster.Cluster, config
 	if err != nil {
 		return nil, fmt.Errorf("member: -api: %w", err)
 	}
-	server, scheme := c.gateway.limits().HTTPServer(handler), "http"
+	server, scheme := c.gateway.limits().HTTPServer(closeConnections(unready, handler)), "http"
 	server.ErrorLog = slog.NewLogLogger(logger.Handler(), slog.LevelWarn)
 	serve := server.Serve
 	if config.Remote.TLS != nil && !c.api.plaintext {

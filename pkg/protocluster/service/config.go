@@ -36,6 +36,9 @@ type config struct {
 	drain       time.Duration
 	parent      bool
 
+	shutdownDelay time.Duration
+	hasDelayFlag  bool // false if -shutdown-delay is the program's own flag
+
 	probe   string // if set, probe this target and exit
 	version bool   // if set, print the version and exit
 
@@ -108,7 +111,7 @@ func parseConfig(p *program.Program) (*config, error) {
 	if flags.NArg() > 0 {
 		errs = append(errs, fmt.Errorf("member: unexpected argument %q; all settings are flags (see -help)", flags.Arg(0)))
 	}
-	return c, errors.Join(append(errs, c.complete())...)
+	return c, errors.Join(append(errs, c.complete(), c.completeDelay())...)
 }
 
 // environ sets each flag whose environment variable is not empty.
@@ -144,7 +147,7 @@ func (c *config) flags() *flag.FlagSet {
 	flags.StringVar(&c.store, "store", d.store, "`database` for the virtual actors' state: a SQLite file shared by members on "+
 		"one machine, or a PostgreSQL URL or connection string; if empty, state is kept in memory")
 	flags.TextVar(&c.logLevel, "log-level", slog.LevelInfo, "minimum log `level`: debug, info, warn or error")
-	flags.DurationVar(&c.drain, "drain", c.drain, "maximum `duration` of a graceful shutdown")
+	flags.DurationVar(&c.drain, "drain", c.drain, "maximum `duration` of the handoff of virtual actors at shutdown")
 	flags.BoolVar(&c.parent, "parent", false, "run the member as a child process and report its exit to the other "+
 		"members, which then fail over immediately instead of after a second")
 	flags.StringVar(&c.probe, "probe", "", "check a `target` and exit: for a member's host:port, exit with status 0 if "+
@@ -159,6 +162,7 @@ func (c *config) flags() *flag.FlagSet {
 	for _, define := range c.program.Flags {
 		define(flags)
 	}
+	c.defineDelay(flags)
 	return flags
 }
 

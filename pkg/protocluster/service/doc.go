@@ -17,9 +17,10 @@
 //
 // # Shutdown
 //
-// A member that is shutting down reports that it is not ready, ends its callers' streams, and
-// waits up to 5 seconds for other calls. It then hands off its virtual actors within -drain,
-// and leaves the cluster. [Run] waits for the goroutines of its servers before it returns.
+// A member that is shutting down reports that it is not ready, and keeps serving for
+// -shutdown-delay so that load balancers can notice. It then ends its callers' streams, waits
+// up to 5 seconds for other calls, hands off its virtual actors within -drain, and leaves the
+// cluster. [Run] waits for the goroutines of its servers before it returns.
 //
 // To read the code, start with service.go and run.go. Each group of flags has its own file.
 package service

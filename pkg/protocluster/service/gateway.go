@@ -65,9 +65,10 @@ func (c *gatewayConfig) check(load int, secure, api bool) error {
 	return nil
 }
 
-// serve starts the gateway for the kinds in config. Streams end when leaving is done. The
-// returned function stops the gateway after waiting briefly for calls in flight.
-func (c *gatewayConfig) serve(leaving context.Context, node *cluster.Cluster, config *cluster.Config, logger *slog.Logger) (
+// serve starts the gateway for the kinds in config. Its health checks fail when unready is
+// done, and its streams end when leaving is done. The returned function stops the gateway after
+// waiting briefly for calls in flight.
+func (c *gatewayConfig) serve(unready, leaving context.Context, node *cluster.Cluster, config *cluster.Config, logger *slog.Logger) (
 	stop func(), err error,
 ) {
 	if c.address == "" {
@@ -85,7 +86,7 @@ func (c *gatewayConfig) serve(leaving context.Context, node *cluster.Cluster, co
 	if err := gateway.Register(server, node, config.Kinds, c.options...); err != nil {
 		return nil, fmt.Errorf("member: -gateway: %w", err)
 	}
-	gateway.RegisterHealth(server, node)
+	gateway.RegisterHealth(healthRegistrar{server, unready}, node)
 	reflection.Register(server)
 	listener, err := program.Listen(leaving, c.address)
 	if err != nil {

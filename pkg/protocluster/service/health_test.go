@@ -80,7 +80,7 @@ func TestForOperator(t *testing.T) {
 			t.Fatal(err)
 		}
 		ctx, cancel := context.WithTimeout(t.Context(), 3*time.Second)
-		err = run(ctx, c, io.Discard)
+		err = run(ctx, c, nil, io.Discard)
 		cancel()
 		if err == nil {
 			t.Fatalf("run %v = nil", row.args)

@@ -40,7 +40,7 @@ func (c *monitorConfig) check() error {
 	return nil
 }
 
-// serve serves node's probes and metrics until stop is called.
+// serve serves node's probes and metrics until stop is called. /readyz fails once ctx is done.
 func (c *monitorConfig) serve(ctx context.Context, node *cluster.Cluster, secure *tls.Config, logger *slog.Logger) (
 	stop func(), err error,
 ) {
@@ -53,6 +53,11 @@ func (c *monitorConfig) serve(ctx context.Context, node *cluster.Cluster, secure
 	}
 	handler := monitor.Handler(node, monitor.Config{Profiles: c.profiles, TLS: secure})
 	server := program.NewHTTPServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		if r.URL.Path == "/readyz" && ctx.Err() != nil {
+			w.Header().Set("Cache-Control", "no-store")
+			http.Error(w, "shutting down", http.StatusServiceUnavailable)
+			return
+		}
 		if r.URL.Path == "/livez" || r.URL.Path == "/readyz" {
 			w = operatorWriter{w}
 		}

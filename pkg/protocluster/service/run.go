@@ -13,9 +13,9 @@ import (
 	"github.com/protocluster/workshop/pkg/protocluster/cluster"
 )
 
-// run joins the cluster, serves until ctx is done, and then leaves. It logs JSON lines to
-// out, and keeps running if out blocks.
-func run(ctx context.Context, c *config, out io.Writer) error {
+// run joins the cluster, serves until ctx is done and the shutdown delay has ended, and then
+// leaves. It logs JSON lines to out, and keeps running if out blocks.
+func run(ctx context.Context, c *config, signals <-chan os.Signal, out io.Writer) error {
 	ctx, leave := context.WithCancel(ctx) // "admin drain" also triggers a shutdown
 	defer leave()
 	reporter := c.dashboard.reporter(c.name, leave)
@@ -59,26 +59,31 @@ func run(ctx context.Context, c *config, out io.Writer) error {
 		return err
 	}
 	c.up(ctx, node, health, logger)
+	c.delayShutdown(signals, logger)
 	closeGateways()
 	return c.leave(ctx, node, logger)
 }
 
-// serveGateways starts the gRPC gateway and the API port. The returned function stops both
-// concurrently, and may be called more than once.
-func (c *config) serveGateways(leaving context.Context, node *cluster.Cluster, config *cluster.Config, logger *slog.Logger) (
+// serveGateways starts the gRPC gateway and the API port. The returned function ends their
+// streams and stops both concurrently. It may be called more than once.
+func (c *config) serveGateways(unready context.Context, node *cluster.Cluster, config *cluster.Config, logger *slog.Logger) (
 	stop func(), err error,
 ) {
 	c.warnExposed(logger, config.Kinds)
-	stopGRPC, err := c.gateway.serve(leaving, node, config, logger)
+	leaving, endStreams := context.WithCancel(context.WithoutCancel(unready))
+	stopGRPC, err := c.gateway.serve(unready, leaving, node, config, logger)
 	if err != nil {
+		endStreams()
 		return nil, err
 	}
-	stopAPI, err := c.serveAPI(leaving, node, config, logger)
+	stopAPI, err := c.serveAPI(unready, leaving, node, config, logger)
 	if err != nil {
+		endStreams()
 		stopGRPC()
 		return nil, err
 	}
 	return func() {
+		endStreams()
 		var stopping sync.WaitGroup
 		stopping.Go(stopGRPC)
 		stopAPI()

@@ -16,11 +16,14 @@ import (
 
 // Main is like [Run], but is meant to be the whole of a main function. It runs until the
 // process receives SIGINT or SIGTERM. If Run fails, Main prints the error and exits with
-// status 1.
+// status 1. SIGINT, or a second SIGTERM, skips the rest of -shutdown-delay.
 func Main(name string, kinds func(store state.Store) []cluster.Kind, opts ...Option) {
+	signals := make(chan os.Signal, 4)
+	signal.Notify(signals, syscall.SIGTERM, os.Interrupt)
 	ctx, stop := signal.NotifyContext(context.Background(), syscall.SIGTERM, os.Interrupt) //nolint:forbidigo // the program starts here
-	err := Run(ctx, name, kinds, opts...)
+	err := runProgram(ctx, signals, name, kinds, opts)
 	stop()
+	signal.Stop(signals)
 	if err != nil && !errors.Is(err, flag.ErrHelp) {
 		printLine(os.Stderr, err.Error())
 		os.Exit(1) //nolint:forbidigo // the program ends here
@@ -29,14 +32,20 @@ func Main(name string, kinds func(store state.Store) []cluster.Kind, opts ...Opt
 
 // Run parses the command line and the environment, opens the store, and joins the cluster
 // with the kinds that kinds returns. It serves them until ctx is done or an operator drains
-// the member, and then leaves the cluster. If the command line names a subcommand, such as
-// admin, Run runs that instead. After printing help, it returns [flag.ErrHelp].
+// the member, and for -shutdown-delay after that. It then leaves the cluster. If the command
+// line names a subcommand, such as admin, Run runs that instead. After printing help, it
+// returns [flag.ErrHelp].
 //
 // The name appears in messages, and is the default name of the cluster and of its SQLite
 // file. Run adds [state.Reminders] to the kinds unless they include it, and closes the store
 // before it returns. If one of the application's own kinds is named "reminders", Run adds
 // [state.NamedReminders] with the name "service" instead.
 func Run(ctx context.Context, name string, kinds func(store state.Store) []cluster.Kind, opts ...Option) error {
+	return runProgram(ctx, nil, name, kinds, opts)
+}
+
+// runProgram implements Run. The signals, which may be nil, can end the shutdown delay.
+func runProgram(ctx context.Context, signals <-chan os.Signal, name string, kinds func(state.Store) []cluster.Kind, opts []Option) error {
 	p := &program.Program{Name: name, Kinds: kinds, Args: os.Args[1:], Getenv: os.Getenv, Stdout: os.Stdout, Stderr: os.Stderr}
 	for _, opt := range opts {
 		opt(p)
@@ -44,7 +53,7 @@ func Run(ctx context.Context, name string, kinds func(store state.Store) []clust
 	if name == "" || kinds == nil && p.Member == nil {
 		return errors.New("service: Run and Main require a name and a function that returns the kinds")
 	}
-	if err := command(ctx, p); err != nil {
+	if err := command(ctx, p, signals); err != nil {
 		return &operatorError{name, err}
 	}
 	return nil
@@ -52,7 +61,7 @@ func Run(ctx context.Context, name string, kinds func(store state.Store) []clust
 
 // command runs the subcommand named by the first argument, or else the mode selected by
 // the flags.
-func command(ctx context.Context, p *program.Program) error {
+func command(ctx context.Context, p *program.Program, signals <-chan os.Signal) error {
 	if len(p.Args) > 0 && p.Args[0] == "admin" {
 		return runAdmin(ctx, p)
 	}
@@ -72,7 +81,7 @@ func command(ctx context.Context, p *program.Program) error {
 	if err := c.runParent(p.Stdout); err != nil {
 		return err
 	}
-	return run(ctx, c, p.Stdout)
+	return run(ctx, c, signals, p.Stdout)
 }
 
 // An operatorError is an error as an operator sees it: it names the program and its flags,

@@ -45,7 +45,7 @@ func TestShowState(t *testing.T) {
 	for _, row := range rows {
 		t.Run(row.name, func(t *testing.T) {
 			var out bytes.Buffer
-			if err := command(t.Context(), testProgram(append([]string{"state"}, row.args...), environment(nil), &out)); err != nil {
+			if err := command(t.Context(), testProgram(append([]string{"state"}, row.args...), environment(nil), &out), nil); err != nil {
 				out.WriteString(err.Error())
 			}
 			for _, want := range row.want {
@@ -117,6 +117,6 @@ func TestOpenStore_KeepsUsingMisnamedFile(t *testing.T) {
 func TestShowState_HelpOmitsPassword(t *testing.T) {
 	var out bytes.Buffer
 	env := environment(map[string]string{"MEMBER_STORE": "postgres://shop:hunter2@127.0.0.1/shop"})
-	require.ErrorIs(t, command(t.Context(), testProgram([]string{"state", "-help"}, env, &out)), flag.ErrHelp)
+	require.ErrorIs(t, command(t.Context(), testProgram([]string{"state", "-help"}, env, &out), nil), flag.ErrHelp)
 	assert.NotContains(t, out.String(), "hunter2")
 }
