@@ -5,6 +5,7 @@
 // The workload is in workload.go, and the two contenders are in grains.go and plain.go.
 //
 // The workloads in effects.go measure batched commits, idempotency keys and the outbox.
-// Their contenders are in grainbank.go and sqlbank.go. The build tag noeffects omits them,
-// for versions of the library that lack these features.
+// Each contender is a bank, in a file such as grainbank.go or riverbank.go, and payments.go
+// drives and checks them all. The build tag noeffects omits these workloads, for versions of
+// the library that lack the features.
 package service

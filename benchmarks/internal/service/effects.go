@@ -3,143 +3,161 @@
 package service
 
 import (
-	"context"
-	"errors"
 	"fmt"
-	"strconv"
-	"time"
 
 	"github.com/protocluster/workshop/benchmarks/internal/bench"
 	"github.com/protocluster/workshop/pkg/protocluster/cluster"
 	"github.com/protocluster/workshop/pkg/protocluster/state"
 )
 
+// Names of contenders.
+const (
+	spread     = "64 identities"
+	noKey      = "no key"
+	oneMember  = "one member"
+	plainPgx   = "pgx"
+	batchedPgx = "batched pgx"
+	riverQueue = "River"
+	dbosFlows  = "DBOS"
+)
+
 // Effects returns the workloads for batched commits, idempotency keys and the outbox.
 // Their callers use a bank directly, without HTTP.
 func Effects(quick bool) []bench.Workload {
-	// Slow contenders make fewer payments per caller, so that the runs take similar times.
-	few, some, many := bench.Pick(quick, 2, 25), bench.Pick(quick, 5, 100), bench.Pick(quick, 5, 300)
-	batched := grainBank{options: []cluster.KindOption{state.BatchCommits()}}
-	generated := grainBank{options: []cluster.KindOption{state.Deduplicate(keyRetention)}}
-	keyed := grainBank{options: generated.options, keys: true}
-	const spread, noKey = "64 identities", "no key"
 	var all []bench.Workload
 	for _, s := range stores() {
-		add := func(name, title string, goals []bench.Goal, contenders ...bench.Contender) {
-			all = append(all, bench.Workload{
-				Name: "effects/" + name + "/" + s.name, Title: fmt.Sprintf("%s, %s, %d callers", title, s.title, callers),
-				Metrics: []bench.Metric{{Unit: "/s", Goals: goals}}, Contenders: contenders,
-			})
+		near := newEffects(s, quick)
+		all = append(all, near.batch(), near.key())
+		if s.name == "postgres" {
+			far := newEffects(distant(s), quick)
+			all = append(all, far.key(), near.keyOnThree(), near.transfer(), far.transfer(), near.transferOnThree(),
+				near.transferHot(), near.transferLatency(), far.transferLatency())
 		}
-		add("batch", "One identity with batched commits", []bench.Goal{{Than: spread, Factor: 1}},
-			payments{many, depositToOne}.contender(bench.Protocluster, s, batched.open),
-			payments{many, depositToOwn}.contender(spread, s, grainBank{}.open),
-			payments{few, depositToOne}.contender(plainSQL, s, openSQLBank))
-		add("key", "Requests with an idempotency key", []bench.Goal{{Than: noKey, Factor: 0.8}},
-			payments{many, depositToOwn}.contender(bench.Protocluster, s, keyed.open),
-			payments{many, depositToOwn}.contender("generated key", s, generated.open),
-			payments{many, depositToOwn}.contender(noKey, s, grainBank{}.open))
-		if s.name != "postgres" {
-			continue
-		}
-		add("transfer", "Transfers through the outbox", []bench.Goal{{Than: plainSQL, Factor: 1}},
-			payments{some, transferToAny}.contender(bench.Protocluster, s, batched.open),
-			payments{some, transferToAny}.contender(plainSQL, s, openSQLBank))
-		add("transfer-hot", "Transfers through the outbox to one account", nil,
-			payments{some, transferToOne}.contender(bench.Protocluster, s, batched.open),
-			payments{few, transferToOne}.contender(plainSQL, s, openSQLBank))
 	}
 	return all
 }
 
-// A bank stores accounts. An account starts with a balance of zero and may be overdrawn.
-type bank interface {
-	// pay moves one cent between two accounts, or deposits it if from is empty. When pay
-	// returns, the payment is durable but may not have been credited yet.
-	pay(ctx context.Context, from, to string) error
-	// settle waits until all payments have been credited durably.
-	settle(ctx context.Context) error
-	balance(ctx context.Context, account string) (int64, error)
-	close() error
+// effects creates the workloads for one store.
+type effects struct {
+	store store
+	// Slow contenders make fewer payments per caller, so that the runs take similar times.
+	fewest, few, some, many int
 }
 
-// payments describes the work of one run.
-type payments struct {
+func newEffects(s store, quick bool) effects {
+	return effects{s, bench.Pick(quick, 2, accounts), bench.Pick(quick, 2, 25), bench.Pick(quick, 5, 100), bench.Pick(quick, 5, 300)}
+}
+
+func batchedGrains(members int) bankOpener {
+	return grainBank{members: members, options: []cluster.KindOption{state.BatchCommits()}}.open
+}
+
+func keyedGrains(members int, callerKeys bool) bankOpener {
+	return grainBank{members: members, options: []cluster.KindOption{state.Deduplicate(keyRetention)}, keys: callerKeys}.open
+}
+
+func plainGrains(members int) bankOpener { return grainBank{members: members}.open }
+
+// An entry is a contender, and the number of payments that each of its callers makes.
+type entry struct {
+	name      string
 	perCaller int
-	accounts  func(caller, i int) (from, to string) // of a caller's ith payment
+	open      bankOpener
 }
 
-const hotAccount = "shop"
-
-func depositToOne(_, _ int) (from, to string)      { return "", hotAccount }
-func depositToOwn(caller, _ int) (from, to string) { return "", strconv.Itoa(caller) }
-
-func transferToOne(caller, i int) (from, to string) {
-	return strconv.Itoa(caller*accounts + i%accounts), hotAccount
-}
-
-// transferToAny spreads the transfers over all accounts, so that they rarely conflict.
-func transferToAny(caller, i int) (from, to string) {
-	const n, stride = callers * accounts, 389 // any prime will do
-	sender := caller*accounts + i%accounts
-	return strconv.Itoa(sender), strconv.Itoa((sender + 1 + (sender+i)*stride%(n-1)) % n)
-}
-
-// contender returns a contender that makes the payments in a bank with a new database.
-func (p payments) contender(name string, s store, open func(ctx context.Context, s store, place string) (bank, error)) bench.Contender {
-	return bench.Contender{Name: name, Open: func(ctx context.Context) (*bench.Instance, error) {
-		place, release, err := s.open(ctx)
-		if err != nil {
-			return nil, err
-		}
-		b, err := open(ctx, s, place)
-		if err != nil {
-			return nil, errors.Join(err, release())
-		}
-		balances := make(map[string]int64)
-		return &bench.Instance{
-			Run:   func(ctx context.Context) (bench.Sample, error) { return p.run(ctx, b, balances) },
-			Close: func() error { return errors.Join(b.close(), release()) },
-		}, nil
-	}}
-}
-
-// run makes the payments and returns their rate. The clock stops when the last one has
-// been credited.
-func (p payments) run(ctx context.Context, b bank, balances map[string]int64) (bench.Sample, error) {
-	began := time.Now()
-	_, err := bench.Callers(ctx, callers, p.perCaller, func(ctx context.Context, caller, i int) error {
-		from, to := p.accounts(caller, i)
-		return b.pay(ctx, from, to)
-	})
-	if err == nil {
-		err = b.settle(ctx)
+// contenders returns a contender for each entry, which makes the payments p.
+func (e effects) contenders(p payments, entries []entry) []bench.Contender {
+	var all []bench.Contender
+	for _, c := range entries {
+		p.perCaller = c.perCaller
+		all = append(all, p.contender(c.name, e.store, c.open))
 	}
-	if err != nil {
-		return nil, err
-	}
-	rate := float64(callers*p.perCaller) / time.Since(began).Seconds()
-	return bench.Sample{rate}, p.audit(ctx, b, balances)
+	return all
 }
 
-// audit adds one run's payments to the expected balances and compares them with the bank's.
-func (p payments) audit(ctx context.Context, b bank, balances map[string]int64) error {
-	for caller := range callers {
-		for i := range p.perCaller {
-			from, to := p.accounts(caller, i)
-			if balances[to]++; from != "" {
-				balances[from]--
-			}
-		}
+// throughput returns a workload in which concurrent callers make payments between accounts.
+func (e effects) throughput(name, title string, accounts accountPicker, goals []bench.Goal, entries ...entry) bench.Workload {
+	return bench.Workload{
+		Name: "effects/" + name + "/" + e.store.name, Title: fmt.Sprintf("%s, %s, %d callers", title, e.store.title, callers),
+		Metrics:    []bench.Metric{{Unit: "/s", Goals: goals}},
+		Contenders: e.contenders(payments{callers: callers, accounts: accounts}, entries),
 	}
-	for account, want := range balances {
-		got, err := b.balance(ctx, account)
-		if err != nil {
-			return err
-		}
-		if got != want {
-			return fmt.Errorf("service: balance of account %s is %d, want %d", account, got, want)
-		}
+}
+
+func (e effects) batch() bench.Workload {
+	w := e.throughput("batch", "One identity with batched commits", depositToOne, []bench.Goal{{Than: spread, Factor: 1}})
+	w.Contenders = []bench.Contender{
+		payments{callers, e.many, depositToOne}.contender(bench.Protocluster, e.store, batchedGrains(1)),
+		payments{callers, e.many, depositToOwn}.contender(spread, e.store, plainGrains(1)),
+		payments{callers, e.few, depositToOne}.contender(plainSQL, e.store, openSQLBank),
 	}
-	return nil
+	return w
+}
+
+// key omits River, because a job has no reply for a repeated request to receive.
+func (e effects) key() bench.Workload {
+	entries := []entry{
+		{bench.Protocluster, e.many, keyedGrains(1, true)},
+		{"generated key", e.many, keyedGrains(1, false)},
+		{noKey, e.many, plainGrains(1)},
+	}
+	if e.store.driver == "pgx" {
+		entries = append(entries,
+			entry{plainPgx, e.some, openPgxBank},
+			entry{batchedPgx, e.many, openBatchedBank},
+			entry{dbosFlows, e.fewest, openDBOSBank})
+	}
+	return e.throughput("key", "Requests with an idempotency key", depositToOwn, []bench.Goal{{Than: noKey, Factor: 0.8}}, entries...)
+}
+
+func (e effects) keyOnThree() bench.Workload {
+	return e.throughput("key-3members", "Requests with an idempotency key, 3 members", depositToOwn, nil,
+		entry{bench.Protocluster, e.some, keyedGrains(3, true)},
+		entry{noKey, e.some, plainGrains(3)},
+		entry{oneMember, e.some, keyedGrains(1, true)},
+		entry{plainPgx, e.some, openPgxBank})
+}
+
+func (e effects) transfer() bench.Workload {
+	goals := []bench.Goal{{Than: plainSQL, Factor: 1}, {Than: plainPgx, Factor: 1.5}}
+	return e.throughput("transfer", "Transfers through the outbox", transferToAny, goals,
+		entry{bench.Protocluster, e.some, batchedGrains(1)},
+		entry{plainSQL, e.some, openSQLBank},
+		entry{plainPgx, e.some, openPgxBank},
+		entry{batchedPgx, e.many, openBatchedBank},
+		entry{riverQueue, e.fewest, openRiverBank},
+		entry{dbosFlows, e.fewest, openDBOSBank})
+}
+
+func (e effects) transferOnThree() bench.Workload {
+	return e.throughput("transfer-3members", "Transfers through the outbox, 3 members", transferToAny, nil,
+		entry{bench.Protocluster, e.some, batchedGrains(3)},
+		entry{oneMember, e.some, batchedGrains(1)},
+		entry{plainPgx, e.some, openPgxBank})
+}
+
+func (e effects) transferHot() bench.Workload {
+	return e.throughput("transfer-hot", "Transfers through the outbox to one account", transferToOne, nil,
+		entry{bench.Protocluster, e.some, batchedGrains(1)},
+		entry{plainSQL, e.few, openSQLBank},
+		entry{plainPgx, e.few, openPgxBank},
+		entry{batchedPgx, e.many, openBatchedBank},
+		entry{riverQueue, e.fewest, openRiverBank},
+		entry{dbosFlows, e.fewest, openDBOSBank})
+}
+
+func (e effects) transferLatency() bench.Workload {
+	return bench.Workload{
+		Name:  "effects/transfer-latency/" + e.store.name,
+		Title: fmt.Sprintf("One transfer until its credit commits, %s, 1 caller", e.store.title),
+		Metrics: []bench.Metric{
+			{Name: "p50 latency", Unit: "ns", LessBetter: true, Goals: []bench.Goal{{Than: plainPgx, Factor: 4}}},
+		},
+		Contenders: e.contenders(payments{callers: 1, accounts: transferToAny}, []entry{
+			{bench.Protocluster, e.some, batchedGrains(1)},
+			{plainPgx, e.some, openPgxBank},
+			{riverQueue, e.few, openRiverBank},
+			{dbosFlows, e.few, openDBOSBank},
+		}),
+	}
 }

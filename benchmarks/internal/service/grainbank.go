@@ -6,6 +6,7 @@ import (
 	"context"
 	"database/sql"
 	"errors"
+	"slices"
 	"strconv"
 	"sync/atomic"
 	"time"
@@ -25,6 +26,7 @@ const (
 
 // grainBank configures a bank whose accounts are virtual actors.
 type grainBank struct {
+	members int                  // all in this process, connected over TCP
 	options []cluster.KindOption // applied after state.Keep
 	keys    bool                 // the callers supply idempotency keys
 }
@@ -42,29 +44,46 @@ type (
 type wallets struct {
 	grainBank
 
-	node  *cluster.Cluster
-	store closer
-	db    *sql.DB // for inspecting the outbox
+	nodes  []*cluster.Cluster
+	stores []closer // one per node
+	db     *sql.DB  // for inspecting the outbox
 
-	lastKey atomic.Int64
-	pending atomic.Int64 // payments that the receiver's handler has not seen
+	payments atomic.Int64 // the number so far
+	pending  *backlog     // payments that the receiver's handler has not seen
 }
 
 func (g grainBank) open(ctx context.Context, s store, place string) (bank, error) {
-	w := &wallets{grainBank: g}
-	var err error
-	if w.store, err = s.keep(ctx, place); err != nil {
+	db, err := sql.Open(s.driver, s.source(place))
+	if err != nil {
 		return nil, err
 	}
-	if w.db, err = sql.Open(s.driver, s.source(place)); err != nil {
-		return nil, errors.Join(err, w.store.Close())
+	w := &wallets{grainBank: g, db: db, pending: newBacklog()}
+	provider := newProvider()
+	for range g.members {
+		if err := w.addMember(ctx, provider, s, place); err != nil {
+			return nil, errors.Join(err, w.close())
+		}
 	}
-	options := append([]cluster.KindOption{state.Keep(w.store, state.Type[accountState]{})}, g.options...)
-	kinds := []cluster.Kind{cluster.NewKind(walletKind, actor.PropsFromFunc(w.receive), options...), state.Reminders(w.store)}
-	if w.node, err = join(ctx, kinds, remote.WithTypes(&transfer{}, &inquiry{})); err != nil {
-		return nil, errors.Join(err, w.db.Close(), w.store.Close())
+	err = bench.Until(ctx, "every member has the full view", func() bool {
+		return !slices.ContainsFunc(w.nodes, func(n *cluster.Cluster) bool { return n.Ready() != nil || len(n.View().Members) < g.members })
+	})
+	if err != nil {
+		return nil, errors.Join(err, w.close())
 	}
 	return w, nil
+}
+
+// addMember starts a member with its own connections to the database.
+func (w *wallets) addMember(ctx context.Context, provider cluster.Provider, s store, place string) error {
+	store, err := s.keep(ctx, place)
+	if err != nil {
+		return err
+	}
+	options := append([]cluster.KindOption{state.Keep(store, state.Type[accountState]{})}, w.options...)
+	kinds := []cluster.Kind{cluster.NewKind(walletKind, actor.PropsFromFunc(w.receive), options...), state.Reminders(store)}
+	node, err := join(ctx, provider, kinds, remote.WithTypes(&transfer{}, &inquiry{}))
+	w.nodes, w.stores = append(w.nodes, node), append(w.stores, store)
+	return err
 }
 
 func wallet(name string) cluster.Identity { return cluster.Identity{Kind: walletKind, Identity: name} }
@@ -74,7 +93,7 @@ func (w *wallets) receive(ctx actor.Context) {
 	switch m := ctx.Message().(type) {
 	case *accountpb.Amount:
 		state.Of[accountState](ctx).Cents += m.GetCents()
-		w.pending.Add(-1)
+		w.pending.done()
 	case *transfer:
 		state.Of[accountState](ctx).Cents -= m.Cents
 		state.Post(ctx, wallet(m.To), &accountpb.Amount{Cents: m.Cents})
@@ -87,15 +106,17 @@ func (w *wallets) receive(ctx actor.Context) {
 }
 
 func (w *wallets) pay(ctx context.Context, from, to string) (err error) {
+	n := w.payments.Add(1)
+	node := w.nodes[n%int64(len(w.nodes))] // as a load balancer would, regardless of the account's host
 	var opts []cluster.CallOption
 	if w.keys {
-		opts = append(opts, cluster.WithIdempotencyKey(strconv.FormatInt(w.lastKey.Add(1), 10)))
+		opts = append(opts, cluster.WithIdempotencyKey(strconv.FormatInt(n, 10)))
 	}
 	w.pending.Add(1)
 	if from == "" {
-		_, err = w.node.Request(ctx, wallet(to), &accountpb.Amount{Cents: 1}, opts...)
+		_, err = node.Request(ctx, wallet(to), &accountpb.Amount{Cents: 1}, opts...)
 	} else {
-		_, err = w.node.Request(ctx, wallet(from), &transfer{To: to, Cents: 1}, opts...)
+		_, err = node.Request(ctx, wallet(from), &transfer{To: to, Cents: 1}, opts...)
 	}
 	return err
 }
@@ -117,9 +138,25 @@ func (w *wallets) settle(ctx context.Context) error {
 	return errors.Join(err, timeout)
 }
 
+// credited waits for the receiver's handler, and then reads the balance. The reply is held until
+// the credit has been committed.
+func (w *wallets) credited(ctx context.Context, to string) (time.Time, error) {
+	err := w.pending.wait(ctx)
+	if err == nil {
+		_, err = w.balance(ctx, to)
+	}
+	return time.Now(), err
+}
+
 func (w *wallets) balance(ctx context.Context, account string) (int64, error) {
-	balance, err := cluster.Request[*accountpb.Balance](ctx, w.node, wallet(account), &inquiry{})
+	balance, err := cluster.Request[*accountpb.Balance](ctx, w.nodes[0], wallet(account), &inquiry{})
 	return balance.GetCents(), err
 }
 
-func (w *wallets) close() error { return errors.Join(w.node.Close(), w.db.Close(), w.store.Close()) }
+func (w *wallets) close() error {
+	errs := []error{w.db.Close()}
+	for i, node := range w.nodes {
+		errs = append(errs, node.Close(), w.stores[i].Close())
+	}
+	return errors.Join(errs...)
+}

@@ -34,7 +34,7 @@ func withGrains(ctx context.Context, s store, place string) (deposit, func() err
 		return nil, nil, err
 	}
 	kind := accountpb.NewAccountKind(func() accountpb.AccountGrain { return account{} }, state.Keep(db, state.Type[accountState]{}))
-	node, err := join(ctx, []cluster.Kind{kind})
+	node, err := join(ctx, newProvider(), []cluster.Kind{kind})
 	if err != nil {
 		return nil, nil, errors.Join(err, db.Close())
 	}
@@ -45,9 +45,12 @@ func withGrains(ctx context.Context, s store, place string) (deposit, func() err
 	return pay, func() error { return errors.Join(node.Close(), db.Close()) }, nil
 }
 
-// join starts a single-member cluster that uses leases.
-func join(ctx context.Context, kinds []cluster.Kind, opts ...remote.Option) (*cluster.Cluster, error) {
-	config := cluster.Configure("bank", test.NewTestProvider(test.NewInMemAgent()), partition.New(),
+// newProvider returns the provider of a new cluster.
+func newProvider() cluster.Provider { return test.NewTestProvider(test.NewInMemAgent()) }
+
+// join starts a member that uses leases.
+func join(ctx context.Context, provider cluster.Provider, kinds []cluster.Kind, opts ...remote.Option) (*cluster.Cluster, error) {
+	config := cluster.Configure("bank", provider, partition.New(),
 		remote.Configure("127.0.0.1", 0, opts...), cluster.WithKinds(kinds...))
 	node := cluster.New(actor.NewSystem(actor.WithLogger(slog.New(slog.DiscardHandler))), config)
 	return node, node.Join(ctx)

@@ -6,6 +6,7 @@ import (
 	"context"
 	"database/sql"
 	"errors"
+	"time"
 )
 
 // sqlBank is a bank whose accounts are rows.
@@ -46,6 +47,8 @@ func (b sqlBank) pay(ctx context.Context, from, to string) error {
 }
 
 func (sqlBank) settle(context.Context) error { return nil }
+
+func (sqlBank) credited(context.Context, string) (time.Time, error) { return time.Now(), nil }
 
 func (b sqlBank) balance(ctx context.Context, account string) (cents int64, err error) {
 	err = b.db.QueryRowContext(ctx, `SELECT cents FROM account WHERE name = $1`, account).Scan(&cents)
