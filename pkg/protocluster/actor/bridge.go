@@ -4,6 +4,7 @@ import (
 	"context"
 	"time"
 
+	"github.com/protocluster/workshop/pkg/protocluster/internal/admission"
 	"github.com/protocluster/workshop/pkg/protocluster/internal/bridge"
 )
 
@@ -76,4 +77,25 @@ func (i internals) Yield(ctx context.Context) (resume func()) {
 		return c.Yield()
 	}
 	return func() {}
+}
+
+// Admit returns an error if the request of c must be rejected rather than go on to wait in q. The
+// argument begun reports whether work has already been done for it.
+func (i internals) Admit(c Context, q *admission.Queue, begun bool) error {
+	return admit(c.cell.props.shedding, attached{c.sender, c.meta}, admission.Request{Begun: begun}, q)
+}
+
+// AdmitStart returns an error if e must be rejected rather than start a virtual actor with the given props.
+func (i internals) AdmitStart(p *Props, e Envelope) error { return i.s.admitStart(p, e) }
+
+// Upcoming returns the metadata of the first n messages in the mailbox of c's actor, except for those
+// that have none. Only the actor may call it.
+func (i internals) Upcoming(c Context, n int) []*Meta {
+	var all []*Meta
+	for _, with := range c.cell.user.Peek(&c.cell.run, n) {
+		if with.meta != nil {
+			all = append(all, with.meta)
+		}
+	}
+	return all
 }

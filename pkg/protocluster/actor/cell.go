@@ -269,7 +269,8 @@ func (c *cell) deliver() {
 		message = m.message
 		c.ticked(m)
 	default:
-		if skipped = with.sender != nil && (with.expired() || c.countdown != 0 && c.shed(message, with)); !skipped {
+		if skipped = with.sender != nil && (with.expired() || c.countdown != 0 || c.system.workers.Queue().Delayed()) &&
+			c.shed(message, with); !skipped {
 			invoke(Context{cell: c, message: message, sender: with.sender, meta: with.meta, number: c.life.Number()})
 		}
 	}

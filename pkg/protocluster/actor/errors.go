@@ -25,7 +25,7 @@ var (
 	// ErrMailboxFull reports that the mailbox has reached its limit. It wraps
 	// [ErrNotDelivered].
 	ErrMailboxFull = fmt.Errorf("%w: mailbox full", ErrNotDelivered)
-	// ErrOverloaded reports that a virtual actor rejected a message because of its backlog:
+	// ErrOverloaded reports that a virtual actor rejected a message because of a backlog:
 	// a request could not have been answered before its deadline, or the queued one-way
 	// messages are too large. It is the Reason of a [*RejectedError] with a retry delay, and
 	// it wraps [ErrMailboxFull].

@@ -6,7 +6,6 @@ import (
 	"sync/atomic"
 	"time"
 
-	"github.com/protocluster/workshop/pkg/protocluster/internal/backoff"
 	"github.com/protocluster/workshop/pkg/protocluster/internal/grains"
 	"github.com/protocluster/workshop/pkg/protocluster/internal/mpsc"
 )
@@ -39,12 +38,13 @@ const (
 
 // A meter measures the load of an actor that has had a backlog, and decides which messages
 // to reject. Any goroutine may call queued and screen. Only the actor's current turn may
-// call recheck, measure and reset.
+// call recheck, skip, measure and reset.
 type meter struct {
 	bytes    atomic.Int64 // total size of the queued *weighed messages
 	pace     atomic.Int64 // nanoseconds per message; 0 if deadlines are not being checked
 	fetched  atomic.Int64 // messages left in the actor's batch at the last clock reading
-	rejected atomic.Int64 // requests rejected during the current backlog
+	delay    atomic.Int64 // nanoseconds that a message has waited at most during the current backlog
+	rejected atomic.Int64 // requests that were rejected or have expired during it
 
 	policy    *grains.Shedding
 	queue     *mpsc.Queue[any, attached] // used only for its length
@@ -58,6 +58,10 @@ type windows struct {
 	began   time.Time // start of the current window; zero if the measurement has not started
 	handled int32     // messages in the current window, including those up to the next clock reading
 	paces   [paceWindows]time.Duration
+
+	stride int16     // messages between the last clock reading and the next
+	marked time.Time // when the message whose wait is being measured was last in the queue
+	ahead  int       // messages still ahead of it
 }
 
 // A weighed is a queued one-way message that counts toward meter.bytes.
@@ -90,10 +94,11 @@ func (m *meter) screen(e Envelope) (item any, err error) {
 	}
 	pace := time.Duration(m.pace.Load())
 	left, ok := attached{e.Sender, e.Meta}.timeLeft()
-	if pace == 0 || !ok {
+	if pace == 0 || !ok || m.rejected.Load() == 0 || m.policy.Tick(e.Message) {
 		return e.Message, nil
 	}
-	wait, need := pace*time.Duration(m.queued()), pace
+	// The queued messages may be much cheaper than those that set the pace.
+	wait, need := min(pace*time.Duration(m.queued()), time.Duration(m.delay.Load())), pace
 	if m.rejected.Load() >= sustained {
 		need = margin*pace + left/4
 	}
@@ -124,9 +129,9 @@ func (m *meter) weigh(message any) (item any, err error) {
 // recheck returns an error if the message at the head of the backlog is a request with too
 // little time left. fetched is the number of messages behind it in the actor's batch. The
 // last message is never rejected, since none would benefit.
-func (m *meter) recheck(message any, with attached, fetched int) error {
+func (m *meter) recheck(with attached, fetched int) error {
 	left, ok := with.timeLeft()
-	if !ok {
+	if !ok || m.rejected.Load() == 0 {
 		return nil
 	}
 	pace, behind := time.Duration(m.pace.Load()), fetched+m.queue.Len()
@@ -134,7 +139,7 @@ func (m *meter) recheck(message any, with attached, fetched int) error {
 	if m.rejected.Load() >= sustained {
 		need = margin*pace + min(wait/16, minWait) // the second term allows for the network
 	}
-	if left >= need || behind == 0 || grains.IsPrivate(message) {
+	if left >= need || behind == 0 {
 		return nil
 	}
 	return m.tooLate(wait)
@@ -149,15 +154,18 @@ func (a attached) timeLeft() (time.Duration, bool) {
 	return time.Until(a.meta.Deadline), true
 }
 
-// tooLate counts a rejected request and returns its error. The retry delay has jitter, so
-// that rejected callers do not return together.
+// tooLate counts a rejected request and returns its error.
 func (m *meter) tooLate(wait time.Duration) error {
 	m.rejected.Add(1)
-	m.policy.Shed()
-	return &RejectedError{Reason: errTooLate, RetryAfter: backoff.Half(max(wait/2, minWait)).Round(time.Millisecond)}
+	return tooLate(m.policy, errTooLate, wait)
 }
 
-var errTooLate = fmt.Errorf("%w: the request could not be answered before its deadline", ErrOverloaded)
+// skip records that a message has left the backlog unhandled, and whether it had missed its deadline.
+func (m *meter) skip(missed bool) {
+	if m.turn.ahead--; missed {
+		m.rejected.Add(1)
+	}
+}
 
 // measure reads the clock, and returns the number of messages to handle before the next
 // call. fetched is the number of messages left in the actor's batch.
@@ -166,8 +174,15 @@ func (m *meter) measure(fetched int) (countdown int16) {
 	m.fetched.Store(int64(fetched))
 	countdown = 1
 	if w.began.IsZero() {
-		w.began, w.handled = now, 1
+		w.began, w.handled, w.stride = now, 1, 1
+		w.marked, w.ahead = now, m.queued()
 		return countdown
+	}
+	if waited := int64(now.Sub(w.marked)); waited > m.delay.Load() {
+		m.delay.Store(waited)
+	}
+	if w.ahead -= int(w.stride); w.ahead <= 0 {
+		w.marked, w.ahead = now, m.queued()
 	}
 	elapsed := now.Sub(w.began)
 	pace := elapsed / time.Duration(w.handled)
@@ -180,7 +195,7 @@ func (m *meter) measure(fetched int) (countdown int16) {
 		w.paces[0] = pace
 		m.endWindow()
 	}
-	w.handled += int32(countdown)
+	w.handled, w.stride = w.handled+int32(countdown), countdown
 	return countdown
 }
 
@@ -201,6 +216,7 @@ func (m *meter) endWindow() {
 func (m *meter) reset() {
 	m.turn = windows{}
 	m.fetched.Store(0)
+	m.delay.Store(0)
 	m.rejected.Store(0)
 	m.setPace(0)
 }

@@ -2,19 +2,26 @@ package actor
 
 import (
 	"cmp"
+	"fmt"
 	"sync/atomic"
+	"time"
+
+	"github.com/protocluster/workshop/pkg/protocluster/internal/admission"
+	"github.com/protocluster/workshop/pkg/protocluster/internal/backoff"
+	"github.com/protocluster/workshop/pkg/protocluster/internal/grains"
 )
 
 // This file protects virtual actors from overload. Without it, a queue that grows faster
 // than it drains ends up starting every request just before its deadline, so that the
 // actor does all the work and no caller gets a reply.
 //
-// While an actor has a backlog, it measures its pace, the time it takes per message. A
-// request is rejected on arrival if the backlog would outlast its deadline, and again at
-// the head of the queue if too little time is left. An actor without a backlog reads no
-// clock and has no meter.
+// While an actor has a backlog, it measures its pace, the time it takes per message, and how
+// long messages wait. Once a request has missed its deadline, others are rejected on arrival if
+// the backlog would outlast theirs, and again at the head of the queue if too little time is
+// left. An actor without a backlog reads no clock and has no meter.
 //
-// The meter in meter.go measures and decides. This file connects it to the mailbox.
+// The meter in meter.go measures a mailbox, and package admission the queues that actors share.
+// This file applies their decisions.
 
 // A threshold is the queue length from which requests are screened. It is separate from
 // the meter because every sender reads it.
@@ -71,19 +78,96 @@ func (c *cell) release(item any) any {
 	return item
 }
 
-// shed rejects the current message if it is a request with too little time left, and
-// reports whether it did.
+// shed reports whether to skip the current message, because it is a request whose caller has
+// stopped waiting or that it has just rejected.
 func (c *cell) shed(message any, with attached) bool {
-	m := c.meter.Load()
-	if m == nil || m.pace.Load() == 0 {
+	policy, m := c.props.shedding, c.meter.Load()
+	if policy == nil {
+		return with.expired()
+	}
+	if policy.Tick(message) {
 		return false
 	}
-	err := m.recheck(message, with, c.run.Len())
-	if err != nil {
-		c.system.refuse(&c.pid, Envelope{message, with.sender, with.meta}, err)
+	if with.expired() {
+		if left, ok := with.timeLeft(); m != nil && c.countdown != 0 {
+			m.skip(ok && left <= 0)
+		} else if ok && left <= 0 && policy.Deadlines {
+			c.system.workers.Queue().Admit(admission.Request{Passed: true}) // counts the miss
+		}
+		return true
 	}
-	return err != nil
+	if grains.IsPrivate(message) {
+		return false
+	}
+	var err error
+	if m != nil && m.pace.Load() != 0 {
+		err = m.recheck(with, c.run.Len())
+	}
+	if err == nil {
+		first := c.life.Number() <= 2 // it follows *Started, which ran for its sake
+		err = admit(policy, with, admission.Request{Passed: true, Begun: first}, c.system.workers.Queue())
+	}
+	if err == nil {
+		return false
+	}
+	if m != nil {
+		m.skip(false)
+	}
+	c.system.refuse(&c.pid, Envelope{message, with.sender, with.meta}, err)
+	return true
 }
+
+// admit returns an error if a request must not wait in q. The argument r lacks its deadline.
+func admit(policy *grains.Shedding, with attached, r admission.Request, q *admission.Queue) error {
+	if !q.Delayed() || !policy.Deadlines {
+		return nil
+	}
+	var waits bool
+	if r.Left, waits = with.timeLeft(); !waits {
+		return nil
+	}
+	r.Begun = r.Begun || with.fromHandler()
+	wait, ok := q.Admit(r)
+	if ok {
+		return nil
+	}
+	policy.Waiting(wait)
+	return tooLate(policy, errBusy, wait)
+}
+
+// admitStart returns an error if a request must not cause the start of an actor with the given props.
+func (s *System) admitStart(p *Props, e Envelope) error {
+	policy, with := p.shedding, attached{e.Sender, e.Meta}
+	r := admission.Request{Begun: policy.Tick(e.Message)}
+	err := admit(policy, with, r, s.workers.Queue())
+	if err != nil || policy.Store == nil {
+		return err
+	}
+	reads, writes, coming := policy.Store.Queues()
+	if err := admit(policy, with, r, reads); err != nil {
+		return err
+	}
+	r.Ahead = coming
+	return admit(policy, with, r, writes)
+}
+
+// fromHandler reports whether a handler has made the request.
+func (a attached) fromHandler() bool {
+	f := FutureOf(a.sender)
+	return f != nil && f.requester.Load() != nil || a.meta.Header[grains.Callers] != ""
+}
+
+// tooLate counts a rejected request and returns its error. The retry delay has jitter, so
+// that rejected callers do not return together.
+func tooLate(policy *grains.Shedding, reason error, wait time.Duration) error {
+	policy.Shed()
+	return &RejectedError{Reason: reason, RetryAfter: backoff.Half(max(wait/2, minWait)).Round(time.Millisecond)}
+}
+
+var (
+	errTooLate = fmt.Errorf("%w: the request could not be answered before its deadline", ErrOverloaded)
+	errBusy    = fmt.Errorf("%w: the member or its database has more work than it can finish in time", ErrOverloaded)
+)
 
 // trackBacklog starts or stops the measurement after a fetch.
 func (c *cell) trackBacklog() {

@@ -176,6 +176,15 @@ func TestOverload_RejectsNothingThatCanSucceed(t *testing.T) {
 			}
 			steady(t, l, 8*time.Second)
 		}},
+		{"a burst of slow requests before fast ones", 0, func(t *testing.T, _ *testkit.Cluster, l *traffic) {
+			for range 12 {
+				l.request(t, 300*time.Millisecond)
+			}
+			for range 200 { // a quarter of the capacity
+				testkit.Advance(4 * work)
+				l.request(t, work)
+			}
+		}},
 		{"a slow start", 4 * time.Second, func(t *testing.T, _ *testkit.Cluster, l *traffic) {
 			l.timeout = 7500 * time.Millisecond // the waiting requests arrive in no particular order
 			steady(t, l, 8*time.Second)

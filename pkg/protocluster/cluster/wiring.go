@@ -124,9 +124,12 @@ func rejectPosts(next actor.ReceiveFunc) actor.ReceiveFunc {
 // leases and lookups do not pass through those mailboxes, so they are never shed.
 func (n *node) shedding(k Kind) actor.PropsOption {
 	measured := inspect.Of(n.cluster)
+	store, _ := k.Props.Value(grains.StateKey{}).(grains.Queued)
 	return actor.WithValue(nil, &grains.Shedding{
 		Deadlines: !k.NoLoadShedding,
 		MaxBytes:  cmp.Or(k.MaxQueuedBytes, defaultMaxQueuedBytes),
+		Store:     store,
+		Tick:      isTick,
 		Size:      func(message any) int { return wire.SizeOf(n.remote.Types(), message) },
 		Waiting:   func(wait time.Duration) { measured.QueueWait.Observe(int64(wait)) },
 		Shed:      func() { measured.Shed.Add(1) },

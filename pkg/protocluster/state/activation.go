@@ -15,6 +15,7 @@ import (
 	"github.com/protocluster/workshop/pkg/protocluster/internal/gen/statepb"
 	"github.com/protocluster/workshop/pkg/protocluster/internal/grains"
 	"github.com/protocluster/workshop/pkg/protocluster/state/internal/commit"
+	"github.com/protocluster/workshop/pkg/protocluster/state/internal/prefetch"
 )
 
 // An activation runs the handlers of one actor instance, from its start until it stops or
@@ -36,6 +37,7 @@ type activation struct {
 	inbox         inbox
 	continuations int  // of the application, that have yet to run
 	internal      bool // the continuation being registered is not the application's
+	worked        bool // a step other than *actor.Started has ended
 	retiring      bool // the activation must be replaced once it has no continuations
 
 	// Answers may be sent, and an overdue batch is committed, by other goroutines.
@@ -102,9 +104,9 @@ func (a *activation) dispatch(ctx actor.Context, next actor.ReceiveFunc) {
 			a.handle(ctx, resumed, next)
 		case ctx.Sender() == nil:
 			a.handle(ctx, a.newRequest(ctx, commit.OneWay), next)
-		case a.retention > 0 && ctx.Header(grains.Key) != "" && a.readOnlyMethods[ctx.Method()] == nil:
+		case a.isKeyed(ctx.Envelope().Meta):
 			a.deduplicate(ctx, next)
-		default:
+		case !a.shed(ctx):
 			a.handle(ctx, a.newRequest(ctx, commit.Request), next)
 		}
 	}
@@ -153,10 +155,18 @@ func (a *activation) load(ctx actor.Context) error {
 		return err
 	}
 	a.client.place = place{cluster.FromContext(ctx), id}
-	if err := a.state.load(ctx, ctx.Fence()); err != nil {
+	hint := &prefetch.Hint{Events: a.journal != nil, Keys: a.retention > 0}
+	loading := context.Context(ctx)
+	if hint.Events || hint.Keys {
+		loading = prefetch.With(ctx, hint)
+	}
+	if err := a.state.load(loading, ctx.Fence()); err != nil {
 		return err
 	}
 	a.home, a.replies.empty = ctx, a.state.version == 0
+	if hint.Keys && hint.Found.Load() != nil {
+		_ = a.replies.loadKeys(loading, time.Now()) // the first request with a key retries
+	}
 	a.noSideEffects = ctx.Value(noSideEffectsKey{}) != nil
 	if until, ok := a.refusals.Load(a.client.place); ok {
 		a.unbatched = until.(time.Time)

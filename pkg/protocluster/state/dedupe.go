@@ -13,6 +13,7 @@ import (
 
 	"github.com/protocluster/workshop/pkg/protocluster/actor"
 	"github.com/protocluster/workshop/pkg/protocluster/cluster"
+	"github.com/protocluster/workshop/pkg/protocluster/internal/bridge"
 	"github.com/protocluster/workshop/pkg/protocluster/internal/grains"
 	"github.com/protocluster/workshop/pkg/protocluster/remote"
 	"github.com/protocluster/workshop/pkg/protocluster/state/internal/commit"
@@ -77,6 +78,24 @@ func newCall(ctx actor.Context, retention time.Duration) (*call, commit.Arrival)
 	return c, arrival
 }
 
+// isKeyed reports whether the kind deduplicates a request with the given metadata, which may be nil.
+func (k *keeper) isKeyed(meta *actor.Meta) bool {
+	return k.retention > 0 && meta != nil && meta.Header[grains.Key] != "" && k.readOnlyMethods[meta.Method] == nil
+}
+
+// upcomingKeys returns the keys of the requests that are next in the mailbox. It omits those in progress,
+// whose replies may be waiting for a save.
+func (a *activation) upcomingKeys() (keys []lookup) {
+	for _, meta := range a.home.System().Internal(bridge.Key{}).Upcoming(a.home, maxBatch) {
+		for _, key := range [...]string{meta.Header[grains.Key], meta.Header[grains.KeyAlias]} {
+			if key != "" && a.isKeyed(meta) && a.inProgress(key) == nil {
+				keys = append(keys, lookup{digest([]byte(key)), meta.Header[grains.Expires] != ""})
+			}
+		}
+	}
+	return keys
+}
+
 // deduplicate passes a request with a key to the handler, unless it is a repeat.
 func (a *activation) deduplicate(ctx actor.Context, next actor.ReceiveFunc) {
 	key, alias := ctx.Header(grains.Key), ctx.Header(grains.KeyAlias)
@@ -93,6 +112,9 @@ func (a *activation) deduplicate(ctx actor.Context, next actor.ReceiveFunc) {
 		}
 		return
 	}
+	if arrival != commit.Retried && a.shed(ctx) { // only this attempt can resolve the unknown outcome of a retried request
+		return
+	}
 	spellings := []string{c.Key} // the bare one first
 	if alias != "" {
 		if spellings = append(spellings, digest([]byte(alias))); len(alias) < len(key) {
@@ -102,7 +124,7 @@ func (a *activation) deduplicate(ctx actor.Context, next actor.ReceiveFunc) {
 	c.source = spellings[0]
 	var salt []byte
 	for _, spelling := range spellings {
-		stored, err := a.replies.find(ctx, spelling, ctx.Header(grains.Expires) != "")
+		stored, err := a.replies.find(ctx, lookup{spelling, ctx.Header(grains.Expires) != ""}, a.upcomingKeys)
 		if err != nil {
 			why := fmt.Errorf("%w: look up the idempotency key: %w", actor.ErrNotDelivered, &saveError{err})
 			ctx.System().Send(ctx.Sender(), &actor.RejectedError{Reason: why})

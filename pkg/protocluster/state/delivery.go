@@ -23,6 +23,10 @@ func (a *activation) remind(ctx actor.Context, m *statepb.Reminder, r *request, 
 		// The deadline limits how long the scheduler waits for one attempt. It must not limit
 		// the work, so handle the message again without it.
 		e.Meta = &actor.Meta{Header: e.Meta.Header}
+		if scheduler := e.Sender; scheduler != nil && gaveUp(ctx) { // it waited in a long mailbox, as the next attempt would
+			system := ctx.System()
+			e.Sender = system.Internal(bridge.Key{}).Relay(ctx, func(reply any) { _ = system.TrySend(scheduler, reply) }).Sender()
+		}
 		ctx.HandleNext([]actor.Envelope{e})
 		return
 	}

@@ -31,8 +31,9 @@
 //
 // # Goroutines
 //
-// An activation starts no goroutines, but a timer commits a batch that a slow handler would hold
-// up. Each reminder in flight uses one goroutine. A member that hosts the [Reminders] kind runs
+// An activation starts goroutines only to look up several keys at once, and waits for them. A timer
+// commits a batch that a slow handler would hold up.
+// Each reminder in flight uses one goroutine. A member that hosts the [Reminders] kind runs
 // four more until it leaves, to keep the reminder schedulers active, sweep the outbox and delete
 // expired replies. Each outbox notification in flight uses one goroutine. A [Projection] uses two on
 // each host, and one more while it reads and handles events.
@@ -48,8 +49,8 @@
 // until then, and request.go tracks the messages that are waiting for one.
 //
 // Below them, workingcopy.go loads, undoes and saves the state, journal.go and history.go add
-// events, and retry.go calls the store.
+// events, retry.go calls the store, and overload.go rejects the requests that it can't save in time.
 //
-// remind.go, delivery.go and scheduler.go implement reminders; post.go, inbox.go, begun.go and
-// sweep.go the outbox; and dedupe.go, keys.go, digest.go and nested.go idempotency keys.
+// remind.go, delivery.go and scheduler.go implement reminders; post.go, inbox.go, begun.go,
+// sweep.go and nudger.go the outbox; and dedupe.go, keys.go, digest.go and nested.go idempotency keys.
 package state

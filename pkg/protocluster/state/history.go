@@ -26,7 +26,7 @@ type tally struct {
 	count       uint64 // number of stored events
 	counted     bool   // count is known
 	snapshotDue bool   // the stored snapshot is out of date
-	gaps        bool   // some version since the stored snapshot has no event
+	gaps        uint64 // versions since the stored snapshot that have no event
 }
 
 // withoutSnapshot returns the tally of count events that have no usable snapshot.
@@ -35,58 +35,59 @@ func withoutSnapshot(count uint64) tally {
 }
 
 // A version without an event is not necessarily a lost event, because a change that only
-// sets a reminder also takes a version. To tell the two apart, a journal stamps
-// Change.Writer. The stamp asserts that every version since the snapshot has an event, and
-// records how many versions have none in total:
+// stores a reply or a reminder also takes a version. To tell the two apart, a journal stamps
+// Change.Writer. The stamp asserts how many versions have no event:
 //
-//	bits 36-62: hash of the version
-//	bits 24-35: number of versions without an event, or unknownGaps
+//	bits 36-62: hash of the version, plus the number of those since the snapshot
+//	bits 24-35: the number of them in total, or unknownGaps
 //	bits  0-23: random
 //
 // Writer is the right place because every save overwrites it. A member running an earlier
 // release removes the stamp when it saves, and so does an administrator who increments the
-// version. Neither can leave a false assertion behind.
-const unknownGaps = 1<<12 - 1
+// version. Neither can leave a false assertion behind. Releases up to 3ce47758 recognize a stamp only
+// if every version since the snapshot has an event.
+const (
+	unknownGaps = 1<<12 - 1
+	// maxGaps is the most versions without an event that a stamp can assert since the snapshot. A
+	// snapshot is due after half as many.
+	maxGaps = 255
+	hashes  = 1<<27 - 1 // number of values of the hash, which is never zero
+)
 
 // unknownCount is an event count that no journal has.
 const unknownCount = math.MaxUint64
-
-func stamp(version, count uint64) uint64 {
-	gaps := uint64(unknownGaps)
-	if count != unknownCount {
-		gaps = min(version-count, unknownGaps)
-	}
-	return versionHash(version)<<36 | gaps<<24 | rand.Uint64N(1<<24)
-}
 
 // versionHash returns a nonzero 27-bit hash, so that small numbers are never stamps.
 func versionHash(version uint64) uint64 { return max(1, version*0x9e3779b97f4a7c15>>37) }
 
 func (t tally) stamp(version uint64) uint64 {
-	if !t.counted {
-		return stamp(version, unknownCount)
+	total := uint64(unknownGaps)
+	if t.counted {
+		total = min(version-t.count, unknownGaps)
 	}
-	return stamp(version, t.count)
+	return ((versionHash(version)-1+t.gaps)%hashes+1)<<36 | total<<24 | rand.Uint64N(1<<24)
 }
 
-// readStamp reports whether r is stamped, and returns its event count or unknownCount.
-func readStamp(r Record) (count uint64, stamped bool) {
-	if r.Writer>>36 != versionHash(r.Version) {
-		return unknownCount, false
+// readStamp reports whether r is stamped. It returns the event count or unknownCount, and the number of
+// versions since the snapshot that have no event.
+func readStamp(r Record) (count, gaps uint64, stamped bool) {
+	gaps = (r.Writer>>36 + hashes - versionHash(r.Version)) % hashes
+	if r.Writer>>36 == 0 || gaps > min(maxGaps, r.Version-r.Taken) {
+		return unknownCount, 0, false
 	}
-	if gaps := r.Writer >> 24 & unknownGaps; gaps != unknownGaps {
-		return r.Version - gaps, true
+	if total := r.Writer >> 24 & unknownGaps; total != unknownGaps {
+		return r.Version - total, gaps, true
 	}
-	return unknownCount, true
+	return unknownCount, gaps, true
 }
 
 // restore derives the state from the snapshot in r and the events that follow it. If
 // the state type has changed, it prefers to replay all events.
 func (h *history) restore(ctx context.Context, r Record) (any, error) {
-	count, stamped := readStamp(r)
+	count, gaps, stamped := readStamp(r)
 	if current, unreadable := h.journal.state.isCurrent(r.State); !current {
 		value, err := h.rebuild(ctx, r.Version, count)
-		if !errors.Is(err, errUnreadable) {
+		if h.gaps = gaps; !errors.Is(err, errUnreadable) {
 			return value, err
 		}
 		if unreadable != nil {
@@ -97,16 +98,17 @@ func (h *history) restore(ctx context.Context, r Record) (any, error) {
 	if err != nil {
 		return nil, err
 	}
-	h.replica, h.taken, h.gaps = replica, r.Taken, r.Taken+n < r.Version
-	h.count, h.counted = count, count != unknownCount
+	h.replica, h.taken, h.gaps = replica, r.Taken, r.Version-r.Taken-n
+	h.count, h.counted = count, count != unknownCount && h.gaps == gaps
 	if r.Taken == 0 && r.State.JSON == nil {
 		h.count, h.counted = n, true
 	}
-	if h.gaps && stamped {
+	if h.gaps > gaps && stamped {
 		return nil, fmt.Errorf("%w: gap in the journal: found %d of the %d events from version %d to %d",
-			errUnreadable, n, r.Version-r.Taken, r.Taken+1, r.Version)
+			errUnreadable, n, r.Version-r.Taken-gaps, r.Taken+1, r.Version)
 	}
-	if h.gaps {
+	if h.gaps != gaps {
+		h.snapshotDue = true
 		h.client.warnOnce("state: journal has versions without events; this is harmless if an earlier release saved only reminders"+
 			" in those versions, but otherwise events are missing", "identity", h.client.id.String())
 	}
@@ -209,7 +211,7 @@ func (h *history) checkReplica(value any) error {
 
 // due reports whether a change that leads to version should include a snapshot.
 func (t tally) due(version, every uint64) bool {
-	return t.gaps || t.snapshotDue || version >= t.taken+every
+	return t.gaps >= maxGaps/2 || t.snapshotDue || version >= t.taken+every
 }
 
 // snapshot adds a snapshot of value to c if the save of c may need one. The version is an estimate
@@ -219,7 +221,7 @@ func (h *history) snapshot(c *changes, value any, version uint64) error {
 		c.hasState = true // which deletes the old snapshot
 		return nil
 	}
-	if !c.erase && len(c.events) > 0 && !h.due(version, h.journal.every) {
+	if !c.erase && !h.due(version, h.journal.every) {
 		return nil
 	}
 	snapshot, err := h.journal.state.value(value)
@@ -239,17 +241,20 @@ func (h *history) prepare(c *Change, from *changes) tally {
 		t = withoutSnapshot(0)
 	}
 	t.count += uint64(len(c.Events))
-	t.gaps = t.gaps || len(c.Events) == 0
+	due := t.due(c.Version, h.journal.every)
+	if len(c.Events) == 0 {
+		t.gaps++
+	}
 	switch {
-	case !t.due(c.Version, h.journal.every):
+	case !due:
 		c.Keep, c.State = true, Value{}
 	case from.hasState:
-		t.taken, t.snapshotDue, t.gaps = c.Version, false, false
+		t.taken, t.snapshotDue, t.gaps = c.Version, false, 0
 	case from.noSnapshot != nil:
 		t.taken, t.snapshotDue = c.Version, false
 		h.client.warnOnce("state: skipped a snapshot that cannot be stored; activations will replay more events", "error", from.noSnapshot)
 	}
-	if !t.gaps {
+	if t.gaps <= maxGaps {
 		c.Writer = t.stamp(c.Version)
 	}
 	return t

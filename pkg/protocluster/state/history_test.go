@@ -142,6 +142,34 @@ func TestKeepJournal_GapIsAnError(t *testing.T) {
 	}
 }
 
+func TestKeepJournal_ChangeWithoutEventKeepsTheSnapshot(t *testing.T) {
+	store := memory.New()
+	kind := func(store state.Store) cluster.Kind {
+		return scripted(nil, state.KeepJournal(store, state.Journal[Account, Booked]{Apply: func(a *Account, b *Booked) { a.Cents += b.Cents }}))
+	}
+	snapshots := make(map[uint64]bool)
+	runScript(t, func(s script) {
+		for i := range 350 {
+			if i%7 == 0 {
+				s.do(book(1))
+			} else {
+				s.do(remindLater)
+			}
+			if snapshots[stored(s.T, store, ada).Taken] = true; i%60 == 0 {
+				s.deactivate()
+				s.wantCents(int64(i/7 + 1))
+			}
+		}
+	}, kind(store))
+	assert.Len(t, snapshots, 4, "one snapshot per hundred versions, and none at first")
+
+	events, err := store.Journal(t.Context(), ada, 0, 100)
+	require.NoError(t, err)
+	last := events[len(events)-1].Version
+	runScript(t, func(s script) { require.ErrorContains(s, s.try(book(1)), "gap in the journal") }, kind(lossyStore{store, last}))
+	rebuilds(t, store, state.Journal[Price, Booked]{Apply: func(p *Price, b *Booked) { p.Amount += b.Cents }}, Price{50})
+}
+
 // Earlier releases leave a version without an event when they save only a reminder. They
 // can do so at any time during a rolling update.
 func TestKeepJournal_AcceptsGapsOfEarlierReleases(t *testing.T) {

@@ -39,6 +39,8 @@ type inbox struct {
 	queue      []*posted          // messages that are in the mailbox
 	unfinished map[string]*posted // those that are stashed or have continuations, by original ID
 	nudged     bool               // a read is scheduled
+	nudgers    []*actor.PID       // wait for the messages of that read to be handled
+	lastRead   time.Time
 }
 
 // posted is an outbox message on its way through the receiver's mailbox and handler.
@@ -59,12 +61,28 @@ func (p *posted) precedes(m *Message) bool {
 	return p.From == m.From && !p.Delayed && !m.Delayed && !p.stashed && p.mark == nil
 }
 
-// checkInbox handles a nudge.
+// checkInbox handles a nudge. While the store is behind, the acknowledgment waits for the work, which
+// paces the sweeper.
 func (a *activation) checkInbox(ctx actor.Context) {
-	if ctx.Sender() != nil {
-		ctx.System().Send(ctx.Sender(), &statepb.Done{}) // reveals no state, so it need not be held
+	switch {
+	case ctx.Sender() == nil:
+	case !a.writes.Delayed() || a.effects.noOutbox != nil:
+		acknowledge(ctx.System(), ctx.Sender())
+	case !gaveUp(ctx) && a.rejects(ctx, true):
+		return
+	default:
+		a.inbox.nudgers = append(a.inbox.nudgers, ctx.Sender())
+	}
+	if deadline, ok := ctx.Deadline(); ok && time.Until(deadline) < nudgeTimeout-sweepEvery && time.Since(a.inbox.lastRead) > sweepEvery {
+		a.readInbox() // the mailbox is long, and the messages have already waited for it once
+		return
 	}
 	a.readLater()
+}
+
+// acknowledge answers a nudge. The reply reveals no state, so it need not be held.
+func acknowledge(system *actor.System, nudger *actor.PID) {
+	_ = system.TrySend(nudger, &statepb.Done{}) // fails if the nudge has timed out
 }
 
 // readLater reads the inbox after the messages that are in the mailbox now, so that one read serves
@@ -76,10 +94,24 @@ func (a *activation) readLater() {
 	a.inbox.nudged = true
 	a.later(func() {
 		a.inbox.nudged = false
-		if a.flush() {
-			a.inbox.read(a.home, a.state.draft.consumed)
-		}
+		a.readInbox()
 	})
+}
+
+// readInbox puts the deliverable messages at the front of the mailbox.
+func (a *activation) readInbox() {
+	if a.effects.noOutbox == nil && a.flush() {
+		a.inbox.read(a.home, a.state.draft.consumed)
+	}
+	if nudgers := a.inbox.nudgers; len(nudgers) > 0 {
+		a.inbox.nudgers = nil
+		a.later(func() {
+			a.flush()
+			for _, nudger := range nudgers {
+				acknowledge(a.home.System(), nudger)
+			}
+		})
+	}
 }
 
 // consume passes a posted message to the handler. If the handler has stashed it, r is its request.
@@ -161,6 +193,7 @@ func (a *activation) warnIfIgnored(s *step, facts commit.Step) {
 func (in *inbox) read(ctx actor.Context, consumed []string) {
 	var messages []Message
 	limit := inboxPage + len(in.unfinished) + len(consumed)
+	in.lastRead = time.Now()
 	if in.client.call(ctx, func(ctx context.Context) (err error) {
 		messages, err = in.client.effects.Inbox(ctx, in.client.id, time.Now(), limit)
 		return err
@@ -269,7 +302,7 @@ func (in *inbox) settle(ctx actor.Context, handled []result, ending bool) {
 }
 
 func (in *inbox) postpone(ctx actor.Context, m Message) error {
-	return in.client.call(ctx, func(ctx context.Context) error { return in.client.effects.Postpone(ctx, m) })
+	return in.client.callIn(ctx, in.client.writes, func(ctx context.Context) error { return in.client.effects.Postpone(ctx, m) })
 }
 
 // failAttempt logs a failed attempt at m, and returns m scheduled for another attempt, or parked.

@@ -7,15 +7,25 @@ import (
 	"hash/fnv"
 	"maps"
 	"slices"
+	"sync"
 	"time"
+
+	"github.com/protocluster/workshop/pkg/protocluster/internal/bridge"
+	"github.com/protocluster/workshop/pkg/protocluster/state/internal/prefetch"
 )
 
-// A keyIndex loads up to maxLoaded keys. It holds up to maxRecentKeys keys in a map, and then
-// moves them to a run, of which it keeps up to maxRuns. It therefore uses at most 20 MB.
+// A keyIndex holds up to maxRecentKeys keys in a map, and then moves them to a run, of which it keeps up
+// to maxRuns. It therefore uses at most 20 MB.
 const (
-	maxLoaded     = 100_000
 	maxRecentKeys = 1 << 16
 	maxRuns       = 64
+)
+
+// An activation loads its stored keys if there are fewer than prefetch.Limit. Otherwise it looks up
+// each new key. After busyLookups round trips, it loads them if there are fewer than maxLoaded.
+const (
+	busyLookups = 16
+	maxLoaded   = 100_000
 )
 
 // A keyIndex is the set of keys that an identity may have stored. It spares a request with a
@@ -63,9 +73,10 @@ func (x *keyIndex) prune(now int64) {
 	x.pruneAt = min(2*len(x.recent)+16, maxRecentKeys)
 }
 
-func (x *keyIndex) mayHave(key string, now time.Time) bool {
+// has reports whether key, or one with the same hash, has been added and has not expired.
+func (x *keyIndex) has(key string, now time.Time) bool {
 	h := indexHash(key)
-	return max(x.partial, x.recent[h]) >= now.UnixMilli() || slices.ContainsFunc(x.runs, func(r keyRun) bool {
+	return x.recent[h] >= now.UnixMilli() || slices.ContainsFunc(x.runs, func(r keyRun) bool {
 		_, found := slices.BinarySearch(r.hashes, h)
 		return found
 	})
@@ -75,18 +86,64 @@ func (x *keyIndex) mayHave(key string, now time.Time) bool {
 type replyTable struct {
 	client    *storeClient
 	retention time.Duration // zero unless the kind uses Deduplicate
-	empty     bool          // nothing was stored when the activation started
+	empty     bool          // nothing was stored when the activation started, and it has not looked for a key yet
 	keys      keyIndex
+
+	lookups int              // round trips since the activation started
+	ahead   map[string]Reply // what the last one found for the upcoming keys, unless they have been stored since
 }
 
-// find returns the unexpired reply that is stored under key, or the zero Reply. A derived key can
-// outlast the kind's retention, and with it the time for which the index is known to be partial.
-func (t *replyTable) find(ctx context.Context, key string, derived bool) (Reply, error) {
+// find returns the unexpired reply that is stored under key, or the zero Reply. If it has to read the
+// store, it also looks up the upcoming keys, so that a batch of requests needs one round trip.
+func (t *replyTable) find(ctx context.Context, key lookup, upcoming func() []lookup) (Reply, error) {
 	now := time.Now()
-	if err := t.loadKeys(ctx, now); err != nil || !t.keys.mayHave(key, now) && (!derived || t.keys.partial == 0) {
+	if err := t.loadKeys(ctx, now); err != nil || !t.mayHave(key, now) {
 		return Reply{}, err
 	}
-	return t.read(ctx, key, now)
+	if found, ok := t.ahead[key.stored]; ok {
+		if delete(t.ahead, key.stored); !found.Expires.After(now) {
+			return Reply{}, nil
+		}
+		return found, nil
+	}
+	if t.lookups++; t.lookups == busyLookups && t.keys.partial != 0 {
+		_ = t.load(ctx, now, maxLoaded) // the index stays partial after an error
+	}
+	return t.readAhead(ctx, key.stored, now, slices.DeleteFunc(upcoming(), func(k lookup) bool { return !t.mayHave(k, now) }))
+}
+
+// A lookup is a key to look for.
+type lookup struct {
+	stored  string // its digest
+	derived bool   // it can outlast the kind's retention, and with it the time for which the index is known to be partial
+}
+
+func (t *replyTable) mayHave(key lookup, now time.Time) bool {
+	return t.keys.partial >= now.UnixMilli() || key.derived && t.keys.partial != 0 || t.keys.has(key.stored, now)
+}
+
+// readAhead is like read, but concurrently reads the other keys into t.ahead. The store may batch the calls.
+func (t *replyTable) readAhead(ctx context.Context, key string, now time.Time, others []lookup) (Reply, error) {
+	defer t.client.node.System().Internal(bridge.Key{}).Yield(ctx)()
+	replies, errs, detached := make([]Reply, len(others)), make([]error, len(others)), context.WithoutCancel(ctx)
+	var reading sync.WaitGroup
+	for i, other := range others {
+		reading.Go(func() {
+			errs[i] = once(detached, attemptTimeout, func(ctx context.Context) (err error) {
+				replies[i], err = t.client.effects.FindReply(ctx, t.client.id, other.stored)
+				return err
+			})
+		})
+	}
+	found, err := t.read(ctx, key, now)
+	reading.Wait()
+	t.ahead = make(map[string]Reply, len(others))
+	for i, other := range others {
+		if errs[i] == nil { // otherwise its request reads it again
+			t.ahead[other.stored] = replies[i]
+		}
+	}
+	return found, err
 }
 
 // read is like find, but does not consult the index.
@@ -105,6 +162,7 @@ func (t *replyTable) read(ctx context.Context, key string, now time.Time) (found
 func (t *replyTable) index(replies []Reply) {
 	for i := 0; i < len(replies) && t.keys.recent != nil; i++ {
 		t.keys.add(replies[i])
+		delete(t.ahead, replies[i].Key)
 	}
 }
 
@@ -113,20 +171,29 @@ func (t *replyTable) loadKeys(ctx context.Context, now time.Time) error {
 	if t.keys.recent != nil {
 		return nil
 	}
+	return t.load(ctx, now, prefetch.Limit)
+}
+
+// load adds the stored keys to the index, or marks it as partial if there are limit or more.
+func (t *replyTable) load(ctx context.Context, now time.Time, limit int) error {
 	var stored []Reply
 	if !t.empty {
 		if err := t.client.call(ctx, func(ctx context.Context) (err error) {
-			stored, err = t.client.effects.ReplyKeys(ctx, t.client.id, now, maxLoaded)
+			stored, err = t.client.effects.ReplyKeys(ctx, t.client.id, now, limit)
 			return err
 		}); err != nil {
 			return err
 		}
 	}
-	t.client.warnIfNotServed()
-	t.keys.recent = make(map[uint32]int64)
-	if len(stored) == maxLoaded {
-		t.keys.partial, stored = now.Add(max(t.retention, generatedGrace)).UnixMilli(), nil
+	if t.keys.recent == nil {
+		t.client.warnIfNotServed()
+		t.keys.recent, t.empty = make(map[uint32]int64), false
 	}
+	if len(stored) == limit {
+		t.keys.partial = max(t.keys.partial, now.Add(max(t.retention, generatedGrace)).UnixMilli())
+		return nil
+	}
+	t.keys.partial = 0
 	for _, r := range stored {
 		t.keys.add(r)
 	}

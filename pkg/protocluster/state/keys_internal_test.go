@@ -17,10 +17,10 @@ func TestKeyIndex(t *testing.T) {
 	}
 	falsePositives := 0
 	for i := 0; i < n; i += 10 {
-		if !x.mayHave(key(i), now) {
+		if !x.has(key(i), now) {
 			t.Fatalf("key %d is missing", i)
 		}
-		if x.mayHave(key(n+i), now) {
+		if x.has(key(n+i), now) {
 			falsePositives++
 		}
 	}

@@ -11,12 +11,14 @@ import (
 	"github.com/protocluster/workshop/pkg/protocluster/cluster"
 	"github.com/protocluster/workshop/pkg/protocluster/internal/gen/statepb"
 	"github.com/protocluster/workshop/pkg/protocluster/internal/grains"
+	"github.com/protocluster/workshop/pkg/protocluster/state/internal/scan"
 )
 
 const (
 	// maxPostBytes limits an encoded message, because receivers read many at a time.
 	maxPostBytes = 1 << 20
-	// nudgeTimeout limits the wait for a receiver to acknowledge a nudge.
+	// nudgeTimeout limits the wait for a receiver to acknowledge a nudge. One that has reached the mailbox
+	// does not expire.
 	nudgeTimeout = 5 * time.Second
 	// messageIDHeader carries the ID of a posted message to its handler.
 	messageIDHeader = "protocluster-message-id"
@@ -83,9 +85,8 @@ func post(ctx context.Context, p grains.Post) {
 		return
 	}
 	a.client.warnIfNotServed()
-	// An undelayed message wakes in the distant past, so that clock skew cannot reorder it.
 	m := Message{ID: rand.Text(), From: a.client.id, To: to, Method: p.Method, Payload: Payload{name, data},
-		Due: now.Add(max(p.Delay, 0)).Truncate(time.Millisecond), Wake: time.Unix(0, 0)}
+		Due: now.Add(max(p.Delay, 0)).Truncate(time.Millisecond), Wake: scan.Immediately()}
 	if p.Delay > 0 {
 		m.Delayed, m.Wake = true, m.Due
 	}

@@ -51,8 +51,7 @@ func newSchedulerKind(kind string, store Store) cluster.Kind {
 		inspect.Of(c).AddDatabase(kind, database{store})
 		var sweeping sync.WaitGroup
 		defer sweeping.Wait()
-		if e := effectsOf(store); e.EffectStore != nil {
-			s := &sweeper{node: c, kind: kind, store: e}
+		if s := newSweeper(c, kind, store); s.store.EffectStore != nil {
 			sweeping.Go(func() { s.run(ctx) })
 		}
 		keepActive(ctx, c, kind, slots)

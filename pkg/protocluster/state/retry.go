@@ -34,6 +34,8 @@ type backend struct {
 	store   Store
 	effects effects
 
+	reads, writes *storeQueue
+
 	warned, storeChecked logs.Throttle
 }
 
@@ -43,10 +45,15 @@ type storeClient struct {
 	place // set when the actor starts
 }
 
-// call calls f with retries on behalf of a handler. Another worker runs the other actors meanwhile.
+// call calls f, which reads, with retries on behalf of a handler.
 func (sc *storeClient) call(ctx context.Context, f func(ctx context.Context) error) error {
+	return sc.callIn(ctx, sc.reads, f)
+}
+
+// callIn is like call, but counts f as part of q. Another worker runs the other actors meanwhile.
+func (sc *storeClient) callIn(ctx context.Context, q *storeQueue, f func(ctx context.Context) error) error {
 	defer sc.node.System().Internal(bridge.Key{}).Yield(ctx)()
-	return retry(context.WithoutCancel(ctx), func(ctx context.Context) error {
+	return retry(context.WithoutCancel(ctx), q, func(ctx context.Context) error {
 		err := observe(sc.node, f(ctx))
 		if err != nil && !errors.Is(err, ErrStale) {
 			sc.warnOnce("state: store call failed; requests that need the store are delayed or failing", "error", err)
@@ -79,11 +86,11 @@ const warnEvery = 10 * time.Second
 
 // retry calls f until it succeeds, fails permanently, or storeTimeout has passed. If any
 // attempt may have taken effect, the error does not match actor.ErrNotDelivered.
-func retry(ctx context.Context, f func(ctx context.Context) error) error {
+func retry(ctx context.Context, q *storeQueue, f func(ctx context.Context) error) error {
 	deadline := time.Now().Add(storeTimeout) // a context would cost every save a second timer
 	var unknown error                        // from an attempt whose outcome is unknown
 	for failures := 1; ; failures++ {
-		err := once(ctx, min(attemptTimeout, time.Until(deadline)), f)
+		err := q.attempt(ctx, time.Until(deadline), f)
 		switch {
 		case err == nil:
 			return nil

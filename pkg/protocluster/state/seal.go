@@ -77,11 +77,13 @@ func (a *activation) seal(s *step, end commit.End) *entry {
 	s.Message = message
 	a.mu.Unlock()
 	x.report(e, plan)
+	a.noteStep(s.request.ctx, !e.empty())
 	if s.posted != nil {
 		a.advance(s, plan, x.facts)
 	}
 	if e.erase {
 		a.forgetErased(s.request)
+		a.replies.ahead = nil
 	}
 	return e
 }

@@ -212,13 +212,13 @@ func (w *workingCopy) take(e image) (changes, error) {
 	return c, nil
 }
 
-// complete adds a snapshot to a journal's changes if they take a version without an event. The argument
+// complete adds a snapshot to a journal's changes if they have no event and one is due. The argument
 // usable reports whether the state in memory matches the events.
 func (w *workingCopy) complete(c *changes, usable bool) {
 	switch {
 	case w.history.journal == nil || c.erase || len(c.events) > 0 || c.empty():
 	case usable:
-		_ = w.history.snapshot(c, w.value, w.expected) // fails only for an erasure
+		_ = w.history.snapshot(c, w.value, max(w.expected, w.version)+1) // fails only for an erasure
 	case w.before != nil:
 		c.state, c.hasState = *w.before, true
 	}
@@ -237,7 +237,7 @@ func (w *workingCopy) save(ctx context.Context, from *changes) error {
 		after = w.history.prepare(c, from)
 	}
 	began, erase := time.Now(), from.erase
-	err := w.client.call(ctx, func(ctx context.Context) error {
+	err := w.client.callIn(ctx, w.client.writes, func(ctx context.Context) error {
 		if erase {
 			return w.client.store.(Eraser).Erase(ctx, c)
 		}

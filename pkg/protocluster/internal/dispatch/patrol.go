@@ -34,6 +34,7 @@ func (p *Pool) patrol() {
 	defer p.mu.Unlock()
 	p.watching = false
 	p.updateAble()
+	p.readProbe()
 	if !p.hasJobs() || p.closed || p.idle > 0 {
 		return
 	}

@@ -7,14 +7,16 @@
 // trip takes 0.1 ms when idle and 411 ms next to 16 CPU-bound goroutines.
 //
 // Start reading at pool.go and worker.go. shard.go implements the run queue, yield.go
-// chooses how goroutines yield, patrol.go detects blocked turns, and caller.go
-// identifies the current job.
+// chooses how goroutines yield, patrol.go detects blocked turns, delay.go measures how long
+// jobs wait, and caller.go identifies the current job.
 package dispatch
 
 import (
 	"runtime"
 	"sync"
 	"sync/atomic"
+
+	"github.com/protocluster/workshop/pkg/protocluster/internal/admission"
 )
 
 // A Job is embedded in a value that the pool runs. Turn must be set before the first Push
@@ -54,6 +56,10 @@ type Pool struct {
 	looks    int  // consecutive checks that found no idle processor
 	closed   bool
 	running  sync.WaitGroup
+	probe    probe
+
+	_     [64]byte // every request reads the queue's first fields
+	queue admission.Queue
 }
 
 // maxShards limits the number of shards that an idle worker has to scan.
@@ -68,6 +74,7 @@ func New(limit int) *Pool {
 	}
 	p := &Pool{limit: limit, shards: make([]shard, min(processors, maxShards))}
 	p.work.L = &p.mu
+	p.queue.Length, p.queue.Lead, p.queue.Target = p.length, 1, targetWait
 	p.able.Store(true)
 	return p
 }
@@ -130,6 +137,7 @@ func (p *Pool) wakeWorker() {
 		p.hire()
 	case !p.watching:
 		p.looks = 0
+		p.beginProbe()
 		p.mark()
 		p.watch()
 	}

@@ -12,6 +12,7 @@ type shard struct {
 	mu     sync.Mutex
 	ring   []*Job // the length is a power of two
 	first  int    // index of the oldest job
+	taken  uint64 // number of jobs dequeued
 	closed bool
 	_      [64]byte // prevents false sharing
 }
@@ -58,11 +59,19 @@ func (s *shard) pop() (j *Job) {
 	}
 	j, s.ring[s.first] = s.ring[s.first], nil
 	s.first = (s.first + 1) & (len(s.ring) - 1)
+	s.taken++
 	s.size.Store(n)
 	if n == 0 && len(s.ring) > ringKept {
 		s.ring, s.first = nil, 0
 	}
 	return j
+}
+
+// dequeued returns the number of jobs that pop has returned.
+func (s *shard) dequeued() uint64 {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	return s.taken
 }
 
 // close drops the queued jobs and all future ones.

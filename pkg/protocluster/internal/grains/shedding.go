@@ -1,6 +1,10 @@
 package grains
 
-import "time"
+import (
+	"time"
+
+	"github.com/protocluster/workshop/pkg/protocluster/internal/admission"
+)
 
 // Shedding is the overload policy of a kind's mailboxes. Passing a *Shedding to
 // actor.WithValue, with any key, enables it. Its functions are called concurrently.
@@ -8,7 +12,16 @@ type Shedding struct {
 	Deadlines bool // reject requests that cannot be answered before their deadline
 	MaxBytes  int  // limit on the total size of the queued one-way messages
 
+	Store Queued // nil unless the kind has state
+
+	Tick    func(message any) bool   // reports whether a message is the library's own work, which is never dropped
 	Size    func(message any) int    // estimates the memory that a message holds
 	Waiting func(wait time.Duration) // reports the expected wait in a mailbox with a backlog
 	Shed    func()                   // reports a rejected message
+}
+
+// A Queued is the value of [StateKey]. Its activations wait in the queues of a store.
+type Queued interface {
+	// Queues also returns the number of writes that are expected to follow the reads in progress.
+	Queues() (reads, writes *admission.Queue, coming int)
 }

@@ -173,6 +173,23 @@ func (q *Queue[T, X]) Swap(r *Run[T, X]) {
 	q.mu.Unlock()
 }
 
+// Peek returns the attachments of up to n items: first those left in the consumer's run r, and then
+// those in the queue. It may omit zero attachments.
+func (q *Queue[T, X]) Peek(r *Run[T, X], n int) []X {
+	var all []X
+	add := func(with []X) { all = append(all, with[:min(len(with), n-len(all))]...) }
+	add(r.with[min(r.next, len(r.with)):])
+	q.mu.Lock()
+	defer q.mu.Unlock()
+	if b := q.more; b != nil {
+		for i := b.taken; i < len(b.full) && len(all) < n; i++ {
+			add(b.full[i].with)
+		}
+	}
+	add(q.with)
+	return all
+}
+
 // Trim frees the memory of the queue and of the consumer's run r, if both are empty.
 func (q *Queue[T, X]) Trim(r *Run[T, X]) {
 	q.mu.Lock()

@@ -10,7 +10,9 @@ import (
 	"time"
 
 	"github.com/protocluster/workshop/pkg/protocluster/cluster"
+	"github.com/protocluster/workshop/pkg/protocluster/internal/bridge"
 	"github.com/protocluster/workshop/pkg/protocluster/state"
+	"github.com/protocluster/workshop/pkg/protocluster/state/internal/scan"
 )
 
 // applyEffects applies the messages and replies of c to the outbox and to c's entry.
@@ -80,6 +82,35 @@ func (s *Store) Backlog(ctx context.Context, now time.Time, after cluster.Identi
 	slices.SortStableFunc(found, func(a, b state.Message) int { return compare(a.To, b.To) })
 	found = slices.CompactFunc(found, func(a, b state.Message) bool { return a.To == b.To })
 	return found[:min(len(found), limit)], err
+}
+
+// Internal gives package state access to an operation that programs do not need. Its first argument can
+// be named only inside the library.
+func (s *Store) Internal(_ bridge.Key, store any) scan.Func {
+	if store != any(s) {
+		return nil
+	}
+	return s.scan
+}
+
+// scan is a scan.Func, except that it reads every message.
+func (s *Store) scan(ctx context.Context, after scan.Key, until time.Time, limit int) (heads []scan.Head, err error) {
+	err = s.fault.do(ctx, false, func() error {
+		held := make(map[[2]cluster.Identity]bool)
+		for _, m := range s.outbox {
+			key, pair := scan.Key{Wake: m.Wake, To: m.To, From: m.From}, [2]cluster.Identity{m.From, m.To}
+			if m.Wake.IsZero() || m.Wake.After(until) {
+				held[pair] = held[pair] || !m.Delayed
+			} else if key.Compare(after) > 0 {
+				heads = append(heads, scan.Head{Key: key, ID: m.ID, Due: m.Due, Attempts: m.Attempts,
+					Held: m.Wake.Equal(scan.Immediately()) && held[pair]})
+			}
+		}
+		return nil
+	}, &s.mu)
+	slices.SortStableFunc(heads, func(a, b scan.Head) int { return a.Compare(b.Key) })
+	heads = slices.CompactFunc(heads, func(a, b scan.Head) bool { return a.Compare(b.Key) == 0 })
+	return heads[:min(len(heads), limit)], err
 }
 
 // Postpone implements [state.EffectStore].

@@ -20,7 +20,18 @@ const (
 	// whether the server is a standby. The settings are local to the transaction,
 	// so they do not affect other users of the pool or of a PgBouncer connection.
 	// Unless the server is slow, the store holds row locks for far less than 500ms.
-	setLimits = `SELECT set_config('statement_timeout', '5s', true), set_config('lock_timeout', '500ms', true), pg_is_in_recovery()`
+	setLimits = `SELECT pg_is_in_recovery()
+		WHERE concat(set_config('statement_timeout', '5s', true), set_config('lock_timeout', '500ms', true), ` + fixPlans + `) <> ''`
+	// fixPlans makes the plans independent of the statistics, which can't keep up with a table that grows
+	// from nothing to a million rows. Each statement is written so that only one plan remains:
+	//
+	//   - A join compares the kind with ANY (ARRAY[...]), or uses LATERAL. With =, the planner may read a
+	//     whole index that it believes to be empty.
+	//   - An ORDER BY matches only the intended index. To keep a column in it, a range stands in for =.
+	fixPlans = `set_config('jit', 'off', true), set_config('plan_cache_mode', 'force_generic_plan', true),
+		set_config('enable_seqscan', 'off', true), set_config('enable_bitmapscan', 'off', true), set_config('enable_sort', 'off', true),
+		set_config('enable_hashjoin', 'off', true), set_config('enable_mergejoin', 'off', true),
+		CASE WHEN current_setting('enable_incremental_sort', true) IS NOT NULL THEN set_config('enable_incremental_sort', 'off', true) END`
 	// terminateAbandoned ends the store's own sessions that are stuck waiting for
 	// their client in the middle of a batch. Such a session keeps its locks, and
 	// before PostgreSQL 17 no server timeout applies to it. Its client gave up
@@ -40,7 +51,7 @@ type pipeline struct {
 
 func newPipeline() *pipeline {
 	p := new(pipeline)
-	p.queue(setLimits).QueryRow(func(row pgx.Row) error { return row.Scan(nil, nil, &p.standby) })
+	p.queue(setLimits).QueryRow(func(row pgx.Row) error { return row.Scan(&p.standby) })
 	return p
 }
 

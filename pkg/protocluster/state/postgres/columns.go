@@ -26,6 +26,8 @@ func (c *columns) add(values ...any) {
 			push(*c, i, v)
 		case time.Time:
 			push(*c, i, v)
+		case *time.Time:
+			push(*c, i, v)
 		}
 	}
 }

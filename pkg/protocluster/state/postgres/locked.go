@@ -10,11 +10,10 @@ import (
 
 const (
 	// locked selects the identities that have a row locked by another transaction.
-	locked = `WITH free AS (
-			SELECT s.ctid FROM %[1]s s JOIN unnest($1::text[], $2::text[]) AS q (kind, identity) USING (kind, identity)
-			FOR NO KEY UPDATE OF s SKIP LOCKED)
-		SELECT s.kind, s.identity FROM %[1]s s JOIN unnest($1::text[], $2::text[]) AS q (kind, identity) USING (kind, identity)
-		WHERE s.ctid NOT IN (SELECT ctid FROM free)`
+	locked = `WITH free AS (SELECT s.ctid ` + rowsOfIdentities + ` FOR NO KEY UPDATE OF s SKIP LOCKED)
+		SELECT s.kind, s.identity ` + rowsOfIdentities + ` WHERE s.ctid NOT IN (SELECT ctid FROM free)`
+	rowsOfIdentities = `FROM %[1]s s JOIN unnest($1::text[], $2::text[]) AS q (kind, identity)
+		ON s.kind = ANY (ARRAY[q.kind]) AND s.identity = q.identity`
 )
 
 // A batch is a function that executes a batch of calls.

@@ -3,8 +3,10 @@ package postgres
 import (
 	"context"
 	"embed"
+	"errors"
 	"fmt"
 	"log/slog"
+	"strings"
 
 	"github.com/jackc/pgx/v5"
 	"github.com/jackc/pgx/v5/pgxpool"
@@ -17,6 +19,9 @@ var schemas embed.FS
 
 //go:embed schema/effects.sql
 var effectsSchema string
+
+//go:embed schema/indexes.sql
+var indexesSchema string
 
 // Keys of the advisory locks, chosen so that other applications are unlikely to use them.
 const (
@@ -106,4 +111,38 @@ func migrateEffects(ctx context.Context, pool *pgxpool.Pool, create bool) error 
 		}
 		return nil
 	})
+}
+
+// maxIndexedBytes is the size of the largest outbox whose indexes the store creates. That blocks writes,
+// for about half a second at this size.
+const maxIndexedBytes = 32 << 20
+
+// migrateIndexes creates the indexes of indexes.sql if they are missing and create is true. It reports
+// whether they exist, and logs a warning if not.
+func migrateIndexes(ctx context.Context, pool *pgxpool.Pool, create bool) bool {
+	err := withSchemaLock(ctx, pool, func(tx pgx.Tx) error {
+		var exist, invalid int
+		var size int64
+		err := tx.QueryRow(ctx, `SELECT count(*), count(*) FILTER (WHERE NOT indisvalid), pg_relation_size('grain_outbox')
+			FROM pg_index i JOIN pg_class c ON c.oid = i.indexrelid
+			WHERE indrelid = 'grain_outbox'::regclass AND relname IN ('grain_outbox_ready', 'grain_outbox_timed', 'grain_outbox_parked')`,
+			pgx.QueryExecModeExec).Scan(&exist, &invalid, &size)
+		switch {
+		case err != nil || exist == 3 && invalid == 0:
+			return err
+		case invalid > 0:
+			return errors.New("an index is still being built, or its build was interrupted and it must be dropped first")
+		case !create:
+			return errors.New("the store was opened with WithoutMigration")
+		case size > maxIndexedBytes:
+			return errors.New("the outbox is so large that creating them here would block saves")
+		}
+		_, err = tx.Exec(ctx, "SET LOCAL lock_timeout = '400ms';\n"+strings.ReplaceAll(indexesSchema, "INDEX CONCURRENTLY", "INDEX"))
+		return err
+	})
+	if err != nil {
+		slog.WarnContext(ctx, "postgres: the outbox lacks indexes, so a backlog of messages will be slow; "+
+			"apply indexes.sql from the store package's schema directory, then restart this program", "reason", err)
+	}
+	return err == nil
 }

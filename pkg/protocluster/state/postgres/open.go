@@ -9,8 +9,6 @@ import (
 	"github.com/jackc/pgx/v5"
 	"github.com/jackc/pgx/v5/pgxpool"
 
-	"github.com/protocluster/workshop/pkg/protocluster/cluster"
-	"github.com/protocluster/workshop/pkg/protocluster/state"
 	"github.com/protocluster/workshop/pkg/protocluster/state/internal/group"
 	"github.com/protocluster/workshop/pkg/protocluster/state/internal/schema"
 )
@@ -18,7 +16,7 @@ import (
 const (
 	// maxBatch is the maximum number of identities that one statement reads or writes.
 	maxBatch = 500
-	// parallel is the maximum number of load batches, and of save batches, in
+	// parallel is the maximum number of batches of each type in
 	// flight. Calls that arrive in the meantime form the next batch.
 	parallel = 2
 	// batchTimeout bounds each round trip. setLimits and terminateAbandoned use the same value.
@@ -35,7 +33,7 @@ type options struct{ noMigration bool }
 // WithoutMigration prevents [Open] and [OpenPool] from creating or altering
 // tables. They only check that an administrator has applied the files in this
 // package's schema directory. Without effects.sql, the store works but does not
-// support [state.Post] and [state.Deduplicate].
+// support [state.Post] and [state.Deduplicate]. Without indexes.sql, a large outbox is slow.
 func WithoutMigration() Option { return func(o *options) { o.noMigration = true } }
 
 // Open connects to a database and creates the tables if necessary. The url is
@@ -96,28 +94,34 @@ func OpenPool(ctx context.Context, pool *pgxpool.Pool, opts ...Option) (*Store, 
 	if err != nil {
 		return nil, fmt.Errorf("postgres: open %s: %w", where(pool.Config().ConnConfig), explain(err))
 	}
-	s.loads = group.Group[cluster.Identity, load, state.Record]{
-		Run: skippingLocked(s, s.load), Split: refused, MaxBatch: maxBatch, Parallel: parallel, Timeout: batchTimeout,
+	if s.noEffects == nil {
+		s.indexed = migrateIndexes(ctx, pool, !o.noMigration)
 	}
-	s.finds = group.Group[reminderKey, struct{}, state.Appointment]{
-		Run: s.find, Split: refused, MaxBatch: maxBatch, Parallel: parallel, Timeout: batchTimeout,
-	}
-	s.inboxes = group.Group[cluster.Identity, inbox, []state.Message]{
-		Run: s.readInboxes, Split: refused, MaxBatch: maxBatch, Parallel: parallel, Timeout: batchTimeout,
-	}
-	s.saves = group.Group[cluster.Identity, save, struct{}]{
-		Run: skippingLocked(s, s.save), Split: refused, MaxBatch: maxBatch, Parallel: parallel, Timeout: batchTimeout,
-	}
+	batched(&s.loads, skippingLocked(s, s.load))
+	batched(&s.saves, skippingLocked(s, s.save))
+	batched(&s.journals, s.readJournals)
+	batched(&s.finds, s.find)
+	batched(&s.inboxes, s.readInboxes)
+	batched(&s.postponements, s.postpone)
+	batched(&s.keys, s.readKeys)
+	batched(&s.replies, s.findReplies)
+	s.postponements.Split = func(err error) bool { return refused(err) || sqlState(err) == codeLockTimeout }
 	return s, nil
+}
+
+// batched sets g up to execute its batches with run.
+func batched[K comparable, In, Out any](g *group.Group[K, In, Out], run func(context.Context, []*group.Call[K, In, Out]) error) {
+	g.Run, g.Split, g.MaxBatch, g.Parallel, g.Timeout = run, refused, maxBatch, parallel, batchTimeout
 }
 
 // Close waits for the loads and saves in progress. It then closes the
 // connections, unless the store was created by [OpenPool].
 func (s *Store) Close() error {
-	s.loads.Close()
-	s.finds.Close()
-	s.inboxes.Close()
-	s.saves.Close()
+	for _, g := range []interface{ Close() }{
+		&s.loads, &s.journals, &s.finds, &s.inboxes, &s.postponements, &s.keys, &s.replies, &s.saves,
+	} {
+		g.Close()
+	}
 	if s.ownsPool {
 		s.pool.Close()
 	}

@@ -11,6 +11,9 @@ import (
 	"github.com/protocluster/workshop/pkg/protocluster/state/internal/group"
 )
 
+// sameReminder joins a row r of grain_reminder with the input a.
+const sameReminder = `r.kind = ANY (ARRAY[a.kind]) AND r.identity = a.identity AND r.name = a.name`
+
 // Due implements [state.Store]. It omits reminders whose rows another
 // transaction has locked, since [Store.Settle] could not update them.
 func (s *Store) Due(ctx context.Context, slot int, until time.Time, limit int) ([]state.Appointment, error) {
@@ -41,41 +44,42 @@ func (s *Store) Settle(ctx context.Context, reminders []state.Appointment) error
 	p.queue(`WITH a AS (
 			SELECT a.* FROM unnest($1::text[], $2::text[], $3::text[], $4::bigint[], $5::boolean[], $6::timestamptz[], $7::timestamptz[])
 				AS a (kind, identity, name, serial, done, due, wake)
-			JOIN grain_reminder r USING (kind, identity, name, serial) FOR UPDATE OF r SKIP LOCKED
+			JOIN grain_reminder r ON `+sameReminder+` AND r.serial = a.serial FOR UPDATE OF r SKIP LOCKED
 		), deleted AS (
-			DELETE FROM grain_reminder r USING a WHERE a.done AND (r.kind, r.identity, r.name) = (a.kind, a.identity, a.name)
+			DELETE FROM grain_reminder r USING a WHERE a.done AND `+sameReminder+`
 		)
 		UPDATE grain_reminder r SET due = a.due, wake = a.wake
-		FROM a WHERE NOT a.done AND (r.kind, r.identity, r.name) = (a.kind, a.identity, a.name)`, rows...)
+		FROM a WHERE NOT a.done AND `+sameReminder, rows...)
 	return s.send(ctx, p)
 }
 
-type reminderKey struct {
+// A namedKey identifies a reminder or a reply.
+type namedKey struct {
 	id   cluster.Identity
 	name string
 }
 
 // FindReminder implements [state.ReminderFinder].
 func (s *Store) FindReminder(ctx context.Context, id cluster.Identity, name string) (state.Appointment, error) {
-	return s.finds.Do(ctx, reminderKey{id, name}, struct{}{})
+	return s.finds.Do(ctx, namedKey{id, name}, struct{}{})
 }
 
-func (s *Store) find(ctx context.Context, batch []*group.Call[reminderKey, struct{}, state.Appointment]) error {
+func (s *Store) find(ctx context.Context, batch []*group.Call[namedKey, struct{}, state.Appointment]) error {
 	var keys columns
-	calls := make(map[reminderKey]*state.Appointment, len(batch))
+	calls := make(map[namedKey]*state.Appointment, len(batch))
 	for _, c := range batch {
 		keys.add(c.Key.id.Kind, c.Key.id.Identity, c.Key.name)
 		calls[c.Key] = &c.Out
 	}
 	var found []state.Appointment
 	p := newPipeline()
-	queueRows(p, &found, scanReminder, `SELECT kind, identity, name, serial, slot, due, every_ms, each, wake FROM grain_reminder
-		JOIN unnest($1::text[], $2::text[], $3::text[]) AS q (kind, identity, name) USING (kind, identity, name)`, keys...)
+	queueRows(p, &found, scanReminder, `SELECT r.kind, r.identity, r.name, serial, slot, due, every_ms, each, wake FROM grain_reminder r
+		JOIN unnest($1::text[], $2::text[], $3::text[]) AS a (kind, identity, name) ON `+sameReminder, keys...)
 	if err := s.send(ctx, p); err != nil {
 		return err
 	}
 	for _, a := range found {
-		*calls[reminderKey{a.ID, a.Name}] = a
+		*calls[namedKey{a.ID, a.Name}] = a
 	}
 	return nil
 }

@@ -14,6 +14,7 @@ import (
 
 	"github.com/protocluster/workshop/pkg/protocluster/actor"
 	"github.com/protocluster/workshop/pkg/protocluster/cluster"
+	"github.com/protocluster/workshop/pkg/protocluster/internal/bridge"
 	"github.com/protocluster/workshop/pkg/protocluster/internal/postgrestest"
 	"github.com/protocluster/workshop/pkg/protocluster/state"
 	"github.com/protocluster/workshop/pkg/protocluster/state/internal/storetest"
@@ -45,7 +46,9 @@ func TestPostgres(t *testing.T) {
 		})
 	})
 	t.Run("erase", func(t *testing.T) { storetest.TestErase(t, open(t, server.URL())) })
+	t.Run("outbox", func(t *testing.T) { storetest.TestOutbox(t, open(t, server.URL())) })
 	for name, test := range map[string]func(*testing.T, *postgrestest.Server){
+		"a cold start": coldStart, "an outbox without indexes": missingIndexes,
 		"schema versions": versions, "an altered table": changedTable, "a restart": restart, "a wrong address": wrongAddress,
 		"a locked row": lockedRow, "conflicting events": conflictingEvents, "a locked reminder": lockedReminder,
 		"a half-sent batch": halfSentBatch, "a dead connection": deadConnection, "a standby": standby, "PgBouncer": pgBouncer,
@@ -187,4 +190,31 @@ func wrongAddress(t *testing.T, server *postgrestest.Server) {
 		require.ErrorContains(t, err, want)
 		assert.NotContains(t, err.Error(), "secret")
 	}
+}
+
+// The tables of 3ce47758 have no indexes.sql.
+func missingIndexes(t *testing.T, server *postgrestest.Server) {
+	const drop = "DROP INDEX grain_outbox_ready, grain_outbox_timed, grain_outbox_parked"
+	url, log := server.URL(), captureLog(t)
+	scans := func(s *postgres.Store) bool { return s.Internal(bridge.Key{}, s) != nil }
+	require.True(t, scans(open(t, url)))
+	server.Exec(url, drop)
+	s, err := postgres.Open(t.Context(), url, postgres.WithoutMigration())
+	require.NoError(t, err)
+	defer s.Close()
+	assert.False(t, scans(s))
+	assert.Contains(t, log.String(), "indexes.sql")
+	storetest.TestOutbox(t, s)
+	assert.True(t, scans(open(t, url)), "a small outbox should be indexed")
+
+	server.Exec(url, drop+`; ALTER TABLE grain_outbox ALTER payload SET STORAGE PLAIN;
+		INSERT INTO grain_outbox (id, from_kind, from_identity, kind, identity, method, type, payload, due, delayed, attempts, error)
+		SELECT n, '', '', '', '', '', '', repeat('x', 5000)::bytea, now(), false, 0, '' FROM generate_series(1, 5000) n`)
+	require.False(t, scans(open(t, url)), "a large outbox should be left to the administrator")
+	file, err := os.ReadFile("schema/indexes.sql")
+	require.NoError(t, err)
+	for statement := range strings.Lines(string(file)) {
+		server.Exec(url, statement)
+	}
+	assert.True(t, scans(open(t, url)))
 }

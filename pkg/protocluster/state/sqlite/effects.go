@@ -6,6 +6,7 @@ import (
 	_ "embed" // for effectsSchema
 	"errors"
 	"fmt"
+	"log/slog"
 	"time"
 
 	"github.com/protocluster/workshop/pkg/protocluster/cluster"
@@ -16,8 +17,12 @@ import (
 //go:embed schema/effects.sql
 var effectsSchema string
 
+//go:embed schema/indexes.sql
+var indexesSchema string
+
 const (
 	hasEffects    = `SELECT count(*) > 0 FROM sqlite_schema WHERE name = 'grain_outbox'`
+	hasIndexes    = `SELECT count(*) = 2 FROM sqlite_schema WHERE name IN ('grain_outbox_ready', 'grain_outbox_timed')`
 	insertMessage = `INSERT INTO grain_outbox
 		(id, from_kind, from_identity, kind, identity, method, type, payload, due, delayed, wake, attempts, error)
 		VALUES (?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, 0, '')`
@@ -25,17 +30,6 @@ const (
 	upsertReply   = `INSERT OR REPLACE INTO grain_reply (kind, identity, key, request, type, payload, expires) VALUES (?, ?, ?, ?, ?, ?, ?)`
 	eraseMessages = `DELETE FROM grain_outbox AS m WHERE kind = ? AND identity = ? AND ` + schema.Erasable
 	eraseReplies  = `UPDATE grain_reply SET request = '', type = '', payload = NULL WHERE kind = ? AND identity = ?`
-
-	// selectMessage must be followed by the payload column, or by NULL.
-	selectMessage = `SELECT id, from_kind, from_identity, kind, identity, method, type, due, delayed, wake, attempts, error, `
-	inbox         = selectMessage + `payload FROM grain_outbox m INDEXED BY grain_outbox_inbox
-		WHERE wake <= $1 AND kind = $2 AND identity = $3 AND ` + schema.NotHeldBack + ` ORDER BY position LIMIT $4`
-	// backlog names its index so that it never scans the messages that are not due yet.
-	backlog = selectMessage + `NULL FROM grain_outbox WHERE position IN (
-			SELECT min(position) FROM grain_outbox m INDEXED BY grain_outbox_wake
-			WHERE wake <= $1 AND (kind, identity) > ($2, $3) AND ` + schema.NotHeldBack + `
-			GROUP BY kind, identity ORDER BY kind, identity LIMIT $4)
-		ORDER BY kind, identity`
 )
 
 // migrateEffects creates the tables of effects.sql if they are missing and create is true. It
@@ -62,6 +56,25 @@ func (s *Store) migrateEffects(ctx context.Context, create bool) error {
 		return fmt.Errorf("%w (creating them failed: %w)", schema.ErrNoEffects, err)
 	}
 	return nil
+}
+
+// migrateIndexes creates the indexes of indexes.sql if they are missing and create is true. It reports
+// whether they exist, and logs a warning if not.
+func (s *Store) migrateIndexes(ctx context.Context, create bool) bool {
+	var exist bool
+	err := s.reader.db.QueryRowContext(ctx, hasIndexes).Scan(&exist)
+	switch {
+	case err != nil || exist:
+	case create:
+		_, err = s.writer.db.ExecContext(ctx, indexesSchema)
+	default:
+		err = errors.New("the store was opened with WithoutMigration")
+	}
+	if err != nil && code(err) != codeReadOnly {
+		slog.WarnContext(ctx, "sqlite: the outbox lacks indexes, so a backlog of messages will be slow; "+
+			"apply indexes.sql from the store package's schema directory, then restart this program", "reason", err)
+	}
+	return err == nil
 }
 
 // checkWritable returns an error if the file is read-only, which SQLite reports only when a
@@ -97,54 +110,6 @@ func writeEffects(ctx context.Context, tx transaction, c *state.Change) error {
 		}
 	}
 	return nil
-}
-
-// Inbox implements [state.EffectStore].
-func (s *Store) Inbox(ctx context.Context, id cluster.Identity, now time.Time, limit int) ([]state.Message, error) {
-	return s.messages(ctx, inbox, text(now), id.Kind, id.Identity, limit)
-}
-
-// Backlog implements [state.EffectStore].
-func (s *Store) Backlog(ctx context.Context, now time.Time, after cluster.Identity, limit int) ([]state.Message, error) {
-	return s.messages(ctx, backlog, text(now), after.Kind, after.Identity, limit)
-}
-
-// Parked implements [state.EffectStore].
-func (s *Store) Parked(ctx context.Context, limit int) ([]state.Message, error) {
-	return s.messages(ctx, selectMessage+`NULL FROM grain_outbox WHERE wake IS NULL ORDER BY position LIMIT ?`, limit)
-}
-
-func (s *Store) messages(ctx context.Context, query string, args ...any) ([]state.Message, error) {
-	found, err := collect(ctx, s.reader.query, func(rows *sql.Rows, m *state.Message) error {
-		var due string
-		var wake sql.NullString
-		err := rows.Scan(&m.ID, &m.From.Kind, &m.From.Identity, &m.To.Kind, &m.To.Identity, &m.Method, &m.Payload.Type, &due,
-			&m.Delayed, &wake, &m.Attempts, &m.Error, &m.Payload.Data)
-		if err == nil && wake.Valid {
-			err = parseTime(wake.String, &m.Wake)
-		}
-		return errors.Join(err, parseTime(due, &m.Due))
-	}, query, args...)
-	return found, s.notApplied(err)
-}
-
-// Postpone implements [state.EffectStore].
-func (s *Store) Postpone(ctx context.Context, m state.Message) error {
-	wake := sql.NullString{String: text(m.Wake), Valid: !m.Wake.IsZero()}
-	_, err := s.exec(ctx, `UPDATE grain_outbox SET attempts = ?, wake = ?, error = ? WHERE id = ?`, m.Attempts, wake, m.Error, m.ID)
-	return err
-}
-
-// RetryParked implements [state.EffectStore].
-func (s *Store) RetryParked(ctx context.Context, messageID string) (bool, error) {
-	n, err := s.exec(ctx, `UPDATE grain_outbox SET attempts = 0, wake = ? WHERE id = ? AND wake IS NULL`, text(time.Unix(0, 0)), messageID)
-	return n > 0, err
-}
-
-// DropParked implements [state.EffectStore].
-func (s *Store) DropParked(ctx context.Context, messageID string) (bool, error) {
-	n, err := s.exec(ctx, deleteMessage+` AND wake IS NULL`, messageID)
-	return n > 0, err
 }
 
 // exec runs one statement and returns the number of rows that it changed.

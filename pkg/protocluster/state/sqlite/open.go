@@ -48,7 +48,7 @@ type options struct{ noMigration bool }
 // WithoutMigration prevents [Open] from creating the file and from creating or altering
 // tables. Open only checks that an administrator has applied the files in this package's
 // schema directory. Without effects.sql, the store works but does not support
-// [state.Post] and [state.Deduplicate].
+// [state.Post] and [state.Deduplicate]. Without indexes.sql, a large outbox is slow.
 func WithoutMigration() Option { return func(o *options) { o.noMigration = true } }
 
 // Open opens the database at path, creating the file and its tables if necessary. Any
@@ -81,6 +81,9 @@ func Open(ctx context.Context, path string, opts ...Option) (*Store, error) {
 		if err = s.migrateEffects(ctx, !o.noMigration); errors.Is(err, schema.ErrNoEffects) && code(err) != codeBusy {
 			s.noEffects, err = err, nil
 		}
+	}
+	if err == nil && s.noEffects == nil {
+		s.indexed = s.migrateIndexes(ctx, !o.noMigration)
 	}
 	if err == nil { // from here on, begin does the waiting
 		_, err = s.writer.db.ExecContext(ctx, "PRAGMA busy_timeout = 1")

@@ -20,6 +20,7 @@ type Store struct {
 	writer, reader *statements
 	writes         group.Group[*op, op, state.Record]
 	noEffects      error // why the tables of effects.sql cannot be used
+	indexed        bool  // the indexes of indexes.sql exist
 }
 
 var (

@@ -13,6 +13,7 @@ import (
 
 	"github.com/protocluster/workshop/pkg/protocluster/actor"
 	"github.com/protocluster/workshop/pkg/protocluster/cluster"
+	"github.com/protocluster/workshop/pkg/protocluster/internal/bridge"
 	"github.com/protocluster/workshop/pkg/protocluster/state"
 	"github.com/protocluster/workshop/pkg/protocluster/state/internal/storetest"
 	"github.com/protocluster/workshop/pkg/protocluster/state/sqlite"
@@ -51,6 +52,24 @@ func TestStore(t *testing.T) {
 
 func TestStore_Erase(t *testing.T) {
 	storetest.TestErase(t, open(t, filepath.Join(t.TempDir(), "shop.db")))
+}
+
+func TestStore_Outbox(t *testing.T) {
+	storetest.TestOutbox(t, open(t, filepath.Join(t.TempDir(), "shop.db")))
+}
+
+// The tables of 3ce47758 have no indexes.sql.
+func TestOpen_AddsIndexes(t *testing.T) {
+	path := filepath.Join(t.TempDir(), "shop.db")
+	require.NoError(t, open(t, path).Close())
+	exec(t, path, "DROP INDEX grain_outbox_ready; DROP INDEX grain_outbox_timed")
+	s, err := sqlite.Open(t.Context(), path, sqlite.WithoutMigration())
+	require.NoError(t, err)
+	defer s.Close()
+	assert.Nil(t, s.Internal(bridge.Key{}, s))
+	storetest.TestOutbox(t, s)
+	migrated := open(t, path)
+	assert.NotNil(t, migrated.Internal(bridge.Key{}, migrated))
 }
 
 func TestOpen_Versions(t *testing.T) {

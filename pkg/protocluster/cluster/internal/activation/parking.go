@@ -26,10 +26,11 @@ type Parking struct {
 	*queues
 
 	failures *Failures
+	shed     func(id Identity, e actor.Envelope) bool // see Table.Shed
 }
 
-func newParking(config *Config, failures *Failures) *Parking {
-	p := &Parking{Config: config, failures: failures}
+func newParking(config *Config, failures *Failures, shed func(Identity, actor.Envelope) bool) *Parking {
+	p := &Parking{Config: config, failures: failures, shed: shed}
 	p.queues = newQueues(config.Forwarding, parkingLimit, p.deliver)
 	return p
 }
@@ -48,7 +49,7 @@ func (p *Parking) Park(grain string, e actor.Envelope) (taken bool) {
 		p.refuse(id, []actor.Envelope{e}, cause) // the caller can back off and retry by itself
 		return true
 	}
-	return p.add(id, e)
+	return p.shed(id, e) || p.add(id, e)
 }
 
 // requeue parks the messages that a stopped activation left unhandled, ahead of any that

@@ -76,7 +76,7 @@ func NewTable(config Config, kinds []*Kind) *Table {
 		t.Kinds[k.Name] = k
 	}
 	t.slowStarts = newSlowDetector(t.Tasks, t.bounceWaiting)
-	t.Parking = newParking(&t.Config, &t.Failures)
+	t.Parking = newParking(&t.Config, &t.Failures, t.Shed)
 	return t
 }
 
@@ -180,6 +180,21 @@ func (t *Table) stoppedEarly(id Identity, waiting []actor.Envelope) (others []ac
 		}
 	}
 	return others
+}
+
+// Shed rejects e if it is a request that would activate id while the node or the kind's store is
+// overloaded, and reports whether it did.
+func (t *Table) Shed(id Identity, e actor.Envelope) bool {
+	kind := t.Kinds[id.Kind]
+	if kind == nil || t.get(id) != nil {
+		return false
+	}
+	system := t.System.Internal(bridge.Key{})
+	err := system.AdmitStart(kind.Props, e)
+	if err != nil {
+		system.Refuse(id.At(t.System.Address()), e, err)
+	}
+	return err != nil
 }
 
 // get returns the activation of id, or nil.

@@ -102,7 +102,7 @@ func (d *Directory) TakeDirect(name string, e actor.Envelope) (taken bool) {
 	}
 	mark := d.Table.Failures.Mark()
 	keyless := !activation.HasKey(e) && d.Deduplicates(id.Kind, d.System.Address()) // the lookup tells the caller to add a key
-	if keyless || !d.attach(id, grain, mark, e) {
+	if keyless || !d.Table.Shed(id, e) && !d.attach(id, grain, mark, e) {
 		d.Table.Parking.Bounce(id, []actor.Envelope{e}, activation.ErrBounced, mark)
 	}
 	return true

@@ -3,6 +3,7 @@
 package group
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -15,6 +16,13 @@ import (
 
 // ErrClosed is returned by calls made after Close.
 var ErrClosed = fmt.Errorf("%w: the store is closed", actor.ErrNotDelivered)
+
+// A batch that takes more than twice slowBatch makes the next ones smaller, down to minBatch calls.
+// Otherwise a slow store would finish every batch after its callers had given up.
+const (
+	slowBatch = 750 * time.Millisecond
+	minBatch  = 16
+)
 
 // A Group runs calls in batches. Set its exported fields before first use. Its methods
 // are safe for concurrent use. It runs at most Parallel goroutines, which exit when the
@@ -38,6 +46,7 @@ type Group[K comparable, In, Out any] struct {
 
 	mu      sync.Mutex
 	waiting []*Call[K, In, Out]
+	limit   int // maximum size of the next batch, if that is less than MaxBatch; otherwise 0
 	running int
 	closed  bool
 	runners sync.WaitGroup
@@ -50,7 +59,8 @@ type Call[K comparable, In, Out any] struct {
 	Out Out
 	Err error
 
-	done chan struct{}
+	done               chan struct{}
+	started, withdrawn bool // guarded by Group.mu
 }
 
 // Do queues a call and waits for its result. If ctx is done before the call has started,
@@ -90,13 +100,10 @@ func (g *Group[K, In, Out]) add(ctx context.Context, c *Call[K, In, Out]) bool {
 func (g *Group[K, In, Out]) withdraw(c *Call[K, In, Out]) bool {
 	g.mu.Lock()
 	defer g.mu.Unlock()
-	for i, w := range g.waiting {
-		if w == c {
-			g.waiting = append(g.waiting[:i:i], g.waiting[i+1:]...)
-			return true
-		}
+	if !c.started {
+		c.withdrawn, c.In = true, *new(In) // next drops it
 	}
-	return false
+	return c.withdrawn
 }
 
 // serve runs batches until the queue is empty.
@@ -107,7 +114,9 @@ func (g *Group[K, In, Out]) serve(ctx context.Context) {
 			background.Sleep(ctx, g.Gap)
 		}
 		again = true
-		if err := g.run(ctx, batch); err != nil && len(batch) > 1 && g.Split != nil && g.Split(err) {
+		began := time.Now()
+		err := g.run(ctx, batch)
+		if g.adapt(len(batch), time.Since(began)); err != nil && len(batch) > 1 && g.Split != nil && g.Split(err) {
 			for i := range batch {
 				_ = g.run(ctx, batch[i:i+1]) // run stores the error in the call
 			}
@@ -118,26 +127,40 @@ func (g *Group[K, In, Out]) serve(ctx context.Context) {
 	}
 }
 
+// adapt sizes the next batches after one of n calls took the given time.
+func (g *Group[K, In, Out]) adapt(n int, took time.Duration) {
+	g.mu.Lock()
+	defer g.mu.Unlock()
+	switch {
+	case took > 2*slowBatch && n > minBatch:
+		g.limit = max(minBatch, int(time.Duration(n)*slowBatch/took))
+	case took < slowBatch && n == g.limit:
+		g.limit *= 2
+	}
+	if g.limit >= g.MaxBatch {
+		g.limit = 0
+	}
+}
+
 // next dequeues the oldest calls, at most one per key. The remaining calls keep their
 // order.
 func (g *Group[K, In, Out]) next() []*Call[K, In, Out] {
 	g.mu.Lock()
 	defer g.mu.Unlock()
-	var batch, rest []*Call[K, In, Out]
-	seen := make(map[K]bool, min(len(g.waiting), g.MaxBatch))
-	for i, c := range g.waiting {
-		if len(batch) == g.MaxBatch {
-			rest = append(rest, g.waiting[i:]...)
-			break
+	var batch, repeats []*Call[K, In, Out]
+	limit, rest := cmp.Or(g.limit, g.MaxBatch), g.waiting
+	seen := make(map[K]bool, min(len(rest), limit))
+	for ; len(rest) > 0 && len(batch) < limit; rest = rest[1:] {
+		switch c := rest[0]; {
+		case c.withdrawn:
+		case seen[c.Key]:
+			repeats = append(repeats, c)
+		default:
+			seen[c.Key], c.started = true, true
+			batch = append(batch, c)
 		}
-		if seen[c.Key] {
-			rest = append(rest, c)
-			continue
-		}
-		seen[c.Key] = true
-		batch = append(batch, c)
 	}
-	g.waiting = rest
+	g.waiting = append(repeats, rest...)
 	if len(batch) == 0 {
 		g.running--
 	}

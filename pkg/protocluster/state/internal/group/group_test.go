@@ -125,3 +125,26 @@ func TestGroup_BatchTimesOut(t *testing.T) {
 		require.ErrorIs(t, err, context.DeadlineExceeded)
 	})
 }
+
+func TestGroup_SlowBatchesShrink(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		var sizes []int
+		perCall := 10 * time.Millisecond
+		g := group.Group[int, int, int]{MaxBatch: 300, Parallel: 1, Timeout: time.Minute,
+			Run: func(_ context.Context, batch []*group.Call[int, int, int]) error {
+				<-time.After(time.Duration(len(batch)) * perCall)
+				if sizes = append(sizes, len(batch)); len(sizes) == 4 {
+					perCall /= 10
+				}
+				return nil
+			}}
+		defer g.Close()
+		var all sync.WaitGroup
+		for i := range 1000 {
+			all.Go(func() { _, _ = g.Do(t.Context(), i, i) })
+			synctest.Wait()
+		}
+		all.Wait()
+		assert.Equal(t, []int{1, 300, 75, 75, 75, 150, 300, 24}, sizes)
+	})
+}

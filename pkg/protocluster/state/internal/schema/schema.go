@@ -51,12 +51,6 @@ func names(version, last int) []string {
 var ErrNoEffects = errors.New("the database lacks the tables grain_outbox and grain_reply; " +
 	"apply effects.sql from the store package's schema directory, then restart this program")
 
-// NotHeldBack is an SQL condition on a row m of grain_outbox. It is true unless an earlier
-// message of the same sender and receiver is parked or is waiting for a retry at time $1.
-const NotHeldBack = `(m.delayed OR NOT EXISTS (SELECT 1 FROM grain_outbox b
-	WHERE b.attempts > 0 AND b.kind = m.kind AND b.identity = m.identity AND b.from_kind = m.from_kind AND b.from_identity = m.from_identity
-		AND b.position < m.position AND NOT b.delayed AND (b.wake IS NULL OR b.wake > $1)))`
-
 // Erasable is an SQL condition on a row m of grain_outbox. It is true if erasing the receiver
 // deletes the message. The type's prefix marks a message whose handling has begun.
 const Erasable = `(m.delayed AND m.type NOT LIKE 'unfinished %' OR m.from_kind = m.kind AND m.from_identity = m.identity)`

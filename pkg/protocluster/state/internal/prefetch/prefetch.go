@@ -1,0 +1,32 @@
+// Package prefetch lets a store read all that an activation needs in the round trip of its Load.
+//
+// The activation still makes its separate calls, with the same context, and the store answers them
+// from the [Hint]. A type that wraps the store therefore sees every call.
+package prefetch
+
+import (
+	"context"
+	"sync/atomic"
+)
+
+// Limit is the number of events, and of keys, that a store reads ahead at most. It covers the default
+// interval between snapshots.
+const Limit = 128
+
+// A Hint says what an activation will read after its Load.
+type Hint struct {
+	Events, Keys bool
+
+	Found atomic.Value // what the store has read, in a form of its own
+}
+
+type key struct{}
+
+// With returns a context that carries h.
+func With(ctx context.Context, h *Hint) context.Context { return context.WithValue(ctx, key{}, h) }
+
+// From returns the hint of ctx, or nil.
+func From(ctx context.Context) *Hint {
+	h, _ := ctx.Value(key{}).(*Hint)
+	return h
+}

@@ -1,0 +1,58 @@
+// Package scan lets the sweeper search the outbox of the library's own stores in steps of bounded cost.
+package scan
+
+import (
+	"cmp"
+	"context"
+	"time"
+
+	"github.com/protocluster/workshop/pkg/protocluster/cluster"
+	"github.com/protocluster/workshop/pkg/protocluster/internal/bridge"
+)
+
+// A Source is a store that may support a scan.
+type Source interface {
+	// Internal returns the store's scan, or nil if its indexes are missing. It also returns nil unless
+	// store is the receiver itself, because a type that embeds a store may change what its methods do.
+	Internal(key bridge.Key, store any) Func
+}
+
+// A Func returns up to limit heads whose key follows after and whose Wake is at or before until, in
+// the order of their keys. Its cost depends only on the number of heads.
+type Func func(ctx context.Context, after Key, until time.Time, limit int) ([]Head, error)
+
+// A Key identifies the messages of one sender to one receiver that wake at the same time. All undelayed
+// messages wake at [Immediately] until they have failed.
+type Key struct {
+	Wake     time.Time
+	To, From cluster.Identity
+}
+
+// A Head is the earliest message with its key.
+type Head struct {
+	Key
+
+	ID       string
+	Due      time.Time
+	Attempts int
+	Held     bool // it wakes immediately, but waits for a message that has failed
+}
+
+// Immediately returns the time at which an undelayed message wakes. It is in the distant past, so that
+// clock skew cannot reorder such messages.
+func Immediately() time.Time { return time.Unix(0, 0) }
+
+// Compare orders keys by their fields.
+func (k Key) Compare(other Key) int {
+	return cmp.Or(k.Wake.Compare(other.Wake), compare(k.To, other.To), compare(k.From, other.From))
+}
+
+func compare(a, b cluster.Identity) int {
+	return cmp.Or(cmp.Compare(a.Kind, b.Kind), cmp.Compare(a.Identity, b.Identity))
+}
+
+// PastReceiver returns the key that follows those of k's receiver with the same Wake.
+func (k Key) PastReceiver() Key {
+	k.To.Identity, k.From = k.To.Identity+"\x01", cluster.Identity{} // no identity has a NUL byte
+	return k
+}

@@ -1,0 +1,168 @@
+package storetest
+
+import (
+	"context"
+	"fmt"
+	"os"
+	"strconv"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/protocluster/workshop/pkg/protocluster/actor"
+	"github.com/protocluster/workshop/pkg/protocluster/cluster"
+	"github.com/protocluster/workshop/pkg/protocluster/state"
+	"github.com/protocluster/workshop/pkg/protocluster/state/internal/prefetch"
+	"github.com/protocluster/workshop/pkg/protocluster/state/internal/scan"
+)
+
+// A Database is an SQL store whose reads can be counted.
+type Database struct {
+	Store
+
+	Exec  func(statements string)
+	Pages func() int // returns the number of pages read since the last call
+	// Series is a table of the numbers n from %d to %d.
+	Series string
+	// Grown is called after rows have been added, and is told whether they are the first.
+	Grown func(first bool)
+}
+
+// backlogs are the ways in which messages wait. Each has expressions in n for the columns identity,
+// from_identity, delayed, wake and attempts. Row 0 is parked, and goes from sender 0 to receiver 0.
+func backlogs() map[string]string {
+	const epoch, past, future = `'1970-01-01 00:00:00.000'`, `'2001-01-01 00:00:00.000'`, `'2999-01-01 00:00:00.000'`
+	return map[string]string{
+		"behind a parked message":   `0, 0, false, ` + epoch + `, 0`,
+		"for one receiver":          `0, 1, false, ` + epoch + `, 0`,
+		"from many senders":         `1, n, false, ` + epoch + `, 0`,
+		"for many receivers":        `n, 1, false, ` + epoch + `, 0`,
+		"overdue":                   `n, 1, true, ` + past + `, 0`,
+		"delayed for one receiver":  `0, 0, true, ` + future + `, 0`,
+		"delayed for many":          `n, n, true, ` + future + `, 0`,
+		"parked, from many senders": `0, n, false, NULL, 10`,
+	}
+}
+
+// TestCost checks that no call reads much more with many rows than with a thousand. The environment variable
+// ROWS says how many; the default is 10,000. The function open returns an empty database.
+func TestCost(t *testing.T, open func(t *testing.T) Database) {
+	many, err := strconv.Atoi(os.Getenv("ROWS"))
+	if err != nil {
+		many = 10_000
+	}
+	compare := func(t *testing.T, fill func(db Database, series string), calls func(db Database, round int) []call) {
+		db := open(t)
+		measure := func(round int) (pages []int) {
+			for _, c := range calls(db, round) {
+				db.Pages()
+				must(t, c.run(t.Context()))
+				pages = append(pages, db.Pages())
+			}
+			return pages
+		}
+		measure(0) // plans are cached while the tables are empty
+		fill(db, fmt.Sprintf(db.Series, 1, 1000))
+		db.Grown(true)
+		measure(1)
+		few := measure(2)
+		fill(db, fmt.Sprintf(db.Series, 1001, many))
+		db.Grown(false)
+		for i, pages := range measure(3) {
+			name := calls(db, 0)[i].name
+			if t.Logf("%s: %d pages, then %d", name, few[i], pages); pages > 2*few[i]+20 {
+				t.Errorf("%s read %d pages among 1,000 rows and %d among %d, want at most twice as many", name, few[i], pages, many)
+			}
+		}
+	}
+	for name, columns := range backlogs() {
+		t.Run(name, func(t *testing.T) {
+			compare(t, func(db Database, series string) { addMessages(db, columns, series) }, outboxCalls)
+		})
+	}
+	t.Run("identities", func(t *testing.T) { compare(t, addIdentities, identityCalls) })
+}
+
+type call struct {
+	name string
+	run  func(ctx context.Context) error
+}
+
+func addMessages(db Database, columns, series string) {
+	const insert = `INSERT INTO grain_outbox
+		(id, kind, from_kind, method, type, due, error, identity, from_identity, delayed, wake, attempts)
+		SELECT 'm' || n, 'account', 'account', '', '', '2001-01-01 00:00:00.000', '', %s FROM %s WHERE true ON CONFLICT DO NOTHING;`
+	db.Exec(fmt.Sprintf(insert, `0, 0, false, NULL, 10`, fmt.Sprintf(db.Series, 0, 0)) + fmt.Sprintf(insert, columns, series))
+}
+
+func outboxCalls(db Database, round int) []call {
+	now := time.Now()
+	inbox := func(id cluster.Identity) call {
+		return call{"Inbox of " + id.String(), func(ctx context.Context) error { return second(db.Inbox(ctx, id, now, 128)) }}
+	}
+	m := state.Message{ID: fmt.Sprint("new", round), From: account(-1), To: account(0), Due: now, Wake: scan.Immediately()}
+	return []call{
+		{"a scan", func(ctx context.Context) error { return second(scanOf(db.Store)(ctx, scan.Key{}, now, 1000)) }},
+		{"a scan of the last second", func(ctx context.Context) error {
+			return second(scanOf(db.Store)(ctx, scan.Key{Wake: now.Add(-time.Second)}, now, 1000))
+		}},
+		{"posting", func(ctx context.Context) error {
+			return db.Save(ctx, &state.Change{ID: account(-1 - round), Version: 1, Keep: true, Posted: []state.Message{m}})
+		}},
+		inbox(account(0)),
+		inbox(account(1)),
+		{"Parked", func(ctx context.Context) error { return second(db.Parked(ctx, 1000)) }},
+		{"Postpone", func(ctx context.Context) error { return db.Postpone(ctx, state.Message{ID: m.ID, Attempts: 1}) }},
+		{"RetryParked", func(ctx context.Context) error { return second(db.RetryParked(ctx, m.ID)) }},
+		{"DropParked", func(ctx context.Context) error { return second(db.DropParked(ctx, m.ID)) }},
+		{"consuming", func(ctx context.Context) error {
+			return db.Save(ctx, &state.Change{ID: account(-1 - round), From: 1, Version: 2, Keep: true, Consumed: []string{m.ID}})
+		}},
+	}
+}
+
+func addIdentities(db Database, series string) {
+	db.Exec(strings.NewReplacer("SERIES", series, "LATER", `'2999-01-01 00:00:00.000'`).Replace(`
+		INSERT INTO grain_state (kind, identity, version, epoch, counter, writer, type, taken, changed)
+			SELECT 'account', n, 1, 0, 0, 0, 0, 0, LATER FROM SERIES;
+		INSERT INTO grain_event (kind, identity, version, type, event, recorded) SELECT 'account', n, 1, 1, '1', LATER FROM SERIES;
+		INSERT INTO grain_reminder (kind, identity, name, serial, slot, due, every_ms, each, wake)
+			SELECT 'account', n, 'a', 1, 0, LATER, 0, false, LATER FROM SERIES;
+		INSERT INTO grain_reply (kind, identity, key, request, type, expires) SELECT 'account', n, 'a', '', '', LATER FROM SERIES;`))
+	addMessages(db, `n, n, true, '2999-01-01 00:00:00.000', 0`, series)
+}
+
+func identityCalls(db Database, round int) []call {
+	now, id := time.Now(), cluster.Identity{Kind: "account", Identity: fmt.Sprint("new", round)}
+	reminder := state.Appointment{ID: id, Name: "a", At: now, Wake: now}
+	change := func(from uint64) *state.Change {
+		return &state.Change{ID: id, Writer: 1, From: from, Version: from + 1, Keep: true, Events: []state.Value{{Type: 1, JSON: []byte(`1`)}},
+			Appointments: []state.Appointment{reminder, {ID: id, Name: "b"}}, Replies: []state.Reply{{Key: "a", Expires: now}}}
+	}
+	return []call{
+		{"Load", func(ctx context.Context) error { return second(db.Load(ctx, id, actor.Token{})) }},
+		{"a fencing Load", func(ctx context.Context) error { return second(db.Load(readingAhead(ctx), id, actor.Token{Epoch: 1})) }},
+		{"Save", func(ctx context.Context) error { return db.Save(ctx, change(0)) }},
+		{"a repeated Save", func(ctx context.Context) error { return db.Save(ctx, change(0)) }},
+		{"Journal", func(ctx context.Context) error { return second(db.Journal(ctx, id, 0, 1000)) }},
+		{"Feed", func(ctx context.Context) error { return second(db.Feed(ctx, id.Kind, 0, 100)) }},
+		{"Feed of another kind", func(ctx context.Context) error { return second(db.Feed(ctx, "other", 0, 100)) }},
+		{"Due", func(ctx context.Context) error { return second(db.Due(ctx, 0, now, 1000)) }},
+		{"FindReminder", func(ctx context.Context) error {
+			return second(db.Store.(state.ReminderFinder).FindReminder(ctx, id, "a"))
+		}},
+		{"Settle", func(ctx context.Context) error {
+			return db.Settle(ctx, []state.Appointment{reminder, {ID: id, Name: "b"}})
+		}},
+		{"ReplyKeys", func(ctx context.Context) error { return second(db.ReplyKeys(ctx, id, now, 1000)) }},
+		{"FindReply", func(ctx context.Context) error { return second(db.FindReply(ctx, id, "a")) }},
+		{"Erase", func(ctx context.Context) error { return db.Erase(ctx, change(1)) }},
+		{"ExpireReplies", func(ctx context.Context) error { return second(db.ExpireReplies(ctx, now, 1000)) }},
+	}
+}
+
+func readingAhead(ctx context.Context) context.Context {
+	return prefetch.With(ctx, &prefetch.Hint{Events: true, Keys: true})
+}
+
+func second[T any](_ T, err error) error { return err }

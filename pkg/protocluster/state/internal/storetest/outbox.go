@@ -1,0 +1,125 @@
+package storetest
+
+import (
+	"fmt"
+	"math/rand/v2"
+	"slices"
+	"testing"
+	"time"
+
+	"github.com/protocluster/workshop/pkg/protocluster/cluster"
+	"github.com/protocluster/workshop/pkg/protocluster/internal/bridge"
+	"github.com/protocluster/workshop/pkg/protocluster/state"
+	"github.com/protocluster/workshop/pkg/protocluster/state/internal/scan"
+	"github.com/protocluster/workshop/pkg/protocluster/state/memory"
+)
+
+// TestOutbox fills s with random messages in every condition, and compares its inboxes and its scan with
+// those of package memory. The store must be empty.
+func TestOutbox(t testing.TB, s Store) {
+	t.Helper()
+	const receivers = 60
+	now, random, model := time.Now().Truncate(time.Second), rand.New(rand.NewPCG(1, 2)), memory.New()
+	for r := range receivers {
+		change, failed := randomInbox(random, account(r), now)
+		for _, store := range []Store{s, model} {
+			must(t, store.Save(t.Context(), change))
+			for _, m := range failed {
+				must(t, store.Postpone(t.Context(), m))
+			}
+		}
+	}
+	for r := range receivers {
+		all, err := model.Inbox(t.Context(), account(r), now, 1000)
+		must(t, err)
+		for _, limit := range []int{1, 2, 5, 1000} {
+			got, err := s.Inbox(t.Context(), account(r), now, limit)
+			must(t, err)
+			if fault := pageFault(got, all, limit); fault != "" {
+				t.Errorf("Inbox(%v, limit %d) = %v %s; the deliverable messages are %v", account(r), limit, ids(got), fault, ids(all))
+			}
+		}
+	}
+	if f := scanOf(s); f != nil {
+		if got, want := heads(t, f, now), heads(t, scanOf(model), now); !slices.Equal(got, want) {
+			t.Errorf("the scan found %v, want %v", got, want)
+		}
+	}
+}
+
+func account(i int) cluster.Identity {
+	return cluster.Identity{Kind: "account", Identity: fmt.Sprint(i)}
+}
+
+func must(t testing.TB, err error) {
+	t.Helper()
+	if err != nil {
+		t.Fatal(err)
+	}
+}
+
+func scanOf(s Store) scan.Func { return s.(scan.Source).Internal(bridge.Key{}, s) }
+
+// randomInbox returns a change that posts messages to an identity, and those of them that then fail.
+func randomInbox(random *rand.Rand, to cluster.Identity, now time.Time) (c *state.Change, failed []state.Message) {
+	c = &state.Change{ID: to, Writer: 1, Version: 1, Keep: true}
+	around := func() time.Time { return now.Add(time.Duration(random.IntN(9)-5) * time.Second) }
+	failures := 2 + random.IntN(8)
+	for i := range random.IntN(30) {
+		m := state.Message{ID: fmt.Sprint(to.Identity, "-", i), From: account(9 + random.IntN(4)), To: to, Due: now, Wake: scan.Immediately()}
+		if m.Delayed = random.IntN(4) == 0; m.Delayed {
+			m.Wake = around()
+		}
+		if c.Posted = append(c.Posted, m); random.IntN(failures) == 0 {
+			if m.Attempts, m.Wake = 1, around(); random.IntN(5) == 0 {
+				m.Wake = time.Time{}
+			}
+			failed = append(failed, m)
+		}
+	}
+	return c, failed
+}
+
+// pageFault says what is wrong with a page of the deliverable messages, or returns "".
+func pageFault(page, all []state.Message, limit int) string {
+	if len(page) != min(limit, len(all)) {
+		return "has the wrong length"
+	}
+	got := ids(page)
+	if inOrder := slices.DeleteFunc(ids(all), func(id string) bool { return !slices.Contains(got, id) }); !slices.Equal(got, inOrder) {
+		return "is out of order, or has a message that must wait"
+	}
+	skipped := make(map[cluster.Identity]bool)
+	for _, m := range all {
+		switch {
+		case m.Delayed:
+		case !slices.Contains(got, m.ID):
+			skipped[m.From] = true
+		case skipped[m.From]:
+			return "skips a message before " + m.ID
+		}
+	}
+	return ""
+}
+
+func ids(messages []state.Message) (all []string) {
+	for _, m := range messages {
+		all = append(all, m.ID)
+	}
+	return all
+}
+
+// heads scans the whole outbox in small pages.
+func heads(t testing.TB, f scan.Func, until time.Time) (all []string) {
+	t.Helper()
+	for after := (scan.Key{}); ; {
+		page, err := f(t.Context(), after, until, 7)
+		must(t, err)
+		if len(page) == 0 {
+			return all
+		}
+		for _, h := range page {
+			all, after = append(all, fmt.Sprint(h.ID, " ", h.Held)), h.Key
+		}
+	}
+}

@@ -1,0 +1,264 @@
+package state_test
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"runtime"
+	"sync"
+	"sync/atomic"
+	"testing"
+	"time"
+
+	"github.com/stretchr/testify/assert"
+	"github.com/stretchr/testify/require"
+
+	"github.com/protocluster/workshop/pkg/protocluster/actor"
+	"github.com/protocluster/workshop/pkg/protocluster/cluster"
+	"github.com/protocluster/workshop/pkg/protocluster/state"
+	"github.com/protocluster/workshop/pkg/protocluster/state/internal/group"
+	"github.com/protocluster/workshop/pkg/protocluster/state/memory"
+	"github.com/protocluster/workshop/pkg/protocluster/testkit"
+)
+
+// A limitedStore batches its loads and saves as the SQL stores do, and serves one batch at a time.
+type limitedStore struct {
+	*memory.Store
+
+	loads, saves group.Group[cluster.Identity, struct{}, struct{}]
+
+	mu   sync.Mutex
+	free time.Time // when it will have finished the batches that it has received
+}
+
+func newLimitedStore(perCall time.Duration) *limitedStore {
+	s := &limitedStore{Store: memory.New()}
+	for _, g := range []*group.Group[cluster.Identity, struct{}, struct{}]{&s.loads, &s.saves} {
+		g.MaxBatch, g.Parallel, g.Timeout = 500, 2, 5*time.Second
+		g.Run = func(ctx context.Context, batch []*group.Call[cluster.Identity, struct{}, struct{}]) error {
+			return work(ctx, s.occupy(time.Duration(len(batch))*perCall)+2*time.Millisecond)
+		}
+	}
+	return s
+}
+
+// occupy adds work that takes d, and returns the time until it is finished.
+func (s *limitedStore) occupy(d time.Duration) time.Duration {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	s.free = time.Now().Add(max(time.Until(s.free), 0) + d)
+	return time.Until(s.free)
+}
+
+func (s *limitedStore) Load(ctx context.Context, id cluster.Identity, token actor.Token) (state.Record, error) {
+	if _, err := s.loads.Do(ctx, id, struct{}{}); err != nil {
+		return state.Record{}, err
+	}
+	return s.Store.Load(ctx, id, token)
+}
+
+func (s *limitedStore) Save(ctx context.Context, c *state.Change) error {
+	if _, err := s.saves.Do(ctx, c.ID, struct{}{}); err != nil {
+		return err
+	}
+	return s.Store.Save(ctx, c)
+}
+
+// counter returns a kind that adds each int to its state, and only reads it for a string.
+func counter(store state.Store, runs *atomic.Int64, opts ...cluster.KindOption) cluster.Kind {
+	return cluster.NewKind("counter", actor.PropsFromFunc(func(ctx actor.Context) {
+		switch m := ctx.Message().(type) {
+		case int:
+			runs.Add(1)
+			state.Of[Account](ctx).Cents += int64(m)
+			ctx.Respond("saved")
+		case string:
+			ctx.Respond("read")
+		}
+	}), append([]cluster.KindOption{state.Keep(store, state.Type[Account]{})}, opts...)...)
+}
+
+// A load makes requests at a steady rate, whether or not they are answered.
+type load struct {
+	t          *testing.T
+	from       *testkit.Node
+	kind       cluster.Kind
+	identities int
+	timeout    time.Duration
+
+	sent     int
+	answered atomic.Int64
+	wg       sync.WaitGroup
+}
+
+// outcomes counts the results of requests.
+type outcomes struct{ answered, rejected, other atomic.Int64 }
+
+func (o *outcomes) String() string {
+	return fmt.Sprintf("%d answered, %d rejected, %d other", o.answered.Load(), o.rejected.Load(), o.other.Load())
+}
+
+// offer makes rate requests per second for d. Their outcomes are complete once l.wg is done.
+func (l *load) offer(rate int, d time.Duration) *outcomes {
+	o := new(outcomes)
+	for range d / (20 * time.Millisecond) {
+		for range rate / 50 {
+			l.request(o)
+		}
+		testkit.Advance(20 * time.Millisecond)
+	}
+	return o
+}
+
+func (l *load) request(o *outcomes) {
+	id := l.kind.ID(fmt.Sprint(l.sent % l.identities))
+	l.sent++
+	l.wg.Go(func() {
+		ctx, cancel := context.WithTimeout(l.t.Context(), l.timeout)
+		defer cancel()
+		switch _, err := l.from.Request(ctx, id, 1); {
+		case err == nil:
+			o.answered.Add(1)
+			l.answered.Add(1)
+		case errors.Is(err, actor.ErrOverloaded) && errors.Is(err, actor.ErrNotDelivered):
+			o.rejected.Add(1)
+		default:
+			o.other.Add(1)
+		}
+	})
+}
+
+func TestOverload_StoreKeepsSaving(t *testing.T) {
+	const perCall, never = 10 * time.Millisecond, 1 << 30
+	rows := []struct {
+		factor, identities int
+		timeout            time.Duration
+		keys, evicts       bool
+	}{
+		{factor: 2, identities: 600, timeout: 5 * time.Second},
+		{factor: 10, identities: 600, timeout: 5 * time.Second},
+		{factor: 10, identities: 600, timeout: time.Second, keys: true},
+		{factor: 10, identities: 40, timeout: time.Second},
+		{factor: 2, identities: never, timeout: time.Second},
+		{factor: 10, identities: never, timeout: 5 * time.Second, keys: true},
+		{factor: 10, identities: 1000, timeout: 5 * time.Second, evicts: true},
+	}
+	for _, row := range rows {
+		t.Run(fmt.Sprintf("%+v", row), func(t *testing.T) {
+			var runs atomic.Int64
+			var opts []cluster.KindOption
+			if row.keys {
+				opts = append(opts, state.Deduplicate(time.Hour))
+			}
+			if row.evicts {
+				opts = append(opts, cluster.WithMaxActive(100))
+			}
+			kind, capacity := counter(newLimitedStore(perCall), &runs, opts...), int(time.Second/perCall)
+			testkit.Run(t, 1, func(t *testing.T, c *testkit.Cluster) {
+				l := &load{t: t, from: c.Node(0), kind: kind, identities: row.identities, timeout: row.timeout}
+				if row.identities == never || row.evicts {
+					capacity /= 2 // each request needs a load and a save
+				} else {
+					l.offer(50, time.Duration(row.identities)*time.Second/50)
+				}
+				onset := l.offer(row.factor*capacity, 8*time.Second)
+				goroutines, answered := runtime.NumGoroutine(), l.answered.Load()
+				steady := l.offer(row.factor*capacity, 5*time.Second)
+				goroutines, answered = runtime.NumGoroutine()-goroutines, l.answered.Load()-answered
+				if row.identities <= 600 {
+					_, err := c.Node(0).Request(t.Context(), kind.ID("0"), "read")
+					assert.NoError(t, err, "a read of an active identity should not be rejected")
+				}
+				l.offer(50, 2*time.Second)
+				if capacity > 50 {
+					l.offer(50, 3*time.Second)
+				} else {
+					testkit.Advance(3 * time.Second)
+				}
+				recovered := l.offer(50, time.Second)
+				l.wg.Wait()
+				t.Logf("onset: %v; steady: %v, with %d answers in that time", onset, steady, answered)
+				assert.GreaterOrEqual(t, answered, int64(5*capacity*8/10))
+				assert.LessOrEqual(t, steady.other.Load(), int64(capacity/2), "the others should be rejected before they run")
+				assert.Less(t, goroutines, 2*capacity, "the queue should not grow")
+				assert.EqualValues(t, 50, recovered.answered.Load())
+			}, testkit.WithKinds(kind), testkit.WithSharedMessages())
+		})
+	}
+}
+
+func TestOverload_StoreRejectsNothingThatCanSucceed(t *testing.T) {
+	rows := []struct {
+		name string
+		run  func(l *load, store *limitedStore, o *outcomes)
+	}{
+		{"a burst that outlasts an attempt", func(l *load, _ *limitedStore, o *outcomes) {
+			for range 2300 {
+				l.request(o)
+			}
+		}},
+		{"a pause", func(l *load, store *limitedStore, _ *outcomes) { store.occupy(1500 * time.Millisecond) }},
+		{"a distant store", func(l *load, store *limitedStore, _ *outcomes) { store.Slow(900 * time.Millisecond) }},
+		{"an outage", func(l *load, store *limitedStore, _ *outcomes) {
+			store.Down(nil)
+			time.AfterFunc(2*time.Second, store.Up)
+		}},
+	}
+	for _, row := range rows {
+		t.Run(row.name, func(t *testing.T) {
+			store := newLimitedStore(time.Millisecond)
+			kind := counter(store, new(atomic.Int64))
+			testkit.Run(t, 1, func(t *testing.T, c *testkit.Cluster) {
+				l, o := &load{t: t, from: c.Node(0), kind: kind, identities: 2800, timeout: 5 * time.Second}, new(outcomes)
+				l.offer(400, 7*time.Second)
+				row.run(l, store, o)
+				after := l.offer(100, 5*time.Second)
+				l.wg.Wait()
+				assert.Zero(t, o.rejected.Load()+o.other.Load(), o)
+				assert.EqualValues(t, 500, after.answered.Load(), after)
+			}, testkit.WithKinds(kind), testkit.WithSharedMessages())
+		})
+	}
+}
+
+func TestDeduplicate_ManyStoredKeysKeepBatching(t *testing.T) {
+	for _, stored := range []int{1000, 100_000} {
+		t.Run(fmt.Sprint(stored), func(t *testing.T) {
+			var runs atomic.Int64
+			store := memory.New()
+			kind := counter(store, &runs, state.BatchCommits(), state.Deduplicate(time.Hour))
+			testkit.Run(t, 1, func(t *testing.T, c *testkit.Cluster) {
+				id := kind.ID("hot")
+				request := func(from *testkit.Node, key string) {
+					_, err := from.Request(t.Context(), id, 1, cluster.WithIdempotencyKey(key))
+					assert.NoError(t, err)
+				}
+				request(c.Node(0), "early")
+				c.Leave(0)
+				change := &state.Change{ID: id, From: 1, Version: 2, Keep: true}
+				for i := range stored {
+					change.Replies = append(change.Replies, state.Reply{Key: fmt.Sprint(i), Expires: time.Now().Add(time.Hour)})
+				}
+				require.NoError(t, store.Save(t.Context(), change))
+				next := c.Add()
+				store.Slow(10 * time.Millisecond)
+				const callers, each = 32, 30
+				began := time.Now()
+				var wg sync.WaitGroup
+				for caller := range 2 * callers { // each key is sent twice, at different times
+					wg.Go(func() {
+						if caller%2 == 1 {
+							request(next, "early")
+						}
+						for i := range each {
+							request(next, fmt.Sprint(caller/2, "-", i))
+						}
+					})
+				}
+				wg.Wait()
+				assert.EqualValues(t, 1+callers*each, runs.Load())
+				assert.Less(t, time.Since(began), each*40*time.Millisecond, "each round should take a lookup and a save")
+			}, testkit.WithKinds(kind))
+		})
+	}
+}

@@ -1,0 +1,155 @@
+package postgres
+
+import (
+	"context"
+	"fmt"
+	"time"
+
+	"github.com/jackc/pgx/v5"
+
+	"github.com/protocluster/workshop/pkg/protocluster/actor"
+	"github.com/protocluster/workshop/pkg/protocluster/cluster"
+	"github.com/protocluster/workshop/pkg/protocluster/state"
+	"github.com/protocluster/workshop/pkg/protocluster/state/internal/group"
+	"github.com/protocluster/workshop/pkg/protocluster/state/internal/prefetch"
+)
+
+const (
+	// selectState reads rows without claiming them.
+	selectState = `SELECT s.* FROM unnest($1::text[], $2::text[]) AS q (kind, identity), LATERAL (
+		SELECT kind, identity, version, type, state::text, taken, changed, writer
+		FROM grain_state s WHERE s.kind = q.kind AND s.identity = q.identity LIMIT 1) s`
+	// claim reads rows and records the fencing token, so that writes with an older token
+	// are rejected. It omits rows that a newer activation has claimed.
+	claim = `INSERT INTO grain_state AS s (kind, identity, version, epoch, counter, writer, type, taken)
+		SELECT kind, identity, 0, epoch, counter, 0, 0, 0
+		FROM unnest($1::text[], $2::text[], $3::bigint[], $4::bigint[]) AS q (kind, identity, epoch, counter) ORDER BY kind, identity
+		ON CONFLICT (kind, identity) DO UPDATE SET epoch = excluded.epoch, counter = excluded.counter
+		WHERE (s.epoch, s.counter) <= (excluded.epoch, excluded.counter)
+		RETURNING kind, identity, version, type, state::text, taken, changed, writer`
+	// selectTails reads the events that follow the snapshots.
+	selectTails = `SELECT e.* FROM unnest($1::text[], $2::text[]) AS q (kind, identity),
+		LATERAL (SELECT taken AS after FROM grain_state s WHERE s.kind = q.kind AND s.identity = q.identity LIMIT 1) s,
+		LATERAL (` + eventsAfter + `$3) e`
+)
+
+// load is the input of a Load call.
+type load struct {
+	token        actor.Token
+	events, keys bool // what to read ahead
+}
+
+// loaded is the result of a Load call.
+type loaded struct {
+	state.Record
+	readAhead
+}
+
+// A readAhead is what a Load has read for the calls that follow it.
+type readAhead struct {
+	store *Store
+	id    cluster.Identity
+
+	hasEvents, hasKeys bool
+	after              uint64 // the version that the events follow
+	events             []state.Event
+	keys               []state.Reply
+}
+
+// readAheadOf returns what s has read ahead for id under ctx, or nil.
+func readAheadOf(ctx context.Context, s *Store, id cluster.Identity) *readAhead {
+	if hint := prefetch.From(ctx); hint != nil {
+		if ahead, ok := hint.Found.Load().(*readAhead); ok && ahead.store == s && ahead.id == id {
+			return ahead
+		}
+	}
+	return nil
+}
+
+// Load implements [state.Store].
+func (s *Store) Load(ctx context.Context, id cluster.Identity, token actor.Token) (state.Record, error) {
+	in, hint := load{token: token}, prefetch.From(ctx)
+	if hint != nil {
+		in.events, in.keys = hint.Events, hint.Keys
+	}
+	out, err := s.loads.Do(ctx, id, in)
+	if err != nil {
+		return state.Record{}, err
+	}
+	if hint != nil {
+		hint.Found.Store(&out.readAhead)
+	}
+	return out.Record, nil
+}
+
+func (s *Store) load(ctx context.Context, batch []*group.Call[cluster.Identity, load, loaded]) error {
+	var plain, strict, journals, keyed columns
+	var withKeys []*loaded
+	results, now := make(map[cluster.Identity]*loaded, len(batch)), time.Now()
+	for _, c := range batch {
+		c.Out = loaded{readAhead: readAhead{store: s, id: c.Key, hasKeys: c.In.keys}}
+		results[c.Key] = &c.Out
+		if c.In.token == (actor.Token{}) {
+			plain.add(c.Key.Kind, c.Key.Identity)
+		} else {
+			strict.add(c.Key.Kind, c.Key.Identity, int64(c.In.token.Epoch), int64(c.In.token.Counter))
+		}
+		if c.In.events {
+			journals.add(c.Key.Kind, c.Key.Identity)
+		}
+		if c.In.keys {
+			keyed.add(c.Key.Kind, c.Key.Identity, now, int64(prefetch.Limit))
+			withKeys = append(withKeys, &c.Out)
+		}
+	}
+	found := make(map[cluster.Identity]state.Record, len(batch))
+	p := newPipeline()
+	queueRecords(p, found, selectState, plain)
+	queueRecords(p, found, claim, strict)
+	var events []state.Event
+	if len(journals) > 0 {
+		queueRows(p, &events, scanEvent, selectTails, append(journals, prefetch.Limit)...)
+	}
+	if len(keyed) > 0 {
+		queueReplies(p, selectKeys, keyed, func(i int, r state.Reply) { withKeys[i].keys = append(withKeys[i].keys, r) })
+	}
+	if err := s.send(ctx, p); err != nil {
+		return err
+	}
+	for _, e := range events {
+		results[e.ID].events = append(results[e.ID].events, e)
+	}
+	for _, c := range batch {
+		var ok bool
+		if c.Out.Record, ok = found[c.Key]; !ok && c.In.token != (actor.Token{}) {
+			c.Err = fmt.Errorf("%w: the stored fencing token is newer than %v", state.ErrStale, c.In.token)
+		}
+		c.Out.after, c.Out.hasEvents = c.Out.Taken, c.In.events && c.Out.hasTail(c.In.token != actor.Token{})
+	}
+	return nil
+}
+
+// hasTail reports whether l holds all the events after its snapshot. Unless the row was locked, another
+// activation may have moved the snapshot between the two statements, which would look like missing events.
+func (l *loaded) hasTail(locked bool) bool {
+	return len(l.events) < prefetch.Limit && (locked || len(l.events) > 0 && l.events[0].Version == l.Taken+1)
+}
+
+// queueRecords adds a query for records to p, unless it has no arguments. Once p has been sent, they are
+// in found.
+func queueRecords(p *pipeline, found map[cluster.Identity]state.Record, query string, args columns) {
+	if len(args) == 0 {
+		return
+	}
+	p.queue(query, args...).Query(func(rows pgx.Rows) error {
+		var id cluster.Identity
+		var r state.Record
+		row := []any{&id.Kind, &id.Identity, &r.Version, &r.State.Type, &r.State.JSON, &r.Taken, &r.Changed, &r.Writer}
+		_, err := pgx.ForEachRow(rows, row, func() error {
+			found[id] = r
+			r.State.JSON = nil // don't share the buffer with the next row
+			return nil
+		})
+		return err
+	})
+}

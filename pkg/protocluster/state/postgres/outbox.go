@@ -1,0 +1,241 @@
+package postgres
+
+import (
+	"context"
+	"time"
+
+	"github.com/jackc/pgx/v5"
+
+	"github.com/protocluster/workshop/pkg/protocluster/cluster"
+	"github.com/protocluster/workshop/pkg/protocluster/internal/bridge"
+	"github.com/protocluster/workshop/pkg/protocluster/state"
+	"github.com/protocluster/workshop/pkg/protocluster/state/internal/group"
+	"github.com/protocluster/workshop/pkg/protocluster/state/internal/scan"
+)
+
+const (
+	// selectMessage must be followed by the payload column, or by NULL.
+	selectMessage = `SELECT id, from_kind, from_identity, kind, identity, method, type, due, delayed, wake, attempts, error, `
+	// receivers is the input of the queries for inboxes.
+	receivers = ` FROM unnest($2::text[], $3::text[], $4::bigint[]) AS q (to_kind, to_identity, most), `
+	toThem    = ` kind = to_kind AND identity = to_identity `
+	// notHeldBack is true of a row m unless an earlier message of the same sender and receiver is parked or
+	// is waiting for a retry at time $1.
+	notHeldBack = `(m.delayed OR (SELECT true FROM grain_outbox b
+		WHERE b.attempts > 0 AND b.kind = m.kind AND b.identity = m.identity AND b.from_kind = m.from_kind
+			AND b.from_identity BETWEEN m.from_identity AND m.from_identity
+			AND b.position < m.position AND NOT b.delayed AND (b.wake IS NULL OR b.wake > $1) ORDER BY b.from_identity LIMIT 1) IS NULL)`
+
+	// firstMessages reads the start of each inbox, and whether each message is deliverable. That is all
+	// of most inboxes.
+	firstMessages = selectMessage + `CASE WHEN ready THEN payload END, ready` + receivers + `LATERAL (
+			SELECT *, coalesce(wake <= $1 AND ` + notHeldBack + `, false) AS ready
+			FROM grain_outbox m WHERE` + toThem + `ORDER BY kind, identity, position LIMIT most) inbox
+		ORDER BY position`
+	// searchInboxes finds the deliverable messages without reading those that wait. It visits the first
+	// undelayed message of each sender, and the delayed and failed messages that are due. For each sender
+	// that it finds, it then reads all that may precede them.
+	searchInboxes = selectMessage + `payload` + receivers + `LATERAL (
+			WITH RECURSIVE heads AS (
+				(SELECT ` + headColumns + ` FROM grain_outbox WHERE wake = 'epoch' AND` + toThem + `ORDER BY ` + byKey + ` LIMIT 1)
+				UNION ALL
+				SELECT n.* FROM heads h, LATERAL (SELECT ` + headColumns + ` FROM grain_outbox WHERE wake = 'epoch' AND` + toThem + `
+					AND (from_kind, from_identity) > (h.from_kind, h.from_identity) ORDER BY ` + byKey + ` LIMIT 1) n
+			), timed AS (
+				SELECT * FROM grain_outbox m WHERE` + toThem + `AND wake <> 'epoch' AND wake <= $1 AND ` + notHeldBack + `
+				ORDER BY kind, identity, wake LIMIT most
+			), senders (sender_kind, sender_identity) AS (
+				(SELECT from_kind, from_identity FROM heads m WHERE ` + notHeldBack + ` LIMIT most)
+				UNION SELECT from_kind, from_identity FROM timed WHERE NOT delayed
+			)
+			SELECT * FROM timed WHERE delayed
+			UNION ALL
+			SELECT m.* FROM senders, LATERAL (
+				(SELECT * FROM grain_outbox WHERE wake = 'epoch' AND` + toThem + fromSender + `ORDER BY ` + byKey + ` LIMIT most)
+				UNION ALL
+				(SELECT * FROM (SELECT * FROM grain_outbox WHERE attempts > 0 AND` + toThem + fromSender + `
+					ORDER BY from_identity OFFSET 0) failed
+					WHERE wake <> 'epoch' AND wake <= $1 AND NOT delayed)) m
+			WHERE ` + notHeldBack + `
+			ORDER BY position LIMIT most) inbox
+		ORDER BY position`
+	fromSender  = `AND from_kind = sender_kind AND from_identity BETWEEN sender_identity AND sender_identity `
+	headColumns = `wake, kind, identity, from_kind, from_identity, position, id, due, delayed, attempts`
+	byKey       = `wake, kind, identity, from_kind, from_identity, position`
+
+	// scanOutbox skips from the first message of each key to that of the next.
+	scanOutbox = `WITH RECURSIVE heads AS (
+			(SELECT ` + headColumns + ` FROM grain_outbox
+				WHERE (wake, kind, identity, from_kind, from_identity) > ($2, $3, $4, $5, $6) AND wake <= $1 ORDER BY ` + byKey + ` LIMIT 1)
+			UNION ALL
+			SELECT n.* FROM heads h, LATERAL (SELECT ` + headColumns + ` FROM grain_outbox
+				WHERE (wake, kind, identity, from_kind, from_identity) > (h.wake, h.kind, h.identity, h.from_kind, h.from_identity)
+					AND wake <= $1 ORDER BY ` + byKey + ` LIMIT 1) n
+		)
+		SELECT wake, kind, identity, from_kind, from_identity, id, due, attempts, wake = 'epoch' AND NOT ` + notHeldBack + `
+		FROM heads m LIMIT $7`
+
+	// inboxes and backlog work without the indexes of indexes.sql, but read the messages that wait.
+	inboxes = selectMessage + `payload` + receivers + `LATERAL (
+			SELECT * FROM grain_outbox m WHERE` + toThem + `AND wake <= $1 AND ` + notHeldBack + `
+			ORDER BY position LIMIT most) inbox
+		ORDER BY position`
+	backlog = selectMessage + `NULL::bytea FROM (
+		SELECT DISTINCT ON (kind, identity) * FROM grain_outbox m
+		WHERE wake <= $1 AND (kind, identity) > ($2, $3) AND ` + notHeldBack + `
+		ORDER BY kind, identity, position LIMIT $4) backlog`
+
+	postpone = `UPDATE grain_outbox SET attempts = ($2::integer[])[array_position($1, id)], error = ($4::text[])[array_position($1, id)],
+			wake = ($3::timestamptz[])[array_position($1, id)]
+		WHERE id = ANY ($1::text[])`
+)
+
+// inbox is the input of an Inbox call.
+type inbox struct {
+	now   time.Time
+	limit int
+}
+
+type inboxCall = group.Call[cluster.Identity, inbox, []state.Message]
+
+// Inbox implements [state.EffectStore]. Concurrent calls share one query, which uses the
+// latest of their times.
+func (s *Store) Inbox(ctx context.Context, id cluster.Identity, now time.Time, limit int) ([]state.Message, error) {
+	return s.inboxes.Do(ctx, id, inbox{now, limit})
+}
+
+func (s *Store) readInboxes(ctx context.Context, batch []*inboxCall) error {
+	type row struct {
+		state.Message
+
+		ready bool
+	}
+	rows, err := query(ctx, s, func(from pgx.CollectableRow) (r row, err error) {
+		r.Message, err = scanMessageAnd(from, &r.ready)
+		return r, err
+	}, firstMessages, inboxArgs(batch)...)
+	if err != nil {
+		return err
+	}
+	found, waiting := make(map[cluster.Identity][]state.Message, len(batch)), make(map[cluster.Identity]int)
+	for _, r := range rows {
+		if r.ready {
+			found[r.To] = append(found[r.To], r.Message)
+		} else {
+			waiting[r.To]++
+		}
+	}
+	var long []*inboxCall
+	for _, c := range batch {
+		if c.Out = found[c.Key]; waiting[c.Key] > 0 && waiting[c.Key]+len(c.Out) == c.In.limit {
+			c.Out, long = nil, append(long, c)
+		}
+	}
+	return s.searchInboxes(ctx, long)
+}
+
+// searchInboxes reads inboxes that are long, and have messages that wait.
+func (s *Store) searchInboxes(ctx context.Context, batch []*inboxCall) error {
+	if len(batch) == 0 {
+		return nil
+	}
+	search := inboxes
+	if s.indexed {
+		search = searchInboxes
+	}
+	messages, err := query(ctx, s, scanMessage, search, inboxArgs(batch)...)
+	found := make(map[cluster.Identity][]state.Message, len(batch))
+	for _, m := range messages {
+		found[m.To] = append(found[m.To], m)
+	}
+	for _, c := range batch {
+		c.Out = found[c.Key]
+	}
+	return err
+}
+
+func inboxArgs(batch []*inboxCall) []any {
+	var receivers columns
+	var now time.Time
+	for _, c := range batch {
+		receivers.add(c.Key.Kind, c.Key.Identity, int64(c.In.limit))
+		if c.In.now.After(now) {
+			now = c.In.now
+		}
+	}
+	return append([]any{now}, receivers...)
+}
+
+// Backlog implements [state.EffectStore].
+func (s *Store) Backlog(ctx context.Context, now time.Time, after cluster.Identity, limit int) ([]state.Message, error) {
+	return query(ctx, s, scanMessage, backlog, now, after.Kind, after.Identity, limit)
+}
+
+// Internal gives package state access to an operation that programs do not need. Its first argument can
+// be named only inside the library.
+func (s *Store) Internal(_ bridge.Key, store any) scan.Func {
+	if store != any(s) || !s.indexed {
+		return nil
+	}
+	return s.scan
+}
+
+// scan is a scan.Func.
+func (s *Store) scan(ctx context.Context, after scan.Key, until time.Time, limit int) ([]scan.Head, error) {
+	return query(ctx, s, func(row pgx.CollectableRow) (h scan.Head, err error) {
+		err = row.Scan(&h.Wake, &h.To.Kind, &h.To.Identity, &h.From.Kind, &h.From.Identity, &h.ID, &h.Due, &h.Attempts, &h.Held)
+		return h, err
+	}, scanOutbox, until, after.Wake, after.To.Kind, after.To.Identity, after.From.Kind, after.From.Identity, limit)
+}
+
+// Parked implements [state.EffectStore].
+func (s *Store) Parked(ctx context.Context, limit int) ([]state.Message, error) {
+	return query(ctx, s, scanMessage, selectMessage+`NULL::bytea FROM grain_outbox WHERE wake IS NULL ORDER BY position LIMIT $1`, limit)
+}
+
+func scanMessage(row pgx.CollectableRow) (state.Message, error) { return scanMessageAnd(row) }
+
+// scanMessageAnd is like scanMessage for a row with more columns.
+func scanMessageAnd(row pgx.CollectableRow, more ...any) (m state.Message, err error) {
+	var wake *time.Time
+	err = row.Scan(append([]any{&m.ID, &m.From.Kind, &m.From.Identity, &m.To.Kind, &m.To.Identity, &m.Method, &m.Payload.Type, &m.Due,
+		&m.Delayed, &wake, &m.Attempts, &m.Error, &m.Payload.Data}, more...)...)
+	if wake != nil {
+		m.Wake = *wake
+	}
+	return m, err
+}
+
+// Postpone implements [state.EffectStore].
+func (s *Store) Postpone(ctx context.Context, m state.Message) error {
+	_, err := s.postponements.Do(ctx, m.ID, m)
+	return err
+}
+
+func (s *Store) postpone(ctx context.Context, batch []*group.Call[string, state.Message, struct{}]) error {
+	var rows columns
+	for _, c := range batch {
+		var wake *time.Time
+		if !c.In.Wake.IsZero() {
+			wake = &c.In.Wake
+		}
+		rows.add(c.Key, int32(c.In.Attempts), wake, c.In.Error)
+	}
+	_, err := s.exec(ctx, postpone, rows...)
+	return err
+}
+
+// RetryParked implements [state.EffectStore].
+func (s *Store) RetryParked(ctx context.Context, messageID string) (bool, error) {
+	n, err := s.exec(ctx, `UPDATE grain_outbox SET attempts = 0, wake = 'epoch' WHERE id = $1 AND `+isParked, messageID)
+	return n > 0, err
+}
+
+// DropParked implements [state.EffectStore].
+func (s *Store) DropParked(ctx context.Context, messageID string) (bool, error) {
+	n, err := s.exec(ctx, `DELETE FROM grain_outbox WHERE id = $1 AND `+isParked, messageID)
+	return n > 0, err
+}
+
+// isParked is a condition that cannot use an index, so that the planner uses the primary key.
+const isParked = `num_nulls(wake) = 1`

@@ -1,0 +1,169 @@
+package sqlite
+
+import (
+	"context"
+	"database/sql"
+	"errors"
+	"time"
+
+	"github.com/protocluster/workshop/pkg/protocluster/cluster"
+	"github.com/protocluster/workshop/pkg/protocluster/internal/bridge"
+	"github.com/protocluster/workshop/pkg/protocluster/state"
+	"github.com/protocluster/workshop/pkg/protocluster/state/internal/scan"
+)
+
+const (
+	// selectMessage must be followed by the payload column, or by NULL.
+	selectMessage = `SELECT id, from_kind, from_identity, kind, identity, method, type, due, delayed, wake, attempts, error, `
+	toReceiver    = ` kind = $2 AND identity = $3 `
+	immediately   = `'1970-01-01 00:00:00.000'` // scan.Immediately
+	// notHeldBack is true of a row m unless an earlier message of the same sender and receiver is parked or
+	// is waiting for a retry at time $1.
+	notHeldBack = `(m.delayed OR NOT EXISTS (SELECT 1 FROM grain_outbox b INDEXED BY grain_outbox_failed
+		WHERE b.attempts > 0 AND b.kind = m.kind AND b.identity = m.identity AND b.from_kind = m.from_kind
+			AND b.from_identity = m.from_identity AND b.position < m.position AND NOT b.delayed AND (b.wake IS NULL OR b.wake > $1)))`
+
+	// firstMessages reads the start of an inbox, and whether each message is deliverable. That is all of
+	// most inboxes.
+	firstMessages = selectMessage + `iif(ready, payload, NULL), ready FROM (
+		SELECT *, coalesce(wake <= $1 AND ` + notHeldBack + `, false) AS ready
+		FROM grain_outbox m INDEXED BY grain_outbox_inbox WHERE` + toReceiver + `ORDER BY position LIMIT $4) ORDER BY position`
+	// searchInbox finds the deliverable messages without reading those that wait. It visits the first
+	// undelayed message of each sender, and the delayed and failed messages that are due. For each sender
+	// that it finds, it then reads all that may precede them.
+	searchInbox = `WITH RECURSIVE heads (head) AS (
+			SELECT (` + undelayed + byKey + `1)
+			UNION ALL
+			SELECT (` + undelayed + `AND (from_kind, from_identity) >= (+h.from_kind, h.from_identity || char(1))` + byKey + `1)
+			FROM heads JOIN grain_outbox h ON h.position = head
+		), timed AS MATERIALIZED (
+			SELECT position, from_kind, from_identity, delayed FROM grain_outbox m INDEXED BY grain_outbox_timed
+			WHERE` + toReceiver + `AND wake <> ` + immediately + ` AND wake <= $1 AND ` + notHeldBack + ` ORDER BY wake LIMIT $4
+		), senders (sender_kind, sender_identity) AS MATERIALIZED (
+			SELECT * FROM (SELECT from_kind, from_identity FROM heads CROSS JOIN grain_outbox m ON m.position = head
+				WHERE ` + notHeldBack + ` LIMIT $4)
+			UNION SELECT from_kind, from_identity FROM timed WHERE NOT delayed
+		) ` + selectMessage + `payload FROM grain_outbox m WHERE position IN (
+			SELECT position FROM timed WHERE delayed
+			UNION ALL
+			SELECT f.position FROM senders CROSS JOIN grain_outbox f ON f.position IN (` + undelayed + fromSender + byKey + `$4)
+			UNION ALL
+			SELECT position FROM senders CROSS JOIN grain_outbox INDEXED BY grain_outbox_failed
+			WHERE attempts > 0 AND` + toReceiver + fromSender + `AND wake <= $1 AND NOT delayed
+		) AND ` + notHeldBack + ` ORDER BY position LIMIT $4`
+	undelayed  = `SELECT position FROM grain_outbox INDEXED BY grain_outbox_ready WHERE wake = ` + immediately + ` AND` + toReceiver
+	fromSender = `AND from_kind = sender_kind AND from_identity = sender_identity `
+	byKey      = ` ORDER BY wake, kind, identity, from_kind, from_identity, position LIMIT `
+
+	// scanOutbox skips from the first message of each key to that of the next. With the operator >, or
+	// without the plus signs, SQLite would read the messages in between.
+	scanOutbox = `WITH RECURSIVE heads (head) AS (
+			SELECT (` + firstFrom + `($2, $3, $4, $5, $6 || char(1))` + byKey + `1)
+			UNION ALL
+			SELECT (` + firstFrom + `(+h.wake, +h.kind, +h.identity, +h.from_kind, h.from_identity || char(1))` + byKey + `1)
+			FROM heads JOIN grain_outbox h ON h.position = head LIMIT $7
+		)
+		SELECT wake, kind, identity, from_kind, from_identity, id, due, attempts, wake = ` + immediately + ` AND NOT ` + notHeldBack + `
+		FROM heads CROSS JOIN grain_outbox m ON m.position = head`
+	firstFrom = `SELECT position FROM grain_outbox INDEXED BY grain_outbox_ready
+		WHERE wake <= $1 AND (wake, kind, identity, from_kind, from_identity) >= `
+
+	// inbox and backlog work without the indexes of indexes.sql, but read the messages that wait.
+	inbox = selectMessage + `payload FROM grain_outbox m INDEXED BY grain_outbox_inbox
+		WHERE wake <= $1 AND` + toReceiver + `AND ` + notHeldBack + ` ORDER BY position LIMIT $4`
+	// backlog names its index so that it never scans the messages that are not due yet.
+	backlog = selectMessage + `NULL FROM grain_outbox WHERE position IN (
+			SELECT min(position) FROM grain_outbox m INDEXED BY grain_outbox_wake
+			WHERE wake <= $1 AND (kind, identity) > ($2, $3) AND ` + notHeldBack + `
+			GROUP BY kind, identity ORDER BY kind, identity LIMIT $4)
+		ORDER BY kind, identity`
+)
+
+// Inbox implements [state.EffectStore].
+func (s *Store) Inbox(ctx context.Context, id cluster.Identity, now time.Time, limit int) ([]state.Message, error) {
+	args := []any{text(now), id.Kind, id.Identity, limit}
+	var found []state.Message
+	first, err := collect(ctx, s.reader.query, func(rows *sql.Rows, ready *bool) error {
+		var m state.Message
+		err := scanMessage(rows, &m, ready)
+		if *ready {
+			found = append(found, m)
+		}
+		return err
+	}, firstMessages, args...)
+	switch {
+	case err != nil:
+		return nil, s.notApplied(err)
+	case len(first) < limit || len(found) == limit:
+		return found, nil
+	case s.indexed:
+		return s.messages(ctx, searchInbox, args...)
+	}
+	return s.messages(ctx, inbox, args...)
+}
+
+// Backlog implements [state.EffectStore].
+func (s *Store) Backlog(ctx context.Context, now time.Time, after cluster.Identity, limit int) ([]state.Message, error) {
+	return s.messages(ctx, backlog, text(now), after.Kind, after.Identity, limit)
+}
+
+// Internal gives package state access to an operation that programs do not need. Its first argument can
+// be named only inside the library.
+func (s *Store) Internal(_ bridge.Key, store any) scan.Func {
+	if store != any(s) || !s.indexed {
+		return nil
+	}
+	return s.scan
+}
+
+// scan is a scan.Func.
+func (s *Store) scan(ctx context.Context, after scan.Key, until time.Time, limit int) ([]scan.Head, error) {
+	found, err := collect(ctx, s.reader.query, func(rows *sql.Rows, h *scan.Head) error {
+		var wake, due string
+		err := rows.Scan(&wake, &h.To.Kind, &h.To.Identity, &h.From.Kind, &h.From.Identity, &h.ID, &due, &h.Attempts, &h.Held)
+		return errors.Join(err, parseTime(wake, &h.Wake), parseTime(due, &h.Due))
+	}, scanOutbox, text(until), text(after.Wake), after.To.Kind, after.To.Identity, after.From.Kind, after.From.Identity, limit)
+	return found, s.notApplied(err)
+}
+
+// Parked implements [state.EffectStore].
+func (s *Store) Parked(ctx context.Context, limit int) ([]state.Message, error) {
+	return s.messages(ctx, selectMessage+`NULL FROM grain_outbox INDEXED BY grain_outbox_wake
+		WHERE wake IS NULL ORDER BY position LIMIT ?`, limit)
+}
+
+func (s *Store) messages(ctx context.Context, query string, args ...any) ([]state.Message, error) {
+	found, err := collect(ctx, s.reader.query, func(rows *sql.Rows, m *state.Message) error { return scanMessage(rows, m) }, query, args...)
+	return found, s.notApplied(err)
+}
+
+// scanMessage reads the columns of selectMessage into m, and any others into more.
+func scanMessage(rows *sql.Rows, m *state.Message, more ...any) error {
+	var due string
+	var wake sql.NullString
+	err := rows.Scan(append([]any{&m.ID, &m.From.Kind, &m.From.Identity, &m.To.Kind, &m.To.Identity, &m.Method, &m.Payload.Type, &due,
+		&m.Delayed, &wake, &m.Attempts, &m.Error, &m.Payload.Data}, more...)...)
+	if err == nil && wake.Valid {
+		err = parseTime(wake.String, &m.Wake)
+	}
+	return errors.Join(err, parseTime(due, &m.Due))
+}
+
+// Postpone implements [state.EffectStore].
+func (s *Store) Postpone(ctx context.Context, m state.Message) error {
+	wake := sql.NullString{String: text(m.Wake), Valid: !m.Wake.IsZero()}
+	_, err := s.exec(ctx, `UPDATE grain_outbox SET attempts = ?, wake = ?, error = ? WHERE id = ?`, m.Attempts, wake, m.Error, m.ID)
+	return err
+}
+
+// RetryParked implements [state.EffectStore].
+func (s *Store) RetryParked(ctx context.Context, messageID string) (bool, error) {
+	n, err := s.exec(ctx, `UPDATE grain_outbox SET attempts = 0, wake = ? WHERE id = ? AND wake IS NULL`, text(time.Unix(0, 0)), messageID)
+	return n > 0, err
+}
+
+// DropParked implements [state.EffectStore].
+func (s *Store) DropParked(ctx context.Context, messageID string) (bool, error) {
+	n, err := s.exec(ctx, deleteMessage+` AND wake IS NULL`, messageID)
+	return n > 0, err
+}

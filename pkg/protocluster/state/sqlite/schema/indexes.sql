@@ -1,0 +1,10 @@
+-- The indexes that keep a large outbox fast. The store creates them. If you open it with
+-- sqlite.WithoutMigration, apply this file yourself after effects.sql, and then restart the
+-- members: sqlite3 shop.db < indexes.sql
+--
+-- Releases that don't use these indexes keep working.
+
+-- Messages by the time at which they wake. Undelayed ones wake in 1970 until they have failed.
+CREATE INDEX IF NOT EXISTS grain_outbox_ready ON grain_outbox (wake, kind, identity, from_kind, from_identity, position);
+-- The delayed and failed messages of each receiver.
+CREATE INDEX IF NOT EXISTS grain_outbox_timed ON grain_outbox (kind, identity, wake) WHERE wake <> '1970-01-01 00:00:00.000';

@@ -1,0 +1,176 @@
+package state_test
+
+import (
+	"errors"
+	"fmt"
+	"sync/atomic"
+	"testing"
+	"time"
+
+	"github.com/stretchr/testify/assert"
+	"github.com/stretchr/testify/require"
+
+	"github.com/protocluster/workshop/pkg/protocluster/actor"
+	"github.com/protocluster/workshop/pkg/protocluster/cluster"
+	"github.com/protocluster/workshop/pkg/protocluster/state"
+	"github.com/protocluster/workshop/pkg/protocluster/state/memory"
+	"github.com/protocluster/workshop/pkg/protocluster/testkit"
+)
+
+// A plainStore has only the methods that any store may have.
+type plainStore struct{ *memory.Store }
+
+// sweepTest runs f with a kind whose identity "sender" runs steps, and whose others call receive.
+func sweepTest(t *testing.T, store state.Store, receive func(ctx actor.Context, name string),
+	f func(t *testing.T, c *testkit.Cluster, send func(step)),
+) {
+	kind := cluster.NewKind("box", actor.PropsFromFunc(func(ctx actor.Context) {
+		if run, ok := ctx.Message().(step); ok {
+			run(ctx)
+			ctx.Respond("done")
+		} else if id, _ := cluster.IdentityOf(ctx); id.Identity != "sender" {
+			receive(ctx, id.Identity)
+		}
+	}), state.Keep(store, state.Type[Letters]{}))
+	testkit.Run(t, 1, func(t *testing.T, c *testkit.Cluster) {
+		f(t, c, func(s step) {
+			_, err := c.Node(0).Request(t.Context(), box("sender"), s)
+			require.NoError(t, err)
+		})
+	}, testkit.WithKinds(kind, state.Reminders(store)), testkit.WithSharedMessages())
+}
+
+func box(name string) cluster.Identity { return cluster.Identity{Kind: "box", Identity: name} }
+
+func TestSweep_StuckReceiversDelayNoOther(t *testing.T) {
+	receivers := 10_000
+	if testing.Short() {
+		receivers = 2500
+	}
+	for _, stuck := range []string{"in the handler", "while starting"} {
+		t.Run(stuck, func(t *testing.T) {
+			var arrived, latest atomic.Int64
+			sweepTest(t, memory.New(), func(ctx actor.Context, name string) {
+				switch m := ctx.Message().(type) {
+				case *actor.Started:
+					if stuck == "while starting" && name != "timer" {
+						_ = work(ctx, 30*time.Second)
+					}
+				case string:
+					_ = work(ctx, 30*time.Second)
+				case int64:
+					arrived.Add(1)
+					latest.Store(max(latest.Load(), time.Now().UnixMilli()-m))
+				}
+			}, func(t *testing.T, _ *testkit.Cluster, send func(step)) {
+				send(func(ctx actor.Context) {
+					for i := range receivers {
+						state.Post(ctx, box(fmt.Sprint(i)), "hang", state.After(time.Duration(i%2)*time.Second))
+					}
+					for i := range 12 {
+						delay := 2500*time.Millisecond + time.Duration(i)*1100*time.Millisecond
+						state.Post(ctx, box("timer"), time.Now().Add(delay).UnixMilli(), state.After(delay))
+					}
+				})
+				testkit.Advance(17 * time.Second)
+				assert.EqualValues(t, 12, arrived.Load())
+				assert.Less(t, latest.Load(), int64(2000), "milliseconds late")
+				t.Logf("up to %d ms late", latest.Load())
+				testkit.Advance(15 * time.Second)
+			})
+		})
+	}
+}
+
+func TestSweep_BacksOffFromAReceiverThatCannotStart(t *testing.T) {
+	for name, store := range map[string]state.Store{"scan": memory.New(), "backlog": plainStore{memory.New()}} {
+		t.Run(name, func(t *testing.T) {
+			var starts, handled atomic.Int64
+			var fixed atomic.Bool
+			sweepTest(t, store, func(ctx actor.Context, _ string) {
+				switch ctx.Message().(type) {
+				case *actor.Started:
+					if starts.Add(1); !fixed.Load() {
+						ctx.Respond(errors.New("a dependency is down"))
+						ctx.Stop(ctx.Self())
+					}
+				case string:
+					handled.Add(1)
+				}
+			}, func(t *testing.T, _ *testkit.Cluster, send func(step)) {
+				send(func(ctx actor.Context) {
+					for i := range 200 {
+						state.Post(ctx, box("broken"), "hello", state.After(time.Duration(i)*time.Second))
+					}
+				})
+				testkit.Advance(5 * time.Minute)
+				assert.Less(t, starts.Load(), int64(20))
+				fixed.Store(true)
+				testkit.Advance(31 * time.Second)
+				assert.EqualValues(t, 200, handled.Load())
+			})
+		})
+	}
+}
+
+// Their nudges are lost, and they come after the stuck receivers in every order.
+func TestSweep_FindsMessagesBehindABacklog(t *testing.T) {
+	for name, store := range map[string]state.Store{"scan": memory.New(), "backlog": plainStore{memory.New()}} {
+		t.Run(name, func(t *testing.T) {
+			var handled atomic.Int64
+			sweepTest(t, store, func(ctx actor.Context, _ string) {
+				if _, ok := ctx.Message().(string); ok {
+					handled.Add(1)
+				}
+			}, func(t *testing.T, c *testkit.Cluster, _ func(step)) {
+				name, data, err := c.Node(0).Remote().Types().Encode("hello")
+				require.NoError(t, err)
+				change := &state.Change{ID: box("sender"), Version: 1}
+				for i := range 6000 {
+					m := state.Message{ID: fmt.Sprint(i), From: change.ID, To: box(fmt.Sprint(i)), Due: time.Now(), Wake: time.Unix(0, 0),
+						Payload: state.Payload{Type: name, Data: data}}
+					if i < 3000 {
+						m.To.Kind = "absent"
+					}
+					change.Posted = append(change.Posted, m)
+				}
+				testkit.Advance(3 * time.Second)
+				require.NoError(t, store.Save(t.Context(), change))
+				testkit.Advance(6 * time.Second)
+				assert.EqualValues(t, 3000, handled.Load())
+			})
+		})
+	}
+}
+
+func TestSweep_LongMailboxDelaysWorkOnlyOnce(t *testing.T) {
+	const queue = 12 * time.Second
+	var posted, reminded atomic.Int64
+	sweepTest(t, memory.New(), func(ctx actor.Context, _ string) {
+		switch ctx.Message().(type) {
+		case int:
+			_ = work(ctx, 100*time.Millisecond)
+		case string:
+			posted.Add(1)
+		case *state.Reminder:
+			reminded.Add(1)
+		}
+	}, func(t *testing.T, c *testkit.Cluster, send func(step)) {
+		_, err := c.Node(0).Request(t.Context(), box("busy"), remindIn(time.Second))
+		require.NoError(t, err)
+		keepBusy := func(d time.Duration, pause time.Duration) {
+			for range d / (100 * time.Millisecond) {
+				require.NoError(t, c.Node(0).Send(t.Context(), box("busy"), 1))
+				testkit.Advance(pause)
+			}
+		}
+		keepBusy(queue, 0)
+		send(func(ctx actor.Context) { state.Post(ctx, box("busy"), "hello") })
+		keepBusy(queue+2*time.Second, 100*time.Millisecond)
+		assert.EqualValues(t, 1, posted.Load())
+		assert.EqualValues(t, 1, reminded.Load())
+		keepBusy(time.Minute, 100*time.Millisecond)
+		testkit.Advance(time.Minute)
+		assert.EqualValues(t, 1, reminded.Load(), "the later attempts are repeats")
+	})
+}
