@@ -157,7 +157,8 @@ func (s *sweeper) page(ctx context.Context, after scan.Key, until time.Time) (he
 		}
 		backlog, err := s.store.Backlog(ctx, until, after.To, pageSize)
 		for _, m := range backlog {
-			heads = append(heads, scan.Head{Key: scan.Key{Wake: m.Wake, To: m.To, From: m.From}, ID: m.ID, Due: m.Due, Attempts: m.Attempts})
+			key := scan.Key{Wake: m.Wake, To: m.To, From: m.From}
+			heads = append(heads, scan.Head{Key: key, ID: m.ID, Due: m.Due, Attempts: m.Attempts})
 		}
 		return err
 	})

@@ -12,13 +12,15 @@ import (
 	"github.com/protocluster/workshop/pkg/protocluster/state/internal/prefetch"
 )
 
-// The conditions on expires cannot use its index, which stale statistics would make look cheap.
+// The condition on expires cannot use its index, which stale statistics would make look cheap.
 const (
 	selectKeys = `SELECT n, key, '', '', NULL::bytea, expires
 		FROM unnest($1::text[], $2::text[], $3::timestamptz[], $4::bigint[]) WITH ORDINALITY AS q (kind, identity, now, most, n), LATERAL (
-			SELECT key, expires FROM grain_reply r WHERE r.kind = q.kind AND r.identity = q.identity AND (expires > now) IS TRUE LIMIT most) r`
+			SELECT key, expires FROM grain_reply r WHERE r.kind = q.kind AND r.identity = q.identity
+				AND (expires > now) IS TRUE LIMIT most) r`
 	selectReplies = `SELECT n, r.* FROM unnest($1::text[], $2::text[], $3::text[]) WITH ORDINALITY AS q (kind, identity, key, n), LATERAL (
-		SELECT key, request, type, payload, expires FROM grain_reply r WHERE r.kind = q.kind AND r.identity = q.identity AND r.key = q.key LIMIT 1) r`
+		SELECT key, request, type, payload, expires FROM grain_reply r
+		WHERE r.kind = q.kind AND r.identity = q.identity AND r.key = q.key LIMIT 1) r`
 )
 
 // keysQuery is the input of a ReplyKeys call.

@@ -75,7 +75,8 @@ const (
 			WITH ORDINALITY AS a (kind, identity, made, writer, version, type, event, n)
 			JOIN grain_state s ON ` + holdsChange + `
 		WHERE NOT coalesce(a.event = (SELECT event::text FROM grain_event d
-			WHERE d.kind = a.kind AND d.identity = a.identity AND d.version BETWEEN a.version AND a.version ORDER BY d.version LIMIT 1), false)
+			WHERE d.kind = a.kind AND d.identity = a.identity AND d.version BETWEEN a.version AND a.version
+			ORDER BY d.version LIMIT 1), false)
 		ORDER BY a.n`
 	// erase spares the events of the change itself, which exist if this is a retry.
 	erase = `WITH a AS (

@@ -39,7 +39,7 @@ func backlogs() map[string]string {
 		"for many receivers":        `n, 1, false, ` + epoch + `, 0`,
 		"overdue":                   `n, 1, true, ` + past + `, 0`,
 		"delayed for one receiver":  `0, 0, true, ` + future + `, 0`,
-		"delayed for many":          `n, n, true, ` + future + `, 0`,
+		"delayed for many":          `n, -n, true, ` + future + `, 0`,
 		"parked, from many senders": `0, n, false, NULL, 10`,
 	}
 }
@@ -129,14 +129,15 @@ func addIdentities(db Database, series string) {
 		INSERT INTO grain_reminder (kind, identity, name, serial, slot, due, every_ms, each, wake)
 			SELECT 'account', n, 'a', 1, 0, LATER, 0, false, LATER FROM SERIES;
 		INSERT INTO grain_reply (kind, identity, key, request, type, expires) SELECT 'account', n, 'a', '', '', LATER FROM SERIES;`))
-	addMessages(db, `n, n, true, '2999-01-01 00:00:00.000', 0`, series)
+	addMessages(db, `n, -n, true, '2999-01-01 00:00:00.000', 0`, series)
 }
 
 func identityCalls(db Database, round int) []call {
 	now, id := time.Now(), cluster.Identity{Kind: "account", Identity: fmt.Sprint("new", round)}
 	reminder := state.Appointment{ID: id, Name: "a", At: now, Wake: now}
 	change := func(from uint64) *state.Change {
-		return &state.Change{ID: id, Writer: 1, From: from, Version: from + 1, Keep: true, Events: []state.Value{{Type: 1, JSON: []byte(`1`)}},
+		return &state.Change{ID: id, Writer: 1, From: from, Version: from + 1, Keep: true,
+			Events:       []state.Value{{Type: 1, JSON: []byte(`1`)}},
 			Appointments: []state.Appointment{reminder, {ID: id, Name: "b"}}, Replies: []state.Reply{{Key: "a", Expires: now}}}
 	}
 	return []call{

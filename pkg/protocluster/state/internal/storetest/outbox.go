@@ -66,7 +66,8 @@ func randomInbox(random *rand.Rand, to cluster.Identity, now time.Time) (c *stat
 	around := func() time.Time { return now.Add(time.Duration(random.IntN(9)-5) * time.Second) }
 	failures := 2 + random.IntN(8)
 	for i := range random.IntN(30) {
-		m := state.Message{ID: fmt.Sprint(to.Identity, "-", i), From: account(9 + random.IntN(4)), To: to, Due: now, Wake: scan.Immediately()}
+		m := state.Message{ID: fmt.Sprint(to.Identity, "-", i), From: account(9 + random.IntN(4)), To: to,
+			Due: now, Wake: scan.Immediately()}
 		if m.Delayed = random.IntN(4) == 0; m.Delayed {
 			m.Wake = around()
 		}
