@@ -46,7 +46,8 @@ func EraseStored(ctx context.Context, store Store, id cluster.Identity) error {
 	for {
 		r, err := store.Load(ctx, id, actor.Token{})
 		if err == nil {
-			err = eraser.Erase(ctx, &Change{ID: id, Writer: tally{counted: true}.stamp(r.Version + 1), From: r.Version, Version: r.Version + 1})
+			writer := tally{counted: true}.stamp(r.Version + 1)
+			err = eraser.Erase(ctx, &Change{ID: id, Writer: writer, From: r.Version, Version: r.Version + 1})
 		}
 		if err == nil {
 			return nil
