@@ -156,7 +156,7 @@ var layers = []layer{
 	{pkg: "internal/postgrestest", ours: []string{"internal/daemon"}, modules: []string{shared, "github.com/jackc/pgx/v5/"}},
 	{pkg: "state/internal/measure", ours: []string{"actor", "remote", "cluster/", "state"}},
 	{pkg: "state/internal/model"},
-	{pkg: "state/internal/storetest", ours: []string{"actor", "cluster", "state", "state/memory", "state/internal/prefetch", "state/internal/scan"}},
+	{pkg: "state/internal/storetest", ours: []string{"actor", "cluster", "state", "state/memory", "state/internal/prefetch", "state/internal/scan", "state/internal/schema"}},
 	{pkg: "state/statetest", ours: []string{"actor", "cluster", "state"}},
 	{pkg: "state/memory", ours: []string{"actor", "cluster", "state", "state/internal/scan"}},
 	{pkg: "state/sqlite", ours: []string{"actor", "cluster", "state", "state/internal/", "internal/background"}, modules: []string{"modernc.org/sqlite"}},

@@ -40,7 +40,7 @@ type inbox struct {
 	unfinished map[string]*posted // those that are stashed or have continuations, by original ID
 	nudged     bool               // a read is scheduled
 	nudgers    []*actor.PID       // wait for the messages of that read to be handled
-	lastRead   time.Time
+	turnEnds   time.Time          // until then, the next page is read without waiting for the mailbox
 }
 
 // posted is an outbox message on its way through the receiver's mailbox and handler.
@@ -73,11 +73,18 @@ func (a *activation) checkInbox(ctx actor.Context) {
 	default:
 		a.inbox.nudgers = append(a.inbox.nudgers, ctx.Sender())
 	}
-	if deadline, ok := ctx.Deadline(); ok && time.Until(deadline) < nudgeTimeout-sweepEvery && time.Since(a.inbox.lastRead) > sweepEvery {
-		a.readInbox() // the mailbox is long, and the messages have already waited for it once
-		return
+	var waited time.Duration
+	if deadline, ok := ctx.Deadline(); ok {
+		waited = nudgeTimeout - time.Until(deadline)
 	}
-	a.readLater()
+	switch {
+	case ctx.Sender() == nil && time.Now().Before(a.inbox.turnEnds):
+		a.readInbox(0)
+	case waited > sweepEvery && time.Since(a.inbox.turnEnds) > sweepEvery:
+		a.readInbox(waited) // the mailbox is long, and the messages have already waited for it once
+	default:
+		a.readLater()
+	}
 }
 
 // acknowledge answers a nudge. The reply reveals no state, so it need not be held.
@@ -92,14 +99,19 @@ func (a *activation) readLater() {
 		return
 	}
 	a.inbox.nudged = true
+	asked := time.Now()
 	a.later(func() {
 		a.inbox.nudged = false
-		a.readInbox()
+		a.readInbox(time.Since(asked))
 	})
 }
 
-// readInbox puts the deliverable messages at the front of the mailbox.
-func (a *activation) readInbox() {
+// readInbox puts the deliverable messages at the front of the mailbox. Further pages may follow directly for a
+// quarter of the time that they have waited for the mailbox.
+func (a *activation) readInbox(waited time.Duration) {
+	if waited > 0 {
+		a.inbox.turnEnds = time.Now().Add(waited / 4)
+	}
 	if a.effects.noOutbox == nil && a.flush() {
 		a.inbox.read(a.home, a.state.draft.consumed)
 	}
@@ -193,7 +205,6 @@ func (a *activation) warnIfIgnored(s *step, facts commit.Step) {
 func (in *inbox) read(ctx actor.Context, consumed []string) {
 	var messages []Message
 	limit := inboxPage + len(in.unfinished) + len(consumed)
-	in.lastRead = time.Now()
 	if in.client.call(ctx, func(ctx context.Context) (err error) {
 		messages, err = in.client.effects.Inbox(ctx, in.client.id, time.Now(), limit)
 		return err
@@ -224,11 +235,16 @@ func (in *inbox) read(ctx actor.Context, consumed []string) {
 		envelopes = append(envelopes, actor.Envelope{Message: p, Sender: p.reply.PID(),
 			Meta: &actor.Meta{Method: m.Method, Header: map[string]string{messageIDHeader: originalID(m.ID)}}})
 	}
+	more := len(messages) == limit && in.hold(ctx, blocking)
+	if more && len(envelopes) > 0 && time.Until(in.turnEnds) > maxBatchAge {
+		ctx.HandleNext([]actor.Envelope{{Message: &statepb.Look{}}})
+		more = false
+	}
 	ctx.HandleNext(envelopes)
 	if rejected := slices.IndexFunc(in.queue, func(p *posted) bool { return p.reply.Completed() }); rejected >= 0 {
 		in.queue = in.queue[:rejected] // the mailbox is full
 	}
-	if len(messages) == limit && in.hold(ctx, blocking) || 0 < len(in.queue) && len(in.queue) < len(envelopes) {
+	if more || 0 < len(in.queue) && len(in.queue) < len(envelopes) {
 		nudge(in.client.node, in.client.id)
 	}
 }

@@ -4,6 +4,8 @@ import (
 	"context"
 	"errors"
 	"maps"
+	"slices"
+	"sync"
 	"time"
 
 	"github.com/protocluster/workshop/pkg/protocluster/actor"
@@ -14,7 +16,7 @@ import (
 )
 
 const (
-	// maxNudges limits the nudges in flight, so that a backlog drains at the pace of the store. If none of
+	// maxNudges limits the nudges in flight for a backlog, so that it drains at the pace of the store. If none of
 	// them is answered for stalledAfter, their receivers are stuck, and they stop counting.
 	maxNudges    = 500
 	stalledAfter = 400 * time.Millisecond
@@ -30,10 +32,10 @@ type nudger struct {
 	node   *cluster.Cluster
 	failed func(ctx context.Context, about scan.Head, err error)
 
-	counted, stalled []sentNudge // in flight
-	progressed       time.Time   // when a counted nudge was last sent or answered
-	receivers        map[cluster.Identity]*receiver
-	found            int // receivers that have answered their first nudge; the sweeper resets it
+	counted, others []sentNudge // in flight
+	progressed      time.Time   // when a counted nudge was last sent
+	receivers       map[cluster.Identity]*receiver
+	found           int // receivers that have answered their first nudge; the sweeper resets it
 }
 
 // A sentNudge is a nudge about a deliverable message.
@@ -54,34 +56,40 @@ type receiver struct {
 	known       bool // an earlier nudge has ended
 	failing     bool // the last one was not answered
 	cannotStart bool // because the activation failed
+	excused     bool // a message that became due has already interrupted this backoff
 }
 
 // wants reports whether to nudge r about h.
 func (r *receiver) wants(h scan.Head, now time.Time) bool {
 	switch {
-	case r.cannotStart:
-	case h.Wake.After(r.sent): // no earlier nudge covers it
+	case h.Wake.After(r.sent) && !r.cannotStart: // no earlier nudge covers it
 		r.tries = 0
+		return true
+	case h.Wake.After(r.sent) && !r.excused && now.Before(r.next): // it may have recovered
+		r.excused = true
 		return true
 	case !r.failing && (h.ID != r.message || h.Attempts != r.attempts) && now.Sub(r.sent) >= sweepEvery/2:
 		r.tries, r.next = 0, now
 	}
-	return r.inFlight == 0 && !now.Before(r.next)
+	due := r.inFlight == 0 && !now.Before(r.next)
+	r.excused = r.excused && !due
+	return due
 }
 
-// nudge nudges the receiver of h, unless it is backing off. It returns false if too many nudges are in
-// flight, and the deadline has passed or ctx is done.
-func (n *nudger) nudge(ctx context.Context, h scan.Head, deadline time.Time) bool {
+// nudge nudges the receiver of h, unless it is backing off. A message that is on time is not held up by the
+// nudges in flight. For any other, nudge returns false if there are too many of those, and the deadline has
+// passed or ctx is done.
+func (n *nudger) nudge(ctx context.Context, h scan.Head, onTime bool, deadline time.Time) bool {
 	r := n.receivers[h.To]
 	if r != nil && !r.wants(h, time.Now()) {
 		return true
 	}
-	for len(n.counted) >= maxNudges {
+	for !onTime && len(n.counted) >= maxNudges {
 		if time.Now().After(deadline) || !background.Sleep(ctx, minPollDelay) {
 			return false
 		}
 		if n.counted = n.collect(ctx, n.counted); len(n.counted) >= maxNudges && time.Since(n.progressed) >= stalledAfter {
-			n.stalled, n.counted = append(n.stalled, n.counted...), nil
+			n.others, n.counted = append(n.others, n.counted...), nil
 		}
 	}
 	if r == nil {
@@ -89,15 +97,29 @@ func (n *nudger) nudge(ctx context.Context, h scan.Head, deadline time.Time) boo
 			n.receivers[h.To] = r
 		}
 	}
-	n.progressed = time.Now()
-	r.message, r.attempts, r.sent, r.tries, r.inFlight = h.ID, h.Attempts, n.progressed, r.tries+1, r.inFlight+1
-	n.counted = append(n.counted, sentNudge{h, r, nudge(n.node, h.To)})
+	r.message, r.attempts, r.sent, r.tries, r.inFlight = h.ID, h.Attempts, time.Now(), r.tries+1, r.inFlight+1
+	if sent := (sentNudge{h, r, nudge(n.node, h.To)}); onTime {
+		n.others = append(n.others, sent)
+	} else {
+		n.counted, n.progressed = append(n.counted, sent), r.sent
+	}
 	return true
+}
+
+// hasRoom gives the latest nudges a moment to arrive, and reports whether none has been rejected for overload.
+func (n *nudger) hasRoom(ctx context.Context) bool {
+	return background.Sleep(ctx, 2*minPollDelay) && !slices.ContainsFunc(n.others, func(sent sentNudge) bool {
+		if !sent.result.Completed() {
+			return false
+		}
+		_, err := sent.result.Result()
+		return errors.Is(err, actor.ErrOverloaded)
+	})
 }
 
 // update acts on the nudges that have ended, and forgets the receivers that no longer need a backoff.
 func (n *nudger) update(ctx context.Context) {
-	n.counted, n.stalled = n.collect(ctx, n.counted), n.collect(ctx, n.stalled)
+	n.counted, n.others = n.collect(ctx, n.counted), n.collect(ctx, n.others)
 	now := time.Now()
 	maps.DeleteFunc(n.receivers, func(_ cluster.Identity, r *receiver) bool {
 		return r.inFlight == 0 && now.Sub(r.next) > r.maxBackoff()
@@ -109,6 +131,8 @@ func (n *nudger) forget() { n.receivers = make(map[cluster.Identity]*receiver) }
 
 // collect records the results of the nudges that have ended, and returns the others.
 func (n *nudger) collect(ctx context.Context, nudges []sentNudge) (inFlight []sentNudge) {
+	var failing sync.WaitGroup // concurrent calls to the store share a round trip
+	defer failing.Wait()
 	for _, sent := range nudges {
 		if !sent.result.Completed() {
 			inFlight = append(inFlight, sent)
@@ -116,7 +140,7 @@ func (n *nudger) collect(ctx context.Context, nudges []sentNudge) (inFlight []se
 		}
 		_, err := sent.result.Result()
 		if err != nil {
-			n.failed(ctx, sent.about, err)
+			failing.Go(func() { n.failed(ctx, sent.about, err) })
 		} else if !sent.to.known {
 			n.found++
 		}

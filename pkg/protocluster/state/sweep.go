@@ -104,24 +104,25 @@ func (s *sweeper) sweep(ctx context.Context) {
 	if s.scan != nil {
 		since := s.swept
 		s.swept = now
-		s.pass(ctx, &scan.Key{Wake: since.Add(time.Millisecond)}, now, math.MaxInt)
+		s.pass(ctx, &scan.Key{Wake: since.Add(time.Millisecond)}, now, math.MaxInt, true)
 		if oldest := now.Add(-recentlyDue); s.recent.Wake.Before(oldest) {
 			s.recent = scan.Key{Wake: oldest}
 		}
-		s.pass(ctx, &s.recent, since, pages)
+		s.pass(ctx, &s.recent, since, pages, false)
 	}
 	if s.urgent > 0 || s.scan == nil {
 		pages = math.MaxInt
 	}
-	if s.pass(ctx, &s.all, now, pages) {
+	if s.pass(ctx, &s.all, now, pages, false) {
 		s.urgent = max(s.urgent-1, 0)
 	}
 }
 
 // pass nudges the receivers of the messages that follow *at and wake by until. It stops after the given
 // number of pages, or once it has taken its share of the sweep, and leaves its position in *at. If it
-// reaches the end, it resets *at and returns true.
-func (s *sweeper) pass(ctx context.Context, at *scan.Key, until time.Time, pages int) (ended bool) {
+// reaches the end, it resets *at and returns true. The argument onTime reports whether the messages
+// have only just become due.
+func (s *sweeper) pass(ctx context.Context, at *scan.Key, until time.Time, pages int, onTime bool) (ended bool) {
 	for deadline := time.Now().Add(sweepEvery / 2); pages > 0 && !time.Now().After(deadline); pages-- {
 		heads, ok := s.page(ctx, *at, until)
 		if !ok {
@@ -133,7 +134,7 @@ func (s *sweeper) pass(ctx context.Context, at *scan.Key, until time.Time, pages
 				*at = h.Key
 				continue
 			case !s.isHosted(h), i > 0 && h.To == heads[i-1].To && !heads[i-1].Held && h.Wake.Equal(heads[i-1].Wake):
-			case !s.nudge(ctx, h, deadline):
+			case !s.nudge(ctx, h, onTime, deadline):
 				return false
 			}
 			if *at = h.PastReceiver(); s.scan == nil {
@@ -143,6 +144,9 @@ func (s *sweeper) pass(ctx context.Context, at *scan.Key, until time.Time, pages
 		if len(heads) < pageSize {
 			*at = scan.Key{}
 			return true
+		}
+		if onTime && !s.hasRoom(ctx) {
+			return false
 		}
 	}
 	return false

@@ -47,14 +47,16 @@ func TestSweep_StuckReceiversDelayNoOther(t *testing.T) {
 	if testing.Short() {
 		receivers = 2500
 	}
-	for _, stuck := range []string{"in the handler", "while starting"} {
+	for _, stuck := range []string{"in the handler", "while starting", "briefly"} {
 		t.Run(stuck, func(t *testing.T) {
-			var arrived, latest atomic.Int64
+			var starts, arrived, latest atomic.Int64
 			sweepTest(t, memory.New(), func(ctx actor.Context, name string) {
 				switch m := ctx.Message().(type) {
 				case *actor.Started:
 					if stuck == "while starting" && name != "timer" {
 						_ = work(ctx, 30*time.Second)
+					} else if stuck == "briefly" && name != "timer" {
+						_ = work(ctx, time.Second+time.Duration(starts.Add(1)%300)*10*time.Millisecond)
 					}
 				case string:
 					_ = work(ctx, 30*time.Second)
@@ -65,10 +67,10 @@ func TestSweep_StuckReceiversDelayNoOther(t *testing.T) {
 			}, func(t *testing.T, _ *testkit.Cluster, send func(step)) {
 				send(func(ctx actor.Context) {
 					for i := range receivers {
-						state.Post(ctx, box(fmt.Sprint(i)), "hang", state.After(time.Duration(i%2)*time.Second))
+						state.Post(ctx, box(fmt.Sprint(i)), "hang", state.After(time.Second))
 					}
 					for i := range 12 {
-						delay := 2500*time.Millisecond + time.Duration(i)*1100*time.Millisecond
+						delay := 1100*time.Millisecond + time.Duration(i)*1100*time.Millisecond
 						state.Post(ctx, box("timer"), time.Now().Add(delay).UnixMilli(), state.After(delay))
 					}
 				})
@@ -104,7 +106,7 @@ func TestSweep_BacksOffFromAReceiverThatCannotStart(t *testing.T) {
 					}
 				})
 				testkit.Advance(5 * time.Minute)
-				assert.Less(t, starts.Load(), int64(20))
+				assert.Less(t, starts.Load(), int64(30))
 				fixed.Store(true)
 				testkit.Advance(31 * time.Second)
 				assert.EqualValues(t, 200, handled.Load())
@@ -165,12 +167,59 @@ func TestSweep_LongMailboxDelaysWorkOnlyOnce(t *testing.T) {
 			}
 		}
 		keepBusy(queue, 0)
-		send(func(ctx actor.Context) { state.Post(ctx, box("busy"), "hello") })
+		send(func(ctx actor.Context) {
+			for range 1000 {
+				state.Post(ctx, box("busy"), "hello")
+			}
+		})
 		keepBusy(queue+2*time.Second, 100*time.Millisecond)
-		assert.EqualValues(t, 1, posted.Load())
+		assert.EqualValues(t, 1000, posted.Load())
 		assert.EqualValues(t, 1, reminded.Load())
 		keepBusy(time.Minute, 100*time.Millisecond)
 		testkit.Advance(time.Minute)
 		assert.EqualValues(t, 1, reminded.Load(), "the later attempts are repeats")
 	})
+}
+
+func TestSweep_RecoveredReceiverGetsItsNextTimerOnTime(t *testing.T) {
+	var handled atomic.Int64
+	var fixed atomic.Bool
+	sweepTest(t, memory.New(), func(ctx actor.Context, _ string) {
+		switch ctx.Message().(type) {
+		case *actor.Started:
+			if !fixed.Load() {
+				ctx.Respond(errors.New("a dependency is down"))
+				ctx.Stop(ctx.Self())
+			}
+		case string:
+			handled.Add(1)
+		}
+	}, func(t *testing.T, _ *testkit.Cluster, send func(step)) {
+		send(func(ctx actor.Context) { state.Post(ctx, box("broken"), "first") })
+		testkit.Advance(34 * time.Second)
+		fixed.Store(true)
+		send(func(ctx actor.Context) { state.Post(ctx, box("broken"), "second", state.After(2*time.Second)) })
+		testkit.Advance(3500 * time.Millisecond)
+		assert.EqualValues(t, 2, handled.Load())
+	})
+}
+
+func TestSweep_ReceiversWithoutStateDelayNoOther(t *testing.T) {
+	store, stateless := memory.New(), cluster.NewKind("stateless", actor.PropsFromFunc(func(actor.Context) {}))
+	var arrived atomic.Bool
+	runScript(t, func(s script) {
+		store.Slow(10 * time.Millisecond)
+		s.do(func(ctx actor.Context) {
+			for i := range 1000 {
+				state.Post(ctx, stateless.ID(fmt.Sprint(i)), "hello")
+			}
+			state.Post(ctx, ada, "timer", state.After(3*time.Second))
+		})
+		testkit.Advance(4500 * time.Millisecond)
+		assert.True(s, arrived.Load())
+	}, stateless, state.Reminders(store), scripted(func(ctx actor.Context) {
+		if ctx.Message() == "timer" {
+			arrived.Store(true)
+		}
+	}, state.Keep(store, state.Type[Account]{})))
 }

@@ -125,10 +125,11 @@ func migrateIndexes(ctx context.Context, pool *pgxpool.Pool, create bool) bool {
 		var size int64
 		err := tx.QueryRow(ctx, `SELECT count(*), count(*) FILTER (WHERE NOT indisvalid), pg_relation_size('grain_outbox')
 			FROM pg_index i JOIN pg_class c ON c.oid = i.indexrelid
-			WHERE indrelid = 'grain_outbox'::regclass AND relname IN ('grain_outbox_ready', 'grain_outbox_timed', 'grain_outbox_parked')`,
+			WHERE indrelid = 'grain_outbox'::regclass
+				AND relname IN ('grain_outbox_ready', 'grain_outbox_timed', 'grain_outbox_holding', 'grain_outbox_parked')`,
 			pgx.QueryExecModeExec).Scan(&exist, &invalid, &size)
 		switch {
-		case err != nil || exist == 3 && invalid == 0:
+		case err != nil || exist == 4 && invalid == 0:
 			return err
 		case invalid > 0:
 			return errors.New("an index is still being built, or its build was interrupted and it must be dropped first")

@@ -11,6 +11,7 @@ import (
 	"github.com/protocluster/workshop/pkg/protocluster/state"
 	"github.com/protocluster/workshop/pkg/protocluster/state/internal/group"
 	"github.com/protocluster/workshop/pkg/protocluster/state/internal/scan"
+	"github.com/protocluster/workshop/pkg/protocluster/state/internal/schema"
 )
 
 const (
@@ -24,7 +25,8 @@ const (
 	notHeldBack = `(m.delayed OR (SELECT true FROM grain_outbox b
 		WHERE b.attempts > 0 AND b.kind = m.kind AND b.identity = m.identity AND b.from_kind = m.from_kind
 			AND b.from_identity BETWEEN m.from_identity AND m.from_identity
-			AND b.position < m.position AND NOT b.delayed AND (b.wake IS NULL OR b.wake > $1) ORDER BY b.from_identity LIMIT 1) IS NULL)`
+			AND b.position < m.position AND NOT b.delayed AND (b.wake IS NULL OR b.wake > $1)
+		ORDER BY b.from_identity, b.position LIMIT 1) IS NULL)`
 
 	// firstMessages reads the start of each inbox, and whether each message is deliverable. That is all
 	// of most inboxes.
@@ -45,7 +47,8 @@ const (
 				SELECT * FROM grain_outbox m WHERE` + toThem + `AND wake <> 'epoch' AND wake <= $1 AND ` + notHeldBack + `
 				ORDER BY kind, identity, wake LIMIT most
 			), senders (sender_kind, sender_identity) AS (
-				(SELECT from_kind, from_identity FROM heads m WHERE ` + notHeldBack + ` LIMIT most)
+				(SELECT from_kind, from_identity FROM (SELECT * FROM heads m WHERE ` + notHeldBack + ` LIMIT ` + schema.MaxSenders + `) ready
+					ORDER BY position LIMIT most)
 				UNION SELECT from_kind, from_identity FROM timed WHERE NOT delayed
 			)
 			SELECT * FROM timed WHERE delayed
@@ -53,9 +56,8 @@ const (
 			SELECT m.* FROM senders, LATERAL (
 				(SELECT * FROM grain_outbox WHERE wake = 'epoch' AND` + toThem + fromSender + `ORDER BY ` + byKey + ` LIMIT most)
 				UNION ALL
-				(SELECT * FROM (SELECT * FROM grain_outbox WHERE attempts > 0 AND` + toThem + fromSender + `
-					ORDER BY from_identity OFFSET 0) failed
-					WHERE wake <> 'epoch' AND wake <= $1 AND NOT delayed)) m
+				(SELECT * FROM (SELECT * FROM grain_outbox WHERE attempts > 0 AND NOT delayed AND` + toThem + fromSender + `
+					ORDER BY from_identity, position OFFSET 0) failed WHERE wake <> 'epoch' AND wake <= $1)) m
 			WHERE ` + notHeldBack + `
 			ORDER BY position LIMIT most) inbox
 		ORDER BY position`
@@ -113,7 +115,7 @@ func (s *Store) readInboxes(ctx context.Context, batch []*inboxCall) error {
 	rows, err := query(ctx, s, func(from pgx.CollectableRow) (r row, err error) {
 		r.Message, err = scanMessageAnd(from, &r.ready)
 		return r, err
-	}, firstMessages, inboxArgs(batch)...)
+	}, firstMessages, inboxArgs(batch, schema.InboxSlack)...)
 	if err != nil {
 		return err
 	}
@@ -127,8 +129,9 @@ func (s *Store) readInboxes(ctx context.Context, batch []*inboxCall) error {
 	}
 	var long []*inboxCall
 	for _, c := range batch {
-		if c.Out = found[c.Key]; waiting[c.Key] > 0 && waiting[c.Key]+len(c.Out) == c.In.limit {
-			c.Out, long = nil, append(long, c)
+		ready := found[c.Key]
+		if c.Out = ready[:min(len(ready), c.In.limit)]; len(ready) < c.In.limit && waiting[c.Key]+len(ready) == c.In.limit+schema.InboxSlack {
+			long = append(long, c)
 		}
 	}
 	return s.searchInboxes(ctx, long)
@@ -143,7 +146,7 @@ func (s *Store) searchInboxes(ctx context.Context, batch []*inboxCall) error {
 	if s.indexed {
 		search = searchInboxes
 	}
-	messages, err := query(ctx, s, scanMessage, search, inboxArgs(batch)...)
+	messages, err := query(ctx, s, scanMessage, search, inboxArgs(batch, 0)...)
 	found := make(map[cluster.Identity][]state.Message, len(batch))
 	for _, m := range messages {
 		found[m.To] = append(found[m.To], m)
@@ -154,11 +157,12 @@ func (s *Store) searchInboxes(ctx context.Context, batch []*inboxCall) error {
 	return err
 }
 
-func inboxArgs(batch []*inboxCall) []any {
+// inboxArgs returns the arguments of a query that reads slack more messages than each call asks for.
+func inboxArgs(batch []*inboxCall, slack int) []any {
 	var receivers columns
 	var now time.Time
 	for _, c := range batch {
-		receivers.add(c.Key.Kind, c.Key.Identity, int64(c.In.limit))
+		receivers.add(c.Key.Kind, c.Key.Identity, int64(c.In.limit+slack))
 		if c.In.now.After(now) {
 			now = c.In.now
 		}

@@ -21,8 +21,9 @@ var effectsSchema string
 var indexesSchema string
 
 const (
-	hasEffects    = `SELECT count(*) > 0 FROM sqlite_schema WHERE name = 'grain_outbox'`
-	hasIndexes    = `SELECT count(*) = 2 FROM sqlite_schema WHERE name IN ('grain_outbox_ready', 'grain_outbox_timed')`
+	hasEffects = `SELECT count(*) > 0 FROM sqlite_schema WHERE name = 'grain_outbox'`
+	hasIndexes = `SELECT count(*) = 3 FROM sqlite_schema
+		WHERE name IN ('grain_outbox_ready', 'grain_outbox_timed', 'grain_outbox_holding')`
 	insertMessage = `INSERT INTO grain_outbox
 		(id, from_kind, from_identity, kind, identity, method, type, payload, due, delayed, wake, attempts, error)
 		VALUES (?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, 0, '')`

@@ -10,6 +10,7 @@ import (
 	"github.com/protocluster/workshop/pkg/protocluster/internal/bridge"
 	"github.com/protocluster/workshop/pkg/protocluster/state"
 	"github.com/protocluster/workshop/pkg/protocluster/state/internal/scan"
+	"github.com/protocluster/workshop/pkg/protocluster/state/internal/schema"
 )
 
 const (
@@ -19,7 +20,7 @@ const (
 	immediately   = `'1970-01-01 00:00:00.000'` // scan.Immediately
 	// notHeldBack is true of a row m unless an earlier message of the same sender and receiver is parked or
 	// is waiting for a retry at time $1.
-	notHeldBack = `(m.delayed OR NOT EXISTS (SELECT 1 FROM grain_outbox b INDEXED BY grain_outbox_failed
+	notHeldBack = `(m.delayed OR NOT EXISTS (SELECT 1 FROM grain_outbox b
 		WHERE b.attempts > 0 AND b.kind = m.kind AND b.identity = m.identity AND b.from_kind = m.from_kind
 			AND b.from_identity = m.from_identity AND b.position < m.position AND NOT b.delayed AND (b.wake IS NULL OR b.wake > $1)))`
 
@@ -40,15 +41,16 @@ const (
 			SELECT position, from_kind, from_identity, delayed FROM grain_outbox m INDEXED BY grain_outbox_timed
 			WHERE` + toReceiver + `AND wake <> ` + immediately + ` AND wake <= $1 AND ` + notHeldBack + ` ORDER BY wake LIMIT $4
 		), senders (sender_kind, sender_identity) AS MATERIALIZED (
-			SELECT * FROM (SELECT from_kind, from_identity FROM heads CROSS JOIN grain_outbox m ON m.position = head
-				WHERE ` + notHeldBack + ` LIMIT $4)
+			SELECT * FROM (SELECT from_kind, from_identity FROM (
+				SELECT from_kind, from_identity, position FROM heads CROSS JOIN grain_outbox m ON m.position = head
+				WHERE ` + notHeldBack + ` LIMIT ` + schema.MaxSenders + `) ORDER BY position LIMIT $4)
 			UNION SELECT from_kind, from_identity FROM timed WHERE NOT delayed
 		) ` + selectMessage + `payload FROM grain_outbox m WHERE position IN (
 			SELECT position FROM timed WHERE delayed
 			UNION ALL
 			SELECT f.position FROM senders CROSS JOIN grain_outbox f ON f.position IN (` + undelayed + fromSender + byKey + `$4)
 			UNION ALL
-			SELECT position FROM senders CROSS JOIN grain_outbox INDEXED BY grain_outbox_failed
+			SELECT position FROM senders CROSS JOIN grain_outbox INDEXED BY grain_outbox_holding
 			WHERE attempts > 0 AND` + toReceiver + fromSender + `AND wake <= $1 AND NOT delayed
 		) AND ` + notHeldBack + ` ORDER BY position LIMIT $4`
 	undelayed  = `SELECT position FROM grain_outbox INDEXED BY grain_outbox_ready WHERE wake = ` + immediately + ` AND` + toReceiver
@@ -90,12 +92,12 @@ func (s *Store) Inbox(ctx context.Context, id cluster.Identity, now time.Time, l
 			found = append(found, m)
 		}
 		return err
-	}, firstMessages, args...)
+	}, firstMessages, text(now), id.Kind, id.Identity, limit+schema.InboxSlack)
 	switch {
 	case err != nil:
 		return nil, s.notApplied(err)
-	case len(first) < limit || len(found) == limit:
-		return found, nil
+	case len(first) < limit+schema.InboxSlack || len(found) >= limit:
+		return found[:min(len(found), limit)], nil
 	case s.indexed:
 		return s.messages(ctx, searchInbox, args...)
 	}

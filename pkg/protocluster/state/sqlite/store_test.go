@@ -62,7 +62,7 @@ func TestStore_Outbox(t *testing.T) {
 func TestOpen_AddsIndexes(t *testing.T) {
 	path := filepath.Join(t.TempDir(), "shop.db")
 	require.NoError(t, open(t, path).Close())
-	exec(t, path, "DROP INDEX grain_outbox_ready; DROP INDEX grain_outbox_timed")
+	exec(t, path, "DROP INDEX grain_outbox_ready; DROP INDEX grain_outbox_timed; DROP INDEX grain_outbox_holding")
 	s, err := sqlite.Open(t.Context(), path, sqlite.WithoutMigration())
 	require.NoError(t, err)
 	defer s.Close()

@@ -54,3 +54,10 @@ var ErrNoEffects = errors.New("the database lacks the tables grain_outbox and gr
 // Erasable is an SQL condition on a row m of grain_outbox. It is true if erasing the receiver
 // deletes the message. The type's prefix marks a message whose handling has begun.
 const Erasable = `(m.delayed AND m.type NOT LIKE 'unfinished %' OR m.from_kind = m.kind AND m.from_identity = m.identity)`
+
+// InboxSlack is how many more messages than it needs a store reads from the start of an inbox. If more of them
+// than that are waiting, it has to search the indexes.
+const InboxSlack = 32
+
+// MaxSenders is the number of senders with deliverable messages among which such a search picks the earliest.
+const MaxSenders = "4000"

@@ -40,6 +40,7 @@ func backlogs() map[string]string {
 		"overdue":                   `n, 1, true, ` + past + `, 0`,
 		"delayed for one receiver":  `0, 0, true, ` + future + `, 0`,
 		"delayed for many":          `n, -n, true, ` + future + `, 0`,
+		"parked and delayed":        `0, -1, true, NULL, 10`,
 		"parked, from many senders": `0, n, false, NULL, 10`,
 	}
 }

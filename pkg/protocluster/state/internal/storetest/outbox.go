@@ -11,6 +11,7 @@ import (
 	"github.com/protocluster/workshop/pkg/protocluster/internal/bridge"
 	"github.com/protocluster/workshop/pkg/protocluster/state"
 	"github.com/protocluster/workshop/pkg/protocluster/state/internal/scan"
+	"github.com/protocluster/workshop/pkg/protocluster/state/internal/schema"
 	"github.com/protocluster/workshop/pkg/protocluster/state/memory"
 )
 
@@ -65,6 +66,10 @@ func randomInbox(random *rand.Rand, to cluster.Identity, now time.Time) (c *stat
 	c = &state.Change{ID: to, Writer: 1, Version: 1, Keep: true}
 	around := func() time.Time { return now.Add(time.Duration(random.IntN(9)-5) * time.Second) }
 	failures := 2 + random.IntN(8)
+	for i := range random.IntN(2) * 2 * schema.InboxSlack { // these make the store search its indexes
+		c.Posted = append(c.Posted, state.Message{ID: fmt.Sprint(to.Identity, "-timer-", i), From: to, To: to, Due: now,
+			Delayed: true, Wake: now.Add(time.Hour)})
+	}
 	for i := range random.IntN(30) {
 		m := state.Message{ID: fmt.Sprint(to.Identity, "-", i), From: account(9 + random.IntN(4)), To: to,
 			Due: now, Wake: scan.Immediately()}
@@ -90,12 +95,18 @@ func pageFault(page, all []state.Message, limit int) string {
 	if inOrder := slices.DeleteFunc(ids(all), func(id string) bool { return !slices.Contains(got, id) }); !slices.Equal(got, inOrder) {
 		return "is out of order, or has a message that must wait"
 	}
-	skipped := make(map[cluster.Identity]bool)
+	// Unless it has failed, no sender's message may be passed over for a later one, or it could starve.
+	skipped, starved := make(map[cluster.Identity]bool), ""
 	for _, m := range all {
 		switch {
 		case m.Delayed:
 		case !slices.Contains(got, m.ID):
+			if !skipped[m.From] && m.Attempts == 0 {
+				starved = m.ID
+			}
 			skipped[m.From] = true
+		case starved != "" && m.Attempts == 0 && !slices.ContainsFunc(page, func(m state.Message) bool { return m.Attempts > 0 }):
+			return "passes over " + starved
 		case skipped[m.From]:
 			return "skips a message before " + m.ID
 		}

@@ -10,3 +10,5 @@ CREATE INDEX CONCURRENTLY IF NOT EXISTS grain_outbox_ready ON grain_outbox (wake
 -- The delayed and failed messages of each receiver.
 CREATE INDEX CONCURRENTLY IF NOT EXISTS grain_outbox_timed ON grain_outbox (kind, identity, wake) WHERE wake <> 'epoch';
 CREATE INDEX CONCURRENTLY IF NOT EXISTS grain_outbox_parked ON grain_outbox (position) WHERE wake IS NULL;
+-- The failed messages that hold others back.
+CREATE INDEX CONCURRENTLY IF NOT EXISTS grain_outbox_holding ON grain_outbox (kind, identity, from_kind, from_identity, position) WHERE attempts > 0 AND NOT delayed;

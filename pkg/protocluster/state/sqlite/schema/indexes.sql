@@ -8,3 +8,6 @@
 CREATE INDEX IF NOT EXISTS grain_outbox_ready ON grain_outbox (wake, kind, identity, from_kind, from_identity, position);
 -- The delayed and failed messages of each receiver.
 CREATE INDEX IF NOT EXISTS grain_outbox_timed ON grain_outbox (kind, identity, wake) WHERE wake <> '1970-01-01 00:00:00.000';
+-- The failed messages that hold others back.
+CREATE INDEX IF NOT EXISTS grain_outbox_holding ON grain_outbox (kind, identity, from_kind, from_identity, position)
+	WHERE attempts > 0 AND NOT delayed;
