@@ -82,7 +82,7 @@ var layers = []layer{
 	{
 		pkg: "cluster",
 		ours: part("cluster/internal/activation", "cluster/internal/ownership", "cluster/internal/directory", "cluster/internal/peers",
-			"cluster/internal/grpcstatus", "remote", "internal/backoff", "internal/logs", "internal/membership",
+			"cluster/internal/grpcstatus", "remote", "internal/admission", "internal/backoff", "internal/logs", "internal/membership",
 			"internal/tally", "internal/timers", "internal/wire"),
 		modules: []string{protobuf},
 	},

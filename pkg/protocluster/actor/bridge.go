@@ -85,6 +85,9 @@ func (i internals) Admit(c Context, q *admission.Queue, begun bool) error {
 	return admit(c.cell.props.shedding, attached{c.sender, c.meta}, admission.Request{Begun: begun}, q)
 }
 
+// Store returns the queues of the store that the actor of c uses, or nil.
+func (i internals) Store(c Context) *admission.Store { return c.cell.props.shedding.Store }
+
 // AdmitStart returns an error if e must be rejected rather than start a virtual actor with the given props.
 func (i internals) AdmitStart(p *Props, e Envelope) error { return i.s.admitStart(p, e) }
 

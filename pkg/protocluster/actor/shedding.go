@@ -92,7 +92,7 @@ func (c *cell) shed(message any, with attached) bool {
 		if left, ok := with.timeLeft(); m != nil && c.countdown != 0 {
 			m.skip(ok && left <= 0)
 		} else if ok && left <= 0 && policy.Deadlines {
-			c.system.workers.Queue().Admit(admission.Request{Passed: true}) // counts the miss
+			c.system.workers.Queue().Missed()
 		}
 		return true
 	}
@@ -143,12 +143,12 @@ func (s *System) admitStart(p *Props, e Envelope) error {
 	if err != nil || policy.Store == nil {
 		return err
 	}
-	reads, writes, coming := policy.Store.Queues()
-	if err := admit(policy, with, r, reads); err != nil {
+	save := r
+	save.Ahead = policy.Store.Coming()
+	if err := admit(policy, with, save, &policy.Store.Writes.Queue); err != nil {
 		return err
 	}
-	r.Ahead = coming
-	return admit(policy, with, r, writes)
+	return admit(policy, with, r, &policy.Store.Reads.Queue)
 }
 
 // fromHandler reports whether a handler has made the request.

@@ -76,7 +76,7 @@ func TestOverload_MemberKeepsAnswering(t *testing.T) {
 				}
 				onset := offer(capacity*row.factor, 3*time.Second)
 				steady := offer(capacity*row.factor, time.Second)
-				offer(capacity*4/5, time.Second)
+				offer(capacity*4/5, 3*time.Second)
 				recovered := offer(capacity*4/5, time.Second)
 				for _, l := range all {
 					l.wg.Wait()

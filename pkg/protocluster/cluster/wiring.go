@@ -17,6 +17,7 @@ import (
 	"github.com/protocluster/workshop/pkg/protocluster/cluster/internal/ownership"
 	"github.com/protocluster/workshop/pkg/protocluster/cluster/internal/peers"
 	"github.com/protocluster/workshop/pkg/protocluster/cluster/internal/roster"
+	"github.com/protocluster/workshop/pkg/protocluster/internal/admission"
 	"github.com/protocluster/workshop/pkg/protocluster/internal/bridge"
 	"github.com/protocluster/workshop/pkg/protocluster/internal/gen/clusterpb"
 	"github.com/protocluster/workshop/pkg/protocluster/internal/gen/statepb"
@@ -77,13 +78,14 @@ func (n *node) open(ctx context.Context) (err error) {
 func (n *node) wireActivations(kinds []Kind) {
 	var hosted []*activation.Kind
 	filters := n.filterIncoming()
+	stores := make(map[any]*admission.Store)
 	for _, k := range kinds {
 		deduplicates, _ := k.Props.Value(grains.Deduplicates{}).(bool)
 		n.deduplicates = n.deduplicates || deduplicates
 		if k.Props.Value(grains.StateKey{}) == nil {
 			k.Props = k.Props.With(actor.WithReceiverMiddleware(rejectPosts))
 		}
-		hosted = append(hosted, &activation.Kind{Name: k.Name, Props: k.Props.With(filters...).With(n.shedding(k)),
+		hosted = append(hosted, &activation.Kind{Name: k.Name, Props: k.Props.With(filters...).With(n.shedding(k, stores)),
 			IdleTimeout: k.IdleTimeout, MaxActive: k.MaxActive, Deduplicates: deduplicates})
 	}
 	errs := publicErrors{n.remote}
@@ -121,10 +123,16 @@ func rejectPosts(next actor.ReceiveFunc) actor.ReceiveFunc {
 }
 
 // shedding returns the option that protects the mailboxes of k's activations. Membership,
-// leases and lookups do not pass through those mailboxes, so they are never shed.
-func (n *node) shedding(k Kind) actor.PropsOption {
+// leases and lookups do not pass through those mailboxes, so they are never shed. It adds the kind's
+// store to stores, so that the kinds that share it are measured together.
+func (n *node) shedding(k Kind, stores map[any]*admission.Store) actor.PropsOption {
 	measured := inspect.Of(n.cluster)
-	store, _ := k.Props.Value(grains.StateKey{}).(grains.Queued)
+	var store *admission.Store
+	if stored, ok := k.Props.Value(grains.StateKey{}).(grains.Stored); ok {
+		key, timeout := stored.Store()
+		store = cmp.Or(stores[key], admission.NewStore(timeout))
+		stores[key] = store
+	}
 	return actor.WithValue(nil, &grains.Shedding{
 		Deadlines: !k.NoLoadShedding,
 		MaxBytes:  cmp.Or(k.MaxQueuedBytes, defaultMaxQueuedBytes),

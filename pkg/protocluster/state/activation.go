@@ -103,6 +103,7 @@ func (a *activation) dispatch(ctx actor.Context, next actor.ReceiveFunc) {
 		case resumed != nil:
 			a.handle(ctx, resumed, next)
 		case ctx.Sender() == nil:
+			a.pace(ctx)
 			a.handle(ctx, a.newRequest(ctx, commit.OneWay), next)
 		case a.isKeyed(ctx.Envelope().Meta):
 			a.deduplicate(ctx, next)
@@ -154,7 +155,7 @@ func (a *activation) load(ctx actor.Context) error {
 	if err := checkIdentity(id); err != nil {
 		return err
 	}
-	a.client.place = place{cluster.FromContext(ctx), id}
+	a.client.place, a.client.queues = place{cluster.FromContext(ctx), id}, ctx.System().Internal(bridge.Key{}).Store(ctx)
 	hint := &prefetch.Hint{Events: a.journal != nil, Keys: a.retention > 0}
 	loading := context.Context(ctx)
 	if hint.Events || hint.Keys {

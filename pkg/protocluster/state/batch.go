@@ -271,6 +271,7 @@ func (a *activation) commit(entries []*entry) {
 	var err error
 	if !all.empty() {
 		err = a.state.save(last.ctx, all)
+		a.noteLate(entries)
 	}
 	switch {
 	case err == nil:

@@ -152,7 +152,11 @@ func (h *history) rebuild(ctx context.Context, version, count uint64) (any, erro
 		return nil, err
 	}
 	if n != version && n != count {
-		return nil, fmt.Errorf("%w: gap in the journal: found %d events for %d versions", errUnreadable, n, version)
+		err := fmt.Errorf("%w: gap in the journal: found %d events for %d versions", errUnreadable, n, version)
+		if count == unknownCount {
+			err = fmt.Errorf("%w, and it is unknown how many there should be; set Journal.State.Lift to upgrade the snapshot instead", err)
+		}
+		return nil, err
 	}
 	h.replica, h.tally = replica, withoutSnapshot(n)
 	return value, nil

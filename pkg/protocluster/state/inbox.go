@@ -66,7 +66,7 @@ func (p *posted) precedes(m *Message) bool {
 func (a *activation) checkInbox(ctx actor.Context) {
 	switch {
 	case ctx.Sender() == nil:
-	case !a.writes.Delayed() || a.effects.noOutbox != nil:
+	case !a.client.queues.Writes.Delayed() || a.effects.noOutbox != nil:
 		acknowledge(ctx.System(), ctx.Sender())
 	case !gaveUp(ctx) && a.rejects(ctx, true):
 		return
@@ -318,7 +318,7 @@ func (in *inbox) settle(ctx actor.Context, handled []result, ending bool) {
 }
 
 func (in *inbox) postpone(ctx actor.Context, m Message) error {
-	return in.client.callIn(ctx, in.client.writes, func(ctx context.Context) error { return in.client.effects.Postpone(ctx, m) })
+	return in.client.callIn(ctx, &in.client.queues.Writes, func(ctx context.Context) error { return in.client.effects.Postpone(ctx, m) })
 }
 
 // failAttempt logs a failed attempt at m, and returns m scheduled for another attempt, or parked.

@@ -6,7 +6,6 @@ import (
 	"fmt"
 	"reflect"
 	"sync"
-	"sync/atomic"
 	"time"
 
 	"github.com/protocluster/workshop/pkg/protocluster/actor"
@@ -65,8 +64,7 @@ func kindOption(store Store, k *keeper, err error) cluster.KindOption {
 				" combine the types in one struct", kind.Name))
 			return
 		}
-		own := &keeper{backend: backend{store: store, reads: newStoreQueue(), writes: newStoreQueue()},
-			codec: k.codec, manual: k.manual, journal: k.journal,
+		own := &keeper{backend: backend{store: store}, codec: k.codec, manual: k.manual, journal: k.journal,
 			active: make(map[host]*activation), readOnlyMethods: readOnlyMethods(kind.Service)}
 		own.effects = effectsOf(store)
 		kind.Props = kind.Props.With(actor.WithValue(grains.StateKey{}, own),
@@ -113,10 +111,9 @@ type keeper struct {
 	rollback        bool
 	retention       time.Duration // of replies; zero unless the kind uses Deduplicate
 	readOnlyMethods map[string]*readOnlyMethod
-	refusals        sync.Map     // the time.Time until which steps are not batched, by place
-	postedTypes     sync.Map     // *postedType by Payload.Type
-	writers         sync.Map     // the set of each operation that has led to a save
-	savingStarts    atomic.Int64 // the recent share of activations whose first message has, out of allStarts
+	refusals        sync.Map // the time.Time until which steps are not batched, by place
+	postedTypes     sync.Map // *postedType by Payload.Type
+	writers         sync.Map // the set of each operation that has led to a save
 
 	steps, entries sync.Pool // allocating them takes a tenth of a batched request's time
 

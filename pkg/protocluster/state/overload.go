@@ -4,75 +4,59 @@ import (
 	"context"
 	"errors"
 	"reflect"
-	"sync/atomic"
+	"slices"
 	"time"
 
 	"github.com/protocluster/workshop/pkg/protocluster/actor"
 	"github.com/protocluster/workshop/pkg/protocluster/internal/admission"
+	"github.com/protocluster/workshop/pkg/protocluster/internal/background"
+	"github.com/protocluster/workshop/pkg/protocluster/internal/backoff"
 	"github.com/protocluster/workshop/pkg/protocluster/internal/bridge"
 )
 
 const (
-	// storeLead is the admission.Queue.Lead of a store. A save can't be taken back, so at ten times the
-	// capacity, rejections must begin when the delay is a tenth of the limit.
-	storeLead = 16
-	// storeTarget is how long calls wait under sustained overload. It leaves room for large batches.
-	storeTarget = 200 * time.Millisecond
 	// longQueue is the number of calls from which a slow attempt may be waiting for the others.
-	longQueue = 64
+	longQueue = 16
+	// A one-way message cannot be rejected, so it waits in the mailbox while saves are delayed by oneWayWait.
+	oneWayWait = 400 * time.Millisecond
 )
 
-// A storeQueue measures the reads or the writes that one kind is waiting for, whatever the store does
-// with them.
-type storeQueue struct {
-	admission.Queue
-
-	calls atomic.Int64
-}
-
-func newStoreQueue() *storeQueue {
-	q := new(storeQueue)
-	q.Length = func() int { return int(q.calls.Load()) }
-	q.Lead, q.Target, q.Timeout = storeLead, storeTarget, storeTimeout
-	return q
-}
-
-// attempt calls f once. The argument left is the time that remains for all attempts.
-func (q *storeQueue) attempt(ctx context.Context, left time.Duration, f func(ctx context.Context) error) error {
-	began, others := time.Now(), int(q.calls.Add(1)-1)
-	defer q.calls.Add(-1)
-	if others == 0 {
-		q.Resume(began)
+// Store implements grains.Stored.
+func (k *keeper) Store() (key any, timeout time.Duration) {
+	if reflect.ValueOf(k.store).Comparable() {
+		return k.store, storeTimeout
 	}
+	return k, storeTimeout
+}
+
+// attempt calls f once, as one of the calls q. The argument left is the time that remains for all attempts.
+func attempt(ctx context.Context, q *admission.Calls, left time.Duration, f func(ctx context.Context) error) error {
+	began := time.Now()
+	place := q.Enter(began)
+	defer q.Leave()
 	timeout := min(left, attemptTimeout)
-	if others >= longQueue && left > timeout {
+	if (place > longQueue && q.Delayed() || place > 4*longQueue) && left > timeout {
 		// If other calls are succeeding slowly, the response is not lost, and a retry would only move
 		// this call to the end of the queue.
 		var cancel context.CancelCauseFunc
 		ctx, cancel = context.WithCancelCause(ctx)
 		defer cancel(nil)
 		defer time.AfterFunc(timeout, func() {
-			if q.Wait() < attemptTimeout/2 {
+			if !q.Exceeds(attemptTimeout / 8) {
 				cancel(context.DeadlineExceeded)
 			}
 		}).Stop()
 		timeout = left
 	}
 	err := once(ctx, timeout, f)
-	if err == nil || errors.Is(err, ErrStale) { // an outage is not overload, and callers may wait it out
-		now := time.Now()
-		q.Served(now, others+1, now.Sub(began))
+	switch now := time.Now(); {
+	case err == nil, errors.Is(err, ErrStale):
+		q.Served(now, 1, place, now.Sub(began))
+	case now.Sub(began) >= attemptTimeout: // a quick failure is an outage, which callers may wait out
+		q.TimedOut(now, place, now.Sub(began))
 	}
 	return err
 }
-
-// Queues implements grains.Queued.
-func (k *keeper) Queues() (reads, writes *admission.Queue, coming int) {
-	return &k.reads.Queue, &k.writes.Queue, int(k.reads.calls.Load() * k.savingStarts.Load() / allStarts)
-}
-
-// allStarts is the value of keeper.savingStarts if the first message of every activation leads to a save.
-const allStarts = 1 << 10
 
 // An operation is a method, or a type of message.
 type operation struct {
@@ -88,13 +72,9 @@ func operationOf(ctx actor.Context) operation {
 func (a *activation) noteStep(ctx actor.Context, saves bool) {
 	if _, starting := ctx.Message().(*actor.Started); !starting && !a.worked {
 		a.worked = true
-		share, now := a.savingStarts.Load(), int64(0)
-		if saves {
-			now = allStarts
-		}
-		a.savingStarts.Store(share + (now-share)/16) // a moving average, which can afford to lose an update
+		a.client.queues.Started(saves)
 	}
-	if saves && a.writes.Delayed() {
+	if saves && a.client.queues.Writes.Delayed() {
 		if _, known := a.writers.Load(operationOf(ctx)); !known {
 			a.writers.Store(operationOf(ctx), nil)
 		}
@@ -104,17 +84,39 @@ func (a *activation) noteStep(ctx actor.Context, saves bool) {
 // shed rejects the request of ctx if the store could not save its changes in time, and reports whether
 // it did. Operations that have never saved anything are exempt, so reads keep working.
 func (a *activation) shed(ctx actor.Context) bool {
-	if !a.writes.Delayed() {
+	if !a.client.queues.Writes.Delayed() {
 		return false
 	}
 	_, writes := a.writers.Load(operationOf(ctx))
 	return writes && a.rejects(ctx, !a.worked) // the state has been loaded for the first request
 }
 
+// pace holds the one-way message of ctx back while the store is behind. Its save would otherwise time out,
+// which would lose it, and no request would get through.
+func (a *activation) pace(ctx actor.Context) {
+	q := &a.client.queues.Writes
+	if !q.Delayed() || a.unsaved() { // it adds no save to a batch
+		return
+	}
+	if _, writes := a.writers.Load(operationOf(ctx)); !writes || !q.Exceeds(oneWayWait) {
+		return
+	}
+	defer ctx.System().Internal(bridge.Key{}).Yield(ctx)()
+	for background.Sleep(ctx, backoff.Half(oneWayWait)) && q.Exceeds(oneWayWait) { //nolint:revive // the condition does the waiting
+	}
+}
+
+// noteLate records if the requests of entries have missed their deadlines during a save.
+func (a *activation) noteLate(entries []*entry) {
+	if q := &a.client.queues.Writes; q.Delayed() && slices.ContainsFunc(entries, func(e *entry) bool { return gaveUp(e.ctx) }) {
+		q.Missed()
+	}
+}
+
 // rejects is like shed for any operation. The argument begun reports whether work has been done for it.
 func (a *activation) rejects(ctx actor.Context, begun bool) bool {
 	system := ctx.System().Internal(bridge.Key{})
-	err := system.Admit(ctx, &a.writes.Queue, begun)
+	err := system.Admit(ctx, &a.client.queues.Writes.Queue, begun)
 	if err != nil {
 		system.Refuse(ctx.Self(), ctx.Envelope(), err)
 	}

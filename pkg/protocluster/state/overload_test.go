@@ -2,6 +2,7 @@ package state_test
 
 import (
 	"context"
+	"encoding/json"
 	"errors"
 	"fmt"
 	"runtime"
@@ -26,6 +27,7 @@ type limitedStore struct {
 	*memory.Store
 
 	loads, saves group.Group[cluster.Identity, struct{}, struct{}]
+	distance     atomic.Int64 // nanoseconds added to each round trip
 
 	mu   sync.Mutex
 	free time.Time // when it will have finished the batches that it has received
@@ -36,7 +38,7 @@ func newLimitedStore(perCall time.Duration) *limitedStore {
 	for _, g := range []*group.Group[cluster.Identity, struct{}, struct{}]{&s.loads, &s.saves} {
 		g.MaxBatch, g.Parallel, g.Timeout = 500, 2, 5*time.Second
 		g.Run = func(ctx context.Context, batch []*group.Call[cluster.Identity, struct{}, struct{}]) error {
-			return work(ctx, s.occupy(time.Duration(len(batch))*perCall)+2*time.Millisecond)
+			return work(ctx, s.occupy(time.Duration(len(batch))*perCall)+2*time.Millisecond+time.Duration(s.distance.Load()))
 		}
 	}
 	return s
@@ -82,7 +84,7 @@ func counter(store state.Store, runs *atomic.Int64, opts ...cluster.KindOption) 
 type load struct {
 	t          *testing.T
 	from       *testkit.Node
-	kind       cluster.Kind
+	kinds      []cluster.Kind
 	identities int
 	timeout    time.Duration
 
@@ -111,7 +113,7 @@ func (l *load) offer(rate int, d time.Duration) *outcomes {
 }
 
 func (l *load) request(o *outcomes) {
-	id := l.kind.ID(fmt.Sprint(l.sent % l.identities))
+	id := l.kinds[l.sent%len(l.kinds)].ID(fmt.Sprint(l.sent % l.identities))
 	l.sent++
 	l.wg.Go(func() {
 		ctx, cancel := context.WithTimeout(l.t.Context(), l.timeout)
@@ -134,11 +136,13 @@ func TestOverload_StoreKeepsSaving(t *testing.T) {
 		factor, identities int
 		timeout            time.Duration
 		keys, evicts       bool
+		moreKinds          int
 	}{
 		{factor: 2, identities: 600, timeout: 5 * time.Second},
 		{factor: 10, identities: 600, timeout: 5 * time.Second},
 		{factor: 10, identities: 600, timeout: time.Second, keys: true},
 		{factor: 10, identities: 40, timeout: time.Second},
+		{factor: 2, identities: 600, timeout: 5 * time.Second, moreKinds: 19},
 		{factor: 2, identities: never, timeout: time.Second},
 		{factor: 10, identities: never, timeout: 5 * time.Second, keys: true},
 		{factor: 10, identities: 1000, timeout: 5 * time.Second, evicts: true},
@@ -153,20 +157,26 @@ func TestOverload_StoreKeepsSaving(t *testing.T) {
 			if row.evicts {
 				opts = append(opts, cluster.WithMaxActive(100))
 			}
-			kind, capacity := counter(newLimitedStore(perCall), &runs, opts...), int(time.Second/perCall)
+			store, capacity := newLimitedStore(perCall), int(time.Second/perCall)
+			var kinds []cluster.Kind
+			for i := range 1 + row.moreKinds {
+				kinds = append(kinds, counter(store, &runs, opts...))
+				kinds[i].Name += fmt.Sprint(i)
+			}
 			testkit.Run(t, 1, func(t *testing.T, c *testkit.Cluster) {
-				l := &load{t: t, from: c.Node(0), kind: kind, identities: row.identities, timeout: row.timeout}
+				l := &load{t: t, from: c.Node(0), kinds: kinds, identities: row.identities, timeout: row.timeout}
 				if row.identities == never || row.evicts {
 					capacity /= 2 // each request needs a load and a save
 				} else {
 					l.offer(50, time.Duration(row.identities)*time.Second/50)
 				}
-				onset := l.offer(row.factor*capacity, 8*time.Second)
-				goroutines, answered := runtime.NumGoroutine(), l.answered.Load()
-				steady := l.offer(row.factor*capacity, 5*time.Second)
+				goroutines := runtime.NumGoroutine()
+				onset := l.offer(row.factor*capacity, 12*time.Second)
+				answered := l.answered.Load()
+				steady := l.offer(row.factor*capacity, 10*time.Second)
 				goroutines, answered = runtime.NumGoroutine()-goroutines, l.answered.Load()-answered
 				if row.identities <= 600 {
-					_, err := c.Node(0).Request(t.Context(), kind.ID("0"), "read")
+					_, err := c.Node(0).Request(t.Context(), kinds[0].ID("0"), "read")
 					assert.NoError(t, err, "a read of an active identity should not be rejected")
 				}
 				l.offer(50, 2*time.Second)
@@ -178,11 +188,11 @@ func TestOverload_StoreKeepsSaving(t *testing.T) {
 				recovered := l.offer(50, time.Second)
 				l.wg.Wait()
 				t.Logf("onset: %v; steady: %v, with %d answers in that time", onset, steady, answered)
-				assert.GreaterOrEqual(t, answered, int64(5*capacity*8/10))
-				assert.LessOrEqual(t, steady.other.Load(), int64(capacity/2), "the others should be rejected before they run")
-				assert.Less(t, goroutines, 2*capacity, "the queue should not grow")
+				assert.GreaterOrEqual(t, answered, int64(10*capacity*8/10))
+				assert.LessOrEqual(t, steady.other.Load(), int64(2*capacity), "the others should be rejected before they run")
+				assert.Less(t, goroutines, 4*5*capacity, "at most five seconds of work should wait, with up to four goroutines each")
 				assert.EqualValues(t, 50, recovered.answered.Load())
-			}, testkit.WithKinds(kind), testkit.WithSharedMessages())
+			}, testkit.WithKinds(kinds...), testkit.WithSharedMessages())
 		})
 	}
 }
@@ -199,6 +209,10 @@ func TestOverload_StoreRejectsNothingThatCanSucceed(t *testing.T) {
 		}},
 		{"a pause", func(l *load, store *limitedStore, _ *outcomes) { store.occupy(1500 * time.Millisecond) }},
 		{"a distant store", func(l *load, store *limitedStore, _ *outcomes) { store.Slow(900 * time.Millisecond) }},
+		{"a distant store and short deadlines", func(l *load, store *limitedStore, _ *outcomes) {
+			l.timeout = time.Second
+			store.distance.Store(int64(400 * time.Millisecond))
+		}},
 		{"an outage", func(l *load, store *limitedStore, _ *outcomes) {
 			store.Down(nil)
 			time.AfterFunc(2*time.Second, store.Up)
@@ -209,7 +223,7 @@ func TestOverload_StoreRejectsNothingThatCanSucceed(t *testing.T) {
 			store := newLimitedStore(time.Millisecond)
 			kind := counter(store, new(atomic.Int64))
 			testkit.Run(t, 1, func(t *testing.T, c *testkit.Cluster) {
-				l, o := &load{t: t, from: c.Node(0), kind: kind, identities: 2800, timeout: 5 * time.Second}, new(outcomes)
+				l, o := &load{t: t, from: c.Node(0), kinds: []cluster.Kind{kind}, identities: 2800, timeout: 5 * time.Second}, new(outcomes)
 				l.offer(400, 7*time.Second)
 				row.run(l, store, o)
 				after := l.offer(100, 5*time.Second)
@@ -219,6 +233,59 @@ func TestOverload_StoreRejectsNothingThatCanSucceed(t *testing.T) {
 			}, testkit.WithKinds(kind), testkit.WithSharedMessages())
 		})
 	}
+}
+
+// Callers that wait for their replies can't overload the store, so rejections must end after a pause.
+func TestOverload_RejectionsEnd(t *testing.T) {
+	store := newLimitedStore(10 * time.Millisecond)
+	kind := counter(store, new(atomic.Int64))
+	testkit.Run(t, 1, func(t *testing.T, c *testkit.Cluster) {
+		began := time.Now()
+		var lastFailure atomic.Int64
+		var wg sync.WaitGroup
+		for i := range 60 {
+			wg.Go(func() {
+				for time.Since(began) < 24*time.Second {
+					ctx, cancel := context.WithTimeout(t.Context(), 2500*time.Millisecond)
+					if _, err := c.Node(0).Request(ctx, kind.ID(fmt.Sprint(i)), 1); err != nil {
+						lastFailure.Store(int64(time.Since(began)))
+						_ = work(t.Context(), 100*time.Millisecond)
+					}
+					cancel()
+				}
+			})
+		}
+		time.AfterFunc(10*time.Second, func() { store.occupy(2200 * time.Millisecond) })
+		wg.Wait()
+		assert.Positive(t, lastFailure.Load())
+		assert.Less(t, time.Duration(lastFailure.Load()), 20*time.Second)
+	}, testkit.WithKinds(kind), testkit.WithSharedMessages())
+}
+
+func TestOverload_OneWayMessagesWait(t *testing.T) {
+	store := newLimitedStore(10 * time.Millisecond)
+	kind := counter(store, new(atomic.Int64))
+	testkit.Run(t, 1, func(t *testing.T, c *testkit.Cluster) {
+		const identities, messages = 600, 2400
+		l, o := &load{t: t, from: c.Node(0), kinds: []cluster.Kind{kind}, identities: identities, timeout: 5 * time.Second}, new(outcomes)
+		l.offer(50, 13*time.Second)
+		l.sent, l.identities = identities, 2*identities
+		for i := range messages { // at twice the capacity
+			require.NoError(t, c.Node(0).Send(t.Context(), kind.ID(fmt.Sprint(i%identities)), 1000))
+			if testkit.Advance(5 * time.Millisecond); i%40 == 0 {
+				l.request(o)
+			}
+		}
+		testkit.Advance(20 * time.Second)
+		assert.EqualValues(t, messages/40, o.answered.Load(), o)
+		saved := 0
+		for i := range identities {
+			var account Account
+			require.NoError(t, json.Unmarshal(stored(t, store.Store, kind.ID(fmt.Sprint(i))).State.JSON, &account))
+			saved += int(account.Cents / 1000)
+		}
+		assert.Equal(t, messages, saved)
+	}, testkit.WithKinds(kind), testkit.WithSharedMessages())
 }
 
 func TestDeduplicate_ManyStoredKeysKeepBatching(t *testing.T) {

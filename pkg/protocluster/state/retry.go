@@ -9,6 +9,7 @@ import (
 
 	"github.com/protocluster/workshop/pkg/protocluster/actor"
 	"github.com/protocluster/workshop/pkg/protocluster/cluster"
+	"github.com/protocluster/workshop/pkg/protocluster/internal/admission"
 	"github.com/protocluster/workshop/pkg/protocluster/internal/background"
 	"github.com/protocluster/workshop/pkg/protocluster/internal/backoff"
 	"github.com/protocluster/workshop/pkg/protocluster/internal/bridge"
@@ -34,24 +35,25 @@ type backend struct {
 	store   Store
 	effects effects
 
-	reads, writes *storeQueue
-
 	warned, storeChecked logs.Throttle
 }
 
 // A storeClient calls the store for one activation, with retries, and logs its problems.
 type storeClient struct {
 	*backend
-	place // set when the actor starts
+
+	// These are set when the actor starts.
+	place
+	queues *admission.Store
 }
 
 // call calls f, which reads, with retries on behalf of a handler.
 func (sc *storeClient) call(ctx context.Context, f func(ctx context.Context) error) error {
-	return sc.callIn(ctx, sc.reads, f)
+	return sc.callIn(ctx, &sc.queues.Reads, f)
 }
 
 // callIn is like call, but counts f as part of q. Another worker runs the other actors meanwhile.
-func (sc *storeClient) callIn(ctx context.Context, q *storeQueue, f func(ctx context.Context) error) error {
+func (sc *storeClient) callIn(ctx context.Context, q *admission.Calls, f func(ctx context.Context) error) error {
 	defer sc.node.System().Internal(bridge.Key{}).Yield(ctx)()
 	return retry(context.WithoutCancel(ctx), q, func(ctx context.Context) error {
 		err := observe(sc.node, f(ctx))
@@ -86,11 +88,11 @@ const warnEvery = 10 * time.Second
 
 // retry calls f until it succeeds, fails permanently, or storeTimeout has passed. If any
 // attempt may have taken effect, the error does not match actor.ErrNotDelivered.
-func retry(ctx context.Context, q *storeQueue, f func(ctx context.Context) error) error {
+func retry(ctx context.Context, q *admission.Calls, f func(ctx context.Context) error) error {
 	deadline := time.Now().Add(storeTimeout) // a context would cost every save a second timer
 	var unknown error                        // from an attempt whose outcome is unknown
 	for failures := 1; ; failures++ {
-		err := q.attempt(ctx, time.Until(deadline), f)
+		err := attempt(ctx, q, time.Until(deadline), f)
 		switch {
 		case err == nil:
 			return nil

@@ -237,7 +237,7 @@ func (w *workingCopy) save(ctx context.Context, from *changes) error {
 		after = w.history.prepare(c, from)
 	}
 	began, erase := time.Now(), from.erase
-	err := w.client.callIn(ctx, w.client.writes, func(ctx context.Context) error {
+	err := w.client.callIn(ctx, &w.client.queues.Writes, func(ctx context.Context) error {
 		if erase {
 			return w.client.store.(Eraser).Erase(ctx, c)
 		}

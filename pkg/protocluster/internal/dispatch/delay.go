@@ -6,8 +6,8 @@ import (
 	"github.com/protocluster/workshop/pkg/protocluster/internal/admission"
 )
 
-// targetWait is how long jobs wait for a worker under sustained overload. A request may need several turns.
-const targetWait = 50 * time.Millisecond
+// floorWait is the admission.Queue.Floor of the run queue.
+const floorWait = 20 * time.Millisecond
 
 // A probe measures how long jobs wait for a worker. It reads the clock only during a patrol, so a
 // pool that keeps up pays nothing for it.
@@ -51,9 +51,9 @@ func (p *Pool) follow(now time.Time) {
 
 // readProbe reports the wait of the probe's job if that has been dequeued. The caller must hold p.mu.
 func (p *Pool) readProbe() {
-	if p.taken() >= p.probe.turn {
+	if taken := p.taken(); taken >= p.probe.turn {
 		now := time.Now()
-		p.queue.Served(now, p.probe.place, now.Sub(p.probe.since))
+		p.queue.Served(now, p.probe.place+int(taken-p.probe.turn), p.probe.place, now.Sub(p.probe.since))
 		p.follow(now)
 	}
 }

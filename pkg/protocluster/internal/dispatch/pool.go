@@ -74,7 +74,7 @@ func New(limit int) *Pool {
 	}
 	p := &Pool{limit: limit, shards: make([]shard, min(processors, maxShards))}
 	p.work.L = &p.mu
-	p.queue.Length, p.queue.Lead, p.queue.Target = p.length, 1, targetWait
+	p.queue.Length, p.queue.Lead, p.queue.Floor = p.length, 1, floorWait
 	p.able.Store(true)
 	return p
 }

@@ -12,7 +12,7 @@ type Shedding struct {
 	Deadlines bool // reject requests that cannot be answered before their deadline
 	MaxBytes  int  // limit on the total size of the queued one-way messages
 
-	Store Queued // nil unless the kind has state
+	Store *admission.Store // nil unless the kind has state
 
 	Tick    func(message any) bool   // reports whether a message is the library's own work, which is never dropped
 	Size    func(message any) int    // estimates the memory that a message holds
@@ -20,8 +20,9 @@ type Shedding struct {
 	Shed    func()                   // reports a rejected message
 }
 
-// A Queued is the value of [StateKey]. Its activations wait in the queues of a store.
-type Queued interface {
-	// Queues also returns the number of writes that are expected to follow the reads in progress.
-	Queues() (reads, writes *admission.Queue, coming int)
+// A Stored is the value of [StateKey].
+type Stored interface {
+	// Store returns a comparable value that is the same for all kinds that use the same store, and the
+	// timeout of its calls.
+	Store() (key any, timeout time.Duration)
 }

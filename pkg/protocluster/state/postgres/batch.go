@@ -22,6 +22,9 @@ const (
 	// Unless the server is slow, the store holds row locks for far less than 500ms.
 	setLimits = `SELECT pg_is_in_recovery()
 		WHERE concat(set_config('statement_timeout', '5s', true), set_config('lock_timeout', '500ms', true), ` + fixPlans + `) <> ''`
+	// freePlans undoes fixPlans for a query that depends on the statistics, apart from JIT compilation.
+	freePlans = `SELECT set_config(name, NULL, true) FROM unnest('{plan_cache_mode, enable_seqscan, enable_bitmapscan, enable_sort,
+		enable_hashjoin, enable_mergejoin}'::text[]) AS name`
 	// fixPlans makes the plans independent of the statistics, which can't keep up with a table that grows
 	// from nothing to a million rows. Each statement is written so that only one plan remains:
 	//

@@ -105,6 +105,7 @@ func OpenPool(ctx context.Context, pool *pgxpool.Pool, opts ...Option) (*Store, 
 	batched(&s.postponements, s.postpone)
 	batched(&s.keys, s.readKeys)
 	batched(&s.replies, s.findReplies)
+	s.saves.Size = save.size
 	s.postponements.Split = func(err error) bool { return refused(err) || sqlState(err) == codeLockTimeout }
 	return s, nil
 }

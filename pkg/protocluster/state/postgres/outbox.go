@@ -172,7 +172,14 @@ func inboxArgs(batch []*inboxCall, slack int) []any {
 
 // Backlog implements [state.EffectStore].
 func (s *Store) Backlog(ctx context.Context, now time.Time, after cluster.Identity, limit int) ([]state.Message, error) {
-	return query(ctx, s, scanMessage, backlog, now, after.Kind, after.Identity, limit)
+	var found []state.Message
+	p := newPipeline()
+	p.queue(freePlans)
+	queueRows(p, &found, scanMessage, backlog, now, after.Kind, after.Identity, limit)
+	if err := s.send(ctx, p); err != nil {
+		return nil, err
+	}
+	return found, nil
 }
 
 // Internal gives package state access to an operation that programs do not need. Its first argument can

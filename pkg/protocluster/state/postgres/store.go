@@ -121,6 +121,21 @@ type save struct {
 	erase bool
 }
 
+// size returns the number of bytes of data in c.
+func (c save) size() int {
+	n := len(c.State.JSON)
+	for _, e := range c.Events {
+		n += len(e.JSON)
+	}
+	for _, m := range c.Posted {
+		n += len(m.Payload.Data)
+	}
+	for _, r := range c.Replies {
+		n += len(r.Payload.Data)
+	}
+	return n
+}
+
 type saveCall = group.Call[cluster.Identity, save, struct{}]
 
 func (s *Store) save(ctx context.Context, batch []*saveCall) error {

@@ -22,7 +22,8 @@ var indexesSchema string
 
 const (
 	hasEffects = `SELECT count(*) > 0 FROM sqlite_schema WHERE name = 'grain_outbox'`
-	hasIndexes = `SELECT count(*) = 3 FROM sqlite_schema
+	// hasIndexes also reports whether creating them would take more than about a second.
+	hasIndexes = `SELECT count(*) = 3, EXISTS (SELECT 1 FROM grain_outbox LIMIT 1 OFFSET 100000) FROM sqlite_schema
 		WHERE name IN ('grain_outbox_ready', 'grain_outbox_timed', 'grain_outbox_holding')`
 	insertMessage = `INSERT INTO grain_outbox
 		(id, from_kind, from_identity, kind, identity, method, type, payload, due, delayed, wake, attempts, error)
@@ -62,10 +63,12 @@ func (s *Store) migrateEffects(ctx context.Context, create bool) error {
 // migrateIndexes creates the indexes of indexes.sql if they are missing and create is true. It reports
 // whether they exist, and logs a warning if not.
 func (s *Store) migrateIndexes(ctx context.Context, create bool) bool {
-	var exist bool
-	err := s.reader.db.QueryRowContext(ctx, hasIndexes).Scan(&exist)
+	var exist, large bool
+	err := s.reader.db.QueryRowContext(ctx, hasIndexes).Scan(&exist, &large)
 	switch {
 	case err != nil || exist:
+	case large:
+		err = errors.New("the outbox is so large that creating them here would block saves")
 	case create:
 		_, err = s.writer.db.ExecContext(ctx, indexesSchema)
 	default:

@@ -70,6 +70,13 @@ func TestOpen_AddsIndexes(t *testing.T) {
 	storetest.TestOutbox(t, s)
 	migrated := open(t, path)
 	assert.NotNil(t, migrated.Internal(bridge.Key{}, migrated))
+
+	exec(t, path, `DROP INDEX grain_outbox_ready;
+		WITH RECURSIVE s (n) AS (SELECT 1 UNION ALL SELECT n + 1 FROM s WHERE n <= 100000)
+		INSERT INTO grain_outbox (id, from_kind, from_identity, kind, identity, method, type, due, delayed, wake, attempts, error)
+		SELECT n, '', '', '', '', '', '', '', 0, '1970-01-01 00:00:00.000', 0, '' FROM s`)
+	large := open(t, path)
+	assert.Nil(t, large.Internal(bridge.Key{}, large), "a large outbox should be left to the administrator")
 }
 
 func TestOpen_Versions(t *testing.T) {

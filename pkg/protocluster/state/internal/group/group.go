@@ -24,6 +24,9 @@ const (
 	minBatch  = 16
 )
 
+// maxBytes keeps the first batch of an overload short. A larger one would gain nothing.
+const maxBytes = 1 << 20
+
 // A Group runs calls in batches. Set its exported fields before first use. Its methods
 // are safe for concurrent use. It runs at most Parallel goroutines, which exit when the
 // queue is empty.
@@ -36,6 +39,8 @@ type Group[K comparable, In, Out any] struct {
 	Split func(error) bool
 	// MaxBatch is the maximum number of calls in a batch.
 	MaxBatch int
+	// Size returns the number of bytes that a call writes. A batch ends once it has maxBytes. It may be nil.
+	Size func(In) int
 	// Parallel is the maximum number of batches in flight.
 	Parallel int
 	// Timeout is the timeout for one batch.
@@ -150,14 +155,16 @@ func (g *Group[K, In, Out]) next() []*Call[K, In, Out] {
 	var batch, repeats []*Call[K, In, Out]
 	limit, rest := cmp.Or(g.limit, g.MaxBatch), g.waiting
 	seen := make(map[K]bool, min(len(rest), limit))
-	for ; len(rest) > 0 && len(batch) < limit; rest = rest[1:] {
+	for size := 0; len(rest) > 0 && len(batch) < limit && size < maxBytes; rest = rest[1:] {
 		switch c := rest[0]; {
 		case c.withdrawn:
 		case seen[c.Key]:
 			repeats = append(repeats, c)
 		default:
 			seen[c.Key], c.started = true, true
-			batch = append(batch, c)
+			if batch = append(batch, c); g.Size != nil {
+				size += g.Size(c.In)
+			}
 		}
 	}
 	g.waiting = append(repeats, rest...)

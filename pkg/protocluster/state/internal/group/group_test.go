@@ -148,3 +148,13 @@ func TestGroup_SlowBatchesShrink(t *testing.T) {
 		assert.Equal(t, []int{1, 300, 75, 75, 75, 150, 300, 24}, sizes)
 	})
 }
+
+func TestGroup_LimitsBytes(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		s := newSlow()
+		defer s.Close()
+		s.Size = func(in int) int { return in << 18 }
+		s.call(t.Context(), []int{1, 2, 3, 4, 5}, []int{1, 9, 2, 3, 1})
+		assert.Equal(t, [][]int{{1}, {9}, {2, 3}, {1}}, s.batches)
+	})
+}

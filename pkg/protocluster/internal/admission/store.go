@@ -1,0 +1,70 @@
+package admission
+
+import (
+	"sync/atomic"
+	"time"
+)
+
+const (
+	// storeLead is the Queue.Lead of a store. A save can't be taken back, so at ten times the capacity,
+	// rejections must begin when the delay is a tenth of the limit.
+	storeLead = 16
+	// storeFloor is the Queue.Floor of a store. It leaves room for large batches.
+	storeFloor = 200 * time.Millisecond
+	// allStarts is the value of Store.savingStarts if the first message of every activation leads to a save.
+	allStarts = 1 << 10
+)
+
+// A Store measures the calls that one node makes to one store, whatever the store does with them. It is safe
+// for concurrent use.
+type Store struct {
+	Reads, Writes Calls
+
+	savingStarts atomic.Int64 // recent share of activations whose first message led to a save, out of allStarts
+}
+
+// NewStore returns the queues of a store whose calls fail after timeout.
+func NewStore(timeout time.Duration) *Store {
+	s := new(Store)
+	for _, c := range []*Calls{&s.Reads, &s.Writes} {
+		c.Length = func() int { return int(c.inProgress.Load()) }
+		c.Lead, c.Floor, c.Timeout = storeLead, storeFloor, timeout
+	}
+	return s
+}
+
+// Started records whether the first message of an activation has led to a save.
+func (s *Store) Started(saves bool) {
+	share, now := s.savingStarts.Load(), int64(0)
+	if saves {
+		now = allStarts
+	}
+	s.savingStarts.Store(share + (now-share)/16) // a moving average, which can afford to lose an update
+}
+
+// Coming returns the number of writes that are expected to follow the reads in progress.
+func (s *Store) Coming() int {
+	return int(s.Reads.inProgress.Load() * s.savingStarts.Load() / allStarts)
+}
+
+// Calls is a queue of calls that are in progress.
+type Calls struct {
+	Queue
+
+	inProgress atomic.Int64
+}
+
+// Enter adds a call, and returns its place in line. Leave must follow.
+func (c *Calls) Enter(now time.Time) (place int) {
+	if place = int(c.inProgress.Add(1)); place == 1 {
+		c.Resume(now)
+	} else if place > minLength && !c.Delayed() { // no call may end for a long time
+		c.mu.Lock()
+		c.gauge.stayed(now, now.Sub(c.gauge.moved))
+		c.unlock(now)
+	}
+	return place
+}
+
+// Leave removes a call.
+func (c *Calls) Leave() { c.inProgress.Add(-1) }
