@@ -145,8 +145,8 @@ var layers = []layer{
 	{pkg: "state/internal/prefetch"},
 	{pkg: "state/internal/scan", ours: []string{"cluster"}},
 	{
-		pkg:     "state",
-		ours:    []string{"actor", "remote", "cluster", "state/internal/commit", "state/internal/undo", "state/internal/prefetch", "state/internal/scan",
+		pkg: "state",
+		ours: []string{"actor", "remote", "cluster", "state/internal/commit", "state/internal/undo", "state/internal/prefetch", "state/internal/scan",
 			"internal/admission", "internal/background", "internal/backoff", "internal/gen/", "internal/grains", "internal/inspect", "internal/logs"},
 		modules: []string{protobuf},
 	},

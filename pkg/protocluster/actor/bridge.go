@@ -85,6 +85,12 @@ func (i internals) Admit(c Context, q *admission.Queue, begun bool) error {
 	return admit(c.cell.props.shedding, attached{c.sender, c.meta}, admission.Request{Begun: begun}, q)
 }
 
+// Sheds reports whether the actor of c may reject its request, and returns the time that is left for it.
+func (i internals) Sheds(c Context) (left time.Duration, ok bool) {
+	left, ok = attached{c.sender, c.meta}.timeLeft()
+	return left, ok && c.cell.props.shedding.Deadlines
+}
+
 // Store returns the queues of the store that the actor of c uses, or nil.
 func (i internals) Store(c Context) *admission.Store { return c.cell.props.shedding.Store }
 

@@ -126,7 +126,7 @@ func admit(policy *grains.Shedding, with attached, r admission.Request, q *admis
 	if r.Left, waits = with.timeLeft(); !waits {
 		return nil
 	}
-	r.Begun = r.Begun || with.fromHandler()
+	r.Nested = with.fromHandler()
 	wait, ok := q.Admit(r)
 	if ok {
 		return nil

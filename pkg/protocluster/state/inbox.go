@@ -74,11 +74,12 @@ func (a *activation) checkInbox(ctx actor.Context) {
 		a.inbox.nudgers = append(a.inbox.nudgers, ctx.Sender())
 	}
 	var waited time.Duration
-	if deadline, ok := ctx.Deadline(); ok {
+	deadline, sent := ctx.Deadline() // read adds one without a deadline
+	if sent {
 		waited = nudgeTimeout - time.Until(deadline)
 	}
 	switch {
-	case ctx.Sender() == nil && time.Now().Before(a.inbox.turnEnds):
+	case !sent && time.Now().Before(a.inbox.turnEnds):
 		a.readInbox(0)
 	case waited > sweepEvery && time.Since(a.inbox.turnEnds) > sweepEvery:
 		a.readInbox(waited) // the mailbox is long, and the messages have already waited for it once
@@ -236,15 +237,17 @@ func (in *inbox) read(ctx actor.Context, consumed []string) {
 			Meta: &actor.Meta{Method: m.Method, Header: map[string]string{messageIDHeader: originalID(m.ID)}}})
 	}
 	more := len(messages) == limit && in.hold(ctx, blocking)
+	page := envelopes
+	var readOn *actor.Future // fails if the mailbox is full
 	if more && len(envelopes) > 0 && time.Until(in.turnEnds) > maxBatchAge {
-		ctx.HandleNext([]actor.Envelope{{Message: &statepb.Look{}}})
-		more = false
+		readOn = ctx.System().NewFuture(0)
+		page = append(page, actor.Envelope{Message: &statepb.Look{}, Sender: readOn.PID()})
 	}
-	ctx.HandleNext(envelopes)
+	ctx.HandleNext(page)
 	if rejected := slices.IndexFunc(in.queue, func(p *posted) bool { return p.reply.Completed() }); rejected >= 0 {
 		in.queue = in.queue[:rejected] // the mailbox is full
 	}
-	if more || 0 < len(in.queue) && len(in.queue) < len(envelopes) {
+	if more && (readOn == nil || readOn.Completed()) || 0 < len(in.queue) && len(in.queue) < len(envelopes) {
 		nudge(in.client.node, in.client.id)
 	}
 }

@@ -2,7 +2,6 @@ package state
 
 import (
 	"context"
-	"errors"
 	"reflect"
 	"slices"
 	"time"
@@ -17,8 +16,11 @@ import (
 const (
 	// longQueue is the number of calls from which a slow attempt may be waiting for the others.
 	longQueue = 16
-	// A one-way message cannot be rejected, so it waits in the mailbox while saves are delayed by oneWayWait.
-	oneWayWait = 400 * time.Millisecond
+	// A request is held back in its mailbox for at most maxHold, and the store is checked about every holdPoll.
+	maxHold, holdPoll = 3 * time.Second, 100 * time.Millisecond
+	// A one-way message cannot be rejected. It is held back while saves are delayed by minOneWayWait, which rises
+	// to maxOneWayWait while it waits, so that requests can't starve it.
+	minOneWayWait, maxOneWayWait = 1200 * time.Millisecond, 2200 * time.Millisecond
 )
 
 // Store implements grains.Stored.
@@ -49,10 +51,9 @@ func attempt(ctx context.Context, q *admission.Calls, left time.Duration, f func
 		timeout = left
 	}
 	err := once(ctx, timeout, f)
-	switch now := time.Now(); {
-	case err == nil, errors.Is(err, ErrStale):
+	if now := time.Now(); err == nil || now.Sub(began) < attemptTimeout/2 { // a quick failure is no sign of overload
 		q.Served(now, 1, place, now.Sub(began))
-	case now.Sub(began) >= attemptTimeout: // a quick failure is an outage, which callers may wait out
+	} else {
 		q.TimedOut(now, place, now.Sub(began))
 	}
 	return err
@@ -87,22 +88,38 @@ func (a *activation) shed(ctx actor.Context) bool {
 	if !a.client.queues.Writes.Delayed() {
 		return false
 	}
-	_, writes := a.writers.Load(operationOf(ctx))
-	return writes && a.rejects(ctx, !a.worked) // the state has been loaded for the first request
+	if _, writes := a.writers.Load(operationOf(ctx)); !writes {
+		return false
+	}
+	if left, ok := ctx.System().Internal(bridge.Key{}).Sheds(ctx); ok {
+		a.holdWhile(ctx, func(held time.Duration) bool {
+			return held+holdPoll < min(left/3, maxHold) && a.client.queues.Writes.Doubts(left-held)
+		})
+	}
+	return a.rejects(ctx, !a.worked) // the state has been loaded for the first request
 }
 
-// pace holds the one-way message of ctx back while the store is behind. Its save would otherwise time out,
-// which would lose it, and no request would get through.
+// pace holds the one-way message of ctx back while the store is behind. Its save might otherwise time out,
+// which would lose it.
 func (a *activation) pace(ctx actor.Context) {
-	q := &a.client.queues.Writes
-	if !q.Delayed() || a.unsaved() { // it adds no save to a batch
-		return
+	if q := &a.client.queues.Writes; q.Delayed() {
+		if _, writes := a.writers.Load(operationOf(ctx)); writes {
+			a.holdWhile(ctx, func(held time.Duration) bool { return q.Exceeds(min(minOneWayWait+held/2, maxOneWayWait)) })
+		}
 	}
-	if _, writes := a.writers.Load(operationOf(ctx)); !writes || !q.Exceeds(oneWayWait) {
+}
+
+// holdWhile waits while busy returns true, given how long it has waited. A message that joins a batch adds no
+// save, so it never waits.
+func (a *activation) holdWhile(ctx actor.Context, busy func(held time.Duration) bool) {
+	if a.unsaved() || !busy(0) {
 		return
 	}
 	defer ctx.System().Internal(bridge.Key{}).Yield(ctx)()
-	for background.Sleep(ctx, backoff.Half(oneWayWait)) && q.Exceeds(oneWayWait) { //nolint:revive // the condition does the waiting
+	for began := time.Now(); background.Sleep(ctx, backoff.Half(holdPoll)); {
+		if !busy(time.Since(began)) {
+			return
+		}
 	}
 }
 

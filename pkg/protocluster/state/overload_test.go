@@ -235,6 +235,58 @@ func TestOverload_StoreRejectsNothingThatCanSucceed(t *testing.T) {
 	}
 }
 
+func TestOverload_HandlerCallsTwoStoredActors(t *testing.T) {
+	stored := counter(newLimitedStore(5*time.Millisecond), new(atomic.Int64))
+	front := cluster.NewKind("front", actor.PropsFromFunc(func(ctx actor.Context) {
+		if _, ok := ctx.Message().(int); !ok {
+			return
+		}
+		id, _ := cluster.IdentityOf(ctx)
+		for _, account := range []string{"from", "to"} {
+			if _, err := cluster.FromContext(ctx).Request(ctx, stored.ID(account+id.Identity), 1); err != nil {
+				ctx.Respond(err)
+				return
+			}
+		}
+		ctx.Respond("moved")
+	}))
+	testkit.Run(t, 1, func(t *testing.T, c *testkit.Cluster) {
+		l := &load{t: t, from: c.Node(0), kinds: []cluster.Kind{front}, identities: 500, timeout: 2 * time.Second}
+		l.offer(50, 10*time.Second)
+		l.offer(200, 10*time.Second)
+		steady := l.offer(200, 10*time.Second)
+		l.wg.Wait()
+		t.Log(steady)
+		assert.Greater(t, steady.answered.Load(), int64(750), "the capacity is 100 a second")
+	}, testkit.WithKinds(stored, front), testkit.WithSharedMessages())
+}
+
+// A stuckStore never finishes the saves of some identities, as if their rows were locked.
+type stuckStore struct{ *memory.Store }
+
+func (s stuckStore) Save(ctx context.Context, c *state.Change) error {
+	if c.ID.Kind == "stuck" {
+		<-ctx.Done()
+	}
+	return s.Store.Save(ctx, c)
+}
+
+func TestOverload_StuckSavesRejectNoOthers(t *testing.T) {
+	store := stuckStore{memory.New()}
+	healthy, stuck := counter(store, new(atomic.Int64)), counter(store, new(atomic.Int64))
+	stuck.Name = "stuck"
+	testkit.Run(t, 1, func(t *testing.T, c *testkit.Cluster) {
+		l := &load{t: t, from: c.Node(0), kinds: []cluster.Kind{healthy}, identities: 10, timeout: time.Second}
+		others, o := &load{t: t, from: c.Node(0), kinds: []cluster.Kind{stuck}, identities: 100, timeout: 5 * time.Second}, new(outcomes)
+		for range 100 {
+			l.request(o)
+			others.offer(50, 100*time.Millisecond)
+		}
+		others.wg.Wait()
+		assert.EqualValues(t, 100, o.answered.Load(), o)
+	}, testkit.WithKinds(healthy, stuck), testkit.WithSharedMessages())
+}
+
 // Callers that wait for their replies can't overload the store, so rejections must end after a pause.
 func TestOverload_RejectionsEnd(t *testing.T) {
 	store := newLimitedStore(10 * time.Millisecond)
@@ -277,7 +329,7 @@ func TestOverload_OneWayMessagesWait(t *testing.T) {
 			}
 		}
 		testkit.Advance(20 * time.Second)
-		assert.EqualValues(t, messages/40, o.answered.Load(), o)
+		assert.Greater(t, o.answered.Load(), int64(messages/40/4), "requests should get a share: %v", o)
 		saved := 0
 		for i := range identities {
 			var account Account

@@ -23,13 +23,20 @@ const (
 	minStay   = 20 * time.Millisecond
 )
 
+// doubtLead is like Queue.Lead for holding a request back, which does no harm if the estimate is wrong. At ten
+// times the capacity, that must begin when the delay is a tenth of what is acceptable.
+const doubtLead = 16
+
+// settled is the number of entries in a span from which the pace is that of full batches.
+const settled = 256
+
 // A Queue is one shared queue. Set its exported fields before first use. Its methods are safe
 // for concurrent use.
 type Queue struct {
 	// Length returns the number of entries.
 	Length func() int
-	// Lead is how many times longer than the observed delay the estimated wait may be. It must be high
-	// if an entry cannot be rejected once it is in the queue.
+	// Lead is how many times longer than the observed delay the estimated wait may be, for a request to be
+	// rejected. It must exceed 1 if an entry cannot be rejected once it is in the queue.
 	Lead int
 	// Floor is the lowest limit on the wait.
 	Floor time.Duration
@@ -41,6 +48,9 @@ type Queue struct {
 	mu    sync.Mutex
 	gauge gauge
 	limit limit
+
+	freshest   time.Duration // the most time that a nested request has had left recently
+	freshestAt time.Time
 }
 
 // A Request is what the decision depends on.
@@ -48,6 +58,7 @@ type Request struct {
 	Left   time.Duration // until its deadline
 	Ahead  int           // entries that will join the queue before it does
 	Begun  bool          // work has already been done for it, which a rejection would waste
+	Nested bool          // a handler has made it
 	Passed bool          // it has reached the head of the queue
 }
 
@@ -87,7 +98,7 @@ func (q *Queue) Missed() {
 
 func (q *Queue) miss(now time.Time) {
 	observed := q.gauge.observed(now)
-	q.limit.miss(now, max(observed, q.proven(q.Length(), observed)), q.gauge.latency+q.Floor, cmp.Or(q.Timeout, time.Minute))
+	q.limit.miss(now, max(observed, q.proven(q.Length(), observed, q.Lead)), q.gauge.latency+q.Floor, cmp.Or(q.Timeout, time.Minute))
 }
 
 // unlock publishes the measurements and unlocks q.mu.
@@ -102,19 +113,31 @@ func (q *Queue) unlock(now time.Time) {
 // It costs one atomic load.
 func (q *Queue) Delayed() bool { return q.delayed.Load() }
 
-// Exceeds reports whether a new entry would wait for others for longer than d, judging only by those that
-// have left.
+// Exceeds reports whether a new entry seems likely to wait for others for longer than d, judging only by
+// those that have left.
 func (q *Queue) Exceeds(d time.Duration) bool {
 	length := q.Length()
 	q.mu.Lock()
 	defer q.mu.Unlock()
-	return length >= minLength && q.proven(length, q.gauge.longest()) > q.gauge.latency+d
+	length -= q.gauge.stuck
+	return length >= minLength && q.proven(length, q.gauge.longest(), doubtLead) > q.gauge.latency+d
+}
+
+// Doubts reports whether a request with the given time left seems likely to be too late. Waiting outside the
+// queue is then safer. Under sustained overload it returns false, since Admit is certain enough.
+func (q *Queue) Doubts(left time.Duration) bool {
+	length, now := q.Length(), time.Now()
+	q.mu.Lock()
+	defer q.mu.Unlock()
+	length -= q.gauge.stuck
+	observed := q.gauge.observed(now)
+	return length >= minLength && !q.limit.active(now) && q.proven(length, observed, doubtLead) > max(min(left, q.Timeout*3/4), 2*observed)
 }
 
 // proven returns as much of the estimated stay behind length entries as an observed one supports.
-func (q *Queue) proven(length int, observed time.Duration) time.Duration {
+func (q *Queue) proven(length int, observed time.Duration, lead int) time.Duration {
 	latency := min(q.gauge.latency, observed)
-	return min(q.gauge.estimate(length), latency+time.Duration(q.Lead)*(observed-latency))
+	return min(q.gauge.estimate(length), latency+time.Duration(lead)*(observed-latency))
 }
 
 // Admit reports whether r should run, and returns how long a new entry is expected to stay.
@@ -122,21 +145,55 @@ func (q *Queue) Admit(r Request) (wait time.Duration, ok bool) {
 	length, now := q.Length()+r.Ahead, time.Now()
 	q.mu.Lock()
 	defer q.mu.Unlock()
-	observed := q.gauge.observed(now)
-	wait = q.proven(length, observed)
-	late := wait+max(wait-observed, 0)/4 > r.Left // the margin is for an error in the estimate
-	if r.Passed {
-		late = wait/4 > r.Left // the handler and the reply also compete for the resource
+	length = max(length-q.gauge.stuck, 0)
+	observed, stalled := q.gauge.observed(now), now.Sub(q.gauge.moved)
+	wait = q.proven(length, observed, q.leadFor(r))
+	late, continues := r.isLate(wait, observed), r.Nested && q.continues(now, r, wait)
+	invested, weighed := r.Begun || r.Passed || continues, max(q.gauge.estimate(length), stalled)
+	if continues {
+		weighed /= 2
 	}
-	stalled := now.Sub(q.gauge.moved)
-	switch full := q.Timeout > 0 && (r.Ahead == 0 && wait > q.Timeout*3/4 || stalled > q.Timeout*3/4); {
+	switch {
+	case !invested && q.limit.active(now) && r.Left < min(observed, 2*wait):
+		return wait, false // it has used up its time in a mailbox, and a fresher request can take its place
 	case length < minLength:
-	case full, late && (r.Begun || r.Passed):
+	case late && invested, q.nearsTimeout(stalled), r.Ahead == 0 && q.nearsTimeout(wait):
 		q.miss(now)
 		return wait, false
-	case late, !r.Begun && q.limit.rejects(now, max(q.gauge.estimate(length), stalled)):
+	case late, !r.Begun && q.limit.rejects(now, weighed):
 		return wait, false
 	}
-	q.limit.admit(now, wait)
+	q.limit.admit(now, min(weighed, r.Left))
 	return wait, true
+}
+
+// leadFor returns the lead that applies to r. A start cannot be held back, so it is rejected earlier, but
+// only once the pace has settled.
+func (q *Queue) leadFor(r Request) int {
+	if r.Ahead > 0 && q.gauge.outflows[1].entries >= settled {
+		return doubtLead
+	}
+	return q.Lead
+}
+
+func (q *Queue) nearsTimeout(wait time.Duration) bool { return q.Timeout > 0 && wait > q.Timeout*3/4 }
+
+// isLate reports whether r cannot afford the expected wait, of which a part has been observed.
+func (r Request) isLate(wait, observed time.Duration) bool {
+	switch {
+	case r.Passed:
+		return wait/4 > r.Left // the handler and the reply also compete for the resource
+	case r.Begun:
+		return wait > r.Left
+	}
+	return wait+max(wait-observed, 0)/4 > r.Left // the margin is for an error in the estimate
+}
+
+// continues reports whether the nested request r seems to belong to work that has waited in the queue before.
+// A handler's first call to a stored actor is new work for the store, but its second has less time left.
+func (q *Queue) continues(now time.Time, r Request, wait time.Duration) bool {
+	if r.Left >= q.freshest || now.Sub(q.freshestAt) > period {
+		q.freshest, q.freshestAt = r.Left, now
+	}
+	return r.Passed || r.Left < q.freshest-wait/4
 }

@@ -21,6 +21,8 @@ const (
 type gauge struct {
 	moved time.Time // when an entry last left, or arrived at the empty queue
 
+	stuck int // entries that the last one to leave has overtaken, such as saves of a locked row
+
 	spanBegan time.Time
 	outflows  [3]outflow // latest first
 
@@ -41,7 +43,7 @@ func (g *gauge) resume(now time.Time) {
 	if now.Sub(g.moved) > max(window, g.longest()) {
 		g.stays = [2]time.Duration{}
 	}
-	g.moved = now
+	g.moved, g.stuck = now, 0
 }
 
 func (g *gauge) served(now time.Time, n, place int, stayed time.Duration) {
@@ -50,6 +52,9 @@ func (g *gauge) served(now time.Time, n, place int, stayed time.Duration) {
 		g.spanBegan, g.outflows[0] = now, outflow{}
 	}
 	g.outflows[0], g.moved = outflow{g.outflows[0].entries + n, g.outflows[0].took + now.Sub(g.moved)}, now
+	if g.stuck = 0; stayed < min(g.latency, 2*minStay)+minStay/4 {
+		g.stuck = place - 1
+	}
 	if g.stayed(now, stayed); place <= minLength && (stayed <= g.latency || now.Sub(g.latencyAt) > latencyWindow) {
 		g.latency, g.latencyAt = stayed, now
 	}

@@ -36,7 +36,8 @@ type limit struct {
 
 // active reports whether there is a limit.
 func (l *limit) active(now time.Time) bool {
-	return l.wait > 0 && (now.Sub(l.rejected) <= period || now.Before(l.settles))
+	inFall := l.target > 0 && now.Sub(l.changed) <= period
+	return l.wait > 0 && (inFall || now.Sub(l.rejected) <= period || now.Before(l.settles))
 }
 
 // rejects reports whether to reject a request that would wait for the given time.
@@ -62,7 +63,7 @@ func (l *limit) miss(now time.Time, wait, floor, timeout time.Duration) {
 		return
 	}
 	wait = min(max(wait, l.admitted), timeout)
-	settles := now.Add(wait)
+	settles, floor := now.Add(wait), min(floor, wait/2) // the latency in it may be that of a large batch
 	if l.active(now) {
 		wait = min(wait, l.wait)
 	}

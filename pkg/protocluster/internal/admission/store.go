@@ -6,9 +6,8 @@ import (
 )
 
 const (
-	// storeLead is the Queue.Lead of a store. A save can't be taken back, so at ten times the capacity,
-	// rejections must begin when the delay is a tenth of the limit.
-	storeLead = 16
+	// storeLead is the Queue.Lead of a store. The pace says little at the start of a burst, so it is low.
+	storeLead = 3
 	// storeFloor is the Queue.Floor of a store. It leaves room for large batches.
 	storeFloor = 200 * time.Millisecond
 	// allStarts is the value of Store.savingStarts if the first message of every activation leads to a save.

@@ -47,7 +47,8 @@ const (
 				SELECT * FROM grain_outbox m WHERE` + toThem + `AND wake <> 'epoch' AND wake <= $1 AND ` + notHeldBack + `
 				ORDER BY kind, identity, wake LIMIT most
 			), senders (sender_kind, sender_identity) AS (
-				(SELECT from_kind, from_identity FROM (SELECT * FROM heads m WHERE ` + notHeldBack + ` LIMIT ` + schema.MaxSenders + `) ready
+				(SELECT from_kind, from_identity
+					FROM (SELECT * FROM heads m WHERE ` + notHeldBack + ` LIMIT ` + schema.MaxSenders + `) ready
 					ORDER BY position LIMIT most)
 				UNION SELECT from_kind, from_identity FROM timed WHERE NOT delayed
 			)
@@ -130,7 +131,8 @@ func (s *Store) readInboxes(ctx context.Context, batch []*inboxCall) error {
 	var long []*inboxCall
 	for _, c := range batch {
 		ready := found[c.Key]
-		if c.Out = ready[:min(len(ready), c.In.limit)]; len(ready) < c.In.limit && waiting[c.Key]+len(ready) == c.In.limit+schema.InboxSlack {
+		c.Out = ready[:min(len(ready), c.In.limit)]
+		if len(ready) < c.In.limit && waiting[c.Key]+len(ready) == c.In.limit+schema.InboxSlack {
 			long = append(long, c)
 		}
 	}
@@ -236,9 +238,11 @@ func (s *Store) postpone(ctx context.Context, batch []*group.Call[string, state.
 	return err
 }
 
-// RetryParked implements [state.EffectStore].
+// RetryParked implements [state.EffectStore]. A delayed message wakes a second after the undelayed ones, so that
+// it is never held back with them.
 func (s *Store) RetryParked(ctx context.Context, messageID string) (bool, error) {
-	n, err := s.exec(ctx, `UPDATE grain_outbox SET attempts = 0, wake = 'epoch' WHERE id = $1 AND `+isParked, messageID)
+	n, err := s.exec(ctx, `UPDATE grain_outbox SET attempts = 0, wake = CASE WHEN delayed THEN 'epoch'::timestamptz + interval '1s' ELSE 'epoch' END
+		WHERE id = $1 AND `+isParked, messageID)
 	return n > 0, err
 }
 

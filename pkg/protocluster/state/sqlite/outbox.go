@@ -158,9 +158,11 @@ func (s *Store) Postpone(ctx context.Context, m state.Message) error {
 	return err
 }
 
-// RetryParked implements [state.EffectStore].
+// RetryParked implements [state.EffectStore]. A delayed message wakes a second after the undelayed ones, so that
+// it is never held back with them.
 func (s *Store) RetryParked(ctx context.Context, messageID string) (bool, error) {
-	n, err := s.exec(ctx, `UPDATE grain_outbox SET attempts = 0, wake = ? WHERE id = ? AND wake IS NULL`, text(time.Unix(0, 0)), messageID)
+	n, err := s.exec(ctx, `UPDATE grain_outbox SET attempts = 0, wake = iif(delayed, ?, `+immediately+`) WHERE id = ? AND wake IS NULL`,
+		text(scan.Immediately().Add(time.Second)), messageID)
 	return n > 0, err
 }
 

@@ -26,7 +26,9 @@ func TestOutbox(t testing.TB, s Store) {
 		for _, store := range []Store{s, model} {
 			must(t, store.Save(t.Context(), change))
 			for _, m := range failed {
-				must(t, store.Postpone(t.Context(), m))
+				if must(t, store.Postpone(t.Context(), m)); m.Delayed {
+					must(t, second(store.RetryParked(t.Context(), m.ID)))
+				}
 			}
 		}
 	}
@@ -42,6 +44,7 @@ func TestOutbox(t testing.TB, s Store) {
 		}
 	}
 	if f := scanOf(s); f != nil {
+		checkNoneHidden(t, f, model, now)
 		if got, want := heads(t, f, now), heads(t, scanOf(model), now); !slices.Equal(got, want) {
 			t.Errorf("the scan found %v, want %v", got, want)
 		}
@@ -132,6 +135,24 @@ func heads(t testing.TB, f scan.Func, until time.Time) (all []string) {
 		}
 		for _, h := range page {
 			all, after = append(all, fmt.Sprint(h.ID, " ", h.Held)), h.Key
+		}
+	}
+}
+
+// checkNoneHidden checks that a scan finds every sender and receiver that have a deliverable message.
+func checkNoneHidden(t testing.TB, f scan.Func, model Store, now time.Time) {
+	t.Helper()
+	all, err := f(t.Context(), scan.Key{}, now, 10_000)
+	must(t, err)
+	for _, h := range all {
+		inbox, err := model.Inbox(t.Context(), h.To, now, 1000)
+		must(t, err)
+		for _, m := range inbox {
+			if !slices.ContainsFunc(all, func(h scan.Head) bool {
+				return h.To == m.To && h.From == m.From && !h.Held && h.Wake.Equal(m.Wake)
+			}) {
+				t.Fatalf("the scan misses %s", m.ID)
+			}
 		}
 	}
 }
