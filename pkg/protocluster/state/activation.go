@@ -103,8 +103,9 @@ func (a *activation) dispatch(ctx actor.Context, next actor.ReceiveFunc) {
 		case resumed != nil:
 			a.handle(ctx, resumed, next)
 		case ctx.Sender() == nil:
-			a.pace(ctx)
-			a.handle(ctx, a.newRequest(ctx, commit.OneWay), next)
+			if a.pace(ctx) {
+				a.handle(ctx, a.newRequest(ctx, commit.OneWay), next)
+			}
 		case a.isKeyed(ctx.Envelope().Meta):
 			a.deduplicate(ctx, next)
 		case !a.shed(ctx):

@@ -40,7 +40,8 @@ type inbox struct {
 	unfinished map[string]*posted // those that are stashed or have continuations, by original ID
 	nudged     bool               // a read is scheduled
 	nudgers    []*actor.PID       // wait for the messages of that read to be handled
-	turnEnds   time.Time          // until then, the next page is read without waiting for the mailbox
+	lastRead   time.Time
+	turnEnds   time.Time // until then, the next page is read without waiting for the mailbox
 }
 
 // posted is an outbox message on its way through the receiver's mailbox and handler.
@@ -81,7 +82,7 @@ func (a *activation) checkInbox(ctx actor.Context) {
 	switch {
 	case !sent && time.Now().Before(a.inbox.turnEnds):
 		a.readInbox(0)
-	case waited > sweepEvery && time.Since(a.inbox.turnEnds) > sweepEvery:
+	case waited > sweepEvery && waited < time.Since(a.inbox.lastRead):
 		a.readInbox(waited) // the mailbox is long, and the messages have already waited for it once
 	default:
 		a.readLater()
@@ -108,10 +109,10 @@ func (a *activation) readLater() {
 }
 
 // readInbox puts the deliverable messages at the front of the mailbox. Further pages may follow directly for a
-// quarter of the time that they have waited for the mailbox.
+// quarter of the time that they have waited for the mailbox, and for at most a second, since a stop may be waiting too.
 func (a *activation) readInbox(waited time.Duration) {
 	if waited > 0 {
-		a.inbox.turnEnds = time.Now().Add(waited / 4)
+		a.inbox.turnEnds = time.Now().Add(min(waited/4, time.Second))
 	}
 	if a.effects.noOutbox == nil && a.flush() {
 		a.inbox.read(a.home, a.state.draft.consumed)
@@ -206,6 +207,7 @@ func (a *activation) warnIfIgnored(s *step, facts commit.Step) {
 func (in *inbox) read(ctx actor.Context, consumed []string) {
 	var messages []Message
 	limit := inboxPage + len(in.unfinished) + len(consumed)
+	in.lastRead = time.Now()
 	if in.client.call(ctx, func(ctx context.Context) (err error) {
 		messages, err = in.client.effects.Inbox(ctx, in.client.id, time.Now(), limit)
 		return err

@@ -18,9 +18,9 @@ const (
 	longQueue = 16
 	// A request is held back in its mailbox for at most maxHold, and the store is checked about every holdPoll.
 	maxHold, holdPoll = 3 * time.Second, 100 * time.Millisecond
-	// A one-way message cannot be rejected. It is held back while saves are delayed by minOneWayWait, which rises
-	// to maxOneWayWait while it waits, so that requests can't starve it.
-	minOneWayWait, maxOneWayWait = 1200 * time.Millisecond, 2200 * time.Millisecond
+	// A one-way message cannot be rejected. It is held back while saves are delayed by oneWayWait. That rises
+	// while it waits, quickly by a second and then slowly, so that requests can't starve it.
+	oneWayWait = 1200 * time.Millisecond
 )
 
 // Store implements grains.Stored.
@@ -82,45 +82,54 @@ func (a *activation) noteStep(ctx actor.Context, saves bool) {
 	}
 }
 
-// shed rejects the request of ctx if the store could not save its changes in time, and reports whether
-// it did. Operations that have never saved anything are exempt, so reads keep working.
+// shed reports whether the request of ctx must not run now, because it has been rejected or returned to the
+// mailbox. It is rejected if the store could not save its changes in time.
 func (a *activation) shed(ctx actor.Context) bool {
-	if !a.client.queues.Writes.Delayed() {
+	if !a.competes(ctx) {
 		return false
 	}
-	if _, writes := a.writers.Load(operationOf(ctx)); !writes {
-		return false
-	}
-	if left, ok := ctx.System().Internal(bridge.Key{}).Sheds(ctx); ok {
-		a.holdWhile(ctx, func(held time.Duration) bool {
-			return held+holdPoll < min(left/3, maxHold) && a.client.queues.Writes.Doubts(left-held)
-		})
+	left, ok := ctx.System().Internal(bridge.Key{}).Sheds(ctx)
+	if ok && !a.holdWhile(ctx, func(held time.Duration) bool {
+		return held+holdPoll < min(left/3, maxHold) && a.client.queues.Writes.Doubts(left-held)
+	}) {
+		return true
 	}
 	return a.rejects(ctx, !a.worked) // the state has been loaded for the first request
 }
 
 // pace holds the one-way message of ctx back while the store is behind. Its save might otherwise time out,
-// which would lose it.
-func (a *activation) pace(ctx actor.Context) {
-	if q := &a.client.queues.Writes; q.Delayed() {
-		if _, writes := a.writers.Load(operationOf(ctx)); writes {
-			a.holdWhile(ctx, func(held time.Duration) bool { return q.Exceeds(min(minOneWayWait+held/2, maxOneWayWait)) })
-		}
+// which would lose it. It reports whether the message may run now.
+func (a *activation) pace(ctx actor.Context) bool {
+	return !a.competes(ctx) || a.holdWhile(ctx, func(held time.Duration) bool {
+		return a.client.queues.Writes.Exceeds(oneWayWait + min(held/2, time.Second) + held/20)
+	})
+}
+
+// competes reports whether saves are being delayed, and the message of ctx may add one. Operations that have
+// never saved anything don't, so reads keep working.
+func (a *activation) competes(ctx actor.Context) bool {
+	if !a.client.queues.Writes.Delayed() {
+		return false
 	}
+	_, writes := a.writers.Load(operationOf(ctx))
+	return writes
 }
 
 // holdWhile waits while busy returns true, given how long it has waited. A message that joins a batch adds no
-// save, so it never waits.
-func (a *activation) holdWhile(ctx actor.Context, busy func(held time.Duration) bool) {
+// save, so it never waits. If the actor is stopped or suspended meanwhile, holdWhile returns the message to
+// the mailbox, and returns false.
+func (a *activation) holdWhile(ctx actor.Context, busy func(held time.Duration) bool) bool {
 	if a.unsaved() || !busy(0) {
-		return
+		return true
 	}
 	defer ctx.System().Internal(bridge.Key{}).Yield(ctx)()
-	for began := time.Now(); background.Sleep(ctx, backoff.Half(holdPoll)); {
+	for began := time.Now(); background.Sleep(ctx, backoff.Half(holdPoll)) && ctx.Err() == nil; {
 		if !busy(time.Since(began)) {
-			return
+			return true
 		}
 	}
+	ctx.HandleNext([]actor.Envelope{ctx.Envelope()})
+	return false
 }
 
 // noteLate records if the requests of entries have missed their deadlines during a save.

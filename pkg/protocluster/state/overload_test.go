@@ -16,6 +16,7 @@ import (
 
 	"github.com/protocluster/workshop/pkg/protocluster/actor"
 	"github.com/protocluster/workshop/pkg/protocluster/cluster"
+	"github.com/protocluster/workshop/pkg/protocluster/cluster/identitylookup/partition"
 	"github.com/protocluster/workshop/pkg/protocluster/state"
 	"github.com/protocluster/workshop/pkg/protocluster/state/internal/group"
 	"github.com/protocluster/workshop/pkg/protocluster/state/memory"
@@ -287,6 +288,22 @@ func TestOverload_StuckSavesRejectNoOthers(t *testing.T) {
 	}, testkit.WithKinds(healthy, stuck), testkit.WithSharedMessages())
 }
 
+func TestOverload_IdleStoreRejectsNothing(t *testing.T) {
+	store := memory.New()
+	store.Slow(25 * time.Millisecond)
+	kind := counter(store, new(atomic.Int64))
+	testkit.Run(t, 1, func(t *testing.T, c *testkit.Cluster) {
+		l, o := &load{t: t, from: c.Node(0), kinds: []cluster.Kind{kind}, identities: 2000, timeout: 5 * time.Second}, new(outcomes)
+		l.offer(50, time.Second)
+		testkit.Advance(10 * time.Second)
+		for range 1000 {
+			l.request(o)
+		}
+		l.wg.Wait()
+		assert.EqualValues(t, 1000, o.answered.Load(), o)
+	}, testkit.WithKinds(kind), testkit.WithSharedMessages())
+}
+
 // Callers that wait for their replies can't overload the store, so rejections must end after a pause.
 func TestOverload_RejectionsEnd(t *testing.T) {
 	store := newLimitedStore(10 * time.Millisecond)
@@ -338,6 +355,33 @@ func TestOverload_OneWayMessagesWait(t *testing.T) {
 		}
 		assert.Equal(t, messages, saved)
 	}, testkit.WithKinds(kind), testkit.WithSharedMessages())
+}
+
+func TestOverload_HeldMessageDoesNotRunWithoutALease(t *testing.T) {
+	var suspended atomic.Int64
+	kind := cluster.NewKind("counter", actor.PropsFromFunc(func(ctx actor.Context) {
+		if _, ok := ctx.Message().(int); ok {
+			if state.Of[Account](ctx).Cents++; ctx.Err() != nil {
+				suspended.Add(1)
+			}
+		}
+	}), state.Keep(newLimitedStore(20*time.Millisecond), state.Type[Account]{}))
+	testkit.Run(t, 3, func(t *testing.T, c *testkit.Cluster) {
+		var ids []cluster.Identity
+		for i := 0; len(ids) < 200; i++ {
+			if id := kind.ID(fmt.Sprint(i)); c.NodeOf(c.Node(0), id) == 0 {
+				ids = append(ids, id)
+			}
+		}
+		for i := range 1000 { // at twice the capacity
+			require.NoError(t, c.Node(0).Send(t.Context(), ids[i%len(ids)], 1))
+			testkit.Advance(10 * time.Millisecond)
+		}
+		c.Pause(0)
+		testkit.Advance(15 * time.Second)
+		assert.Zero(t, suspended.Load())
+		c.Resume(0)
+	}, testkit.WithKinds(kind), testkit.WithLookup(partition.New()))
 }
 
 func TestDeduplicate_ManyStoredKeysKeepBatching(t *testing.T) {

@@ -142,10 +142,13 @@ func (q *Queue) proven(length int, observed time.Duration, lead int) time.Durati
 
 // Admit reports whether r should run, and returns how long a new entry is expected to stay.
 func (q *Queue) Admit(r Request) (wait time.Duration, ok bool) {
-	length, now := q.Length()+r.Ahead, time.Now()
+	length, now := q.Length(), time.Now()
 	q.mu.Lock()
-	defer q.mu.Unlock()
-	length = max(length-q.gauge.stuck, 0)
+	defer q.unlock(now)
+	if length == 0 { // it is idle, not stalled
+		q.gauge.resume(now)
+	}
+	length = max(length+r.Ahead-q.gauge.stuck, 0)
 	observed, stalled := q.gauge.observed(now), now.Sub(q.gauge.moved)
 	wait = q.proven(length, observed, q.leadFor(r))
 	late, continues := r.isLate(wait, observed), r.Nested && q.continues(now, r, wait)
