@@ -94,6 +94,15 @@ func (i internals) Sheds(c Context) (left time.Duration, ok bool) {
 // Store returns the queues of the store that the actor of c uses, or nil.
 func (i internals) Store(c Context) *admission.Store { return c.cell.props.shedding.Store }
 
+// Strained reports whether AdmitStart may reject anything. It takes no lock.
+func (i internals) Strained(p *Props) bool {
+	if p.shedding == nil {
+		return false
+	}
+	store := p.shedding.Store
+	return i.s.workers.Queue().Delayed() || store != nil && (store.Reads.Delayed() || store.Writes.Delayed())
+}
+
 // AdmitStart returns an error if e must be rejected rather than start a virtual actor with the given props.
 func (i internals) AdmitStart(p *Props, e Envelope) error { return i.s.admitStart(p, e) }
 

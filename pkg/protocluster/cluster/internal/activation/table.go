@@ -185,11 +185,10 @@ func (t *Table) stoppedEarly(id Identity, waiting []actor.Envelope) (others []ac
 // Shed rejects e if it is a request that would activate id while the node or the kind's store is
 // overloaded, and reports whether it did.
 func (t *Table) Shed(id Identity, e actor.Envelope) bool {
-	kind := t.Kinds[id.Kind]
-	if kind == nil || t.get(id) != nil {
+	kind, system := t.Kinds[id.Kind], t.System.Internal(bridge.Key{})
+	if kind == nil || !system.Strained(kind.Props) || t.get(id) != nil {
 		return false
 	}
-	system := t.System.Internal(bridge.Key{})
 	err := system.AdmitStart(kind.Props, e)
 	if err != nil {
 		system.Refuse(id.At(t.System.Address()), e, err)
