@@ -22,13 +22,12 @@ import (
 // the message, following the identity if it has moved. It also retries while no member
 // hosts the kind yet.
 //
-// If no reply arrives, the error is a [*RequestError]. It matches
-// [actor.ErrUnknownOutcome] if the message may have been executed; such a request is
-// retried only if it is marked [Idempotent] or its kind deduplicates requests (see
-// [WithIdempotencyKey]). It matches [actor.ErrOverloaded] if the actor, its member or its
-// database has too long a backlog.
-// An error from the virtual actor itself is returned as an [*actor.ReplyError]. If
-// it has a gRPC status, its text is the status message, and status.Convert returns the status.
+// If no reply arrives, the error is a [*RequestError]. It matches [actor.ErrUnknownOutcome] if the
+// message may have been executed; such a request is retried only if it is marked [Idempotent] or
+// its kind deduplicates requests (see [WithIdempotencyKey]). It matches [actor.ErrOverloaded] if
+// the actor, its member or its database has too long a backlog. An error from the virtual actor
+// itself is returned as an [*actor.ReplyError]. If it has a gRPC status, its text is the status
+// message, and status.Convert returns the status.
 //
 // If the actor is on this node, it receives message itself rather than a copy, so the
 // caller must not modify message after calling Request.

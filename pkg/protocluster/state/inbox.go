@@ -75,7 +75,7 @@ func (a *activation) checkInbox(ctx actor.Context) {
 		a.inbox.nudgers = append(a.inbox.nudgers, ctx.Sender())
 	}
 	var waited time.Duration
-	deadline, sent := ctx.Deadline() // read adds one without a deadline
+	deadline, sent := ctx.Deadline() // the nudge that read puts after a page has none
 	if sent {
 		waited = nudgeTimeout - time.Until(deadline)
 	}

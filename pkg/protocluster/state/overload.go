@@ -14,8 +14,10 @@ import (
 )
 
 const (
-	// longQueue is the number of calls from which a slow attempt may be waiting for the others.
-	longQueue = 16
+	// A slow attempt may be waiting for the others if there were longQueue of them, or fewer that were already
+	// delayed, and they are now delayed by queuedFor.
+	longQueue, delayedQueue = 64, 16
+	queuedFor               = 250 * time.Millisecond
 	// A request is held back in its mailbox for at most maxHold, and the store is checked about every holdPoll.
 	maxHold, holdPoll = 3 * time.Second, 100 * time.Millisecond
 	// A one-way message cannot be rejected. It is held back while saves are delayed by oneWayWait. That rises
@@ -37,14 +39,14 @@ func attempt(ctx context.Context, q *admission.Calls, left time.Duration, f func
 	place := q.Enter(began)
 	defer q.Leave()
 	timeout := min(left, attemptTimeout)
-	if (place > longQueue && q.Delayed() || place > 4*longQueue) && left > timeout {
+	if (place > longQueue || place > delayedQueue && q.Delayed()) && left > timeout {
 		// If other calls are succeeding slowly, the response is not lost, and a retry would only move
 		// this call to the end of the queue.
 		var cancel context.CancelCauseFunc
 		ctx, cancel = context.WithCancelCause(ctx)
 		defer cancel(nil)
 		defer time.AfterFunc(timeout, func() {
-			if !q.Exceeds(attemptTimeout / 8) {
+			if !q.Exceeds(queuedFor) {
 				cancel(context.DeadlineExceeded)
 			}
 		}).Stop()
@@ -139,7 +141,8 @@ func (a *activation) noteLate(entries []*entry) {
 	}
 }
 
-// rejects is like shed for any operation. The argument begun reports whether work has been done for it.
+// rejects rejects the request of ctx if the store could not save its changes in time, and reports whether it did.
+// The argument begun reports whether work has been done for it.
 func (a *activation) rejects(ctx actor.Context, begun bool) bool {
 	system := ctx.System().Internal(bridge.Key{})
 	err := system.Admit(ctx, &a.client.queues.Writes.Queue, begun)
