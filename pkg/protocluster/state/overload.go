@@ -141,7 +141,7 @@ func (a *activation) noteLate(entries []*entry) {
 	}
 }
 
-// rejects rejects the request of ctx if the store could not save its changes in time, and reports whether it did.
+// rejects reports whether the store could not save the changes of ctx's request in time, and if so tells the caller.
 // The argument begun reports whether work has been done for it.
 func (a *activation) rejects(ctx actor.Context, begun bool) bool {
 	system := ctx.System().Internal(bridge.Key{})

@@ -241,7 +241,8 @@ func (s *Store) postpone(ctx context.Context, batch []*group.Call[string, state.
 // RetryParked implements [state.EffectStore]. A delayed message wakes a second after the undelayed ones, so that
 // it is never held back with them.
 func (s *Store) RetryParked(ctx context.Context, messageID string) (bool, error) {
-	n, err := s.exec(ctx, `UPDATE grain_outbox SET attempts = 0, wake = CASE WHEN delayed THEN 'epoch'::timestamptz + interval '1s' ELSE 'epoch' END
+	n, err := s.exec(ctx, `UPDATE grain_outbox
+		SET attempts = 0, wake = CASE WHEN delayed THEN 'epoch'::timestamptz + interval '1s' ELSE 'epoch' END
 		WHERE id = $1 AND `+isParked, messageID)
 	return n > 0, err
 }
