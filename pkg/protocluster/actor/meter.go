@@ -97,10 +97,11 @@ func (m *meter) screen(e Envelope) (item any, err error) {
 	if pace == 0 || !ok || m.rejected.Load() == 0 || m.policy.Tick(e.Message) {
 		return e.Message, nil
 	}
-	// The queued messages may be much cheaper than those that set the pace.
-	wait, need := min(pace*time.Duration(m.queued()), time.Duration(m.delay.Load())), pace
+	wait, need := pace*time.Duration(m.queued()), pace
 	if m.rejected.Load() >= sustained {
 		need = margin*pace + left/4
+	} else { // the queued messages may be much cheaper than those that set the pace
+		wait = min(wait, time.Duration(m.delay.Load()))
 	}
 	if wait > 0 && wait+need > left {
 		return nil, m.tooLate(wait)

@@ -157,7 +157,7 @@ func (q *Queue) Admit(r Request) (wait time.Duration, ok bool) {
 		weighed /= 2
 	}
 	switch {
-	case !invested && q.limit.active(now) && r.Left < min(observed, 2*wait):
+	case length > 0 && !invested && q.limit.active(now) && r.Left < min(observed, 2*wait):
 		return wait, false // it has used up its time in a mailbox, and a fresher request can take its place
 	case length < minLength:
 	case late && invested, q.nearsTimeout(stalled), r.Ahead == 0 && q.nearsTimeout(wait):
