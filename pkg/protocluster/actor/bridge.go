@@ -79,7 +79,7 @@ func (i internals) Yield(ctx context.Context) (resume func()) {
 	return func() {}
 }
 
-// Admit returns an error if the request of c must be rejected rather than go on to wait in q. The
+// Admit returns an error if the request of c must be rejected instead of waiting in q. The
 // argument begun reports whether work has already been done for it.
 func (i internals) Admit(c Context, q *admission.Queue, begun bool) error {
 	return admit(c.cell.props.shedding, attached{c.sender, c.meta}, admission.Request{Begun: begun}, q)
