@@ -26,6 +26,9 @@ type Program struct {
 	Cluster []cluster.Option
 	Gateway []gateway.Option
 
+	// Defaults holds entries of the form -name=value, which replace the flags' default values.
+	Defaults []string
+
 	Args           []string
 	Getenv         func(string) string
 	Stdout, Stderr io.Writer

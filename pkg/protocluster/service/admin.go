@@ -17,7 +17,7 @@ import (
 // runAdmin implements the admin subcommand. It reads the same environment variables as the
 // member, so it needs no flags when run in a member's container.
 func runAdmin(ctx context.Context, p *program.Program) error {
-	args, env, out, name := p.Args[1:], p.Getenv, p.Stdout, p.Name+" admin"
+	args, env, out, name := p.Args[1:], getenv(p), p.Stdout, p.Name+" admin"
 	var at, token string
 	var secure tlsConfig
 	flags := flag.NewFlagSet(name, flag.ContinueOnError)

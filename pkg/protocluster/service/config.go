@@ -104,7 +104,7 @@ func parseConfig(p *program.Program) (*config, error) {
 	c := &config{program: p, drain: 10 * time.Second, gateway: gatewayConfig{options: p.Gateway}}
 	flags := c.flags()
 	c.flagSet = flags
-	errs := []error{environ(flags, p.Getenv)}
+	errs := []error{setDefaults(flags, p.Defaults), environ(flags, p.Getenv)}
 	if err := flags.Parse(p.Args); err != nil {
 		return nil, errors.Join(append(errs, err)...)
 	}

@@ -2,11 +2,15 @@ package service
 
 import (
 	"cmp"
+	"errors"
 	"flag"
 	"fmt"
 	"hash/crc32"
 	"net"
 	"path/filepath"
+	"regexp"
+	"slices"
+	"strings"
 
 	"github.com/protocluster/workshop/internal/program"
 )
@@ -34,19 +38,96 @@ func (c *config) complete() error {
 	if c.program.Member != nil {
 		return nil
 	}
-	set := map[string]bool{}
-	c.flagSet.Visit(func(f *flag.Flag) { set[f.Name] = true })
-	c.api.nextFree = !set["api"]
+	c.api.nextFree = !c.isSet("api")
+	c.provider.dropUnusedFlags(c.isSet)
 	if c.provider.name != providerAutomanaged {
 		c.lookup = cmp.Or(c.lookup, lookupPartition)
 	} else if c.lookup = cmp.Or(c.lookup, lookupDisthash); c.provider.seeds == "" && c.provider.bind == "" {
 		c.provider.seeds = localSeeds(c.cluster, c.store)
 	}
-	if _, _, err := splitAddress(c.address); err == nil && !isLoopback(c.address) && !set["store"] && c.probe == "" && !c.version {
+	if _, _, err := splitAddress(c.address); err == nil && !isLoopback(c.address) && !c.isChosen("store") && c.probe == "" && !c.version {
 		return fmt.Errorf("member: -address %s is reachable from other machines, whose members cannot share the default "+
 			"SQLite file; set -store to a PostgreSQL URL, or to a file if all members run on this machine", c.address)
 	}
 	return nil
+}
+
+// isSet reports whether the command line or the environment sets a flag.
+func (c *config) isSet(name string) (set bool) {
+	c.flagSet.Visit(func(f *flag.Flag) { set = set || f.Name == name })
+	return set
+}
+
+// isChosen reports whether a flag is set, or has a default from [WithDefaults].
+func (c *config) isChosen(name string) bool {
+	_, ok := defaultValue(c.program.Defaults, name)
+	return ok || c.isSet(name)
+}
+
+// describedDefault matches the end of a flag's usage if it describes the default in words.
+var describedDefault = regexp.MustCompile(` \(default: .*\)$`)
+
+// setDefaults applies the entries of [WithDefaults]. The flags don't count as set. Its errors omit
+// the values, which might be secrets.
+func setDefaults(flags *flag.FlagSet, entries []string) error {
+	var errs []error
+	for i, entry := range entries {
+		name, value, hasValue := splitDefault(entry)
+		f := flags.Lookup(name)
+		switch {
+		case name == "":
+			errs = append(errs, fmt.Errorf("member: entry %d of service.WithDefaults does not have the form -name=value", i+1))
+		case f == nil:
+			errs = append(errs, fmt.Errorf("member: service.WithDefaults: unknown flag -%s; see -help", name))
+		case !hasValue && !isBoolean(f):
+			errs = append(errs, fmt.Errorf("member: service.WithDefaults: -%[1]s has no value; use -%[1]s=VALUE", name))
+		default:
+			if err := f.Value.Set(value); err != nil {
+				errs = append(errs, fmt.Errorf("member: service.WithDefaults: invalid value for -%s: %w", name, err))
+			} else if f.DefValue = cmp.Or(forOperator(f.Value.String()), value); value != "" {
+				f.Usage = describedDefault.ReplaceAllString(f.Usage, "")
+			}
+		}
+	}
+	return errors.Join(errs...)
+}
+
+// splitDefault parses an entry of [WithDefaults]. The name is empty if the entry is malformed.
+func splitDefault(entry string) (name, value string, hasValue bool) {
+	name, value, hasValue = strings.Cut(entry, "=")
+	if !strings.HasPrefix(name, "-") || strings.ContainsAny(name, " \t") {
+		return "", "", false
+	}
+	if !hasValue {
+		value = "true"
+	}
+	return strings.TrimPrefix(name[1:], "-"), value, hasValue
+}
+
+func isBoolean(f *flag.Flag) bool {
+	b, ok := f.Value.(interface{ IsBoolFlag() bool })
+	return ok && b.IsBoolFlag()
+}
+
+// defaultValue returns the value that the entries of [WithDefaults] give to a flag.
+func defaultValue(entries []string, name string) (value string, ok bool) {
+	for _, entry := range slices.Backward(entries) {
+		if n, value, _ := splitDefault(entry); n == name {
+			return value, true
+		}
+	}
+	return "", false
+}
+
+// getenv returns a function that looks up a flag's environment variable, and falls back on the
+// entries of [WithDefaults]. It is for the subcommands, which share only some of the flags.
+func getenv(p *program.Program) func(string) string {
+	defaults := map[string]string{}
+	for _, entry := range p.Defaults {
+		name, value, _ := splitDefault(entry)
+		defaults[variableName(name)] = value
+	}
+	return func(variable string) string { return cmp.Or(p.Getenv(variable), defaults[variable]) }
 }
 
 // localSeeds returns the gossip addresses at which the copies of a service on one machine find

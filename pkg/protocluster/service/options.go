@@ -26,6 +26,17 @@ func WithFlags(define func(*flag.FlagSet)) Option {
 	return func(p *program.Program) { p.Flags = append(p.Flags, define) }
 }
 
+// WithDefaults changes the default values of flags, including those from [WithFlags]. Each
+// entry has the form -name=value, or -name for a boolean flag:
+//
+//	service.WithDefaults("-provider=database", "-drain=30s")
+//
+// The command line and the environment take precedence, and -help shows the new defaults.
+// [Run] returns an error if an entry names no flag or has an invalid value.
+func WithDefaults(flags ...string) Option {
+	return func(p *program.Program) { p.Defaults = append(p.Defaults, flags...) }
+}
+
 // WithCluster adds cluster options, such as filters. They take precedence over the flags.
 func WithCluster(opts ...cluster.Option) Option {
 	return func(p *program.Program) { p.Cluster = append(p.Cluster, opts...) }

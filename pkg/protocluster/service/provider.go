@@ -5,6 +5,7 @@ import (
 	"errors"
 	"flag"
 	"fmt"
+	"slices"
 
 	"github.com/protocluster/workshop/internal/program"
 	"github.com/protocluster/workshop/pkg/protocluster/cluster"
@@ -90,27 +91,46 @@ func (c *providerConfig) provider(ctx context.Context) (cluster.Provider, error)
 	return provider, errors.Join(c.checkUnusedFlags(), provider.Check(ctx, remote.TCP{}))
 }
 
+// A providerFlag is a flag that applies to only one provider.
+type providerFlag struct {
+	provider, name string
+	value          *string
+}
+
+// unusedFlags returns the flags that have a value but belong to another provider.
+func (c *providerConfig) unusedFlags() []providerFlag {
+	return slices.DeleteFunc([]providerFlag{
+		{providerAutomanaged, "bind", &c.bind},
+		{providerAutomanaged, "seeds", &c.seeds},
+		{providerConsul, "consul", &c.consul},
+		{providerConsul, "consul-token-file", &c.consulTokenFile},
+		{providerConsul, "consul-prefix", &c.consulPrefix},
+		{providerEtcd, "etcd", &c.etcd},
+		{providerEtcd, "etcd-user", &c.etcdUser},
+		{providerEtcd, "etcd-password-file", &c.etcdPasswordFile},
+		{providerEtcd, "etcd-prefix", &c.etcdPrefix},
+		{providerKubernetes, "kubernetes", &c.kubernetes},
+		{providerKubernetes, "kubernetes-token-file", &c.kubernetesTokenFile},
+		{providerKubernetes, "kubernetes-namespace", &c.kubernetesNamespace},
+	}, func(f providerFlag) bool { return f.provider == c.name || *f.value == "" })
+}
+
+// dropUnusedFlags clears the defaults that belong to another provider, so that a program with
+// such defaults can still be started with any provider.
+func (c *providerConfig) dropUnusedFlags(isSet func(name string) bool) {
+	for _, f := range c.unusedFlags() {
+		if !isSet(f.name) {
+			*f.value = ""
+		}
+	}
+}
+
 // checkUnusedFlags returns an error for each flag that is set but belongs to another provider.
 func (c *providerConfig) checkUnusedFlags() error {
 	var errs []error
-	for _, of := range []struct{ provider, flag, value string }{
-		{providerAutomanaged, "bind", c.bind},
-		{providerAutomanaged, "seeds", c.seeds},
-		{providerConsul, "consul", c.consul},
-		{providerConsul, "consul-token-file", c.consulTokenFile},
-		{providerConsul, "consul-prefix", c.consulPrefix},
-		{providerEtcd, "etcd", c.etcd},
-		{providerEtcd, "etcd-user", c.etcdUser},
-		{providerEtcd, "etcd-password-file", c.etcdPasswordFile},
-		{providerEtcd, "etcd-prefix", c.etcdPrefix},
-		{providerKubernetes, "kubernetes", c.kubernetes},
-		{providerKubernetes, "kubernetes-token-file", c.kubernetesTokenFile},
-		{providerKubernetes, "kubernetes-namespace", c.kubernetesNamespace},
-	} {
-		if of.provider != c.name && of.value != "" {
-			errs = append(errs, fmt.Errorf("member: -%s does not apply to -provider %s; remove it, or use -provider %s",
-				of.flag, c.name, of.provider))
-		}
+	for _, f := range c.unusedFlags() {
+		errs = append(errs, fmt.Errorf("member: -%s does not apply to -provider %s; remove it, or use -provider %s",
+			f.name, c.name, f.provider))
 	}
 	return errors.Join(errs...)
 }

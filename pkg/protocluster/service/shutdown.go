@@ -36,10 +36,8 @@ func (c *config) completeDelay() error {
 	if c.shutdownDelay < 0 {
 		return fmt.Errorf("member: -shutdown-delay %v must not be negative; use 0 for no delay", c.shutdownDelay)
 	}
-	set := false
-	c.flagSet.Visit(func(f *flag.Flag) { set = set || f.Name == delayFlag })
 	public := func(address string) bool { return address != "" && !isLoopback(address) }
-	if c.hasDelayFlag && !set && c.provider.name == providerKubernetes && (public(c.api.address) || public(c.gateway.address)) {
+	if c.hasDelayFlag && !c.isChosen(delayFlag) && c.provider.name == providerKubernetes && (public(c.api.address) || public(c.gateway.address)) {
 		c.shutdownDelay = kubernetesDelay
 	}
 	return nil

@@ -154,7 +154,7 @@ func showState(ctx context.Context, p *program.Program) error {
 	if err := flags.Parse(p.Args[1:]); err != nil {
 		return err
 	}
-	*where = cmp.Or(*where, p.Getenv("MEMBER_STORE"), defaultsOf(p).store) // as a default value, -help would print it
+	*where = cmp.Or(*where, getenv(p)("MEMBER_STORE"), defaultsOf(p).store) // as a default value, -help would print it
 	if flags.NArg() != 1 || *where == "" {
 		return fmt.Errorf("member: state requires a store and one identity, as in: %s state -store shop.db user/123", p.Name)
 	}
