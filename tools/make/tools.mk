@@ -19,7 +19,8 @@ $(BIN)/kustomize: tools/kustomize/go.mod tools/kustomize/go.sum
 	$(GO) build -C tools/kustomize -o $(ABS_BIN)/ tool
 	@touch $@
 
-$(BIN)/protogen: tools/protoplugins/go.mod tools/protoplugins/go.sum tools/protogen/main.go $(wildcard cmd/protoc-gen-go-grain/*.go)
+$(BIN)/protogen: tools/protoplugins/go.mod tools/protoplugins/go.sum \
+		$(wildcard tools/protogen/*.go cmd/protoc-gen-go-grain/*.go pkg/protocluster/cluster/grain/grainpb/*.go)
 	$(GO) build -C tools/protoplugins -o $(ABS_BIN)/ tool
 	$(GO) build -o $(BIN)/ ./tools/protogen ./cmd/protoc-gen-go-grain
 	@touch $@

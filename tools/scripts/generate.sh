@@ -12,11 +12,12 @@ grain=protoc-gen-go,protoc-gen-go-grain
 "$@" -module $module $library/remote/actorpb/proto
 "$@" -module $module -plugins $grain $library/cluster/grain/internal/proto cmd/internal/proto
 "$@" -module $module -plugins $grain,protoc-gen-go-grpc $library/cluster/gateway/internal/proto
-"$@" -plugins $grain chapters/capstone/theater
+"$@" -plugins $grain -I chapters/capstone/theater chapters/capstone/theater
 
 # In exercises, the generated code goes next to each solution.
-for file in solutions/*/*/*.proto exercises_test/testdata/*/*/*/*/*.proto; do dirname "$file"; done |
-	sort -u | xargs "$@" -plugins $grain,protoc-gen-go-grpc
+# With -I, a file has the same name in every copy of an exercise.
+exercises=$(for file in solutions/*/*/*.proto exercises_test/testdata/*/*/*/*/*.proto; do dirname "$file"; done | sort -u)
+{ sed 's/^/-I=/' <<<"$exercises" && echo "$exercises"; } | xargs "$@" -plugins $grain,protoc-gen-go-grpc
 
 cd benchmarks
 "$@" -module $module/benchmarks internal/proto
