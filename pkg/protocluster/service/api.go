@@ -2,14 +2,18 @@ package service
 
 import (
 	"context"
+	"encoding/json"
 	"errors"
 	"flag"
 	"fmt"
 	"log/slog"
 	"net"
 	"net/http"
+	"net/netip"
+	"net/url"
 	"slices"
 	"strconv"
+	"strings"
 	"sync"
 
 	"github.com/protocluster/workshop/internal/program"
@@ -21,6 +25,7 @@ import (
 type apiConfig struct {
 	address   string // "" means disabled
 	origins   string
+	hosts     string // "" means any
 	plaintext bool
 	nextFree  bool // whether address is the default, and so may be replaced if it is in use
 }
@@ -33,6 +38,8 @@ func (c *apiConfig) flags(flags *flag.FlagSet, address string) {
 	flags.StringVar(&c.address, "api", address, usage)
 	flags.StringVar(&c.origins, "api-origins", "", "comma-separated `origins` of other sites whose pages may call -api, "+
 		"such as https://shop.example")
+	flags.StringVar(&c.hosts, "api-hosts", "", "comma-separated host `names` that requests to -api may use, such as "+
+		"localhost,shop.example, to prevent DNS rebinding; IP addresses are always allowed, and * or an empty list allows any name")
 	flags.BoolVar(&c.plaintext, "api-plaintext", false, "serve -api without TLS or client certificates even with -tls-cert, "+
 		"for use behind a proxy")
 }
@@ -47,7 +54,52 @@ func (c *apiConfig) check(load int) error {
 	if _, _, err := net.SplitHostPort(c.address); err != nil {
 		return fmt.Errorf("member: invalid -api %q: %w; use host:port, such as 127.0.0.1:8080", c.address, err)
 	}
+	for _, host := range program.List(c.hosts) {
+		if host != "*" && !isIP(host) && strings.ContainsAny(host, ":/* ") {
+			return fmt.Errorf("member: invalid host %q in -api-hosts; use names without a scheme, port or wildcard, "+
+				"such as localhost,shop.example, or * alone to allow any name", host)
+		}
+	}
 	return nil
+}
+
+// checkHost wraps next so that it rejects requests for names that -api-hosts does not list. The
+// owner of any other name could point it at this machine, and so give a web page access to the
+// port (DNS rebinding). The listener's address proves nothing, because a container's port may be
+// published on a loopback address.
+func (c *apiConfig) checkHost(next http.Handler) http.Handler {
+	allowed := map[string]bool{}
+	for _, host := range program.List(c.hosts) {
+		allowed[hostName(host)] = true
+	}
+	if len(allowed) == 0 || allowed["*"] {
+		return next
+	}
+	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		name := hostName(r.Host)
+		if allowed[name] || isIP(name) || r.Host == "" { // browsers always send a host, but some health checks do not
+			next.ServeHTTP(w, r)
+			return
+		}
+		w.Header().Set("Content-Type", "application/json")
+		w.Header().Set("X-Content-Type-Options", "nosniff")
+		w.Header().Set("Grain-Outcome", "not-executed")
+		w.WriteHeader(http.StatusForbidden)
+		message := fmt.Sprintf("member: requests for the host %.100q are not allowed; add it to -api-hosts "+
+			"(or MEMBER_API_HOSTS), or set that to * to allow any name", name)
+		body := map[string]string{"code": "permission_denied", "message": message}
+		_ = json.NewEncoder(w).Encode(body) //nolint:errchkjson // fails only if the caller is gone
+	})
+}
+
+// hostName returns the name in a Host header, in lower case and without a port or a final dot.
+func hostName(host string) string {
+	return strings.ToLower(strings.TrimSuffix((&url.URL{Host: host}).Hostname(), "."))
+}
+
+func isIP(host string) bool {
+	_, err := netip.ParseAddr(host)
+	return err == nil
 }
 
 // listen opens the port. If the default port is in use, typically by another copy of the
@@ -77,21 +129,24 @@ func (c *config) apiHandler(leaving context.Context, node *cluster.Cluster, kind
 	}
 	typed := slices.DeleteFunc(slices.Clone(kinds), func(k cluster.Kind) bool { return k.Service == nil })
 	if len(typed) == 0 {
-		return routes, nil
+		return c.api.checkHost(routes), nil
 	}
 	opts := append([]gateway.Option{
 		gateway.WithInterceptors(nil, untilLeaving(leaving)), gateway.WithOrigins(program.List(c.api.origins)...),
 	}, c.gateway.options...)
 	grains, err := gateway.NewHandler(node, typed, c.gateway.limits(), opts...)
-	if err != nil || len(c.program.Routes) == 0 {
-		return grains, err
+	if err != nil {
+		return nil, err
+	}
+	if len(c.program.Routes) == 0 {
+		return c.api.checkHost(grains), nil
 	}
 	for _, k := range typed {
 		mux.Handle("/"+string(k.Service.FullName())+"/", grains)
 	}
 	mux.Handle("/grain.js", grains)
 	mux.Handle("/", routes)
-	return mux, nil
+	return c.api.checkHost(mux), nil
 }
 
 // serveAPI starts the public HTTP server. It stops keeping connections alive when unready is

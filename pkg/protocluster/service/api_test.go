@@ -1,0 +1,71 @@
+package service
+
+import (
+	"io"
+	"net/http"
+	"net/http/httptest"
+	"testing"
+
+	"github.com/stretchr/testify/assert"
+	"github.com/stretchr/testify/require"
+	healthpb "google.golang.org/grpc/health/grpc_health_v1"
+
+	"github.com/protocluster/workshop/pkg/protocluster/actor"
+	"github.com/protocluster/workshop/pkg/protocluster/cluster"
+)
+
+func TestAPI_Hosts(t *testing.T) {
+	typed := []cluster.Kind{{Name: "health", Service: healthpb.File_grpc_health_v1_health_proto.Services().ByName("Health")}}
+	page := func(mux *http.ServeMux, _ *cluster.Cluster) {
+		mux.HandleFunc("/page", func(http.ResponseWriter, *http.Request) {})
+	}
+	for _, row := range []struct {
+		flag, host string
+		allowed    bool
+	}{
+		{"", "other.example", true},
+		{"*", "other.example", true},
+		{"localhost,*", "other.example", true},
+		{"localhost", "localhost:8080", true},
+		{"localhost", "127.0.0.1:8080", true},
+		{"localhost", "10.1.2.3", true},
+		{"localhost", "[::1]:8080", true},
+		{"localhost", "[::1]", true},
+		{"localhost", "", true}, // an HTTP/1.0 health check
+		{"localhost, Shop.example", "shop.EXAMPLE.:443", true},
+		{"localhost,::1,shop_api", "shop_api:8080", true},
+		{"localhost", "other.example:8080", false},
+		{"localhost", "localhost.other.example", false},
+		{"localhost", "127.0.0.1.other.example", false},
+		{"shop.example", "www.shop.example", false},
+		{"127.0.0.1", "localhost", false},
+	} {
+		for _, kinds := range [][]cluster.Kind{typed, nil} {
+			c, err := parse([]string{"-api", "0.0.0.0:8080", "-api-hosts", row.flag}, environment(nil), io.Discard)
+			require.NoError(t, err)
+			require.NoError(t, c.api.check(0))
+			WithRoutes(page)(c.program)
+			handler, err := c.apiHandler(t.Context(), cluster.New(actor.NewSystem(), nil), kinds)
+			require.NoError(t, err)
+			for _, path := range []string{"/page", "/grain.js", "/grpc.health.v1.Health/Check"} {
+				r, w := httptest.NewRequestWithContext(t.Context(), http.MethodGet, path, nil), httptest.NewRecorder()
+				r.Host = row.host
+				handler.ServeHTTP(w, r)
+				assert.Equal(t, row.allowed, w.Code != http.StatusForbidden, "%+v %s", row, path)
+				if !row.allowed {
+					assert.Regexp(t, `^{"code":"permission_denied","message":".*add it to -api-hosts`, w.Body.String())
+					assert.Equal(t, "not-executed", w.Header().Get("Grain-Outcome"))
+				}
+			}
+		}
+	}
+}
+
+func TestAPI_InvalidHosts(t *testing.T) {
+	for _, hosts := range []string{"localhost:8080", "https://shop.example", "*.example", "shop.example other.example"} {
+		c, err := parse([]string{"-api", ":8080", "-api-hosts", hosts}, environment(nil), io.Discard)
+		require.NoError(t, err)
+		_, err = c.clusterConfig(t.Context())
+		assert.ErrorContains(t, err, "use names without a scheme, port or wildcard", hosts)
+	}
+}
