@@ -22,8 +22,11 @@ func statusOf(err error) error {
 	if errors.Is(err, cluster.ErrInvalidIdentity) && undelivered(err) {
 		return status.Error(codes.InvalidArgument, err.Error())
 	}
-	_, ok := errors.AsType[*cluster.ActivationError](err)
+	activation, ok := errors.AsType[*cluster.ActivationError](err)
 	if ok && errors.Is(err, actor.ErrNotDelivered) { // otherwise it is the grain's own reply
+		if temporary(activation.Err) {
+			return status.Error(codes.Unavailable, err.Error())
+		}
 		return status.Error(codes.FailedPrecondition, err.Error())
 	}
 	if own, ok := errors.AsType[*actor.ReplyError](err); ok {
@@ -66,6 +69,10 @@ func statusOfReply(err error) error {
 		code = codes.InvalidArgument
 	case panicked, errors.Is(err, remote.ErrReplyLost):
 		code = codes.Internal
+	case refused(err):
+		code = codes.FailedPrecondition
+	case code == codes.Canceled: // not by the caller: the grain is stopping, or its member has lost its lease
+		code = codes.Unavailable
 	}
 	return status.Error(code, err.Error())
 }
