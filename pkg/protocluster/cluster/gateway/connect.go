@@ -27,13 +27,13 @@ func (m *method) connect(limits Limits) http.Handler {
 	var next http.Handler
 	if unary, stream := m.unary(), m.stream(); m.streams {
 		next = connect.NewServerStreamHandlerSimple(m.path, func(ctx context.Context, in *encoded, out *replies) error {
-			t := transport{m.path, out.ResponseHeader(), out.ResponseTrailer()}
-			return connectError(stream(nil, &serverStream{t, grpc.NewContextWithServerTransportStream(ctx, t), in, out}))
+			t := streamTransport{transport{m.path, out.ResponseHeader(), out.ResponseTrailer()}, out}
+			return connectError(stream(nil, &serverStream{t, grpc.NewContextWithServerTransportStream(ctx, t), in}))
 		}, opts...)
 	} else {
 		next = connect.NewUnaryHandlerSimple(m.path, func(ctx context.Context, in *encoded) (*decoded, error) {
 			call, _ := connect.CallInfoForHandlerContext(ctx)
-			ctx = grpc.NewContextWithServerTransportStream(ctx, transport{m.path, call.ResponseHeader(), call.ResponseHeader()})
+			ctx = grpc.NewContextWithServerTransportStream(ctx, unaryTransport{transport{m.path, call.ResponseHeader(), call.ResponseTrailer()}})
 			reply, err := unary(nil, ctx, func(request any) error { return in.decode(ctx, request) }, nil)
 			return &decoded{reply}, connectError(err)
 		}, opts...)
@@ -89,7 +89,8 @@ func connectError(err error) error {
 	return converted
 }
 
-// transport implements [grpc.ServerTransportStream] by writing metadata to HTTP headers.
+// transport implements [grpc.ServerTransportStream] by writing metadata to the headers and
+// trailers of a Connect call.
 type transport struct {
 	path            string
 	header, trailer http.Header
@@ -112,15 +113,35 @@ func addMetadata(header http.Header, md metadata.MD) error {
 	return nil
 }
 
+// trailerPrefix marks the response headers that hold the trailers of a unary Connect call.
+const trailerPrefix = "trailer-"
+
+// unaryTransport sends each trailer as a plain header too, where curl and grain.js look for it.
+type unaryTransport struct{ transport }
+
+func (t unaryTransport) SetTrailer(md metadata.MD) error {
+	return errors.Join(t.transport.SetTrailer(md), t.SetHeader(md))
+}
+
 type replies = connect.ServerStream[decoded]
+
+// streamTransport can send the headers before the first message.
+type streamTransport struct {
+	transport
+
+	out *replies
+}
+
+func (t streamTransport) SendHeader(md metadata.MD) error {
+	return errors.Join(t.SetHeader(md), t.out.Send(nil))
+}
 
 // serverStream implements [grpc.ServerStream] for a Connect stream.
 type serverStream struct {
-	transport
+	streamTransport
 
 	ctx context.Context //nolint:containedctx // gRPC streams carry their context
 	in  *encoded
-	out *replies
 }
 
 func (s *serverStream) Context() context.Context  { return s.ctx }

@@ -33,11 +33,13 @@
 //     invalid or belongs to a different request.
 //   - ResourceExhausted: the grain is overloaded, a message is too large, or a stream's
 //     reader is too slow. For overload, the trailer grpc-retry-pushback-ms has the retry delay.
-//   - FailedPrecondition: the grain could not be activated.
+//   - FailedPrecondition: the grain could not be activated for a lasting reason, or the store
+//     rejected its state.
 //   - Unimplemented: the grain has no such method, perhaps because its member is older.
 //   - Internal: the grain panicked, or a message could not be encoded or decoded.
 //   - DeadlineExceeded, Canceled: the deadline passed, or the caller canceled the call.
-//   - Unavailable: the failure is temporary, or a stream was interrupted.
+//   - Unavailable: the failure is temporary, such as an activation while the store is down,
+//     or a stream was interrupted.
 //   - Unknown: the outcome is unknown, or the grain returned an error without a status.
 //
 // No status code proves that a call was not executed. Use [NotExecuted] to decide whether
@@ -46,5 +48,7 @@
 // Error messages may name members and their addresses. Rewrite them in an interceptor if
 // callers must not see those.
 //
-// The package starts one goroutine for the heartbeats of each open JSON stream.
+// The package starts one goroutine for the heartbeats of each open JSON stream, and one for each
+// stream whose caller sets the metadata "grain-heartbeat: true". They end with their streams.
+// Importing the package registers gRPC's gzip compressor.
 package gateway

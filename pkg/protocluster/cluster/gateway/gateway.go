@@ -6,6 +6,7 @@ import (
 	"strings"
 
 	"google.golang.org/grpc"
+	_ "google.golang.org/grpc/encoding/gzip" // gRPC has no other way to accept compressed requests
 	"google.golang.org/grpc/reflection"
 
 	"github.com/protocluster/workshop/pkg/protocluster/cluster"

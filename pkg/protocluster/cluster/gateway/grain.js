@@ -4,6 +4,12 @@ const home = new URL(".", import.meta.url).href;
 // The gateway sends a blank line every 5 seconds, so a longer silence means that it is gone.
 const silenceTimeout = 15000;
 
+// The codes for an HTTP error that a proxy sent, from the Connect protocol. Unlike that protocol,
+// this module treats every status from 500 up as unavailable.
+const proxyCodes = { 400: "internal", 401: "unauthenticated", 403: "permission_denied", 404: "unimplemented", 429: "unavailable" };
+const codes = new Set(`canceled unknown invalid_argument deadline_exceeded not_found already_exists permission_denied resource_exhausted
+  failed_precondition aborted out_of_range unimplemented internal unavailable data_loss unauthenticated`.split(/\s+/));
+
 // A GrainError is a failed call. notExecuted is true if the method certainly did not run.
 export class GrainError extends Error {
   constructor({ code = "unknown", message = code, details = [] }, outcome) {
@@ -40,8 +46,10 @@ export async function* watch(method, identity, request = {}, { servers = [home],
     const signal = init.signal ? AbortSignal.any([init.signal, stop.signal]) : stop.signal;
     const message = prepare(servers[attempt % servers.length], method, identity, hasCursor ? request(last) : request, { ...init, signal });
     if (!hasCursor) message.headers.set("Grain-Resume", "true");
+    let opened = false;
     try {
       for await (const line of lines(message, stop)) {
+        opened = true;
         if (line.error) throw new GrainError(line.error, line.metadata?.["Grain-Outcome"]?.[0]);
         if (!("result" in line)) return;
         failures = 0;
@@ -50,6 +58,7 @@ export async function* watch(method, identity, request = {}, { servers = [home],
     } catch (cause) {
       init.signal?.throwIfAborted();
       const error = asGrainError(cause);
+      if (!opened && error.notExecuted && error.code === "resource_exhausted") throw error; // the request is too large
       // "unknown" is either a reply that was lost in a failover or the grain's own error.
       const temporary = ["unavailable", "canceled", "deadline_exceeded", "resource_exhausted"].includes(error.code);
       if (!temporary && (error.code !== "unknown" || failures >= 3)) throw error;
@@ -81,8 +90,9 @@ async function send(message) {
   const response = await fetch(message);
   if (response.ok) return response;
   const body = await response.json().catch(() => null); // a proxy's error is not in our format
-  const fallback = { code: response.status >= 500 ? "unavailable" : "unknown", message: `HTTP ${response.status} from ${message.url}` };
-  throw new GrainError(body?.code ? body : fallback, response.headers.get("Grain-Outcome"));
+  const code = proxyCodes[response.status] ?? (response.status >= 500 ? "unavailable" : "unknown");
+  const fallback = { code, message: `HTTP ${response.status} from ${message.url}` };
+  throw new GrainError(codes.has(body?.code) ? body : fallback, response.headers.get("Grain-Outcome"));
 }
 
 // lines yields the JSON lines of a response, and throws when the response ends or goes silent.

@@ -11,6 +11,7 @@ import (
 	"maps"
 	"mime"
 	"net/http"
+	"net/url"
 	"os"
 	"slices"
 	"strings"
@@ -99,6 +100,13 @@ func (h *handler) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	}
 	defer h.calls.Add(-1)
 	_ = control.SetReadDeadline(time.Time{})
+	if r.Method == http.MethodGet && len(body) > 0 { // in HTTP/2, even an empty body may have an unknown length
+		refuseFields(w)
+		return
+	}
+	if target.streams {
+		w.Header().Set("X-Accel-Buffering", "no") // by default, nginx holds messages until its buffer is full
+	}
 	if target.streams && r.Header.Get("Content-Type") == jsonType {
 		serveLines(w, r, body, target)
 		return
@@ -139,25 +147,21 @@ func (m *method) negotiate(w http.ResponseWriter, r *http.Request) bool {
 	given, _, _ := mime.ParseMediaType(r.Header.Get("Content-Type"))
 	if r.Method == http.MethodGet {
 		query := r.URL.Query()
+		if len(allowed) > 1 && m.fieldsIn(query) {
+			refuseFields(w)
+			return false
+		}
 		query.Set("encoding", cmp.Or(query.Get("encoding"), "json"))
 		query.Set("message", query.Get("message"))
 		given, r.URL.RawQuery = "application/"+query.Get("encoding"), query.Encode()
-		for _, key := range []string{"encoding", "message", "base64", "compression", "connect"} {
-			query.Del(key)
-		}
-		if len(allowed) > 1 && (len(query) > 0 || r.ContentLength != 0) {
-			refuse(w, http.StatusBadRequest, connect.CodeInvalidArgument, "a GET request takes its fields as JSON in the "+
-				`query parameter "message" (with curl, -G --data-urlencode 'message={...}'), not in other parameters or a body`)
-			return false
-		}
 	}
-	switch {
+	switch { // Connect requires the code "unknown" for both statuses
 	case !slices.Contains(allowed, r.Method):
 		w.Header().Set("Allow", strings.Join(allowed, ", "))
-		refuse(w, http.StatusMethodNotAllowed, connect.CodeUnimplemented, "%s does not accept %.20s; use POST (with curl, -d '{}'). "+
+		refuse(w, http.StatusMethodNotAllowed, connect.CodeUnknown, "%s does not accept %.20s; use POST (with curl, -d '{}'). "+
 			"GET works only for unary methods with idempotency_level = NO_SIDE_EFFECTS", m.path, r.Method)
 	case !slices.Contains(types, given):
-		refuse(w, http.StatusUnsupportedMediaType, connect.CodeInvalidArgument, "unsupported content type %.100q; use %s "+
+		refuse(w, http.StatusUnsupportedMediaType, connect.CodeUnknown, "unsupported content type %.100q; use %s "+
 			"(with curl, -H 'Content-Type: application/json')", given, strings.Join(types, " or "))
 	default:
 		r.Header.Set("Content-Type", given)
@@ -166,10 +170,33 @@ func (m *method) negotiate(w http.ResponseWriter, r *http.Request) bool {
 	return false
 }
 
+// fieldsIn reports whether query has a field of the request as a parameter, and no message.
+// Connect requires a server to ignore unknown parameters, but its clients always send a message.
+// Ignoring this parameter would answer a different request than the one that the caller meant.
+func (m *method) fieldsIn(query url.Values) bool {
+	if query.Has("message") {
+		return false
+	}
+	fields := m.request.Descriptor().Fields()
+	for key := range query {
+		reserved := slices.Contains([]string{"encoding", "base64", "compression", "connect"}, key)
+		if !reserved && (fields.ByJSONName(key) != nil || fields.ByTextName(key) != nil) {
+			return true
+		}
+	}
+	return false
+}
+
+// refuseFields responds to a GET request whose fields are in the wrong place.
+func refuseFields(w http.ResponseWriter) {
+	refuse(w, http.StatusBadRequest, connect.CodeInvalidArgument, "a GET request takes its fields as JSON in the "+
+		`query parameter "message" (with curl, -G --data-urlencode 'message={...}'), not in other parameters or a body`)
+}
+
 // refuse responds with an error that has a more specific HTTP status than its code implies.
 func refuse(w http.ResponseWriter, httpStatus int, code connect.Code, format string, args ...any) {
 	w.Header().Set("Content-Type", jsonType)
-	w.Header().Set(outcomeKey, outcomeNotExecuted)
+	markNotExecuted(w.Header())
 	w.WriteHeader(httpStatus)
 	body := map[string]string{"code": code.String(), "message": "gateway: " + fmt.Sprintf(format, args...)}
 	_ = json.NewEncoder(w).Encode(body) //nolint:errchkjson // fails only if the caller is gone
@@ -177,6 +204,12 @@ func refuse(w http.ResponseWriter, httpStatus int, code connect.Code, format str
 
 // reject responds, in the protocol of r, with the status error of a call that was not executed.
 func reject(w http.ResponseWriter, r *http.Request, err error) {
-	w.Header().Set(outcomeKey, outcomeNotExecuted)
+	markNotExecuted(w.Header())
 	_ = connect.NewErrorWriter().Write(w, r, connectError(err)) // fails only if the caller is gone
+}
+
+// markNotExecuted adds the trailer for a call that was not executed, in both of its HTTP forms.
+func markNotExecuted(header http.Header) {
+	header.Set(outcomeKey, outcomeNotExecuted)
+	header.Set(trailerPrefix+outcomeKey, outcomeNotExecuted)
 }

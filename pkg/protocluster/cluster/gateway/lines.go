@@ -14,12 +14,9 @@ import (
 // envelopeBytes is the size of the flags and length that precede a message in a Connect stream.
 const envelopeBytes = 5
 
-// heartbeatInterval is how often a JSON stream gets a blank line. grain.js depends on it.
-const heartbeatInterval = 5 * time.Second
-
 // lineWriter converts a Connect stream to one JSON object per line, which curl and fetch can
 // read without a library. A message becomes {"result": …}. The last line is Connect's
-// end-of-stream object.
+// end-of-stream object. A blank line is a heartbeat.
 type lineWriter struct {
 	header  http.Header // discarded, because a heartbeat may already have sent the headers
 	pending []byte      // an incomplete envelope
@@ -34,21 +31,9 @@ func serveLines(w http.ResponseWriter, r *http.Request, body []byte, next http.H
 	r.Header.Del("Connect-Accept-Encoding")
 	r.Body = io.NopCloser(bytes.NewReader(slices.Concat(binary.BigEndian.AppendUint32([]byte{0}, uint32(len(body))), body)))
 	w.Header().Set("Content-Type", "application/x-ndjson")
-	w.Header().Set("X-Accel-Buffering", "no") // for nginx
-	lines, done := &lineWriter{header: http.Header{}, out: w}, make(chan struct{})
-	var heartbeats sync.WaitGroup
-	defer heartbeats.Wait()
-	defer close(done)
-	heartbeats.Go(func() {
-		for {
-			select {
-			case <-time.After(heartbeatInterval):
-				_ = lines.send("%s\n", nil) // the request's context ends if the caller is gone
-			case <-done:
-				return
-			}
-		}
-	})
+	lines := &lineWriter{header: http.Header{}, out: w}
+	stop := beat(time.NewTimer(heartbeatInterval), func() { _ = lines.send("%s\n", nil) }) // the request's context ends if the caller is gone
+	defer stop()
 	next.ServeHTTP(lines, r)
 }
 

@@ -45,7 +45,7 @@ type method struct {
 	streams bool
 	level   descriptorpb.MethodOptions_IdempotencyLevel
 	request protoreflect.MessageType
-	reply   protoreflect.FullName
+	reply   protoreflect.MessageType
 }
 
 func (g *gateway) method(k cluster.Kind, m protoreflect.MethodDescriptor) (*method, error) {
@@ -54,9 +54,10 @@ func (g *gateway) method(k cluster.Kind, m protoreflect.MethodDescriptor) (*meth
 			"and call the method once per message", m.FullName())
 	}
 	request, err := typeOf(m, m.Input())
-	if err == nil {
-		_, err = typeOf(m, m.Output())
+	if err != nil {
+		return nil, err
 	}
+	reply, err := typeOf(m, m.Output())
 	if err != nil {
 		return nil, err
 	}
@@ -68,7 +69,7 @@ func (g *gateway) method(k cluster.Kind, m protoreflect.MethodDescriptor) (*meth
 			Idempotent: options.GetIdempotencyLevel() != descriptorpb.MethodOptions_IDEMPOTENCY_UNKNOWN,
 		},
 		kind: k.Name, path: fmt.Sprintf("/%s/%s", m.Parent().FullName(), m.Name()), streams: m.IsStreamingServer(),
-		request: request, reply: m.Output().FullName(), level: options.GetIdempotencyLevel(),
+		request: request, reply: reply, level: options.GetIdempotencyLevel(),
 	}, nil
 }
 
@@ -140,7 +141,12 @@ func (m *method) relay(_ any, caller grpc.ServerStream) error {
 	if err != nil {
 		return rejected(ctx, err)
 	}
-	resume := slices.Contains(metadata.ValueFromIncomingContext(ctx, resumeKey), "true")
+	if asked(ctx, heartbeatKey) {
+		var stop func()
+		caller, stop = withHeartbeats(caller, m.reply.New().Interface())
+		defer stop()
+	}
+	resume := asked(ctx, resumeKey)
 	called := m.Method
 	called.Idempotent = called.Idempotent || resume
 	for reopened := false; ; reopened = true {
@@ -173,6 +179,11 @@ func (m *method) relay(_ any, caller grpc.ServerStream) error {
 	}
 }
 
+// asked reports whether the call's metadata sets key to "true".
+func asked(ctx context.Context, key string) bool {
+	return slices.Contains(metadata.ValueFromIncomingContext(ctx, key), "true")
+}
+
 // resumable reports whether a stream ended because its grain moved, stopped or was lost.
 func resumable(err error) bool {
 	_, interrupted := errors.AsType[*grain.InterruptedError](err)
@@ -182,9 +193,9 @@ func resumable(err error) bool {
 // check returns an error if reply has the wrong type, which the caller would silently
 // misdecode.
 func (m *method) check(reply proto.Message) error {
-	if got := reply.ProtoReflect().Descriptor().FullName(); got != m.reply {
+	if got, want := reply.ProtoReflect().Descriptor().FullName(), m.reply.Descriptor().FullName(); got != want {
 		return status.Errorf(codes.Internal, "gateway: kind %q replied to %s with %s, want %s; its member has a "+
-			"different version of the service", m.kind, m.path, got, m.reply)
+			"different version of the service", m.kind, m.path, got, want)
 	}
 	return nil
 }

@@ -18,6 +18,9 @@ func WithOrigins(origins ...string) Option {
 	return func(g *gateway) { g.origins = append(g.origins, origins...) }
 }
 
+// exposedHeaders lists the response headers that a page from another origin may read.
+const exposedHeaders = outcomeKey + ", " + pushbackKey + ", " + trailerPrefix + outcomeKey + ", " + trailerPrefix + pushbackKey
+
 // origins lists the origins that may make cross-origin requests, as browsers spell them.
 type origins []string
 
@@ -52,7 +55,7 @@ func (o origins) admit(w http.ResponseWriter, r *http.Request) bool {
 	header.Set("Access-Control-Allow-Origin", origin)
 	header.Set("Access-Control-Allow-Credentials", "true")
 	if r.Method != http.MethodOptions {
-		header.Set("Access-Control-Expose-Headers", outcomeKey+", "+pushbackKey)
+		header.Set("Access-Control-Expose-Headers", exposedHeaders)
 		return true
 	}
 	header.Set("Access-Control-Allow-Headers", r.Header.Get("Access-Control-Request-Headers"))
