@@ -1,0 +1,10 @@
+# The Connect conformance suite, with a grain behind the gateway as the server under test.
+
+# CONFORMANCE holds extra flags for the suite's runner, as in CONFORMANCE='--trace --run "Errors/**"'.
+CONFORMANCE ?=
+
+.PHONY: conformance
+conformance: ## Run the Connect conformance suite against the gateway
+	@$(PROGRESS) 'Building the conformance suite' $(GO) build -C tools/conformance -v -o $(ABS_BIN)/ . tool
+	$(BIN)/connectconformance --mode server --conf tools/conformance/config.yaml \
+		--known-failing @tools/conformance/known-failing.txt $(CONFORMANCE) -- $(BIN)/conformance
