@@ -12,6 +12,7 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
+	"strconv"
 	"sync/atomic"
 	"syscall"
 	"testing"
@@ -70,9 +71,20 @@ func startBreakingProxy(t *testing.T, gateway string, posts *atomic.Int32) strin
 	return proxy.URL
 }
 
+// proxyError responds like a proxy that has not passed on the request. Its JSON has a code that is
+// not one of Connect's.
+func proxyError(w http.ResponseWriter, r *http.Request) {
+	status, _ := strconv.Atoi(r.PathValue("status"))
+	w.WriteHeader(status)
+	_, _ = fmt.Fprintf(w, map[string]string{"html": "<h1>%d</h1>", "json": `{"code":%d}`}[r.PathValue("format")], status)
+}
+
 // TestConnect calls the HTTP gateway from curl and from web pages, while members fail.
 func TestConnect(t *testing.T) {
-	site := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) { _, _ = fmt.Fprint(w, "<p>Shop") }))
+	pages := http.NewServeMux()
+	pages.HandleFunc("/", func(w http.ResponseWriter, _ *http.Request) { _, _ = fmt.Fprint(w, "<p>Shop") })
+	pages.HandleFunc("/proxy/{status}/{format}", proxyError)
+	site := httptest.NewServer(pages)
 	defer site.Close()
 	members := startGateways(t, site.URL)
 	var first, host string
@@ -100,6 +112,21 @@ func TestConnect(t *testing.T) {
 		return (await grain.call("counter.Counter/Add", "Zoë", { count: 1 })).total`, "2")
 	check("an error", `return grain.call("counter.Counter/Add", "Zoë", { cuont: 1 }).catch((e) => e.code + e.notExecuted)`, "invalid_argumenttrue")
 	check("a permanent stream error", `await grain.watch("counter.Counter/Watch", "").next()`, "invalid_argument")
+
+	check("a stream's request is too large", `await grain.watch("counter.Counter/Watch", "1", { text: "x".repeat(4.1 * 2 ** 20) },
+		{ onRetry: () => { throw new RangeError() } }).next()`, "resource_exhausted")
+
+	for status, want := range map[int]string{
+		400: "internal", 401: "unauthenticated", 403: "permission_denied", 404: "unimplemented", 413: "unknown",
+		429: "unavailable", 500: "unavailable", 502: "unavailable", 503: "unavailable", 504: "unavailable",
+	} {
+		for _, format := range []string{"html", "json"} {
+			check(fmt.Sprintf("a proxy's status %d in %s", status, format),
+				fmt.Sprintf(`await grain.call("%d/%s", "1", {}, { server: "/proxy" })`, status, format), want)
+		}
+	}
+	check("a proxy rejects a stream", `await grain.watch("401/html", "1", {},
+		{ servers: ["/proxy"], onRetry: () => { throw new RangeError() } }).next()`, "unauthenticated")
 
 	// Chromium resends a POST if a reused connection breaks. Plain-HTTP pages have no randomUUID.
 	for _, row := range []struct{ name, options, want string }{
