@@ -55,6 +55,10 @@ type Config struct {
 	Processes Processes
 	// Logger receives messages for operators. If nil, they are discarded.
 	Logger *slog.Logger
+
+	// Consult sets these fields.
+	witnessed Processes // may be nil
+	lastEpoch uint64    // the node's views have higher epochs, whatever its clock shows
 }
 
 // complete returns c with defaults filled in, and an error that lists every invalid
@@ -72,7 +76,7 @@ func (c Config) complete() (Config, error) {
 	if c.Processes == nil {
 		c.Processes = withLock(newMachineProcesses(), c.Logger)
 	}
-	c.Self.Process = c.Processes.Process()
+	c.Self.Process = c.process()
 	if c.Explain == nil {
 		c.Explain = func(err error) string { return status.Convert(err).Message() }
 	}

@@ -75,8 +75,8 @@
 //   - Host: notifier.go and hostlease.go notify the host, logged.go logs for operators,
 //     rejoins.go implements the rejoin backoff, and ids.go generates IDs.
 //   - Store: storage.go accesses the store, announcer.go publishes the join request,
-//     process.go detects exited processes, and parent.go accepts exit reports from parent
-//     processes.
+//     process.go, lock.go and filelock.go detect exited processes, parent.go accepts exit
+//     reports from parent processes, and witness.go takes evidence from the store.
 //   - Lease traffic: peers.go routes messages, peer.go and progress.go manage outgoing
 //     connections, service.go and returnpath.go manage incoming ones, inbound.go handles
 //     received frames, and frame.go encodes and decodes them. The service is called Seat

@@ -105,7 +105,8 @@ func (m *Membership) renew() {
 	}
 	m.node = sealedview.NewNode(sealedview.Config{
 		Self: m.self, Cluster: rand.Text(), Params: m.config.Params,
-		Started: uint64(max(0, m.zero.Add(m.slept).UnixMilli())), Stagger: m.config.Params.Renew / 5,
+		Started: max(uint64(max(0, m.zero.Add(m.slept).UnixMilli())), m.config.lastEpoch+1),
+		Stagger: m.config.Params.Renew / 5,
 	})
 	m.place.Store(&place{self: m.self.ID})
 	joinRequest := m.self

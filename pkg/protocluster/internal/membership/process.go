@@ -61,7 +61,7 @@ func digest(words ...string) string {
 func (m *Membership) inquire(o order, members []*sealedview.Member) {
 	var ended []string
 	for _, other := range members {
-		if sameHost(other.Address, m.config.Self.Address) && m.config.Processes.Ended(other.Process) {
+		if m.config.ended(other) {
 			ended = append(ended, other.ID)
 		}
 	}

@@ -80,11 +80,12 @@ type rejection struct{ error }
 func (s *Sealed) Keep(ctx context.Context, t Transport) (err error) {
 	ctx, fail := context.WithCancelCause(ctx)
 	defer fail(nil)
+	witness, _ := t.Store.(membership.Witness)
 	t.Store = s.recordErrors(t.Store, fail)
 	if s.Roster.Client {
 		membership.Watch(ctx, t.Store, s.System.Logger(), s.report)
 	} else {
-		err = s.run(ctx, t, fail)
+		err = s.run(ctx, t, witness, fail)
 	}
 	if cause, ok := errors.AsType[rejection](context.Cause(ctx)); ok {
 		return cause.error
@@ -93,7 +94,7 @@ func (s *Sealed) Keep(ctx context.Context, t Transport) (err error) {
 }
 
 // run runs the membership protocol for a member.
-func (s *Sealed) run(ctx context.Context, t Transport, fail context.CancelCauseFunc) error {
+func (s *Sealed) run(ctx context.Context, t Transport, witness membership.Witness, fail context.CancelCauseFunc) error {
 	self, log := s.Roster.Self(), s.System.Logger()
 	strict := s.strictKinds()
 	processes, _ := t.Network.(membership.Processes) // a simulated network provides its own process table
@@ -111,7 +112,7 @@ func (s *Sealed) run(ctx context.Context, t Transport, fail context.CancelCauseF
 		Host: membership.Child{Parent: parent, Name: self.ID,
 			Host: &membership.Logged{Host: membershipHost{s, t.Show}, Logger: log, Strict: s.placement.Owner != nil}},
 		Service: t.Service, Dial: t.Remote.Dial, Explain: remote.Explain, Verify: t.Remote.Verify, Processes: processes, Logger: log,
-	})
+	}.Consult(ctx, witness))
 	if err != nil {
 		return err
 	}
