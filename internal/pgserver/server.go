@@ -23,6 +23,7 @@ type Server struct {
 	dir     string // kept short because socket paths have a length limit
 	binary  string
 	process *process.Process // nil while the server is stopped
+	backups int
 }
 
 // New initializes an empty database for the given server binary, but does not start it.
@@ -87,6 +88,20 @@ func (s *Server) SetStandby(standby bool) error {
 	return os.Remove(signal)
 }
 
+// Backup copies the running server's data. The returned function replaces the data with that copy,
+// as if a standby that had received nothing more were promoted. Call it at most once, while the
+// server is stopped.
+func (s *Server) Backup(ctx context.Context) (restore func() error, err error) {
+	s.backups++
+	dir := filepath.Join(s.dir, fmt.Sprint("backup", s.backups))
+	backup := s.command(ctx, filepath.Join(filepath.Dir(s.binary), "pg_basebackup"), "--dbname="+s.Place(), "--pgdata="+dir,
+		"--checkpoint=fast", "--no-sync")
+	if out, err := backup.CombinedOutput(); err != nil {
+		return nil, fmt.Errorf("pg_basebackup: %w\n%s", err, out)
+	}
+	return func() error { return errors.Join(os.RemoveAll(s.data()), os.Rename(dir, s.data())) }, nil
+}
+
 // StartPgBouncer runs binary in transaction mode in front of the server, and returns its
 // process and connection string. Its sessions use the given schema.
 func (s *Server) StartPgBouncer(ctx context.Context, binary, schema string) (p *process.Process, url string, err error) {
@@ -99,6 +114,7 @@ listen_port = 6432
 auth_type = any
 pool_mode = transaction
 default_pool_size = 2
+server_login_retry = 0.2
 `, s.dir, schema), 0o644) //nolint:gosec // PgBouncer may run as another user
 	if err == nil {
 		p, err = process.Start(s.command(ctx, binary, config))

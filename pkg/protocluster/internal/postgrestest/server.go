@@ -55,9 +55,26 @@ func (s *Server) RestartAs(standby bool) {
 	s.Restart()
 }
 
+// Backup copies the server's data. The returned function restarts the server from that copy, which
+// has the effect of a failover to a lagging standby. Call it at most once.
+func (s *Server) Backup() (restore func()) {
+	s.t.Helper()
+	replace, err := s.server.Backup(s.ctx)
+	if err != nil {
+		s.t.Fatal(err)
+	}
+	return func() {
+		s.t.Helper()
+		s.Stop()
+		if err := replace(); err != nil {
+			s.t.Fatal(err)
+		}
+		s.Restart()
+	}
+}
+
 // PgBouncer runs PgBouncer in transaction mode until t ends, and returns a
-// connection string that leads through it to an empty schema. PgBouncer may
-// take a moment to start listening.
+// connection string that leads through it to an empty schema.
 func (s *Server) PgBouncer(t testing.TB) string {
 	t.Helper()
 	binary, err := exec.LookPath("pgbouncer")
@@ -73,6 +90,13 @@ func (s *Server) PgBouncer(t testing.TB) string {
 		t.Fatal(err)
 	}
 	t.Cleanup(bouncer.Kill)
+	err = bouncer.Await(t.Context(), func(ctx context.Context) bool {
+		conn, err := pgx.Connect(ctx, url)
+		return err == nil && conn.Close(ctx) == nil
+	})
+	if err != nil {
+		t.Fatal(err)
+	}
 	return url
 }
 

@@ -11,6 +11,10 @@
 // [Open] creates or upgrades the tables. They are documented in this package's schema
 // directory, and docs/databases.md explains how to operate them.
 //
+// [Store.Provider] keeps the cluster's membership in the same database, so that strict kinds
+// need no other server.
+//
 // Apart from the pool's goroutines, the store runs goroutines only while it has work to
-// do. [Store.Close] waits for them.
+// do. [Store.Close] waits for them. A node that uses the provider has its own pool, and a
+// goroutine that renews its join request. It stops both when it leaves.
 package postgres

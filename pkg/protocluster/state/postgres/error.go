@@ -14,6 +14,7 @@ import (
 const (
 	codeReadOnly    = "25006"
 	codeLockTimeout = "55P03"
+	codeDenied      = "42501"
 )
 
 // sqlState returns the SQLSTATE of err, or "" if err did not come from the server.

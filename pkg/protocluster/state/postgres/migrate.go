@@ -93,21 +93,34 @@ func schemaVersion(ctx context.Context, tx pgx.Tx) (version int, err error) {
 // migrateEffects creates the tables of effects.sql if they are missing and create is true. It
 // returns an error if they are still missing.
 func migrateEffects(ctx context.Context, pool *pgxpool.Pool, create bool) error {
+	return migrateOptional(ctx, pool, create, optionalTables{"grain_outbox", effectsSchema, schema.ErrNoEffects})
+}
+
+// optionalTables describes a schema file that has no version.
+type optionalTables struct {
+	first   string // the name of its first table
+	sql     string
+	missing error
+}
+
+// migrateOptional creates the tables if they are missing and create is true. It returns an error
+// if they are still missing.
+func migrateOptional(ctx context.Context, pool *pgxpool.Pool, create bool, tables optionalTables) error {
 	return withSchemaLock(ctx, pool, func(tx pgx.Tx) error {
 		// The tables belong in the schema that has grain_state.
 		var name string
 		var exist bool
 		err := tx.QueryRow(ctx, `SELECT relnamespace::regnamespace::text,
-				EXISTS (SELECT FROM pg_class o WHERE o.relname = 'grain_outbox' AND o.relnamespace = s.relnamespace)
-			FROM pg_class s WHERE s.oid = to_regclass('grain_schema')`, pgx.QueryExecModeExec).Scan(&name, &exist)
+				EXISTS (SELECT FROM pg_class o WHERE o.relname = $1 AND o.relnamespace = s.relnamespace)
+			FROM pg_class s WHERE s.oid = to_regclass('grain_schema')`, pgx.QueryExecModeExec, tables.first).Scan(&name, &exist)
 		switch {
 		case err != nil || exist:
 			return err
 		case !create:
-			return schema.ErrNoEffects
+			return tables.missing
 		}
-		if _, err := tx.Exec(ctx, "SET LOCAL search_path = "+name+";\n"+effectsSchema); err != nil { // regnamespace quotes the name
-			return fmt.Errorf("%w (creating them failed: %w)", schema.ErrNoEffects, err)
+		if _, err := tx.Exec(ctx, "SET LOCAL search_path = "+name+";\n"+tables.sql); err != nil { // regnamespace quotes the name
+			return fmt.Errorf("%w (creating them failed: %w)", tables.missing, err)
 		}
 		return nil
 	})

@@ -34,6 +34,7 @@ type options struct{ noMigration bool }
 // tables. They only check that an administrator has applied the files in this
 // package's schema directory. Without effects.sql, the store works but does not
 // support [state.Post] and [state.Deduplicate]. Without indexes.sql, a large outbox is slow.
+// [Store.Provider] needs membership.sql.
 func WithoutMigration() Option { return func(o *options) { o.noMigration = true } }
 
 // Open connects to a database and creates the tables if necessary. The url is
@@ -77,7 +78,7 @@ func OpenPool(ctx context.Context, pool *pgxpool.Pool, opts ...Option) (*Store, 
 	}
 	ctx, cancel := context.WithTimeout(ctx, openTimeout)
 	defer cancel()
-	s := &Store{pool: pool}
+	s := &Store{pool: pool, noMigration: o.noMigration}
 	err := migrate(ctx, pool, !o.noMigration)
 	if err == nil {
 		// A program that doesn't use the optional tables must start even if it may not create them.

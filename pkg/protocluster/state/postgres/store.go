@@ -15,12 +15,13 @@ import (
 
 // Store is a [state.Store] backed by PostgreSQL. It is safe for concurrent use.
 type Store struct {
-	pool      *pgxpool.Pool
-	ownsPool  bool
-	replica   bool  // the server was a standby when the store was opened
-	noEffects error // why the tables of effects.sql are missing
-	noGrants  error // the privileges that the role lacks on those tables
-	indexed   bool  // the indexes of indexes.sql exist
+	pool        *pgxpool.Pool
+	ownsPool    bool
+	noMigration bool
+	replica     bool  // the server was a standby when the store was opened
+	noEffects   error // why the tables of effects.sql are missing
+	noGrants    error // the privileges that the role lacks on those tables
+	indexed     bool  // the indexes of indexes.sql exist
 
 	// Every call that an activation makes is batched, so that none can fill the pool.
 	loads         group.Group[cluster.Identity, load, loaded]

@@ -10,5 +10,9 @@
 // [Open] creates or upgrades the tables. They are documented in this package's schema
 // directory, and docs/databases.md explains how to operate them.
 //
-// The store runs one goroutine while it has changes to write. [Store.Close] waits for it.
+// [Store.Provider] keeps the cluster's membership in the same file, so that strict kinds
+// need no server.
+//
+// The store runs one goroutine while it has changes to write. [Store.Close] waits for it. A
+// node that uses the provider runs another to renew its join request, until it has joined.
 package sqlite

@@ -49,6 +49,7 @@ type options struct{ noMigration bool }
 // tables. Open only checks that an administrator has applied the files in this package's
 // schema directory. Without effects.sql, the store works but does not support
 // [state.Post] and [state.Deduplicate]. Without indexes.sql, a large outbox is slow.
+// [Store.Provider] needs membership.sql.
 func WithoutMigration() Option { return func(o *options) { o.noMigration = true } }
 
 // Open opens the database at path, creating the file and its tables if necessary. Any
@@ -66,7 +67,7 @@ func Open(ctx context.Context, path string, opts ...Option) (*Store, error) {
 	if path == "" {
 		return nil, errors.New("sqlite: the path is empty; use a file name such as shop.db")
 	}
-	s := &Store{path: path, writer: new(statements), reader: new(statements)}
+	s := &Store{path: path, noMigration: o.noMigration, writer: new(statements), reader: new(statements)}
 	err := s.open(path, o.noMigration)
 	if err == nil {
 		err = s.migrate(ctx, !o.noMigration)
@@ -102,11 +103,10 @@ func Open(ctx context.Context, path string, opts ...Option) (*Store, error) {
 
 // open sets up the connection pools. Connections are opened on demand.
 func (s *Store) open(path string, noMigration bool) (err error) {
-	path, err = filepath.Abs(path)
-	if err != nil {
+	if s.file, err = filepath.Abs(path); err != nil {
 		return err
 	}
-	file := uri(filepath.ToSlash(path))
+	file := uri(filepath.ToSlash(s.file))
 	// busy_timeout comes first because changing the journal mode takes a lock.
 	// synchronous(full) makes commits survive a power failure; on macOS, that also
 	// requires fullfsync.

@@ -16,7 +16,9 @@ import (
 
 // Store is a [state.Store] backed by an SQLite file. It is safe for concurrent use.
 type Store struct {
-	path           string
+	path           string // as it was given
+	file           string // absolute
+	noMigration    bool
 	writer, reader *statements
 	writes         group.Group[*op, op, state.Record]
 	noEffects      error // why the tables of effects.sql cannot be used

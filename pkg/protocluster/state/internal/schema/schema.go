@@ -61,3 +61,8 @@ const InboxSlack = 32
 
 // MaxSenders is the number of senders with deliverable messages among which such a search picks the earliest.
 const MaxSenders = "4000"
+
+// ErrNoMembership means that the tables of schema/membership.sql are missing. Like those of effects.sql,
+// they are optional and have no version.
+var ErrNoMembership = errors.New("the database lacks the tables grain_view and grain_join; " +
+	"apply membership.sql from the store package's schema directory")

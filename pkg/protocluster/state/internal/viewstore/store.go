@@ -1,0 +1,202 @@
+// Package viewstore implements [cluster.Store] on the tables of a SQL database. It holds the
+// code that packages postgres and sqlite share.
+//
+// Versions are random. A counter would repeat after a failover or a restore, and a write that
+// was based on a lost record could then replace a different one.
+//
+// Announce starts a goroutine that renews the join request until Withdraw or Close.
+package viewstore
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"math"
+	"math/rand/v2"
+	"time"
+
+	"github.com/protocluster/workshop/pkg/protocluster/cluster"
+	"github.com/protocluster/workshop/pkg/protocluster/internal/background"
+	"github.com/protocluster/workshop/pkg/protocluster/internal/keepalive"
+	"github.com/protocluster/workshop/pkg/protocluster/internal/membership"
+)
+
+const (
+	// TTL is how long a join request lasts unless it is renewed.
+	TTL = 4 * keepalive.Interval
+	// pollTimeout bounds each query of Wait, so that Wait abandons a dead connection.
+	pollTimeout = 2 * time.Second
+	// waitTime is how long Wait blocks if nothing changes.
+	waitTime = 45 * time.Second
+)
+
+// Tables is one node's access to its cluster's rows in grain_view and grain_join. Every method
+// returns when its context is done, and all except Close are safe for concurrent use.
+type Tables interface {
+	// Rows returns the view and the unexpired join requests from one snapshot. It omits their
+	// data unless withData is true.
+	Rows(ctx context.Context, withData bool) ([]Row, error)
+	// Swap replaces the view if it has the given version, or creates it if version is 0 and
+	// there is none. It reports whether it did.
+	Swap(ctx context.Context, version int64, next Row) (bool, error)
+	// Put stores a join request for [TTL], and deletes the expired ones.
+	Put(ctx context.Context, id string, request Row) error
+	// Delete deletes a join request, if it exists.
+	Delete(ctx context.Context, id string) error
+	// LastEpoch returns the highest epoch in grain_state if there is no view, and otherwise 0.
+	LastEpoch(ctx context.Context) (int64, error)
+	Close(ctx context.Context) error
+}
+
+// A Row is the view or a join request.
+type Row struct {
+	IsView  bool
+	Version int64
+	Data    []byte
+}
+
+func newRow(data []byte) Row {
+	return Row{Version: 1 + rand.Int64N(math.MaxInt64), Data: append([]byte{}, data...)} // nil would be NULL
+}
+
+// Config describes a [Store].
+type Config struct {
+	Tables Tables
+	// Name is the name of the store's package, and Where describes the database. Both appear in errors.
+	Name, Where string
+	// Poll is the interval at which Wait looks for changes.
+	Poll time.Duration
+	// Processes proves that other members have exited. It may be nil.
+	Processes membership.Processes
+}
+
+// Store is a node's connection to the view store.
+type Store struct {
+	config    Config
+	announced *keepalive.Slot
+}
+
+var (
+	_ cluster.Store      = (*Store)(nil)
+	_ membership.Witness = (*Store)(nil)
+)
+
+// New returns a store for node. Closing it closes config.Tables.
+func New(node cluster.Node, config Config) *Store {
+	s := &Store{config: config}
+	log := node.Logger().With("cluster", node.ClusterName())
+	s.announced = keepalive.NewSlot(keepalive.NewOutage(log, config.Name, "join request"), s.failed)
+	return s
+}
+
+// failed adds the operation and the database to err, unless err is nil.
+func (s *Store) failed(operation string, err error) error {
+	if err == nil {
+		return nil
+	}
+	return fmt.Errorf("%s: %s in %s: %w", s.config.Name, operation, s.config.Where, err)
+}
+
+// Read implements [cluster.Store].
+func (s *Store) Read(ctx context.Context) (cluster.Record, error) {
+	rows, err := s.config.Tables.Rows(ctx, true)
+	if err != nil {
+		return cluster.Record{}, s.failed("read the view", err)
+	}
+	record := cluster.Record{Revision: revision(rows)}
+	for _, r := range rows {
+		if r.IsView {
+			record.Data, record.Version = append([]byte{}, r.Data...), uint64(r.Version)
+		} else {
+			record.Joiners = append(record.Joiners, r.Data)
+		}
+	}
+	return record, nil
+}
+
+// revision combines the rows' random versions, regardless of their order.
+func revision(rows []Row) uint64 {
+	sum := uint64(1) // differs from that of a zero Record
+	for _, r := range rows {
+		sum += uint64(r.Version)
+	}
+	return sum
+}
+
+// Write implements [cluster.Store].
+func (s *Store) Write(ctx context.Context, data []byte, version uint64) (uint64, error) {
+	next := newRow(data)
+	swapped, err := s.config.Tables.Swap(ctx, int64(version), next)
+	if err == nil && !swapped {
+		err = cluster.ErrConflict
+	}
+	if err != nil {
+		return 0, s.failed("write the view", err)
+	}
+	return uint64(next.Version), nil
+}
+
+// Wait implements [cluster.Store] by polling. Notifications would not pass through a connection
+// pooler, and would not report a rollback or an expired join request.
+func (s *Store) Wait(ctx context.Context, since cluster.Record) error {
+	for begin := time.Now(); time.Since(begin) < waitTime; {
+		if changed, err := s.poll(ctx, since.Revision); changed || err != nil {
+			return s.failed("watch the view", err)
+		}
+	}
+	return nil
+}
+
+// poll waits for one interval, which is also the backoff after an error, and then reports
+// whether the revision has changed.
+func (s *Store) poll(ctx context.Context, since uint64) (bool, error) {
+	if !background.Sleep(ctx, s.config.Poll) {
+		return false, ctx.Err()
+	}
+	ctx, cancel := context.WithTimeout(ctx, pollTimeout)
+	defer cancel()
+	rows, err := s.config.Tables.Rows(ctx, false)
+	return revision(rows) != since, err
+}
+
+// Announce implements [cluster.Store].
+func (s *Store) Announce(ctx context.Context, id string, data []byte) error {
+	return s.announced.Set(ctx, &request{s, id, newRow(data)})
+}
+
+// Withdraw implements [cluster.Store].
+func (s *Store) Withdraw(ctx context.Context) error { return s.announced.Clear(ctx) }
+
+// Show implements [cluster.Store]. It does nothing, because the view already lists the members.
+func (s *Store) Show(ctx context.Context, _ cluster.Member) error { return ctx.Err() }
+
+// Close implements [cluster.Store].
+func (s *Store) Close(ctx context.Context) error {
+	return errors.Join(s.Withdraw(ctx), s.failed("close the connection", s.config.Tables.Close(ctx)))
+}
+
+// Processes implements [membership.Witness].
+func (s *Store) Processes() membership.Processes { return s.config.Processes }
+
+// LastEpoch implements [membership.Witness].
+func (s *Store) LastEpoch(ctx context.Context) (uint64, error) {
+	epoch, err := s.config.Tables.LastEpoch(ctx)
+	return uint64(max(epoch, 0)), s.failed("read the fencing tokens", err)
+}
+
+// A request is a join request. It implements [keepalive.Entry].
+type request struct {
+	store *Store
+	id    string
+	row   Row
+}
+
+func (r *request) Create(ctx context.Context) error {
+	return r.store.failed("write the join request", r.store.config.Tables.Put(ctx, r.id, r.row))
+}
+
+func (r *request) Renew(ctx context.Context) error { return r.Create(ctx) }
+
+func (r *request) Delete(ctx context.Context) error {
+	return r.store.failed("withdraw the join request", r.store.config.Tables.Delete(ctx, r.id))
+}

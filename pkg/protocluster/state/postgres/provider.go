@@ -1,0 +1,74 @@
+package postgres
+
+import (
+	"cmp"
+	"context"
+	_ "embed"
+	"fmt"
+	"time"
+
+	"github.com/jackc/pgx/v5"
+	"github.com/jackc/pgx/v5/pgxpool"
+
+	"github.com/protocluster/workshop/pkg/protocluster/cluster"
+	"github.com/protocluster/workshop/pkg/protocluster/state/internal/schema"
+	"github.com/protocluster/workshop/pkg/protocluster/state/internal/viewstore"
+)
+
+//go:embed schema/membership.sql
+var membershipSchema string
+
+const (
+	// viewPoll is the interval at which each node looks for a new view or join request.
+	viewPoll = 250 * time.Millisecond
+	// viewConnectTimeout bounds the attempt to connect to each host, unless the URL has a connect_timeout.
+	viewConnectTimeout = 5 * time.Second
+)
+
+// Provider returns a cluster provider that keeps the membership view in the store's database,
+// and so supports strict kinds. It creates the tables of membership.sql if they are missing, or
+// returns an error if the store was opened with [WithoutMigration].
+//
+// Each node opens one more connection with the settings of the store's pool, so that membership
+// never waits for saves. It must lead to the primary, directly or through PgBouncer. If the
+// database is unavailable, the members keep their leases for more than a minute. See
+// docs/databases.md for the effects of a failover or a restore.
+func (s *Store) Provider(ctx context.Context) (cluster.ViewStore, error) {
+	ctx, cancel := context.WithTimeout(ctx, openTimeout)
+	defer cancel()
+	if err := migrateMembership(ctx, s.pool, !s.noMigration); err != nil {
+		return nil, fmt.Errorf("postgres: open %s: %w", where(s.pool.Config().ConnConfig), explain(err))
+	}
+	lasting := context.WithoutCancel(ctx)
+	return viewstore.Provider(func(node cluster.Node) (cluster.Store, error) {
+		config := viewPoolConfig(s.pool.Config())
+		pool, err := pgxpool.NewWithConfig(lasting, config)
+		if err != nil {
+			return nil, fmt.Errorf("postgres: %w", err)
+		}
+		return viewstore.New(node, viewstore.Config{
+			Tables: &viewTables{pool, node.ClusterName()}, Name: "postgres", Where: where(config.ConnConfig), Poll: viewPoll,
+		}), nil
+	}), nil
+}
+
+// viewPoolConfig adapts a copy of the store's configuration to a node's membership connection.
+func viewPoolConfig(c *pgxpool.Config) *pgxpool.Config {
+	c.MaxConns, c.MinConns, c.MinIdleConns = 1, 0, 0
+	c.ShouldPing = func(context.Context, pgxpool.ShouldPingParams) bool { return false } // polling tests the connection
+	c.ConnConfig.ConnectTimeout = cmp.Or(c.ConnConfig.ConnectTimeout, viewConnectTimeout)
+	// With the simple protocol, a transaction is a single message. A node that pauses or
+	// disappears therefore holds no locks, and nothing is prepared in a pooler's session.
+	c.ConnConfig.DefaultQueryExecMode = pgx.QueryExecModeSimpleProtocol
+	if c.ConnConfig.RuntimeParams == nil {
+		c.ConnConfig.RuntimeParams = map[string]string{}
+	}
+	c.ConnConfig.RuntimeParams["client_encoding"] = "UTF8" // pgx requires both settings to quote arguments
+	c.ConnConfig.RuntimeParams["standard_conforming_strings"] = "on"
+	return c
+}
+
+// migrateMembership creates the tables of membership.sql if they are missing and create is true.
+func migrateMembership(ctx context.Context, pool *pgxpool.Pool, create bool) error {
+	return migrateOptional(ctx, pool, create, optionalTables{"grain_view", membershipSchema, schema.ErrNoMembership})
+}

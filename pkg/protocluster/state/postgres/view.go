@@ -1,0 +1,137 @@
+package postgres
+
+import (
+	"context"
+	"errors"
+	"fmt"
+
+	"github.com/jackc/pgx/v5"
+	"github.com/jackc/pgx/v5/pgconn"
+	"github.com/jackc/pgx/v5/pgxpool"
+
+	"github.com/protocluster/workshop/pkg/protocluster/cluster"
+	"github.com/protocluster/workshop/pkg/protocluster/state/internal/viewstore"
+)
+
+const (
+	// The settings last for one transaction. Under a stricter isolation level, the loser of a race
+	// would get an error instead of a conflict.
+	setViewIsolation = `SET TRANSACTION ISOLATION LEVEL READ COMMITTED`
+	// setViewLimits also makes the view survive a crash on a server that doesn't wait for commits.
+	setViewLimits = `SELECT pg_is_in_recovery(), set_config('statement_timeout', '5s', true), set_config('lock_timeout', '1s', true),
+		CASE current_setting('synchronous_commit') WHEN 'off' THEN set_config('synchronous_commit', 'on', true) END`
+
+	selectView = `SELECT true, version, CASE WHEN $2 THEN data END FROM grain_view WHERE cluster = $1
+		UNION ALL SELECT false, version, CASE WHEN $2 THEN data END FROM grain_join WHERE cluster = $1 AND expires > now()`
+	insertView = `INSERT INTO grain_view (cluster, version, data) VALUES ($1, $2, $3) ON CONFLICT DO NOTHING`
+	updateView = `UPDATE grain_view SET version = $2, data = $3 WHERE cluster = $1 AND version = $4`
+	upsertJoin = `INSERT INTO grain_join (cluster, id, version, data, expires) VALUES ($1, $2, $3, $4, now() + $5 * interval '1 second')
+		ON CONFLICT (cluster, id) DO UPDATE SET version = excluded.version, data = excluded.data, expires = excluded.expires`
+	expireJoins = `DELETE FROM grain_join WHERE (cluster, id) IN (
+		SELECT cluster, id FROM grain_join WHERE cluster = $1 AND expires <= now() FOR UPDATE SKIP LOCKED)`
+	deleteJoin      = `DELETE FROM grain_join WHERE cluster = $1 AND id = $2`
+	selectLastEpoch = `SELECT coalesce(max(epoch), 0) FROM grain_state WHERE NOT EXISTS (SELECT FROM grain_view WHERE cluster = $1)`
+)
+
+var errViewStandby = errors.New("the server is a read-only standby, whose view may be out of date; connect to the primary")
+
+// viewTables implements [viewstore.Tables].
+type viewTables struct {
+	pool    *pgxpool.Pool
+	cluster string
+}
+
+func (t *viewTables) Rows(ctx context.Context, withData bool) (all []viewstore.Row, err error) {
+	err = t.send(ctx, func(b *pgx.Batch) {
+		b.Queue(selectView, t.cluster, withData).Query(func(rows pgx.Rows) (err error) {
+			all, err = pgx.CollectRows(rows, pgx.RowToStructByPos[viewstore.Row])
+			return err
+		})
+	})
+	return all, err
+}
+
+func (t *viewTables) Swap(ctx context.Context, version int64, next viewstore.Row) (swapped bool, err error) {
+	query, args := insertView, []any{t.cluster, next.Version, next.Data}
+	if version != 0 {
+		query, args = updateView, append(args, version)
+	}
+	err = t.send(ctx, func(b *pgx.Batch) {
+		b.Queue(query, args...).Exec(func(tag pgconn.CommandTag) error {
+			swapped = tag.RowsAffected() > 0
+			return nil
+		})
+	})
+	return swapped, err
+}
+
+func (t *viewTables) Put(ctx context.Context, id string, request viewstore.Row) error {
+	return t.send(ctx, func(b *pgx.Batch) {
+		b.Queue(upsertJoin, t.cluster, id, request.Version, request.Data, viewstore.TTL.Seconds())
+		b.Queue(expireJoins, t.cluster)
+	})
+}
+
+func (t *viewTables) Delete(ctx context.Context, id string) error {
+	return t.send(ctx, func(b *pgx.Batch) { b.Queue(deleteJoin, t.cluster, id) })
+}
+
+func (t *viewTables) LastEpoch(ctx context.Context) (epoch int64, err error) {
+	err = t.send(ctx, func(b *pgx.Batch) {
+		b.Queue(selectLastEpoch, t.cluster).QueryRow(func(row pgx.Row) error { return row.Scan(&epoch) })
+	})
+	return epoch, err
+}
+
+func (t *viewTables) Close(ctx context.Context) error {
+	for _, conn := range t.pool.AcquireAllIdle(ctx) {
+		t.discard(ctx, conn)
+	}
+	t.pool.Close()
+	return nil
+}
+
+// discard closes conn. The pool would wait up to 15 seconds for a silent server, and would open
+// no other connection in the meantime.
+func (t *viewTables) discard(ctx context.Context, conn *pgxpool.Conn) {
+	taken := conn.Hijack()
+	if before := t.pool.Config().BeforeClose; before != nil {
+		before(taken)
+	}
+	_ = taken.Close(ctx) // the socket is closed either way
+}
+
+// send runs the statements that queue adds, as one transaction on the primary.
+func (t *viewTables) send(ctx context.Context, queue func(*pgx.Batch)) error {
+	conn, err := t.pool.Acquire(ctx)
+	if err != nil {
+		return viewError(ctx, err)
+	}
+	var b pgx.Batch
+	var standby bool
+	b.Queue(setViewIsolation)
+	b.Queue(setViewLimits).QueryRow(func(row pgx.Row) error { return row.Scan(&standby, nil, nil, nil) })
+	queue(&b)
+	if err = conn.SendBatch(ctx, &b).Close(); standby {
+		err = errViewStandby
+	}
+	if err == nil || sqlState(err) != "" && sqlState(err) != codeReadOnly && !conn.Conn().IsClosed() {
+		conn.Release()
+	} else {
+		t.discard(ctx, conn) // a new connection may reach a new primary
+	}
+	return viewError(ctx, err)
+}
+
+// viewError adds the cause and the remedy to err.
+func viewError(ctx context.Context, err error) error {
+	switch {
+	case err == nil:
+		return nil
+	case class(err) == "28", sqlState(err) == codeDenied:
+		return fmt.Errorf("%w: %w", cluster.ErrDenied, explain(err))
+	case ctx.Err() != nil && !errors.Is(err, ctx.Err()):
+		return fmt.Errorf("%w: %w", ctx.Err(), err)
+	}
+	return explain(err)
+}

@@ -1,0 +1,79 @@
+package sqlite
+
+import (
+	"context"
+	"crypto/sha256"
+	"database/sql"
+	_ "embed"
+	"fmt"
+	"path/filepath"
+	"time"
+
+	"github.com/protocluster/workshop/pkg/protocluster/cluster"
+	"github.com/protocluster/workshop/pkg/protocluster/internal/membership"
+	"github.com/protocluster/workshop/pkg/protocluster/state/internal/schema"
+	"github.com/protocluster/workshop/pkg/protocluster/state/internal/viewstore"
+)
+
+//go:embed schema/membership.sql
+var membershipSchema string
+
+// viewPoll is the interval at which each node looks for a new view or join request.
+const viewPoll = 100 * time.Millisecond
+
+// Provider returns a cluster provider that keeps the membership view in the store's file, and
+// so supports strict kinds. It creates the tables of membership.sql if they are missing, or
+// returns an error if the store was opened with [WithoutMigration].
+//
+// Each node has its own connections, and competes for the write lock as another process would.
+// Each member also locks a file in a directory next to the database, such as shop.db-locks. A
+// released lock proves that the member is gone, so a cluster recovers within seconds even if
+// all its members were killed or the machine was restarted.
+func (s *Store) Provider(ctx context.Context) (cluster.ViewStore, error) {
+	file, err := filepath.EvalSymlinks(s.file) // as SQLite does, so that all members use the same locks
+	if err == nil {
+		err = s.migrateMembership(ctx)
+	}
+	if err != nil {
+		return nil, fmt.Errorf("sqlite: open %s: %w", s.path, withAdvice(err))
+	}
+	return viewstore.Provider(func(node cluster.Node) (cluster.Store, error) {
+		t, err := openViewTables(file, node.ClusterName())
+		if err != nil {
+			return nil, fmt.Errorf("sqlite: open %s: %w", s.path, err)
+		}
+		config := viewstore.Config{Tables: t, Name: "sqlite", Where: s.path, Poll: viewPoll}
+		if node.Client() {
+			return viewstore.New(node, config), nil
+		}
+		name := sha256.Sum256([]byte(node.ClusterName()))
+		if t.lock, err = membership.LockFile(filepath.Join(file+"-locks", fmt.Sprintf("%x", name[:8]))); err == nil {
+			config.Processes = t.lock
+		} else {
+			node.Logger().Warn("sqlite: failed to lock a file next to the database, so recovery after a crash may be slower", "error", err)
+		}
+		return viewstore.New(node, config), nil
+	}), nil
+}
+
+// migrateMembership creates the tables of membership.sql if they are missing and the store may do so.
+func (s *Store) migrateMembership(ctx context.Context) error {
+	var found int
+	err := s.reader.db.QueryRowContext(ctx, "SELECT count(*) FROM sqlite_schema WHERE name IN ('grain_view', 'grain_join')").Scan(&found)
+	switch {
+	case err != nil || found == 2:
+		return err
+	case s.noMigration:
+		return schema.ErrNoMembership
+	}
+	ctx, cancel := context.WithTimeout(ctx, txTimeout)
+	defer cancel()
+	err = whileBusy(ctx, s.writer.db, func(ctx context.Context, conn *sql.Conn) error {
+		_, err := conn.ExecContext(ctx, membershipSchema) // idempotent, so it needs no transaction
+		return err
+	})
+	if err != nil {
+		return fmt.Errorf("%w (creating them failed: %w)", schema.ErrNoMembership, err)
+	}
+	return nil
+}

@@ -1,0 +1,128 @@
+package sqlite
+
+import (
+	"context"
+	"database/sql"
+	"errors"
+	"fmt"
+	"path/filepath"
+	"time"
+
+	"github.com/protocluster/workshop/pkg/protocluster/cluster"
+	"github.com/protocluster/workshop/pkg/protocluster/internal/background"
+	"github.com/protocluster/workshop/pkg/protocluster/internal/membership"
+	"github.com/protocluster/workshop/pkg/protocluster/state/internal/viewstore"
+)
+
+const (
+	selectView = `SELECT true, version, CASE WHEN ?2 THEN data END FROM grain_view WHERE cluster = ?1
+		UNION ALL SELECT false, version, CASE WHEN ?2 THEN data END FROM grain_join WHERE cluster = ?1 AND expires > ?3`
+	// The driver binds an empty slice as NULL.
+	insertView = `INSERT INTO grain_view (cluster, version, data) VALUES (?1, ?2, coalesce(?3, x'')) ON CONFLICT DO NOTHING`
+	updateView = `UPDATE grain_view SET version = ?2, data = coalesce(?3, x'') WHERE cluster = ?1 AND version = ?4`
+	upsertJoin = `INSERT OR REPLACE INTO grain_join (cluster, id, version, data, expires) VALUES (?, ?, ?, coalesce(?, x''), ?)`
+
+	expireJoins     = `DELETE FROM grain_join WHERE cluster = ? AND expires <= ?`
+	deleteJoin      = `DELETE FROM grain_join WHERE cluster = ? AND id = ?`
+	selectLastEpoch = `SELECT CASE WHEN EXISTS (SELECT 1 FROM grain_view WHERE cluster = ?) THEN 0
+		ELSE (SELECT coalesce(max(epoch), 0) FROM grain_state) END`
+)
+
+// viewTables implements [viewstore.Tables].
+type viewTables struct {
+	reader, writer *sql.DB // separate, so that reads continue while a write waits for the lock
+	cluster        string
+	lock           *membership.FileLock // nil if the node has none
+}
+
+func openViewTables(file, clusterName string) (t *viewTables, err error) {
+	source := uri(filepath.ToSlash(file)) + "?mode=rw&_pragma=busy_timeout(1)&_pragma=synchronous(full)&_pragma=fullfsync(1)"
+	t = &viewTables{cluster: clusterName}
+	if t.reader, err = sql.Open("sqlite", source); err != nil {
+		return nil, err
+	}
+	if t.writer, err = sql.Open("sqlite", source); err != nil {
+		return nil, errors.Join(err, t.reader.Close())
+	}
+	t.reader.SetMaxOpenConns(1)
+	t.writer.SetMaxOpenConns(1)
+	return t, nil
+}
+
+func (t *viewTables) Rows(ctx context.Context, withData bool) (all []viewstore.Row, err error) {
+	scan := func(rows *sql.Rows, r *viewstore.Row) error { return rows.Scan(&r.IsView, &r.Version, &r.Data) }
+	err = whileBusy(ctx, t.reader, func(ctx context.Context, conn *sql.Conn) (err error) {
+		all, err = collect(ctx, conn.QueryContext, scan, selectView, t.cluster, withData, text(time.Now()))
+		return err
+	})
+	return all, viewError(err)
+}
+
+func (t *viewTables) Swap(ctx context.Context, version int64, next viewstore.Row) (bool, error) {
+	if version == 0 {
+		return t.exec(ctx, insertView, t.cluster, next.Version, next.Data)
+	}
+	return t.exec(ctx, updateView, t.cluster, next.Version, next.Data, version)
+}
+
+func (t *viewTables) Put(ctx context.Context, id string, request viewstore.Row) error {
+	_, err := t.exec(ctx, expireJoins, t.cluster, text(time.Now()))
+	if err == nil {
+		_, err = t.exec(ctx, upsertJoin, t.cluster, id, request.Version, request.Data, text(time.Now().Add(viewstore.TTL)))
+	}
+	return err
+}
+
+func (t *viewTables) Delete(ctx context.Context, id string) error {
+	_, err := t.exec(ctx, deleteJoin, t.cluster, id)
+	return err
+}
+
+func (t *viewTables) LastEpoch(ctx context.Context) (epoch int64, err error) {
+	err = whileBusy(ctx, t.reader, func(_ context.Context, conn *sql.Conn) error {
+		return conn.QueryRowContext(ctx, selectLastEpoch, t.cluster).Scan(&epoch) // may scan a large table, so it is cancelable
+	})
+	return epoch, viewError(err)
+}
+
+func (t *viewTables) Close(context.Context) error {
+	return errors.Join(t.reader.Close(), t.writer.Close(), t.lock.Close())
+}
+
+// exec runs a statement in its own transaction, and reports whether it changed a row.
+func (t *viewTables) exec(ctx context.Context, statement string, args ...any) (bool, error) {
+	var changed int64
+	err := whileBusy(ctx, t.writer, func(ctx context.Context, conn *sql.Conn) error {
+		result, err := conn.ExecContext(ctx, statement, args...)
+		if err == nil {
+			changed, err = result.RowsAffected()
+		}
+		return err
+	})
+	return changed > 0, viewError(err)
+}
+
+// whileBusy calls f until the file is not locked or ctx is done. It doesn't interrupt f.
+func whileBusy(ctx context.Context, db *sql.DB, f func(context.Context, *sql.Conn) error) error {
+	for {
+		conn, err := db.Conn(ctx)
+		if err == nil {
+			err = f(context.WithoutCancel(ctx), conn)
+			_ = conn.Close() // returns it to the pool
+		}
+		if code(err) != codeBusy {
+			return err
+		}
+		if !background.Sleep(ctx, poll) || ctx.Err() != nil {
+			return fmt.Errorf("%w: %w", ctx.Err(), err)
+		}
+	}
+}
+
+// viewError adds the cause and the remedy to err.
+func viewError(err error) error {
+	if code(err) == codeReadOnly {
+		return fmt.Errorf("%w: %w", cluster.ErrDenied, withAdvice(err))
+	}
+	return withAdvice(err)
+}
