@@ -35,6 +35,9 @@ func defaultsOf(p *program.Program) defaults {
 
 // complete fills in the defaults of a service that depend on other flags.
 func (c *config) complete() error {
+	if c.provider.name == providerDatabase && !c.isChosen("lookup") {
+		c.lookup = lookupPartition
+	}
 	if c.program.Member != nil {
 		return nil
 	}

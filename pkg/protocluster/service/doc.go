@@ -7,8 +7,9 @@
 //
 // Without flags, a service keeps its state in a SQLite file in the working directory, and
 // listens only on loopback addresses. It serves its typed grains over HTTP and JSON on port
-// 8080, or on the next free port. Copies that use the same file form a cluster. With Consul,
-// etcd or Kubernetes as the provider, a virtual actor is never active twice.
+// 8080, or on the next free port. Copies that use the same file form a cluster. With the
+// database, Consul, etcd or Kubernetes as the provider, a virtual actor is never active twice.
+// A new service should pass WithDefaults("-provider=database"), which needs no other server.
 //
 // The -api port serves only the grains and the handlers from [WithRoutes]. Probes and metrics
 // (-http), the dashboard (-dashboard) and gRPC (-gateway) have their own ports, which are off

@@ -20,15 +20,18 @@ import (
 const (
 	providerAutomanaged = "automanaged"
 	providerConsul      = "consul"
+	providerDatabase    = "database"
 	providerEtcd        = "etcd"
 	providerKubernetes  = "kubernetes"
-	storeProviders      = providerConsul + ", " + providerEtcd + " or " + providerKubernetes
+	storeProviders      = providerDatabase + ", " + providerConsul + ", " + providerEtcd + " or " + providerKubernetes
 	providers           = providerAutomanaged + ", " + storeProviders
 )
 
 // providerConfig holds the flags of the membership providers.
 type providerConfig struct {
 	name string
+
+	database cluster.ViewStore // set by openStore
 
 	bind, seeds string // for automanaged
 
@@ -40,7 +43,8 @@ type providerConfig struct {
 }
 
 func (c *providerConfig) flags(flags *flag.FlagSet) {
-	flags.StringVar(&c.name, "provider", providerAutomanaged, "membership `provider`: "+providers)
+	flags.StringVar(&c.name, "provider", providerAutomanaged, "membership `provider`: "+providers+
+		"; database keeps the membership in -store, and makes partition the default -lookup")
 	flags.StringVar(&c.bind, "bind", "", "`host:port` to listen on for automanaged gossip (default: the first free "+
 		"local address in -seeds, or else any free port)")
 	flags.StringVar(&c.seeds, "seeds", "", "comma-separated `host:port` list of automanaged gossip endpoints to join through")
@@ -75,6 +79,12 @@ func (c *providerConfig) provider(ctx context.Context) (cluster.Provider, error)
 	switch c.name {
 	case providerAutomanaged:
 		return automanaged.NewWith(automanaged.Config{Bind: c.bind, Seeds: program.List(c.seeds)}), c.checkUnusedFlags()
+	case providerDatabase:
+		if c.database == nil {
+			return nil, errors.Join(c.checkUnusedFlags(), fmt.Errorf("member: -provider %s requires -store; set it to a SQLite file or "+
+				"a PostgreSQL URL, or use -provider %s", providerDatabase, providerAutomanaged))
+		}
+		return c.database, c.checkUnusedFlags()
 	case providerConsul:
 		provider = consul.New(consul.WithConfig(consul.Config{Address: c.consul, TokenFile: c.consulTokenFile, Prefix: c.consulPrefix}))
 	case providerEtcd:

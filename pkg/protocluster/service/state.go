@@ -39,6 +39,7 @@ It only reads the store, and does not need a running cluster.
 type closingStore interface {
 	state.Store
 	io.Closer
+	Provider(ctx context.Context) (cluster.ViewStore, error)
 }
 
 // A starting member retries an unreachable database for up to storeTimeout.
@@ -50,7 +51,7 @@ const (
 // openStore opens the store named by -store, if any. It waits for an unreachable server,
 // which may be starting at the same time as the member.
 func (c *config) openStore(ctx context.Context, logger *slog.Logger) (closeStore func(), err error) {
-	if c.store == "" || c.load() > 0 {
+	if c.store == "" || c.load() > 0 && c.provider.name != providerDatabase {
 		return func() {}, nil
 	}
 	if isMisnamedFile(c.store) {
@@ -59,8 +60,8 @@ func (c *config) openStore(ctx context.Context, logger *slog.Logger) (closeStore
 	}
 	waitCtx, cancel := context.WithTimeout(ctx, storeTimeout)
 	defer cancel()
-	store, err := storeAt(waitCtx, c.store, true)
-	for warned := false; err != nil && isUnreachable(err) && waitCtx.Err() == nil; store, err = storeAt(waitCtx, c.store, true) {
+	store, err := c.connect(waitCtx)
+	for warned := false; err != nil && isUnreachable(err) && waitCtx.Err() == nil; store, err = c.connect(waitCtx) {
 		if !warned {
 			logger.Warn("waiting for the store to become reachable", "error", err, "timeout", storeTimeout.String())
 			warned = true
@@ -76,6 +77,18 @@ func (c *config) openStore(ctx context.Context, logger *slog.Logger) (closeStore
 	}
 	c.openedStore = store
 	return func() { _ = store.Close() }, nil // acknowledged writes are already durable
+}
+
+// connect makes one attempt to open the store, and its provider if -provider selects it.
+func (c *config) connect(ctx context.Context) (closingStore, error) {
+	store, err := storeAt(ctx, c.store, true)
+	if err != nil || c.provider.name != providerDatabase {
+		return store, err
+	}
+	if c.provider.database, err = store.Provider(ctx); err != nil {
+		return nil, errors.Join(err, store.Close())
+	}
+	return store, nil
 }
 
 // isUnreachable reports whether err means that the PostgreSQL server is unreachable or still
