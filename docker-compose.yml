@@ -49,7 +49,9 @@ services:
     entrypoint: ["consul", "agent", "-server", "-bootstrap-expect=1", "-ui", "-node=lab", "-log-level=warn",
       "-data-dir=/consul/data", "-bind=127.0.0.1", "-client=0.0.0.0", "-serf-wan-port=-1", "-grpc-port=-1", "-grpc-tls-port=-1", "-dns-port=-1",
       "-hcl=disable_update_check = true", "-hcl=connect { enabled = false }", "-hcl=performance { raft_multiplier = 1 }",
-      "-hcl=leave_on_terminate = false"]
+      "-hcl=leave_on_terminate = false",
+      # By default, Consul refuses to start after a week's break. That protects other servers, and the lab has none.
+      '-hcl=server_rejoin_age_max = "87600h"']
     command: []
     user: "100:1000"
     read_only: true
