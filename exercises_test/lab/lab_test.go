@@ -3,6 +3,7 @@
 package lab_test
 
 import (
+	"cmp"
 	"context"
 	"encoding/json"
 	"fmt"
@@ -314,8 +315,10 @@ func TestCompose_ServesDashboard(t *testing.T) {
 	l := open(t)
 	const proxy = "http://127.0.0.1:9" // nothing listens on this port
 	config := t.TempDir()
-	require.NoError(t, os.WriteFile(filepath.Join(config, "config.json"),
-		[]byte(`{"proxies": {"default": {"httpProxy": "`+proxy+`", "httpsProxy": "`+proxy+`"}}}`), 0o600))
+	// Keep the same Compose, which may be a plugin in the current configuration directory.
+	plugins := filepath.Join(cmp.Or(os.Getenv("DOCKER_CONFIG"), os.ExpandEnv("$HOME/.docker")), "cli-plugins")
+	require.NoError(t, os.WriteFile(filepath.Join(config, "config.json"), fmt.Appendf(nil,
+		`{"proxies": {"default": {"httpProxy": %[1]q, "httpsProxy": %[1]q}}, "cliPluginsExtraDirs": [%[2]q]}`, proxy, plugins), 0o600))
 	t.Setenv("DOCKER_CONFIG", config)
 	l.compose(t, "up", "--detach", "--no-build")
 	l.engine.MaxWait = 30 * time.Second

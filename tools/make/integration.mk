@@ -1,8 +1,8 @@
 # Tests that use real servers, processes, containers or a browser.
 
 PROCESSES := ./pkg/protocluster/integration/
-# CHAOS is how long to inject faults. STORE is the view store: consul, etcd or kubernetes. ONLY
-# selects faults by a substring of their names, as in ONLY='no store'.
+# CHAOS is how long to inject faults. STORE is the view store: consul, etcd, kubernetes, postgres,
+# pgbouncer or sqlite. ONLY selects faults by a substring of their names, as in ONLY='no store'.
 CHAOS ?= 5m
 STORE ?= etcd
 ONLY ?=
@@ -16,12 +16,12 @@ test-servers: $(CONSUL) $(KUBERNETES) $(BIN)/kustomize $(RELEASED) $(PROMETHEUS)
 	@$(INTEGRATION) -parallel=8 -timeout=20m $(SERVERS)
 test-processes: $(CONSUL) $(KUBERNETES) ## Inject faults into real processes, for CHAOS and longer
 	@CHAOS=$(CHAOS) $(INTEGRATION) -timeout=0 $(PROCESSES)
-chaos: $(CONSUL) $(KUBERNETES) ## Inject faults into a cluster on STORE for CHAOS
+chaos: $(if $(filter postgres pgbouncer sqlite,$(STORE)),,$(CONSUL) $(KUBERNETES)) ## Inject faults into a cluster on STORE for CHAOS
 	STORE=$(STORE) CHAOS=$(CHAOS) CHAOS_ONLY='$(ONLY)' $(GO) test $(RACE) -v -count=1 -tags=integration -timeout=0 -run='^TestChaos$$' $(PROCESSES)
 chaos-state: $(CONSUL) ## Inject faults into members and their database for CHAOS, with SQLite and then PostgreSQL
 	STATE_CHAOS=$(CHAOS) $(GO) test $(RACE) -v -count=1 -tags=integration -timeout=0 -run='^TestStateChaos$$' $(PROCESSES)
 
-.PHONY: images verify-lab test-lab test-lab-smoke test-capstone-lab
+.PHONY: images verify-lab test-lab test-lab-smoke test-capstone-lab test-compose
 images: $(WORKSHOP) $(BIN)/consul ## Build the lab's images from local programs, without a registry
 	@$(WORKSHOP) lab images
 verify-lab: images ## Run the reference solutions through every lab scenario (3 min)
@@ -32,6 +32,11 @@ test-lab: images ## Test the lab with real containers (4 min)
 	$(GO) test -C exercises_test/lab -v -count=1 -tags=integration -timeout=20m .
 test-lab-smoke: images ## Start the lab, kill one member, check the guarantees and stop (1 min)
 	$(GO) test -C exercises_test/lab -v -count=1 -tags=integration -run='^TestSmoke$$' .
+test-compose: export DOCKER_CONFIG := $(CURDIR)/$(BIN)/docker
+test-compose: images $(COMPOSE) ## Run the lab and a generated project with the Docker Compose in tools/compose (5 min)
+	docker compose version | grep -F '$(COMPOSE_VERSION)'
+	$(GO) test -C exercises_test/lab -v -count=1 -tags=integration -timeout=20m -run='^Test(Smoke|Compose_.*)$$' .
+	$(GO) test -v -count=1 -tags=integration,containers -timeout=20m -run='^TestCompose$$' ./cmd/newservice
 
 BROWSER := $(GO) test -C tools/browser -v -count=1 -timeout=10m
 

@@ -19,6 +19,15 @@ $(BIN)/kustomize: tools/kustomize/go.mod tools/kustomize/go.sum
 	$(GO) build -C tools/kustomize -o $(ABS_BIN)/ tool
 	@touch $@
 
+# With DOCKER_CONFIG=$(BIN)/docker, "docker compose" runs this build instead of the installed one.
+COMPOSE := $(BIN)/docker/cli-plugins/docker-compose
+COMPOSE_MODULE := github.com/docker/compose/v5
+COMPOSE_VERSION = $(shell awk '$$1 == "$(COMPOSE_MODULE)" { print $$2 }' tools/compose/go.mod)
+$(COMPOSE): tools/compose/go.mod tools/compose/go.sum
+	@$(PROGRESS) 'Building Docker Compose' $(GO) build -C tools/compose -v -o "$(CURDIR)/$@" \
+		-ldflags='-X $(COMPOSE_MODULE)/internal.Version=$(COMPOSE_VERSION)' tool
+	@touch $@
+
 $(BIN)/protogen: tools/protoplugins/go.mod tools/protoplugins/go.sum \
 		$(wildcard tools/protogen/*.go cmd/protoc-gen-go-grain/*.go pkg/protocluster/cluster/grain/grainpb/*.go)
 	$(GO) build -C tools/protoplugins -o $(ABS_BIN)/ tool
@@ -49,7 +58,8 @@ RELEASED := $(addprefix $(BIN)/released-,$(RELEASES))
 $(RELEASED):
 	@tools/scripts/export-commit.sh $(@:$(BIN)/released-%=%) $@
 
-.PHONY: consul etcd kube-apiserver kustomize prometheus released
+.PHONY: compose consul etcd kube-apiserver kustomize prometheus released
+compose: $(COMPOSE) ## Build Docker Compose into .bin (3 min)
 consul: $(BIN)/consul ## Build Consul into .bin (10 min)
 etcd: $(BIN)/etcd ## Build etcd into .bin (2 min)
 kube-apiserver: $(BIN)/kube-apiserver ## Build the Kubernetes API server into .bin (10 min)
