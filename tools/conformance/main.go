@@ -70,7 +70,8 @@ func run(ctx context.Context) error {
 	}
 	context.AfterFunc(ctx, func() { _ = listener.Close() })
 	port := uint32(listener.Addr().(*net.TCPAddr).Port)
-	if err := write(os.Stdout, &pb.ServerCompatResponse{Host: "127.0.0.1", Port: port, PemCert: settings.GetServerCreds().GetCert()}); err != nil {
+	started := &pb.ServerCompatResponse{Host: "127.0.0.1", Port: port, PemCert: settings.GetServerCreds().GetCert()}
+	if err := write(os.Stdout, started); err != nil {
 		return err
 	}
 	if err := serve(listener); ctx.Err() == nil {

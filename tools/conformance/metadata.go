@@ -58,7 +58,8 @@ func address(ctx context.Context) context.Context {
 	if _, ok := ctx.Deadline(); ok {
 		info.TimeoutMs = new(int64)
 	}
-	return metadata.NewIncomingContext(ctx, metadata.Join(md, metadata.Pairs("grain-identity", rand.Text(), infoKey, protojson.Format(info))))
+	added := metadata.Pairs("grain-identity", rand.Text(), infoKey, protojson.Format(info))
+	return metadata.NewIncomingContext(ctx, metadata.Join(md, added))
 }
 
 // encode converts md to the suite's form, in which binary values are in base64.

@@ -33,7 +33,8 @@ func (m *method) connect(limits Limits) http.Handler {
 	} else {
 		next = connect.NewUnaryHandlerSimple(m.path, func(ctx context.Context, in *encoded) (*decoded, error) {
 			call, _ := connect.CallInfoForHandlerContext(ctx)
-			ctx = grpc.NewContextWithServerTransportStream(ctx, unaryTransport{transport{m.path, call.ResponseHeader(), call.ResponseTrailer()}})
+			t := unaryTransport{transport{m.path, call.ResponseHeader(), call.ResponseTrailer()}}
+			ctx = grpc.NewContextWithServerTransportStream(ctx, t)
 			reply, err := unary(nil, ctx, func(request any) error { return in.decode(ctx, request) }, nil)
 			return &decoded{reply}, connectError(err)
 		}, opts...)

@@ -32,7 +32,9 @@ func serveLines(w http.ResponseWriter, r *http.Request, body []byte, next http.H
 	r.Body = io.NopCloser(bytes.NewReader(slices.Concat(binary.BigEndian.AppendUint32([]byte{0}, uint32(len(body))), body)))
 	w.Header().Set("Content-Type", "application/x-ndjson")
 	lines := &lineWriter{header: http.Header{}, out: w}
-	stop := beat(time.NewTimer(heartbeatInterval), func() { _ = lines.send("%s\n", nil) }) // the request's context ends if the caller is gone
+	stop := beat(time.NewTimer(heartbeatInterval), func() {
+		_ = lines.send("%s\n", nil) // the request's context ends if the caller is gone
+	})
 	defer stop()
 	next.ServeHTTP(lines, r)
 }
