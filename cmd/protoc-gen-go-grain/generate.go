@@ -8,12 +8,15 @@ import (
 	"google.golang.org/protobuf/compiler/protogen"
 	"google.golang.org/protobuf/types/descriptorpb"
 	"google.golang.org/protobuf/types/pluginpb"
+
+	"github.com/protocluster/workshop/internal/grainoptions"
 )
 
 // Packages imported by the generated code.
 const (
 	contextPackage = protogen.GoImportPath("context")
 	iterPackage    = protogen.GoImportPath("iter")
+	timePackage    = protogen.GoImportPath("time")
 	clusterPackage = protogen.GoImportPath("github.com/protocluster/workshop/pkg/protocluster/cluster")
 	grainPackage   = protogen.GoImportPath("github.com/protocluster/workshop/pkg/protocluster/cluster/grain")
 )
@@ -28,7 +31,8 @@ func generate(request *pluginpb.CodeGeneratorRequest) (*pluginpb.CodeGeneratorRe
 		pluginpb.CodeGeneratorResponse_FEATURE_SUPPORTS_EDITIONS)
 	gen.SupportedEditionsMinimum = descriptorpb.Edition_EDITION_PROTO2
 	gen.SupportedEditionsMaximum = descriptorpb.Edition_EDITION_2024
-	if err := check(gen); err != nil {
+	all := declarationsOf(gen)
+	if err := all.check(gen); err != nil {
 		return nil, err
 	}
 	packageNames := map[string]string{}
@@ -36,7 +40,7 @@ func generate(request *pluginpb.CodeGeneratorRequest) (*pluginpb.CodeGeneratorRe
 		packageNames[string(f.GoImportPath)] = string(f.GoPackageName)
 		if f.Generate && len(f.Services) > 0 {
 			g := gen.NewGeneratedFile(f.GeneratedFilenamePrefix+"_grain.pb.go", f.GoImportPath)
-			(&writer{GeneratedFile: g, file: f}).write()
+			(&writer{GeneratedFile: g, file: f, all: all}).write()
 		}
 	}
 	response := gen.Response()
@@ -50,6 +54,7 @@ func generate(request *pluginpb.CodeGeneratorRequest) (*pluginpb.CodeGeneratorRe
 type writer struct {
 	*protogen.GeneratedFile
 	file *protogen.File
+	all  *declarations
 
 	parameters map[string]string // maps preferred parameter names to names that shadow no import
 }
@@ -63,6 +68,7 @@ func (w *writer) write() {
 	for _, s := range w.file.Services {
 		w.grain(s)
 		w.kind(s)
+		w.names(s)
 		w.client(s)
 	}
 }
@@ -90,10 +96,14 @@ func (w *writer) name(parameters ...string) {
 // grain generates the interface that a grain implements.
 func (w *writer) grain(s *protogen.Service) {
 	w.P()
-	w.P("// ", s.GoName, "Grain is the interface implemented by grains of kind ", s.Desc.FullName(), ".")
+	w.P("// ", s.GoName, "Grain is the interface implemented by grains of kind ", w.all.kind(s), ".")
 	w.P("// A grain may also implement [grain.Starter], [grain.Stopper] and [grain.Receiver].")
 	w.comment(s.Comments.Leading, deprecated(s.Desc.Options().(*descriptorpb.ServiceOptions)), true)
 	w.P("type ", s.GoName, "Grain interface {")
+	if base := w.all.base(s); base != nil {
+		w.P(w.all.files[base].GoImportPath.Ident(base.GoName + "Grain"))
+		w.P()
+	}
 	for _, m := range s.Methods {
 		w.comment(m.Comments.Leading, deprecated(m.Desc.Options().(*descriptorpb.MethodOptions)), false)
 		signature := []any{m.GoName, "(ctx ", grainPackage.Ident("Context"), ", request *", m.Input.GoIdent}
@@ -110,27 +120,56 @@ func (w *writer) grain(s *protogen.Service) {
 // kind generates the constructor of the service's kind.
 func (w *writer) kind(s *protogen.Service) {
 	w.P()
-	w.P("// New", s.GoName, "Kind returns the kind ", s.Desc.FullName(), ". It calls produce to create each activation.")
+	public, methods := s, s.Methods
+	if base := w.all.base(s); base != nil {
+		public, methods = base, slices.Concat(base.Methods, s.Methods)
+	}
+	w.P("// New", s.GoName, "Kind returns the kind ", w.all.kind(s), ". It calls produce to create each activation.")
 	w.P("func New", s.GoName, "Kind(produce func() ", s.GoName, "Grain, opts ...", clusterPackage.Ident("KindOption"), ") ",
 		clusterPackage.Ident("Kind"), " {")
-	w.P("return ", grainPackage.Ident("NewKind"), "(", w.file.GoDescriptorIdent, ".Services().ByName(", quote(s.Desc.Name()), "),",
-		" produce, ", grainPackage.Ident("Handlers"), "[", s.GoName, "Grain]{")
-	for _, m := range s.Methods {
+	w.P("return ", grainPackage.Ident("NewKind"), "(", w.all.files[public].GoDescriptorIdent,
+		".Services().ByName(", quote(public.Desc.Name()), "), produce, ", grainPackage.Ident("Handlers"), "[", s.GoName, "Grain]{")
+	for _, m := range methods {
 		handler := "Unary"
 		if m.Desc.IsStreamingServer() {
 			handler = "Streaming"
 		}
-		w.P(quote(m.Desc.Name()), ": ", grainPackage.Ident(handler), "(", s.GoName, "Grain.", m.GoName, "),")
+		w.P(quote(grainoptions.Method(m.Desc)), ": ", grainPackage.Ident(handler), "(", s.GoName, "Grain.", m.GoName, "),")
 	}
 	w.P("}, opts...)")
 	w.P("}")
+}
+
+// names generates the name of the service's kind, and the constructors of an identity and of a grain's
+// client for itself. It omits those whose Go name is taken by a declaration.
+func (w *writer) names(s *protogen.Service) {
+	free := func(suffix string) bool { return w.all.goNames[w.file.GoImportPath.Ident(s.GoName+suffix)] == "" }
+	if free("GrainKind") {
+		w.P()
+		w.P("// ", s.GoName, "GrainKind is the name of the kind that New", s.GoName, "Kind returns.")
+		w.P("const ", s.GoName, "GrainKind = ", quote(w.all.kind(s)))
+	}
+	if free("GrainID") {
+		w.P()
+		w.P("// ", s.GoName, "GrainID returns the full identity of a grain of kind ", w.all.kind(s), ".")
+		w.P("func ", s.GoName, "GrainID(identity string) ", clusterPackage.Ident("Identity"), " {")
+		w.P("return ", clusterPackage.Ident("Identity"), "{Kind: ", quote(w.all.kind(s)), ", Identity: identity}")
+		w.P("}")
+	}
+	if free("GrainSelf") {
+		w.P()
+		w.P("// ", s.GoName, "GrainSelf returns a client with which a grain posts and schedules calls to itself.")
+		w.P("func ", s.GoName, "GrainSelf(ctx ", grainPackage.Ident("Context"), ") ", s.GoName, "GrainClient {")
+		w.P("return New", s.GoName, "GrainClient(ctx.Cluster(), ctx.Identity().Identity, ", grainPackage.Ident("OfKind"), "(ctx.Identity().Kind))")
+		w.P("}")
+	}
 }
 
 // client generates the service's client type.
 func (w *writer) client(s *protogen.Service) {
 	client := s.GoName + "GrainClient"
 	w.P()
-	w.P("// ", client, " calls one grain of kind ", s.Desc.FullName(), ".")
+	w.P("// ", client, " calls one grain of kind ", w.all.kind(s), ".")
 	w.P("// It is safe for concurrent use.")
 	w.P("type ", client, " struct{ client ", grainPackage.Ident("Client"), " }")
 	w.P()
@@ -138,17 +177,47 @@ func (w *writer) client(s *protogen.Service) {
 	w.P("// Clients are cheap to create, so there is no need to cache them.")
 	w.P("func New", client, "(node *", clusterPackage.Ident("Cluster"), ", identity string, opts ...", grainPackage.Ident("ClientOption"),
 		") ", client, " {")
-	w.P("return ", client, "{", grainPackage.Ident("NewClient"), "(node, ", quote(s.Desc.FullName()), ", identity, opts...)}")
+	w.P("return ", client, "{", grainPackage.Ident("NewClient"), "(node, ", quote(w.all.kind(s)), ", identity, opts...)}")
 	w.P("}")
 	for _, m := range s.Methods {
 		w.call(client, m)
 	}
 	for _, m := range s.Methods {
-		taken := slices.ContainsFunc(s.Methods, func(other *protogen.Method) bool { return other.GoName == "Post"+m.GoName })
-		if !taken && !m.Desc.IsStreamingServer() {
+		if m.Desc.IsStreamingServer() {
+			continue
+		}
+		if !hasMethod(s, "Post"+m.GoName) {
 			w.post(client, m)
 		}
+		if grainoptions.Internal(m.Desc) && !hasMethod(s, "Schedule"+m.GoName) && !hasMethod(s, "Unschedule"+m.GoName) {
+			w.schedule(client, m)
+		}
 	}
+}
+
+func hasMethod(s *protogen.Service, goName string) bool {
+	return slices.ContainsFunc(s.Methods, func(m *protogen.Method) bool { return m.GoName == goName })
+}
+
+// schedule generates the client methods that schedule and cancel the calls of an internal method.
+func (w *writer) schedule(client string, m *protogen.Method) {
+	c, ctx, request := w.parameters["c"], w.parameters["ctx"], w.parameters["request"]
+	parameters := fmt.Sprint(ctx, " ", w.QualifiedGoIdent(contextPackage.Ident("Context")), ", ", request, " *",
+		w.QualifiedGoIdent(m.Input.GoIdent))
+	arguments := fmt.Sprint(ctx, ", ", c, ".client, ", w.QualifiedGoIdent(grainPackage.Ident("Method")),
+		"{Name: ", quote(grainoptions.Method(m.Desc)), "}, ", request)
+	w.P()
+	w.P("// Schedule", m.GoName, " calls ", m.Desc.Name(), " on the calling grain at the given time, and then repeatedly")
+	w.P("// unless every is zero. See [grain.Schedule].")
+	w.P("func (", c, " ", client, ") Schedule", m.GoName, "(", parameters, ", at ", timePackage.Ident("Time"),
+		", every ", timePackage.Ident("Duration"), ") error {")
+	w.P("return ", grainPackage.Ident("Schedule"), "(", arguments, ", at, every)")
+	w.P("}")
+	w.P()
+	w.P("// Unschedule", m.GoName, " cancels the calls that were scheduled with an equal request.")
+	w.P("func (", c, " ", client, ") Unschedule", m.GoName, "(", parameters, ") error {")
+	w.P("return ", grainPackage.Ident("Unschedule"), "(", arguments, ")")
+	w.P("}")
 }
 
 // post generates the client method that posts a call to the caller's outbox.
@@ -161,7 +230,7 @@ func (w *writer) post(client string, m *protogen.Method) {
 	w.P("func (", c, " ", client, ") Post", m.GoName, "(", ctx, " ", contextPackage.Ident("Context"), ", ",
 		request, " *", m.Input.GoIdent, ", ", opts, " ...", grainPackage.Ident("PostOption"), ") error {")
 	w.P("return ", grainPackage.Ident("Post"), "(", ctx, ", ", c, ".client, ",
-		grainPackage.Ident("Method"), "{Name: ", quote(m.Desc.Name()), "}, ", request, ", ", opts, "...)")
+		grainPackage.Ident("Method"), "{Name: ", quote(grainoptions.Method(m.Desc)), "}, ", request, ", ", opts, "...)")
 	w.P("}")
 }
 
@@ -187,7 +256,7 @@ func (w *writer) call(client string, m *protogen.Method) {
 		request, " *", m.Input.GoIdent, ", ", opts, " ...", clusterPackage.Ident("CallOption"), ") "}
 	w.P(append(append(signature, returns...), " {")...)
 	w.P("return ", grainPackage.Ident(call), "[*", m.Output.GoIdent, "](", ctx, ", ", c, ".client, ",
-		grainPackage.Ident("Method"), "{Name: ", quote(m.Desc.Name()), idempotent, "}, ", request, ", ", opts, "...)")
+		grainPackage.Ident("Method"), "{Name: ", quote(grainoptions.Method(m.Desc)), idempotent, "}, ", request, ", ", opts, "...)")
 	w.P("}")
 }
 

@@ -21,6 +21,7 @@ import (
 	"google.golang.org/protobuf/types/pluginpb"
 
 	// These packages register the library's files that users can import.
+	_ "github.com/protocluster/workshop/pkg/protocluster/cluster/grain/grainpb"
 	_ "github.com/protocluster/workshop/pkg/protocluster/remote/actorpb"
 )
 

@@ -37,6 +37,19 @@ func NewShowKind(produce func() ShowGrain, opts ...cluster.KindOption) cluster.K
 	}, opts...)
 }
 
+// ShowGrainKind is the name of the kind that NewShowKind returns.
+const ShowGrainKind = "boxoffice.Show"
+
+// ShowGrainID returns the full identity of a grain of kind boxoffice.Show.
+func ShowGrainID(identity string) cluster.Identity {
+	return cluster.Identity{Kind: "boxoffice.Show", Identity: identity}
+}
+
+// ShowGrainSelf returns a client with which a grain posts and schedules calls to itself.
+func ShowGrainSelf(ctx grain.Context) ShowGrainClient {
+	return NewShowGrainClient(ctx.Cluster(), ctx.Identity().Identity, grain.OfKind(ctx.Identity().Kind))
+}
+
 // ShowGrainClient calls one grain of kind boxoffice.Show.
 // It is safe for concurrent use.
 type ShowGrainClient struct{ client grain.Client }
@@ -102,6 +115,19 @@ func NewWalletKind(produce func() WalletGrain, opts ...cluster.KindOption) clust
 		"Deposit": grain.Unary(WalletGrain.Deposit),
 		"Balance": grain.Unary(WalletGrain.Balance),
 	}, opts...)
+}
+
+// WalletGrainKind is the name of the kind that NewWalletKind returns.
+const WalletGrainKind = "boxoffice.Wallet"
+
+// WalletGrainID returns the full identity of a grain of kind boxoffice.Wallet.
+func WalletGrainID(identity string) cluster.Identity {
+	return cluster.Identity{Kind: "boxoffice.Wallet", Identity: identity}
+}
+
+// WalletGrainSelf returns a client with which a grain posts and schedules calls to itself.
+func WalletGrainSelf(ctx grain.Context) WalletGrainClient {
+	return NewWalletGrainClient(ctx.Cluster(), ctx.Identity().Identity, grain.OfKind(ctx.Identity().Kind))
 }
 
 // WalletGrainClient calls one grain of kind boxoffice.Wallet.

@@ -324,6 +324,9 @@ func (c Context) Value(key any) any {
 	if v, ok := c.message.(*messageWithValues); ok {
 		return v.values.Value(key)
 	}
+	if key == (grains.PrincipalKey{}) {
+		return c.principal()
+	}
 	if v := c.cell.props.value.get(key); v != nil {
 		return v
 	}

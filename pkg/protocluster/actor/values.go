@@ -1,6 +1,10 @@
 package actor
 
-import "context"
+import (
+	"context"
+
+	"github.com/protocluster/workshop/pkg/protocluster/internal/grains"
+)
 
 // messageWithValues wraps the message of a Context that has its own values. A field in Context would
 // make every message pay for the feature.
@@ -22,4 +26,13 @@ func (c Context) WithValues(ctx context.Context) Context {
 func FromContext(ctx context.Context) (Context, bool) {
 	c, ok := ctx.Value(contextKey{}).(Context)
 	return c, ok
+}
+
+// principal returns the value of grains.PrincipalKey. It never comes from the context in which the
+// actor was spawned, which belongs to one caller.
+func (c Context) principal() any {
+	if name := c.Header(grains.PrincipalHeader); name != "" {
+		return grains.Principal{Name: name, Inherited: true}
+	}
+	return nil
 }

@@ -180,6 +180,9 @@ func (c *Config) checkHeader(call *Call) error {
 		return fmt.Errorf("cluster: header of %d bytes exceeds the limit of %d;"+
 			" move the data into the message, or raise WithMaxHeaderBytes: %w", size, limit, remote.ErrTooLarge)
 	}
+	if !utf8.ValidString(call.Header(grains.PrincipalHeader)) {
+		return fmt.Errorf("cluster: the principal is not valid UTF-8: %w", actor.ErrPermanent)
+	}
 	if key, ok := call.headers()[grains.Key]; ok && (key == "" || !utf8.ValidString(key)) {
 		return fmt.Errorf("cluster: the idempotency key is empty or not valid UTF-8: %w", actor.ErrPermanent)
 	}

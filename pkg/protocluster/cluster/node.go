@@ -46,6 +46,7 @@ type node struct {
 	roster  *roster.Roster
 
 	// These are set by open.
+	kinds     []Kind // none on a client
 	remote    *remote.Remote
 	table     *activation.Table
 	owners    *ownership.Owners
@@ -125,7 +126,7 @@ func (n *node) start(ctx context.Context) error {
 		return err
 	}
 	n.tasks.Go("contracts", n.contracts.Compare)
-	for _, k := range n.config.Kinds {
+	for _, k := range n.kinds {
 		for f := k.background; f != nil; f = f.previous {
 			n.tasks.Go("kind "+k.Name, func(ctx context.Context) { f.run(ctx, n.cluster) })
 		}

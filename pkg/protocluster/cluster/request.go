@@ -91,7 +91,8 @@ func (c *Cluster) do(ctx context.Context, n *node, call *Call) (reply any, err e
 	began := n.began.Add(time.Since(n.began)) // cheaper than time.Now, which reads two clocks
 	defer n.calls.Leave()
 	var pid *actor.PID
-	if !call.OneWay && n.outgoing == nil && call.passes == nil && (call.header == nil || n.config.checkHeader(call) == nil) {
+	if !call.OneWay && n.outgoing == nil && call.passes == nil && !call.concernsPrincipal(ctx) &&
+		(call.header == nil || n.config.checkHeader(call) == nil) {
 		pid = n.directory.Cached(call.ID.internal())
 	}
 	// Only the general path adds idempotency keys. Keyed must be read after the cache, because a
@@ -132,6 +133,7 @@ func (n *node) filter(ctx context.Context, call *Call) (any, error) {
 // and cause is its error.
 func (n *node) deliver(ctx context.Context, call *Call, began time.Time, tried *actor.PID, cause error) (reply any, err error) {
 	call.pass(ctx)
+	call.setPrincipal(ctx)
 	d := newDelivery(ctx, n, call, began)
 	if !call.OneWay && !isTick(call.Message) {
 		defer n.stats.Calls.End(call.ID.Kind, began, &err)

@@ -50,18 +50,17 @@ func (n *node) open(ctx context.Context) (err error) {
 	if err := errors.Join(errs...); err != nil {
 		return err
 	}
-	var kinds []Kind
 	if !n.roster.Client {
-		kinds = c.Kinds
+		n.kinds = withCompanions(c.Kinds)
 	}
-	n.wireActivations(kinds)
-	n.wirePeers(kinds)
+	n.wireActivations(n.kinds)
+	n.wirePeers(n.kinds)
 	self := roster.Member{ID: n.system.ID(), Address: n.remote.Address(), Kinds: slices.Sorted(maps.Keys(n.table.Kinds))}
 	if stores {
 		self.Weight = c.Weight
 	}
 	n.roster.SetSelf(self)
-	if err := n.bind(kinds, stores); err != nil {
+	if err := n.bind(n.kinds, stores); err != nil {
 		return err
 	}
 	endpoint := &peers.Endpoint{Config: n.follower.Config, Follower: n.follower, Contracts: n.contracts,

@@ -3,7 +3,6 @@ package state
 import (
 	"context"
 	"slices"
-	"time"
 
 	"github.com/protocluster/workshop/pkg/protocluster/internal/inspect"
 )
@@ -15,7 +14,7 @@ type database struct{ store Store }
 func (d database) Reminders(ctx context.Context, limit int) ([]inspect.Reminder, error) {
 	var all []inspect.Reminder
 	for slot := range slots {
-		due, err := d.store.Due(ctx, slot, time.Date(9999, 12, 31, 23, 59, 59, 0, time.UTC), limit)
+		due, err := d.store.Due(ctx, slot, endOfTime(), limit)
 		if err != nil {
 			return nil, err
 		}

@@ -35,8 +35,7 @@ const generatedGrace = time.Minute
 // are then not executed again, but its other effects outside the store must be safe to repeat.
 //
 // Each request costs a commit, even if it changes nothing; see [ReadOnly] for how to avoid that.
-// Replies must be of types that can be sent to another node. Expired replies are deleted by
-// the kind returned by [Reminders].
+// Replies must be of types that can be sent to another node.
 func Deduplicate(retention time.Duration) cluster.KindOption {
 	return keeperOption("Deduplicate", func(kind *cluster.Kind, k *keeper) error {
 		if retention < 0 {
@@ -57,10 +56,24 @@ type call struct {
 	erased bool // the identity was erased while the request was in progress
 }
 
-// newCall returns the call of the request of ctx, and the way in which it arrived.
-func newCall(ctx actor.Context, retention time.Duration) (*call, commit.Arrival) {
+// keysOf returns the idempotency key in header and its other spelling, if any, qualified by their
+// principal. A key is valid UTF-8, so none can pass for a qualified one.
+func keysOf(header map[string]string) (key, alias string) {
+	key, alias = header[grains.Key], header[grains.KeyAlias]
+	scope := header[grains.KeyScope]
+	if scope == "" || key == "" {
+		return key, alias
+	}
+	if scope = "\xfe" + scope + "\xfe"; alias != "" {
+		alias = scope + alias
+	}
+	return scope + key, alias
+}
+
+// newCall returns the call of the request of ctx, which has the given key, and the way in which it arrived.
+func newCall(ctx actor.Context, key string, retention time.Duration) (*call, commit.Arrival) {
 	c, arrival := new(call), commit.Retried
-	c.Key, c.Expires = digest([]byte(ctx.Header(grains.Key))), time.Now().Add(retention)
+	c.Key, c.Expires = digest([]byte(key)), time.Now().Add(retention)
 	switch ctx.Header(grains.Generated) {
 	case "":
 		c.Request, arrival = requestDigest(ctx), commit.Keyed
@@ -87,7 +100,8 @@ func (k *keeper) isKeyed(meta *actor.Meta) bool {
 // whose replies may be waiting for a save.
 func (a *activation) upcomingKeys() (keys []lookup) {
 	for _, meta := range a.home.System().Internal(bridge.Key{}).Upcoming(a.home, maxBatch) {
-		for _, key := range [...]string{meta.Header[grains.Key], meta.Header[grains.KeyAlias]} {
+		key, alias := keysOf(meta.Header)
+		for _, key := range [...]string{key, alias} {
 			if key != "" && a.isKeyed(meta) && a.inProgress(key) == nil {
 				keys = append(keys, lookup{digest([]byte(key)), meta.Header[grains.Expires] != ""})
 			}
@@ -98,8 +112,8 @@ func (a *activation) upcomingKeys() (keys []lookup) {
 
 // deduplicate passes a request with a key to the handler, unless it is a repeat.
 func (a *activation) deduplicate(ctx actor.Context, next actor.ReceiveFunc) {
-	key, alias := ctx.Header(grains.Key), ctx.Header(grains.KeyAlias)
-	c, arrival := newCall(ctx, a.retention)
+	key, alias := keysOf(ctx.Envelope().Meta.Header)
+	c, arrival := newCall(ctx, key, a.retention)
 	first := a.inProgress(key)
 	if first == nil && alias != "" {
 		first = a.inProgress(alias)
@@ -158,6 +172,7 @@ func (c *call) forwarded(meta *actor.Meta, id cluster.Identity) *actor.Meta {
 	if header[grains.Key] != "" {
 		header[grains.Key] = digest(fmt.Appendf(nil, "%q %s", id, c.source))
 		delete(header, grains.KeyAlias)
+		delete(header, grains.KeyScope) // source includes it
 	}
 	return &actor.Meta{Deadline: meta.Deadline, Method: meta.Method, Header: header}
 }

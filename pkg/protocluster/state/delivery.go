@@ -9,6 +9,7 @@ import (
 	"github.com/protocluster/workshop/pkg/protocluster/actor"
 	"github.com/protocluster/workshop/pkg/protocluster/internal/bridge"
 	"github.com/protocluster/workshop/pkg/protocluster/internal/gen/statepb"
+	"github.com/protocluster/workshop/pkg/protocluster/internal/grains"
 	"github.com/protocluster/workshop/pkg/protocluster/state/internal/commit"
 )
 
@@ -19,10 +20,13 @@ var errOutdated = errors.New("state: reminder was canceled or replaced")
 // remind passes a reminder to the handler, unless it is a repeat or has been canceled. If the handler
 // has stashed it, r is its request.
 func (a *activation) remind(ctx actor.Context, m *statepb.Reminder, r *request, next actor.ReceiveFunc) {
+	call, scheduled := grains.ParseScheduledCall(m.GetName())
 	if e := ctx.Envelope(); e.Meta != nil && !e.Meta.Deadline.IsZero() {
 		// The deadline limits how long the scheduler waits for one attempt. It must not limit
 		// the work, so handle the message again without it.
-		e.Meta = &actor.Meta{Header: e.Meta.Header}
+		if e.Meta = (&actor.Meta{Header: e.Meta.Header}); scheduled {
+			e.Meta = &actor.Meta{Method: call.Method, Header: map[string]string{grains.MessageID: m.GetId()}}
+		}
 		if scheduler := e.Sender; scheduler != nil && gaveUp(ctx) { // it waited in a long mailbox, as the next attempt would
 			system := ctx.System()
 			e.Sender = system.Internal(bridge.Key{}).Relay(ctx, func(reply any) { _ = system.TrySend(scheduler, reply) }).Sender()
@@ -55,6 +59,8 @@ func (a *activation) remind(ctx actor.Context, m *statepb.Reminder, r *request, 
 	}
 	if err != nil {
 		next = func(ctx actor.Context) { ctx.Respond(err) }
+	} else if scheduled {
+		next = a.callScheduled(call, next)
 	}
 	a.handle(ctx.WithMessage(&Reminder{Name: m.GetName(), ID: m.GetId(), At: time.UnixMilli(m.GetDueMs()),
 		Every: time.Duration(m.GetEveryMs()) * time.Millisecond, EachMissed: m.GetEach()}), r, next)

@@ -8,6 +8,7 @@ import (
 
 	"google.golang.org/protobuf/proto"
 
+	"github.com/protocluster/workshop/internal/grainoptions"
 	"github.com/protocluster/workshop/pkg/protocluster/actor"
 )
 
@@ -84,7 +85,7 @@ func digestOfEncoding(data []byte, method, name string) string {
 func typeName(message any) string {
 	switch m := message.(type) {
 	case proto.Message:
-		return string(proto.MessageName(m))
+		return grainoptions.RenamedMessages().Original(proto.MessageName(m))
 	case nil:
 		return fmt.Sprintf("%T", m)
 	}

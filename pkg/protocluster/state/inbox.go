@@ -236,7 +236,7 @@ func (in *inbox) read(ctx actor.Context, consumed []string) {
 		p := &posted{Message: m, reply: ctx.System().NewFuture(0)}
 		in.queue = append(in.queue, p)
 		envelopes = append(envelopes, actor.Envelope{Message: p, Sender: p.reply.PID(),
-			Meta: &actor.Meta{Method: m.Method, Header: map[string]string{messageIDHeader: originalID(m.ID)}}})
+			Meta: &actor.Meta{Method: m.Method, Header: map[string]string{grains.MessageID: originalID(m.ID)}}})
 	}
 	more := len(messages) == limit && in.hold(ctx, blocking)
 	page := envelopes

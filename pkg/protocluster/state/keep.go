@@ -28,7 +28,7 @@ func Keep[T any](store Store, t Type[T]) cluster.KindOption {
 	return kindOption(store, &keeper{codec: c, manual: t.Manual}, err)
 }
 
-// NoSideEffects declares that a kind's handlers affect nothing but their own state, events
+// SafeToRepeat declares that a kind's handlers affect nothing but their own state, events
 // and reminders, or that their other effects are safe to repeat. Use it together with
 // [Keep] or [KeepJournal].
 //
@@ -37,13 +37,18 @@ func Keep[T any](store Store, t Type[T]) cluster.KindOption {
 // Without this option the caller receives [actor.ErrUnknownOutcome], and only requests
 // marked [cluster.Idempotent] are retried. With [Deduplicate], a request that changes nothing
 // needs no commit unless its caller supplied the key.
-func NoSideEffects() cluster.KindOption {
+func SafeToRepeat() cluster.KindOption {
 	return func(kind *cluster.Kind) {
 		if kind.Props != nil { // Join reports missing Props
 			kind.Props = kind.Props.With(actor.WithValue(noSideEffectsKey{}, true))
 		}
 	}
 }
+
+// NoSideEffects is the same as [SafeToRepeat].
+//
+// Deprecated: Use [SafeToRepeat]. Unlike protobuf's NO_SIDE_EFFECTS, the option allows changes to the state.
+func NoSideEffects() cluster.KindOption { return SafeToRepeat() }
 
 type noSideEffectsKey struct{}
 
@@ -61,7 +66,7 @@ func kindOption(store Store, k *keeper, err error) cluster.KindOption {
 			return // Join reports this
 		case kind.Props.Value(grains.StateKey{}) != nil:
 			kind.Refuse(fmt.Errorf("state: kind %q has two state.Keep or state.KeepJournal options, but an identity stores one value;"+
-				" combine the types in one struct", kind.Name))
+				" combine the types in one struct, and note that state.Durable includes such an option", kind.Name))
 			return
 		}
 		own := &keeper{backend: backend{store: store}, codec: k.codec, manual: k.manual, journal: k.journal,
@@ -82,7 +87,7 @@ func keeperOption(name string, set func(kind *cluster.Kind, k *keeper) error) cl
 		var err error
 		switch k, ok := kind.Props.Value(grains.StateKey{}).(*keeper); {
 		case !ok:
-			err = errors.New("it must follow a valid state.Keep or state.KeepJournal option")
+			err = errors.New("it must follow a valid state.Keep or state.KeepJournal option, or state.Durable")
 		case k.manual:
 			err = errors.New("it cannot be combined with Type.Manual")
 		default:

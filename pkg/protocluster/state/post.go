@@ -20,8 +20,6 @@ const (
 	// nudgeTimeout limits the wait for a receiver to acknowledge a nudge. One that has reached the mailbox
 	// does not expire.
 	nudgeTimeout = 5 * time.Second
-	// messageIDHeader carries the ID of a posted message to its handler.
-	messageIDHeader = "protocluster-message-id"
 )
 
 // A PostOption configures a message sent with [Post] or a generated client's Post methods.
@@ -43,10 +41,9 @@ func After(d time.Duration) PostOption { return func(p *grains.Post) { p.Delay =
 // A message that fails or is interrupted after it has saved changes, through [Save] or before a
 // continuation, is parked immediately.
 //
-// The receiver must keep its state in the same database, and some member must host the kind
-// returned by [Reminders]. The message must be of a type that can be sent to another node, and
-// at most 1 MiB when encoded. If it cannot be posted, the caller receives an error regardless
-// of the handler's reply.
+// The receiver must keep its state in the same database. The message must be of a type that can be
+// sent to another node, and at most 1 MiB when encoded. If it cannot be posted, the caller receives
+// an error regardless of the handler's reply.
 func Post(ctx context.Context, to cluster.Identity, message any, opts ...PostOption) {
 	p := grains.Post{Kind: to.Kind, Identity: to.Identity, Message: message}
 	for _, opt := range opts {
@@ -57,12 +54,12 @@ func Post(ctx context.Context, to cluster.Identity, message any, opts ...PostOpt
 	post(ctx, p)
 }
 
-// MessageID returns the ID of the posted message that is being handled, or "" if the message
-// was not sent with [Post]. The ID stays the same when the message is retried, so it can serve
-// as an idempotency key for an external system.
+// MessageID returns the ID of the posted message or scheduled call that is being handled, or ""
+// for any other message. The ID stays the same when the message is retried, so it can serve as an
+// idempotency key for an external system.
 func MessageID(ctx context.Context) string {
 	if handler, ok := actor.FromContext(ctx); ok {
-		return handler.Header(messageIDHeader)
+		return handler.Header(grains.MessageID)
 	}
 	return ""
 }

@@ -39,7 +39,9 @@ func Projection[E any](name string, store Store, kind string, t Type[E], handle 
 	props := actor.PropsFromProducer(func() actor.Actor { return &projection{store: store, kind: kind, apply: apply} })
 	k := cluster.NewKind(name, props, append([]cluster.KindOption{
 		Keep(store, Type[checkpoint]{}),
-		cluster.WithBackground(func(ctx context.Context, c *cluster.Cluster) { keepActive(ctx, c, name, 1) }),
+		cluster.WithBackground(func(ctx context.Context, c *cluster.Cluster) {
+			keepActive(ctx, c, name, func(context.Context) []int { return []int{0} })
+		}),
 	}, opts...)...)
 	if err != nil {
 		k.Refuse(fmt.Errorf("state: kind %q: %w", name, err))

@@ -7,6 +7,7 @@ import (
 	"google.golang.org/protobuf/reflect/protoreflect"
 	"google.golang.org/protobuf/types/descriptorpb"
 
+	"github.com/protocluster/workshop/internal/grainoptions"
 	"github.com/protocluster/workshop/pkg/protocluster/actor"
 	"github.com/protocluster/workshop/pkg/protocluster/internal/logs"
 )
@@ -42,7 +43,7 @@ func readOnlyMethods(service protoreflect.ServiceDescriptor) map[string]*readOnl
 	for i := range service.Methods().Len() {
 		m := service.Methods().Get(i)
 		if o, _ := m.Options().(*descriptorpb.MethodOptions); o.GetIdempotencyLevel() == descriptorpb.MethodOptions_NO_SIDE_EFFECTS {
-			methods[string(m.Name())] = new(readOnlyMethod)
+			methods[grainoptions.Method(m)] = new(readOnlyMethod)
 		}
 	}
 	return methods

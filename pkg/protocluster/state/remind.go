@@ -42,8 +42,6 @@ type Reminder struct {
 // Remind sets a reminder for the current virtual actor. The reminder is saved in the same
 // transaction as the handler's other changes. If r is invalid, the caller receives an error
 // regardless of the handler's reply.
-//
-// Reminders are delivered only while some member hosts the kind returned by [Reminders].
 func Remind(ctx context.Context, r Reminder) {
 	a := modifying(ctx, "Remind")
 	if a == nil {
@@ -54,6 +52,7 @@ func Remind(ctx context.Context, r Reminder) {
 		return
 	}
 	a.client.warnIfNotServed()
+	a.client.wakeScheduler()
 	at := r.At
 	if at.IsZero() {
 		at = time.Now()

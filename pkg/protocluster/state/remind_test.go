@@ -270,18 +270,6 @@ func TestRemind_LastMomentChange(t *testing.T) {
 	}, warnings(&log))
 }
 
-// Setting a reminder logs a warning if no member hosts the Reminders kind.
-func TestRemind_WarnsWithoutScheduler(t *testing.T) {
-	var log bytes.Buffer
-	testkit.Run(t, 1, func(t *testing.T, c *testkit.Cluster) {
-		for range 3 {
-			_, err := c.Node(0).Request(t.Context(), ada, &plan{state.Reminder{Name: "it"}, time.Hour})
-			require.NoError(t, err)
-		}
-		assert.Equal(t, 1, strings.Count(log.String(), "no member delivers reminders"), "%s", &log)
-	}, warnings(&log), testkit.WithKinds(planner(memory.New(), new(reminderLog))))
-}
-
 // All schedulers share one store, so its failure is logged only once every ten seconds.
 func TestRemind_StoreIsDown(t *testing.T) {
 	var log bytes.Buffer

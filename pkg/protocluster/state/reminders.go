@@ -4,16 +4,13 @@ import (
 	"context"
 	"fmt"
 	"reflect"
-	"slices"
 	"strconv"
-	"strings"
 	"sync"
 	"time"
 
 	"github.com/protocluster/workshop/pkg/protocluster/actor"
 	"github.com/protocluster/workshop/pkg/protocluster/cluster"
 	"github.com/protocluster/workshop/pkg/protocluster/internal/background"
-	"github.com/protocluster/workshop/pkg/protocluster/internal/gen/statepb"
 	"github.com/protocluster/workshop/pkg/protocluster/internal/inspect"
 	"github.com/protocluster/workshop/pkg/protocluster/internal/logs"
 )
@@ -24,26 +21,34 @@ const (
 	activateEvery = 5 * time.Second
 )
 
-// Reminders returns the kind, named "reminders", that delivers the reminders in store. Add
-// it to some or all of the members. Its virtual actors share the work and stay active as
-// long as any member hosts the kind. It also sweeps the outbox for messages that are delayed
-// or whose receiver was not notified (see [Post]), and deletes expired replies (see
-// [Deduplicate]).
+// Reminders returns the kind, named "reminders", that delivers the reminders in store. It also sweeps
+// the outbox for messages that are delayed or whose receiver was not notified (see [Post]), and deletes
+// expired replies (see [Deduplicate]).
+//
+// Most programs don't need it, because a member does all of that by itself for the stores of its kinds.
+// Add it to choose which members deliver the reminders, and then add [NamedReminders] for any other
+// database.
 //
 // It delivers only reminders of kinds that the cluster hosts, so services with different
 // kinds can share a database.
-func Reminders(store Store) cluster.Kind { return newSchedulerKind(schedulerKind, store) }
+func Reminders(store Store) cluster.Kind { return newSchedulerKind(schedulerKind, store, nil) }
 
 // NamedReminders is like [Reminders], but names the kind "reminders-" + name. A cluster that
-// keeps reminders in several databases needs one such kind for each additional database.
+// hosts Reminders needs one such kind for each additional database.
 func NamedReminders(name string, store Store) cluster.Kind {
-	return newSchedulerKind(schedulerKind+"-"+name, store)
+	return newSchedulerKind(schedulerKind+"-"+name, store, nil)
 }
 
-func newSchedulerKind(kind string, store Store) cluster.Kind {
+// newSchedulerKind returns a kind that delivers the given share of the reminders in store, or all of
+// them if share is nil.
+func newSchedulerKind(kind string, store Store, share *share) cluster.Kind {
 	warned := new(logs.Throttle)
-	props := actor.PropsFromProducer(func() actor.Actor { return &scheduler{store: store, warned: warned} })
-	props = props.With(actor.WithValue(inspect.Scheduler{}, true))
+	props := actor.PropsFromProducer(func() actor.Actor { return &scheduler{store: store, share: share, warned: warned} })
+	props = props.With(actor.WithValue(inspect.Scheduler{}, database{store}))
+	needed := func(context.Context) []int { return allSlots() }
+	if share != nil {
+		needed = func(ctx context.Context) []int { return slotsInUse(ctx, store) }
+	}
 	k := cluster.NewKind(kind, props, cluster.WithBackground(func(ctx context.Context, c *cluster.Cluster) {
 		key := &servedStore{c, store}
 		served.Store(key, nil)
@@ -54,7 +59,7 @@ func newSchedulerKind(kind string, store Store) cluster.Kind {
 		if s := newSweeper(c, kind, store); s.store.EffectStore != nil {
 			sweeping.Go(func() { s.run(ctx) })
 		}
-		keepActive(ctx, c, kind, slots)
+		keepActive(ctx, c, kind, needed)
 	}))
 	if isNil(store) {
 		k.Refuse(fmt.Errorf("state: kind %q has a nil store; pass the store that holds the reminders", kind))
@@ -62,15 +67,23 @@ func newSchedulerKind(kind string, store Store) cluster.Kind {
 	return k
 }
 
-// keepActive activates the identities 0 to n-1 of kind at startup and whenever the view
+func allSlots() []int {
+	all := make([]int, slots)
+	for slot := range all {
+		all[slot] = slot
+	}
+	return all
+}
+
+// keepActive activates the needed identities of kind at startup and whenever the view
 // changes, because a departed member may have hosted some of them.
-func keepActive(ctx context.Context, c *cluster.Cluster, kind string, n int) {
+func keepActive(ctx context.Context, c *cluster.Cluster, kind string, needed func(context.Context) []int) {
 	activate := func() {
 		if !isFirstHost(c, kind) {
 			return
 		}
-		for i := range n {
-			c.RequestFuture(cluster.Identity{Kind: kind, Identity: strconv.Itoa(i)}, &statepb.Look{}, activateEvery)
+		for _, i := range needed(ctx) {
+			nudge(c, cluster.Identity{Kind: kind, Identity: strconv.Itoa(i)})
 		}
 	}
 	var watch sync.WaitGroup
@@ -92,12 +105,6 @@ func isFirstHost(c *cluster.Cluster, kind string) bool {
 	return len(hosts) > 0 && hosts[0].ID == self.ID
 }
 
-func hostsSchedulers(m cluster.Member) bool {
-	return slices.ContainsFunc(m.Kinds, func(kind string) bool {
-		return kind == schedulerKind || strings.HasPrefix(kind, schedulerKind+"-")
-	})
-}
-
 // served is the set of *servedStore for the running members in this process. It is used only
 // for a warning, and is global because one kind cannot inspect the configuration of another.
 var served sync.Map //nolint:gochecknoglobals // see above
@@ -107,12 +114,9 @@ type servedStore struct {
 	store Store
 }
 
-// warnIfNotServed warns if the cluster seems to lack a Reminders kind for the kind's store.
+// warnIfNotServed warns if the member's Reminders kind is for another store than the kind's.
 func (sc *storeClient) warnIfNotServed() {
-	if !slices.ContainsFunc(sc.node.View().Members, hostsSchedulers) {
-		sc.warnOnce("state: no member delivers reminders, sweeps the outbox or deletes expired replies;" +
-			" add the kind returned by state.Reminders to the members")
-	} else if sc.storeChecked.Allow(warnEvery) {
+	if sc.storeChecked.Allow(warnEvery) {
 		time.AfterFunc(pollEvery, sc.warnIfStoreNotServed) // a member that has just joined may not be in served yet
 	}
 }
@@ -130,6 +134,6 @@ func (sc *storeClient) warnIfStoreNotServed() {
 	}
 	if other {
 		sc.warnOnce("state: this member delivers reminders from a different store than the kind uses; unless another member" +
-			" covers the kind's database, add state.NamedReminders for it")
+			" covers the kind's database, remove state.Reminders or add state.NamedReminders for it")
 	}
 }

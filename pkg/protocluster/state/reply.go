@@ -167,7 +167,7 @@ func (a *activation) route(o output) bool {
 		return true
 	case r == nil:
 		a.mu.Unlock()
-		if id := o.from.Header(messageIDHeader); id != "" && o.classify().Failure() {
+		if id := o.from.Header(grains.MessageID); id != "" && o.classify().Failure() {
 			o.from.Logger().Warn("state: a goroutine responded with an error after its posted message was done; use actor.Reenter",
 				"id", id, "to", a.client.id.String(), "error", o.Message)
 		}

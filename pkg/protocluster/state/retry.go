@@ -36,6 +36,7 @@ type backend struct {
 	effects effects
 
 	warned, storeChecked logs.Throttle
+	woken                wakeUps
 }
 
 // A storeClient calls the store for one activation, with retries, and logs its problems.

@@ -50,6 +50,7 @@ type scheduler struct {
 	grains.Private
 
 	store  Store
+	share  *share            // nil if it delivers every reminder
 	warned *logs.Throttle    // shared by all slots, which would log the same problems
 	tasks  *background.Tasks // store calls and deliveries
 	slot   int
@@ -71,6 +72,7 @@ type scheduler struct {
 	unsettled   map[key]bool             // in flight, or with a result that is not yet stored
 	results     []Appointment            // to be passed to Store.Settle
 	failed      map[key]failure          // cleared on success
+	standby     standby
 }
 
 // A key identifies a stored reminder.
@@ -128,7 +130,7 @@ func (s *scheduler) start(ctx actor.Context) {
 		ctx.Stop(ctx.Self())
 		return
 	}
-	s.slot, s.cancel = slot, func() {}
+	s.slot, s.cancel, s.standby = slot, func() {}, standby{}
 	s.parked, s.perIdentity = make(map[cluster.Identity][]Appointment), make(map[cluster.Identity]int)
 	s.recent, s.unsettled, s.failed = make(map[key]func()), make(map[key]bool), make(map[key]failure)
 	ctx.System().Scheduler().SendRepeatedly(0, pollEvery, ctx.Self(), poll{})
@@ -177,10 +179,14 @@ func (s *scheduler) poll(ctx actor.Context) {
 
 // enqueue replaces the queue with the deliverable reminders in due.
 func (s *scheduler) enqueue(ctx actor.Context, due []Appointment) {
-	now, members := time.Now(), cluster.FromContext(ctx).View().Members
+	node, read := cluster.FromContext(ctx), len(due)
+	if s.share != nil {
+		due = s.standby.without(due, func(kind string) bool { return s.share.includes(node, kind) })
+	}
+	now, members := time.Now(), node.View().Members
 	maps.DeleteFunc(s.failed, func(_ key, f failure) bool { return now.Sub(f.retryAt) > maxRetryDelay }) // no longer stored
 	clear(s.parked)
-	s.skipped = 0
+	s.skipped = read - len(due)
 	s.queue = slices.DeleteFunc(due, func(r Appointment) bool {
 		if s.unsettled[keyOf(r)] {
 			return true

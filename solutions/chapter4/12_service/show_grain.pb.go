@@ -29,6 +29,19 @@ func NewShowKind(produce func() ShowGrain, opts ...cluster.KindOption) cluster.K
 	}, opts...)
 }
 
+// ShowGrainKind is the name of the kind that NewShowKind returns.
+const ShowGrainKind = "theater.Show"
+
+// ShowGrainID returns the full identity of a grain of kind theater.Show.
+func ShowGrainID(identity string) cluster.Identity {
+	return cluster.Identity{Kind: "theater.Show", Identity: identity}
+}
+
+// ShowGrainSelf returns a client with which a grain posts and schedules calls to itself.
+func ShowGrainSelf(ctx grain.Context) ShowGrainClient {
+	return NewShowGrainClient(ctx.Cluster(), ctx.Identity().Identity, grain.OfKind(ctx.Identity().Kind))
+}
+
 // ShowGrainClient calls one grain of kind theater.Show.
 // It is safe for concurrent use.
 type ShowGrainClient struct{ client grain.Client }

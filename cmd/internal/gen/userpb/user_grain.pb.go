@@ -28,6 +28,19 @@ func NewUserKind(produce func() UserGrain, opts ...cluster.KindOption) cluster.K
 	}, opts...)
 }
 
+// UserGrainKind is the name of the kind that NewUserKind returns.
+const UserGrainKind = "workshop.user.User"
+
+// UserGrainID returns the full identity of a grain of kind workshop.user.User.
+func UserGrainID(identity string) cluster.Identity {
+	return cluster.Identity{Kind: "workshop.user.User", Identity: identity}
+}
+
+// UserGrainSelf returns a client with which a grain posts and schedules calls to itself.
+func UserGrainSelf(ctx grain.Context) UserGrainClient {
+	return NewUserGrainClient(ctx.Cluster(), ctx.Identity().Identity, grain.OfKind(ctx.Identity().Kind))
+}
+
 // UserGrainClient calls one grain of kind workshop.user.User.
 // It is safe for concurrent use.
 type UserGrainClient struct{ client grain.Client }

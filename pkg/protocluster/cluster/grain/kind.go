@@ -9,6 +9,7 @@ import (
 	"google.golang.org/protobuf/proto"
 	"google.golang.org/protobuf/reflect/protoreflect"
 
+	"github.com/protocluster/workshop/internal/grainoptions"
 	"github.com/protocluster/workshop/pkg/protocluster/actor"
 	"github.com/protocluster/workshop/pkg/protocluster/cluster"
 	"github.com/protocluster/workshop/pkg/protocluster/internal/grains"
@@ -87,8 +88,8 @@ func wrongRequest(ctx Context, want reflect.Type) error {
 // NewKind returns a kind that implements service, calling produce to create each grain.
 // It is called by generated code.
 //
-// The kind is named after the service's full name. Set its Name field to use another
-// name.
+// The kind's name is the service's full name, or its option (protocluster.original_service). Set
+// the Name field to use another name.
 func NewKind[G any](
 	service protoreflect.ServiceDescriptor, produce func() G, handlers Handlers[G], opts ...cluster.KindOption,
 ) cluster.Kind {
@@ -105,7 +106,7 @@ func NewKind[G any](
 		props = actor.PropsFromProducer(func() actor.Actor { return &host[G]{kind: k, grain: produce()} })
 	}
 	opts = append([]cluster.KindOption{func(k *cluster.Kind) { k.Service = service }}, opts...)
-	return cluster.NewKind(string(service.FullName()), props, opts...)
+	return cluster.NewKind(grainoptions.Kind(service), props, opts...)
 }
 
 // kind holds the data shared by all grains of a kind.

@@ -3,7 +3,9 @@ package grain
 import (
 	"context"
 	"fmt"
+	"time"
 
+	"github.com/protocluster/workshop/pkg/protocluster/cluster"
 	"github.com/protocluster/workshop/pkg/protocluster/internal/grains"
 )
 
@@ -20,8 +22,8 @@ type PostOption = grains.PostOption
 func Post(ctx context.Context, c Client, m Method, request any, opts ...PostOption) error {
 	outbox, ok := ctx.Value(grains.StateKey{}).(grains.Outbox)
 	if !ok {
-		return fmt.Errorf("grain: cannot post %s to %s without an outbox; pass the context of a handler whose kind uses state.Keep",
-			m.Name, c.id)
+		return fmt.Errorf("grain: cannot post %s to %s without an outbox; pass the context of a handler whose kind uses state.Keep"+
+			" or state.Durable", m.Name, c.id)
 	}
 	p := grains.Post{Kind: c.id.Kind, Identity: c.id.Identity, Method: m.Name, Message: request}
 	for _, opt := range opts {
@@ -30,5 +32,42 @@ func Post(ctx context.Context, c Client, m Method, request any, opts ...PostOpti
 		}
 	}
 	outbox.Post(ctx, p)
+	return nil
+}
+
+// Schedule arranges for the calling grain to receive a call of one of its internal methods at the given
+// time, and then at intervals of every until it is canceled. It is called by generated code. The zero
+// time means now. An interval must be at least a second, and zero means that there is only one call.
+//
+// The method and the request identify the schedule, so scheduling an equal request again replaces it. The
+// encoded request must fit in about 700 bytes. The schedule is saved with the handler's other changes,
+// and is delivered at least once, like a state.Reminder. For a single call that takes effect exactly
+// once, use [Post] with state.After.
+//
+// Schedule returns an error only if c is the client of another grain, or ctx does not belong to a
+// handler of a kind with persistent state.
+func Schedule(ctx context.Context, c Client, m Method, request any, at time.Time, every time.Duration) error {
+	if at.IsZero() {
+		at = time.Now()
+	}
+	return c.schedule(ctx, m, request, at, every)
+}
+
+// Unschedule cancels the schedule that [Schedule] made for an equal request, if there is one, and returns
+// the same errors. It is called by generated code.
+func Unschedule(ctx context.Context, c Client, m Method, request any) error {
+	return c.schedule(ctx, m, request, time.Time{}, 0)
+}
+
+func (c Client) schedule(ctx context.Context, m Method, request any, at time.Time, every time.Duration) error {
+	calendar, ok := ctx.Value(grains.StateKey{}).(grains.Calendar)
+	if !ok {
+		return fmt.Errorf("grain: cannot schedule %s on %s; pass the context of a handler whose kind uses state.Durable", m.Name, c.id)
+	}
+	if self, _ := cluster.IdentityOf(ctx); self != c.id {
+		return fmt.Errorf("grain: %s cannot schedule %s on %s; a grain schedules only its own methods, so post the call with state.After",
+			self, m.Name, c.id)
+	}
+	calendar.Schedule(ctx, grains.Post{Method: m.Name, Message: request}, at, every)
 	return nil
 }

@@ -13,6 +13,8 @@ const (
 	// KeyAlias holds another spelling of the Key. A request is also a repeat of one whose Key
 	// was this value. Its own reply is stored under its Key.
 	KeyAlias = "protocluster-key-alias"
+	// KeyScope holds the principal who chose the Key. Equal keys of different principals are unrelated.
+	KeyScope = "protocluster-key-scope"
 	// Generated is set if the cluster chose the Key. Its value is FirstAttempt until an
 	// attempt has had an unknown outcome, and LaterAttempt from then on.
 	Generated = "protocluster-key-generated"
@@ -20,6 +22,9 @@ const (
 	// that key expires, in Unix milliseconds.
 	Expires = "protocluster-key-expires"
 )
+
+// MessageID is the header that carries the ID of a posted message or scheduled call to its handler.
+const MessageID = "protocluster-message-id"
 
 // AutomaticKey is the prefix of the keys that grain.js adds to calls that have none. The script
 // cannot tell which kinds need one, so it is not a mistake if such a key is ignored.
@@ -63,6 +68,15 @@ type Stasher interface {
 	Stash(ctx context.Context) any
 }
 
+// A Fixture is the value of [StateKey]. It gives package testkit access to an identity's state, which is a
+// pointer to the kind's state type.
+type Fixture interface {
+	// StoreState replaces the stored state of an identity that is not active.
+	StoreState(ctx context.Context, kind, identity string, state any) error
+	// CopyState returns a deep copy of the state of the handler that ctx belongs to.
+	CopyState(ctx context.Context) (any, error)
+}
+
 // CallsKey is the context key for the [Calls] of a keyed request's handler.
 type CallsKey struct{}
 
@@ -94,6 +108,12 @@ type StateKey struct{}
 // An Outbox saves messages together with the state of the actor that ctx belongs to.
 type Outbox interface {
 	Post(ctx context.Context, p Post)
+}
+
+// A Calendar is the value of [StateKey]. It saves scheduled calls in the same way.
+type Calendar interface {
+	// Schedule sets a reminder that delivers p to the actor itself, or cancels it if at is zero.
+	Schedule(ctx context.Context, p Post, at time.Time, every time.Duration)
 }
 
 // A Post is a message to be added to an [Outbox].

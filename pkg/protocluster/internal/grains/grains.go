@@ -39,3 +39,10 @@ func Is(id, kind, name string) bool {
 	n := len(Prefix) + len(kind)
 	return len(id) > n && id[n] == '/' && id[len(Prefix):n] == kind && id[:len(Prefix)] == Prefix && id[n+1:] == url.PathEscape(name)
 }
+
+// DeliveryPrefix begins the name of each kind that Join adds to deliver reminders and posted messages.
+// The rest is the name of a kind that uses the same store. It is part of the wire protocol.
+const DeliveryPrefix = "reminders-for:"
+
+// IsDelivery reports whether Join has added the named kind.
+func IsDelivery(kind string) bool { return strings.HasPrefix(kind, DeliveryPrefix) }

@@ -13,6 +13,7 @@ import (
 	"google.golang.org/protobuf/reflect/protoreflect"
 	"google.golang.org/protobuf/reflect/protoregistry"
 
+	"github.com/protocluster/workshop/internal/grainoptions"
 	"github.com/protocluster/workshop/pkg/protocluster/actor"
 	"github.com/protocluster/workshop/pkg/protocluster/internal/gen/remotepb"
 )
@@ -24,13 +25,14 @@ const maxDepth = 100
 
 // Types encodes and decodes messages. See remote.Types.
 type Types struct {
-	byType map[reflect.Type]*goType
-	byName map[string]decoder
-	errors sentinels
-	names  *typeNames
-	shapes shapes
-	losses losses
-	protos sync.Map // cache of decoders by protobuf name
+	renamed grainoptions.Renamed
+	byType  map[reflect.Type]*goType
+	byName  map[string]decoder
+	errors  sentinels
+	names   *typeNames
+	shapes  shapes
+	losses  losses
+	protos  sync.Map // cache of decoders by protobuf name
 }
 
 type decoder func(payload []byte) (any, error)
@@ -49,8 +51,8 @@ func NewTypes(values ...any) (*Types, error) {
 		"actor.PoisonPill": func([]byte) (any, error) { return &actor.PoisonPill{}, nil },
 		"actor.Stop":       func([]byte) (any, error) { return &actor.Stop{}, nil },
 	}}
-	t.byName["error"] = t.decodeError
-	var errs []error
+	t.byName["error"], t.renamed = t.decodeError, grainoptions.RenamedMessages()
+	errs := []error{t.renamed.Check()}
 	for _, err := range builtin {
 		errs = append(errs, t.errors.add(err))
 	}
@@ -91,7 +93,7 @@ func (t *Types) encode(buf []byte, lend func(n int) *[]byte, message any) (strin
 	if err != nil {
 		return "", nil, unencodable(m, err)
 	}
-	return string(m.ProtoReflect().Descriptor().FullName()), buf, nil
+	return t.renamed.Original(m.ProtoReflect().Descriptor().FullName()), buf, nil
 }
 
 func unencodable(message any, err error) error {
@@ -210,7 +212,7 @@ func (t *Types) decoder(name string) (decoder, error) {
 	}
 	found, ok := t.protos.Load(name)
 	if !ok {
-		m, err := protoregistry.GlobalTypes.FindMessageByName(protoreflect.FullName(name))
+		m, err := protoregistry.GlobalTypes.FindMessageByName(t.renamed.Current(name))
 		if err != nil {
 			return nil, Fault(ErrUnknownType,
 				"type %.200q is unknown to the receiving node; import its package there, or add it to remote.WithTypes", name)

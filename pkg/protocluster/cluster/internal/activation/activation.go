@@ -64,7 +64,9 @@ func (a *Activation) Eventual() bool { return !a.kind.Strict }
 // also backs its identity, instead of allocating a copy.
 func (a *Activation) Spawn(grain string) {
 	t := a.table
-	t.Counters.Activations.Add(1)
+	if !grains.IsDelivery(a.ID.Kind) {
+		t.Counters.Activations.Add(1)
+	}
 	if !grains.Is(grain, a.ID.Kind, a.ID.Identity) {
 		grain = a.ID.Grain()
 	}

@@ -225,13 +225,15 @@ func (t *Table) Filter(is func(a *Activation) bool) []*Activation {
 	return slices.DeleteFunc(all, func(a *Activation) bool { return !is(a) })
 }
 
-// Counts returns the number of activations per kind.
+// Counts returns the number of activations of each of the application's kinds.
 func (t *Table) Counts() map[string]uint64 {
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	counts := make(map[string]uint64, len(t.Kinds))
 	for name, k := range t.Kinds {
-		counts[name] = uint64(k.active)
+		if !grains.IsDelivery(name) {
+			counts[name] = uint64(k.active)
+		}
 	}
 	return counts
 }

@@ -153,7 +153,7 @@ func (d *Directory) WithKey(key *CallKey, kind string, pid *actor.PID, meta *act
 // those that open streams. Their replies cannot be stored.
 func fromLibrary(header map[string]string) bool {
 	for key := range header {
-		if strings.HasPrefix(key, "protocluster-") {
+		if strings.HasPrefix(key, "protocluster-") && key != grains.PrincipalHeader {
 			return true
 		}
 	}

@@ -11,6 +11,7 @@ import (
 
 	"google.golang.org/protobuf/reflect/protoreflect"
 
+	"github.com/protocluster/workshop/internal/grainoptions"
 	"github.com/protocluster/workshop/pkg/protocluster/actor"
 	"github.com/protocluster/workshop/pkg/protocluster/cluster/internal/roster"
 	"github.com/protocluster/workshop/pkg/protocluster/internal/gen/clusterpb"
@@ -98,9 +99,10 @@ func contractOf(service protoreflect.ServiceDescriptor) map[string]string {
 		if m.IsStreamingServer() {
 			returns = "returns a stream of"
 		}
-		terms[string(m.Name())] = fmt.Sprintf("takes %s and %s %s", m.Input().FullName(), returns, m.Output().FullName())
+		terms[grainoptions.Method(m)] = fmt.Sprintf("takes %s and %s %s",
+			grainoptions.Message(m.Input()), returns, grainoptions.Message(m.Output()))
 		for _, message := range []protoreflect.MessageDescriptor{m.Input(), m.Output()} {
-			addFields(terms, string(message.FullName())+" field ", message, contractDepth)
+			addFields(terms, grainoptions.Message(message)+" field ", message, contractDepth)
 		}
 	}
 	return terms

@@ -25,6 +25,19 @@ func NewAccountKind(produce func() AccountGrain, opts ...cluster.KindOption) clu
 	}, opts...)
 }
 
+// AccountGrainKind is the name of the kind that NewAccountKind returns.
+const AccountGrainKind = "protocluster.bench.account.Account"
+
+// AccountGrainID returns the full identity of a grain of kind protocluster.bench.account.Account.
+func AccountGrainID(identity string) cluster.Identity {
+	return cluster.Identity{Kind: "protocluster.bench.account.Account", Identity: identity}
+}
+
+// AccountGrainSelf returns a client with which a grain posts and schedules calls to itself.
+func AccountGrainSelf(ctx grain.Context) AccountGrainClient {
+	return NewAccountGrainClient(ctx.Cluster(), ctx.Identity().Identity, grain.OfKind(ctx.Identity().Kind))
+}
+
 // AccountGrainClient calls one grain of kind protocluster.bench.account.Account.
 // It is safe for concurrent use.
 type AccountGrainClient struct{ client grain.Client }

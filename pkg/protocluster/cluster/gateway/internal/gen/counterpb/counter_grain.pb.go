@@ -31,6 +31,19 @@ func NewCounterKind(produce func() CounterGrain, opts ...cluster.KindOption) clu
 	}, opts...)
 }
 
+// CounterGrainKind is the name of the kind that NewCounterKind returns.
+const CounterGrainKind = "counter.Counter"
+
+// CounterGrainID returns the full identity of a grain of kind counter.Counter.
+func CounterGrainID(identity string) cluster.Identity {
+	return cluster.Identity{Kind: "counter.Counter", Identity: identity}
+}
+
+// CounterGrainSelf returns a client with which a grain posts and schedules calls to itself.
+func CounterGrainSelf(ctx grain.Context) CounterGrainClient {
+	return NewCounterGrainClient(ctx.Cluster(), ctx.Identity().Identity, grain.OfKind(ctx.Identity().Kind))
+}
+
 // CounterGrainClient calls one grain of kind counter.Counter.
 // It is safe for concurrent use.
 type CounterGrainClient struct{ client grain.Client }

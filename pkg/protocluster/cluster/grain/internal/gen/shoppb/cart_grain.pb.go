@@ -34,6 +34,19 @@ func NewCartKind(produce func() CartGrain, opts ...cluster.KindOption) cluster.K
 	}, opts...)
 }
 
+// CartGrainKind is the name of the kind that NewCartKind returns.
+const CartGrainKind = "shop.Cart"
+
+// CartGrainID returns the full identity of a grain of kind shop.Cart.
+func CartGrainID(identity string) cluster.Identity {
+	return cluster.Identity{Kind: "shop.Cart", Identity: identity}
+}
+
+// CartGrainSelf returns a client with which a grain posts and schedules calls to itself.
+func CartGrainSelf(ctx grain.Context) CartGrainClient {
+	return NewCartGrainClient(ctx.Cluster(), ctx.Identity().Identity, grain.OfKind(ctx.Identity().Kind))
+}
+
 // CartGrainClient calls one grain of kind shop.Cart.
 // It is safe for concurrent use.
 type CartGrainClient struct{ client grain.Client }
@@ -86,6 +99,19 @@ func NewTillKind(produce func() TillGrain, opts ...cluster.KindOption) cluster.K
 	}, opts...)
 }
 
+// TillGrainKind is the name of the kind that NewTillKind returns.
+const TillGrainKind = "shop.Till"
+
+// TillGrainID returns the full identity of a grain of kind shop.Till.
+func TillGrainID(identity string) cluster.Identity {
+	return cluster.Identity{Kind: "shop.Till", Identity: identity}
+}
+
+// TillGrainSelf returns a client with which a grain posts and schedules calls to itself.
+func TillGrainSelf(ctx grain.Context) TillGrainClient {
+	return NewTillGrainClient(ctx.Cluster(), ctx.Identity().Identity, grain.OfKind(ctx.Identity().Kind))
+}
+
 // TillGrainClient calls one grain of kind shop.Till.
 // It is safe for concurrent use.
 type TillGrainClient struct{ client grain.Client }
@@ -123,6 +149,19 @@ func NewBellKind(produce func() BellGrain, opts ...cluster.KindOption) cluster.K
 		"Ring": grain.Unary(BellGrain.Ring),
 		"Toll": grain.Unary(BellGrain.Toll),
 	}, opts...)
+}
+
+// BellGrainKind is the name of the kind that NewBellKind returns.
+const BellGrainKind = "shop.Bell"
+
+// BellGrainID returns the full identity of a grain of kind shop.Bell.
+func BellGrainID(identity string) cluster.Identity {
+	return cluster.Identity{Kind: "shop.Bell", Identity: identity}
+}
+
+// BellGrainSelf returns a client with which a grain posts and schedules calls to itself.
+func BellGrainSelf(ctx grain.Context) BellGrainClient {
+	return NewBellGrainClient(ctx.Cluster(), ctx.Identity().Identity, grain.OfKind(ctx.Identity().Kind))
 }
 
 // BellGrainClient calls one grain of kind shop.Bell.

@@ -1,0 +1,225 @@
+package grain_test
+
+import (
+	"cmp"
+	"context"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"slices"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/stretchr/testify/assert"
+	"github.com/stretchr/testify/require"
+	"google.golang.org/grpc/codes"
+	"google.golang.org/grpc/status"
+	"google.golang.org/protobuf/types/known/emptypb"
+
+	"github.com/protocluster/workshop/pkg/protocluster/actor"
+	"github.com/protocluster/workshop/pkg/protocluster/cluster"
+	"github.com/protocluster/workshop/pkg/protocluster/cluster/grain"
+	"github.com/protocluster/workshop/pkg/protocluster/cluster/grain/internal/gen/bankpb"
+	"github.com/protocluster/workshop/pkg/protocluster/cluster/identitylookup/partition"
+	"github.com/protocluster/workshop/pkg/protocluster/state"
+	"github.com/protocluster/workshop/pkg/protocluster/state/memory"
+	"github.com/protocluster/workshop/pkg/protocluster/testkit"
+)
+
+type savings struct {
+	Cents int64
+	Steps []string // the principal and message ID of each internal call
+}
+
+// account implements bankpb.AccountFeesGrain. If before is set, Transfer calls it instead of transferring.
+type account struct {
+	before func(ctx grain.Context, r *bankpb.TransferRequest) error
+}
+
+func (a account) Transfer(ctx grain.Context, r *bankpb.TransferRequest) (*bankpb.Money, error) {
+	if a.before != nil {
+		return nil, a.before(ctx, r)
+	}
+	s := state.Of[savings](ctx)
+	s.Cents -= r.GetCents()
+	err := bankpb.NewAccountGrainClient(ctx.Cluster(), r.GetTo()).PostCredit(ctx, &bankpb.Money{Cents: r.GetCents()})
+	if s.Cents < 0 {
+		return nil, status.Error(codes.FailedPrecondition, "insufficient funds")
+	}
+	return &bankpb.Money{Cents: s.Cents}, err
+}
+
+func (account) Balance(ctx grain.Context, _ *emptypb.Empty) (*bankpb.Money, error) {
+	return &bankpb.Money{Cents: state.Of[savings](ctx).Cents}, nil
+}
+
+func (account) Credit(ctx grain.Context, m *bankpb.Money) (*emptypb.Empty, error) {
+	s := state.Of[savings](ctx)
+	s.Cents += m.GetCents()
+	s.Steps = append(s.Steps, cluster.PrincipalOf(ctx)+"|"+state.MessageID(ctx))
+	return nil, nil
+}
+
+func (a account) ChargeFee(ctx grain.Context, m *bankpb.Money) (*emptypb.Empty, error) {
+	return a.Credit(ctx, &bankpb.Money{Cents: -m.GetCents()})
+}
+
+func accounts(a account, opts ...cluster.KindOption) func(state.Store) []cluster.Kind {
+	return func(store state.Store) []cluster.Kind {
+		opts := append([]cluster.KindOption{state.Durable(store, state.Type[savings]{})}, opts...)
+		return []cluster.Kind{bankpb.NewAccountFeesKind(func() bankpb.AccountFeesGrain { return a }, opts...)}
+	}
+}
+
+func savingsOf(t *testing.T, store state.Store, name string) (s savings) {
+	t.Helper()
+	r, err := store.Load(t.Context(), bankpb.AccountGrainID(name), actor.Token{})
+	require.NoError(t, err)
+	if r.State.JSON != nil {
+		require.NoError(t, json.Unmarshal(r.State.JSON, &s))
+	}
+	return s
+}
+
+// One option makes a transfer safe under every fault.
+func TestDurable_TransfersOnceUnderFaults(t *testing.T) {
+	var store state.Store
+	testkit.Explore(t, testkit.Scenario{
+		Kinds: func(s state.Store) []cluster.Kind { store = s; return accounts(account{})(s) },
+		Run: func(ctx context.Context, client *cluster.Cluster) error {
+			retry := func(call func() error) error {
+				for call() != nil && ctx.Err() == nil {
+					testkit.Advance(time.Second)
+				}
+				return ctx.Err()
+			}
+			ada := bankpb.NewAccountGrainClient(client, "ada")
+			return cmp.Or(retry(func() error {
+				_, err := ada.Credit(ctx, &bankpb.Money{Cents: 10}, cluster.WithIdempotencyKey("open"))
+				return err
+			}), retry(func() error {
+				_, err := ada.Transfer(cluster.ContextWithPrincipal(ctx, "ada"), &bankpb.TransferRequest{To: "bob", Cents: 3}, cluster.WithIdempotencyKey("pay"))
+				return err
+			}))
+		},
+		Check: func(context.Context, *cluster.Cluster) error {
+			if ada, bob := savingsOf(t, store, "ada"), savingsOf(t, store, "bob"); ada.Cents != 7 || bob.Cents != 3 || bob.Steps[0][0] != '|' {
+				return fmt.Errorf("ada has %v and bob has %v, want 7, and 3 without a principal", ada, bob)
+			}
+			return nil
+		},
+	})
+}
+
+func TestRunGrain(t *testing.T) {
+	testkit.RunGrain(t, accounts(account{}), bankpb.AccountGrainID("ada"), func(t *testing.T, g *testkit.Grain[savings]) {
+		ada := bankpb.NewAccountGrainClient(g.Node, "ada")
+		assert.Equal(t, &savings{}, g.State())
+		g.SetState(&savings{Cents: 10, Steps: []string{"first"}})
+		before := g.State()
+		before.Steps[0] = "changed by the test"
+
+		_, err := ada.Transfer(t.Context(), &bankpb.TransferRequest{To: "ada", Cents: 11})
+		assert.Equal(t, codes.FailedPrecondition, status.Code(err))
+		assert.Empty(t, g.Posted())
+
+		_, err = ada.Transfer(t.Context(), &bankpb.TransferRequest{To: "ada", Cents: 3})
+		require.NoError(t, err)
+		testkit.Advance(time.Minute)
+		assert.Equal(t, &savings{Cents: 7, Steps: []string{"first"}}, g.State(), "the message is held")
+		posted := g.Posted()
+		require.Len(t, posted, 1)
+		assert.Equal(t, testkit.Post{To: bankpb.AccountGrainID("ada"), Method: "Credit", Message: posted[0].Message}, posted[0])
+
+		_, err = ada.Credit(t.Context(), posted[0].Message.(*bankpb.Money))
+		require.NoError(t, err)
+		assert.EqualValues(t, 10, g.State().Cents)
+		assert.Regexp(t, `^\|.+`, g.State().Steps[1], "it has a message ID")
+
+		g.SetState(nil)
+		assert.Equal(t, &savings{}, g.State())
+	})
+}
+
+func TestRunGrain_SetsTheStateOfAJournal(t *testing.T) {
+	kinds := func(store state.Store) []cluster.Kind {
+		return []cluster.Kind{cluster.NewKind("log", actor.PropsFromFunc(func(ctx actor.Context) {
+			if n, ok := ctx.Message().(int64); ok {
+				state.Raise(ctx, &n)
+				ctx.Respond(true)
+			}
+		}), state.Durable(store, state.Journal[savings, int64]{Apply: func(s *savings, n *int64) { s.Cents += *n }}))}
+	}
+	id := cluster.Identity{Kind: "log", Identity: "1"}
+	testkit.RunGrain(t, kinds, id, func(t *testing.T, g *testkit.Grain[savings]) {
+		for _, start := range []int64{10, 0, 20} {
+			g.SetState(&savings{Cents: start})
+			_, err := cluster.Request[bool](t.Context(), g.Node, id, int64(5))
+			require.NoError(t, err)
+			assert.Equal(t, start+5, g.State().Cents)
+		}
+	})
+}
+
+// fees schedules a fee of r.Cents each minute, or cancels it if r.To is "stop".
+func fees(ctx grain.Context, r *bankpb.TransferRequest) error {
+	self, fee := bankpb.AccountFeesGrainSelf(ctx), &bankpb.Money{Cents: r.GetCents()}
+	switch r.GetTo() {
+	case "stop":
+		return self.UnscheduleChargeFee(ctx, fee)
+	case "fail":
+		return cmp.Or(self.ScheduleChargeFee(ctx, fee, time.Time{}, 0), errors.New("failed"))
+	case "other":
+		return bankpb.NewAccountFeesGrainClient(ctx.Cluster(), "bob").ScheduleChargeFee(ctx, fee, time.Time{}, 0)
+	case "large":
+		return grain.Schedule(ctx, grain.NewClient(ctx.Cluster(), bankpb.AccountGrainKind, "ada"), grain.Method{Name: "Transfer"},
+			&bankpb.TransferRequest{To: strings.Repeat("x", 800)}, time.Time{}, 0)
+	}
+	return self.ScheduleChargeFee(ctx, fee, time.Now().Add(time.Minute), time.Minute)
+}
+
+func TestSchedule(t *testing.T) {
+	for name, opts := range map[string][]cluster.KindOption{"single": nil, "batched": {state.BatchCommits()}} {
+		t.Run(name, func(t *testing.T) {
+			store := memory.New()
+			testkit.Run(t, 3, func(t *testing.T, c *testkit.Cluster) {
+				client := c.AddClient()
+				call := func(to string, cents int64) error {
+					ctx := cluster.ContextWithPrincipal(t.Context(), "ada")
+					_, err := bankpb.NewAccountGrainClient(client.Cluster, "ada").Transfer(ctx, &bankpb.TransferRequest{To: to, Cents: cents})
+					return err
+				}
+				require.NoError(t, errors.Join(call("", 1), call("", 1), call("", 100)))
+				assert.ErrorContains(t, call("fail", 1000), "failed")
+				assert.ErrorContains(t, call("other", 1000), "a grain schedules only its own methods")
+				assert.ErrorContains(t, call("large", 0), "too large")
+				testkit.Advance(time.Minute + time.Second)
+				assert.EqualValues(t, -101, savingsOf(t, store, "ada").Cents, "an equal request replaces the schedule")
+
+				require.NoError(t, call("stop", 100))
+				c.Kill(c.NodeOf(client, bankpb.AccountGrainID("ada")))
+				testkit.Advance(2 * time.Minute)
+				got := savingsOf(t, store, "ada")
+				assert.EqualValues(t, -103, got.Cents)
+				assert.Len(t, slices.Compact(slices.Sorted(slices.Values(got.Steps))), 4, "each call has its own ID")
+				assert.NotContains(t, strings.Join(got.Steps, " "), "ada|")
+			}, testkit.WithKinds(accounts(account{fees}, opts...)(store)...), testkit.WithLookup(partition.New()))
+		})
+	}
+}
+
+func TestRunGrain_ListsScheduledCalls(t *testing.T) {
+	testkit.RunGrain(t, accounts(account{fees}), bankpb.AccountGrainID("ada"), func(t *testing.T, g *testkit.Grain[savings]) {
+		for _, r := range []*bankpb.TransferRequest{{Cents: 1}, {Cents: 2}, {Cents: 2}, {To: "stop", Cents: 1}} {
+			_, err := bankpb.NewAccountGrainClient(g.Node, "ada").Transfer(t.Context(), r)
+			require.NoError(t, err)
+		}
+		testkit.Advance(time.Hour)
+		posted := g.Posted()
+		require.Len(t, posted, 1)
+		assert.Equal(t, testkit.Post{To: bankpb.AccountGrainID("ada"), Method: "ChargeFee", Message: posted[0].Message, Delay: time.Minute}, posted[0])
+		assert.EqualValues(t, 2, posted[0].Message.(*bankpb.Money).GetCents())
+		assert.Zero(t, g.State().Cents)
+	})
+}

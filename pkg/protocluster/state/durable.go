@@ -1,0 +1,57 @@
+package state
+
+import (
+	"cmp"
+	"fmt"
+	"time"
+
+	"github.com/protocluster/workshop/pkg/protocluster/cluster"
+	"github.com/protocluster/workshop/pkg/protocluster/internal/grains"
+)
+
+// The limits of a Durable kind.
+const (
+	durableIdleTimeout = 10 * time.Minute
+	durableMaxActive   = 10_000
+)
+
+// Durable gives a kind persistent state, with the settings that suit a public service. The
+// argument t is a [Type], or a [Journal] for an event-sourced kind. It stands for these options:
+//
+//	state.Keep(store, t)                      // or KeepJournal
+//	state.Deduplicate(24 * time.Hour)         // a retried call takes effect once
+//	state.RollbackOnError()                   // a failed call changes nothing
+//	cluster.WithIdleTimeout(10 * time.Minute) // an unused identity leaves memory
+//	cluster.WithMaxActive(10_000)             // callers cannot fill a member's memory
+//
+// To change the retention or a limit, pass that option after Durable. To do without deduplication or
+// rollback, list the other options instead. The stored data is the same either way.
+func Durable(store Store, t typeOrJournal) cluster.KindOption {
+	return func(kind *cluster.Kind) {
+		if t == nil {
+			kind.Refuse(fmt.Errorf("state: kind %q passes nil to state.Durable; pass a type, as in state.Type[Cart]{}", kind.Name))
+			return
+		}
+		t.keep(store)(kind)
+		if kind.Props == nil {
+			return // Join reports this
+		}
+		switch k, ok := kind.Props.Value(grains.StateKey{}).(*keeper); {
+		case !ok: // the reason is recorded
+		case k.manual:
+			kind.Refuse(fmt.Errorf("state: kind %q cannot use state.Durable with Type.Manual; use state.Keep", kind.Name))
+		default:
+			Deduplicate(0)(kind)
+			RollbackOnError()(kind)
+			kind.IdleTimeout, kind.MaxActive = cmp.Or(kind.IdleTimeout, durableIdleTimeout), cmp.Or(kind.MaxActive, durableMaxActive)
+		}
+	}
+}
+
+// typeOrJournal is a Type or a Journal.
+type typeOrJournal interface {
+	keep(store Store) cluster.KindOption
+}
+
+func (t Type[T]) keep(store Store) cluster.KindOption       { return Keep(store, t) }
+func (j Journal[T, E]) keep(store Store) cluster.KindOption { return KeepJournal(store, j) }

@@ -1,0 +1,154 @@
+package testkit
+
+import (
+	"cmp"
+	"context"
+	"crypto/rand"
+	"slices"
+	"testing"
+	"testing/synctest"
+	"time"
+
+	"github.com/protocluster/workshop/internal/grainoptions"
+	"github.com/protocluster/workshop/pkg/protocluster/actor"
+	"github.com/protocluster/workshop/pkg/protocluster/cluster"
+	"github.com/protocluster/workshop/pkg/protocluster/internal/grains"
+	"github.com/protocluster/workshop/pkg/protocluster/state"
+	"github.com/protocluster/workshop/pkg/protocluster/state/memory"
+)
+
+// A Grain is one virtual actor under test, whose persistent state is a T. Call it through Node, for
+// example with its generated client. Call the methods only from the test's goroutine.
+type Grain[T any] struct {
+	Node *cluster.Cluster
+
+	t       *testing.T
+	id      cluster.Identity
+	store   *holdingStore
+	fixture grains.Fixture
+}
+
+// A Post is a message that a [Grain] has posted, or a call that it has scheduled.
+type Post struct {
+	To      cluster.Identity
+	Method  string // the original name of a typed grain's method, or ""
+	Message any
+	Delay   time.Duration // from the handler until the message is due
+}
+
+// RunGrain tests the virtual actor id on its own. It hosts kinds, with an empty store, on one member
+// in a [testing/synctest] bubble, and calls f.
+//
+// Posted messages and scheduled calls are recorded instead of delivered, so each call runs one step of a
+// saga. To run the next step, call its method. A direct call of an internal method gets a
+// [state.MessageID], as it would if it had been posted.
+func RunGrain[T any](t *testing.T, kinds func(state.Store) []cluster.Kind, id cluster.Identity, f func(t *testing.T, g *Grain[T]),
+	opts ...ClusterOption,
+) {
+	t.Helper()
+	synctest.Test(t, func(t *testing.T) {
+		t.Helper()
+		g := &Grain[T]{t: t, id: id, store: &holdingStore{Store: memory.New()}}
+		hosted := slices.Clone(kinds(g.store))
+		i := slices.IndexFunc(hosted, func(k cluster.Kind) bool { return k.Name == id.Kind })
+		if i < 0 {
+			t.Fatalf("testkit: none of the %d kinds is named %q", len(hosted), id.Kind)
+		}
+		if err := hosted[i].Validate(); err != nil {
+			t.Fatal(err)
+		}
+		if g.fixture, _ = hosted[i].Props.Value(grains.StateKey{}).(grains.Fixture); g.fixture == nil {
+			t.Fatalf("testkit: kind %q has no persistent state; add state.Durable, or test it with testkit.Run", id.Kind)
+		}
+		hosted[i].Props = hosted[i].Props.With(actor.WithReceiverMiddleware(g.receive))
+		c := NewCluster(t, 1, append([]ClusterOption{WithKinds(hosted...), withMessageIDs(hosted[i])}, opts...)...)
+		defer c.Close()
+		g.Node = c.Node(0).Cluster
+		f(t, g)
+	})
+}
+
+// withMessageIDs gives each call of an internal method of kind a message ID.
+func withMessageIDs(kind cluster.Kind) ClusterOption {
+	public := map[string]bool{"": true}
+	for i := 0; kind.Service != nil && i < kind.Service.Methods().Len(); i++ {
+		m := kind.Service.Methods().Get(i)
+		public[grainoptions.Method(m)] = !grainoptions.Internal(m)
+	}
+	filter := func(next cluster.CallFunc) cluster.CallFunc {
+		return func(ctx context.Context, call *cluster.Call) (any, error) {
+			if _, nested := actor.FromContext(ctx); !nested && call.ID.Kind == kind.Name && !public[call.Method] {
+				call.SetHeader(grains.MessageID, cmp.Or(call.Header(grains.Key), rand.Text()))
+			}
+			return next(ctx, call)
+		}
+	}
+	return WithConfig(func(_ int, c *cluster.Config) *cluster.Config { return c.With(cluster.WithOutgoingFilters(filter)) })
+}
+
+// copyState asks the actor for a copy of its state.
+type copyState struct {
+	grains.Private
+
+	state any
+}
+
+func (g *Grain[T]) receive(next actor.ReceiveFunc) actor.ReceiveFunc {
+	return func(ctx actor.Context) {
+		m, ok := ctx.Message().(*copyState)
+		if !ok {
+			next(ctx)
+			return
+		}
+		state.ReadOnly(ctx)
+		var err error
+		if m.state, err = g.fixture.CopyState(ctx); err != nil {
+			ctx.Respond(err)
+			return
+		}
+		ctx.Respond(true)
+	}
+}
+
+// SetState replaces the stored state. If the actor is active, it is stopped first, so the next call
+// starts it with the new state.
+func (g *Grain[T]) SetState(value *T) {
+	g.t.Helper()
+	system := g.Node.System()
+	if err := system.StopAndWait(g.t.Context(), actor.NewPID(system.Address(), grains.ID(g.id.Kind, g.id.Identity))); err != nil {
+		g.t.Fatalf("testkit: stop %s: %v", g.id, err)
+	}
+	if err := g.fixture.StoreState(g.t.Context(), g.id.Kind, g.id.Identity, cmp.Or(value, new(T))); err != nil {
+		g.t.Fatalf("testkit: set the state of %s: %v", g.id, err)
+	}
+}
+
+// State returns a copy of the actor's state. It activates the actor if necessary.
+func (g *Grain[T]) State() *T {
+	g.t.Helper()
+	m := new(copyState)
+	if _, err := cluster.Request[bool](g.t.Context(), g.Node, g.id, m, cluster.Idempotent()); err != nil {
+		g.t.Fatalf("testkit: read the state of %s: %v", g.id, err)
+	}
+	value, ok := m.state.(*T)
+	if !ok {
+		g.t.Fatalf("testkit: the state of %s is a %T, not a %T", g.id, m.state, value)
+	}
+	return value
+}
+
+// Posted returns the messages that the actor has posted so far, in order, followed by the calls that it
+// has scheduled and not canceled. It includes only what was saved.
+func (g *Grain[T]) Posted() []Post {
+	g.t.Helper()
+	synctest.Wait()
+	var all []Post
+	for _, m := range g.store.from(g.id) {
+		message, err := g.Node.Remote().Types().Decode(m.Payload.Type, m.Payload.Data)
+		if err != nil {
+			g.t.Fatalf("testkit: decode a message from %s: %v", g.id, err)
+		}
+		all = append(all, Post{To: m.To, Method: m.Method, Message: message, Delay: m.delay})
+	}
+	return all
+}

@@ -1,0 +1,72 @@
+package testkit
+
+import (
+	"context"
+	"slices"
+	"sync"
+	"time"
+
+	"github.com/protocluster/workshop/pkg/protocluster/cluster"
+	"github.com/protocluster/workshop/pkg/protocluster/internal/grains"
+	"github.com/protocluster/workshop/pkg/protocluster/state"
+	"github.com/protocluster/workshop/pkg/protocluster/state/memory"
+)
+
+// A holdingStore keeps posted messages and scheduled calls to itself, so that they are never delivered.
+type holdingStore struct {
+	*memory.Store
+
+	mu                sync.Mutex
+	posted, scheduled []held
+}
+
+// held is a posted message, or a scheduled call whose ID is the name of its reminder.
+type held struct {
+	state.Message
+
+	delay time.Duration
+}
+
+// Save implements [state.Store].
+func (s *holdingStore) Save(ctx context.Context, c *state.Change) error {
+	return s.apply(ctx, c, s.Store.Save, false)
+}
+
+// Erase implements [state.Eraser].
+func (s *holdingStore) Erase(ctx context.Context, c *state.Change) error {
+	return s.apply(ctx, c, s.Store.Erase, true)
+}
+
+func (s *holdingStore) apply(ctx context.Context, c *state.Change, save func(context.Context, *state.Change) error, erases bool) error {
+	rest := *c
+	rest.Posted = nil
+	rest.Appointments = slices.DeleteFunc(slices.Clone(c.Appointments), func(r state.Appointment) bool {
+		_, scheduled := grains.ParseScheduledCall(r.Name)
+		return scheduled
+	})
+	if err := save(ctx, &rest); err != nil {
+		return err
+	}
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	now := time.Now().Truncate(time.Millisecond)
+	for _, m := range c.Posted {
+		s.posted = append(s.posted, held{m, max(m.Due.Sub(now), 0)})
+	}
+	s.scheduled = slices.DeleteFunc(s.scheduled, func(m held) bool { return erases && m.From == c.ID })
+	for _, r := range c.Appointments {
+		s.scheduled = slices.DeleteFunc(s.scheduled, func(m held) bool { return m.From == r.ID && m.ID == r.Name })
+		if call, ok := grains.ParseScheduledCall(r.Name); ok && !r.At.IsZero() {
+			m := state.Message{ID: r.Name, From: r.ID, To: r.ID, Method: call.Method, Payload: state.Payload{Type: call.Type, Data: call.Data}}
+			s.scheduled = append(s.scheduled, held{m, max(r.At.Sub(now), 0)})
+		}
+	}
+	return nil
+}
+
+// from returns the messages of one sender.
+func (s *holdingStore) from(id cluster.Identity) []held {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	return slices.DeleteFunc(slices.Concat(s.posted, s.scheduled), func(m held) bool { return m.From != id })
+}
