@@ -23,11 +23,12 @@ type module struct {
 // A goPackage is a package as "go list" describes it.
 type goPackage struct {
 	Dir, ImportPath, Name              string
-	DepOnly                            bool // it belongs to another module
+	Module                             struct{ Path string }
 	GoFiles, TestGoFiles, XTestGoFiles []string
 	IgnoredGoFiles                     []string
 	Deps, TestImports, XTestImports    []string
 
+	dependency    bool // it belongs to another module
 	registrations []registration
 }
 
@@ -59,7 +60,7 @@ func (m *module) load(ctx context.Context, download bool) {
 		return
 	}
 	cmd := exec.CommandContext(ctx, "go", "list", "-e", "-deps",
-		"-json=Dir,ImportPath,Name,DepOnly,GoFiles,TestGoFiles,XTestGoFiles,IgnoredGoFiles,Deps,TestImports,XTestImports", "./...")
+		"-json=Dir,ImportPath,Name,Module,GoFiles,TestGoFiles,XTestGoFiles,IgnoredGoFiles,Deps,TestImports,XTestImports", "./...")
 	cmd.Dir = m.dir
 	if !download {
 		cmd.Env = append(cmd.Environ(), "GOPROXY=off")
@@ -70,6 +71,7 @@ func (m *module) load(ctx context.Context, download bool) {
 		if decoder.Decode(p) != nil {
 			return
 		}
+		p.dependency = p.Module.Path != m.path
 		for _, name := range p.GoFiles {
 			if strings.HasSuffix(name, ".pb.go") {
 				file := filepath.Join(p.Dir, name)
@@ -90,14 +92,14 @@ func (m *module) foreign(importPath string) bool {
 // taken reports whether a dependency registers a file with this name.
 func (m *module) taken(name string) bool {
 	return slices.ContainsFunc(m.packages, func(p *goPackage) bool {
-		return p.DepOnly && slices.ContainsFunc(p.registrations, func(r registration) bool { return r.descriptor.GetName() == name })
+		return p.dependency && slices.ContainsFunc(p.registrations, func(r registration) bool { return r.descriptor.GetName() == name })
 	})
 }
 
 // mentions reports whether an identifier appears in the module's handwritten code.
 func (m *module) mentions(identifier string) bool {
 	for _, p := range m.packages {
-		if p.DepOnly {
+		if p.dependency {
 			continue
 		}
 		for _, name := range slices.Concat(p.GoFiles, p.TestGoFiles, p.XTestGoFiles, p.IgnoredGoFiles) {
@@ -117,13 +119,13 @@ func (p *goPackage) links(other *goPackage) bool {
 
 // linked reports whether one of the module's packages brings a and b into the same program.
 func (m *module) linked(a, b *goPackage) bool {
-	return a == b || slices.ContainsFunc(m.packages, func(p *goPackage) bool { return !p.DepOnly && p.links(a) && p.links(b) })
+	return a == b || slices.ContainsFunc(m.packages, func(p *goPackage) bool { return !p.dependency && p.links(a) && p.links(b) })
 }
 
 // unused reports whether no package or test imports p.
 func (m *module) unused(p *goPackage) bool {
 	return p.Name != "main" && !slices.ContainsFunc(m.packages, func(user *goPackage) bool {
-		return !user.DepOnly && slices.Contains(slices.Concat(user.Deps, user.TestImports, user.XTestImports), p.ImportPath)
+		return !user.dependency && slices.Contains(slices.Concat(user.Deps, user.TestImports, user.XTestImports), p.ImportPath)
 	})
 }
 

@@ -171,7 +171,7 @@ func (m *module) checkPair(a, b entry) error {
 		return nil
 	}
 	other := display(b.file)
-	if b.owner.DepOnly {
+	if b.owner.dependency {
 		other = b.owner.ImportPath
 	} else if !b.generated {
 		fix += "; if " + other + " is out of date, delete it and generate again"
