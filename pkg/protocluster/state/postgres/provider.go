@@ -29,10 +29,10 @@ const (
 // and so supports strict kinds. It creates the tables of membership.sql if they are missing, or
 // returns an error if the store was opened with [WithoutMigration].
 //
-// Each node opens one more connection with the settings of the store's pool, so that membership
-// never waits for saves. It must lead to the primary, directly or through PgBouncer. If the
-// database is unavailable, the members keep their leases for more than a minute. See
-// docs/databases.md for the effects of a failover or a restore.
+// Each node opens one more connection with the settings of the store's pool, except its tracer,
+// so that membership never waits for saves. It must lead to the primary, directly or through
+// PgBouncer. If the database is unavailable, the members keep their leases for more than a
+// minute. See docs/databases.md for the effects of a failover or a restore.
 func (s *Store) Provider(ctx context.Context) (cluster.ViewStore, error) {
 	ctx, cancel := context.WithTimeout(ctx, openTimeout)
 	defer cancel()
@@ -56,6 +56,7 @@ func (s *Store) Provider(ctx context.Context) (cluster.ViewStore, error) {
 func viewPoolConfig(c *pgxpool.Config) *pgxpool.Config {
 	c.MaxConns, c.MinConns, c.MinIdleConns = 1, 0, 0
 	c.ShouldPing = func(context.Context, pgxpool.ShouldPingParams) bool { return false } // polling tests the connection
+	c.ConnConfig.Tracer = nil                                                            // every poll would start a trace
 	c.ConnConfig.ConnectTimeout = cmp.Or(c.ConnConfig.ConnectTimeout, viewConnectTimeout)
 	// With the simple protocol, a transaction is a single message. A node that pauses or
 	// disappears therefore holds no locks, and nothing is prepared in a pooler's session.

@@ -178,6 +178,7 @@ func eachDump(t *testing.T, pattern string, f func(t *testing.T, dump string)) {
 // checkDump verifies the data that the release behind dump was able to store.
 func checkDump(t *testing.T, store state.Store, dump string) {
 	t.Helper()
+	checkView(t, store)
 	t.Run("state", func(t *testing.T) { check(t, store) })
 	if strings.Contains(dump, "grain_outbox") {
 		checkEffects(t, store)
