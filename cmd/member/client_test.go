@@ -6,6 +6,7 @@ import (
 	"encoding/json"
 	"fmt"
 	"io"
+	"path/filepath"
 	"strings"
 	"testing"
 	"time"
@@ -42,6 +43,17 @@ func startMember(t *testing.T, args ...string) {
 			t.Errorf("run %v = %v, want nil after cancellation", args, err)
 		}
 	})
+}
+
+// With -provider database, a load client also finds the members in -store.
+func TestRun_DatabaseProvider(t *testing.T) {
+	observe, store := free(t, 1)[0], filepath.Join(t.TempDir(), "shop.db")
+	startMember(t, "-name", "m1", "-provider", "database", "-store", store, "-ledger", "http://"+observe+"/ledger")
+	startMember(t, "-load", "20", "-observe", observe, "-provider", "database", "-store", store)
+	r := awaitReport(t, observe, func(total checker.Counts) bool { return total.Answered >= 40 })
+	if len(r.Violations) > 0 || len(r.Members) != 1 {
+		t.Errorf("members %v, violations %v; want one member and no violations", r.Members, r.Violations)
+	}
 }
 
 // A load client checks a member's replies and writes, and both nodes answer probes. A

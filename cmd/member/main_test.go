@@ -67,14 +67,14 @@ func TestConfig_ReportsAllErrors(t *testing.T) {
 		{
 			"unknown names", []string{"-address", "nowhere", "-provider", "zookeeper", "-lookup", "magic", "-kinds", "user, unicorn"},
 			[]string{
-				"host:port, such as", `unknown -provider "zookeeper"; use automanaged, consul, etcd or kubernetes`,
+				"host:port, such as", `unknown -provider "zookeeper"; use automanaged, database, consul, etcd or kubernetes`,
 				`unknown -lookup "magic"; use disthash, partition or chapter4`, `unknown kind "unicorn" in -kinds; available kinds: user`,
 			},
 		},
 		{
 			"automanaged", []string{"-lookup", "partition", "-consul", "127.0.0.1:8500", "-consul-prefix", "rooms"},
 			[]string{
-				"-lookup partition requires a view store", "use -provider consul, etcd or kubernetes, or -lookup disthash",
+				"-lookup partition requires a view store", "use -provider database, consul, etcd or kubernetes, or -lookup disthash",
 				"-consul does not apply to -provider automanaged", "-consul-prefix does not apply to -provider automanaged",
 			},
 		},

@@ -24,7 +24,7 @@
 // If it cannot reach any member, or is itself killed, the members wait for the lease as
 // usual. Killing the parent also kills the child.
 //
-// The cluster must use a provider with a view store, such as consul, etcd or kubernetes.
+// The cluster must use a provider with a view store, such as a database, consul or etcd.
 // Parent processes are supported on Linux and macOS. On other systems, Run returns
 // immediately and the program runs without one.
 package parent

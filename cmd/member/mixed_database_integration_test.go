@@ -1,0 +1,38 @@
+//go:build integration
+
+package main
+
+import (
+	"context"
+	"os"
+	"path/filepath"
+	"testing"
+	"time"
+)
+
+// A service can switch to -provider database and back, and a released member can use the
+// database while it holds the view of another cluster.
+func TestMember_ReleasesShareTheDatabase(t *testing.T) {
+	all := releases(t)
+	current := buildMember(t, filepath.Join("..", ".."))
+	for _, release := range all {
+		if _, err := os.Stat(filepath.Join(release, "pkg", "protocluster", "state", "sqlite")); err != nil {
+			continue // the release has no -store
+		}
+		t.Run(filepath.Base(release), func(t *testing.T) {
+			released, store := buildMember(t, release), filepath.Join(t.TempDir(), "shop.db")
+			ctx, cancel := context.WithTimeout(t.Context(), time.Minute)
+			defer cancel()
+			start := func(name, program string, args ...string) *process {
+				p := launch(t, name, program, append(args, "-store", store)...)
+				p.awaitLog(ctx, "up")
+				return p
+			}
+			before := start("before", released, "-cluster", "old", "-bind", "127.0.0.1:0")
+			switched := start("switched", current, "-provider", "database")
+			before.terminate(ctx)
+			start("after", released, "-cluster", "old", "-bind", "127.0.0.1:0").terminate(ctx)
+			switched.terminate(ctx)
+		})
+	}
+}
