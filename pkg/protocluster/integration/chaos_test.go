@@ -70,7 +70,8 @@ func TestChaos(t *testing.T) {
 	f.expectedError = removedRepeatedly
 	only := os.Getenv("CHAOS_ONLY")
 	all := slices.DeleteFunc(nemeses(), func(n nemesis) bool {
-		return !strings.Contains(n.name, only) || n.long && only == "" && duration <= shortRun
+		local := len(f.place(0).Addresses) == 0 && strings.HasSuffix(n.name, "from the store") // a file cannot be cut off
+		return local || !strings.Contains(n.name, only) || n.long && only == "" && duration <= shortRun
 	})
 	order := rng.Perm(len(all))
 	for i := 0; i < len(all) || time.Since(begin) < duration; i++ {

@@ -8,7 +8,8 @@
 //	make measure                    # the figures in docs/measured.md
 //
 // Set STORE=etcd to use a three-server etcd cluster, or STORE=kubernetes to use a
-// Kubernetes API server.
+// Kubernetes API server. STORE=postgres and STORE=sqlite keep the view in a database, and
+// STORE=pgbouncer reaches PostgreSQL through PgBouncer in transaction mode.
 //
 // CHAOS_SEED repeats an earlier run of TestChaos, although timing may differ. CHAOS_ONLY
 // selects the nemeses (fault generators) whose names contain its value. If a test fails

@@ -57,7 +57,7 @@ type node struct {
 // exits immediately if the test exits.
 func runNode(ctx context.Context, config nodeConfig) error {
 	logger := slog.New(slog.NewTextHandler(os.Stderr, &slog.HandlerOptions{Level: slog.LevelDebug})).With("process", config.Process)
-	n := &node{config: config, network: faultnet.New(remote.TCP{}), answers: json.NewEncoder(os.Stdout)}
+	n := &node{config: config, network: faultnet.New(sockets{}), answers: json.NewEncoder(os.Stdout)}
 	var err error
 	if n.reporter, err = checker.Dial(ctx, config.Checker, config.Process); err != nil {
 		return err
@@ -68,6 +68,13 @@ func runNode(ctx context.Context, config nodeConfig) error {
 	joining, cancel := context.WithTimeout(ctx, joinTimeout)
 	defer cancel()
 	clusterConfig := n.clusterConfig()
+	if config.Place.Database != "" {
+		var closeDatabase func()
+		if clusterConfig.Provider, closeDatabase, err = config.Place.awaitProvider(joining, n.network); err != nil {
+			return err
+		}
+		defer closeDatabase()
+	}
 	if config.StateDB != "" {
 		store, err := awaitStateStore(joining, config.StateDB)
 		if err != nil {

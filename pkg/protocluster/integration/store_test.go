@@ -36,8 +36,9 @@ type store interface {
 // place tells a node how to reach the store.
 type place struct {
 	Store     string   // the type of store; "" means an eventual cluster
-	Addresses []string // host:port
+	Addresses []string // host:port, or the path of a Unix socket
 	Account   string   // directory with the service account's credentials
+	Database  string   // a PostgreSQL connection string or a SQLite file
 }
 
 // startStore starts the store named by the STORE environment variable (default Consul).
@@ -54,15 +55,21 @@ func (f *testCluster) startStore(servers int) store {
 		return &etcdStore{etcdtest.Start(f, etcdtest.Config{Dir: f.dir, Hosts: hosts})}
 	case "kubernetes":
 		return startKubernetes(f, hosts[0])
+	case "postgres", "pgbouncer":
+		return startPostgres(f, name == "pgbouncer")
+	case "sqlite":
+		return &sqliteStore{sqliteDatabase: sqliteDatabase{f, filepath.Join(f.dir, "view.db")}}
 	default:
-		f.Fatalf("unknown STORE=%s; use consul, etcd or kubernetes", name)
+		f.Fatalf("unknown STORE=%s; use consul, etcd, kubernetes, postgres, pgbouncer or sqlite", name)
 		return nil
 	}
 }
 
-// provider returns the cluster provider for the store.
+// provider returns the cluster provider for the store, or nil for a database, which must be opened first.
 func (p place) provider() cluster.Provider {
 	switch p.Store {
+	case "postgres", "sqlite":
+		return nil
 	case "etcd":
 		return etcd.New(etcd.WithEndpoints(p.Addresses...))
 	case "kubernetes":
