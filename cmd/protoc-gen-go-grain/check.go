@@ -1,6 +1,7 @@
 package main
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"slices"
@@ -93,21 +94,25 @@ func (d *declarations) checkMethods(s *protogen.Service) (errs []error) {
 	return errs
 }
 
-// originals holds declarations by the names under which the cluster knows them.
+// originals holds declarations by their current and original names.
 type originals map[string]protoreflect.Descriptor
 
 // add returns an error if name, which the given option sets, is invalid or belongs to another declaration.
 func (o originals) add(d protoreflect.Descriptor, name, option string) error {
 	_, method := d.(protoreflect.MethodDescriptor)
-	switch other := o[name]; {
-	case method && name != string(d.Name()) && !protoreflect.Name(name).IsValid():
+	current := string(d.FullName())
+	if method {
+		current = string(d.Name())
+	}
+	switch other := cmp.Or(o[name], o[current]); {
+	case name != current && method && !protoreflect.Name(name).IsValid():
 		return fmt.Errorf("the option (protocluster.%s) of %s is %q; give the method's first name, without its service", option, d.FullName(), name)
-	case !method && name != string(d.FullName()) && !protoreflect.FullName(name).IsValid():
+	case name != current && !protoreflect.FullName(name).IsValid():
 		return fmt.Errorf("the option (protocluster.%s) of %s is %q; give its first full name, such as shop.Cart", option, d.FullName(), name)
 	case other != nil:
-		return fmt.Errorf("%s and %s would both be stored as %s; a name in the option (protocluster.%s) cannot be used again",
-			other.FullName(), d.FullName(), name, option)
+		return fmt.Errorf("%s and %s share a name; the name in an option (protocluster.%s) cannot be used again",
+			other.FullName(), d.FullName(), option)
 	}
-	o[name] = d
+	o[name], o[current] = d, d
 	return nil
 }

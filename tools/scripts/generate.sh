@@ -20,6 +20,8 @@ grain=protoc-gen-go,protoc-gen-go-grain
 exercises=$(for file in solutions/*/*/*.proto exercises_test/testdata/*/*/*/*/*.proto; do dirname "$file"; done | sort -u)
 { sed 's/^/-I=/' <<<"$exercises" && echo "$exercises"; } | xargs "$@" -plugins $grain,protoc-gen-go-grpc
 
+(cd tools/conformance && "$@" -module $module/tools/conformance -plugins $grain internal/proto)
+
 cd benchmarks
 "$@" -module $module/benchmarks internal/proto
 "$@" -module $module/benchmarks -plugins $grain internal/service/internal/proto

@@ -16,6 +16,7 @@ import (
 	"strings"
 	"sync"
 
+	"github.com/protocluster/workshop/internal/grainoptions"
 	"github.com/protocluster/workshop/internal/program"
 	"github.com/protocluster/workshop/pkg/protocluster/cluster"
 	"github.com/protocluster/workshop/pkg/protocluster/cluster/gateway"
@@ -142,7 +143,9 @@ func (c *config) apiHandler(leaving context.Context, node *cluster.Cluster, kind
 		return c.api.checkHost(grains), nil
 	}
 	for _, k := range typed {
-		mux.Handle("/"+string(k.Service.FullName())+"/", grains)
+		for _, name := range slices.Compact([]string{string(k.Service.FullName()), grainoptions.Kind(k.Service)}) {
+			mux.Handle("/"+name+"/", grains)
+		}
 	}
 	mux.Handle("/grain.js", grains)
 	mux.Handle("/", routes)

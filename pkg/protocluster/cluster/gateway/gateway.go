@@ -3,12 +3,14 @@ package gateway
 import (
 	"errors"
 	"fmt"
+	"slices"
 	"strings"
 
 	"google.golang.org/grpc"
 	_ "google.golang.org/grpc/encoding/gzip" // gRPC has no other way to accept compressed requests
 	"google.golang.org/grpc/reflection"
 
+	"github.com/protocluster/workshop/internal/grainoptions"
 	"github.com/protocluster/workshop/pkg/protocluster/cluster"
 )
 
@@ -42,20 +44,21 @@ type gateway struct {
 	node               *cluster.Cluster
 	headers            []string
 	origins            []string
+	authenticators     []authenticator // only one is allowed
 	unaryInterceptors  []grpc.UnaryServerInterceptor
 	streamInterceptors []grpc.StreamServerInterceptor
 
 	services []*grpc.ServiceDesc
-	methods  []*method
+	methods  map[string]*method // by path, including those with original names
 }
 
 // Register adds the services of kinds to server, which must not be serving yet. Calls are
 // forwarded through node, which can be a member or a client. Until the node has joined or
 // connected, they fail with Unavailable.
 //
-// Kinds without a service are skipped, so a member can pass all the kinds in its
-// [cluster.Config]. A client hosts no kinds, and passes the result of a generated
-// constructor called with nil, such as shoppb.NewCartKind(nil).
+// Methods with the option (protocluster.internal) are not served. Kinds without a service are
+// skipped, so a member can pass all the kinds in its [cluster.Config]. A client hosts no kinds,
+// and passes the result of a generated constructor called with nil, such as shoppb.NewCartKind(nil).
 //
 // If Register returns an error, server is unchanged.
 func Register(server reflection.GRPCServer, node *cluster.Cluster, kinds []cluster.Kind, opts ...Option) error {
@@ -74,13 +77,13 @@ func Register(server reflection.GRPCServer, node *cluster.Cluster, kinds []clust
 
 // newGateway builds the services of kinds, whose names must differ from those in existing.
 func newGateway(node *cluster.Cluster, kinds []cluster.Kind, opts []Option, existing map[string]grpc.ServiceInfo) (*gateway, error) {
-	g := &gateway{node: node}
+	g := &gateway{node: node, methods: map[string]*method{}}
 	for _, opt := range opts {
 		if opt != nil {
 			opt(g)
 		}
 	}
-	errs := []error{g.checkHeaders()}
+	errs := []error{g.checkHeaders(), g.installAuthenticator()}
 	taken := map[string]bool{}
 	for name := range existing {
 		taken[name] = true
@@ -89,13 +92,13 @@ func newGateway(node *cluster.Cluster, kinds []cluster.Kind, opts []Option, exis
 		if k.Service == nil {
 			continue
 		}
-		service, err := g.service(k)
-		if err == nil && taken[service.ServiceName] {
-			err = fmt.Errorf("gateway: service %s is already registered; serve kind %q on another server", service.ServiceName, k.Name)
+		for _, name := range slices.Compact([]string{string(k.Service.FullName()), grainoptions.Kind(k.Service)}) {
+			service, err := g.service(k, name)
+			if err == nil && taken[name] {
+				err = fmt.Errorf("gateway: service %s is already registered; serve kind %q on another server", name, k.Name)
+			}
+			errs, taken[name], g.services = append(errs, err), true, append(g.services, service)
 		}
-		errs = append(errs, err)
-		taken[string(k.Service.FullName())] = true
-		g.services = append(g.services, service)
 	}
 	if len(g.services) == 0 {
 		errs = append(errs, fmt.Errorf("gateway: none of the %d kinds has a service; create kinds with the "+
@@ -119,26 +122,28 @@ func (g *gateway) checkHeaders() error {
 	return nil
 }
 
-// service returns the gRPC service description for k.
-func (g *gateway) service(k cluster.Kind) (*grpc.ServiceDesc, error) {
+// service returns the gRPC description of k's service under the given name.
+func (g *gateway) service(k cluster.Kind, name string) (*grpc.ServiceDesc, error) {
 	if err := k.ID("any").Validate(); err != nil {
 		return nil, err
 	}
-	service := &grpc.ServiceDesc{
-		ServiceName: string(k.Service.FullName()),
-		Metadata:    k.Service.ParentFile().Path(),
-	}
+	service := &grpc.ServiceDesc{ServiceName: name, Metadata: k.Service.ParentFile().Path()}
 	for i := range k.Service.Methods().Len() {
-		m, err := g.method(k, k.Service.Methods().Get(i))
-		switch {
-		case err != nil:
-			return nil, err
-		case m.streams:
-			service.Streams = append(service.Streams, grpc.StreamDesc{StreamName: m.Name, Handler: m.stream(), ServerStreams: true})
-		default:
-			service.Methods = append(service.Methods, grpc.MethodDesc{MethodName: m.Name, Handler: m.unary()})
+		desc := k.Service.Methods().Get(i)
+		if grainoptions.Internal(desc) {
+			continue
 		}
-		g.methods = append(g.methods, m)
+		m, err := g.method(k, desc)
+		if err != nil {
+			return nil, err
+		}
+		for _, as := range slices.Compact([]string{string(desc.Name()), m.Name}) {
+			if g.methods["/"+name+"/"+as] = m; m.streams {
+				service.Streams = append(service.Streams, grpc.StreamDesc{StreamName: as, Handler: m.stream(), ServerStreams: true})
+			} else {
+				service.Methods = append(service.Methods, grpc.MethodDesc{MethodName: as, Handler: m.unary()})
+			}
+		}
 	}
 	return service, nil
 }

@@ -61,8 +61,8 @@ func NewHandler(node *cluster.Cluster, kinds []cluster.Kind, limits Limits, opts
 		return nil, err
 	}
 	h := &handler{limits: limits.withDefaults(), origins: allowed, routes: map[string]route{}}
-	for _, m := range g.methods {
-		h.routes[m.path] = route{m, m.connect(h.limits)}
+	for path, m := range g.methods {
+		h.routes[path] = route{m, m.connect(h.limits)}
 	}
 	return h, nil
 }

@@ -18,6 +18,7 @@ import (
 	"google.golang.org/protobuf/reflect/protoregistry"
 	"google.golang.org/protobuf/types/descriptorpb"
 
+	"github.com/protocluster/workshop/internal/grainoptions"
 	"github.com/protocluster/workshop/pkg/protocluster/cluster"
 	"github.com/protocluster/workshop/pkg/protocluster/cluster/grain"
 )
@@ -41,7 +42,7 @@ type method struct {
 	grain.Method
 
 	kind    string
-	path    string // full gRPC method name
+	path    string // full gRPC method name, as it is now; interceptors see it whichever name the caller uses
 	streams bool
 	level   descriptorpb.MethodOptions_IdempotencyLevel
 	request protoreflect.MessageType
@@ -65,7 +66,7 @@ func (g *gateway) method(k cluster.Kind, m protoreflect.MethodDescriptor) (*meth
 	return &method{
 		gateway: g,
 		Method: grain.Method{
-			Name:       string(m.Name()),
+			Name:       grainoptions.Method(m),
 			Idempotent: options.GetIdempotencyLevel() != descriptorpb.MethodOptions_IDEMPOTENCY_UNKNOWN,
 		},
 		kind: k.Name, path: fmt.Sprintf("/%s/%s", m.Parent().FullName(), m.Name()), streams: m.IsStreamingServer(),

@@ -30,6 +30,19 @@ func NewConformanceServiceKind(produce func() ConformanceServiceGrain, opts ...c
 	}, opts...)
 }
 
+// ConformanceServiceGrainKind is the name of the kind that NewConformanceServiceKind returns.
+const ConformanceServiceGrainKind = "connectrpc.conformance.v1.ConformanceService"
+
+// ConformanceServiceGrainID returns the full identity of a grain of kind connectrpc.conformance.v1.ConformanceService.
+func ConformanceServiceGrainID(identity string) cluster.Identity {
+	return cluster.Identity{Kind: "connectrpc.conformance.v1.ConformanceService", Identity: identity}
+}
+
+// ConformanceServiceGrainSelf returns a client with which a grain posts and schedules calls to itself.
+func ConformanceServiceGrainSelf(ctx grain.Context) ConformanceServiceGrainClient {
+	return NewConformanceServiceGrainClient(ctx.Cluster(), ctx.Identity().Identity, grain.OfKind(ctx.Identity().Kind))
+}
+
 // ConformanceServiceGrainClient calls one grain of kind connectrpc.conformance.v1.ConformanceService.
 // It is safe for concurrent use.
 type ConformanceServiceGrainClient struct{ client grain.Client }
