@@ -15,7 +15,7 @@ ABS_BIN := "$(CURDIR)/$(BIN)"
 RACE := $(if $(filter 1,$(shell $(GO) env CGO_ENABLED)),-race)
 
 .DEFAULT_GOAL := help
-include tools/make/tools.mk tools/make/checks.mk tools/make/integration.mk tools/make/bench.mk
+include tools/make/tools.mk tools/make/checks.mk tools/make/integration.mk tools/make/bench.mk tools/make/conformance.mk
 
 .PHONY: help help-all
 help: ## List the common targets

@@ -77,7 +77,7 @@ slides-browser-test: ## Render every slide in Chromium and check its layout
 	$(GO) test -C slides -count=1 -tags=integration -run='^TestBrowser$$' .
 
 # The nested modules that contain code, and the build tags that their checks need.
-MODULES := tools/api tools/browser slides benchmarks exercises_test/lab
+MODULES := tools/api tools/browser tools/conformance slides benchmarks exercises_test/lab
 TAGS := integration,pictures,containers
 
 .PHONY: api vet vet-others lint fmt tidy tidy-check
@@ -100,7 +100,7 @@ fmt: $(BIN)/golangci-lint ## Format the code
 tidy: ## Run go mod tidy in every module
 	for dir in . $(dir $(wildcard tools/*/go.mod)) slides benchmarks exercises_test/lab; do $(GO) mod tidy -C $$dir || exit 1; done
 tidy-check: ## Check that this module and the modules that import it are tidy
-	for dir in . benchmarks slides tools/browser exercises_test/lab; do $(GO) mod tidy -C $$dir -diff || exit 1; done
+	for dir in . benchmarks slides tools/browser tools/conformance exercises_test/lab; do $(GO) mod tidy -C $$dir -diff || exit 1; done
 
 .PHONY: generate generate-check
 generate: $(BIN)/protogen ## Generate Go code from the .proto files, and the options reference
