@@ -115,6 +115,9 @@ func TestRun_ProgramStarts(t *testing.T) {
 		{"an import of the library's file", files{
 			"a/a.proto": schema("a", "a", `import "protocluster/actor/pid.proto"; message Ref { protocluster.actor.PID pid = 1; }`),
 		}, []string{"example.com/shop/a"}, []string{"a"}, []string{"a/a.proto"}},
+		{"the library's options", files{"a/a.proto": schema("a", "a", `import "protocluster/grain.proto"; message Ref {}
+			service Bank { rpc Mint(Ref) returns (Ref) { option (protocluster.internal) = true; } }`),
+		}, []string{"example.com/shop/a"}, []string{"a"}, []string{"a/a.proto"}},
 		{"a directory that go list skips", files{"_a/a.proto": schema("_a", "a", "message Ref {}")},
 			[]string{"example.com/shop/_a"}, []string{"_a"}, []string{"_a/a.proto"}},
 		{"a copy of another module's file", files{
