@@ -37,7 +37,8 @@ func (c *config) completeDelay() error {
 		return fmt.Errorf("member: -shutdown-delay %v must not be negative; use 0 for no delay", c.shutdownDelay)
 	}
 	public := func(address string) bool { return address != "" && !isLoopback(address) }
-	if c.hasDelayFlag && !c.isChosen(delayFlag) && c.provider.name == providerKubernetes && (public(c.api.address) || public(c.gateway.address)) {
+	unset := c.hasDelayFlag && !c.isChosen(delayFlag)
+	if unset && c.provider.name == providerKubernetes && (public(c.api.address) || public(c.gateway.address)) {
 		c.shutdownDelay = kubernetesDelay
 	}
 	return nil
