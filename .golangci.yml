@@ -113,6 +113,10 @@ linters:
       # Tests may print, panic, use global tables and be long.
       - path: _test\.go$
         linters: [containedctx, dupword, forbidigo, funlen, gochecknoglobals, lll, noctx]
+      # Tests cover the deprecated ways to make a call, which must keep working.
+      - path: _test\.go$
+        linters: [staticcheck]
+        text: 'SA1019: .*\.(Request|Send|RequestFuture|Get) is deprecated'
       # Programs, and the two files whose APIs take no context, may create a root context.
       - path: ^(benchmarks|cmd|slides/cmd|tools)/|^chapters/chapter\d/hello/|^chapters/capstone/lab/|(system|protoactor)\.go$
         linters: [forbidigo]

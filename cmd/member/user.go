@@ -138,7 +138,7 @@ func token(t actor.Token) *userpb.Token {
 func knownKinds(member string, l *ledger.Client, store state.Store) map[string]cluster.Kind {
 	var opts []cluster.KindOption
 	if store != nil {
-		opts = append(opts, state.Keep(store, state.Type[visits]{}), state.NoSideEffects()) // ledger writes are idempotent
+		opts = append(opts, state.Keep(store, state.Type[visits]{}), state.SafeToRepeat()) // ledger writes are idempotent
 	}
 	users := userpb.NewUserKind(func() userpb.UserGrain { return &user{member: member, ledger: l, persistent: store != nil} }, opts...)
 	users.Name = "user" // the name that released versions use

@@ -114,9 +114,9 @@ func (w *wallets) pay(ctx context.Context, from, to string) (err error) {
 	}
 	w.pending.Add(1)
 	if from == "" {
-		_, err = node.Request(ctx, wallet(to), &accountpb.Amount{Cents: 1}, opts...)
+		_, err = cluster.Request[any](ctx, node, wallet(to), &accountpb.Amount{Cents: 1}, opts...)
 	} else {
-		_, err = node.Request(ctx, wallet(from), &transfer{To: to, Cents: 1}, opts...)
+		_, err = cluster.Request[any](ctx, node, wallet(from), &transfer{To: to, Cents: 1}, opts...)
 	}
 	return err
 }

@@ -3,7 +3,18 @@
 // cluster's members, and the sender does not need to know which.
 //
 // Describe each type of actor with [NewKind], create a node with [Configure] and [New],
-// and call [Cluster.Join]. Then use [Request] and [Cluster.Send] to call actors.
+// and call [Cluster.Join]. Package service does all of that for a program.
+//
+// # Making calls
+//
+//   - To call a typed grain, use its generated client.
+//   - To ask any other virtual actor, use [Request].
+//   - To send a message that may be lost, use [Send].
+//   - To send one that must arrive, post it from a handler: use the generated client's Post methods, or
+//     state.Post.
+//   - To wait for a reply without blocking a handler, make the call inside [actor.Reenter].
+//
+// [Cluster.Do] is for code that builds calls at run time, such as a proxy.
 //
 // # Guarantees
 //

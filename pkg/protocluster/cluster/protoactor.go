@@ -87,6 +87,8 @@ func (c *Cluster) logStartFailure(method string, err error) error {
 func (c *Cluster) Root() *actor.System { return c.system.Root }
 
 // Get is like [Cluster.Locate], but logs any error and returns nil.
+//
+// Deprecated: Use [Request] or [Send], which follow an identity that moves, or [Cluster.Locate].
 func (c *Cluster) Get(kind, identity string) *actor.PID {
 	pid, err := c.Locate(context.Background(), NewClusterIdentity(kind, identity))
 	if err != nil {
@@ -95,9 +97,12 @@ func (c *Cluster) Get(kind, identity string) *actor.PID {
 	return pid
 }
 
-// RequestFuture is like [Cluster.Request], but returns a future instead of blocking. A
+// RequestFuture is like [Request], but returns a future instead of blocking. A
 // timeout of zero means [Config.RequestTimeout]. Concurrent requests may arrive in any
 // order. To preserve order, wait for each reply before sending the next request.
+//
+// Deprecated: Use [Request], inside [actor.Reenter] if a handler must not block. RequestFuture has no
+// context, so it passes on neither the principal nor the deadline.
 func (c *Cluster) RequestFuture(id Identity, message any, timeout time.Duration) *actor.Future {
 	f := c.system.NewFuture(0) // the request times out by itself, with a more informative error
 	n, err := c.enter()

@@ -34,7 +34,7 @@ import (
 func Request[R any](ctx context.Context, c *Cluster, id Identity, message any, opts ...CallOption) (R, error) {
 	reply, err := c.Request(ctx, id, message, opts...)
 	r, ok := reply.(R)
-	if err == nil && !ok {
+	if err == nil && !ok && reflect.TypeFor[R]() != reflect.TypeFor[any]() { // nil is a valid reply of type any
 		err = wrongReply(id, message, reply, reflect.TypeFor[R]())
 	}
 	return r, err
@@ -47,6 +47,8 @@ func wrongReply(id Identity, message, reply any, want reflect.Type) error {
 }
 
 // Request is like the package-level [Request], but accepts a reply of any type.
+//
+// Deprecated: Use [Request], with the type any if the reply can have several types.
 func (c *Cluster) Request(ctx context.Context, id Identity, message any, opts ...CallOption) (any, error) {
 	if len(opts) > 0 {
 		return c.Do(ctx, newCall(ctx, id, message, opts))
@@ -54,24 +56,29 @@ func (c *Cluster) Request(ctx context.Context, id Identity, message any, opts ..
 	return c.Do(ctx, &Call{ID: id, Message: message}) // stays on the stack
 }
 
-// Send sends message to the virtual actor id without waiting for a reply. It returns nil
-// once the message has been handed to the actor or to the connection to the actor's node.
-// Up to that point, Send retries in the same way as [Request]. A message that is lost
-// after that point is not resent.
+// Send is like the package-level [Send], without options.
+//
+// Deprecated: Use [Send].
 func (c *Cluster) Send(ctx context.Context, id Identity, message any) error {
 	_, err := c.Do(ctx, &Call{ID: id, Message: message, OneWay: true})
 	return err
 }
 
-// Send is like [Cluster.Send], but accepts options.
+// Send sends message to the virtual actor id without waiting for a reply. It returns nil
+// once the message has been handed to the actor or to the connection to the actor's node.
+// Up to that point, Send retries in the same way as [Request]. A message that is lost
+// after that point is not resent.
 func Send(ctx context.Context, c *Cluster, id Identity, message any, opts ...CallOption) error {
+	if len(opts) == 0 {
+		return c.Send(ctx, id, message) // its Call stays on the stack
+	}
 	call := newCall(ctx, id, message, opts)
 	call.OneWay = true
 	_, err := c.Do(ctx, call)
 	return err
 }
 
-// Do performs call like [Request], or like [Cluster.Send] if call.OneWay is set. It does
+// Do performs call like [Request], or like [Send] if call.OneWay is set. It does
 // not retain or modify call. The caller must not modify call.Message afterward.
 func (c *Cluster) Do(ctx context.Context, call *Call) (reply any, err error) {
 	return c.do(ctx, nil, call)
@@ -167,7 +174,7 @@ func (n *node) deadline(ctx context.Context, began time.Time) time.Time {
 
 // Locate returns the PID of id's activation, first activating it on its owner if
 // necessary. The PID is valid only until the activation stops or moves. Prefer
-// [Cluster.Send] and [Request], which detect a stale PID.
+// [Send] and [Request], which detect a stale PID.
 func (c *Cluster) Locate(ctx context.Context, id Identity) (*actor.PID, error) {
 	n, err := c.enter()
 	if err != nil {

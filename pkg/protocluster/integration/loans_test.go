@@ -34,5 +34,5 @@ func loans(store state.Store) cluster.Kind {
 				l.LateMs = time.Since(m.At).Milliseconds()
 			}
 		}
-	}), state.Keep(store, state.Type[loan]{}), state.NoSideEffects(), cluster.WithIdleTimeout(10*time.Second))
+	}), state.Keep(store, state.Type[loan]{}), state.SafeToRepeat(), cluster.WithIdleTimeout(10*time.Second))
 }

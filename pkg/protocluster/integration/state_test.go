@@ -85,7 +85,7 @@ func bookKinds(store state.Store) []cluster.Kind {
 				b.Reminded = append(b.Reminded, number)
 			}
 		}
-	}), state.Keep(store, state.Type[book]{}), state.NoSideEffects())
+	}), state.Keep(store, state.Type[book]{}), state.SafeToRepeat())
 	journals := cluster.NewKind(journalKind, actor.PropsFromFunc(func(ctx actor.Context) {
 		if m, ok := ctx.Message().(*enter); ok {
 			state.Raise(ctx, &enter{Number: m.Number})
@@ -94,7 +94,7 @@ func bookKinds(store state.Store) []cluster.Kind {
 	}), state.KeepJournal(store, state.Journal[book, enter]{
 		Apply: func(b *book, e *enter) { b.Numbers = append(b.Numbers, e.Number) },
 		Every: 10,
-	}), state.NoSideEffects())
+	}), state.SafeToRepeat())
 	return []cluster.Kind{books, journals, loans(store), state.Reminders(store)}
 }
 

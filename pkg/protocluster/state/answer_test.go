@@ -94,7 +94,7 @@ func TestKeep_HoldsAnAnswerToASavedSender(t *testing.T) {
 
 // A rejection by the other actor is retried only if the forwarding handler changed nothing.
 func TestForward_Rejection(t *testing.T) {
-	for _, opt := range []cluster.KindOption{state.NoSideEffects(), state.Deduplicate(0)} {
+	for _, opt := range []cluster.KindOption{state.SafeToRepeat(), state.Deduplicate(0)} {
 		var attempts atomic.Int32
 		busy := actor.PropsFromFunc(func(ctx actor.Context) {
 			if _, ok := ctx.Message().(string); !ok {

@@ -46,7 +46,7 @@ func chaos(t *testing.T, seed uint64, opts []testkit.ClusterOption) {
 			b.Entries = append(b.Entries, n)
 			ctx.Respond(n)
 		}
-	}), state.Keep(store, state.Type[Book]{}), state.NoSideEffects())
+	}), state.Keep(store, state.Type[Book]{}), state.SafeToRepeat())
 	testkit.Run(t, 3, func(t *testing.T, c *testkit.Cluster) {
 		const callers, identities, each = 6, 3, 40
 		client := c.AddClient()

@@ -79,7 +79,7 @@ func (s script) wantReply(want int64, command string, opts ...cluster.CallOption
 
 func TestDeduplicate_RepeatsGetTheStoredReply(t *testing.T) {
 	for _, command := range []string{"add", "continuation", "goroutine", "save"} {
-		for name, option := range map[string]cluster.KindOption{"single": state.NoSideEffects(), "batched": state.BatchCommits()} {
+		for name, option := range map[string]cluster.KindOption{"single": state.SafeToRepeat(), "batched": state.BatchCommits()} {
 			t.Run(command+"/"+name, func(t *testing.T) {
 				runTeller(t, func(s script, store *memory.Store) {
 					store.Slow(10 * time.Millisecond)
@@ -164,7 +164,7 @@ func TestDeduplicate_IncomingFilters(t *testing.T) {
 		}
 	}
 	user := cluster.WithHeader("user", "ada")
-	for _, option := range []cluster.KindOption{state.NoSideEffects(), state.BatchCommits()} {
+	for _, option := range []cluster.KindOption{state.SafeToRepeat(), state.BatchCommits()} {
 		kind := scripted(teller, state.Keep(memory.New(), state.Type[Account]{}), state.Deduplicate(0), option)
 		testkit.Run(t, 1, func(t *testing.T, c *testkit.Cluster) {
 			s := script{t, c.Node(0)}

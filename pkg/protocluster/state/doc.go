@@ -1,7 +1,8 @@
 // Package state persists the state, events and reminders of virtual actors.
 //
-// A kind configured with [Keep] loads its state on activation and saves every change
-// before the reply is sent, so an acknowledged change survives any crash. [KeepJournal]
+// Start with [Durable], which combines the options that a public service needs. A kind configured
+// with it or with [Keep] loads its state on activation and saves every change before the reply is
+// sent, so an acknowledged change survives any crash. [KeepJournal]
 // stores events instead of state, and [Remind] schedules a durable reminder. Packages
 // sqlite, postgres and memory provide implementations of [Store].
 //
@@ -33,7 +34,7 @@
 //
 // An activation starts goroutines only to look up several keys at once, and waits for them. A timer
 // commits a batch that a slow handler would hold up. Each reminder in flight uses one goroutine. A
-// member that hosts the [Reminders] kind runs four more until it leaves, to keep the reminder
+// member runs four more for each store until it leaves, to keep the reminder
 // schedulers active, sweep the outbox and delete expired replies. Each outbox notification in
 // flight uses one goroutine. A [Projection] uses two on each host, and one more while it reads and
 // handles events.
@@ -51,6 +52,7 @@
 // Below them, workingcopy.go loads, undoes and saves the state, journal.go and history.go add
 // events, retry.go calls the store, and overload.go rejects the requests that it can't save in time.
 //
-// remind.go, delivery.go and scheduler.go implement reminders; post.go, inbox.go, begun.go,
-// sweep.go and nudger.go the outbox; and dedupe.go, keys.go, digest.go and nested.go idempotency keys.
+// remind.go, schedule.go, delivery.go, scheduler.go and share.go implement reminders; post.go, inbox.go,
+// begun.go, sweep.go and nudger.go the outbox; and dedupe.go, keys.go, digest.go and nested.go
+// idempotency keys.
 package state

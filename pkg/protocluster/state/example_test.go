@@ -133,7 +133,7 @@ func ExampleRemind() {
 	}), state.Keep(store, state.Type[Visits]{}))
 
 	ctx := context.Background()
-	node := join(ctx, user, state.Reminders(store))
+	node := join(ctx, user)
 	defer node.Close()
 	reply, err := cluster.Request[string](ctx, node, user.ID("123"), "send welcome email")
 	if err != nil {

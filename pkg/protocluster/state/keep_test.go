@@ -51,7 +51,7 @@ func account(store state.Store, opts ...cluster.KindOption) cluster.Kind {
 			}
 		}
 	}
-	return cluster.NewKind("account", actor.PropsFromFunc(receive), append(opts, state.NoSideEffects(), state.Keep(store, state.Type[Account]{}))...)
+	return cluster.NewKind("account", actor.PropsFromFunc(receive), append(opts, state.SafeToRepeat(), state.Keep(store, state.Type[Account]{}))...)
 }
 
 var ada = cluster.Identity{Kind: "account", Identity: "ada"}
@@ -325,7 +325,7 @@ func TestKeep_Manual(t *testing.T) {
 			}
 			ctx.Respond(a.Cents)
 		}
-	}), state.Keep(store, state.Type[Account]{Manual: true}), state.NoSideEffects())
+	}), state.Keep(store, state.Type[Account]{Manual: true}), state.SafeToRepeat())
 	testkit.Run(t, 1, func(t *testing.T, c *testkit.Cluster) {
 		deposit(t, c.Node(0), 5)
 		assert.Zero(t, stored(t, store, ada).Version)

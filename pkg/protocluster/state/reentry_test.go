@@ -29,7 +29,7 @@ func TestKeep_SavesContinuation(t *testing.T) {
 				ctx.Respond(a.Cents)
 			})
 		}
-	}), state.Keep(store, state.Type[Account]{}), state.NoSideEffects())
+	}), state.Keep(store, state.Type[Account]{}), state.SafeToRepeat())
 	testkit.Run(t, 1, func(t *testing.T, c *testkit.Cluster) {
 		assert.EqualValues(t, 5, deposit(t, c.Node(0), 5))
 		assert.JSONEq(t, `{"Cents": 5}`, string(stored(t, store, ada).State.JSON))
@@ -53,7 +53,7 @@ func TestKeep_SavesContinuationWithoutCaller(t *testing.T) {
 		case *state.Reminder:
 			state.Of[Account](ctx).Owner = "Ada"
 		}
-	}), state.Keep(store, state.Type[Account]{}), state.NoSideEffects())
+	}), state.Keep(store, state.Type[Account]{}), state.SafeToRepeat())
 	testkit.Run(t, 1, func(t *testing.T, c *testkit.Cluster) {
 		require.NoError(t, c.Node(0).Send(t.Context(), ada, &Deposit{5}))
 		testkit.Advance(5 * time.Second)
@@ -87,7 +87,7 @@ func TestKeep_FailsHalfway(t *testing.T) {
 						ctx.Respond(a.Cents)
 					})
 				}
-			}), state.Keep(store, state.Type[Account]{}), state.NoSideEffects())
+			}), state.Keep(store, state.Type[Account]{}), state.SafeToRepeat())
 			testkit.Run(t, 1, func(t *testing.T, c *testkit.Cluster) {
 				_, err := c.Node(0).Request(t.Context(), ada, &Deposit{5})
 				require.ErrorIs(t, err, actor.ErrUnknownOutcome)
@@ -109,7 +109,7 @@ func TestKeep_FailsAfterTheReply(t *testing.T) {
 				state.Of[Account](ctx).Cents += cents
 			})
 		}
-	}), state.Keep(store, state.Type[Account]{}), state.NoSideEffects())
+	}), state.Keep(store, state.Type[Account]{}), state.SafeToRepeat())
 	testkit.Run(t, 1, func(t *testing.T, c *testkit.Cluster) {
 		assert.Zero(t, deposit(t, c.Node(0), 5))
 		testkit.Advance(time.Second)

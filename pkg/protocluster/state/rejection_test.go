@@ -105,7 +105,7 @@ func TestDeduplicate_StoresTheReplyOfAStashedRequest(t *testing.T) {
 			ctx.Respond("queued")
 			ctx.Stash()
 		}
-	}, state.Keep(memory.New(), state.Type[Letters]{}), state.Deduplicate(0), state.NoSideEffects())
+	}, state.Keep(memory.New(), state.Type[Letters]{}), state.Deduplicate(0), state.SafeToRepeat())
 	testkit.Run(t, 1, func(t *testing.T, c *testkit.Cluster) {
 		client := c.AddClient()
 		cut = func(ctx actor.Context) {

@@ -279,7 +279,7 @@ func (s *scheduler) send(ctx actor.Context, r Appointment) {
 	s.tasks.Go("deliver a reminder", func(ctx context.Context) {
 		ctx, cancel := context.WithTimeout(ctx, deliveryTimeout)
 		defer cancel()
-		_, err := node.Request(ctx, r.ID, m, cluster.Idempotent())
+		_, err := cluster.Request[any](ctx, node, r.ID, m, cluster.Idempotent())
 		done.Complete(outcome{err})
 	})
 	ctx.ReenterAfter(done, func(v any, _ error) {

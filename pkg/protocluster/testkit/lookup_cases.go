@@ -157,7 +157,7 @@ func lookupOne(t *testing.T, lookup cluster.IdentityLookup) {
 	var homes sync.Map
 	for i := range 100 {
 		callers.Go(func() {
-			home, err := c.Node(i%3).Request(t.Context(), identities("user", 1)[0], "where")
+			home, err := cluster.Request[any](t.Context(), c.Node(i%3).Cluster, identities("user", 1)[0], "where")
 			if err != nil {
 				t.Errorf("Request: %v", err)
 			}
@@ -178,7 +178,7 @@ func lookupFailed(t *testing.T, lookup cluster.IdentityLookup) {
 	grains.broken.Store(true)
 	c := grains.cluster(t, lookup, 3)
 	for i, n := range c.Nodes() {
-		_, err := n.Request(t.Context(), identities("user", 1)[0], "where")
+		_, err := cluster.Request[any](t.Context(), n.Cluster, identities("user", 1)[0], "where")
 		if failed, ok := errors.AsType[*cluster.ActivationError](err); !ok || !strings.Contains(failed.Error(), "broken") {
 			t.Errorf("Request = %v, want an ActivationError with the reason", err)
 		}
@@ -188,7 +188,7 @@ func lookupFailed(t *testing.T, lookup cluster.IdentityLookup) {
 	}
 	grains.broken.Store(false)
 	for _, n := range c.Nodes() {
-		if _, err := n.Request(t.Context(), identities("user", 1)[0], "where"); err != nil {
+		if _, err := cluster.Request[any](t.Context(), n.Cluster, identities("user", 1)[0], "where"); err != nil {
 			t.Errorf("Request after the cause was removed: %v", err)
 		}
 	}
@@ -201,7 +201,7 @@ func lookupCanceled(t *testing.T, lookup cluster.IdentityLookup) {
 	home := c.NodeOf(c.Node(0), id)
 	// not the owner, so its lookups are remote
 	other := c.Node(slices.IndexFunc(c.Nodes(), func(n *Node) bool { return n != c.Node(0) && n != c.Node(home) }))
-	if err := c.Node(home).Send(t.Context(), id, &actor.PoisonPill{}); err != nil {
+	if err := cluster.Send(t.Context(), c.Node(home).Cluster, id, &actor.PoisonPill{}); err != nil {
 		t.Fatal(err)
 	}
 	Advance(time.Second)

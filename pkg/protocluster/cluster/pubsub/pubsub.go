@@ -38,7 +38,7 @@ func Publish(ctx context.Context, c *cluster.Cluster, topic string, message any)
 	if err != nil {
 		return fmt.Errorf("pubsub: publish to %q: %w", topic, err)
 	}
-	_, err = c.Request(ctx, topicID(topic), &clusterpb.Publication{Type: name, Payload: payload})
+	_, err = cluster.Request[any](ctx, c, topicID(topic), &clusterpb.Publication{Type: name, Payload: payload})
 	return err
 }
 

@@ -54,7 +54,7 @@ func (o options) kind(store state.Store, props *actor.Props) cluster.Kind {
 	}
 	for i, set := range []bool{o.batch, o.dedupe, o.pure, o.rollback} {
 		if set {
-			opts = append(opts, []cluster.KindOption{state.BatchCommits(), state.Deduplicate(time.Hour), state.NoSideEffects(), rollbackOnError()}[i])
+			opts = append(opts, []cluster.KindOption{state.BatchCommits(), state.Deduplicate(time.Hour), state.SafeToRepeat(), rollbackOnError()}[i])
 		}
 	}
 	return cluster.NewKind(o.kindName(), props, opts...)
