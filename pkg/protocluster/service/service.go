@@ -37,9 +37,7 @@ func Main(name string, kinds func(store state.Store) []cluster.Kind, opts ...Opt
 // returns [flag.ErrHelp].
 //
 // The name appears in messages, and is the default name of the cluster and of its SQLite
-// file. Run adds [state.Reminders] to the kinds unless they include it, and closes the store
-// before it returns. If one of the application's own kinds is named "reminders", Run adds
-// [state.NamedReminders] with the name "service" instead.
+// file. Run closes the store before it returns.
 func Run(ctx context.Context, name string, kinds func(store state.Store) []cluster.Kind, opts ...Option) error {
 	return runProgram(ctx, nil, name, kinds, opts)
 }
