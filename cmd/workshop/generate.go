@@ -159,7 +159,8 @@ func protogen(ctx context.Context, root string, e *course.Exercise) (problems []
 		return nil, err
 	}
 	written := newest(names) // the generator may miss anything saved after this point
-	failure, err := runQuietly(ctx, root, bin+"protogen", "-plugins=protoc-gen-go,protoc-gen-go-grpc,protoc-gen-go-grain", e.LearnerDir())
+	failure, err := runQuietly(ctx, root, bin+"protogen", "-plugins=protoc-gen-go,protoc-gen-go-grpc,protoc-gen-go-grain",
+		"-I", e.LearnerDir(), e.LearnerDir())
 	if err != nil || failure != "" {
 		return strings.Split(strings.TrimPrefix(failure, "protogen: "), "\n"), err
 	}
