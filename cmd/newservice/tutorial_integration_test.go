@@ -24,8 +24,6 @@ import (
 
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
-
-	"github.com/protocluster/workshop/internal/ports"
 )
 
 // A new user follows the tutorial in an empty directory, with this checkout as the library's
@@ -38,9 +36,6 @@ func TestTutorial(t *testing.T) {
 	}
 	publish(t)
 	t.Chdir(t.TempDir())
-	seeds, err := ports.Free(t.Context(), 2)
-	require.NoError(t, err)
-	t.Setenv("MEMBER_SEEDS", fmt.Sprintf("127.0.0.1:%d,127.0.0.1:%d", seeds[0], seeds[1]))
 	t.Setenv("MEMBER_API", "127.0.0.1:0")
 	call := func(method, url string) string {
 		command := quote(`(?m)^\$ (curl localhost:8080/` + method + `(?:.*\\\n)*.*)`)
@@ -68,7 +63,7 @@ func TestTutorial(t *testing.T) {
 	for _, name := range []string{"clear.go", "page.go"} {
 		require.NoError(t, os.WriteFile(name, []byte(quote("(?s)(// "+name+"\n.*?)```")), 0o600))
 	}
-	sh(t, `sed -i.old 's/kinds) }/kinds, service.WithRoutes(routes)) }/' main.go && go generate && go vet && go test`)
+	sh(t, `sed -i.old 's/kinds, defaults)/kinds, defaults, service.WithRoutes(routes))/' main.go && go generate && go vet && go test`)
 	first, _ = start(t)
 	assert.Equal(t, "tea:8", call("carts/ada", first))
 	assert.Equal(t, "{}", call("shop.Cart/Clear", first))

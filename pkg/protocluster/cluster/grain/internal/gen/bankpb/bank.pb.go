@@ -25,6 +25,110 @@ const (
 	_ = protoimpl.EnforceVersion(protoimpl.MaxVersion - 20)
 )
 
+type PlaceRequest struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Seller        string                 `protobuf:"bytes,1,opt,name=seller,proto3" json:"seller,omitempty"`
+	Cents         int64                  `protobuf:"varint,2,opt,name=cents,proto3" json:"cents,omitempty"`
+	Card          string                 `protobuf:"bytes,3,opt,name=card,proto3" json:"card,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *PlaceRequest) Reset() {
+	*x = PlaceRequest{}
+	mi := &file_bankpb_bank_proto_msgTypes[0]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *PlaceRequest) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*PlaceRequest) ProtoMessage() {}
+
+func (x *PlaceRequest) ProtoReflect() protoreflect.Message {
+	mi := &file_bankpb_bank_proto_msgTypes[0]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use PlaceRequest.ProtoReflect.Descriptor instead.
+func (*PlaceRequest) Descriptor() ([]byte, []int) {
+	return file_bankpb_bank_proto_rawDescGZIP(), []int{0}
+}
+
+func (x *PlaceRequest) GetSeller() string {
+	if x != nil {
+		return x.Seller
+	}
+	return ""
+}
+
+func (x *PlaceRequest) GetCents() int64 {
+	if x != nil {
+		return x.Cents
+	}
+	return 0
+}
+
+func (x *PlaceRequest) GetCard() string {
+	if x != nil {
+		return x.Card
+	}
+	return ""
+}
+
+type ChargeRequest struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Card          string                 `protobuf:"bytes,1,opt,name=card,proto3" json:"card,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *ChargeRequest) Reset() {
+	*x = ChargeRequest{}
+	mi := &file_bankpb_bank_proto_msgTypes[1]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *ChargeRequest) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*ChargeRequest) ProtoMessage() {}
+
+func (x *ChargeRequest) ProtoReflect() protoreflect.Message {
+	mi := &file_bankpb_bank_proto_msgTypes[1]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use ChargeRequest.ProtoReflect.Descriptor instead.
+func (*ChargeRequest) Descriptor() ([]byte, []int) {
+	return file_bankpb_bank_proto_rawDescGZIP(), []int{1}
+}
+
+func (x *ChargeRequest) GetCard() string {
+	if x != nil {
+		return x.Card
+	}
+	return ""
+}
+
 type TransferRequest struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	To            string                 `protobuf:"bytes,1,opt,name=to,proto3" json:"to,omitempty"`
@@ -35,7 +139,7 @@ type TransferRequest struct {
 
 func (x *TransferRequest) Reset() {
 	*x = TransferRequest{}
-	mi := &file_bankpb_bank_proto_msgTypes[0]
+	mi := &file_bankpb_bank_proto_msgTypes[2]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -47,7 +151,7 @@ func (x *TransferRequest) String() string {
 func (*TransferRequest) ProtoMessage() {}
 
 func (x *TransferRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_bankpb_bank_proto_msgTypes[0]
+	mi := &file_bankpb_bank_proto_msgTypes[2]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -60,7 +164,7 @@ func (x *TransferRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TransferRequest.ProtoReflect.Descriptor instead.
 func (*TransferRequest) Descriptor() ([]byte, []int) {
-	return file_bankpb_bank_proto_rawDescGZIP(), []int{0}
+	return file_bankpb_bank_proto_rawDescGZIP(), []int{2}
 }
 
 func (x *TransferRequest) GetTo() string {
@@ -86,7 +190,7 @@ type Money struct {
 
 func (x *Money) Reset() {
 	*x = Money{}
-	mi := &file_bankpb_bank_proto_msgTypes[1]
+	mi := &file_bankpb_bank_proto_msgTypes[3]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -98,7 +202,7 @@ func (x *Money) String() string {
 func (*Money) ProtoMessage() {}
 
 func (x *Money) ProtoReflect() protoreflect.Message {
-	mi := &file_bankpb_bank_proto_msgTypes[1]
+	mi := &file_bankpb_bank_proto_msgTypes[3]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -111,7 +215,7 @@ func (x *Money) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Money.ProtoReflect.Descriptor instead.
 func (*Money) Descriptor() ([]byte, []int) {
-	return file_bankpb_bank_proto_rawDescGZIP(), []int{1}
+	return file_bankpb_bank_proto_rawDescGZIP(), []int{3}
 }
 
 func (x *Money) GetCents() int64 {
@@ -130,7 +234,7 @@ type Coins struct {
 
 func (x *Coins) Reset() {
 	*x = Coins{}
-	mi := &file_bankpb_bank_proto_msgTypes[2]
+	mi := &file_bankpb_bank_proto_msgTypes[4]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -142,7 +246,7 @@ func (x *Coins) String() string {
 func (*Coins) ProtoMessage() {}
 
 func (x *Coins) ProtoReflect() protoreflect.Message {
-	mi := &file_bankpb_bank_proto_msgTypes[2]
+	mi := &file_bankpb_bank_proto_msgTypes[4]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -155,7 +259,7 @@ func (x *Coins) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Coins.ProtoReflect.Descriptor instead.
 func (*Coins) Descriptor() ([]byte, []int) {
-	return file_bankpb_bank_proto_rawDescGZIP(), []int{2}
+	return file_bankpb_bank_proto_rawDescGZIP(), []int{4}
 }
 
 func (x *Coins) GetCount() int64 {
@@ -169,7 +273,13 @@ var File_bankpb_bank_proto protoreflect.FileDescriptor
 
 const file_bankpb_bank_proto_rawDesc = "" +
 	"\n" +
-	"\x11bankpb/bank.proto\x12\x04bank\x1a\x1bgoogle/protobuf/empty.proto\x1a\x18protocluster/grain.proto\"7\n" +
+	"\x11bankpb/bank.proto\x12\x04bank\x1a\x1bgoogle/protobuf/empty.proto\x1a\x18protocluster/grain.proto\"P\n" +
+	"\fPlaceRequest\x12\x16\n" +
+	"\x06seller\x18\x01 \x01(\tR\x06seller\x12\x14\n" +
+	"\x05cents\x18\x02 \x01(\x03R\x05cents\x12\x12\n" +
+	"\x04card\x18\x03 \x01(\tR\x04card\"#\n" +
+	"\rChargeRequest\x12\x12\n" +
+	"\x04card\x18\x01 \x01(\tR\x04card\"7\n" +
 	"\x0fTransferRequest\x12\x0e\n" +
 	"\x02to\x18\x01 \x01(\tR\x02to\x12\x14\n" +
 	"\x05cents\x18\x02 \x01(\x03R\x05cents\"\x1d\n" +
@@ -182,7 +292,11 @@ const file_bankpb_bank_proto_rawDesc = "" +
 	"\aBalance\x12\x16.google.protobuf.Empty\x1a\v.bank.Money\"\x03\x90\x02\x01\x124\n" +
 	"\x06Credit\x12\v.bank.Money\x1a\x16.google.protobuf.Empty\"\x05\xa8\xda\xf7\x01\x012Y\n" +
 	"\vAccountFees\x127\n" +
-	"\tChargeFee\x12\v.bank.Money\x1a\x16.google.protobuf.Empty\"\x05\xa8\xda\xf7\x01\x01\x1a\x11\xc2\xda\xf7\x01\fbank.Account2\x82\x01\n" +
+	"\tChargeFee\x12\v.bank.Money\x1a\x16.google.protobuf.Empty\"\x05\xa8\xda\xf7\x01\x01\x1a\x11\xc2\xda\xf7\x01\fbank.Account2\xbb\x01\n" +
+	"\x05Order\x123\n" +
+	"\x05Place\x12\x12.bank.PlaceRequest\x1a\x16.google.protobuf.Empty\x12<\n" +
+	"\x06Charge\x12\x13.bank.ChargeRequest\x1a\x16.google.protobuf.Empty\"\x05\xa8\xda\xf7\x01\x01\x12?\n" +
+	"\x06Remind\x12\x16.google.protobuf.Empty\x1a\x16.google.protobuf.Empty\"\x05\xa8\xda\xf7\x01\x012\x82\x01\n" +
 	"\x05Vault\x12+\n" +
 	"\x05Store\x12\v.bank.Coins\x1a\v.bank.Coins\"\b\xb2\xda\xf7\x01\x03Put\x129\n" +
 	"\x05Count\x12\x16.google.protobuf.Empty\x1a\v.bank.Coins\"\v\xb2\xda\xf7\x01\x03Get\x90\x02\x01\x1a\x11\xba\xda\xf7\x01\foldbank.SafeBUZSgithub.com/protocluster/workshop/pkg/protocluster/cluster/grain/internal/gen/bankpbb\x06proto3"
@@ -199,28 +313,36 @@ func file_bankpb_bank_proto_rawDescGZIP() []byte {
 	return file_bankpb_bank_proto_rawDescData
 }
 
-var file_bankpb_bank_proto_msgTypes = make([]protoimpl.MessageInfo, 3)
+var file_bankpb_bank_proto_msgTypes = make([]protoimpl.MessageInfo, 5)
 var file_bankpb_bank_proto_goTypes = []any{
-	(*TransferRequest)(nil), // 0: bank.TransferRequest
-	(*Money)(nil),           // 1: bank.Money
-	(*Coins)(nil),           // 2: bank.Coins
-	(*emptypb.Empty)(nil),   // 3: google.protobuf.Empty
+	(*PlaceRequest)(nil),    // 0: bank.PlaceRequest
+	(*ChargeRequest)(nil),   // 1: bank.ChargeRequest
+	(*TransferRequest)(nil), // 2: bank.TransferRequest
+	(*Money)(nil),           // 3: bank.Money
+	(*Coins)(nil),           // 4: bank.Coins
+	(*emptypb.Empty)(nil),   // 5: google.protobuf.Empty
 }
 var file_bankpb_bank_proto_depIdxs = []int32{
-	0, // 0: bank.Account.Transfer:input_type -> bank.TransferRequest
-	3, // 1: bank.Account.Balance:input_type -> google.protobuf.Empty
-	1, // 2: bank.Account.Credit:input_type -> bank.Money
-	1, // 3: bank.AccountFees.ChargeFee:input_type -> bank.Money
-	2, // 4: bank.Vault.Store:input_type -> bank.Coins
-	3, // 5: bank.Vault.Count:input_type -> google.protobuf.Empty
-	1, // 6: bank.Account.Transfer:output_type -> bank.Money
-	1, // 7: bank.Account.Balance:output_type -> bank.Money
-	3, // 8: bank.Account.Credit:output_type -> google.protobuf.Empty
-	3, // 9: bank.AccountFees.ChargeFee:output_type -> google.protobuf.Empty
-	2, // 10: bank.Vault.Store:output_type -> bank.Coins
-	2, // 11: bank.Vault.Count:output_type -> bank.Coins
-	6, // [6:12] is the sub-list for method output_type
-	0, // [0:6] is the sub-list for method input_type
+	2, // 0: bank.Account.Transfer:input_type -> bank.TransferRequest
+	5, // 1: bank.Account.Balance:input_type -> google.protobuf.Empty
+	3, // 2: bank.Account.Credit:input_type -> bank.Money
+	3, // 3: bank.AccountFees.ChargeFee:input_type -> bank.Money
+	0, // 4: bank.Order.Place:input_type -> bank.PlaceRequest
+	1, // 5: bank.Order.Charge:input_type -> bank.ChargeRequest
+	5, // 6: bank.Order.Remind:input_type -> google.protobuf.Empty
+	4, // 7: bank.Vault.Store:input_type -> bank.Coins
+	5, // 8: bank.Vault.Count:input_type -> google.protobuf.Empty
+	3, // 9: bank.Account.Transfer:output_type -> bank.Money
+	3, // 10: bank.Account.Balance:output_type -> bank.Money
+	5, // 11: bank.Account.Credit:output_type -> google.protobuf.Empty
+	5, // 12: bank.AccountFees.ChargeFee:output_type -> google.protobuf.Empty
+	5, // 13: bank.Order.Place:output_type -> google.protobuf.Empty
+	5, // 14: bank.Order.Charge:output_type -> google.protobuf.Empty
+	5, // 15: bank.Order.Remind:output_type -> google.protobuf.Empty
+	4, // 16: bank.Vault.Store:output_type -> bank.Coins
+	4, // 17: bank.Vault.Count:output_type -> bank.Coins
+	9, // [9:18] is the sub-list for method output_type
+	0, // [0:9] is the sub-list for method input_type
 	0, // [0:0] is the sub-list for extension type_name
 	0, // [0:0] is the sub-list for extension extendee
 	0, // [0:0] is the sub-list for field type_name
@@ -237,9 +359,9 @@ func file_bankpb_bank_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_bankpb_bank_proto_rawDesc), len(file_bankpb_bank_proto_rawDesc)),
 			NumEnums:      0,
-			NumMessages:   3,
+			NumMessages:   5,
 			NumExtensions: 0,
-			NumServices:   3,
+			NumServices:   4,
 		},
 		GoTypes:           file_bankpb_bank_proto_goTypes,
 		DependencyIndexes: file_bankpb_bank_proto_depIdxs,

@@ -167,6 +167,103 @@ func (c AccountFeesGrainClient) UnscheduleChargeFee(ctx context.Context, request
 	return grain.Unschedule(ctx, c.client, grain.Method{Name: "ChargeFee"}, request)
 }
 
+// OrderGrain is the interface implemented by grains of kind bank.Order.
+// A grain may also implement [grain.Starter], [grain.Stopper] and [grain.Receiver].
+//
+// Order is the example in docs/guides/sagas.md.
+type OrderGrain interface {
+	Place(ctx grain.Context, request *PlaceRequest) (*emptypb.Empty, error)
+	Charge(ctx grain.Context, request *ChargeRequest) (*emptypb.Empty, error)
+	Remind(ctx grain.Context, request *emptypb.Empty) (*emptypb.Empty, error)
+}
+
+// NewOrderKind returns the kind bank.Order. It calls produce to create each activation.
+func NewOrderKind(produce func() OrderGrain, opts ...cluster.KindOption) cluster.Kind {
+	return grain.NewKind(File_bankpb_bank_proto.Services().ByName("Order"), produce, grain.Handlers[OrderGrain]{
+		"Place":  grain.Unary(OrderGrain.Place),
+		"Charge": grain.Unary(OrderGrain.Charge),
+		"Remind": grain.Unary(OrderGrain.Remind),
+	}, opts...)
+}
+
+// OrderGrainKind is the name of the kind that NewOrderKind returns.
+const OrderGrainKind = "bank.Order"
+
+// OrderGrainID returns the full identity of a grain of kind bank.Order.
+func OrderGrainID(identity string) cluster.Identity {
+	return cluster.Identity{Kind: "bank.Order", Identity: identity}
+}
+
+// OrderGrainSelf returns a client with which a grain posts and schedules calls to itself.
+func OrderGrainSelf(ctx grain.Context) OrderGrainClient {
+	return NewOrderGrainClient(ctx.Cluster(), ctx.Identity().Identity, grain.OfKind(ctx.Identity().Kind))
+}
+
+// OrderGrainClient calls one grain of kind bank.Order.
+// It is safe for concurrent use.
+type OrderGrainClient struct{ client grain.Client }
+
+// NewOrderGrainClient returns a client for the grain with the given identity.
+// Clients are cheap to create, so there is no need to cache them.
+func NewOrderGrainClient(node *cluster.Cluster, identity string, opts ...grain.ClientOption) OrderGrainClient {
+	return OrderGrainClient{grain.NewClient(node, "bank.Order", identity, opts...)}
+}
+
+// Place calls Place on the grain.
+func (c OrderGrainClient) Place(ctx context.Context, request *PlaceRequest, opts ...cluster.CallOption) (*emptypb.Empty, error) {
+	return grain.Call[*emptypb.Empty](ctx, c.client, grain.Method{Name: "Place"}, request, opts...)
+}
+
+// Charge calls Charge on the grain.
+func (c OrderGrainClient) Charge(ctx context.Context, request *ChargeRequest, opts ...cluster.CallOption) (*emptypb.Empty, error) {
+	return grain.Call[*emptypb.Empty](ctx, c.client, grain.Method{Name: "Charge"}, request, opts...)
+}
+
+// Remind calls Remind on the grain.
+func (c OrderGrainClient) Remind(ctx context.Context, request *emptypb.Empty, opts ...cluster.CallOption) (*emptypb.Empty, error) {
+	return grain.Call[*emptypb.Empty](ctx, c.client, grain.Method{Name: "Remind"}, request, opts...)
+}
+
+// PostPlace saves a call of Place with the calling actor's state, for later delivery.
+// See [grain.Post].
+func (c OrderGrainClient) PostPlace(ctx context.Context, request *PlaceRequest, opts ...grain.PostOption) error {
+	return grain.Post(ctx, c.client, grain.Method{Name: "Place"}, request, opts...)
+}
+
+// PostCharge saves a call of Charge with the calling actor's state, for later delivery.
+// See [grain.Post].
+func (c OrderGrainClient) PostCharge(ctx context.Context, request *ChargeRequest, opts ...grain.PostOption) error {
+	return grain.Post(ctx, c.client, grain.Method{Name: "Charge"}, request, opts...)
+}
+
+// ScheduleCharge calls Charge on the calling grain at the given time, and then repeatedly
+// unless every is zero. See [grain.Schedule].
+func (c OrderGrainClient) ScheduleCharge(ctx context.Context, request *ChargeRequest, at time.Time, every time.Duration) error {
+	return grain.Schedule(ctx, c.client, grain.Method{Name: "Charge"}, request, at, every)
+}
+
+// UnscheduleCharge cancels the calls that were scheduled with an equal request.
+func (c OrderGrainClient) UnscheduleCharge(ctx context.Context, request *ChargeRequest) error {
+	return grain.Unschedule(ctx, c.client, grain.Method{Name: "Charge"}, request)
+}
+
+// PostRemind saves a call of Remind with the calling actor's state, for later delivery.
+// See [grain.Post].
+func (c OrderGrainClient) PostRemind(ctx context.Context, request *emptypb.Empty, opts ...grain.PostOption) error {
+	return grain.Post(ctx, c.client, grain.Method{Name: "Remind"}, request, opts...)
+}
+
+// ScheduleRemind calls Remind on the calling grain at the given time, and then repeatedly
+// unless every is zero. See [grain.Schedule].
+func (c OrderGrainClient) ScheduleRemind(ctx context.Context, request *emptypb.Empty, at time.Time, every time.Duration) error {
+	return grain.Schedule(ctx, c.client, grain.Method{Name: "Remind"}, request, at, every)
+}
+
+// UnscheduleRemind cancels the calls that were scheduled with an equal request.
+func (c OrderGrainClient) UnscheduleRemind(ctx context.Context, request *emptypb.Empty) error {
+	return grain.Unschedule(ctx, c.client, grain.Method{Name: "Remind"}, request)
+}
+
 // VaultGrain is the interface implemented by grains of kind oldbank.Safe.
 // A grain may also implement [grain.Starter], [grain.Stopper] and [grain.Receiver].
 //
