@@ -51,10 +51,11 @@ func (p *Plan) Wrong(e *course.Exercise, misconception string) error {
 	return nil
 }
 
-// Reference returns the sources of e's reference solution, keyed by file name. For a stage,
-// that is the project as it stands before the next stage, which gives away nothing later.
+// Reference returns the sources of e's reference solution, keyed by file name, without its tests.
+// For a stage, that is the project as it stands before the next stage, which gives away nothing later.
 func Reference(e *course.Exercise) (map[string][]byte, error) {
 	files, err := e.Read(e.SolutionDir())
+	maps.DeleteFunc(files, func(name string, _ []byte) bool { return strings.HasSuffix(name, "_test.go") })
 	_, later := e.Stages()
 	if err != nil || len(later) == 0 || later[0].Before == "" {
 		return files, err

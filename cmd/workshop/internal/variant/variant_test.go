@@ -105,3 +105,12 @@ func TestPlan_MissingDirectory(t *testing.T) {
 		t.Errorf("error = %v, want it to name the directory", err)
 	}
 }
+
+func TestReference_OmitsTests(t *testing.T) {
+	e := exercise(t)
+	fixture.Write(t, e.Path(), "solutions/chapter9/01_one/one_test.go", "package one\n")
+	files, err := variant.Reference(e)
+	if err != nil || len(files) != 1 || files["one.go"] == nil {
+		t.Errorf("Reference = %q, %v; want only one.go", files, err)
+	}
+}
