@@ -10,7 +10,6 @@ import (
 	"github.com/protocluster/workshop/chapters/capstone/theater"
 	"github.com/protocluster/workshop/chapters/capstone/web"
 	"github.com/protocluster/workshop/pkg/protocluster/cluster"
-	"github.com/protocluster/workshop/pkg/protocluster/remote"
 	"github.com/protocluster/workshop/pkg/protocluster/service"
 	"github.com/protocluster/workshop/pkg/protocluster/state"
 	"github.com/protocluster/workshop/solutions/capstone/boxoffice"
@@ -26,6 +25,5 @@ func main() {
 	kinds := func(store state.Store) []cluster.Kind {
 		return boxoffice.Kinds(theater.Env{Store: store, Payments: payments.At(provider), HoldFor: holdFor})
 	}
-	service.Main("boxoffice", kinds,
-		service.WithFlags(flags), service.WithRemote(remote.WithTypes(boxoffice.Messages()...)), service.WithRoutes(web.Routes))
+	service.Main("boxoffice", kinds, service.WithFlags(flags), service.WithRoutes(web.Routes))
 }

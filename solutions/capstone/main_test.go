@@ -19,7 +19,7 @@ func TestMain(m *testing.M) {
 	m.Run()
 }
 
-func TestBoxOffice_KeepsBookingAfterKill(t *testing.T) {
+func TestBoxOffice_KeepsBookingAfterKillAndHidesSteps(t *testing.T) {
 	dir := t.TempDir()
 	for _, want := range []string{`"HELD"`, "seat 7 is taken"} {
 		program := exec.CommandContext(t.Context(), os.Args[0], "-api", "127.0.0.1:0")
@@ -36,6 +36,9 @@ func TestBoxOffice_KeepsBookingAfterKill(t *testing.T) {
 		}
 		expect(t, http.MethodGet, url, "<title>Box office")
 		expect(t, http.MethodPost, url+"boxoffice.Show/Book", want)
+		for _, step := range []string{"Show/Settle", "ShowSteps/Settle", "Wallet/Pay", "WalletSteps/Pay"} {
+			expectNotServed(t, url+"boxoffice."+step)
+		}
 		_ = program.Process.Kill()
 		_ = program.Wait() // reports the kill
 	}
@@ -52,5 +55,19 @@ func expect(t *testing.T, method, url, want string) {
 	defer response.Body.Close()
 	if body, err := io.ReadAll(response.Body); !strings.Contains(string(body), want) {
 		t.Errorf("%s %s = %.200s, %v; want %s", method, url, body, err, want)
+	}
+}
+
+func expectNotServed(t *testing.T, url string) {
+	t.Helper()
+	request, _ := http.NewRequest(http.MethodPost, url, strings.NewReader(`{"seat": 7}`))
+	request.Header = http.Header{"Content-Type": {"application/json"}, "Grain-Identity": {"hamlet"}}
+	response, err := http.DefaultClient.Do(request)
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer response.Body.Close()
+	if response.StatusCode != http.StatusNotFound {
+		t.Errorf("POST %s = %s, want 404", url, response.Status)
 	}
 }

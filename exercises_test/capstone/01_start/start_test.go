@@ -41,7 +41,7 @@ func TestBook_RejectsInvalidOrder(t *testing.T) {
 		o.Rejected(o.Book("ann", theater.House+1), codes.InvalidArgument, invalid)
 		o.Rejected(o.Book("ann", -1), codes.InvalidArgument, invalid)
 		o.Rejected(o.Book("", 7), codes.InvalidArgument, invalid)
-		o.Expect(stage.Empty, story.Failure{Happened: "A rejected order took a seat.", Lesson: "Returning an error undoes nothing.", Read: "booking-a-seat"})
+		o.Expect(stage.Empty, story.Failure{Happened: "A rejected order took a seat.", Lesson: "Returning an error doesn't undo changes to a grain's fields.", Read: "booking-a-seat"})
 	})
 }
 
@@ -66,7 +66,7 @@ func TestBuy_ChargesCard(t *testing.T) {
 		o.Wait(5 * time.Second)
 		o.OK(o.Buy("ann", 7, "4242"))
 		o.Wait(5 * time.Second)
-		o.Expect("7 SOLD ann", story.Failure{Happened: "Ann's card was accepted, and Bob's was declined.", Lesson: "The provider's answer decides what happens to the seat.", Read: "buying-a-seat"})
+		o.Expect("7 SOLD ann", story.Failure{Happened: "Ann's card was accepted, and Bob's was declined.", Lesson: "The provider's answer decides what happens to the seat. With state.Durable, a method that returns an error changes nothing.", Read: "buying-a-seat"})
 		o.Balanced(story.Failure{Happened: "Ann was not charged the price of one seat.", Lesson: "Charge theater.Price, and only for a seat that is still held.", Read: "buying-a-seat"})
 	})
 }

@@ -72,9 +72,9 @@ func TestBuy_RefundsExactlyOnce(t *testing.T) {
 // needWallet ends the test if the box office has no wallets.
 func needWallet(t *testing.T) {
 	kinds := boxoffice.Kinds(theater.Env{Store: memory.New()})
-	if len(kinds) > 0 && !slices.ContainsFunc(kinds, func(k cluster.Kind) bool { return k.Name == "boxoffice.Wallet" }) {
+	if len(kinds) > 0 && !slices.ContainsFunc(kinds, func(k cluster.Kind) bool { return k.Name == theater.WalletGrainKind }) {
 		story.Begin(t, "The box office has wallets.").Fatal(story.Failure{Happened: "Kinds returns no kind named boxoffice.Wallet.",
-			Lesson: "Add the result of theater.NewWalletKind.", Read: "the-wallet"})
+			Lesson: "Add the result of theater.NewWalletStepsKind.", Read: "the-wallet"})
 	}
 }
 

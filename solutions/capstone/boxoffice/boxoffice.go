@@ -3,8 +3,6 @@
 package boxoffice
 
 import (
-	"time"
-
 	"github.com/protocluster/workshop/chapters/capstone/theater"
 	"github.com/protocluster/workshop/pkg/protocluster/cluster"
 	"github.com/protocluster/workshop/pkg/protocluster/state"
@@ -12,21 +10,17 @@ import (
 
 // Kinds returns the kinds that every member hosts.
 func Kinds(env theater.Env) []cluster.Kind {
-	shows := theater.NewShowKind(func() theater.ShowGrain { return &show{env: env} },
-		state.Keep(env.Store, state.Type[house]{}),
-		state.Deduplicate(24*time.Hour),
+	shows := theater.NewShowStepsKind(func() theater.ShowStepsGrain { return &show{env: env} },
+		state.Durable(env.Store, state.Type[house]{}),
 		state.BatchCommits(),
-		cluster.WithIdleTimeout(time.Hour), cluster.WithMaxActive(10_000),
 	)
-	wallets := theater.NewWalletKind(func() theater.WalletGrain { return &wallet{env: env} },
-		state.Keep(env.Store, state.Type[account]{}),
-		state.Deduplicate(24*time.Hour),
-		cluster.WithIdleTimeout(time.Minute), cluster.WithMaxActive(100_000),
+	wallets := theater.NewWalletStepsKind(func() theater.WalletStepsGrain { return &wallet{env: env} },
+		state.Durable(env.Store, state.Type[account]{}),
 	)
-	return []cluster.Kind{shows, wallets, state.Reminders(env.Store)}
+	return []cluster.Kind{shows, wallets}
 }
 
 // Messages returns a value of each Go type that the grains post or send to one another.
 func Messages() []any {
-	return []any{&expire{}, &pay{}, &charge{}, &settle{}}
+	return nil // generated messages need no registration
 }

@@ -9,31 +9,16 @@ import (
 
 	"github.com/protocluster/workshop/chapters/capstone/payments"
 	"github.com/protocluster/workshop/chapters/capstone/theater"
-	"github.com/protocluster/workshop/pkg/protocluster/cluster"
 	"github.com/protocluster/workshop/pkg/protocluster/cluster/grain"
 	"github.com/protocluster/workshop/pkg/protocluster/state"
 )
 
-// wallet implements [theater.WalletGrain]. It also charges the customer's card, so a slow
+// wallet implements [theater.WalletStepsGrain]. It also charges the customer's card, so a slow
 // card delays only its owner.
 type wallet struct{ env theater.Env }
 
 // account is the state of a wallet.
 type account struct{ Cents int64 }
-
-// pay is the first step of a payment, which takes what it can from the wallet.
-type pay struct {
-	Show cluster.Identity
-	Seat int32
-	Card string
-}
-
-// charge is the second step, which takes the rest from the card. It is a separate message so
-// that the amount is saved before the provider sees it, and is the same in every retry.
-type charge struct {
-	Order  pay
-	Credit int64 // already taken from the wallet
-}
 
 // Deposit adds credit and returns the new balance.
 func (w *wallet) Deposit(ctx grain.Context, amount *theater.Money) (*theater.Money, error) {
@@ -49,31 +34,29 @@ func (w *wallet) Balance(ctx grain.Context, _ *emptypb.Empty) (*theater.Money, e
 	return &theater.Money{Cents: state.Of[account](ctx).Cents}, nil
 }
 
-// OnMessage handles the steps of a payment.
-func (w *wallet) OnMessage(ctx grain.Context) {
-	switch m := ctx.Message().(type) {
-	case *pay:
-		a := state.Of[account](ctx)
-		credit := min(a.Cents, theater.Price)
-		a.Cents -= credit
-		state.Post(ctx, ctx.Identity(), &charge{Order: *m, Credit: credit})
-	case *charge:
-		w.charge(ctx, m)
-	}
+// Pay takes as much of a seat's price as it can from the wallet. Charging the card is a separate
+// step, so that the amount is saved before the provider sees it, and is the same in every retry.
+func (w *wallet) Pay(ctx grain.Context, p *theater.Purchase) (*emptypb.Empty, error) {
+	a := state.Of[account](ctx)
+	credit := min(a.Cents, theater.Price)
+	a.Cents -= credit
+	next := &theater.Purchase{Show: p.GetShow(), Seat: p.GetSeat(), Card: p.GetCard(), Credit: credit}
+	return &emptypb.Empty{}, theater.WalletStepsGrainSelf(ctx).PostCharge(ctx, next)
 }
 
-func (w *wallet) charge(ctx grain.Context, m *charge) {
+// Charge takes the rest of the price from the card, and reports the outcome to the show.
+func (w *wallet) Charge(ctx grain.Context, p *theater.Purchase) (*emptypb.Empty, error) {
 	var err error
-	if rest := theater.Price - m.Credit; rest > 0 {
+	if rest := theater.Price - p.GetCredit(); rest > 0 {
 		key := state.MessageID(ctx) // the same in every run of this handler
-		err = w.env.Payments.Charge(ctx, payments.Charge{Key: key, Customer: ctx.Identity().Identity, Card: m.Order.Card, Cents: rest})
+		err = w.env.Payments.Charge(ctx, payments.Charge{Key: key, Customer: ctx.Identity().Identity, Card: p.GetCard(), Cents: rest})
 	}
 	switch {
 	case errors.Is(err, payments.ErrDeclined):
-		state.Of[account](ctx).Cents += m.Credit // refund
+		state.Of[account](ctx).Cents += p.GetCredit() // refund
 	case err != nil:
-		ctx.Respond(err) // the outcome is unknown, so the outbox must retry
-		return
+		return nil, err // the outcome is unknown, so the outbox must retry
 	}
-	state.Post(ctx, m.Order.Show, &settle{Seat: m.Order.Seat, Paid: err == nil})
+	outcome := &theater.Outcome{Seat: p.GetSeat(), Paid: err == nil}
+	return &emptypb.Empty{}, theater.NewShowStepsGrainClient(ctx.Cluster(), p.GetShow()).PostSettle(ctx, outcome)
 }
