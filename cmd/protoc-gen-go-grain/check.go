@@ -109,6 +109,9 @@ func (o originals) add(d protoreflect.Descriptor, name, option string) error {
 		return fmt.Errorf("the option (protocluster.%s) of %s is %q; give the method's first name, without its service", option, d.FullName(), name)
 	case name != current && !protoreflect.FullName(name).IsValid():
 		return fmt.Errorf("the option (protocluster.%s) of %s is %q; give its first full name, such as shop.Cart", option, d.FullName(), name)
+	case grainoptions.Unqualified(d):
+		return fmt.Errorf("the option (protocluster.%s) of %s lacks a package; write %q, or %q if the name had no package",
+			option, d.FullName(), string(d.ParentFile().Package())+"."+name, "."+name)
 	case other != nil:
 		return fmt.Errorf("%s and %s share a name; the name in an option (protocluster.%s) cannot be used again",
 			other.FullName(), d.FullName(), option)

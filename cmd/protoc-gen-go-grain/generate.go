@@ -134,7 +134,8 @@ func (w *writer) kind(s *protogen.Service) {
 		if m.Desc.IsStreamingServer() {
 			handler = "Streaming"
 		}
-		w.P(quote(grainoptions.Method(m.Desc)), ": ", grainPackage.Ident(handler), "(", s.GoName, "Grain.", m.GoName, "),")
+		names := slices.Compact([]string{grainoptions.Method(m.Desc), string(m.Desc.Name())})
+		w.P(quote(strings.Join(names, " ")), ": ", grainPackage.Ident(handler), "(", s.GoName, "Grain.", m.GoName, "),")
 	}
 	w.P("}, opts...)")
 	w.P("}")

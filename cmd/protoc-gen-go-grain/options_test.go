@@ -34,8 +34,9 @@ func TestGenerate_OptionErrors(t *testing.T) {
 		"odd.cart.Cart.add_item and odd.cart.Steps.AddItem both map to the Go name AddItem": func(f *file) {
 			service(f, grainpb.E_Extends, "odd.cart.Cart", method(f, "AddItem", grainpb.E_Internal, true))
 		},
-		"odd.cart.Cart and odd.cart.Steps share a name": func(f *file) { service(f, grainpb.E_OriginalService, "odd.cart.Cart") },
-		`is "a/b"; give its first full name`:            func(f *file) { service(f, grainpb.E_OriginalService, "a/b") },
+		"odd.cart.Cart and odd.cart.Steps share a name":    func(f *file) { service(f, grainpb.E_OriginalService, "odd.cart.Cart") },
+		`lacks a package; write "odd.cart.Old", or ".Old"`: func(f *file) { service(f, grainpb.E_OriginalService, "Old") },
+		`is "a/b"; give its first full name`:               func(f *file) { service(f, grainpb.E_OriginalService, "a/b") },
 		"odd.cart.Cart.add_item and odd.cart.Cart.Put share a name": func(f *file) {
 			f.Service[0].Method = append(f.Service[0].Method, method(f, "Put", grainpb.E_OriginalMethod, "add_item"))
 		},
@@ -63,4 +64,13 @@ func TestGenerate_OmitsTakenNames(t *testing.T) {
 	require.NoError(t, err)
 	assert.NotContains(t, response.File[0].GetContent(), "CartGrainID")
 	assert.Contains(t, response.File[0].GetContent(), `const CartGrainKind = "odd.cart.Cart"`)
+}
+
+func TestGenerate_OriginalNameWithoutPackage(t *testing.T) {
+	response, err := generate(one(func(f *descriptorpb.FileDescriptorProto) {
+		f.Service[0].Options = new(descriptorpb.ServiceOptions)
+		proto.SetExtension(f.Service[0].Options, grainpb.E_OriginalService, ".cart")
+	}))
+	require.NoError(t, err)
+	assert.Contains(t, response.File[0].GetContent(), `const CartGrainKind = "cart"`)
 }

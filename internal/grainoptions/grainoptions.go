@@ -6,6 +6,7 @@ package grainoptions
 
 import (
 	"cmp"
+	"strings"
 
 	"google.golang.org/protobuf/encoding/protowire"
 	"google.golang.org/protobuf/proto"
@@ -37,7 +38,7 @@ func Method(m protoreflect.MethodDescriptor) string {
 
 // Kind returns the name of the kind that implements s.
 func Kind(s protoreflect.ServiceDescriptor) string {
-	return cmp.Or(text(s, originalService), string(s.FullName()))
+	return cmp.Or(strings.TrimPrefix(text(s, originalService), "."), string(s.FullName()))
 }
 
 // Extends returns the full name of the service that s extends, or "".
@@ -45,7 +46,14 @@ func Extends(s protoreflect.ServiceDescriptor) string { return text(s, extends) 
 
 // Message returns the name under which the cluster knows m.
 func Message(m protoreflect.MessageDescriptor) string {
-	return cmp.Or(text(m, originalMessage), string(m.FullName()))
+	return cmp.Or(strings.TrimPrefix(text(m, originalMessage), "."), string(m.FullName()))
+}
+
+// Unqualified reports whether the original name of d, a service or a message, seems to lack its package.
+// A name that had none begins with a dot.
+func Unqualified(d protoreflect.Descriptor) bool {
+	name := text(d, originalService) + text(d, originalMessage)
+	return name != "" && !strings.Contains(name, ".") && d.ParentFile().Package() != ""
 }
 
 func text(d protoreflect.Descriptor, field protowire.Number) string {

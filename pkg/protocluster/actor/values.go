@@ -32,7 +32,7 @@ func FromContext(ctx context.Context) (Context, bool) {
 // actor was spawned, which belongs to one caller.
 func (c Context) principal() any {
 	if name := c.Header(grains.PrincipalHeader); name != "" {
-		return grains.Principal{Name: name, Inherited: true}
+		return name
 	}
 	return nil
 }

@@ -237,5 +237,5 @@ func (c *config) hostedKinds() (kinds []cluster.Kind, err error) {
 	if c.openedStore == nil {
 		c.openedStore = memory.New()
 	}
-	return c.limits.apply(slices.Clone(c.program.Kinds(c.openedStore))), nil
+	return c.limits.apply(withReminders(slices.Clone(c.program.Kinds(c.openedStore)), c.openedStore)), nil
 }

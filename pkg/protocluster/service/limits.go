@@ -7,7 +7,6 @@ import (
 	"time"
 
 	"github.com/protocluster/workshop/pkg/protocluster/cluster"
-	"github.com/protocluster/workshop/pkg/protocluster/internal/inspect"
 )
 
 // limitsConfig holds the flags that bound the memory used by activations.
@@ -36,7 +35,7 @@ func (c *limitsConfig) check() error {
 // deliver reminders, whose actors must stay active.
 func (c *limitsConfig) apply(kinds []cluster.Kind) []cluster.Kind {
 	for i, k := range kinds {
-		if k.Props == nil || k.Props.Value(inspect.Scheduler{}) == nil {
+		if !deliversReminders(k) {
 			kinds[i].IdleTimeout, kinds[i].MaxActive = cmp.Or(c.idleTimeout, k.IdleTimeout), cmp.Or(c.maxActive, k.MaxActive)
 		}
 	}

@@ -19,7 +19,7 @@ func (d database) Reminders(ctx context.Context, limit int) ([]inspect.Reminder,
 			return nil, err
 		}
 		for _, r := range due {
-			all = append(all, inspect.Reminder{Actor: r.ID.String(), Name: r.Name, Due: r.At, Every: r.Every})
+			all = append(all, inspect.Reminder{Actor: r.ID.String(), Name: label(r.Name), Due: r.At, Every: r.Every})
 		}
 	}
 	slices.SortStableFunc(all, func(a, b inspect.Reminder) int { return a.Due.Compare(b.Due) })

@@ -57,7 +57,7 @@ type call struct {
 }
 
 // keysOf returns the idempotency key in header and its other spelling, if any, qualified by their
-// principal. A key is valid UTF-8, so none can pass for a qualified one.
+// scope. A key is valid UTF-8, so none can pass for a qualified one.
 func keysOf(header map[string]string) (key, alias string) {
 	key, alias = header[grains.Key], header[grains.KeyAlias]
 	scope := header[grains.KeyScope]

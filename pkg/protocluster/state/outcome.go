@@ -147,7 +147,7 @@ func (a *activation) tell(r *result, reply any, repeated bool) {
 	case q.arrival == commit.Reminder:
 		if r.outcome == commit.Drop {
 			system.Logger().Warn("state: reminder failed with a final error and will not be retried", "identity", a.client.id.String(),
-				"name", q.ctx.Message().(*statepb.Reminder).GetName(), "error", r.cause)
+				"name", label(q.ctx.Message().(*statepb.Reminder).GetName()), "error", r.cause)
 		}
 		if !repeated { // otherwise the first attempt has timed out
 			system.Send(q.ctx.Sender(), reply)

@@ -3,6 +3,7 @@ package state_test
 import (
 	"context"
 	"fmt"
+	"strings"
 	"testing"
 
 	"github.com/stretchr/testify/assert"
@@ -101,4 +102,46 @@ func TestPrincipal_CallsGetGeneratedKeys(t *testing.T) {
 		require.NoError(t, err)
 		assert.NotEmpty(t, key)
 	}, testkit.WithKinds(kind))
+}
+
+func TestPrincipal_KeysOfAnonymousCallersAreNotTheServices(t *testing.T) {
+	kind := desks(memory.New())
+	testkit.Run(t, 1, func(t *testing.T, c *testkit.Cluster) {
+		node := c.Node(0).Cluster
+		_, err := cluster.Request[string](cluster.ContextWithPrincipal(t.Context(), "ada"), node, kind.ID("front"), "key")
+		require.NoError(t, err)
+		got, err := cluster.Request[string](cluster.ContextWithPrincipal(t.Context(), ""), node, kind.ID("back"), "visit",
+			cluster.WithIdempotencyKey("order-7"))
+		require.NoError(t, err)
+		assert.Equal(t, ":2", got)
+	}, testkit.WithKinds(kind))
+}
+
+func TestPrincipal_WithIncomingFilters(t *testing.T) {
+	kind := desks(memory.New())
+	filter := func(next cluster.CallFunc) cluster.CallFunc {
+		return func(ctx context.Context, call *cluster.Call) (any, error) {
+			switch call.ID.Identity {
+			case "proxy":
+				passed := *call
+				passed.ID = kind.ID("back")
+				return cluster.FromContext(ctx).Do(ctx, &passed)
+			case "login":
+				ctx = cluster.ContextWithPrincipal(ctx, strings.ToUpper(cluster.PrincipalOf(ctx)))
+			}
+			return next(ctx, call)
+		}
+	}
+	testkit.Run(t, 0, func(t *testing.T, c *testkit.Cluster) {
+		node := c.Add(cluster.WithKinds(kind), cluster.WithIncomingFilters(filter)).Cluster
+		for _, row := range [][4]string{
+			{"ada", "proxy", "visit", "ada:1"}, {"bob", "proxy", "visit", "bob:2"}, // a key that is passed on keeps its scope
+			{"ada", "login", "key", "ADA:3"}, {"bob", "login", "key", "ADA:3"}, // a handler's own key has none
+		} {
+			got, err := cluster.Request[string](cluster.ContextWithPrincipal(t.Context(), row[0]), node, kind.ID(row[1]), row[2],
+				cluster.WithIdempotencyKey("k"))
+			require.NoError(t, err)
+			assert.Equal(t, row[3], got)
+		}
+	})
 }

@@ -26,8 +26,8 @@ const (
 // expired replies (see [Deduplicate]).
 //
 // Most programs don't need it, because a member does all of that by itself for the stores of its kinds.
-// Add it to choose which members deliver the reminders, and then add [NamedReminders] for any other
-// database.
+// Add it to choose which members deliver the reminders. A member that hosts it or [NamedReminders] starts
+// no delivery of its own, so register one of them for each database.
 //
 // It delivers only reminders of kinds that the cluster hosts, so services with different
 // kinds can share a database.
@@ -44,7 +44,7 @@ func NamedReminders(name string, store Store) cluster.Kind {
 func newSchedulerKind(kind string, store Store, share *share) cluster.Kind {
 	warned := new(logs.Throttle)
 	props := actor.PropsFromProducer(func() actor.Actor { return &scheduler{store: store, share: share, warned: warned} })
-	props = props.With(actor.WithValue(inspect.Scheduler{}, database{store}))
+	props = props.With(actor.WithValue(inspect.Scheduler{}, true))
 	needed := func(context.Context) []int { return allSlots() }
 	if share != nil {
 		needed = func(ctx context.Context) []int { return slotsInUse(ctx, store) }
@@ -134,6 +134,6 @@ func (sc *storeClient) warnIfStoreNotServed() {
 	}
 	if other {
 		sc.warnOnce("state: this member delivers reminders from a different store than the kind uses; unless another member" +
-			" covers the kind's database, remove state.Reminders or add state.NamedReminders for it")
+			" covers the kind's database, add state.NamedReminders for it, or register no such kinds at all")
 	}
 }

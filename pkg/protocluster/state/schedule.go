@@ -17,11 +17,8 @@ func (k *keeper) Schedule(ctx context.Context, p grains.Post, at time.Time, ever
 	if a == nil {
 		return
 	}
-	call := grains.ScheduledCall{Method: p.Method, Type: typeName(p.Message)}
-	err := fmt.Errorf("the request is a %T, not a protobuf message", p.Message)
-	if m, ok := p.Message.(proto.Message); ok {
-		call.Data, err = proto.MarshalOptions{Deterministic: true}.Marshal(m)
-	}
+	data, err := encodeKey(p.Message)
+	call := grains.ScheduledCall{Method: p.Method, Type: typeName(p.Message), Data: data}
 	switch name := call.Name(); {
 	case err != nil:
 		a.reject(fmt.Errorf("schedule %s: %v", p.Method, err)) //nolint:errorlint // the cause doesn't describe the caller's request
@@ -36,6 +33,22 @@ func (k *keeper) Schedule(ctx context.Context, p grains.Post, at time.Time, ever
 	}
 }
 
+// encodeKey encodes the request of a scheduled call, which identifies its schedule. Only one field is allowed,
+// because a later release that sets a further field could no longer cancel the stored schedules.
+func encodeKey(request any) ([]byte, error) {
+	m, ok := request.(proto.Message)
+	if !ok {
+		return nil, fmt.Errorf("the request is a %T, not a protobuf message", request)
+	}
+	for field := range m.ProtoReflect().Range {
+		if field.Number() != 1 || field.Message() != nil {
+			return nil, fmt.Errorf("the request sets %s, but only a string or number in field 1 can name a schedule; "+
+				"keep other data in the state, or post the call with state.After", field.Name())
+		}
+	}
+	return proto.MarshalOptions{Deterministic: true}.Marshal(m)
+}
+
 // callScheduled returns a handler that passes the request of call to next.
 func (a *activation) callScheduled(call grains.ScheduledCall, next actor.ReceiveFunc) actor.ReceiveFunc {
 	return func(ctx actor.Context) {
@@ -46,4 +59,13 @@ func (a *activation) callScheduled(call grains.ScheduledCall, next actor.Receive
 		}
 		next(ctx.WithMessage(request))
 	}
+}
+
+// label returns the name of a reminder as logs and operators see it. The request of a scheduled call may
+// hold secrets.
+func label(name string) string {
+	if call, ok := grains.ParseScheduledCall(name); ok {
+		return call.Method + "()"
+	}
+	return name
 }

@@ -322,14 +322,14 @@ func (s *scheduler) retry(ctx actor.Context, r Appointment, err error) {
 		// The handler is probably still running. Retry without backoff, so that an attempt is
 		// waiting for the result when it finishes.
 		if f.timeouts++; f.timeouts%int(maxRetryDelay/deliveryTimeout) == 0 {
-			ctx.System().Logger().Warn("state: reminder has not finished after a minute or more", "identity", r.ID.String(), "name", r.Name)
+			ctx.System().Logger().Warn("state: reminder has not finished after a minute or more", "identity", r.ID.String(), "name", label(r.Name))
 		}
 	} else {
 		f.errors++
 		f.retryAt = f.retryAt.Add(backoff.Delay(f.errors, minRetryDelay, maxRetryDelay))
 		if !f.outdated {
 			ctx.System().Logger().Warn("state: reminder failed and will be retried",
-				"identity", r.ID.String(), "name", r.Name, "error", err)
+				"identity", r.ID.String(), "name", label(r.Name), "error", err)
 		}
 	}
 	s.failed[k] = f

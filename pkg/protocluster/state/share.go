@@ -3,9 +3,9 @@ package state
 import (
 	"context"
 	"maps"
-	"reflect"
 	"slices"
 	"strconv"
+	"strings"
 	"sync/atomic"
 	"time"
 
@@ -24,12 +24,10 @@ import (
 
 // DeliveryKinds returns the delivery kinds for a member that hosts the given kinds. Package cluster calls it.
 func (*keeper) DeliveryKinds(hosted []cluster.Kind) []cluster.Kind {
-	byStore, covered := map[any][]cluster.Kind{}, map[any]bool{}
+	byStore := map[any][]cluster.Kind{}
 	for _, kind := range hosted {
-		if db, ok := kind.Props.Value(inspect.Scheduler{}).(database); ok && kind.Name == schedulerKind {
+		if kind.Props.Value(inspect.Scheduler{}) != nil {
 			return nil // the application arranges the delivery
-		} else if ok && reflect.ValueOf(db.store).Comparable() {
-			covered[db.store] = true
 		}
 		if k, ok := kind.Props.Value(grains.StateKey{}).(*keeper); ok {
 			store, _ := k.Store()
@@ -37,10 +35,8 @@ func (*keeper) DeliveryKinds(hosted []cluster.Kind) []cluster.Kind {
 		}
 	}
 	var added []cluster.Kind
-	for store, kinds := range byStore {
-		if !covered[store] {
-			added = append(added, newDeliveryKind(kinds))
-		}
+	for _, kinds := range byStore {
+		added = append(added, newDeliveryKind(kinds))
 	}
 	return added
 }
@@ -77,13 +73,14 @@ func (s *share) includes(node *cluster.Cluster, kind string) bool {
 }
 
 // deliveryKindsOf returns the delivery kinds of the first member that hosts kind and has any. The one
-// that uses kind's database delivers its reminders. There are none while a member hosts [Reminders].
+// that uses kind's database delivers its reminders. There are none while a member hosts [Reminders] or
+// [NamedReminders].
 func deliveryKindsOf(view *cluster.View, kind string) (found []string) {
 	for _, m := range view.Members {
 		own := slices.DeleteFunc(slices.Clone(m.Kinds), func(k string) bool { return !grains.IsDelivery(k) })
 		switch {
 		case m.Status != cluster.Up:
-		case len(own) == 0 && m.Hosts(schedulerKind):
+		case len(own) == 0 && slices.ContainsFunc(m.Kinds, isSchedulerKind):
 			return nil
 		case len(found) == 0 && m.Hosts(kind):
 			found = own
@@ -91,6 +88,8 @@ func deliveryKindsOf(view *cluster.View, kind string) (found []string) {
 	}
 	return found
 }
+
+func isSchedulerKind(kind string) bool { return strings.HasPrefix(kind+"-", schedulerKind+"-") }
 
 // A standby watches the reminders that are outside a scheduler's share. A kind named "reminders" may be
 // for another database, or be the application's own, so the scheduler takes over any that stay overdue.

@@ -84,14 +84,17 @@ func TestJoin_DeliversByItself(t *testing.T) {
 			return members{{k("a", x)}, {k("b", y)}}
 		}, 0},
 		{"two handles on one database", func(k func(string, state.Store) cluster.Kind, x, _ state.Store) members {
-			other := &struct{ *memory.Store }{x.(*memory.Store)}
+			other := plainStore{x.(*memory.Store)}
 			return members{{k("a", x), k("b", other)}, {k("a", x), k("b", other)}}
 		}, 0},
 		{"one member has Reminders", func(k func(string, state.Store) cluster.Kind, x, _ state.Store) members {
 			return members{{k("a", x), k("b", x)}, {state.Reminders(x)}}
 		}, 0},
-		{"NamedReminders covers one database", func(k func(string, state.Store) cluster.Kind, x, y state.Store) members {
-			return members{{k("a", x), k("b", y), state.NamedReminders("y", y)}}
+		{"one member has NamedReminders", func(k func(string, state.Store) cluster.Kind, x, _ state.Store) members {
+			return members{{k("a", x), k("b", x)}, {state.NamedReminders("x", x)}}
+		}, 0},
+		{"NamedReminders has its own handle", func(k func(string, state.Store) cluster.Kind, x, _ state.Store) members {
+			return members{{k("a", x), k("b", x), state.NamedReminders("x", plainStore{x.(*memory.Store)})}}
 		}, 0},
 		{"the application has a kind named reminders", func(k func(string, state.Store) cluster.Kind, x, _ state.Store) members {
 			return members{{k("a", x), k("b", x), own}}

@@ -5,6 +5,7 @@ import (
 	"context"
 	"crypto/rand"
 	"slices"
+	"sync"
 	"testing"
 	"testing/synctest"
 	"time"
@@ -34,6 +35,7 @@ type Post struct {
 	Method  string // the original name of a typed grain's method, or ""
 	Message any
 	Delay   time.Duration // from the handler until the message is due
+	Every   time.Duration // the interval of a scheduled call that repeats
 }
 
 // RunGrain tests the virtual actor id on its own. It hosts kinds, with an empty store, on one member
@@ -41,7 +43,8 @@ type Post struct {
 //
 // Posted messages and scheduled calls are recorded instead of delivered, so each call runs one step of a
 // saga. To run the next step, call its method. A direct call of an internal method gets a
-// [state.MessageID], as it would if it had been posted.
+// [state.MessageID] and no principal, as it would if it had been posted. If it fails, the next call of that
+// method has the same ID.
 func RunGrain[T any](t *testing.T, kinds func(state.Store) []cluster.Kind, id cluster.Identity, f func(t *testing.T, g *Grain[T]),
 	opts ...ClusterOption,
 ) {
@@ -68,19 +71,26 @@ func RunGrain[T any](t *testing.T, kinds func(state.Store) []cluster.Kind, id cl
 	})
 }
 
-// withMessageIDs gives each call of an internal method of kind a message ID.
+// withMessageIDs gives each call of an internal method of kind a message ID and no principal.
 func withMessageIDs(kind cluster.Kind) ClusterOption {
 	public := map[string]bool{"": true}
 	for i := 0; kind.Service != nil && i < kind.Service.Methods().Len(); i++ {
 		m := kind.Service.Methods().Get(i)
 		public[grainoptions.Method(m)] = !grainoptions.Internal(m)
 	}
+	var unfinished sync.Map // the ID of each method whose last call failed
 	filter := func(next cluster.CallFunc) cluster.CallFunc {
 		return func(ctx context.Context, call *cluster.Call) (any, error) {
-			if _, nested := actor.FromContext(ctx); !nested && call.ID.Kind == kind.Name && !public[call.Method] {
-				call.SetHeader(grains.MessageID, cmp.Or(call.Header(grains.Key), rand.Text()))
+			if _, nested := actor.FromContext(ctx); nested || call.ID.Kind != kind.Name || public[call.Method] {
+				return next(ctx, call)
 			}
-			return next(ctx, call)
+			id, _ := unfinished.LoadOrStore(call.Method, rand.Text())
+			call.SetHeader(grains.MessageID, id.(string))
+			reply, err := next(cluster.ContextWithPrincipal(ctx, ""), call)
+			if err == nil {
+				unfinished.Delete(call.Method)
+			}
+			return reply, err
 		}
 	}
 	return WithConfig(func(_ int, c *cluster.Config) *cluster.Config { return c.With(cluster.WithOutgoingFilters(filter)) })
@@ -148,7 +158,7 @@ func (g *Grain[T]) Posted() []Post {
 		if err != nil {
 			g.t.Fatalf("testkit: decode a message from %s: %v", g.id, err)
 		}
-		all = append(all, Post{To: m.To, Method: m.Method, Message: message, Delay: m.delay})
+		all = append(all, Post{To: m.To, Method: m.Method, Message: message, Delay: m.delay, Every: m.every})
 	}
 	return all
 }

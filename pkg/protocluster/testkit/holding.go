@@ -24,7 +24,7 @@ type holdingStore struct {
 type held struct {
 	state.Message
 
-	delay time.Duration
+	delay, every time.Duration
 }
 
 // Save implements [state.Store].
@@ -50,15 +50,16 @@ func (s *holdingStore) apply(ctx context.Context, c *state.Change, save func(con
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	now := time.Now().Truncate(time.Millisecond)
+	s.posted = slices.DeleteFunc(s.posted, func(m held) bool { return erases && m.To == c.ID && (m.Delayed || m.From == c.ID) })
 	for _, m := range c.Posted {
-		s.posted = append(s.posted, held{m, max(m.Due.Sub(now), 0)})
+		s.posted = append(s.posted, held{m, max(m.Due.Sub(now), 0), 0})
 	}
 	s.scheduled = slices.DeleteFunc(s.scheduled, func(m held) bool { return erases && m.From == c.ID })
 	for _, r := range c.Appointments {
 		s.scheduled = slices.DeleteFunc(s.scheduled, func(m held) bool { return m.From == r.ID && m.ID == r.Name })
 		if call, ok := grains.ParseScheduledCall(r.Name); ok && !r.At.IsZero() {
 			m := state.Message{ID: r.Name, From: r.ID, To: r.ID, Method: call.Method, Payload: state.Payload{Type: call.Type, Data: call.Data}}
-			s.scheduled = append(s.scheduled, held{m, max(r.At.Sub(now), 0)})
+			s.scheduled = append(s.scheduled, held{m, max(r.At.Sub(now), 0), r.Every})
 		}
 	}
 	return nil

@@ -1,11 +1,13 @@
 package grain_test
 
 import (
+	"bytes"
 	"cmp"
 	"context"
 	"encoding/json"
 	"errors"
 	"fmt"
+	"log/slog"
 	"slices"
 	"strings"
 	"testing"
@@ -132,10 +134,10 @@ func TestRunGrain(t *testing.T) {
 		require.Len(t, posted, 1)
 		assert.Equal(t, testkit.Post{To: bankpb.AccountGrainID("ada"), Method: "Credit", Message: posted[0].Message}, posted[0])
 
-		_, err = ada.Credit(t.Context(), posted[0].Message.(*bankpb.Money))
+		_, err = ada.Credit(cluster.ContextWithPrincipal(t.Context(), "ada"), posted[0].Message.(*bankpb.Money))
 		require.NoError(t, err)
 		assert.EqualValues(t, 10, g.State().Cents)
-		assert.Regexp(t, `^\|.+`, g.State().Steps[1], "it has a message ID")
+		assert.Regexp(t, `^\|.+`, g.State().Steps[1], "it has a message ID and no principal")
 
 		g.SetState(nil)
 		assert.Equal(t, &savings{}, g.State())
@@ -172,6 +174,8 @@ func fees(ctx grain.Context, r *bankpb.TransferRequest) error {
 		return cmp.Or(self.ScheduleChargeFee(ctx, fee, time.Time{}, 0), errors.New("failed"))
 	case "other":
 		return bankpb.NewAccountFeesGrainClient(ctx.Cluster(), "bob").ScheduleChargeFee(ctx, fee, time.Time{}, 0)
+	case "two fields":
+		return grain.Unschedule(ctx, grain.NewClient(ctx.Cluster(), bankpb.AccountGrainKind, "ada"), grain.Method{Name: "Transfer"}, r)
 	case "large":
 		return grain.Schedule(ctx, grain.NewClient(ctx.Cluster(), bankpb.AccountGrainKind, "ada"), grain.Method{Name: "Transfer"},
 			&bankpb.TransferRequest{To: strings.Repeat("x", 800)}, time.Time{}, 0)
@@ -193,6 +197,7 @@ func TestSchedule(t *testing.T) {
 				require.NoError(t, errors.Join(call("", 1), call("", 1), call("", 100)))
 				assert.ErrorContains(t, call("fail", 1000), "failed")
 				assert.ErrorContains(t, call("other", 1000), "a grain schedules only its own methods")
+				assert.ErrorContains(t, call("two fields", 1), "the request sets cents")
 				assert.ErrorContains(t, call("large", 0), "too large")
 				testkit.Advance(time.Minute + time.Second)
 				assert.EqualValues(t, -101, savingsOf(t, store, "ada").Cents, "an equal request replaces the schedule")
@@ -218,8 +223,66 @@ func TestRunGrain_ListsScheduledCalls(t *testing.T) {
 		testkit.Advance(time.Hour)
 		posted := g.Posted()
 		require.Len(t, posted, 1)
-		assert.Equal(t, testkit.Post{To: bankpb.AccountGrainID("ada"), Method: "ChargeFee", Message: posted[0].Message, Delay: time.Minute}, posted[0])
+		assert.Equal(t, testkit.Post{To: bankpb.AccountGrainID("ada"), Method: "ChargeFee", Message: posted[0].Message, Delay: time.Minute, Every: time.Minute}, posted[0])
 		assert.EqualValues(t, 2, posted[0].Message.(*bankpb.Money).GetCents())
 		assert.Zero(t, g.State().Cents)
 	})
+}
+
+func TestRunGrain_ForgetsErasedCalls(t *testing.T) {
+	erase := func(ctx grain.Context, r *bankpb.TransferRequest) error {
+		if r.GetTo() == "erase" {
+			state.Erase(ctx)
+			return nil
+		}
+		return cmp.Or(fees(ctx, r), bankpb.AccountGrainSelf(ctx).PostCredit(ctx, nil))
+	}
+	testkit.RunGrain(t, accounts(account{erase}), bankpb.AccountGrainID("ada"), func(t *testing.T, g *testkit.Grain[savings]) {
+		for to, want := range []int{2, 0} {
+			_, err := bankpb.NewAccountGrainClient(g.Node, "ada").Transfer(t.Context(), &bankpb.TransferRequest{To: []string{"", "erase"}[to]})
+			require.NoError(t, err)
+			assert.Len(t, g.Posted(), want)
+		}
+	})
+}
+
+func TestSchedule_LogsNoRequests(t *testing.T) {
+	var log bytes.Buffer
+	fail := func(ctx grain.Context, r *bankpb.TransferRequest) error {
+		if state.MessageID(ctx) != "" {
+			return errors.New("failed")
+		}
+		return grain.Schedule(ctx, grain.NewClient(ctx.Cluster(), bankpb.AccountGrainKind, "ada"), grain.Method{Name: "Transfer"}, r, time.Time{}, 0)
+	}
+	testkit.Run(t, 1, func(t *testing.T, c *testkit.Cluster) {
+		_, err := bankpb.NewAccountGrainClient(c.Node(0).Cluster, "ada").Transfer(t.Context(), &bankpb.TransferRequest{To: "secret"})
+		require.NoError(t, err)
+		testkit.Advance(2 * time.Second)
+	}, testkit.WithKinds(accounts(account{fail})(memory.New())...), testkit.WithClusterLogger(slog.New(slog.NewTextHandler(&log, nil))))
+	assert.Contains(t, log.String(), " name=Transfer() ")
+}
+
+// A step that has failed runs again with the same ID, as it would if it had been posted.
+func TestRunGrain_RepeatsTheIDOfAFailedStep(t *testing.T) {
+	var ids []string
+	kinds := func(store state.Store) []cluster.Kind {
+		return []cluster.Kind{cluster.NewKind("card", actor.PropsFromFunc(func(ctx actor.Context) {
+			if ctx.Method() == "" {
+				return
+			}
+			if ids = append(ids, state.MessageID(ctx)); len(ids) == 1 {
+				ctx.Respond(errors.New("timed out"))
+				return
+			}
+			ctx.Respond(new(emptypb.Empty))
+		}), state.Durable(store, state.Type[savings]{}))}
+	}
+	testkit.RunGrain(t, kinds, cluster.Identity{Kind: "card", Identity: "1"}, func(t *testing.T, g *testkit.Grain[savings]) {
+		for i := range 3 {
+			_, err := bankpb.NewAccountGrainClient(g.Node, "1", grain.OfKind("card")).Credit(t.Context(), nil)
+			assert.Equal(t, i == 0, err != nil)
+		}
+	})
+	assert.Equal(t, ids[0], ids[1])
+	assert.NotEqual(t, ids[1], ids[2])
 }

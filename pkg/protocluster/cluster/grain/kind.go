@@ -4,6 +4,7 @@ import (
 	"errors"
 	"fmt"
 	"reflect"
+	"strings"
 	"sync"
 
 	"google.golang.org/protobuf/proto"
@@ -15,7 +16,8 @@ import (
 	"github.com/protocluster/workshop/pkg/protocluster/internal/grains"
 )
 
-// Handlers maps the method names of a service to their handlers for grains of type G.
+// Handlers maps the method names of a service to their handlers for grains of type G. A renamed
+// method has its original and current names, separated by a space.
 type Handlers[G any] map[string]Handler[G]
 
 // A Handler handles the calls of one method.
@@ -96,8 +98,11 @@ func NewKind[G any](
 	var props *actor.Props
 	if produce != nil {
 		k := &kind[G]{service: service, byRequest: map[reflect.Type]string{}}
-		for name, h := range handlers {
-			k.methods = append(k.methods, named[G]{name, h.handle})
+		for names, h := range handlers {
+			for name := range strings.SplitSeq(names, " ") {
+				k.methods = append(k.methods, named[G]{name, h.handle})
+			}
+			name, _, _ := strings.Cut(names, " ")
 			if _, another := k.byRequest[h.request]; another {
 				name = "" // the request type is ambiguous
 			}

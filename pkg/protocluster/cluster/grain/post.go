@@ -39,10 +39,11 @@ func Post(ctx context.Context, c Client, m Method, request any, opts ...PostOpti
 // time, and then at intervals of every until it is canceled. It is called by generated code. The zero
 // time means now. An interval must be at least a second, and zero means that there is only one call.
 //
-// The method and the request identify the schedule, so scheduling an equal request again replaces it. The
-// encoded request must fit in about 700 bytes. The schedule is saved with the handler's other changes,
-// and is delivered at least once, like a state.Reminder. For a single call that takes effect exactly
-// once, use [Post] with state.After.
+// The request names the schedule, so scheduling an equal one replaces it. It may set only its field 1, to a
+// number or a string of up to about 700 bytes. Otherwise the handler fails, whatever it replies. The
+// schedule is saved with the handler's other changes, and is delivered at least once, like a
+// state.Reminder. For a single call that takes effect exactly once, or has more data, use [Post] with
+// state.After.
 //
 // Schedule returns an error only if c is the client of another grain, or ctx does not belong to a
 // handler of a kind with persistent state.

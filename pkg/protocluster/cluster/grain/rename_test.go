@@ -89,3 +89,16 @@ func TestRename_SendsTheOriginalName(t *testing.T) {
 	require.NoError(t, err)
 	assert.Equal(t, "oldbank.Gold", name)
 }
+
+// A release that lacked the option has stored calls under the new name.
+func TestRename_AcceptsTheCurrentName(t *testing.T) {
+	kind := bankpb.NewVaultKind(func() bankpb.VaultGrain { return vault{} }, state.Durable(memory.New(), state.Type[savings]{}))
+	testkit.Run(t, 1, func(t *testing.T, c *testkit.Cluster) {
+		client := grain.NewClient(c.Node(0).Cluster, kind.Name, "1")
+		_, err := grain.Call[*bankpb.Coins](t.Context(), client, grain.Method{Name: "Store"}, &bankpb.Coins{Count: 1})
+		require.NoError(t, err)
+		reply, err := cluster.Request[*bankpb.Coins](t.Context(), c.Node(0).Cluster, kind.ID("1"), &bankpb.Coins{Count: 2})
+		require.NoError(t, err)
+		assert.EqualValues(t, 3, reply.GetCount())
+	}, testkit.WithKinds(kind))
+}

@@ -13,7 +13,7 @@ const (
 	// KeyAlias holds another spelling of the Key. A request is also a repeat of one whose Key
 	// was this value. Its own reply is stored under its Key.
 	KeyAlias = "protocluster-key-alias"
-	// KeyScope holds the principal who chose the Key. Equal keys of different principals are unrelated.
+	// KeyScope is set if an outside caller chose the Key. Equal keys with different scopes are unrelated.
 	KeyScope = "protocluster-key-scope"
 	// Generated is set if the cluster chose the Key. Its value is FirstAttempt until an
 	// attempt has had an unknown outcome, and LaterAttempt from then on.

@@ -27,10 +27,10 @@ type DoorGrain interface {
 // NewDoorKind returns the kind old.Gate. It calls produce to create each activation.
 func NewDoorKind(produce func() DoorGrain, opts ...cluster.KindOption) cluster.Kind {
 	return grain.NewKind(File_doorpb_door_proto.Services().ByName("Door"), produce, grain.Handlers[DoorGrain]{
-		"Ring":  grain.Unary(DoorGrain.Knock),
-		"Look":  grain.Streaming(DoorGrain.Peek),
-		"Open":  grain.Unary(DoorGrain.Unlock),
-		"Audit": grain.Streaming(DoorGrain.Audit),
+		"Ring Knock":  grain.Unary(DoorGrain.Knock),
+		"Look Peek":   grain.Streaming(DoorGrain.Peek),
+		"Open Unlock": grain.Unary(DoorGrain.Unlock),
+		"Audit":       grain.Streaming(DoorGrain.Audit),
 	}, opts...)
 }
 

@@ -278,8 +278,8 @@ type VaultGrain interface {
 // NewVaultKind returns the kind oldbank.Safe. It calls produce to create each activation.
 func NewVaultKind(produce func() VaultGrain, opts ...cluster.KindOption) cluster.Kind {
 	return grain.NewKind(File_bankpb_bank_proto.Services().ByName("Vault"), produce, grain.Handlers[VaultGrain]{
-		"Put": grain.Unary(VaultGrain.Store),
-		"Get": grain.Unary(VaultGrain.Count),
+		"Put Store": grain.Unary(VaultGrain.Store),
+		"Get Count": grain.Unary(VaultGrain.Count),
 	}, opts...)
 }
 

@@ -21,15 +21,16 @@ func TestHostedKinds(t *testing.T) {
 	}
 	named := func(store state.Store) cluster.Kind { return state.NamedReminders("billing", store) }
 	for _, row := range []struct {
-		name     string
-		kind     func(state.Store) cluster.Kind
-		wantIdle time.Duration
+		name      string
+		kind      func(state.Store) cluster.Kind
+		wantIdle  time.Duration
+		wantAdded []string
 	}{
-		{"an ordinary kind", own("cart"), time.Minute},
-		{"state.Reminders", state.Reminders, 0},
-		{"state.NamedReminders", named, 0},
-		{"an application's kind named reminders", own("reminders"), time.Minute},
-		{"an application's kind with the prefix", own("reminders-sent"), time.Minute},
+		{"an ordinary kind", own("cart"), time.Minute, nil},
+		{"state.Reminders", state.Reminders, 0, nil},
+		{"state.NamedReminders", named, 0, []string{"reminders"}},
+		{"an application's kind named reminders", own("reminders"), time.Minute, nil},
+		{"an application's kind with the prefix", own("reminders-sent"), time.Minute, nil},
 	} {
 		t.Run(row.name, func(t *testing.T) {
 			c, err := parse([]string{"-idle-timeout", "1m"}, environment(nil), io.Discard)
@@ -43,7 +44,12 @@ func TestHostedKinds(t *testing.T) {
 			require.NoError(t, err)
 			assert.Same(t, given.Props, kinds[0].Props)
 			assert.Equal(t, row.wantIdle, kinds[0].IdleTimeout)
-			assert.Len(t, kinds, 1)
+			var added []string
+			for _, k := range kinds[1:] {
+				added = append(added, k.Name)
+				assert.Zero(t, k.IdleTimeout, k.Name)
+			}
+			assert.Equal(t, row.wantAdded, added)
 		})
 	}
 }
