@@ -32,7 +32,8 @@ func (d *declarations) check(gen *protogen.Plugin) error {
 
 func (d *declarations) addGoNames(f *protogen.File, s *protogen.Service) error {
 	this := fmt.Sprint("service ", s.Desc.FullName())
-	for _, name := range []string{s.GoName + "Grain", s.GoName + "GrainClient", "New" + s.GoName + "GrainClient", "New" + s.GoName + "Kind"} {
+	for _, name := range []string{s.GoName + "Grain", s.GoName + "GrainClient", "New" + s.GoName + "GrainClient",
+		"New" + s.GoName + "Kind"} {
 		ident := f.GoImportPath.Ident(name)
 		if other := d.goNames[ident]; other != "" {
 			return fmt.Errorf("%s and %s both need the Go name %s; rename one of them, or "+
@@ -63,7 +64,7 @@ func (d *declarations) checkBase(s *protogen.Service) error {
 	case grainoptions.Extends(base.Desc) != "":
 		return fmt.Errorf("%s extends %s, which is itself an extension; put their methods in one service", s.Desc.FullName(), name)
 	case grainoptions.Kind(s.Desc) != string(s.Desc.FullName()):
-		return fmt.Errorf("%s belongs to the kind of %s, so its own name is never stored; remove its option (protocluster.original_service)",
+		return fmt.Errorf("%s belongs to the kind of %s, so its name is not stored; remove its option (protocluster.original_service)",
 			s.Desc.FullName(), name)
 	case public >= 0:
 		return fmt.Errorf("%s extends %s, so the gateways won't serve %s; add option (protocluster.internal) = true, or move the method",
@@ -106,9 +107,11 @@ func (o originals) add(d protoreflect.Descriptor, name, option string) error {
 	}
 	switch other := cmp.Or(o[name], o[current]); {
 	case name != current && method && !protoreflect.Name(name).IsValid():
-		return fmt.Errorf("the option (protocluster.%s) of %s is %q; give the method's first name, without its service", option, d.FullName(), name)
+		return fmt.Errorf("the option (protocluster.%s) of %s is %q; give the method's first name, without its service",
+			option, d.FullName(), name)
 	case name != current && !protoreflect.FullName(name).IsValid():
-		return fmt.Errorf("the option (protocluster.%s) of %s is %q; give its first full name, such as shop.Cart", option, d.FullName(), name)
+		return fmt.Errorf("the option (protocluster.%s) of %s is %q; give its first full name, such as shop.Cart",
+			option, d.FullName(), name)
 	case grainoptions.Unqualified(d):
 		return fmt.Errorf("the option (protocluster.%s) of %s lacks a package; write %q, or %q if the name had no package",
 			option, d.FullName(), string(d.ParentFile().Package())+"."+name, "."+name)

@@ -161,7 +161,8 @@ func (w *writer) names(s *protogen.Service) {
 		w.P()
 		w.P("// ", s.GoName, "GrainSelf returns a client with which a grain posts and schedules calls to itself.")
 		w.P("func ", s.GoName, "GrainSelf(ctx ", grainPackage.Ident("Context"), ") ", s.GoName, "GrainClient {")
-		w.P("return New", s.GoName, "GrainClient(ctx.Cluster(), ctx.Identity().Identity, ", grainPackage.Ident("OfKind"), "(ctx.Identity().Kind))")
+		w.P("return New", s.GoName, "GrainClient(ctx.Cluster(), ctx.Identity().Identity, ",
+			grainPackage.Ident("OfKind"), "(ctx.Identity().Kind))")
 		w.P("}")
 	}
 }

@@ -43,8 +43,9 @@ func (c *Call) setPrincipal(ctx context.Context) {
 	}
 	header := make(map[string]string, len(c.headers())+2)
 	maps.Copy(header, c.headers())
-	for name, value := range map[string]string{grains.PrincipalHeader: PrincipalOf(ctx), grains.KeyScope: scopeOf(ctx, header[grains.Key])} {
-		if header[name] = value; value == "" {
+	header[grains.PrincipalHeader], header[grains.KeyScope] = PrincipalOf(ctx), scopeOf(ctx, header[grains.Key])
+	for _, name := range [...]string{grains.PrincipalHeader, grains.KeyScope} {
+		if header[name] == "" {
 			delete(header, name)
 		}
 	}

@@ -26,7 +26,7 @@ func (k *keeper) Schedule(ctx context.Context, p grains.Post, at time.Time, ever
 	case at.IsZero():
 		Forget(ctx, name)
 	case len(name) > maxNameBytes:
-		a.reject(fmt.Errorf("schedule %s: a request of %d bytes is too large; keep the data in the state, or post the call with state.After",
+		a.reject(fmt.Errorf("schedule %s: a request of %d bytes is too large; use a shorter name, or post the call with state.After",
 			p.Method, len(call.Data)))
 	default:
 		Remind(ctx, Reminder{Name: name, At: at, Every: every})

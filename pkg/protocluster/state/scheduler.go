@@ -322,7 +322,8 @@ func (s *scheduler) retry(ctx actor.Context, r Appointment, err error) {
 		// The handler is probably still running. Retry without backoff, so that an attempt is
 		// waiting for the result when it finishes.
 		if f.timeouts++; f.timeouts%int(maxRetryDelay/deliveryTimeout) == 0 {
-			ctx.System().Logger().Warn("state: reminder has not finished after a minute or more", "identity", r.ID.String(), "name", label(r.Name))
+			ctx.System().Logger().Warn("state: reminder has not finished after a minute or more",
+				"identity", r.ID.String(), "name", label(r.Name))
 		}
 	} else {
 		f.errors++

@@ -58,7 +58,8 @@ func (s *holdingStore) apply(ctx context.Context, c *state.Change, save func(con
 	for _, r := range c.Appointments {
 		s.scheduled = slices.DeleteFunc(s.scheduled, func(m held) bool { return m.From == r.ID && m.ID == r.Name })
 		if call, ok := grains.ParseScheduledCall(r.Name); ok && !r.At.IsZero() {
-			m := state.Message{ID: r.Name, From: r.ID, To: r.ID, Method: call.Method, Payload: state.Payload{Type: call.Type, Data: call.Data}}
+			m := state.Message{ID: r.Name, From: r.ID, To: r.ID, Method: call.Method,
+				Payload: state.Payload{Type: call.Type, Data: call.Data}}
 			s.scheduled = append(s.scheduled, held{m, max(r.At.Sub(now), 0), r.Every})
 		}
 	}
