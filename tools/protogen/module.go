@@ -140,6 +140,7 @@ func (m *module) packageIn(dir string) *goPackage {
 	importPath := strings.TrimSuffix(m.path+"/"+rel, "/.")
 	for _, p := range m.packages {
 		if p.ImportPath == importPath {
+			p.dependency = false // go list reports no module for a package that has no files yet
 			return p
 		}
 	}

@@ -22,6 +22,7 @@ import (
 type registration struct {
 	file       string // the Go file
 	descriptor *descriptorpb.FileDescriptorProto
+	imports    []string // the packages that the Go file imports
 }
 
 // registrations returns the descriptors that protoc-gen-go has embedded in a Go file.
@@ -33,12 +34,16 @@ func registrations(file, code string) []registration {
 	if err != nil {
 		return nil
 	}
+	var imports []string
+	for _, spec := range tree.Imports {
+		imports = append(imports, string(literalBytes(spec.Path)))
+	}
 	var found []registration
 	for node := range ast.Preorder(tree) {
 		if spec, ok := node.(*ast.ValueSpec); ok && strings.HasSuffix(spec.Names[0].Name, "_rawDesc") && len(spec.Values) == 1 {
 			descriptor := new(descriptorpb.FileDescriptorProto)
 			if proto.Unmarshal(literalBytes(spec.Values[0]), descriptor) == nil {
-				found = append(found, registration{file, descriptor})
+				found = append(found, registration{file, descriptor, imports})
 			}
 		}
 	}
@@ -121,12 +126,9 @@ func (r registration) conflict(other registration) (what, fix string) {
 	return "", ""
 }
 
-// checkConflicts returns an error if one of the module's programs would panic at startup once the
-// output has been written and the leftovers removed.
-func (m *module) checkConflicts(output map[string]string, leftovers []string) error {
-	if policy := os.Getenv("GOLANG_PROTOBUF_REGISTRATION_CONFLICT"); policy == "warn" || policy == "ignore" {
-		return nil // the registry does not panic either
-	}
+// update makes the packages' registrations what they will be once the output has been written and
+// the leftovers removed, and returns them all.
+func (m *module) update(output map[string]string, leftovers []string) []entry {
 	generated := func(r registration) bool { return output[r.file] != "" }
 	for _, p := range m.packages {
 		p.registrations = slices.DeleteFunc(p.registrations, func(r registration) bool {
@@ -144,6 +146,14 @@ func (m *module) checkConflicts(output map[string]string, leftovers []string) er
 		for _, r := range p.registrations {
 			all = append(all, entry{r, p, generated(r)})
 		}
+	}
+	return all
+}
+
+// checkConflicts returns an error if one of the module's programs would panic at startup.
+func (m *module) checkConflicts(all []entry) error {
+	if policy := os.Getenv("GOLANG_PROTOBUF_REGISTRATION_CONFLICT"); policy == "warn" || policy == "ignore" {
+		return nil // the registry does not panic either
 	}
 	var errs []error
 	for i, a := range all {

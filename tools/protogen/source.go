@@ -2,6 +2,8 @@ package main
 
 import (
 	"bytes"
+	"cmp"
+	"path"
 	"strings"
 	"unicode"
 
@@ -48,11 +50,22 @@ func (s *source) imports() []*string {
 
 // goPackage returns the import path in the file's go_package option, or "" if it has none.
 func (s *source) goPackage() string {
+	importPath, _, _ := strings.Cut(s.goPackageOption(), ";")
+	return importPath
+}
+
+// goPackageName returns the package name in the file's go_package option. Plugins replace the
+// characters that are not valid in a name.
+func (s *source) goPackageName() string {
+	importPath, name, _ := strings.Cut(s.goPackageOption(), ";")
+	return cmp.Or(name, path.Base(importPath))
+}
+
+func (s *source) goPackageOption() string {
 	for _, decl := range s.tree.Decls {
 		if option, ok := decl.(*ast.OptionNode); ok && option.Name.Parts[0].Value() == "go_package" {
 			value, _ := option.Val.Value().(string)
-			importPath, _, _ := strings.Cut(value, ";")
-			return importPath
+			return value
 		}
 	}
 	return ""

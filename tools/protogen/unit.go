@@ -30,6 +30,7 @@ type unit struct {
 	module   *module
 	roots    []string
 	includes []string
+	warn     func(warnings ...string)
 
 	targets []*source          // the files below roots
 	sources map[string]*source // the targets and their transitive imports, by name
@@ -87,6 +88,9 @@ func (u *unit) load(dir, short string) (*source, error) {
 	u.sources[s.name] = s
 	for _, imported := range s.imports() {
 		if dir, ok := u.find(s, *imported); ok {
+			if err := u.checkImport(s, *imported, dir); err != nil {
+				return nil, err
+			}
 			dependency, err := u.load(dir, *imported)
 			if err != nil {
 				return nil, err
@@ -128,8 +132,13 @@ func (u *unit) find(s *source, imported string) (string, bool) {
 			break
 		}
 	}
-	for _, dir := range append(dirs, u.includes...) {
-		if info, err := os.Stat(filepath.Join(dir, filepath.FromSlash(imported))); err == nil && !info.IsDir() {
+	return firstWith(append(dirs, u.includes...), imported)
+}
+
+// firstWith returns the first of dirs that has a file at the slash-separated path name.
+func firstWith(dirs []string, name string) (string, bool) {
+	for _, dir := range dirs {
+		if info, err := os.Stat(filepath.Join(dir, filepath.FromSlash(name))); err == nil && !info.IsDir() {
 			return dir, true
 		}
 	}
