@@ -108,7 +108,7 @@ func (h *handler) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 		w.Header().Set("X-Accel-Buffering", "no") // by default, nginx holds messages until its buffer is full
 	}
 	if target.streams && r.Header.Get("Content-Type") == jsonType {
-		serveLines(w, r, body, target)
+		h.serveLines(w, r, body, target)
 		return
 	}
 	r.Body = io.NopCloser(bytes.NewReader(body))

@@ -2,13 +2,18 @@ package gateway
 
 import (
 	"bytes"
+	"compress/gzip"
 	"encoding/binary"
 	"fmt"
 	"io"
 	"net/http"
 	"slices"
+	"strings"
 	"sync"
 	"time"
+
+	"google.golang.org/grpc/codes"
+	"google.golang.org/grpc/status"
 )
 
 // envelopeBytes is the size of the flags and length that precede a message in a Connect stream.
@@ -26,9 +31,15 @@ type lineWriter struct {
 }
 
 // serveLines calls the streaming handler next with the JSON request in body.
-func serveLines(w http.ResponseWriter, r *http.Request, body []byte, next http.Handler) {
+func (h *handler) serveLines(w http.ResponseWriter, r *http.Request, body []byte, next http.Handler) {
+	body, err := decompress(body, r.Header.Get("Content-Encoding"), int64(h.limits.MaxRequestBytes))
+	if err != nil {
+		reject(w, r, err)
+		return
+	}
 	r.Header.Set("Content-Type", "application/connect+json")
 	r.Header.Del("Connect-Accept-Encoding")
+	r.Header.Del("Connect-Content-Encoding") // Connect would compress the replies in the same way
 	r.Body = io.NopCloser(bytes.NewReader(slices.Concat(binary.BigEndian.AppendUint32([]byte{0}, uint32(len(body))), body)))
 	w.Header().Set("Content-Type", "application/x-ndjson")
 	lines := &lineWriter{header: http.Header{}, out: w}
@@ -37,6 +48,27 @@ func serveLines(w http.ResponseWriter, r *http.Request, body []byte, next http.H
 	})
 	defer stop()
 	next.ServeHTTP(lines, r)
+}
+
+// decompress returns the content of a request's body, or a status error. It expands the body to at most limit bytes.
+func decompress(body []byte, encoding string, limit int64) ([]byte, error) {
+	switch {
+	case len(body) == 0 || encoding == "" || strings.EqualFold(encoding, "identity"):
+		return body, nil
+	case !strings.EqualFold(encoding, "gzip"):
+		return nil, status.Errorf(codes.Unimplemented, "gateway: unsupported Content-Encoding %.100q; use gzip or none", encoding)
+	}
+	reader, err := gzip.NewReader(bytes.NewReader(body))
+	if err == nil {
+		body, err = io.ReadAll(io.LimitReader(reader, limit+1))
+	}
+	if err != nil {
+		return nil, status.Errorf(codes.InvalidArgument, "gateway: decompress request: %v", err)
+	}
+	if int64(len(body)) > limit {
+		return nil, status.Errorf(codes.ResourceExhausted, "gateway: the decompressed request exceeds the limit of %d bytes", limit)
+	}
+	return body, nil
 }
 
 func (l *lineWriter) Header() http.Header { return l.header }
