@@ -117,7 +117,7 @@ func TestConnect(t *testing.T) {
 		{ onRetry: () => { throw new RangeError() } }).next()`, "resource_exhausted")
 
 	for status, want := range map[int]string{
-		400: "internal", 401: "unauthenticated", 403: "permission_denied", 404: "unimplemented", 413: "unknown",
+		400: "internal", 401: "unauthenticated", 403: "permission_denied", 404: "unimplemented", 413: "resource_exhausted", 418: "unknown",
 		429: "unavailable", 500: "unavailable", 502: "unavailable", 503: "unavailable", 504: "unavailable",
 	} {
 		for _, format := range []string{"html", "json"} {

@@ -5,10 +5,15 @@ const home = new URL(".", import.meta.url).href;
 const silenceTimeout = 15000;
 
 // The codes for an HTTP error that a proxy sent, from the Connect protocol. Unlike that protocol,
-// this module treats every status from 500 up as unavailable.
-const proxyCodes = { 400: "internal", 401: "unauthenticated", 403: "permission_denied", 404: "unimplemented", 429: "unavailable" };
+// this module treats 413 as resource_exhausted, and every status from 500 up as unavailable.
+const proxyCodes = {
+  400: "internal", 401: "unauthenticated", 403: "permission_denied", 404: "unimplemented", 413: "resource_exhausted", 429: "unavailable",
+};
 const codes = new Set(`canceled unknown invalid_argument deadline_exceeded not_found already_exists permission_denied resource_exhausted
   failed_precondition aborted out_of_range unimplemented internal unavailable data_loss unauthenticated`.split(/\s+/));
+
+// The errors for requests that were too large, which no retry can fix.
+const tooLarge = new WeakSet();
 
 // A GrainError is a failed call. notExecuted is true if the method certainly did not run.
 export class GrainError extends Error {
@@ -22,12 +27,13 @@ export class GrainError extends Error {
 // but a browser may resend a request whose connection breaks, so each call has an idempotency key.
 //
 // The options are server (a base URL), autoKey (false to add no key if headers has none) and
-// those of fetch, such as headers and signal.
+// those of fetch, such as headers and signal. headers may also be a function, possibly async, that
+// returns the headers.
 export async function call(method, identity, request = {}, { server = home, autoKey = true, ...init } = {}) {
   const message = prepare(server, method, identity, request, init);
   if (autoKey && !message.headers.has("Idempotency-Key")) message.headers.set("Idempotency-Key", newKey());
   try {
-    return await (await send(message)).json();
+    return await (await send(message, init.headers)).json();
   } catch (error) {
     throw init.signal?.aborted ? error : asGrainError(error);
   }
@@ -38,7 +44,8 @@ export async function call(method, identity, request = {}, { server = home, auto
 //
 // request is an object or, to continue where the stream stopped, a function that builds the
 // request from the last message (undefined at first). The options are servers (base URLs to try
-// in turn), onRetry (called with the error before each retry) and those of fetch.
+// in turn), onRetry (called with the error before each retry) and those of fetch. If headers is a
+// function, it is called for each attempt, so that it can renew credentials.
 export async function* watch(method, identity, request = {}, { servers = [home], onRetry, ...init } = {}) {
   const hasCursor = typeof request === "function";
   for (let attempt = 0, failures = 0, last; ; attempt++) {
@@ -46,10 +53,8 @@ export async function* watch(method, identity, request = {}, { servers = [home],
     const signal = init.signal ? AbortSignal.any([init.signal, stop.signal]) : stop.signal;
     const message = prepare(servers[attempt % servers.length], method, identity, hasCursor ? request(last) : request, { ...init, signal });
     if (!hasCursor) message.headers.set("Grain-Resume", "true");
-    let opened = false;
     try {
-      for await (const line of lines(message, stop)) {
-        opened = true;
+      for await (const line of lines(message, init.headers, stop)) {
         if (line.error) throw new GrainError(line.error, line.metadata?.["Grain-Outcome"]?.[0]);
         if (!("result" in line)) return;
         failures = 0;
@@ -58,7 +63,7 @@ export async function* watch(method, identity, request = {}, { servers = [home],
     } catch (cause) {
       init.signal?.throwIfAborted();
       const error = asGrainError(cause);
-      if (!opened && error.notExecuted && error.code === "resource_exhausted") throw error; // the request is too large
+      if (tooLarge.has(error)) throw error;
       // "unknown" is either a reply that was lost in a failover or the grain's own error.
       const temporary = ["unavailable", "canceled", "deadline_exceeded", "resource_exhausted"].includes(error.code);
       if (!temporary && (error.code !== "unknown" || failures >= 3)) throw error;
@@ -71,7 +76,7 @@ export async function* watch(method, identity, request = {}, { servers = [home],
 }
 
 function prepare(server, method, identity, request, init) {
-  const headers = new Headers(init.headers);
+  const headers = new Headers(isDeferred(init.headers) ? {} : init.headers);
   headers.set("Content-Type", "application/json");
   identity = String(identity ?? "");
   if (/^[!-~]*$/.test(identity)) headers.set("Grain-Identity", identity);
@@ -86,22 +91,48 @@ function newKey() {
   return "grain.js-" + crypto.getRandomValues(new Uint32Array(4)).join("-");
 }
 
-async function send(message) {
+// isDeferred reports whether headers is a function or a promise, which fetch would silently ignore.
+function isDeferred(headers) {
+  return typeof headers === "function" || typeof headers?.then === "function";
+}
+
+// addDeferred waits for deferred headers and adds them to message. They can replace a generated
+// key, but no other header that this module sets.
+async function addDeferred(message, headers) {
+  try {
+    message.signal.throwIfAborted();
+    const added = await new Promise((resolve, reject) => {
+      message.signal.addEventListener("abort", () => reject(message.signal.reason));
+      Promise.resolve(typeof headers === "function" ? headers() : headers).then(resolve, reject);
+    });
+    for (const [name, value] of new Headers(added)) {
+      if (name === "idempotency-key" || !message.headers.has(name)) message.headers.set(name, value);
+    }
+  } catch (error) {
+    if (error instanceof GrainError) throw error;
+    throw new GrainError({ code: "unavailable", message: `cannot get the headers: ${error?.message ?? error}` }, "not-executed");
+  }
+}
+
+async function send(message, headers) {
+  if (isDeferred(headers)) await addDeferred(message, headers);
   const response = await fetch(message);
   if (response.ok) return response;
   const body = await response.json().catch(() => null); // a proxy's error is not in our format
   const code = proxyCodes[response.status] ?? (response.status >= 500 ? "unavailable" : "unknown");
   const fallback = { code, message: `HTTP ${response.status} from ${message.url}` };
-  throw new GrainError(codes.has(body?.code) ? body : fallback, response.headers.get("Grain-Outcome"));
+  const error = new GrainError(codes.has(body?.code) ? body : fallback, response.headers.get("Grain-Outcome"));
+  if (response.status === 413 || (error.notExecuted && error.code === "resource_exhausted")) tooLarge.add(error);
+  throw error;
 }
 
 // lines yields the JSON lines of a response, and throws when the response ends or goes silent.
-async function* lines(message, stop) {
+async function* lines(message, headers, stop) {
   const timed = (promise) => {
     const timer = setTimeout(() => stop.abort(new Error("the gateway stopped responding")), silenceTimeout);
     return promise.finally(() => clearTimeout(timer));
   };
-  const reader = (await timed(send(message))).body.pipeThrough(new TextDecoderStream()).getReader();
+  const reader = (await timed(send(message, headers))).body.pipeThrough(new TextDecoderStream()).getReader();
   for (let rest = ""; ; ) {
     const { done, value } = await timed(reader.read());
     if (done) throw new Error("the connection closed before the stream ended");
