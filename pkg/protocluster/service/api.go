@@ -87,7 +87,8 @@ func (c *apiConfig) checkHost(next http.Handler) http.Handler {
 		w.Header().Set("Grain-Outcome", "not-executed")
 		w.WriteHeader(http.StatusForbidden)
 		message := fmt.Sprintf("member: requests for the host %.100q are not allowed; add it to -api-hosts "+
-			"(or MEMBER_API_HOSTS), or set that to * to allow any name", name)
+			"(or MEMBER_API_HOSTS), or set that to * to allow any name; if a proxy replaced the caller's host with this one, "+
+			"make it forward the Host header instead (in nginx, proxy_set_header Host $http_host)", name)
 		body := map[string]string{"code": "permission_denied", "message": message}
 		_ = json.NewEncoder(w).Encode(body) //nolint:errchkjson // fails only if the caller is gone
 	})

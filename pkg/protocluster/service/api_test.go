@@ -54,6 +54,7 @@ func TestAPI_Hosts(t *testing.T) {
 				assert.Equal(t, row.allowed, w.Code != http.StatusForbidden, "%+v %s", row, path)
 				if !row.allowed {
 					assert.Regexp(t, `^{"code":"permission_denied","message":".*add it to -api-hosts`, w.Body.String())
+					assert.Contains(t, w.Body.String(), "proxy_set_header Host $http_host")
 					assert.Equal(t, "not-executed", w.Header().Get("Grain-Outcome"))
 				}
 			}
