@@ -81,6 +81,7 @@ func proxyError(w http.ResponseWriter, r *http.Request) {
 
 // TestConnect calls the HTTP gateway from curl and from web pages, while members fail.
 func TestConnect(t *testing.T) {
+	t.Run("script", testScript)
 	pages := http.NewServeMux()
 	pages.HandleFunc("/", func(w http.ResponseWriter, _ *http.Request) { _, _ = fmt.Fprint(w, "<p>Shop") })
 	pages.HandleFunc("/proxy/{status}/{format}", proxyError)

@@ -12,8 +12,8 @@ import (
 	"github.com/protocluster/workshop/tools/browser"
 )
 
-// TestScript runs grain.js against a server that echoes headers. Its streams break after one message.
-func TestScript(t *testing.T) {
+// testScript runs grain.js against a server that echoes headers. Its streams break after one message.
+func testScript(t *testing.T) {
 	mux := http.NewServeMux()
 	mux.Handle("/", http.FileServer(http.Dir(filepath.Join(root, "pkg/protocluster/cluster/gateway"))))
 	mux.HandleFunc("/proxy/{status}/{format}", proxyError)
