@@ -14,6 +14,14 @@ const (
 	maxChecks = 20
 )
 
+// A patrol replaces at most as many workers as there are slots, so other jobs would wait long behind a burst
+// of turns that block. Once surgeAfter patrols in a row have found blocked turns and an idle processor,
+// the pool therefore has surgeSlots more slots, for as long as that continues.
+const (
+	surgeAfter = 50
+	surgeSlots = 32
+)
+
 // mark records each worker's current turn. The caller must hold p.mu.
 func (p *Pool) mark() {
 	for _, w := range p.workers {
@@ -29,26 +37,56 @@ func (p *Pool) watch() {
 
 // patrol replaces workers whose turns are blocked while jobs are waiting.
 func (p *Pool) patrol() {
-	idle := processorIdle()
+	idle := p.processorIdle()
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	p.watching = false
 	p.updateAble()
 	p.readProbe()
 	if !p.hasJobs() || p.closed || p.idle > 0 {
+		p.endSurge()
 		return
 	}
 	if !idle && p.looks < maxChecks {
+		p.endSurge()
 		p.looks++ // keep the marks, so that only workers stuck throughout are replaced
 	} else {
 		p.looks = 0
+		blocked := p.blocked
 		for _, w := range p.workers {
 			p.replace(w)
 		}
+		found := p.blocked > blocked
+		if idle && found {
+			p.stalls++
+			p.wakeWorker()
+		} else if !idle || !p.found { // a replacement may have started its turn after the last mark
+			p.endSurge()
+		}
+		p.found = found
 		p.mark()
 	}
 	p.watch()
 	p.updateAble()
+}
+
+// slots returns the number of turns that may run at once. The caller must hold p.mu.
+func (p *Pool) slots() int {
+	if p.stalls >= surgeAfter {
+		return p.limit + surgeSlots
+	}
+	return p.limit
+}
+
+// endSurge takes any added slots away again. The caller must hold p.mu.
+func (p *Pool) endSurge() {
+	surging := p.stalls >= surgeAfter
+	if p.stalls = 0; surging {
+		for _, w := range p.workers {
+			w.displaced.Store(true) // after its turn, it exits if there are too many
+		}
+		p.updateAble()
+	}
 }
 
 // replace gives w's slot to another worker if w is still in the marked turn. The caller

@@ -40,6 +40,8 @@ type Turner interface{ TakeTurn() }
 // woken or started (able). Therefore, code that decrements seeking or sets able must
 // check all shards afterward.
 type Pool struct {
+	processorIdle func() bool // replaced in tests
+
 	limit   int
 	shards  []shard
 	seeking atomic.Int64 // workers that are about to check the run queue
@@ -54,6 +56,8 @@ type Pool struct {
 	workers  []*worker
 	watching bool // a check for blocked turns is scheduled
 	looks    int  // consecutive checks that found no idle processor
+	stalls   int  // checks in a row that found blocked turns
+	found    bool // the last check found one
 	closed   bool
 	running  sync.WaitGroup
 	probe    probe
@@ -72,7 +76,7 @@ func New(limit int) *Pool {
 	if limit <= 0 {
 		limit = 2 * processors
 	}
-	p := &Pool{limit: limit, shards: make([]shard, min(processors, maxShards))}
+	p := &Pool{processorIdle: processorIdle, limit: limit, shards: make([]shard, min(processors, maxShards))}
 	p.work.L = &p.mu
 	p.queue.Length, p.queue.Lead, p.queue.Floor = p.length, 1, floorWait
 	p.able.Store(true)
@@ -146,7 +150,7 @@ func (p *Pool) wakeWorker() {
 
 // freeSlots returns the number of free slots, which is negative if too many workers are
 // running. The caller must hold p.mu.
-func (p *Pool) freeSlots() int { return p.limit - (len(p.workers) - p.blocked) }
+func (p *Pool) freeSlots() int { return p.slots() - (len(p.workers) - p.blocked) }
 
 // updateAble recomputes p.able. The caller must hold p.mu.
 func (p *Pool) updateAble() {

@@ -4,6 +4,9 @@ import (
 	"sync/atomic"
 	"testing"
 	"testing/synctest"
+	"time"
+
+	"github.com/stretchr/testify/assert"
 )
 
 type turner func()
@@ -94,4 +97,25 @@ func TestPool_StealsFromOtherShards(t *testing.T) {
 		}
 		<-p.Close()
 	})
+}
+
+func TestPatrol_KeepsUpWithABurstOfBlockingTurns(t *testing.T) {
+	for _, idle := range []bool{true, false} {
+		synctest.Test(t, func(t *testing.T) {
+			p, release := New(2), make(chan struct{})
+			p.processorIdle = func() bool { return idle }
+			var started atomic.Int64
+			for range 3000 {
+				p.Push(&Job{Turn: turner(func() { started.Add(1); <-release })})
+			}
+			<-time.After(time.Second) // two slots start at most 2,000
+			synctest.Wait()
+			assert.Equal(t, idle, started.Load() == 3000, "idle: %v; %d started", idle, started.Load())
+			p.mu.Lock()
+			assert.Equal(t, 2, p.slots(), "the added slots are gone")
+			p.mu.Unlock()
+			close(release)
+			<-p.Close()
+		})
+	}
 }
