@@ -95,7 +95,7 @@ var layers = []layer{
 		pkg: "cluster/otelcluster", ours: []string{"actor", "cluster"},
 		modules: []string{otel, otel + "/attribute", otel + "/codes", otel + "/propagation", otel + "/semconv/", otel + "/trace"},
 	},
-	{pkg: "cluster/gateway", ours: []string{"actor", "remote", "cluster", "cluster/grain", "cluster/internal/grpcstatus", "internal/grains"}, modules: []string{protobuf, grpc, "connectrpc.com/connect", shared + "grainoptions", shared + "textfile"}},
+	{pkg: "cluster/gateway", ours: []string{"actor", "remote", "cluster", "cluster/grain", "cluster/internal/grpcstatus", "internal/grains", "internal/logs"}, modules: []string{protobuf, grpc, "connectrpc.com/connect", shared + "grainoptions", shared + "textfile"}},
 	{pkg: "cluster/gateway/internal/gen/", ours: []string{"cluster", "cluster/grain/"}, modules: []string{protobuf, grpc}},
 	{pkg: "cluster/pubsub", ours: []string{"actor", "remote", "cluster", "internal/gen/", "internal/grains", "internal/logs", "internal/membership", "internal/wire"}, modules: []string{protobuf}},
 	{pkg: "dashboard/internal/journal", ours: []string{"actor", "cluster", "internal/background", "internal/gen/", "internal/grains", "internal/tally"}},

@@ -5,12 +5,14 @@ import (
 	"fmt"
 	"strings"
 	"testing"
+	"time"
 
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
 
 	"github.com/protocluster/workshop/pkg/protocluster/actor"
 	"github.com/protocluster/workshop/pkg/protocluster/cluster"
+	"github.com/protocluster/workshop/pkg/protocluster/cluster/pubsub"
 	"github.com/protocluster/workshop/pkg/protocluster/state"
 	"github.com/protocluster/workshop/pkg/protocluster/state/memory"
 	"github.com/protocluster/workshop/pkg/protocluster/testkit"
@@ -144,4 +146,23 @@ func TestPrincipal_WithIncomingFilters(t *testing.T) {
 			assert.Equal(t, row[3], got)
 		}
 	})
+}
+
+func TestPrincipal_ReachesSubscribers(t *testing.T) {
+	got := make(chan string, 2)
+	kind := cluster.NewKind("reader", actor.PropsFromFunc(func(ctx actor.Context) {
+		if _, ok := ctx.Message().(string); ok {
+			got <- cluster.PrincipalOf(ctx)
+		}
+	}))
+	testkit.Run(t, 2, func(t *testing.T, c *testkit.Cluster) {
+		node := c.Node(0).Cluster
+		require.NoError(t, pubsub.SubscribeIdentity(t.Context(), node, "news", kind.ID("1")))
+		for _, principal := range []string{"ada", ""} {
+			require.NoError(t, pubsub.Publish(cluster.ContextWithPrincipal(t.Context(), principal), node, "news", "hello"))
+		}
+		testkit.Advance(time.Second)
+	}, testkit.WithKinds(kind, pubsub.Kind()))
+	require.Len(t, got, 2)
+	assert.Equal(t, []string{"ada", ""}, []string{<-got, <-got})
 }

@@ -3,8 +3,11 @@ package gateway
 import (
 	"context"
 	"errors"
+	"net"
 	"net/http"
+	"runtime/debug"
 	"slices"
+	"time"
 	"unicode/utf8"
 
 	"google.golang.org/grpc"
@@ -12,6 +15,7 @@ import (
 	"google.golang.org/grpc/metadata"
 	"google.golang.org/grpc/status"
 
+	"github.com/protocluster/workshop/pkg/protocluster/actor"
 	"github.com/protocluster/workshop/pkg/protocluster/cluster"
 )
 
@@ -22,8 +26,10 @@ import (
 // anonymous.
 //
 // An error rejects the call, and is sent to the caller. Its code is Unauthenticated unless it has a gRPC
-// status. Return the code Unavailable if the credentials could not be checked, so that the caller retries.
-// A stream is authenticated once, when it opens.
+// status. A timeout, a network error or a failed call to a grain means that the credentials could not be
+// checked. It is logged, and the caller gets the code Unavailable, so that it retries. Return that code
+// yourself for other such errors. A panic is logged too, and fails only its call. A stream is
+// authenticated once, when it opens.
 func WithAuthenticator(authenticate func(ctx context.Context, header http.Header) (principal string, err error)) Option {
 	return func(g *gateway) { g.authenticators = append(g.authenticators, authenticate) }
 }
@@ -40,21 +46,21 @@ func (g *gateway) installAuthenticator() error {
 	case g.authenticators[0] == nil:
 		return errors.New("gateway: WithAuthenticator called with a nil function")
 	}
-	g.unaryInterceptors = slices.Insert(g.unaryInterceptors, 0, g.authenticators[0].unary)
-	g.streamInterceptors = slices.Insert(g.streamInterceptors, 0, g.authenticators[0].stream)
+	g.unaryInterceptors = slices.Insert(g.unaryInterceptors, 0, g.authenticateUnary)
+	g.streamInterceptors = slices.Insert(g.streamInterceptors, 0, g.authenticateStream)
 	return nil
 }
 
-func (a authenticator) unary(ctx context.Context, request any, _ *grpc.UnaryServerInfo, next grpc.UnaryHandler) (any, error) {
-	ctx, err := a.admit(ctx)
+func (g *gateway) authenticateUnary(ctx context.Context, request any, _ *grpc.UnaryServerInfo, next grpc.UnaryHandler) (any, error) {
+	ctx, err := g.admit(ctx)
 	if err != nil {
 		return nil, err
 	}
 	return next(ctx, request)
 }
 
-func (a authenticator) stream(server any, caller grpc.ServerStream, _ *grpc.StreamServerInfo, next grpc.StreamHandler) error {
-	ctx, err := a.admit(caller.Context())
+func (g *gateway) authenticateStream(server any, caller grpc.ServerStream, _ *grpc.StreamServerInfo, next grpc.StreamHandler) error {
+	ctx, err := g.admit(caller.Context())
 	if err != nil {
 		return err
 	}
@@ -62,25 +68,54 @@ func (a authenticator) stream(server any, caller grpc.ServerStream, _ *grpc.Stre
 }
 
 // admit returns ctx with the caller's principal, or the status error that rejects the call.
-func (a authenticator) admit(ctx context.Context) (context.Context, error) {
-	md, _ := metadata.FromIncomingContext(ctx)
-	header := make(http.Header, len(md))
-	for key, values := range md {
-		header[http.CanonicalHeaderKey(key)] = values
-	}
-	principal, err := a(ctx, header)
+func (g *gateway) admit(ctx context.Context) (context.Context, error) {
+	principal, err := g.authenticate(ctx)
 	switch _, hasStatus := status.FromError(err); {
 	case err == nil && utf8.ValidString(principal):
 		return cluster.ContextWithPrincipal(ctx, principal), nil
 	case err == nil:
 		err = status.Error(codes.Unauthenticated, "gateway: the caller's principal is not valid UTF-8")
-	case hasStatus:
-	case errors.Is(err, context.DeadlineExceeded), errors.Is(err, context.Canceled): // the credentials may be valid
-		err = status.Error(codes.Unavailable, "gateway: the credentials could not be checked in time")
-	default:
+	case unchecked(err): // the cause is not for an unauthenticated caller to see
+		g.logFailure(ctx, "gateway: the authenticator could not check a caller's credentials", "error", err)
+		err = status.Error(codes.Unavailable, "gateway: the credentials could not be checked; try again")
+	case !hasStatus:
 		err = status.Error(codes.Unauthenticated, err.Error())
 	}
 	return nil, rejected(ctx, err)
+}
+
+// authenticate calls the authenticator. Unlike net/http, a gRPC server would not survive its panic.
+func (g *gateway) authenticate(ctx context.Context) (principal string, err error) {
+	defer func() {
+		if v := recover(); v != nil {
+			g.logFailure(ctx, "gateway: the authenticator panicked", "panic", v, "stack", string(debug.Stack()))
+			err = status.Error(codes.Internal, "gateway: the authenticator failed")
+		}
+	}()
+	md, _ := metadata.FromIncomingContext(ctx)
+	header := make(http.Header, len(md))
+	for key, values := range md {
+		header[http.CanonicalHeaderKey(key)] = values
+	}
+	return g.authenticators[0](ctx, header)
+}
+
+// logFailure logs at most one error every ten seconds, because outside callers can cause them.
+func (g *gateway) logFailure(ctx context.Context, message string, args ...any) {
+	if g.logged.Allow(10 * time.Second) {
+		g.node.System().Logger().ErrorContext(ctx, message, args...)
+	}
+}
+
+// unchecked reports whether an authenticator's error says nothing about the credentials.
+func unchecked(err error) bool {
+	if reply, ok := errors.AsType[*actor.ReplyError](err); ok { // the grain may be passing on a failure of its own
+		_, panicked := errors.AsType[*actor.PanicError](reply.Err)
+		return panicked || unchecked(reply.Err)
+	}
+	_, network := errors.AsType[net.Error](err) // includes context.DeadlineExceeded
+	return network || errors.Is(err, context.Canceled) || errors.Is(err, actor.ErrUnknownOutcome) ||
+		undelivered(err) && !errors.Is(err, cluster.ErrInvalidIdentity)
 }
 
 type authenticatedStream struct {

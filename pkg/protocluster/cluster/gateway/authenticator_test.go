@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"net"
 	"net/http"
 	"net/http/httptest"
 	"regexp"
@@ -19,6 +20,7 @@ import (
 	"google.golang.org/grpc/status"
 	"google.golang.org/protobuf/types/known/wrapperspb"
 
+	"github.com/protocluster/workshop/pkg/protocluster/actor"
 	"github.com/protocluster/workshop/pkg/protocluster/cluster"
 	"github.com/protocluster/workshop/pkg/protocluster/cluster/gateway"
 	"github.com/protocluster/workshop/pkg/protocluster/cluster/gateway/internal/gen/doorpb"
@@ -58,6 +60,14 @@ func byToken(_ context.Context, header http.Header) (string, error) {
 		return "", status.Error(codes.Unavailable, "try again")
 	case "slow":
 		return "", context.DeadlineExceeded
+	case "offline":
+		return "", &net.OpError{Op: "dial", Err: errors.New("connection refused")}
+	case "no store":
+		return "", &cluster.ActivationError{Err: errors.New("the database is down")}
+	case "no session":
+		return "", &actor.ReplyError{Err: errors.New("no such session")}
+	case "malformed":
+		panic("index out of range")
 	case "binary":
 		return "\xff", nil
 	default:
@@ -118,6 +128,7 @@ func TestWithAuthenticator(t *testing.T) {
 		for _, row := range []struct{ token, key, want string }{
 			{"ada", "k", "ada:1"}, {"bob", "k", "bob:2"}, {"", "k", ":3"}, {"ada", `"k"`, "ada:1"}, {"bob", `"k"`, "bob:2"},
 			{"wrong", "k", "unauthenticated"}, {"binary", "k", "unauthenticated"}, {"busy", "k", "unavailable"}, {"slow", "k", "unavailable"},
+			{"offline", "k", "unavailable"}, {"no store", "k", "unavailable"}, {"no session", "k", "unauthenticated"}, {"malformed", "k", "internal"},
 		} {
 			assert.Equal(t, row.want, call("/door.Door/Knock", false, "authorization", row.token, "idempotency-key", row.key,
 				"protocluster-principal", "ada", "protocluster-key-scope", "ada"), "%v", row)

@@ -12,6 +12,7 @@ import (
 
 	"github.com/protocluster/workshop/internal/grainoptions"
 	"github.com/protocluster/workshop/pkg/protocluster/cluster"
+	"github.com/protocluster/workshop/pkg/protocluster/internal/logs"
 )
 
 // An Option configures the services of [Register] and [NewHandler].
@@ -48,6 +49,7 @@ type gateway struct {
 	unaryInterceptors  []grpc.UnaryServerInterceptor
 	streamInterceptors []grpc.StreamServerInterceptor
 
+	logged   logs.Throttle
 	services []*grpc.ServiceDesc
 	methods  map[string]*method // by path, including those with original names
 }
