@@ -63,6 +63,9 @@ func explain(err error) error {
 		case e.ConstraintName == "grain_event_pkey":
 			advice = "the position sequence is behind the table, as it is after logical replication; run " +
 				"SELECT setval(pg_get_serial_sequence('grain_event', 'position'), max(position)) FROM grain_event"
+		case e.Code == "42P10": // no key matches an ON CONFLICT clause
+			advice = "a table lacks its primary key; if a restore is in progress, wait for it to finish, " +
+				"and otherwise add the key as in the schema directory of package postgres"
 		case e.Code == "26000", e.Code == "42P05": // missing or duplicate prepared statement
 			advice = "behind PgBouncer, set default_query_exec_mode=cache_describe"
 		}

@@ -85,8 +85,11 @@ func schemaVersion(ctx context.Context, tx pgx.Tx) (version int, err error) {
 		slog.WarnContext(ctx, "postgres: using existing tables from a later schema on the search path; "+
 			"if they belong to another service, set search_path to a single schema", "schema", found, "first", first)
 	}
-	err = tx.QueryRow(ctx, "SELECT max(version) FROM "+pgx.Identifier{found, "grain_schema"}.Sanitize(),
+	err = tx.QueryRow(ctx, "SELECT coalesce(max(version), -1) FROM "+pgx.Identifier{found, "grain_schema"}.Sanitize(),
 		pgx.QueryExecModeExec).Scan(&version)
+	if version < 0 {
+		return 0, errors.New("the table grain_schema is empty; if a restore is in progress, start this program after it has finished")
+	}
 	return version, err
 }
 

@@ -46,9 +46,10 @@ func (s *Store) Provider(ctx context.Context) (cluster.ViewStore, error) {
 		if err != nil {
 			return nil, fmt.Errorf("postgres: %w", err)
 		}
+		t := &viewTables{pool, node.ClusterName()}
 		return viewstore.New(node, viewstore.Config{
-			Tables: &viewTables{pool, node.ClusterName()}, Name: "postgres", Where: where(config.ConnConfig), Poll: viewPoll,
-		}), nil
+			Tables: t, Name: "postgres", Where: where(config.ConnConfig), Poll: viewPoll,
+		}, t.others), nil
 	}), nil
 }
 

@@ -43,10 +43,10 @@ var (
 
 const (
 	// reserve inserts placeholder rows for new identities. They are invisible until the
-	// commit.
+	// commit. It names the key so that it fails while the key is missing, as it is during pg_restore.
 	reserve = `INSERT INTO grain_state (kind, identity, version, epoch, counter, writer, type, taken)
 		SELECT kind, identity, 0, 0, 0, 0, 0, 0 FROM unnest($1::text[], $2::text[]) AS q (kind, identity) ORDER BY kind, identity
-		ON CONFLICT DO NOTHING`
+		ON CONFLICT (kind, identity) DO NOTHING`
 	// isNext is true of a row s that has the version that c expects, and no newer fencing token.
 	isNext = `s.version = c.made_from AND (c.epoch = 0 AND c.counter = 0 OR (s.epoch, s.counter) <= (c.epoch, c.counter))`
 	// change updates the rows for which that holds, and returns the numbers of their changes.
@@ -168,9 +168,11 @@ func (s *Store) save(ctx context.Context, batch []*saveCall) error {
 	if len(events) > 0 {
 		p.queue(shareEvents, int64(lockEvents))
 	}
-	if len(first) > 0 {
-		p.queue(reserve, first...)
+	if len(first) == 0 {
+		// Run reserve anyway. Until a restore has set the sequences, events and messages would get duplicate positions.
+		first = columns{[]string{}, []string{}}
 	}
+	p.queue(reserve, first...)
 	if len(erasing) > 0 && s.noEffects == nil {
 		p.queue(eraseEffects, erasing...)
 	}

@@ -23,7 +23,9 @@ const (
 
 	selectView = `SELECT true, version, CASE WHEN $2 THEN data END FROM grain_view WHERE cluster = $1
 		UNION ALL SELECT false, version, CASE WHEN $2 THEN data END FROM grain_join WHERE cluster = $1 AND expires > now()`
-	insertView = `INSERT INTO grain_view (cluster, version, data) VALUES ($1, $2, $3) ON CONFLICT DO NOTHING`
+	selectOtherViews = `SELECT cluster, data FROM grain_view WHERE cluster <> $1`
+	// insertView names the key so that it fails while the key is missing, as it is during pg_restore.
+	insertView = `INSERT INTO grain_view (cluster, version, data) VALUES ($1, $2, $3) ON CONFLICT (cluster) DO NOTHING`
 	updateView = `UPDATE grain_view SET version = $2, data = $3 WHERE cluster = $1 AND version = $4`
 	upsertJoin = `INSERT INTO grain_join (cluster, id, version, data, expires) VALUES ($1, $2, $3, $4, now() + $5 * interval '1 second')
 		ON CONFLICT (cluster, id) DO UPDATE SET version = excluded.version, data = excluded.data, expires = excluded.expires`
@@ -49,6 +51,22 @@ func (t *viewTables) Rows(ctx context.Context, withData bool) (all []viewstore.R
 		})
 	})
 	return all, err
+}
+
+// others returns the views of the other clusters, by name.
+func (t *viewTables) others(ctx context.Context) (map[string][]byte, error) {
+	views := make(map[string][]byte)
+	return views, t.send(ctx, func(b *pgx.Batch) {
+		b.Queue(selectOtherViews, t.cluster).Query(func(rows pgx.Rows) error {
+			var name string
+			var data []byte
+			_, err := pgx.ForEachRow(rows, []any{&name, &data}, func() error {
+				views[name] = data
+				return nil
+			})
+			return err
+		})
+	})
 }
 
 func (t *viewTables) Swap(ctx context.Context, version int64, next viewstore.Row) (swapped bool, err error) {

@@ -25,6 +25,9 @@ const (
 	codeNoDatabase = 26
 )
 
+// codeShortRead is the extended result code for a file that is shorter than expected.
+const codeShortRead = 522
+
 // code returns the primary result code of err, or 0 if it has none.
 func code(err error) int {
 	if e, ok := errors.AsType[*sqlite.Error](err); ok {
@@ -37,6 +40,9 @@ func code(err error) int {
 func (s *Store) notApplied(err error) error {
 	if err == nil {
 		return nil
+	}
+	if errors.Is(err, errFileLost) {
+		return fmt.Errorf("%w: %w", state.ErrRefused, err)
 	}
 	switch code(err) {
 	case codeError, codeReadOnly, codeCorrupt, codeTooBig, codeConstraint, codeMismatch, codeNoDatabase:
@@ -75,6 +81,9 @@ func withAdvice(err error) error {
 		codeCannotOpen: "check that the path names a file, and that its directory exists and is writable",
 		codeNoDatabase: "the file is not an SQLite database; use another path",
 	}[code(err)]
+	if e, ok := errors.AsType[*sqlite.Error](err); ok && e.Code() == codeShortRead {
+		advice = "the file may have been deleted or replaced while another process was using it; stop that process and try again"
+	}
 	if advice == "" {
 		return err
 	}

@@ -67,7 +67,8 @@ func Open(ctx context.Context, path string, opts ...Option) (*Store, error) {
 	if path == "" {
 		return nil, errors.New("sqlite: the path is empty; use a file name such as shop.db")
 	}
-	s := &Store{path: path, noMigration: o.noMigration, writer: new(statements), reader: new(statements)}
+	files := new(openFiles)
+	s := &Store{path: path, noMigration: o.noMigration, files: files, writer: &statements{files: files}, reader: &statements{files: files}}
 	err := s.open(path, o.noMigration)
 	if err == nil {
 		err = s.migrate(ctx, !o.noMigration)
@@ -173,7 +174,10 @@ func version(ctx context.Context, db interface {
 }) (version int, err error) {
 	err = db.QueryRowContext(ctx, "SELECT count(*) FROM sqlite_schema WHERE name = 'grain_schema'").Scan(&version)
 	if err == nil && version > 0 {
-		err = db.QueryRowContext(ctx, "SELECT max(version) FROM grain_schema").Scan(&version)
+		err = db.QueryRowContext(ctx, "SELECT coalesce(max(version), -1) FROM grain_schema").Scan(&version)
+	}
+	if version < 0 {
+		return 0, errors.New("the table grain_schema is empty; if a restore is in progress, start this program after it has finished")
 	}
 	return version, err
 }
@@ -185,6 +189,7 @@ func (s *Store) Close() error {
 }
 
 func (s *Store) close() error {
+	s.files.close()
 	var errs []error
 	for _, db := range []*sql.DB{s.reader.db, s.writer.db} {
 		if db != nil {

@@ -29,22 +29,28 @@ const viewPoll = 100 * time.Millisecond
 // Each member also locks a file in a directory next to the database, such as shop.db-locks. A
 // released lock proves that the member is gone, so a cluster recovers within seconds even if
 // all its members were killed or the machine was restarted.
+//
+// After a call to Provider, the store's methods fail if its file is deleted, moved or replaced,
+// because another process could then start a second cluster at the same path.
 func (s *Store) Provider(ctx context.Context) (cluster.ViewStore, error) {
 	file, err := filepath.EvalSymlinks(s.file) // as SQLite does, so that all members use the same locks
 	if err == nil {
 		err = s.migrateMembership(ctx)
 	}
+	if err == nil {
+		err = s.files.watch(ctx, s.reader.db, file)
+	}
 	if err != nil {
 		return nil, fmt.Errorf("sqlite: open %s: %w", s.path, withAdvice(err))
 	}
 	return viewstore.Provider(func(node cluster.Node) (cluster.Store, error) {
-		t, err := openViewTables(file, node.ClusterName())
+		t, err := openViewTables(file, s.files, node.ClusterName())
 		if err != nil {
 			return nil, fmt.Errorf("sqlite: open %s: %w", s.path, err)
 		}
 		config := viewstore.Config{Tables: t, Name: "sqlite", Where: s.path, Poll: viewPoll}
 		if node.Client() {
-			return viewstore.New(node, config), nil
+			return viewstore.New(node, config, t.others), nil
 		}
 		name := sha256.Sum256([]byte(node.ClusterName()))
 		if t.lock, err = membership.LockFile(filepath.Join(file+"-locks", fmt.Sprintf("%x", name[:8]))); err == nil {
@@ -52,7 +58,7 @@ func (s *Store) Provider(ctx context.Context) (cluster.ViewStore, error) {
 		} else {
 			node.Logger().Warn("sqlite: failed to lock a file next to the database, so recovery after a crash may be slower", "error", err)
 		}
-		return viewstore.New(node, config), nil
+		return viewstore.New(node, config, t.others), nil
 	}), nil
 }
 

@@ -47,6 +47,7 @@ const (
 // most of these statements than to run them.
 type statements struct {
 	db    *sql.DB
+	files *openFiles
 	known sync.Map // query text to *sql.Stmt
 }
 
@@ -68,6 +69,9 @@ func (s *statements) get(ctx context.Context, query string) *sql.Stmt {
 }
 
 func (s *statements) query(ctx context.Context, query string, args ...any) (*sql.Rows, error) {
+	if err := s.files.check(); err != nil {
+		return nil, err
+	}
 	if statement := s.get(ctx, query); statement != nil {
 		return statement.QueryContext(ctx, args...)
 	}

@@ -19,6 +19,7 @@ type Store struct {
 	path           string // as it was given
 	file           string // absolute
 	noMigration    bool
+	files          *openFiles
 	writer, reader *statements
 	writes         group.Group[*op, op, state.Record]
 	noEffects      error // why the tables of effects.sql cannot be used
@@ -38,6 +39,9 @@ type op func(ctx context.Context, tx transaction) (state.Record, error)
 
 // write runs a batch of ops in one transaction.
 func (s *Store) write(ctx context.Context, batch []*group.Call[*op, op, state.Record]) error {
+	if err := s.files.check(); err != nil {
+		return s.notApplied(err)
+	}
 	ready := make(map[string]*sql.Stmt)
 	for _, query := range [...]string{selectState, claim, change, create, insertEvent, deleteReminder, upsertReminder, settle, delay} {
 		ready[query] = s.writer.get(ctx, query) // prepare now; the transaction will hold the only connection
@@ -66,7 +70,7 @@ func (s *Store) write(ctx context.Context, batch []*group.Call[*op, op, state.Re
 	if err := tx.Commit(); err != nil {
 		return s.commitError(err)
 	}
-	return nil
+	return s.files.check() // if a file was lost in the meantime, the outcome is unknown
 }
 
 // begin starts a write transaction, waiting up to lockTimeout for other processes.

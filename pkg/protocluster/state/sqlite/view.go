@@ -17,6 +17,7 @@ import (
 const (
 	selectView = `SELECT true, version, CASE WHEN ?2 THEN data END FROM grain_view WHERE cluster = ?1
 		UNION ALL SELECT false, version, CASE WHEN ?2 THEN data END FROM grain_join WHERE cluster = ?1 AND expires > ?3`
+	selectOtherViews = `SELECT cluster, data FROM grain_view WHERE cluster <> ?`
 	// The driver binds an empty slice as NULL.
 	insertView = `INSERT INTO grain_view (cluster, version, data) VALUES (?1, ?2, coalesce(?3, x'')) ON CONFLICT DO NOTHING`
 	updateView = `UPDATE grain_view SET version = ?2, data = coalesce(?3, x'') WHERE cluster = ?1 AND version = ?4`
@@ -31,13 +32,14 @@ const (
 // viewTables implements [viewstore.Tables].
 type viewTables struct {
 	reader, writer *sql.DB // separate, so that reads continue while a write waits for the lock
+	files          *openFiles
 	cluster        string
 	lock           *membership.FileLock // nil if the node has none
 }
 
-func openViewTables(file, clusterName string) (t *viewTables, err error) {
+func openViewTables(file string, files *openFiles, clusterName string) (t *viewTables, err error) {
 	source := uri(filepath.ToSlash(file)) + "?mode=rw&_pragma=busy_timeout(1)&_pragma=synchronous(full)&_pragma=fullfsync(1)"
-	t = &viewTables{cluster: clusterName}
+	t = &viewTables{files: files, cluster: clusterName}
 	if t.reader, err = sql.Open("sqlite", source); err != nil {
 		return nil, err
 	}
@@ -51,11 +53,26 @@ func openViewTables(file, clusterName string) (t *viewTables, err error) {
 
 func (t *viewTables) Rows(ctx context.Context, withData bool) (all []viewstore.Row, err error) {
 	scan := func(rows *sql.Rows, r *viewstore.Row) error { return rows.Scan(&r.IsView, &r.Version, &r.Data) }
-	err = whileBusy(ctx, t.reader, func(ctx context.Context, conn *sql.Conn) (err error) {
+	err = t.use(ctx, t.reader, func(ctx context.Context, conn *sql.Conn) (err error) {
 		all, err = collect(ctx, conn.QueryContext, scan, selectView, t.cluster, withData, text(time.Now()))
 		return err
 	})
 	return all, viewError(err)
+}
+
+// others returns the views of the other clusters, by name.
+func (t *viewTables) others(ctx context.Context) (map[string][]byte, error) {
+	views := make(map[string][]byte)
+	scan := func(rows *sql.Rows, name *string) error {
+		var data []byte
+		err := rows.Scan(name, &data)
+		views[*name] = data
+		return err
+	}
+	return views, t.use(ctx, t.reader, func(ctx context.Context, conn *sql.Conn) error {
+		_, err := collect(ctx, conn.QueryContext, scan, selectOtherViews, t.cluster)
+		return err
+	})
 }
 
 func (t *viewTables) Swap(ctx context.Context, version int64, next viewstore.Row) (bool, error) {
@@ -79,7 +96,7 @@ func (t *viewTables) Delete(ctx context.Context, id string) error {
 }
 
 func (t *viewTables) LastEpoch(ctx context.Context) (epoch int64, err error) {
-	err = whileBusy(ctx, t.reader, func(_ context.Context, conn *sql.Conn) error {
+	err = t.use(ctx, t.reader, func(_ context.Context, conn *sql.Conn) error {
 		return conn.QueryRowContext(ctx, selectLastEpoch, t.cluster).Scan(&epoch) // may scan a large table, so it is cancelable
 	})
 	return epoch, viewError(err)
@@ -92,7 +109,7 @@ func (t *viewTables) Close(context.Context) error {
 // exec runs a statement in its own transaction, and reports whether it changed a row.
 func (t *viewTables) exec(ctx context.Context, statement string, args ...any) (bool, error) {
 	var changed int64
-	err := whileBusy(ctx, t.writer, func(ctx context.Context, conn *sql.Conn) error {
+	err := t.use(ctx, t.writer, func(ctx context.Context, conn *sql.Conn) error {
 		result, err := conn.ExecContext(ctx, statement, args...)
 		if err == nil {
 			changed, err = result.RowsAffected()
@@ -100,6 +117,17 @@ func (t *viewTables) exec(ctx context.Context, statement string, args ...any) (b
 		return err
 	})
 	return changed > 0, viewError(err)
+}
+
+// use is like whileBusy, but fails if the database's files are lost before f returns.
+func (t *viewTables) use(ctx context.Context, db *sql.DB, f func(context.Context, *sql.Conn) error) error {
+	if err := t.files.check(); err != nil {
+		return err
+	}
+	if err := whileBusy(ctx, db, f); err != nil {
+		return err
+	}
+	return t.files.check()
 }
 
 // whileBusy calls f until the file is not locked or ctx is done. It doesn't interrupt f.

@@ -74,6 +74,7 @@ type Config struct {
 type Store struct {
 	config    Config
 	announced *keepalive.Slot
+	advisor   *advisor
 }
 
 var (
@@ -81,10 +82,11 @@ var (
 	_ membership.Witness = (*Store)(nil)
 )
 
-// New returns a store for node. Closing it closes config.Tables.
-func New(node cluster.Node, config Config) *Store {
-	s := &Store{config: config}
+// New returns a store for node. Closing it closes config.Tables. The function others returns the views
+// of the other clusters in the same tables, by name.
+func New(node cluster.Node, config Config, others func(context.Context) (map[string][]byte, error)) *Store {
 	log := node.Logger().With("cluster", node.ClusterName())
+	s := &Store{config: config, advisor: &advisor{node: node, log: log, others: others, warned: map[string]bool{}}}
 	s.announced = keepalive.NewSlot(keepalive.NewOutage(log, config.Name, "join request"), s.failed)
 	return s
 }
@@ -105,10 +107,15 @@ func (s *Store) Read(ctx context.Context) (cluster.Record, error) {
 	}
 	record := cluster.Record{Revision: revision(rows)}
 	for _, r := range rows {
-		if r.IsView {
-			record.Data, record.Version = append([]byte{}, r.Data...), uint64(r.Version)
-		} else {
+		switch {
+		case !r.IsView:
 			record.Joiners = append(record.Joiners, r.Data)
+		case record.Data != nil: // members that chose different rows would form separate clusters
+			return cluster.Record{}, s.failed("read the view", fmt.Errorf("grain_view has several rows for this cluster, "+
+				"because it lacks its primary key; run %s; ALTER TABLE grain_view ADD PRIMARY KEY (cluster)",
+				deleteView(s.advisor.node.ClusterName())))
+		default:
+			record.Data, record.Version = append([]byte{}, r.Data...), uint64(r.Version)
 		}
 	}
 	return record, nil
@@ -133,6 +140,7 @@ func (s *Store) Write(ctx context.Context, data []byte, version uint64) (uint64,
 	if err != nil {
 		return 0, s.failed("write the view", err)
 	}
+	s.advisor.wrote(data)
 	return uint64(next.Version), nil
 }
 
@@ -156,7 +164,11 @@ func (s *Store) poll(ctx context.Context, since uint64) (bool, error) {
 	ctx, cancel := context.WithTimeout(ctx, pollTimeout)
 	defer cancel()
 	rows, err := s.config.Tables.Rows(ctx, false)
-	return revision(rows) != since, err
+	if err != nil || revision(rows) != since {
+		return true, err
+	}
+	s.advisor.checkOthers(ctx) // only when idle, so that it delays no change
+	return false, nil
 }
 
 // Announce implements [cluster.Store].
