@@ -87,12 +87,20 @@ func setDefaults(flags *flag.FlagSet, entries []string) error {
 		default:
 			if err := f.Value.Set(value); err != nil {
 				errs = append(errs, fmt.Errorf("member: service.WithDefaults: invalid value for -%s: %w", name, err))
-			} else if f.DefValue = cmp.Or(forOperator(f.Value.String()), value); value != "" {
+			} else if f.DefValue = shownDefault(f, value); value != "" {
 				f.Usage = describedDefault.ReplaceAllString(f.Usage, "")
 			}
 		}
 	}
 	return errors.Join(errs...)
+}
+
+// shownDefault returns the default that -help prints for f, which was set to value. It masks secrets.
+func shownDefault(f *flag.Flag, value string) string {
+	if value != "" && secretFlag.MatchString(f.Name) && f.Name != "tls-key" && !isBoolean(f) { // -tls-key names a file
+		return "xxxxx"
+	}
+	return forOperator(cmp.Or(f.Value.String(), value))
 }
 
 // splitDefault parses an entry of [WithDefaults]. The name is empty if the entry is malformed.

@@ -72,3 +72,14 @@ func TestWithDefaults_Subcommands(t *testing.T) {
 	WithDefaults("-store=other.db")(p)
 	require.ErrorContains(t, command(t.Context(), p, nil), "other.db")
 }
+
+func TestWithDefaults_HelpHidesSecrets(t *testing.T) {
+	var out strings.Builder
+	p := testProgram([]string{"-help"}, environment(nil), &out)
+	WithDefaults("-dashboard-token=a hunter2", "-bank-key=hunter2", "-store=host=db password=hunter2", "-tls-key=key.pem")(p)
+	WithFlags(func(f *flag.FlagSet) { f.String("bank-key", "", "the bank's API `key`") })(p)
+	_, err := parseConfig(p)
+	require.ErrorIs(t, err, flag.ErrHelp)
+	assert.NotContains(t, out.String(), "hunter2")
+	assert.Contains(t, out.String(), `(default "key.pem")`)
+}

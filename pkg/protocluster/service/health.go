@@ -66,22 +66,21 @@ func (r *readiness) refresh() error {
 const readinessInterval = time.Second
 
 // track keeps the serving status in sync with ready until ctx is done. It logs a warning
-// if the member is not ready twice in a row.
+// if the member is not ready twice in a row. At first it waits for slowJoinThreshold instead,
+// because a new cluster's first lease takes more than a second.
 func (r *readiness) track(ctx context.Context, ready func() error, logger *slog.Logger) {
 	r.ready.Store(&ready)
 	tick := time.NewTicker(readinessInterval)
 	defer tick.Stop()
-	for missed := 0; ; { // consecutive failed checks
-		switch why := r.refresh(); {
-		case why != nil:
-			if missed++; missed == 2 {
-				logger.Warn("not ready", "error", why)
+	missed, limit := 0, 1+int(slowJoinThreshold/readinessInterval) // consecutive failed checks
+	for {
+		if why := r.refresh(); why == nil {
+			if missed >= limit {
+				logger.Info("ready again")
 			}
-		case missed >= 2:
-			logger.Info("ready again")
-			missed = 0
-		default:
-			missed = 0
+			missed, limit = 0, 2
+		} else if missed++; missed == limit {
+			logger.Warn("not ready", "error", why)
 		}
 		select {
 		case <-tick.C:

@@ -125,3 +125,24 @@ func TestStartNode_LogsSlowStart(t *testing.T) {
 		assert.Equal(t, 1, strings.Count(logs.String(), "no member is up"), logs.String())
 	})
 }
+
+// A new cluster's first lease takes more than a second.
+func TestReadiness_FirstLease(t *testing.T) {
+	for wait, want := range map[time.Duration]int{1500 * time.Millisecond: 0, 5 * time.Second: 1} {
+		synctest.Test(t, func(t *testing.T) {
+			var log bytes.Buffer
+			h, _ := serveHealth()
+			ctx, cancel := context.WithTimeout(t.Context(), time.Minute)
+			defer cancel()
+			began := time.Now()
+			h.track(ctx, func() error {
+				if time.Since(began) < wait {
+					return errors.New("no lease")
+				}
+				return nil
+			}, slog.New(slog.NewTextHandler(&log, nil)))
+			assert.Equal(t, want, strings.Count(log.String(), "not ready"), "after %v", wait)
+			assert.Equal(t, want, strings.Count(log.String(), "ready again"), "after %v", wait)
+		})
+	}
+}

@@ -5,6 +5,7 @@ import "regexp"
 var (
 	urlPassword = regexp.MustCompile(`(\w*://[^/\s:]*:)\S*@`)
 	webPath     = regexp.MustCompile(`^https?://[^/\s:]*:\d+/`) // a port and a path, which may contain @
+	secretFlag  = regexp.MustCompile(`(?i)(password|token|secret|key)$`)
 	namedSecret = regexp.MustCompile(`(?i)((?:password|token|secret)=)('[^']*'|[^\s&"]+)`)
 )
 

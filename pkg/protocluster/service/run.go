@@ -55,7 +55,7 @@ func run(ctx context.Context, c *config, signals <-chan os.Signal, out io.Writer
 	if c.load() > 0 {
 		return c.program.Member.RunClient(ctx, node, func() error { return startNode(ctx, node.Connect, node.Ready, logger) }, logger)
 	}
-	if err := startNode(ctx, node.Join, node.Ready, logger); err != nil {
+	if err := startNode(ctx, node.Join, c.explainLoopback(node.Ready), logger); err != nil {
 		return err
 	}
 	c.up(ctx, node, health, logger)

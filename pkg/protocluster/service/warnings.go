@@ -1,7 +1,9 @@
 package service
 
 import (
+	"cmp"
 	"flag"
+	"fmt"
 	"log/slog"
 	"regexp"
 	"slices"
@@ -64,5 +66,22 @@ func (c *config) warnExposed(logger *slog.Logger, kinds []cluster.Kind) {
 	if certificates := c.tls.cert != "" && (c.gateway.address != "" || !c.api.plaintext); certificates &&
 		(c.gateway.authorities == "" || c.gateway.authorities == c.tls.authorities) {
 		logger.Warn("certificates of gateway callers are also accepted on the member port; set -gateway-ca to a separate CA")
+	}
+}
+
+// explainLoopback wraps ready. If the view store can be shared with other machines but they cannot reach
+// this node, the errors name the flags to set.
+func (c *config) explainLoopback(ready func() error) func() error {
+	local := c.provider.name == providerAutomanaged || c.provider.name == providerDatabase && !isPostgres(c.store)
+	if local || !isLoopback(cmp.Or(c.advertise, c.address)) {
+		return ready
+	}
+	return func() error {
+		if err := ready(); err != nil {
+			return fmt.Errorf("%w; this node has a loopback address, so it cannot join members on other machines; "+
+				"give every member its machine's address, as in -address 10.0.0.7:7000, "+
+				"or in a container, -address 0.0.0.0:7000 -advertise HOST:7000", err)
+		}
+		return nil
 	}
 }

@@ -46,3 +46,21 @@ func TestConfig_Warn(t *testing.T) {
 		})
 	}
 }
+
+func TestConfig_ExplainLoopback(t *testing.T) {
+	for args, want := range map[string]bool{
+		"-provider=database -store=postgres://db/shop": true,
+		"-provider=consul": true,
+		"-provider=database -store=postgres://db/shop -address=0.0.0.0:7000 -advertise=localhost:7000": true,
+		"-provider=database -store=postgres://db/shop -address=10.0.0.7:7000":                          false,
+		"-provider=database -store=postgres://db/shop -advertise=10.0.0.7:7000":                        false,
+		"-provider=database -store=shop.db":                                                            false,
+	} {
+		c, err := parse(strings.Fields(args), environment(nil), io.Discard)
+		require.NoError(t, err)
+		require.NoError(t, c.explainLoopback(func() error { return nil })())
+		err = c.explainLoopback(func() error { return io.EOF })()
+		require.ErrorIs(t, err, io.EOF)
+		assert.Equal(t, want, strings.Contains(err.Error(), "-advertise"), "%s: %v", args, err)
+	}
+}
