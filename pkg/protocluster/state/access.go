@@ -53,10 +53,11 @@ func Save(ctx context.Context) error {
 	return a.pause(ctx)
 }
 
-// modifying returns the activation whose changes the named function may add to. If there is none,
-// it logs why, fails the current request and returns nil.
+// modifying returns the activation whose changes the named function may add to. The caller must unlock
+// its drafting. If there is none, modifying logs why, fails the current request and returns nil.
 func modifying(ctx context.Context, function string) *activation {
 	if a := of(ctx); a != nil && a.handling(ctx) {
+		a.drafting.Lock()
 		return a
 	}
 	var err error

@@ -40,6 +40,8 @@ type activation struct {
 	worked        bool // a step other than *actor.Started has ended
 	retiring      bool // the activation must be replaced once it has no continuations
 
+	drafting sync.Mutex // lets the goroutines that a handler waits for add to its changes
+
 	// Answers may be sent, and an overdue batch is committed, by other goroutines.
 	mu       sync.Mutex
 	current  *step // only the actor sets it, so the actor reads it without mu

@@ -60,7 +60,7 @@ func (a *activation) remind(ctx actor.Context, m *statepb.Reminder, r *request, 
 	if err != nil {
 		next = func(ctx actor.Context) { ctx.Respond(err) }
 	} else if scheduled {
-		next = a.callScheduled(call, next)
+		next, r.schedule = a.callScheduled(call, next), &stored
 	}
 	a.handle(ctx.WithMessage(&Reminder{Name: m.GetName(), ID: m.GetId(), At: time.UnixMilli(m.GetDueMs()),
 		Every: time.Duration(m.GetEveryMs()) * time.Millisecond, EachMissed: m.GetEach()}), r, next)

@@ -25,6 +25,7 @@ func Erase(ctx context.Context) {
 	if a == nil {
 		return
 	}
+	defer a.drafting.Unlock()
 	if _, ok := a.store.(Eraser); !ok {
 		a.reject(errNoEraser)
 		return

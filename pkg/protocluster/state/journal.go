@@ -75,6 +75,7 @@ func (j *journal) replay(value any, stored Value) error {
 // reply.
 func Raise[E any](ctx context.Context, event *E) {
 	if a := modifying(ctx, "Raise"); a != nil {
+		defer a.drafting.Unlock()
 		if err := a.state.raise(event); err != nil {
 			a.reject(err)
 		}

@@ -72,6 +72,7 @@ func post(ctx context.Context, p grains.Post) {
 	if a == nil {
 		return
 	}
+	defer a.drafting.Unlock()
 	to, now := cluster.Identity{Kind: p.Kind, Identity: p.Identity}, time.Now()
 	name, data, err := a.client.node.Remote().Types().Encode(p.Message)
 	if err == nil && len(data) > maxPostBytes {

@@ -43,10 +43,13 @@ type Reminder struct {
 // transaction as the handler's other changes. If r is invalid, the caller receives an error
 // regardless of the handler's reply.
 func Remind(ctx context.Context, r Reminder) {
-	a := modifying(ctx, "Remind")
-	if a == nil {
-		return
+	if a := modifying(ctx, "Remind"); a != nil {
+		defer a.drafting.Unlock()
+		a.addReminder(r)
 	}
+}
+
+func (a *activation) addReminder(r Reminder) {
 	if err := r.validate(); err != nil {
 		a.reject(err)
 		return
@@ -58,14 +61,17 @@ func Remind(ctx context.Context, r Reminder) {
 		at = time.Now()
 	}
 	at = at.Truncate(time.Millisecond)
-	a.state.setReminder(Appointment{ID: a.client.id, Name: r.Name, Serial: rand.Uint64N(1 << 63), Slot: slotOf(a.client.id),
+	a.state.setReminder(Appointment{ID: a.client.id, Name: r.Name, Serial: newSerial(), Slot: slotOf(a.client.id),
 		At: at, Wake: at, Every: r.Every.Truncate(time.Millisecond), Each: r.EachMissed})
 }
+
+func newSerial() uint64 { return rand.Uint64N(1 << 63) }
 
 // Forget cancels the current virtual actor's reminder with the given name, if there is one.
 // Once the cancellation is saved, the reminder does not fire.
 func Forget(ctx context.Context, name string) {
 	if a := modifying(ctx, "Forget"); a != nil {
+		defer a.drafting.Unlock()
 		a.state.setReminder(Appointment{ID: a.client.id, Name: name})
 	}
 }

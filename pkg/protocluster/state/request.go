@@ -21,6 +21,8 @@ type request struct {
 	call   *call   // set if it has an idempotency key
 	posted *posted // set if it is from the outbox
 
+	schedule *Appointment // of a scheduled call, until its step ends
+
 	audited bool  // its read-only steps are checked for changes
 	cause   error // its first failure
 

@@ -9,6 +9,7 @@ import (
 
 	"github.com/protocluster/workshop/pkg/protocluster/actor"
 	"github.com/protocluster/workshop/pkg/protocluster/internal/grains"
+	"github.com/protocluster/workshop/pkg/protocluster/state/internal/commit"
 )
 
 // Schedule implements grains.Calendar. A scheduled call is a reminder whose name holds the call.
@@ -17,6 +18,7 @@ func (k *keeper) Schedule(ctx context.Context, p grains.Post, at time.Time, ever
 	if a == nil {
 		return
 	}
+	defer a.drafting.Unlock()
 	data, err := encodeKey(p.Message)
 	call := grains.ScheduledCall{Method: p.Method, Type: typeName(p.Message), Data: data}
 	switch name := call.Name(); {
@@ -24,12 +26,12 @@ func (k *keeper) Schedule(ctx context.Context, p grains.Post, at time.Time, ever
 		a.reject(fmt.Errorf("schedule %s: %v", p.Method, err)) //nolint:errorlint // the cause doesn't describe the caller's request
 	case at.IsZero() && len(name) > maxNameBytes: // no such call is stored
 	case at.IsZero():
-		Forget(ctx, name)
+		a.state.setReminder(Appointment{ID: a.client.id, Name: name})
 	case len(name) > maxNameBytes:
 		a.reject(fmt.Errorf("schedule %s: a request of %d bytes is too large; use a shorter name, or post the call with state.After",
 			p.Method, len(call.Data)))
 	default:
-		Remind(ctx, Reminder{Name: name, At: at, Every: every})
+		a.addReminder(Reminder{Name: name, At: at, Every: every})
 	}
 }
 
@@ -59,6 +61,18 @@ func (a *activation) callScheduled(call grains.ScheduledCall, next actor.Receive
 		}
 		next(ctx.WithMessage(request))
 	}
+}
+
+// recordOccurrence adds to c that the scheduled call of r is done, so that it is not repeated after a crash.
+// It does so only for the step that has looked the schedule up, because any other could restore a schedule
+// that was canceled in between.
+func (r *request) recordOccurrence(c *changes, outcome commit.Outcome) {
+	if r.schedule == nil || outcome != commit.Done || c.erase {
+		return
+	}
+	next := r.schedule.next(time.Now())
+	next.Serial = newSerial()                                 // the scheduler's own update then has no effect
+	c.reminders = append([]Appointment{next}, c.reminders...) // the handler's own change counts
 }
 
 // label returns the name of a reminder as logs and operators see it. The request of a scheduled call may

@@ -55,6 +55,8 @@ type scheduler struct {
 	tasks  *background.Tasks // store calls and deliveries
 	slot   int
 
+	nudged, polled time.Time
+
 	polling   bool
 	truncated bool          // the last poll hit its limit
 	behind    bool          // a repeating reminder is already due again, and waits for a poll
@@ -105,9 +107,12 @@ func (s *scheduler) Receive(ctx actor.Context) {
 	case *actor.Started:
 		s.start(ctx)
 	case *statepb.Look:
+		s.nudged = time.Now()
 		ctx.Respond(&statepb.Done{})
 	case poll:
-		s.poll(ctx)
+		if !s.resting(ctx) {
+			s.poll(ctx)
+		}
 	case tick:
 		s.tick(ctx)
 	case slow:
@@ -136,6 +141,12 @@ func (s *scheduler) start(ctx actor.Context) {
 	ctx.System().Scheduler().SendRepeatedly(0, pollEvery, ctx.Self(), poll{})
 }
 
+// resting reports whether to skip a poll.
+func (s *scheduler) resting(ctx actor.Context) bool {
+	return s.share != nil && len(s.queue)+len(s.unsettled) == 0 &&
+		time.Since(s.polled) < s.share.pollInterval(cluster.FromContext(ctx), s.nudged)
+}
+
 // poll stores the results so far, then reads the reminders that are due soon.
 func (s *scheduler) poll(ctx actor.Context) {
 	if s.polling {
@@ -143,6 +154,7 @@ func (s *scheduler) poll(ctx actor.Context) {
 	}
 	s.polling, s.behind = true, false
 	began := time.Now()
+	s.polled = began
 	// Read past the reminders that could not be sent last time. Doubling their number gets
 	// through a backlog of any size in a few polls.
 	results, limit := s.results, len(s.unsettled)+2*s.skipped+maxQueued
@@ -181,7 +193,12 @@ func (s *scheduler) poll(ctx actor.Context) {
 func (s *scheduler) enqueue(ctx actor.Context, due []Appointment) {
 	node, read := cluster.FromContext(ctx), len(due)
 	if s.share != nil {
-		due = s.standby.without(due, func(kind string) bool { return s.share.includes(node, kind) })
+		due = s.standby.without(due, func(kind string) bool { return s.share.includes(node, kind) }, func(kind string) {
+			if len(node.View().Hosts(kind)) > 0 && s.warned.Allow(warnEvery) {
+				ctx.System().Logger().Warn("state: taking over overdue reminders; a member hosts a kind whose name begins with "+
+					"reminders, but which is not delivering them", "kind", kind)
+			}
+		})
 	}
 	now, members := time.Now(), node.View().Members
 	maps.DeleteFunc(s.failed, func(_ key, f failure) bool { return now.Sub(f.retryAt) > maxRetryDelay }) // no longer stored

@@ -76,6 +76,7 @@ func (a *activation) seal(s *step, end commit.End) *entry {
 	a.mu.Lock()
 	s.Message = message
 	a.mu.Unlock()
+	s.schedule = nil
 	x.report(e, plan)
 	a.noteStep(s.request.ctx, !e.empty())
 	if s.posted != nil {
@@ -157,6 +158,7 @@ func (x *sealing) apply(e *entry, plan commit.Plan) error {
 	}
 	e.replies = record.replies // a draft has none
 	s.posted.record(&e.changes, plan.Store)
+	s.recordOccurrence(&e.changes, plan.Then)
 	return nil
 }
 

@@ -6,6 +6,7 @@ import (
 	"slices"
 	"strconv"
 	"strings"
+	"sync"
 	"sync/atomic"
 	"time"
 
@@ -17,7 +18,7 @@ import (
 
 // Join adds a delivery kind for each store that a member's kinds use. Members that host the same kind
 // must agree on its database, but cannot compare their stores. A delivery kind is therefore named after
-// the first of the application's kinds that use the store, whose database is the same everywhere.
+// one of the application's kinds that use the store, whose database is the same everywhere.
 //
 // Members with different kinds can thus have different delivery kinds for one database. The view decides
 // which of them delivers each kind's reminders.
@@ -43,12 +44,15 @@ func (*keeper) DeliveryKinds(hosted []cluster.Kind) []cluster.Kind {
 
 // newDeliveryKind returns the delivery kind for kinds, which use one store.
 func newDeliveryKind(kinds []cluster.Kind) cluster.Kind {
-	first, s := kinds[0], new(share)
+	s := new(share)
 	for _, k := range kinds {
-		if s.kinds = append(s.kinds, k.Name); k.Name < first.Name {
-			first = k
-		}
+		s.kinds = append(s.kinds, k.Name)
 	}
+	// The schedulers must be strict if any kind is, or a paused member could write old due times back.
+	if strict := slices.DeleteFunc(slices.Clone(kinds), isEventual); len(strict) > 0 {
+		kinds = strict
+	}
+	first := slices.MinFunc(kinds, func(a, b cluster.Kind) int { return strings.Compare(a.Name, b.Name) })
 	s.name = grains.DeliveryPrefix + first.Name
 	kind := newSchedulerKind(s.name, first.Props.Value(grains.StateKey{}).(*keeper).store, s)
 	kind.Consistency = first.Consistency // which all members agree on
@@ -57,6 +61,8 @@ func newDeliveryKind(kinds []cluster.Kind) cluster.Kind {
 	}
 	return kind
 }
+
+func isEventual(k cluster.Kind) bool { return k.Consistency == cluster.OneInTheEnd }
 
 // A share is the part of a store's reminders that one delivery kind delivers.
 type share struct {
@@ -70,6 +76,18 @@ func (s *share) includes(node *cluster.Cluster, kind string) bool {
 		return false // it has its own handle on the same database
 	}
 	return slices.Contains(deliveryKindsOf(node.View(), kind), s.name)
+}
+
+// pollInterval returns the time between the polls of a scheduler that has nothing to send. While its slot
+// holds any reminder, it is nudged regularly.
+func (s *share) pollInterval(node *cluster.Cluster, nudged time.Time) time.Duration {
+	switch {
+	case time.Since(nudged) > 3*activateEvery:
+		return standbyEvery
+	case !slices.ContainsFunc(s.kinds, func(kind string) bool { return s.includes(node, kind) }):
+		return activateEvery
+	}
+	return 0
 }
 
 // deliveryKindsOf returns the delivery kinds of the first member that hosts kind and has any. The one
@@ -102,7 +120,7 @@ type overdue struct {
 }
 
 // without returns the reminders in due that the scheduler should deliver.
-func (w standby) without(due []Appointment, includes func(kind string) bool) []Appointment {
+func (w standby) without(due []Appointment, includes func(kind string) bool, takeOver func(kind string)) []Appointment {
 	now, before, shares := time.Now(), maps.Clone(w), map[string]bool{}
 	clear(w)
 	return slices.DeleteFunc(due, func(r Appointment) bool {
@@ -120,25 +138,38 @@ func (w standby) without(due []Appointment, includes func(kind string) bool) []A
 			since = now
 		}
 		w[o] = since
-		return now.Sub(since) < standbyEvery
+		if now.Sub(since) < standbyEvery {
+			return true
+		}
+		takeOver(r.ID.Kind)
+		return false
 	})
 }
 
-// slotsInUse returns the slots that hold reminders, or may. The schedulers of the others don't run, so a
-// service without reminders hardly polls its store.
+// slotsInUse returns the slots that are known to hold reminders. The schedulers of the others don't run, or
+// rarely poll, so a service without reminders hardly reads its store.
 func slotsInUse(ctx context.Context, store Store) []int {
-	var err error
-	return slices.DeleteFunc(allSlots(), func(slot int) bool {
-		var due []Appointment
-		if err == nil {
-			err = once(ctx, storeTimeout, func(ctx context.Context) (err error) {
-				due, err = store.Due(ctx, slot, endOfTime(), 1)
-				return err
-			})
-		}
-		return err == nil && len(due) == 0
-	})
+	var used [slots]bool
+	var reading sync.WaitGroup
+	for group := range slices.Chunk(allSlots(), slots/slotReaders) {
+		reading.Go(func() {
+			for _, slot := range group {
+				if once(ctx, storeTimeout, func(ctx context.Context) error {
+					due, err := store.Due(ctx, slot, endOfTime(), 1)
+					used[slot] = len(due) > 0
+					return err
+				}) != nil {
+					return
+				}
+			}
+		})
+	}
+	reading.Wait()
+	return slices.DeleteFunc(allSlots(), func(slot int) bool { return !used[slot] })
 }
+
+// slotReaders is the number of slots that slotsInUse reads at a time.
+const slotReaders = 8
 
 // endOfTime is later than any reminder.
 func endOfTime() time.Time { return time.Date(9999, 12, 31, 23, 59, 59, 0, time.UTC) }

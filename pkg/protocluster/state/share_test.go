@@ -1,6 +1,7 @@
 package state_test
 
 import (
+	"context"
 	"fmt"
 	"maps"
 	"slices"
@@ -101,7 +102,7 @@ func TestJoin_DeliversByItself(t *testing.T) {
 		}, 0},
 		{"Reminders is for another database", func(k func(string, state.Store) cluster.Kind, x, y state.Store) members {
 			return members{{k("a", x), state.Reminders(x)}, {k("b", y)}}
-		}, 25 * time.Second},
+		}, 30 * time.Second},
 	} {
 		t.Run(row.name, func(t *testing.T) {
 			testkit.Run(t, 0, func(t *testing.T, c *testkit.Cluster) {
@@ -152,5 +153,48 @@ func TestJoin_DeliversStoredReminders(t *testing.T) {
 		c.Add()
 		testkit.Advance(4 * time.Second)
 		assert.Len(t, log.late, 2)
+	}, testkit.WithKinds(kind))
+}
+
+func TestJoin_SchedulersAreStrictIfAnyKindIs(t *testing.T) {
+	var log alarmLog
+	store := memory.New()
+	eventual := log.kind("a", store)
+	eventual.Consistency = cluster.OneInTheEnd
+	testkit.Run(t, 1, func(t *testing.T, c *testkit.Cluster) {
+		self, _ := c.Node(0).Self()
+		assert.Equal(t, []string{"a", "b", "reminders-for:b"}, self.Kinds)
+	}, testkit.WithKinds(eventual, log.kind("b", store)), testkit.WithLookup(partition.New()))
+}
+
+type pollCounter struct {
+	*memory.Store
+
+	polls atomic.Int64
+}
+
+func (s *pollCounter) Due(ctx context.Context, slot int, until time.Time, limit int) ([]state.Appointment, error) {
+	s.polls.Add(1)
+	return s.Store.Due(ctx, slot, until, limit)
+}
+
+// Schedulers rest once their reminders are gone, and are on time again for the next ones.
+func TestJoin_IdleSchedulersRest(t *testing.T) {
+	var log alarmLog
+	store := &pollCounter{Store: memory.New()}
+	kind := log.kind("a", store)
+	testkit.Run(t, 2, func(t *testing.T, c *testkit.Cluster) {
+		for range 2 {
+			for i := range 100 {
+				_, err := cluster.Request[bool](t.Context(), c.Node(0).Cluster, kind.ID(strconv.Itoa(i)), "set")
+				require.NoError(t, err)
+			}
+			testkit.Advance(30 * time.Second)
+			store.polls.Store(0)
+			testkit.Advance(time.Minute)
+			assert.Less(t, store.polls.Load(), int64(32*60/3))
+		}
+		require.Len(t, log.late, 400)
+		assert.LessOrEqual(t, slices.Max(log.late), 1100*time.Millisecond)
 	}, testkit.WithKinds(kind))
 }

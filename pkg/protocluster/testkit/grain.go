@@ -152,6 +152,9 @@ func (g *Grain[T]) State() *T {
 func (g *Grain[T]) Posted() []Post {
 	g.t.Helper()
 	synctest.Wait()
+	if !g.store.loaded.Load() && g.Node.Stats().Activations > 0 {
+		g.t.Fatalf("testkit: kind %q does not use the store that RunGrain passes to kinds, so its messages cannot be recorded", g.id.Kind)
+	}
 	var all []Post
 	for _, m := range g.store.from(g.id) {
 		message, err := g.Node.Remote().Types().Decode(m.Payload.Type, m.Payload.Data)

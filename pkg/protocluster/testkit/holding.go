@@ -4,8 +4,10 @@ import (
 	"context"
 	"slices"
 	"sync"
+	"sync/atomic"
 	"time"
 
+	"github.com/protocluster/workshop/pkg/protocluster/actor"
 	"github.com/protocluster/workshop/pkg/protocluster/cluster"
 	"github.com/protocluster/workshop/pkg/protocluster/internal/grains"
 	"github.com/protocluster/workshop/pkg/protocluster/state"
@@ -16,6 +18,8 @@ import (
 type holdingStore struct {
 	*memory.Store
 
+	loaded atomic.Bool // a kind uses the store
+
 	mu                sync.Mutex
 	posted, scheduled []held
 }
@@ -25,6 +29,12 @@ type held struct {
 	state.Message
 
 	delay, every time.Duration
+}
+
+// Load implements [state.Store].
+func (s *holdingStore) Load(ctx context.Context, id cluster.Identity, token actor.Token) (state.Record, error) {
+	s.loaded.Store(true)
+	return s.Store.Load(ctx, id, token)
 }
 
 // Save implements [state.Store].

@@ -10,6 +10,7 @@ import (
 	"log/slog"
 	"slices"
 	"strings"
+	"sync"
 	"testing"
 	"time"
 
@@ -285,4 +286,50 @@ func TestRunGrain_RepeatsTheIDOfAFailedStep(t *testing.T) {
 	})
 	assert.Equal(t, ids[0], ids[1])
 	assert.NotEqual(t, ids[1], ids[2])
+}
+
+func TestPost_FromTheGoroutinesOfAHandler(t *testing.T) {
+	fanOut := func(ctx grain.Context, _ *bankpb.TransferRequest) error {
+		var posting sync.WaitGroup
+		for i := range 200 {
+			posting.Go(func() {
+				m := &bankpb.Money{Cents: int64(i)}
+				assert.NoError(t, cmp.Or(bankpb.AccountGrainSelf(ctx).PostCredit(ctx, m), bankpb.AccountGrainSelf(ctx).ScheduleCredit(ctx, m, time.Time{}, 0)))
+			})
+		}
+		posting.Wait()
+		return nil
+	}
+	testkit.RunGrain(t, accounts(account{fanOut}), bankpb.AccountGrainID("ada"), func(t *testing.T, g *testkit.Grain[savings]) {
+		_, err := bankpb.NewAccountGrainClient(g.Node, "ada").Transfer(t.Context(), nil)
+		require.NoError(t, err)
+		assert.Len(t, g.Posted(), 400)
+	})
+}
+
+func TestSchedule_TakesEffectOnceUnderFaults(t *testing.T) {
+	var store state.Store
+	once := func(ctx grain.Context, _ *bankpb.TransferRequest) error {
+		return bankpb.AccountGrainSelf(ctx).ScheduleCredit(ctx, &bankpb.Money{Cents: 1}, time.Now().Add(time.Second), 0)
+	}
+	testkit.Explore(t, testkit.Scenario{
+		Kinds: func(s state.Store) []cluster.Kind { store = s; return accounts(account{once})(s) },
+		Run: func(ctx context.Context, client *cluster.Cluster) error {
+			for ctx.Err() == nil {
+				if _, err := bankpb.NewAccountGrainClient(client, "ada").Transfer(ctx, nil, cluster.WithIdempotencyKey("k")); err == nil {
+					break
+				}
+				testkit.Advance(time.Second)
+			}
+			testkit.Advance(3 * time.Second)
+			return ctx.Err()
+		},
+		Check: func(context.Context, *cluster.Cluster) error {
+			testkit.Advance(20 * time.Second)
+			if got := savingsOf(t, store, "ada").Cents; got != 1 {
+				return fmt.Errorf("the call took effect %d times", got)
+			}
+			return nil
+		},
+	})
 }

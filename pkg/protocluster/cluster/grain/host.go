@@ -30,7 +30,9 @@ func (h *host[G]) Receive(ctx actor.Context) {
 			ctx.Respond(reply) // inlined from respond, because each copy of a Context is measurable
 			return
 		}
-		h.reject(ctx, fmt.Errorf("%w: %s has no method %q; the caller may have a newer version of the service than member %s",
+		h.reject(ctx, fmt.Errorf("%w: %s has no method %q; the caller may have a newer version of the service than member %s, "+
+			"the method may have been renamed without (protocluster.original_method), or the kind may not come from the constructor "+
+			"of the service that declares it",
 			ErrNoMethod, Context{ctx}.Identity(), name, ctx.Self().Address))
 		return
 	}

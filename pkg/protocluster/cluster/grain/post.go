@@ -41,9 +41,11 @@ func Post(ctx context.Context, c Client, m Method, request any, opts ...PostOpti
 //
 // The request names the schedule, so scheduling an equal one replaces it. It may set only its field 1, to a
 // number or a string of up to about 700 bytes. Otherwise the handler fails, whatever it replies. The
-// schedule is saved with the handler's other changes, and is delivered at least once, like a
-// state.Reminder. For a single call that takes effect exactly once, or has more data, use [Post] with
+// schedule is saved with the handler's other changes. For a single call with more data, use [Post] with
 // state.After.
+//
+// A call that fails is retried like a state.Reminder. One that succeeds is recorded together with its
+// changes, so they take effect once, unless the handler uses a continuation or state.Save.
 //
 // Schedule returns an error only if c is the client of another grain, or ctx does not belong to a
 // handler of a kind with persistent state.
