@@ -43,7 +43,7 @@ func (c *Call) setPrincipal(ctx context.Context) {
 	}
 	header := make(map[string]string, len(c.headers())+2)
 	maps.Copy(header, c.headers())
-	header[grains.PrincipalHeader], header[grains.KeyScope] = PrincipalOf(ctx), scopeOf(ctx, header[grains.Key])
+	header[grains.PrincipalHeader], header[grains.KeyScope] = PrincipalOf(ctx), c.keyScope(ctx)
 	for _, name := range [...]string{grains.PrincipalHeader, grains.KeyScope} {
 		if header[name] == "" {
 			delete(header, name)
@@ -52,12 +52,13 @@ func (c *Call) setPrincipal(ctx context.Context) {
 	c.header = &header
 }
 
-// scopeOf returns the scope of an idempotency key that is used with ctx, or "" if it has none.
-func scopeOf(ctx context.Context, key string) string {
+// keyScope returns the scope of c's idempotency key, or "" if it has none.
+func (c *Call) keyScope(ctx context.Context) string {
+	key, scope := c.Header(grains.Key), c.Header(grains.KeyScope)
 	switch handler, nested := actor.FromContext(ctx); {
 	case key == "":
-	case nested && key == handler.Header(grains.Key): // the handler passes its caller's key on
-		return handler.Header(grains.KeyScope)
+	case nested && key == handler.Header(grains.Key) && scope == handler.Header(grains.KeyScope):
+		return scope // an incoming filter passes its own Call on
 	case !nested && ctx.Value(grains.PrincipalKey{}) != nil:
 		return "@" + PrincipalOf(ctx)
 	}

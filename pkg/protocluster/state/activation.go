@@ -146,7 +146,7 @@ func (a *activation) start(ctx actor.Context, next actor.ReceiveFunc) {
 		}
 		a.fail(err)
 	}
-	a.state.draft.reminders = append(a.state.draft.reminders, deferred...)
+	a.state.replaceLater(deferred)
 }
 
 // load reads the identity's state from the store and registers the activation.

@@ -56,7 +56,7 @@ func TestPrincipal(t *testing.T) {
 			{"ad", "visit", "ak", "ad:4"}, {"", "visit", "adak", ":5"},
 		},
 		"a nested call has the principal": {{"ada", "ask", "k", "ada:1"}, {"bob", "ask", "k", "bob:2"}, {"", "ask", "k", ":3"}, {"ada", "ask", "k", "ada:1"}},
-		"a handler's own key is shared":   {{"ada", "key", "k", "ada:1"}, {"bob", "key", "k", "ada:1"}},
+		"a handler's own key is shared":   {{"ada", "key", "k", "ada:1"}, {"bob", "key", "k", "ada:1"}, {"eve", "key", "order-7", "ada:1"}},
 		"a forwarded request keeps both":  {{"ada", "forward", "k", "ada:1"}, {"bob", "forward", "k", "bob:2"}},
 	} {
 		for mode, opts := range map[string][]cluster.KindOption{"single": nil, "batched": {state.BatchCommits()}} {

@@ -8,6 +8,7 @@ import (
 	"google.golang.org/protobuf/proto"
 
 	"github.com/protocluster/workshop/pkg/protocluster/actor"
+	"github.com/protocluster/workshop/pkg/protocluster/internal/gen/statepb"
 	"github.com/protocluster/workshop/pkg/protocluster/internal/grains"
 	"github.com/protocluster/workshop/pkg/protocluster/state/internal/commit"
 )
@@ -42,13 +43,15 @@ func encodeKey(request any) ([]byte, error) {
 	if !ok {
 		return nil, fmt.Errorf("the request is a %T, not a protobuf message", request)
 	}
-	for field := range m.ProtoReflect().Range {
+	key := m.ProtoReflect().New() // without unknown fields
+	for field, value := range m.ProtoReflect().Range {
 		if field.Number() != 1 || field.Message() != nil {
 			return nil, fmt.Errorf("the request sets %s, but only a string or number in field 1 can name a schedule; "+
 				"keep other data in the state, or post the call with state.After", field.Name())
 		}
+		key.Set(field, value)
 	}
-	return proto.MarshalOptions{Deterministic: true}.Marshal(m)
+	return proto.MarshalOptions{Deterministic: true}.Marshal(key.Interface())
 }
 
 // callScheduled returns a handler that passes the request of call to next.
@@ -63,16 +66,37 @@ func (a *activation) callScheduled(call grains.ScheduledCall, next actor.Receive
 	}
 }
 
-// recordOccurrence adds to c that the scheduled call of r is done, so that it is not repeated after a crash.
-// It does so only for the step that has looked the schedule up, because any other could restore a schedule
-// that was canceled in between.
-func (r *request) recordOccurrence(c *changes, outcome commit.Outcome) {
-	if r.schedule == nil || outcome != commit.Done || c.erase {
+// recordOccurrence adds to c that the scheduled call of s is done, so that it is not repeated after a crash.
+// It advances the schedule only in the step that has looked it up, because any other could restore one that
+// was canceled in between.
+func (w *workingCopy) recordOccurrence(s *step, c *changes, outcome commit.Outcome) {
+	if s.arrival != commit.Reminder || outcome != commit.Done && outcome != commit.Drop || c.erase {
 		return
 	}
-	next := r.schedule.next(time.Now())
-	next.Serial = newSerial()                                 // the scheduler's own update then has no effect
+	name := s.request.ctx.Message().(*statepb.Reminder).GetName()
+	next, replaced := w.replacements[name]
+	if delete(w.replacements, name); !replaced {
+		if s.schedule == nil {
+			return
+		}
+		next = s.schedule.next(time.Now())
+		next.Serial = newSerial() // the scheduler's own update then has no effect
+	}
 	c.reminders = append([]Appointment{next}, c.reminders...) // the handler's own change counts
+}
+
+// replaceLater takes the reminders with which the *actor.Started handler has replaced due ones. A scheduled
+// call waits until the due occurrence is done, and any other reminder until the next save.
+func (w *workingCopy) replaceLater(deferred []Appointment) {
+	for _, r := range deferred {
+		if _, scheduled := grains.ParseScheduledCall(r.Name); !scheduled {
+			w.setReminder(r)
+		} else if w.replacements == nil {
+			w.replacements = map[string]Appointment{r.Name: r}
+		} else {
+			w.replacements[r.Name] = r
+		}
+	}
 }
 
 // label returns the name of a reminder as logs and operators see it. The request of a scheduled call may

@@ -158,7 +158,7 @@ func (x *sealing) apply(e *entry, plan commit.Plan) error {
 	}
 	e.replies = record.replies // a draft has none
 	s.posted.record(&e.changes, plan.Store)
-	s.recordOccurrence(&e.changes, plan.Then)
+	w.recordOccurrence(s, &e.changes, plan.Then)
 	return nil
 }
 

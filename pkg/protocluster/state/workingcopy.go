@@ -35,6 +35,8 @@ type workingCopy struct {
 
 	undo   *undo.Log // nil unless the current step can be undone
 	before *Value    // a journal's snapshot from before that step, if undo is partial
+
+	replacements map[string]Appointment // by name; see replaceLater
 }
 
 // A mark is a working copy at the beginning of a step.
@@ -105,7 +107,10 @@ func (w *workingCopy) raise(raised any) error {
 }
 
 // setReminder adds r to the draft, where it replaces any with the same name.
-func (w *workingCopy) setReminder(r Appointment) { w.draft.reminders = append(w.draft.reminders, r) }
+func (w *workingCopy) setReminder(r Appointment) {
+	delete(w.replacements, r.Name)
+	w.draft.reminders = append(w.draft.reminders, r)
+}
 
 // eraseAll resets the state and makes the next save delete the stored data.
 func (w *workingCopy) eraseAll() {
@@ -115,6 +120,7 @@ func (w *workingCopy) eraseAll() {
 	}
 	reflect.ValueOf(w.value).Elem().SetZero()
 	toOthers := slices.DeleteFunc(slices.Clone(w.draft.posts), func(m Message) bool { return m.To == w.client.id })
+	w.replacements = nil
 	w.draft = changes{erase: true, posts: toOthers, consumed: w.draft.consumed}
 }
 

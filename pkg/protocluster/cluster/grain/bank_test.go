@@ -168,6 +168,9 @@ func TestRunGrain_SetsTheStateOfAJournal(t *testing.T) {
 // fees schedules a fee of r.Cents each minute, or cancels it if r.To is "stop".
 func fees(ctx grain.Context, r *bankpb.TransferRequest) error {
 	self, fee := bankpb.AccountFeesGrainSelf(ctx), &bankpb.Money{Cents: r.GetCents()}
+	if r.GetTo() == "" { // as if it came from a newer caller
+		fee.ProtoReflect().SetUnknown([]byte{2 << 3, 1})
+	}
 	switch r.GetTo() {
 	case "stop":
 		return self.UnscheduleChargeFee(ctx, fee)
@@ -332,4 +335,23 @@ func TestSchedule_TakesEffectOnceUnderFaults(t *testing.T) {
 			return nil
 		},
 	})
+}
+
+// A meter renews two schedules whenever it starts.
+type meter struct{ account }
+
+func (meter) OnStart(ctx grain.Context) error {
+	return cmp.Or(fees(ctx, &bankpb.TransferRequest{Cents: 1}), fees(ctx, &bankpb.TransferRequest{Cents: 100}))
+}
+
+func TestSchedule_OnStartSkipsNoOccurrence(t *testing.T) {
+	store := memory.New()
+	kind := bankpb.NewAccountFeesKind(func() bankpb.AccountFeesGrain { return meter{} },
+		state.Durable(store, state.Type[savings]{}), cluster.WithIdleTimeout(10*time.Second))
+	testkit.Run(t, 1, func(t *testing.T, c *testkit.Cluster) {
+		_, err := bankpb.NewAccountGrainClient(c.Node(0).Cluster, "ada").Balance(t.Context(), nil)
+		require.NoError(t, err)
+		testkit.Advance(5*time.Minute + 5*time.Second)
+		assert.EqualValues(t, -505, savingsOf(t, store, "ada").Cents)
+	}, testkit.WithKinds(kind))
 }
