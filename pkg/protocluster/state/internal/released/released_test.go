@@ -31,6 +31,7 @@ import (
 	"github.com/protocluster/workshop/pkg/protocluster/internal/postgrestest"
 	"github.com/protocluster/workshop/pkg/protocluster/remote"
 	"github.com/protocluster/workshop/pkg/protocluster/state"
+	"github.com/protocluster/workshop/pkg/protocluster/state/memory"
 	"github.com/protocluster/workshop/pkg/protocluster/state/postgres"
 	"github.com/protocluster/workshop/pkg/protocluster/state/sqlite"
 )
@@ -105,7 +106,7 @@ func ask[R any](t *testing.T, node *cluster.Cluster, kind cluster.Kind, message 
 func write(t *testing.T, store state.Store) {
 	t.Helper()
 	profiles, accounts := kinds(store, nil)
-	node := join(t, profiles, accounts)
+	node := join(t, profiles, accounts, state.Reminders(memory.New())) // so that nothing delivers the reminders in store
 	ask[profile](t, node, profiles, stored)
 	ask[profile](t, node, profiles, state.Reminder{Name: "once", At: stored.Born})
 	ask[profile](t, node, profiles, state.Reminder{Name: "yearly", At: stored.Born, Every: 365 * 24 * time.Hour})
