@@ -166,11 +166,11 @@ func (a *Agent) ready(ctx context.Context) bool {
 
 // writes reports whether the agent can create sessions. That requires the leader to have
 // registered the agent's node, which happens shortly after the election. A permission
-// error also counts as ready.
+// error also counts as ready, once the ACL system has been bootstrapped.
 func (a *Agent) writes(ctx context.Context) bool {
 	status, answer, err := a.request(ctx, http.MethodPut, "session/create", []byte(`{"Name": "consultest/ready", "NodeChecks": []}`))
 	if err != nil || status != http.StatusOK {
-		return err == nil && status == http.StatusForbidden
+		return err == nil && status == http.StatusForbidden && !strings.Contains(string(answer), "must be bootstrapped")
 	}
 	var session struct{ ID string }
 	if err := json.Unmarshal(answer, &session); err != nil {
