@@ -85,6 +85,9 @@ func (p *Pool) endSurge() {
 		for _, w := range p.workers {
 			w.displaced.Store(true) // after its turn, it exits if there are too many
 		}
+		p.seeking.Add(int64(p.idle)) // so does an idle one, once it is woken
+		p.idle = 0
+		p.work.Broadcast()
 		p.updateAble()
 	}
 }
