@@ -164,7 +164,7 @@ var layers = []layer{
 	{pkg: "state/sqlite", ours: []string{"actor", "cluster", "state", "state/internal/", "internal/background", "internal/membership"}, modules: []string{"modernc.org/sqlite"}},
 	{pkg: "state/postgres", ours: []string{"internal/grains", "actor", "cluster", "state", "state/internal/"}, modules: []string{"github.com/jackc/pgx/v5/"}},
 	{
-		pkg: "service", ours: []string{"actor", "admin", "cluster/", "dashboard", "internal/inspect", "monitor", "remote/", "state/"},
+		pkg: "service", ours: []string{"actor", "admin", "cluster/", "dashboard", "internal/grains", "internal/inspect", "monitor", "remote/", "state/"},
 		modules: []string{grpc, "github.com/jackc/pgx/v5/", shared},
 	},
 	{pkg: "integration"},

@@ -6,11 +6,13 @@ import (
 	"io"
 	"log/slog"
 	"os"
+	"slices"
 	"strings"
 	"sync"
 
 	"github.com/protocluster/workshop/pkg/protocluster/actor"
 	"github.com/protocluster/workshop/pkg/protocluster/cluster"
+	"github.com/protocluster/workshop/pkg/protocluster/internal/grains"
 )
 
 // run joins the cluster, serves until ctx is done and the shutdown delay has ended, and then
@@ -108,7 +110,7 @@ func (c *config) logger(handler slog.Handler) *slog.Logger {
 func (c *config) up(ctx context.Context, node *cluster.Cluster, health *readiness, logger *slog.Logger) {
 	me, _ := node.Self()
 	logger.Info("up", "cluster", c.cluster, "id", me.ID, "address", node.System().Address(),
-		"kinds", strings.Join(me.Kinds, ","), "version", version())
+		"kinds", strings.Join(slices.DeleteFunc(slices.Clone(me.Kinds), grains.IsDelivery), ","), "version", version())
 	health.track(ctx, node.Ready, logger)
 	health.Shutdown()
 }
