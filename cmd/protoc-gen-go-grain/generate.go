@@ -134,8 +134,7 @@ func (w *writer) kind(s *protogen.Service) {
 		if m.Desc.IsStreamingServer() {
 			handler = "Streaming"
 		}
-		names := slices.Compact([]string{grainoptions.Method(m.Desc), string(m.Desc.Name())})
-		w.P(quote(strings.Join(names, " ")), ": ", grainPackage.Ident(handler), "(", s.GoName, "Grain.", m.GoName, "),")
+		w.P(quote(strings.Join(grainoptions.MethodNames(m.Desc), " ")), ": ", grainPackage.Ident(handler), "(", s.GoName, "Grain.", m.GoName, "),")
 	}
 	w.P("}, opts...)")
 	w.P("}")

@@ -6,6 +6,7 @@ package grainoptions
 
 import (
 	"cmp"
+	"slices"
 	"strings"
 
 	"google.golang.org/protobuf/encoding/protowire"
@@ -39,6 +40,16 @@ func Method(m protoreflect.MethodDescriptor) string {
 // Kind returns the name of the kind that implements s.
 func Kind(s protoreflect.ServiceDescriptor) string {
 	return cmp.Or(strings.TrimPrefix(text(s, originalService), "."), string(s.FullName()))
+}
+
+// MethodNames returns the original name of m, followed by its current one if that differs.
+func MethodNames(m protoreflect.MethodDescriptor) []string {
+	return slices.Compact([]string{Method(m), string(m.Name())})
+}
+
+// ServiceNames returns the current name of s, followed by its original one if that differs.
+func ServiceNames(s protoreflect.ServiceDescriptor) []string {
+	return slices.Compact([]string{string(s.FullName()), Kind(s)})
 }
 
 // Extends returns the full name of the service that s extends, or "".

@@ -144,7 +144,7 @@ func (c *config) apiHandler(leaving context.Context, node *cluster.Cluster, kind
 		return c.api.checkHost(grains), nil
 	}
 	for _, k := range typed {
-		for _, name := range slices.Compact([]string{string(k.Service.FullName()), grainoptions.Kind(k.Service)}) {
+		for _, name := range grainoptions.ServiceNames(k.Service) {
 			mux.Handle("/"+name+"/", grains)
 		}
 	}

@@ -24,7 +24,8 @@ func (a *activation) remind(ctx actor.Context, m *statepb.Reminder, r *request, 
 	if e := ctx.Envelope(); e.Meta != nil && !e.Meta.Deadline.IsZero() {
 		// The deadline limits how long the scheduler waits for one attempt. It must not limit
 		// the work, so handle the message again without it.
-		if e.Meta = (&actor.Meta{Header: e.Meta.Header}); scheduled {
+		e.Meta = &actor.Meta{Header: e.Meta.Header}
+		if scheduled {
 			e.Meta = &actor.Meta{Method: call.Method, Header: map[string]string{grains.MessageID: m.GetId()}}
 		}
 		if scheduler := e.Sender; scheduler != nil && gaveUp(ctx) { // it waited in a long mailbox, as the next attempt would

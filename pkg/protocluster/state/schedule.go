@@ -91,11 +91,12 @@ func (w *workingCopy) replaceLater(deferred []Appointment) {
 	for _, r := range deferred {
 		if _, scheduled := grains.ParseScheduledCall(r.Name); !scheduled {
 			w.setReminder(r)
-		} else if w.replacements == nil {
-			w.replacements = map[string]Appointment{r.Name: r}
-		} else {
-			w.replacements[r.Name] = r
+			continue
 		}
+		if w.replacements == nil {
+			w.replacements = make(map[string]Appointment)
+		}
+		w.replacements[r.Name] = r
 	}
 }
 

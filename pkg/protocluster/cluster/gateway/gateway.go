@@ -3,7 +3,6 @@ package gateway
 import (
 	"errors"
 	"fmt"
-	"slices"
 	"strings"
 
 	"google.golang.org/grpc"
@@ -94,7 +93,7 @@ func newGateway(node *cluster.Cluster, kinds []cluster.Kind, opts []Option, exis
 		if k.Service == nil {
 			continue
 		}
-		for _, name := range slices.Compact([]string{string(k.Service.FullName()), grainoptions.Kind(k.Service)}) {
+		for _, name := range grainoptions.ServiceNames(k.Service) {
 			service, err := g.service(k, name)
 			if err == nil && taken[name] {
 				err = fmt.Errorf("gateway: service %s is already registered; serve kind %q on another server", name, k.Name)
@@ -139,7 +138,7 @@ func (g *gateway) service(k cluster.Kind, name string) (*grpc.ServiceDesc, error
 		if err != nil {
 			return nil, err
 		}
-		for _, as := range slices.Compact([]string{string(desc.Name()), m.Name}) {
+		for _, as := range grainoptions.MethodNames(desc) {
 			if g.methods["/"+name+"/"+as] = m; m.streams {
 				service.Streams = append(service.Streams, grpc.StreamDesc{StreamName: as, Handler: m.stream(), ServerStreams: true})
 			} else {
