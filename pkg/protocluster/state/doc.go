@@ -34,10 +34,10 @@
 //
 // An activation starts goroutines only to look up several keys at once, and waits for them. A timer
 // commits a batch that a slow handler would hold up. Each reminder in flight uses one goroutine. A
-// member runs four more for each store until it leaves, to keep the reminder
-// schedulers active, sweep the outbox and delete expired replies. Each outbox notification in
-// flight uses one goroutine. A [Projection] uses two on each host, and one more while it reads and
-// handles events.
+// member runs four more for each store until it leaves, to keep the reminder schedulers active,
+// sweep the outbox and delete expired replies, and eight while it checks which slots hold reminders.
+// Each outbox notification in flight uses one goroutine. A [Projection] uses two on each host, and one
+// more while it reads and handles events.
 //
 // # Reading order
 //

@@ -105,5 +105,5 @@ func nudgeReceivers(node *cluster.Cluster, saved []Message) {
 // nudge tells a virtual actor to read its inbox. A nudge carries no data, so losing or
 // repeating one is harmless.
 func nudge(node *cluster.Cluster, id cluster.Identity) *actor.Future {
-	return node.RequestFuture(id, &statepb.Look{}, nudgeTimeout) //nolint:staticcheck // a nudge is on nobody's behalf
+	return node.RequestFuture(id, &statepb.Look{}, nudgeTimeout) //nolint:staticcheck // a nudge has no principal
 }

@@ -148,7 +148,7 @@ func (g *Grain[T]) State() *T {
 }
 
 // Posted returns the messages that the actor has posted so far, in order, followed by the calls that it
-// has scheduled and not canceled. It includes only what was saved.
+// has scheduled and not canceled. Changes that were rolled back are omitted.
 func (g *Grain[T]) Posted() []Post {
 	g.t.Helper()
 	synctest.Wait()

@@ -19,7 +19,7 @@ import (
 	"github.com/protocluster/workshop/pkg/protocluster/cluster"
 )
 
-// WithAuthenticator establishes who is calling. The gateway calls authenticate with the headers or
+// WithAuthenticator identifies each caller. The gateway calls authenticate with the headers or
 // metadata of each call, before the interceptors of [WithInterceptors]. It returns the caller's principal,
 // such as a user ID, or "" to admit the caller as anonymous. Interceptors and grains read the principal
 // with [cluster.PrincipalOf], and the caller's idempotency keys belong to it. By default, every caller is
@@ -77,7 +77,7 @@ func (g *gateway) admit(ctx context.Context) (context.Context, error) {
 		err = status.Error(codes.Unauthenticated, "gateway: the caller's principal is not valid UTF-8")
 	case unchecked(err): // the cause is not for an unauthenticated caller to see
 		g.logFailure(ctx, "gateway: the authenticator could not check a caller's credentials", "error", err)
-		err = status.Error(codes.Unavailable, "gateway: the credentials could not be checked; try again")
+		err = status.Error(codes.Unavailable, "gateway: the credentials could not be checked; retry the call")
 	case !hasStatus:
 		err = status.Error(codes.Unauthenticated, err.Error())
 	}

@@ -4,5 +4,5 @@ package grains
 const PrincipalHeader = "protocluster-principal"
 
 // PrincipalKey is the context key for the name of the authenticated caller. Its value is "" for a caller
-// that was admitted as anonymous, and nil if nobody has checked.
+// that was admitted as anonymous, and nil if no principal has been set.
 type PrincipalKey struct{}

@@ -82,7 +82,7 @@ func withAdvice(err error) error {
 		codeNoDatabase: "the file is not an SQLite database; use another path",
 	}[code(err)]
 	if e, ok := errors.AsType[*sqlite.Error](err); ok && e.Code() == codeShortRead {
-		advice = "the file may have been deleted or replaced while another process was using it; stop that process and try again"
+		advice = "the file may have been deleted or replaced while another process was using it; stop that process and retry"
 	}
 	if advice == "" {
 		return err

@@ -27,7 +27,7 @@ type store interface {
 }
 
 // A database is an empty database with faults. Its methods may be called inside a bubble, whose
-// clock stands still while a real server works.
+// clock does not advance while a real server is responding.
 type database interface {
 	open(ctx context.Context) (store, error)
 	exec(statements string)
