@@ -134,7 +134,8 @@ func (w *writer) kind(s *protogen.Service) {
 		if m.Desc.IsStreamingServer() {
 			handler = "Streaming"
 		}
-		w.P(quote(strings.Join(grainoptions.MethodNames(m.Desc), " ")), ": ", grainPackage.Ident(handler), "(", s.GoName, "Grain.", m.GoName, "),")
+		names := strings.Join(grainoptions.MethodNames(m.Desc), " ")
+		w.P(quote(names), ": ", grainPackage.Ident(handler), "(", s.GoName, "Grain.", m.GoName, "),")
 	}
 	w.P("}, opts...)")
 	w.P("}")
