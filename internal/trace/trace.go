@@ -17,6 +17,7 @@ type Trace struct {
 	Replay   string   `json:"replay,omitempty"`   // a command that repeats the run
 	Untimed  bool     `json:"untimed,omitempty"`  // times vary between runs, so comparisons ignore them
 	Events   []Event  `json:"events"`             // in order of time
+	External []string `json:"external,omitempty"` // the lanes that are external systems
 
 	// Reference is a run of the reference solution with the same seed or schedule.
 	Reference *Trace `json:"reference,omitempty"`
@@ -29,6 +30,7 @@ type Failure struct {
 	Got      string        `json:"got,omitempty"`
 	Want     string        `json:"want,omitempty"`
 	Lesson   string        `json:"lesson,omitempty"`
+	Problems []string      `json:"problems,omitempty"` // panics and errors that no caller need have seen
 }
 
 // An Event is one step of a run. Its times are measured from the start of the run.
@@ -44,6 +46,13 @@ type Event struct {
 	Lost    bool          `json:"lost,omitempty"`    // the Message never arrived
 	Routine bool          `json:"routine,omitempty"` // background traffic, hidden by default
 	Until   time.Duration `json:"until,omitempty"`   // when a Lease expires
+
+	Call     int  `json:"call,omitempty"`     // the same for all events of one call or posted message
+	Failed   bool `json:"failed,omitempty"`   // Text describes an error or a panic
+	Step     int  `json:"step,omitempty"`     // the same for all executions of a step that ran more than once
+	Again    bool `json:"again,omitempty"`    // this is not the first execution of Step
+	Cause    bool `json:"cause,omitempty"`    // the page of a failure opens here; at most one event has it
+	Checking bool `json:"checking,omitempty"` // the workload is over, and the test is verifying the claim
 }
 
 // A Kind determines how an [Event] is drawn. The zero Kind is a plain note.

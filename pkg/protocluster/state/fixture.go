@@ -35,3 +35,9 @@ func (k *keeper) CopyState(ctx context.Context) (any, error) {
 	state := k.codec.fresh()
 	return state, k.codec.decode(data, state)
 }
+
+// DecodeState lets package testkit describe a stored state.
+func (k *keeper) DecodeState(stored Value) (any, error) { return k.codec.read(stored) }
+
+// DecodeEvent lets package testkit describe a stored event. The kind must have a journal.
+func (k *keeper) DecodeEvent(stored Value) (any, error) { return k.journal.events.read(stored) }

@@ -1,11 +1,13 @@
 package testkit
 
 import (
+	"cmp"
 	"context"
-	"errors"
+	"encoding/json"
 	"fmt"
 	"reflect"
 	"runtime"
+	"strconv"
 	"strings"
 	"time"
 
@@ -14,7 +16,6 @@ import (
 	"github.com/protocluster/workshop/pkg/protocluster/internal/bridge"
 	"github.com/protocluster/workshop/pkg/protocluster/internal/grains"
 	"github.com/protocluster/workshop/pkg/protocluster/state"
-	"github.com/protocluster/workshop/pkg/protocluster/state/memory"
 )
 
 // A nodeHooks intercepts the messages of one node in a trial. It is also the value of the
@@ -26,18 +27,19 @@ type nodeHooks struct {
 
 type hooksKey struct{}
 
-var (
-	errKilled    = fmt.Errorf("%w: the member was killed", state.ErrRefused)
-	errReplyLost = fmt.Errorf("%w: the reply was lost", actor.ErrUnknownOutcome)
-	errSaveLost  = errors.New("the store's response was lost")
-)
+// callHeader carries the number of a call to its handler. It lacks the library's prefix, which would keep
+// the cluster from generating an idempotency key.
+const callHeader = "testkit-call"
+
+var errReplyLost = fmt.Errorf("%w: the reply was lost", actor.ErrUnknownOutcome)
 
 // instrument returns a copy of c that reports n's boundaries to r. The middleware runs inside
 // that of package state, so it sees a reply only after the save.
 func (r *trial) instrument(n *Node, c *cluster.Config) *cluster.Config {
 	h := &nodeHooks{r, n}
 	return withProps(c.With(cluster.WithOutgoingFilters(h.call)),
-		actor.WithValue(hooksKey{}, h), actor.WithReceiverMiddleware(h.receive), actor.WithSenderMiddleware(h.send))
+		actor.WithValue(hooksKey{}, h), actor.WithReceiverMiddleware(h.receive), actor.WithSenderMiddleware(h.send),
+		actor.WithOuterSenderMiddleware(h.respond), actor.WithReentry(h.reenter))
 }
 
 func (h *nodeHooks) killed() bool { return h.node.life.killed.Load() }
@@ -46,32 +48,46 @@ func (h *nodeHooks) killed() bool { return h.node.life.killed.Load() }
 func (h *nodeHooks) call(next cluster.CallFunc) cluster.CallFunc {
 	r, n := h.trial, h.node
 	return func(ctx context.Context, call *cluster.Call) (any, error) {
-		text := messageText(call.Method, call.Message)
 		from, _ := cluster.IdentityOf(ctx)
-		r.delay(ctx, n, maxCallDelay, fmt.Sprint(from, call.ID, text))
+		r.delay(ctx, n, maxCallDelay, fmt.Sprint(from, call.ID, orderKey(call)))
+		e := event{kind: eventCall, identity: call.ID, call: r.newCall(), text: messageText(call.Method, call.Message)}
+		call.SetHeader(callHeader, strconv.Itoa(e.call))
 		if call.OneWay {
-			r.note(n, eventSend, call.ID, text)
-			if r.cross(ctx, n, beforeSend, call.ID) {
+			e.kind = eventSend
+			r.note(n, e)
+			if r.cross(ctx, n, beforeSend, call.ID, e.call) {
 				return nil, nil //nolint:nilnil // a one-way call has no reply
 			}
 		} else {
 			if !r.isClient(n) {
-				r.cross(ctx, n, beforeCall, call.ID)
+				r.cross(ctx, n, beforeCall, call.ID, e.call)
 			}
-			r.note(n, eventCall, call.ID, text)
+			r.note(n, e)
 		}
 		defer r.depart(ctx, callRoute{n, from, call.ID})()
 		h.exitIfKilled()
 		reply, err := next(ctx, call)
 		r.awaitResume(ctx, n)
 		h.exitIfKilled()
-		if err != nil {
-			r.note(n, eventReturn, call.ID, messageText("", err))
-		} else if !call.OneWay {
-			r.note(n, eventReturn, call.ID, messageText("", reply))
+		if err != nil || !call.OneWay {
+			e.kind, e.text, e.failed = eventReturn, describeResult(reply, err), err != nil
+			r.note(n, e)
 		}
 		return reply, err
 	}
+}
+
+// orderKey returns the text that determines the delay of call. Changing it would change what a saved
+// schedule means.
+func orderKey(call *cluster.Call) string {
+	if err, ok := call.Message.(error); ok {
+		return "error: " + err.Error()
+	}
+	key := cmp.Or(call.Method, typeName(call.Message))
+	if fields, err := json.Marshal(call.Message); err == nil {
+		key += " " + string(fields)
+	}
+	return key
 }
 
 // exitIfKilled ends the calling handler if its member has been killed. The handler would
@@ -93,36 +109,87 @@ func (h *nodeHooks) receive(next actor.ReceiveFunc) actor.ReceiveFunc {
 		switch ctx.Message().(type) {
 		case *actor.Started:
 			h.trial.recordLease(h.node)
-			h.trial.note(h.node, eventStart, id, "")
+			h.trial.note(h.node, event{kind: eventStart, identity: id})
 		case *actor.Stopped:
-			h.trial.note(h.node, eventStop, id, "")
+			h.trial.note(h.node, event{kind: eventStop, identity: id})
 		case *actor.Stopping, *actor.Restarting, *actor.Terminated:
 		default:
 			h.handle(ctx, id, next)
 			return
 		}
-		next(ctx)
+		h.run(ctx, func() { next(ctx) })
 	}
 }
 
 // handle passes an application's message to its handler.
 func (h *nodeHooks) handle(ctx actor.Context, id cluster.Identity, next actor.ReceiveFunc) {
-	r, n := h.trial, h.node
-	if r.cross(ctx, n, beforeReceive, id); h.killed() {
+	r, n, call := h.trial, h.node, h.callOf(ctx)
+	if r.cross(ctx, n, beforeReceive, id, call); h.killed() {
 		return
 	}
 	r.arrive(id)
-	r.note(n, eventReceive, id, messageText(ctx.Method(), ctx.Message()))
-	returned := false
+	r.locked(func() { r.senders[ctx.Sender()] = call })
+	e := event{kind: eventReceive, identity: id, call: call, text: messageText(ctx.Method(), ctx.Message()), work: durableID(ctx)}
+	if key := ctx.Header(grains.Key); key != "" && ctx.Header(grains.Generated) == "" {
+		e.work = "key " + key
+	}
+	r.note(n, e)
+	h.run(ctx, func() { next(ctx) })
+	if _, reminder := ctx.Message().(*state.Reminder); reminder || ctx.Sender() == nil {
+		r.cross(ctx, n, afterHandler, id, call)
+	}
+}
+
+// reenter wraps a continuation.
+func (h *nodeHooks) reenter(ctx actor.Context, then actor.Continuation) actor.Continuation {
+	return func(value any, err error) { h.run(ctx, func() { then(value, err) }) }
+}
+
+// run calls a handler or continuation, and records its panic.
+func (h *nodeHooks) run(ctx actor.Context, handler func()) {
+	worker := currentGoroutine().id
+	h.trial.locked(func() { h.trial.workers[worker] = h })
 	defer func() {
-		if !returned {
-			r.note(n, eventPanic, id, "the handler panicked")
+		if v := recover(); v != nil {
+			id, _ := cluster.IdentityOf(ctx)
+			site := panicSite()
+			h.trial.note(h.node, event{kind: eventPanic, identity: id, call: h.callOf(ctx), failed: true,
+				text: fmt.Sprintf("%s panicked: %v, at %s:%d", handlerName(ctx), v, site.File, site.Line)})
+			panic(v)
 		}
 	}()
-	next(ctx)
-	returned = true
-	if _, reminder := ctx.Message().(*state.Reminder); reminder || ctx.Sender() == nil {
-		r.cross(ctx, n, afterHandler, id)
+	handler()
+}
+
+func handlerName(ctx actor.Context) string {
+	return "the handler of " + cmp.Or(ctx.Method(), typeName(ctx.Message()))
+}
+
+// durableID returns the ID of the posted message, scheduled call or reminder that ctx belongs to, or "".
+func durableID(ctx actor.Context) string {
+	if m, ok := ctx.Message().(*state.Reminder); ok {
+		return m.ID
+	}
+	return ctx.Header(grains.MessageID)
+}
+
+// callOf returns the number of the call that ctx belongs to, or zero.
+func (h *nodeHooks) callOf(ctx actor.Context) int {
+	if call, err := strconv.Atoi(ctx.Header(callHeader)); err == nil {
+		return call
+	}
+	return h.trial.callOf(durableID(ctx))
+}
+
+// respond is the outermost sender middleware. It records the errors that no caller receives.
+func (h *nodeHooks) respond(next actor.SendFunc) actor.SendFunc {
+	return func(from actor.Context, to *actor.PID, e actor.Envelope) {
+		if err, ok := e.Message.(error); ok && to == from.Sender() && (to == nil || durableID(from) != "") {
+			id, _ := cluster.IdentityOf(from)
+			h.trial.note(h.node, event{kind: eventFail, identity: id, call: h.callOf(from), failed: true,
+				text: fmt.Sprintf("%s failed: %v", handlerName(from), err)})
+		}
+		next(from, to, e)
 	}
 }
 
@@ -136,14 +203,20 @@ func (h *nodeHooks) send(next actor.SendFunc) actor.SendFunc {
 			return
 		}
 		id, _ := cluster.IdentityOf(from)
-		if r.cross(from, n, beforeReply, id) {
+		call := h.callOf(from)
+		if to != from.Sender() { // it answers an earlier request
+			r.locked(func() { call = cmp.Or(r.senders[to], call) })
+		}
+		if r.cross(from, n, beforeReply, id, call) {
 			next(from, to, actor.Envelope{Message: &actor.RejectedError{Reason: errReplyLost}})
 			return
 		}
 		if !h.killed() {
-			r.note(n, eventReply, id, messageText("", e.Message))
+			if _, failed := e.Message.(error); !failed || to != from.Sender() || durableID(from) == "" { // otherwise respond has recorded it
+				r.note(n, event{kind: eventReply, identity: id, call: call, failed: failed, text: messageText("", e.Message)})
+			}
 			next(from, to, e)
-			time.AfterFunc(time.Nanosecond, func() { r.reach(n, afterReply, id) }) // the reply may be held until the handler returns
+			time.AfterFunc(time.Nanosecond, func() { r.reach(n, afterReply, id, call) }) // the reply may be held until the handler returns
 		}
 	}
 }
@@ -156,71 +229,4 @@ func isInternal(message any) bool {
 		return true
 	}
 	return grains.IsPrivate(message)
-}
-
-// A trialStore reports the loads and saves of virtual actors to a trial. It embeds the
-// concrete store, so that it implements all of the same optional interfaces.
-type trialStore struct {
-	*memory.Store
-
-	trial *trial
-}
-
-// Load implements [state.Store].
-func (s *trialStore) Load(ctx context.Context, id cluster.Identity, token actor.Token) (state.Record, error) {
-	h, ok := ctx.Value(hooksKey{}).(*nodeHooks)
-	if !ok {
-		return s.Store.Load(ctx, id, token)
-	}
-	if s.trial.cross(ctx, h.node, beforeLoad, id); h.killed() {
-		return state.Record{}, errKilled
-	}
-	record, err := s.Store.Load(ctx, id, token)
-	s.note(h, eventLoad, id, fmt.Sprintf("version %d %s", record.Version, record.State.JSON), err)
-	return record, err
-}
-
-// Save implements [state.Store].
-func (s *trialStore) Save(ctx context.Context, c *state.Change) error {
-	return s.write(ctx, c, s.Store.Save)
-}
-
-// Erase implements [state.Eraser].
-func (s *trialStore) Erase(ctx context.Context, c *state.Change) error {
-	return s.write(ctx, c, s.Store.Erase)
-}
-
-func (s *trialStore) write(ctx context.Context, c *state.Change, apply func(context.Context, *state.Change) error) error {
-	h, ok := ctx.Value(hooksKey{}).(*nodeHooks)
-	if !ok {
-		return apply(ctx, c)
-	}
-	if s.trial.cross(ctx, h.node, beforeSave, c.ID); h.killed() {
-		return errKilled
-	}
-	err := apply(context.WithoutCancel(ctx), c) // the write of a paused member arrives late
-	text := fmt.Sprintf("version %d %s", c.Version, c.State.JSON)
-	for _, e := range c.Events {
-		text += " event " + string(e.JSON) //nolint:modernize // a change has only a few events
-	}
-	for _, m := range c.Posted {
-		text += fmt.Sprint(" post to ", m.To)
-	}
-	s.note(h, eventSave, c.ID, text, err)
-	switch {
-	case err != nil:
-		return err
-	case s.trial.cross(ctx, h.node, afterSave, c.ID):
-		return errSaveLost
-	case h.killed():
-		return errKilled
-	}
-	return nil
-}
-
-func (s *trialStore) note(h *nodeHooks, kind eventKind, id cluster.Identity, text string, err error) {
-	if err != nil {
-		text = messageText("", err)
-	}
-	s.trial.note(h.node, kind, id, text)
 }

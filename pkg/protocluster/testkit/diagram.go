@@ -1,6 +1,7 @@
 package testkit
 
 import (
+	"cmp"
 	"fmt"
 	"regexp"
 	"slices"
@@ -21,11 +22,12 @@ var jsonKey = regexp.MustCompile(`(?:(\{)|,)"(\w+)":`)
 func (o outcome) savePage(t *testing.T) string {
 	t.Helper()
 	p := page.Trace{
-		Title: t.Name(), Claim: "The scenario must pass even if messages are lost and members fail.",
-		Schedule: o.plan.String(), Replay: replayCommand(t.Name(), o.plan), Untimed: true, Events: o.trace.draw(),
+		Title: t.Name(), Claim: cmp.Or(o.claim, "The scenario must pass even if messages are lost and members fail."),
+		Schedule: o.plan.String(), Replay: replayCommand(t.Name(), o.plan), Untimed: true, Events: o.trace.draw(o.err != nil),
+		External: o.trace.systems(),
 	}
 	if o.err != nil {
-		p.Failure = &page.Failure{Happened: o.err.Error(), Lesson: "The scenario failed without any fault."}
+		p.Failure = &page.Failure{Happened: o.err.Error(), Lesson: "The scenario failed without any fault.", Problems: o.trace.problems()}
 		if len(o.injected) > 0 {
 			p.Failure.Lesson = o.injected[len(o.injected)-1].consequence()
 		}
@@ -47,6 +49,12 @@ func (o outcome) savePage(t *testing.T) string {
 // consequence explains what a service must expect from the fault f.
 func (f injection) consequence() string {
 	switch {
+	case f.at.boundary == beforeResponse && f.action == lose:
+		return "The response from " + f.at.id.Kind + " was lost after the call had taken effect. A retry makes the call again."
+	case f.at.boundary == beforeResponse && f.action == kill:
+		return "A member was killed after its call to " + f.at.id.Kind + " had taken effect, but before it could save the result."
+	case f.at.boundary == beforeRequest && (f.action == lose || f.action == outage):
+		return "A request never reached " + f.at.id.Kind + ". The caller cannot tell that from a lost response."
 	case f.at.boundary == beforeSend:
 		return "A one-way message was lost. It is never resent, and the sender gets no error."
 	case f.at.boundary == beforeReply:
@@ -61,35 +69,52 @@ func (f injection) consequence() string {
 	return "A member was unreachable for longer than its lease. Its actors moved, but handlers that were already running continued."
 }
 
+// systems returns the external systems that t mentions.
+func (t trace) systems() (all []string) {
+	for _, e := range t {
+		if e.system != "" && !slices.Contains(all, e.system) {
+			all = append(all, e.system)
+		}
+	}
+	return all
+}
+
 // A diagram converts a trace for the viewer, which draws a message as one arrow, not as an
 // event at each end.
 type diagram struct {
-	events    []page.Event
-	calls     []*drawnCall        // calls that have not returned, oldest first
-	delivered map[page.Event]bool // messages that were received but not answered; only Identity and Text are set
+	events []page.Event
+	calls  map[int]*drawnCall
 }
 
 // A drawnCall is a call or one-way message in a diagram.
 type drawnCall struct {
 	event
 
-	index    int    // in diagram.events
-	receiver string // the lane that last received it
-	replied  bool
-	lost     bool // the last reply was lost
+	index    int // in diagram.events
+	received bool
+	replied  bool // a handler's reply is on its way
 }
 
 // draw returns the events of t in the viewer's format.
-func (t trace) draw() []page.Event {
-	d := diagram{delivered: map[page.Event]bool{}}
+func (t trace) draw(failed bool) []page.Event {
+	d, checking := diagram{calls: map[int]*drawnCall{}}, false
 	for _, e := range t {
-		p := page.Event{At: e.at, Lane: e.lane, Text: e.text}
+		checking = checking || e.kind == eventCheck
+		p := page.Event{At: e.at, Lane: e.lane, Text: e.text, Call: e.call, Failed: e.failed, Step: e.step, Again: e.again, Checking: checking}
 		if e.identity.Kind != "" {
 			p.Identity = e.identity.String()
 		}
-		d.add(e, &p)
+		if d.add(e, &p); e.again {
+			p.Text = "again: " + p.Text
+		}
 		p.Text = strings.ReplaceAll(jsonKey.ReplaceAllString(p.Text, "$1 $2:"), "{ ", "{")
 		d.events = append(d.events, p)
+	}
+	if i := t.cause(); failed && i >= 0 {
+		if d.events[i] == (page.Event{}) { // the loss of an external message is drawn as that message
+			i += max(0, slices.IndexFunc(t[i:], func(e event) bool { return e.lost && e.call == t[i].call }))
+		}
+		d.events[i].Cause = d.events[i] != page.Event{}
 	}
 	return slices.DeleteFunc(d.events, func(p page.Event) bool { return p == page.Event{} })
 }
@@ -98,18 +123,23 @@ func (t trace) draw() []page.Event {
 func (d *diagram) add(e event, p *page.Event) {
 	switch e.kind {
 	case eventCall, eventSend:
-		d.calls = append(d.calls, &drawnCall{event: e, index: len(d.events)})
+		d.calls[e.call] = &drawnCall{event: e, index: len(d.events)}
 		p.Text = "sends " + e.text
 	case eventReceive:
 		d.receive(e, p)
 	case eventReply:
+		p.Text = "reply " + e.text
 		d.reply(e, p)
 	case eventReturn:
 		d.returned(e, p)
+	case eventRequest:
+		p.Kind, p.To, p.Lost = page.Message, e.system, e.lost
+	case eventResponse:
+		p.Kind, p.Lane, p.To, p.Lost = page.Message, e.system, e.lane, e.lost
 	case eventLoad:
-		p.Kind, p.Lane, p.To, p.Text = page.Message, storeLane, e.lane, storeText(e)
+		p.Kind, p.Lane, p.To, p.Text = page.Message, storeLane, e.lane, fmt.Sprint(e.kind, " ", e.text)
 	case eventSave:
-		p.Kind, p.To, p.Text = page.Message, storeLane, storeText(e)
+		p.Kind, p.To, p.Text = page.Message, storeLane, fmt.Sprint(e.kind, " ", e.text)
 	case eventStart:
 		p.Kind, p.Text = page.Start, "starts "+p.Identity
 	case eventStop:
@@ -122,87 +152,58 @@ func (d *diagram) add(e event, p *page.Event) {
 		p.Kind = page.Recover
 	case eventCheck:
 		p.Lane, p.Text = "", "The faults are over, and Check begins"
-	case eventPanic:
+	case eventPanic, eventFail:
 	}
-}
-
-func storeText(e event) string {
-	if reason, failed := strings.CutPrefix(e.text, "error: "); failed {
-		return fmt.Sprint(e.kind, " fails: ", reason)
-	}
-	return fmt.Sprint(e.kind, " ", e.text)
-}
-
-// find returns the oldest call to e's identity that matches, or nil.
-func (d *diagram) find(e event, match func(*drawnCall) bool) *drawnCall {
-	for _, c := range d.calls {
-		if c.identity == e.identity && match(c) {
-			return c
-		}
-	}
-	return nil
 }
 
 func (d *diagram) receive(e event, p *page.Event) {
-	c := d.find(e, func(c *drawnCall) bool { return c.text == e.text && c.receiver == "" })
-	if c == nil { // the cluster may have retried a call
-		c = d.find(e, func(c *drawnCall) bool { return c.text == e.text && c.kind == eventCall })
-	}
+	c := d.calls[e.call]
 	if c == nil {
 		p.Text = "receives " + e.text
 		return
 	}
-	if c.receiver == "" && e.at-c.at < slowCall {
+	if !c.received && e.at-c.at < slowCall {
 		d.events[c.index] = page.Event{}
 	}
-	c.receiver = e.lane
+	c.received = true
 	p.Kind, p.Lane, p.To = page.Message, c.lane, e.lane
-	key := page.Event{Identity: p.Identity, Text: e.text}
-	if d.delivered[key] {
-		p.Text = "again: " + e.text
-	}
-	d.delivered[key] = c.kind == eventCall
 }
 
 func (d *diagram) reply(e event, p *page.Event) {
 	p.Kind = page.Message
-	if e.kind == eventReply {
-		p.Text = "reply " + e.text
-	}
-	waiting := func(c *drawnCall) bool { return c.kind == eventCall && c.receiver == e.lane && (!c.replied || c.lost) }
-	if c := d.find(e, waiting); c != nil {
-		p.To, c.replied, c.lost = c.lane, true, p.Lost
+	if c := d.calls[e.call]; c != nil {
+		p.To, c.replied = c.lane, !p.Lost
 	}
 }
 
 func (d *diagram) returned(e event, p *page.Event) {
-	failed := strings.HasPrefix(e.text, "error: ")
-	c := d.find(e, func(c *drawnCall) bool { return c.lane == e.lane && (failed || c.replied) && c.kind == eventCall })
-	d.calls = slices.DeleteFunc(d.calls, func(other *drawnCall) bool { return other == c })
-	if p.Text = "gets " + e.text; c != nil && !failed {
-		delete(d.delivered, page.Event{Identity: p.Identity, Text: c.text})
-		if p.Text = "retries, and gets the stored reply " + e.text; !c.lost {
-			*p = page.Event{}
-		}
+	switch c := d.calls[e.call]; {
+	case e.failed || c == nil:
+		p.Text = "gets " + e.text
+	case c.replied:
+		*p = page.Event{}
+	case c.received:
+		p.Text = "retries, and gets the stored reply " + e.text
+	default:
+		p.Text = "gets " + e.text
 	}
 }
 
 func (d *diagram) fault(e event, p *page.Event) {
-	p.Text, _, _ = strings.Cut(e.text, " (")
 	switch f := e.fault; {
 	case f.action == kill:
 		p.Kind, p.Identity = page.Kill, ""
 	case f.action != lose:
 		p.Kind, p.Identity = page.Fault, ""
+	case f.at.boundary.external():
+		*p = page.Event{}
 	case f.at.boundary == beforeReply:
 		p.Lost = true
 		d.reply(e, p)
 	default:
 		p.Kind, p.Lost = page.Message, true
-		c := d.find(e, func(c *drawnCall) bool { return c.kind == eventSend && c.lane == e.lane && c.receiver == "" })
-		if c != nil && f.at.boundary == beforeSend {
+		if c := d.calls[e.call]; c != nil {
 			p.Text, d.events[c.index] = c.text, page.Event{}
-			d.calls = slices.DeleteFunc(d.calls, func(other *drawnCall) bool { return other == c })
 		}
 	}
 }

@@ -12,11 +12,11 @@ func TestDraw_ShowsReturnAfterLostReply(t *testing.T) {
 	lost := injection{action: lose}
 	lost.at.boundary = beforeReply
 	events := trace{
-		{lane: "client", kind: eventCall, text: "Book"},
-		{lane: "member 0", kind: eventReceive, text: "Book"},
-		{lane: "member 0", kind: eventFault, text: "reply lost", fault: lost},
-		{lane: "client", kind: eventReturn, text: "Seat"},
-	}.draw()
+		{lane: "client", kind: eventCall, call: 1, text: "Book"},
+		{lane: "member 0", kind: eventReceive, call: 1, text: "Book"},
+		{lane: "member 0", kind: eventFault, call: 1, text: "reply lost", fault: lost},
+		{lane: "client", kind: eventReturn, call: 1, text: "Seat"},
+	}.draw(true)
 	var texts []string
 	for _, e := range events {
 		texts = append(texts, e.Text)

@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"os"
 	"regexp"
+	"runtime/debug"
 	"strings"
 	"testing"
 	"time"
@@ -21,9 +22,13 @@ const replayVariable = "TESTKIT_REPLAY"
 // Check are required. They are called in that order in every run, and runs never overlap.
 // Run and Check must report problems by returning an error, not by failing the test.
 type Scenario struct {
+	// Claim states the invariant as a sentence, such as "A customer pays once for each seat." It is
+	// the headline of a failure's report and trace.
+	Claim string
+
 	// Kinds returns the kinds that every member hosts. The store is empty, and Explore injects
 	// faults into it. Kinds is also the place to reset variables that Run and Check share, and
-	// to create fakes of external services.
+	// to create fakes of external services, which should mark their calls with [External].
 	Kinds func(store state.Store) []cluster.Kind
 	// Run performs the workload through a client, while faults are being injected. Any request
 	// may fail, so Run should retry or record the outcome as a real caller would. An error
@@ -113,12 +118,30 @@ func explore(t *testing.T, s Scenario, replay string) report {
 	return e.replay(plan)
 }
 
-// replayCommand returns the shell command that replays plan in the named test.
+// replayCommand returns the shell command that replays plan in the named test. It works in any
+// directory of the test's module.
 func replayCommand(test string, plan schedule) string {
 	levels := strings.Split(test, "/")
 	for i, name := range levels {
 		levels[i] = "^" + regexp.QuoteMeta(name) + "$"
 	}
-	pattern := strings.ReplaceAll(strings.Join(levels, "/"), "'", `'\''`)
-	return fmt.Sprintf("%s='%v' go test -run '%s'", replayVariable, plan, pattern)
+	return fmt.Sprintf("%s='%v' go test -run %s %s", replayVariable, plan, shellQuote(strings.Join(levels, "/")), testPackage())
 }
+
+// testPackage returns the arguments that make go test build the running test binary.
+func testPackage() string {
+	info, ok := debug.ReadBuildInfo()
+	if !ok || info.Path == "" || strings.HasPrefix(info.Path, "command-line-arguments") {
+		dir, _ := os.Getwd() // without it, the command works only in the package's directory
+		return shellQuote(cmp.Or(dir, "."))
+	}
+	path := strings.TrimSuffix(info.Path, ".test")
+	for _, s := range info.Settings {
+		if s.Key == "-tags" {
+			return "-tags " + s.Value + " " + path
+		}
+	}
+	return path
+}
+
+func shellQuote(s string) string { return "'" + strings.ReplaceAll(s, "'", `'\''`) + "'" }

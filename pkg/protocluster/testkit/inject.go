@@ -17,7 +17,7 @@ const (
 	// Calls are delayed by up to maxCallDelay, and other steps by up to maxStepDelay.
 	maxCallDelay, maxStepDelay = 10 * time.Millisecond, 100 * time.Microsecond
 
-	storeLane = "store"
+	storeLane, clientLane = "store", "client"
 )
 
 // delay blocks for a time that depends only on the schedule's order and on key. Virtual time
@@ -39,10 +39,10 @@ func block(ctx context.Context, n *Node, d time.Duration) {
 // cross is called when id reaches b on n. It injects the fault that is scheduled there, and
 // blocks while n is paused. It reports whether the caller must lose the message. The node may
 // have been killed by the time cross returns.
-func (r *trial) cross(ctx context.Context, n *Node, b boundary, id cluster.Identity) (lost bool) {
+func (r *trial) cross(ctx context.Context, n *Node, b boundary, id cluster.Identity, call int) (lost bool) {
 	r.delay(ctx, n, maxStepDelay, fmt.Sprint(b, id))
 	r.awaitResume(ctx, n)
-	f, ok := r.reach(n, b, id)
+	f, ok := r.reach(n, b, id, call)
 	if ok {
 		block(ctx, n, time.Microsecond) // let the fault take effect
 		r.awaitResume(ctx, n)
@@ -59,14 +59,17 @@ func (r *trial) awaitResume(ctx context.Context, n *Node) {
 }
 
 // reach counts a point, and injects the fault that is scheduled there, if any.
-func (r *trial) reach(n *Node, b boundary, id cluster.Identity) (injection, bool) {
+func (r *trial) reach(n *Node, b boundary, id cluster.Identity, call int) (injection, bool) {
 	f, lane, ok := r.due(n, b, id)
 	if !ok {
 		return f, false
 	}
 	r.recordLease(n)
 	text, repair := r.inject(f, n)
-	r.record(event{lane: lane, kind: eventFault, identity: id, text: fmt.Sprintf("%s (%v)", text, f), fault: f})
+	if b.external() {
+		id = cluster.Identity{}
+	}
+	r.record(event{lane: lane, kind: eventFault, identity: id, call: call, text: text, fault: f})
 	if repair != nil {
 		r.repairs.Go(func() {
 			r.record(event{lane: lane, kind: eventRecovery, text: repair()})
@@ -97,6 +100,9 @@ func (r *trial) due(n *Node, b boundary, id cluster.Identity) (f injection, lane
 	if f, lane = r.plan.faults[i], r.lane(n); f.action == outage || f.action == lose && b == afterSave {
 		lane = storeLane
 	}
+	if b.external() && (f.action == outage || f.action == lose) {
+		lane = id.Kind
+	}
 	if f.action != lose {
 		if r.disrupted[lane] {
 			return f, "", false
@@ -124,6 +130,9 @@ func (r *trial) inject(f injection, n *Node) (text string, repair func() string)
 			return r.restart(n)
 		}
 	case outage:
+		if f.at.boundary.external() {
+			return "goes down", afterFault("is up again", func() {}) // requests are lost while its lane is disrupted
+		}
 		r.store.Down(nil)
 		return "goes down", afterFault("is up again", r.store.Up)
 	case suspend:
@@ -136,7 +145,8 @@ func (r *trial) inject(f injection, n *Node) (text string, repair func() string)
 		c.Network.Isolate(n.host)
 		return "partitioned from the other nodes", afterFault("reconnected", func() { r.heal(n) })
 	default:
-		return map[boundary]string{beforeSend: "message lost", afterSave: "response lost", beforeReply: "reply lost"}[f.at.boundary], nil
+		return map[boundary]string{beforeSend: "message lost", afterSave: "response lost", beforeReply: "reply lost",
+			beforeRequest: "request lost", beforeResponse: "response lost"}[f.at.boundary], nil
 	}
 }
 

@@ -24,7 +24,12 @@ const (
 	afterSave     boundary = "saved" // the store has applied the change, but has not responded
 	beforeReply   boundary = "reply"
 	afterReply    boundary = "replied"
+
+	beforeRequest  boundary = "request"  // a member is about to call an external system
+	beforeResponse boundary = "response" // the system has executed the call, but has not responded
 )
+
+func (b boundary) external() bool { return b == beforeRequest || b == beforeResponse }
 
 // An action is a kind of fault.
 type action string
@@ -33,7 +38,7 @@ const (
 	lose    action = "lose"      // drop the message, or the store's response
 	kill    action = "kill"      // kill the member, and restart it later
 	move    action = "move"      // make the member leave gracefully, and restart it later
-	outage  action = "outage"    // take the store down
+	outage  action = "outage"    // take the store or an external system down
 	suspend action = "pause"     // stop the member for longer than its lease
 	isolate action = "partition" // cut the member off from all other nodes
 )
@@ -53,6 +58,9 @@ func (b boundary) actions() []action {
 		afterSave:     {lose, kill},
 		beforeReply:   {lose},
 		afterReply:    {kill, move},
+
+		beforeRequest:  {lose, kill, outage, suspend},
+		beforeResponse: {lose, kill, suspend},
 	}[b]
 }
 
@@ -60,7 +68,7 @@ func (b boundary) actions() []action {
 // or a position in the trace, it doesn't depend on how unrelated goroutines are scheduled.
 type point struct {
 	boundary boundary
-	id       cluster.Identity // for beforeSend and beforeCall, the receiver
+	id       cluster.Identity // for beforeSend and beforeCall, the receiver; an external system has only a Kind
 	n        int              // starts at 1
 }
 
@@ -73,7 +81,11 @@ type injection struct {
 // String returns text such as "kill@saved:wallet/ada#2", which needs no escaping within a
 // shell's single quotes.
 func (f injection) String() string {
-	return fmt.Sprintf("%s@%s:%s/%s#%d", f.action, f.at.boundary, url.QueryEscape(f.at.id.Kind), url.QueryEscape(f.at.id.Identity), f.at.n)
+	name := url.QueryEscape(f.at.id.Kind)
+	if !f.at.boundary.external() {
+		name += "/" + url.QueryEscape(f.at.id.Identity)
+	}
+	return fmt.Sprintf("%s@%s:%s#%d", f.action, f.at.boundary, name, f.at.n)
 }
 
 // placements returns every fault that can be injected at the given points.
@@ -117,7 +129,7 @@ func (s schedule) simpler() (all []schedule) {
 	return all
 }
 
-var injectionSyntax = regexp.MustCompile(`^(\w+)@(\w+):([^/]+)/([^/#]*)#([1-9]\d*)$`)
+var injectionSyntax = regexp.MustCompile(`^(\w+)@(\w+):([^/#]+)(?:/([^/#]*))?#([1-9]\d*)$`)
 
 func parseSchedule(text string) (s schedule, err error) {
 	for part := range strings.SplitSeq(text, ",") {
@@ -136,7 +148,7 @@ func parseSchedule(text string) (s schedule, err error) {
 		n, numberErr := strconv.Atoi(m[5])
 		f := injection{action(m[1]), point{boundary(m[2]), cluster.Identity{Kind: kind, Identity: identity}, n}}
 		switch {
-		case kindErr != nil || identityErr != nil || numberErr != nil:
+		case kindErr != nil || identityErr != nil || numberErr != nil || f.at.boundary.external() == strings.Contains(part, "/"):
 			return s, fmt.Errorf("%q has an invalid identity or number", part)
 		case !slices.Contains(f.at.boundary.actions(), f.action):
 			return s, fmt.Errorf("there is no fault %q at %q", f.action, f.at.boundary)

@@ -168,7 +168,7 @@ func (e *search) report() report {
 				"something that Explore does not control, such as random numbers or the goroutine scheduler.", e.reproduced, confirmations)
 		}
 		return report{failed: true, text: fmt.Sprintf(
-			"%v\n\nBefore stopping, Explore %s\n%s\nTo replay it, run this in the package's directory:\n\n\t%s%s",
+			"%v\n\nBefore stopping, Explore %s\n%s\nTo replay it, run:\n\n\t%s%s",
 			e.failure, e.coverage(), verdict, replayCommand(e.t.Name(), e.failure.plan), e.failure.savePage(e.t))}
 	}
 	r := report{incomplete: e.overBudget || 2*e.missed > e.singles, text: "testkit: found no failure. Explore " + e.coverage()}

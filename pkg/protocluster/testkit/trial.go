@@ -5,11 +5,13 @@ import (
 	"fmt"
 	"runtime/debug"
 	"slices"
+	"strings"
 	"sync"
 	"testing"
 	"testing/synctest"
 	"time"
 
+	"github.com/protocluster/workshop/pkg/protocluster/actor"
 	"github.com/protocluster/workshop/pkg/protocluster/cluster"
 	"github.com/protocluster/workshop/pkg/protocluster/cluster/identitylookup/partition"
 	"github.com/protocluster/workshop/pkg/protocluster/state/memory"
@@ -33,14 +35,19 @@ type trial struct {
 	began     time.Time // zero unless events are being recorded
 	armed     bool      // points are counted and faults are injected
 	counts    map[point]int
-	disrupted map[string]bool     // lanes with a fault in progress
-	paused    map[*Node]time.Time // when each paused member resumes
-	transits  []*transit          // oldest first
-	calmSince time.Time           // when the workload or the latest fault ended
+	disrupted map[string]bool       // lanes with a fault in progress
+	paused    map[*Node]time.Time   // when each paused member resumes
+	transits  []*transit            // oldest first
+	workers   map[string]*nodeHooks // by the number of each goroutine that has run a handler
+	calls     int                   // number of the latest call
+	durable   map[string]int        // the call of each posted message and reminder, by ID
+	senders   map[*actor.PID]int    // the call that each sender waits for
+	calmSince time.Time             // when the workload or the latest fault ended
 }
 
 // An outcome is the result of a trial.
 type outcome struct {
+	claim     string
 	plan      schedule
 	err       error       // nil if the trial passed
 	points    []point     // in the order in which they were reached
@@ -55,15 +62,26 @@ func (o outcome) String() string {
 	if len(o.plan.faults) == 0 {
 		cause = "without any fault, " + cause
 	}
-	return fmt.Sprintf("testkit: the scenario failed %s\n%v\n\n%v", cause, o.err, o.trace)
+	text := fmt.Sprintf("testkit: the scenario failed %s\n%v", cause, o.err)
+	if o.claim != "" {
+		text = o.claim + "\n" + text
+	}
+	if problems := o.trace.problems(); len(problems) > 0 {
+		text += "\n\nDuring the run:\n\n\t" + strings.Join(problems, "\n\t")
+	}
+	return fmt.Sprintf("%s\n\n%v", text, o.trace)
 }
 
 // runTrial runs s under plan in a new bubble.
 func runTrial(t *testing.T, s Scenario, plan schedule, log func(text string)) outcome {
 	t.Helper()
-	r := &trial{scenario: s, outcome: outcome{plan: plan},
+	r := &trial{scenario: s, outcome: outcome{claim: s.Claim, plan: plan},
+		workers: map[string]*nodeHooks{}, durable: map[string]int{}, senders: map[*actor.PID]int{},
 		counts: map[point]int{}, disrupted: map[string]bool{}, paused: map[*Node]time.Time{}}
 	synctest.Test(t, func(t *testing.T) {
+		bubble := currentGoroutine().bubble
+		trials.Store(bubble, r)
+		defer trials.Delete(bubble)
 		r.store = memory.New()
 		kinds := s.Kinds(&trialStore{r.store, r})
 		r.cluster = NewCluster(t, s.Members, slices.Concat([]ClusterOption{WithLookup(partition.New()), WithKinds(kinds...)}, s.Options,
@@ -71,6 +89,7 @@ func runTrial(t *testing.T, s Scenario, plan schedule, log func(text string)) ou
 		defer r.cluster.Close()
 		r.run(t.Context(), r.cluster.AddClient())
 	})
+	r.trace.markRepeats()
 	return r.outcome
 }
 
@@ -97,7 +116,7 @@ func (r *trial) run(ctx context.Context, client *Node) {
 // step calls Scenario.Run or Scenario.Check. It converts a panic into an error, so that the
 // schedule that caused it is reported.
 func step(ctx context.Context, name string, f func(context.Context, *cluster.Cluster) error, client *Node) (err error) {
-	ctx, cancel := context.WithTimeout(ctx, stepTimeout)
+	ctx, cancel := context.WithTimeout(context.WithValue(ctx, workloadKey{}, true), stepTimeout)
 	defer cancel()
 	defer func() {
 		if v := recover(); v != nil {
@@ -189,17 +208,42 @@ func (r *trial) recordLease(n *Node) {
 }
 
 // note records an event on n, unless n has been killed.
-func (r *trial) note(n *Node, kind eventKind, id cluster.Identity, text string) {
-	if !n.life.killed.Load() {
-		r.record(event{lane: r.lane(n), kind: kind, identity: id, text: text})
+func (r *trial) note(n *Node, e event) {
+	if e.lane = r.lane(n); !n.life.killed.Load() {
+		r.record(e)
 	}
+}
+
+// newCall returns the number of a new call.
+func (r *trial) newCall() int {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	r.calls++
+	return r.calls
+}
+
+// callOf returns the number that stands for a posted message or reminder, or zero if id is empty.
+func (r *trial) callOf(id string) int {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	if id != "" && r.durable[id] == 0 {
+		r.calls++
+		r.durable[id] = r.calls
+	}
+	return r.durable[id]
+}
+
+func (r *trial) hasFailed(call int) bool {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	return r.trace.failedCall(call)
 }
 
 func (r *trial) isClient(n *Node) bool { return n.number >= r.scenario.Members }
 
 func (r *trial) lane(n *Node) string {
 	if r.isClient(n) {
-		return "client"
+		return clientLane
 	}
 	return fmt.Sprint("member ", n.number)
 }
