@@ -2,10 +2,13 @@ package main
 
 import (
 	"context"
+	"errors"
+	"flag"
 	"fmt"
 	"slices"
 	"strings"
 
+	"github.com/protocluster/workshop/cmd/workshop/internal/changelog"
 	"github.com/protocluster/workshop/cmd/workshop/internal/checksum"
 	"github.com/protocluster/workshop/cmd/workshop/internal/course"
 	"github.com/protocluster/workshop/cmd/workshop/internal/misconception"
@@ -25,7 +28,8 @@ func author(ctx context.Context, a *app, args []string) error {
 	case "new":
 		return authorNew(a, args)
 	case "stubs":
-		return authorStubs(a, args)
+		_, err := authorStubs(a, args)
+		return err
 	case "expand":
 		return convertIncorrect(a, what, args, variant.Expand)
 	case "patch":
@@ -60,24 +64,35 @@ func authorNew(a *app, args []string) error {
 }
 
 // authorStubs records the stubs and test checksums of the named exercises, or of all
-// exercises if args is empty.
-func authorStubs(a *app, args []string) error {
-	exercises, err := selectExercises(a.course, args)
+// exercises if args names none. It returns the names.
+func authorStubs(a *app, args []string) ([]string, error) {
+	var compatible bool
+	names, err := flags("author", args, func(f *flag.FlagSet) {
+		f.BoolVar(&compatible, "compatible", false, "declare that the edited tests fail no solution that passed the released ones")
+	})
 	if err != nil {
-		return err
+		return nil, err
 	}
+	exercises, err := selectExercises(a.course, names)
+	if err != nil {
+		return nil, err
+	}
+	var unexplained []error
 	for _, e := range exercises {
 		if e.HasCode() {
 			if err := variant.SaveStubs(e); err != nil {
-				return err
+				return nil, err
 			}
 		}
 		if err := checksum.Write(e); err != nil {
-			return err
+			return nil, err
 		}
 		a.term.printf("%s %s: recorded stubs and %s\n", e.ID, e.Title, checksum.Name)
+		if err := changelog.Write(e, compatible); err != nil {
+			unexplained = append(unexplained, fmt.Errorf("%s: %w", e.ID, err))
+		}
 	}
-	return nil
+	return names, errors.Join(unexplained...)
 }
 
 // convertIncorrect calls convert for the incorrect solutions that args names: an exercise,
@@ -122,11 +137,11 @@ func convertIncorrect(a *app, command string, args []string, convert func(*cours
 // authorCheck regenerates the derived files of the named exercises and then verifies the
 // exercises.
 func authorCheck(ctx context.Context, a *app, args []string) error {
-	if err := authorStubs(a, args); err != nil {
+	args, err := authorStubs(a, args)
+	if err != nil {
 		return err
 	}
 	p := &selfcheck.Checker{Course: a.course}
-	var err error
 	if p.Exercises, err = selectExercises(a.course, args); err != nil {
 		return err
 	}

@@ -105,6 +105,7 @@ func (a *app) chapterFailed(r *suite.Result) error {
 			return err
 		}
 	}
+	a.runner.printChanges(r)
 	a.term.printf("\nNext, read %s/README.md and run:\n  go tool workshop watch %s\n", e.TextDir(), e.ID)
 	return errFailed
 }

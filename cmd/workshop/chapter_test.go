@@ -66,7 +66,7 @@ func TestProject_StagesShareOnePackage(t *testing.T) {
 	} {
 		fixture.Write(t, l.root, name, text)
 	}
-	l.run(0, "", "author", "stubs")
+	l.run(0, "", "author", "stubs", "-compatible")
 	l.run(0, "", "verify", "-wrong", "-solutions").has("2 incorrect solutions")
 	l.run(0, "", "diff", "-yes", "9.1").has("n < 0 {").excludes("n > 99")
 	l.run(1, "", "test", "9").has("builds on 9.1")

@@ -81,7 +81,9 @@ func printCompletion(term *terminal) {
 func (a *app) announce(e *course.Exercise) {
 	where := a.term.wrap(fmt.Sprintf("You are on %s: %s About %d minutes.", title(e), e.Objective, e.Minutes), "")
 	a.term.println(strings.Replace(where, title(e)+":", a.term.paint(bold, title(e)+":"), 1))
-	if s, err := a.tracker.loadState(e); err == nil && s == changed {
+	if notice := a.runner.changeNotice(e, "  "); notice != "" {
+		a.term.printf("%s", notice)
+	} else if s, err := a.tracker.loadState(e); err == nil && s == changed {
 		a.term.println(a.term.wrap("This exercise passed before, but its code or tests have changed. Run \"go tool "+
 			"workshop test "+e.ID+
 			"\" to recheck it, or \"go tool workshop report\" to recheck everything.", "  "))
@@ -182,6 +184,9 @@ func (a *app) row(e *course.Exercise, p progress.Progress, here bool) error {
 	beside, below := placeObjective(a.term, e.Objective)
 	line := fmt.Sprintf("%-5s %-15s %3d min  %-8s %s", e.ID, e.Title, e.Minutes, level, beside)
 	a.term.printf("%s%s  %s\n%s", arrow, mark, strings.TrimRight(line, " "), below)
+	if s != passed {
+		a.term.printf("%s", a.runner.changeNotice(e, "           "))
+	}
 	return nil
 }
 

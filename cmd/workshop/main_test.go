@@ -213,7 +213,7 @@ func TestDo_RejectsNegative(t *testing.T) {
 	})
 }
 `)
-	l.run(0, "", "author", "stubs", "9.1") // updates the test checksums
+	l.run(0, "", "author", "stubs", "-compatible", "9.1") // updates the test checksums
 	fixture.Write(t, l.root, one, "package one\n\nfunc Do(int) error {\n\tgo func() { select {} }()\n\treturn nil\n}\n")
 	l.run(1, "", "test").has("a test failed, and the rest could not run", "Do accepted a negative number.", "hint:", "goroutine leak", "your code started was still running", "one.go:4 in Do").
 		excludes("panic:", "]:\n", "created by")

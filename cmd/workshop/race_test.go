@@ -28,7 +28,7 @@ func TestDo_RejectsNegative(*testing.T) {
 	callers.Wait()
 }
 `)
-	l.run(0, "", "author", "stubs", "9.1") // updates the test checksums
+	l.run(0, "", "author", "stubs", "-compatible", "9.1") // updates the test checksums
 	fixture.Write(t, l.root, one, "package one\n\nvar calls int\n\nfunc Do(int) error {\n\tcalls++\n\treturn nil\n}\n")
 	l.run(1, "", "test").has("9.1 One: data race", "Two goroutines accessed the same memory", "one.go:6 in Do")
 	l.run(0, "", "report").has("0 of 2 solved", "Two goroutines accessed the same memory")
@@ -58,7 +58,7 @@ func TestDo_RejectsNegative(t *testing.T) {
 	b.Accepts("right", story.Failure{Happened: "It is.", Lesson: "Is it?"})
 }
 `)
-	l.run(0, "", "author", "stubs", "9.1") // updates the test checksums
+	l.run(0, "", "author", "stubs", "-compatible", "9.1") // updates the test checksums
 	fixture.Write(t, l.root, one, `package one
 
 import (

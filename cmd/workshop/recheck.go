@@ -28,8 +28,14 @@ func (rn *runner) recheck(ctx context.Context) error {
 	}
 	const notice = "The workshop has been updated. Rechecking the exercises you solved, which can take a few minutes…"
 	fmt.Fprintln(rn.term.stderr, rn.term.wrap(notice, ""))
-	if _, err := rn.grade(ctx, stale); err != nil && ctx.Err() == nil {
+	all, err := rn.grade(ctx, stale)
+	if err != nil && ctx.Err() == nil {
 		fmt.Fprintln(rn.term.stderr, err)
+	}
+	for _, g := range all {
+		if !g.Solved {
+			fmt.Fprintf(rn.term.stderr, "%s %s no longer passes with the updated tests. Run: go tool workshop test %[1]s\n", g.ID, g.Title)
+		}
 	}
 	return ctx.Err()
 }

@@ -112,9 +112,9 @@ func (rn *runner) grade(ctx context.Context, exercises []*course.Exercise) ([]gr
 			rn.tracker.update(r.Exercise, func(record *progress.Record) {
 				record.Tests = tests
 				if g.Solved {
-					record.Passed, record.RaceUnchecked = prints[r.Exercise], rn.raceSkipReason != ""
-				} else if r.Exercise.IsStage() {
-					record.Passed = ""
+					recordPass(record, r.Exercise, prints[r.Exercise], rn.raceSkipReason != "")
+				} else {
+					recordFailure(record, r)
 				}
 			})
 		}

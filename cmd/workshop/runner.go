@@ -73,9 +73,9 @@ func (rn *runner) attempt(ctx context.Context, e *course.Exercise, o suite.Optio
 		record.Runs++
 		record.Tests = tests
 		if r.Solved() && intact && o.Seed == 0 {
-			record.Passed, record.RaceUnchecked = before, rn.raceSkipReason != ""
-		} else if r.Ended != suite.Passed && e.IsStage() {
-			record.Passed = ""
+			recordPass(record, e, before, rn.raceSkipReason != "")
+		} else if r.Ended != suite.Passed {
+			recordFailure(record, r)
 		}
 	})
 	return r, nil

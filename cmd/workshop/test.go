@@ -47,6 +47,7 @@ func test(ctx context.Context, a *app, args []string) error {
 		return err
 	}
 	if !r.Solved() {
+		a.runner.printChanges(r)
 		return errFailed
 	}
 	if err := a.runner.recheckStages(ctx, e); err != nil {

@@ -63,6 +63,7 @@ func (a *app) runAndShow(ctx context.Context, e *course.Exercise) error {
 	if err := printResult(a.term, r, a.runner.raceSkipReason); err != nil {
 		return err
 	}
+	a.runner.printChanges(r)
 	if err := a.runner.recheckChanged(ctx, e); err != nil {
 		return err
 	}

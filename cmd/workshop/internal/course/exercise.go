@@ -27,6 +27,7 @@ type Exercise struct {
 	Tests     []string // the exact set of tests that must run
 	Wrong     []Wrong  // incorrect solutions, which must fail
 	Before    string   // for a stage, the incorrect solution that is the project after the previous stage
+	Changes   []Change // changes to the released tests, oldest first
 
 	chapter *Chapter
 	root    string
@@ -46,6 +47,12 @@ const (
 type Wrong struct {
 	Misconception string // its directory, and the name that the failing test reports
 	Test          string // the test that targets the misconception
+}
+
+// Change describes a change to the tests that can fail a solution that passed before.
+type Change struct {
+	Tests []string // the tests that can fail because of it; empty means any
+	Why   string   // what the tests now require, and why
 }
 
 // Chapter returns the chapter that e belongs to.
@@ -229,6 +236,11 @@ func (e *Exercise) validate(known map[string]bool) []error {
 	for _, w := range e.Wrong {
 		if !slices.Contains(e.Tests, w.Test) {
 			fault("%q should fail %q, which is not one of the exercise's tests", w.Misconception, w.Test)
+		}
+	}
+	for i, c := range e.Changes {
+		if c.Why == "" || slices.ContainsFunc(c.Tests, func(test string) bool { return !slices.Contains(e.Tests, test) }) {
+			fault("change %d needs a reason in \"why\", and may list only the exercise's tests", i+1)
 		}
 	}
 	return faults

@@ -40,12 +40,18 @@ func Fingerprint(e *course.Exercise) (string, error) {
 		}
 		dirs = append(dirs, others...)
 	}
-	return fingerprint(e, dirs...)
+	return fingerprint(e, chapters, dirs...)
 }
 
 // TestsFingerprint is like [Fingerprint], but covers only the tests of e.
 func TestsFingerprint(e *course.Exercise) (string, error) {
-	return fingerprint(e, testDirs(e)...)
+	return fingerprint(e, chapters, testDirs(e)...)
+}
+
+// RulesFingerprint returns a hash of the code that decides what e's tests require: the tests and
+// the packages that its chapter shares, without comments and formatting.
+func RulesFingerprint(e *course.Exercise) (string, error) {
+	return fingerprint(e, "", slices.DeleteFunc(testDirs(e), func(dir string) bool { return dir == support })...)
 }
 
 // testDirs returns the directories of e's tests and of the packages that they share.
@@ -53,7 +59,9 @@ func testDirs(e *course.Exercise) []string {
 	return []string{e.TestDir(), support, path.Join(path.Dir(e.TestDir()), "internal")}
 }
 
-func fingerprint(e *course.Exercise, dirs ...string) (string, error) {
+// fingerprint hashes the sources in dirs. It ignores comments and formatting in those directories
+// that start with the prefix codeOnly.
+func fingerprint(e *course.Exercise, codeOnly string, dirs ...string) (string, error) {
 	sum := sha256.New()
 	for _, dir := range dirs {
 		root := e.Path(dir)
@@ -70,7 +78,7 @@ func fingerprint(e *course.Exercise, dirs ...string) (string, error) {
 			if err != nil {
 				return err
 			}
-			if strings.HasPrefix(dir, chapters) {
+			if strings.HasPrefix(dir, codeOnly) {
 				text = code(text)
 			}
 			name, err := filepath.Rel(root, file)

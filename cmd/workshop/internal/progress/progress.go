@@ -33,10 +33,12 @@ type Progress struct {
 
 // Record is a learner's progress on one exercise.
 type Record struct {
-	Passed        string        `json:"passed,omitempty"`  // fingerprint of the code and tests that last passed
-	Tests         string        `json:"tests,omitempty"`   // fingerprint of the tests that last ran
-	RaceUnchecked bool          `json:"unraced,omitempty"` // passed without the race detector
-	Hints         int           `json:"hints,omitempty"`   // highest hint level shown
+	Passed        string        `json:"passed,omitempty"`   // fingerprint of the code and tests that last passed
+	Tests         string        `json:"tests,omitempty"`    // fingerprint of the tests that last ran
+	RaceUnchecked bool          `json:"unraced,omitempty"`  // passed without the race detector
+	Revision      int           `json:"revision,omitempty"` // 1 plus the number of changes to the tests that last passed
+	Failing       []string      `json:"failing,omitempty"`  // tests that failed in the latest failure since then
+	Hints         int           `json:"hints,omitempty"`    // highest hint level shown
 	Runs          int           `json:"runs,omitempty"`
 	Active        time.Duration `json:"active,omitempty"` // time spent, excluding breaks
 	Last          time.Time     `json:"last,omitzero"`    // time of the last activity

@@ -11,6 +11,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/protocluster/workshop/cmd/workshop/internal/changelog"
 	"github.com/protocluster/workshop/cmd/workshop/internal/checksum"
 	"github.com/protocluster/workshop/cmd/workshop/internal/course"
 	"github.com/protocluster/workshop/cmd/workshop/internal/stub"
@@ -33,6 +34,9 @@ func (p *Checker) texts(context.Context) (Result, error) {
 		}
 		for _, b := range broken {
 			problems = append(problems, b+" since the checksums were recorded; run \"go tool workshop author stubs\" to update them")
+		}
+		if err := changelog.Check(e); err != nil {
+			problems = append(problems, err.Error())
 		}
 		problems = append(problems, unknownMisconceptions(e)...)
 		for _, problem := range problems {
