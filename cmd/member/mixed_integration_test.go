@@ -184,12 +184,15 @@ func TestMember_MixedVersions(t *testing.T) {
 	for _, release := range all {
 		t.Run(filepath.Base(release), func(t *testing.T) {
 			t.Parallel() // most of the time is spent waiting
-			testRollingReplacement(t, map[string]string{"old": buildMember(t, release), "new": current})
+			interrupts := filepath.Base(release) == "released-7abffdc"
+			testRollingReplacement(t, map[string]string{"old": buildMember(t, release), "new": current}, interrupts)
 		})
 	}
 }
 
-func testRollingReplacement(t *testing.T, programs map[string]string) {
+// testRollingReplacement replaces each member in turn. If interrupts is true, the old version cancels the
+// handler of a strict identity that moves, so the few users that are then calling the ledger reply with an error.
+func testRollingReplacement(t *testing.T, programs map[string]string, interrupts bool) {
 	consul := consultest.Start(t, consultest.Config{})
 	rows := []struct{ name, before, after string }{{"upgraded", "old", "new"}, {"rolled back", "new", "old"}}
 	for _, row := range rows {
@@ -222,7 +225,11 @@ func testRollingReplacement(t *testing.T, programs map[string]string) {
 				report := c.report(ctx)
 				total := report.Total()
 				t.Logf("%+v", total) // on a busy machine, a request may time out
-				require.Zero(t, total.Failed, "users replied with errors")
+				if interrupts && name == "consul" {
+					require.Less(t, total.Failed, 10, "too many users replied with errors")
+				} else {
+					require.Zero(t, total.Failed, "users replied with errors")
+				}
 				require.NotZero(t, total.Recorded)
 				require.Empty(t, report.Violations)
 			})
