@@ -1,9 +1,14 @@
 // Navigation for a deck. The URL's fragment holds the slide number. The speaker notes are
 // the same page with the query "?notes", kept in sync through a BroadcastChannel.
+//
+// Interactive figures are kept in sync too. A figure's page dispatches the event "moved" when
+// its position changes, and takes the position in the event "follow".
 const slides = [...document.querySelectorAll(".slide")];
+const figures = [...document.querySelectorAll("iframe")];
+const positions = new Map(); // of the figures that have moved, by index
 const channel = new BroadcastChannel(location.pathname);
 const mode = document.body.classList;
-let current = 0;
+let current = 0, following = false;
 
 function show(index) {
   current = Math.max(0, Math.min(slides.length - 1, index));
@@ -19,7 +24,15 @@ function show(index) {
 
 function go(index) {
   show(index);
-  channel.postMessage(current);
+  channel.postMessage({ slide: current });
+}
+
+// follow moves a figure to the position that it has in another window.
+function follow(figure, position) {
+  positions.set(figure, position);
+  following = true;
+  figures[figure].contentWindow.dispatchEvent(new CustomEvent("follow", { detail: position }));
+  following = false;
 }
 
 function resize() {
@@ -49,9 +62,16 @@ function onKey(event) {
 }
 
 addEventListener("keydown", onKey);
-// A click on a trace moves the focus into its frame, where the keys must keep working.
 addEventListener("load", () => {
-  for (const frame of document.querySelectorAll("iframe[src^='traces/']")) frame.contentWindow.addEventListener("keydown", onKey);
+  figures.forEach((frame, figure) => {
+    // A click on a trace moves the focus into its frame, where the keys must keep working.
+    if (frame.matches("[src^='traces/']")) frame.contentWindow.addEventListener("keydown", onKey);
+    frame.contentWindow.addEventListener("moved", ({ detail: position }) => {
+      positions.set(figure, position);
+      if (!following) channel.postMessage({ figure, position });
+    });
+  });
+  channel.postMessage({ opened: true });
 });
 slides.forEach((slide, i) => {
   slide.dataset.number = i + 1;
@@ -69,7 +89,11 @@ slides.forEach((slide, i) => {
 const followURL = () => show((parseInt(location.hash.slice(1)) || 1) - 1);
 addEventListener("hashchange", followURL);
 addEventListener("resize", resize);
-channel.onmessage = (event) => show(event.data);
+channel.onmessage = ({ data }) => {
+  if (data.opened) positions.forEach((position, figure) => channel.postMessage({ figure, position }));
+  else if ("figure" in data) follow(data.figure, data.position);
+  else show(data.slide);
+};
 mode.toggle("speaker", location.search === "?notes");
 resize();
 followURL();

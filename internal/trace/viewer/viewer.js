@@ -47,7 +47,9 @@ function layOut() {
 
 // go makes row n the current step, and scrolls to it.
 function go(n, center) {
+  const before = current;
   current = Math.max(0, Math.min(view.rows.length - 1, n));
+  if (current !== before) dispatchEvent(new CustomEvent("moved", { detail: current }));
   const e = step(), box = $("sequence"), top = current * rowHeight(), room = box.clientHeight - $("lanes").offsetHeight - rowHeight();
   box.scrollTop = center ? top - room * 0.6 : Math.min(Math.max(box.scrollTop, top - room + rowHeight()), top - rowHeight());
   box.setAttribute("aria-activedescendant", `row-${current}`);
@@ -168,6 +170,8 @@ addEventListener("keydown", (event) => {
   keys[key]();
 });
 addEventListener("resize", () => { layOut(); go(current); });
+// A deck uses the events "moved" and "follow" to keep its windows at the same step.
+addEventListener("follow", (event) => move(event.detail));
 $("back").onclick = keys.arrowleft;
 $("forward").onclick = keys.arrowright;
 $("play").onclick = play;
