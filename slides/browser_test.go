@@ -60,15 +60,19 @@ func TestBrowser(t *testing.T) {
 			tab, closeTab, err := browser.Open(t.Context(), screen)
 			must(t, err)
 			defer closeTab()
-			for _, c := range chapters(t) {
-				must(t, tab.Load(server.URL+"/"+c.Dir+".slide"))
+			for _, d := range readAll(t) {
+				if d.agenda && screen.Width > 1280 {
+					continue // An agenda has few slides of its own.
+				}
+				must(t, tab.Load(server.URL+"/"+d.File))
 				for _, problem := range evaluate[[]string](t, tab, layoutProblems) {
-					t.Errorf("%s: %s", c.Dir, problem)
+					t.Errorf("%s: %s", d.File, problem)
 				}
 			}
 			checkSpeakerNotes(t, tab, server.URL)
 			checkHashingFigure(t, tab, server.URL)
 			checkTraces(t, tab, server.URL)
+			checkProjectorFollowsNotes(t, tab, screen, server.URL)
 			for _, message := range tab.Console() {
 				t.Errorf("console: %s", message)
 			}
@@ -103,6 +107,55 @@ func checkTraces(t *testing.T, tab *browser.Tab, url string) {
 		if !strings.Contains(caption, want) {
 			t.Errorf("stepping through the trace %s never showed %q", name, want)
 		}
+	}
+}
+
+// checkProjectorFollowsNotes checks that the figures in the notes window and on the projector stay in step.
+func checkProjectorFollowsNotes(t *testing.T, projector *browser.Tab, screen browser.Screen, url string) {
+	t.Helper()
+	const (
+		frame   = `document.querySelector(".current iframe").contentDocument`
+		caption = frame + `.getElementById("caption").textContent`
+		members = frame + `.getElementById("members").textContent`
+		showing = `go(slides.findIndex((slide) => slide.querySelector("iframe[src*='%s']"))), true`
+	)
+	must(t, projector.Load(url+"/half-day.slide"))
+	evaluate[bool](t, projector, fmt.Sprintf(showing, "failover"))
+	must(t, projector.Keys("..."))
+	notes, closeNotes, err := projector.Another(screen)
+	must(t, err)
+	defer closeNotes()
+	must(t, notes.Load(url+"/half-day.slide?notes"+evaluate[string](t, projector, "location.hash")))
+	await(t, "opening the notes", notes, caption, evaluate[string](t, projector, caption))
+
+	for _, keys := range []string{"..", ",", "p"} {
+		before := evaluate[string](t, notes, caption)
+		must(t, notes.Keys(keys))
+		if keys == "p" {
+			must(t, notes.Keys("p")) // Playing takes the first step immediately.
+		}
+		after := evaluate[string](t, notes, caption)
+		if after == before {
+			t.Errorf("pressing %q in the notes left the trace at %q", keys, before)
+		}
+		await(t, "pressing "+keys+" in the notes", projector, caption, after)
+	}
+
+	evaluate[bool](t, notes, fmt.Sprintf(showing, "hashing"))
+	evaluate[bool](t, notes, frame+`.getElementById("add").click(), true`)
+	await(t, "adding a member in the notes", projector, members, "n1 ×n2 ×n3 ×n4 ×n5 ×")
+}
+
+// await waits until expression has the value want in tab.
+func await(t *testing.T, after string, tab *browser.Tab, expression, want string) {
+	t.Helper()
+	got := evaluate[string](t, tab, fmt.Sprintf(`new Promise((done) => {
+		const end = Date.now() + 20000;
+		const look = () => { const got = %s; if (got === %q || Date.now() > end) done(got); else setTimeout(look, 20); };
+		look();
+	})`, expression, want))
+	if got != want {
+		t.Errorf("after %s, the other window shows %q, want %q", after, got, want)
 	}
 }
 

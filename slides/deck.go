@@ -1,15 +1,17 @@
 // Package slides renders the workshop's slide decks and checks them.
 //
 // The decks are written in the Markdown format of [present]. [Read] parses a deck and
-// checks its speaker notes and code excerpts, and [Handler] serves the decks with the
-// workshop's theme. The package's tests also check the agendas in INSTRUCTOR.md. See
+// checks its speaker notes and code excerpts. [ReadAll] also assembles a deck for each
+// agenda in INSTRUCTOR.md, and [Handler] serves the decks with the workshop's theme. See
 // README.md for the conventions that a deck must follow.
 package slides
 
 import (
 	"bytes"
+	"encoding/json"
 	"fmt"
 	"os"
+	"path/filepath"
 	"regexp"
 	"strconv"
 	"strings"
@@ -27,13 +29,15 @@ type Problem struct {
 // String returns the problem in the form "file:line: text".
 func (p Problem) String() string { return fmt.Sprintf("%s:%d: %s", p.File, p.Line, p.Text) }
 
-// A Deck is the presentation for one chapter.
+// A Deck is the presentation for one chapter or one agenda.
 type Deck struct {
-	File     string
+	File     string // for an agenda, the name under which it is served; there is no such file
 	Title    string
 	Subtitle string
 	Slides   []Slide
 	Problems []Problem
+
+	agenda bool
 }
 
 // A Slide is one slide of a [Deck].
@@ -43,6 +47,8 @@ type Slide struct {
 	Minutes int // 0 if the notes don't give a duration
 	Notes   []string
 	Elems   []present.Elem
+
+	interlude bool // the slide stands for an agenda's break or demonstration
 }
 
 var (
@@ -63,6 +69,30 @@ func (s Slide) Heading() Heading {
 		return Heading{Kind: m[1], Exercise: m[2], Text: m[3]}
 	}
 	return Heading{Text: s.Title}
+}
+
+// ReadAll reads the chapters' decks in dir, in the order of the course. They are followed by
+// a deck for each agenda in the instructor's guide.
+func ReadAll(dir string) ([]*Deck, error) {
+	var course struct{ Chapters []string }
+	manifest, err := os.ReadFile(filepath.Join(dir, "..", "chapters", "workshop.json"))
+	if err == nil {
+		err = json.Unmarshal(manifest, &course)
+	}
+	if err != nil {
+		return nil, fmt.Errorf("slides: read the list of chapters: %w", err)
+	}
+	chapters := make([]*Deck, len(course.Chapters))
+	for i, name := range course.Chapters {
+		if chapters[i], err = Read(filepath.Join(dir, name+".slide")); err != nil {
+			return nil, err
+		}
+	}
+	agendas, err := readAgendas(filepath.Join(dir, "INSTRUCTOR.md"), chapters)
+	if err != nil {
+		return nil, err
+	}
+	return append(chapters, agendas...), nil
 }
 
 // Read parses a deck and loads its code excerpts. It returns an error if the deck can't be

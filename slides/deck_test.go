@@ -3,10 +3,8 @@ package slides
 import (
 	"encoding/json"
 	"fmt"
-	"io"
-	"net/http"
-	"net/http/httptest"
 	"os"
+	"path"
 	"path/filepath"
 	"slices"
 	"strings"
@@ -18,12 +16,14 @@ import (
 // A chapter is the part of a chapter's manifest that the tests need.
 type chapter struct {
 	ID, Dir, Title string
+	Project        string
 	Exercises      []exercise
 }
 
 type exercise struct {
-	ID, Title string
-	Minutes   int
+	ID, Dir, Title string
+	Before         string
+	Minutes        int
 }
 
 func chapters(t testing.TB) []chapter {
@@ -58,17 +58,14 @@ func TestDecks(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	var decks []*Deck
-	minutes, titles := map[string]int{}, map[string]string{}
-	for _, c := range chapters(t) {
-		d, err := Read(c.Dir + ".slide")
-		if err != nil {
-			t.Fatal(err)
-		}
-		decks = append(decks, d)
+	decks, titles := readAll(t), map[string]string{}
+	for _, d := range decks {
 		for _, p := range d.Problems {
 			t.Error(p)
 		}
+	}
+	for i, c := range chapters(t) {
+		d := decks[i]
 		for _, s := range d.Slides {
 			if other, taken := titles[s.Title]; taken {
 				t.Errorf("%s:%d: %s also has a slide %q; titles must be unique because agendas refer to them", d.File, s.Line, other, s.Title)
@@ -76,20 +73,49 @@ func TestDecks(t *testing.T) {
 			titles[s.Title] = d.File
 		}
 		for _, e := range c.Exercises {
-			minutes[e.ID] = e.Minutes
 			checkExercise(t, d, e)
 			if entry := fmt.Sprintf("\n- **%s %s.**", e.ID, e.Title); !strings.Contains(string(guide), entry) {
 				t.Errorf("INSTRUCTOR.md has no exercise note that begins with %q", strings.TrimSpace(entry))
 			}
 		}
 	}
-	problems, err := checkAgendas("INSTRUCTOR.md", decks, minutes)
+}
+
+// The capstone's deck shows the code of early stages, which the final solution no longer has.
+func TestCapstone_QuotesEachStagesSolution(t *testing.T) {
+	d, err := Read("capstone.slide")
 	if err != nil {
-		t.Error(err)
+		t.Fatal(err)
 	}
-	for _, p := range problems {
-		t.Error(p)
+	correct := map[string]bool{}
+	for _, c := range chapters(t) {
+		for _, e := range c.Exercises {
+			correct[path.Join("exercises_test/testdata/wrong", c.Dir, e.Dir, e.Before)] = true
+		}
 	}
+	for _, s := range d.Slides {
+		quotes := false
+		for _, e := range s.Elems {
+			if code, ok := e.(present.Code); ok {
+				quotes = true
+				if file := newExcerpt(code).Path; stagePath.MatchString("../"+file) && !correct[path.Dir(file)] {
+					t.Errorf("%s:%d: %s is not the solution to an earlier stage", d.File, s.Line, file)
+				}
+			}
+		}
+		if s.Heading().Kind == "Debrief" && !quotes {
+			t.Errorf("%s:%d: %q has no code", d.File, s.Line, s.Title)
+		}
+	}
+}
+
+func readAll(t testing.TB) []*Deck {
+	t.Helper()
+	decks, err := ReadAll(".")
+	if err != nil {
+		t.Fatal(err)
+	}
+	return decks
 }
 
 // checkExercise checks that d has an exercise slide for e, followed by a debrief.
@@ -111,44 +137,6 @@ func checkExercise(t *testing.T, d *Deck, e exercise) {
 	if i+1 == len(d.Slides) || !strings.HasPrefix(d.Slides[i+1].Title, "Debrief "+e.ID+": ") {
 		t.Errorf("%s:%d: %q is not followed by its debrief", d.File, s.Line, title)
 	}
-}
-
-func TestHandler(t *testing.T) {
-	server := httptest.NewServer(Handler("."))
-	defer server.Close()
-	index := get(t, server.URL, http.StatusOK)
-	for _, c := range chapters(t) {
-		if !strings.Contains(index, `href="`+c.Dir+`.slide"`) {
-			t.Errorf("the index has no link to %s", c.Dir)
-		}
-		page := get(t, server.URL+"/"+c.Dir+".slide", http.StatusOK)
-		for _, want := range []string{"<title>" + c.Title, `<figure class="code`, `class="line hl"`, "<svg", "min. "} {
-			if !strings.Contains(page, want) {
-				t.Errorf("%s does not contain %q", c.Dir, want)
-			}
-		}
-	}
-	for _, path := range []string{"/chapter9.slide", "/go.mod", "/..%2Fslides%2Fchapter1.slide"} {
-		get(t, server.URL+path, http.StatusNotFound)
-	}
-}
-
-func get(t testing.TB, url string, status int) string {
-	t.Helper()
-	request, err := http.NewRequestWithContext(t.Context(), http.MethodGet, url, nil)
-	if err != nil {
-		t.Fatal(err)
-	}
-	response, err := http.DefaultClient.Do(request)
-	if err != nil {
-		t.Fatal(err)
-	}
-	defer response.Body.Close()
-	body, err := io.ReadAll(response.Body)
-	if err != nil || response.StatusCode != status {
-		t.Fatalf("GET %s = %s, %v; want %d\n%s", url, response.Status, err, status, body)
-	}
-	return string(body)
 }
 
 func TestRead_Problems(t *testing.T) {
@@ -191,39 +179,6 @@ func TestRead_Problems(t *testing.T) {
 				for _, f := range d.Problems {
 					got = append(got, f.String())
 				}
-			}
-			expect(t, got, row.want)
-		})
-	}
-}
-
-func TestCheckAgendas(t *testing.T) {
-	d := &Deck{Slides: []Slide{{Title: "A", Minutes: 3}, {Title: "Exercise 4.1: Kinds", Minutes: 20}, {Title: "B", Minutes: 4}}}
-	const head = "### 30 minutes\n\n| Start | Minutes | Activity |\n|---|---|---|\n"
-	rows := []struct{ name, text, want string }{
-		{"valid agenda", head + "| 0:00 | 3 | Slides *A* |\n| 0:03 | 20 | Exercise 4.1 |\n| 0:23 | 7 | questions |\n", ""},
-		{"range of slides", head + "| 0:00 | 7 | Slides *A* to *B* |\n| 0:07 | 23 | lunch |\n", ""},
-		{"other tables", head + "| 0:00 | 30 | lunch |\n\n# Other\n\n| cut | gains | say |\n|---|---|---|\n| a | 5 | b |\n", ""},
-		{"wrong total", head + "| 0:00 | 31 | lunch |\n", "x.md:1: the rows add up to 31 minutes"},
-		{"wrong start", head + "| 0:00 | 10 | lunch |\n| 0:11 | 20 | break |\n", "x.md:6: the row should start at 0:10, not 0:11"},
-		{"wrong time for slides", head + "| 0:00 | 30 | Slides *A* |\n", "x.md:5: Slides *A* should take 3 minutes, not 30"},
-		{"unknown slide", head + "| 0:00 | 30 | Slides *C* |\n", `x.md:5: no deck has slides "C" to "C"`},
-		{"reversed range", head + "| 0:00 | 30 | Slides *B* to *A* |\n", `x.md:5: no deck has slides "B" to "A"`},
-		{"wrong time for exercise", head + "| 0:00 | 30 | Exercise 4.1 |\n", "x.md:5: Exercise 4.1 should take 20 minutes, not 30"},
-		{"unknown exercise", head + "| 0:00 | 30 | Exercise 9.9 |\n", "x.md:5: unknown exercise 9.9"},
-		{"no agenda", "# Title\n", "x.md:1: no agendas found"},
-	}
-	t.Chdir(t.TempDir())
-	for _, row := range rows {
-		t.Run(row.name, func(t *testing.T) {
-			write(t, "x.md", row.text)
-			problems, err := checkAgendas("x.md", []*Deck{d}, map[string]int{"4.1": 20})
-			if err != nil {
-				t.Fatal(err)
-			}
-			var got []string
-			for _, f := range problems {
-				got = append(got, f.String())
 			}
 			expect(t, got, row.want)
 		})

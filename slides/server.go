@@ -9,6 +9,7 @@ import (
 	"net/http"
 	"os"
 	"path/filepath"
+	"slices"
 	text "text/template"
 
 	"golang.org/x/image/font/gofont/gobold"
@@ -17,7 +18,7 @@ import (
 	"golang.org/x/tools/present"
 )
 
-// Handler returns a handler that serves the decks in dir at /NAME.slide, and a list of
+// Handler returns a handler that serves each deck of [ReadAll] at /NAME.slide, and a list of
 // them at /. It rereads the files for every request, so edits appear on reload.
 func Handler(dir string) http.Handler {
 	mux := http.NewServeMux()
@@ -43,7 +44,7 @@ func Handler(dir string) http.Handler {
 			http.NotFound(w, r)
 			return
 		}
-		deck, err := Read(filepath.Join(dir, name))
+		deck, err := readNamed(dir, name)
 		if err == nil {
 			err = render(w, dir, "deck", deck)
 		}
@@ -52,20 +53,19 @@ func Handler(dir string) http.Handler {
 	return mux
 }
 
-// ReadAll reads every deck in dir, in order of file name.
-func ReadAll(dir string) ([]*Deck, error) {
-	names, _ := fs.Glob(os.DirFS(dir), "*.slide") // The pattern is valid.
-	if len(names) == 0 {
-		return nil, fmt.Errorf("slides: no .slide files in %s", dir)
+// readNamed returns the deck that is served under name.
+func readNamed(dir, name string) (*Deck, error) {
+	if _, err := os.Stat(filepath.Join(dir, name)); err == nil {
+		return Read(filepath.Join(dir, name)) // A mistake in another deck must not break this one.
 	}
-	decks := make([]*Deck, len(names))
-	for i, name := range names {
-		var err error
-		if decks[i], err = Read(filepath.Join(dir, name)); err != nil {
-			return nil, err
-		}
+	decks, err := ReadAll(dir)
+	if err != nil {
+		return nil, err
 	}
-	return decks, nil
+	if i := slices.IndexFunc(decks, func(d *Deck) bool { return filepath.Base(d.File) == name }); i >= 0 {
+		return decks[i], nil
+	}
+	return nil, fmt.Errorf("slides: %s: %w", name, fs.ErrNotExist)
 }
 
 // renderTrace writes the trace viewer's page for the named file in the directory traces.
@@ -94,8 +94,10 @@ func writeError(w http.ResponseWriter, err error) {
 // render executes the named template of the theme. It writes nothing if that fails.
 func render[T *Deck | []*Deck](w http.ResponseWriter, dir, name string, data T) error {
 	t, err := template.New("").Funcs(template.FuncMap{
-		"base":    filepath.Base,
-		"excerpt": newExcerpt,
+		"base":      filepath.Base,
+		"excerpt":   newExcerpt,
+		"agenda":    func(d *Deck) bool { return d.agenda },
+		"interlude": func(s Slide) bool { return s.interlude },
 		// Figures are inlined so that they can use the theme's fonts.
 		"figure": func(image present.Image) (template.HTML, error) {
 			svg, err := fs.ReadFile(os.DirFS(dir), image.URL)

@@ -1,0 +1,83 @@
+package slides
+
+import (
+	"slices"
+	"strings"
+	"testing"
+)
+
+func TestReadAgendas_AssemblesDeck(t *testing.T) {
+	chapters := []*Deck{
+		{Slides: []Slide{{Title: "Exercise 1.10: Other", Minutes: 5}, {Title: "Exercise 1.1: First", Minutes: 50}}},
+		{Slides: []Slide{{Title: "A", Minutes: 3, Notes: []string{"3 min. Ask."}}, {Title: "Exercise 2.1: Skipped"}, {Title: "B", Minutes: 4}}},
+	}
+	t.Chdir(t.TempDir())
+	write(t, "x.md", `### Two days: day 1 (67 minutes)
+
+The first
+half. Skip nothing.
+
+| Start | Minutes | Activity |
+|---|---|---|
+| 0:00 | 7 | Slides *A* to *B* |
+| 0:07 | 10 | Demonstration: Run it. |
+| 0:17 | 50 | Exercise 1.1 |
+`)
+	agendas, err := readAgendas("x.md", chapters)
+	if err != nil || len(agendas) != 1 {
+		t.Fatalf("readAgendas = %d decks, %v; want 1", len(agendas), err)
+	}
+	d := agendas[0]
+	got := []string{d.File, d.Title, d.Subtitle}
+	for _, s := range d.Slides {
+		got = append(got, s.Title+" / "+strings.Join(s.Notes, " "))
+	}
+	want := []string{
+		"two-days-day-1.slide", "Two days: day 1", "The first half",
+		"A / 3 min. Ask. On the agenda: 0:00 to 0:03.",
+		"B / On the agenda: 0:03 to 0:07.",
+		"Demonstration / 10 min. Run it. On the agenda: 0:07 to 0:17.",
+		"Exercise 1.1: First / On the agenda: 0:17 to 1:07.",
+	}
+	if !slices.Equal(got, want) {
+		t.Errorf("deck = %q, want %q", got, want)
+	}
+	if notes := chapters[1].Slides[0].Notes; len(notes) != 1 {
+		t.Errorf("the chapter's own notes changed to %q", notes)
+	}
+}
+
+func TestReadAgendas_Problems(t *testing.T) {
+	d := &Deck{Slides: []Slide{{Title: "A", Minutes: 3}, {Title: "Exercise 4.1: Kinds", Minutes: 20}, {Title: "B", Minutes: 4}}}
+	const head = "### Short (30 minutes)\n\n| Start | Minutes | Activity |\n|---|---|---|\n"
+	rows := []struct{ name, text, want string }{
+		{"valid agenda", head + "| 0:00 | 3 | Slides *A* |\n| 0:03 | 20 | Exercise 4.1 |\n| 0:23 | 7 | questions |\n", ""},
+		{"range of slides", head + "| 0:00 | 7 | Slides *A* to *B* |\n| 0:07 | 23 | lunch |\n", ""},
+		{"other tables", head + "| 0:00 | 30 | lunch |\n\n# Other\n\n| cut | gains | say |\n|---|---|---|\n| a | 5 | b |\n", ""},
+		{"wrong total", head + "| 0:00 | 31 | lunch |\n", "x.md:1: the rows add up to 31 minutes"},
+		{"wrong start", head + "| 0:00 | 10 | lunch |\n| 0:11 | 20 | break |\n", "x.md:6: the row should start at 0:10, not 0:11"},
+		{"wrong time for slides", head + "| 0:00 | 30 | Slides *A* |\n", "x.md:5: Slides *A* should take 3 minutes, not 30"},
+		{"unknown slide", head + "| 0:00 | 30 | Slides *C* |\n", `x.md:5: no deck has slides "C" to "C"`},
+		{"reversed range", head + "| 0:00 | 30 | Slides *B* to *A* |\n", `x.md:5: no deck has slides "B" to "A"`},
+		{"wrong time for exercise", head + "| 0:00 | 30 | Exercise 4.1 |\n", "x.md:5: Exercise 4.1 should take 20 minutes, not 30"},
+		{"unknown exercise", head + "| 0:00 | 30 | Exercise 9.9 |\n", "x.md:5: unknown exercise 9.9"},
+		{"no agenda", "# Title\n", "no agendas in x.md"},
+	}
+	t.Chdir(t.TempDir())
+	for _, row := range rows {
+		t.Run(row.name, func(t *testing.T) {
+			write(t, "x.md", row.text)
+			agendas, err := readAgendas("x.md", []*Deck{d})
+			var got []string
+			if err != nil {
+				got = append(got, err.Error())
+			}
+			for _, a := range agendas {
+				for _, p := range a.Problems {
+					got = append(got, p.String())
+				}
+			}
+			expect(t, got, row.want)
+		})
+	}
+}
