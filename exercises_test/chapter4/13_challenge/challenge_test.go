@@ -1,0 +1,48 @@
+package challenge_test
+
+import (
+	"math/rand/v2"
+	"testing"
+	"time"
+
+	"github.com/protocluster/workshop/exercises_test/internal/story"
+)
+
+// runs is the number of seeds that each test tries.
+var runs = [...]int{none: 10, crash: 10, partition: 60, pause: 80, restart: 120, storm: 80, offset: 20, drift: 120}
+
+func check(t *testing.T, level hazard, circumstance string) {
+	t.Helper()
+	claim := "Each identity has one server at most, and service recovers, " + circumstance + "."
+	story.Seeds(t, runs[level], claim, func(_ *testing.T, s *story.Story, r *rand.Rand) { judge(s, newPlan(level, r)) })
+}
+
+func TestRules_HoldWithoutFaults(t *testing.T) { check(t, none, "without faults") }
+func TestRules_HoldAfterCrash(t *testing.T)    { check(t, crash, "when a member crashes") }
+func TestRules_HoldInPartitions(t *testing.T)  { check(t, partition, "when the network is partitioned") }
+func TestRules_HoldInPauses(t *testing.T)      { check(t, pause, "when members pause") }
+func TestRules_HoldAfterRestarts(t *testing.T) { check(t, restart, "when members restart") }
+func TestRules_HoldOnLossyNetwork(t *testing.T) {
+	check(t, storm, "when messages are lost, late or repeated")
+}
+func TestRules_HoldWithUnsetClocks(t *testing.T) {
+	check(t, offset, "when clocks show different times")
+}
+func TestRules_HoldWithClockDrift(t *testing.T) {
+	check(t, drift, "when clocks run at different rates")
+}
+
+func TestLimitation_StoppedClockDefeatsAnyDesign(t *testing.T) {
+	story.Seeds(t, 1, "A member whose clock stops during a pause can't know that it was replaced.", func(_ *testing.T, s *story.Story, r *rand.Rand) {
+		p := newPlan(none, r)
+		p.faults, p.end = []fault{{hazard: pause, at: recovery + time.Second, lasts: forever, stopsClock: true}}, 3*recovery
+		w := simulate(s, p)
+		tell(s, w)
+		v := w.violation
+		if v == nil || !v.twice || v.paused == "" {
+			s.Fatal(story.Failure{Happened: "No member took over from the paused one.", Lesson: "Make the other tests pass first.", Read: "the-rules"})
+			return
+		}
+		s.Note(v.paused, "still serves %s, because its clock has stopped", identities[v.identity])
+	})
+}
