@@ -104,13 +104,13 @@ func (p *Plan) use(e *course.Exercise, dir string) error {
 	if len(names) == 0 {
 		return fmt.Errorf("%s has no Go files", dir)
 	}
-	files := map[string]string{}
-	if !slices.ContainsFunc(names, course.Generated) { // fall back to the reference solution's generated code
-		solution, err := e.GoFiles(e.SolutionDir())
-		if err != nil {
-			return err
-		}
-		for _, name := range slices.DeleteFunc(solution, func(name string) bool { return !course.Generated(name) }) {
+	solution, err := e.GoFiles(e.SolutionDir())
+	if err != nil {
+		return err
+	}
+	files, generates := map[string]string{}, slices.ContainsFunc(names, course.Generated)
+	for _, name := range solution { // fall back to the reference solution's generated and provided code
+		if course.Generated(name) && !generates || provided(e, name) {
 			files[name] = e.Path(e.SolutionDir(), name)
 		}
 	}
@@ -118,6 +118,13 @@ func (p *Plan) use(e *course.Exercise, dir string) error {
 		files[name] = e.Path(dir, name)
 	}
 	return p.put(e, files)
+}
+
+// provided reports whether a file is the same in the stub and in the reference solution.
+func provided(e *course.Exercise, name string) bool {
+	stub, stubErr := os.ReadFile(e.Path(e.StubDir(), name+stubExt))
+	solution, err := os.ReadFile(e.Path(e.SolutionDir(), name))
+	return stubErr == nil && err == nil && string(stub) == string(solution)
 }
 
 func (p *Plan) put(e *course.Exercise, files map[string]string) error {
