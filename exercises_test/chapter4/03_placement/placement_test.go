@@ -153,7 +153,7 @@ func TestOwner_SpreadsEvenly(t *testing.T) {
 					Lesson: "Scores must be independent for each identity and member. Hash the address together with " +
 						"the identity, then call Mix, because FNV gives similar results for strings that differ " +
 						"only at the end.",
-					Read: "mixing-the-hash",
+					Read: "even-spread",
 				}.If(len(owned) > 1))
 			}
 		}
@@ -284,7 +284,7 @@ func TestOwner_IsStableAcrossRestart(t *testing.T) {
 				Happened:      fmt.Sprintf("n2 restarted with a new ID, as it would in a deployment, and %s moved.", id), Got: is.Address, Want: was.Address,
 				Lesson: "A member gets a new ID on every start but usually keeps its address. If you hash the ID, a " +
 					"rolling restart reshuffles identities n times.",
-				Read: "what-to-hash",
+				Read: "restarts-and-similar-names",
 			})
 		}
 	}
@@ -317,7 +317,7 @@ func TestOwner_HashesKindAndIdentity(t *testing.T) {
 			}
 		}
 		if same > total/2 {
-			row.f.Got, row.f.Want, row.f.Read = fmt.Sprintf("%d of %d pairs", same, total), fmt.Sprint("about ", total/3), "what-to-hash"
+			row.f.Got, row.f.Want, row.f.Read = fmt.Sprintf("%d of %d pairs", same, total), fmt.Sprint("about ", total/3), "restarts-and-similar-names"
 			s.Fatal(row.f)
 		}
 	}
@@ -344,7 +344,7 @@ func TestOwner_UsesUnambiguousSeparator(t *testing.T) {
 				Got:           fmt.Sprintf("%d of %d pairs", same, total), Want: fmt.Sprint("about ", total/3),
 				Lesson: "A character that can appear in a kind or an identity is ambiguous as a separator. Use a " +
 					"slash, which can't appear in a kind, or the byte 0xff, which can't appear in UTF-8 text.",
-				Read: "what-to-hash",
+				Read: "restarts-and-similar-names",
 			})
 		}
 	}

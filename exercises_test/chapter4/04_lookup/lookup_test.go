@@ -34,7 +34,7 @@ func TestLocate_SlowStartDoesNotBlockOthers(t *testing.T) {
 				Happened:      "user/2 was already active, but its caller had to wait for user/1 to start.",
 				Got:           other.after, Want: "0s",
 				Lesson: "A member hosts thousands of actors. One that is slow to load its state must not block the others.",
-				Read:   "starting-without-the-lock",
+				Read:   "independent-identities",
 			}.If(other.pid.ID == "user/2#1"))
 		}
 		w.need(w.answer(slow))

@@ -42,7 +42,7 @@ func TestLocate_StartsRunConcurrently(t *testing.T) {
 				Got:           fmt.Sprintf("%d after 100ms", found), Want: "all of them",
 				Lesson: "A start spends most of its time waiting for I/O. With a fixed worker pool, starts queue " +
 					"behind each other, and one that hangs ties up a worker.",
-				Read: "starting-without-the-lock",
+				Read: "independent-identities",
 			}.If(found > 1))
 		}
 	})

@@ -187,7 +187,7 @@ func (w *world) settle() {
 	w.t.Helper()
 	if w.starting.Load() == 0 {
 		w.s.Settle(story.Failure{Happened: "A goroutine is blocked on a mutex that is not being released.",
-			Lesson: "Unlock on every path, and never wait while you hold the lock.", Read: "starting-without-the-lock"})
+			Lesson: "Unlock on every path, and never wait while you hold the lock.", Read: "independent-identities"})
 		return
 	}
 	w.s.Settle(story.Failure{
@@ -195,7 +195,7 @@ func (w *world) settle() {
 		Happened:      "A goroutine is blocked on a mutex that is held while an actor starts.",
 		Lesson: "Holding the lock during a start blocks every other lookup on the member. Hold it only to read " +
 			"and update the table, and make sure you unlock it.",
-		Read: "starting-without-the-lock",
+		Read: "independent-identities",
 	})
 }
 
