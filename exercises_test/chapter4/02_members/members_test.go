@@ -129,7 +129,7 @@ func TestApply_IgnoresLateEventAfterDown(t *testing.T) {
 		Misconception: "forgets-the-dead",
 		Happened:      "n1 was down, but reappeared when two late events for the same incarnation arrived.",
 		Lesson:        "To recognize a stale event, you need the newer one to compare it with. Keep a tombstone for each member that is down.",
-		Read: "members-that-are-down",
+		Read:          "members-that-are-down",
 	}.If(!arrivalOrderWins()))
 }
 

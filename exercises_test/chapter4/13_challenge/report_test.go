@@ -70,10 +70,10 @@ func evidence(v *violation) story.Failure {
 		return story.Failure{Happened: text + ".", Read: "the-rules"}
 	}
 	text := fmt.Sprintf("At %v, the cluster has been stable for %v, but no healthy member serves %s. ", rounded(v.at), rounded(v.stable), id)
-	switch {
-	case v.served == 0:
+	switch v.served {
+	case 0:
 		text += "No member has ever served it."
-	case v.served == v.at:
+	case v.at:
 		text += fmt.Sprintf("Only %s does, and no request can reach it.", v.server)
 	default:
 		text += fmt.Sprintf("%s served it until %v.", v.server, rounded(v.served))
