@@ -1,6 +1,7 @@
 package state
 
 import (
+	"bytes"
 	"context"
 	"fmt"
 	"reflect"
@@ -41,3 +42,34 @@ func (k *keeper) DecodeState(stored Value) (any, error) { return k.codec.read(st
 
 // DecodeEvent lets package testkit describe a stored event. The kind must have a journal.
 func (k *keeper) DecodeEvent(stored Value) (any, error) { return k.journal.events.read(stored) }
+
+// ReplayTwice lets package testkit check that Apply is deterministic. It applies events to an empty state,
+// calls between, and applies them to another. It returns the first event after which the states differ and the
+// field that differs, or "" if there is none. The kind must have a journal.
+func (k *keeper) ReplayTwice(events []Value, between func()) (event Value, field string) {
+	j := k.journal
+	first, second, encoded := j.state.fresh(), j.state.fresh(), make([][]byte, len(events))
+	for i, e := range events {
+		if j.replay(first, e) != nil {
+			return Value{}, "" // an activation reports this
+		}
+		encoded[i], _ = j.state.encode(first) // a journal's state need not be storable
+	}
+	between()
+	for i, e := range events {
+		_ = j.replay(second, e) // it was decoded above
+		data, err := j.state.encode(second)
+		if err != nil && i == len(events)-1 {
+			if field, differs := j.state.compare(first, second); differs {
+				return e, field
+			}
+		}
+		if err == nil && !bytes.Equal(data, encoded[i]) {
+			x, y := j.state.fresh(), j.state.fresh()
+			_, _ = j.state.decode(encoded[i], x), j.state.decode(data, y) // at worst, the field is the whole state
+			field, _ = j.state.compare(x, y)
+			return e, field
+		}
+	}
+	return Value{}, ""
+}

@@ -147,7 +147,7 @@ func (h *nodeHooks) reenter(ctx actor.Context, then actor.Continuation) actor.Co
 
 // run calls a handler or continuation, and records its panic.
 func (h *nodeHooks) run(ctx actor.Context, handler func()) {
-	worker := currentGoroutine().id
+	worker := currentGoroutineID()
 	h.trial.locked(func() { h.trial.workers[worker] = h })
 	defer func() {
 		if v := recover(); v != nil {
@@ -155,7 +155,7 @@ func (h *nodeHooks) run(ctx actor.Context, handler func()) {
 			site := panicSite()
 			h.trial.note(h.node, event{kind: eventPanic, identity: id, call: h.callOf(ctx), failed: true,
 				text: fmt.Sprintf("%s panicked: %v, at %s:%d", handlerName(ctx), v, site.File, site.Line)})
-			panic(v)
+			panic(v) //nolint:forbidigo // continues the handler's panic
 		}
 	}()
 	handler()
@@ -212,7 +212,8 @@ func (h *nodeHooks) send(next actor.SendFunc) actor.SendFunc {
 			return
 		}
 		if !h.killed() {
-			if _, failed := e.Message.(error); !failed || to != from.Sender() || durableID(from) == "" { // otherwise respond has recorded it
+			_, failed := e.Message.(error)
+			if !failed || to != from.Sender() || durableID(from) == "" { // otherwise respond has recorded it
 				r.note(n, event{kind: eventReply, identity: id, call: call, failed: failed, text: messageText("", e.Message)})
 			}
 			next(from, to, e)

@@ -15,6 +15,9 @@ import (
 // slowCall is the time in flight above which a call is also drawn where it was made.
 const slowCall = 50 * time.Millisecond
 
+// orderAlone explains a failure that needs no fault, but does not happen in the first run.
+const orderAlone = "No fault is needed: the failure depends on the order of concurrent calls."
+
 // jsonKey matches a key in JSON, which is easier to read without its quotes.
 var jsonKey = regexp.MustCompile(`(?:(\{)|,)"(\w+)":`)
 
@@ -30,6 +33,8 @@ func (o outcome) savePage(t *testing.T) string {
 		p.Failure = &page.Failure{Happened: o.err.Error(), Lesson: "The scenario failed without any fault.", Problems: o.trace.problems()}
 		if len(o.injected) > 0 {
 			p.Failure.Lesson = o.injected[len(o.injected)-1].consequence()
+		} else if o.race {
+			p.Failure.Lesson = orderAlone
 		}
 		if len(o.trace) > 0 {
 			p.Failure.At = o.trace[len(o.trace)-1].at
@@ -49,6 +54,10 @@ func (o outcome) savePage(t *testing.T) string {
 // consequence explains what a service must expect from the fault f.
 func (f injection) consequence() string {
 	switch {
+	case f.lasts > faultTime:
+		return fmt.Sprintf("A step was held up for %v. Timers expired in the meantime, and the step continued afterward.", f.lasts)
+	case f.action == hold:
+		return "A step was held up. Other actors continued in the meantime."
 	case f.at.boundary == beforeResponse && f.action == lose:
 		return "The response from " + f.at.id.Kind + " was lost after the call had taken effect. A retry makes the call again."
 	case f.at.boundary == beforeResponse && f.action == kill:
@@ -100,7 +109,8 @@ func (t trace) draw(failed bool) []page.Event {
 	d, checking := diagram{calls: map[int]*drawnCall{}}, false
 	for _, e := range t {
 		checking = checking || e.kind == eventCheck
-		p := page.Event{At: e.at, Lane: e.lane, Text: e.text, Call: e.call, Failed: e.failed, Step: e.step, Again: e.again, Checking: checking}
+		p := page.Event{At: e.at, Lane: e.lane, Text: e.text,
+			Call: e.call, Failed: e.failed, Step: e.step, Again: e.again, Checking: checking}
 		if e.identity.Kind != "" {
 			p.Identity = e.identity.String()
 		}
@@ -193,6 +203,7 @@ func (d *diagram) fault(e event, p *page.Event) {
 	switch f := e.fault; {
 	case f.action == kill:
 		p.Kind, p.Identity = page.Kill, ""
+	case f.action == hold: // a note, since the lane keeps working
 	case f.action != lose:
 		p.Kind, p.Identity = page.Fault, ""
 	case f.at.boundary.external():

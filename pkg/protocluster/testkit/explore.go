@@ -7,6 +7,7 @@ import (
 	"os"
 	"regexp"
 	"runtime/debug"
+	"slices"
 	"strings"
 	"testing"
 	"time"
@@ -32,7 +33,7 @@ type Scenario struct {
 	Kinds func(store state.Store) []cluster.Kind
 	// Run performs the workload through a client, while faults are being injected. Any request
 	// may fail, so Run should retry or record the outcome as a real caller would. An error
-	// fails the test. The context expires after an hour of virtual time.
+	// fails the test. The context expires after an hour of virtual time, plus the length of any long fault.
 	Run func(ctx context.Context, client *cluster.Cluster) error
 	// Check verifies the invariant once the faults are over and the cluster has recovered. An
 	// error fails the test. The context expires after an hour of virtual time.
@@ -51,9 +52,19 @@ type Scenario struct {
 	Random int
 	// Seed selects the random schedules.
 	Seed uint64
-	// Budget is the real time after which Explore stops trying new schedules. Zero means one
-	// minute.
+	// Outlast lists timeouts and delays of the service, such as the time for which a seat is held. Faults
+	// normally last six seconds. For each duration, Explore also tries delays, outages, pauses and partitions
+	// that last six seconds longer, so Run and Check must accept that the timer may expire.
+	Outlast []time.Duration
+
+	// Runs limits the number of runs, not counting those that shrink and confirm a failure. A limited search
+	// spreads its runs over all types of fault and the whole scenario. Zero means no limit, unless Budget is set.
+	Runs int
+	// Budget is another way to set Runs: it allows one run for every 50 milliseconds, however long the runs take.
 	Budget time.Duration
+	// MustFinish makes an incomplete search fail the test. It also keeps Explore from giving up to avoid
+	// the timeout of go test.
+	MustFinish bool
 }
 
 // Explore searches for faults that make a scenario fail. It runs the scenario many times,
@@ -61,10 +72,12 @@ type Scenario struct {
 // from inside a bubble.
 //
 // The first run has no faults, and records the points at which virtual actors exchange
-// messages or use the store. Explore then tries every applicable fault at each of those
-// points: losing a message, killing, pausing or partitioning the member, moving its actors,
-// or taking the store down. Finally, it tries random schedules that have up to three faults
+// messages, use the store or call an [External] system. Explore then tries every applicable fault at
+// each of those points: losing a message, killing, pausing or partitioning the member, moving its
+// actors, or taking the store down. It also tries random schedules that have up to three faults
 // and vary the order of concurrent calls.
+//
+// A run also fails if it leaks a goroutine, or if the Apply function of a journal is not deterministic.
 //
 // When a run fails, Explore removes the faults that the failure doesn't need, and checks that
 // the remaining schedule reproduces it. It then fails the test with the error, a trace and a
@@ -76,14 +89,24 @@ type Scenario struct {
 // directory in the environment variable TESTKIT_TRACES, or else to a new temporary directory.
 // Set the variable to "off" to write no file.
 //
-// If no run fails, Explore logs what it covered. It marks the test as skipped if the search was
-// incomplete: the budget ran out, or most of the points did not recur in later runs.
+// If the test binary dies during a run, for example because a goroutine panics, the replay command
+// follows its last output. Explore runs the program tail for that purpose. Where there is none, go test -v
+// logs the command before each run.
+//
+// If no run fails, Explore logs what it covered. The search is incomplete if it reached its limit of
+// runs, if most of the points did not recur in later runs, or if it gave up after using both a minute (or
+// the Budget) and a third of the time until go test's timeout. Explore then prints a warning, even without
+// -v, and marks the test as skipped. Set Scenario.MustFinish to fail it instead.
 func Explore(t *testing.T, s Scenario) {
 	t.Helper()
-	switch r := explore(t, s, os.Getenv(replayVariable)); {
-	case r.failed:
+	replay := os.Getenv(replayVariable)
+	switch r := explore(t, s, replay); {
+	case r.failed, r.incomplete && s.MustFinish && replay == "":
 		t.Error(r.text)
 	case r.incomplete:
+		if replay == "" {
+			warn(t, r.text)
+		}
 		t.Skip(r.text)
 	default:
 		t.Log(r.text)
@@ -102,12 +125,15 @@ func explore(t *testing.T, s Scenario, replay string) report {
 	switch {
 	case s.Kinds == nil || s.Run == nil || s.Check == nil:
 		return report{failed: true, text: "testkit: a Scenario needs Kinds, Run and Check"}
-	case s.Members < 0 || s.Settle < 0 || s.Budget < 0:
-		return report{failed: true, text: "testkit: the Scenario's Members, Settle or Budget is negative; use 0 for the default"}
+	case s.Members < 0 || s.Settle < 0 || s.Runs < 0 || s.Budget < 0:
+		return report{failed: true, text: "testkit: the Scenario's Members, Settle, Runs or Budget is negative; use 0 for the default"}
+	case len(s.Outlast) > 0 && slices.Min(s.Outlast) <= 0:
+		return report{failed: true, text: "testkit: the durations in the Scenario's Outlast must be positive"}
 	}
 	s.Members, s.Random = cmp.Or(s.Members, 3), max(0, cmp.Or(s.Random, 50))
-	s.Settle, s.Budget = cmp.Or(s.Settle, 15*time.Second), cmp.Or(s.Budget, time.Minute)
+	s.Settle, s.Outlast = cmp.Or(s.Settle, 15*time.Second), slices.Compact(slices.Sorted(slices.Values(s.Outlast)))
 	e := newSearch(t, s)
+	defer e.crashes.stop()
 	if replay == "" {
 		return e.explore()
 	}

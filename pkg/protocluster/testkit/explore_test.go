@@ -81,7 +81,7 @@ func TestExplore_ReportsFailure(t *testing.T) {
 	assert.Contains(t, r.Text, "Check: wallet/ada has 25, want 15")
 	assert.Regexp(t, `(?s)client +call +wallet/ada +Deposit {"Ref":"a".*member 0 +save.*FAULT +wallet/ada +reply lost.*check`, r.Text)
 	assert.Contains(t, r.Text, "failed again in all 5 replays")
-	assert.Contains(t, r.Text, "go test -run '^TestExplore_ReportsFailure$'")
+	assert.Contains(t, r.Text, "go test -run '^TestExplore_ReportsFailure$' github.com/protocluster/workshop/pkg/protocluster/testkit\n")
 
 	again := testkit.Search(t, s, "lose@reply:wallet/ada#1")
 	assert.True(t, again.Failed)
@@ -121,7 +121,7 @@ func TestExplore_ReportsExhaustedBudget(t *testing.T) {
 	r := testkit.Search(t, s, "")
 	assert.True(t, r.Incomplete && !r.Failed, r.Text)
 	assert.Contains(t, r.Text, "0 of 13 single faults")
-	assert.Contains(t, r.Text, "budget of 1ns ran out")
+	assert.Contains(t, r.Text, "it needs 14 runs and is limited to 1.")
 }
 
 func TestExplore_ReportsPointsThatDoNotRecur(t *testing.T) {
@@ -269,6 +269,11 @@ func TestExplore_RejectsBadInput(t *testing.T) {
 		{name: "syntax", replay: "kill", want: "does not have the form"},
 		{name: "order", replay: "order=x", want: "is not a number"},
 		{name: "escape", replay: "kill@save:order/%z#1", want: "invalid identity"},
+		{name: "negative runs", change: func(s *testkit.Scenario) { s.Runs = -1 }, want: "is negative"},
+		{name: "zero timer", change: func(s *testkit.Scenario) { s.Outlast = []time.Duration{0} }, want: "must be positive"},
+		{name: "duration", replay: "kill@save:order/1#1~soon", want: "invalid duration"},
+		{name: "lasting loss", replay: "lose@reply:order/1#1~1s", want: "invalid duration"},
+		{name: "no identity", replay: "kill@save:order#1", want: "invalid identity"},
 		{name: "action", replay: "move@load:order/1#1", want: `no fault "move" at "load"`},
 	} {
 		t.Run(row.name, func(t *testing.T) {

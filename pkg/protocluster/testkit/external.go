@@ -110,7 +110,7 @@ func (x *exchange) transmit(ctx context.Context, b boundary, e event) error {
 		x.trial.locked(func() { e.lost = e.lost || b == beforeRequest && x.trial.disrupted[x.system] })
 	}
 	if x.trial.record(e); e.lost {
-		return fmt.Errorf("the connection to %s broke before a response arrived", x.system)
+		return cmp.Or(ctx.Err(), fmt.Errorf("the connection to %s broke before a response arrived", x.system))
 	}
 	return nil
 }

@@ -11,9 +11,11 @@ import (
 )
 
 const (
-	// faultTime is how long a fault lasts. It exceeds a member's lease and TTL, the time for
+	// faultTime is how long a fault normally lasts. It exceeds a member's lease and TTL, the time for
 	// which the store is retried, and the default request timeout.
 	faultTime = 6 * time.Second
+	// maxBackoff is the longest wait before package state retries a posted message or reminder.
+	maxBackoff = time.Minute
 	// Calls are delayed by up to maxCallDelay, and other steps by up to maxStepDelay.
 	maxCallDelay, maxStepDelay = 10 * time.Millisecond, 100 * time.Microsecond
 
@@ -29,11 +31,17 @@ func (r *trial) delay(ctx context.Context, n *Node, limit time.Duration, key str
 	block(ctx, n, time.Microsecond+time.Duration(h.Sum64()%uint64(limit))) //nolint:gosec // limit is positive
 }
 
-// block waits for d. It uses a future, which frees the worker of a handler.
+// block waits for d, even if ctx is done.
 func block(ctx context.Context, n *Node, d time.Duration) {
+	_ = wait(context.WithoutCancel(ctx), n, d) // cannot fail
+}
+
+// wait waits for d, or until ctx is done. It uses a future, which frees the worker of a handler.
+func wait(ctx context.Context, n *Node, d time.Duration) error {
 	f := n.System().NewFuture(0)
 	time.AfterFunc(d, func() { f.Complete(true) })
-	_, _ = f.Wait(context.WithoutCancel(ctx)) // cannot fail
+	_, err := f.Wait(ctx)
+	return err
 }
 
 // cross is called when id reaches b on n. It injects the fault that is scheduled there, and
@@ -43,11 +51,18 @@ func (r *trial) cross(ctx context.Context, n *Node, b boundary, id cluster.Ident
 	r.delay(ctx, n, maxStepDelay, fmt.Sprint(b, id))
 	r.awaitResume(ctx, n)
 	f, ok := r.reach(n, b, id, call)
-	if ok {
+	switch {
+	case !ok:
+		return false
+	case f.action != hold:
 		block(ctx, n, time.Microsecond) // let the fault take effect
-		r.awaitResume(ctx, n)
+	case b.external():
+		lost = wait(ctx, n, f.duration()) != nil // the caller may time out
+	default:
+		block(ctx, n, f.duration())
 	}
-	return ok && f.action == lose
+	r.awaitResume(ctx, n)
+	return lost || f.action == lose
 }
 
 func (r *trial) awaitResume(ctx context.Context, n *Node) {
@@ -75,7 +90,7 @@ func (r *trial) reach(n *Node, b boundary, id cluster.Identity, call int) (injec
 			r.record(event{lane: lane, kind: eventRecovery, text: repair()})
 			r.locked(func() {
 				delete(r.disrupted, lane)
-				r.calmSince = time.Now()
+				r.calmFrom(time.Now())
 			})
 		})
 	}
@@ -100,16 +115,19 @@ func (r *trial) due(n *Node, b boundary, id cluster.Identity) (f injection, lane
 	if f, lane = r.plan.faults[i], r.lane(n); f.action == outage || f.action == lose && b == afterSave {
 		lane = storeLane
 	}
-	if b.external() && (f.action == outage || f.action == lose) {
+	if b.external() && (f.action == outage || f.action == lose || f.action == hold) {
 		lane = id.Kind
 	}
-	if f.action != lose {
+	if f.action != lose && f.action != hold {
 		if r.disrupted[lane] {
 			return f, "", false
 		}
 		r.disrupted[lane] = true
 	}
-	r.injected, r.lastFault, r.calmSince = append(r.injected, f), len(r.points), time.Now()
+	r.injected, r.lastFault = append(r.injected, f), len(r.points)
+	if r.calmFrom(time.Now()); f.lasts != 0 || f.action == hold { // retries back off during a long fault
+		r.calmFrom(time.Now().Add(f.duration() + min(f.duration(), maxBackoff)))
+	}
 	return f, lane, true
 }
 
@@ -120,40 +138,43 @@ func (r *trial) inject(f injection, n *Node) (text string, repair func() string)
 	switch f.action {
 	case kill:
 		c.end(n, c.Network.Kill)
-		return "killed", func() string { return r.restart(n) }
+		return "killed", func() string { return r.restart(n, f.duration()) }
 	case move:
 		return "leaves gracefully", func() string {
 			ctx, cancel := context.WithTimeout(c.t.Context(), settleTime)
 			defer cancel()
 			_ = n.Leave(ctx) // other faults may keep it from finishing the handoff
 			c.end(n, c.Network.Kill)
-			return r.restart(n)
+			return r.restart(n, f.duration())
 		}
 	case outage:
 		if f.at.boundary.external() {
-			return "goes down", afterFault("is up again", func() {}) // requests are lost while its lane is disrupted
+			return "goes down", f.after("is up again", func() {}) // requests are lost while its lane is disrupted
 		}
 		r.store.Down(nil)
-		return "goes down", afterFault("is up again", r.store.Up)
+		return "goes down", f.after("is up again", r.store.Up)
 	case suspend:
 		r.locked(func() {
-			r.paused[n] = time.Now().Add(faultTime + time.Microsecond) // handlers continue after the member has resumed
+			r.paused[n] = time.Now().Add(f.duration() + time.Microsecond) // handlers continue after the member has resumed
 			c.Pause(n.number)
 		})
-		return "paused", afterFault("resumed", func() { r.locked(func() { c.Resume(n.number) }) })
+		return "paused", f.after("resumed", func() { r.locked(func() { c.Resume(n.number) }) })
 	case isolate:
 		c.Network.Isolate(n.host)
-		return "partitioned from the other nodes", afterFault("reconnected", func() { r.heal(n) })
+		return "partitioned from the other nodes", f.after("reconnected", func() { r.heal(n) })
+	case hold:
+		return fmt.Sprintf("%s delayed by %v", map[boundary]string{beforeReceive: "message", beforeRequest: "request",
+			beforeResponse: "response"}[f.at.boundary], f.duration()), nil
 	default:
 		return map[boundary]string{beforeSend: "message lost", afterSave: "response lost", beforeReply: "reply lost",
 			beforeRequest: "request lost", beforeResponse: "response lost"}[f.at.boundary], nil
 	}
 }
 
-// afterFault returns a function that calls end after faultTime and returns text.
-func afterFault(text string, end func()) func() string {
+// after returns a function that calls end once f is over, and returns text.
+func (f injection) after(text string, end func()) func() string {
 	return func() string {
-		<-time.After(faultTime)
+		<-time.After(f.duration())
 		end()
 		return text
 	}
@@ -168,9 +189,9 @@ func (r *trial) heal(n *Node) {
 	})
 }
 
-// restart replaces a member that has ended, after faultTime.
-func (r *trial) restart(old *Node) string {
-	<-time.After(faultTime)
+// restart replaces a member that has ended, after the given time.
+func (r *trial) restart(old *Node, after time.Duration) string {
+	<-time.After(after)
 	n := r.cluster.node(old.number, nil)
 	r.locked(func() { r.cluster.nodes[n.number] = n })
 	ctx, cancel := context.WithTimeout(r.cluster.t.Context(), settleTime)

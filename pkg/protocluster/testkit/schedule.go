@@ -1,12 +1,14 @@
 package testkit
 
 import (
+	"cmp"
 	"fmt"
 	"net/url"
 	"regexp"
 	"slices"
 	"strconv"
 	"strings"
+	"time"
 
 	"github.com/protocluster/workshop/pkg/protocluster/cluster"
 )
@@ -41,17 +43,17 @@ const (
 	outage  action = "outage"    // take the store or an external system down
 	suspend action = "pause"     // stop the member for longer than its lease
 	isolate action = "partition" // cut the member off from all other nodes
+	hold    action = "delay"     // hold up one handler or external call; tried only for Scenario.Outlast
 )
 
-// allActions returns the actions in the order in which they are tried.
-func allActions() []action { return []action{lose, kill, move, outage, suspend, isolate} }
+func allActions() []action { return []action{lose, kill, move, outage, suspend, isolate, hold} }
 
 // actions returns the faults that can be injected at b.
 func (b boundary) actions() []action {
 	return map[boundary][]action{
 		beforeSend:    {lose},
 		beforeCall:    {kill, isolate},
-		beforeReceive: {kill, move, suspend, isolate},
+		beforeReceive: {kill, move, suspend, isolate, hold},
 		afterHandler:  {kill},
 		beforeLoad:    {outage},
 		beforeSave:    {kill, outage, suspend},
@@ -59,8 +61,8 @@ func (b boundary) actions() []action {
 		beforeReply:   {lose},
 		afterReply:    {kill, move},
 
-		beforeRequest:  {lose, kill, outage, suspend},
-		beforeResponse: {lose, kill, suspend},
+		beforeRequest:  {lose, kill, outage, suspend, hold},
+		beforeResponse: {lose, kill, suspend, hold},
 	}[b]
 }
 
@@ -76,26 +78,41 @@ type point struct {
 type injection struct {
 	action action
 	at     point
+	lasts  time.Duration // zero means faultTime
 }
 
-// String returns text such as "kill@saved:wallet/ada#2", which needs no escaping within a
-// shell's single quotes.
+// String returns text such as "kill@saved:wallet/ada#2" or "pause@save:wallet/ada#1~10m6s", which needs no
+// escaping within a shell's single quotes.
 func (f injection) String() string {
 	name := url.QueryEscape(f.at.id.Kind)
 	if !f.at.boundary.external() {
 		name += "/" + url.QueryEscape(f.at.id.Identity)
 	}
-	return fmt.Sprintf("%s@%s:%s#%d", f.action, f.at.boundary, name, f.at.n)
+	text := fmt.Sprintf("%s@%s:%s#%d", f.action, f.at.boundary, name, f.at.n)
+	if f.lasts != 0 {
+		text += "~" + f.lasts.String()
+	}
+	return text
 }
 
-// placements returns every fault that can be injected at the given points.
-func placements(points []point) (all []injection) {
-	for _, a := range allActions() {
-		for _, p := range points {
-			if slices.Contains(p.boundary.actions(), a) {
-				all = append(all, injection{a, p})
+// duration returns how long f lasts, unless its action is lose.
+func (f injection) duration() time.Duration { return cmp.Or(f.lasts, faultTime) }
+
+// placements returns every fault that can be injected at the given points, followed by those that outlast
+// each timer.
+func placements(points []point, timers []time.Duration) (all []injection) {
+	add := func(actions []action, lasts time.Duration) {
+		for _, a := range actions {
+			for _, p := range points {
+				if slices.Contains(p.boundary.actions(), a) {
+					all = append(all, injection{a, p, lasts})
+				}
 			}
 		}
+	}
+	add([]action{lose, kill, move, outage, suspend, isolate}, 0)
+	for _, timer := range timers { // the actors of a member that has ended don't wait for it to return
+		add([]action{hold, outage, suspend, isolate}, timer+faultTime)
 	}
 	return all
 }
@@ -118,18 +135,7 @@ func (s schedule) String() string {
 	return strings.Join(parts, ",")
 }
 
-// simpler returns the schedules that are one step simpler than s.
-func (s schedule) simpler() (all []schedule) {
-	for i := range s.faults {
-		all = append(all, schedule{s.order, slices.Delete(slices.Clone(s.faults), i, i+1)})
-	}
-	if s.order != 0 {
-		all = append(all, schedule{faults: s.faults})
-	}
-	return all
-}
-
-var injectionSyntax = regexp.MustCompile(`^(\w+)@(\w+):([^/#]+)(?:/([^/#]*))?#([1-9]\d*)$`)
+var injectionSyntax = regexp.MustCompile(`^(\w+)@(\w+):([^/#]+)(?:/([^/#]*))?#([1-9]\d*)(?:~(.+))?$`)
 
 func parseSchedule(text string) (s schedule, err error) {
 	for part := range strings.SplitSeq(text, ",") {
@@ -146,12 +152,17 @@ func parseSchedule(text string) (s schedule, err error) {
 		kind, kindErr := url.QueryUnescape(m[3])
 		identity, identityErr := url.QueryUnescape(m[4])
 		n, numberErr := strconv.Atoi(m[5])
-		f := injection{action(m[1]), point{boundary(m[2]), cluster.Identity{Kind: kind, Identity: identity}, n}}
+		f := injection{action: action(m[1]), at: point{boundary(m[2]), cluster.Identity{Kind: kind, Identity: identity}, n}}
 		switch {
 		case kindErr != nil || identityErr != nil || numberErr != nil || f.at.boundary.external() == strings.Contains(part, "/"):
 			return s, fmt.Errorf("%q has an invalid identity or number", part)
 		case !slices.Contains(f.at.boundary.actions(), f.action):
 			return s, fmt.Errorf("there is no fault %q at %q", f.action, f.at.boundary)
+		}
+		if m[6] != "" {
+			if f.lasts, err = time.ParseDuration(m[6]); err != nil || f.lasts <= 0 || f.action == lose {
+				return s, fmt.Errorf("%q has an invalid duration", part)
+			}
 		}
 		s.faults = append(s.faults, f)
 	}

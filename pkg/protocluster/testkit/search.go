@@ -20,37 +20,54 @@ const (
 
 // A search is one call of Explore. It runs outside the bubbles, so its clock is real.
 type search struct {
-	t        *testing.T
-	scenario Scenario
-	began    time.Time
-	logged   sync.Map // texts that have been written to the test log
+	t         *testing.T
+	scenario  Scenario
+	began     time.Time
+	timeLimit time.Duration // zero means none
+	crashes   *crashReporter
+	logged    sync.Map // texts that have been written to the test log
 
-	points     []point // reached without faults
-	passed     []outcome
-	tried      map[string]bool
-	singles    int // placements of a single fault that have been tried
-	missed     int // those among them whose point was not reached
-	injected   map[action]int
-	random     int // random schedules that have been tried
-	overBudget bool
+	points   []point       // reached without faults
+	timer    time.Duration // the longest that was set without faults
+	passed   []outcome
+	tried    map[string]bool
+	singles  int // placements of a single fault that have been tried
+	missed   int // those among them whose point was not reached
+	injected map[action]int
+	random   int    // random schedules that have been tried
+	cutShort string // why the search stopped early, if it found no failure
 
 	failure    *outcome // the failure that replays best so far
 	reproduced int      // number of its replays that failed too
 	failures   int
 }
 
+// newSearch returns a search whose crash reporter the caller must stop.
 func newSearch(t *testing.T, s Scenario) *search {
 	t.Helper()
-	return &search{t: t, scenario: s, began: time.Now(), tried: map[string]bool{}, injected: map[action]int{}}
+	e := &search{t: t, scenario: s, began: time.Now(), crashes: startCrashReporter(t), tried: map[string]bool{}, injected: map[action]int{}}
+	if deadline, ok := t.Deadline(); ok {
+		e.timeLimit = s.timeLimit(time.Until(deadline))
+	}
+	return e
 }
 
 // run runs the scenario once.
 func (e *search) run(plan schedule) outcome {
-	return runTrial(e.t, e.scenario, plan, func(text string) {
+	e.crashes.begin(plan)
+	returned := false
+	defer func() {
+		if !returned { // the run has failed the test itself, as a data race does
+			e.t.Logf("testkit: the test failed under schedule %v\nTo replay it, run:\n\n\t%s", plan, replayCommand(e.t.Name(), plan))
+		}
+	}()
+	o := runTrial(e.t, e.scenario, plan, func(text string) {
 		if _, again := e.logged.LoadOrStore(text, true); !again {
 			e.t.Log(text)
 		}
 	})
+	returned = true
+	return o
 }
 
 func (e *search) explore() report {
@@ -58,37 +75,53 @@ func (e *search) explore() report {
 	if first.err != nil {
 		return e.report()
 	}
-	if e.points = first.points; len(e.points) == 0 {
+	if e.points, e.timer = first.points, first.timer; len(e.points) == 0 {
 		return report{failed: true, text: "testkit: the scenario called no virtual actor, so there is nowhere to inject a fault"}
 	}
-	for _, f := range placements(e.points) {
-		if e.finished() {
-			return e.report()
-		}
-		e.singles++
-		if o := e.try(schedule{faults: []injection{f}}); len(o.injected) == 0 {
-			e.missed++
-		} else {
-			e.injected[f.action]++
-		}
-	}
 	rng := rand.New(rand.NewPCG(e.scenario.Seed, 0)) //nolint:gosec // must be reproducible
-	for e.random < e.scenario.Random && !e.finished() {
-		if plan := e.extend(rng); !e.tried[plan.String()] {
-			e.random++
-			e.try(plan)
+	for _, f := range agenda(placements(e.points, e.scenario.Outlast), e.scenario.Random, e.scenario.runLimit()-1) {
+		switch {
+		case e.finished():
+			return e.report()
+		case f == injection{}:
+			e.tryRandom(rng)
+		default:
+			e.trySingle(f)
 		}
 	}
 	return e.report()
 }
 
+func (e *search) trySingle(f injection) {
+	e.singles++
+	if o := e.try(schedule{faults: []injection{f}}); len(o.injected) == 0 {
+		e.missed++
+	} else {
+		e.injected[f.action]++
+	}
+}
+
+func (e *search) tryRandom(rng *rand.Rand) {
+	plan := e.extend(rng)
+	for e.tried[plan.String()] {
+		plan = e.extend(rng)
+	}
+	e.random++
+	e.try(plan)
+}
+
 // finished reports whether the search must stop although there are schedules left.
 func (e *search) finished() bool {
-	if e.reproduced == confirmations || e.failures >= maxUnreliable {
+	switch limit := e.scenario.runLimit(); {
+	case e.reproduced == confirmations || e.failures >= maxUnreliable:
 		return true
+	case 1+e.singles+e.random >= limit:
+		e.cutShort = fmt.Sprintf("it needs %d runs and is limited to %d. Raise Scenario.Runs or shorten the scenario",
+			1+len(placements(e.points, e.scenario.Outlast))+e.scenario.Random, limit)
+	case e.timeLimit > 0 && time.Since(e.began) > e.timeLimit:
+		e.cutShort = "it gave up to avoid the timeout of go test. Raise -timeout or shorten the scenario"
 	}
-	e.overBudget = time.Since(e.began) > e.scenario.Budget
-	return e.overBudget
+	return e.cutShort != ""
 }
 
 // extend derives a schedule from a run that passed, by either changing its order or adding a
@@ -107,7 +140,7 @@ func (e *search) extend(rng *rand.Rand) schedule {
 		}
 		return schedule{order: uint64(rng.Uint32()), faults: from.injected}
 	}
-	choices := placements(later)
+	choices := placements(later, e.scenario.Outlast)
 	return schedule{from.plan.order, append(slices.Clip(from.injected), choices[rng.IntN(len(choices))])}
 }
 
@@ -122,22 +155,13 @@ func (e *search) try(plan schedule) outcome {
 	}
 	small, reproduced := e.shrink(o), 0
 	for range confirmations {
-		if e.run(small.plan).err != nil {
+		if e.run(small.plan).sameFailure(small) {
 			reproduced++
 		}
 	}
+	small.race = reproduced == confirmations && len(small.plan.faults) == 0 && small.plan.order != 0
 	if e.failures++; e.failure == nil || reproduced > e.reproduced {
 		e.failure, e.reproduced = &small, reproduced
-	}
-	return o
-}
-
-// shrink returns a failure whose schedule passes if any one part of it is removed.
-func (e *search) shrink(o outcome) outcome {
-	for _, plan := range o.plan.simpler() {
-		if simpler := e.run(plan); simpler.err != nil {
-			return e.shrink(simpler)
-		}
 	}
 	return o
 }
@@ -171,15 +195,17 @@ func (e *search) report() report {
 			"%v\n\nBefore stopping, Explore %s\n%s\nTo replay it, run:\n\n\t%s%s",
 			e.failure, e.coverage(), verdict, replayCommand(e.t.Name(), e.failure.plan), e.failure.savePage(e.t))}
 	}
-	r := report{incomplete: e.overBudget || 2*e.missed > e.singles, text: "testkit: found no failure. Explore " + e.coverage()}
-	if e.overBudget {
-		r.text += fmt.Sprintf("\nThe search is incomplete, because its budget of %v ran out."+
-			" Raise Scenario.Budget or shorten the scenario.",
-			e.scenario.Budget)
+	r := report{incomplete: e.cutShort != "" || 2*e.missed > e.singles, text: "testkit: found no failure. Explore " + e.coverage()}
+	if e.cutShort != "" {
+		r.text += "\nThe search is incomplete, because " + e.cutShort + "."
 	}
 	if e.missed > 0 {
 		r.text += fmt.Sprintf("\n%d of those faults were never injected, because their points did not recur. "+
 			"Make the scenario use the same identities and messages in every run.", e.missed)
+	}
+	if e.timer > faultTime && !slices.ContainsFunc(e.scenario.Outlast, func(d time.Duration) bool { return d >= e.timer }) {
+		r.text += fmt.Sprintf("\nNo fault outlasted the scenario's timer of %v. To look for races with it, add it to Scenario.Outlast.",
+			e.timer)
 	}
 	return r
 }
@@ -191,9 +217,11 @@ func (e *search) coverage() string {
 	}
 	var counts []string
 	for _, a := range allActions() {
-		counts = append(counts, fmt.Sprint(a, " ", e.injected[a]))
+		if a != hold || len(e.scenario.Outlast) > 0 {
+			counts = append(counts, fmt.Sprint(a, " ", e.injected[a]))
+		}
 	}
 	return fmt.Sprintf("tried %d of %d single faults at %d points (%s) and %d of %d random schedules (seed %d) in %v.",
-		e.singles, len(placements(e.points)), len(e.points), strings.Join(counts, ", "),
+		e.singles, len(placements(e.points, e.scenario.Outlast)), len(e.points), strings.Join(counts, ", "),
 		e.random, e.scenario.Random, e.scenario.Seed, time.Since(e.began).Round(time.Millisecond))
 }

@@ -2,13 +2,13 @@ package testkit
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"runtime/debug"
 	"slices"
 	"strings"
 	"sync"
 	"testing"
-	"testing/synctest"
 	"time"
 
 	"github.com/protocluster/workshop/pkg/protocluster/actor"
@@ -42,6 +42,7 @@ type trial struct {
 	calls     int                   // number of the latest call
 	durable   map[string]int        // the call of each posted message and reminder, by ID
 	senders   map[*actor.PID]int    // the call that each sender waits for
+	journals  []*journal            // newest first
 	calmSince time.Time             // when the workload or the latest fault ended
 }
 
@@ -49,10 +50,12 @@ type trial struct {
 type outcome struct {
 	claim     string
 	plan      schedule
-	err       error       // nil if the trial passed
-	points    []point     // in the order in which they were reached
-	injected  []injection // likewise
-	lastFault int         // length of points when the last fault was injected
+	err       error         // nil if the trial passed
+	points    []point       // in the order in which they were reached
+	injected  []injection   // likewise
+	lastFault int           // length of points when the last fault was injected
+	timer     time.Duration // the longest delay of a reminder or posted message
+	race      bool          // the order of calls alone is known to cause the failure
 	trace     trace
 }
 
@@ -63,6 +66,9 @@ func (o outcome) String() string {
 		cause = "without any fault, " + cause
 	}
 	text := fmt.Sprintf("testkit: the scenario failed %s\n%v", cause, o.err)
+	if o.race {
+		text += "\n" + orderAlone
+	}
 	if o.claim != "" {
 		text = o.claim + "\n" + text
 	}
@@ -78,8 +84,7 @@ func runTrial(t *testing.T, s Scenario, plan schedule, log func(text string)) ou
 	r := &trial{scenario: s, outcome: outcome{claim: s.Claim, plan: plan},
 		workers: map[string]*nodeHooks{}, durable: map[string]int{}, senders: map[*actor.PID]int{},
 		counts: map[point]int{}, disrupted: map[string]bool{}, paused: map[*Node]time.Time{}}
-	synctest.Test(t, func(t *testing.T) {
-		bubble := currentGoroutine().bubble
+	leak := inBubble(t, func(t *testing.T, bubble string) {
 		trials.Store(bubble, r)
 		defer trials.Delete(bubble)
 		r.store = memory.New()
@@ -89,6 +94,11 @@ func runTrial(t *testing.T, s Scenario, plan schedule, log func(text string)) ou
 		defer r.cluster.Close()
 		r.run(t.Context(), r.cluster.AddClient())
 	})
+	var impure error
+	for i := 0; i < len(r.journals) && impure == nil; i++ {
+		impure = r.journals[i].checkApply(t)
+	}
+	r.err = errors.Join(impure, r.err, leak)
 	r.trace.markRepeats()
 	return r.outcome
 }
@@ -104,19 +114,23 @@ func (r *trial) run(ctx context.Context, client *Node) {
 	defer recorder.Wait()
 	defer cancel()
 	recorder.Go(func() { r.recordLeases(ctx) })
-	r.failWith(step(ctx, "Run", r.scenario.Run, client))
+	r.failWith(r.step(ctx, "Run", r.scenario.Run, client))
 	r.settle()
 	r.failWith(r.awaitReady(ctx))
 	if r.err == nil {
 		r.record(event{lane: "test", kind: eventCheck, text: "the faults are over"})
-		r.failWith(step(ctx, "Check", r.scenario.Check, client))
+		r.failWith(r.step(ctx, "Check", r.scenario.Check, client))
 	}
 }
 
 // step calls Scenario.Run or Scenario.Check. It converts a panic into an error, so that the
 // schedule that caused it is reported.
-func step(ctx context.Context, name string, f func(context.Context, *cluster.Cluster) error, client *Node) (err error) {
-	ctx, cancel := context.WithTimeout(context.WithValue(ctx, workloadKey{}, true), stepTimeout)
+func (r *trial) step(ctx context.Context, name string, f func(context.Context, *cluster.Cluster) error, client *Node) (err error) {
+	timeout := stepTimeout
+	for _, fault := range r.plan.faults {
+		timeout += fault.lasts
+	}
+	ctx, cancel := context.WithTimeout(context.WithValue(ctx, workloadKey{}, true), timeout)
 	defer cancel()
 	defer func() {
 		if v := recover(); v != nil {
@@ -132,17 +146,24 @@ func step(ctx context.Context, name string, f func(context.Context, *cluster.Clu
 // settle waits until there has been no fault for Scenario.Settle, and disarms the trial.
 // Faults are still injected in the meantime, because background work has fault points too.
 func (r *trial) settle() {
-	r.locked(func() { r.calmSince = time.Now() })
-	for wait := r.scenario.Settle; wait > 0; {
-		Advance(wait)
+	r.locked(func() { r.calmFrom(time.Now()) })
+	for left := r.scenario.Settle; left > 0; {
+		Advance(left)
 		r.locked(func() {
-			if wait = r.scenario.Settle - time.Since(r.calmSince); len(r.disrupted) > 0 {
-				wait = max(wait, time.Second)
+			if left = r.scenario.Settle - time.Since(r.calmSince); len(r.disrupted) > 0 {
+				left = max(left, time.Second)
 			}
-			r.armed = wait > 0
+			r.armed = left > 0
 		})
 	}
 	r.repairs.Wait()
+}
+
+// calmFrom makes Scenario.Settle begin no earlier than t. The caller must hold r.mu.
+func (r *trial) calmFrom(t time.Time) {
+	if t.After(r.calmSince) {
+		r.calmSince = t
+	}
 }
 
 // awaitReady waits until every node sees all the members and can serve requests.

@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"reflect"
+	"time"
 
 	"github.com/protocluster/workshop/pkg/protocluster/actor"
 	"github.com/protocluster/workshop/pkg/protocluster/cluster"
@@ -48,12 +49,12 @@ func (s *trialStore) Load(ctx context.Context, id cluster.Identity, token actor.
 
 // Save implements [state.Store].
 func (s *trialStore) Save(ctx context.Context, c *state.Change) error {
-	return s.write(ctx, c, s.Store.Save)
+	return s.write(ctx, c, false)
 }
 
 // Erase implements [state.Eraser].
 func (s *trialStore) Erase(ctx context.Context, c *state.Change) error {
-	return s.write(ctx, c, s.Store.Erase)
+	return s.write(ctx, c, true)
 }
 
 // Postpone implements [state.EffectStore]. It records the failures of posted messages that no handler
@@ -74,15 +75,15 @@ func (s *trialStore) Postpone(ctx context.Context, m state.Message) error {
 	return nil
 }
 
-func (s *trialStore) write(ctx context.Context, c *state.Change, apply func(context.Context, *state.Change) error) error {
+func (s *trialStore) write(ctx context.Context, c *state.Change, erases bool) error {
 	h, ok := ctx.Value(hooksKey{}).(*nodeHooks)
 	if !ok {
-		return apply(ctx, c)
+		return s.apply(ctx, c, erases)
 	}
 	if s.trial.cross(ctx, h.node, beforeSave, c.ID, 0); h.killed() {
 		return errKilled
 	}
-	err := apply(context.WithoutCancel(ctx), c) // the write of a paused member arrives late
+	err := s.apply(context.WithoutCancel(ctx), c, erases) // the write of a paused member arrives late
 	s.note(h, eventSave, c.ID, describeChange(ctx, c), err)
 	switch {
 	case err != nil:
@@ -92,6 +93,27 @@ func (s *trialStore) write(ctx context.Context, c *state.Change, apply func(cont
 	case h.killed():
 		return errKilled
 	}
+	return nil
+}
+
+// apply saves c, and records its events and timers.
+func (s *trialStore) apply(ctx context.Context, c *state.Change, erases bool) error {
+	save, r := s.Store.Save, s.trial
+	if erases {
+		save = s.Store.Erase
+	}
+	if err := save(ctx, c); err != nil {
+		return err
+	}
+	r.recordEvents(ctx, c, erases)
+	r.locked(func() {
+		for _, a := range c.Appointments {
+			r.timer = max(r.timer, time.Until(a.At).Round(time.Second))
+		}
+		for _, m := range c.Posted {
+			r.timer = max(r.timer, time.Until(m.Due).Round(time.Second))
+		}
+	})
 	return nil
 }
 
