@@ -26,10 +26,11 @@ func (a *app) testChapter(ctx context.Context, c *course.Chapter, o suite.Option
 	a.term.printf("%s\nCompiling and testing. The first run can take a few minutes.\n\n", a.term.paint(bold, c.Heading()))
 	var failure *suite.Result
 	var unfinished []*course.Exercise // optional exercises that are started and fail
+	var unsolved []*course.Exercise   // required exercises that fail
 	unraced := ""
 	for _, e := range exercises {
-		if failure != nil && (e.IsStage() || !e.HasCode() && slices.Contains(e.Needs, failure.Exercise.ID)) {
-			printVerdictLine(a.term, e, faint, "-", "builds on "+failure.Exercise.ID)
+		if base := buildsOn(e, unsolved); base != nil {
+			printVerdictLine(a.term, e, faint, "-", "builds on "+base.ID)
 			continue
 		}
 		optional := e.Level == course.Stretch || before.skipped(e, exercises)
@@ -45,7 +46,7 @@ func (a *app) testChapter(ctx context.Context, c *course.Chapter, o suite.Option
 		}
 		switch solved := printVerdict(a.term, r, before[e], optional, len(modified) > 0); {
 		case !solved && !optional:
-			failure = cmp.Or(failure, r)
+			failure, unsolved = cmp.Or(failure, r), append(unsolved, e)
 		case !solved && before[e] != untouched:
 			unfinished = append(unfinished, e)
 		}
@@ -65,6 +66,16 @@ func (a *app) testChapter(ctx context.Context, c *course.Chapter, o suite.Option
 	return nil
 }
 
+// buildsOn returns the first of the unsolved exercises whose code e's tests run, or nil.
+func buildsOn(e *course.Exercise, unsolved []*course.Exercise) *course.Exercise {
+	for _, base := range unsolved {
+		if e.IsStage() || !e.HasCode() && slices.Contains(e.Needs, base.ID) {
+			return base
+		}
+	}
+	return nil
+}
+
 // printVerdict prints the line for r and reports whether its exercise counts as solved.
 func printVerdict(term *terminal, r *suite.Result, s state, optional, modified bool) (solved bool) {
 	e := r.Exercise
@@ -76,6 +87,8 @@ func printVerdict(term *terminal, r *suite.Result, s state, optional, modified b
 		color, mark, solved = green, "ok", true
 	case v != nil:
 		remark = v.Kind.Title()
+	case r.First() != nil && r.First().Awaits != "" && r.First().Awaits != e.ID && !e.IsStage():
+		color, mark, remark = faint, "-", "builds on "+r.First().Awaits
 	case s == untouched && e.HasCode() && r.Count() == 0:
 		color, mark, remark = faint, "todo", "not started"
 	}

@@ -26,6 +26,17 @@ func TestChapter_NeedsOnlyRequiredExercises(t *testing.T) {
 	l.run(1, "", "test", "9").has("the tests were modified", "Move more_test.go elsewhere")
 }
 
+func TestChapter_LabWaitsForItsExercises(t *testing.T) {
+	l := workshop(t)
+	tests := []string{"TestDo_RejectsNegative"}
+	fixture.Manifest(t, l.root, []fixture.Exercise{
+		{ID: "9.1", Dir: "01_one", Title: "One", Objective: "o", Minutes: 1, Level: "core", Tests: tests},
+		{ID: "9.2", Dir: "02_two", Title: "Two", Objective: "o", Minutes: 1, Level: "lab", Tests: tests},
+	})
+	l.replace(two, `todo.Error("9.2")`, `todo.Error("8.1")`)
+	l.run(1, "", "test", "9").has("builds on 8.1").excludes("FAIL")
+}
+
 func TestIntroduction_CanBeSkippedOnlyIfUntouched(t *testing.T) {
 	l := workshop(t)
 	tests := []string{"TestDo_RejectsNegative"}

@@ -83,6 +83,9 @@ func (rn *runner) price(ctx context.Context, e *course.Exercise, plan *variant.P
 	if err != nil {
 		return nil, err
 	}
+	if err := results[0].Unjudged(); err != nil {
+		return nil, err
+	}
 	p := results[0].Price
 	if p == nil || p.Ended != suite.Passed {
 		why := slices.Concat(results[0].Build, results[0].Output)

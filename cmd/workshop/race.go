@@ -10,9 +10,12 @@ import (
 	"github.com/protocluster/workshop/cmd/workshop/internal/suite"
 )
 
+// raceOverhead is the factor by which the race detector extends the timeout.
+const raceOverhead = 3
+
 // races reruns the passing exercises with the race detector and replaces the result of
-// any that has a data race, since such code does not count as solved. If the detector
-// cannot run, races records the reason in rn.raceSkipReason.
+// any that has a data race, since such code does not count as solved, or that gets no verdict.
+// If the detector cannot run, races records the reason in rn.raceSkipReason.
 func (rn *runner) races(ctx context.Context, results []*suite.Result) error {
 	var green []*course.Exercise
 	for _, r := range results {
@@ -30,14 +33,14 @@ func (rn *runner) races(ctx context.Context, results []*suite.Result) error {
 	}
 	rn.term.note("Tests pass. Checking for data races, which takes a minute the first time…")
 	defer rn.term.erase()
-	raced, err := suite.Run(ctx, rn.course.Root, green, suite.Options{Race: true})
+	raced, err := suite.Run(ctx, rn.course.Root, green, suite.Options{Race: true, Timeout: raceOverhead * suite.Timeout(green...)})
 	if err != nil {
 		rn.raceSkipReason = err.Error() // unsupported platform, or not enough disk space
 		return ctx.Err()
 	}
 	for _, again := range raced {
-		if v := diagnose.Of(again); v == nil || v.Kind != diagnose.Race {
-			continue // ignore timeouts caused by the detector's overhead
+		if v := diagnose.Of(again); again.Unjudged() == nil && (v == nil || v.Kind != diagnose.Race) {
+			continue // ignore failures caused by the detector's overhead
 		}
 		for i, r := range results {
 			if r.Exercise == again.Exercise {

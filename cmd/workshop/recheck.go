@@ -33,7 +33,9 @@ func (rn *runner) recheck(ctx context.Context) error {
 		fmt.Fprintln(rn.term.stderr, err)
 	}
 	for _, g := range all {
-		if !g.Solved {
+		if g.Unjudged {
+			fmt.Fprintln(rn.term.stderr, g.Problem)
+		} else if !g.Solved {
 			fmt.Fprintf(rn.term.stderr, "%s %s no longer passes with the updated tests. Run: go tool workshop test %[1]s\n", g.ID, g.Title)
 		}
 	}
@@ -51,7 +53,10 @@ func (rn *runner) recheckStages(ctx context.Context, e *course.Exercise) error {
 	all, err := rn.grade(ctx, earlier)
 	rn.term.erase()
 	for _, g := range all {
-		if !g.Solved {
+		if g.Unjudged {
+			rn.term.println(rn.term.wrap(g.Problem, ""))
+			err = errFailed
+		} else if !g.Solved {
 			rn.term.printf("The earlier stage %s fails. Run: go tool workshop test %s\n", rn.term.paint(red, g.ID+" "+g.Title), g.ID)
 			err = errFailed
 		}

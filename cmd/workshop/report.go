@@ -22,7 +22,8 @@ type graded struct {
 	Title         string       `json:"title"`
 	Level         string       `json:"level"`
 	Solved        bool         `json:"solved"`
-	Passed        int          `json:"passed"` // number of passing tests
+	Unjudged      bool         `json:"unjudged,omitempty"` // the run had no verdict; Problem explains why
+	Passed        int          `json:"passed"`             // number of passing tests
 	Tests         []gradedTest `json:"tests"`
 	Problem       string       `json:"problem,omitempty"` // why the tests could not run to completion
 	Misconception string       `json:"misconception,omitempty"`
@@ -108,7 +109,7 @@ func (rn *runner) grade(ctx context.Context, exercises []*course.Exercise) ([]gr
 		if err != nil {
 			return nil, err
 		}
-		if g.Solved || p.Exercises[g.ID].Passed != "" {
+		if g.Solved || !g.Unjudged && p.Exercises[g.ID].Passed != "" {
 			rn.tracker.update(r.Exercise, func(record *progress.Record) {
 				record.Tests = tests
 				if g.Solved {
@@ -139,7 +140,9 @@ func grade(r *suite.Result, record progress.Record) (graded, error) {
 		}
 		g.Tests = append(g.Tests, gradedTest{name, outcome})
 	}
-	if v := diagnose.Of(r); v != nil {
+	if err := r.Unjudged(); err != nil {
+		g.Unjudged, g.Problem = true, err.Error()
+	} else if v := diagnose.Of(r); v != nil {
 		g.Problem = v.Message
 	}
 	b, err := misconception.Match(r)
@@ -157,6 +160,8 @@ func printGrades(term *terminal, all []graded, raceSkipReason string) {
 		if g.Solved {
 			state = "solved"
 			solved++
+		} else if g.Unjudged {
+			state = "unjudged"
 		}
 		if g.Problem != "" {
 			remark = g.Problem

@@ -26,7 +26,7 @@ type runner struct {
 }
 
 // try runs an exercise's tests and records the attempt, marking the exercise as passed if
-// it is solved.
+// it is solved. A run without a verdict is not recorded, and returns a [*suite.UnjudgedError].
 func (rn *runner) try(ctx context.Context, e *course.Exercise, o suite.Options) (*suite.Result, error) {
 	whole, err := rn.testsIntact(e)
 	if err != nil {
@@ -53,7 +53,7 @@ func (rn *runner) attempt(ctx context.Context, e *course.Exercise, o suite.Optio
 	}
 	o.Width = rn.term.width
 	rn.room.Begin(ctx)
-	rn.term.note(fmt.Sprintf("Compiling and testing %s (%.0f s timeout)…", title(e), suite.Timeout(e).Seconds()))
+	rn.term.note(fmt.Sprintf("Compiling and testing %s (a test that hangs is stopped after %.0f s)…", title(e), suite.Timeout(e).Seconds()))
 	results, err := suite.Run(ctx, rn.course.Root, []*course.Exercise{e}, o)
 	rn.term.erase()
 	if rn.raceSkipReason = ""; err == nil && o.Seed == 0 && !o.Race {
@@ -63,6 +63,9 @@ func (rn *runner) attempt(ctx context.Context, e *course.Exercise, o suite.Optio
 		return nil, err
 	}
 	r := results[0]
+	if err := r.Unjudged(); err != nil {
+		return nil, err
+	}
 	if err := rn.steps(ctx, r, o); err != nil {
 		return nil, err
 	}

@@ -35,7 +35,9 @@ func watch(ctx context.Context, a *app, args []string) error {
 		if errors.Is(err, errSaved) {
 			continue
 		}
-		if err != nil {
+		if _, unjudged := errors.AsType[*suite.UnjudgedError](err); unjudged {
+			a.term.println(a.term.wrap("There is "+err.Error()+" by pressing Enter.", ""))
+		} else if err != nil {
 			return err
 		}
 		again := false

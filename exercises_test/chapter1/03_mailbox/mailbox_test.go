@@ -12,6 +12,7 @@ import (
 	"time"
 
 	mailbox "github.com/protocluster/workshop/chapters/chapter1/03_mailbox"
+	"github.com/protocluster/workshop/exercises_test/internal/hang"
 	"github.com/protocluster/workshop/exercises_test/internal/story"
 )
 
@@ -311,9 +312,7 @@ func TestPost_LimitIncludesEveryWaitingMessage(t *testing.T) {
 	if fourth != nil || fifth != nil {
 		return
 	}
-	select {
-	case <-overlapped: // a second handler freed the slot, which TestRun_HandlesOneAtATime reports
-	case <-time.After(time.Second):
+	if !hang.Wait(overlapped, time.Second) { // a second handler may free the slot, which TestRun_HandlesOneAtATime reports
 		s.Fatal(story.Failure{
 			Misconception: "takes-a-batch",
 			Happened:      "Post accepted messages 4 and 5 while 2 and 3 were still waiting, which exceeds the limit of three.",
@@ -430,7 +429,17 @@ func TestClose_ConcurrentWithPost(t *testing.T) {
 	mustClose(s, first)
 	run(s, first)
 	const senders = 4
-	for begin := time.Now(); time.Since(begin) < 300*time.Millisecond; {
+	enough := make(chan struct{})
+	go func() {
+		defer close(enough)
+		hang.Wait(t.Context().Done(), 300*time.Millisecond)
+	}()
+	for {
+		select {
+		case <-enough:
+			return
+		default:
+		}
 		m := mailbox.New(1000)
 		var taken atomic.Int64
 		handled := int64(0)

@@ -88,6 +88,7 @@ func greet(t *testing.T, s *story.Story, client *actor.System, address string) e
 func TestGreet_AcrossProcesses(t *testing.T) {
 	s := story.Begin(t, "Greet returns the reply of a greeter in another process.")
 	client := start(t, s, newSystem(func(string) {}), remote.Configure("127.0.0.1", 0))
+	s.RealTime()
 	ctx, cancel := context.WithTimeout(t.Context(), 10*time.Second)
 	server := exec.CommandContext(ctx, os.Args[0])
 	server.Env = append(os.Environ(), serverVariable+"=1")

@@ -13,6 +13,7 @@ import (
 	"time"
 
 	codec "github.com/protocluster/workshop/chapters/chapter3/01_codec"
+	"github.com/protocluster/workshop/exercises_test/internal/hang"
 	"github.com/protocluster/workshop/exercises_test/internal/story"
 )
 
@@ -277,13 +278,11 @@ func TestEncode_DoesNotReuseBuffer(t *testing.T) {
 
 func TestEncode_ConcurrentCalls(t *testing.T) {
 	s := story.Begin(t, "Concurrent calls to Encode don't affect each other.")
-	r, slow, done := newRegistry(s, "order", order{}), raw, make(chan struct{}, 10)
+	r, slow := newRegistry(s, "order", order{}), raw
 	slow.Marshal = func(value any) ([]byte, error) {
-		go func() { _, _ = r.Encode(tea); done <- struct{}{} }()
-		select {
-		case <-done:
-		case <-time.After(50 * time.Millisecond): // the other call is waiting for a lock
-		}
+		done := make(chan struct{})
+		go func() { _, _ = r.Encode(tea); close(done) }()
+		hang.Wait(done, 50*time.Millisecond) // the other call may be waiting for a lock
 		return raw.Marshal(value)
 	}
 	_ = r.Register("picture", slow)

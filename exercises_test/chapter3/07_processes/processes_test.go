@@ -49,6 +49,7 @@ func TestProcesses_DetectKilledPeer(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
+	s.RealTime()
 	const questions, timeout = 100, time.Minute
 	ctx, cancel := context.WithTimeout(t.Context(), timeout)
 	defer cancel()

@@ -51,8 +51,8 @@ func TestCache_AcceptsAsyncCallbacks(t *testing.T) {
 
 func TestCache_UsesVirtualTime(t *testing.T) {
 	b := accepted(t, "Your test runs in virtual time.")
-	const most = time.Second // a bubble needs about a millisecond
-	if took := judge.Try(t, "sweeper").Took; took > most {
+	const most = time.Second // a bubble never waits
+	if took := judge.Try(t, "sweeper").Waited; took > most {
 		b.Story.Fatal(story.Failure{
 			Misconception: "patience-instead",
 			Happened:      "Your test waited in real time.",

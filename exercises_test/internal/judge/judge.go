@@ -15,8 +15,12 @@ import (
 	"os"
 	"os/exec"
 	"sync"
+	"sync/atomic"
 	"testing"
 	"time"
+
+	"github.com/protocluster/workshop/exercises_test/internal/hang"
+	"github.com/protocluster/workshop/exercises_test/internal/story"
 )
 
 // Subject is an implementation under test, paired with the learner's test.
@@ -29,9 +33,15 @@ type Subject struct {
 // variable is the environment variable that tells a subprocess which subject to test.
 const variable = "WORKSHOP_JUDGE"
 
-// timeout is the timeout of one run. The tests use virtual time, so they finish well
-// within it.
-const timeout = 10 * time.Second
+const (
+	// limit is the limit of one run, as package hang measures it. The tests use virtual time, so
+	// they finish well within it.
+	limit = 10 * time.Second
+	// shortLimit applies once a run has hung, because the learner then waits for a known verdict.
+	shortLimit = 3 * time.Second
+	// timeout is the wall-clock time after which a run ends without a verdict.
+	timeout = 10 * time.Minute
+)
 
 // Main runs the tests in m and exits. In a subprocess started by [Try], it runs only the
 // learner's test against the selected subject.
@@ -50,11 +60,11 @@ func Main(m *testing.M, subjects []Subject) {
 	os.Exit(2)
 }
 
-// timed wraps test so that it prints its duration when it ends.
+// timed wraps test so that it prints how long it waited in real time.
 func timed(test func(t *testing.T)) func(t *testing.T) {
 	return func(t *testing.T) {
-		began := time.Now()
-		defer func() { fmt.Printf("%s%d\n", tookMark, time.Since(began).Microseconds()) }()
+		usage := hang.Observe()
+		defer func() { fmt.Printf("%s%d\n", waitedMark, usage().Waited.Microseconds()) }()
 		test(t)
 	}
 }
@@ -63,21 +73,33 @@ func timed(test func(t *testing.T)) func(t *testing.T) {
 // judges a single learner test.
 var outcomes sync.Map // subject name → func() Outcome
 
+// hung is set once a run has hung.
+var hung atomic.Bool
+
 // Try runs the learner's test against the named subject. The outcome is cached for the
-// life of the process.
+// life of the process. If the machine prevents the run from finishing, Try ends t without a verdict.
 func Try(t testing.TB, name string) Outcome {
 	t.Helper()
 	once, _ := outcomes.LoadOrStore(name, sync.OnceValue(func() Outcome { return try(t.Context(), name) }))
-	return once.(func() Outcome)()
+	o := once.(func() Outcome)()
+	if o.Ending == aborted {
+		story.Unjudged(t, "your test was killed or got too little CPU time to finish")
+	}
+	return o
 }
 
 func try(ctx context.Context, name string) Outcome {
-	ctx, cancel := context.WithTimeout(ctx, timeout+time.Second)
-	defer cancel()
-	// The subprocess needs its own timeout in case this process is killed.
+	most := limit
+	if hung.Load() {
+		most = shortLimit
+	}
 	cmd := exec.CommandContext(ctx, os.Args[0], "-test.timeout="+timeout.String())
-	cmd.Env = append(os.Environ(), variable+"="+name, "GORACE=atexit_sleep_ms=10")
-	cmd.WaitDelay = time.Second
+	cmd.Env = append(os.Environ(), variable+"="+name, hang.LimitVariable+"="+most.String(), "GORACE=atexit_sleep_ms=10")
+	cmd.WaitDelay = time.Minute
 	out, err := cmd.CombinedOutput()
-	return outcomeOf(string(out), err, ctx.Err() != nil)
+	o := outcomeOf(string(out), err, cmd.ProcessState.ExitCode() < 0)
+	if o.Ending == Hung {
+		hung.Store(true)
+	}
+	return o
 }

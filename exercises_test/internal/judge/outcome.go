@@ -5,13 +5,15 @@ import (
 	"strconv"
 	"strings"
 	"time"
+
+	"github.com/protocluster/workshop/exercises_test/internal/hang"
 )
 
 // Outcome is the result of running a learner's test against a subject.
 type Outcome struct {
 	Ending Ending
 	Said   []string      // the test's output, without the lines added by go test
-	Took   time.Duration // 0 if the test did not finish
+	Waited time.Duration // real time in which the test was blocked; 0 if it did not finish
 }
 
 // Ending describes how a run ended.
@@ -23,8 +25,9 @@ const (
 	Failed    Ending = "failed"    // the test reported a failure
 	Panicked  Ending = "panicked"  // includes deadlocks detected by the runtime
 	Raced     Ending = "raced"     // the race detector found a data race
-	Hung      Ending = "hung"      // the test timed out
+	Hung      Ending = "hung"      // the test is deadlocked or in an endless loop
 	Unwritten Ending = "unwritten" // the test is still a stub
+	aborted   Ending = "aborted"   // by the machine or the wall-clock timeout
 )
 
 // leaked reports whether the test leaked a goroutine from its bubble.
@@ -37,13 +40,13 @@ func (o Outcome) bubbleInBubble() bool {
 	return o.Ending == Panicked && o.Mentions("called from within a synctest bubble")
 }
 
-// tookMark is the prefix of the line that reports a test's duration.
-const tookMark = "=== TOOK "
+// waitedMark is the prefix of the line that reports how long a test waited.
+const waitedMark = "=== WAITED "
 
 // stubMark is part of the error message that every stub returns.
 const stubMark = "is not implemented yet; run "
 
-func outcomeOf(output string, err error, late bool) Outcome {
+func outcomeOf(output string, err error, killed bool) Outcome {
 	var o Outcome
 	var block []string
 	for line := range strings.Lines(output) {
@@ -54,9 +57,9 @@ func outcomeOf(output string, err error, late bool) Outcome {
 		}
 		o.Said = append(o.Said, condense(block)...)
 		block = nil
-		if took, ok := strings.CutPrefix(line, tookMark); ok {
-			us, _ := strconv.ParseInt(took, 10, 64)
-			o.Took = time.Duration(us) * time.Microsecond
+		if waited, ok := strings.CutPrefix(line, waitedMark); ok {
+			us, _ := strconv.ParseInt(waited, 10, 64)
+			o.Waited = time.Duration(us) * time.Microsecond
 			continue
 		}
 		text := strings.TrimSpace(line)
@@ -66,8 +69,10 @@ func outcomeOf(output string, err error, late bool) Outcome {
 	}
 	o.Said = append(o.Said, condense(block)...)
 	switch {
-	case late, strings.Contains(output, "panic: test timed out"):
+	case strings.Contains(output, "panic: "+hang.Message):
 		o.Ending = Hung
+	case killed, strings.Contains(output, "panic: test timed out"):
+		o.Ending = aborted
 	case err == nil:
 		o.Ending = Passed
 	case strings.Contains(output, stubMark):
@@ -104,7 +109,7 @@ func panicOf(said []string) string {
 // learnerFrame matches a stack frame in the learner's code.
 var learnerFrame = regexp.MustCompile(`/chapters/chapter\d+/\w+/(\w+\.go:\d+)`)
 
-// hangOf describes where a hung test is blocked.
+// hangOf describes where a hung test is stuck.
 func hangOf(said []string) string {
 	outside := false // whether the current goroutine is only waiting for a bubble
 	for _, line := range said {
@@ -112,10 +117,10 @@ func hangOf(said []string) string {
 			outside = strings.Contains(line, "[synctest.Run")
 		}
 		if frame := learnerFrame.FindStringSubmatch(line); frame != nil && !outside {
-			return frame[1] + " was still blocked after " + timeout.String()
+			return "stuck at " + frame[1]
 		}
 	}
-	return "did not finish within " + timeout.String()
+	return "did not finish"
 }
 
 // Mentions reports whether the test's output contains word.

@@ -51,13 +51,7 @@ FAIL
 }
 
 func TestOutcome_LocatesHang(t *testing.T) {
-	const inABubble = `panic: test timed out after 10s
-	running tests:
-		TestYours (10s)
-
-goroutine 9 [running]:
-testing.(*M).startAlarm.func1()
-	testing/testing.go:2802 +0x354
+	const inABubble = `panic: test hung: blocked for 10s
 
 goroutine 7 [synctest.Run (durable), synctest bubble 1]:
 github.com/protocluster/workshop/chapters/chapter5/02_bubble.TestCache(0x1, 0x2)
@@ -68,11 +62,12 @@ github.com/protocluster/workshop/chapters/chapter5/02_bubble.TestCache.func1(0x3
 	/home/ada/workshop/chapters/chapter5/02_bubble/bubble.go:44 +0x1c8
 `
 	for output, want := range map[string]string{
-		inABubble: "hung: bubble.go:44 was still blocked after 10s",
-		strings.ReplaceAll(inABubble, "synctest.Run (durable), synctest bubble 1", "chan receive"): "hung: bubble.go:36 was still blocked after 10s",
-		"": "hung: did not finish within 10s",
+		inABubble: "hung: stuck at bubble.go:44",
+		strings.ReplaceAll(inABubble, "synctest.Run (durable), synctest bubble 1", "chan receive"): "hung: stuck at bubble.go:36",
+		"panic: test hung: busy for 10s":  "hung: did not finish",
+		"panic: test timed out after 10m": "aborted: panic: test timed out after 10m",
 	} {
-		if got := outcomeOf(output, errors.New("exit status 2"), true).String(); got != want {
+		if got := outcomeOf(output, errors.New("exit status 2"), false).String(); got != want {
 			t.Errorf("got  %s\nwant %s", got, want)
 		}
 	}

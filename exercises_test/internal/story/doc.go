@@ -32,6 +32,7 @@
 //   - WORKSHOP_SEEDS sets the number of seeds, and WORKSHOP_FIRST sets the first one.
 //   - WORKSHOP_TRACE prints the full trace of every test, and writes its page.
 //   - WORKSHOP_STEPS prints each note immediately, in case the test crashes.
+//   - WORKSHOP_LIMIT crashes a test that hangs; see package hang.
 //   - WORKSHOP_WIDTH sets the terminal width.
 //   - TESTKIT_TRACES sets the directory for pages, or is "off".
 //

@@ -1,10 +1,11 @@
 package story
 
 import (
-	"bytes"
 	"runtime"
 	"slices"
 	"strings"
+
+	"github.com/protocluster/workshop/exercises_test/internal/hang"
 )
 
 // Settle waits until every other goroutine in the bubble is blocked, and ends the test
@@ -18,22 +19,12 @@ func (s *Story) Settle(f Failure) {
 	s.t.Helper()
 	for {
 		runtime.Gosched() // runnable goroutines often block after one turn
-		switch settled, locked := parseSnapshot(snapshot()); {
+		switch settled, locked := parseSnapshot(hang.Snapshot()); {
 		case !settled:
 		case locked:
 			s.Fatal(f)
 		default:
 			return
-		}
-	}
-}
-
-// snapshot returns the stack traces of all goroutines, starting with the caller's. It
-// stops the world while it runs.
-func snapshot() string {
-	for buf := make([]byte, 1<<16); ; buf = make([]byte, 2*len(buf)) {
-		if n := runtime.Stack(buf, true); n < len(buf) {
-			return string(bytes.TrimSpace(buf[:n]))
 		}
 	}
 }

@@ -13,6 +13,7 @@ import (
 	"time"
 
 	"github.com/protocluster/workshop/chapters/todo"
+	"github.com/protocluster/workshop/exercises_test/internal/hang"
 	"github.com/protocluster/workshop/internal/trace"
 )
 
@@ -25,6 +26,7 @@ type Story struct {
 	timed   bool   // runs in a bubble, so timestamps are meaningful
 	untimed bool   // the digest ignores times and order
 	begin   time.Time
+	usage   func() hang.Usage // set by RealTime
 
 	mu     sync.Mutex
 	events []event // guarded by mu
@@ -56,6 +58,7 @@ func Begin(t *testing.T, claim string) *Story {
 
 func start(t *testing.T, claim string, seed uint64) *Story {
 	t.Helper()
+	hang.Progress()
 	s := &Story{t: t, place: here(t), claim: claim, seed: seed, begin: time.Now()}
 	t.Attr("exercise", s.place.exercise)
 	t.Cleanup(s.reportPanic)
@@ -101,6 +104,9 @@ func (s *Story) Need(err error, f Failure) {
 	case err == nil:
 		return
 	case todo.Is(err):
+		if stub, ok := errors.AsType[*todo.UnwrittenError](err); ok {
+			s.t.Attr("awaits", stub.Exercise)
+		}
 		f = Failure{Happened: s.place.unwritten(err), Read: f.Read}
 	case panicked(err) != "":
 		f = Failure{Happened: panicked(err), Lesson: "A handler that panics never replies. Fix the panic first.", Read: f.Read}
@@ -143,6 +149,7 @@ func (s *Story) Untimed() { s.untimed = true }
 // Fatal prints a report for f and ends the test.
 func (s *Story) Fatal(f Failure) {
 	s.t.Helper()
+	s.excuseStall()
 	t, _ := s.t.(*testing.T)
 	if t != nil && f.Misconception != "" {
 		t.Attr("misconception", f.Misconception)

@@ -32,13 +32,11 @@ var crashes = []struct {
 		"channel, and waits for it to exit."},
 	{"panic: deadlock", Deadlock, allBlocked},
 	{"fatal error: all goroutines are asleep", Deadlock, allBlocked},
-	{"fatal error: concurrent map", Race, "Two goroutines accessed the same map concurrently. Hold the same mutex in " +
-		"every method that reads or writes the map."},
+	{"fatal error: concurrent map", Race, "Two goroutines accessed the same map concurrently. Go reports only one of them, " +
+		"and the mistake may be in the other. Hold the same mutex in every method that reads or writes the map."},
 	{"fatal error: sync: unlock of unlocked", Panic, notLocked},
 	{"fatal error: sync: Unlock of unlocked", Panic, notLocked},
 	{"fatal error: sync: RUnlock of unlocked", Panic, notLocked},
-	{"WARNING: DATA RACE", Race, "Two goroutines accessed the same memory concurrently, and one of them was writing. " +
-		"Guard both accesses with the same mutex, or give one goroutine its own copy."},
 	{"runtime: goroutine stack exceeds", Panic, infiniteRecursion},
 	{"fatal error: stack overflow", Panic, infiniteRecursion},
 }
@@ -48,6 +46,8 @@ const (
 		"channel that is never sent to or closed."
 	notLocked = "Your code unlocked a mutex that was not locked. Put defer mu.Unlock() right after mu.Lock(), and " +
 		"don't unlock it anywhere else."
+	dataRace = "Two goroutines made these accesses to the same memory concurrently. The mistake can be on either side: " +
+		"both must hold the same mutex, even to read, unless each has its own copy."
 	infiniteRecursion = "A function is stuck in infinite recursion. Check its base case."
 )
 
@@ -57,8 +57,11 @@ func crash(r *suite.Result, lines []string) *Diagnosis {
 	stack := frames(r.Exercise, lines)
 	for _, line := range lines {
 		text := strings.TrimSpace(line)
-		if strings.HasPrefix(text, "panic: test timed out") {
-			return hang(stack)
+		if how, ok := strings.CutPrefix(text, "panic: test hung: "); ok {
+			return hang(stack, strings.HasPrefix(how, "busy"))
+		}
+		if strings.HasPrefix(text, "WARNING: DATA RACE") {
+			return &Diagnosis{Kind: Race, Where: raceSides(r.Exercise, lines), Message: dataRace}
 		}
 		for _, end := range crashes {
 			if strings.HasPrefix(text, end.text) {
@@ -84,8 +87,10 @@ func panicked(text string, stack stack) *Diagnosis {
 	return &Diagnosis{Kind: Panic, Where: stack.where(), Message: sentence}
 }
 
-// hang diagnoses a timeout from the state of the learner's goroutines.
-func hang(stack stack) *Diagnosis {
+// hang diagnoses a timeout from the state of the learner's goroutines, and from whether the process
+// was mostly busy or blocked.
+func hang(stack stack, busy bool) *Diagnosis {
+	stack = stack.suspectsFirst(busy)
 	v := &Diagnosis{Kind: Hang, TimedOut: true, Where: stack.where(), Message: "The tests timed out. Look for an infinite loop, or for " +
 		"code that waits for something that never happens."}
 	if len(stack) == 0 {
@@ -95,16 +100,16 @@ func hang(stack stack) *Diagnosis {
 		return &Diagnosis{Kind: Panic, TimedOut: true, Where: stack.where(), Message: infiniteRecursion}
 	}
 	switch state := stack[0].state; {
-	case strings.Contains(state, "Mutex"), strings.Contains(state, "semacquire"):
+	case stack[0].locked():
 		v.Kind = Deadlock
 		v.Message = "The tests hung because your code is waiting for a mutex that is never unlocked. Put defer " +
 			"mu.Unlock() right after mu.Lock(). While you hold the mutex, don't block, and don't call anything " +
 			"that locks it again."
-	case strings.HasPrefix(state, "chan"), strings.HasPrefix(state, "select"):
+	case !busy && (strings.HasPrefix(state, "chan") || strings.HasPrefix(state, "select")):
 		v.Kind = Deadlock
 		v.Message = "The tests hung because your code is waiting on a channel that is never sent to or closed. Select " +
 			"on ctx.Done() as well."
-	case strings.HasPrefix(state, "running"), strings.HasPrefix(state, "runnable"):
+	case busy && stack[0].running():
 		v.Message = "The tests hung because your code is in an infinite loop. Check what should make the loop's condition false."
 	}
 	return v

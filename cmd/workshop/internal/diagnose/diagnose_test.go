@@ -42,6 +42,7 @@ func rows() []row {
 		{name: "a panic", code: "func F() int {\n\tvar m map[int]int\n\tm[1] = 1\n\treturn 1\n}\n", want: diagnose.Panic, contains: []string{"assignment to entry in nil map. Initialize the map", "p.go:5 in F"}},
 		{name: "infinite loop", code: "func F() int {\n\tfor n := 0; ; n++ {\n\t\tif n < 0 {\n\t\t\treturn 1\n\t\t}\n\t\tn = 0\n\t}\n}\n", want: diagnose.Hang, contains: []string{"in an infinite loop", "in F"}},
 		{name: "mutex locked twice", code: "import \"sync\"\n\nvar mu sync.Mutex\n\nfunc F() int {\n\tmu.Lock()\n\tmu.Lock()\n\treturn 1\n}\n", want: diagnose.Deadlock, contains: []string{"waiting for a mutex", "locks it again", "p.go:9 in F"}},
+		{name: "waits for a loop", code: "func F() int {\n\tc := make(chan int)\n\tgo func() {\n\t\tfor {\n\t\t}\n\t}()\n\treturn <-c\n}\n", want: diagnose.Hang, contains: []string{"in an infinite loop", "in F.func1"}},
 		{name: "deadlock in a bubble", code: "func F() int {\n\t<-make(chan int)\n\treturn 1\n}\n", want: diagnose.Deadlock, contains: []string{"All goroutines are blocked"}},
 		{name: "goroutine leak", code: "func F() int {\n\tgo func() { <-make(chan int) }()\n\treturn 1\n}\n", want: diagnose.Leak, contains: []string{"still running or blocked when the test ended", "p.go:4 in F"}},
 		{name: "concurrent map writes", code: "import \"sync\"\n\nfunc F() int {\n\tm := map[int]int{}\n\tvar w sync.WaitGroup\n\tfor range 2 {\n\t\tw.Go(func() {\n\t\t\tfor n := 0; ; n++ {\n\t\t\t\tm[n%7] = n\n\t\t\t}\n\t\t})\n\t}\n\tw.Wait()\n\treturn 1\n}\n", want: diagnose.Race, contains: []string{"the same map concurrently", "p.go:11 in F.func1"}},
@@ -58,6 +59,7 @@ import (
 	"testing/synctest"
 
 	p "github.com/protocluster/workshop/chapters/chapter9/%[1]s"
+	_ "github.com/protocluster/workshop/exercises_test/internal/hang"
 )
 
 func TestF(t *testing.T) {
@@ -155,6 +157,10 @@ Write at 0x00c000123456 by goroutine 12:
       /usr/local/go/src/internal/runtime/maps/runtime_faststr.go:263 +0x0
   github.com/protocluster/workshop/chapters/chapter9/01_p.(*Registry).Register()
       C:/course/chapters/chapter9/01_p/kinds.go:52 +0x2b0
+  github.com/protocluster/workshop/chapters/chapter9/01_p.register()
+      C:/course/chapters/chapter9/01_p/kinds.go:20 +0x2b0
+  github.com/protocluster/workshop/chapters/chapter9/01_p.Start()
+      C:/course/chapters/chapter9/01_p/kinds.go:10 +0x2b0
 Previous read at 0x00c000123456 by goroutine 11:
   github.com/protocluster/workshop/chapters/chapter9/01_p.(*Registry).Kinds()
       C:/course/chapters/chapter9/01_p/kinds.go:71 +0x1d0
@@ -167,7 +173,7 @@ func TestOf_RaceListsBothLocations(t *testing.T) {
 	r := &suite.Result{Exercise: c.Exercises()[0], Ended: suite.Failed,
 		Tests: []*suite.Test{{Name: "TestF", Ended: suite.Failed, Output: strings.Split(race, "\n")}}}
 	v := diagnose.Of(r)
-	if v == nil || v.Kind != diagnose.Race || strings.Join(v.Where, ", ") != "kinds.go:52 in (*Registry).Register, kinds.go:71 in (*Registry).Kinds" {
+	if v == nil || v.Kind != diagnose.Race || strings.Join(v.Where, ", ") != "write at kinds.go:52 in (*Registry).Register, read at kinds.go:71 in (*Registry).Kinds" {
 		t.Errorf("diagnosis = %+v", v)
 	}
 }
@@ -230,7 +236,7 @@ func TestOf_MissingImport(t *testing.T) {
 
 func TestOf_TimeoutInRecursion(t *testing.T) {
 	c := workshop(t, []row{{name: "p", code: good}})
-	lines := []string{"panic: test timed out after 20s", "goroutine 7 [copystack]:"}
+	lines := []string{"panic: test hung: busy for 20s", "goroutine 7 [copystack]:"}
 	for range 50 {
 		lines = append(lines, "github.com/protocluster/workshop/chapters/chapter9/01_p.F(...)", "\t/w/chapters/chapter9/01_p/p.go:3 +0xf")
 	}

@@ -17,6 +17,10 @@ type frame struct {
 	place string // "kinds.go:52 in (*Registry).Register"
 }
 
+func (f frame) locked() bool { return strings.Contains(f.state, "Mutex") }
+
+func (f frame) running() bool { return strings.HasPrefix(f.state, "runn") }
+
 var (
 	goroutine = regexp.MustCompile(`^goroutine \d+ .*?\[([^\]]*)\]:`)
 	file      = regexp.MustCompile(`([^/\\\s]+\.go:\d+)`)
@@ -60,6 +64,17 @@ func (s stack) where() []string {
 		}
 	}
 	return places
+}
+
+// suspectsFirst moves the frames that best explain a hang to the front: those that run, if the process
+// was busy, and otherwise those that wait for a mutex. The other goroutines usually wait for them.
+func (s stack) suspectsFirst(busy bool) stack {
+	suspect := frame.locked
+	if busy && slices.ContainsFunc(s, frame.running) {
+		suspect = frame.running
+	}
+	others := slices.DeleteFunc(slices.Clone(s), suspect)
+	return append(slices.DeleteFunc(slices.Clone(s), func(f frame) bool { return !suspect(f) }), others...)
 }
 
 // deep reports whether s looks like infinite recursion.

@@ -58,7 +58,7 @@ func (p *Checker) earlierStages(ctx context.Context, f *Result, e *course.Exerci
 }
 
 func incorrectProblems(r *suite.Result, w course.Wrong) []string {
-	if v := diagnose.Of(r); v != nil {
+	if diagnose.Of(r) != nil || r.Unjudged() != nil {
 		return []string{"does not run to completion: " + describeFailure(r)}
 	}
 	t := r.Test(w.Test)

@@ -147,6 +147,9 @@ func none(*course.Exercise) bool  { return false }
 
 // describeFailure returns a one-line description of why r is not solved.
 func describeFailure(r *suite.Result) string {
+	if err := r.Unjudged(); err != nil {
+		return err.Error()
+	}
 	if v := diagnose.Of(r); v != nil {
 		return v.Message + " " + strings.Join(v.Where, "; ")
 	}

@@ -128,6 +128,9 @@ func (r *Result) addTest(e event) {
 		}
 	case "pass", "fail", "skip":
 		t.subtestFailed = t.subtestFailed || e.Action == "fail" && t.TraceFile != ""
+		if t.unjudged != "" {
+			e.Action = string(Skipped)
+		}
 		if !sub {
 			t.Ended, t.Elapsed = worse(t.Ended, Outcome(e.Action)), seconds(e.Elapsed)
 		}
@@ -138,6 +141,10 @@ func (t *Test) attribute(key, value string) {
 	switch key {
 	case "misconception":
 		t.Misconception = value
+	case "awaits":
+		t.Awaits = value
+	case "unjudged":
+		t.unjudged = value
 	case trace.Attr:
 		if !t.subtestFailed {
 			t.TraceFile = value

@@ -27,12 +27,14 @@ type Test struct {
 	Output           []string
 	Steps            []string // its last steps, if Options.Steps was set
 	Misconception    string   // the misconception named by its failure, or ""
+	Awaits           string   // the exercise whose stub made it fail, or ""
 	Trace            string   // digest of its trace
 	TraceFile        string   // page that shows its trace, preferably of a failure, or ""
 	Nondeterministic bool     // the digest differed between runs
 	Elapsed          time.Duration
 
-	subtestFailed bool // TraceFile is final
+	subtestFailed bool   // TraceFile is final
+	unjudged      string // why the test has no verdict, in which case it counts as skipped
 }
 
 // Story returns the test's failure report without any crash output that follows it. It

@@ -42,12 +42,16 @@ type Options struct {
 	Steps    bool          // collect each test's last steps, even if it crashes
 	Price    bool          // also measure cost metrics, for exercises that have them
 	Width    int           // terminal width for test reports; 0 means the default
-	Timeout  time.Duration // per exercise; 0 means [Timeout]
+	Timeout  time.Duration // for a test that hangs; 0 means [Timeout]
 	Offline  bool          // disable module and toolchain downloads
 }
 
-// Timeout returns the default timeout for exercises, which stops infinite loops. An exercise
-// normally takes at most two seconds, and a stage of a project somewhat longer.
+// grace is the wall-clock time beyond the timeout after which a run ends without a verdict.
+const grace = 10 * time.Minute
+
+// Timeout returns the default timeout for each test or seed of exercises, which stops deadlocks and
+// infinite loops. The tests enforce it themselves, and don't count the time in which the machine keeps
+// them waiting. An exercise normally takes at most two seconds, and a stage of a project somewhat longer.
 func Timeout(exercises ...*course.Exercise) time.Duration {
 	if slices.ContainsFunc(exercises, (*course.Exercise).IsStage) {
 		return 90 * time.Second
@@ -82,6 +86,7 @@ func run(ctx context.Context, root string, exercises []*course.Exercise, o Optio
 	if len(exercises) == 0 {
 		return nil, nil
 	}
+	o.Timeout = cmp.Or(o.Timeout, Timeout(exercises...))
 	if o.TraceDir == "" {
 		if o.TraceDir = filepath.Join(root, ".workshop", "traces"); o.Overlay != "" {
 			o.TraceDir = trace.Off // don't overwrite the traces of the learner's own code
@@ -123,7 +128,7 @@ func run(ctx context.Context, root string, exercises []*course.Exercise, o Optio
 }
 
 func (o Options) arguments(exercises []*course.Exercise) []string {
-	args := []string{"test", "-json", "-timeout=" + cmp.Or(o.Timeout, Timeout(exercises...)).String()}
+	args := []string{"test", "-json", "-timeout=" + (o.Timeout + grace).String()}
 	add := func(condition bool, arg string) {
 		if condition {
 			args = append(args, arg)
@@ -164,6 +169,7 @@ func (o Options) environment() []string {
 		"WORKSHOP_SEED=" + number(o.Seed), "WORKSHOP_SEEDS=" + number(uint64(max(o.Seeds, 0))), "WORKSHOP_TRACE=" + flag(o.Trace),
 		"WORKSHOP_STEPS=" + flag(o.Steps), "WORKSHOP_FIRST=" + number(o.From), "WORKSHOP_WIDTH=" + number(uint64(max(o.Width, 0))),
 		"WORKSHOP_PRICE=" + flag(o.Price), trace.DirVariable + "=" + o.TraceDir, "TESTKIT_REPLAY=" + o.Schedule,
+		"WORKSHOP_LIMIT=" + o.Timeout.String(),
 	}
 	if o.Faults != "" {
 		variables = append(variables, "SCHEDULE="+o.Faults)

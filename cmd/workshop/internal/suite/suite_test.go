@@ -5,6 +5,7 @@ import (
 	"slices"
 	"strings"
 	"testing"
+	"time"
 
 	"github.com/protocluster/workshop/cmd/workshop/internal/course"
 	"github.com/protocluster/workshop/cmd/workshop/internal/fixture"
@@ -111,16 +112,16 @@ func TestCollect_BuildFailureIsIsolated(t *testing.T) {
 }
 
 func TestOptions(t *testing.T) {
-	o := Options{Overlay: "o.json", Race: true, Shuffle: true, First: true, Fresh: true, Run: "TestA", Seed: 7, Seeds: 200, Trace: true, Steps: true, Offline: true}
+	o := Options{Overlay: "o.json", Race: true, Shuffle: true, First: true, Fresh: true, Run: "TestA", Seed: 7, Seeds: 200, Trace: true, Steps: true, Offline: true, Timeout: 20 * time.Second}
 	args := strings.Join(o.arguments(exercises(t)[:1]), " ")
-	if want := "test -json -timeout=20s -overlay=o.json -race -shuffle=on -vet=off -count=1 -run=TestA ./exercises_test/chapter9/01_one -args -test.failfast"; args != want {
+	if want := "test -json -timeout=10m20s -overlay=o.json -race -shuffle=on -vet=off -count=1 -run=TestA ./exercises_test/chapter9/01_one -args -test.failfast"; args != want {
 		t.Errorf("arguments = %s\nwant %s", args, want)
 	}
 	env := strings.Join(o.environment(), " ")
-	if want := "WORKSHOP_SEED=7 WORKSHOP_SEEDS=200 WORKSHOP_TRACE=1 WORKSHOP_STEPS=1 WORKSHOP_FIRST= WORKSHOP_WIDTH= WORKSHOP_PRICE= TESTKIT_TRACES= TESTKIT_REPLAY= GOPROXY=off GOTOOLCHAIN=local"; env != want {
+	if want := "WORKSHOP_SEED=7 WORKSHOP_SEEDS=200 WORKSHOP_TRACE=1 WORKSHOP_STEPS=1 WORKSHOP_FIRST= WORKSHOP_WIDTH= WORKSHOP_PRICE= TESTKIT_TRACES= TESTKIT_REPLAY= WORKSHOP_LIMIT=20s GOPROXY=off GOTOOLCHAIN=local"; env != want {
 		t.Errorf("environment = %s\nwant %s", env, want)
 	}
-	if plain := strings.Join(Options{}.environment(), " "); plain != "WORKSHOP_SEED= WORKSHOP_SEEDS= WORKSHOP_TRACE= WORKSHOP_STEPS= WORKSHOP_FIRST= WORKSHOP_WIDTH= WORKSHOP_PRICE= TESTKIT_TRACES= TESTKIT_REPLAY=" {
+	if plain := strings.Join(Options{}.environment(), " "); plain != "WORKSHOP_SEED= WORKSHOP_SEEDS= WORKSHOP_TRACE= WORKSHOP_STEPS= WORKSHOP_FIRST= WORKSHOP_WIDTH= WORKSHOP_PRICE= TESTKIT_TRACES= TESTKIT_REPLAY= WORKSHOP_LIMIT=0s" {
 		t.Errorf("environment = %s, want all variables cleared", plain)
 	}
 }

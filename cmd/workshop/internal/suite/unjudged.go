@@ -1,0 +1,43 @@
+package suite
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+)
+
+// UnjudgedError reports a run that shows neither that an exercise is solved nor that it isn't.
+type UnjudgedError struct {
+	ID     string // of the exercise
+	Reason string // a clause
+}
+
+func (e *UnjudgedError) Error() string {
+	return fmt.Sprintf("no verdict on %s, because %s; nothing was recorded, so close other programs and run the tests again", e.ID, e.Reason)
+}
+
+// Unjudged returns an [*UnjudgedError] if the machine, rather than the code, may have made the run fail.
+func (r *Result) Unjudged() error {
+	if r.Ended != Failed {
+		return nil
+	}
+	lines, reason := slices.Clone(r.Output), ""
+	for _, t := range r.Tests {
+		lines = append(lines, t.Output...)
+		if t.unjudged != "" && r.First() == nil {
+			reason = t.unjudged
+		}
+	}
+	for _, line := range lines {
+		switch {
+		case strings.HasPrefix(line, "panic: test timed out"), strings.HasPrefix(line, "*** Test killed"):
+			reason = "the tests got too little CPU time to finish"
+		case line == "signal: killed" && reason == "":
+			reason = "the tests were killed, perhaps because your code or another program used up the memory"
+		}
+	}
+	if reason == "" {
+		return nil
+	}
+	return &UnjudgedError{r.Exercise.ID, reason}
+}
