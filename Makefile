@@ -57,7 +57,7 @@ page: $(SERVERS_$(PROVIDER)) ### Run three members and serve their dashboard at 
 LAB ?=
 
 .PHONY: lab lab-down
-lab: $(WORKSHOP) ### Start the failover lab in Docker (LAB=-code=mine runs your solutions)
+lab: $(WORKSHOP) ### Start the failover lab in Docker (LAB=-code=mine runs your solutions, LAB=-users=200 is lighter)
 	@$(WORKSHOP) lab up $(LAB)
 lab-down: $(WORKSHOP) ### Stop the lab and remove its containers
 	@$(WORKSHOP) lab down

@@ -5,6 +5,7 @@ import (
 	"flag"
 	"fmt"
 	"slices"
+	"strconv"
 	"strings"
 	"time"
 
@@ -14,7 +15,7 @@ import (
 
 // labCommands lists the lab's subcommands in the order the help shows them.
 var labCommands = []struct{ name, args, brief string }{
-	{"up", "[-code mine] [-port 8080]", "start the lab; -code is library, solutions or mine"},
+	{"up", "[-code mine] [-users N]", "start the lab; -code is library, solutions or mine"},
 	{"status", "", "show the containers and the users on each member"},
 	{"predict", "SCENARIO", "predict the outcome of a scenario"},
 	{"play", "SCENARIO", "run a scenario: kill, zombie, consul, split, rolling or database"},
@@ -32,6 +33,7 @@ var labCommands = []struct{ name, args, brief string }{
 type labOptions struct {
 	code    string
 	port    int
+	users   int
 	project string
 	lookup  string
 	forget  bool
@@ -43,6 +45,7 @@ func runLab(ctx context.Context, a *app, args []string) error {
 	rest, err := flags("lab", args, func(f *flag.FlagSet) {
 		f.StringVar(&o.code, "code", string(lab.Library), "identity lookup that the members run: library, solutions or mine")
 		f.IntVar(&o.port, "port", lab.Port, "dashboard port on 127.0.0.1")
+		f.IntVar(&o.users, "users", 0, "`number` of users; 0 means 1,000, and 200 suits a small machine")
 		f.StringVar(&o.project, "project", lab.Project, "Docker Compose project `name`")
 		f.StringVar(&o.lookup, "lookup", "", "pass this `lookup` to cmd/member instead of the one implied by -code")
 		f.BoolVar(&o.forget, "forget", false, "run without PostgreSQL, so users lose their visit counts on deactivation")
@@ -100,8 +103,11 @@ func labUp(ctx context.Context, a *app, l *lab.Lab, o labOptions) error {
 	if !slices.Contains(lab.Codes, lab.Code(o.code)) {
 		return &usageError{fmt.Sprintf("unknown -code %q; use library, solutions or mine", o.code)}
 	}
+	if watched, _ := strconv.Atoi(lab.Watched); o.users != 0 && o.users <= watched {
+		return &usageError{fmt.Sprintf("-users must be more than %d, because the scenarios follow user/%[1]d", watched)}
+	}
 	began := time.Now()
-	if err := l.Up(ctx, lab.Options{Code: lab.Code(o.code), Port: o.port, Lookup: o.lookup, Forget: o.forget}); err != nil {
+	if err := l.Up(ctx, lab.Options{Code: lab.Code(o.code), Port: o.port, Users: o.users, Lookup: o.lookup, Forget: o.forget}); err != nil {
 		return err
 	}
 	a.term.printf("The lab started in %.1f s. Dashboard: http://127.0.0.1:%d\n", time.Since(began).Seconds(), o.port)
@@ -265,6 +271,10 @@ func labCheck(ctx context.Context, a *app, l *lab.Lab) error {
 	a.term.printf("\nFull report: %s\n", c.File)
 	if c.Prediction != nil {
 		a.printScore(c)
+	}
+	if c.Unscored != "" {
+		a.term.printf("\nYour prediction was not scored, because %s\nIt is kept until you play the scenario again or restart the lab.\n",
+			c.Unscored)
 	}
 	if !c.OK() {
 		return errFailed

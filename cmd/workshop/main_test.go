@@ -171,6 +171,7 @@ func TestLearner_UsageErrors(t *testing.T) {
 	l.run(0, "", "lab").has("lab up", "lab predict SCENARIO", "remove the lab's containers, networks and volume", "11_lab")
 	l.run(2, "", "lab", "explode").has(`unknown lab command "explode"`)
 	l.run(2, "", "lab", "up", "-code", "theirs").has(`unknown -code "theirs"; use library, solutions or mine`)
+	l.run(2, "", "lab", "up", "-users", "5").has("-users must be more than 123")
 	l.run(2, "", "lab", "play", "flood").has(`unknown scenario "flood"`, "kill, zombie, consul, split, rolling")
 	l.run(2, "", "lab", "predict").has("needs a scenario")
 	project := "-project=" + filepath.Base(l.root) // never the lab that may be running on this machine

@@ -22,6 +22,7 @@ type Checked struct {
 
 	Scenario   *Scenario // the scenario that Prediction is about, or nil
 	Prediction *Prediction
+	Unscored   string // why a prediction was kept for the next check instead, and what to do, or ""
 }
 
 // Finding reports whether one of the cluster's guarantees held.
@@ -56,23 +57,30 @@ func (l *Lab) Check(ctx context.Context) (*Checked, error) {
 	if err != nil {
 		return nil, errors.Join(settle, err)
 	}
-	overload := l.overloadNote()
+	load, options := l.loadDuring(actions), Options{Code: s.Code, Port: s.Port, Users: r.Users, Forget: s.Forget}
+	overload := overloadNote(load, options)
 	c := evaluate(s.Code, r, actions, overload)
 	c.Findings = append(c.Findings, departures(r, history, overload))
 	if settle != nil {
 		c.Findings = append(c.Findings, Finding{Text: settle.Error() + overload})
 	}
-	if p := s.Prediction; p != nil {
+	switch p := s.Prediction; {
+	case p == nil:
+	case load != "":
+		c.Unscored = fmt.Sprintf("this machine was overloaded (%s); %s", load, options.relief())
+	case len(actions) > 0 && slices.ContainsFunc(c.Findings, func(f Finding) bool { return f.Warn }):
+		c.Unscored = "slow replies distorted the run, as the warning shows; " + options.relief()
+	default:
 		scenario, err := FindScenario(p.Scenario)
 		if err != nil {
 			return nil, err
 		}
-		c.Scenario, c.Prediction = &scenario, p
+		c.Scenario, c.Prediction, s.Prediction = &scenario, p, nil
 	}
 	if err := l.files.saveCheck(c, r, actions); err != nil {
 		return nil, err
 	}
-	s.Since, s.Prediction = time.Now(), nil
+	s.Since = time.Now()
 	return c, l.files.saveState(s)
 }
 

@@ -276,3 +276,38 @@ func TestScenarios_StatementsDependOnFacts(t *testing.T) {
 		t.Errorf("FindScenario(flood) = %v, want an error that lists the scenarios", err)
 	}
 }
+
+func TestCheck_KeepsPredictionOfDistortedRun(t *testing.T) {
+	duringFault := killed()
+	duringFault.Load = "load average 20 on 2 CPUs"
+	for name, row := range map[string]struct {
+		load    string
+		actions []lab.Action
+	}{
+		"overloaded now":              {"9999", []lab.Action{killed()}},
+		"overloaded during the fault": {"0", []lab.Action{duringFault}},
+		"slow replies":                {"0", []lab.Action{{Verb: lab.Partition, Who: "member-2", With: "consul"}}},
+	} {
+		t.Run(name, func(t *testing.T) {
+			f := machine(t, "none) ;;")
+			f.runs(1, 1)
+			fixture.Write(t, f.root, "loadavg", row.load)
+			r := failover()
+			r.Users, r.Outages = 1000, []checker.Outage{{User: "1", From: at(2000), To: at(2400)}}
+			f.sees(r)
+			if err := f.Predict(&lab.Prediction{Scenario: "kill"}); err != nil {
+				t.Fatal(err)
+			}
+			for i := range row.actions {
+				row.actions[i].At = time.Now()
+			}
+			f.did(row.actions...)
+			if c := f.checks(); c.Prediction != nil || !strings.Contains(c.Unscored, "lab up -users 200") {
+				t.Errorf("prediction = %v, unscored = %q; want no score, and advice", c.Prediction, c.Unscored)
+			}
+			if c := f.checks(); c.Prediction == nil && c.Unscored == "" {
+				t.Error("the prediction was not kept")
+			}
+		})
+	}
+}

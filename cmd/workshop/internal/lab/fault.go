@@ -75,7 +75,7 @@ func (l *Lab) Do(ctx context.Context, verb Verb, who, with string) error {
 	if err != nil {
 		return err
 	}
-	a.Took = time.Since(a.At)
+	a.Took, a.Load = time.Since(a.At), l.load()
 	return l.files.appendAction(a)
 }
 

@@ -5,28 +5,65 @@ import (
 	"fmt"
 	"os"
 	"runtime"
+	"slices"
 	"strconv"
 	"strings"
 )
 
-// overloadNote returns a line to append to a message about an outage, pointing out that
-// this machine is overloaded and the cluster may be fine. It returns "" if the load is
+// fewUsers is a number of users that a small machine can serve.
+const fewUsers = 200
+
+// load returns a description of this machine's load if it is overloaded, and "" if the load is
 // normal or unknown.
-func (l *Lab) overloadNote() string {
+func (l *Lab) load() string {
 	text, err := os.ReadFile(cmp.Or(l.LoadFile, "/proc/loadavg"))
 	if err != nil {
 		return ""
 	}
-	return loadNote(string(text), runtime.NumCPU())
+	return excessLoad(string(text), runtime.NumCPU())
 }
 
-// loadNote implements overloadNote, using the one-minute load average from /proc/loadavg.
-func loadNote(loadavg string, processors int) string {
+// excessLoad implements load, using the one-minute load average from /proc/loadavg.
+func excessLoad(loadavg string, processors int) string {
 	minute, _, _ := strings.Cut(loadavg, " ")
 	load, err := strconv.ParseFloat(minute, 64)
 	if err != nil || load < 3*float64(processors) {
 		return ""
 	}
-	return fmt.Sprintf("\nthis machine is overloaded, which may be the cause (load average %.0f on %d CPUs)\nstop "+
-		"other programs and play the scenario again", load, processors)
+	return fmt.Sprintf("load average %.0f on %d CPUs", load, processors)
+}
+
+// loadDuring is like load, but also considers the load at the time of each action.
+func (l *Lab) loadDuring(actions []Action) string {
+	if i := slices.IndexFunc(actions, func(a Action) bool { return a.Load != "" }); i >= 0 {
+		return actions[i].Load
+	}
+	return l.load()
+}
+
+// overloadNote returns lines to append to a message about an outage, pointing out that
+// this machine is overloaded and the cluster may be fine. It returns "" if load is "".
+func overloadNote(load string, o Options) string {
+	if load == "" {
+		return ""
+	}
+	return fmt.Sprintf("\nthis machine is overloaded, which may be the cause (%s)\n%s", load, o.relief())
+}
+
+// relief returns advice on how to lighten the load of a lab that was started with o.
+func (o Options) relief() string {
+	if o.Users > 0 && o.Users <= fewUsers {
+		return "stop other programs"
+	}
+	command := fmt.Sprint("go tool workshop lab up -users ", fewUsers)
+	if o.Code != Library {
+		command += " -code " + string(o.Code)
+	}
+	if o.Port != Port {
+		command += fmt.Sprint(" -port ", o.Port)
+	}
+	if o.Forget {
+		command += " -forget"
+	}
+	return "stop other programs, or restart the lab with fewer users: " + command
 }

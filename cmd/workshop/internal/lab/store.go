@@ -26,6 +26,7 @@ type state struct {
 	ClientPort int         `json:"clientPort"` // the client's own dashboard, without buttons
 	Token      string      `json:"token"`      // authorizes requests to the control server
 	Since      time.Time   `json:"since"`      // earlier events have already been reported
+	Forget     bool        `json:"forget,omitempty"`
 	Prediction *Prediction `json:"prediction,omitempty"`
 }
 
@@ -59,6 +60,7 @@ type Action struct {
 	Who  string    `json:"who"`
 	With string    `json:"with,omitempty"` // the other side of a partition
 	Took Duration  `json:"took,omitzero"`  // how long Docker took
+	Load string    `json:"load,omitempty"` // set if the machine was overloaded
 }
 
 // Duration is an alias for [time.Duration].

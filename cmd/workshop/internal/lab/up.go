@@ -8,6 +8,7 @@ import (
 	"fmt"
 	"net"
 	"os"
+	"strconv"
 	"strings"
 	"time"
 
@@ -18,13 +19,18 @@ import (
 type Options struct {
 	Code   Code
 	Port   int    // the dashboard's port on 127.0.0.1
+	Users  int    // number of users; 0 means $LAB_USERS, or else 1,000
 	Lookup string // overrides the lookup implied by Code; for testing the check itself
 	Forget bool   // run without PostgreSQL, so users lose their visit counts on deactivation
 }
 
 // Up builds the members and starts the lab, first removing any lab that is already
-// running. It returns once the dashboard is up and all users respond.
+// running. It returns once the dashboard is up and all users respond. On an overloaded
+// machine, it suggests fewer users.
 func (l *Lab) Up(ctx context.Context, o Options) error {
+	if o.Users == 0 {
+		o.Users, _ = strconv.Atoi(os.Getenv("LAB_USERS")) // the Compose file has the default
+	}
 	arch, err := l.images.arch(ctx)
 	if err != nil {
 		return err
@@ -61,7 +67,7 @@ func (l *Lab) Up(ctx context.Context, o Options) error {
 	if clientPort == o.Port {
 		clientPort = free[1]
 	}
-	s := &state{Code: o.Code, Port: o.Port, ClientPort: clientPort, Token: rand.Text(), Since: time.Now()}
+	s := &state{Code: o.Code, Port: o.Port, ClientPort: clientPort, Token: rand.Text(), Since: time.Now(), Forget: o.Forget}
 	if err := os.Remove(l.files.path("actions.jsonl")); err != nil && !errors.Is(err, os.ErrNotExist) {
 		return err
 	}
@@ -72,6 +78,9 @@ func (l *Lab) Up(ctx context.Context, o Options) error {
 		"CONSUL_IMAGE=" + consul, "MEMBER_IMAGE=" + o.Code.image(),
 		"MEMBER_LOOKUP=" + cmp.Or(o.Lookup, o.Code.lookup()), fmt.Sprint("LAB_PORT=", clientPort),
 	}, []string{"client"} // Compose also starts its dependencies
+	if o.Users > 0 {
+		env = append(env, fmt.Sprint("LAB_USERS=", o.Users))
+	}
 	if postgres == "" {
 		l.Log.Printf("starting Consul, three members and a client")
 		env = append(env, "MEMBER_STORE=")
@@ -79,6 +88,11 @@ func (l *Lab) Up(ctx context.Context, o Options) error {
 		l.Log.Printf("starting Consul, PostgreSQL, three members and a client")
 		env, services = append(env, "POSTGRES_IMAGE="+postgres), append(services, database)
 	}
+	defer func() {
+		if load := l.load(); load != "" && ctx.Err() == nil {
+			l.Log.Printf("this machine is overloaded (%s), which can distort the lab; %s", load, o.relief())
+		}
+	}()
 	if err := l.project.start(ctx, env, services); err != nil {
 		return err
 	}

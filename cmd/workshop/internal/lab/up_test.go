@@ -95,6 +95,15 @@ func TestUp_WithoutPostgreSQL(t *testing.T) {
 	}
 }
 
+func TestUp_SuggestsFewerUsersWhenOverloaded(t *testing.T) {
+	t.Setenv("LAB_USERS", "")
+	f := machine(t, `ps*) ;; *" up "*) echo "LAB_USERS=$LAB_USERS" >>$ROOT/calls; exit 1 ;;`)
+	fixture.Write(t, f.root, "loadavg", "9999")
+	require.Error(t, f.Up(t.Context(), lab.Options{Code: lab.Library, Port: port(t), Users: 500}), "the fake Compose always fails")
+	assert.Contains(t, f.calls(), "LAB_USERS=500")
+	assert.Contains(t, strings.Join(f.logged, "\n"), "go tool workshop lab up -users 200")
+}
+
 func TestUp_PortInUse(t *testing.T) {
 	listener, err := net.Listen("tcp", "127.0.0.1:0")
 	if err != nil {
