@@ -70,9 +70,9 @@ func printResult(term *terminal, r *suite.Result, raceSkipReason string) error {
 	return printFirstFailure(term, r)
 }
 
-// printFirstFailure prints the report of r's first failing test, and the likely misconception.
+// printFirstFailure prints the report of the test that best explains r's failures, and the likely misconception.
 func printFirstFailure(term *terminal, r *suite.Result) error {
-	first := r.First()
+	first := misconception.Evidence(r)
 	if first == nil {
 		return nil
 	}

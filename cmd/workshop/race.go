@@ -15,25 +15,26 @@ const raceOverhead = 3
 
 // races reruns the passing exercises with the race detector and replaces the result of
 // any that has a data race, since such code does not count as solved, or that gets no verdict.
-// If the detector cannot run, races records the reason in rn.raceSkipReason.
+// It also reruns an exercise that crashed on a concurrent map access, because only the detector shows
+// both accesses. If the detector cannot run, races records the reason in rn.raceSkipReason.
 func (rn *runner) races(ctx context.Context, results []*suite.Result) error {
-	var green []*course.Exercise
+	var suspects []*course.Exercise
 	for _, r := range results {
-		if r.Solved() {
-			green = append(green, r.Exercise)
+		if v := diagnose.Of(r); r.Solved() || v != nil && v.Kind == diagnose.Race {
+			suspects = append(suspects, r.Exercise)
 		}
 	}
 	rn.raceSkipReason = ""
-	if len(green) == 0 {
+	if len(suspects) == 0 {
 		return nil
 	}
 	if !rn.detector() {
 		rn.raceSkipReason = "no C compiler was found. Install gcc or clang, then run the tests again."
 		return ctx.Err()
 	}
-	rn.term.note("Tests pass. Checking for data races, which takes a minute the first time…")
+	rn.term.note("Checking for data races, which takes a minute the first time…")
 	defer rn.term.erase()
-	raced, err := suite.Run(ctx, rn.course.Root, green, suite.Options{Race: true, Timeout: raceOverhead * suite.Timeout(green...)})
+	raced, err := suite.Run(ctx, rn.course.Root, suspects, suite.Options{Race: true, Timeout: raceOverhead * suite.Timeout(suspects...)})
 	if err != nil {
 		rn.raceSkipReason = err.Error() // unsupported platform, or not enough disk space
 		return ctx.Err()
@@ -43,7 +44,7 @@ func (rn *runner) races(ctx context.Context, results []*suite.Result) error {
 			continue // ignore failures caused by the detector's overhead
 		}
 		for i, r := range results {
-			if r.Exercise == again.Exercise {
+			if r.Exercise == again.Exercise && (r.Solved() || again.Unjudged() == nil) {
 				results[i] = again
 			}
 		}

@@ -11,6 +11,7 @@ import (
 	"strings"
 
 	"github.com/protocluster/workshop/cmd/workshop/internal/course"
+	"github.com/protocluster/workshop/cmd/workshop/internal/misconception"
 	"github.com/protocluster/workshop/cmd/workshop/internal/suite"
 )
 
@@ -157,10 +158,10 @@ func replay(ctx context.Context, a *app, args []string) error {
 	return nil
 }
 
-// examples returns the first failing test of r, or else the tests that demonstrate a
+// examples returns the test that best explains the failures in r, or else the tests that demonstrate a
 // limitation. If there are none, it returns all tests.
 func examples(r *suite.Result) []*suite.Test {
-	if first := r.First(); first != nil {
+	if first := misconception.Evidence(r); first != nil {
 		return []*suite.Test{first}
 	}
 	limitations := slices.DeleteFunc(slices.Clone(r.Tests), func(t *suite.Test) bool {

@@ -11,6 +11,7 @@ import (
 	"runtime"
 
 	"github.com/protocluster/workshop/cmd/workshop/internal/course"
+	"github.com/protocluster/workshop/cmd/workshop/internal/misconception"
 	"github.com/protocluster/workshop/cmd/workshop/internal/suite"
 	"github.com/protocluster/workshop/cmd/workshop/internal/variant"
 	"github.com/protocluster/workshop/internal/trace"
@@ -60,8 +61,12 @@ func showTrace(ctx context.Context, a *app, args []string) error {
 	return ctx.Err()
 }
 
-// tracedTest returns the first failed test that has a trace, or else the first passing one, or nil.
+// tracedTest returns a test that has a trace, or nil. It prefers the one whose report the test command
+// shows, then the first failed one, then the first passing one.
 func tracedTest(r *suite.Result) (passing *suite.Test) {
+	if t := misconception.Evidence(r); t != nil && t.TraceFile != "" {
+		return t
+	}
 	for _, name := range r.Exercise.Tests {
 		switch t := r.Test(name); {
 		case t == nil || t.TraceFile == "":

@@ -250,6 +250,41 @@ func TestAsk_DoesNotPostAfterDeadline(t *testing.T) {
 	}
 }
 
+func TestAsk_ReturnsCtxErr(t *testing.T) {
+	s := story.Begin(t, "Ask returns ctx.Err() for a canceled context, whatever the time and cause of the cancellation.")
+	d := open(s)
+	cause := errors.New("the caller went home")
+	check := func(when string, err error) {
+		s.Note("", "ctx is canceled with a cause %s; Ask returns %v", when, err)
+		if errors.Is(err, context.Canceled) {
+			return
+		}
+		f := story.Failure{Happened: "ctx was canceled with a cause " + when + ".", Got: err, Want: context.Canceled, Read: "timeouts-and-cancellation"}
+		switch {
+		case errors.Is(err, cause):
+			f.Misconception, f.Lesson = "the-cause-is-the-error", "The cause can be any error. Callers recognize a cancellation by ctx.Err()."
+		case errors.Is(err, context.DeadlineExceeded):
+			f.Misconception, f.Lesson = "done-means-expired", "This context has no deadline. Return ctx.Err(), which reports why it is done."
+		}
+		s.Fatal(f.If(f.Lesson != ""))
+	}
+	ctx, cancel := context.WithCancelCause(t.Context())
+	defer cancel(nil)
+	_, waits := d.startAsk(ctx, "is there tea?")
+	cancel(cause)
+	check("while Ask was waiting", d.await(waits, stillWaiting).err)
+	var err error
+	s.Returns(func() { _, err = ask.Ask(ctx, d.post, "is there milk?") }, stillWaiting)
+	check("before the call", err)
+	if len(d.mail) != 0 {
+		s.Fatal(story.Failure{
+			Misconception: "asks-for-nobody",
+			Happened:      "ctx was already canceled when Ask was called, but the request was posted anyway.",
+			Lesson:        "A context can be done before its deadline, or without having one.", Read: "timeouts-and-cancellation",
+		})
+	}
+}
+
 func TestAsk_ReturnsPostError(t *testing.T) {
 	s := story.Begin(t, "If the mailbox rejects the request, Ask returns that error immediately.")
 	d := open(s)

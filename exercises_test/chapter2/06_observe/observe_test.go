@@ -102,7 +102,7 @@ func TestMiddleware_CountsPanicInStarted(t *testing.T) {
 			Happened: "A worker panicked in Started, was restarted, and is now running.",
 			Lesson:   "The failed instance still receives Restarting, which decrements Living. Its Started must count, even though it panicked.",
 			Read:     "counting-running-actors",
-		})
+		}.If(stats.Living < 1))
 	})
 }
 
@@ -345,7 +345,7 @@ func TestMeter_ConcurrentUse(t *testing.T) {
 			Happened: "Fifty workers finished at the same time, while fifty dead letters were published.",
 			Lesson:   "Without synchronization, two concurrent increments can write the same value, and one update is lost.",
 			Read:     "locking",
-		})
+		}.If(w.read("worker").Handled > 0 && w.Lost() > 0))
 	})
 }
 

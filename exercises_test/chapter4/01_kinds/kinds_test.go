@@ -24,7 +24,7 @@ func kind(name string) cluster.Kind {
 func register(s *story.Story, r *kinds.Registry, k cluster.Kind) {
 	s.Need(s.Did(fmt.Sprintf("Register(%q)", k.Name), r.Register(k)), story.Failure{
 		Happened: fmt.Sprintf("Register rejected %q, a valid name that wasn't registered yet.", k.Name),
-		Lesson:   "Reject a name only if it is empty, contains a slash, or is already registered.",
+		Lesson:   "Reject a name only if it is empty, contains a slash, or is already in this registry. Each registry has its own kinds.",
 		Read:     "what-to-write",
 	})
 }

@@ -382,7 +382,41 @@ func TestRequest_HonorsRetryAfter(t *testing.T) {
 				Lesson: "A RetryAfter of zero means that the member has no estimate. Add RetryAfter to your backoff " +
 					"instead of replacing the backoff with it.",
 				Read: "backoff-and-jitter",
-			}.If(len(pauses) > 0 && pauses[0] < time.Millisecond))
+			}.If(len(pauses) > 0 && pauses[0] == 0))
+		}
+	})
+}
+
+func TestRequest_RetryAfterHasJitter(t *testing.T) {
+	story.Bubble(t, "A hundred requests that get the same RetryAfter do not retry together.", func(t *testing.T, s *story.Story) {
+		s.Untimed()
+		w := newWorld(t, s)
+		w.works("Request failed, although the router returned no errors.")
+		const callers, retryAfter = 100, 2 * time.Second
+		w.deliver = func(nth int, _ *actor.PID) (any, error) {
+			if nth <= 1+callers {
+				return nil, &actor.RejectedError{Reason: actor.ErrNotDelivered, RetryAfter: retryAfter}
+			}
+			return usualReply, nil
+		}
+		var all sync.WaitGroup
+		for range callers {
+			all.Go(func() { _, _ = w.request(defaultTimeout) })
+		}
+		all.Wait()
+		instants, together := make(map[time.Duration]int), 0
+		for _, at := range w.attempts[min(1+callers, len(w.attempts)):] {
+			instants[at]++
+			together = max(together, instants[at])
+		}
+		if together > callers/2 {
+			s.Fatal(story.Failure{
+				Misconception: "retry-after-is-the-delay",
+				Happened:      "A hundred requests were rejected at the same instant, each with RetryAfter 2s.",
+				Got:           fmt.Sprintf("%d retries at the same instant", together), Want: "retries spread over time, after 2s",
+				Lesson: "RetryAfter is the same for every caller. If they all wait exactly that long, they return as a thundering herd.",
+				Read:   "backoff-and-jitter",
+			}.If(instants[w.attempts[1]+retryAfter] == together))
 		}
 	})
 }

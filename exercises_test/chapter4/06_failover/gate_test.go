@@ -273,11 +273,23 @@ func TestAdmit_WaitsForFailedOwner(t *testing.T) {
 		Lesson:        "Measure the wait from the view change, not from the call to Admit.", Read: "waiting-for-previous-owners",
 	})
 	g.change(20*time.Second, view(3, "n2 down", "n3"))
+	early := story.Failure{
+		Misconception: "only-the-last-owner",
+		Happened:      "n2, the owner of user/2, was marked as down at 20s and is missing from the next view.",
+		Lesson: "user/2 was rejected at 20s, so the wait began, but it ended too soon. Does it survive the view change at " +
+			"20.5s? Views can change faster than leases expire.",
+		Read: "waiting-for-previous-owners",
+	}
+	if g.admit(20*time.Second, user2) == nil {
+		early.Misconception, early.Read = "", "leases"
+		early.Lesson = "A member that is marked as down may still be running, just like one that is missing from the view."
+	}
 	g.change(20500*time.Millisecond, view(4, "n3"))
-	g.opens(20*time.Second+term, user2, story.Failure{
-		Happened: "n2, the owner of user/2, was marked as down at 20s and is missing from the next view.",
-		Lesson:   "A member that is marked as down may still be running, just like one that is missing from the view.", Read: "leases",
-	}, story.Failure{Happened: "n2 has been down for one lease duration.", Lesson: "Its lease has expired.", Read: "waiting-for-previous-owners"})
+	g.opens(20*time.Second+term, user2, early, story.Failure{
+		Happened: "n2 was marked as down at 20s and removed at 20.5s. No member has owned user/2 since 20s.",
+		Lesson:   "The last lease under which user/2 could be active expires at 22s. The view change at 20.5s must not extend the wait.",
+		Read:     "waiting-for-previous-owners",
+	})
 }
 
 func TestAdmit_CallsOwnerWithoutLock(t *testing.T) {

@@ -255,7 +255,7 @@ func TestChange_UnreachableVotersStillCount(t *testing.T) {
 	q.until(2200*time.Millisecond, 900*time.Millisecond, story.Failure{
 		Misconception: "majority-of-the-visible",
 		Happened:      "n1 and n2 are partitioned from the other three, and detect it at 2s. n2 has voted since then. The others last voted at 900ms.",
-		Lesson:        "The other side runs the same code. If each side counts only the members it can see, each has a majority (split brain).",
+		Lesson:        "The other side runs the same code. If each side counts only the members it can see, or lets them alone approve new voters, each has a majority (split brain).",
 		Read:          "the-voting-set",
 	})
 	q.change(4*time.Second, "n1, n2, n3, n4, n5")

@@ -120,7 +120,7 @@ func TestBreak_ReturnsAtMostThreeFaults(t *testing.T) {
 				Misconception: "twenty-faults",
 				Happened:      "The schedule breaks the cluster, but it is too long to show why.",
 				Got:           fmt.Sprintf("%d faults", len(found)), Want: "at most three",
-				Lesson: "Shrink it: remove a fault, and check whether the rest still breaks the cluster.",
+				Lesson: "Shrink it: remove one fault at a time, and check whether the rest still breaks the cluster.",
 				Read:   "shrinking",
 			}.If(len(found) >= nemesis.Faults))
 		}

@@ -94,6 +94,15 @@ func TestMailer_CatchesLateDelivery(t *testing.T) {
 	})
 }
 
+func TestMailer_CatchesSlightlyLateDelivery(t *testing.T) {
+	accepted(t, "Your test catches letters that miss the 50ms limit by more than 2ms.").Catches(barelyLate, story.Failure{
+		Misconception: "adds-a-margin",
+		Happened:      "The contract allows 50ms.",
+		Lesson:        "A margin hides every delay that is shorter than it. Virtual time is exact, so check right after the limit.",
+		Read:          "keeping-the-test-strict",
+	}.If(judge.Try(t, late.Name).Ending == judge.Failed))
+}
+
 func TestMailer_CatchesMissedFirstSubscriber(t *testing.T) {
 	accepted(t, "Your test checks the first subscriber too.").Catches(forgetsAnn, story.Failure{Misconception: "the-last-speaks-for-all",
 		Happened: "bob receives every letter, and ann receives none.", Lesson: "Check every inbox.", Read: "the-mailers-contract",

@@ -132,6 +132,7 @@ var (
 	forgetsAnn     = subject("forgets-ann", "ignores its first subscriber", 1, 1, flaws{forgetsAnn: true}, quick)
 	garbles        = subject("garbles", "changes the text of a letter", 1, 1, flaws{garbles: true}, quick)
 	late           = subject("late", "takes 63ms per letter", 1, 1, flaws{}, steady(63*time.Millisecond))
+	barelyLate     = subject("barely-late", "takes 52.5ms per letter", 1, 1, flaws{}, steady(52500*time.Microsecond))
 	anHourLater    = subject("an-hour-later", "delivers each letter again after an hour", 1, 1, flaws{twice: time.Hour}, quick)
 )
 
@@ -140,6 +141,6 @@ func TestMain(m *testing.M) {
 		subject("five-hundred-runs", "", 1, 500, flaws{}, rare(map[int]time.Duration{137: 12 * time.Millisecond, 301: 16 * time.Millisecond, 420: 14 * time.Millisecond})),
 		subject("the-next-five-hundred", "", 501, 1000, flaws{}, rare(map[int]time.Duration{733: 49 * time.Millisecond})),
 		subject("overtaking", "", 1, 5, flaws{}, overtaking),
-		losesTheFirst, losesTheSecond, twiceAtOnce, twiceLater, forgetsAnn, forgetsBob, garbles, late, anHourLater,
+		losesTheFirst, losesTheSecond, twiceAtOnce, twiceLater, forgetsAnn, forgetsBob, garbles, late, barelyLate, anHourLater,
 	})
 }

@@ -154,6 +154,9 @@ func (s *Story) Fatal(f Failure) {
 	if t != nil && f.Misconception != "" {
 		t.Attr("misconception", f.Misconception)
 	}
+	if f.Lesson != "" && f.Lesson != noLesson {
+		s.t.Attr("lesson", "true")
+	}
 	fmt.Fprint(s.t.Output(), s.report(f, s.savePage(&f)))
 	s.t.FailNow()
 }

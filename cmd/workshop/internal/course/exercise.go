@@ -47,6 +47,7 @@ const (
 type Wrong struct {
 	Misconception string // its directory, and the name that the failing test reports
 	Test          string // the test that targets the misconception
+	Also          string // an earlier test that fails with a lesson that is true of this solution too
 }
 
 // Change describes a change to the tests that can fail a solution that passed before.
@@ -236,6 +237,9 @@ func (e *Exercise) validate(known map[string]bool) []error {
 	for _, w := range e.Wrong {
 		if !slices.Contains(e.Tests, w.Test) {
 			fault("%q should fail %q, which is not one of the exercise's tests", w.Misconception, w.Test)
+		}
+		if w.Also != "" && !slices.Contains(e.Tests, w.Also) {
+			fault("%q also fails %q, which is not one of the exercise's tests", w.Misconception, w.Also)
 		}
 	}
 	for i, c := range e.Changes {

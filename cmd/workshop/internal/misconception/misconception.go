@@ -82,6 +82,20 @@ func Match(r *suite.Result) (*Misconception, error) {
 	return nil, nil
 }
 
+// Evidence returns the failing test to show for r, or nil. That is the first test that names the
+// misconception that [Match] finds, because earlier tests may fail only as a side effect. Without a
+// match, it is the first failing test.
+func Evidence(r *suite.Result) *suite.Test {
+	if b, _ := Match(r); b != nil { // callers of Match report its errors
+		for _, name := range r.Exercise.Tests {
+			if t := r.Test(name); t != nil && t.Misconception == b.Misconception {
+				return t
+			}
+		}
+	}
+	return r.First()
+}
+
 // named returns the misconceptions named by the failing tests in r.
 func named(r *suite.Result) []string {
 	var names []string

@@ -14,7 +14,8 @@ import (
 )
 
 // wrong checks that each incorrect solution fails the test listed in the manifest, that
-// the test names its misconception, and that it is not diagnosed as a different one.
+// the test names its misconception, and that neither the diagnosis nor the first failure
+// blames a different one.
 func (p *Checker) wrong(ctx context.Context) (Result, error) {
 	var f Result
 	count := 0
@@ -69,6 +70,10 @@ func incorrectProblems(r *suite.Result, w course.Wrong) []string {
 		return []string{fmt.Sprintf("fails %s with the misconception %q", w.Test, t.Misconception)}
 	}
 	var problems []string
+	if first := r.First(); first.Lesson && first.Misconception != w.Misconception && first.Name != w.Also {
+		problems = append(problems, fmt.Sprintf("first fails %s, with a lesson about another mistake; guard that lesson with "+
+			`Failure.If or, if it is true of this solution too, add "also": %[1]q to the solution's entry in the manifest`, first.Name))
+	}
 	for _, t := range r.Tests {
 		if t.Ended == suite.Failed {
 			if problem := checkReport(r.Exercise, t); problem != "" {

@@ -141,6 +141,8 @@ func (t *Test) attribute(key, value string) {
 	switch key {
 	case "misconception":
 		t.Misconception = value
+	case "lesson":
+		t.Lesson = true
 	case "awaits":
 		t.Awaits = value
 	case "unjudged":

@@ -27,6 +27,7 @@ type Test struct {
 	Output           []string
 	Steps            []string // its last steps, if Options.Steps was set
 	Misconception    string   // the misconception named by its failure, or ""
+	Lesson           bool     // its failure report has a lesson, rather than only evidence
 	Awaits           string   // the exercise whose stub made it fail, or ""
 	Trace            string   // digest of its trace
 	TraceFile        string   // page that shows its trace, preferably of a failure, or ""
