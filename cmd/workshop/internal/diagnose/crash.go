@@ -46,7 +46,7 @@ const (
 		"channel that is never sent to or closed."
 	notLocked = "Your code unlocked a mutex that was not locked. Put defer mu.Unlock() right after mu.Lock(), and " +
 		"don't unlock it anywhere else."
-	dataRace = "Two goroutines made these accesses to the same memory concurrently. The mistake can be on either side: " +
+	dataRace = "Two goroutines accessed the same memory concurrently. The mistake can be on either side: " +
 		"both must hold the same mutex, even to read, unless each has its own copy."
 	infiniteRecursion = "A function is stuck in infinite recursion. Check its base case."
 )
