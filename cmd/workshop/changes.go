@@ -2,6 +2,7 @@ package main
 
 import (
 	"slices"
+	"strings"
 
 	"github.com/protocluster/workshop/cmd/workshop/internal/course"
 	"github.com/protocluster/workshop/cmd/workshop/internal/misconception"
@@ -50,11 +51,11 @@ func (rn *runner) changeNotice(e *course.Exercise, indent string) string {
 	if len(why) == 0 {
 		return ""
 	}
-	text := rn.term.wrap("The tests of "+e.ID+" have changed since your solution passed:", indent) + "\n"
+	lines := []string{rn.term.wrap("The tests of "+e.ID+" have changed since your solution passed:", indent)}
 	for _, reason := range why {
-		text += rn.term.wrap(reason, indent+"  ") + "\n"
+		lines = append(lines, rn.term.wrap(reason, indent+"  "))
 	}
-	return text
+	return strings.Join(lines, "\n") + "\n"
 }
 
 // printChanges follows the report of a failed run with the exercise's change notice, if it has one.

@@ -73,7 +73,7 @@ func Observe() (stop func() Usage) {
 	c, done := newClock(), make(chan struct{})
 	var sampler sync.WaitGroup
 	sampler.Go(func() {
-		for c.tick(done) { //nolint:revive // tick does the work
+		for c.tick(done) {
 		}
 	})
 	return sync.OnceValue(func() Usage {

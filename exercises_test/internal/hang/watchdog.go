@@ -16,7 +16,7 @@ const LimitVariable = "WORKSHOP_LIMIT"
 const Message = "test hung: "
 
 // progress counts the calls of Progress. Like the watchdog, it belongs to the whole process.
-var progress atomic.Int64
+var progress atomic.Int64 //nolint:gochecknoglobals // one watchdog per process
 
 // Progress restarts the watchdog's limit. Call it when a test or a seed starts.
 func Progress() { progress.Add(1) }
@@ -41,5 +41,5 @@ func watchdog(limit time.Duration) {
 		state = "blocked"
 	}
 	debug.SetTraceback("all")
-	panic(fmt.Sprintf("%s%s for %v", Message, state, limit))
+	panic(fmt.Sprintf("%s%s for %v", Message, state, limit)) //nolint:forbidigo // the only way to stop a test that hangs
 }

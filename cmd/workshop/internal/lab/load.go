@@ -2,6 +2,7 @@ package lab
 
 import (
 	"cmp"
+	"context"
 	"fmt"
 	"os"
 	"runtime"
@@ -39,6 +40,13 @@ func (l *Lab) loadDuring(actions []Action) string {
 		return actions[i].Load
 	}
 	return l.load()
+}
+
+// warnOfOverload suggests a lighter lab than o if this machine is overloaded, unless ctx is done.
+func (l *Lab) warnOfOverload(ctx context.Context, o Options) {
+	if load := l.load(); load != "" && ctx.Err() == nil {
+		l.Log.Printf("this machine is overloaded (%s), which can distort the lab; %s", load, o.relief())
+	}
 }
 
 // overloadNote returns lines to append to a message about an outage, pointing out that

@@ -74,6 +74,18 @@ func (l *Lab) Up(ctx context.Context, o Options) error {
 	if err := l.files.saveState(s); err != nil {
 		return err
 	}
+	defer l.warnOfOverload(ctx, o)
+	if err := l.startContainers(ctx, o, consul, postgres, clientPort); err != nil {
+		return err
+	}
+	if err := l.startControl(ctx, s); err != nil {
+		return err
+	}
+	return l.awaitHealthy(ctx, time.Minute)
+}
+
+// startContainers starts the containers from the given images, without PostgreSQL if postgres is "".
+func (l *Lab) startContainers(ctx context.Context, o Options, consul, postgres string, clientPort int) error {
 	env, services := []string{
 		"CONSUL_IMAGE=" + consul, "MEMBER_IMAGE=" + o.Code.image(),
 		"MEMBER_LOOKUP=" + cmp.Or(o.Lookup, o.Code.lookup()), fmt.Sprint("LAB_PORT=", clientPort),
@@ -88,18 +100,7 @@ func (l *Lab) Up(ctx context.Context, o Options) error {
 		l.Log.Printf("starting Consul, PostgreSQL, three members and a client")
 		env, services = append(env, "POSTGRES_IMAGE="+postgres), append(services, database)
 	}
-	defer func() {
-		if load := l.load(); load != "" && ctx.Err() == nil {
-			l.Log.Printf("this machine is overloaded (%s), which can distort the lab; %s", load, o.relief())
-		}
-	}()
-	if err := l.project.start(ctx, env, services); err != nil {
-		return err
-	}
-	if err := l.startControl(ctx, s); err != nil {
-		return err
-	}
-	return l.awaitHealthy(ctx, time.Minute)
+	return l.project.start(ctx, env, services)
 }
 
 // awaitHealthy waits until the client sees all members and all users respond.
