@@ -5,113 +5,171 @@ import (
 	"errors"
 	"fmt"
 	"slices"
+	"strings"
 	"testing"
 	"time"
 
 	"google.golang.org/grpc/codes"
 
-	"github.com/protocluster/workshop/chapters/capstone/boxoffice"
 	"github.com/protocluster/workshop/chapters/capstone/crowd"
 	"github.com/protocluster/workshop/chapters/capstone/payments"
 	"github.com/protocluster/workshop/chapters/capstone/theater"
+	"github.com/protocluster/workshop/exercises_test/capstone/internal/history"
 	"github.com/protocluster/workshop/exercises_test/capstone/internal/stage"
 	"github.com/protocluster/workshop/exercises_test/internal/story"
-	"github.com/protocluster/workshop/pkg/protocluster/cluster"
-	"github.com/protocluster/workshop/pkg/protocluster/state/memory"
 )
 
 func TestBuy_ChargesExactlyOnce(t *testing.T) {
 	stage.Explore(t, stage.Scenario{
 		Claim: "A customer who clicks Buy and closes the browser pays once and gets the seat, or pays nothing.", HoldFor: 10 * time.Minute,
-		Run: func(ctx context.Context, c *crowd.Client) error {
+		Run: func(ctx context.Context, c *crowd.Client, wallets bool) error {
 			_, err := c.Book(ctx, "hamlet", "ann", 7)
+			if wallets {
+				err = errors.Join(err, c.Deposit(ctx, "ann", 20_00))
+			}
 			ctx, cancel := context.WithTimeout(ctx, 400*time.Millisecond)
 			defer cancel()
 			_ = c.Buy(ctx, "hamlet", "ann", 7, "4242") // Ann doesn't retry
 			return err
 		},
-		Check: func(_ string, audit crowd.Report) *story.Failure {
-			switch {
-			case len(audit.Findings) == 0:
+		Check: func(r stage.Result) *story.Failure {
+			if len(r.Findings) == 0 {
 				return nil
-			case audit.Sold > 0 && audit.Lost > 0:
-				return &story.Failure{Misconception: "a-handler-runs-once", Happened: "The card was charged twice: " + audit.Findings[0] + ".",
-					Lesson: "A handler whose changes weren't saved runs again. How can the provider recognize the repeat?", Read: "charging-the-card"}
 			}
-			return &story.Failure{Misconception: "charge-then-save", Happened: "The books don't balance: " + audit.Findings[0] + ".",
-				Lesson: "A member can die between any two steps. What does the store know about this purchase at that moment?", Read: "saving-the-intent-first"}
+			f := story.Failure{Happened: fmt.Sprintf("The books don't balance: %s. The provider took %s, and the seat map is: %s.", r.Findings[0], taken(r.Attempts), r.Seats), Read: "charging-the-card"}
+			switch {
+			case !r.Faulty:
+				f = f.If(false)
+			case charges(r.Attempts) > 1:
+				f.Misconception, f.Lesson = "a-handler-runs-once", "A handler whose changes weren't saved runs again. "+keyAdvice(r.Attempts)
+			case charges(r.Attempts) == 1 && r.Seats == "7 HELD ann":
+				f.Misconception, f.Lesson, f.Read = "charge-then-save", "A member can die between any two steps. What did the store know about this purchase when the card was charged?", "saving-the-intent-first"
+			default:
+				f.Lesson, f.Read = faultLesson, "the-invariant"
+			}
+			return &f
 		},
 	})
 }
 
+const faultLesson = "The purchase works without faults. Find the FAULT in the trace, and ask which step was lost or ran twice because of it."
+
 func TestBuy_RefundsExactlyOnce(t *testing.T) {
-	needWallet(t)
 	stage.Explore(t, stage.Scenario{
-		Claim: "If the card is declined, the seat is freed and the wallet has its credit back.", HoldFor: 10 * time.Minute,
-		Run: func(ctx context.Context, c *crowd.Client) error {
+		Claim: "If the card is declined, the seat is freed and the wallet has its credit back.", HoldFor: 10 * time.Minute, NeedsWallet: true,
+		Run: func(ctx context.Context, c *crowd.Client, _ bool) error {
 			err := c.Deposit(ctx, "ann", 20_00)
 			_, bookErr := c.Book(ctx, "hamlet", "ann", 7)
 			_ = c.Buy(ctx, "hamlet", "ann", 7, payments.Declined) // the reply is unspecified
 			return errors.Join(err, bookErr)
 		},
-		Check: func(seats string, audit crowd.Report) *story.Failure {
+		Check: func(r stage.Result) *story.Failure {
+			f := story.Failure{Happened: "Ann's card is always declined, but the seat map is: " + r.Seats + ".", Read: "refunds"}
 			switch {
-			case audit.Lost > 0:
-				return &story.Failure{Misconception: "a-failure-undoes-everything", Happened: "The credit is gone: " + audit.Findings[0] + ".",
-					Lesson: "Each step is its own transaction, so nothing rolls back the earlier ones.", Read: "refunds"}
-			case audit.Unpaid > 0:
-				return &story.Failure{Happened: "Money came from nowhere: " + audit.Findings[0] + ".", Lesson: "Which step ran twice? Deposits are retried too.", Read: "the-wallet"}
-			case seats != stage.Empty:
-				return &story.Failure{Happened: "The card was declined, but the seat map is: " + seats + ".", Lesson: "The show must learn the outcome.", Read: "refunds"}
+			case r.Seats != stage.Empty:
+				f.Lesson = "A declined card must free the seat."
+			case r.Lost > 0:
+				f.Misconception, f.Happened = "a-failure-undoes-everything", "The seat is free, but credit is missing: "+r.Findings[0]+"."
+				f.Lesson = "Each step is its own transaction, so nothing rolls back the earlier ones."
+				f = f.If(r.Lost == 20_00 && len(r.Attempts) > 0 && r.Attempts[0].Cents == theater.Price-20_00)
+			case r.Unpaid > 0:
+				f.Happened, f.Lesson = "Money came from nowhere: "+r.Findings[0]+".", "A refund must return what the purchase took, and no more."
+			default:
+				return nil
 			}
-			return nil
+			if r.Faulty {
+				f.Misconception, f.Lesson = "", faultLesson
+			}
+			return &f
 		},
 	})
 }
 
-// needWallet ends the test if the box office has no wallets.
-func needWallet(t *testing.T) {
-	kinds := boxoffice.Kinds(theater.Env{Store: memory.New()})
-	if len(kinds) > 0 && !slices.ContainsFunc(kinds, func(k cluster.Kind) bool { return k.Name == theater.WalletGrainKind }) {
-		story.Begin(t, "The box office has wallets.").Fatal(story.Failure{Happened: "Kinds returns no kind named boxoffice.Wallet.",
-			Lesson: "Add the result of theater.NewWalletStepsKind.", Read: "the-wallet"})
-	}
+func TestWallet_KeepsDeposits(t *testing.T) {
+	stage.Run(t, 10*time.Minute, "A wallet keeps each valid deposit, and counts a retried one once.", func(_ context.Context, o *stage.Office) {
+		for _, cents := range []int64{0, -1, theater.MaxDeposit + 1} {
+			o.Rejected(o.Deposit("ann", cents), codes.InvalidArgument, story.Failure{
+				Happened: fmt.Sprintf("A deposit of %d cents was accepted.", cents), Lesson: "Validate the amount.", Read: "the-wallet"})
+		}
+		f := story.Failure{Happened: "A deposit returned the wrong balance.", Lesson: "Deposit adds to this customer's credit, and returns the total.", Read: "the-wallet"}
+		expect := func(c history.Call, cents int64) {
+			if o.OK(c); c.Cents() != cents {
+				f.Got, f.Want = crowd.Dollars(c.Cents()), crowd.Dollars(cents)
+				o.Fatal(f)
+			}
+		}
+		first := o.Deposit("ann", theater.MaxDeposit)
+		expect(first, theater.MaxDeposit)
+		expect(o.Deposit("bob", 1), 1)
+		expect(o.Deposit("ann", theater.MaxDeposit), 2*theater.MaxDeposit)
+		f.Happened, f.Lesson = "A deposit was repeated with its key, and didn't get its original reply.", "A wallet must recognize a retry, just as a show does."
+		expect(o.Do(first), theater.MaxDeposit)
+		o.Crash(23*time.Hour + 50*time.Minute)
+		if got := o.Balance("ann"); got != 2*theater.MaxDeposit {
+			o.Fatal(story.Failure{Happened: "The crash changed Ann's balance.", Got: crowd.Dollars(got), Want: crowd.Dollars(2 * theater.MaxDeposit),
+				Lesson: "A deposit must be in the store before it is confirmed.", Read: "the-wallet"})
+		}
+		f.Lesson = "A wallet must remember a key for 24 hours, and across restarts."
+		expect(o.Do(first), theater.MaxDeposit)
+	})
 }
 
 func TestBuy_UsesCreditFirst(t *testing.T) {
-	needWallet(t)
-	stage.Run(t, 10*time.Minute, "A purchase uses the wallet's credit, and the card only for the rest.", func(ctx context.Context, o *stage.Office) {
-		for _, cents := range []int64{0, -1, theater.MaxDeposit + 1} {
-			o.Rejected(o.Client.Deposit(ctx, "ann", cents), codes.InvalidArgument, story.Failure{
-				Happened: fmt.Sprintf("Ann deposited %d cents.", cents), Lesson: "Validate the amount.", Read: "the-wallet"})
+	stage.Run(t, 10*time.Minute, "A purchase uses the wallet's credit, and the card only for the rest.", func(_ context.Context, o *stage.Office) {
+		o.OK(o.Deposit("ann", 100_00))
+		for _, step := range []struct {
+			seat    int32
+			deposit int64
+			card    string
+			want    stage.Outcome
+		}{
+			{1, 0, "4242", stage.Outcome{Seats: "1 SOLD ann", Credit: 50_00}},
+			{2, 0, payments.Declined, stage.Outcome{Seats: "1 SOLD ann, 2 SOLD ann"}},
+			{3, 0, payments.Declined, stage.Outcome{Seats: "1 SOLD ann, 2 SOLD ann"}},
+			{4, 20_00, "4242", stage.Outcome{Seats: "1 SOLD ann, 2 SOLD ann, 4 SOLD ann", Card: 30_00}},
+		} {
+			if step.deposit > 0 {
+				o.OK(o.Deposit("ann", step.deposit))
+			}
+			happened := fmt.Sprintf("Ann had %s of credit, and bought seat %d with card %q.", crowd.Dollars(o.Balance("ann")), step.seat, step.card)
+			o.OK(o.Book("ann", step.seat))
+			o.Click("ann", step.seat, step.card)
+			o.ExpectOutcome("ann", step.want, because(story.Failure{Happened: happened,
+				Lesson: "A purchase takes what it can from the wallet. The card is asked only for the rest, and not at all if there is none.", Read: "the-wallet"}))
 		}
-		o.OK(o.Did("ann deposits $120.00", o.Client.Deposit(ctx, "ann", 120_00)))
-		o.OK(errors.Join(o.Book("ann", 1), o.Book("ann", 2), o.Book("ann", 3), o.Buy("ann", 1, payments.Declined)))
-		o.Wait(5 * time.Second)
-		o.OK(errors.Join(o.Buy("ann", 2, "4242"), o.Buy("ann", 3, "4242")))
-		o.Wait(5 * time.Second)
-		f := story.Failure{Happened: "Ann bought three seats with $120.00 of credit.", Lesson: "The card isn't needed while the credit lasts.", Read: "the-wallet"}
-		o.Expect("1 SOLD ann, 2 SOLD ann, 3 SOLD ann", f)
-		o.Balanced(f)
-		if f.Got, f.Want = crowd.Dollars(o.Payments.Charged()["ann"])+" on the card", "$30.00 on the card"; f.Got != f.Want {
-			o.Fatal(f)
+		if slices.ContainsFunc(o.Payments.Attempts("ann"), func(a stage.Attempt) bool { return a.Cents <= 0 }) {
+			o.Fatal(story.Failure{Happened: "The provider was asked for $0.00 or less.", Lesson: "If the credit covers the price, the card isn't used.", Read: "the-wallet"})
 		}
 	})
 }
 
 func TestBuy_RetriesUnknownOutcome(t *testing.T) {
-	needWallet(t)
-	stage.Run(t, 10*time.Minute, "A purchase completes although the provider's response was lost.", func(ctx context.Context, o *stage.Office) {
-		o.OK(errors.Join(o.Book("ann", 7), o.Buy("ann", 7, payments.Flaky)))
-		o.Wait(100 * time.Millisecond)
-		o.OK(o.Did("ann deposits $50.00", o.Client.Deposit(ctx, "ann", 50_00)))
-		o.Wait(30 * time.Second)
-		if o.Seats() == stage.Empty {
-			o.Balanced(story.Failure{Misconception: "an-error-is-a-decline", Happened: "The provider timed out, and Ann lost her seat.",
-				Lesson: "A timeout says nothing about whether the card was charged.", Read: "charging-the-card"})
-		}
-		o.Balanced(story.Failure{Misconception: "a-retry-sees-the-same-state", Happened: "The provider timed out, and the retry went wrong.",
-			Lesson: "A retry must repeat the same charge with the same key, even if the balance has changed since.", Read: "charging-the-card"})
+	stage.Run(t, 10*time.Minute, "A purchase completes although the provider's response was lost.", func(_ context.Context, o *stage.Office) {
+		o.NeedWallet()
+		o.OK(o.Book("ann", 7))
+		o.Click("ann", 7, payments.Flaky)
+		stage.Await(func() bool { return len(o.Payments.Attempts("ann")) > 0 })
+		o.OK(o.Deposit("ann", 20_00))
+		o.ExpectOutcome("ann", stage.Outcome{Seats: "7 SOLD ann", Card: theater.Price, Credit: 20_00}, func(got stage.Outcome) story.Failure {
+			attempts := o.Payments.Attempts("ann")
+			f := story.Failure{Happened: "Ann's card was charged, the response was lost, and she then made a deposit.", Read: "charging-the-card"}
+			switch {
+			case len(attempts) == 0:
+				f.Happened, f.Lesson = "Ann bought a seat without any credit, and the provider was never called.", "A purchase must complete without any further request."
+			case len(attempts) == 1 && got.Seats == stage.Empty:
+				f.Misconception, f.Happened = "an-error-is-a-decline", "The provider timed out, and Ann lost her seat."
+				f.Lesson = "A timeout says nothing about whether the card was charged."
+			case len(attempts) == 1 && !strings.Contains(got.Seats, "SOLD"):
+				f.Lesson = "The provider was never asked again. What starts the next attempt?"
+			case slices.ContainsFunc(attempts, func(a stage.Attempt) bool { return a.Conflicts() && a.Cents != a.First.Cents }):
+				f.Misconception, f.Lesson = "a-retry-sees-the-same-state", "A retry must repeat the same charge with the same key, even if the balance has changed since."
+			case charges(attempts) > 1:
+				f.Lesson = keyAdvice(attempts)
+			default:
+				f = f.If(false)
+			}
+			return f
+		})
 	})
 }
 
@@ -119,11 +177,25 @@ func TestBuy_OutlastsHold(t *testing.T) {
 	stage.Run(t, 30*time.Second, "A hold, here of 30 seconds, doesn't end while its payment is in progress.", func(_ context.Context, o *stage.Office) {
 		o.OK(o.Book("ann", 7))
 		o.Wait(29500 * time.Millisecond)
-		o.OK(o.Buy("ann", 7, payments.Slow))
-		o.Wait(2500 * time.Millisecond)
+		o.Click("ann", 7, payments.Slow)
+		o.Wait(200 * time.Millisecond)
+		accepted := o.Seats() != stage.Empty
+		o.Wait(2300 * time.Millisecond)
 		o.Rejected(o.Book("bob", 7), codes.FailedPrecondition, story.Failure{Misconception: "paying-is-holding",
-			Happened: "Bob booked the seat while Ann's card was being charged.", Lesson: "Once the provider is involved, only its answer can decide.", Read: "saving-the-intent-first"})
-		o.Wait(5 * time.Second)
-		o.Balanced(story.Failure{Happened: "Ann's purchase didn't complete.", Lesson: "She clicked Buy in time.", Read: "saving-the-intent-first"})
+			Happened: "Ann clicked Buy in time, but Bob could book her seat.", Lesson: "Once the provider is involved, only its answer can decide.", Read: "saving-the-intent-first",
+		}.If(accepted))
+		o.ExpectOutcome("ann", stage.Outcome{Seats: "7 SOLD ann", Card: theater.Price}, because(story.Failure{Happened: "Ann clicked Buy in time, with a card that takes three seconds.",
+			Lesson: "The purchase must wait for the provider's answer, and then complete.", Read: "saving-the-intent-first"}))
+	})
+}
+
+func TestBuy_ShowsOutcomePromptly(t *testing.T) {
+	stage.Run(t, 10*time.Minute, "Without faults, the seat map shows the outcome of a purchase within three seconds.", func(_ context.Context, o *stage.Office) {
+		o.OK(o.Book("ann", 7), o.Book("bob", 8))
+		o.Click("ann", 7, "4242")
+		o.Click("bob", 8, payments.Declined)
+		o.Wait(4 * time.Second)
+		o.Expect("7 SOLD ann", story.Failure{Happened: "The provider answers immediately, and accepts only Ann's card.",
+			Lesson: "Which step has not happened yet, and what is it waiting for?", Read: "saving-the-intent-first"})
 	})
 }

@@ -23,62 +23,114 @@ import (
 
 func TestBook_SurvivesOpeningNight(t *testing.T) {
 	stage.Run(t, 10*time.Minute, "1,000 customers arrive within two seconds, and each gets an answer within a second.", func(ctx context.Context, o *stage.Office) {
-		o.Expect(stage.Empty, story.Failure{Happened: "A new show has seats that are taken."})
+		o.OK(o.At("tosca").Book("ann", 0))
+		o.Expect(stage.Empty, story.Failure{Happened: "A new show has seats that are taken.", Lesson: "The rules of stage 6.1 still apply. Run its tests for the details."})
 		o.Store.Slow(10 * time.Millisecond)
 		o.Note("", "a commit takes 10 ms")
 		var booked, soldOut, shed, late atomic.Int32
+		var told sync.Map // seat numbers by customer
+		var other atomic.Pointer[error]
 		var customers sync.WaitGroup
 		for n := range 1000 {
 			customers.Go(func() {
 				ctx, cancel := context.WithTimeout(ctx, time.Second)
 				defer cancel()
 				customer := fmt.Sprint("customer-", n)
-				_, err := theater.NewShowGrainClient(o.Node, "hamlet").Book(ctx, &theater.Order{Customer: customer}, cluster.WithIdempotencyKey(customer))
+				seat, err := theater.NewShowGrainClient(o.Node(), "hamlet").Book(ctx, &theater.Order{Customer: customer}, cluster.WithIdempotencyKey(customer))
 				switch {
 				case err == nil:
 					booked.Add(1)
+					told.Store(customer, seat.GetNumber())
 				case status.Code(err) == codes.FailedPrecondition:
 					soldOut.Add(1)
 				case errors.Is(err, actor.ErrOverloaded):
 					shed.Add(1)
-				default:
+				case errors.Is(err, context.DeadlineExceeded):
 					late.Add(1)
+				default:
+					other.Store(&err)
 				}
 			})
 			testkit.Advance(2 * time.Millisecond)
 		}
 		customers.Wait()
+		if err := other.Load(); err != nil {
+			o.Need(*err, story.Failure{Happened: "A booking failed, and not because the show was sold out or busy.", Lesson: "The error above comes from your grain or from the cluster."})
+		}
 		const format = "%d booked, %d sold out, %d rejected as overloaded, %d timed out"
-		f := story.Failure{Misconception: "one-commit-per-request", Happened: "The show could not keep up.",
-			Got: fmt.Sprintf(format, booked.Load(), soldOut.Load(), shed.Load(), late.Load()), Want: fmt.Sprintf(format, theater.House, 1000-theater.House, 0, 0),
-			Lesson: "500 requests arrive per second. How many commits can one show make in that time?", Read: "sharing-a-commit"}
-		if shed.Load() == 0 && late.Load() > 0 {
+		f := story.Failure{Happened: "The show could not keep up.", Read: "sharing-a-commit",
+			Got: fmt.Sprintf(format, booked.Load(), soldOut.Load(), shed.Load(), late.Load()), Want: fmt.Sprintf(format, theater.House, 1000-theater.House, 0, 0)}
+		commits := o.Store.Commits(theater.ShowGrainID("hamlet"))
+		o.Note("", "the show answered %d requests with %d commits", booked.Load()+soldOut.Load(), commits)
+		switch answered := int(booked.Load() + soldOut.Load()); {
+		case answered == 1000:
+			f.Happened, f.Lesson = "The show kept up, but didn't hand out each of its seats once.", "The rules of stage 6.1 still apply. Run its tests for the details."
+		case commits < min(answered, theater.House)/2:
+			f.Lesson = "The show does share its commits. What else does it wait for while it handles a booking?"
+		case shed.Load() == 0:
 			f.Misconception, f.Lesson = "a-longer-queue-helps", "No request was rejected, but a queue only delays work. It doesn't make the show faster."
+		default:
+			f.Misconception, f.Lesson = "one-commit-per-request", "500 requests arrive per second. How many commits can one show make in that time?"
 		}
 		if f.Got != f.Want {
 			o.Fatal(f)
+		}
+		o.Crash(time.Second)
+		kept := 0
+		for _, seat := range o.SeatMap().GetTaken() {
+			if number, _ := told.Load(seat.GetCustomer()); number == seat.GetNumber() {
+				kept++
+			}
+		}
+		if kept != theater.House {
+			o.Fatal(story.Failure{Happened: "After a crash, the seat map doesn't match what the customers were told.", Got: fmt.Sprint(kept, " seats as confirmed"), Want: theater.House,
+				Lesson: "However busy the show is, a booking must be in the store before it is confirmed.", Read: "sharing-a-commit"})
 		}
 	})
 }
 
 func TestBuy_SlowCardDelaysNobodyElse(t *testing.T) {
-	stage.Run(t, 10*time.Minute, "Ten slow cards, of three seconds each, are all charged within ten seconds.", func(ctx context.Context, o *stage.Office) {
-		ctx, cancel := context.WithTimeout(ctx, 10*time.Second)
-		defer cancel()
-		var customers sync.WaitGroup
-		for seat := int32(1); seat <= 10; seat++ {
-			customers.Go(func() {
-				if _, err := o.Client.Book(ctx, "hamlet", fmt.Sprint("customer-", seat), seat); err == nil {
-					_ = o.Client.Buy(ctx, "hamlet", fmt.Sprint("customer-", seat), seat, payments.Slow) // the charges are counted below
-				}
-			})
+	stage.Run(t, 10*time.Minute, "Sixteen slow cards, of three seconds each, are all charged within ten seconds.", func(ctx context.Context, o *stage.Office) {
+		const cards = 16
+		client := o.Client()
+		for seat := int32(1); seat <= cards; seat++ {
+			_, err := client.Book(ctx, "hamlet", fmt.Sprint("customer-", seat), seat)
+			o.Need(err, story.Failure{Happened: "A valid booking failed.", Lesson: "The error above comes from your grain or from the cluster."})
+		}
+		for seat := int32(1); seat <= cards; seat++ {
+			o.Click(fmt.Sprint("customer-", seat), seat, payments.Slow)
 		}
 		o.Wait(10 * time.Second)
-		customers.Wait()
-		if charged := len(o.Payments.Charged()); charged < 10 {
-			o.Fatal(story.Failure{Misconception: "the-provider-is-fast", Happened: "The payments were made one after another.", Got: fmt.Sprint(charged, " cards charged"), Want: 10,
-				Lesson: "A grain handles one message at a time. Which grain is waiting for the provider, and which callers are waiting for that grain?", Read: "keeping-slow-work-away"})
+		if charged, attempts := len(o.Payments.Charged()), o.Payments.Attempts(""); charged < cards {
+			waited := len(attempts) > 1 && attempts[len(attempts)-1].At.Sub(attempts[0].At) >= 3*time.Second
+			o.Fatal(story.Failure{Misconception: "the-provider-is-fast", Happened: "Some customers' cards have not been charged yet.", Got: fmt.Sprint(charged, " cards charged"), Want: cards,
+				Lesson: "A grain handles one message at a time. Which grain is waiting for the provider, and which callers are waiting for that grain?", Read: "keeping-slow-work-away",
+			}.If(waited))
 		}
-		o.Balanced(story.Failure{Happened: "Not every purchase was completed in time.", Lesson: "Each one needs only three seconds.", Read: "keeping-slow-work-away"})
+		sold := 0
+		for _, seat := range o.SeatMap().GetTaken() {
+			if seat.GetStatus() == theater.Status_SOLD && o.Payments.Charged()[seat.GetCustomer()] == theater.Price {
+				sold++
+			}
+		}
+		if sold < cards {
+			o.Fatal(story.Failure{Happened: "Every card was charged, but not every purchase has ended with one charge and a sold seat.", Got: fmt.Sprint(sold, " purchases"), Want: cards,
+				Lesson: "Each one needs only three seconds of the provider's time.", Read: "keeping-slow-work-away"})
+		}
+	})
+}
+
+func TestBook_DoesNotWaitForBusyWallet(t *testing.T) {
+	stage.Run(t, 10*time.Minute, "While one customer's slow cards are being charged, the show answers others within a second.", func(_ context.Context, o *stage.Office) {
+		o.OK(o.Book("ann", 1), o.Book("ann", 2))
+		for seat := int32(1); seat <= 2; seat++ {
+			o.Click("ann", seat, payments.Slow)
+			o.Wait(500 * time.Millisecond)
+			booking := o.Book("bob", 0)
+			if o.OK(booking); booking.End-booking.Start > time.Second {
+				o.Fatal(story.Failure{Happened: "Bob's booking had to wait for Ann's card.", Got: (booking.End - booking.Start).Round(time.Millisecond), Want: "at most 1s",
+					Lesson: "A show that waits for the provider, or for a grain that does, serves nobody else in the meantime.", Read: "keeping-slow-work-away"})
+			}
+		}
 	})
 }

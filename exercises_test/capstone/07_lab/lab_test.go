@@ -1,7 +1,6 @@
 package lab_test
 
 import (
-	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -9,109 +8,175 @@ import (
 	"testing"
 	"time"
 
-	"google.golang.org/protobuf/types/known/emptypb"
-
+	"github.com/protocluster/workshop/chapters/capstone/crowd"
+	"github.com/protocluster/workshop/chapters/capstone/payments"
 	"github.com/protocluster/workshop/chapters/capstone/theater"
 	"github.com/protocluster/workshop/exercises_test/capstone/internal/stage"
 	"github.com/protocluster/workshop/exercises_test/internal/story"
-	"github.com/protocluster/workshop/pkg/protocluster/cluster/grain"
+	"github.com/protocluster/workshop/pkg/protocluster/actor"
 	"github.com/protocluster/workshop/pkg/protocluster/testkit"
 )
 
-// watch opens a stream. The function that it returns waits a second, and then ends the test
-// with f unless the stream's latest seat map is current.
-func watch(ctx context.Context, o *stage.Office) (expectCurrent func(f story.Failure)) {
-	var mu sync.Mutex
-	began := time.Now()
-	latest, messages, ended := "no message", 0, error(nil)
-	go func() {
-		end := errors.New("the show closed the stream")
-		for seats, err := range theater.NewShowGrainClient(o.Node, "hamlet").Watch(ctx, new(emptypb.Empty)) {
-			mu.Lock()
-			messages++
-			if latest = stage.Describe(seats); err != nil {
-				end = err
-			}
-			mu.Unlock()
-		}
-		mu.Lock()
-		defer mu.Unlock()
-		ended = end
-	}()
-	o.Note("", "a browser calls Watch")
-	return func(f story.Failure) {
-		o.Wait(time.Second)
-		mu.Lock()
-		got, n, err := latest, messages, ended
-		mu.Unlock()
-		switch {
-		case float64(n) > 20*time.Since(began).Seconds() || errors.Is(err, grain.ErrBehind):
-			o.Fatal(story.Failure{Misconception: "every-change-needs-a-message", Happened: "The watcher was flooded.", Got: fmt.Sprint(n, " seat maps"), Want: "at most 20 per second",
-				Lesson: "One commit can hold hundreds of changes. Which of those seat maps does a watcher need?", Read: "keeping-up-with-a-rush"})
-		case err != nil:
-			o.Need(err, story.Failure{Misconception: "one-look-is-enough", Happened: "The stream ended, so the browser's seat map will go stale.",
-				Lesson: "Keep the stream after Watch returns.", Read: "pushing-the-seat-map"})
-		}
-		if f.Got, f.Want = got, o.Seats(); f.Got != f.Want {
-			o.Fatal(f)
-		}
-	}
+func missed(change string) story.Failure {
+	return story.Failure{Happened: "The watcher missed " + change + ".", Lesson: "Every change of a seat must reach every watcher.", Read: "pushing-the-seat-map"}
+}
+
+func silent(happened, lesson string) story.Failure {
+	return story.Failure{Happened: happened, Lesson: lesson, Read: "pushing-the-seat-map"}
 }
 
 func TestWatch_FollowsChanges(t *testing.T) {
 	stage.Run(t, 30*time.Second, "A watcher's seat map is never more than a second old.", func(ctx context.Context, o *stage.Office) {
 		o.OK(o.Book("ann", 7))
 		o.Wait(time.Second)
-		expectCurrent := watch(ctx, o)
-		expectCurrent(story.Failure{Misconception: "watchers-need-only-changes", Happened: "A new watcher doesn't have the seat map.",
-			Lesson: "A watcher that has just connected, or reconnected, knows nothing.", Read: "pushing-the-seat-map"})
-		missed := story.Failure{Happened: "The watcher missed a change.", Lesson: "Find every place where a seat changes.", Read: "pushing-the-seat-map"}
+		w := watch(ctx, o, "hamlet")
+		w.expectCurrent(story.Failure{Happened: "A new watcher got the wrong seat map.", Lesson: "Every message must be a whole seat map.", Read: "pushing-the-seat-map"})
 		o.OK(o.Book("bob", 8))
-		expectCurrent(missed)
-		o.OK(o.Buy("bob", 8, "4242"))
-		o.Wait(3 * time.Second) // the payment may complete after the reply
-		expectCurrent(missed)
-		o.Wait(30 * time.Second)
-		missed.Misconception, missed.Happened = "only-requests-change-seats", "The watcher missed the end of Ann's hold."
-		expectCurrent(missed)
+		w.expectCurrent(missed("Bob's booking"))
+		o.Click("bob", 8, payments.Slow)
+		w.expectCurrent(missed("the start of Bob's payment"))
+		o.Wait(6 * time.Second) // the payment may complete after the reply
+		w.expectCurrent(missed("the end of Bob's payment"))
+		o.OK(o.Book("cy", 9))
+		o.Payments.Latency = time.Second
+		o.Click("cy", 9, payments.Declined)
+		o.Wait(4 * time.Second)
+		w.expectCurrent(missed("the decline of Cy's card"))
+		o.Wait(17 * time.Second)
+		f := missed("the end of Ann's hold")
+		f.Misconception, f.Lesson = "only-requests-change-seats", "The watcher saw every change that a request caused. Where else does a seat change?"
+		w.expectCurrent(f)
+	})
+}
+
+func TestWatch_ServesEveryWatcher(t *testing.T) {
+	stage.Run(t, 10*time.Second, "Watchers come and go, and each follows its own show.", func(ctx context.Context, o *stage.Office) {
+		firstCtx, leave := context.WithCancel(ctx)
+		defer leave()
+		first := watch(firstCtx, o, "hamlet")
+		first.silent = silent("A watcher of an empty show got no seat map.", "A watcher needs a seat map even if no seat is taken.")
+		first.expectCurrent(missed("the seat map of an empty show"))
+		second, third, other := watch(ctx, o, "hamlet"), watch(ctx, o, "hamlet"), watch(ctx, o, "tosca")
+		for _, w := range []*watcher{second, third, other} {
+			w.silent = silent("The first watcher got a seat map, but a later one didn't.", "A show can have many watchers, and each needs its own first seat map.")
+		}
+		second.expectCurrent(missed("the seat map of an empty show"))
+		o.OK(o.Book("ann", 7), o.At("tosca").Book("bob", 8))
+		for _, w := range []*watcher{first, second, third, other} {
+			w.expectCurrent(missed("a booking, while there were several watchers"))
+		}
+		leave()
+		o.Note("", "the first browser disconnects")
+		o.Wait(time.Second)
+		o.OK(o.Book("ann", 9))
+		second.expectCurrent(missed("a booking, after another watcher had left"))
+		third.expectCurrent(missed("a booking, after another watcher had left"))
+		o.Wait(11 * time.Second)
+		third.expectCurrent(missed("the end of the last hold"))
+	})
+}
+
+func TestWatch_ResumesAfterCrash(t *testing.T) {
+	stage.Run(t, 10*time.Minute, "A browser that reconnects after a crash follows the show again.", func(ctx context.Context, o *stage.Office) {
+		watch(ctx, o, "hamlet").expectCurrent(missed("the seat map of an empty show"))
+		o.OK(o.Book("ann", 7))
+		o.Crash(time.Second)
+		o.Wait(5 * time.Second)
+		w := watch(ctx, o, "hamlet")
+		w.silent = silent("Watch worked before the crash, but sends nothing after it.",
+			"Streams and timers end with their activation. Does the stored state refer to one that no longer exists?")
+		w.expectCurrent(missed("the booking from before the crash"))
+		o.OK(o.Book("bob", 8))
+		w.expectCurrent(missed("a booking after the crash"))
 	})
 }
 
 func TestWatch_KeepsUpWithRush(t *testing.T) {
 	stage.Run(t, 10*time.Minute, "A watcher gets only a few seat maps when a show sells out in an instant.", func(ctx context.Context, o *stage.Office) {
-		expectCurrent := watch(ctx, o)
+		w := watch(ctx, o, "hamlet")
 		o.Wait(time.Second)
 		o.Store.Slow(10 * time.Millisecond)
+		client := o.Client()
 		var customers sync.WaitGroup
 		for n := range theater.House {
-			customers.Go(func() { _, _ = o.Client.Book(ctx, "hamlet", fmt.Sprint("customer-", n), 0) }) // stage 6.6 checks the replies
+			customers.Go(func() { _, _ = client.Book(ctx, "hamlet", fmt.Sprint("customer-", n), 0) }) // stage 6.6 checks the replies
 		}
 		customers.Wait()
 		o.Note("", "200 customers book at the same moment")
-		expectCurrent(story.Failure{Happened: "The watcher missed the last changes.", Lesson: "You may skip seat maps, but not the last one.", Read: "keeping-up-with-a-rush"})
+		w.expectCurrent(story.Failure{Happened: "The watcher missed the last changes.", Lesson: "You may skip seat maps, but not the last one.", Read: "keeping-up-with-a-rush"})
+	})
+}
+
+func TestWatch_KeepsUpWithSteadyChanges(t *testing.T) {
+	stage.Run(t, 10*time.Minute, "While a seat is booked every 15 ms, a watcher is neither flooded nor left behind.", func(ctx context.Context, o *stage.Office) {
+		w := watch(ctx, o, "hamlet")
+		w.expectCurrent(missed("the seat map of an empty show"))
+		client := o.Client()
+		var confirmed []time.Time
+		for n := range theater.House {
+			_, err := client.Book(ctx, "hamlet", fmt.Sprint("customer-", n), 0)
+			o.Need(err, story.Failure{Happened: "A valid booking failed.", Lesson: "The error above comes from your grain or from the cluster."})
+			confirmed = append(confirmed, time.Now())
+			testkit.Advance(15 * time.Millisecond)
+			w.expectOpen()
+			if seen := w.taken(); seen < len(confirmed) && time.Since(confirmed[seen]) > lag {
+				o.Fatal(story.Failure{Happened: "The watcher has not seen a booking that is more than a second old.", Got: fmt.Sprint(seen, " seats taken"), Want: fmt.Sprint("nearly ", n+1),
+					Lesson: "Changes may never pause. Can new ones keep postponing the update?", Read: "keeping-up-with-a-rush"})
+			}
+		}
+		w.expectCurrent(story.Failure{Happened: "The watcher missed the last changes.", Lesson: "You may skip seat maps, but not the last one.", Read: "keeping-up-with-a-rush"})
 	})
 }
 
 func TestCrowd_SurvivesKills(t *testing.T) {
 	stage.Run(t, 10*time.Minute, "The lab's crowd loses no seats and no money while members are killed.", func(ctx context.Context, o *stage.Office) {
+		o.NeedWallet()
 		o.Payments.Latency = 300 * time.Millisecond
+		o.Payments.Quiet()
+		client := o.Client()
 		var customers sync.WaitGroup
 		failures := make([]error, 240)
 		for n := range failures {
-			customers.Go(func() { failures[n] = o.Client.Visit(ctx, n, []string{"hamlet", "tosca"}) })
+			customers.Go(func() { failures[n] = client.Visit(ctx, n, []string{"hamlet", "tosca"}) })
 			testkit.Advance(100 * time.Millisecond)
 			switch member := n / 120; n % 120 {
 			case 40:
-				o.Cluster.Kill(member)
-				o.Note("", "member %d is killed", member)
+				o.Kill(member)
 			case 90:
-				o.Cluster.Restart(member)
+				o.Revive(member)
 			}
 		}
 		customers.Wait()
-		o.OK(cmp.Or(failures...))
+		for _, err := range failures {
+			// If a kill interrupts a Buy that waits for its payment, the reply is lost for good. The audit checks the outcome.
+			if !errors.Is(err, actor.ErrUnknownOutcome) {
+				o.Need(err, story.Failure{Happened: "A customer retried for a minute, and never got an answer.", Lesson: "The error above comes from your grain or from the cluster."})
+			}
+		}
 		o.Wait(15 * time.Second)
-		o.Balanced(story.Failure{Misconception: "crashes-are-rare", Happened: "The audit failed.",
-			Lesson: "Run the earlier stages again. Their traces are much shorter, and one of them probably shows the same bug.", Read: "running-the-lab"})
+		var audit crowd.Report
+		if stage.Await(func() bool {
+			var err error
+			audit, err = client.Audit(ctx, o.Payments.Charged())
+			o.Need(err, story.Failure{Happened: "The audit could not read the seats and the wallets.", Lesson: "The error above comes from your grain or from the cluster."})
+			return len(audit.Findings) == 0
+		}) {
+			return
+		}
+		f := story.Failure{Happened: "The audit failed.", Got: audit.Findings[0], Want: "every seat and every cent accounted for",
+			Lesson: "Run the earlier stages again. Their traces are much shorter, and one of them probably shows the same bug.", Read: "running-the-lab"}
+		charges := map[string][]stage.Attempt{}
+		for _, a := range o.Payments.Attempts("") {
+			if !a.Took() {
+				continue
+			}
+			if charges[a.Customer] = append(charges[a.Customer], a); len(charges[a.Customer]) == 2 { // each customer buys one seat
+				o.Note("", "%v", charges[a.Customer][0])
+				o.Note("", "%v", a)
+				f.Misconception, f.Lesson = "crashes-are-rare", "One purchase was charged twice, and the provider could not recognize the second charge as a repeat. Stage 6.5 shows a shorter trace."
+				break
+			}
+		}
+		o.Fatal(f)
 	})
 }

@@ -3,73 +3,129 @@ package stage
 import (
 	"context"
 	"errors"
+	"log/slog"
+	"os"
 	"testing"
 	"time"
 
-	"github.com/protocluster/workshop/chapters/capstone/boxoffice"
 	"github.com/protocluster/workshop/chapters/capstone/crowd"
-	"github.com/protocluster/workshop/chapters/capstone/payments"
 	"github.com/protocluster/workshop/chapters/capstone/theater"
+	"github.com/protocluster/workshop/exercises_test/capstone/internal/history"
 	"github.com/protocluster/workshop/exercises_test/internal/story"
 	"github.com/protocluster/workshop/pkg/protocluster/cluster"
 	"github.com/protocluster/workshop/pkg/protocluster/state"
-	"github.com/protocluster/workshop/pkg/protocluster/state/memory"
 	"github.com/protocluster/workshop/pkg/protocluster/testkit"
 )
+
+// settle is how long a scenario runs on after its last request or fault, before it is checked.
+const settle = 5 * time.Second
 
 // A Scenario is a workload and an invariant for [Explore].
 type Scenario struct {
 	Claim   string
 	HoldFor time.Duration
-	// Run makes requests while faults are injected.
-	Run func(ctx context.Context, c *crowd.Client) error
-	// Check returns a failure, or nil if the claim holds. The seat map is that of "hamlet", in
-	// the format of [Describe].
-	Check func(seats string, audit crowd.Report) *story.Failure
+	// Run makes requests while faults are injected. The box office has wallets if wallets is true.
+	Run func(ctx context.Context, c *crowd.Client, wallets bool) error
+	// Check returns a failure, or nil if the claim holds. It is called again until [Recovery] has passed.
+	Check func(r Result) *story.Failure
+	// NeedsWallet makes the test fail if the box office has no wallets.
+	NeedsWallet bool
 }
 
-// Explore runs a scenario under every single fault and a few combinations of faults. A failure
-// is reported by [testkit.Explore] with its trace, and then explained as a story.
+// A Result is the state of a box office after a run of a [Scenario].
+type Result struct {
+	crowd.Report
+
+	Seats    string // the seat map of "hamlet", in the format of [history.Describe]
+	Attempts []Attempt
+	Faulty   bool // the scenario has already passed without faults
+}
+
+// check waits for the claim to hold, and otherwise returns the failure.
+func (s Scenario) check(ctx context.Context, c *crowd.Client, p *Provider, faulty bool) (f *story.Failure) {
+	Await(func() bool {
+		audit, err := c.Audit(ctx, p.Charged())
+		if err != nil {
+			f = failedRequest(err)
+		} else {
+			f = s.Check(Result{audit, history.Describe(audit.Shows["hamlet"]), p.Attempts(""), faulty})
+		}
+		return f == nil
+	})
+	return f
+}
+
+func failedRequest(err error) *story.Failure {
+	return &story.Failure{Happened: "A valid request kept failing.", Got: err, Want: "no error", Lesson: errorLesson}
+}
+
+// Explore runs a scenario without faults, and then under every single fault and a few combinations
+// of faults. A failure under faults is reported by [testkit.Explore] with its trace, and then
+// explained as a story.
 func Explore(t *testing.T, s Scenario) {
 	t.Helper()
-	report := story.Begin(t, s.Claim)
-	needKinds(report, boxoffice.Kinds(theater.Env{Store: memory.New(), Payments: new(payments.Fake), HoldFor: s.HoldFor}))
+	if os.Getenv("TESTKIT_REPLAY") == "" {
+		Run(t, s.HoldFor, s.Claim, s.rehearse)
+	}
 	var (
-		provider *payments.Fake
-		client   *crowd.Client
-		failure  = &story.Failure{Happened: "A valid request kept failing.", Lesson: "The trace above shows the request and its error."}
+		report  = story.Begin(t, s.Claim)
+		code    = learnersCode()
+		run     = evidence{log: new(recorder), kills: 3} // the most that a schedule has
+		client  *crowd.Client
+		failure = story.Failure{Happened: "The scenario could not be completed.", Lesson: "The trace above shows how far it got."}
 	)
-	check := func(ctx context.Context) error {
-		audit, err := client.Audit(ctx, provider.Charged())
-		if err != nil {
-			return err
+	fail := func(ctx context.Context, f *story.Failure) error {
+		if f == nil {
+			return nil
 		}
-		if f := s.Check(Describe(audit.Shows["hamlet"]), audit); f != nil {
-			failure = f
-			return errors.New(f.Happened)
-		}
-		return nil
+		failure, _ = run.explain(ctx, *f) // the trace shows the errors behind the warnings
+		return errors.New(failure.Happened)
 	}
 	testkit.Explore(t, testkit.Scenario{
-		Members: 2, Random: 5, Settle: 8 * time.Second, Budget: 10 * time.Minute,
-		Options: []testkit.ClusterOption{withMessages()},
+		Claim: s.Claim, Members: 2, Random: 5, Settle: settle, Budget: 10 * time.Minute,
+		Options: []testkit.ClusterOption{code.withMessages(), testkit.WithClusterLogger(slog.New(handler{log: run.log}))},
 		Kinds: func(store state.Store) []cluster.Kind {
-			provider = new(payments.Fake)
-			return boxoffice.Kinds(theater.Env{Store: store, Payments: provider, HoldFor: s.HoldFor})
+			run.log.reset()
+			run.store, run.provider = store.(state.EffectStore), new(Provider)
+			run.kinds = code.kinds(theater.Env{Store: store, Payments: run.provider, HoldFor: s.HoldFor})
+			return run.kinds
 		},
 		Run: func(ctx context.Context, node *cluster.Cluster) error {
-			client = newClient(func() *cluster.Cluster { return node })
-			return s.Run(ctx, client)
+			client = newClient(func(ctx context.Context, c history.Call) history.Call { return attempt(ctx, node, run.log, c) })
+			if err := s.Run(ctx, client, hosts(run.kinds, theater.WalletGrainKind)); err != nil {
+				return errors.Join(fail(ctx, failedRequest(err)), err)
+			}
+			return nil
 		},
 		Check: func(ctx context.Context, _ *cluster.Cluster) error {
-			if check(ctx) == nil {
-				return nil
-			}
-			<-time.After(30 * time.Second) // a correct design may recover slowly
-			return check(ctx)
+			return fail(ctx, s.check(ctx, client, run.provider, true))
 		},
 	})
 	if t.Failed() {
-		report.Fatal(*failure)
+		report.Fatal(failure)
+	}
+}
+
+// rehearse runs s without faults. A mistake that needs no fault gets a short report this way, and
+// is not blamed on one.
+func (s Scenario) rehearse(ctx context.Context, o *Office) {
+	if s.NeedsWallet {
+		o.NeedWallet()
+	}
+	var latest string
+	client := newClient(func(ctx context.Context, c history.Call) history.Call {
+		c = attempt(ctx, o.Node(), o.log, c)
+		if text := c.String(); c.Method != history.Seats && c.Method != history.Balance && text != latest {
+			o.Note("", "%s", text)
+			latest = text
+		}
+		return c
+	})
+	if err := s.Run(ctx, client, o.Hosts(theater.WalletGrainKind)); err != nil {
+		o.Fatal(*failedRequest(err))
+	}
+	o.Wait(settle)
+	if f := s.check(ctx, client, o.Payments, false); f != nil {
+		o.Fatal(*f)
 	}
 }

@@ -1,105 +1,218 @@
 // Package stage runs the learner's box office for the capstone's tests, which see it only
 // through its API.
+//
+// When a test fails, the package first looks for a cause that the test can't see, such as a panic or a
+// message that can't be posted. If it finds one, it reports that instead of the test's lesson.
 package stage
 
 import (
-	"cmp"
 	"context"
-	"fmt"
+	"log/slog"
 	"slices"
-	"strings"
+	"sync"
+	"sync/atomic"
 	"testing"
 	"time"
 
-	"google.golang.org/grpc/codes"
-	"google.golang.org/grpc/status"
-	"google.golang.org/protobuf/proto"
-
 	"github.com/protocluster/workshop/chapters/capstone/boxoffice"
-	"github.com/protocluster/workshop/chapters/capstone/crowd"
-	"github.com/protocluster/workshop/chapters/capstone/payments"
 	"github.com/protocluster/workshop/chapters/capstone/theater"
 	"github.com/protocluster/workshop/chapters/todo"
 	"github.com/protocluster/workshop/exercises_test/internal/story"
 	"github.com/protocluster/workshop/pkg/protocluster/cluster"
-	"github.com/protocluster/workshop/pkg/protocluster/cluster/grain"
 	"github.com/protocluster/workshop/pkg/protocluster/cluster/identitylookup/partition"
 	"github.com/protocluster/workshop/pkg/protocluster/remote"
 	"github.com/protocluster/workshop/pkg/protocluster/state/memory"
 	"github.com/protocluster/workshop/pkg/protocluster/testkit"
 )
 
-// An Office is a running box office. Its methods record each call in the story, and use the
-// show "hamlet" unless they take another.
+// Recovery is how long the contract lets a purchase take after the last fault.
+const Recovery = 5 * time.Minute
+
+// An Office is a box office that runs on two members, numbered 0 and 1. Its methods record each
+// call in the story, and use the show "hamlet" unless the Office comes from [Office.At].
 type Office struct {
+	*site
+
+	show string
+}
+
+// A site is what the Offices of all shows share.
+type site struct {
 	*story.Story
 
-	Cluster  *testkit.Cluster // two members, numbered 0 and 1
-	Node     *cluster.Cluster // a client of the cluster
-	Client   *crowd.Client    // calls through Node
-	Store    *memory.Store
-	Payments *payments.Fake
+	Store    *Store
+	Payments *Provider
 
-	t     *testing.T
-	kinds func() []cluster.Kind
+	t       *testing.T
+	ctx     context.Context //nolint:containedctx // ends the background calls of one test
+	code    code
+	holdFor time.Duration
+	began   time.Time
+	log     *recorder
+	kinds   []cluster.Kind // never hosted; only inspected
+	cluster *testkit.Cluster
+	lines   [2]*line // each member's connection to the provider
+	kills   int
+	node    atomic.Pointer[cluster.Cluster]
+	keys    atomic.Int64
+	clicks  sync.WaitGroup
 }
+
+// code is a box office's implementation.
+type code struct {
+	kinds    func(theater.Env) []cluster.Kind
+	messages func() []any
+}
+
+func learnersCode() code { return code{boxoffice.Kinds, boxoffice.Messages} }
 
 // Run calls f in virtual time with a new box office, which holds seats for holdFor.
 func Run(t *testing.T, holdFor time.Duration, claim string, f func(ctx context.Context, o *Office)) {
 	t.Helper()
-	story.Bubble(t, claim, func(t *testing.T, s *story.Story) {
-		s.Untimed()
-		o := &Office{Story: s, Store: memory.New(), Payments: new(payments.Fake), t: t}
-		o.kinds = func() []cluster.Kind {
-			return boxoffice.Kinds(theater.Env{Store: o.Store, Payments: o.Payments, HoldFor: holdFor})
-		}
-		needKinds(s, o.kinds())
-		o.Client = newClient(func() *cluster.Cluster { return o.Node })
-		o.start()
-		defer func() { o.Cluster.Close() }()
-		f(t.Context(), o)
-	})
+	story.Bubble(t, claim, func(t *testing.T, s *story.Story) { newOffice(t, s, learnersCode(), holdFor).run(f) })
 }
 
-func needKinds(s *story.Story, kinds []cluster.Kind) {
-	if len(kinds) == 0 {
-		s.Need(s.Did("Kinds", todo.Error("6.1")), story.Failure{})
+func newOffice(t *testing.T, s *story.Story, c code, holdFor time.Duration) *Office {
+	s.Untimed()
+	o := &Office{&site{Story: s, Store: newStore(), t: t, code: c, holdFor: holdFor, began: time.Now(), log: new(recorder)}, "hamlet"}
+	o.Payments = &Provider{note: func(text string) { s.Note("", "%s", text) }}
+	o.Store.Slow(time.Millisecond) // otherwise successive steps would all read the same time
+	return o
+}
+
+func (o *Office) run(f func(ctx context.Context, o *Office)) {
+	var cancel context.CancelFunc
+	o.ctx, cancel = context.WithCancel(o.t.Context())
+	defer o.close()
+	defer cancel()
+	o.start()
+	f(o.ctx, o)
+}
+
+// close stops the cluster, and gives goroutines that the box office has left sleeping time to end.
+func (o *Office) close() {
+	o.stop()
+	o.clicks.Wait()
+	testkit.Advance(time.Hour)
+}
+
+// At returns an Office for another show of the same box office.
+func (o *Office) At(show string) *Office { return &Office{o.site, show} }
+
+// Node returns a client of the cluster.
+func (o *Office) Node() *cluster.Cluster { return o.node.Load() }
+
+// Hosts reports whether the box office has the named kind.
+func (o *Office) Hosts(kind string) bool { return hosts(o.kinds, kind) }
+
+func hosts(kinds []cluster.Kind, name string) bool {
+	return slices.ContainsFunc(kinds, func(k cluster.Kind) bool { return k.Name == name })
+}
+
+// NeedWallet ends the test if the box office has no wallets.
+func (o *Office) NeedWallet() {
+	if !o.Hosts(theater.WalletGrainKind) {
+		o.Story.Fatal(missingKind(theater.WalletGrainKind, "theater.NewWalletStepsKind", o.kinds))
 	}
 }
 
-// withMessages registers the learner's message types.
-func withMessages() testkit.ClusterOption {
-	return testkit.WithConfig(func(_ int, c *cluster.Config) *cluster.Config {
-		c.Remote = c.Remote.With(remote.WithTypes(boxoffice.Messages()...))
-		return c
-	})
-}
-
-func newClient(node func() *cluster.Cluster) *crowd.Client {
-	return crowd.New(func(ctx context.Context, method, identity, key string, request, reply proto.Message) error {
-		kind, name, _ := strings.Cut(method, "/")
-		got, err := grain.Call[proto.Message](ctx, grain.NewClient(node(), kind, identity), grain.Method{Name: name}, request,
-			cluster.WithIdempotencyKey(key))
-		if err == nil {
-			proto.Merge(reply, got)
-		}
-		return err
+// withMessages registers a box office's message types.
+func (c code) withMessages() testkit.ClusterOption {
+	return testkit.WithConfig(func(_ int, config *cluster.Config) *cluster.Config {
+		config.Remote = config.Remote.With(remote.WithTypes(c.messages()...))
+		return config
 	})
 }
 
 func (o *Office) start() {
-	o.Cluster = testkit.NewCluster(o.t, 2, testkit.WithKinds(o.kinds()...), testkit.WithLookup(partition.New()), withMessages())
-	o.Node = o.Cluster.AddClient().Cluster
+	if f := o.tryStart(); f != nil {
+		o.Story.Fatal(*f)
+	}
+	if len(o.kinds) == 0 {
+		o.Story.Need(o.Did("Kinds", todo.Error("6.1")), story.Failure{})
+	}
+}
+
+// tryStart starts a cluster, or returns why the box office's kinds can't be hosted.
+func (o *Office) tryStart() (failure *story.Failure) {
+	defer recoverSetup(&failure)
+	o.kinds = o.code.kinds(theater.Env{Store: memory.New(), Payments: new(Provider), HoldFor: o.holdFor})
+	if len(o.kinds) == 0 {
+		return nil
+	}
+	if !o.Hosts(theater.ShowGrainKind) {
+		return new(missingKind(theater.ShowGrainKind, "theater.NewShowKind", o.kinds))
+	}
+	o.cluster = testkit.NewCluster(loggedTest{o.t, o.log}, 0,
+		testkit.WithLookup(partition.New()), testkit.WithClusterLogger(slog.New(handler{log: o.log})), o.code.withMessages())
+	ctx, cancel := context.WithTimeout(o.t.Context(), time.Minute)
+	defer cancel()
+	for i := range o.lines {
+		member := o.cluster.New(o.ownKinds(i))
+		member.System().Events().Subscribe(o.log.event)
+		if err := member.Join(ctx); err != nil {
+			return new(invalidSetup(err))
+		}
+	}
+	o.cluster.AwaitMembers(len(o.lines))
+	o.node.Store(o.cluster.AddClient().Cluster)
+	return nil
+}
+
+// ownKinds calls Kinds for one member, so that members share no more memory than processes do.
+func (o *Office) ownKinds(member int) cluster.Option {
+	o.lines[member] = &line{provider: o.Payments}
+	return cluster.WithKinds(o.code.kinds(theater.Env{Store: o.Store, Payments: o.lines[member], HoldFor: o.holdFor})...)
+}
+
+// stop kills the members that are still running.
+func (o *Office) stop() {
+	if o.cluster == nil {
+		return
+	}
+	for i, l := range o.lines {
+		if l != nil && !l.dead.Load() {
+			o.kill(i)
+		}
+	}
+	o.cluster.Close()
+}
+
+func (o *Office) kill(member int) {
+	if slices.Contains(o.cluster.Nodes(), o.cluster.Node(member)) {
+		o.cluster.Kill(member)
+		o.kills++
+	}
+	o.lines[member].dead.Store(true)
+}
+
+// Kill kills a member.
+func (o *Office) Kill(member int) {
+	o.kill(member)
+	o.Note("", "member %d is killed", member)
+}
+
+// Revive restarts a member that was killed.
+func (o *Office) Revive(member int) {
+	o.cluster.Restart(member, o.ownKinds(member)).System().Events().Subscribe(o.log.event)
+	o.Note("", "member %d is restarted", member)
 }
 
 // Restart shuts the cluster down gracefully, and starts a new one on the same store.
 func (o *Office) Restart(downtime time.Duration) {
-	o.Cluster.Leave(0)
-	o.Cluster.Leave(1)
-	o.Cluster.Close()
+	o.cluster.Leave(0)
+	o.cluster.Leave(1)
+	o.replace(downtime, "shut down")
+}
+
+// Crash kills every member, and starts a new cluster on the same store.
+func (o *Office) Crash(downtime time.Duration) { o.replace(downtime, "killed") }
+
+func (o *Office) replace(downtime time.Duration, how string) {
+	o.stop()
+	o.Note("", "every member is %s, and restarted after %v", how, downtime)
 	testkit.Advance(downtime)
 	o.start()
-	o.Note("", "every member was restarted after %v", downtime)
 }
 
 // Wait advances the clock.
@@ -108,76 +221,14 @@ func (o *Office) Wait(d time.Duration) {
 	o.Note("", "%v later", d)
 }
 
-// Book books a seat.
-func (o *Office) Book(customer string, seat int32) error {
-	_, err := o.Client.Book(o.t.Context(), "hamlet", customer, seat)
-	o.Note("", "%s books seat %d: %v", customer, seat, status.Code(err))
-	return err
-}
-
-// Buy buys a seat.
-func (o *Office) Buy(customer string, seat int32, card string) error {
-	err := o.Client.Buy(o.t.Context(), "hamlet", customer, seat, card)
-	o.Note("", "%s buys seat %d with card %q: %v", customer, seat, card, status.Code(err))
-	return err
-}
-
-// OK ends the test if a call that should succeed has failed.
-func (o *Office) OK(err error) {
-	o.Need(err, story.Failure{Happened: "A valid request failed.", Lesson: "The error above comes from your grain or from the cluster."})
-}
-
-// Rejected ends the test with f unless err has the given code.
-func (o *Office) Rejected(err error, want codes.Code, f story.Failure) {
-	if f.Got, f.Want = status.Code(err), want; f.Got == f.Want {
-		return
-	}
-	if err != nil {
-		f.Got, f.Misconception = err, ""
-	}
-	o.Fatal(f)
-}
-
-// Seats returns the seat map, in the format of [Describe].
-func (o *Office) Seats() string {
-	seats, err := o.Client.Seats(o.t.Context(), "hamlet")
-	o.OK(err)
-	return Describe(seats)
-}
-
-// Expect ends the test with f unless the seat map is as described.
-func (o *Office) Expect(want string, f story.Failure) {
-	if f.Got, f.Want = o.Seats(), want; f.Got != f.Want {
-		o.Fatal(f)
-	}
-}
-
-// Audit checks the seats and the money.
-func (o *Office) Audit() crowd.Report {
-	r, err := o.Client.Audit(o.t.Context(), o.Payments.Charged())
-	o.OK(err)
-	return r
-}
-
-// Balanced ends the test with f if the audit finds anything.
-func (o *Office) Balanced(f story.Failure) {
-	if r := o.Audit(); len(r.Findings) > 0 {
-		f.Got, f.Want = r.Findings[0], "every seat and every cent accounted for"
-		o.Fatal(f)
-	}
-}
-
-// Empty describes a seat map in which no seat is taken.
-const Empty = "every seat is free"
-
-// Describe formats a seat map, as in "7 HELD ann, 8 SOLD bob".
-func Describe(m *theater.SeatMap) string {
-	var taken []string
-	byNumber := func(a, b *theater.Seat) int { return cmp.Compare(a.GetNumber(), b.GetNumber()) }
-	for _, s := range slices.SortedFunc(slices.Values(m.GetTaken()), byNumber) {
-		if s.GetStatus() != theater.Status_FREE {
-			taken = append(taken, fmt.Sprint(s.GetNumber(), " ", s.GetStatus(), " ", s.GetCustomer()))
+// Await advances the clock until done returns true, and reports whether it did within [Recovery].
+func Await(done func() bool) bool {
+	deadline := time.Now().Add(Recovery)
+	for pause := 100 * time.Millisecond; !done(); pause = min(2*pause, 15*time.Second) {
+		if time.Now().After(deadline) {
+			return false
 		}
+		testkit.Advance(pause)
 	}
-	return cmp.Or(strings.Join(taken, ", "), Empty)
+	return true
 }

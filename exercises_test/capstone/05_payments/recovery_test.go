@@ -1,0 +1,126 @@
+package payments_test
+
+import (
+	"context"
+	"fmt"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/protocluster/workshop/chapters/capstone/payments"
+	"github.com/protocluster/workshop/chapters/capstone/theater"
+	"github.com/protocluster/workshop/exercises_test/capstone/internal/stage"
+	"github.com/protocluster/workshop/exercises_test/internal/story"
+	"github.com/protocluster/workshop/pkg/protocluster/testkit"
+)
+
+// The tests in this file interrupt a purchase for longer than Explore's faults last.
+
+func TestBuy_CompletesWithoutRequests(t *testing.T) {
+	stage.Run(t, 10*time.Minute, "A purchase that a crash interrupts completes, even if nobody calls the box office again.", func(_ context.Context, o *stage.Office) {
+		o.NeedWallet()
+		o.OK(o.Book("ann", 7))
+		o.Payments.Fail("ann", stage.LoseRequests)
+		o.Click("ann", 7, "4242")
+		o.Wait(3 * time.Second)
+		waiting := o.Seats() == "7 PAYING ann"
+		o.Crash(time.Second)
+		o.Payments.Fail("ann", stage.Working)
+		if !stage.Await(func() bool { return o.Payments.Charged()["ann"] > 0 }) {
+			o.Fatal(story.Failure{Happened: "The provider recovered five minutes ago, but Ann's card has not been charged.",
+				Lesson: "A grain is activated only by a message. What in the store makes the next attempt happen?", Read: "saving-the-intent-first"}.If(waiting))
+		}
+		o.ExpectOutcome("ann", stage.Outcome{Seats: "7 SOLD ann", Card: theater.Price}, because(story.Failure{
+			Happened: "Ann's card was charged after the crash.", Lesson: "The purchase must continue from what is in the store.", Read: "saving-the-intent-first"}))
+	})
+}
+
+func TestBuy_RepeatedStepSparesNextCustomer(t *testing.T) {
+	stage.Run(t, 10*time.Minute, "A step of a declined purchase that runs again doesn't affect the seat's next holder.", func(_ context.Context, o *stage.Office) {
+		o.Payments.Latency = time.Second
+		o.OK(o.Deposit("ann", 20_00), o.Book("ann", 7))
+		o.Click("ann", 7, payments.Declined)
+		stage.Await(func() bool { return len(o.Payments.Attempts("ann")) > 0 })
+		o.Store.SaveOnly(theater.ShowGrainKind)
+		o.Note("", "the store fails for every kind but the shows")
+		time.AfterFunc(8*time.Second, func() { o.Store.SaveOnly("") })
+		o.Wait(2 * time.Second)
+		f := story.Failure{Happened: "Ann's card was declined while the store was failing.", Lesson: "The purchase must finish once the store is back.", Read: "refunds"}
+		if !stage.Await(func() bool { return o.Seats() == stage.Empty }) {
+			o.Expect(stage.Empty, f)
+		}
+		o.OK(o.Book("bob", 7))
+		o.Wait(time.Minute)
+		o.ExpectOutcome("ann", stage.Outcome{Seats: "7 HELD bob", Credit: 20_00}, func(got stage.Outcome) story.Failure {
+			if got.Seats != "7 HELD bob" {
+				f.Happened = "Bob booked the seat after Ann's card was declined, and lost it again."
+				f.Lesson = "A step that isn't saved runs again. Its posted messages are undone with it, but its direct calls are not."
+			}
+			return f
+		})
+	})
+}
+
+func TestBuy_OutlastsOutage(t *testing.T) {
+	stage.Run(t, 30*time.Second, "A purchase waits for the provider's answer, even if the provider times out for most of a day.", func(_ context.Context, o *stage.Office) {
+		o.OK(o.Deposit("ann", 20_00), o.Book("ann", 1), o.Book("bob", 2))
+		o.Payments.Fail("ann", stage.LoseResponses)
+		o.Payments.Fail("bob", stage.LoseRequests)
+		o.Click("ann", 1, "4242")
+		o.Click("bob", 2, "4242")
+		began := time.Now()
+		expectWaiting := func() {
+			seats, attempts := o.Seats(), o.Payments.Attempts("ann")
+			f := story.Failure{Got: seats, Want: "1 PAYING ann, 2 PAYING bob", Read: "charging-the-card",
+				Happened: fmt.Sprintf("The provider has only timed out, %d times in %v for Ann, but a purchase has ended.", len(attempts), time.Since(began).Round(time.Second))}
+			switch {
+			case charges(attempts) > 1:
+				f.Happened, f.Lesson = "The provider timed out, and Ann's card was charged again.", keyAdvice(attempts)
+				f.Got, f.Want = taken(attempts[:min(len(attempts), 3)]), "one charge"
+			case strings.Contains(seats, "SOLD"):
+				f.Lesson = "A timeout doesn't mean that the card was charged. Bob's wasn't."
+			case strings.Contains(seats, "ann") && strings.Contains(seats, "bob"):
+				return
+			case len(attempts) <= 1:
+				f.Lesson = "A timeout doesn't mean that the card wasn't charged. Ann's was."
+			case time.Since(began).Round(10*time.Second) == 30*time.Second:
+				f.Lesson = "That is when the hold would have ended. Once the provider is involved, only its answer can decide."
+			default:
+				f.Misconception, f.Lesson = "the-provider-recovers-soon", "Ann's card was charged on the first attempt. How many timeouts does it take to prove that it wasn't?"
+			}
+			o.Fatal(f)
+		}
+		// Stop after more attempts, or more time, than a box office that gives up would allow.
+		for len(o.Payments.Attempts("ann")) <= 110 && time.Since(began) < 11*time.Minute {
+			testkit.Advance(time.Second)
+			o.RetryFailed()
+			expectWaiting()
+		}
+		for _, downtime := range []time.Duration{time.Hour, 11 * time.Hour} {
+			o.Crash(downtime)
+			o.RetryFailed()
+			o.Click("ann", 1, "4242")
+			o.Wait(15 * time.Second)
+			expectWaiting()
+		}
+		o.Payments.Fail("ann", stage.Working)
+		o.Payments.Fail("bob", stage.Working)
+		o.Note("", "the provider recovers, and an operator retries the parked messages")
+		o.Crash(10 * time.Hour)
+		o.RetryFailed()
+		explain := func(got stage.Outcome) story.Failure {
+			f := story.Failure{Happened: "The provider has recovered after 22 hours. Ann had $20.00 of credit, and Bob had none.", Read: "charging-the-card"}
+			switch attempts := o.Payments.Attempts("ann"); {
+			case charges(attempts) > 1:
+				f.Lesson = keyAdvice(attempts)
+			case strings.Contains(got.Seats, "PAYING") && len(attempts) > 0 && time.Since(attempts[len(attempts)-1].At) > time.Hour:
+				f.Lesson = "The provider has not been asked again. What stopped the retries?"
+			default:
+				f = f.If(false)
+			}
+			return f
+		}
+		o.ExpectOutcome("ann", stage.Outcome{Seats: "1 SOLD ann, 2 SOLD bob", Card: 30_00}, explain)
+		o.ExpectOutcome("bob", stage.Outcome{Seats: "1 SOLD ann, 2 SOLD bob", Card: theater.Price}, explain)
+	})
+}

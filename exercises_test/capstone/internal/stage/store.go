@@ -1,0 +1,69 @@
+package stage
+
+import (
+	"context"
+	"errors"
+	"sync"
+
+	"github.com/protocluster/workshop/exercises_test/internal/story"
+	"github.com/protocluster/workshop/pkg/protocluster/actor"
+	"github.com/protocluster/workshop/pkg/protocluster/cluster"
+	"github.com/protocluster/workshop/pkg/protocluster/state"
+	"github.com/protocluster/workshop/pkg/protocluster/state/memory"
+)
+
+// A Store is a [memory.Store] that notes what each virtual actor commits. The tests use that only
+// to explain a failure, never to decide on one.
+type Store struct {
+	*memory.Store
+
+	mu        sync.Mutex
+	commits   map[cluster.Identity]int
+	scheduled map[cluster.Identity]bool
+	onlyKind  string
+}
+
+func newStore() *Store {
+	return &Store{Store: memory.New(), commits: map[cluster.Identity]int{}, scheduled: map[cluster.Identity]bool{}}
+}
+
+// Save implements [state.Store].
+func (s *Store) Save(ctx context.Context, c *state.Change) error {
+	s.mu.Lock()
+	s.commits[c.ID]++
+	s.scheduled[c.ID] = s.scheduled[c.ID] || len(c.Posted) > 0 || len(c.Appointments) > 0
+	down := s.onlyKind != "" && c.ID.Kind != s.onlyKind
+	s.mu.Unlock()
+	if down {
+		return errors.New("the store is down")
+	}
+	return s.Store.Save(ctx, c)
+}
+
+// SaveOnly makes the saves of every other kind fail, until it is called with "".
+func (s *Store) SaveOnly(kind string) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	s.onlyKind = kind
+}
+
+// Commits returns how often a virtual actor has saved.
+func (s *Store) Commits(id cluster.Identity) int {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	return s.commits[id]
+}
+
+// Scheduled reports whether a virtual actor has ever posted a message or set a reminder.
+func (s *Store) Scheduled(id cluster.Identity) bool {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	return s.scheduled[id]
+}
+
+// Stored returns the state that the store has for a virtual actor, as JSON, or "" if it has none.
+func (o *Office) Stored(id cluster.Identity) string {
+	r, err := o.Store.Load(o.ctx, id, actor.Token{})
+	o.Need(err, story.Failure{Happened: "The test's store failed."})
+	return string(r.State.JSON)
+}
