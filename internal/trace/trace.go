@@ -2,7 +2,8 @@
 // that draws the run. The exercises and testkit.Explore both use it.
 //
 // The page is viewer.html with viewer.css, the scripts and the trace inlined. There is no build
-// step. Start with model.js, which derives bars and rows from the events.
+// step. Start with model.js, which derives bars and rows from the events, and account.js, which
+// picks the steps that explain a failure.
 package trace
 
 import "time"
@@ -46,6 +47,8 @@ type Event struct {
 	Lost    bool          `json:"lost,omitempty"`    // the Message never arrived
 	Routine bool          `json:"routine,omitempty"` // background traffic, hidden by default
 	Until   time.Duration `json:"until,omitempty"`   // when a Lease expires
+
+	State string `json:"state,omitempty"` // the state that Identity has saved with this event
 
 	Call     int  `json:"call,omitempty"`     // the same for all events of one call or posted message
 	Failed   bool `json:"failed,omitempty"`   // Text describes an error or a panic

@@ -21,6 +21,10 @@ const orderAlone = "No fault is needed: the failure depends on the order of conc
 // jsonKey matches a key in JSON, which is easier to read without its quotes.
 var jsonKey = regexp.MustCompile(`(?:(\{)|,)"(\w+)":`)
 
+func unquoteKeys(text string) string {
+	return strings.ReplaceAll(jsonKey.ReplaceAllString(text, "$1 $2:"), "{ ", "{")
+}
+
 // savePage writes the page that shows o, and returns a paragraph that names the file.
 func (o outcome) savePage(t *testing.T) string {
 	t.Helper()
@@ -59,7 +63,8 @@ func (f injection) consequence() string {
 	case f.action == hold:
 		return "A step was held up. Other actors continued in the meantime."
 	case f.at.boundary == beforeResponse && f.action == lose:
-		return "The response from " + f.at.id.Kind + " was lost after the call had taken effect. A retry makes the call again."
+		return "The response from " + f.at.id.Kind + " was lost after the call had taken effect. The caller gets only an error, " +
+			"and a retry makes the call again."
 	case f.at.boundary == beforeResponse && f.action == kill:
 		return "A member was killed after its call to " + f.at.id.Kind + " had taken effect, but before it could save the result."
 	case f.at.boundary == beforeRequest && (f.action == lose || f.action == outage):
@@ -117,7 +122,7 @@ func (t trace) draw(failed bool) []page.Event {
 		if d.add(e, &p); e.again {
 			p.Text = "again: " + p.Text
 		}
-		p.Text = strings.ReplaceAll(jsonKey.ReplaceAllString(p.Text, "$1 $2:"), "{ ", "{")
+		p.Text, p.State = unquoteKeys(p.Text), unquoteKeys(e.state)
 		d.events = append(d.events, p)
 	}
 	if i := t.cause(); failed && i >= 0 {

@@ -162,11 +162,18 @@ func TestExplore_ShowsEnumNames(t *testing.T) {
 			if _, ok := ctx.Message().(Claim); ok {
 				seats.Phases = map[string]Phase{"A1": 1}
 				ctx.Respond(true)
+			} else if _, ok := ctx.Message().(Deposit); ok {
+				seats.Phases = nil
+				ctx.Respond(true)
 			}
 		})}
 	}, func(ctx context.Context, c *cluster.Cluster) error {
 		_, _ = c.Request(ctx, id("show", "1"), Claim{"ada"})
+		_, _ = c.Request(ctx, id("show", "1"), Deposit{})
 		return nil
 	}, func(context.Context, *cluster.Cluster) error { return errors.New("stop") }))
-	assert.Contains(t, testkit.Search(t, s, "order=0").Text, `version 1 {"Phases":{"A1":SOLD}}`)
+	r := testkit.Search(t, s, "order=0")
+	assert.Contains(t, r.Text, `version 1 {"Phases":{"A1":SOLD}}`)
+	assert.Contains(t, r.Text, `version 2 {"Phases":{}}`, "a state that returns to zero")
+	assert.True(t, slices.ContainsFunc(pageOf(t, r).Events, func(e trace.Event) bool { return e.State == "{Phases:{A1:SOLD}}" }))
 }

@@ -139,7 +139,7 @@ func (e *external) all() map[string]string {
 
 // A wallet must apply a repeated deposit only once.
 func retriedDeposit(bug bool) testkit.Scenario {
-	return scenario(func(store state.Store) []cluster.Kind {
+	s := scenario(func(store state.Store) []cluster.Kind {
 		return []cluster.Kind{stateful("wallet", store, func(ctx actor.Context, a *Account) {
 			switch m := ctx.Message().(type) {
 			case Deposit:
@@ -152,6 +152,8 @@ func retriedDeposit(bug bool) testkit.Scenario {
 			}
 		})}
 	}, sendAll(id("wallet", "ada"), Deposit{"a", 10}, Deposit{"b", 5}), answers(id("wallet", "ada"), 15))
+	s.Claim = "Each deposit is added to the balance once."
+	return s
 }
 
 // The record of which deposits were applied must survive the activation.

@@ -43,7 +43,11 @@ func (s *trialStore) Load(ctx context.Context, id cluster.Identity, token actor.
 		return state.Record{}, errKilled
 	}
 	record, err := s.Store.Load(ctx, id, token)
-	s.note(h, eventLoad, id, fmt.Sprintf("version %d %s", record.Version, describeStored(ctx, record.State, decoder.DecodeState)), err)
+	text := fmt.Sprint("version ", record.Version)
+	if record.State.JSON != nil {
+		text += " " + describeStored(ctx, record.State, decoder.DecodeState)
+	}
+	s.note(h, event{kind: eventLoad, identity: id, text: text}, err)
 	return record, err
 }
 
@@ -84,7 +88,7 @@ func (s *trialStore) write(ctx context.Context, c *state.Change, erases bool) er
 		return errKilled
 	}
 	err := s.apply(context.WithoutCancel(ctx), c, erases) // the write of a paused member arrives late
-	s.note(h, eventSave, c.ID, describeChange(ctx, c), err)
+	s.note(h, describeChange(ctx, c), err)
 	switch {
 	case err != nil:
 		return err
@@ -117,29 +121,34 @@ func (s *trialStore) apply(ctx context.Context, c *state.Change, erases bool) er
 	return nil
 }
 
-func (s *trialStore) note(h *nodeHooks, kind eventKind, id cluster.Identity, text string, err error) {
+// note records e, or else that the operation failed.
+func (s *trialStore) note(h *nodeHooks, e event, err error) {
 	if err != nil {
-		text = messageText("", err)
+		e.text, e.state, e.failed = "fails: "+err.Error(), "", true
 	}
-	s.trial.note(h.node, event{kind: kind, identity: id, text: text, failed: err != nil})
+	s.trial.note(h.node, e)
 }
 
-func describeChange(ctx context.Context, c *state.Change) string {
-	text := fmt.Sprintf("version %d %s", c.Version, describeStored(ctx, c.State, decoder.DecodeState))
+func describeChange(ctx context.Context, c *state.Change) event {
+	text, saved := fmt.Sprint("version ", c.Version), ""
+	if !c.Keep { // a zero state has no JSON, but is a change too
+		saved = describeStored(ctx, c.State, decoder.DecodeState)
+		text += " " + saved
+	}
 	for _, e := range c.Events {
 		text += " event " + describeStored(ctx, e, decoder.DecodeEvent) //nolint:modernize // a change has only a few events
 	}
 	for _, m := range c.Posted {
 		text += fmt.Sprint(" post to ", m.To)
 	}
-	return text
+	return event{kind: eventSave, identity: c.ID, text: text, state: saved}
 }
 
 // describeStored returns a state or event of the actor that ctx belongs to. It decodes the value,
 // because JSON has the numbers of enum values.
 func describeStored(ctx context.Context, stored state.Value, decode func(decoder, state.Value) (any, error)) string {
 	d, ok := ctx.Value(grains.StateKey{}).(decoder)
-	if !ok || stored.JSON == nil {
+	if !ok {
 		return string(stored.JSON)
 	}
 	value, err := decode(d, stored)
