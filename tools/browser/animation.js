@@ -3,32 +3,33 @@
 // and times come from the trace, and narrate throws an error if the trace tells a different story.
 function narrate() {
   let last = -1;
-  // next returns the next row that matches pattern, with the pattern's group as its amount.
-  const next = (pattern, label) => {
-    last = view.rows.findIndex((e, n) => n > last && pattern.test(e.text));
-    if (last < 0) throw new Error(`the trace has no step that matches ${pattern}`);
-    const e = view.rows[last], amount = e.text.match(pattern)[1];
+  // next returns the next row for which test is true. Its amount is the last number in its text.
+  const next = (test, label) => {
+    last = view.rows.findIndex((e, n) => n > last && test(e));
+    if (last < 0) throw new Error(`the trace has no further step for ${test}`);
+    const e = view.rows[last], amount = e.text.match(/(\d+)\D*$/)?.[1];
     if (label) e.text = label.replace("#", amount);
     return Object.assign(e, { amount });
   };
-  const deposit = () => next(/^Deposit .*Amount:(\d+)/, "deposit #"), save = () => next(/^save .*Balance:(\d+)/, "save #");
-  const reply = () => next(/^reply \D*(\d+)/, "balance #");
+  const kind = (name) => next((e) => e.kind === name), load = (label) => next((e) => e.lane === "store", label);
+  const deposit = () => next((e) => e.lane === "client" && e.to, "deposit #"), save = () => next((e) => e.to === "store", "save #");
+  const replyTo = (request) => next((e) => e.call === request.call && e.to === request.lane && !e.failed, "balance #");
 
-  next(/^load/, "load");
-  const start = next(/^starts/), first = deposit();
+  load("load");
+  const start = kind("start"), first = deposit();
   save();
-  const firstReply = reply(), kill = next(/^killed/), waiting = next(/^sends .*Amount:(\d+)/), expiry = next(/lease expires/);
-  const load = next(/^load .*Balance:(\d+)/, "load #"), restart = next(/^starts/);
+  const firstReply = replyTo(first), kill = kind("kill"), waiting = next((e) => e.lane === "client" && !e.to), expiry = kind("expiry");
+  const loaded = load("load #"), restart = kind("start");
   deposit();
   save();
-  const lastReply = reply(), delay = ((lastReply.at - waiting.at) / 1e9).toFixed(1);
+  const lastReply = replyTo(waiting), delay = ((lastReply.at - waiting.at) / 1e9).toFixed(1);
   return [
     [first, `A client deposits ${first.amount} in ${start.identity}. The cluster starts that actor on ${start.lane}.`],
     [firstReply, "The actor saves its new balance, and only then replies."],
     [kill, `Then ${kill.lane} is killed, and the actor dies with it.`],
     [waiting, `A deposit of ${waiting.amount} has to wait. For all the others know, ${kill.lane} is only paused.`],
     [expiry, `The lease of ${kill.lane} expires. Dead or not, it can no longer serve the actor.`],
-    [restart, `Now ${restart.lane} can take over. It starts the actor from the saved balance of ${load.amount}.`],
+    [restart, `Now ${restart.lane} can take over. It starts the actor from the saved balance of ${loaded.amount}.`],
     [lastReply, `The deposit completes after ${delay} s, and the balance is ${lastReply.amount}. Nothing was lost.`],
   ].map(([end, caption]) => ({ end, caption }));
 }

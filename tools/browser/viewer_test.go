@@ -66,7 +66,10 @@ const selected = `.row[aria-selected="true"]`
 
 func TestViewer(t *testing.T) {
 	b := openTab(t, browser.Screen{Width: 1280, Height: 720})
-	for name, check := range map[string]func(*tab){"steps": checkSteps, "hostile text": checkHostileText, "long run": checkLongRun} {
+	for name, check := range map[string]func(*tab){
+		"steps": checkSteps, "hostile text": checkHostileText, "long run": checkLongRun,
+		"double charge": checkDoubleCharge, "lost refund": checkLostRefund, "double activation": checkDoubleActivation, "labels": checkLabels,
+	} {
 		t.Run(name, func(t *testing.T) { check(&tab{b.Tab, t}) })
 	}
 	for _, message := range b.Console() {
@@ -79,10 +82,10 @@ func checkSteps(b *tab) {
 	trace["failure"], trace["reference"] = object{"at": 4e9, "happened": "user/1 was active twice."}, takeover(6*time.Second)
 	b.load(tracePage(b.t, trace))
 	b.save("viewer.png")
-	b.sees(selected, "user/1 was active twice.")
+	b.sees(selected, "starts user/1")
 	b.sees("#known .overlap", "user/1")
 	for _, step := range []struct{ keys, selector, want string }{
-		{kb.ArrowLeft + kb.ArrowLeft, selected, "release (lost)"},
+		{kb.ArrowLeft, selected, "release (lost)"},
 		{"", "#known", "n1pauseduser/1lease until 5.000sn2user/2"},
 		{kb.Home + kb.ArrowRight, "#caption", "Step 2 of 6"},
 		{"d", selected + ".differs", "4.000sstarts user/1"},
@@ -105,13 +108,16 @@ func checkHostileText(b *tab) {
 	const text = `</script><img src=x onerror="document.title='run'"><!--`
 	events := []object{{"at": 0, "lane": "__proto__", "kind": text, "text": text}}
 	for _, kind := range []string{"start", "message", "view", "fault"} {
-		events = append(events, object{"at": 1, "lane": text, "to": text + "2", "kind": kind, "identity": text + kind, "text": text})
+		events = append(events, object{"at": 1, "lane": text, "to": text + "2", "kind": kind, "identity": text + kind, "text": text,
+			"call": 1, "step": 1, "again": true, "state": text})
 	}
 	b.load(tracePage(b.t, object{
-		"title": text, "claim": text, "replay": text, "schedule": text, "events": events, "reference": object{},
-		"failure": object{"at": 1, "happened": text, "got": text, "want": text, "lesson": text},
+		"title": text, "claim": text, "replay": text, "schedule": text, "events": events, "reference": object{}, "external": []string{text + "2"},
+		"failure": object{"at": 1, "happened": text, "got": text, "want": text, "lesson": text, "problems": []string{text}},
 	}))
-	for _, selector := range []string{"title", "#claim", "#lanes", "#rows", "#identity", "#failure", "#difference", "#known", "#replay"} {
+	for _, selector := range []string{
+		"title", "#claim", "#lanes", "#rows", "#identity", "#failure", "#account", "#problems", "#difference", "#known", "#replay",
+	} {
 		b.sees(selector, text)
 	}
 	if n := value[int](b, `document.querySelectorAll("img").length`); n != 0 {

@@ -110,12 +110,29 @@ function overlapsOf(spans) {
 function newRun(trace) {
   const steps = stepsOf(trace), spans = spansOf(steps);
   const lanes = new Set(steps.flatMap((e) => (e.to ? [e.lane, e.to] : e.lane ? [e.lane] : [])));
-  const rank = (lane) => (/^(client|caller|$)/.test(lane) ? 0 : /^(store|database|registry)$/.test(lane) ? 2 : 1);
-  return {
-    trace, steps, spans: [...spans, ...overlapsOf(spans)], timed: steps.at(-1)?.at > 0,
+  const external = new Set(trace.external);
+  const rank = (lane) => (external.has(lane) ? 3 : /^(client|caller|$)/.test(lane) ? 0 : /^(store|database|registry)$/.test(lane) ? 2 : 1);
+  const run = {
+    trace, steps, external, spans: [...spans, ...overlapsOf(spans)], timed: steps.at(-1)?.at > 0,
     lanes: [...lanes].sort((a, b) => rank(a) - rank(b) || byName(a, b)),
     identities: [...new Set(steps.map((e) => e.identity).filter(Boolean))].sort(byName),
   };
+  return Object.assign(run, accountOf(run));
+}
+
+// isNotable reports whether step e must not be folded away.
+const isNotable = (run, e) => !!(e.number || e.step || e === run.differs || run.external.has(e.to) || run.external.has(e.lane));
+
+// foldChecks replaces each series of steps in which the test only verifies its claim with one step.
+function foldChecks(run, steps) {
+  const folded = [];
+  for (const e of steps) {
+    const last = folded.at(-1), count = last?.count ?? 0;
+    if (!e.checking || isNotable(run, e)) folded.push(e);
+    else if (count) Object.assign(last, { count: count + 1, text: `The test checks the result (${count + 1} steps)` });
+    else folded.push({ kind: "fold", lane: "", i: e.i, at: e.at, count: 1, text: "The test checks the result" });
+  }
+  return folded;
 }
 
 // markDifference sets the field "differs" of both runs to the step at which they first diverge. It
@@ -135,15 +152,19 @@ function markDifference(runs) {
 }
 
 // viewOf returns the part of run that concerns identity, or all of it if identity is empty. Unless
-// everything is set, it hides routine steps, and folds the long series of messages in a busy run.
+// everything is set, it hides routine steps, and folds the test's checks and the long series of
+// messages in a busy run.
 function viewOf(run, identity, everything) {
   const relevant = (x) => !identity || !x.identity || x.identity === identity;
-  const steps = run.steps.filter((e) => e === run.differs || (relevant(e) && (everything || !e.routine)));
-  const foldable = (e) => !everything && steps.length > 60 && e?.kind === "message" && e !== run.differs;
+  const shown = run.steps.filter((e) => e === run.differs || (relevant(e) && (everything || !e.routine)));
+  const steps = everything ? shown : foldChecks(run, shown), cause = steps.findIndex((e) => e.cause);
+  const nearCause = new Set(cause < 0 ? [] : steps.slice(Math.max(0, cause - 10), cause + 20));
+  const foldable = (e) => !everything && steps.length > 60 && e?.kind === "message" && !isNotable(run, e) && !nearCause.has(e);
   const rows = [];
   for (let n = 0, end; n < steps.length; n = end) {
     for (end = n + 1; foldable(steps[n]) && foldable(steps[end]);) end++;
-    const kept = steps[end]?.kind === "failure" || steps[end + 1]?.kind === "failure" ? 2 : 0, folded = steps.slice(n, end - kept);
+    const kept = steps[end]?.kind === "failure" || steps[end + 1]?.kind === "failure" ? 6 : 0;
+    const folded = steps.slice(n, Math.max(n, end - kept));
     if (folded.length > 2) {
       const lost = folded.filter((e) => e.lost).length, { i, at } = folded.at(-1);
       rows.push({ kind: "fold", lane: "", i, at, text: `${folded.length} messages${lost ? `, ${lost} lost` : ""}` });

@@ -10,15 +10,16 @@ function element(parent, name, className = "", text = "", style = {}) {
 }
 
 // drawRows fills parent with the rows from first to last, and the bars that cross them.
-function drawRows(parent, view, first, last, current) {
+// If stepping is set, the rows after the current one are dimmed.
+function drawRows(parent, view, first, last, current, stepping) {
   const { rows, run } = view, column = new Map(run.lanes.map((lane, n) => [lane, n + 0.5]));
   const rowOf = (i) => {
     const n = search(rows, (e) => e.i >= i);
     return rows[n]?.i === i ? n + 0.5 : n;
   };
-  const charsPerLane = (parent.clientWidth / rem() - 5) / column.size / charWidth;
+  const em = rem(), laneWidth = (parent.clientWidth - 6.6 * em) / column.size, measure = measurer();
   parent.replaceChildren();
-  for (const x of column.values()) element(parent, "i", "lifeline", "", { x });
+  for (const [lane, x] of column) element(parent, "i", run.external.has(lane) ? "lifeline external" : "lifeline", "", { x });
   const visible = view.spans.filter((s) => s.from <= rows[last].i && s.to >= rows[first].i).slice(-500);
   for (const s of visible.filter((s) => column.has(s.lane) || s.type === "outage")) {
     const from = Math.max(first - 1, rowOf(s.from)), to = Math.min(last + 2, rowOf(s.to));
@@ -30,7 +31,13 @@ function drawRows(parent, view, first, last, current) {
     Object.assign(row, { id: `row-${n}`, role: "option", title: describe(e), ariaLabel: describe(e), ariaSelected: n === current });
     Object.assign(row, { ariaPosInSet: n + 1, ariaSetSize: rows.length });
     Object.assign(row.dataset, { row: n, kind: e.kind ?? "note" });
-    for (const [name, on] of Object.entries({ future: n > current, lost: e.lost, differs: e === run.differs })) row.classList.toggle(name, !!on);
+    const classes = {
+      future: stepping && n > current, lost: e.lost, error: e.failed, repeated: e.step, differs: e === run.differs,
+      paired: e.call && e.call === rows[current].call,
+    };
+    for (const [name, on] of Object.entries(classes)) row.classList.toggle(name, !!on);
+    if (e === run.differs) element(row, "b", "tag", "first difference");
+    if (e.number) element(row, "b", "number", e.number);
     element(row, "time", "", run.timed ? seconds(e.at) : n + 1);
     const x = column.get(e.lane), to = column.get(e.to);
     if (x === undefined) {
@@ -47,9 +54,11 @@ function drawRows(parent, view, first, last, current) {
     }
     // Text that would run off the right edge moves left: along its arrow, or to the other side of its lane.
     const suffix = e.identity && run.identities.length > 1 && !`${e.lane} ${e.text}`.includes(e.identity) ? ` ${e.identity}` : "";
-    const excess = start + (label(e).length + suffix.length + 3) / charsPerLane - column.size;
+    const weight = e.step || e.lost || (e.kind && !["message", "view", "stop"].includes(e.kind)) ? "bold" : "normal";
+    const length = measure(label(e), em * (e.kind === "message" ? 0.93 : 1), weight) + measure(suffix, em * 0.83, weight);
+    const excess = start + (length + em * (0.8 * view.tracks(e.lane) + 0.8)) / laneWidth - column.size;
     const flip = e.kind !== "message" && excess > 0 && x > column.size / 2;
-    if (e.kind === "message" && excess > 0) start = Math.max(0.2, start - excess);
+    if (e.kind === "message" && excess > 0) start = Math.max(0, start - excess);
     const text = element(row, "p", flip ? "text flip" : "text", label(e), { x: start, shift: view.tracks(e.lane) });
     if (suffix) element(text, "small", "", suffix);
   }

@@ -4,6 +4,7 @@ const trace = JSON.parse($("trace").textContent);
 const slide = location.search === "?slide";
 const runs = [trace, trace.reference].filter(Boolean).map(newRun);
 let view, timeline, cursor, veil, current = 0, player;
+let stepping = false; // whether the steps after the current one are dimmed
 
 const rem = () => parseFloat(getComputedStyle(document.documentElement).fontSize);
 const rowHeight = () => Math.round(rem() * 2.1);
@@ -20,11 +21,14 @@ function show(run, position) {
   $("reference").ariaPressed = run !== runs[0];
   $("lanes").replaceChildren();
   for (const lane of run.lanes) {
-    element($("lanes"), "b", failed && lane && mentions(failed.happened, lane) ? "involved" : "", laneName(lane)).title = lane;
+    const outside = run.external.has(lane), involved = failed && lane && mentions(failed.happened, lane);
+    element($("lanes"), "b", outside ? "external" : involved ? "involved" : "", laneName(lane)).title = outside ? `${lane} (external system)` : lane;
   }
+  if (!run.lanes.length) element($("lanes"), "p", "", "This test records no messages between participants, so its steps are a list.");
   for (const item of document.querySelectorAll("[data-shows]")) {
     const { shows } = item.dataset;
-    item.hidden = !view.spans.some((s) => s.type === shows || s[shows]) && !view.steps.some((e) => e[shows]);
+    const typeOf = (s) => (s.type === "activation" && !s.identity ? "running" : s.type);
+    item.hidden = !view.spans.some((s) => typeOf(s) === shows || s[shows]) && !view.steps.some((e) => e[shows]) && !run[shows]?.size;
   }
   explain(run);
   layOut();
@@ -36,8 +40,8 @@ function layOut() {
   const { lanes } = view.run, box = $("timeline"), em = rem();
   Object.entries({ row: `${rowHeight()}px`, count: Math.max(1, lanes.length), total: view.rows.length })
     .forEach(([name, value]) => $("sequence").style.setProperty(`--${name}`, value));
-  box.hidden = !slide && !view.spans.length && view.rows.length < 30 || !lanes.length;
-  const laneHeight = slide ? (box.clientHeight - em * 3.1) / lanes.length : em * Math.max(1.4, Math.min(3.2, 10 / lanes.length));
+  box.hidden = !slide && !view.spans.length && !view.run.external.size && view.rows.length < 30 || !lanes.length;
+  const laneHeight = slide ? (box.clientHeight - em * 3.1) / lanes.length : em * Math.max(1.4, Math.min(3.2, 9.5 / lanes.length));
   timeline = drawTimeline(view, { width: box.clientWidth, em, laneHeight });
   veil = shape(timeline.svg, "rect", { width: "100%", height: timeline.bottom, fill: "#fff", opacity: slide ? 0.88 : 0.55, class: "moving" });
   timeline.labels.before(veil);
@@ -51,69 +55,30 @@ function go(n, center) {
   current = Math.max(0, Math.min(view.rows.length - 1, n));
   if (current !== before) dispatchEvent(new CustomEvent("moved", { detail: current }));
   const e = step(), box = $("sequence"), top = current * rowHeight(), room = box.clientHeight - $("lanes").offsetHeight - rowHeight();
-  box.scrollTop = center ? top - room * 0.6 : Math.min(Math.max(box.scrollTop, top - room + rowHeight()), top - rowHeight());
+  box.scrollTop = center ? rowHeight() * Math.round(current - room * 0.4 / rowHeight()) : Math.min(Math.max(box.scrollTop, top - room + rowHeight()), top - rowHeight());
   box.setAttribute("aria-activedescendant", `row-${current}`);
   redrawRows();
-  const x = timeline.x(e), atEnd = current === view.rows.length - 1;
+  const x = timeline.x(e), atEnd = current === view.rows.length - 1, whole = atEnd || !stepping;
   cursor.style.translate = `${x - 1}px`;
-  cursor.style.opacity = atEnd || slide ? 0 : 1;
-  veil.style.translate = `${atEnd ? innerWidth : x + rem() / 2}px`;
-  for (const text of timeline.labels.children) text.classList.toggle("future", text.dataset.x > x + 1);
+  cursor.style.opacity = whole || slide ? 0 : 1;
+  veil.style.translate = `${whole ? innerWidth : x + rem() / 2}px`;
+  for (const text of timeline.labels.children) text.classList.toggle("future", !whole && text.dataset.x > x + 1);
   $("caption").textContent = slide ? `${seconds(e.at)}  ${describe(e)}` : `Step ${current + 1} of ${view.rows.length}`;
-
-  document.body.classList.toggle("stepping", !atEnd);
-
-  const known = $("known");
-  known.replaceChildren();
-  element(known, "h2", "", view.run.timed ? `At ${seconds(e.at)}` : `At step ${current + 1}`);
-  if (e.kind !== "failure") element(known, "p", "now", describe(e));
-  const list = element(known, "dl");
-  for (const [lane, facts] of knownAt(view, e).filter(([, facts]) => facts.length)) {
-    element(list, "dt", "", laneName(lane));
-    const values = element(list, "dd");
-    for (const [className, text] of facts) element(values, "span", className, text);
-  }
-  known.hidden = e.kind === "failure" && !list.children.length;
+  explainStep(view, e, current + 1);
 }
 
 function redrawRows() {
   const box = $("sequence"), last = view.rows.length - 1, first = Math.min(last, Math.max(0, Math.floor(box.scrollTop / rowHeight()) - 1));
-  drawRows($("rows"), view, first, Math.min(last, first + Math.ceil(box.clientHeight / rowHeight()) + 2), current);
-}
-
-// link appends a button that goes to step e of run.
-function link(parent, run, e, prefix = "") {
-  const text = e.kind === "failure" ? "the test fails" : describe(e);
-  element(parent, "button", "link", `${prefix}${run.timed ? `${seconds(e.at)} ` : ""}${text}`).onclick = () => jump(run, e);
+  drawRows($("rows"), view, first, Math.min(last, first + Math.ceil(box.clientHeight / rowHeight()) + 2), current, stepping);
 }
 
 function jump(run, e) {
   pause();
+  stepping = false;
+  if (e.identity && e.identity !== $("identity").value) $("identity").value = "";
+  const hidden = () => !viewOf(run, $("identity").value, $("everything").checked).rows.includes(e);
+  if (hidden()) $("everything").checked = true;
   show(run, (row) => row.i >= e.i);
-}
-
-// explain fills in the panels about run's failure and its difference from the reference solution.
-function explain(run) {
-  const { failure } = run.trace, panel = $("failure");
-  panel.replaceChildren();
-  if (!(panel.hidden = !failure)) {
-    element(panel, "h2", "", "What went wrong");
-    element(panel, "p", "happened", failure.happened);
-    const values = element(panel, "dl");
-    for (const name of failure.got || failure.want ? ["got", "want"] : []) {
-      element(values, "dt", "", name);
-      element(values, "dd", "", failure[name]);
-    }
-    element(panel, "p", "lesson", failure.lesson);
-    const faults = run.steps.filter((e) => isFault(e) || (e.lost && run.trace.schedule));
-    for (const e of faults.slice(-3)) link(panel, run, e);
-  }
-  const other = $("difference");
-  other.replaceChildren();
-  if ((other.hidden = runs.length < 2)) return;
-  element(other, "h2", "", "First difference");
-  if (!run.differs) element(other, "p", "", "Both runs recorded the same steps. They differ only in the result that the test checked.");
-  else runs.forEach((r, n) => link(other, r, r.differs, n ? "Reference: " : "Your run: "));
 }
 
 function pause() {
@@ -130,11 +95,13 @@ function play() {
     player = setTimeout(() => advance(current + 1), step().kind === "message" && view.rows.length > 60 ? 120 : slide ? 1100 : 700);
   };
   $("play").textContent = "Pause";
+  stepping = true;
   advance(current === view.rows.length - 1 ? 0 : current + 1);
 }
 
 function move(n) {
   pause();
+  stepping = true;
   go(n);
 }
 
@@ -159,6 +126,7 @@ const keys = {
   "/": () => $("identity").focus(),
   m: () => $("everything").click(),
   r: () => switchTo(runs.find((run) => run !== view.run)),
+  c: () => view.run.cause && jump(view.run, view.run.cause),
   d: () => view.run.differs && jump(view.run, view.run.differs),
 };
 
@@ -169,7 +137,9 @@ addEventListener("keydown", (event) => {
   event.preventDefault();
   keys[key]();
 });
-addEventListener("resize", () => { layOut(); go(current); });
+const redraw = () => { layOut(); go(current); };
+addEventListener("resize", redraw);
+document.fonts.addEventListener("loadingdone", redraw); // labels were measured in another font
 // A deck uses the events "moved" and "follow" to keep its windows at the same step.
 addEventListener("follow", (event) => move(event.detail));
 $("back").onclick = keys.arrowleft;
@@ -201,8 +171,9 @@ if (!($("runs").hidden = $("compare-keys").hidden = runs.length < 2)) markDiffer
 const identities = [...new Set(runs.flatMap((run) => run.identities))];
 for (const identity of identities) element($("identity"), "option", "", identity).value = identity;
 $("identity").hidden = identities.length < 2;
-$("everything").parentElement.hidden = runs.every((run) => run.steps.length <= 60 && !run.steps.some((e) => e.routine));
-// A long run opens filtered to the identity that its failure is about.
+$("everything").parentElement.hidden = runs.every((run) => run.steps.length <= 60 && !run.steps.some((e) => e.routine || e.checking));
+// A long run opens filtered to the identity that its failure is about, unless that would hide the account.
 const culprits = identities.filter((identity) => mentions(trace.failure?.happened.slice(0, 1000) ?? "", identity));
-if (culprits.length === 1 && runs[0].steps.filter((e) => !e.routine).length > 60) $("identity").value = culprits[0];
-show(runs[0], () => false);
+const [{ steps, account, cause }] = runs, long = steps.filter((e) => !e.routine && !e.checking).length > 60;
+if (long && culprits.length === 1 && account.every(({ e }) => !e.identity || e.identity === culprits[0])) $("identity").value = culprits[0];
+show(runs[0], (row) => !slide && row.i >= cause?.i);

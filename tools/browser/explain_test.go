@@ -1,0 +1,118 @@
+//go:build integration || pictures
+
+package browser_test
+
+import (
+	"encoding/json"
+	"os"
+	"path/filepath"
+	"testing"
+
+	"github.com/chromedp/chromedp/kb"
+)
+
+// recorded returns the URL of the page for a trace in a file. Those in testdata were recorded from
+// incorrect solutions of the exercises.
+func recorded(t *testing.T, file string) string {
+	t.Helper()
+	data, err := os.ReadFile(file)
+	must(t, err)
+	return tracePage(t, json.RawMessage(data))
+}
+
+// seesOnFirstScreen checks that the element contains each text, and is visible without scrolling.
+func (b *tab) seesOnFirstScreen(selector string, texts ...string) {
+	b.t.Helper()
+	for _, text := range texts {
+		b.sees(selector, text)
+	}
+	if !value[bool](b, "document.querySelector(`"+selector+"`)?.getBoundingClientRect().bottom <= innerHeight") {
+		b.t.Errorf("%s extends below the window", selector)
+	}
+}
+
+func checkDoubleCharge(b *tab) {
+	b.load(recorded(b.t, "testdata/double-charge.json"))
+	b.save("double-charge.png")
+	b.sees("#claim", "pays once")
+	b.sees("#lanes .external:last-child", "provider")
+	b.sees(selected, "(lost)")
+	b.sees("#problems", "the handler of Charge failed")
+	b.sees(".row.error", "the handler of Charge failed")
+	b.seesOnFirstScreen("#account", "First run", "Total:$30.00} (lost)", "Second run", "Total:$60.00")
+	if n := value[int](b, `document.querySelectorAll(".row.repeated .number").length`); n != 2 {
+		b.t.Errorf("the first screen highlights %d charges, want 2", n)
+	}
+	must(b.t, b.Click("#account .repeated button"))
+	b.sees(selected+".repeated", `Charge {Key:""`)
+	b.sees(`.row.paired:not([aria-selected="true"])`, "receipt")
+	must(b.t, b.Click("#known .link"))
+	b.sees(selected+".repeated", "again: Charge")
+	must(b.t, b.Keys(kb.End+kb.ArrowLeft))
+	b.sees(selected, "The test checks the result")
+	must(b.t, b.Keys("m"))
+	b.sees(selected, "Check begins")
+	must(b.t, b.Keys("c"))
+	b.sees(selected, "(lost)")
+}
+
+func checkLostRefund(b *tab) {
+	b.load(recorded(b.t, "testdata/lost-refund.json"))
+	b.save("lost-refund.png")
+	b.sees(selected, `Card:"declined"`)
+	b.seesOnFirstScreen("#account", "Last change of Wallet/ann", "from {Cents:2000} to {Cents:0}")
+	b.sees("#account .result.error", "the card was declined")
+}
+
+func checkDoubleActivation(b *tab) {
+	b.load(recorded(b.t, "testdata/double-activation.json"))
+	b.save("double-activation.png")
+	b.sees(selected, "starts user/1")
+	b.sees("#timeline", "active twice")
+	b.seesOnFirstScreen("#account", "First activation", "n2: killed", "Second activation", "The lease of n2 is valid until 6.002s")
+}
+
+// overlapping is a script that scrolls through the sequence diagram, and returns the pairs of labels
+// that overlap there or in the timeline, and the labels that leave the timeline.
+const overlapping = `(() => {
+	const found = new Set(), box = document.getElementById("sequence");
+	const compare = (selector, atLeast) => {
+		const labels = [...document.querySelectorAll(selector)].map((e) => [e.textContent, e.getBoundingClientRect()]);
+		if (labels.length < atLeast) found.add("too few labels match " + selector);
+		labels.forEach(([text, a], n) => labels.slice(0, n).forEach(([other, b]) => {
+			const width = Math.min(a.right, b.right) - Math.max(a.left, b.left), height = Math.min(a.bottom, b.bottom) - Math.max(a.top, b.top);
+			if (width > 0.5 && height > 0.5) found.add(text + " overlaps " + other);
+		}));
+		return labels;
+	};
+	const image = document.querySelector("#timeline svg").getBoundingClientRect();
+	for (const [text, r] of compare("#timeline text", 8)) {
+		if (r.left < image.left - 1 || r.right > image.right + 1 || r.top < image.top - 1 || r.bottom > image.bottom + 1) found.add(text + " is cut off");
+	}
+	for (let top = 0; top < box.scrollHeight; top += box.clientHeight) {
+		box.scrollTop = top;
+		box.onscroll();
+		compare(".row > :not(i)", 8);
+		compare("#lanes b", 2);
+	}
+	return [...found];
+})()`
+
+func checkLabels(b *tab) {
+	failures, err := filepath.Glob("testdata/*.json")
+	must(b.t, err)
+	slides, err := filepath.Glob(filepath.Join(root, "slides", "traces", "*.json"))
+	must(b.t, err)
+	for _, size := range [][2]int64{{1920, 1080}, {1280, 720}} {
+		must(b.t, b.Resize(size[0], size[1]))
+		for _, file := range append(failures, slides...) {
+			b.load(recorded(b.t, file))
+			for _, key := range []string{"c", "m"} { // as the page opens, and with every message
+				must(b.t, b.Keys(key))
+				for _, problem := range value[[]string](b, overlapping) {
+					b.t.Errorf("%s at %v, after pressing %s: %s", filepath.Base(file), size, key, problem)
+				}
+			}
+		}
+	}
+}
