@@ -10,6 +10,7 @@ import (
 
 	sessions "github.com/protocluster/workshop/chapters/chapter4/00_sessions"
 	"github.com/protocluster/workshop/exercises_test/internal/story"
+	"github.com/protocluster/workshop/internal/trace"
 	"github.com/protocluster/workshop/pkg/protocluster/cluster"
 	"github.com/protocluster/workshop/pkg/protocluster/cluster/clusterproviders/test"
 	"github.com/protocluster/workshop/pkg/protocluster/cluster/identitylookup/disthash"
@@ -32,7 +33,7 @@ func run(t *testing.T, claim string, f func(c *shop, s *story.Story)) {
 		c, network, provider := &shop{t: t, s: s}, testkit.NewNetwork(), test.NewTestProvider(test.NewInMemAgent())
 		for _, host := range []string{"n1", "n2"} {
 			node, err := sessions.Join(t.Context(), provider, disthash.New(), remote.Configure(host, 8090, remote.WithNetwork(network.Host(host))))
-			s.Need(s.Did("Join on "+host, err), story.Failure{Happened: "Join failed.", Lesson: "The error explains what to change.", Read: "joining-a-cluster"})
+			s.Need(s.DidAs(trace.Event{Lane: host}, "Join on "+host, err), story.Failure{Happened: "Join failed.", Lesson: "The error explains what to change.", Read: "joining-a-cluster"})
 			if node != nil {
 				t.Cleanup(func() { _ = node.Close() })
 			}
@@ -40,6 +41,7 @@ func run(t *testing.T, claim string, f func(c *shop, s *story.Story)) {
 				s.Fatal(story.Failure{Misconception: "a-kind-registers-itself", Happened: fmt.Sprintf(`Join returned, but %s is not a member that hosts "session".`, host),
 					Lesson: "A member hosts only the kinds in its configuration.", Read: "joining-a-cluster"}.If(node != nil && len(node.View().Members) > 0))
 			}
+			s.Draw(trace.Event{Kind: trace.Start, Lane: host, Text: "is a member"})
 			c.nodes = append(c.nodes, node)
 		}
 		testkit.Advance(time.Second)
@@ -49,7 +51,8 @@ func run(t *testing.T, claim string, f func(c *shop, s *story.Story)) {
 
 // call visits user's session through node n, which is 1 or 2.
 func (c *shop) call(n int, user string) *sessions.Session {
-	c.s.Note(fmt.Sprint("n", n), "calls session/%s", user)
+	via := fmt.Sprint("n", n)
+	c.s.NoteAs(story.Message("caller", via, ""), via, "calls session/%s", user)
 	got, err := sessions.Call(c.t.Context(), c.nodes[n-1], user)
 	c.s.Need(err, story.Failure{Misconception: "any-type-can-travel", Happened: fmt.Sprintf("A call through n%d failed.", n),
 		Lesson: "A message that crosses the network must have a registered type.", Read: "calling-a-grain",
@@ -57,7 +60,12 @@ func (c *shop) call(n int, user string) *sessions.Session {
 	if got == nil || got.Host != "n1:8090" && got.Host != "n2:8090" {
 		c.s.Fatal(story.Failure{Happened: "The reply does not name the session's host.", Got: got, Want: "n1:8090 or n2:8090 as the Host", Read: "the-session-grain"})
 	}
-	c.s.Note(got.Host[:2], "session/%s replies: visit %d", user, got.Visits)
+	host := got.Host[:2]
+	if host != via {
+		c.s.Draw(story.Message(via, host, "forwards the call"))
+		c.s.Draw(story.Message(host, via, "returns the reply"))
+	}
+	c.s.NoteAs(story.Message(via, "caller", ""), host, "session/%s replies: visit %d", user, got.Visits)
 	return got
 }
 
@@ -142,7 +150,8 @@ func TestLimitation_CountIsLostWithItsHost(t *testing.T) {
 	run(t, "When its host stops, a session starts again on the other member, without its count.", func(c *shop, s *story.Story) {
 		c.call(1, "ann")
 		host := slices.Index([]string{"n1:8090", "n2:8090"}, c.call(2, "ann").Host)
-		s.Note(fmt.Sprint("n", host+1), "shuts down")
+		name := fmt.Sprint("n", host+1)
+		s.NoteAs(trace.Event{Kind: trace.Stop, Lane: name}, name, "shuts down")
 		_ = c.nodes[host].Leave(c.t.Context())
 		c.call(2-host, "ann")
 	})

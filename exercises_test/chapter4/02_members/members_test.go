@@ -1,6 +1,7 @@
 package members_test
 
 import (
+	"cmp"
 	"fmt"
 	"math"
 	"math/rand/v2"
@@ -47,7 +48,7 @@ func (w *watched) apply(events ...members.Event) {
 			w.changes = append(w.changes, fmt.Sprintf("%s.%d %s %s", c.Member.ID, c.Incarnation, what, c.Member.Address))
 			note += ", reports: " + w.changes[len(w.changes)-1]
 		}
-		w.s.Note(w.name, "%s", note)
+		w.s.NoteAs(story.Message("provider", cmp.Or(w.name, "member"), ""), w.name, "%s", note)
 	}
 }
 

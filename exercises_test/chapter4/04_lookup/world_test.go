@@ -11,6 +11,7 @@ import (
 
 	lookup "github.com/protocluster/workshop/chapters/chapter4/04_lookup"
 	"github.com/protocluster/workshop/exercises_test/internal/story"
+	"github.com/protocluster/workshop/internal/trace"
 	"github.com/protocluster/workshop/pkg/protocluster/actor"
 	"github.com/protocluster/workshop/pkg/protocluster/cluster"
 )
@@ -72,7 +73,10 @@ func (n *node) Ask(ctx context.Context, m cluster.Member, id cluster.Identity) (
 	}
 	for _, other := range n.world.nodes {
 		if other.self.ID == m.ID {
-			return other.Serve(ctx, id)
+			n.world.s.Draw(story.Message(n.self.ID, m.ID, fmt.Sprintf("Ask(%s)", id)))
+			pid, err := other.Serve(ctx, id)
+			n.world.s.Draw(story.Reply(m.ID, n.self.ID, pid, err))
+			return pid, err
 		}
 	}
 	return nil, fmt.Errorf("unknown member %q", m.ID)
@@ -83,7 +87,7 @@ func (n *node) Start(ctx context.Context, id cluster.Identity) (*actor.PID, erro
 	w.starting.Add(1)
 	defer w.starting.Add(-1)
 	nth := w.begin(id)
-	w.s.Note(n.self.ID, "starts %s", id)
+	w.s.NoteAs(trace.Event{Kind: trace.Start, Lane: n.self.ID, Identity: id.String()}, n.self.ID, "starts %s", id)
 	takes, err := w.start(id, nth)
 	if w.ignoreCancel {
 		ctx = context.WithoutCancel(ctx)
@@ -92,7 +96,7 @@ func (n *node) Start(ctx context.Context, id cluster.Identity) (*actor.PID, erro
 		err = stopped
 	}
 	if err != nil {
-		w.s.Note(n.self.ID, "start fails: %v", err)
+		w.s.NoteAs(trace.Event{Kind: trace.Stop, Lane: n.self.ID, Identity: id.String(), Failed: true}, n.self.ID, "start fails: %v", err)
 		w.end(id)
 		return nil, err
 	}
@@ -158,19 +162,24 @@ type caller struct {
 	pid   *actor.PID
 	err   error
 	after time.Duration // how long the call took
+	drawn bool          // the trace shows the request, and so the reply
 }
 
 // call starts a lookup on n, and returns once the lookup has blocked or finished.
 func (w *world) call(n *node, id cluster.Identity, timeout time.Duration) *caller {
 	w.t.Helper()
 	w.s.Note("callers", "ask %s for %s", n.self.ID, id)
-	c := w.dial(n, id, timeout)
+	c := w.run(&caller{drawn: true}, n, id, timeout)
 	w.settle()
 	return c
 }
 
 func (w *world) dial(n *node, id cluster.Identity, timeout time.Duration) *caller {
-	c := &caller{done: make(chan struct{})}
+	return w.run(new(caller), n, id, timeout)
+}
+
+func (w *world) run(c *caller, n *node, id cluster.Identity, timeout time.Duration) *caller {
+	c.done = make(chan struct{})
 	go func() {
 		defer close(c.done)
 		ctx, cancel := context.WithTimeout(w.t.Context(), timeout)
@@ -178,6 +187,9 @@ func (w *world) dial(n *node, id cluster.Identity, timeout time.Duration) *calle
 		began := time.Now()
 		c.pid, c.err = n.Locate(ctx, id)
 		c.after = time.Since(began)
+		if c.drawn {
+			w.s.Draw(story.Reply(n.self.ID, "callers", c.pid, c.err))
+		}
 	}()
 	return c
 }

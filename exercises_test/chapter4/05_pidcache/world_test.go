@@ -95,7 +95,7 @@ func (w *world) settle() {
 	})
 }
 
-func (w *world) Locate(context.Context, cluster.Identity) (*actor.PID, error) {
+func (w *world) Locate(_ context.Context, id cluster.Identity) (*actor.PID, error) {
 	w.mu.Lock()
 	w.located++
 	nth := w.located
@@ -103,7 +103,10 @@ func (w *world) Locate(context.Context, cluster.Identity) (*actor.PID, error) {
 	if err := w.enough(nth); err != nil {
 		return nil, err
 	}
-	return w.locate(nth)
+	w.s.Draw(story.Message("caller", "lookup", fmt.Sprintf("Locate(%s)", id)))
+	pid, err := w.locate(nth)
+	w.s.Draw(story.Reply("lookup", "caller", "on "+hostOf(pid), err))
+	return pid, err
 }
 
 func (w *world) Deliver(_ context.Context, pid *actor.PID, _ any) (any, error) {
@@ -114,7 +117,18 @@ func (w *world) Deliver(_ context.Context, pid *actor.PID, _ any) (any, error) {
 	if err := w.enough(nth); err != nil {
 		return nil, err
 	}
-	return w.deliver(nth, pid)
+	w.s.Draw(story.Message("caller", hostOf(pid), fmt.Sprint("Deliver to ", pid)))
+	reply, err := w.deliver(nth, pid)
+	w.s.Draw(story.Reply(hostOf(pid), "caller", reply, err))
+	return reply, err
+}
+
+// hostOf returns the name of the member in a PID from at.
+func hostOf(pid *actor.PID) string {
+	if pid == nil {
+		return "no member"
+	}
+	return strings.NewReplacer("10.0.0.", "n", ":8090", "").Replace(pid.Address)
 }
 
 func (w *world) enough(nth int) error {

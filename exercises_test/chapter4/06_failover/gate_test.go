@@ -81,7 +81,7 @@ func (g *gated) change(at time.Duration, v *cluster.View) string {
 	}
 	slices.Sort(names)
 	g.epoch = max(g.epoch, v.Epoch)
-	g.s.Note("", "at %v: Change(epoch %d: %s), gone: %v", at, v.Epoch, list(v), names)
+	g.s.NoteAs(story.Message("registry", "gate", ""), "", "at %v: Change(epoch %d: %s), gone: %v", at, v.Epoch, list(v), names)
 	return fmt.Sprint(names)
 }
 
@@ -98,7 +98,10 @@ func list(v *cluster.View) string {
 // admit calls Admit with a valid lease.
 func (g *gated) admit(at time.Duration, id cluster.Identity) error {
 	now := noon().Add(at)
-	return g.s.Did(fmt.Sprintf("at %v: Admit(%s)", at, id), g.gate.Admit(now, failover.Lease{Epoch: g.epoch, Until: now.Add(term)}, id))
+	call := fmt.Sprintf("at %v: Admit(%s)", at, id)
+	g.s.Draw(story.Message("caller", "gate", call))
+	err := g.gate.Admit(now, failover.Lease{Epoch: g.epoch, Until: now.Add(term)}, id)
+	return g.s.DidAs(story.Reply("gate", "caller", "admitted", err), call, err)
 }
 
 // opens fails the test unless id is first admitted exactly at the given time.

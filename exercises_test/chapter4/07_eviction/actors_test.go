@@ -71,10 +71,10 @@ func (h *host) send(j job) {
 // queue delivers a job to an existing actor. h.mu must be held.
 func (h *host) queue(j job) {
 	if h.passivator.Deliver(j.id, j) {
-		h.s.Note(j.id.String(), "%v is buffered", j)
+		h.s.NoteAs(story.Message("callers", "Passivator", ""), j.id.String(), "%v is buffered", j)
 		return
 	}
-	h.s.Note(j.id.String(), "%v is queued", j)
+	h.s.NoteAs(story.Message("callers", j.id.String(), ""), j.id.String(), "%v is queued", j)
 	h.system.Send(h.active[j.id], j)
 }
 
@@ -118,7 +118,7 @@ func (h *host) stop(id cluster.Identity) {
 	pid := h.pids[id]
 	h.ending[id]++
 	h.doing.Unlock()
-	h.s.Note(id.String(), "gets a poison pill")
+	h.s.NoteAs(story.Message("Passivator", id.String(), "poison pill"), id.String(), "gets a poison pill")
 	h.system.Poison(pid)
 }
 

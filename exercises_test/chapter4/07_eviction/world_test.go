@@ -64,7 +64,7 @@ func newWorld(t *testing.T, s *story.Story, policy eviction.Policy) *world {
 // stop is the Passivator's callback. Unless w.lingers is set, the actor ends before stop
 // returns.
 func (w *world) stop(id cluster.Identity) {
-	w.s.Note(id.String(), "is stopped")
+	w.s.NoteAs(story.Message("Passivator", id.String(), "stop"), id.String(), "is stopped")
 	w.mu.Lock()
 	w.stopped = append(w.stopped, stop{id, time.Since(w.began)})
 	if w.stopping[id] && w.twice == "" {
@@ -135,7 +135,7 @@ func (w *world) start(id cluster.Identity) {
 // queue delivers a message, and fails the test if it is buffered.
 func (w *world) queue(id cluster.Identity, message any) {
 	w.t.Helper()
-	w.s.Note(id.String(), "gets %v", message)
+	w.s.NoteAs(story.Message("callers", id.String(), fmt.Sprint(message)), id.String(), "gets %v", message)
 	if w.Deliver(id, message) {
 		w.s.Fatal(story.Failure{
 			Happened: fmt.Sprintf("A message for %s was buffered, although its actor is active and not stopping.", id), Lesson: "Buffer messages only while an actor is stopping.", Read: "messages-that-arrive-while-an-actor-is-stopping",

@@ -124,7 +124,7 @@ func (m *member) Stop(ctx context.Context, id cluster.Identity) error {
 
 func (m *member) do(ctx context.Context, what string) error {
 	done := step{what: what, from: time.Since(m.begin), live: ctx.Err() == nil}
-	m.s.Note("member", "%s starts", what)
+	m.s.NoteAs(story.Message("Drainer", "member", what), "member", "%s starts", what)
 	err := m.fails[what]
 	if d := m.takes[what]; d > 0 {
 		select {
@@ -135,7 +135,7 @@ func (m *member) do(ctx context.Context, what string) error {
 			err = errors.New("the test is over")
 		}
 	}
-	m.s.Note("member", "%s returns%s", what, suffix(err))
+	m.s.NoteAs(story.Reply("member", "Drainer", what+" returns", err), "member", "%s returns%s", what, suffix(err))
 	m.mu.Lock()
 	defer m.mu.Unlock()
 	done.to = time.Since(m.begin)
@@ -188,8 +188,8 @@ func admitting(m *member) *drain.Drainer {
 // drain calls Drain on a new Drainer for m.
 func (m *member) drain(ctx context.Context) error {
 	d := admitting(m)
-	m.s.Note("", "calls Drain")
-	return m.s.Did("Drain returns", d.Drain(ctx))
+	m.s.NoteAs(story.Message("caller", "Drainer", "Drain"), "", "calls Drain")
+	return m.s.DidAs(story.Message("Drainer", "caller", ""), "Drain returns", d.Drain(ctx))
 }
 
 // drained drains m, and fails the test on error.

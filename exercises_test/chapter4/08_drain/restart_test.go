@@ -14,6 +14,7 @@ import (
 
 	drain "github.com/protocluster/workshop/chapters/chapter4/08_drain"
 	"github.com/protocluster/workshop/exercises_test/internal/story"
+	"github.com/protocluster/workshop/internal/trace"
 	"github.com/protocluster/workshop/pkg/protocluster/actor"
 	"github.com/protocluster/workshop/pkg/protocluster/cluster"
 	"github.com/protocluster/workshop/pkg/protocluster/testkit"
@@ -69,6 +70,7 @@ func newFleet(s *story.Story, servers int) *fleet {
 }
 
 func (f *fleet) join(name string) *server {
+	f.s.Draw(trace.Event{Kind: trace.Start, Lane: name, Text: "starts"})
 	sv := &server{fleet: f, name: name, exited: make(chan struct{}), active: make(map[cluster.Identity]*activation)}
 	sv.drain = drain.New(sv)
 	f.change(func(up []*server) []*server { return append(up, sv) })
@@ -252,7 +254,7 @@ func (f *fleet) request(id cluster.Identity, takes, left time.Duration, random f
 		}
 		f.mu.Lock()
 		if f.fault == "" {
-			f.s.Note(sv.name, "a request to %s fails", id)
+			f.s.NoteAs(story.Reply(sv.name, "client", nil, err), sv.name, "a request to %s fails", id)
 			f.fault = fmt.Sprintf("A request to %s failed at %s: %v.", id, sv.name, err)
 		}
 		f.mu.Unlock()

@@ -10,6 +10,7 @@ import (
 
 	minority "github.com/protocluster/workshop/chapters/chapter4/09_minority"
 	"github.com/protocluster/workshop/exercises_test/internal/story"
+	"github.com/protocluster/workshop/internal/trace"
 	"github.com/protocluster/workshop/pkg/protocluster/cluster"
 )
 
@@ -51,14 +52,17 @@ func quorum(s *story.Story, members string) *voted {
 func (q *voted) change(at time.Duration, members string) {
 	q.epoch++
 	q.quorum.Change(noon().Add(at), view(q.epoch, members))
-	q.s.Note("", "at %v: the view is %s", at, members)
+	for _, m := range view(q.epoch, members).Members { // so that a member that never votes has a lane too
+		q.s.Draw(trace.Event{Lane: m.ID, Text: fmt.Sprint("is ", m.Status), Routine: true})
+	}
+	q.s.NoteAs(trace.Event{Kind: trace.View, Lane: "n1"}, "", "at %v: the view is %s", at, members)
 }
 
 // granted records votes from members for a request sent at the given time, and fails the
 // test on error.
 func (q *voted) granted(sent time.Duration, members string) {
 	for id := range strings.SplitSeq(members, ", ") {
-		q.s.Need(q.s.Did(fmt.Sprintf("%s grants the request sent at %v", id, sent), q.quorum.Granted(id, noon().Add(sent))), story.Failure{
+		q.s.Need(q.s.DidAs(story.Message(id, "n1", ""), fmt.Sprintf("%s grants the request sent at %v", id, sent), q.quorum.Granted(id, noon().Add(sent))), story.Failure{
 			Happened: "Granted rejected a vote from " + id + ", which is a current or proposed voter.",
 			Lesson:   "Accept votes from both current and proposed voters.", Read: "the-voting-set",
 		})
@@ -76,7 +80,7 @@ func (q *voted) until(at, since time.Duration, f story.Failure) {
 	if since != never {
 		want = fmt.Sprint("until ", since+term)
 	}
-	q.s.Note("", "at %v: lease %s", at, got)
+	q.s.NoteAs(trace.Event{Lane: "n1"}, "", "at %v: lease %s", at, got)
 	if got != want {
 		f.Got, f.Want = got, want
 		switch longer := got != "none" && (since == never || end.After(noon().Add(since+term))); f.Misconception {

@@ -158,6 +158,7 @@ func newBank(t *testing.T, s *story.Story) *bank { return &bank{t, s, newStore(t
 func (b *bank) open(who string) *state.Account {
 	b.t.Helper()
 	a := state.NewAccount(savings, connection{b.store, who})
+	b.s.Draw(trace.Event{Kind: trace.Start, Lane: who, Text: "starts"})
 	b.s.NoteTo(who, "store", "loads")
 	b.s.Need(a.Load(b.t.Context()), story.Failure{Happened: "Load failed although the store is healthy.", Lesson: "Decode the stored snapshot. If there is none, the account is empty.", Read: "what-to-write"})
 	return a
@@ -172,13 +173,13 @@ func outcome(what string, err error) string {
 
 // deposit applies a deposit and adds the result to the trace.
 func (b *bank) deposit(who string, a *state.Account, request string, amount int64) (state.Balance, error) {
-	b.s.Note(who, "gets %s %+d", request, amount)
+	b.s.NoteAs(story.Message("client", who, fmt.Sprintf("deposit %s %+d", request, amount)), who, "gets %s %+d", request, amount)
 	got, err := a.Apply(b.t.Context(), state.Deposit{Request: request, Amount: amount})
 	if err != nil {
-		b.s.Note(who, "%s: error", request)
+		b.s.NoteAs(story.Reply(who, "client", nil, err), who, "%s: error", request)
 		return got, err
 	}
-	b.s.Note(who, "%s: balance %d", request, got.Amount)
+	b.s.NoteAs(story.Message(who, "client", ""), who, "%s: balance %d", request, got.Amount)
 	return got, nil
 }
 

@@ -13,6 +13,7 @@ import (
 	state "github.com/protocluster/workshop/chapters/chapter4/10_state"
 	assembled "github.com/protocluster/workshop/chapters/chapter4/11_lab"
 	"github.com/protocluster/workshop/exercises_test/internal/story"
+	"github.com/protocluster/workshop/internal/trace"
 	"github.com/protocluster/workshop/pkg/protocluster/actor"
 	"github.com/protocluster/workshop/pkg/protocluster/cluster"
 	"github.com/protocluster/workshop/pkg/protocluster/remote"
@@ -37,6 +38,8 @@ func TestAssembled_PassesConformanceSuite(t *testing.T) {
 
 // checker checks for overlapping activations of an identity.
 type checker struct {
+	s *story.Story
+
 	mu        sync.Mutex
 	active    map[cluster.Identity]map[string]bool // addresses of each identity's activations
 	most      int
@@ -44,8 +47,8 @@ type checker struct {
 	starts    map[cluster.Identity]int
 }
 
-func newChecker() *checker {
-	return &checker{active: make(map[cluster.Identity]map[string]bool), starts: make(map[cluster.Identity]int)}
+func newChecker(s *story.Story) *checker {
+	return &checker{s: s, active: make(map[cluster.Identity]map[string]bool), starts: make(map[cluster.Identity]int)}
 }
 
 // kind returns a kind whose actors reply with their address.
@@ -66,6 +69,7 @@ func (r *checker) kind() cluster.Kind {
 func (r *checker) begins(id cluster.Identity, address string) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
+	r.draw(trace.Start, "starts", id, address)
 	r.starts[id]++
 	if r.active[id] == nil {
 		r.active[id] = make(map[string]bool)
@@ -80,7 +84,18 @@ func (r *checker) begins(id cluster.Identity, address string) {
 func (r *checker) ends(id cluster.Identity, address string) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
+	r.draw(trace.Stop, "stops", id, address)
 	delete(r.active[id], address)
+}
+
+// draw adds an event to the lane of the node with the given address. The first node is n1.
+func (r *checker) draw(kind trace.Kind, verb string, id cluster.Identity, address string) {
+	const nodes = 8 // more than any test starts
+	for n := range nodes {
+		if testkit.NodeAddress(n) == address {
+			r.s.Draw(trace.Event{Kind: kind, Lane: fmt.Sprint("n", n+1), Identity: id.String(), Text: verb + " " + id.String()})
+		}
+	}
 }
 
 // killed discards the activations on a killed node.
@@ -146,7 +161,7 @@ func TestAssembled_FailsOverAfterKill(t *testing.T) {
 	story.Bubble(t, "A killed member's actors are reactivated after its lease expires, and are never active twice.", func(t *testing.T, s *story.Story) {
 		s.Untimed()
 		ready(s)
-		r := newChecker()
+		r := newChecker(s)
 		c := testkit.NewCluster(t, 3, testkit.WithLookup(assembled.New()), testkit.WithKinds(r.kind()), testkit.WithTTL(ttl))
 		defer c.Close()
 		settle()
@@ -169,7 +184,7 @@ func TestAssembled_LeavesGracefully(t *testing.T) {
 	story.Bubble(t, "No request fails during a rolling restart of three members.", func(t *testing.T, s *story.Story) {
 		s.Untimed()
 		ready(s)
-		r := newChecker()
+		r := newChecker(s)
 		c := testkit.NewCluster(t, 3, testkit.WithLookup(assembled.New()), testkit.WithKinds(r.kind()), testkit.WithTTL(ttl))
 		defer c.Close()
 		client := c.AddClient()
@@ -192,7 +207,7 @@ func TestAssembled_EvictsIdleActors(t *testing.T) {
 	story.Bubble(t, "Idle actors are evicted, and are reactivated by the next request.", func(t *testing.T, s *story.Story) {
 		s.Untimed()
 		ready(s)
-		r := newChecker()
+		r := newChecker(s)
 		lookup := assembled.NewWith(assembled.Config{Eviction: eviction.Policy{Idle: 10 * time.Second, Sweep: time.Second}})
 		c := testkit.NewCluster(t, 3, testkit.WithLookup(lookup), testkit.WithKinds(lookup.Kind(r.kind())))
 		defer c.Close()
@@ -217,7 +232,7 @@ func TestAssembled_MinorityStopsServing(t *testing.T) {
 	story.Bubble(t, "A partitioned member stops its actors before the other members reactivate them.", func(t *testing.T, s *story.Story) {
 		s.Untimed()
 		ready(s, "4.9")
-		r := newChecker()
+		r := newChecker(s)
 		c := testkit.NewCluster(t, 3, testkit.WithLookup(assembled.New()), testkit.WithKinds(r.kind()), testkit.WithTTL(ttl))
 		defer c.Close()
 		settle()
@@ -246,7 +261,7 @@ func TestAssembled_RejoinedMemberVotesUnderNewID(t *testing.T) {
 	story.Bubble(t, "A member that rejoins under a new ID can keep its lease with a vote from one of the other two.", func(t *testing.T, s *story.Story) {
 		s.Untimed()
 		ready(s, "4.9")
-		r := newChecker()
+		r := newChecker(s)
 		store := testkit.NewViewStore() // removal is permanent, so the member rejoins under a new ID
 		sealed := testkit.WithConfig(func(node int, c *cluster.Config) *cluster.Config {
 			adapted := *c

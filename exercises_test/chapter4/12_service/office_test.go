@@ -18,6 +18,7 @@ import (
 
 	service "github.com/protocluster/workshop/chapters/chapter4/12_service"
 	"github.com/protocluster/workshop/exercises_test/internal/story"
+	"github.com/protocluster/workshop/internal/trace"
 	"github.com/protocluster/workshop/pkg/protocluster/cluster"
 	"github.com/protocluster/workshop/pkg/protocluster/cluster/gateway"
 	"github.com/protocluster/workshop/pkg/protocluster/testkit"
@@ -55,9 +56,12 @@ func open(t *testing.T, s *story.Story) *office {
 	o.cluster = testkit.NewCluster(t, members, testkit.WithKinds(o.kind), testkit.WithConfig(func(node int, c *cluster.Config) *cluster.Config {
 		return c.With(cluster.WithIncomingFilters(func(next cluster.CallFunc) cluster.CallFunc {
 			return func(ctx context.Context, call *cluster.Call) (any, error) {
+				s.Draw(story.Message("gateway", lane(node), fmt.Sprint(call.Method, " of ", call.ID.Identity)))
 				reply, err := next(ctx, call)
 				if after := o.after.Swap(nil); after != nil {
 					(*after)(node)
+				} else {
+					s.Draw(story.Reply(lane(node), "gateway", reply, err))
 				}
 				return reply, err
 			}
@@ -98,9 +102,14 @@ func (o *office) serve() {
 // loseReply breaks the connection just after a member executes the next call, so that the
 // reply is lost.
 func (o *office) loseReply() {
-	lose := func(member int) { o.cluster.Network.Reset(host(members), host(member)) }
+	lose := func(member int) {
+		o.s.Draw(trace.Event{Kind: trace.Message, Lane: lane(member), To: "gateway", Text: "reply", Lost: true})
+		o.cluster.Network.Reset(host(members), host(member))
+	}
 	o.after.Store(&lose)
 }
+
+func lane(node int) string { return fmt.Sprint("member ", node) }
 
 func host(node int) string {
 	name, _, _ := strings.Cut(testkit.NodeAddress(node), ":")
@@ -127,8 +136,10 @@ func (o *office) within() context.Context {
 
 // book calls the learner's Book.
 func (o *office) book(show string, seats int32) (int32, error) {
+	call := fmt.Sprintf("Book(%s, %d)", show, seats)
+	o.s.Draw(story.Message("client", "gateway", call))
 	free, err := service.Book(o.within(), o.conn, show, seats)
-	o.noted(fmt.Sprintf("Book(%s, %d)", show, seats), free, err)
+	o.noted(call, free, err)
 	return free, err
 }
 
@@ -153,8 +164,10 @@ func (o *office) books(show string, seats, want int32, f story.Failure) {
 // free calls Free as a client in another language would, without using the learner's Go
 // code.
 func (o *office) free(show string) (int32, error) {
+	call := fmt.Sprintf("Free of %s, from Python", show)
+	o.s.Draw(story.Message("client", "gateway", call))
 	free, err := o.call("Free", show)
-	o.noted(fmt.Sprintf("Free of %s, from Python", show), free, err)
+	o.noted(call, free, err)
 	return free, err
 }
 
@@ -193,8 +206,8 @@ func (o *office) call(method protoreflect.Name, show string) (int32, error) {
 // because the text contains timings.
 func (o *office) noted(call string, free int32, err error) {
 	if err != nil {
-		o.s.Note("", "%s: %s", call, status.Code(err))
+		o.s.NoteAs(story.Reply("gateway", "client", nil, err), "", "%s: %s", call, status.Code(err))
 		return
 	}
-	o.s.Note("", "%s: %d free", call, free)
+	o.s.NoteAs(story.Message("gateway", "client", fmt.Sprint(free, " free")), "", "%s: %d free", call, free)
 }

@@ -14,6 +14,7 @@ import (
 
 	service "github.com/protocluster/workshop/chapters/chapter4/12_service"
 	"github.com/protocluster/workshop/exercises_test/internal/story"
+	"github.com/protocluster/workshop/internal/trace"
 	"github.com/protocluster/workshop/pkg/protocluster/cluster"
 )
 
@@ -111,7 +112,7 @@ func TestBook_IsNotRetried(t *testing.T) {
 	story.Bubble(t, "A booking whose reply is lost is not retried.", func(t *testing.T, s *story.Story) {
 		o := open(t, s)
 		o.books("hamlet", 1, house-1, story.Failure{Happened: "One seat was booked.", Lesson: "No fault has been injected yet, so this should succeed.", Read: "implementing-the-grain"})
-		s.Note("network", "will drop the next reply")
+		s.NoteAs(trace.Event{Text: "the network will drop the next reply"}, "network", "will drop the next reply")
 		o.loseReply()
 		_, err := o.book("hamlet", 3)
 		free, _ := o.free("hamlet")
@@ -130,7 +131,7 @@ func TestFree_IsRetried(t *testing.T) {
 	story.Bubble(t, "A call to Free whose reply is lost is retried transparently.", func(t *testing.T, s *story.Story) {
 		o := open(t, s)
 		o.books("hamlet", 1, house-1, story.Failure{Happened: "One seat was booked.", Lesson: "No fault has been injected yet, so this should succeed.", Read: "implementing-the-grain"})
-		s.Note("network", "will drop the next reply")
+		s.NoteAs(trace.Event{Text: "the network will drop the next reply"}, "network", "will drop the next reply")
 		o.loseReply()
 		free, err := o.free("hamlet")
 		if err != nil || free != house-1 {
@@ -148,7 +149,7 @@ func TestBook_PropagatesDeadline(t *testing.T) {
 	story.Bubble(t, "Book returns at its caller's deadline.", func(t *testing.T, s *story.Story) {
 		o := open(t, s)
 		o.books("hamlet", 1, house-1, story.Failure{Happened: "One seat was booked.", Lesson: "No fault has been injected yet, so this should succeed.", Read: "implementing-the-grain"})
-		s.Note("member", "will take 3s for the next call")
+		s.NoteAs(trace.Event{Text: "a member will take 3s for the next call"}, "member", "will take 3s for the next call")
 		slow := func(int) { time.Sleep(3 * time.Second) }
 		o.after.Store(&slow)
 		ctx, cancel := context.WithTimeout(t.Context(), time.Second)
@@ -214,7 +215,7 @@ func TestLimitation_CrashLosesBookings(t *testing.T) {
 		f := story.Failure{Happened: "One seat was booked.", Lesson: "No fault has been injected yet, so this should succeed.", Read: "implementing-the-grain"}
 		o.books("hamlet", 1, house-1, f)
 		o.cluster.Kill(o.cluster.NodeOf(o.cluster.Node(members), cluster.Identity{Kind: o.kind.Name, Identity: "hamlet"}))
-		s.Note("member", "crashes")
+		s.NoteAs(trace.Event{Text: "a member crashes"}, "member", "crashes")
 		_, _ = o.free("hamlet")
 	})
 }

@@ -24,7 +24,8 @@
 //
 // A failing test that has notes also writes a page to .workshop/traces that draws them, with a lane
 // for each participant. Notes such as "starts user/1", "paused" and "killed" become bars; see
-// vocabulary. Use [Story.NoteTo] and [Story.Draw] to add messages and leases.
+// vocabulary. To choose how a note is drawn, use [Story.NoteAs] or [Story.DidAs]. [Story.Draw] adds an
+// event to the page only.
 //
 // These environment variables control a run:
 //

@@ -1,6 +1,7 @@
 package story
 
 import (
+	"cmp"
 	"fmt"
 	"path/filepath"
 	"regexp"
@@ -41,6 +42,41 @@ func (s *Story) Draw(e trace.Event) {
 	s.drawn = append(s.drawn, drawn{e, false})
 }
 
+// NoteAs is like [Story.Note], but the page draws e instead of the note. If e has no text, it gets
+// that of the note.
+func (s *Story) NoteAs(e trace.Event, who, format string, args ...any) {
+	what := fmt.Sprintf(format, args...)
+	e.Text = cmp.Or(e.Text, what)
+	s.note(who, what, drawn{Event: e})
+}
+
+// DidAs is like [Story.Did], but the page draws e instead of the note, as an error if err is not nil.
+func (s *Story) DidAs(e trace.Event, call string, err error) error {
+	e.Failed = err != nil
+	s.NoteAs(e, "", "%s", outcome(call, err))
+	return err
+}
+
+// External makes the page draw a lane as an external system.
+func (s *Story) External(lane string) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	s.external = append(s.external, lane)
+}
+
+// Message returns the event for a message between two lanes.
+func Message(from, to, text string) trace.Event {
+	return trace.Event{Kind: trace.Message, Lane: from, To: to, Text: text}
+}
+
+// Reply returns the event for a reply between two lanes. It shows err, or result if err is nil.
+func Reply(from, to string, result any, err error) trace.Event {
+	if err != nil {
+		return trace.Event{Kind: trace.Message, Lane: from, To: to, Text: fmt.Sprint("error: ", err), Failed: true}
+	}
+	return Message(from, to, fmt.Sprint(result))
+}
+
 // drawn is an event on the page. A note is interpreted only if the page is written.
 type drawn struct {
 	trace.Event
@@ -74,12 +110,13 @@ func interpret(e trace.Event) trace.Event {
 func (s *Story) savePage(f *Failure) string {
 	t, ok := s.t.(*testing.T)
 	s.mu.Lock()
-	all := slices.Clone(s.drawn)
+	all, external := slices.Clone(s.drawn), slices.Clone(s.external)
 	s.mu.Unlock()
 	if !ok || len(all) == 0 {
 		return ""
 	}
 	page := trace.Trace{Title: s.place.exercise + " " + t.Name(), Claim: s.claim, Seed: s.seed, Replay: s.replay(), Untimed: s.untimed}
+	page.External = external
 	for _, e := range all {
 		if e.note {
 			e.Event = interpret(e.Event)

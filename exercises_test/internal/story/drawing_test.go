@@ -1,6 +1,7 @@
 package story
 
 import (
+	"errors"
 	"path/filepath"
 	"testing"
 	"time"
@@ -21,6 +22,18 @@ func TestFatal_WritesPage(t *testing.T) {
 	assert.Equal(t, "no activation before 30.500s", page.Failure.Want)
 	require.Len(t, page.Events, 3)
 	assert.Equal(t, trace.Event{At: 20500 * time.Millisecond, Lane: "n2", Kind: trace.Kill, Text: "killed"}, page.Events[1])
+}
+
+func TestNoteAs_DrawsEventInsteadOfNote(t *testing.T) {
+	s, refused := &Story{t: t}, errors.New("refused")
+	s.NoteAs(Message("caller", "n1", ""), "n1", "is %s", "killed")
+	assert.Same(t, refused, s.DidAs(Reply("n1", "caller", "ok", refused), "Admit", refused))
+	assert.Equal(t, []drawn{
+		{Event: trace.Event{Kind: trace.Message, Lane: "caller", To: "n1", Text: "is killed"}},
+		{Event: trace.Event{Kind: trace.Message, Lane: "n1", To: "caller", Text: "error: refused", Failed: true}},
+	}, s.drawn)
+	require.Len(t, s.events, 2)
+	assert.Equal(t, "Admit: refused", s.events[1].what)
 }
 
 func TestInterpret(t *testing.T) {

@@ -28,9 +28,10 @@ type Story struct {
 	begin   time.Time
 	usage   func() hang.Usage // set by RealTime
 
-	mu     sync.Mutex
-	events []event // guarded by mu
-	drawn  []drawn // guarded by mu
+	mu       sync.Mutex
+	events   []event  // guarded by mu
+	drawn    []drawn  // guarded by mu
+	external []string // guarded by mu
 }
 
 // Failure describes how a test's claim was violated.
@@ -72,11 +73,18 @@ func (s *Story) Note(who, format string, args ...any) { s.NoteTo(who, "", format
 // NoteTo is like [Story.Note], but the trace's page draws the note as a message to another
 // participant.
 func (s *Story) NoteTo(who, to, format string, args ...any) {
-	e := event{at: time.Since(s.begin), who: who, what: fmt.Sprintf(format, args...)}
+	what := fmt.Sprintf(format, args...)
+	s.note(who, what, drawn{trace.Event{Lane: who, To: to, Text: what}, true})
+}
+
+// note adds what to the report, and d to the page.
+func (s *Story) note(who, what string, d drawn) {
+	e := event{at: time.Since(s.begin), who: who, what: what}
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	s.events = append(s.events, e)
-	s.drawn = append(s.drawn, drawn{trace.Event{At: s.elapsed(), Lane: who, To: to, Text: e.what}, true})
+	d.At = s.elapsed()
+	s.drawn = append(s.drawn, d)
 	if os.Getenv(stepsVariable) != "" {
 		s.printStep(e)
 	}
@@ -85,15 +93,19 @@ func (s *Story) NoteTo(who, to, format string, args ...any) {
 // Did notes a call made by the test along with the error it returned, and returns that
 // error.
 func (s *Story) Did(call string, err error) error {
+	what := outcome(call, err)
+	s.note("", what, drawn{trace.Event{Text: what, Failed: err != nil}, true})
+	return err
+}
+
+func outcome(call string, err error) string {
 	switch {
 	case err == nil:
-		s.Note("", "%s", call)
+		return call
 	case todo.Is(err):
-		s.Note("", "%s: not implemented yet", call)
-	default:
-		s.Note("", "%s: %v", call, err)
+		return call + ": not implemented yet"
 	}
-	return err
+	return fmt.Sprintf("%s: %v", call, err)
 }
 
 // Need ends the test with f if err is not nil. If err came from a stub, the report
