@@ -5,7 +5,7 @@
 GO ?= go
 MODULE := github.com/protocluster/workshop
 PACKAGES := $(patsubst %,./%/...,$(wildcard pkg cmd internal tools chapters solutions)) \
-	./exercises_test/internal/...
+	./exercises_test/internal/... ./exercises_test/capstone/internal/...
 
 # Build output goes to BIN. ABS_BIN is its absolute path, quoted because it may contain spaces.
 BIN := .bin
