@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"context"
 	"encoding/json"
+	"errors"
 	"fmt"
 	"io"
 	"log"
@@ -82,8 +83,15 @@ func (f *front) call(ctx context.Context, method, identity, key string, request,
 	if json.Unmarshal(body, &failure) == nil && failure.Code == "failed_precondition" && response.Header.Get("Grain-Outcome") == "" {
 		return status.Error(codes.FailedPrecondition, failure.Message) // the grain's own answer
 	}
+	if failure.Code == "unknown" && method == "boxoffice.Show/Buy" {
+		return fmt.Errorf("%w: %s", errBuyUnknown, failure.Message)
+	}
 	return fmt.Errorf("%s: %s %s", method, response.Status, bytes.TrimSpace(body))
 }
+
+// errBuyUnknown reports a call of Buy whose outcome is unknown. If a kill interrupts a Buy that waits
+// for its payment, no retry gets a reply, and only the audit can tell whether the purchase completed.
+var errBuyUnknown = errors.New("the outcome of Buy is unknown")
 
 func getJSON(ctx context.Context, address string, v any) error {
 	body, err := get(ctx, address)

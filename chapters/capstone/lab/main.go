@@ -13,6 +13,7 @@ import (
 	"os"
 	"os/signal"
 	"sync"
+	"sync/atomic"
 	"syscall"
 	"time"
 
@@ -104,12 +105,14 @@ func play(ctx context.Context, client *crowd.Client, c *containers) error {
 			}
 		}
 	})
+	var interrupted atomic.Int64
 	counter := make(chan struct{}, 60)
 	for n := 0; n < customers && sleep(ctx, 60*time.Millisecond) == nil; n++ {
 		counter <- struct{}{}
 		running.Go(func() {
 			defer func() { <-counter }()
-			if err := client.Visit(ctx, n, []string{"hamlet", "macbeth", "tosca", "carmen", "giselle"}); err != nil {
+			err := client.Visit(ctx, n, []string{"hamlet", "macbeth", "tosca", "carmen", "giselle"})
+			if err != nil && (!errors.Is(err, errBuyUnknown) || interrupted.Add(1) > customers/5) {
 				fail(err)
 			}
 		})
@@ -120,14 +123,19 @@ func play(ctx context.Context, client *crowd.Client, c *containers) error {
 }
 
 // audit repeats the audit for up to 30 seconds while it fails, because payments may still be
-// in progress.
+// in progress. An unfinished purchase gets the five minutes that stage 6.5 allows.
 func audit(ctx context.Context, client *crowd.Client, c *containers) (crowd.Report, error) {
-	for deadline := time.Now().Add(30 * time.Second); sleep(ctx, 4*time.Second) == nil; {
+	for began := time.Now(); sleep(ctx, 4*time.Second) == nil; {
 		var charged map[string]int64
 		if err := getJSON(ctx, c.payments, &charged); err != nil {
 			return crowd.Report{}, err
 		}
-		if report, err := client.Audit(ctx, charged); err != nil || len(report.Findings) == 0 || time.Now().After(deadline) {
+		report, err := client.Audit(ctx, charged)
+		limit := 30 * time.Second
+		if report.Unfinished > 0 {
+			limit = 5 * time.Minute
+		}
+		if err != nil || len(report.Findings) == 0 || time.Since(began) > limit {
 			return report, err
 		}
 	}
