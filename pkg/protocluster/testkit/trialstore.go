@@ -136,7 +136,7 @@ func describeChange(ctx context.Context, c *state.Change) event {
 		text += " " + saved
 	}
 	for _, e := range c.Events {
-		text += " event " + describeStored(ctx, e, decoder.DecodeEvent) //nolint:modernize // a change has only a few events
+		text += " event " + describeStored(ctx, e, decoder.DecodeEvent)
 	}
 	for _, m := range c.Posted {
 		text += fmt.Sprint(" post to ", m.To)
