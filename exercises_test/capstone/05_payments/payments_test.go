@@ -43,7 +43,9 @@ func TestBuy_ChargesExactlyOnce(t *testing.T) {
 			case charges(r.Attempts) > 1:
 				f.Misconception, f.Lesson = "a-handler-runs-once", "A handler whose changes weren't saved runs again. "+keyAdvice(r.Attempts)
 			case charges(r.Attempts) == 1 && r.Seats == "7 HELD ann":
-				f.Misconception, f.Lesson, f.Read = "charge-then-save", "A member can die between any two steps. What did the store know about this purchase when the card was charged?", "saving-the-intent-first"
+				f.Misconception, f.Lesson, f.Read = "charge-then-save", "A member can die between any two steps, and a response can be lost. What did the store know about this purchase when the card was charged?", "saving-the-intent-first"
+			case r.Seats == stage.Empty && r.Unanswered:
+				f.Misconception, f.Lesson = "an-error-is-a-decline", "A call to the provider got no answer, and the seat was freed. Only ErrDeclined means that no money was taken."
 			default:
 				f.Lesson, f.Read = faultLesson, "the-invariant"
 			}

@@ -48,7 +48,7 @@ func newClient(send func(ctx context.Context, c history.Call) history.Call) *cro
 
 // Client returns a new client, whose calls are not recorded in the story.
 func (o *Office) Client() *crowd.Client {
-	return newClient(func(ctx context.Context, c history.Call) history.Call { return attempt(ctx, o.Node(), o.log, c) })
+	return newClient(func(ctx context.Context, c history.Call) history.Call { return o.attempt(ctx, c) })
 }
 
 // send repeats c until it is answered or the timeout has passed. It gives c a key if it has none.
@@ -59,7 +59,7 @@ func (o *Office) send(c history.Call, timeout time.Duration) history.Call {
 	c.Start = time.Since(o.began)
 	for {
 		ctx, cancel := context.WithTimeout(o.ctx, 5*time.Second)
-		c = attempt(ctx, o.Node(), o.log, c)
+		c = o.attempt(ctx, c)
 		cancel()
 		if c.End = time.Since(o.began); c.Answered() || c.End-c.Start >= timeout || o.ctx.Err() != nil {
 			return c

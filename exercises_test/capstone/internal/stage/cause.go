@@ -26,7 +26,8 @@ var (
 	// refused matches the error of a step that asked package state for something impossible.
 	refused = regexp.MustCompile(`rejected by the store: (.+)`)
 	// injected matches the errors that the tests' own faults cause.
-	injected = regexp.MustCompile(providerPrefix + `|member was killed|store is down|response was lost|has taken over|context canceled`)
+	injected = regexp.MustCompile(providerPrefix + `|connection to ` + providerLane +
+		`|member was killed|store is down|response was lost|has taken over|context canceled`)
 	// routine matches the warnings that any box office causes when members come and go.
 	routine = regexp.MustCompile(`^(cluster|membership|remote): |are delayed because|^` + failedCall)
 )

@@ -36,9 +36,10 @@ type Scenario struct {
 type Result struct {
 	crowd.Report
 
-	Seats    string // the seat map of "hamlet", in the format of [history.Describe]
-	Attempts []Attempt
-	Faulty   bool // the scenario has already passed without faults
+	Seats      string // the seat map of "hamlet", in the format of [history.Describe]
+	Attempts   []Attempt
+	Unanswered bool // a request to the provider, or its response, was lost
+	Faulty     bool // the scenario has already passed without faults
 }
 
 // check waits for the claim to hold, and otherwise returns the failure.
@@ -48,7 +49,7 @@ func (s Scenario) check(ctx context.Context, c *crowd.Client, p *Provider, fault
 		if err != nil {
 			f = failedRequest(err)
 		} else {
-			f = s.Check(Result{audit, history.Describe(audit.Shows["hamlet"]), p.Attempts(""), faulty})
+			f = s.Check(Result{audit, history.Describe(audit.Shows["hamlet"]), p.Attempts(""), p.unanswered.Load(), faulty})
 		}
 		return f == nil
 	})
@@ -87,7 +88,7 @@ func Explore(t *testing.T, s Scenario) {
 		Kinds: func(store state.Store) []cluster.Kind {
 			run.log.reset()
 			run.store, run.provider = store.(state.EffectStore), new(Provider)
-			run.kinds = code.kinds(theater.Env{Store: store, Payments: run.provider, HoldFor: s.HoldFor})
+			run.kinds = code.kinds(theater.Env{Store: store, Payments: externalProvider{run.provider}, HoldFor: s.HoldFor})
 			return run.kinds
 		},
 		Run: func(ctx context.Context, node *cluster.Cluster) error {
@@ -114,7 +115,7 @@ func (s Scenario) rehearse(ctx context.Context, o *Office) {
 	}
 	var latest string
 	client := newClient(func(ctx context.Context, c history.Call) history.Call {
-		c = attempt(ctx, o.Node(), o.log, c)
+		c = o.attempt(ctx, c)
 		if text := c.String(); c.Method != history.Seats && c.Method != history.Balance && text != latest {
 			o.Note("", "%s", text)
 			latest = text

@@ -18,6 +18,7 @@ import (
 	"github.com/protocluster/workshop/chapters/capstone/theater"
 	"github.com/protocluster/workshop/chapters/todo"
 	"github.com/protocluster/workshop/exercises_test/internal/story"
+	"github.com/protocluster/workshop/internal/trace"
 	"github.com/protocluster/workshop/pkg/protocluster/cluster"
 	"github.com/protocluster/workshop/pkg/protocluster/cluster/identitylookup/partition"
 	"github.com/protocluster/workshop/pkg/protocluster/remote"
@@ -55,6 +56,7 @@ type site struct {
 	kills   int
 	node    atomic.Pointer[cluster.Cluster]
 	keys    atomic.Int64
+	charges atomic.Int64
 	clicks  sync.WaitGroup
 }
 
@@ -75,7 +77,9 @@ func Run(t *testing.T, holdFor time.Duration, claim string, f func(ctx context.C
 func newOffice(t *testing.T, s *story.Story, c code, holdFor time.Duration) *Office {
 	s.Untimed()
 	o := &Office{&site{Story: s, Store: newStore(), t: t, code: c, holdFor: holdFor, began: time.Now(), log: new(recorder)}, "hamlet"}
-	o.Payments = &Provider{note: func(text string) { s.Note("", "%s", text) }}
+	o.Payments = &Provider{note: func(text string) { s.NoteAs(trace.Event{Routine: true}, "", "%s", text) }} // see drawnCharge
+	o.Store.saved = o.drawChange
+	s.External(providerLane)
 	o.Store.Slow(time.Millisecond) // otherwise successive steps would all read the same time
 	return o
 }
@@ -140,6 +144,7 @@ func (o *Office) tryStart() (failure *story.Failure) {
 	if len(o.kinds) == 0 {
 		return nil
 	}
+	o.Store.learn(o.kinds)
 	if !o.Hosts(theater.ShowGrainKind) {
 		return new(missingKind(theater.ShowGrainKind, "theater.NewShowKind", o.kinds))
 	}
@@ -161,7 +166,7 @@ func (o *Office) tryStart() (failure *story.Failure) {
 
 // ownKinds calls Kinds for one member, so that members share no more memory than processes do.
 func (o *Office) ownKinds(member int) cluster.Option {
-	o.lines[member] = &line{provider: o.Payments}
+	o.lines[member] = &line{charge: o.drawnCharge}
 	return cluster.WithKinds(o.code.kinds(theater.Env{Store: o.Store, Payments: o.lines[member], HoldFor: o.holdFor})...)
 }
 

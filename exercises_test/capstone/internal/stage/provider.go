@@ -33,7 +33,8 @@ var errTimeout = fmt.Errorf(providerPrefix+"the provider timed out: %w", context
 type Provider struct {
 	payments.Fake
 
-	note func(text string) // may be nil
+	note       func(text string) // may be nil
+	unanswered atomic.Bool       // Explore has lost a request or a response
 
 	mu       sync.Mutex
 	outages  map[string]Outage // by customer, or "" for everyone
@@ -94,6 +95,11 @@ func (p *Provider) Fail(customer string, outage Outage) {
 
 // Charge implements [payments.Provider].
 func (p *Provider) Charge(ctx context.Context, c payments.Charge) error {
+	_, err := p.charge(ctx, c)
+	return err
+}
+
+func (p *Provider) charge(ctx context.Context, c payments.Charge) (receipt, error) {
 	i, outage := p.begin(c)
 	var err error
 	if outage != LoseRequests {
@@ -109,7 +115,7 @@ func (p *Provider) Charge(ctx context.Context, c payments.Charge) error {
 	if text, isNew := p.end(i, err); isNew && p.note != nil {
 		p.note(text)
 	}
-	return err
+	return p.receipt(i), err
 }
 
 func (p *Provider) begin(c payments.Charge) (index int, outage Outage) {
@@ -161,8 +167,8 @@ func (p *Provider) failing() bool {
 
 // A line connects one member to the provider.
 type line struct {
-	provider *Provider
-	dead     atomic.Bool
+	charge func(context.Context, payments.Charge) error
+	dead   atomic.Bool
 }
 
 // Charge implements [payments.Provider]. The goroutines of a killed member keep running, although
@@ -171,5 +177,5 @@ func (l *line) Charge(ctx context.Context, c payments.Charge) error {
 	if l.dead.Load() {
 		return payments.ErrDeclined
 	}
-	return l.provider.Charge(ctx, c)
+	return l.charge(ctx, c)
 }

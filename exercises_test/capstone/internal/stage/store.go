@@ -3,6 +3,7 @@ package stage
 import (
 	"context"
 	"errors"
+	"reflect"
 	"sync"
 
 	"github.com/protocluster/workshop/exercises_test/internal/story"
@@ -17,9 +18,12 @@ import (
 type Store struct {
 	*memory.Store
 
+	saved func(*state.Change) // called after each successful save
+
 	mu        sync.Mutex
 	commits   map[cluster.Identity]int
 	scheduled map[cluster.Identity]bool
+	stored    map[string][]reflect.Type // by kind
 	onlyKind  string
 }
 
@@ -37,7 +41,11 @@ func (s *Store) Save(ctx context.Context, c *state.Change) error {
 	if down {
 		return errors.New("the store is down")
 	}
-	return s.Store.Save(ctx, c)
+	err := s.Store.Save(ctx, c)
+	if err == nil {
+		s.saved(c)
+	}
+	return err
 }
 
 // SaveOnly makes the saves of every other kind fail, until it is called with "".
