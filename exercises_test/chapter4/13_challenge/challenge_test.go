@@ -2,19 +2,27 @@ package challenge_test
 
 import (
 	"math/rand/v2"
+	"runtime/debug"
+	"slices"
 	"testing"
 	"time"
 
 	"github.com/protocluster/workshop/exercises_test/internal/story"
 )
 
-// runs is the number of seeds that each test tries.
-var runs = [...]int{none: 10, crash: 10, partition: 60, pause: 80, restart: 120, storm: 80, offset: 20, drift: 120}
+// seeds returns the number of seeds to try at a level. The race detector needs few, because the
+// simulation has only one goroutine.
+func seeds(level hazard) int {
+	if info, ok := debug.ReadBuildInfo(); ok && slices.Contains(info.Settings, debug.BuildSetting{Key: "-race", Value: "true"}) {
+		return 5
+	}
+	return [...]int{none: 10, crash: 10, partition: 60, pause: 80, restart: 120, storm: 140, offset: 20, drift: 200}[level]
+}
 
 func check(t *testing.T, level hazard, circumstance string) {
 	t.Helper()
 	claim := "Each identity has one server at most, and service recovers, " + circumstance + "."
-	story.Seeds(t, runs[level], claim, func(_ *testing.T, s *story.Story, r *rand.Rand) { judge(s, newPlan(level, r)) })
+	story.Seeds(t, seeds(level), claim, func(_ *testing.T, s *story.Story, r *rand.Rand) { judge(s, newPlan(level, r)) })
 }
 
 func TestRules_HoldWithoutFaults(t *testing.T) { check(t, none, "without faults") }

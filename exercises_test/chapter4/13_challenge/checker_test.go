@@ -33,6 +33,7 @@ type violation struct {
 	served  time.Duration // when it was last served; 0 if never
 	server  string        // the member that served it last
 	down    bool          // that member is the faulty one
+	still   bool          // that member still serves it
 	stalled string        // a healthy member that has no timer, and waits for a lost reply
 }
 
@@ -69,19 +70,19 @@ func (w *world) check() {
 
 // observe records whether a member serves an identity.
 func (w *world) observe(id, member int, serves bool) {
-	if serves {
+	if serves || w.serving[id][member] {
 		w.lastServed[id] = w.now
 	}
 	if serves == w.serving[id][member] {
 		return
 	}
 	w.serving[id][member] = serves
-	verb := "stops "
+	e := trace.Event{At: w.now, Kind: trace.Stop, Lane: members[member], Identity: identities[id], Text: "stops " + identities[id]}
 	if serves {
-		verb, w.lastServer[id] = "starts ", member
+		e.Kind, e.Text, w.lastServer[id] = trace.Start, "starts "+identities[id], member
 	}
 	if w.processes[member] != nil {
-		w.log = append(w.log, trace.Event{At: w.now, Lane: members[member], Identity: identities[id], Text: verb + identities[id]})
+		w.log = append(w.log, e)
 	}
 }
 
@@ -102,6 +103,7 @@ func (w *world) servedTwice(id, old int) {
 func (w *world) notServed(id int, faulty string) {
 	v := &violation{at: w.now, identity: id, logged: len(w.log), stable: w.now - w.disturbed, served: w.lastServed[id]}
 	v.server = members[w.lastServer[id]]
+	v.still = w.serving[id][w.lastServer[id]]
 	v.down = v.served > 0 && v.server == faulty
 	for _, p := range w.processes {
 		if p != nil && p.Self() != faulty && p.timers == 0 && p.unanswered > 0 {

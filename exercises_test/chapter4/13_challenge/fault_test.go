@@ -1,7 +1,6 @@
 package challenge_test
 
 import (
-	"math/rand/v2"
 	"slices"
 	"time"
 
@@ -12,21 +11,21 @@ import (
 type inForce struct {
 	fault
 
-	member string // "" for everyone
-	other  string // the other end of a partition; "" for all
+	member string   // "" for everyone
+	other  string   // the other end of a partition; "" for all
+	held   []func() // the arrivals of the requests that it holds
 }
 
 // inject begins a fault and schedules its end.
 func (w *world) inject(f fault) {
 	i := (w.lastServer[0] + max(f.victim, 0)) % len(members)
-	if p := w.processes[i]; f.aimed && p != nil {
-		f.aimed = false
-		p.afterSend = append(p.afterSend, func() { w.inject(f) })
+	if p := w.processes[i]; f.cue != noCue && p != nil {
+		p.awaited = append(p.awaited, f)
 		return
 	}
-	f.at, f.aimed = w.now, false
-	w.struck = append(w.struck, f)
+	f.at, f.cue = w.now, noCue
 	a := &inForce{fault: f, member: members[i]}
+	w.struck = append(w.struck, &a.fault)
 	if f.victim == everyone {
 		a.member = ""
 	}
@@ -36,26 +35,73 @@ func (w *world) inject(f fault) {
 	if f.hazard != partition && f.hazard != storm && w.suffers(a.member, crash, restart, pause) {
 		return
 	}
-	began, ended := a.wording()
+	began, _ := a.wording()
+	kind := trace.Fault
+	if f.hazard == crash || f.hazard == restart {
+		kind = trace.Kill
+	}
 	w.faults, w.disturbed = append(w.faults, a), max(w.disturbed, w.now)
-	w.note(a.member, "%s", began)
+	w.note(kind, a.lane(), "%s", began)
 	switch p := w.processes[i]; {
 	case w.plan.level >= drift && f.victim == 0 && (f.hazard == partition || f.hazard == pause):
 		w.skew(i)
-	case f.hazard == crash || f.hazard == restart:
+	case kind == trace.Kill:
 		w.processes[i] = nil
 	case f.stopsClock:
 		p.setRate(0)
 	}
-	w.at(w.now+f.lasts, func() {
-		w.faults, w.disturbed = slices.DeleteFunc(w.faults, func(b *inForce) bool { return a == b }), max(w.disturbed, w.now)
-		w.note(a.member, "%s", ended)
-		if f.hazard == restart {
-			w.boot(i)
+	w.at(w.now+f.lasts, func() { w.lift(a) })
+	for _, b := range w.faults {
+		if b.holds && f.hazard == partition {
+			w.at(w.now, func() { w.lift(b) })
 		}
-		if p := w.processes[i]; p != nil && f.hazard == pause {
-			p.resume()
+	}
+}
+
+// lift ends a fault, unless it has ended.
+func (w *world) lift(a *inForce) {
+	n := slices.Index(w.faults, a)
+	if n < 0 {
+		return
+	}
+	w.faults, w.disturbed, a.lasts = slices.Delete(w.faults, n, n+1), max(w.disturbed, w.now), w.now-a.at
+	_, ended := a.wording()
+	w.note(trace.Recover, a.lane(), "%s", ended)
+	switch i := slices.Index(members, a.member); {
+	case a.hazard == restart:
+		w.boot(i)
+	case a.hazard == pause && w.processes[i] != nil:
+		w.processes[i].resume()
+	}
+	for _, arrive := range a.held {
+		w.at(w.now, arrive)
+	}
+}
+
+// lane returns the lane of the trace that shows the fault.
+func (a *inForce) lane() string {
+	if a.holds {
+		return register
+	}
+	return a.member
+}
+
+// prompt begins the faults that are waiting for a member to give the cue.
+func (w *world) prompt(p *process, c cue) {
+	if p == nil {
+		return
+	}
+	p.awaited = slices.DeleteFunc(p.awaited, func(f fault) bool {
+		delay := time.Microsecond
+		if f.cue == settles {
+			f.cue, delay = receives, delay+2*w.plan.latency
 		}
+		if f.cue != c {
+			return false
+		}
+		f.cue = noCue
+		w.at(w.now+delay, func() { w.inject(f) })
+		return true
 	})
 }
 
@@ -68,7 +114,7 @@ func (w *world) skew(slow int) {
 		}
 		if p != nil && p.rate != rate {
 			p.setRate(rate)
-			w.note(p.Self(), "clock rate %.2f", float64(rate)/1000)
+			w.note("", p.Self(), "clock rate %.2f", float64(rate)/1000)
 		}
 	}
 }
@@ -82,6 +128,8 @@ func (a *inForce) wording() (began, ended string) {
 	switch {
 	case a.hazard == pause:
 		return "paused", "resumes"
+	case a.holds:
+		return "requests are delayed, except from " + a.member, "the delayed requests arrive"
 	case a.hazard == storm:
 		return "messages get lost, delayed and duplicated", "the network is reliable again"
 	case a.hazard != partition:
@@ -114,76 +162,4 @@ func (w *world) stable() (faulty string, ok bool) {
 		faulty = f.member
 	}
 	return faulty, true
-}
-
-// cut reports whether a partition blocks messages in the given direction.
-func (w *world) cut(from, to string) bool {
-	for _, f := range w.faults {
-		out := f.mute && f.member == from && (f.other == "" || f.other == to)
-		in := f.deaf && f.member == to && (f.other == "" || f.other == from)
-		if from != to && (out || in) {
-			return true
-		}
-	}
-	return false
-}
-
-// stormDelay returns the longest delay that a storm causes on a link, or 0 if there is no storm.
-func (w *world) stormDelay(from, to string) (delay time.Duration) {
-	for _, f := range w.faults {
-		if from != to && (f.member == "" || f.member == from || f.member == to) {
-			delay = max(delay, f.delay)
-		}
-	}
-	return delay
-}
-
-// transmit sends a message through the network, and calls deliver if and when it arrives.
-// Deliver calls handled once the receiver gets to the message.
-func (w *world) transmit(from, to, text string, repeatable bool, deliver func(handled func())) {
-	w.messages++
-	if p := w.acting; p != nil {
-		for _, f := range p.afterSend {
-			w.at(w.now+time.Microsecond, f)
-		}
-		p.afterSend = nil
-	}
-	r, sent := w.link(from, to), w.now
-	draw := func(lost bool) {
-		w.log = append(w.log, trace.Event{At: w.now, Kind: trace.Message, Lane: from, To: to, Text: text, Took: w.now - sent, Lost: lost})
-	}
-	delay := w.stormDelay(from, to)
-	stormy := delay > 0
-	if w.cut(from, to) || stormy && r.IntN(8) == 0 {
-		draw(true)
-		return
-	}
-	copies := 1
-	if stormy && repeatable && r.IntN(4) == 0 {
-		copies = 2
-	}
-	for range copies {
-		arrival := sent + between(r, w.plan.latency/10, w.plan.latency)
-		if stormy && r.IntN(2) == 0 {
-			arrival = sent + between(r, 0, delay)
-			w.disturbed = max(w.disturbed, arrival)
-		}
-		w.at(arrival, func() {
-			if i := slices.Index(members, to); w.cut(from, to) || i >= 0 && w.processes[i] == nil {
-				draw(true)
-				return
-			}
-			deliver(func() { draw(false) })
-		})
-	}
-}
-
-// link returns the randomness of one direction of a link. Links don't share any, so that
-// removing a fault changes little else.
-func (w *world) link(from, to string) *rand.Rand {
-	l := [2]string{from, to}
-	if w.links[l] == nil {
-		w.links[l] = w.random(uint64(100 + 10*slices.Index(members, from) + slices.Index(members, to)))
-	}
-	return w.links[l]
 }

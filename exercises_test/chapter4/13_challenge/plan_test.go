@@ -29,6 +29,16 @@ const everyone = -1
 // delays lists the strengths of storms.
 var delays = []time.Duration{300 * time.Millisecond, 600 * time.Millisecond, 1500 * time.Millisecond, maxDelay}
 
+// A cue is what a fault waits for once its time has come.
+type cue int
+
+const (
+	noCue    cue = iota
+	sends        // the victim has just sent something
+	receives     // the victim has just received something
+	settles      // the victim has received something, and has had time for one more round trip
+)
+
 // A plan determines a run.
 type plan struct {
 	seed    uint64
@@ -46,85 +56,31 @@ type fault struct {
 	peer       int           // for a partition: 0 cuts every link, 1 and 2 the link to a member, and 3 the link to the register
 	deaf, mute bool          // for a partition: which directions are cut
 	delay      time.Duration // for a storm: the longest delay
-	aimed      bool          // it is put off until the victim has just sent something
-	stopsClock bool          // for a pause; only the limitation test sets it
+	cue        cue
+	holds      bool // for a storm: it only holds the others' requests to the register, until it ends or the next partition
+	stopsClock bool // for a pause; only the limitation test sets it
 }
 
 // newPlan returns a random plan with the hazards up to level.
 func newPlan(level hazard, r *rand.Rand) plan {
-	p := plan{seed: r.Uint64(), level: level, latency: pick(r, time.Millisecond, maxLatency), end: recovery}
+	p := plan{seed: r.Uint64(), level: level, latency: pick(r, time.Millisecond, time.Millisecond, maxLatency), end: recovery}
 	at := between(r, 0, 3*time.Second) + pick(r, 0, recovery, recovery)
 	switch level { //nolint:exhaustive // the other levels have several faults
 	case none:
 	case crash:
 		p.faults, p.end = []fault{{hazard: crash, at: at, lasts: forever, victim: pick(r, 0, 0, 0, 1, 2)}}, at+recovery
 	default:
-		p.faults = pick(r, scatter, flurry, handovers)(level, at, r)
+		plot := pick(r, scatter, flurry, handovers, switchover)
+		if level == storm && r.IntN(3) == 0 {
+			plot = relapses
+		}
+		p.faults = plot(level, at, r)
 		for _, f := range p.faults {
 			p.end = max(p.end, f.at+f.lasts+maxDelay+recovery)
 		}
 	}
 	p.end += 3 * time.Second
 	return p
-}
-
-// scatter returns faults of any kind that overlap or follow one another closely.
-func scatter(level hazard, at time.Duration, r *rand.Rand) []fault {
-	faults := make([]fault, 1+r.IntN(6))
-	for i := range faults {
-		f := newFault(level, at, r)
-		faults[i] = f
-		at += pick(r, between(r, 0, f.lasts), between(r, 0, f.lasts), between(r, 0, time.Second), f.lasts+between(r, 0, 3*time.Second))
-	}
-	return faults
-}
-
-// flurry returns one long cut of a single link, during which brief faults strike. The members
-// then disagree about which of them is alive.
-func flurry(level hazard, at time.Duration, r *rand.Rand) []fault {
-	const lasts = 25 * time.Second
-	faults := []fault{{hazard: partition, at: at, lasts: lasts, peer: pick(r, 1, 1, 2, 2, 3), deaf: true, mute: true}}
-	for next := at + between(r, 0, 3*time.Second); next < at+lasts; next += between(r, 0, 6*time.Second) {
-		f := newFault(level, next, r)
-		f.victim, f.lasts = r.IntN(len(members)), min(f.lasts, between(r, 0, 2*time.Second))
-		faults = append(faults, f)
-	}
-	return faults
-}
-
-// handovers returns faults that cut off one server after another. If storms are in play, one
-// rages throughout, which shifts the members' rounds against one another.
-func handovers(level hazard, at time.Duration, r *rand.Rand) []fault {
-	var faults []fault
-	began, longest := at, pick(r, 5*time.Second, recovery+time.Second)
-	for at < began+time.Minute {
-		f := fault{hazard: pick(r, partition, min(level, pause)), at: at, lasts: between(r, longest/2, longest), deaf: true, mute: true}
-		f.aimed = r.IntN(2) == 0
-		faults, at = append(faults, f), at+f.lasts+between(r, 0, 2*time.Second)
-	}
-	if level >= storm {
-		faults = append(faults, fault{hazard: storm, at: began, lasts: at - began, victim: everyone, delay: pick(r, delays...)})
-	}
-	return faults
-}
-
-func newFault(level hazard, at time.Duration, r *rand.Rand) fault {
-	newest := min(level, storm)
-	f := fault{hazard: pick(r, partition, newest, partition+hazard(r.IntN(int(newest-partition)+1))), at: at}
-	f.victim, f.aimed = pick(r, 0, 0, 0, 1, 2), r.IntN(2) == 0
-	short, medium, long := between(r, 0, 300*time.Millisecond), between(r, 0, 4*time.Second), between(r, 4*time.Second, 16*time.Second)
-	f.lasts = pick(r, short, medium, long, long)
-	switch f.hazard { //nolint:exhaustive // the other faults have no details
-	case partition:
-		f.peer = pick(r, 0, 0, 0, 1, 2, 1, 2, 3)
-		direction := r.IntN(6)
-		f.deaf, f.mute = direction != 0, direction != 1
-	case restart:
-		f.victim, f.lasts = r.IntN(len(members)), pick(r, short, short, short, medium, long)
-	case storm:
-		f.delay = pick(r, delays...)
-	}
-	return f
 }
 
 // without returns the plan without its i'th fault.

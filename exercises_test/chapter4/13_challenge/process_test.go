@@ -21,7 +21,7 @@ type process struct {
 	random *rand.Rand
 	missed []func() // what was due while it was paused
 
-	afterSend []func() // faults that are aimed at its next message
+	awaited []fault // faults that are waiting for their cue
 
 	born, origin time.Duration // its clock showed origin at born
 	rate         time.Duration // of its clock, in thousandths

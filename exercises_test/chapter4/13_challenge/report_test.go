@@ -2,10 +2,10 @@ package challenge_test
 
 import (
 	"fmt"
-	"math/rand/v2"
 	"os"
 	"reflect"
 	"slices"
+	"strings"
 	"time"
 
 	challenge "github.com/protocluster/workshop/chapters/chapter4/13_challenge"
@@ -43,7 +43,17 @@ func judge(s *story.Story, p plan) *world {
 		tell(s, w)
 		return w
 	}
-	w.plan.faults = slices.DeleteFunc(w.struck, func(f fault) bool { return f.at > w.violation.at })
+	if simpler := simplestFailure(s, p.level-1); simpler != nil {
+		if again := simulate(s, *simpler); again.violation != nil { // code that ranges over a map may not fail again
+			w = again
+		}
+	}
+	w.plan.faults = nil
+	for _, f := range w.struck {
+		if f.at <= w.violation.at {
+			w.plan.faults = append(w.plan.faults, *f)
+		}
+	}
 	for i := range slices.Backward(w.plan.faults) { // drop the faults that the violation doesn't need
 		if simpler := simulate(s, w.plan.without(i)); simpler.violation != nil && simpler.violation.twice == w.violation.twice {
 			w = simpler
@@ -70,10 +80,10 @@ func evidence(v *violation) story.Failure {
 		return story.Failure{Happened: text + ".", Read: "the-rules"}
 	}
 	text := fmt.Sprintf("At %v, the cluster has been stable for %v, but no healthy member serves %s. ", rounded(v.at), rounded(v.stable), id)
-	switch v.served {
-	case 0:
+	switch {
+	case v.served == 0:
 		text += "No member has ever served it."
-	case v.at:
+	case v.still:
 		text += fmt.Sprintf("Only %s does, and no request can reach it.", v.server)
 	default:
 		text += fmt.Sprintf("%s served it until %v.", v.server, rounded(v.served))
@@ -81,88 +91,10 @@ func evidence(v *violation) story.Failure {
 	return story.Failure{Happened: text, Read: "the-rules"}
 }
 
-// diagnose returns the misconception and the lesson that the evidence supports, if any. It blames
-// the test's hazard only if the design withstands all the earlier ones.
-func diagnose(s *story.Story, w *world) (misconception, lesson string) {
-	v, level := w.violation, w.plan.level
-	if len(w.plan.faults) == 0 && level < offset {
-		return "", "This happens without any fault."
-	}
-	if !withstands(s, level-1) {
-		return "", "The design also fails with fewer kinds of fault. Start with the first test that fails."
-	}
-	if simulate(s, w.plan.tamed()).violation != nil { // the earlier tests were lucky
-		level = none
-	}
-	switch {
-	case level == offset:
-		return "clocks-agree", "The design passes as long as all clocks show the same time. What does a reading mean on another clock?"
-	case level == drift && v.twice:
-		return "clocks-run-alike", "The design passes as long as all clocks run at the same rate. Work out the slowest against the fastest."
-	case !v.twice && v.stalled != "":
-		return "replies-always-arrive", v.stalled + " has set no timer, and is waiting for a reply that was lost."
-	case !v.twice && v.down && level == crash:
-		return "members-never-die", "The design passes without faults, but no member took over from " + v.server + "."
-	case !v.twice:
-		return "", ""
-	case level == partition && persists(s, w):
-		return "silence-means-death", "If the partition never heals, both serve it forever. What can make " + v.old + " stop without a message?"
-	case level == pause && v.paused != "" && persists(s, w):
-		return "timers-fire-on-time", v.paused + " serves for as long as it is paused. None of its callbacks runs in that time."
-	case level == restart:
-		return "restarts-take-time", "The design passes as long as no member restarts. What did the restarted member forget?"
-	}
-	if m, ok := lateArrival(w); ok {
-		return "replies-are-fresh", fmt.Sprintf("%s handled a message from %s that was %v old.", m.To, m.Lane, rounded(m.Took))
-	}
-	return "", ""
-}
-
-// withstood caches the results of withstands.
-var withstood = map[hazard]bool{}
-
-// withstands reports whether the design passes many runs with the hazards up to level.
-func withstands(s *story.Story, level hazard) bool {
-	if level < none {
-		return true
-	}
-	ok, known := withstood[level]
-	if !known {
-		r := rand.New(rand.NewPCG(1, uint64(level)))
-		ok = withstands(s, level-1)
-		for i := 0; ok && i < runs[level]; i++ {
-			ok = simulate(s, newPlan(level, r)).violation == nil
-		}
-		withstood[level] = ok
-	}
-	return ok
-}
-
-// persists reports whether an identity stays with both of its servers while the faults last.
-func persists(s *story.Story, w *world) bool {
-	v := simulate(s, w.plan.frozenAt(w.violation.at)).violation
-	return v != nil && v.twice && !v.over
-}
-
-// lateArrival returns the last message that one of the two servers received before the violation, if it was late.
-func lateArrival(w *world) (trace.Event, bool) {
-	const late = 200 * time.Millisecond // only a storm or a pause makes a message this old
-	for _, name := range []string{w.violation.young, w.violation.old} {
-		for _, e := range slices.Backward(w.log[:w.violation.logged]) {
-			if e.Kind == trace.Message && e.To == name && !e.Lost {
-				if e.Took > late {
-					return e, true
-				}
-				break
-			}
-		}
-	}
-	return trace.Event{}, false
-}
-
 // tell copies a run into the story. After a violation, it stops there and leaves out the other
 // identities. It draws messages only if there will be a page to show them.
 func tell(s *story.Story, w *world) {
+	s.External(register)
 	log, v, told := w.log, w.violation, time.Duration(0)
 	if v != nil {
 		log = log[:v.logged]
@@ -171,15 +103,19 @@ func tell(s *story.Story, w *world) {
 		log = log[:min(len(log), 5000)]
 	}
 	draws := v != nil || w.err != nil || os.Getenv("WORKSHOP_TRACE") != ""
-	for _, e := range log {
+	odd := oddMessages(log, v)
+	for i, e := range log {
 		if e.Kind == trace.Message && !draws || v != nil && e.Identity != "" && e.Identity != identities[v.identity] {
 			continue
 		}
 		testkit.Advance(e.At - told)
 		told = e.At
 		if e.Kind != trace.Message {
-			s.Note(e.Lane, "%s", e.Text)
+			s.NoteAs(e, e.Lane, "%s", e.Text)
 			continue
+		}
+		if slices.Contains(odd, i) {
+			s.Note(e.To, "handles, %v after %s sent it: %s", rounded(e.Took), e.Lane, e.Text)
 		}
 		e.Routine = v == nil || e.At < v.at-maxDelay || v.twice && !involves(e, v.old) && !involves(e, v.young)
 		s.Draw(e)
@@ -187,6 +123,20 @@ func tell(s *story.Story, w *world) {
 	if v != nil {
 		testkit.Advance(v.at - told)
 	}
+}
+
+// oddMessages returns the indexes of the last few late or repeated messages that the two servers of an
+// identity handled.
+func oddMessages(log []trace.Event, v *violation) (odd []int) {
+	for i, e := range slices.Backward(log) {
+		if v == nil || !v.twice || e.At < v.at-maxDelay || len(odd) == 3 {
+			break
+		}
+		if e.Kind == trace.Message && !e.Lost && (e.To == v.old || e.To == v.young) && (isLate(e) || strings.HasPrefix(e.Text, "duplicate")) {
+			odd = append(odd, i)
+		}
+	}
+	return odd
 }
 
 func involves(message trace.Event, member string) bool {

@@ -41,7 +41,7 @@ type world struct {
 	processes [3]*process // nil while a member is down
 	acting    *process    // the process whose code may use the network and set timers
 	faults    []*inForce
-	struck    []fault       // every fault that has begun, with its actual time
+	struck    []*fault      // every fault that has begun, with its actual times
 	disturbed time.Duration // when a fault last began or ended, or a delayed message arrives
 
 	version  uint64 // of the register
@@ -49,8 +49,8 @@ type world struct {
 	links    map[[2]string]*rand.Rand
 	messages int
 
-	log []trace.Event // notes have no Kind
-	err error         // a member failed to start or broke the rules of Env
+	log []trace.Event
+	err error // a member failed to start or broke the rules of Env
 }
 
 type event struct {
@@ -84,6 +84,7 @@ func (w *world) at(when time.Duration, f func()) {
 func (w *world) run(end time.Duration) *world {
 	const step = 10 * time.Millisecond // a clock can change what a member serves between events
 	for w.now < end && w.err == nil && !w.judged() {
+		checked := w.now
 		w.now = min(w.now+step, end)
 		last := len(w.queue) - 1
 		if last < 0 || w.queue[last].at > w.now {
@@ -92,7 +93,9 @@ func (w *world) run(end time.Duration) *world {
 		}
 		e := w.queue[last]
 		w.now, w.queue = e.at, w.queue[:last]
-		w.check()
+		if w.now > checked {
+			w.check()
+		}
 		e.f()
 		w.check()
 	}
@@ -108,11 +111,11 @@ func (w *world) boot(i int) {
 	p := &process{world: w, index: i, random: r, origin: time.Hour, rate: 1000}
 	if w.plan.level >= offset {
 		p.born, p.origin = w.now, between(r, 1, pick(r, time.Second, time.Minute, 100*time.Hour))
-		w.note(members[i], "clock shows %v", rounded(p.origin))
+		w.note("", members[i], "clock shows %v", rounded(p.origin))
 	}
 	if w.plan.level >= drift {
 		p.rate = pick(r, slowest, fastest, between(r, slowest, fastest))
-		w.note(members[i], "clock rate %.2f", float64(p.rate)/1000)
+		w.note("", members[i], "clock rate %.2f", float64(p.rate)/1000)
 	}
 	w.processes[i] = p
 	p.do(func() {
@@ -131,6 +134,6 @@ func (w *world) fail(err error) {
 	}
 }
 
-func (w *world) note(lane, format string, args ...any) {
-	w.log = append(w.log, trace.Event{At: w.now, Lane: lane, Text: fmt.Sprintf(format, args...)})
+func (w *world) note(kind trace.Kind, lane, format string, args ...any) {
+	w.log = append(w.log, trace.Event{At: w.now, Kind: kind, Lane: lane, Text: fmt.Sprintf(format, args...)})
 }
