@@ -83,8 +83,7 @@ func (a *Account) Load(ctx context.Context) error {
 }
 
 // Apply executes d, saves the result, and returns the new balance. It first loads the
-// account if necessary. If Save fails, the account must be reloaded before the next
-// deposit.
+// account if necessary. A failed Save must not keep later deposits from succeeding.
 //
 // A duplicate of any of the last 100 deposits is not executed again, by this or any later
 // activation, and gets the original reply. A deposit with an empty Request is rejected.

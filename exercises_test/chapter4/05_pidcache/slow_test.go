@@ -127,6 +127,9 @@ func TestRequest_BackoffStaysAtMaximum(t *testing.T) {
 				Lesson: "A duration that keeps doubling overflows int64, becoming negative and then zero. Stop doubling when you reach the maximum delay.",
 				Read:   "backoff-and-jitter",
 			}
+			if pause > 300*time.Millisecond && pause < time.Second { // the delay is capped, or it would be longer by now
+				f.Misconception, f.Lesson = "", "The maximum applies to the whole delay, including its jitter."
+			}
 			if pause > time.Microsecond && pause < 50*time.Millisecond { // an overflow would give no delay at all
 				f.Misconception, f.Want = "all-left-to-chance", "delays of 125ms to 250ms until the deadline"
 				f.Lesson = "Jitter spreads retries out, and backoff limits their rate. Randomize only half of the delay, so that it can't drop to zero."

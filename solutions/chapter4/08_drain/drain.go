@@ -52,8 +52,8 @@ func (d *Drainer) Admit(id cluster.Identity) error {
 	return nil
 }
 
-// Drain cordons the member, stops all its activations concurrently, including any that
-// start in the meantime, and then withdraws it. It runs every step even if an earlier one
+// Drain takes the member out of the cluster, so that no request is lost, no activation is
+// left running and no identity is active twice. It runs every step even if an earlier one
 // fails, and returns the joined errors. If ctx has a deadline, each step leaves time for
 // the later ones.
 //

@@ -9,7 +9,7 @@ import (
 
 // advice maps the start of a panic message to a suggested fix.
 var advice = []struct{ text, advice string }{
-	{"assignment to entry in nil map", "initialize the map with make before writing to it, for example in New"},
+	{"assignment to entry in nil map", "initialize the map with make before writing to it, for example where you create its struct"},
 	{"runtime error: invalid memory address or nil pointer", "look for a pointer, interface, map or function that was never initialized"},
 	{"runtime error: index out of range", "check the length before indexing"},
 	{"runtime error: slice bounds out of range", "check the length before slicing"},
