@@ -33,7 +33,7 @@ func reset(ctx context.Context, a *app, args []string) error {
 		return err
 	}
 	what := title(e)
-	if e.IsStage() && e.HasCode() {
+	if e.IsStage() && e.HasCode() && !e.Separate {
 		what = e.LearnerDir() + " (the project of all stages)"
 	}
 	if same {
@@ -60,8 +60,7 @@ func reset(ctx context.Context, a *app, args []string) error {
 		}
 		return err
 	}
-	earlier, later := e.Stages()
-	for _, one := range slices.Concat(earlier, later, []*course.Exercise{e}) {
+	for _, one := range dependents(e) {
 		a.tracker.update(one, func(r *progress.Record) { r.Passed = "" })
 	}
 	a.term.printf("%s is in its original state.\n", what)
@@ -72,6 +71,15 @@ func reset(ctx context.Context, a *app, args []string) error {
 		}
 	}
 	return nil
+}
+
+// dependents returns e and the other exercises whose tests run its code.
+func dependents(e *course.Exercise) []*course.Exercise {
+	earlier, later := e.Stages()
+	if e.Separate {
+		return []*course.Exercise{e}
+	}
+	return slices.Concat(earlier, later, []*course.Exercise{e})
 }
 
 // backUp copies the named files to a new backup directory and returns its path, or ""

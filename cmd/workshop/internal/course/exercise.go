@@ -27,6 +27,7 @@ type Exercise struct {
 	Tests     []string // the exact set of tests that must run
 	Wrong     []Wrong  // incorrect solutions, which must fail
 	Before    string   // for a stage, the incorrect solution that is the project after the previous stage
+	Separate  bool     // for a stage, its code is a package of its own that builds on the project
 	Changes   []Change // changes to the released tests, oldest first
 
 	chapter *Chapter
@@ -62,10 +63,18 @@ func (e *Exercise) Chapter() *Chapter { return e.chapter }
 // Package returns the name of the learner's package.
 func (e *Exercise) Package() string {
 	_, name, _ := strings.Cut(e.Dir, "_")
-	return cmp.Or(e.chapter.Project, name)
+	return cmp.Or(e.project(), name)
 }
 
-// IsStage reports whether e shares its code with the other exercises of its chapter.
+// project returns the name of the package that e shares with other stages, or "" if it has its own.
+func (e *Exercise) project() string {
+	if e.Separate {
+		return ""
+	}
+	return e.chapter.Project
+}
+
+// IsStage reports whether e is a stage of a project. Unless it is Separate, it shares its code with the other stages.
 func (e *Exercise) IsStage() bool { return e.chapter.Project != "" }
 
 // Stages returns the other stages of e's project that come before and after it. Both are
@@ -84,7 +93,7 @@ func (e *Exercise) IsIntroduction() bool { return e.ID == e.chapter.ID+".0" }
 
 // codeDir returns the directory of e's code under root.
 func (e *Exercise) codeDir(root string) string {
-	return path.Join(root, e.chapter.Dir, cmp.Or(e.chapter.Project, e.Dir))
+	return path.Join(root, e.chapter.Dir, cmp.Or(e.project(), e.Dir))
 }
 
 // TextDir returns the directory of the README and the hints.

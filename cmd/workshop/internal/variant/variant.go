@@ -96,7 +96,13 @@ func (p *Plan) File(e *course.Exercise, name, replacement string) {
 	p.set(e.Path(e.LearnerDir(), name), replacement)
 }
 
+// use selects the code in dir for e. A separate stage also gets the reference solution of the project that it builds on.
 func (p *Plan) use(e *course.Exercise, dir string) error {
+	if earlier, _ := e.Stages(); e.Separate && len(earlier) > 0 {
+		if err := p.Solution(earlier[0]); err != nil {
+			return err
+		}
+	}
 	names, err := e.GoFiles(dir)
 	if err != nil {
 		return err

@@ -2,7 +2,9 @@ package variant_test
 
 import (
 	"encoding/json"
+	"maps"
 	"os"
+	"path/filepath"
 	"strings"
 	"testing"
 
@@ -112,5 +114,35 @@ func TestReference_OmitsTests(t *testing.T) {
 	files, err := variant.Reference(e)
 	if err != nil || len(files) != 1 || files["one.go"] == nil {
 		t.Errorf("Reference = %q, %v; want only one.go", files, err)
+	}
+}
+
+func TestPlan_SeparateStageBuildsOnProject(t *testing.T) {
+	root := fixture.Workshop(t, nil, map[string]string{
+		"solutions/chapter9/shop/shop.go":                          "package shop\n",
+		"solutions/chapter9/02_extra/extra.go":                     "package extra\n",
+		"exercises_test/testdata/right/chapter9/02_extra/a/its.go": "package extra\n",
+	})
+	fixture.Write(t, root, "chapters/chapter9/"+course.Contents, `{"id": "9", "title": "Nine", "project": "shop", "exercises": [
+		{"id": "9.1", "dir": "01_one", "title": "One", "objective": "o", "minutes": 1, "level": "core", "tests": ["TestF"]},
+		{"id": "9.2", "dir": "02_extra", "title": "Two", "objective": "o", "minutes": 1, "level": "stretch", "tests": ["TestF"], "separate": true}]}`)
+	c, err := course.Load(root)
+	if err != nil {
+		t.Fatal(err)
+	}
+	first, separate := c.Exercises()[0], c.Exercises()[1]
+	var plan variant.Plan
+	if err := plan.Right(separate, "a"); err != nil {
+		t.Fatal(err)
+	}
+	want := map[string]string{
+		filepath.FromSlash("chapters/chapter9/shop/shop.go"):    filepath.FromSlash("solutions/chapter9/shop/shop.go"),
+		filepath.FromSlash("chapters/chapter9/02_extra/its.go"): filepath.FromSlash("exercises_test/testdata/right/chapter9/02_extra/a/its.go"),
+	}
+	if got := replaced(t, separate, &plan); !maps.Equal(got, want) {
+		t.Errorf("the overlay is %v, want %v", got, want)
+	}
+	if files, err := variant.Reference(first); err != nil || len(files) != 1 || files["shop.go"] == nil {
+		t.Errorf("Reference(9.1) = %q, %v; want only shop.go", files, err)
 	}
 }
