@@ -46,12 +46,12 @@ func next(_ context.Context, a *app, _ []string) error {
 	if err != nil {
 		return err
 	}
+	all, err := a.tracker.states(p)
+	if err != nil {
+		return err
+	}
 	done, count, minutes, whole := 0, 0, 0, 0
-	for _, one := range a.course.Exercises() {
-		s, err := a.tracker.state(one, p)
-		if err != nil {
-			return err
-		}
+	for one, s := range all {
 		count, whole = count+1, whole+one.Minutes
 		if s == passed {
 			done, minutes = done+1, minutes+one.Minutes
@@ -59,12 +59,20 @@ func next(_ context.Context, a *app, _ []string) error {
 	}
 	far := fmt.Sprintf("%s %d of %d exercises done (%d of %d minutes).", bar(minutes, whole), done, count, minutes, whole)
 	a.term.println(a.term.wrap(far, "") + "\n")
-	if done == count {
+	a.proceed(e, all)
+	return nil
+}
+
+// proceed introduces the current exercise e. The course is complete without the optional exercises.
+func (a *app) proceed(e *course.Exercise, all states) {
+	if all.complete() {
 		printCompletion(a.term)
-		return nil
+		if all[e] == passed {
+			return
+		}
+		a.term.println("\nWhat remains is optional.")
 	}
 	a.announce(e)
-	return nil
 }
 
 // printCompletion suggests what to do after the last exercise.

@@ -133,11 +133,25 @@ func (tr *tracker) states(p progress.Progress) (states, error) {
 }
 
 // skipped reports whether the learner has moved past e, by starting one of the later
-// exercises. Only an optional exercise or an untouched introduction can be skipped.
+// exercises. Only an optional exercise or an untouched introduction can be skipped. An optional
+// exercise that ends the list counts as skipped until it is started.
 func (s states) skipped(e *course.Exercise, exercises []*course.Exercise) bool {
 	later := exercises[slices.Index(exercises, e)+1:]
+	if len(later) == 0 {
+		return e.Level == course.Stretch && s[e] == untouched
+	}
 	return (e.Level == course.Stretch || e.IsIntroduction() && s[e] == untouched) &&
 		slices.ContainsFunc(later, func(e *course.Exercise) bool { return s[e] != untouched })
+}
+
+// complete reports whether every exercise that is not optional has passed.
+func (s states) complete() bool {
+	for e, state := range s {
+		if state != passed && e.Level != course.Stretch {
+			return false
+		}
+	}
+	return true
 }
 
 // current returns the exercise that the learner should work on. That is the first one that

@@ -74,3 +74,15 @@ func TestCurrent_LabDependsOnImports(t *testing.T) {
 	require.NoError(t, err)
 	assert.Same(t, lab, saved(lab, now, later), "watch should stay on the lab that imports the saved exercise")
 }
+
+func TestCourse_IsCompleteWithoutOptionalExercise(t *testing.T) {
+	l := workshop(t)
+	fixture.Manifest(t, l.root, []fixture.Exercise{
+		{ID: "9.1", Dir: "01_one", Title: "One", Objective: "The first.", Minutes: 10, Level: "core", Tests: []string{"TestDo_RejectsNegative"}},
+		{ID: "9.2", Dir: "02_two", Title: "Two", Objective: "The second.", Minutes: 20, Level: "stretch", Tests: []string{"TestDo_RejectsNegative"}},
+	})
+	l.run(0, "", "next").has("You are on 9.1 One").excludes("finished")
+	l.solve()
+	l.run(0, "", "test", "9.1").has("You've finished the workshop!", "What remains is optional.", "You are on 9.2 Two")
+	l.run(0, "", "next").has("You've finished the workshop!", "You are on 9.2 Two")
+}

@@ -81,11 +81,11 @@ func (a *app) solved(e *course.Exercise) error {
 		return err
 	}
 	a.term.println()
-	if s, err := a.tracker.state(following, p); err != nil || s == passed {
-		printCompletion(a.term)
+	all, err := a.tracker.states(p)
+	if err != nil {
 		return err
 	}
-	a.announce(following)
+	a.proceed(following, all)
 	return nil
 }
 
