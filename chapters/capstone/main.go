@@ -6,6 +6,7 @@ import (
 	"flag"
 	"time"
 
+	resale "github.com/protocluster/workshop/chapters/capstone/08_resale"
 	"github.com/protocluster/workshop/chapters/capstone/boxoffice"
 	"github.com/protocluster/workshop/chapters/capstone/payments"
 	"github.com/protocluster/workshop/chapters/capstone/theater"
@@ -24,8 +25,9 @@ func main() {
 		f.DurationVar(&holdFor, "hold", 10*time.Minute, "how long an unpaid seat is held")
 	}
 	kinds := func(store state.Store) []cluster.Kind {
-		return boxoffice.Kinds(theater.Env{Store: store, Payments: payments.At(provider), HoldFor: holdFor})
+		env := theater.Env{Store: store, Payments: payments.At(provider), HoldFor: holdFor}
+		return append(boxoffice.Kinds(env), resale.Kinds(env)...)
 	}
-	service.Main("capstone", kinds,
-		service.WithFlags(flags), service.WithRemote(remote.WithTypes(boxoffice.Messages()...)), service.WithRoutes(web.Routes))
+	types := remote.WithTypes(append(boxoffice.Messages(), resale.Messages()...)...)
+	service.Main("capstone", kinds, service.WithFlags(flags), service.WithRemote(types), service.WithRoutes(web.Routes))
 }

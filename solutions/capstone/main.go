@@ -10,8 +10,10 @@ import (
 	"github.com/protocluster/workshop/chapters/capstone/theater"
 	"github.com/protocluster/workshop/chapters/capstone/web"
 	"github.com/protocluster/workshop/pkg/protocluster/cluster"
+	"github.com/protocluster/workshop/pkg/protocluster/remote"
 	"github.com/protocluster/workshop/pkg/protocluster/service"
 	"github.com/protocluster/workshop/pkg/protocluster/state"
+	resale "github.com/protocluster/workshop/solutions/capstone/08_resale"
 	"github.com/protocluster/workshop/solutions/capstone/boxoffice"
 )
 
@@ -23,7 +25,9 @@ func main() {
 		f.DurationVar(&holdFor, "hold", 10*time.Minute, "how long an unpaid seat is held")
 	}
 	kinds := func(store state.Store) []cluster.Kind {
-		return boxoffice.Kinds(theater.Env{Store: store, Payments: payments.At(provider), HoldFor: holdFor})
+		env := theater.Env{Store: store, Payments: payments.At(provider), HoldFor: holdFor}
+		return append(boxoffice.Kinds(env), resale.Kinds(env)...)
 	}
-	service.Main("boxoffice", kinds, service.WithFlags(flags), service.WithRoutes(web.Routes))
+	types := remote.WithTypes(resale.Messages()...)
+	service.Main("boxoffice", kinds, service.WithFlags(flags), service.WithRemote(types), service.WithRoutes(web.Routes))
 }

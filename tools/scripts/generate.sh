@@ -14,6 +14,7 @@ grain=protoc-gen-go,protoc-gen-go-grain
 "$@" -module $module -plugins $grain $library/cluster/grain/internal/proto cmd/internal/proto
 "$@" -module $module -plugins $grain,protoc-gen-go-grpc $library/cluster/gateway/internal/proto
 "$@" -plugins $grain -I chapters/capstone/theater chapters/capstone/theater
+"$@" -plugins $grain chapters/capstone/market
 
 # In exercises, the generated code goes next to each solution.
 # With -I, a file has the same name in every copy of an exercise.

@@ -107,7 +107,7 @@ func panicOf(said []string) string {
 }
 
 // learnerFrame matches a stack frame in the learner's code.
-var learnerFrame = regexp.MustCompile(`/chapters/chapter\d+/\w+/(\w+\.go:\d+)`)
+var learnerFrame = regexp.MustCompile(`/chapters/(?:chapter\d+|capstone)/\w+/(\w+\.go:\d+)`)
 
 // hangOf describes where a hung test is stuck.
 func hangOf(said []string) string {

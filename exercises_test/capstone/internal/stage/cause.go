@@ -20,7 +20,7 @@ const maxWarnings = 3
 
 var (
 	// learnerFrame matches a stack frame in the learner's code.
-	learnerFrame = regexp.MustCompile(`/capstone/boxoffice/(?:[\w-]+/)*(\w+\.go:\d+)`)
+	learnerFrame = regexp.MustCompile(`(?:/capstone/boxoffice|/chapters/capstone/08_resale)/(?:[\w-]+/)*(\w+\.go:\d+)`)
 	// unregistered matches the library's advice for a type that it can't send, and captures a value of the type.
 	unregistered = regexp.MustCompile(`register (?:it with remote\.WithTypes\((\S+)\)|(\S+)) on both nodes`)
 	// refused matches the error of a step that asked package state for something impossible.
@@ -102,9 +102,13 @@ func defect(e entry) *story.Failure {
 	}
 	// testkit also notes the types that a grain sends only to itself, which need no registration.
 	if m := unregistered.FindStringSubmatch(text); m != nil && !strings.HasPrefix(text, "testkit: ") {
-		value := strings.Replace(m[1]+m[2], "boxoffice.", "", 1)
+		pkg := "boxoffice."
+		if strings.Contains(m[1]+m[2], "resale.") {
+			pkg = "resale."
+		}
+		value := strings.Replace(m[1]+m[2], pkg, "", 1)
 		return &story.Failure{Happened: "Your code sent a " + typeOf(value) + ", but that message type is not registered.",
-			Lesson: "To register it, return " + value + " from Messages in boxoffice.go. A type and a pointer to it are different types."}
+			Lesson: "To register it, return " + value + " from Messages in " + pkg + "go. A type and a pointer to it are different types."}
 	}
 	switch m := refused.FindStringSubmatch(text); {
 	case e.attrs["stack"] != "" && !strings.Contains(e.attrs["panic"], "runtime.Goexit"):
@@ -182,7 +186,7 @@ func invalidSetup(err error) story.Failure {
 		text = strings.TrimLeft(cause, ": ")
 	}
 	return story.Failure{Happened: "A member could not start with your kinds and messages: " + strings.ReplaceAll(text, "\n", ". ") + ".",
-		Lesson: "None of your methods has run. Check what Kinds and Messages return in boxoffice.go."}
+		Lesson: "None of your methods has run. Check what Kinds and Messages return."}
 }
 
 // missingKind reports that no kind has the given name. If the kind is part of the API, constructor creates it.
@@ -195,7 +199,7 @@ func missingKind(name, constructor string, kinds []cluster.Kind) story.Failure {
 		Lesson: "Add the result of " + constructor + " in boxoffice.go."}
 	if constructor == "" {
 		f.Happened = fmt.Sprintf("Your code posted a message to the kind %q, which Kinds doesn't return.", name)
-		f.Lesson = "The message waits until a member hosts that kind. Add the kind in boxoffice.go, or correct its name."
+		f.Lesson = "The message waits until a member hosts that kind. Return it from Kinds, or correct its name."
 	}
 	return f
 }
