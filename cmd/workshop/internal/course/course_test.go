@@ -117,8 +117,12 @@ func TestRepository_ManifestIsValid(t *testing.T) {
 		t.Fatal(err)
 	}
 	for _, e := range c.Exercises() {
-		if e.Minutes > 60 {
-			t.Errorf("%s takes %d minutes, want at most 60; consider splitting it", e.ID, e.Minutes)
+		most := 60
+		if e.Level == course.Stretch { // an open challenge can't be split, and no agenda depends on it
+			most = 120
+		}
+		if e.Minutes > most {
+			t.Errorf("%s takes %d minutes, want at most %d; consider splitting it", e.ID, e.Minutes, most)
 		}
 	}
 }
