@@ -14,6 +14,7 @@ import (
 	resale "github.com/protocluster/workshop/chapters/capstone/08_resale"
 	"github.com/protocluster/workshop/chapters/capstone/market"
 	"github.com/protocluster/workshop/chapters/capstone/theater"
+	"github.com/protocluster/workshop/chapters/todo"
 	"github.com/protocluster/workshop/exercises_test/capstone/internal/stage"
 	"github.com/protocluster/workshop/exercises_test/internal/story"
 	"github.com/protocluster/workshop/pkg/protocluster/testkit"
@@ -61,14 +62,15 @@ func run(t *testing.T, claim string, f func(d desk)) {
 
 func newDesk(ctx context.Context, o *stage.Office) desk {
 	if !o.Hosts(market.ResaleGrainKind) {
-		o.Story.Fatal(unwritten("Kinds returns no kind from market.NewResaleKind."))
+		unwritten(o.Story, "a kind from market.NewResaleKind")
 	}
 	o.NeedWallet()
 	return desk{Office: o, ctx: ctx, start: new(books)}.sell("hamlet", 7)
 }
 
-func unwritten(what string) story.Failure {
-	return story.Failure{Happened: what + " Write your solution in chapters/capstone/08_resale.", Read: "what-to-write"}
+// unwritten ends the test because the learner has yet to write what it names.
+func unwritten(s *story.Story, what string) {
+	s.Need(s.Did(what, todo.Error("6.8")), story.Failure{Read: "what-to-write"})
 }
 
 // sell makes ann buy a seat from the box office, and returns a desk for it. Call it before any resale.

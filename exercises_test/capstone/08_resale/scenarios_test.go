@@ -64,7 +64,7 @@ func needScenarios(s *story.Story) {
 	all := resale.Scenarios()
 	switch {
 	case len(all) == 0:
-		s.Fatal(unwritten("Scenarios returns nothing yet."))
+		unwritten(s, "Scenarios")
 	case len(all) > market.MaxScenarios:
 		s.Fatal(story.Failure{Happened: "There are too many scenarios.", Got: len(all), Want: fmt.Sprint("at most ", market.MaxScenarios), Read: "your-test"})
 	case slices.ContainsFunc(all, func(s market.Scenario) bool { return s.Claim == "" || s.Run == nil || s.Check == nil }):

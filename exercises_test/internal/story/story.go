@@ -213,7 +213,7 @@ func (p place) unwritten(err error) string {
 		return fmt.Sprintf("This test needs exercise %s, which is not implemented yet. "+
 			"To work on it first, run: go tool workshop test %[1]s", stub.Exercise)
 	}
-	if strings.HasPrefix(p.chapter, "chapters/capstone/") { // all stages share one package
+	if strings.HasPrefix(p.chapter, "chapters/capstone/") && p.exercise != "6.8" { // the other stages share one package
 		return "Not implemented yet. Write your solution in chapters/capstone/boxoffice."
 	}
 	return "Not implemented yet. Write your solution in " + p.chapter + "."
