@@ -6,7 +6,9 @@
 // therefore reaches a limit about as soon as on a wall clock, and other code never reaches it sooner.
 //
 // [Wait] limits one call, and [Observe] measures a stretch of a test. If [LimitVariable] is set, a
-// watchdog goroutine runs for the life of the process and crashes it when a test hangs.
+// watchdog goroutine runs for the life of the process and crashes it when a test hangs. [Examine] explains
+// a hang from the stacks of the learner's goroutines and the source of their functions.
 //
-// Nothing in this package may be called in a [testing/synctest] bubble, except [Progress] and [Snapshot].
+// Nothing in this package may be called in a [testing/synctest] bubble, except [Progress], [Snapshot]
+// and [Examine].
 package hang

@@ -24,7 +24,8 @@ func blocked(snapshot string) bool {
 	for g := range strings.SplitSeq(snapshot, "\n\n") {
 		_, state, _ := strings.Cut(g, "[")
 		if !slices.ContainsFunc(waits, func(wait string) bool { return strings.HasPrefix(state, wait) }) &&
-			!strings.Contains(g, "/hang.(*clock).tick") && !strings.Contains(g, "os/signal.signal_recv") {
+			!strings.Contains(g, "/hang.(*clock).tick") && !strings.Contains(g, "/hang.deadlocked(") &&
+			!strings.Contains(g, "os/signal.signal_recv") {
 			return false
 		}
 	}

@@ -15,6 +15,9 @@ const LimitVariable = "WORKSHOP_LIMIT"
 // Message is the start of the watchdog's panic message. It continues with "blocked" or "busy".
 const Message = "test hung: "
 
+// deadlockLimit is how long the process must be blocked before the watchdog looks for a deadlock.
+const deadlockLimit = 20 * interval
+
 // progress counts the calls of Progress. Like the watchdog, it belongs to the whole process.
 var progress atomic.Int64 //nolint:gochecknoglobals // one watchdog per process
 
@@ -27,11 +30,16 @@ func init() { //nolint:gochecknoinits // covers every test, and starts the gorou
 	}
 }
 
-// watchdog panics with the stacks of all goroutines once limit is spent without progress.
+// watchdog panics with the stacks of all goroutines once limit is spent without progress, or sooner
+// if the test is deadlocked.
 func watchdog(limit time.Duration) {
 	c, seen := newClock(), int64(0)
 	for c.spent() < limit {
+		blockedBefore := c.Blocked
 		c.tick(nil)
+		if c.Blocked > blockedBefore && c.Blocked%deadlockLimit == 0 && progress.Load() == seen && deadlocked() {
+			crash("blocked", c.Blocked)
+		}
 		if now := progress.Load(); now != seen {
 			c.Usage, seen = Usage{}, now
 		}
@@ -40,6 +48,24 @@ func watchdog(limit time.Duration) {
 	if c.Blocked > c.Busy {
 		state = "blocked"
 	}
+	crash(state, limit)
+}
+
+// deadlocked reports whether the current test is waiting for a mutex that nothing can unlock. That is so
+// in a bubble whose goroutines are all blocked, because its clock can't advance.
+func deadlocked() bool {
+	snapshot := Snapshot()
+	return blocked(snapshot) && Examine(snapshot, everything).urgent
+}
+
+func everything(string) bool { return true }
+
+// crash ends the process. The workshop command shows the line that starts with "mutex: ".
+func crash(state string, after time.Duration) {
+	text := fmt.Sprintf("%s%s for %v", Message, state, after)
+	if f := Examine(Snapshot(), everything); f.Cause != NoMutex && f.Cause != Contended {
+		text += "\nmutex: " + f.Evidence
+	}
 	debug.SetTraceback("all")
-	panic(fmt.Sprintf("%s%s for %v", Message, state, limit)) //nolint:forbidigo // the only way to stop a test that hangs
+	panic(text) //nolint:forbidigo // the only way to stop a test that hangs
 }

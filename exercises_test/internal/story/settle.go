@@ -11,7 +11,8 @@ import (
 // Settle waits until every other goroutine in the bubble is blocked, and ends the test
 // with f if one of them is blocked on a mutex. In that situation synctest.Wait would
 // hang: the bubble's clock cannot advance, and the mutex's holder is itself waiting for
-// the clock or for the test.
+// the clock or for the test. The report starts with where the learner's goroutines are blocked,
+// and uses f only if a blocked call may hold the mutex.
 //
 // The test must register a t.Cleanup that unblocks any goroutines waiting on it, so that
 // the bubble can end.
@@ -19,10 +20,13 @@ func (s *Story) Settle(f Failure) {
 	s.t.Helper()
 	for {
 		runtime.Gosched() // runnable goroutines often block after one turn
-		switch settled, locked := parseSnapshot(hang.Snapshot()); {
+		snapshot := hang.Snapshot()
+		switch settled, locked := parseSnapshot(snapshot); {
 		case !settled:
 		case locked:
-			s.Fatal(f)
+			_, bubble := parseHeader(snapshot)
+			found := hang.Examine(snapshot, func(g string) bool { _, where := parseHeader(g); return where == bubble })
+			s.Fatal(f.given(found, found.Cause == hang.Held || found.Cause == hang.NoMutex))
 		default:
 			return
 		}

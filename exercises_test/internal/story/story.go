@@ -26,6 +26,7 @@ type Story struct {
 	timed   bool   // runs in a bubble, so timestamps are meaningful
 	untimed bool   // the digest ignores times and order
 	begin   time.Time
+	before  string            // set by Begin: a snapshot of the goroutines that existed then
 	usage   func() hang.Usage // set by RealTime
 
 	mu       sync.Mutex
@@ -48,6 +49,7 @@ type Failure struct {
 func Begin(t *testing.T, claim string) *Story {
 	t.Helper()
 	s := start(t, claim, 0)
+	s.before = hang.Snapshot()
 	t.Cleanup(func() {
 		t.Attr("trace", s.digest())
 		if !t.Failed() && !panicking() { // otherwise Fatal or reportPanic prints the trace

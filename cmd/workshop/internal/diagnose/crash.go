@@ -1,6 +1,7 @@
 package diagnose
 
 import (
+	"cmp"
 	"fmt"
 	"strings"
 
@@ -58,7 +59,7 @@ func crash(r *suite.Result, lines []string) *Diagnosis {
 	for _, line := range lines {
 		text := strings.TrimSpace(line)
 		if how, ok := strings.CutPrefix(text, "panic: test hung: "); ok {
-			return hang(stack, strings.HasPrefix(how, "busy"))
+			return hang(stack, strings.HasPrefix(how, "busy"), mutexEvidence(lines))
 		}
 		if strings.HasPrefix(text, "WARNING: DATA RACE") {
 			return &Diagnosis{Kind: Race, Where: raceSides(r.Exercise, lines), Message: dataRace}
@@ -75,6 +76,16 @@ func crash(r *suite.Result, lines []string) *Diagnosis {
 	return nil
 }
 
+// mutexEvidence returns the explanation that the tests' watchdog adds to its panic, or "" if there is none.
+func mutexEvidence(lines []string) string {
+	for _, line := range lines {
+		if text, ok := strings.CutPrefix(strings.TrimSpace(line), "mutex: "); ok {
+			return text
+		}
+	}
+	return ""
+}
+
 func panicked(text string, stack stack) *Diagnosis {
 	text = strings.TrimSuffix(strings.TrimSuffix(text, " [recovered, repanicked]"), " [recovered]")
 	todo := "return an error instead, because library code should not panic"
@@ -88,22 +99,22 @@ func panicked(text string, stack stack) *Diagnosis {
 }
 
 // hang diagnoses a timeout from the state of the learner's goroutines, and from whether the process
-// was mostly busy or blocked.
-func hang(stack stack, busy bool) *Diagnosis {
+// was mostly busy or blocked. If mutex is not empty, it explains why they are waiting for a mutex.
+func hang(stack stack, busy bool, mutex string) *Diagnosis {
 	stack = stack.suspectsFirst(busy)
 	v := &Diagnosis{Kind: Hang, TimedOut: true, Where: stack.where(), Message: "The tests timed out. Look for an infinite loop, or for " +
 		"code that waits for something that never happens."}
 	if len(stack) == 0 {
 		return v
 	}
-	if stack.deep() {
-		return &Diagnosis{Kind: Panic, TimedOut: true, Where: stack.where(), Message: infiniteRecursion}
+	if deep := stack.recursion(); deep != nil {
+		return &Diagnosis{Kind: Panic, TimedOut: true, Where: deep.where(), Message: infiniteRecursion}
 	}
 	switch state := stack[0].state; {
 	case stack[0].locked():
 		v.Kind = Deadlock
-		v.Message = "The tests hung because your code is waiting for a mutex that is never unlocked. Put defer " +
-			"mu.Unlock() right after mu.Lock(). While you hold the mutex, don't block, and don't call anything " +
+		v.Message = cmp.Or(mutex, "The tests hung because your code is waiting for a mutex that is never unlocked.") +
+			" Put defer mu.Unlock() right after mu.Lock(). While you hold the mutex, don't block, and don't call anything " +
 			"that locks it again."
 	case !busy && (strings.HasPrefix(state, "chan") || strings.HasPrefix(state, "select")):
 		v.Kind = Deadlock

@@ -42,6 +42,7 @@ func rows() []row {
 		{name: "a panic", code: "func F() int {\n\tvar m map[int]int\n\tm[1] = 1\n\treturn 1\n}\n", want: diagnose.Panic, contains: []string{"assignment to entry in nil map. Initialize the map", "p.go:5 in F"}},
 		{name: "infinite loop", code: "func F() int {\n\tfor n := 0; ; n++ {\n\t\tif n < 0 {\n\t\t\treturn 1\n\t\t}\n\t\tn = 0\n\t}\n}\n", want: diagnose.Hang, contains: []string{"in an infinite loop", "in F"}},
 		{name: "mutex locked twice", code: "import \"sync\"\n\nvar mu sync.Mutex\n\nfunc F() int {\n\tmu.Lock()\n\tmu.Lock()\n\treturn 1\n}\n", want: diagnose.Deadlock, contains: []string{"waiting for a mutex", "locks it again", "p.go:9 in F"}},
+		{name: "mutex left locked", code: "import \"sync\"\n\nvar mu sync.Mutex\n\nfunc g() {\n\tmu.Lock()\n}\n\nfunc F() int {\n\tvar w sync.WaitGroup\n\tfor range 50 {\n\t\tw.Go(g)\n\t}\n\tw.Wait()\n\treturn 1\n}\n", want: diagnose.Deadlock, contains: []string{"g is waiting for a mutex at p.go:8", "Check g, which can return at p.go:9 with mu locked"}},
 		{name: "waits for a loop", code: "func F() int {\n\tc := make(chan int)\n\tgo func() {\n\t\tfor {\n\t\t}\n\t}()\n\treturn <-c\n}\n", want: diagnose.Hang, contains: []string{"in an infinite loop", "in F.func1"}},
 		{name: "deadlock in a bubble", code: "func F() int {\n\t<-make(chan int)\n\treturn 1\n}\n", want: diagnose.Deadlock, contains: []string{"All goroutines are blocked"}},
 		{name: "goroutine leak", code: "func F() int {\n\tgo func() { <-make(chan int) }()\n\treturn 1\n}\n", want: diagnose.Leak, contains: []string{"still running or blocked when the test ended", "p.go:4 in F"}},
@@ -244,5 +245,19 @@ func TestOf_TimeoutInRecursion(t *testing.T) {
 		Tests: []*suite.Test{{Name: "TestF", Ended: suite.Unfinished, Output: lines}}}
 	if v := diagnose.Of(r); v == nil || v.Kind != diagnose.Panic || !strings.Contains(v.Message, "infinite recursion") {
 		t.Errorf("diagnosis = %+v, want one about infinite recursion", v)
+	}
+}
+
+func TestOf_ManyWaitersAreNotRecursion(t *testing.T) {
+	c := workshop(t, []row{{name: "p", code: good}})
+	lines := []string{"panic: test hung: blocked for 20s"}
+	for n := range 100 {
+		lines = append(lines, fmt.Sprintf("goroutine %d [sync.Mutex.Lock]:", n),
+			"github.com/protocluster/workshop/chapters/chapter9/01_p.F(...)", "\t/w/chapters/chapter9/01_p/p.go:3 +0xf")
+	}
+	r := &suite.Result{Exercise: c.Exercises()[0], Ended: suite.Failed,
+		Tests: []*suite.Test{{Name: "TestF", Ended: suite.Unfinished, Output: lines}}}
+	if v := diagnose.Of(r); v == nil || v.Kind != diagnose.Deadlock || !strings.Contains(v.Message, "waiting for a mutex") {
+		t.Errorf("diagnosis = %+v, want one about a mutex", v)
 	}
 }

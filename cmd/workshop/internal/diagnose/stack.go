@@ -13,8 +13,9 @@ import (
 type stack []frame
 
 type frame struct {
-	state string // goroutine state: "running", "sync.Mutex.Lock", "chan receive"
-	place string // "kinds.go:52 in (*Registry).Register"
+	goroutine int    // position of the goroutine in the dump
+	state     string // goroutine state: "running", "sync.Mutex.Lock", "chan receive"
+	place     string // "kinds.go:52 in (*Registry).Register"
 }
 
 func (f frame) locked() bool { return strings.Contains(f.state, "Mutex") }
@@ -31,11 +32,12 @@ var (
 // directory.
 func frames(e *course.Exercise, lines []string) stack {
 	var s stack
-	state := ""
+	state, count := "", 0
 	for i, line := range lines {
 		text := strings.TrimSpace(line)
 		if m := goroutine.FindStringSubmatch(text); m != nil {
 			state, _, _ = strings.Cut(m[1], ",")
+			count++
 			continue
 		}
 		_, function, mine := strings.Cut(text, "/"+e.LearnerDir()+".")
@@ -50,7 +52,7 @@ func frames(e *course.Exercise, lines []string) stack {
 		if arguments := strings.LastIndex(name, "("); !created && arguments > 0 {
 			name = name[:arguments]
 		}
-		s = append(s, frame{state: state, place: path.Base(where) + " in " + name})
+		s = append(s, frame{goroutine: count, state: state, place: path.Base(where) + " in " + name})
 	}
 	return s
 }
@@ -77,8 +79,15 @@ func (s stack) suspectsFirst(busy bool) stack {
 	return append(slices.DeleteFunc(slices.Clone(s), func(f frame) bool { return !suspect(f) }), others...)
 }
 
-// deep reports whether s looks like infinite recursion.
-func (s stack) deep() bool {
-	const many = 30
-	return len(s) > many && len(s.where()) < len(s)/many+maxLocations
+// recursion returns the frames of a goroutine that is in the same place many times over, or nil if
+// there is none.
+func (s stack) recursion() stack {
+	const many = 10 // a dump has at most 100 frames of each goroutine
+	seen := map[frame]int{}
+	for _, f := range s {
+		if seen[f]++; seen[f] > many {
+			return slices.DeleteFunc(slices.Clone(s), func(other frame) bool { return other.goroutine != f.goroutine })
+		}
+	}
+	return nil
 }
