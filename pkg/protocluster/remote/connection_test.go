@@ -323,8 +323,12 @@ func TestDisconnectIsPermanent(t *testing.T) {
 		}()
 		testkit.Advance(time.Second)
 		a.Disconnect(b.Address(), b.system.ID(), errors.New("evicted"))
-		if err := <-failed; !errors.Is(err, actor.ErrUnknownOutcome) {
-			t.Errorf("the request in flight got %v, want ErrUnknownOutcome", err)
+		err := <-failed
+		if !errors.Is(err, actor.ErrUnknownOutcome) || errors.Is(err, actor.ErrNotDelivered) {
+			t.Fatalf("the request in flight got %v, want only ErrUnknownOutcome", err)
+		}
+		if text := err.Error(); strings.Contains(text, "not delivered") || !strings.Contains(text, "evicted") {
+			t.Errorf("the request in flight got %q, want the reason and no claim that it was not delivered", text)
 		}
 		for _, ask := range []func() (any, error){
 			func() (any, error) { return a.ask(t, b.at("silent"), 1, time.Minute) },

@@ -2,6 +2,7 @@ package link
 
 import (
 	"crypto/rand"
+	"strings"
 	"sync"
 	"sync/atomic"
 	"time"
@@ -208,7 +209,9 @@ func (s *session) end() {
 // broken returns the error for a request that was sent over a failed session.
 func (s *session) broken() error {
 	<-s.done
-	return wire.Fault(actor.ErrUnknownOutcome, "the connection to %s ended after the request was sent: %s", s.Address, reason(s.err))
+	// s.err may be the error for the messages that were still queued, but this one may have been delivered.
+	why := strings.TrimPrefix(reason(s.err), actor.ErrNotDelivered.Error()+": ")
+	return wire.Fault(actor.ErrUnknownOutcome, "the connection to %s ended after the request was sent: %s", s.Address, why)
 }
 
 // track records the futures in a batch that is about to be written.
