@@ -61,6 +61,7 @@ type Scenario struct {
 	// spreads its runs over all types of fault and the whole scenario. Zero means no limit, unless Budget is set.
 	Runs int
 	// Budget is another way to set Runs: it allows one run for every 50 milliseconds, however long the runs take.
+	// If both are set, Runs is the limit.
 	Budget time.Duration
 	// MustFinish makes an incomplete search fail the test. It also keeps Explore from giving up to avoid
 	// the timeout of go test.
@@ -95,8 +96,9 @@ type Scenario struct {
 //
 // If no run fails, Explore logs what it covered. The search is incomplete if it reached its limit of
 // runs, if most of the points did not recur in later runs, or if it gave up after using both a minute (or
-// the Budget) and a third of the time until go test's timeout. Explore then prints a warning, even without
-// -v, and marks the test as skipped. Set Scenario.MustFinish to fail it instead.
+// the Budget) and a third of the time until go test's timeout. Explore then marks the test as skipped and prints a
+// warning on the terminal. Without a terminal or -v, go test prints only "ok" if it is given a package, even ".".
+// Set Scenario.MustFinish to fail the test instead, as CI should.
 func Explore(t *testing.T, s Scenario) {
 	t.Helper()
 	replay := os.Getenv(replayVariable)

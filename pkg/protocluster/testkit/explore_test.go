@@ -121,7 +121,7 @@ func TestExplore_ReportsExhaustedBudget(t *testing.T) {
 	r := testkit.Search(t, s, "")
 	assert.True(t, r.Incomplete && !r.Failed, r.Text)
 	assert.Contains(t, r.Text, "0 of 13 single faults")
-	assert.Contains(t, r.Text, "it needs 14 runs and is limited to 1.")
+	assert.Contains(t, r.Text, "it needs 14 runs and is limited to 1. Raise Scenario.Budget to 700ms or")
 }
 
 func TestExplore_ReportsPointsThatDoNotRecur(t *testing.T) {

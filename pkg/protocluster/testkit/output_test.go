@@ -81,5 +81,5 @@ func TestExplore_MustFinish(t *testing.T) {
 	s.Runs, s.MustFinish = 2, true
 	text, passed := output(t, s)
 	require.False(t, passed)
-	assert.Contains(t, text, "it needs 14 runs and is limited to 2")
+	assert.Contains(t, text, "it needs 14 runs and is limited to 2. Raise Scenario.Runs or")
 }

@@ -116,8 +116,11 @@ func (e *search) finished() bool {
 	case e.reproduced == confirmations || e.failures >= maxUnreliable:
 		return true
 	case 1+e.singles+e.random >= limit:
-		e.cutShort = fmt.Sprintf("it needs %d runs and is limited to %d. Raise Scenario.Runs or shorten the scenario",
-			1+len(placements(e.points, e.scenario.Outlast))+e.scenario.Random, limit)
+		needed, setting := 1+len(placements(e.points, e.scenario.Outlast))+e.scenario.Random, "Runs"
+		if e.scenario.Runs == 0 {
+			setting = fmt.Sprint("Budget to ", time.Duration(needed)*nominalRun)
+		}
+		e.cutShort = fmt.Sprintf("it needs %d runs and is limited to %d. Raise Scenario.%s or shorten the scenario", needed, limit, setting)
 	case e.timeLimit > 0 && time.Since(e.began) > e.timeLimit:
 		e.cutShort = "it gave up to avoid the timeout of go test. Raise -timeout or shorten the scenario"
 	}
