@@ -32,7 +32,7 @@ func post(s *story.Story, m *mailbox.Mailbox, message any) {
 // mustClose calls Close and fails the test if it blocks.
 func mustClose(s *story.Story, m *mailbox.Mailbox) {
 	s.Returns(m.Close, story.Failure{
-		Happened: "Close blocked. Either Run hasn't been called yet, or a handler is still running.",
+		Happened: "Close did not return.",
 		Lesson:   "Close only stops the mailbox from accepting messages. Handling the remaining ones is Run's job.", Read: "closing-the-mailbox",
 	})
 	s.Note("", "Close()")

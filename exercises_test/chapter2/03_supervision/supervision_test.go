@@ -91,6 +91,24 @@ func TestDecide_StopsAtRestartLimit(t *testing.T) {
 			<-time.After(time.Second)
 			outcome = append(outcome, c.handle(by, "boom"))
 		}
+		if fmt.Sprint(outcome) == "[restarted restarted restarted]" {
+			for len(outcome) < 6 && outcome[len(outcome)-1] == "restarted" { // tells late from never
+				<-time.After(time.Second)
+				outcome = append(outcome, c.handle(by, "boom"))
+			}
+			f := story.Failure{
+				Happened: fmt.Sprintf("The limit is two restarts in 10s, and a clerk failed once a second for %ds.", len(outcome)),
+				Got:      outcome, Want: "[restarted restarted stopped]",
+				Lesson: "The limit takes effect too late. A child that has already been restarted twice must not be restarted again.",
+				Read:   "the-restart-limit",
+			}
+			if outcome[len(outcome)-1] == "restarted" {
+				f.Misconception = "restarts-are-not-stored"
+				f.Lesson = "The limit never takes effect. Check that Decide stores each restart where its next call finds it, " +
+					"keeps it for the whole window, and compares the count with the limit."
+			}
+			s.Fatal(f)
+		}
 		if got, want := fmt.Sprint(outcome), "[restarted restarted stopped]"; got != want {
 			s.Fatal(story.Failure{
 				Misconception: "one-too-few",

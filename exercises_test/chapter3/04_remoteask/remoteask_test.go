@@ -241,12 +241,21 @@ func TestAsk_ReplyBeforeSendReturns(t *testing.T) {
 				Lesson: "Add the request to the table before you call send.", Read: "delivering-replies",
 			}.If(errors.Is(got.err, context.DeadlineExceeded)))
 		}
+		if returned == 0 {
+			s.Fatal(story.Failure{
+				Misconception: "ask-is-already-waiting",
+				Happened:      "A reply arrived while Ask was still in send, and Reply blocked until send had returned.",
+				Lesson: "Ask can't receive anything before send returns, and a send on an unbuffered channel waits for a receiver. " +
+					"Reply needs a place to leave the reply.",
+				Read: "delivering-replies",
+			})
+		}
 		if returned < 2 {
 			s.Fatal(story.Failure{
 				Misconception: "replies-come-once",
 				Happened:      "A reply and its duplicate arrived before send returned, and Reply blocked until Ask was ready.",
 				Lesson:        "Reply must never wait for the caller. Remove the request as soon as it has a reply, so that a duplicate is dropped.", Read: "delivering-replies",
-			}.If(returned == 1))
+			})
 		}
 	})
 }

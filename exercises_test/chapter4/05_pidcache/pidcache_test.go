@@ -356,6 +356,25 @@ func TestRequest_HonorsRetryAfter(t *testing.T) {
 		}
 		reply, err := w.request(defaultTimeout)
 		pauses := w.pauses(1)
+		if len(pauses) == 1 && pauses[0] < 2*time.Second {
+			s.Note("n2", "rejects for 2s, with an error that isn't wrapped")
+			w.deliver = func(nth int, _ *actor.PID) (any, error) {
+				if nth == 4 {
+					return nil, busy
+				}
+				return usualReply, nil
+			}
+			_, _ = w.request(defaultTimeout) // only the delay matters
+			if bare := w.pauses(3); len(bare) == 1 && bare[0] >= 2*time.Second {
+				s.Fatal(story.Failure{
+					Misconception: "errors-are-never-wrapped",
+					Happened:      "Request honors the RetryAfter of a bare *actor.RejectedError, but not of one that is wrapped in another error.",
+					Got:           fmt.Sprintf("a delay of %v after the wrapped error", pauses[0]), Want: "just over 2s",
+					Lesson: "A type assertion or a type switch sees only the outermost error. errors.AsType also searches the errors that it wraps.",
+					Read:   "backoff-and-jitter",
+				})
+			}
+		}
 		if err != nil || reply != usualReply || len(pauses) != 1 || pauses[0] < 2*time.Second || pauses[0] > 2500*time.Millisecond {
 			s.Fatal(story.Failure{
 				Misconception: "asks-again-too-soon",

@@ -373,6 +373,15 @@ func TestAdmit_ViewsExpireIndependently(t *testing.T) {
 	g.change(0, view(1, "n1", "n2"))
 	g.change(10*time.Second, view(2, "n1", "n2", "n4"))
 	g.change(11*time.Second, view(3, "n2", "n4"))
+	early := story.Failure{
+		Misconception: "timeout-is-death",
+		Happened:      "user/2 belonged to n1 until n1 failed at 11s.", Lesson: "n1 could have renewed its lease on user/2 until then.", Read: "waiting-for-previous-owners",
+	}
+	if r, ok := errors.AsType[*actor.RejectedError](g.admit(11*time.Second, user2)); ok && r.RetryAfter == term-time.Second {
+		early.Misconception = "the-first-lease-decides"
+		early.Happened = "n1 owned user/2 in epochs 1 and 2, whose leases expire at 12s and 13s. Admit waited only for the first of them."
+		early.Lesson = "Several earlier views can have a failed owner. The lease that expires last decides, so don't stop at the first match."
+	}
 	g.opens(10*time.Second+term, user1, story.Failure{
 		Misconception: "only-the-last-owner",
 		Happened:      "user/1 moved from n1 to n4 at 10s. n1 failed at 11s, possibly without seeing that change.",
@@ -382,10 +391,7 @@ func TestAdmit_ViewsExpireIndependently(t *testing.T) {
 		Happened:      "user/1 moved away from n1 at 10s, so n1's lease on it expired by 12s. n4 may now activate it.",
 		Lesson:        "A lease is for one view. Leases for the first view expire one lease duration after the second view replaces it.", Read: "waiting-for-previous-owners",
 	})
-	g.opens(11*time.Second+term, user2, story.Failure{
-		Misconception: "timeout-is-death",
-		Happened:      "user/2 belonged to n1 until n1 failed at 11s.", Lesson: "n1 could have renewed its lease on user/2 until then.", Read: "waiting-for-previous-owners",
-	}, story.Failure{Misconception: "waits-for-ever", Happened: "n1 failed one lease duration ago.", Lesson: "Its lease has expired.", Read: "waiting-for-previous-owners"})
+	g.opens(11*time.Second+term, user2, early, story.Failure{Misconception: "waits-for-ever", Happened: "n1 failed one lease duration ago.", Lesson: "Its lease has expired.", Read: "waiting-for-previous-owners"})
 }
 
 func TestAdmit_NewMemberWaits(t *testing.T) {

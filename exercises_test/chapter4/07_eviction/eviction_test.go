@@ -95,6 +95,15 @@ func TestRun_EvictsIdleActors(t *testing.T) {
 		w.spared(user(3), late)
 		w.pass(idle + sweep)
 		late.Happened = fmt.Sprintf("user/3 received its last message at %v.", third)
+		if !w.wasStopped(user(3)) {
+			w.pass(3 * idle) // tells late from never
+		}
+		if !w.wasStopped(user(3)) {
+			late.Misconception = "busy-for-ever"
+			late.Happened = fmt.Sprintf("The unused actors were stopped on time. user/3 finished handling its last message at %v, "+
+				"and was still active at %v.", third, w.now())
+			late.Lesson = "Only user/3 went through Deliver and Handled. After Handled, does it still count as having a message to handle?"
+		}
 		w.evicted(user(3), third, late)
 	})
 }

@@ -103,7 +103,7 @@ func (w *world) pass(d time.Duration) {
 		<-time.After(tick - w.now()%tick)
 		w.s.Settle(story.Failure{
 			Misconception: "stops-under-its-lock",
-			Happened:      "Deadlock: a goroutine is blocked on a mutex that was held while calling stop, or was never unlocked.",
+			Happened:      "That is a deadlock.",
 			Lesson:        "stop may call Ended before it returns, because an actor with an empty mailbox ends immediately. Unlock before you call stop.",
 			Read:          "calling-stop-safely",
 		})
@@ -141,6 +141,12 @@ func (w *world) queue(id cluster.Identity, message any) {
 			Happened: fmt.Sprintf("A message for %s was buffered, although its actor is active and not stopping.", id), Lesson: "Buffer messages only while an actor is stopping.", Read: "messages-that-arrive-while-an-actor-is-stopping",
 		})
 	}
+}
+
+func (w *world) wasStopped(id cluster.Identity) bool {
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	return slices.ContainsFunc(w.stopped, func(s stop) bool { return s.id == id })
 }
 
 func (w *world) handle(id cluster.Identity, message any) {

@@ -1,6 +1,7 @@
 package state_test
 
 import (
+	"bytes"
 	"context"
 	"errors"
 	"fmt"
@@ -83,12 +84,20 @@ func TestApply_DeduplicatesRequests(t *testing.T) {
 			Read:          "deduplicating-requests",
 		})
 		second := b.open("second")
-		b.gets("second", second, "r1", 10, want, story.Failure{
+		saved, _ := b.store.stored()
+		f = story.Failure{
 			Misconception: "remembers-in-memory",
-			Happened:      "The reply to r1 was lost in a crash, so the caller retried r1 on the next activation.",
-			Lesson:        "Duplicates often follow a crash, which also wipes memory. Save the request IDs in the same snapshot as the balance.",
-			Read:          "deduplicating-requests",
-		})
+			Happened: fmt.Sprintf("The reply to r1 was lost in a crash, so the caller retried r1 on the next activation. "+
+				"The saved data was %#.200q.", saved.Data),
+			Lesson: "The next activation has only that data, and r1 doesn't appear in it. Save the request IDs with the balance. " +
+				"If you already do, check that their fields are exported: encoding/json and encoding/gob skip the others.",
+			Read: "deduplicating-requests",
+		}
+		if bytes.Contains(saved.Data, []byte("r1")) {
+			f.Misconception, f.Lesson = "", "The data mentions r1. Check that it also has the reply to r1, and that both are loaded "+
+				"before Apply looks for a duplicate."
+		}
+		b.gets("second", second, "r1", 10, want, f)
 	})
 }
 
