@@ -39,7 +39,8 @@ func parseCall(goroutine string) (call, bool) {
 	if head == nil {
 		return call{}, false
 	}
-	c := call{state: head[1], bubbled: strings.Contains(head[2], "synctest bubble"), test: strings.Contains(goroutine, "\ntesting.tRunner(")}
+	c := call{state: head[1], bubbled: strings.Contains(head[2], "synctest bubble")}
+	c.test = strings.Contains(goroutine, "\ntesting.tRunner(")
 	foreign := false
 	for _, m := range stackFrame.FindAllStringSubmatch(goroutine, -1) {
 		name := learnerFunction.FindStringSubmatch(m[1])

@@ -77,7 +77,8 @@ func findHolder(waiters, others []call) (Cause, string) {
 		}
 	}
 	if !known {
-		return Abandoned, "No other call is in progress, so that function has locked it twice, or an earlier call returned without unlocking it."
+		return Abandoned, "No other call is in progress, so that function has locked it twice, " +
+			"or an earlier call returned without unlocking it."
 	}
 	if leak := file.leaks(); leak != "" {
 		return Abandoned, "No call in progress holds it, so an earlier call returned without unlocking it. " + leak
