@@ -84,7 +84,7 @@ func TestApply_DeduplicatesRequests(t *testing.T) {
 			Read:          "deduplicating-requests",
 		})
 		second := b.open("second")
-		saved, _ := b.store.stored()
+		saved, _ := b.stored()
 		f = story.Failure{
 			Misconception: "remembers-in-memory",
 			Happened: fmt.Sprintf("The reply to r1 was lost in a crash, so the caller retried r1 on the next activation. "+
