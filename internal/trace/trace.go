@@ -3,7 +3,7 @@
 //
 // The page is viewer.html with viewer.css, the scripts and the trace inlined. There is no build
 // step. Start with model.js, which derives bars and rows from the events, and account.js, which
-// picks the steps that explain a failure.
+// picks the steps that explain a failure. The comparison with a reference run is in difference.js.
 package trace
 
 import "time"
@@ -16,7 +16,7 @@ type Trace struct {
 	Seed     uint64   `json:"seed,omitempty"`     // of an exercise's test
 	Schedule string   `json:"schedule,omitempty"` // of testkit.Explore
 	Replay   string   `json:"replay,omitempty"`   // a command that repeats the run
-	Untimed  bool     `json:"untimed,omitempty"`  // times vary between runs, so comparisons ignore them
+	Untimed  bool     `json:"untimed,omitempty"`  // times vary between runs, so comparisons ignore leases
 	Events   []Event  `json:"events"`             // in order of time
 	External []string `json:"external,omitempty"` // the lanes that are external systems
 

@@ -4,6 +4,7 @@ package browser_test
 
 import (
 	"encoding/json"
+	"fmt"
 	"os"
 	"path/filepath"
 	"testing"
@@ -70,6 +71,41 @@ func checkDoubleActivation(b *tab) {
 	b.sees(selected, "starts user/1")
 	b.sees("#timeline", "active twice")
 	b.seesOnFirstScreen("#account", "First activation", "n2: killed", "Second activation", "The lease of n2 is valid until 6.002s")
+	b.sees("#account", "n2 renewed its lease at")
+}
+
+func checkDifference(b *tab) {
+	note := func(at float64, lane, text string) object { return object{"at": at * 1e9, "lane": lane, "text": text} }
+	charge, settle := note(1, "a", `Charge {Key:"UZDB2PFCENLMMXQUZFYWHD3VQM" Cents:1}`), note(2, "b", "settles")
+	for _, row := range []struct {
+		reference []object
+		want      string
+	}{
+		{[]object{note(1, "a", `Charge {Key:"7HKAEMPHCOA7ILHCZBFHUHIIYQ"  Cents:1}`), settle}, "take the same steps."},
+		{[]object{note(0.5, "b", "settles"), charge}, "not at the same times"},
+		{[]object{charge, settle, note(3, "a", "goes on")}, "Until your run fails"},
+		{[]object{charge, note(2, "a", "refunds"), settle}, "Your run: 2.000s b: settlesReference: 2.000s a: refunds"},
+		{[]object{charge, settle, note(2, "a", "refunds")}, "Your run: no further stepsReference: 2.000s a: refunds"},
+		{[]object{charge}, "Your run: 2.000s b: settlesReference: no further steps"},
+	} {
+		b.load(tracePage(b.t, object{
+			"events": []object{charge, settle}, "failure": object{"at": 3e9, "happened": "It failed."}, "reference": object{"events": row.reference},
+		}))
+		b.sees("#difference", row.want)
+	}
+}
+
+func checkCrowd(b *tab) {
+	var events []object
+	for i := range 100 {
+		events = append(events, object{
+			"at": i * 1e9, "kind": "message", "lane": "Wallet", "to": "provider", "identity": fmt.Sprint("Wallet/c-", i%50), "text": "Charge",
+		})
+	}
+	failure := object{"at": 100e9, "happened": "The audit of Wallet/c-3 failed."}
+	b.load(tracePage(b.t, object{"events": events, "external": []string{"provider"}, "failure": failure}))
+	b.seesOnFirstScreen("#account", "Call to provider at 3.000s", "Call to provider at 53.000s")
+	b.sees("#caption", "Step 2 of 3")
 }
 
 // overlapping is a script that scrolls through the sequence diagram, and returns the pairs of labels
@@ -89,6 +125,7 @@ const overlapping = `(() => {
 	for (const [text, r] of compare("#timeline text", 8)) {
 		if (r.left < image.left - 1 || r.right > image.right + 1 || r.top < image.top - 1 || r.bottom > image.bottom + 1) found.add(text + " is cut off");
 	}
+	if (box.scrollWidth > box.clientWidth) found.add("the sequence diagram scrolls sideways");
 	for (let top = 0; top < box.scrollHeight; top += box.clientHeight) {
 		box.scrollTop = top;
 		box.onscroll();

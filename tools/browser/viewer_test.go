@@ -67,7 +67,7 @@ const selected = `.row[aria-selected="true"]`
 func TestViewer(t *testing.T) {
 	b := openTab(t, browser.Screen{Width: 1280, Height: 720})
 	for name, check := range map[string]func(*tab){
-		"steps": checkSteps, "hostile text": checkHostileText, "long run": checkLongRun,
+		"steps": checkSteps, "hostile text": checkHostileText, "long run": checkLongRun, "difference": checkDifference, "crowd": checkCrowd,
 		"double charge": checkDoubleCharge, "lost refund": checkLostRefund, "double activation": checkDoubleActivation, "labels": checkLabels,
 	} {
 		t.Run(name, func(t *testing.T) { check(&tab{b.Tab, t}) })

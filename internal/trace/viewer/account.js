@@ -28,6 +28,7 @@ function doubleActivation({ steps, spans }) {
   let detail = `The first activation has not stopped.`;
   if (lease?.until > second.at) {
     detail = `The lease of ${first.lane} is valid until ${seconds(lease.until)}, so the first activation may still be running.`;
+    if (lease.i > first.i) detail = `${first.lane} renewed its lease at ${seconds(lease.at)}. ${detail}`;
     if (killed) detail += " No other member can tell a crash from a pause.";
   }
   return [{ e: first, name: "First activation" }, { e: second, name: "Second activation", detail }];
@@ -60,8 +61,8 @@ function accountOf(run) {
   const expiry = steps.findLast((e) => e.kind === "expiry" && mentions(trace.failure.happened, e.lane));
   if (expiry && !twice.length && !steps.some((e) => e.kind === "lease" && e.lane === expiry.lane && e.i > expiry.i)) add(expiry, { name: "Expiry" });
 
-  // Among many calls or identities, nothing shows which ones matter, so none is listed.
-  const few = (list, most) => (list.length > most ? [] : list);
+  // Among many calls or identities, only those that the failure names are known to matter.
+  const few = (list, most) => [list, list.filter((x) => run.culprit && (x.e ?? x).identity === run.culprit)].find((l) => l.length <= most) ?? [];
   const requests = steps.filter((e) => external.has(e.to) && !e.lost);
   const repeated = executionsOf(run, requests.find((e) => e.again) ?? steps.find((e) => e.again) ?? {}).slice(0, 2);
   for (const e of [...few(requests, maxExternalCalls), ...repeated]) {
@@ -69,7 +70,7 @@ function accountOf(run) {
   }
   const cause = steps.find((e) => e.cause);
   add(cause);
-  const explained = requests.length > 1 || repeated.length;
+  const explained = (run.culprit ? few(requests, maxExternalCalls) : requests).length > 1 || repeated.length;
   if (!twice.length && !explained) for (const { e, ...more } of few(lastChanges(run), maxChanges)) add(e, more);
   const account = [...entries.values()].sort((a, b) => a.e.i - b.e.i);
   account.forEach((entry, n) => {

@@ -12,7 +12,7 @@ function measurer() {
 
 // abbreviations returns ever shorter forms of a step's label: with all its fields, with the first, and with none.
 function abbreviations(e) {
-  const whole = label(e).replace(/^(save|load) version /, "$1 v").replace(/^reply [a-z]+ (?=[^{])/, "reply ").replace(/ \w+:(null|\[\])/g, "");
+  const whole = label(e).replace(/^(saves?|loads?) version /, "$1 v").replace(/^reply [a-z]+ (?=[^{])/, "reply ").replace(/ \w+:(null|\[\])/g, "");
   const lost = e.lost && whole !== e.text ? " (lost)" : "";
   const forms = [whole.replace(/(\{\S+) .*/, `$1…}${lost}`), whole.replace(e.again ? / \{.*/ : / \{.*|: .*/, lost)];
   return [whole, ...forms];
@@ -25,7 +25,7 @@ function abbreviations(e) {
 function newLabels(parent, width) {
   const taken = [], measure = measurer();
   return (texts, x, ys, limit, attributes) => {
-    const size = attributes["font-size"], centered = attributes["text-anchor"] === "middle", gap = size * 0.25, half = size * 0.64;
+    const size = attributes["font-size"], centered = attributes["text-anchor"] === "middle", gap = size * (centered ? 0.25 : 0.6), half = size * 0.64;
     const widthOf = (text) => measure(text, size, attributes["font-weight"]);
     const left = centered ? x - widthOf(texts[0]) / 2 : x;
     const roomAt = (y) => taken.filter((box) => Math.abs(box.y - y) < box.half + half && box.right + gap > left)

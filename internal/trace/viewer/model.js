@@ -111,12 +111,14 @@ function newRun(trace) {
   const steps = stepsOf(trace), spans = spansOf(steps);
   const lanes = new Set(steps.flatMap((e) => (e.to ? [e.lane, e.to] : e.lane ? [e.lane] : [])));
   const external = new Set(trace.external);
-  const rank = (lane) => (external.has(lane) ? 3 : /^(client|caller|$)/.test(lane) ? 0 : /^(store|database|registry)$/.test(lane) ? 2 : 1);
+  const rank = (lane) => (external.has(lane) ? 3 : /^(client|caller|$)/.test(lane) ? 0 : /^(store|database|registry|lease service)$/.test(lane) ? 2 : 1);
   const run = {
     trace, steps, external, spans: [...spans, ...overlapsOf(spans)], timed: steps.at(-1)?.at > 0,
     lanes: [...lanes].sort((a, b) => rank(a) - rank(b) || byName(a, b)),
     identities: [...new Set(steps.map((e) => e.identity).filter(Boolean))].sort(byName),
   };
+  const culprits = run.identities.filter((identity) => mentions(trace.failure?.happened.slice(0, 1000) ?? "", identity));
+  if (culprits.length === 1) run.culprit = culprits[0]; // the identity that the failure is about
   return Object.assign(run, accountOf(run));
 }
 
@@ -133,22 +135,6 @@ function foldChecks(run, steps) {
     else folded.push({ kind: "fold", lane: "", i: e.i, at: e.at, count: 1, text: "The test checks the result" });
   }
   return folded;
-}
-
-// markDifference sets the field "differs" of both runs to the step at which they first diverge. It
-// ignores the order of simultaneous steps, which depends on goroutine scheduling.
-function markDifference(runs) {
-  const key = (e) => JSON.stringify([runs[0].trace.untimed ? 0 : e.at, e.lane, e.to, e.identity, label(e)]);
-  const compared = (e) => !e.routine && e.kind !== "failure" && !(runs[0].trace.untimed && ["lease", "expiry"].includes(e.kind));
-  const lists = runs.map((run) => run.steps.filter(compared));
-  const extra = lists.map((list, n) => {
-    const counts = new Map();
-    for (const e of lists[1 - n]) counts.set(key(e), (counts.get(key(e)) ?? 0) + 1);
-    return list.findIndex((e) => !(counts.set(key(e), (counts.get(key(e)) ?? 0) - 1).get(key(e)) >= 0));
-  });
-  const first = Math.min(...extra.filter((i) => i >= 0));
-  if (first === Infinity) return;
-  runs.forEach((run, n) => { run.differs = lists[n][first] ?? run.steps.at(-1); });
 }
 
 // viewOf returns the part of run that concerns identity, or all of it if identity is empty. Unless

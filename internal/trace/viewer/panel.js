@@ -1,8 +1,8 @@
 // The side panel explains the failure, and shows the state of each lane at the current step.
 
-// link appends a button that goes to step e of run.
-function link(parent, run, e, prefix = "") {
-  const text = e.kind === "failure" ? "the test fails" : describe(e);
+// link appends a button that goes to step e of run. If identified is set, its text includes the step's identity.
+function link(parent, run, e, prefix, identified) {
+  const text = describe(e) + (identified && e.identity && !mentions(describe(e), e.identity) ? ` (${e.identity})` : "");
   const button = element(parent, "button", e.failed ? "link error" : "link", `${prefix}${run.timed ? `${seconds(e.at)} ` : ""}${text}`);
   Object.assign(button, { title: text, onclick: () => jump(run, e) });
 }
@@ -45,10 +45,18 @@ function explainSteps(run) {
 }
 
 function explainDifference(run) {
-  const panel = section("difference", runs.length > 1, "First difference");
+  const panel = section("difference", runs.length > 1, run.differs ? "First difference" : "Compared with the reference");
   if (!panel) return;
-  if (!run.differs) element(panel, "p", "", "Both runs recorded the same steps. They differ only in the result that the test checked.");
-  else runs.forEach((r, n) => link(panel, r, r.differs, n ? "Reference: " : "Your run: "));
+  if (!run.differs) {
+    const { trace, shifted } = runs[0], times = shifted ? ", though not at the same times" : "";
+    element(panel, "p", "", trace.failure ? `Until your run fails, both runs take the same steps${times}.` : `Both runs take the same steps${times}.`);
+    return;
+  }
+  runs.forEach((r, n) => {
+    const name = n ? "Reference: " : "Your run: ";
+    if (r.ended) element(panel, "p", "", `${name}no further steps`);
+    else link(panel, r, r.differs, name, runs[1 - n].differs.identity !== r.differs.identity);
+  });
 }
 
 // explain fills in the sections that are the same for every step of run.

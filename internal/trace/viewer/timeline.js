@@ -53,7 +53,9 @@ function drawTimeline(view, { width, em, laneHeight }) {
   const left = em * 1.5 + Math.max(em * 2.7, ...names.map((name) => measure(name, em, "bold"))), right = width - em * 0.6;
   const messages = view.steps.filter((e) => e.kind === "message" && lanes.includes(e.lane));
   const marked = (e) => e.step || e.number || external.has(e.to) || external.has(e.lane);
-  const labeled = messages.length <= 24 && /^(client|caller)/.test(lanes[0]) ? messages : messages.filter((e) => view.run.trace.external && marked(e));
+  const labeled = messages.length <= 24 && /^(client|caller)/.test(lanes[0])
+    ? view.steps.filter((e) => messages.includes(e) || (!e.kind && e.call && !e.failed && e.lane === lanes[0])) // includes calls that wait
+    : messages.filter((e) => view.run.trace.external && marked(e));
   const margin = em * (labeled.length ? Math.max(0.8, 1.7 - laneHeight / em / 2) : 0.2);
   const top = margin, bottom = top + lanes.length * laneHeight + margin, height = bottom + em * 1.4;
   const xAt = (at, i) => left + (right - left) * scale(at, i), x = (e) => xAt(e.at, e.i);
@@ -102,7 +104,9 @@ function drawTimeline(view, { width, em, laneHeight }) {
       labels.prepend(shape(null, "path", { d: `M${from} ${py}v${h}`, "data-x": from, stroke: color.red, "stroke-width": em / 5 }));
       box(py, 1.5, { fill: color.red });
       const ys = row.has(s.lane) ? [y(s.lane)] : lanes.map((lane) => y(lane) - laneHeight / 2 + em * 0.4);
-      write([s.text], from + em * 0.4, ys, Math.max(to, from + em * 6.4), { "data-x": from, fill: color.red, ...bold, ...halo });
+      const overlaps = view.spans.filter((o) => o.type === "overlap" && o.lane === s.lane && o.to > s.from);
+      const limit = Math.min(Math.max(to, from + em * 6.4), ...overlaps.map((o) => x(steps[o.from]))); // an overlap's label matters more
+      write([s.text, s.text.replace(/ from .*/, "")], from + em * 0.25, ys, limit, { "data-x": from, fill: color.red, ...bold, ...halo });
     } else if (row.has(s.lane) && s.type === "lease") {
       box(y(s.lane) + thick / 2 + 1, em / 4, { fill: color.yellow, stroke: color.amber, "stroke-width": 0.6 });
     } else if (row.has(s.lane)) {
@@ -113,7 +117,7 @@ function drawTimeline(view, { width, em, laneHeight }) {
         "stroke-dasharray": s.unleased || s.killed ? "4 3" : "none",
       });
       const text = twice ? "active twice" : s.unleased ? "lease expired" : s.first || covered.has(s) && !s.identity ? "" : s.text;
-      const fault = outages.find((o) => o.lane === s.lane && o.to > s.from && o.from < s.to), faultX = fault && x(steps[fault.from]);
+      const fault = twice ? undefined : outages.find((o) => o.lane === s.lane && o.to > s.from && o.from < s.to), faultX = fault && x(steps[fault.from]);
       const start = faultX <= from ? Math.max(from, faultX + measure(fault.text, em * 0.85, "bold") + em * 0.6) : from, end = faultX > from ? faultX : to;
       const style = { "data-x": start, "font-size": em * 0.8, fill: twice ? "#fff" : color.ink, ...halo, stroke: fill };
       if (text && h > em * 0.8) captions[twice ? "unshift" : "push"]([twice ? [text, "twice"] : [text], start + em * 0.3, [py + h / 2], end, style]);

@@ -38,7 +38,8 @@ function show(run, position) {
 // layOut draws everything that depends on the size of the window.
 function layOut() {
   const { lanes } = view.run, box = $("timeline"), em = rem();
-  Object.entries({ row: `${rowHeight()}px`, count: Math.max(1, lanes.length), total: view.rows.length })
+  const width = `${$("sequence").clientWidth - 1}px`; // excludes the scrollbar, and may have been rounded up
+  Object.entries({ width, row: `${rowHeight()}px`, count: Math.max(1, lanes.length), total: view.rows.length })
     .forEach(([name, value]) => $("sequence").style.setProperty(`--${name}`, value));
   box.hidden = !slide && !view.spans.length && !view.run.external.size && view.rows.length < 30 || !lanes.length;
   const laneHeight = slide ? (box.clientHeight - em * 3.1) / lanes.length : em * Math.max(1.4, Math.min(3.2, 9.5 / lanes.length));
@@ -82,6 +83,7 @@ function jump(run, e) {
 }
 
 function pause() {
+  if (player) dispatchEvent(new CustomEvent("playing", { detail: false }));
   player = clearTimeout(player);
   $("play").textContent = "Play";
 }
@@ -93,6 +95,7 @@ function play() {
     go(n);
     if (current === view.rows.length - 1) return pause();
     player = setTimeout(() => advance(current + 1), step().kind === "message" && view.rows.length > 60 ? 120 : slide ? 1100 : 700);
+    dispatchEvent(new CustomEvent("playing", { detail: true }));
   };
   $("play").textContent = "Pause";
   stepping = true;
@@ -140,7 +143,9 @@ addEventListener("keydown", (event) => {
 const redraw = () => { layOut(); go(current); };
 addEventListener("resize", redraw);
 document.fonts.addEventListener("loadingdone", redraw); // labels were measured in another font
-// A deck uses the events "moved" and "follow" to keep its windows at the same step.
+// A deck uses the events "moved" and "follow" to keep its windows at the same step, and
+// "playing" and "pause" to let one window pause another.
+addEventListener("pause", pause);
 addEventListener("follow", (event) => move(event.detail));
 $("back").onclick = keys.arrowleft;
 $("forward").onclick = keys.arrowright;
@@ -173,7 +178,6 @@ for (const identity of identities) element($("identity"), "option", "", identity
 $("identity").hidden = identities.length < 2;
 $("everything").parentElement.hidden = runs.every((run) => run.steps.length <= 60 && !run.steps.some((e) => e.routine || e.checking));
 // A long run opens filtered to the identity that its failure is about, unless that would hide the account.
-const culprits = identities.filter((identity) => mentions(trace.failure?.happened.slice(0, 1000) ?? "", identity));
-const [{ steps, account, cause }] = runs, long = steps.filter((e) => !e.routine && !e.checking).length > 60;
-if (long && culprits.length === 1 && account.every(({ e }) => !e.identity || e.identity === culprits[0])) $("identity").value = culprits[0];
+const [{ steps, account, cause, culprit }] = runs, long = steps.filter((e) => !e.routine && !e.checking).length > 60;
+if (long && culprit && account.every(({ e }) => !e.identity || e.identity === culprit)) $("identity").value = culprit;
 show(runs[0], (row) => !slide && row.i >= cause?.i);
