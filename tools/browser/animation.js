@@ -2,6 +2,12 @@
 // returns the scenes of the story. A scene has a caption, and ends with a row. The names, amounts
 // and times come from the trace, and narrate throws an error if the trace tells a different story.
 function narrate() {
+  // A trace has a request where its handler runs. The first one is drawn where it reaches the member, which then starts the actor.
+  const events = [...trace.events], loading = events.findIndex((e) => e.lane === "store");
+  const [request] = events.splice(events.findIndex((e) => e.lane === "client"), 1);
+  events.splice(loading, 0, { ...request, at: events[loading].at });
+  view = viewOf(newRun({ ...trace, events }));
+
   let last = -1;
   // next returns the next row for which test is true. Its amount is the last number in its text.
   const next = (test, label) => {
@@ -15,16 +21,17 @@ function narrate() {
   const deposit = () => next((e) => e.lane === "client" && e.to, "deposit #"), save = () => next((e) => e.to === "store", "save #");
   const replyTo = (request) => next((e) => e.call === request.call && e.to === request.lane && !e.failed, "balance #");
 
+  const first = deposit();
   load("load");
-  const start = kind("start"), first = deposit();
+  const start = kind("start");
   save();
-  const firstReply = replyTo(first), kill = kind("kill"), waiting = next((e) => e.lane === "client" && !e.to), expiry = kind("expiry");
-  const loaded = load("load #"), restart = kind("start");
+  const firstReply = replyTo(first), kill = kind("kill"), waiting = next((e) => e.lane === "client" && !e.to, "deposit # waits");
+  const expiry = kind("expiry"), loaded = load("load #"), restart = kind("start");
   deposit();
   save();
   const lastReply = replyTo(waiting), delay = ((lastReply.at - waiting.at) / 1e9).toFixed(1);
   return [
-    [first, `A client deposits ${first.amount} in ${start.identity}. The cluster starts that actor on ${start.lane}.`],
+    [start, `A client deposits ${first.amount} in ${start.identity}. The cluster starts that actor on ${start.lane}.`],
     [firstReply, "The actor saves its new balance, and only then replies."],
     [kill, `Then ${kill.lane} is killed, and the actor dies with it.`],
     [waiting, `A deposit of ${waiting.amount} has to wait. For all the others know, ${kill.lane} is only paused.`],

@@ -10,6 +10,7 @@ import (
 	"path/filepath"
 	"regexp"
 	"slices"
+	"strings"
 	"testing"
 	"time"
 
@@ -40,6 +41,11 @@ func TestTraces(t *testing.T) {
 		}
 		must(t, json.Unmarshal([]byte(b.text("#trace")), &trace))
 		trace.Events = slices.DeleteFunc(trace.Events, func(e map[string]any) bool { return e["at"].(float64) > float64(run.length) })
+		for _, e := range trace.Events {
+			if text, ok := e["text"].(string); ok {
+				e["text"] = strings.Replace(text, "reply int ", "balance ", 1) // the wallet replies with a bare number
+			}
+		}
 		data, err := json.Marshal(trace)
 		must(t, err)
 		must(t, os.WriteFile(filepath.Join(root, "slides", "traces", name+".json"), append(data, '\n'), 0o600))
