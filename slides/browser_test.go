@@ -141,6 +141,13 @@ func checkProjectorFollowsNotes(t *testing.T, projector *browser.Tab, screen bro
 		await(t, "pressing "+keys+" in the notes", projector, caption, after)
 	}
 
+	const button = frame + `.getElementById("play").textContent`
+	must(t, notes.Keys("p"))
+	await(t, "playing in the notes", projector, "String(playingElsewhere.size)", "1")
+	must(t, projector.Keys("p"))
+	await(t, "pausing from the projector", notes, button, "Play")
+	await(t, "pausing from the projector", projector, button, "Play")
+
 	evaluate[bool](t, notes, fmt.Sprintf(showing, "hashing"))
 	evaluate[bool](t, notes, frame+`.getElementById("add").click(), true`)
 	await(t, "adding a member in the notes", projector, members, "n1 ×n2 ×n3 ×n4 ×n5 ×")

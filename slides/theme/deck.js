@@ -2,10 +2,12 @@
 // the same page with the query "?notes", kept in sync through a BroadcastChannel.
 //
 // Interactive figures are kept in sync too. A figure's page dispatches the event "moved" when
-// its position changes, and takes the position in the event "follow".
+// its position changes, and takes the position in the event "follow". A trace also dispatches
+// "playing", and stops on "pause".
 const slides = [...document.querySelectorAll(".slide")];
 const figures = [...document.querySelectorAll("iframe")];
 const positions = new Map(); // of the figures that have moved, by index
+const playingElsewhere = new Set(); // the indexes of the traces that another window is playing
 const channel = new BroadcastChannel(location.pathname);
 const mode = document.body.classList;
 let current = 0, following = false;
@@ -43,10 +45,18 @@ const next = () => go(current + 1);
 const previous = () => go(current - 1);
 // press clicks a button of the trace on the current slide, if there is one.
 const press = (id) => () => slides[current].querySelector("iframe")?.contentDocument.getElementById(id)?.click();
+
+// playOrPause plays the trace on the current slide, or pauses it in whichever window is playing it.
+function playOrPause() {
+  const figure = figures.indexOf(slides[current].querySelector("iframe"));
+  if (playingElsewhere.delete(figure)) channel.postMessage({ figure, pause: true });
+  else press("play")();
+}
+
 const keys = {
   arrowright: next, arrowdown: next, pagedown: next, " ": next,
   arrowleft: previous, arrowup: previous, pageup: previous,
-  p: press("play"), ",": press("back"), ".": press("forward"),
+  p: playOrPause, ",": press("back"), ".": press("forward"),
   home: () => go(0),
   end: () => go(slides.length - 1),
   n: () => open(`?notes#${current + 1}`, "notes", "width=1120,height=630"),
@@ -66,6 +76,7 @@ addEventListener("load", () => {
   figures.forEach((frame, figure) => {
     // A click on a trace moves the focus into its frame, where the keys must keep working.
     if (frame.matches("[src^='traces/']")) frame.contentWindow.addEventListener("keydown", onKey);
+    frame.contentWindow.addEventListener("playing", ({ detail: playing }) => channel.postMessage({ figure, playing }));
     frame.contentWindow.addEventListener("moved", ({ detail: position }) => {
       positions.set(figure, position);
       if (!following) channel.postMessage({ figure, position });
@@ -91,6 +102,8 @@ addEventListener("hashchange", followURL);
 addEventListener("resize", resize);
 channel.onmessage = ({ data }) => {
   if (data.opened) positions.forEach((position, figure) => channel.postMessage({ figure, position }));
+  else if (data.pause) figures[data.figure].contentWindow.dispatchEvent(new Event("pause"));
+  else if ("playing" in data) playingElsewhere[data.playing ? "add" : "delete"](data.figure);
   else if ("figure" in data) follow(data.figure, data.position);
   else show(data.slide);
 };
