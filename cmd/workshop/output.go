@@ -82,6 +82,7 @@ func printFirstFailure(term *terminal, r *suite.Result) error {
 	}
 	if first.TraceFile != "" {
 		term.printf("\nStep through this failure: go tool workshop trace %s\n", r.Exercise.ID)
+		printSimulation(term, r, first)
 	}
 	b, err := misconception.Match(r)
 	if err != nil || b == nil {

@@ -9,6 +9,8 @@ import (
 	"os/exec"
 	"path/filepath"
 	"runtime"
+	"slices"
+	"strings"
 
 	"github.com/protocluster/workshop/cmd/workshop/internal/course"
 	"github.com/protocluster/workshop/cmd/workshop/internal/misconception"
@@ -58,7 +60,32 @@ func showTrace(ctx context.Context, a *app, args []string) error {
 	if !open || browse(ctx, t.TraceFile) != nil {
 		a.term.println("Open this file in a browser.")
 	}
+	printSimulation(a.term, r, t)
 	return ctx.Err()
+}
+
+// printSimulation points to the trace of a failed simulation, unless shown is one. A test of a single
+// function names a mistake best, but only a simulation shows what the mistake does to a whole system.
+func printSimulation(term *terminal, r *suite.Result, shown *suite.Test) {
+	if failedSimulation(shown) {
+		return
+	}
+	for _, name := range slices.Backward(r.Exercise.Tests) { // later tests cover more
+		// A TestLimitation demonstrates what even a correct solution can't prevent.
+		if !strings.HasPrefix(name, "TestLimitation") && failedSimulation(r.Test(name)) {
+			term.printf("Step through a simulation that fails too:\n  go tool workshop trace -run %s %s\n", name, r.Exercise.ID)
+			return
+		}
+	}
+}
+
+// failedSimulation reports whether t has the trace of a seeded run that failed.
+func failedSimulation(t *suite.Test) bool {
+	if t == nil || t.TraceFile == "" {
+		return false
+	}
+	run, err := trace.ReadFile(t.TraceFile)
+	return err == nil && run.Seed != 0 && run.Failure != nil
 }
 
 // tracedTest returns a test that has a trace, or nil. It prefers the one whose report the test command

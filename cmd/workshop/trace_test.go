@@ -2,11 +2,14 @@ package main
 
 import (
 	"path/filepath"
+	"strings"
 	"testing"
 
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
 
+	"github.com/protocluster/workshop/cmd/workshop/internal/course"
+	"github.com/protocluster/workshop/cmd/workshop/internal/suite"
 	"github.com/protocluster/workshop/internal/trace"
 )
 
@@ -26,4 +29,27 @@ func TestTrace_ComparesWithReference(t *testing.T) {
 	l.solve()
 	l.run(1, "", "trace", "9.1").has("no test of 9.1 failed", "-run")
 	l.run(0, "", "trace", "-run", "Negative", "-compare=false", "9.1").has(name)
+}
+
+func TestPrintSimulation(t *testing.T) {
+	r := &suite.Result{Exercise: &course.Exercise{ID: "9.1"}}
+	add := func(name string, run trace.Trace) *suite.Test {
+		test := &suite.Test{Name: name, TraceFile: filepath.Join(t.TempDir(), "trace.html")}
+		require.NoError(t, run.WriteFile(test.TraceFile))
+		r.Exercise.Tests, r.Tests = append(r.Exercise.Tests, name), append(r.Tests, test)
+		return test
+	}
+	printed := func(shown *suite.Test) string {
+		var out strings.Builder
+		printSimulation(&terminal{out: &out}, r, shown)
+		return out.String()
+	}
+	failed := trace.Trace{Seed: 2, Failure: &trace.Failure{}}
+	unit := add("TestUnit", trace.Trace{Failure: &trace.Failure{}})
+	assert.Empty(t, printed(unit))
+	simulation := add("TestCluster", failed)
+	add("TestPasses", trace.Trace{Seed: 1})
+	add("TestLimitation_Late", failed)
+	assert.Contains(t, printed(unit), "go tool workshop trace -run TestCluster 9.1")
+	assert.Empty(t, printed(simulation))
 }
