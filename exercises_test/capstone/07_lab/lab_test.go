@@ -4,6 +4,8 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"slices"
+	"strings"
 	"sync"
 	"testing"
 	"time"
@@ -163,20 +165,33 @@ func TestCrowd_SurvivesKills(t *testing.T) {
 		}) {
 			return
 		}
-		f := story.Failure{Happened: "The audit failed.", Got: audit.Findings[0], Want: "every seat and every cent accounted for",
-			Lesson: "Run the earlier stages again. Their traces are much shorter, and one of them probably shows the same bug.", Read: "running-the-lab"}
-		charges := map[string][]stage.Attempt{}
-		for _, a := range o.Payments.Attempts("") {
-			if !a.Took() {
-				continue
-			}
-			if charges[a.Customer] = append(charges[a.Customer], a); len(charges[a.Customer]) == 2 { // each customer buys one seat
-				o.Note("", "%v", charges[a.Customer][0])
-				o.Note("", "%v", a)
-				f.Misconception, f.Lesson = "crashes-are-rare", "One purchase was charged twice, and the provider could not recognize the second charge as a repeat. Stage 6.5 shows a shorter trace."
-				break
-			}
-		}
-		o.Fatal(f)
+		o.Fatal(auditFailure(o, audit.Findings))
 	})
+}
+
+// auditFailure reports one of the findings, preferably about a customer who was charged twice. It names
+// the customer's wallet, so that the trace opens on that wallet's steps.
+func auditFailure(o *stage.Office, findings []string) story.Failure {
+	f := story.Failure{Happened: "The audit failed.", Got: findings[0], Want: "every seat and every cent accounted for",
+		Lesson: "Run the earlier stages again. Their traces are much shorter, and one of them probably shows the same bug.", Read: "running-the-lab"}
+	began := time.Date(2000, time.January, 1, 0, 0, 0, 0, time.UTC) // as every synctest bubble does
+	for i, finding := range findings {
+		customer, _, ok := strings.Cut(finding, " paid ")
+		if !ok {
+			continue
+		}
+		happened := "The audit of Wallet/" + customer + " failed."
+		charges := slices.DeleteFunc(o.Payments.Attempts(customer), func(a stage.Attempt) bool { return !a.Took() })
+		if len(charges) > 1 { // each customer buys one seat
+			f.Happened = fmt.Sprintf("%s The card was charged at %.3fs with the key %q, and again at %.3fs with the key %q.", happened,
+				charges[0].At.Sub(began).Seconds(), charges[0].Key, charges[1].At.Sub(began).Seconds(), charges[1].Key)
+			f.Got, f.Misconception = finding, "crashes-are-rare"
+			f.Lesson = "One purchase was charged twice, and the provider could not recognize the second charge as a repeat. Stage 6.5 shows a shorter trace."
+			break
+		}
+		if i == 0 {
+			f.Happened = happened
+		}
+	}
+	return f
 }
