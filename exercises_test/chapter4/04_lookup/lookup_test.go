@@ -224,7 +224,7 @@ func TestLocate_OneCallerTimesOut(t *testing.T) {
 		if errors.Is(err, context.DeadlineExceeded) || errors.Is(err, context.Canceled) {
 			s.Fatal(story.Failure{
 				Misconception: "dies-with-the-first-caller",
-				Happened:      "The first caller had a 10ms timeout and the second had 5s. The start took 100ms.",
+				Happened:      "The first caller had a 10ms timeout and the second had 5s. A start needs 100ms.",
 				Got:           fmt.Sprintf("the second caller got: %v", err), Want: "the PID",
 				Lesson: "A start is shared by all its callers. Run it with a context that isn't canceled when the first caller gives up.",
 				Read:   "timeouts-and-cancellation",
@@ -235,7 +235,7 @@ func TestLocate_OneCallerTimesOut(t *testing.T) {
 		if !errors.Is(short.err, context.DeadlineExceeded) || !errors.Is(short.err, actor.ErrNotDelivered) || short.after != 10*time.Millisecond {
 			s.Fatal(story.Failure{
 				Misconception: "waits-out-the-start",
-				Happened:      "The first caller had a 10ms timeout. The start took 100ms.",
+				Happened:      "The first caller had a 10ms timeout. A start needs 100ms.",
 				Got:           fmt.Sprintf("after %v: %v, error %v", short.after, short.pid, short.err), Want: "after 10ms: an error matching context.DeadlineExceeded and actor.ErrNotDelivered",
 				Lesson: "A call must return when its context is done. Use select to wait for the start or the context, whichever comes first.",
 				Read:   "timeouts-and-cancellation",

@@ -22,6 +22,10 @@ const (
 	startup        = term + beat            // time by which a new cluster is serving
 )
 
+// shown returns the names of processes as reports and traces show them. The registry's process can't
+// be renamed, because the names seed the delays of messages.
+func shown(names string) string { return strings.ReplaceAll(names, "registry", "lease service") }
+
 // world simulates three member processes, a lease service (the registry), a database, and
 // clients that make deposits.
 type world struct {
@@ -50,7 +54,10 @@ type ack struct {
 // newWorld returns a newly started cluster of n1, n2 and n3.
 func newWorld(s *story.Story, r *rand.Rand, accounts int) *world {
 	w := &world{Sim: sim.New(r), s: s, database: make(map[cluster.Identity][]int)}
-	w.Draw = s.Draw
+	w.Draw = func(e trace.Event) {
+		e.Lane, e.To = shown(e.Lane), shown(e.To)
+		s.Draw(e)
+	}
 	w.client = w.Process("client")
 	w.registry = newRegistry(w)
 	for i, name := range []string{"n1", "n2", "n3"} {
@@ -113,7 +120,7 @@ func (w *world) kill(name string, away time.Duration) {
 
 // cut temporarily partitions a process from the given others.
 func (w *world) cut(name string, lasting time.Duration, from ...string) {
-	w.s.Note(name, "cut off from %s", strings.Join(from, " "))
+	w.s.Note(name, "cut off from %s", shown(strings.Join(from, ", ")))
 	for _, other := range from {
 		w.Cut(name, other)
 	}
@@ -183,7 +190,7 @@ func (r *registry) look() {
 func (r *registry) change(members []cluster.Member) {
 	slices.SortFunc(members, func(a, b cluster.Member) int { return strings.Compare(a.ID, b.ID) })
 	r.view = &cluster.View{Epoch: r.view.Epoch + 1, Members: members}
-	r.w.s.Draw(trace.Event{Kind: trace.View, Lane: r.proc.Name, Text: fmt.Sprintf("publishes epoch %d: %s", r.view.Epoch, list(r.view))})
+	r.w.Draw(trace.Event{Kind: trace.View, Lane: r.proc.Name, Text: fmt.Sprintf("publishes epoch %d: %s", r.view.Epoch, list(r.view))})
 	for _, m := range members {
 		n := r.w.node(m.ID)
 		r.proc.Send(n.proc, n.ask)

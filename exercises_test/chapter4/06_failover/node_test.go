@@ -256,7 +256,7 @@ func (n *node) start(id cluster.Identity) {
 	if n.over || n.active[id] != nil || !n.acts() || n.owns(id) != nil || n.admit(id) != nil {
 		return
 	}
-	n.w.s.Note(n.proc.Name, "starts %s, lease %.3fs", id, n.w.since(n.lease.Until).Seconds())
+	n.w.s.Note(n.proc.Name, "starts %s, lease until %.3fs", id, n.w.since(n.lease.Until).Seconds())
 	n.w.checkExclusive(n, id)
 	n.active[id] = &activation{deposits: slices.Clone(n.w.database[id])}
 }

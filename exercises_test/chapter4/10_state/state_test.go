@@ -221,11 +221,15 @@ func TestApply_StaleActivationCannotSave(t *testing.T) {
 		}
 		b.gets("successor", successor, "r3", 1, state.Balance{Amount: 12, Version: 3}, blind)
 		before, saves := b.stored()
-		for _, again := range []struct{ request, happened string }{
-			{"r2", "An activation got ErrStale, and then received the same deposit again."},
-			{"r0", "An activation got ErrStale, and then received a duplicate of an earlier deposit."},
+		for _, again := range []struct {
+			request  string
+			amount   int64
+			happened string
+		}{
+			{"r2", 5, "An activation got ErrStale, and then received the same deposit again."},
+			{"r0", 1, "An activation got ErrStale, and then received a duplicate of an earlier deposit."},
 		} {
-			got, err = b.deposit("zombie", zombie, again.request, 1)
+			got, err = b.deposit("zombie", zombie, again.request, again.amount)
 			if now, more := b.stored(); !errors.Is(err, state.ErrStale) || now.Version != before.Version || more != saves {
 				s.Fatal(story.Failure{
 					Misconception: "loads-again-and-goes-on",

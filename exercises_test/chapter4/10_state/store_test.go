@@ -134,10 +134,15 @@ func (st *store) stored() (s state.Snapshot, saves int) {
 	return st.snapshots[savings], st.saved
 }
 
-// connection is one activation's view of the store. It draws the activation's saves.
+// connection is one activation's view of the store. It draws the activation's loads and saves.
 type connection struct {
 	*store
 	who string
+}
+
+func (c connection) Load(ctx context.Context, id cluster.Identity) (state.Snapshot, error) {
+	c.s.Draw(story.Message(c.who, "store", "loads"))
+	return c.store.Load(ctx, id)
 }
 
 func (c connection) Save(ctx context.Context, id cluster.Identity, s state.Snapshot) error {
@@ -159,7 +164,7 @@ func (b *bank) open(who string) *state.Account {
 	b.t.Helper()
 	a := state.NewAccount(savings, connection{b.store, who})
 	b.s.Draw(trace.Event{Kind: trace.Start, Lane: who, Text: "starts"})
-	b.s.NoteTo(who, "store", "loads")
+	b.s.NoteAs(trace.Event{Lane: who, Routine: true}, who, "loads") // connection draws it
 	b.s.Need(a.Load(b.t.Context()), story.Failure{Happened: "Load failed although the store is healthy.", Lesson: "Decode the stored snapshot. If there is none, the account is empty.", Read: "what-to-write"})
 	return a
 }
