@@ -77,12 +77,12 @@ func (e event) label() string {
 // A trace is the events of one run, in order.
 type trace []event
 
-// String formats the trace as a table. It omits the middle of a long trace, except for the
-// faults.
+// String formats the trace as a table. It omits the reads of Check, and the middle of a long trace
+// except for the faults.
 func (t trace) String() string {
 	var b strings.Builder
 	w, omitted := tabwriter.NewWriter(&b, 0, 0, 2, ' ', 0), 0
-	t = slices.DeleteFunc(slices.Clone(t), func(e event) bool { return e.kind == eventLease })
+	t = slices.DeleteFunc(t.withoutReads(), func(e event) bool { return e.kind == eventLease })
 	for i, e := range t {
 		if i >= maxPrinted/2 && i < len(t)-maxPrinted/2 && e.kind != eventFault {
 			omitted++
@@ -100,6 +100,21 @@ func (t trace) String() string {
 	}
 	_ = w.Flush()
 	return strings.TrimRight(b.String(), " \n")
+}
+
+// withoutReads returns a copy of t without the calls of Check that succeeded. A Check that polls
+// would otherwise bury the workload.
+func (t trace) withoutReads() trace {
+	checking, reads := false, map[int]bool{}
+	for _, e := range t {
+		checking = checking || e.kind == eventCheck
+		if checking && e.kind == eventReturn && !e.failed && e.lane == clientLane {
+			reads[e.call] = true
+		}
+	}
+	return slices.DeleteFunc(slices.Clone(t), func(e event) bool {
+		return reads[e.call] && !e.failed && slices.Contains([]eventKind{eventCall, eventReceive, eventReply, eventReturn}, e.kind)
+	})
 }
 
 // oneLine shortens text to fit in a row of the table.
