@@ -41,9 +41,9 @@ func TestBuy_ChargesExactlyOnce(t *testing.T) {
 			case !r.Faulty:
 				f = f.If(false)
 			case charges(r.Attempts) > 1:
-				f.Misconception, f.Lesson = "a-handler-runs-once", "A handler whose changes weren't saved runs again. "+keyAdvice(r.Attempts)
+				f.Misconception, f.Lesson = "a-handler-runs-once", keyAdvice(r.Attempts)
 			case charges(r.Attempts) == 1 && r.Seats == "7 HELD ann":
-				f.Misconception, f.Lesson, f.Read = "charge-then-save", "A member can die between any two steps, and a response can be lost. What did the store know about this purchase when the card was charged?", "saving-the-intent-first"
+				f.Misconception, f.Lesson, f.Read = "charge-then-save", "A member can die between any two steps, and a response can be lost. What did the store know about this purchase when the card was charged?", "finishing-a-purchase"
 			case r.Seats == stage.Empty && r.Unanswered:
 				f.Misconception, f.Lesson = "an-error-is-a-decline", "A call to the provider got no answer, and the seat was freed. Only ErrDeclined means that no money was taken."
 			default:
@@ -81,6 +81,9 @@ func TestBuy_RefundsExactlyOnce(t *testing.T) {
 			}
 			if r.Faulty {
 				f.Misconception, f.Lesson = "", faultLesson
+				if r.Seats == stage.Empty && r.Unpaid == 20_00 {
+					f.Lesson = "The wallet has Ann's $20.00 twice. " + faultLesson
+				}
 			}
 			return &f
 		},
@@ -184,10 +187,10 @@ func TestBuy_OutlastsHold(t *testing.T) {
 		accepted := o.Seats() != stage.Empty
 		o.Wait(2300 * time.Millisecond)
 		o.Rejected(o.Book("bob", 7), codes.FailedPrecondition, story.Failure{Misconception: "paying-is-holding",
-			Happened: "Ann clicked Buy in time, but Bob could book her seat.", Lesson: "Once the provider is involved, only its answer can decide.", Read: "saving-the-intent-first",
+			Happened: "Ann clicked Buy in time, but Bob could book her seat.", Lesson: "Once the provider is involved, only its answer can decide.", Read: "finishing-a-purchase",
 		}.If(accepted))
 		o.ExpectOutcome("ann", stage.Outcome{Seats: "7 SOLD ann", Card: theater.Price}, because(story.Failure{Happened: "Ann clicked Buy in time, with a card that takes three seconds.",
-			Lesson: "The purchase must wait for the provider's answer, and then complete.", Read: "saving-the-intent-first"}))
+			Lesson: "The purchase must wait for the provider's answer, and then complete.", Read: "finishing-a-purchase"}))
 	})
 }
 
@@ -198,6 +201,6 @@ func TestBuy_ShowsOutcomePromptly(t *testing.T) {
 		o.Click("bob", 8, payments.Declined)
 		o.Wait(4 * time.Second)
 		o.Expect("7 SOLD ann", story.Failure{Happened: "The provider answers immediately, and accepts only Ann's card.",
-			Lesson: "Which step has not happened yet, and what is it waiting for?", Read: "saving-the-intent-first"})
+			Lesson: "Which step has not happened yet, and what is it waiting for?", Read: "finishing-a-purchase"})
 	})
 }

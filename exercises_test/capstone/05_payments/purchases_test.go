@@ -2,6 +2,7 @@ package payments_test
 
 import (
 	"context"
+	"fmt"
 	"slices"
 	"strings"
 	"testing"
@@ -24,18 +25,18 @@ func TestBuy_DoubleClickPaysOnce(t *testing.T) {
 		o.Click("ann", 7, payments.Slow)
 		o.Click("ann", 7, "4242")
 		o.Rejected(o.Buy("bob", 7, "4242"), codes.FailedPrecondition, story.Failure{Happened: "Bob's purchase of the seat that Ann is paying for was accepted.",
-			Lesson: "The seat is Ann's until the provider answers.", Read: "saving-the-intent-first"})
+			Lesson: "The seat is Ann's until the provider answers.", Read: "finishing-a-purchase"})
 		o.ExpectOutcome("ann", stage.Outcome{Seats: "7 SOLD ann", Card: theater.Price}, func(stage.Outcome) story.Failure {
 			attempts := o.Payments.Attempts("ann")
 			return story.Failure{Misconception: "a-customer-clicks-once", Happened: "Ann clicked Buy three times while her card was being charged.",
-				Lesson: "Each click has its own key, so it is not a retry. What does the seat's status say about the first?", Read: "saving-the-intent-first",
+				Lesson: "Each click has its own key, so it is not a retry. What does the seat's status say about the first?", Read: "finishing-a-purchase",
 			}.If(slices.ContainsFunc(attempts, func(a stage.Attempt) bool { return a.Card == "4242" }))
 		})
 		o.OK(o.Book("ann", 8))
 		o.Click("ann", 8, payments.Slow)
 		o.Click("ann", 8, payments.Declined)
 		o.ExpectOutcome("ann", stage.Outcome{Seats: "7 SOLD ann, 8 SOLD ann", Card: 2 * theater.Price}, because(story.Failure{
-			Happened: "Ann clicked Buy with a bad card while her good one was being charged.", Lesson: "A second click must not affect the payment that is in progress.", Read: "saving-the-intent-first"}))
+			Happened: "Ann clicked Buy with a bad card while her good one was being charged.", Lesson: "A second click must not affect the payment that is in progress.", Read: "finishing-a-purchase"}))
 	})
 }
 
@@ -65,6 +66,7 @@ func TestBuy_ConcurrentPurchasesShareCredit(t *testing.T) {
 
 func TestBuy_PaysForEverySeat(t *testing.T) {
 	stage.Run(t, 10*time.Minute, "Every purchase is paid for, however much it resembles an earlier one.", func(_ context.Context, o *stage.Office) {
+		const splitKey = "Can you split your key back into its parts?"
 		paid := map[string]int64{}
 		buy := func(customer, show string, seat int32, seats string, f story.Failure) {
 			o.OK(o.At(show).Book(customer, seat), o.At(show).Buy(customer, seat, "4242"))
@@ -78,10 +80,29 @@ func TestBuy_PaysForEverySeat(t *testing.T) {
 		buy("ann", "henry-4", 13, "12 SOLD ann, 13 SOLD ann", story.Failure{Happened: "Ann bought a second seat."})
 		buy("ann", "tosca", 12, "12 SOLD ann", story.Failure{Misconception: "there-is-only-one-show",
 			Happened: "Ann bought seat 12 at a second show.", Lesson: "What distinguishes them?"})
-		buy("ann", "henry-41", 2, "2 SOLD ann", story.Failure{Happened: "Ann bought seat 12 at henry-4, and seat 2 at henry-41.", Lesson: "Can you split your key back into its parts?"})
+		buy("ann", "henry-41", 2, "2 SOLD ann", story.Failure{Happened: "Ann bought seat 12 at henry-4, and seat 2 at henry-41.", Lesson: splitKey})
 		buy("bob", "carmen", 12, "12 SOLD bob", story.Failure{Happened: "Bob bought his first seat.", Lesson: "All customers and shows share the provider's keys."})
 		o.Restart(time.Second)
 		buy("ann", "henry-4", 14, "12 SOLD ann, 13 SOLD ann, 14 SOLD ann", story.Failure{Happened: "Ann bought another seat after a restart.", Lesson: "What did the restart reset?"})
+
+		// A name that ends in a digit runs into a number that follows it: "lear-1" and 11, or "lear-11" and 1.
+		var sold []string
+		for seat := int32(11); seat > 0; seat-- {
+			sold = slices.Insert(sold, 0, fmt.Sprint(seat, " SOLD cy1"))
+			buy("cy1", "lear-1", seat, strings.Join(sold, ", "), story.Failure{Happened: "The customer cy1 bought seats 11 to 1 at lear-1, in that order.", Lesson: splitKey})
+		}
+		buy("cy1", "lear-11", 1, "1 SOLD cy1", story.Failure{Happened: "The customer cy1 bought 11 seats at lear-1, and then one at lear-11.", Lesson: splitKey})
+		buy("cy11", "faust", 1, "1 SOLD cy11", story.Failure{Happened: "The customer cy1 bought 12 seats, and then cy11 bought one.", Lesson: splitKey})
+
+		aida, norma := o.At("aida"), o.At("norma")
+		o.OK(aida.Book("dee", 7), norma.Book("dee", 7))
+		aida.Click("dee", 7, payments.Slow)
+		norma.Click("dee", 7, payments.Slow)
+		for _, show := range []*stage.Office{aida, norma} {
+			show.ExpectOutcome("dee", stage.Outcome{Seats: "7 SOLD dee", Card: 2 * theater.Price}, because(story.Failure{
+				Happened: "Dee bought seat 7 at aida, and seat 7 at norma while the first payment was in progress.",
+				Lesson:   "The two purchases have the same customer and seat number. What keeps them apart while both are in progress?", Read: "the-invariant"}))
+		}
 	})
 }
 

@@ -28,10 +28,10 @@ func TestBuy_CompletesWithoutRequests(t *testing.T) {
 		o.Payments.Fail("ann", stage.Working)
 		if !stage.Await(func() bool { return o.Payments.Charged()["ann"] > 0 }) {
 			o.Fatal(story.Failure{Happened: "The provider recovered five minutes ago, but Ann's card has not been charged.",
-				Lesson: "A grain is activated only by a message. What in the store makes the next attempt happen?", Read: "saving-the-intent-first"}.If(waiting))
+				Lesson: "A grain is activated only by a message. What in the store makes the next attempt happen?", Read: "finishing-a-purchase"}.If(waiting))
 		}
 		o.ExpectOutcome("ann", stage.Outcome{Seats: "7 SOLD ann", Card: theater.Price}, because(story.Failure{
-			Happened: "Ann's card was charged after the crash.", Lesson: "The purchase must continue from what is in the store.", Read: "saving-the-intent-first"}))
+			Happened: "Ann's card was charged after the crash.", Lesson: "The purchase must continue from what is in the store.", Read: "finishing-a-purchase"}))
 	})
 }
 
@@ -90,19 +90,51 @@ func TestBuy_OutlastsOutage(t *testing.T) {
 			}
 			o.Fatal(f)
 		}
-		// Stop after more attempts, or more time, than a box office that gives up would allow.
-		for len(o.Payments.Attempts("ann")) <= 110 && time.Since(began) < 11*time.Minute {
+		// A box office learns of a recovery only by asking, so a long silence would make a purchase late.
+		expectAsking := func(since time.Time) {
+			if attempts := o.Payments.Attempts(""); len(attempts) > 0 && attempts[len(attempts)-1].At.After(since) {
+				since = attempts[len(attempts)-1].At
+			}
+			if silence := time.Since(since); silence > stage.Recovery+15*time.Second {
+				o.Fatal(story.Failure{Read: "finishing-a-purchase",
+					Happened: fmt.Sprintf("Two purchases are waiting for the provider, but it has not been asked for %v.", silence.Round(time.Second)),
+					Lesson:   "Had the provider recovered when that silence began, both would be overdue. What starts the next attempt, and how long can it take?"})
+			}
+		}
+		step := func(since time.Time) {
 			testkit.Advance(time.Second)
 			o.RetryFailed()
 			expectWaiting()
+			expectAsking(since)
 		}
-		for _, downtime := range []time.Duration{time.Hour, 11 * time.Hour} {
+		asked := func() int { return len(o.Payments.Attempts("")) }
+		awaitMoreThan := func(attempts int) {
+			since := time.Now()
+			for asked() == attempts {
+				step(since)
+			}
+			step(since) // the attempt ends
+		}
+		clickAfterCrash := func(downtime time.Duration) {
 			o.Crash(downtime)
 			o.RetryFailed()
 			o.Click("ann", 1, "4242")
 			o.Wait(15 * time.Second)
 			expectWaiting()
 		}
+		// Stop after more attempts, or more time, than a box office that gives up would allow.
+		for len(o.Payments.Attempts("ann")) <= 110 && time.Since(began) < 15*time.Minute {
+			step(began)
+		}
+		clickAfterCrash(time.Hour)
+		// A box office with a long backoff has made few attempts so far. Downtime is the cheapest way to sit one out.
+		for len(o.Payments.Attempts("ann")) <= 55 && time.Since(began) < 7*time.Hour {
+			before := asked()
+			o.Crash(stage.Recovery)
+			awaitMoreThan(before)
+		}
+		clickAfterCrash(12*time.Hour + 15*time.Minute - time.Since(began))
+		awaitMoreThan(asked()) // a stored backoff is now at its longest
 		o.Payments.Fail("ann", stage.Working)
 		o.Payments.Fail("bob", stage.Working)
 		o.Note("", "the provider recovers, and an operator retries the parked messages")

@@ -58,7 +58,7 @@ func TestBook_SurvivesOpeningNight(t *testing.T) {
 			o.Need(*err, story.Failure{Happened: "A booking failed, and not because the show was sold out or busy.", Lesson: "The error above comes from your grain or from the cluster."})
 		}
 		const format = "%d booked, %d sold out, %d rejected as overloaded, %d timed out"
-		f := story.Failure{Happened: "The show could not keep up.", Read: "sharing-a-commit",
+		f := story.Failure{Happened: "The show could not keep up.", Read: "serving-the-crowd",
 			Got: fmt.Sprintf(format, booked.Load(), soldOut.Load(), shed.Load(), late.Load()), Want: fmt.Sprintf(format, theater.House, 1000-theater.House, 0, 0)}
 		commits := o.Store.Commits(theater.ShowGrainID("hamlet"))
 		o.Note("", "the show answered %d requests with %d commits", booked.Load()+soldOut.Load(), commits)
@@ -84,7 +84,7 @@ func TestBook_SurvivesOpeningNight(t *testing.T) {
 		}
 		if kept != theater.House {
 			o.Fatal(story.Failure{Happened: "After a crash, the seat map doesn't match what the customers were told.", Got: fmt.Sprint(kept, " seats as confirmed"), Want: theater.House,
-				Lesson: "However busy the show is, a booking must be in the store before it is confirmed.", Read: "sharing-a-commit"})
+				Lesson: "However busy the show is, a booking must be in the store before it is confirmed.", Read: "serving-the-crowd"})
 		}
 	})
 }
@@ -104,7 +104,7 @@ func TestBuy_SlowCardDelaysNobodyElse(t *testing.T) {
 		if charged, attempts := len(o.Payments.Charged()), o.Payments.Attempts(""); charged < cards {
 			waited := len(attempts) > 1 && attempts[len(attempts)-1].At.Sub(attempts[0].At) >= 3*time.Second
 			o.Fatal(story.Failure{Misconception: "the-provider-is-fast", Happened: "Some customers' cards have not been charged yet.", Got: fmt.Sprint(charged, " cards charged"), Want: cards,
-				Lesson: "A grain handles one message at a time. Which grain is waiting for the provider, and which callers are waiting for that grain?", Read: "keeping-slow-work-away",
+				Lesson: "A grain handles one message at a time. Which grain is waiting for the provider, and which callers are waiting for that grain?", Read: "slow-cards",
 			}.If(waited))
 		}
 		sold := 0
@@ -115,7 +115,7 @@ func TestBuy_SlowCardDelaysNobodyElse(t *testing.T) {
 		}
 		if sold < cards {
 			o.Fatal(story.Failure{Happened: "Every card was charged, but not every purchase has ended with one charge and a sold seat.", Got: fmt.Sprint(sold, " purchases"), Want: cards,
-				Lesson: "Each one needs only three seconds of the provider's time.", Read: "keeping-slow-work-away"})
+				Lesson: "Each one needs only three seconds of the provider's time.", Read: "slow-cards"})
 		}
 	})
 }
@@ -129,7 +129,7 @@ func TestBook_DoesNotWaitForBusyWallet(t *testing.T) {
 			booking := o.Book("bob", 0)
 			if o.OK(booking); booking.End-booking.Start > time.Second {
 				o.Fatal(story.Failure{Happened: "Bob's booking had to wait for Ann's card.", Got: (booking.End - booking.Start).Round(time.Millisecond), Want: "at most 1s",
-					Lesson: "A show that waits for the provider, or for a grain that does, serves nobody else in the meantime.", Read: "keeping-slow-work-away"})
+					Lesson: "A show that waits for the provider, or for a grain that does, serves nobody else in the meantime.", Read: "slow-cards"})
 			}
 		}
 	})

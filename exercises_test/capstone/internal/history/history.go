@@ -126,6 +126,17 @@ func (h History) spending(customer string, until time.Duration) (steps []Step) {
 	return steps
 }
 
+// elsewhere returns the purchases that the last holder of s made of the same seat number at other shows.
+func (h History) elsewhere(s *seat) (steps []Step) {
+	for _, c := range h.operations() {
+		same := c.order().GetSeat() == s.number && c.order().GetCustomer() == s.last().customer
+		if c.Method == Buy && same && c.Identity != s.show && !c.rejected() {
+			steps = append(steps, c.step())
+		}
+	}
+	return steps
+}
+
 // Audit returns the first violation of an invariant that must hold once all work has finished, or
 // nil. The last calls must have read every seat map and every wallet. The argument is what the
 // provider has charged each customer.
@@ -133,6 +144,7 @@ func (h History) Audit(charged map[string]int64) *Violation {
 	bought := map[string]int64{}
 	for _, s := range h.seats() {
 		if v := s.audit(); v != nil {
+			v.Steps = append(v.Steps, h.elsewhere(s)...)
 			return v
 		}
 		if last := s.last(); last.status == theater.Status_SOLD {

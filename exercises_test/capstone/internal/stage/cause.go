@@ -27,9 +27,9 @@ var (
 	refused = regexp.MustCompile(`rejected by the store: (.+)`)
 	// injected matches the errors that the tests' own faults cause.
 	injected = regexp.MustCompile(providerPrefix + `|connection to ` + providerLane +
-		`|member was killed|store is down|response was lost|has taken over|context canceled`)
+		`|was killed|store is down|response was lost|has taken over|context canceled`)
 	// routine matches the warnings that any box office causes when members come and go.
-	routine = regexp.MustCompile(`^(cluster|membership|remote): |are delayed because|^` + failedCall)
+	routine = regexp.MustCompile(`^(cluster|membership|remote): |are delayed because|message is overdue|^` + failedCall)
 )
 
 // evidence is what is known about a run besides the answers to its requests.
@@ -38,10 +38,13 @@ type evidence struct {
 	store    state.EffectStore
 	kinds    []cluster.Kind
 	provider *Provider
+	witness  *witness
 	kills    int
 }
 
-func (o *Office) evidence() evidence { return evidence{o.log, o.Store, o.kinds, o.Payments, o.kills} }
+func (o *Office) evidence() evidence {
+	return evidence{o.log, o.Store, o.kinds, o.Payments, &o.witness, o.kills}
+}
 
 // Fatal ends the test with f, or with the cause of f if the members have revealed one.
 func (o *Office) Fatal(f story.Failure) {
@@ -78,16 +81,20 @@ func (e evidence) explain(ctx context.Context, f story.Failure) (report story.Fa
 		cause.Got, cause.Want = f.Got, f.Want
 		return *cause, nil
 	}
-	if field := unstoredField(e.kinds); field != "" && !strings.Contains(f.Happened, field) {
-		f.Happened += " Note that the field " + field + " of your state is not stored."
-		f.Misconception, f.Lesson = "", "State is stored as JSON, which omits unexported fields. They are lost with the activation."
-	}
+	f = e.witness.amend(e.provider.amend(f), e.kinds)
 	for _, entry := range entries {
-		if text := entry.String(); !routine.MatchString(text) && !injected.MatchString(text) && !slices.Contains(warnings, text) {
+		text := entry.String()
+		if !routine.MatchString(text) && !injected.MatchString(text) && !e.rightlyIgnored(entry) && !slices.Contains(warnings, text) {
 			warnings = append(warnings, text)
 		}
 	}
 	return f, warnings[:min(len(warnings), maxWarnings)]
+}
+
+// rightlyIgnored reports whether the entry warns that a message had no effect, although none was to be expected.
+func (e evidence) rightlyIgnored(warning entry) bool {
+	s, ok := e.store.(*Store)
+	return ok && strings.Contains(warning.text, "neither changed anything") && s.carriesZero(warning.attrs["id"])
 }
 
 func lostState(e entry) bool {

@@ -3,10 +3,12 @@ package stage
 import (
 	"context"
 	"errors"
+	"slices"
 	"strings"
 	"testing"
 	"time"
 
+	"github.com/protocluster/workshop/chapters/capstone/payments"
 	"github.com/protocluster/workshop/chapters/capstone/theater"
 	"github.com/protocluster/workshop/exercises_test/internal/story"
 	"github.com/protocluster/workshop/pkg/protocluster/actor"
@@ -22,8 +24,9 @@ type (
 		Seats map[int]int
 	}
 	partial struct {
-		Seats map[int]struct{ Status, customer string }
+		Seats map[int]holder
 	}
+	holder struct{ Status, customer string }
 )
 
 // shows returns a kind whose Book posts message to the kind to, and that handles a step with handle.
@@ -64,9 +67,6 @@ func TestExplain_NamesTheCause(t *testing.T) {
 		"cannot use state.BatchCommits": func(state.Store) []cluster.Kind {
 			return []cluster.Kind{shows(self, nil, nil, state.BatchCommits())}
 		},
-		"the field customer of your state is not stored": func(s state.Store) []cluster.Kind {
-			return []cluster.Kind{shows(self, &step{}, respond(true), state.Durable(s, state.Type[partial]{}))}
-		},
 	} {
 		story.Bubble(t, want, func(t *testing.T, s *story.Story) {
 			c := code{func(env theater.Env) []cluster.Kind { return kinds(env.Store) }, func() []any { return []any{&step{}} }}
@@ -75,6 +75,79 @@ func TestExplain_NamesTheCause(t *testing.T) {
 				t.Errorf("the report is %+v, want one about %q", got, want)
 			}
 		})
+	}
+}
+
+// scene runs f with a box office whose Book posts message, and returns the report for a failure that follows.
+func scene[S any](t *testing.T, message *step, handle func(actor.Context, *S), f func(*Office)) (report story.Failure, warnings []string) {
+	story.Bubble(t, "", func(t *testing.T, s *story.Story) {
+		c := code{func(env theater.Env) []cluster.Kind {
+			return []cluster.Kind{shows(theater.ShowGrainKind, message, func(ctx actor.Context) { handle(ctx, state.Of[S](ctx)) },
+				state.Durable(env.Store, state.Type[S]{}))}
+		}, func() []any { return []any{&step{}} }}
+		newOffice(t, s, c, time.Minute).run(func(ctx context.Context, o *Office) {
+			o.Book("ann", 7)
+			o.Wait(2 * time.Second)
+			f(o)
+			report, warnings = o.evidence().explain(ctx, story.Failure{Happened: "The symptom.", Lesson: "The lesson."})
+		})
+	})
+	return report, warnings
+}
+
+func TestExplain_BlamesOnlyAFieldThatLostItsValue(t *testing.T) {
+	for _, c := range []struct {
+		customer     string
+		reload       bool
+		noted, blame bool
+	}{{"", false, false, false}, {"", true, true, false}, {"ann", false, true, false}, {"ann", true, true, true}} {
+		got, _ := scene(t, &step{7}, func(_ actor.Context, p *partial) { p.Seats = map[int]holder{7: {"held", c.customer}} }, func(o *Office) {
+			if c.reload {
+				o.Crash(time.Second)
+				o.Book("bob", 8)
+			}
+		})
+		if strings.Contains(got.Happened, "holder.customer") != c.noted || (got.Lesson != "The lesson.") != c.blame {
+			t.Errorf("the report is %+v, want %+v", got, c)
+		}
+	}
+}
+
+func TestExplain_DoesNotBlameASaveAfterAKill(t *testing.T) {
+	got, _ := scene(t, &step{7}, func(_ actor.Context, h *house) { <-time.After(3 * time.Second); h.Seats = map[int]int{7: 1} }, func(o *Office) {
+		o.Crash(5 * time.Second)
+		if !slices.ContainsFunc(o.log.all(), func(e entry) bool { return refused.MatchString(e.cause()) }) {
+			t.Errorf("no save was refused; the log has %v", o.log.all())
+		}
+	})
+	if got.Happened != "The symptom." {
+		t.Errorf("the report is %+v, want only the symptom", got)
+	}
+}
+
+func TestExplain_ExpectsNoEffectFromZero(t *testing.T) {
+	for amount, want := range []int{0, 1} {
+		if _, got := scene(t, &step{amount}, func(actor.Context, *house) {}, func(*Office) {}); len(got) != want {
+			t.Errorf("a message with %d is ignored, and the warnings are %q; want %d", amount, got, want)
+		}
+	}
+}
+
+func TestExplain_NamesAMisuseOfTheProvider(t *testing.T) {
+	for want, second := range map[string]payments.Charge{
+		"giving up on the provider after 2s": {Key: "k", Card: payments.Slow},
+		`rejects the key "k"`:                {Key: "k", Card: "4242"},
+	} {
+		got, _ := scene(t, &step{}, func(actor.Context, *house) {}, func(o *Office) {
+			for _, c := range []payments.Charge{{Key: "k", Card: payments.Slow}, second} {
+				ctx, cancel := context.WithTimeout(o.ctx, 2*time.Second)
+				_ = o.Payments.Charge(ctx, c) // the provider records the error
+				cancel()
+			}
+		})
+		if !strings.Contains(got.Happened, want) {
+			t.Errorf("the report is %+v, want one about %q", got, want)
+		}
 	}
 }
 

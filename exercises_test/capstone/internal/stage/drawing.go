@@ -82,7 +82,7 @@ func (s *Store) learn(kinds []cluster.Kind) {
 	defer s.mu.Unlock()
 	s.stored = map[string][]reflect.Type{}
 	for _, k := range kinds {
-		s.stored[k.Name] = storedTypes(reflect.ValueOf(k.Props), 12)
+		s.stored[k.Name] = storedTypes(k)
 	}
 }
 

@@ -5,6 +5,7 @@ import (
 	"errors"
 	"log/slog"
 	"os"
+	"strings"
 	"testing"
 	"time"
 
@@ -80,16 +81,17 @@ func Explore(t *testing.T, s Scenario) {
 			return nil
 		}
 		failure, _ = run.explain(ctx, *f) // the trace shows the errors behind the warnings
-		return errors.New(failure.Happened)
+		// Explore prints this error above the trace and on its page, so the explanation belongs in it.
+		return errors.New(strings.TrimSpace(failure.Happened + "\n" + failure.Lesson))
 	}
 	testkit.Explore(t, testkit.Scenario{
 		Claim: s.Claim, Members: 2, Random: 5, Settle: settle, Budget: 10 * time.Minute,
 		Options: []testkit.ClusterOption{code.withMessages(), testkit.WithClusterLogger(slog.New(handler{log: run.log}))},
 		Kinds: func(store state.Store) []cluster.Kind {
 			run.log.reset()
-			run.store, run.provider = store.(state.EffectStore), new(Provider)
+			run.store, run.provider, run.witness = store.(state.EffectStore), new(Provider), new(witness)
 			run.kinds = code.kinds(theater.Env{Store: store, Payments: externalProvider{run.provider}, HoldFor: s.HoldFor})
-			return run.kinds
+			return run.witness.watch(run.kinds)
 		},
 		Run: func(ctx context.Context, node *cluster.Cluster) error {
 			client = newClient(func(ctx context.Context, c history.Call) history.Call { return attempt(ctx, node, run.log, c) })

@@ -50,6 +50,7 @@ type site struct {
 	holdFor time.Duration
 	began   time.Time
 	log     *recorder
+	witness witness
 	kinds   []cluster.Kind // never hosted; only inspected
 	cluster *testkit.Cluster
 	lines   [2]*line // each member's connection to the provider
@@ -167,7 +168,8 @@ func (o *Office) tryStart() (failure *story.Failure) {
 // ownKinds calls Kinds for one member, so that members share no more memory than processes do.
 func (o *Office) ownKinds(member int) cluster.Option {
 	o.lines[member] = &line{charge: o.drawnCharge}
-	return cluster.WithKinds(o.code.kinds(theater.Env{Store: o.Store, Payments: o.lines[member], HoldFor: o.holdFor})...)
+	kinds := o.code.kinds(theater.Env{Store: o.Store, Payments: o.lines[member], HoldFor: o.holdFor})
+	return cluster.WithKinds(o.witness.watch(kinds)...)
 }
 
 // stop kills the members that are still running.

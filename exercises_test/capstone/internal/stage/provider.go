@@ -12,6 +12,7 @@ import (
 
 	"github.com/protocluster/workshop/chapters/capstone/crowd"
 	"github.com/protocluster/workshop/chapters/capstone/payments"
+	"github.com/protocluster/workshop/exercises_test/internal/story"
 )
 
 // An Outage is a way in which the provider fails.
@@ -49,6 +50,10 @@ type Attempt struct {
 	Lost  bool             // the request didn't reach the provider
 	First *payments.Charge // the earlier charge that reached the provider with the same key, or nil
 	Err   error
+	// Impatience is how long the caller waited, if its own deadline passed while the provider was working.
+	Impatience time.Duration
+
+	ended bool
 }
 
 // Took reports whether the attempt took money.
@@ -72,7 +77,9 @@ func (a Attempt) String() string {
 	case a.Took():
 		result = "charged"
 	}
-	if a.failed() && !a.Lost && !a.Conflicts() {
+	if a.Impatience > 0 {
+		result += fmt.Sprintf(", but the caller's deadline passes after %v", a.Impatience)
+	} else if a.failed() && !a.Lost && !a.Conflicts() {
 		result += ", but the response is lost"
 	}
 	return fmt.Sprintf("provider: %s from %s, card %q, %s: %s", crowd.Dollars(a.Cents), a.Customer, a.Card, key, result)
@@ -136,7 +143,10 @@ func (p *Provider) end(index int, err error) (text string, isNew bool) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	a := &p.attempts[index]
-	a.Err = err
+	a.Err, a.ended = err, true
+	if errors.Is(err, context.DeadlineExceeded) && !errors.Is(err, errTimeout) {
+		a.Impatience = time.Since(a.At).Round(time.Millisecond)
+	}
 	return a.String(), a.Took() || !slices.ContainsFunc(p.attempts[:index], a.resembles)
 }
 
@@ -163,6 +173,37 @@ func (p *Provider) failing() bool {
 		}
 	}
 	return false
+}
+
+// amend adds a misuse of the provider to f, unless the test has recognized the mistake.
+func (p *Provider) amend(f story.Failure) story.Failure {
+	fact, lesson := p.misuse()
+	if fact != "" && f.Misconception == "" {
+		f.Happened += " " + fact
+		f.Lesson = lesson
+	}
+	return f
+}
+
+// misuse describes the latest attempt to have ended, if it failed through the caller's own mistake.
+func (p *Provider) misuse() (fact, lesson string) {
+	attempts := slices.DeleteFunc(p.Attempts(""), func(a Attempt) bool { return !a.ended })
+	if len(attempts) == 0 {
+		return "", ""
+	}
+	switch a := attempts[len(attempts)-1]; {
+	case a.Conflicts():
+		return fmt.Sprintf("The provider rejects the key %q for %s, because it first came with %s.", a.Key, describe(a.Charge), describe(*a.First)),
+			"Each purchase needs a key of its own, and every attempt with that key must have the same card and amount."
+	case a.Impatience > 0 && a.Impatience <= 3*time.Second && a.First != nil:
+		return fmt.Sprintf("Your code keeps giving up on the provider after %v.", a.Impatience),
+			"The provider may take three seconds to answer, even for a repeat. Which deadline does the context of your call have?"
+	}
+	return "", ""
+}
+
+func describe(c payments.Charge) string {
+	return fmt.Sprintf("%s from %s with card %q", crowd.Dollars(c.Cents), c.Customer, c.Card)
 }
 
 // A line connects one member to the provider.

@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"reflect"
+	"regexp"
 	"sync"
 
 	"github.com/protocluster/workshop/exercises_test/internal/story"
@@ -23,12 +24,14 @@ type Store struct {
 	mu        sync.Mutex
 	commits   map[cluster.Identity]int
 	scheduled map[cluster.Identity]bool
+	zeroes    map[string]bool           // see carriesZero
 	stored    map[string][]reflect.Type // by kind
 	onlyKind  string
 }
 
 func newStore() *Store {
-	return &Store{Store: memory.New(), commits: map[cluster.Identity]int{}, scheduled: map[cluster.Identity]bool{}}
+	return &Store{Store: memory.New(),
+		commits: map[cluster.Identity]int{}, scheduled: map[cluster.Identity]bool{}, zeroes: map[string]bool{}}
 }
 
 // Save implements [state.Store].
@@ -36,6 +39,9 @@ func (s *Store) Save(ctx context.Context, c *state.Change) error {
 	s.mu.Lock()
 	s.commits[c.ID]++
 	s.scheduled[c.ID] = s.scheduled[c.ID] || len(c.Posted) > 0 || len(c.Appointments) > 0
+	for _, m := range c.Posted {
+		s.zeroes[m.ID] = zeroField.Match(m.Payload.Data)
+	}
 	down := s.onlyKind != "" && c.ID.Kind != s.onlyKind
 	s.mu.Unlock()
 	if down {
@@ -46,6 +52,16 @@ func (s *Store) Save(ctx context.Context, c *state.Change) error {
 		s.saved(c)
 	}
 	return err
+}
+
+// zeroField matches a field in JSON that has the value 0.
+var zeroField = regexp.MustCompile(`":0[,}]`)
+
+// carriesZero reports whether a posted message has a number that is zero, as a refund of $0.00 does.
+func (s *Store) carriesZero(id string) bool {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	return s.zeroes[id]
 }
 
 // SaveOnly makes the saves of every other kind fail, until it is called with "".
