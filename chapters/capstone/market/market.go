@@ -14,7 +14,7 @@ const SettleWithin = 2 * time.Minute
 // runs in which Explore must be able to search each of them.
 const (
 	MaxScenarios = 3
-	MaxRuns      = 150
+	MaxRuns      = 180
 )
 
 // A Scenario is the part of a testkit.Scenario that doesn't depend on the service under test.

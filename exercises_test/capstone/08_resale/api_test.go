@@ -17,6 +17,7 @@ import (
 	"github.com/protocluster/workshop/exercises_test/capstone/internal/stage"
 	"github.com/protocluster/workshop/exercises_test/internal/story"
 	"github.com/protocluster/workshop/pkg/protocluster/cluster"
+	"github.com/protocluster/workshop/pkg/protocluster/testkit"
 )
 
 func TestResale_MovesTicketAndMoney(t *testing.T) {
@@ -28,6 +29,9 @@ func TestResale_MovesTicketAndMoney(t *testing.T) {
 		d.expect(outcome{ticket: ticket{owner: "ann", cents: price}}, because("The ticket doesn't show the latest offer."))
 		d.accept(buy("bob", price, good))
 		d.expect(sale("bob"), because("The purchase didn't settle as the rules require."))
+		later := d.sell("hamlet", 8)
+		later.Need(later.do(offer("ann", price)).err,
+			story.Failure{Happened: "Ann bought seat 8 after the first resale, and her Offer was rejected.", Read: "the-api"})
 	})
 }
 
@@ -61,6 +65,9 @@ func TestResale_RejectsWhatRulesForbid(t *testing.T) {
 		d.expect(sale("bob"), because("The purchase didn't settle as the rules require."))
 		forbid(d, offer("ann", price), codes.FailedPrecondition, "from the ticket's previous owner")
 		forbid(d, buy("cy", price, good), codes.FailedPrecondition, "for an offer that has been taken")
+		d.Payments.Fail("ann", stage.LoseResponses)
+		_ = d.Client().Buy(d.ctx, held.show, "ann", held.seat, good) // a box office may wait for the payment until the call times out
+		forbid(held, offer("ann", price), codes.FailedPrecondition, "for a seat that is still being paid for")
 	})
 }
 
@@ -76,13 +83,20 @@ func TestResale_DeclineKeepsOffer(t *testing.T) {
 func TestResale_ChargesEverySale(t *testing.T) {
 	run(t, "Each sale is paid for, even if it resembles an earlier one.", func(d desk) {
 		var want outcome
-		for _, step := range []struct {
+		for i, step := range []struct {
 			at            desk
 			seller, buyer string
 		}{{d.sell("tosca", 7), "ann", "bob"}, {d, "ann", "bob"}, {d, "bob", "ann"}, {d, "ann", "bob"}} {
 			step.at.accept(offer(step.seller, price), buy(step.buyer, price, good))
 			want = outcome{ticket{owner: step.buyer}, want.books.with(ticket{owner: step.seller, cents: price, buyer: step.buyer})}
-			step.at.expect(want, d.unpaid("A purchase didn't settle as the rules require."))
+			explain := d.unpaid("A purchase didn't settle as the rules require.")
+			step.at.expect(want, func(got outcome) story.Failure {
+				f := explain(got)
+				if i == 1 { // the sales differ only in their show
+					f.Misconception = ""
+				}
+				return f
+			})
 		}
 	})
 }
@@ -159,6 +173,35 @@ func TestResale_SlowCardDelaysNobodyElse(t *testing.T) {
 				Got: other.ticket(), Want: ticket{owner: "cy"}, Read: "the-rules",
 				Lesson: "The provider was never asked about cy. Undelayed messages from one sender to one receiver are handled in order.",
 			}.If(len(d.Payments.Attempts("cy")) == 0))
+		}
+	})
+}
+
+func TestResale_SlowCardsDoNotQueueUp(t *testing.T) {
+	run(t, "A purchase with a slow card settles, and doesn't wait for another customer's.", func(d desk) {
+		settle := func(at desk) time.Duration {
+			at.accept(offer("ann", price), buy("cy", price, payments.Slow))
+			began := time.Now()
+			for at.ticket() != (ticket{owner: "cy"}) {
+				if time.Since(began) > market.SettleWithin {
+					d.Fatal(story.Failure{Happened: "Cy's card takes three seconds to answer, and the purchase never settled.",
+						Got: at.ticket(), Want: ticket{owner: "cy"}, Read: "the-rules"})
+				}
+				testkit.Advance(500 * time.Millisecond)
+			}
+			return time.Since(began)
+		}
+		var seats []desk
+		for seat := range int32(13) {
+			seats = append(seats, d.sell("hamlet", 10+seat))
+		}
+		alone := settle(d)
+		for _, at := range seats[1:] {
+			at.accept(offer("ann", price), buy("bob", price, payments.Slow))
+		}
+		if took := settle(seats[0]); took > 2*alone+15*time.Second { // a design that polls may take a round longer
+			d.Fatal(story.Failure{Happened: "Cy's purchase waited for bob's twelve slow charges.",
+				Got: took, Want: fmt.Sprint("about ", alone, ", as without them"), Read: "the-rules"})
 		}
 	})
 }

@@ -73,7 +73,7 @@ func unwritten(s *story.Story, what string) {
 	s.Need(s.Did(what, todo.Error("6.8")), story.Failure{Read: "what-to-write"})
 }
 
-// sell makes ann buy a seat from the box office, and returns a desk for it. Call it before any resale.
+// sell makes ann buy a seat from the box office, and returns a desk for it.
 func (d desk) sell(show string, seat int32) desk {
 	d.show, d.seat = show, seat
 	c := d.Client()

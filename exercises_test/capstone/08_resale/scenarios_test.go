@@ -45,10 +45,14 @@ func exploreAll(t *testing.T, service stage.Extension, adjust func(*testkit.Scen
 		s := search(service, func() market.Scenario { return resale.Scenarios()[i] })
 		adjust(&s)
 		if !t.Run(fmt.Sprint("scenario_", i+1), func(t *testing.T) { testkit.Explore(t, s) }) {
+			t.Logf("%s%d, %q.", culprit, i+1, s.Claim)
 			return
 		}
 	}
 }
+
+// culprit starts the line that names a scenario that failed.
+const culprit = "That was your scenario "
 
 // caught is printed when a scenario returns an error on a planted bug. No other failure counts.
 const caught = "=== CAUGHT"
@@ -87,6 +91,7 @@ func needAccepted(t *testing.T, s *story.Story) {
 		case o.Mentions("and is limited to"):
 			f.Happened = fmt.Sprintf("Explore needs more than %d runs for one of your scenarios.", market.MaxRuns)
 			f.Lesson = "Every request in Run adds about a dozen runs. Split the scenario, and leave the reading to Check."
+			o.Said = slices.DeleteFunc(slices.Clone(o.Said), func(line string) bool { return !strings.Contains(line, culprit) })
 		case o.Ending == judge.Failed && o.Mentions("the scenario failed") && !o.Mentions(" panicked: "):
 			f.Misconception = "what-happens-is-promised"
 			f.Lesson = "This service keeps every rule, so the error above demands something more. Which rule promises what your scenario expected?"
