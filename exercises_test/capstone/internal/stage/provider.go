@@ -193,7 +193,8 @@ func (p *Provider) misuse() (fact, lesson string) {
 	}
 	switch a := attempts[len(attempts)-1]; {
 	case a.Conflicts():
-		return fmt.Sprintf("The provider rejects the key %q for %s, because it first came with %s.", a.Key, describe(a.Charge), describe(*a.First)),
+		const text = "The provider rejects the key %q for %s, because it first came with %s."
+		return fmt.Sprintf(text, a.Key, describe(a.Charge), describe(*a.First)),
 			"Each purchase needs a key of its own, and every attempt with that key must have the same card and amount."
 	case a.Impatience > 0 && a.Impatience <= 3*time.Second && a.First != nil:
 		return fmt.Sprintf("Your code keeps giving up on the provider after %v.", a.Impatience),
