@@ -199,12 +199,13 @@ func (a *Activation) restart(ctx actor.Context, next actor.ReceiveFunc) {
 	a.unloaded = a.refused.Load() && ctx.Err() != nil // an actor that reports an error without stopping keeps running
 }
 
-// markEnding records that a is stopping.
-func (a *Activation) markEnding() {
+// markEnding records that a is stopping, and reports whether the table asked it to.
+func (a *Activation) markEnding() (requested bool) {
 	a.table.mu.Lock()
 	defer a.table.mu.Unlock()
 	a.ending = true
 	a.kind.drop(a)
+	return a.endRequested
 }
 
 // remove deletes a from the table and wakes the goroutines waiting for it to start or

@@ -157,9 +157,9 @@ func (t *Table) afterStop(self *actor.PID, reason error, progress bool, waiting 
 	if a.err != nil {
 		t.Parking.refuse(id, waiting, a.err)
 	} else {
-		a.markEnding() // a killed actor receives no *Stopping
+		requested := a.markEnding() // a killed actor receives no *Stopping
 		t.Forget(id, a.pid)
-		if !progress && !a.endRequested {
+		if !progress && !requested {
 			waiting = t.stoppedEarly(id, waiting)
 		}
 		t.Parking.requeue(id, waiting, progress)
