@@ -35,7 +35,7 @@ func TestBook_HoldsSeat(t *testing.T) {
 		reply.Lesson = "Seat 0 means the free seat with the lowest number."
 		expectReply(o, o.Book("cy", 0), "2 HELD cy", reply)
 		for _, show := range []string{"macbeth", "tosca", "carmen", "giselle"} {
-			o.At(show).Expect(stage.Empty, story.Failure{Happened: "Nobody has booked a seat at " + show + ", but it has seats that are taken.",
+			o.At(show).Expect(stage.Empty, story.Failure{Happened: "No seat has been booked at " + show + ", but some are taken.",
 				Lesson: "Each show has its own seats. What do your shows share?", Read: "booking-a-seat"})
 			expectReply(o, o.At(show).Book("cy", 0), "1 HELD cy", reply)
 		}
@@ -61,7 +61,7 @@ func TestBook_RejectsTakenSeat(t *testing.T) {
 		o.Rejected(o.Book("bob", 7), codes.FailedPrecondition, story.Failure{Misconception: "only-sold-is-taken",
 			Happened: "Bob booked the seat that Ann holds.", Lesson: "Ann has not paid yet, but the seat is hers while she does.", Read: "booking-a-seat"})
 		o.Rejected(o.Book("ann", 7), codes.FailedPrecondition, story.Failure{Happened: "Ann booked the seat that she already holds.",
-			Lesson: "Only a free seat can be booked, no matter by whom.", Read: "booking-a-seat"})
+			Lesson: "A seat that is not free must be rejected, even for its holder.", Read: "booking-a-seat"})
 		o.OK(o.Buy("ann", 7, "4242"))
 		o.Wait(5 * time.Second)
 		o.Rejected(o.Book("bob", 7), codes.FailedPrecondition, story.Failure{Happened: "Bob booked the seat that Ann has bought.",
@@ -115,7 +115,7 @@ func TestBuy_RequiresHold(t *testing.T) {
 		o.Rejected(o.Buy("bob", 7, payments.Declined), codes.FailedPrecondition, stranger)
 		o.Rejected(o.Buy("bob", 9, "4242"), codes.FailedPrecondition, story.Failure{Happened: "Bob's purchase of the seat that Ann has bought was accepted.",
 			Lesson: "Only its owner may repeat the purchase of a seat.", Read: "buying-a-seat"})
-		unbooked := story.Failure{Happened: "The purchase of a seat that nobody holds was accepted.", Lesson: "A seat must be held before it is sold.", Read: "buying-a-seat"}
+		unbooked := story.Failure{Happened: "The purchase of a seat that is not held was accepted.", Lesson: "A seat must be held before it is sold.", Read: "buying-a-seat"}
 		o.Rejected(o.Buy("bob", 8, "4242"), codes.FailedPrecondition, unbooked)
 		for _, c := range []history.Call{o.Buy("", 8, "4242"), o.Buy("bob", 0, "4242"), o.Buy("bob", -1, "4242"), o.Buy("bob", theater.House+1, "4242")} {
 			if c.Answer() != codes.InvalidArgument.String() {

@@ -23,7 +23,7 @@ func TestHold_Expires(t *testing.T) {
 		o.Expect("7 HELD ann", story.Failure{Happened: "The hold ended early.", Lesson: "A hold must last for env.HoldFor.", Read: "ending-a-hold"})
 		o.Wait(4 * time.Second)
 		if got := o.Seats(); got != stage.Empty {
-			f := story.Failure{Misconception: "customers-come-back", Happened: "Ann never paid, and nobody else can have her seat.",
+			f := story.Failure{Misconception: "customers-come-back", Happened: "Ann never paid, and her seat is still held.",
 				Lesson: "No request will arrive to end this hold. The show has to arrange for one.", Read: "ending-a-hold"}
 			if o.Store.Scheduled(theater.ShowGrainID("hamlet")) {
 				f.Misconception, f.Lesson = "", "The show did schedule something. Either it is not due yet, or its handler left the seat as it was."

@@ -17,7 +17,7 @@ import (
 // The tests in this file interrupt a purchase for longer than Explore's faults last.
 
 func TestBuy_CompletesWithoutRequests(t *testing.T) {
-	stage.Run(t, 10*time.Minute, "A purchase that a crash interrupts completes, even if nobody calls the box office again.", func(_ context.Context, o *stage.Office) {
+	stage.Run(t, 10*time.Minute, "A purchase that a crash interrupts completes, even if the box office gets no further request.", func(_ context.Context, o *stage.Office) {
 		o.NeedWallet()
 		o.OK(o.Book("ann", 7))
 		o.Payments.Fail("ann", stage.LoseRequests)

@@ -129,7 +129,7 @@ func TestBook_DoesNotWaitForBusyWallet(t *testing.T) {
 			booking := o.Book("bob", 0)
 			if o.OK(booking); booking.End-booking.Start > time.Second {
 				o.Fatal(story.Failure{Happened: "Bob's booking had to wait for Ann's card.", Got: (booking.End - booking.Start).Round(time.Millisecond), Want: "at most 1s",
-					Lesson: "A show that waits for the provider, or for a grain that does, serves nobody else in the meantime.", Read: "slow-cards"})
+					Lesson: "A show that waits for the provider, or for a grain that does, serves no other request in the meantime.", Read: "slow-cards"})
 			}
 		}
 	})

@@ -112,7 +112,7 @@ func (d desk) unpaid(happened string) func(outcome) story.Failure {
 }
 
 func TestResale_HasOneWinner(t *testing.T) {
-	run(t, "While a purchase is pending, nobody else can change the ticket.", func(d desk) {
+	run(t, "While a purchase is pending, no other request can change the ticket.", func(d desk) {
 		d.Payments.Fail("bob", stage.LoseResponses)
 		d.accept(offer("ann", price), buy("bob", price, good))
 		for _, r := range []request{buy("cy", price, good), buy("bob", price, good), offer("ann", 2*price), withdraw("ann")} {
@@ -148,7 +148,7 @@ func TestResale_AnswersRepeatsAlike(t *testing.T) {
 }
 
 func TestResale_SlowCardDelaysNobodyElse(t *testing.T) {
-	run(t, "A customer's trouble with the provider delays no request, and nobody else's purchase.", func(d desk) {
+	run(t, "A customer's trouble with the provider delays no request, and no other customer's purchase.", func(d desk) {
 		other := d.sell("hamlet", 8)
 		d.Payments.Fail("bob", stage.LoseResponses)
 		d.accept(offer("ann", price))
@@ -223,7 +223,7 @@ func TestResale_SettlesAfterOutageAndCrash(t *testing.T) {
 		})
 		if !unprompted {
 			d.Fatal(story.Failure{Happened: fmt.Sprintf("The purchase had not settled after %v. It did once Lookup was called.", market.SettleWithin),
-				Lesson: "After a crash, only a message or a reminder in the store activates a grain that nobody calls.", Read: "the-rules"})
+				Lesson: "After a crash, only a message or a reminder in the store activates a grain that gets no requests.", Read: "the-rules"})
 		}
 	})
 }

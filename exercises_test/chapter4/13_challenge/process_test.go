@@ -19,7 +19,7 @@ type process struct {
 	index  int
 	member *challenge.Member
 	random *rand.Rand
-	missed []func() // what was due while it was paused
+	missed []func() // callbacks that became due during its pause
 
 	awaited []fault // faults that are waiting for their cue
 

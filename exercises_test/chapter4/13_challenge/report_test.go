@@ -37,11 +37,11 @@ func simulate(s *story.Story, p plan) *world {
 }
 
 // judge runs a plan, and ends the test if a rule is broken.
-func judge(s *story.Story, p plan) *world {
+func judge(s *story.Story, p plan) {
 	w := simulate(s, p)
 	if w.violation == nil {
 		tell(s, w)
-		return w
+		return
 	}
 	if simpler := simplestFailure(s, p.level-1); simpler != nil {
 		if again := simulate(s, *simpler); again.violation != nil { // code that ranges over a map may not fail again
@@ -63,7 +63,6 @@ func judge(s *story.Story, p plan) *world {
 	f.Misconception, f.Lesson = diagnose(s, w)
 	tell(s, w)
 	s.Fatal(f)
-	return nil
 }
 
 // evidence describes a violation.

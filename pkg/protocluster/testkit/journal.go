@@ -48,7 +48,7 @@ func (r *trial) recordEvents(ctx context.Context, c *state.Change, erases bool) 
 }
 
 // checkApply returns an error if replaying j before and after the time of its trial leads to different
-// states. Package state cannot notice that an Apply function reads a virtual clock, which stands still
+// states. Package state cannot notice that an Apply function reads a virtual clock, which is constant
 // between its two calls.
 func (j *journal) checkApply(t *testing.T) (err error) {
 	t.Helper()
