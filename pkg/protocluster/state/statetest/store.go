@@ -38,6 +38,7 @@ func TestStore(t *testing.T, open func(t testing.TB) state.Store) {
 		{"reminders", appointments},
 		{"finding a reminder", findReminder},
 		{"erasing an identity", erasure},
+		{"listing identities", listing},
 		{"messages are posted and consumed with a change", outbox},
 		{"a failed message holds back only its own pair", failedMessages},
 		{"replies are stored with a change", replies},

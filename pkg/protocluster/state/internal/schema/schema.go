@@ -6,6 +6,8 @@ import (
 	"fmt"
 	"io/fs"
 	"slices"
+	"strings"
+	"unicode"
 )
 
 // Steps returns the contents of schema/1.sql, schema/2.sql, and so on. Each file upgrades
@@ -66,3 +68,12 @@ const MaxSenders = "4000"
 // they are optional and have no version.
 var ErrNoMembership = errors.New("the database lacks the tables grain_view and grain_join; " +
 	"apply membership.sql from the store package's schema directory")
+
+// HasData is an SQL condition on a row s of grain_state. It is true if the identity has state or events.
+const HasData = `(s.state IS NOT NULL OR s.version > s.taken AND (SELECT e.version FROM grain_event e
+	WHERE e.kind = s.kind AND e.identity = s.identity ORDER BY e.version LIMIT 1) IS NOT NULL)`
+
+// PrefixEnd returns a string that sorts after every identity with the given prefix, and before all later ones.
+func PrefixEnd(prefix string) string {
+	return prefix + strings.Repeat(string(unicode.MaxRune), 251) // longer than any identity
+}

@@ -1,0 +1,32 @@
+package memory
+
+import (
+	"context"
+	"slices"
+	"strings"
+
+	"github.com/protocluster/workshop/pkg/protocluster/state"
+)
+
+var _ state.Lister = (*Store)(nil)
+
+// Identities implements [state.Lister].
+func (s *Store) Identities(ctx context.Context, kind, prefix, after string, limit int) (found []string, err error) {
+	err = s.fault.do(ctx, false, func() error {
+		journaled := make(map[string]bool)
+		for _, e := range s.events {
+			if e.ID.Kind == kind {
+				journaled[e.ID.Identity] = true
+			}
+		}
+		for id, e := range s.entries {
+			stored := id.Kind == kind && (e.State.JSON != nil || journaled[id.Identity])
+			if stored && id.Identity > after && strings.HasPrefix(id.Identity, prefix) {
+				found = append(found, id.Identity)
+			}
+		}
+		return nil
+	}, &s.mu)
+	slices.Sort(found)
+	return found[:min(len(found), max(limit, 0))], err
+}

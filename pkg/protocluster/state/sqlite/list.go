@@ -1,0 +1,23 @@
+package sqlite
+
+import (
+	"context"
+	"database/sql"
+
+	"github.com/protocluster/workshop/pkg/protocluster/state"
+	"github.com/protocluster/workshop/pkg/protocluster/state/internal/schema"
+)
+
+var _ state.Lister = (*Store)(nil)
+
+const selectIdentities = `SELECT identity FROM grain_state s WHERE kind = ? AND identity >= ? AND identity <> ? AND identity < ? AND ` +
+	schema.HasData + ` ORDER BY identity LIMIT ?`
+
+// Identities implements [state.Lister].
+func (s *Store) Identities(ctx context.Context, kind, prefix, after string, limit int) ([]string, error) {
+	found, err := collect(ctx, s.reader.query, scanIdentity, selectIdentities, kind, max(prefix, after), after, schema.PrefixEnd(prefix),
+		max(limit, 0))
+	return found, s.notApplied(err)
+}
+
+func scanIdentity(rows *sql.Rows, identity *string) error { return rows.Scan(identity) }

@@ -1,0 +1,43 @@
+package statetest
+
+import (
+	"slices"
+
+	"github.com/protocluster/workshop/pkg/protocluster/actor"
+	"github.com/protocluster/workshop/pkg/protocluster/state"
+)
+
+func listing(s *suite) {
+	lister, ok := s.Store.(state.Lister)
+	if !ok {
+		s.Skip("the store does not implement state.Lister")
+	}
+	for _, name := range []string{"bob", "a%", "ada", "Zoe", "a\U0010ffffz", "é"} {
+		s.save(step(name, 0, `1`))
+	}
+	events, replyOnly, other := fullStep("al", 0, "it"), step("amy", 0, `1`), step("ann", 0, `1`)
+	events.Keep, events.State, replyOnly.Keep, replyOnly.State, other.ID.Kind = true, state.Value{}, true, state.Value{}, "accounts"
+	for _, c := range []*state.Change{events, replyOnly, other, step("abe", 0, `1`), {ID: identity("abe"), Writer: 2, From: 1, Version: 2}} {
+		s.save(c)
+	}
+	if _, err := s.Load(s.Context(), identity("activated"), actor.Token{Epoch: 1}); err != nil {
+		s.Fatal(err)
+	}
+	for _, test := range []struct {
+		prefix, after string
+		limit         int
+		want          []string
+	}{
+		{"", "", 10, []string{"Zoe", "a%", "ada", "al", "a\U0010ffffz", "bob", "é"}},
+		{"a", "", 10, []string{"a%", "ada", "al", "a\U0010ffffz"}},
+		{"a", "a%", 2, []string{"ada", "al"}},
+		{"a%", "", 10, []string{"a%"}},
+		{"bob", "a", 10, []string{"bob"}},
+		{"a", "b", 10, nil},
+	} {
+		got, err := lister.Identities(s.Context(), "account", test.prefix, test.after, test.limit)
+		if err != nil || !slices.Equal(got, test.want) {
+			s.Errorf("Identities(prefix %q, after %q, limit %d) = %q, %v, want %q", test.prefix, test.after, test.limit, got, err, test.want)
+		}
+	}
+}
