@@ -1,6 +1,7 @@
 package cluster
 
 import (
+	"context"
 	"slices"
 
 	"github.com/protocluster/workshop/pkg/protocluster/internal/grains"
@@ -21,4 +22,16 @@ func withCompanions(kinds []Kind) []Kind {
 		}
 	}
 	return kinds
+}
+
+// prepareStores lets the kinds with persistent state create what they need in their stores.
+func prepareStores(ctx context.Context, kinds []Kind) error {
+	for _, k := range kinds {
+		if p, ok := k.Props.Value(grains.StateKey{}).(grains.Preparer); ok {
+			if err := p.Prepare(ctx); err != nil {
+				return err
+			}
+		}
+	}
+	return nil
 }

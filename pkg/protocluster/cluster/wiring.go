@@ -51,6 +51,9 @@ func (n *node) open(ctx context.Context) (err error) {
 		return err
 	}
 	if !n.roster.Client {
+		if err := prepareStores(ctx, c.Kinds); err != nil {
+			return err
+		}
 		n.kinds = withCompanions(c.Kinds)
 	}
 	n.wireActivations(n.kinds)

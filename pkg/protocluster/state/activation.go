@@ -167,6 +167,7 @@ func (a *activation) load(ctx actor.Context) error {
 	if err := a.state.load(loading, ctx.Fence()); err != nil {
 		return err
 	}
+	a.state.index = newIndexing(a.indexes, a.state.value)
 	a.home, a.replies.empty = ctx, a.state.version == 0
 	if hint.Keys && hint.Found.Load() != nil {
 		_ = a.replies.loadKeys(loading, time.Now()) // the first request with a key retries

@@ -129,6 +129,9 @@ func (a *activation) mayWait(s *step, e *entry) bool {
 	case *actor.Started, *actor.Stopping:
 		return false
 	}
+	if claims(e.keys) {
+		return false
+	}
 	morePosted := len(a.inbox.queue) > 0 || len(a.inbox.unfinished) > 1
 	if !a.batches && (s.posted == nil || !morePosted) || !a.unbatched.IsZero() && time.Now().Before(a.unbatched) {
 		return false

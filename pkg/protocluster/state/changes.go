@@ -10,6 +10,9 @@ type changes struct {
 	noSnapshot error // why a journal's snapshot could not be taken
 	erase      bool  // the stored data is deleted first
 
+	keys      []IndexKeys // of the state after the changes; nil if it is unchanged
+	unchecked error       // why their claims could not be checked, which keeps them from being saved
+
 	events    []Value
 	reminders []Appointment // the last of each name counts
 	posts     []Message
@@ -29,6 +32,9 @@ func (c *changes) empty() bool {
 func (c *changes) add(later *changes) {
 	if later.hasState || later.noSnapshot != nil || len(later.events) > 0 { // events outdate a snapshot
 		c.state, c.hasState, c.noSnapshot = later.state, later.hasState, later.noSnapshot
+	}
+	if later.keys != nil {
+		c.keys, c.unchecked = later.keys, later.unchecked
 	}
 	c.events = append(c.events, later.events...)
 	c.reminders = append(c.reminders, later.reminders...)

@@ -19,6 +19,12 @@ func (c *codec) compare(x, y any) (field string, differs bool) {
 	return c.name + path, differs
 }
 
+// isZero reports whether v, a *T, has nothing to store.
+func (c *codec) isZero(v any) bool {
+	_, differs := c.diff(reflect.ValueOf(v), reflect.ValueOf(c.fresh()), 0)
+	return !differs
+}
+
 // diff implements compare for two values of the same type. Nil and empty collections are
 // equal, and a type with its own encoder is compared by its encoding.
 func (c *codec) diff(x, y reflect.Value, depth int) (path string, differs bool) {

@@ -8,8 +8,8 @@
 //
 // [Deduplicate] makes requests safe to retry, [RollbackOnError] undoes a failed handler's
 // changes, [Post] sends a message as part of a change, [Projection] maintains a read model, and
-// [BatchCommits] speeds up a busy identity. docs/exactly-once.md specifies the outcome of every
-// message.
+// [BatchCommits] speeds up a busy identity. An [Index] finds identities by their state.
+// docs/exactly-once.md specifies the outcome of every message.
 //
 // # Guarantees
 //
@@ -37,7 +37,8 @@
 // member runs four more for each store until it leaves, to keep the reminder schedulers active,
 // sweep the outbox and delete expired replies, and eight while it checks which slots hold reminders.
 // Each outbox notification in flight uses one goroutine. A [Projection] uses two on each host, and one
-// more while it reads and handles events.
+// more while it reads and handles events. Each index uses one on each host. A query or an index that is
+// catching up reads with up to 64 more, and waits for them.
 //
 // # Reading order
 //
@@ -54,5 +55,6 @@
 //
 // remind.go, schedule.go, delivery.go, scheduler.go and share.go implement reminders; post.go, inbox.go,
 // begun.go, sweep.go and nudger.go the outbox; and dedupe.go, keys.go, digest.go and nested.go
-// idempotency keys.
+// idempotency keys. index.go and query.go are the API of indexes, indexing.go maintains them in a step, and
+// indexer.go builds them.
 package state

@@ -20,11 +20,15 @@ func (k *keeper) StoreState(ctx context.Context, kind, identity string, state an
 	if err != nil {
 		return err
 	}
+	keys, err := indexKeysOf(k.indexes, state)
+	if err != nil {
+		return err
+	}
 	r, err := k.store.Load(ctx, id, actor.Token{})
 	if err != nil {
 		return err
 	}
-	return k.store.Save(ctx, &Change{ID: id, From: r.Version, Version: r.Version + 1, State: value})
+	return k.store.Save(ctx, &Change{ID: id, From: r.Version, Version: r.Version + 1, State: value, Indexes: keys})
 }
 
 // CopyState implements grains.Fixture.

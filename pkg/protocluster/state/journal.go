@@ -31,6 +31,11 @@ type Journal[T, E any] struct {
 // the value returned by [Of]; a request that does so fails. Events remain in the store
 // until they are erased, and can be read with [Follow].
 func KeepJournal[T, E any](store Store, j Journal[T, E]) cluster.KindOption {
+	l, err := j.layout()
+	return kindOption(store, &keeper{codec: l.codec, journal: l.journal}, err)
+}
+
+func (j Journal[T, E]) layout() (layout, error) {
 	state, err := j.State.codec()
 	events, eventErr := j.Event.codec()
 	err = errors.Join(err, eventErr)
@@ -43,8 +48,7 @@ func KeepJournal[T, E any](store Store, j Journal[T, E]) cluster.KindOption {
 		err = errors.Join(err, errors.New("a Journal cannot be Manual; events are always saved before the reply is sent"))
 	}
 	apply := func(t, event any) { j.Apply(t.(*T), event.(*E)) }
-	untyped := &journal{state: state, events: events, apply: apply, every: uint64(cmp.Or(j.Every, 100))}
-	return kindOption(store, &keeper{codec: state, journal: untyped}, err)
+	return layout{state, &journal{state: state, events: events, apply: apply, every: uint64(cmp.Or(j.Every, 100))}}, err
 }
 
 // journal is a Journal without type parameters.

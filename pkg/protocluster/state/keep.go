@@ -112,6 +112,9 @@ type keeper struct {
 	manual  bool
 	journal *journal // nil unless the kind stores events
 
+	indexes []*index
+	unique  bool // one of them is
+
 	batches         bool
 	rollback        bool
 	retention       time.Duration // of replies; zero unless the kind uses Deduplicate

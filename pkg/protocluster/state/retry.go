@@ -43,13 +43,16 @@ type backend struct {
 type storeClient struct {
 	*backend
 
-	// These are set when the actor starts.
+	// These are set when the actor starts. A query has only the identity, and neither retries nor logs.
 	place
 	queues *admission.Store
 }
 
 // call calls f, which reads, with retries on behalf of a handler.
 func (sc *storeClient) call(ctx context.Context, f func(ctx context.Context) error) error {
+	if sc.node == nil {
+		return f(ctx)
+	}
 	return sc.callIn(ctx, &sc.queues.Reads, f)
 }
 
@@ -58,7 +61,7 @@ func (sc *storeClient) callIn(ctx context.Context, q *admission.Calls, f func(ct
 	defer sc.node.System().Internal(bridge.Key{}).Yield(ctx)()
 	return retry(context.WithoutCancel(ctx), q, func(ctx context.Context) error {
 		err := observe(sc.node, f(ctx))
-		if err != nil && !errors.Is(err, ErrStale) {
+		if err != nil && !errors.Is(err, ErrStale) && !errors.Is(err, ErrDuplicate) {
 			sc.warnOnce("state: store call failed; requests that need the store are delayed or failing", "error", err)
 		}
 		return err
@@ -79,7 +82,7 @@ func observe(node *cluster.Cluster, err error) error {
 
 // warnOnce logs a warning, unless the kind has logged one within the last warnEvery.
 func (sc *storeClient) warnOnce(text string, args ...any) {
-	if sc.warned.Allow(warnEvery) {
+	if sc.node != nil && sc.warned.Allow(warnEvery) {
 		sc.node.System().Logger().Warn(text, append(args, "kind", sc.id.Kind)...)
 	}
 }

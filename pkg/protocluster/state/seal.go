@@ -54,6 +54,9 @@ type sealing struct {
 	checked bool  // the state has been compared with its mark
 	encoded image // if checked
 	broken  error // why the state cannot be stored
+
+	keys      []IndexKeys // nil unless the kind has indexes and the state has changed
+	unchecked error       // see changes
 }
 
 // seal ends s and returns its entry, which the caller must pass to add. If s is paused and its
@@ -61,6 +64,7 @@ type sealing struct {
 func (a *activation) seal(s *step, end commit.End) *entry {
 	x := sealing{activation: a, step: s, outputs: a.claim(s, end)}
 	x.describe(end)
+	x.index()
 	e := a.newEntry(s.ctx)
 	message := s.Message
 	plan := message.End(x.facts)
@@ -154,6 +158,9 @@ func (x *sealing) apply(e *entry, plan commit.Plan) error {
 		var err error
 		if e.changes, err = w.take(x.encoded); err != nil {
 			return err
+		}
+		if x.keys != nil {
+			e.keys, e.unchecked, w.index.taken = x.keys, x.unchecked, x.keys
 		}
 	}
 	e.replies = record.replies // a draft has none

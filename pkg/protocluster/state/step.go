@@ -129,7 +129,7 @@ func (a *activation) run(s *step, next actor.ReceiveFunc) {
 // begin marks the state at the beginning of s.
 func (a *activation) begin(s *step) {
 	var log *undo.Log
-	if s.Undoable() && (!s.readOnly || s.audited || s.posted != nil) {
+	if (s.Undoable() || a.unique) && (!s.readOnly || s.audited || s.posted != nil) {
 		log = &s.undo
 		log.Reset()
 	}

@@ -11,7 +11,7 @@ import (
 
 // A Store persists the state, events and reminders of virtual actors. Packages memory,
 // sqlite and postgres provide implementations, and package statetest tests new ones. A
-// Store should also implement [Eraser], [ReminderFinder] and [EffectStore].
+// Store should also implement [Eraser], [ReminderFinder], [EffectStore] and [IndexStore].
 //
 // Methods must be safe for concurrent use and must return once ctx is done. An error that
 // matches [actor.ErrNotDelivered] means that nothing was changed. After any other error,
@@ -100,6 +100,9 @@ type Change struct {
 	Posted   []Message // messages to add to the outbox, in order
 	Consumed []string  // IDs of messages to delete from the outbox
 	Replies  []Reply   // replies to store, replacing any with the same key
+
+	// Indexes has an element for each index that the kind declares. See [IndexStore].
+	Indexes []IndexKeys
 }
 
 // An Event is a journal entry.

@@ -29,6 +29,7 @@ type workingCopy struct {
 	sum     [32]byte // hash of value's encoding when its changes were last taken
 	draft   changes  // made since then
 	history history  // used only with a journal
+	index   *indexing
 
 	version  uint64 // stored version
 	expected uint64 // at least the version that the changes taken so far lead to
@@ -233,10 +234,13 @@ func (w *workingCopy) complete(c *changes, usable bool) {
 // save writes from in one transaction. After an error other than ErrRefused, the stored version is
 // unknown, and nothing more may be saved.
 func (w *workingCopy) save(ctx context.Context, from *changes) error {
+	if from.unchecked != nil {
+		return fmt.Errorf("state: save %s: %w", w.client.id, from.unchecked)
+	}
 	c := &Change{ID: w.client.id, Token: w.token, Writer: rand.Uint64N(1 << 63), From: w.version,
 		Version: w.version + max(1, uint64(len(from.events))), Keep: !from.hasState, State: from.state, Events: from.events,
 		Appointments: lastOfEach(from.reminders, reminderName), Posted: from.posts, Consumed: from.consumed,
-		Replies: lastOfEach(from.replies, replyKey)}
+		Replies: lastOfEach(from.replies, replyKey), Indexes: w.index.forSave(from.keys)}
 	c.Posted = withoutConsumed(c.Posted, c.Consumed)
 	var after tally
 	if w.history.journal != nil {
@@ -254,6 +258,7 @@ func (w *workingCopy) save(ctx context.Context, from *changes) error {
 		return fmt.Errorf("state: save %s: %w", w.client.id, err)
 	}
 	nudgeReceivers(w.client.node, c.Posted)
+	w.index.saved(c.Indexes)
 	w.version, w.history.tally = c.Version, after
 	return nil
 }

@@ -11,6 +11,7 @@ import (
 	"github.com/protocluster/workshop/pkg/protocluster/cluster"
 	"github.com/protocluster/workshop/pkg/protocluster/cluster/grain"
 	"github.com/protocluster/workshop/pkg/protocluster/cluster/internal/grpcstatus"
+	"github.com/protocluster/workshop/pkg/protocluster/internal/grains"
 	"github.com/protocluster/workshop/pkg/protocluster/remote"
 )
 
@@ -65,8 +66,12 @@ func statusOfReply(err error) error {
 	switch {
 	case errors.Is(err, grain.ErrNoMethod):
 		code = codes.Unimplemented
-	case errors.Is(err, cluster.ErrKeyReused):
+	case errors.Is(err, cluster.ErrKeyReused), errors.Is(err, grains.ErrInvalidPaging):
 		code = codes.InvalidArgument
+	case errors.Is(err, grains.ErrDuplicate):
+		code = codes.AlreadyExists
+	case errors.Is(err, grains.ErrIndexNotReady):
+		code = codes.Unavailable
 	case panicked, errors.Is(err, remote.ErrReplyLost):
 		code = codes.Internal
 	case refused(err):

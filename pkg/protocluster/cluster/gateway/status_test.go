@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"slices"
 	"strings"
 	"testing"
 
@@ -85,6 +86,12 @@ func (*faulty) Add(ctx grain.Context, _ *counterpb.AddRequest) (*counterpb.Count
 		return nil, context.Canceled
 	case "method: own status":
 		return nil, status.Error(codes.Canceled, "the order was canceled")
+	case "method: first holder", "method: duplicate":
+		*state.Of[int](ctx) = -2
+	case "method: index not ready":
+		return nil, fmt.Errorf("list the orders: %w", state.ErrIndexNotReady)
+	case "method: invalid paging":
+		return nil, fmt.Errorf("list the orders: %w", state.ErrInvalidPaging)
 	}
 	*state.Of[int](ctx)++
 	return &counterpb.Count{}, nil
@@ -96,7 +103,10 @@ func (*faulty) Watch(_ grain.Context, _ *counterpb.WatchRequest, stream *grain.S
 
 // A failure has the same code whether or not it has crossed the network.
 func TestStatus_TemporaryOrPermanent(t *testing.T) {
-	kind := counterpb.NewCounterKind(func() counterpb.CounterGrain { return &faulty{} }, state.Keep(faultyStore{memory.New()}, state.Type[int]{}))
+	negative := state.Index[int, int]{Kind: counterpb.CounterGrainKind, Name: "negative", Unique: true,
+		Keys: func(n *int) []int { return slices.DeleteFunc([]int{*n}, func(n int) bool { return n >= 0 }) }}
+	kind := counterpb.NewCounterKind(func() counterpb.CounterGrain { return &faulty{} },
+		state.Keep(faultyStore{memory.New()}, state.Type[int]{}), state.WithIndex(negative))
 	testkit.Run(t, 1, func(t *testing.T, c *testkit.Cluster) {
 		for where, node := range map[string]*cluster.Cluster{"local": c.Node(0).Cluster, "remote": c.AddClient().Cluster} {
 			server := grpc.NewServer()
@@ -125,6 +135,10 @@ func TestStatus_TemporaryOrPermanent(t *testing.T) {
 				{"method: save refused", codes.FailedPrecondition, false},
 				{"method: context ends", codes.Unavailable, false},
 				{"method: own status", codes.Canceled, false},
+				{"method: first holder", codes.OK, false},
+				{"method: duplicate", codes.AlreadyExists, false},
+				{"method: index not ready", codes.Unavailable, false},
+				{"method: invalid paging", codes.InvalidArgument, false},
 			} {
 				var trailer metadata.MD
 				_, err := client.Add(call(t, row.identity), &counterpb.AddRequest{}, grpc.Trailer(&trailer))

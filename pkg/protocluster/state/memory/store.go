@@ -25,6 +25,7 @@ type Store struct {
 	appointments map[reminderKey]state.Appointment
 	slots        map[int]map[reminderKey]bool // index of appointments by slot
 	outbox       []state.Message              // in the order in which they were saved
+	indexes      map[state.IndexID]*index
 }
 
 var (
@@ -49,7 +50,7 @@ type reminderKey struct {
 // New returns an empty store with no faults.
 func New() *Store {
 	return &Store{entries: make(map[cluster.Identity]*entry), appointments: make(map[reminderKey]state.Appointment),
-		slots: make(map[int]map[reminderKey]bool)}
+		slots: make(map[int]map[reminderKey]bool), indexes: make(map[state.IndexID]*index)}
 }
 
 // Load implements [state.Store].
@@ -104,6 +105,9 @@ func (s *Store) save(ctx context.Context, c *state.Change, erase bool) error {
 		if e.Version != c.From {
 			return fmt.Errorf("%w: the stored version is %d, but the change is based on version %d", state.ErrStale, e.Version, c.From)
 		}
+		if err := s.checkClaims(c); err != nil {
+			return err
+		}
 		if err := e.claim(c.Token); err != nil {
 			return err
 		}
@@ -121,6 +125,7 @@ func (s *Store) save(ctx context.Context, c *state.Change, erase bool) error {
 			}
 		}
 		s.appendChange(c)
+		s.applyIndexes(c)
 		s.applyEffects(e, c, erase)
 		return nil
 	}, &s.mu)

@@ -52,8 +52,12 @@ type pipeline struct {
 	standby bool // set by send
 }
 
-func newPipeline() *pipeline {
+// newPipeline returns a pipeline that begins with the given settings.
+func newPipeline(settings ...string) *pipeline {
 	p := new(pipeline)
+	for _, setting := range settings {
+		p.queue(setting)
+	}
 	p.queue(setLimits).QueryRow(func(row pgx.Row) error { return row.Scan(&p.standby) })
 	return p
 }

@@ -8,6 +8,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/protocluster/workshop/pkg/protocluster/internal/postgrestest"
+	"github.com/protocluster/workshop/pkg/protocluster/state"
 	"github.com/protocluster/workshop/pkg/protocluster/state/internal/measure"
 )
 
@@ -29,6 +30,16 @@ func BenchmarkKeep(b *testing.B) {
 				return err
 			})
 			measure.Report(b, kept, plain)
+		})
+	}
+}
+
+// BenchmarkIndex measures what an index costs a save.
+func BenchmarkIndex(b *testing.B) {
+	server := postgrestest.Start(b)
+	for _, callers := range []int{1, 16, 256} {
+		b.Run(fmt.Sprintf("callers=%d", callers), func(b *testing.B) {
+			measure.Indexes(b, callers, func() state.IndexStore { return open(b, server.URL()+" pool_max_conns=8") })
 		})
 	}
 }

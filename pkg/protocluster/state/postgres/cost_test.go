@@ -27,16 +27,16 @@ func TestCost(t *testing.T) {
 					require.NoError(t, err)
 				}
 				t.Cleanup(func() {
-					exec("DROP TABLE grain_state, grain_event, grain_reminder, grain_outbox, grain_reply")
+					exec("DROP TABLE IF EXISTS grain_index_entry, grain_state, grain_event, grain_reminder, grain_outbox, grain_reply")
 					_ = conn.Close(context.Background())
 				})
 				if exec("CREATE EXTENSION IF NOT EXISTS pg_stat_statements SCHEMA public"); analyzed == "when empty" {
 					exec("VACUUM " + analyze)
 				}
-				return storetest.Database{Store: store, Exec: exec, Series: "generate_series(%d, %d) n",
+				return storetest.Database{Store: store, Exec: exec, Series: "generate_series(%d, %d) n", Key: `'\x01'`,
 					Grown: func(first bool) {
 						if analyzed == "when small" && first || analyzed == "when large" {
-							exec(analyze)
+							exec(analyze + "; DO $$ BEGIN ANALYZE grain_index_entry; EXCEPTION WHEN undefined_table THEN END $$")
 						}
 					},
 					Pages: func() (n int) {

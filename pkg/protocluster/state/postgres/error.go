@@ -15,6 +15,7 @@ const (
 	codeReadOnly    = "25006"
 	codeLockTimeout = "55P03"
 	codeDenied      = "42501"
+	codeNoTable     = "42P01"
 )
 
 // sqlState returns the SQLSTATE of err, or "" if err did not come from the server.
@@ -35,6 +36,9 @@ func class(err error) string {
 func classify(err error) error {
 	if err == nil {
 		return nil
+	}
+	if e, ok := errors.AsType[*pgconn.PgError](err); ok && e.ConstraintName == "grain_index_claim" {
+		return fmt.Errorf("%w: %w", state.ErrRefused, state.ErrDuplicate)
 	}
 	switch c := class(err); {
 	case c == "0A", c == "22", c == "23", c == "28", c == "3D", c == "3F", c == "42", c == "54":

@@ -34,7 +34,7 @@ type options struct{ noMigration bool }
 // tables. They only check that an administrator has applied the files in this
 // package's schema directory. Without effects.sql, the store works but does not
 // support [state.Post] and [state.Deduplicate]. Without indexes.sql, a large outbox is slow.
-// [Store.Provider] needs membership.sql.
+// [Store.Provider] needs membership.sql, and [state.Index] needs state_indexes.sql.
 func WithoutMigration() Option { return func(o *options) { o.noMigration = true } }
 
 // Open connects to a database and creates the tables if necessary. The url is
@@ -106,6 +106,7 @@ func OpenPool(ctx context.Context, pool *pgxpool.Pool, opts ...Option) (*Store, 
 	batched(&s.postponements, s.postpone)
 	batched(&s.keys, s.readKeys)
 	batched(&s.replies, s.findReplies)
+	batched(&s.claims, s.findTaken)
 	s.saves.Size = save.size
 	s.postponements.Split = func(err error) bool { return refused(err) || sqlState(err) == codeLockTimeout }
 	return s, nil
@@ -120,7 +121,7 @@ func batched[K comparable, In, Out any](g *group.Group[K, In, Out], run func(con
 // connections, unless the store was created by [OpenPool].
 func (s *Store) Close() error {
 	for _, g := range []interface{ Close() }{
-		&s.loads, &s.journals, &s.finds, &s.inboxes, &s.postponements, &s.keys, &s.replies, &s.saves,
+		&s.loads, &s.journals, &s.finds, &s.inboxes, &s.postponements, &s.keys, &s.replies, &s.claims, &s.saves,
 	} {
 		g.Close()
 	}

@@ -32,6 +32,7 @@ type Store struct {
 	postponements group.Group[string, state.Message, struct{}]
 	keys          group.Group[cluster.Identity, keysQuery, []state.Reply]
 	replies       group.Group[namedKey, struct{}, state.Reply]
+	claims        group.Group[namedKey, []string, bool]
 }
 
 var (
@@ -128,6 +129,11 @@ func (c save) size() int {
 	for _, e := range c.Events {
 		n += len(e.JSON)
 	}
+	for _, keys := range c.Indexes {
+		for _, key := range keys.Keys {
+			n += len(key)
+		}
+	}
 	for _, m := range c.Posted {
 		n += len(m.Payload.Data)
 	}
@@ -164,7 +170,7 @@ func (s *Store) save(ctx context.Context, batch []*saveCall) error {
 				a.Every.Milliseconds(), a.Each, a.Wake)
 		}
 	}
-	p := newPipeline()
+	p, entries := newSavePipeline(batch)
 	if len(events) > 0 {
 		p.queue(shareEvents, int64(lockEvents))
 	}
@@ -187,6 +193,7 @@ func (s *Store) save(ctx context.Context, batch []*saveCall) error {
 			p.queue(query, with...)
 		}
 	}
+	entries.queue(p, new([]int))
 	if err := s.send(ctx, p); err != nil {
 		return err
 	}

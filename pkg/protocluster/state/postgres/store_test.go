@@ -54,6 +54,8 @@ func TestPostgres(t *testing.T) {
 		"a half-sent batch": halfSentBatch, "a dead connection": deadConnection, "a standby": standby, "PgBouncer": pgBouncer,
 		"a search path": searchPath, "concurrent creation": concurrentCreation, "the documented query": documentedQuery,
 		"an existing pool": existingPool, "adding the effect tables": effectTables,
+		"an index under load": indexUnderLoad, "an index after edits": indexAfterEdits,
+		"an index and an earlier transaction": indexAndEarlierTransaction, "an index without migration": indexWithoutMigration,
 	} {
 		t.Run(name, func(t *testing.T) { test(t, server) })
 	}

@@ -17,7 +17,7 @@ func TestCost(t *testing.T) {
 		require.NoError(t, err)
 		t.Cleanup(func() { _ = s.Close() })
 		s.reader.db.SetMaxOpenConns(1)
-		return storetest.Database{Store: s, Grown: func(bool) {},
+		return storetest.Database{Store: s, Grown: func(bool) {}, Key: "x'01'",
 			Series: "(WITH RECURSIVE s (n) AS (SELECT %d UNION ALL SELECT n + 1 FROM s WHERE n < %d) SELECT n FROM s)",
 			Exec: func(statements string) {
 				_, err := s.writer.db.ExecContext(t.Context(), statements)

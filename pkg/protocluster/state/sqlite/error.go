@@ -41,7 +41,7 @@ func (s *Store) notApplied(err error) error {
 	if err == nil {
 		return nil
 	}
-	if errors.Is(err, errFileLost) {
+	if errors.Is(err, errFileLost) || errors.Is(err, state.ErrDuplicate) {
 		return fmt.Errorf("%w: %w", state.ErrRefused, err)
 	}
 	switch code(err) {

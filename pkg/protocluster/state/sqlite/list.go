@@ -15,9 +15,9 @@ const selectIdentities = `SELECT identity FROM grain_state s WHERE kind = ? AND 
 
 // Identities implements [state.Lister].
 func (s *Store) Identities(ctx context.Context, kind, prefix, after string, limit int) ([]string, error) {
-	found, err := collect(ctx, s.reader.query, scanIdentity, selectIdentities, kind, max(prefix, after), after, schema.PrefixEnd(prefix),
+	found, err := collect(ctx, s.reader.query, scanString, selectIdentities, kind, max(prefix, after), after, schema.PrefixEnd(prefix),
 		max(limit, 0))
 	return found, s.notApplied(err)
 }
 
-func scanIdentity(rows *sql.Rows, identity *string) error { return rows.Scan(identity) }
+func scanString(rows *sql.Rows, s *string) error { return rows.Scan(s) }

@@ -49,7 +49,7 @@ type options struct{ noMigration bool }
 // tables. Open only checks that an administrator has applied the files in this package's
 // schema directory. Without effects.sql, the store works but does not support
 // [state.Post] and [state.Deduplicate]. Without indexes.sql, a large outbox is slow.
-// [Store.Provider] needs membership.sql.
+// [Store.Provider] needs membership.sql, and [state.Index] needs state_indexes.sql.
 func WithoutMigration() Option { return func(o *options) { o.noMigration = true } }
 
 // Open opens the database at path, creating the file and its tables if necessary. Any

@@ -5,6 +5,7 @@ import (
 	"database/sql"
 	"errors"
 	"fmt"
+	"sync/atomic"
 	"time"
 
 	"github.com/protocluster/workshop/pkg/protocluster/actor"
@@ -24,6 +25,8 @@ type Store struct {
 	writes         group.Group[*op, op, state.Record]
 	noEffects      error // why the tables of effects.sql cannot be used
 	indexed        bool  // the indexes of indexes.sql exist
+
+	stateIndexes atomic.Bool // the tables of state_indexes.sql are known to exist
 }
 
 var (
@@ -48,6 +51,11 @@ func (s *Store) write(ctx context.Context, batch []*group.Call[*op, op, state.Re
 	}
 	if s.noEffects == nil {
 		for _, query := range [...]string{insertMessage, deleteMessage, upsertReply} {
+			ready[query] = s.writer.get(ctx, query)
+		}
+	}
+	if s.stateIndexes.Load() {
+		for _, query := range [...]string{selectKeys, insertEntry, deleteEntry, unmarkStale} {
 			ready[query] = s.writer.get(ctx, query)
 		}
 	}
@@ -162,8 +170,8 @@ func (s *Store) save(ctx context.Context, c *state.Change, erase bool) error {
 	return err
 }
 
-// writeAttachments writes the events, reminders, messages and replies of a change. If erase is
-// set, it first erases the existing ones.
+// writeAttachments writes the events, reminders, index entries, messages and replies of a change. If
+// erase is set, it first erases the existing ones.
 func (s *Store) writeAttachments(ctx context.Context, tx transaction, c *state.Change, now string, erase bool) error {
 	if erase {
 		queries := []string{eraseEvents, eraseReminders}
@@ -191,6 +199,11 @@ func (s *Store) writeAttachments(ctx context.Context, tx transaction, c *state.C
 				a.Every.Milliseconds(), a.Each, text(a.Wake))
 		}
 		if err != nil {
+			return err
+		}
+	}
+	for _, keys := range c.Indexes {
+		if err := writeEntries(ctx, tx, c.ID, keys); err != nil {
 			return err
 		}
 	}

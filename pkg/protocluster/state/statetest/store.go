@@ -17,7 +17,8 @@ import (
 )
 
 // TestStore tests the guarantees of [state.Store], and of [state.Eraser],
-// [state.ReminderFinder] and [state.EffectStore] if the store implements them. It calls
+// [state.ReminderFinder], [state.EffectStore], [state.Lister] and [state.IndexStore] if the store
+// implements them. It calls
 // open once per subtest, and open must return an empty store. The subtests run in real time,
 // because most stores use a disk or a network.
 func TestStore(t *testing.T, open func(t testing.TB) state.Store) {
@@ -43,6 +44,10 @@ func TestStore(t *testing.T, open func(t testing.TB) state.Store) {
 		{"a failed message holds back only its own pair", failedMessages},
 		{"replies are stored with a change", replies},
 		{"erasing messages and replies", erasedEffects},
+		{"an index is saved with a change", indexed(indexQueries)},
+		{"building an index", indexed(indexBuild)},
+		{"a change without an index makes it stale", indexed(indexStaleness)},
+		{"a key is claimed only once", indexed(indexClaims)},
 		{"calls respect cancellation", canceledContext},
 	}
 	for _, test := range tests {

@@ -16,32 +16,42 @@ import (
 	"github.com/protocluster/workshop/pkg/protocluster/state"
 )
 
-type account struct{ Cents int64 }
+type account struct {
+	Owner string
+	Cents int64
+}
 
 // Changes returns the time taken by b.N requests that each change an actor's state. Every
 // caller has its own virtual actor and sends one request at a time.
 func Changes(b *testing.B, store state.Store, callers int) time.Duration {
 	b.Helper()
+	return Concurrently(b, callers, accounts(b, store, callers))
+}
+
+// accounts starts a member, and returns a function that changes the state of a caller's virtual actor.
+func accounts(b *testing.B, store state.Store, callers int, opts ...cluster.KindOption) func(caller, i int) error {
+	b.Helper()
 	kind := cluster.NewKind("account", actor.PropsFromFunc(func(ctx actor.Context) {
 		if cents, ok := ctx.Message().(int64); ok {
 			a := state.Of[account](ctx)
-			a.Cents += cents
+			id, _ := cluster.IdentityOf(ctx)
+			a.Owner, a.Cents = id.Identity, a.Cents+cents
 			ctx.Respond(a.Cents)
 		}
-	}), state.Keep(store, state.Type[account]{}))
+	}), append([]cluster.KindOption{state.Keep(store, state.Type[account]{})}, opts...)...)
 	config := cluster.Configure("measure", test.NewTestProvider(test.NewInMemAgent()), disthash.New(),
 		remote.Configure("127.0.0.1", 0), cluster.WithKinds(kind), cluster.WithRequestTimeout(time.Minute))
 	node := cluster.New(actor.NewSystem(), config)
 	if err := node.Join(b.Context()); err != nil {
 		b.Fatal(err)
 	}
-	defer node.Close()
+	b.Cleanup(func() { _ = node.Close() })
 	change := func(caller, _ int) error {
 		_, err := cluster.Request[int64](context.WithoutCancel(b.Context()), node, kind.ID(fmt.Sprint(caller)), int64(1))
 		return err
 	}
 	concurrently(b, callers, callers, change) // activate the actors before timing
-	return Concurrently(b, callers, change)
+	return change
 }
 
 // Concurrently returns the time taken by b.N calls of f, divided among the given number

@@ -77,3 +77,11 @@ const HasData = `(s.state IS NOT NULL OR s.version > s.taken AND (SELECT e.versi
 func PrefixEnd(prefix string) string {
 	return prefix + strings.Repeat(string(unicode.MaxRune), 251) // longer than any identity
 }
+
+// ErrNoStateIndexes means that the tables of schema/state_indexes.sql are missing. They too are optional.
+var ErrNoStateIndexes = errors.New("the database lacks the tables for indexes; " +
+	"apply state_indexes.sql from the store package's schema directory")
+
+// IndexReady is an SQL condition that is true if the index named $2 of the kind $1 has all of its entries.
+const IndexReady = `(EXISTS (SELECT 1 FROM grain_index WHERE kind = $1 AND name = $2 AND built)
+	AND NOT EXISTS (SELECT 1 FROM grain_index_stale WHERE kind = $1 AND name = $2))`

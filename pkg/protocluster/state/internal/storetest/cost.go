@@ -24,6 +24,8 @@ type Database struct {
 	Pages func() int // returns the number of pages read since the last call
 	// Series is a table of the numbers n from %d to %d.
 	Series string
+	// Key is the literal for an index key whose only byte is 1.
+	Key string
 	// Grown is called after rows have been added, and is told whether they are the first.
 	Grown func(first bool)
 }
@@ -82,6 +84,7 @@ func TestCost(t *testing.T, open func(t *testing.T) Database) {
 		})
 	}
 	t.Run("identities", func(t *testing.T) { compare(t, addIdentities, identityCalls) })
+	t.Run("an index", func(t *testing.T) { compare(t, addEntries, indexCalls) })
 }
 
 type call struct {
@@ -146,6 +149,9 @@ func identityCalls(db Database, round int) []call {
 		{"a fencing Load", func(ctx context.Context) error { return second(db.Load(readingAhead(ctx), id, actor.Token{Epoch: 1})) }},
 		{"Save", func(ctx context.Context) error { return db.Save(ctx, change(0)) }},
 		{"a repeated Save", func(ctx context.Context) error { return db.Save(ctx, change(0)) }},
+		{"Identities", func(ctx context.Context) error {
+			return second(db.Store.(state.Lister).Identities(ctx, id.Kind, "", "5", 20))
+		}},
 		{"Journal", func(ctx context.Context) error { return second(db.Journal(ctx, id, 0, 1000)) }},
 		{"Feed", func(ctx context.Context) error { return second(db.Feed(ctx, id.Kind, 0, 100)) }},
 		{"Feed of another kind", func(ctx context.Context) error { return second(db.Feed(ctx, "other", 0, 100)) }},

@@ -1,0 +1,18 @@
+package grains
+
+import (
+	"context"
+	"errors"
+)
+
+// The errors of indexes, which package state exports and the gateway converts to status codes.
+var (
+	ErrDuplicate     = errors.New("another identity has the same key in a unique index")
+	ErrIndexNotReady = errors.New("the index is not ready")
+	ErrInvalidPaging = errors.New("invalid paging")
+)
+
+// A Preparer is the value of [StateKey]. It has work to do before its kind serves requests.
+type Preparer interface {
+	Prepare(ctx context.Context) error
+}

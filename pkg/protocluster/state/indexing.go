@@ -1,0 +1,137 @@
+package state
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+
+	"github.com/protocluster/workshop/pkg/protocluster/actor"
+)
+
+// An indexing tracks the keys of one activation's state. Its methods do nothing if it is nil, as it is for a kind
+// without indexes. A list of keys has one element for each index, or is nil if a Keys function has panicked.
+type indexing struct {
+	indexes []*index
+
+	taken   []IndexKeys // as of the last step; only the actor uses it
+	stored  []IndexKeys // as of the last save
+	written bool        // this activation has saved them, so the store's entries are known to be right
+}
+
+// indexKeysOf returns the keys of a state in each of the indexes.
+func indexKeysOf(indexes []*index, value any) ([]IndexKeys, error) {
+	var all []IndexKeys
+	for _, ix := range indexes {
+		keys, err := ix.keysOf(value)
+		if err != nil {
+			return nil, err
+		}
+		all = append(all, IndexKeys{Name: ix.Name, Keys: keys})
+	}
+	return all, nil
+}
+
+// newIndexing returns the indexing of a state that has just been loaded.
+func newIndexing(indexes []*index, value any) *indexing {
+	if len(indexes) == 0 {
+		return nil
+	}
+	keys, _ := indexKeysOf(indexes, value) // the actor starts anyway, so that a handler can repair the state
+	return &indexing{indexes: indexes, taken: keys, stored: keys}
+}
+
+// next returns the keys of a changed state, and claims those that are new in a unique index.
+func (n *indexing) next(value any) ([]IndexKeys, error) {
+	keys, err := indexKeysOf(n.indexes, value)
+	for i := range keys {
+		if n.indexes[i].unique {
+			keys[i].Claimed = slices.DeleteFunc(slices.Clone(keys[i].Keys), func(key string) (had bool) {
+				if n.taken != nil {
+					_, had = slices.BinarySearch(n.taken[i].Keys, key)
+				}
+				return had
+			})
+		}
+	}
+	return keys, err
+}
+
+// forSave returns the Indexes of a change that leads to the given keys, or that leaves the state alone if they are nil.
+func (n *indexing) forSave(keys []IndexKeys) []IndexKeys {
+	if n == nil {
+		return nil
+	}
+	var all []IndexKeys
+	for i := range max(len(keys), len(n.stored)) {
+		if keys == nil {
+			all = append(all, IndexKeys{Name: n.stored[i].Name, Keys: n.stored[i].Keys})
+		} else {
+			all = append(all, keys[i])
+		}
+		all[i].Unchanged = n.written && slices.Equal(all[i].Keys, n.stored[i].Keys)
+	}
+	return all
+}
+
+// saved records that the result of forSave has been stored.
+func (n *indexing) saved(keys []IndexKeys) {
+	if n != nil {
+		n.stored, n.written = keys, keys != nil
+	}
+}
+
+func claims(keys []IndexKeys) bool {
+	return slices.ContainsFunc(keys, func(k IndexKeys) bool { return len(k.Claimed) > 0 })
+}
+
+// index computes the keys of a step that has changed the state and will be saved. It marks the state as
+// broken if they cannot be stored.
+//
+// A duplicate is found here, while the step can still be undone like any other invalid one. The store's own
+// constraint decides only between simultaneous claims. That stops the loser's activation, so a step with a
+// claim shares its save with no other.
+func (x *sealing) index() {
+	s, w := x.step, &x.state
+	if w.index == nil || !x.checked || !s.saves || x.broken != nil || x.encoded.sum == w.sum && !w.draft.erase && len(w.draft.events) == 0 {
+		return
+	}
+	if message := s.Message; !message.End(x.facts).Keep {
+		return
+	}
+	if x.keys, x.broken = w.index.next(w.value); !claims(x.keys) {
+		return
+	}
+	if x.commitWaiting(); x.failed() != nil {
+		return
+	}
+	for i, keys := range x.keys {
+		switch err := x.client.checkClaims(s.ctx, x.indexes[i], keys.Claimed); {
+		case errors.Is(err, ErrDuplicate), errors.Is(err, ErrIndexNotReady):
+			x.broken = fmt.Errorf("%w: %q", err, keys.Name)
+			return
+		case err != nil:
+			x.unchecked = fmt.Errorf("%w: check the unique index %q: %w", actor.ErrNotDelivered, keys.Name, err)
+			return
+		}
+	}
+}
+
+// checkClaims returns ErrDuplicate if another identity has one of the keys, and ErrIndexNotReady if that is unknown.
+func (sc *storeClient) checkClaims(ctx context.Context, ix *index, keys []string) error {
+	if len(keys) == 0 {
+		return nil
+	}
+	if !ix.caughtUp.Load() {
+		return ErrIndexNotReady
+	}
+	var taken bool
+	err := sc.call(ctx, func(ctx context.Context) (err error) {
+		taken, err = sc.store.(IndexStore).Taken(ctx, sc.id, ix.Name, keys)
+		return err
+	})
+	if err == nil && taken {
+		return ErrDuplicate
+	}
+	return err
+}

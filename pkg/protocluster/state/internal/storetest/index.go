@@ -1,0 +1,187 @@
+package storetest
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"math/rand/v2"
+	"slices"
+	"strings"
+	"sync"
+	"testing"
+
+	"github.com/protocluster/workshop/pkg/protocluster/actor"
+	"github.com/protocluster/workshop/pkg/protocluster/state"
+)
+
+// tag is the index of these checks. The only key of an identity is its state.
+func tag() state.IndexID { return state.IndexID{Kind: "account", Name: "tag"} }
+
+// catchUp builds the index and brings its stale identities up to date, as a member would.
+func catchUp(ctx context.Context, s state.IndexStore) error {
+	progress, err := s.OpenIndex(ctx, tag())
+	var names []string
+	if err == nil && progress.Built {
+		names, err = s.Stale(ctx, tag(), "", 1000)
+	} else if err == nil {
+		names, err = s.Identities(ctx, "account", "", "", 1000)
+	}
+	var batch []state.Reindexed
+	for _, name := range names {
+		id := account(0)
+		id.Identity = name
+		r, loadErr := s.Load(ctx, id, actor.Token{})
+		err = errors.Join(err, loadErr)
+		batch = append(batch, state.Reindexed{Identity: name, Version: r.Version, Keys: strings.Fields(string(r.State.JSON))})
+	}
+	if err != nil {
+		return err
+	}
+	return s.Reindex(ctx, tag(), batch, state.IndexProgress{Built: true})
+}
+
+// checkEntries returns an error unless the index has exactly one entry for each of n identities, under its state.
+func checkEntries(ctx context.Context, s state.IndexStore, n int) error {
+	entries, err := s.Entries(ctx, state.IndexQuery{IndexID: tag(), End: "\xff", Limit: 1000})
+	if err == nil && (len(entries) != n || slices.ContainsFunc(entries, func(e state.IndexEntry) bool {
+		return e.Key != string(e.Record.State.JSON)
+	})) {
+		return fmt.Errorf("the index claims to be ready, but its entries are wrong: %v", entries)
+	}
+	return err
+}
+
+// TestIndexUnderLoad creates and repairs an index while identities are saved with and without it. Whenever the index
+// is ready, it must be right. The store must be empty.
+func TestIndexUnderLoad(t testing.TB, s state.IndexStore) {
+	t.Helper()
+	const writers, saves = 8, 60
+	ctx := t.Context()
+	save := func(i, from int, key string, indexes ...state.IndexKeys) {
+		c := &state.Change{ID: account(i), Writer: 1, From: uint64(from), Version: uint64(from + 1), Indexes: indexes,
+			State: state.Value{Type: 1, JSON: []byte(key)}}
+		err := s.Save(ctx, c)
+		for errors.Is(err, actor.ErrNotDelivered) && !errors.Is(err, state.ErrRefused) && !errors.Is(err, state.ErrStale) {
+			err = s.Save(ctx, c) // a lock timed out, or the transaction could not be serialized
+		}
+		if err != nil {
+			t.Error(err)
+		}
+	}
+	for i := range writers {
+		save(i, 0, "0")
+	}
+	opened, written := make(chan struct{}), make(chan struct{})
+	var writing, indexing sync.WaitGroup
+	for i := range writers {
+		writing.Go(func() {
+			random, last := rand.New(rand.NewPCG(1, uint64(i))), "" //nolint:gosec // a reproducible workload
+			for from := 1; from < saves; from++ {
+				key := fmt.Sprint(random.IntN(3))
+				if from == saves/3 {
+					<-opened
+				}
+				if from < saves/3 || random.IntN(10) == 0 {
+					save(i, from, key)
+					last = ""
+					continue
+				}
+				save(i, from, key, state.IndexKeys{Name: "tag", Keys: []string{key}, Unchanged: key == last})
+				last = key
+			}
+		})
+	}
+	open := sync.OnceFunc(func() { close(opened) })
+	for range 2 {
+		indexing.Go(func() {
+			for done := false; !done; open() {
+				select {
+				case <-written:
+					done = true
+				default:
+				}
+				err := catchUp(ctx, s)
+				if err == nil {
+					err = checkEntries(ctx, s, writers)
+				}
+				if err != nil && !errors.Is(err, state.ErrIndexNotReady) && (!errors.Is(err, actor.ErrNotDelivered) || errors.Is(err, state.ErrRefused)) {
+					t.Error(err)
+					done = true
+				}
+			}
+		})
+	}
+	writing.Wait()
+	close(written)
+	indexing.Wait()
+	must(t, catchUp(ctx, s))
+	must(t, checkEntries(ctx, s, writers))
+}
+
+// TestIndexAfterEdits checks that an index follows changes that are made with SQL. The store must be empty.
+func TestIndexAfterEdits(t testing.TB, s state.IndexStore, exec func(statements string), deleteAll string) {
+	t.Helper()
+	must(t, catchUp(t.Context(), s))
+	for _, edit := range []struct {
+		sql   string
+		ready bool
+		n     int
+	}{
+		{`INSERT INTO grain_state (kind, identity, version, epoch, counter, writer, type, state, taken, changed)
+			VALUES ('account', 'a', 1, 0, 0, 0, 1, '1', 1, '2001-01-01'), ('account', 'b', 1, 0, 0, 0, 1, '1', 1, '2001-01-01')`, false, 2},
+		{`UPDATE grain_state SET state = '2', version = version + 1 WHERE identity = 'a'`, false, 2},
+		{`UPDATE grain_state SET epoch = 2`, true, 2},
+		{`UPDATE grain_state SET identity = 'c' WHERE identity = 'a'`, false, 2},
+		{`UPDATE grain_state SET state = '3' WHERE identity = 'b'; DELETE FROM grain_state WHERE identity = 'b'`, true, 1},
+		{deleteAll, true, 0},
+	} {
+		exec(edit.sql)
+		if err := checkEntries(t.Context(), s, edit.n); edit.ready && err != nil || !edit.ready && !errors.Is(err, state.ErrIndexNotReady) {
+			t.Fatalf("after %s: %v, want ready = %t", edit.sql, err, edit.ready)
+		}
+		must(t, catchUp(t.Context(), s))
+		must(t, checkEntries(t.Context(), s, edit.n))
+	}
+	if taken, err := s.Taken(t.Context(), account(0), "tag", []string{"1", "2", "3"}); err != nil || taken {
+		t.Errorf("Taken = %t, %v, want no key to be left", taken, err)
+	}
+}
+
+// addEntries adds identities that all have the same key.
+func addEntries(db Database, series string) {
+	db.Exec(strings.NewReplacer("SERIES", series, "KEY", db.Key).Replace(`
+		INSERT INTO grain_state (kind, identity, version, epoch, counter, writer, type, state, taken, changed)
+			SELECT 'account', n, 0, 0, 0, 0, 1, NULL, 0, '2001-01-01' FROM SERIES;
+		INSERT INTO grain_index_entry SELECT 'account', 'tag', KEY, n, false FROM SERIES;`))
+}
+
+func indexCalls(db Database, round int) []call {
+	s, id := db.Store.(state.IndexStore), account(-1-round)
+	save := func(from uint64, key string) func(ctx context.Context) error {
+		return func(ctx context.Context) error {
+			return s.Save(ctx, &state.Change{ID: id, Writer: 1, From: from, Version: from + 1, State: state.Value{Type: 1, JSON: []byte(`1`)},
+				Indexes: []state.IndexKeys{{Name: "tag", Keys: []string{key}, Claimed: []string{key}}}})
+		}
+	}
+	page := func(q state.IndexQuery) func(ctx context.Context) error {
+		q.IndexID, q.Limit = tag(), 21
+		return func(ctx context.Context) error { return second(s.Entries(ctx, q)) }
+	}
+	return []call{
+		{"building", func(ctx context.Context) error { return catchUp(ctx, s) }},
+		{"a first page", page(state.IndexQuery{Key: "\x01", End: "\x01\x00"})},
+		{"a later page", page(state.IndexQuery{Key: "\x01", Identity: "5", End: "\x01\x00"})},
+		{"a descending page", page(state.IndexQuery{Descending: true, Key: "\x01", Identity: "5", End: "\x01"})},
+		{"an empty range", page(state.IndexQuery{End: "\x01"})},
+		{"an empty descending range", page(state.IndexQuery{Descending: true, Key: "\x01"})},
+		{"Taken", func(ctx context.Context) error { return second(s.Taken(ctx, id, "tag", []string{"\x00", "\x01"})) }},
+		{"a new key", save(0, "a"+id.Identity)},
+		{"a changed key", save(1, "b"+id.Identity)},
+		{"Reindex", func(ctx context.Context) error {
+			return s.Reindex(ctx, tag(), []state.Reindexed{{Identity: id.Identity, Version: 2, Keys: []string{"c"}}}, state.IndexProgress{})
+		}},
+		{"Erase", func(ctx context.Context) error {
+			return db.Erase(ctx, &state.Change{ID: id, Writer: 1, From: 2, Version: 3})
+		}},
+	}
+}

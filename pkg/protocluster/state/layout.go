@@ -1,0 +1,82 @@
+package state
+
+import (
+	"context"
+	"fmt"
+	"reflect"
+	"slices"
+	"sync"
+
+	"github.com/protocluster/workshop/pkg/protocluster/cluster"
+)
+
+// A layout is a Format without its type parameter. It reads stored state without activating it.
+type layout struct {
+	codec   *codec
+	journal *journal // nil unless the kind stores events
+}
+
+func layoutOf[T any](f Format[T]) (layout, error) {
+	if f == nil {
+		f = Type[T]{}
+	}
+	return f.layout()
+}
+
+func (t Type[T]) layout() (layout, error) {
+	c, err := t.codec()
+	return layout{codec: c}, err
+}
+
+// equals reports whether l and other read the same data, as far as that can be known without calling them.
+func (l layout) equals(other layout) bool {
+	same := func(a, b *codec) bool {
+		return reflect.TypeOf(a.fresh()) == reflect.TypeOf(b.fresh()) && a.version == b.version &&
+			(a.lift == nil) == (b.lift == nil) && (a.variants == nil) == (b.variants == nil)
+	}
+	return same(l.codec, other.codec) && (l.journal == nil) == (other.journal == nil) &&
+		(l.journal == nil || same(l.journal.events, other.journal.events))
+}
+
+// read returns the state of id at the version of r.
+func (l layout) read(ctx context.Context, store Store, id cluster.Identity, r Record) (value any, err error) {
+	defer func() {
+		if v := recover(); v != nil { // in Lift or Apply
+			err = fmt.Errorf("%w: panic: %v", errUnreadable, v)
+		}
+		if err != nil {
+			err = fmt.Errorf("read %q: %w", id, err)
+		}
+	}()
+	if l.journal != nil {
+		h := history{journal: l.journal, client: &storeClient{backend: &backend{store: store}, place: place{id: id}}}
+		return h.restore(ctx, r)
+	}
+	if value, err = l.codec.read(r.State); err != nil {
+		return nil, fmt.Errorf("%w: %w", errUnreadable, err)
+	}
+	return value, nil
+}
+
+// readers is the number of identities that are read at a time. A store may combine those calls.
+const readers = 64
+
+// readEach calls read with each number below n, and returns the first error.
+func readEach(n int, read func(i int) error) error {
+	errs := make([]error, n)
+	var reading sync.WaitGroup
+	for first := range min(n, readers) {
+		reading.Go(func() {
+			for i := first; i < n; i += readers {
+				if errs[i] = read(i); errs[i] != nil {
+					return
+				}
+			}
+		})
+	}
+	reading.Wait()
+	if i := slices.IndexFunc(errs, func(err error) bool { return err != nil }); i >= 0 {
+		return errs[i]
+	}
+	return nil
+}

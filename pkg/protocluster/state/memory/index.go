@@ -1,0 +1,169 @@
+package memory
+
+import (
+	"bytes"
+	"cmp"
+	"context"
+	"fmt"
+	"maps"
+	"slices"
+
+	"github.com/protocluster/workshop/pkg/protocluster/cluster"
+	"github.com/protocluster/workshop/pkg/protocluster/state"
+)
+
+var _ state.IndexStore = (*Store)(nil)
+
+// An index holds the entries of a state.Index.
+type index struct {
+	state.IndexProgress
+
+	keys    map[string][]string        // by identity
+	holders map[string]map[string]bool // by key and identity: whether the key is claimed
+	stale   map[string]bool
+}
+
+// replace replaces the entries of an identity.
+func (ix *index) replace(identity string, keys, claimed []string) {
+	for _, key := range ix.keys[identity] {
+		if _, kept := slices.BinarySearch(keys, key); !kept {
+			if delete(ix.holders[key], identity); len(ix.holders[key]) == 0 {
+				delete(ix.holders, key)
+			}
+		}
+	}
+	for _, key := range keys {
+		if ix.holders[key] == nil {
+			ix.holders[key] = make(map[string]bool)
+		}
+		ix.holders[key][identity] = ix.holders[key][identity] || slices.Contains(claimed, key)
+	}
+	ix.keys[identity] = slices.Clone(keys)
+	delete(ix.stale, identity)
+}
+
+// held reports whether an identity other than the given one has one of the keys, or has claimed one if onlyClaims is set.
+func (ix *index) held(identity string, keys []string, onlyClaims bool) bool {
+	for _, key := range keys {
+		for holder, claimed := range ix.holders[key] {
+			if holder != identity && (claimed || !onlyClaims) {
+				return true
+			}
+		}
+	}
+	return false
+}
+
+// checkClaims returns an error if c claims a key that another identity has claimed.
+func (s *Store) checkClaims(c *state.Change) error {
+	for _, keys := range c.Indexes {
+		if ix := s.indexes[state.IndexID{Kind: c.ID.Kind, Name: keys.Name}]; ix != nil && ix.held(c.ID.Identity, keys.Claimed, true) {
+			return fmt.Errorf("%w: %w: %q", state.ErrRefused, state.ErrDuplicate, keys.Name)
+		}
+	}
+	return nil
+}
+
+// applyIndexes updates all indexes of the kind of c.
+func (s *Store) applyIndexes(c *state.Change) {
+	for id, ix := range s.indexes {
+		switch i := slices.IndexFunc(c.Indexes, func(keys state.IndexKeys) bool { return keys.Name == id.Name }); {
+		case id.Kind != c.ID.Kind:
+		case i >= 0 && c.Indexes[i].Unchanged: // as in the SQL stores, so that tests notice if the flag is wrong
+		case i >= 0:
+			ix.replace(c.ID.Identity, c.Indexes[i].Keys, c.Indexes[i].Claimed)
+		case !c.Keep && c.State.JSON == nil:
+			ix.replace(c.ID.Identity, nil, nil)
+		default:
+			ix.stale[c.ID.Identity] = true
+		}
+	}
+}
+
+// inIndex calls f with an index and the store's lock, subject to the injected faults.
+func (s *Store) inIndex(ctx context.Context, id state.IndexID, f func(ix *index) error) error {
+	return s.fault.do(ctx, false, func() error {
+		if s.indexes[id] == nil {
+			return state.ErrIndexNotReady
+		}
+		return f(s.indexes[id])
+	}, &s.mu)
+}
+
+// OpenIndex implements [state.IndexStore].
+func (s *Store) OpenIndex(ctx context.Context, id state.IndexID) (p state.IndexProgress, err error) {
+	err = s.fault.do(ctx, false, func() error {
+		if s.indexes[id] == nil {
+			s.indexes[id] = &index{keys: map[string][]string{}, holders: map[string]map[string]bool{}, stale: map[string]bool{}}
+		}
+		p = s.indexes[id].IndexProgress
+		return nil
+	}, &s.mu)
+	return p, err
+}
+
+// Stale implements [state.IndexStore].
+func (s *Store) Stale(ctx context.Context, id state.IndexID, after string, limit int) (stale []string, err error) {
+	err = s.inIndex(ctx, id, func(ix *index) error {
+		stale = slices.DeleteFunc(slices.Sorted(maps.Keys(ix.stale)), func(identity string) bool { return identity <= after })
+		return nil
+	})
+	return stale[:min(len(stale), limit)], err
+}
+
+// Reindex implements [state.IndexStore].
+func (s *Store) Reindex(ctx context.Context, id state.IndexID, identities []state.Reindexed, progress state.IndexProgress) error {
+	return s.inIndex(ctx, id, func(ix *index) error {
+		for _, i := range identities {
+			switch e := s.entries[cluster.Identity{Kind: id.Kind, Identity: i.Identity}]; {
+			case e == nil || e.Version != i.Version:
+			case i.Failed:
+				ix.stale[i.Identity] = true
+			default:
+				ix.replace(i.Identity, i.Keys, nil)
+			}
+		}
+		ix.Scanned, ix.Built = max(ix.Scanned, progress.Scanned), ix.Built || progress.Built
+		return nil
+	})
+}
+
+// Taken implements [state.IndexStore].
+func (s *Store) Taken(ctx context.Context, id cluster.Identity, name string, keys []string) (taken bool, err error) {
+	err = s.inIndex(ctx, state.IndexID{Kind: id.Kind, Name: name}, func(ix *index) error {
+		taken = ix.held(id.Identity, keys, false)
+		return nil
+	})
+	return taken, err
+}
+
+// Entries implements [state.IndexStore].
+func (s *Store) Entries(ctx context.Context, q state.IndexQuery) (found []state.IndexEntry, err error) {
+	order := func(a, b state.IndexEntry) int {
+		if q.Descending {
+			a, b = b, a
+		}
+		return cmp.Or(cmp.Compare(a.Key, b.Key), cmp.Compare(a.Identity, b.Identity))
+	}
+	err = s.inIndex(ctx, q.IndexID, func(ix *index) error {
+		if !ix.Built || len(ix.stale) > 0 {
+			return state.ErrIndexNotReady
+		}
+		for key, holders := range ix.holders {
+			for identity := range holders {
+				e := state.IndexEntry{Key: key, Identity: identity}
+				if (key < q.End) != q.Descending && order(e, state.IndexEntry{Key: q.Key, Identity: q.Identity}) > 0 {
+					found = append(found, e)
+				}
+			}
+		}
+		slices.SortFunc(found, order)
+		found = found[:min(len(found), q.Limit)]
+		for i, e := range found {
+			found[i].Record = s.entries[cluster.Identity{Kind: q.Kind, Identity: e.Identity}].Record
+			found[i].Record.State.JSON = bytes.Clone(found[i].Record.State.JSON)
+		}
+		return nil
+	})
+	return found, err
+}

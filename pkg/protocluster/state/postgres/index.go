@@ -1,0 +1,108 @@
+package postgres
+
+import (
+	"context"
+	_ "embed" // for stateIndexesSchema
+	"fmt"
+	"strings"
+
+	"github.com/jackc/pgx/v5"
+
+	"github.com/protocluster/workshop/pkg/protocluster/cluster"
+	"github.com/protocluster/workshop/pkg/protocluster/state"
+	"github.com/protocluster/workshop/pkg/protocluster/state/internal/group"
+	"github.com/protocluster/workshop/pkg/protocluster/state/internal/schema"
+)
+
+//go:embed schema/state_indexes.sql
+var stateIndexesSchema string
+
+var _ state.IndexStore = (*Store)(nil)
+
+const (
+	// excludeSaves makes sure that no save commits later without having seen a new index. See grain_index_watch.
+	excludeSaves = `SET LOCAL lock_timeout = '400ms'; LOCK TABLE grain_index IN EXCLUSIVE MODE;
+		UPDATE grain_index SET built = true WHERE kind = ''`
+	selectProgress = `SELECT scanned, built FROM grain_index WHERE kind = $1 AND name = $2`
+	selectStale    = `SELECT identity FROM grain_index_stale WHERE kind = $1 AND name = $2 AND identity > $3 ORDER BY identity LIMIT $4`
+	selectTaken    = `SELECT q.n FROM unnest($1::bigint[], $2::text[], $3::text[], $4::text[], $5::bytea[]) AS q (n, kind, identity, name, key),
+		LATERAL (SELECT FROM grain_index_entry e WHERE e.kind = q.kind AND e.name = q.name AND e.key BETWEEN q.key AND q.key
+			AND e.identity <> q.identity ORDER BY e.key, e.identity LIMIT 1) e`
+	// selectEntries begins with a row without a key if the index is not ready. Being one statement, it has one snapshot.
+	selectEntries = `SELECT NULL, '', 0, 0, NULL, 0, now(), 0 WHERE NOT ` + schema.IndexReady + `
+		UNION ALL SELECT e.key, e.identity, s.* FROM (SELECT key, identity FROM grain_index_entry
+			WHERE kind = $1 AND name = $2 AND (key, identity) > ($3, $4) AND key < $5 ORDER BY key ASC, identity ASC LIMIT $6) e,
+		LATERAL (SELECT version, type, state::text, taken, changed, writer FROM grain_state
+			WHERE kind = $1 AND identity = e.identity LIMIT 1) s`
+)
+
+// OpenIndex implements [state.IndexStore]. It creates the tables of state_indexes.sql if they are missing, or
+// returns an error if the store was opened with [WithoutMigration].
+func (s *Store) OpenIndex(ctx context.Context, index state.IndexID) (state.IndexProgress, error) {
+	found, err := query(ctx, s, pgx.RowToStructByPos[state.IndexProgress], selectProgress, index.Kind, index.Name)
+	if len(found) > 0 {
+		return found[0], nil
+	}
+	if sqlState(err) == codeNoTable {
+		if s.noMigration {
+			return state.IndexProgress{}, fmt.Errorf("%w: %w", state.ErrRefused, schema.ErrNoStateIndexes)
+		}
+		err = classify(migrateOptional(ctx, s.pool, true, optionalTables{"grain_index", stateIndexesSchema, schema.ErrNoStateIndexes}))
+	}
+	if err != nil {
+		return state.IndexProgress{}, err
+	}
+	return state.IndexProgress{}, classify(withSchemaLock(ctx, s.pool, func(tx pgx.Tx) error {
+		_, err := tx.Exec(ctx, excludeSaves)
+		if err == nil {
+			_, err = tx.Exec(ctx, `INSERT INTO grain_index VALUES ($1, $2) ON CONFLICT DO NOTHING`, pgx.QueryExecModeExec, index.Kind, index.Name)
+		}
+		return err
+	}))
+}
+
+// Stale implements [state.IndexStore].
+func (s *Store) Stale(ctx context.Context, index state.IndexID, after string, limit int) ([]string, error) {
+	return query(ctx, s, pgx.RowTo[string], selectStale, index.Kind, index.Name, after, limit)
+}
+
+// Taken implements [state.IndexStore].
+func (s *Store) Taken(ctx context.Context, id cluster.Identity, index string, keys []string) (bool, error) {
+	if len(keys) == 0 {
+		return false, nil
+	}
+	return s.claims.Do(ctx, namedKey{id, index}, keys)
+}
+
+func (s *Store) findTaken(ctx context.Context, batch []*group.Call[namedKey, []string, bool]) error {
+	var keys columns
+	for i, c := range batch {
+		for _, key := range c.In {
+			keys.add(int64(i), c.Key.id.Kind, c.Key.id.Identity, c.Key.name, []byte(key))
+		}
+	}
+	taken, err := query(ctx, s, pgx.RowTo[int], selectTaken, keys...)
+	for _, i := range taken {
+		batch[i].Out = true
+	}
+	return err
+}
+
+// Entries implements [state.IndexStore]. On a read replica, it reflects the changes that have reached the replica.
+func (s *Store) Entries(ctx context.Context, q state.IndexQuery) ([]state.IndexEntry, error) {
+	statement := selectEntries
+	if q.Descending {
+		statement = strings.NewReplacer(") > (", ") < (", "key < ", "key >= ", " ASC", " DESC").Replace(statement)
+	}
+	entries, err := query(ctx, s, func(row pgx.CollectableRow) (e state.IndexEntry, err error) {
+		var key []byte
+		r := &e.Record
+		err = row.Scan(&key, &e.Identity, &r.Version, &r.State.Type, &r.State.JSON, &r.Taken, &r.Changed, &r.Writer)
+		e.Key = string(key)
+		return e, err
+	}, statement, q.Kind, q.Name, []byte(q.Key), q.Identity, []byte(q.End), q.Limit)
+	if sqlState(err) == codeNoTable || len(entries) > 0 && entries[0].Identity == "" {
+		return nil, state.ErrIndexNotReady
+	}
+	return entries, err
+}

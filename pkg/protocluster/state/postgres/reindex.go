@@ -1,0 +1,139 @@
+package postgres
+
+import (
+	"context"
+	"fmt"
+	"slices"
+	"time"
+
+	"github.com/jackc/pgx/v5"
+
+	"github.com/protocluster/workshop/pkg/protocluster/cluster"
+	"github.com/protocluster/workshop/pkg/protocluster/state"
+)
+
+const (
+	// readCommitted lets a transaction see the entries that the previous holder of a row's lock wrote. It must come first.
+	readCommitted = `SET transaction_isolation = 'read committed'`
+	// declareIndexes tells the trigger which indexes the transaction maintains.
+	declareIndexes = `SELECT set_config('protocluster.indexed', $1::text[]::text, true)`
+	// replaceEntries replaces the entries of each input q whose row has the given version, and the given writer unless that
+	// is -1. The keys of the nth input are the rows of k with that n. Waiting for a row could deadlock with a batch of
+	// saves, so the statement returns the numbers of the inputs that were locked instead.
+	replaceEntries = `WITH q AS (
+			SELECT * FROM unnest($1::text[], $2::text[], $3::bigint[], $4::bigint[], $5::text[], $6::boolean[])
+				WITH ORDINALITY AS q (kind, identity, version, writer, name, failed, n)
+		), k AS (
+			SELECT * FROM unnest($7::bigint[], $8::text[], $9::text[], $10::bytea[], $11::text[], $12::boolean[])
+				AS k (n, kind, name, key, identity, claimed)
+		), a AS (
+			SELECT q.* FROM q, LATERAL (` + rowOfInput + ` FOR NO KEY UPDATE SKIP LOCKED) s
+		), removed AS (
+			DELETE FROM grain_index_entry WHERE ctid = ANY (ARRAY(SELECT e.ctid FROM a, LATERAL (
+				SELECT ctid, name, key FROM grain_index_entry e WHERE e.kind = a.kind AND e.identity BETWEEN a.identity AND a.identity
+				ORDER BY e.identity OFFSET 0) e
+			WHERE e.name = a.name AND NOT a.failed AND (a.n, e.key) NOT IN (SELECT n, key FROM k)))
+		), added AS (
+			INSERT INTO grain_index_entry SELECT kind, name, key, identity, claimed FROM k WHERE n = ANY (ARRAY(SELECT n FROM a))
+			ORDER BY kind, name, key ON CONFLICT (kind, name, key, identity) DO NOTHING
+		), fresh AS (
+			DELETE FROM grain_index_stale t USING a
+			WHERE t.kind = ANY (ARRAY[a.kind]) AND t.name = a.name AND t.identity = a.identity AND NOT a.failed
+		), stale AS (
+			INSERT INTO grain_index_stale SELECT kind, name, identity FROM a WHERE failed ON CONFLICT DO NOTHING
+		)
+		SELECT n FROM (SELECT * FROM q WHERE n <> ALL (ARRAY(SELECT n FROM a)) OFFSET 0) q, LATERAL (` + rowOfInput + ` LIMIT 1) s`
+	rowOfInput = `SELECT FROM grain_state s
+		WHERE s.kind = q.kind AND s.identity = q.identity AND s.version = q.version AND q.writer IN (-1, s.writer)`
+	recordProgress = `UPDATE grain_index SET scanned = greatest(scanned, $3), built = $4 WHERE kind = $1 AND name = $2 AND NOT built`
+)
+
+// A replacement is the input of replaceEntries.
+type replacement struct {
+	inputs, keys columns
+	n            int64
+}
+
+func (r *replacement) add(id cluster.Identity, version uint64, writer int64, keys state.IndexKeys, failed bool) {
+	r.n++
+	r.inputs.add(id.Kind, id.Identity, int64(version), writer, keys.Name, failed)
+	claimed := make(map[string]bool, len(keys.Claimed))
+	for _, key := range keys.Claimed {
+		claimed[key] = true
+	}
+	for _, key := range keys.Keys {
+		r.keys.add(r.n, id.Kind, keys.Name, []byte(key), id.Identity, claimed[key])
+	}
+}
+
+// queue adds the statement to p if it has any input. Once p has been sent, *locked holds its result.
+func (r *replacement) queue(p *pipeline, locked *[]int) {
+	if r.keys == nil {
+		r.keys = make(columns, 6) // a NULL array has no rows
+	}
+	if r.n > 0 {
+		queueRows(p, locked, pgx.RowTo[int], replaceEntries, slices.Concat(r.inputs, r.keys)...)
+	}
+}
+
+// newSavePipeline returns the pipeline for a batch, and the entries to write at its end. It declares the indexes that all
+// changes of their kind maintain.
+func newSavePipeline(batch []*saveCall) (p *pipeline, r replacement) {
+	if !slices.ContainsFunc(batch, func(c *saveCall) bool { return len(c.In.Indexes) > 0 }) {
+		return newPipeline(), r
+	}
+	changes, declared := make(map[string]int), make(map[state.IndexID]int)
+	for _, c := range batch {
+		changes[c.Key.Kind]++
+		for _, keys := range c.In.Indexes {
+			declared[state.IndexID{Kind: c.Key.Kind, Name: keys.Name}]++
+		}
+	}
+	var maintained []string
+	for index, n := range declared {
+		if n == changes[index.Kind] {
+			maintained = append(maintained, index.Kind+"/"+index.Name)
+		}
+	}
+	for _, c := range batch {
+		for _, keys := range c.In.Indexes {
+			// For any other index, the trigger marks even these identities as stale, and writing their entries undoes that.
+			if !keys.Unchanged || declared[state.IndexID{Kind: c.Key.Kind, Name: keys.Name}] < changes[c.Key.Kind] {
+				r.add(c.Key, c.In.Version, int64(c.In.Writer), keys, false)
+			}
+		}
+	}
+	p = newPipeline(readCommitted)
+	p.queue(declareIndexes, maintained)
+	return p, r
+}
+
+// Reindex implements [state.IndexStore].
+func (s *Store) Reindex(ctx context.Context, index state.IndexID, identities []state.Reindexed, progress state.IndexProgress) error {
+	for len(identities) > 0 {
+		var r replacement
+		for _, i := range identities {
+			r.add(cluster.Identity{Kind: index.Kind, Identity: i.Identity}, i.Version, -1, state.IndexKeys{Name: index.Name, Keys: i.Keys}, i.Failed)
+		}
+		var locked []int
+		p := newPipeline(readCommitted)
+		r.queue(p, &locked)
+		if err := s.send(ctx, p); err != nil {
+			return err
+		}
+		var rest []state.Reindexed
+		for _, n := range locked {
+			rest = append(rest, identities[n-1])
+		}
+		if identities = rest; len(rest) == 0 {
+			break
+		}
+		select {
+		case <-time.After(10 * time.Millisecond):
+		case <-ctx.Done():
+			return fmt.Errorf("another session has locked %s/%s; end its transaction: %w", index.Kind, rest[0].Identity, context.Cause(ctx))
+		}
+	}
+	_, err := s.exec(ctx, recordProgress, index.Kind, index.Name, progress.Scanned, progress.Built)
+	return err
+}

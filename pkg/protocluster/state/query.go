@@ -1,0 +1,200 @@
+package state
+
+import (
+	"cmp"
+	"context"
+	"encoding/base64"
+	"errors"
+	"fmt"
+	"slices"
+	"strings"
+
+	"github.com/protocluster/workshop/pkg/protocluster/actor"
+	"github.com/protocluster/workshop/pkg/protocluster/cluster"
+	"github.com/protocluster/workshop/pkg/protocluster/internal/bridge"
+	"github.com/protocluster/workshop/pkg/protocluster/internal/grains"
+)
+
+// Paging selects one page of a query's results. Its fields may come from an untrusted caller.
+type Paging struct {
+	// Limit is the most results on the page. Zero means 100, and more than 1,000 means 1,000.
+	Limit int
+	// After is the Next of the previous page of the same query. The default is the first page.
+	After string
+	// Descending reverses the order. [List] does not support it.
+	Descending bool
+}
+
+// ErrInvalidPaging means that a [Paging] has a negative limit, or a cursor that is not from the same query.
+var ErrInvalidPaging = grains.ErrInvalidPaging
+
+// A Page holds some of a query's results.
+type Page[T any] struct {
+	Items []Item[T]
+	// Next is the cursor of the next page, or empty if this is the last. It is safe to use in a URL, never
+	// expires, and reveals the key and identity of the last item.
+	Next string
+}
+
+// An Item is a stored identity. Its State is a copy, so modifying it has no effect.
+type Item[T any] struct {
+	ID    cluster.Identity
+	State *T
+}
+
+// Find returns the identities that have the given key, ordered by identity. It reads them from store and
+// activates nothing. Each page reflects every change that was acknowledged before the call, and none that is
+// uncommitted. If the index may be incomplete, Find returns [ErrIndexNotReady].
+func (ix Index[T, K]) Find(ctx context.Context, store Store, key K, p Paging) (Page[T], error) {
+	return ix.query(ctx, store, p, func() (from, to string) { return encodeIndexKey(key), encodeIndexKey(key) + "\x00" })
+}
+
+// Range is like [Index.Find], but returns the identities whose key is at least from and less than to, ordered
+// by key and then by identity. A nil bound is no bound. An identity appears once for each such key.
+func (ix Index[T, K]) Range(ctx context.Context, store Store, from, to *K, p Paging) (Page[T], error) {
+	bound := func(key *K, none string) string {
+		if key == nil {
+			return none
+		}
+		return encodeIndexKey(*key)
+	}
+	return ix.query(ctx, store, p, func() (string, string) { return bound(from, keyFormat), bound(to, keysEnd) })
+}
+
+// query calls bounds only once it knows that keys can be encoded.
+func (ix Index[T, K]) query(ctx context.Context, store Store, p Paging, bounds func() (from, to string)) (page Page[T], err error) {
+	own, err := ix.index()
+	switch indexes, supported := store.(IndexStore); {
+	case err != nil:
+	case !supported || isNil(store):
+		err = errNoIndexStore
+	default:
+		from, to := bounds()
+		page, err = readPage[T](ctx, ix.Kind, p, from, to, func(q IndexQuery) ([]found, error) { return own.find(ctx, indexes, q) })
+	}
+	if err != nil {
+		return Page[T]{}, fmt.Errorf("state: query the index %q of kind %q: %w", ix.Name, ix.Kind, err)
+	}
+	return page, nil
+}
+
+// List returns the stored identities of a kind in byte order, without activating them. It needs no index,
+// but store must be a [Lister]. The format is the [Type] or [Journal] that the kind is stored with.
+func List[T any](ctx context.Context, store Store, kind string, format Format[T], p Paging) (page Page[T], err error) {
+	l, err := layoutOf(format)
+	switch _, supported := store.(Lister); {
+	case err != nil:
+	case !supported || isNil(store):
+		err = errors.New("the store does not implement state.Lister")
+	case p.Descending:
+		err = fmt.Errorf("%w: a list cannot be descending; use an index", ErrInvalidPaging)
+	default:
+		page, err = readPage[T](ctx, kind, p, "", keyFormat, func(q IndexQuery) ([]found, error) { return l.list(ctx, store, kind, q) })
+	}
+	if err != nil {
+		return Page[T]{}, fmt.Errorf("state: list kind %q: %w", kind, err)
+	}
+	return page, nil
+}
+
+// A found is a result of a query. Its value is nil if it has been deleted since, or is the extra result
+// that shows that there is another page.
+type found struct {
+	key, identity string
+	value         any
+}
+
+// readPage returns a page of the results with keys in [from, to). The query that it passes to read asks for one
+// extra result.
+func readPage[T any](ctx context.Context, kind string, p Paging, from, to string, read func(IndexQuery) ([]found, error)) (Page[T], error) {
+	q, err := p.query(from, to)
+	if err != nil {
+		return Page[T]{}, err
+	}
+	if handler, ok := actor.FromContext(ctx); ok {
+		defer handler.System().Internal(bridge.Key{}).Yield(ctx)()
+	}
+	results, err := read(q)
+	for attempt := 1; attempt < 3 && errors.Is(err, errUnreadable); attempt++ { // a journal may have been erased while it was read
+		results, err = read(q)
+	}
+	if err != nil {
+		if calls := grains.CallsOf(ctx); calls != nil { // a handler that passes the error on must run again for a retry
+			calls.Ended(actor.ErrNotDelivered, true)
+		}
+		return Page[T]{}, err
+	}
+	var page Page[T]
+	if len(results) == q.Limit {
+		results = results[:q.Limit-1]
+		last := results[len(results)-1]
+		page.Next = base64.RawURLEncoding.EncodeToString([]byte(last.identity + "\x00" + last.key))
+	}
+	for _, r := range results {
+		if r.value != nil {
+			page.Items = append(page.Items, Item[T]{cluster.Identity{Kind: kind, Identity: r.identity}, r.value.(*T)})
+		}
+	}
+	return page, nil
+}
+
+// query returns the query for the page and one extra result. A cursor cannot lead outside [from, to).
+func (p Paging) query(from, to string) (IndexQuery, error) {
+	q := IndexQuery{Descending: p.Descending, Key: from, End: to, Limit: min(cmp.Or(p.Limit, 100), 1000) + 1}
+	if p.Descending {
+		q.Key, q.End = to, from
+	}
+	if p.Limit < 0 {
+		return q, fmt.Errorf("%w: the limit is %d; use 0 for the default", ErrInvalidPaging, p.Limit)
+	}
+	if p.After == "" {
+		return q, nil
+	}
+	cursor, err := base64.RawURLEncoding.DecodeString(p.After)
+	var ok bool
+	q.Identity, q.Key, ok = strings.Cut(string(cursor), "\x00")
+	if err != nil || !ok || q.Key < from || q.Key >= to || checkIdentity(cluster.Identity{Identity: q.Identity}) != nil {
+		return q, fmt.Errorf("%w: the cursor is not from this query; start again without one", ErrInvalidPaging)
+	}
+	return q, nil
+}
+
+var errOtherKeys = errors.New("the index was built with a different Keys function; give it a new Name, so that it is built again")
+
+func (ix *index) find(ctx context.Context, store IndexStore, q IndexQuery) ([]found, error) {
+	q.IndexID = ix.IndexID
+	entries, err := store.Entries(ctx, q)
+	if err != nil {
+		return nil, err
+	}
+	results := make([]found, len(entries))
+	return results, readEach(min(len(entries), q.Limit-1), func(i int) error {
+		e := entries[i]
+		value, err := ix.read(ctx, store, cluster.Identity{Kind: ix.Kind, Identity: e.Identity}, e.Record)
+		if err != nil {
+			return err
+		}
+		results[i] = found{e.Key, e.Identity, value}
+		keys, err := ix.keysOf(value)
+		if _, matches := slices.BinarySearch(keys, e.Key); !matches {
+			return cmp.Or(err, errOtherKeys)
+		}
+		return nil
+	})
+}
+
+func (l layout) list(ctx context.Context, store Store, kind string, q IndexQuery) ([]found, error) {
+	identities, err := store.(Lister).Identities(ctx, kind, "", q.Identity, q.Limit)
+	if err != nil {
+		return nil, err
+	}
+	results := make([]found, len(identities))
+	return results, readEach(min(len(identities), q.Limit-1), func(i int) error {
+		id := cluster.Identity{Kind: kind, Identity: identities[i]}
+		r, err := store.Load(ctx, id, actor.Token{})
+		if results[i].identity = id.Identity; err == nil && (r.State.JSON != nil || l.journal != nil && r.Version > r.Taken) {
+			results[i].value, err = l.read(ctx, store, id, r)
+		}
+		return err
+	})
+}

@@ -1,0 +1,167 @@
+package sqlite
+
+import (
+	"context"
+	"database/sql"
+	_ "embed" // for stateIndexesSchema
+	"errors"
+	"fmt"
+	"strings"
+
+	"github.com/protocluster/workshop/pkg/protocluster/cluster"
+	"github.com/protocluster/workshop/pkg/protocluster/state"
+	"github.com/protocluster/workshop/pkg/protocluster/state/internal/schema"
+)
+
+//go:embed schema/state_indexes.sql
+var stateIndexesSchema string
+
+var _ state.IndexStore = (*Store)(nil)
+
+const (
+	hasStateIndexes = `SELECT name FROM sqlite_schema WHERE name = 'grain_index'`
+	selectProgress  = `SELECT scanned, built FROM grain_index WHERE kind = ? AND name = ?`
+	recordProgress  = `UPDATE grain_index SET scanned = max(scanned, ?3), built = ?4 WHERE kind = ?1 AND name = ?2 AND NOT built`
+	selectStale     = `SELECT identity FROM grain_index_stale WHERE kind = ? AND name = ? AND identity > ? ORDER BY identity LIMIT ?`
+	selectHolder    = `SELECT identity FROM grain_index_entry WHERE kind = ? AND name = ? AND key = ? AND identity <> ? LIMIT 1`
+	// selectEntries begins with a row without a key if the index is not ready. Being one statement, it has one snapshot.
+	selectEntries = `SELECT NULL, '', 0, 0, NULL, 0, '1970-01-01', 0 WHERE NOT ` + schema.IndexReady + `
+		UNION ALL SELECT * FROM (SELECT key, e.identity, version, type, state, taken, changed, writer
+		FROM grain_index_entry e CROSS JOIN grain_state s ON s.kind = e.kind AND s.identity = e.identity
+		WHERE e.kind = $1 AND name = $2 AND (key, e.identity) > ($3, $4) AND key < $5 ORDER BY key ASC, e.identity ASC LIMIT $6)`
+
+	selectKeys  = `SELECT key FROM grain_index_entry INDEXED BY grain_index_identity WHERE kind = ? AND name = ? AND identity = ?`
+	insertEntry = `INSERT INTO grain_index_entry (kind, name, identity, key, claimed) VALUES (?, ?, ?, ?, ?)`
+	deleteEntry = `DELETE FROM grain_index_entry WHERE kind = ? AND name = ? AND identity = ? AND key = ?`
+	markStale   = `INSERT OR IGNORE INTO grain_index_stale (kind, name, identity) VALUES (?, ?, ?)`
+	unmarkStale = `DELETE FROM grain_index_stale WHERE kind = ? AND name = ? AND identity = ?`
+)
+
+// OpenIndex implements [state.IndexStore]. It creates the tables of state_indexes.sql if they are missing, or
+// returns an error if the store was opened with [WithoutMigration].
+func (s *Store) OpenIndex(ctx context.Context, index state.IndexID) (state.IndexProgress, error) {
+	found, err := collect(ctx, s.reader.query, func(rows *sql.Rows, p *state.IndexProgress) error { return rows.Scan(&p.Scanned, &p.Built) },
+		selectProgress, index.Kind, index.Name)
+	if len(found) > 0 {
+		s.stateIndexes.Store(true)
+		return found[0], nil
+	}
+	if missing := s.lacksStateIndexes(ctx, err); missing && s.noMigration {
+		return state.IndexProgress{}, fmt.Errorf("%w: %w", state.ErrRefused, schema.ErrNoStateIndexes)
+	} else if err != nil && !missing {
+		return state.IndexProgress{}, s.notApplied(err)
+	}
+	_, err = s.do(ctx, func(ctx context.Context, tx transaction) (none state.Record, err error) {
+		tables, err := collect(ctx, tx.query, scanString, hasStateIndexes)
+		if err == nil && len(tables) == 0 {
+			_, err = tx.ExecContext(ctx, stateIndexesSchema)
+		}
+		if err == nil {
+			_, err = tx.exec(ctx, `INSERT OR IGNORE INTO grain_index (kind, name) VALUES (?, ?)`, index.Kind, index.Name)
+		}
+		return none, err
+	})
+	s.stateIndexes.CompareAndSwap(false, err == nil)
+	return state.IndexProgress{}, err
+}
+
+// lacksStateIndexes reports whether a query failed with err because the tables of state_indexes.sql are missing.
+func (s *Store) lacksStateIndexes(ctx context.Context, err error) bool {
+	if code(err) != codeError {
+		return false
+	}
+	tables, err := collect(ctx, s.reader.query, scanString, hasStateIndexes)
+	return err == nil && len(tables) == 0
+}
+
+// Stale implements [state.IndexStore].
+func (s *Store) Stale(ctx context.Context, index state.IndexID, after string, limit int) ([]string, error) {
+	found, err := collect(ctx, s.reader.query, scanString, selectStale, index.Kind, index.Name, after, limit)
+	return found, s.notApplied(err)
+}
+
+// Reindex implements [state.IndexStore].
+func (s *Store) Reindex(ctx context.Context, index state.IndexID, identities []state.Reindexed, progress state.IndexProgress) error {
+	_, err := s.do(ctx, func(ctx context.Context, tx transaction) (none state.Record, err error) {
+		for _, i := range identities {
+			found, err := collect(ctx, tx.query, scanEntry, selectState, index.Kind, i.Identity)
+			switch {
+			case err != nil, len(found) == 0, found[0].Version != i.Version:
+			case i.Failed:
+				_, err = tx.exec(ctx, markStale, index.Kind, index.Name, i.Identity)
+			default:
+				err = writeEntries(ctx, tx, cluster.Identity{Kind: index.Kind, Identity: i.Identity}, state.IndexKeys{Name: index.Name, Keys: i.Keys})
+			}
+			if err != nil {
+				return none, err
+			}
+		}
+		_, err = tx.exec(ctx, recordProgress, index.Kind, index.Name, progress.Scanned, progress.Built)
+		return none, err
+	})
+	return err
+}
+
+// writeEntries replaces the entries of id in one index.
+func writeEntries(ctx context.Context, tx transaction, id cluster.Identity, keys state.IndexKeys) error {
+	if _, err := tx.exec(ctx, unmarkStale, id.Kind, keys.Name, id.Identity); err != nil || keys.Unchanged {
+		return err
+	}
+	stored, err := collect(ctx, tx.query, scanString, selectKeys, id.Kind, keys.Name, id.Identity)
+	if err != nil {
+		return err
+	}
+	missing := make(map[string]bool, len(keys.Keys)) // whether each is claimed
+	for _, key := range keys.Keys {
+		missing[key] = false
+	}
+	for _, key := range keys.Claimed {
+		missing[key] = true
+	}
+	for _, key := range stored {
+		if _, kept := missing[key]; kept {
+			delete(missing, key)
+		} else if _, err := tx.exec(ctx, deleteEntry, id.Kind, keys.Name, id.Identity, []byte(key)); err != nil {
+			return err
+		}
+	}
+	for key, claimed := range missing {
+		if _, err := tx.exec(ctx, insertEntry, id.Kind, keys.Name, id.Identity, []byte(key), claimed); code(err) == codeConstraint {
+			return fmt.Errorf("%w: %q", state.ErrDuplicate, keys.Name)
+		} else if err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// Taken implements [state.IndexStore].
+func (s *Store) Taken(ctx context.Context, id cluster.Identity, index string, keys []string) (bool, error) {
+	for _, key := range keys {
+		holders, err := collect(ctx, s.reader.query, scanString, selectHolder, id.Kind, index, []byte(key), id.Identity)
+		if err != nil || len(holders) > 0 {
+			return err == nil, s.notApplied(err)
+		}
+	}
+	return false, nil
+}
+
+// Entries implements [state.IndexStore].
+func (s *Store) Entries(ctx context.Context, q state.IndexQuery) ([]state.IndexEntry, error) {
+	statement := selectEntries
+	if q.Descending {
+		statement = strings.NewReplacer(") > (", ") < (", "key < ", "key >= ", " ASC", " DESC").Replace(statement)
+	}
+	entries, err := collect(ctx, s.reader.query, func(rows *sql.Rows, e *state.IndexEntry) error {
+		var key []byte
+		var changed string
+		r := &e.Record
+		err := rows.Scan(&key, &e.Identity, &r.Version, &r.State.Type, &r.State.JSON, &r.Taken, &changed, &r.Writer)
+		e.Key = string(key)
+		return errors.Join(err, parseTime(changed, &r.Changed))
+	}, statement, q.Kind, q.Name, []byte(q.Key), q.Identity, []byte(q.End), q.Limit)
+	if len(entries) > 0 && entries[0].Identity == "" || s.lacksStateIndexes(ctx, err) {
+		return nil, state.ErrIndexNotReady
+	}
+	return entries, s.notApplied(err)
+}

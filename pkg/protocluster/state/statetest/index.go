@@ -1,0 +1,193 @@
+package statetest
+
+import (
+	"errors"
+	"fmt"
+	"slices"
+	"sync"
+
+	"github.com/protocluster/workshop/pkg/protocluster/state"
+)
+
+// An indexSuite tests one index, named "tag".
+type indexSuite struct {
+	*suite
+
+	store state.IndexStore
+	id    state.IndexID
+}
+
+// indexed adapts a test of an index, which is open but not built.
+func indexed(test func(s indexSuite)) func(s *suite) {
+	return func(s *suite) {
+		store, ok := s.Store.(state.IndexStore)
+		if !ok {
+			s.Skip("the store does not implement state.IndexStore")
+		}
+		x := indexSuite{s, store, state.IndexID{Kind: "account", Name: "tag"}}
+		x.wantNotReady()
+		x.wantProgress(state.IndexProgress{})
+		test(x)
+	}
+}
+
+// tagged is like step, but maintains the index.
+func tagged(name string, from uint64, keys ...string) *state.Change {
+	c := step(name, from, fmt.Sprint(from+1))
+	c.Indexes = []state.IndexKeys{{Name: "tag", Keys: keys}}
+	return c
+}
+
+func claiming(name string, from uint64, keys ...string) *state.Change {
+	c := tagged(name, from, keys...)
+	c.Indexes[0].Claimed = keys
+	return c
+}
+
+func (s indexSuite) reindex(p state.IndexProgress, identities ...state.Reindexed) {
+	s.Helper()
+	if err := s.store.Reindex(s.Context(), s.id, identities, p); err != nil {
+		s.Fatalf("Reindex = %v", err)
+	}
+}
+
+func (s indexSuite) wantProgress(want state.IndexProgress) {
+	s.Helper()
+	if got, err := s.store.OpenIndex(s.Context(), s.id); err != nil || got != want {
+		s.Fatalf("OpenIndex = %+v, %v, want %+v", got, err, want)
+	}
+}
+
+func (s indexSuite) wantNotReady(stale ...string) {
+	s.Helper()
+	if got, err := s.store.Entries(s.Context(), state.IndexQuery{IndexID: s.id, End: "\xff", Limit: 9}); !errors.Is(err, state.ErrIndexNotReady) {
+		s.Fatalf("Entries = %v, %v, want ErrIndexNotReady", got, err)
+	}
+	if len(stale) == 0 {
+		return
+	}
+	for i, after := range append([]string{""}, stale...) {
+		want := stale[i:min(i+2, len(stale))]
+		if got, err := s.store.Stale(s.Context(), s.id, after, 2); err != nil || !slices.Equal(got, want) {
+			s.Fatalf("Stale(after %q) = %q, %v, want %q", after, got, err, want)
+		}
+	}
+}
+
+// wantEntries checks the result of q. Each entry is written as its key, identity and version.
+func (s indexSuite) wantEntries(q state.IndexQuery, want ...string) {
+	s.Helper()
+	q.IndexID = s.id
+	entries, err := s.store.Entries(s.Context(), q)
+	var got []string
+	for _, e := range entries {
+		got = append(got, fmt.Sprintf("%s %s %d", e.Key, e.Identity, e.Record.Version))
+		if r := e.Record; string(r.State.JSON) != fmt.Sprint(r.Taken) || r.State.Type != 1 || r.Writer != 1 {
+			s.Errorf("the entry of %s has the record %+v, which was not saved", e.Identity, r)
+		}
+	}
+	if err != nil || !slices.Equal(got, want) {
+		s.Fatalf("Entries(%+v) = %q, %v, want %q", q, got, err, want)
+	}
+}
+
+func (s indexSuite) wantAll(want ...string) {
+	s.Helper()
+	s.wantEntries(state.IndexQuery{End: "\xff", Limit: 100}, want...)
+}
+
+func indexQueries(s indexSuite) {
+	s.reindex(state.IndexProgress{Built: true})
+	other := tagged("eve", 0, "b")
+	other.ID.Kind = "accounts"
+	for _, c := range []*state.Change{tagged("bob", 0, "a", "b"), tagged("Zoe", 0, "b", "b\x00'\xfe"), tagged("ada", 0, "b", "c"), other} {
+		s.save(c)
+	}
+	s.wantAll("a bob 1", "b Zoe 1", "b ada 1", "b bob 1", "b\x00'\xfe Zoe 1", "c ada 1")
+	s.wantEntries(state.IndexQuery{Key: "b", End: "b\x00", Limit: 2}, "b Zoe 1", "b ada 1")
+	s.wantEntries(state.IndexQuery{Key: "b", Identity: "ada", End: "c", Limit: 9}, "b bob 1", "b\x00'\xfe Zoe 1")
+	s.wantEntries(state.IndexQuery{Descending: true, Key: "c", End: "b", Limit: 2}, "b\x00'\xfe Zoe 1", "b bob 1")
+	s.wantEntries(state.IndexQuery{Descending: true, Key: "b", Identity: "bob", End: "b", Limit: 9}, "b ada 1", "b Zoe 1")
+
+	moved, unchanged := tagged("bob", 1, "a", "d"), tagged("ada", 1, "b", "c")
+	unchanged.Indexes[0].Unchanged = true
+	for _, c := range []*state.Change{moved, moved, unchanged, tagged("Zoe", 1)} {
+		s.save(c)
+	}
+	lost := tagged("bob", 1, "lost")
+	lost.Writer = 2
+	s.wantStale(lost)
+	s.wantAll("a bob 2", "b ada 2", "c ada 2", "d bob 2")
+}
+
+func indexBuild(s indexSuite) {
+	s.save(tagged("ada", 0, "old"))
+	s.save(tagged("bob", 0, "old"))
+	s.save(tagged("bob", 1, "saved"))
+	s.reindex(state.IndexProgress{Scanned: "bob"}, state.Reindexed{Identity: "ada", Version: 1, Keys: []string{"built"}},
+		state.Reindexed{Identity: "bob", Version: 1, Keys: []string{"late"}}, state.Reindexed{Identity: "none", Version: 1, Keys: []string{"x"}})
+	s.reindex(state.IndexProgress{Scanned: "ada"})
+	s.wantProgress(state.IndexProgress{Scanned: "bob"})
+	s.wantNotReady()
+	s.reindex(state.IndexProgress{Scanned: "bob", Built: true})
+	s.reindex(state.IndexProgress{Scanned: "ada"})
+	s.wantProgress(state.IndexProgress{Scanned: "bob", Built: true})
+	s.wantAll("built ada 1", "saved bob 2")
+
+	s.reindex(state.IndexProgress{}, state.Reindexed{Identity: "ada", Version: 1, Failed: true},
+		state.Reindexed{Identity: "bob", Version: 1, Failed: true})
+	s.wantNotReady("ada")
+}
+
+func indexStaleness(s indexSuite) {
+	s.reindex(state.IndexProgress{Built: true})
+	second := tagged("dan", 0, "d")
+	second.Indexes[0].Name = "other"
+	for _, c := range []*state.Change{tagged("ada", 0, "a"), tagged("eve", 0, "e"), step("ada", 1, `2`), step("bob", 0, `1`), second} {
+		s.save(c)
+	}
+	s.wantNotReady("ada", "bob", "dan")
+	s.reindex(state.IndexProgress{}, state.Reindexed{Identity: "ada", Version: 1, Keys: []string{"late"}})
+	s.wantNotReady("ada", "bob", "dan")
+	s.reindex(state.IndexProgress{}, state.Reindexed{Identity: "ada", Version: 2, Keys: []string{"A"}})
+	s.save(tagged("bob", 1, "b"))
+	s.save(&state.Change{ID: identity("dan"), Writer: 2, From: 1, Version: 2})
+	s.wantAll("A ada 2", "b bob 2", "e eve 1")
+	if eraser, ok := s.Store.(state.Eraser); ok {
+		if err := eraser.Erase(s.Context(), &state.Change{ID: identity("eve"), Writer: 2, From: 1, Version: 2}); err != nil {
+			s.Fatal(err)
+		}
+		s.wantAll("A ada 2", "b bob 2")
+	}
+}
+
+func indexClaims(s indexSuite) {
+	s.reindex(state.IndexProgress{Built: true})
+	first := claiming("ada", 0, "a")
+	s.save(first)
+	s.save(first)
+	s.save(tagged("ada", 1, "a", "b"))
+	if err := s.Save(s.Context(), claiming("bob", 0, "a", "c")); !errors.Is(err, state.ErrDuplicate) || !errors.Is(err, state.ErrRefused) {
+		s.Fatalf("Save of a duplicate = %v, want ErrDuplicate and ErrRefused", err)
+	}
+	s.wantState("bob", 0, "")
+	for query, want := range map[[2]string]bool{{"bob", "a"}: true, {"bob", "b"}: true, {"ada", "a"}: false, {"ada", "c"}: false} {
+		if got, err := s.store.Taken(s.Context(), identity(query[0]), "tag", []string{"", query[1]}); err != nil || got != want {
+			s.Errorf("Taken%q = %v, %v, want %v", query, got, err, want)
+		}
+	}
+	s.save(tagged("ada", 2))
+	s.save(claiming("bob", 0, "a"))
+
+	errs := make([]error, 40)
+	var all sync.WaitGroup
+	for i := range errs {
+		all.Go(func() { errs[i] = s.Save(s.Context(), claiming(fmt.Sprint("rival", i), 0, fmt.Sprint("key", i%20))) })
+	}
+	all.Wait()
+	for i := range 20 {
+		if a, b := errs[i], errs[i+20]; (a == nil) == (b == nil) || !errors.Is(errors.Join(a, b), state.ErrDuplicate) {
+			s.Errorf("two claims of one key = %v and %v, want one success and one ErrDuplicate", a, b)
+		}
+	}
+}
