@@ -4,6 +4,7 @@ package main
 
 import (
 	"flag"
+	"net/http"
 	"time"
 
 	"github.com/protocluster/workshop/chapters/capstone/payments"
@@ -24,10 +25,15 @@ func main() {
 		f.StringVar(&provider, "payments", "", "`URL` of the payment provider; if empty, a fake runs in this process")
 		f.DurationVar(&holdFor, "hold", 10*time.Minute, "how long an unpaid seat is held")
 	}
+	var env theater.Env
 	kinds := func(store state.Store) []cluster.Kind {
-		env := theater.Env{Store: store, Payments: payments.At(provider), HoldFor: holdFor}
-		return append(boxoffice.Kinds(env), resale.Kinds(env)...)
+		env = theater.Env{Store: store, Payments: payments.At(provider), HoldFor: holdFor}
+		return append(boxoffice.IndexTickets(boxoffice.Kinds(env)), resale.Kinds(env)...)
+	}
+	routes := func(mux *http.ServeMux, node *cluster.Cluster) {
+		web.Routes(mux, node)
+		mux.HandleFunc("GET /tickets", func(w http.ResponseWriter, r *http.Request) { boxoffice.Tickets(env.Store, w, r) })
 	}
 	types := remote.WithTypes(resale.Messages()...)
-	service.Main("boxoffice", kinds, service.WithFlags(flags), service.WithRemote(types), service.WithRoutes(web.Routes))
+	service.Main("boxoffice", kinds, service.WithFlags(flags), service.WithRemote(types), service.WithRoutes(routes))
 }

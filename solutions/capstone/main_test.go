@@ -35,6 +35,7 @@ func TestBoxOffice_KeepsBookingAfterKillAndHidesSteps(t *testing.T) {
 			t.Log(lines.Text())
 		}
 		expect(t, http.MethodGet, url, "<title>Box office")
+		expect(t, http.MethodGet, url+"tickets?customer=ann", `"tickets":[]`)
 		expect(t, http.MethodPost, url+"boxoffice.Show/Book", want)
 		for _, step := range []string{"Show/Settle", "ShowSteps/Settle", "Wallet/Pay", "WalletSteps/Pay"} {
 			expectNotServed(t, url+"boxoffice."+step)
