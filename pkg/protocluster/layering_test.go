@@ -98,10 +98,10 @@ var layers = []layer{
 	{pkg: "cluster/gateway", ours: []string{"actor", "remote", "cluster", "cluster/grain", "cluster/internal/grpcstatus", "internal/grains", "internal/logs"}, modules: []string{protobuf, grpc, "connectrpc.com/connect", shared + "grainoptions", shared + "textfile"}},
 	{pkg: "cluster/gateway/internal/gen/", ours: []string{"cluster", "cluster/grain/"}, modules: []string{protobuf, grpc}},
 	{pkg: "cluster/pubsub", ours: []string{"actor", "remote", "cluster", "internal/gen/", "internal/grains", "internal/logs", "internal/membership", "internal/wire"}, modules: []string{protobuf}},
-	{pkg: "dashboard/internal/journal", ours: []string{"actor", "cluster", "internal/background", "internal/gen/", "internal/grains", "internal/tally"}},
+	{pkg: "dashboard/internal/journal", ours: []string{"actor", "cluster", "internal/background", "internal/gen/", "internal/grains", "internal/inspect", "internal/tally"}},
 	{
 		pkg:     "dashboard",
-		ours:    []string{"actor", "remote", "cluster", "dashboard/internal/", "internal/background", "internal/latest", "internal/tally", "internal/inspect", "internal/gen/"},
+		ours:    []string{"actor", "remote", "cluster", "dashboard/internal/", "internal/background", "internal/grains", "internal/latest", "internal/tally", "internal/inspect", "internal/gen/"},
 		modules: []string{grpc, "golang.org/x/net/netutil"},
 	},
 	{pkg: "admin", ours: []string{"internal/gen/"}, modules: []string{grpc}},

@@ -46,6 +46,10 @@ func (i internals) Busy(pid *PID) bool { return i.s.busy(pid) }
 
 func (i internals) Queued(pid *PID) int { return i.s.queued(pid) }
 
+// Waited returns how long the message of c was in the mailbox, or zero if that was not measured. Only the
+// actor may call it.
+func (i internals) Waited(c Context) time.Duration { return c.cell.waited() }
+
 func (i internals) Resume(pid *PID) { i.s.resume(pid) }
 
 func (i internals) Suspend(pid *PID) { i.s.suspend(pid) }

@@ -141,14 +141,14 @@ func (c *cell) post(e Envelope) error {
 	if !free && c.checkFrom.enabled() {
 		unchecked = min(room, c.checkFrom.unchecked(e.Sender))
 	}
-	err := c.user.Push(e.Message, attached{e.Sender, e.Meta}, unchecked)
+	err := c.user.Push(c.stamp(e.Message), attached{e.Sender, e.Meta}, unchecked)
 	if unchecked < room && errors.Is(err, mpsc.ErrFull) {
 		item, rejected := c.ensureMeter().screen(e)
 		if rejected != nil {
 			c.waiting.Add(-1)
 			return rejected
 		}
-		if err = c.user.Push(item, attached{e.Sender, e.Meta}, room); err != nil {
+		if err = c.user.Push(c.stamp(item), attached{e.Sender, e.Meta}, room); err != nil {
 			c.release(item)
 		}
 	}

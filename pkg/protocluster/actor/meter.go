@@ -64,10 +64,11 @@ type windows struct {
 	ahead  int       // messages still ahead of it
 }
 
-// A weighed is a queued one-way message that counts toward meter.bytes.
+// A weighed is a queued message that counts toward meter.bytes, or whose wait is measured.
 type weighed struct {
 	message any
-	size    int64
+	size    int64         // zero if it does not count
+	arrived time.Duration // see cell.stamped; zero if the wait is not measured
 }
 
 // unwrapped returns the message that was sent, given an item of a mailbox.
@@ -124,7 +125,7 @@ func (m *meter) weigh(message any) (item any, err error) {
 			RetryAfter: minWait,
 		}
 	}
-	return &weighed{message, size}, nil
+	return &weighed{message: message, size: size}, nil
 }
 
 // recheck returns an error if the message at the head of the backlog is a request with too

@@ -102,7 +102,7 @@ func (s *System) RequestFuture(to *PID, message any, timeout time.Duration) *Fut
 // returns the error and also fails the request or publishes a [DeadLetter].
 func (s *System) SendEnvelope(to *PID, e Envelope) error {
 	if c := cellOf(to); c != nil && c.system == s && c.limit == 0 && FutureOf(e.Sender).MarkSent() &&
-		c.user.Push(e.Message, attached{e.Sender, e.Meta}, c.checkFrom.unchecked(e.Sender)) == nil {
+		c.user.Push(c.stamp(e.Message), attached{e.Sender, e.Meta}, c.checkFrom.unchecked(e.Sender)) == nil {
 		c.wake()
 		// This fast path saves most messages two calls. The slow path below handles the
 		// other cases and reports errors.
@@ -227,6 +227,9 @@ func (s *System) receiveRun(id string, run []Envelope) bool {
 	at := func(i int) (any, attached) { return run[i].Message, attached{run[i].Sender, run[i].Meta} }
 	if c == nil || c.limit > 0 {
 		return false
+	}
+	if c.timed() && (len(run) > 1 || c.work.Load() != idle || s.workers.Queue().Delayed()) {
+		at = func(i int) (any, attached) { return c.stamped(run[i].Message), attached{run[i].Sender, run[i].Meta} }
 	}
 	room := defaultMailboxLimit
 	for i := 0; i < len(run) && c.checkFrom.enabled(); i++ {

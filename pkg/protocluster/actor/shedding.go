@@ -72,7 +72,9 @@ func (c *cell) ensureMeter() *meter {
 // release stops counting item toward the byte limit, and returns its message.
 func (c *cell) release(item any) any {
 	if w, ok := item.(*weighed); ok {
-		c.meter.Load().bytes.Add(-w.size)
+		if w.size > 0 {
+			c.meter.Load().bytes.Add(-w.size)
+		}
 		return w.message
 	}
 	return item

@@ -87,6 +87,7 @@ func (n *node) start(ctx context.Context) error {
 	}
 	n.cluster.node.Store(n)
 	inspect.Of(n.cluster).Hottest.Store(new(n.table.Hottest))
+	inspect.Of(n.cluster).Status.Store(new(n.table.Status))
 	n.tasks.Go("view", n.follower.Run)
 	n.tasks.Go("gossip", n.loads.Run)
 	n.tasks.Go("deactivation", n.table.Sweep)

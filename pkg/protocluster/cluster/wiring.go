@@ -135,10 +135,15 @@ func (n *node) shedding(k Kind, stores map[any]*admission.Store) actor.PropsOpti
 		store = cmp.Or(stores[key], admission.NewStore(timeout))
 		stores[key] = store
 	}
+	var timed time.Time
+	if k.Props.Value(inspect.TimersKey{}) != nil {
+		timed = time.Now()
+	}
 	return actor.WithValue(nil, &grains.Shedding{
 		Deadlines: !k.NoLoadShedding,
 		MaxBytes:  cmp.Or(k.MaxQueuedBytes, defaultMaxQueuedBytes),
 		Store:     store,
+		Timed:     timed,
 		Tick:      isTick,
 		Size:      func(message any) int { return wire.SizeOf(n.remote.Types(), message) },
 		Waiting:   func(wait time.Duration) { measured.QueueWait.Observe(int64(wait)) },

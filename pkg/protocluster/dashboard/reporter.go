@@ -72,7 +72,8 @@ func (r *Reporter) Watch(c *cluster.Config) *cluster.Config {
 	d.Kinds = nil
 	for _, k := range c.Kinds {
 		if k.Props != nil {
-			k.Props = k.Props.With(actor.WithReceiverMiddleware(r.journal.Watch))
+			k.Props = k.Props.With(actor.WithReceiverMiddleware(r.journal.Watch), actor.WithReentry(r.journal.Reenter),
+				actor.WithValue(inspect.TimersKey{}, r.journal))
 		}
 		d.Kinds = append(d.Kinds, k)
 	}

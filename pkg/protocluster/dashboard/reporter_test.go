@@ -4,8 +4,11 @@ import (
 	"runtime"
 	"testing"
 
+	"github.com/protocluster/workshop/pkg/protocluster/actor"
 	"github.com/protocluster/workshop/pkg/protocluster/cluster"
 	"github.com/protocluster/workshop/pkg/protocluster/dashboard"
+	"github.com/protocluster/workshop/pkg/protocluster/state"
+	"github.com/protocluster/workshop/pkg/protocluster/state/memory"
 	"github.com/protocluster/workshop/pkg/protocluster/testkit"
 )
 
@@ -36,6 +39,30 @@ func BenchmarkReporter_Request(b *testing.B) {
 			}
 		})
 	}
+}
+
+// BenchmarkReporter_Queued measures the worst case: many callers of one actor with state in memory, so that
+// every request waits in the mailbox and is saved.
+func BenchmarkReporter_Queued(b *testing.B) {
+	kind := cluster.NewKind("user", actor.PropsFromFunc(func(ctx actor.Context) {
+		if ctx.Message() == secret {
+			*state.Of[int](ctx)++
+			ctx.Respond("saved")
+		}
+	}), cluster.Eventual(), state.Keep(memory.New(), state.Type[int]{}))
+	reporter := dashboard.NewReporter(dashboard.ReporterConfig{})
+	c := testkit.NewCluster(b, 1, testkit.WithKinds(kind),
+		testkit.WithConfig(func(_ int, c *cluster.Config) *cluster.Config { return reporter.Watch(c) }))
+	b.Cleanup(c.Close)
+	b.SetParallelism(8)
+	b.ResetTimer()
+	b.RunParallel(func(pb *testing.PB) {
+		for pb.Next() {
+			if _, err := c.Node(0).Request(b.Context(), user(1), secret); err != nil {
+				b.Error(err)
+			}
+		}
+	})
 }
 
 // BenchmarkReporter_Memory measures the memory of 20,000 activations that have handled

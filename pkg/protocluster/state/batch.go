@@ -275,6 +275,7 @@ func (a *activation) commit(entries []*entry) {
 	if !all.empty() {
 		err = a.state.save(last.ctx, all)
 		a.noteLate(entries)
+		a.timeSave(entries, err)
 	}
 	switch {
 	case err == nil:

@@ -49,6 +49,7 @@ type posted struct {
 	grains.Private
 	Message
 
+	decoded any           // what the handler received
 	reply   *actor.Future // stands in for the sender
 	mark    *Message      // replaces the message once it has saved changes
 	marked  bool          // the mark has been saved
@@ -144,6 +145,7 @@ func (a *activation) consume(ctx actor.Context, p *posted, r *request, next acto
 		case err != nil:
 			ctx.Respond(err)
 		default:
+			p.decoded = message
 			next(ctx.WithMessage(message))
 		}
 	})

@@ -38,6 +38,7 @@ type workingCopy struct {
 	before *Value    // a journal's snapshot from before that step, if undo is partial
 
 	replacements map[string]Appointment // by name; see replaceLater
+	timing       saveTiming
 }
 
 // A mark is a working copy at the beginning of a step.
@@ -253,7 +254,8 @@ func (w *workingCopy) save(ctx context.Context, from *changes) error {
 		}
 		return w.client.store.Save(ctx, c)
 	})
-	inspect.Of(w.client.node).Saves.Add(time.Since(began))
+	w.timing.took = time.Since(began)
+	inspect.Of(w.client.node).Saves.Add(w.timing.took)
 	if err != nil {
 		return fmt.Errorf("state: save %s: %w", w.client.id, err)
 	}

@@ -13,6 +13,7 @@ type Shedding struct {
 	MaxBytes  int  // limit on the total size of the queued one-way messages
 
 	Store *admission.Store // nil unless the kind has state
+	Timed time.Time        // if not zero, the wait of each message is measured, relative to this time
 
 	Tick    func(message any) bool   // reports whether a message is the library's own work, which is never dropped
 	Size    func(message any) int    // estimates the memory that a message holds

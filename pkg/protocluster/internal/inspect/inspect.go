@@ -42,6 +42,8 @@ type Node struct {
 	// Hottest returns up to limit of the node's activations that have queued messages,
 	// longest queue first. It is nil until the node has started.
 	Hottest atomic.Pointer[func(ctx context.Context, limit int) []Heat]
+	// Status describes an identity on this node. It is nil until the node has started.
+	Status atomic.Pointer[func(id Identity) Status]
 
 	mu        sync.Mutex
 	databases map[string]Database
@@ -76,6 +78,7 @@ type Reminder struct {
 	Name  string
 	Due   time.Time
 	Every time.Duration // zero unless the reminder repeats
+	Wake  time.Time     // time of the next attempt
 }
 
 // A Message describes a parked outbox message. It omits the payload.

@@ -136,6 +136,7 @@ func (a *Activation) start(ctx actor.Context, next actor.ReceiveFunc) {
 		ctx.System().Internal(bridge.Key{}).Kill(ctx.Self())
 		return
 	}
+	a.table.Failures.unstarted.remove(a.ID)
 	if parked := a.table.Parking.take(a.ID); len(parked) > 0 {
 		ctx.HandleNext(parked) // newer messages are already in the mailbox
 	}

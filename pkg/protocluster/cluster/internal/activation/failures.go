@@ -25,6 +25,8 @@ const (
 type Failures struct {
 	count atomic.Uint64 // total number of failures; lets readers skip the lock while it is 0
 
+	unstarted unstarted
+
 	mu      sync.Mutex
 	records map[Identity]startFailure
 	sweep   int // map size at which expired records are next removed
@@ -41,6 +43,7 @@ func (s *startFailure) over(now time.Time) bool { return now.Sub(s.until) > 2*ma
 
 // add records a failed start of id.
 func (s *Failures) add(id Identity, cause error) {
+	defer s.unstarted.add(id, cause) // after the backoff, which other callers are about to check
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	now := time.Now()

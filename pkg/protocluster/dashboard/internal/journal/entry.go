@@ -35,24 +35,34 @@ type entry struct {
 	gone     time.Duration
 	end      End
 	stopping atomic.Bool
+	unsaved  atomic.Pointer[string] // why a save has failed
 
 	mu      sync.Mutex
 	handled uint64
 	last    []message // ring buffer; message n is at n % maxMessages
+	methods []method
+	running uint8         // 1 + the index of the method whose handler is running, or 0
+	since   time.Duration // when that handler began
+	paused  time.Duration // how long it has waited for saves
 }
 
 type message struct {
 	name     *string
 	at, took time.Duration
+	waited   float32 // seconds
+	method   uint8   // index in entry.methods
 	asked    bool
 	panicked bool
 }
 
 func (e *entry) strict() bool { return e.token != (actor.Token{}) }
 
-func (e *entry) note(m message) {
+// note records that the running handler has finished with m.
+func (e *entry) note(m message, waited time.Duration) {
 	e.mu.Lock()
 	defer e.mu.Unlock()
+	e.exit(m.method, waited, m.took)
+	m.waited = float32(waited) / float32(time.Second)
 	if len(e.last) < maxMessages {
 		e.last = append(e.last, m)
 	} else {
@@ -72,12 +82,18 @@ type Activation struct {
 	End     End
 	Handled uint64
 	Last    []Message // newest first
+	Methods []Method
+	Running string        // the method whose handler is running, if any
+	Ran     time.Duration // for how long it has run
+	Unsaved string        // why a save has failed, if one has
 }
 
 // A Message describes a handled message, without its content.
 type Message struct {
 	Type      string
+	Method    string
 	Age, Took time.Duration
+	Waited    time.Duration // in the mailbox
 	Asked     bool // it was a request
 	Panicked  bool
 }
@@ -93,7 +109,16 @@ func (e *entry) activation(now time.Duration) Activation {
 	a.Handled = e.handled
 	for i := range uint64(len(e.last)) {
 		m := e.last[(e.handled-1-i)%maxMessages]
-		a.Last = append(a.Last, Message{*m.name, now - m.at, m.took, m.asked, m.panicked})
+		a.Last = append(a.Last, Message{*m.name, e.methods[m.method].name, now - m.at, m.took, duration(m.waited), m.asked, m.panicked})
+	}
+	for i := range e.methods {
+		a.Methods = append(a.Methods, e.methods[i].snapshot())
+	}
+	if e.running != 0 {
+		a.Running, a.Ran = e.methods[e.running-1].label(), now-e.since
+	}
+	if why := e.unsaved.Load(); why != nil {
+		a.Unsaved = *why
 	}
 	return a
 }

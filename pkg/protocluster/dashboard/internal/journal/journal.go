@@ -1,11 +1,10 @@
 // Package journal records the activations on one node: which are active, which messages
-// they handled recently, and how the most recent ones ended.
+// they handled recently, how long their methods take, and how the most recent ones ended.
 package journal
 
 import (
 	"cmp"
 	"maps"
-	"reflect"
 	"slices"
 	"sync"
 	"sync/atomic"
@@ -13,6 +12,7 @@ import (
 
 	"github.com/protocluster/workshop/pkg/protocluster/actor"
 	"github.com/protocluster/workshop/pkg/protocluster/cluster"
+	"github.com/protocluster/workshop/pkg/protocluster/internal/bridge"
 	"github.com/protocluster/workshop/pkg/protocluster/internal/gen/statepb"
 	"github.com/protocluster/workshop/pkg/protocluster/internal/grains"
 	"github.com/protocluster/workshop/pkg/protocluster/internal/tally"
@@ -54,7 +54,10 @@ func (j *Journal) Watch(next actor.ReceiveFunc) actor.ReceiveFunc {
 	return func(ctx actor.Context) {
 		switch ctx.Message().(type) {
 		case *actor.Started:
-			e, library = j.begin(ctx), grains.IsPrivate(ctx.Actor())
+			if e, library = j.begin(ctx), grains.IsPrivate(ctx.Actor()); e != nil {
+				j.start(e, ctx, next)
+				return
+			}
 		case *actor.Stopping:
 			if e != nil {
 				e.stopping.Store(true)
@@ -146,34 +149,32 @@ func (j *Journal) remove(e *entry) {
 	j.sample.remove(e, j.active)
 }
 
+// start calls next for *actor.Started. Most handlers ignore that message, so its timings are kept only if it is slow.
+func (j *Journal) start(e *entry, ctx actor.Context, next actor.ReceiveFunc) {
+	j.time(e, starting, false, func() { next(ctx) })
+	e.mu.Lock()
+	defer e.mu.Unlock()
+	if m := e.methods; len(m) == 1 && m[0].saves == 0 && duration(m[0].handler.longest) < time.Millisecond {
+		e.methods = nil
+	}
+}
+
 // handle calls next and records the message.
 func (j *Journal) handle(e *entry, ctx actor.Context, next actor.ReceiveFunc) {
-	began, panicked := time.Now(), true
+	name, waited := j.nameOf(ctx.Message()), ctx.System().Internal(bridge.Key{}).Waited(ctx)
+	began, panicked := time.Since(j.began), true
+	i := e.enter(cmp.Or(ctx.Method(), *name), false, began)
 	defer func() {
-		took := time.Since(began)
+		took := time.Since(j.began) - began
 		j.handled.Add(1)
 		j.took.Add(took)
 		if panicked {
 			j.panics.Add(1)
 		}
-		e.note(message{name: j.nameOf(ctx.Message()), at: began.Sub(j.began), took: took, asked: ctx.Sender() != nil, panicked: panicked})
+		e.note(message{name: name, method: i, at: began, took: took, asked: ctx.Sender() != nil, panicked: panicked}, waited)
 	}()
 	next(ctx)
 	panicked = false
-}
-
-// nameOf returns the interned name of the message's type.
-func (j *Journal) nameOf(message any) *string {
-	t := reflect.TypeOf(message)
-	if name, ok := j.types.Load(t); ok {
-		return name.(*string)
-	}
-	text := "nil"
-	if t != nil {
-		text = t.String()
-	}
-	name, _ := j.types.LoadOrStore(t, &text)
-	return name.(*string)
 }
 
 // Totals holds a journal's counters.

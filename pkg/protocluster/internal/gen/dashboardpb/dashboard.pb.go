@@ -5,7 +5,7 @@
 // source: dashboardpb/dashboard.proto
 
 // The protocol by which dashboards and admin commands query members. It never carries the content
-// of application messages. Times are sent as ages, because clocks may differ.
+// of application messages, and only Ask returns stored state. Times are sent as ages, because clocks may differ.
 
 package dashboardpb
 
@@ -561,7 +561,10 @@ func (x *FindRequest) GetIdentity() []byte {
 type FindReply struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Activations   []*Activation          `protobuf:"bytes,1,rep,name=activations,proto3" json:"activations,omitempty"`
-	System        string                 `protobuf:"bytes,2,opt,name=system,proto3" json:"system,omitempty"` // as in ReportReply
+	System        string                 `protobuf:"bytes,2,opt,name=system,proto3" json:"system,omitempty"`      // as in ReportReply
+	Starting      bool                   `protobuf:"varint,3,opt,name=starting,proto3" json:"starting,omitempty"` // an activation has not finished starting
+	Queued        uint64                 `protobuf:"varint,4,opt,name=queued,proto3" json:"queued,omitempty"`     // messages that wait for the activation
+	Failure       *StartFailure          `protobuf:"bytes,5,opt,name=failure,proto3" json:"failure,omitempty"`    // set if the last start on this member failed
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -610,6 +613,88 @@ func (x *FindReply) GetSystem() string {
 	return ""
 }
 
+func (x *FindReply) GetStarting() bool {
+	if x != nil {
+		return x.Starting
+	}
+	return false
+}
+
+func (x *FindReply) GetQueued() uint64 {
+	if x != nil {
+		return x.Queued
+	}
+	return 0
+}
+
+func (x *FindReply) GetFailure() *StartFailure {
+	if x != nil {
+		return x.Failure
+	}
+	return nil
+}
+
+// StartFailure describes the failed starts of an identity since its last successful one.
+type StartFailure struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Times         uint64                 `protobuf:"varint,1,opt,name=times,proto3" json:"times,omitempty"`
+	Age           int64                  `protobuf:"varint,2,opt,name=age,proto3" json:"age,omitempty"` // nanoseconds since the last
+	Error         string                 `protobuf:"bytes,3,opt,name=error,proto3" json:"error,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *StartFailure) Reset() {
+	*x = StartFailure{}
+	mi := &file_dashboardpb_dashboard_proto_msgTypes[5]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *StartFailure) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*StartFailure) ProtoMessage() {}
+
+func (x *StartFailure) ProtoReflect() protoreflect.Message {
+	mi := &file_dashboardpb_dashboard_proto_msgTypes[5]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use StartFailure.ProtoReflect.Descriptor instead.
+func (*StartFailure) Descriptor() ([]byte, []int) {
+	return file_dashboardpb_dashboard_proto_rawDescGZIP(), []int{5}
+}
+
+func (x *StartFailure) GetTimes() uint64 {
+	if x != nil {
+		return x.Times
+	}
+	return 0
+}
+
+func (x *StartFailure) GetAge() int64 {
+	if x != nil {
+		return x.Age
+	}
+	return 0
+}
+
+func (x *StartFailure) GetError() string {
+	if x != nil {
+		return x.Error
+	}
+	return ""
+}
+
 type Activation struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Epoch         uint64                 `protobuf:"varint,1,opt,name=epoch,proto3" json:"epoch,omitempty"` // of the fencing token; 0 if there is none
@@ -622,13 +707,17 @@ type Activation struct {
 	Last          []*Message             `protobuf:"bytes,8,rep,name=last,proto3" json:"last,omitempty"`        // newest first
 	View          uint64                 `protobuf:"varint,9,opt,name=view,proto3" json:"view,omitempty"`       // epoch of the member's view at activation
 	Serial        uint64                 `protobuf:"varint,10,opt,name=serial,proto3" json:"serial,omitempty"`  // unique within the system
+	Methods       []*Method              `protobuf:"bytes,11,rep,name=methods,proto3" json:"methods,omitempty"`
+	Running       string                 `protobuf:"bytes,12,opt,name=running,proto3" json:"running,omitempty"` // the method whose handler is running, if any
+	Ran           int64                  `protobuf:"varint,13,opt,name=ran,proto3" json:"ran,omitempty"`        // nanoseconds for which it has run
+	Unsaved       string                 `protobuf:"bytes,14,opt,name=unsaved,proto3" json:"unsaved,omitempty"` // why a save has failed, if one has
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
 
 func (x *Activation) Reset() {
 	*x = Activation{}
-	mi := &file_dashboardpb_dashboard_proto_msgTypes[5]
+	mi := &file_dashboardpb_dashboard_proto_msgTypes[6]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -640,7 +729,7 @@ func (x *Activation) String() string {
 func (*Activation) ProtoMessage() {}
 
 func (x *Activation) ProtoReflect() protoreflect.Message {
-	mi := &file_dashboardpb_dashboard_proto_msgTypes[5]
+	mi := &file_dashboardpb_dashboard_proto_msgTypes[6]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -653,7 +742,7 @@ func (x *Activation) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Activation.ProtoReflect.Descriptor instead.
 func (*Activation) Descriptor() ([]byte, []int) {
-	return file_dashboardpb_dashboard_proto_rawDescGZIP(), []int{5}
+	return file_dashboardpb_dashboard_proto_rawDescGZIP(), []int{6}
 }
 
 func (x *Activation) GetEpoch() uint64 {
@@ -726,6 +815,171 @@ func (x *Activation) GetSerial() uint64 {
 	return 0
 }
 
+func (x *Activation) GetMethods() []*Method {
+	if x != nil {
+		return x.Methods
+	}
+	return nil
+}
+
+func (x *Activation) GetRunning() string {
+	if x != nil {
+		return x.Running
+	}
+	return ""
+}
+
+func (x *Activation) GetRan() int64 {
+	if x != nil {
+		return x.Ran
+	}
+	return 0
+}
+
+func (x *Activation) GetUnsaved() string {
+	if x != nil {
+		return x.Unsaved
+	}
+	return ""
+}
+
+// Method holds the timings of one method of an activation.
+type Method struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Name          string                 `protobuf:"bytes,1,opt,name=name,proto3" json:"name,omitempty"`
+	Calls         uint64                 `protobuf:"varint,2,opt,name=calls,proto3" json:"calls,omitempty"`
+	Saves         uint64                 `protobuf:"varint,3,opt,name=saves,proto3" json:"saves,omitempty"`
+	Queue         *Timing                `protobuf:"bytes,4,opt,name=queue,proto3" json:"queue,omitempty"`
+	Handler       *Timing                `protobuf:"bytes,5,opt,name=handler,proto3" json:"handler,omitempty"`
+	Save          *Timing                `protobuf:"bytes,6,opt,name=save,proto3" json:"save,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *Method) Reset() {
+	*x = Method{}
+	mi := &file_dashboardpb_dashboard_proto_msgTypes[7]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *Method) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*Method) ProtoMessage() {}
+
+func (x *Method) ProtoReflect() protoreflect.Message {
+	mi := &file_dashboardpb_dashboard_proto_msgTypes[7]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use Method.ProtoReflect.Descriptor instead.
+func (*Method) Descriptor() ([]byte, []int) {
+	return file_dashboardpb_dashboard_proto_rawDescGZIP(), []int{7}
+}
+
+func (x *Method) GetName() string {
+	if x != nil {
+		return x.Name
+	}
+	return ""
+}
+
+func (x *Method) GetCalls() uint64 {
+	if x != nil {
+		return x.Calls
+	}
+	return 0
+}
+
+func (x *Method) GetSaves() uint64 {
+	if x != nil {
+		return x.Saves
+	}
+	return 0
+}
+
+func (x *Method) GetQueue() *Timing {
+	if x != nil {
+		return x.Queue
+	}
+	return nil
+}
+
+func (x *Method) GetHandler() *Timing {
+	if x != nil {
+		return x.Handler
+	}
+	return nil
+}
+
+func (x *Method) GetSave() *Timing {
+	if x != nil {
+		return x.Save
+	}
+	return nil
+}
+
+type Timing struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Recent        int64                  `protobuf:"varint,1,opt,name=recent,proto3" json:"recent,omitempty"`   // nanoseconds; the mean of about the last eight
+	Longest       int64                  `protobuf:"varint,2,opt,name=longest,proto3" json:"longest,omitempty"` // nanoseconds
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *Timing) Reset() {
+	*x = Timing{}
+	mi := &file_dashboardpb_dashboard_proto_msgTypes[8]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *Timing) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*Timing) ProtoMessage() {}
+
+func (x *Timing) ProtoReflect() protoreflect.Message {
+	mi := &file_dashboardpb_dashboard_proto_msgTypes[8]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use Timing.ProtoReflect.Descriptor instead.
+func (*Timing) Descriptor() ([]byte, []int) {
+	return file_dashboardpb_dashboard_proto_rawDescGZIP(), []int{8}
+}
+
+func (x *Timing) GetRecent() int64 {
+	if x != nil {
+		return x.Recent
+	}
+	return 0
+}
+
+func (x *Timing) GetLongest() int64 {
+	if x != nil {
+		return x.Longest
+	}
+	return 0
+}
+
 type Message struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Type          string                 `protobuf:"bytes,1,opt,name=type,proto3" json:"type,omitempty"`
@@ -733,13 +987,15 @@ type Message struct {
 	Took          int64                  `protobuf:"varint,3,opt,name=took,proto3" json:"took,omitempty"`   // nanoseconds
 	Asked         bool                   `protobuf:"varint,4,opt,name=asked,proto3" json:"asked,omitempty"` // it was a request
 	Panicked      bool                   `protobuf:"varint,5,opt,name=panicked,proto3" json:"panicked,omitempty"`
+	Method        string                 `protobuf:"bytes,6,opt,name=method,proto3" json:"method,omitempty"`  // the type, unless the call named a method
+	Waited        int64                  `protobuf:"varint,7,opt,name=waited,proto3" json:"waited,omitempty"` // nanoseconds in the mailbox
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
 
 func (x *Message) Reset() {
 	*x = Message{}
-	mi := &file_dashboardpb_dashboard_proto_msgTypes[6]
+	mi := &file_dashboardpb_dashboard_proto_msgTypes[9]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -751,7 +1007,7 @@ func (x *Message) String() string {
 func (*Message) ProtoMessage() {}
 
 func (x *Message) ProtoReflect() protoreflect.Message {
-	mi := &file_dashboardpb_dashboard_proto_msgTypes[6]
+	mi := &file_dashboardpb_dashboard_proto_msgTypes[9]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -764,7 +1020,7 @@ func (x *Message) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Message.ProtoReflect.Descriptor instead.
 func (*Message) Descriptor() ([]byte, []int) {
-	return file_dashboardpb_dashboard_proto_rawDescGZIP(), []int{6}
+	return file_dashboardpb_dashboard_proto_rawDescGZIP(), []int{9}
 }
 
 func (x *Message) GetType() string {
@@ -802,6 +1058,20 @@ func (x *Message) GetPanicked() bool {
 	return false
 }
 
+func (x *Message) GetMethod() string {
+	if x != nil {
+		return x.Method
+	}
+	return ""
+}
+
+func (x *Message) GetWaited() int64 {
+	if x != nil {
+		return x.Waited
+	}
+	return 0
+}
+
 // AskRequest holds an admin command and its argument.
 type AskRequest struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
@@ -809,13 +1079,15 @@ type AskRequest struct {
 	About         string                 `protobuf:"bytes,2,opt,name=about,proto3" json:"about,omitempty"`
 	Do            bool                   `protobuf:"varint,3,opt,name=do,proto3" json:"do,omitempty"`       // apply the change; false for a dry run or a query
 	Limit         uint32                 `protobuf:"varint,4,opt,name=limit,proto3" json:"limit,omitempty"` // maximum number of rows to list; 0 for the default
+	After         string                 `protobuf:"bytes,5,opt,name=after,proto3" json:"after,omitempty"`  // where the previous page ended
+	Filter        *Filter                `protobuf:"bytes,6,opt,name=filter,proto3" json:"filter,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
 
 func (x *AskRequest) Reset() {
 	*x = AskRequest{}
-	mi := &file_dashboardpb_dashboard_proto_msgTypes[7]
+	mi := &file_dashboardpb_dashboard_proto_msgTypes[10]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -827,7 +1099,7 @@ func (x *AskRequest) String() string {
 func (*AskRequest) ProtoMessage() {}
 
 func (x *AskRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_dashboardpb_dashboard_proto_msgTypes[7]
+	mi := &file_dashboardpb_dashboard_proto_msgTypes[10]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -840,7 +1112,7 @@ func (x *AskRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AskRequest.ProtoReflect.Descriptor instead.
 func (*AskRequest) Descriptor() ([]byte, []int) {
-	return file_dashboardpb_dashboard_proto_rawDescGZIP(), []int{7}
+	return file_dashboardpb_dashboard_proto_rawDescGZIP(), []int{10}
 }
 
 func (x *AskRequest) GetQuestion() string {
@@ -871,6 +1143,97 @@ func (x *AskRequest) GetLimit() uint32 {
 	return 0
 }
 
+func (x *AskRequest) GetAfter() string {
+	if x != nil {
+		return x.After
+	}
+	return ""
+}
+
+func (x *AskRequest) GetFilter() *Filter {
+	if x != nil {
+		return x.Filter
+	}
+	return nil
+}
+
+// Filter selects outbox messages. An empty field matches all of them.
+type Filter struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	To            string                 `protobuf:"bytes,1,opt,name=to,proto3" json:"to,omitempty"`       // KIND or KIND/IDENTITY
+	From          string                 `protobuf:"bytes,2,opt,name=from,proto3" json:"from,omitempty"`   // KIND or KIND/IDENTITY
+	Type          string                 `protobuf:"bytes,3,opt,name=type,proto3" json:"type,omitempty"`   // part of the method or the type
+	Error         string                 `protobuf:"bytes,4,opt,name=error,proto3" json:"error,omitempty"` // part of the last error
+	Parked        bool                   `protobuf:"varint,5,opt,name=parked,proto3" json:"parked,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *Filter) Reset() {
+	*x = Filter{}
+	mi := &file_dashboardpb_dashboard_proto_msgTypes[11]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *Filter) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*Filter) ProtoMessage() {}
+
+func (x *Filter) ProtoReflect() protoreflect.Message {
+	mi := &file_dashboardpb_dashboard_proto_msgTypes[11]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use Filter.ProtoReflect.Descriptor instead.
+func (*Filter) Descriptor() ([]byte, []int) {
+	return file_dashboardpb_dashboard_proto_rawDescGZIP(), []int{11}
+}
+
+func (x *Filter) GetTo() string {
+	if x != nil {
+		return x.To
+	}
+	return ""
+}
+
+func (x *Filter) GetFrom() string {
+	if x != nil {
+		return x.From
+	}
+	return ""
+}
+
+func (x *Filter) GetType() string {
+	if x != nil {
+		return x.Type
+	}
+	return ""
+}
+
+func (x *Filter) GetError() string {
+	if x != nil {
+		return x.Error
+	}
+	return ""
+}
+
+func (x *Filter) GetParked() bool {
+	if x != nil {
+		return x.Parked
+	}
+	return false
+}
+
 // AskReply holds the result as text and as JSON.
 type AskReply struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
@@ -882,7 +1245,7 @@ type AskReply struct {
 
 func (x *AskReply) Reset() {
 	*x = AskReply{}
-	mi := &file_dashboardpb_dashboard_proto_msgTypes[8]
+	mi := &file_dashboardpb_dashboard_proto_msgTypes[12]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -894,7 +1257,7 @@ func (x *AskReply) String() string {
 func (*AskReply) ProtoMessage() {}
 
 func (x *AskReply) ProtoReflect() protoreflect.Message {
-	mi := &file_dashboardpb_dashboard_proto_msgTypes[8]
+	mi := &file_dashboardpb_dashboard_proto_msgTypes[12]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -907,7 +1270,7 @@ func (x *AskReply) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AskReply.ProtoReflect.Descriptor instead.
 func (*AskReply) Descriptor() ([]byte, []int) {
-	return file_dashboardpb_dashboard_proto_rawDescGZIP(), []int{8}
+	return file_dashboardpb_dashboard_proto_rawDescGZIP(), []int{12}
 }
 
 func (x *AskReply) GetText() string {
@@ -932,7 +1295,7 @@ type HeirsRequest struct {
 
 func (x *HeirsRequest) Reset() {
 	*x = HeirsRequest{}
-	mi := &file_dashboardpb_dashboard_proto_msgTypes[9]
+	mi := &file_dashboardpb_dashboard_proto_msgTypes[13]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -944,7 +1307,7 @@ func (x *HeirsRequest) String() string {
 func (*HeirsRequest) ProtoMessage() {}
 
 func (x *HeirsRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_dashboardpb_dashboard_proto_msgTypes[9]
+	mi := &file_dashboardpb_dashboard_proto_msgTypes[13]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -957,7 +1320,7 @@ func (x *HeirsRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use HeirsRequest.ProtoReflect.Descriptor instead.
 func (*HeirsRequest) Descriptor() ([]byte, []int) {
-	return file_dashboardpb_dashboard_proto_rawDescGZIP(), []int{9}
+	return file_dashboardpb_dashboard_proto_rawDescGZIP(), []int{13}
 }
 
 type HeirsReply struct {
@@ -969,7 +1332,7 @@ type HeirsReply struct {
 
 func (x *HeirsReply) Reset() {
 	*x = HeirsReply{}
-	mi := &file_dashboardpb_dashboard_proto_msgTypes[10]
+	mi := &file_dashboardpb_dashboard_proto_msgTypes[14]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -981,7 +1344,7 @@ func (x *HeirsReply) String() string {
 func (*HeirsReply) ProtoMessage() {}
 
 func (x *HeirsReply) ProtoReflect() protoreflect.Message {
-	mi := &file_dashboardpb_dashboard_proto_msgTypes[10]
+	mi := &file_dashboardpb_dashboard_proto_msgTypes[14]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -994,7 +1357,7 @@ func (x *HeirsReply) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use HeirsReply.ProtoReflect.Descriptor instead.
 func (*HeirsReply) Descriptor() ([]byte, []int) {
-	return file_dashboardpb_dashboard_proto_rawDescGZIP(), []int{10}
+	return file_dashboardpb_dashboard_proto_rawDescGZIP(), []int{14}
 }
 
 func (x *HeirsReply) GetHeirs() map[string]uint64 {
@@ -1012,7 +1375,7 @@ type TroublesRequest struct {
 
 func (x *TroublesRequest) Reset() {
 	*x = TroublesRequest{}
-	mi := &file_dashboardpb_dashboard_proto_msgTypes[11]
+	mi := &file_dashboardpb_dashboard_proto_msgTypes[15]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1024,7 +1387,7 @@ func (x *TroublesRequest) String() string {
 func (*TroublesRequest) ProtoMessage() {}
 
 func (x *TroublesRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_dashboardpb_dashboard_proto_msgTypes[11]
+	mi := &file_dashboardpb_dashboard_proto_msgTypes[15]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1037,7 +1400,7 @@ func (x *TroublesRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TroublesRequest.ProtoReflect.Descriptor instead.
 func (*TroublesRequest) Descriptor() ([]byte, []int) {
-	return file_dashboardpb_dashboard_proto_rawDescGZIP(), []int{11}
+	return file_dashboardpb_dashboard_proto_rawDescGZIP(), []int{15}
 }
 
 // TroublesReply lists warnings, oldest first.
@@ -1050,7 +1413,7 @@ type TroublesReply struct {
 
 func (x *TroublesReply) Reset() {
 	*x = TroublesReply{}
-	mi := &file_dashboardpb_dashboard_proto_msgTypes[12]
+	mi := &file_dashboardpb_dashboard_proto_msgTypes[16]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1062,7 +1425,7 @@ func (x *TroublesReply) String() string {
 func (*TroublesReply) ProtoMessage() {}
 
 func (x *TroublesReply) ProtoReflect() protoreflect.Message {
-	mi := &file_dashboardpb_dashboard_proto_msgTypes[12]
+	mi := &file_dashboardpb_dashboard_proto_msgTypes[16]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1075,7 +1438,7 @@ func (x *TroublesReply) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TroublesReply.ProtoReflect.Descriptor instead.
 func (*TroublesReply) Descriptor() ([]byte, []int) {
-	return file_dashboardpb_dashboard_proto_rawDescGZIP(), []int{12}
+	return file_dashboardpb_dashboard_proto_rawDescGZIP(), []int{16}
 }
 
 func (x *TroublesReply) GetTroubles() []*Trouble {
@@ -1096,7 +1459,7 @@ type Trouble struct {
 
 func (x *Trouble) Reset() {
 	*x = Trouble{}
-	mi := &file_dashboardpb_dashboard_proto_msgTypes[13]
+	mi := &file_dashboardpb_dashboard_proto_msgTypes[17]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1108,7 +1471,7 @@ func (x *Trouble) String() string {
 func (*Trouble) ProtoMessage() {}
 
 func (x *Trouble) ProtoReflect() protoreflect.Message {
-	mi := &file_dashboardpb_dashboard_proto_msgTypes[13]
+	mi := &file_dashboardpb_dashboard_proto_msgTypes[17]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1121,7 +1484,7 @@ func (x *Trouble) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Trouble.ProtoReflect.Descriptor instead.
 func (*Trouble) Descriptor() ([]byte, []int) {
-	return file_dashboardpb_dashboard_proto_rawDescGZIP(), []int{13}
+	return file_dashboardpb_dashboard_proto_rawDescGZIP(), []int{17}
 }
 
 func (x *Trouble) GetAge() int64 {
@@ -1153,7 +1516,7 @@ type LeaveRequest struct {
 
 func (x *LeaveRequest) Reset() {
 	*x = LeaveRequest{}
-	mi := &file_dashboardpb_dashboard_proto_msgTypes[14]
+	mi := &file_dashboardpb_dashboard_proto_msgTypes[18]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1165,7 +1528,7 @@ func (x *LeaveRequest) String() string {
 func (*LeaveRequest) ProtoMessage() {}
 
 func (x *LeaveRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_dashboardpb_dashboard_proto_msgTypes[14]
+	mi := &file_dashboardpb_dashboard_proto_msgTypes[18]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1178,7 +1541,7 @@ func (x *LeaveRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use LeaveRequest.ProtoReflect.Descriptor instead.
 func (*LeaveRequest) Descriptor() ([]byte, []int) {
-	return file_dashboardpb_dashboard_proto_rawDescGZIP(), []int{14}
+	return file_dashboardpb_dashboard_proto_rawDescGZIP(), []int{18}
 }
 
 type LeaveReply struct {
@@ -1189,7 +1552,7 @@ type LeaveReply struct {
 
 func (x *LeaveReply) Reset() {
 	*x = LeaveReply{}
-	mi := &file_dashboardpb_dashboard_proto_msgTypes[15]
+	mi := &file_dashboardpb_dashboard_proto_msgTypes[19]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1201,7 +1564,7 @@ func (x *LeaveReply) String() string {
 func (*LeaveReply) ProtoMessage() {}
 
 func (x *LeaveReply) ProtoReflect() protoreflect.Message {
-	mi := &file_dashboardpb_dashboard_proto_msgTypes[15]
+	mi := &file_dashboardpb_dashboard_proto_msgTypes[19]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1214,7 +1577,7 @@ func (x *LeaveReply) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use LeaveReply.ProtoReflect.Descriptor instead.
 func (*LeaveReply) Descriptor() ([]byte, []int) {
-	return file_dashboardpb_dashboard_proto_rawDescGZIP(), []int{15}
+	return file_dashboardpb_dashboard_proto_rawDescGZIP(), []int{19}
 }
 
 type HottestRequest struct {
@@ -1226,7 +1589,7 @@ type HottestRequest struct {
 
 func (x *HottestRequest) Reset() {
 	*x = HottestRequest{}
-	mi := &file_dashboardpb_dashboard_proto_msgTypes[16]
+	mi := &file_dashboardpb_dashboard_proto_msgTypes[20]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1238,7 +1601,7 @@ func (x *HottestRequest) String() string {
 func (*HottestRequest) ProtoMessage() {}
 
 func (x *HottestRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_dashboardpb_dashboard_proto_msgTypes[16]
+	mi := &file_dashboardpb_dashboard_proto_msgTypes[20]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1251,7 +1614,7 @@ func (x *HottestRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use HottestRequest.ProtoReflect.Descriptor instead.
 func (*HottestRequest) Descriptor() ([]byte, []int) {
-	return file_dashboardpb_dashboard_proto_rawDescGZIP(), []int{16}
+	return file_dashboardpb_dashboard_proto_rawDescGZIP(), []int{20}
 }
 
 func (x *HottestRequest) GetLimit() uint32 {
@@ -1271,7 +1634,7 @@ type HottestReply struct {
 
 func (x *HottestReply) Reset() {
 	*x = HottestReply{}
-	mi := &file_dashboardpb_dashboard_proto_msgTypes[17]
+	mi := &file_dashboardpb_dashboard_proto_msgTypes[21]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1283,7 +1646,7 @@ func (x *HottestReply) String() string {
 func (*HottestReply) ProtoMessage() {}
 
 func (x *HottestReply) ProtoReflect() protoreflect.Message {
-	mi := &file_dashboardpb_dashboard_proto_msgTypes[17]
+	mi := &file_dashboardpb_dashboard_proto_msgTypes[21]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1296,7 +1659,7 @@ func (x *HottestReply) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use HottestReply.ProtoReflect.Descriptor instead.
 func (*HottestReply) Descriptor() ([]byte, []int) {
-	return file_dashboardpb_dashboard_proto_rawDescGZIP(), []int{17}
+	return file_dashboardpb_dashboard_proto_rawDescGZIP(), []int{21}
 }
 
 func (x *HottestReply) GetIdentities() []*Heat {
@@ -1317,7 +1680,7 @@ type Heat struct {
 
 func (x *Heat) Reset() {
 	*x = Heat{}
-	mi := &file_dashboardpb_dashboard_proto_msgTypes[18]
+	mi := &file_dashboardpb_dashboard_proto_msgTypes[22]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1329,7 +1692,7 @@ func (x *Heat) String() string {
 func (*Heat) ProtoMessage() {}
 
 func (x *Heat) ProtoReflect() protoreflect.Message {
-	mi := &file_dashboardpb_dashboard_proto_msgTypes[18]
+	mi := &file_dashboardpb_dashboard_proto_msgTypes[22]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1342,7 +1705,7 @@ func (x *Heat) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Heat.ProtoReflect.Descriptor instead.
 func (*Heat) Descriptor() ([]byte, []int) {
-	return file_dashboardpb_dashboard_proto_rawDescGZIP(), []int{18}
+	return file_dashboardpb_dashboard_proto_rawDescGZIP(), []int{22}
 }
 
 func (x *Heat) GetIdentity() string {
@@ -1425,10 +1788,17 @@ const file_dashboardpb_dashboard_proto_rawDesc = "" +
 	"\x05names\x18\x04 \x03(\tR\x05names\"=\n" +
 	"\vFindRequest\x12\x12\n" +
 	"\x04kind\x18\x01 \x01(\tR\x04kind\x12\x1a\n" +
-	"\bidentity\x18\x02 \x01(\fR\bidentity\"i\n" +
+	"\bidentity\x18\x02 \x01(\fR\bidentity\"\xdd\x01\n" +
 	"\tFindReply\x12D\n" +
 	"\vactivations\x18\x01 \x03(\v2\".protocluster.dashboard.ActivationR\vactivations\x12\x16\n" +
-	"\x06system\x18\x02 \x01(\tR\x06system\"\xa0\x02\n" +
+	"\x06system\x18\x02 \x01(\tR\x06system\x12\x1a\n" +
+	"\bstarting\x18\x03 \x01(\bR\bstarting\x12\x16\n" +
+	"\x06queued\x18\x04 \x01(\x04R\x06queued\x12>\n" +
+	"\afailure\x18\x05 \x01(\v2$.protocluster.dashboard.StartFailureR\afailure\"L\n" +
+	"\fStartFailure\x12\x14\n" +
+	"\x05times\x18\x01 \x01(\x04R\x05times\x12\x10\n" +
+	"\x03age\x18\x02 \x01(\x03R\x03age\x12\x14\n" +
+	"\x05error\x18\x03 \x01(\tR\x05error\"\xa0\x03\n" +
 	"\n" +
 	"Activation\x12\x14\n" +
 	"\x05epoch\x18\x01 \x01(\x04R\x05epoch\x12\x18\n" +
@@ -1441,19 +1811,43 @@ const file_dashboardpb_dashboard_proto_rawDesc = "" +
 	"\x04last\x18\b \x03(\v2\x1f.protocluster.dashboard.MessageR\x04last\x12\x12\n" +
 	"\x04view\x18\t \x01(\x04R\x04view\x12\x16\n" +
 	"\x06serial\x18\n" +
-	" \x01(\x04R\x06serial\"u\n" +
+	" \x01(\x04R\x06serial\x128\n" +
+	"\amethods\x18\v \x03(\v2\x1e.protocluster.dashboard.MethodR\amethods\x12\x18\n" +
+	"\arunning\x18\f \x01(\tR\arunning\x12\x10\n" +
+	"\x03ran\x18\r \x01(\x03R\x03ran\x12\x18\n" +
+	"\aunsaved\x18\x0e \x01(\tR\aunsaved\"\xec\x01\n" +
+	"\x06Method\x12\x12\n" +
+	"\x04name\x18\x01 \x01(\tR\x04name\x12\x14\n" +
+	"\x05calls\x18\x02 \x01(\x04R\x05calls\x12\x14\n" +
+	"\x05saves\x18\x03 \x01(\x04R\x05saves\x124\n" +
+	"\x05queue\x18\x04 \x01(\v2\x1e.protocluster.dashboard.TimingR\x05queue\x128\n" +
+	"\ahandler\x18\x05 \x01(\v2\x1e.protocluster.dashboard.TimingR\ahandler\x122\n" +
+	"\x04save\x18\x06 \x01(\v2\x1e.protocluster.dashboard.TimingR\x04save\":\n" +
+	"\x06Timing\x12\x16\n" +
+	"\x06recent\x18\x01 \x01(\x03R\x06recent\x12\x18\n" +
+	"\alongest\x18\x02 \x01(\x03R\alongest\"\xa5\x01\n" +
 	"\aMessage\x12\x12\n" +
 	"\x04type\x18\x01 \x01(\tR\x04type\x12\x10\n" +
 	"\x03age\x18\x02 \x01(\x03R\x03age\x12\x12\n" +
 	"\x04took\x18\x03 \x01(\x03R\x04took\x12\x14\n" +
 	"\x05asked\x18\x04 \x01(\bR\x05asked\x12\x1a\n" +
-	"\bpanicked\x18\x05 \x01(\bR\bpanicked\"d\n" +
+	"\bpanicked\x18\x05 \x01(\bR\bpanicked\x12\x16\n" +
+	"\x06method\x18\x06 \x01(\tR\x06method\x12\x16\n" +
+	"\x06waited\x18\a \x01(\x03R\x06waited\"\xb2\x01\n" +
 	"\n" +
 	"AskRequest\x12\x1a\n" +
 	"\bquestion\x18\x01 \x01(\tR\bquestion\x12\x14\n" +
 	"\x05about\x18\x02 \x01(\tR\x05about\x12\x0e\n" +
 	"\x02do\x18\x03 \x01(\bR\x02do\x12\x14\n" +
-	"\x05limit\x18\x04 \x01(\rR\x05limit\"2\n" +
+	"\x05limit\x18\x04 \x01(\rR\x05limit\x12\x14\n" +
+	"\x05after\x18\x05 \x01(\tR\x05after\x126\n" +
+	"\x06filter\x18\x06 \x01(\v2\x1e.protocluster.dashboard.FilterR\x06filter\"n\n" +
+	"\x06Filter\x12\x0e\n" +
+	"\x02to\x18\x01 \x01(\tR\x02to\x12\x12\n" +
+	"\x04from\x18\x02 \x01(\tR\x04from\x12\x12\n" +
+	"\x04type\x18\x03 \x01(\tR\x04type\x12\x14\n" +
+	"\x05error\x18\x04 \x01(\tR\x05error\x12\x16\n" +
+	"\x06parked\x18\x05 \x01(\bR\x06parked\"2\n" +
 	"\bAskReply\x12\x12\n" +
 	"\x04text\x18\x01 \x01(\tR\x04text\x12\x12\n" +
 	"\x04json\x18\x02 \x01(\fR\x04json\"\x0e\n" +
@@ -1511,7 +1905,7 @@ func file_dashboardpb_dashboard_proto_rawDescGZIP() []byte {
 }
 
 var file_dashboardpb_dashboard_proto_enumTypes = make([]protoimpl.EnumInfo, 1)
-var file_dashboardpb_dashboard_proto_msgTypes = make([]protoimpl.MessageInfo, 21)
+var file_dashboardpb_dashboard_proto_msgTypes = make([]protoimpl.MessageInfo, 25)
 var file_dashboardpb_dashboard_proto_goTypes = []any{
 	(End)(0),                // 0: protocluster.dashboard.End
 	(*ReportRequest)(nil),   // 1: protocluster.dashboard.ReportRequest
@@ -1519,51 +1913,61 @@ var file_dashboardpb_dashboard_proto_goTypes = []any{
 	(*Sample)(nil),          // 3: protocluster.dashboard.Sample
 	(*FindRequest)(nil),     // 4: protocluster.dashboard.FindRequest
 	(*FindReply)(nil),       // 5: protocluster.dashboard.FindReply
-	(*Activation)(nil),      // 6: protocluster.dashboard.Activation
-	(*Message)(nil),         // 7: protocluster.dashboard.Message
-	(*AskRequest)(nil),      // 8: protocluster.dashboard.AskRequest
-	(*AskReply)(nil),        // 9: protocluster.dashboard.AskReply
-	(*HeirsRequest)(nil),    // 10: protocluster.dashboard.HeirsRequest
-	(*HeirsReply)(nil),      // 11: protocluster.dashboard.HeirsReply
-	(*TroublesRequest)(nil), // 12: protocluster.dashboard.TroublesRequest
-	(*TroublesReply)(nil),   // 13: protocluster.dashboard.TroublesReply
-	(*Trouble)(nil),         // 14: protocluster.dashboard.Trouble
-	(*LeaveRequest)(nil),    // 15: protocluster.dashboard.LeaveRequest
-	(*LeaveReply)(nil),      // 16: protocluster.dashboard.LeaveReply
-	(*HottestRequest)(nil),  // 17: protocluster.dashboard.HottestRequest
-	(*HottestReply)(nil),    // 18: protocluster.dashboard.HottestReply
-	(*Heat)(nil),            // 19: protocluster.dashboard.Heat
-	nil,                     // 20: protocluster.dashboard.ReportReply.KindsEntry
-	nil,                     // 21: protocluster.dashboard.HeirsReply.HeirsEntry
+	(*StartFailure)(nil),    // 6: protocluster.dashboard.StartFailure
+	(*Activation)(nil),      // 7: protocluster.dashboard.Activation
+	(*Method)(nil),          // 8: protocluster.dashboard.Method
+	(*Timing)(nil),          // 9: protocluster.dashboard.Timing
+	(*Message)(nil),         // 10: protocluster.dashboard.Message
+	(*AskRequest)(nil),      // 11: protocluster.dashboard.AskRequest
+	(*Filter)(nil),          // 12: protocluster.dashboard.Filter
+	(*AskReply)(nil),        // 13: protocluster.dashboard.AskReply
+	(*HeirsRequest)(nil),    // 14: protocluster.dashboard.HeirsRequest
+	(*HeirsReply)(nil),      // 15: protocluster.dashboard.HeirsReply
+	(*TroublesRequest)(nil), // 16: protocluster.dashboard.TroublesRequest
+	(*TroublesReply)(nil),   // 17: protocluster.dashboard.TroublesReply
+	(*Trouble)(nil),         // 18: protocluster.dashboard.Trouble
+	(*LeaveRequest)(nil),    // 19: protocluster.dashboard.LeaveRequest
+	(*LeaveReply)(nil),      // 20: protocluster.dashboard.LeaveReply
+	(*HottestRequest)(nil),  // 21: protocluster.dashboard.HottestRequest
+	(*HottestReply)(nil),    // 22: protocluster.dashboard.HottestReply
+	(*Heat)(nil),            // 23: protocluster.dashboard.Heat
+	nil,                     // 24: protocluster.dashboard.ReportReply.KindsEntry
+	nil,                     // 25: protocluster.dashboard.HeirsReply.HeirsEntry
 }
 var file_dashboardpb_dashboard_proto_depIdxs = []int32{
-	20, // 0: protocluster.dashboard.ReportReply.kinds:type_name -> protocluster.dashboard.ReportReply.KindsEntry
+	24, // 0: protocluster.dashboard.ReportReply.kinds:type_name -> protocluster.dashboard.ReportReply.KindsEntry
 	3,  // 1: protocluster.dashboard.ReportReply.sample:type_name -> protocluster.dashboard.Sample
-	6,  // 2: protocluster.dashboard.FindReply.activations:type_name -> protocluster.dashboard.Activation
-	0,  // 3: protocluster.dashboard.Activation.end:type_name -> protocluster.dashboard.End
-	7,  // 4: protocluster.dashboard.Activation.last:type_name -> protocluster.dashboard.Message
-	21, // 5: protocluster.dashboard.HeirsReply.heirs:type_name -> protocluster.dashboard.HeirsReply.HeirsEntry
-	14, // 6: protocluster.dashboard.TroublesReply.troubles:type_name -> protocluster.dashboard.Trouble
-	19, // 7: protocluster.dashboard.HottestReply.identities:type_name -> protocluster.dashboard.Heat
-	1,  // 8: protocluster.dashboard.Reporter.Report:input_type -> protocluster.dashboard.ReportRequest
-	4,  // 9: protocluster.dashboard.Reporter.Find:input_type -> protocluster.dashboard.FindRequest
-	8,  // 10: protocluster.dashboard.Reporter.Ask:input_type -> protocluster.dashboard.AskRequest
-	10, // 11: protocluster.dashboard.Reporter.Heirs:input_type -> protocluster.dashboard.HeirsRequest
-	12, // 12: protocluster.dashboard.Reporter.Troubles:input_type -> protocluster.dashboard.TroublesRequest
-	15, // 13: protocluster.dashboard.Reporter.Leave:input_type -> protocluster.dashboard.LeaveRequest
-	17, // 14: protocluster.dashboard.Reporter.Hottest:input_type -> protocluster.dashboard.HottestRequest
-	2,  // 15: protocluster.dashboard.Reporter.Report:output_type -> protocluster.dashboard.ReportReply
-	5,  // 16: protocluster.dashboard.Reporter.Find:output_type -> protocluster.dashboard.FindReply
-	9,  // 17: protocluster.dashboard.Reporter.Ask:output_type -> protocluster.dashboard.AskReply
-	11, // 18: protocluster.dashboard.Reporter.Heirs:output_type -> protocluster.dashboard.HeirsReply
-	13, // 19: protocluster.dashboard.Reporter.Troubles:output_type -> protocluster.dashboard.TroublesReply
-	16, // 20: protocluster.dashboard.Reporter.Leave:output_type -> protocluster.dashboard.LeaveReply
-	18, // 21: protocluster.dashboard.Reporter.Hottest:output_type -> protocluster.dashboard.HottestReply
-	15, // [15:22] is the sub-list for method output_type
-	8,  // [8:15] is the sub-list for method input_type
-	8,  // [8:8] is the sub-list for extension type_name
-	8,  // [8:8] is the sub-list for extension extendee
-	0,  // [0:8] is the sub-list for field type_name
+	7,  // 2: protocluster.dashboard.FindReply.activations:type_name -> protocluster.dashboard.Activation
+	6,  // 3: protocluster.dashboard.FindReply.failure:type_name -> protocluster.dashboard.StartFailure
+	0,  // 4: protocluster.dashboard.Activation.end:type_name -> protocluster.dashboard.End
+	10, // 5: protocluster.dashboard.Activation.last:type_name -> protocluster.dashboard.Message
+	8,  // 6: protocluster.dashboard.Activation.methods:type_name -> protocluster.dashboard.Method
+	9,  // 7: protocluster.dashboard.Method.queue:type_name -> protocluster.dashboard.Timing
+	9,  // 8: protocluster.dashboard.Method.handler:type_name -> protocluster.dashboard.Timing
+	9,  // 9: protocluster.dashboard.Method.save:type_name -> protocluster.dashboard.Timing
+	12, // 10: protocluster.dashboard.AskRequest.filter:type_name -> protocluster.dashboard.Filter
+	25, // 11: protocluster.dashboard.HeirsReply.heirs:type_name -> protocluster.dashboard.HeirsReply.HeirsEntry
+	18, // 12: protocluster.dashboard.TroublesReply.troubles:type_name -> protocluster.dashboard.Trouble
+	23, // 13: protocluster.dashboard.HottestReply.identities:type_name -> protocluster.dashboard.Heat
+	1,  // 14: protocluster.dashboard.Reporter.Report:input_type -> protocluster.dashboard.ReportRequest
+	4,  // 15: protocluster.dashboard.Reporter.Find:input_type -> protocluster.dashboard.FindRequest
+	11, // 16: protocluster.dashboard.Reporter.Ask:input_type -> protocluster.dashboard.AskRequest
+	14, // 17: protocluster.dashboard.Reporter.Heirs:input_type -> protocluster.dashboard.HeirsRequest
+	16, // 18: protocluster.dashboard.Reporter.Troubles:input_type -> protocluster.dashboard.TroublesRequest
+	19, // 19: protocluster.dashboard.Reporter.Leave:input_type -> protocluster.dashboard.LeaveRequest
+	21, // 20: protocluster.dashboard.Reporter.Hottest:input_type -> protocluster.dashboard.HottestRequest
+	2,  // 21: protocluster.dashboard.Reporter.Report:output_type -> protocluster.dashboard.ReportReply
+	5,  // 22: protocluster.dashboard.Reporter.Find:output_type -> protocluster.dashboard.FindReply
+	13, // 23: protocluster.dashboard.Reporter.Ask:output_type -> protocluster.dashboard.AskReply
+	15, // 24: protocluster.dashboard.Reporter.Heirs:output_type -> protocluster.dashboard.HeirsReply
+	17, // 25: protocluster.dashboard.Reporter.Troubles:output_type -> protocluster.dashboard.TroublesReply
+	20, // 26: protocluster.dashboard.Reporter.Leave:output_type -> protocluster.dashboard.LeaveReply
+	22, // 27: protocluster.dashboard.Reporter.Hottest:output_type -> protocluster.dashboard.HottestReply
+	21, // [21:28] is the sub-list for method output_type
+	14, // [14:21] is the sub-list for method input_type
+	14, // [14:14] is the sub-list for extension type_name
+	14, // [14:14] is the sub-list for extension extendee
+	0,  // [0:14] is the sub-list for field type_name
 }
 
 func init() { file_dashboardpb_dashboard_proto_init() }
@@ -1577,7 +1981,7 @@ func file_dashboardpb_dashboard_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_dashboardpb_dashboard_proto_rawDesc), len(file_dashboardpb_dashboard_proto_rawDesc)),
 			NumEnums:      1,
-			NumMessages:   21,
+			NumMessages:   25,
 			NumExtensions: 0,
 			NumServices:   1,
 		},

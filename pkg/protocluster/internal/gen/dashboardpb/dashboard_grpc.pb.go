@@ -5,7 +5,7 @@
 // source: dashboardpb/dashboard.proto
 
 // The protocol by which dashboards and admin commands query members. It never carries the content
-// of application messages. Times are sent as ages, because clocks may differ.
+// of application messages, and only Ask returns stored state. Times are sent as ages, because clocks may differ.
 
 package dashboardpb
 

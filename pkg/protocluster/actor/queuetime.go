@@ -1,0 +1,54 @@
+package actor
+
+import (
+	"time"
+
+	"github.com/protocluster/workshop/pkg/protocluster/internal/grains"
+)
+
+// This file measures how long messages wait in the mailbox of a virtual actor whose kind asks for
+// that. A message that finds the actor idle and a worker free does not wait, and costs no clock reading.
+
+// epoch returns a time in the past, relative to which arrivals are stored. Unlike time.Now, time.Since
+// reads only one clock.
+func (c *cell) epoch() time.Time { return c.props.shedding.Timed }
+
+// stamp returns the item to queue in place of item.
+func (c *cell) stamp(item any) any {
+	if !c.checkFrom.enabled() {
+		return item
+	}
+	return c.stampIfBusy(item)
+}
+
+func (c *cell) stampIfBusy(item any) any {
+	if !c.timed() || c.work.Load() == idle && !c.system.workers.Queue().Delayed() {
+		return item
+	}
+	return c.stamped(item)
+}
+
+// timed reports whether the waits of the actor's messages are measured.
+func (c *cell) timed() bool { return c.checkFrom.enabled() && !c.epoch().IsZero() }
+
+// stamped returns item with its time of arrival, unless it is one of the library's own messages.
+func (c *cell) stamped(item any) any {
+	if _, own := item.(*tick); own || private(item) || grains.IsPrivate(item) {
+		return item
+	}
+	w, ok := item.(*weighed)
+	if !ok {
+		w = &weighed{message: item}
+	}
+	w.arrived = max(time.Since(c.epoch()), 1)
+	return w
+}
+
+// waited returns how long the current message was in the mailbox. Only the actor may call it.
+func (c *cell) waited() time.Duration {
+	item, _ := c.run.Last()
+	if w, ok := item.(*weighed); ok && w.arrived != 0 {
+		return max(time.Since(c.epoch())-w.arrived, 0)
+	}
+	return 0
+}

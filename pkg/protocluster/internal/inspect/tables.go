@@ -1,0 +1,111 @@
+package inspect
+
+import (
+	"context"
+	"errors"
+	"time"
+)
+
+// An Identity mirrors cluster.Identity, which converts to it.
+type Identity struct{ Kind, Identity string }
+
+func (id Identity) String() string { return id.Kind + "/" + id.Identity }
+
+// A Keeper is the value of grains.StateKey in the Props of a kind with state.
+type Keeper interface {
+	// Database returns the kind's database.
+	Database() Database
+}
+
+// A Browser is a [Database] whose identities can be examined.
+type Browser interface {
+	Tables
+
+	// Stored returns the state of id, and its most recent events, oldest first.
+	Stored(ctx context.Context, id Identity, events int) (Stored, error)
+	// Identities returns up to limit stored identities of a kind that begin with prefix and follow after.
+	Identities(ctx context.Context, kind, prefix, after string, limit int) ([]string, error)
+}
+
+// ErrUnsupported means that a store lacks an operation.
+var ErrUnsupported = errors.New("the store cannot be searched, because it is not one of the library's own or is wrapped in another type")
+
+// Tables holds the queries that the library's own stores answer for operators. The cost of each depends
+// on the size of its result, not on that of the tables.
+type Tables interface {
+	// Messages returns up to q.Limit outbox messages, in the order of their cursors.
+	Messages(ctx context.Context, q Query) ([]Entry, error)
+	// RemindersOf returns up to limit reminders of id, ordered by name.
+	RemindersOf(ctx context.Context, id Identity, limit int) ([]Reminder, error)
+	// Kinds returns the kinds that have rows in table, in order.
+	Kinds(ctx context.Context, table Table) ([]string, error)
+	// RetryAll resumes the delivery of those of the given messages that are parked, and returns their number.
+	RetryAll(ctx context.Context, ids []string) (int, error)
+	// DropTo deletes up to limit messages that are addressed to a kind, and returns their number.
+	DropTo(ctx context.Context, kind string, limit int) (int, error)
+}
+
+// A Table is the name of a table whose column kind leads an index.
+type Table string
+
+// The tables.
+const (
+	States    Table = "grain_state"
+	Outbox    Table = "grain_outbox"
+	Reminders Table = "grain_reminder"
+)
+
+// MaxKinds is the number of kinds that Tables.Kinds returns at most.
+const MaxKinds = 1000
+
+// A Query selects the messages to an identity, to a kind, or from an identity. If it names none of
+// them, it selects the parked messages.
+type Query struct {
+	To    Identity // the whole kind if To.Identity is empty
+	From  Identity
+	After Cursor
+	Limit int
+}
+
+// A Cursor is the place of a message in the result of a query. The zero value precedes all messages.
+type Cursor struct {
+	Receiver string // the identity; used only in a query for a kind
+	Position int64
+}
+
+// An Entry describes an outbox message. It omits the payload.
+type Entry struct {
+	ID       string
+	Position int64 // positive
+	From, To Identity
+	Method   string
+	Type     string
+	Due      time.Time // when it was posted, plus its delay
+	Delayed  bool
+	Wake     time.Time // earliest time of the next attempt; zero if it is parked
+	Attempts int
+	Error    string // from the last attempt
+	Behind   string // ID of an earlier message that has failed and must be handled first
+
+	Unfinished bool // its handler has saved changes, which another attempt would repeat; not set by Tables
+}
+
+// Cursor returns the cursor after which the next message follows.
+func (e *Entry) Cursor() Cursor { return Cursor{e.To.Identity, e.Position} }
+
+// Stored is the stored state of an identity.
+type Stored struct {
+	Version uint64 // zero if nothing was ever saved
+	Changed time.Time
+	Taken   uint64 // version at which State was written
+	Type    int
+	State   []byte // JSON, or nil
+	Events  []Event
+}
+
+// An Event is a journal entry.
+type Event struct {
+	Version uint64
+	At      time.Time
+	JSON    []byte
+}
