@@ -139,12 +139,13 @@ func (s *Store) Parked(ctx context.Context, limit int) (found []state.Message, e
 
 // RetryParked implements [state.EffectStore].
 func (s *Store) RetryParked(ctx context.Context, messageID string) (bool, error) {
-	return s.withParked(ctx, messageID, func(i int) {
-		m := &s.outbox[i]
-		if m.Attempts, m.Wake = 0, scan.Immediately(); m.Delayed {
-			m.Wake = m.Wake.Add(time.Second) // so that a scan doesn't hold it back with the undelayed ones
-		}
-	})
+	return s.withParked(ctx, messageID, func(i int) { unpark(&s.outbox[i]) })
+}
+
+func unpark(m *state.Message) {
+	if m.Attempts, m.Wake = 0, scan.Immediately(); m.Delayed {
+		m.Wake = m.Wake.Add(time.Second) // so that a scan doesn't hold it back with the undelayed ones
+	}
 }
 
 // DropParked implements [state.EffectStore].

@@ -26,6 +26,8 @@ type Store struct {
 	slots        map[int]map[reminderKey]bool // index of appointments by slot
 	outbox       []state.Message              // in the order in which they were saved
 	indexes      map[state.IndexID]*index
+	positions    map[string]int64 // of the messages, by ID; see numberedOutbox
+	numbered     int64            // the highest position so far
 }
 
 var (

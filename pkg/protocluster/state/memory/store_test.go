@@ -14,3 +14,5 @@ func TestStore(t *testing.T) {
 }
 
 func TestStore_Erase(t *testing.T) { storetest.TestErase(t, memory.New()) }
+
+func TestStore_Inspect(t *testing.T) { storetest.TestInspect(t, memory.New()) }

@@ -98,6 +98,9 @@ func OpenPool(ctx context.Context, pool *pgxpool.Pool, opts ...Option) (*Store, 
 	if s.noEffects == nil {
 		s.indexed = migrateIndexes(ctx, pool, !o.noMigration)
 	}
+	if s.indexed && !o.noMigration {
+		migrateSenders(ctx, pool)
+	}
 	batched(&s.loads, skippingLocked(s, s.load))
 	batched(&s.saves, skippingLocked(s, s.save))
 	batched(&s.journals, s.readJournals)

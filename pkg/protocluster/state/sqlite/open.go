@@ -87,6 +87,9 @@ func Open(ctx context.Context, path string, opts ...Option) (*Store, error) {
 	if err == nil && s.noEffects == nil {
 		s.indexed = s.migrateIndexes(ctx, !o.noMigration)
 	}
+	if s.indexed && !o.noMigration {
+		s.migrateSenders(ctx)
+	}
 	if err == nil { // from here on, begin does the waiting
 		_, err = s.writer.db.ExecContext(ctx, "PRAGMA busy_timeout = 1")
 	}

@@ -212,3 +212,7 @@ func TestStore_TwoProcesses(t *testing.T) {
 		require.NoError(t, errs[1])
 	}
 }
+
+func TestStore_Inspect(t *testing.T) {
+	storetest.TestInspect(t, open(t, filepath.Join(t.TempDir(), "shop.db")))
+}

@@ -56,8 +56,9 @@ func TestCost(t *testing.T, open func(t *testing.T) Database) {
 	}
 	compare := func(t *testing.T, fill func(db Database, series string), calls func(db Database, round int) []call) {
 		db := open(t)
+		all := func(round int) []call { return append(calls(db, round), inspectCalls(db, []int{0, 500, 500, many / 2}[round])...) }
 		measure := func(round int) (pages []int) {
-			for _, c := range calls(db, round) {
+			for _, c := range all(round) {
 				db.Pages()
 				must(t, c.run(t.Context()))
 				pages = append(pages, db.Pages())
@@ -72,7 +73,7 @@ func TestCost(t *testing.T, open func(t *testing.T) Database) {
 		fill(db, fmt.Sprintf(db.Series, 1001, many))
 		db.Grown(false)
 		for i, pages := range measure(3) {
-			name := calls(db, 0)[i].name
+			name := all(3)[i].name
 			if t.Logf("%s: %d pages, then %d", name, few[i], pages); pages > 2*few[i]+20 {
 				t.Errorf("%s read %d pages among 1,000 rows and %d among %d, want at most twice as many", name, few[i], pages, many)
 			}

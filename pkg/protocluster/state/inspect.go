@@ -1,0 +1,110 @@
+package state
+
+import (
+	"context"
+	"strings"
+
+	"github.com/protocluster/workshop/pkg/protocluster/actor"
+	"github.com/protocluster/workshop/pkg/protocluster/cluster"
+	"github.com/protocluster/workshop/pkg/protocluster/internal/bridge"
+	"github.com/protocluster/workshop/pkg/protocluster/internal/inspect"
+)
+
+// This file makes a database an inspect.Browser.
+
+var _ inspect.Browser = database{}
+
+// An inspectable is one of the library's own stores.
+type inspectable interface {
+	// Inspect returns nil unless store is the receiver itself, because a type that embeds a store may
+	// change what its methods do.
+	Inspect(key bridge.Key, store any) inspect.Tables
+}
+
+// Database implements inspect.Keeper.
+func (k *keeper) Database() inspect.Database { return database{k.store} }
+
+func (d database) tables() (inspect.Tables, error) {
+	if s, ok := d.store.(inspectable); ok {
+		if t := s.Inspect(bridge.Key{}, d.store); t != nil {
+			return t, nil
+		}
+	}
+	return nil, inspect.ErrUnsupported
+}
+
+// Stored implements inspect.Browser.
+func (d database) Stored(ctx context.Context, id inspect.Identity, events int) (inspect.Stored, error) {
+	r, err := d.store.Load(ctx, cluster.Identity(id), actor.Token{})
+	s := inspect.Stored{Version: r.Version, Changed: r.Changed, Taken: r.Taken, Type: r.State.Type, State: r.State.JSON}
+	if err != nil || events == 0 || r.Version == 0 {
+		return s, err
+	}
+	last, err := d.store.Journal(ctx, cluster.Identity(id), r.Version-min(r.Version, uint64(events)), events)
+	for _, e := range last {
+		s.Events = append(s.Events, inspect.Event{Version: e.Version, At: e.At, JSON: e.JSON})
+	}
+	return s, err
+}
+
+// Identities implements inspect.Browser.
+func (d database) Identities(ctx context.Context, kind, prefix, after string, limit int) ([]string, error) {
+	if l, ok := d.store.(Lister); ok {
+		return l.Identities(ctx, kind, prefix, after, limit)
+	}
+	return nil, inspect.ErrUnsupported
+}
+
+// Messages implements inspect.Tables.
+func (d database) Messages(ctx context.Context, q inspect.Query) ([]inspect.Entry, error) {
+	t, err := d.tables()
+	if err != nil || d.outbox() == nil {
+		return nil, err
+	}
+	found, err := t.Messages(ctx, q)
+	for i := range found {
+		e := &found[i]
+		e.Type, e.Unfinished = strings.CutPrefix(e.Type, markPrefix)
+	}
+	return found, err
+}
+
+// RemindersOf implements inspect.Tables.
+func (d database) RemindersOf(ctx context.Context, id inspect.Identity, limit int) ([]inspect.Reminder, error) {
+	t, err := d.tables()
+	if err != nil {
+		return nil, err
+	}
+	found, err := t.RemindersOf(ctx, id, limit)
+	for i := range found {
+		found[i].Name = label(found[i].Name) // the name of a scheduled call contains its request
+	}
+	return found, err
+}
+
+// Kinds implements inspect.Tables.
+func (d database) Kinds(ctx context.Context, table inspect.Table) ([]string, error) {
+	t, err := d.tables()
+	if err != nil || table == inspect.Outbox && d.outbox() == nil {
+		return nil, err
+	}
+	return t.Kinds(ctx, table)
+}
+
+// RetryAll implements inspect.Tables.
+func (d database) RetryAll(ctx context.Context, ids []string) (int, error) {
+	t, err := d.tables()
+	if err != nil || len(ids) == 0 {
+		return 0, err
+	}
+	return t.RetryAll(ctx, ids)
+}
+
+// DropTo implements inspect.Tables.
+func (d database) DropTo(ctx context.Context, kind string, limit int) (int, error) {
+	t, err := d.tables()
+	if err != nil || d.outbox() == nil {
+		return 0, err
+	}
+	return t.DropTo(ctx, kind, limit)
+}

@@ -1,0 +1,123 @@
+package storetest
+
+import (
+	"context"
+	"fmt"
+	"math/rand/v2"
+	"slices"
+	"testing"
+	"time"
+
+	"github.com/protocluster/workshop/pkg/protocluster/cluster"
+	"github.com/protocluster/workshop/pkg/protocluster/internal/bridge"
+	"github.com/protocluster/workshop/pkg/protocluster/internal/inspect"
+	"github.com/protocluster/workshop/pkg/protocluster/state"
+	"github.com/protocluster/workshop/pkg/protocluster/state/internal/scan"
+	"github.com/protocluster/workshop/pkg/protocluster/state/memory"
+)
+
+func tablesOf(s Store) inspect.Tables {
+	return s.(interface {
+		Inspect(key bridge.Key, store any) inspect.Tables
+	}).Inspect(bridge.Key{}, s)
+}
+
+// TestInspect checks the inspector's queries on a few known rows, and then compares them with those of
+// package memory on random ones. The store must be empty.
+func TestInspect(t testing.TB, s Store) {
+	t.Helper()
+	testKnownRows(t, s)
+	const receivers = 12
+	now, random, model := time.Now().Truncate(time.Second), rand.New(rand.NewPCG(3, 4)), memory.New()
+	queries := []inspect.Query{{}, {To: inspect.Identity{Kind: "account"}}}
+	for r := range receivers {
+		change, failed := randomInbox(random, account(r), now)
+		for _, store := range []Store{s, model} {
+			must(t, store.Save(t.Context(), change))
+			for _, m := range failed {
+				must(t, store.Postpone(t.Context(), m))
+			}
+		}
+		queries = append(queries, inspect.Query{To: inspect.Identity(account(r))})
+		for _, m := range change.Posted[:min(1, len(change.Posted))] {
+			queries = append(queries, inspect.Query{From: inspect.Identity(m.From)})
+		}
+	}
+	for _, q := range queries {
+		if got, want := readAll(t, s, q, 7), readAll(t, model, q, 1000); !slices.Equal(got, want) {
+			t.Errorf("Messages(%+v) = %q, want %q", q, got, want)
+		}
+	}
+}
+
+func testKnownRows(t testing.TB, s Store) {
+	t.Helper()
+	ctx, tables, now := t.Context(), tablesOf(s), time.Now().Truncate(time.Second)
+	from, gone := cluster.Identity{Kind: "order", Identity: "a/'b"}, cluster.Identity{Kind: "gone", Identity: "1"}
+	change := &state.Change{ID: from, Version: 1, State: state.Value{Type: 1, JSON: []byte(`1`)}}
+	for _, id := range []string{"a", "b", "c"} {
+		change.Posted = append(change.Posted, state.Message{ID: id, From: from, To: gone, Due: now, Wake: scan.Immediately()})
+		change.Appointments = append(change.Appointments, state.Appointment{ID: from, Name: id, At: now, Wake: now, Every: time.Hour})
+	}
+	must(t, s.Save(ctx, change))
+	must(t, s.Postpone(ctx, state.Message{ID: "b", Attempts: 10, Error: "no"}))
+	expect := func(call string, got any, err error, want string) {
+		t.Helper()
+		if must(t, err); fmt.Sprint(got) != want {
+			t.Errorf("%s = %v, want %s", call, got, want)
+		}
+	}
+	expect("Messages from the sender", readAll(t, s, inspect.Query{From: inspect.Identity(from)}, 2), nil,
+		"[a parked=false attempts=0 behind= b parked=true attempts=10 behind= c parked=false attempts=0 behind=b]")
+	for table, want := range map[inspect.Table]string{inspect.States: "[order]", inspect.Outbox: "[gone]", inspect.Reminders: "[order]"} {
+		kinds, err := tables.Kinds(ctx, table)
+		expect("Kinds in "+string(table), kinds, err, want)
+	}
+	reminders, err := tables.RemindersOf(ctx, inspect.Identity(from), 2)
+	expect("the number of reminders", len(reminders), err, "2")
+	expect("the second reminder", []any{reminders[1].Name, reminders[1].Every, reminders[1].Wake.Equal(now)}, nil, "[b 1h0m0s true]")
+	n, err := tables.RetryAll(ctx, []string{"a", "b", "unknown"})
+	expect("RetryAll", n, err, "1")
+	inbox, err := s.Inbox(ctx, gone, now, 10)
+	expect("Inbox after RetryAll", ids(inbox), err, "[a b c]")
+	n, err = tables.DropTo(ctx, "order", 10)
+	expect("DropTo for the sender's kind", n, err, "0")
+	for _, want := range []string{"2", "1", "0"} {
+		n, err = tables.DropTo(ctx, "gone", 2)
+		expect("DropTo", n, err, want)
+	}
+}
+
+// readAll describes the messages of q, which it reads in pages of the given size.
+func readAll(t testing.TB, s Store, q inspect.Query, size int) (all []string) {
+	t.Helper()
+	for q.Limit = size; ; {
+		page, err := tablesOf(s).Messages(t.Context(), q)
+		must(t, err)
+		for _, e := range page {
+			all = append(all, fmt.Sprintf("%s parked=%t attempts=%d behind=%s", e.ID, e.Wake.IsZero(), e.Attempts, e.Behind))
+			q.After = e.Cursor()
+		}
+		if len(page) < size {
+			return all
+		}
+	}
+}
+
+// inspectCalls returns the inspector's queries. Their cursors are halfway through the rows of TestCost.
+func inspectCalls(db Database, half int) (calls []call) {
+	t, id := tablesOf(db.Store), func(n int) inspect.Identity { return inspect.Identity(account(n)) }
+	for _, q := range []inspect.Query{{}, {To: id(0)}, {To: id(1)}, {From: id(0)}, {From: id(1)}, {To: inspect.Identity{Kind: "account"}}} {
+		for _, after := range []inspect.Cursor{{}, {Receiver: "0", Position: int64(half)}} {
+			q := inspect.Query{To: q.To, From: q.From, After: after, Limit: 20}
+			calls = append(calls, call{fmt.Sprintf("Messages%+v", q), func(ctx context.Context) error { return second(t.Messages(ctx, q)) }})
+		}
+	}
+	for _, table := range []inspect.Table{inspect.States, inspect.Outbox, inspect.Reminders} {
+		calls = append(calls, call{"Kinds in " + string(table), func(ctx context.Context) error { return second(t.Kinds(ctx, table)) }})
+	}
+	return append(calls,
+		call{"RemindersOf", func(ctx context.Context) error { return second(t.RemindersOf(ctx, id(1), 20)) }},
+		call{"RetryAll", func(ctx context.Context) error { return second(t.RetryAll(ctx, []string{"x", "y"})) }},
+		call{"DropTo", func(ctx context.Context) error { return second(t.DropTo(ctx, "gone", 20)) }})
+}

@@ -1,0 +1,146 @@
+package memory
+
+import (
+	"cmp"
+	"context"
+	"maps"
+	"slices"
+
+	"github.com/protocluster/workshop/pkg/protocluster/cluster"
+	"github.com/protocluster/workshop/pkg/protocluster/internal/bridge"
+	"github.com/protocluster/workshop/pkg/protocluster/internal/inspect"
+	"github.com/protocluster/workshop/pkg/protocluster/state"
+)
+
+// Inspect gives package state access to queries that programs do not need. Its first argument can be
+// named only inside the library.
+func (s *Store) Inspect(_ bridge.Key, store any) inspect.Tables {
+	if store != any(s) {
+		return nil
+	}
+	return tables{s}
+}
+
+// tables implements inspect.Tables, except that its queries read every row.
+type tables struct{ s *Store }
+
+// Messages implements inspect.Tables.
+func (t tables) Messages(ctx context.Context, q inspect.Query) (found []inspect.Entry, err error) {
+	err = t.s.fault.do(ctx, false, func() error {
+		found = t.s.numberedOutbox()
+		return nil
+	}, &t.s.mu)
+	byReceiver := q.To.Kind != "" && q.To.Identity == ""
+	compare := func(a, b inspect.Cursor) int {
+		if !byReceiver {
+			a.Receiver, b.Receiver = "", ""
+		}
+		return cmp.Or(cmp.Compare(a.Receiver, b.Receiver), cmp.Compare(a.Position, b.Position))
+	}
+	found = slices.DeleteFunc(found, func(e inspect.Entry) bool {
+		switch {
+		case compare(e.Cursor(), q.After) <= 0:
+			return true
+		case byReceiver:
+			return e.To.Kind != q.To.Kind
+		case q.To.Kind != "":
+			return e.To != q.To
+		case q.From.Kind != "":
+			return e.From != q.From
+		}
+		return !e.Wake.IsZero()
+	})
+	slices.SortFunc(found, func(a, b inspect.Entry) int { return compare(a.Cursor(), b.Cursor()) })
+	return found[:min(len(found), q.Limit)], err
+}
+
+// numberedOutbox returns all messages. It assigns their positions when it first sees them, which keeps
+// that work out of saves.
+func (s *Store) numberedOutbox() (all []inspect.Entry) {
+	positions, failed := make(map[string]int64, len(s.outbox)), make(map[[2]cluster.Identity]string)
+	for _, m := range s.outbox {
+		if positions[m.ID] = s.positions[m.ID]; positions[m.ID] == 0 {
+			s.numbered++
+			positions[m.ID] = s.numbered
+		}
+		e := inspect.Entry{ID: m.ID, Position: positions[m.ID], From: inspect.Identity(m.From), To: inspect.Identity(m.To),
+			Method: m.Method, Type: m.Payload.Type, Due: m.Due, Delayed: m.Delayed, Wake: m.Wake, Attempts: m.Attempts, Error: m.Error}
+		if pair := [2]cluster.Identity{m.From, m.To}; !m.Delayed {
+			if !m.Wake.IsZero() {
+				e.Behind = failed[pair]
+			}
+			if m.Attempts > 0 && failed[pair] == "" {
+				failed[pair] = m.ID
+			}
+		}
+		all = append(all, e)
+	}
+	s.positions = positions
+	return all
+}
+
+// RemindersOf implements inspect.Tables.
+func (t tables) RemindersOf(ctx context.Context, id inspect.Identity, limit int) (found []inspect.Reminder, err error) {
+	err = t.s.fault.do(ctx, false, func() error {
+		for key, a := range t.s.appointments {
+			if key.id == cluster.Identity(id) {
+				found = append(found, inspect.Reminder{Actor: id.String(), Name: a.Name, Due: a.At, Every: a.Every, Wake: a.Wake})
+			}
+		}
+		return nil
+	}, &t.s.mu)
+	slices.SortFunc(found, func(a, b inspect.Reminder) int { return cmp.Compare(a.Name, b.Name) })
+	return found[:min(len(found), limit)], err
+}
+
+// Kinds implements inspect.Tables.
+func (t tables) Kinds(ctx context.Context, table inspect.Table) ([]string, error) {
+	kinds := make(map[string]bool)
+	err := t.s.fault.do(ctx, false, func() error {
+		switch table {
+		case inspect.States:
+			for id := range t.s.entries {
+				kinds[id.Kind] = true
+			}
+		case inspect.Outbox:
+			for _, m := range t.s.outbox {
+				kinds[m.To.Kind] = true
+			}
+		case inspect.Reminders:
+			for key := range t.s.appointments {
+				kinds[key.id.Kind] = true
+			}
+		}
+		return nil
+	}, &t.s.mu)
+	return slices.Sorted(maps.Keys(kinds))[:min(len(kinds), inspect.MaxKinds)], err
+}
+
+// RetryAll implements inspect.Tables.
+func (t tables) RetryAll(ctx context.Context, ids []string) (n int, err error) {
+	err = t.s.fault.do(ctx, true, func() error {
+		for i := range t.s.outbox {
+			if m := &t.s.outbox[i]; m.Wake.IsZero() && slices.Contains(ids, m.ID) {
+				unpark(m)
+				n++
+			}
+		}
+		return nil
+	}, &t.s.mu)
+	return n, err
+}
+
+// DropTo implements inspect.Tables.
+func (t tables) DropTo(ctx context.Context, kind string, limit int) (n int, err error) {
+	err = t.s.fault.do(ctx, true, func() error {
+		t.s.outbox = slices.DeleteFunc(t.s.outbox, func(m state.Message) bool {
+			if n == limit || m.To.Kind != kind {
+				return false
+			}
+			n++
+			return true
+		})
+		return nil
+	}, &t.s.mu)
+	return n, err
+}

@@ -1,0 +1,119 @@
+package postgres
+
+import (
+	"context"
+	_ "embed"
+	"fmt"
+	"log/slog"
+	"strings"
+	"time"
+
+	"github.com/jackc/pgx/v5"
+	"github.com/jackc/pgx/v5/pgxpool"
+
+	"github.com/protocluster/workshop/pkg/protocluster/internal/bridge"
+	"github.com/protocluster/workshop/pkg/protocluster/internal/inspect"
+)
+
+//go:embed schema/senders.sql
+var sendersSchema string
+
+const (
+	// selectEntry must be followed by a condition and an order that match one index.
+	selectEntry = `SELECT id, position, from_kind, from_identity, kind, identity, method, type, due, delayed, wake, attempts, error,
+		coalesce(CASE WHEN NOT delayed AND wake IS NOT NULL THEN (SELECT id FROM grain_outbox b
+			WHERE b.attempts > 0 AND b.kind = m.kind AND b.identity = m.identity AND b.from_kind = m.from_kind
+				AND b.from_identity BETWEEN m.from_identity AND m.from_identity AND b.position < m.position AND NOT b.delayed
+			ORDER BY b.from_identity, b.position LIMIT 1) END, '')
+		FROM grain_outbox m WHERE `
+	entriesTo     = selectEntry + `kind = $3 AND identity = $4 AND position > $2 ORDER BY kind, identity, position LIMIT $1`
+	entriesToKind = selectEntry + `(kind, identity, position) > ($3, $4, $2) AND kind <= $3 ORDER BY kind, identity, position LIMIT $1`
+	entriesFrom   = selectEntry + `from_kind || '/' || from_identity BETWEEN $3 AND $3 AND position > $2
+		ORDER BY from_kind || '/' || from_identity, position LIMIT $1`
+	entriesParked = selectEntry + `wake IS NULL AND position > $2 ORDER BY position LIMIT $1`
+
+	// kindsIn skips from each kind of a table to the next.
+	kindsIn = `WITH RECURSIVE kinds (kind) AS (
+			(SELECT kind FROM %[1]s ORDER BY kind, identity LIMIT 1)
+			UNION ALL
+			SELECT n.kind FROM kinds k, LATERAL (SELECT kind FROM %[1]s WHERE kind > k.kind ORDER BY kind, identity LIMIT 1) n
+		) SELECT kind FROM kinds LIMIT $1`
+)
+
+// migrateSenders creates the index of senders.sql if it is missing and that does not block saves for long.
+func migrateSenders(ctx context.Context, pool *pgxpool.Pool) {
+	err := withSchemaLock(ctx, pool, func(tx pgx.Tx) error {
+		var wanted bool
+		err := tx.QueryRow(ctx, `SELECT pg_relation_size('grain_outbox') <= $1 AND NOT EXISTS (
+				SELECT FROM pg_index i JOIN pg_class c ON c.oid = i.indexrelid
+				WHERE indrelid = 'grain_outbox'::regclass AND relname = 'grain_outbox_sender')`,
+			pgx.QueryExecModeExec, maxIndexedBytes).Scan(&wanted)
+		if err == nil && wanted {
+			_, err = tx.Exec(ctx, "SET LOCAL lock_timeout = '400ms';\n"+strings.ReplaceAll(sendersSchema, "INDEX CONCURRENTLY", "INDEX"))
+		}
+		return err
+	})
+	if err != nil {
+		slog.DebugContext(ctx, "postgres: failed to create the inspector's index of senders.sql", "error", err)
+	}
+}
+
+// Inspect gives package state access to queries that programs do not need. Its first argument can be
+// named only inside the library.
+func (s *Store) Inspect(_ bridge.Key, store any) inspect.Tables {
+	if store != any(s) {
+		return nil
+	}
+	return tables{s}
+}
+
+type tables struct{ s *Store }
+
+// Messages implements inspect.Tables.
+func (t tables) Messages(ctx context.Context, q inspect.Query) ([]inspect.Entry, error) {
+	text, args := entriesParked, []any{q.Limit, q.After.Position}
+	switch {
+	case q.To.Identity != "":
+		text, args = entriesTo, append(args, q.To.Kind, q.To.Identity)
+	case q.To.Kind != "":
+		text, args = entriesToKind, append(args, q.To.Kind, q.After.Receiver)
+	case q.From.Kind != "":
+		text, args = entriesFrom, append(args, q.From.String())
+	}
+	return query(ctx, t.s, func(row pgx.CollectableRow) (e inspect.Entry, err error) {
+		var wake *time.Time
+		err = row.Scan(&e.ID, &e.Position, &e.From.Kind, &e.From.Identity, &e.To.Kind, &e.To.Identity, &e.Method, &e.Type, &e.Due,
+			&e.Delayed, &wake, &e.Attempts, &e.Error, &e.Behind)
+		if wake != nil {
+			e.Wake = *wake
+		}
+		return e, err
+	}, text, args...)
+}
+
+// RemindersOf implements inspect.Tables.
+func (t tables) RemindersOf(ctx context.Context, id inspect.Identity, limit int) ([]inspect.Reminder, error) {
+	return query(ctx, t.s, func(row pgx.CollectableRow) (inspect.Reminder, error) {
+		a, err := scanReminder(row)
+		return inspect.Reminder{Actor: id.String(), Name: a.Name, Due: a.At, Every: a.Every, Wake: a.Wake}, err
+	}, `SELECT kind, identity, name, serial, slot, due, every_ms, each, wake FROM grain_reminder
+		WHERE kind = $1 AND identity = $2 ORDER BY kind, identity, name LIMIT $3`, id.Kind, id.Identity, limit)
+}
+
+// Kinds implements inspect.Tables.
+func (t tables) Kinds(ctx context.Context, table inspect.Table) ([]string, error) {
+	return query(ctx, t.s, pgx.RowTo[string], fmt.Sprintf(kindsIn, table), inspect.MaxKinds)
+}
+
+// RetryAll implements inspect.Tables.
+func (t tables) RetryAll(ctx context.Context, ids []string) (int, error) {
+	return t.s.exec(ctx, `UPDATE grain_outbox
+		SET attempts = 0, wake = CASE WHEN delayed THEN 'epoch'::timestamptz + interval '1s' ELSE 'epoch' END
+		WHERE id = ANY ($1::text[]) AND `+isParked, ids)
+}
+
+// DropTo implements inspect.Tables.
+func (t tables) DropTo(ctx context.Context, kind string, limit int) (int, error) {
+	return t.s.exec(ctx, `DELETE FROM grain_outbox
+		WHERE id = ANY (ARRAY(SELECT id FROM grain_outbox WHERE kind = $1 ORDER BY kind, identity, position LIMIT $2))`, kind, limit)
+}

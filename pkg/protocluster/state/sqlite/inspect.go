@@ -1,0 +1,135 @@
+package sqlite
+
+import (
+	"context"
+	"database/sql"
+	_ "embed"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"log/slog"
+	"time"
+
+	"github.com/protocluster/workshop/pkg/protocluster/internal/bridge"
+	"github.com/protocluster/workshop/pkg/protocluster/internal/inspect"
+	"github.com/protocluster/workshop/pkg/protocluster/state"
+	"github.com/protocluster/workshop/pkg/protocluster/state/internal/scan"
+)
+
+//go:embed schema/senders.sql
+var sendersSchema string
+
+const (
+	selectEntry = `SELECT id, position, from_kind, from_identity, kind, identity, method, type, due, delayed, wake, attempts, error,
+		coalesce(CASE WHEN NOT delayed AND wake IS NOT NULL THEN (SELECT id FROM grain_outbox b
+			WHERE b.attempts > 0 AND b.kind = m.kind AND b.identity = m.identity AND b.from_kind = m.from_kind
+				AND b.from_identity = m.from_identity AND b.position < m.position AND NOT b.delayed
+			ORDER BY b.position LIMIT 1) END, '')
+		FROM grain_outbox m `
+	byReceiver = selectEntry + `INDEXED BY grain_outbox_inbox WHERE kind = $3 AND `
+	entriesTo  = byReceiver + `identity = $4 AND position > $2 ORDER BY position LIMIT $1`
+	// entriesAfter reads the receivers of a kind that follow $4. With a row value, SQLite would read
+	// all messages of that receiver again.
+	entriesAfter  = byReceiver + `identity > $4 AND $2 >= 0 ORDER BY identity, position LIMIT $1`
+	entriesFrom   = selectEntry + `WHERE from_kind || '/' || from_identity = $3 AND position > $2 ORDER BY position LIMIT $1`
+	entriesParked = selectEntry + `INDEXED BY grain_outbox_wake WHERE wake IS NULL AND position > $2 ORDER BY position LIMIT $1`
+
+	// kindsIn skips from each kind of a table to the next.
+	kindsIn = `WITH RECURSIVE kinds (kind) AS (
+			SELECT (SELECT kind FROM %[1]s ORDER BY kind LIMIT 1)
+			UNION ALL
+			SELECT (SELECT kind FROM %[1]s WHERE kind >= k.kind || char(1) ORDER BY kind LIMIT 1) FROM kinds k WHERE kind IS NOT NULL
+		) SELECT kind FROM kinds WHERE kind IS NOT NULL LIMIT ?`
+)
+
+// migrateSenders creates the index of senders.sql if it is missing and that does not block saves for long.
+func (s *Store) migrateSenders(ctx context.Context) {
+	var wanted bool
+	err := s.reader.db.QueryRowContext(ctx, `SELECT NOT EXISTS (SELECT 1 FROM sqlite_schema WHERE name = 'grain_outbox_sender')
+		AND NOT EXISTS (SELECT 1 FROM grain_outbox LIMIT 1 OFFSET 100000)`).Scan(&wanted)
+	if err == nil && wanted {
+		_, err = s.writer.db.ExecContext(ctx, sendersSchema)
+	}
+	if err != nil {
+		slog.DebugContext(ctx, "sqlite: failed to create the inspector's index of senders.sql", "error", err)
+	}
+}
+
+// Inspect gives package state access to queries that programs do not need. Its first argument can be
+// named only inside the library.
+func (s *Store) Inspect(_ bridge.Key, store any) inspect.Tables {
+	if store != any(s) {
+		return nil
+	}
+	return tables{s}
+}
+
+type tables struct{ s *Store }
+
+// Messages implements inspect.Tables.
+func (t tables) Messages(ctx context.Context, q inspect.Query) ([]inspect.Entry, error) {
+	after := q.After.Position
+	switch {
+	case q.To.Identity != "":
+		return t.entries(ctx, entriesTo, q.Limit, after, q.To.Kind, q.To.Identity)
+	case q.To.Kind != "":
+		first, err := t.entries(ctx, entriesTo, q.Limit, after, q.To.Kind, q.After.Receiver)
+		if err != nil {
+			return nil, err
+		}
+		rest, err := t.entries(ctx, entriesAfter, q.Limit-len(first), after, q.To.Kind, q.After.Receiver)
+		return append(first, rest...), err
+	case q.From.Kind != "":
+		return t.entries(ctx, entriesFrom, q.Limit, after, q.From.String())
+	}
+	return t.entries(ctx, entriesParked, q.Limit, after)
+}
+
+func (t tables) entries(ctx context.Context, query string, args ...any) ([]inspect.Entry, error) {
+	found, err := collect(ctx, t.s.reader.query, func(rows *sql.Rows, e *inspect.Entry) error {
+		var due string
+		var wake sql.NullString
+		err := rows.Scan(&e.ID, &e.Position, &e.From.Kind, &e.From.Identity, &e.To.Kind, &e.To.Identity, &e.Method, &e.Type, &due,
+			&e.Delayed, &wake, &e.Attempts, &e.Error, &e.Behind)
+		if err == nil && wake.Valid {
+			err = parseTime(wake.String, &e.Wake)
+		}
+		return errors.Join(err, parseTime(due, &e.Due))
+	}, query, args...)
+	return found, t.s.notApplied(err)
+}
+
+// RemindersOf implements inspect.Tables.
+func (t tables) RemindersOf(ctx context.Context, id inspect.Identity, limit int) ([]inspect.Reminder, error) {
+	found, err := collect(ctx, t.s.reader.query, func(rows *sql.Rows, r *inspect.Reminder) error {
+		var a state.Appointment
+		err := scanReminder(rows, &a)
+		*r = inspect.Reminder{Actor: id.String(), Name: a.Name, Due: a.At, Every: a.Every, Wake: a.Wake}
+		return err
+	}, `SELECT kind, identity, name, serial, slot, due, every_ms, each, wake FROM grain_reminder
+		WHERE kind = ? AND identity = ? ORDER BY name LIMIT ?`, id.Kind, id.Identity, limit)
+	return found, t.s.notApplied(err)
+}
+
+// Kinds implements inspect.Tables.
+func (t tables) Kinds(ctx context.Context, table inspect.Table) ([]string, error) {
+	found, err := collect(ctx, t.s.reader.query, func(rows *sql.Rows, kind *string) error { return rows.Scan(kind) },
+		fmt.Sprintf(kindsIn, table), inspect.MaxKinds)
+	return found, t.s.notApplied(err)
+}
+
+// RetryAll implements inspect.Tables.
+func (t tables) RetryAll(ctx context.Context, ids []string) (int, error) {
+	list, err := json.Marshal(ids)
+	if err != nil {
+		return 0, err
+	}
+	return t.s.exec(ctx, `UPDATE grain_outbox SET attempts = 0, wake = iif(delayed, ?, `+immediately+`)
+		WHERE id IN (SELECT value FROM json_each(?)) AND +wake IS NULL`, text(scan.Immediately().Add(time.Second)), string(list))
+}
+
+// DropTo implements inspect.Tables.
+func (t tables) DropTo(ctx context.Context, kind string, limit int) (int, error) {
+	return t.s.exec(ctx, `DELETE FROM grain_outbox
+		WHERE position IN (SELECT position FROM grain_outbox INDEXED BY grain_outbox_inbox WHERE kind = ? LIMIT ?)`, kind, limit)
+}
