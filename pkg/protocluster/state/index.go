@@ -105,7 +105,8 @@ func (ix Index[T, K]) index() (*index, error) {
 		}
 		return encoded
 	}
-	return &index{IndexID: IndexID{ix.Kind, ix.Name}, layout: l, unique: ix.Unique, keys: keys}, cmp.Or(err, checkKeyType(reflect.TypeFor[K]()))
+	err = cmp.Or(err, checkKeyType(reflect.TypeFor[K]()))
+	return &index{IndexID: IndexID{ix.Kind, ix.Name}, layout: l, unique: ix.Unique, keys: keys}, err
 }
 
 // addIndex makes the named kind maintain ix. The keeper is nil if the kind has no state.

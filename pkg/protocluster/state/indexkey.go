@@ -55,8 +55,8 @@ func appendKey(b []byte, v reflect.Value) []byte {
 			b = appendKey(b, v.Index(i))
 		}
 	default:
-		for i := range v.NumField() {
-			b = appendKey(b, v.Field(i))
+		for _, field := range v.Fields() {
+			b = appendKey(b, field)
 		}
 	}
 	return b

@@ -27,7 +27,7 @@ import (
 )
 
 // faultyStore fails as the identity's name says.
-type faultyStore struct{ state.Store }
+type faultyStore struct{ *memory.Store }
 
 func (s faultyStore) Load(ctx context.Context, id cluster.Identity, token actor.Token) (state.Record, error) {
 	switch id.Identity {

@@ -66,6 +66,13 @@ func (p *pipeline) queue(query string, args ...any) *pgx.QueuedQuery {
 	return p.batch.Queue(marker+query, args...)
 }
 
+// queueAny adds a statement to p unless it has no rows to process.
+func (p *pipeline) queueAny(query string, rows columns) {
+	if len(rows) > 0 {
+		p.queue(query, rows...)
+	}
+}
+
 // send runs p, waiting at most batchTimeout, and classifies the error.
 func (s *Store) send(ctx context.Context, p *pipeline) error {
 	ctx, cancel := context.WithTimeout(ctx, batchTimeout)

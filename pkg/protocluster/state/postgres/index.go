@@ -23,9 +23,11 @@ const (
 	// excludeSaves makes sure that no save commits later without having seen a new index. See grain_index_watch.
 	excludeSaves = `SET LOCAL lock_timeout = '400ms'; LOCK TABLE grain_index IN EXCLUSIVE MODE;
 		UPDATE grain_index SET built = true WHERE kind = ''`
+	insertIndex    = `INSERT INTO grain_index VALUES ($1, $2) ON CONFLICT DO NOTHING`
 	selectProgress = `SELECT scanned, built FROM grain_index WHERE kind = $1 AND name = $2`
 	selectStale    = `SELECT identity FROM grain_index_stale WHERE kind = $1 AND name = $2 AND identity > $3 ORDER BY identity LIMIT $4`
-	selectTaken    = `SELECT q.n FROM unnest($1::bigint[], $2::text[], $3::text[], $4::text[], $5::bytea[]) AS q (n, kind, identity, name, key),
+	selectTaken    = `SELECT q.n FROM unnest($1::bigint[], $2::text[], $3::text[], $4::text[], $5::bytea[])
+			AS q (n, kind, identity, name, key),
 		LATERAL (SELECT FROM grain_index_entry e WHERE e.kind = q.kind AND e.name = q.name AND e.key BETWEEN q.key AND q.key
 			AND e.identity <> q.identity ORDER BY e.key, e.identity LIMIT 1) e`
 	// selectEntries begins with a row without a key if the index is not ready. Being one statement, it has one snapshot.
@@ -55,7 +57,7 @@ func (s *Store) OpenIndex(ctx context.Context, index state.IndexID) (state.Index
 	return state.IndexProgress{}, classify(withSchemaLock(ctx, s.pool, func(tx pgx.Tx) error {
 		_, err := tx.Exec(ctx, excludeSaves)
 		if err == nil {
-			_, err = tx.Exec(ctx, `INSERT INTO grain_index VALUES ($1, $2) ON CONFLICT DO NOTHING`, pgx.QueryExecModeExec, index.Kind, index.Name)
+			_, err = tx.Exec(ctx, insertIndex, pgx.QueryExecModeExec, index.Kind, index.Name)
 		}
 		return err
 	}))

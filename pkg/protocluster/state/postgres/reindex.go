@@ -113,7 +113,8 @@ func (s *Store) Reindex(ctx context.Context, index state.IndexID, identities []s
 	for len(identities) > 0 {
 		var r replacement
 		for _, i := range identities {
-			r.add(cluster.Identity{Kind: index.Kind, Identity: i.Identity}, i.Version, -1, state.IndexKeys{Name: index.Name, Keys: i.Keys}, i.Failed)
+			id := cluster.Identity{Kind: index.Kind, Identity: i.Identity}
+			r.add(id, i.Version, -1, state.IndexKeys{Name: index.Name, Keys: i.Keys}, i.Failed)
 		}
 		var locked []int
 		p := newPipeline(readCommitted)

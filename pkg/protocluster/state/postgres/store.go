@@ -185,14 +185,10 @@ func (s *Store) save(ctx context.Context, batch []*saveCall) error {
 	var made []int
 	statement, args := changeWithEffects(batch, changes)
 	queueRows(p, &made, pgx.RowTo[int], statement, args...)
-	if len(erased) > 0 {
-		p.queue(erase, erased...)
-	}
-	for query, with := range map[string]columns{record: events, deleteReminder: gone, upsertReminder: planned} {
-		if len(with) > 0 {
-			p.queue(query, with...)
-		}
-	}
+	p.queueAny(erase, erased)
+	p.queueAny(record, events)
+	p.queueAny(deleteReminder, gone)
+	p.queueAny(upsertReminder, planned)
 	entries.queue(p, new([]int))
 	if err := s.send(ctx, p); err != nil {
 		return err

@@ -40,8 +40,8 @@ const (
 // OpenIndex implements [state.IndexStore]. It creates the tables of state_indexes.sql if they are missing, or
 // returns an error if the store was opened with [WithoutMigration].
 func (s *Store) OpenIndex(ctx context.Context, index state.IndexID) (state.IndexProgress, error) {
-	found, err := collect(ctx, s.reader.query, func(rows *sql.Rows, p *state.IndexProgress) error { return rows.Scan(&p.Scanned, &p.Built) },
-		selectProgress, index.Kind, index.Name)
+	scan := func(rows *sql.Rows, p *state.IndexProgress) error { return rows.Scan(&p.Scanned, &p.Built) }
+	found, err := collect(ctx, s.reader.query, scan, selectProgress, index.Kind, index.Name)
 	if len(found) > 0 {
 		s.stateIndexes.Store(true)
 		return found[0], nil
@@ -90,7 +90,8 @@ func (s *Store) Reindex(ctx context.Context, index state.IndexID, identities []s
 			case i.Failed:
 				_, err = tx.exec(ctx, markStale, index.Kind, index.Name, i.Identity)
 			default:
-				err = writeEntries(ctx, tx, cluster.Identity{Kind: index.Kind, Identity: i.Identity}, state.IndexKeys{Name: index.Name, Keys: i.Keys})
+				id := cluster.Identity{Kind: index.Kind, Identity: i.Identity}
+				err = writeEntries(ctx, tx, id, state.IndexKeys{Name: index.Name, Keys: i.Keys})
 			}
 			if err != nil {
 				return none, err

@@ -60,7 +60,8 @@ func (s indexSuite) wantProgress(want state.IndexProgress) {
 
 func (s indexSuite) wantNotReady(stale ...string) {
 	s.Helper()
-	if got, err := s.store.Entries(s.Context(), state.IndexQuery{IndexID: s.id, End: "\xff", Limit: 9}); !errors.Is(err, state.ErrIndexNotReady) {
+	got, err := s.store.Entries(s.Context(), state.IndexQuery{IndexID: s.id, End: "\xff", Limit: 9})
+	if !errors.Is(err, state.ErrIndexNotReady) {
 		s.Fatalf("Entries = %v, %v, want ErrIndexNotReady", got, err)
 	}
 	if len(stale) == 0 {
@@ -125,7 +126,8 @@ func indexBuild(s indexSuite) {
 	s.save(tagged("bob", 0, "old"))
 	s.save(tagged("bob", 1, "saved"))
 	s.reindex(state.IndexProgress{Scanned: "bob"}, state.Reindexed{Identity: "ada", Version: 1, Keys: []string{"built"}},
-		state.Reindexed{Identity: "bob", Version: 1, Keys: []string{"late"}}, state.Reindexed{Identity: "none", Version: 1, Keys: []string{"x"}})
+		state.Reindexed{Identity: "bob", Version: 1, Keys: []string{"late"}},
+		state.Reindexed{Identity: "none", Version: 1, Keys: []string{"x"}})
 	s.reindex(state.IndexProgress{Scanned: "ada"})
 	s.wantProgress(state.IndexProgress{Scanned: "bob"})
 	s.wantNotReady()

@@ -17,7 +17,8 @@ func listing(s *suite) {
 	}
 	events, replyOnly, other := fullStep("al", 0, "it"), step("amy", 0, `1`), step("ann", 0, `1`)
 	events.Keep, events.State, replyOnly.Keep, replyOnly.State, other.ID.Kind = true, state.Value{}, true, state.Value{}, "accounts"
-	for _, c := range []*state.Change{events, replyOnly, other, step("abe", 0, `1`), {ID: identity("abe"), Writer: 2, From: 1, Version: 2}} {
+	deletion := &state.Change{ID: identity("abe"), Writer: 2, From: 1, Version: 2}
+	for _, c := range []*state.Change{events, replyOnly, other, step("abe", 0, `1`), deletion} {
 		s.save(c)
 	}
 	if _, err := s.Load(s.Context(), identity("activated"), actor.Token{Epoch: 1}); err != nil {
@@ -37,7 +38,7 @@ func listing(s *suite) {
 	} {
 		got, err := lister.Identities(s.Context(), "account", test.prefix, test.after, test.limit)
 		if err != nil || !slices.Equal(got, test.want) {
-			s.Errorf("Identities(prefix %q, after %q, limit %d) = %q, %v, want %q", test.prefix, test.after, test.limit, got, err, test.want)
+			s.Errorf("Identities(%q, %q, %d) = %q, %v, want %q", test.prefix, test.after, test.limit, got, err, test.want)
 		}
 	}
 }

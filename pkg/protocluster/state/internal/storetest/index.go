@@ -51,6 +51,11 @@ func checkEntries(ctx context.Context, s state.IndexStore, n int) error {
 	return err
 }
 
+// contended reports whether a lock timed out, or a transaction could not be serialized.
+func contended(err error) bool {
+	return errors.Is(err, actor.ErrNotDelivered) && !errors.Is(err, state.ErrRefused) && !errors.Is(err, state.ErrStale)
+}
+
 // TestIndexUnderLoad creates and repairs an index while identities are saved with and without it. Whenever the index
 // is ready, it must be right. The store must be empty.
 func TestIndexUnderLoad(t testing.TB, s state.IndexStore) {
@@ -61,8 +66,8 @@ func TestIndexUnderLoad(t testing.TB, s state.IndexStore) {
 		c := &state.Change{ID: account(i), Writer: 1, From: uint64(from), Version: uint64(from + 1), Indexes: indexes,
 			State: state.Value{Type: 1, JSON: []byte(key)}}
 		err := s.Save(ctx, c)
-		for errors.Is(err, actor.ErrNotDelivered) && !errors.Is(err, state.ErrRefused) && !errors.Is(err, state.ErrStale) {
-			err = s.Save(ctx, c) // a lock timed out, or the transaction could not be serialized
+		for contended(err) {
+			err = s.Save(ctx, c)
 		}
 		if err != nil {
 			t.Error(err)
@@ -104,7 +109,7 @@ func TestIndexUnderLoad(t testing.TB, s state.IndexStore) {
 				if err == nil {
 					err = checkEntries(ctx, s, writers)
 				}
-				if err != nil && !errors.Is(err, state.ErrIndexNotReady) && (!errors.Is(err, actor.ErrNotDelivered) || errors.Is(err, state.ErrRefused)) {
+				if err != nil && !errors.Is(err, state.ErrIndexNotReady) && !contended(err) {
 					t.Error(err)
 					done = true
 				}
@@ -159,7 +164,8 @@ func indexCalls(db Database, round int) []call {
 	s, id := db.Store.(state.IndexStore), account(-1-round)
 	save := func(from uint64, key string) func(ctx context.Context) error {
 		return func(ctx context.Context) error {
-			return s.Save(ctx, &state.Change{ID: id, Writer: 1, From: from, Version: from + 1, State: state.Value{Type: 1, JSON: []byte(`1`)},
+			return s.Save(ctx, &state.Change{ID: id, Writer: 1, From: from, Version: from + 1,
+				State:   state.Value{Type: 1, JSON: []byte(`1`)},
 				Indexes: []state.IndexKeys{{Name: "tag", Keys: []string{key}, Claimed: []string{key}}}})
 		}
 	}
