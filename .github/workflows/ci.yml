@@ -22,6 +22,13 @@ jobs:
         with:
           go-version-file: go.mod
           cache-dependency-path: "**/go.sum"
+      - uses: actions/cache@v4
+        with: # the test servers take about 20 minutes to build
+          path: |
+            .bin/consul
+            .bin/etcd
+            .bin/kube-apiserver
+          key: servers-${{ hashFiles('tools/consul/go.*', 'tools/etcd/go.*', 'tools/kubernetes/go.*') }}
       - run: .ci/run
       - run: make soak
         if: ${{ !cancelled() && github.event_name == 'schedule' }}

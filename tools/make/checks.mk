@@ -6,7 +6,7 @@ TURN ?= 0
 
 # CI clears SHUFFLE so that test results can be cached, and shuffles in make test-repeat instead.
 SHUFFLE ?= -shuffle=on
-TEST = $(GO) test -vet=off $(SHUFFLE) -timeout=10m
+TEST = tools/scripts/retry-race.sh $(GO) test -vet=off $(SHUFFLE) -timeout=10m
 
 # These packages use a single goroutine, and the race detector would make them ten times slower.
 SEALEDVIEW := ./pkg/protocluster/internal/sealedview

@@ -1,0 +1,43 @@
+//go:build unix
+
+// Package scripts_test tests the shell scripts in this directory.
+package scripts_test
+
+import (
+	"os"
+	"os/exec"
+	"path/filepath"
+	"strings"
+	"testing"
+
+	"github.com/stretchr/testify/assert"
+	"github.com/stretchr/testify/require"
+)
+
+func TestRetryRace(t *testing.T) {
+	const crash = "ok  \ta\t1s\nThreadSanitizer: CHECK failed\nFAIL\tb\t1s\n"
+	// The fake go test records its arguments, and fails with the output unless it has done so often enough.
+	const fake = `echo "$*" >>"$RUNS"; [ "$(wc -l <"$RUNS")" -gt "$FAILURES" ] || { printf %s "$OUTPUT"; exit 1; }`
+	for _, test := range []struct {
+		name, output, failures string
+		passes                 bool
+		runs                   []string
+	}{
+		{"a pass", "", "0", true, []string{"-race a b"}},
+		{"one crash", crash, "1", true, []string{"-race a b", "-race b"}},
+		{"a fault", "SIGSEGV: segmentation violation\nPC=0\n\ngoroutine 0 gp=0 [idle]:\n", "1", true, []string{"-race a b", "-race a b"}},
+		{"endless crashes", crash, "9", false, []string{"-race a b", "-race b", "-race b"}},
+		{"a crash and a failure", crash + "--- FAIL: TestX\n", "1", false, []string{"-race a b"}},
+		{"a failure", "FAIL\tb\t1s\n", "1", false, []string{"-race a b"}},
+	} {
+		_, err := os.ReadFile("retry-race.sh") // makes the test cache depend on it
+		require.NoError(t, err)
+		runs := filepath.Join(t.TempDir(), "runs")
+		cmd := exec.CommandContext(t.Context(), "./retry-race.sh", "sh", "-c", fake, "go", "-race", "a", "b")
+		cmd.Env = append(os.Environ(), "RUNS="+runs, "FAILURES="+test.failures, "OUTPUT="+test.output)
+		assert.Equal(t, test.passes, cmd.Run() == nil, test.name)
+		got, err := os.ReadFile(runs)
+		require.NoError(t, err)
+		assert.Equal(t, test.runs, strings.Split(strings.TrimSpace(string(got)), "\n"), test.name)
+	}
+}
