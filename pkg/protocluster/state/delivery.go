@@ -13,8 +13,8 @@ import (
 	"github.com/protocluster/workshop/pkg/protocluster/state/internal/commit"
 )
 
-// errOutdated is the reply to a reminder that is no longer stored. The scheduler recognizes
-// it by its text, which is all that crosses the network.
+// errOutdated is the reply to a reminder that is no longer stored. It is part of the wire protocol,
+// which identifies a sentinel error by its type and text.
 var errOutdated = errors.New("state: reminder was canceled or replaced")
 
 // remind passes a reminder to the handler, unless it is a repeat or has been canceled. If the handler

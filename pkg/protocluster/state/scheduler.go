@@ -334,7 +334,7 @@ func (s *scheduler) advance(ctx actor.Context, r Appointment) {
 func (s *scheduler) retry(ctx actor.Context, r Appointment, err error) {
 	k := keyOf(r)
 	f := s.failed[k]
-	f.retryAt, f.outdated = time.Now(), err.Error() == errOutdated.Error()
+	f.retryAt, f.outdated = time.Now(), errors.Is(err, errOutdated)
 	if errors.Is(err, context.DeadlineExceeded) && errors.Is(err, actor.ErrUnknownOutcome) {
 		// The handler is probably still running. Retry without backoff, so that an attempt is
 		// waiting for the result when it finishes.
