@@ -87,7 +87,7 @@ type Record struct {
 type Change struct {
 	ID      cluster.Identity
 	Token   actor.Token // fencing token of the activation; zero for eventual kinds
-	Writer  uint64      // random number below 1<<63 that identifies retries of this change
+	Writer  uint64      // below 1<<63; identifies retries of this change, and must be stored exactly (see Record.Writer)
 	From    uint64      // version that the change is based on
 	Version uint64      // new version, greater than From
 
