@@ -165,7 +165,7 @@ var layers = []layer{
 	{pkg: "state/postgres", ours: []string{"internal/inspect", "internal/grains", "actor", "cluster", "state", "state/internal/"}, modules: []string{"github.com/jackc/pgx/v5/"}},
 	{
 		pkg: "service", ours: []string{"actor", "admin", "cluster/", "dashboard", "internal/grains", "internal/inspect", "monitor", "remote/", "state/"},
-		modules: []string{grpc, "github.com/jackc/pgx/v5/", shared},
+		modules: []string{grpc, protobuf, "github.com/jackc/pgx/v5/", shared},
 	},
 	{pkg: "integration"},
 	{pkg: "integration/internal/checker", modules: []string{"golang.org/x/sys/"}},

@@ -4,12 +4,9 @@ import (
 	"context"
 	"crypto/tls"
 	"errors"
-	"flag"
 	"fmt"
 	"io"
-	"math"
 	"strings"
-	"time"
 	"unicode"
 
 	"google.golang.org/grpc"
@@ -35,35 +32,14 @@ type Config struct {
 	Command string
 }
 
-const (
-	// queryTimeout is the default for -timeout.
-	queryTimeout = 15 * time.Second
-	// drainTimeout is the default for -timeout when draining a member.
-	drainTimeout = time.Minute
-	tokenHeader  = "protocluster-dashboard-token"
-)
-
-const usage = `%[1]s inspects and controls a running cluster.
-
-  %[1]s members                list the members and their status
-  %[1]s where KIND/IDENTITY    show where an identity is hosted, and why
-  %[1]s drain -dry-run MEMBER  show what would move if a member left
-  %[1]s drain MEMBER           make a member leave, and wait until it has
-  %[1]s failures               show the members' recent warnings
-  %[1]s hot                    list the busiest identities
-  %[1]s reminders              list the reminders that are due next
-  %[1]s parked                 list the parked outbox messages
-  %[1]s retry ID               deliver a parked message again
-  %[1]s drop ID                delete a parked message without delivering it
-
-`
+const tokenHeader = "protocluster-dashboard-token"
 
 // Run executes the command in args and writes the result to out, as text or, with -json,
 // as JSON. If args is empty or requests help, Run writes the usage to out and returns
 // [flag.ErrHelp].
 //
-// Run waits up to 15 seconds for the result, or one minute for a drain. The -timeout flag
-// overrides both.
+// Run waits up to 15 seconds for the result, one minute for a drain, and ten minutes to retry
+// or drop messages in bulk. The -timeout flag overrides these.
 func Run(ctx context.Context, c Config, args []string, out io.Writer) error {
 	q, err := c.parse(args, out)
 	if err != nil {
@@ -114,93 +90,8 @@ func escape(text string) string {
 	return b.String()
 }
 
-// maxReplyBytes limits the size of a reply. The largest is the list of 1,000 members.
+// maxReplyBytes limits the size of a reply. The largest are lists of 1,000 rows.
 const maxReplyBytes = 16 << 20
-
-// An invocation is a parsed command line.
-type invocation struct {
-	dashboardpb.AskRequest
-
-	json    bool
-	timeout time.Duration
-}
-
-// parse parses a command line. Flags may come before or after the arguments.
-func (c Config) parse(args []string, out io.Writer) (*invocation, error) {
-	command := c.Command
-	if command == "" {
-		command = "admin"
-	}
-	q := new(invocation)
-	flags := flag.NewFlagSet(command, flag.ContinueOnError)
-	flags.SetOutput(out)
-	flags.Usage = func() {
-		fmt.Fprintf(out, usage, command)
-		flags.PrintDefaults()
-	}
-	flags.BoolVar(&q.json, "json", false, "print the result as JSON")
-	flags.DurationVar(&q.timeout, "timeout", 0, "maximum `time` to wait for the result (default 15s, or 1m for drain)")
-	dry := flags.Bool("dry-run", false, "with drain, show what would move without draining the member")
-	limit := flags.Uint("limit", 0, "with hot, reminders and parked, the maximum `number` of rows (default 20, at most 1000)")
-	var words []string
-	for {
-		if err := flags.Parse(args); err != nil {
-			return nil, err
-		}
-		if flags.NArg() == 0 {
-			break
-		}
-		words, args = append(words, flags.Arg(0)), flags.Args()[1:]
-	}
-	if len(words) == 0 {
-		flags.Usage()
-		return nil, flag.ErrHelp
-	}
-	if err := q.setCommand(command, words, *dry); err != nil {
-		return nil, err
-	}
-	q.Limit = uint32(min(*limit, math.MaxUint32))
-	if q.timeout <= 0 {
-		q.timeout = q.defaultTimeout()
-	}
-	return q, nil
-}
-
-// setCommand validates the command and its argument, and stores them in q.
-func (q *invocation) setCommand(program string, words []string, dryRun bool) error {
-	name, args := words[0], words[1:]
-	var argument string
-	switch name {
-	case "members", "failures", "hot", "reminders", "parked":
-	case "where":
-		argument = "KIND/IDENTITY, such as user/123"
-	case "drain":
-		argument, q.Do = "a member's name, address or ID", !dryRun
-	case "retry", "drop":
-		argument, q.Do = "the ID of a parked message", true
-	default:
-		return fmt.Errorf("admin: unknown command %q; see %s -help", name, program)
-	}
-	switch {
-	case dryRun && name != "drain":
-		return errors.New("admin: -dry-run applies only to drain")
-	case argument == "" && len(args) > 0:
-		return fmt.Errorf("admin: unexpected argument %q after %s; see %s -help", strings.Join(args, " "), name, program)
-	case argument != "" && len(args) != 1:
-		return fmt.Errorf("admin: %s requires %s", name, argument)
-	}
-	q.Question, q.About = name, strings.Join(args, "")
-	return nil
-}
-
-func (q *invocation) drains() bool { return q.GetQuestion() == "drain" && q.GetDo() }
-
-func (q *invocation) defaultTimeout() time.Duration {
-	if q.drains() {
-		return drainTimeout
-	}
-	return queryTimeout
-}
 
 // explain converts a gRPC error to one that suggests a fix. The drains argument reports
 // whether the command may have started a drain.

@@ -1,11 +1,11 @@
 // Package admin implements a command line for operating a cluster. It lists members, warnings,
-// reminders and the busiest identities, locates an identity, drains a member, and manages parked
-// outbox messages.
+// reminders and the busiest identities, finds and inspects identities, drains a member, and manages
+// parked outbox messages.
 //
 // Call [Run] from your own program to add these commands to it:
 //
 //	shop admin members
-//	shop admin where cart/42
+//	shop admin inspect cart/42
 //	shop admin drain -dry-run m2
 //
 // Run connects to any one node that has a dashboard.Reporter, and that node queries the
@@ -18,8 +18,9 @@
 // With TLS that requires a client certificate, and with dashboard.ReporterConfig.Token it also
 // requires the token.
 //
-// The commands drain, retry and drop require the token, if one is set. Otherwise they require a
-// member's certificate or, without TLS, a connection from the member's own machine. The commands
-// that list identities (hot, reminders and parked) require the same, unless
-// dashboard.ReporterConfig.Names is set.
+// The commands drain, retry, drop, inspect, kinds, list and messages require the token, if one is
+// set. Otherwise they require a member's certificate or, without TLS, a connection from the member's
+// own machine. The commands hot, reminders and parked require the same, unless
+// dashboard.ReporterConfig.Names is set. The command inspect shows state and events only if
+// dashboard.ReporterConfig.Inspect is set.
 package admin

@@ -31,6 +31,7 @@ type activationInfo struct {
 	Last    []lastMessage `json:"last"`          // newest first
 	Why     string        `json:"why"`           // why it was activated on this member
 
+	detail *dashboardpb.Activation // as reported
 	system string
 	serial uint64
 	left   bool // its member left the view or restarted
@@ -40,7 +41,9 @@ type activationInfo struct {
 // lastMessage describes a recently handled message, without its content.
 type lastMessage struct {
 	Type    string    `json:"type"`
+	Method  string    `json:"method,omitempty"`
 	At      time.Time `json:"at"`
+	Waited  float64   `json:"waited"`  // milliseconds in the mailbox
 	Took    float64   `json:"took"`    // milliseconds
 	Outcome string    `json:"outcome"` // "handled" (one-way), "asked" (a request) or "panicked"
 }
@@ -121,13 +124,16 @@ func newActivationInfo(m memberInfo, system string, a *dashboardpb.Activation, n
 	ago := func(ns int64) time.Time { return now.Add(-time.Duration(ns)) }
 	s := activationInfo{
 		Address: m.Address, Name: m.Name, Colour: m.Colour, Lives: !a.GetOver(), Seen: true, Epoch: cmp.Or(a.GetEpoch(), a.GetView()),
-		Began: ago(a.GetAge()), Handled: a.GetHandled(), Last: []lastMessage{}, system: system, serial: a.GetSerial(),
+		Began: ago(a.GetAge()), Handled: a.GetHandled(), Last: []lastMessage{}, system: system, serial: a.GetSerial(), detail: a,
 	}
 	if a.GetEpoch() > 0 {
 		s.Token = token(a.GetEpoch(), a.GetCounter())
 	}
 	if a.GetOver() {
 		s.Ended, s.End = ago(a.GetGone()), ends[a.GetEnd()]
+	}
+	if a.GetOver() && a.GetUnsaved() != "" {
+		s.End = "stopped because a save failed"
 	}
 	for _, l := range a.GetLast() {
 		outcome := "handled"
@@ -137,8 +143,8 @@ func newActivationInfo(m memberInfo, system string, a *dashboardpb.Activation, n
 		case l.GetAsked():
 			outcome = "asked"
 		}
-		took := milliseconds(time.Duration(l.GetTook()))
-		s.Last = append(s.Last, lastMessage{Type: shorten(l.GetType()), At: ago(l.GetAge()), Took: took, Outcome: outcome})
+		s.Last = append(s.Last, lastMessage{Type: shorten(l.GetType()), Method: shorten(l.GetMethod()), At: ago(l.GetAge()),
+			Waited: milliseconds(time.Duration(l.GetWaited())), Took: milliseconds(time.Duration(l.GetTook())), Outcome: outcome})
 	}
 	return s
 }
@@ -147,4 +153,5 @@ var ends = map[dashboardpb.End]string{ //nolint:gochecknoglobals // Constant tab
 	dashboardpb.End_STOPPED: "stopped",
 	dashboardpb.End_DROPPED: "dropped without saving because its member lost ownership",
 	dashboardpb.End_DRAINED: "handed off because its member was leaving",
+	dashboardpb.End_FAILED:  "failed to start",
 }

@@ -26,6 +26,7 @@ type backlog struct {
 // reportBacklog adds a node's measurements to its report.
 func reportBacklog(n *inspect.Node, reply *dashboardpb.ReportReply) {
 	reply.StateOut, reply.Saves = int64(n.Store.Outage()), counts(n.Saves.Counts())
+	reply.Databases = len(n.Databases()) > 0
 	reply.QueueWait, reply.Shed = n.QueueWait.Value(), n.Shed.Load()
 	reply.ReminderLag, reply.OutboxAge, reply.Parked = n.ReminderLag.Value(), n.OutboxAge.Value(), uint64(n.Parked.Value())
 }

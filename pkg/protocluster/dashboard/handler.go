@@ -29,8 +29,9 @@ func (p *Page) router() http.Handler {
 	mux.HandleFunc("GET /events", p.events)
 	mux.HandleFunc("GET /identity", p.identity)
 	mux.HandleFunc("POST /login", p.login)
+	p.routeConsole(mux)
 	for name, kind := range map[string]string{
-		"page.css": style, "nojs.css": style, "icon.svg": "image/svg+xml",
+		"page.css": style, "nojs.css": style, "inspect.css": style, "icon.svg": "image/svg+xml",
 		"page.js": script, "map.js": script, "charts.js": script, "lab.js": script, "shapes.js": script,
 		"feed.js": script, "stream.js": script,
 	} {
@@ -90,7 +91,7 @@ func localHost(host string) bool {
 // index serves the main page, including the fallback for browsers without JavaScript.
 func (p *Page) index(w http.ResponseWriter, r *http.Request) {
 	now, _ := p.now.Load()
-	view := plainPage{snapshot: now, Query: query(r)}
+	view := plainPage{snapshot: now, Query: query(r), Inspector: p.reporter.config.Inspect}
 	if view.Query != "" {
 		view.Found, view.Fault = p.search(r, view.Query)
 	}

@@ -5,6 +5,7 @@ import (
 	"context"
 	"fmt"
 	"slices"
+	"strconv"
 	"strings"
 	"sync"
 	"time"
@@ -119,4 +120,18 @@ func (h *hotList) String() string {
 		fmt.Fprintln(&text, "Could not measure", oneLine(e))
 	}
 	return text.String()
+}
+
+func (h *hotList) document() *document {
+	s := section{Header: []string{"Identity", "Member", "Messages/s", "Queued"}, Empty: "No identity is busy.",
+		Note: "Measured for one second. The longest mailboxes come first, and then the highest rates."}
+	for _, r := range h.Identities {
+		cells := texts(r.Member, fmt.Sprintf("%.0f", r.Rate), strconv.FormatUint(r.Queued, 10))
+		s.Rows = append(s.Rows, row{Cells: append([]cell{identityCell(r.Identity)}, cells...)})
+	}
+	d := &document{Title: "Hottest identities", Sections: []section{s}}
+	for _, e := range h.Errors {
+		d.Findings = append(d.Findings, finding{Problem: true, Text: "Could not measure " + e})
+	}
+	return d
 }

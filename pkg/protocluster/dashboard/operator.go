@@ -27,7 +27,11 @@ func (s service) Ask(ctx context.Context, request *dashboardpb.AskRequest) (*das
 	if err := s.r.authenticate(ctx); err != nil {
 		return nil, err
 	}
-	a, err := s.r.run(ctx, request)
+	return s.r.answer(ctx, request)
+}
+
+func (r *Reporter) answer(ctx context.Context, request *dashboardpb.AskRequest) (*dashboardpb.AskReply, error) {
+	a, err := r.run(ctx, request)
 	if err != nil {
 		return nil, err
 	}
@@ -41,10 +45,16 @@ func (r *Reporter) run(ctx context.Context, request *dashboardpb.AskRequest) (re
 	switch command {
 	case "reminders":
 		return r.reminders(ctx, limit)
-	case "parked":
-		return r.parked(ctx, limit)
+	case "parked", "messages":
+		return r.messages(ctx, request, command == "parked")
 	case "retry", "drop":
 		return r.unpark(ctx, arg, command == "drop")
+	case "retry-all":
+		return r.retryAll(ctx, request)
+	case "drop-kind":
+		return r.dropKind(ctx, request)
+	case "inspect", "list", "kinds", "active":
+		return r.browse(ctx, request)
 	}
 	now, end := r.survey(ctx)
 	defer end()
@@ -63,6 +73,25 @@ func (r *Reporter) run(ctx context.Context, request *dashboardpb.AskRequest) (re
 	return nil, status.Errorf(codes.Unimplemented, "this member runs version %s, which has no command %q", version(), command)
 }
 
+// browse runs one of the commands that reveal what is stored.
+func (r *Reporter) browse(ctx context.Context, request *dashboardpb.AskRequest) (result, error) {
+	if err := r.authorizeChange(ctx); err != nil {
+		return nil, err
+	}
+	if request.GetQuestion() == "active" {
+		return r.active(request), nil
+	}
+	now, end := r.survey(ctx)
+	defer end()
+	switch request.GetQuestion() {
+	case "inspect":
+		return r.inspect(ctx, now, request)
+	case "list":
+		return r.listIdentities(ctx, now, request)
+	}
+	return r.listKinds(ctx, now), nil
+}
+
 // rowLimit applies the default and the maximum to a requested number of rows.
 func rowLimit(requested uint32) int {
 	const defaultRows, maxRows = 20, 1000
@@ -75,14 +104,20 @@ func (r *Reporter) where(ctx context.Context, now *snapshot, about string) (resu
 	if err != nil || len(about) > maxQueryBytes {
 		return nil, status.Errorf(codes.InvalidArgument, "invalid identity %.100q; use the form kind/identity, such as user/123", about)
 	}
+	id.Kind = r.resolve(ctx, id.Kind)
+	found, _ := r.locate(ctx, now, id)
+	return found, nil
+}
+
+func (r *Reporter) locate(ctx context.Context, now *snapshot, id cluster.Identity) (*location, *sighting) {
 	ctx, cancel := context.WithTimeout(ctx, commandTimeout)
 	defer cancel()
-	reported, unasked := now.find(ctx, id)
+	seen := now.find(ctx, id)
 	file := identityHistory{id: id}
-	file.merge(reported, now)
+	file.merge(seen.reported, now)
 	explain(file.activations, now)
-	found := newSearchResult(id, file.activations, unasked)
-	return &location{searchResult: found, Placement: r.describePlacement(ctx, now, id), at: now.At}, nil
+	found := r.newSearchResult(id, file.activations, seen)
+	return &location{searchResult: found, Placement: r.describePlacement(ctx, now, id), at: now.At}, seen
 }
 
 // describePlacement describes which member placement assigns id to.
@@ -166,13 +201,15 @@ func (r *Reporter) drain(ctx context.Context, now *snapshot, name string, do boo
 }
 
 // authorizeChange returns an error unless the caller may run commands that change the
-// cluster. That requires the token, if one is set. Otherwise it requires a member's
+// cluster or reveal what is stored. That requires the token, if one is set. Otherwise it requires a member's
 // certificate or, without TLS, a loopback connection.
 func (r *Reporter) authorizeChange(ctx context.Context) error {
 	node := r.node.Load()
 	remote := node.Remote()
 	caller, ok := peer.FromContext(ctx)
 	switch {
+	case ctx.Value(operatorKey{}) != nil:
+		return nil
 	case remote == nil || !ok:
 		return status.Error(codes.Unavailable, "this member is already leaving")
 	case r.config.Token != "": // authenticate has already checked it

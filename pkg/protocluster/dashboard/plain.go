@@ -17,6 +17,8 @@ type plainPage struct {
 	Query string
 	Found *searchResult
 	Fault *httpError
+
+	Inspector bool
 }
 
 // Events returns the 30 most recent events, newest first.
@@ -98,7 +100,7 @@ func templates() *template.Template {
 		return t.Format("15:04:05.0")
 	}
 	functions := template.FuncMap{
-		"clock": clock, "short": short,
+		"clock": clock, "short": short, "inspectURL": inspectURL,
 		"whole": func(f float64) string { return fmt.Sprintf("%.0f", f) },
 		"took":  took,
 		"tenth": func(f float64) string { return fmt.Sprintf("%.1f", f) },

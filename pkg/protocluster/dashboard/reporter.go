@@ -42,6 +42,10 @@ type ReporterConfig struct {
 	// It also lets any authenticated caller run the admin commands that list identities. Searching
 	// for a known identity works either way.
 	Names bool
+	// Inspect lets operators read stored state and events with the inspect command, and adds the inspector
+	// to a [Page] of this node. The inspector also lists identities, and retries and drops outbox messages. It
+	// requires the token or, if there is none, a connection from the node's own machine.
+	Inspect bool
 }
 
 // A Reporter records the activity of one node and reports it to dashboards and admin
@@ -50,8 +54,9 @@ type Reporter struct {
 	config   ReporterConfig
 	began    time.Time
 	journal  *journal.Journal
-	cluster  string // cluster name; this and lookup are set by Watch
+	cluster  string // cluster name; this, lookup and kinds are set by Watch
 	lookup   cluster.IdentityLookup
+	kinds    map[string]watchedKind
 	node     atomic.Pointer[cluster.Cluster]
 	leaving  atomic.Pointer[func()] // set by OnDrain
 	history  *history
@@ -69,9 +74,10 @@ func NewReporter(config ReporterConfig) *Reporter {
 func (r *Reporter) Watch(c *cluster.Config) *cluster.Config {
 	d := c.With()
 	r.cluster, r.lookup = c.Name, c.Lookup
-	d.Kinds = nil
+	d.Kinds, r.kinds = nil, make(map[string]watchedKind)
 	for _, k := range c.Kinds {
 		if k.Props != nil {
+			r.kinds[k.Name] = watch(k)
 			k.Props = k.Props.With(actor.WithReceiverMiddleware(r.journal.Watch), actor.WithReentry(r.journal.Reenter),
 				actor.WithValue(inspect.TimersKey{}, r.journal))
 		}
@@ -226,20 +232,37 @@ func (r *Reporter) system() string {
 func (r *Reporter) find(request *dashboardpb.FindRequest) *dashboardpb.FindReply {
 	id := cluster.Identity{Kind: request.GetKind(), Identity: string(request.GetIdentity())}
 	reply := &dashboardpb.FindReply{System: r.system()}
-	for _, a := range r.journal.Find(id) {
-		found := &dashboardpb.Activation{
-			Serial: a.Serial, Epoch: a.Token.Epoch, Counter: a.Token.Counter, View: a.View,
-			Age: int64(a.Age), Over: a.Over, Gone: int64(a.Gone), End: dashboardpb.End(a.End), Handled: a.Handled,
-		}
-		for _, m := range a.Last {
-			found.Last = append(found.Last, &dashboardpb.Message{
-				Type: m.Type, Age: int64(m.Age), Took: int64(m.Took), Asked: m.Asked, Panicked: m.Panicked,
-			})
-		}
-		reply.Activations = append(reply.Activations, found)
-		if len(reply.Activations) == maxFound {
-			break
-		}
+	status := inspect.Of(r.node.Load()).StatusOf(inspect.Identity(id))
+	reply.Starting, reply.Queued = status.Starting, uint64(status.Queued)
+	if f := status.Failure; f.Times > 0 {
+		reply.Failure = &dashboardpb.StartFailure{Times: uint64(f.Times), Age: int64(time.Since(f.Last)), Error: field(f.Error)}
+	}
+	found := r.journal.Find(id)
+	for i := range found[:min(len(found), maxFound)] {
+		reply.Activations = append(reply.Activations, reportActivation(&found[i]))
 	}
 	return reply
+}
+
+func reportActivation(a *journal.Activation) *dashboardpb.Activation {
+	found := &dashboardpb.Activation{
+		Serial: a.Serial, Epoch: a.Token.Epoch, Counter: a.Token.Counter, View: a.View,
+		Age: int64(a.Age), Over: a.Over, Gone: int64(a.Gone), End: dashboardpb.End(a.End), Handled: a.Handled,
+		Running: field(a.Running), Ran: int64(a.Ran), Unsaved: field(a.Unsaved),
+	}
+	for _, m := range a.Last {
+		found.Last = append(found.Last, &dashboardpb.Message{
+			Type: m.Type, Method: field(m.Method), Age: int64(m.Age), Waited: int64(m.Waited), Took: int64(m.Took),
+			Asked: m.Asked, Panicked: m.Panicked,
+		})
+	}
+	timing := func(t journal.Timing) *dashboardpb.Timing {
+		return &dashboardpb.Timing{Recent: int64(t.Recent), Longest: int64(t.Longest)}
+	}
+	for _, m := range a.Methods {
+		found.Methods = append(found.Methods, &dashboardpb.Method{
+			Name: field(m.Name), Calls: m.Calls, Saves: m.Saves, Queue: timing(m.Queue), Handler: timing(m.Handler), Save: timing(m.Save),
+		})
+	}
+	return found
 }

@@ -4,13 +4,10 @@ import (
 	"context"
 	"fmt"
 	"net/http"
-	"slices"
-	"sync"
 	"time"
 
 	"github.com/protocluster/workshop/pkg/protocluster/cluster"
 	"github.com/protocluster/workshop/pkg/protocluster/dashboard/internal/journal"
-	"github.com/protocluster/workshop/pkg/protocluster/internal/gen/dashboardpb"
 )
 
 // searchResult holds everything known about one identity.
@@ -21,6 +18,7 @@ type searchResult struct {
 	Where    string           `json:"where,omitempty"` // address of its host
 	Stays    []activationInfo `json:"stays"`           // newest first
 	Unasked  []string         `json:"unasked"`         // names of the members that did not respond
+	Failure  *startFailure    `json:"failure,omitempty"`
 }
 
 // An httpError is an error response.
@@ -47,55 +45,27 @@ func (p *Page) search(r *http.Request, q string) (*searchResult, *httpError) {
 	now, _ := p.now.Load()
 	ctx, cancel := context.WithTimeout(r.Context(), pollTimeout)
 	defer cancel()
-	reported, unasked := now.find(ctx, id)
-	return newSearchResult(id, p.searchCache.add(id, reported, now), unasked), nil
+	seen := now.find(ctx, id)
+	if seen.failure != nil && p.authorizeConsole(r) != nil {
+		seen.failure.Error = "" // it may quote the state
+	}
+	return p.reporter.newSearchResult(id, p.searchCache.add(id, seen.reported, now), seen), nil
 }
 
-func newSearchResult(id cluster.Identity, activations []activationInfo, unasked []string) *searchResult {
+func (r *Reporter) newSearchResult(id cluster.Identity, activations []activationInfo, seen *sighting) *searchResult {
 	f := &searchResult{
 		Identity: shorten(id.String()), Dot: journal.Hash(id) >> (64 - exactBits),
-		Stays: append([]activationInfo{}, activations...), Unasked: unasked,
+		Stays: append([]activationInfo{}, activations...), Unasked: seen.unasked, Failure: seen.failure,
 	}
-	f.summarize()
+	f.summarize(seen.starting)
+	if f.Where == "" && len(r.node.Load().View().Members) > 0 && !r.isHosted(id.Kind) {
+		f.Answer = fmt.Sprintf("%s can't start: no member hosts kind %s", f.Identity, shorten(id.Kind))
+	}
 	return f
 }
 
-// find queries all responding members concurrently.
-func (s *snapshot) find(ctx context.Context, id cluster.Identity) (reported []activationInfo, unasked []string) {
-	request := &dashboardpb.FindRequest{Kind: id.Kind, Identity: []byte(id.Identity)}
-	unasked = []string{}
-	var mu sync.Mutex
-	var wg sync.WaitGroup
-	for _, l := range s.links {
-		m, is := s.member(l.address)
-		if !is || !m.Answers {
-			if is {
-				unasked = append(unasked, m.Name)
-			}
-			continue
-		}
-		wg.Go(func() {
-			reply, err := l.find(ctx, request)
-			now := time.Now()
-			mu.Lock()
-			defer mu.Unlock()
-			if err != nil {
-				unasked = append(unasked, m.Name)
-				return
-			}
-			reported = append(reported, activationInfo{Address: m.Address, system: reply.GetSystem()})
-			for _, a := range reply.GetActivations() {
-				reported = append(reported, newActivationInfo(m, reply.GetSystem(), a, now))
-			}
-		})
-	}
-	wg.Wait()
-	slices.SortFunc(unasked, compareNames)
-	return reported, unasked
-}
-
-// summarize sets Where and the one-sentence Answer.
-func (f *searchResult) summarize() {
+// summarize sets Where and the one-sentence Answer. The argument names a member on which the identity is starting.
+func (f *searchResult) summarize(starting string) {
 	var here []activationInfo
 	for _, s := range f.Stays {
 		if s.Lives && s.Seen {
@@ -103,6 +73,10 @@ func (f *searchResult) summarize() {
 		}
 	}
 	switch {
+	case f.Failure != nil && (len(here) == 0 || starting != ""):
+		f.Answer = fmt.Sprintf("%s can't start: %s", f.Identity, f.Failure.describe(time.Now()))
+	case starting != "" && len(here) == 0:
+		f.Answer = fmt.Sprintf("%s is starting on %s", f.Identity, starting)
 	case len(here) == 1:
 		f.Where = here[0].Address
 		f.Answer = fmt.Sprintf("%s is on %s", f.Identity, here[0].Name)

@@ -67,7 +67,8 @@ type memberInfo struct {
 	StateOut   int64             `json:"stateOut"` // milliseconds for which state store calls have been failing
 	Sample     uint64            `json:"sample"`   // changes whenever its dots do
 
-	backlog backlog
+	backlog   backlog
+	databases bool // it can list and retry outbox messages
 }
 
 // encode sets s.state.
@@ -150,7 +151,7 @@ func newMemberInfo(address string, in cluster.Member, s pollResult, now time.Tim
 	}
 	m.Lapses, m.Evictions, m.Violations = r.GetLapses(), r.GetEvictions(), r.GetViolations()
 	m.StoreOut = time.Duration(r.GetStoreOut()).Milliseconds()
-	m.backlog = newBacklog(r)
+	m.backlog, m.databases = newBacklog(r), r.GetDatabases()
 	m.StateOut = m.backlog.stateOut.Milliseconds()
 	m.Unready, m.Version, m.Age = r.GetUnready(), r.GetVersion(), time.Duration(r.GetAge())
 	return m

@@ -3,7 +3,7 @@ package dashboard
 import (
 	"context"
 	"slices"
-	"strconv"
+	"strings"
 	"time"
 
 	"google.golang.org/grpc/codes"
@@ -12,8 +12,8 @@ import (
 	"github.com/protocluster/workshop/pkg/protocluster/internal/inspect"
 )
 
-// This file implements the admin commands that work on the state store: reminders, parked,
-// retry and drop. They use this node's own databases and contact no other member.
+// This file implements the admin commands reminders, retry and drop. They use this node's own
+// databases and contact no other member.
 
 func (r *Reporter) databases() ([]inspect.Database, error) {
 	all := inspect.Of(r.node.Load()).Databases()
@@ -22,29 +22,6 @@ func (r *Reporter) databases() ([]inspect.Database, error) {
 			"this node does not deliver reminders or outbox messages; connect to a member that does")
 	}
 	return all, nil
-}
-
-// listStored merges the first limit rows of every database.
-func listStored[T any](ctx context.Context, r *Reporter, limit int,
-	list func(inspect.Database, context.Context, int) ([]T, error), order func(a, b T) int,
-) ([]T, error) {
-	if err := r.authorizeNames(ctx); err != nil {
-		return nil, err
-	}
-	databases, err := r.databases()
-	if err != nil {
-		return nil, err
-	}
-	var all []T
-	for _, db := range databases {
-		rows, err := list(db, ctx, limit)
-		if err != nil {
-			return nil, storeError(err)
-		}
-		all = append(all, rows...)
-	}
-	slices.SortStableFunc(all, order)
-	return all[:min(limit, len(all))], nil
 }
 
 // storeError avoids the code Unavailable, which would suggest that the member is down.
@@ -60,60 +37,50 @@ type reminderRow struct {
 	Name     string    `json:"name"`
 	Due      time.Time `json:"due"`
 	Every    float64   `json:"everySeconds,omitempty"`
+	Retry    time.Time `json:"retry,omitzero"` // time of the next attempt, if it is known that one has failed
 }
 
-func (r *Reporter) reminders(ctx context.Context, limit int) (result, error) {
-	all, err := listStored(ctx, r, limit, inspect.Database.Reminders, func(a, b inspect.Reminder) int { return a.Due.Compare(b.Due) })
-	list := &reminderList{Reminders: []reminderRow{}}
-	for _, m := range all {
-		list.Reminders = append(list.Reminders, reminderRow{field(m.Actor), field(m.Name), m.Due, m.Every.Seconds()})
+func newReminderRow(m inspect.Reminder) reminderRow {
+	r := reminderRow{Identity: field(m.Actor), Name: field(m.Name), Due: m.Due, Every: m.Every.Seconds()}
+	if m.Wake.After(m.Due) {
+		r.Retry = m.Wake
 	}
-	return list, err
+	return r
+}
+
+func (r *reminderRow) repeats() string {
+	if r.Every == 0 {
+		return "-"
+	}
+	return "every " + span(r.Every)
+}
+
+// reminders merges the first limit reminders of every database.
+func (r *Reporter) reminders(ctx context.Context, limit int) (result, error) {
+	if err := r.authorizeNames(ctx); err != nil {
+		return nil, err
+	}
+	databases, err := r.databases()
+	if err != nil {
+		return nil, err
+	}
+	all := []reminderRow{}
+	for _, db := range databases {
+		found, err := db.Reminders(ctx, limit)
+		if err != nil {
+			return nil, storeError(err)
+		}
+		for _, m := range found {
+			all = append(all, newReminderRow(m))
+		}
+	}
+	slices.SortStableFunc(all, func(a, b reminderRow) int { return a.Due.Compare(b.Due) })
+	return &reminderList{all[:min(limit, len(all))]}, nil
 }
 
 func (l *reminderList) String() string {
 	return table("No reminders are set.", "IDENTITY\tNAME\tDUE\tREPEATS", l.Reminders, func(r reminderRow) []string {
-		due, every := "in "+span(time.Until(r.Due).Seconds()), "-"
-		if late := time.Since(r.Due); late > 0 {
-			due = span(late.Seconds()) + " ago"
-		}
-		if r.Every > 0 {
-			every = "every " + span(r.Every)
-		}
-		return []string{r.Identity, r.Name, due, every}
-	})
-}
-
-// parkedList is the result of the parked command.
-type parkedList struct {
-	Messages []parkedRow `json:"messages"`
-}
-
-type parkedRow struct {
-	ID       string    `json:"id"`
-	From     string    `json:"from"`
-	To       string    `json:"to"`
-	Type     string    `json:"type"`
-	Due      time.Time `json:"due"` // when it was posted, plus its delay
-	Attempts int       `json:"attempts"`
-	Error    string    `json:"error"`
-}
-
-func (r *Reporter) parked(ctx context.Context, limit int) (result, error) {
-	all, err := listStored(ctx, r, limit, inspect.Database.Parked, func(a, b inspect.Message) int { return a.Posted.Compare(b.Posted) })
-	list := &parkedList{Messages: []parkedRow{}}
-	for _, m := range all {
-		list.Messages = append(list.Messages, parkedRow{
-			ID: m.ID, From: field(m.From), To: field(m.To), Type: field(m.Type),
-			Due: m.Posted, Attempts: m.Attempts, Error: field(m.Error),
-		})
-	}
-	return list, err
-}
-
-func (l *parkedList) String() string {
-	return table("No messages are parked.", "ID\tFROM\tTO\tTYPE\tAGE\tATTEMPTS\tLAST ERROR", l.Messages, func(r parkedRow) []string {
-		return []string{r.ID, r.From, r.To, r.Type, span(time.Since(r.Due).Seconds()), strconv.Itoa(r.Attempts), r.Error}
+		return []string{r.Identity, r.Name, relative(r.Due, time.Now()), r.repeats()}
 	})
 }
 
@@ -153,4 +120,8 @@ func (u *unparkResult) String() string {
 		return "Dropped message " + u.ID + ".\n"
 	}
 	return "Message " + u.ID + " will be retried.\n"
+}
+
+func (u *unparkResult) document() *document {
+	return &document{Title: "Done", Findings: []finding{{Text: strings.TrimSpace(u.String())}}}
 }

@@ -22,7 +22,8 @@ func runAdmin(ctx context.Context, p *program.Program) error {
 	var secure tlsConfig
 	flags := flag.NewFlagSet(name, flag.ContinueOnError)
 	flags.SetOutput(out)
-	flags.StringVar(&at, "at", "", "`host:port` of any member of the cluster (default: the port of MEMBER_ADDRESS on this machine)")
+	flags.StringVar(&at, "at", "", "`host:port` of any member of the cluster "+
+		"(default: the port of MEMBER_ADDRESS on this machine, or a member that the database provider lists)")
 	flags.StringVar(&token, "dashboard-token", "", "the members' dashboard `token`; prefer setting MEMBER_DASHBOARD_TOKEN")
 	secure.flags(flags)
 	flagArgs, commandArgs := split(flags, args)
@@ -30,6 +31,9 @@ func runAdmin(ctx context.Context, p *program.Program) error {
 		return err
 	}
 	address := cmp.Or(at, localAddress(env("MEMBER_ADDRESS")))
+	if address == "" {
+		address = discover(ctx, p)
+	}
 	config, err := secure.clientConfig(address)
 	if err != nil {
 		return err

@@ -19,6 +19,7 @@ type dashboardConfig struct {
 	published bool
 	reports   bool
 	names     bool
+	inspect   bool
 	token     string
 }
 
@@ -30,6 +31,8 @@ func (c *dashboardConfig) flags(flags *flag.FlagSet) {
 	flags.BoolVar(&c.reports, "dashboard-reports", true, "respond to the admin subcommand and to other nodes' dashboards; "+
 		"always on with -dashboard")
 	flags.BoolVar(&c.names, "dashboard-names", false, "let dashboards and admin commands list identities by name")
+	flags.BoolVar(&c.inspect, "dashboard-inspect", false, "let operators read stored state with admin inspect, and add the "+
+		"inspector to the dashboard, where they can also retry and drop messages")
 	flags.StringVar(&c.token, "dashboard-token", "", "`token` that protects the dashboard and admin commands, required "+
 		"for a non-loopback -dashboard; prefer setting it in the environment, where other users cannot see it")
 }
@@ -56,7 +59,7 @@ func (c *dashboardConfig) check() error {
 // reporter returns the reporter that serves dashboards and "member admin". It calls leave
 // when an operator drains the member.
 func (c *dashboardConfig) reporter(name string, leave func()) *dashboard.Reporter {
-	r := dashboard.NewReporter(dashboard.ReporterConfig{Name: name, Token: c.token, Names: c.names})
+	r := dashboard.NewReporter(dashboard.ReporterConfig{Name: name, Token: c.token, Names: c.names, Inspect: c.inspect})
 	r.OnDrain(leave)
 	return r
 }

@@ -18,10 +18,15 @@ import (
 
 	"github.com/jackc/pgx/v5/pgconn"
 	"github.com/jackc/pgx/v5/pgxpool"
+	"google.golang.org/protobuf/reflect/protoreflect"
+	"google.golang.org/protobuf/reflect/protoregistry"
 
+	"github.com/protocluster/workshop/internal/grainoptions"
 	"github.com/protocluster/workshop/internal/program"
 	"github.com/protocluster/workshop/pkg/protocluster/actor"
 	"github.com/protocluster/workshop/pkg/protocluster/cluster"
+	"github.com/protocluster/workshop/pkg/protocluster/internal/bridge"
+	"github.com/protocluster/workshop/pkg/protocluster/internal/inspect"
 	"github.com/protocluster/workshop/pkg/protocluster/state"
 	"github.com/protocluster/workshop/pkg/protocluster/state/postgres"
 	"github.com/protocluster/workshop/pkg/protocluster/state/sqlite"
@@ -40,6 +45,7 @@ type closingStore interface {
 	state.Store
 	io.Closer
 	Provider(ctx context.Context) (cluster.ViewStore, error)
+	Inspect(key bridge.Key, store any) inspect.Tables
 }
 
 // A starting member retries an unreachable database for up to storeTimeout.
@@ -186,6 +192,10 @@ func showState(ctx context.Context, p *program.Program) error {
 // describe prints the stored state of id and its most recent events.
 func describe(ctx context.Context, store state.Store, id cluster.Identity, limit int, out io.Writer) error {
 	r, err := store.Load(ctx, id, actor.Token{})
+	if kind := kindOfService(id.Kind); err == nil && r.Version == 0 && kind != id.Kind {
+		id.Kind = kind
+		r, err = store.Load(ctx, id, actor.Token{})
+	}
 	if err != nil {
 		return fmt.Errorf("member: load state of %s: %w", id, err)
 	}
@@ -212,4 +222,13 @@ func describe(ctx context.Context, store state.Store, id cluster.Identity, limit
 	}
 	_, err = text.WriteTo(out)
 	return err
+}
+
+// kindOfService returns the kind under which a renamed service stores its state. It returns any other name unchanged.
+func kindOfService(name string) string {
+	found, _ := protoregistry.GlobalFiles.FindDescriptorByName(protoreflect.FullName(name))
+	if service, ok := found.(protoreflect.ServiceDescriptor); ok {
+		return grainoptions.Kind(service)
+	}
+	return name
 }

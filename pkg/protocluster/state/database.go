@@ -42,7 +42,7 @@ func (d database) Parked(ctx context.Context, limit int) (all []inspect.Message,
 	}
 	for _, m := range parked {
 		all = append(all, inspect.Message{ID: m.ID, From: m.From.String(), To: m.To.String(), Type: m.Payload.Type, Posted: m.Due,
-			Attempts: m.Attempts, Error: m.Error})
+			Attempts: m.Attempts, Error: m.Error, Unfinished: m.isMark()})
 	}
 	return all, err
 }

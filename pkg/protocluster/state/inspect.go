@@ -64,7 +64,7 @@ func (d database) Messages(ctx context.Context, q inspect.Query) ([]inspect.Entr
 	found, err := t.Messages(ctx, q)
 	for i := range found {
 		e := &found[i]
-		e.Type, e.Unfinished = strings.CutPrefix(e.Type, markPrefix)
+		e.Unfinished = strings.HasPrefix(e.Type, markPrefix)
 	}
 	return found, err
 }
@@ -93,11 +93,18 @@ func (d database) Kinds(ctx context.Context, table inspect.Table) ([]string, err
 
 // RetryAll implements inspect.Tables.
 func (d database) RetryAll(ctx context.Context, ids []string) (int, error) {
-	t, err := d.tables()
-	if err != nil || len(ids) == 0 {
-		return 0, err
+	if t, err := d.tables(); err == nil && len(ids) > 0 {
+		return t.RetryAll(ctx, ids)
 	}
-	return t.RetryAll(ctx, ids)
+	n := 0
+	for _, id := range ids {
+		if found, err := d.Retry(ctx, id); err != nil {
+			return n, err
+		} else if found {
+			n++
+		}
+	}
+	return n, nil
 }
 
 // DropTo implements inspect.Tables.

@@ -188,6 +188,7 @@ async function find(q) {
   $("app").classList.add("finding");
   set($("found-name"), answer.identity || q);
   set($("found-answer"), answer.error || answer.answer + (answer.unasked.length ? `. No response from: ${answer.unasked.join(", ")}` : "") + ".");
+  $("found-inspect")?.setAttribute("href", "inspect?id=" + encodeURIComponent(q));
   showStays(answer.stays || []);
   map.highlight(answer.dot, answer.identity);
   clearTimeout(find.timer);

@@ -13,6 +13,14 @@ type Status struct {
 	Failure  StartFailure
 }
 
+// StatusOf returns the status of id, which is zero until the node has started.
+func (n *Node) StatusOf(id Identity) Status {
+	if status := n.Status.Load(); status != nil {
+		return (*status)(id)
+	}
+	return Status{}
+}
+
 // A StartFailure describes the failed starts of an identity since its last successful one.
 type StartFailure struct {
 	Times int // zero if there have been none

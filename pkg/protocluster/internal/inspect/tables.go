@@ -45,6 +45,12 @@ type Tables interface {
 	DropTo(ctx context.Context, kind string, limit int) (int, error)
 }
 
+// Views is implemented by the [Tables] of the stores that can hold a cluster's membership.
+type Views interface {
+	// View returns the view of a cluster as JSON, or nil.
+	View(ctx context.Context, cluster string) ([]byte, error)
+}
+
 // A Table is the name of a table whose column kind leads an index.
 type Table string
 

@@ -117,3 +117,12 @@ func (t tables) DropTo(ctx context.Context, kind string, limit int) (int, error)
 	return t.s.exec(ctx, `DELETE FROM grain_outbox
 		WHERE id = ANY (ARRAY(SELECT id FROM grain_outbox WHERE kind = $1 ORDER BY kind, identity, position LIMIT $2))`, kind, limit)
 }
+
+// View implements inspect.Views.
+func (t tables) View(ctx context.Context, cluster string) ([]byte, error) {
+	found, err := query(ctx, t.s, pgx.RowTo[[]byte], `SELECT data FROM grain_view WHERE cluster = $1`, cluster)
+	if len(found) == 0 {
+		return nil, err
+	}
+	return found[0], nil
+}

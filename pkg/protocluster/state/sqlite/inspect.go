@@ -133,3 +133,13 @@ func (t tables) DropTo(ctx context.Context, kind string, limit int) (int, error)
 	return t.s.exec(ctx, `DELETE FROM grain_outbox
 		WHERE position IN (SELECT position FROM grain_outbox INDEXED BY grain_outbox_inbox WHERE kind = ? LIMIT ?)`, kind, limit)
 }
+
+// View implements inspect.Views.
+func (t tables) View(ctx context.Context, cluster string) ([]byte, error) {
+	found, err := collect(ctx, t.s.reader.query, func(rows *sql.Rows, data *[]byte) error { return rows.Scan(data) },
+		`SELECT data FROM grain_view WHERE cluster = ?`, cluster)
+	if len(found) == 0 {
+		return nil, t.s.notApplied(err)
+	}
+	return found[0], nil
+}

@@ -20,6 +20,7 @@ const (
 	Stopped End = iota // it stopped itself, was idle, or moved to another member
 	Dropped            // its member lost ownership, so it could not save
 	Drained            // its member was leaving
+	Failed             // it did not finish starting
 )
 
 // An entry is the record of one activation.
@@ -94,7 +95,7 @@ type Message struct {
 	Method    string
 	Age, Took time.Duration
 	Waited    time.Duration // in the mailbox
-	Asked     bool // it was a request
+	Asked     bool          // it was a request
 	Panicked  bool
 }
 

@@ -15,6 +15,7 @@ import (
 	"github.com/protocluster/workshop/pkg/protocluster/internal/bridge"
 	"github.com/protocluster/workshop/pkg/protocluster/internal/gen/statepb"
 	"github.com/protocluster/workshop/pkg/protocluster/internal/grains"
+	"github.com/protocluster/workshop/pkg/protocluster/internal/inspect"
 	"github.com/protocluster/workshop/pkg/protocluster/internal/tally"
 )
 
@@ -112,6 +113,8 @@ func (j *Journal) end(e *entry, ctx actor.Context) {
 	}
 	end := Stopped
 	switch node := cluster.FromContext(ctx); {
+	case !e.stopping.Load() && inspect.Of(node).StatusOf(inspect.Identity(e.id)).Starting:
+		end = Failed
 	case !e.stopping.Load():
 		end = Dropped
 	case leaving(node):

@@ -30,6 +30,7 @@ const (
 	End_STOPPED End = 0 // it stopped itself, was idle, or moved to another member
 	End_DROPPED End = 1 // its member lost ownership, so it could not save
 	End_DRAINED End = 2 // its member was leaving
+	End_FAILED  End = 3 // it did not finish starting
 )
 
 // Enum value maps for End.
@@ -38,11 +39,13 @@ var (
 		0: "STOPPED",
 		1: "DROPPED",
 		2: "DRAINED",
+		3: "FAILED",
 	}
 	End_value = map[string]int32{
 		"STOPPED": 0,
 		"DROPPED": 1,
 		"DRAINED": 2,
+		"FAILED":  3,
 	}
 )
 
@@ -170,6 +173,7 @@ type ReportReply struct {
 	ReminderLag   int64                  `protobuf:"varint,64,opt,name=reminder_lag,json=reminderLag,proto3" json:"reminder_lag,omitempty"` // nanoseconds
 	OutboxAge     int64                  `protobuf:"varint,65,opt,name=outbox_age,json=outboxAge,proto3" json:"outbox_age,omitempty"`       // nanoseconds
 	Parked        uint64                 `protobuf:"varint,66,opt,name=parked,proto3" json:"parked,omitempty"`                              // outbox messages
+	Databases     bool                   `protobuf:"varint,67,opt,name=databases,proto3" json:"databases,omitempty"`                        // the member has a database that operators can inspect
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -433,6 +437,13 @@ func (x *ReportReply) GetParked() uint64 {
 		return x.Parked
 	}
 	return 0
+}
+
+func (x *ReportReply) GetDatabases() bool {
+	if x != nil {
+		return x.Databases
+	}
+	return false
 }
 
 // Sample lists the active identities whose hash has at least level trailing zero bits. All members
@@ -1737,7 +1748,7 @@ const file_dashboardpb_dashboard_proto_rawDesc = "" +
 	"\rReportRequest\x12\x16\n" +
 	"\x06system\x18\x01 \x01(\tR\x06system\x12\x18\n" +
 	"\aversion\x18\x02 \x01(\x04R\aversion\x12\x14\n" +
-	"\x05level\x18\x03 \x01(\rR\x05level\"\xf1\a\n" +
+	"\x05level\x18\x03 \x01(\rR\x05level\"\x8f\b\n" +
 	"\vReportReply\x12\x16\n" +
 	"\x06system\x18\x01 \x01(\tR\x06system\x12\x12\n" +
 	"\x04name\x18\x02 \x01(\tR\x04name\x12\x16\n" +
@@ -1776,7 +1787,8 @@ const file_dashboardpb_dashboard_proto_rawDesc = "" +
 	"\freminder_lag\x18@ \x01(\x03R\vreminderLag\x12\x1d\n" +
 	"\n" +
 	"outbox_age\x18A \x01(\x03R\toutboxAge\x12\x16\n" +
-	"\x06parked\x18B \x01(\x04R\x06parked\x1a8\n" +
+	"\x06parked\x18B \x01(\x04R\x06parked\x12\x1c\n" +
+	"\tdatabases\x18C \x01(\bR\tdatabases\x1a8\n" +
 	"\n" +
 	"KindsEntry\x12\x10\n" +
 	"\x03key\x18\x01 \x01(\tR\x03key\x12\x14\n" +
@@ -1878,11 +1890,13 @@ const file_dashboardpb_dashboard_proto_rawDesc = "" +
 	"\x04Heat\x12\x1a\n" +
 	"\bidentity\x18\x01 \x01(\tR\bidentity\x12\x12\n" +
 	"\x04rate\x18\x02 \x01(\x01R\x04rate\x12\x16\n" +
-	"\x06queued\x18\x03 \x01(\x04R\x06queued*,\n" +
+	"\x06queued\x18\x03 \x01(\x04R\x06queued*8\n" +
 	"\x03End\x12\v\n" +
 	"\aSTOPPED\x10\x00\x12\v\n" +
 	"\aDROPPED\x10\x01\x12\v\n" +
-	"\aDRAINED\x10\x022\xd8\x04\n" +
+	"\aDRAINED\x10\x02\x12\n" +
+	"\n" +
+	"\x06FAILED\x10\x032\xd8\x04\n" +
 	"\bReporter\x12T\n" +
 	"\x06Report\x12%.protocluster.dashboard.ReportRequest\x1a#.protocluster.dashboard.ReportReply\x12N\n" +
 	"\x04Find\x12#.protocluster.dashboard.FindRequest\x1a!.protocluster.dashboard.FindReply\x12K\n" +

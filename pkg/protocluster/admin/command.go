@@ -1,0 +1,194 @@
+package admin
+
+import (
+	"errors"
+	"flag"
+	"fmt"
+	"io"
+	"math"
+	"slices"
+	"strings"
+	"time"
+	"unicode/utf8"
+
+	"github.com/protocluster/workshop/pkg/protocluster/internal/gen/dashboardpb"
+)
+
+// The defaults for -timeout.
+const (
+	queryTimeout = 15 * time.Second
+	drainTimeout = time.Minute
+	bulkTimeout  = 10 * time.Minute
+)
+
+const usage = `%[1]s inspects and controls a running cluster.
+
+  %[1]s members                list the members and their status
+  %[1]s inspect KIND/IDENTITY  show an identity's problems, messages, calls, state and reminders
+  %[1]s where KIND/IDENTITY    show where an identity is hosted, and why
+  %[1]s kinds                  list the hosted and the stored kinds
+  %[1]s list KIND[/PREFIX]     list the stored and the active identities of a kind
+  %[1]s drain -dry-run MEMBER  show what would move if a member left
+  %[1]s drain MEMBER           make a member leave, and wait until it has
+  %[1]s failures               show the members' recent warnings
+  %[1]s hot                    list the busiest identities
+  %[1]s reminders              list the reminders that are due next
+  %[1]s messages FILTER        list outbox messages, and why they wait
+  %[1]s parked [FILTER]        list the parked outbox messages
+  %[1]s retry ID               deliver a parked message again
+  %[1]s retry -all [FILTER]    deliver all parked messages again
+  %[1]s drop ID                delete a parked message without delivering it
+  %[1]s drop -kind KIND        delete all messages to a kind that no member hosts
+
+A FILTER consists of the flags -to, -from, -type and -error.
+
+`
+
+// An invocation is a parsed command line.
+type invocation struct {
+	dashboardpb.AskRequest
+
+	json, dryRun, all bool
+	kind              string
+	timeout           time.Duration
+}
+
+// parse parses a command line. Flags may come before or after the arguments.
+func (c Config) parse(args []string, out io.Writer) (*invocation, error) {
+	command := c.Command
+	if command == "" {
+		command = "admin"
+	}
+	q := new(invocation)
+	flags := flag.NewFlagSet(command, flag.ContinueOnError)
+	flags.SetOutput(out)
+	flags.Usage = func() {
+		fmt.Fprintf(out, usage, command)
+		flags.PrintDefaults()
+	}
+	limit := q.define(flags)
+	if i := slices.IndexFunc(args, func(arg string) bool { return !utf8.ValidString(arg) }); i >= 0 {
+		return nil, fmt.Errorf("admin: the argument %.100q is not valid UTF-8", args[i])
+	}
+	var words []string
+	for {
+		if err := flags.Parse(args); err != nil {
+			return nil, err
+		}
+		if flags.NArg() == 0 {
+			break
+		}
+		words, args = append(words, flags.Arg(0)), flags.Args()[1:]
+	}
+	if len(words) == 0 {
+		flags.Usage()
+		return nil, flag.ErrHelp
+	}
+	if err := q.setCommand(command, words); err != nil {
+		return nil, err
+	}
+	if err := q.checkFlags(flags); err != nil {
+		return nil, err
+	}
+	q.Limit = uint32(min(*limit, math.MaxUint32))
+	if q.timeout <= 0 {
+		q.timeout = q.defaultTimeout()
+	}
+	return q, nil
+}
+
+func (q *invocation) define(flags *flag.FlagSet) (limit *uint) {
+	q.Filter = new(dashboardpb.Filter)
+	flags.BoolVar(&q.json, "json", false, "print the result as JSON")
+	flags.DurationVar(&q.timeout, "timeout", 0, "maximum `time` to wait for the result "+
+		"(default 15s, 1m for drain, 10m for retry -all and drop -kind)")
+	flags.BoolVar(&q.dryRun, "dry-run", false, "with drain, retry -all and drop -kind, show the effect without changing anything")
+	flags.BoolVar(&q.all, "all", false, "with retry, retry all parked messages that match the filter")
+	flags.StringVar(&q.kind, "kind", "", "with drop, delete all messages to this `kind`, which no member may host")
+	flags.StringVar(&q.After, "after", "", "with list, messages and parked, the `position` at which the previous page ended")
+	flags.StringVar(&q.Filter.To, "to", "", "select the messages to this `name`, which is KIND or KIND/IDENTITY")
+	flags.StringVar(&q.Filter.From, "from", "", "select the messages from this `name`, which is KIND or KIND/IDENTITY")
+	flags.StringVar(&q.Filter.Type, "type", "", "select the messages whose method or type contains this `text`")
+	flags.StringVar(&q.Filter.Error, "error", "", "select the messages whose last error contains this `text`")
+	return flags.Uint("limit", 0, "maximum `number` of rows in a list (default 20, at most 1000)")
+}
+
+// setCommand validates the command and its argument, and stores them in q.
+func (q *invocation) setCommand(program string, words []string) error {
+	name, args := words[0], words[1:]
+	q.Question, q.About = name, strings.Join(args, "")
+	var argument string
+	switch {
+	case name == "retry" && q.all:
+		q.Question, q.Do, name = "retry-all", !q.dryRun, "retry -all"
+	case name == "drop" && q.kind != "":
+		q.Question, q.Do, q.About, name = "drop-kind", !q.dryRun, q.kind, "drop -kind"
+	case slices.Contains([]string{"members", "failures", "hot", "reminders", "parked", "messages", "kinds"}, name):
+	case name == "where", name == "inspect":
+		argument = "KIND/IDENTITY, such as user/123"
+	case name == "list":
+		argument = "KIND or KIND/PREFIX, such as user/12"
+	case name == "drain":
+		argument, q.Do = "a member's name, address or ID", !q.dryRun
+	case name == "retry":
+		argument, q.Do = "the ID of a parked message, or -all", true
+	case name == "drop":
+		argument, q.Do = "the ID of a parked message, or -kind", true
+	default:
+		return fmt.Errorf("admin: unknown command %q; see %s -help", name, program)
+	}
+	switch {
+	case argument == "" && len(args) > 0:
+		return fmt.Errorf("admin: unexpected argument %q after %s; see %s -help", strings.Join(args, " "), name, program)
+	case argument != "" && len(args) != 1:
+		return fmt.Errorf("admin: %s requires %s", name, argument)
+	}
+	return nil
+}
+
+// checkFlags rejects the flags that the command would ignore, since that could make it do more than intended.
+func (q *invocation) checkFlags(flags *flag.FlagSet) error {
+	var errs []error
+	narrowed := false
+	flags.Visit(func(f *flag.Flag) {
+		only := func(where string, questions ...string) {
+			if !slices.Contains(questions, q.GetQuestion()) {
+				errs = append(errs, fmt.Errorf("admin: -%s applies only to %s", f.Name, where))
+			}
+		}
+		switch f.Name {
+		case "dry-run":
+			if q.dryRun {
+				only("drain, retry -all and drop -kind", "drain", "retry-all", "drop-kind")
+			}
+		case "all":
+			only("retry", "retry-all")
+		case "kind":
+			only("drop", "drop-kind")
+		case "after":
+			narrowed = true
+			only("list, messages and parked", "list", "messages", "parked")
+		case "to", "from", "type", "error":
+			narrowed = true
+			if only("messages, parked and retry -all", "messages", "parked", "retry-all"); f.Value.String() == "" {
+				errs = append(errs, fmt.Errorf("admin: -%s is empty; omit it to select all messages", f.Name))
+			}
+		}
+	})
+	if narrowed && q.GetQuestion() == "parked" { // an earlier release would ignore the flags, but rejects this command
+		q.Question, q.Filter.Parked = "messages", true
+	}
+	return errors.Join(errs...)
+}
+
+func (q *invocation) drains() bool { return q.GetQuestion() == "drain" && q.GetDo() }
+
+func (q *invocation) defaultTimeout() time.Duration {
+	switch {
+	case q.drains():
+		return drainTimeout
+	case q.GetQuestion() == "retry-all", q.GetQuestion() == "drop-kind":
+		return bulkTimeout
+	}
+	return queryTimeout
+}

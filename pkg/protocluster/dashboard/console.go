@@ -1,0 +1,188 @@
+package dashboard
+
+import (
+	"cmp"
+	"context"
+	"encoding/json"
+	"net/http"
+	"net/netip"
+	"net/url"
+	"strings"
+	"time"
+
+	"google.golang.org/grpc/codes"
+	"google.golang.org/grpc/status"
+
+	"github.com/protocluster/workshop/pkg/protocluster/internal/gen/dashboardpb"
+)
+
+// This file serves the inspector's pages. Each runs an admin command and renders its document.
+
+const (
+	// consoleTimeout limits a command. It is shorter than the server's write timeout.
+	consoleTimeout = 50 * time.Second
+	consoleRows    = 50
+	// maxActionBytes limits the size of a form.
+	maxActionBytes = 16 << 10
+)
+
+// A documented is a result that the inspector can show.
+type documented interface{ document() *document }
+
+// consolePage is the data for the inspector's template.
+type consolePage struct {
+	*document
+
+	Cluster string
+	At      time.Time
+	Tab     string // the path of the page
+	Query   string
+	Filter  filterText
+	Back    string // where to go after an action
+	Here    string // the URL of the page
+}
+
+// operatorKey is the key of a context value that marks a command from the inspector's pages, whose
+// viewer has already been authorized.
+type operatorKey struct{}
+
+func (p *Page) routeConsole(mux *http.ServeMux) {
+	for _, page := range []string{"GET /inspect", "GET /list", "GET /messages", "GET /parked", "GET /hot", "POST /retry", "POST /drop"} {
+		mux.HandleFunc(page, p.console)
+	}
+}
+
+func (p *Page) console(w http.ResponseWriter, r *http.Request) {
+	r.Body = http.MaxBytesReader(w, r.Body, maxActionBytes)
+	if err := r.ParseForm(); err != nil {
+		http.Error(w, "dashboard: invalid form or query", http.StatusBadRequest)
+		return
+	}
+	form, view := r.Form, consolePage{Cluster: p.reporter.cluster, Tab: strings.TrimPrefix(r.URL.Path, "/")}
+	if r.Method == http.MethodPost {
+		form = r.PostForm
+		view.Back = backURL(form.Get("back"))
+	}
+	view.Here = view.Tab + "?" + r.URL.Query().Encode()
+	view.Query = cmp.Or(form.Get("id"), strings.TrimSpace(form.Get("q")))
+	view.Filter = filterText{To: form.Get("to"), From: form.Get("from"), Type: form.Get("type"), Error: form.Get("error")}
+	request, answer, err := view.command(form)
+	if err = cmp.Or(p.authorizeConsole(r), err); err == nil {
+		err = p.ask(r.Context(), request, answer)
+	}
+	w.Header().Set("Content-Type", "text/html; charset=utf-8")
+	w.Header().Set("Cache-Control", "no-store")
+	if view.At = time.Now(); err != nil {
+		view.document = &document{Title: "That didn't work", Findings: []finding{{Problem: true, Text: status.Convert(err).Message()}}}
+		w.WriteHeader(httpStatus(err))
+	} else {
+		view.document = answer.document()
+	}
+	_ = p.pages.ExecuteTemplate(w, "inspect.html", view) // the client may have disconnected
+}
+
+// backURL returns from if it is one of the inspector's pages, and otherwise the list of parked messages.
+func backURL(from string) string {
+	if page, _, _ := strings.Cut(from, "?"); page == "inspect" || page == "messages" || page == "parked" {
+		return from
+	}
+	return "parked"
+}
+
+// command returns the admin command of a page, and an empty result for it.
+func (v *consolePage) command(form url.Values) (*dashboardpb.AskRequest, documented, error) {
+	f := v.Filter
+	q := &dashboardpb.AskRequest{Question: v.Tab, About: v.Query, After: form.Get("after"), Limit: consoleRows, Do: v.Back != "",
+		Filter: &dashboardpb.Filter{To: f.To, From: f.From, Type: f.Type, Error: f.Error}}
+	_, identity, _ := strings.Cut(v.Query, "/")
+	switch {
+	case v.Tab == "hot":
+		return q, new(hotList), nil
+	case v.Tab == "messages", v.Tab == "parked":
+		return q, new(messageList), nil
+	case v.Tab == "retry" && form.Has("all"):
+		q.Question = "retry-all"
+		return q, new(bulkResult), nil
+	case v.Tab == "drop" && form.Has("kind"):
+		if q.Question, q.About = "drop-kind", form.Get("kind"); form.Get("confirm") != q.About {
+			return nil, nil, status.Error(codes.InvalidArgument, "nothing was dropped, because the name that you typed is not the kind's")
+		}
+		return q, new(bulkResult), nil
+	case v.Tab == "retry", v.Tab == "drop":
+		q.About = form.Get("message")
+		return q, new(unparkResult), nil
+	case v.Query == "":
+		q.Question = "kinds"
+		return q, new(kindList), nil
+	case v.Tab == "list", identity == "":
+		q.Question = "list"
+		return q, new(identityList), nil
+	}
+	q.Limit = 0
+	return q, new(inspection), nil
+}
+
+// authorizeConsole returns an error unless the viewer may use the inspector. ServeHTTP has checked the
+// dashboard's token, if it has one.
+func (p *Page) authorizeConsole(r *http.Request) error {
+	from, _ := netip.ParseAddrPort(r.RemoteAddr)
+	switch own := p.reporter.config; {
+	case !own.Inspect:
+		return status.Error(codes.PermissionDenied, "the inspector is off, because it shows stored data; "+
+			"to turn it on, start this node with -dashboard-inspect (ReporterConfig.Inspect)")
+	case own.Token != "" && !secretsEqual(own.Token, p.config.Token):
+		return status.Error(codes.PermissionDenied, "the inspector requires the dashboard to have the same token as its reporter")
+	case p.config.Token == "" && !from.Addr().IsLoopback():
+		return status.Error(codes.PermissionDenied, "without a token, the inspector accepts only connections from this node's own "+
+			"machine or container; set -dashboard-token (Config.Token)")
+	}
+	return nil
+}
+
+// ask runs a command and decodes its result into answer.
+func (p *Page) ask(ctx context.Context, request *dashboardpb.AskRequest, answer any) error {
+	select {
+	case p.searches <- struct{}{}:
+		defer func() { <-p.searches }()
+	default:
+		return status.Error(codes.ResourceExhausted, "too many searches in progress; try again shortly")
+	}
+	ctx, cancel := context.WithTimeout(ctx, consoleTimeout)
+	defer cancel()
+	reply, err := p.askAnyMember(ctx, request)
+	if err != nil {
+		return err
+	}
+	return json.Unmarshal(reply.GetJson(), answer)
+}
+
+// askAnyMember runs a command on this node, or if that has no database, on a member that has one.
+func (p *Page) askAnyMember(ctx context.Context, request *dashboardpb.AskRequest) (*dashboardpb.AskReply, error) {
+	now, _ := p.now.Load()
+	if _, err := p.reporter.databases(); err != nil {
+		for _, l := range now.links {
+			if m, _ := now.member(l.address); l.self == nil && m.Answers && m.databases {
+				own := &link{address: l.address, node: p.node, token: p.config.Token} // polling may close the other's connection
+				defer own.close()
+				return own.ask(ctx, request)
+			}
+		}
+	}
+	return p.reporter.answer(context.WithValue(ctx, operatorKey{}, true), request)
+}
+
+func httpStatus(err error) int {
+	switch status.Code(err) {
+	case codes.InvalidArgument:
+		return http.StatusBadRequest
+	case codes.PermissionDenied, codes.Unauthenticated:
+		return http.StatusForbidden
+	case codes.NotFound:
+		return http.StatusNotFound
+	case codes.FailedPrecondition:
+		return http.StatusConflict
+	case codes.ResourceExhausted:
+		return http.StatusTooManyRequests
+	}
+	return http.StatusBadGateway
+}

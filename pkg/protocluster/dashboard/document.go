@@ -1,0 +1,158 @@
+package dashboard
+
+import (
+	"fmt"
+	"net/url"
+	"regexp"
+	"strings"
+	"time"
+)
+
+// A document is a result of the inspector, laid out once for both the terminal and the browser. All of
+// its strings are plain text.
+type document struct {
+	Title    string
+	Findings []finding
+	Sections []section
+}
+
+// A finding is a conclusion, which is shown above the details.
+type finding struct {
+	Problem bool   `json:"problem"`
+	Text    string `json:"text"`
+	See     string `json:"see,omitempty"` // an identity that the problem leads to
+}
+
+// A section has a table, a text, or both.
+type section struct {
+	Title  string
+	Header []string
+	Rows   []row
+	Empty  string // replaces a table without rows
+	Code   string // may have several lines
+	Note   string
+	More   *more
+}
+
+type row struct {
+	Cells  []cell
+	Parked string // the ID of a message that can be retried or dropped
+	Gone   string // a kind whose messages can be dropped
+}
+
+type cell struct {
+	Text  string
+	URL   string // relative
+	Alert bool
+	Wide  bool // it may be a long text
+}
+
+// more leads to the next page of a section.
+type more struct{ Command, URL string }
+
+func texts(all ...string) (cells []cell) {
+	for _, text := range all {
+		cells = append(cells, cell{Text: text})
+	}
+	return cells
+}
+
+func identityCell(id string) cell { return cell{Text: id, URL: inspectURL(id)} }
+
+func inspectURL(id string) string { return pageURL("inspect", "id", id) }
+
+// pageURL returns the URL of a page, given pairs of parameters and values. It omits the empty values.
+func pageURL(page string, pairs ...string) string {
+	values := url.Values{}
+	for i := 0; i < len(pairs); i += 2 {
+		if pairs[i+1] != "" {
+			values.Set(pairs[i], pairs[i+1])
+		}
+	}
+	return strings.TrimSuffix(page+"?"+values.Encode(), "?")
+}
+
+var shellSafe = regexp.MustCompile(`^[\w./@:+][\w./@:+-]*$`)
+
+// commandLine returns a command, given pairs of flags and values. It omits the empty values, and quotes the
+// others so that the line is safe to paste into a shell.
+func commandLine(command string, pairs ...string) string {
+	var line strings.Builder
+	line.WriteString(command)
+	for i := 0; i < len(pairs); i += 2 {
+		value := pairs[i+1]
+		if value == "" {
+			continue
+		}
+		if !shellSafe.MatchString(value) {
+			value = "'" + strings.ReplaceAll(value, "'", `'\''`) + "'"
+		}
+		line.WriteString(" " + strings.TrimSpace(pairs[i]+" "+value))
+	}
+	return line.String()
+}
+
+// String formats d for a terminal.
+func (d *document) String() string {
+	var text strings.Builder
+	for _, f := range d.Findings {
+		if f.Problem {
+			text.WriteString("! ")
+		}
+		text.WriteString(oneLine(f.Text) + "\n")
+	}
+	for _, s := range d.Sections {
+		if text.Len() > 0 {
+			text.WriteString("\n")
+		}
+		if s.Title == "" {
+			text.WriteString(s.body())
+			continue
+		}
+		text.WriteString(s.Title + "\n")
+		for line := range strings.Lines(s.body()) {
+			text.WriteString("  " + line)
+		}
+	}
+	return text.String()
+}
+
+func (s *section) body() string {
+	var text strings.Builder
+	if len(s.Rows) > 0 || s.Empty != "" {
+		text.WriteString(table(oneLine(s.Empty), strings.ToUpper(strings.Join(s.Header, "\t")), s.Rows, func(r row) (line []string) {
+			for _, c := range r.Cells {
+				line = append(line, c.Text)
+			}
+			return line
+		}))
+	}
+	for _, part := range []string{s.Code, oneLine(s.Note)} {
+		if part != "" {
+			text.WriteString(part + "\n")
+		}
+	}
+	if s.More != nil {
+		text.WriteString("For more, run the command: " + oneLine(s.More.Command) + "\n")
+	}
+	return text.String()
+}
+
+// elapsed formats a number of seconds that may be far below one.
+func elapsed(seconds float64) string {
+	switch {
+	case seconds >= 1:
+		return span(seconds)
+	case seconds >= 0.01:
+		return fmt.Sprintf("%.0f ms", seconds*1000)
+	}
+	return took(seconds * 1000)
+}
+
+// relative formats t as seen from now, such as "in 5 s" or "2 min 5 s ago".
+func relative(t, now time.Time) string {
+	if t.After(now) {
+		return "in " + span(t.Sub(now).Seconds())
+	}
+	return span(now.Sub(t).Seconds()) + " ago"
+}

@@ -1,0 +1,173 @@
+package dashboard
+
+import (
+	"context"
+	"encoding/base64"
+	"errors"
+	"fmt"
+	"slices"
+	"strconv"
+	"strings"
+
+	"google.golang.org/grpc/codes"
+	"google.golang.org/grpc/status"
+
+	"github.com/protocluster/workshop/pkg/protocluster/internal/gen/dashboardpb"
+	"github.com/protocluster/workshop/pkg/protocluster/internal/inspect"
+)
+
+// scanPage is the number of messages that a scan reads at a time.
+const scanPage = 1000
+
+// A filter selects outbox messages. Its empty fields match all of them.
+type filter struct {
+	to, from    inspect.Identity // a whole kind if Identity is empty
+	name, error string           // parts of the method or type, and of the last error
+	parked      bool
+}
+
+func (r *Reporter) parseFilter(ctx context.Context, from *dashboardpb.Filter) (*filter, error) {
+	f := &filter{name: from.GetType(), error: from.GetError(), parked: from.GetParked()}
+	for id, text := range map[*inspect.Identity]string{&f.to: from.GetTo(), &f.from: from.GetFrom()} {
+		if text == "" {
+			continue
+		}
+		var err error
+		if *id, err = parseSelector(text); err != nil {
+			return nil, err
+		}
+		id.Kind = r.resolve(ctx, id.Kind)
+	}
+	return f, nil
+}
+
+// query returns the narrowest query that an index answers, and whether there is one.
+func (f *filter) query() (q inspect.Query, ok bool) {
+	switch {
+	case f.to.Identity != "":
+		q.To = f.to
+	case f.from.Identity != "":
+		q.From = f.from
+	case f.parked:
+	case f.to.Kind != "":
+		q.To = f.to
+	default:
+		return q, false
+	}
+	return q, true
+}
+
+func (f *filter) matches(e *inspect.Entry) bool {
+	within := func(id, selector inspect.Identity) bool {
+		return selector.Kind == "" || id.Kind == selector.Kind && (selector.Identity == "" || id == selector)
+	}
+	return within(e.To, f.to) && within(e.From, f.from) && (!f.parked || e.Wake.IsZero()) &&
+		(strings.Contains(e.Method, f.name) || strings.Contains(e.Type, f.name)) && strings.Contains(e.Error, f.error)
+}
+
+// filterText is a filter as the operator wrote it.
+type filterText struct {
+	To     string `json:"to,omitempty"`
+	From   string `json:"from,omitempty"`
+	Type   string `json:"type,omitempty"`
+	Error  string `json:"error,omitempty"`
+	Parked bool   `json:"parked"`
+}
+
+func (f *filter) text() filterText {
+	selector := func(id inspect.Identity) string {
+		if id.Identity == "" {
+			return id.Kind
+		}
+		return id.String()
+	}
+	return filterText{selector(f.to), selector(f.from), f.name, f.error, f.parked}
+}
+
+// page returns the command and URL that list the messages of f that follow a cursor.
+func (f filterText) page(after string) *more {
+	name := "messages"
+	if f.Parked {
+		name = "parked"
+	}
+	return &more{
+		Command: commandLine(name, "-to", f.To, "-from", f.From, "-type", f.Type, "-error", f.Error, "-after", after),
+		URL:     pageURL(name, "to", f.To, "from", f.From, "type", f.Type, "error", f.Error, "after", after),
+	}
+}
+
+// A cursor is a place in a scan, which visits the databases one after another.
+type cursor struct {
+	database int
+	inspect.Cursor
+}
+
+func (c cursor) String() string {
+	return fmt.Sprintf("%d.%d.%s", c.database, c.Position, base64.RawURLEncoding.EncodeToString([]byte(c.Receiver)))
+}
+
+func parseCursor(text string) (c cursor, err error) {
+	if text == "" {
+		return c, nil
+	}
+	database, rest, _ := strings.Cut(text, ".")
+	position, receiver, _ := strings.Cut(rest, ".")
+	d, errD := strconv.ParseUint(database, 10, 16)
+	p, errP := strconv.ParseUint(position, 10, 63)
+	name, errN := base64.RawURLEncoding.DecodeString(receiver)
+	if errors.Join(errD, errP, errN) != nil {
+		return c, status.Errorf(codes.InvalidArgument, "invalid position %.100q; use the one that the previous page gave", text)
+	}
+	return cursor{int(d), inspect.Cursor{Receiver: string(name), Position: int64(p)}}, nil
+}
+
+// A scan reads the messages of a filter, a page at a time.
+type scan struct {
+	databases []inspect.Database
+	filter    *filter
+	at        cursor
+	gap       string // describes what could not be read
+}
+
+func (s *scan) done() bool { return s.at.database >= len(s.databases) }
+
+// next reads up to limit messages, and returns those that match, along with the index of their database.
+func (s *scan) next(ctx context.Context, limit int) (matches []inspect.Entry, database int, err error) {
+	database = s.at.database
+	page, err := s.read(ctx, limit)
+	if err != nil {
+		return nil, database, err
+	}
+	if len(page) < limit {
+		s.skipDatabase()
+	} else {
+		s.at.Cursor = page[limit-1].Cursor()
+	}
+	return slices.DeleteFunc(page, func(e inspect.Entry) bool { return !s.filter.matches(&e) }), database, nil
+}
+
+func (s *scan) read(ctx context.Context, limit int) ([]inspect.Entry, error) {
+	if db, ok := s.databases[s.at.database].(inspect.Browser); ok {
+		q, _ := s.filter.query()
+		q.After, q.Limit = s.at.Cursor, limit
+		if page, err := db.Messages(ctx, q); !errors.Is(err, inspect.ErrUnsupported) {
+			return page, err
+		}
+	}
+	// Any store can list its first parked messages.
+	first, err := s.databases[s.at.database].Parked(ctx, scanPage-1)
+	if !s.filter.parked || len(first) == scanPage-1 {
+		s.gap = "Only the first parked messages of a store were read: " + inspect.ErrUnsupported.Error() + "."
+	}
+	var page []inspect.Entry
+	for i := s.at.Position; i < int64(len(first)) && len(page) < limit; i++ {
+		m := &first[i]
+		e := inspect.Entry{ID: m.ID, Position: i + 1, Type: m.Type, Due: m.Posted, Attempts: m.Attempts, Error: m.Error, Unfinished: m.Unfinished}
+		e.From.Kind, e.From.Identity, _ = strings.Cut(m.From, "/")
+		e.To.Kind, e.To.Identity, _ = strings.Cut(m.To, "/")
+		page = append(page, e)
+	}
+	return page, err
+}
+
+func (s *scan) skipDatabase() { s.at = cursor{database: s.at.database + 1} }

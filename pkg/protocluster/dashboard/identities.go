@@ -1,0 +1,145 @@
+package dashboard
+
+import (
+	"cmp"
+	"context"
+	"encoding/json"
+	"maps"
+	"slices"
+	"strings"
+	"sync"
+
+	"google.golang.org/grpc/status"
+
+	"github.com/protocluster/workshop/pkg/protocluster/internal/gen/dashboardpb"
+	"github.com/protocluster/workshop/pkg/protocluster/internal/inspect"
+)
+
+// identityList is the result of the list command.
+type identityList struct {
+	Prefix     string        `json:"prefix"` // kind/prefix
+	Findings   []finding     `json:"findings"`
+	Identities []identityRow `json:"identities"`
+	Next       string        `json:"next,omitempty"` // where the next page begins, if there is one
+}
+
+type identityRow struct {
+	Identity string `json:"identity"`
+	Stored   bool   `json:"stored"`
+	Member   string `json:"member,omitempty"` // where it is active
+}
+
+// listIdentities lists the stored and the active identities of a kind that begin with a prefix.
+func (r *Reporter) listIdentities(ctx context.Context, now *snapshot, request *dashboardpb.AskRequest) (result, error) {
+	prefix, err := parseSelector(request.GetAbout())
+	if err == nil {
+		_, err = parseSelector("after/" + request.GetAfter())
+	}
+	if err != nil {
+		return nil, err
+	}
+	if prefix.Kind = r.resolve(ctx, prefix.Kind); r.hostedElsewhere(prefix.Kind) {
+		return now.relay(ctx, r.node.Load().View(), prefix.Kind, request)
+	}
+	list := r.searchIdentities(ctx, now, prefix, request.GetAfter(), rowLimit(request.GetLimit()))
+	if !r.isHosted(prefix.Kind) {
+		list.Findings = slices.Insert(list.Findings, 0, finding{Problem: true, Text: r.unhosted(prefix.Kind)})
+	}
+	return list, nil
+}
+
+// searchIdentities merges a page from each database and from each member that hosts the kind.
+func (r *Reporter) searchIdentities(ctx context.Context, now *snapshot, prefix inspect.Identity, after string, limit int) *identityList {
+	ctx, cancel := context.WithTimeout(ctx, readTimeout)
+	defer cancel()
+	list, rows := &identityList{Prefix: prefix.String(), Findings: []finding{}, Identities: []identityRow{}}, make(map[string]identityRow)
+	var mu sync.Mutex
+	var wg sync.WaitGroup
+	merge := func(names []string, err error, member string) {
+		mu.Lock()
+		defer mu.Unlock()
+		if err != nil {
+			source := "stored identities"
+			if member != "" {
+				source = "identities that are active on " + member
+			}
+			list.Findings = append(list.Findings, finding{Problem: true, Text: "The " + source + " are missing: " + status.Convert(err).Message()})
+		}
+		for _, name := range names {
+			rows[name] = identityRow{field(prefix.Kind + "/" + name), rows[name].Stored || member == "", cmp.Or(member, rows[name].Member)}
+		}
+	}
+	databases, _ := r.databasesFor(prefix.Kind)
+	for _, db := range browsers(databases) {
+		wg.Go(func() {
+			names, err := db.Identities(ctx, prefix.Kind, prefix.Identity, after, limit+1)
+			merge(names, err, "")
+		})
+	}
+	for _, l := range now.links {
+		if m, _ := now.member(l.address); m.Kinds[prefix.Kind] > 0 {
+			wg.Go(func() {
+				names, err := l.active(ctx, &dashboardpb.AskRequest{Question: "active", About: list.Prefix, After: after, Limit: uint32(limit)})
+				merge(names, err, m.Name)
+			})
+		}
+	}
+	wg.Wait()
+	names := slices.Sorted(maps.Keys(rows))
+	if len(names) > limit {
+		names, list.Next = names[:limit], names[limit-1]
+	}
+	for _, name := range names {
+		list.Identities = append(list.Identities, rows[name])
+	}
+	return list
+}
+
+// activeList is the result of the command active, which only members send.
+type activeList []string
+
+func (l activeList) String() string { return "" }
+
+// active returns a page of this node's activations, and the one after it.
+func (r *Reporter) active(request *dashboardpb.AskRequest) activeList {
+	kind, prefix, _ := strings.Cut(request.GetAbout(), "/")
+	names, size := activeList{}, rowLimit(request.GetLimit())+1
+	for _, id := range r.journal.Active() {
+		name := id.Identity
+		if id.Kind != kind || !strings.HasPrefix(name, prefix) || name <= request.GetAfter() || len(names) == size && name > names[size-1] {
+			continue
+		}
+		i, _ := slices.BinarySearch(names, name)
+		names = slices.Insert(names, i, name)[:min(len(names)+1, size)]
+	}
+	return names
+}
+
+func (l *link) active(ctx context.Context, request *dashboardpb.AskRequest) (names []string, err error) {
+	if l.self != nil {
+		return l.self.active(request), nil
+	}
+	reply, err := l.ask(ctx, request)
+	if err != nil {
+		return nil, err
+	}
+	err = json.Unmarshal(reply.GetJson(), &names)
+	return names, err
+}
+
+func (l *identityList) document() *document {
+	s := section{Header: []string{"Identity", "Stored", "Active on"}, Empty: "No stored or active identity begins with " + l.Prefix}
+	for _, id := range l.Identities {
+		stored := "no"
+		if id.Stored {
+			stored = "yes"
+		}
+		s.Rows = append(s.Rows, row{Cells: append([]cell{identityCell(id.Identity)}, texts(stored, cmp.Or(id.Member, "-"))...)})
+	}
+	if l.Next != "" {
+		s.More = &more{commandLine("list", "-after", l.Next, "", l.Prefix), pageURL("list", "id", l.Prefix, "after", l.Next)}
+	}
+	return &document{Title: l.Prefix + "…", Findings: l.Findings, Sections: []section{s}}
+}
+
+func (l *identityList) String() string { return l.document().String() }

@@ -1,0 +1,245 @@
+package dashboard
+
+import (
+	"bytes"
+	"cmp"
+	"context"
+	"encoding/json"
+	"errors"
+	"slices"
+	"strings"
+	"sync"
+	"time"
+	"unicode/utf8"
+
+	"google.golang.org/grpc/codes"
+	"google.golang.org/grpc/status"
+
+	"github.com/protocluster/workshop/pkg/protocluster/cluster"
+	"github.com/protocluster/workshop/pkg/protocluster/internal/gen/dashboardpb"
+	"github.com/protocluster/workshop/pkg/protocluster/internal/inspect"
+)
+
+const (
+	// readTimeout limits the reads from the database for one page.
+	readTimeout = 5 * time.Second
+
+	maxInspectedRows = 100
+	maxStateBytes    = 256 << 10
+	maxEventBytes    = 2 << 10
+)
+
+// inspection is the result of the inspect command.
+type inspection struct {
+	Identity    string           `json:"identity"`
+	At          time.Time        `json:"at"`
+	Findings    []finding        `json:"findings"`
+	Placement   string           `json:"placement,omitempty"`
+	Activations []activationInfo `json:"activations"` // newest first
+	Failure     *startFailure    `json:"failure,omitempty"`
+	Queued      uint64           `json:"queued"`
+	Calls       []methodRow      `json:"calls"` // of the newest activation that has any
+
+	Stateless     bool          `json:"stateless"`
+	Stored        storedState   `json:"stored"`
+	Reminders     []reminderRow `json:"reminders"`
+	MoreReminders bool          `json:"moreReminders"`
+	Incoming      *messageList  `json:"incoming"`
+	Outgoing      *messageList  `json:"outgoing"`
+	Similar       []string      `json:"similar"` // identities that begin with this one, if it is unknown
+	// Unread holds the errors of the parts that could not be read: state, reminders, incoming or outgoing.
+	Unread map[string]string `json:"unread"`
+
+	hosted   bool
+	storeErr error // the first error of the database
+	read     time.Duration
+}
+
+type storedState struct {
+	Version  uint64     `json:"version"` // zero if nothing is stored
+	Changed  time.Time  `json:"changed,omitzero"`
+	Taken    uint64     `json:"taken"` // version of State; later events are not included
+	Type     int        `json:"type"`
+	Bytes    int        `json:"bytes"`
+	Withheld bool       `json:"withheld"`        // the member does not show state and events
+	State    string     `json:"state,omitempty"` // JSON, unless it is truncated
+	Events   []eventRow `json:"events"`          // newest first
+}
+
+type eventRow struct {
+	Version uint64    `json:"version"`
+	At      time.Time `json:"at"`
+	Event   string    `json:"event"`
+}
+
+type methodRow struct {
+	Method  string    `json:"method"`
+	Calls   uint64    `json:"calls"`
+	Saves   uint64    `json:"saves"`
+	Queue   timingRow `json:"queue"`
+	Handler timingRow `json:"handler"`
+	Save    timingRow `json:"save"`
+}
+
+type timingRow struct {
+	Recent  float64 `json:"recentSeconds"`
+	Longest float64 `json:"longestSeconds"`
+}
+
+// inspect collects everything that is known about one identity. It activates nothing.
+func (r *Reporter) inspect(ctx context.Context, now *snapshot, request *dashboardpb.AskRequest) (result, error) {
+	id, err := parseSelector(request.GetAbout())
+	if err == nil && id.Identity == "" {
+		err = status.Errorf(codes.InvalidArgument, "%.100q names no identity; use the form kind/identity, such as user/123, "+
+			"or find one with the list command", request.GetAbout())
+	}
+	if err != nil {
+		return nil, err
+	}
+	if id.Kind = r.resolve(ctx, id.Kind); r.hostedElsewhere(id.Kind) {
+		return now.relay(ctx, r.node.Load().View(), id.Kind, request)
+	}
+	in := &inspection{Identity: field(id.String()), hosted: r.isHosted(id.Kind), Similar: []string{}, Unread: map[string]string{}}
+	var wg sync.WaitGroup
+	wg.Go(func() { r.readStored(ctx, in, id, min(rowLimit(request.GetLimit()), maxInspectedRows)) })
+	where, seen := r.locate(ctx, now, cluster.Identity(id))
+	wg.Wait()
+	in.At, in.Placement, in.Activations, in.Failure, in.Queued = time.Now(), where.Placement, where.Stays, seen.failure, seen.queued
+	in.Calls = newestCalls(in.Activations)
+	r.explainWaits(ctx, now, in.Incoming, in.Outgoing)
+	if in.isUnknown() && in.hosted {
+		for _, similar := range r.searchIdentities(ctx, now, id, "", rowLimit(0)).Identities {
+			in.Similar = append(in.Similar, similar.Identity)
+		}
+	}
+	in.diagnose(where.searchResult, seen, r.unhosted(id.Kind))
+	return in, nil
+}
+
+// parseSelector parses KIND or KIND/IDENTITY.
+func parseSelector(text string) (inspect.Identity, error) {
+	kind, identity, _ := strings.Cut(text, "/")
+	if kind == "" || len(text) > maxQueryBytes || !utf8.ValidString(text) || strings.ContainsRune(text, 0) {
+		return inspect.Identity{}, status.Errorf(codes.InvalidArgument,
+			"invalid name %.100q; use a kind or kind/identity of at most %d bytes, such as user/123", text, maxQueryBytes)
+	}
+	return inspect.Identity{Kind: kind, Identity: identity}, nil
+}
+
+// readStored fills in the parts of in that come from the databases. Each part can fail by itself, since the
+// others may well explain why.
+func (r *Reporter) readStored(ctx context.Context, in *inspection, id inspect.Identity, limit int) {
+	ctx, cancel := context.WithTimeout(ctx, readTimeout)
+	defer cancel()
+	databases, own := r.databasesFor(id.Kind)
+	in.Stateless = in.hosted && !own
+	in.Stored.Events, in.Reminders = []eventRow{}, []reminderRow{}
+	var mu sync.Mutex
+	var wg sync.WaitGroup
+	read := func(part string, f func() error) {
+		wg.Go(func() {
+			if err := f(); err != nil {
+				mu.Lock()
+				defer mu.Unlock()
+				if in.Unread[part] = field(err.Error()); in.storeErr == nil && !errors.Is(err, inspect.ErrUnsupported) {
+					in.storeErr = err
+				}
+			}
+		})
+	}
+	read("state", func() error { return in.readState(ctx, browsers(databases), id, limit, r.config.Inspect) })
+	read("reminders", func() error { return in.readReminders(ctx, browsers(databases), id, limit) })
+	read("incoming", func() (err error) {
+		in.Incoming, err = listMessages(ctx, databases, &filter{to: id}, cursor{}, limit)
+		return err
+	})
+	read("outgoing", func() (err error) {
+		in.Outgoing, err = listMessages(ctx, databases, &filter{from: id}, cursor{}, limit)
+		return err
+	})
+	wg.Wait()
+}
+
+// readState reads the state from the first database that has any. Unless show is true, it omits the content.
+func (in *inspection) readState(ctx context.Context, databases []inspect.Browser, id inspect.Identity, events int, show bool) error {
+	if !show {
+		events = 0
+	}
+	for _, db := range databases {
+		began := time.Now()
+		s, err := db.Stored(ctx, id, events)
+		if in.read = time.Since(began); err != nil {
+			return err
+		}
+		if s.Version == 0 {
+			continue
+		}
+		in.Stored = storedState{Version: s.Version, Changed: s.Changed, Taken: s.Taken, Type: s.Type, Bytes: len(s.State),
+			Withheld: !show, Events: []eventRow{}}
+		if show {
+			in.Stored.State = clip(indent(s.State), maxStateBytes)
+		}
+		for _, e := range slices.Backward(s.Events) {
+			in.Stored.Events = append(in.Stored.Events, eventRow{e.Version, e.At, clip(string(e.JSON), maxEventBytes)})
+		}
+		break
+	}
+	return nil
+}
+
+// indent formats JSON on several lines, unless that could make it far longer than what is shown.
+func indent(data []byte) string {
+	const maxBrackets = 2000 // bounds the depth
+	var text bytes.Buffer
+	if len(data) > maxStateBytes/8 || bytes.Count(data, []byte("{"))+bytes.Count(data, []byte("[")) > maxBrackets ||
+		json.Indent(&text, data, "", "  ") != nil {
+		return string(data)
+	}
+	return text.String()
+}
+
+func (in *inspection) readReminders(ctx context.Context, databases []inspect.Browser, id inspect.Identity, limit int) error {
+	for _, db := range databases {
+		found, err := db.RemindersOf(ctx, id, limit+1)
+		if err != nil {
+			return err
+		}
+		in.MoreReminders = len(found) > limit
+		for _, m := range found[:min(len(found), limit)] {
+			in.Reminders = append(in.Reminders, newReminderRow(m))
+		}
+		if len(found) > 0 {
+			break
+		}
+	}
+	slices.SortStableFunc(in.Reminders, func(a, b reminderRow) int { return a.Due.Compare(b.Due) })
+	return nil
+}
+
+// newestCalls returns the timings of the newest activation that has any, slowest method first.
+func newestCalls(activations []activationInfo) []methodRow {
+	rows := []methodRow{}
+	seconds := func(t *dashboardpb.Timing) timingRow {
+		return timingRow{time.Duration(t.GetRecent()).Seconds(), time.Duration(t.GetLongest()).Seconds()}
+	}
+	for i := 0; i < len(activations) && len(rows) == 0; i++ {
+		for _, m := range activations[i].detail.GetMethods() {
+			if m.GetCalls()+m.GetSaves() > 0 {
+				rows = append(rows, methodRow{shorten(m.GetName()), m.GetCalls(), m.GetSaves(),
+					seconds(m.GetQueue()), seconds(m.GetHandler()), seconds(m.GetSave())})
+			}
+		}
+	}
+	slices.SortStableFunc(rows, func(a, b methodRow) int {
+		return cmp.Compare(b.Handler.Recent+b.Save.Recent, a.Handler.Recent+a.Save.Recent)
+	})
+	return rows
+}
+
+// isUnknown reports whether the identity has left no trace.
+func (in *inspection) isUnknown() bool {
+	traces := len(in.Activations) + len(in.Reminders) + len(in.Incoming.Messages) + len(in.Outgoing.Messages)
+	return traces == 0 && in.Stored.Version == 0 && in.Failure == nil && in.storeErr == nil
+}
+
+func (in *inspection) String() string { return in.document().String() }

@@ -1,0 +1,220 @@
+package dashboard
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"maps"
+	"slices"
+	"strconv"
+	"strings"
+
+	"github.com/protocluster/workshop/pkg/protocluster/cluster"
+	"github.com/protocluster/workshop/pkg/protocluster/internal/grains"
+	"github.com/protocluster/workshop/pkg/protocluster/internal/inspect"
+)
+
+// A watchedKind is a kind in the configuration of the reporter's node.
+type watchedKind struct {
+	database inspect.Database // nil unless the kind has state
+	service  string           // the current name of a typed grain's service
+}
+
+func watch(k cluster.Kind) (w watchedKind) {
+	if keeper, ok := k.Props.Value(grains.StateKey{}).(inspect.Keeper); ok {
+		w.database = keeper.Database()
+	}
+	if k.Service != nil {
+		w.service = string(k.Service.FullName())
+	}
+	return w
+}
+
+// hostedKinds returns the application's kinds in the view, in order.
+func (r *Reporter) hostedKinds() []string {
+	var all []string
+	for _, m := range r.node.Load().View().Members {
+		all = append(all, m.Kinds...)
+	}
+	slices.Sort(all)
+	return slices.DeleteFunc(slices.Compact(all), grains.IsDelivery)
+}
+
+// isHosted reports whether any member has kind, even one that is joining or leaving.
+func (r *Reporter) isHosted(kind string) bool {
+	return slices.ContainsFunc(r.node.Load().View().Members, func(m cluster.Member) bool { return slices.Contains(m.Kinds, kind) })
+}
+
+// hostedElsewhere reports whether only other members know which database kind uses.
+func (r *Reporter) hostedElsewhere(kind string) bool {
+	self, _ := r.node.Load().Self()
+	_, watched := r.kinds[kind]
+	return !watched && !slices.Contains(self.Kinds, kind) && r.isHosted(kind)
+}
+
+// unhosted explains that no member hosts kind, and suggests those that the operator may have meant.
+func (r *Reporter) unhosted(kind string) string {
+	const maxNamed = 20
+	text, hosted := "No member hosts kind "+shorten(kind)+".", r.hostedKinds()
+	similar := slices.DeleteFunc(slices.Clone(hosted), func(k string) bool {
+		return !strings.Contains(strings.ToLower(k+" "+r.kinds[k].service), strings.ToLower(kind))
+	})
+	switch {
+	case len(similar) > 0:
+		return text + " Did you mean " + strings.Join(similar[:min(len(similar), maxNamed)], " or ") + "?"
+	case len(hosted) > 0 && len(hosted) <= maxNamed:
+		return text + " The hosted kinds are " + strings.Join(hosted, ", ") + "."
+	}
+	return text
+}
+
+// resolve returns the kind of the service with the given name, if they differ. The name stands for itself
+// if anything is stored under it, as happens after a release that lacked the option original_service.
+func (r *Reporter) resolve(ctx context.Context, name string) string {
+	var kinds []string
+	for kind, w := range r.kinds {
+		if w.service == name {
+			kinds = append(kinds, kind)
+		}
+	}
+	if len(kinds) != 1 || r.isHosted(name) {
+		return name
+	}
+	if stored, _ := r.storedKinds(ctx); stored[name] != nil { // the caller reports a failing database
+		return name
+	}
+	return kinds[0]
+}
+
+// databasesFor returns the database of kind. If this node knows none, it returns all of its databases, and false.
+func (r *Reporter) databasesFor(kind string) (databases []inspect.Database, own bool) {
+	if db := r.kinds[kind].database; db != nil {
+		return []inspect.Database{db}, true
+	}
+	return inspect.Of(r.node.Load()).Databases(), false
+}
+
+func browsers(databases []inspect.Database) (all []inspect.Browser) {
+	for _, db := range databases {
+		if b, ok := db.(inspect.Browser); ok {
+			all = append(all, b)
+		}
+	}
+	return all
+}
+
+// storedKinds returns the tables in which each kind has rows.
+func (r *Reporter) storedKinds(ctx context.Context) (map[string][]inspect.Table, error) {
+	ctx, cancel := context.WithTimeout(ctx, readTimeout)
+	defer cancel()
+	stored := make(map[string][]inspect.Table)
+	var unsupported error
+	for _, db := range browsers(inspect.Of(r.node.Load()).Databases()) {
+		for _, table := range []inspect.Table{inspect.States, inspect.Outbox, inspect.Reminders} {
+			kinds, err := db.Kinds(ctx, table)
+			if errors.Is(err, inspect.ErrUnsupported) {
+				unsupported = err
+			} else if err != nil {
+				return stored, err
+			}
+			for _, kind := range kinds {
+				stored[kind] = append(stored[kind], table)
+			}
+		}
+	}
+	return stored, unsupported
+}
+
+// kindList is the result of the kinds command.
+type kindList struct {
+	Findings []finding `json:"findings"`
+	Kinds    []kindRow `json:"kinds"`
+}
+
+type kindRow struct {
+	Kind      string `json:"kind"`
+	Service   string `json:"service,omitempty"` // if its name differs from the kind's
+	Hosts     int    `json:"hosts"`
+	Active    uint64 `json:"active"`
+	State     bool   `json:"state"` // this and the following report what the databases hold
+	Messages  bool   `json:"messages"`
+	Reminders bool   `json:"reminders"`
+}
+
+// listKinds compares the kinds that the members host with those in this node's databases.
+func (r *Reporter) listKinds(ctx context.Context, now *snapshot) result {
+	list := &kindList{Findings: []finding{}, Kinds: []kindRow{}}
+	problem := func(text string) { list.Findings = append(list.Findings, finding{Problem: true, Text: text}) }
+	if v := judge(now.Members, 0, point{}); v.Weight != good {
+		problem(v.Text + ".")
+	}
+	stored, err := r.storedKinds(ctx)
+	if errors.Is(err, inspect.ErrUnsupported) {
+		list.Findings = append(list.Findings, finding{Text: "The kinds in one store are unknown: " + err.Error() + "."})
+	} else if err != nil {
+		problem("The database is failing or too slow to read: " + field(err.Error()))
+	}
+	names := append(r.hostedKinds(), slices.Collect(maps.Keys(stored))...)
+	slices.Sort(names)
+	for _, kind := range slices.DeleteFunc(slices.Compact(names), grains.IsDelivery) {
+		k := r.describeKind(now, kind, stored[kind])
+		if list.Kinds = append(list.Kinds, k); k.Hosts == 0 {
+			problem(fmt.Sprintf("No member hosts kind %s, but the database has its %s. If its service was renamed, set the option "+
+				"(protocluster.original_service) to this name. It may also belong to another service that shares the database.", k.Kind, k.stored()))
+		}
+	}
+	return list
+}
+
+func (r *Reporter) describeKind(now *snapshot, kind string, tables []inspect.Table) kindRow {
+	k := kindRow{Kind: field(kind), State: slices.Contains(tables, inspect.States), Messages: slices.Contains(tables, inspect.Outbox),
+		Reminders: slices.Contains(tables, inspect.Reminders)}
+	if service := r.kinds[kind].service; service != kind {
+		k.Service = service
+	}
+	for _, m := range r.node.Load().View().Members {
+		if slices.Contains(m.Kinds, kind) {
+			k.Hosts++
+		}
+	}
+	for _, m := range now.Members {
+		k.Active += m.Kinds[kind]
+	}
+	return k
+}
+
+// stored lists what the databases hold for the kind.
+func (k *kindRow) stored() string {
+	var parts []string
+	for i, has := range []bool{k.State, k.Reminders, k.Messages} {
+		if has {
+			parts = append(parts, []string{"state", "reminders", "incoming messages"}[i])
+		}
+	}
+	if last := len(parts) - 1; last > 0 {
+		return strings.Join(parts[:last], ", ") + " and " + parts[last]
+	}
+	return strings.Join(parts, "")
+}
+
+func (l *kindList) document() *document {
+	s := section{Header: []string{"Kind", "Hosts", "Active", "Stored"}, Empty: "No member hosts any kind."}
+	for _, k := range l.Kinds {
+		name, stored := cell{Text: k.Kind, URL: pageURL("list", "id", k.Kind)}, cell{Text: cmp.Or(k.stored(), "-")}
+		if k.Service != "" {
+			name.Text += " (service " + k.Service + ")"
+		}
+		if k.Messages {
+			stored.URL = filterText{To: k.Kind}.page("").URL
+		}
+		r := row{Cells: []cell{name, {Text: strconv.Itoa(k.Hosts), Alert: k.Hosts == 0}, {Text: strconv.FormatUint(k.Active, 10)}, stored}}
+		if k.Hosts == 0 && k.Messages {
+			r.Gone = k.Kind
+		}
+		s.Rows = append(s.Rows, r)
+	}
+	return &document{Title: "Kinds", Findings: l.Findings, Sections: []section{s}}
+}
+
+func (l *kindList) String() string { return l.document().String() }

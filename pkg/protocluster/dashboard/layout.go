@@ -1,0 +1,132 @@
+package dashboard
+
+import (
+	"cmp"
+	"fmt"
+	"slices"
+	"strconv"
+)
+
+// This file lays out an inspection as a document.
+
+func (in *inspection) document() *document {
+	sections := []section{in.unlessUnread("incoming", in.Incoming.section("Messages to it", in.At)),
+		in.unlessUnread("outgoing", in.Outgoing.section("Messages from it", in.At)), in.callSection()}
+	if !in.Stateless {
+		sections = append(sections, in.unlessUnread("state", in.stateSection()))
+		if len(in.Stored.Events) > 0 {
+			sections = append(sections, in.eventSection())
+		}
+		sections = append(sections, in.unlessUnread("reminders", in.reminderSection()))
+	}
+	if recent := in.recentSection(); len(recent.Rows) > 0 {
+		sections = append(sections, recent)
+	}
+	if sections = append(sections, in.activationSection()); len(in.Similar) > 0 {
+		similar := section{Title: "Identities that begin with this name", Header: []string{"Identity"}}
+		for _, id := range in.Similar {
+			similar.Rows = append(similar.Rows, row{Cells: []cell{identityCell(id)}})
+		}
+		sections = slices.Insert(sections, 0, similar)
+	}
+	return &document{Title: in.Identity, Findings: in.Findings, Sections: sections}
+}
+
+// unlessUnread returns s, or the error that occurred while reading the given part.
+func (in *inspection) unlessUnread(part string, s section) section {
+	if why, failed := in.Unread[part]; failed {
+		return section{Title: s.Title, Empty: "Unknown: " + why}
+	}
+	return s
+}
+
+func (in *inspection) callSection() section {
+	s := section{Title: "Calls by method", Header: []string{"Method", "Calls", "In the queue", "In the handler", "In the save"}}
+	timing := func(t timingRow, samples uint64) cell {
+		if samples == 0 {
+			return cell{Text: "-"}
+		}
+		return cell{Text: fmt.Sprintf("%s (max %s)", elapsed(t.Recent), elapsed(t.Longest)), Alert: t.Recent >= slowCall.Seconds()}
+	}
+	for _, m := range in.Calls {
+		s.Rows = append(s.Rows, row{Cells: append(texts(m.Method, strconv.FormatUint(m.Calls, 10)),
+			timing(m.Queue, m.Calls), timing(m.Handler, m.Calls), timing(m.Save, m.Saves))})
+	}
+	if s.Empty = "No member remembers any."; len(s.Rows) > 0 {
+		s.Note = "Times are means of about the last eight calls. Counts and maxima are for one activation."
+	}
+	return s
+}
+
+func (in *inspection) recentSection() section {
+	s := section{Title: "Recent calls", Header: []string{"Began", "Method", "In the queue", "In the handler", "Note"}}
+	for i := 0; i < len(in.Activations) && len(s.Rows) == 0; i++ {
+		for _, m := range in.Activations[i].Last {
+			cells := texts(relative(m.At, in.At), cmp.Or(m.Method, m.Type), elapsed(m.Waited/1000), elapsed(m.Took/1000))
+			s.Rows = append(s.Rows, row{Cells: append(cells, cell{Text: m.Label(), Alert: m.Outcome == "panicked"})})
+		}
+	}
+	return s
+}
+
+func (in *inspection) stateSection() section {
+	s, stored := section{Title: "State", Code: in.Stored.State}, &in.Stored
+	if stored.Version == 0 {
+		s.Empty = "Nothing is stored."
+		return s
+	}
+	s.Empty = fmt.Sprintf("Version %d, saved %s.", stored.Version, relative(stored.Changed, in.At))
+	if stored.Bytes > 0 {
+		s.Empty += fmt.Sprintf(" The value has %s and type version %d.", number(stored.Bytes, "byte", "bytes"), stored.Type)
+	}
+	switch events := stored.Events; {
+	case stored.Withheld:
+		s.Note = "The state and events are not shown. To show them, start the members with -dashboard-inspect (ReporterConfig.Inspect)."
+	case len(events) > 0 && stored.Bytes == 0:
+		s.Note = "It has no snapshot, so its state is the result of its events."
+	case len(events) > 0 && events[0].Version > stored.Taken:
+		s.Note = fmt.Sprintf("This is the snapshot at version %d, without the later events.", stored.Taken)
+	}
+	return s
+}
+
+func (in *inspection) eventSection() section {
+	s := section{Title: "Recent events", Header: []string{"Version", "Recorded", "Event"}}
+	for _, e := range in.Stored.Events {
+		cells := texts(strconv.FormatUint(e.Version, 10), relative(e.At, in.At))
+		s.Rows = append(s.Rows, row{Cells: append(cells, cell{Text: e.Event, Wide: true})})
+	}
+	return s
+}
+
+func (in *inspection) reminderSection() section {
+	s := section{Title: "Reminders", Header: []string{"Name", "Due", "Repeats"}, Empty: "None."}
+	for _, r := range in.Reminders {
+		due := cell{Text: relative(r.Due, in.At), Alert: in.At.Sub(r.Due) >= lateThreshold}
+		if r.Retry.After(in.At) {
+			due.Text += "; next attempt " + relative(r.Retry, in.At)
+		}
+		s.Rows = append(s.Rows, row{Cells: []cell{{Text: r.Name}, due, {Text: r.repeats()}}})
+	}
+	if in.MoreReminders {
+		s.Note = fmt.Sprintf("It has more reminders than these, which are the first %d by name.", len(in.Reminders))
+	}
+	return s
+}
+
+func (in *inspection) activationSection() section {
+	s := section{Title: "Activations", Header: []string{"Member", "Started", "Messages", "Status", "Reason"}, Empty: "No member remembers any."}
+	for i := range in.Activations {
+		a := &in.Activations[i]
+		state := cmp.Or(a.End, "active")
+		if !a.Ended.IsZero() {
+			state += " (" + relative(a.Ended, in.At) + ")"
+		}
+		cells := texts(a.Name, relative(a.Began, in.At), strconv.FormatUint(a.Handled, 10))
+		s.Rows = append(s.Rows, row{Cells: append(cells, cell{Text: state, Wide: true}, cell{Text: a.Why, Wide: true})})
+	}
+	if in.Placement != "" {
+		s.Note = "Placement: " + in.Placement + "."
+	}
+	return s
+}

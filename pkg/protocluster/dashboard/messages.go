@@ -1,0 +1,252 @@
+package dashboard
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"slices"
+	"strconv"
+	"strings"
+	"sync"
+	"time"
+
+	"google.golang.org/grpc/codes"
+	"google.golang.org/grpc/status"
+
+	"github.com/protocluster/workshop/pkg/protocluster/cluster"
+	"github.com/protocluster/workshop/pkg/protocluster/internal/gen/dashboardpb"
+	"github.com/protocluster/workshop/pkg/protocluster/internal/inspect"
+)
+
+const (
+	// maxScanPages limits the search for one page of results, since no index serves every filter.
+	maxScanPages = 50
+	// maxReceivers is the number of receivers whose members are asked why their messages wait.
+	maxReceivers = 10
+)
+
+// messageList is the result of the messages and parked commands.
+type messageList struct {
+	Messages []messageRow `json:"messages"`
+	Filter   filterText   `json:"filter"`
+	Next     string       `json:"next,omitempty"` // where the next page begins, if there may be one
+	Note     string       `json:"note,omitempty"`
+}
+
+type messageRow struct {
+	ID       string        `json:"id"`
+	From     string        `json:"from"`
+	To       string        `json:"to"`
+	Type     string        `json:"type"`
+	Method   string        `json:"method,omitempty"`
+	Due      time.Time     `json:"due"` // when it was posted, plus its delay
+	Attempts int           `json:"attempts"`
+	Error    string        `json:"error"`
+	Status   messageStatus `json:"status"`
+	Reason   string        `json:"reason"` // why it waits
+
+	entry inspect.Entry
+}
+
+// A messageStatus classifies the reasons that a message waits.
+type messageStatus string
+
+const (
+	parked  messageStatus = "parked"
+	failing messageStatus = "failing" // it will be retried
+	blocked messageStatus = "blocked" // its receiver cannot take it
+	held    messageStatus = "held"    // an earlier message has failed
+	delayed messageStatus = "delayed"
+	waiting messageStatus = "waiting"
+)
+
+// messages lists the outbox messages that match a filter.
+func (r *Reporter) messages(ctx context.Context, request *dashboardpb.AskRequest, onlyParked bool) (result, error) {
+	onlyParked = onlyParked || request.GetFilter().GetParked()
+	authorize := r.authorizeChange
+	if onlyParked {
+		authorize = r.authorizeNames
+	}
+	if err := authorize(ctx); err != nil {
+		return nil, err
+	}
+	f, err := r.parseFilter(ctx, request.GetFilter())
+	if err != nil {
+		return nil, err
+	}
+	f.parked = onlyParked
+	if _, ok := f.query(); !ok {
+		return nil, status.Error(codes.InvalidArgument, "to list messages, name their receiver, its kind, or their sender")
+	}
+	after, err := parseCursor(request.GetAfter())
+	if err != nil {
+		return nil, err
+	}
+	databases, err := r.databases()
+	if err != nil {
+		return nil, err
+	}
+	list, err := listMessages(ctx, databases, f, after, rowLimit(request.GetLimit()))
+	if err != nil {
+		return nil, storeError(err)
+	}
+	if onlyParked {
+		slices.SortStableFunc(list.Messages, func(a, b messageRow) int { return a.Due.Compare(b.Due) })
+		return list, nil
+	}
+	now, end := r.survey(ctx)
+	defer end()
+	r.explainWaits(ctx, now, list)
+	return list, nil
+}
+
+// listMessages returns a page of messages. The list is valid even if there is an error.
+func listMessages(ctx context.Context, databases []inspect.Database, f *filter, after cursor, limit int) (*messageList, error) {
+	list, s := &messageList{Messages: []messageRow{}, Filter: f.text()}, scan{databases: databases, filter: f, at: after}
+	var last cursor
+	size, deadline := limit+1, time.Now().Add(readTimeout/2)
+	for pages := 0; !s.done(); pages, size = pages+1, scanPage {
+		if pages == maxScanPages || time.Now().After(deadline) {
+			list.Next, list.Note = s.at.String(), "The search has not reached the end of the outbox."
+			break
+		}
+		found, database, err := s.next(ctx, size)
+		if err != nil {
+			return list, err
+		}
+		list.Note = s.gap
+		for i := range found {
+			if len(list.Messages) == limit {
+				list.Next = notBefore(last, database).String()
+				return list, nil
+			}
+			list.add(&found[i])
+			last = cursor{database, found[i].Cursor()}
+		}
+	}
+	return list, nil
+}
+
+// notBefore returns c, or the start of the given database if c is in an earlier one.
+func notBefore(c cursor, database int) cursor {
+	if c.database < database {
+		return cursor{database: database}
+	}
+	return c
+}
+
+func (l *messageList) add(e *inspect.Entry) {
+	if slices.ContainsFunc(l.Messages, func(m messageRow) bool { return m.ID == e.ID }) {
+		return // the node has opened its database twice
+	}
+	m := messageRow{ID: e.ID, From: field(e.From.String()), To: field(e.To.String()), Type: field(e.Type), Method: field(e.Method),
+		Due: e.Due, Attempts: e.Attempts, Error: field(e.Error), entry: *e}
+	m.Status, m.Reason = m.storedReason(time.Now())
+	l.Messages = append(l.Messages, m)
+}
+
+// storedReason returns why m waits, as far as the database shows.
+func (m *messageRow) storedReason(now time.Time) (messageStatus, string) {
+	switch e := &m.entry; {
+	case e.Wake.IsZero():
+		return parked, fmt.Sprintf("it failed %s, and waits for an operator: %s", number(e.Attempts, "time", "times"), m.Error)
+	case e.Behind != "":
+		return held, "it must follow message " + e.Behind + ", which is failing, parked or unfinished"
+	case e.Attempts > 0 && e.Error != "" && e.Wake.After(now):
+		return failing, fmt.Sprintf("it failed %s, and is retried %s: %s", number(e.Attempts, "time", "times"), relative(e.Wake, now), m.Error)
+	case e.Attempts > 0 && e.Error != "":
+		return failing, fmt.Sprintf("it failed %s, and is due to be retried: %s", number(e.Attempts, "time", "times"), m.Error)
+	case e.Attempts > 0 || e.Unfinished:
+		return waiting, "its handler has begun, and has not finished"
+	case e.Wake.After(now):
+		return delayed, "it was posted with a delay"
+	}
+	return waiting, "it is ready to be delivered"
+}
+
+// explainWaits replaces the reasons of the messages whose receivers cannot take them.
+func (r *Reporter) explainWaits(ctx context.Context, now *snapshot, lists ...*messageList) {
+	ctx, cancel := context.WithTimeout(ctx, commandTimeout)
+	defer cancel()
+	ready := make(map[inspect.Identity][]*messageRow)
+	for _, list := range lists {
+		for i := range list.Messages {
+			m := &list.Messages[i]
+			switch to := m.entry.To; {
+			case m.Status == parked:
+			case !r.isHosted(to.Kind):
+				m.Status, m.Reason = blocked, "no member hosts kind "+shorten(to.Kind)
+			case m.Status == held || m.entry.Wake.After(time.Now()):
+			case len(ready) < maxReceivers || ready[to] != nil:
+				ready[to] = append(ready[to], m)
+			default:
+				m.Reason += "; inspect its receiver for more"
+			}
+		}
+	}
+	var wg sync.WaitGroup
+	for to, messages := range ready {
+		wg.Go(func() {
+			if why := obstacle(now.find(ctx, cluster.Identity(to))); why != "" {
+				for _, m := range messages {
+					m.Status, m.Reason = blocked, why
+				}
+			}
+		})
+	}
+	wg.Wait()
+}
+
+// obstacle returns what keeps a receiver from taking its messages, or "".
+func obstacle(receiver *sighting) string {
+	switch method, seconds := receiver.running(); {
+	case receiver.failure != nil:
+		return "the receiver can't start: " + receiver.failure.Error
+	case method != "":
+		return fmt.Sprintf("the receiver has been running %s for %s", method, elapsed(seconds))
+	}
+	return ""
+}
+
+func (m *messageRow) name() string { return cmp.Or(m.Method, strings.TrimPrefix(m.Type, "go:")) }
+
+func (l *messageList) section(title string, now time.Time) section {
+	s := section{Title: title, Header: []string{"ID", "From", "To", "Call", "Due", "Status", "Reason"}, Empty: "None.", Note: l.Note}
+	if l.Next != "" {
+		s.More, s.Empty = l.Filter.page(l.Next), "None so far."
+	}
+	for i := range l.Messages {
+		m := &l.Messages[i]
+		stuck := m.Status == parked || m.Status == failing || m.Status == blocked
+		r := row{Cells: []cell{{Text: m.ID}, identityCell(m.From), identityCell(m.To), {Text: m.name()}, {Text: relative(m.Due, now)},
+			{Text: string(m.Status), Alert: stuck}, {Text: m.Reason, Wide: true}}}
+		if m.Status == parked {
+			r.Parked = m.ID
+		}
+		s.Rows = append(s.Rows, r)
+	}
+	return s
+}
+
+func (l *messageList) document() *document {
+	s := l.section("", time.Now())
+	if !l.Filter.Parked {
+		return &document{Title: "Outbox messages", Sections: []section{s}}
+	}
+	s.Header = []string{"ID", "From", "To", "Type", "Age", "Attempts", "Last error"}
+	for i := range l.Messages {
+		m := &l.Messages[i]
+		s.Rows[i].Cells = slices.Concat(s.Rows[i].Cells[:3], texts(m.Type, span(time.Since(m.Due).Seconds()), strconv.Itoa(m.Attempts)),
+			[]cell{{Text: m.Error, Wide: true}})
+	}
+	switch {
+	case l.Next != "":
+	case l.Filter == filterText{Parked: true}:
+		s.Empty = "No messages are parked."
+	default:
+		s.Empty = "No parked message matches."
+	}
+	return &document{Title: "Parked messages", Sections: []section{s}}
+}
+
+func (l *messageList) String() string { return l.document().String() }

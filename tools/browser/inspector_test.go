@@ -1,0 +1,160 @@
+//go:build integration
+
+package browser_test
+
+import (
+	"bufio"
+	"encoding/json"
+	"fmt"
+	"net/http"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"strings"
+	"sync"
+	"testing"
+	"time"
+
+	"github.com/protocluster/workshop/tools/browser"
+)
+
+// TestInspector diagnoses four faults as an operator would, from the name of an identity alone.
+func TestInspector(t *testing.T) {
+	dir := t.TempDir()
+	build := exec.CommandContext(t.Context(), "go", "build", "-C", root, "-o", dir, "./cmd/member/testdata/stuck")
+	if out, err := build.CombinedOutput(); err != nil {
+		t.Fatalf("%v\n%s", err, out)
+	}
+	startStuck(t, dir, "-name", "m2", "-ledger")
+	urls := startStuck(t, dir, "-name", "m1", "-dashboard", "127.0.0.1:0")
+	post(t, urls["api"]+"stage")
+	b := openTab(t, browser.Screen{Width: 1400, Height: 900})
+	b.load(urls["dashboard"] + "?q=order/1")
+	b.await("the link to the inspector", `document.getElementById('found-inspect').href.includes('order')`)
+	b.save("inspector-link.png")
+	follow(b, "#found-inspect")
+
+	for name, want := range map[string]string{
+		"order/1":      "1 message from it is parked. main.Charge to wallet/ada: it failed 10 times, and waits for an operator: the wallet is frozen",
+		"order/2":      "2 messages from it are blocked. main.Charge to courier/carl: the receiver can't start",
+		"courier/carl": `unknown field "Rating"`,
+		"report/daily": "The handler of main.Render is slow",
+		"ledger/main":  "The database is slow: saving after main.Charge",
+		"ordr/1":       "No member hosts kind ordr",
+	} {
+		search(b, name, "#search button")
+		reloadUntil(b, "#findings", want)
+		b.save("inspector-" + strings.ReplaceAll(name, "/", "-") + ".png")
+	}
+	search(b, "order/", "#search button[formaction]")
+	follow(b, `a[href="inspect?id=order%2F1"]`)
+	if state := b.text("pre"); !strings.Contains(state, "injected") || strings.Contains(b.text("title"), "injected") {
+		t.Errorf("state = %q and title = %q, want the script as text", state, b.text("title"))
+	}
+
+	post(t, urls["api"]+"thaw")
+	follow(b, `nav a[href=parked]`)
+	b.save("inspector-parked.png")
+	follow(b, "#retry-all")
+	reloadUntil(b, "#findings", "1 message will be retried")
+	search(b, "order/1", "#search button")
+	reloadUntil(b, "#findings", "No problem was found")
+
+	follow(b, `nav a[href=inspect]`)
+	value[bool](b, `(document.querySelector('details').open = true, document.querySelector('[name=confirm]').value = 'mailer', true)`)
+	scheme(b, true)
+	b.save("inspector-kinds.png")
+	follow(b, "button.danger")
+	reloadUntil(b, "#findings", "Dropped 2 messages")
+	checkConsole(t, b)
+
+	admin := exec.CommandContext(t.Context(), filepath.Join(dir, "stuck"), "admin", "inspect", "order/2") // finds a member by itself
+	admin.Dir = dir
+	if out, err := admin.CombinedOutput(); err != nil || !strings.Contains(string(out), "the receiver can't start") {
+		t.Errorf("admin inspect printed %s and returned %v, want the receiver's failure", out, err)
+	}
+}
+
+// startStuck starts a member, and returns the URLs that it has logged, by the message of the log line.
+func startStuck(t *testing.T, dir string, args ...string) map[string]string {
+	t.Helper()
+	command := exec.Command(filepath.Join(dir, "stuck"), append(args, "-api", "127.0.0.1:0")...)
+	command.Dir, command.Stderr = dir, os.Stderr
+	out, err := command.StdoutPipe()
+	if err == nil {
+		err = command.Start()
+	}
+	if err != nil {
+		t.Fatal(err)
+	}
+	var reading sync.WaitGroup
+	t.Cleanup(func() {
+		_ = command.Process.Kill()
+		reading.Wait()
+		_ = command.Wait()
+	})
+	defer time.AfterFunc(waitTimeout, func() { _ = command.Process.Kill() }).Stop()
+	urls, lines := make(map[string]string), bufio.NewScanner(out)
+	for lines.Scan() {
+		var line struct{ Msg, URL string }
+		_ = json.Unmarshal(lines.Bytes(), &line)
+		if urls[line.Msg] = strings.TrimSuffix(line.URL, "/") + "/"; line.Msg == "up" {
+			reading.Go(func() {
+				for lines.Scan() {
+				}
+			})
+			return urls
+		}
+	}
+	t.Fatalf("the member exited before it was up, and logged %v", urls)
+	return nil
+}
+
+func post(t *testing.T, url string) {
+	t.Helper()
+	request, err := http.NewRequestWithContext(t.Context(), http.MethodPost, url, http.NoBody)
+	if err != nil {
+		t.Fatal(err)
+	}
+	response, err := http.DefaultClient.Do(request)
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer response.Body.Close()
+	if response.StatusCode != http.StatusOK {
+		t.Fatalf("POST %s = %s", url, response.Status)
+	}
+}
+
+// follow clicks an element, and waits for the page that it leads to.
+func follow(b *tab, selector string) {
+	b.t.Helper()
+	value[bool](b, `window.previous = true`)
+	if err := b.Click(selector); err != nil {
+		b.t.Fatal(err)
+	}
+	ticks := time.NewTicker(20 * time.Millisecond)
+	defer ticks.Stop()
+	for deadline := time.Now().Add(waitTimeout); time.Now().Before(deadline); <-ticks.C {
+		if loaded, _ := browser.Value[bool](b.Tab, `!window.previous && document.readyState === 'complete'`); loaded {
+			return // the script fails while the page is being replaced
+		}
+	}
+	b.t.Fatalf("clicking %s loaded no page", selector)
+}
+
+func search(b *tab, text, button string) {
+	b.t.Helper()
+	value[string](b, fmt.Sprintf(`document.getElementById('q').value = %q`, text))
+	follow(b, button)
+}
+
+// reloadUntil refreshes the page until an element contains want.
+func reloadUntil(b *tab, selector, want string) {
+	b.t.Helper()
+	for deadline := time.Now().Add(waitTimeout); !strings.Contains(b.text(selector), want); follow(b, ".heading span a") {
+		if b.settle(200 * time.Millisecond); time.Now().After(deadline) {
+			b.t.Fatalf("%s = %q, want it to contain %q", selector, b.text(selector), want)
+		}
+	}
+}
