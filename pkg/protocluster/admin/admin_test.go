@@ -49,3 +49,23 @@ func TestRun_Timeout(t *testing.T) {
 		}
 	}
 }
+
+// A flag that is ignored could make a command change more than intended.
+func TestRun_RejectsMisplacedFlags(t *testing.T) {
+	for command, want := range map[string]string{
+		"retry":                 "retry requires the ID of a parked message, or -all",
+		"retry -all A1":         `unexpected argument "A1" after retry -all`,
+		"retry -all -to=":       "-to is empty",
+		"retry A1 -dry-run":     "-dry-run applies only to drain",
+		"retry -all -kind user": "-kind applies only to drop",
+		"drop -kind user -to a": "-to applies only to messages, parked and retry -all",
+		"drop A1 -all":          "-all applies only to retry",
+		"hot -after x":          "-after applies only to",
+		"inspect user/\xff":     "not valid UTF-8",
+	} {
+		err := admin.Run(t.Context(), admin.Config{}, strings.Fields(command), io.Discard)
+		if err == nil || !strings.Contains(err.Error(), want) {
+			t.Errorf("%q: got %v, want an error containing %q", command, err, want)
+		}
+	}
+}

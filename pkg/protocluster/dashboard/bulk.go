@@ -145,7 +145,8 @@ func (r *Reporter) finishBulk(ctx context.Context, b *bulkResult, err error, tex
 	case err == nil:
 		return b, nil
 	case changed:
-		return nil, status.Errorf(status.Code(err), "stopped after %s: %s", number(b.Messages, "message", "messages"), status.Convert(err).Message())
+		return nil, status.Errorf(status.Code(err), "stopped after %s: %s",
+			number(b.Messages, "message", "messages"), status.Convert(err).Message())
 	}
 	return nil, err
 }

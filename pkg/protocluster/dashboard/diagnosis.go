@@ -36,7 +36,7 @@ func (in *inspection) diagnose(where *searchResult, seen *sighting, unhosted str
 	switch {
 	case slices.ContainsFunc(in.Findings, func(f finding) bool { return f.Problem }):
 	case in.isUnknown() && seen.starting == "":
-		in.Findings = append(in.Findings, finding{Text: "Nothing is stored for it, and no member remembers running it. Check the spelling."})
+		in.Findings = append(in.Findings, finding{Text: "Nothing is stored for it, and no member remembers it. Check the spelling."})
 	case len(in.Unread) == 0:
 		in.Findings = append(in.Findings, finding{Text: "No problem was found."})
 	}
@@ -73,7 +73,8 @@ func (in *inspection) diagnoseHandlers(seen *sighting) {
 		in.problem("", "The handler of %s has been running for %s, and blocks all other messages.", method, elapsed(seconds))
 	}
 	if m, slow := in.slowest(func(m methodRow) float64 { return m.Handler.Recent }); slow {
-		in.problem("", "The handler of %s is slow: it takes %s, not counting saves. The time goes to its own code, or to calls that it waits for.",
+		in.problem("", "The handler of %s is slow: it takes %s, not counting saves. "+
+			"The time goes to its own code, or to calls that it waits for.",
 			m.Method, elapsed(m.Handler.Recent))
 	}
 	if m, slow := in.slowest(func(m methodRow) float64 { return m.Queue.Recent }); slow {

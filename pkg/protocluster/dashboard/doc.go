@@ -9,9 +9,10 @@
 //
 // # Guarantees
 //
-// The dashboard is read-only. Its cost does not grow with the number of identities: each
-// member reports a total and a sample of at most 2,048. The sample is chosen by hash, so
-// all members choose the same identities and a dot that moves is an identity that moved.
+// Apart from the inspector, the dashboard is read-only, and its cost does not grow with the
+// number of identities: each member reports a total and a sample of at most 2,048. The sample
+// is chosen by hash, so all members choose the same identities and a dot that moves is an
+// identity that moved.
 // For a message, the dashboard shows the type, time, duration and outcome, but never the
 // content. A slow browser skips updates.
 //
@@ -32,6 +33,12 @@
 // [ReporterConfig.Token], if that is set. Reports are encrypted if package remote uses
 // TLS. Identities are listed by name only if [ReporterConfig.Names] is set, but anyone
 // who knows an identity can search for it.
+//
+// # The inspector
+//
+// With [ReporterConfig.Inspect], the dashboard also has pages that show one identity's state, messages
+// and timings, list identities, and retry or drop outbox messages. They require the token or, if there
+// is none, a loopback connection.
 //
 // # Admin commands
 //
@@ -55,5 +62,6 @@
 //
 // Start with reporter.go and internal/journal, which collect the data. Then read page.go,
 // composer.go and link.go, which poll it and build snapshots, and handler.go and
-// stream.go, which serve them. The admin commands start in operator.go.
+// stream.go, which serve them. The admin commands start in operator.go. The inspector
+// starts in inspection.go, and console.go serves its pages.
 package dashboard

@@ -162,7 +162,8 @@ func (s *scan) read(ctx context.Context, limit int) ([]inspect.Entry, error) {
 	var page []inspect.Entry
 	for i := s.at.Position; i < int64(len(first)) && len(page) < limit; i++ {
 		m := &first[i]
-		e := inspect.Entry{ID: m.ID, Position: i + 1, Type: m.Type, Due: m.Posted, Attempts: m.Attempts, Error: m.Error, Unfinished: m.Unfinished}
+		e := inspect.Entry{ID: m.ID, Position: i + 1, Type: m.Type, Due: m.Posted,
+			Attempts: m.Attempts, Error: m.Error, Unfinished: m.Unfinished}
 		e.From.Kind, e.From.Identity, _ = strings.Cut(m.From, "/")
 		e.To.Kind, e.To.Identity, _ = strings.Cut(m.To, "/")
 		page = append(page, e)

@@ -60,7 +60,7 @@ func (p *Page) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	h.Set("Content-Security-Policy", "default-src 'none'; script-src 'self'; style-src 'self'; img-src 'self'; connect-src 'self';"+
 		" form-action 'self'; base-uri 'none'; frame-ancestors 'none'")
 	h.Set("X-Content-Type-Options", "nosniff")
-	h.Set("Referrer-Policy", "no-referrer")
+	h.Set("Referrer-Policy", "same-origin") // with no-referrer, forms send a null Origin, which fails the cross-origin check
 	h.Set("Cross-Origin-Resource-Policy", "same-origin")
 	switch {
 	case p.config.Token == "" && !localHost(r.Host):

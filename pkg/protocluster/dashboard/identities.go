@@ -63,7 +63,8 @@ func (r *Reporter) searchIdentities(ctx context.Context, now *snapshot, prefix i
 			if member != "" {
 				source = "identities that are active on " + member
 			}
-			list.Findings = append(list.Findings, finding{Problem: true, Text: "The " + source + " are missing: " + status.Convert(err).Message()})
+			list.Findings = append(list.Findings, finding{Problem: true,
+				Text: "The " + source + " are missing: " + status.Convert(err).Message()})
 		}
 		for _, name := range names {
 			rows[name] = identityRow{field(prefix.Kind + "/" + name), rows[name].Stored || member == "", cmp.Or(member, rows[name].Member)}
@@ -79,7 +80,8 @@ func (r *Reporter) searchIdentities(ctx context.Context, now *snapshot, prefix i
 	for _, l := range now.links {
 		if m, _ := now.member(l.address); m.Kinds[prefix.Kind] > 0 {
 			wg.Go(func() {
-				names, err := l.active(ctx, &dashboardpb.AskRequest{Question: "active", About: list.Prefix, After: after, Limit: uint32(limit)})
+				request := &dashboardpb.AskRequest{Question: "active", About: list.Prefix, After: after, Limit: uint32(limit)}
+				names, err := l.active(ctx, request)
 				merge(names, err, m.Name)
 			})
 		}

@@ -366,3 +366,14 @@ func TestDropKind_DropsOnlyWhatNoMemberHosts(t *testing.T) {
 		assert.Equal(t, 2, g.countParked(nil))
 	})
 }
+
+func TestInspect_AcceptsTheNameOfARenamedService(t *testing.T) {
+	service := dashboardpb.File_dashboardpb_dashboard_proto.Services().Get(0)
+	name := string(service.FullName())
+	inspecting(t, func(t *testing.T, g *fixture, store *memory.Store) {
+		g.ask(user(1), "note a")
+		assert.Regexp(t, `^user/1 is on m\d`, g.inspect(name+"/1"))
+		save(t, store, &state.Change{ID: cluster.Identity{Kind: name, Identity: "1"}, State: value(`{"Note":"stray"}`)})
+		assert.Regexp(t, `(?s)^! No member hosts kind .* Did you mean user\?.*stray`, g.inspect(name+"/1"))
+	}, func(c *fixtureConfig) { c.kind.Service = service })
+}

@@ -115,7 +115,8 @@ func (in *inspection) reminderSection() section {
 }
 
 func (in *inspection) activationSection() section {
-	s := section{Title: "Activations", Header: []string{"Member", "Started", "Messages", "Status", "Reason"}, Empty: "No member remembers any."}
+	s := section{Title: "Activations", Header: []string{"Member", "Started", "Messages", "Status", "Reason"},
+		Empty: "No member remembers any."}
 	for i := range in.Activations {
 		a := &in.Activations[i]
 		state := cmp.Or(a.End, "active")

@@ -153,7 +153,8 @@ func (m *messageRow) storedReason(now time.Time) (messageStatus, string) {
 	case e.Behind != "":
 		return held, "it must follow message " + e.Behind + ", which is failing, parked or unfinished"
 	case e.Attempts > 0 && e.Error != "" && e.Wake.After(now):
-		return failing, fmt.Sprintf("it failed %s, and is retried %s: %s", number(e.Attempts, "time", "times"), relative(e.Wake, now), m.Error)
+		return failing, fmt.Sprintf("it failed %s, and is retried %s: %s",
+			number(e.Attempts, "time", "times"), relative(e.Wake, now), m.Error)
 	case e.Attempts > 0 && e.Error != "":
 		return failing, fmt.Sprintf("it failed %s, and is due to be retried: %s", number(e.Attempts, "time", "times"), m.Error)
 	case e.Attempts > 0 || e.Unfinished:

@@ -73,7 +73,7 @@ func (r *Reporter) run(ctx context.Context, request *dashboardpb.AskRequest) (re
 	return nil, status.Errorf(codes.Unimplemented, "this member runs version %s, which has no command %q", version(), command)
 }
 
-// browse runs one of the commands that reveal what is stored.
+// browse runs one of the commands that reveal stored data.
 func (r *Reporter) browse(ctx context.Context, request *dashboardpb.AskRequest) (result, error) {
 	if err := r.authorizeChange(ctx); err != nil {
 		return nil, err
@@ -201,7 +201,7 @@ func (r *Reporter) drain(ctx context.Context, now *snapshot, name string, do boo
 }
 
 // authorizeChange returns an error unless the caller may run commands that change the
-// cluster or reveal what is stored. That requires the token, if one is set. Otherwise it requires a member's
+// cluster or reveal stored data. That requires the token, if one is set. Otherwise it requires a member's
 // certificate or, without TLS, a loopback connection.
 func (r *Reporter) authorizeChange(ctx context.Context) error {
 	node := r.node.Load()

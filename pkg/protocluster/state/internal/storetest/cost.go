@@ -56,7 +56,9 @@ func TestCost(t *testing.T, open func(t *testing.T) Database) {
 	}
 	compare := func(t *testing.T, fill func(db Database, series string), calls func(db Database, round int) []call) {
 		db := open(t)
-		all := func(round int) []call { return append(calls(db, round), inspectCalls(db, []int{0, 500, 500, many / 2}[round])...) }
+		all := func(round int) []call {
+			return append(calls(db, round), inspectCalls(db, []int{0, 500, 500, many / 2}[round])...)
+		}
 		measure := func(round int) (pages []int) {
 			for _, c := range all(round) {
 				db.Pages()

@@ -110,7 +110,9 @@ func inspectCalls(db Database, half int) (calls []call) {
 	for _, q := range []inspect.Query{{}, {To: id(0)}, {To: id(1)}, {From: id(0)}, {From: id(1)}, {To: inspect.Identity{Kind: "account"}}} {
 		for _, after := range []inspect.Cursor{{}, {Receiver: "0", Position: int64(half)}} {
 			q := inspect.Query{To: q.To, From: q.From, After: after, Limit: 20}
-			calls = append(calls, call{fmt.Sprintf("Messages%+v", q), func(ctx context.Context) error { return second(t.Messages(ctx, q)) }})
+			calls = append(calls, call{fmt.Sprintf("Messages%+v", q), func(ctx context.Context) error {
+				return second(t.Messages(ctx, q))
+			}})
 		}
 	}
 	for _, table := range []inspect.Table{inspect.States, inspect.Outbox, inspect.Reminders} {
