@@ -15,7 +15,8 @@ import (
 )
 
 // A Client plays the customers of one show. It repeats each request with the same idempotency key until
-// the request is accepted or rejected, or [SettleWithin] has passed. It is safe for concurrent use.
+// the request is accepted or rejected, or [SettleWithin] has passed. In that case it returns the error of the last
+// attempt that was not cut short. It is safe for concurrent use.
 type Client struct {
 	node   *cluster.Cluster
 	resale ResaleGrainClient
@@ -68,6 +69,8 @@ func retry[Q, R any](ctx context.Context, method func(context.Context, Q, ...clu
 	ctx, cancel := context.WithTimeout(ctx, SettleWithin)
 	defer cancel()
 	key := cluster.WithIdempotencyKey(rand.Text())
+	deadline, _ := ctx.Deadline()
+	var last error
 	for {
 		attempt, cancel := context.WithTimeout(ctx, 5*time.Second)
 		reply, err := method(attempt, request, key)
@@ -75,9 +78,12 @@ func retry[Q, R any](ctx context.Context, method func(context.Context, Q, ...clu
 		if err == nil || Rejected(err) || status.Code(err) == codes.Unimplemented {
 			return reply, err
 		}
+		if last == nil || time.Now().Before(deadline) {
+			last = err
+		}
 		select {
 		case <-ctx.Done():
-			return reply, err
+			return reply, last
 		case <-time.After(500 * time.Millisecond):
 		}
 	}
