@@ -141,6 +141,7 @@ func TestResale_AnswersRepeatsAlike(t *testing.T) {
 				story.Failure{Happened: "A request was not accepted" + again + ".", Read: "the-rules"})
 			d.expect(sale("bob"), because("The purchase didn't settle as the rules require."))
 		}
+		d.open.purchases = []request{buy("bob", price, good)}
 		send("")
 		d.Crash(time.Second)
 		send(" again, with the same key")

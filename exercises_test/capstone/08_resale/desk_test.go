@@ -51,6 +51,7 @@ type desk struct {
 	show  string
 	seat  int32
 	start *books // after the box office's own sales
+	open  *period
 }
 
 // run calls f with a desk for seat 7 of "hamlet", which ann has bought.
@@ -65,7 +66,7 @@ func newDesk(ctx context.Context, o *stage.Office) desk {
 		unwritten(o.Story, "a kind from market.NewResaleKind")
 	}
 	o.NeedWallet()
-	return desk{Office: o, ctx: ctx, start: new(books)}.sell("hamlet", 7)
+	return desk{Office: o, ctx: ctx, start: new(books), open: new(period)}.sell("hamlet", 7)
 }
 
 // unwritten ends the test because the learner has yet to write what it names.
@@ -91,6 +92,7 @@ func (d desk) sell(show string, seat int32) desk {
 	}
 	d.Need(err, story.Failure{Happened: "Your box office could not sell a seat.", Lesson: "This stage needs a box office that passes 6.5."})
 	d.start.paid[0] += theater.Price
+	d.closePeriod()
 	return d
 }
 
@@ -107,6 +109,9 @@ func (d desk) do(r request) request {
 
 func (d desk) record(r request) {
 	d.Note("", "%v: %v", d, r)
+	if r.method == "Buy" && r.err == nil {
+		d.open.purchases = append(d.open.purchases, r)
+	}
 	if !r.answered() {
 		d.Need(r.err, story.Failure{Happened: r.method + " was neither accepted nor rejected, however often it was repeated.", Read: "the-rules"})
 	}
@@ -168,10 +173,11 @@ func (d desk) expect(want outcome, explain func(got outcome) story.Failure) {
 	if eventually(reached) {
 		if testkit.Advance(4 * time.Second); reached() { // longer than a slow card takes
 			d.Note("", "%v: %v", d, got)
+			d.closePeriod()
 			return
 		}
 	}
-	f := explain(got)
+	f := d.overcharge(explain(got))
 	f.Got, f.Want = got, want
 	d.Fatal(f)
 }

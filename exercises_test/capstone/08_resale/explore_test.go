@@ -132,12 +132,46 @@ func race() market.Scenario {
 			if !ok {
 				return fmt.Errorf("%v, which doesn't follow from the answers %q", ticketOf(t), requests)
 			}
-			if want := (books{}).with(sales...); got != want {
+			switch want := (books{}).with(sales...); got {
+			case want:
+				return nil
+			case books{paid: want.paid}:
+				return fmt.Errorf("%v, and %v, but %w", ticketOf(t), got, errNoPayout)
+			default:
 				return fmt.Errorf("%v, and %v; want: %v", ticketOf(t), got, want)
 			}
-			return nil
 		},
 	}
+}
+
+var errNoPayout = errors.New("ann has received nothing")
+
+const neverPosted = "no Deposit was posted to her wallet"
+
+// tracePayout returns a scenario that also reports whether a missing payout was ever posted. A posted message
+// stays in the store until it is handled, and the stand-in's wallet handles every valid deposit.
+func tracePayout(s testkit.Scenario) testkit.Scenario {
+	var outbox state.EffectStore
+	kinds, check := s.Kinds, s.Check
+	s.Kinds = func(store state.Store) []cluster.Kind {
+		outbox, _ = store.(state.EffectStore)
+		return kinds(store)
+	}
+	s.Check = func(ctx context.Context, node *cluster.Cluster) error {
+		err := check(ctx, node)
+		if !errors.Is(err, errNoPayout) || outbox == nil {
+			return err
+		}
+		const limit = 1000
+		parked, parkedErr := outbox.Parked(ctx, limit)
+		waiting, waitingErr := outbox.Backlog(ctx, time.Now().AddDate(1, 0, 0), cluster.Identity{}, limit)
+		toWallet := func(m state.Message) bool { return m.To.Kind == theater.WalletGrainKind }
+		if parkedErr != nil || waitingErr != nil || slices.ContainsFunc(slices.Concat(parked, waiting), toWallet) {
+			return err
+		}
+		return fmt.Errorf("%w: %s, and no direct call succeeded", err, neverPosted)
+	}
+	return s
 }
 
 // rehearse ends the test if the learner's service can't make a sale without faults, which has a shorter report.
@@ -155,7 +189,7 @@ func TestResale_SurvivesEveryFault(t *testing.T) {
 	slow(t)
 	rehearse(t, race().Claim)
 	report := story.Begin(t, race().Claim)
-	s := search(yours, race)
+	s := tracePayout(search(yours, race))
 	var failure string
 	note := func(err error) { failure = err.Error() }
 	s.Run, s.Check = onError(s.Run, note), onError(s.Check, note)
@@ -167,6 +201,8 @@ func TestResale_SurvivesEveryFault(t *testing.T) {
 	case strings.Contains(failure, "ann has received $120.00"):
 		f.Misconception = "a-call-is-part-of-the-step"
 		f.Lesson = "Ann was paid twice. A step can run again after a fault. Which of its effects are not saved with its state?"
+	case strings.Contains(failure, neverPosted):
+		f.Lesson = "The sale was saved, and the payout was lost. After a fault, what in the store says that ann is still owed money?"
 	case strings.Contains(failure, unanswered):
 		f.Lesson = "Every repeat of the request failed, even after the fault. An error that a method returns is stored under the request's key."
 	}

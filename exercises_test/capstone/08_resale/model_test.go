@@ -4,6 +4,7 @@ import (
 	"context"
 	"fmt"
 	"slices"
+	"strings"
 	"time"
 
 	"google.golang.org/grpc/status"
@@ -56,7 +57,8 @@ func (r request) answer() string {
 	case r.answered():
 		return status.Code(r.err).String()
 	}
-	return r.err.Error()
+	text, _, _ := strings.Cut(r.err.Error(), "; register ") // the library's advice doesn't apply to a learner, who has Messages
+	return text
 }
 
 func (r request) String() string {

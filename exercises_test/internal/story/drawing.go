@@ -57,6 +57,18 @@ func (s *Story) DidAs(e trace.Event, call string, err error) error {
 	return err
 }
 
+// Repeated highlights the first event of each of the calls, as the runs of a step that should have run once.
+// The page opens on the second run.
+func (s *Story) Repeated(calls ...int) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	for n, call := range calls {
+		if i := slices.IndexFunc(s.drawn, func(d drawn) bool { return d.Call == call }); i >= 0 {
+			s.drawn[i].Step, s.drawn[i].Again, s.drawn[i].Cause = calls[0], n > 0, n == 1
+		}
+	}
+}
+
 // External makes the page draw a lane as an external system.
 func (s *Story) External(lane string) {
 	s.mu.Lock()

@@ -60,6 +60,7 @@ func (o *Office) Fatal(f story.Failure) {
 func (o *Office) Need(err error, f story.Failure) {
 	o.t.Helper()
 	if err != nil {
+		o.log.add(failedCall, map[string]string{"error": err.Error()})
 		f.Got, f.Want = err, "no error"
 		o.Fatal(f)
 	}

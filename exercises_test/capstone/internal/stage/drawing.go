@@ -92,17 +92,21 @@ func (s *Store) types(kind string) []reflect.Type {
 	return s.stored[kind]
 }
 
-// drawnCharge calls the provider, and draws the request and the response.
+// drawnCharge calls the provider, and draws the request and the response. Their Call is the attempt's number, from 1.
 func (o *Office) drawnCharge(ctx context.Context, c payments.Charge) error {
 	text := fmt.Sprintf("Charge {Customer:%q Cents:%d Card:%q Key:%q}", c.Customer, c.Cents, c.Card, c.Key)
 	request := story.Message("box office", providerLane, text)
 	if id, ok := cluster.IdentityOf(ctx); ok {
 		request.Lane, request.Identity = laneOf(id.Kind), nameOf(id)
 	}
-	request.Call = int(o.charges.Add(1))
+	i, outage := o.Payments.begin(c)
+	request.Call = i + 1
 	o.Draw(request)
-	r, err := o.Payments.charge(ctx, c)
+	r, err := o.Payments.complete(ctx, c, i, outage)
 	response := story.Reply(providerLane, request.Lane, fmt.Sprintf("receipt %+v", r), err)
+	if err != nil && r.Charged > 0 {
+		response.Text = fmt.Sprintf("charged %v (%v in all), but the caller gets an error", r.Charged, r.Total)
+	}
 	response.Identity, response.Call = request.Identity, request.Call
 	o.Draw(response)
 	return err

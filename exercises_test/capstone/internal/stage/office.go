@@ -57,7 +57,6 @@ type site struct {
 	kills   int
 	node    atomic.Pointer[cluster.Cluster]
 	keys    atomic.Int64
-	charges atomic.Int64
 	clicks  sync.WaitGroup
 }
 

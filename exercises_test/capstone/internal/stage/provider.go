@@ -108,6 +108,10 @@ func (p *Provider) Charge(ctx context.Context, c payments.Charge) error {
 
 func (p *Provider) charge(ctx context.Context, c payments.Charge) (receipt, error) {
 	i, outage := p.begin(c)
+	return p.complete(ctx, c, i, outage)
+}
+
+func (p *Provider) complete(ctx context.Context, c payments.Charge, i int, outage Outage) (receipt, error) {
 	var err error
 	if outage != LoseRequests {
 		err = p.Fake.Charge(ctx, c)
