@@ -431,3 +431,28 @@ func TestWithIndex_RejectsMistakes(t *testing.T) {
 	_, err := d.Find(context.Background(), nil, "a", state.Paging{})
 	assert.ErrorContains(t, err, "implement state.IndexStore")
 }
+
+// Stored entries must be found by every later release.
+func TestIndex_KeepsStoredKeyFormat(t *testing.T) {
+	type key struct {
+		S string
+		B bool
+		I int32
+		U uint16
+		F float32
+		A [1]byte
+		T time.Time
+	}
+	d := newDirectory(nil, false)
+	d.put(t, "ada", 1, `{"Visits":1}`)
+	ix := state.Index[Profile, key]{Kind: "user", Name: "key", Keys: func(*Profile) []key {
+		return []key{{"a\x00", true, -2, 3, 1, [1]byte{4}, time.Unix(5, 6)}, {S: strings.Repeat("z", 1000)}}
+	}}
+	runUsers(t, 1, d.kind(state.WithIndex(ix)), func(*testing.T, *testkit.Cluster) {})
+	entries, err := d.store.Entries(t.Context(), state.IndexQuery{IndexID: state.IndexID{Kind: "user", Name: "key"}, End: "\xff", Limit: 9})
+	require.NoError(t, err)
+	require.Len(t, entries, 2)
+	assert.Equal(t, "01"+"6100ff0001"+"01"+"7ffffffffffffffe"+"0000000000000003"+"bff0000000000000"+"04"+"800000000000000500000006",
+		fmt.Sprintf("%x", entries[0].Key))
+	assert.Equal(t, "7a2f0620f71ab21ca54db0ca6176fa60777eeccc9592d08853a7915812663570c1", fmt.Sprintf("%x", entries[1].Key[999:]))
+}
