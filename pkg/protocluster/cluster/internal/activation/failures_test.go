@@ -46,21 +46,15 @@ func TestStartFailures_AreShared(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		var s Failures
 		s.add(Identity{"user", "a"}, errDown)
-		outcomes := make(chan error, 2)
-		for _, late := range []time.Duration{0, time.Microsecond} {
-			go func() {
-				<-time.After(late)
-				ctx, cancel := context.WithTimeout(t.Context(), time.Second)
-				defer cancel()
-				err := s.Wait(ctx, Identity{"user", "a"}, s.Mark())
-				if err == nil {
-					s.add(Identity{"user", "a"}, errDown)
-				}
-				outcomes <- err
-			}()
+		id, mark, waiting := Identity{"user", "a"}, s.Mark(), make(chan error)
+		go func() { waiting <- s.Wait(t.Context(), id, mark) }()
+		synctest.Wait()
+		s.add(id, errDown) // another caller's attempt fails before this one has resumed
+		if during, after := <-waiting, s.Wait(t.Context(), id, mark); !errors.Is(during, errDown) || !errors.Is(after, errDown) {
+			t.Errorf("Wait = %v and %v, want both callers to share the failure", during, after)
 		}
-		if first, second := <-outcomes, <-outcomes; (first == nil) == (second == nil) {
-			t.Errorf("wait = %v and %v, want one nil and one error", first, second)
+		if err := s.Wait(t.Context(), id, s.Mark()); err != nil {
+			t.Errorf("Wait = %v for a new caller, want it to make the next attempt", err)
 		}
 	})
 }
