@@ -56,25 +56,28 @@ func contended(err error) bool {
 	return errors.Is(err, actor.ErrNotDelivered) && !errors.Is(err, state.ErrRefused) && !errors.Is(err, state.ErrStale)
 }
 
+// saveKey makes key the state of the ith identity.
+func saveKey(t testing.TB, s state.Store, i, from int, key string, indexes ...state.IndexKeys) {
+	t.Helper()
+	c := &state.Change{ID: account(i), Writer: 1, From: uint64(from), Version: uint64(from + 1), Indexes: indexes,
+		State: state.Value{Type: 1, JSON: []byte(key)}}
+	err := s.Save(t.Context(), c)
+	for contended(err) {
+		err = s.Save(t.Context(), c)
+	}
+	if err != nil {
+		t.Error(err)
+	}
+}
+
 // TestIndexUnderLoad creates and repairs an index while identities are saved with and without it. Whenever the index
 // is ready, it must be right. The store must be empty.
 func TestIndexUnderLoad(t testing.TB, s state.IndexStore) {
 	t.Helper()
 	const writers, saves = 8, 60
 	ctx := t.Context()
-	save := func(i, from int, key string, indexes ...state.IndexKeys) {
-		c := &state.Change{ID: account(i), Writer: 1, From: uint64(from), Version: uint64(from + 1), Indexes: indexes,
-			State: state.Value{Type: 1, JSON: []byte(key)}}
-		err := s.Save(ctx, c)
-		for contended(err) {
-			err = s.Save(ctx, c)
-		}
-		if err != nil {
-			t.Error(err)
-		}
-	}
 	for i := range writers {
-		save(i, 0, "0")
+		saveKey(t, s, i, 0, "0")
 	}
 	opened, written := make(chan struct{}), make(chan struct{})
 	var writing, indexing sync.WaitGroup
@@ -87,11 +90,11 @@ func TestIndexUnderLoad(t testing.TB, s state.IndexStore) {
 					<-opened
 				}
 				if from < saves/3 || random.IntN(10) == 0 {
-					save(i, from, key)
+					saveKey(t, s, i, from, key)
 					last = ""
 					continue
 				}
-				save(i, from, key, state.IndexKeys{Name: "tag", Keys: []string{key}, Unchanged: key == last})
+				saveKey(t, s, i, from, key, state.IndexKeys{Name: "tag", Keys: []string{key}, Unchanged: key == last})
 				last = key
 			}
 		})
