@@ -7,10 +7,10 @@ import (
 	"github.com/protocluster/workshop/pkg/protocluster/cluster"
 )
 
-// Chapter4 returns the lookup that the learner wrote and a function that adapts kinds to
+// learnersLookup returns the lookup that the learner wrote and a function that adapts kinds to
 // it. It is behind a build tag so that unfinished exercises cannot break the normal
 // build.
-func (*member) Chapter4() (cluster.IdentityLookup, func(cluster.Kind) cluster.Kind, error) {
+func learnersLookup() (cluster.IdentityLookup, func(cluster.Kind) cluster.Kind, error) {
 	lookup := assembled.New()
 	return lookup, lookup.Kind, nil
 }

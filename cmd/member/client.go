@@ -18,9 +18,9 @@ import (
 	"github.com/protocluster/workshop/pkg/protocluster/cluster"
 )
 
-// RunClient runs a cluster client that sends requests to m.load users until ctx is done.
+// runClient runs a cluster client that sends requests to m.load users until ctx is done.
 // It also serves the ledger and the checker's report.
-func (m *member) RunClient(ctx context.Context, node *cluster.Cluster, connect func() error, logger *slog.Logger) error {
+func (m *member) runClient(ctx context.Context, node *cluster.Cluster, connect func() error, logger *slog.Logger) error {
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
 	w := checker.New(m.load)

@@ -19,8 +19,7 @@ import (
 
 func main() { service.Main("member", nil, new(member).install) }
 
-// member adds the user kind, the load client and the learner's lookup to package service. It
-// implements [program.Member].
+// member adds the user kind, the load client and the learner's lookup to package service.
 type member struct {
 	flags   *flag.FlagSet
 	kinds   string
@@ -30,7 +29,11 @@ type member struct {
 }
 
 // install is the [service.Option] that turns a service into the member command.
-func (m *member) install(p *program.Program) { p.Member, p.Flags = m, append(p.Flags, m.define) }
+func (m *member) install(p *program.Program) {
+	p.Flags, p.Host, p.ClusterName = append(p.Flags, m.define), m.hostedKinds, "workshop"
+	p.Lookups = map[string]program.Lookup{"chapter4": learnersLookup}
+	p.Client = &program.Client{Usage: "member -load N [flags]      run a client that generates load", Flag: m.loadFlag, Run: m.runClient}
+}
 
 func (m *member) define(flags *flag.FlagSet) {
 	m.flags = flags
@@ -44,9 +47,16 @@ func (m *member) define(flags *flag.FlagSet) {
 // setting returns the value of one of package service's flags.
 func (m *member) setting(name string) string { return m.flags.Lookup(name).Value.String() }
 
-func (m *member) Load() int { return m.load }
+// loadFlag returns -load and its value if that makes the node a client.
+func (m *member) loadFlag() string {
+	if m.load <= 0 {
+		return ""
+	}
+	return fmt.Sprint("-load ", m.load)
+}
 
-func (m *member) Kinds(store state.Store) ([]cluster.Kind, error) {
+// hostedKinds returns the kinds to host, or an error if the command's own flags are invalid.
+func (m *member) hostedKinds(store state.Store) ([]cluster.Kind, error) {
 	var errs []error
 	if m.load < 0 {
 		errs = append(errs, fmt.Errorf("member: -load %d must not be negative; omit it to run a member", m.load))

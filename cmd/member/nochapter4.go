@@ -8,7 +8,7 @@ import (
 	"github.com/protocluster/workshop/pkg/protocluster/cluster"
 )
 
-func (*member) Chapter4() (cluster.IdentityLookup, func(cluster.Kind) cluster.Kind, error) {
+func learnersLookup() (cluster.IdentityLookup, func(cluster.Kind) cluster.Kind, error) {
 	return nil, nil, errors.New("member: -lookup chapter4 uses your workshop code, which is not in this binary; " +
 		"rebuild it with go build -tags=chapter4 ./cmd/member")
 }

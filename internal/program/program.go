@@ -33,23 +33,28 @@ type Program struct {
 	Getenv         func(string) string
 	Stdout, Stderr io.Writer
 
-	// Member is nil except in the member command, which has no default store or API port
-	// and chooses its own kinds.
-	Member Member
+	// Host, if set, replaces Kinds for a program whose flags choose its kinds. Such a program has no default
+	// store or API port, so the store is nil without -store.
+	Host func(store state.Store) ([]cluster.Kind, error)
+	// ClusterName is the default of -cluster in such a program.
+	ClusterName string
+	// Lookups adds values of -lookup.
+	Lookups map[string]Lookup
+	// Client, if set, lets the program's flags make the node a client instead of a member.
+	Client *Client
 }
 
-// Member is the part of the member command that other services don't have.
-type Member interface {
-	// Kinds returns the kinds to host, or an error if the command's own flags are invalid.
-	// The store is nil without -store.
-	Kinds(store state.Store) ([]cluster.Kind, error)
-	// Chapter4 returns the lookup that the learner wrote, and a function that adapts kinds
-	// to it.
-	Chapter4() (cluster.IdentityLookup, func(cluster.Kind) cluster.Kind, error)
-	// Load returns the value of -load. If it is positive, the node is a client.
-	Load() int
-	// RunClient calls connect, and uses node as a client until ctx is done.
-	RunClient(ctx context.Context, node *cluster.Cluster, connect func() error, logger *slog.Logger) error
+// A Lookup returns an identity lookup, and a function that adapts kinds to it.
+type Lookup func() (cluster.IdentityLookup, func(cluster.Kind) cluster.Kind, error)
+
+// A Client is a mode in which a program calls the cluster without hosting anything.
+type Client struct {
+	// Usage is the mode's line in the output of -help.
+	Usage string
+	// Flag returns the flag that selects the mode as it was given, such as "-load 3", or "" if it wasn't.
+	Flag func() string
+	// Run calls connect, and uses node until ctx is done.
+	Run func(ctx context.Context, node *cluster.Cluster, connect func() error, logger *slog.Logger) error
 }
 
 // List splits a comma-separated list, trimming spaces and dropping empty items.

@@ -45,12 +45,12 @@ func (c *apiConfig) flags(flags *flag.FlagSet, address string) {
 		"for use behind a proxy")
 }
 
-func (c *apiConfig) check(load int) error {
+func (c *apiConfig) check(clientFlag string) error {
 	if c.address == "" {
 		return nil
 	}
-	if load > 0 {
-		return errors.New("member: -api cannot be used with -load, which runs a client")
+	if clientFlag != "" {
+		return fmt.Errorf("member: -api cannot be used with %s, which runs a client", clientFlag)
 	}
 	if _, _, err := net.SplitHostPort(c.address); err != nil {
 		return fmt.Errorf("member: invalid -api %q: %w; use host:port, such as 127.0.0.1:8080", c.address, err)

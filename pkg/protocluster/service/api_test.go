@@ -43,7 +43,7 @@ func TestAPI_Hosts(t *testing.T) {
 		for _, kinds := range [][]cluster.Kind{typed, nil} {
 			c, err := parse([]string{"-api", "0.0.0.0:8080", "-api-hosts", row.flag}, environment(nil), io.Discard)
 			require.NoError(t, err)
-			require.NoError(t, c.api.check(0))
+			require.NoError(t, c.api.check(""))
 			WithRoutes(page)(c.program)
 			handler, err := c.apiHandler(t.Context(), cluster.New(actor.NewSystem(), nil), kinds)
 			require.NoError(t, err)

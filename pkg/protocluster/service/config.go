@@ -6,9 +6,11 @@ import (
 	"flag"
 	"fmt"
 	"log/slog"
+	"maps"
 	"net"
 	"slices"
 	"strconv"
+	"strings"
 	"time"
 
 	"github.com/protocluster/workshop/internal/program"
@@ -56,7 +58,6 @@ type config struct {
 const (
 	lookupDisthash  = "disthash"
 	lookupPartition = "partition"
-	lookupChapter4  = "chapter4" // the learner's implementation from the workshop
 )
 
 const usage = `Usage:
@@ -77,26 +78,24 @@ Flags:
 `
 
 func (c *config) usage() string {
-	if c.program.Member == nil {
+	if c.program.Client == nil {
 		return fmt.Sprintf(usage, c.program.Name, "")
 	}
-	return fmt.Sprintf(usage, c.program.Name, "  member -load N [flags]      run a client that generates load\n")
+	return fmt.Sprintf(usage, c.program.Name, "  "+c.program.Client.Usage+"\n")
 }
 
 // lookups lists the valid values of -lookup.
 func (c *config) lookups() string {
-	if c.program.Member == nil {
-		return lookupDisthash + " or " + lookupPartition
-	}
-	return lookupDisthash + ", " + lookupPartition + " or " + lookupChapter4
+	names := slices.Concat([]string{lookupDisthash, lookupPartition}, slices.Sorted(maps.Keys(c.program.Lookups)))
+	return strings.Join(names[:len(names)-1], ", ") + " or " + names[len(names)-1]
 }
 
-// load returns the member command's -load, which is positive if the node is a client.
-func (c *config) load() int {
-	if c.program.Member == nil {
-		return 0
+// clientFlag returns the flag that makes the node a client, or "" if it is a member.
+func (c *config) clientFlag() string {
+	if c.program.Client == nil {
+		return ""
 	}
-	return c.program.Member.Load()
+	return c.program.Client.Flag()
 }
 
 // parseConfig parses the program's arguments, with its environment providing defaults.
@@ -188,7 +187,7 @@ func (c *config) clusterConfig(ctx context.Context) (*cluster.Config, error) {
 	}
 	secure, err := c.tls.load()
 	errs = append(errs, err, c.limits.check(), c.monitor.check(), c.dashboard.check(),
-		c.gateway.check(c.load(), c.tls.cert != "", c.api.address != ""), c.api.check(c.load()))
+		c.gateway.check(c.clientFlag(), c.tls.cert != "", c.api.address != ""), c.api.check(c.clientFlag()))
 	if err := errors.Join(errs...); err != nil {
 		return nil, err
 	}
@@ -222,16 +221,16 @@ func (c *config) identityLookup() (cluster.IdentityLookup, func(cluster.Kind) cl
 			"-provider %s, or -lookup %s", lookupPartition, providerAutomanaged, storeProviders, lookupDisthash)
 	case c.lookup == lookupPartition:
 		return partition.New(), unchanged, nil
-	case c.lookup == lookupChapter4 && c.program.Member != nil:
-		return c.program.Member.Chapter4()
+	case c.program.Lookups[c.lookup] != nil:
+		return c.program.Lookups[c.lookup]()
 	}
 	return nil, nil, fmt.Errorf("member: unknown -lookup %q; use %s", c.lookup, c.lookups())
 }
 
 // hostedKinds returns the program's kinds, with the limits of the flags applied.
 func (c *config) hostedKinds() (kinds []cluster.Kind, err error) {
-	if c.program.Member != nil {
-		kinds, err = c.program.Member.Kinds(c.openedStore)
+	if c.program.Host != nil {
+		kinds, err = c.program.Host(c.openedStore)
 		return c.limits.apply(kinds), err
 	}
 	if c.openedStore == nil {

@@ -24,8 +24,8 @@ type defaults struct {
 }
 
 func defaultsOf(p *program.Program) defaults {
-	if p.Member != nil {
-		return defaults{cluster: "workshop", lookup: lookupDisthash, maxRequestBytes: 16 << 10}
+	if p.Host != nil {
+		return defaults{cluster: p.ClusterName, lookup: lookupDisthash, maxRequestBytes: 16 << 10}
 	}
 	return defaults{
 		cluster: p.Name, store: p.Name + ".db", api: "127.0.0.1:8080", maxRequestBytes: 256 << 10,
@@ -38,7 +38,7 @@ func (c *config) complete() error {
 	if c.provider.name == providerDatabase && !c.isChosen("lookup") {
 		c.lookup = lookupPartition
 	}
-	if c.program.Member != nil {
+	if c.program.Host != nil {
 		return nil
 	}
 	c.api.nextFree = !c.isSet("api")

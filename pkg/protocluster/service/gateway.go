@@ -49,15 +49,15 @@ func (c *gatewayConfig) limits() gateway.Limits {
 	return gateway.Limits{MaxCalls: uint32(min(c.maxCalls, math.MaxUint32)), MaxRequestBytes: uint32(min(c.maxBytes, math.MaxInt32))}
 }
 
-func (c *gatewayConfig) check(load int, secure, api bool) error {
+func (c *gatewayConfig) check(clientFlag string, secure, api bool) error {
 	if c.authorities != "" && (c.address == "" && !api || !secure) {
 		return errors.New("member: -gateway-ca requires -tls-cert, and -gateway or -api")
 	}
 	if c.address == "" {
 		return nil
 	}
-	if load > 0 {
-		return errors.New("member: -gateway cannot be used with -load, which runs a client")
+	if clientFlag != "" {
+		return fmt.Errorf("member: -gateway cannot be used with %s, which runs a client", clientFlag)
 	}
 	if _, _, err := net.SplitHostPort(c.address); err != nil {
 		return fmt.Errorf("member: invalid -gateway %q: %w; use host:port, such as 127.0.0.1:9000", c.address, err)

@@ -13,8 +13,8 @@ func (c *config) runParent(out io.Writer) error {
 	switch {
 	case !c.parent:
 		return nil
-	case c.load() > 0:
-		return fmt.Errorf("member: -parent cannot be used with -load %d, which runs a client", c.load())
+	case c.clientFlag() != "":
+		return fmt.Errorf("member: -parent cannot be used with %s, which runs a client", c.clientFlag())
 	case c.provider.name == providerAutomanaged:
 		return fmt.Errorf("member: -parent requires a view store, which -provider %s does not have; remove -parent, or "+
 			"use -provider %s", providerAutomanaged, storeProviders)

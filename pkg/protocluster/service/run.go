@@ -54,8 +54,8 @@ func run(ctx context.Context, c *config, signals <-chan os.Signal, out io.Writer
 	defer closeGateways()
 	unsubscribe := system.Events().Subscribe(func(event any) { logEvent(logger, event) })
 	defer unsubscribe()
-	if c.load() > 0 {
-		return c.program.Member.RunClient(ctx, node, func() error { return startNode(ctx, node.Connect, node.Ready, logger) }, logger)
+	if c.clientFlag() != "" {
+		return c.program.Client.Run(ctx, node, func() error { return startNode(ctx, node.Connect, node.Ready, logger) }, logger)
 	}
 	if err := startNode(ctx, node.Join, c.explainLoopback(node.Ready), logger); err != nil {
 		return err

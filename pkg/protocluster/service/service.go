@@ -48,7 +48,7 @@ func runProgram(ctx context.Context, signals <-chan os.Signal, name string, kind
 	for _, opt := range opts {
 		opt(p)
 	}
-	if name == "" || kinds == nil && p.Member == nil {
+	if name == "" || kinds == nil && p.Host == nil {
 		return errors.New("service: Run and Main require a name and a function that returns the kinds")
 	}
 	if err := command(ctx, p, signals); err != nil {

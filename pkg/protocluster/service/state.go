@@ -57,7 +57,7 @@ const (
 // openStore opens the store named by -store, if any. It waits for an unreachable server,
 // which may be starting at the same time as the member.
 func (c *config) openStore(ctx context.Context, logger *slog.Logger) (closeStore func(), err error) {
-	if c.store == "" || c.load() > 0 && c.provider.name != providerDatabase {
+	if c.store == "" || c.clientFlag() != "" && c.provider.name != providerDatabase {
 		return func() {}, nil
 	}
 	if isMisnamedFile(c.store) {
