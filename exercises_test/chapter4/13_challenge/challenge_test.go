@@ -16,7 +16,7 @@ func seeds(level hazard) int {
 	if info, ok := debug.ReadBuildInfo(); ok && slices.Contains(info.Settings, debug.BuildSetting{Key: "-race", Value: "true"}) {
 		return 5
 	}
-	return [...]int{none: 10, crash: 10, partition: 60, pause: 80, restart: 120, storm: 140, offset: 20, drift: 200}[level]
+	return [...]int{none: 10, crash: 10, partition: 60, pause: 80, restart: 120, storm: 140, offset: 20, drift: 200, slow: 200}[level]
 }
 
 func check(t *testing.T, level hazard, circumstance string) {
@@ -39,8 +39,12 @@ func TestRules_HoldWithUnsetClocks(t *testing.T) {
 func TestRules_HoldWithClockDrift(t *testing.T) {
 	check(t, drift, "when clocks run at different rates")
 }
+func TestRules_HoldWithSlowClocks(t *testing.T) {
+	check(t, slow, "when every clock is slow, even after a long outage")
+}
 
 func TestLimitation_StoppedClockDefeatsAnyDesign(t *testing.T) {
+	premature := false
 	story.Seeds(t, 1, "A member whose clock stops during a pause can't know that it was replaced.", func(_ *testing.T, s *story.Story, r *rand.Rand) {
 		p := newPlan(none, r)
 		p.faults, p.end = []fault{{hazard: pause, at: recovery + time.Second, lasts: forever, stopsClock: true}}, 3*recovery
@@ -48,9 +52,14 @@ func TestLimitation_StoppedClockDefeatsAnyDesign(t *testing.T) {
 		tell(s, w)
 		v := w.violation
 		if v == nil || !v.twice || v.paused == "" {
-			s.Fatal(story.Failure{Happened: "No member took over from the paused one.", Lesson: "Make the other tests pass first.", Read: "the-rules"})
+			if premature = simplestFailure(s, slow) != nil; !premature {
+				s.Fatal(story.Failure{Happened: "No member took over from the paused one.", Read: "the-rules"})
+			}
 			return
 		}
 		s.Note(v.paused, "still serves %s, because its clock has stopped", identities[v.identity])
 	})
+	if premature {
+		t.Skip("It runs once the other tests pass.")
+	}
 }

@@ -25,6 +25,16 @@ func diagnose(s *story.Story, w *world) (misconception, lesson string) {
 	if len(w.plan.faults) == 0 && level < offset {
 		return "", "This happens without any fault."
 	}
+	if !v.twice && v.stalled == "" && slices.ContainsFunc(w.plan.faults, func(f fault) bool { return f.hazard == partition }) {
+		if name, silence := backedOff(w); name != "" {
+			return "retries-can-wait", fmt.Sprintf("%s has sent nothing for %v. After some of its messages are lost, "+
+				"how long can it wait before its next attempt?", name, rounded(silence))
+		}
+	}
+	if level == slow && !v.twice && v.stalled == "" && (v.down || v.served <= v.at-v.stable) { // service has not resumed at all
+		return "ten-seconds-on-any-clock", "Every clock runs 10% slow, so it advances only 9s in 10s. " +
+			"Add up all the waits and round trips between the last fault and the moment a member serves again."
+	}
 	if simulate(s, w.plan.tamed()).violation != nil { // the earlier tests were lucky
 		level = none
 	}
@@ -48,7 +58,7 @@ func diagnose(s *story.Story, w *world) (misconception, lesson string) {
 	}
 	m, late := lateArrival(w)
 	if !late {
-		return "", ""
+		return "", lateRequest(w)
 	}
 	lesson = fmt.Sprintf("%s handled a message from %s that was %v old.", m.To, m.Lane, rounded(m.Took))
 	switch {
@@ -58,6 +68,24 @@ func diagnose(s *story.Story, w *world) (misconception, lesson string) {
 		return "", lesson + " A message can arrive after its receiver has restarted."
 	}
 	return "replies-are-fresh", lesson
+}
+
+// backedOff returns a healthy member that has lost a message, and has now been silent for most of the time
+// allowed for recovery. It returns "" if there is none.
+func backedOff(w *world) (member string, silence time.Duration) {
+	faulty, _ := w.stable()
+	for _, name := range members {
+		sent := slices.DeleteFunc(slices.Clone(w.log[:w.violation.logged]), func(e trace.Event) bool {
+			return e.Kind != trace.Message || e.Lane != name
+		})
+		if name == faulty || !slices.ContainsFunc(sent, func(e trace.Event) bool { return e.Lost }) {
+			continue
+		}
+		if quiet := w.violation.at - sent[len(sent)-1].At; quiet > max(silence, recovery/2) {
+			member, silence = name, quiet
+		}
+	}
+	return member, silence
 }
 
 // failures caches the results of simplestFailure.
@@ -100,6 +128,17 @@ func lateArrival(w *world) (trace.Event, bool) {
 		}
 	}
 	return trace.Event{}, false
+}
+
+// lateRequest describes the last request of the second server that reached the register late, if there was one recently.
+func lateRequest(w *world) string {
+	for _, i := range oddMessages(w.log[:w.violation.logged], w.violation) {
+		if e := w.log[i]; e.To == register && e.Lane == w.violation.young {
+			return fmt.Sprintf("At %v, the register handled a request that %s had sent %v earlier: %s.",
+				rounded(e.At), e.Lane, rounded(e.Took), e.Text)
+		}
+	}
+	return ""
 }
 
 // isLate reports whether a message was delayed by a storm or a pause.

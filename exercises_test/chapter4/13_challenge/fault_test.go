@@ -43,7 +43,7 @@ func (w *world) inject(f fault) {
 	w.faults, w.disturbed = append(w.faults, a), max(w.disturbed, w.now)
 	w.note(kind, a.lane(), "%s", began)
 	switch p := w.processes[i]; {
-	case w.plan.level >= drift && f.victim == 0 && (f.hazard == partition || f.hazard == pause):
+	case w.plan.level == drift && f.victim == 0 && (f.hazard == partition || f.hazard == pause):
 		w.skew(i)
 	case kind == trace.Kill:
 		w.processes[i] = nil

@@ -18,6 +18,7 @@ const (
 	storm  // messages are lost, delayed and duplicated
 	offset // clocks show different times
 	drift  // clocks run at different rates
+	slow   // every clock is as slow as it may be, which is the worst case for recovery
 )
 
 // forever is the duration of a fault that outlasts its run.
@@ -61,6 +62,14 @@ type fault struct {
 	stopsClock bool // for a pause; only the limitation test sets it
 }
 
+// ends returns when the fault last disturbs the cluster, unless it waits for a cue.
+func (f fault) ends() time.Duration {
+	if f.lasts == forever {
+		return f.at
+	}
+	return f.at + f.lasts
+}
+
 // newPlan returns a random plan with the hazards up to level.
 func newPlan(level hazard, r *rand.Rand) plan {
 	p := plan{seed: r.Uint64(), level: level, latency: pick(r, time.Millisecond, time.Millisecond, maxLatency), end: recovery}
@@ -69,6 +78,9 @@ func newPlan(level hazard, r *rand.Rand) plan {
 	case none:
 	case crash:
 		p.faults, p.end = []fault{{hazard: crash, at: at, lasts: forever, victim: pick(r, 0, 0, 0, 1, 2)}}, at+recovery
+	case slow:
+		p.latency, p.faults = pick(r, p.latency, maxLatency), setback(at, r)
+		p.end = p.faults[len(p.faults)-1].ends() + maxDelay + recovery
 	default:
 		plot := pick(r, scatter, flurry, handovers, switchover)
 		if level == storm && r.IntN(3) == 0 {

@@ -84,6 +84,23 @@ func relapses(_ hazard, at time.Duration, r *rand.Rand) []fault {
 	return faults
 }
 
+// setback returns faults from which recovery takes longest: the server crashes just after it has renewed its claim,
+// or all members are cut off for long enough that their retries have backed off. The last fault is the last to end.
+func setback(at time.Duration, r *rand.Rand) []fault {
+	if r.IntN(2) == 0 {
+		return []fault{{hazard: crash, at: at, lasts: forever, cue: pick(r, sends, receives)}}
+	}
+	var faults []fault
+	if r.IntN(4) == 0 {
+		faults = append(faults, fault{hazard: crash, at: at, lasts: forever})
+	}
+	lasts, peer := between(r, recovery, time.Minute), pick(r, 0, 0, 3)
+	for victim := range members {
+		faults = append(faults, fault{hazard: partition, at: at, lasts: lasts, victim: victim, peer: peer, deaf: true, mute: true})
+	}
+	return faults
+}
+
 func newFault(level hazard, at time.Duration, r *rand.Rand) fault {
 	newest := min(level, storm)
 	f := fault{hazard: pick(r, partition, newest, partition+hazard(r.IntN(int(newest-partition)+1))), at: at}

@@ -125,17 +125,23 @@ func tell(s *story.Story, w *world) {
 }
 
 // oddMessages returns the indexes of the last few late or repeated messages that the two servers of an
-// identity handled.
-func oddMessages(log []trace.Event, v *violation) (odd []int) {
+// identity handled, and of their last few requests that reached the register late.
+func oddMessages(log []trace.Event, v *violation) []int {
+	if v == nil || !v.twice {
+		return nil
+	}
+	const few = 3
+	var handled, requests []int
 	for i, e := range slices.Backward(log) {
-		if v == nil || !v.twice || e.At < v.at-maxDelay || len(odd) == 3 {
-			break
-		}
-		if e.Kind == trace.Message && !e.Lost && (e.To == v.old || e.To == v.young) && (isLate(e) || strings.HasPrefix(e.Text, "duplicate")) {
-			odd = append(odd, i)
+		switch {
+		case e.At < v.at-maxDelay || e.Kind != trace.Message || e.Lost || !isLate(e) && !strings.HasPrefix(e.Text, "duplicate"):
+		case e.To == v.old || e.To == v.young:
+			handled = append(handled, i)
+		case e.To == register && (e.Lane == v.old || e.Lane == v.young):
+			requests = append(requests, i)
 		}
 	}
-	return odd
+	return slices.Concat(handled[:min(len(handled), few)], requests[:min(len(requests), few)])
 }
 
 func involves(message trace.Event, member string) bool {

@@ -115,6 +115,9 @@ func (w *world) boot(i int) {
 	}
 	if w.plan.level >= drift {
 		p.rate = pick(r, slowest, fastest, between(r, slowest, fastest))
+		if w.plan.level == slow {
+			p.rate = slowest
+		}
 		w.note("", members[i], "clock rate %.2f", float64(p.rate)/1000)
 	}
 	w.processes[i] = p
