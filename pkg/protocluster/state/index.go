@@ -7,7 +7,6 @@ import (
 	"reflect"
 	"regexp"
 	"slices"
-	"sync/atomic"
 
 	"github.com/protocluster/workshop/pkg/protocluster/cluster"
 	"github.com/protocluster/workshop/pkg/protocluster/internal/grains"
@@ -22,7 +21,8 @@ type Index[T any, K comparable] struct {
 	// Kind is the name of the kind.
 	Kind string
 	// Name identifies the index in the store. It has up to 64 ASCII letters, digits, hyphens and
-	// underscores. If Keys changes its result for any stored state, choose a new name.
+	// underscores. Choose a new name if a change to Keys, Lift or Apply changes the keys of any
+	// stored identity.
 	Name string
 	// Format is the [Type] or [Journal] that the kind is stored with. The default is Type[T]{}.
 	Format Format[T]
@@ -83,8 +83,6 @@ type index struct {
 
 	unique bool
 	keys   func(value any) []string
-
-	caughtUp atomic.Bool // this process has indexed everything that was stored before it began
 }
 
 var indexName = regexp.MustCompile(`^[A-Za-z0-9_-]{1,64}$`)

@@ -291,6 +291,42 @@ func TestIndex_CatchesUpWithMembersThatLackIt(t *testing.T) {
 	}
 }
 
+func TestIndex_ChecksClaimsAgainstStaleIdentities(t *testing.T) {
+	d := newDirectory(nil, true)
+	runUsers(t, 1, d.indexed(), func(t *testing.T, c *testkit.Cluster) {
+		testkit.Advance(time.Millisecond)
+		d.put(t, "ada", 1, `{"Email":"a"}`)
+		require.ErrorIs(t, editUser(t, c.Node(0), "bob", Edit{Email: "a"}), state.ErrDuplicate)
+		d.put(t, "ada", 1, `{"Email":"a","Visits":1}`)
+		require.NoError(t, editUser(t, c.Node(0), "eve", Edit{Email: "e"}))
+	})
+}
+
+func TestIndex_PostedClaimWaitsUntilReady(t *testing.T) {
+	d := newDirectory(nil, true)
+	d.put(t, "ada", 1, `{"Mail":"a"}`)
+	runUsers(t, 1, d.indexed(), func(t *testing.T, c *testkit.Cluster) {
+		_, err := c.Node(0).Request(t.Context(), user("eve"), step(func(ctx actor.Context) {
+			state.Post(ctx, user("bob"), &Edit{Email: "b"})
+			ctx.Respond(true)
+		}))
+		require.NoError(t, err)
+		testkit.Advance(8 * time.Minute) // longer than ten attempts
+		require.NoError(t, state.EraseStored(t.Context(), d.store, user("ada")))
+		testkit.Advance(time.Minute)
+		assert.Equal(t, []string{"bob"}, d.holders(t, "b"))
+	})
+}
+
+func TestList_RejectsTypeForJournal(t *testing.T) {
+	d := newDirectory(profileJournal, false)
+	runUsers(t, 1, d.kind(), func(t *testing.T, c *testkit.Cluster) {
+		require.NoError(t, editUser(t, c.Node(0), "ada", Edit{Email: "a"}))
+		_, err := state.List(t.Context(), d.store, "user", state.Type[Profile]{}, state.Paging{})
+		require.ErrorContains(t, err, "pass the kind's state.Journal")
+	})
+}
+
 func TestIndex_ReportsUnreadableIdentity(t *testing.T) {
 	d := newDirectory(nil, true)
 	keys := d.Keys
@@ -299,16 +335,16 @@ func TestIndex_ReportsUnreadableIdentity(t *testing.T) {
 	d.put(t, "bob", 1, `{"Visits":1}`)
 	var log bytes.Buffer
 	runUsers(t, 1, d.indexed(), func(t *testing.T, c *testkit.Cluster) {
-		require.NoError(t, editUser(t, c.Node(0), "eve", Edit{Email: "e"}), "other identities must keep working")
+		require.ErrorIs(t, editUser(t, c.Node(0), "eve", Edit{Email: "a"}), state.ErrIndexNotReady, "ada may have the key")
 		require.ErrorContains(t, editUser(t, c.Node(0), "bob", Edit{}), `the Keys function of the index "email" panicked`)
-		require.NoError(t, editUser(t, c.Node(0), "bob", Edit{Email: "b"}))
 		testkit.Advance(15 * time.Second)
 		_, err := d.Find(t.Context(), d.store, "e", state.Paging{})
 		require.ErrorIs(t, err, state.ErrIndexNotReady)
 		require.NoError(t, state.EraseStored(t.Context(), d.store, user("ada")))
+		require.NoError(t, editUser(t, c.Node(0), "bob", Edit{Email: "b"}), "a handler can repair its own state")
 		assert.Equal(t, []string{"bob"}, d.holders(t, "b"))
 	}, testkit.WithClusterLogger(slog.New(slog.NewJSONHandler(&log, nil))))
-	assert.Contains(t, log.String(), `repair or erase \"user/ada\"`)
+	assert.Regexp(t, `repair or erase \\"user/(ada|bob)\\"`, log.String())
 }
 
 func TestIndex_NoticesChangedKeysFunction(t *testing.T) {
@@ -319,10 +355,10 @@ func TestIndex_NoticesChangedKeysFunction(t *testing.T) {
 	var log bytes.Buffer
 	runUsers(t, 1, d.indexed(), func(t *testing.T, _ *testkit.Cluster) {
 		_, err := d.Find(t.Context(), d.store, "A", state.Paging{})
-		require.ErrorContains(t, err, "give it a new Name")
+		require.ErrorContains(t, err, "give the index a new Name")
 		testkit.Advance(time.Second)
 	}, testkit.WithClusterLogger(slog.New(slog.NewJSONHandler(&log, nil))))
-	assert.Contains(t, log.String(), "give it a new Name")
+	assert.Contains(t, log.String(), "give the index a new Name")
 }
 
 func TestIndex_PagesThroughRange(t *testing.T) {
@@ -372,6 +408,8 @@ func TestIndex_PagesThroughRange(t *testing.T) {
 	}
 	_, err = list(state.Paging{After: first.Next})
 	require.ErrorIs(t, err, state.ErrInvalidPaging)
+	_, err = between(nil, nil)(state.Paging{After: first.Next, Descending: true})
+	require.ErrorIs(t, err, state.ErrInvalidPaging)
 }
 
 // checkOrder checks that an index keeps the given keys apart and in order.
@@ -386,9 +424,14 @@ func checkOrder[K comparable](t *testing.T, keys ...K) {
 	for i, key := range keys {
 		found, err := ix.Find(t.Context(), d.store, key, state.Paging{})
 		require.NoError(t, err)
+		assert.Len(t, found.Items, 1, "%.40v", key)
 		before, err := ix.Range(t.Context(), d.store, nil, &key, state.Paging{})
+		if len(fmt.Sprint(key)) > 1000 {
+			require.ErrorContains(t, err, "a bound has more than 1000 bytes")
+			continue
+		}
 		require.NoError(t, err)
-		assert.Equal(t, []int{1, i}, []int{len(found.Items), len(before.Items)}, "%.40v", key)
+		assert.Len(t, before.Items, i, "%.40v", key)
 	}
 }
 

@@ -1,10 +1,12 @@
 package state
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
 	"log/slog"
+	"slices"
 	"time"
 
 	"github.com/protocluster/workshop/pkg/protocluster/actor"
@@ -130,35 +132,64 @@ func (w indexer) advance(ctx context.Context, p IndexProgress, stale string, unr
 	case len(batch) == reindexBatch:
 		return indexPosition{p, batch[len(batch)-1]}, nil
 	}
-	w.caughtUp.Store(true)
 	return indexPosition{IndexProgress: p}, nil
 }
 
 // reindex replaces the entries of the given identities. One that changes meanwhile is skipped, because that
 // change either writes its entries or makes it stale.
 func (w indexer) reindex(ctx context.Context, identities []string, p IndexProgress, unreadable func(error)) error {
+	batch, err := w.readKeys(ctx, identities, unreadable)
+	if err != nil {
+		return err
+	}
+	return w.store.Reindex(ctx, w.IndexID, batch, p)
+}
+
+// readKeys computes the keys of stored identities.
+func (w indexer) readKeys(ctx context.Context, identities []string, unreadable func(error)) ([]Reindexed, error) {
 	batch := make([]Reindexed, len(identities))
-	if err := readEach(len(batch), func(i int) error {
+	return batch, readEach(len(batch), func(i int) error {
 		id := cluster.Identity{Kind: w.Kind, Identity: identities[i]}
 		r, err := w.store.Load(ctx, id, actor.Token{})
 		if err != nil {
 			return err
 		}
 		var keys []string
-		switch value, readErr := w.read(ctx, w.store, id, r); {
-		case readErr != nil && !errors.Is(readErr, errUnreadable):
-			return readErr
-		case readErr != nil:
-			err = readErr
-		default:
+		value, err := w.read(ctx, w.store, id, r)
+		if err == nil {
 			keys, err = w.keysOf(value)
+		} else if !errors.Is(err, errUnreadable) {
+			return err
 		}
 		if batch[i] = (Reindexed{Identity: id.Identity, Version: r.Version, Keys: keys, Failed: err != nil}); err != nil {
 			unreadable(fmt.Errorf("%w; repair or erase %q", err, id))
 		}
 		return nil
-	}); err != nil {
-		return err
+	})
+}
+
+// takenWhileStale is IndexStore.Taken for an index that lacks only a batch of stale identities, which it reads. Claims
+// can therefore succeed during a rolling update, although the index is then rarely ready.
+func (w indexer) takenWhileStale(ctx context.Context, id cluster.Identity, keys []string) (bool, error) {
+	if p, err := w.store.OpenIndex(ctx, w.IndexID); err != nil || !p.Built {
+		return false, cmp.Or(err, ErrIndexNotReady)
 	}
-	return w.store.Reindex(ctx, w.IndexID, batch, p)
+	stale, err := w.store.Stale(ctx, w.IndexID, "", reindexBatch)
+	if err != nil || len(stale) == reindexBatch {
+		return false, cmp.Or(err, ErrIndexNotReady)
+	}
+	others, err := w.readKeys(ctx, slices.DeleteFunc(stale, func(s string) bool { return s == id.Identity }), func(error) {})
+	if err != nil {
+		return false, err
+	}
+	for _, other := range others {
+		if slices.ContainsFunc(other.Keys, func(key string) bool { return slices.Contains(keys, key) }) {
+			return true, nil
+		}
+	}
+	taken, err := w.store.Taken(ctx, id, w.Name, keys) // covers the identities that were no longer stale
+	if errors.Is(err, ErrIndexNotReady) && !slices.ContainsFunc(others, func(r Reindexed) bool { return r.Failed }) {
+		return false, nil
+	}
+	return taken, err
 }

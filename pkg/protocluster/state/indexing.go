@@ -107,10 +107,10 @@ func (x *sealing) index() {
 	}
 	for i, keys := range x.keys {
 		switch err := x.client.checkClaims(s.ctx, x.indexes[i], keys.Claimed); {
-		case errors.Is(err, ErrDuplicate), errors.Is(err, ErrIndexNotReady):
+		case errors.Is(err, ErrDuplicate), errors.Is(err, ErrIndexNotReady) && !s.arrival.Durable():
 			x.broken = fmt.Errorf("%w: %q", err, keys.Name)
 			return
-		case err != nil:
+		case err != nil: // a posted message or reminder is delivered again, without using up an attempt
 			x.unchecked = fmt.Errorf("%w: check the unique index %q: %w", actor.ErrNotDelivered, keys.Name, err)
 			return
 		}
@@ -118,20 +118,25 @@ func (x *sealing) index() {
 }
 
 // checkClaims returns ErrDuplicate if another identity has one of the keys, and ErrIndexNotReady if that is unknown.
-func (sc *storeClient) checkClaims(ctx context.Context, ix *index, keys []string) error {
+func (sc *storeClient) checkClaims(ctx context.Context, ix *index, keys []string) (outcome error) {
 	if len(keys) == 0 {
 		return nil
 	}
-	if !ix.caughtUp.Load() {
-		return ErrIndexNotReady
-	}
-	var taken bool
-	err := sc.call(ctx, func(ctx context.Context) (err error) {
-		taken, err = sc.store.(IndexStore).Taken(ctx, sc.id, ix.Name, keys)
+	w := indexer{ix, sc.store.(IndexStore)}
+	if err := sc.call(ctx, func(ctx context.Context) error {
+		taken, err := w.store.Taken(ctx, sc.id, ix.Name, keys)
+		if errors.Is(err, ErrIndexNotReady) {
+			taken, err = w.takenWhileStale(ctx, sc.id, keys)
+		}
+		switch {
+		case errors.Is(err, ErrIndexNotReady): // the store is not at fault
+			outcome, err = err, nil
+		case taken:
+			outcome = ErrDuplicate
+		}
 		return err
-	})
-	if err == nil && taken {
-		return ErrDuplicate
+	}); err != nil {
+		return err
 	}
-	return err
+	return outcome
 }

@@ -46,11 +46,15 @@ type Item[T any] struct {
 // activates nothing. Each page reflects every change that was acknowledged before the call, and none that is
 // uncommitted. If the index may be incomplete, Find returns [ErrIndexNotReady].
 func (ix Index[T, K]) Find(ctx context.Context, store Store, key K, p Paging) (Page[T], error) {
-	return ix.query(ctx, store, p, func() (from, to string) { return encodeIndexKey(key), encodeIndexKey(key) + "\x00" })
+	return ix.query(ctx, store, p, func() (from, to string, err error) {
+		from = encodeIndexKey(key)
+		return from, from + "\x00", nil
+	})
 }
 
 // Range is like [Index.Find], but returns the identities whose key is at least from and less than to, ordered
-// by key and then by identity. A nil bound is no bound. An identity appears once for each such key.
+// by key and then by identity. A nil bound is no bound. An identity appears once for each such key. Only the
+// first 1,000 bytes of a key determine its order, so a longer bound is an error.
 func (ix Index[T, K]) Range(ctx context.Context, store Store, from, to *K, p Paging) (Page[T], error) {
 	bound := func(key *K, none string) string {
 		if key == nil {
@@ -58,19 +62,28 @@ func (ix Index[T, K]) Range(ctx context.Context, store Store, from, to *K, p Pag
 		}
 		return encodeIndexKey(*key)
 	}
-	return ix.query(ctx, store, p, func() (string, string) { return bound(from, keyFormat), bound(to, keysEnd) })
+	return ix.query(ctx, store, p, func() (low, high string, err error) {
+		if low, high = bound(from, keyFormat), bound(to, keysEnd); max(len(low), len(high)) > maxKeyBytes {
+			err = fmt.Errorf("a bound has more than %d bytes, beyond which keys are not ordered; shorten the keys, or hash long fields", maxKeyBytes)
+		}
+		return low, high, err
+	})
 }
 
 // query calls bounds only once it knows that keys can be encoded.
-func (ix Index[T, K]) query(ctx context.Context, store Store, p Paging, bounds func() (from, to string)) (page Page[T], err error) {
+func (ix Index[T, K]) query(ctx context.Context, store Store, p Paging, bounds func() (from, to string, err error)) (
+	page Page[T], err error,
+) {
 	own, err := ix.index()
 	switch indexes, supported := store.(IndexStore); {
 	case err != nil:
 	case !supported || isNil(store):
 		err = errNoIndexStore
 	default:
-		from, to := bounds()
-		page, err = readPage[T](ctx, ix.Kind, p, from, to, func(q IndexQuery) ([]found, error) { return own.find(ctx, indexes, q) })
+		var from, to string
+		if from, to, err = bounds(); err == nil {
+			page, err = readPage[T](ctx, ix.Kind, p, from, to, func(q IndexQuery) ([]found, error) { return own.find(ctx, indexes, q) })
+		}
 	}
 	if err != nil {
 		return Page[T]{}, fmt.Errorf("state: query the index %q of kind %q: %w", ix.Name, ix.Kind, err)
@@ -128,7 +141,7 @@ func readPage[T any](ctx context.Context, kind string, p Paging, from, to string
 	if len(results) == q.Limit {
 		results = results[:q.Limit-1]
 		last := results[len(results)-1]
-		page.Next = base64.RawURLEncoding.EncodeToString([]byte(last.identity + "\x00" + last.key))
+		page.Next = p.direction() + base64.RawURLEncoding.EncodeToString([]byte(last.identity+"\x00"+last.key))
 	}
 	for _, r := range results {
 		if r.value != nil {
@@ -150,16 +163,26 @@ func (p Paging) query(from, to string) (IndexQuery, error) {
 	if p.After == "" {
 		return q, nil
 	}
-	cursor, err := base64.RawURLEncoding.DecodeString(p.After)
+	cursor, err := base64.RawURLEncoding.DecodeString(p.After[1:])
 	var ok bool
 	q.Identity, q.Key, ok = strings.Cut(string(cursor), "\x00")
-	if err != nil || !ok || q.Key < from || q.Key >= to || checkIdentity(cluster.Identity{Identity: q.Identity}) != nil {
+	if err != nil || !ok || p.After[:1] != p.direction() ||
+		q.Key < from || q.Key >= to || checkIdentity(cluster.Identity{Identity: q.Identity}) != nil {
 		return q, fmt.Errorf("%w: the cursor is not from this query; start again without one", ErrInvalidPaging)
 	}
 	return q, nil
 }
 
-var errOtherKeys = errors.New("the index was built with a different Keys function; give it a new Name, so that it is built again")
+// direction returns the first character of a cursor.
+func (p Paging) direction() string {
+	if p.Descending {
+		return "d"
+	}
+	return "a"
+}
+
+var errOtherKeys = errors.New("an entry does not match its state, because Keys, Lift or Apply has changed or a state was edited " +
+	"without raising its version; give the index a new Name, so that it is built again")
 
 func (ix *index) find(ctx context.Context, store IndexStore, q IndexQuery) ([]found, error) {
 	q.IndexID = ix.IndexID
@@ -192,7 +215,11 @@ func (l layout) list(ctx context.Context, store Store, kind string, q IndexQuery
 	return results, readEach(min(len(identities), q.Limit-1), func(i int) error {
 		id := cluster.Identity{Kind: kind, Identity: identities[i]}
 		r, err := store.Load(ctx, id, actor.Token{})
-		if results[i].identity = id.Identity; err == nil && (r.State.JSON != nil || l.journal != nil && r.Version > r.Taken) {
+		switch results[i].identity = id.Identity; {
+		case err != nil, r.State.JSON == nil && r.Version == r.Taken: // it has just been deleted
+		case r.State.JSON == nil && l.journal == nil:
+			err = fmt.Errorf("%w: %q has events; pass the kind's state.Journal as the format", errUnreadable, id)
+		default:
 			results[i].value, err = l.read(ctx, store, id, r)
 		}
 		return err

@@ -23,6 +23,8 @@ type index struct {
 	stale   map[string]bool
 }
 
+func (ix *index) ready() bool { return ix.Built && len(ix.stale) == 0 }
+
 // replace replaces the entries of an identity.
 func (ix *index) replace(identity string, keys, claimed []string) {
 	for _, key := range ix.keys[identity] {
@@ -131,7 +133,9 @@ func (s *Store) Reindex(ctx context.Context, id state.IndexID, identities []stat
 // Taken implements [state.IndexStore].
 func (s *Store) Taken(ctx context.Context, id cluster.Identity, name string, keys []string) (taken bool, err error) {
 	err = s.inIndex(ctx, state.IndexID{Kind: id.Kind, Name: name}, func(ix *index) error {
-		taken = ix.held(id.Identity, keys, false)
+		if taken = ix.held(id.Identity, keys, false); !taken && !ix.ready() {
+			return state.ErrIndexNotReady
+		}
 		return nil
 	})
 	return taken, err
@@ -146,7 +150,7 @@ func (s *Store) Entries(ctx context.Context, q state.IndexQuery) (found []state.
 		return cmp.Or(cmp.Compare(a.Key, b.Key), cmp.Compare(a.Identity, b.Identity))
 	}
 	err = s.inIndex(ctx, q.IndexID, func(ix *index) error {
-		if !ix.Built || len(ix.stale) > 0 {
+		if !ix.ready() {
 			return state.ErrIndexNotReady
 		}
 		for key, holders := range ix.holders {

@@ -26,10 +26,12 @@ const (
 	insertIndex    = `INSERT INTO grain_index VALUES ($1, $2) ON CONFLICT DO NOTHING`
 	selectProgress = `SELECT scanned, built FROM grain_index WHERE kind = $1 AND name = $2`
 	selectStale    = `SELECT identity FROM grain_index_stale WHERE kind = $1 AND name = $2 AND identity > $3 ORDER BY identity LIMIT $4`
-	selectTaken    = `SELECT q.n FROM unnest($1::bigint[], $2::text[], $3::text[], $4::text[], $5::bytea[])
-			AS q (n, kind, identity, name, key),
-		LATERAL (SELECT FROM grain_index_entry e WHERE e.kind = q.kind AND e.name = q.name AND e.key BETWEEN q.key AND q.key
-			AND e.identity <> q.identity ORDER BY e.key, e.identity LIMIT 1) e`
+	// selectTaken reports for each key whether another identity has it, and whether the index is ready.
+	selectTaken = `SELECT q.n, (SELECT true FROM grain_index_entry e WHERE e.kind = q.kind AND e.name = q.name
+				AND e.key BETWEEN q.key AND q.key AND e.identity <> q.identity ORDER BY e.key, e.identity LIMIT 1) IS NOT NULL,
+			(SELECT built FROM grain_index WHERE kind = q.kind AND name = q.name) IS TRUE
+				AND (SELECT true FROM grain_index_stale WHERE kind = q.kind AND name = q.name LIMIT 1) IS NULL
+		FROM unnest($1::bigint[], $2::text[], $3::text[], $4::text[], $5::bytea[]) AS q (n, kind, identity, name, key)`
 	// selectEntries begins with a row without a key if the index is not ready. Being one statement, it has one snapshot.
 	selectEntries = `SELECT NULL, '', 0, 0, NULL, 0, now(), 0 WHERE NOT ` + schema.IndexReady + `
 		UNION ALL SELECT e.key, e.identity, s.* FROM (SELECT key, identity FROM grain_index_entry
@@ -83,9 +85,17 @@ func (s *Store) findTaken(ctx context.Context, batch []*group.Call[namedKey, []s
 			keys.add(int64(i), c.Key.id.Kind, c.Key.id.Identity, c.Key.name, []byte(key))
 		}
 	}
-	taken, err := query(ctx, s, pgx.RowTo[int], selectTaken, keys...)
-	for _, i := range taken {
-		batch[i].Out = true
+	type result struct {
+		Call         int
+		Taken, Ready bool
+	}
+	results, err := query(ctx, s, pgx.RowToStructByPos[result], selectTaken, keys...)
+	for _, r := range results {
+		if c := batch[r.Call]; r.Taken {
+			c.Out, c.Err = true, nil
+		} else if !r.Ready && !c.Out {
+			c.Err = state.ErrIndexNotReady
+		}
 	}
 	return err
 }

@@ -23,7 +23,9 @@ const (
 	selectProgress  = `SELECT scanned, built FROM grain_index WHERE kind = ? AND name = ?`
 	recordProgress  = `UPDATE grain_index SET scanned = max(scanned, ?3), built = ?4 WHERE kind = ?1 AND name = ?2 AND NOT built`
 	selectStale     = `SELECT identity FROM grain_index_stale WHERE kind = ? AND name = ? AND identity > ? ORDER BY identity LIMIT ?`
-	selectHolder    = `SELECT identity FROM grain_index_entry WHERE kind = ? AND name = ? AND key = ? AND identity <> ? LIMIT 1`
+	// selectTaken reports whether another identity has a key, and whether the index is ready.
+	selectTaken = `SELECT EXISTS (SELECT 1 FROM grain_index_entry WHERE kind = $1 AND name = $2 AND key = $3 AND identity <> $4), ` +
+		schema.IndexReady
 	// selectEntries begins with a row without a key if the index is not ready. Being one statement, it has one snapshot.
 	selectEntries = `SELECT NULL, '', 0, 0, NULL, 0, '1970-01-01', 0 WHERE NOT ` + schema.IndexReady + `
 		UNION ALL SELECT * FROM (SELECT key, e.identity, version, type, state, taken, changed, writer
@@ -138,13 +140,20 @@ func writeEntries(ctx context.Context, tx transaction, id cluster.Identity, keys
 
 // Taken implements [state.IndexStore].
 func (s *Store) Taken(ctx context.Context, id cluster.Identity, index string, keys []string) (bool, error) {
+	var notReady error
 	for _, key := range keys {
-		holders, err := collect(ctx, s.reader.query, scanString, selectHolder, id.Kind, index, []byte(key), id.Identity)
-		if err != nil || len(holders) > 0 {
-			return err == nil, s.notApplied(err)
+		found, err := collect(ctx, s.reader.query, func(rows *sql.Rows, r *[2]bool) error { return rows.Scan(&r[0], &r[1]) },
+			selectTaken, id.Kind, index, []byte(key), id.Identity)
+		if err != nil {
+			return false, s.notApplied(err)
+		}
+		if taken, ready := found[0][0], found[0][1]; taken {
+			return true, nil
+		} else if !ready {
+			notReady = state.ErrIndexNotReady
 		}
 	}
-	return false, nil
+	return false, notReady
 }
 
 // Entries implements [state.IndexStore].

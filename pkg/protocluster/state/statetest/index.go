@@ -149,6 +149,11 @@ func indexStaleness(s indexSuite) {
 		s.save(c)
 	}
 	s.wantNotReady("ada", "bob", "dan")
+	taken, err := s.store.Taken(s.Context(), identity("new"), "tag", []string{"d", "e", "f"})
+	_, unknown := s.store.Taken(s.Context(), identity("new"), "tag", []string{"d"})
+	if !taken || err != nil || !errors.Is(unknown, state.ErrIndexNotReady) {
+		s.Errorf("Taken = %t, %v with an entry and %v without, want true and ErrIndexNotReady", taken, err, unknown)
+	}
 	s.reindex(state.IndexProgress{}, state.Reindexed{Identity: "ada", Version: 1, Keys: []string{"late"}})
 	s.wantNotReady("ada", "bob", "dan")
 	s.reindex(state.IndexProgress{}, state.Reindexed{Identity: "ada", Version: 2, Keys: []string{"A"}})
