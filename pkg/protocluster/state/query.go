@@ -64,7 +64,7 @@ func (ix Index[T, K]) Range(ctx context.Context, store Store, from, to *K, p Pag
 	}
 	return ix.query(ctx, store, p, func() (low, high string, err error) {
 		if low, high = bound(from, keyFormat), bound(to, keysEnd); max(len(low), len(high)) > maxKeyBytes {
-			err = fmt.Errorf("a bound has more than %d bytes, beyond which keys are not ordered; shorten the keys, or hash long fields", maxKeyBytes)
+			err = fmt.Errorf("a bound has more than %d bytes, beyond which keys are not ordered; shorten or hash long fields", maxKeyBytes)
 		}
 		return low, high, err
 	})
