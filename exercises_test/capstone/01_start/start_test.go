@@ -100,8 +100,14 @@ func TestBuy_ChargesCard(t *testing.T) {
 			}
 			return f
 		})
-		expectReply(o, o.Book("cy", 0), "1 HELD cy", story.Failure{Happened: "Seat 1 is free again, but an order for any seat didn't get it.",
-			Lesson: "Seat 0 means the free seat with the lowest number, even if it was taken before.", Read: "booking-a-seat"})
+		lowest := story.Failure{Happened: "Seat 1 is free again, but an order for any seat didn't get it.",
+			Lesson: "Seat 0 means the free seat with the lowest number, even if it was taken before.", Read: "booking-a-seat"}
+		expectReply(o, o.Book("cy", 0), "1 HELD cy", lowest)
+		o.Buy("cy", 1, payments.Declined) // this time, the freed seat is one that the show picked
+		o.ExpectOutcome("cy", stage.Outcome{Seats: "2 SOLD ann"}, func(stage.Outcome) story.Failure {
+			return story.Failure{Happened: "Cy tried to buy seat 1 with a card that is declined.", Lesson: "A decline must free the seat.", Read: "buying-a-seat"}
+		})
+		expectReply(o, o.Book("dee", 0), "1 HELD dee", lowest)
 	})
 }
 

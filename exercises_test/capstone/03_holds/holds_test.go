@@ -37,6 +37,30 @@ func TestHold_Expires(t *testing.T) {
 	})
 }
 
+func TestHold_EndsForEveryRequest(t *testing.T) {
+	stage.Run(t, 30*time.Second, "Whichever request comes first after a hold has ended, it finds the seat free.", func(_ context.Context, o *stage.Office) {
+		tosca, carmen := o.At("tosca"), o.At("carmen")
+		o.OK(tosca.Book("ann", 7), carmen.Book("ann", 7), o.Book("ann", 0))
+		o.Wait(20 * time.Second)
+		o.OK(o.Book("cy", 0))
+		o.Wait(14 * time.Second) // without reading a seat map, which might be what ends the holds
+		c := o.Book("bob", 0)
+		if o.OK(c); c.Seat().GetNumber() != 1 {
+			f := story.Failure{Misconception: "seats-fill-in-order", Got: c.Answer(), Want: "1 HELD bob", Read: "ending-a-hold",
+				Happened: "Ann's hold of 30 seconds on seat 1 has ended, but Bob asked for any seat and got another.",
+				Lesson:   "An order for seat 0 gets the free seat with the lowest number, even if that seat was held before."}
+			seats := o.Seats()
+			o.Note("", "the seat map of hamlet: %s", seats)
+			o.Fatal(f.If(!strings.Contains(seats, "ann")))
+		}
+		f := story.Failure{Happened: "Ann's hold of 30 seconds has ended, but she could still buy the seat.",
+			Lesson: "A hold must end on time, whether or not anyone has read the seat map.", Read: "ending-a-hold"}
+		o.Rejected(carmen.Buy("ann", 7, "4242"), codes.FailedPrecondition, f)
+		f.Happened = "Ann's hold of 30 seconds has ended, but Bob could not book the seat."
+		o.Need(tosca.Book("bob", 7).Err, f)
+	})
+}
+
 func TestHold_EndsOnItsOwnTime(t *testing.T) {
 	stage.Run(t, 30*time.Second, "Each of several holds ends 30 seconds after it began, even across a crash.", func(_ context.Context, o *stage.Office) {
 		tosca := o.At("tosca")

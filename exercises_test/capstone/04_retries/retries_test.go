@@ -11,6 +11,7 @@ import (
 
 	"github.com/protocluster/workshop/chapters/capstone/crowd"
 	"github.com/protocluster/workshop/chapters/capstone/payments"
+	"github.com/protocluster/workshop/chapters/capstone/theater"
 	"github.com/protocluster/workshop/exercises_test/capstone/internal/history"
 	"github.com/protocluster/workshop/exercises_test/capstone/internal/stage"
 	"github.com/protocluster/workshop/exercises_test/internal/story"
@@ -85,5 +86,26 @@ func TestRetry_IgnoresLaterChanges(t *testing.T) {
 		expectRepeat(o, rejected, f)
 		o.OK(o.Book("ann", 7))
 		expectRepeat(o, declined, f)
+	})
+}
+
+func TestRetry_OutlastsHold(t *testing.T) {
+	stage.Run(t, 30*time.Second, "A retry gets the original reply, even if every hold has ended and the show is empty again.", func(_ context.Context, o *stage.Office) {
+		booking := o.Book("ann", 0)
+		o.OK(booking)
+		repeat := func() {
+			f := story.Failure{Happened: "Ann's phone repeated her order after the hold had ended, and didn't get the original reply.",
+				Lesson: "The show must recognize a key for 24 hours, whatever has become of the seat.", Read: "recognizing-a-retry"}
+			o.Expect(stage.Empty, story.Failure{Happened: "Ann's hold didn't end.", Lesson: "The rules of stage 6.3 still apply. Run its tests for the details."})
+			if o.Erased(theater.ShowGrainID("hamlet")) {
+				f.Misconception = stage.Erasure
+			}
+			expectRepeat(o, booking, f)
+		}
+		o.Wait(35 * time.Second)
+		repeat()
+		o.Restart(23 * time.Hour)
+		o.Wait(5 * time.Second) // for any cleanup that the show has scheduled
+		repeat()
 	})
 }

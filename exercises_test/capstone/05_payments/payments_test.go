@@ -148,6 +148,24 @@ func TestBuy_UsesCreditFirst(t *testing.T) {
 	})
 }
 
+func TestWallet_RemembersKeysWhenEmpty(t *testing.T) {
+	stage.Run(t, 10*time.Minute, "A retried deposit gets its original reply, even if its credit has been spent.", func(_ context.Context, o *stage.Office) {
+		first := o.Deposit("ann", theater.Price)
+		o.OK(first, o.Book("ann", 7))
+		o.Click("ann", 7, "4242")
+		f := story.Failure{Happened: "Ann had $50.00 of credit, and bought a seat.", Read: "the-wallet"}
+		o.ExpectOutcome("ann", stage.Outcome{Seats: "7 SOLD ann"}, because(f.If(false)))
+		f.Happened, f.Lesson = "Ann's deposit was repeated with its key after she had spent it.", "A wallet must recognize a key for 24 hours, whatever its balance."
+		if o.Erased(theater.WalletGrainID("ann")) {
+			f.Misconception = stage.Erasure
+		}
+		if f.Got, f.Want = o.Do(first).Answer(), first.Answer(); f.Got != f.Want {
+			o.Fatal(f)
+		}
+		o.ExpectOutcome("ann", stage.Outcome{Seats: "7 SOLD ann"}, because(f))
+	})
+}
+
 func TestBuy_RetriesUnknownOutcome(t *testing.T) {
 	stage.Run(t, 10*time.Minute, "A purchase completes although the provider's response was lost.", func(_ context.Context, o *stage.Office) {
 		o.NeedWallet()

@@ -47,6 +47,12 @@ func reusesKey(attempts []stage.Attempt) bool {
 	return slices.ContainsFunc(attempts, func(a stage.Attempt) bool { return a.First != nil })
 }
 
+// backsOff reports whether the last pause between the attempts was much longer than the first.
+func backsOff(attempts []stage.Attempt) bool {
+	n := len(attempts)
+	return n > 3 && attempts[n-1].At.Sub(attempts[n-2].At) > 4*attempts[1].At.Sub(attempts[0].At)
+}
+
 // because returns an explanation that is the same for every outcome.
 func because(f story.Failure) func(stage.Outcome) story.Failure {
 	return func(stage.Outcome) story.Failure { return f }

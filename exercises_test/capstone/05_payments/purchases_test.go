@@ -92,7 +92,8 @@ func TestBuy_PaysForEverySeat(t *testing.T) {
 			buy("cy1", "lear-1", seat, strings.Join(sold, ", "), story.Failure{Happened: "The customer cy1 bought seats 11 to 1 at lear-1, in that order.", Lesson: splitKey})
 		}
 		buy("cy1", "lear-11", 1, "1 SOLD cy1", story.Failure{Happened: "The customer cy1 bought 11 seats at lear-1, and then one at lear-11.", Lesson: splitKey})
-		buy("cy11", "faust", 1, "1 SOLD cy11", story.Failure{Happened: "The customer cy1 bought 12 seats, and then cy11 bought one.", Lesson: splitKey})
+		buy("cy11", "faust", 1, "1 SOLD cy11", story.Failure{Misconception: "joined-parts-stay-distinct",
+			Happened: "The customer cy1 bought 12 seats, and then cy11 bought one.", Lesson: splitKey})
 
 		aida, norma := o.At("aida"), o.At("norma")
 		o.OK(aida.Book("dee", 7), norma.Book("dee", 7))
@@ -146,5 +147,68 @@ func TestRefund_KeepsConcurrentDeposit(t *testing.T) {
 			f.Misconception, f.Lesson = "the-balance-stands-still", "The wallet has what it had before the purchase. What else happened to it in the meantime?"
 			return f.If(got == stage.Outcome{Seats: stage.Empty, Credit: 20_00})
 		})
+	})
+}
+
+func TestRefund_MayExceedDepositLimit(t *testing.T) {
+	stage.Run(t, 10*time.Minute, "A refund returns all of the credit, however much the wallet has by then.", func(_ context.Context, o *stage.Office) {
+		o.OK(o.Deposit("ann", 20_00), o.Book("ann", 7))
+		o.Payments.Fail("ann", stage.LoseResponses)
+		o.Click("ann", 7, payments.Declined)
+		stage.Await(func() bool { return len(o.Payments.Attempts("ann")) > 0 })
+		time.AfterFunc(3*time.Second, func() { o.Payments.Fail("ann", stage.Working) }) // the deposit may wait for the payment
+		o.OK(o.Deposit("ann", theater.MaxDeposit-5_00))
+		o.ExpectOutcome("ann", stage.Outcome{Seats: stage.Empty, Credit: theater.MaxDeposit + 15_00}, func(got stage.Outcome) story.Failure {
+			return story.Failure{Misconception: "the-limit-is-on-the-balance", Read: "refunds",
+				Happened: "Ann had $20.00, and deposited $995.00 while the provider was failing. Her card is declined.",
+				Lesson:   "The balance stopped at theater.MaxDeposit. That is the limit of one deposit, not of a wallet.",
+			}.If(got == stage.Outcome{Seats: stage.Empty, Credit: theater.MaxDeposit})
+		})
+	})
+}
+
+func TestRefund_FreesOnlyItsSeat(t *testing.T) {
+	stage.Run(t, 10*time.Minute, "A declined card frees the seat that it was to pay for, and no other.", func(_ context.Context, o *stage.Office) {
+		o.OK(o.Book("ann", 7), o.Book("ann", 8), o.Book("bob", 9))
+		o.Click("ann", 7, payments.Declined)
+		o.ExpectOutcome("ann", stage.Outcome{Seats: "8 HELD ann, 9 HELD bob"}, func(got stage.Outcome) story.Failure {
+			return story.Failure{Misconception: "a-decline-ends-the-visit", Happened: "Ann held seats 7 and 8, and her card was declined for seat 7.",
+				Lesson: "The decline also ended Ann's other hold. She may still pay for that seat with another card.", Read: "refunds",
+			}.If(got.Seats == "9 HELD bob")
+		})
+	})
+}
+
+func TestBuy_TracksCreditOfEachPurchase(t *testing.T) {
+	stage.Run(t, 10*time.Minute, "Each purchase in progress has its own share of the credit, even if another has the same seat number or show.", func(_ context.Context, o *stage.Office) {
+		// overlap starts three purchases during an outage, each after a deposit of a different amount.
+		overlap := func(customer, card string, first, second *stage.Office) {
+			o.OK(first.Book(customer, 7), second.Book(customer, 7), first.Book(customer, 8))
+			o.Payments.Fail(customer, stage.LoseRequests)
+			time.AfterFunc(9*time.Second, func() { o.Payments.Fail(customer, stage.Working) }) // a deposit may wait for a payment
+			for _, p := range []struct {
+				show   *stage.Office
+				seat   int32
+				credit int64
+			}{{first, 7, 20_00}, {second, 7, 10_00}, {first, 8, 5_00}} {
+				o.OK(o.Deposit(customer, p.credit))
+				p.show.Click(customer, p.seat, card)
+				o.Wait(3 * time.Second)
+			}
+		}
+		const happened = " bought seat 7 at two shows and then seat 8 while the provider was failing, after deposits of $20.00, $10.00 and $5.00."
+		overlap("ann", payments.Declined, o, o.At("tosca"))
+		for _, show := range []*stage.Office{o, o.At("tosca")} {
+			show.ExpectOutcome("ann", stage.Outcome{Seats: stage.Empty, Credit: 35_00}, func(got stage.Outcome) story.Failure {
+				return story.Failure{Misconception: "a-seat-number-names-a-purchase", Happened: "Ann" + happened + " Her card is declined.", Read: "refunds",
+					Lesson: "The wallet is $10.00 short, as if both purchases of seat 7 had refunded the second one's credit. What keeps their records apart?",
+				}.If(got == stage.Outcome{Seats: stage.Empty, Credit: 25_00})
+			})
+		}
+		aida, norma := o.At("aida"), o.At("norma")
+		overlap("bob", "4242", aida, norma)
+		explain := because(story.Failure{Happened: "Bob" + happened, Read: "the-invariant"}.If(false))
+		aida.ExpectOutcome("bob", stage.Outcome{Seats: "7 SOLD bob, 8 SOLD bob", Card: 115_00}, explain)
+		norma.ExpectOutcome("bob", stage.Outcome{Seats: "7 SOLD bob", Card: 115_00}, explain)
 	})
 }

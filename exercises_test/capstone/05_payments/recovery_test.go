@@ -61,6 +61,9 @@ func TestBuy_RepeatedStepSparesNextCustomer(t *testing.T) {
 	})
 }
 
+// manyAttempts exceeds the usual retry limits. It is no higher because a slow backoff needs a restart for each attempt.
+const manyAttempts = 128
+
 func TestBuy_OutlastsOutage(t *testing.T) {
 	stage.Run(t, 30*time.Second, "A purchase waits for the provider's answer, even if the provider times out for most of a day.", func(_ context.Context, o *stage.Office) {
 		o.OK(o.Deposit("ann", 20_00), o.Book("ann", 1), o.Book("bob", 2))
@@ -85,6 +88,8 @@ func TestBuy_OutlastsOutage(t *testing.T) {
 				f.Lesson = "A timeout doesn't mean that the card wasn't charged. Ann's was."
 			case time.Since(began).Round(10*time.Second) == 30*time.Second:
 				f.Lesson = "That is when the hold would have ended. Once the provider is involved, only its answer can decide."
+			case time.Since(began) > time.Hour:
+				f.Misconception, f.Lesson = "no-outage-lasts-for-hours", "Ann's card was charged on the first attempt. No number of timeouts, and no time limit, proves that it wasn't."
 			default:
 				f.Misconception, f.Lesson = "the-provider-recovers-soon", "Ann's card was charged on the first attempt. How many timeouts does it take to prove that it wasn't?"
 			}
@@ -92,13 +97,18 @@ func TestBuy_OutlastsOutage(t *testing.T) {
 		}
 		// A box office learns of a recovery only by asking, so a long silence would make a purchase late.
 		expectAsking := func(since time.Time) {
-			if attempts := o.Payments.Attempts(""); len(attempts) > 0 && attempts[len(attempts)-1].At.After(since) {
+			attempts := o.Payments.Attempts("")
+			if len(attempts) > 0 && attempts[len(attempts)-1].At.After(since) {
 				since = attempts[len(attempts)-1].At
 			}
 			if silence := time.Since(since); silence > stage.Recovery+15*time.Second {
-				o.Fatal(story.Failure{Read: "finishing-a-purchase",
+				f := story.Failure{Read: "finishing-a-purchase",
 					Happened: fmt.Sprintf("Two purchases are waiting for the provider, but it has not been asked for %v.", silence.Round(time.Second)),
-					Lesson:   "Had the provider recovered when that silence began, both would be overdue. What starts the next attempt, and how long can it take?"})
+					Lesson:   "Had the provider recovered when that silence began, both would be overdue. What starts the next attempt, and how long can it take?"}
+				if backsOff(o.Payments.Attempts("ann")) {
+					f.Misconception = "a-backoff-needs-no-cap"
+				}
+				o.Fatal(f)
 			}
 		}
 		step := func(since time.Time) {
@@ -123,29 +133,29 @@ func TestBuy_OutlastsOutage(t *testing.T) {
 			expectWaiting()
 		}
 		// Stop after more attempts, or more time, than a box office that gives up would allow.
-		for len(o.Payments.Attempts("ann")) <= 110 && time.Since(began) < 15*time.Minute {
+		for len(o.Payments.Attempts("ann")) <= manyAttempts && time.Since(began) < 15*time.Minute {
 			step(began)
 		}
 		clickAfterCrash(time.Hour)
 		// A box office with a long backoff has made few attempts so far. Downtime is the cheapest way to sit one out.
-		for len(o.Payments.Attempts("ann")) <= 55 && time.Since(began) < 7*time.Hour {
+		for len(o.Payments.Attempts("ann")) <= manyAttempts && time.Since(began) < 22*time.Hour {
 			before := asked()
 			o.Crash(stage.Recovery)
 			awaitMoreThan(before)
 		}
-		clickAfterCrash(12*time.Hour + 15*time.Minute - time.Since(began))
+		clickAfterCrash(22*time.Hour + 30*time.Minute - time.Since(began))
 		awaitMoreThan(asked()) // a stored backoff is now at its longest
 		o.Payments.Fail("ann", stage.Working)
 		o.Payments.Fail("bob", stage.Working)
 		o.Note("", "the provider recovers, and an operator retries the parked messages")
-		o.Crash(10 * time.Hour)
+		o.Crash(stage.Recovery)
 		o.RetryFailed()
 		explain := func(got stage.Outcome) story.Failure {
-			f := story.Failure{Happened: "The provider has recovered after 22 hours. Ann had $20.00 of credit, and Bob had none.", Read: "charging-the-card"}
+			f := story.Failure{Happened: "The provider has recovered after more than 22 hours. Ann had $20.00 of credit, and Bob had none.", Read: "charging-the-card"}
 			switch attempts := o.Payments.Attempts("ann"); {
 			case charges(attempts) > 1:
 				f.Lesson = keyAdvice(attempts)
-			case strings.Contains(got.Seats, "PAYING") && len(attempts) > 0 && time.Since(attempts[len(attempts)-1].At) > time.Hour:
+			case strings.Contains(got.Seats, "PAYING") && len(attempts) > 0 && time.Since(attempts[len(attempts)-1].At) > 2*stage.Recovery:
 				f.Lesson = "The provider has not been asked again. What stopped the retries?"
 			default:
 				f = f.If(false)

@@ -67,6 +67,14 @@ func (c Call) amount() int64         { return as[*theater.Money](c.Request).GetC
 func (c Call) rejected() bool        { return c.Err != nil && c.Answered() }
 func (c Call) badCard() bool         { return c.order().GetCard() == payments.Declined }
 
+// customer returns the customer who made the call, or "" if it reads a seat map.
+func (c Call) customer() string {
+	if c.Method == Deposit || c.Method == Balance {
+		return c.Identity
+	}
+	return c.order().GetCustomer()
+}
+
 func as[M proto.Message](m proto.Message) M {
 	typed, _ := m.(M)
 	return typed

@@ -17,6 +17,8 @@ const (
 	Repeats    = "A repeat of an idempotency key gets the original reply."
 	HoldLasts  = "A seat stays with its holder until the hold ends or a card is declined."
 	Justified  = "A seat is taken only by a current hold or by its holder's purchase."
+	Lowest     = "An order for seat 0 gets the free seat with the lowest number."
+	Expires    = "An unpaid hold ends when its time is up."
 	Completes  = "An accepted purchase with a good card ends with the seat sold to the buyer."
 	StaysSold  = "A seat that is sold stays sold."
 	Finishes   = "Every hold ends, and every purchase finishes."
@@ -37,8 +39,11 @@ type Violation struct {
 	Invariant string
 	Happened  string
 	Steps     []Step
-	Customer  string // whose money is wrong, or ""
+	Customer  string // the affected customer, or "" if unknown
 }
+
+// AboutMoney reports whether the customer's money is wrong.
+func (v *Violation) AboutMoney() bool { return v.Invariant == NoDebt || v.Invariant == BooksAddUp }
 
 // A Step is one line of a [Violation]'s evidence.
 type Step struct {
@@ -58,6 +63,9 @@ func (h History) Check() *Violation {
 	for _, s := range h.seats() {
 		if v, when := s.check(); v != nil && (first == nil || when < at) {
 			first, at = v, when
+			if v.Invariant == HoldLasts || v.Invariant == Completes || v.Invariant == StaysSold {
+				v.Steps = append(v.Steps, h.declines(v.Customer, s, when)...)
+			}
 		}
 	}
 	return first
@@ -70,7 +78,7 @@ func (h History) checkReplies() *Violation {
 		switch {
 		case !plausible(c):
 			v := &Violation{Invariant: Answers, Happened: "A valid request got the wrong answer: " + c.Answer() + ".",
-				Steps: []Step{c.step()}}
+				Steps: []Step{c.step()}, Customer: c.customer()}
 			if c.Err != nil {
 				v.Happened = fmt.Sprintf("A valid request failed: %v.", c.Err)
 			}
@@ -82,7 +90,7 @@ func (h History) checkReplies() *Violation {
 			originals[c.Key] = c
 		case c.Answered() && c.Answer() != original.Answer():
 			return &Violation{Invariant: Repeats, Happened: "The same request, with the same key, got two different replies.",
-				Steps: []Step{original.step(), c.step()}}
+				Steps: []Step{original.step(), c.step()}, Customer: c.customer()}
 		}
 	}
 	return nil
@@ -124,6 +132,18 @@ func (h History) spending(customer string, until time.Duration) (steps []Step) {
 		}
 	}
 	return steps
+}
+
+// declines returns the customer's last purchases of other seats with a bad card, up to the given time. Undoing one of
+// them may have freed s too.
+func (h History) declines(customer string, s *seat, until time.Duration) (steps []Step) {
+	for _, c := range h.operations() {
+		other := c.Identity != s.show || c.order().GetSeat() != s.number
+		if c.Method == Buy && c.badCard() && other && c.customer() == customer && c.Start <= until {
+			steps = append(steps, c.step())
+		}
+	}
+	return steps[max(len(steps)-3, 0):]
 }
 
 // elsewhere returns the purchases that the last holder of s made of the same seat number at other shows.

@@ -3,6 +3,7 @@ package history_test
 import (
 	"cmp"
 	"fmt"
+	"strings"
 	"testing"
 	"time"
 
@@ -44,6 +45,8 @@ func TestHistory(t *testing.T) {
 	type calls = []history.Call
 	repeat := order(history.Book, 1, "ann", "", free, codes.FailedPrecondition)
 	repeat.Key = book(0, "ann").Key
+	anySeat := book(14, "bob")
+	anySeat.Request, anySeat.Reply = &theater.Order{Customer: "bob"}, &theater.Seat{Number: 8, Status: held, Customer: "bob"}
 	for _, c := range []struct {
 		name    string
 		calls   calls
@@ -59,7 +62,9 @@ func TestHistory(t *testing.T) {
 		{"an error", calls{order(history.Book, 0, "ann", "", free, codes.Internal)}, 0, history.Answers},
 		{"a forgotten key", calls{book(0, "ann"), repeat}, 0, history.Repeats},
 		{"a stolen hold", calls{book(0, "ann"), book(5, "bob")}, 0, history.HoldLasts},
-		{"a late expiry", calls{book(0, "ann"), see(14, held, "ann")}, 0, history.Justified},
+		{"a late expiry", calls{book(0, "ann"), see(14, held, "ann")}, 0, history.Expires},
+		{"a hold that returns", calls{book(0, "ann"), see(11, free, ""), see(14, held, "ann")}, 0, history.Justified},
+		{"a skipped seat", calls{book(0, "ann"), see(11, free, ""), anySeat}, 0, history.Lowest},
 		{"a purchase after the expiry", calls{book(0, "ann"), buy(14, "ann", "4242")}, 0, history.Justified},
 		{"a lost purchase", calls{book(0, "ann"), buy(1, "ann", "4242"), see(20, free, "")}, 0, history.Completes},
 		{"a lost sale", calls{book(0, "ann"), buy(1, "ann", "4242"), see(2, sold, "ann"), see(3, paying, "ann")}, 0, history.StaysSold},
@@ -74,6 +79,23 @@ func TestHistory(t *testing.T) {
 		}
 		if got := cmp.Or(v, new(history.Violation)); got.Invariant != c.want {
 			t.Errorf("%s: the violation is %+v, want %q", c.name, *got, c.want)
+		}
+	}
+}
+
+func TestHistory_ShowsTheEvidence(t *testing.T) {
+	decline := buy(2, "ann", payments.Declined)
+	decline.Request, decline.Reply = &theater.Order{Customer: "ann", Seat: 8, Card: payments.Declined}, nil
+	decline.Err = status.Error(codes.Unknown, "")
+	other := book(1, "ann")
+	other.Request, other.Reply = &theater.Order{Customer: "ann", Seat: 8}, &theater.Seat{Number: 8, Status: held, Customer: "ann"}
+	for want, calls := range map[string][]history.Call{
+		"for 10s. After 13.5s, the hold was 3.5s overdue": {book(0, "ann"), see(14, held, "ann")},
+		`ann buys seat 8 at hamlet with card "declined"`:  {book(0, "ann"), other, decline, see(3, free, "")},
+	} {
+		v := history.History{Calls: calls, HoldFor: 10 * time.Second, Late: 2 * time.Second}.Check()
+		if v == nil || v.Customer != "ann" || !strings.Contains(fmt.Sprint(*v), want) {
+			t.Errorf("the violation is %+v, want one about ann with %q", v, want)
 		}
 	}
 }

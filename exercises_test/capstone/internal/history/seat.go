@@ -100,7 +100,13 @@ func (g sighting) allows(customer string) bool {
 	return g.fact == taken || g.fact == takenBy && g.customer == customer || g.fact == notTheir && g.customer != customer
 }
 
+// skipped reports whether g is an order for any seat that passed over this one.
+func (g sighting) skipped() bool { return g.fact == taken && g.order().GetSeat() == 0 }
+
 func (g sighting) String() string {
+	if g.skipped() {
+		return "skipped by an order for the lowest free seat"
+	}
 	switch g.fact {
 	case free:
 		return "free"
@@ -118,7 +124,7 @@ func (s *seat) check() (*Violation, time.Duration) {
 	var sold *sighting
 	for _, g := range s.sightings {
 		if sold != nil && sold.End < g.Start && (!g.allows(sold.customer) || g.fact == takenBy && g.status != theater.Status_SOLD) {
-			return s.violation(StaysSold, "was sold to "+sold.customer+", and was later", g, *sold), g.End
+			return s.violation(StaysSold, sold.customer, "was sold to "+sold.customer+", and was later", g, *sold), g.End
 		}
 		if v := s.checkSighting(g); v != nil {
 			return v, g.End
@@ -133,20 +139,45 @@ func (s *seat) check() (*Violation, time.Duration) {
 func (s *seat) checkSighting(g sighting) *Violation {
 	for _, buy := range s.buys {
 		if customer := buy.order().GetCustomer(); buy.End < g.Start && !g.allows(customer) && s.mustComplete(buy) {
-			return s.violation(Completes, "was bought by "+customer+", and was later", g)
+			return s.violation(Completes, customer, "was bought by "+customer+", and was later", g)
 		}
 	}
 	for _, book := range s.books {
 		customer := book.order().GetCustomer()
 		if book.End < g.Start && g.End < book.Start+s.holdFor && !g.allows(customer) && !s.mayBeDeclined(customer, book.Start, g.End) {
-			return s.violation(HoldLasts, fmt.Sprintf("was held for %s for %v, but after %v it was",
+			return s.violation(HoldLasts, customer, fmt.Sprintf("was held for %s for %v, but after %v it was",
 				customer, s.holdFor, (g.End-book.Start).Round(time.Millisecond)), g)
 		}
 	}
 	if (g.fact == taken || g.fact == takenBy) && !slices.ContainsFunc(s.books, func(book Call) bool { return s.explains(book, g) }) {
-		return s.violation(Justified, "had no hold or purchase to explain why it was", g)
+		return s.unjustified(g)
 	}
 	return nil
+}
+
+// unjustified describes g, which found the seat taken although no current hold or purchase explains that.
+func (s *seat) unjustified(g sighting) *Violation {
+	var book *Call
+	for _, c := range s.books {
+		if c.End < g.Start {
+			book = &c
+		}
+	}
+	var freed []sighting // the last one that found the seat free since it was booked
+	for _, f := range s.sightings {
+		if f.fact == free && f.Method == Seats && f.End <= g.Start && (book == nil || book.End < f.Start) {
+			freed = []sighting{f}
+		}
+	}
+	switch {
+	case book != nil && freed == nil && g.allows(book.customer()) && g.status <= theater.Status_HELD:
+		age := (g.Start - book.End).Round(time.Millisecond)
+		const how = "was held for %s for %v. After %v, the hold was %v overdue, but the seat was"
+		return s.violation(Expires, book.customer(), fmt.Sprintf(how, book.customer(), s.holdFor, age, age-s.holdFor), g)
+	case g.skipped():
+		return s.violation(Lowest, g.customer, "had no current hold or purchase, but was", g, freed...)
+	}
+	return s.violation(Justified, g.customer, "had no current hold or purchase to explain why it was", g, freed...)
 }
 
 // mayBeDeclined reports whether the customer may have started to pay with a bad card between two times.
@@ -185,14 +216,14 @@ func (s *seat) last() sighting { return s.sightings[len(s.sightings)-1] }
 // audit checks the seat's final state.
 func (s *seat) audit() *Violation {
 	if g := s.last(); g.fact != free && g.status != theater.Status_SOLD {
-		return s.violation(Finishes, "was, long after the last request and the last fault, still", g)
+		return s.violation(Finishes, g.customer, "was, long after the last request and the last fault, still", g)
 	}
 	return nil
 }
 
 // violation describes g. Its steps are the given sightings, and the orders since the seat's last two bookings.
-func (s *seat) violation(invariant, how string, g sighting, earlier ...sighting) *Violation {
-	v := &Violation{Invariant: invariant, Happened: fmt.Sprintf("Seat %d at %s %s %v.", s.number, s.show, how, g)}
+func (s *seat) violation(invariant, customer, how string, g sighting, earlier ...sighting) *Violation {
+	v := &Violation{Invariant: invariant, Happened: fmt.Sprintf("Seat %d at %s %s %v.", s.number, s.show, how, g), Customer: customer}
 	books := slices.DeleteFunc(slices.Clone(s.books), func(c Call) bool { return c.Start > g.End })
 	books = books[max(len(books)-2, 0):]
 	for _, c := range slices.Concat(books, s.buys) {

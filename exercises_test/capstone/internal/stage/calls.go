@@ -192,5 +192,12 @@ func (o *Office) ExpectOutcome(customer string, want Outcome, explain func(got O
 	}
 	f := explain(got)
 	f.Got, f.Want = got, want
-	o.Fatal(f)
+	lostSeat := strings.Count(got.Seats, " "+customer) < strings.Count(want.Seats, " SOLD "+customer)
+	if a, ok := o.Payments.abandoned(customer); ok && lostSeat && f.Misconception == "" {
+		f.Happened += " The last attempt to charge " + describe(a.Charge) + " got no answer, and a seat was freed."
+		f.Lesson = "An unknown outcome was treated as a decline. Only ErrDeclined means that no money was taken."
+		f.Read = "charging-the-card"
+	}
+	o.notePosts(f)
+	o.fail(customer, f)
 }

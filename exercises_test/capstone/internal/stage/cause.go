@@ -40,16 +40,29 @@ type evidence struct {
 	provider *Provider
 	witness  *witness
 	kills    int
+	customer string // the affected customer; "" means any
 }
 
+// noCustomer marks a failure that affects no particular customer.
+const noCustomer = "(none)"
+
 func (o *Office) evidence() evidence {
-	return evidence{o.log, o.Store, o.kinds, o.Payments, &o.witness, o.kills}
+	return evidence{o.log, o.Store, o.kinds, o.Payments, &o.witness, o.kills, ""}
 }
 
 // Fatal ends the test with f, or with the cause of f if the members have revealed one.
 func (o *Office) Fatal(f story.Failure) {
 	o.t.Helper()
-	f, warnings := o.evidence().explain(o.t.Context(), f)
+	o.notePosts(f)
+	o.fail("", f)
+}
+
+// fail is like Fatal, for a failure that concerns the given customer.
+func (o *Office) fail(customer string, f story.Failure) {
+	o.t.Helper()
+	e := o.evidence()
+	e.customer = customer
+	f, warnings := e.explain(o.t.Context(), f)
 	for _, w := range warnings {
 		o.Note("", "logged earlier: %s", w)
 	}
@@ -82,7 +95,13 @@ func (e evidence) explain(ctx context.Context, f story.Failure) (report story.Fa
 		cause.Got, cause.Want = f.Got, f.Want
 		return *cause, nil
 	}
-	f = e.witness.amend(e.provider.amend(f), e.kinds)
+	if cause := e.erasedKey(ctx, entries, f); cause != nil {
+		return *cause, nil
+	}
+	if s, ok := e.store.(*Store); ok {
+		f = s.amend(f)
+	}
+	f = e.witness.amend(e.provider.amend(f, e.customer), e.kinds)
 	for _, entry := range entries {
 		text := entry.String()
 		if !routine.MatchString(text) && !injected.MatchString(text) && !e.rightlyIgnored(entry) && !slices.Contains(warnings, text) {

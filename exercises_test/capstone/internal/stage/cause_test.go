@@ -151,6 +151,35 @@ func TestExplain_NamesAMisuseOfTheProvider(t *testing.T) {
 	}
 }
 
+func TestExplain_CitesOnlyTheCustomersOwnKey(t *testing.T) {
+	p := new(Provider)
+	for _, customer := range []string{"ann", "eve"} {
+		for _, card := range []string{payments.Declined, "4242"} {
+			_ = p.Charge(t.Context(), payments.Charge{Key: customer + "/7", Customer: customer, Card: card}) // the provider records the error
+		}
+	}
+	for customer, want := range map[string]string{"ann": `"ann/7"`, "": `"eve/7"`, "bob": "", noCustomer: ""} {
+		if got := p.amend(story.Failure{}, customer).Happened; !strings.Contains(got, want) || (got == "") != (want == "") {
+			t.Errorf("the report for %q is %q, want one about %q", customer, got, want)
+		}
+	}
+}
+
+func TestExplain_NamesTheWrongReceiver(t *testing.T) {
+	for to, want := range map[cluster.Identity]string{
+		theater.ShowGrainID("ann"):      `Settle from Wallet/bob to Show/ann, but no request has named the show "ann"`,
+		theater.WalletGrainID("hamlet"): `"hamlet" is a show, not a customer`,
+		theater.ShowGrainID("hamlet"):   "",
+	} {
+		s := newStore()
+		s.requested("hamlet")
+		s.posted = []state.Message{{From: theater.WalletGrainID("bob"), To: to, Method: "Settle"}}
+		if got := s.amend(story.Failure{Got: "7 PAYING bob"}).Happened; !strings.Contains(got, want) || (got == "") != (want == "") {
+			t.Errorf("the report for a message to %v is %q, want one about %q", to, got, want)
+		}
+	}
+}
+
 // explained books a seat, and returns the report for a failure that follows.
 func explained(ctx context.Context, o *Office) story.Failure {
 	o.ctx = ctx

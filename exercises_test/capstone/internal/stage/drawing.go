@@ -10,6 +10,7 @@ import (
 	"strings"
 
 	"github.com/protocluster/workshop/chapters/capstone/payments"
+	"github.com/protocluster/workshop/chapters/capstone/theater"
 	"github.com/protocluster/workshop/exercises_test/capstone/internal/history"
 	"github.com/protocluster/workshop/exercises_test/internal/story"
 	"github.com/protocluster/workshop/internal/trace"
@@ -27,6 +28,9 @@ func nameOf(id cluster.Identity) string { return laneOf(id.Kind) + "/" + id.Iden
 
 // attempt sends c once, and draws it unless it only reads. Its result is drawn as a note.
 func (o *Office) attempt(ctx context.Context, c history.Call) history.Call {
+	if strings.HasPrefix(string(c.Method), theater.ShowGrainKind) {
+		o.Store.requested(c.Identity)
+	}
 	if c.Method != history.Seats && c.Method != history.Balance {
 		kind, method, _ := strings.Cut(string(c.Method), "/")
 		e := story.Message("client", laneOf(kind), fmt.Sprintf("%s {%v}", method, c.Request))

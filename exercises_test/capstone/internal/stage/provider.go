@@ -180,8 +180,8 @@ func (p *Provider) failing() bool {
 }
 
 // amend adds a misuse of the provider to f, unless the test has recognized the mistake.
-func (p *Provider) amend(f story.Failure) story.Failure {
-	fact, lesson := p.misuse()
+func (p *Provider) amend(f story.Failure, customer string) story.Failure {
+	fact, lesson := p.misuse(customer)
 	if fact != "" && f.Misconception == "" {
 		f.Happened += " " + fact
 		f.Lesson = lesson
@@ -189,13 +189,24 @@ func (p *Provider) amend(f story.Failure) story.Failure {
 	return f
 }
 
-// misuse describes the latest attempt to have ended, if it failed through the caller's own mistake.
-func (p *Provider) misuse() (fact, lesson string) {
-	attempts := slices.DeleteFunc(p.Attempts(""), func(a Attempt) bool { return !a.ended })
-	if len(attempts) == 0 {
-		return "", ""
+// misuse describes a charge of the customer whose last attempt failed through the caller's own mistake. If customer
+// is "", it considers only the latest attempt of all, because an earlier one may have nothing to do with the failure.
+func (p *Provider) misuse(customer string) (fact, lesson string) {
+	seen := map[payments.Charge]bool{}
+	for _, a := range slices.Backward(p.Attempts(customer)) {
+		if !a.ended || seen[a.Charge] {
+			continue
+		}
+		seen[a.Charge] = true
+		if fact, lesson = a.misuse(); fact != "" || customer == "" {
+			break
+		}
 	}
-	switch a := attempts[len(attempts)-1]; {
+	return fact, lesson
+}
+
+func (a Attempt) misuse() (fact, lesson string) {
+	switch {
 	case a.Conflicts():
 		const text = "The provider rejects the key %q for %s, because it first came with %s."
 		return fmt.Sprintf(text, a.Key, describe(a.Charge), describe(*a.First)),
@@ -205,6 +216,18 @@ func (p *Provider) misuse() (fact, lesson string) {
 			"The provider may take three seconds to answer, even for a repeat. Which deadline does the context of your call have?"
 	}
 	return "", ""
+}
+
+// abandoned returns the last attempt with one of the customer's good cards, if the provider left its outcome unknown.
+func (p *Provider) abandoned(customer string) (Attempt, bool) {
+	seen := map[string]bool{payments.Declined: true}
+	for _, a := range slices.Backward(p.Attempts(customer)) {
+		if !seen[a.Card] && a.failed() && !a.Conflicts() {
+			return a, true
+		}
+		seen[a.Card] = true
+	}
+	return Attempt{}, false
 }
 
 func describe(c payments.Charge) string {

@@ -72,7 +72,7 @@ func (r *recorder) failedCall(c history.Call) {
 	if _, ok := errors.AsType[*cluster.ActivationError](c.Err); ok {
 		text = failedActivation
 	}
-	r.add(text, map[string]string{"method": string(c.Method), "error": c.Err.Error()})
+	r.add(text, map[string]string{"method": string(c.Method), "identity": c.Identity, "error": c.Err.Error()})
 }
 
 // event records the dead letters that carry the box office's own messages.

@@ -26,11 +26,13 @@ type Store struct {
 	scheduled map[cluster.Identity]bool
 	zeroes    map[string]bool           // see carriesZero
 	stored    map[string][]reflect.Type // by kind
+	shows     map[string]bool           // those that a request has named
+	posted    []state.Message           // in the order in which they were saved
 	onlyKind  string
 }
 
 func newStore() *Store {
-	return &Store{Store: memory.New(),
+	return &Store{Store: memory.New(), shows: map[string]bool{},
 		commits: map[cluster.Identity]int{}, scheduled: map[cluster.Identity]bool{}, zeroes: map[string]bool{}}
 }
 
@@ -49,6 +51,9 @@ func (s *Store) Save(ctx context.Context, c *state.Change) error {
 	}
 	err := s.Store.Save(ctx, c)
 	if err == nil {
+		s.mu.Lock()
+		s.posted = append(s.posted, c.Posted...)
+		s.mu.Unlock()
 		s.saved(c)
 	}
 	return err

@@ -267,7 +267,7 @@ func (d *driver) report(v *history.Violation) {
 		return
 	}
 	steps := v.Steps
-	if v.Customer != "" {
+	if v.AboutMoney() {
 		var shown []Attempt
 		for _, a := range d.o.Payments.Attempts(v.Customer) {
 			if a.Took() || !a.Lost && !slices.ContainsFunc(shown, func(b Attempt) bool { return a.Charge == b.Charge }) {
@@ -289,6 +289,6 @@ func (d *driver) report(v *history.Violation) {
 	for _, s := range steps {
 		d.o.Note("", "at %.2fs, %s", s.At.Seconds(), s.Text)
 	}
-	d.o.Fatal(story.Failure{Happened: v.Happened, Read: d.Read,
+	d.o.fail(cmp.Or(v.Customer, noCustomer), story.Failure{Happened: v.Happened, Read: d.Read,
 		Lesson: "Random customers broke this invariant. Only the calls that concern it are shown."})
 }
