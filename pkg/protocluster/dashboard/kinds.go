@@ -49,7 +49,7 @@ func (r *Reporter) isHosted(kind string) bool {
 // hostedElsewhere reports whether only other members know which database kind uses.
 func (r *Reporter) hostedElsewhere(kind string) bool {
 	self, _ := r.node.Load().Self()
-	_, watched := r.kinds[kind]
+	_, watched := r.watched.kinds[kind]
 	return !watched && !slices.Contains(self.Kinds, kind) && r.isHosted(kind)
 }
 
@@ -58,7 +58,7 @@ func (r *Reporter) unhosted(kind string) string {
 	const maxNamed = 20
 	text, hosted := "No member hosts kind "+shorten(kind)+".", r.hostedKinds()
 	similar := slices.DeleteFunc(slices.Clone(hosted), func(k string) bool {
-		return !strings.Contains(strings.ToLower(k+" "+r.kinds[k].service), strings.ToLower(kind))
+		return !strings.Contains(strings.ToLower(k+" "+r.watched.kinds[k].service), strings.ToLower(kind))
 	})
 	switch {
 	case len(similar) > 0:
@@ -73,7 +73,7 @@ func (r *Reporter) unhosted(kind string) string {
 // if anything is stored under it, as happens after a release that lacked the option original_service.
 func (r *Reporter) resolve(ctx context.Context, name string) string {
 	var kinds []string
-	for kind, w := range r.kinds {
+	for kind, w := range r.watched.kinds {
 		if w.service == name {
 			kinds = append(kinds, kind)
 		}
@@ -89,7 +89,7 @@ func (r *Reporter) resolve(ctx context.Context, name string) string {
 
 // databasesFor returns the database of kind. If this node knows none, it returns all of its databases, and false.
 func (r *Reporter) databasesFor(kind string) (databases []inspect.Database, own bool) {
-	if db := r.kinds[kind].database; db != nil {
+	if db := r.watched.kinds[kind].database; db != nil {
 		return []inspect.Database{db}, true
 	}
 	return inspect.Of(r.node.Load()).Databases(), false
@@ -171,7 +171,7 @@ func (r *Reporter) listKinds(ctx context.Context, now *snapshot) result {
 func (r *Reporter) describeKind(now *snapshot, kind string, tables []inspect.Table) kindRow {
 	k := kindRow{Kind: field(kind), State: slices.Contains(tables, inspect.States), Messages: slices.Contains(tables, inspect.Outbox),
 		Reminders: slices.Contains(tables, inspect.Reminders)}
-	if service := r.kinds[kind].service; service != kind {
+	if service := r.watched.kinds[kind].service; service != kind {
 		k.Service = service
 	}
 	for _, m := range r.node.Load().View().Members {

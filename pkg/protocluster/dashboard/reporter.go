@@ -48,15 +48,18 @@ type ReporterConfig struct {
 	Inspect bool
 }
 
+// watched holds the kinds that Watch has seen, by name.
+type watched struct{ kinds map[string]watchedKind }
+
 // A Reporter records the activity of one node and reports it to dashboards and admin
 // commands. It is safe for concurrent use, and its methods do not block.
 type Reporter struct {
 	config   ReporterConfig
 	began    time.Time
 	journal  *journal.Journal
-	cluster  string // cluster name; this, lookup and kinds are set by Watch
+	cluster  string // cluster name; this, lookup and watched are set by Watch
 	lookup   cluster.IdentityLookup
-	kinds    map[string]watchedKind
+	watched  *watched // a pointer, because Reporter has to stay comparable
 	node     atomic.Pointer[cluster.Cluster]
 	leaving  atomic.Pointer[func()] // set by OnDrain
 	history  *history
@@ -65,7 +68,7 @@ type Reporter struct {
 
 // NewReporter returns a reporter. Each node needs its own.
 func NewReporter(config ReporterConfig) *Reporter {
-	return &Reporter{config: config, began: time.Now(), journal: journal.New(maxSampled), history: new(history), warnings: new(warningLog)}
+	return &Reporter{watched: new(watched), config: config, began: time.Now(), journal: journal.New(maxSampled), history: new(history), warnings: new(warningLog)}
 }
 
 // Watch returns a copy of c in which r observes every kind and serves reports on the
@@ -74,10 +77,10 @@ func NewReporter(config ReporterConfig) *Reporter {
 func (r *Reporter) Watch(c *cluster.Config) *cluster.Config {
 	d := c.With()
 	r.cluster, r.lookup = c.Name, c.Lookup
-	d.Kinds, r.kinds = nil, make(map[string]watchedKind)
+	d.Kinds, r.watched.kinds = nil, make(map[string]watchedKind)
 	for _, k := range c.Kinds {
 		if k.Props != nil {
-			r.kinds[k.Name] = watch(k)
+			r.watched.kinds[k.Name] = watch(k)
 			k.Props = k.Props.With(actor.WithReceiverMiddleware(r.journal.Watch), actor.WithReentry(r.journal.Reenter),
 				actor.WithValue(inspect.TimersKey{}, r.journal))
 		}
