@@ -68,7 +68,8 @@ type Reporter struct {
 
 // NewReporter returns a reporter. Each node needs its own.
 func NewReporter(config ReporterConfig) *Reporter {
-	return &Reporter{watched: new(watched), config: config, began: time.Now(), journal: journal.New(maxSampled), history: new(history), warnings: new(warningLog)}
+	return &Reporter{config: config, began: time.Now(), journal: journal.New(maxSampled), history: new(history),
+		warnings: new(warningLog), watched: new(watched)}
 }
 
 // Watch returns a copy of c in which r observes every kind and serves reports on the
