@@ -70,7 +70,7 @@ func printResult(term *terminal, r *suite.Result, raceSkipReason string) error {
 	return printFirstFailure(term, r)
 }
 
-// printFirstFailure prints the report of the test that best explains r's failures, and the likely misconception.
+// printFirstFailure prints the report of the test that best explains r's failures, and a question to think about.
 func printFirstFailure(term *terminal, r *suite.Result) error {
 	first := misconception.Evidence(r)
 	if first == nil {
@@ -88,7 +88,7 @@ func printFirstFailure(term *terminal, r *suite.Result) error {
 	if err != nil || b == nil {
 		return err
 	}
-	term.printf("\n%s\n%s\n", term.wrap("You may be assuming "+b.Text, ""), term.wrap("Ask yourself: "+b.Question, ""))
+	term.printf("\n%s\n", term.wrap("Ask yourself: "+b.Question, "")) // a run can't show what the learner believes, so b.Text is omitted
 	return nil
 }
 

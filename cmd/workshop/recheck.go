@@ -3,6 +3,7 @@ package main
 import (
 	"context"
 	"fmt"
+	"slices"
 
 	"github.com/protocluster/workshop/cmd/workshop/internal/course"
 	"github.com/protocluster/workshop/cmd/workshop/internal/suite"
@@ -26,9 +27,30 @@ func (rn *runner) recheck(ctx context.Context) error {
 	if err != nil || len(stale) == 0 {
 		return nil //nolint:nilerr // the command itself reports unreadable files
 	}
-	const notice = "The workshop has been updated. Rechecking the exercises you solved, which can take a few minutes…"
+	const notice = "The workshop has been updated. Rechecking the exercises you solved, which can take a few minutes. " +
+		"If you press Ctrl-C, the next command continues from there."
 	fmt.Fprintln(rn.term.stderr, rn.term.wrap(notice, ""))
-	all, err := rn.grade(ctx, stale)
+	done := 0
+	for batch := range slices.Chunk(stale, recheckBatch) {
+		if ctx.Err() != nil {
+			break
+		}
+		rn.recheckSome(ctx, batch)
+		done += len(batch)
+		if ctx.Err() == nil {
+			fmt.Fprintf(rn.term.stderr, "%s %d of %d rechecked, up to %s\n", bar(done, len(stale)), done, len(stale), batch[len(batch)-1].ID)
+		}
+	}
+	return ctx.Err()
+}
+
+// recheckBatch is the number of exercises that recheck runs together. It saves the results and prints its
+// progress after each batch.
+const recheckBatch = 3
+
+// recheckSome reruns solved exercises, and warns about those that no longer pass.
+func (rn *runner) recheckSome(ctx context.Context, exercises []*course.Exercise) {
+	all, err := rn.grade(ctx, exercises)
 	if err != nil && ctx.Err() == nil {
 		fmt.Fprintln(rn.term.stderr, err)
 	}
@@ -39,7 +61,6 @@ func (rn *runner) recheck(ctx context.Context) error {
 			fmt.Fprintf(rn.term.stderr, "%s %s no longer passes with the updated tests. Run: go tool workshop test %[1]s\n", g.ID, g.Title)
 		}
 	}
-	return ctx.Err()
 }
 
 // recheckStages reruns the stages before e, which share its code. It reports those that

@@ -65,6 +65,9 @@ const maxLocations = 3
 // passed.
 func Of(r *suite.Result) *Diagnosis {
 	v := classify(r)
+	if v != nil && v.Kind == Race && slices.ContainsFunc(v.Where, readInLiteral.MatchString) {
+		v.Message += " " + lateRead
+	}
 	if v != nil && len(v.Where) > maxLocations {
 		v.Where = v.Where[:maxLocations]
 	}
