@@ -49,8 +49,11 @@ func (r *fixture) greeting(name string, reply any, err error) first.Greeting {
 	r.t.Helper()
 	r.s.Need(err, story.Failure{
 		Misconception: "answers-nobody",
-		Happened:      fmt.Sprintf("%s sent a Hello and received no reply within a second.", name), Got: "no reply", Want: "a Greeting",
-		Lesson: "Receive has no return value. How does an actor send a reply?", Read: "the-reply",
+		Happened:      fmt.Sprintf("%s sent a Hello and received no reply within a second.", name),
+		Got:           "no reply", Want: "a Greeting",
+		Lesson: "Every Hello needs a reply. Check that a case matches the value first.Hello, not a pointer, and that it calls " +
+			"ctx.Respond.",
+		Read: "the-reply",
 	})
 	greeting, ok := reply.(first.Greeting)
 	if ok && greeting == (first.Greeting{}) {
@@ -167,8 +170,11 @@ func TestGreeter_ConcurrentCallers(t *testing.T) {
 		for i, number := range numbers {
 			if number != numbers[0]+i {
 				s.Fatal(story.Failure{
-					Happened: "Fifty guests sent a Hello concurrently.", Got: fmt.Sprint(numbers), Want: "fifty consecutive numbers",
-					Lesson: "Receive handles one message at a time, so updates can't interleave unless you move the work to another goroutine.", Read: "counting-greetings",
+					Happened: "Fifty guests sent a Hello concurrently.",
+					Got:      fmt.Sprint(numbers), Want: "fifty consecutive numbers",
+					Lesson: "Each guest must get a different number. Check that Receive updates the count itself, not in another " +
+						"goroutine.",
+					Read: "counting-greetings",
 				})
 			}
 		}

@@ -41,8 +41,11 @@ func (w *fixture) ask(bank *actor.PID, message any, f story.Failure) any {
 	reply, err := w.system.Ask(ctx, bank, message)
 	if f.Happened == "" {
 		f = story.Failure{
-			Happened: fmt.Sprintf("A bank received %T and did not reply within a second.", message), Got: "no reply", Want: "a reply",
-			Lesson: "Reply to every Add and Counts with ctx.Respond. The messages are values, so a case for *Add never matches.", Read: "what-to-write",
+			Happened: fmt.Sprintf("A bank received %T and did not reply within a second.", message),
+			Got:      "no reply", Want: "a reply",
+			Lesson: "Every Add and Counts needs a reply from ctx.Respond. Check that each has a case for a value, not a pointer, " +
+				"and that the handler doesn't panic or block.",
+			Read: "what-to-write",
 		}
 	}
 	w.s.Need(err, f)
@@ -113,8 +116,10 @@ func TestAdd_NoLostUpdates(t *testing.T) {
 		people.Wait()
 		if got := w.add(bank, "tea", 0) - before; got != 3000 {
 			s.Fatal(story.Failure{
-				Happened: "Fifty senders each added 3 to tea twenty times.", Got: got, Want: 3000,
-				Lesson: "An actor handles one message at a time, so no update can be lost as long as Receive does the work itself.", Read: "private-state",
+				Happened: "Fifty senders each added 3 to tea twenty times.",
+				Got:      got, Want: 3000,
+				Lesson: "Every Add must count once. Check that Receive stores the new value itself, not in another goroutine.",
+				Read:   "private-state",
 			})
 		}
 	})
@@ -215,7 +220,8 @@ func TestPour_MovesAllCounters(t *testing.T) {
 		if len(left) == 0 && maps.Equal(got, want) {
 			again := w.ask(from, counter.Add{Name: "milk", N: 1}, story.Failure{
 				Happened: "After Pour emptied a bank, the test added 1 to milk, and the bank did not reply.",
-				Lesson:   "An emptied bank must still work. Writing to a nil map panics.", Read: "pour",
+				Lesson:   "An emptied bank must still reply. Check whether Pour leaves a nil map, because writing to one panics.",
+				Read:     "pour",
 			})
 			s.Note("", "adding 1 to milk in the emptied bank returns %v", again)
 			if again != 1 {
@@ -278,7 +284,9 @@ func TestPour_MutualPourDoesNotDeadlock(t *testing.T) {
 			Misconception: "locks-and-asks",
 			Happened:      "Two banks were told to pour into each other, then one of them was asked for its counts.",
 			Got:           "no reply within a second", Want: "its counts",
-			Lesson: "An actor can't handle messages while it waits for a reply. If two actors wait for each other, they deadlock.", Read: "avoiding-deadlock",
+			Lesson: "The bank must keep replying. Check whether Pour waits for the other bank: two actors that wait for each " +
+				"other deadlock.",
+			Read: "avoiding-deadlock",
 		}
 		begin := time.Now()
 		w.counts(one, f)

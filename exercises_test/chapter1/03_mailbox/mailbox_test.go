@@ -57,7 +57,9 @@ func drain(s *story.Story, m *mailbox.Mailbox) []any {
 		})
 	}, story.Failure{
 		Happened: "The mailbox is closed, but Run did not return.",
-		Lesson:   "How does Run find out that no more messages will arrive?", Read: "handling-messages",
+		Lesson: "Run must return once the mailbox is closed and empty. Check that Close wakes a Run that is waiting, and that Run " +
+			"then leaves its loop.",
+		Read: "handling-messages",
 	})
 	mu.Lock()
 	defer mu.Unlock()
@@ -100,8 +102,11 @@ func TestRun_HandlesNilMessage(t *testing.T) {
 	if got := run(s, m); !slices.Equal(got, want) {
 		s.Fatal(story.Failure{
 			Misconception: "nil-is-the-end",
-			Happened:      "Three messages were posted, and the second was nil.", Got: got, Want: want,
-			Lesson: "Post accepted nil, so Run must handle it. How else can Run tell that the mailbox is closed?", Read: "handling-messages",
+			Happened:      "Three messages were posted, and the second was nil.",
+			Got:           got, Want: want,
+			Lesson:    "Post accepted nil, so Run must handle it. How else can Run tell that the mailbox is closed?",
+			Otherwise: "Run must handle every accepted message once, in order, whatever its value.",
+			Read:      "handling-messages",
 		}.If(len(got) > 0 && !slices.Contains(got, nil)))
 	}
 }
@@ -128,7 +133,12 @@ func TestRun_HandlesOneAtATime(t *testing.T) {
 			}
 			running.Add(-1)
 		})
-	}, story.Failure{Happened: "The mailbox is closed, but Run did not return.", Lesson: "How does Run find out that no more messages will arrive?", Read: "handling-messages"})
+	}, story.Failure{
+		Happened: "The mailbox is closed, but Run did not return.",
+		Lesson: "Run must return once the mailbox is closed and empty. Check that Close wakes a Run that is waiting, and that Run " +
+			"then leaves its loop.",
+		Read: "handling-messages",
+	})
 	if most.Load() > 1 {
 		s.Fatal(story.Failure{
 			Misconception: "a-goroutine-for-each",
@@ -165,7 +175,9 @@ func TestRun_DoesNotPoll(t *testing.T) {
 			s.Fatal(story.Failure{
 				Misconception: "looks-now-and-then",
 				Happened:      "A message was posted to an idle mailbox and was not handled immediately.",
-				Lesson:        "Don't poll. Post should wake Run, for example through a channel or a sync.Cond.", Read: "handling-messages",
+				Lesson: "A waiting Run must handle a new message without any delay. Check that Post wakes it, for example through " +
+					"a channel or a sync.Cond.",
+				Read: "handling-messages",
 			})
 		}
 	})
@@ -189,13 +201,15 @@ func TestPost_ReturnsErrFull(t *testing.T) {
 	f := story.Failure{
 		Happened: "A fourth message was posted to a mailbox that already held its limit of three.",
 		Got:      fmt.Sprintf("%v, and Run handled %v", err, got), Want: "mailbox: full, and Run handled [1 2 3]",
-		Lesson: "An error is backpressure: it lets the sender react. A silently dropped message doesn't.", Read: "backpressure",
+		Lesson: "At the limit, Post must return ErrFull and queue nothing. Run must still handle the three messages that were " +
+			"accepted.",
+		Read: "backpressure",
 	}
 	handled := slices.Contains(got, any(4))
 	switch {
 	case err == nil && !handled && len(got) == 3:
 		f.Misconception = "drops-without-a-word"
-	case errors.Is(err, mailbox.ErrFull) && !handled && len(got) == 3:
+	case s.Is(err, mailbox.ErrFull) && !handled && len(got) == 3:
 		return
 	}
 	s.Fatal(f)
@@ -219,7 +233,9 @@ func TestPost_RejectedMessageTakesNoRoom(t *testing.T) {
 	s.Need(retry, story.Failure{
 		Misconception: "rejected-still-counts",
 		Happened:      "A full mailbox rejected two messages. After the queue had emptied, it rejected the retry too.",
-		Lesson:        "Only queued messages count toward the limit. Does a rejected message change your count?", Read: "backpressure",
+		Lesson:        "Only queued messages count toward the limit. Does a rejected message change your count?",
+		Otherwise:     "Post must return ErrFull while the queue is at its limit, and accept messages again once it has room.",
+		Read:          "backpressure",
 	}.If(errors.Is(first, mailbox.ErrFull) && errors.Is(retry, mailbox.ErrFull)))
 }
 
@@ -248,7 +264,8 @@ func TestPost_LimitExcludesCurrentMessage(t *testing.T) {
 		var err error
 		s.Returns(func() { err = m.Post(n) }, story.Failure{
 			Happened: "Post blocked while a handler was running.",
-			Lesson:   "Don't hold a lock that Post needs while you call the handler.", Read: "posting-a-message",
+			Lesson:   "Post must never block. Check whether Run holds a lock that Post needs while it calls the handler.",
+			Read:     "posting-a-message",
 		})
 		s.Note("", "Post(%d): %v", n, err)
 		if err != nil {
@@ -258,20 +275,29 @@ func TestPost_LimitExcludesCurrentMessage(t *testing.T) {
 					"that makes four queued messages, which is within the limit.",
 				Got: fmt.Sprintf("Post(%d): %v", n, err), Want: "no error",
 				Lesson: "A message that is being handled is no longer queued. Otherwise, with a limit of one, a " +
-					"handler could never post to its own mailbox.", Read: "backpressure",
+					"handler could never post to its own mailbox.",
+				Otherwise: "Post must accept a message while fewer messages than the limit are waiting. The one being handled " +
+					"doesn't count.",
+				Read: "backpressure",
 			}.If(n == 5 && errors.Is(err, mailbox.ErrFull)))
 		}
 	}
 	unblock()
 	mustClose(s, m)
 	s.Returns(func() { <-ran }, story.Failure{
-		Happened: "The mailbox is closed, but Run did not return.", Lesson: "How does Run find out that no more messages will arrive?", Read: "handling-messages",
+		Happened: "The mailbox is closed, but Run did not return.",
+		Lesson: "Run must return once the mailbox is closed and empty. Check that Close wakes a Run that is waiting, and that Run " +
+			"then leaves its loop.",
+		Read: "handling-messages",
 	})
 	if want := []any{1, 2, 3, 4, 5}; !slices.Equal(handled, want) {
 		s.Fatal(story.Failure{
 			Misconception: "an-emptied-slice-is-another",
-			Happened:      "Messages 4 and 5 were posted while Run was handling earlier messages.", Got: handled, Want: want,
-			Lesson: "A message was overwritten before it was handled. Do two of your slices share a backing array?", Read: "handling-messages",
+			Happened:      "Messages 4 and 5 were posted while Run was handling earlier messages.",
+			Got:           handled, Want: want,
+			Lesson:    "A message was overwritten before it was handled. Do two of your slices share a backing array?",
+			Otherwise: "Run must handle every accepted message once, in the order in which they were posted.",
+			Read:      "handling-messages",
 		}.If(len(handled) == len(want) && !slices.Contains(handled, any(2))))
 	}
 }
@@ -317,7 +343,9 @@ func TestPost_LimitIncludesEveryWaitingMessage(t *testing.T) {
 			Misconception: "takes-a-batch",
 			Happened:      "Post accepted messages 4 and 5 while 2 and 3 were still waiting, which exceeds the limit of three.",
 			Got:           "Post(5): <nil>", Want: mailbox.ErrFull,
-			Lesson: "Did Run take several messages at once? They still count until their handler is called.", Read: "backpressure",
+			Lesson: "A message counts toward the limit until its handler is called. Check the comparison with the limit, and " +
+				"whether Run takes several messages at once.",
+			Read: "backpressure",
 		})
 	}
 }
@@ -339,7 +367,9 @@ func TestPost_FromHandler(t *testing.T) {
 		})
 	}, story.Failure{
 		Happened: "A handler posted to its own mailbox and then closed it, but Run did not return.",
-		Lesson:   "Don't hold a lock that Post needs while you call the handler.", Read: "posting-a-message",
+		Lesson: "A handler may call Post and Close. Check that neither waits for Run, and that Run notices a Close that happened " +
+			"during a handler.",
+		Read: "posting-a-message",
 	})
 	if want := []int{3, 2, 1, 0}; !slices.Equal(got, want) {
 		s.Fatal(story.Failure{
@@ -411,11 +441,14 @@ func TestClose_RejectsLaterPosts(t *testing.T) {
 	m = mailbox.New(1)
 	post(s, m, "first and last")
 	mustClose(s, m)
-	if err := m.Post("late"); !errors.Is(err, mailbox.ErrClosed) {
+	if err := m.Post("late"); !s.Is(err, mailbox.ErrClosed) {
 		s.Fatal(story.Failure{
 			Misconception: "full-comes-first",
-			Happened:      "A message was posted to a mailbox that is both full and closed.", Got: err, Want: mailbox.ErrClosed,
-			Lesson: "ErrFull invites the sender to retry later, but a retry can never succeed on a closed mailbox.", Read: "closing-the-mailbox",
+			Happened:      "A message was posted to a mailbox that is both full and closed.",
+			Got:           err, Want: mailbox.ErrClosed,
+			Lesson:    "ErrFull invites the sender to retry later, but a retry can never succeed on a closed mailbox.",
+			Otherwise: "After Close, Post must return ErrClosed, whether or not the mailbox is full.",
+			Read:      "closing-the-mailbox",
 		}.If(errors.Is(err, mailbox.ErrFull)))
 	}
 }
@@ -467,8 +500,11 @@ func TestClose_ConcurrentWithPost(t *testing.T) {
 				Misconception: "looks-and-then-sends",
 				Happened:      "The mailbox was closed while four senders were posting. Run returned without handling every accepted message.",
 				Got:           fmt.Sprint(got-handled, " left unhandled"), Want: "none",
-				Lesson: "This is a check-then-act race: another goroutine can close the mailbox after you check that " +
-					"it is open and before you queue the message.", Read: "closing-the-mailbox",
+				Lesson: "Run must handle exactly the messages that Post accepted. Check whether Close can run between Post's " +
+					"check and its append, and whether Run can return with messages still queued.",
+				Otherwise: "Run handled more messages than Post accepted. A rejected message must never be handled, and an accepted " +
+					"one only once.",
+				Read: "closing-the-mailbox",
 			}.If(got > handled))
 		}
 	}
@@ -519,9 +555,11 @@ func TestMailbox_ConcurrentSenders(t *testing.T) {
 	}
 	if !slices.Equal(handled, taken) {
 		s.Fatal(story.Failure{
-			Happened: "The mailbox was closed while fifty senders were posting.", Got: fmt.Sprint("handled per sender: ", handled), Want: fmt.Sprint("accepted per sender: ", taken),
-			Lesson: "This is a check-then-act race: another goroutine can close the mailbox after you check that it is " +
-				"open and before you queue the message.", Read: "closing-the-mailbox",
+			Happened: "The mailbox was closed while fifty senders were posting.",
+			Got:      fmt.Sprint("handled per sender: ", handled), Want: fmt.Sprint("accepted per sender: ", taken),
+			Lesson: "Run must handle exactly the messages that Post accepted. Check whether Close can run between Post's check " +
+				"and its append, and whether Run can return with messages still queued.",
+			Read: "closing-the-mailbox",
 		})
 	}
 }

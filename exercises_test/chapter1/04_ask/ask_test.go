@@ -87,7 +87,9 @@ func (d *fakeActor) await(answered <-chan result, f story.Failure) result {
 
 var answered = story.Failure{
 	Happened: "The actor replied, but Ask never returned.",
-	Lesson:   "How does the value passed to Reply reach Ask?", Read: "returning-the-reply",
+	Lesson: "Ask must return as soon as Reply is called. Check that both use the same channel or field, and that a channel was " +
+		"made.",
+	Read: "returning-the-reply",
 }
 
 var stillWaiting = story.Failure{
@@ -157,7 +159,9 @@ func TestAsk_MatchesReplyToCaller(t *testing.T) {
 		noReply := story.Failure{
 			Misconception: "a-question-finds-its-asker",
 			Happened:      "Ann and Bob sent the same message concurrently. The actor replied to both, but one call to Ask never returned.",
-			Lesson:        "How is a reply matched to its request?", Read: "returning-the-reply",
+			Lesson: "Each request needs its own way back to its caller. Check whether the two calls share a channel or a table " +
+				"entry.",
+			Read: "returning-the-reply",
 		}
 		ann, bob := d.await(annWaits, noReply), d.await(bobWaits, noReply)
 		if ann.reply != "Ann has 10" || bob.reply != "Bob has 20" {
@@ -165,7 +169,9 @@ func TestAsk_MatchesReplyToCaller(t *testing.T) {
 				Misconception: "one-channel-for-all",
 				Happened:      "Ann and Bob sent the same message concurrently, and the actor replied to Bob first.",
 				Got:           fmt.Sprintf("Ann received %q, Bob received %q", ann.reply, bob.reply), Want: "each receives their own reply",
-				Lesson: "How is a reply matched to its request?", Read: "returning-the-reply",
+				Lesson:    "How is a reply matched to its request?",
+				Otherwise: "Each call to Ask must return the value that was passed to Reply on its own request.",
+				Read:      "returning-the-reply",
 			}.If(ann.reply == "Bob has 20" || bob.reply == "Ann has 10"))
 		}
 	}
@@ -215,11 +221,14 @@ func TestAsk_ReportsDeadline(t *testing.T) {
 	_, waits := d.startAsk(expiring{ctx}, "is there tea?")
 	s.Note("", "a caller sends a request, and its deadline passes")
 	expire()
-	if got := d.await(waits, stillWaiting); !errors.Is(got.err, context.DeadlineExceeded) {
+	if got := d.await(waits, stillWaiting); !s.Is(got.err, context.DeadlineExceeded) {
 		s.Fatal(story.Failure{
 			Misconception: "done-means-canceled",
-			Happened:      "The deadline of ctx passed before any reply arrived.", Got: got.err, Want: context.DeadlineExceeded,
-			Lesson: "A context can be done for two reasons, and the caller needs to know which. Return ctx.Err().", Read: "timeouts-and-cancellation",
+			Happened:      "The deadline of ctx passed before any reply arrived.",
+			Got:           got.err, Want: context.DeadlineExceeded,
+			Lesson:    "A context can be done for two reasons, and the caller needs to know which. Return ctx.Err().",
+			Otherwise: "When the deadline passes, Ask must return ctx.Err() or an error that wraps it.",
+			Read:      "timeouts-and-cancellation",
 		}.If(errors.Is(got.err, context.Canceled)))
 	}
 }
@@ -238,7 +247,7 @@ func TestAsk_DoesNotPostAfterDeadline(t *testing.T) {
 		Happened:      "Ask blocked, although ctx was already done when it was called.", Lesson: "The caller uses ctx to limit how long it waits.", Read: "timeouts-and-cancellation",
 	})
 	s.Note("", "Ask is called with an expired ctx: %v", got.err)
-	if !errors.Is(got.err, context.DeadlineExceeded) {
+	if !s.Is(got.err, context.DeadlineExceeded) {
 		s.Fatal(story.Failure{Happened: "ctx was already done when Ask was called.", Got: fmt.Sprintf("%v, %v", got.reply, got.err), Want: "ctx.Err()", Lesson: "Return ctx.Err(), or an error that wraps it, so that the caller knows why there is no reply.", Read: "timeouts-and-cancellation"})
 	}
 	if len(d.mail) != 0 {
@@ -259,7 +268,12 @@ func TestAsk_ReturnsCtxErr(t *testing.T) {
 		if errors.Is(err, context.Canceled) {
 			return
 		}
-		f := story.Failure{Happened: "ctx was canceled with a cause " + when + ".", Got: err, Want: context.Canceled, Read: "timeouts-and-cancellation"}
+		f := story.Failure{
+			Happened: "ctx was canceled with a cause " + when + ".",
+			Got:      err, Want: context.Canceled,
+			Otherwise: "When ctx is done, Ask must return ctx.Err() or an error that wraps it.",
+			Read:      "timeouts-and-cancellation",
+		}
 		switch {
 		case errors.Is(err, cause):
 			f.Misconception, f.Lesson = "the-cause-is-the-error", "The cause can be any error. Callers recognize a cancellation by ctx.Err()."
@@ -301,7 +315,7 @@ func TestAsk_ReturnsPostError(t *testing.T) {
 		Lesson:        "If post returns an error, can a reply ever arrive?", Read: "sending-the-request",
 	})
 	s.Note("", "the mailbox is closed; Ask returns %v", got.err)
-	if !errors.Is(got.err, closed) {
+	if !s.Is(got.err, closed) {
 		s.Fatal(story.Failure{Happened: "The mailbox rejected the request.", Got: got.err, Want: closed, Lesson: "The caller needs the original error to decide whether to retry.", Read: "sending-the-request"})
 	}
 }
@@ -325,8 +339,11 @@ func TestReply_LateReplyIsDropped(t *testing.T) {
 	if got := d.await(waits, answered); got.reply != "no" {
 		s.Fatal(story.Failure{
 			Misconception: "one-channel-for-all",
-			Happened:      "A late reply to one request was returned as the reply to the next.", Got: got.reply, Want: "no",
-			Lesson: "How is a reply matched to its request?", Read: "returning-the-reply",
+			Happened:      "A late reply to one request was returned as the reply to the next.",
+			Got:           got.reply, Want: "no",
+			Lesson:    "How is a reply matched to its request?",
+			Otherwise: "A late reply must not affect the next request, which must get its own reply.",
+			Read:      "returning-the-reply",
 		}.If(got.reply == "yes"))
 	}
 }

@@ -93,8 +93,11 @@ func TestString_IsUnambiguous(t *testing.T) {
 	if one.String() == other.String() {
 		s.Fatal(story.Failure{
 			Misconception: "joins-without-a-mark",
-			Happened:      "Kind a with name bc formats the same as kind ab with name c.", Got: fmt.Sprintf("%q for both", one), Want: "two different strings",
-			Lesson: "Without a separator, Parse can't tell where the kind ends.", Read: "what-to-write",
+			Happened:      "Kind a with name bc formats the same as kind ab with name c.",
+			Got:           fmt.Sprintf("%q for both", one), Want: "two different strings",
+			Lesson:    "Without a separator, Parse can't tell where the kind ends.",
+			Otherwise: "Different identities must have different strings: the kind, a slash and the name.",
+			Read:      "what-to-write",
 		}.If(one.String() == "abc"))
 	}
 }
@@ -106,8 +109,11 @@ func TestString_DoesNotEscape(t *testing.T) {
 	if back, _ := identity.Parse(id.String()); id.String() != want {
 		s.Fatal(story.Failure{
 			Misconception: "escapes-both-ways",
-			Happened:      "The identity with " + describe(id) + " was formatted.", Got: id.String(), Want: want,
-			Lesson: "Your Parse undoes the escaping, but another program's won't. The first slash already makes the string unambiguous.", Read: "no-normalization",
+			Happened:      "The identity with " + describe(id) + " was formatted.",
+			Got:           id.String(), Want: want,
+			Lesson:    "Your Parse undoes the escaping, but another program's won't. The first slash already makes the string unambiguous.",
+			Otherwise: "String must return the kind, a slash and the name, all unchanged.",
+			Read:      "no-normalization",
 		}.If(back == id))
 	}
 }

@@ -52,8 +52,11 @@ func open(t *testing.T, s *story.Story) *world {
 	s.Need(s.Did("Open", err), story.Failure{Happened: "Open failed on a new system.", Lesson: "Return the results of system.SpawnNamed.", Read: "spawning"})
 	if got := w.deposit(5); got != "bank/teller has 5" {
 		f := story.Failure{
-			Happened: "The bank received its first deposit.", Got: got, Want: "bank/teller has 5",
-			Lesson: "Name the actors bank and teller, and spawn the teller with ctx so that it becomes the bank's child.", Read: "spawning",
+			Happened: "The bank received its first deposit.",
+			Got:      got, Want: "bank/teller has 5",
+			Lesson:    "Name the actors bank and teller, and spawn the teller with ctx so that it becomes the bank's child.",
+			Otherwise: "The bank must forward every deposit, with its sender, to one child named teller.",
+			Read:      "spawning",
 		}
 		switch got {
 		case "teller has 5":
@@ -106,8 +109,13 @@ func (w *world) crash(n int) {
 func TestOpen_SpawnsOneTeller(t *testing.T) {
 	story.Bubble(t, "The bank forwards every deposit to the same teller.", func(t *testing.T, s *story.Story) {
 		w := open(t, s)
-		w.expect("bank/teller has 7", "bank/teller has 2", story.Failure{Happened: "The bank received deposits of 5 and 2.", Lesson: "Spawn one teller when the bank starts, and keep its PID.", Read: "spawning"})
-		if _, err := bank.Open(w.System, w.teller, w.vault); !errors.Is(s.Did("Open again", err), actor.ErrNameTaken) {
+		w.expect("bank/teller has 7", "bank/teller has 2", story.Failure{
+			Happened:  "The bank received deposits of 5 and 2.",
+			Lesson:    "Spawn one teller when the bank starts, and keep its PID.",
+			Otherwise: "The bank must forward every deposit, with its sender, to one child named teller.",
+			Read:      "spawning",
+		})
+		if _, err := bank.Open(w.System, w.teller, w.vault); !s.Is(s.Did("Open again", err), actor.ErrNameTaken) {
 			s.Fatal(story.Failure{Happened: "Open was called while a bank was running.", Got: fmt.Sprint(err), Want: actor.ErrNameTaken, Lesson: "Return the error from SpawnNamed.", Read: "spawning"})
 		}
 	})
@@ -120,7 +128,11 @@ func TestSupervisor_ResumesAfterInvalidAmount(t *testing.T) {
 		w.expect("bank/teller has 7", "bank/teller has 2", story.Failure{
 			Misconception: "supervises-itself",
 			Happened:      "The teller had 5, panicked with ErrInvalid, and then received 2.",
-			Lesson:        "The teller was restarted. Is the strategy in the bank's Props, and does Decide use errors.Is?", Read: "supervising",
+			Lesson: "The teller lost its balance, so it was replaced instead of resumed. Check that the strategy is in the bank's " +
+				"Props, and that Decide uses errors.Is.",
+			Otherwise: "After a panic with ErrInvalid, the teller must keep its balance. After any other panic, a new teller must " +
+				"start from 0, up to three times a minute.",
+			Read: "supervising",
 		})
 	})
 }
@@ -132,11 +144,19 @@ func TestSupervisor_RestartsAfterOtherPanics(t *testing.T) {
 		w.expect("bank/teller has 2", "bank/teller has 7", story.Failure{
 			Misconception: "resumes-everything",
 			Happened:      "The teller had 5, panicked three times with a corrupt ledger, and then received 2.",
-			Lesson:        "The teller continued with state that may be corrupt. Only a restart gives it a fresh start.", Read: "supervising",
+			Lesson:        "The teller continued with state that may be corrupt. Only a restart gives it a fresh start.",
+			Otherwise: "After a panic with ErrInvalid, the teller must keep its balance. After any other panic, a new teller must " +
+				"start from 0, up to three times a minute.",
+			Read: "supervising",
 		})
 		<-time.After(20 * time.Second)
 		w.crash(1)
-		w.expect("bank/teller has 2", "ErrClosed", story.Failure{Happened: "The teller panicked again, 65s after its first restart.", Lesson: "Only the restarts of the last minute count. Check Within.", Read: "supervising"})
+		w.expect("bank/teller has 2", "ErrClosed", story.Failure{
+			Happened:  "The teller panicked again, 65s after its first restart.",
+			Lesson:    "Only the restarts of the last minute count. Check Within.",
+			Otherwise: "Only the restarts of the last minute count, so the teller must be restarted and take the deposit.",
+			Read:      "supervising",
+		})
 	})
 }
 
@@ -144,7 +164,13 @@ func TestBank_ClosesWhenTellerStops(t *testing.T) {
 	story.Bubble(t, "A fourth failure in a minute stops the teller, and the bank then replies with ErrClosed.", func(t *testing.T, s *story.Story) {
 		w := open(t, s)
 		w.crash(4)
-		f := story.Failure{Happened: "The teller panicked four times in 45s, and then a deposit arrived.", Got: w.deposit(2), Want: "ErrClosed", Read: "watching"}
+		f := story.Failure{
+			Happened: "The teller panicked four times in 45s, and then a deposit arrived.",
+			Got:      w.deposit(2), Want: "ErrClosed",
+			Otherwise: "After the fourth failure in a minute, the teller must stop, and the bank must reply to each deposit with " +
+				"ErrClosed.",
+			Read: "watching",
+		}
 		switch f = f.If(false); {
 		case f.Got == f.Want:
 			return
@@ -168,7 +194,9 @@ func TestBank_StopsWithVault(t *testing.T) {
 		w.expect("not delivered", "bank/teller has 7", story.Failure{
 			Misconception: "terminated-comes-by-itself",
 			Happened:      "The vault stopped, and then a deposit was sent to the bank.",
-			Lesson:        "The bank is still working. The vault isn't its child, so it must call Watch, and then act on Terminated.", Read: "watching",
+			Lesson:        "The bank is still working. The vault isn't its child, so it must call Watch, and then act on Terminated.",
+			Otherwise:     "When the vault stops, the bank must stop too, so that the deposit is not delivered.",
+			Read:          "watching",
 		})
 	})
 }

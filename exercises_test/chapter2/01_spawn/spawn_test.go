@@ -25,7 +25,9 @@ func TestSpawnNamed_NamesAreScopedToParent(t *testing.T) {
 			Happened:      "bank has a child named teller, and shop tried to spawn a child with the same name.",
 			Got:           outcome(err), Want: "started as shop/teller",
 			Lesson: "A parent shouldn't need to know every name in the system. Only the ID must be unique, and it includes the parent's ID.",
-			Read:   "unique-names",
+			Otherwise: "Children of different parents may have the same name. Each one's ID is its parent's ID, a slash and its " +
+				"name.",
+			Read: "unique-names",
 		}.If(errors.Is(err, actor.ErrNameTaken)))
 	}
 }
@@ -37,8 +39,11 @@ func TestSpawnNamed_RejectsDuplicateName(t *testing.T) {
 	w.mustReject("", "bank", actor.ErrNameTaken, story.Failure{
 		Misconception: "overwrites-the-old-one",
 		Happened:      "A second actor was spawned with the name bank while the first was still running.",
-		Lesson:        "Messages for the first actor now reach a different one, and the first can never be stopped because it is no longer registered.",
-		Read:          "unique-names",
+		Lesson: "An ID must belong to one actor at a time. A second spawn must fail with actor.ErrNameTaken until the first actor " +
+			"has ended.",
+		Otherwise: "The spawn failed with another error. While an actor with that ID is registered, the error must match " +
+			"actor.ErrNameTaken.",
+		Read: "unique-names",
 	})
 	w.start("bank", "teller", "bank/teller")
 	w.mustReject("", "bank/teller", actor.ErrNameTaken, story.Failure{
@@ -46,6 +51,8 @@ func TestSpawnNamed_RejectsDuplicateName(t *testing.T) {
 		Happened:      "bank has a child named teller, and a root actor was then spawned with the name bank/teller.",
 		Lesson: "Both actors have the same ID, so a message could reach either. IDs must be unique across the " +
 			"whole system, not just among siblings.",
+		Otherwise: "The spawn failed with another error. While an actor with that ID is registered, the error must match " +
+			"actor.ErrNameTaken.",
 		Read: "unique-names",
 	})
 }
@@ -59,8 +66,11 @@ func TestSpawnNamed_RejectionChangesNothing(t *testing.T) {
 	if got := w.stopChildren("bank"); got != "bank/teller" {
 		s.Fatal(story.Failure{
 			Misconception: "registers-before-it-checks",
-			Happened:      "A second bank/teller was spawned, and then StopChildren was called for bank.", Got: "Stop called on: " + got, Want: "Stop called on: bank/teller",
-			Lesson: "The rejected actor took the original's place among the children. Check the name before you change anything.", Read: "unique-names",
+			Happened:      "A second bank/teller was spawned, and then StopChildren was called for bank.",
+			Got:           "Stop called on: " + got, Want: "Stop called on: bank/teller",
+			Lesson:    "The rejected actor took the original's place among the children. Check the name before you change anything.",
+			Otherwise: "The second spawn must fail, and StopChildren must then stop the first teller, once.",
+			Read:      "unique-names",
 		}.If(err != nil && strings.Contains(got, "rejected")))
 	}
 }
@@ -78,6 +88,8 @@ func TestSpawnNamed_NameIsReservedUntilEnded(t *testing.T) {
 		Happened:      "bank/teller was told to stop. While it was still saving its accounts, another actor was spawned with its name.",
 		Lesson: "An actor that has been told to stop is still running. If you release its name before Ended, " +
 			"two actors could write to the same file.",
+		Otherwise: "The spawn failed with another error. While an actor with that ID is registered, the error must match " +
+			"actor.ErrNameTaken.",
 		Read: "releasing-a-name",
 	})
 	w.Ended("bank/teller")
@@ -117,8 +129,11 @@ func TestSpawn_UnderParent(t *testing.T) {
 		if got := w.stopChildren("bank"); got != id || !strings.HasPrefix(id, "bank/") {
 			s.Fatal(story.Failure{
 				Misconception: "generated-is-a-root",
-				Happened:      "Spawn started " + id + " with bank as the parent, and then StopChildren was called for bank.", Got: "Stop called on: " + got, Want: "Stop called on the new child of bank",
-				Lesson: "Apart from its name, the actor must be registered just as SpawnNamed would register it.", Read: "generated-names",
+				Happened:      "Spawn started " + id + " with bank as the parent, and then StopChildren was called for bank.",
+				Got:           "Stop called on: " + got, Want: "Stop called on the new child of bank",
+				Lesson:    "Apart from its name, the actor must be registered just as SpawnNamed would register it.",
+				Otherwise: "StopChildren must stop a child that Spawn started, like any other child.",
+				Read:      "generated-names",
 			}.If(!strings.HasPrefix(id, "bank/")))
 		}
 		w.Ended(id)
@@ -153,7 +168,9 @@ func TestSpawn_SkipsTakenNames(t *testing.T) {
 			Misconception: "nobody-else-writes-that",
 			Happened:      "Spawn failed after a caller had chosen the names " + strings.Join(picked, ", ") + " for its own actors.",
 			Got:           err, Want: "started with an unused name",
-			Lesson: "The caller of Spawn didn't choose the name and can't fix the conflict. If a generated name is taken, try the next one.", Read: "generated-names",
+			Lesson:    "The caller of Spawn didn't choose the name and can't fix the conflict. If a generated name is taken, try the next one.",
+			Otherwise: "Spawn must succeed with a name that no running actor has.",
+			Read:      "generated-names",
 		}.If(errors.Is(err, actor.ErrNameTaken)))
 	}
 }
@@ -176,8 +193,11 @@ func TestSpawn_ConcurrentCallsGetUniqueNames(t *testing.T) {
 	slices.Sort(ids)
 	if got, mustReject := len(slices.Compact(ids)), errors.Join(errs...); got != 50 || mustReject != nil {
 		s.Fatal(story.Failure{
-			Happened: "Fifty goroutines called Spawn.", Got: fmt.Sprintf("%d names, error: %v", got, mustReject), Want: "50 names, no error",
-			Lesson: "Two goroutines may generate a name at the same time. Guard the counter with a lock.", Read: "generated-names",
+			Happened: "Fifty goroutines called Spawn.",
+			Got:      fmt.Sprintf("%d names, error: %v", got, mustReject), Want: "50 names, no error",
+			Lesson: "Every call must succeed with a different name. Check that generating a name and registering it are safe for " +
+				"concurrent use.",
+			Read: "generated-names",
 		})
 	}
 }
@@ -208,8 +228,9 @@ func TestSpawnNamed_StartCanSpawnChildren(t *testing.T) {
 				Misconception: "entered-after-the-start",
 				Happened:      "bank spawned a child from within Start.",
 				Got:           fmt.Sprintf("bank: %s; its child: %s", outcome(parentErr), outcome(child)), Want: "both started",
-				Lesson: "Register the actor before you call Start. Otherwise it runs for a while without being in the tree.",
-				Read:   "calling-start-safely",
+				Lesson:    "Register the actor before you call Start. Otherwise it runs for a while without being in the tree.",
+				Otherwise: "An actor must be able to spawn children from within Start, and both spawns must succeed.",
+				Read:      "calling-start-safely",
 			}.If(errors.Is(child, actor.ErrStopped)))
 		}
 	})
@@ -236,8 +257,11 @@ func TestSpawn_StartCanCallBack(t *testing.T) {
 		if got := w.stopChildren("bank"); got != "" {
 			s.Fatal(story.Failure{
 				Misconception: "a-child-after-the-start",
-				Happened:      "A child of bank stopped before its Start returned. Later, StopChildren was called for bank.", Got: "Stop called on: " + got, Want: "no calls to Stop",
-				Lesson: "The stopped actor is still among its parent's children. Add it before you call Start, and remove it in Ended.", Read: "calling-start-safely",
+				Happened:      "A child of bank stopped before its Start returned. Later, StopChildren was called for bank.",
+				Got:           "Stop called on: " + got, Want: "no calls to Stop",
+				Lesson: "StopChildren must skip a child that has ended. Check that Ended removes it from its parent, and that " +
+					"nothing adds it after Start returns.",
+				Read: "calling-start-safely",
 			})
 		}
 	})
@@ -260,7 +284,8 @@ func TestStopChildren_StopsOnlyDirectChildren(t *testing.T) {
 			Got:           "Stop called on: " + got, Want: "Stop called on: bank/north bank/south",
 			Lesson: "An ID prefix doesn't identify an actor's children, so record them explicitly. Leave grandchildren " +
 				"to their own parent, which may need them while it stops.",
-			Read: "children",
+			Otherwise: "StopChildren must call Stop exactly once on each direct child, and on no other actor.",
+			Read:      "children",
 		}.If(strings.Contains(got, "teller") || strings.Contains(got, "west")))
 	}
 	w.Ended("bank2/teller")
@@ -271,8 +296,9 @@ func TestStopChildren_StopsOnlyDirectChildren(t *testing.T) {
 		s.Fatal(story.Failure{
 			Happened: "StopChildren was called for bank again, after bank/south had stopped.",
 			Got:      "Stop called on: " + got, Want: "Stop called on: bank/north",
-			Lesson: "Ended must remove an actor from its parent's children.",
-			Read:   "children",
+			Lesson: "StopChildren must stop exactly the children that are still running. Check what Ended removes from the " +
+				"parent.",
+			Read: "children",
 		})
 	}
 }
@@ -295,8 +321,10 @@ func TestSpawnNamed_IsAtomic(t *testing.T) {
 	}
 	if started := w.starts() - 1; won != 1 || started != 1 {
 		s.Fatal(story.Failure{
-			Happened: "Fifty goroutines each tried to spawn an actor named bank.", Got: fmt.Sprintf("%d succeeded, %d started", won, started), Want: "1 succeeded, 1 started",
-			Lesson: "This is a check-then-act race. Check the name and register it under the same lock.", Read: "unique-names",
+			Happened: "Fifty goroutines each tried to spawn an actor named bank.",
+			Got:      fmt.Sprintf("%d succeeded, %d started", won, started), Want: "1 succeeded, 1 started",
+			Lesson: "Exactly one spawn must succeed and start. Check that the name is checked and registered under the same lock.",
+			Read:   "unique-names",
 		})
 	}
 }
@@ -313,6 +341,7 @@ func TestSpawnNamed_RejectsStoppedParent(t *testing.T) {
 		Misconception: "orphans-children",
 		Happened:      "SpawnNamed was called with bank as the parent, after bank had stopped.",
 		Lesson:        "Children stop with their parent. This one would be an orphan and run until the process exits.",
+		Otherwise:     "The spawn failed with another error. If the parent has stopped, the error must match actor.ErrStopped.",
 		Read:          "children",
 	})
 	f := story.Failure{
@@ -325,7 +354,7 @@ func TestSpawnNamed_RejectsStoppedParent(t *testing.T) {
 	again := func() { _, _ = w.SpawnNamed("", "bank", &process{w: w}) }
 	defer func() { go again() }() // releases a Spawn that is retrying until the parent exists, unless it holds the lock
 	s.Returns(func() { _, err = w.Spawn("bank", &process{w: w}) }, f)
-	if err = s.Did(`Spawn("bank")`, err); !errors.Is(err, actor.ErrStopped) {
+	if err = s.Did(`Spawn("bank")`, err); !s.Is(err, actor.ErrStopped) {
 		f.Misconception, f.Happened, f.Got, f.Want = "", "Spawn was called with bank as the parent, after bank had stopped.", outcome(err), outcome(actor.ErrStopped)
 		f.Lesson = "Spawn must reject a stopped parent, just as SpawnNamed does."
 		s.Fatal(f)

@@ -133,7 +133,7 @@ func (w *world) mustReject(parent, name string, reason error, f story.Failure) {
 	case err != nil && outcome(err) == err.Error():
 		f.Misconception, f.Got, f.Want = "", err, reason
 		f.Lesson = "Rejecting the spawn is correct, but callers use errors.Is to find out why. Return or wrap the error named in the doc comment."
-	case !errors.Is(err, reason):
+	case !w.s.Is(err, reason):
 		f.Got, f.Want = outcome(err), outcome(reason)
 		f = f.If(err == nil)
 	case w.starts() != before:

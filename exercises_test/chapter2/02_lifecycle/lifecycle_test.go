@@ -1,7 +1,6 @@
 package lifecycle_test
 
 import (
-	"errors"
 	"fmt"
 	"math/rand/v2"
 	"slices"
@@ -21,7 +20,12 @@ func TestStart_StartedComesFirst(t *testing.T) {
 	h := newHost(s)
 	h.begin()
 	h.run()
-	h.expect("Started m1", "m1", story.Failure{Happened: "m1 was queued before the actor started.", Lesson: "Start must pass &actor.Started{} to the actor.", Read: "starting"})
+	h.expect("Started m1", "m1", story.Failure{
+		Happened:  "m1 was queued before the actor started.",
+		Lesson:    "Start must pass &actor.Started{} to the actor.",
+		Otherwise: "Start must deliver *actor.Started once, and Receive must then pass each message to the actor unchanged.",
+		Read:      "starting",
+	})
 }
 
 func TestReceive_PoisonPillWaitsItsTurn(t *testing.T) {
@@ -32,7 +36,13 @@ func TestReceive_PoisonPillWaitsItsTurn(t *testing.T) {
 	h.Post(&actor.PoisonPill{})
 	h.Post(userMessage("m3"))
 	h.run()
-	f := story.Failure{Happened: "The actor was sent m2, a poison pill and m3, in that order.", Lesson: "A poison pill must start the shutdown sequence.", Read: "stop"}
+	f := story.Failure{
+		Happened: "The actor was sent m2, a poison pill and m3, in that order.",
+		Lesson:   "A poison pill must start the shutdown sequence.",
+		Otherwise: "The actor must handle the messages ahead of the pill, and none after it. The pill starts the four steps: " +
+			"Stopping, the children, Stopped and Ended.",
+		Read: "stop",
+	}
 	h.expect("Started m1 m2 Stopping children Stopped host", "Started m1 m2 m3", f)
 	if len(h.rejected) != 1 {
 		f.Misconception, f.Got, f.Want = "a-pill-ends-quietly", "Receive did not return actor.ErrStopped for m3", actor.ErrStopped
@@ -54,6 +64,8 @@ func TestStop_SkipsQueuedMessages(t *testing.T) {
 		Happened:      "m2 and m3 were queued when Stop was called.",
 		Lesson: "Stop is for an actor that must not continue, even with a thousand messages queued. A caller " +
 			"that can wait sends a poison pill instead.",
+		Otherwise: "After Stop, the actor must handle no more messages, and Receive must run the four steps once: Stopping, the " +
+			"children, Stopped and Ended.",
 		Read: "stop",
 	})
 }
@@ -68,14 +80,15 @@ func TestStop_RejectsUnhandledMessages(t *testing.T) {
 	h.run()
 	h.Post(userMessage("m4"))
 	_, _, err := h.next()
-	if got := strings.Join(h.rejected, " "); got != "m2 m3 m4" || !errors.Is(err, actor.ErrStopped) {
+	if got := strings.Join(h.rejected, " "); got != "m2 m3 m4" || !s.Is(err, actor.ErrStopped) {
 		s.Fatal(story.Failure{
 			Misconception: "drops-without-a-word",
 			Happened:      "m2 and m3 were queued when the actor was stopped, and m4 arrived later.",
 			Got:           fmt.Sprintf("rejected: %s; last error: %v", got, err), Want: "rejected: m2 m3 m4; last error: actor.ErrStopped",
 			Lesson: "The sender may be waiting for a reply. Without an error, it waits until it times out and can't " +
 				"tell whether the message was handled.",
-			Read: "rejecting-unhandled-messages",
+			Otherwise: "Receive must return actor.ErrStopped for every message that it doesn't pass to the actor.",
+			Read:      "rejecting-unhandled-messages",
 		}.If(!slices.ContainsFunc(h.log, func(m string) bool { return m == "m2" || m == "m4" })))
 	}
 }
@@ -89,7 +102,10 @@ func TestStop_ChildrenStopBeforeParent(t *testing.T) {
 	h.expect(fullLifecycle, "Started m1", story.Failure{
 		Misconception: "somebody-will-look",
 		Happened:      "An idle actor with children was told to stop.",
-		Lesson:        "Receive is called only when there is a message. If the mailbox is empty, what makes the actor notice the stop?", Read: "stop",
+		Lesson:        "Receive is called only when there is a message. If the mailbox is empty, what makes the actor notice the stop?",
+		Otherwise: "After Stop, the actor must handle no more messages, and Receive must run the four steps once: Stopping, the " +
+			"children, Stopped and Ended.",
+		Read: "stop",
 	})
 }
 
@@ -104,7 +120,11 @@ func TestStop_IsIdempotent(t *testing.T) {
 	h.run()
 	h.stop()
 	h.run()
-	h.expect(fullLifecycle, "", story.Failure{Happened: "An actor received two poison pills, and Stop was called three times.", Read: "stop"})
+	h.expect(fullLifecycle, "", story.Failure{
+		Happened:  "An actor received two poison pills, and Stop was called three times.",
+		Otherwise: "However often an actor is stopped, the four steps must run once: Stopping, the children, Stopped and Ended.",
+		Read:      "stop",
+	})
 }
 
 func TestStop_FinishesCurrentMessage(t *testing.T) {
@@ -129,7 +149,13 @@ func TestStop_FinishesCurrentMessage(t *testing.T) {
 			Read: "stop",
 		})
 	}
-	h.expect("Started m1 last Stopping children Stopped host", "Started m1 last", story.Failure{Happened: "An actor called Stop while handling the message \"last\".", Lesson: "The actor must stop once that handler returns.", Read: "stop"})
+	h.expect("Started m1 last Stopping children Stopped host", "Started m1 last", story.Failure{
+		Happened: "An actor called Stop while handling the message \"last\".",
+		Lesson:   "The actor must stop once that handler returns.",
+		Otherwise: "After Stop, the actor must handle no more messages, and Receive must run the four steps once: Stopping, the " +
+			"children, Stopped and Ended.",
+		Read: "stop",
+	})
 }
 
 func TestStop_LeavesShutdownToReceive(t *testing.T) {
@@ -140,7 +166,9 @@ func TestStop_LeavesShutdownToReceive(t *testing.T) {
 	h.expect("Started m1", fullLifecycle, story.Failure{
 		Misconception: "idle-stops-at-once",
 		Happened:      "Stop was called on an idle actor, and Receive has not been called since.",
-		Lesson:        "Stop ran the actor's handlers on the caller's goroutine, and made the caller wait for them. Leave that to Receive.", Read: "stop",
+		Lesson:        "Stop ran the actor's handlers on the caller's goroutine, and made the caller wait for them. Leave that to Receive.",
+		Otherwise:     "Stop must only record the request. The actor must handle nothing until the next call to Receive.",
+		Read:          "stop",
 	})
 }
 
@@ -156,7 +184,10 @@ func TestStop_BeforeStart(t *testing.T) {
 	h.expect("Started Stopping children Stopped host", "Started m1", story.Failure{
 		Misconception: "start-comes-before-stop",
 		Happened:      "Stop was called before Start.",
-		Lesson:        "Another goroutine may call Stop at any time. Does Start overwrite the request?", Read: "stop",
+		Lesson:        "Another goroutine may call Stop at any time. Does Start overwrite the request?",
+		Otherwise: "An actor that is stopped before it starts must still handle Started, and then shut down without handling any " +
+			"message.",
+		Read: "stop",
 	})
 }
 
@@ -185,9 +216,10 @@ func TestStop_ConcurrentCalls(t *testing.T) {
 		if !strings.HasSuffix(log, " Stopping children Stopped host") || strings.Count(log, "Stop") != 2 || handled+len(h.rejected) != messages {
 			s.Fatal(story.Failure{
 				Happened: "Five goroutines stopped an actor that had twenty messages queued.",
-				Got:      fmt.Sprintf("%d handled, %d rejected, ending with: %s", handled, len(h.rejected), log[strings.LastIndex(log, "x"):]),
-				Want:     "20 in total, ending with Stopping children Stopped host",
-				Lesson:   "Other goroutines call Stop while the actor is running, so any state that Stop shares with Receive must be synchronized.", Read: "stop",
+				Got:      fmt.Sprintf("%d handled, %d rejected, ending with: %s", handled, len(h.rejected), log[strings.LastIndex(log, "x"):]), Want: "20 in total, ending with Stopping children Stopped host",
+				Lesson: "Each message must be handled or rejected once, and the shutdown must run once. Check that the state that " +
+					"Stop shares with Receive is synchronized.",
+				Read: "stop",
 			})
 		}
 	})

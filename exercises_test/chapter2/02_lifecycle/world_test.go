@@ -119,6 +119,8 @@ func (h *host) run() {
 
 // mistakes holds the misconceptions that a wrong log reveals. The first match applies.
 var mistakes = []struct{ symptom, misconception, read, lesson string }{
+	{`(^| )actor\.St`, "", "the-shutdown-sequence", "The actor received a lifecycle message as a value. Send a pointer, such as " +
+		"&actor.Stopping{}: a case for *actor.Stopping doesn't match the value actor.Stopping{}."},
 	{`m1 Started`, "started-waits-its-turn", "starting", "An actor opens files and loads its state in Started, so it isn't ready for m1 before then."},
 	{`PoisonPill`, "", "stop", "Handle the poison pill in Receive instead of passing it to the actor. It arrives as a pointer, *actor.PoisonPill."},
 	{`Stopping.* m\d`, "works-while-it-stops", "the-shutdown-sequence", "An actor saves its state in Stopping, so any work it does after that is lost."},

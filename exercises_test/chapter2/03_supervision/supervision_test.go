@@ -30,8 +30,9 @@ func TestHandle_RestartResetsState(t *testing.T) {
 			Misconception: "keeps-the-old-state",
 			Happened:      "A clerk added 5 and then panicked. After its restart, it was sent 1.",
 			Got:           fmt.Sprintf("%s, sum %d", outcome, c.sum), Want: "restarted, sum 1",
-			Lesson: "The failed instance's state may be corrupt in unknown ways. Only a new instance is known to be good.",
-			Read:   "restarting-a-child",
+			Lesson:    "The failed instance's state may be corrupt in unknown ways. Only a new instance is known to be good.",
+			Otherwise: "After a panic, a new instance from Produce must handle the next message, and Handle must report the restart.",
+			Read:      "restarting-a-child",
 		}.If(c.sum == 6))
 	}
 }
@@ -47,8 +48,9 @@ func TestHandle_DoesNotRetryFailedMessage(t *testing.T) {
 			Misconception: "the-poison-again",
 			Happened:      "A clerk received a message that always makes it panic.",
 			Got:           fmt.Sprintf("%d attempts; %s", booms, outcome), Want: "1 attempt; restarted",
-			Lesson: "A poison message would crash the new instance too, and the first attempt may already have had side effects.",
-			Read:   "the-message-that-failed",
+			Lesson:    "A poison message would crash the new instance too, and the first attempt may already have had side effects.",
+			Otherwise: "The message that caused a panic must be handled exactly once, and the child must then be restarted.",
+			Read:      "the-message-that-failed",
 		}.If(booms > 1))
 	}
 }
@@ -62,8 +64,9 @@ func TestHandle_SendsRestartingAndStarted(t *testing.T) {
 		Misconception: "forgets-the-old-one",
 		Happened:      "A clerk panicked and was restarted.",
 		Got:           c.history(), Want: "1:Started 1:boom 1:Restarting 2:Started",
-		Lesson: "The old instance may have a file open. Restarting is its last message and its only chance to clean up.",
-		Read:   "restarting-a-child",
+		Lesson:    "The old instance may have a file open. Restarting is its last message and its only chance to clean up.",
+		Otherwise: "The failed instance must receive Restarting, and then one new instance must receive Started.",
+		Read:      "restarting-a-child",
 	}
 	if f = f.If(f.Got == "1:Started 1:boom 2:Started"); f.Got == "1:Started 1:boom 1:Restarting" && c.made == 2 {
 		f.Misconception = "begins-without-started"
@@ -99,8 +102,9 @@ func TestDecide_StopsAtRestartLimit(t *testing.T) {
 			f := story.Failure{
 				Happened: fmt.Sprintf("The limit is two restarts in 10s, and a clerk failed once a second for %ds.", len(outcome)),
 				Got:      outcome, Want: "[restarted restarted stopped]",
-				Lesson: "The limit takes effect too late. A child that has already been restarted twice must not be restarted again.",
-				Read:   "the-restart-limit",
+				Lesson: "The child must be restarted twice and stopped at its third failure. Check the comparison with " +
+					"MaxRestarts, and which restarts you count.",
+				Read: "the-restart-limit",
 			}
 			if outcome[len(outcome)-1] == "restarted" {
 				f.Misconception = "restarts-are-not-stored"
@@ -114,8 +118,9 @@ func TestDecide_StopsAtRestartLimit(t *testing.T) {
 				Misconception: "one-too-few",
 				Happened:      "The limit is two restarts in 10s, and a clerk failed three times in 3s.",
 				Got:           got, Want: want,
-				Lesson: "The limit counts restarts, not failures. The second failure causes the second restart, which is allowed.",
-				Read:   "the-restart-limit",
+				Lesson:    "The limit counts restarts, not failures. The second failure causes the second restart, which is allowed.",
+				Otherwise: "A child must be restarted MaxRestarts times within the window, and stopped at the next failure.",
+				Read:      "the-restart-limit",
 			}.If(outcome[0] == "restarted" && outcome[1] == "stopped"))
 		}
 	})
@@ -132,8 +137,11 @@ func TestDecide_UsesStrategyLimits(t *testing.T) {
 		if c.made != 5 {
 			s.Fatal(story.Failure{
 				Misconception: "the-window-is-ten-seconds",
-				Happened:      "The limit is four restarts in an hour, and a clerk failed five times in five minutes.", Got: fmt.Sprint(c.made-1, " restarts"), Want: "4 restarts",
-				Lesson: "The fifth failure exceeds the limit. Does your code use the strategy's MaxRestarts and Within?", Read: "the-restart-limit",
+				Happened:      "The limit is four restarts in an hour, and a clerk failed five times in five minutes.",
+				Got:           fmt.Sprint(c.made-1, " restarts"), Want: "4 restarts",
+				Lesson:    "The fifth failure exceeds the limit. Does your code use the strategy's MaxRestarts and Within?",
+				Otherwise: "A child must be restarted MaxRestarts times within the window, and stopped at the next failure.",
+				Read:      "the-restart-limit",
 			}.If(c.made == 6))
 		}
 	})
@@ -153,8 +161,9 @@ func TestDecide_UsesSlidingWindow(t *testing.T) {
 				Misconception: "a-window-that-stands",
 				Happened:      "The limit is two restarts in 10s. A clerk failed at 0s, 8s, 11s and 12s.",
 				Got:           got, Want: want,
-				Lesson: "At 11s, the last 10s contain only the restart at 8s. At 12s they contain two, at 8s and 11s, so a third is not allowed.",
-				Read:   "the-restart-limit",
+				Lesson:    "At 11s, the last 10s contain only the restart at 8s. At 12s they contain two, at 8s and 11s, so a third is not allowed.",
+				Otherwise: "Restart a child only if it has had fewer than MaxRestarts restarts in the last Within.",
+				Read:      "the-restart-limit",
 			}.If(got == "[restarted restarted restarted restarted]"))
 		}
 	})
@@ -171,8 +180,9 @@ func TestDecide_OldRestartsExpire(t *testing.T) {
 					Misconception: "counts-for-ever",
 					Happened:      fmt.Sprintf("The limit is two restarts in 10s. A clerk failed every 6s, and this was failure %d.", n+1),
 					Got:           outcome, Want: "restarted",
-					Lesson: "The limit exists to break a crash loop. A child that has run for a while has recovered, so old restarts must expire.",
-					Read:   "the-restart-limit",
+					Lesson:    "The limit exists to break a crash loop. A child that has run for a while has recovered, so old restarts must expire.",
+					Otherwise: "This child never had two restarts in the 10s before a failure, so it must be restarted.",
+					Read:      "the-restart-limit",
 				}.If(n > 1 && outcome == "stopped"))
 			}
 		}
@@ -194,8 +204,9 @@ func TestDecide_LimitIsPerChild(t *testing.T) {
 				Misconception: "one-limit-for-all",
 				Happened:      "The limit is two restarts in 10s per child. north was restarted twice, and then south failed for the first time.",
 				Got:           "south was " + outcome, Want: "restarted",
-				Lesson: "Among a hundred children, one may fail every second without any of them being in a crash loop.",
-				Read:   "the-restart-limit",
+				Lesson:    "Among a hundred children, one may fail every second without any of them being in a crash loop.",
+				Otherwise: "Each child has its own count of restarts, so a first failure must lead to a restart.",
+				Read:      "the-restart-limit",
 			}.If(outcome == "stopped"))
 		}
 	})
@@ -223,7 +234,9 @@ func TestDecide_OnlyRestartsCount(t *testing.T) {
 				Happened:      fmt.Sprintf("The limit is two restarts, and the strategy resumes after a hiccup. This was the clerk's hiccup number %d.", n+1),
 				Got:           outcome, Want: "resumed",
 				Lesson: "Resume means that the failure was harmless. Count only restarts.",
-				Read:   "the-restart-limit",
+				Otherwise: "Decide must return the strategy's directive, unless that is a restart and the child has reached its " +
+					"limit.",
+				Read: "the-restart-limit",
 			}.If(n > 0 && outcome == "stopped"))
 		}
 	}
@@ -232,7 +245,9 @@ func TestDecide_OnlyRestartsCount(t *testing.T) {
 			Misconception: "resumes-count",
 			Happened:      "The limit is two restarts. A clerk was resumed five times, and now needs its first restart.",
 			Got:           d, Want: actor.DirectiveRestart,
-			Lesson: "Resume means that the failure was harmless. Count only restarts.", Read: "the-restart-limit",
+			Lesson:    "Resume means that the failure was harmless. Count only restarts.",
+			Otherwise: "Decide must return the strategy's directive, unless that is a restart and the child has reached its limit.",
+			Read:      "the-restart-limit",
 		}.If(d == actor.DirectiveStop))
 	}
 	if outcome := c.handle(by, "boom"); outcome != "escalated" || c.sum != 5 || c.made != 1 {
@@ -263,7 +278,8 @@ func TestHandle_PanicInStarted(t *testing.T) {
 		Got:           c.handle(by, "boom"), Want: "restarted",
 		Lesson: "Whatever broke the first instance, such as a locked file, may break the second too. Recover from " +
 			"panics in every call to the actor's code.",
-		Read: "restarting-a-child",
+		Otherwise: "A panic in Started is another failure, so the child must be restarted again, with a third instance.",
+		Read:      "restarting-a-child",
 	}
 	if f.Got != f.Want || c.made != 3 {
 		f.Got = fmt.Sprintf("%v; %d instances", f.Got, c.made)
@@ -293,7 +309,9 @@ func TestHandle_PanicInRestarting(t *testing.T) {
 			Happened:      "A clerk panicked, then panicked again while handling Restarting.",
 			Got:           fmt.Sprintf("%s; %d instances", outcome, c.made), Want: "restarted; 2 instances",
 			Lesson: "An instance that has already failed may fail again. Recover from panics in every call to the actor's code.",
-			Read:   "restarting-a-child",
+			Otherwise: "A panic in Restarting must change nothing: the child gets one new instance, and Handle returns the message's " +
+				"error.",
+			Read: "restarting-a-child",
 		}.If(c.crashed))
 	}
 	if outcome := c.handle(by, "boom"); outcome != "restarted" || !strings.Contains(c.reason.Error(), "boom") {
@@ -301,7 +319,10 @@ func TestHandle_PanicInRestarting(t *testing.T) {
 			Misconception: "restarting-is-a-failure",
 			Happened:      "The limit is two restarts. A clerk failed twice, and each time it also panicked in Restarting.",
 			Got:           fmt.Sprintf("%s: %v", outcome, c.reason), Want: "restarted, with the error boom",
-			Lesson: "The instance is being replaced anyway, so ignore a panic in Restarting. Don't count it or report it.", Read: "restarting-a-child",
+			Lesson: "The instance is being replaced anyway, so ignore a panic in Restarting. Don't count it or report it.",
+			Otherwise: "A panic in Restarting must change nothing: the child gets one new instance, and Handle returns the message's " +
+				"error.",
+			Read: "restarting-a-child",
 		}.If(c.made == 2 || c.reason != nil && outcome == "restarted"))
 	}
 }
@@ -317,7 +338,9 @@ func TestHandle_ReturnsOriginalError(t *testing.T) {
 			Misconception: "started-without-a-net",
 			Happened:      "A clerk panicked on a message, and the next instance panicked in Started.",
 			Got:           outcome, Want: "restarted, with the message's error",
-			Lesson: "Recover from panics in every call to the actor's code.", Read: "restarting-a-child",
+			Lesson:    "Recover from panics in every call to the actor's code.",
+			Otherwise: "Handle must restart the child until an instance starts, and return the error from the message that failed.",
+			Read:      "restarting-a-child",
 		}.If(c.crashed))
 	}
 	if !strings.Contains(c.reason.Error(), "boom") {
@@ -325,7 +348,9 @@ func TestHandle_ReturnsOriginalError(t *testing.T) {
 			Misconception: "the-last-reason-counts",
 			Happened:      `A clerk panicked with "boom", and the next instance panicked in Started with "the file is locked".`,
 			Got:           c.reason, Want: "the message's error, boom",
-			Lesson: "The sender needs to know why its own message failed. The new instance's error is only for Decide.", Read: "the-message-that-failed",
+			Lesson:    "The sender needs to know why its own message failed. The new instance's error is only for Decide.",
+			Otherwise: "Handle must restart the child until an instance starts, and return the error from the message that failed.",
+			Read:      "the-message-that-failed",
 		}.If(strings.Contains(c.reason.Error(), "locked")))
 	}
 }
@@ -375,7 +400,13 @@ func TestHandle_ConcurrentFailures(t *testing.T) {
 	}
 	all.Wait()
 	if i := slices.IndexFunc(outcome, func(b string) bool { return b != "restarted" }); i >= 0 {
-		s.Fatal(story.Failure{Happened: "Twenty clerks each failed twice, concurrently.", Got: "one was " + outcome[i], Want: "all restarted", Lesson: "Each child runs on its own goroutine, so the Supervisor's state must be synchronized.", Read: "choosing-a-directive"})
+		s.Fatal(story.Failure{
+			Happened: "Twenty clerks each failed twice, concurrently.",
+			Got:      "one was " + outcome[i], Want: "all restarted",
+			Lesson: "Each child has its own limit, so all of them must be restarted. Check that the Supervisor counts per child, " +
+				"and that its state is synchronized.",
+			Read: "choosing-a-directive",
+		})
 	}
 }
 

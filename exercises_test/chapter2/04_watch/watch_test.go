@@ -1,7 +1,6 @@
 package watch_test
 
 import (
-	"errors"
 	"fmt"
 	"math/rand/v2"
 	"sync"
@@ -25,14 +24,23 @@ func TestWatch_NotifiesAfterStopped(t *testing.T) {
 	})
 	w.handled("worker", &actor.Stopped{})
 	w.expect("boss", "worker", story.Failure{
-		Happened: "worker has stopped.", Lesson: "Notify the watchers when Handled is called with an *actor.Stopped. Which type does your code check for?", Read: "when-an-actor-has-stopped",
+		Happened: "worker has stopped.",
+		Lesson: "Watchers must be notified when Handled is called with an *actor.Stopped. Check the type that you match, that " +
+			"Watch stores the watcher, and that Wants accepts the notification.",
+		Otherwise: "The watcher received other notifications than the expected ones. Each watch must produce exactly one, which " +
+			"names the actor that stopped.",
+		Read: "when-an-actor-has-stopped",
 	})
 
 	w.respawn("worker")
 	w.watch("boss", "worker")
 	w.end("worker")
 	w.expect("boss", "worker", story.Failure{
-		Happened: "boss also watched the second worker, which then stopped.", Lesson: "A notification ends the watch, so the watcher must be able to watch a new actor with the same name.", Read: "one-notification-per-stop",
+		Happened: "boss also watched the second worker, which then stopped.",
+		Lesson:   "A notification ends the watch, so the watcher must be able to watch a new actor with the same name.",
+		Otherwise: "The watcher received other notifications than the expected ones. Each watch must produce exactly one, which " +
+			"names the actor that stopped.",
+		Read: "one-notification-per-stop",
 	})
 }
 
@@ -48,7 +56,13 @@ func TestWatch_IgnoresRestart(t *testing.T) {
 		Read:          "when-an-actor-has-stopped",
 	})
 	w.end("worker")
-	w.expect("boss", "worker", story.Failure{Happened: "worker was restarted, and stopped later.", Lesson: "A watch must survive a restart.", Read: "when-an-actor-has-stopped"})
+	w.expect("boss", "worker", story.Failure{
+		Happened: "worker was restarted, and stopped later.",
+		Lesson:   "A watch must survive a restart.",
+		Otherwise: "The watcher received other notifications than the expected ones. Each watch must produce exactly one, which " +
+			"names the actor that stopped.",
+		Read: "when-an-actor-has-stopped",
+	})
 }
 
 func TestWatch_AlreadyStoppedActor(t *testing.T) {
@@ -61,14 +75,18 @@ func TestWatch_AlreadyStoppedActor(t *testing.T) {
 		Misconception: "nothing-for-the-dead",
 		Happened:      "worker stopped just before boss watched it.",
 		Lesson:        "boss can't know that it was too late, and would wait forever for a notification.",
-		Read:          "watching-a-stopped-actor",
+		Otherwise: "The watcher received other notifications than the expected ones. Each watch must produce exactly one, which " +
+			"names the actor that stopped.",
+		Read: "watching-a-stopped-actor",
 	})
 	w.watch("boss", "worker")
 	w.expect("boss", "worker", story.Failure{
 		Misconception: "to-hear-changes-nothing",
 		Happened:      "boss received the notification for worker, and later watched worker again.",
 		Lesson:        "Each new watch of a stopped actor needs a new notification. What state is left over from the previous one?",
-		Read:          "watching-a-stopped-actor",
+		Otherwise: "The watcher received other notifications than the expected ones. Each watch must produce exactly one, which " +
+			"names the actor that stopped.",
+		Read: "watching-a-stopped-actor",
 	})
 }
 
@@ -82,7 +100,9 @@ func TestWatch_IsIdempotent(t *testing.T) {
 	w.expect("boss", "worker", story.Failure{
 		Happened: "boss watched worker twice. After worker stopped, boss watched it again before reading its mailbox.",
 		Lesson:   "Repeating a Watch must not cancel the notification.",
-		Read:     "one-notification-per-stop",
+		Otherwise: "The watcher received other notifications than the expected ones. Each watch must produce exactly one, which " +
+			"names the actor that stopped.",
+		Read: "one-notification-per-stop",
 	})
 }
 
@@ -111,7 +131,9 @@ func TestWatch_NotifiesEveryWatcher(t *testing.T) {
 			Misconception: "the-last-watcher-wins",
 			Happened:      "boss and auditor both watched worker, which then stopped.",
 			Got:           fmt.Sprintf("boss is notified about [%s], and auditor about [%s]", boss, auditor), Want: "[worker] for both",
-			Lesson: "Watchers don't know about each other, so one watch must not replace another.", Read: "watchers",
+			Lesson:    "Watchers don't know about each other, so one watch must not replace another.",
+			Otherwise: "Every watcher must receive exactly one notification when the actor stops.",
+			Read:      "watchers",
 		}.If(boss+auditor == "worker"))
 	}
 }
@@ -129,7 +151,9 @@ func TestUnwatch_DoesNotAffectOtherWatchers(t *testing.T) {
 		Misconception: "unwatch-is-for-all",
 		Happened:      "boss and auditor both watched worker. auditor called Unwatch, and then worker stopped.",
 		Lesson:        "A watch links one watcher to one actor. Unwatch must remove only that link.",
-		Read:          "unwatch",
+		Otherwise: "The watcher received other notifications than the expected ones. Each watch must produce exactly one, which " +
+			"names the actor that stopped.",
+		Read: "unwatch",
 	})
 	w.end("auditor") // must not trip over a stale entry for worker
 }
@@ -144,7 +168,10 @@ func TestUnwatch_KeepsOtherWatches(t *testing.T) {
 	w.expect("boss", "worker", story.Failure{
 		Misconception: "unwatch-ends-every-watch",
 		Happened:      "boss watched two actors. worker stopped, and boss called Unwatch for the other one.",
-		Lesson:        "Each pair of a watcher and a target is a separate watch, with its own notification.", Read: "unwatch",
+		Lesson:        "Each pair of a watcher and a target is a separate watch, with its own notification.",
+		Otherwise: "The watcher received other notifications than the expected ones. Each watch must produce exactly one, which " +
+			"names the actor that stopped.",
+		Read: "unwatch",
 	})
 }
 
@@ -196,7 +223,7 @@ func TestWatch_StoppedWatcherIsNotNotified(t *testing.T) {
 	})
 	w.end("boss")
 	w.Unwatch("boss", "worker")
-	if err := w.Watch("boss", "worker"); !errors.Is(err, actor.ErrStopped) {
+	if err := w.Watch("boss", "worker"); !s.Is(err, actor.ErrStopped) {
 		s.Fatal(story.Failure{Happened: "Watch was called for boss after boss had stopped.", Got: err, Want: actor.ErrStopped, Lesson: "A stopped actor can't receive notifications, so reject the call.", Read: "watchers"})
 	}
 }
@@ -209,14 +236,20 @@ func TestWatch_ReplacementWithSameName(t *testing.T) {
 	w.respawn("worker")
 	w.watch("boss", "worker")
 	w.expect("boss", "worker", story.Failure{
-		Happened: "worker stopped, and boss watched its replacement before reading the first notification.", Lesson: "The notification for the first worker must still be delivered.", Read: "one-notification-per-stop",
+		Happened: "worker stopped, and boss watched its replacement before reading the first notification.",
+		Lesson:   "The notification for the first worker must still be delivered.",
+		Otherwise: "The watcher received other notifications than the expected ones. Each watch must produce exactly one, which " +
+			"names the actor that stopped.",
+		Read: "one-notification-per-stop",
 	})
 	w.end("worker")
 	w.expect("boss", "worker", story.Failure{
 		Misconception: "a-watch-lasts-until-it-is-read",
 		Happened:      "worker stopped, and boss watched its replacement before reading the first notification. Then the replacement stopped too.",
 		Lesson:        "A pending notification is not a watch. What did the second Watch record, and what did reading the first notification remove?",
-		Read:          "one-notification-per-stop",
+		Otherwise: "The watcher received other notifications than the expected ones. Each watch must produce exactly one, which " +
+			"names the actor that stopped.",
+		Read: "one-notification-per-stop",
 	})
 	w.end("boss") // must not trip over a stale entry for worker
 }
@@ -290,7 +323,9 @@ func TestWatch_ConcurrentWithStop(t *testing.T) {
 			s.Fatal(story.Failure{
 				Happened: "Fifty actors watched worker: two before it stopped, one after, and the rest concurrently.",
 				Got:      fmt.Sprintf("%s has %d queued notifications, and Wants accepts %d", id, len(news), wanted), Want: "Wants accepts exactly 1",
-				Lesson: "The actor may stop after you check that it is running and before you add the watcher. Do both under the same lock.", Read: "watching-a-stopped-actor",
+				Lesson: "Each watcher must get exactly one notification. Check that Watch tests for a stop and adds the watcher " +
+					"under the same lock.",
+				Read: "watching-a-stopped-actor",
 			})
 		}
 	}

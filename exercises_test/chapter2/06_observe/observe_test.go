@@ -27,7 +27,9 @@ func TestMiddleware_CountsUserMessages(t *testing.T) {
 			Misconception: "counts-its-own-life",
 			Happened:      "A worker started and was sent three messages.",
 			Lesson:        "Started is not useful work. If you count it, an actor in a crash loop looks busy.",
-			Read:          "counting-messages",
+			Otherwise: "Handled must count each user message once, even if its handler panics, and no lifecycle message. Each panic " +
+				"counts as one failure.",
+			Read: "counting-messages",
 		}, 4)
 	})
 }
@@ -43,7 +45,9 @@ func TestMiddleware_CountsPanics(t *testing.T) {
 			Misconception: "forgets-the-failed",
 			Happened:      "A worker handled one message and panicked on another.",
 			Lesson:        "After a panic in next, only deferred code runs. Failures are what you most need to see, so count in a deferred function.",
-			Read:          "counting-failures",
+			Otherwise: "Handled must count each user message once, even if its handler panics, and no lifecycle message. Each panic " +
+				"counts as one failure.",
+			Read: "counting-failures",
 		}, "1 handled, 0 failed", "1 handled, 1 failed")
 	})
 }
@@ -62,10 +66,11 @@ func TestMiddleware_PropagatesPanics(t *testing.T) {
 				Got:           fmt.Sprint("error: ", err), Want: "an *actor.PanicError",
 				Lesson: "If you recover from the panic, the actor isn't restarted and the caller isn't told. You can " +
 					"count a panic without calling recover.",
-				Read: "counting-failures",
+				Otherwise: "A panic must pass through the middleware unchanged, so that the caller gets an *actor.PanicError.",
+				Read:      "counting-failures",
 			}.If(err == nil || errors.Is(err, context.DeadlineExceeded)))
 		}
-		if reason, _ := failure.Value.(error); !errors.Is(reason, errDeliberate) {
+		if reason, _ := failure.Value.(error); !s.Is(reason, errDeliberate) {
 			s.Fatal(story.Failure{
 				Misconception: "in-other-words",
 				Happened:      "A worker panicked with an error value, which its supervisor uses to choose a directive.",
@@ -96,12 +101,16 @@ func TestMiddleware_CountsPanicInStarted(t *testing.T) {
 			Misconception: "only-what-was-sent-can-fail",
 			Happened:      "A worker panicked in Started, before receiving any user message.",
 			Lesson:        "An actor that can't start fails over and over, and no other metric would show it.",
+			Otherwise:     "Every panic must count as one failure, even in a lifecycle message.",
 			Read:          "counting-failures",
 		}, "0 handled, 0 failed")
 		w.expect(stats.Living, 1, story.Failure{
 			Happened: "A worker panicked in Started, was restarted, and is now running.",
-			Lesson:   "The failed instance still receives Restarting, which decrements Living. Its Started must count, even though it panicked.",
-			Read:     "counting-running-actors",
+			Lesson: "The worker is running, so Living must be 1. Check that Started counts even if it panics, because the failed " +
+				"instance still receives Restarting.",
+			Otherwise: "Living must count each running actor once, from Started until it has handled Stopped. A restart must leave " +
+				"it unchanged.",
+			Read: "counting-running-actors",
 		}.If(stats.Living < 1))
 	})
 }
@@ -118,6 +127,7 @@ func TestMiddleware_PropsCanShareLabel(t *testing.T) {
 			Misconception: "a-sort-has-one-props",
 			Happened:      "Two workers handled three messages in total. Each has its own Props, with middleware for the label worker.",
 			Lesson:        "Middleware is called once per Props. A second call for the same label must add to the existing counts.",
+			Otherwise:     "Read must return the totals of all actors with that label, and of no others.",
 			Read:          "labels",
 		}, 1, 2)
 	})
@@ -134,7 +144,9 @@ func TestMiddleware_RestartDoesNotChangeLiving(t *testing.T) {
 			Misconception: "counts-restarts-twice",
 			Happened:      "Two workers started, and one of them was restarted three times.",
 			Lesson:        "Each instance receives Started once. Which message does an instance receive last when it is replaced?",
-			Read:          "counting-running-actors",
+			Otherwise: "Living must count each running actor once, from Started until it has handled Stopped. A restart must leave " +
+				"it unchanged.",
+			Read: "counting-running-actors",
 		}
 		w.expect(w.read("worker").Living, 2, f, 5)
 		w.stop(other)
@@ -156,6 +168,7 @@ func TestMiddleware_SeparatesLabels(t *testing.T) {
 			Misconception: "all-sorts-in-one",
 			Happened:      "A reader handled one message, and two writers handled one each.",
 			Lesson:        "A single total tells you that something is slow, but not what.",
+			Otherwise:     "Read must return the totals of all actors with that label, and of no others.",
 			Read:          "labels",
 		}, "3 and 3")
 		if _, err := w.Read("nobody"); err == nil {
@@ -182,7 +195,13 @@ func (w *world) stopSlowWorker() {
 	w.s.Note("worker", "takes a minute to start")
 	pid := w.system.Spawn(slow)
 	<-time.After(2 * time.Minute)
-	w.expect(w.read("worker").Living, 1, story.Failure{Happened: "A worker has handled Started.", Lesson: "Count an actor as running when it starts.", Read: "counting-running-actors"})
+	w.expect(w.read("worker").Living, 1, story.Failure{
+		Happened: "A worker has handled Started.",
+		Lesson:   "Count an actor as running when it starts.",
+		Otherwise: "Living must count each running actor once, from Started until it has handled Stopped. A restart must leave it " +
+			"unchanged.",
+		Read: "counting-running-actors",
+	})
 	w.s.Note("", "stops the worker")
 	w.system.Stop(pid)
 	<-time.After(time.Second)
@@ -197,7 +216,9 @@ func TestMiddleware_StoppingActorIsStillLiving(t *testing.T) {
 			Misconception: "stopping-is-the-end",
 			Happened:      "A worker has handled Stopping and is waiting for its child, which takes a minute to stop.",
 			Lesson:        "A parent stops only after its children. If a child never stops, Living is how you find out.",
-			Read:          "counting-running-actors",
+			Otherwise: "Living must count each running actor once, from Started until it has handled Stopped. A restart must leave " +
+				"it unchanged.",
+			Read: "counting-running-actors",
 		}, 0)
 	})
 }
@@ -212,6 +233,7 @@ func TestMiddleware_BusyExcludesLifecycleMessages(t *testing.T) {
 			Misconception: "counts-its-own-life",
 			Happened:      "A worker took a minute to start and later stopped, without receiving any user message.",
 			Lesson:        "Busy and Handled must cover the same messages, so that dividing one by the other gives the average time per message.",
+			Otherwise:     "Handled and Busy must cover exactly the user messages whose handlers have finished, with or without a panic.",
 			Read:          "counting-messages",
 		}.If(stats.Busy > 0 || stats.Handled > 0))
 	})
@@ -229,7 +251,9 @@ func TestMiddleware_BusyIncludesFailedMessages(t *testing.T) {
 		w.expect(w.read("worker").Busy, time.Second, story.Failure{
 			Misconception: "failures-take-no-time",
 			Happened:      "A worker spent a second on a message and then panicked.",
-			Lesson:        "Busy must cover every message that Handled counts. A message that fails slowly keeps the actor busy too.", Read: "counting-messages",
+			Lesson:        "Busy must cover every message that Handled counts. A message that fails slowly keeps the actor busy too.",
+			Otherwise:     "Handled and Busy must cover exactly the user messages whose handlers have finished, with or without a panic.",
+			Read:          "counting-messages",
 		}, time.Duration(0))
 	})
 }
@@ -254,6 +278,7 @@ func TestMiddleware_TimesMessagesIndependently(t *testing.T) {
 			Misconception: "one-clock-for-all",
 			Happened:      "One worker was busy for 10s. During that time, another was busy for 1s.",
 			Lesson:        "All actors with the same Props share one middleware. Declare per-message variables in the innermost function.",
+			Otherwise:     "Handled and Busy must cover exactly the user messages whose handlers have finished, with or without a panic.",
 			Read:          "locking",
 		}, 6*time.Second)
 	})
@@ -277,7 +302,12 @@ func TestMiddleware_DoesNotBlockOtherActors(t *testing.T) {
 		w.system.Send(two, "a")
 		s.Note("", "sends a message to two other workers")
 		s.Settle(blocked)
-		w.expect(w.read("worker").Handled, 2, story.Failure{Happened: "One worker is still busy, and two others have each handled a message.", Lesson: "Count a message only when its handler has finished.", Read: "counting-messages"})
+		w.expect(w.read("worker").Handled, 2, story.Failure{
+			Happened:  "One worker is still busy, and two others have each handled a message.",
+			Lesson:    "Count a message only when its handler has finished.",
+			Otherwise: "Handled and Busy must cover exactly the user messages whose handlers have finished, with or without a panic.",
+			Read:      "counting-messages",
+		})
 	})
 }
 
@@ -342,9 +372,10 @@ func TestMeter_ConcurrentUse(t *testing.T) {
 		done()
 		all.Wait()
 		w.expect(fmt.Sprintf("%d handled, %d lost", w.read("worker").Handled, w.Lost()), "50 handled, 50 lost", story.Failure{
-			Happened: "Fifty workers finished at the same time, while fifty dead letters were published.",
-			Lesson:   "Without synchronization, two concurrent increments can write the same value, and one update is lost.",
-			Read:     "locking",
+			Happened:  "Fifty workers finished at the same time, while fifty dead letters were published.",
+			Lesson:    "Every message and dead letter must count once. Check that concurrent increments are synchronized.",
+			Otherwise: "A count stayed at zero. The middleware must count every handled message, and the meter every dead letter.",
+			Read:      "locking",
 		}.If(w.read("worker").Handled > 0 && w.Lost() > 0))
 	})
 }
@@ -363,10 +394,16 @@ func TestEvent_CountsOnlyDeadLetters(t *testing.T) {
 			Misconception: "every-event-is-a-dead-letter",
 			Happened:      "Two messages were sent to a stopped worker, and one unrelated event was published.",
 			Lesson:        "The event stream carries many types of events, and more may be added. Count only the type you recognize.",
+			Otherwise:     "Lost must return the number of dead letters so far, and count no other event.",
 			Read:          "dead-letters",
 		}, 3)
 		w.system.Send(pid, "much too late")
-		w.expect(w.Lost(), 3, story.Failure{Happened: "A third message was sent to the stopped worker.", Lesson: "Reading the count must not reset it.", Read: "dead-letters"})
+		w.expect(w.Lost(), 3, story.Failure{
+			Happened:  "A third message was sent to the stopped worker.",
+			Lesson:    "Reading the count must not reset it.",
+			Otherwise: "Lost must return the number of dead letters so far, and count no other event.",
+			Read:      "dead-letters",
+		})
 	})
 }
 

@@ -131,7 +131,11 @@ func TestSystem_ManyConcurrentActors(t *testing.T) {
 		all.Wait()
 		for n, fault := range lost {
 			if fault != "" {
-				s.Fatal(story.Failure{Happened: fmt.Sprintf("actor%d %s.", n, fault), Lesson: "This bug appears only with many actors. What state do they share?", Read: "how-the-parts-fit-together"})
+				s.Fatal(story.Failure{
+					Happened: fmt.Sprintf("actor%d %s.", n, fault),
+					Lesson:   "The earlier exercises must also work with many actors at once. Check the state that actors share.",
+					Read:     "how-the-parts-fit-together",
+				})
 			}
 		}
 	})

@@ -53,12 +53,18 @@ func start(t *testing.T, s *story.Story, system *actor.System, config *remote.Co
 	if node != nil {
 		t.Cleanup(func() { _ = node.Stop(ctx) })
 	}
-	s.Need(err, story.Failure{Happened: "Start failed with a valid config.", Lesson: "Keep all the settings of config.", Read: "starting-a-node"})
+	s.Need(err, story.Failure{
+		Happened: "Start failed with a valid config.",
+		Lesson:   "The error above shows what failed. Check that Start keeps all the settings of config.",
+		Read:     "starting-a-node",
+	})
 	if node == nil || system.Address() == "local" {
 		s.Fatal(story.Failure{
 			Misconception: "new-starts-it",
 			Happened:      "Start returned no error, but no node is running.",
-			Lesson:        "remote.New only creates the node. Call its Start method, and return the node.", Read: "starting-a-node",
+			Lesson:        "remote.New only creates the node. Call its Start method, and return the node.",
+			Otherwise:     "Start must return the node that it started, or an error.",
+			Read:          "starting-a-node",
 		}.If(node != nil))
 	}
 	return system
@@ -98,10 +104,18 @@ func TestGreet_AcrossProcesses(t *testing.T) {
 	var address string
 	s.Need(errors.Join(inErr, outErr, server.Start()), story.Failure{Happened: "The test could not run a second process."})
 	_, err := fmt.Fscanln(out, &address)
-	s.Need(err, story.Failure{Happened: "Start failed in the second process.", Lesson: "Keep all the settings of config.", Read: "starting-a-node"})
+	s.Need(err, story.Failure{
+		Happened: "Start failed in the second process.",
+		Lesson:   "The error above shows what failed. Check that Start keeps all the settings of config.",
+		Read:     "starting-a-node",
+	})
 	s.Note("", "a second process hosts the greeter, and the test calls Greet")
 	got, err := greeter.Greet(ctx, client, address, "Ann")
-	f := story.Failure{Happened: "Ann sent a Hello to the second process.", Read: "sending-a-request"}.If(false)
+	f := story.Failure{
+		Happened:  "Ann sent a Hello to the second process.",
+		Otherwise: "Greet must send one Hello with the name to the greeter at the given address, and return its Greeting.",
+		Read:      "sending-a-request",
+	}.If(false)
 	if errors.Is(err, remote.ErrUnknownType) || errors.Is(err, remote.ErrReplyLost) {
 		f.Misconception, f.Read = "registers-only-the-request", "starting-a-node"
 		f.Lesson = "Register both the request and the reply, as values rather than pointers."
@@ -132,7 +146,7 @@ func TestSafeToRetry_NotDelivered(t *testing.T) {
 		client, _ := pair(t, s, 0)
 		ctx, cancel := context.WithTimeout(t.Context(), time.Second)
 		defer cancel()
-		if _, err := greeter.Greet(ctx, client, "127.0.0.1:1", "Ann"); !errors.Is(err, actor.ErrNotDelivered) || !greeter.SafeToRetry(err) {
+		if _, err := greeter.Greet(ctx, client, "127.0.0.1:1", "Ann"); !s.Is(err, actor.ErrNotDelivered) || !greeter.SafeToRetry(err) {
 			s.Fatal(story.Failure{
 				Happened: "Ann sent a Hello to an address where no node is listening.", Got: fmt.Sprintf("SafeToRetry(%v) = %t", err, greeter.SafeToRetry(err)), Want: "true, for an error that matches actor.ErrNotDelivered",
 				Lesson: "Greet must return or wrap the library's error, and SafeToRetry must inspect it with errors.Is.", Read: "when-there-is-no-reply",
@@ -146,7 +160,7 @@ func TestSafeToRetry_UnknownOutcome(t *testing.T) {
 		client, server := pair(t, s, 2*time.Second)
 		f := story.Failure{Happened: "Ann's deadline was one second, and the greeter took two.", Read: "when-there-is-no-reply"}
 		switch err := greet(t, s, client, server.Address()); {
-		case !errors.Is(err, actor.ErrUnknownOutcome):
+		case !s.Is(err, actor.ErrUnknownOutcome):
 			f.Got, f.Want, f.Lesson = fmt.Sprint(err), actor.ErrUnknownOutcome, "Send one request, with the caller's ctx, and return or wrap its error."
 			s.Fatal(f)
 		case greeter.SafeToRetry(err):

@@ -77,7 +77,12 @@ func short(name string) string {
 // encode encodes message and fails the test on an error.
 func encode(s *story.Story, r *codec.Registry, message any) []byte {
 	data, err := r.Encode(message)
-	s.Need(s.Did(fmt.Sprintf("Encode(%v)", message), err), story.Failure{Happened: "Encode rejected a message of a registered type.", Lesson: "Look up the type's name and Codec from the earlier call to Register.", Read: "what-to-write"})
+	s.Need(s.Did(fmt.Sprintf("Encode(%v)", message), err), story.Failure{
+		Happened: "Encode rejected a message of a registered type.",
+		Lesson: "Encode must accept every registered type. Check that Register stores the type under the key that Encode looks " +
+			"up.",
+		Read: "what-to-write",
+	})
 	return data
 }
 
@@ -119,8 +124,11 @@ func TestEncode_RoundTrips(t *testing.T) {
 		got, panicked, err := decode(there, data)
 		if err != nil || panicked != nil || !reflect.DeepEqual(got, message) {
 			s.Fatal(story.Failure{
-				Happened: "A message was encoded on one node and decoded on another.", Got: describe(got, panicked, err), Want: fmt.Sprintf("%#v", message),
-				Lesson: "The bytes are all that the other node receives. What must they contain for it to rebuild the value?", Read: "what-to-write",
+				Happened: "A message was encoded on one node and decoded on another.",
+				Got:      describe(got, panicked, err), Want: fmt.Sprintf("%#v", message),
+				Lesson: "Decode must return an equal value of the same type. Check that it reads each part where Encode wrote it, " +
+					"and returns what the Codec returns.",
+				Read: "what-to-write",
 			})
 		}
 	}
@@ -131,18 +139,24 @@ func TestEncode_RejectsUnknownType(t *testing.T) {
 	r := newRegistry(s, "order", order{})
 	encode(s, r, tea)
 	data, err := r.Encode(invoice{Total: 7})
-	if !errors.Is(s.Did("Encode(invoice)", err), codec.ErrUnknownType) {
+	if !s.Is(s.Did("Encode(invoice)", err), codec.ErrUnknownType) {
 		s.Fatal(story.Failure{
 			Misconception: "drops-what-it-cannot-encode",
-			Happened:      "The type invoice is not registered.", Got: fmt.Sprintf("%d bytes, %v", len(data), err), Want: codec.ErrUnknownType,
-			Lesson: "Only the sender can fix this, and Encode is your only chance to tell it.", Read: "unknown-types",
+			Happened:      "The type invoice is not registered.",
+			Got:           fmt.Sprintf("%d bytes, %v", len(data), err), Want: codec.ErrUnknownType,
+			Lesson:    "Only the sender can fix this, and Encode is your only chance to tell it.",
+			Otherwise: "Encode failed with another error. For a type that isn't registered, the error must match ErrUnknownType.",
+			Read:      "unknown-types",
 		}.If(err == nil))
 	}
-	if data, err := r.Encode(&tea); !errors.Is(s.Did("Encode(&order)", err), codec.ErrUnknownType) {
+	if data, err := r.Encode(&tea); !s.Is(s.Did("Encode(&order)", err), codec.ErrUnknownType) {
 		s.Fatal(story.Failure{
 			Misconception: "a-pointer-is-its-value",
-			Happened:      "The type order is registered, but the message is a *order.", Got: fmt.Sprintf("%d bytes, %v", len(data), err), Want: codec.ErrUnknownType,
-			Lesson: "order and *order are different types. The receiver would get an order, which doesn't match a case for *order.", Read: "unknown-types",
+			Happened:      "The type order is registered, but the message is a *order.",
+			Got:           fmt.Sprintf("%d bytes, %v", len(data), err), Want: codec.ErrUnknownType,
+			Lesson:    "order and *order are different types. The receiver would get an order, which doesn't match a case for *order.",
+			Otherwise: "Encode failed with another error. For a type that isn't registered, the error must match ErrUnknownType.",
+			Read:      "unknown-types",
 		}.If(err == nil))
 	}
 	if !strings.Contains(err.Error(), "invoice") {
@@ -158,8 +172,11 @@ func TestEncode_ReturnsMarshalError(t *testing.T) {
 	if _, ok := errors.AsType[*json.UnsupportedValueError](s.Did("Encode(NaN)", err)); !ok {
 		s.Fatal(story.Failure{
 			Misconception: "hides-the-marshal-error",
-			Happened:      "The message is NaN, which JSON can't represent.", Got: fmt.Sprintf("%T: %[1]v", err), Want: "the error from Marshal, or one that wraps it",
-			Lesson: "The caller may inspect the error with errors.Is or errors.As. Wrap it with %w.", Read: "unknown-types",
+			Happened:      "The message is NaN, which JSON can't represent.",
+			Got:           fmt.Sprintf("%T: %[1]v", err), Want: "the error from Marshal, or one that wraps it",
+			Lesson:    "The caller may inspect the error with errors.Is or errors.As. Wrap it with %w.",
+			Otherwise: "Encode returned no error. If Marshal fails, Encode must return or wrap its error.",
+			Read:      "unknown-types",
 		}.If(err != nil))
 	}
 }
@@ -175,7 +192,9 @@ func TestDecode_UsesRegisteredName(t *testing.T) {
 			Misconception: "names-types-by-package-path",
 			Happened:      "One program calls the type order, and the other calls it purchase. Both registered it as \"order\".",
 			Got:           describe(got, panicked, err), Want: fmt.Sprintf("%#v", want),
-			Lesson: "A type may be renamed or moved to another package while other nodes still run the old program. Send the registered name.", Read: "type-names",
+			Lesson:    "A type may be renamed or moved to another package while other nodes still run the old program. Send the registered name.",
+			Otherwise: "Decode must return a value of the type that the receiver registered under the name, with the same contents.",
+			Read:      "type-names",
 		}.If(errors.Is(err, codec.ErrUnknownType)))
 	}
 }
@@ -185,11 +204,15 @@ func TestDecode_RejectsUnknownName(t *testing.T) {
 	here := newRegistry(s, "order", order{})
 	there := newRegistry(s, "invoice", invoice{})
 	got, panicked, err := decode(there, encode(s, here, tea))
-	if !errors.Is(s.Did("Decode on a node that hasn't registered order", err), codec.ErrUnknownType) || panicked != nil {
+	if !s.Is(s.Did("Decode on a node that hasn't registered order", err), codec.ErrUnknownType) || panicked != nil {
 		s.Fatal(story.Failure{
 			Misconception: "guesses-what-it-does-not-know",
-			Happened:      "An order arrived at a node that hasn't registered that name.", Got: describe(got, panicked, err), Want: codec.ErrUnknownType,
-			Lesson: "If you guess a type, the actor's type switch won't match it, and the order will be lost silently.", Read: "unknown-types",
+			Happened:      "An order arrived at a node that hasn't registered that name.",
+			Got:           describe(got, panicked, err), Want: codec.ErrUnknownType,
+			Lesson: "If you guess a type, the actor's type switch won't match it, and the order will be lost silently.",
+			Otherwise: "For a name that isn't registered, Decode must return an error that matches ErrUnknownType, and must not " +
+				"panic.",
+			Read: "unknown-types",
 		}.If(err == nil && panicked == nil))
 	}
 }
@@ -203,19 +226,25 @@ func TestDecode_RejectsOtherVersions(t *testing.T) {
 	}
 	data[0]++
 	got, panicked, err := decode(r, data)
-	if !errors.Is(s.Did("Decode with version 2", err), codec.ErrVersion) || panicked != nil {
+	if !s.Is(s.Did("Decode with version 2", err), codec.ErrVersion) || panicked != nil {
 		s.Fatal(story.Failure{
 			Misconception: "the-version-is-for-later",
-			Happened:      "A node with a newer format version sent an order.", Got: describe(got, panicked, err), Want: codec.ErrVersion,
-			Lesson: "Check the version from the start. By the time the format changes, this program will already be deployed.", Read: "the-version-byte",
+			Happened:      "A node with a newer format version sent an order.",
+			Got:           describe(got, panicked, err), Want: codec.ErrVersion,
+			Lesson:    "Check the version from the start. By the time the format changes, this program will already be deployed.",
+			Otherwise: "For any other version, Decode must return an error that matches ErrVersion, and must not panic.",
+			Read:      "the-version-byte",
 		}.If(err == nil && panicked == nil))
 	}
 	data[0] = codec.Version - 1
-	if got, panicked, err := decode(r, data); !errors.Is(err, codec.ErrVersion) || panicked != nil {
+	if got, panicked, err := decode(r, data); !s.Is(err, codec.ErrVersion) || panicked != nil {
 		s.Fatal(story.Failure{
 			Misconception: "older-is-fine",
-			Happened:      "A node with an older format version sent an order.", Got: describe(got, panicked, err), Want: codec.ErrVersion,
-			Lesson: "This program implements only one version of the format, so it can't read an older one either.", Read: "the-version-byte",
+			Happened:      "A node with an older format version sent an order.",
+			Got:           describe(got, panicked, err), Want: codec.ErrVersion,
+			Lesson:    "This program implements only one version of the format, so it can't read an older one either.",
+			Otherwise: "For any other version, Decode must return an error that matches ErrVersion, and must not panic.",
+			Read:      "the-version-byte",
 		}.If(err == nil && panicked == nil))
 	}
 }
@@ -253,8 +282,12 @@ func TestDecode_SurvivesCorruptInput(t *testing.T) {
 			if _, panicked, _ := decode(r, data); panicked != nil {
 				s.Fatal(story.Failure{
 					Misconception: "a-length-is-never-negative",
-					Happened:      fmt.Sprintf("A message was overwritten with % x at offset %d.", junk, at), Got: fmt.Sprint("panic: ", panicked), Want: "no panic",
-					Lesson: "A length from the network can have any value. Can it overflow when you convert it or add to it?", Read: "untrusted-input",
+					Happened:      fmt.Sprintf("A message was overwritten with % x at offset %d.", junk, at),
+					Got:           fmt.Sprint("panic: ", panicked), Want: "no panic",
+					Lesson: "A length from the network can have any value. Can it overflow when you convert it or add to it?",
+					Otherwise: "Decode panicked. Whatever the bytes are, it must return a value or an error, so check every length " +
+						"before you use it.",
+					Read: "untrusted-input",
 				}.If(regexp.MustCompile(`[[:]-\d`).MatchString(fmt.Sprint(panicked))))
 			}
 		}
@@ -313,7 +346,7 @@ func TestRegister_RejectsDuplicates(t *testing.T) {
 	if got, panicked, err := decode(r, encode(s, r, tea)); panicked != nil || err != nil || !reflect.DeepEqual(got, tea) {
 		s.Fatal(story.Failure{Happened: "A failed call to Register changed an existing registration.", Got: describe(got, panicked, err), Want: fmt.Sprintf("%#v", tea), Lesson: "A failed call must leave the registry unchanged.", Read: "type-names"})
 	}
-	if _, err := r.Encode(invoice{}); !errors.Is(err, codec.ErrUnknownType) {
+	if _, err := r.Encode(invoice{}); !s.Is(err, codec.ErrUnknownType) {
 		s.Fatal(story.Failure{Happened: "Encode accepts invoice, although its registration failed.", Got: err, Want: codec.ErrUnknownType, Lesson: "A failed call must leave the registry unchanged.", Read: "type-names"})
 	}
 	if err := r.Register("purchase", codec.JSON(purchase{})); err != nil {

@@ -91,7 +91,10 @@ func TestRead_HandlesShortReads(t *testing.T) {
 		expect(s, arrival.r, payloads, symptom, story.Failure{
 			Misconception: "one-read-is-one-message",
 			Happened:      "Three frames arrived " + arrival.how + ".",
-			Lesson:        "TCP preserves the order of bytes, but not message boundaries. How many bytes is one call to r.Read guaranteed to return?", Read: "reading-from-a-stream",
+			Lesson: "Read must return whole frames however the bytes arrive. One call to r.Read may return fewer bytes than you " +
+				"asked for, so check how you read both the header and the payload.",
+			Otherwise: "Read must return each payload whole and in order, however the bytes arrive, and then io.EOF.",
+			Read:      "reading-from-a-stream",
 		})
 	}
 }
@@ -103,8 +106,11 @@ func TestRead_DoesNotReadAhead(t *testing.T) {
 	if first, err := frames.Read(r); s.Did("Read", err) != nil || r.Len() != len(data)-len("one")-frames.Head {
 		s.Fatal(story.Failure{
 			Misconception: "a-new-buffer-each-time",
-			Happened:      "Read was called once on a stream of three frames.", Got: fmt.Sprintf("%d bytes remain", r.Len()), Want: len(data) - len("one") - frames.Head,
-			Lesson: "Any bytes that you read ahead and don't return are lost to the next call.", Read: "reading-from-a-stream",
+			Happened:      "Read was called once on a stream of three frames.",
+			Got:           fmt.Sprintf("%d bytes remain", r.Len()), Want: len(data) - len("one") - frames.Head,
+			Lesson:    "Any bytes that you read ahead and don't return are lost to the next call.",
+			Otherwise: "Read must consume exactly one frame, its header and its payload, and return the payload.",
+			Read:      "reading-from-a-stream",
 		}.If(r.Len() == 0 && string(first) == "one"))
 	}
 }
@@ -115,7 +121,9 @@ func TestRead_ReturnsFinalFrame(t *testing.T) {
 	expect(s, iotest.DataErrReader(bytes.NewReader(stream(s, payloads...))), payloads, onlyFirst, story.Failure{
 		Misconception: "loses-the-last-frame",
 		Happened:      "The other node sent a final frame and closed the connection. One call to r.Read returned both the last bytes and io.EOF.",
-		Lesson:        "An io.Reader may return data and an error together. Process the data first.", Read: "end-of-stream",
+		Lesson:        "An io.Reader may return data and an error together. Process the data first.",
+		Otherwise:     "Read must return each payload whole and in order, however the bytes arrive, and then io.EOF.",
+		Read:          "end-of-stream",
 	})
 }
 
@@ -125,7 +133,9 @@ func TestRead_AcceptsEmptyPayload(t *testing.T) {
 	expect(s, bytes.NewReader(stream(s, payloads...)), payloads, onlyFirst, story.Failure{
 		Misconception: "nothing-is-the-end",
 		Happened:      "The second of three frames was empty.",
-		Lesson:        "An empty message can be meaningful, for example as a heartbeat. It doesn't mark the end of the stream.", Read: "end-of-stream",
+		Lesson:        "An empty message can be meaningful, for example as a heartbeat. It doesn't mark the end of the stream.",
+		Otherwise:     "Read must return each payload whole and in order, however the bytes arrive, and then io.EOF.",
+		Read:          "end-of-stream",
 	})
 }
 
@@ -167,11 +177,15 @@ func TestRead_RejectsOversizedFrame(t *testing.T) {
 	if allocated := after.TotalAlloc - before.TotalAlloc; allocated >= frames.Limit {
 		s.Fatal(story.Failure{
 			Misconception: "allocates-what-the-length-says",
-			Happened:      "A header announced a payload of 256 MiB.", Got: fmt.Sprint(allocated>>20, " MiB allocated"), Want: "ErrTooLarge, with nothing allocated",
-			Lesson: "The sender controls the length, and a hundred connections could each do the same. Check the limit before you allocate.", Read: "the-size-limit",
+			Happened:      "A header announced a payload of 256 MiB.",
+			Got:           fmt.Sprint(allocated>>20, " MiB allocated"), Want: "ErrTooLarge, with nothing allocated",
+			Lesson: "The sender controls the length, and a hundred connections could each do the same. Check the limit before you allocate.",
+			Otherwise: "If the header announces more than Limit bytes, Read must return an error that matches ErrTooLarge before it " +
+				"reads the payload.",
+			Read: "the-size-limit",
 		}.If(allocated >= announced))
 	}
-	if !errors.Is(err, frames.ErrTooLarge) {
+	if !s.Is(err, frames.ErrTooLarge) {
 		s.Fatal(story.Failure{Happened: "A header announced a payload larger than Limit.", Got: err, Want: frames.ErrTooLarge, Lesson: "The reader must enforce the limit.", Read: "the-size-limit"})
 	}
 	var got string
@@ -182,15 +196,19 @@ func TestRead_RejectsOversizedFrame(t *testing.T) {
 			}
 		}()
 		_, err := frames.Read(strings.NewReader("\xff\xff\xff\xff"))
-		if !errors.Is(err, frames.ErrTooLarge) {
+		if !s.Is(err, frames.ErrTooLarge) {
 			got = fmt.Sprint(err)
 		}
 	}()
 	if got != "" {
 		s.Fatal(story.Failure{
 			Misconception: "less-than-nothing",
-			Happened:      "A header announced a length of 0xffffffff, about four gigabytes.", Got: got, Want: frames.ErrTooLarge,
-			Lesson: "As an int32, that number is -1, which passes a check against Limit. Keep the length unsigned.", Read: "the-size-limit",
+			Happened:      "A header announced a length of 0xffffffff, about four gigabytes.",
+			Got:           got, Want: frames.ErrTooLarge,
+			Lesson: "As an int32, that number is -1, which passes a check against Limit. Keep the length unsigned.",
+			Otherwise: "If the header announces more than Limit bytes, Read must return an error that matches ErrTooLarge before it " +
+				"reads the payload.",
+			Read: "the-size-limit",
 		}.If(strings.HasPrefix(got, "panic")))
 	}
 }
@@ -199,11 +217,15 @@ func TestRead_EnforcesExactLimit(t *testing.T) {
 	s := story.Begin(t, "Read rejects a payload that is one byte over the limit.")
 	stream(s, "one")
 	frame := append(binary.BigEndian.AppendUint32(nil, frames.Limit+1), make([]byte, frames.Limit+1)...)
-	if _, err := frames.Read(bytes.NewReader(frame)); !errors.Is(err, frames.ErrTooLarge) {
+	if _, err := frames.Read(bytes.NewReader(frame)); !s.Is(err, frames.ErrTooLarge) {
 		s.Fatal(story.Failure{
 			Misconception: "the-header-adds-to-the-limit",
-			Happened:      "A frame arrived with a payload of Limit+1 bytes.", Got: fmt.Sprint(err), Want: frames.ErrTooLarge,
-			Lesson: "The length in the header counts only the payload, so compare it with Limit itself.", Read: "the-size-limit",
+			Happened:      "A frame arrived with a payload of Limit+1 bytes.",
+			Got:           fmt.Sprint(err), Want: frames.ErrTooLarge,
+			Lesson: "The length in the header counts only the payload, so compare it with Limit itself.",
+			Otherwise: "If the header announces more than Limit bytes, Read must return an error that matches ErrTooLarge before it " +
+				"reads the payload.",
+			Read: "the-size-limit",
 		}.If(err == nil))
 	}
 }
@@ -216,11 +238,14 @@ func TestWrite_EnforcesLimit(t *testing.T) {
 	})
 	var sent bytes.Buffer
 	err := s.Did("Write(Limit+1 bytes)", frames.Write(&sent, make([]byte, frames.Limit+1)))
-	if !errors.Is(err, frames.ErrTooLarge) || sent.Len() > 0 {
+	if !s.Is(err, frames.ErrTooLarge) || sent.Len() > 0 {
 		s.Fatal(story.Failure{
 			Misconception: "the-reader-will-tell",
-			Happened:      "A payload was one byte over the limit.", Got: fmt.Sprintf("%d bytes sent, %v", sent.Len(), err), Want: frames.ErrTooLarge,
-			Lesson: "The reader would reject the frame and lose its place in the stream. That breaks the connection for every other message too.", Read: "the-size-limit",
+			Happened:      "A payload was one byte over the limit.",
+			Got:           fmt.Sprintf("%d bytes sent, %v", sent.Len(), err), Want: frames.ErrTooLarge,
+			Lesson:    "The reader would reject the frame and lose its place in the stream. That breaks the connection for every other message too.",
+			Otherwise: "For a payload over Limit, Write must return an error that matches ErrTooLarge, and write nothing.",
+			Read:      "the-size-limit",
 		}.If(sent.Len() > 0))
 	}
 }
@@ -241,8 +266,11 @@ func TestWrite_MakesSingleCall(t *testing.T) {
 		if err := frames.Write(&c, []byte(payload)); err != nil || c.count != 1 {
 			f := story.Failure{
 				Misconception: "head-and-payload-apart",
-				Happened:      "A frame was written with a payload of " + short(payload) + ".", Got: fmt.Sprintf("%d calls to w.Write, %v", c.count, err), Want: "one call",
-				Lesson: "Another goroutine's frame could land between your two calls, which would corrupt the stream.", Read: "atomic-writes",
+				Happened:      "A frame was written with a payload of " + short(payload) + ".",
+				Got:           fmt.Sprintf("%d calls to w.Write, %v", c.count, err), Want: "one call",
+				Lesson:    "Another goroutine's frame could land between your two calls, which would corrupt the stream.",
+				Otherwise: "Write must pass the header and the payload to w.Write in exactly one call, even if the payload is empty.",
+				Read:      "atomic-writes",
 			}.If(c.count > 1)
 			if len(payload) == frames.Limit && c.count > 1 {
 				f.Misconception = "a-buffer-holds-it-all"
@@ -254,12 +282,15 @@ func TestWrite_MakesSingleCall(t *testing.T) {
 	if err := frames.Write(io.Discard, text[:3]); err != nil || string(text) != "tea and milk" {
 		s.Fatal(story.Failure{
 			Misconception: "what-is-behind-it-is-free",
-			Happened:      `Write was called with the first three bytes of the slice "tea and milk".`, Got: fmt.Sprintf("the slice is now %q, %v", text, err), Want: "the slice unchanged",
-			Lesson: "The payload may be part of a larger slice. If it has spare capacity, append overwrites the caller's data.", Read: "atomic-writes",
+			Happened:      `Write was called with the first three bytes of the slice "tea and milk".`,
+			Got:           fmt.Sprintf("the slice is now %q, %v", text, err), Want: "the slice unchanged",
+			Lesson:    "The payload may be part of a larger slice. If it has spare capacity, append overwrites the caller's data.",
+			Otherwise: "Write must accept this payload, and leave the caller's slice unchanged.",
+			Read:      "atomic-writes",
 		}.If(err == nil))
 	}
 	broken := errors.New("broken pipe")
-	if err := frames.Write(failing{broken}, []byte("x")); !errors.Is(err, broken) {
+	if err := frames.Write(failing{broken}, []byte("x")); !s.Is(err, broken) {
 		s.Fatal(story.Failure{Happened: "w.Write failed, but Write did not return its error.", Got: err, Want: broken, Lesson: "The caller needs the error to know that it must reconnect.", Read: "atomic-writes"})
 	}
 }
@@ -273,9 +304,18 @@ func TestRead_DoesNotReuseBuffer(t *testing.T) {
 	s := story.Begin(t, "Reading a frame doesn't overwrite an earlier payload.")
 	r := bytes.NewReader(stream(s, "Ann", "Bob"))
 	first, err := frames.Read(r)
-	s.Need(err, story.Failure{Happened: "Read failed on the first frame.", Lesson: "The stream contains two complete frames.", Read: "reading-from-a-stream"})
+	s.Need(err, story.Failure{
+		Happened: "Read failed on the first frame.",
+		Lesson:   "Read must return the payload of a complete frame. Check that it decodes the header as Write encodes it.",
+		Read:     "reading-from-a-stream",
+	})
 	if _, err := frames.Read(r); err != nil || string(first) != "Ann" {
-		s.Fatal(story.Failure{Happened: "Two frames were read in sequence.", Got: fmt.Sprintf("the first payload is now %q", first), Want: "Ann", Lesson: "The first message may still be waiting in a mailbox, so don't reuse its memory.", Read: "reading-from-a-stream"})
+		s.Fatal(story.Failure{
+			Happened: "Two frames were read in sequence.",
+			Got:      fmt.Sprintf("the first payload is now %q", first), Want: "Ann",
+			Lesson: "A payload must keep its contents after the next Read. Check whether the two calls share memory.",
+			Read:   "reading-from-a-stream",
+		})
 	}
 }
 

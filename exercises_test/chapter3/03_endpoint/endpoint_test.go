@@ -34,13 +34,21 @@ func TestRun_ReusesConnection(t *testing.T) {
 		}
 		got := w.after(0)
 		if !slices.Equal(got.got, all(1, 15)) {
-			s.Fatal(story.Failure{Happened: "Fifteen messages were posted over a healthy network.", Got: got.got, Want: all(1, 15), Lesson: "A sender of \"open\" and then \"deposit\" relies on that order.", Read: "ordering"})
+			s.Fatal(story.Failure{
+				Happened: "Fifteen messages were posted over a healthy network.",
+				Got:      got.got, Want: all(1, 15),
+				Lesson: "Over a healthy network, every message must be sent once, in the order in which it was posted.",
+				Read:   "ordering",
+			})
 		}
 		if got.dials != 1 {
 			s.Fatal(story.Failure{
 				Misconception: "a-connection-for-each-message",
-				Happened:      "Fifteen messages were sent.", Got: fmt.Sprint(got.dials, " connections"), Want: 1,
-				Lesson: "Messages on different connections can overtake each other, and each new connection costs a handshake. Reuse the connection.", Read: "reusing-the-connection",
+				Happened:      "Fifteen messages were sent.",
+				Got:           fmt.Sprint(got.dials, " connections"), Want: 1,
+				Lesson:    "Messages on different connections can overtake each other, and each new connection costs a handshake. Reuse the connection.",
+				Otherwise: "The endpoint must dial once, and keep that connection until a Send fails.",
+				Read:      "reusing-the-connection",
 			}.If(got.dials == 15))
 		}
 	})
@@ -88,11 +96,14 @@ func TestPost_QueueIsBounded(t *testing.T) {
 			})
 		}
 		s.Note("", "%d more messages are posted, then: %v", accepted, rejection)
-		if !errors.Is(rejection, endpoint.ErrFull) || accepted > queue+1 {
+		if !s.Is(rejection, endpoint.ErrFull) || accepted > queue+1 {
 			s.Fatal(story.Failure{
 				Misconception: "an-endless-queue",
-				Happened:      "The node is down, and senders keep posting messages for it.", Got: fmt.Sprintf("%d more messages accepted, then: %v", accepted, rejection), Want: fmt.Sprintf("at most %d, then ErrFull", queue),
-				Lesson: "If the node stays down for an hour, an unbounded queue exhausts this node's memory. Apply backpressure by returning ErrFull.", Read: "backpressure",
+				Happened:      "The node is down, and senders keep posting messages for it.",
+				Got:           fmt.Sprintf("%d more messages accepted, then: %v", accepted, rejection), Want: fmt.Sprintf("at most %d, then ErrFull", queue),
+				Lesson:    "If the node stays down for an hour, an unbounded queue exhausts this node's memory. Apply backpressure by returning ErrFull.",
+				Otherwise: "Post must accept Queue messages, and then return an error that matches ErrFull.",
+				Read:      "backpressure",
 			}.If(rejection == nil))
 		}
 		if accepted < queue { // accepted includes the rejected message, and so makes up for the first one
@@ -114,8 +125,12 @@ func TestRun_KeepsOrderAcrossOutage(t *testing.T) {
 		if got := w.after(patience); !slices.Equal(got.got, all(1, 5)) {
 			s.Fatal(story.Failure{
 				Misconception: "reorders-when-it-reconnects",
-				Happened:      "Five messages were posted while the node was down, and then it came up.", Got: got.got, Want: all(1, 5),
-				Lesson: "If you dequeue a message and can't connect, hold on to it. Putting it back moves it to the end of the queue.", Read: "ordering",
+				Happened:      "Five messages were posted while the node was down, and then it came up.",
+				Got:           got.got, Want: all(1, 5),
+				Lesson: "Messages must keep their order across an outage. Check what happens to a dequeued message when Dial " +
+					"fails.",
+				Otherwise: "Every message that was posted during an outage must be sent once, in order, when the node is back.",
+				Read:      "ordering",
 			}.If(len(got.got) == 5))
 		}
 	})
@@ -154,9 +169,12 @@ func TestRun_Reconnects(t *testing.T) {
 		if len(got.ends) > 0 || len(got.got) != 3 {
 			s.Fatal(story.Failure{
 				Misconception: "every-break-is-an-end",
-				Happened:      "A connection broke, but the node stayed up.", Got: fmt.Sprintf("%d calls to Ended, %d of 3 messages sent", len(got.ends), len(got.got)), Want: "no call to Ended, 3 messages sent",
+				Happened:      "A connection broke, but the node stayed up.",
+				Got:           fmt.Sprintf("%d calls to Ended, %d of 3 messages sent", len(got.ends), len(got.got)), Want: "no call to Ended, 3 messages sent",
 				Lesson: "Ended tells watchers that the node is dead, so they may restart its actors elsewhere. " +
-					"Connections fail far more often than nodes do.", Read: "giving-up",
+					"Connections fail far more often than nodes do.",
+				Otherwise: "After a Send fails, the endpoint must dial again and send the remaining messages.",
+				Read:      "giving-up",
 			}.If(len(got.ends) > 0))
 		}
 		if got.open != 1 {
@@ -175,8 +193,11 @@ func TestRun_GivesUpAfterPatience(t *testing.T) {
 		if early := w.after(patience - 2*pause); len(early.ends) > 0 {
 			s.Fatal(story.Failure{
 				Misconception: "gives-up-early",
-				Happened:      "The endpoint gave up before the node had been down for Patience.", Got: fmt.Sprint("Ended within ", patience-2*pause), Want: fmt.Sprint("Ended after ", patience),
-				Lesson: "The node may be restarting. Measure Patience from the start of the current outage.", Read: "giving-up",
+				Happened:      "The endpoint gave up before the node had been down for Patience.",
+				Got:           fmt.Sprint("Ended within ", patience-2*pause), Want: fmt.Sprint("Ended after ", patience),
+				Lesson: "The endpoint must keep dialing for Patience, measured from the start of the current outage, because the " +
+					"node may be restarting.",
+				Read: "giving-up",
 			})
 		}
 		onTime := len(w.after(5*pause).ends) > 0
@@ -192,7 +213,7 @@ func TestRun_GivesUpAfterPatience(t *testing.T) {
 			s.Fatal(story.Failure{Happened: "The endpoint gave up long after Patience had elapsed.", Lesson: "Check the elapsed time after every failed Dial.", Read: "giving-up"})
 		case len(got.ends) > 1:
 			s.Fatal(story.Failure{Happened: "The node was killed once.", Got: fmt.Sprint(len(got.ends), " calls to Ended"), Want: 1, Lesson: "Each call may cause a watcher to start a replacement.", Read: "giving-up"})
-		case !errors.Is(got.ends[0], errRefused):
+		case !s.Is(got.ends[0], errRefused):
 			s.Fatal(story.Failure{Happened: "The endpoint gave up on an unreachable node.", Got: got.ends[0], Want: errRefused, Lesson: "Pass the error from Dial to Ended.", Read: "giving-up"})
 		}
 	})
@@ -208,8 +229,9 @@ func TestRun_PatienceIncludesDialTime(t *testing.T) {
 				Misconception: "counts-tries",
 				Happened:      fmt.Sprintf("The node has been down for %v, and each call to Dial takes %v to fail.", 3*patience, w.dialTime),
 				Got:           "Ended was not called", Want: fmt.Sprintf("a call to Ended after about %v", patience),
-				Lesson: "A dial to a dead machine can hang until it times out. Measure elapsed time instead of counting attempts.",
-				Read:   "giving-up",
+				Lesson:    "A dial to a dead machine can hang until it times out. Measure elapsed time instead of counting attempts.",
+				Otherwise: "Ended was never called. When dials have failed for Patience, the endpoint must give up and call it.",
+				Read:      "giving-up",
 			}.If(len(w.after(20*patience).ends) > 0))
 		}
 	})
@@ -223,11 +245,14 @@ func TestPost_FailsAfterStop(t *testing.T) {
 			<-time.After(patience / 4)
 			_ = w.Post([]byte("another"))
 		}
-		if err := s.Did("Post(2)", w.Post([]byte("2"))); !errors.Is(err, endpoint.ErrEnded) {
+		if err := s.Did("Post(2)", w.Post([]byte("2"))); !s.Is(err, endpoint.ErrEnded) {
 			s.Fatal(story.Failure{
 				Misconception: "takes-what-nobody-sends",
-				Happened:      "A message was posted after the endpoint had stopped.", Got: err, Want: endpoint.ErrEnded,
-				Lesson: "Nothing will ever send this message, and Post is your only chance to tell the caller.", Read: "giving-up",
+				Happened:      "A message was posted after the endpoint had stopped.",
+				Got:           err, Want: endpoint.ErrEnded,
+				Lesson:    "Nothing will ever send this message, and Post is your only chance to tell the caller.",
+				Otherwise: "Post failed with another error. Once the endpoint has stopped, the error must match ErrEnded.",
+				Read:      "giving-up",
 			}.If(err == nil))
 		}
 	})
@@ -261,8 +286,12 @@ func TestRun_BacksOffBetweenDials(t *testing.T) {
 		if got := w.after(patience + pause); got.dials > most || got.dials < most/2 {
 			s.Fatal(story.Failure{
 				Misconception: "dials-without-a-pause",
-				Happened:      fmt.Sprintf("The node was down for %v.", patience), Got: fmt.Sprint(got.dials, " dials"), Want: fmt.Sprintf("one every %v, about %d in total", pause, most-2),
-				Lesson: "A restarting node would be overwhelmed by a hundred peers dialing in a tight loop. Wait for Pause after each failed attempt.", Read: "reconnecting",
+				Happened:      fmt.Sprintf("The node was down for %v.", patience),
+				Got:           fmt.Sprint(got.dials, " dials"), Want: fmt.Sprintf("one every %v, about %d in total", pause, most-2),
+				Lesson: "A restarting node would be overwhelmed by a hundred peers dialing in a tight loop. Wait for Pause after each failed attempt.",
+				Otherwise: "There were too few dials. The endpoint must dial again one Pause after each failure, until Patience has " +
+					"elapsed.",
+				Read: "reconnecting",
 			}.If(got.dials > most))
 		}
 	})
@@ -286,11 +315,14 @@ func TestRun_RejectsPostsBeforeCallingEnded(t *testing.T) {
 		Lesson:        "Ended may call back into the endpoint. If you hold your lock while you call it, that is a deadlock.", Read: "giving-up",
 	})
 	s.Note("", "Ended calls Post(2): %v", late)
-	if !errors.Is(late, endpoint.ErrEnded) {
+	if !s.Is(late, endpoint.ErrEnded) {
 		s.Fatal(story.Failure{
 			Misconception: "tells-it-too-early",
-			Happened:      "The Ended callback called Post.", Got: late, Want: endpoint.ErrEnded,
-			Lesson: "Mark the endpoint as stopped before you call Ended.", Read: "giving-up",
+			Happened:      "The Ended callback called Post.",
+			Got:           late, Want: endpoint.ErrEnded,
+			Lesson:    "Mark the endpoint as stopped before you call Ended.",
+			Otherwise: "Post failed with another error. Once the endpoint has stopped, the error must match ErrEnded.",
+			Read:      "giving-up",
 		}.If(late == nil))
 	}
 }
@@ -308,9 +340,14 @@ func TestRun_StopsWhenCanceled(t *testing.T) {
 			select {
 			case <-w.over:
 			default:
-				s.Fatal(story.Failure{Happened: "ctx was canceled, but Run did not return.", Got: "still running", Want: "returned", Lesson: "Every wait must also select on ctx.Done().", Read: "giving-up"})
+				s.Fatal(story.Failure{
+					Happened: "ctx was canceled, but Run did not return.",
+					Got:      "still running", Want: "returned",
+					Lesson: "Run must return when ctx is done. Check that every wait also selects on ctx.Done().",
+					Read:   "giving-up",
+				})
 			}
-			if got.open != 0 || len(got.ends) != 1 || !errors.Is(got.ends[0], context.Canceled) {
+			if got.open != 0 || len(got.ends) != 1 || !s.Is(got.ends[0], context.Canceled) {
 				s.Fatal(story.Failure{
 					Happened: "Run returned after ctx was canceled.", Got: fmt.Sprintf("%d open connections, calls to Ended: %v", got.open, got.ends), Want: "no open connections, one call to Ended with ctx.Err()",
 					Lesson: "Close the connection, or it leaks on both nodes. Then call Ended with the reason.", Read: "giving-up",
@@ -331,8 +368,13 @@ func TestRun_CancelsDial(t *testing.T) {
 		if len(w.after(2*pause).ends) == 0 {
 			s.Fatal(story.Failure{
 				Misconception: "dials-without-ctx",
-				Happened:      "ctx was canceled during a slow Dial.", Got: "Ended was not called", Want: "a prompt call to Ended",
-				Lesson: "Dial ran to completion. It returns early only if you pass it Run's ctx.", Read: "giving-up",
+				Happened:      "ctx was canceled during a slow Dial.",
+				Got:           "Ended was not called", Want: "a prompt call to Ended",
+				Lesson: "Run must end as soon as ctx is canceled. Check that Dial gets Run's ctx, and that the pause after a " +
+					"failed Dial watches it too.",
+				Otherwise: "Dial was never called. Run must dial when a message is waiting, and call Ended as soon as ctx is " +
+					"canceled.",
+				Read: "giving-up",
 			}.If(w.after(patience).dials > 0))
 		}
 	})

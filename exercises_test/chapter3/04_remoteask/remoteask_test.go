@@ -30,8 +30,11 @@ func TestAsk_MatchesRepliesToCallers(t *testing.T) {
 		for n, answered := range waits {
 			if got, ok := w.poll("", answered); !ok || got.err != nil || got.reply != fmt.Sprint("answer ", n) {
 				s.Fatal(story.Failure{
-					Happened: fmt.Sprintf("%d requests were sent, and the replies arrived in random order.", many), Got: fmt.Sprintf("for question %d: %v", n, got), Want: fmt.Sprint("answer ", n),
-					Lesson: "Use the request number to match each reply to its caller.", Read: "request-numbers",
+					Happened: fmt.Sprintf("%d requests were sent, and the replies arrived in random order.", many),
+					Got:      fmt.Sprintf("for question %d: %v", n, got), Want: fmt.Sprint("answer ", n),
+					Lesson: "Each caller must get the reply with its own request's number. Check that numbers are unique, and " +
+						"that Reply finds the entry that Ask stored.",
+					Read: "request-numbers",
 				})
 			}
 		}
@@ -76,8 +79,14 @@ func TestAsk_TimeoutIsUnknownOutcome(t *testing.T) {
 				Lesson: "After a timeout, you can't tell whether the request or the reply was lost.", Read: "unknown-outcomes",
 			})
 		}
-		if !errors.Is(got.err, actor.ErrUnknownOutcome) || !errors.Is(got.err, context.DeadlineExceeded) {
-			s.Fatal(story.Failure{Happened: "No reply arrived before the deadline.", Got: got, Want: "an error that wraps actor.ErrUnknownOutcome and ctx.Err()", Lesson: "The caller needs to know both why the wait ended and whether the request may have been executed.", Read: "unknown-outcomes"})
+		if !s.Is(got.err, actor.ErrUnknownOutcome) || !s.Is(got.err, context.DeadlineExceeded) {
+			s.Fatal(story.Failure{
+				Happened: "No reply arrived before the deadline.",
+				Got:      got, Want: "an error that wraps actor.ErrUnknownOutcome and ctx.Err()",
+				Lesson: "After a request has been sent, a timeout must return an error that wraps both actor.ErrUnknownOutcome " +
+					"and ctx.Err().",
+				Read: "unknown-outcomes",
+			})
 		}
 	})
 }
@@ -96,8 +105,12 @@ func TestAsk_DoesNotLeakEntries(t *testing.T) {
 		if got := w.Waiting(); got != 0 {
 			s.Fatal(story.Failure{
 				Misconception: "leaks-the-table",
-				Happened:      fmt.Sprintf("%d requests timed out without a reply.", many), Got: fmt.Sprint(got, " entries in the table"), Want: 0,
-				Lesson: "If only Reply removes entries, every request that gets no reply is a memory leak.", Read: "cleaning-up",
+				Happened:      fmt.Sprintf("%d requests timed out without a reply.", many),
+				Got:           fmt.Sprint(got, " entries in the table"), Want: 0,
+				Lesson: "Ask must remove its request when it gives up. Otherwise, every request that gets no reply is a memory " +
+					"leak.",
+				Otherwise: "Waiting must be 0 once every call to Ask has returned.",
+				Read:      "cleaning-up",
 			}.If(got == many))
 		}
 		answered := w.startAsk("", "one more")
@@ -150,11 +163,15 @@ func (d *recorder) askAndCancel(t *testing.T, message string) (number uint64) {
 	cancel()
 	var got answer
 	d.s.Returns(func() { got = <-ended }, story.Failure{Happened: "ctx was canceled, but Ask is still waiting.", Lesson: "Ask must wait for either the reply or ctx.Done().", Read: "unknown-outcomes"})
-	if !errors.Is(got.err, context.Canceled) || !errors.Is(got.err, actor.ErrUnknownOutcome) {
+	if !d.s.Is(got.err, context.Canceled) || !d.s.Is(got.err, actor.ErrUnknownOutcome) {
 		d.s.Fatal(story.Failure{
 			Misconception: "done-means-timed-out",
-			Happened:      "ctx was canceled after the request had been sent.", Got: got, Want: "an error that wraps actor.ErrUnknownOutcome and context.Canceled",
-			Lesson: "A context can be done for two reasons, and the caller needs to know which. Wrap ctx.Err().", Read: "unknown-outcomes",
+			Happened:      "ctx was canceled after the request had been sent.",
+			Got:           got, Want: "an error that wraps actor.ErrUnknownOutcome and context.Canceled",
+			Lesson: "A context can be done for two reasons, and the caller needs to know which. Wrap ctx.Err().",
+			Otherwise: "After a request has been sent, the error for a canceled ctx must wrap both actor.ErrUnknownOutcome and " +
+				"ctx.Err().",
+			Read: "unknown-outcomes",
 		}.If(errors.Is(got.err, context.DeadlineExceeded)))
 	}
 	return number
@@ -180,8 +197,12 @@ func TestReply_DropsLateReply(t *testing.T) {
 	if got := <-answered; got.reply != "5" {
 		s.Fatal(story.Failure{
 			Misconception: "reuses-ids",
-			Happened:      "Ann's request was canceled, and Bob sent a new one. Then the reply to Ann arrived.", Got: fmt.Sprint("Bob received ", got.reply), Want: 5,
-			Lesson: "Never reuse a request number. A reply with that number may still be in flight.", Read: "request-numbers",
+			Happened:      "Ann's request was canceled, and Bob sent a new one. Then the reply to Ann arrived.",
+			Got:           fmt.Sprint("Bob received ", got.reply), Want: 5,
+			Lesson: "Never reuse a request number. A reply with that number may still be in flight.",
+			Otherwise: "A reply for a request that is no longer waiting must be dropped, and the next request must get its own " +
+				"reply.",
+			Read: "request-numbers",
 		}.If(ann == bob))
 	}
 }
@@ -237,8 +258,11 @@ func TestAsk_ReplyBeforeSendReturns(t *testing.T) {
 		if got := <-answered; got.reply != "yes" {
 			s.Need(got.err, story.Failure{
 				Misconception: "enters-after-it-sends",
-				Happened:      "The reply arrived before send returned.", Got: got, Want: "yes",
-				Lesson: "Add the request to the table before you call send.", Read: "delivering-replies",
+				Happened:      "The reply arrived before send returned.",
+				Got:           got, Want: "yes",
+				Lesson:    "Add the request to the table before you call send.",
+				Otherwise: "A reply that arrives before send returns is valid, so Ask must return it.",
+				Read:      "delivering-replies",
 			}.If(errors.Is(got.err, context.DeadlineExceeded)))
 		}
 		if returned == 0 {
@@ -267,11 +291,15 @@ func TestAsk_UnsentRequestIsNotDelivered(t *testing.T) {
 		full := errors.New("queue full")
 		w.fail = full
 		got, ok := w.poll("Ann", w.goAsk("Ann", "is there milk?"))
-		if !ok || !errors.Is(got.err, actor.ErrNotDelivered) || errors.Is(got.err, actor.ErrUnknownOutcome) || !errors.Is(got.err, full) {
+		if !ok || !s.Is(got.err, actor.ErrNotDelivered) || errors.Is(got.err, actor.ErrUnknownOutcome) || !s.Is(got.err, full) {
 			s.Fatal(story.Failure{
 				Misconception: "a-refusal-may-have-arrived",
-				Happened:      "send returned an error.", Got: got, Want: "an error that wraps actor.ErrNotDelivered and the error from send",
-				Lesson: "A request that was never sent can't have been executed. Tell the caller that it is safe to retry.", Read: "requests-that-were-not-sent",
+				Happened:      "send returned an error.",
+				Got:           got, Want: "an error that wraps actor.ErrNotDelivered and the error from send",
+				Lesson: "A request that was never sent can't have been executed. Tell the caller that it is safe to retry.",
+				Otherwise: "If send fails, Ask must return at once with an error that wraps both actor.ErrNotDelivered and the error " +
+					"from send.",
+				Read: "requests-that-were-not-sent",
 			}.If(errors.Is(got.err, actor.ErrUnknownOutcome)))
 		}
 		if waiting := w.Waiting(); waiting != 1 {
@@ -284,14 +312,17 @@ func TestAsk_UnsentRequestIsNotDelivered(t *testing.T) {
 		ctx, cancel := context.WithCancel(t.Context())
 		cancel()
 		_, err := w.Ask(ctx, "is there sugar?")
-		if _, sent := w.number("is there sugar?"); sent || !errors.Is(err, actor.ErrNotDelivered) || !errors.Is(err, context.Canceled) || errors.Is(err, actor.ErrUnknownOutcome) {
+		if _, sent := w.number("is there sugar?"); sent || !s.Is(err, actor.ErrNotDelivered) || !s.Is(err, context.Canceled) || errors.Is(err, actor.ErrUnknownOutcome) {
 			s.Fatal(story.Failure{Happened: "ctx was already done when Ask was called.", Got: fmt.Sprintf("sent: %v, %v", sent, err), Want: "not sent, and an error that wraps actor.ErrNotDelivered and ctx.Err()", Lesson: "Don't send a request whose caller has already given up.", Read: "requests-that-were-not-sent"})
 		}
 		if waiting := w.Waiting(); waiting != 1 {
 			s.Fatal(story.Failure{
 				Misconception: "an-early-return-leaks",
-				Happened:      "One request is waiting for its reply, and the ctx of another was already done.", Got: fmt.Sprint(waiting, " in the table"), Want: 1,
-				Lesson: "Every path out of Ask must remove the request, including the early ones.", Read: "cleaning-up",
+				Happened:      "One request is waiting for its reply, and the ctx of another was already done.",
+				Got:           fmt.Sprint(waiting, " in the table"), Want: 1,
+				Lesson:    "Every path out of Ask must remove the request, including the early ones.",
+				Otherwise: "Waiting must count only the requests that have been sent and have no result yet.",
+				Read:      "cleaning-up",
 			}.If(waiting == 2))
 		}
 		// no trace here, because its lock could hide a data race
@@ -318,11 +349,13 @@ func TestLost_FailsPendingRequests(t *testing.T) {
 			who      string
 			answered <-chan answer
 		}{{"Ann", ann}, {"Bob", bob}} {
-			if got, ok := w.poll(waits.who, waits.answered); !ok || !errors.Is(got.err, actor.ErrUnknownOutcome) || !errors.Is(got.err, killed) {
+			if got, ok := w.poll(waits.who, waits.answered); !ok || !s.Is(got.err, actor.ErrUnknownOutcome) || !s.Is(got.err, killed) {
 				f := story.Failure{
 					Misconception: "nobody-tells-them",
-					Happened:      "Two requests had been sent and were waiting for replies when the node was lost.", Got: map[bool]any{true: got, false: "Ask is still waiting"}[ok], Want: "an error that wraps actor.ErrUnknownOutcome and the reason",
-					Lesson: "No reply will ever arrive, so don't make the callers wait for their timeouts.", Read: "when-the-node-is-lost",
+					Happened:      "Two requests had been sent and were waiting for replies when the node was lost.",
+					Got:           map[bool]any{true: got, false: "Ask is still waiting"}[ok], Want: "an error that wraps actor.ErrUnknownOutcome and the reason",
+					Lesson: "Lost must end every pending request at once, because no reply will ever arrive.",
+					Read:   "when-the-node-is-lost",
 				}
 				switch {
 				case errors.Is(got.err, actor.ErrNotDelivered):
@@ -389,7 +422,9 @@ func TestLost_KeepsEarlierReplies(t *testing.T) {
 					Misconception: "the-loss-overtakes-the-answer",
 					Happened:      fmt.Sprintf("%d replies arrived and then the node was lost, all before send returned.", many),
 					Got:           map[bool]any{true: got, false: "Ask is still waiting"}[ok], Want: "yes, and no error",
-					Lesson: "When two channels are ready, select picks one at random. Decide each request's result when the first event happens.", Read: "when-the-node-is-lost",
+					Lesson:    "When two channels are ready, select picks one at random. Decide each request's result when the first event happens.",
+					Otherwise: "A request that has its reply must return that reply, even if Lost is called afterward.",
+					Read:      "when-the-node-is-lost",
 				}.If(errors.Is(got.err, actor.ErrUnknownOutcome)))
 			}
 		}

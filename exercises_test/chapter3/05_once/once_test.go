@@ -30,15 +30,23 @@ func TestHandle_DeduplicatesRetries(t *testing.T) {
 		if a.executed != 1 {
 			s.Fatal(story.Failure{
 				Misconception: "retries-without-a-memory",
-				Happened:      "Ann asked to withdraw 10 and got no reply, so her client retried.", Got: fmt.Sprintf("%d of 100 left", a.balance), Want: 90,
-				Lesson: "Without deduplication, a retry looks like a new request. How can the account tell them apart?", Read: "deduplicating",
+				Happened:      "Ann asked to withdraw 10 and got no reply, so her client retried.",
+				Got:           fmt.Sprintf("%d of 100 left", a.balance), Want: 90,
+				Lesson: "The same request was executed twice, so Handle found no record of the first copy. Check that it stores " +
+					"the reply where the next call looks for it, including any state that it creates for a new client, and " +
+					"doesn't discard it too early.",
+				Otherwise: "The withdrawal was never executed. Handle must call execute for the first copy of a request.",
+				Read:      "deduplicating",
 			}.If(a.executed > 1))
 		}
 		if err != nil || again != first {
 			s.Fatal(story.Failure{
 				Misconception: "a-copy-gets-no-answer",
-				Happened:      "Ann's withdrawal succeeded, but the reply was lost, so her client retried.", Got: fmt.Sprintf("%v, %v", again, err), Want: first,
-				Lesson: "The client retries until it gets a reply, so a duplicate needs the original reply.", Read: "deduplicating",
+				Happened:      "Ann's withdrawal succeeded, but the reply was lost, so her client retried.",
+				Got:           fmt.Sprintf("%v, %v", again, err), Want: first,
+				Lesson:    "The client retries until it gets a reply, so a duplicate needs the original reply.",
+				Otherwise: "Every copy of a request must get the reply to the first copy, and no error.",
+				Read:      "deduplicating",
 			}.If(again == nil))
 		}
 	}
@@ -52,8 +60,11 @@ func TestHandle_DoesNotDeduplicateByContent(t *testing.T) {
 	if a.balance != 80 {
 		s.Fatal(story.Failure{
 			Misconception: "goes-by-content",
-			Happened:      "Ann withdrew 10, then made a second request to withdraw another 10.", Got: fmt.Sprintf("%d of 100 left", a.balance), Want: 80,
-			Lesson: "Identify duplicates by client and number, not by content.", Read: "deduplicating",
+			Happened:      "Ann withdrew 10, then made a second request to withdraw another 10.",
+			Got:           fmt.Sprintf("%d of 100 left", a.balance), Want: 80,
+			Lesson:    "Identify duplicates by client and number, not by content.",
+			Otherwise: "Requests with different numbers must each be executed once, even if their messages are equal.",
+			Read:      "deduplicating",
 		}.If(a.balance == 90))
 	}
 }
@@ -67,16 +78,23 @@ func TestHandle_NumbersArePerClient(t *testing.T) {
 	if _, err := a.handle(bob); err != nil || a.balance != 50 {
 		s.Fatal(story.Failure{
 			Misconception: "one-count-for-all",
-			Happened:      "Ann withdrew 10 twice. Then Bob asked to withdraw 30, in his request number 1.", Got: fmt.Sprintf("%d of 100 left, %v", a.balance, err), Want: 50,
-			Lesson: "Every client numbers its requests from 1, independently of the others.", Read: "deduplicating",
+			Happened:      "Ann withdrew 10 twice. Then Bob asked to withdraw 30, in his request number 1.",
+			Got:           fmt.Sprintf("%d of 100 left, %v", a.balance, err), Want: 50,
+			Lesson: "Bob's request was not executed. Every client numbers its requests from 1, so check that you keep both the " +
+				"replies and Oldest per client.",
+			Otherwise: "Each request must be executed exactly once. A request is identified by its client and its number together.",
+			Read:      "deduplicating",
 		}.If(a.balance == 80))
 	}
 	a.must(ann(10, 10, withdraw(10)))
 	if _, err := a.handle(bob); err != nil || a.balance != 40 {
 		s.Fatal(story.Failure{
 			Misconception: "forgets-for-everybody",
-			Happened:      "Bob got no reply. Ann withdrew another 10, and then Bob's request arrived again.", Got: fmt.Sprintf("%d of 100 left, %v", a.balance, err), Want: 40,
-			Lesson: "A request's Oldest field applies only to the client that sent it.", Read: "discarding-old-replies",
+			Happened:      "Bob got no reply. Ann withdrew another 10, and then Bob's request arrived again.",
+			Got:           fmt.Sprintf("%d of 100 left, %v", a.balance, err), Want: 40,
+			Lesson:    "A request's Oldest field applies only to the client that sent it.",
+			Otherwise: "Each request must be executed exactly once. A request is identified by its client and its number together.",
+			Read:      "discarding-old-replies",
 		}.If(a.balance == 10 || errors.Is(err, once.ErrOver)))
 	}
 }
@@ -88,8 +106,11 @@ func TestHandle_AcceptsReorderedRequests(t *testing.T) {
 	if reply, err := a.handle(ann(1, 1, withdraw(10))); err != nil || a.balance != 70 {
 		s.Fatal(story.Failure{
 			Misconception: "the-highest-so-far",
-			Happened:      "Ann sent two requests concurrently, and the second one arrived first.", Got: fmt.Sprintf("reply to the first: %v, %v; %d of 100 left", reply, err, a.balance), Want: "paid; left: 70",
-			Lesson: "Seeing a higher number doesn't mean that you have seen this one.", Read: "deduplicating",
+			Happened:      "Ann sent two requests concurrently, and the second one arrived first.",
+			Got:           fmt.Sprintf("reply to the first: %v, %v; %d of 100 left", reply, err, a.balance), Want: "paid; left: 70",
+			Lesson:    "Seeing a higher number doesn't mean that you have seen this one.",
+			Otherwise: "Every request that hasn't expired must be executed once, in whichever order the requests arrive.",
+			Read:      "deduplicating",
 		}.If(a.balance == 80))
 	}
 }
@@ -105,8 +126,12 @@ func TestHandle_CachesNilReply(t *testing.T) {
 	if executed != 1 {
 		s.Fatal(story.Failure{
 			Misconception: "nil-is-not-there",
-			Happened:      "Three copies of a request arrived at an account that replies nil.", Got: fmt.Sprintf("executed %d times", executed), Want: "once",
-			Lesson: "A map lookup returns nil both for a missing key and for a stored nil. Use the two-value form.", Read: "deduplicating",
+			Happened:      "Three copies of a request arrived at an account that replies nil.",
+			Got:           fmt.Sprintf("executed %d times", executed), Want: "once",
+			Lesson: "A request must be executed once, even if its reply is nil. Check that the reply is stored, and that you look " +
+				"it up with the two-value form.",
+			Otherwise: "Handle must call execute once for the three copies, and return nil to each of them.",
+			Read:      "deduplicating",
 		}.If(executed > 1))
 	}
 }
@@ -124,7 +149,9 @@ func TestHandle_CachesErrorReply(t *testing.T) {
 			Misconception: "only-a-yes-is-remembered",
 			Happened:      "Ann's request to withdraw 50 was declined. A delayed duplicate arrived after a deposit.",
 			Got:           fmt.Sprintf("%v; %d left", again, a.balance), Want: fmt.Sprintf("%v; 120 left", no),
-			Lesson: "Ann has already acted on the first reply. Cache errors just like any other reply.", Read: "deduplicating",
+			Lesson:    "Ann has already acted on the first reply. Cache errors just like any other reply.",
+			Otherwise: "A duplicate must get the original reply, even if that is an error value, and must not be executed.",
+			Read:      "deduplicating",
 		}.If(a.balance == 70))
 	}
 }
@@ -139,11 +166,15 @@ func TestHandle_RejectsExpiredDuplicate(t *testing.T) {
 	if a.balance != 70 {
 		s.Fatal(story.Failure{
 			Misconception: "forgets-too-early",
-			Happened:      "Ann withdrew 10, then 20. Then a delayed duplicate of her first request arrived.", Got: fmt.Sprintf("%d of 100 left", a.balance), Want: 70,
-			Lesson: "You can discard the reply, but you must remember that the request has expired.", Read: "discarding-old-replies",
+			Happened:      "Ann withdrew 10, then 20. Then a delayed duplicate of her first request arrived.",
+			Got:           fmt.Sprintf("%d of 100 left", a.balance), Want: 70,
+			Lesson: "An expired request was executed again. Check that you store the highest Oldest of each client, and compare " +
+				"the request's number with that.",
+			Otherwise: "A request numbered below the highest Oldest from its client must return ErrOver, and must not be executed.",
+			Read:      "discarding-old-replies",
 		}.If(a.balance == 60))
 	}
-	if !errors.Is(err, once.ErrOver) {
+	if !s.Is(err, once.ErrOver) {
 		s.Fatal(story.Failure{Happened: "A duplicate arrived for a request that the client is no longer waiting for.", Got: err, Want: once.ErrOver, Lesson: "Its reply has been discarded, so return ErrOver.", Read: "discarding-old-replies"})
 	}
 }
@@ -153,11 +184,14 @@ func TestHandle_RejectsAbandonedRequest(t *testing.T) {
 	a := newAccount(s, 100)
 	s.Note("", "Ann's first request is delayed, and she gives up on it")
 	a.must(ann(2, 2, withdraw(20)))
-	if _, err := a.handle(ann(1, 1, withdraw(10))); a.balance != 80 || !errors.Is(err, once.ErrOver) {
+	if _, err := a.handle(ann(1, 1, withdraw(10))); a.balance != 80 || !s.Is(err, once.ErrOver) {
 		s.Fatal(story.Failure{
 			Misconception: "better-late-than-never",
-			Happened:      "Ann gave up on her first request and withdrew 20 with her second. Then the first one arrived.", Got: fmt.Sprintf("%d of 100 left, %v", a.balance, err), Want: fmt.Sprintf("80, %v", once.ErrOver),
-			Lesson: "Ann has moved on and no longer expects that withdrawal. Reject every request below Oldest, even one you have never seen.", Read: "discarding-old-replies",
+			Happened:      "Ann gave up on her first request and withdrew 20 with her second. Then the first one arrived.",
+			Got:           fmt.Sprintf("%d of 100 left, %v", a.balance, err), Want: fmt.Sprintf("80, %v", once.ErrOver),
+			Lesson:    "Ann has moved on and no longer expects that withdrawal. Reject every request below Oldest, even one you have never seen.",
+			Otherwise: "A request numbered below the highest Oldest from its client must return ErrOver, and must not be executed.",
+			Read:      "discarding-old-replies",
 		}.If(a.balance == 70))
 	}
 }
@@ -171,8 +205,11 @@ func TestHandle_KeepsReplyWhileClientWaits(t *testing.T) {
 	}
 	if again, err := a.handle(ann(1, 1, withdraw(10))); again != first || a.executed != 50 {
 		s.Fatal(story.Failure{
-			Happened: "The reply to Ann's first request was lost. She completed 49 other requests before she retried it.", Got: fmt.Sprintf("%v, %v; %d executed", again, err, a.executed), Want: fmt.Sprintf("%v; 50 executed", first),
-			Lesson: "A fixed-size window isn't enough. Keep each reply until the client's Oldest has passed it.", Read: "discarding-old-replies",
+			Happened: "The reply to Ann's first request was lost. She completed 49 other requests before she retried it.",
+			Got:      fmt.Sprintf("%v, %v; %d executed", again, err, a.executed), Want: fmt.Sprintf("%v; 50 executed", first),
+			Lesson: "Handle must keep each reply until the client's Oldest has passed it, however many requests follow. Check " +
+				"what discards this one.",
+			Read: "discarding-old-replies",
 		})
 	}
 }
@@ -208,8 +245,10 @@ func TestHandle_DiscardsOldReplies(t *testing.T) {
 	if kept > many/2 {
 		s.Fatal(story.Failure{
 			Misconception: "never-forgets",
-			Happened:      "Ann has received all her replies except the last ten.", Got: fmt.Sprintf("%d of %d replies still in memory", kept, many), Want: "10",
-			Lesson: "A long-lived actor would leak memory. Use each request's Oldest field to discard old replies.", Read: "discarding-old-replies",
+			Happened:      "Ann has received all her replies except the last ten.",
+			Got:           fmt.Sprintf("%d of %d replies still in memory", kept, many), Want: "10",
+			Lesson: "Handle must keep exactly the replies numbered from the client's Oldest on. Keeping older ones leaks memory.",
+			Read:   "discarding-old-replies",
 		})
 	}
 }
@@ -236,8 +275,11 @@ func TestDo_RetriesSameRequest(t *testing.T) {
 		if err != nil || reply != "paid" || len(copies) != answeredAt {
 			s.Need(err, story.Failure{
 				Misconception: "three-tries-are-enough",
-				Happened:      "The network was down for a second and a half, and ctx had no deadline.", Got: fmt.Sprintf("%v, %v after %d attempts", reply, err, len(copies)), Want: fmt.Sprintf("paid after %d attempts", answeredAt),
-				Lesson: "Don't limit the number of attempts. The caller uses ctx to decide how long to keep trying.", Read: "retrying",
+				Happened:      "The network was down for a second and a half, and ctx had no deadline.",
+				Got:           fmt.Sprintf("%v, %v after %d attempts", reply, err, len(copies)), Want: fmt.Sprintf("paid after %d attempts", answeredAt),
+				Lesson:    "Do stopped before a reply arrived, although ctx was not done. Only ctx may end the retries.",
+				Otherwise: "Do must retry until send returns a reply, and then return that reply without another attempt.",
+				Read:      "retrying",
 			}.If(len(copies) < answeredAt))
 			s.Fatal(story.Failure{Happened: fmt.Sprintf("The reply arrived on attempt %d.", answeredAt), Got: fmt.Sprintf("%v after %d attempts", reply, len(copies)), Want: "paid", Lesson: "Return the reply from the first call to send that succeeds.", Read: "retrying"})
 		}
@@ -245,8 +287,11 @@ func TestDo_RetriesSameRequest(t *testing.T) {
 			if r != copies[0] {
 				s.Fatal(story.Failure{
 					Misconception: "a-new-number-for-each-try",
-					Happened:      "An attempt got no reply, and Do retried it.", Got: fmt.Sprintf("request %d, then %d", copies[0].Number, r.Number), Want: "the same request",
-					Lesson: "The number is an idempotency key. With a new number, the account treats the retry as a new request.", Read: "idempotency-keys",
+					Happened:      "An attempt got no reply, and Do retried it.",
+					Got:           fmt.Sprintf("request %d, then %d", copies[0].Number, r.Number), Want: "the same request",
+					Lesson: "A retry must be the same request, with the same number. Otherwise, the account can't recognize it as " +
+						"a duplicate.",
+					Read: "idempotency-keys",
 				})
 			}
 		}
@@ -289,7 +334,7 @@ func TestDo_StopsAtDeadline(t *testing.T) {
 		select {
 		case err := <-ended:
 			s.Note("Ann", "gets no reply and gives up: %v", err)
-			if !errors.Is(err, context.DeadlineExceeded) {
+			if !s.Is(err, context.DeadlineExceeded) {
 				s.Need(err, story.Failure{Happened: "No reply arrived before the deadline.", Got: err, Want: "an error", Lesson: "Return an error that wraps ctx.Err().", Read: "retrying"})
 				s.Fatal(story.Failure{Happened: "No reply arrived before the deadline.", Got: err, Want: context.DeadlineExceeded, Lesson: "Return an error that wraps ctx.Err(), so that the caller knows why.", Read: "retrying"})
 			}
@@ -303,8 +348,11 @@ func TestDo_StopsAtDeadline(t *testing.T) {
 		if r, _ := last.Load().(once.Request); err != nil || r.Oldest != r.Number {
 			s.Fatal(story.Failure{
 				Misconception: "only-an-answer-ends-it",
-				Happened:      "Ann gave up on her first request and made a second one.", Got: fmt.Sprintf("the second request has Oldest %d, %v", r.Oldest, err), Want: fmt.Sprintf("Oldest %d", r.Number),
-				Lesson: "Call end when you give up, too. Otherwise Oldest never advances, and the account must keep every reply.", Read: "discarding-old-replies",
+				Happened:      "Ann gave up on her first request and made a second one.",
+				Got:           fmt.Sprintf("the second request has Oldest %d, %v", r.Oldest, err), Want: fmt.Sprintf("Oldest %d", r.Number),
+				Lesson:    "Call end when you give up, too. Otherwise Oldest never advances, and the account must keep every reply.",
+				Otherwise: "The Oldest of a new request must be the lowest number that the client is still waiting for.",
+				Read:      "discarding-old-replies",
 			}.If(err == nil && r.Oldest == 1))
 		}
 	})
@@ -330,15 +378,21 @@ func TestDo_OnlyCallerEndsRetries(t *testing.T) {
 		if _, err := c.Do(ctx, withdraw(10)); attempts.Load() < 2 {
 			s.Need(err, story.Failure{
 				Misconception: "a-timeout-is-the-end",
-				Happened:      "The first attempt timed out with context.DeadlineExceeded, but the caller's ctx was not done.", Got: "no retry", Want: "a retry",
-				Lesson: "Each attempt has its own timeout. Check ctx itself, not the error from send.", Read: "retrying",
+				Happened:      "The first attempt timed out with context.DeadlineExceeded, but the caller's ctx was not done.",
+				Got:           "no retry", Want: "a retry",
+				Lesson:    "Each attempt has its own timeout. Check ctx itself, not the error from send.",
+				Otherwise: "Do must retry after every error from send, until it has a reply or ctx is done.",
+				Read:      "retrying",
 			}.If(errors.Is(err, context.DeadlineExceeded)))
 		}
 		if took := time.Since(began); took >= time.Hour {
 			s.Fatal(story.Failure{
 				Misconception: "sends-without-ctx",
-				Happened:      "An attempt hung, and the caller's deadline passed after a second.", Got: "Do returned after an hour", Want: "Do returns at the deadline",
-				Lesson: "send returns early only if you pass it the caller's ctx.", Read: "retrying",
+				Happened:      "An attempt hung, and the caller's deadline passed after a second.",
+				Got:           "Do returned after an hour", Want: "Do returns at the deadline",
+				Lesson: "Do must return when ctx is done. Check that send gets the caller's ctx, and that the pause watches it " +
+					"too.",
+				Read: "retrying",
 			})
 		}
 	})
@@ -368,8 +422,11 @@ func TestDo_DoesNotRetryErrorReply(t *testing.T) {
 		if _, declined := reply.(error); !declined || err != nil {
 			s.Fatal(story.Failure{
 				Misconception: "an-error-reply-is-an-error",
-				Happened:      "The account replied with an insufficient-funds error.", Got: fmt.Sprintf("reply %v, error %v", reply, err), Want: "that reply, and no error",
-				Lesson: "Do's own error means that the outcome is unknown. A declined payment has a known outcome.", Read: "retrying",
+				Happened:      "The account replied with an insufficient-funds error.",
+				Got:           fmt.Sprintf("reply %v, error %v", reply, err), Want: "that reply, and no error",
+				Lesson:    "Do's own error means that the outcome is unknown. A declined payment has a known outcome.",
+				Otherwise: "Do must return the reply from send unchanged, even if it is an error value.",
+				Read:      "retrying",
 			}.If(err != nil))
 		}
 	})

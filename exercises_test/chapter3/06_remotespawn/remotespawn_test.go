@@ -75,8 +75,11 @@ func (n *node) must(id, kind, name string) *actor.PID {
 	}
 	if n.count == 0 {
 		n.s.Fatal(story.Failure{
-			Happened: "A new node returned a PID without starting any actor.", Got: fmt.Sprint("the PID ", pid), Want: "the PID of a new actor",
-			Lesson: "Each test creates its own Activator in the same process. Do yours share package-level state?", Read: "what-to-write",
+			Happened: "A new node returned a PID without starting any actor.",
+			Got:      fmt.Sprint("the PID ", pid), Want: "the PID of a new actor",
+			Lesson: "The first request on a node must start an actor. Check that Spawn calls SpawnNamed, and that Activators " +
+				"share no package-level state.",
+			Read: "what-to-write",
 		})
 	}
 	return pid
@@ -98,11 +101,15 @@ func TestSpawn_RejectsUnknownKind(t *testing.T) {
 	n.must("1", "cart", "42")
 	for _, kind := range []string{"admin", "Cart", "car", ""} {
 		pid, err := n.request("of "+kind, kind, "")
-		if !errors.Is(err, remotespawn.ErrUnknownKind) || pid != nil || n.count != 1 {
+		if !s.Is(err, remotespawn.ErrUnknownKind) || pid != nil || n.count != 1 {
 			s.Fatal(story.Failure{
 				Misconception: "any-kind-will-do",
-				Happened:      fmt.Sprintf("The node has the kinds cart and clerk, and the request was for %q.", kind), Got: fmt.Sprintf("%v, %v; %d more started", pid, err, n.count-1), Want: fmt.Sprintf("%v; none started", remotespawn.ErrUnknownKind),
-				Lesson: "Anyone who can reach the node can send a request, so start only the exact kinds that it has registered.", Read: "kinds",
+				Happened:      fmt.Sprintf("The node has the kinds cart and clerk, and the request was for %q.", kind),
+				Got:           fmt.Sprintf("%v, %v; %d more started", pid, err, n.count-1), Want: fmt.Sprintf("%v; none started", remotespawn.ErrUnknownKind),
+				Lesson: "Anyone who can reach the node can send a request, so start only the exact kinds that it has registered.",
+				Otherwise: "For a kind that isn't registered, Spawn must start nothing, and return no PID and an error that matches " +
+					"ErrUnknownKind.",
+				Read: "kinds",
 			}.If(n.count > 1))
 		}
 		if !strings.Contains(err.Error(), kind) {
@@ -117,8 +124,11 @@ func TestSpawn_ReturnsRoutableAddress(t *testing.T) {
 	if pid := n.must("1", "cart", "42"); pid.Address != address || pid.ID != "42" {
 		s.Fatal(story.Failure{
 			Misconception: "a-pid-with-the-callers-address",
-			Happened:      "The node at " + address + " started an actor for another node.", Got: pid, Want: address + "/42",
-			Lesson: "On the caller's node, \"local\" refers to that node. Return a PID with this node's network address.", Read: "returning-a-routable-pid",
+			Happened:      "The node at " + address + " started an actor for another node.",
+			Got:           pid, Want: address + "/42",
+			Lesson:    "On the caller's node, \"local\" refers to that node. Return a PID with this node's network address.",
+			Otherwise: "The PID must have this node's network address and the ID of the new actor.",
+			Read:      "returning-a-routable-pid",
 		}.If(pid.Address == "local"))
 	}
 	if n.last.Address != "local" {
@@ -142,8 +152,12 @@ func TestSpawn_IsIdempotent(t *testing.T) {
 		}
 		f := story.Failure{
 			Misconception: "spawns-twice-on-retry",
-			Happened:      "The reply was lost, and the caller retried.", Got: fmt.Sprintf("%d carts; the caller has %v", n.count, again), Want: fmt.Sprintf("1 cart, %v", first),
-			Lesson: "The caller doesn't know about the first cart, so nothing will ever stop it. Make Spawn idempotent.", Read: "duplicate-requests",
+			Happened:      "The reply was lost, and the caller retried.",
+			Got:           fmt.Sprintf("%d carts; the caller has %v", n.count, again), Want: fmt.Sprintf("1 cart, %v", first),
+			Lesson: "A retry started a second actor. Check that Spawn stores the PID under the request's ID, and looks there " +
+				"before it spawns.",
+			Otherwise: "Every copy of a request must return the same PID as the first copy, and start no other actor.",
+			Read:      "duplicate-requests",
 		}
 		if copies > 2 {
 			f.Misconception, f.Happened = "one-repeat-is-enough", fmt.Sprintf("The request arrived %d times.", copies)
@@ -161,8 +175,11 @@ func TestSpawn_RetryAfterOtherRequests(t *testing.T) {
 	if again := n.must("1", "cart", ""); !again.Equal(first) || n.count != 2 {
 		s.Fatal(story.Failure{
 			Misconception: "remembers-only-the-last",
-			Happened:      "Ann's reply was lost, and Bob's request arrived before her retry.", Got: fmt.Sprintf("%v; %d actors", again, n.count), Want: fmt.Sprintf("%v; 2 actors", first),
-			Lesson: "Many callers send requests to this node, so remember the PID for each request ID.", Read: "duplicate-requests",
+			Happened:      "Ann's reply was lost, and Bob's request arrived before her retry.",
+			Got:           fmt.Sprintf("%v; %d actors", again, n.count), Want: fmt.Sprintf("%v; 2 actors", first),
+			Lesson:    "Many callers send requests to this node, so remember the PID for each request ID.",
+			Otherwise: "Every copy of a request must return the same PID as the first copy, and start no other actor.",
+			Read:      "duplicate-requests",
 		}.If(n.count == 3))
 	}
 }
@@ -175,8 +192,11 @@ func TestSpawn_RetryIsNotNameConflict(t *testing.T) {
 	if again, err := n.request("1", "cart", "42"); !again.Equal(first) {
 		s.Fatal(story.Failure{
 			Misconception: "a-repeat-is-a-conflict",
-			Happened:      "The reply was lost, and the caller retried.", Got: fmt.Sprintf("%v, %v", again, err), Want: first,
-			Lesson: "The name is taken by the first copy of this same request. Check for a duplicate before you spawn.", Read: "duplicate-requests",
+			Happened:      "The reply was lost, and the caller retried.",
+			Got:           fmt.Sprintf("%v, %v", again, err), Want: first,
+			Lesson:    "The name is taken by the first copy of this same request. Check for a duplicate before you spawn.",
+			Otherwise: "Every copy of a request must return the same PID as the first copy, and start no other actor.",
+			Read:      "duplicate-requests",
 		}.If(errors.Is(err, actor.ErrNameTaken)))
 	}
 }
@@ -185,11 +205,14 @@ func TestSpawn_RejectsTakenName(t *testing.T) {
 	s := story.Begin(t, "A different request for a name that is taken returns ErrNameTaken.")
 	n := newNode(s)
 	first := n.must("1", "cart", "42")
-	if second, err := n.request("2", "cart", "42"); !errors.Is(err, actor.ErrNameTaken) || second != nil {
+	if second, err := n.request("2", "cart", "42"); !s.Is(err, actor.ErrNameTaken) || second != nil {
 		s.Fatal(story.Failure{
 			Misconception: "takes-over-the-namesake",
-			Happened:      "Ann spawned a cart named 42, and then Bob requested a cart with the same name.", Got: fmt.Sprintf("%v, %v", second, err), Want: actor.ErrNameTaken,
-			Lesson: "If you return the existing actor, Bob finds Ann's items in his new cart.", Read: "names",
+			Happened:      "Ann spawned a cart named 42, and then Bob requested a cart with the same name.",
+			Got:           fmt.Sprintf("%v, %v", second, err), Want: actor.ErrNameTaken,
+			Lesson:    "If you return the existing actor, Bob finds Ann's items in his new cart.",
+			Otherwise: "A new request for a name that is taken must return no PID and an error that matches actor.ErrNameTaken.",
+			Read:      "names",
 		}.If(err == nil && first.Equal(second)))
 	}
 	if again := n.must("1", "cart", "42"); !again.Equal(first) {
@@ -209,8 +232,11 @@ func TestSpawn_DoesNotCacheErrors(t *testing.T) {
 	if pid, err := n.request("2", "cart", "42"); err != nil || pid == nil {
 		s.Fatal(story.Failure{
 			Misconception: "an-error-is-for-ever",
-			Happened:      "A request failed because its name was taken. It was retried after the name became available.", Got: err, Want: "a PID",
-			Lesson: "A failed request has no effect, so there is nothing to deduplicate. Remember only successes.", Read: "duplicate-requests",
+			Happened:      "A request failed because its name was taken. It was retried after the name became available.",
+			Got:           err, Want: "a PID",
+			Lesson:    "A failed request has no effect, so there is nothing to deduplicate. Remember only successes.",
+			Otherwise: "A request that failed had no effect, so its retry must spawn the actor and return its PID.",
+			Read:      "duplicate-requests",
 		}.If(errors.Is(err, actor.ErrNameTaken)))
 	}
 }
@@ -223,16 +249,22 @@ func TestSpawn_GeneratesMissingName(t *testing.T) {
 	if err != nil || second.Equal(first) || n.count != 2 {
 		s.Fatal(story.Failure{
 			Misconception: "one-name-for-the-unnamed",
-			Happened:      "Ann and Bob each requested a cart without specifying a name.", Got: fmt.Sprintf("%v, %v", second, err), Want: "another cart",
-			Lesson: "Pass the empty name to SpawnNamed, and the system generates a unique one.", Read: "names",
+			Happened:      "Ann and Bob each requested a cart without specifying a name.",
+			Got:           fmt.Sprintf("%v, %v", second, err), Want: "another cart",
+			Lesson:    "Pass the empty name to SpawnNamed, and the system generates a unique one.",
+			Otherwise: "Each request without a name must start a new actor and return its PID.",
+			Read:      "names",
 		}.If(errors.Is(err, actor.ErrNameTaken)))
 	}
 	n.must("3", "cart", "4")
 	if pid, err := n.request("4", "cart", ""); err != nil {
 		s.Fatal(story.Failure{
 			Misconception: "called-after-its-request",
-			Happened:      "Ann has a cart named 4. Bob requested a cart without a name, and his request ID is also 4.", Got: fmt.Sprintf("%v, %v", pid, err), Want: "another cart",
-			Lesson: "A name that you make up may collide with one that a caller chose. Let the system generate it.", Read: "names",
+			Happened:      "Ann has a cart named 4. Bob requested a cart without a name, and his request ID is also 4.",
+			Got:           fmt.Sprintf("%v, %v", pid, err), Want: "another cart",
+			Lesson:    "A name that you make up may collide with one that a caller chose. Let the system generate it.",
+			Otherwise: "Each request without a name must start a new actor and return its PID.",
+			Read:      "names",
 		}.If(errors.Is(err, actor.ErrNameTaken)))
 	}
 }

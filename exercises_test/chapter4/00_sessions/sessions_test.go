@@ -38,8 +38,13 @@ func run(t *testing.T, claim string, f func(c *shop, s *story.Story)) {
 				t.Cleanup(func() { _ = node.Close() })
 			}
 			if node == nil || !slices.ContainsFunc(node.View().Hosts("session"), func(m cluster.Member) bool { return m.Address == host+":8090" }) {
-				s.Fatal(story.Failure{Misconception: "a-kind-registers-itself", Happened: fmt.Sprintf(`Join returned, but %s is not a member that hosts "session".`, host),
-					Lesson: "A member hosts only the kinds in its configuration.", Read: "joining-a-cluster"}.If(node != nil && len(node.View().Members) > 0))
+				s.Fatal(story.Failure{
+					Misconception: "a-kind-registers-itself",
+					Happened:      fmt.Sprintf(`Join returned, but %s is not a member that hosts "session".`, host),
+					Lesson:        "A member hosts only the kinds in its configuration.",
+					Otherwise:     "Join must return a node that has joined the cluster.",
+					Read:          "joining-a-cluster",
+				}.If(node != nil && len(node.View().Members) > 0))
 			}
 			s.Draw(trace.Event{Kind: trace.Start, Lane: host, Text: "is a member"})
 			c.nodes = append(c.nodes, node)
@@ -54,11 +59,20 @@ func (c *shop) call(n int, user string) *sessions.Session {
 	via := fmt.Sprint("n", n)
 	c.s.NoteAs(story.Message("caller", via, ""), via, "calls session/%s", user)
 	got, err := sessions.Call(c.t.Context(), c.nodes[n-1], user)
-	c.s.Need(err, story.Failure{Misconception: "any-type-can-travel", Happened: fmt.Sprintf("A call through n%d failed.", n),
-		Lesson: "A message that crosses the network must have a registered type.", Read: "calling-a-grain",
+	c.s.Need(err, story.Failure{
+		Misconception: "any-type-can-travel",
+		Happened:      fmt.Sprintf("A call through n%d failed.", n),
+		Lesson:        "A message that crosses the network must have a registered type.",
+		Otherwise:     "Call must send a request to the user's session, and return its reply. The error above shows which part failed.",
+		Read:          "calling-a-grain",
 	}.If(strings.Contains(fmt.Sprint(err), "WithTypes")))
 	if got == nil || got.Host != "n1:8090" && got.Host != "n2:8090" {
-		c.s.Fatal(story.Failure{Happened: "The reply does not name the session's host.", Got: got, Want: "n1:8090 or n2:8090 as the Host", Read: "the-session-grain"})
+		c.s.Fatal(story.Failure{
+			Happened: "The reply does not name the session's host.",
+			Got:      got, Want: "n1:8090 or n2:8090 as the Host",
+			Lesson: "Each reply must name the member that hosts the session.",
+			Read:   "the-session-grain",
+		})
 	}
 	host := got.Host[:2]
 	if host != via {
@@ -94,14 +108,25 @@ func TestJoin_StartsMemberOrFails(t *testing.T) {
 func TestCall_ReachesOneGrainFromBothNodes(t *testing.T) {
 	run(t, "Both nodes reach the same session, and each user has their own.", func(c *shop, _ *story.Story) {
 		for i, user := range []string{"ann", "bob", "cid", "dan"} {
-			c.want(c.call(1, user), 1, story.Failure{Misconception: "one-actor-for-all", Happened: "This was the first visit of " + user + ".",
-				Lesson: "The producer is called for each activation, and must return a new actor.", Read: "the-session-grain"}.If(i > 0))
+			c.want(c.call(1, user), 1, story.Failure{
+				Misconception: "one-actor-for-all",
+				Happened:      "This was the first visit of " + user + ".",
+				Lesson: "Each session must count its own visits, starting at 1. Check that the producer returns a new actor each " +
+					"time.",
+				Otherwise: "A new session must count the first visit as 1.",
+				Read:      "the-session-grain",
+			}.If(i > 0))
 			c.want(c.call(2, user), 2, story.Failure{Happened: user + " visited through n1, and then through n2.",
 				Lesson: "Both calls must use the same identity, and its actor must keep the count.", Read: "calling-a-grain"})
 		}
 		for _, node := range c.nodes {
 			if got, _ := cluster.Request[*sessions.Session](c.t.Context(), node, cluster.Identity{Kind: "session", Identity: "ann"}, &sessions.Visit{}); got == nil || got.Visits < 3 {
-				c.s.Fatal(story.Failure{Happened: "Call did not use the identity session/ann for ann.", Got: got, Want: "at least 3 visits", Read: "calling-a-grain"})
+				c.s.Fatal(story.Failure{
+					Happened: "Call did not use the identity session/ann for ann.",
+					Got:      got, Want: "at least 3 visits",
+					Lesson: "Call must use the kind session, and the user's name as the identity.",
+					Read:   "calling-a-grain",
+				})
 			}
 		}
 	})
@@ -127,8 +152,13 @@ func TestSession_StopsOnlyWhenIdle(t *testing.T) {
 		s.Note("", "21s have passed without a visit")
 		got := c.call(2, "ann")
 		if c.nodes[0].Stats().Activations+c.nodes[1].Stats().Activations < 2 {
-			s.Fatal(story.Failure{Misconception: "the-timeout-stops-it", Happened: "The session of ann was still active after 21s without a visit.",
-				Lesson: "The actor has to ask for a receive timeout, and to stop itself when it gets one.", Read: "evicting-idle-sessions"})
+			s.Fatal(story.Failure{
+				Misconception: "the-timeout-stops-it",
+				Happened:      "The session of ann was still active after 21s without a visit.",
+				Lesson: "An idle session must stop. Check that the actor sets a receive timeout on *actor.Started, and stops " +
+					"itself on *actor.ReceiveTimeout. Both are pointers.",
+				Read: "evicting-idle-sessions",
+			})
 		}
 		c.want(got, 1, story.Failure{Happened: "ann returned after her session had stopped.", Lesson: "Keep the count in the actor.", Read: "the-session-grain"})
 	})
@@ -138,8 +168,13 @@ func TestConsul_GuaranteesSingleActivation(t *testing.T) {
 	run(t, "Consul returns the Consul provider and the partition lookup.", func(_ *shop, s *story.Story) {
 		provider, lookup := sessions.Consul()
 		if got, want := fmt.Sprintf("%T, %T", provider, lookup), "*consul.Provider, *partition.Lookup"; got != want {
-			s.Fatal(story.Failure{Misconception: "consul-alone-is-enough", Happened: "Consul returned the wrong parts.", Got: got, Want: want,
-				Lesson: "The provider only stores the view. It is the lookup that waits for a failed member's lease.", Read: "switching-to-consul",
+			s.Fatal(story.Failure{
+				Misconception: "consul-alone-is-enough",
+				Happened:      "Consul returned the wrong parts.",
+				Got:           got, Want: want,
+				Lesson:    "The provider only stores the view. It is the lookup that waits for a failed member's lease.",
+				Otherwise: "Consul must return both the Consul provider and the lookup that guarantees a single activation.",
+				Read:      "switching-to-consul",
 			}.If(got == "*consul.Provider, *disthash.Lookup"))
 		}
 	})

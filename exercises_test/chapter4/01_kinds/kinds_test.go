@@ -80,7 +80,8 @@ func TestRegister_RejectsDuplicate(t *testing.T) {
 			Got:           fmt.Sprintf("error %v, and Lookup returns %s", err, which), Want: "an error, and Lookup returns the first",
 			Lesson: "Actors created from the first kind may still be running. Replacing it would silently leave some " +
 				"users on the old code and some on the new.",
-			Read: "duplicate-names",
+			Otherwise: "Register must return an error for a name that is taken, and keep the first kind.",
+			Read:      "duplicate-names",
 		}.If(got.Props == second.Props))
 	}
 }
@@ -178,8 +179,9 @@ func TestRegistry_ConcurrentUse(t *testing.T) {
 				s.Fatal(story.Failure{
 					Happened: fmt.Sprintf("In round %d, eight goroutines registered the same name.", round),
 					Got:      fmt.Sprint(len(winners), " calls succeeded"), Want: "1, and Lookup returns that call's kind",
-					Lesson: "The check and the write must be atomic. Locking each one separately leaves a check-then-act race.",
-					Read:   "concurrency",
+					Lesson: "Exactly one call may register a name. Check that the test for a duplicate and the write happen under " +
+						"one lock.",
+					Read: "concurrency",
 				})
 			}
 		}
@@ -232,8 +234,10 @@ func TestRegister_IsAtomic(t *testing.T) {
 				Misconception: "check-then-register",
 				Happened:      "Fifty goroutines registered the same name while others were reading and writing the registry.",
 				Got:           fmt.Sprint(wins.Load(), " calls succeeded"), Want: "1",
-				Lesson: "The check and the write must be atomic. If you release the lock between them, other callers pass the check too.",
-				Read:   "concurrency",
+				Lesson: "Exactly one call may register a name. Check that the test for a duplicate and the write happen under one " +
+					"lock.",
+				Otherwise: "Of all the calls that register one name, exactly one must succeed.",
+				Read:      "concurrency",
 			}.If(wins.Load() > 1 && r.Register(kind(name)) != nil))
 		}
 	}
@@ -261,7 +265,9 @@ func TestHosts_FiltersByStatusAndKind(t *testing.T) {
 				Happened:      fmt.Sprintf("Hosts returned the wrong members for %q. Of n1 to n7, only n1, n2, n4 and n7 are up, and n7 hosts no kinds.", kind),
 				Got:           got, Want: want,
 				Lesson: "A joining member isn't ready, and a leaving member must not get new actors. A member without the kind can't start the actor.",
-				Read:   "choosing-hosts",
+				Otherwise: "Hosts must return every member that is up and lists exactly that kind, in their original order, and no " +
+					"others.",
+				Read: "choosing-hosts",
 			}.If(len(got) > len(want)))
 		}
 	}
@@ -287,9 +293,11 @@ func TestHosts_DoesNotModifyInput(t *testing.T) {
 	if got := ids(members); got != "[n1 n2 n3]" {
 		s.Fatal(story.Failure{
 			Misconception: "filters-in-place",
-			Happened:      "The slice passed to Hosts was modified.", Got: got, Want: "[n1 n2 n3]",
-			Lesson: "members[:0] shares its array with members. Only read the caller's slice, and allocate a new one for the result.",
-			Read:   "choosing-hosts",
+			Happened:      "The slice passed to Hosts was modified.",
+			Got:           got, Want: "[n1 n2 n3]",
+			Lesson: "Hosts must only read the caller's slice. Check for members[:0], slices.DeleteFunc or a sort, which all write " +
+				"to it.",
+			Read: "choosing-hosts",
 		})
 	}
 }
@@ -305,9 +313,12 @@ func TestHosts_MatchesExactName(t *testing.T) {
 	if got := ids(kinds.Hosts(members, "user")); got != "[n2]" {
 		s.Fatal(story.Failure{
 			Misconception: "part-of-a-name",
-			Happened:      `Hosts was called for "user". n1 hosts "superuser", n2 "user", n3 "users", and n4 "User".`, Got: got, Want: "[n2]",
+			Happened:      `Hosts was called for "user". n1 hosts "superuser", n2 "user", n3 "users", and n4 "User".`,
+			Got:           got, Want: "[n2]",
 			Lesson: "Compare whole names. A substring or case-insensitive search also matches other kinds.",
-			Read:   "choosing-hosts",
+			Otherwise: "Hosts must return every member that is up and lists exactly that kind, in their original order, and no " +
+				"others.",
+			Read: "choosing-hosts",
 		}.If(len(got) > len("[n2]") && len(kinds.Hosts(members, "order")) == 0))
 	}
 }

@@ -115,6 +115,8 @@ func TestApply_IsOrderIndependent(t *testing.T) {
 			Happened:      fmt.Sprintf("n1 left and rejoined at b. The events arrived in this order: %s.", sequence(events, order)),
 			Lesson: "The network doesn't order messages from different senders. Decide which event is newer " +
 				"from its contents, not from when it arrived.",
+			Otherwise: "The view must not depend on the order of events. For each node, the highest incarnation wins, and within it " +
+				"the latest status.",
 			Read: "ordering-events",
 		}.If(arrivalOrderWins()))
 	}
@@ -130,7 +132,9 @@ func TestApply_IgnoresLateEventAfterDown(t *testing.T) {
 		Misconception: "forgets-the-dead",
 		Happened:      "n1 was down, but reappeared when two late events for the same incarnation arrived.",
 		Lesson:        "To recognize a stale event, you need the newer one to compare it with. Keep a tombstone for each member that is down.",
-		Read:          "members-that-are-down",
+		Otherwise: "The view must not depend on the order of events. For each node, the highest incarnation wins, and within it the " +
+			"latest status.",
+		Read: "members-that-are-down",
 	}.If(!arrivalOrderWins()))
 }
 
@@ -141,7 +145,9 @@ func TestApply_RestartedNodeRejoins(t *testing.T) {
 	w.expect("[n1 up at a]", story.Failure{
 		Misconception: "down-is-for-ever",
 		Happened:      "n1 went down and restarted, but it is missing from the view.",
-		Lesson:        "Down ends one incarnation, not the node. A higher incarnation number means that the node has restarted.", Read: "ordering-events",
+		Lesson: "An event with a higher incarnation means that the node has restarted, so it must replace the old one, even if " +
+			"that one is down.",
+		Read: "ordering-events",
 	})
 	w.apply(event("n1", 1, cluster.Down, "a"), event("n1", 1, cluster.Leaving, "a"))
 	w.expect("[n1 up at a]", story.Failure{
@@ -164,6 +170,8 @@ func TestApply_AcceptsAnyIncarnation(t *testing.T) {
 				Happened:      fmt.Sprintf("n1 was leaving in incarnation %d, and is up in incarnation %d.", incarnation.former, incarnation.later),
 				Lesson: "Some nodes use their start time as the incarnation. It can need all 64 bits, so don't " +
 					"pack a status into it or convert it to a float or an int.",
+				Otherwise: "An event with a higher incarnation must replace the earlier one, whatever the two numbers and statuses " +
+					"are.",
 				Read: "ordering-events",
 			}.If(!strings.Contains(w.sees(), "up at b") && !arrivalOrderWins()))
 		}
@@ -173,8 +181,9 @@ func TestApply_AcceptsAnyIncarnation(t *testing.T) {
 	w.expect("[n2 joining at a]", story.Failure{
 		Misconception: "the-unknown-are-in-life-zero",
 		Happened:      "The first event for n2 reported it as joining, in incarnation 0.",
-		Lesson:        "The zero value that a map returns for a missing key looks just like this event. Use the comma-ok form to tell them apart.",
-		Read:          "ordering-events",
+		Lesson: "The first event for a node must always be stored. Check whether you mistake it for the zero value that a map " +
+			"returns for a missing key.",
+		Read: "ordering-events",
 	})
 }
 
@@ -185,7 +194,7 @@ func TestApply_HandlesReusedAddress(t *testing.T) {
 	f := story.Failure{
 		Misconception: "address-is-identity",
 		Happened:      "n2 started at address a while n1 was still listed there.",
-		Lesson:        "Ports and container addresses are reused within seconds. An event for n1 must not affect n2.",
+		Lesson:        "Nodes are identified by ID, because addresses are reused. An event for n1 must not affect n2.",
 		Read:          "ids-and-addresses",
 	}
 	w.expect("[n1 leaving at a, n2 up at a]", f)
@@ -211,6 +220,8 @@ func TestApply_ReportsEachChangeOnce(t *testing.T) {
 			Got:           got, Want: want,
 			Lesson: "A watcher opens a connection on each join and closes it on each departure. Derive the changes by " +
 				"comparing the old state with the new.",
+			Otherwise: "Apply must report one join when an incarnation is first seen as up or leaving, and one departure when such " +
+				"an incarnation ends.",
 			Read: "reporting-changes",
 		}.If(strings.Count(got, "n1.1 joined") > 1))
 	}
@@ -227,7 +238,9 @@ func TestApply_LeavingImpliesJoined(t *testing.T) {
 			Happened:      "The first event for n1 reported it as leaving. A late up event followed, and then a down event.",
 			Got:           got, Want: want,
 			Lesson: "Events can be lost or reordered. Derive changes from the member's current state, not from the kind of event that just arrived.",
-			Read:   "reporting-changes",
+			Otherwise: "Apply must report one join when an incarnation is first seen as up or leaving, and one departure when such " +
+				"an incarnation ends.",
+			Read: "reporting-changes",
 		}.If(!strings.Contains(got, "joined")))
 	}
 }
@@ -243,6 +256,8 @@ func TestApply_RestartEndsOldIncarnation(t *testing.T) {
 		Got:           got, Want: want,
 		Lesson: "The old incarnation has ended even though the new one isn't up yet. Until watchers are notified, they " +
 			"keep sending to a dead process.",
+		Otherwise: "Apply must report one join when an incarnation is first seen as up or leaving, and one departure when such an " +
+			"incarnation ends.",
 		Read: "reporting-changes",
 	}.If(got == "n1.1 joined at a")
 	if got == "n1.1 joined at a; n1.1 left b" {
@@ -330,7 +345,10 @@ func TestApply_ViewsConverge(t *testing.T) {
 			w.expect(first, story.Failure{
 				Misconception: "trusts-arrival-order",
 				Happened:      fmt.Sprintf("m1 and m%d received the same %d events but have different views.", n+1, len(events)),
-				Lesson:        "Merging events must work like taking a maximum: neither order nor duplicates may affect the result.", Read: "ordering-events",
+				Lesson:        "Merging events must work like taking a maximum: neither order nor duplicates may affect the result.",
+				Otherwise: "The view must not depend on the order of events. For each node, the highest incarnation wins, and within " +
+					"it the latest status.",
+				Read: "ordering-events",
 			}.If(arrivalOrderWins()))
 		}
 	})
@@ -340,8 +358,13 @@ func TestApply_IgnoresEventThatIsNotNewer(t *testing.T) {
 	s := story.Begin(t, "An event with the same incarnation and status changes nothing.")
 	w := &watched{s: s}
 	w.apply(event("n1", 1, cluster.Up, "a"), event("n1", 1, cluster.Up, "b"))
-	w.expect("[n1 up at a]", story.Failure{Misconception: "equal-is-newer", Happened: "n1 was reported as up twice, with different addresses.",
-		Lesson: "Store an event only if it is strictly newer than the one you have.", Read: "ordering-events"}.If(w.sees() == "[n1 up at b]"))
+	w.expect("[n1 up at a]", story.Failure{
+		Misconception: "equal-is-newer",
+		Happened:      "n1 was reported as up twice, with different addresses.",
+		Lesson:        "Store an event only if it is strictly newer than the one you have.",
+		Otherwise:     "An event that is not newer than the stored one must leave the view unchanged.",
+		Read:          "ordering-events",
+	}.If(w.sees() == "[n1 up at b]"))
 }
 
 func TestApply_OnlyJoinedIncarnationsLeave(t *testing.T) {
@@ -350,8 +373,15 @@ func TestApply_OnlyJoinedIncarnationsLeave(t *testing.T) {
 	w.apply(event("n1", 1, cluster.Down, "a"), event("n2", 1, cluster.Joining, "b"), event("n2", 2, cluster.Up, "b"),
 		event("n2", 3, cluster.Down, "c"), event("n2", 4, cluster.Up, "d"))
 	if got, want := strings.Join(w.changes, "; "), "n2.2 joined at b; n2.2 left b; n2.4 joined at d"; got != want {
-		s.Fatal(story.Failure{Misconception: "every-restart-leaves", Happened: "Only incarnations 2 and 4 of n2 were ever seen as up.", Got: got, Want: want,
-			Lesson: "Watchers know only the incarnations that have joined.", Read: "reporting-changes"}.If(strings.Contains(got, "n2.1 left")))
+		s.Fatal(story.Failure{
+			Misconception: "every-restart-leaves",
+			Happened:      "Only incarnations 2 and 4 of n2 were ever seen as up.",
+			Got:           got, Want: want,
+			Lesson: "Watchers know only the incarnations that have joined.",
+			Otherwise: "Apply must report one join when an incarnation is first seen as up or leaving, and one departure when such " +
+				"an incarnation ends.",
+			Read: "reporting-changes",
+		}.If(strings.Contains(got, "n2.1 left")))
 	}
 }
 

@@ -57,14 +57,38 @@ func TestOwner_IsOrderIndependent(t *testing.T) {
 			if got := owner(s, id, other); got.ID != want.ID {
 				s.Note("n1", "owner of %s in %s: %s", id, names(members), want.ID)
 				s.Note("n2", "owner of %s in %s: %s", id, names(other), got.ID)
+				rejectFixedPosition(s, members, other)
 				s.Fatal(story.Failure{
 					Misconception: "a-place-in-a-list",
-					Happened:      fmt.Sprintf("Two members list the same view in different orders, and disagree on the owner of %s.", id), Got: got.ID, Want: want.ID,
-					Lesson: "A member's index depends on the order of the list. Compute a score from the member itself, and compare the scores.", Read: "deterministic-results",
+					Happened:      fmt.Sprintf("Two members list the same view in different orders, and disagree on the owner of %s.", id),
+					Got:           got.ID, Want: want.ID,
+					Lesson: "The order of the list must not matter. Check that each score depends only on the member and the " +
+						"identity, and that you compare it with the highest score so far.",
+					Otherwise: "Two calls with the same list returned different owners. The owner must depend only on the identity " +
+						"and the members.",
+					Read: "deterministic-results",
 				}.If(owner(s, id, other).ID == got.ID && owner(s, id, members).ID == want.ID))
 			}
 		}
 	})
+}
+
+// rejectFixedPosition fails the test if the first member, or the last, owns every identity in all the lists.
+func rejectFixedPosition(s *story.Story, lists ...[]cluster.Member) {
+	for position, i := range map[string]int{"first": 0, "last": len(lists[0]) - 1} {
+		always := true
+		for _, members := range lists {
+			always = always && !slices.ContainsFunc(users(100), func(id cluster.Identity) bool { return owner(s, id, members).ID != members[i].ID })
+		}
+		if always {
+			s.Fatal(story.Failure{
+				Happened: "For a hundred identities and two orders of the members, Owner always returned the " + position + " member of the list.",
+				Lesson: "The member with the highest score must win. Check that you update the best score together with the " +
+					"best member, and that the score differs between members.",
+				Read: "deterministic-results",
+			})
+		}
+	}
 }
 
 func TestOwner_ConcurrentUse(t *testing.T) {
@@ -89,7 +113,9 @@ func TestOwner_ConcurrentUse(t *testing.T) {
 		s.Fatal(story.Failure{
 			Happened: fmt.Sprintf("Four goroutines looked up the owners of %d users concurrently.", len(ids)),
 			Got:      fmt.Sprintf("wrong owners per goroutine: %v", wrong), Want: "none",
-			Lesson: "A shared hash.Hash mixes the input of concurrent callers. Create a new one for each call.", Read: "deterministic-results",
+			Lesson: "Each call must return the same owner as it does alone. Check for state that calls share, such as a hash.Hash " +
+				"or the members slice.",
+			Read: "deterministic-results",
 		})
 	}
 }
@@ -117,8 +143,9 @@ func TestOwner_IsSameInEveryProcess(t *testing.T) {
 		s.Fatal(story.Failure{
 			Misconception: "a-seed-of-its-own",
 			Happened:      "Two processes with the same view computed different owners.",
-			Lesson: "hash/maphash picks a random seed in each process. Every member must compute the same " +
-				"score, so use a hash with no per-process state.", Read: "deterministic-results",
+			Lesson: "Every process must compute the same scores. Check for per-process inputs, such as a hash/maphash seed or a " +
+				"pointer's address.",
+			Read: "deterministic-results",
 		})
 	}
 }
@@ -150,9 +177,10 @@ func TestOwner_SpreadsEvenly(t *testing.T) {
 					Misconception: "any-hash-will-do",
 					Happened:      fmt.Sprintf("%d identities are spread unevenly over %d members.", each*n, n),
 					Got:           fmt.Sprintf("%s owns %d", m.ID, got), Want: fmt.Sprintf("%d to %d", each*9/10, each*11/10),
-					Lesson: "Scores must be independent for each identity and member. Hash the address together with " +
-						"the identity, then call Mix, because FNV gives similar results for strings that differ " +
-						"only at the end.",
+					Lesson: "Each member must own about the same share. Check that the score hashes the address together with the " +
+						"identity, that it goes through Mix, and that the highest score wins.",
+					Otherwise: "One member owns every identity. Check that the score depends on both the member and the identity, " +
+						"and that you keep the highest score so far.",
 					Read: "even-spread",
 				}.If(len(owned) > 1))
 			}
@@ -179,8 +207,8 @@ func TestOwner_MinimizesMoves(t *testing.T) {
 			s.Fatal(story.Failure{
 				Misconception: "counting-members",
 				Happened:      fmt.Sprintf("n5 left, and %s moved from %s to %s, although neither of them left.", id, before.ID, after.ID),
-				Lesson: "With hash modulo n, almost every identity moves when n changes. Each actor that moves " +
-					"is restarted and loses its in-memory state.",
+				Lesson: "Only the departed member's identities may move. Check whether a score depends on the number of members " +
+					"or on a position, as hash modulo n does.",
 				Read: "minimizing-moves",
 			})
 		}
@@ -188,9 +216,11 @@ func TestOwner_MinimizesMoves(t *testing.T) {
 	for _, id := range users(100) {
 		if before, again := first[id], owner(s, id, members).ID; again != before {
 			s.Fatal(story.Failure{
-				Happened: fmt.Sprintf("%s was on %s. n5 left and rejoined, so the members are the same as at the start.", id, before), Got: again, Want: before,
-				Lesson: "If you remember owners, you will disagree with members that started later. Compute the owner from the view every time.",
-				Read:   "deterministic-results",
+				Happened: fmt.Sprintf("%s was on %s. n5 left and rejoined, so the members are the same as at the start.", id, before),
+				Got:      again, Want: before,
+				Lesson: "The same members must give the same owner. Check whether Owner remembers anything between calls, or " +
+					"depends on the order of the list.",
+				Read: "deterministic-results",
 			})
 		}
 	}
@@ -214,7 +244,9 @@ func TestOwner_SkipsIneligibleMembers(t *testing.T) {
 				Misconception: "every-member-counts",
 				Happened:      fmt.Sprintf("Only n1 and n6 can host %s: n2 is joining, n3 is leaving, n4 is down, and n5 hosts only orders.", id),
 				Got:           got, Want: want + ", the owner without those four",
-				Lesson: "Skip the members that can't host the identity, then compare the scores of the rest.", Read: "eligible-members",
+				Lesson:    "Skip the members that can't host the identity, then compare the scores of the rest.",
+				Otherwise: "Members that can't host an identity changed its owner. The result must be the same as without them.",
+				Read:      "eligible-members",
 			}.If(got != "n1" && got != "n6"))
 		}
 	}
@@ -265,8 +297,9 @@ func TestOwner_BreaksTiesByGreaterID(t *testing.T) {
 				Misconception: "list-order-breaks-ties",
 				Happened:      "n1 restarted as n2 at the same address, and both are in the view. They have the same score.",
 				Got:           fmt.Sprintf("%s, and %s with the list reversed", one.ID, other.ID), Want: "n2 both times, because its ID is greater",
-				Lesson: "Members may list the view in different orders, so position can't break a tie. If the scores are equal, compare the IDs.",
-				Read:   "breaking-ties",
+				Lesson:    "Members may list the view in different orders, so position can't break a tie. If the scores are equal, compare the IDs.",
+				Otherwise: "Of two members with the same score, the one with the greater ID must win.",
+				Read:      "breaking-ties",
 			}.If(one.ID != other.ID))
 		}
 	}
@@ -281,9 +314,10 @@ func TestOwner_IsStableAcrossRestart(t *testing.T) {
 		if was.Address != is.Address {
 			s.Fatal(story.Failure{
 				Misconception: "scores-by-id",
-				Happened:      fmt.Sprintf("n2 restarted with a new ID, as it would in a deployment, and %s moved.", id), Got: is.Address, Want: was.Address,
-				Lesson: "A member gets a new ID on every start but usually keeps its address. If you hash the ID, a " +
-					"rolling restart reshuffles identities n times.",
+				Happened:      fmt.Sprintf("n2 restarted with a new ID, as it would in a deployment, and %s moved.", id),
+				Got:           is.Address, Want: was.Address,
+				Lesson: "A restart at the same address must move nothing. Check that the score uses the member's address, not its " +
+					"ID.",
 				Read: "restarts-and-similar-names",
 			})
 		}
@@ -301,12 +335,15 @@ func TestOwner_HashesKindAndIdentity(t *testing.T) {
 		f      story.Failure
 	}{
 		{"s", story.Failure{
-			Misconception: "one-string", Happened: "Pairs like user/s1 and users/1 are always placed on the same member.",
-			Lesson: "Both concatenate to users1. Add a separator that marks where the kind ends.",
+			Misconception: "one-string",
+			Happened:      "Pairs like user/s1 and users/1 are always placed on the same member.",
+			Lesson: "Different identities must be placed independently. These pairs concatenate to the same text, so check that " +
+				"the hash has a separator after the kind.",
 		}},
 		{"", story.Failure{
-			Misconception: "the-kind-is-no-part-of-it", Happened: "Pairs like user/1 and users/1 are always placed on the same member.",
-			Lesson: "They are unrelated actors that happen to share a number. Hash both the kind and the identity.",
+			Misconception: "the-kind-is-no-part-of-it",
+			Happened:      "Pairs like user/1 and users/1 are always placed on the same member.",
+			Lesson:        "Different identities must be placed independently. Check that the hash includes the kind.",
 		}},
 	} {
 		same, total := 0, 600
@@ -359,17 +396,27 @@ func TestOwner_FailsWithoutHost(t *testing.T) {
 	if !ok || noHost.ID != id || len(noHost.Members) != len(members) {
 		s.Fatal(story.Failure{
 			Misconception: "nobody-is-somebody",
-			Happened:      "None of the three members hosts sensors.", Got: fmt.Sprintf("owner %q, error %v", got.ID, err), Want: "a *cluster.NoHostError with sensor/7 and the three members",
-			Lesson: "The caller needs to know that a retry may succeed, because a member that hosts sensors may be about to join.", Read: "when-there-is-no-host",
+			Happened:      "None of the three members hosts sensors.",
+			Got:           fmt.Sprintf("owner %q, error %v", got.ID, err), Want: "a *cluster.NoHostError with sensor/7 and the three members",
+			Lesson: "The caller needs to know that a retry may succeed, because a member that hosts sensors may be about to join.",
+			Otherwise: "If no member is up and hosts the kind, Owner must return a *cluster.NoHostError with the identity and all " +
+				"the members.",
+			Read: "when-there-is-no-host",
 		}.If(err == nil))
 	}
 	members[0].Status, members[1].Status, members[2].Status = cluster.Joining, cluster.Leaving, cluster.Down
 	for _, none := range [][]cluster.Member{nil, members} {
 		got, err := placement.Owner(users(1)[0], none)
 		if noHost, ok := errors.AsType[*cluster.NoHostError](err); !ok || len(noHost.Members) != len(none) {
-			s.Fatal(story.Failure{Misconception: "any-host-beats-none", Happened: fmt.Sprintf("None of the members %s is up.", names(none)),
-				Got: fmt.Sprintf("owner %q, error %v", got.ID, err), Want: "a *cluster.NoHostError with those members",
-				Lesson: "A member that isn't up can't host an actor, even if no other member can.", Read: "when-there-is-no-host"}.If(got.ID != ""))
+			s.Fatal(story.Failure{
+				Misconception: "any-host-beats-none",
+				Happened:      fmt.Sprintf("None of the members %s is up.", names(none)),
+				Got:           fmt.Sprintf("owner %q, error %v", got.ID, err), Want: "a *cluster.NoHostError with those members",
+				Lesson: "A member that isn't up can't host an actor, even if no other member can.",
+				Otherwise: "If no member is up and hosts the kind, Owner must return a *cluster.NoHostError with the identity and " +
+					"all the members.",
+				Read: "when-there-is-no-host",
+			}.If(got.ID != ""))
 		}
 	}
 }

@@ -34,7 +34,9 @@ func TestLocate_SlowStartDoesNotBlockOthers(t *testing.T) {
 				Happened:      "user/2 was already active, but its caller had to wait for user/1 to start.",
 				Got:           other.after, Want: "0s",
 				Lesson: "A member hosts thousands of actors. One that is slow to load its state must not block the others.",
-				Read:   "independent-identities",
+				Otherwise: "A lookup of an active identity must return its existing PID at once, even while another actor is " +
+					"starting.",
+				Read: "independent-identities",
 			}.If(other.pid.ID == "user/2#1"))
 		}
 		w.need(w.answer(slow))
@@ -50,7 +52,8 @@ func TestLocate_StartsAtTheOwner(t *testing.T) {
 			wrong := story.Failure{
 				Misconception: "starts-where-it-was-asked",
 				Happened:      fmt.Sprintf("user/1 belongs to n1. It was looked up on n2 and then on %s.", n.self.ID),
-				Lesson:        "If every member starts the actors it is asked for, each has its own user/1 with its own state. Ask the owner instead.",
+				Lesson:        "An identity must be started only on its owner. Any other member must ask the owner for the PID.",
+				Otherwise:     "Every lookup of an identity must return the same PID, of one actor on its owner.",
 				Read:          "local-and-remote-lookups",
 			}.If(first.Address != w.nodes[0].self.Address || got.Address != first.Address)
 			w.once(user1, 1, wrong)
@@ -80,8 +83,9 @@ func TestLocate_AsksTheOwnerEachTime(t *testing.T) {
 				Misconception: "remembers-what-others-host",
 				Happened:      "The actor for user/1 stopped, and its owner n1 was notified. Then user/1 was looked up on n2 again.",
 				Got:           got, Want: "a new actor, started by n1",
-				Lesson: "n2 isn't notified when an actor on n1 stops, so any remote PID that it caches eventually goes stale.",
-				Read:   "local-and-remote-lookups",
+				Lesson: "A lookup must not return an actor that has stopped. Check that Ended removes it on n1, and that n2 " +
+					"doesn't cache remote PIDs.",
+				Read: "local-and-remote-lookups",
 			}
 			if w.locate(n1, user1).Equal(first) {
 				f.Misconception, f.Read = "", "when-an-actor-stops"
@@ -113,6 +117,8 @@ func TestServe_RedirectsToOwner(t *testing.T) {
 				Got:           fmt.Sprintf("%v, error %v", got, err), Want: "a *cluster.MovedError for user/1 that names n1",
 				Lesson: "The caller's view may be stale. If n2 trusts it, user/1 is activated twice. If n2 forwards " +
 					"the request, stale views can create a loop.",
+				Otherwise: "On a member that isn't the owner, Serve must start nothing and return a *cluster.MovedError with the " +
+					"identity and its owner.",
 				Read: "local-and-remote-lookups",
 			}.If(err == nil))
 		}
@@ -149,8 +155,8 @@ func TestLocate_CoalescesConcurrentStarts(t *testing.T) {
 		wrong := story.Failure{
 			Misconception: "check-then-activate",
 			Happened:      fmt.Sprintf("A hundred callers looked up user/1, which belongs to %s and takes %v to start.", owner.self.ID, takes),
-			Lesson: "This is a check-then-act race. Record that a start is in progress before you call Start, " +
-				"so that later callers wait for it (singleflight).",
+			Lesson: "Concurrent callers must share one start. Check that you record the start before you call Start, under the " +
+				"same lock as the check.",
 			Read: "sharing-a-start",
 		}
 		var callers []*caller
@@ -189,7 +195,7 @@ func TestLocate_DoesNotCacheFailedStart(t *testing.T) {
 		}
 		for _, c := range []*caller{w.call(n1, user1, timeout), w.call(n1, user1, timeout)} {
 			pid, err := w.answer(c)
-			if times, _ := w.started(user1); !errors.Is(err, full) || pid != nil || times != 1 {
+			if times, _ := w.started(user1); !s.Is(err, full) || pid != nil || times != 1 {
 				s.Fatal(story.Failure{
 					Happened: fmt.Sprintf("Two callers waited for a start that failed. user/1 was started %d times.", times),
 					Got:      fmt.Sprintf("%v, error %v", pid, err), Want: "nil, error out of memory for both; started once",
@@ -226,19 +232,22 @@ func TestLocate_OneCallerTimesOut(t *testing.T) {
 				Misconception: "dies-with-the-first-caller",
 				Happened:      "The first caller had a 10ms timeout and the second had 5s. A start needs 100ms.",
 				Got:           fmt.Sprintf("the second caller got: %v", err), Want: "the PID",
-				Lesson: "A start is shared by all its callers. Run it with a context that isn't canceled when the first caller gives up.",
-				Read:   "timeouts-and-cancellation",
+				Lesson: "A caller that still has time must get the PID. Check that the shared start runs with a context that the " +
+					"first caller can't cancel.",
+				Read: "timeouts-and-cancellation",
 			})
 		}
 		w.need(pid, err)
 		w.once(user1, 1, story.Failure{Happened: "Two callers shared a start, and one of them timed out.", Lesson: "The start must continue for the remaining caller.", Read: "timeouts-and-cancellation"})
-		if !errors.Is(short.err, context.DeadlineExceeded) || !errors.Is(short.err, actor.ErrNotDelivered) || short.after != 10*time.Millisecond {
+		if !s.Is(short.err, context.DeadlineExceeded) || !s.Is(short.err, actor.ErrNotDelivered) || short.after != 10*time.Millisecond {
 			s.Fatal(story.Failure{
 				Misconception: "waits-out-the-start",
 				Happened:      "The first caller had a 10ms timeout. A start needs 100ms.",
 				Got:           fmt.Sprintf("after %v: %v, error %v", short.after, short.pid, short.err), Want: "after 10ms: an error matching context.DeadlineExceeded and actor.ErrNotDelivered",
 				Lesson: "A call must return when its context is done. Use select to wait for the start or the context, whichever comes first.",
-				Read:   "timeouts-and-cancellation",
+				Otherwise: "A caller that times out must return at its deadline, with an error that matches both ctx.Err() and " +
+					"actor.ErrNotDelivered.",
+				Read: "timeouts-and-cancellation",
 			}.If(short.after > 10*time.Millisecond))
 		}
 	})
@@ -284,7 +293,12 @@ func TestEnded_AllowsReactivation(t *testing.T) {
 		w.settle()
 		second, err := w.answer(next)
 		w.need(second, err)
-		w.once(user1, 2, story.Failure{Happened: "user/1 stopped and was looked up again.", Lesson: "Remove the actor when it stops. Compare PIDs with Equal, because two different pointers can refer to the same actor.", Read: "when-an-actor-stops"})
+		w.once(user1, 2, story.Failure{
+			Happened: "user/1 stopped and was looked up again.",
+			Lesson: "After Ended, a lookup must start a new actor. Check that Ended removes the entry, and compares PIDs with " +
+				"Equal instead of ==.",
+			Read: "when-an-actor-stops",
+		})
 		w.notifyEnded(n1, user1, first)
 		w.settle()
 		w.locate(n1, user1)
@@ -323,7 +337,8 @@ func TestEnded_BeforeStartReturns(t *testing.T) {
 			Happened:      fmt.Sprintf("user/1 stopped immediately, so Ended was called before Start returned. The next caller got %s.", got.ID),
 			Lesson: "An actor can stop before you learn its PID. Remember Ended calls that arrive during a " +
 				"start, or the dead PID stays in the table forever.",
-			Read: "when-an-actor-stops",
+			Otherwise: "After an actor has ended, the next lookup must start one new actor and return its PID.",
+			Read:      "when-an-actor-stops",
 		}.If(got.ID == "user/1#1"))
 	})
 }

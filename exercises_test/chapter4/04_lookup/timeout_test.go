@@ -40,8 +40,10 @@ func TestLocate_StartsRunConcurrently(t *testing.T) {
 				Misconception: "a-pool-of-starters",
 				Happened:      "A hundred carts were looked up concurrently, and each takes 100ms to start.",
 				Got:           fmt.Sprintf("%d after 100ms", found), Want: "all of them",
-				Lesson: "A start spends most of its time waiting for I/O. With a fixed worker pool, starts queue " +
-					"behind each other, and one that hangs ties up a worker.",
+				Lesson: "Starts of different identities must run concurrently. Check for a lock, a queue or a worker pool that " +
+					"they share.",
+				Otherwise: "Every lookup must return its actor's PID after 100ms, because starts of different identities are " +
+					"independent.",
 				Read: "independent-identities",
 			}.If(found > 1))
 		}
@@ -65,7 +67,9 @@ func TestLocate_FollowsOwnerChange(t *testing.T) {
 				Happened:      fmt.Sprintf("user/1 was started on n1 as %s. Then n2 became its owner, and it was looked up on n1.", old),
 				Got:           fmt.Sprintf("Locate: %v; Serve: %v, error %v", got, served, err), Want: "Locate: the actor on n2; Serve: a *cluster.MovedError that names n2",
 				Lesson: "All other members now send to n2. A caller that still gets the actor on n1 is talking to a different user/1.",
-				Read:   "local-and-remote-lookups",
+				Otherwise: "After the owner changes, Locate must ask the new owner, and Serve must return a *cluster.MovedError that " +
+					"names it.",
+				Read: "local-and-remote-lookups",
 			}.If(got.Equal(old) || old.Equal(served)))
 		}
 	})
@@ -87,8 +91,10 @@ func TestLocate_RemoteCallerTimesOut(t *testing.T) {
 				Happened: "Two callers on n2 looked up user/1, which belongs to n1 and takes 100ms to start. The " +
 					"first had a 10ms timeout and the second had 5s.",
 				Got: fmt.Sprintf("the first: error %v after %v; the second: %v, error %v", short.err, short.after, pid, err), Want: "the first: an error after 10ms; the second: the PID",
-				Lesson: "A shared Ask runs with one caller's context, and fails for all callers when that expires. The " +
-					"owner already coalesces starts, so let each caller ask.",
+				Lesson: "Each caller must be limited only by its own context. Check whether the callers on n2 share one Ask, or " +
+					"whether the first caller can cancel the start on n1.",
+				Otherwise: "Each caller must wait until it has the PID or its own context is done, independently of the other " +
+					"callers.",
 				Read: "local-and-remote-lookups",
 			}.If(err != nil))
 		}
@@ -108,7 +114,7 @@ func TestLocate_StartHasNoTimeout(t *testing.T) {
 				Misconception: "long-enough-for-anybody",
 				Happened:      "user/1 took 30 minutes to load its state. Its caller had a one-hour timeout.",
 				Got:           fmt.Sprintf("after %v: %v, error %v", c.after, pid, err), Want: "after 30m0s: the PID",
-				Lesson: "Each caller sets its own deadline. A timeout of your own would cancel a start that a caller is still waiting for.",
+				Lesson: "A start must continue for as long as it takes. Check whether your code adds a timeout of its own.",
 				Read:   "timeouts-and-cancellation",
 			})
 		}
@@ -123,10 +129,15 @@ func TestLocate_CancellationEndsOnlyTheWait(t *testing.T) {
 		ctx, cancel := context.WithCancel(t.Context())
 		time.AfterFunc(10*time.Millisecond, cancel)
 		s.Note("callers", "ask n1 for user/1, and cancel after 10ms")
-		if _, err := n1.Locate(ctx, user1); !errors.Is(err, context.Canceled) || !errors.Is(err, actor.ErrNotDelivered) {
-			s.Fatal(story.Failure{Misconception: "done-means-timeout", Happened: "A caller canceled its context during the start.",
-				Got: err, Want: "an error matching context.Canceled and actor.ErrNotDelivered", Lesson: "Wrap ctx.Err(), which reports why the context is done.",
-				Read: "timeouts-and-cancellation"}.If(errors.Is(err, context.DeadlineExceeded)))
+		if _, err := n1.Locate(ctx, user1); !s.Is(err, context.Canceled) || !s.Is(err, actor.ErrNotDelivered) {
+			s.Fatal(story.Failure{
+				Misconception: "done-means-timeout",
+				Happened:      "A caller canceled its context during the start.",
+				Got:           err, Want: "an error matching context.Canceled and actor.ErrNotDelivered",
+				Lesson:    "Wrap ctx.Err(), which reports why the context is done.",
+				Otherwise: "The error of a caller that gives up must match both ctx.Err() and actor.ErrNotDelivered.",
+				Read:      "timeouts-and-cancellation",
+			}.If(errors.Is(err, context.DeadlineExceeded)))
 		}
 		testkit.Advance(time.Second)
 		w.locate(n1, user1)
@@ -150,6 +161,10 @@ func TestLocator_ConcurrentUse(t *testing.T) {
 		}
 		w.settle()
 		callers.Wait()
-		w.once(user1, 1, story.Failure{Happened: "Forty goroutines looked up user/1.", Lesson: "Check the table and add to it atomically.", Read: "sharing-a-start"})
+		w.once(user1, 1, story.Failure{
+			Happened: "Forty goroutines looked up user/1.",
+			Lesson:   "All callers must share one actor. Check that you read the table and add to it under one lock.",
+			Read:     "sharing-a-start",
+		})
 	})
 }

@@ -21,7 +21,11 @@ func TestCache_ReturnsLatestEntry(t *testing.T) {
 	story.Bubble(t, "Get returns the latest PID stored for each identity.", func(t *testing.T, s *story.Story) {
 		w := newWorld(t, s)
 		w.works("Request failed, although the router returned no errors.")
-		wrong := story.Failure{Lesson: "Key the cache by the whole identity, and store one PID for each.", Read: "what-to-write"}
+		wrong := story.Failure{
+			Lesson: "Get must return the PID of the latest Put for that identity, and false if there is none. Check that the key " +
+				"includes both the kind and the name.",
+			Read: "what-to-write",
+		}
 		has := func(id cluster.Identity, want *actor.PID) {
 			t.Helper()
 			if got, ok := w.cache.Get(id); !got.Equal(want) || ok != (want != nil) {
@@ -54,8 +58,9 @@ func TestRequest_CacheHitSkipsLookup(t *testing.T) {
 		w.counts(1, 3, story.Failure{
 			Misconception: "asks-each-time",
 			Happened:      "Three requests were sent to user/1, which did not move.",
-			Lesson:        "Each lookup is an extra round trip to another member. Reuse the cached PID until a delivery fails.",
-			Read:          "cache-hits",
+			Lesson: "Request must look up an identity once, and reuse the PID until a delivery fails. Check that it calls both " +
+				"Get and Put.",
+			Read: "cache-hits",
 		})
 	})
 }
@@ -84,9 +89,17 @@ func TestRequest_ReplacesStalePID(t *testing.T) {
 			Misconception: "same-door-again",
 			Happened:      "user/1 had stopped on n1 and was active on n2. The request had a 5s timeout.",
 			Got:           fmt.Sprintf("%v, error %v; attempts at %s", reply, err, w.when(1)), Want: "the reply from n2",
-			Lesson: "Retrying the same PID gives the same error. Invalidate it, and look up the identity again.",
-			Read:   "stale-entries",
+			Lesson: "Request kept delivering to the old PID without another lookup. Check that it removes the PID after an error " +
+				"that matches actor.ErrNotDelivered, and that RemoveIf removes an equal PID.",
+			Otherwise: "After an error that matches actor.ErrNotDelivered, Request must remove the PID that failed, look up the " +
+				"identity again, and cache the new PID.",
+			Read: "stale-entries",
 		}.If(w.located == 1 && len(w.attempts) > 2)
+		if errors.Is(err, actor.ErrNotDelivered) && time.Since(w.began) == 0 {
+			dead.Misconception = ""
+			dead.Lesson = "Request returned this error without retrying, although it matches actor.ErrNotDelivered. Check that " +
+				"you retry after both Locate and Deliver, and that you test with errors.Is: == misses an error that wraps it."
+		}
 		if err != nil || reply != usualReply {
 			s.Fatal(dead)
 		}
@@ -135,8 +148,9 @@ func TestRemoveIf_KeepsNewerEntry(t *testing.T) {
 				Misconception: "compares-pointers",
 				Happened:      "The cache had user/1 on n2, and RemoveIf was called with an equal PID.",
 				Got:           fmt.Sprint(pid, ", ", ok), Want: "no entry",
-				Lesson: "Every decoded message has its own PID values, so different pointers can refer to the same actor. Compare them with Equal.",
-				Read:   "conditional-invalidation",
+				Lesson: "RemoveIf must remove an entry that equals pid. Check that you compare with Equal, because different " +
+					"pointers can refer to the same actor.",
+				Read: "conditional-invalidation",
 			})
 		}
 	})
@@ -200,7 +214,8 @@ func TestRemoveMember_KeepsOtherMembers(t *testing.T) {
 				Got:           fmt.Sprintf("user/1 cached: %v, cart/1 cached: %v, %d others cached", one, two, left), Want: "false, false, 10 others",
 				Lesson: "Every entry you remove costs a lookup. Clearing the whole cache causes a burst of lookups " +
 					"just when the cluster has lost a member.",
-				Read: "when-a-member-leaves",
+				Otherwise: "RemoveMember must remove every entry with that address, and keep all others.",
+				Read:      "when-a-member-leaves",
 			}.If(left == 0))
 		}
 		if _, ok := w.cache.Get(neighbor); !ok {
@@ -241,8 +256,9 @@ func TestRequest_RetriesThroughOutage(t *testing.T) {
 			s.Fatal(story.Failure{
 				Happened: "n1 was unavailable for 3s. The request had a 5s timeout.",
 				Got:      fmt.Sprintf("%v, after attempts at %s", err, w.when(1)), Want: "the reply, soon after 3s",
-				Lesson: "The member can recover at any moment. Cap the backoff, or you may sleep past the deadline.",
-				Read:   "backoff-and-jitter",
+				Lesson: "Request must keep retrying, and succeed soon after the member recovers. Check which errors it retries, " +
+					"and that the backoff has a maximum.",
+				Read: "backoff-and-jitter",
 			})
 		}
 	})
@@ -263,13 +279,15 @@ func TestRequest_ReturnsAtDeadline(t *testing.T) {
 		_, err := w.bounded(2 * time.Second)
 		took := time.Since(began)
 		w.early(err, took, 2*time.Second)
-		if took != 2*time.Second || errors.Is(err, errTooLong) || !errors.Is(err, context.DeadlineExceeded) || !errors.Is(err, actor.ErrStopped) {
+		if took != 2*time.Second || errors.Is(err, errTooLong) || !s.Is(err, context.DeadlineExceeded) || !s.Is(err, actor.ErrStopped) {
 			s.Fatal(story.Failure{
 				Misconception: "retries-for-ever",
 				Happened:      "user/1 first had a full mailbox, and then was stopped. The request had a 2s timeout.",
 				Got:           fmt.Sprintf("after %v: %v", took.Round(time.Millisecond), err), Want: "after 2s: an error matching both context.DeadlineExceeded and actor.ErrStopped",
 				Lesson: "The caller has no use for a reply after its deadline. Watch the context while you back off, and wrap the last attempt's error.",
-				Read:   "deadlines",
+				Otherwise: "Request must retry until the deadline, and then return an error that wraps both ctx.Err() and the last " +
+					"attempt's error.",
+				Read: "deadlines",
 			}.If(took > 3*time.Second))
 		}
 	})
@@ -294,11 +312,11 @@ func TestRequest_BacksOff(t *testing.T) {
 			s.Fatal(story.Failure{
 				Misconception: "no-pause",
 				Happened:      "Every delivery to user/1 failed for 5s.",
-				Got:           fmt.Sprintf("%d attempts, first delay %v, longest delay %v", attempts, first.Round(time.Microsecond), longest.Round(time.Microsecond)),
-				Want:          "10 to 60 attempts, first delay at most 50ms, longest at least four times that and at most 300ms",
+				Got:           fmt.Sprintf("%d attempts, first delay %v, longest delay %v", attempts, first.Round(time.Microsecond), longest.Round(time.Microsecond)), Want: "10 to 60 attempts, first delay at most 50ms, longest at least four times that and at most 300ms",
 				Lesson: "Immediate retries make an overload worse, and long delays waste time after a brief " +
 					"failure. Start with a short delay and increase it.",
-				Read: "backoff-and-jitter",
+				Otherwise: "Request must keep retrying until the deadline, with a delay that starts small and grows to about 250ms.",
+				Read:      "backoff-and-jitter",
 			}.If(attempts > 60))
 		}
 	})
@@ -335,7 +353,8 @@ func TestRequest_BackoffHasJitter(t *testing.T) {
 				Got:           fmt.Sprintf("%d retries, %d of them at the same instant", again, together), Want: "100 retries, spread over time",
 				Lesson: "Callers that fail together and back off for the same time also retry together, which " +
 					"recreates the overload (a thundering herd). Add random jitter to the backoff.",
-				Read: "backoff-and-jitter",
+				Otherwise: "Each of the requests must retry, after a random delay.",
+				Read:      "backoff-and-jitter",
 			}.If(together > 50))
 		}
 	})
@@ -382,7 +401,8 @@ func TestRequest_HonorsRetryAfter(t *testing.T) {
 				Got:           fmt.Sprintf("%v, error %v, after delays of %v", reply, err, pauses), Want: "the reply, after one delay of just over 2s",
 				Lesson: "RetryAfter is the earliest time at which a retry can succeed, for example because a lease " +
 					"expires then. Earlier retries only add load.",
-				Read: "backoff-and-jitter",
+				Otherwise: "After a rejection, Request must wait for RetryAfter plus its backoff, and then retry.",
+				Read:      "backoff-and-jitter",
 			}.If(len(pauses) > 0 && pauses[0] < 2*time.Second))
 		}
 		s.Note("n2", "rejects again, without a RetryAfter")
@@ -400,7 +420,8 @@ func TestRequest_HonorsRetryAfter(t *testing.T) {
 				Got:           fmt.Sprintf("%v, error %v, after delays of %v", reply, err, pauses), Want: "the reply, after one delay of a few milliseconds",
 				Lesson: "A RetryAfter of zero means that the member has no estimate. Add RetryAfter to your backoff " +
 					"instead of replacing the backoff with it.",
-				Read: "backoff-and-jitter",
+				Otherwise: "After a rejection, Request must wait for RetryAfter plus its backoff, and then retry.",
+				Read:      "backoff-and-jitter",
 			}.If(len(pauses) > 0 && pauses[0] == 0))
 		}
 	})
@@ -433,8 +454,9 @@ func TestRequest_RetryAfterHasJitter(t *testing.T) {
 				Misconception: "retry-after-is-the-delay",
 				Happened:      "A hundred requests were rejected at the same instant, each with RetryAfter 2s.",
 				Got:           fmt.Sprintf("%d retries at the same instant", together), Want: "retries spread over time, after 2s",
-				Lesson: "RetryAfter is the same for every caller. If they all wait exactly that long, they return as a thundering herd.",
-				Read:   "backoff-and-jitter",
+				Lesson:    "RetryAfter is the same for every caller. If they all wait exactly that long, they return as a thundering herd.",
+				Otherwise: "Each request must retry after RetryAfter plus a backoff with jitter.",
+				Read:      "backoff-and-jitter",
 			}.If(instants[w.attempts[1]+retryAfter] == together))
 		}
 	})
@@ -459,9 +481,11 @@ func TestRequest_DoesNotRetryUnknownOutcome(t *testing.T) {
 			Happened:      "The message was delivered, but no reply arrived.",
 			Got:           fmt.Sprintf("%d deliveries, error %v", len(w.attempts)-1, err), Want: "1 delivery, and an error matching actor.ErrUnknownOutcome",
 			Lesson: "A retry could execute the message twice. Only the caller knows whether it is idempotent, so return the error.",
-			Read:   "which-errors-to-retry",
+			Otherwise: "After an unknown outcome, Request must return an error that matches actor.ErrUnknownOutcome, without " +
+				"retrying.",
+			Read: "which-errors-to-retry",
 		}.If(len(w.attempts) > 2)
-		if !errors.Is(err, actor.ErrUnknownOutcome) || len(w.attempts) != 2 {
+		if !s.Is(err, actor.ErrUnknownOutcome) || len(w.attempts) != 2 {
 			s.Fatal(wrong)
 		}
 		w.works("The next request failed, although the router had recovered.")
@@ -480,7 +504,7 @@ func TestRequest_ReturnsActorError(t *testing.T) {
 		w.deliver = func(int, *actor.PID) (any, error) { return nil, errOwn }
 		reply, err := w.request(defaultTimeout)
 		_ = s.Did("Request(user/1), which is frozen", err)
-		if !errors.Is(err, errOwn.Err) || reply != nil {
+		if !s.Is(err, errOwn.Err) || reply != nil {
 			s.Fatal(story.Failure{Happened: "The actor replied with an error.", Got: fmt.Sprint(reply, ", ", err), Want: errOwn, Lesson: "Return the actor's error to the caller.", Read: "which-errors-to-retry"})
 		}
 		w.deliver = func(int, *actor.PID) (any, error) { return usualReply, nil }
@@ -495,7 +519,7 @@ func TestRequest_ReturnsActorError(t *testing.T) {
 		w.cache.RemoveMember("10.0.0.1:8090")
 		w.locate = func(int) (*actor.PID, error) { return nil, refused }
 		began := time.Now()
-		if _, err := w.request(defaultTimeout); !errors.Is(err, refused) || time.Since(began) > 0 {
+		if _, err := w.request(defaultTimeout); !s.Is(err, refused) || time.Since(began) > 0 {
 			s.Fatal(story.Failure{Happened: "Locate returned an error that does not match actor.ErrNotDelivered.", Got: err, Want: refused, Lesson: "If a retry can't help, return the error immediately.", Read: "which-errors-to-retry"})
 		}
 	})

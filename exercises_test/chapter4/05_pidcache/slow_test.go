@@ -3,7 +3,6 @@ package pidcache_test
 import (
 	"cmp"
 	"context"
-	"errors"
 	"fmt"
 	"sync"
 	"testing"
@@ -96,13 +95,14 @@ func TestRequest_DeadlineOverridesRetryAfter(t *testing.T) {
 		}
 		began := time.Now()
 		_, err := w.request(2 * time.Second)
-		if took := time.Since(began); took != 2*time.Second || !errors.Is(err, context.DeadlineExceeded) {
+		if took := time.Since(began); took != 2*time.Second || !s.Is(err, context.DeadlineExceeded) {
 			s.Fatal(story.Failure{
 				Misconception: "sleeps-as-told",
 				Happened:      "n1 rejected the request with RetryAfter 1m. The request had a 2s timeout.",
 				Got:           fmt.Sprintf("after %v: %v", took.Round(time.Millisecond), err), Want: "after 2s: an error matching context.DeadlineExceeded",
-				Lesson: "RetryAfter is the earliest useful time to retry. It doesn't extend the caller's deadline.",
-				Read:   "deadlines",
+				Lesson:    "RetryAfter is the earliest useful time to retry. It doesn't extend the caller's deadline.",
+				Otherwise: "Request must wait until the deadline, no longer, and then return an error that matches ctx.Err().",
+				Read:      "deadlines",
 			}.If(took >= time.Minute))
 		}
 	})
@@ -124,8 +124,9 @@ func TestRequest_BackoffStaysAtMaximum(t *testing.T) {
 				Misconception: "doubles-for-ever",
 				Happened:      "Every delivery to user/1 failed for a minute.",
 				Got:           fmt.Sprintf("delay %d was %v", i+1, pause.Round(time.Microsecond)), Want: "delays of about 250ms until the deadline",
-				Lesson: "A duration that keeps doubling overflows int64, becoming negative and then zero. Stop doubling when you reach the maximum delay.",
-				Read:   "backoff-and-jitter",
+				Lesson: "The delay must stay at its maximum. Check that you stop doubling there: a duration that keeps doubling " +
+					"overflows.",
+				Read: "backoff-and-jitter",
 			}
 			if pause > 300*time.Millisecond && pause < time.Second { // the delay is capped, or it would be longer by now
 				f.Misconception, f.Lesson = "", "The maximum applies to the whole delay, including its jitter."
@@ -151,10 +152,15 @@ func TestRequest_ReturnsWhenCanceled(t *testing.T) {
 			time.AfterFunc(time.Second, cancel)
 			began := time.Now()
 			if _, err := pidcache.Request(ctx, w.cache, r, user2, "ping"); err == nil || time.Since(began) != time.Second {
-				s.Fatal(story.Failure{Misconception: "only-the-backoff-waits",
-					Happened: fmt.Sprintf("The caller canceled its context after 1s, during a slow %s.", []string{"lookup", "delivery", "backoff"}[i]),
-					Got:      fmt.Sprintf("after %v: %v", time.Since(began), err), Want: "after 1s: an error",
-					Lesson: "Pass ctx to Locate and Deliver, which can block too.", Read: "deadlines"}.If(i < 2))
+				s.Fatal(story.Failure{
+					Misconception: "only-the-backoff-waits",
+					Happened:      fmt.Sprintf("The caller canceled its context after 1s, during a slow %s.", []string{"lookup", "delivery", "backoff"}[i]),
+					Got:           fmt.Sprintf("after %v: %v", time.Since(began), err), Want: "after 1s: an error",
+					Lesson: "Pass ctx to Locate and Deliver, which can block too.",
+					Otherwise: "Request must keep retrying until ctx is done, and then return an error at once, even during a " +
+						"backoff.",
+					Read: "deadlines",
+				}.If(i < 2))
 			}
 		}
 	})
@@ -171,9 +177,14 @@ func TestRequest_BacksOffAfterFailedLookup(t *testing.T) {
 		}
 		_, _ = w.request(3 * time.Second)
 		if lookups := w.located - 1; lookups != 2 {
-			s.Fatal(story.Failure{Misconception: "lookups-are-free", Happened: "Every lookup was rejected with RetryAfter 2s. The request had a 3s timeout.",
-				Got: fmt.Sprint(lookups, " lookups"), Want: "2 lookups", Lesson: "Back off after every failed attempt, whichever step failed.",
-				Read: "backoff-and-jitter"}.If(lookups > 2))
+			s.Fatal(story.Failure{
+				Misconception: "lookups-are-free",
+				Happened:      "Every lookup was rejected with RetryAfter 2s. The request had a 3s timeout.",
+				Got:           fmt.Sprint(lookups, " lookups"), Want: "2 lookups",
+				Lesson:    "Back off after every failed attempt, whichever step failed.",
+				Otherwise: "A rejected lookup must be retried like a rejected delivery, after RetryAfter plus the backoff.",
+				Read:      "backoff-and-jitter",
+			}.If(lookups > 2))
 		}
 	})
 }

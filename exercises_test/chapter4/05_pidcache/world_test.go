@@ -172,8 +172,11 @@ func (w *world) early(err error, took, timeout time.Duration) {
 			Misconception: "three-times-is-enough",
 			Happened:      fmt.Sprintf("user/1 was unavailable. The request had a %v timeout but gave up after %v.", timeout, took.Round(time.Millisecond)),
 			Got:           fmt.Sprintf("%v, after attempts at %s", err, w.when(1)), Want: "retries until the deadline",
-			Lesson: "Don't limit the number of attempts. The caller's context determines how long to retry.",
-			Read:   "deadlines",
+			Lesson: "Request must retry every error that matches actor.ErrNotDelivered until ctx is done. Check for a limit on " +
+				"attempts, and that you test errors with errors.Is.",
+			Otherwise: "Request returned just before its deadline. It must keep waiting until ctx is done, even if the next retry " +
+				"would come too late.",
+			Read: "deadlines",
 		}.If(took < timeout-300*time.Millisecond))
 	}
 }

@@ -2,7 +2,6 @@ package failover_test
 
 import (
 	"cmp"
-	"errors"
 	"fmt"
 	"math/rand/v2"
 	"slices"
@@ -104,12 +103,15 @@ func TestFailover_ResumedMemberRejectsExpiredLease(t *testing.T) {
 			s.Note(other.proc.Name, "asks %s for %s", host.id, a.id)
 			w.Run(w.Since() + lasting/2 + requestTimeout)
 			w.checkDurable()
-			if err := long(); !errors.Is(err, actor.ErrNotDelivered) || slices.Contains(w.database[a.id], -2) {
+			if err := long(); !s.Is(err, actor.ErrNotDelivered) || slices.Contains(w.database[a.id], -2) {
 				s.Fatal(story.Failure{
 					Misconception: "same-epoch-is-enough",
 					Happened:      fmt.Sprintf("%s was paused for %v. As soon as it resumed, it served %s.", host.id, lasting, a.id),
 					Got:           fmt.Sprint("error ", err), Want: "an error matching actor.ErrNotDelivered",
-					Lesson: "The member hadn't seen a newer epoch. Only its clock could show that the lease had expired.", Read: "leases",
+					Lesson: "The member hadn't seen a newer epoch. Only its clock could show that the lease had expired.",
+					Otherwise: "A member whose lease has expired must execute nothing, and reject the request with an error that " +
+						"matches actor.ErrNotDelivered.",
+					Read: "leases",
 				}.If(err == nil))
 			}
 		})

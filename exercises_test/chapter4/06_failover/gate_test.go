@@ -131,7 +131,9 @@ func (g *gated) retryable(err error, d time.Duration, id cluster.Identity) {
 		Happened:      fmt.Sprintf("Admit rejected %s, which can be activated in %v.", id, d),
 		Got:           fmt.Sprintf("%T: %v", err, err), Want: fmt.Sprintf("an *actor.RejectedError matching actor.ErrNotDelivered, with RetryAfter %v", d),
 		Lesson: "Nothing was executed, so a retry is safe. An exact RetryAfter saves the caller from guessing or polling.",
-		Read:   "retryable-errors",
+		Otherwise: "The rejection has the wrong RetryAfter. It must be the time until the last lease of a failed owner of this " +
+			"identity expires.",
+		Read: "retryable-errors",
 	}.If(!ok || !errors.Is(err, actor.ErrNotDelivered) || rejected.RetryAfter == 0)
 	if !ok {
 		g.s.Need(err, f)
@@ -210,11 +212,17 @@ func TestChange_ReturnsDepartedMembers(t *testing.T) {
 				Happened:      fmt.Sprintf("Change was called with epoch %d and members %s: %s.", row.view.Epoch, list(row.view), row.why),
 				Got:           got, Want: row.want,
 				Lesson: "The caller uses this list to invalidate cached PIDs. Without it, requests keep going to members that are gone.",
-				Read:   "reporting-departed-members",
+				Otherwise: "Change must return exactly the members that were in the previous view and are now down or missing, and " +
+					"none for a view that isn't newer.",
+				Read: "reporting-departed-members",
 			}.If(len(got) < len(row.want)))
 		}
 	}
-	s.Need(g.admit(term, user1), story.Failure{Happened: "No owner of user/1 has failed.", Read: "what-to-write"})
+	s.Need(g.admit(term, user1), story.Failure{
+		Happened: "No owner of user/1 has failed.",
+		Lesson:   "Admit must accept an identity if the lease is valid and no earlier owner's lease can be.",
+		Read:     "what-to-write",
+	})
 }
 
 func TestAdmit_RequiresValidLease(t *testing.T) {
@@ -273,14 +281,16 @@ func TestAdmit_WaitsForFailedOwner(t *testing.T) {
 	}, story.Failure{
 		Misconception: "waits-for-ever",
 		Happened:      "n1 failed one lease duration ago, so its lease has expired, but user/1 is still rejected.",
-		Lesson:        "Measure the wait from the view change, not from the call to Admit.", Read: "waiting-for-previous-owners",
+		Lesson: "The wait must end exactly one lease duration after the view change. Check where you measure it from, and how you " +
+			"compare the times.",
+		Read: "waiting-for-previous-owners",
 	})
 	g.change(20*time.Second, view(3, "n2 down", "n3"))
 	early := story.Failure{
 		Misconception: "only-the-last-owner",
 		Happened:      "n2, the owner of user/2, was marked as down at 20s and is missing from the next view.",
-		Lesson: "user/2 was rejected at 20s, so the wait began, but it ended too soon. Does it survive the view change at " +
-			"20.5s? Views can change faster than leases expire.",
+		Lesson: "The wait must last one lease duration from 20s. Check that a member marked as down counts as failed, and that " +
+			"the wait survives the view change at 20.5s.",
 		Read: "waiting-for-previous-owners",
 	}
 	if g.admit(20*time.Second, user2) == nil {
@@ -341,7 +351,7 @@ func TestAdmit_WaitsForEarlierOwners(t *testing.T) {
 	}, story.Failure{
 		Misconception: "the-wait-begins-anew",
 		Happened:      "n1 failed at 10s, and the view has changed twice since. One lease duration after the failure, user/1 is still rejected.",
-		Lesson:        "Give each replaced view its own expiry time. If every change restarted the wait, membership churn could block user/1 forever.",
+		Lesson:        "Each wait must end one lease duration after its own view was replaced. Check whether later changes extend it.",
 		Read:          "waiting-for-previous-owners",
 	})
 }
@@ -357,10 +367,14 @@ func TestAdmit_WaitsDespiteChurn(t *testing.T) {
 	g.opens(10*time.Second+term, user1, story.Failure{
 		Misconception: "a-few-views-are-enough",
 		Happened:      "n1, the owner of user/1, failed at 10s. Then the view changed 39 more times as other members came and went.",
-		Lesson:        "Membership churn doesn't shorten n1's lease. Discard old views by age, not by count.", Read: "waiting-for-previous-owners",
+		Lesson: "n1's lease may still be valid, so Admit must reject user/1. Check that you discard old views by age, not by " +
+			"count.",
+		Read: "waiting-for-previous-owners",
 	}, story.Failure{
-		Misconception: "the-wait-begins-anew", Happened: "n1 failed one lease duration ago. None of the members that failed later ever owned user/1.",
-		Lesson: "Give each replaced view its own expiry time.", Read: "waiting-for-previous-owners",
+		Misconception: "the-wait-begins-anew",
+		Happened:      "n1 failed one lease duration ago. None of the members that failed later ever owned user/1.",
+		Lesson:        "Each wait must end one lease duration after its own view was replaced. Check whether later changes extend it.",
+		Read:          "waiting-for-previous-owners",
 	})
 }
 
@@ -449,7 +463,10 @@ func TestGate_DiscardsExpiredViews(t *testing.T) {
 	}
 	p.asked = 0
 	s.Need(g.admit(99*time.Minute, user1), story.Failure{
-		Misconception: "stops-the-world", Happened: "x98 failed, but it never owned user/1.", Lesson: "Call Owner to find out which member owned the identity.", Read: "waiting-for-previous-owners",
+		Misconception: "stops-the-world",
+		Happened:      "x98 failed, but it never owned user/1.",
+		Lesson:        "Only a failed owner of this identity may delay it. Check that you call Owner on each replaced view.",
+		Read:          "waiting-for-previous-owners",
 	})
 	if p.asked > 5 {
 		s.Fatal(story.Failure{
@@ -491,7 +508,11 @@ func TestGate_ConcurrentUse(t *testing.T) {
 		g := failover.New(func(_ cluster.Identity, members []cluster.Member) (cluster.Member, error) { return members[0], nil }, term)
 		g.Change(noon(), view(1, "n1", "n2"))
 		lease := failover.Lease{Epoch: 1, Until: noon().Add(2 * term)}
-		s.Need(g.Admit(noon().Add(term), lease, user1), story.Failure{Happened: "No owner of user/1 has failed.", Read: "what-to-write"})
+		s.Need(g.Admit(noon().Add(term), lease, user1), story.Failure{
+			Happened: "No owner of user/1 has failed.",
+			Lesson:   "Admit must accept an identity if the lease is valid and no earlier owner's lease can be.",
+			Read:     "what-to-write",
+		})
 		var callers sync.WaitGroup
 		var admitted atomic.Bool
 		var epoch atomic.Uint64

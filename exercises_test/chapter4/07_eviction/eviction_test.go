@@ -86,7 +86,11 @@ func TestRun_EvictsIdleActors(t *testing.T) {
 			w.use(user(3), "m")
 		}
 		third := w.now()
-		late := story.Failure{Lesson: "Measure idle time from the actor's last use, or from its start if it was never used.", Read: "when-an-actor-is-idle"}
+		late := story.Failure{
+			Lesson: "A sweep must stop exactly the actors that have been idle for Policy.Idle, measured from their last use, or " +
+				"from their start if they were never used.",
+			Read: "when-an-actor-is-idle",
+		}
 		late.Happened = fmt.Sprintf("user/1 started at %v and received no messages.", first)
 		w.evicted(user(1), first, late)
 		late.Happened = fmt.Sprintf("user/2 started at %v and received no messages.", second)
@@ -131,7 +135,7 @@ func TestRun_KeepsBusyActors(t *testing.T) {
 		waiting := story.Failure{
 			Misconception: "queued-is-idle",
 			Happened:      "user/1 had two messages queued. The first took 30s to handle.",
-			Lesson:        "The actor was never idle. It has work to do, and callers are waiting for its replies.",
+			Lesson:        "An actor is busy until every delivered message has been handled, and a busy actor must not be stopped.",
 			Read:          "when-an-actor-is-idle",
 		}
 		w.spared(user(1), waiting)
@@ -145,7 +149,7 @@ func TestRun_KeepsBusyActors(t *testing.T) {
 		w.spared(user(1), story.Failure{
 			Misconception: "the-work-does-not-count",
 			Happened:      fmt.Sprintf("user/1 was busy with a message until %v, and idle after that.", done),
-			Lesson:        "Idle time starts when the handler returns. If you measure from the message's arrival, slow handlers are evicted too early.",
+			Lesson:        "Idle time must start when the handler returns. Check that Handled records the time.",
 			Read:          "when-an-actor-is-idle",
 		})
 		w.pass(2 * sweep)
@@ -202,8 +206,9 @@ func TestDeliver_BuffersWhileStopping(t *testing.T) {
 		gap := story.Failure{
 			Misconception: "a-dead-letter-in-the-gap",
 			Happened:      "Three messages arrived for user/1 while it was stopping.",
-			Lesson:        "Messages queued behind the poison pill are never handled. Buffer them for the next activation.",
-			Read:          "messages-that-arrive-while-an-actor-is-stopping",
+			Lesson: "Deliver must buffer messages while an actor is stopping, and Ended must return them in order. Behind the " +
+				"poison pill, they would never be handled.",
+			Read: "messages-that-arrive-while-an-actor-is-stopping",
 		}
 		for _, m := range []string{"m1", "m2", "m3"} {
 			w.pass(tick)
@@ -232,7 +237,7 @@ func TestDeliver_BuffersWhileStopping(t *testing.T) {
 				Misconception: "handed-back-twice",
 				Happened:      "Ended returned three messages for the first activation of user/1. Then the second one ended, with no messages buffered.",
 				Got:           twice, Want: "[]",
-				Lesson: "Clear the buffer when you return it. Otherwise the same messages are executed again after every eviction.",
+				Lesson: "Ended must return only the messages buffered for that activation. Check that it discards the old buffer.",
 				Read:   "messages-that-arrive-while-an-actor-is-stopping",
 			})
 		}
@@ -245,7 +250,9 @@ func TestDeliver_BuffersWhileStopping(t *testing.T) {
 				Misconception: "a-full-buffer-drops",
 				Happened:      fmt.Sprintf("%d messages arrived for user/2 while it was stopping.", many),
 				Got:           fmt.Sprintf("%d messages; all buffered and in order: %v", len(held), other), Want: "all of them, in order",
-				Lesson: "Many messages can arrive during a slow save. Deliver has no way to report a full buffer, so the buffer must not have a limit.", Read: "messages-that-arrive-while-an-actor-is-stopping",
+				Lesson:    "Many messages can arrive during a slow save. Deliver has no way to report a full buffer, so the buffer must not have a limit.",
+				Otherwise: "Ended must return each buffered message once, in the order of arrival.",
+				Read:      "messages-that-arrive-while-an-actor-is-stopping",
 			}.If(len(held) < many))
 		}
 	})
@@ -273,8 +280,9 @@ func TestRun_LimitEvictsLeastRecentlyUsed(t *testing.T) {
 			Misconception: "first-in-first-out",
 			Happened:      "The limit is three. user/1 to user/5 started in that order. Then user/1 was used, and user/2 is busy.",
 			Got:           w.stoppedNames(), Want: "user/3 and user/4",
-			Lesson: "The oldest actor may also be the busiest. The least recently used one is the best guess at which won't be needed.",
-			Read:   "limiting-the-number-of-actors",
+			Lesson:    "The oldest actor may also be the busiest. The least recently used one is the best guess at which won't be needed.",
+			Otherwise: "Over the limit, a sweep must stop just enough actors, least recently used first, and never a busy one.",
+			Read:      "limiting-the-number-of-actors",
 		}.If(slices.Contains(w.order(), user(1)))
 		if names(w.order()[:min(2, w.stops())]) != "[user/3 user/4]" {
 			s.Fatal(least)
@@ -285,8 +293,9 @@ func TestRun_LimitEvictsLeastRecentlyUsed(t *testing.T) {
 				Misconception: "counts-the-dying",
 				Happened:      "The limit is three, and five actors were active. Two are stopping, which takes five sweeps.",
 				Got:           w.stoppedNames(), Want: "[user/3 user/4]",
-				Lesson: "Stopping actors will soon be gone. If they count toward the limit, you evict more actors than necessary.",
-				Read:   "limiting-the-number-of-actors",
+				Lesson: "The sweeps must stop only enough actors to reach the limit. Check whether you count the ones that are " +
+					"already stopping.",
+				Read: "limiting-the-number-of-actors",
 			})
 		}
 		w.start(user(6))

@@ -51,7 +51,9 @@ func TestRun_IdleEvictionCountsTowardLimit(t *testing.T) {
 				Misconception: "two-reasons-two-actors",
 				Happened:      "Five actors are active, and the limit is three. user/1 and user/2 have been idle for 10s. The others have just started.",
 				Got:           got, Want: want,
-				Lesson: "Evicting the two idle actors already brings the count down to three. Check the limit again after each eviction.", Read: "limiting-the-number-of-actors",
+				Lesson: "A sweep must stop the idle actors, and then only as many others as the limit requires. Check that you " +
+					"count again after each eviction.",
+				Read: "limiting-the-number-of-actors",
 			})
 		}
 	})
@@ -85,8 +87,13 @@ func TestRun_EvictsAtExactlyIdle(t *testing.T) {
 		w.start(user(1))
 		if w.pass(sweep); w.stops() == 0 {
 			w.pass(sweep)
-			s.Fatal(story.Failure{Misconception: "longer-than-idle", Happened: "At the first sweep, user/1 had been idle for exactly Policy.Idle, and was not stopped.",
-				Lesson: "Evict an actor that has been idle for at least that long.", Read: "when-an-actor-is-idle"}.If(w.stops() > 0))
+			s.Fatal(story.Failure{
+				Misconception: "longer-than-idle",
+				Happened:      "At the first sweep, user/1 had been idle for exactly Policy.Idle, and was not stopped.",
+				Lesson:        "Evict an actor that has been idle for at least that long.",
+				Otherwise:     "No actor was stopped. A sweep must stop every actor that has been idle for at least Policy.Idle.",
+				Read:          "when-an-actor-is-idle",
+			}.If(w.stops() > 0))
 		}
 	})
 }
@@ -110,8 +117,12 @@ func TestPassivator_ConcurrentUse(t *testing.T) {
 		w.pass(2 * idle)
 		callers.Wait()
 		if got := w.stoppedNames(); got != "[user/0]" {
-			s.Fatal(story.Failure{Happened: "user/0 was idle while twenty other actors started, handled a message and ended.", Got: got, Want: "[user/0]",
-				Lesson: "Make each method atomic.", Read: "what-to-write"})
+			s.Fatal(story.Failure{
+				Happened: "user/0 was idle while twenty other actors started, handled a message and ended.",
+				Got:      got, Want: "[user/0]",
+				Lesson: "user/0 must be stopped once, and no other actor. Check that each method is atomic.",
+				Read:   "what-to-write",
+			})
 		}
 	})
 }

@@ -30,15 +30,18 @@ func TestAdmit_RejectsDuringDrain(t *testing.T) {
 			answer := make(chan error, 1)
 			go func() { answer <- s.Did("Admit(user/2)", d.Admit(user(2))) }()
 			s.Settle(locked("Admit was called for user/2 during a drain."))
-			if got := <-answer; !errors.Is(got, actor.ErrNotDelivered) {
+			if got := <-answer; !s.Is(got, actor.ErrNotDelivered) {
 				if when == "the drain has finished" {
 					drains.Wait()
 				}
 				s.Need(notImplemented(got, err), story.Failure{Read: "rejecting-new-activations"})
 				s.Fatal(story.Failure{
 					Misconception: "everybody-is-welcome",
-					Happened:      "Drain was called, and " + when + ". Then Admit was called for user/2.", Got: fmt.Sprint("error ", got), Want: "an error matching actor.ErrNotDelivered",
-					Lesson: "An actor that starts now would have to stop again right away. A retryable error lets the caller start it on another member.", Read: "rejecting-new-activations",
+					Happened:      "Drain was called, and " + when + ". Then Admit was called for user/2.",
+					Got:           fmt.Sprint("error ", got), Want: "an error matching actor.ErrNotDelivered",
+					Lesson:    "An actor that starts now would have to stop again right away. A retryable error lets the caller start it on another member.",
+					Otherwise: "Admit failed with another error. During a drain, its error must match actor.ErrNotDelivered.",
+					Read:      "rejecting-new-activations",
 				}.If(got == nil))
 			}
 			testkit.Advance(2 * time.Second)
@@ -102,8 +105,10 @@ func TestDrain_StopsConcurrently(t *testing.T) {
 		if took := time.Since(begin); took > time.Second {
 			s.Fatal(story.Failure{
 				Misconception: "one-after-another",
-				Happened:      "A thousand activations each take one second to stop.", Got: took, Want: time.Second,
-				Lesson: "The stops are independent. Run one after another, they would take far longer than a typical shutdown deadline.", Read: "the-steps",
+				Happened:      "A thousand activations each take one second to stop.",
+				Got:           took, Want: time.Second,
+				Lesson: "The stops must run concurrently, so that together they take as long as the slowest one.",
+				Read:   "the-steps",
 			})
 		}
 	})
@@ -189,7 +194,9 @@ func hangs(t *testing.T, s *story.Story, limit time.Duration, hanging, misconcep
 			Misconception: "the-first-error-is-the-end",
 			Happened:      fmt.Sprintf("The hanging step is %q. Of the %v available, Cordon takes %v and stopping user/2 takes %v.", hanging, limit, limit/5, limit*2/5),
 			Got:           err, Want: "context.DeadlineExceeded if and only if a step hangs",
-			Lesson: "A step may use time that earlier steps didn't need. If a step does time out, return its error.", Read: "sharing-the-deadline",
+			Lesson:    "A step may use time that earlier steps didn't need. If a step does time out, return its error.",
+			Otherwise: "Every step had enough time if it could use what the earlier steps left, so Drain must return nil.",
+			Read:      "sharing-the-deadline",
 		}.If(hanging != ""))
 	}
 	for _, what := range []string{"Cordon", "Stop user/1", "Stop user/2", "Withdraw"} {
@@ -221,7 +228,9 @@ func TestDrain_LateActivationsGetTimeToStop(t *testing.T) {
 				Misconception: "the-late-have-no-time",
 				Happened:      fmt.Sprintf("user/1 hung until its context expired at %v. Then user/2 appeared, and needs %v to finish its work.", late.from, limit/16),
 				Got:           fmt.Sprintf("%v for user/2; Withdraw had time left: %v", took, withdraw.live), Want: fmt.Sprintf("a share of the remaining %v for each", limit-late.from),
-				Lesson: "user/2 was admitted like any other activation. Give each round of stops a new timeout.", Read: "sharing-the-deadline",
+				Lesson:    "user/2 was admitted like any other activation. Give each round of stops a new timeout.",
+				Otherwise: "An activation that appears late must be stopped with its share of the time that remains.",
+				Read:      "sharing-the-deadline",
 			}.If(!late.live))
 		}
 	})
@@ -302,12 +311,15 @@ func TestDrain_IsIdempotent(t *testing.T) {
 			{context.DeadlineExceeded, 100 * time.Millisecond, "It started after 300ms, with a 100ms timeout."},
 			{stuck, 0, "It started after the drain had finished."},
 		} {
-			if !errors.Is(errs[i], want.err) || took[i] != want.took {
+			if !s.Is(errs[i], want.err) || took[i] != want.took {
 				s.Fatal(story.Failure{
 					Misconception: "the-second-has-nothing-to-do",
 					Happened:      fmt.Sprintf("Drain call %d: %s", i+1, want.why),
 					Got:           fmt.Sprintf("%v after %v", errs[i], took[i]), Want: fmt.Sprintf("%v after %v", want.err, want.took),
-					Lesson: "A signal handler and an operator may both call Drain. Each will exit the process when its call returns, so both calls must wait.", Read: "calling-drain-twice",
+					Lesson: "A signal handler and an operator may both call Drain. Each will exit the process when its call returns, so both calls must wait.",
+					Otherwise: "Every call must return the result of the one drain when it finishes, or ctx.Err() if its own ctx is " +
+						"done first.",
+					Read: "calling-drain-twice",
 				}.If(i > 0 && errs[i] == nil))
 			}
 		}

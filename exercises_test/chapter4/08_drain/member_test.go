@@ -7,6 +7,7 @@ import (
 	"slices"
 	"sync"
 	"testing"
+	"testing/synctest"
 	"time"
 
 	drain "github.com/protocluster/workshop/chapters/chapter4/08_drain"
@@ -36,6 +37,8 @@ type member struct {
 	mu       sync.Mutex
 	active   []cluster.Identity
 	steps    []step
+	canceled []string                 // the steps whose context was canceled, as opposed to expired
+	running  int                      // steps that have not returned
 	attempts map[cluster.Identity]int // calls to Stop
 
 	over chan struct{} // closed when the test ends; nil unless letsGo was called
@@ -125,6 +128,9 @@ func (m *member) Stop(ctx context.Context, id cluster.Identity) error {
 func (m *member) do(ctx context.Context, what string) error {
 	done := step{what: what, from: time.Since(m.begin), live: ctx.Err() == nil}
 	m.s.NoteAs(story.Message("Drainer", "member", what), "member", "%s starts", what)
+	m.mu.Lock()
+	m.running++
+	m.mu.Unlock()
 	err := m.fails[what]
 	if d := m.takes[what]; d > 0 {
 		select {
@@ -140,6 +146,10 @@ func (m *member) do(ctx context.Context, what string) error {
 	defer m.mu.Unlock()
 	done.to = time.Since(m.begin)
 	m.steps = append(m.steps, done)
+	m.running--
+	if errors.Is(err, context.Canceled) {
+		m.canceled = append(m.canceled, what)
+	}
 	return err
 }
 
@@ -165,9 +175,11 @@ func (m *member) all(what string, many int, misconception string) []step {
 	if len(found) != many {
 		m.s.Fatal(story.Failure{
 			Misconception: misconception,
-			Happened:      fmt.Sprintf("Drain called %s the wrong number of times.", what),
+			Happened:      fmt.Sprintf("The wrong number of calls to %s had returned by the end of the drain.", what),
 			Got:           len(found), Want: many,
-			Lesson: "Run every step exactly once. A skipped step leaves cleanup to the other members, and a repeated one is wasted.", Read: "the-steps",
+			Lesson:    "Each step must run exactly once, even if another one fails, and Drain must wait for it to return.",
+			Otherwise: "Drain must run each step exactly once, and wait for it to return.",
+			Read:      "the-steps",
 		}.If(misconception == "" || (len(found) > many) == (misconception == "twice-is-twice")))
 	}
 	return found
@@ -194,19 +206,49 @@ func (m *member) drain(ctx context.Context) error {
 
 // drained drains m, and fails the test on error.
 func drained(ctx context.Context, m *member) {
-	m.s.Need(m.drain(ctx), story.Failure{
-		Happened: "Drain returned an error although every step succeeded.", Lesson: "Combine the steps' errors with errors.Join, which returns nil if they are all nil.", Read: "the-steps",
+	err := m.drain(ctx)
+	m.waited()
+	m.s.Need(err, story.Failure{
+		Happened: "Drain returned an error although every step succeeded.",
+		Lesson: "Drain must return nil if every step does. The error above shows where it came from; errors.Join returns nil if " +
+			"all its arguments are nil.",
+		Read: "the-steps",
 	})
+}
+
+// waited fails the test if Drain, which has just returned, abandoned a step that needed more time.
+func (m *member) waited() {
+	synctest.Wait()
+	m.mu.Lock()
+	running, canceled := m.running, slices.Clone(m.canceled)
+	m.mu.Unlock()
+	if running+len(canceled) == 0 {
+		return
+	}
+	f := story.Failure{
+		Happened: fmt.Sprintf("Drain returned after %v, with %d of its calls still running.", time.Since(m.begin), running),
+		Lesson: "Drain must wait for every step to return, and keep the step's context alive until then. Check that you " +
+			"wait for the goroutines that call Stop, before you call cancel or Withdraw.",
+		Read: "the-steps",
+	}
+	if len(canceled) > 0 {
+		f.Happened = fmt.Sprintf("Drain returned after %v. It canceled the context of %s before that call had finished.",
+			time.Since(m.begin), slices.Min(canceled))
+	}
+	m.s.Fatal(f)
 }
 
 // contains fails the test unless err matches every error in want.
 func (m *member) contains(err error, want ...error) {
 	for _, w := range want {
-		if !errors.Is(err, w) {
+		if !m.s.Is(err, w) {
 			m.s.Fatal(story.Failure{
 				Misconception: "the-first-error-is-the-end",
-				Happened:      "A step failed, but the error from Drain doesn't include its error.", Got: err, Want: w,
-				Lesson: "An operator investigating a failed restart needs to see every error.", Read: "the-steps",
+				Happened:      "A step failed, but the error from Drain doesn't include its error.",
+				Got:           err, Want: w,
+				Lesson: "The error from Drain must wrap the error of every step that failed. Check that none is overwritten, or " +
+					"read before its step has returned.",
+				Read: "the-steps",
 			})
 		}
 	}

@@ -265,7 +265,11 @@ func (f *fleet) request(id cluster.Identity, takes, left time.Duration, random f
 func TestDrain_RollingRestartLosesNoRequests(t *testing.T) {
 	story.Seeds(t, 20, "No request fails during a rolling restart of three members.", func(t *testing.T, s *story.Story, r *rand.Rand) {
 		f := newFleet(s, 3)
-		s.Need(f.views[0].up[0].drain.Admit(user(0)), story.Failure{Happened: "Admit rejected an activation before Drain was called.", Read: "rejecting-new-activations"})
+		s.Need(f.views[0].up[0].drain.Admit(user(0)), story.Failure{
+			Happened: "Admit rejected an activation before Drain was called.",
+			Lesson:   "Admit must accept every activation until the drain starts.",
+			Read:     "rejecting-new-activations",
+		})
 		checkAdmitDoesNotBlock(t.Context(), s)
 		ctx, cancel := context.WithCancel(t.Context())
 		var clients sync.WaitGroup
@@ -282,7 +286,12 @@ func TestDrain_RollingRestartLosesNoRequests(t *testing.T) {
 		}
 		cancel()
 		clients.Wait()
-		s.Need(errors.Join(errs...), story.Failure{Happened: "Drain failed with a 10s timeout, although no step takes longer than 2s.", Lesson: "Every step should have succeeded.", Read: "the-steps"})
+		s.Need(errors.Join(errs...), story.Failure{
+			Happened: "Drain failed with a 10s timeout, although no step takes longer than 2s.",
+			Lesson: "Each step needs its share of the deadline. Check which step the error comes from, and how much time its " +
+				"context had.",
+			Read: "the-steps",
+		})
 		if f.fault != "" {
 			s.Fatal(story.Failure{
 				Happened: f.fault, Got: "a failed request", Want: "none, because no member was killed",
@@ -292,8 +301,12 @@ func TestDrain_RollingRestartLosesNoRequests(t *testing.T) {
 		for n, old := range first {
 			if left := slices.Collect(maps.Keys(old.active)); len(left) > 0 {
 				s.Fatal(story.Failure{
-					Misconception: "looks-once", Happened: fmt.Sprintf("n%d exited with activations still running.", n+1), Got: left, Want: "nothing",
-					Lesson: "An activation that was admitted before the drain may start in the middle of it.", Read: "the-steps",
+					Misconception: "looks-once",
+					Happened:      fmt.Sprintf("n%d exited with activations still running.", n+1),
+					Got:           left, Want: "nothing",
+					Lesson: "Drain must stop every activation and wait for it before it withdraws. Check for activations that " +
+						"were admitted earlier and appear during the drain.",
+					Read: "the-steps",
 				})
 			}
 		}

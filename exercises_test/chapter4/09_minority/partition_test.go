@@ -142,7 +142,11 @@ func (w *world) checkRecovered(after time.Duration, misconception, happened stri
 
 // begin runs the simulation until the new cluster serves every identity.
 func (w *world) begin() {
-	w.s.Need(w.nodes[0].quorum.Granted("n1", time.Now()), story.Failure{Happened: "Granted rejected n1's own vote.", Read: "the-voting-set"})
+	w.s.Need(w.nodes[0].quorum.Granted("n1", time.Now()), story.Failure{
+		Happened: "Granted rejected n1's own vote.",
+		Lesson:   "Granted must accept a vote from every voter, including the member itself.",
+		Read:     "the-voting-set",
+	})
 	w.checkRecovered(settled, "", fmt.Sprintf("%d members have started and can reach each other.", len(w.nodes)))
 }
 

@@ -108,7 +108,10 @@ func TestUntil_CountsFromTheMajority(t *testing.T) {
 			q.until(300*time.Millisecond, 300*time.Millisecond, story.Failure{
 				Misconception: "nobody-asks-himself",
 				Happened:      "n1 is the only member, so it is a majority by itself.",
-				Lesson:        "A member always votes for itself, immediately.", Read: "computing-the-lease",
+				Lesson:        "A member always votes for itself, immediately.",
+				Otherwise: "The lease must end one lease duration after the latest request that a majority of the current voters " +
+					"have granted. Without such a request, there is no lease.",
+				Read: "computing-the-lease",
 			})
 			continue
 		}
@@ -116,14 +119,20 @@ func TestUntil_CountsFromTheMajority(t *testing.T) {
 			q.until(time.Millisecond, never, story.Failure{
 				Misconception: "one-answer-is-enough",
 				Happened:      fmt.Sprintf("The voters are %s, and only n1 itself has voted.", row.members),
-				Lesson:        "One vote is not a majority of three or more.", Read: "computing-the-lease",
+				Lesson:        "One vote is not a majority of three or more.",
+				Otherwise: "The lease must end one lease duration after the latest request that a majority of the current voters " +
+					"have granted. Without such a request, there is no lease.",
+				Read: "computing-the-lease",
 			})
 		}
 		q.granted(10*time.Millisecond, row.wants)
 		q.until(20*time.Millisecond, 10*time.Millisecond, story.Failure{
 			Misconception: "stops-on-one-missed-beat",
 			Happened:      fmt.Sprintf("The voters are %s. A majority, %s and n1 itself, granted the request sent at 10ms. The others did not.", row.members, row.wants),
-			Lesson:        "A majority is enough. If you require every vote, one late response costs you the lease.", Read: "computing-the-lease",
+			Lesson:        "A majority is enough. If you require every vote, one late response costs you the lease.",
+			Otherwise: "The lease must end one lease duration after the latest request that a majority of the current voters have " +
+				"granted. Without such a request, there is no lease.",
+			Read: "computing-the-lease",
 		})
 	}
 }
@@ -136,14 +145,20 @@ func TestUntil_OneVoteDoesNotExtendLease(t *testing.T) {
 	q.until(250*time.Millisecond, 100*time.Millisecond, story.Failure{
 		Misconception: "one-answer-is-enough",
 		Happened:      "Only n4 has granted the request sent at 200ms. n2 and n3 granted the one sent at 100ms.",
-		Lesson:        "Sort the voters' latest send times. How far back do you have to go to include a majority?", Read: "computing-the-lease",
+		Lesson:        "Sort the voters' latest send times. How far back do you have to go to include a majority?",
+		Otherwise: "The lease must end one lease duration after the latest request that a majority of the current voters have " +
+			"granted. Without such a request, there is no lease.",
+		Read: "computing-the-lease",
 	})
 	q.granted(200*time.Millisecond, "n3")
 	q.granted(50*time.Millisecond, "n3, n4")
 	q.until(250*time.Millisecond, 200*time.Millisecond, story.Failure{
 		Misconception: "trusts-arrival-order",
 		Happened:      "n3 and n4 granted the request sent at 200ms. Then their votes for an older request arrived.",
-		Lesson:        "A late vote for an old request must not replace a newer vote.", Read: "computing-the-lease",
+		Lesson:        "A late vote for an old request must not replace a newer vote.",
+		Otherwise: "The lease must end one lease duration after the latest request that a majority of the current voters have " +
+			"granted. Without such a request, there is no lease.",
+		Read: "computing-the-lease",
 	})
 	q.until(450*time.Millisecond, 200*time.Millisecond, story.Failure{
 		Happened: "Time has passed, with no new votes.", Lesson: "Only new votes can extend a lease.", Read: "computing-the-lease",
@@ -163,7 +178,10 @@ func TestUntil_HalfIsNotEnough(t *testing.T) {
 		q.until(20*time.Millisecond, never, story.Failure{
 			Misconception: "half-is-enough",
 			Happened:      fmt.Sprintf("The voters are %s, and exactly half have voted: n1 %s.", row.members, row.half),
-			Lesson:        "If one half could serve, so could the other.", Read: "computing-the-lease",
+			Lesson:        "If one half could serve, so could the other.",
+			Otherwise: "The lease must end one lease duration after the latest request that a majority of the current voters have " +
+				"granted. Without such a request, there is no lease.",
+			Read: "computing-the-lease",
 		})
 		q.granted(20*time.Millisecond, row.more)
 		if row.half != "" {
@@ -171,7 +189,12 @@ func TestUntil_HalfIsNotEnough(t *testing.T) {
 		}
 		q.until(30*time.Millisecond, 20*time.Millisecond, story.Failure{
 			Misconception: "stops-on-one-missed-beat",
-			Happened:      fmt.Sprintf("The voters are %s, and more than half have voted: n1, %s %s.", row.members, row.more, row.half), Lesson: "That is a majority.", Read: "computing-the-lease",
+			Happened:      fmt.Sprintf("The voters are %s, and more than half have voted: n1, %s %s.", row.members, row.more, row.half),
+			Lesson: "More than half of the voters is a majority, so n1 must have a lease. Check how you compute the majority, and " +
+				"that n1 counts itself.",
+			Otherwise: "The lease must end one lease duration after the latest request that a majority of the current voters have " +
+				"granted. Without such a request, there is no lease.",
+			Read: "computing-the-lease",
 		})
 	}
 }
@@ -191,8 +214,12 @@ func TestGranted_RejectsNonVoters(t *testing.T) {
 		}
 	}
 	q.until(30*time.Millisecond, 10*time.Millisecond, story.Failure{
-		Misconception: "every-vote-counts", Happened: "n4 to n7, which are not voters, granted the request sent at 20ms.",
-		Lesson: "Only the votes of voters count toward the lease.", Read: "the-voting-set",
+		Misconception: "every-vote-counts",
+		Happened:      "n4 to n7, which are not voters, granted the request sent at 20ms.",
+		Lesson:        "Only the votes of voters count toward the lease.",
+		Otherwise: "The lease must end one lease duration after the latest request that a majority of the current voters have " +
+			"granted. Without such a request, there is no lease.",
+		Read: "the-voting-set",
 	})
 }
 
@@ -204,7 +231,10 @@ func TestUntil_NonVoterDoesNotCountItself(t *testing.T) {
 		q.until(20*time.Millisecond, never, story.Failure{
 			Misconception: "always-an-elector",
 			Happened:      fmt.Sprintf("The view is %s, and only n2 has voted.", members),
-			Lesson:        "The voters are n2 and n3, and one of two is not a majority. A member that isn't a voter can't vote for itself.", Read: "the-voting-set",
+			Lesson:        "The voters are n2 and n3, and one of two is not a majority. A member that isn't a voter can't vote for itself.",
+			Otherwise: "The lease must end one lease duration after the latest request that a majority of the current voters have " +
+				"granted. Without such a request, there is no lease.",
+			Read: "the-voting-set",
 		})
 		q.granted(15*time.Millisecond, "n3")
 		q.until(20*time.Millisecond, 10*time.Millisecond, story.Failure{
@@ -227,13 +257,23 @@ func TestQuorum_NoLeaseWithoutVoters(t *testing.T) {
 			})
 		}
 		q.until(time.Millisecond, never, story.Failure{
-			Misconception: "every-vote-counts", Happened: "No member is up.", Lesson: "An empty voting set has no majority.", Read: "computing-the-lease",
+			Misconception: "every-vote-counts",
+			Happened:      "No member is up.",
+			Lesson:        "An empty voting set has no majority.",
+			Otherwise: "The lease must end one lease duration after the latest request that a majority of the current voters have " +
+				"granted. Without such a request, there is no lease.",
+			Read: "computing-the-lease",
 		})
 		q.change(0, "n1 joining")
 	}
 	q.change(time.Second, "n1")
 	q.until(1100*time.Millisecond, 1100*time.Millisecond, story.Failure{
-		Misconception: "nobody-asks-himself", Happened: "n1 is now up, and is the only member.", Lesson: "It is a majority by itself.", Read: "computing-the-lease",
+		Misconception: "nobody-asks-himself",
+		Happened:      "n1 is now up, and is the only member.",
+		Lesson:        "It is a majority by itself.",
+		Otherwise: "The lease must end one lease duration after the latest request that a majority of the current voters have " +
+			"granted. Without such a request, there is no lease.",
+		Read: "computing-the-lease",
 	})
 }
 
@@ -260,14 +300,19 @@ func TestChange_UnreachableVotersStillCount(t *testing.T) {
 		Misconception: "majority-of-the-visible",
 		Happened:      "n1 and n2 are partitioned from the other three, and detect it at 2s. n2 has voted since then. The others last voted at 900ms.",
 		Lesson:        "The other side runs the same code. If each side counts only the members it can see, or lets them alone approve new voters, each has a majority (split brain).",
-		Read:          "the-voting-set",
+		Otherwise: "The lease must end one lease duration after the latest request that a majority of the current voters have " +
+			"granted. Without such a request, there is no lease.",
+		Read: "the-voting-set",
 	})
 	q.change(4*time.Second, "n1, n2, n3, n4, n5")
 	q.granted(4100*time.Millisecond, "n2, n5")
 	q.until(4200*time.Millisecond, 4100*time.Millisecond, story.Failure{
 		Misconception: "never-restarts",
 		Happened:      "The partition healed at 4s. n2 and n5 granted the request sent at 4.1s.",
-		Lesson:        "An expired lease can be acquired again as soon as a majority votes.", Read: "recovering-from-a-partition",
+		Lesson:        "An expired lease can be acquired again as soon as a majority votes.",
+		Otherwise: "The lease must end one lease duration after the latest request that a majority of the current voters have " +
+			"granted. Without such a request, there is no lease.",
+		Read: "recovering-from-a-partition",
 	})
 }
 
@@ -282,7 +327,10 @@ func TestChange_IgnoresVotesFromBeforeProposal(t *testing.T) {
 	q.until(3*time.Second, 900*time.Millisecond, story.Failure{
 		Misconception: "yesterdays-majority",
 		Happened:      "n1 and n2 are partitioned from the other three, and detect it at 1s. The others' last votes were 100ms old at that point.",
-		Lesson:        "Those votes predate the proposal, so they can't approve it. Count only requests sent at or after the view change.", Read: "changing-the-voters",
+		Lesson:        "Those votes predate the proposal, so they can't approve it. Count only requests sent at or after the view change.",
+		Otherwise: "The lease must end one lease duration after the latest request that a majority of the current voters have " +
+			"granted. Without such a request, there is no lease.",
+		Read: "changing-the-voters",
 	})
 }
 
@@ -297,14 +345,21 @@ func TestChange_MajorityShrinksVotingSet(t *testing.T) {
 	q.until(2200*time.Millisecond, 2100*time.Millisecond, story.Failure{
 		Misconception: "the-first-electors-for-ever",
 		Happened:      "n4 and n5 failed at 1s. Then n1, n2 and n3, a majority of five, voted. n3 failed at 2s, and n2 has voted since.",
-		Lesson:        "The voting set shrank to three, so two are a majority. If it stayed at five, the third failure would always stop the cluster.",
-		Read:          "changing-the-voters",
+		Lesson: "Once a majority of the five has voted, the three must become the voters, and two of them are a majority. Check " +
+			"when your voting set changes.",
+		Otherwise: "The lease must end one lease duration after the latest request that a majority of the current voters have " +
+			"granted. Without such a request, there is no lease.",
+		Read: "changing-the-voters",
 	})
 	q.change(3*time.Second, "n1")
 	q.granted(3100*time.Millisecond, "n1")
 	q.until(3200*time.Millisecond, 2100*time.Millisecond, story.Failure{
-		Misconception: "majority-of-the-visible", Happened: "The voters were n1 and n2, and n2 failed.",
-		Lesson: "One of two is not a majority. From n2's side, it may look as though n1 failed.", Read: "changing-the-voters",
+		Misconception: "majority-of-the-visible",
+		Happened:      "The voters were n1 and n2, and n2 failed.",
+		Lesson:        "One of two is not a majority. From n2's side, it may look as though n1 failed.",
+		Otherwise: "The lease must end one lease duration after the latest request that a majority of the current voters have " +
+			"granted. Without such a request, there is no lease.",
+		Read: "changing-the-voters",
 	})
 }
 
@@ -319,7 +374,11 @@ func TestChange_RestartReplacesVoter(t *testing.T) {
 	q.until(2200*time.Millisecond, 2100*time.Millisecond, story.Failure{
 		Misconception: "the-first-electors-for-ever",
 		Happened:      "n3 restarted as n3.2 at 1s, and n2 restarted at 2s. n3.2 granted the request sent at 2.1s.",
-		Lesson:        "There were always three voters, but not the same three. Compare their IDs, not their number.", Read: "changing-the-voters",
+		Lesson: "A restarted member is a new voter, so the voting set must change even if its size doesn't. Check that you " +
+			"compare the IDs.",
+		Otherwise: "The lease must end one lease duration after the latest request that a majority of the current voters have " +
+			"granted. Without such a request, there is no lease.",
+		Read: "changing-the-voters",
 	})
 }
 
@@ -331,13 +390,19 @@ func TestChange_JoinDoesNotInterruptLease(t *testing.T) {
 	q.until(1010*time.Millisecond, 900*time.Millisecond, story.Failure{
 		Misconception: "majority-of-the-visible",
 		Happened:      "n4, n5 and n6 have just joined. n2 and n3 voted at 900ms.",
-		Lesson:        "The new members haven't been asked yet. If they counted immediately, every join could interrupt service.", Read: "changing-the-voters",
+		Lesson:        "The new members haven't been asked yet. If they counted immediately, every join could interrupt service.",
+		Otherwise: "The lease must end one lease duration after the latest request that a majority of the current voters have " +
+			"granted. Without such a request, there is no lease.",
+		Read: "changing-the-voters",
 	})
 	q.granted(1100*time.Millisecond, "n2, n3")
 	q.until(1200*time.Millisecond, 1100*time.Millisecond, story.Failure{
 		Misconception: "the-old-decide-alone",
 		Happened:      "n4, n5 and n6 joined but never voted. n2 and n3 granted a request sent after they joined.",
-		Lesson:        "Three of six is not a majority. If you switch now and the new members have crashed, no lease can ever be granted.", Read: "changing-the-voters",
+		Lesson:        "Three of six is not a majority. If you switch now and the new members have crashed, no lease can ever be granted.",
+		Otherwise: "The lease must end one lease duration after the latest request that a majority of the current voters have " +
+			"granted. Without such a request, there is no lease.",
+		Read: "changing-the-voters",
 	})
 }
 
@@ -350,13 +415,19 @@ func TestChange_RequiresBothMajorities(t *testing.T) {
 	q.until(1150*time.Millisecond, 900*time.Millisecond, story.Failure{
 		Misconception: "the-new-outvote-the-old",
 		Happened:      "n4, n5 and n6 joined, and granted the request sent at 1.1s. Of the old voters n1, n2 and n3, only n1 did.",
-		Lesson:        "A majority of the new set is not enough, because n2 and n3 may be serving on the other side of a partition.", Read: "changing-the-voters",
+		Lesson:        "A majority of the new set is not enough, because n2 and n3 may be serving on the other side of a partition.",
+		Otherwise: "The lease must end one lease duration after the latest request that a majority of the current voters have " +
+			"granted. Without such a request, there is no lease.",
+		Read: "changing-the-voters",
 	})
 	q.granted(1200*time.Millisecond, "n2")
 	q.until(1250*time.Millisecond, 1100*time.Millisecond, story.Failure{
 		Misconception: "the-first-electors-for-ever",
 		Happened:      "Since 1.1s, a majority of the old set (n1, n2) and a majority of the new set (n1, n2, n4, n5, n6) have voted.",
-		Lesson:        "All six are now voters, so the lease needs four votes.", Read: "changing-the-voters",
+		Lesson:        "All six are now voters, so the lease needs four votes.",
+		Otherwise: "The lease must end one lease duration after the latest request that a majority of the current voters have " +
+			"granted. Without such a request, there is no lease.",
+		Read: "changing-the-voters",
 	})
 }
 
@@ -376,8 +447,12 @@ func TestChange_IgnoresWithdrawnAndStaleViews(t *testing.T) {
 		q.granted(1500*time.Millisecond, "n2")
 		q.granted(1600*time.Millisecond, "n1")
 		q.until(1700*time.Millisecond, 1500*time.Millisecond, story.Failure{
-			Misconception: "trusts-arrival-order", Happened: "Change was called with a view that is not newer than the current one.",
-			Lesson: "Compare epochs to decide which view is newer.", Read: "changing-the-voters",
+			Misconception: "trusts-arrival-order",
+			Happened:      "Change was called with a view that is not newer than the current one.",
+			Lesson:        "Compare epochs to decide which view is newer.",
+			Otherwise: "The lease must end one lease duration after the latest request that a majority of the current voters have " +
+				"granted. Without such a request, there is no lease.",
+			Read: "changing-the-voters",
 		})
 	}
 }
@@ -396,6 +471,8 @@ func TestChange_RepeatedProposalKeepsVotes(t *testing.T) {
 			"Between their votes, n6 appeared as joining.",
 		Lesson: "The same three voters have been proposed since 2s, and a majority of the five has voted since " +
 			"then. A joining member doesn't change that.",
+		Otherwise: "The lease must end one lease duration after the latest request that a majority of the current voters have " +
+			"granted. Without such a request, there is no lease.",
 		Read: "changing-the-voters",
 	})
 }
@@ -423,8 +500,14 @@ func TestGranted_ForgetsRejectedVotes(t *testing.T) {
 	q := quorum(s, "n1 joining")
 	_ = s.Did("n2 grants the request sent at 10ms", q.quorum.Granted("n2", noon().Add(10*time.Millisecond)))
 	q.change(20*time.Millisecond, "n1, n2, n3")
-	q.until(30*time.Millisecond, never, story.Failure{Misconception: "records-rejected-votes", Happened: "n2 voted only before it was a voter.",
-		Lesson: "Check that the member may vote before you record anything.", Read: "the-voting-set"})
+	q.until(30*time.Millisecond, never, story.Failure{
+		Misconception: "records-rejected-votes",
+		Happened:      "n2 voted only before it was a voter.",
+		Lesson:        "Check that the member may vote before you record anything.",
+		Otherwise: "The lease must end one lease duration after the latest request that a majority of the current voters have " +
+			"granted. Without such a request, there is no lease.",
+		Read: "the-voting-set",
+	})
 }
 
 // The race detector reports any access that a solution leaves unguarded.
@@ -446,7 +529,11 @@ func TestQuorum_ConcurrentUse(t *testing.T) {
 			q.quorum.Change(noon(), view(n+2, "n1, n2, n3"))
 		}
 		callers.Wait()
-		q.until(term, 399, story.Failure{Happened: "Four goroutines recorded 400 votes.", Lesson: "The newest vote must win, whichever goroutine records it.", Read: "computing-the-lease"})
+		q.until(term, 399, story.Failure{
+			Happened: "Four goroutines recorded 400 votes.",
+			Lesson:   "The newest vote of each voter must win, whichever goroutine records it.",
+			Read:     "computing-the-lease",
+		})
 	})
 }
 

@@ -35,7 +35,9 @@ func TestApply_KeepsLargeBalancesExact(t *testing.T) {
 		inexact := story.Failure{
 			Misconception: "a-number-is-a-float",
 			Happened:      "A deposit of 2^60+1 was followed by a deposit of 1.",
-			Lesson:        "A float64 has 53 bits of precision, and an int64 has 63. The conversion silently drops the difference.", Read: "save-before-replying",
+			Lesson:        "A float64 has 53 bits of precision, and an int64 has 63. The conversion silently drops the difference.",
+			Otherwise:     "Each successful deposit must add exactly its amount and one version. A failed one must change neither.",
+			Read:          "save-before-replying",
 		}
 		first := b.open("first")
 		b.gets("first", first, "r1", large, state.Balance{Amount: large, Version: 1}, inexact)
@@ -55,13 +57,15 @@ func TestApply_SavesBeforeReturning(t *testing.T) {
 			Happened:      "Apply has returned, and the member could crash at this moment.",
 			Got:           fmt.Sprintf("%+v, error %v; stored version %d", got, err, stored.Version), Want: "the balance, and version 1 stored",
 			Lesson: "If you reply before the save completes, a crash loses a deposit that the caller believes is safe.",
-			Read:   "save-before-replying",
+			Otherwise: "If Save fails, Apply must return no balance and an error that wraps the store's. Otherwise, the new state " +
+				"must be stored before it returns.",
+			Read: "save-before-replying",
 		}.If(err == nil)
 		if err != nil || stored.Version != 1 {
 			s.Fatal(lost)
 		}
 		b.script(nil, []fault{before})
-		if got, err := b.deposit("first", a, "r2", 10); !errors.Is(err, errStore) || got != (state.Balance{}) {
+		if got, err := b.deposit("first", a, "r2", 10); !s.Is(err, errStore) || got != (state.Balance{}) {
 			lost.Happened = "Save failed, but Apply did not return its error."
 			lost.Got, lost.Want = fmt.Sprintf("%+v, error %v", got, err), "no balance, and the store's error"
 			s.Fatal(lost)
@@ -74,14 +78,22 @@ func TestApply_DeduplicatesRequests(t *testing.T) {
 		b := newBank(t, s)
 		first := b.open("first")
 		want := state.Balance{Amount: 10, Version: 1}
-		f := story.Failure{Happened: "The first deposit failed.", Lesson: "No fault has been injected yet, so this should succeed.", Read: "what-to-write"}
+		f := story.Failure{
+			Happened: "The first deposit failed.",
+			Lesson: "The store is healthy and the deposit is valid, so Apply must save it as the next version and return the new " +
+				"balance.",
+			Read: "what-to-write",
+		}
 		b.gets("first", first, "r1", 10, want, f)
 		b.gets("first", first, "r2", 5, state.Balance{Amount: 15, Version: 2}, f)
 		b.gets("first", first, "r1", 10, want, story.Failure{
 			Misconception: "executes-each-copy",
 			Happened:      "The reply to r1 was lost, so the caller retried r1 on the same activation.",
-			Lesson:        "A caller that gets no reply has to retry. Only the account can tell a duplicate from a new deposit, by its request ID.",
-			Read:          "deduplicating-requests",
+			Lesson: "A request was applied twice. Check that Apply records its ID with the reply, and looks there before it " +
+				"applies a deposit.",
+			Otherwise: "A retry must get the reply to the original request, with the same amount and version, and must not be " +
+				"applied again.",
+			Read: "deduplicating-requests",
 		})
 		second := b.open("second")
 		saved, _ := b.stored()
@@ -91,6 +103,8 @@ func TestApply_DeduplicatesRequests(t *testing.T) {
 				"The saved data was %#.200q.", saved.Data),
 			Lesson: "The next activation has only that data, and r1 doesn't appear in it. Save the request IDs with the balance. " +
 				"If you already do, check that their fields are exported: encoding/json and encoding/gob skip the others.",
+			Otherwise: "A retry must get the reply to the original request, with the same amount and version, and must not be " +
+				"applied again.",
 			Read: "deduplicating-requests",
 		}
 		if bytes.Contains(saved.Data, []byte("r1")) {
@@ -104,13 +118,19 @@ func TestApply_DeduplicatesRequests(t *testing.T) {
 func TestApply_LoadsFirst(t *testing.T) {
 	story.Bubble(t, "The first deposit is added to the stored balance.", func(t *testing.T, s *story.Story) {
 		b := newBank(t, s)
-		b.gets("first", b.open("first"), "r1", 100, state.Balance{Amount: 100, Version: 1}, story.Failure{Happened: "The first deposit failed.", Lesson: "No fault has been injected yet, so this should succeed.", Read: "what-to-write"})
+		b.gets("first", b.open("first"), "r1", 100, state.Balance{Amount: 100, Version: 1}, story.Failure{
+			Happened: "The first deposit failed.",
+			Lesson: "The store is healthy and the deposit is valid, so Apply must save it as the next version and return the new " +
+				"balance.",
+			Read: "what-to-write",
+		})
 		second := state.NewAccount(savings, b.store)
 		b.gets("second", second, "r2", 10, state.Balance{Amount: 110, Version: 2}, story.Failure{
 			Misconception: "loads-after-the-first-message",
 			Happened:      "A deposit of 10 arrived before the account was loaded. The stored balance was 100.",
-			Lesson:        "The balance is unknown until it is loaded. Load the state before you apply a deposit.",
-			Read:          "load-before-applying",
+			Lesson: "The deposit must be added to the stored balance. Check that the state is loaded first, including its " +
+				"version.",
+			Read: "load-before-applying",
 		})
 	})
 }
@@ -118,7 +138,12 @@ func TestApply_LoadsFirst(t *testing.T) {
 func TestLoad_FailureIsNotEmptyAccount(t *testing.T) {
 	story.Bubble(t, "An account that failed to load is not treated as empty.", func(t *testing.T, s *story.Story) {
 		b := newBank(t, s)
-		b.gets("first", b.open("first"), "r1", 100, state.Balance{Amount: 100, Version: 1}, story.Failure{Happened: "The first deposit failed.", Lesson: "No fault has been injected yet, so this should succeed.", Read: "what-to-write"})
+		b.gets("first", b.open("first"), "r1", 100, state.Balance{Amount: 100, Version: 1}, story.Failure{
+			Happened: "The first deposit failed.",
+			Lesson: "The store is healthy and the deposit is valid, so Apply must save it as the next version and return the new " +
+				"balance.",
+			Read: "what-to-write",
+		})
 		empty := story.Failure{
 			Misconception: "an-error-is-an-empty-account",
 			Lesson:        "A failed load and an empty account are different things. Confusing them resets the balance to zero.",
@@ -128,7 +153,7 @@ func TestLoad_FailureIsNotEmptyAccount(t *testing.T) {
 			t.Helper()
 			_, saves := b.stored()
 			got, err := b.deposit("second", a, "r2", 10)
-			if _, now := b.stored(); err == nil || now != saves || want != nil && !errors.Is(err, want) {
+			if _, now := b.stored(); err == nil || now != saves || want != nil && !s.Is(err, want) {
 				empty.Happened, empty.Got = happened, fmt.Sprintf("%+v, error %v; Save was called %d times", got, err, now-saves)
 				empty.Want = "an error, and no Save"
 				s.Fatal(empty)
@@ -137,7 +162,7 @@ func TestLoad_FailureIsNotEmptyAccount(t *testing.T) {
 		second := state.NewAccount(savings, b.store)
 		b.script([]fault{before, before}, nil)
 		s.Note("second", "loads")
-		if err := s.Did("Load returns", second.Load(t.Context())); !errors.Is(err, errStore) {
+		if err := s.Did("Load returns", second.Load(t.Context())); !s.Is(err, errStore) {
 			s.Fatal(story.Failure{Misconception: empty.Misconception, Happened: "The store was unavailable, but Load did not return its error.", Got: err, Want: errStore, Lesson: empty.Lesson, Read: empty.Read})
 		}
 		check("The store was unavailable both during Load and when a deposit arrived.", second, errStore)
@@ -171,6 +196,7 @@ func TestApply_FailedSaveKeepsBalance(t *testing.T) {
 			Misconception: "counts-what-was-not-saved",
 			Happened:      "Saving deposit r1 of 10 failed. Then r2 of 5 arrived, followed by a retry of r1.",
 			Lesson:        "The in-memory state must never get ahead of the store. Build the new state in a copy, and switch to it after Save succeeds.",
+			Otherwise:     "Each successful deposit must add exactly its amount and one version. A failed one must change neither.",
 			Read:          "save-before-replying",
 		}
 		b.gets("first", a, "r2", 5, state.Balance{Amount: 5, Version: 1}, counts)
@@ -182,21 +208,32 @@ func TestApply_ReloadsAfterUnknownOutcome(t *testing.T) {
 	story.Bubble(t, "After a save with an unknown outcome, the account reloads its state.", func(t *testing.T, s *story.Story) {
 		b := newBank(t, s)
 		a := b.open("first")
-		b.gets("first", a, "r1", 10, state.Balance{Amount: 10, Version: 1}, story.Failure{Happened: "The first deposit failed.", Lesson: "No fault has been injected yet, so this should succeed.", Read: "what-to-write"})
+		b.gets("first", a, "r1", 10, state.Balance{Amount: 10, Version: 1}, story.Failure{
+			Happened: "The first deposit failed.",
+			Lesson: "The store is healthy and the deposit is valid, so Apply must save it as the next version and return the new " +
+				"balance.",
+			Read: "what-to-write",
+		})
 		b.script(nil, []fault{after})
 		_, _ = b.deposit("first", a, "r2", 5)
 		nobody := story.Failure{
 			Misconception: "an-error-means-it-did-not-happen",
 			Happened:      "Deposit r2 of 5 was saved, but the store's response was lost. The caller retried r2.",
-			Lesson:        "A failed Save may still have been applied, leaving the store one version ahead. Reload before you trust the in-memory state.",
-			Read:          "unknown-outcomes",
+			Lesson: "After any failed Save, the store may be one version ahead. The account must reload before the next deposit, " +
+				"and apply each request once.",
+			Read: "unknown-outcomes",
 		}
 		b.gets("first", a, "r2", 5, state.Balance{Amount: 15, Version: 2}, nobody)
 		b.gets("first", a, "r3", 1, state.Balance{Amount: 16, Version: 3}, nobody)
 		b.script(nil, []fault{late})
 		_, _ = b.deposit("first", a, "r4", 4)
-		b.gets("first", a, "r5", 1, state.Balance{Amount: 21, Version: 5}, story.Failure{Misconception: "a-timeout-saved-nothing",
-			Happened: "Deposit r4 of 4 was saved, but Save timed out. Then r5 arrived.", Lesson: "A timeout is an unknown outcome like any other error.", Read: "unknown-outcomes"})
+		b.gets("first", a, "r5", 1, state.Balance{Amount: 21, Version: 5}, story.Failure{
+			Misconception: "a-timeout-saved-nothing",
+			Happened:      "Deposit r4 of 4 was saved, but Save timed out. Then r5 arrived.",
+			Lesson: "After any failed Save, the store may be one version ahead. The account must reload before the next deposit, " +
+				"and apply each request once.",
+			Read: "unknown-outcomes",
+		})
 	})
 }
 
@@ -205,7 +242,12 @@ func TestApply_StaleActivationCannotSave(t *testing.T) {
 		b := newBank(t, s)
 		zombie := b.open("zombie")
 		f := story.Failure{Happened: "A deposit on the new activation failed.", Lesson: "The first activation to save the next version wins.", Read: "stale-activations"}
-		b.gets("zombie", zombie, "r0", 1, state.Balance{Amount: 1, Version: 1}, story.Failure{Happened: "The first deposit failed.", Lesson: "No fault has been injected yet, so this should succeed.", Read: "what-to-write"})
+		b.gets("zombie", zombie, "r0", 1, state.Balance{Amount: 1, Version: 1}, story.Failure{
+			Happened: "The first deposit failed.",
+			Lesson: "The store is healthy and the deposit is valid, so Apply must save it as the next version and return the new " +
+				"balance.",
+			Read: "what-to-write",
+		})
 		successor := b.open("successor")
 		b.gets("successor", successor, "r1", 10, state.Balance{Amount: 11, Version: 2}, f)
 		got, err := b.deposit("zombie", zombie, "r2", 5)
@@ -213,10 +255,12 @@ func TestApply_StaleActivationCannotSave(t *testing.T) {
 			Misconception: "the-last-writer-wins",
 			Happened:      "A paused member resumed. Its activation applied r2 to state that it had loaded before its successor saved r1.",
 			Got:           fmt.Sprintf("%+v, error %v", got, err), Want: "no balance, and ErrStale",
-			Lesson: "Base the new version on the one you loaded, not on the one that is stored now. Only then can the store detect the conflict.",
-			Read:   "stale-activations",
+			Lesson: "A stale activation's deposit succeeded. Check that you base the new version on the one you loaded, and that " +
+				"you return ErrStale when Save reports a conflict.",
+			Otherwise: "When Save reports a conflict, Apply must return no balance and an error that matches ErrStale.",
+			Read:      "stale-activations",
 		}.If(err == nil)
-		if !errors.Is(err, state.ErrStale) || got != (state.Balance{}) {
+		if !s.Is(err, state.ErrStale) || got != (state.Balance{}) {
 			s.Fatal(blind)
 		}
 		b.gets("successor", successor, "r3", 1, state.Balance{Amount: 12, Version: 3}, blind)
@@ -230,7 +274,7 @@ func TestApply_StaleActivationCannotSave(t *testing.T) {
 			{"r0", 1, "An activation got ErrStale, and then received a duplicate of an earlier deposit."},
 		} {
 			got, err = b.deposit("zombie", zombie, again.request, again.amount)
-			if now, more := b.stored(); !errors.Is(err, state.ErrStale) || now.Version != before.Version || more != saves {
+			if now, more := b.stored(); !s.Is(err, state.ErrStale) || now.Version != before.Version || more != saves {
 				s.Fatal(story.Failure{
 					Misconception: "loads-again-and-goes-on",
 					Happened:      again.happened,
@@ -251,9 +295,15 @@ func TestLoad_DoesNotReviveStaleActivation(t *testing.T) {
 		_, first := b.deposit("zombie", zombie, "r2", 5)
 		s.Note("zombie", "loads")
 		_ = zombie.Load(t.Context())
-		if _, err := b.deposit("zombie", zombie, "r2", 5); !errors.Is(err, state.ErrStale) {
-			s.Fatal(story.Failure{Misconception: "loading-starts-afresh", Happened: "An activation was replaced. Then Load and Apply were called on it.", Got: err, Want: state.ErrStale,
-				Lesson: "Reloading doesn't stop the other activation.", Read: "stale-activations"}.If(errors.Is(first, state.ErrStale)))
+		if _, err := b.deposit("zombie", zombie, "r2", 5); !s.Is(err, state.ErrStale) {
+			s.Fatal(story.Failure{
+				Misconception: "loading-starts-afresh",
+				Happened:      "An activation was replaced. Then Load and Apply were called on it.",
+				Got:           err, Want: state.ErrStale,
+				Lesson:    "Reloading doesn't stop the other activation.",
+				Otherwise: "After a conflict, Apply must return an error that matches ErrStale, on that call and on every later one.",
+				Read:      "stale-activations",
+			}.If(errors.Is(first, state.ErrStale)))
 		}
 	})
 }
@@ -262,7 +312,12 @@ func TestApply_ReturnsAtDeadline(t *testing.T) {
 	story.Bubble(t, "Apply returns at its deadline, even if the store is slow.", func(t *testing.T, s *story.Story) {
 		b := newBank(t, s)
 		a := b.open("first")
-		b.gets("first", a, "r1", 10, state.Balance{Amount: 10, Version: 1}, story.Failure{Happened: "The first deposit failed.", Lesson: "No fault has been injected yet, so this should succeed.", Read: "what-to-write"})
+		b.gets("first", a, "r1", 10, state.Balance{Amount: 10, Version: 1}, story.Failure{
+			Happened: "The first deposit failed.",
+			Lesson: "The store is healthy and the deposit is valid, so Apply must save it as the next version and return the new " +
+				"balance.",
+			Read: "what-to-write",
+		})
 		for _, row := range []struct {
 			what    string
 			account *state.Account
@@ -272,13 +327,14 @@ func TestApply_ReturnsAtDeadline(t *testing.T) {
 			got, err := row.account.Apply(ctx, state.Deposit{Request: "r2", Amount: 5})
 			cancel()
 			s.Note("first", "%s", outcome("r2", err))
-			if !errors.Is(err, context.DeadlineExceeded) {
+			if !s.Is(err, context.DeadlineExceeded) {
 				s.Fatal(story.Failure{
 					Misconception: "a-context-of-its-own",
 					Happened:      fmt.Sprintf("A deposit had a 5ms timeout, and %s takes longer than that.", row.what),
 					Got:           fmt.Sprintf("%+v, error %v", got, err), Want: context.DeadlineExceeded,
-					Lesson: "An account handles one message at a time, so a store call that hangs blocks every queued message. Pass ctx to the store.",
-					Read:   "unknown-outcomes",
+					Lesson:    "An account handles one message at a time, so a store call that hangs blocks every queued message. Pass ctx to the store.",
+					Otherwise: "If a call to the store fails, Apply must return an error that wraps the store's.",
+					Read:      "unknown-outcomes",
 				}.If(err == nil))
 			}
 		}
@@ -334,7 +390,11 @@ func TestApply_RemembersLastHundredRequests(t *testing.T) {
 			})
 		}
 		oldest := state.Balance{Amount: 401, Version: 401}
-		b.gets("next", b.open("next"), name(401), 1, oldest, story.Failure{Happened: "After 500 requests, the 401st was retried.", Lesson: "It is one of the last 100.", Read: "deduplicating-requests"})
+		b.gets("next", b.open("next"), name(401), 1, oldest, story.Failure{
+			Happened: "After 500 requests, the 401st was retried.",
+			Lesson:   "The account must remember the replies to its last 100 requests. Check which entry you discard, and when.",
+			Read:     "deduplicating-requests",
+		})
 	})
 }
 
@@ -342,7 +402,12 @@ func TestReceive_LoadsAndStopsWhenStale(t *testing.T) {
 	story.Bubble(t, "As an actor, an account loads before its first message and stops when it is stale.", func(t *testing.T, s *story.Story) {
 		b := newBank(t, s)
 		successor := b.open("successor")
-		b.gets("successor", successor, "r1", 100, state.Balance{Amount: 100, Version: 1}, story.Failure{Happened: "The first deposit failed.", Lesson: "No fault has been injected yet, so this should succeed.", Read: "what-to-write"})
+		b.gets("successor", successor, "r1", 100, state.Balance{Amount: 100, Version: 1}, story.Failure{
+			Happened: "The first deposit failed.",
+			Lesson: "The store is healthy and the deposit is valid, so Apply must save it as the next version and return the new " +
+				"balance.",
+			Read: "what-to-write",
+		})
 		system := actor.NewSystem(actor.WithLogger(slog.New(slog.DiscardHandler)))
 		// nothing is running that could block it
 		t.Cleanup(func() { _ = system.Shutdown(context.WithoutCancel(t.Context())) })
@@ -358,8 +423,11 @@ func TestReceive_LoadsAndStopsWhenStale(t *testing.T) {
 		if err != nil || *got != (state.Balance{Amount: 110, Version: 2}) {
 			s.Fatal(story.Failure{
 				Misconception: "loads-after-the-first-message",
-				Happened:      "The actor's first message was a deposit of 10. The stored balance was 100.", Got: fmt.Sprintf("%+v, error %v", got, err), Want: "{Amount:110 Version:2}",
-				Lesson: "Load the state before you apply a deposit.", Read: "load-before-applying",
+				Happened:      "The actor's first message was a deposit of 10. The stored balance was 100.",
+				Got:           fmt.Sprintf("%+v, error %v", got, err), Want: "{Amount:110 Version:2}",
+				Lesson: "The deposit must be added to the stored balance. Check that the state is loaded first, including its " +
+					"version.",
+				Read: "load-before-applying",
 			})
 		}
 		s.Note("actor", "has 110")
@@ -367,12 +435,15 @@ func TestReceive_LoadsAndStopsWhenStale(t *testing.T) {
 		b.gets("successor", other, "r3", 1, state.Balance{Amount: 111, Version: 3}, story.Failure{Happened: "A deposit on a second activation failed.", Lesson: "That activation loaded version 2, so it can save version 3.", Read: "stale-activations"})
 		_, err = ask("r4")
 		_, late := ask("r4")
-		if !errors.Is(err, actor.ErrNotDelivered) || !errors.Is(late, actor.ErrNotDelivered) {
+		if !s.Is(err, actor.ErrNotDelivered) || !s.Is(late, actor.ErrNotDelivered) {
 			s.Fatal(story.Failure{
 				Misconception: "the-last-writer-wins",
 				Happened:      "Another activation saved. Then the actor received two deposits.",
 				Got:           fmt.Sprintf("%v, then %v", err, late), Want: "actor.ErrNotDelivered twice, because the actor has stopped",
-				Lesson: "A stale account must execute nothing, so that callers can safely retry on the new activation.", Read: "stale-activations",
+				Lesson: "A stale account must execute nothing, so that callers can safely retry on the new activation.",
+				Otherwise: "Once the account is stale, the actor must stop, and both deposits must fail with an error that matches " +
+					"actor.ErrNotDelivered.",
+				Read: "stale-activations",
 			}.If(err == nil))
 		}
 	})

@@ -36,7 +36,10 @@ func TestShow_HasItsOwnSeats(t *testing.T) {
 		own := story.Failure{
 			Misconception: "one-for-all",
 			Happened:      "Seats had been booked for other shows.",
-			Lesson:        "The function passed to NewShowKind is called for each activation. It must return a new value every time.", Read: "implementing-the-grain",
+			Lesson: "Each show must start with a full house. Check that the function passed to NewShowKind returns a new value on " +
+				"every call.",
+			Otherwise: "Each show must start with a full house, and Book must return the number of seats that remain.",
+			Read:      "implementing-the-grain",
 		}
 		for i := range 6 { // enough shows to use both members
 			o.books(fmt.Sprint("evening ", i), 10, house-10, own.If(i > 0))
@@ -48,7 +51,11 @@ func TestShow_HasItsOwnSeats(t *testing.T) {
 func TestBook_RejectsOverbooking(t *testing.T) {
 	story.Bubble(t, "Booking more seats than are free fails and books none.", func(t *testing.T, s *story.Story) {
 		o := open(t, s)
-		o.books("hamlet", house-2, 2, story.Failure{Happened: "All seats but two were booked.", Lesson: "No fault has been injected yet, so this should succeed.", Read: "implementing-the-grain"})
+		o.books("hamlet", house-2, 2, story.Failure{
+			Happened: "All seats but two were booked.",
+			Lesson:   "The booking is valid, so Book must subtract its seats and return the number that remain.",
+			Read:     "implementing-the-grain",
+		})
 		free, err := o.book("hamlet", 3)
 		if err == nil {
 			s.Fatal(story.Failure{Happened: "A booking for three seats succeeded with only two free.", Got: fmt.Sprint(free, " free seats"), Want: codes.FailedPrecondition,
@@ -57,25 +64,31 @@ func TestBook_RejectsOverbooking(t *testing.T) {
 		if code := status.Code(err); code != codes.FailedPrecondition {
 			s.Fatal(story.Failure{
 				Misconception: "an-error-is-an-error",
-				Happened:      "A client tried to book three seats with only two free.", Got: fmt.Sprintf("%s: %s", code, status.Convert(err).Message()), Want: codes.FailedPrecondition,
+				Happened:      "A client tried to book three seats with only two free.",
+				Got:           fmt.Sprintf("%s: %s", code, status.Convert(err).Message()), Want: codes.FailedPrecondition,
 				Lesson: "Programs check the status code, not the message. A plain error arrives as Unknown, the same " +
 					"code as when a member crashes in the middle of a call.",
-				Read: "rejecting-a-booking",
+				Otherwise: "A booking for more seats than are free must fail with the code FailedPrecondition.",
+				Read:      "rejecting-a-booking",
 			}.If(code == codes.Unknown))
 		}
 		none := story.Failure{
 			Misconception: "an-error-takes-it-back",
 			Happened:      "A booking for three seats was rejected because only two were free.",
-			Lesson:        "Returning an error doesn't roll back changes. Validate the request before you modify the state.", Read: "rejecting-a-booking",
+			Lesson: "A rejected booking must leave the free seats unchanged. Check that you validate the request before you " +
+				"modify the state.",
+			Read: "rejecting-a-booking",
 		}
 		o.frees("hamlet", 2, none)
 		if free, err := o.book("hamlet", math.MaxInt32); status.Code(err) != codes.FailedPrecondition {
 			s.Fatal(story.Failure{
 				Misconception: "a-sum-has-room",
-				Happened:      fmt.Sprintf("Two seats were free, and a client tried to book %d.", math.MaxInt32), Got: fmt.Sprintf("%s, %d free seats", status.Code(err), free), Want: codes.FailedPrecondition,
+				Happened:      fmt.Sprintf("Two seats were free, and a client tried to book %d.", math.MaxInt32),
+				Got:           fmt.Sprintf("%s, %d free seats", status.Code(err), free), Want: codes.FailedPrecondition,
 				Lesson: "Adding to a large int32 overflows to a negative number, which passes the check. Compare the " +
 					"request with the number of free seats instead.",
-				Read: "rejecting-a-booking",
+				Otherwise: "A booking for more seats than are free must fail with the code FailedPrecondition.",
+				Read:      "rejecting-a-booking",
 			}.If(err == nil))
 		}
 		o.books("hamlet", 2, 0, none)
@@ -85,7 +98,11 @@ func TestBook_RejectsOverbooking(t *testing.T) {
 func TestBook_RequiresAtLeastOneSeat(t *testing.T) {
 	story.Bubble(t, "A booking must be for at least one seat.", func(t *testing.T, s *story.Story) {
 		o := open(t, s)
-		o.books("hamlet", 1, house-1, story.Failure{Happened: "One seat was booked.", Lesson: "That is a valid booking.", Read: "rejecting-a-booking"})
+		o.books("hamlet", 1, house-1, story.Failure{
+			Happened: "One seat was booked.",
+			Lesson:   "The booking is valid, so Book must subtract its seats and return the number that remain.",
+			Read:     "rejecting-a-booking",
+		})
 		for _, seats := range []int32{0, -5} {
 			free, err := o.book("hamlet", seats)
 			if err == nil {
@@ -99,8 +116,11 @@ func TestBook_RequiresAtLeastOneSeat(t *testing.T) {
 			if code := status.Code(err); code != codes.InvalidArgument {
 				s.Fatal(story.Failure{
 					Misconception: "an-error-is-an-error",
-					Happened:      fmt.Sprintf("A client tried to book %d seats.", seats), Got: fmt.Sprintf("%s: %s", code, status.Convert(err).Message()), Want: codes.InvalidArgument,
-					Lesson: "Programs check the status code, not the message. InvalidArgument means that the same call can never succeed.", Read: "rejecting-a-booking",
+					Happened:      fmt.Sprintf("A client tried to book %d seats.", seats),
+					Got:           fmt.Sprintf("%s: %s", code, status.Convert(err).Message()), Want: codes.InvalidArgument,
+					Lesson:    "Programs check the status code, not the message. InvalidArgument means that the same call can never succeed.",
+					Otherwise: "A booking for fewer than one seat must fail with the code InvalidArgument.",
+					Read:      "rejecting-a-booking",
 				}.If(code == codes.Unknown))
 			}
 		}
@@ -111,7 +131,11 @@ func TestBook_RequiresAtLeastOneSeat(t *testing.T) {
 func TestBook_IsNotRetried(t *testing.T) {
 	story.Bubble(t, "A booking whose reply is lost is not retried.", func(t *testing.T, s *story.Story) {
 		o := open(t, s)
-		o.books("hamlet", 1, house-1, story.Failure{Happened: "One seat was booked.", Lesson: "No fault has been injected yet, so this should succeed.", Read: "implementing-the-grain"})
+		o.books("hamlet", 1, house-1, story.Failure{
+			Happened: "One seat was booked.",
+			Lesson:   "The booking is valid, so Book must subtract its seats and return the number that remain.",
+			Read:     "implementing-the-grain",
+		})
 		s.NoteAs(trace.Event{Text: "the network will drop the next reply"}, "network", "will drop the next reply")
 		o.loseReply()
 		_, err := o.book("hamlet", 3)
@@ -121,7 +145,10 @@ func TestBook_IsNotRetried(t *testing.T) {
 				Misconception: "all-can-be-repeated",
 				Happened:      "Four seats were booked in two calls. The reply to the second call was lost.",
 				Got:           fmt.Sprintf("%s for the caller, and %d free seats", status.Code(err), free), Want: fmt.Sprintf("%s, and %d", codes.Unknown, house-4),
-				Lesson: "Setting idempotency_level declares that a method is safe to execute twice. The cluster relies on that, and retries it.", Read: "idempotency",
+				Lesson: "Setting idempotency_level declares that a method is safe to execute twice. The cluster relies on that, and retries it.",
+				Otherwise: "If the reply to Book is lost, the booking must have been executed once, and the caller must get the code " +
+					"Unknown.",
+				Read: "idempotency",
 			}.If(free < house-4))
 		}
 	})
@@ -130,7 +157,11 @@ func TestBook_IsNotRetried(t *testing.T) {
 func TestFree_IsRetried(t *testing.T) {
 	story.Bubble(t, "A call to Free whose reply is lost is retried transparently.", func(t *testing.T, s *story.Story) {
 		o := open(t, s)
-		o.books("hamlet", 1, house-1, story.Failure{Happened: "One seat was booked.", Lesson: "No fault has been injected yet, so this should succeed.", Read: "implementing-the-grain"})
+		o.books("hamlet", 1, house-1, story.Failure{
+			Happened: "One seat was booked.",
+			Lesson:   "The booking is valid, so Book must subtract its seats and return the number that remain.",
+			Read:     "implementing-the-grain",
+		})
 		s.NoteAs(trace.Event{Text: "the network will drop the next reply"}, "network", "will drop the next reply")
 		o.loseReply()
 		free, err := o.free("hamlet")
@@ -148,7 +179,11 @@ func TestFree_IsRetried(t *testing.T) {
 func TestBook_PropagatesDeadline(t *testing.T) {
 	story.Bubble(t, "Book returns at its caller's deadline.", func(t *testing.T, s *story.Story) {
 		o := open(t, s)
-		o.books("hamlet", 1, house-1, story.Failure{Happened: "One seat was booked.", Lesson: "No fault has been injected yet, so this should succeed.", Read: "implementing-the-grain"})
+		o.books("hamlet", 1, house-1, story.Failure{
+			Happened: "One seat was booked.",
+			Lesson:   "The booking is valid, so Book must subtract its seats and return the number that remain.",
+			Read:     "implementing-the-grain",
+		})
 		s.NoteAs(trace.Event{Text: "a member will take 3s for the next call"}, "member", "will take 3s for the next call")
 		slow := func(int) { time.Sleep(3 * time.Second) }
 		o.after.Store(&slow)
@@ -163,7 +198,9 @@ func TestBook_PropagatesDeadline(t *testing.T) {
 				Misconception: "a-context-of-its-own",
 				Happened:      "The show took 3s, and the caller had a 1s timeout.",
 				Got:           fmt.Sprintf("%s after %v", status.Code(err), took), Want: fmt.Sprintf("%s after 1s", codes.DeadlineExceeded),
-				Lesson: "Derive the call's context from the caller's. gRPC then propagates the deadline to the gateway, and the gateway to the show.", Read: "calling-the-service",
+				Lesson:    "Derive the call's context from the caller's. gRPC then propagates the deadline to the gateway, and the gateway to the show.",
+				Otherwise: "The call must end at the caller's deadline, with the code DeadlineExceeded.",
+				Read:      "calling-the-service",
 			}.If(took > time.Second))
 		}
 	})
@@ -175,7 +212,11 @@ func TestBook_PreservesMetadata(t *testing.T) {
 		conn := &recordingConn{ClientConnInterface: o.conn}
 		free, err := service.Book(metadata.AppendToOutgoingContext(o.within(), "authorization", "Bearer box-office"), conn, "hamlet", 1)
 		o.noted("Book(hamlet, 1), with a token", free, err)
-		s.Need(err, story.Failure{Happened: "An authenticated caller booked one seat.", Lesson: "That is a valid booking.", Read: "calling-the-service"})
+		s.Need(err, story.Failure{
+			Happened: "An authenticated caller booked one seat.",
+			Lesson:   "The booking is valid, so Book must subtract its seats and return the number that remain.",
+			Read:     "calling-the-service",
+		})
 		if got := conn.sent.Get("authorization"); len(got) != 1 || got[0] != "Bearer box-office" {
 			s.Fatal(story.Failure{
 				Misconception: "the-first-to-speak",
@@ -212,7 +253,11 @@ func TestShow_SellsEachSeatOnce(t *testing.T) {
 func TestLimitation_CrashLosesBookings(t *testing.T) {
 	story.Bubble(t, "A show loses its bookings when its member crashes.", func(t *testing.T, s *story.Story) {
 		o := open(t, s)
-		f := story.Failure{Happened: "One seat was booked.", Lesson: "No fault has been injected yet, so this should succeed.", Read: "implementing-the-grain"}
+		f := story.Failure{
+			Happened: "One seat was booked.",
+			Lesson:   "The booking is valid, so Book must subtract its seats and return the number that remain.",
+			Read:     "implementing-the-grain",
+		}
 		o.books("hamlet", 1, house-1, f)
 		o.cluster.Kill(o.cluster.NodeOf(o.cluster.Node(members), cluster.Identity{Kind: o.kind.Name, Identity: "hamlet"}))
 		s.NoteAs(trace.Event{Text: "a member crashes"}, "member", "crashes")

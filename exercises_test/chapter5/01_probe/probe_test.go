@@ -31,8 +31,9 @@ func TestShop_AcceptsSlowShop(t *testing.T) {
 	accepted(t, "Your test waits as long as the contract allows.").Accepts("slow", story.Failure{
 		Misconception: "polls-and-sleeps",
 		Happened:      "This shop takes 0.4s per step, and the contract allows 0.5s.",
-		Lesson:        "Don't guess how long to sleep. A probe waits until a message arrives or the timeout expires.",
-		Read:          "the-shops-contract",
+		Lesson: "This shop is correct, so your test must pass on it. Check that it waits for each report for as long as the " +
+			"contract allows.",
+		Read: "the-shops-contract",
 	})
 }
 
@@ -41,7 +42,9 @@ func TestShop_CatchesReorderedReports(t *testing.T) {
 		Misconception: "swallows-the-unexpected",
 		Happened:      "Shipped arrived before Packed.",
 		Lesson:        "If you skip messages until one matches, you can't detect reordered or extra messages.",
-		Read:          "expecting-a-message",
+		Otherwise: "Your test passed on this shop. It must require exactly Packed and then Shipped, with nothing before, between or " +
+			"after them.",
+		Read: "expecting-a-message",
 	}.If(judge.Try(t, shipsFirst.Name).Ending == judge.Passed))
 }
 
@@ -59,6 +62,7 @@ func TestShop_CatchesMissingReport(t *testing.T) {
 		Misconception: "fails-in-another-goroutine",
 		Happened:      "No message arrived after Packed.",
 		Lesson:        "FailNow stops only the goroutine that calls it. Make assertions on the test's own goroutine.",
+		Otherwise:     "Your test must fail if a report doesn't arrive in the time that the contract allows.",
 		Read:          "asserting-on-the-test-goroutine",
 	}.If(judge.Try(t, neverShips.Name).Ending != judge.Passed))
 }
@@ -124,8 +128,12 @@ func TestShop_CatchesWrongSender(t *testing.T) {
 
 func TestShop_CatchesExtraReport(t *testing.T) {
 	accepted(t, "Your test catches an extra report between Packed and Shipped.").Catches(packsTwice, story.Failure{
-		Misconception: "fishes-for-the-last", Happened: "Packed arrived twice, followed by Shipped.",
-		Lesson: "The shop sends nothing else, so Shipped must be the very next message.", Read: "expecting-a-message",
+		Misconception: "fishes-for-the-last",
+		Happened:      "Packed arrived twice, followed by Shipped.",
+		Lesson:        "The shop sends nothing else, so Shipped must be the very next message.",
+		Otherwise: "Your test passed on this shop. It must require exactly Packed and then Shipped, with nothing before, between or " +
+			"after them.",
+		Read: "expecting-a-message",
 	}.If(judge.Try(t, packsTwice.Name).Ending == judge.Passed))
 }
 

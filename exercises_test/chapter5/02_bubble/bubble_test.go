@@ -26,7 +26,9 @@ func accepted(t *testing.T, claim string) judge.Bench {
 	t.Helper()
 	b := judge.Bench{T: t, Story: story.Begin(t, claim), Exercise: "5.2", What: "a cache", Leaves: "nobody-closes-it"}
 	sweeps(b, story.Failure{
-		Happened: "This cache sweeps its entries once a second.", Lesson: "Check that the cache and your test use the same clock.", Read: "running-in-a-bubble",
+		Happened: "This cache sweeps its entries once a second.",
+		Lesson:   "This cache is correct, so your test must pass on it. Compare the assertion that failed with the contract.",
+		Read:     "running-in-a-bubble",
 	})
 	return b
 }
@@ -37,6 +39,7 @@ func TestCache_AcceptsCorrectCache(t *testing.T) {
 		Misconception: "mixes-in-real-time",
 		Happened:      "This cache sweeps its entries once a second.",
 		Lesson:        "Only goroutines and timers created inside a bubble use its virtual clock.",
+		Otherwise:     "This cache is correct, so your test must pass on it. Compare the assertion that failed with the contract.",
 		Read:          "running-in-a-bubble",
 	}.If(judge.Try(t, witness.Name).Mentions("in a bubble: false")))
 }
@@ -45,8 +48,9 @@ func TestCache_AcceptsAsyncCallbacks(t *testing.T) {
 	accepted(t, "Your test waits for other goroutines before it asserts.").Accepts("timers", story.Failure{
 		Misconception: "asserts-before-all-is-quiet",
 		Happened:      "This cache calls forgotten from a separate goroutine.",
-		Lesson:        "No time has to pass, but that goroutine needs a chance to run. Which synctest function waits for it?",
-		Read:          "waiting-for-other-goroutines",
+		Lesson: "This cache is correct, so your test must pass on it. Check that you let other goroutines run before you assert; " +
+			"synctest.Wait does that.",
+		Read: "waiting-for-other-goroutines",
 	})
 }
 
@@ -69,6 +73,7 @@ func TestCache_CatchesEarlyExpiry(t *testing.T) {
 		Misconception: "shortens-the-time-outs",
 		Happened:      "This cache caps the idle timeout, which only shows when the timeout is long.",
 		Lesson:        "With virtual time, a test can use the same durations as production.",
+		Otherwise:     "Your test must check that an entry is still there just before its idle timeout.",
 		Read:          "using-real-durations",
 	}.If(judge.Try(t, witness.Name).Mentions("short timeout: true")))
 }
@@ -78,6 +83,7 @@ func TestCache_CatchesLateExpiry(t *testing.T) {
 		Misconception: "an-hour-costs-nothing",
 		Happened:      "An entry that should have expired is still there after 41s, but is gone after 81s.",
 		Lesson:        "Sleeping is free in a bubble, but if you wait longer than the contract allows, you miss late expiry.",
+		Otherwise:     "Your test must check that an unused entry is gone by the latest time that the contract allows.",
 		Read:          "the-caches-contract",
 	}.If(judge.Try(t, neverExpires.Name).Ending == judge.Failed))
 }

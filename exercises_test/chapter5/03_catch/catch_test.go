@@ -25,8 +25,9 @@ func TestPassivator_AcceptsAnySweepOrder(t *testing.T) {
 	accepted(t, "Your test passes on every correct implementation.").Accepts("newest-first", story.Failure{
 		Misconception: "one-order-of-many",
 		Happened:      "Its Sweep returns actors in a different order, and returns an empty slice instead of nil.",
-		Lesson:        "A test that depends on implementation details fails after a harmless refactoring.",
-		Read:          "the-contract",
+		Lesson: "This passivator is correct, so your test must pass on it. Check whether an assertion depends on the order of the " +
+			"result, or on nil versus empty.",
+		Read: "the-contract",
 	})
 }
 

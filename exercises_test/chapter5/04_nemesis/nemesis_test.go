@@ -37,7 +37,10 @@ func search(s *story.Story, f failover, seed uint64) (found nemesis.Schedule, ru
 		return err
 	}
 	s.Returns(func() { found, err = nemesis.Break(world, seed) }, story.Failure{
-		Happened: "Break did not return.", Lesson: "Check the exit condition of your loop.", Read: "searching",
+		Happened: "Break did not return.",
+		Lesson: "Break must return after a bounded number of runs. Check the exit conditions of both the search and the " +
+			"shrinking.",
+		Read: "searching",
 	})
 	if tooMany() {
 		s.Fatal(story.Failure{
@@ -82,6 +85,7 @@ func broken(s *story.Story, f failover, seed uint64) nemesis.Schedule {
 		Misconception: "one-night",
 		Happened:      "Some of a thousand random schedules break this failover.",
 		Lesson:        "As few as one schedule in fourteen may break it, so one attempt is not enough.",
+		Otherwise:     "Break must try up to a thousand different schedules, and return one for which the world reports a violation.",
 		Read:          "searching",
 	}.If(runs < nemesis.Tries))
 	if f.world(found) == nil {
@@ -90,8 +94,9 @@ func broken(s *story.Story, f failover, seed uint64) nemesis.Schedule {
 			Misconception: "chance-alone",
 			Happened:      "The schedule that Break returned does not break the cluster.",
 			Got:           found, Want: "a schedule that breaks it",
-			Lesson: "Call world to check whether a schedule breaks the cluster.",
-			Read:   "searching",
+			Lesson: "Break must return a schedule that it has seen fail. Check that you keep a removal only if the world still " +
+				"breaks without that fault.",
+			Read: "searching",
 		})
 	}
 	s.Note("nemesis", "%v", found)
@@ -120,8 +125,9 @@ func TestBreak_ReturnsAtMostThreeFaults(t *testing.T) {
 				Misconception: "twenty-faults",
 				Happened:      "The schedule breaks the cluster, but it is too long to show why.",
 				Got:           fmt.Sprintf("%d faults", len(found)), Want: "at most three",
-				Lesson: "Shrink it: remove one fault at a time, and check whether the rest still breaks the cluster.",
-				Read:   "shrinking",
+				Lesson:    "Shrink it: remove one fault at a time, and check whether the rest still breaks the cluster.",
+				Otherwise: "Break must keep removing faults until the schedule needs every one that is left.",
+				Read:      "shrinking",
 			}.If(len(found) >= nemesis.Faults))
 		}
 	}
@@ -168,7 +174,11 @@ func TestBreak_RechecksAfterEachRemoval(t *testing.T) {
 	s.Note("", "this world breaks if there are more pauses than cuts")
 	for seed := range uint64(50) {
 		found, err := nemesis.Break(outnumbered, seed)
-		s.Need(err, story.Failure{Happened: "About one schedule in three breaks this world.", Lesson: "One attempt is not enough.", Read: "searching"})
+		s.Need(err, story.Failure{
+			Happened: "About one schedule in three breaks this world.",
+			Lesson:   "Break must try up to a thousand different schedules, and return one that breaks the world.",
+			Read:     "searching",
+		})
 		if len(found) != 1 {
 			s.Fatal(story.Failure{
 				Misconception: "once-around",
@@ -186,13 +196,14 @@ func TestBreak_AcceptsCorrectFailover(t *testing.T) {
 	broken(s, hasty, 1)
 	for seed := range uint64(5) {
 		found, runs, err := search(s, right, seed)
-		if !errors.Is(err, nemesis.ErrHolds) {
+		if !s.Is(err, nemesis.ErrHolds) {
 			s.Fatal(story.Failure{
 				Misconception: "breaks-the-right-one-too",
 				Happened:      "This failover waits for the lease to expire, so no schedule breaks it.",
 				Got:           fmt.Sprintf("%q, %v", found, err), Want: nemesis.ErrHolds,
-				Lesson: "If none of the thousand schedules fails, return ErrHolds.",
-				Read:   "searching",
+				Lesson:    "If none of the thousand schedules fails, return ErrHolds.",
+				Otherwise: "If no schedule breaks the cluster, Break must return an error that matches ErrHolds.",
+				Read:      "searching",
 			}.If(err == nil))
 		}
 		if runs < nemesis.Tries*9/10 {

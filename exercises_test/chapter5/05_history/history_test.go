@@ -1,7 +1,6 @@
 package history_test
 
 import (
-	"errors"
 	"fmt"
 	"math/rand/v2"
 	"slices"
@@ -45,9 +44,14 @@ func possible(s *story.Story, ops []history.Op, f story.Failure) {
 
 // impossible fails the test unless Check rejects ops.
 func impossible(s *story.Story, ops []history.Op, f story.Failure) {
-	possible(s, []history.Op{add("ann", 1, 0, 10), read("ann", 1, 20, 30)}, story.Failure{Happened: "A client added 1 and then read 1.", Lesson: "That is a valid sequential history.", Read: "ordering-operations"})
+	possible(s, []history.Op{add("ann", 1, 0, 10), read("ann", 1, 20, 30)}, story.Failure{
+		Happened: "A client added 1 and then read 1.",
+		Lesson: "The operations in their own order explain every read, so Check must return nil. Check how you apply an Add and " +
+			"compare a read.",
+		Read: "ordering-operations",
+	})
 	tell(s, ops)
-	if err := s.Did("Check", history.Check(ops)); !errors.Is(err, history.ErrImpossible) {
+	if err := s.Did("Check", history.Check(ops)); !s.Is(err, history.ErrImpossible) {
 		f.Got, f.Want = err, history.ErrImpossible
 		s.Fatal(f)
 	}
@@ -65,15 +69,18 @@ func tell(s *story.Story, ops []history.Op) {
 var slow = story.Failure{
 	Misconception: "tries-every-order",
 	Happened:      "Check did not return within three seconds.",
-	Lesson: "Many orderings reach the same state, with the same operations done and the same value. Memoize " +
-		"those states, and explore each one only once.",
+	Lesson: "Check must finish quickly. Look for a loop that never ends, and check that you explore each state only once: many " +
+		"orderings reach the same one.",
 	Read: "pruning-the-search",
 }
 
 func TestCheck_AcceptsSequentialHistory(t *testing.T) {
 	s := story.Begin(t, "A sequential history is accepted.")
 	possible(s, []history.Op{add("ann", 2, 0, 10), read("bob", 2, 20, 30), add("bob", 3, 40, 50), read("ann", 5, 60, 70)}, story.Failure{
-		Happened: "No operations overlap.", Lesson: "Apply the operations in order: 2 plus 3 is 5.", Read: "ordering-operations",
+		Happened: "No operations overlap.",
+		Lesson: "The operations in their own order explain every read, so Check must return nil. Check how you apply an Add and " +
+			"compare a read.",
+		Read: "ordering-operations",
 	})
 }
 
@@ -83,7 +90,9 @@ func TestCheck_LaterStartMayComeFirst(t *testing.T) {
 		Misconception: "in-the-order-of-the-start",
 		Happened:      "ann sent her Add first, but bob's read reached the counter before it.",
 		Lesson:        "The start time is only a lower bound on when an operation took effect.",
-		Read:          "ordering-operations",
+		Otherwise: "Operations that overlap may take effect in either order. Check must accept a history if any such order explains " +
+			"every read.",
+		Read: "ordering-operations",
 	}.If(accepts(add("ann", 1, 0, 100), read("bob", 1, 10, 90))))
 }
 
@@ -93,7 +102,9 @@ func TestCheck_LaterEndMayComeFirst(t *testing.T) {
 		Misconception: "in-the-order-of-the-end",
 		Happened:      "ann's Add took effect immediately, but its reply was slow.",
 		Lesson:        "The end time is only an upper bound on when an operation took effect.",
-		Read:          "ordering-operations",
+		Otherwise: "Operations that overlap may take effect in either order. Check must accept a history if any such order explains " +
+			"every read.",
+		Read: "ordering-operations",
 	}.If(accepts(add("ann", 1, 0, 100), read("bob", 0, 10, 90))))
 }
 
@@ -103,6 +114,7 @@ func TestCheck_UnknownAddMayApply(t *testing.T) {
 		Misconception: "no-answer-is-a-no",
 		Happened:      "ann timed out after 100ms. Her Add arrived after 250ms.",
 		Lesson:        "A timeout doesn't show whether or when an operation took effect.",
+		Otherwise:     "An Add without a reply may take effect at any time after it starts, or never. Check must accept both.",
 		Read:          "operations-with-no-reply",
 	}.If(!accepts(lost("ann", 5, 0, 100), read("bob", 5, 200, 210))))
 }
@@ -123,7 +135,9 @@ func TestCheck_RejectsStaleRead(t *testing.T) {
 		Misconception: "ignores-real-time",
 		Happened:      "ann's Add was acknowledged, and then bob read the old value.",
 		Lesson:        "Ordering bob before ann explains the values, but violates real-time order.",
-		Read:          "ordering-operations",
+		Otherwise: "Check must return ErrImpossible unless one order explains every read, and puts each operation after those that " +
+			"ended before it started.",
+		Read: "ordering-operations",
 	}.If(!accepts(add("ann", 1, 0, 10), read("bob", 7, 20, 30))))
 }
 
@@ -133,7 +147,9 @@ func TestCheck_RejectsReadGoingBackward(t *testing.T) {
 		Misconception: "each-read-by-itself",
 		Happened:      "While ann's Add was in flight, bob read 1, and then cid read 0.",
 		Lesson:        "Each read is valid by itself, but one ordering has to explain both.",
-		Read:          "ordering-operations",
+		Otherwise: "Check must return ErrImpossible unless one order explains every read, and puts each operation after those that " +
+			"ended before it started.",
+		Read: "ordering-operations",
 	}.If(!accepts(add("ann", 1, 0, 10), read("bob", 0, 20, 30), read("bob", 1, 40, 50))))
 }
 
@@ -185,10 +201,15 @@ func TestCheck_ScalesToFortyOperations(t *testing.T) {
 			ops = append(ops, add(client, 1, 100*n, 100*n+90))
 		}
 	}
-	possible(s, slices.Concat(ops, []history.Op{read("eve", 36, 1000, 1010)}), story.Failure{Happened: "There were 36 Adds of 1.", Lesson: "A final read of 36 is valid.", Read: "pruning-the-search"})
+	possible(s, slices.Concat(ops, []history.Op{read("eve", 36, 1000, 1010)}), story.Failure{
+		Happened: "There were 36 Adds of 1.",
+		Lesson: "The operations in their own order explain every read, so Check must return nil. Check how you apply an Add and " +
+			"compare a read.",
+		Read: "pruning-the-search",
+	})
 	var err error
 	s.Returns(func() { err = history.Check(slices.Concat(ops, []history.Op{read("eve", 35, 1000, 1010)})) }, slow)
-	if !errors.Is(err, history.ErrImpossible) {
+	if !s.Is(err, history.ErrImpossible) {
 		s.Fatal(story.Failure{Happened: "There were 36 Adds of 1, and then eve read 35.", Got: err, Want: history.ErrImpossible, Lesson: "One Add was lost.", Read: "ordering-operations"})
 	}
 }
@@ -223,8 +244,13 @@ func TestCheck_HandlesSixtyFourOperations(t *testing.T) {
 	for n := range 63 {
 		ops = append(ops, add("ann", 1, 10*n, 10*n+5))
 	}
-	impossible(s, append(ops, read("bob", 62, 700, 710)), story.Failure{Misconception: "forty-is-the-most", Happened: "There were 63 Adds of 1, and then bob read 62.",
-		Lesson: "A history may have up to 64 operations, and every one of them counts.", Read: "pruning-the-search",
+	impossible(s, append(ops, read("bob", 62, 700, 710)), story.Failure{
+		Misconception: "forty-is-the-most",
+		Happened:      "There were 63 Adds of 1, and then bob read 62.",
+		Lesson:        "A history may have up to 64 operations, and every one of them counts.",
+		Otherwise: "Check must return ErrImpossible unless one order explains every read, and puts each operation after those that " +
+			"ended before it started.",
+		Read: "pruning-the-search",
 	}.If(!accepts(ops[0], read("bob", 0, 700, 710))))
 }
 

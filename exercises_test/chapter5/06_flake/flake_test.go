@@ -13,7 +13,10 @@ func accepted(t *testing.T, claim string) judge.Bench {
 	t.Helper()
 	b := judge.Bench{T: t, Story: story.Begin(t, claim), Exercise: "5.6", What: "a mailer"}
 	b.Accepts("five-hundred-runs", story.Failure{
-		Happened: "The mailer is the same in every run, but is a little slower in some.", Lesson: "Compare how long a letter may take with how long your test waits.", Read: "the-mailers-contract",
+		Happened: "The mailer is the same in every run, but is a little slower in some.",
+		Lesson: "This mailer is correct, so your test must pass on it. Compare how long a letter may take with how long your test " +
+			"waits.",
+		Read: "the-mailers-contract",
 	})
 	return b
 }
@@ -26,7 +29,7 @@ func TestMailer_PassesFiveHundredMore(t *testing.T) {
 	accepted(t, "Your test waits as long as the contract allows.").Accepts("the-next-five-hundred", story.Failure{
 		Misconception: "sleeps-longer",
 		Happened:      "In run 733, a letter takes 49ms.",
-		Lesson:        "A slightly longer sleep only makes the flake rarer and harder to diagnose. Take the duration from the contract.",
+		Lesson:        "This mailer is correct, so your test must pass on it. Check that it waits for as long as the contract allows.",
 		Read:          "the-mailers-contract",
 	})
 }
@@ -35,8 +38,9 @@ func TestMailer_AcceptsAnyOrder(t *testing.T) {
 	accepted(t, "Your test requires no more than the contract does.").Accepts("overtaking", story.Failure{
 		Misconception: "insists-on-the-order",
 		Happened:      "goodbye arrives before hello.",
-		Lesson:        "The contract allows any order. Your test would fail as soon as the mailer delivered letters concurrently.",
-		Read:          "the-mailers-contract",
+		Lesson: "This mailer is correct, so your test must pass on it. Check whether an assertion depends on the order of the " +
+			"letters.",
+		Read: "the-mailers-contract",
 	})
 }
 
@@ -44,8 +48,10 @@ func TestMailer_CatchesLostFirstLetter(t *testing.T) {
 	accepted(t, "Your test catches a lost first letter.").Catches(losesTheFirst, story.Failure{
 		Misconception: "tries-again",
 		Happened:      "The very first letter is lost, and all later ones arrive.",
-		Lesson:        "Retrying until the test passes hides bugs that affect only the first attempt.",
-		Read:          "keeping-the-test-strict",
+		Lesson: "Your test must fail if any letter is lost. Check that it expects the first letter too, and doesn't retry until " +
+			"it passes.",
+		Otherwise: "Your test must fail unless each inbox has exactly the letters that were published.",
+		Read:      "keeping-the-test-strict",
 	}.If(judge.Try(t, twiceAtOnce.Name).Ending == judge.Failed))
 }
 
@@ -53,7 +59,7 @@ func TestMailer_CatchesLostSecondLetter(t *testing.T) {
 	accepted(t, "Your test checks every letter.").Catches(losesTheSecond, story.Failure{
 		Misconception: "deletes-the-assertion",
 		Happened:      "hello arrives, but goodbye does not.",
-		Lesson:        "Removing an assertion stops the flake, but also stops the test from catching bugs that it used to catch.",
+		Lesson:        "Your test must fail if any letter is lost. Check that it expects both letters in each inbox.",
 		Read:          "keeping-the-test-strict",
 	})
 }
@@ -99,19 +105,28 @@ func TestMailer_CatchesSlightlyLateDelivery(t *testing.T) {
 		Misconception: "adds-a-margin",
 		Happened:      "The contract allows 50ms.",
 		Lesson:        "A margin hides every delay that is shorter than it. Virtual time is exact, so check right after the limit.",
+		Otherwise:     "Your test must fail if a letter takes longer than the 50ms that the contract allows.",
 		Read:          "keeping-the-test-strict",
 	}.If(judge.Try(t, late.Name).Ending == judge.Failed))
 }
 
 func TestMailer_CatchesMissedFirstSubscriber(t *testing.T) {
-	accepted(t, "Your test checks the first subscriber too.").Catches(forgetsAnn, story.Failure{Misconception: "the-last-speaks-for-all",
-		Happened: "bob receives every letter, and ann receives none.", Lesson: "Check every inbox.", Read: "the-mailers-contract",
+	accepted(t, "Your test checks the first subscriber too.").Catches(forgetsAnn, story.Failure{
+		Misconception: "the-last-speaks-for-all",
+		Happened:      "bob receives every letter, and ann receives none.",
+		Lesson:        "Check every inbox.",
+		Otherwise:     "Your test must fail unless every subscriber receives every letter.",
+		Read:          "the-mailers-contract",
 	}.If(judge.Try(t, forgetsBob.Name).Ending == judge.Failed))
 }
 
 func TestMailer_CatchesWrongLetter(t *testing.T) {
-	accepted(t, "Your test checks what the letters say.").Catches(garbles, story.Failure{Misconception: "counting-is-enough",
-		Happened: "Each inbox has two letters, but one of them was never published.", Lesson: "The original test compared the letters.", Read: "keeping-the-test-strict",
+	accepted(t, "Your test checks what the letters say.").Catches(garbles, story.Failure{
+		Misconception: "counting-is-enough",
+		Happened:      "Each inbox has two letters, but one of them was never published.",
+		Lesson:        "The original test compared the letters.",
+		Otherwise:     "Your test must fail unless each inbox has exactly the letters that were published.",
+		Read:          "keeping-the-test-strict",
 	}.If(judge.Try(t, losesTheSecond.Name).Ending == judge.Failed))
 }
 

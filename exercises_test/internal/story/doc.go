@@ -14,6 +14,10 @@
 // solution that fails in the same way. [Story.Need] recognizes the error returned by a
 // stub and reports it as unimplemented code, with no misconception.
 //
+// A report explains a result that only looks like the expected one, such as the same elements in another order.
+// Check errors with [Story.Is], so that it can explain an error that isn't wrapped. If the trace is too long,
+// the report prefers the steps about the first identity in the failure's Happened.
+//
 // Use [Begin] for code that does not depend on time. [Bubble] runs the test in a
 // [testing/synctest] bubble, and [Seeds] does so once per seed, stopping at the first
 // failure.

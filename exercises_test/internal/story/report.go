@@ -43,6 +43,7 @@ func (s *Story) report(f Failure, page string) string {
 	if f.Got != nil || f.Want != nil {
 		head = append(append(append(head, ""), field("got", f.Got)...), field("want", f.Want)...)
 	}
+	head = append(head, wrap(f.difference, width)...)
 	tail := append([]string{""}, wrap(f.Lesson, width)...)
 	if page != "" {
 		tail = append(tail, "trace:   "+page)
@@ -53,7 +54,7 @@ func (s *Story) report(f Failure, page string) string {
 	}
 	const around = 2 // a blank line, and the table's header or its "earlier" line
 	lines := head
-	if table := s.timeline(maxLines - len(head) - len(tail) - around - 1); len(table) > 0 {
+	if table := s.focused(f.Happened, maxLines-len(head)-len(tail)-around-1); len(table) > 0 {
 		lines = append(lines, "")
 		for _, row := range table {
 			lines = append(lines, "  "+row)

@@ -29,10 +29,11 @@ type Story struct {
 	before  string            // set by Begin: a snapshot of the goroutines that existed then
 	usage   func() hang.Usage // set by RealTime
 
-	mu       sync.Mutex
-	events   []event  // guarded by mu
-	drawn    []drawn  // guarded by mu
-	external []string // guarded by mu
+	mu        sync.Mutex
+	events    []event  // guarded by mu
+	drawn     []drawn  // guarded by mu
+	external  []string // guarded by mu
+	unmatched mismatch // the latest failed call to Is; guarded by mu
 }
 
 // Failure describes how a test's claim was violated.
@@ -41,7 +42,10 @@ type Failure struct {
 	Happened      string // one sentence, with concrete values
 	Got, Want     any    // omitted if both are nil
 	Lesson        string // what to think about, in a sentence or two
+	Otherwise     string // the rule that was broken, shown if [Failure.If] withholds the lesson
 	Read          string // anchor of a heading in the exercise's README; "" for the top
+
+	difference string // how Got differs from Want, if they look alike
 }
 
 // Begin starts a [Story] for a test that does not depend on time. The claim is one
@@ -84,6 +88,7 @@ func (s *Story) note(who, what string, d drawn) {
 	e := event{at: time.Since(s.begin), who: who, what: what}
 	s.mu.Lock()
 	defer s.mu.Unlock()
+	e.step = len(s.events) + 1
 	s.events = append(s.events, e)
 	d.At = s.elapsed()
 	s.drawn = append(s.drawn, d)
@@ -164,11 +169,12 @@ func (s *Story) Untimed() { s.untimed = true }
 func (s *Story) Fatal(f Failure) {
 	s.t.Helper()
 	s.excuseStall()
+	f = s.explain(f)
 	t, _ := s.t.(*testing.T)
 	if t != nil && f.Misconception != "" {
 		t.Attr("misconception", f.Misconception)
 	}
-	if f.Lesson != "" && f.Lesson != noLesson {
+	if f.Lesson != "" && f.Lesson != noLesson && f.Lesson != f.Otherwise {
 		s.t.Attr("lesson", "true")
 	}
 	fmt.Fprint(s.t.Output(), s.report(f, s.savePage(&f)))

@@ -1,19 +1,20 @@
 package story
 
 import (
+	"cmp"
 	"strings"
 
 	"github.com/protocluster/workshop/exercises_test/internal/hang"
 )
 
-// noLesson replaces a lesson that the evidence doesn't support.
+// noLesson replaces a lesson that the evidence doesn't support, in a failure that has no Otherwise.
 const noLesson = "Compare the result with the expected one, and look for the first step that went wrong."
 
 // If returns f if the test has observed the symptom of f's misconception. Otherwise, it
-// returns the same facts without the misconception and its lesson, which would mislead.
+// returns the same facts with f.Otherwise in place of the misconception and its lesson, which would mislead.
 func (f Failure) If(symptom bool) Failure {
 	if !symptom {
-		f.Misconception, f.Lesson = "", noLesson
+		f.Misconception, f.Lesson = "", cmp.Or(f.Otherwise, noLesson)
 	}
 	return f
 }

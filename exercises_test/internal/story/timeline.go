@@ -15,6 +15,7 @@ const (
 )
 
 type event struct {
+	step int // counts from 1
 	at   time.Duration
 	who  string
 	what string
@@ -55,8 +56,10 @@ func (s *Story) at(e event) time.Duration {
 
 // timeline formats the latest events as a table with no more than most lines, not
 // counting its header. Each participant gets a column.
-func (s *Story) timeline(limit int) []string {
-	events := s.all()
+func (s *Story) timeline(limit int) []string { return s.latest(s.all(), limit) }
+
+// latest formats as many of the last events as fit in limit lines.
+func (s *Story) latest(events []event, limit int) []string {
 	for shown := min(len(events), limit); shown > 0; shown-- { // an event may wrap onto several lines
 		if lines, head := s.table(events, len(events)-shown); len(lines)-head <= limit {
 			return lines
@@ -79,9 +82,9 @@ func (s *Story) table(all []event, skip int) (lines []string, head int) {
 		rows = append(rows, []string{"…", fmt.Sprintf("%d earlier", skip)})
 	}
 	head = len(rows)
-	for i, e := range events[skip:] {
+	for _, e := range events[skip:] {
 		row := make([]string, 1+max(len(columns), 1))
-		row[0] = stamp(skip+i, e)
+		row[0] = stamp(e)
 		row[1+max(slices.Index(columns, e.who), 0)] = e.what
 		rows = append(rows, row)
 	}
@@ -90,11 +93,11 @@ func (s *Story) table(all []event, skip int) (lines []string, head int) {
 
 // stamp returns a function that labels events by time if any time has passed, and by step
 // number otherwise.
-func stamp(timed bool) (of func(i int, e event) string, unit string) {
+func stamp(timed bool) (of func(e event) string, unit string) {
 	if timed {
-		return func(_ int, e event) string { return fmt.Sprintf("%.3fs", e.at.Seconds()) }, "time"
+		return func(e event) string { return fmt.Sprintf("%.3fs", e.at.Seconds()) }, "time"
 	}
-	return func(i int, _ event) string { return fmt.Sprint(i + 1) }, "step"
+	return func(e event) string { return fmt.Sprint(e.step) }, "step"
 }
 
 // participants returns the table's columns. If there are too many, it prefixes each event
