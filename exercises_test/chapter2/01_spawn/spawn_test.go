@@ -168,7 +168,8 @@ func TestSpawn_SkipsTakenNames(t *testing.T) {
 			Misconception: "nobody-else-writes-that",
 			Happened:      "Spawn failed after a caller had chosen the names " + strings.Join(picked, ", ") + " for its own actors.",
 			Got:           err, Want: "started with an unused name",
-			Lesson:    "The caller of Spawn didn't choose the name and can't fix the conflict. If a generated name is taken, try the next one.",
+			Lesson: "The caller of Spawn didn't choose the name and can't fix the conflict. If a generated name is taken, " +
+				"try the next one.",
 			Otherwise: "Spawn must succeed with a name that no running actor has.",
 			Read:      "generated-names",
 		}.If(errors.Is(err, actor.ErrNameTaken)))

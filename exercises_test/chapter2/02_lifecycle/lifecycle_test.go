@@ -216,7 +216,8 @@ func TestStop_ConcurrentCalls(t *testing.T) {
 		if !strings.HasSuffix(log, " Stopping children Stopped host") || strings.Count(log, "Stop") != 2 || handled+len(h.rejected) != messages {
 			s.Fatal(story.Failure{
 				Happened: "Five goroutines stopped an actor that had twenty messages queued.",
-				Got:      fmt.Sprintf("%d handled, %d rejected, ending with: %s", handled, len(h.rejected), log[strings.LastIndex(log, "x"):]), Want: "20 in total, ending with Stopping children Stopped host",
+				Got:      fmt.Sprintf("%d handled, %d rejected, ending with: %s", handled, len(h.rejected), log[strings.LastIndex(log, "x"):]),
+				Want:     "20 in total, ending with Stopping children Stopped host",
 				Lesson: "Each message must be handled or rejected once, and the shutdown must run once. Check that the state that " +
 					"Stop shares with Receive is synchronized.",
 				Read: "stop",

@@ -161,7 +161,8 @@ func TestDecide_UsesSlidingWindow(t *testing.T) {
 				Misconception: "a-window-that-stands",
 				Happened:      "The limit is two restarts in 10s. A clerk failed at 0s, 8s, 11s and 12s.",
 				Got:           got, Want: want,
-				Lesson:    "At 11s, the last 10s contain only the restart at 8s. At 12s they contain two, at 8s and 11s, so a third is not allowed.",
+				Lesson: "At 11s, the last 10s contain only the restart at 8s. At 12s they contain two, at 8s and 11s, so a " +
+					"third is not allowed.",
 				Otherwise: "Restart a child only if it has had fewer than MaxRestarts restarts in the last Within.",
 				Read:      "the-restart-limit",
 			}.If(got == "[restarted restarted restarted restarted]"))
@@ -180,7 +181,8 @@ func TestDecide_OldRestartsExpire(t *testing.T) {
 					Misconception: "counts-for-ever",
 					Happened:      fmt.Sprintf("The limit is two restarts in 10s. A clerk failed every 6s, and this was failure %d.", n+1),
 					Got:           outcome, Want: "restarted",
-					Lesson:    "The limit exists to break a crash loop. A child that has run for a while has recovered, so old restarts must expire.",
+					Lesson: "The limit exists to break a crash loop. A child that has run for a while has recovered, so old " +
+						"restarts must expire.",
 					Otherwise: "This child never had two restarts in the 10s before a failure, so it must be restarted.",
 					Read:      "the-restart-limit",
 				}.If(n > 1 && outcome == "stopped"))

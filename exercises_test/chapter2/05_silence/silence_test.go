@@ -175,7 +175,8 @@ func TestSet_InvalidatesAlarmThatIsFiring(t *testing.T) {
 					s.Note("actor", "Due(%d) returns true", number)
 					s.Fatal(story.Failure{
 						Misconception: "the-callback-runs-at-once",
-						Happened:      "An actor changed its timeout from 1s to an hour just as the timer fired. Due accepted that timer's alarm.",
+						Happened: "An actor changed its timeout from 1s to an hour just as the timer fired. Due accepted that " +
+							"timer's alarm.",
 						Lesson: "Due rejects an alarm that was queued before Set, but this one was queued just after. Check whether " +
 							"the timer's function reads the number when it runs: by then, Set may have changed it, even under " +
 							"a mutex. Copy the number before you start the timer.",
@@ -262,7 +263,8 @@ func TestHandled_OneTimerAtATime(t *testing.T) {
 			Misconception: "forgets-to-stop",
 			Happened:      "An actor with a receive timeout of 1s handled a hundred messages in 0.1s, then went idle.",
 			Got:           fmt.Sprint(w.rung, " alarms"), Want: "1 alarm",
-			Lesson:    "Every timer that you don't stop fires. At a thousand messages per second, that adds another thousand messages per second.",
+			Lesson: "Every timer that you don't stop fires. At a thousand messages per second, that adds another thousand " +
+				"messages per second.",
 			Otherwise: "No alarm fired. The timer must call ring once the actor has been idle for the full duration.",
 			Read:      "one-timer-per-actor",
 		}

@@ -192,7 +192,8 @@ func TestDecode_UsesRegisteredName(t *testing.T) {
 			Misconception: "names-types-by-package-path",
 			Happened:      "One program calls the type order, and the other calls it purchase. Both registered it as \"order\".",
 			Got:           describe(got, panicked, err), Want: fmt.Sprintf("%#v", want),
-			Lesson:    "A type may be renamed or moved to another package while other nodes still run the old program. Send the registered name.",
+			Lesson: "A type may be renamed or moved to another package while other nodes still run the old program. Send " +
+				"the registered name.",
 			Otherwise: "Decode must return a value of the type that the receiver registered under the name, with the same contents.",
 			Read:      "type-names",
 		}.If(errors.Is(err, codec.ErrUnknownType)))

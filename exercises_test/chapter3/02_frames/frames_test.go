@@ -179,7 +179,8 @@ func TestRead_RejectsOversizedFrame(t *testing.T) {
 			Misconception: "allocates-what-the-length-says",
 			Happened:      "A header announced a payload of 256 MiB.",
 			Got:           fmt.Sprint(allocated>>20, " MiB allocated"), Want: "ErrTooLarge, with nothing allocated",
-			Lesson: "The sender controls the length, and a hundred connections could each do the same. Check the limit before you allocate.",
+			Lesson: "The sender controls the length, and a hundred connections could each do the same. Check the limit " +
+				"before you allocate.",
 			Otherwise: "If the header announces more than Limit bytes, Read must return an error that matches ErrTooLarge before it " +
 				"reads the payload.",
 			Read: "the-size-limit",
@@ -243,7 +244,8 @@ func TestWrite_EnforcesLimit(t *testing.T) {
 			Misconception: "the-reader-will-tell",
 			Happened:      "A payload was one byte over the limit.",
 			Got:           fmt.Sprintf("%d bytes sent, %v", sent.Len(), err), Want: frames.ErrTooLarge,
-			Lesson:    "The reader would reject the frame and lose its place in the stream. That breaks the connection for every other message too.",
+			Lesson: "The reader would reject the frame and lose its place in the stream. That breaks the connection for " +
+				"every other message too.",
 			Otherwise: "For a payload over Limit, Write must return an error that matches ErrTooLarge, and write nothing.",
 			Read:      "the-size-limit",
 		}.If(sent.Len() > 0))

@@ -46,7 +46,8 @@ func TestRun_ReusesConnection(t *testing.T) {
 				Misconception: "a-connection-for-each-message",
 				Happened:      "Fifteen messages were sent.",
 				Got:           fmt.Sprint(got.dials, " connections"), Want: 1,
-				Lesson:    "Messages on different connections can overtake each other, and each new connection costs a handshake. Reuse the connection.",
+				Lesson: "Messages on different connections can overtake each other, and each new connection costs a " +
+					"handshake. Reuse the connection.",
 				Otherwise: "The endpoint must dial once, and keep that connection until a Send fails.",
 				Read:      "reusing-the-connection",
 			}.If(got.dials == 15))
@@ -100,8 +101,10 @@ func TestPost_QueueIsBounded(t *testing.T) {
 			s.Fatal(story.Failure{
 				Misconception: "an-endless-queue",
 				Happened:      "The node is down, and senders keep posting messages for it.",
-				Got:           fmt.Sprintf("%d more messages accepted, then: %v", accepted, rejection), Want: fmt.Sprintf("at most %d, then ErrFull", queue),
-				Lesson:    "If the node stays down for an hour, an unbounded queue exhausts this node's memory. Apply backpressure by returning ErrFull.",
+				Got:           fmt.Sprintf("%d more messages accepted, then: %v", accepted, rejection),
+				Want:          fmt.Sprintf("at most %d, then ErrFull", queue),
+				Lesson: "If the node stays down for an hour, an unbounded queue exhausts this node's memory. Apply " +
+					"backpressure by returning ErrFull.",
 				Otherwise: "Post must accept Queue messages, and then return an error that matches ErrFull.",
 				Read:      "backpressure",
 			}.If(rejection == nil))
@@ -170,7 +173,8 @@ func TestRun_Reconnects(t *testing.T) {
 			s.Fatal(story.Failure{
 				Misconception: "every-break-is-an-end",
 				Happened:      "A connection broke, but the node stayed up.",
-				Got:           fmt.Sprintf("%d calls to Ended, %d of 3 messages sent", len(got.ends), len(got.got)), Want: "no call to Ended, 3 messages sent",
+				Got:           fmt.Sprintf("%d calls to Ended, %d of 3 messages sent", len(got.ends), len(got.got)),
+				Want:          "no call to Ended, 3 messages sent",
 				Lesson: "Ended tells watchers that the node is dead, so they may restart its actors elsewhere. " +
 					"Connections fail far more often than nodes do.",
 				Otherwise: "After a Send fails, the endpoint must dial again and send the remaining messages.",
@@ -288,7 +292,8 @@ func TestRun_BacksOffBetweenDials(t *testing.T) {
 				Misconception: "dials-without-a-pause",
 				Happened:      fmt.Sprintf("The node was down for %v.", patience),
 				Got:           fmt.Sprint(got.dials, " dials"), Want: fmt.Sprintf("one every %v, about %d in total", pause, most-2),
-				Lesson: "A restarting node would be overwhelmed by a hundred peers dialing in a tight loop. Wait for Pause after each failed attempt.",
+				Lesson: "A restarting node would be overwhelmed by a hundred peers dialing in a tight loop. Wait for Pause " +
+					"after each failed attempt.",
 				Otherwise: "There were too few dials. The endpoint must dial again one Pause after each failure, until Patience has " +
 					"elapsed.",
 				Read: "reconnecting",
@@ -309,7 +314,7 @@ func TestRun_RejectsPostsBeforeCallingEnded(t *testing.T) {
 	s.Need(s.Did("Post(1)", e.Post([]byte("1"))), story.Failure{Happened: "A new endpoint rejected a message.", Lesson: "The queue has room.", Read: "backpressure"})
 	ctx, cancel := context.WithCancel(t.Context())
 	cancel()
-	s.Returns(func() { e.Run(ctx) }, story.Failure{
+	s.Reenters(func() { e.Run(ctx) }, story.Failure{
 		Misconception: "tells-it-under-its-lock",
 		Happened:      "The Ended callback called Post, and Run never returned.",
 		Lesson:        "Ended may call back into the endpoint. If you hold your lock while you call it, that is a deadlock.", Read: "giving-up",

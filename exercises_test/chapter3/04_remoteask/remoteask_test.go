@@ -353,9 +353,10 @@ func TestLost_FailsPendingRequests(t *testing.T) {
 				f := story.Failure{
 					Misconception: "nobody-tells-them",
 					Happened:      "Two requests had been sent and were waiting for replies when the node was lost.",
-					Got:           map[bool]any{true: got, false: "Ask is still waiting"}[ok], Want: "an error that wraps actor.ErrUnknownOutcome and the reason",
-					Lesson: "Lost must end every pending request at once, because no reply will ever arrive.",
-					Read:   "when-the-node-is-lost",
+					Got:           map[bool]any{true: got, false: "Ask is still waiting"}[ok],
+					Want:          "an error that wraps actor.ErrUnknownOutcome and the reason",
+					Lesson:        "Lost must end every pending request at once, because no reply will ever arrive.",
+					Read:          "when-the-node-is-lost",
 				}
 				switch {
 				case errors.Is(got.err, actor.ErrNotDelivered):
@@ -422,7 +423,8 @@ func TestLost_KeepsEarlierReplies(t *testing.T) {
 					Misconception: "the-loss-overtakes-the-answer",
 					Happened:      fmt.Sprintf("%d replies arrived and then the node was lost, all before send returned.", many),
 					Got:           map[bool]any{true: got, false: "Ask is still waiting"}[ok], Want: "yes, and no error",
-					Lesson:    "When two channels are ready, select picks one at random. Decide each request's result when the first event happens.",
+					Lesson: "When two channels are ready, select picks one at random. Decide each request's result when the " +
+						"first event happens.",
 					Otherwise: "A request that has its reply must return that reply, even if Lost is called afterward.",
 					Read:      "when-the-node-is-lost",
 				}.If(errors.Is(got.err, actor.ErrUnknownOutcome)))

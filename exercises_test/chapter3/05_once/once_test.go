@@ -189,7 +189,8 @@ func TestHandle_RejectsAbandonedRequest(t *testing.T) {
 			Misconception: "better-late-than-never",
 			Happened:      "Ann gave up on her first request and withdrew 20 with her second. Then the first one arrived.",
 			Got:           fmt.Sprintf("%d of 100 left, %v", a.balance, err), Want: fmt.Sprintf("80, %v", once.ErrOver),
-			Lesson:    "Ann has moved on and no longer expects that withdrawal. Reject every request below Oldest, even one you have never seen.",
+			Lesson: "Ann has moved on and no longer expects that withdrawal. Reject every request below Oldest, even one " +
+				"you have never seen.",
 			Otherwise: "A request numbered below the highest Oldest from its client must return ErrOver, and must not be executed.",
 			Read:      "discarding-old-replies",
 		}.If(a.balance == 70))
@@ -276,10 +277,11 @@ func TestDo_RetriesSameRequest(t *testing.T) {
 			s.Need(err, story.Failure{
 				Misconception: "three-tries-are-enough",
 				Happened:      "The network was down for a second and a half, and ctx had no deadline.",
-				Got:           fmt.Sprintf("%v, %v after %d attempts", reply, err, len(copies)), Want: fmt.Sprintf("paid after %d attempts", answeredAt),
-				Lesson:    "Do stopped before a reply arrived, although ctx was not done. Only ctx may end the retries.",
-				Otherwise: "Do must retry until send returns a reply, and then return that reply without another attempt.",
-				Read:      "retrying",
+				Got:           fmt.Sprintf("%v, %v after %d attempts", reply, err, len(copies)),
+				Want:          fmt.Sprintf("paid after %d attempts", answeredAt),
+				Lesson:        "Do stopped before a reply arrived, although ctx was not done. Only ctx may end the retries.",
+				Otherwise:     "Do must retry until send returns a reply, and then return that reply without another attempt.",
+				Read:          "retrying",
 			}.If(len(copies) < answeredAt))
 			s.Fatal(story.Failure{Happened: fmt.Sprintf("The reply arrived on attempt %d.", answeredAt), Got: fmt.Sprintf("%v after %d attempts", reply, len(copies)), Want: "paid", Lesson: "Return the reply from the first call to send that succeeds.", Read: "retrying"})
 		}

@@ -105,8 +105,9 @@ func TestSpawn_RejectsUnknownKind(t *testing.T) {
 			s.Fatal(story.Failure{
 				Misconception: "any-kind-will-do",
 				Happened:      fmt.Sprintf("The node has the kinds cart and clerk, and the request was for %q.", kind),
-				Got:           fmt.Sprintf("%v, %v; %d more started", pid, err, n.count-1), Want: fmt.Sprintf("%v; none started", remotespawn.ErrUnknownKind),
-				Lesson: "Anyone who can reach the node can send a request, so start only the exact kinds that it has registered.",
+				Got:           fmt.Sprintf("%v, %v; %d more started", pid, err, n.count-1),
+				Want:          fmt.Sprintf("%v; none started", remotespawn.ErrUnknownKind),
+				Lesson:        "Anyone who can reach the node can send a request, so start only the exact kinds that it has registered.",
 				Otherwise: "For a kind that isn't registered, Spawn must start nothing, and return no PID and an error that matches " +
 					"ErrUnknownKind.",
 				Read: "kinds",

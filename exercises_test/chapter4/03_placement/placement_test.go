@@ -297,7 +297,8 @@ func TestOwner_BreaksTiesByGreaterID(t *testing.T) {
 				Misconception: "list-order-breaks-ties",
 				Happened:      "n1 restarted as n2 at the same address, and both are in the view. They have the same score.",
 				Got:           fmt.Sprintf("%s, and %s with the list reversed", one.ID, other.ID), Want: "n2 both times, because its ID is greater",
-				Lesson:    "Members may list the view in different orders, so position can't break a tie. If the scores are equal, compare the IDs.",
+				Lesson: "Members may list the view in different orders, so position can't break a tie. If the scores are " +
+					"equal, compare the IDs.",
 				Otherwise: "Of two members with the same score, the one with the greater ID must win.",
 				Read:      "breaking-ties",
 			}.If(one.ID != other.ID))
@@ -397,8 +398,9 @@ func TestOwner_FailsWithoutHost(t *testing.T) {
 		s.Fatal(story.Failure{
 			Misconception: "nobody-is-somebody",
 			Happened:      "None of the three members hosts sensors.",
-			Got:           fmt.Sprintf("owner %q, error %v", got.ID, err), Want: "a *cluster.NoHostError with sensor/7 and the three members",
-			Lesson: "The caller needs to know that a retry may succeed, because a member that hosts sensors may be about to join.",
+			Got:           fmt.Sprintf("owner %q, error %v", got.ID, err),
+			Want:          "a *cluster.NoHostError with sensor/7 and the three members",
+			Lesson:        "The caller needs to know that a retry may succeed, because a member that hosts sensors may be about to join.",
 			Otherwise: "If no member is up and hosts the kind, Owner must return a *cluster.NoHostError with the identity and all " +
 				"the members.",
 			Read: "when-there-is-no-host",

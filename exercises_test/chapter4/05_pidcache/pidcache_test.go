@@ -312,7 +312,8 @@ func TestRequest_BacksOff(t *testing.T) {
 			s.Fatal(story.Failure{
 				Misconception: "no-pause",
 				Happened:      "Every delivery to user/1 failed for 5s.",
-				Got:           fmt.Sprintf("%d attempts, first delay %v, longest delay %v", attempts, first.Round(time.Microsecond), longest.Round(time.Microsecond)), Want: "10 to 60 attempts, first delay at most 50ms, longest at least four times that and at most 300ms",
+				Got:           fmt.Sprintf("%d attempts, first delay %v, longest delay %v", attempts, first.Round(time.Microsecond), longest.Round(time.Microsecond)),
+				Want:          "10 to 60 attempts, first delay at most 50ms, longest at least four times that and at most 300ms",
 				Lesson: "Immediate retries make an overload worse, and long delays waste time after a brief " +
 					"failure. Start with a short delay and increase it.",
 				Otherwise: "Request must keep retrying until the deadline, with a delay that starts small and grows to about 250ms.",

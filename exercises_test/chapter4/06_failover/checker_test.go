@@ -37,7 +37,8 @@ func (w *world) early(n, o *node, id cluster.Identity) {
 	w.s.Fatal(story.Failure{
 		Misconception: "timeout-is-death",
 		Happened:      fmt.Sprintf("%s was active on %s and on %s at the same time.", id, o.id, n.id),
-		Got:           fmt.Sprintf("an activation on %s at %.3fs, %.3fs too early", n.id, w.Since().Seconds(), (until - w.Since()).Seconds()), Want: fmt.Sprintf("none before %.3fs, when the lease of %s expires", until.Seconds(), o.id),
+		Got:           fmt.Sprintf("an activation on %s at %.3fs, %.3fs too early", n.id, w.Since().Seconds(), (until - w.Since()).Seconds()),
+		Want:          fmt.Sprintf("none before %.3fs, when the lease of %s expires", until.Seconds(), o.id),
 		Lesson: "A silent member may only be paused or partitioned, so no other member may activate its identities until its " +
 			"lease has expired.",
 		Read: "leases",

@@ -120,7 +120,8 @@ func (w *world) starts() {
 			w.s.Fatal(story.Failure{
 				Misconception: "waits-for-ever",
 				Happened:      fmt.Sprintf("The three members have started and hold leases, but none of them serves %s.", a.id),
-				Got:           fmt.Sprintf("MayActivate on n1: %v; Admit on n1: %v", n.acts(), n.gate.Admit(time.Now(), n.lease, a.id)), Want: "an activation after the first lease duration",
+				Got:           fmt.Sprintf("MayActivate on n1: %v; Admit on n1: %v", n.acts(), n.gate.Admit(time.Now(), n.lease, a.id)),
+				Want:          "an activation after the first lease duration",
 				Lesson: "A member with a valid lease must admit its identities once no earlier owner's lease can be valid. Check " +
 					"why Admit keeps rejecting them.",
 				Read: "what-to-write",

@@ -250,7 +250,8 @@ func TestDeliver_BuffersWhileStopping(t *testing.T) {
 				Misconception: "a-full-buffer-drops",
 				Happened:      fmt.Sprintf("%d messages arrived for user/2 while it was stopping.", many),
 				Got:           fmt.Sprintf("%d messages; all buffered and in order: %v", len(held), other), Want: "all of them, in order",
-				Lesson:    "Many messages can arrive during a slow save. Deliver has no way to report a full buffer, so the buffer must not have a limit.",
+				Lesson: "Many messages can arrive during a slow save. Deliver has no way to report a full buffer, so the " +
+					"buffer must not have a limit.",
 				Otherwise: "Ended must return each buffered message once, in the order of arrival.",
 				Read:      "messages-that-arrive-while-an-actor-is-stopping",
 			}.If(len(held) < many))

@@ -39,7 +39,8 @@ func TestAdmit_RejectsDuringDrain(t *testing.T) {
 					Misconception: "everybody-is-welcome",
 					Happened:      "Drain was called, and " + when + ". Then Admit was called for user/2.",
 					Got:           fmt.Sprint("error ", got), Want: "an error matching actor.ErrNotDelivered",
-					Lesson:    "An actor that starts now would have to stop again right away. A retryable error lets the caller start it on another member.",
+					Lesson: "An actor that starts now would have to stop again right away. A retryable error lets the " +
+						"caller start it on another member.",
 					Otherwise: "Admit failed with another error. During a drain, its error must match actor.ErrNotDelivered.",
 					Read:      "rejecting-new-activations",
 				}.If(got == nil))
@@ -316,7 +317,8 @@ func TestDrain_IsIdempotent(t *testing.T) {
 					Misconception: "the-second-has-nothing-to-do",
 					Happened:      fmt.Sprintf("Drain call %d: %s", i+1, want.why),
 					Got:           fmt.Sprintf("%v after %v", errs[i], took[i]), Want: fmt.Sprintf("%v after %v", want.err, want.took),
-					Lesson: "A signal handler and an operator may both call Drain. Each will exit the process when its call returns, so both calls must wait.",
+					Lesson: "A signal handler and an operator may both call Drain. Each will exit the process when its call " +
+						"returns, so both calls must wait.",
 					Otherwise: "Every call must return the result of the one drain when it finishes, or ctx.Err() if its own ctx is " +
 						"done first.",
 					Read: "calling-drain-twice",

@@ -332,7 +332,8 @@ func TestApply_ReturnsAtDeadline(t *testing.T) {
 					Misconception: "a-context-of-its-own",
 					Happened:      fmt.Sprintf("A deposit had a 5ms timeout, and %s takes longer than that.", row.what),
 					Got:           fmt.Sprintf("%+v, error %v", got, err), Want: context.DeadlineExceeded,
-					Lesson:    "An account handles one message at a time, so a store call that hangs blocks every queued message. Pass ctx to the store.",
+					Lesson: "An account handles one message at a time, so a store call that hangs blocks every queued " +
+						"message. Pass ctx to the store.",
 					Otherwise: "If a call to the store fails, Apply must return an error that wraps the store's.",
 					Read:      "unknown-outcomes",
 				}.If(err == nil))

@@ -118,7 +118,8 @@ func TestBook_RequiresAtLeastOneSeat(t *testing.T) {
 					Misconception: "an-error-is-an-error",
 					Happened:      fmt.Sprintf("A client tried to book %d seats.", seats),
 					Got:           fmt.Sprintf("%s: %s", code, status.Convert(err).Message()), Want: codes.InvalidArgument,
-					Lesson:    "Programs check the status code, not the message. InvalidArgument means that the same call can never succeed.",
+					Lesson: "Programs check the status code, not the message. InvalidArgument means that the same call can " +
+						"never succeed.",
 					Otherwise: "A booking for fewer than one seat must fail with the code InvalidArgument.",
 					Read:      "rejecting-a-booking",
 				}.If(code == codes.Unknown))
@@ -145,7 +146,8 @@ func TestBook_IsNotRetried(t *testing.T) {
 				Misconception: "all-can-be-repeated",
 				Happened:      "Four seats were booked in two calls. The reply to the second call was lost.",
 				Got:           fmt.Sprintf("%s for the caller, and %d free seats", status.Code(err), free), Want: fmt.Sprintf("%s, and %d", codes.Unknown, house-4),
-				Lesson: "Setting idempotency_level declares that a method is safe to execute twice. The cluster relies on that, and retries it.",
+				Lesson: "Setting idempotency_level declares that a method is safe to execute twice. The cluster relies on " +
+					"that, and retries it.",
 				Otherwise: "If the reply to Book is lost, the booking must have been executed once, and the caller must get the code " +
 					"Unknown.",
 				Read: "idempotency",
@@ -198,7 +200,8 @@ func TestBook_PropagatesDeadline(t *testing.T) {
 				Misconception: "a-context-of-its-own",
 				Happened:      "The show took 3s, and the caller had a 1s timeout.",
 				Got:           fmt.Sprintf("%s after %v", status.Code(err), took), Want: fmt.Sprintf("%s after 1s", codes.DeadlineExceeded),
-				Lesson:    "Derive the call's context from the caller's. gRPC then propagates the deadline to the gateway, and the gateway to the show.",
+				Lesson: "Derive the call's context from the caller's. gRPC then propagates the deadline to the gateway, and " +
+					"the gateway to the show.",
 				Otherwise: "The call must end at the caller's deadline, with the code DeadlineExceeded.",
 				Read:      "calling-the-service",
 			}.If(took > time.Second))

@@ -1,6 +1,7 @@
 package story
 
 import (
+	"slices"
 	"strings"
 	"time"
 
@@ -21,6 +22,18 @@ const (
 // mutex, the report explains that instead of failure.
 func (s *Story) Returns(f func(), failure Failure) {
 	s.t.Helper()
+	s.returns(f, failure, hang.NoMutex)
+}
+
+// Reenters is like [Story.Returns], for an f in which a callback calls the learner's code again. It also
+// reports failure if a mutex is held across that callback.
+func (s *Story) Reenters(f func(), failure Failure) {
+	s.t.Helper()
+	s.returns(f, failure, hang.NoMutex, hang.Relocked, hang.Held)
+}
+
+func (s *Story) returns(f func(), failure Failure, supporting ...hang.Cause) {
+	s.t.Helper()
 	done := make(chan struct{})
 	go func() { // leaked if f never returns
 		defer close(done)
@@ -35,7 +48,7 @@ func (s *Story) Returns(f func(), failure Failure) {
 			break
 		}
 	}
-	s.Fatal(failure.given(found, found.Cause == hang.NoMutex))
+	s.Fatal(failure.given(found, slices.Contains(supporting, found.Cause)))
 }
 
 // startedHere reports whether a goroutine of a snapshot started after the story began. The others
