@@ -38,7 +38,8 @@ func (rn *runner) recheck(ctx context.Context) error {
 		rn.recheckSome(ctx, batch)
 		done += len(batch)
 		if ctx.Err() == nil {
-			fmt.Fprintf(rn.term.stderr, "%s %d of %d rechecked, up to %s\n", bar(done, len(stale)), done, len(stale), batch[len(batch)-1].ID)
+			last := batch[len(batch)-1]
+			fmt.Fprintf(rn.term.stderr, "%s %d of %d rechecked, up to %s\n", bar(done, len(stale)), done, len(stale), last.ID)
 		}
 	}
 	return ctx.Err()
