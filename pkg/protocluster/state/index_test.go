@@ -257,7 +257,7 @@ func TestIndex_IsBuiltWhileServing(t *testing.T) {
 		d.store.Slow(100 * time.Millisecond)
 		node := c.Add(func(c *cluster.Config) { c.Kinds = []cluster.Kind{d.indexed()} })
 		c.Kill(0)
-		d.store.Slow(time.Second)
+		d.store.Slow(800 * time.Millisecond)
 		c.AwaitMembers(1)
 		require.NoError(t, editUser(t, node, "998", Edit{}))
 		require.ErrorIs(t, editUser(t, node, "998", Edit{Email: "e997"}), state.ErrIndexNotReady)
