@@ -159,7 +159,7 @@ var layers = []layer{
 	{pkg: "state/internal/measure", ours: []string{"actor", "remote", "cluster/", "state"}},
 	{pkg: "state/internal/model"},
 	{pkg: "state/internal/storetest", ours: []string{"internal/inspect", "actor", "cluster", "state", "state/memory", "state/internal/prefetch", "state/internal/scan", "state/internal/schema"}},
-	{pkg: "state/statetest", ours: []string{"actor", "cluster", "state"}},
+	{pkg: "state/statetest", ours: []string{"actor", "cluster", "state", "state/internal/schema"}},
 	{pkg: "state/memory", ours: []string{"internal/inspect", "actor", "cluster", "state", "state/internal/scan"}},
 	{pkg: "state/sqlite", ours: []string{"internal/inspect", "actor", "cluster", "state", "state/internal/", "internal/background", "internal/membership"}, modules: []string{"modernc.org/sqlite"}},
 	{pkg: "state/postgres", ours: []string{"internal/inspect", "internal/grains", "actor", "cluster", "state", "state/internal/"}, modules: []string{"github.com/jackc/pgx/v5/"}},

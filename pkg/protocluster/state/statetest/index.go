@@ -7,6 +7,7 @@ import (
 	"sync"
 
 	"github.com/protocluster/workshop/pkg/protocluster/state"
+	"github.com/protocluster/workshop/pkg/protocluster/state/internal/schema"
 )
 
 // An indexSuite tests one index, named "tag".
@@ -26,6 +27,9 @@ func indexed(test func(s indexSuite)) func(s *suite) {
 		}
 		x := indexSuite{s, store, state.IndexID{Kind: "account", Name: "tag"}}
 		x.wantNotReady()
+		if _, err := store.OpenIndex(s.Context(), x.id); errors.Is(err, schema.ErrNoStateIndexes) {
+			s.Skip(err) // one of the library's stores, in a database that was set up without indexes
+		}
 		x.wantProgress(state.IndexProgress{})
 		test(x)
 	}
