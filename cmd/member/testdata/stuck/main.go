@@ -111,5 +111,7 @@ func main() {
 	}
 	service.Main("stuck", kinds, service.WithRoutes(routes), service.WithRemote(remote.WithTypes(Place{}, Charge{}, Render{}, Thaw{})),
 		service.WithDefaults("-provider=database", "-dashboard-inspect"),
-		service.WithFlags(func(flags *flag.FlagSet) { flags.BoolVar(&ledger, "ledger", false, "host the kind with the slow database") }))
+		service.WithFlags(func(flags *flag.FlagSet) {
+			flags.BoolVar(&ledger, "ledger", false, "host the kind with the slow database")
+		}))
 }
