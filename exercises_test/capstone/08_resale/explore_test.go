@@ -28,6 +28,8 @@ import (
 	"github.com/protocluster/workshop/pkg/protocluster/testkit"
 )
 
+const cardLatency = 300 * time.Millisecond
+
 // search returns the exploration of a resale service. It calls scenario before every run.
 //
 // The box office is a stand-in that has already sold the seats, so that all faults go into the resale.
@@ -44,7 +46,7 @@ func search(service stage.Extension, scenario func() market.Scenario) testkit.Sc
 		})},
 		Kinds: func(store state.Store) []cluster.Kind {
 			hang.Progress()
-			current, cards = scenario(), &payments.Fake{Latency: 300 * time.Millisecond}
+			current, cards = scenario(), &payments.Fake{Latency: cardLatency}
 			return append(service.Kinds(theater.Env{Store: store, Payments: external{cards}, HoldFor: 10 * time.Minute}),
 				theater.NewShowKind(func() theater.ShowGrain { return standIn{} }),
 				theater.NewWalletKind(func() theater.WalletGrain { return standIn{} }, state.Durable(store, state.Type[wallet]{})))

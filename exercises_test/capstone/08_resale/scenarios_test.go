@@ -1,11 +1,13 @@
 package resale_test
 
 import (
+	"context"
 	"fmt"
 	"os"
 	"slices"
 	"strings"
 	"testing"
+	"time"
 
 	resale "github.com/protocluster/workshop/chapters/capstone/08_resale"
 	"github.com/protocluster/workshop/chapters/capstone/market"
@@ -13,6 +15,7 @@ import (
 	"github.com/protocluster/workshop/exercises_test/capstone/internal/stage"
 	"github.com/protocluster/workshop/exercises_test/internal/judge"
 	"github.com/protocluster/workshop/exercises_test/internal/story"
+	"github.com/protocluster/workshop/pkg/protocluster/cluster"
 	"github.com/protocluster/workshop/pkg/protocluster/testkit"
 )
 
@@ -23,7 +26,12 @@ func TestMain(m *testing.M) {
 	for _, s := range correct {
 		subjects = append(subjects, judge.Subject{Name: string(s), Test: func(t *testing.T) {
 			t.Setenv("TESTKIT_REPLAY", "")
-			exploreAll(t, stage.Extension{Kinds: s.Kinds, Messages: s.Messages}, func(s *testkit.Scenario) { s.Runs = market.MaxRuns })
+			exploreAll(t, stage.Extension{Kinds: s.Kinds, Messages: s.Messages}, func(scenario *testkit.Scenario) {
+				scenario.Runs = market.MaxRuns
+				if s == planted.Prompt {
+					scenario.Options = append(scenario.Options, testkit.WithConfig(answerLate))
+				}
+			})
 		}})
 	}
 	for _, b := range planted.Bugs() {
@@ -36,6 +44,21 @@ func TestMain(m *testing.M) {
 		}})
 	}
 	judge.Main(m, subjects)
+}
+
+// answerLate delays the answer to Buy until a fast card has been charged, which the rules allow. A scenario that
+// expects the purchase to be pending then fails in every run, instead of only under a well-timed fault.
+func answerLate(_ int, c *cluster.Config) *cluster.Config {
+	cluster.WithOutgoingFilters(func(next cluster.CallFunc) cluster.CallFunc {
+		return func(ctx context.Context, call *cluster.Call) (any, error) {
+			reply, err := next(ctx, call)
+			if _, buying := call.Message.(*market.BuyRequest); buying && err == nil {
+				<-time.After(2 * cardLatency)
+			}
+			return reply, err
+		}
+	})(c)
+	return c
 }
 
 // exploreAll explores a service with each of the learner's scenarios, until one fails.
