@@ -81,7 +81,7 @@ test: ### Run the tests that need only Go (exercises excluded)
 	@$(PROGRESS) 'Compiling' $(GO) build -v $(RACE) $(PACKAGES)
 	@INTERVAL=30 $(PROGRESS) 'Testing' $(TEST) -short $(RACE) $(filter-out $(SEQUENTIAL),$(shell $(GO) list $(PACKAGES)))
 	$(TEST) -short $(SEQUENTIAL)
-	$(TEST) -short -tags=purego ./pkg/protocluster/internal/dispatch
+	$(TEST) -short -tags=purego ./pkg/protocluster/actor/internal/dispatch
 	@echo 'The exercises were not tested, because they fail until you solve them. Run "make learn" to start.'
 
 .PHONY: clean

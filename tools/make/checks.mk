@@ -10,7 +10,7 @@ TEST = tools/scripts/retry-race.sh $(GO) test -vet=off $(SHUFFLE) -timeout=10m
 
 # These packages use a single goroutine, and the race detector would make them ten times slower.
 SEALEDVIEW := ./pkg/protocluster/internal/sealedview
-SEQUENTIAL = $(shell $(GO) list $(SEALEDVIEW)/... ./pkg/protocluster/internal/gossip ./pkg/protocluster/internal/rendezvous)
+SEQUENTIAL = $(shell $(GO) list $(SEALEDVIEW)/... ./pkg/protocluster/cluster/internal/gossip ./pkg/protocluster/cluster/identitylookup/internal/rendezvous)
 
 # By default a binary built with -race sleeps for a second before it exits. The tests wait for
 # their goroutines, so the delay finds nothing.

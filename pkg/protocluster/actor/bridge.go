@@ -4,8 +4,8 @@ import (
 	"context"
 	"time"
 
-	"github.com/protocluster/workshop/pkg/protocluster/internal/admission"
-	"github.com/protocluster/workshop/pkg/protocluster/internal/bridge"
+	"github.com/protocluster/workshop/pkg/protocluster/internal/base/admission"
+	"github.com/protocluster/workshop/pkg/protocluster/internal/base/bridge"
 )
 
 // Internal gives the other packages of this library access to operations that programs do

@@ -10,10 +10,10 @@ import (
 	"sync/atomic"
 	"time"
 
-	"github.com/protocluster/workshop/pkg/protocluster/internal/dispatch"
-	"github.com/protocluster/workshop/pkg/protocluster/internal/lifetime"
-	"github.com/protocluster/workshop/pkg/protocluster/internal/mpsc"
-	"github.com/protocluster/workshop/pkg/protocluster/internal/timers"
+	"github.com/protocluster/workshop/pkg/protocluster/actor/internal/dispatch"
+	"github.com/protocluster/workshop/pkg/protocluster/actor/internal/lifetime"
+	"github.com/protocluster/workshop/pkg/protocluster/internal/base/mpsc"
+	"github.com/protocluster/workshop/pkg/protocluster/internal/base/timers"
 )
 
 const (

@@ -6,7 +6,7 @@ import (
 	"fmt"
 	"time"
 
-	"github.com/protocluster/workshop/pkg/protocluster/internal/lifetime"
+	"github.com/protocluster/workshop/pkg/protocluster/actor/internal/lifetime"
 )
 
 // Errors that describe the outcome of a message. Test for them with [errors.Is].

@@ -4,7 +4,7 @@ import (
 	"slices"
 	"sync"
 
-	"github.com/protocluster/workshop/pkg/protocluster/internal/dispatch"
+	"github.com/protocluster/workshop/pkg/protocluster/actor/internal/dispatch"
 )
 
 // A DeadLetter is the event published for a message that could not be delivered. To

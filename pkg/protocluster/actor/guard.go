@@ -3,7 +3,7 @@ package actor
 import (
 	"fmt"
 
-	"github.com/protocluster/workshop/pkg/protocluster/internal/outputgate"
+	"github.com/protocluster/workshop/pkg/protocluster/actor/internal/outputgate"
 )
 
 // A Guard decides whether an actor may continue to run, typically by checking that its

@@ -3,7 +3,7 @@ package actor
 import (
 	"time"
 
-	"github.com/protocluster/workshop/pkg/protocluster/internal/timers"
+	"github.com/protocluster/workshop/pkg/protocluster/internal/base/timers"
 )
 
 // A Scheduler sends messages after a delay. It stops with its system.

@@ -6,8 +6,8 @@ import (
 	"fmt"
 	"time"
 
-	"github.com/protocluster/workshop/pkg/protocluster/internal/grains"
-	"github.com/protocluster/workshop/pkg/protocluster/internal/timers"
+	"github.com/protocluster/workshop/pkg/protocluster/internal/base/grains"
+	"github.com/protocluster/workshop/pkg/protocluster/internal/base/timers"
 )
 
 // Send sends a one-way message to an actor without blocking. A message that cannot be

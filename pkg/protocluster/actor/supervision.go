@@ -6,7 +6,7 @@ import (
 	"slices"
 	"time"
 
-	"github.com/protocluster/workshop/pkg/protocluster/internal/backoff"
+	"github.com/protocluster/workshop/pkg/protocluster/internal/base/backoff"
 )
 
 // A Directive is a supervisor's response to the failure of a child.

@@ -13,10 +13,10 @@ import (
 	"sync/atomic"
 	"time"
 
-	"github.com/protocluster/workshop/pkg/protocluster/internal/dispatch"
-	"github.com/protocluster/workshop/pkg/protocluster/internal/logs"
-	"github.com/protocluster/workshop/pkg/protocluster/internal/names"
-	"github.com/protocluster/workshop/pkg/protocluster/internal/timers"
+	"github.com/protocluster/workshop/pkg/protocluster/actor/internal/dispatch"
+	"github.com/protocluster/workshop/pkg/protocluster/actor/internal/names"
+	"github.com/protocluster/workshop/pkg/protocluster/internal/base/logs"
+	"github.com/protocluster/workshop/pkg/protocluster/internal/base/timers"
 )
 
 // A System is a set of actors that share a pool of workers. It is safe for concurrent

@@ -3,7 +3,7 @@ package actor
 import (
 	"context"
 
-	"github.com/protocluster/workshop/pkg/protocluster/internal/grains"
+	"github.com/protocluster/workshop/pkg/protocluster/internal/base/grains"
 )
 
 // messageWithValues wraps the message of a Context that has its own values. A field in Context would

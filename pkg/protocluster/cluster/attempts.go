@@ -8,8 +8,8 @@ import (
 	"time"
 
 	"github.com/protocluster/workshop/pkg/protocluster/actor"
-	"github.com/protocluster/workshop/pkg/protocluster/internal/backoff"
-	"github.com/protocluster/workshop/pkg/protocluster/internal/timers"
+	"github.com/protocluster/workshop/pkg/protocluster/internal/base/backoff"
+	"github.com/protocluster/workshop/pkg/protocluster/internal/base/timers"
 )
 
 const (

@@ -4,7 +4,7 @@ import (
 	"context"
 	"slices"
 
-	"github.com/protocluster/workshop/pkg/protocluster/internal/grains"
+	"github.com/protocluster/workshop/pkg/protocluster/internal/base/grains"
 )
 
 // A storedKind is the value of grains.StateKey in the Props of a kind with persistent state.

@@ -9,9 +9,9 @@ import (
 	"github.com/protocluster/workshop/pkg/protocluster/actor"
 	"github.com/protocluster/workshop/pkg/protocluster/cluster/internal/activation"
 	"github.com/protocluster/workshop/pkg/protocluster/cluster/internal/grpcstatus"
-	"github.com/protocluster/workshop/pkg/protocluster/internal/bridge"
-	"github.com/protocluster/workshop/pkg/protocluster/internal/grains"
-	"github.com/protocluster/workshop/pkg/protocluster/internal/timers"
+	"github.com/protocluster/workshop/pkg/protocluster/internal/base/bridge"
+	"github.com/protocluster/workshop/pkg/protocluster/internal/base/grains"
+	"github.com/protocluster/workshop/pkg/protocluster/internal/base/timers"
 )
 
 // Request sends message to the virtual actor id and returns its reply, which must be of

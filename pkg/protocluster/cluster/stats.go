@@ -3,7 +3,7 @@ package cluster
 import (
 	"time"
 
-	"github.com/protocluster/workshop/pkg/protocluster/internal/tally"
+	"github.com/protocluster/workshop/pkg/protocluster/internal/base/tally"
 )
 
 // Stats holds a node's counters, accumulated since it was created.

@@ -4,7 +4,7 @@ import (
 	"slices"
 	"time"
 
-	"github.com/protocluster/workshop/pkg/protocluster/internal/tally"
+	"github.com/protocluster/workshop/pkg/protocluster/internal/base/tally"
 )
 
 // maxPoints is the number of seconds shown in the charts.

@@ -19,7 +19,7 @@ import (
 	"time"
 
 	"github.com/protocluster/workshop/pkg/protocluster/integration/internal/checker"
-	"github.com/protocluster/workshop/pkg/protocluster/internal/background"
+	"github.com/protocluster/workshop/pkg/protocluster/internal/base/background"
 )
 
 // A process is the test's handle on a node. Its methods are safe for concurrent use,

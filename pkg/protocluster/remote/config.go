@@ -11,7 +11,7 @@ import (
 	"time"
 
 	"github.com/protocluster/workshop/pkg/protocluster/actor"
-	"github.com/protocluster/workshop/pkg/protocluster/internal/link"
+	"github.com/protocluster/workshop/pkg/protocluster/remote/internal/link"
 )
 
 // Config configures how a node communicates with other nodes. Zero fields select the

@@ -46,6 +46,6 @@
 // # Source layout
 //
 // Start with deliver.go and receive.go, followed by watch.go and remote.go. Connections
-// are managed by internal/link, and internal/wire encodes messages in the frames defined
+// are managed by remote/internal/link, and internal/wire encodes messages in the frames defined
 // by remote.proto.
 package remote

@@ -5,8 +5,8 @@ import (
 	"testing"
 
 	"github.com/protocluster/workshop/pkg/protocluster/actor"
-	"github.com/protocluster/workshop/pkg/protocluster/internal/link"
 	"github.com/protocluster/workshop/pkg/protocluster/internal/wire"
+	"github.com/protocluster/workshop/pkg/protocluster/remote/internal/link"
 )
 
 // FuzzReceive delivers arbitrary batches. Each message must arrive, be withdrawn or

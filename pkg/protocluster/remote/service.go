@@ -7,7 +7,7 @@ import (
 
 	"google.golang.org/grpc"
 
-	"github.com/protocluster/workshop/pkg/protocluster/internal/link"
+	"github.com/protocluster/workshop/pkg/protocluster/remote/internal/link"
 )
 
 // A Service is an additional gRPC service on a node's port. It has these fields:

@@ -4,8 +4,8 @@ import (
 	"unicode/utf8"
 
 	"github.com/protocluster/workshop/pkg/protocluster/actor"
-	"github.com/protocluster/workshop/pkg/protocluster/internal/link"
 	"github.com/protocluster/workshop/pkg/protocluster/internal/wire"
+	"github.com/protocluster/workshop/pkg/protocluster/remote/internal/link"
 )
 
 const maxWatchIDs = 64 << 10 // combined length of a watch's IDs, in bytes

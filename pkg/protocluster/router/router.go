@@ -7,7 +7,7 @@ import (
 	"slices"
 
 	"github.com/protocluster/workshop/pkg/protocluster/actor"
-	"github.com/protocluster/workshop/pkg/protocluster/internal/bridge"
+	"github.com/protocluster/workshop/pkg/protocluster/internal/base/bridge"
 )
 
 // A Routing selects the routees that receive a message. Each router has its own Routing

@@ -8,7 +8,7 @@ import (
 	"time"
 
 	"github.com/protocluster/workshop/internal/program"
-	"github.com/protocluster/workshop/pkg/protocluster/internal/bridge"
+	"github.com/protocluster/workshop/pkg/protocluster/internal/base/bridge"
 	"github.com/protocluster/workshop/pkg/protocluster/internal/inspect"
 )
 

@@ -7,8 +7,8 @@ import (
 	"log/slog"
 	"time"
 
-	"github.com/protocluster/workshop/pkg/protocluster/internal/background"
-	"github.com/protocluster/workshop/pkg/protocluster/internal/logs"
+	"github.com/protocluster/workshop/pkg/protocluster/internal/base/background"
+	"github.com/protocluster/workshop/pkg/protocluster/internal/base/logs"
 )
 
 // followInterval is how often Follow polls for new events.

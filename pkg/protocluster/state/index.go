@@ -9,7 +9,7 @@ import (
 	"slices"
 
 	"github.com/protocluster/workshop/pkg/protocluster/cluster"
-	"github.com/protocluster/workshop/pkg/protocluster/internal/grains"
+	"github.com/protocluster/workshop/pkg/protocluster/internal/base/grains"
 )
 
 // An Index finds the identities of a kind by their state, which has type T. Add it to the kind with

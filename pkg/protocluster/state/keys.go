@@ -10,7 +10,7 @@ import (
 	"sync"
 	"time"
 
-	"github.com/protocluster/workshop/pkg/protocluster/internal/bridge"
+	"github.com/protocluster/workshop/pkg/protocluster/internal/base/bridge"
 	"github.com/protocluster/workshop/pkg/protocluster/state/internal/prefetch"
 )
 

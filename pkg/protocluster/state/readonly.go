@@ -9,7 +9,7 @@ import (
 
 	"github.com/protocluster/workshop/internal/grainoptions"
 	"github.com/protocluster/workshop/pkg/protocluster/actor"
-	"github.com/protocluster/workshop/pkg/protocluster/internal/logs"
+	"github.com/protocluster/workshop/pkg/protocluster/internal/base/logs"
 )
 
 // ReadOnly declares that the current handler or continuation does not modify the state, so

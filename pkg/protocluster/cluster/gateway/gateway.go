@@ -11,7 +11,7 @@ import (
 
 	"github.com/protocluster/workshop/internal/grainoptions"
 	"github.com/protocluster/workshop/pkg/protocluster/cluster"
-	"github.com/protocluster/workshop/pkg/protocluster/internal/logs"
+	"github.com/protocluster/workshop/pkg/protocluster/internal/base/logs"
 )
 
 // An Option configures the services of [Register] and [NewHandler].

@@ -11,7 +11,7 @@ import (
 
 	"golang.org/x/sys/unix"
 
-	"github.com/protocluster/workshop/pkg/protocluster/internal/family"
+	"github.com/protocluster/workshop/pkg/protocluster/internal/membership/family"
 )
 
 // linkFile is the link's file descriptor in the child, the first after the standard

@@ -24,8 +24,8 @@ import (
 	"google.golang.org/grpc/credentials"
 
 	"github.com/protocluster/workshop/pkg/protocluster/cluster/parent"
-	"github.com/protocluster/workshop/pkg/protocluster/internal/family"
 	"github.com/protocluster/workshop/pkg/protocluster/internal/gen/seatpb"
+	"github.com/protocluster/workshop/pkg/protocluster/internal/membership/family"
 )
 
 // These environment variables make the test binary run under a parent. They select the

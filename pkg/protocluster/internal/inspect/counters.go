@@ -8,7 +8,7 @@ import (
 	"time"
 
 	"github.com/protocluster/workshop/pkg/protocluster/actor"
-	"github.com/protocluster/workshop/pkg/protocluster/internal/tally"
+	"github.com/protocluster/workshop/pkg/protocluster/internal/base/tally"
 )
 
 // Counters holds the counts behind cluster.Stats. The zero value is ready to use.

@@ -11,7 +11,7 @@ import (
 	"sync/atomic"
 	"time"
 
-	"github.com/protocluster/workshop/pkg/protocluster/internal/tally"
+	"github.com/protocluster/workshop/pkg/protocluster/internal/base/tally"
 )
 
 // Holder is embedded in cluster.Cluster so that [Of] can find the cluster's [Node].

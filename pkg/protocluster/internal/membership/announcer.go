@@ -5,7 +5,7 @@ import (
 	"encoding/json"
 	"time"
 
-	"github.com/protocluster/workshop/pkg/protocluster/internal/backoff"
+	"github.com/protocluster/workshop/pkg/protocluster/internal/base/backoff"
 	"github.com/protocluster/workshop/pkg/protocluster/internal/sealedview"
 )
 

@@ -1,7 +1,7 @@
 package membership
 
 import (
-	"github.com/protocluster/workshop/pkg/protocluster/internal/family"
+	"github.com/protocluster/workshop/pkg/protocluster/internal/membership/family"
 	"github.com/protocluster/workshop/pkg/protocluster/internal/sealedview"
 )
 

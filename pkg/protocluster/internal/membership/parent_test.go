@@ -11,9 +11,9 @@ import (
 	"google.golang.org/grpc/codes"
 	"google.golang.org/grpc/status"
 
-	"github.com/protocluster/workshop/pkg/protocluster/internal/family"
 	"github.com/protocluster/workshop/pkg/protocluster/internal/gen/seatpb"
 	"github.com/protocluster/workshop/pkg/protocluster/internal/membership"
+	"github.com/protocluster/workshop/pkg/protocluster/internal/membership/family"
 )
 
 // withParent gives a node a parent process whose secret is derived from name.

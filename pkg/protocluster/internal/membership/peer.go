@@ -12,9 +12,9 @@ import (
 	"google.golang.org/grpc/status"
 	"google.golang.org/protobuf/proto"
 
-	"github.com/protocluster/workshop/pkg/protocluster/internal/backoff"
+	"github.com/protocluster/workshop/pkg/protocluster/internal/base/backoff"
 	"github.com/protocluster/workshop/pkg/protocluster/internal/gen/seatpb"
-	"github.com/protocluster/workshop/pkg/protocluster/internal/refusal"
+	"github.com/protocluster/workshop/pkg/protocluster/internal/wire"
 )
 
 const (
@@ -66,7 +66,7 @@ func (n *peer) run(ctx context.Context) {
 			attempt = 0
 			n.reached(n.address)
 		}
-		if heard && !refusal.Lasting(err) {
+		if heard && !wire.LastingRefusal(err) {
 			n.refused = ""
 		}
 		if !errors.Is(err, errIdle) && !errors.Is(err, errUsed) && !n.pause(ctx, n.pauseAfter(attempt, err)) {
@@ -112,7 +112,7 @@ func (n *peer) pause(ctx context.Context, d time.Duration) bool {
 func (n *peer) pauseAfter(attempt int, err error) time.Duration {
 	most := backoff.Delay(attempt+1, minBackoff, maxBackoff)
 	switch {
-	case refusal.Lasting(err):
+	case wire.LastingRefusal(err):
 		most = refusedFor
 		why := status.Convert(err).Message()
 		n.obstacle.Store(&obstacle{n.address, why}) // store it every time, since reached may have cleared it

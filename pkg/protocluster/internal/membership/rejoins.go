@@ -3,7 +3,7 @@ package membership
 import (
 	"time"
 
-	"github.com/protocluster/workshop/pkg/protocluster/internal/backoff"
+	"github.com/protocluster/workshop/pkg/protocluster/internal/base/backoff"
 )
 
 const (

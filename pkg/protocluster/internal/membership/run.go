@@ -5,7 +5,7 @@ import (
 	"errors"
 	"time"
 
-	"github.com/protocluster/workshop/pkg/protocluster/internal/background"
+	"github.com/protocluster/workshop/pkg/protocluster/internal/base/background"
 	"github.com/protocluster/workshop/pkg/protocluster/internal/sealedview"
 )
 

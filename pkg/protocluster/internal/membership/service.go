@@ -14,8 +14,8 @@ import (
 	"google.golang.org/grpc/status"
 	"google.golang.org/protobuf/proto"
 
-	"github.com/protocluster/workshop/pkg/protocluster/internal/family"
 	"github.com/protocluster/workshop/pkg/protocluster/internal/gen/seatpb"
+	"github.com/protocluster/workshop/pkg/protocluster/internal/membership/family"
 )
 
 const (

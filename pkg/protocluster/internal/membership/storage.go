@@ -8,8 +8,8 @@ import (
 	"sync"
 	"time"
 
-	"github.com/protocluster/workshop/pkg/protocluster/internal/background"
-	"github.com/protocluster/workshop/pkg/protocluster/internal/latest"
+	"github.com/protocluster/workshop/pkg/protocluster/internal/base/background"
+	"github.com/protocluster/workshop/pkg/protocluster/internal/base/latest"
 	"github.com/protocluster/workshop/pkg/protocluster/internal/sealedview"
 )
 

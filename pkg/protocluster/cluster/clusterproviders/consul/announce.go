@@ -8,8 +8,8 @@ import (
 
 	"github.com/hashicorp/consul/api"
 
-	"github.com/protocluster/workshop/pkg/protocluster/internal/background"
-	"github.com/protocluster/workshop/pkg/protocluster/internal/keepalive"
+	"github.com/protocluster/workshop/pkg/protocluster/internal/base/background"
+	"github.com/protocluster/workshop/pkg/protocluster/internal/membership/keepalive"
 )
 
 // lockDelay is how long Consul blocks a key from being reacquired after its session ends.

@@ -9,7 +9,7 @@ import (
 	"go.etcd.io/etcd/api/v3/v3rpc/rpctypes"
 	clientv3 "go.etcd.io/etcd/client/v3"
 
-	"github.com/protocluster/workshop/pkg/protocluster/internal/keepalive"
+	"github.com/protocluster/workshop/pkg/protocluster/internal/membership/keepalive"
 )
 
 // ttl is the TTL of a join request's lease.

@@ -8,7 +8,7 @@ import (
 
 	"github.com/protocluster/workshop/pkg/protocluster/cluster"
 	"github.com/protocluster/workshop/pkg/protocluster/cluster/clusterproviders/internal/viewstore"
-	"github.com/protocluster/workshop/pkg/protocluster/internal/keepalive"
+	"github.com/protocluster/workshop/pkg/protocluster/internal/membership/keepalive"
 	"github.com/protocluster/workshop/pkg/protocluster/remote"
 )
 

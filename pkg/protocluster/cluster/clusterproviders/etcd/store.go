@@ -13,7 +13,7 @@ import (
 
 	"github.com/protocluster/workshop/pkg/protocluster/cluster"
 	"github.com/protocluster/workshop/pkg/protocluster/cluster/clusterproviders/internal/viewstore"
-	"github.com/protocluster/workshop/pkg/protocluster/internal/keepalive"
+	"github.com/protocluster/workshop/pkg/protocluster/internal/membership/keepalive"
 )
 
 const (

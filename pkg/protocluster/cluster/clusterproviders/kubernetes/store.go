@@ -6,7 +6,7 @@ import (
 	"sync"
 
 	"github.com/protocluster/workshop/pkg/protocluster/cluster"
-	"github.com/protocluster/workshop/pkg/protocluster/internal/keepalive"
+	"github.com/protocluster/workshop/pkg/protocluster/internal/membership/keepalive"
 )
 
 const (

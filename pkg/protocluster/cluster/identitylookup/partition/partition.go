@@ -4,7 +4,7 @@ import (
 	"github.com/protocluster/workshop/pkg/protocluster/cluster"
 	"github.com/protocluster/workshop/pkg/protocluster/cluster/identitylookup/disthash"
 	"github.com/protocluster/workshop/pkg/protocluster/cluster/identitylookup/internal/placement"
-	"github.com/protocluster/workshop/pkg/protocluster/internal/memo"
+	"github.com/protocluster/workshop/pkg/protocluster/cluster/internal/memo"
 )
 
 // Lookup is a [cluster.IdentityLookup] that places identities by rendezvous hashing and

@@ -8,7 +8,7 @@ import (
 	"unicode/utf8"
 
 	"github.com/protocluster/workshop/pkg/protocluster/actor"
-	"github.com/protocluster/workshop/pkg/protocluster/internal/grains"
+	"github.com/protocluster/workshop/pkg/protocluster/internal/base/grains"
 )
 
 // A Kind is a type of virtual actor, together with its state on this node. Its exported

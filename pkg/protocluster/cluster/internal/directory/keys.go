@@ -11,8 +11,8 @@ import (
 
 	"github.com/protocluster/workshop/pkg/protocluster/actor"
 	"github.com/protocluster/workshop/pkg/protocluster/cluster/internal/roster"
-	"github.com/protocluster/workshop/pkg/protocluster/internal/grains"
-	"github.com/protocluster/workshop/pkg/protocluster/internal/logs"
+	"github.com/protocluster/workshop/pkg/protocluster/internal/base/grains"
+	"github.com/protocluster/workshop/pkg/protocluster/internal/base/logs"
 )
 
 // A kind that deduplicates requests stores each reply under the request's idempotency key,

@@ -10,11 +10,11 @@ import (
 
 	"github.com/protocluster/workshop/pkg/protocluster/actor"
 	"github.com/protocluster/workshop/pkg/protocluster/cluster/internal/activation"
+	"github.com/protocluster/workshop/pkg/protocluster/cluster/internal/memo"
 	"github.com/protocluster/workshop/pkg/protocluster/cluster/internal/roster"
-	"github.com/protocluster/workshop/pkg/protocluster/internal/family"
+	"github.com/protocluster/workshop/pkg/protocluster/internal/base/mpsc"
 	"github.com/protocluster/workshop/pkg/protocluster/internal/membership"
-	"github.com/protocluster/workshop/pkg/protocluster/internal/memo"
-	"github.com/protocluster/workshop/pkg/protocluster/internal/mpsc"
+	"github.com/protocluster/workshop/pkg/protocluster/internal/membership/family"
 	"github.com/protocluster/workshop/pkg/protocluster/internal/sealedview"
 	"github.com/protocluster/workshop/pkg/protocluster/remote"
 )

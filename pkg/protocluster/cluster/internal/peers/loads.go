@@ -8,10 +8,10 @@ import (
 	"time"
 
 	"github.com/protocluster/workshop/pkg/protocluster/actor"
+	"github.com/protocluster/workshop/pkg/protocluster/cluster/internal/gossip"
 	"github.com/protocluster/workshop/pkg/protocluster/cluster/internal/roster"
-	"github.com/protocluster/workshop/pkg/protocluster/internal/background"
+	"github.com/protocluster/workshop/pkg/protocluster/internal/base/background"
 	"github.com/protocluster/workshop/pkg/protocluster/internal/gen/clusterpb"
-	"github.com/protocluster/workshop/pkg/protocluster/internal/gossip"
 )
 
 // Loads spreads each member's load to all nodes.

@@ -6,8 +6,8 @@ import (
 	"github.com/stretchr/testify/assert"
 
 	"github.com/protocluster/workshop/pkg/protocluster/cluster/internal/roster"
+	"github.com/protocluster/workshop/pkg/protocluster/internal/base/latest"
 	"github.com/protocluster/workshop/pkg/protocluster/internal/gen/clusterpb"
-	"github.com/protocluster/workshop/pkg/protocluster/internal/latest"
 )
 
 func TestDepartures_CountOnlyFromTheMember(t *testing.T) {

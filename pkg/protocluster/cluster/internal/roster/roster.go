@@ -11,7 +11,7 @@ import (
 	"sync"
 
 	"github.com/protocluster/workshop/pkg/protocluster/actor"
-	"github.com/protocluster/workshop/pkg/protocluster/internal/latest"
+	"github.com/protocluster/workshop/pkg/protocluster/internal/base/latest"
 	"github.com/protocluster/workshop/pkg/protocluster/internal/sealedview"
 )
 

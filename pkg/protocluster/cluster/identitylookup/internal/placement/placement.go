@@ -7,7 +7,7 @@ package placement
 
 import (
 	"github.com/protocluster/workshop/pkg/protocluster/cluster"
-	"github.com/protocluster/workshop/pkg/protocluster/internal/rendezvous"
+	"github.com/protocluster/workshop/pkg/protocluster/cluster/identitylookup/internal/rendezvous"
 )
 
 // A Placement maps identities to their owners in one view. It is immutable.

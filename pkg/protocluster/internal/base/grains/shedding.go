@@ -1,0 +1,29 @@
+package grains
+
+import (
+	"time"
+
+	"github.com/protocluster/workshop/pkg/protocluster/internal/base/admission"
+)
+
+// Shedding is the overload policy of a kind's mailboxes. Passing a *Shedding to
+// actor.WithValue, with any key, enables it. Its functions are called concurrently.
+type Shedding struct {
+	Deadlines bool // reject requests that cannot be answered before their deadline
+	MaxBytes  int  // limit on the total size of the queued one-way messages
+
+	Store *admission.Store // nil unless the kind has state
+	Timed time.Time        // if not zero, the wait of each message is measured, relative to this time
+
+	Tick    func(message any) bool   // reports whether a message is the library's own work, which is never dropped
+	Size    func(message any) int    // estimates the memory that a message holds
+	Waiting func(wait time.Duration) // reports the expected wait in a mailbox with a backlog
+	Shed    func()                   // reports a rejected message
+}
+
+// A Stored is the value of [StateKey].
+type Stored interface {
+	// Store returns a comparable value that is the same for all kinds that use the same store, and the
+	// timeout of its calls.
+	Store() (key any, timeout time.Duration)
+}

@@ -1,0 +1,102 @@
+package link
+
+import (
+	"context"
+	"time"
+
+	"google.golang.org/grpc"
+	"google.golang.org/grpc/codes"
+	"google.golang.org/grpc/status"
+
+	"github.com/protocluster/workshop/pkg/protocluster/internal/gen/remotepb"
+	"github.com/protocluster/workshop/pkg/protocluster/internal/wire"
+)
+
+const (
+	version         = 2 // the version of the protocol in remote.proto
+	streamWindow    = 1 << 20
+	connWindow      = 4 << 20
+	smallConnBuffer = 4 << 10 // read and write buffer size for low-traffic connections; gRPC's default is 32 KiB
+)
+
+// Dial returns a dedicated connection to address, tuned for small messages. The first
+// call establishes the connection, and fails if it cannot.
+func (e *Endpoint) Dial(address string) (*grpc.ClientConn, error) {
+	return e.dialer.dial(address, grpc.WithReadBufferSize(smallConnBuffer), grpc.WithWriteBufferSize(smallConnBuffer),
+		grpc.WithDefaultCallOptions(grpc.MaxCallRecvMsgSize(e.config.MaxMessageBytes+wire.BatchBytes)))
+}
+
+// connect dials the link's address and serves a session until it ends. It returns the
+// reason that the session ended or could not be established.
+func (l *Link) connect(ctx context.Context) error {
+	c := l.e.config
+	conn, err := l.e.dialer.dial(l.address, grpc.WithDefaultCallOptions(grpc.MaxCallRecvMsgSize(c.MaxMessageBytes+wire.BatchBytes),
+		grpc.ForceCodecV2(newCodec(&l.e.buffers)), grpc.MaxRetryRPCBufferSize(0))) // buffer nothing for retries
+	if err != nil {
+		return err
+	}
+	defer func() { _ = conn.Close() }()
+	ctx, cancel := context.WithCancel(ctx)
+	defer cancel()
+	late := time.AfterFunc(c.DeadAfter, cancel)
+	slow := time.AfterFunc(slowDial, func() { l.e.prober.raise(l.address, false) })
+	s, streams, err := l.handshake(ctx, remotepb.NewRemoteClient(conn))
+	slow.Stop()
+	if !late.Stop() {
+		return status.Errorf(codes.DeadlineExceeded, "no response from %s within %v", l.address, c.DeadAfter)
+	}
+	if err != nil && !wire.LastingRefusal(err) {
+		l.e.prober.raise(l.address, false)
+	}
+	if err == nil {
+		err = l.up(s)
+	}
+	if err != nil {
+		return err
+	}
+	l.e.table.remember(s)
+	s.serveControl(streams[0])
+	for i, st := range streams[1:] {
+		s.serveLane(st, i)
+	}
+	<-s.done
+	cancel()
+	s.end()
+	return s.err
+}
+
+// handshake opens a session's streams, starting with the control stream.
+func (l *Link) handshake(ctx context.Context, client remotepb.RemoteClient) (*session, []stream, error) {
+	e := l.e
+	hello := &remotepb.Hello{Version: version, Cluster: e.config.Cluster, System: e.config.System, Address: e.node.Address(),
+		Lanes: uint32(len(l.lanes)), MaxMessageBytes: uint64(e.config.MaxMessageBytes),
+		SilenceTimeout: uint64(e.config.DeadAfter)}
+	if e.config.Client {
+		hello.Address = ""
+	}
+	control, err := client.Connect(ctx)
+	if err != nil {
+		return nil, nil, err
+	}
+	_ = control.Send(&remotepb.Frame{Hello: hello}) // Recv reports any error
+	f, err := control.Recv()
+	if err != nil {
+		return nil, nil, err
+	}
+	if f.Welcome == nil {
+		return nil, nil, status.Errorf(codes.FailedPrecondition, "%s did not answer Hello with Welcome", l.address)
+	}
+	p := Peer{Address: l.address, System: f.Welcome.System, limit: int(min(f.Welcome.MaxMessageBytes, MaxMessageBytes)),
+		silenceTimeout: time.Duration(f.Welcome.SilenceTimeout)}
+	streams := []stream{control}
+	for i := range l.lanes {
+		st, err := client.Connect(ctx)
+		if err != nil {
+			return nil, nil, err
+		}
+		// the lane's reader reports any error
+		_ = st.Send(&remotepb.Frame{Join: &remotepb.Join{Session: f.Welcome.Session, Lane: uint32(i)}})
+		streams = append(streams, st)
+	}
+	return newSession(e, p, l, len(streams)), streams, e.table.alive(p.System)
+}

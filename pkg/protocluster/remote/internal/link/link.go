@@ -1,0 +1,316 @@
+package link
+
+import (
+	"context"
+	"fmt"
+	"hash/maphash"
+	"maps"
+	"strings"
+	"sync"
+	"sync/atomic"
+	"time"
+
+	"google.golang.org/grpc/status"
+
+	"github.com/protocluster/workshop/pkg/protocluster/actor"
+	"github.com/protocluster/workshop/pkg/protocluster/internal/base/backoff"
+	"github.com/protocluster/workshop/pkg/protocluster/internal/base/grains"
+	"github.com/protocluster/workshop/pkg/protocluster/internal/gen/remotepb"
+	"github.com/protocluster/workshop/pkg/protocluster/internal/wire"
+)
+
+const (
+	minBackoff = 50 * time.Millisecond
+	maxBackoff = time.Second
+	smallReply = 4 << 10 // bytes
+)
+
+// state is a link's connection state. A link starts as connecting, or as idle if the peer
+// is a client. The closed state is final.
+type state uint8
+
+const (
+	idle       state = iota // waiting for the client to connect
+	connecting              // dialing
+	up                      // has a session
+	backingOff              // backing off before the next dial
+	closed                  // rejects messages until the link is removed
+)
+
+// A Link queues and sends the messages for one address.
+type Link struct {
+	e       *Endpoint
+	address string
+	passive bool // the peer is a client, so this node never dials
+	lanes   []*lane
+	queued  atomic.Int64  // total bytes in all lanes
+	kick    chan struct{} // cuts the backoff short
+	gone    chan struct{} // closed when the link closes
+
+	mu      sync.Mutex
+	state   state
+	session *session      // non-nil while up
+	system  string        // the peer's id when the link was last up
+	attempt int           // connection attempts since the link was last stable
+	heard   time.Duration // when the peer was last heard from; initially the creation time
+	retry   time.Duration // when the backoff ends or, if closed, when the link may be removed
+	err     error         // why the link is not up
+	watches map[Watch]bool
+}
+
+func newLink(e *Endpoint, address string, passive bool, lanes int) *Link {
+	l := &Link{e: e, address: address, passive: passive, heard: e.read(), watches: map[Watch]bool{},
+		kick: make(chan struct{}, 1), gone: make(chan struct{})}
+	for range lanes {
+		l.lanes = append(l.lanes, &lane{link: l, wake: make(chan struct{}, 1), turn: make(chan struct{}, 1)})
+	}
+	return l
+}
+
+// newReplies returns a link that sends replies back over s. It is always up, and closes
+// when s ends.
+func newReplies(s *session, lanes int) *Link {
+	l := newLink(s.e, s.Address, true, lanes)
+	l.state, l.session, l.system = up, s, s.System
+	return l
+}
+
+// Push encodes message into p and queues it without blocking. All messages to an actor
+// use the same lane, which preserves their order. Replies are unordered, so small ones
+// share lane 0 to form larger batches.
+func (l *Link) Push(p *wire.Parcel, message any) error {
+	e := l.e
+	buf := e.parcels.Get().(*[]byte)
+	defer e.parcels.Put(buf)
+	p.Lend = e.lend
+	if err := p.Pack(e.config.Types, buf, message, e.config.MaxMessageBytes); err != nil {
+		return err
+	}
+	lane := uint64(0)
+	if !p.Reply || p.Size() > smallReply {
+		lane = maphash.String(e.seed, strings.TrimPrefix(p.Target, grains.Direct)) % uint64(len(l.lanes))
+	}
+	err := l.lanes[lane].push(p)
+	if spare := p.Spare(); spare != nil {
+		e.buffers.Put(spare)
+	}
+	return err
+}
+
+// run connects and reconnects until the link is closed.
+func (l *Link) run(ctx context.Context) {
+	for l.startDial() {
+		err := l.connect(ctx)
+		wait, final := l.down(err)
+		if final != nil {
+			if wire.LastingRefusal(err) {
+				l.e.notices.warn("peer rejected this node", l.address, cause{text: reason(err)})
+			}
+			l.close(final, maxBackoff)
+			return
+		}
+		timer := time.NewTimer(wait)
+		select {
+		case <-timer.C:
+		case <-l.kick:
+		case <-l.gone:
+		case <-l.e.leaving:
+			l.close(l.e.stopping(), 0)
+		}
+		timer.Stop()
+	}
+}
+
+// startDial starts a connection attempt. It returns false if the link is closed.
+func (l *Link) startDial() bool {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	if l.state == closed {
+		return false
+	}
+	l.state, l.attempt = connecting, l.attempt+1
+	return true
+}
+
+// up makes s the link's session, unless the link is closed. It resends the link's watches
+// or, if the peer has restarted, reports the watched actors as terminated.
+func (l *Link) up(s *session) error {
+	l.mu.Lock()
+	if l.state == closed {
+		defer l.mu.Unlock()
+		return l.err
+	}
+	watches, restarted := maps.Clone(l.watches), l.system != "" && l.system != s.System
+	if restarted {
+		clear(l.watches)
+	}
+	l.state, l.session, l.system, l.err = up, s, s.System, nil
+	l.mu.Unlock()
+	for w := range watches {
+		if restarted {
+			l.e.node.Terminated(l.address, w, wire.Fault(actor.ErrStopped, "%s was restarted", l.address))
+		} else {
+			s.signal(remotepb.Signal_WATCH, w.Watched, w.Watcher, nil)
+		}
+	}
+	return nil
+}
+
+// down records that a session ended or could not be established. It returns the backoff
+// before the next attempt, or the reason to give up.
+func (l *Link) down(err error) (wait time.Duration, final error) {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	if l.state == closed {
+		return 0, l.err
+	}
+	if s := l.session; s != nil {
+		began, heard, now := l.heard, time.Duration(s.heard.Load()), l.e.read()
+		if now-heard <= l.e.config.DeadAfter/2 { // the peer was alive but idle
+			heard = now
+		}
+		if heard-began > maxBackoff {
+			l.attempt = 0
+		}
+		l.session, l.heard = nil, heard
+	} else if wire.LastingRefusal(err) {
+		return 0, wire.Fault(wire.ErrUnreachable, "%s rejected this node: %s", l.address, explain(err))
+	}
+	left := l.e.config.DeadAfter - (l.e.read() - l.heard)
+	if left <= 0 && !l.passive {
+		after := "" // no attempts were made if the peer fell silent
+		if l.attempt > 0 {
+			after = fmt.Sprintf(" after %d attempts", l.attempt)
+		}
+		return 0, wire.Fault(wire.ErrUnreachable, "gave up on %s%s: %s", l.address, after, strings.TrimPrefix(Explain(err), "remote: "))
+	}
+	wait = min(left, backoff.Half(backoff.Delay(l.attempt+1, minBackoff, maxBackoff)))
+	if l.state, l.err, l.retry = backingOff, err, l.e.read()+wait; l.passive {
+		l.state = idle
+	}
+	return wait, nil
+}
+
+// reason returns err's message without gRPC's prefix.
+func reason(err error) string { return status.Convert(err).Message() }
+
+// close closes the link permanently, rejecting its queued messages and terminating its
+// watches. New messages to the address are rejected for the duration hold.
+func (l *Link) close(err error, hold time.Duration) {
+	l.mu.Lock()
+	if l.state == closed {
+		l.mu.Unlock()
+		return
+	}
+	s, watches := l.session, l.watches
+	l.state, l.session, l.watches, l.err, l.retry = closed, nil, nil, err, l.e.read()+hold
+	l.mu.Unlock()
+	close(l.gone)
+	for _, lane := range l.lanes {
+		for _, b := range lane.close(err) {
+			l.refuse(b, err)
+		}
+	}
+	if s != nil {
+		s.fail(err)
+	}
+	for w := range watches {
+		l.e.node.Terminated(l.address, w, err)
+	}
+}
+
+// expire closes a link whose client has been disconnected for too long, and reports whether
+// the link may be removed.
+func (l *Link) expire() bool {
+	now := l.e.read()
+	l.mu.Lock()
+	state, silent, held := l.state, now-l.heard > l.e.config.DeadAfter, now < l.retry
+	l.mu.Unlock()
+	if state == idle && silent {
+		l.close(wire.Fault(wire.ErrUnreachable, "client %s did not reconnect within %v", l.address, l.e.config.DeadAfter), 0)
+		return true
+	}
+	return state == closed && !held
+}
+
+// over reports whether the link is closed.
+func (l *Link) over() bool {
+	select {
+	case <-l.gone:
+		return true
+	default:
+		return false
+	}
+}
+
+// peer returns the link's session, if any, and the ID of the node it was last connected
+// to.
+func (l *Link) peer() (*session, string) {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	return l.session, l.system
+}
+
+// refuse reports err to the senders of the messages in b.
+func (l *Link) refuse(b *wire.Batch, err error) {
+	for _, m := range b.Refuse(l.e.config.Types, err) {
+		l.e.node.Undelivered(l.address, m, err)
+	}
+}
+
+// Watch records that a local actor watches one of the peer's actors, and notifies the
+// peer.
+func (l *Link) Watch(w Watch) error {
+	l.mu.Lock()
+	s, err, over := l.session, l.err, l.state == closed
+	if !over {
+		l.watches[w] = true
+	}
+	l.mu.Unlock()
+	switch {
+	case over:
+		return err
+	case s != nil:
+		s.signal(remotepb.Signal_WATCH, w.Watched, w.Watcher, nil)
+	}
+	return nil
+}
+
+// unwatch removes a watch and reports whether it existed.
+func (l *Link) unwatch(w Watch) bool {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	watched := l.watches[w]
+	delete(l.watches, w)
+	return watched
+}
+
+// GiveUp notifies the peer, if it is connected, that a local caller has stopped waiting.
+func (l *Link) GiveUp(requester string) {
+	if s, _ := l.peer(); s != nil {
+		s.control.push(&remotepb.Signal{Kind: remotepb.Signal_GAVE_UP, From: requester})
+	}
+}
+
+// Explain returns the reason that messages are not being sent. It implements actor.Route.
+func (l *Link) Explain() error {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	doing := ""
+	switch l.state {
+	case idle:
+		doing = "is a client that has not reconnected"
+	case connecting:
+		doing = fmt.Sprintf("is being dialed, attempt %d", l.attempt)
+	case up:
+		doing = fmt.Sprintf("is connected but slow: %d bytes are queued", l.queued.Load())
+	case backingOff:
+		doing = fmt.Sprintf("will be dialed again in %v, attempt %d", (l.retry - l.e.read()).Round(time.Millisecond), l.attempt+1)
+	case closed:
+		return l.err
+	}
+	if l.err != nil {
+		doing += "; last error: " + explain(l.err).String()
+	}
+	return wire.Fault(wire.ErrUnreachable, "%s %s", l.address, doing)
+}
