@@ -155,7 +155,10 @@ var layers = []layer{
 	{pkg: "integration"},
 	{pkg: "integration/internal/checker", modules: []string{"golang.org/x/sys/"}},
 	{pkg: "integration/internal/faultnet", ours: []string{"remote"}},
-	{pkg: "testkit", ours: []string{"actor", "remote", "cluster/", "internal/", "state", "state/memory"}, modules: []string{protobuf, grpc, shared + "trace", shared + "grainoptions"}},
+	{
+		pkg: "testkit/", ours: []string{"actor", "remote", "cluster/", "internal/", "state", "state/memory", "testkit/internal/"},
+		modules: []string{protobuf, grpc, shared + "trace", shared + "grainoptions"},
+	},
 }
 
 // part returns the packages that every part of a node may import, and more.

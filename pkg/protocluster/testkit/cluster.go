@@ -17,10 +17,8 @@ import (
 	"github.com/protocluster/workshop/pkg/protocluster/cluster/clusterproviders/test"
 	"github.com/protocluster/workshop/pkg/protocluster/cluster/identitylookup/disthash"
 	"github.com/protocluster/workshop/pkg/protocluster/remote"
+	"github.com/protocluster/workshop/pkg/protocluster/testkit/internal/rig"
 )
-
-// settleTime is how long, in virtual time, a cluster may take to converge.
-const settleTime = time.Minute
 
 // A Cluster is a group of nodes in one synctest bubble. The nodes communicate over a
 // [Network] and an in-memory membership agent, both of which the test can disrupt. Nodes
@@ -46,6 +44,7 @@ type Node struct {
 	number int
 	gone   bool
 	life   *lifeline
+	rig    *rig.Node
 }
 
 // A ClusterOption configures a [Cluster].
@@ -57,9 +56,9 @@ type clusterConfig struct {
 	lookup cluster.IdentityLookup
 	adapt  []func(node int, c *cluster.Config) *cluster.Config
 	logger *slog.Logger
-	log    func(text string)                                // nil means the test's log
-	hook   func(n *Node, c *cluster.Config) *cluster.Config // lets Explore instrument each node; may be nil
-	shared bool                                             // don't copy messages between actors on one node
+	log    func(text string)                                    // nil means the test's log
+	hook   func(n *rig.Node, c *cluster.Config) *cluster.Config // lets Explore instrument each node; may be nil
+	shared bool                                                 // don't copy messages between actors on one node
 }
 
 // WithKinds registers kinds on every member.
@@ -142,7 +141,7 @@ func (c *Cluster) AddClient(opts ...cluster.Option) *Node {
 func (c *Cluster) start(begin func(*cluster.Cluster, context.Context) error, opts []cluster.Option) *Node {
 	c.t.Helper()
 	n := c.New(opts...)
-	ctx, cancel := context.WithTimeout(c.t.Context(), settleTime)
+	ctx, cancel := context.WithTimeout(c.t.Context(), rig.SettleTime)
 	defer cancel()
 	if err := begin(n.Cluster, ctx); err != nil {
 		c.t.Fatalf("starting node %d: %v", len(c.nodes)-1, err)
@@ -163,7 +162,7 @@ func (c *Cluster) Restart(i int, opts ...cluster.Option) *Node {
 	c.t.Helper()
 	c.Network.Restart(c.nodes[i].host)
 	c.nodes[i] = c.node(i, opts)
-	ctx, cancel := context.WithTimeout(c.t.Context(), settleTime)
+	ctx, cancel := context.WithTimeout(c.t.Context(), rig.SettleTime)
 	defer cancel()
 	if err := c.nodes[i].Join(ctx); err != nil {
 		c.t.Fatalf("restarting node %d: %v", i, err)
@@ -175,20 +174,23 @@ func (c *Cluster) node(i int, opts []cluster.Option) *Node {
 	host := fmt.Sprintf("10.0.0.%d", i+1)
 	provider := test.NewTestProvider(c.Agent, test.WithTTL(c.config.ttl))
 	config := cluster.Configure("testkit", provider, c.config.lookup,
-		remote.Configure(host, nodePort, remote.WithNetwork(c.Network.Host(host))), cluster.WithKinds(c.config.kinds...)).With(opts...)
+		remote.Configure(host, rig.Port, remote.WithNetwork(c.Network.Host(host))), cluster.WithKinds(c.config.kinds...)).With(opts...)
 	for _, adapt := range c.config.adapt {
 		config = adapt(i, config)
 	}
 	system := actor.NewSystem(actor.WithLogger(c.config.logger))
 	n := &Node{host: host, id: system.ID(), number: i, life: new(lifeline)}
+	n.rig = &rig.Node{Number: i, Killed: &n.life.killed,
+		Kill: func() { c.end(n, c.Network.Kill) }, Isolate: func() { c.Network.Isolate(host) }}
 	config = n.life.attach(config)
 	if c.config.hook != nil {
-		config = c.config.hook(n, config)
+		config = c.config.hook(n.rig, config)
 	}
 	if !c.config.shared {
 		config = copying(config, c.log)
 	}
 	n.Cluster = cluster.New(system, config)
+	n.rig.Cluster = n.Cluster
 	return n
 }
 
@@ -205,7 +207,7 @@ func (c *Cluster) log(text string) {
 // minute.
 func (c *Cluster) Leave(i int) {
 	c.t.Helper()
-	ctx, cancel := context.WithTimeout(c.t.Context(), settleTime)
+	ctx, cancel := context.WithTimeout(c.t.Context(), rig.SettleTime)
 	defer cancel()
 	if err := c.nodes[i].Leave(ctx); err != nil {
 		c.t.Errorf("node %d failed to leave: %v", i, err)
@@ -259,7 +261,7 @@ func (c *Cluster) Heal(i, j int) { c.Network.Heal(c.nodes[i].host, c.nodes[j].ho
 // AwaitMembers waits until every running node sees exactly n members, all of them up.
 func (c *Cluster) AwaitMembers(n int) {
 	c.t.Helper()
-	ctx, cancel := context.WithTimeout(c.t.Context(), settleTime)
+	ctx, cancel := context.WithTimeout(c.t.Context(), rig.SettleTime)
 	defer cancel()
 	idle := func(node *Node) bool { return errors.Is(node.Ready(), cluster.ErrNotJoined) }
 	if slices.ContainsFunc(c.Nodes(), idle) {
@@ -277,20 +279,10 @@ func (c *Cluster) AwaitMembers(n int) {
 		if i > 0 && idle(node) {
 			continue // the other nodes already see n members without this one
 		}
-		if !sees(ctx, node, n) {
+		if !rig.Sees(ctx, node.Cluster, n) {
 			c.t.Fatalf("node %d sees %v, want %d members that are up", slices.Index(c.nodes, node), node.View().Members, n)
 		}
 	}
-}
-
-func sees(ctx context.Context, node *Node, n int) bool {
-	down := func(m cluster.Member) bool { return m.Status != cluster.Up }
-	for view := range node.Views(ctx) {
-		if len(view.Members) == n && !slices.ContainsFunc(view.Members, down) {
-			return true
-		}
-	}
-	return false
 }
 
 // NodeOf returns the number of the node that hosts id, according to the given node. It
@@ -316,7 +308,5 @@ func (c *Cluster) Close() {
 	c.over.Store(true)
 }
 
-const nodePort = 8090
-
 // NodeAddress returns the address of node i. Node 0 listens on "10.0.0.1:8090".
-func NodeAddress(i int) string { return fmt.Sprintf("10.0.0.%d:%d", i+1, nodePort) }
+func NodeAddress(i int) string { return rig.Address(i) }

@@ -11,9 +11,8 @@ import (
 	"github.com/protocluster/workshop/pkg/protocluster/cluster"
 	"github.com/protocluster/workshop/pkg/protocluster/internal/wire"
 	"github.com/protocluster/workshop/pkg/protocluster/remote"
+	"github.com/protocluster/workshop/pkg/protocluster/testkit/internal/rig"
 )
-
-const library = "github.com/protocluster/workshop/pkg/protocluster/"
 
 // WithSharedMessages passes messages between a virtual actor and a caller on the same
 // node by reference, as in production.
@@ -49,7 +48,7 @@ func copying(c *cluster.Config, log func(text string)) *cluster.Config {
 	if copier.limit == 0 {
 		copier.limit = 4 << 20
 	}
-	return withProps(c, actor.WithReceiverMiddleware(copier.receive), actor.WithSenderMiddleware(copier.send))
+	return rig.WithProps(c, actor.WithReceiverMiddleware(copier.receive), actor.WithSenderMiddleware(copier.send))
 }
 
 func (c *copier) receive(next actor.ReceiveFunc) actor.ReceiveFunc {
@@ -107,7 +106,7 @@ func isLibraryType(t reflect.Type) bool {
 	if t.Kind() == reflect.Pointer {
 		t = t.Elem()
 	}
-	return strings.HasPrefix(t.PkgPath(), library) && !strings.Contains(t.PkgPath(), "/gen/") && !strings.HasSuffix(t.PkgPath(), "_test")
+	return strings.HasPrefix(t.PkgPath(), rig.Library) && !strings.Contains(t.PkgPath(), "/gen/") && !strings.HasSuffix(t.PkgPath(), "_test")
 }
 
 // exported reports whether t, or the type it points to, has an exported name.

@@ -26,10 +26,12 @@
 // # Exploring faults
 //
 // [Explore] runs a [Scenario] many times, injecting faults where virtual actors exchange
-// messages, use the store or call an [External] system. To read the implementation, start with
-// explore.go. schedule.go defines the faults, search.go chooses them, and trial.go runs one
-// schedule, using boundaries.go to intercept messages, transit.go to order them, and inject.go
-// to start and end the faults. shrink.go simplifies a failure.
+// messages, use the store or call an [External] system. It is implemented in internal/explore.
+//
+// # Conformance suites
+//
+// [TestProvider], [TestViewStore] and [TestLookup] check implementations of the cluster's interfaces.
+// They are implemented in internal/conformance.
 //
 // # The network
 //

@@ -1,23 +1,14 @@
 package testkit
 
 import (
-	"cmp"
 	"context"
-	"fmt"
-	"os"
-	"regexp"
-	"runtime/debug"
-	"slices"
-	"strings"
 	"testing"
 	"time"
 
 	"github.com/protocluster/workshop/pkg/protocluster/cluster"
 	"github.com/protocluster/workshop/pkg/protocluster/state"
+	"github.com/protocluster/workshop/pkg/protocluster/testkit/internal/explore"
 )
-
-// replayVariable is the environment variable that holds a schedule to replay.
-const replayVariable = "TESTKIT_REPLAY"
 
 // A Scenario describes a service, a workload and an invariant for [Explore]. Kinds, Run and
 // Check are required. They are called in that order in every run, and runs never overlap.
@@ -101,75 +92,27 @@ type Scenario struct {
 // Set Scenario.MustFinish to fail the test instead, as CI should.
 func Explore(t *testing.T, s Scenario) {
 	t.Helper()
-	replay := os.Getenv(replayVariable)
-	switch r := explore(t, s, replay); {
-	case r.failed, r.incomplete && s.MustFinish && replay == "":
-		t.Error(r.text)
-	case r.incomplete:
-		if replay == "" {
-			warn(t, r.text)
-		}
-		t.Skip(r.text)
-	default:
-		t.Log(r.text)
+	explore.Test(t, s.plan())
+}
+
+func (s Scenario) plan() explore.Scenario {
+	return explore.Scenario{
+		Claim: s.Claim, Kinds: s.Kinds, Run: s.Run, Check: s.Check, Members: s.Members, Start: starter(s.Options...), Settle: s.Settle,
+		Random: s.Random, Seed: s.Seed, Outlast: s.Outlast, Runs: s.Runs, Budget: s.Budget, MustFinish: s.MustFinish,
 	}
 }
 
-// A report is the result of an exploration.
-type report struct {
-	failed, incomplete bool
-	text               string
+// External marks a call to a fake of the named external system, such as a payment provider. It
+// returns call(ctx, request). Outside [Explore], it does nothing else.
+//
+// In Explore, the system gets a lane in the trace, and a member's call is a fault point. The request
+// may be lost, the response may be lost after call has run, the system may be down, and the member
+// may be killed or paused on either side of the call. The caller gets the same error whichever
+// message is lost. Calls made by Scenario.Run and Scenario.Check are drawn, but never fail.
+//
+// External may be called by a handler, or by a goroutine that a handler starts. Code that is further
+// removed, such as the function of a timer, must pass a context derived from the handler's, or else
+// its calls are only drawn. External blocks in virtual time, so don't hold a lock while calling it.
+func External[Q, R any](ctx context.Context, system string, request Q, call func(context.Context, Q) (R, error)) (R, error) {
+	return explore.External(ctx, system, request, call)
 }
-
-// explore implements Explore. If replay is not empty, it runs only that schedule.
-func explore(t *testing.T, s Scenario, replay string) report {
-	t.Helper()
-	switch {
-	case s.Kinds == nil || s.Run == nil || s.Check == nil:
-		return report{failed: true, text: "testkit: a Scenario needs Kinds, Run and Check"}
-	case s.Members < 0 || s.Settle < 0 || s.Runs < 0 || s.Budget < 0:
-		return report{failed: true, text: "testkit: the Scenario's Members, Settle, Runs or Budget is negative; use 0 for the default"}
-	case len(s.Outlast) > 0 && slices.Min(s.Outlast) <= 0:
-		return report{failed: true, text: "testkit: the durations in the Scenario's Outlast must be positive"}
-	}
-	s.Members, s.Random = cmp.Or(s.Members, 3), max(0, cmp.Or(s.Random, 50))
-	s.Settle, s.Outlast = cmp.Or(s.Settle, 15*time.Second), slices.Compact(slices.Sorted(slices.Values(s.Outlast)))
-	e := newSearch(t, s)
-	defer e.crashes.stop()
-	if replay == "" {
-		return e.explore()
-	}
-	plan, err := parseSchedule(replay)
-	if err != nil {
-		return report{failed: true, text: fmt.Sprintf("testkit: invalid %s: %v", replayVariable, err)}
-	}
-	return e.replay(plan)
-}
-
-// replayCommand returns the shell command that replays plan in the named test. It works in any
-// directory of the test's module.
-func replayCommand(test string, plan schedule) string {
-	levels := strings.Split(test, "/")
-	for i, name := range levels {
-		levels[i] = "^" + regexp.QuoteMeta(name) + "$"
-	}
-	return fmt.Sprintf("%s='%v' go test -run %s %s", replayVariable, plan, shellQuote(strings.Join(levels, "/")), testPackage())
-}
-
-// testPackage returns the arguments that make go test build the running test binary.
-func testPackage() string {
-	info, ok := debug.ReadBuildInfo()
-	if !ok || info.Path == "" || strings.HasPrefix(info.Path, "command-line-arguments") {
-		dir, _ := os.Getwd() // without it, the command works only in the package's directory
-		return shellQuote(cmp.Or(dir, "."))
-	}
-	path := strings.TrimSuffix(info.Path, ".test")
-	for _, s := range info.Settings {
-		if s.Key == "-tags" {
-			return "-tags " + s.Value + " " + path
-		}
-	}
-	return path
-}
-
-func shellQuote(s string) string { return "'" + strings.ReplaceAll(s, "'", `'\''`) + "'" }

@@ -5,13 +5,11 @@ import (
 	"testing"
 
 	page "github.com/protocluster/workshop/internal/trace"
+	"github.com/protocluster/workshop/pkg/protocluster/testkit/internal/explore"
 )
 
 // A Report is what Explore would report to the test.
-type Report struct {
-	Failed, Incomplete bool
-	Text               string
-}
+type Report = explore.Report
 
 // Search is like Explore, but returns its report. If replay is not empty, it replays that
 // schedule.
@@ -20,6 +18,5 @@ func Search(t *testing.T, s Scenario, replay string) Report {
 	if os.Getenv(page.DirVariable) == "" {
 		t.Setenv(page.DirVariable, t.TempDir())
 	}
-	r := explore(t, s, replay)
-	return Report{r.failed, r.incomplete, r.text}
+	return explore.Search(t, s.plan(), replay)
 }

@@ -1,7 +1,6 @@
 package testkit
 
 import (
-	"slices"
 	"sync"
 	"sync/atomic"
 
@@ -9,6 +8,7 @@ import (
 	"github.com/protocluster/workshop/pkg/protocluster/cluster"
 	"github.com/protocluster/workshop/pkg/protocluster/internal/base/bridge"
 	"github.com/protocluster/workshop/pkg/protocluster/internal/base/grains"
+	"github.com/protocluster/workshop/pkg/protocluster/testkit/internal/rig"
 )
 
 // A lifeline tracks the virtual actors of one node, so that they can be killed with it. A
@@ -21,22 +21,10 @@ type lifeline struct {
 	actors map[*actor.PID]bool
 }
 
-// withProps returns a copy of c in which opts are applied to the Props of every kind.
-func withProps(c *cluster.Config, opts ...actor.PropsOption) *cluster.Config {
-	d := *c
-	d.Kinds = slices.Clone(c.Kinds)
-	for i, k := range d.Kinds {
-		if k.Props != nil { // Join reports missing Props
-			d.Kinds[i].Props = k.Props.With(opts...)
-		}
-	}
-	return &d
-}
-
 // attach returns a copy of c whose virtual actors are tracked by l.
 func (l *lifeline) attach(c *cluster.Config) *cluster.Config {
 	l.actors = make(map[*actor.PID]bool)
-	return withProps(c, actor.WithValue(grains.Killed{}, &l.killed), actor.WithReceiverMiddleware(l.receive))
+	return rig.WithProps(c, actor.WithValue(grains.Killed{}, &l.killed), actor.WithReceiverMiddleware(l.receive))
 }
 
 func (l *lifeline) receive(next actor.ReceiveFunc) actor.ReceiveFunc {

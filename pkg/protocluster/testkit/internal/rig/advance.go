@@ -1,0 +1,13 @@
+package rig
+
+import (
+	"testing/synctest"
+	"time"
+)
+
+// Advance moves the bubble's clock forward by d, then waits until every other goroutine
+// is blocked.
+func Advance(d time.Duration) {
+	time.Sleep(d) //nolint:forbidigo // the only sleep allowed in the library
+	synctest.Wait()
+}
