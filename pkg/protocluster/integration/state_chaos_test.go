@@ -129,7 +129,6 @@ func (o *stateRun) run(duration time.Duration) {
 			o.resume(slot)
 		}},
 	}
-	o.discoverWalletKinds()
 	begin := time.Now()
 	for i := 0; i < len(nemeses) || time.Since(begin) < duration; i++ {
 		n := nemeses[i%len(nemeses)]

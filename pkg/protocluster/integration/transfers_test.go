@@ -31,15 +31,6 @@ func walletOf(round, i int) cluster.Identity {
 	return cluster.Identity{Kind: kind, Identity: fmt.Sprintf("%d-%d", round, i)}
 }
 
-// discoverWalletKinds looks up the first round's wallets. Until then, the client does not know
-// that the kinds deduplicate, and generates no keys.
-func (o *stateRun) discoverWalletKinds() {
-	for i := range wallets {
-		_, err := o.node.Locate(o.Context(), walletOf(0, i))
-		require.NoError(o, err)
-	}
-}
-
 // A transferResult records a transfer and its outcome.
 type transferResult struct {
 	transfer
