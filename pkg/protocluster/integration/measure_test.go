@@ -208,8 +208,8 @@ func (f *figures) burn(t *testing.T, b *faultRound) {
 
 // machine describes the date and conditions of a measurement that is about to start.
 func machine() string {
-	return fmt.Sprintf("Measured on %s with %s (%d CPUs) and %s.\nThe load average before the run was %s.\n",
-		time.Now().Format(time.DateOnly), processor(), runtime.NumCPU(), runtime.Version(), loadAverage())
+	return fmt.Sprintf("Measured on %s with %s (%d CPUs) and %s.\n",
+		time.Now().Format(time.DateOnly), processor(), runtime.NumCPU(), runtime.Version())
 }
 
 // text formats the rows as a Markdown table.
@@ -219,13 +219,6 @@ func (f *figures) text() string {
 		text += fmt.Sprintf("| %s | %s | %s | %s |\n", r[0], r[1], r[2], r[3])
 	}
 	return text
-}
-
-// loadAverage returns the one-minute load average.
-func loadAverage() string {
-	text, _ := os.ReadFile("/proc/loadavg")
-	average, _, _ := strings.Cut(string(text), " ")
-	return cmp.Or(average, "unknown")
 }
 
 // processor returns the CPU's model name, or the architecture if the name is unavailable.
