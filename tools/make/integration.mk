@@ -42,7 +42,7 @@ BROWSER := $(GO) test -C tools/browser -v -count=1 -timeout=10m
 
 .PHONY: test-page test-lab-page pictures
 test-page: $(CONSUL) ## Test the dashboard, the classroom page and the HTTP gateway in Chromium; screenshots go to .bin/artifacts
-	$(BROWSER) -tags=integration -run='^Test(Page|Room|Viewer|Connect)$$' .
+	$(BROWSER) -tags=integration -run='^Test(Page|Inspector|Room|Viewer|Connect)$$' .
 test-lab-page: ## Test the dashboard of a running lab in Chromium
 	$(BROWSER) -tags=integration,containers -run='^TestLabPage$$' .
 pictures: $(CONSUL) ## Regenerate the screenshots in the docs
