@@ -163,13 +163,22 @@ func write(f *flags, results []bench.Result) error {
 			"github.com/riverqueue/river", "github.com/dbos-inc/dbos-transact-golang", "github.com/jackc/pgx/v5", "modernc.org/sqlite")}
 	if curves := growth.Curves(results); len(curves) > 0 {
 		m.Picture = beside(filepath.Base(f.page), ".svg")
-		var picture bytes.Buffer
-		err = growth.Picture(&picture, curves)
-		if err == nil {
-			err = os.WriteFile(beside(f.page, ".svg"), picture.Bytes(), 0o644)
-		}
+		err = draw(beside(f.page, ".svg"), func(w io.Writer) error { return growth.Picture(w, curves) })
+	}
+	if report.HasLeads(results) {
+		m.Chart = beside(filepath.Base(f.page), "-summary.svg")
+		err = errors.Join(err, draw(beside(f.page, "-summary.svg"), func(w io.Writer) error { return report.Chart(w, results) }))
 	}
 	return errors.Join(err, m.Write(f.page))
+}
+
+// draw replaces file with a picture, unless drawing it fails.
+func draw(file string, picture func(io.Writer) error) error {
+	var b bytes.Buffer
+	if err := picture(&b); err != nil {
+		return err
+	}
+	return os.WriteFile(file, b.Bytes(), 0o644)
 }
 
 // beside returns the path of page with a different extension.

@@ -20,7 +20,7 @@ type failover struct {
 
 func failovers(quick bool) bench.Workload {
 	f := failover{callers: 64, grains: bench.Pick(quick, 128, 1_000)}
-	w := bench.Workload{Name: "cluster/failover", Title: fmt.Sprintf("Failover of %d virtual actors, members on one host", f.grains),
+	w := bench.Workload{Name: "cluster/failover", Title: fmt.Sprintf("Failover of %d virtual actors from a new member", f.grains),
 		Metrics: []bench.Metric{{Unit: "ns", LessBetter: true}}}
 	for _, s := range systems() {
 		round := 0

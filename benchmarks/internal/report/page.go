@@ -22,6 +22,7 @@ const (
 type Measured struct {
 	Results  []bench.Result
 	Picture  string // relative path of the scaling charts, or "" for none
+	Chart    string // relative path of the leading metrics' chart, or "" for none
 	Rounds   int
 	Machine  string
 	Versions []string
@@ -53,10 +54,21 @@ func Around(file string) (before, after string, err error) {
 
 func (m Measured) markdown() string {
 	var page strings.Builder
+	if m.Chart != "" {
+		fmt.Fprintf(&page, "\n![Bar charts of the results in the table below](%s)\n", m.Chart)
+	}
+	var rows []Row
+	for _, r := range leadResults(m.Results) {
+		rows = append(rows, leadRow(r))
+	}
+	if len(rows) > 0 {
+		writeTable(&page, leadColumns, rows)
+	}
 	fmt.Fprintf(&page, "\nMeasured on %s, in %d rounds, on %s.\nVersions: %s.\n",
 		days(m.Results), m.Rounds, m.Machine, strings.Join(m.Versions, ", "))
-	for _, t := range Tables(m.Results) {
-		writeTable(&page, t)
+	for _, t := range tablesWithout(m.Results, isLead) {
+		fmt.Fprintf(&page, "\n### %s\n", t.Title)
+		writeTable(&page, columns, t.Rows)
 	}
 	if m.Picture != "" {
 		page.WriteString("\n### Scaling\n\n")
@@ -91,12 +103,12 @@ func days(results []bench.Result) string {
 	return strings.Join(texts, " and ")
 }
 
-func writeTable(page *strings.Builder, t Table) {
-	fmt.Fprintf(page, "\n### %s\n\n", t.Title)
+func writeTable(page *strings.Builder, columns Row, rows []Row) {
+	page.WriteString("\n")
 	line := func(cells []string) { page.WriteString("| " + strings.Join(cells, " | ") + " |\n") }
 	line(columns)
 	page.WriteString("|" + strings.Repeat("---|", len(columns)) + "\n")
-	for _, row := range t.Rows {
+	for _, row := range rows {
 		line(row)
 	}
 }

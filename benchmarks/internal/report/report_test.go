@@ -107,3 +107,36 @@ func TestMeasured_WriteRequiresMarkers(t *testing.T) {
 		t.Error("Write succeeded on a page without markers")
 	}
 }
+
+func TestMeasured_LeadsWithChosenRows(t *testing.T) {
+	page := filepath.Join(t.TempDir(), "page.md")
+	if err := os.WriteFile(page, []byte(report.Begin+"\n"+report.End), 0o600); err != nil {
+		t.Fatal(err)
+	}
+	results := []bench.Result{{
+		Workload: bench.Workload{Name: "local/tell/1to1", Title: "tell", Metrics: []bench.Metric{{Unit: "/s"}, {Name: "bytes", Unit: "B"}}},
+		Scores: []bench.Score{{Name: bench.Protocluster, Samples: []bench.Sample{{300, 8}}},
+			{Name: "River", Samples: []bench.Sample{{100, 4}}}, {Name: "DBOS", Err: errors.New("lost one")}},
+	}}
+	if err := (report.Measured{Results: results, Chart: "summary.svg"}).Write(page); err != nil {
+		t.Fatal(err)
+	}
+	got, err := os.ReadFile(page)
+	if err != nil {
+		t.Fatal(err)
+	}
+	first, rest, _ := strings.Cut(string(got), "Measured on")
+	if !strings.Contains(first, "](summary.svg)") || !strings.Contains(first, "| tell | 300 /s | River 100 /s (3.00 ×)<br>DBOS no result (–) |") ||
+		strings.Contains(rest, "| tell |") || !strings.Contains(rest, "| tell: bytes |") {
+		t.Errorf("want the chart and the throughput first, and only the bytes below:\n%s", got)
+	}
+	var chart strings.Builder
+	if err := report.Chart(&chart, results); err != nil {
+		t.Fatal(err)
+	}
+	for _, want := range []string{">300 /s<", ">River<", ">no result<"} {
+		if !strings.Contains(chart.String(), want) {
+			t.Errorf("the chart lacks %q", want)
+		}
+	}
+}

@@ -23,6 +23,10 @@ type Table struct {
 // Tables returns one row for each metric of each result, split into a table in which
 // higher is better and one in which lower is better. It omits empty tables.
 func Tables(results []bench.Result) []Table {
+	return tablesWithout(results, func(bench.Workload, bench.Metric) bool { return false })
+}
+
+func tablesWithout(results []bench.Result, omit func(bench.Workload, bench.Metric) bool) []Table {
 	tables := []Table{{Title: "Throughput (higher is better)"}, {Title: "Latency, memory and cost (lower is better)"}}
 	for _, r := range results {
 		for metric, m := range r.Workload.Metrics {
@@ -30,7 +34,9 @@ func Tables(results []bench.Result) []Table {
 			if m.LessBetter {
 				t = &tables[1]
 			}
-			t.Rows = append(t.Rows, metricRow(r, metric))
+			if !omit(r.Workload, m) {
+				t.Rows = append(t.Rows, metricRow(r, metric))
+			}
 		}
 	}
 	return slices.DeleteFunc(tables, func(t Table) bool { return len(t.Rows) == 0 })
@@ -46,10 +52,15 @@ func metricRow(r bench.Result, metric int) Row {
 		case s.Name == bench.ProtoActor:
 			theirs, ratio = cell(s, metric, m.Unit), ratioTo(r, s, metric)
 		default:
-			others = append(others, s.Name+" "+cell(s, metric, m.Unit)+" ("+ratioTo(r, s, metric)+")")
+			others = append(others, comparison(r, s, metric))
 		}
 	}
 	return Row{label(r.Workload, m), ours, theirs, ratio, strings.Join(others, ", "), verdicts(r, metric)}
+}
+
+// comparison returns another contender's name, result and ratio.
+func comparison(r bench.Result, s bench.Score, metric int) string {
+	return s.Name + " " + cell(s, metric, r.Workload.Metrics[metric].Unit) + " (" + ratioTo(r, s, metric) + ")"
 }
 
 // label returns the row label of a workload's metric.

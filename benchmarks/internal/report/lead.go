@@ -1,0 +1,74 @@
+package report
+
+import (
+	"slices"
+	"strings"
+
+	"github.com/protocluster/workshop/benchmarks/internal/bench"
+)
+
+// A lead is a metric that is shown first, because readers choose a library by it.
+type lead struct {
+	workload, metric string
+	caption          string // in the chart, where the workload's title is too long
+}
+
+func leads() []lead {
+	return []lead{
+		{"effects/key/postgres", "", "Payments with an idempotency key"},
+		{"effects/transfer/postgres", "", "Transfers among 1,024 accounts"},
+		{"effects/transfer-hot/postgres", "", "Transfers to one account"},
+		{"effects/transfer-latency/postgres", "p50 latency", "Latency of one transfer"},
+		{"local/tell/1to1", "", "Messages in one process"},
+		{"cluster/request/remote/64", "", "Requests to remote virtual actors"},
+		{"grains/1000000", "memory per actor", "Memory per virtual actor"},
+		{"cluster/failover", "", "Failover after kill -9"},
+	}
+}
+
+func (l lead) is(w bench.Workload, m bench.Metric) bool {
+	return l.workload == w.Name && l.metric == m.Name
+}
+
+func isLead(w bench.Workload, m bench.Metric) bool {
+	return slices.ContainsFunc(leads(), func(l lead) bool { return l.is(w, m) })
+}
+
+// A leadResult is the result of a lead.
+type leadResult struct {
+	bench.Result
+
+	metric  int
+	caption string
+}
+
+// leadResults returns the leads that have a result, in their own order.
+func leadResults(results []bench.Result) (found []leadResult) {
+	for _, l := range leads() {
+		for _, r := range results {
+			if i := slices.IndexFunc(r.Workload.Metrics, func(m bench.Metric) bool { return l.is(r.Workload, m) }); i >= 0 {
+				found = append(found, leadResult{r, i, l.caption})
+			}
+		}
+	}
+	return found
+}
+
+// leadColumns are the headings of the rows that leadRow returns.
+var leadColumns = Row{"Workload", "protocluster", "Others (ratio)", "Goal"}
+
+func leadRow(r leadResult) Row {
+	m := r.Workload.Metrics[r.metric]
+	var others []string
+	for _, s := range r.Scores[1:] {
+		others = append(others, comparison(r.Result, s, r.metric))
+	}
+	return Row{label(r.Workload, m) + direction(m), cell(r.Scores[0], r.metric, m.Unit), strings.Join(others, "<br>"), verdicts(r.Result, r.metric)}
+}
+
+func direction(m bench.Metric) string {
+	if m.LessBetter {
+		return " (lower is better)"
+	}
+	return ""
+}
