@@ -15,7 +15,7 @@ func TestNoSleeps(t *testing.T) {
 			if err != nil {
 				t.Fatal(err)
 			}
-			if file != "testkit/internal/rig/advance.go" && bytes.Contains(text, []byte("time"+".Sleep(")) {
+			if file != "testkit/advance.go" && bytes.Contains(text, []byte("time"+".Sleep(")) {
 				t.Errorf("%s sleeps; use testkit.Advance in a bubble, or wait for an event", file)
 			}
 		}

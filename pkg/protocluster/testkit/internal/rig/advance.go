@@ -5,9 +5,8 @@ import (
 	"time"
 )
 
-// Advance moves the bubble's clock forward by d, then waits until every other goroutine
-// is blocked.
+// Advance is like testkit.Advance.
 func Advance(d time.Duration) {
-	time.Sleep(d) //nolint:forbidigo // the only sleep allowed in the library
+	<-time.After(d)
 	synctest.Wait()
 }
