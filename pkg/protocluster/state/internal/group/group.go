@@ -7,6 +7,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"slices"
 	"sync"
 	"time"
 
@@ -35,7 +36,7 @@ type Group[K comparable, In, Out any] struct {
 	// distinct. If Run returns an error, every call fails with it.
 	Run func(ctx context.Context, batch []*Call[K, In, Out]) error
 	// Split reports whether a batch's error could have been caused by a single call. If
-	// so, the calls are retried one at a time. If Split is nil, they never are.
+	// so, each half of the batch is retried on its own. If Split is nil, nothing is retried.
 	Split func(error) bool
 	// MaxBatch is the maximum number of calls in a batch.
 	MaxBatch int
@@ -121,14 +122,22 @@ func (g *Group[K, In, Out]) serve(ctx context.Context) {
 		again = true
 		began := time.Now()
 		err := g.run(ctx, batch)
-		if g.adapt(len(batch), time.Since(began)); err != nil && len(batch) > 1 && g.Split != nil && g.Split(err) {
-			for i := range batch {
-				_ = g.run(ctx, batch[i:i+1]) // run stores the error in the call
-			}
+		g.adapt(len(batch), time.Since(began))
+		g.finish(ctx, batch, err)
+	}
+}
+
+// finish answers the calls of a batch that has ended with err. If one call may be at fault, it bisects
+// the batch, and answers each part as soon as it has a result.
+func (g *Group[K, In, Out]) finish(ctx context.Context, batch []*Call[K, In, Out], err error) {
+	if err != nil && len(batch) > 1 && g.Split != nil && g.Split(err) {
+		for half := range slices.Chunk(batch, (len(batch)+1)/2) {
+			g.finish(ctx, half, g.run(ctx, half))
 		}
-		for _, c := range batch {
-			close(c.done)
-		}
+		return
+	}
+	for _, c := range batch {
+		close(c.done)
 	}
 }
 
@@ -178,7 +187,7 @@ func (g *Group[K, In, Out]) run(ctx context.Context, batch []*Call[K, In, Out]) 
 	ctx, cancel := context.WithTimeoutCause(ctx, g.Timeout, errSlow)
 	defer cancel()
 	for _, c := range batch {
-		c.Err = nil
+		c.Out, c.Err = *new(Out), nil
 	}
 	err := g.Run(ctx, batch)
 	if err != nil {

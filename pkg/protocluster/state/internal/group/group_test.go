@@ -100,6 +100,27 @@ func TestGroup_IsolatesFailingCall(t *testing.T) {
 	})
 }
 
+func TestGroup_BisectsFailedBatch(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		s := newSlow()
+		defer s.Close()
+		s.MaxBatch = 256
+		var all sync.WaitGroup
+		begin, took := time.Now(), make([]time.Duration, 257)
+		for i := range took {
+			all.Go(func() {
+				_, err := s.Do(t.Context(), i, 255-i) // the last one is bad
+				assert.Equal(t, i == 256, err != nil, i)
+				took[i] = time.Since(begin)
+			})
+			synctest.Wait()
+		}
+		all.Wait()
+		assert.Len(t, s.batches, 2+2*8)
+		assert.Equal(t, 3*time.Second, took[128], "the first half must not wait for the second")
+	})
+}
+
 func TestGroup_CallerTimesOut(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		s := newSlow()
