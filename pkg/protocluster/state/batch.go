@@ -259,11 +259,11 @@ func (a *activation) commit(entries []*entry) {
 	if len(entries) == 0 {
 		return
 	}
-	if a.failed() != nil {
+	last := entries[len(entries)-1]
+	if a.failed() != nil && !last.attempted {
 		a.abort(entries, errEarlierSave)
 		return
 	}
-	last := entries[len(entries)-1]
 	all := &last.changes
 	if len(entries) > 1 {
 		all = new(changes)
@@ -271,9 +271,11 @@ func (a *activation) commit(entries []*entry) {
 			all.add(&e.changes)
 		}
 	}
-	var err error
+	err := last.saveErr
 	if !all.empty() {
-		err = a.state.save(last.ctx, all)
+		if !last.attempted {
+			err = a.state.save(last.ctx, all)
+		}
 		a.noteLate(entries)
 		a.timeSave(entries, err)
 	}

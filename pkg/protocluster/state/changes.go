@@ -10,8 +10,7 @@ type changes struct {
 	noSnapshot error // why a journal's snapshot could not be taken
 	erase      bool  // the stored data is deleted first
 
-	keys      []IndexKeys // of the state after the changes; nil if it is unchanged
-	unchecked error       // why their claims could not be checked, which keeps them from being saved
+	keys []IndexKeys // of the state after the changes; nil if it is unchanged
 
 	events    []Value
 	reminders []Appointment // the last of each name counts
@@ -34,7 +33,7 @@ func (c *changes) add(later *changes) {
 		c.state, c.hasState, c.noSnapshot = later.state, later.hasState, later.noSnapshot
 	}
 	if later.keys != nil {
-		c.keys, c.unchecked = later.keys, later.unchecked
+		c.keys = later.keys
 	}
 	c.events = append(c.events, later.events...)
 	c.reminders = append(c.reminders, later.reminders...)

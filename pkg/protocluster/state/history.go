@@ -25,6 +25,7 @@ type tally struct {
 	counted     bool   // count is known
 	snapshotDue bool   // the stored snapshot is out of date
 	gaps        uint64 // versions since the stored snapshot that have no event
+	blank       bool   // there is neither a snapshot nor an event
 }
 
 // withoutSnapshot returns the tally of count events that have no usable snapshot.
@@ -51,6 +52,7 @@ func (h *history) restore(ctx context.Context, r Record) (any, error) {
 	}
 	h.replica, h.taken, h.gaps = replica, r.Taken, r.Version-r.Taken-n
 	h.count, h.counted = count, count != unknownCount && h.gaps == gaps
+	h.blank = r.State.JSON == nil && n == 0
 	if r.Taken == 0 && r.State.JSON == nil {
 		h.count, h.counted = n, true
 	}
@@ -196,6 +198,9 @@ func (h *history) prepare(c *Change, from *changes) tally {
 		t = withoutSnapshot(0)
 	}
 	t.count += uint64(len(c.Events))
+	if t.blank = (t.blank || from.erase) && len(c.Events) == 0; t.blank {
+		c.State = Value{} // a snapshot would make the identity exist
+	}
 	due := t.due(c.Version, h.journal.every)
 	if len(c.Events) == 0 {
 		t.gaps++

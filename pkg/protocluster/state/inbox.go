@@ -55,6 +55,7 @@ type posted struct {
 	marked  bool          // the mark has been saved
 	stashed bool
 	erased  bool // it was deleted while it was unfinished
+	early   bool // it claims a key in an index that is not ready
 	blocks  bool // a later message from the sender was left in the store because of this one
 }
 
@@ -313,6 +314,10 @@ func (in *inbox) settle(ctx actor.Context, handled []result, ending bool) {
 			_ = in.postpone(ctx, parkUnfinished(ctx.Logger(), p.stored(), r.cause)) // otherwise the next read parks it
 		case p.isMark():
 			_ = in.postpone(ctx, parkUnfinished(ctx.Logger(), p.Message, r.cause)) // otherwise the operator's retry continues
+		case p.early:
+			if in.postpone(ctx, awaitIndex(ctx.Logger(), p.Message, r.cause)) != nil {
+				return
+			}
 		case in.postpone(ctx, failAttempt(ctx.Logger(), p.Message, r.cause)) != nil:
 			return // the sweep will nudge the actor again
 		}
@@ -340,6 +345,14 @@ func failAttempt(log *slog.Logger, m Message, cause error) Message {
 	} else {
 		log.Warn("state: posted message failed and will be retried")
 	}
+	return m
+}
+
+// awaitIndex is like failAttempt, but never parks m. The backoff grows with its age instead of its attempts.
+func awaitIndex(log *slog.Logger, m Message, cause error) Message {
+	m.Attempts, m.Error = max(m.Attempts, 1), storableText(cause) // only a failed message holds back others; see hold
+	m.Wake = time.Now().Add(min(max(time.Since(m.Due)/2, minRetryDelay), maxRetryDelay)).Truncate(time.Millisecond)
+	log.Info("state: posted message is waiting for an index", "id", m.ID, "from", m.From.String(), "to", m.To.String(), "error", cause)
 	return m
 }
 

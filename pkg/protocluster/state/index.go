@@ -72,7 +72,7 @@ func WithIndex[T any, K comparable](ix Index[T, K]) cluster.KindOption {
 			kind.Refuse(fmt.Errorf("state: kind %q cannot use the index %q: %w", kind.Name, ix.Name, err))
 			return
 		}
-		cluster.WithBackground(indexer{own, k.store.(IndexStore)}.run)(kind)
+		cluster.WithBackground(indexer{index: own, store: k.store.(IndexStore)}.run)(kind)
 	}
 }
 

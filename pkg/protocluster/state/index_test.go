@@ -302,31 +302,6 @@ func TestIndex_ChecksClaimsAgainstStaleIdentities(t *testing.T) {
 	})
 }
 
-func TestIndex_PostedClaimWaitsUntilReady(t *testing.T) {
-	d := newDirectory(nil, true)
-	d.put(t, "ada", 1, `{"Mail":"a"}`)
-	runUsers(t, 1, d.indexed(), func(t *testing.T, c *testkit.Cluster) {
-		_, err := c.Node(0).Request(t.Context(), user("eve"), step(func(ctx actor.Context) {
-			state.Post(ctx, user("bob"), &Edit{Email: "b"})
-			ctx.Respond(true)
-		}))
-		require.NoError(t, err)
-		testkit.Advance(8 * time.Minute) // longer than ten attempts
-		require.NoError(t, state.EraseStored(t.Context(), d.store, user("ada")))
-		testkit.Advance(time.Minute)
-		assert.Equal(t, []string{"bob"}, d.holders(t, "b"))
-	})
-}
-
-func TestList_RejectsTypeForJournal(t *testing.T) {
-	d := newDirectory(profileJournal, false)
-	runUsers(t, 1, d.kind(), func(t *testing.T, c *testkit.Cluster) {
-		require.NoError(t, editUser(t, c.Node(0), "ada", Edit{Email: "a"}))
-		_, err := state.List(t.Context(), d.store, "user", state.Type[Profile]{}, state.Paging{})
-		require.ErrorContains(t, err, "pass the kind's state.Journal")
-	})
-}
-
 func TestIndex_ReportsUnreadableIdentity(t *testing.T) {
 	d := newDirectory(nil, true)
 	keys := d.Keys

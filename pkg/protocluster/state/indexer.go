@@ -17,8 +17,10 @@ import (
 )
 
 const (
-	// reindexBatch is the number of identities that are indexed in one transaction.
+	// reindexBatch is the most identities that are indexed in one transaction.
 	reindexBatch = 250
+	// reindexKeys is the most keys in that transaction, unless a single identity has more. Saves may have to wait for it.
+	reindexKeys = 2500
 	// reindexEvery is how often each member looks for identities that an index lacks.
 	reindexEvery = time.Second
 	// reindexTimeout limits the work on one batch, which may have to replay long journals.
@@ -31,13 +33,27 @@ type indexer struct {
 	*index
 
 	store IndexStore
+	log   *indexLog // nil if nothing is logged
+}
+
+// An indexLog logs the problems of an indexer, each at most once in warnEvery.
+type indexLog struct {
+	*slog.Logger
+
+	failures, duplicates logs.Throttle
+}
+
+func (w indexer) warn(ctx context.Context, err error) {
+	if w.log != nil && ctx.Err() == nil && w.log.failures.Allow(warnEvery) {
+		w.log.Warn("state: cannot update an index, so its queries may fail", "error", err)
+	}
 }
 
 // Prepare creates the kind's indexes. Join calls it before the member serves any request. It also indexes one
 // batch, so that the index of a new or small kind is ready when Join returns.
 func (k *keeper) Prepare(ctx context.Context) error {
 	for _, ix := range k.indexes {
-		w := indexer{ix, k.store.(IndexStore)}
+		w := indexer{index: ix, store: k.store.(IndexStore)}
 		var progress IndexProgress
 		if err := retry(ctx, &admission.NewStore(storeTimeout).Writes, func(ctx context.Context) (err error) {
 			progress, err = w.store.OpenIndex(ctx, ix.IndexID)
@@ -46,7 +62,7 @@ func (k *keeper) Prepare(ctx context.Context) error {
 			return fmt.Errorf("state: create the index %q of kind %q: %w", ix.Name, ix.Kind, err)
 		}
 		_ = once(ctx, storeTimeout, func(ctx context.Context) error { // run repeats the work, and reports its errors
-			_, err := w.advance(ctx, progress, "", func(error) {})
+			_, err := w.advance(ctx, indexPosition{IndexProgress: progress})
 			return err
 		})
 	}
@@ -55,34 +71,27 @@ func (k *keeper) Prepare(ctx context.Context) error {
 
 // run keeps the index complete until ctx is done.
 func (w indexer) run(ctx context.Context, node *cluster.Cluster) {
-	log := node.System().Logger().With("kind", w.Kind, "index", w.Name)
-	var warned logs.Throttle
-	warn := func(err error) {
-		if ctx.Err() == nil && warned.Allow(warnEvery) {
-			log.Warn("state: cannot update an index, so its queries may fail", "error", err)
-		}
-	}
-	w.checkKeys(ctx, log)
-	var seen IndexProgress
-	for stale := ""; ; {
+	w.log = &indexLog{Logger: node.System().Logger().With("kind", w.Kind, "index", w.Name)}
+	w.checkKeys(ctx)
+	for at := (indexPosition{}); ; {
 		var more bool
 		err := once(ctx, reindexTimeout, func(ctx context.Context) error {
 			now, err := w.store.OpenIndex(ctx, w.IndexID)
-			if err != nil || !now.Built && now != seen { // another member is building it
-				seen = now
+			elsewhere := !now.Built && now != at.IndexProgress // another member is building it
+			if at.IndexProgress = now; err != nil || elsewhere {
 				return err
 			}
-			next, err := w.advance(ctx, now, stale, warn)
+			next, err := w.advance(ctx, at)
 			if err == nil {
 				if next.Built && !now.Built {
-					log.Info("state: built an index")
+					w.log.Info("state: built an index")
 				}
-				seen, stale, more = next.IndexProgress, next.stale, !next.Built || next.stale != ""
+				at, more = next, !next.Built || next.stale != ""
 			}
 			return err
 		})
 		if err != nil {
-			warn(err)
+			w.warn(ctx, err)
 		}
 		if !more && !background.Sleep(ctx, reindexEvery) {
 			return
@@ -91,12 +100,12 @@ func (w indexer) run(ctx context.Context, node *cluster.Cluster) {
 }
 
 // checkKeys logs an error if a sample of the entries shows that the Keys function has changed.
-func (w indexer) checkKeys(ctx context.Context, log *slog.Logger) {
+func (w indexer) checkKeys(ctx context.Context) {
 	if err := once(ctx, reindexTimeout, func(ctx context.Context) error {
 		_, err := w.find(ctx, w.store, IndexQuery{End: keysEnd, Limit: 20})
 		return err
 	}); errors.Is(err, errOtherKeys) {
-		log.Error("state: queries of an index may miss results", "error", err)
+		w.log.Error("state: queries of an index may miss results", "error", err)
 	}
 }
 
@@ -105,48 +114,83 @@ type indexPosition struct {
 	IndexProgress
 
 	stale string // the last identity of an unfinished pass over the stale ones
+	limit int    // the number of identities to read next, which follows the number that fit in a transaction; 0 at first
 }
 
 // advance indexes the next batch of the build, unless that is finished, and then the next batch of the stale
-// identities. It passes the errors of single identities to unreadable.
-func (w indexer) advance(ctx context.Context, p IndexProgress, stale string, unreadable func(error)) (indexPosition, error) {
-	if !p.Built {
-		batch, err := w.store.Identities(ctx, w.Kind, "", p.Scanned, reindexBatch)
+// identities. One that changes meanwhile is skipped, because that change either writes its entries or makes it stale.
+func (w indexer) advance(ctx context.Context, at indexPosition) (indexPosition, error) {
+	if !at.Built {
+		batch, last, err := w.nextBatch(ctx, &at, func(limit int) ([]string, error) {
+			return w.store.Identities(ctx, w.Kind, "", at.Scanned, limit)
+		})
 		if err != nil {
-			return indexPosition{}, err
+			return at, err
 		}
-		if p.Built = len(batch) < reindexBatch; !p.Built {
-			p.Scanned = batch[len(batch)-1]
-		}
-		if err := w.reindex(ctx, batch, p, unreadable); err != nil || !p.Built {
-			return indexPosition{IndexProgress: p}, err
+		at.Scanned, at.Built = cmp.Or(last, at.Scanned), last == ""
+		if err := w.store.Reindex(ctx, w.IndexID, batch, at.IndexProgress); err != nil || !at.Built {
+			return at, err
 		}
 	}
-	batch, err := w.store.Stale(ctx, w.IndexID, stale, reindexBatch)
-	if err == nil && len(batch) > 0 {
-		err = w.reindex(ctx, batch, p, unreadable)
+	batch, last, err := w.nextBatch(ctx, &at, func(limit int) ([]string, error) { return w.store.Stale(ctx, w.IndexID, at.stale, limit) })
+	if at.stale = last; err != nil || len(batch) == 0 {
+		return at, err
 	}
-	switch {
-	case err != nil:
-		return indexPosition{}, err
-	case len(batch) == reindexBatch:
-		return indexPosition{p, batch[len(batch)-1]}, nil
+	if err := w.store.Reindex(ctx, w.IndexID, batch, at.IndexProgress); err != nil {
+		return at, err
 	}
-	return indexPosition{IndexProgress: p}, nil
+	return at, w.reportDuplicates(ctx, batch)
 }
 
-// reindex replaces the entries of the given identities. One that changes meanwhile is skipped, because that
-// change either writes its entries or makes it stale.
-func (w indexer) reindex(ctx context.Context, identities []string, p IndexProgress, unreadable func(error)) error {
-	batch, err := w.readKeys(ctx, identities, unreadable)
-	if err != nil {
-		return err
+// nextBatch returns the keys of as many of the listed identities as fit in a transaction. If there may be more
+// identities, it also returns the last one of the batch.
+func (w indexer) nextBatch(ctx context.Context, at *indexPosition, list func(limit int) ([]string, error)) (
+	batch []Reindexed, last string, err error,
+) {
+	limit := cmp.Or(at.limit, reindexBatch)
+	identities, err := list(limit)
+	if err == nil {
+		batch, err = w.readKeys(ctx, identities)
 	}
-	return w.store.Reindex(ctx, w.IndexID, batch, p)
+	if batch = fitting(batch); err != nil || len(batch) == len(identities) && len(batch) < limit {
+		return batch, "", err
+	}
+	at.limit = min(2*len(batch), reindexBatch)
+	return batch, batch[len(batch)-1].Identity, nil
+}
+
+// fitting returns the longest prefix of batch that fits in a transaction.
+func fitting(batch []Reindexed) []Reindexed {
+	keys := 0
+	for i, r := range batch {
+		if keys += len(r.Keys); keys > reindexKeys && i > 0 {
+			return batch[:i]
+		}
+	}
+	return batch
+}
+
+// reportDuplicates logs an error if the changes that made a batch stale have broken a unique index.
+func (w indexer) reportDuplicates(ctx context.Context, batch []Reindexed) error {
+	if !w.unique || w.log == nil {
+		return nil
+	}
+	return readEach(len(batch), func(i int) error {
+		id := cluster.Identity{Kind: w.Kind, Identity: batch[i].Identity}
+		taken, err := w.store.Taken(ctx, id, w.Name, batch[i].Keys)
+		if errors.Is(err, ErrIndexNotReady) { // the other holder, if there is one, is checked in its own batch
+			return nil
+		}
+		if taken && w.log.duplicates.Allow(warnEvery) {
+			w.log.Error("state: an identity that was saved without a unique index shares a key with another; change one of them, "+
+				"and when you rename a unique index, declare both names for one release", "identity", id.String())
+		}
+		return err
+	})
 }
 
 // readKeys computes the keys of stored identities.
-func (w indexer) readKeys(ctx context.Context, identities []string, unreadable func(error)) ([]Reindexed, error) {
+func (w indexer) readKeys(ctx context.Context, identities []string) ([]Reindexed, error) {
 	batch := make([]Reindexed, len(identities))
 	return batch, readEach(len(batch), func(i int) error {
 		id := cluster.Identity{Kind: w.Kind, Identity: identities[i]}
@@ -155,14 +199,14 @@ func (w indexer) readKeys(ctx context.Context, identities []string, unreadable f
 			return err
 		}
 		var keys []string
-		value, err := w.read(ctx, w.store, id, r)
+		value, err := w.read(ctx, w.store, id, &r)
 		if err == nil {
 			keys, err = w.keysOf(value)
 		} else if !errors.Is(err, errUnreadable) {
 			return err
 		}
 		if batch[i] = (Reindexed{Identity: id.Identity, Version: r.Version, Keys: keys, Failed: err != nil}); err != nil {
-			unreadable(fmt.Errorf("%w; repair or erase %q", err, id))
+			w.warn(ctx, fmt.Errorf("%w; repair or erase %q", err, id))
 		}
 		return nil
 	})
@@ -178,7 +222,7 @@ func (w indexer) takenWhileStale(ctx context.Context, id cluster.Identity, keys 
 	if err != nil || len(stale) == reindexBatch {
 		return false, cmp.Or(err, ErrIndexNotReady)
 	}
-	others, err := w.readKeys(ctx, slices.DeleteFunc(stale, func(s string) bool { return s == id.Identity }), func(error) {})
+	others, err := w.readKeys(ctx, slices.DeleteFunc(stale, func(s string) bool { return s == id.Identity }))
 	if err != nil {
 		return false, err
 	}
@@ -188,7 +232,12 @@ func (w indexer) takenWhileStale(ctx context.Context, id cluster.Identity, keys 
 		}
 	}
 	taken, err := w.store.Taken(ctx, id, w.Name, keys) // covers the identities that were no longer stale
-	if errors.Is(err, ErrIndexNotReady) && !slices.ContainsFunc(others, func(r Reindexed) bool { return r.Failed }) {
+	if taken && errors.Is(err, ErrIndexNotReady) {     // a stale identity has given up the key, but its entry would refuse the save
+		if err = w.store.Reindex(ctx, w.IndexID, fitting(others), IndexProgress{}); err == nil {
+			taken, err = w.store.Taken(ctx, id, w.Name, keys)
+		}
+	}
+	if !taken && errors.Is(err, ErrIndexNotReady) && !slices.ContainsFunc(others, func(r Reindexed) bool { return r.Failed }) {
 		return false, nil
 	}
 	return taken, err

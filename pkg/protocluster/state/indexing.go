@@ -4,9 +4,11 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"maps"
 	"slices"
 
 	"github.com/protocluster/workshop/pkg/protocluster/actor"
+	"github.com/protocluster/workshop/pkg/protocluster/state/internal/commit"
 )
 
 // An indexing tracks the keys of one activation's state. Its methods do nothing if it is nil, as it is for a kind
@@ -88,9 +90,8 @@ func claims(keys []IndexKeys) bool {
 // index computes the keys of a step that has changed the state and will be saved. It marks the state as
 // broken if they cannot be stored.
 //
-// A duplicate is found here, while the step can still be undone like any other invalid one. The store's own
-// constraint decides only between simultaneous claims. That stops the loser's activation, so a step with a
-// claim shares its save with no other.
+// A duplicate is found here, before the step has been saved. The store's own constraint decides only between
+// simultaneous claims; see applyClaims.
 func (x *sealing) index() {
 	s, w := x.step, &x.state
 	if w.index == nil || !x.checked || !s.saves || x.broken != nil || x.encoded.sum == w.sum && !w.draft.erase && len(w.draft.events) == 0 {
@@ -107,14 +108,50 @@ func (x *sealing) index() {
 	}
 	for i, keys := range x.keys {
 		switch err := x.client.checkClaims(s.ctx, x.indexes[i], keys.Claimed); {
-		case errors.Is(err, ErrDuplicate), errors.Is(err, ErrIndexNotReady) && !s.arrival.Durable():
-			x.broken = fmt.Errorf("%w: %q", err, keys.Name)
+		case errors.Is(err, ErrDuplicate), errors.Is(err, ErrIndexNotReady):
+			if x.broken = fmt.Errorf("%w: %q", err, keys.Name); s.posted != nil {
+				s.posted.early = errors.Is(err, ErrIndexNotReady)
+			}
 			return
-		case err != nil: // a posted message or reminder is delivered again, without using up an attempt
-			x.unchecked = fmt.Errorf("%w: check the unique index %q: %w", actor.ErrNotDelivered, keys.Name, err)
+		case err != nil:
+			x.unchecked = fmt.Errorf("state: save %s: %w: check the unique index %q: %w", x.client.id, actor.ErrNotDelivered, keys.Name, err)
 			return
 		}
 	}
+}
+
+// applyClaims is like apply, but if the step claims a key, it also saves e. A step that loses the key to a
+// simultaneous claim can then still be undone like any other invalid one. The exception is a step that has
+// answered another message, because that answer may have to be saved with it.
+func (x *sealing) applyClaims(e *entry, plan commit.Plan) error {
+	if !claims(x.keys) {
+		return x.apply(e, plan)
+	}
+	s, w := x.step, &x.state
+	draft, sum, expected, replacements, taken := w.draft, w.sum, w.expected, maps.Clone(w.replacements), w.index.taken
+	var mark *Message
+	if s.posted != nil {
+		mark = s.posted.mark
+	}
+	if err := x.apply(e, plan); err != nil || !claims(e.keys) || x.failed() != nil {
+		return err
+	}
+	if x.unchecked != nil {
+		e.attempted, e.saveErr = true, x.unchecked
+		return nil
+	}
+	if slices.ContainsFunc(x.outputs, func(o output) bool { return o.answers != nil && o.answers != s.request }) {
+		return nil
+	}
+	if err := w.save(s.ctx, &e.changes); !errors.Is(err, ErrDuplicate) {
+		e.attempted, e.saveErr = true, err
+		return nil
+	}
+	w.draft, w.sum, w.expected, w.replacements, w.index.taken = draft, sum, expected, replacements, taken
+	if e.changes, x.broken = (changes{}), ErrDuplicate; s.posted != nil {
+		s.posted.mark = mark
+	}
+	return x.broken
 }
 
 // checkClaims returns ErrDuplicate if another identity has one of the keys, and ErrIndexNotReady if that is unknown.
@@ -122,7 +159,7 @@ func (sc *storeClient) checkClaims(ctx context.Context, ix *index, keys []string
 	if len(keys) == 0 {
 		return nil
 	}
-	w := indexer{ix, sc.store.(IndexStore)}
+	w := indexer{index: ix, store: sc.store.(IndexStore)}
 	if err := sc.call(ctx, func(ctx context.Context) error {
 		taken, err := w.store.Taken(ctx, sc.id, ix.Name, keys)
 		if errors.Is(err, ErrIndexNotReady) {

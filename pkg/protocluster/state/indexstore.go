@@ -26,7 +26,8 @@ type IndexStore interface {
 	// then records the progress. Progress never moves backward.
 	Reindex(ctx context.Context, index IndexID, identities []Reindexed, progress IndexProgress) error
 	// Taken reports whether an identity other than id has one of the keys in the named index of its kind.
-	// If there is no such entry but the index is not ready, it returns [ErrIndexNotReady], as Entries does.
+	// If the index is not ready, it also returns [ErrIndexNotReady], as Entries does, unless it has found
+	// an entry whose identity is not stale.
 	Taken(ctx context.Context, id cluster.Identity, index string, keys []string) (bool, error)
 	// Entries returns the entries that q selects and their records, as of a single point in time. It returns
 	// [ErrIndexNotReady] if, at that time, the index does not exist, is not built or has a stale identity.

@@ -1,12 +1,15 @@
 package state
 
 import (
+	"cmp"
 	"context"
+	"errors"
 	"fmt"
 	"reflect"
 	"slices"
 	"sync"
 
+	"github.com/protocluster/workshop/pkg/protocluster/actor"
 	"github.com/protocluster/workshop/pkg/protocluster/cluster"
 )
 
@@ -38,8 +41,9 @@ func (l layout) equals(other layout) bool {
 		(l.journal == nil || same(l.journal.events, other.journal.events))
 }
 
-// read returns the state of id at the version of r.
-func (l layout) read(ctx context.Context, store Store, id cluster.Identity, r Record) (value any, err error) {
+// read returns the state of id at the version of r. If the events of that version have been erased meanwhile, it
+// replaces r with the current record.
+func (l layout) read(ctx context.Context, store Store, id cluster.Identity, r *Record) (value any, err error) {
 	defer func() {
 		if v := recover(); v != nil { // in Lift or Apply
 			err = fmt.Errorf("%w: panic: %v", errUnreadable, v)
@@ -48,14 +52,33 @@ func (l layout) read(ctx context.Context, store Store, id cluster.Identity, r Re
 			err = fmt.Errorf("read %q: %w", id, err)
 		}
 	}()
-	if l.journal != nil {
+	for l.journal != nil {
 		h := history{journal: l.journal, client: &storeClient{backend: &backend{store: store}, place: place{id: id}}}
-		return h.restore(ctx, r)
+		if value, err = h.restore(ctx, *r); !errors.Is(err, errUnreadable) && !h.snapshotDue { // no event is missing
+			return value, err
+		}
+		now, loadErr := store.Load(ctx, id, actor.Token{})
+		if loadErr != nil || now.Taken == r.Taken && now.Version >= r.Version { // erasing replaces the snapshot
+			return value, cmp.Or(loadErr, err)
+		}
+		*r = now
 	}
 	if value, err = l.codec.read(r.State); err != nil {
 		return nil, fmt.Errorf("%w: %w", errUnreadable, err)
 	}
 	return value, nil
+}
+
+// checkNoEvents returns an error if l would ignore events that follow the state in r.
+func (l layout) checkNoEvents(ctx context.Context, store Store, id cluster.Identity, r Record) error {
+	if l.journal != nil || r.Version == r.Taken {
+		return nil
+	}
+	events, err := store.Journal(ctx, id, r.Taken, 1)
+	if len(events) > 0 {
+		return fmt.Errorf("%q has events; pass the kind's state.Journal as the format", id)
+	}
+	return err
 }
 
 // readers is the number of identities that are read at a time. A store may combine those calls.

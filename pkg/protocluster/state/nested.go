@@ -26,7 +26,7 @@ type nestedCalls struct {
 	derived    map[string]int   // number of calls with each content
 	unused     map[string][]int // numbers of those that were not delivered
 	unsafe     bool             // running the handler again could repeat the effect of a call
-	unanswered bool             // the last call got no answer
+	unanswered bool             // the last call got no answer, or found an index not ready
 }
 
 // in returns ctx, the context of a run of the handler, with n as its record of calls.
@@ -80,7 +80,8 @@ func (n *nestedCalls) Ended(err error, repeatable bool) {
 	n.mu.Lock()
 	defer n.mu.Unlock()
 	n.unsafe = n.unsafe || !repeatable && !undelivered
-	n.unanswered = !errors.Is(err, actor.ErrPermanent) && (errors.Is(err, actor.ErrNotDelivered) || errors.Is(err, actor.ErrUnknownOutcome))
+	n.unanswered = errors.Is(err, ErrIndexNotReady) ||
+		!errors.Is(err, actor.ErrPermanent) && (errors.Is(err, actor.ErrNotDelivered) || errors.Is(err, actor.ErrUnknownOutcome))
 }
 
 // describe adds what is known about the calls to the facts about a step.

@@ -92,7 +92,8 @@ func (ix Index[T, K]) query(ctx context.Context, store Store, p Paging, bounds f
 }
 
 // List returns the stored identities of a kind in byte order, without activating them. It needs no index,
-// but store must be a [Lister]. The format is the [Type] or [Journal] that the kind is stored with.
+// but store must be a [Lister]. The format is the [Type] or [Journal] that the kind is stored with. An identity
+// whose state is the zero value is left out, so even a page that is not the last may be short or empty.
 func List[T any](ctx context.Context, store Store, kind string, format Format[T], p Paging) (page Page[T], err error) {
 	l, err := layoutOf(format)
 	switch _, supported := store.(Lister); {
@@ -110,8 +111,8 @@ func List[T any](ctx context.Context, store Store, kind string, format Format[T]
 	return page, nil
 }
 
-// A found is a result of a query. Its value is nil if it has been deleted since, or is the extra result
-// that shows that there is another page.
+// A found is a result of a query. Its value is nil if it no longer matches, or is the extra result that shows
+// that there is another page.
 type found struct {
 	key, identity string
 	value         any
@@ -128,9 +129,6 @@ func readPage[T any](ctx context.Context, kind string, p Paging, from, to string
 		defer handler.System().Internal(bridge.Key{}).Yield(ctx)()
 	}
 	results, err := read(q)
-	for attempt := 1; attempt < 3 && errors.Is(err, errUnreadable); attempt++ { // a journal may have been erased while it was read
-		results, err = read(q)
-	}
 	if err != nil {
 		if calls := grains.CallsOf(ctx); calls != nil { // a handler that passes the error on must run again for a retry
 			calls.Ended(actor.ErrNotDelivered, true)
@@ -192,17 +190,25 @@ func (ix *index) find(ctx context.Context, store IndexStore, q IndexQuery) ([]fo
 	}
 	results := make([]found, len(entries))
 	return results, readEach(min(len(entries), q.Limit-1), func(i int) error {
-		e := entries[i]
-		value, err := ix.read(ctx, store, cluster.Identity{Kind: ix.Kind, Identity: e.Identity}, e.Record)
+		e, r := entries[i], entries[i].Record
+		id := cluster.Identity{Kind: ix.Kind, Identity: e.Identity}
+		if _, _, stamped := readStamp(r); stamped { // spares other kinds the read
+			if err := ix.checkNoEvents(ctx, store, id, r); err != nil {
+				return err
+			}
+		}
+		value, err := ix.read(ctx, store, id, &r)
 		if err != nil {
 			return err
 		}
-		results[i] = found{e.Key, e.Identity, value}
+		results[i] = found{key: e.Key, identity: e.Identity}
 		keys, err := ix.keysOf(value)
-		if _, matches := slices.BinarySearch(keys, e.Key); !matches {
+		if _, matches := slices.BinarySearch(keys, e.Key); matches {
+			results[i].value = value
+		} else if r.Version == e.Record.Version {
 			return cmp.Or(err, errOtherKeys)
 		}
-		return nil
+		return err
 	})
 }
 
@@ -215,12 +221,15 @@ func (l layout) list(ctx context.Context, store Store, kind string, q IndexQuery
 	return results, readEach(min(len(identities), q.Limit-1), func(i int) error {
 		id := cluster.Identity{Kind: kind, Identity: identities[i]}
 		r, err := store.Load(ctx, id, actor.Token{})
-		switch results[i].identity = id.Identity; {
-		case err != nil, r.State.JSON == nil && r.Version == r.Taken: // it has just been deleted
-		case r.State.JSON == nil && l.journal == nil:
-			err = fmt.Errorf("%w: %q has events; pass the kind's state.Journal as the format", errUnreadable, id)
-		default:
-			results[i].value, err = l.read(ctx, store, id, r)
+		if err == nil {
+			err = l.checkNoEvents(ctx, store, id, r)
+		}
+		if err != nil {
+			return err
+		}
+		value, err := l.read(ctx, store, id, &r)
+		if results[i].identity = id.Identity; err == nil && !l.codec.isZero(value) {
+			results[i].value = value
 		}
 		return err
 	})

@@ -17,6 +17,9 @@ type entry struct {
 	results   []result // to be reported once the changes are saved
 	discarded bool     // the step made changes that are not kept
 	stop      bool     // the state in memory is no longer usable
+
+	attempted bool  // its save has already been attempted, so it is alone in its batch
+	saveErr   error // the result of that
 }
 
 // newEntry returns an empty entry, which recycle takes back once its results are reported.
@@ -56,7 +59,7 @@ type sealing struct {
 	broken  error // why the state cannot be stored
 
 	keys      []IndexKeys // nil unless the kind has indexes and the state has changed
-	unchecked error       // see changes
+	unchecked error       // why their claims could not be checked, which keeps them from being saved
 }
 
 // seal ends s and returns its entry, which the caller must pass to add. If s is paused and its
@@ -68,7 +71,7 @@ func (a *activation) seal(s *step, end commit.End) *entry {
 	e := a.newEntry(s.ctx)
 	message := s.Message
 	plan := message.End(x.facts)
-	if err := x.apply(e, plan); err != nil {
+	if err := x.applyClaims(e, plan); err != nil {
 		if s.invalid = fmt.Errorf("state: save %s: %w: %w", a.client.id, ErrRefused, err); end == commit.Paused {
 			a.unclaim(s, x.outputs)
 			return nil
@@ -160,7 +163,7 @@ func (x *sealing) apply(e *entry, plan commit.Plan) error {
 			return err
 		}
 		if x.keys != nil {
-			e.keys, e.unchecked, w.index.taken = x.keys, x.unchecked, x.keys
+			e.keys, w.index.taken = x.keys, x.keys
 		}
 	}
 	e.replies = record.replies // a draft has none

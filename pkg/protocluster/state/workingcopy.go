@@ -235,9 +235,6 @@ func (w *workingCopy) complete(c *changes, usable bool) {
 // save writes from in one transaction. After an error other than ErrRefused, the stored version is
 // unknown, and nothing more may be saved.
 func (w *workingCopy) save(ctx context.Context, from *changes) error {
-	if from.unchecked != nil {
-		return fmt.Errorf("state: save %s: %w", w.client.id, from.unchecked)
-	}
 	c := &Change{ID: w.client.id, Token: w.token, Writer: rand.Uint64N(1 << 63), From: w.version,
 		Version: w.version + max(1, uint64(len(from.events))), Keep: !from.hasState, State: from.state, Events: from.events,
 		Appointments: lastOfEach(from.reminders, reminderName), Posted: from.posts, Consumed: from.consumed,

@@ -44,22 +44,23 @@ func (ix *index) replace(identity string, keys, claimed []string) {
 	delete(ix.stale, identity)
 }
 
-// held reports whether an identity other than the given one has one of the keys, or has claimed one if onlyClaims is set.
-func (ix *index) held(identity string, keys []string, onlyClaims bool) bool {
+// others returns the identities other than the given one that have one of the keys, or have claimed one if onlyClaims is set.
+func (ix *index) others(identity string, keys []string, onlyClaims bool) (found []string) {
 	for _, key := range keys {
 		for holder, claimed := range ix.holders[key] {
 			if holder != identity && (claimed || !onlyClaims) {
-				return true
+				found = append(found, holder)
 			}
 		}
 	}
-	return false
+	return found
 }
 
 // checkClaims returns an error if c claims a key that another identity has claimed.
 func (s *Store) checkClaims(c *state.Change) error {
 	for _, keys := range c.Indexes {
-		if ix := s.indexes[state.IndexID{Kind: c.ID.Kind, Name: keys.Name}]; ix != nil && ix.held(c.ID.Identity, keys.Claimed, true) {
+		ix := s.indexes[state.IndexID{Kind: c.ID.Kind, Name: keys.Name}]
+		if ix != nil && len(ix.others(c.ID.Identity, keys.Claimed, true)) > 0 {
 			return fmt.Errorf("%w: %w: %q", state.ErrRefused, state.ErrDuplicate, keys.Name)
 		}
 	}
@@ -133,7 +134,8 @@ func (s *Store) Reindex(ctx context.Context, id state.IndexID, identities []stat
 // Taken implements [state.IndexStore].
 func (s *Store) Taken(ctx context.Context, id cluster.Identity, name string, keys []string) (taken bool, err error) {
 	err = s.inIndex(ctx, state.IndexID{Kind: id.Kind, Name: name}, func(ix *index) error {
-		if taken = ix.held(id.Identity, keys, false); !taken && !ix.ready() {
+		holders := ix.others(id.Identity, keys, false)
+		if taken = len(holders) > 0; !ix.ready() && !slices.ContainsFunc(holders, func(h string) bool { return !ix.stale[h] }) {
 			return state.ErrIndexNotReady
 		}
 		return nil

@@ -26,9 +26,12 @@ const (
 	insertIndex    = `INSERT INTO grain_index VALUES ($1, $2) ON CONFLICT DO NOTHING`
 	selectProgress = `SELECT scanned, built FROM grain_index WHERE kind = $1 AND name = $2`
 	selectStale    = `SELECT identity FROM grain_index_stale WHERE kind = $1 AND name = $2 AND identity > $3 ORDER BY identity LIMIT $4`
-	// selectTaken reports for each key whether another identity has it, and whether the index is ready.
-	selectTaken = `SELECT q.n, (SELECT true FROM grain_index_entry e WHERE e.kind = q.kind AND e.name = q.name
-				AND e.key BETWEEN q.key AND q.key AND e.identity <> q.identity ORDER BY e.key, e.identity LIMIT 1) IS NOT NULL,
+	// selectTaken reports for each key whether another identity that has it is stale, or NULL if there is none, and whether
+	// the index is ready.
+	selectTaken = `SELECT q.n, (SELECT (SELECT true FROM grain_index_stale t
+					WHERE t.kind = e.kind AND t.name = e.name AND t.identity = e.identity) IS NOT NULL
+				FROM grain_index_entry e WHERE e.kind = q.kind AND e.name = q.name
+				AND e.key BETWEEN q.key AND q.key AND e.identity <> q.identity ORDER BY e.key, e.identity LIMIT 1),
 			(SELECT built FROM grain_index WHERE kind = q.kind AND name = q.name) IS TRUE
 				AND (SELECT true FROM grain_index_stale WHERE kind = q.kind AND name = q.name LIMIT 1) IS NULL
 		FROM unnest($1::bigint[], $2::text[], $3::text[], $4::text[], $5::bytea[]) AS q (n, kind, identity, name, key)`
@@ -75,7 +78,7 @@ func (s *Store) Taken(ctx context.Context, id cluster.Identity, index string, ke
 	if len(keys) == 0 {
 		return false, nil
 	}
-	return s.claims.Do(ctx, namedKey{id, index}, keys)
+	return s.taken.Do(ctx, namedKey{id, index}, keys)
 }
 
 func (s *Store) findTaken(ctx context.Context, batch []*group.Call[namedKey, []string, bool]) error {
@@ -86,15 +89,18 @@ func (s *Store) findTaken(ctx context.Context, batch []*group.Call[namedKey, []s
 		}
 	}
 	type result struct {
-		Call         int
-		Taken, Ready bool
+		Call  int
+		Stale *bool
+		Ready bool
 	}
 	results, err := query(ctx, s, pgx.RowToStructByPos[result], selectTaken, keys...)
 	for _, r := range results {
-		if c := batch[r.Call]; r.Taken {
+		switch c := batch[r.Call]; {
+		case c.Out && c.Err == nil: // another of its keys is taken
+		case r.Stale != nil && !*r.Stale:
 			c.Out, c.Err = true, nil
-		} else if !r.Ready && !c.Out {
-			c.Err = state.ErrIndexNotReady
+		case !r.Ready:
+			c.Out, c.Err = c.Out || r.Stale != nil, state.ErrIndexNotReady
 		}
 	}
 	return err

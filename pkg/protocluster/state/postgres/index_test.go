@@ -1,12 +1,18 @@
 package postgres_test
 
 import (
+	"context"
 	"errors"
+	"fmt"
 	"os"
+	"slices"
 	"strings"
+	"sync"
+	"sync/atomic"
 	"testing"
 
 	"github.com/jackc/pgx/v5"
+	"github.com/jackc/pgx/v5/pgxpool"
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
 
@@ -80,4 +86,73 @@ func indexWithoutMigration(t *testing.T, server *postgrestest.Server) {
 	stale, err := store.Stale(t.Context(), tag, "", 10)
 	require.NoError(t, err)
 	assert.Equal(t, []string{"ada"}, stale)
+}
+
+// An abortCounter counts the transactions that fail, and those of them that include the kind "other".
+type abortCounter struct{ all, shared atomic.Int64 }
+
+type sharedKey struct{}
+
+func (*abortCounter) TraceQueryStart(ctx context.Context, _ *pgx.Conn, _ pgx.TraceQueryStartData) context.Context {
+	return ctx
+}
+
+func (*abortCounter) TraceQueryEnd(context.Context, *pgx.Conn, pgx.TraceQueryEndData) {}
+
+func (*abortCounter) TraceBatchStart(ctx context.Context, _ *pgx.Conn, data pgx.TraceBatchStartData) context.Context {
+	return context.WithValue(ctx, sharedKey{}, slices.ContainsFunc(data.Batch.QueuedQueries, func(q *pgx.QueuedQuery) bool {
+		return strings.Contains(fmt.Sprint(q.Arguments), "other")
+	}))
+}
+
+func (*abortCounter) TraceBatchQuery(context.Context, *pgx.Conn, pgx.TraceBatchQueryData) {}
+
+func (c *abortCounter) TraceBatchEnd(ctx context.Context, _ *pgx.Conn, data pgx.TraceBatchEndData) {
+	if data.Err != nil {
+		if c.all.Add(1); ctx.Value(sharedKey{}).(bool) {
+			c.shared.Add(1)
+		}
+	}
+}
+
+func raceForKey(t *testing.T, server *postgrestest.Server) {
+	config, err := pgxpool.ParseConfig(server.URL())
+	require.NoError(t, err)
+	var aborts abortCounter
+	config.ConnConfig.Tracer = &aborts
+	pool, err := pgxpool.NewWithConfig(t.Context(), config)
+	require.NoError(t, err)
+	defer pool.Close()
+	store, err := postgres.OpenPool(t.Context(), pool)
+	require.NoError(t, err)
+	defer store.Close()
+	_, err = store.OpenIndex(t.Context(), tag)
+	require.NoError(t, err)
+
+	const keys, rivals = 10, 400
+	var lost atomic.Int64
+	var all sync.WaitGroup
+	start := make(chan struct{})
+	for i := range 2 * rivals {
+		c := change(0, `1`)
+		if c.ID.Identity = fmt.Sprint(i); i%2 == 0 {
+			key := []string{fmt.Sprint(i / 2 % keys)}
+			c.Indexes = []state.IndexKeys{{Name: tag.Name, Keys: key, Claimed: key}}
+		} else {
+			c.ID.Kind = "other"
+		}
+		all.Go(func() {
+			<-start
+			if err := store.Save(t.Context(), c); errors.Is(err, state.ErrDuplicate) && c.Indexes != nil {
+				lost.Add(1)
+			} else {
+				assert.NoError(t, err)
+			}
+		})
+	}
+	close(start)
+	all.Wait()
+	assert.EqualValues(t, rivals-keys, lost.Load())
+	assert.Zero(t, aborts.shared.Load(), "a lost claim must not abort the saves of another kind")
+	assert.Less(t, aborts.all.Load(), int64(rivals/2), "the losers must be found together")
 }

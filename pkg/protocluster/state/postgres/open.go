@@ -103,14 +103,15 @@ func OpenPool(ctx context.Context, pool *pgxpool.Pool, opts ...Option) (*Store, 
 	}
 	batched(&s.loads, skippingLocked(s, s.load))
 	batched(&s.saves, skippingLocked(s, s.save))
+	batched(&s.claims, skippingLocked(s, s.saveClaims))
 	batched(&s.journals, s.readJournals)
 	batched(&s.finds, s.find)
 	batched(&s.inboxes, s.readInboxes)
 	batched(&s.postponements, s.postpone)
 	batched(&s.keys, s.readKeys)
 	batched(&s.replies, s.findReplies)
-	batched(&s.claims, s.findTaken)
-	s.saves.Size = save.size
+	batched(&s.taken, s.findTaken)
+	s.saves.Size, s.claims.Size = save.size, save.size
 	s.postponements.Split = func(err error) bool { return refused(err) || sqlState(err) == codeLockTimeout }
 	return s, nil
 }
@@ -124,7 +125,7 @@ func batched[K comparable, In, Out any](g *group.Group[K, In, Out], run func(con
 // connections, unless the store was created by [OpenPool].
 func (s *Store) Close() error {
 	for _, g := range []interface{ Close() }{
-		&s.loads, &s.journals, &s.finds, &s.inboxes, &s.postponements, &s.keys, &s.replies, &s.claims, &s.saves,
+		&s.loads, &s.journals, &s.finds, &s.inboxes, &s.postponements, &s.keys, &s.replies, &s.taken, &s.claims, &s.saves,
 	} {
 		g.Close()
 	}

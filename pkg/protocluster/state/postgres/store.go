@@ -2,6 +2,7 @@ package postgres
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"slices"
 
@@ -26,13 +27,14 @@ type Store struct {
 	// Every call that an activation makes is batched, so that none can fill the pool.
 	loads         group.Group[cluster.Identity, load, loaded]
 	saves         group.Group[cluster.Identity, save, struct{}]
+	claims        group.Group[cluster.Identity, save, struct{}] // the saves that claim a key
 	journals      group.Group[cluster.Identity, journalQuery, []state.Event]
 	finds         group.Group[namedKey, struct{}, state.Appointment]
 	inboxes       group.Group[cluster.Identity, inbox, []state.Message]
 	postponements group.Group[string, state.Message, struct{}]
 	keys          group.Group[cluster.Identity, keysQuery, []state.Reply]
 	replies       group.Group[namedKey, struct{}, state.Reply]
-	claims        group.Group[namedKey, []string, bool]
+	taken         group.Group[namedKey, []string, bool]
 }
 
 var (
@@ -106,14 +108,25 @@ const (
 
 // Save implements [state.Store].
 func (s *Store) Save(ctx context.Context, c *state.Change) error {
-	_, err := s.saves.Do(ctx, c.ID, save{c, false})
-	return err
+	return s.enqueue(ctx, save{c, false})
 }
 
 // Erase implements [state.Eraser].
 func (s *Store) Erase(ctx context.Context, c *state.Change) error {
-	_, err := s.saves.Do(ctx, c.ID, save{c, true})
-	return err
+	return s.enqueue(ctx, save{c, true})
+}
+
+// enqueue adds c to a batch and waits for it. A lost claim aborts its transaction, so claims have their own batches.
+func (s *Store) enqueue(ctx context.Context, c save) error {
+	g := &s.saves
+	if len(c.claims()) > 0 {
+		g = &s.claims
+	}
+	for {
+		if _, err := g.Do(ctx, c.ID, c); !errors.Is(err, errUndecided) {
+			return err
+		}
+	}
 }
 
 // save is the input of a Save or Erase call.

@@ -56,6 +56,7 @@ func TestPostgres(t *testing.T) {
 		"a search path": searchPath, "concurrent creation": concurrentCreation, "the documented query": documentedQuery,
 		"an existing pool": existingPool, "adding the effect tables": effectTables,
 		"an index under load": indexUnderLoad, "an index after edits": indexAfterEdits,
+		"a race for a key":                    raceForKey,
 		"an index and an earlier transaction": indexAndEarlierTransaction, "an index without migration": indexWithoutMigration,
 	} {
 		t.Run(name, func(t *testing.T) { test(t, server) })

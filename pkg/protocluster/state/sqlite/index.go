@@ -23,9 +23,9 @@ const (
 	selectProgress  = `SELECT scanned, built FROM grain_index WHERE kind = ? AND name = ?`
 	recordProgress  = `UPDATE grain_index SET scanned = max(scanned, ?3), built = ?4 WHERE kind = ?1 AND name = ?2 AND NOT built`
 	selectStale     = `SELECT identity FROM grain_index_stale WHERE kind = ? AND name = ? AND identity > ? ORDER BY identity LIMIT ?`
-	// selectTaken reports whether another identity has a key, and whether the index is ready.
-	selectTaken = `SELECT EXISTS (SELECT 1 FROM grain_index_entry WHERE kind = $1 AND name = $2 AND key = $3 AND identity <> $4), ` +
-		schema.IndexReady
+	// selectTaken reports whether another identity that has a key is stale, or NULL if there is none, and whether the index is ready.
+	selectTaken = `SELECT (SELECT EXISTS (SELECT 1 FROM grain_index_stale t WHERE t.kind = $1 AND t.name = $2 AND t.identity = e.identity)
+		FROM grain_index_entry e WHERE kind = $1 AND name = $2 AND key = $3 AND identity <> $4 LIMIT 1), ` + schema.IndexReady
 	// selectEntries begins with a row without a key if the index is not ready. Being one statement, it has one snapshot.
 	selectEntries = `SELECT NULL, '', 0, 0, NULL, 0, '1970-01-01', 0 WHERE NOT ` + schema.IndexReady + `
 		UNION ALL SELECT * FROM (SELECT key, e.identity, version, type, state, taken, changed, writer
@@ -128,7 +128,11 @@ func writeEntries(ctx context.Context, tx transaction, id cluster.Identity, keys
 			return err
 		}
 	}
-	for key, claimed := range missing {
+	for _, key := range keys.Keys { // in order, so that neighbors share a page
+		claimed, ok := missing[key]
+		if !ok {
+			continue
+		}
 		if _, err := tx.exec(ctx, insertEntry, id.Kind, keys.Name, id.Identity, []byte(key), claimed); code(err) == codeConstraint {
 			return fmt.Errorf("%w: %q", state.ErrDuplicate, keys.Name)
 		} else if err != nil {
@@ -139,21 +143,20 @@ func writeEntries(ctx context.Context, tx transaction, id cluster.Identity, keys
 }
 
 // Taken implements [state.IndexStore].
-func (s *Store) Taken(ctx context.Context, id cluster.Identity, index string, keys []string) (bool, error) {
-	var notReady error
+func (s *Store) Taken(ctx context.Context, id cluster.Identity, index string, keys []string) (taken bool, notReady error) {
 	for _, key := range keys {
-		found, err := collect(ctx, s.reader.query, func(rows *sql.Rows, r *[2]bool) error { return rows.Scan(&r[0], &r[1]) },
+		found, err := collect(ctx, s.reader.query, func(rows *sql.Rows, r *[2]sql.NullBool) error { return rows.Scan(&r[0], &r[1]) },
 			selectTaken, id.Kind, index, []byte(key), id.Identity)
 		if err != nil {
 			return false, s.notApplied(err)
 		}
-		if taken, ready := found[0][0], found[0][1]; taken {
+		if stale, ready := found[0][0], found[0][1].Bool; stale.Valid && !stale.Bool {
 			return true, nil
 		} else if !ready {
-			notReady = state.ErrIndexNotReady
+			taken, notReady = taken || stale.Valid, state.ErrIndexNotReady
 		}
 	}
-	return false, notReady
+	return taken, notReady
 }
 
 // Entries implements [state.IndexStore].

@@ -153,10 +153,14 @@ func indexStaleness(s indexSuite) {
 		s.save(c)
 	}
 	s.wantNotReady("ada", "bob", "dan")
-	taken, err := s.store.Taken(s.Context(), identity("new"), "tag", []string{"d", "e", "f"})
+	taken, err := s.store.Taken(s.Context(), identity("new"), "tag", []string{"a", "d", "e", "f"})
 	_, unknown := s.store.Taken(s.Context(), identity("new"), "tag", []string{"d"})
 	if !taken || err != nil || !errors.Is(unknown, state.ErrIndexNotReady) {
 		s.Errorf("Taken = %t, %v with an entry and %v without, want true and ErrIndexNotReady", taken, err, unknown)
+	}
+	taken, err = s.store.Taken(s.Context(), identity("new"), "tag", []string{"a", "d"})
+	if !taken || !errors.Is(err, state.ErrIndexNotReady) {
+		s.Errorf("Taken = %t, %v with the entry of a stale identity, want true and ErrIndexNotReady", taken, err)
 	}
 	s.reindex(state.IndexProgress{}, state.Reindexed{Identity: "ada", Version: 1, Keys: []string{"late"}})
 	s.wantNotReady("ada", "bob", "dan")

@@ -1,0 +1,67 @@
+package state_test
+
+import (
+	"context"
+	"fmt"
+	"strings"
+	"sync/atomic"
+	"testing"
+	"time"
+
+	"github.com/stretchr/testify/assert"
+	"github.com/stretchr/testify/require"
+
+	"github.com/protocluster/workshop/pkg/protocluster/actor"
+	"github.com/protocluster/workshop/pkg/protocluster/cluster"
+	"github.com/protocluster/workshop/pkg/protocluster/state"
+	"github.com/protocluster/workshop/pkg/protocluster/state/memory"
+	"github.com/protocluster/workshop/pkg/protocluster/testkit"
+)
+
+// A meteredStore measures the work of an indexer.
+type meteredStore struct {
+	*memory.Store
+
+	loads, mostKeys atomic.Int64
+}
+
+func (s *meteredStore) Load(ctx context.Context, id cluster.Identity, token actor.Token) (state.Record, error) {
+	s.loads.Add(1)
+	return s.Store.Load(ctx, id, token)
+}
+
+func (s *meteredStore) Reindex(ctx context.Context, id state.IndexID, batch []state.Reindexed, p state.IndexProgress) error {
+	keys := 0
+	for _, r := range batch {
+		keys += len(r.Keys)
+	}
+	s.mostKeys.Store(max(s.mostKeys.Load(), int64(keys)))
+	return s.Store.Reindex(ctx, id, batch, p)
+}
+
+func TestIndex_LimitsKeysPerTransaction(t *testing.T) {
+	const identities, most = 60, 3000
+	d := newDirectory(nil, false)
+	putAll := func(shared string) {
+		for i := range identities {
+			var keys strings.Builder
+			for k := range []int{most, 500, 500, 500, 500, 500}[i%6] - 1 {
+				fmt.Fprint(&keys, k, " ")
+			}
+			d.put(t, fmt.Sprintf("%02d", i), 1, fmt.Sprintf(`{"Email":%q}`, keys.String()+shared))
+		}
+	}
+	putAll("built")
+	store := &meteredStore{Store: d.store}
+	kind := cluster.NewKind("user", actor.PropsFromFunc(func(actor.Context) {}), state.Keep(store, state.Type[Profile]{}),
+		state.WithIndex(d.Index))
+	runUsers(t, 1, kind, func(t *testing.T, _ *testkit.Cluster) {
+		testkit.Advance(2500 * time.Millisecond)
+		require.Len(t, d.holders(t, "built"), identities)
+		putAll("stale")
+		testkit.Advance(time.Second)
+		require.Len(t, d.holders(t, "stale"), identities)
+	})
+	assert.EqualValues(t, most, store.mostKeys.Load())
+	assert.Less(t, store.loads.Load(), int64(8*identities), "a small transaction must not read a whole batch")
+}
