@@ -13,7 +13,7 @@ INTEGRATION = GO=$(GO) tools/scripts/test-integration.sh $(BIN)/$@.log $(RACE)
 .PHONY: test-integration test-servers test-processes chaos chaos-state
 test-integration: test-servers test-processes ## Run both of the next two targets
 test-servers: $(CONSUL) $(KUBERNETES) $(BIN)/kustomize $(RELEASED) $(PROMETHEUS) ## Test against real servers and released versions
-	@$(INTEGRATION) -parallel=8 -timeout=20m $(SERVERS)
+	@$(INTEGRATION) -parallel=8 -timeout=20m $(shell $(GO) list -tags=integration $(SERVERS))
 test-processes: $(CONSUL) $(KUBERNETES) ## Inject faults into real processes, for CHAOS and longer
 	@CHAOS=$(CHAOS) $(INTEGRATION) -timeout=0 $(PROCESSES)
 chaos: $(if $(filter postgres pgbouncer sqlite,$(STORE)),,$(CONSUL) $(KUBERNETES)) ## Inject faults into a cluster on STORE for CHAOS
