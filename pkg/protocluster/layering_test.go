@@ -20,6 +20,7 @@ const library = "github.com/protocluster/workshop/pkg/protocluster/"
 // that ends in a slash matches every package below it.
 type layer struct {
 	pkg     string
+	base    string   // names of packages in internal/base, separated by spaces
 	ours    []string // packages of this library, in the same form as pkg
 	modules []string // packages of other modules
 }
@@ -32,47 +33,46 @@ const (
 )
 
 // layers defines the allowed imports. A package may import only packages listed before
-// it. If several rows match a package, the last one applies. The packages in internal/base need not be
-// listed: every package may import them, except sealedview, which must stay free of goroutines and clocks.
+// it. If several rows match a package, the last one applies.
 var layers = []layer{
-	{pkg: "internal/base/"},
+	{pkg: "internal/base/", base: "admission"},
 	{pkg: "internal/sealedview"},
 	{pkg: "internal/sealedview/", ours: []string{"internal/sealedview/"}},
 	{pkg: "internal/gen/", ours: []string{"internal/gen/"}, modules: []string{protobuf, grpc}},
 	{pkg: "internal/testserver/daemon", modules: []string{shared + "process", shared + "servers"}},
-	{pkg: "actor/internal/"},
-	{pkg: "actor", ours: []string{"actor/internal/"}},
-	{pkg: "router", ours: []string{"actor"}},
-	{pkg: "internal/inspect", ours: []string{"actor"}},
+	{pkg: "actor/internal/", base: "admission"},
+	{pkg: "actor", base: "admission backoff bridge grains logs mpsc timers", ours: []string{"actor/internal/"}},
+	{pkg: "router", base: "bridge", ours: []string{"actor"}},
+	{pkg: "internal/inspect", base: "tally", ours: []string{"actor"}},
 	{pkg: "internal/wire", ours: []string{"actor", "internal/gen/"}, modules: []string{protobuf, grpc + "codes/", grpc + "status/", shared + "grainoptions"}},
-	{pkg: "remote/internal/link", ours: []string{"actor", "internal/wire", "internal/gen/"}, modules: []string{protobuf, grpc}},
-	{pkg: "remote", ours: []string{"actor", "internal/wire", "remote/internal/link", "internal/gen/"}, modules: []string{grpc}},
+	{pkg: "remote/internal/link", base: "backoff grains", ours: []string{"actor", "internal/wire", "internal/gen/"}, modules: []string{protobuf, grpc}},
+	{pkg: "remote", base: "bridge", ours: []string{"actor", "internal/wire", "remote/internal/link", "internal/gen/"}, modules: []string{grpc}},
 	{pkg: "remote/actorpb", ours: []string{"actor"}, modules: []string{protobuf}},
 	{pkg: "remote/certificates", modules: []string{shared + "textfile"}},
 	{pkg: "internal/membership/family", modules: []string{"golang.org/x/sys/"}},
-	{pkg: "internal/membership/keepalive"},
+	{pkg: "internal/membership/keepalive", base: "background backoff"},
 	{
-		pkg:  "internal/membership",
+		pkg: "internal/membership", base: "background backoff latest",
 		ours: []string{"internal/wire", "internal/sealedview", "internal/membership/family", "internal/gen/"}, modules: []string{protobuf, grpc, "golang.org/x/sys/"},
 	},
 	{pkg: "cluster/internal/memo"},
 	{pkg: "cluster/internal/gossip", ours: []string{"internal/gen/"}},
 	{pkg: "cluster/internal/grpcstatus", ours: []string{"actor", "remote"}, modules: []string{grpc}},
 	// The parts of a node. None of them imports cluster.
-	{pkg: "cluster/internal/roster", ours: []string{"actor", "internal/sealedview"}},
-	{pkg: "cluster/internal/activation", ours: part()},
-	{pkg: "cluster/internal/ownership", ours: part("cluster/internal/activation", "remote", "internal/membership/family", "cluster/internal/gossip",
+	{pkg: "cluster/internal/roster", base: "latest", ours: []string{"actor", "internal/sealedview"}},
+	{pkg: "cluster/internal/activation", base: "background backoff bridge grains", ours: part()},
+	{pkg: "cluster/internal/ownership", base: "background bridge latest mpsc", ours: part("cluster/internal/activation", "remote", "internal/membership/family", "cluster/internal/gossip",
 		"internal/membership", "cluster/internal/memo", "internal/sealedview")},
-	{pkg: "cluster/internal/directory", ours: part("cluster/internal/activation", "remote")},
-	{pkg: "cluster/internal/peers", ours: part("cluster/internal/activation", "remote", "cluster/internal/gossip"), modules: []string{protobuf, shared + "grainoptions"}},
+	{pkg: "cluster/internal/directory", base: "background bridge grains latest logs timers", ours: part("cluster/internal/activation", "remote")},
+	{pkg: "cluster/internal/peers", base: "background bridge latest logs", ours: part("cluster/internal/activation", "remote", "cluster/internal/gossip"), modules: []string{protobuf, shared + "grainoptions"}},
 	{
-		pkg: "cluster",
+		pkg: "cluster", base: "admission background backoff bridge grains latest logs tally timers",
 		ours: part("cluster/internal/activation", "cluster/internal/ownership", "cluster/internal/directory", "cluster/internal/peers",
 			"cluster/internal/grpcstatus", "remote", "internal/membership", "internal/wire"),
 		modules: []string{protobuf},
 	},
-	{pkg: "cluster/parent", ours: []string{"internal/membership/family", "internal/gen/"}, modules: []string{grpc, "golang.org/x/sys/"}},
-	{pkg: "cluster/grain", ours: []string{"actor", "cluster", "cluster/internal/activation", "cluster/internal/grpcstatus", "internal/gen/"}, modules: []string{protobuf, shared + "grainoptions"}},
+	{pkg: "cluster/parent", base: "logs", ours: []string{"internal/membership/family", "internal/gen/"}, modules: []string{grpc, "golang.org/x/sys/"}},
+	{pkg: "cluster/grain", base: "bridge grains", ours: []string{"actor", "cluster", "cluster/internal/activation", "cluster/internal/grpcstatus", "internal/gen/"}, modules: []string{protobuf, shared + "grainoptions"}},
 	{pkg: "cluster/grain/grainpb", modules: []string{protobuf}},
 	{pkg: "cluster/grain/internal/gen/", ours: []string{"cluster", "cluster/grain/"}, modules: []string{protobuf}},
 	// The OpenTelemetry API only. The application chooses the SDK.
@@ -80,12 +80,12 @@ var layers = []layer{
 		pkg: "cluster/otelcluster", ours: []string{"actor", "cluster"},
 		modules: []string{otel, otel + "/attribute", otel + "/codes", otel + "/propagation", otel + "/semconv/", otel + "/trace"},
 	},
-	{pkg: "cluster/gateway", ours: []string{"actor", "remote", "cluster", "cluster/grain", "cluster/internal/grpcstatus"}, modules: []string{protobuf, grpc, "connectrpc.com/connect", shared + "grainoptions", shared + "textfile"}},
+	{pkg: "cluster/gateway", base: "grains logs", ours: []string{"actor", "remote", "cluster", "cluster/grain", "cluster/internal/grpcstatus"}, modules: []string{protobuf, grpc, "connectrpc.com/connect", shared + "grainoptions", shared + "textfile"}},
 	{pkg: "cluster/gateway/internal/gen/", ours: []string{"cluster", "cluster/grain/"}, modules: []string{protobuf, grpc}},
-	{pkg: "cluster/pubsub", ours: []string{"actor", "remote", "cluster", "internal/gen/", "internal/membership", "internal/wire"}, modules: []string{protobuf}},
-	{pkg: "dashboard/internal/journal", ours: []string{"actor", "cluster", "internal/gen/", "internal/inspect"}},
+	{pkg: "cluster/pubsub", base: "grains logs", ours: []string{"actor", "remote", "cluster", "internal/gen/", "internal/membership", "internal/wire"}, modules: []string{protobuf}},
+	{pkg: "dashboard/internal/journal", base: "background bridge grains tally", ours: []string{"actor", "cluster", "internal/gen/", "internal/inspect"}},
 	{
-		pkg:     "dashboard",
+		pkg: "dashboard", base: "background grains latest tally",
 		ours:    []string{"actor", "remote", "cluster", "dashboard/internal/", "internal/inspect", "internal/gen/"},
 		modules: []string{grpc, "golang.org/x/net/netutil"},
 	},
@@ -99,17 +99,17 @@ var layers = []layer{
 		modules: []string{"github.com/hashicorp/memberlist/"},
 	},
 	{
-		pkg:     "cluster/clusterproviders/consul/",
+		pkg: "cluster/clusterproviders/consul/", base: "background",
 		ours:    []string{"cluster", "remote", "internal/membership/keepalive", "cluster/clusterproviders/internal/"},
 		modules: []string{"github.com/hashicorp/consul/api/", shared + "textfile"},
 	},
 	{
-		pkg:     "cluster/clusterproviders/etcd/",
+		pkg: "cluster/clusterproviders/etcd/", base: "background",
 		ours:    []string{"cluster", "remote", "internal/membership/keepalive", "cluster/clusterproviders/internal/"},
 		modules: []string{"go.etcd.io/etcd/", "go.uber.org/zap/", grpc, shared + "textfile"},
 	},
 	{
-		pkg:     "cluster/clusterproviders/kubernetes/",
+		pkg: "cluster/clusterproviders/kubernetes/", base: "background backoff",
 		ours:    []string{"cluster", "remote", "internal/membership/keepalive", "cluster/clusterproviders/internal/"},
 		modules: []string{shared + "textfile"},
 	},
@@ -130,33 +130,33 @@ var layers = []layer{
 	{pkg: "state/internal/commit"},
 	{pkg: "state/internal/undo"},
 	{pkg: "state/internal/prefetch"},
-	{pkg: "state/internal/scan", ours: []string{"cluster"}},
+	{pkg: "state/internal/scan", base: "bridge", ours: []string{"cluster"}},
 	{
-		pkg:     "state",
+		pkg: "state", base: "admission background backoff bridge grains logs",
 		ours:    []string{"actor", "remote", "cluster", "state/internal/commit", "state/internal/undo", "state/internal/prefetch", "state/internal/scan", "internal/gen/", "internal/inspect"},
 		modules: []string{protobuf, shared + "grainoptions"},
 	},
-	{pkg: "state/internal/group", ours: []string{"actor"}},
+	{pkg: "state/internal/group", base: "background", ours: []string{"actor"}},
 	{pkg: "state/internal/released"},
 	{pkg: "state/internal/schema", ours: []string{"actor"}},
-	{pkg: "state/internal/viewstore", ours: []string{"cluster", "internal/membership/keepalive", "internal/membership"}},
+	{pkg: "state/internal/viewstore", base: "background", ours: []string{"cluster", "internal/membership/keepalive", "internal/membership"}},
 	{pkg: "internal/testserver/postgrestest", ours: []string{"internal/testserver/daemon"}, modules: []string{shared, "github.com/jackc/pgx/v5/"}},
 	{pkg: "state/internal/measure", ours: []string{"actor", "remote", "cluster/", "state"}},
 	{pkg: "state/internal/model"},
-	{pkg: "state/internal/storetest", ours: []string{"internal/inspect", "actor", "cluster", "state", "state/memory", "state/internal/prefetch", "state/internal/scan", "state/internal/schema"}},
+	{pkg: "state/internal/storetest", base: "bridge", ours: []string{"internal/inspect", "actor", "cluster", "state", "state/memory", "state/internal/prefetch", "state/internal/scan", "state/internal/schema"}},
 	{pkg: "state/statetest", ours: []string{"actor", "cluster", "state", "state/internal/schema"}},
-	{pkg: "state/memory", ours: []string{"internal/inspect", "actor", "cluster", "state", "state/internal/scan"}},
-	{pkg: "state/sqlite", ours: []string{"internal/inspect", "actor", "cluster", "state", "state/internal/", "internal/membership"}, modules: []string{"modernc.org/sqlite"}},
-	{pkg: "state/postgres", ours: []string{"internal/inspect", "actor", "cluster", "state", "state/internal/"}, modules: []string{"github.com/jackc/pgx/v5/"}},
+	{pkg: "state/memory", base: "bridge", ours: []string{"internal/inspect", "actor", "cluster", "state", "state/internal/scan"}},
+	{pkg: "state/sqlite", base: "background bridge", ours: []string{"internal/inspect", "actor", "cluster", "state", "state/internal/", "internal/membership"}, modules: []string{"modernc.org/sqlite"}},
+	{pkg: "state/postgres", base: "bridge grains", ours: []string{"internal/inspect", "actor", "cluster", "state", "state/internal/"}, modules: []string{"github.com/jackc/pgx/v5/"}},
 	{
-		pkg: "service", ours: []string{"actor", "admin", "cluster/", "dashboard", "internal/inspect", "monitor", "remote/", "state/"},
+		pkg: "service", base: "bridge grains", ours: []string{"actor", "admin", "cluster/", "dashboard", "internal/inspect", "monitor", "remote/", "state/"},
 		modules: []string{grpc, protobuf, "github.com/jackc/pgx/v5/", shared},
 	},
 	{pkg: "integration"},
 	{pkg: "integration/internal/checker", modules: []string{"golang.org/x/sys/"}},
 	{pkg: "integration/internal/faultnet", ours: []string{"remote"}},
 	{
-		pkg: "testkit/", ours: []string{"actor", "remote", "cluster/", "internal/", "state", "state/memory", "testkit/internal/"},
+		pkg: "testkit/", base: "bridge grains", ours: []string{"actor", "remote", "cluster/", "internal/", "state", "state/memory", "testkit/internal/"},
 		modules: []string{protobuf, grpc, shared + "trace", shared + "grainoptions"},
 	},
 }
@@ -195,6 +195,8 @@ func TestLayering_FindsFaults(t *testing.T) {
 		{"an external test", "actor/x_test.go", `package actor_test; import _ "` + library + `testkit"`, ""},
 		{"testify in an in-package test", "actor/x_test.go", `package actor; import _ "github.com/stretchr/testify/require"`, ""},
 		{"a higher layer", "actor/x.go", `package actor; import _ "` + library + `remote"`, "actor/x.go imports remote"},
+		{"a listed base package", "actor/x.go", `package actor; import _ "` + library + `internal/base/backoff"`, ""},
+		{"a clock in the protocol", "internal/sealedview/model/x.go", `package model; import _ "` + library + `internal/base/timers"`, "internal/sealedview/model/x.go imports internal/base/timers"},
 		{"a module", "actor/x.go", `package actor; import _ "google.golang.org/grpc"`, "actor/x.go imports google.golang.org/grpc"},
 		{"a module with a similar name", "remote/internal/link/x.go", `package link; import _ "google.golang.org/grpcx"`, "remote/internal/link/x.go imports google.golang.org/grpcx"},
 		{"an SDK", "cluster/otelcluster/x.go", `package otelcluster; import _ "go.opentelemetry.io/otel/sdk/trace"`, "cluster/otelcluster/x.go imports go.opentelemetry.io/otel/sdk/trace"},
@@ -234,11 +236,14 @@ func importFaults(t testing.TB, file string, source any) []string {
 		if ours, ok := strings.CutPrefix(name, library); ok && matches(rule.ours, ours) || matches(rule.modules, name) || standard(name) {
 			continue
 		}
-		if strings.HasPrefix(name, library+"internal/base/") && rule.pkg != "internal/sealedview" || strings.HasSuffix(file, "_test.go") && matches(inTests, name) {
+		if base, ok := strings.CutPrefix(name, library+"internal/base/"); ok && slices.Contains(strings.Fields(rule.base), base) {
+			continue
+		}
+		if strings.HasSuffix(file, "_test.go") && matches(inTests, name) {
 			continue
 		}
 		faults = append(faults, fmt.Sprintf("%s imports %s; %s may import only the standard library and %q",
-			file, strings.TrimPrefix(name, library), path.Dir(file), slices.Concat(rule.ours, rule.modules)))
+			file, strings.TrimPrefix(name, library), path.Dir(file), slices.Concat(strings.Fields(rule.base), rule.ours, rule.modules)))
 	}
 	return faults
 }
