@@ -12,8 +12,11 @@ import (
 	"github.com/protocluster/workshop/tools/browser"
 )
 
-// maxPictureBytes limits the size of an image in a README.
-const maxPictureBytes = 200_000
+// These limit the size of an image in a README. The box office's gradients compress badly.
+const (
+	maxPictureBytes   = 200_000
+	maxBoxOfficeBytes = 310_000
+)
 
 // TestPictures regenerates the dashboard screenshots. They show user/123 just after its
 // host was killed.
@@ -33,16 +36,46 @@ func TestPictures(t *testing.T) {
 			t.Fatal(err)
 		}
 		b.settle(300 * time.Millisecond)
-		png, err := b.Picture()
-		if err != nil {
-			t.Fatal(err)
-		}
-		if len(png) > maxPictureBytes {
-			t.Errorf("%s has %d bytes, want at most %d", name, len(png), maxPictureBytes)
-		}
-		if err := os.WriteFile(filepath.Join(root, "pkg", "protocluster", "dashboard", "pictures", name), png, 0o600); err != nil {
-			t.Fatal(err)
-		}
-		t.Logf("%s, %d bytes", name, len(png))
+		publish(b, "pkg/protocluster/dashboard/pictures/"+name, maxPictureBytes)
 	}
+}
+
+// TestPictures_BoxOffice regenerates the screenshot of the sample application, with other customers' seats in every status.
+func TestPictures_BoxOffice(t *testing.T) {
+	b := openBoxOffice(t)
+	buyTickets(b)
+	value[bool](b, `import('/grain.js').then(async ({call}) => {
+		const take = async (seat, card) => {
+			const order = {customer: 'guest-' + seat, seat, card};
+			await call('boxoffice.Show/Book', 'hamlet', order);
+			if (card) await call('boxoffice.Show/Buy', 'hamlet', order);
+		};
+		const others = [[54, 87, 117, 147, 33], [27, 103, 149, 164]];
+		for (let seat = 1; seat <= 200; seat++) {
+			const wanted = (Math.ceil(seat / 2) ** 2 * 37) % 101 > seat / 2.6;
+			if (wanted && ![90, 91, ...others.flat()].includes(seat)) await take(seat, '4242');
+		}
+		for (const seat of others[0]) await take(seat);
+		for (const seat of others[1]) take(seat, 'slow');
+		return true;
+	})`)
+	b.await("four payments", `document.querySelectorAll('#seats .PAYING').length === 4`)
+	b.settle(350 * time.Millisecond)
+	publish(b, "docs/boxoffice.png", maxBoxOfficeBytes)
+}
+
+// publish saves a screenshot at a path in the repository.
+func publish(b *tab, name string, maxBytes int) {
+	b.t.Helper()
+	png, err := b.Picture()
+	if err != nil {
+		b.t.Fatal(err)
+	}
+	if len(png) > maxBytes {
+		b.t.Errorf("%s has %d bytes, want at most %d", name, len(png), maxBytes)
+	}
+	if err := os.WriteFile(filepath.Join(root, name), png, 0o600); err != nil {
+		b.t.Fatal(err)
+	}
+	b.t.Logf("%s, %d bytes", name, len(png))
 }

@@ -41,12 +41,12 @@ test-compose: images $(COMPOSE) ## Run the lab and a generated project with the 
 BROWSER := $(GO) test -C tools/browser -v -count=1 -timeout=10m
 
 .PHONY: test-page test-lab-page pictures
-test-page: $(CONSUL) ## Test the dashboard, the classroom page and the HTTP gateway in Chromium; screenshots go to .bin/artifacts
-	$(BROWSER) -tags=integration -run='^Test(Page|Inspector|Room|Viewer|Connect)$$' .
+test-page: $(CONSUL) ## Test the dashboard, the classroom page, the box office and the gateway in Chromium; screenshots go to .bin/artifacts
+	$(BROWSER) -tags=integration -run='^Test(Page|Inspector|BoxOffice|Room|Viewer|Connect)$$' .
 test-lab-page: ## Test the dashboard of a running lab in Chromium
 	$(BROWSER) -tags=integration,containers -run='^TestLabPage$$' .
 pictures: $(CONSUL) ## Regenerate the screenshots in the docs
-	$(BROWSER) -tags=pictures -run='^Test(Pictures|Terminal)$$' .
+	$(BROWSER) -tags=pictures -run='^Test(Pictures.*|Terminal)$$' .
 .PHONY: traces
 traces: ## Record the traces in the slides and the README's animation (needs Chromium)
 	$(BROWSER) -tags=pictures -run='^TestTraces$$' .
