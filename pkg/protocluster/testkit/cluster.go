@@ -39,12 +39,11 @@ type Cluster struct {
 type Node struct {
 	*cluster.Cluster
 
-	host   string
-	id     string
-	number int
-	gone   bool
-	life   *lifeline
-	rig    *rig.Node
+	host string
+	id   string
+	gone bool
+	life *lifeline
+	rig  *rig.Node
 }
 
 // A ClusterOption configures a [Cluster].
@@ -179,7 +178,7 @@ func (c *Cluster) node(i int, opts []cluster.Option) *Node {
 		config = adapt(i, config)
 	}
 	system := actor.NewSystem(actor.WithLogger(c.config.logger))
-	n := &Node{host: host, id: system.ID(), number: i, life: new(lifeline)}
+	n := &Node{host: host, id: system.ID(), life: new(lifeline)}
 	n.rig = &rig.Node{Number: i, Killed: &n.life.killed,
 		Kill: func() { c.end(n, c.Network.Kill) }, Isolate: func() { c.Network.Isolate(host) }}
 	config = n.life.attach(config)

@@ -5,7 +5,7 @@ import (
 	"time"
 )
 
-// Advance is like testkit.Advance.
+// Advance is testkit.Advance for the packages that testkit imports. It panics outside a bubble.
 func Advance(d time.Duration) {
 	<-time.After(d)
 	synctest.Wait()
