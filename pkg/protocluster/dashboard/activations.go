@@ -43,9 +43,11 @@ type lastMessage struct {
 	Type    string    `json:"type"`
 	Method  string    `json:"method,omitempty"`
 	At      time.Time `json:"at"`
-	Waited  float64   `json:"waited"`  // milliseconds in the mailbox
-	Took    float64   `json:"took"`    // milliseconds
-	Outcome string    `json:"outcome"` // "handled" (one-way), "asked" (a request) or "panicked"
+	Waited  float64   `json:"waited"`           // milliseconds in the mailbox
+	Took    float64   `json:"took"`             // milliseconds
+	Paused  float64   `json:"paused,omitempty"` // the part of Took that went to saves
+	Saved   float64   `json:"saved,omitempty"`  // milliseconds in saves, during and after the handler
+	Outcome string    `json:"outcome"`          // "handled" (one-way), "asked" (a request), "posted" or "panicked"
 }
 
 // Label returns the outcome in the form shown to people.
@@ -132,7 +134,7 @@ func newActivationInfo(m memberInfo, system string, a *dashboardpb.Activation, n
 	if a.GetOver() {
 		s.Ended, s.End = ago(a.GetGone()), ends[a.GetEnd()]
 	}
-	if a.GetOver() && a.GetUnsaved() != "" {
+	if a.GetOver() && a.GetUnsaved() != "" && !a.GetSaved() {
 		s.End = "stopped because a save failed"
 	}
 	for _, l := range a.GetLast() {
@@ -140,11 +142,14 @@ func newActivationInfo(m memberInfo, system string, a *dashboardpb.Activation, n
 		switch {
 		case l.GetPanicked():
 			outcome = "panicked"
+		case l.GetPosted():
+			outcome = "posted"
 		case l.GetAsked():
 			outcome = "asked"
 		}
 		s.Last = append(s.Last, lastMessage{Type: shorten(l.GetType()), Method: shorten(l.GetMethod()), At: ago(l.GetAge()),
-			Waited: milliseconds(time.Duration(l.GetWaited())), Took: milliseconds(time.Duration(l.GetTook())), Outcome: outcome})
+			Waited: milliseconds(time.Duration(l.GetWaited())), Took: milliseconds(time.Duration(l.GetTook())), Outcome: outcome,
+			Paused: milliseconds(time.Duration(l.GetPaused())), Saved: milliseconds(time.Duration(l.GetSaved()))})
 	}
 	return s
 }

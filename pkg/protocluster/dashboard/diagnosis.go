@@ -4,132 +4,311 @@ import (
 	"cmp"
 	"fmt"
 	"slices"
+	"strings"
 	"time"
+
+	"github.com/protocluster/workshop/pkg/protocluster/dashboard/internal/journal"
 )
 
 const (
-	// slowCall is the time in a handler, a save or a read from which the inspector calls it slow.
-	slowCall = 100 * time.Millisecond
-	// pastFailures is how long a failed save or a panic remains a finding.
+	// slowCall is the time in a queue, a handler or a save from which the inspector calls it slow.
+	slowCall = journal.Slow
+	// recentFault is how long a fault that has not recurred remains a problem, unless a call succeeds first.
+	recentFault = time.Minute
+	// pastFailures is how long a failed save or a panic is mentioned at all.
 	pastFailures = 10 * time.Minute
+	// maxCauses limits the findings about the messages of one direction and status.
+	maxCauses = 5
 )
 
-// diagnose sets the findings. The first says where the identity is, and causes come before their
-// symptoms. The argument unhosted explains that no member hosts the kind, if that is so.
+// A diagnosis collects the findings of an inspection.
+type diagnosis struct {
+	*inspection
+
+	gaps []finding // what was not checked
+	past []finding // faults that are over
+}
+
+// diagnose sets the findings. The first says where the identity is. The current problems follow, with causes
+// before their symptoms, then what was not checked, and then the faults that are over. The argument
+// unhosted explains that no member hosts the kind, if that is so.
 func (in *inspection) diagnose(where *searchResult, seen *sighting, unhosted string) {
-	if !in.hosted {
-		in.problem("", "%s", unhosted)
-	} else {
-		in.Findings = append(in.Findings, finding{Problem: in.Failure != nil, Text: where.Answer + "."})
-	}
-	for _, name := range seen.unasked {
-		in.problem("", "Member %s is not responding, so its activations are missing here.", name)
-	}
-	in.diagnoseDatabase()
-	in.diagnoseHandlers(seen)
-	in.diagnoseMessages(in.Incoming, "to it", func(m *messageRow) string { return m.From })
-	in.diagnoseMessages(in.Outgoing, "from it", func(m *messageRow) string { return m.To })
-	if len(in.Reminders) > 0 && in.At.Sub(in.Reminders[0].Due) >= lateThreshold {
-		in.problem("", "Its reminder %s was due %s, and has not been handled successfully.",
-			in.Reminders[0].Name, relative(in.Reminders[0].Due, in.At))
-	}
+	d, now := &diagnosis{inspection: in}, seen.activity()
+	d.checkActivations(where, seen, unhosted)
+	d.checkDatabase(now)
+	d.checkHandlers(now)
+	d.checkPanics()
+	d.checkMessages(&in.incoming, "to it")
+	d.checkMessages(&in.outgoing, "from it")
+	d.checkReminders()
 	switch {
 	case slices.ContainsFunc(in.Findings, func(f finding) bool { return f.Problem }):
 	case in.isUnknown() && seen.starting == "":
-		in.Findings = append(in.Findings, finding{Text: "Nothing is stored for it, and no member remembers it. Check the spelling."})
-	case len(in.Unread) == 0:
-		in.Findings = append(in.Findings, finding{Text: "No problem was found."})
+		d.note("Nothing is stored for it, and no member remembers it. Check the spelling.")
+	case len(d.gaps) > 0:
+		d.note("The check was incomplete, so it may have missed a problem.")
+	case len(d.past) > 0:
+		d.note("No current problem was found.")
+	default:
+		d.note("No problem was found.")
+	}
+	in.Findings = slices.Concat(in.Findings, d.gaps, d.past)
+}
+
+func (d *diagnosis) note(text string) { d.Findings = append(d.Findings, finding{Text: text}) }
+
+func (d *diagnosis) problem(format string, args ...any) { d.fault(true, format, args...) }
+
+// fault adds a problem, or a note about the past unless the fault is current.
+func (d *diagnosis) fault(current bool, format string, args ...any) {
+	if f := (finding{Problem: current, Text: fmt.Sprintf(format, args...)}); current {
+		d.Findings = append(d.Findings, f)
+	} else {
+		d.past = append(d.past, f)
 	}
 }
 
-func (in *inspection) problem(see, format string, args ...any) {
-	if see == in.Identity {
-		see = ""
-	}
-	in.Findings = append(in.Findings, finding{Problem: true, Text: fmt.Sprintf(format, args...), See: see})
+func (d *diagnosis) gap(format string, args ...any) {
+	d.gaps = append(d.gaps, finding{Text: fmt.Sprintf(format, args...)})
 }
 
-func (in *inspection) diagnoseDatabase() {
-	if in.storeErr != nil {
-		in.problem("", "The database is failing or too slow to read: %s", field(in.storeErr.Error()))
+func (d *diagnosis) checkActivations(where *searchResult, seen *sighting, unhosted string) {
+	if !d.hosted {
+		d.problem("%s", unhosted)
+	} else {
+		d.Findings = append(d.Findings, finding{Problem: d.Failure != nil, Text: where.Answer + "."})
 	}
-	for i := range in.Activations {
-		if a := &in.Activations[i]; a.detail.GetUnsaved() != "" && in.At.Sub(cmp.Or(a.Ended, in.At)) < pastFailures {
-			in.problem("", "A save failed on %s %s: %s", a.Name, relative(cmp.Or(a.Ended, in.At), in.At), field(a.detail.GetUnsaved()))
-			break
+	var hosts []string
+	for i := range d.Activations {
+		if a := &d.Activations[i]; a.Lives && a.Seen {
+			hosts = append(hosts, a.Name)
 		}
 	}
-	if m, slow := in.slowest(func(m methodRow) float64 { return m.Save.Recent }); slow {
-		in.problem("", "The database is slow: saving after %s takes %s, and its handler takes %s.",
+	if len(hosts) > 1 {
+		d.problem("It is active on %s at the same time. Unless it is moving right now, the members disagree about its host.",
+			strings.Join(hosts, " and "))
+	}
+	for _, name := range seen.unasked {
+		d.problem("Member %s is not responding, so its activations are missing here.", name)
+	}
+	if seen.starting != "" && d.Failure == nil {
+		d.gap("It has not finished starting. If that lasts, it is waiting for its previous host, its state or its own code.")
+	}
+}
+
+func (d *diagnosis) checkDatabase(now activity) {
+	if d.storeErr != nil {
+		d.problem("The database is failing or too slow to read: %s", field(d.storeErr.Error()))
+	}
+	if now.saving > 0 {
+		d.problem("The database is slow: a save has been in progress for %s, and blocks all other messages.", elapsed(now.saving.Seconds()))
+	}
+	d.checkFailedSave()
+	m, current := d.slowest(func(m *methodRow) timingRow { return m.Save })
+	if current {
+		d.problem("The database is slow: saving after %s takes %s, and its handler takes %s.",
 			m.Method, elapsed(m.Save.Recent), elapsed(m.Handler.Recent))
-	} else if in.storeErr == nil && in.read >= slowThreshold {
-		in.problem("", "The database is slow: reading this identity took %s.", elapsed(in.read.Seconds()))
+		return
+	}
+	if m != nil {
+		d.fault(false, "Saving after %s was slow %s.", m.Method, m.Save.lastSlow())
+	}
+	if d.storeErr == nil && d.read >= slowThreshold {
+		d.problem("The database is slow: reading this identity took %s.", elapsed(d.read.Seconds()))
 	}
 }
 
-func (in *inspection) diagnoseHandlers(seen *sighting) {
-	method, seconds := seen.running()
-	if method != "" {
-		in.problem("", "The handler of %s has been running for %s, and blocks all other messages.", method, elapsed(seconds))
-	}
-	if m, slow := in.slowest(func(m methodRow) float64 { return m.Handler.Recent }); slow {
-		in.problem("", "The handler of %s is slow: it takes %s, not counting saves. "+
-			"The time goes to its own code, or to calls that it waits for.",
-			m.Method, elapsed(m.Handler.Recent))
-	}
-	if m, slow := in.slowest(func(m methodRow) float64 { return m.Queue.Recent }); slow {
-		in.problem("", "Calls of %s wait %s in its mailbox, which now holds %s.",
-			m.Method, elapsed(m.Queue.Recent), number(in.Queued, "message", "messages"))
-	} else if method != "" && in.Queued > 0 {
-		in.problem("", "Its mailbox holds %s.", number(in.Queued, "message", "messages"))
-	}
-	for i := range in.Activations {
-		for _, m := range in.Activations[i].Last {
-			if m.Outcome == "panicked" && in.At.Sub(m.At) < pastFailures {
-				in.problem("", "The handler of %s panicked %s; the log of %s has the stack.",
-					cmp.Or(m.Method, m.Type), relative(m.At, in.At), in.Activations[i].Name)
-				return
-			}
-		}
-	}
-}
-
-// slowest returns the method with the highest measure, and whether that is slow.
-func (in *inspection) slowest(seconds func(methodRow) float64) (m methodRow, slow bool) {
-	if len(in.Calls) == 0 {
-		return m, false
-	}
-	m = slices.MaxFunc(in.Calls, func(a, b methodRow) int { return cmp.Compare(seconds(a), seconds(b)) })
-	return m, seconds(m) >= slowCall.Seconds()
-}
-
-// diagnoseMessages adds a finding for each way in which the listed messages are stuck.
-func (in *inspection) diagnoseMessages(list *messageList, direction string, other func(*messageRow) string) {
-	for _, stuck := range []messageStatus{parked, failing, blocked} {
-		var first *messageRow
-		n := 0
-		for i := range list.Messages {
-			if m := &list.Messages[i]; m.Status == stuck {
-				first, n = cmp.Or(first, m), n+1
-			}
-		}
-		if n == 0 {
+func (d *diagnosis) checkFailedSave() {
+	saved := false
+	for i := range d.Activations {
+		a := &d.Activations[i]
+		if saved = saved || a.detail.GetSaved(); a.detail.GetUnsaved() == "" {
 			continue
 		}
-		count, verb := number(n, "message", "messages"), "are"
-		if n == 1 {
-			verb = "is"
+		age, since := time.Duration(a.detail.GetUnsavedAge()), ", and none has succeeded since"
+		if !a.Ended.IsZero() {
+			age = max(age, d.At.Sub(a.Ended))
 		}
-		if list.Next != "" {
-			count = "At least " + count
+		if saved {
+			since = ", and a later one succeeded"
 		}
-		switch peer := other(first); {
-		case stuck == blocked && first.To == in.Identity: // an earlier finding has the cause
-			in.problem("", "%s %s %s waiting.", count, direction, verb)
-		case list == in.Incoming:
-			in.problem(peer, "%s %s %s %s. %s from %s: %s", count, direction, verb, stuck, first.name(), peer, first.Reason)
+		if age < pastFailures {
+			d.fault(!saved && age < recentFault, "A save failed on %s %s ago%s: %s",
+				a.Name, span(age.Seconds()), since, field(a.detail.GetUnsaved()))
+		}
+		return
+	}
+}
+
+func (d *diagnosis) checkHandlers(now activity) {
+	switch running := elapsed(now.running.Seconds()); {
+	case now.own > 0:
+		d.problem("The handler of %s has been running for %s, and blocks all other messages.", now.method, running)
+	case now.running > 0 && now.saving == 0:
+		d.problem("A call of %s has been running for %s, mostly in saves, and blocks all other messages.", now.method, running)
+	}
+	if len(now.waits) > 0 {
+		d.problem("A call of %s has been waiting for its continuation for %s; %s pending. "+
+			"Look at what it passes to Reenter or ReenterAfter.", shorten(now.waits[0].GetMethod()),
+			elapsed(time.Duration(now.waits[0].GetAge()).Seconds()), number(now.waiting, "continuation is", "continuations are"))
+	}
+	if m, current := d.slowest(func(m *methodRow) timingRow { return m.Handler }); current {
+		d.problem("The handler of %s is slow: it takes %s, not counting saves. "+
+			"The time goes to its own code, or to calls that it waits for.", m.Method, elapsed(m.Handler.Recent))
+	} else if m != nil {
+		d.fault(false, "The handler of %s was slow %s.", m.Method, m.Handler.lastSlow())
+	}
+	d.checkMailbox(now)
+}
+
+func (d *diagnosis) checkMailbox(now activity) {
+	m, current := d.slowest(func(m *methodRow) timingRow { return m.Queue })
+	switch queued := number(d.Queued, "message", "messages"); {
+	case current:
+		d.problem("Calls of %s wait %s in its mailbox, which now holds %s.", m.Method, elapsed(m.Queue.Recent), queued)
+		return
+	case d.Queued == 0:
+	case now.running > 0 || now.saving > 0:
+		d.problem("Its mailbox holds %s.", queued)
+	case len(d.Activations) == 0 || len(d.Activations[0].Last) == 0 || d.At.Sub(d.Activations[0].Last[0].At) >= slowThreshold:
+		d.gap("Its mailbox holds %s, but no call has begun lately. If that lasts, it may be waiting to read the database.", queued)
+	}
+	if m != nil {
+		d.fault(false, "The mailbox was slow for %s %s.", m.Method, m.Queue.lastSlow())
+	}
+}
+
+// checkPanics reports the latest panic that is current, or else the latest one.
+func (d *diagnosis) checkPanics() {
+	succeeded, past := make(map[string]bool), ""
+	for i := range d.Activations {
+		for _, m := range d.Activations[i].Last {
+			name, age := cmp.Or(m.Method, m.Type), d.At.Sub(m.At)
+			if m.Outcome != "panicked" {
+				succeeded[name] = true
+				continue
+			}
+			text := fmt.Sprintf("The handler of %s panicked %s; the log of %s has the stack.", name, relative(m.At, d.At), d.Activations[i].Name)
+			if age < recentFault && !succeeded[name] {
+				d.problem("%s", text)
+				return
+			}
+			if age < pastFailures {
+				past = cmp.Or(past, text)
+			}
+		}
+	}
+	if past != "" {
+		d.fault(false, "%s", past)
+	}
+}
+
+// slowest returns the slow method with the highest timing, or nil. It prefers those that are still slow,
+// and reports whether the result is one of them.
+func (d *diagnosis) slowest(of func(*methodRow) timingRow) (slowest *methodRow, current bool) {
+	for i := range d.Calls {
+		m := &d.Calls[i]
+		t := of(m)
+		still := !t.detail.GetRecovered() && time.Duration(t.detail.GetSlowAge()) < recentFault
+		if t.Recent >= slowCall.Seconds() && (slowest == nil || still && !current || still == current && t.Recent > of(slowest).Recent) {
+			slowest, current = m, still
+		}
+	}
+	return slowest, current
+}
+
+// lastSlow describes the latest slow sample, to follow "was slow".
+func (t timingRow) lastSlow() string {
+	return span(time.Duration(t.detail.GetSlowAge()).Seconds()) + " ago: it took " + elapsed(time.Duration(t.detail.GetSlow()).Seconds())
+}
+
+// checkMessages adds a finding for each way in which the messages of one direction are stuck.
+func (d *diagnosis) checkMessages(c *checkedMessages, direction string) {
+	allParked := c.parked != nil && c.parked.Next == ""
+	for _, stuck := range []messageStatus{parked, failing, blocked, overdue} {
+		list := c.first
+		if stuck == parked && c.parked != nil && (allParked || len(c.parked.Messages) > 0) {
+			list = c.parked
+		}
+		for _, g := range groupByCause(list, stuck) {
+			d.reportMessages(g, direction, c == &d.incoming, list.Next != "")
+		}
+	}
+	switch checked := number(len(c.first.Messages), "message", "messages"); {
+	case allParked:
+		d.gap("Only the first %s %s, and the parked ones, were checked.", checked, direction)
+	case c.first.Next != "":
+		d.gap("Only the first %s %s were checked.", checked, direction)
+	case c.first.Note != "":
+		d.gap("Only the parked messages %s were checked, because its store cannot be searched.", direction)
+	}
+	if c.first.unasked {
+		d.gap("Only %d receivers of the messages %s were checked.", maxReceivers, direction)
+	}
+}
+
+// A messageGroup counts the messages that are stuck for the same reason.
+type messageGroup struct {
+	first *messageRow
+	n     int
+	mixed bool // it holds the messages of all further causes
+}
+
+func groupByCause(list *messageList, stuck messageStatus) (groups []messageGroup) {
+	for i := range list.Messages {
+		m := &list.Messages[i]
+		if m.Status != stuck {
+			continue
+		}
+		switch at := slices.IndexFunc(groups, func(g messageGroup) bool { return g.first.cause == m.cause }); {
+		case at >= 0:
+			groups[at].n++
+		case len(groups) < maxCauses:
+			groups = append(groups, messageGroup{first: m, n: 1})
 		default:
-			in.problem(peer, "%s %s %s %s. %s to %s: %s", count, direction, verb, stuck, first.name(), peer, first.Reason)
+			groups[maxCauses-1].n++
+			groups[maxCauses-1].mixed = true
 		}
+	}
+	return groups
+}
+
+func (d *diagnosis) reportMessages(g messageGroup, direction string, incoming, partial bool) {
+	m, subject := g.first, number(g.n, "message "+direction+" is", "messages "+direction+" are")
+	if partial {
+		subject = "At least " + subject
+	}
+	how, preposition, peer := string(m.Status), "to", m.To
+	if g.mixed {
+		how += " for other reasons, such as this"
+	}
+	if incoming {
+		preposition, peer = "from", m.From
+	}
+	if m.Status == blocked && m.To == d.Identity { // an earlier finding has the cause
+		d.problem("%s waiting.", subject)
+		return
+	}
+	if d.problem("%s %s. %s %s %s: %s", subject, how, m.name(), preposition, peer, m.Reason); peer != d.Identity {
+		d.Findings[len(d.Findings)-1].See = peer
+	}
+}
+
+func (d *diagnosis) checkReminders() {
+	late := slices.DeleteFunc(slices.Clone(d.Reminders), func(r reminderRow) bool {
+		return d.At.Sub(r.Due) < lateThreshold && (r.Retry.IsZero() || r.Due.After(d.At))
+	})
+	if len(late) > 0 {
+		others := ""
+		if len(late) > 1 {
+			others = " " + number(len(late)-1, "other reminder is", "other reminders are") + " late too."
+		}
+		d.problem("Its reminder %s was due %s, and has not been handled successfully.%s", late[0].Name, relative(late[0].Due, d.At), others)
+	}
+	if len(d.Reminders) > checkedRows {
+		d.gap("Only its first %s by name were checked.", number(checkedRows, "reminder", "reminders"))
+	}
+	if _, unread := d.Unread["reminders"]; unread && d.storeErr == nil && !d.Stateless {
+		d.gap("Its reminders were not checked, because its store cannot be searched.")
 	}
 }

@@ -24,6 +24,7 @@ type filter struct {
 	to, from    inspect.Identity // a whole kind if Identity is empty
 	name, error string           // parts of the method or type, and of the last error
 	parked      bool
+	amongParked bool // search the parked messages instead of those of the identity
 }
 
 func (r *Reporter) parseFilter(ctx context.Context, from *dashboardpb.Filter) (*filter, error) {
@@ -44,6 +45,7 @@ func (r *Reporter) parseFilter(ctx context.Context, from *dashboardpb.Filter) (*
 // query returns the narrowest query that an index answers, and whether there is one.
 func (f *filter) query() (q inspect.Query, ok bool) {
 	switch {
+	case f.amongParked:
 	case f.to.Identity != "":
 		q.To = f.to
 	case f.from.Identity != "":

@@ -24,6 +24,9 @@ const (
 	// readTimeout limits the reads from the database for one page.
 	readTimeout = 5 * time.Second
 
+	// checkedRows is the number of reminders, and of messages in each direction, that the findings are based on.
+	checkedRows = 2000
+
 	maxInspectedRows = 100
 	maxStateBytes    = 256 << 10
 	maxEventBytes    = 2 << 10
@@ -50,9 +53,17 @@ type inspection struct {
 	// Unread holds the errors of the parts that could not be read: state, reminders, incoming or outgoing.
 	Unread map[string]string `json:"unread"`
 
+	incoming, outgoing checkedMessages
+
 	hosted   bool
 	storeErr error // the first error of the database
 	read     time.Duration
+}
+
+// checkedMessages holds the messages in one direction that the findings are based on.
+type checkedMessages struct {
+	first  *messageList
+	parked *messageList // all parked messages; nil unless first has a next page
 }
 
 type storedState struct {
@@ -84,6 +95,8 @@ type methodRow struct {
 type timingRow struct {
 	Recent  float64 `json:"recentSeconds"`
 	Longest float64 `json:"longestSeconds"`
+
+	detail *dashboardpb.Timing // as reported
 }
 
 // inspect collects everything that is known about one identity. It activates nothing.
@@ -101,18 +114,21 @@ func (r *Reporter) inspect(ctx context.Context, now *snapshot, request *dashboar
 	}
 	in := &inspection{Identity: field(id.String()), hosted: r.isHosted(id.Kind), Similar: []string{}, Unread: map[string]string{}}
 	var wg sync.WaitGroup
-	wg.Go(func() { r.readStored(ctx, in, id, min(rowLimit(request.GetLimit()), maxInspectedRows)) })
+	limit := min(rowLimit(request.GetLimit()), maxInspectedRows)
+	wg.Go(func() { r.readStored(ctx, in, id, limit) })
 	where, seen := r.locate(ctx, now, cluster.Identity(id))
 	wg.Wait()
 	in.At, in.Placement, in.Activations, in.Failure, in.Queued = time.Now(), where.Placement, where.Stays, seen.failure, seen.queued
 	in.Calls = newestCalls(in.Activations)
-	r.explainWaits(ctx, now, in.Incoming, in.Outgoing)
+	r.explainWaits(ctx, now, in.incoming.first, in.outgoing.first)
+	in.Incoming, in.Outgoing = in.incoming.first.firstPage(limit), in.outgoing.first.firstPage(limit)
 	if in.isUnknown() && in.hosted {
 		for _, similar := range r.searchIdentities(ctx, now, id, "", rowLimit(0)).Identities {
 			in.Similar = append(in.Similar, similar.Identity)
 		}
 	}
 	in.diagnose(where.searchResult, seen, r.unhosted(id.Kind))
+	in.MoreReminders, in.Reminders = len(in.Reminders) > limit, in.Reminders[:min(len(in.Reminders), limit)]
 	return in, nil
 }
 
@@ -148,16 +164,21 @@ func (r *Reporter) readStored(ctx context.Context, in *inspection, id inspect.Id
 		})
 	}
 	read("state", func() error { return in.readState(ctx, browsers(databases), id, limit, r.config.Inspect) })
-	read("reminders", func() error { return in.readReminders(ctx, browsers(databases), id, limit) })
-	read("incoming", func() (err error) {
-		in.Incoming, err = listMessages(ctx, databases, &filter{to: id}, cursor{}, limit)
-		return err
-	})
-	read("outgoing", func() (err error) {
-		in.Outgoing, err = listMessages(ctx, databases, &filter{from: id}, cursor{}, limit)
-		return err
-	})
+	read("reminders", func() error { return in.readReminders(ctx, browsers(databases), id) })
+	read("incoming", func() error { return in.incoming.read(ctx, databases, filter{to: id}) })
+	read("outgoing", func() error { return in.outgoing.read(ctx, databases, filter{from: id}) })
 	wg.Wait()
+}
+
+func (c *checkedMessages) read(ctx context.Context, databases []inspect.Database, f filter) (err error) {
+	if c.first, err = listMessages(ctx, databases, &f, cursor{}, checkedRows); err != nil || c.first.Next == "" {
+		return err
+	}
+	f.parked, f.amongParked = true, true
+	if parked, err := listMessages(ctx, databases, &f, cursor{}, checkedRows); err == nil { // otherwise a finding reports the gap
+		c.parked = parked
+	}
+	return nil
 }
 
 // readState reads the state from the first database that has any. Unless show is true, it omits the content.
@@ -166,9 +187,8 @@ func (in *inspection) readState(ctx context.Context, databases []inspect.Browser
 		events = 0
 	}
 	for _, db := range databases {
-		began := time.Now()
 		s, err := db.Stored(ctx, id, events)
-		if in.read = time.Since(began); err != nil {
+		if in.read = s.Took; err != nil {
 			return err
 		}
 		if s.Version == 0 {
@@ -198,14 +218,13 @@ func indent(data []byte) string {
 	return text.String()
 }
 
-func (in *inspection) readReminders(ctx context.Context, databases []inspect.Browser, id inspect.Identity, limit int) error {
+func (in *inspection) readReminders(ctx context.Context, databases []inspect.Browser, id inspect.Identity) error {
 	for _, db := range databases {
-		found, err := db.RemindersOf(ctx, id, limit+1)
+		found, err := db.RemindersOf(ctx, id, checkedRows+1)
 		if err != nil {
 			return err
 		}
-		in.MoreReminders = len(found) > limit
-		for _, m := range found[:min(len(found), limit)] {
+		for _, m := range found {
 			in.Reminders = append(in.Reminders, newReminderRow(m))
 		}
 		if len(found) > 0 {
@@ -220,7 +239,7 @@ func (in *inspection) readReminders(ctx context.Context, databases []inspect.Bro
 func newestCalls(activations []activationInfo) []methodRow {
 	rows := []methodRow{}
 	seconds := func(t *dashboardpb.Timing) timingRow {
-		return timingRow{time.Duration(t.GetRecent()).Seconds(), time.Duration(t.GetLongest()).Seconds()}
+		return timingRow{time.Duration(t.GetRecent()).Seconds(), time.Duration(t.GetLongest()).Seconds(), t}
 	}
 	for i := 0; i < len(activations) && len(rows) == 0; i++ {
 		for _, m := range activations[i].detail.GetMethods() {

@@ -59,10 +59,13 @@ func (in *inspection) callSection() section {
 }
 
 func (in *inspection) recentSection() section {
-	s := section{Title: "Recent calls", Header: []string{"Began", "Method", "In the queue", "In the handler", "Note"}}
+	s := section{Title: "Recent calls", Header: []string{"Began", "Method", "In the queue", "In the handler", "In the save", "Note"}}
 	for i := 0; i < len(in.Activations) && len(s.Rows) == 0; i++ {
 		for _, m := range in.Activations[i].Last {
-			cells := texts(relative(m.At, in.At), cmp.Or(m.Method, m.Type), elapsed(m.Waited/1000), elapsed(m.Took/1000))
+			cells := texts(relative(m.At, in.At), cmp.Or(m.Method, m.Type), elapsed(m.Waited/1000), elapsed(max(m.Took-m.Paused, 0)/1000), "-")
+			if m.Saved > 0 {
+				cells[len(cells)-1].Text = elapsed(m.Saved / 1000)
+			}
 			s.Rows = append(s.Rows, row{Cells: append(cells, cell{Text: m.Label(), Alert: m.Outcome == "panicked"})})
 		}
 	}
@@ -109,7 +112,7 @@ func (in *inspection) reminderSection() section {
 		s.Rows = append(s.Rows, row{Cells: []cell{{Text: r.Name}, due, {Text: r.repeats()}}})
 	}
 	if in.MoreReminders {
-		s.Note = fmt.Sprintf("It has more reminders than these, which are the first %d by name.", len(in.Reminders))
+		s.Note = fmt.Sprintf("It has more reminders than these %d.", len(in.Reminders))
 	}
 	return s
 }

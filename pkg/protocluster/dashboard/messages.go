@@ -3,27 +3,20 @@ package dashboard
 import (
 	"cmp"
 	"context"
-	"fmt"
 	"slices"
 	"strconv"
 	"strings"
-	"sync"
 	"time"
 
 	"google.golang.org/grpc/codes"
 	"google.golang.org/grpc/status"
 
-	"github.com/protocluster/workshop/pkg/protocluster/cluster"
 	"github.com/protocluster/workshop/pkg/protocluster/internal/gen/dashboardpb"
 	"github.com/protocluster/workshop/pkg/protocluster/internal/inspect"
 )
 
-const (
-	// maxScanPages limits the search for one page of results, since no index serves every filter.
-	maxScanPages = 50
-	// maxReceivers is the number of receivers whose members are asked why their messages wait.
-	maxReceivers = 10
-)
+// maxScanPages limits the search for one page of results, since no index serves every filter.
+const maxScanPages = 50
 
 // messageList is the result of the messages and parked commands.
 type messageList struct {
@@ -31,6 +24,9 @@ type messageList struct {
 	Filter   filterText   `json:"filter"`
 	Next     string       `json:"next,omitempty"` // where the next page begins, if there may be one
 	Note     string       `json:"note,omitempty"`
+
+	ids     map[string]bool
+	unasked bool // the members were not asked about some of the receivers
 }
 
 type messageRow struct {
@@ -46,6 +42,8 @@ type messageRow struct {
 	Reason   string        `json:"reason"` // why it waits
 
 	entry inspect.Entry
+	at    cursor
+	cause string // equal for the messages that are stuck for the same reason
 }
 
 // A messageStatus classifies the reasons that a message waits.
@@ -55,6 +53,7 @@ const (
 	parked  messageStatus = "parked"
 	failing messageStatus = "failing" // it will be retried
 	blocked messageStatus = "blocked" // its receiver cannot take it
+	overdue messageStatus = "overdue" // for no known reason
 	held    messageStatus = "held"    // an earlier message has failed
 	delayed messageStatus = "delayed"
 	waiting messageStatus = "waiting"
@@ -103,7 +102,6 @@ func (r *Reporter) messages(ctx context.Context, request *dashboardpb.AskRequest
 // listMessages returns a page of messages. The list is valid even if there is an error.
 func listMessages(ctx context.Context, databases []inspect.Database, f *filter, after cursor, limit int) (*messageList, error) {
 	list, s := &messageList{Messages: []messageRow{}, Filter: f.text()}, scan{databases: databases, filter: f, at: after}
-	var last cursor
 	size, deadline := limit+1, time.Now().Add(readTimeout/2)
 	for pages := 0; !s.done(); pages, size = pages+1, scanPage {
 		if pages == maxScanPages || time.Now().After(deadline) {
@@ -117,11 +115,10 @@ func listMessages(ctx context.Context, databases []inspect.Database, f *filter, 
 		list.Note = s.gap
 		for i := range found {
 			if len(list.Messages) == limit {
-				list.Next = notBefore(last, database).String()
+				list.Next = notBefore(list.Messages[limit-1].at, database).String()
 				return list, nil
 			}
-			list.add(&found[i])
-			last = cursor{database, found[i].Cursor()}
+			list.add(&found[i], cursor{database, found[i].Cursor()})
 		}
 	}
 	return list, nil
@@ -135,81 +132,35 @@ func notBefore(c cursor, database int) cursor {
 	return c
 }
 
-func (l *messageList) add(e *inspect.Entry) {
-	if slices.ContainsFunc(l.Messages, func(m messageRow) bool { return m.ID == e.ID }) {
+func (l *messageList) add(e *inspect.Entry, at cursor) {
+	if l.ids[e.ID] {
 		return // the node has opened its database twice
 	}
+	if l.ids == nil {
+		l.ids = make(map[string]bool)
+	}
+	l.ids[e.ID] = true
 	m := messageRow{ID: e.ID, From: field(e.From.String()), To: field(e.To.String()), Type: field(e.Type), Method: field(e.Method),
-		Due: e.Due, Attempts: e.Attempts, Error: field(e.Error), entry: *e}
+		Due: e.Due, Attempts: e.Attempts, Error: field(e.Error), entry: *e, at: at, cause: e.Error}
 	m.Status, m.Reason = m.storedReason(time.Now())
 	l.Messages = append(l.Messages, m)
 }
 
-// storedReason returns why m waits, as far as the database shows.
-func (m *messageRow) storedReason(now time.Time) (messageStatus, string) {
-	switch e := &m.entry; {
-	case e.Wake.IsZero():
-		return parked, fmt.Sprintf("it failed %s, and waits for an operator: %s", number(e.Attempts, "time", "times"), m.Error)
-	case e.Behind != "":
-		return held, "it must follow message " + e.Behind + ", which is failing, parked or unfinished"
-	case e.Attempts > 0 && e.Error != "" && e.Wake.After(now):
-		return failing, fmt.Sprintf("it failed %s, and is retried %s: %s",
-			number(e.Attempts, "time", "times"), relative(e.Wake, now), m.Error)
-	case e.Attempts > 0 && e.Error != "":
-		return failing, fmt.Sprintf("it failed %s, and is due to be retried: %s", number(e.Attempts, "time", "times"), m.Error)
-	case e.Attempts > 0 || e.Unfinished:
-		return waiting, "its handler has begun, and has not finished"
-	case e.Wake.After(now):
-		return delayed, "it was posted with a delay"
+// firstPage returns the first limit messages of l.
+func (l *messageList) firstPage(limit int) *messageList {
+	page := *l
+	if len(l.Messages) > limit {
+		page.Messages, page.Next = l.Messages[:limit], l.Messages[limit-1].at.String()
 	}
-	return waiting, "it is ready to be delivered"
+	return &page
 }
 
-// explainWaits replaces the reasons of the messages whose receivers cannot take them.
-func (r *Reporter) explainWaits(ctx context.Context, now *snapshot, lists ...*messageList) {
-	ctx, cancel := context.WithTimeout(ctx, commandTimeout)
-	defer cancel()
-	ready := make(map[inspect.Identity][]*messageRow)
-	for _, list := range lists {
-		for i := range list.Messages {
-			m := &list.Messages[i]
-			switch to := m.entry.To; {
-			case m.Status == parked:
-			case !r.isHosted(to.Kind):
-				m.Status, m.Reason = blocked, "no member hosts kind "+shorten(to.Kind)
-			case m.Status == held || m.entry.Wake.After(time.Now()):
-			case len(ready) < maxReceivers || ready[to] != nil:
-				ready[to] = append(ready[to], m)
-			default:
-				m.Reason += "; inspect its receiver for more"
-			}
-		}
-	}
-	var wg sync.WaitGroup
-	for to, messages := range ready {
-		wg.Go(func() {
-			if why := obstacle(now.find(ctx, cluster.Identity(to))); why != "" {
-				for _, m := range messages {
-					m.Status, m.Reason = blocked, why
-				}
-			}
-		})
-	}
-	wg.Wait()
-}
+func (m *messageRow) name() string { return cmp.Or(m.Method, m.typeName()) }
 
-// obstacle returns what keeps a receiver from taking its messages, or "".
-func obstacle(receiver *sighting) string {
-	switch method, seconds := receiver.running(); {
-	case receiver.failure != nil:
-		return "the receiver can't start: " + receiver.failure.Error
-	case method != "":
-		return fmt.Sprintf("the receiver has been running %s for %s", method, elapsed(seconds))
-	}
-	return ""
+// typeName returns the type without the prefix that marks Go types on the wire.
+func (m *messageRow) typeName() string {
+	return strings.NewReplacer("*go:", "*", "go:", "").Replace(m.Type)
 }
-
-func (m *messageRow) name() string { return cmp.Or(m.Method, strings.TrimPrefix(m.Type, "go:")) }
 
 func (l *messageList) section(title string, now time.Time) section {
 	s := section{Title: title, Header: []string{"ID", "From", "To", "Call", "Due", "Status", "Reason"}, Empty: "None.", Note: l.Note}
@@ -218,7 +169,7 @@ func (l *messageList) section(title string, now time.Time) section {
 	}
 	for i := range l.Messages {
 		m := &l.Messages[i]
-		stuck := m.Status == parked || m.Status == failing || m.Status == blocked
+		stuck := m.Status == parked || m.Status == failing || m.Status == blocked || m.Status == overdue
 		r := row{Cells: []cell{{Text: m.ID}, identityCell(m.From), identityCell(m.To), {Text: m.name()}, {Text: relative(m.Due, now)},
 			{Text: string(m.Status), Alert: stuck}, {Text: m.Reason, Wide: true}}}
 		if m.Status == parked {
@@ -237,7 +188,7 @@ func (l *messageList) document() *document {
 	s.Header = []string{"ID", "From", "To", "Type", "Age", "Attempts", "Last error"}
 	for i := range l.Messages {
 		m := &l.Messages[i]
-		s.Rows[i].Cells = slices.Concat(s.Rows[i].Cells[:3], texts(m.Type, span(time.Since(m.Due).Seconds()), strconv.Itoa(m.Attempts)),
+		s.Rows[i].Cells = slices.Concat(s.Rows[i].Cells[:3], texts(m.typeName(), span(time.Since(m.Due).Seconds()), strconv.Itoa(m.Attempts)),
 			[]cell{{Text: m.Error, Wide: true}})
 	}
 	switch {

@@ -252,16 +252,21 @@ func reportActivation(a *journal.Activation) *dashboardpb.Activation {
 	found := &dashboardpb.Activation{
 		Serial: a.Serial, Epoch: a.Token.Epoch, Counter: a.Token.Counter, View: a.View,
 		Age: int64(a.Age), Over: a.Over, Gone: int64(a.Gone), End: dashboardpb.End(a.End), Handled: a.Handled,
-		Running: field(a.Running), Ran: int64(a.Ran), Unsaved: field(a.Unsaved),
+		Running: field(a.Running), Ran: int64(a.Ran), Paused: int64(a.Paused), Waiting: uint64(a.Waiting),
+		Saving: int64(a.Saving), Saved: a.Saved, Unsaved: field(a.Unsaved), UnsavedAge: int64(a.UnsavedAge),
+	}
+	for _, w := range a.Waits {
+		found.Waits = append(found.Waits, &dashboardpb.Wait{Method: shorten(w.Method), Age: int64(w.Age), Message: shorten(w.Message)})
 	}
 	for _, m := range a.Last {
 		found.Last = append(found.Last, &dashboardpb.Message{
 			Type: m.Type, Method: field(m.Method), Age: int64(m.Age), Waited: int64(m.Waited), Took: int64(m.Took),
-			Asked: m.Asked, Panicked: m.Panicked,
+			Paused: int64(m.Paused), Saved: int64(m.Saved), Posted: m.Posted, Asked: m.Asked, Panicked: m.Panicked,
 		})
 	}
 	timing := func(t journal.Timing) *dashboardpb.Timing {
-		return &dashboardpb.Timing{Recent: int64(t.Recent), Longest: int64(t.Longest)}
+		return &dashboardpb.Timing{Recent: int64(t.Recent), Longest: int64(t.Longest),
+			Slow: int64(t.Slow), SlowAge: int64(t.SlowAge), Recovered: t.Recovered}
 	}
 	for _, m := range a.Methods {
 		found.Methods = append(found.Methods, &dashboardpb.Method{

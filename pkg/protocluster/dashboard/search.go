@@ -10,6 +10,9 @@ import (
 	"github.com/protocluster/workshop/pkg/protocluster/dashboard/internal/journal"
 )
 
+// staleFailure is the age from which a failed start is reported in the past tense. It exceeds the longest backoff.
+const staleFailure = 2 * time.Minute
+
 // searchResult holds everything known about one identity.
 type searchResult struct {
 	Identity string           `json:"identity"`
@@ -73,6 +76,8 @@ func (f *searchResult) summarize(starting string) {
 		}
 	}
 	switch {
+	case f.Failure != nil && len(here) == 0 && starting == "" && time.Since(f.Failure.Last) >= staleFailure:
+		f.Answer = fmt.Sprintf("%s could not start, and no message has tried since: %s", f.Identity, f.Failure.describe(time.Now()))
 	case f.Failure != nil && (len(here) == 0 || starting != ""):
 		f.Answer = fmt.Sprintf("%s can't start: %s", f.Identity, f.Failure.describe(time.Now()))
 	case starting != "" && len(here) == 0:

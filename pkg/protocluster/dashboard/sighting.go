@@ -84,14 +84,40 @@ func (s *sighting) supersedesFailure(a activationInfo) bool {
 	return a.detail != nil && started && !a.Began.Before(s.failure.Last) && a.Name != s.failure.Member
 }
 
-// running returns the method whose handler has been running for long, and for how many seconds.
-func (s *sighting) running() (method string, seconds float64) {
+// An activity is what occupies an identity now. Each duration is zero unless it is long.
+type activity struct {
+	method  string        // whose handler is running
+	running time.Duration // for how long
+	own     time.Duration // the part of that which did not go to saves
+	saving  time.Duration // for how long a save has been in progress
+
+	waits   []*dashboardpb.Wait // continuations that have been pending for long, oldest first
+	waiting uint64              // all pending continuations
+}
+
+func (s *sighting) activity() (now activity) {
+	long := func(ns int64) time.Duration {
+		if d := time.Duration(ns); d >= slowThreshold {
+			return d
+		}
+		return 0
+	}
 	for i := range s.reported {
-		if a := s.reported[i].detail; time.Duration(a.GetRan()) >= slowThreshold {
-			return shorten(a.GetRunning()), time.Duration(a.GetRan()).Seconds()
+		a := s.reported[i].detail
+		if a.GetOver() {
+			continue
+		}
+		if ran := long(a.GetRan()); ran > now.running {
+			now.method, now.running, now.own = shorten(a.GetRunning()), ran, long(a.GetRan()-a.GetPaused())
+		}
+		now.saving, now.waiting = max(now.saving, long(a.GetSaving())), now.waiting+a.GetWaiting()
+		for _, w := range a.GetWaits() {
+			if long(w.GetAge()-max(a.GetRan(), a.GetSaving())) > 0 { // otherwise it may just be waiting for its turn
+				now.waits = append(now.waits, w)
+			}
 		}
 	}
-	return "", 0
+	return now
 }
 
 // describe returns a clause about the failure, to follow "can't start: ".

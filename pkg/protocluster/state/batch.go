@@ -274,7 +274,7 @@ func (a *activation) commit(entries []*entry) {
 	err := last.saveErr
 	if !all.empty() {
 		if !last.attempted {
-			err = a.state.save(last.ctx, all)
+			err = a.timedSave(last.ctx, all)
 		}
 		a.noteLate(entries)
 		a.timeSave(entries, err)

@@ -143,7 +143,7 @@ func (x *sealing) applyClaims(e *entry, plan commit.Plan) error {
 	if slices.ContainsFunc(x.outputs, func(o output) bool { return o.answers != nil && o.answers != s.request }) {
 		return nil
 	}
-	if err := w.save(s.ctx, &e.changes); !errors.Is(err, ErrDuplicate) {
+	if err := x.timedSave(s.ctx, &e.changes); !errors.Is(err, ErrDuplicate) {
 		e.attempted, e.saveErr = true, err
 		return nil
 	}

@@ -1,13 +1,14 @@
 package state
 
 import (
+	"context"
 	"time"
 
 	"github.com/protocluster/workshop/pkg/protocluster/internal/inspect"
 )
 
-// timeSave reports the activation's latest save, which ended with err, for each call that has waited for it.
-func (a *activation) timeSave(entries []*entry, err error) {
+// timedSave saves c, and tells the activation's timer when the save begins and ends.
+func (a *activation) timedSave(ctx context.Context, c *changes) error {
 	w := &a.state
 	if !w.timing.checked {
 		if timers, ok := a.home.Value(inspect.TimersKey{}).(inspect.Timers); ok {
@@ -15,6 +16,22 @@ func (a *activation) timeSave(entries []*entry, err error) {
 		}
 		w.timing.checked = true
 	}
+	if w.timing.timer == nil {
+		return w.save(ctx, c)
+	}
+	w.timing.timer.Saving()
+	defer func() {
+		a.mu.Lock()
+		running := a.current != nil
+		a.mu.Unlock()
+		w.timing.timer.Ended(w.timing.took, running && a.inTurn()) // true if the handler has called Save
+	}()
+	return w.save(ctx, c)
+}
+
+// timeSave reports the activation's latest save, which ended with err, for each call that has waited for it.
+func (a *activation) timeSave(entries []*entry, err error) {
+	w := &a.state
 	if w.timing.timer == nil {
 		return
 	}
@@ -24,12 +41,6 @@ func (a *activation) timeSave(entries []*entry, err error) {
 			message = p.decoded
 		}
 		w.timing.timer.Saved(e.ctx.Method(), message, w.timing.took, err)
-	}
-	a.mu.Lock()
-	running := a.current != nil
-	a.mu.Unlock()
-	if running && a.inTurn() { // the handler has called Save
-		w.timing.timer.Paused(w.timing.took)
 	}
 }
 

@@ -39,9 +39,11 @@ type Timers interface {
 
 // A Timer records the saves of one activation. Any goroutine may call it.
 type Timer interface {
-	// Saved records that a call has waited for a save, which ended with err. The method is empty if the
+	// Saving records that a save has begun.
+	Saving()
+	// Ended records that the save has ended, and whether the running handler has waited for it.
+	Ended(took time.Duration, paused bool)
+	// Saved records that a call has waited for that save, which ended with err. The method is empty if the
 	// type of the message determines it.
 	Saved(method string, message any, took time.Duration, err error)
-	// Paused records that the running handler has waited for a save.
-	Paused(took time.Duration)
 }

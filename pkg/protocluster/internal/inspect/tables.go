@@ -107,6 +107,7 @@ type Stored struct {
 	Type    int
 	State   []byte // JSON, or nil
 	Events  []Event
+	Took    time.Duration // to read the state, without the events
 }
 
 // An Event is a journal entry.

@@ -1,6 +1,7 @@
 package journal
 
 import (
+	"container/list"
 	"sync"
 	"sync/atomic"
 	"time"
@@ -36,7 +37,6 @@ type entry struct {
 	gone     time.Duration
 	end      End
 	stopping atomic.Bool
-	unsaved  atomic.Pointer[string] // why a save has failed
 
 	mu      sync.Mutex
 	handled uint64
@@ -45,14 +45,19 @@ type entry struct {
 	running uint8         // 1 + the index of the method whose handler is running, or 0
 	since   time.Duration // when that handler began
 	paused  time.Duration // how long it has waited for saves
+	saves   saves
+	waits   *list.List // of *wait, oldest first; nil if there have been none
 }
 
 type message struct {
 	name     *string
 	at, took time.Duration
-	waited   float32 // seconds
+	waited   float32 // seconds, as are paused and saved
+	paused   float32 // the part of took that went to saves
+	saved    float32 // in saves, during and after the handler
 	method   uint8   // index in entry.methods
 	asked    bool
+	posted   bool
 	panicked bool
 }
 
@@ -63,7 +68,7 @@ func (e *entry) note(m message, waited time.Duration) {
 	e.mu.Lock()
 	defer e.mu.Unlock()
 	e.exit(m.method, waited, m.took)
-	m.waited = float32(waited) / float32(time.Second)
+	m.waited, m.paused, m.saved = seconds(waited), seconds(e.paused), seconds(e.paused)
 	if len(e.last) < maxMessages {
 		e.last = append(e.last, m)
 	} else {
@@ -86,7 +91,14 @@ type Activation struct {
 	Methods []Method
 	Running string        // the method whose handler is running, if any
 	Ran     time.Duration // for how long it has run
-	Unsaved string        // why a save has failed, if one has
+	Paused  time.Duration // the part of Ran that went to saves
+	Waits   []Wait        // the oldest pending continuations, oldest first
+	Waiting int           // the number of all of them
+
+	Saving     time.Duration // for how long a save has been in progress
+	Saved      bool          // its latest save succeeded
+	Unsaved    string        // why a save has failed, if one has
+	UnsavedAge time.Duration // time since then
 }
 
 // A Message describes a handled message, without its content.
@@ -95,6 +107,9 @@ type Message struct {
 	Method    string
 	Age, Took time.Duration
 	Waited    time.Duration // in the mailbox
+	Paused    time.Duration // the part of Took that went to saves
+	Saved     time.Duration // in saves, during and after the handler
+	Posted    bool          // it came from the outbox, or is a scheduled call
 	Asked     bool          // it was a request
 	Panicked  bool
 }
@@ -110,16 +125,23 @@ func (e *entry) activation(now time.Duration) Activation {
 	a.Handled = e.handled
 	for i := range uint64(len(e.last)) {
 		m := e.last[(e.handled-1-i)%maxMessages]
-		a.Last = append(a.Last, Message{*m.name, e.methods[m.method].name, now - m.at, m.took, duration(m.waited), m.asked, m.panicked})
+		a.Last = append(a.Last, Message{Type: *m.name, Method: e.methods[m.method].name, Age: now - m.at, Took: m.took,
+			Waited: duration(m.waited), Paused: duration(m.paused), Saved: duration(m.saved), Posted: m.posted, Asked: m.asked, Panicked: m.panicked})
 	}
 	for i := range e.methods {
-		a.Methods = append(a.Methods, e.methods[i].snapshot())
+		a.Methods = append(a.Methods, e.methods[i].snapshot(now))
+	}
+	if e.saves.active {
+		a.Saving = now - e.saves.since
 	}
 	if e.running != 0 {
 		a.Running, a.Ran = e.methods[e.running-1].label(), now-e.since
+		a.Paused = min(e.paused+a.Saving, a.Ran)
 	}
-	if why := e.unsaved.Load(); why != nil {
-		a.Unsaved = *why
+	if f := e.saves.failure; f != nil {
+		a.Unsaved, a.UnsavedAge = f.why, now-f.at
 	}
+	a.Saved = e.saves.succeeded
+	a.Waits, a.Waiting = e.pending(now)
 	return a
 }

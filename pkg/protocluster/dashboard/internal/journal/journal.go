@@ -47,8 +47,8 @@ func New(limit int) *Journal {
 		sample: sample{limit: limit, of: make(map[*entry]struct{})}}
 }
 
-// Watch is receiver middleware that records a virtual actor in the journal. It ignores lifecycle
-// messages and the library's own timer ticks.
+// Watch is receiver middleware that records a virtual actor in the journal. Lifecycle messages
+// and the library's own timer ticks do not count as messages.
 func (j *Journal) Watch(next actor.ReceiveFunc) actor.ReceiveFunc {
 	var e *entry
 	var library bool // the actor belongs to the library
@@ -56,8 +56,7 @@ func (j *Journal) Watch(next actor.ReceiveFunc) actor.ReceiveFunc {
 		switch ctx.Message().(type) {
 		case *actor.Started:
 			if e, library = j.begin(ctx), grains.IsPrivate(ctx.Actor()); e != nil {
-				j.start(e, ctx, next)
-				return
+				e.abandon()
 			}
 		case *actor.Stopping:
 			if e != nil {
@@ -65,14 +64,19 @@ func (j *Journal) Watch(next actor.ReceiveFunc) actor.ReceiveFunc {
 			}
 		case *actor.Stopped:
 			defer j.end(e, ctx)
-		case *actor.Restarting, *actor.Terminated, *actor.ReceiveTimeout, *statepb.Look:
+		case *actor.Restarting, *actor.Terminated, *actor.ReceiveTimeout:
+		case *statepb.Look:
+			next(ctx)
+			return
 		default:
 			if tick := library && ctx.Sender() == nil; e != nil && !tick {
 				j.handle(e, ctx, next)
-				return
+			} else {
+				next(ctx)
 			}
+			return
 		}
-		next(ctx)
+		j.lifecycle(e, ctx, next)
 	}
 }
 
@@ -111,6 +115,7 @@ func (j *Journal) end(e *entry, ctx actor.Context) {
 	if e == nil {
 		return
 	}
+	e.abandon()
 	end := Stopped
 	switch node := cluster.FromContext(ctx); {
 	case !e.stopping.Load() && inspect.Of(node).StatusOf(inspect.Identity(e.id)).Starting:
@@ -152,13 +157,19 @@ func (j *Journal) remove(e *entry) {
 	j.sample.remove(e, j.active)
 }
 
-// start calls next for *actor.Started. Most handlers ignore that message, so its timings are kept only if it is slow.
-func (j *Journal) start(e *entry, ctx actor.Context, next actor.ReceiveFunc) {
-	j.time(e, starting, false, func() { next(ctx) })
+// lifecycle calls next for a lifecycle message. Most handlers ignore those, so their timings are kept only if they are slow.
+func (j *Journal) lifecycle(e *entry, ctx actor.Context, next actor.ReceiveFunc) {
+	if e == nil {
+		next(ctx)
+		return
+	}
+	name := j.methodName("", ctx.Message())
+	j.time(e, name, false, func() { next(ctx) })
 	e.mu.Lock()
 	defer e.mu.Unlock()
-	if m := e.methods; len(m) == 1 && m[0].saves == 0 && duration(m[0].handler.longest) < time.Millisecond {
-		e.methods = nil
+	last := len(e.methods) - 1
+	if m := &e.methods[last]; m.name == name && m.calls == 1 && m.saves == 0 && duration(m.handler.longest) < time.Millisecond {
+		e.methods = append([]method(nil), e.methods[:last]...) // releases the capacity
 	}
 }
 
@@ -174,7 +185,8 @@ func (j *Journal) handle(e *entry, ctx actor.Context, next actor.ReceiveFunc) {
 		if panicked {
 			j.panics.Add(1)
 		}
-		e.note(message{name: name, method: i, at: began, took: took, asked: ctx.Sender() != nil, panicked: panicked}, waited)
+		e.note(message{name: name, method: i, at: began, took: took, asked: ctx.Sender() != nil,
+			posted: ctx.Header(grains.MessageID) != "", panicked: panicked}, waited)
 	}()
 	next(ctx)
 	panicked = false

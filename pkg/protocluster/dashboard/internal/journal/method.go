@@ -7,8 +7,10 @@ import (
 
 	"github.com/protocluster/workshop/pkg/protocluster/actor"
 	"github.com/protocluster/workshop/pkg/protocluster/cluster"
-	"github.com/protocluster/workshop/pkg/protocluster/internal/inspect"
 )
+
+// Slow is the time in a queue, a handler or a save from which a call counts as slow.
+const Slow = 100 * time.Millisecond
 
 const (
 	// maxMethods limits the methods of an entry, whose names are chosen by callers. The last one stands
@@ -30,16 +32,24 @@ type method struct {
 }
 
 // A timing summarizes durations, in seconds.
-type timing struct{ mean, longest float32 }
+type timing struct {
+	mean, longest float32
+	slow          float32 // the latest slow sample
+	recovered     bool    // a fast sample has followed it
+	slowAt        time.Duration
+}
 
-// add records the nth sample. Older samples lose weight exponentially, so that a slowdown shows after
-// any number of fast calls.
-func (t *timing) add(d time.Duration, n uint64) {
-	seconds := float32(d) / float32(time.Second)
-	if t.mean += (seconds - t.mean) / float32(min(n, recent)); t.mean < 1e-9 {
+// add records the nth sample, which ended at now. Older samples lose weight exponentially, so that a
+// slowdown shows after any number of fast calls.
+func (t *timing) add(d time.Duration, n uint64, now time.Duration) {
+	sample := seconds(d)
+	if t.mean += (sample - t.mean) / float32(min(n, recent)); t.mean < 1e-9 {
 		t.mean = 0 // denormal numbers are slow
 	}
-	t.longest = max(t.longest, seconds)
+	t.longest = max(t.longest, sample)
+	if t.recovered = d < Slow; !t.recovered {
+		t.slow, t.slowAt = sample, now
+	}
 }
 
 // method returns the index of a method in e.methods, adding it if necessary. The caller must hold e.mu.
@@ -72,8 +82,8 @@ func (e *entry) enter(name string, continuation bool, at time.Duration) uint8 {
 func (e *entry) exit(i uint8, waited, took time.Duration) {
 	m := &e.methods[i]
 	m.calls++
-	m.queue.add(waited, m.calls)
-	m.handler.add(max(took-e.paused, 0), m.calls)
+	m.queue.add(waited, m.calls, e.since+took)
+	m.handler.add(max(took-e.paused, 0), m.calls, e.since+took)
 	e.running = 0
 }
 
@@ -87,19 +97,6 @@ func (j *Journal) time(e *entry, name string, continuation bool, handler func())
 		e.exit(i, 0, time.Since(j.began)-began)
 	}()
 	handler()
-}
-
-// Reenter is reentry middleware that times the continuations of messages.
-func (j *Journal) Reenter(ctx actor.Context, then actor.Continuation) actor.Continuation {
-	if _, ok := ctx.Message().(*actor.Started); ok { // package state registers its own continuations with that context
-		return then
-	}
-	e := j.entryOf(ctx)
-	if e == nil {
-		return then
-	}
-	name := j.methodName(ctx.Method(), ctx.Message())
-	return func(value any, err error) { j.time(e, name, true, func() { then(value, err) }) }
 }
 
 func (j *Journal) entryOf(ctx actor.Context) *entry {
@@ -117,7 +114,7 @@ func (j *Journal) methodName(method string, message any) string {
 	switch message.(type) {
 	case *actor.Started:
 		return starting
-	case *actor.Stopping:
+	case *actor.Stopping, *actor.Stopped:
 		return stopping
 	}
 	if method != "" {
@@ -140,39 +137,6 @@ func (j *Journal) nameOf(message any) *string {
 	return name.(*string)
 }
 
-// Timer implements inspect.Timers.
-func (j *Journal) Timer(ctx actor.Context) inspect.Timer {
-	if e := j.entryOf(ctx); e != nil {
-		return timer{j, e}
-	}
-	return nil
-}
-
-type timer struct {
-	journal *Journal
-	entry   *entry
-}
-
-// Saved implements inspect.Timer.
-func (t timer) Saved(method string, message any, took time.Duration, err error) {
-	e, name := t.entry, t.journal.methodName(method, message)
-	if err != nil {
-		e.unsaved.Store(new(err.Error()))
-	}
-	e.mu.Lock()
-	defer e.mu.Unlock()
-	m := &e.methods[e.method(name, false)]
-	m.saves++
-	m.save.add(took, m.saves)
-}
-
-// Paused implements inspect.Timer.
-func (t timer) Paused(took time.Duration) {
-	t.entry.mu.Lock()
-	defer t.entry.mu.Unlock()
-	t.entry.paused += took
-}
-
 // A Method is a snapshot of the timings of one method.
 type Method struct {
 	Name                 string
@@ -184,6 +148,10 @@ type Method struct {
 type Timing struct {
 	Recent  time.Duration // mean of about the last eight
 	Longest time.Duration // since the activation started
+
+	Slow      time.Duration // the latest slow sample, or zero
+	SlowAge   time.Duration // time since then
+	Recovered bool          // a fast sample has followed it
 }
 
 func (m *method) label() string {
@@ -193,11 +161,19 @@ func (m *method) label() string {
 	return m.name
 }
 
-func (m *method) snapshot() Method {
-	return Method{m.label(), m.calls, m.saves, m.queue.snapshot(), m.handler.snapshot(), m.save.snapshot()}
+func (m *method) snapshot(now time.Duration) Method {
+	return Method{m.label(), m.calls, m.saves, m.queue.snapshot(now), m.handler.snapshot(now), m.save.snapshot(now)}
 }
 
-func (t timing) snapshot() Timing { return Timing{duration(t.mean), duration(t.longest)} }
+func (t *timing) snapshot(now time.Duration) Timing {
+	s := Timing{Recent: duration(t.mean), Longest: duration(t.longest)}
+	if t.slow > 0 {
+		s.Slow, s.SlowAge, s.Recovered = duration(t.slow), now-t.slowAt, t.recovered
+	}
+	return s
+}
+
+func seconds(d time.Duration) float32 { return float32(d) / float32(time.Second) }
 
 func duration(seconds float32) time.Duration {
 	return time.Duration(float64(seconds) * float64(time.Second)).Round(time.Microsecond)

@@ -719,9 +719,15 @@ type Activation struct {
 	View          uint64                 `protobuf:"varint,9,opt,name=view,proto3" json:"view,omitempty"`       // epoch of the member's view at activation
 	Serial        uint64                 `protobuf:"varint,10,opt,name=serial,proto3" json:"serial,omitempty"`  // unique within the system
 	Methods       []*Method              `protobuf:"bytes,11,rep,name=methods,proto3" json:"methods,omitempty"`
-	Running       string                 `protobuf:"bytes,12,opt,name=running,proto3" json:"running,omitempty"` // the method whose handler is running, if any
-	Ran           int64                  `protobuf:"varint,13,opt,name=ran,proto3" json:"ran,omitempty"`        // nanoseconds for which it has run
-	Unsaved       string                 `protobuf:"bytes,14,opt,name=unsaved,proto3" json:"unsaved,omitempty"` // why a save has failed, if one has
+	Running       string                 `protobuf:"bytes,12,opt,name=running,proto3" json:"running,omitempty"`                          // the method whose handler is running, if any
+	Ran           int64                  `protobuf:"varint,13,opt,name=ran,proto3" json:"ran,omitempty"`                                 // nanoseconds for which it has run
+	Unsaved       string                 `protobuf:"bytes,14,opt,name=unsaved,proto3" json:"unsaved,omitempty"`                          // why a save has failed, if one has
+	Paused        int64                  `protobuf:"varint,15,opt,name=paused,proto3" json:"paused,omitempty"`                           // the part of ran that went to saves
+	Saving        int64                  `protobuf:"varint,16,opt,name=saving,proto3" json:"saving,omitempty"`                           // nanoseconds for which a save has been in progress
+	UnsavedAge    int64                  `protobuf:"varint,17,opt,name=unsaved_age,json=unsavedAge,proto3" json:"unsaved_age,omitempty"` // nanoseconds since a save failed
+	Saved         bool                   `protobuf:"varint,18,opt,name=saved,proto3" json:"saved,omitempty"`                             // its latest save succeeded
+	Waits         []*Wait                `protobuf:"bytes,19,rep,name=waits,proto3" json:"waits,omitempty"`                              // the oldest pending continuations, oldest first
+	Waiting       uint64                 `protobuf:"varint,20,opt,name=waiting,proto3" json:"waiting,omitempty"`                         // the number of all of them
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -854,6 +860,109 @@ func (x *Activation) GetUnsaved() string {
 	return ""
 }
 
+func (x *Activation) GetPaused() int64 {
+	if x != nil {
+		return x.Paused
+	}
+	return 0
+}
+
+func (x *Activation) GetSaving() int64 {
+	if x != nil {
+		return x.Saving
+	}
+	return 0
+}
+
+func (x *Activation) GetUnsavedAge() int64 {
+	if x != nil {
+		return x.UnsavedAge
+	}
+	return 0
+}
+
+func (x *Activation) GetSaved() bool {
+	if x != nil {
+		return x.Saved
+	}
+	return false
+}
+
+func (x *Activation) GetWaits() []*Wait {
+	if x != nil {
+		return x.Waits
+	}
+	return nil
+}
+
+func (x *Activation) GetWaiting() uint64 {
+	if x != nil {
+		return x.Waiting
+	}
+	return 0
+}
+
+// Wait describes a continuation that has not run yet.
+type Wait struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Method        string                 `protobuf:"bytes,1,opt,name=method,proto3" json:"method,omitempty"`
+	Age           int64                  `protobuf:"varint,2,opt,name=age,proto3" json:"age,omitempty"`        // nanoseconds
+	Message       string                 `protobuf:"bytes,3,opt,name=message,proto3" json:"message,omitempty"` // the ID of the posted message that it belongs to, if any
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *Wait) Reset() {
+	*x = Wait{}
+	mi := &file_dashboardpb_dashboard_proto_msgTypes[7]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *Wait) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*Wait) ProtoMessage() {}
+
+func (x *Wait) ProtoReflect() protoreflect.Message {
+	mi := &file_dashboardpb_dashboard_proto_msgTypes[7]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use Wait.ProtoReflect.Descriptor instead.
+func (*Wait) Descriptor() ([]byte, []int) {
+	return file_dashboardpb_dashboard_proto_rawDescGZIP(), []int{7}
+}
+
+func (x *Wait) GetMethod() string {
+	if x != nil {
+		return x.Method
+	}
+	return ""
+}
+
+func (x *Wait) GetAge() int64 {
+	if x != nil {
+		return x.Age
+	}
+	return 0
+}
+
+func (x *Wait) GetMessage() string {
+	if x != nil {
+		return x.Message
+	}
+	return ""
+}
+
 // Method holds the timings of one method of an activation.
 type Method struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
@@ -869,7 +978,7 @@ type Method struct {
 
 func (x *Method) Reset() {
 	*x = Method{}
-	mi := &file_dashboardpb_dashboard_proto_msgTypes[7]
+	mi := &file_dashboardpb_dashboard_proto_msgTypes[8]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -881,7 +990,7 @@ func (x *Method) String() string {
 func (*Method) ProtoMessage() {}
 
 func (x *Method) ProtoReflect() protoreflect.Message {
-	mi := &file_dashboardpb_dashboard_proto_msgTypes[7]
+	mi := &file_dashboardpb_dashboard_proto_msgTypes[8]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -894,7 +1003,7 @@ func (x *Method) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Method.ProtoReflect.Descriptor instead.
 func (*Method) Descriptor() ([]byte, []int) {
-	return file_dashboardpb_dashboard_proto_rawDescGZIP(), []int{7}
+	return file_dashboardpb_dashboard_proto_rawDescGZIP(), []int{8}
 }
 
 func (x *Method) GetName() string {
@@ -941,15 +1050,18 @@ func (x *Method) GetSave() *Timing {
 
 type Timing struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
-	Recent        int64                  `protobuf:"varint,1,opt,name=recent,proto3" json:"recent,omitempty"`   // nanoseconds; the mean of about the last eight
-	Longest       int64                  `protobuf:"varint,2,opt,name=longest,proto3" json:"longest,omitempty"` // nanoseconds
+	Recent        int64                  `protobuf:"varint,1,opt,name=recent,proto3" json:"recent,omitempty"`                  // nanoseconds; the mean of about the last eight
+	Longest       int64                  `protobuf:"varint,2,opt,name=longest,proto3" json:"longest,omitempty"`                // nanoseconds
+	Slow          int64                  `protobuf:"varint,3,opt,name=slow,proto3" json:"slow,omitempty"`                      // nanoseconds of the latest slow sample
+	SlowAge       int64                  `protobuf:"varint,4,opt,name=slow_age,json=slowAge,proto3" json:"slow_age,omitempty"` // nanoseconds since that sample
+	Recovered     bool                   `protobuf:"varint,5,opt,name=recovered,proto3" json:"recovered,omitempty"`            // a fast sample has followed it
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
 
 func (x *Timing) Reset() {
 	*x = Timing{}
-	mi := &file_dashboardpb_dashboard_proto_msgTypes[8]
+	mi := &file_dashboardpb_dashboard_proto_msgTypes[9]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -961,7 +1073,7 @@ func (x *Timing) String() string {
 func (*Timing) ProtoMessage() {}
 
 func (x *Timing) ProtoReflect() protoreflect.Message {
-	mi := &file_dashboardpb_dashboard_proto_msgTypes[8]
+	mi := &file_dashboardpb_dashboard_proto_msgTypes[9]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -974,7 +1086,7 @@ func (x *Timing) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Timing.ProtoReflect.Descriptor instead.
 func (*Timing) Descriptor() ([]byte, []int) {
-	return file_dashboardpb_dashboard_proto_rawDescGZIP(), []int{8}
+	return file_dashboardpb_dashboard_proto_rawDescGZIP(), []int{9}
 }
 
 func (x *Timing) GetRecent() int64 {
@@ -991,6 +1103,27 @@ func (x *Timing) GetLongest() int64 {
 	return 0
 }
 
+func (x *Timing) GetSlow() int64 {
+	if x != nil {
+		return x.Slow
+	}
+	return 0
+}
+
+func (x *Timing) GetSlowAge() int64 {
+	if x != nil {
+		return x.SlowAge
+	}
+	return 0
+}
+
+func (x *Timing) GetRecovered() bool {
+	if x != nil {
+		return x.Recovered
+	}
+	return false
+}
+
 type Message struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Type          string                 `protobuf:"bytes,1,opt,name=type,proto3" json:"type,omitempty"`
@@ -1000,13 +1133,16 @@ type Message struct {
 	Panicked      bool                   `protobuf:"varint,5,opt,name=panicked,proto3" json:"panicked,omitempty"`
 	Method        string                 `protobuf:"bytes,6,opt,name=method,proto3" json:"method,omitempty"`  // the type, unless the call named a method
 	Waited        int64                  `protobuf:"varint,7,opt,name=waited,proto3" json:"waited,omitempty"` // nanoseconds in the mailbox
+	Posted        bool                   `protobuf:"varint,8,opt,name=posted,proto3" json:"posted,omitempty"` // it came from the outbox, or is a scheduled call
+	Paused        int64                  `protobuf:"varint,9,opt,name=paused,proto3" json:"paused,omitempty"` // the part of took that went to saves
+	Saved         int64                  `protobuf:"varint,10,opt,name=saved,proto3" json:"saved,omitempty"`  // nanoseconds in saves, during and after the handler
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
 
 func (x *Message) Reset() {
 	*x = Message{}
-	mi := &file_dashboardpb_dashboard_proto_msgTypes[9]
+	mi := &file_dashboardpb_dashboard_proto_msgTypes[10]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1018,7 +1154,7 @@ func (x *Message) String() string {
 func (*Message) ProtoMessage() {}
 
 func (x *Message) ProtoReflect() protoreflect.Message {
-	mi := &file_dashboardpb_dashboard_proto_msgTypes[9]
+	mi := &file_dashboardpb_dashboard_proto_msgTypes[10]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1031,7 +1167,7 @@ func (x *Message) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Message.ProtoReflect.Descriptor instead.
 func (*Message) Descriptor() ([]byte, []int) {
-	return file_dashboardpb_dashboard_proto_rawDescGZIP(), []int{9}
+	return file_dashboardpb_dashboard_proto_rawDescGZIP(), []int{10}
 }
 
 func (x *Message) GetType() string {
@@ -1083,6 +1219,27 @@ func (x *Message) GetWaited() int64 {
 	return 0
 }
 
+func (x *Message) GetPosted() bool {
+	if x != nil {
+		return x.Posted
+	}
+	return false
+}
+
+func (x *Message) GetPaused() int64 {
+	if x != nil {
+		return x.Paused
+	}
+	return 0
+}
+
+func (x *Message) GetSaved() int64 {
+	if x != nil {
+		return x.Saved
+	}
+	return 0
+}
+
 // AskRequest holds an admin command and its argument.
 type AskRequest struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
@@ -1098,7 +1255,7 @@ type AskRequest struct {
 
 func (x *AskRequest) Reset() {
 	*x = AskRequest{}
-	mi := &file_dashboardpb_dashboard_proto_msgTypes[10]
+	mi := &file_dashboardpb_dashboard_proto_msgTypes[11]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1110,7 +1267,7 @@ func (x *AskRequest) String() string {
 func (*AskRequest) ProtoMessage() {}
 
 func (x *AskRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_dashboardpb_dashboard_proto_msgTypes[10]
+	mi := &file_dashboardpb_dashboard_proto_msgTypes[11]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1123,7 +1280,7 @@ func (x *AskRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AskRequest.ProtoReflect.Descriptor instead.
 func (*AskRequest) Descriptor() ([]byte, []int) {
-	return file_dashboardpb_dashboard_proto_rawDescGZIP(), []int{10}
+	return file_dashboardpb_dashboard_proto_rawDescGZIP(), []int{11}
 }
 
 func (x *AskRequest) GetQuestion() string {
@@ -1182,7 +1339,7 @@ type Filter struct {
 
 func (x *Filter) Reset() {
 	*x = Filter{}
-	mi := &file_dashboardpb_dashboard_proto_msgTypes[11]
+	mi := &file_dashboardpb_dashboard_proto_msgTypes[12]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1194,7 +1351,7 @@ func (x *Filter) String() string {
 func (*Filter) ProtoMessage() {}
 
 func (x *Filter) ProtoReflect() protoreflect.Message {
-	mi := &file_dashboardpb_dashboard_proto_msgTypes[11]
+	mi := &file_dashboardpb_dashboard_proto_msgTypes[12]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1207,7 +1364,7 @@ func (x *Filter) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Filter.ProtoReflect.Descriptor instead.
 func (*Filter) Descriptor() ([]byte, []int) {
-	return file_dashboardpb_dashboard_proto_rawDescGZIP(), []int{11}
+	return file_dashboardpb_dashboard_proto_rawDescGZIP(), []int{12}
 }
 
 func (x *Filter) GetTo() string {
@@ -1256,7 +1413,7 @@ type AskReply struct {
 
 func (x *AskReply) Reset() {
 	*x = AskReply{}
-	mi := &file_dashboardpb_dashboard_proto_msgTypes[12]
+	mi := &file_dashboardpb_dashboard_proto_msgTypes[13]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1268,7 +1425,7 @@ func (x *AskReply) String() string {
 func (*AskReply) ProtoMessage() {}
 
 func (x *AskReply) ProtoReflect() protoreflect.Message {
-	mi := &file_dashboardpb_dashboard_proto_msgTypes[12]
+	mi := &file_dashboardpb_dashboard_proto_msgTypes[13]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1281,7 +1438,7 @@ func (x *AskReply) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AskReply.ProtoReflect.Descriptor instead.
 func (*AskReply) Descriptor() ([]byte, []int) {
-	return file_dashboardpb_dashboard_proto_rawDescGZIP(), []int{12}
+	return file_dashboardpb_dashboard_proto_rawDescGZIP(), []int{13}
 }
 
 func (x *AskReply) GetText() string {
@@ -1306,7 +1463,7 @@ type HeirsRequest struct {
 
 func (x *HeirsRequest) Reset() {
 	*x = HeirsRequest{}
-	mi := &file_dashboardpb_dashboard_proto_msgTypes[13]
+	mi := &file_dashboardpb_dashboard_proto_msgTypes[14]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1318,7 +1475,7 @@ func (x *HeirsRequest) String() string {
 func (*HeirsRequest) ProtoMessage() {}
 
 func (x *HeirsRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_dashboardpb_dashboard_proto_msgTypes[13]
+	mi := &file_dashboardpb_dashboard_proto_msgTypes[14]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1331,7 +1488,7 @@ func (x *HeirsRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use HeirsRequest.ProtoReflect.Descriptor instead.
 func (*HeirsRequest) Descriptor() ([]byte, []int) {
-	return file_dashboardpb_dashboard_proto_rawDescGZIP(), []int{13}
+	return file_dashboardpb_dashboard_proto_rawDescGZIP(), []int{14}
 }
 
 type HeirsReply struct {
@@ -1343,7 +1500,7 @@ type HeirsReply struct {
 
 func (x *HeirsReply) Reset() {
 	*x = HeirsReply{}
-	mi := &file_dashboardpb_dashboard_proto_msgTypes[14]
+	mi := &file_dashboardpb_dashboard_proto_msgTypes[15]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1355,7 +1512,7 @@ func (x *HeirsReply) String() string {
 func (*HeirsReply) ProtoMessage() {}
 
 func (x *HeirsReply) ProtoReflect() protoreflect.Message {
-	mi := &file_dashboardpb_dashboard_proto_msgTypes[14]
+	mi := &file_dashboardpb_dashboard_proto_msgTypes[15]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1368,7 +1525,7 @@ func (x *HeirsReply) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use HeirsReply.ProtoReflect.Descriptor instead.
 func (*HeirsReply) Descriptor() ([]byte, []int) {
-	return file_dashboardpb_dashboard_proto_rawDescGZIP(), []int{14}
+	return file_dashboardpb_dashboard_proto_rawDescGZIP(), []int{15}
 }
 
 func (x *HeirsReply) GetHeirs() map[string]uint64 {
@@ -1386,7 +1543,7 @@ type TroublesRequest struct {
 
 func (x *TroublesRequest) Reset() {
 	*x = TroublesRequest{}
-	mi := &file_dashboardpb_dashboard_proto_msgTypes[15]
+	mi := &file_dashboardpb_dashboard_proto_msgTypes[16]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1398,7 +1555,7 @@ func (x *TroublesRequest) String() string {
 func (*TroublesRequest) ProtoMessage() {}
 
 func (x *TroublesRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_dashboardpb_dashboard_proto_msgTypes[15]
+	mi := &file_dashboardpb_dashboard_proto_msgTypes[16]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1411,7 +1568,7 @@ func (x *TroublesRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TroublesRequest.ProtoReflect.Descriptor instead.
 func (*TroublesRequest) Descriptor() ([]byte, []int) {
-	return file_dashboardpb_dashboard_proto_rawDescGZIP(), []int{15}
+	return file_dashboardpb_dashboard_proto_rawDescGZIP(), []int{16}
 }
 
 // TroublesReply lists warnings, oldest first.
@@ -1424,7 +1581,7 @@ type TroublesReply struct {
 
 func (x *TroublesReply) Reset() {
 	*x = TroublesReply{}
-	mi := &file_dashboardpb_dashboard_proto_msgTypes[16]
+	mi := &file_dashboardpb_dashboard_proto_msgTypes[17]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1436,7 +1593,7 @@ func (x *TroublesReply) String() string {
 func (*TroublesReply) ProtoMessage() {}
 
 func (x *TroublesReply) ProtoReflect() protoreflect.Message {
-	mi := &file_dashboardpb_dashboard_proto_msgTypes[16]
+	mi := &file_dashboardpb_dashboard_proto_msgTypes[17]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1449,7 +1606,7 @@ func (x *TroublesReply) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TroublesReply.ProtoReflect.Descriptor instead.
 func (*TroublesReply) Descriptor() ([]byte, []int) {
-	return file_dashboardpb_dashboard_proto_rawDescGZIP(), []int{16}
+	return file_dashboardpb_dashboard_proto_rawDescGZIP(), []int{17}
 }
 
 func (x *TroublesReply) GetTroubles() []*Trouble {
@@ -1470,7 +1627,7 @@ type Trouble struct {
 
 func (x *Trouble) Reset() {
 	*x = Trouble{}
-	mi := &file_dashboardpb_dashboard_proto_msgTypes[17]
+	mi := &file_dashboardpb_dashboard_proto_msgTypes[18]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1482,7 +1639,7 @@ func (x *Trouble) String() string {
 func (*Trouble) ProtoMessage() {}
 
 func (x *Trouble) ProtoReflect() protoreflect.Message {
-	mi := &file_dashboardpb_dashboard_proto_msgTypes[17]
+	mi := &file_dashboardpb_dashboard_proto_msgTypes[18]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1495,7 +1652,7 @@ func (x *Trouble) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Trouble.ProtoReflect.Descriptor instead.
 func (*Trouble) Descriptor() ([]byte, []int) {
-	return file_dashboardpb_dashboard_proto_rawDescGZIP(), []int{17}
+	return file_dashboardpb_dashboard_proto_rawDescGZIP(), []int{18}
 }
 
 func (x *Trouble) GetAge() int64 {
@@ -1527,7 +1684,7 @@ type LeaveRequest struct {
 
 func (x *LeaveRequest) Reset() {
 	*x = LeaveRequest{}
-	mi := &file_dashboardpb_dashboard_proto_msgTypes[18]
+	mi := &file_dashboardpb_dashboard_proto_msgTypes[19]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1539,7 +1696,7 @@ func (x *LeaveRequest) String() string {
 func (*LeaveRequest) ProtoMessage() {}
 
 func (x *LeaveRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_dashboardpb_dashboard_proto_msgTypes[18]
+	mi := &file_dashboardpb_dashboard_proto_msgTypes[19]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1552,7 +1709,7 @@ func (x *LeaveRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use LeaveRequest.ProtoReflect.Descriptor instead.
 func (*LeaveRequest) Descriptor() ([]byte, []int) {
-	return file_dashboardpb_dashboard_proto_rawDescGZIP(), []int{18}
+	return file_dashboardpb_dashboard_proto_rawDescGZIP(), []int{19}
 }
 
 type LeaveReply struct {
@@ -1563,7 +1720,7 @@ type LeaveReply struct {
 
 func (x *LeaveReply) Reset() {
 	*x = LeaveReply{}
-	mi := &file_dashboardpb_dashboard_proto_msgTypes[19]
+	mi := &file_dashboardpb_dashboard_proto_msgTypes[20]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1575,7 +1732,7 @@ func (x *LeaveReply) String() string {
 func (*LeaveReply) ProtoMessage() {}
 
 func (x *LeaveReply) ProtoReflect() protoreflect.Message {
-	mi := &file_dashboardpb_dashboard_proto_msgTypes[19]
+	mi := &file_dashboardpb_dashboard_proto_msgTypes[20]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1588,7 +1745,7 @@ func (x *LeaveReply) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use LeaveReply.ProtoReflect.Descriptor instead.
 func (*LeaveReply) Descriptor() ([]byte, []int) {
-	return file_dashboardpb_dashboard_proto_rawDescGZIP(), []int{19}
+	return file_dashboardpb_dashboard_proto_rawDescGZIP(), []int{20}
 }
 
 type HottestRequest struct {
@@ -1600,7 +1757,7 @@ type HottestRequest struct {
 
 func (x *HottestRequest) Reset() {
 	*x = HottestRequest{}
-	mi := &file_dashboardpb_dashboard_proto_msgTypes[20]
+	mi := &file_dashboardpb_dashboard_proto_msgTypes[21]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1612,7 +1769,7 @@ func (x *HottestRequest) String() string {
 func (*HottestRequest) ProtoMessage() {}
 
 func (x *HottestRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_dashboardpb_dashboard_proto_msgTypes[20]
+	mi := &file_dashboardpb_dashboard_proto_msgTypes[21]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1625,7 +1782,7 @@ func (x *HottestRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use HottestRequest.ProtoReflect.Descriptor instead.
 func (*HottestRequest) Descriptor() ([]byte, []int) {
-	return file_dashboardpb_dashboard_proto_rawDescGZIP(), []int{20}
+	return file_dashboardpb_dashboard_proto_rawDescGZIP(), []int{21}
 }
 
 func (x *HottestRequest) GetLimit() uint32 {
@@ -1645,7 +1802,7 @@ type HottestReply struct {
 
 func (x *HottestReply) Reset() {
 	*x = HottestReply{}
-	mi := &file_dashboardpb_dashboard_proto_msgTypes[21]
+	mi := &file_dashboardpb_dashboard_proto_msgTypes[22]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1657,7 +1814,7 @@ func (x *HottestReply) String() string {
 func (*HottestReply) ProtoMessage() {}
 
 func (x *HottestReply) ProtoReflect() protoreflect.Message {
-	mi := &file_dashboardpb_dashboard_proto_msgTypes[21]
+	mi := &file_dashboardpb_dashboard_proto_msgTypes[22]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1670,7 +1827,7 @@ func (x *HottestReply) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use HottestReply.ProtoReflect.Descriptor instead.
 func (*HottestReply) Descriptor() ([]byte, []int) {
-	return file_dashboardpb_dashboard_proto_rawDescGZIP(), []int{21}
+	return file_dashboardpb_dashboard_proto_rawDescGZIP(), []int{22}
 }
 
 func (x *HottestReply) GetIdentities() []*Heat {
@@ -1691,7 +1848,7 @@ type Heat struct {
 
 func (x *Heat) Reset() {
 	*x = Heat{}
-	mi := &file_dashboardpb_dashboard_proto_msgTypes[22]
+	mi := &file_dashboardpb_dashboard_proto_msgTypes[23]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1703,7 +1860,7 @@ func (x *Heat) String() string {
 func (*Heat) ProtoMessage() {}
 
 func (x *Heat) ProtoReflect() protoreflect.Message {
-	mi := &file_dashboardpb_dashboard_proto_msgTypes[22]
+	mi := &file_dashboardpb_dashboard_proto_msgTypes[23]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1716,7 +1873,7 @@ func (x *Heat) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Heat.ProtoReflect.Descriptor instead.
 func (*Heat) Descriptor() ([]byte, []int) {
-	return file_dashboardpb_dashboard_proto_rawDescGZIP(), []int{22}
+	return file_dashboardpb_dashboard_proto_rawDescGZIP(), []int{23}
 }
 
 func (x *Heat) GetIdentity() string {
@@ -1810,7 +1967,7 @@ const file_dashboardpb_dashboard_proto_rawDesc = "" +
 	"\fStartFailure\x12\x14\n" +
 	"\x05times\x18\x01 \x01(\x04R\x05times\x12\x10\n" +
 	"\x03age\x18\x02 \x01(\x03R\x03age\x12\x14\n" +
-	"\x05error\x18\x03 \x01(\tR\x05error\"\xa0\x03\n" +
+	"\x05error\x18\x03 \x01(\tR\x05error\"\xd5\x04\n" +
 	"\n" +
 	"Activation\x12\x14\n" +
 	"\x05epoch\x18\x01 \x01(\x04R\x05epoch\x12\x18\n" +
@@ -1827,17 +1984,31 @@ const file_dashboardpb_dashboard_proto_rawDesc = "" +
 	"\amethods\x18\v \x03(\v2\x1e.protocluster.dashboard.MethodR\amethods\x12\x18\n" +
 	"\arunning\x18\f \x01(\tR\arunning\x12\x10\n" +
 	"\x03ran\x18\r \x01(\x03R\x03ran\x12\x18\n" +
-	"\aunsaved\x18\x0e \x01(\tR\aunsaved\"\xec\x01\n" +
+	"\aunsaved\x18\x0e \x01(\tR\aunsaved\x12\x16\n" +
+	"\x06paused\x18\x0f \x01(\x03R\x06paused\x12\x16\n" +
+	"\x06saving\x18\x10 \x01(\x03R\x06saving\x12\x1f\n" +
+	"\vunsaved_age\x18\x11 \x01(\x03R\n" +
+	"unsavedAge\x12\x14\n" +
+	"\x05saved\x18\x12 \x01(\bR\x05saved\x122\n" +
+	"\x05waits\x18\x13 \x03(\v2\x1c.protocluster.dashboard.WaitR\x05waits\x12\x18\n" +
+	"\awaiting\x18\x14 \x01(\x04R\awaiting\"J\n" +
+	"\x04Wait\x12\x16\n" +
+	"\x06method\x18\x01 \x01(\tR\x06method\x12\x10\n" +
+	"\x03age\x18\x02 \x01(\x03R\x03age\x12\x18\n" +
+	"\amessage\x18\x03 \x01(\tR\amessage\"\xec\x01\n" +
 	"\x06Method\x12\x12\n" +
 	"\x04name\x18\x01 \x01(\tR\x04name\x12\x14\n" +
 	"\x05calls\x18\x02 \x01(\x04R\x05calls\x12\x14\n" +
 	"\x05saves\x18\x03 \x01(\x04R\x05saves\x124\n" +
 	"\x05queue\x18\x04 \x01(\v2\x1e.protocluster.dashboard.TimingR\x05queue\x128\n" +
 	"\ahandler\x18\x05 \x01(\v2\x1e.protocluster.dashboard.TimingR\ahandler\x122\n" +
-	"\x04save\x18\x06 \x01(\v2\x1e.protocluster.dashboard.TimingR\x04save\":\n" +
+	"\x04save\x18\x06 \x01(\v2\x1e.protocluster.dashboard.TimingR\x04save\"\x87\x01\n" +
 	"\x06Timing\x12\x16\n" +
 	"\x06recent\x18\x01 \x01(\x03R\x06recent\x12\x18\n" +
-	"\alongest\x18\x02 \x01(\x03R\alongest\"\xa5\x01\n" +
+	"\alongest\x18\x02 \x01(\x03R\alongest\x12\x12\n" +
+	"\x04slow\x18\x03 \x01(\x03R\x04slow\x12\x19\n" +
+	"\bslow_age\x18\x04 \x01(\x03R\aslowAge\x12\x1c\n" +
+	"\trecovered\x18\x05 \x01(\bR\trecovered\"\xeb\x01\n" +
 	"\aMessage\x12\x12\n" +
 	"\x04type\x18\x01 \x01(\tR\x04type\x12\x10\n" +
 	"\x03age\x18\x02 \x01(\x03R\x03age\x12\x12\n" +
@@ -1845,7 +2016,11 @@ const file_dashboardpb_dashboard_proto_rawDesc = "" +
 	"\x05asked\x18\x04 \x01(\bR\x05asked\x12\x1a\n" +
 	"\bpanicked\x18\x05 \x01(\bR\bpanicked\x12\x16\n" +
 	"\x06method\x18\x06 \x01(\tR\x06method\x12\x16\n" +
-	"\x06waited\x18\a \x01(\x03R\x06waited\"\xb2\x01\n" +
+	"\x06waited\x18\a \x01(\x03R\x06waited\x12\x16\n" +
+	"\x06posted\x18\b \x01(\bR\x06posted\x12\x16\n" +
+	"\x06paused\x18\t \x01(\x03R\x06paused\x12\x14\n" +
+	"\x05saved\x18\n" +
+	" \x01(\x03R\x05saved\"\xb2\x01\n" +
 	"\n" +
 	"AskRequest\x12\x1a\n" +
 	"\bquestion\x18\x01 \x01(\tR\bquestion\x12\x14\n" +
@@ -1919,7 +2094,7 @@ func file_dashboardpb_dashboard_proto_rawDescGZIP() []byte {
 }
 
 var file_dashboardpb_dashboard_proto_enumTypes = make([]protoimpl.EnumInfo, 1)
-var file_dashboardpb_dashboard_proto_msgTypes = make([]protoimpl.MessageInfo, 25)
+var file_dashboardpb_dashboard_proto_msgTypes = make([]protoimpl.MessageInfo, 26)
 var file_dashboardpb_dashboard_proto_goTypes = []any{
 	(End)(0),                // 0: protocluster.dashboard.End
 	(*ReportRequest)(nil),   // 1: protocluster.dashboard.ReportRequest
@@ -1929,59 +2104,61 @@ var file_dashboardpb_dashboard_proto_goTypes = []any{
 	(*FindReply)(nil),       // 5: protocluster.dashboard.FindReply
 	(*StartFailure)(nil),    // 6: protocluster.dashboard.StartFailure
 	(*Activation)(nil),      // 7: protocluster.dashboard.Activation
-	(*Method)(nil),          // 8: protocluster.dashboard.Method
-	(*Timing)(nil),          // 9: protocluster.dashboard.Timing
-	(*Message)(nil),         // 10: protocluster.dashboard.Message
-	(*AskRequest)(nil),      // 11: protocluster.dashboard.AskRequest
-	(*Filter)(nil),          // 12: protocluster.dashboard.Filter
-	(*AskReply)(nil),        // 13: protocluster.dashboard.AskReply
-	(*HeirsRequest)(nil),    // 14: protocluster.dashboard.HeirsRequest
-	(*HeirsReply)(nil),      // 15: protocluster.dashboard.HeirsReply
-	(*TroublesRequest)(nil), // 16: protocluster.dashboard.TroublesRequest
-	(*TroublesReply)(nil),   // 17: protocluster.dashboard.TroublesReply
-	(*Trouble)(nil),         // 18: protocluster.dashboard.Trouble
-	(*LeaveRequest)(nil),    // 19: protocluster.dashboard.LeaveRequest
-	(*LeaveReply)(nil),      // 20: protocluster.dashboard.LeaveReply
-	(*HottestRequest)(nil),  // 21: protocluster.dashboard.HottestRequest
-	(*HottestReply)(nil),    // 22: protocluster.dashboard.HottestReply
-	(*Heat)(nil),            // 23: protocluster.dashboard.Heat
-	nil,                     // 24: protocluster.dashboard.ReportReply.KindsEntry
-	nil,                     // 25: protocluster.dashboard.HeirsReply.HeirsEntry
+	(*Wait)(nil),            // 8: protocluster.dashboard.Wait
+	(*Method)(nil),          // 9: protocluster.dashboard.Method
+	(*Timing)(nil),          // 10: protocluster.dashboard.Timing
+	(*Message)(nil),         // 11: protocluster.dashboard.Message
+	(*AskRequest)(nil),      // 12: protocluster.dashboard.AskRequest
+	(*Filter)(nil),          // 13: protocluster.dashboard.Filter
+	(*AskReply)(nil),        // 14: protocluster.dashboard.AskReply
+	(*HeirsRequest)(nil),    // 15: protocluster.dashboard.HeirsRequest
+	(*HeirsReply)(nil),      // 16: protocluster.dashboard.HeirsReply
+	(*TroublesRequest)(nil), // 17: protocluster.dashboard.TroublesRequest
+	(*TroublesReply)(nil),   // 18: protocluster.dashboard.TroublesReply
+	(*Trouble)(nil),         // 19: protocluster.dashboard.Trouble
+	(*LeaveRequest)(nil),    // 20: protocluster.dashboard.LeaveRequest
+	(*LeaveReply)(nil),      // 21: protocluster.dashboard.LeaveReply
+	(*HottestRequest)(nil),  // 22: protocluster.dashboard.HottestRequest
+	(*HottestReply)(nil),    // 23: protocluster.dashboard.HottestReply
+	(*Heat)(nil),            // 24: protocluster.dashboard.Heat
+	nil,                     // 25: protocluster.dashboard.ReportReply.KindsEntry
+	nil,                     // 26: protocluster.dashboard.HeirsReply.HeirsEntry
 }
 var file_dashboardpb_dashboard_proto_depIdxs = []int32{
-	24, // 0: protocluster.dashboard.ReportReply.kinds:type_name -> protocluster.dashboard.ReportReply.KindsEntry
+	25, // 0: protocluster.dashboard.ReportReply.kinds:type_name -> protocluster.dashboard.ReportReply.KindsEntry
 	3,  // 1: protocluster.dashboard.ReportReply.sample:type_name -> protocluster.dashboard.Sample
 	7,  // 2: protocluster.dashboard.FindReply.activations:type_name -> protocluster.dashboard.Activation
 	6,  // 3: protocluster.dashboard.FindReply.failure:type_name -> protocluster.dashboard.StartFailure
 	0,  // 4: protocluster.dashboard.Activation.end:type_name -> protocluster.dashboard.End
-	10, // 5: protocluster.dashboard.Activation.last:type_name -> protocluster.dashboard.Message
-	8,  // 6: protocluster.dashboard.Activation.methods:type_name -> protocluster.dashboard.Method
-	9,  // 7: protocluster.dashboard.Method.queue:type_name -> protocluster.dashboard.Timing
-	9,  // 8: protocluster.dashboard.Method.handler:type_name -> protocluster.dashboard.Timing
-	9,  // 9: protocluster.dashboard.Method.save:type_name -> protocluster.dashboard.Timing
-	12, // 10: protocluster.dashboard.AskRequest.filter:type_name -> protocluster.dashboard.Filter
-	25, // 11: protocluster.dashboard.HeirsReply.heirs:type_name -> protocluster.dashboard.HeirsReply.HeirsEntry
-	18, // 12: protocluster.dashboard.TroublesReply.troubles:type_name -> protocluster.dashboard.Trouble
-	23, // 13: protocluster.dashboard.HottestReply.identities:type_name -> protocluster.dashboard.Heat
-	1,  // 14: protocluster.dashboard.Reporter.Report:input_type -> protocluster.dashboard.ReportRequest
-	4,  // 15: protocluster.dashboard.Reporter.Find:input_type -> protocluster.dashboard.FindRequest
-	11, // 16: protocluster.dashboard.Reporter.Ask:input_type -> protocluster.dashboard.AskRequest
-	14, // 17: protocluster.dashboard.Reporter.Heirs:input_type -> protocluster.dashboard.HeirsRequest
-	16, // 18: protocluster.dashboard.Reporter.Troubles:input_type -> protocluster.dashboard.TroublesRequest
-	19, // 19: protocluster.dashboard.Reporter.Leave:input_type -> protocluster.dashboard.LeaveRequest
-	21, // 20: protocluster.dashboard.Reporter.Hottest:input_type -> protocluster.dashboard.HottestRequest
-	2,  // 21: protocluster.dashboard.Reporter.Report:output_type -> protocluster.dashboard.ReportReply
-	5,  // 22: protocluster.dashboard.Reporter.Find:output_type -> protocluster.dashboard.FindReply
-	13, // 23: protocluster.dashboard.Reporter.Ask:output_type -> protocluster.dashboard.AskReply
-	15, // 24: protocluster.dashboard.Reporter.Heirs:output_type -> protocluster.dashboard.HeirsReply
-	17, // 25: protocluster.dashboard.Reporter.Troubles:output_type -> protocluster.dashboard.TroublesReply
-	20, // 26: protocluster.dashboard.Reporter.Leave:output_type -> protocluster.dashboard.LeaveReply
-	22, // 27: protocluster.dashboard.Reporter.Hottest:output_type -> protocluster.dashboard.HottestReply
-	21, // [21:28] is the sub-list for method output_type
-	14, // [14:21] is the sub-list for method input_type
-	14, // [14:14] is the sub-list for extension type_name
-	14, // [14:14] is the sub-list for extension extendee
-	0,  // [0:14] is the sub-list for field type_name
+	11, // 5: protocluster.dashboard.Activation.last:type_name -> protocluster.dashboard.Message
+	9,  // 6: protocluster.dashboard.Activation.methods:type_name -> protocluster.dashboard.Method
+	8,  // 7: protocluster.dashboard.Activation.waits:type_name -> protocluster.dashboard.Wait
+	10, // 8: protocluster.dashboard.Method.queue:type_name -> protocluster.dashboard.Timing
+	10, // 9: protocluster.dashboard.Method.handler:type_name -> protocluster.dashboard.Timing
+	10, // 10: protocluster.dashboard.Method.save:type_name -> protocluster.dashboard.Timing
+	13, // 11: protocluster.dashboard.AskRequest.filter:type_name -> protocluster.dashboard.Filter
+	26, // 12: protocluster.dashboard.HeirsReply.heirs:type_name -> protocluster.dashboard.HeirsReply.HeirsEntry
+	19, // 13: protocluster.dashboard.TroublesReply.troubles:type_name -> protocluster.dashboard.Trouble
+	24, // 14: protocluster.dashboard.HottestReply.identities:type_name -> protocluster.dashboard.Heat
+	1,  // 15: protocluster.dashboard.Reporter.Report:input_type -> protocluster.dashboard.ReportRequest
+	4,  // 16: protocluster.dashboard.Reporter.Find:input_type -> protocluster.dashboard.FindRequest
+	12, // 17: protocluster.dashboard.Reporter.Ask:input_type -> protocluster.dashboard.AskRequest
+	15, // 18: protocluster.dashboard.Reporter.Heirs:input_type -> protocluster.dashboard.HeirsRequest
+	17, // 19: protocluster.dashboard.Reporter.Troubles:input_type -> protocluster.dashboard.TroublesRequest
+	20, // 20: protocluster.dashboard.Reporter.Leave:input_type -> protocluster.dashboard.LeaveRequest
+	22, // 21: protocluster.dashboard.Reporter.Hottest:input_type -> protocluster.dashboard.HottestRequest
+	2,  // 22: protocluster.dashboard.Reporter.Report:output_type -> protocluster.dashboard.ReportReply
+	5,  // 23: protocluster.dashboard.Reporter.Find:output_type -> protocluster.dashboard.FindReply
+	14, // 24: protocluster.dashboard.Reporter.Ask:output_type -> protocluster.dashboard.AskReply
+	16, // 25: protocluster.dashboard.Reporter.Heirs:output_type -> protocluster.dashboard.HeirsReply
+	18, // 26: protocluster.dashboard.Reporter.Troubles:output_type -> protocluster.dashboard.TroublesReply
+	21, // 27: protocluster.dashboard.Reporter.Leave:output_type -> protocluster.dashboard.LeaveReply
+	23, // 28: protocluster.dashboard.Reporter.Hottest:output_type -> protocluster.dashboard.HottestReply
+	22, // [22:29] is the sub-list for method output_type
+	15, // [15:22] is the sub-list for method input_type
+	15, // [15:15] is the sub-list for extension type_name
+	15, // [15:15] is the sub-list for extension extendee
+	0,  // [0:15] is the sub-list for field type_name
 }
 
 func init() { file_dashboardpb_dashboard_proto_init() }
@@ -1995,7 +2172,7 @@ func file_dashboardpb_dashboard_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_dashboardpb_dashboard_proto_rawDesc), len(file_dashboardpb_dashboard_proto_rawDesc)),
 			NumEnums:      1,
-			NumMessages:   25,
+			NumMessages:   26,
 			NumExtensions: 0,
 			NumServices:   1,
 		},

@@ -1,0 +1,220 @@
+package dashboard_test
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"testing"
+	"time"
+
+	"github.com/stretchr/testify/assert"
+	"github.com/stretchr/testify/require"
+
+	"github.com/protocluster/workshop/pkg/protocluster/actor"
+	"github.com/protocluster/workshop/pkg/protocluster/cluster"
+	"github.com/protocluster/workshop/pkg/protocluster/state"
+	"github.com/protocluster/workshop/pkg/protocluster/state/memory"
+	"github.com/protocluster/workshop/pkg/protocluster/testkit"
+)
+
+const noProblem = `No (current )?problem was found\.`
+
+// postLater stores n messages that are due in an hour, followed by the given ones.
+func postLater(t *testing.T, store state.Store, from, to cluster.Identity, n int, more ...state.Message) {
+	t.Helper()
+	c, due := &state.Change{ID: from, Keep: true}, time.Now().Add(time.Hour)
+	for i := range n {
+		c.Posted = append(c.Posted, state.Message{ID: fmt.Sprint(from, i), From: from, To: to, Due: due, Wake: due, Delayed: true})
+	}
+	for _, m := range more {
+		m.From, m.To, m.Due = from, to, time.Now()
+		c.Posted = append(c.Posted, m)
+	}
+	save(t, store, c)
+}
+
+func TestDiagnosis_FindsMessagesBeyondThoseShown(t *testing.T) {
+	inspecting(t, func(t *testing.T, g *fixture, store *memory.Store) {
+		postLater(t, store, user(1), user(2), 30, state.Message{ID: "f", Attempts: 3, Error: "no", Wake: time.Now().Add(time.Hour)})
+		postLater(t, store, user(3), user(4), 2100, state.Message{ID: "p", Attempts: 10, Error: "no"})
+		postLater(t, store, user(5), user(6), 2100)
+		assert.Contains(t, g.inspect("user/1"), "! 1 message from it is failing.")
+		assert.Contains(t, g.inspect("user/2"), "! 1 message to it is failing.")
+		assert.Regexp(t, `user/1 19 .*\n  For more, run the command: messages -to user/2 -after 0.20.`, g.inspect("user/2"))
+		assert.Contains(t, g.inspect("user/3"), "! 1 message from it is parked.")
+		assert.Contains(t, g.inspect("user/4"), "! 1 message to it is parked.")
+		text := g.inspect("user/5")
+		assert.NotRegexp(t, noProblem, text)
+		assert.Contains(t, text, "Only the first 2,000 messages from it, and the parked ones, were checked.")
+	})
+}
+
+func TestDiagnosis_FindsRemindersBeyondThoseShown(t *testing.T) {
+	inspecting(t, func(t *testing.T, g *fixture, store *memory.Store) {
+		later := time.Now().Add(time.Hour)
+		for name, n := range map[string]int{"few": 30, "many": 2100} {
+			c := &state.Change{ID: user(name), Keep: true}
+			for i := range n {
+				c.Appointments = append(c.Appointments, state.Appointment{ID: c.ID, Name: fmt.Sprint("a", i), At: later, Wake: later})
+			}
+			c.Appointments = append(c.Appointments, state.Appointment{ID: c.ID, Name: "z", At: time.Now().Add(-time.Minute), Wake: later})
+			save(t, store, c)
+		}
+		assert.Regexp(t, `(?s)! Its reminder z was due 1 min.*REPEATS\n  z `, g.inspect("user/few"))
+		text := g.inspect("user/many")
+		assert.NotRegexp(t, noProblem, text)
+		assert.Contains(t, text, "Only its first 2,000 reminders by name were checked.")
+	})
+}
+
+func TestDiagnosis_SaysThatAWrappedStoreWasCheckedInPart(t *testing.T) {
+	inspecting(t, func(t *testing.T, g *fixture, _ *memory.Store) {
+		g.ask(user(1), "note a")
+		text := g.inspect("user/1")
+		assert.NotRegexp(t, noProblem, text)
+		assert.Contains(t, text, "The check was incomplete")
+	}, func(c *fixtureConfig) { c.kind = profiles(wrapped{memory.New()}) })
+}
+
+// hanging returns a kind that waits until release is closed: in a continuation for "charge", and in
+// its handler for *actor.Stopping, which "stop" causes.
+func hanging(store state.Store, release *chan struct{}) cluster.Kind {
+	return cluster.NewKind("bank", actor.PropsFromFunc(func(ctx actor.Context) {
+		if _, ok := ctx.Message().(*actor.Stopping); ok {
+			<-*release
+		}
+		switch ctx.Message() {
+		case "charge":
+			actor.Reenter(ctx, func(context.Context) (struct{}, error) { return <-*release, nil }, func(struct{}, error) { ctx.Respond("done") })
+		case "stop":
+			ctx.Stop(ctx.Self())
+		}
+	}), state.Keep(store, state.Type[profile]{}))
+}
+
+func withBank(t *testing.T, f func(t *testing.T, g *fixture, release func())) {
+	t.Helper()
+	store := memory.New()
+	var released chan struct{}
+	inspecting(t, func(t *testing.T, g *fixture, _ *memory.Store) {
+		released = make(chan struct{})
+		f(t, g, func() {
+			close(released)
+			testkit.Advance(10 * time.Second)
+		})
+	}, func(c *fixtureConfig) {
+		c.kind, c.moreKinds = profiles(store), []cluster.Kind{hanging(store, &released)}
+	})
+}
+
+func TestDiagnosis_ShowsAHungContinuation(t *testing.T) {
+	withBank(t, func(t *testing.T, g *fixture, release func()) {
+		g.ask(user(1), "post bank/1")
+		g.ask(user(1), "post bank/1")
+		testkit.Advance(10 * time.Second)
+		assert.Regexp(t, `! A call of string has been waiting for its continuation for (9\.\d|10) s`, g.inspect("bank/1"))
+		text := g.inspect("user/1")
+		assert.Regexp(t, `blocked +its handler has been waiting for a continuation for .*\n.*held +it must follow message`, text)
+		assert.NotContains(t, text, "ready to be delivered")
+		release()
+		assert.Regexp(t, noProblem, g.inspect("bank/1"))
+	})
+}
+
+func TestDiagnosis_ShowsAHungStop(t *testing.T) {
+	withBank(t, func(t *testing.T, g *fixture, release func()) {
+		require.NoError(t, g.client.Send(t.Context(), cluster.Identity{Kind: "bank", Identity: "1"}, "stop"))
+		testkit.Advance(10 * time.Second)
+		assert.Contains(t, g.inspect("bank/1"), "! The handler of (stop) has been running for")
+		release()
+	})
+}
+
+func TestDiagnosis_ShowsAnOverdueBacklog(t *testing.T) {
+	inspecting(t, func(t *testing.T, g *fixture, store *memory.Store) {
+		save(t, store, &state.Change{ID: user(1), Keep: true, Posted: []state.Message{
+			{ID: "late", From: user(1), To: user(2), Due: time.Now().Add(-time.Minute), Wake: time.Now()}}})
+		assert.Regexp(t, `! 1 message from it is overdue. .* it was due 1 min \d+ s ago`, g.inspect("user/1"))
+		assert.Contains(t, g.inspect("user/2"), "! 1 message to it is overdue.")
+	})
+}
+
+// slowSaves is a store whose reads are fast.
+type slowSaves struct{ *memory.Store }
+
+func (s slowSaves) Save(ctx context.Context, c *state.Change) error {
+	<-time.After(1500 * time.Millisecond)
+	return s.Store.Save(ctx, c)
+}
+
+func TestDiagnosis_BlamesAStalledSaveOnTheDatabase(t *testing.T) {
+	inspecting(t, func(t *testing.T, g *fixture, _ *memory.Store) {
+		for _, verb := range []string{"note", "save"} { // the second saves inside the handler
+			require.NoError(t, g.client.Send(t.Context(), user(verb), verb+" 1"))
+			testkit.Advance(time.Second)
+			text := g.inspect("user/" + verb)
+			assert.Contains(t, text, "! The database is slow: a save has been in progress for 1.0 s")
+			assert.NotContains(t, text, "! The handler")
+			testkit.Advance(2 * time.Second)
+			text = g.inspect("user/" + verb)
+			assert.NotContains(t, text, "in progress")
+			assert.Regexp(t, `ago +string +0 µs +0 µs +1.5 s +one-way\n`, text)
+		}
+	}, func(c *fixtureConfig) { c.kind = profiles(slowSaves{memory.New()}) })
+}
+
+func TestDiagnosis_PutsOldFaultsLast(t *testing.T) {
+	const recovered = `^user/\d is on m\d.\nNo current problem was found.\n`
+	inspecting(t, func(t *testing.T, g *fixture, store *memory.Store) {
+		g.ask(user(1), "note a")
+		store.Down(errors.New("connection refused"))
+		_, err := g.client.Request(t.Context(), user(1), "note b")
+		require.Error(t, err)
+		testkit.Advance(10 * time.Second)
+		store.Up()
+		g.ask(user(1), "note c")
+		assert.Regexp(t, recovered+`A save failed on m\d .* ago, and a later one succeeded: .*connection refused\n\n`, g.inspect("user/1"))
+
+		g.ask(user(2), "work 2s")
+		g.ask(user(2), "work 0s")
+		assert.Regexp(t, recovered+`The handler of string was slow 0.0 s ago: it took 2.0 s`, g.inspect("user/2"))
+		g.ask(user(3), "work 2s")
+		testkit.Advance(90 * time.Second)
+		assert.Regexp(t, recovered+`The handler of string was slow 1 min 30 s ago`, g.inspect("user/3"))
+	})
+	inspecting(t, func(t *testing.T, g *fixture, _ *memory.Store) {
+		_, err := g.client.Request(t.Context(), user(1), "panic")
+		require.Error(t, err)
+		assert.Contains(t, g.inspect("user/1"), "! The handler of string panicked")
+		g.ask(user(1), "hello")
+		assert.Regexp(t, recovered+`The handler of string panicked .* ago`, g.inspect("user/1"))
+	}, func(c *fixtureConfig) { c.kind = users() })
+}
+
+func TestDiagnosis_GivesEachCauseOfBlockedMessages(t *testing.T) {
+	inspecting(t, func(t *testing.T, g *fixture, store *memory.Store) {
+		save(t, store, &state.Change{ID: user(2), State: value(`{"Rating":5}`)})
+		for _, to := range []string{"mailer/1", "user/2", "mailer/2"} {
+			g.ask(user(1), "post "+to)
+		}
+		testkit.Advance(10 * time.Second)
+		assert.Regexp(t, `! 2 messages from it are blocked. .* no member hosts kind mailer\n! 1 message from it is blocked. .* can't start`,
+			g.inspect("user/1"))
+	})
+}
+
+func TestInspect_ShowsTheLastEventsAfterSavesWithoutAny(t *testing.T) {
+	inspecting(t, func(t *testing.T, g *fixture, store *memory.Store) {
+		for i := range 100 {
+			save(t, store, &state.Change{ID: user(1), Keep: true, Events: []state.Value{value(fmt.Sprint(i))}})
+			for range i % 7 * 10 {
+				save(t, store, &state.Change{ID: user(1), Keep: true})
+			}
+			want := fmt.Sprintf(`EVENT\n.* %d\n`, i)
+			if i > 0 {
+				want += fmt.Sprintf(`(.*\n){%d}.* %d\n`, min(i, 19)-1, max(i-19, 0))
+			}
+			require.Regexp(t, want+"\nReminders", g.inspect("user/1"))
+		}
+	})
+}

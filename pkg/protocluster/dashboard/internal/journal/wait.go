@@ -1,0 +1,74 @@
+package journal
+
+import (
+	"container/list"
+	"time"
+
+	"github.com/protocluster/workshop/pkg/protocluster/actor"
+	"github.com/protocluster/workshop/pkg/protocluster/internal/base/grains"
+)
+
+// maxWaits is the number of pending continuations that a snapshot describes.
+const maxWaits = 32
+
+// A wait is a continuation that has not run yet.
+type wait struct {
+	method, message string
+	since           time.Duration
+}
+
+// A Wait is a snapshot of a continuation that has not run yet.
+type Wait struct {
+	Method  string
+	Message string // the ID of the posted message that it belongs to, if any
+	Age     time.Duration
+}
+
+// Reenter is reentry middleware that records and times the continuations of messages.
+func (j *Journal) Reenter(ctx actor.Context, then actor.Continuation) actor.Continuation {
+	_, started := ctx.Message().(*actor.Started)
+	e := j.entryOf(ctx)
+	if e == nil || started && !e.runs(starting) { // package state registers its own continuations with that context
+		return then
+	}
+	name := j.methodName(ctx.Method(), ctx.Message())
+	e.mu.Lock()
+	defer e.mu.Unlock()
+	if e.waits == nil {
+		e.waits = list.New()
+	}
+	waits := e.waits
+	w := waits.PushBack(&wait{name, ctx.Header(grains.MessageID), time.Since(j.began)})
+	return func(value any, err error) {
+		e.mu.Lock()
+		waits.Remove(w)
+		e.mu.Unlock()
+		j.time(e, name, true, func() { then(value, err) })
+	}
+}
+
+// runs reports whether a handler or a continuation of the method is running.
+func (e *entry) runs(name string) bool {
+	e.mu.Lock()
+	defer e.mu.Unlock()
+	return e.running != 0 && e.methods[e.running-1].name == name
+}
+
+// abandon forgets the pending continuations, which never run after a restart or a stop.
+func (e *entry) abandon() {
+	e.mu.Lock()
+	defer e.mu.Unlock()
+	e.waits = nil
+}
+
+// pending returns the oldest pending continuations, and the number of all. The caller must hold e.mu.
+func (e *entry) pending(now time.Duration) (oldest []Wait, all int) {
+	if e.waits == nil {
+		return nil, 0
+	}
+	for at := e.waits.Front(); at != nil && len(oldest) < maxWaits; at = at.Next() {
+		w := at.Value.(*wait)
+		oldest = append(oldest, Wait{w.method, w.message, now - w.since})
+	}
+	return oldest, e.waits.Len()
+}
