@@ -52,6 +52,16 @@ func TestInspector(t *testing.T) {
 		t.Errorf("state = %q and title = %q, want the script as text", state, b.text("title"))
 	}
 
+	if !value[bool](b, `(() => {
+		const row = document.querySelector('.retry').closest('tr'), cell = row.cells[3], text = cell.textContent
+		cell.textContent = 'github.com/example/shop/internal/billing.ChargeRequest'
+		const fits = row.querySelector('summary').getBoundingClientRect().right <= row.closest('.scroll').getBoundingClientRect().right + 1
+		cell.textContent = text
+		return fits
+	})()`) {
+		t.Error("Retry and Drop are clipped in a row with a long type name")
+	}
+
 	post(t, urls["api"]+"thaw")
 	follow(b, `nav a[href=parked]`)
 	b.save("inspector-parked.png")

@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"strings"
 	"time"
 
 	"google.golang.org/grpc/codes"
@@ -43,6 +44,9 @@ func (r *Reporter) retryAll(ctx context.Context, request *dashboardpb.AskRequest
 		err = b.retryPage(ctx, &s)
 	}
 	b.Complete, b.Note = s.done(), s.gap
+	if b.Messages+b.Skipped == 0 {
+		b.Note = strings.TrimSpace(r.unhostedIn(f) + " " + b.Note)
+	}
 	return r.finishBulk(ctx, b, err, "admin: retrying parked outbox messages", "filter", f.text())
 }
 

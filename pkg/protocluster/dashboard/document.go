@@ -6,6 +6,7 @@ import (
 	"regexp"
 	"strings"
 	"time"
+	"unicode"
 )
 
 // A document is a result of the inspector, laid out once for both the terminal and the browser. All of
@@ -85,11 +86,48 @@ func commandLine(command string, pairs ...string) string {
 			continue
 		}
 		if !shellSafe.MatchString(value) {
-			value = "'" + strings.ReplaceAll(value, "'", `'\''`) + "'"
+			value = shellQuote(value)
 		}
 		line.WriteString(" " + strings.TrimSpace(pairs[i]+" "+value))
 	}
 	return line.String()
+}
+
+// shellQuote quotes s. If s has control characters, which a terminal would show escaped, it uses the form $'...'.
+func shellQuote(s string) string {
+	if !strings.ContainsFunc(s, isControl) {
+		return "'" + strings.ReplaceAll(s, "'", `'\''`) + "'"
+	}
+	var quoted strings.Builder
+	for _, r := range s {
+		switch {
+		case isControl(r):
+			for _, b := range []byte(string(r)) {
+				fmt.Fprintf(&quoted, `\x%02x`, b)
+			}
+		case r == '\'', r == '\\':
+			quoted.WriteString(`\` + string(r))
+		default:
+			quoted.WriteRune(r)
+		}
+	}
+	return "$'" + quoted.String() + "'"
+}
+
+func isControl(r rune) bool { return unicode.In(r, unicode.Cc, unicode.Bidi_Control) }
+
+// visible replaces the control characters in s, other than newline and tab, with \u escapes. Otherwise stored
+// text could hide or reorder parts of a page.
+func visible(s string) string {
+	var text strings.Builder
+	for _, r := range s {
+		if isControl(r) && r != '\n' && r != '\t' {
+			fmt.Fprintf(&text, `\u%04x`, r)
+		} else {
+			text.WriteRune(r)
+		}
+	}
+	return text.String()
 }
 
 // String formats d for a terminal.

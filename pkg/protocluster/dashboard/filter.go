@@ -53,10 +53,28 @@ func (f *filter) query() (q inspect.Query, ok bool) {
 	case f.parked:
 	case f.to.Kind != "":
 		q.To = f.to
+	case f.from.Kind != "":
+		q.From = f.from
 	default:
 		return q, false
 	}
 	return q, true
+}
+
+func (f *filter) cursorOf(e *inspect.Entry) inspect.Cursor {
+	q, _ := f.query()
+	return q.CursorOf(e)
+}
+
+// unhostedIn names the kinds in f that no member hosts, which may be misspelled. It returns "" if there are none.
+func (r *Reporter) unhostedIn(f *filter) string {
+	var text []string
+	for _, kind := range slices.Compact([]string{f.to.Kind, f.from.Kind}) {
+		if kind != "" && !r.isHosted(kind) {
+			text = append(text, r.unhosted(kind))
+		}
+	}
+	return strings.Join(text, " ")
 }
 
 func (f *filter) matches(e *inspect.Entry) bool {
@@ -105,7 +123,7 @@ type cursor struct {
 }
 
 func (c cursor) String() string {
-	return fmt.Sprintf("%d.%d.%s", c.database, c.Position, base64.RawURLEncoding.EncodeToString([]byte(c.Receiver)))
+	return fmt.Sprintf("%d.%d.%s", c.database, c.Position, base64.RawURLEncoding.EncodeToString([]byte(c.Identity)))
 }
 
 func parseCursor(text string) (c cursor, err error) {
@@ -113,14 +131,14 @@ func parseCursor(text string) (c cursor, err error) {
 		return c, nil
 	}
 	database, rest, _ := strings.Cut(text, ".")
-	position, receiver, _ := strings.Cut(rest, ".")
+	position, identity, _ := strings.Cut(rest, ".")
 	d, errD := strconv.ParseUint(database, 10, 16)
 	p, errP := strconv.ParseUint(position, 10, 63)
-	name, errN := base64.RawURLEncoding.DecodeString(receiver)
+	name, errN := base64.RawURLEncoding.DecodeString(identity)
 	if errors.Join(errD, errP, errN) != nil {
 		return c, status.Errorf(codes.InvalidArgument, "invalid position %.100q; use the one that the previous page gave", text)
 	}
-	return cursor{int(d), inspect.Cursor{Receiver: string(name), Position: int64(p)}}, nil
+	return cursor{int(d), inspect.Cursor{Identity: string(name), Position: int64(p)}}, nil
 }
 
 // A scan reads the messages of a filter, a page at a time.
@@ -143,7 +161,7 @@ func (s *scan) next(ctx context.Context, limit int) (matches []inspect.Entry, da
 	if len(page) < limit {
 		s.skipDatabase()
 	} else {
-		s.at.Cursor = page[limit-1].Cursor()
+		s.at.Cursor = s.filter.cursorOf(&page[limit-1])
 	}
 	return slices.DeleteFunc(page, func(e inspect.Entry) bool { return !s.filter.matches(&e) }), database, nil
 }

@@ -20,7 +20,7 @@ type identityList struct {
 	Prefix     string        `json:"prefix"` // kind/prefix
 	Findings   []finding     `json:"findings"`
 	Identities []identityRow `json:"identities"`
-	Next       string        `json:"next,omitempty"` // where the next page begins, if there is one
+	Next       string        `json:"next,omitempty"` // where the next page begins, if there may be one
 }
 
 type identityRow struct {
@@ -53,6 +53,7 @@ func (r *Reporter) searchIdentities(ctx context.Context, now *snapshot, prefix i
 	ctx, cancel := context.WithTimeout(ctx, readTimeout)
 	defer cancel()
 	list, rows := &identityList{Prefix: prefix.String(), Findings: []finding{}, Identities: []identityRow{}}, make(map[string]identityRow)
+	var horizon string // if set, a database has not been searched beyond it
 	var mu sync.Mutex
 	var wg sync.WaitGroup
 	merge := func(names []string, err error, member string) {
@@ -73,8 +74,13 @@ func (r *Reporter) searchIdentities(ctx context.Context, now *snapshot, prefix i
 	databases, _ := r.databasesFor(prefix.Kind)
 	for _, db := range browsers(databases) {
 		wg.Go(func() {
-			names, err := db.Identities(ctx, prefix.Kind, prefix.Identity, after, limit+1)
+			names, reached, err := db.Identities(ctx, prefix.Kind, prefix.Identity, after, limit+1)
 			merge(names, err, "")
+			mu.Lock()
+			defer mu.Unlock()
+			if reached != "" {
+				horizon = min(cmp.Or(horizon, reached), reached)
+			}
 		})
 	}
 	for _, l := range now.links {
@@ -88,6 +94,9 @@ func (r *Reporter) searchIdentities(ctx context.Context, now *snapshot, prefix i
 	}
 	wg.Wait()
 	names := slices.Sorted(maps.Keys(rows))
+	if list.Next = horizon; horizon != "" {
+		names = slices.DeleteFunc(names, func(name string) bool { return name > horizon })
+	}
 	if len(names) > limit {
 		names, list.Next = names[:limit], names[limit-1]
 	}
@@ -139,6 +148,7 @@ func (l *identityList) document() *document {
 		s.Rows = append(s.Rows, row{Cells: append([]cell{identityCell(id.Identity)}, texts(stored, cmp.Or(id.Member, "-"))...)})
 	}
 	if l.Next != "" {
+		s.Empty = "None so far."
 		s.More = &more{commandLine("list", "-after", l.Next, "", l.Prefix), pageURL("list", "id", l.Prefix, "after", l.Next)}
 	}
 	return &document{Title: l.Prefix + "…", Findings: l.Findings, Sections: []section{s}}

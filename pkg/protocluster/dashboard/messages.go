@@ -75,7 +75,7 @@ func (r *Reporter) messages(ctx context.Context, request *dashboardpb.AskRequest
 	}
 	f.parked = onlyParked
 	if _, ok := f.query(); !ok {
-		return nil, status.Error(codes.InvalidArgument, "to list messages, name their receiver, its kind, or their sender")
+		return nil, status.Error(codes.InvalidArgument, "to list messages, name their receiver or their sender, or the kind of either")
 	}
 	after, err := parseCursor(request.GetAfter())
 	if err != nil {
@@ -88,6 +88,9 @@ func (r *Reporter) messages(ctx context.Context, request *dashboardpb.AskRequest
 	list, err := listMessages(ctx, databases, f, after, rowLimit(request.GetLimit()))
 	if err != nil {
 		return nil, storeError(err)
+	}
+	if len(list.Messages) == 0 {
+		list.Note = strings.TrimSpace(r.unhostedIn(f) + " " + list.Note)
 	}
 	if onlyParked {
 		slices.SortStableFunc(list.Messages, func(a, b messageRow) int { return a.Due.Compare(b.Due) })
@@ -118,7 +121,7 @@ func listMessages(ctx context.Context, databases []inspect.Database, f *filter, 
 				list.Next = notBefore(list.Messages[limit-1].at, database).String()
 				return list, nil
 			}
-			list.add(&found[i], cursor{database, found[i].Cursor()})
+			list.add(&found[i], cursor{database, f.cursorOf(&found[i])})
 		}
 	}
 	return list, nil

@@ -100,7 +100,7 @@ func templates() *template.Template {
 		return t.Format("15:04:05.0")
 	}
 	functions := template.FuncMap{
-		"clock": clock, "short": short, "inspectURL": inspectURL,
+		"clock": clock, "short": short, "inspectURL": inspectURL, "visible": visible,
 		"whole": func(f float64) string { return fmt.Sprintf("%.0f", f) },
 		"took":  took,
 		"tenth": func(f float64) string { return fmt.Sprintf("%.1f", f) },

@@ -77,11 +77,36 @@ func (d database) lastEvents(ctx context.Context, id cluster.Identity, version u
 }
 
 // Identities implements inspect.Browser.
-func (d database) Identities(ctx context.Context, kind, prefix, after string, limit int) ([]string, error) {
-	if l, ok := d.store.(Lister); ok {
-		return l.Identities(ctx, kind, prefix, after, limit)
+func (d database) Identities(ctx context.Context, kind, prefix, after string, limit int) (found []string, reached string, err error) {
+	const page, maxPages = 1000, 10
+	t, err := d.tables()
+	if err != nil {
+		if l, ok := d.store.(Lister); ok {
+			found, err = l.Identities(ctx, kind, prefix, after, limit)
+		}
+		return found, "", err
 	}
-	return nil, inspect.ErrUnsupported
+	for range maxPages {
+		rows, err := t.Rows(ctx, kind, prefix, after, page)
+		for _, r := range rows {
+			if after = r.Identity; r.HasData && len(found) < limit {
+				found = append(found, r.Identity)
+			}
+		}
+		if len(found) == limit || len(rows) < page {
+			return found, "", err
+		}
+	}
+	return found, after, nil
+}
+
+// Rows implements inspect.Tables.
+func (d database) Rows(ctx context.Context, kind, prefix, after string, limit int) ([]inspect.Row, error) {
+	t, err := d.tables()
+	if err != nil {
+		return nil, err
+	}
+	return t.Rows(ctx, kind, prefix, after, limit)
 }
 
 // Messages implements inspect.Tables.

@@ -24,7 +24,8 @@ type Browser interface {
 	// Stored returns the state of id, and its most recent events, oldest first.
 	Stored(ctx context.Context, id Identity, events int) (Stored, error)
 	// Identities returns up to limit stored identities of a kind that begin with prefix and follow after.
-	Identities(ctx context.Context, kind, prefix, after string, limit int) ([]string, error)
+	// If it gives up among identities without data, reached is the last one that it has examined.
+	Identities(ctx context.Context, kind, prefix, after string, limit int) (found []string, reached string, err error)
 }
 
 // ErrUnsupported means that a store lacks an operation.
@@ -35,6 +36,8 @@ var ErrUnsupported = errors.New("the store cannot be searched, because it is not
 type Tables interface {
 	// Messages returns up to q.Limit outbox messages, in the order of their cursors.
 	Messages(ctx context.Context, q Query) ([]Entry, error)
+	// Rows returns up to limit rows of States that have the given kind, begin with prefix and follow after, in order.
+	Rows(ctx context.Context, kind, prefix, after string, limit int) ([]Row, error)
 	// RemindersOf returns up to limit reminders of id, ordered by name.
 	RemindersOf(ctx context.Context, id Identity, limit int) ([]Reminder, error)
 	// Kinds returns the kinds that have rows in table, in order.
@@ -43,6 +46,12 @@ type Tables interface {
 	RetryAll(ctx context.Context, ids []string) (int, error)
 	// DropTo deletes up to limit messages that are addressed to a kind, and returns their number.
 	DropTo(ctx context.Context, kind string, limit int) (int, error)
+}
+
+// A Row is a row of States. It remains after the identity's state has been deleted.
+type Row struct {
+	Identity string
+	HasData  bool // the identity has state or events
 }
 
 // Views is implemented by the [Tables] of the stores that can hold a cluster's membership.
@@ -64,18 +73,18 @@ const (
 // MaxKinds is the number of kinds that Tables.Kinds returns at most.
 const MaxKinds = 1000
 
-// A Query selects the messages to an identity, to a kind, or from an identity. If it names none of
+// A Query selects the messages to or from an identity or a kind. If it names none of
 // them, it selects the parked messages.
 type Query struct {
 	To    Identity // the whole kind if To.Identity is empty
-	From  Identity
+	From  Identity // likewise
 	After Cursor
 	Limit int
 }
 
 // A Cursor is the place of a message in the result of a query. The zero value precedes all messages.
 type Cursor struct {
-	Receiver string // the identity; used only in a query for a kind
+	Identity string // of the receiver or the sender; used only in a query for a kind
 	Position int64
 }
 
@@ -96,8 +105,13 @@ type Entry struct {
 	Unfinished bool // its handler has saved changes, which another attempt would repeat; not set by Tables
 }
 
-// Cursor returns the cursor after which the next message follows.
-func (e *Entry) Cursor() Cursor { return Cursor{e.To.Identity, e.Position} }
+// CursorOf returns the cursor after which the message follows that q selects after e.
+func (q *Query) CursorOf(e *Entry) Cursor {
+	if q.To.Kind == "" && q.From.Kind != "" {
+		return Cursor{e.From.Identity, e.Position}
+	}
+	return Cursor{e.To.Identity, e.Position}
+}
 
 // Stored is the stored state of an identity.
 type Stored struct {

@@ -5,6 +5,7 @@ import (
 	"context"
 	"maps"
 	"slices"
+	"strings"
 
 	"github.com/protocluster/workshop/pkg/protocluster/cluster"
 	"github.com/protocluster/workshop/pkg/protocluster/internal/base/bridge"
@@ -31,26 +32,29 @@ func (t tables) Messages(ctx context.Context, q inspect.Query) (found []inspect.
 		return nil
 	}, &t.s.mu)
 	byReceiver := q.To.Kind != "" && q.To.Identity == ""
+	bySender := q.To.Kind == "" && q.From.Kind != "" && q.From.Identity == ""
 	compare := func(a, b inspect.Cursor) int {
-		if !byReceiver {
-			a.Receiver, b.Receiver = "", ""
+		if !byReceiver && !bySender {
+			a.Identity, b.Identity = "", ""
 		}
-		return cmp.Or(cmp.Compare(a.Receiver, b.Receiver), cmp.Compare(a.Position, b.Position))
+		return cmp.Or(cmp.Compare(a.Identity, b.Identity), cmp.Compare(a.Position, b.Position))
 	}
 	found = slices.DeleteFunc(found, func(e inspect.Entry) bool {
 		switch {
-		case compare(e.Cursor(), q.After) <= 0:
+		case compare(q.CursorOf(&e), q.After) <= 0:
 			return true
 		case byReceiver:
 			return e.To.Kind != q.To.Kind
 		case q.To.Kind != "":
 			return e.To != q.To
+		case bySender:
+			return e.From.Kind != q.From.Kind
 		case q.From.Kind != "":
 			return e.From != q.From
 		}
 		return !e.Wake.IsZero()
 	})
-	slices.SortFunc(found, func(a, b inspect.Entry) int { return compare(a.Cursor(), b.Cursor()) })
+	slices.SortFunc(found, func(a, b inspect.Entry) int { return compare(q.CursorOf(&a), q.CursorOf(&b)) })
 	return found[:min(len(found), q.Limit)], err
 }
 
@@ -77,6 +81,24 @@ func (s *Store) numberedOutbox() (all []inspect.Entry) {
 	}
 	s.positions = positions
 	return all
+}
+
+// Rows implements inspect.Tables.
+func (t tables) Rows(ctx context.Context, kind, prefix, after string, limit int) (rows []inspect.Row, err error) {
+	err = t.s.fault.do(ctx, false, func() error {
+		journaled := make(map[cluster.Identity]bool)
+		for _, e := range t.s.events {
+			journaled[e.ID] = true
+		}
+		for id, e := range t.s.entries {
+			if id.Kind == kind && id.Identity > after && strings.HasPrefix(id.Identity, prefix) {
+				rows = append(rows, inspect.Row{Identity: id.Identity, HasData: e.State.JSON != nil || journaled[id]})
+			}
+		}
+		return nil
+	}, &t.s.mu)
+	slices.SortFunc(rows, func(a, b inspect.Row) int { return cmp.Compare(a.Identity, b.Identity) })
+	return rows[:min(len(rows), limit)], err
 }
 
 // RemindersOf implements inspect.Tables.

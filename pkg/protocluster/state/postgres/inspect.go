@@ -13,6 +13,7 @@ import (
 
 	"github.com/protocluster/workshop/pkg/protocluster/internal/base/bridge"
 	"github.com/protocluster/workshop/pkg/protocluster/internal/inspect"
+	"github.com/protocluster/workshop/pkg/protocluster/state/internal/schema"
 )
 
 //go:embed schema/senders.sql
@@ -29,6 +30,8 @@ const (
 	entriesTo     = selectEntry + `kind = $3 AND identity = $4 AND position > $2 ORDER BY kind, identity, position LIMIT $1`
 	entriesToKind = selectEntry + `(kind, identity, position) > ($3, $4, $2) AND kind <= $3 ORDER BY kind, identity, position LIMIT $1`
 	entriesFrom   = selectEntry + `from_kind || '/' || from_identity BETWEEN $3 AND $3 AND position > $2
+		ORDER BY from_kind || '/' || from_identity, position LIMIT $1`
+	entriesFromKind = selectEntry + `(from_kind || '/' || from_identity, position) > ($3, $2) AND from_kind || '/' || from_identity < $4
 		ORDER BY from_kind || '/' || from_identity, position LIMIT $1`
 	entriesParked = selectEntry + `wake IS NULL AND position > $2 ORDER BY position LIMIT $1`
 
@@ -76,9 +79,11 @@ func (t tables) Messages(ctx context.Context, q inspect.Query) ([]inspect.Entry,
 	case q.To.Identity != "":
 		text, args = entriesTo, append(args, q.To.Kind, q.To.Identity)
 	case q.To.Kind != "":
-		text, args = entriesToKind, append(args, q.To.Kind, q.After.Receiver)
-	case q.From.Kind != "":
+		text, args = entriesToKind, append(args, q.To.Kind, q.After.Identity)
+	case q.From.Identity != "":
 		text, args = entriesFrom, append(args, q.From.String())
+	case q.From.Kind != "":
+		text, args = entriesFromKind, append(args, q.From.Kind+"/"+q.After.Identity, q.From.Kind+"0") // '0' follows '/'
 	}
 	return query(ctx, t.s, func(row pgx.CollectableRow) (e inspect.Entry, err error) {
 		var wake *time.Time
@@ -89,6 +94,13 @@ func (t tables) Messages(ctx context.Context, q inspect.Query) ([]inspect.Entry,
 		}
 		return e, err
 	}, text, args...)
+}
+
+// Rows implements inspect.Tables.
+func (t tables) Rows(ctx context.Context, kind, prefix, after string, limit int) ([]inspect.Row, error) {
+	return query(ctx, t.s, pgx.RowToStructByPos[inspect.Row], `SELECT identity, `+schema.HasData+` FROM grain_state s
+		WHERE kind = $1 AND identity >= $2 AND identity <> $3 AND identity < $4 ORDER BY identity LIMIT $5`,
+		kind, max(prefix, after), after, schema.PrefixEnd(prefix), limit)
 }
 
 // RemindersOf implements inspect.Tables.

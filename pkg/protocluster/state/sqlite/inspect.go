@@ -14,6 +14,7 @@ import (
 	"github.com/protocluster/workshop/pkg/protocluster/internal/inspect"
 	"github.com/protocluster/workshop/pkg/protocluster/state"
 	"github.com/protocluster/workshop/pkg/protocluster/state/internal/scan"
+	"github.com/protocluster/workshop/pkg/protocluster/state/internal/schema"
 )
 
 //go:embed schema/senders.sql
@@ -30,8 +31,11 @@ const (
 	entriesTo  = byReceiver + `identity = $4 AND position > $2 ORDER BY position LIMIT $1`
 	// entriesAfter reads the receivers of a kind that follow $4. With a row value, SQLite would read
 	// all messages of that receiver again.
-	entriesAfter  = byReceiver + `identity > $4 AND $2 >= 0 ORDER BY identity, position LIMIT $1`
-	entriesFrom   = selectEntry + `WHERE from_kind || '/' || from_identity = $3 AND position > $2 ORDER BY position LIMIT $1`
+	entriesAfter = byReceiver + `identity > $4 AND $2 >= 0 ORDER BY identity, position LIMIT $1`
+	entriesFrom  = selectEntry + `WHERE from_kind || '/' || from_identity = $3 AND position > $2 ORDER BY position LIMIT $1`
+	// entriesFromAfter reads the senders between $3 and $4.
+	entriesFromAfter = selectEntry + `WHERE $2 >= 0 AND from_kind || '/' || from_identity > $3 AND from_kind || '/' || from_identity < $4
+		ORDER BY from_kind || '/' || from_identity, position LIMIT $1`
 	entriesParked = selectEntry + `INDEXED BY grain_outbox_wake WHERE wake IS NULL AND position > $2 ORDER BY position LIMIT $1`
 
 	// kindsIn skips from each kind of a table to the next.
@@ -73,14 +77,22 @@ func (t tables) Messages(ctx context.Context, q inspect.Query) ([]inspect.Entry,
 	case q.To.Identity != "":
 		return t.entries(ctx, entriesTo, q.Limit, after, q.To.Kind, q.To.Identity)
 	case q.To.Kind != "":
-		first, err := t.entries(ctx, entriesTo, q.Limit, after, q.To.Kind, q.After.Receiver)
+		first, err := t.entries(ctx, entriesTo, q.Limit, after, q.To.Kind, q.After.Identity)
 		if err != nil {
 			return nil, err
 		}
-		rest, err := t.entries(ctx, entriesAfter, q.Limit-len(first), after, q.To.Kind, q.After.Receiver)
+		rest, err := t.entries(ctx, entriesAfter, q.Limit-len(first), after, q.To.Kind, q.After.Identity)
 		return append(first, rest...), err
-	case q.From.Kind != "":
+	case q.From.Identity != "":
 		return t.entries(ctx, entriesFrom, q.Limit, after, q.From.String())
+	case q.From.Kind != "":
+		sender := q.From.Kind + "/" + q.After.Identity
+		first, err := t.entries(ctx, entriesFrom, q.Limit, after, sender)
+		if err != nil {
+			return nil, err
+		}
+		rest, err := t.entries(ctx, entriesFromAfter, q.Limit-len(first), after, sender, q.From.Kind+"0") // '0' follows '/'
+		return append(first, rest...), err
 	}
 	return t.entries(ctx, entriesParked, q.Limit, after)
 }
@@ -96,6 +108,15 @@ func (t tables) entries(ctx context.Context, query string, args ...any) ([]inspe
 		}
 		return errors.Join(err, parseTime(due, &e.Due))
 	}, query, args...)
+	return found, t.s.notApplied(err)
+}
+
+// Rows implements inspect.Tables.
+func (t tables) Rows(ctx context.Context, kind, prefix, after string, limit int) ([]inspect.Row, error) {
+	found, err := collect(ctx, t.s.reader.query, func(rows *sql.Rows, r *inspect.Row) error { return rows.Scan(&r.Identity, &r.HasData) },
+		`SELECT identity, `+schema.HasData+` FROM grain_state s
+		WHERE kind = ? AND identity >= ? AND identity <> ? AND identity < ? ORDER BY identity LIMIT ?`,
+		kind, max(prefix, after), after, schema.PrefixEnd(prefix), limit)
 	return found, t.s.notApplied(err)
 }
 

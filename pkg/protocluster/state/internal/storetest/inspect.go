@@ -29,7 +29,8 @@ func TestInspect(t testing.TB, s Store) {
 	testKnownRows(t, s)
 	const receivers = 12
 	now, random, model := time.Now().Truncate(time.Second), rand.New(rand.NewPCG(3, 4)), memory.New()
-	queries := []inspect.Query{{}, {To: inspect.Identity{Kind: "account"}}}
+	kind := inspect.Identity{Kind: "account"}
+	queries := []inspect.Query{{}, {To: kind}, {From: kind}}
 	for r := range receivers {
 		change, failed := randomInbox(random, account(r), now)
 		for _, store := range []Store{s, model} {
@@ -69,6 +70,13 @@ func testKnownRows(t testing.TB, s Store) {
 	}
 	expect("Messages from the sender", readAll(t, s, inspect.Query{From: inspect.Identity(from)}, 2), nil,
 		"[a parked=false attempts=0 behind= b parked=true attempts=10 behind= c parked=false attempts=0 behind=b]")
+	expect("Messages from the sender's kind", len(readAll(t, s, inspect.Query{From: inspect.Identity{Kind: "order"}}, 2)), nil, "3")
+	expect("Messages from another kind", len(readAll(t, s, inspect.Query{From: inspect.Identity{Kind: "orde"}}, 2)), nil, "0")
+	must(t, s.Save(ctx, &state.Change{ID: cluster.Identity{Kind: "order", Identity: "deleted"}, Version: 1}))
+	rows, err := tables.Rows(ctx, "order", "", "", 10)
+	expect("Rows", rows, err, "[{a/'b true} {deleted false}]")
+	rows, err = tables.Rows(ctx, "order", "a", from.Identity, 10)
+	expect("Rows after the last with a prefix", rows, err, "[]")
 	for table, want := range map[inspect.Table]string{inspect.States: "[order]", inspect.Outbox: "[gone]", inspect.Reminders: "[order]"} {
 		kinds, err := tables.Kinds(ctx, table)
 		expect("Kinds in "+string(table), kinds, err, want)
@@ -96,7 +104,7 @@ func readAll(t testing.TB, s Store, q inspect.Query, size int) (all []string) {
 		must(t, err)
 		for _, e := range page {
 			all = append(all, fmt.Sprintf("%s parked=%t attempts=%d behind=%s", e.ID, e.Wake.IsZero(), e.Attempts, e.Behind))
-			q.After = e.Cursor()
+			q.After = q.CursorOf(&e)
 		}
 		if len(page) < size {
 			return all
@@ -107,8 +115,9 @@ func readAll(t testing.TB, s Store, q inspect.Query, size int) (all []string) {
 // inspectCalls returns the inspector's queries. Their cursors are halfway through the rows of TestCost.
 func inspectCalls(db Database, half int) (calls []call) {
 	t, id := tablesOf(db.Store), func(n int) inspect.Identity { return inspect.Identity(account(n)) }
-	for _, q := range []inspect.Query{{}, {To: id(0)}, {To: id(1)}, {From: id(0)}, {From: id(1)}, {To: inspect.Identity{Kind: "account"}}} {
-		for _, after := range []inspect.Cursor{{}, {Receiver: "0", Position: int64(half)}} {
+	kind := inspect.Identity{Kind: "account"}
+	for _, q := range []inspect.Query{{}, {To: id(0)}, {To: id(1)}, {From: id(0)}, {From: id(1)}, {To: kind}, {From: kind}} {
+		for _, after := range []inspect.Cursor{{}, {Identity: "0", Position: int64(half)}} {
 			q := inspect.Query{To: q.To, From: q.From, After: after, Limit: 20}
 			calls = append(calls, call{fmt.Sprintf("Messages%+v", q), func(ctx context.Context) error {
 				return second(t.Messages(ctx, q))
@@ -119,6 +128,7 @@ func inspectCalls(db Database, half int) (calls []call) {
 		calls = append(calls, call{"Kinds in " + string(table), func(ctx context.Context) error { return second(t.Kinds(ctx, table)) }})
 	}
 	return append(calls,
+		call{"Rows", func(ctx context.Context) error { return second(t.Rows(ctx, "account", "", "5", 20)) }},
 		call{"RemindersOf", func(ctx context.Context) error { return second(t.RemindersOf(ctx, id(1), 20)) }},
 		call{"RetryAll", func(ctx context.Context) error { return second(t.RetryAll(ctx, []string{"x", "y"})) }},
 		call{"DropTo", func(ctx context.Context) error { return second(t.DropTo(ctx, "gone", 20)) }})
