@@ -2,6 +2,7 @@ package cluster
 
 import (
 	"context"
+	"log/slog"
 	"slices"
 
 	"github.com/protocluster/workshop/pkg/protocluster/internal/base/grains"
@@ -25,10 +26,10 @@ func withCompanions(kinds []Kind) []Kind {
 }
 
 // prepareStores lets the kinds with persistent state create what they need in their stores.
-func prepareStores(ctx context.Context, kinds []Kind) error {
+func prepareStores(ctx context.Context, kinds []Kind, log *slog.Logger) error {
 	for _, k := range kinds {
 		if p, ok := k.Props.Value(grains.StateKey{}).(grains.Preparer); ok {
-			if err := p.Prepare(ctx); err != nil {
+			if err := p.Prepare(ctx, log); err != nil {
 				return err
 			}
 		}

@@ -51,7 +51,7 @@ func (n *node) open(ctx context.Context) (err error) {
 		return err
 	}
 	if !n.roster.Client {
-		if err := prepareStores(ctx, c.Kinds); err != nil {
+		if err := prepareStores(ctx, c.Kinds, n.system.Logger()); err != nil {
 			return err
 		}
 		n.kinds = withCompanions(c.Kinds)

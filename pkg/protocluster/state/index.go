@@ -2,6 +2,7 @@ package state
 
 import (
 	"cmp"
+	"context"
 	"errors"
 	"fmt"
 	"reflect"
@@ -21,8 +22,8 @@ type Index[T any, K comparable] struct {
 	// Kind is the name of the kind.
 	Kind string
 	// Name identifies the index in the store. It has up to 64 ASCII letters, digits, hyphens and
-	// underscores. Choose a new name if a change to Keys, Lift or Apply changes the keys of any
-	// stored identity.
+	// underscores. Choose a new name whenever Keys would return other keys for some state, even
+	// one that isn't stored yet, or when a change to Lift or Apply changes any keys.
 	Name string
 	// Format is the [Type] or [Journal] that the kind is stored with. The default is Type[T]{}.
 	Format Format[T]
@@ -72,7 +73,9 @@ func WithIndex[T any, K comparable](ix Index[T, K]) cluster.KindOption {
 			kind.Refuse(fmt.Errorf("state: kind %q cannot use the index %q: %w", kind.Name, ix.Name, err))
 			return
 		}
-		cluster.WithBackground(indexer{index: own, store: k.store.(IndexStore)}.run)(kind)
+		cluster.WithBackground(func(ctx context.Context, node *cluster.Cluster) {
+			newIndexer(own, k.store, node.System().Logger()).run(ctx)
+		})(kind)
 	}
 }
 

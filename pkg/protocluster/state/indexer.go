@@ -25,6 +25,8 @@ const (
 	reindexEvery = time.Second
 	// reindexTimeout limits the work on one batch, which may have to replay long journals.
 	reindexTimeout = time.Minute
+	// catchUpTimeout limits the work that a claim does on stale identities.
+	catchUpTimeout = attemptTimeout / 2
 )
 
 // An indexer adds the identities that were saved without an index to that index: those that were stored before it
@@ -33,7 +35,11 @@ type indexer struct {
 	*index
 
 	store IndexStore
-	log   *indexLog // nil if nothing is logged
+	log   *indexLog
+}
+
+func newIndexer(ix *index, store Store, log *slog.Logger) indexer {
+	return indexer{ix, store.(IndexStore), &indexLog{Logger: log.With("kind", ix.Kind, "index", ix.Name)}}
 }
 
 // An indexLog logs the problems of an indexer, each at most once in warnEvery.
@@ -41,19 +47,21 @@ type indexLog struct {
 	*slog.Logger
 
 	failures, duplicates logs.Throttle
+	noFailures           bool // the member's background indexer reports them
 }
 
 func (w indexer) warn(ctx context.Context, err error) {
-	if w.log != nil && ctx.Err() == nil && w.log.failures.Allow(warnEvery) {
+	if !w.log.noFailures && ctx.Err() == nil && w.log.failures.Allow(warnEvery) {
 		w.log.Warn("state: cannot update an index, so its queries may fail", "error", err)
 	}
 }
 
 // Prepare creates the kind's indexes. Join calls it before the member serves any request. It also indexes one
 // batch, so that the index of a new or small kind is ready when Join returns.
-func (k *keeper) Prepare(ctx context.Context) error {
+func (k *keeper) Prepare(ctx context.Context, log *slog.Logger) error {
 	for _, ix := range k.indexes {
-		w := indexer{index: ix, store: k.store.(IndexStore)}
+		w := newIndexer(ix, k.store, log)
+		w.log.noFailures = true
 		var progress IndexProgress
 		if err := retry(ctx, &admission.NewStore(storeTimeout).Writes, func(ctx context.Context) (err error) {
 			progress, err = w.store.OpenIndex(ctx, ix.IndexID)
@@ -70,8 +78,7 @@ func (k *keeper) Prepare(ctx context.Context) error {
 }
 
 // run keeps the index complete until ctx is done.
-func (w indexer) run(ctx context.Context, node *cluster.Cluster) {
-	w.log = &indexLog{Logger: node.System().Logger().With("kind", w.Kind, "index", w.Name)}
+func (w indexer) run(ctx context.Context) {
 	w.checkKeys(ctx)
 	for at := (indexPosition{}); ; {
 		var more bool
@@ -83,9 +90,6 @@ func (w indexer) run(ctx context.Context, node *cluster.Cluster) {
 			}
 			next, err := w.advance(ctx, at)
 			if err == nil {
-				if next.Built && !now.Built {
-					w.log.Info("state: built an index")
-				}
 				at, more = next, !next.Built || next.stale != ""
 			}
 			return err
@@ -131,15 +135,13 @@ func (w indexer) advance(ctx context.Context, at indexPosition) (indexPosition, 
 		if err := w.store.Reindex(ctx, w.IndexID, batch, at.IndexProgress); err != nil || !at.Built {
 			return at, err
 		}
+		w.log.Info("state: built an index")
 	}
 	batch, last, err := w.nextBatch(ctx, &at, func(limit int) ([]string, error) { return w.store.Stale(ctx, w.IndexID, at.stale, limit) })
 	if at.stale = last; err != nil || len(batch) == 0 {
 		return at, err
 	}
-	if err := w.store.Reindex(ctx, w.IndexID, batch, at.IndexProgress); err != nil {
-		return at, err
-	}
-	return at, w.reportDuplicates(ctx, batch)
+	return at, w.refresh(ctx, batch)
 }
 
 // nextBatch returns the keys of as many of the listed identities as fit in a transaction. If there may be more
@@ -170,10 +172,10 @@ func fitting(batch []Reindexed) []Reindexed {
 	return batch
 }
 
-// reportDuplicates logs an error if the changes that made a batch stale have broken a unique index.
-func (w indexer) reportDuplicates(ctx context.Context, batch []Reindexed) error {
-	if !w.unique || w.log == nil {
-		return nil
+// refresh indexes a batch of stale identities. It logs an error if the changes that made them stale have broken a unique index.
+func (w indexer) refresh(ctx context.Context, batch []Reindexed) error {
+	if err := w.store.Reindex(ctx, w.IndexID, batch, IndexProgress{}); err != nil || !w.unique {
+		return err
 	}
 	return readEach(len(batch), func(i int) error {
 		id := cluster.Identity{Kind: w.Kind, Identity: batch[i].Identity}
@@ -222,7 +224,7 @@ func (w indexer) takenWhileStale(ctx context.Context, id cluster.Identity, keys 
 	if err != nil || len(stale) == reindexBatch {
 		return false, cmp.Or(err, ErrIndexNotReady)
 	}
-	others, err := w.readKeys(ctx, slices.DeleteFunc(stale, func(s string) bool { return s == id.Identity }))
+	others, err := w.catchUp(ctx, slices.DeleteFunc(stale, func(s string) bool { return s == id.Identity }))
 	if err != nil {
 		return false, err
 	}
@@ -233,7 +235,7 @@ func (w indexer) takenWhileStale(ctx context.Context, id cluster.Identity, keys 
 	}
 	taken, err := w.store.Taken(ctx, id, w.Name, keys) // covers the identities that were no longer stale
 	if taken && errors.Is(err, ErrIndexNotReady) {     // a stale identity has given up the key, but its entry would refuse the save
-		if err = w.store.Reindex(ctx, w.IndexID, fitting(others), IndexProgress{}); err == nil {
+		if err = w.refresh(ctx, fitting(others)); err == nil {
 			taken, err = w.store.Taken(ctx, id, w.Name, keys)
 		}
 	}
@@ -241,4 +243,19 @@ func (w indexer) takenWhileStale(ctx context.Context, id cluster.Identity, keys 
 		return false, nil
 	}
 	return taken, err
+}
+
+// catchUp returns the keys of stale identities for a claim, or ErrIndexNotReady if that takes too long. Replaying a
+// journal is expensive, so it also indexes those, which spares the next claim the work.
+func (w indexer) catchUp(ctx context.Context, stale []string) ([]Reindexed, error) {
+	limited, cancel := context.WithTimeout(ctx, catchUpTimeout)
+	defer cancel()
+	batch, err := w.readKeys(limited, stale)
+	if err == nil && w.journal != nil && slices.ContainsFunc(batch, func(r Reindexed) bool { return !r.Failed }) {
+		err = w.refresh(limited, fitting(batch))
+	}
+	if err != nil && limited.Err() != nil && ctx.Err() == nil {
+		return nil, ErrIndexNotReady
+	}
+	return batch, err
 }

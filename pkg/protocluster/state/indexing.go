@@ -6,6 +6,8 @@ import (
 	"fmt"
 	"maps"
 	"slices"
+	"strconv"
+	"strings"
 
 	"github.com/protocluster/workshop/pkg/protocluster/actor"
 	"github.com/protocluster/workshop/pkg/protocluster/state/internal/commit"
@@ -87,6 +89,17 @@ func claims(keys []IndexKeys) bool {
 	return slices.ContainsFunc(keys, func(k IndexKeys) bool { return len(k.Claimed) > 0 })
 }
 
+// claimedIndexes names the indexes in which keys has a claim, for an error message.
+func claimedIndexes(keys []IndexKeys) string {
+	var names []string
+	for _, k := range keys {
+		if len(k.Claimed) > 0 {
+			names = append(names, strconv.Quote(k.Name))
+		}
+	}
+	return strings.Join(names, " or ")
+}
+
 // index computes the keys of a step that has changed the state and will be saved. It marks the state as
 // broken if they cannot be stored.
 //
@@ -148,7 +161,7 @@ func (x *sealing) applyClaims(e *entry, plan commit.Plan) error {
 		return nil
 	}
 	w.draft, w.sum, w.expected, w.replacements, w.index.taken = draft, sum, expected, replacements, taken
-	if e.changes, x.broken = (changes{}), ErrDuplicate; s.posted != nil {
+	if e.changes, x.broken = (changes{}), fmt.Errorf("%w: %s", ErrDuplicate, claimedIndexes(x.keys)); s.posted != nil {
 		s.posted.mark = mark
 	}
 	return x.broken
@@ -159,10 +172,11 @@ func (sc *storeClient) checkClaims(ctx context.Context, ix *index, keys []string
 	if len(keys) == 0 {
 		return nil
 	}
-	w := indexer{index: ix, store: sc.store.(IndexStore)}
 	if err := sc.call(ctx, func(ctx context.Context) error {
-		taken, err := w.store.Taken(ctx, sc.id, ix.Name, keys)
+		taken, err := sc.store.(IndexStore).Taken(ctx, sc.id, ix.Name, keys)
 		if errors.Is(err, ErrIndexNotReady) {
+			w := newIndexer(ix, sc.store, sc.node.System().Logger())
+			w.log.noFailures = true
 			taken, err = w.takenWhileStale(ctx, sc.id, keys)
 		}
 		switch {

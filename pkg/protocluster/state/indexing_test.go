@@ -65,6 +65,7 @@ func TestIndex_LostRaceFailsOnlyItsOwnRequest(t *testing.T) {
 			all.Wait()
 			winner := slices.Index(errs, nil)
 			require.ErrorIs(t, errs[1-winner], state.ErrDuplicate)
+			require.ErrorContains(t, errs[1-winner], `"email"`)
 			loser := names[1-winner]
 			require.NoError(t, editUser(t, c.Node(0), loser, Edit{}))
 			assert.Equal(t, map[string]Profile{names[winner]: {"x", 2}, loser: {loser, 2}}, d.profiles(t))

@@ -84,12 +84,13 @@ func (n *nestedCalls) Ended(err error, repeatable bool) {
 		!errors.Is(err, actor.ErrPermanent) && (errors.Is(err, actor.ErrNotDelivered) || errors.Is(err, actor.ErrUnknownOutcome))
 }
 
-// describe adds what is known about the calls to the facts about a step.
-func (n *nestedCalls) describe(s *commit.Step, noSideEffects bool) {
+// describe adds what is known about the calls to the facts about a step. The argument notReady reports whether
+// the step's answer is ErrIndexNotReady.
+func (n *nestedCalls) describe(s *commit.Step, noSideEffects, notReady bool) {
 	n.mu.Lock()
 	defer n.mu.Unlock()
 	s.Called, s.Harmless = len(n.derived) > 0 || n.unsafe, noSideEffects || s.Harmless && !n.unsafe
-	if s.Answer == commit.Error && n.unanswered && !n.unsafe {
+	if s.Answer == commit.Error && (n.unanswered || notReady) && !n.unsafe {
 		s.Answer = commit.Transient
 	}
 }

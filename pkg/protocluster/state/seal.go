@@ -1,6 +1,7 @@
 package state
 
 import (
+	"errors"
 	"fmt"
 	"slices"
 
@@ -107,9 +108,11 @@ func (x *sealing) describe(end commit.End) {
 		x.facts.Answer = commit.Filtered
 	}
 	if s.call != nil {
-		s.call.nested.describe(&x.facts, x.noSideEffects)
+		s.call.nested.describe(&x.facts, x.noSideEffects, errors.Is(x.answerError(), ErrIndexNotReady))
 	}
-	if s.invalid != nil && end != commit.Panicked {
+	// A posted message whose handler has seen that a key is taken may end itself, which discards its changes too.
+	givesUp := s.posted != nil && s.Undoable() && x.facts.Answer == commit.Final && errors.Is(s.invalid, ErrDuplicate)
+	if s.invalid != nil && end != commit.Panicked && !givesUp {
 		x.facts.End = commit.Invalid
 	}
 	s.saves = s.saves || end == commit.Paused || x.state.draft.erase // even in a Manual kind
@@ -122,6 +125,14 @@ func (x *sealing) describe(end commit.End) {
 	if x.facts.Changed && s.audited {
 		x.reportWrite(s.ctx)
 	}
+}
+
+// answerError returns the step's answer to its own message, if that is an error.
+func (x *sealing) answerError() (err error) {
+	if x.answer >= 0 {
+		err, _ = x.outputs[x.answer].Message.(error)
+	}
+	return err
 }
 
 // mustCheck reports whether the state has to be encoded to look for changes. Even a read-only step
@@ -236,7 +247,7 @@ func (x *sealing) cause() error {
 	case s.invalid != nil:
 		err = s.invalid
 	case x.facts.Answer.Failure():
-		err, _ = x.outputs[x.answer].Message.(error)
+		err = x.answerError()
 	}
 	return s.failedWith(err)
 }

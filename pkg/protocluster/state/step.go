@@ -134,12 +134,17 @@ func (a *activation) begin(s *step) {
 		log.Reset()
 	}
 	s.mark, s.saves = a.state.begin(log), !a.manual
-	if a.manual && s.posted != nil {
+	switch {
+	case !a.manual:
+	case s.posted != nil:
 		// The message is consumed together with its changes. If there are earlier changes, which only
 		// Save may store, both must wait for that.
 		e, err := a.state.encode()
 		s.saves = err == nil && e.sum == s.mark.sum && a.state.draft.empty()
-		s.mark.sum, s.follows = e.sum, !s.saves
+		s.mark.sum, s.mark.was, s.follows = e.sum, e.sum, !s.saves
+	case log != nil && log.Partial(): // a rollback will have to be verified
+		e, _ := a.state.encode() // if it fails, so does the verification
+		s.mark.was = e.sum
 	}
 }
 

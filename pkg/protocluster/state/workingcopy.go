@@ -44,7 +44,8 @@ type workingCopy struct {
 // A mark is a working copy at the beginning of a step.
 type mark struct {
 	draft changes
-	sum   [32]byte
+	sum   [32]byte // a step that ends with another hash has changes to save
+	was   [32]byte // hash of the state itself, which differs from sum if a Manual kind has unsaved changes
 }
 
 var errUnreadable = errors.New("stored data is unreadable and was left untouched")
@@ -131,7 +132,7 @@ func (w *workingCopy) begin(log *undo.Log) mark {
 	if w.undo, w.before = log, nil; log != nil && w.history.journal == nil {
 		log.Add(w.value)
 	}
-	return mark{w.draft, w.sum}
+	return mark{w.draft, w.sum, w.sum}
 }
 
 // beforeEvent records a journal's state before the step first changes it.
@@ -191,8 +192,8 @@ func (w *workingCopy) rollBack(m *mark) (restored, wholly bool) {
 		return true, true
 	}
 	e, err := w.encode()
-	if err != nil || e.sum != m.sum || w.history.journal == nil || wholly {
-		return err == nil && e.sum == m.sum, wholly
+	if err != nil || e.sum != m.was || w.history.journal == nil || wholly {
+		return err == nil && e.sum == m.was, wholly
 	}
 	// A journal's state and its replica would be wrong in the same way, so comparing them proves nothing.
 	now, err := w.history.journal.state.value(w.value)

@@ -3,6 +3,7 @@ package grains
 import (
 	"context"
 	"errors"
+	"log/slog"
 )
 
 // The errors of indexes, which package state exports and the gateway converts to status codes.
@@ -14,5 +15,5 @@ var (
 
 // A Preparer is the value of [StateKey]. It has work to do before its kind serves requests.
 type Preparer interface {
-	Prepare(ctx context.Context) error
+	Prepare(ctx context.Context, log *slog.Logger) error
 }
