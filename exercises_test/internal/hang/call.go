@@ -92,6 +92,22 @@ func (c call) activity() string {
 	return "is blocked"
 }
 
+// onChannel reports whether the learner's code itself is blocked in a send, a receive or a select.
+func (c call) onChannel() bool { return !c.callback && c.in("chan ", "select") }
+
+// unmatched says what a call that is blocked on a channel lacks, as a clause.
+func (c call) unmatched() string {
+	switch {
+	case strings.Contains(c.state, "nil chan"):
+		return "the channel is nil"
+	case c.in("chan send"):
+		return "nothing is receiving from it"
+	case c.in("chan receive"):
+		return "nothing is sending on it"
+	}
+	return "none of its cases is ready"
+}
+
 func (c call) String() string {
 	return fmt.Sprintf("%s %s at %s.", c.frames[0].function, c.activity(), c.frames[0].place())
 }

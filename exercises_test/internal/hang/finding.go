@@ -11,7 +11,8 @@ type Finding struct {
 	Cause    Cause
 	Evidence string // a few sentences; empty if no goroutine is in the learner's code
 
-	urgent bool // the current test can never end
+	urgent  bool // the current test can never end
+	channel bool // the holder of the mutex is blocked on a channel
 }
 
 // Cause is the reason why the learner's code is waiting for a mutex.
@@ -49,13 +50,17 @@ func Examine(snapshot string, keep func(goroutine string) bool) Finding {
 	}
 	slices.SortFunc(waiters, byText)
 	slices.SortFunc(others, byText)
-	cause, why := findHolder(waiters, others)
+	cause, why, holder := findHolder(waiters, others)
 	urgent := slices.ContainsFunc(waiters, func(c call) bool { return c.bubbled || c.test && cause != Held })
+	if holder.onChannel() { // the waiters are only a consequence
+		root := fmt.Sprintf("%s, and %s. It holds a mutex meanwhile.", strings.TrimSuffix(holder.String(), "."), holder.unmatched())
+		return Finding{Cause: cause, Evidence: root + " " + describe(waiters), urgent: urgent, channel: true}
+	}
 	return Finding{Cause: cause, Evidence: describe(waiters) + " " + why, urgent: urgent}
 }
 
-// findHolder explains why waiters can't lock their mutex.
-func findHolder(waiters, others []call) (Cause, string) {
+// findHolder explains why waiters can't lock their mutex. It also returns the call that holds one, if that is known.
+func findHolder(waiters, others []call) (cause Cause, why string, holder call) {
 	first := waiters[0].frames[0]
 	file := readSource(first)
 	known := file != nil && file.locks(first.line)
@@ -66,24 +71,24 @@ func findHolder(waiters, others []call) (Cause, string) {
 			case !known || s == nil:
 				if i > 0 || !c.locking() {
 					return Held, fmt.Sprintf("Either a call in progress holds it, such as %s at %s, or an earlier call didn't unlock it.",
-						f.function, f.place())
+						f.function, f.place()), call{}
 				}
 			case len(s.held(f.line)) == 0:
 			case !c.locking() || c.foreign:
-				return Held, fmt.Sprintf("%s holds a mutex while it is blocked at %s.", f.function, f.place())
+				return Held, fmt.Sprintf("%s holds a mutex while it is blocked at %s.", f.function, f.place()), c
 			default:
-				return Relocked, fmt.Sprintf("%s already holds a mutex when it reaches %s.", f.function, f.place())
+				return Relocked, fmt.Sprintf("%s already holds a mutex when it reaches %s.", f.function, f.place()), c
 			}
 		}
 	}
 	if !known {
 		return Abandoned, "No other call is in progress, so that function has locked it twice, " +
-			"or an earlier call returned without unlocking it."
+			"or an earlier call returned without unlocking it.", call{}
 	}
 	if leak := file.leaks(); leak != "" {
-		return Abandoned, "No call in progress holds it, so an earlier call returned without unlocking it. " + leak
+		return Abandoned, "No call in progress holds it, so an earlier call returned without unlocking it. " + leak, call{}
 	}
-	return Abandoned, "No call in progress holds it, so an earlier call or loop iteration ended without unlocking it."
+	return Abandoned, "No call in progress holds it, so an earlier call or loop iteration ended without unlocking it.", call{}
 }
 
 // describe returns a sentence for each of the first few distinct calls.

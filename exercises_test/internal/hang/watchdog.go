@@ -60,10 +60,12 @@ func deadlocked() bool {
 
 func everything(string) bool { return true }
 
-// crash ends the process. The workshop command shows the line that starts with "mutex: ".
+// crash ends the process. The workshop command shows the line that starts with "mutex: " or "channel: ".
 func crash(state string, after time.Duration) {
 	text := fmt.Sprintf("%s%s for %v", Message, state, after)
-	if f := Examine(Snapshot(), everything); f.Cause != NoMutex && f.Cause != Contended {
+	if f := Examine(Snapshot(), everything); f.channel {
+		text += "\nchannel: " + f.Evidence
+	} else if f.Cause != NoMutex && f.Cause != Contended {
 		text += "\nmutex: " + f.Evidence
 	}
 	debug.SetTraceback("all")

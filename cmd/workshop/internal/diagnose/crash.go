@@ -45,7 +45,10 @@ var crashes = []struct {
 const (
 	allBlocked = "All goroutines are blocked, and nothing can wake them. Look for a mutex that is never unlocked, or a " +
 		"channel that is never sent to or closed."
-	notLocked = "Your code unlocked a mutex that was not locked. Put defer mu.Unlock() right after mu.Lock(), and " +
+	sendAdvice = "A send blocks until a goroutine receives, unless the channel's buffer has room. Check which goroutine " +
+		"should receive, and whether it can be busy or gone by then."
+	receiveAdvice = "Check which goroutine should send on that channel or close it, and whether it does so on every path."
+	notLocked     = "Your code unlocked a mutex that was not locked. Put defer mu.Unlock() right after mu.Lock(), and " +
 		"don't unlock it anywhere else."
 	dataRace = "Two goroutines accessed the same memory concurrently. The mistake can be on either side: " +
 		"both must hold the same mutex, even to read, unless each has its own copy."
@@ -59,13 +62,16 @@ func crash(r *suite.Result, lines []string) *Diagnosis {
 	for _, line := range lines {
 		text := strings.TrimSpace(line)
 		if how, ok := strings.CutPrefix(text, "panic: test hung: "); ok {
-			return hang(stack, strings.HasPrefix(how, "busy"), mutexEvidence(lines))
+			return hang(stack, strings.HasPrefix(how, "busy"), lines)
 		}
 		if strings.HasPrefix(text, "WARNING: DATA RACE") {
 			return &Diagnosis{Kind: Race, Where: raceSides(r.Exercise, lines), Message: dataRace}
 		}
 		for _, end := range crashes {
 			if strings.HasPrefix(text, end.text) {
+				if v := blockedSend(stack); v != nil && end.kind == Deadlock {
+					return v
+				}
 				return &Diagnosis{Kind: end.kind, Where: stack.where(), Message: end.sentence}
 			}
 		}
@@ -76,10 +82,10 @@ func crash(r *suite.Result, lines []string) *Diagnosis {
 	return nil
 }
 
-// mutexEvidence returns the explanation that the tests' watchdog adds to its panic, or "" if there is none.
-func mutexEvidence(lines []string) string {
+// evidence returns the explanation with the given label that the tests' watchdog adds to its panic, or "".
+func evidence(lines []string, label string) string {
 	for _, line := range lines {
-		if text, ok := strings.CutPrefix(strings.TrimSpace(line), "mutex: "); ok {
+		if text, ok := strings.CutPrefix(strings.TrimSpace(line), label+": "); ok {
 			return text
 		}
 	}
@@ -99,8 +105,8 @@ func panicked(text string, stack stack) *Diagnosis {
 }
 
 // hang diagnoses a timeout from the state of the learner's goroutines, and from whether the process
-// was mostly busy or blocked. If mutex is not empty, it explains why they are waiting for a mutex.
-func hang(stack stack, busy bool, mutex string) *Diagnosis {
+// was mostly busy or blocked. The lines of the crash may explain why they are waiting for a mutex.
+func hang(stack stack, busy bool, lines []string) *Diagnosis {
 	stack = stack.suspectsFirst(busy)
 	v := &Diagnosis{Kind: Hang, TimedOut: true, Where: stack.where(), Message: "The tests timed out. Look for an infinite loop, or for " +
 		"code that waits for something that never happens."}
@@ -110,12 +116,23 @@ func hang(stack stack, busy bool, mutex string) *Diagnosis {
 	if deep := stack.recursion(); deep != nil {
 		return &Diagnosis{Kind: Panic, TimedOut: true, Where: deep.where(), Message: infiniteRecursion}
 	}
+	channel, send := evidence(lines, "channel"), blockedSend(stack)
 	switch state := stack[0].state; {
+	case stack[0].locked() && channel != "":
+		root, _, _ := strings.Cut(channel, ", and ")
+		v.Kind, v.Where = Deadlock, stack.startingWith(func(f frame) bool { return strings.HasSuffix(root, " "+f.line()) }).where()
+		v.Message = channel + " " + receiveAdvice
+		if strings.Contains(root, " to send ") {
+			v.Message = channel + " " + sendAdvice
+		}
+		v.Message += " If the other side needs the mutex to get there, unlock it first."
 	case stack[0].locked():
 		v.Kind = Deadlock
-		v.Message = cmp.Or(mutex, "The tests hung because your code is waiting for a mutex that is never unlocked.") +
+		v.Message = cmp.Or(evidence(lines, "mutex"), "The tests hung because your code is waiting for a mutex that is never unlocked.") +
 			" Put defer mu.Unlock() right after mu.Lock(). While you hold the mutex, don't block, and don't call anything " +
 			"that locks it again."
+	case !busy && send != nil:
+		v.Kind, v.Message, v.Where = Deadlock, send.Message, send.Where
 	case !busy && (strings.HasPrefix(state, "chan") || strings.HasPrefix(state, "select")):
 		v.Kind = Deadlock
 		v.Message = "The tests hung because your code is waiting on a channel that is never sent to or closed. Select " +
@@ -124,4 +141,19 @@ func hang(stack stack, busy bool, mutex string) *Diagnosis {
 		v.Message = "The tests hung because your code is in an infinite loop. Check what should make the loop's condition false."
 	}
 	return v
+}
+
+// blockedSend diagnoses a deadlock in which the learner's code can't send on a channel, or returns nil. A
+// blocked receive proves less, because that is how an idle goroutine waits.
+func blockedSend(stack stack) *Diagnosis {
+	if stack = stack.startingWith(frame.sending); len(stack) == 0 || !stack[0].sending() {
+		return nil
+	}
+	line, function, _ := strings.Cut(stack[0].place, " in ")
+	why := "nothing is receiving from it. " + sendAdvice
+	if strings.Contains(stack[0].state, "nil chan") {
+		why = "the channel is nil. Create it with make first."
+	}
+	return &Diagnosis{Kind: Deadlock, Where: stack.where(),
+		Message: fmt.Sprintf("%s is waiting to send on a channel at %s, and %s", function, line, why)}
 }

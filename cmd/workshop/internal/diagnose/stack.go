@@ -16,7 +16,16 @@ type frame struct {
 	goroutine int    // position of the goroutine in the dump
 	state     string // goroutine state: "running", "sync.Mutex.Lock", "chan receive"
 	place     string // "kinds.go:52 in (*Registry).Register"
+	innermost bool   // only the runtime's frames are above it
 }
+
+// line returns the file and line of f, such as "kinds.go:52".
+func (f frame) line() string {
+	line, _, _ := strings.Cut(f.place, " ")
+	return line
+}
+
+func (f frame) sending() bool { return f.innermost && strings.HasPrefix(f.state, "chan send") }
 
 func (f frame) locked() bool { return strings.Contains(f.state, "Mutex") }
 
@@ -32,13 +41,16 @@ var (
 // directory.
 func frames(e *course.Exercise, lines []string) stack {
 	var s stack
-	state, count := "", 0
+	state, count, top := "", 0, 0 // top is the line of the goroutine's first frame outside the runtime
 	for i, line := range lines {
 		text := strings.TrimSpace(line)
 		if m := goroutine.FindStringSubmatch(text); m != nil {
 			state, _, _ = strings.Cut(m[1], ",")
-			count++
+			count, top = count+1, i+1
 			continue
+		}
+		if i == top && strings.HasPrefix(text, "runtime.") {
+			top += 2
 		}
 		_, function, mine := strings.Cut(text, "/"+e.LearnerDir()+".")
 		if !mine || i+1 >= len(lines) {
@@ -52,7 +64,7 @@ func frames(e *course.Exercise, lines []string) stack {
 		if arguments := strings.LastIndex(name, "("); !created && arguments > 0 {
 			name = name[:arguments]
 		}
-		s = append(s, frame{goroutine: count, state: state, place: path.Base(where) + " in " + name})
+		s = append(s, frame{goroutine: count, state: state, place: path.Base(where) + " in " + name, innermost: i == top})
 	}
 	return s
 }
@@ -75,6 +87,11 @@ func (s stack) suspectsFirst(busy bool) stack {
 	if busy && slices.ContainsFunc(s, frame.running) {
 		suspect = frame.running
 	}
+	return s.startingWith(suspect)
+}
+
+// startingWith returns a copy of s in which the suspects come first.
+func (s stack) startingWith(suspect func(frame) bool) stack {
 	others := slices.DeleteFunc(slices.Clone(s), suspect)
 	return append(slices.DeleteFunc(slices.Clone(s), func(f frame) bool { return !suspect(f) }), others...)
 }
