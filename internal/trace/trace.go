@@ -32,6 +32,7 @@ type Failure struct {
 	Want     string        `json:"want,omitempty"`
 	Lesson   string        `json:"lesson,omitempty"`
 	Problems []string      `json:"problems,omitempty"` // panics and errors that no caller need have seen
+	Missing  []string      `json:"missing,omitempty"`  // the first steps of the run without faults that this run lacks
 }
 
 // An Event is one step of a run. Its times are measured from the start of the run.

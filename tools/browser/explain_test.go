@@ -74,6 +74,35 @@ func checkDoubleActivation(b *tab) {
 	b.sees("#account", "n2 renewed its lease at")
 }
 
+func checkManyActivations(b *tab) {
+	var events []object
+	for i := range 10 {
+		events = append(events, object{"at": (i + 1) * 1e9, "kind": "start", "lane": "n1", "identity": fmt.Sprint("user/", i%2), "text": "starts"})
+	}
+	b.load(tracePage(b.t, object{"events": events, "failure": object{"at": 11e9, "happened": "user/1 is active five times."}}))
+	b.seesOnFirstScreen("#account", "First activation at 2.000s", "Second activation at 4.000s")
+}
+
+func checkRefundLostInKill(b *tab) {
+	b.load(recorded(b.t, "testdata/refund-lost-in-kill.json"))
+	b.save("refund-lost-in-kill.png")
+	b.seesOnFirstScreen("#missing", "Wallet/ann receives Deposit {cents:2000} and saves {Cents:2000}")
+	b.sees("#account", "Last save before the kill")
+	b.sees("#account", "The state is still {Cents:0}.")
+}
+
+func checkUnknownReceiver(b *tab) {
+	b.load(tracePage(b.t, object{"events": []object{
+		{"at": 1e9, "kind": "message", "lane": "b", "to": "a", "text": "posts Pay"},
+		{"at": 2e9, "kind": "message", "lane": "b", "text": "reply"},
+		{"at": 3e9, "kind": "message", "lane": "b", "to": "b", "text": "posts Charge"},
+	}}))
+	b.sees("#known dl", "ab → a: posts Paybposts Charge")
+	if !value[bool](b, `document.querySelector("#row-1 .arrow").offsetWidth < document.querySelector("#row-0 .arrow").offsetWidth / 2`) {
+		b.t.Error("the arrow of a message without a receiver reaches for another lane")
+	}
+}
+
 func checkDifference(b *tab) {
 	note := func(at float64, lane, text string) object { return object{"at": at * 1e9, "lane": lane, "text": text} }
 	charge, settle := note(1, "a", `Charge {Key:"UZDB2PFCENLMMXQUZFYWHD3VQM" Cents:1}`), note(2, "b", "settles")

@@ -69,6 +69,7 @@ func TestViewer(t *testing.T) {
 	for name, check := range map[string]func(*tab){
 		"steps": checkSteps, "hostile text": checkHostileText, "long run": checkLongRun, "difference": checkDifference, "crowd": checkCrowd,
 		"double charge": checkDoubleCharge, "lost refund": checkLostRefund, "double activation": checkDoubleActivation, "labels": checkLabels,
+		"many activations": checkManyActivations, "refund lost in a kill": checkRefundLostInKill, "unknown receiver": checkUnknownReceiver,
 	} {
 		t.Run(name, func(t *testing.T) { check(&tab{b.Tab, t}) })
 	}

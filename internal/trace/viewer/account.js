@@ -17,9 +17,11 @@ function executionName(run, e) {
   return n < 0 ? "" : ["First run", "Second run"][n] ?? `Run ${n + 1}`;
 }
 
-// doubleActivation returns the entries for the last two activations that overlapped, or none.
-function doubleActivation({ steps, spans }) {
-  const [older, newer] = spans.filter((s) => s.type === "overlap").slice(-2).map((s) => s.of.first ?? s.of);
+// doubleActivation returns the entries for the first two activations that overlapped, or none. It prefers
+// an identity that the failure names.
+function doubleActivation({ steps, spans, trace }) {
+  const overlaps = spans.filter((s) => s.type === "overlap"), named = overlaps.filter((s) => mentions(trace.failure.happened, s.identity));
+  const [older, newer] = (named.length ? named : overlaps).slice(0, 2).map((s) => s.of.first ?? s.of);
   if (!older) return [];
   const second = steps[Math.max(older.from, newer.from)], first = steps[Math.min(older.from, newer.from)];
   const before = steps.slice(0, second.i).filter((e) => e.lane === first.lane);
@@ -42,6 +44,14 @@ function lastChanges({ steps }) {
     if (e.state !== before) last.set(e.identity, { e, name: `Last change of ${e.identity}`, text: before ? `from ${before} to ${e.state}` : `to ${e.state}` });
   }
   return [...last.values()];
+}
+
+// lastSave returns the entry for what a member had saved last when it was killed, if it had saved anything.
+function lastSave({ steps }, kill) {
+  const e = steps.findLast((e) => e.i < kill.i && e.lane === kill.lane && e.to === "store" && !e.failed);
+  if (!e) return undefined;
+  const unchanged = e.state && !e.text.includes(e.state);
+  return { e, name: "Last save before the kill", text: `${e.identity}: ${e.text}`, detail: unchanged && `The state is still ${e.state}.` };
 }
 
 // accountOf returns the account of run's failure in order of time, and the step at which the page
@@ -72,6 +82,8 @@ function accountOf(run) {
   add(cause);
   const explained = (run.culprit ? few(requests, maxExternalCalls) : requests).length > 1 || repeated.length;
   if (!twice.length && !explained) for (const { e, ...more } of few(lastChanges(run), maxChanges)) add(e, more);
+  const kill = trace.schedule && faults.find((e) => e.kind === "kill"), saved = kill && lastSave(run, kill);
+  if (saved && !twice.length && !explained) add(saved.e, saved);
   const account = [...entries.values()].sort((a, b) => a.e.i - b.e.i);
   account.forEach((entry, n) => {
     entry.e.number = n + 1;

@@ -191,7 +191,7 @@ function knownAt(view, e) {
     if (active.length > 8) facts.push(["", `and ${active.length - 8} more`]);
     if (lease) facts.push(lease.until > e.at ? ["lease", `lease until ${seconds(lease.until)}`] : ["expired", `lease expired at ${seconds(lease.until)}`]);
     if (sees) facts.push(["", sees.text]);
-    else if (last) facts.push(["", last.to ? `last received: ${last.text}` : last.text]);
+    else if (last) facts.push(["", last.to && last.to !== last.lane ? describe(last) : last.text]);
     return [lane, facts];
   });
 }

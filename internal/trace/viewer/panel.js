@@ -25,6 +25,8 @@ function explainFailure({ trace: { failure } }) {
     element(values, "dd", "", failure[name]);
   }
   element(panel, "p", "lesson", failure.lesson);
+  const missing = section("missing", failure.missing?.length, "Happens only without the fault");
+  for (const text of failure.missing ?? []) element(missing, "p", "", text);
   const problems = section("problems", failure.problems?.length, "Errors in handlers");
   for (const text of failure.problems ?? []) element(problems, "p", "", text);
 }
@@ -61,7 +63,7 @@ function explainDifference(run) {
 
 // explain fills in the sections that are the same for every step of run.
 function explain(run) {
-  $("problems").hidden = true;
+  $("problems").hidden = $("missing").hidden = true;
   explainFailure(run);
   explainSteps(run);
   explainDifference(run);

@@ -46,7 +46,8 @@ function drawRows(parent, view, first, last, current, stepping) {
     }
     let start = x;
     if (e.kind === "message" && to !== x) {
-      const target = to ?? (x > 1 ? x - 1 : x + 0.6), end = e.lost ? target - Math.sign(target - x) * 0.3 : target;
+      // An arrow whose receiver is unknown ends well before the next lane.
+      const target = to ?? (x > 1 ? x - 0.4 : x + 0.4), end = e.lost && to ? target - Math.sign(target - x) * 0.3 : target;
       element(row, "i", end > x ? "arrow" : "arrow left", "", { x: Math.min(x, end), lanes: Math.abs(end - x) });
       start = Math.min(x, end);
     } else {

@@ -133,7 +133,7 @@ function drawTimeline(view, { width, em, laneHeight }) {
     const clear = few || marked(e), tip = em / (clear ? 3.5 : 6);
     const path = e.lost || e.failed ? (clear ? "errors" : "lost") : e.step ? "repeated" : clear ? "marked" : "sent";
     const x1 = e.took > (few ? 1e8 : 0) ? Math.min(x(e), xAt(e.at - e.took)) : x(e), y1 = y(e.lane), x2 = x(e);
-    const target = row.has(e.to) ? y(e.to) : y1 - laneHeight, down = Math.sign(target - y1);
+    const target = row.has(e.to) ? y(e.to) : y1 - laneHeight * (e.lost ? 1 : 0.6), down = Math.sign(target - y1);
     const y2 = target - down * (e.lost ? laneHeight * 0.45 : inset);
     paths[path] += `M${x1} ${y1 + down * inset}L${x2} ${y2}`;
     if (e.lost) paths.crosses += `M${x2 - tip} ${y2 - tip}l${2 * tip} ${2 * tip}m0 ${-2 * tip}l${-2 * tip} ${2 * tip}`;

@@ -35,7 +35,7 @@ func (o outcome) savePage(t *testing.T) string {
 	}
 	if o.err != nil {
 		p.Failure = &page.Failure{Happened: o.err.Error(), Lesson: "The scenario failed without any fault.", Problems: o.trace.problems()}
-		if len(o.injected) > 0 {
+		if p.Failure.Missing = o.missing; len(o.injected) > 0 {
 			p.Failure.Lesson = o.injected[len(o.injected)-1].consequence()
 		} else if o.race {
 			p.Failure.Lesson = orderAlone
@@ -98,6 +98,7 @@ func (t trace) systems() (all []string) {
 type diagram struct {
 	events []page.Event
 	calls  map[int]*drawnCall
+	states map[string]string // the latest that each identity has saved, if it is known
 }
 
 // A drawnCall is a call or one-way message in a diagram.
@@ -111,7 +112,7 @@ type drawnCall struct {
 
 // draw returns the events of t in the viewer's format.
 func (t trace) draw(failed bool) []page.Event {
-	d, checking := diagram{calls: map[int]*drawnCall{}}, false
+	d, checking := diagram{calls: map[int]*drawnCall{}, states: map[string]string{}}, false
 	for _, e := range t {
 		checking = checking || e.kind == eventCheck
 		p := page.Event{At: e.at, Lane: e.lane, Text: e.text,
@@ -122,7 +123,7 @@ func (t trace) draw(failed bool) []page.Event {
 		if d.add(e, &p); e.again {
 			p.Text = "again: " + p.Text
 		}
-		p.Text, p.State = unquoteKeys(p.Text), unquoteKeys(e.state)
+		p.Text, p.State = unquoteKeys(p.Text), unquoteKeys(p.State)
 		d.events = append(d.events, p)
 	}
 	if i := t.cause(); failed && i >= 0 {
@@ -154,7 +155,7 @@ func (d *diagram) add(e event, p *page.Event) {
 	case eventLoad:
 		p.Kind, p.Lane, p.To, p.Text = page.Message, storeLane, e.lane, fmt.Sprint(e.kind, " ", e.text)
 	case eventSave:
-		p.Kind, p.To, p.Text = page.Message, storeLane, fmt.Sprint(e.kind, " ", e.text)
+		d.save(e, p)
 	case eventStart:
 		p.Kind, p.Text = page.Start, "starts "+p.Identity
 	case eventStop:
@@ -184,10 +185,25 @@ func (d *diagram) receive(e event, p *page.Event) {
 	p.Kind, p.Lane, p.To = page.Message, c.lane, e.lane
 }
 
+func (d *diagram) save(e event, p *page.Event) {
+	p.Kind, p.To, p.Text = page.Message, storeLane, fmt.Sprint(e.kind, " ", e.text)
+	if e.failed {
+		return
+	}
+	if !e.kept {
+		d.states[p.Identity] = e.state
+	}
+	p.State = d.states[p.Identity]
+}
+
 func (d *diagram) reply(e event, p *page.Event) {
-	p.Kind = page.Message
-	if c := d.calls[e.call]; c != nil {
-		p.To, c.replied = c.lane, !p.Lost
+	switch c := d.calls[e.call]; {
+	case c != nil:
+		p.Kind, p.To, c.replied = page.Message, c.lane, !p.Lost
+	case p.Lost:
+		p.Kind = page.Message
+	default: // no lane has the caller, as for a posted message
+		p.Text = "returns " + e.text
 	}
 }
 

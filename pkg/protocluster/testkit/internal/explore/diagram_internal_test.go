@@ -4,6 +4,8 @@ import (
 	"testing"
 
 	"github.com/stretchr/testify/assert"
+
+	page "github.com/protocluster/workshop/internal/trace"
 )
 
 // If a reply is lost and the cluster's retry gets the stored reply, no handler runs again.
@@ -22,4 +24,23 @@ func TestDraw_ShowsReturnAfterLostReply(t *testing.T) {
 		texts = append(texts, e.Text)
 	}
 	assert.Equal(t, []string{"Book", "reply lost", "retries, and gets the stored reply Seat"}, texts)
+}
+
+func TestDraw_ReplyToPostedMessageIsNoArrow(t *testing.T) {
+	events := trace{
+		{lane: "member 0", kind: eventReceive, call: 1, text: "Settle"},
+		{lane: "member 0", kind: eventReply, call: 1, text: "Empty"},
+	}.draw(false)
+	assert.Equal(t, page.Event{Lane: "member 0", Call: 1, Text: "returns Empty"}, events[1])
+}
+
+func TestDraw_SaveHasStateThatItKept(t *testing.T) {
+	var states []string
+	for _, e := range (trace{
+		{kind: eventSave, state: "20"}, {kind: eventSave, failed: true}, {kind: eventSave, kept: true},
+		{kind: eventSave, text: "event Paid"}, {kind: eventSave, kept: true},
+	}).draw(false) {
+		states = append(states, e.State)
+	}
+	assert.Equal(t, []string{"20", "", "20", "", ""}, states)
 }

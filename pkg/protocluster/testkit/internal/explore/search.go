@@ -27,15 +27,16 @@ type search struct {
 	crashes   *crashReporter
 	logged    sync.Map // texts that have been written to the test log
 
-	points   []point       // reached without faults
-	timer    time.Duration // the longest that was set without faults
-	passed   []outcome
-	tried    map[string]bool
-	singles  int // placements of a single fault that have been tried
-	missed   int // those among them whose point was not reached
-	injected map[action]int
-	random   int    // random schedules that have been tried
-	cutShort string // why the search stopped early, if it found no failure
+	faultless trace         // of the first run
+	points    []point       // reached without faults
+	timer     time.Duration // the longest that was set without faults
+	passed    []outcome
+	tried     map[string]bool
+	singles   int // placements of a single fault that have been tried
+	missed    int // those among them whose point was not reached
+	injected  map[action]int
+	random    int    // random schedules that have been tried
+	cutShort  string // why the search stopped early, if it found no failure
 
 	failure    *outcome // the failure that replays best so far
 	reproduced int      // number of its replays that failed too
@@ -75,7 +76,7 @@ func (e *search) explore() Report {
 	if first.err != nil {
 		return e.report()
 	}
-	if e.points, e.timer = first.points, first.timer; len(e.points) == 0 {
+	if e.faultless, e.points, e.timer = first.trace, first.points, first.timer; len(e.points) == 0 {
 		return Report{Failed: true, Text: "testkit: the scenario called no virtual actor, so there is nowhere to inject a fault"}
 	}
 	rng := rand.New(rand.NewPCG(e.scenario.Seed, 0)) //nolint:gosec // must be reproducible
@@ -152,8 +153,9 @@ func (e *search) try(plan schedule) outcome {
 	e.tried[plan.String()] = true
 	o := e.run(plan)
 	if o.err == nil {
-		o.trace = nil
-		e.passed = append(e.passed, o)
+		passed := o
+		passed.trace = nil
+		e.passed = append(e.passed, passed)
 		return o
 	}
 	small, reproduced := e.shrink(o), 0
@@ -163,6 +165,9 @@ func (e *search) try(plan schedule) outcome {
 		}
 	}
 	small.race = reproduced == confirmations && len(small.plan.faults) == 0 && small.plan.order != 0
+	if len(small.injected) > 0 {
+		small.missing = small.trace.missing(e.faultless)
+	}
 	if e.failures++; e.failure == nil || reproduced > e.reproduced {
 		e.failure, e.reproduced = &small, reproduced
 	}

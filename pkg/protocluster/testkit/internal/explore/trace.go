@@ -25,6 +25,7 @@ type event struct {
 	until    time.Duration // for eventLease, when the lease expires
 	fault    injection     // for eventFault
 	state    string        // for eventSave, the new state if there is one
+	kept     bool          // for eventSave, the state is as it was
 
 	call   int    // the same for all events of one call or posted message; zero if there is none
 	failed bool   // the text describes an error

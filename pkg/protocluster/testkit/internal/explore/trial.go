@@ -57,6 +57,7 @@ type outcome struct {
 	lastFault int           // length of points when the last fault was injected
 	timer     time.Duration // the longest delay of a reminder or posted message
 	race      bool          // the order of calls alone is known to cause the failure
+	missing   []string      // steps that happen only without the faults
 	trace     trace
 }
 

@@ -124,7 +124,7 @@ func (s *trialStore) apply(ctx context.Context, c *state.Change, erases bool) er
 // note records e, or else that the operation failed.
 func (s *trialStore) note(h *nodeHooks, e event, err error) {
 	if err != nil {
-		e.text, e.state, e.failed = "fails: "+err.Error(), "", true
+		e.text, e.state, e.kept, e.failed = "fails: "+err.Error(), "", false, true
 	}
 	s.trial.note(h.node, e)
 }
@@ -141,7 +141,7 @@ func describeChange(ctx context.Context, c *state.Change) event {
 	for _, m := range c.Posted {
 		text += fmt.Sprint(" post to ", m.To)
 	}
-	return event{kind: eventSave, identity: c.ID, text: text, state: saved}
+	return event{kind: eventSave, identity: c.ID, text: text, state: saved, kept: c.Keep && len(c.Events) == 0}
 }
 
 // describeStored returns a state or event of the actor that ctx belongs to. It decodes the value,
