@@ -64,10 +64,51 @@ func printResult(term *terminal, r *suite.Result, raceSkipReason string) error {
 		return nil
 	}
 	term.printf("%s %d of %d tests pass\n\n", term.paint(bold, title(e)+":"), r.Count(), len(e.Tests))
-	for _, name := range e.Tests {
-		printTestStatus(term, r.Test(name), name)
+	var report strings.Builder
+	buffered := *term
+	buffered.out = &report
+	err := printFirstFailure(&buffered, r)
+	const heading = 2 // lines
+	printTests(term, r, misconception.Evidence(r), firstScreen-heading-strings.Count(report.String(), "\n"))
+	term.printf("%s", report.String())
+	return err
+}
+
+const (
+	firstScreen = 40 // lines that a result should fit in
+	minFailures = 3  // failed tests that are listed even if there is no room
+)
+
+// printTests lists the tests of r. If they need more than room lines and one has failed, it lists
+// the failures that fit, including the one that is explained, and counts the other tests.
+func printTests(term *terminal, r *suite.Result, explained *suite.Test, room int) {
+	names := r.Exercise.Tests
+	if explained == nil || len(names) <= max(room, minFailures+1) {
+		for _, name := range names {
+			printTestStatus(term, r.Test(name), name)
+		}
+		return
 	}
-	return printFirstFailure(term, r)
+	folded, left := map[string]int{}, max(room-1, minFailures)-1
+	for _, name := range names {
+		t := r.Test(name)
+		switch mark, _ := status(t); {
+		case t == explained:
+			printTestStatus(term, t, name)
+		case mark == "FAIL" && left > 0:
+			printTestStatus(term, t, name)
+			left--
+		default:
+			folded[mark]++
+		}
+	}
+	var counts []string
+	for _, group := range [][2]string{{"FAIL", "more failed"}, {"ok", "passed"}, {"skip", "skipped"}, {"-", "not run"}} {
+		if n := folded[group[0]]; n > 0 {
+			counts = append(counts, fmt.Sprint(n, " ", group[1]))
+		}
+	}
+	term.printf("  %s\n", term.paint(faint, "…     "+strings.Join(counts, ", ")))
 }
 
 // printFirstFailure prints the report of the test that best explains r's failures, and a question to think about.
@@ -77,7 +118,7 @@ func printFirstFailure(term *terminal, r *suite.Result) error {
 		return nil
 	}
 	term.printf("\n%s\n", term.paint(bold, words(first.Name)))
-	for _, line := range first.Output {
+	for _, line := range condense(term, first.Output, first.TraceFile) {
 		term.println(strings.TrimRight(line, " "))
 	}
 	if first.TraceFile != "" {
@@ -106,15 +147,16 @@ func printInterrupted(term *terminal, r *suite.Result, v *diagnose.Diagnosis) {
 	}
 	term.printf("%s %s\n\n", term.paint(bold, title(r.Exercise)+":"), term.paint(red, "a test failed, and the rest could not run"))
 	term.println(term.paint(bold, words(last.Name)))
-	for _, line := range story {
+	for _, line := range condense(term, story, last.TraceFile) {
 		term.println(strings.TrimRight(line, " "))
 	}
 	term.printf("\nAfter that failure: %s\n", term.paint(red, v.Kind.Title()))
 	printDiagnosis(term, v, nil)
 }
 
-func printTestStatus(term *terminal, t *suite.Test, name string) {
-	mark, color := "-", faint // did not run
+// status returns the label of t in a list of tests, and its color.
+func status(t *suite.Test) (mark, color string) {
+	mark, color = "-", faint // did not run
 	if t != nil {
 		switch t.Ended {
 		case suite.Passed:
@@ -125,6 +167,11 @@ func printTestStatus(term *terminal, t *suite.Test, name string) {
 			mark, color = "FAIL", red
 		}
 	}
+	return mark, color
+}
+
+func printTestStatus(term *terminal, t *suite.Test, name string) {
+	mark, color := status(t)
 	term.printf("  %s %s\n", term.paint(color, fmt.Sprintf("%-5s", mark)), words(name))
 }
 

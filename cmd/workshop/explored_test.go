@@ -1,0 +1,51 @@
+package main
+
+import (
+	"path/filepath"
+	"slices"
+	"strings"
+	"testing"
+
+	"github.com/protocluster/workshop/internal/trace"
+)
+
+func TestCondense(t *testing.T) {
+	step := "          0.007s  member 1  receive   Wallet/ann  " + strings.Repeat("Deposit ", 30)
+	log := slices.Concat([]string{
+		"    p_test.go:60: Credit is refunded.",
+		"        testkit: the scenario failed under schedule kill@saved:Wallet/ann#3",
+		"        Check: Credit is missing.",
+		"        ",
+	}, slices.Repeat([]string{step}, 50), []string{
+		"          0.010s  member 1  FAULT     Wallet/ann  killed",
+		"          6.095s  member 1  recover               restarted",
+		"        ",
+		"        The replay differed: the schedule failed again in only 2 of 5 replays.",
+	})
+	report := []string{"    Credit is refunded.", "    Credit is", "    missing.", "    ", "    Which step was lost?", "    read:    README.md"}
+	file, term := filepath.Join(t.TempDir(), "trace.html"), &terminal{width: 80}
+	run := trace.Trace{Schedule: "kill@saved:Wallet/ann#3", Failure: &trace.Failure{
+		Happened: "Check: Credit is missing.\nA goroutine leaked.", Lesson: "A member was killed.", Missing: []string{"Wallet/ann receives Refund"},
+	}}
+	if err := run.WriteFile(file); err != nil {
+		t.Fatal(err)
+	}
+	lines := condense(term, slices.Concat(log, report), file)
+	text := strings.Join(lines, "\n")
+	if len(lines) > 25 || slices.ContainsFunc(lines, func(line string) bool { return len([]rune(line)) >= term.width }) {
+		t.Errorf("the report doesn't fit in 25 lines of %d columns:\n%s", term.width, text)
+	}
+	for _, want := range []string{
+		"Credit is refunded.", "missing.", "A goroutine leaked.", "kill@saved", "A member was killed.", "FAULT", "restarted",
+		"receives Refund", "only 2 of 5", "Which step was lost?",
+	} {
+		if n := strings.Count(text, want); n != 1 {
+			t.Errorf("%q appears %d times, want once:\n%s", want, n, text)
+		}
+	}
+	for _, output := range [][]string{log, report} {
+		if got := condense(term, output, file); !slices.Equal(got, output) {
+			t.Errorf("condense = %q, want it unchanged: %q", got, output)
+		}
+	}
+}

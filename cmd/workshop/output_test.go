@@ -1,0 +1,37 @@
+package main
+
+import (
+	"fmt"
+	"strings"
+	"testing"
+
+	"github.com/protocluster/workshop/cmd/workshop/internal/course"
+	"github.com/protocluster/workshop/cmd/workshop/internal/suite"
+)
+
+func TestPrintTests_FoldsWhatDoesNotFit(t *testing.T) {
+	r := &suite.Result{Exercise: &course.Exercise{}, Ended: suite.Failed}
+	for i, outcome := range "ppffffffps--" {
+		name := fmt.Sprint("TestCase", i)
+		r.Exercise.Tests = append(r.Exercise.Tests, name)
+		if ended, ok := map[rune]suite.Outcome{'p': suite.Passed, 'f': suite.Failed, 's': suite.Skipped}[outcome]; ok {
+			r.Tests = append(r.Tests, &suite.Test{Name: name, Ended: ended})
+		}
+	}
+	for _, test := range []struct {
+		room, lines int
+		last        string
+	}{
+		{12, 12, "-     case11"},
+		{11, 7, "…     3 passed, 1 skipped, 2 not run"},
+		{5, 5, "…     2 more failed, 3 passed, 1 skipped, 2 not run"},
+		{-9, 4, "…     3 more failed, 3 passed, 1 skipped, 2 not run"},
+	} {
+		var out strings.Builder
+		printTests(&terminal{out: &out}, r, r.Test("TestCase7"), test.room)
+		if got := out.String(); strings.Count(got, "\n") != test.lines || !strings.HasSuffix(got, test.last+"\n") ||
+			!strings.Contains(got, "FAIL  case7") {
+			t.Errorf("with room for %d lines, got\n%swant %d lines that include case7 and end with %q", test.room, got, test.lines, test.last)
+		}
+	}
+}
