@@ -59,10 +59,14 @@ func (c *shop) call(n int, user string) *sessions.Session {
 	via := fmt.Sprint("n", n)
 	c.s.NoteAs(story.Message("caller", via, ""), via, "calls session/%s", user)
 	got, err := sessions.Call(c.t.Context(), c.nodes[n-1], user)
+	lesson := "A message that crosses the network must have a registered type."
+	if strings.Contains(fmt.Sprint(err), "sessions.Visit{}") { // if only the reply's type is missing, the result of With is in use
+		lesson += " If Join already registers it, check that it uses the result of network.With, which returns a copy."
+	}
 	c.s.Need(err, story.Failure{
 		Misconception: "any-type-can-travel",
 		Happened:      fmt.Sprintf("A call through n%d failed.", n),
-		Lesson:        "A message that crosses the network must have a registered type.",
+		Lesson:        lesson,
 		Otherwise:     "Call must send a request to the user's session, and return its reply. The error above shows which part failed.",
 		Read:          "calling-a-grain",
 	}.If(strings.Contains(fmt.Sprint(err), "WithTypes")))
