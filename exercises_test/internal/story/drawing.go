@@ -57,6 +57,18 @@ func (s *Story) DidAs(e trace.Event, call string, err error) error {
 	return err
 }
 
+// DrawAt is like [Story.Draw], for an event that happened at an earlier time.
+func (s *Story) DrawAt(at time.Time, e trace.Event) {
+	e.At = s.at(event{at: at.Sub(s.begin)})
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	i := len(s.drawn)
+	for i > 0 && s.drawn[i-1].At > e.At {
+		i--
+	}
+	s.drawn = slices.Insert(s.drawn, i, drawn{Event: e})
+}
+
 // Repeated highlights the first event of each of the calls, as the runs of a step that should have run once.
 // The page opens on the second run.
 func (s *Story) Repeated(calls ...int) {

@@ -50,3 +50,16 @@ func TestInterpret(t *testing.T) {
 		assert.Equal(t, want, interpret(trace.Event{Lane: want.Lane, Text: want.Text}))
 	}
 }
+
+func TestRecall_DoesNotMisdateEarlierEvents(t *testing.T) {
+	Bubble(t, "Times are true.", func(t *testing.T, s *Story) {
+		began := time.Now()
+		<-time.After(time.Minute)
+		s.Note("", "waits")
+		s.Recall("logged earlier")
+		s.DrawAt(began.Add(time.Second), trace.Event{Text: "logs"})
+		assert.Equal(t, []string{"60.000s  waits", "         logged earlier"}, s.timeline(5))
+		require.Len(t, s.drawn, 2)
+		assert.Equal(t, trace.Event{At: time.Second, Text: "logs"}, s.drawn[0].Event)
+	})
+}

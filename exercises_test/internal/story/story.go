@@ -83,6 +83,13 @@ func (s *Story) NoteTo(who, to, format string, args ...any) {
 	s.note(who, what, drawn{trace.Event{Lane: who, To: to, Text: what}, true})
 }
 
+// Recall adds a row about something that happened earlier to the report. The row has no time, and is not drawn.
+func (s *Story) Recall(format string, args ...any) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	s.events = append(s.events, event{step: len(s.events) + 1, at: time.Since(s.begin), what: fmt.Sprintf(format, args...), recalled: true})
+}
+
 // note adds what to the report, and d to the page.
 func (s *Story) note(who, what string, d drawn) {
 	e := event{at: time.Since(s.begin), who: who, what: what}

@@ -19,6 +19,8 @@ type event struct {
 	at   time.Duration
 	who  string
 	what string
+
+	recalled bool // it happened at some time before at
 }
 
 // all returns the events in the order they were noted.
@@ -84,7 +86,9 @@ func (s *Story) table(all []event, skip int) (lines []string, head int) {
 	head = len(rows)
 	for _, e := range events[skip:] {
 		row := make([]string, 1+max(len(columns), 1))
-		row[0] = stamp(e)
+		if !e.recalled {
+			row[0] = stamp(e)
+		}
 		row[1+max(slices.Index(columns, e.who), 0)] = e.what
 		rows = append(rows, row)
 	}
