@@ -4,6 +4,8 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"math/rand/v2"
+	"slices"
 	"sync"
 	"sync/atomic"
 	"testing"
@@ -130,6 +132,63 @@ func TestBook_DoesNotWaitForBusyWallet(t *testing.T) {
 			if o.OK(booking); booking.End-booking.Start > time.Second {
 				o.Fatal(story.Failure{Happened: "Bob's booking had to wait for Ann's card.", Got: (booking.End - booking.Start).Round(time.Millisecond), Want: "at most 1s",
 					Lesson: "A show that waits for the provider, or for a grain that does, serves no other request in the meantime.", Read: "slow-cards"})
+			}
+		}
+	})
+}
+
+func TestBuy_SlowCardsShareNoQueue(t *testing.T) {
+	stage.Run(t, 10*time.Minute, "512 customers buy at once with slow cards, eight at each show, and none waits for another.", func(ctx context.Context, o *stage.Office) {
+		const shows, perShow, cardTime, ownTime = 64, 8, 3 * time.Second, 3 * time.Second
+		o.Payments.Quiet()
+		client, r := o.Client(), rand.New(rand.NewPCG(1, 1))
+		var purchases []stage.Purchase
+		for show := range shows {
+			for _, seat := range r.Perm(theater.House)[:perShow] {
+				p := stage.Purchase{Show: fmt.Sprint("show-", show+1), Seat: int32(seat + 1), Card: payments.Slow} //nolint:gosec // at most House
+				p.Customer = fmt.Sprintf("customer-%d-%x", len(purchases)+1, r.Uint32())                           // consecutive names would hash too evenly
+				_, err := client.Book(ctx, p.Show, p.Customer, p.Seat)
+				o.Need(err, story.Failure{Happened: "A valid booking failed.", Lesson: "The error above comes from your grain or from the cluster."})
+				purchases = append(purchases, p)
+			}
+		}
+		began := time.Now()
+		var customers sync.WaitGroup
+		defer customers.Wait()
+		ctx, cancel := context.WithCancel(ctx)
+		defer cancel()
+		for _, p := range purchases {
+			customers.Go(func() { _ = client.Buy(ctx, p.Show, p.Customer, p.Seat, p.Card) }) // the seat map has the outcome
+		}
+		o.Note("", "%d customers buy their seats, with cards that take %v", len(purchases), cardTime)
+		o.Wait(ownTime + cardTime)
+
+		asked := map[string]time.Duration{} // when the provider was first asked, by customer
+		for _, a := range slices.Backward(o.Payments.Attempts("")) {
+			asked[a.Customer] = a.At.Sub(began)
+		}
+		late := slices.DeleteFunc(slices.Clone(purchases), func(p stage.Purchase) bool {
+			after, ok := asked[p.Customer]
+			return ok && after <= ownTime
+		})
+		if prompt := len(purchases) - len(late); len(late) > 0 {
+			o.Fatal(story.Failure{Misconception: "a-pool-is-big-enough", Read: "slow-cards",
+				Happened: fmt.Sprintf("%d cards reached the provider only after others had been charged, or not at all.", len(late)),
+				Got:      fmt.Sprintf("%d charges begun within %v", prompt, ownTime), Want: len(purchases),
+				Lesson: "What do these purchases share with other customers' purchases? " +
+					"A pool of grains, a lock or a limit on calls makes one card wait for another, however large it is.",
+				Otherwise: "Without faults, a purchase may take three seconds plus the provider's time.",
+			}.If(prompt > 0))
+		}
+		for show := range slices.Chunk(purchases, perShow) {
+			at := o.At(show[0].Show)
+			sold := slices.DeleteFunc(slices.Clone(at.SeatMap().GetTaken()), func(s *theater.Seat) bool {
+				return s.GetStatus() != theater.Status_SOLD || o.Payments.Charged()[s.GetCustomer()] != theater.Price
+			})
+			if len(sold) != perShow {
+				o.Fatal(story.Failure{Happened: "Not every purchase at " + show[0].Show + " has ended with one charge and a sold seat: " + at.Seats() + ".",
+					Got: fmt.Sprint(len(sold), " purchases"), Want: perShow,
+					Lesson: "Without faults, a purchase may take three seconds plus the provider's time.", Read: "slow-cards"})
 			}
 		}
 	})

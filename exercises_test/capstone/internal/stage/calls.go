@@ -106,7 +106,22 @@ func (o *Office) Buy(customer string, seat int32, card string) history.Call {
 // reply before or after the payment, so this is how a test acts while a payment is in progress.
 // The request is not retried.
 func (o *Office) Click(customer string, seat int32, card string) {
-	o.clicks.Go(func() { o.Note("", "%v", o.send(o.order(history.Buy, customer, seat, card), 0)) })
+	o.ClickTogether(Purchase{Show: o.show, Customer: customer, Seat: seat, Card: card})
+}
+
+// A Purchase is a customer's order for a seat at a show.
+type Purchase struct {
+	Show, Customer string
+	Seat           int32
+	Card           string
+}
+
+// ClickTogether is like [Office.Click], but starts all of the purchases at the same instant.
+func (o *Office) ClickTogether(purchases ...Purchase) {
+	for _, p := range purchases {
+		o.clicks.Go(func() { o.Note("", "%v", o.send(o.At(p.Show).order(history.Buy, p.Customer, p.Seat, p.Card), 0)) })
+		testkit.Advance(0) // so that they start in order
+	}
 	testkit.Advance(20 * time.Millisecond)
 }
 

@@ -33,7 +33,9 @@ type Workload struct {
 	// Payments adds what stage 6.5 must handle: wallets, slow and flaky cards, repeated keys, and
 	// faults while requests are in progress.
 	Payments bool
-	Read     string // the heading that states the invariants
+	// Alike gives the customers and the shows similar names, and adds purchases that begin at the same instant.
+	Alike bool
+	Read  string // the heading that states the invariants
 }
 
 // Random runs a workload once for each seed, and checks its calls with package history.
@@ -45,6 +47,10 @@ func Random(t *testing.T, w Workload) {
 		o.run(func(context.Context, *Office) {
 			d := &driver{Workload: w, o: o, r: r, shows: []string{"hamlet", "tosca"},
 				customers: []string{"ann", "bob", "cy", "dee", "eve", "fay", "gus", "hal"}}
+			if w.Alike {
+				d.shows = []string{"hamlet", "Hamlet"}
+				d.customers = []string{"ann", "Ann", "mary jo", "mary-jo", "zoë", "zoé", "o/hara", "o:hara"}
+			}
 			d.run()
 		})
 	})
@@ -102,6 +108,9 @@ func (d *driver) round() {
 	for pair := range len(d.customers) / 2 {
 		for range pairVisits {
 			running.Go(d.visit(pair))
+		}
+		if d.Alike {
+			running.Go(d.burst(pair))
 		}
 	}
 	for _, show := range d.shows {
@@ -165,6 +174,32 @@ func (d *driver) visit(pair int) func() {
 				if send(at.order(history.Buy, customer, seat, c.card)); d.Payments {
 					d.send(read(history.Balance, customer))
 				}
+			})
+		}
+	}
+}
+
+// burst plans purchases of the same two seats at every show, and returns the function that makes them. A pair of
+// customers books all of the seats at one instant, and buys them at another.
+func (d *driver) burst(pair int) func() {
+	start, first := d.upTo(roundTime), int32(121+2*d.r.IntN(40)) //nolint:gosec // less than House
+	var purchases []Purchase
+	for _, show := range d.shows {
+		for seat := first; seat <= first+1; seat++ {
+			card := pick(d.r, "4242", "4242", "4242", payments.Declined, payments.Flaky)
+			purchases = append(purchases, Purchase{Show: show, Customer: d.customers[2*pair+d.r.IntN(2)], Seat: seat, Card: card})
+		}
+	}
+	return func() {
+		<-time.After(start)
+		var tabs sync.WaitGroup
+		defer tabs.Wait()
+		for _, p := range purchases {
+			tabs.Go(func() {
+				at, click := d.o.At(p.Show), time.After(time.Second)
+				d.send(at.order(history.Book, p.Customer, p.Seat, ""))
+				<-click
+				d.send(at.order(history.Buy, p.Customer, p.Seat, p.Card))
 			})
 		}
 	}
@@ -289,6 +324,9 @@ func (d *driver) report(v *history.Violation) {
 	for _, s := range steps {
 		d.o.Note("", "at %.2fs, %s", s.At.Seconds(), s.Text)
 	}
-	d.o.fail(cmp.Or(v.Customer, noCustomer), story.Failure{Happened: v.Happened, Read: d.Read,
-		Lesson: "Random customers broke this invariant. Only the calls that concern it are shown."})
+	lesson := "Random customers broke this invariant. Only the calls that concern it are shown."
+	if d.Alike {
+		lesson += " In this test, names are similar and some purchases begin at the same instant."
+	}
+	d.o.fail(cmp.Or(v.Customer, noCustomer), story.Failure{Happened: v.Happened, Read: d.Read, Lesson: lesson})
 }
