@@ -188,7 +188,8 @@ func (d *diagnosis) checkPanics() {
 				succeeded[name] = true
 				continue
 			}
-			text := fmt.Sprintf("The handler of %s panicked %s; the log of %s has the stack.", name, relative(m.At, d.At), d.Activations[i].Name)
+			text := fmt.Sprintf("The handler of %s panicked %s; the log of %s has the stack.",
+				name, relative(m.At, d.At), d.Activations[i].Name)
 			if age < recentFault && !succeeded[name] {
 				d.problem("%s", text)
 				return

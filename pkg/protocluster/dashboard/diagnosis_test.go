@@ -191,6 +191,16 @@ func TestDiagnosis_PutsOldFaultsLast(t *testing.T) {
 	}, func(c *fixtureConfig) { c.kind = users() })
 }
 
+func TestDiagnosis_ReportsAnOldStartFailureInThePastTense(t *testing.T) {
+	inspecting(t, func(t *testing.T, g *fixture, store *memory.Store) {
+		save(t, store, &state.Change{ID: user(1), State: value(`{"Rating":5}`)})
+		_, err := g.client.Request(t.Context(), user(1), "note a")
+		require.Error(t, err)
+		testkit.Advance(3 * time.Minute)
+		assert.Regexp(t, `^! user/1 could not start, and no message has tried since: .* 3 min \d+ s ago`, g.inspect("user/1"))
+	})
+}
+
 func TestDiagnosis_GivesEachCauseOfBlockedMessages(t *testing.T) {
 	inspecting(t, func(t *testing.T, g *fixture, store *memory.Store) {
 		save(t, store, &state.Change{ID: user(2), State: value(`{"Rating":5}`)})

@@ -62,7 +62,8 @@ func (in *inspection) recentSection() section {
 	s := section{Title: "Recent calls", Header: []string{"Began", "Method", "In the queue", "In the handler", "In the save", "Note"}}
 	for i := 0; i < len(in.Activations) && len(s.Rows) == 0; i++ {
 		for _, m := range in.Activations[i].Last {
-			cells := texts(relative(m.At, in.At), cmp.Or(m.Method, m.Type), elapsed(m.Waited/1000), elapsed(max(m.Took-m.Paused, 0)/1000), "-")
+			cells := texts(relative(m.At, in.At), cmp.Or(m.Method, m.Type),
+				elapsed(m.Waited/1000), elapsed(max(m.Took-m.Paused, 0)/1000), "-")
 			if m.Saved > 0 {
 				cells[len(cells)-1].Text = elapsed(m.Saved / 1000)
 			}

@@ -191,7 +191,8 @@ func (l *messageList) document() *document {
 	s.Header = []string{"ID", "From", "To", "Type", "Age", "Attempts", "Last error"}
 	for i := range l.Messages {
 		m := &l.Messages[i]
-		s.Rows[i].Cells = slices.Concat(s.Rows[i].Cells[:3], texts(m.typeName(), span(time.Since(m.Due).Seconds()), strconv.Itoa(m.Attempts)),
+		s.Rows[i].Cells = slices.Concat(s.Rows[i].Cells[:3],
+			texts(m.typeName(), span(time.Since(m.Due).Seconds()), strconv.Itoa(m.Attempts)),
 			[]cell{{Text: m.Error, Wide: true}})
 	}
 	switch {

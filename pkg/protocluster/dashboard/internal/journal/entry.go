@@ -126,7 +126,8 @@ func (e *entry) activation(now time.Duration) Activation {
 	for i := range uint64(len(e.last)) {
 		m := e.last[(e.handled-1-i)%maxMessages]
 		a.Last = append(a.Last, Message{Type: *m.name, Method: e.methods[m.method].name, Age: now - m.at, Took: m.took,
-			Waited: duration(m.waited), Paused: duration(m.paused), Saved: duration(m.saved), Posted: m.posted, Asked: m.asked, Panicked: m.panicked})
+			Waited: duration(m.waited), Paused: duration(m.paused), Saved: duration(m.saved),
+			Posted: m.posted, Asked: m.asked, Panicked: m.panicked})
 	}
 	for i := range e.methods {
 		a.Methods = append(a.Methods, e.methods[i].snapshot(now))
