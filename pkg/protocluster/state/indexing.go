@@ -107,7 +107,8 @@ func claimedIndexes(keys []IndexKeys) string {
 // simultaneous claims; see applyClaims.
 func (x *sealing) index() {
 	s, w := x.step, &x.state
-	if w.index == nil || !x.checked || !s.saves || x.broken != nil || x.encoded.sum == w.sum && !w.draft.erase && len(w.draft.events) == 0 {
+	if w.index == nil || !x.checked || !s.saves || x.broken != nil ||
+		x.encoded.sum == w.sum && !w.draft.erase && len(w.draft.events) == 0 {
 		return
 	}
 	if message := s.Message; !message.End(x.facts).Keep {
@@ -149,8 +150,7 @@ func (x *sealing) applyClaims(e *entry, plan commit.Plan) error {
 	if err := x.apply(e, plan); err != nil || !claims(e.keys) || x.failed() != nil {
 		return err
 	}
-	if x.unchecked != nil {
-		e.attempted, e.saveErr = true, x.unchecked
+	if e.attempted, e.saveErr = x.unchecked != nil, x.unchecked; e.attempted {
 		return nil
 	}
 	if slices.ContainsFunc(x.outputs, func(o output) bool { return o.answers != nil && o.answers != s.request }) {

@@ -63,6 +63,7 @@ func BenchmarkActivationMemory(b *testing.B) {
 
 // activate calls new identities that begin with prefix, and returns their number.
 func activate(b *testing.B, node *cluster.Cluster, kind cluster.Kind, prefix string) int {
+	b.Helper()
 	const callers, each, requests = 100, 50, 10
 	var all sync.WaitGroup
 	for caller := range callers {
