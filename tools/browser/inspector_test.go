@@ -3,15 +3,11 @@
 package browser_test
 
 import (
-	"bufio"
-	"encoding/json"
 	"fmt"
 	"net/http"
-	"os"
 	"os/exec"
 	"path/filepath"
 	"strings"
-	"sync"
 	"testing"
 	"time"
 
@@ -20,13 +16,9 @@ import (
 
 // TestInspector diagnoses four faults as an operator would, from the name of an identity alone.
 func TestInspector(t *testing.T) {
-	dir := t.TempDir()
-	build := exec.CommandContext(t.Context(), "go", "build", "-C", root, "-o", dir, "./cmd/member/testdata/stuck")
-	if out, err := build.CombinedOutput(); err != nil {
-		t.Fatalf("%v\n%s", err, out)
-	}
-	startStuck(t, dir, "-name", "m2", "-ledger")
-	urls := startStuck(t, dir, "-name", "m1", "-dashboard", "127.0.0.1:0")
+	stuck := buildService(t, "./cmd/member/testdata/stuck")
+	startService(t, stuck, "-name", "m2", "-ledger")
+	urls := startService(t, stuck, "-name", "m1", "-dashboard", "127.0.0.1:0")
 	post(t, urls["api"]+"stage")
 	b := openTab(t, browser.Screen{Width: 1400, Height: 900})
 	b.load(urls["dashboard"] + "?q=order/1")
@@ -78,46 +70,11 @@ func TestInspector(t *testing.T) {
 	reloadUntil(b, "#findings", "Dropped 2 messages")
 	checkConsole(t, b)
 
-	admin := exec.CommandContext(t.Context(), filepath.Join(dir, "stuck"), "admin", "inspect", "order/2") // finds a member by itself
-	admin.Dir = dir
+	admin := exec.CommandContext(t.Context(), stuck, "admin", "inspect", "order/2") // finds a member by itself
+	admin.Dir = filepath.Dir(stuck)
 	if out, err := admin.CombinedOutput(); err != nil || !strings.Contains(string(out), "the receiver can't start") {
 		t.Errorf("admin inspect printed %s and returned %v, want the receiver's failure", out, err)
 	}
-}
-
-// startStuck starts a member, and returns the URLs that it has logged, by the message of the log line.
-func startStuck(t *testing.T, dir string, args ...string) map[string]string {
-	t.Helper()
-	command := exec.Command(filepath.Join(dir, "stuck"), append(args, "-api", "127.0.0.1:0")...)
-	command.Dir, command.Stderr = dir, os.Stderr
-	out, err := command.StdoutPipe()
-	if err == nil {
-		err = command.Start()
-	}
-	if err != nil {
-		t.Fatal(err)
-	}
-	var reading sync.WaitGroup
-	t.Cleanup(func() {
-		_ = command.Process.Kill()
-		reading.Wait()
-		_ = command.Wait()
-	})
-	defer time.AfterFunc(waitTimeout, func() { _ = command.Process.Kill() }).Stop()
-	urls, lines := make(map[string]string), bufio.NewScanner(out)
-	for lines.Scan() {
-		var line struct{ Msg, URL string }
-		_ = json.Unmarshal(lines.Bytes(), &line)
-		if urls[line.Msg] = strings.TrimSuffix(line.URL, "/") + "/"; line.Msg == "up" {
-			reading.Go(func() {
-				for lines.Scan() {
-				}
-			})
-			return urls
-		}
-	}
-	t.Fatalf("the member exited before it was up, and logged %v", urls)
-	return nil
 }
 
 func post(t *testing.T, url string) {
