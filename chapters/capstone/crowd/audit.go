@@ -20,7 +20,15 @@ type Report struct {
 	Unpaid     int64    // value in cents of the seats and credit that have no payment
 	Findings   []string // one sentence per violation; empty if the books balance
 
-	Shows map[string]*theater.SeatMap // the seat maps that were audited
+	Shows      map[string]*theater.SeatMap // the seat maps that were audited
+	Unbalanced []Account                   // the customers whose money doesn't add up
+}
+
+// An Account is what a customer has paid and what they have, in cents.
+type Account struct {
+	Customer           string
+	Deposited, Charged int64
+	Credit, Seats      int64
 }
 
 func (r Report) String() string {
@@ -40,7 +48,7 @@ func (c *Client) Audit(ctx context.Context, charged map[string]int64) (Report, e
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	r := Report{Shows: map[string]*theater.SeatMap{}}
-	paid, has := maps.Clone(c.deposited), map[string]int64{}
+	paid, has, credit := maps.Clone(c.deposited), map[string]int64{}, map[string]int64{}
 	for _, show := range slices.Sorted(maps.Keys(c.promised)) {
 		seats, err := c.Seats(ctx, show)
 		if err != nil {
@@ -57,6 +65,7 @@ func (c *Client) Audit(ctx context.Context, charged map[string]int64) (Report, e
 		if err := c.do(ctx, "Wallet/Balance", customer, new(emptypb.Empty), balance); err != nil {
 			return r, fmt.Errorf("reading the balance of %s: %w", customer, err)
 		}
+		credit[customer] = balance.GetCents()
 		has[customer] += balance.GetCents()
 	}
 	for customer, cents := range charged {
@@ -66,6 +75,8 @@ func (c *Client) Audit(ctx context.Context, charged map[string]int64) (Report, e
 		if difference := paid[customer] - has[customer]; difference != 0 {
 			r.Lost += max(difference, 0)
 			r.Unpaid += max(-difference, 0)
+			r.Unbalanced = append(r.Unbalanced, Account{Customer: customer,
+				Deposited: c.deposited[customer], Charged: charged[customer], Credit: credit[customer], Seats: has[customer] - credit[customer]})
 			r.add("%s paid %s, but has %s in seats and credit", customer, Dollars(paid[customer]), Dollars(has[customer]))
 		}
 	}

@@ -39,5 +39,9 @@ func TestAudit(t *testing.T) {
 		if err != nil || r.String() != row.want || (len(r.Findings) == 0) != (row.name == "balanced") {
 			t.Errorf("%s: Audit = %v, %v, with findings %q; want %s", row.name, r, err, r.Findings, row.want)
 		}
+		want := crowd.Account{Customer: "ann", Deposited: 20_00, Charged: 60_00, Seats: 50_00}
+		if row.name == "charged twice" && (len(r.Unbalanced) != 1 || r.Unbalanced[0] != want) {
+			t.Errorf("%s: the unbalanced accounts are %+v, want %+v", row.name, r.Unbalanced, want)
+		}
 	}
 }

@@ -1,6 +1,7 @@
 package payments_test
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -39,7 +40,9 @@ func TestBuy_ChargesExactlyOnce(t *testing.T) {
 			f := story.Failure{Happened: fmt.Sprintf("The books don't balance: %s. The provider took %s, and the seat map is: %s.", r.Findings[0], taken(r.Attempts), r.Seats), Read: "charging-the-card"}
 			switch {
 			case !r.Faulty:
-				f = f.If(false)
+				lesson, read := stage.Imbalance(r.Report)
+				f.Lesson, f.Read = lesson, cmp.Or(read, "the-invariant")
+				f = f.If(lesson != "")
 			case charges(r.Attempts) > 1:
 				f.Misconception, f.Lesson = "a-handler-runs-once", keyAdvice(r.Attempts)
 			case charges(r.Attempts) == 1 && r.Seats == "7 HELD ann":

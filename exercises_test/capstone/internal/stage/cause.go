@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"github.com/protocluster/workshop/exercises_test/internal/story"
+	"github.com/protocluster/workshop/internal/trace"
 	"github.com/protocluster/workshop/pkg/protocluster/cluster"
 	"github.com/protocluster/workshop/pkg/protocluster/state"
 )
@@ -64,7 +65,8 @@ func (o *Office) fail(customer string, f story.Failure) {
 	e.customer = customer
 	f, warnings := e.explain(o.t.Context(), f)
 	for _, w := range warnings {
-		o.Note("", "logged earlier: %s", w)
+		o.Recall("logged earlier: %s", w)
+		o.DrawAt(w.at, trace.Event{Text: "logged: " + w.String()})
 	}
 	o.Story.Fatal(f)
 }
@@ -80,7 +82,7 @@ func (o *Office) Need(err error, f story.Failure) {
 }
 
 // explain returns the report for f. If it finds no cause, it also returns the warnings that may help to find one.
-func (e evidence) explain(ctx context.Context, f story.Failure) (report story.Failure, warnings []string) {
+func (e evidence) explain(ctx context.Context, f story.Failure) (report story.Failure, warnings []entry) {
 	entries := e.log.all()
 	// A handler runs on after its member is killed, but may find that its state is nil. A real mistake recurs with every retry.
 	if others := slices.DeleteFunc(slices.Clone(entries), lostState); len(entries)-len(others) <= 2*e.kills {
@@ -102,10 +104,11 @@ func (e evidence) explain(ctx context.Context, f story.Failure) (report story.Fa
 		f = s.amend(f)
 	}
 	f = e.witness.amend(e.provider.amend(f, e.customer), e.kinds)
+	seen := map[string]bool{}
 	for _, entry := range entries {
 		text := entry.String()
-		if !routine.MatchString(text) && !injected.MatchString(text) && !e.rightlyIgnored(entry) && !slices.Contains(warnings, text) {
-			warnings = append(warnings, text)
+		if !routine.MatchString(text) && !injected.MatchString(text) && !e.rightlyIgnored(entry) && !seen[text] {
+			warnings, seen[text] = append(warnings, entry), true
 		}
 	}
 	return f, warnings[:min(len(warnings), maxWarnings)]

@@ -79,7 +79,7 @@ func TestExplain_NamesTheCause(t *testing.T) {
 }
 
 // scene runs f with a box office whose Book posts message, and returns the report for a failure that follows.
-func scene[S any](t *testing.T, message *step, handle func(actor.Context, *S), f func(*Office)) (report story.Failure, warnings []string) {
+func scene[S any](t *testing.T, message *step, handle func(actor.Context, *S), f func(*Office)) (report story.Failure, warnings []entry) {
 	story.Bubble(t, "", func(t *testing.T, s *story.Story) {
 		c := code{func(env theater.Env) []cluster.Kind {
 			return []cluster.Kind{shows(theater.ShowGrainKind, message, func(ctx actor.Context) { handle(ctx, state.Of[S](ctx)) },

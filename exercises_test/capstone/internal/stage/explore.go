@@ -51,6 +51,7 @@ func (s Scenario) check(ctx context.Context, c *crowd.Client, p *Provider, fault
 			f = failedRequest(err)
 		} else {
 			f = s.Check(Result{audit, history.Describe(audit.Shows["hamlet"]), p.Attempts(""), p.unanswered.Load(), faulty})
+			itemize(f, audit)
 		}
 		return f == nil
 	})

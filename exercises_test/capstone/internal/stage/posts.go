@@ -35,7 +35,7 @@ func (o *Office) notePosts(f story.Failure) {
 		}
 	}
 	for _, text := range slices.Backward(last) {
-		o.Note("", "posted earlier: %s", text)
+		o.Recall("posted earlier: %s", text)
 	}
 }
 
