@@ -75,8 +75,8 @@ func (c *Client) Audit(ctx context.Context, charged map[string]int64) (Report, e
 		if difference := paid[customer] - has[customer]; difference != 0 {
 			r.Lost += max(difference, 0)
 			r.Unpaid += max(-difference, 0)
-			r.Unbalanced = append(r.Unbalanced, Account{Customer: customer,
-				Deposited: c.deposited[customer], Charged: charged[customer], Credit: credit[customer], Seats: has[customer] - credit[customer]})
+			r.Unbalanced = append(r.Unbalanced, Account{Customer: customer, Deposited: c.deposited[customer],
+				Charged: charged[customer], Credit: credit[customer], Seats: has[customer] - credit[customer]})
 			r.add("%s paid %s, but has %s in seats and credit", customer, Dollars(paid[customer]), Dollars(has[customer]))
 		}
 	}
