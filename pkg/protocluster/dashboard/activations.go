@@ -43,11 +43,12 @@ type lastMessage struct {
 	Type    string    `json:"type"`
 	Method  string    `json:"method,omitempty"`
 	At      time.Time `json:"at"`
-	Waited  float64   `json:"waited"`           // milliseconds in the mailbox
-	Took    float64   `json:"took"`             // milliseconds
-	Paused  float64   `json:"paused,omitempty"` // the part of Took that went to saves
-	Saved   float64   `json:"saved,omitempty"`  // milliseconds in saves, during and after the handler
-	Outcome string    `json:"outcome"`          // "handled" (one-way), "asked" (a request), "posted" or "panicked"
+	Waited  float64   `json:"waited"`            // milliseconds in the mailbox
+	Took    float64   `json:"took"`              // milliseconds
+	Paused  float64   `json:"paused,omitempty"`  // the part of Took that went to the database and to encoding
+	Saved   float64   `json:"saved,omitempty"`   // milliseconds in saves, during and after the handler
+	Encoded float64   `json:"encoded,omitempty"` // milliseconds in encoding the state
+	Outcome string    `json:"outcome"`           // "handled" (one-way), "asked" (a request), "posted" or "panicked"
 }
 
 // Label returns the outcome in the form shown to people.
@@ -149,7 +150,8 @@ func newActivationInfo(m memberInfo, system string, a *dashboardpb.Activation, n
 		}
 		s.Last = append(s.Last, lastMessage{Type: shorten(l.GetType()), Method: shorten(l.GetMethod()), At: ago(l.GetAge()),
 			Waited: milliseconds(time.Duration(l.GetWaited())), Took: milliseconds(time.Duration(l.GetTook())), Outcome: outcome,
-			Paused: milliseconds(time.Duration(l.GetPaused())), Saved: milliseconds(time.Duration(l.GetSaved()))})
+			Paused: milliseconds(time.Duration(l.GetPaused())), Saved: milliseconds(time.Duration(l.GetSaved())),
+			Encoded: milliseconds(time.Duration(l.GetEncoded()))})
 	}
 	return s
 }

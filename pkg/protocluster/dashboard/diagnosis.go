@@ -11,7 +11,7 @@ import (
 )
 
 const (
-	// slowCall is the time in a queue, a handler or a save from which the inspector calls it slow.
+	// slowCall is the time from which the inspector calls a call, or a part of one, slow.
 	slowCall = journal.Slow
 	// recentFault is how long a fault that has not recurred remains a problem, unless a call succeeds first.
 	recentFault = time.Minute
@@ -38,6 +38,7 @@ func (in *inspection) diagnose(where *searchResult, seen *sighting, unhosted str
 	d.checkDatabase(now)
 	d.checkHandlers(now)
 	d.checkPanics()
+	d.checkErrors()
 	d.checkMessages(&in.incoming, "to it")
 	d.checkMessages(&in.outgoing, "from it")
 	d.checkReminders()
@@ -73,9 +74,15 @@ func (d *diagnosis) gap(format string, args ...any) {
 }
 
 func (d *diagnosis) checkActivations(where *searchResult, seen *sighting, unhosted string) {
-	if !d.hosted {
+	switch f := d.Failure; {
+	case !d.hosted:
 		d.problem("%s", unhosted)
-	} else {
+	case f == nil && d.unreadable != "":
+		d.problem("%s is not active, and can't start: %s", d.Identity, field(d.unreadable))
+	case f != nil && d.readable && seen.starting == "" && d.At.Sub(f.Last) >= staleFailure && strings.Contains(f.Error, "state: load "):
+		d.note(d.Identity + " is not active; the next message will activate it.")
+		d.fault(false, "Its state could not be loaded, but can be read now: %s", f.describe(d.At))
+	default:
 		d.Findings = append(d.Findings, finding{Problem: d.Failure != nil, Text: where.Answer + "."})
 	}
 	var hosts []string
@@ -104,14 +111,8 @@ func (d *diagnosis) checkDatabase(now activity) {
 		d.problem("The database is slow: a save has been in progress for %s, and blocks all other messages.", elapsed(now.saving.Seconds()))
 	}
 	d.checkFailedSave()
-	m, current := d.slowest(func(m *methodRow) timingRow { return m.Save })
-	if current {
-		d.problem("The database is slow: saving after %s takes %s, and its handler takes %s.",
-			m.Method, elapsed(m.Save.Recent), elapsed(m.Handler.Recent))
+	if d.checkSlowState() {
 		return
-	}
-	if m != nil {
-		d.fault(false, "Saving after %s was slow %s.", m.Method, m.Save.lastSlow())
 	}
 	if d.storeErr == nil && d.read >= slowThreshold {
 		d.problem("The database is slow: reading this identity took %s.", elapsed(d.read.Seconds()))
@@ -152,17 +153,12 @@ func (d *diagnosis) checkHandlers(now activity) {
 			"Look at what it passes to Reenter or ReenterAfter.", shorten(now.waits[0].GetMethod()),
 			elapsed(time.Duration(now.waits[0].GetAge()).Seconds()), number(now.waiting, "continuation is", "continuations are"))
 	}
-	if m, current := d.slowest(func(m *methodRow) timingRow { return m.Handler }); current {
-		d.problem("The handler of %s is slow: it takes %s, not counting saves. "+
-			"The time goes to its own code, or to calls that it waits for.", m.Method, elapsed(m.Handler.Recent))
-	} else if m != nil {
-		d.fault(false, "The handler of %s was slow %s.", m.Method, m.Handler.lastSlow())
-	}
+	d.checkSlowHandlers()
 	d.checkMailbox(now)
 }
 
 func (d *diagnosis) checkMailbox(now activity) {
-	m, current := d.slowest(func(m *methodRow) timingRow { return m.Queue })
+	m, current := d.slowest(inMailbox)
 	switch queued := number(d.Queued, "message", "messages"); {
 	case current:
 		d.problem("Calls of %s wait %s in its mailbox, which now holds %s.", m.Method, elapsed(m.Queue.Recent), queued)
@@ -175,6 +171,23 @@ func (d *diagnosis) checkMailbox(now activity) {
 	}
 	if m != nil {
 		d.fault(false, "The mailbox was slow for %s %s.", m.Method, m.Queue.lastSlow())
+	}
+}
+
+// checkErrors reports the methods that mostly respond with errors. Occasional errors are normal.
+func (d *diagnosis) checkErrors() {
+	const several = 3
+	for i := range d.Calls {
+		m := &d.Calls[i]
+		age := time.Duration(m.detail.GetErrorAge())
+		if age >= pastFailures || m.detail.GetErrorShare() < 0.5 && m.Errors < max(m.Calls, several) {
+			continue
+		}
+		text := "."
+		if why := m.detail.GetError(); why != "" {
+			text = ": " + field(why)
+		}
+		d.fault(age < recentFault, "Most recent calls of %s return an error. The latest was %s ago%s", m.Method, span(age.Seconds()), text)
 	}
 }
 
@@ -202,25 +215,6 @@ func (d *diagnosis) checkPanics() {
 	if past != "" {
 		d.fault(false, "%s", past)
 	}
-}
-
-// slowest returns the slow method with the highest timing, or nil. It prefers those that are still slow,
-// and reports whether the result is one of them.
-func (d *diagnosis) slowest(of func(*methodRow) timingRow) (slowest *methodRow, current bool) {
-	for i := range d.Calls {
-		m := &d.Calls[i]
-		t := of(m)
-		still := !t.detail.GetRecovered() && time.Duration(t.detail.GetSlowAge()) < recentFault
-		if t.Recent >= slowCall.Seconds() && (slowest == nil || still && !current || still == current && t.Recent > of(slowest).Recent) {
-			slowest, current = m, still
-		}
-	}
-	return slowest, current
-}
-
-// lastSlow describes the latest slow sample, to follow "was slow".
-func (t timingRow) lastSlow() string {
-	return span(time.Duration(t.detail.GetSlowAge()).Seconds()) + " ago: it took " + elapsed(time.Duration(t.detail.GetSlow()).Seconds())
 }
 
 // checkMessages adds a finding for each way in which the messages of one direction are stuck.

@@ -158,7 +158,7 @@ func TestDiagnosis_BlamesAStalledSaveOnTheDatabase(t *testing.T) {
 			testkit.Advance(2 * time.Second)
 			text = g.inspect("user/" + verb)
 			assert.NotContains(t, text, "in progress")
-			assert.Regexp(t, `ago +string +0 µs +0 µs +1.5 s +one-way\n`, text)
+			assert.Regexp(t, `ago +string +0 µs +0 µs +0 µs +1.5 s +one-way\n`, text)
 		}
 	}, func(c *fixtureConfig) { c.kind = profiles(slowSaves{memory.New()}) })
 }
@@ -226,5 +226,28 @@ func TestInspect_ShowsTheLastEventsAfterSavesWithoutAny(t *testing.T) {
 			}
 			require.Regexp(t, want+"\nReminders", g.inspect("user/1"))
 		}
+	})
+}
+
+func TestDiagnosis_FindsUnreadableStateBeforeAnyMessageDoes(t *testing.T) {
+	inspecting(t, func(t *testing.T, g *fixture, store *memory.Store) {
+		save(t, store, &state.Change{ID: user(1), State: value(`{"Rating":5}`)})
+		text := g.inspect("user/1")
+		assert.Regexp(t, `^! user/1 is not active, and can't start: .*"Rating"`, text)
+		assert.NotRegexp(t, noProblem, text)
+	})
+}
+
+func TestDiagnosis_ForgivesAStartThatFailedInAnOutage(t *testing.T) {
+	inspecting(t, func(t *testing.T, g *fixture, store *memory.Store) {
+		store.Down(errors.New("connection refused"))
+		_, err := g.client.Request(t.Context(), user(1), "note a")
+		require.Error(t, err)
+		testkit.Advance(3 * time.Minute)
+		assert.Contains(t, g.inspect("user/1"), "! user/1 could not start")
+		store.Up()
+		text := g.inspect("user/1")
+		assert.NotContains(t, text, "! ")
+		assert.Regexp(t, `No current problem was found.\nIts state could not be loaded, but can be read now: .*connection refused`, text)
 	})
 }

@@ -16,6 +16,7 @@ import (
 	"google.golang.org/grpc/status"
 
 	"github.com/protocluster/workshop/pkg/protocluster/cluster"
+	"github.com/protocluster/workshop/pkg/protocluster/dashboard/internal/journal"
 	"github.com/protocluster/workshop/pkg/protocluster/internal/gen/dashboardpb"
 	"github.com/protocluster/workshop/pkg/protocluster/internal/inspect"
 )
@@ -58,6 +59,10 @@ type inspection struct {
 	hosted   bool
 	storeErr error // the first error of the database
 	read     time.Duration
+
+	// These are set only if the identity is not active.
+	readable   bool   // an activation could load its stored data
+	unreadable string // why it could not decode them
 }
 
 // checkedMessages holds the messages in one direction that the findings are based on.
@@ -84,12 +89,16 @@ type eventRow struct {
 }
 
 type methodRow struct {
-	Method  string    `json:"method"`
-	Calls   uint64    `json:"calls"`
-	Saves   uint64    `json:"saves"`
-	Queue   timingRow `json:"queue"`
-	Handler timingRow `json:"handler"`
-	Save    timingRow `json:"save"`
+	Method   string    `json:"method"`
+	Calls    uint64    `json:"calls"`
+	Saves    uint64    `json:"saves"`
+	Errors   uint64    `json:"errors"`
+	Queue    timingRow `json:"queue"` // for a continuation, the time since it was registered
+	Handler  timingRow `json:"handler"`
+	Encoding timingRow `json:"encoding"`
+	Save     timingRow `json:"save"`
+
+	detail *dashboardpb.Method // as reported
 }
 
 type timingRow struct {
@@ -120,6 +129,9 @@ func (r *Reporter) inspect(ctx context.Context, now *snapshot, request *dashboar
 	wg.Wait()
 	in.At, in.Placement, in.Activations, in.Failure, in.Queued = time.Now(), where.Placement, where.Stays, seen.failure, seen.queued
 	in.Calls = newestCalls(in.Activations)
+	if keeper := r.watched.kinds[id.Kind].keeper; keeper != nil && where.Where == "" && in.storeErr == nil {
+		in.decode(ctx, keeper, id)
+	}
 	r.explainWaits(ctx, now, in.incoming.first, in.outgoing.first)
 	in.Incoming, in.Outgoing = in.incoming.first.firstPage(limit), in.outgoing.first.firstPage(limit)
 	if in.isUnknown() && in.hosted {
@@ -207,6 +219,14 @@ func (in *inspection) readState(ctx context.Context, databases []inspect.Browser
 	return nil
 }
 
+// decode checks whether an activation could load the stored data.
+func (in *inspection) decode(ctx context.Context, keeper inspect.Keeper, id inspect.Identity) {
+	ctx, cancel := context.WithTimeout(ctx, readTimeout)
+	defer cancel()
+	in.unreadable, in.storeErr = keeper.Unreadable(ctx, id)
+	in.readable = in.unreadable == "" && in.storeErr == nil
+}
+
 // indent formats JSON on several lines, unless that could make it far longer than what is shown.
 func indent(data []byte) string {
 	const maxBrackets = 2000 // bounds the depth
@@ -244,15 +264,23 @@ func newestCalls(activations []activationInfo) []methodRow {
 	for i := 0; i < len(activations) && len(rows) == 0; i++ {
 		for _, m := range activations[i].detail.GetMethods() {
 			if m.GetCalls()+m.GetSaves() > 0 {
-				rows = append(rows, methodRow{shorten(m.GetName()), m.GetCalls(), m.GetSaves(),
-					seconds(m.GetQueue()), seconds(m.GetHandler()), seconds(m.GetSave())})
+				rows = append(rows, methodRow{shorten(m.GetName()), m.GetCalls(), m.GetSaves(), m.GetErrors(),
+					seconds(m.GetQueue()), seconds(m.GetHandler()), seconds(m.GetEncoding()), seconds(m.GetSave()), m})
 			}
 		}
 	}
 	slices.SortStableFunc(rows, func(a, b methodRow) int {
-		return cmp.Compare(b.Handler.Recent+b.Save.Recent, a.Handler.Recent+a.Save.Recent)
+		return cmp.Compare(b.weight(), a.weight())
 	})
 	return rows
+}
+
+// weight returns the time for which a call of m occupies the activation. The reads have the lowest weight.
+func (m *methodRow) weight() float64 {
+	if m.Method == journal.Reading {
+		return -1
+	}
+	return m.Handler.Recent + m.Encoding.Recent + m.Save.Recent
 }
 
 // isUnknown reports whether the identity has left no trace.

@@ -149,7 +149,7 @@ func TestInspect_SeparatesQueueHandlerAndSave(t *testing.T) {
 		}
 		callers.Wait()
 		text := g.inspect("user/1")
-		assert.Regexp(t, `string +4 +750 ms \(max 2.0 s\) +750 ms \(max 1.0 s\) +-\n`, text)
+		assert.Regexp(t, `string +4 +0 +750 ms \(max 2.0 s\) +750 ms \(max 1.0 s\) +0 µs \(max 0 µs\) +-\n`, text)
 		assert.Contains(t, text, "! The handler of string is slow")
 		assert.NotContains(t, text, "The database is slow")
 

@@ -17,13 +17,14 @@ import (
 
 // A watchedKind is a kind in the configuration of the reporter's node.
 type watchedKind struct {
-	database inspect.Database // nil unless the kind has state
+	keeper   inspect.Keeper   // nil unless the kind has state
+	database inspect.Database // likewise
 	service  string           // the current name of a typed grain's service
 }
 
 func watch(k cluster.Kind) (w watchedKind) {
 	if keeper, ok := k.Props.Value(grains.StateKey{}).(inspect.Keeper); ok {
-		w.database = keeper.Database()
+		w.keeper, w.database = keeper, keeper.Database()
 	}
 	if k.Service != nil {
 		w.service = string(k.Service.FullName())

@@ -41,16 +41,18 @@ func (in *inspection) unlessUnread(part string, s section) section {
 }
 
 func (in *inspection) callSection() section {
-	s := section{Title: "Calls by method", Header: []string{"Method", "Calls", "In the queue", "In the handler", "In the save"}}
+	s := section{Title: "Calls by method",
+		Header: []string{"Method", "Calls", "Errors", "Waiting", "In the handler", "Encoding", "In the database"}}
 	timing := func(t timingRow, samples uint64) cell {
 		if samples == 0 {
 			return cell{Text: "-"}
 		}
 		return cell{Text: fmt.Sprintf("%s (max %s)", elapsed(t.Recent), elapsed(t.Longest)), Alert: t.Recent >= slowCall.Seconds()}
 	}
-	for _, m := range in.Calls {
-		s.Rows = append(s.Rows, row{Cells: append(texts(m.Method, strconv.FormatUint(m.Calls, 10)),
-			timing(m.Queue, m.Calls), timing(m.Handler, m.Calls), timing(m.Save, m.Saves))})
+	for i := range in.Calls {
+		m := &in.Calls[i]
+		s.Rows = append(s.Rows, row{Cells: append(texts(m.Method, strconv.FormatUint(m.Calls, 10), strconv.FormatUint(m.Errors, 10)),
+			timing(m.Queue, m.Calls), timing(m.Handler, m.Calls), timing(m.Encoding, m.Calls), timing(m.Save, m.Saves))})
 	}
 	if s.Empty = "No member remembers any."; len(s.Rows) > 0 {
 		s.Note = "Times are means of about the last eight calls. Counts and maxima are for one activation."
@@ -59,11 +61,12 @@ func (in *inspection) callSection() section {
 }
 
 func (in *inspection) recentSection() section {
-	s := section{Title: "Recent calls", Header: []string{"Began", "Method", "In the queue", "In the handler", "In the save", "Note"}}
+	s := section{Title: "Recent calls",
+		Header: []string{"Began", "Method", "Waiting", "In the handler", "Encoding", "In the database", "Note"}}
 	for i := 0; i < len(in.Activations) && len(s.Rows) == 0; i++ {
 		for _, m := range in.Activations[i].Last {
 			cells := texts(relative(m.At, in.At), cmp.Or(m.Method, m.Type),
-				elapsed(m.Waited/1000), elapsed(max(m.Took-m.Paused, 0)/1000), "-")
+				elapsed(m.Waited/1000), elapsed(max(m.Took-m.Paused, 0)/1000), elapsed(m.Encoded/1000), "-")
 			if m.Saved > 0 {
 				cells[len(cells)-1].Text = elapsed(m.Saved / 1000)
 			}

@@ -83,7 +83,7 @@ func (r *Reporter) Watch(c *cluster.Config) *cluster.Config {
 		if k.Props != nil {
 			r.watched.kinds[k.Name] = watch(k)
 			k.Props = k.Props.With(actor.WithReceiverMiddleware(r.journal.Watch), actor.WithReentry(r.journal.Reenter),
-				actor.WithValue(inspect.TimersKey{}, r.journal))
+				actor.WithSenderMiddleware(r.journal.Send), actor.WithValue(inspect.TimersKey{}, r.journal))
 		}
 		d.Kinds = append(d.Kinds, k)
 	}
@@ -243,12 +243,12 @@ func (r *Reporter) find(request *dashboardpb.FindRequest) *dashboardpb.FindReply
 	}
 	found := r.journal.Find(id)
 	for i := range found[:min(len(found), maxFound)] {
-		reply.Activations = append(reply.Activations, reportActivation(&found[i]))
+		reply.Activations = append(reply.Activations, r.reportActivation(&found[i]))
 	}
 	return reply
 }
 
-func reportActivation(a *journal.Activation) *dashboardpb.Activation {
+func (r *Reporter) reportActivation(a *journal.Activation) *dashboardpb.Activation {
 	found := &dashboardpb.Activation{
 		Serial: a.Serial, Epoch: a.Token.Epoch, Counter: a.Token.Counter, View: a.View,
 		Age: int64(a.Age), Over: a.Over, Gone: int64(a.Gone), End: dashboardpb.End(a.End), Handled: a.Handled,
@@ -261,16 +261,22 @@ func reportActivation(a *journal.Activation) *dashboardpb.Activation {
 	for _, m := range a.Last {
 		found.Last = append(found.Last, &dashboardpb.Message{
 			Type: m.Type, Method: field(m.Method), Age: int64(m.Age), Waited: int64(m.Waited), Took: int64(m.Took),
-			Paused: int64(m.Paused), Saved: int64(m.Saved), Posted: m.Posted, Asked: m.Asked, Panicked: m.Panicked,
+			Paused: int64(m.Paused), Saved: int64(m.Saved), Encoded: int64(m.Encoded), Posted: m.Posted, Asked: m.Asked, Panicked: m.Panicked,
 		})
 	}
 	timing := func(t journal.Timing) *dashboardpb.Timing {
-		return &dashboardpb.Timing{Recent: int64(t.Recent), Longest: int64(t.Longest),
+		return &dashboardpb.Timing{Recent: int64(t.Recent), Longest: int64(t.Longest), Latest: int64(t.Latest),
 			Slow: int64(t.Slow), SlowAge: int64(t.SlowAge), Recovered: t.Recovered}
 	}
-	for _, m := range a.Methods {
+	for i := range a.Methods {
+		m := &a.Methods[i]
+		if !r.config.Inspect {
+			m.Errors.Latest = "" // it is the content of a reply
+		}
 		found.Methods = append(found.Methods, &dashboardpb.Method{
 			Name: field(m.Name), Calls: m.Calls, Saves: m.Saves, Queue: timing(m.Queue), Handler: timing(m.Handler), Save: timing(m.Save),
+			Encoding: timing(m.Encoding), Continuation: m.Continuation, Age: int64(m.Age),
+			Errors: m.Errors.Count, ErrorShare: m.Errors.Share, ErrorAge: int64(m.Errors.Age), Error: field(m.Errors.Latest),
 		})
 	}
 	return found

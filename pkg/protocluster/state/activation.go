@@ -159,6 +159,7 @@ func (a *activation) load(ctx actor.Context) error {
 		return err
 	}
 	a.client.place, a.client.queues = place{cluster.FromContext(ctx), id}, ctx.System().Internal(bridge.Key{}).Store(ctx)
+	a.client.timing = newTiming(ctx)
 	hint := &prefetch.Hint{Events: a.journal != nil, Keys: a.retention > 0}
 	loading := context.Context(ctx)
 	if hint.Events || hint.Keys {
@@ -177,6 +178,7 @@ func (a *activation) load(ctx actor.Context) error {
 		a.unbatched = until.(time.Time)
 	}
 	a.gate, _ = ctx.Actor().(outputGate)
+	a.client.timing.loaded(ctx)
 	a.enter(a)
 	return nil
 }

@@ -2,6 +2,7 @@ package state
 
 import (
 	"context"
+	"errors"
 	"strings"
 	"time"
 
@@ -24,6 +25,18 @@ type inspectable interface {
 
 // Database implements inspect.Keeper.
 func (k *keeper) Database() inspect.Database { return database{k.store} }
+
+// Unreadable implements inspect.Keeper.
+func (k *keeper) Unreadable(ctx context.Context, id inspect.Identity) (why string, err error) {
+	r, err := k.store.Load(ctx, cluster.Identity(id), actor.Token{})
+	if err == nil {
+		_, err = layout{codec: k.codec, journal: k.journal}.read(ctx, k.store, cluster.Identity(id), &r)
+	}
+	if errors.Is(err, errUnreadable) {
+		return err.Error(), nil
+	}
+	return "", err
+}
 
 func (d database) tables() (inspect.Tables, error) {
 	if s, ok := d.store.(inspectable); ok {

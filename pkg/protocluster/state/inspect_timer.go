@@ -2,37 +2,92 @@ package state
 
 import (
 	"context"
+	"sync/atomic"
 	"time"
 
+	"github.com/protocluster/workshop/pkg/protocluster/actor"
 	"github.com/protocluster/workshop/pkg/protocluster/internal/inspect"
 )
 
+// A timing reports to the dashboard's reporter how long an activation spends on its state. Its
+// methods do nothing if it is nil, as it is on a node without a reporter.
+type timing struct {
+	timers inspect.Timers
+	timer  inspect.Timer // nil until the state is loaded
+	began  time.Time
+
+	stored   atomic.Int64  // nanoseconds in calls to the store
+	encoding time.Duration // spent before the current step's handler
+	saved    bool          // that handler has saved changes with Save
+}
+
+func newTiming(ctx actor.Context) *timing {
+	if timers, ok := ctx.Value(inspect.TimersKey{}).(inspect.Timers); ok {
+		return &timing{timers: timers, began: time.Now()}
+	}
+	return nil
+}
+
+// own returns the time since the activation began to load, without its calls to the store.
+func (t *timing) own() time.Duration {
+	if t == nil {
+		return 0
+	}
+	return time.Since(t.began) - time.Duration(t.stored.Load())
+}
+
+// loaded reports the time that the activation took to load its state.
+func (t *timing) loaded(ctx actor.Context) {
+	if t != nil {
+		t.timer = t.timers.Timer(ctx)
+		t.timer.Read(time.Duration(t.stored.Load()), t.own())
+	}
+}
+
+// read records a read from the store that began at the given time and ends now.
+func (t *timing) read(began time.Time) {
+	took := time.Since(began)
+	if t.stored.Add(int64(took)); t.timer != nil {
+		t.timer.Read(took, 0)
+	}
+}
+
+// prepared records that a step has been copying or encoding the state since own returned began.
+func (t *timing) prepared(began time.Duration) {
+	if t != nil {
+		t.encoding += t.own() - began
+	}
+}
+
+// sealed reports that a step has been turned into e since own returned began.
+func (t *timing) sealed(began time.Duration, e *entry, paused bool) {
+	if t != nil {
+		t.timer.Encoded(max(t.encoding+t.own()-began, 0))
+		t.encoding, e.savesAgain, t.saved = 0, t.saved, paused && (t.saved || !e.empty())
+	}
+}
+
 // timedSave saves c, and tells the activation's timer when the save begins and ends.
 func (a *activation) timedSave(ctx context.Context, c *changes) error {
-	w := &a.state
-	if !w.timing.checked {
-		if timers, ok := a.home.Value(inspect.TimersKey{}).(inspect.Timers); ok {
-			w.timing.timer = timers.Timer(a.home)
-		}
-		w.timing.checked = true
-	}
-	if w.timing.timer == nil {
+	w, t := &a.state, a.client.timing
+	if t == nil {
 		return w.save(ctx, c)
 	}
-	w.timing.timer.Saving()
+	t.timer.Saving()
 	defer func() {
 		a.mu.Lock()
 		running := a.current != nil
 		a.mu.Unlock()
-		w.timing.timer.Ended(w.timing.took, running && a.inTurn()) // true if the handler has called Save
+		t.stored.Add(int64(w.saveTook))
+		t.timer.Ended(w.saveTook, running && a.inTurn()) // true if the handler has called Save
 	}()
 	return w.save(ctx, c)
 }
 
 // timeSave reports the activation's latest save, which ended with err, for each call that has waited for it.
 func (a *activation) timeSave(entries []*entry, err error) {
-	w := &a.state
-	if w.timing.timer == nil {
+	t := a.client.timing
+	if t == nil {
 		return
 	}
 	for _, e := range entries {
@@ -40,13 +95,6 @@ func (a *activation) timeSave(entries []*entry, err error) {
 		if p, ok := message.(*posted); ok {
 			message = p.decoded
 		}
-		w.timing.timer.Saved(e.ctx.Method(), message, w.timing.took, err)
+		t.timer.Saved(inspect.Save{Method: e.ctx.Method(), Message: message, Again: e.savesAgain, Took: a.state.saveTook, Err: err})
 	}
-}
-
-// A saveTiming connects an activation's saves with the dashboard's reporter.
-type saveTiming struct {
-	took    time.Duration // of the latest save
-	timer   inspect.Timer // nil if the node has no reporter
-	checked bool          // timer has been looked up
 }

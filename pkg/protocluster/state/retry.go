@@ -46,12 +46,16 @@ type storeClient struct {
 	// These are set when the actor starts. A query has only the identity, and neither retries nor logs.
 	place
 	queues *admission.Store
+	timing *timing
 }
 
 // call calls f, which reads, with retries on behalf of a handler.
 func (sc *storeClient) call(ctx context.Context, f func(ctx context.Context) error) error {
 	if sc.node == nil {
 		return f(ctx)
+	}
+	if sc.timing != nil {
+		defer sc.timing.read(time.Now())
 	}
 	return sc.callIn(ctx, &sc.queues.Reads, f)
 }

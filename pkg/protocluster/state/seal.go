@@ -21,6 +21,8 @@ type entry struct {
 
 	attempted bool  // its save has already been attempted, so it is alone in its batch
 	saveErr   error // the result of that
+
+	savesAgain bool // its handler has saved before; set only if the activation is timed
 }
 
 // newEntry returns an empty entry, which recycle takes back once its results are reported.
@@ -67,6 +69,7 @@ type sealing struct {
 // changes cannot be stored, seal only sets s.invalid and returns nil.
 func (a *activation) seal(s *step, end commit.End) *entry {
 	x := sealing{activation: a, step: s, outputs: a.claim(s, end)}
+	began := a.client.timing.own()
 	x.describe(end)
 	x.index()
 	e := a.newEntry(s.ctx)
@@ -81,6 +84,7 @@ func (a *activation) seal(s *step, end commit.End) *entry {
 		plan = message.End(x.facts)
 		_ = x.apply(e, plan) // an invalid step stores nothing
 	}
+	a.client.timing.sealed(began, e, end == commit.Paused)
 	a.mu.Lock()
 	s.Message = message
 	a.mu.Unlock()

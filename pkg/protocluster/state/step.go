@@ -133,6 +133,9 @@ func (a *activation) begin(s *step) {
 		log = &s.undo
 		log.Reset()
 	}
+	if log != nil || a.manual && s.posted != nil {
+		defer a.client.timing.prepared(a.client.timing.own())
+	}
 	s.mark, s.saves = a.state.begin(log), !a.manual
 	switch {
 	case !a.manual:

@@ -38,7 +38,7 @@ type workingCopy struct {
 	before *Value    // a journal's snapshot from before that step, if undo is partial
 
 	replacements map[string]Appointment // by name; see replaceLater
-	timing       saveTiming
+	saveTook     time.Duration          // by the latest save
 }
 
 // A mark is a working copy at the beginning of a step.
@@ -252,8 +252,8 @@ func (w *workingCopy) save(ctx context.Context, from *changes) error {
 		}
 		return w.client.store.Save(ctx, c)
 	})
-	w.timing.took = time.Since(began)
-	inspect.Of(w.client.node).Saves.Add(w.timing.took)
+	w.saveTook = time.Since(began)
+	inspect.Of(w.client.node).Saves.Add(w.saveTook)
 	if err != nil {
 		return fmt.Errorf("state: save %s: %w", w.client.id, err)
 	}

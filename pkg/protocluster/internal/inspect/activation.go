@@ -33,17 +33,29 @@ type TimersKey struct{}
 
 // Timers provides the timers of a node's activations.
 type Timers interface {
-	// Timer returns the timer of the activation that ctx belongs to, or nil.
+	// Timer returns the timer of the activation that ctx belongs to, which is about to handle *actor.Started.
 	Timer(ctx actor.Context) Timer
 }
 
-// A Timer records the saves of one activation. Any goroutine may call it.
+// A Timer records the time that one activation spends on its state. Any goroutine may call it.
 type Timer interface {
+	// Read records the time spent on reading from the database, and on decoding the result.
+	Read(reading, decoding time.Duration)
+	// Encoded records the time spent on encoding the state for the running handler, or else for the latest one.
+	Encoded(took time.Duration)
 	// Saving records that a save has begun.
 	Saving()
 	// Ended records that the save has ended, and whether the running handler has waited for it.
 	Ended(took time.Duration, paused bool)
-	// Saved records that a call has waited for that save, which ended with err. The method is empty if the
-	// type of the message determines it.
-	Saved(method string, message any, took time.Duration, err error)
+	// Saved records that a call has waited for that save.
+	Saved(s Save)
+}
+
+// A Save is one call's wait for a save.
+type Save struct {
+	Method  string // empty if the type of the message determines it
+	Message any
+	Again   bool // the same handler has saved before
+	Took    time.Duration
+	Err     error
 }

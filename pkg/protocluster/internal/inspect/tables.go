@@ -15,6 +15,9 @@ func (id Identity) String() string { return id.Kind + "/" + id.Identity }
 type Keeper interface {
 	// Database returns the kind's database.
 	Database() Database
+	// Unreadable returns why an activation could not decode the stored data of id, or "" if it could.
+	// The error is the database's.
+	Unreadable(ctx context.Context, id Identity) (why string, err error)
 }
 
 // A Browser is a [Database] whose identities can be examined.

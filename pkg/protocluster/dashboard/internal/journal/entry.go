@@ -38,24 +38,29 @@ type entry struct {
 	end      End
 	stopping atomic.Bool
 
-	mu      sync.Mutex
-	handled uint64
-	last    []message // ring buffer; message n is at n % maxMessages
-	methods []method
-	running uint8         // 1 + the index of the method whose handler is running, or 0
-	since   time.Duration // when that handler began
-	paused  time.Duration // how long it has waited for saves
-	saves   saves
-	waits   *list.List // of *wait, oldest first; nil if there have been none
+	mu       sync.Mutex
+	handled  uint64
+	last     []message // ring buffer; message n is at n % maxMessages
+	methods  []method
+	running  uint8         // 1 + the index of the method whose handler is running, or 0
+	since    time.Duration // when that handler began
+	paused   time.Duration // how long it has waited for the database
+	encoding time.Duration // how long it has encoded the state
+	sealing  uint8         // like running, but set until the state has been encoded after the handler
+	noted    bool          // that handler was the newest message's
+	saves    saves
+	waits    *list.List // of *wait, oldest first; nil if there have been none
 }
 
 type message struct {
 	name     *string
 	at, took time.Duration
 	waited   float32 // seconds, as are paused and saved
-	paused   float32 // the part of took that went to saves
+	paused   float32 // the part of took that went to the database and to encoding
 	saved    float32 // in saves, during and after the handler
+	encoded  float32 // in encoding the state, during and after the handler
 	method   uint8   // index in entry.methods
+	finished bool    // its save after the handler has been counted
 	asked    bool
 	posted   bool
 	panicked bool
@@ -68,7 +73,8 @@ func (e *entry) note(m message, waited time.Duration) {
 	e.mu.Lock()
 	defer e.mu.Unlock()
 	e.exit(m.method, waited, m.took)
-	m.waited, m.paused, m.saved = seconds(waited), seconds(e.paused), seconds(e.paused)
+	m.waited, m.paused, m.saved = seconds(waited), seconds(e.paused+e.encoding), seconds(e.paused)
+	m.encoded, e.noted = seconds(e.encoding), true
 	if len(e.last) < maxMessages {
 		e.last = append(e.last, m)
 	} else {
@@ -107,8 +113,9 @@ type Message struct {
 	Method    string
 	Age, Took time.Duration
 	Waited    time.Duration // in the mailbox
-	Paused    time.Duration // the part of Took that went to saves
+	Paused    time.Duration // the part of Took that went to the database and to encoding
 	Saved     time.Duration // in saves, during and after the handler
+	Encoded   time.Duration // in encoding the state, during and after the handler
 	Posted    bool          // it came from the outbox, or is a scheduled call
 	Asked     bool          // it was a request
 	Panicked  bool
@@ -126,7 +133,7 @@ func (e *entry) activation(now time.Duration) Activation {
 	for i := range uint64(len(e.last)) {
 		m := e.last[(e.handled-1-i)%maxMessages]
 		a.Last = append(a.Last, Message{Type: *m.name, Method: e.methods[m.method].name, Age: now - m.at, Took: m.took,
-			Waited: duration(m.waited), Paused: duration(m.paused), Saved: duration(m.saved),
+			Waited: duration(m.waited), Paused: duration(m.paused), Saved: duration(m.saved), Encoded: duration(m.encoded),
 			Posted: m.posted, Asked: m.asked, Panicked: m.panicked})
 	}
 	for i := range e.methods {
@@ -137,7 +144,7 @@ func (e *entry) activation(now time.Duration) Activation {
 	}
 	if e.running != 0 {
 		a.Running, a.Ran = e.methods[e.running-1].label(), now-e.since
-		a.Paused = min(e.paused+a.Saving, a.Ran)
+		a.Paused = min(e.paused+e.encoding+a.Saving, a.Ran)
 	}
 	if f := e.saves.failure; f != nil {
 		a.Unsaved, a.UnsavedAge = f.why, now-f.at

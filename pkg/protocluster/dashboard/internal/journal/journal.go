@@ -63,6 +63,9 @@ func (j *Journal) Watch(next actor.ReceiveFunc) actor.ReceiveFunc {
 				e.stopping.Store(true)
 			}
 		case *actor.Stopped:
+			if e == nil { // other middleware may have kept *actor.Started from arriving after Timer
+				e = j.entryOf(ctx)
+			}
 			defer j.end(e, ctx)
 		case *actor.Restarting, *actor.Terminated, *actor.ReceiveTimeout:
 		case *statepb.Look:
@@ -164,12 +167,12 @@ func (j *Journal) lifecycle(e *entry, ctx actor.Context, next actor.ReceiveFunc)
 		return
 	}
 	name := j.methodName("", ctx.Message())
-	j.time(e, name, false, func() { next(ctx) })
+	j.time(e, name, false, 0, func() { next(ctx) })
 	e.mu.Lock()
 	defer e.mu.Unlock()
 	last := len(e.methods) - 1
 	if m := &e.methods[last]; m.name == name && m.calls == 1 && m.saves == 0 && duration(m.handler.longest) < time.Millisecond {
-		e.methods = append([]method(nil), e.methods[:last]...) // releases the capacity
+		e.methods, e.sealing = append([]method(nil), e.methods[:last]...), 0 // releases the capacity
 	}
 }
 

@@ -9,47 +9,27 @@ import (
 	"github.com/protocluster/workshop/pkg/protocluster/cluster"
 )
 
-// Slow is the time in a queue, a handler or a save from which a call counts as slow.
-const Slow = 100 * time.Millisecond
+// Reading is the name of the method that stands for an activation's reads from the database. Its
+// Save is the time in the database, and its Encoding is the time spent on decoding.
+const Reading = "(read)"
 
 const (
 	// maxMethods limits the methods of an entry, whose names are chosen by callers. The last one stands
 	// for all further methods.
 	maxMethods     = 32
 	maxMethodBytes = 120
-	// recent is the number of samples that dominate a mean.
-	recent = 8
 
 	starting, stopping, others = "(start)", "(stop)", "(others)"
 )
 
 // A method holds the timings of one method of an activation.
 type method struct {
-	name                 string
-	calls, saves         uint64
-	queue, handler, save timing
-	continuation         bool // it stands for the continuations of the method
-}
-
-// A timing summarizes durations, in seconds.
-type timing struct {
-	mean, longest float32
-	slow          float32 // the latest slow sample
-	recovered     bool    // a fast sample has followed it
-	slowAt        time.Duration
-}
-
-// add records the nth sample, which ended at now. Older samples lose weight exponentially, so that a
-// slowdown shows after any number of fast calls.
-func (t *timing) add(d time.Duration, n uint64, now time.Duration) {
-	sample := seconds(d)
-	if t.mean += (sample - t.mean) / float32(min(n, recent)); t.mean < 1e-9 {
-		t.mean = 0 // denormal numbers are slow
-	}
-	t.longest = max(t.longest, sample)
-	if t.recovered = d < Slow; !t.recovered {
-		t.slow, t.slowAt = sample, now
-	}
+	name                           string
+	calls, saves                   uint64
+	at                             time.Duration // when the latest call ended
+	queue, handler, encoding, save timing
+	errors                         *errorCount // nil if there have been none
+	continuation                   bool        // it stands for the continuations of the method
 }
 
 // method returns the index of a method in e.methods, adding it if necessary. The caller must hold e.mu.
@@ -75,6 +55,10 @@ func (e *entry) enter(name string, continuation bool, at time.Duration) uint8 {
 	e.mu.Lock()
 	defer e.mu.Unlock()
 	e.running, e.since, e.paused = uint8(e.method(name, continuation)+1), at, 0
+	e.encoding, e.sealing, e.noted = 0, e.running, false
+	m := &e.methods[e.running-1]
+	m.save.latest = 0 // the call may have nothing to save
+	m.errors.decay()
 	return e.running - 1
 }
 
@@ -82,19 +66,21 @@ func (e *entry) enter(name string, continuation bool, at time.Duration) uint8 {
 func (e *entry) exit(i uint8, waited, took time.Duration) {
 	m := &e.methods[i]
 	m.calls++
-	m.queue.add(waited, m.calls, e.since+took)
-	m.handler.add(max(took-e.paused, 0), m.calls, e.since+took)
+	m.at = e.since + took
+	m.queue.add(waited, m.calls, m.at)
+	m.handler.add(max(took-e.paused-e.encoding, 0), m.calls, m.at)
+	m.encoding.add(e.encoding, m.calls, m.at)
 	e.running = 0
 }
 
 // time runs a handler that does not count as a message.
-func (j *Journal) time(e *entry, name string, continuation bool, handler func()) {
+func (j *Journal) time(e *entry, name string, continuation bool, waited time.Duration, handler func()) {
 	began := time.Since(j.began)
 	i := e.enter(name, continuation, began)
 	defer func() {
 		e.mu.Lock()
 		defer e.mu.Unlock()
-		e.exit(i, 0, time.Since(j.began)-began)
+		e.exit(i, waited, time.Since(j.began)-began)
 	}()
 	handler()
 }
@@ -139,19 +125,17 @@ func (j *Journal) nameOf(message any) *string {
 
 // A Method is a snapshot of the timings of one method.
 type Method struct {
-	Name                 string
-	Calls, Saves         uint64
-	Queue, Handler, Save Timing
-}
+	Name         string
+	Continuation bool // it stands for the continuations of the method
+	Calls, Saves uint64
+	Age          time.Duration // time since the latest call ended
 
-// A Timing summarizes durations.
-type Timing struct {
-	Recent  time.Duration // mean of about the last eight
-	Longest time.Duration // since the activation started
+	Queue    Timing // in the mailbox or, for a continuation, since it was registered
+	Handler  Timing
+	Encoding Timing
+	Save     Timing
 
-	Slow      time.Duration // the latest slow sample, or zero
-	SlowAge   time.Duration // time since then
-	Recovered bool          // a fast sample has followed it
+	Errors Errors
 }
 
 func (m *method) label() string {
@@ -162,19 +146,7 @@ func (m *method) label() string {
 }
 
 func (m *method) snapshot(now time.Duration) Method {
-	return Method{m.label(), m.calls, m.saves, m.queue.snapshot(now), m.handler.snapshot(now), m.save.snapshot(now)}
-}
-
-func (t *timing) snapshot(now time.Duration) Timing {
-	s := Timing{Recent: duration(t.mean), Longest: duration(t.longest)}
-	if t.slow > 0 {
-		s.Slow, s.SlowAge, s.Recovered = duration(t.slow), now-t.slowAt, t.recovered
-	}
-	return s
-}
-
-func seconds(d time.Duration) float32 { return float32(d) / float32(time.Second) }
-
-func duration(seconds float32) time.Duration {
-	return time.Duration(float64(seconds) * float64(time.Second)).Round(time.Microsecond)
+	return Method{Name: m.label(), Continuation: m.continuation, Calls: m.calls, Saves: m.saves, Age: now - m.at,
+		Queue: m.queue.snapshot(now), Handler: m.handler.snapshot(now), Encoding: m.encoding.snapshot(now), Save: m.save.snapshot(now),
+		Errors: m.errors.snapshot(now)}
 }

@@ -1,6 +1,7 @@
 package journal
 
 import (
+	"slices"
 	"time"
 
 	"github.com/protocluster/workshop/pkg/protocluster/actor"
@@ -22,16 +23,46 @@ type saveFailure struct {
 }
 
 // Timer implements inspect.Timers.
-func (j *Journal) Timer(ctx actor.Context) inspect.Timer {
-	if e := j.entryOf(ctx); e != nil {
-		return timer{j, e}
-	}
-	return nil
-}
+func (j *Journal) Timer(ctx actor.Context) inspect.Timer { return timer{j, j.begin(ctx)} }
 
 type timer struct {
 	journal *Journal
 	entry   *entry
+}
+
+// Read implements inspect.Timer. Most reads are fast, so an entry has no timings for them until one is not.
+func (t timer) Read(reading, decoding time.Duration) {
+	e := t.entry
+	e.mu.Lock()
+	defer e.mu.Unlock()
+	if e.running != 0 {
+		e.paused += reading
+	}
+	if reading+decoding < Slow/10 && !slices.ContainsFunc(e.methods, func(m method) bool { return m.name == Reading }) {
+		return
+	}
+	i := e.method(Reading, false)
+	m := &e.methods[i]
+	m.calls, m.saves, m.at = m.calls+1, m.saves+1, time.Since(t.journal.began)
+	m.save.add(reading, m.saves, m.at)
+	m.encoding.add(decoding, m.calls, m.at)
+}
+
+// Encoded implements inspect.Timer.
+func (t timer) Encoded(took time.Duration) {
+	e := t.entry
+	e.mu.Lock()
+	defer e.mu.Unlock()
+	switch {
+	case e.running != 0:
+		e.encoding += took
+	case e.sealing != 0:
+		m := &e.methods[e.sealing-1]
+		m.encoding.extend(took, m.calls, m.at+took)
+		if e.sealing = 0; e.noted {
+			e.last[(e.handled-1)%maxMessages].encoded += seconds(took)
+		}
+	}
 }
 
 // Saving implements inspect.Timer.
@@ -54,8 +85,8 @@ func (t timer) Ended(took time.Duration, paused bool) {
 }
 
 // Saved implements inspect.Timer.
-func (t timer) Saved(method string, message any, took time.Duration, err error) {
-	e, name := t.entry, t.journal.methodName(method, message)
+func (t timer) Saved(save inspect.Save) {
+	e, name, took, err := t.entry, t.journal.methodName(save.Method, save.Message), save.Took, save.Err
 	e.mu.Lock()
 	defer e.mu.Unlock()
 	s, i := &e.saves, e.method(name, false)
@@ -63,11 +94,15 @@ func (t timer) Saved(method string, message any, took time.Duration, err error) 
 		s.failure = &saveFailure{err.Error(), s.since + took}
 	}
 	m := &e.methods[i]
-	m.saves++
-	m.save.add(took, m.saves, s.since+took)
+	if save.Again && m.saves > 0 {
+		m.save.extend(took, m.saves, s.since+took)
+	} else {
+		m.saves++
+		m.save.add(took, m.saves, s.since+took)
+	}
 	for n := s.to; n > s.from && e.handled-n < maxMessages; n-- { // the newest call of the method that has no save yet
-		if m := &e.last[(n-1)%maxMessages]; int(m.method) == i && m.saved == m.paused {
-			m.saved += seconds(took)
+		if m := &e.last[(n-1)%maxMessages]; int(m.method) == i && !m.finished {
+			m.saved, m.finished = m.saved+seconds(took), true
 			break
 		}
 	}

@@ -38,12 +38,13 @@ func (j *Journal) Reenter(ctx actor.Context, then actor.Continuation) actor.Cont
 		e.waits = list.New()
 	}
 	waits := e.waits
-	w := waits.PushBack(&wait{name, ctx.Header(grains.MessageID), time.Since(j.began)})
+	since := time.Since(j.began)
+	w := waits.PushBack(&wait{name, ctx.Header(grains.MessageID), since})
 	return func(value any, err error) {
 		e.mu.Lock()
 		waits.Remove(w)
 		e.mu.Unlock()
-		j.time(e, name, true, func() { then(value, err) })
+		j.time(e, name, true, time.Since(j.began)-since, func() { then(value, err) })
 	}
 }
 

@@ -969,9 +969,16 @@ type Method struct {
 	Name          string                 `protobuf:"bytes,1,opt,name=name,proto3" json:"name,omitempty"`
 	Calls         uint64                 `protobuf:"varint,2,opt,name=calls,proto3" json:"calls,omitempty"`
 	Saves         uint64                 `protobuf:"varint,3,opt,name=saves,proto3" json:"saves,omitempty"`
-	Queue         *Timing                `protobuf:"bytes,4,opt,name=queue,proto3" json:"queue,omitempty"`
+	Queue         *Timing                `protobuf:"bytes,4,opt,name=queue,proto3" json:"queue,omitempty"` // in the mailbox or, for a continuation, since it was registered
 	Handler       *Timing                `protobuf:"bytes,5,opt,name=handler,proto3" json:"handler,omitempty"`
 	Save          *Timing                `protobuf:"bytes,6,opt,name=save,proto3" json:"save,omitempty"`
+	Encoding      *Timing                `protobuf:"bytes,7,opt,name=encoding,proto3" json:"encoding,omitempty"`                          // of the state
+	Continuation  bool                   `protobuf:"varint,8,opt,name=continuation,proto3" json:"continuation,omitempty"`                 // it stands for the continuations of the method
+	Age           int64                  `protobuf:"varint,9,opt,name=age,proto3" json:"age,omitempty"`                                   // nanoseconds since the latest call ended
+	Errors        uint64                 `protobuf:"varint,10,opt,name=errors,proto3" json:"errors,omitempty"`                            // replies that were errors
+	ErrorShare    float32                `protobuf:"fixed32,11,opt,name=error_share,json=errorShare,proto3" json:"error_share,omitempty"` // of about the last eight calls
+	ErrorAge      int64                  `protobuf:"varint,12,opt,name=error_age,json=errorAge,proto3" json:"error_age,omitempty"`        // nanoseconds since the latest
+	Error         string                 `protobuf:"bytes,13,opt,name=error,proto3" json:"error,omitempty"`                               // the latest; empty if the member withholds stored data
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1048,13 +1055,63 @@ func (x *Method) GetSave() *Timing {
 	return nil
 }
 
+func (x *Method) GetEncoding() *Timing {
+	if x != nil {
+		return x.Encoding
+	}
+	return nil
+}
+
+func (x *Method) GetContinuation() bool {
+	if x != nil {
+		return x.Continuation
+	}
+	return false
+}
+
+func (x *Method) GetAge() int64 {
+	if x != nil {
+		return x.Age
+	}
+	return 0
+}
+
+func (x *Method) GetErrors() uint64 {
+	if x != nil {
+		return x.Errors
+	}
+	return 0
+}
+
+func (x *Method) GetErrorShare() float32 {
+	if x != nil {
+		return x.ErrorShare
+	}
+	return 0
+}
+
+func (x *Method) GetErrorAge() int64 {
+	if x != nil {
+		return x.ErrorAge
+	}
+	return 0
+}
+
+func (x *Method) GetError() string {
+	if x != nil {
+		return x.Error
+	}
+	return ""
+}
+
 type Timing struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Recent        int64                  `protobuf:"varint,1,opt,name=recent,proto3" json:"recent,omitempty"`                  // nanoseconds; the mean of about the last eight
 	Longest       int64                  `protobuf:"varint,2,opt,name=longest,proto3" json:"longest,omitempty"`                // nanoseconds
 	Slow          int64                  `protobuf:"varint,3,opt,name=slow,proto3" json:"slow,omitempty"`                      // nanoseconds of the latest slow sample
 	SlowAge       int64                  `protobuf:"varint,4,opt,name=slow_age,json=slowAge,proto3" json:"slow_age,omitempty"` // nanoseconds since that sample
-	Recovered     bool                   `protobuf:"varint,5,opt,name=recovered,proto3" json:"recovered,omitempty"`            // a fast sample has followed it
+	Recovered     bool                   `protobuf:"varint,5,opt,name=recovered,proto3" json:"recovered,omitempty"`            // enough fast samples have followed it
+	Latest        int64                  `protobuf:"varint,6,opt,name=latest,proto3" json:"latest,omitempty"`                  // nanoseconds
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1124,6 +1181,13 @@ func (x *Timing) GetRecovered() bool {
 	return false
 }
 
+func (x *Timing) GetLatest() int64 {
+	if x != nil {
+		return x.Latest
+	}
+	return 0
+}
+
 type Message struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Type          string                 `protobuf:"bytes,1,opt,name=type,proto3" json:"type,omitempty"`
@@ -1131,11 +1195,12 @@ type Message struct {
 	Took          int64                  `protobuf:"varint,3,opt,name=took,proto3" json:"took,omitempty"`   // nanoseconds
 	Asked         bool                   `protobuf:"varint,4,opt,name=asked,proto3" json:"asked,omitempty"` // it was a request
 	Panicked      bool                   `protobuf:"varint,5,opt,name=panicked,proto3" json:"panicked,omitempty"`
-	Method        string                 `protobuf:"bytes,6,opt,name=method,proto3" json:"method,omitempty"`  // the type, unless the call named a method
-	Waited        int64                  `protobuf:"varint,7,opt,name=waited,proto3" json:"waited,omitempty"` // nanoseconds in the mailbox
-	Posted        bool                   `protobuf:"varint,8,opt,name=posted,proto3" json:"posted,omitempty"` // it came from the outbox, or is a scheduled call
-	Paused        int64                  `protobuf:"varint,9,opt,name=paused,proto3" json:"paused,omitempty"` // the part of took that went to saves
-	Saved         int64                  `protobuf:"varint,10,opt,name=saved,proto3" json:"saved,omitempty"`  // nanoseconds in saves, during and after the handler
+	Method        string                 `protobuf:"bytes,6,opt,name=method,proto3" json:"method,omitempty"`     // the type, unless the call named a method
+	Waited        int64                  `protobuf:"varint,7,opt,name=waited,proto3" json:"waited,omitempty"`    // nanoseconds in the mailbox
+	Posted        bool                   `protobuf:"varint,8,opt,name=posted,proto3" json:"posted,omitempty"`    // it came from the outbox, or is a scheduled call
+	Paused        int64                  `protobuf:"varint,9,opt,name=paused,proto3" json:"paused,omitempty"`    // the part of took that went to the database and to encoding
+	Saved         int64                  `protobuf:"varint,10,opt,name=saved,proto3" json:"saved,omitempty"`     // nanoseconds in saves, during and after the handler
+	Encoded       int64                  `protobuf:"varint,11,opt,name=encoded,proto3" json:"encoded,omitempty"` // nanoseconds in encoding the state, likewise
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1236,6 +1301,13 @@ func (x *Message) GetPaused() int64 {
 func (x *Message) GetSaved() int64 {
 	if x != nil {
 		return x.Saved
+	}
+	return 0
+}
+
+func (x *Message) GetEncoded() int64 {
+	if x != nil {
+		return x.Encoded
 	}
 	return 0
 }
@@ -1995,20 +2067,30 @@ const file_dashboardpb_dashboard_proto_rawDesc = "" +
 	"\x04Wait\x12\x16\n" +
 	"\x06method\x18\x01 \x01(\tR\x06method\x12\x10\n" +
 	"\x03age\x18\x02 \x01(\x03R\x03age\x12\x18\n" +
-	"\amessage\x18\x03 \x01(\tR\amessage\"\xec\x01\n" +
+	"\amessage\x18\x03 \x01(\tR\amessage\"\xca\x03\n" +
 	"\x06Method\x12\x12\n" +
 	"\x04name\x18\x01 \x01(\tR\x04name\x12\x14\n" +
 	"\x05calls\x18\x02 \x01(\x04R\x05calls\x12\x14\n" +
 	"\x05saves\x18\x03 \x01(\x04R\x05saves\x124\n" +
 	"\x05queue\x18\x04 \x01(\v2\x1e.protocluster.dashboard.TimingR\x05queue\x128\n" +
 	"\ahandler\x18\x05 \x01(\v2\x1e.protocluster.dashboard.TimingR\ahandler\x122\n" +
-	"\x04save\x18\x06 \x01(\v2\x1e.protocluster.dashboard.TimingR\x04save\"\x87\x01\n" +
+	"\x04save\x18\x06 \x01(\v2\x1e.protocluster.dashboard.TimingR\x04save\x12:\n" +
+	"\bencoding\x18\a \x01(\v2\x1e.protocluster.dashboard.TimingR\bencoding\x12\"\n" +
+	"\fcontinuation\x18\b \x01(\bR\fcontinuation\x12\x10\n" +
+	"\x03age\x18\t \x01(\x03R\x03age\x12\x16\n" +
+	"\x06errors\x18\n" +
+	" \x01(\x04R\x06errors\x12\x1f\n" +
+	"\verror_share\x18\v \x01(\x02R\n" +
+	"errorShare\x12\x1b\n" +
+	"\terror_age\x18\f \x01(\x03R\berrorAge\x12\x14\n" +
+	"\x05error\x18\r \x01(\tR\x05error\"\x9f\x01\n" +
 	"\x06Timing\x12\x16\n" +
 	"\x06recent\x18\x01 \x01(\x03R\x06recent\x12\x18\n" +
 	"\alongest\x18\x02 \x01(\x03R\alongest\x12\x12\n" +
 	"\x04slow\x18\x03 \x01(\x03R\x04slow\x12\x19\n" +
 	"\bslow_age\x18\x04 \x01(\x03R\aslowAge\x12\x1c\n" +
-	"\trecovered\x18\x05 \x01(\bR\trecovered\"\xeb\x01\n" +
+	"\trecovered\x18\x05 \x01(\bR\trecovered\x12\x16\n" +
+	"\x06latest\x18\x06 \x01(\x03R\x06latest\"\x85\x02\n" +
 	"\aMessage\x12\x12\n" +
 	"\x04type\x18\x01 \x01(\tR\x04type\x12\x10\n" +
 	"\x03age\x18\x02 \x01(\x03R\x03age\x12\x12\n" +
@@ -2020,7 +2102,8 @@ const file_dashboardpb_dashboard_proto_rawDesc = "" +
 	"\x06posted\x18\b \x01(\bR\x06posted\x12\x16\n" +
 	"\x06paused\x18\t \x01(\x03R\x06paused\x12\x14\n" +
 	"\x05saved\x18\n" +
-	" \x01(\x03R\x05saved\"\xb2\x01\n" +
+	" \x01(\x03R\x05saved\x12\x18\n" +
+	"\aencoded\x18\v \x01(\x03R\aencoded\"\xb2\x01\n" +
 	"\n" +
 	"AskRequest\x12\x1a\n" +
 	"\bquestion\x18\x01 \x01(\tR\bquestion\x12\x14\n" +
@@ -2136,29 +2219,30 @@ var file_dashboardpb_dashboard_proto_depIdxs = []int32{
 	10, // 8: protocluster.dashboard.Method.queue:type_name -> protocluster.dashboard.Timing
 	10, // 9: protocluster.dashboard.Method.handler:type_name -> protocluster.dashboard.Timing
 	10, // 10: protocluster.dashboard.Method.save:type_name -> protocluster.dashboard.Timing
-	13, // 11: protocluster.dashboard.AskRequest.filter:type_name -> protocluster.dashboard.Filter
-	26, // 12: protocluster.dashboard.HeirsReply.heirs:type_name -> protocluster.dashboard.HeirsReply.HeirsEntry
-	19, // 13: protocluster.dashboard.TroublesReply.troubles:type_name -> protocluster.dashboard.Trouble
-	24, // 14: protocluster.dashboard.HottestReply.identities:type_name -> protocluster.dashboard.Heat
-	1,  // 15: protocluster.dashboard.Reporter.Report:input_type -> protocluster.dashboard.ReportRequest
-	4,  // 16: protocluster.dashboard.Reporter.Find:input_type -> protocluster.dashboard.FindRequest
-	12, // 17: protocluster.dashboard.Reporter.Ask:input_type -> protocluster.dashboard.AskRequest
-	15, // 18: protocluster.dashboard.Reporter.Heirs:input_type -> protocluster.dashboard.HeirsRequest
-	17, // 19: protocluster.dashboard.Reporter.Troubles:input_type -> protocluster.dashboard.TroublesRequest
-	20, // 20: protocluster.dashboard.Reporter.Leave:input_type -> protocluster.dashboard.LeaveRequest
-	22, // 21: protocluster.dashboard.Reporter.Hottest:input_type -> protocluster.dashboard.HottestRequest
-	2,  // 22: protocluster.dashboard.Reporter.Report:output_type -> protocluster.dashboard.ReportReply
-	5,  // 23: protocluster.dashboard.Reporter.Find:output_type -> protocluster.dashboard.FindReply
-	14, // 24: protocluster.dashboard.Reporter.Ask:output_type -> protocluster.dashboard.AskReply
-	16, // 25: protocluster.dashboard.Reporter.Heirs:output_type -> protocluster.dashboard.HeirsReply
-	18, // 26: protocluster.dashboard.Reporter.Troubles:output_type -> protocluster.dashboard.TroublesReply
-	21, // 27: protocluster.dashboard.Reporter.Leave:output_type -> protocluster.dashboard.LeaveReply
-	23, // 28: protocluster.dashboard.Reporter.Hottest:output_type -> protocluster.dashboard.HottestReply
-	22, // [22:29] is the sub-list for method output_type
-	15, // [15:22] is the sub-list for method input_type
-	15, // [15:15] is the sub-list for extension type_name
-	15, // [15:15] is the sub-list for extension extendee
-	0,  // [0:15] is the sub-list for field type_name
+	10, // 11: protocluster.dashboard.Method.encoding:type_name -> protocluster.dashboard.Timing
+	13, // 12: protocluster.dashboard.AskRequest.filter:type_name -> protocluster.dashboard.Filter
+	26, // 13: protocluster.dashboard.HeirsReply.heirs:type_name -> protocluster.dashboard.HeirsReply.HeirsEntry
+	19, // 14: protocluster.dashboard.TroublesReply.troubles:type_name -> protocluster.dashboard.Trouble
+	24, // 15: protocluster.dashboard.HottestReply.identities:type_name -> protocluster.dashboard.Heat
+	1,  // 16: protocluster.dashboard.Reporter.Report:input_type -> protocluster.dashboard.ReportRequest
+	4,  // 17: protocluster.dashboard.Reporter.Find:input_type -> protocluster.dashboard.FindRequest
+	12, // 18: protocluster.dashboard.Reporter.Ask:input_type -> protocluster.dashboard.AskRequest
+	15, // 19: protocluster.dashboard.Reporter.Heirs:input_type -> protocluster.dashboard.HeirsRequest
+	17, // 20: protocluster.dashboard.Reporter.Troubles:input_type -> protocluster.dashboard.TroublesRequest
+	20, // 21: protocluster.dashboard.Reporter.Leave:input_type -> protocluster.dashboard.LeaveRequest
+	22, // 22: protocluster.dashboard.Reporter.Hottest:input_type -> protocluster.dashboard.HottestRequest
+	2,  // 23: protocluster.dashboard.Reporter.Report:output_type -> protocluster.dashboard.ReportReply
+	5,  // 24: protocluster.dashboard.Reporter.Find:output_type -> protocluster.dashboard.FindReply
+	14, // 25: protocluster.dashboard.Reporter.Ask:output_type -> protocluster.dashboard.AskReply
+	16, // 26: protocluster.dashboard.Reporter.Heirs:output_type -> protocluster.dashboard.HeirsReply
+	18, // 27: protocluster.dashboard.Reporter.Troubles:output_type -> protocluster.dashboard.TroublesReply
+	21, // 28: protocluster.dashboard.Reporter.Leave:output_type -> protocluster.dashboard.LeaveReply
+	23, // 29: protocluster.dashboard.Reporter.Hottest:output_type -> protocluster.dashboard.HottestReply
+	23, // [23:30] is the sub-list for method output_type
+	16, // [16:23] is the sub-list for method input_type
+	16, // [16:16] is the sub-list for extension type_name
+	16, // [16:16] is the sub-list for extension extendee
+	0,  // [0:16] is the sub-list for field type_name
 }
 
 func init() { file_dashboardpb_dashboard_proto_init() }

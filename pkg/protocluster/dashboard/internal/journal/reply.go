@@ -1,0 +1,65 @@
+package journal
+
+import (
+	"fmt"
+	"time"
+
+	"github.com/protocluster/workshop/pkg/protocluster/actor"
+)
+
+// An errorCount describes the errors that a method has responded with.
+type errorCount struct {
+	n      uint64
+	share  float32 // of the recent calls
+	latest string
+	at     time.Duration
+}
+
+// Send is sender middleware that counts the replies that are errors.
+func (j *Journal) Send(next actor.SendFunc) actor.SendFunc {
+	return func(from actor.Context, to *actor.PID, envelope actor.Envelope) {
+		if err, failed := envelope.Message.(error); failed && to != nil && to.Equal(from.Sender()) {
+			j.countError(from, err)
+		}
+		next(from, to, envelope)
+	}
+}
+
+func (j *Journal) countError(ctx actor.Context, err error) {
+	e, name := j.entryOf(ctx), j.methodName(ctx.Method(), ctx.Message())
+	if e == nil {
+		return
+	}
+	text := fmt.Sprintf("%.1000v", err)
+	e.mu.Lock()
+	defer e.mu.Unlock()
+	i := e.method(name, false)
+	m := &e.methods[i]
+	if m.errors == nil {
+		m.errors = new(errorCount)
+	}
+	c := m.errors
+	c.n, c.share, c.latest, c.at = c.n+1, min(c.share+1.0/recent, 1), text, time.Since(j.began)
+}
+
+// decay records that another call has begun.
+func (c *errorCount) decay() {
+	if c != nil && c.share > 1e-9 { // denormal numbers are slow
+		c.share -= c.share / recent
+	}
+}
+
+// Errors describes the errors that a method has responded with.
+type Errors struct {
+	Count  uint64
+	Share  float32       // of about the last eight calls
+	Latest string        // empty if there have been none
+	Age    time.Duration // time since then
+}
+
+func (c *errorCount) snapshot(now time.Duration) Errors {
+	if c == nil {
+		return Errors{}
+	}
+	return Errors{c.n, c.share, c.latest, now - c.at}
+}
