@@ -20,7 +20,7 @@ func TestInspector(t *testing.T) {
 	startService(t, stuck, "-name", "m2", "-ledger")
 	urls := startService(t, stuck, "-name", "m1", "-dashboard", "127.0.0.1:0")
 	post(t, urls["api"]+"stage")
-	b := openTab(t, browser.Screen{Width: 1400, Height: 900})
+	b := openTab(t, browser.Screen{Width: 1280, Height: 900})
 	b.load(urls["dashboard"] + "?q=order/1")
 	b.await("the link to the inspector", `document.getElementById('found-inspect').href.includes('order')`)
 	b.save("inspector-link.png")
@@ -47,11 +47,12 @@ func TestInspector(t *testing.T) {
 	if !value[bool](b, `(() => {
 		const row = document.querySelector('.retry').closest('tr'), cell = row.cells[3], text = cell.textContent
 		cell.textContent = 'github.com/example/shop/internal/billing.ChargeRequest'
-		const fits = row.querySelector('summary').getBoundingClientRect().right <= row.closest('.scroll').getBoundingClientRect().right + 1
+		const fits = row.querySelector('summary').getBoundingClientRect().right <= row.closest('.scroll').getBoundingClientRect().right + 1 &&
+			row.querySelector('.wide').getBoundingClientRect().right <= row.querySelector('.actions').getBoundingClientRect().left + 1
 		cell.textContent = text
 		return fits
 	})()`) {
-		t.Error("Retry and Drop are clipped in a row with a long type name")
+		t.Error("Retry and Drop are clipped, or cover the reason, in a row with a long type name")
 	}
 
 	post(t, urls["api"]+"thaw")

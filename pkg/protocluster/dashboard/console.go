@@ -7,8 +7,10 @@ import (
 	"net/http"
 	"net/netip"
 	"net/url"
+	"slices"
 	"strings"
 	"time"
+	"unicode"
 
 	"google.golang.org/grpc/codes"
 	"google.golang.org/grpc/status"
@@ -47,10 +49,17 @@ type consolePage struct {
 type operatorKey struct{}
 
 func (p *Page) routeConsole(mux *http.ServeMux) {
-	for _, page := range []string{"GET /inspect", "GET /list", "GET /messages", "GET /parked", "GET /hot", "POST /retry", "POST /drop"} {
-		mux.HandleFunc(page, p.console)
+	for _, page := range consolePages() {
+		mux.HandleFunc("GET /"+page, p.console)
 	}
+	mux.HandleFunc("POST /retry", p.console)
+	mux.HandleFunc("POST /drop", p.console)
 }
+
+// consolePages returns the paths of the inspector's pages that change nothing.
+func consolePages() []string { return []string{"inspect", "list", "messages", "parked", "hot"} }
+
+func isConsolePage(path string) bool { return slices.Contains(consolePages(), path) }
 
 func (p *Page) console(w http.ResponseWriter, r *http.Request) {
 	r.Body = http.MaxBytesReader(w, r.Body, maxActionBytes)
@@ -64,7 +73,7 @@ func (p *Page) console(w http.ResponseWriter, r *http.Request) {
 		view.Back = backURL(form.Get("back"))
 	}
 	view.Here = view.Tab + "?" + r.URL.Query().Encode()
-	view.Query = cmp.Or(form.Get("id"), strings.TrimSpace(form.Get("q")))
+	view.Query = cmp.Or(form.Get("id"), typedName(form.Get("q")))
 	view.Filter = filterText{To: form.Get("to"), From: form.Get("from"), Type: form.Get("type"), Error: form.Get("error")}
 	request, answer, err := view.command(form)
 	if err = cmp.Or(p.authorizeConsole(r), err); err == nil {
@@ -79,6 +88,14 @@ func (p *Page) console(w http.ResponseWriter, r *http.Request) {
 		view.document = answer.document()
 	}
 	_ = p.pages.ExecuteTemplate(w, "inspect.html", view) // the client may have disconnected
+}
+
+// typedName trims the spaces around a name from the search box, unless they may be the end of an identity.
+func typedName(text string) string {
+	if name := strings.TrimSpace(text); !strings.Contains(strings.TrimSuffix(name, "/"), "/") {
+		return name
+	}
+	return strings.TrimLeftFunc(text, unicode.IsSpace)
 }
 
 // backURL returns from if it is one of the inspector's pages, and otherwise the list of parked messages.

@@ -47,7 +47,7 @@ func (in *inspection) diagnose(where *searchResult, seen *sighting, unhosted str
 	case in.isUnknown() && seen.starting == "":
 		d.note("Nothing is stored for it, and no member remembers it. Check the spelling.")
 	case len(d.gaps) > 0:
-		d.note("The check was incomplete, so it may have missed a problem.")
+		d.note("The check was incomplete, so it may have missed a problem:")
 	case len(d.past) > 0:
 		d.note("No current problem was found.")
 	default:
@@ -99,7 +99,8 @@ func (d *diagnosis) checkActivations(where *searchResult, seen *sighting, unhost
 		d.problem("Member %s is not responding, so its activations are missing here.", name)
 	}
 	if seen.starting != "" && d.Failure == nil {
-		d.gap("It has not finished starting. If that lasts, it is waiting for its previous host, its state or its own code.")
+		d.gap("Its calls were not checked, because it has not finished starting. " +
+			"If that lasts, it is waiting for its previous host, its state or its own code.")
 	}
 }
 
@@ -153,13 +154,22 @@ func (d *diagnosis) checkHandlers(now activity) {
 			"Look at what it passes to Reenter or ReenterAfter.", shorten(now.waits[0].GetMethod()),
 			elapsed(time.Duration(now.waits[0].GetAge()).Seconds()), number(now.waiting, "continuation is", "continuations are"))
 	}
+	if len(now.consumed) > 0 {
+		d.problem("It has handled posted messages, but has not called state.Save. Its kind is Manual and it had unsaved changes, " +
+			"so the messages remain in the outbox until it does.")
+	}
 	d.checkSlowHandlers()
 	d.checkMailbox(now)
 }
 
 func (d *diagnosis) checkMailbox(now activity) {
 	m, current := d.slowest(inMailbox)
-	switch queued := number(d.Queued, "message", "messages"); {
+	queued := number(d.Queued, "message", "messages")
+	due := func(m messageRow) bool { return m.Status != parked && m.Status != delayed }
+	if d.Queued > 0 && slices.ContainsFunc(d.incoming.first.Messages, due) {
+		queued += ", including the library's repeated prompts to read its posted messages"
+	}
+	switch {
 	case current:
 		d.problem("Calls of %s wait %s in its mailbox, which now holds %s.", m.Method, elapsed(m.Queue.Recent), queued)
 		return
@@ -167,7 +177,8 @@ func (d *diagnosis) checkMailbox(now activity) {
 	case now.running > 0 || now.saving > 0:
 		d.problem("Its mailbox holds %s.", queued)
 	case len(d.Activations) == 0 || len(d.Activations[0].Last) == 0 || d.At.Sub(d.Activations[0].Last[0].At) >= slowThreshold:
-		d.gap("Its mailbox holds %s, but no call has begun lately. If that lasts, it may be waiting to read the database.", queued)
+		d.gap("It is unknown why no call has begun lately, although its mailbox holds %s. "+
+			"If that lasts, it may be waiting to read the database.", queued)
 	}
 	if m != nil {
 		d.fault(false, "The mailbox was slow for %s %s.", m.Method, m.Queue.lastSlow())

@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"sync"
 	"testing"
 	"time"
 
@@ -249,5 +250,47 @@ func TestDiagnosis_ForgivesAStartThatFailedInAnOutage(t *testing.T) {
 		text := g.inspect("user/1")
 		assert.NotContains(t, text, "! ")
 		assert.Regexp(t, `No current problem was found.\nIts state could not be loaded, but can be read now: .*connection refused`, text)
+	})
+}
+
+func TestDiagnosis_NamesAMissingSave(t *testing.T) {
+	store := memory.New()
+	manual := cluster.NewKind("draft", actor.PropsFromFunc(func(ctx actor.Context) {
+		if text, ok := ctx.Message().(string); ok {
+			if state.Of[profile](ctx).Note = text; text == "save" {
+				_ = state.Save(ctx)
+			}
+			ctx.Respond("done")
+		}
+	}), state.Keep(store, state.Type[profile]{Manual: true}))
+	inspecting(t, func(t *testing.T, g *fixture, _ *memory.Store) {
+		g.ask(manual.ID("1"), "edit")
+		g.ask(user(1), "post draft/1")
+		testkit.Advance(time.Minute)
+		assert.Regexp(t, `! 1 message from it is blocked. .* it has been handled, but .* state.Save`, g.inspect("user/1"))
+		assert.Regexp(t, `! It has handled posted messages, but has not called state.Save`, g.inspect("draft/1"))
+		g.ask(manual.ID("1"), "save")
+		assert.Regexp(t, noProblem, g.inspect("draft/1"))
+	}, func(c *fixtureConfig) { c.kind, c.moreKinds = profiles(store), []cluster.Kind{manual} })
+}
+
+func TestDiagnosis_SaysWhatItLeftOutDuringAStart(t *testing.T) {
+	farming(t, func(t *testing.T, g *fixture, store *lockedStore) {
+		store.load.Store(int64(3 * time.Second))
+		var caller sync.WaitGroup
+		caller.Go(func() { g.ask(user(1), "add") })
+		testkit.Advance(time.Second)
+		assert.Contains(t, g.inspect("user/1"), "may have missed a problem:\nIts calls were not checked, because it has not finished starting.")
+		caller.Wait()
+	})
+}
+
+func TestDiagnosis_SaysThatTheMailboxHoldsNudges(t *testing.T) {
+	inspecting(t, func(t *testing.T, g *fixture, _ *memory.Store) {
+		require.NoError(t, g.client.Send(t.Context(), user(2), "work 1m"))
+		g.ask(user(1), "post user/2")
+		testkit.Advance(30 * time.Second)
+		assert.Regexp(t, `! Its mailbox holds \d+ messages?, including the library's repeated prompts to read`, g.inspect("user/2"))
+		testkit.Advance(time.Minute)
 	})
 }

@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"net/url"
 	"regexp"
+	"strconv"
 	"strings"
 	"time"
 	"unicode"
@@ -128,6 +129,18 @@ func visible(s string) string {
 		}
 	}
 	return text.String()
+}
+
+var escapes = regexp.MustCompile(`\\([ntvf]|u[0-9a-f]{4})`)
+
+// unescape reverses the escapes with which control characters are shown.
+func unescape(s string) string {
+	return escapes.ReplaceAllStringFunc(s, func(escape string) string {
+		if r, _, _, err := strconv.UnquoteChar(escape, 0); err == nil && r != 0 && isControl(r) {
+			return string(r)
+		}
+		return escape
+	})
 }
 
 // String formats d for a terminal.

@@ -2,7 +2,9 @@ package dashboard_test
 
 import (
 	"fmt"
+	"net/http"
 	"net/url"
+	"strings"
 	"testing"
 	"time"
 
@@ -90,5 +92,34 @@ func TestInspect_LabelsCalls(t *testing.T) {
 		for _, text := range []string{g.inspect("user/0"), g.text(&dashboardpb.AskRequest{Question: "parked"})} {
 			assert.Contains(t, text, " *main.Charge ")
 		}
+	})
+}
+
+func TestInspect_AcceptsANameAsItIsListed(t *testing.T) {
+	inspecting(t, func(t *testing.T, g *fixture, _ *memory.Store) {
+		for name, note := range map[string]string{"a": "plain", "a ": "space", "b\nc": "newline", "d\x1b": "escape", `e\n`: "slash", "e\n": "no"} {
+			g.ask(user(name), "note "+note)
+		}
+		for typed, want := range map[string]string{" user/a": "plain", "user/a ": "space", "user/a  ": "plain",
+			`user/b\nc`: "newline", `user/d\u001b`: "escape", `user/e\n`: "slash"} {
+			_, page := g.visitConsole("/inspect?q="+url.QueryEscape(typed), nil)
+			assert.True(t, strings.Contains(page, "&#34;"+want+"&#34;"), "searching for %q does not show the note %q", typed, want)
+		}
+		assert.Contains(t, g.inspect(`user/b\nc`), `"newline"`)
+	})
+}
+
+func TestInspect_OffersTheLoginForm(t *testing.T) {
+	inspecting(t, func(t *testing.T, g *fixture, _ *memory.Store) {
+		anonymous := func(r *http.Request) { r.Header.Del("Authorization") }
+		code, page := g.visitConsole("/inspect?q=user/1", nil, anonymous)
+		assert.Equal(t, http.StatusUnauthorized, code)
+		assert.Contains(t, page, `name="next" value="inspect?q=user%2F1"`)
+		for next, want := range map[string]string{"inspect?q=user%2F1": "inspect?q=user%2F1", "//elsewhere.example": "./", "": "./"} {
+			w := do(g.page, http.MethodPost, "/login", url.Values{"token": {password}, "next": {next}}.Encode())
+			assert.Equal(t, want, w.Header().Get("Location"))
+		}
+		w := do(g.page, http.MethodPost, "/login", "token=no&next=hot%3F")
+		assert.Equal(t, "hot?wrong=", w.Header().Get("Location"))
 	})
 }

@@ -121,9 +121,23 @@ func (r *Reporter) inspect(ctx context.Context, now *snapshot, request *dashboar
 	if id.Kind = r.resolve(ctx, id.Kind); r.hostedElsewhere(id.Kind) {
 		return now.relay(ctx, r.node.Load().View(), id.Kind, request)
 	}
+	limit := min(rowLimit(request.GetLimit()), maxInspectedRows)
+	in := r.inspectIdentity(ctx, now, id, limit)
+	for _, name := range []string{unescape(id.Identity), strings.TrimSpace(id.Identity)} { // it may have been copied from a list
+		if name == id.Identity || name == "" || !in.isUnknown() {
+			continue
+		}
+		if other := r.inspectIdentity(ctx, now, inspect.Identity{Kind: id.Kind, Identity: name}, limit); !other.isUnknown() {
+			in = other
+		}
+	}
+	return in, nil
+}
+
+// inspectIdentity inspects id, and shows up to limit rows in each section.
+func (r *Reporter) inspectIdentity(ctx context.Context, now *snapshot, id inspect.Identity, limit int) *inspection {
 	in := &inspection{Identity: field(id.String()), hosted: r.isHosted(id.Kind), Similar: []string{}, Unread: map[string]string{}}
 	var wg sync.WaitGroup
-	limit := min(rowLimit(request.GetLimit()), maxInspectedRows)
 	wg.Go(func() { r.readStored(ctx, in, id, limit) })
 	where, seen := r.locate(ctx, now, cluster.Identity(id))
 	wg.Wait()
@@ -141,7 +155,7 @@ func (r *Reporter) inspect(ctx context.Context, now *snapshot, request *dashboar
 	}
 	in.diagnose(where.searchResult, seen, r.unhosted(id.Kind))
 	in.MoreReminders, in.Reminders = len(in.Reminders) > limit, in.Reminders[:min(len(in.Reminders), limit)]
-	return in, nil
+	return in
 }
 
 // parseSelector parses KIND or KIND/IDENTITY.

@@ -5,6 +5,7 @@ import (
 	"crypto/sha256"
 	"encoding/hex"
 	"net/http"
+	"net/url"
 	"strings"
 )
 
@@ -43,7 +44,7 @@ func (p *Page) authorized(r *http.Request) bool {
 func (p *Page) challenge(w http.ResponseWriter, r *http.Request) {
 	if r.Method == http.MethodGet && r.URL.Path == "/" {
 		if token := r.URL.Query().Get("token"); token != "" && secretsEqual(token, p.config.Token) {
-			p.startSession(w, r)
+			p.startSession(w, r, "./")
 			return
 		}
 	}
@@ -52,14 +53,22 @@ func (p *Page) challenge(w http.ResponseWriter, r *http.Request) {
 		p.routes.ServeHTTP(w, r)
 		return
 	}
-	if r.URL.Path != "/" {
+	query := r.URL.Query()
+	form := struct {
+		Wrong bool
+		Next  string // the page to show after logging in
+	}{Wrong: query.Has("token") || query.Has("wrong")}
+	query.Del("token")
+	query.Del("wrong")
+	if page := strings.TrimPrefix(r.URL.Path, "/"); r.Method == http.MethodGet && isConsolePage(page) {
+		form.Next = page + "?" + query.Encode()
+	} else if page != "" {
 		http.Error(w, "dashboard: a token is required; send it in the Authorization header as a bearer token", http.StatusUnauthorized)
 		return
 	}
 	w.Header().Set("Content-Type", "text/html; charset=utf-8")
 	w.WriteHeader(http.StatusUnauthorized)
-	// the client may have disconnected
-	_ = p.pages.ExecuteTemplate(w, "login.html", r.URL.Query().Has("token") || r.URL.Query().Has("wrong"))
+	_ = p.pages.ExecuteTemplate(w, "login.html", form) // the client may have disconnected
 }
 
 // login handles the login form.
@@ -69,11 +78,19 @@ func (p *Page) login(w http.ResponseWriter, r *http.Request) {
 		http.Error(w, "dashboard: invalid login form", http.StatusBadRequest)
 		return
 	}
-	if p.config.Token == "" || secretsEqual(r.PostForm.Get("token"), p.config.Token) {
-		p.startSession(w, r)
-		return
+	page, encoded, _ := strings.Cut(r.PostForm.Get("next"), "?")
+	query, _ := url.ParseQuery(encoded) // it omits the invalid parameters
+	switch right := p.config.Token == "" || secretsEqual(r.PostForm.Get("token"), p.config.Token); {
+	case !isConsolePage(page) && right:
+		p.startSession(w, r, "./")
+	case !isConsolePage(page):
+		redirect(w, "./?wrong")
+	case right:
+		p.startSession(w, r, page+"?"+query.Encode())
+	default:
+		query.Set("wrong", "")
+		redirect(w, page+"?"+query.Encode())
 	}
-	redirect(w, "./?wrong")
 }
 
 // redirect redirects to a relative URL, since the dashboard may be mounted at any path.
@@ -84,9 +101,9 @@ func redirect(w http.ResponseWriter, to string) {
 
 // startSession sets the session cookie and redirects, which removes the token from the
 // URL.
-func (p *Page) startSession(w http.ResponseWriter, r *http.Request) {
+func (p *Page) startSession(w http.ResponseWriter, r *http.Request, next string) {
 	http.SetCookie(w, &http.Cookie{
 		Name: p.cookie(), Value: p.cookieValue(), Path: "/", HttpOnly: true, SameSite: http.SameSiteStrictMode, Secure: r.TLS != nil,
 	})
-	redirect(w, "./")
+	redirect(w, next)
 }

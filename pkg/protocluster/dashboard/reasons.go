@@ -71,7 +71,13 @@ func (r *Reporter) explainWaits(ctx context.Context, now *snapshot, lists ...*me
 					m.block(why)
 				}
 			}
-			explainContinuations(messages, receiver.activity().waits)
+			doing := receiver.activity()
+			explainContinuations(messages, doing.waits)
+			for _, m := range messages {
+				if slices.Contains(doing.consumed, m.entry.ID) {
+					m.block("it has been handled, but the receiver's kind is Manual, and the receiver has not called state.Save since")
+				}
+			}
 		})
 	}
 	wg.Wait()

@@ -253,7 +253,7 @@ func (r *Reporter) reportActivation(a *journal.Activation) *dashboardpb.Activati
 		Serial: a.Serial, Epoch: a.Token.Epoch, Counter: a.Token.Counter, View: a.View,
 		Age: int64(a.Age), Over: a.Over, Gone: int64(a.Gone), End: dashboardpb.End(a.End), Handled: a.Handled,
 		Running: field(a.Running), Ran: int64(a.Ran), Paused: int64(a.Paused), Waiting: uint64(a.Waiting),
-		Saving: int64(a.Saving), Saved: a.Saved, Unsaved: field(a.Unsaved), UnsavedAge: int64(a.UnsavedAge),
+		Saving: int64(a.Saving), Saved: a.Saved, Unsaved: field(a.Unsaved), UnsavedAge: int64(a.UnsavedAge), Consumed: a.Consumed,
 	}
 	for _, w := range a.Waits {
 		found.Waits = append(found.Waits, &dashboardpb.Wait{Method: shorten(w.Method), Age: int64(w.Age), Message: shorten(w.Message)})

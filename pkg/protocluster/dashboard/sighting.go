@@ -93,6 +93,8 @@ type activity struct {
 
 	waits   []*dashboardpb.Wait // continuations that have been pending for long, oldest first
 	waiting uint64              // all pending continuations
+
+	consumed []string // IDs of posted messages that have been handled, and wait for state.Save
 }
 
 func (s *sighting) activity() (now activity) {
@@ -111,6 +113,7 @@ func (s *sighting) activity() (now activity) {
 			now.method, now.running, now.own = shorten(a.GetRunning()), ran, long(a.GetRan()-a.GetPaused())
 		}
 		now.saving, now.waiting = max(now.saving, long(a.GetSaving())), now.waiting+a.GetWaiting()
+		now.consumed = append(now.consumed, a.GetConsumed()...)
 		for _, w := range a.GetWaits() {
 			if long(w.GetAge()-max(a.GetRan(), a.GetSaving())) > 0 { // otherwise it may just be waiting for its turn
 				now.waits = append(now.waits, w)

@@ -19,6 +19,7 @@ type timing struct {
 	stored   atomic.Int64  // nanoseconds in calls to the store
 	encoding time.Duration // spent before the current step's handler
 	saved    bool          // that handler has saved changes with Save
+	consumed int           // posted messages that were last reported as waiting for Save
 }
 
 func newTiming(ctx actor.Context) *timing {
@@ -64,6 +65,14 @@ func (t *timing) sealed(began time.Duration, e *entry, paused bool) {
 	if t != nil {
 		t.timer.Encoded(max(t.encoding+t.own()-began, 0))
 		t.encoding, e.savesAgain, t.saved = 0, t.saved, paused && (t.saved || !e.empty())
+	}
+}
+
+// unsaved reports the posted messages that a Manual kind has handled, and not saved.
+func (t *timing) unsaved(ids []string) {
+	if t != nil && len(ids) != t.consumed {
+		t.consumed = len(ids)
+		t.timer.Consumed(ids)
 	}
 }
 

@@ -85,6 +85,7 @@ func (a *activation) seal(s *step, end commit.End) *entry {
 		_ = x.apply(e, plan) // an invalid step stores nothing
 	}
 	a.client.timing.sealed(began, e, end == commit.Paused)
+	a.client.timing.unsaved(a.state.draft.consumed)
 	a.mu.Lock()
 	s.Message = message
 	a.mu.Unlock()

@@ -43,6 +43,8 @@ type Timer interface {
 	Read(reading, decoding time.Duration)
 	// Encoded records the time spent on encoding the state for the running handler, or else for the latest one.
 	Encoded(took time.Duration)
+	// Consumed records the IDs of the posted messages that have been handled, and wait for state.Save.
+	Consumed(ids []string)
 	// Saving records that a save has begun.
 	Saving()
 	// Ended records that the save has ended, and whether the running handler has waited for it.

@@ -105,6 +105,7 @@ type Activation struct {
 	Saved      bool          // its latest save succeeded
 	Unsaved    string        // why a save has failed, if one has
 	UnsavedAge time.Duration // time since then
+	Consumed   []string      // IDs of the first posted messages that have been handled, and wait for state.Save
 }
 
 // A Message describes a handled message, without its content.
@@ -149,7 +150,7 @@ func (e *entry) activation(now time.Duration) Activation {
 	if f := e.saves.failure; f != nil {
 		a.Unsaved, a.UnsavedAge = f.why, now-f.at
 	}
-	a.Saved = e.saves.succeeded
+	a.Saved, a.Consumed = e.saves.succeeded, e.saves.consumed
 	a.Waits, a.Waiting = e.pending(now)
 	return a
 }

@@ -13,6 +13,7 @@ type saves struct {
 	since     time.Duration // when the latest began
 	from, to  uint64        // the messages that may have waited for it after their handlers
 	failure   *saveFailure  // the latest, or nil
+	consumed  []string      // IDs of the first posted messages that wait for state.Save; replaced, never changed
 	active    bool
 	succeeded bool
 }
@@ -63,6 +64,15 @@ func (t timer) Encoded(took time.Duration) {
 			e.last[(e.handled-1)%maxMessages].encoded += seconds(took)
 		}
 	}
+}
+
+// Consumed implements inspect.Timer.
+func (t timer) Consumed(ids []string) {
+	const limit = 256
+	e := t.entry
+	e.mu.Lock()
+	defer e.mu.Unlock()
+	e.saves.consumed = append([]string(nil), ids[:min(len(ids), limit)]...)
 }
 
 // Saving implements inspect.Timer.

@@ -55,11 +55,11 @@ func (e *entry) runs(name string) bool {
 	return e.running != 0 && e.methods[e.running-1].name == name
 }
 
-// abandon forgets the pending continuations, which never run after a restart or a stop.
+// abandon forgets the pending continuations and the unsaved messages, which are lost in a restart or a stop.
 func (e *entry) abandon() {
 	e.mu.Lock()
 	defer e.mu.Unlock()
-	e.waits = nil
+	e.waits, e.saves.consumed = nil, nil
 }
 
 // pending returns the oldest pending continuations, and the number of all. The caller must hold e.mu.

@@ -728,6 +728,7 @@ type Activation struct {
 	Saved         bool                   `protobuf:"varint,18,opt,name=saved,proto3" json:"saved,omitempty"`                             // its latest save succeeded
 	Waits         []*Wait                `protobuf:"bytes,19,rep,name=waits,proto3" json:"waits,omitempty"`                              // the oldest pending continuations, oldest first
 	Waiting       uint64                 `protobuf:"varint,20,opt,name=waiting,proto3" json:"waiting,omitempty"`                         // the number of all of them
+	Consumed      []string               `protobuf:"bytes,21,rep,name=consumed,proto3" json:"consumed,omitempty"`                        // IDs of the first posted messages that have been handled, and wait for state.Save
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -900,6 +901,13 @@ func (x *Activation) GetWaiting() uint64 {
 		return x.Waiting
 	}
 	return 0
+}
+
+func (x *Activation) GetConsumed() []string {
+	if x != nil {
+		return x.Consumed
+	}
+	return nil
 }
 
 // Wait describes a continuation that has not run yet.
@@ -2039,7 +2047,7 @@ const file_dashboardpb_dashboard_proto_rawDesc = "" +
 	"\fStartFailure\x12\x14\n" +
 	"\x05times\x18\x01 \x01(\x04R\x05times\x12\x10\n" +
 	"\x03age\x18\x02 \x01(\x03R\x03age\x12\x14\n" +
-	"\x05error\x18\x03 \x01(\tR\x05error\"\xd5\x04\n" +
+	"\x05error\x18\x03 \x01(\tR\x05error\"\xf1\x04\n" +
 	"\n" +
 	"Activation\x12\x14\n" +
 	"\x05epoch\x18\x01 \x01(\x04R\x05epoch\x12\x18\n" +
@@ -2063,7 +2071,8 @@ const file_dashboardpb_dashboard_proto_rawDesc = "" +
 	"unsavedAge\x12\x14\n" +
 	"\x05saved\x18\x12 \x01(\bR\x05saved\x122\n" +
 	"\x05waits\x18\x13 \x03(\v2\x1c.protocluster.dashboard.WaitR\x05waits\x12\x18\n" +
-	"\awaiting\x18\x14 \x01(\x04R\awaiting\"J\n" +
+	"\awaiting\x18\x14 \x01(\x04R\awaiting\x12\x1a\n" +
+	"\bconsumed\x18\x15 \x03(\tR\bconsumed\"J\n" +
 	"\x04Wait\x12\x16\n" +
 	"\x06method\x18\x01 \x01(\tR\x06method\x12\x10\n" +
 	"\x03age\x18\x02 \x01(\x03R\x03age\x12\x18\n" +
