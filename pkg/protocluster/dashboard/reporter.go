@@ -261,7 +261,8 @@ func (r *Reporter) reportActivation(a *journal.Activation) *dashboardpb.Activati
 	for _, m := range a.Last {
 		found.Last = append(found.Last, &dashboardpb.Message{
 			Type: m.Type, Method: field(m.Method), Age: int64(m.Age), Waited: int64(m.Waited), Took: int64(m.Took),
-			Paused: int64(m.Paused), Saved: int64(m.Saved), Encoded: int64(m.Encoded), Posted: m.Posted, Asked: m.Asked, Panicked: m.Panicked,
+			Paused: int64(m.Paused), Saved: int64(m.Saved), Encoded: int64(m.Encoded),
+			Posted: m.Posted, Asked: m.Asked, Panicked: m.Panicked,
 		})
 	}
 	timing := func(t journal.Timing) *dashboardpb.Timing {
