@@ -63,7 +63,8 @@ func leadRow(r leadResult) Row {
 	for _, s := range r.Scores[1:] {
 		others = append(others, comparison(r.Result, s, r.metric))
 	}
-	return Row{label(r.Workload, m) + direction(m), cell(r.Scores[0], r.metric, m.Unit), strings.Join(others, "<br>"), verdicts(r.Result, r.metric)}
+	return Row{label(r.Workload, m) + direction(m), cell(r.Scores[0], r.metric, m.Unit),
+		strings.Join(others, "<br>"), verdicts(r.Result, r.metric)}
 }
 
 func direction(m bench.Metric) string {
