@@ -16,7 +16,7 @@ SEQUENTIAL = $(shell $(GO) list $(SEALEDVIEW)/... ./pkg/protocluster/cluster/int
 # their goroutines, so the delay finds nothing.
 test test-long: export GORACE ?= atexit_sleep_ms=10
 
-LONG = $(shell $(GO) list $(addprefix ./,$(sort $(dir $(shell grep -rl --include='*_test.go' 'testing\.Short()' pkg cmd)))))
+LONG = $(shell $(GO) list $(addprefix ./,$(sort $(dir $(shell grep -rl --include='*_test.go' 'testing\.Short()' pkg cmd tools/protogen)))))
 
 # STEPS selects steps of make check and make soak by substring, as in STEPS='explore simulate'.
 STEPS ?=

@@ -86,7 +86,7 @@ func start(t *testing.T, command string) []string {
 const etcdAuth = "go.etcd.io/etcd/api/v3/authpb"
 
 func TestRun_ProgramStarts(t *testing.T) {
-	for _, tt := range []struct {
+	for i, tt := range []struct {
 		name    string
 		files   files
 		imports []string
@@ -133,7 +133,9 @@ func TestRun_ProgramStarts(t *testing.T) {
 					require.NoError(t, generate(t, generator{check: check}, root))
 				}
 			}
-			assert.ElementsMatch(t, tt.want, start(t, "./cmd"))
+			if i == 0 || !testing.Short() { // linking takes a second or two
+				assert.ElementsMatch(t, tt.want, start(t, "./cmd"))
+			}
 		})
 	}
 }

@@ -21,6 +21,9 @@ func TestConnectionsOfIdleMembers(t *testing.T) {
 		{"strict kinds", cluster.OneAtMost},
 		{"eventual kinds", cluster.OneInTheEnd},
 	} {
+		if testing.Short() && row.consistency != cluster.OneAtMost {
+			continue
+		}
 		t.Run(row.name, func(t *testing.T) {
 			kind := newChecker().kind("user")
 			kind.Consistency = row.consistency

@@ -52,3 +52,11 @@ func (s script) do(f step) {
 
 // deactivate waits until the actor has been deactivated.
 func (s script) deactivate() { testkit.Advance(8 * time.Second) }
+
+// scaled returns the size of a test's workload, which is smaller with -short.
+func scaled(short, long int) int {
+	if testing.Short() {
+		return short
+	}
+	return long
+}

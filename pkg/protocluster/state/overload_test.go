@@ -149,6 +149,9 @@ func TestOverload_StoreKeepsSaving(t *testing.T) {
 		{factor: 10, identities: 1000, timeout: 5 * time.Second, evicts: true},
 	}
 	for _, row := range rows {
+		if testing.Short() && row.factor > 2 && row.identities > 40 {
+			continue // each makes over 10,000 requests
+		}
 		t.Run(fmt.Sprintf("%+v", row), func(t *testing.T) {
 			var runs atomic.Int64
 			var opts []cluster.KindOption

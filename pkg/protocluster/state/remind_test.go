@@ -286,10 +286,10 @@ func TestRemind_StoreIsDown(t *testing.T) {
 // Each reminder fires once and on time while members are replaced one by one.
 func TestRemind_RollingRestart(t *testing.T) {
 	runReminderTest(t, 3, func(t *testing.T, c *testkit.Cluster, _ *memory.Store, d *reminderLog, ask func(string, any)) {
-		const many = 1000
+		many := scaled(200, 1000)
 		begin := time.Now().Add(time.Minute)
 		for i := range many {
-			ask(fmt.Sprint(i), &plan{Reminder: state.Reminder{Name: "it", At: begin.Add(time.Duration(i) * time.Minute / many)}})
+			ask(fmt.Sprint(i), &plan{Reminder: state.Reminder{Name: "it", At: begin.Add(time.Duration(i) * time.Minute / time.Duration(many))}})
 		}
 		testkit.Advance(time.Until(begin.Add(5 * time.Second)))
 		for i := range 3 {
@@ -338,7 +338,7 @@ func storeReminders(t *testing.T, store *memory.Store, kind string, many int, at
 // Far more reminders are due at once than a scheduler can read or send at a time.
 func TestRemind_Burst(t *testing.T) {
 	runReminderTest(t, 2, func(t *testing.T, _ *testkit.Cluster, store *memory.Store, d *reminderLog, _ func(string, any)) {
-		const many = 5000
+		many := scaled(1000, 5000)
 		storeReminders(t, store, "account", many, time.Now().Add(10*time.Second))
 		testkit.Advance(15 * time.Second)
 		delays := d.delays()
@@ -386,10 +386,10 @@ func TestRemind_MemberCrash(t *testing.T) {
 	for name, opts := range map[string][]testkit.ClusterOption{"eventual": nil, "strict": {testkit.WithLookup(partition.New())}} {
 		t.Run(name, func(t *testing.T) {
 			runReminderTest(t, 3, func(t *testing.T, c *testkit.Cluster, _ *memory.Store, d *reminderLog, ask func(string, any)) {
-				const many = 3000
+				many := scaled(300, 3000)
 				begin := time.Now().Add(time.Minute)
 				for i := range many {
-					ask(fmt.Sprint(i), &plan{Reminder: state.Reminder{Name: "it", At: begin.Add(time.Duration(i) * time.Minute / many)}})
+					ask(fmt.Sprint(i), &plan{Reminder: state.Reminder{Name: "it", At: begin.Add(time.Duration(i) * time.Minute / time.Duration(many))}})
 				}
 				testkit.Advance(time.Until(begin.Add(30 * time.Second)))
 				before := d.delays()

@@ -43,10 +43,7 @@ func sweepTest(t *testing.T, store state.Store, receive func(ctx actor.Context, 
 func box(name string) cluster.Identity { return cluster.Identity{Kind: "box", Identity: name} }
 
 func TestSweep_StuckReceiversDelayNoOther(t *testing.T) {
-	receivers := 10_000
-	if testing.Short() {
-		receivers = 2500
-	}
+	receivers := scaled(1100, 10_000) // a page has 1,000
 	for _, stuck := range []string{"in the handler", "while starting", "briefly"} {
 		t.Run(stuck, func(t *testing.T) {
 			var starts, arrived, latest atomic.Int64
@@ -117,6 +114,7 @@ func TestSweep_BacksOffFromAReceiverThatCannotStart(t *testing.T) {
 
 // Their nudges are lost, and they come after the stuck receivers in every order.
 func TestSweep_FindsMessagesBehindABacklog(t *testing.T) {
+	backlog, deliverable := scaled(2100, 3000), scaled(300, 3000)
 	for name, store := range map[string]state.Store{"scan": memory.New(), "backlog": plainStore{memory.New()}} {
 		t.Run(name, func(t *testing.T) {
 			var handled atomic.Int64
@@ -128,10 +126,10 @@ func TestSweep_FindsMessagesBehindABacklog(t *testing.T) {
 				name, data, err := c.Node(0).Remote().Types().Encode("hello")
 				require.NoError(t, err)
 				change := &state.Change{ID: box("sender"), Version: 1}
-				for i := range 6000 {
+				for i := range backlog + deliverable {
 					m := state.Message{ID: fmt.Sprint(i), From: change.ID, To: box(fmt.Sprint(i)), Due: time.Now(), Wake: time.Unix(0, 0),
 						Payload: state.Payload{Type: name, Data: data}}
-					if i < 3000 {
+					if i < backlog {
 						m.To.Kind = "absent"
 					}
 					change.Posted = append(change.Posted, m)
@@ -139,7 +137,7 @@ func TestSweep_FindsMessagesBehindABacklog(t *testing.T) {
 				testkit.Advance(3 * time.Second)
 				require.NoError(t, store.Save(t.Context(), change))
 				testkit.Advance(6 * time.Second)
-				assert.EqualValues(t, 3000, handled.Load())
+				assert.EqualValues(t, deliverable, handled.Load())
 			})
 		})
 	}

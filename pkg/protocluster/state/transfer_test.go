@@ -51,11 +51,7 @@ func purse(ctx actor.Context) {
 // losing responses. Money is conserved, each transfer is applied once and in order on both
 // sides, every repeat gets the original reply, and the outbox ends up empty.
 func TestTransfers_Chaos(t *testing.T) {
-	seeds := 12
-	if testing.Short() {
-		seeds = 2
-	}
-	for seed := range seeds {
+	for seed := range scaled(1, 12) {
 		for name, opts := range map[string][]testkit.ClusterOption{"eventual": nil, "strict": {testkit.WithLookup(partition.New())}} {
 			t.Run(fmt.Sprint(name, seed), func(t *testing.T) { transferChaos(t, uint64(seed), opts) })
 		}

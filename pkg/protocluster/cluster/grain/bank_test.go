@@ -89,6 +89,7 @@ func savingsOf(t *testing.T, store state.Store, name string) (s savings) {
 func TestDurable_TransfersOnceUnderFaults(t *testing.T) {
 	var store state.Store
 	testkit.Explore(t, testkit.Scenario{
+		Runs:  exploredRuns(),
 		Kinds: func(s state.Store) []cluster.Kind { store = s; return accounts(account{})(s) },
 		Run: func(ctx context.Context, client *cluster.Cluster) error {
 			retry := func(call func() error) error {
@@ -316,6 +317,7 @@ func TestSchedule_TakesEffectOnceUnderFaults(t *testing.T) {
 		return bankpb.AccountGrainSelf(ctx).ScheduleCredit(ctx, &bankpb.Money{Cents: 1}, time.Now().Add(time.Second), 0)
 	}
 	testkit.Explore(t, testkit.Scenario{
+		Runs:  exploredRuns(),
 		Kinds: func(s state.Store) []cluster.Kind { store = s; return accounts(account{once})(s) },
 		Run: func(ctx context.Context, client *cluster.Cluster) error {
 			for ctx.Err() == nil {
@@ -354,4 +356,12 @@ func TestSchedule_OnStartSkipsNoOccurrence(t *testing.T) {
 		testkit.Advance(5*time.Minute + 5*time.Second)
 		assert.EqualValues(t, -505, savingsOf(t, store, "ada").Cents)
 	}, testkit.WithKinds(kind))
+}
+
+// exploredRuns limits a search to a sample of every type of fault with -short.
+func exploredRuns() int {
+	if testing.Short() {
+		return 15
+	}
+	return 0
 }

@@ -18,7 +18,11 @@ import (
 )
 
 func TestOpen_ConcurrentCreation(t *testing.T) {
-	for range 20 {
+	rounds := 20
+	if testing.Short() {
+		rounds = 5
+	}
+	for range rounds {
 		path := filepath.Join(t.TempDir(), "shop.db")
 		var all sync.WaitGroup
 		for range 6 {

@@ -70,7 +70,14 @@ func TestOpen_AddsIndexes(t *testing.T) {
 	storetest.TestOutbox(t, s)
 	migrated := open(t, path)
 	assert.NotNil(t, migrated.Internal(bridge.Key{}, migrated))
+}
 
+func TestOpen_AddsNoIndexToLargeOutbox(t *testing.T) {
+	if testing.Short() {
+		t.Skip("inserts 100,000 rows")
+	}
+	path := filepath.Join(t.TempDir(), "shop.db")
+	require.NoError(t, open(t, path).Close())
 	exec(t, path, `DROP INDEX grain_outbox_ready;
 		WITH RECURSIVE s (n) AS (SELECT 1 UNION ALL SELECT n + 1 FROM s WHERE n <= 100000)
 		INSERT INTO grain_outbox (id, from_kind, from_identity, kind, identity, method, type, due, delayed, wake, attempts, error)

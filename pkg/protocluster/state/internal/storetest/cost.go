@@ -48,10 +48,14 @@ func backlogs() map[string]string {
 }
 
 // TestCost checks that no call reads much more with many rows than with a thousand. The environment variable
-// ROWS says how many; the default is 10,000. The function open returns an empty database.
+// ROWS says how many; the default is 10,000, or 4,000 with -short. The function open returns an empty database.
 func TestCost(t *testing.T, open func(t *testing.T) Database) {
 	many, err := strconv.Atoi(os.Getenv("ROWS"))
-	if err != nil {
+	switch {
+	case err == nil:
+	case testing.Short():
+		many = 4000
+	default:
 		many = 10_000
 	}
 	compare := func(t *testing.T, fill func(db Database, series string), calls func(db Database, round int) []call) {

@@ -16,8 +16,12 @@ import (
 
 // The subtests share one PostgreSQL server, because creating one takes several seconds.
 func TestCluster(t *testing.T) {
+	sizes := []int{1, 2, 3}
+	if testing.Short() {
+		sizes = sizes[2:] // smaller clusters read the database four times a second
+	}
 	eachDatabase(t, func(t *testing.T, create func() database) {
-		for _, members := range []int{1, 2, 3} {
+		for _, members := range sizes {
 			t.Run(fmt.Sprint("an outage/", members), func(t *testing.T) { outage(t, create(), members) })
 			t.Run(fmt.Sprint("a rollback while running/", members), func(t *testing.T) { rollbackWhileRunning(t, create(), members) })
 		}
