@@ -25,6 +25,7 @@ func (l *learner) replace(file, old, with string) {
 
 // Records written by earlier releases have no revision, and a stage forgets its pass when it fails.
 func TestChanges_ExplainFailureUntilItPasses(t *testing.T) {
+	variation(t)
 	const why = "Do must now reject negative numbers."
 	for _, stage := range []bool{false, true} {
 		t.Run(map[bool]string{false: "exercise", true: "stage"}[stage], func(t *testing.T) {

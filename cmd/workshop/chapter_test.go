@@ -12,6 +12,7 @@ import (
 )
 
 func TestChapter_NeedsOnlyRequiredExercises(t *testing.T) {
+	variation(t)
 	l := workshop(t)
 	l.run(1, "", "test", "chapter9").has("Compiling", "todo  9.1", "not started (optional)", "The first failure is in 9.1 One",
 		"Not implemented yet", "go tool workshop watch 9.1")
@@ -27,6 +28,7 @@ func TestChapter_NeedsOnlyRequiredExercises(t *testing.T) {
 }
 
 func TestChapter_LabWaitsForItsExercises(t *testing.T) {
+	variation(t)
 	l := workshop(t)
 	tests := []string{"TestDo_RejectsNegative"}
 	fixture.Manifest(t, l.root, []fixture.Exercise{
@@ -56,6 +58,7 @@ func TestIntroduction_CanBeSkippedOnlyIfUntouched(t *testing.T) {
 
 // The two stages build package one. The first requires Do to reject -1, and the second 100.
 func TestProject_StagesShareOnePackage(t *testing.T) {
+	variation(t)
 	const (
 		project = "chapters/chapter9/one/one.go"
 		before  = "exercises_test/testdata/wrong/chapter9/02_two/example-misconception/"

@@ -92,6 +92,7 @@ func TestGenerate_FollowsProtoChanges(t *testing.T) {
 }
 
 func TestGenerate_SaveDuringGeneration(t *testing.T) {
+	variation(t)
 	l := withService(t)
 	fixture.Write(t, l.root, one, user)
 	fixture.Write(t, l.root, service, "3\n")
@@ -101,6 +102,7 @@ func TestGenerate_SaveDuringGeneration(t *testing.T) {
 
 // A restored file keeps its old modification time.
 func TestGenerate_RestoredOlderProto(t *testing.T) {
+	variation(t)
 	l := withService(t)
 	fixture.Write(t, l.root, one, user)
 	fixture.Write(t, l.root, service, "0\n")
@@ -116,6 +118,7 @@ func TestGenerate_RestoredOlderProto(t *testing.T) {
 }
 
 func TestGenerate_ProtoRevertedToStub(t *testing.T) {
+	variation(t)
 	l := withService(t)
 	fixture.Write(t, l.root, one, user)
 	stub := fixture.Read(t, l.root, service)
@@ -128,6 +131,7 @@ func TestGenerate_ProtoRevertedToStub(t *testing.T) {
 // The generator may be unavailable offline. Generated code that was committed is usable
 // without it.
 func TestGenerate_OfflineUsesCommittedCode(t *testing.T) {
+	variation(t)
 	l := withService(t)
 	fixture.Write(t, l.root, "tools/protogen/main.go", "package main\n")
 	fixture.Write(t, l.root, one, user)

@@ -50,6 +50,15 @@ func workshop(t *testing.T) *learner {
 	return l
 }
 
+// variation skips a test in short mode. It marks those that compile and run exercises again to vary
+// one detail of a session that another test covers.
+func variation(t *testing.T) {
+	t.Helper()
+	if testing.Short() {
+		t.Skip("skipping in short mode: repeats a session with one detail changed")
+	}
+}
+
 // withoutVet disables vet in short mode. Otherwise go test would analyze the whole
 // standard library twice, with and without the race detector.
 func withoutVet(t *testing.T) {
@@ -182,6 +191,7 @@ func TestLearner_UsageErrors(t *testing.T) {
 }
 
 func TestLearner_AbnormalResults(t *testing.T) {
+	variation(t)
 	l := workshop(t)
 	fixture.Write(t, l.root, one, "package one\n\nfunc Do(n int) error {\n\treturn nothing\n}\n")
 	l.run(1, "", "test").has("9.1 One: build failed", "one.go does not compile. See line 4", "undefined: nothing", "Other exercises are not affected.")
@@ -196,6 +206,7 @@ func TestLearner_AbnormalResults(t *testing.T) {
 }
 
 func TestLearner_FailureIsShownBeforeCrash(t *testing.T) {
+	variation(t)
 	l := workshop(t)
 	fixture.Write(t, l.root, "exercises_test/chapter9/01_one/one_test.go", `package one_test
 
@@ -368,6 +379,7 @@ func TestReport_TableAndJSON(t *testing.T) {
 }
 
 func TestProgress_ReportRebuildsCorruptFile(t *testing.T) {
+	variation(t)
 	l := workshop(t)
 	l.solve()
 	l.run(0, "", "test")

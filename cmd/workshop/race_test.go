@@ -37,6 +37,7 @@ func TestDo_RejectsNegative(*testing.T) {
 
 // A learner-written test runs in a subprocess, and its data races must be reported too.
 func TestLearner_DataRaceInOwnTestFails(t *testing.T) {
+	variation(t)
 	l := workshop(t)
 	if !detects(t.Context()) {
 		t.Skip("the race detector needs a C compiler")
@@ -81,6 +82,7 @@ func TestIt(*testing.T) {
 
 // A crash of the race detector itself is retried, and is never reported as the learner's failure.
 func TestRace_DetectorCrashIsRetried(t *testing.T) {
+	variation(t)
 	if !detects(t.Context()) {
 		t.Skip("the race detector needs a C compiler")
 	}

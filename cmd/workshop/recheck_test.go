@@ -29,6 +29,7 @@ func TestRecheck_KeepsProgressFromEarlierRelease(t *testing.T) {
 }
 
 func TestRecheck_RunsOnlyAfterUpdate(t *testing.T) {
+	variation(t)
 	const tests = "exercises_test/chapter9/01_one/one_test.go"
 	l := workshop(t)
 	l.solve()

@@ -13,6 +13,7 @@ import (
 
 // The race detector needs a C compiler.
 func TestLearner_WithoutRaceDetector(t *testing.T) {
+	variation(t)
 	l := workshop(t)
 	there := detects(t.Context())
 	t.Setenv("CGO_ENABLED", "0")
@@ -76,6 +77,7 @@ func TestCurrent_LabDependsOnImports(t *testing.T) {
 }
 
 func TestCourse_IsCompleteWithoutOptionalExercise(t *testing.T) {
+	variation(t)
 	l := workshop(t)
 	fixture.Manifest(t, l.root, []fixture.Exercise{
 		{ID: "9.1", Dir: "01_one", Title: "One", Objective: "The first.", Minutes: 10, Level: "core", Tests: []string{"TestDo_RejectsNegative"}},

@@ -97,6 +97,9 @@ func TestOverload_ActorKeepsAnswering(t *testing.T) {
 		{load: 2, work: 900 * time.Millisecond, timeout: 5 * time.Second},
 	}
 	for _, row := range rows {
+		if testing.Short() && row.load > 2 && !row.local {
+			continue // each makes 6,000 remote requests
+		}
 		t.Run(fmt.Sprintf("%+v", row), func(t *testing.T) {
 			w, random := newWorker(0), rand.New(rand.NewPCG(1, 2))
 			testkit.Run(t, 2, func(t *testing.T, c *testkit.Cluster) {

@@ -31,7 +31,7 @@ func TestReach_HealedPartitionMovesNoMember(t *testing.T) {
 	} {
 		step := 200 * ms
 		if testing.Short() {
-			step *= 3
+			step *= 8
 		}
 		for name, lookup := range map[string]cluster.IdentityLookup{"strict": partition.New(), "eventual": disthash.New()} {
 			// The range covers one cycle of probing and backing off.

@@ -106,6 +106,10 @@ func TestReach_UndialableMemberStepsAside(t *testing.T) {
 		if testing.Short() && row.others != 2 {
 			continue
 		}
+		watched := 60 // seconds
+		if testing.Short() {
+			watched = 15
+		}
 		t.Run(row.name, func(t *testing.T) {
 			l, s := newRecorder(), &shut{silent: row.silent}
 			testkit.Run(t, row.others+1, func(t *testing.T, c *testkit.Cluster) {
@@ -131,7 +135,7 @@ func TestReach_UndialableMemberStepsAside(t *testing.T) {
 					all.Go(func() { requestAll(t, who, n, "loose", 3*time.Second) })
 				}
 				all.Wait()
-				for range 60 { // it must not flap
+				for range watched { // it must not flap
 					testkit.Advance(time.Second)
 					if hosts := c.Node(0).View().Hosts("user"); slices.ContainsFunc(hosts, func(m cluster.Member) bool {
 						return m.Address == testkit.NodeAddress(lost)

@@ -60,7 +60,11 @@ func roll(t *testing.T, c *testkit.Cluster, rng *rand.Rand) {
 	for i := 1; i < size; i++ {
 		stop[i] = keepRequesting(t, c.Node(i))
 	}
-	for next := size + 1; next < size+8; next++ {
+	joins := 7
+	if testing.Short() {
+		joins = 3
+	}
+	for next := size + 1; next <= size+joins; next++ {
 		testkit.Advance(time.Duration(rng.Int64N(int64(2 * time.Second))))
 		stop[next] = keepRequesting(t, c.Add())
 		for i := range next + 1 {

@@ -186,6 +186,9 @@ func TestEventualHandoff_WaitsForPreviousActivation(t *testing.T) {
 		{"many members that save slowly", disthash.New(), 12, 3 * time.Second, nil},
 		{"many members, some partitioned", disthash.New(), 12, 3 * time.Second, [][2]int{{0, 1}, {0, 2}, {1, 2}, {4, 5}, {4, 6}, {4, 8}}},
 	} {
+		if testing.Short() && row.members > 3 && row.cut == nil {
+			continue // the last row combines them
+		}
 		t.Run(row.name, func(t *testing.T) {
 			s := newStorage()
 			s.takes = row.takes

@@ -128,7 +128,8 @@ func (x *sealing) index() {
 			}
 			return
 		case err != nil:
-			x.unchecked = fmt.Errorf("state: save %s: %w: check the unique index %q: %w", x.client.id, actor.ErrNotDelivered, keys.Name, err)
+			x.unchecked = fmt.Errorf("state: save %s: %w: check the unique index %q: %w",
+				x.client.id, actor.ErrNotDelivered, keys.Name, err)
 			return
 		}
 	}
