@@ -79,8 +79,8 @@ test: ### Run the tests that need only Go (exercises excluded)
 	@$(if $(RACE),,echo 'No C compiler found; testing without the race detector.')
 	@echo 'The first run compiles everything, which takes several minutes.'
 	@$(PROGRESS) 'Compiling' $(GO) build -v $(RACE) $(PACKAGES)
-	@INTERVAL=30 $(PROGRESS) 'Testing' $(TEST) -short $(RACE) $(filter-out $(SEQUENTIAL),$(shell $(GO) list $(PACKAGES)))
-	$(TEST) -short $(SEQUENTIAL)
+	@INTERVAL=30 $(PROGRESS) 'Testing' $(TEST) -short $(RACE) $(filter-out $(SEQUENTIAL) $(SQLITE),$(shell $(GO) list $(PACKAGES)))
+	$(TEST) -short $(SEQUENTIAL) $(SQLITE)
 	$(TEST) -short -tags=purego ./pkg/protocluster/actor/internal/dispatch
 	@echo 'The exercises were not tested, because they fail until you solve them. Run "make learn" to start.'
 

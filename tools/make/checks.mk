@@ -12,6 +12,9 @@ TEST = tools/scripts/retry-race.sh $(GO) test -vet=off $(SHUFFLE) -timeout=10m
 SEALEDVIEW := ./pkg/protocluster/internal/sealedview
 SEQUENTIAL = $(shell $(GO) list $(SEALEDVIEW)/... ./pkg/protocluster/cluster/internal/gossip ./pkg/protocluster/cluster/identitylookup/internal/rendezvous)
 
+# These spend their time in SQLite, which the race detector slows down as much. make test-long runs them with it.
+SQLITE = $(shell $(GO) list ./pkg/protocluster/state/sqlite ./pkg/protocluster/state/internal/viewstore)
+
 # By default a binary built with -race sleeps for a second before it exits. The tests wait for
 # their goroutines, so the delay finds nothing.
 test test-long: export GORACE ?= atexit_sleep_ms=10
