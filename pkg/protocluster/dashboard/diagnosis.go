@@ -77,13 +77,16 @@ func (d *diagnosis) checkActivations(where *searchResult, seen *sighting, unhost
 	switch f := d.Failure; {
 	case !d.hosted:
 		d.problem("%s", unhosted)
-	case f == nil && d.unreadable != "":
+	case (f == nil || f.Times == 0) && d.unreadable != "":
 		d.problem("%s is not active, and can't start: %s", d.Identity, field(d.unreadable))
-	case f != nil && d.readable && seen.starting == "" && d.At.Sub(f.Last) >= staleFailure && strings.Contains(f.Error, "state: load "):
+	case f != nil && d.readable && seen.starting == "" && d.At.Sub(f.Last) >= staleFailure && f.isLoad():
 		d.note(d.Identity + " is not active; the next message will activate it.")
 		d.fault(false, "Its state could not be loaded, but can be read now: %s", f.describe(d.At))
 	default:
 		d.Findings = append(d.Findings, finding{Problem: d.Failure != nil, Text: where.Answer + "."})
+	}
+	if seen.kind != nil && d.Failure == nil && len(d.Activations) == 0 {
+		d.fault(false, "If it has failed to start, its record was discarded; %s", seen.kind.describe(d.At))
 	}
 	var hosts []string
 	for i := range d.Activations {
@@ -98,7 +101,7 @@ func (d *diagnosis) checkActivations(where *searchResult, seen *sighting, unhost
 	for _, name := range seen.unasked {
 		d.problem("Member %s is not responding, so its activations are missing here.", name)
 	}
-	if seen.starting != "" && d.Failure == nil {
+	if seen.starting != "" && (d.Failure == nil || d.Failure.Uncertain) {
 		d.gap("Its calls were not checked, because it has not finished starting. " +
 			"If that lasts, it is waiting for its previous host, its state or its own code.")
 	}
@@ -108,8 +111,14 @@ func (d *diagnosis) checkDatabase(now activity) {
 	if d.storeErr != nil {
 		d.problem("The database is failing or too slow to read: %s", field(d.storeErr.Error()))
 	}
-	if now.saving > 0 {
-		d.problem("The database is slow: a save has been in progress for %s, and blocks all other messages.", elapsed(now.saving.Seconds()))
+	switch saving := now.saving.Seconds(); {
+	case saving == 0:
+	case saving <= rowsTime(now.rows)+d.stateTime() && rowsTime(now.rows) > 0:
+		d.problem("A save with %s has been in progress for %s, and blocks all other messages.", describeRows(now.rows), elapsed(saving))
+	case saving <= d.stateTime():
+		d.problem("A save of its large state has been in progress for %s, and blocks all other messages.", elapsed(saving))
+	default:
+		d.problem("The database is slow: a save has been in progress for %s, and blocks all other messages.", elapsed(saving))
 	}
 	d.checkFailedSave()
 	if d.checkSlowState() {

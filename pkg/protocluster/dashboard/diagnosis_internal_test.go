@@ -5,6 +5,8 @@ import (
 	"time"
 
 	"github.com/stretchr/testify/assert"
+
+	"github.com/protocluster/workshop/pkg/protocluster/internal/gen/dashboardpb"
 )
 
 func TestDiagnosis_ReportsADoubleActivation(t *testing.T) {
@@ -15,4 +17,15 @@ func TestDiagnosis_ReportsADoubleActivation(t *testing.T) {
 	in.diagnose(new(searchResult), new(sighting), "")
 	assert.Contains(t, in.String(), "! It is active on m1 and m2 at the same time.")
 	assert.NotContains(t, in.String(), "No problem")
+}
+
+func TestDiagnosis_NamesTheRowsOfASaveInProgress(t *testing.T) {
+	for saving, want := range map[time.Duration]string{
+		2 * time.Second:  "A save with 20,000 events and 1 reminder has been in progress for 2.0 s",
+		10 * time.Second: "The database is slow",
+	} {
+		d := &diagnosis{inspection: new(inspection)}
+		d.checkDatabase(activity{saving: saving, rows: &dashboardpb.Rows{Events: 20_000, Reminders: 1}})
+		assert.Contains(t, d.Findings[0].Text, want)
+	}
 }

@@ -88,6 +88,8 @@ func (m *messageRow) block(why string) { m.Status, m.Reason, m.cause = blocked, 
 // obstacle returns what keeps a receiver from taking its messages, or "".
 func obstacle(receiver *sighting) string {
 	switch now := receiver.activity(); {
+	case receiver.failure != nil && receiver.failure.Times == 0:
+		return "the receiver " + receiver.failure.verb() + ": " + receiver.failure.describe(time.Now())
 	case receiver.failure != nil:
 		return "the receiver can't start: " + receiver.failure.Error
 	case now.saving > 0:

@@ -238,8 +238,8 @@ func (r *Reporter) find(request *dashboardpb.FindRequest) *dashboardpb.FindReply
 	reply := &dashboardpb.FindReply{System: r.system()}
 	status := inspect.Of(r.node.Load()).StatusOf(inspect.Identity(id))
 	reply.Starting, reply.Queued = status.Starting, uint64(status.Queued)
-	if f := status.Failure; f.Times > 0 {
-		reply.Failure = &dashboardpb.StartFailure{Times: uint64(f.Times), Age: int64(time.Since(f.Last)), Error: field(f.Error)}
+	if reply.Failure, reply.KindFailure = reportFailure(status.Failure), reportFailure(status.Kind); reply.KindFailure != nil {
+		reply.DiscardedAge = int64(time.Since(status.Discarded))
 	}
 	found := r.journal.Find(id)
 	for i := range found[:min(len(found), maxFound)] {
@@ -248,12 +248,24 @@ func (r *Reporter) find(request *dashboardpb.FindRequest) *dashboardpb.FindReply
 	return reply
 }
 
+func reportFailure(f inspect.StartFailure) *dashboardpb.StartFailure {
+	if f.Times == 0 {
+		return nil
+	}
+	return &dashboardpb.StartFailure{Times: uint64(f.Times), Age: int64(time.Since(f.Last)), Error: field(f.Error)}
+}
+
+func reportRows(r inspect.Rows) *dashboardpb.Rows {
+	return &dashboardpb.Rows{Messages: r.Messages, Events: r.Events, Reminders: r.Reminders}
+}
+
 func (r *Reporter) reportActivation(a *journal.Activation) *dashboardpb.Activation {
 	found := &dashboardpb.Activation{
 		Serial: a.Serial, Epoch: a.Token.Epoch, Counter: a.Token.Counter, View: a.View,
 		Age: int64(a.Age), Over: a.Over, Gone: int64(a.Gone), End: dashboardpb.End(a.End), Handled: a.Handled,
 		Running: field(a.Running), Ran: int64(a.Ran), Paused: int64(a.Paused), Waiting: uint64(a.Waiting),
 		Saving: int64(a.Saving), Saved: a.Saved, Unsaved: field(a.Unsaved), UnsavedAge: int64(a.UnsavedAge), Consumed: a.Consumed,
+		SavingRows: reportRows(a.SavingRows),
 	}
 	for _, w := range a.Waits {
 		found.Waits = append(found.Waits, &dashboardpb.Wait{Method: shorten(w.Method), Age: int64(w.Age), Message: shorten(w.Message)})
@@ -276,7 +288,7 @@ func (r *Reporter) reportActivation(a *journal.Activation) *dashboardpb.Activati
 		}
 		found.Methods = append(found.Methods, &dashboardpb.Method{
 			Name: field(m.Name), Calls: m.Calls, Saves: m.Saves, Queue: timing(m.Queue), Handler: timing(m.Handler), Save: timing(m.Save),
-			Encoding: timing(m.Encoding), Continuation: m.Continuation, Age: int64(m.Age),
+			Encoding: timing(m.Encoding), Continuation: m.Continuation, Age: int64(m.Age), Rows: reportRows(m.Rows),
 			Errors: m.Errors.Count, ErrorShare: m.Errors.Share, ErrorAge: int64(m.Errors.Age), Error: field(m.Errors.Latest),
 		})
 	}

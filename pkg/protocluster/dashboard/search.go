@@ -50,7 +50,7 @@ func (p *Page) search(r *http.Request, q string) (*searchResult, *httpError) {
 	defer cancel()
 	seen := now.find(ctx, id)
 	if seen.failure != nil && p.authorizeConsole(r) != nil {
-		seen.failure.Error = "" // it may quote the state
+		seen.failure.hideErrors() // they may quote the state
 	}
 	return p.reporter.newSearchResult(id, p.searchCache.add(id, seen.reported, now), seen), nil
 }
@@ -79,7 +79,7 @@ func (f *searchResult) summarize(starting string) {
 	case f.Failure != nil && len(here) == 0 && starting == "" && time.Since(f.Failure.Last) >= staleFailure:
 		f.Answer = fmt.Sprintf("%s could not start, and no message has tried since: %s", f.Identity, f.Failure.describe(time.Now()))
 	case f.Failure != nil && (len(here) == 0 || starting != ""):
-		f.Answer = fmt.Sprintf("%s can't start: %s", f.Identity, f.Failure.describe(time.Now()))
+		f.Answer = fmt.Sprintf("%s %s: %s", f.Identity, f.Failure.verb(), f.Failure.describe(time.Now()))
 	case starting != "" && len(here) == 0:
 		f.Answer = fmt.Sprintf("%s is starting on %s", f.Identity, starting)
 	case len(here) == 1:

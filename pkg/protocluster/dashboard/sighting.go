@@ -2,7 +2,6 @@ package dashboard
 
 import (
 	"context"
-	"fmt"
 	"slices"
 	"sync"
 	"time"
@@ -15,17 +14,10 @@ import (
 type sighting struct {
 	reported []activationInfo // includes one without a serial for each member that responded
 	unasked  []string         // names of the members that did not respond
-	failure  *startFailure    // nil unless the most recent start failed
+	failure  *startFailure    // nil unless the most recent start failed, or may have
+	kind     *kindFailure     // nil unless a member has lately discarded failures of the kind
 	starting string           // name of a member on which an activation has not finished starting
 	queued   uint64
-}
-
-// A startFailure describes why an identity can't start.
-type startFailure struct {
-	Member string    `json:"member"`
-	Times  uint64    `json:"times"`
-	Last   time.Time `json:"last"`
-	Error  string    `json:"error,omitempty"`
 }
 
 // find queries all responding members concurrently.
@@ -51,7 +43,7 @@ func (s *snapshot) find(ctx context.Context, id cluster.Identity) *sighting {
 				seen.unasked = append(seen.unasked, m.Name)
 				return
 			}
-			seen.add(m, reply, now)
+			seen.add(m, id.Kind, reply, now)
 		})
 	}
 	wg.Wait()
@@ -60,10 +52,13 @@ func (s *snapshot) find(ctx context.Context, id cluster.Identity) *sighting {
 	if seen.failure != nil && slices.ContainsFunc(seen.reported, seen.supersedesFailure) {
 		seen.failure = nil
 	}
+	if seen.failure == nil {
+		seen.failure = seen.inferFailure()
+	}
 	return seen
 }
 
-func (s *sighting) add(m memberInfo, reply *dashboardpb.FindReply, now time.Time) {
+func (s *sighting) add(m memberInfo, kind string, reply *dashboardpb.FindReply, now time.Time) {
 	s.reported = append(s.reported, activationInfo{Address: m.Address, system: reply.GetSystem()})
 	for _, a := range reply.GetActivations() {
 		s.reported = append(s.reported, newActivationInfo(m, reply.GetSystem(), a, now))
@@ -76,6 +71,12 @@ func (s *sighting) add(m memberInfo, reply *dashboardpb.FindReply, now time.Time
 			s.failure = &startFailure{Member: m.Name, Times: f.GetTimes(), Last: last, Error: field(f.GetError())}
 		}
 	}
+	if f, age := reply.GetKindFailure(), time.Duration(reply.GetDiscardedAge()); f != nil && age < pastFailures {
+		if discarded := now.Add(-age); s.kind == nil || discarded.After(s.kind.discarded) {
+			s.kind = &kindFailure{Kind: shorten(kind), Member: m.Name, Times: f.GetTimes(), Last: now.Add(-time.Duration(f.GetAge())),
+				Error: field(f.GetError()), discarded: discarded}
+		}
+	}
 }
 
 // supersedesFailure reports whether a started successfully after the failure, which another member may still remember.
@@ -84,12 +85,35 @@ func (s *sighting) supersedesFailure(a activationInfo) bool {
 	return a.detail != nil && started && !a.Began.Before(s.failure.Last) && a.Name != s.failure.Member
 }
 
+// inferFailure returns the failure of an identity that has no record of one, or nil. The record may have
+// been discarded.
+func (s *sighting) inferFailure() *startFailure {
+	var newest *activationInfo // that is not still starting
+	for i := range s.reported {
+		switch a := &s.reported[i]; {
+		case a.detail == nil, a.Lives && a.Name == s.starting:
+		case a.Lives:
+			return nil
+		case newest == nil || a.Ended.After(newest.Ended):
+			newest = a
+		}
+	}
+	switch {
+	case newest != nil && newest.detail.GetEnd() == dashboardpb.End_FAILED:
+		return &startFailure{Member: newest.Name, Last: newest.Ended, Kind: s.kind}
+	case s.kind == nil, time.Since(s.kind.discarded) >= staleFailure, newest != nil && !newest.Ended.Before(s.kind.discarded):
+		return nil
+	}
+	return &startFailure{Member: s.kind.Member, Last: s.kind.Last, Uncertain: true, Kind: s.kind}
+}
+
 // An activity is what occupies an identity now. Each duration is zero unless it is long.
 type activity struct {
-	method  string        // whose handler is running
-	running time.Duration // for how long
-	own     time.Duration // the part of that which did not go to saves
-	saving  time.Duration // for how long a save has been in progress
+	method  string            // whose handler is running
+	running time.Duration     // for how long
+	own     time.Duration     // the part of that which did not go to saves
+	saving  time.Duration     // for how long a save has been in progress
+	rows    *dashboardpb.Rows // of that save
 
 	waits   []*dashboardpb.Wait // continuations that have been pending for long, oldest first
 	waiting uint64              // all pending continuations
@@ -112,7 +136,10 @@ func (s *sighting) activity() (now activity) {
 		if ran := long(a.GetRan()); ran > now.running {
 			now.method, now.running, now.own = shorten(a.GetRunning()), ran, long(a.GetRan()-a.GetPaused())
 		}
-		now.saving, now.waiting = max(now.saving, long(a.GetSaving())), now.waiting+a.GetWaiting()
+		if saving := long(a.GetSaving()); saving > now.saving {
+			now.saving, now.rows = saving, a.GetSavingRows()
+		}
+		now.waiting += a.GetWaiting()
 		now.consumed = append(now.consumed, a.GetConsumed()...)
 		for _, w := range a.GetWaits() {
 			if long(w.GetAge()-max(a.GetRan(), a.GetSaving())) > 0 { // otherwise it may just be waiting for its turn
@@ -121,13 +148,4 @@ func (s *sighting) activity() (now activity) {
 		}
 	}
 	return now
-}
-
-// describe returns a clause about the failure, to follow "can't start: ".
-func (f *startFailure) describe(now time.Time) string {
-	text := fmt.Sprintf("it failed %s, most recently on %s %s", number(f.Times, "time", "times"), f.Member, relative(f.Last, now))
-	if f.Error != "" {
-		text += ": " + f.Error
-	}
-	return text
 }

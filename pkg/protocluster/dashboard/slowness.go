@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"github.com/protocluster/workshop/pkg/protocluster/dashboard/internal/journal"
+	"github.com/protocluster/workshop/pkg/protocluster/internal/gen/dashboardpb"
 )
 
 // This file finds the parts of a call that make it slow.
@@ -15,6 +16,8 @@ const (
 	largeState = 500_000
 	// bytesPerSecond is the rate at which a healthy database is expected to read or write a large state, at least.
 	bytesPerSecond = 5_000_000
+	// manyRows and rowsPerSecond are the same for the messages, events and reminders of one save.
+	manyRows, rowsPerSecond = 500, 5000
 )
 
 // A part is one of the ways in which a call spends its time.
@@ -81,14 +84,20 @@ func (d *diagnosis) checkSlowState() bool {
 	large := d.Stored.Bytes >= largeState
 	var costs []string // of the state itself
 	switch m, current := d.slowest(inEncoding); {
+	case current && !large && rowsTime(m.detail.GetRows()) > 0:
+		d.problem("Encoding after %s takes %s, with %s in one save.", m.Method, elapsed(m.Encoding.Recent), describeRows(m.detail.GetRows()))
 	case current:
 		costs = append(costs, m.action("encoding it after ", "decoding it")+" takes "+elapsed(m.Encoding.Recent))
 	case m != nil:
 		d.fault(false, "%s was slow %s.", m.action("Encoding its state after ", "Decoding its state"), m.Encoding.lastSlow())
 	}
 	m, current := d.slowest(inDatabase)
-	blamed := current && (!large || m.Save.Recent > float64(d.Stored.Bytes)/bytesPerSecond)
+	bulk := current && d.isBulk(m)
+	blamed := current && !bulk && m.Save.Recent > d.stateTime()
 	switch {
+	case bulk:
+		d.problem("Its saves are large: saving after %s takes %s, with %s in one save. Spread them over several calls.",
+			m.Method, elapsed(m.Save.Recent), describeRows(m.detail.GetRows()))
 	case blamed && m.Method == journal.Reading:
 		d.problem("The database is slow: reading its data takes %s.", elapsed(m.Save.Recent))
 	case blamed:
@@ -107,6 +116,43 @@ func (d *diagnosis) checkSlowState() bool {
 		d.problem("Its state is slow to process: %s.", all)
 	}
 	return blamed
+}
+
+// isBulk reports whether the number of rows explains the time that the saves of m take.
+func (d *diagnosis) isBulk(m *methodRow) bool {
+	took := max(m.Save.Recent, time.Duration(m.Save.detail.GetSlow()).Seconds()) // the mean may include small saves
+	rows := rowsTime(m.detail.GetRows())
+	return rows > 0 && took <= rows+d.stateTime()
+}
+
+// stateTime returns the seconds that a healthy database may need for the state, or zero unless it is large.
+func (d *diagnosis) stateTime() float64 {
+	if d.Stored.Bytes < largeState {
+		return 0
+	}
+	return float64(d.Stored.Bytes) / bytesPerSecond
+}
+
+// rowsTime returns the seconds that a healthy database may need for the rows, or zero unless they are many.
+func rowsTime(r *dashboardpb.Rows) float64 {
+	n := float64(r.GetMessages()) + float64(r.GetEvents()) + float64(r.GetReminders())
+	if n < manyRows {
+		return 0
+	}
+	return n / rowsPerSecond
+}
+
+func describeRows(r *dashboardpb.Rows) string {
+	var counts []string
+	add := func(n uint32, noun string) {
+		if n > 0 {
+			counts = append(counts, number(uint64(n), noun, noun+"s"))
+		}
+	}
+	add(r.GetMessages(), "posted message")
+	add(r.GetEvents(), "event")
+	add(r.GetReminders(), "reminder")
+	return strings.Join(counts, " and ")
 }
 
 // action returns the words for the row of the reads, or else the prefix followed by the method's name.

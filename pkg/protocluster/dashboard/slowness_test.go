@@ -76,6 +76,10 @@ func farming(t *testing.T, f func(t *testing.T, g *fixture, store *lockedStore))
 				<-time.After(d)
 			case "grow":
 				s.Cost, s.Bulk = delay(d), strings.Repeat("x", 2_000_000)
+			case "post":
+				for range 2000 {
+					state.Post(ctx, user(9), "add", state.After(time.Hour))
+				}
 			case "fail":
 				ctx.Respond(errors.New("valve jammed"))
 				return
@@ -135,6 +139,26 @@ func TestSlowness_BlamesALargeState(t *testing.T) {
 
 		g.ask(user(4), "grow 200ms, save")
 		assert.NotContains(t, g.inspect("user/4"), "! The handler")
+	})
+}
+
+func TestSlowness_BlamesTheNumberOfRows(t *testing.T) {
+	farming(t, func(t *testing.T, g *fixture, store *lockedStore) {
+		for i, steps := range []string{"post", "post, save, add"} {
+			store.save.Store(int64(300 * time.Millisecond))
+			g.ask(user(i), steps)
+			text := g.inspect(user(i).String())
+			assert.Contains(t, text, "! Its saves are large: saving after string takes 300 ms, with 2,000 posted messages in one save.")
+			assert.NotContains(t, text, "The database is slow")
+		}
+
+		store.save.Store(int64(300 * time.Millisecond))
+		g.ask(user(0), "add")
+		assert.Contains(t, g.inspect("user/0"), "! The database is slow", "a small save is slow too")
+
+		store.save.Store(int64(2 * time.Second))
+		g.ask(user(2), "post")
+		assert.Contains(t, g.inspect("user/2"), "! The database is slow")
 	})
 }
 

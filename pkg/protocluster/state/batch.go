@@ -277,7 +277,7 @@ func (a *activation) commit(entries []*entry) {
 			err = a.timedSave(last.ctx, all)
 		}
 		a.noteLate(entries)
-		a.timeSave(entries, err)
+		a.timeSave(entries, all, err)
 	}
 	switch {
 	case err == nil:

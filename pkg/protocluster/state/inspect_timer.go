@@ -82,7 +82,7 @@ func (a *activation) timedSave(ctx context.Context, c *changes) error {
 	if t == nil {
 		return w.save(ctx, c)
 	}
-	t.timer.Saving()
+	t.timer.Saving(c.rows())
 	defer func() {
 		a.mu.Lock()
 		running := a.current != nil
@@ -93,8 +93,12 @@ func (a *activation) timedSave(ctx context.Context, c *changes) error {
 	return w.save(ctx, c)
 }
 
-// timeSave reports the activation's latest save, which ended with err, for each call that has waited for it.
-func (a *activation) timeSave(entries []*entry, err error) {
+func (c *changes) rows() inspect.Rows {
+	return inspect.Rows{Messages: uint32(len(c.posts)), Events: uint32(len(c.events)), Reminders: uint32(len(c.reminders))}
+}
+
+// timeSave reports the save of c, which ended with err, for each call that has waited for it.
+func (a *activation) timeSave(entries []*entry, c *changes, err error) {
 	t := a.client.timing
 	if t == nil {
 		return
@@ -104,6 +108,7 @@ func (a *activation) timeSave(entries []*entry, err error) {
 		if p, ok := message.(*posted); ok {
 			message = p.decoded
 		}
-		t.timer.Saved(inspect.Save{Method: e.ctx.Method(), Message: message, Again: e.savesAgain, Took: a.state.saveTook, Err: err})
+		t.timer.Saved(inspect.Save{Method: e.ctx.Method(), Message: message, Again: e.savesAgain,
+			Took: a.state.saveTook, Rows: c.rows(), Err: err})
 	}
 }

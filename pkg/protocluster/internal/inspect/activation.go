@@ -11,6 +11,10 @@ type Status struct {
 	Starting bool // it has an activation that has not finished starting
 	Queued   int  // messages that wait for the activation
 	Failure  StartFailure
+
+	// These are set if the node has discarded the Failure of any identity of the kind, to bound its memory.
+	Kind      StartFailure // the recent failed starts of all its identities
+	Discarded time.Time    // when the latest of the discarded failures happened
 }
 
 // StatusOf returns the status of id, which is zero until the node has started.
@@ -46,7 +50,7 @@ type Timer interface {
 	// Consumed records the IDs of the posted messages that have been handled, and wait for state.Save.
 	Consumed(ids []string)
 	// Saving records that a save has begun.
-	Saving()
+	Saving(rows Rows)
 	// Ended records that the save has ended, and whether the running handler has waited for it.
 	Ended(took time.Duration, paused bool)
 	// Saved records that a call has waited for that save.
@@ -59,5 +63,12 @@ type Save struct {
 	Message any
 	Again   bool // the same handler has saved before
 	Took    time.Duration
+	Rows    Rows // of the whole save, which other calls may share
 	Err     error
 }
+
+// Rows counts the rows that a save writes besides the state.
+type Rows struct{ Messages, Events, Reminders uint32 }
+
+// Total returns the sum of the counts.
+func (r Rows) Total() int { return int(r.Messages) + int(r.Events) + int(r.Reminders) }

@@ -1,6 +1,7 @@
 package activation
 
 import (
+	"cmp"
 	"fmt"
 	"sync"
 	"sync/atomic"
@@ -10,27 +11,69 @@ import (
 	"github.com/protocluster/workshop/pkg/protocluster/internal/inspect"
 )
 
-// maxUnstarted is the number of identities in each generation of an unstarted.
-const maxUnstarted = 2048
+const (
+	// maxUnstarted is the number of identities in each generation of an unstarted.
+	maxUnstarted = 2048
+	// countPeriod is how long a failure counts toward the recent ones of its kind, at least.
+	countPeriod = 5 * time.Minute
+)
 
 // unstarted remembers for operators why identities have failed to start, until they do start or many
-// others have failed. The zero value is ready to use, and it is safe for concurrent use.
+// others have failed. A summary of each kind outlasts those records. The zero value is ready to use,
+// and it is safe for concurrent use.
 type unstarted struct {
 	used atomic.Bool // lets successful starts skip the lock
 
 	mu           sync.Mutex
 	newer, older map[Identity]inspect.StartFailure
+	kinds        map[string]*kindFailures // only hosted kinds can fail to start
+}
+
+// kindFailures summarizes the failed starts of a kind.
+type kindFailures struct {
+	recent    inspect.StartFailure // Times covers the current period and the previous one
+	since     time.Time            // when the current period began
+	current   int                  // failures in the current period
+	discarded time.Time            // of the latest failure whose record was discarded
+}
+
+func (k *kindFailures) add(f inspect.StartFailure) {
+	switch age := f.Last.Sub(k.since); {
+	case age >= 2*countPeriod:
+		k.since, k.current, k.recent.Times = f.Last, 0, 0
+	case age >= countPeriod:
+		k.since, k.current, k.recent.Times = f.Last, 0, k.current
+	}
+	k.current++
+	k.recent = inspect.StartFailure{Times: k.recent.Times + 1, Last: f.Last, Error: f.Error}
 }
 
 func (u *unstarted) add(id Identity, cause error) {
-	times, text := u.of(id).Times+1, fmt.Sprintf("%.1000v", cause)
+	times, text := u.of(id).Failure.Times+1, fmt.Sprintf("%.1000v", cause)
 	u.mu.Lock()
 	defer u.mu.Unlock()
-	if u.newer == nil || len(u.newer) >= maxUnstarted {
-		u.newer, u.older = make(map[Identity]inspect.StartFailure), u.newer
+	if u.kinds == nil {
+		u.kinds, u.newer = make(map[string]*kindFailures), make(map[Identity]inspect.StartFailure)
+	}
+	if delete(u.older, id); len(u.newer) >= maxUnstarted {
+		u.discardOlder()
+	}
+	if u.kinds[id.Kind] == nil {
+		u.kinds[id.Kind] = new(kindFailures)
 	}
 	u.newer[id] = inspect.StartFailure{Times: times, Last: time.Now(), Error: text}
+	u.kinds[id.Kind].add(u.newer[id])
 	u.used.Store(true)
+}
+
+// discardOlder begins a new generation. The caller must hold u.mu.
+func (u *unstarted) discardOlder() {
+	for id, f := range u.older {
+		if k := u.kinds[id.Kind]; f.Last.After(k.discarded) {
+			k.discarded = f.Last
+		}
+	}
+	u.newer, u.older = make(map[Identity]inspect.StartFailure), u.newer
 }
 
 func (u *unstarted) remove(id Identity) {
@@ -43,18 +86,20 @@ func (u *unstarted) remove(id Identity) {
 	delete(u.older, id)
 }
 
-func (u *unstarted) of(id Identity) inspect.StartFailure {
+// of returns a status that has only the fields about failures.
+func (u *unstarted) of(id Identity) (s inspect.Status) {
 	u.mu.Lock()
 	defer u.mu.Unlock()
-	if failure, ok := u.newer[id]; ok {
-		return failure
+	if k := u.kinds[id.Kind]; k != nil && !k.discarded.IsZero() {
+		s.Kind, s.Discarded = k.recent, k.discarded
 	}
-	return u.older[id]
+	s.Failure = cmp.Or(u.newer[id], u.older[id])
+	return s
 }
 
 // Status describes id for an operator.
 func (t *Table) Status(id inspect.Identity) inspect.Status {
-	s := inspect.Status{Failure: t.Failures.unstarted.of(Identity(id))}
+	s := t.Failures.unstarted.of(Identity(id))
 	t.mu.Lock()
 	a := t.active[Identity(id)]
 	if s.Starting = a != nil && a.pid == nil; s.Starting {

@@ -8,6 +8,7 @@ import (
 
 	"github.com/protocluster/workshop/pkg/protocluster/actor"
 	"github.com/protocluster/workshop/pkg/protocluster/cluster"
+	"github.com/protocluster/workshop/pkg/protocluster/internal/inspect"
 )
 
 // maxMessages is the number of messages that an entry remembers.
@@ -102,6 +103,7 @@ type Activation struct {
 	Waiting int           // the number of all of them
 
 	Saving     time.Duration // for how long a save has been in progress
+	SavingRows inspect.Rows  // of that save
 	Saved      bool          // its latest save succeeded
 	Unsaved    string        // why a save has failed, if one has
 	UnsavedAge time.Duration // time since then
@@ -141,7 +143,7 @@ func (e *entry) activation(now time.Duration) Activation {
 		a.Methods = append(a.Methods, e.methods[i].snapshot(now))
 	}
 	if e.saves.active {
-		a.Saving = now - e.saves.since
+		a.Saving, a.SavingRows = now-e.saves.since, e.saves.rows
 	}
 	if e.running != 0 {
 		a.Running, a.Ran = e.methods[e.running-1].label(), now-e.since

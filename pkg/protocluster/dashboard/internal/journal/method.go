@@ -7,6 +7,7 @@ import (
 
 	"github.com/protocluster/workshop/pkg/protocluster/actor"
 	"github.com/protocluster/workshop/pkg/protocluster/cluster"
+	"github.com/protocluster/workshop/pkg/protocluster/internal/inspect"
 )
 
 // Reading is the name of the method that stands for an activation's reads from the database. Its
@@ -28,8 +29,9 @@ type method struct {
 	calls, saves                   uint64
 	at                             time.Duration // when the latest call ended
 	queue, handler, encoding, save timing
-	errors                         *errorCount // nil if there have been none
-	continuation                   bool        // it stands for the continuations of the method
+	errors                         *errorCount  // nil if there have been none
+	rows                           inspect.Rows // see Method.Rows
+	continuation                   bool         // it stands for the continuations of the method
 }
 
 // method returns the index of a method in e.methods, adding it if necessary. The caller must hold e.mu.
@@ -134,6 +136,7 @@ type Method struct {
 	Handler  Timing
 	Encoding Timing
 	Save     Timing
+	Rows     inspect.Rows // of the latest save that was slow, or no faster than the mean
 
 	Errors Errors
 }
@@ -148,5 +151,5 @@ func (m *method) label() string {
 func (m *method) snapshot(now time.Duration) Method {
 	return Method{Name: m.label(), Continuation: m.continuation, Calls: m.calls, Saves: m.saves, Age: now - m.at,
 		Queue: m.queue.snapshot(now), Handler: m.handler.snapshot(now), Encoding: m.encoding.snapshot(now), Save: m.save.snapshot(now),
-		Errors: m.errors.snapshot(now)}
+		Rows: m.rows, Errors: m.errors.snapshot(now)}
 }

@@ -14,6 +14,7 @@ type saves struct {
 	from, to  uint64        // the messages that may have waited for it after their handlers
 	failure   *saveFailure  // the latest, or nil
 	consumed  []string      // IDs of the first posted messages that wait for state.Save; replaced, never changed
+	rows      inspect.Rows  // of the latest
 	active    bool
 	succeeded bool
 }
@@ -76,12 +77,12 @@ func (t timer) Consumed(ids []string) {
 }
 
 // Saving implements inspect.Timer.
-func (t timer) Saving() {
+func (t timer) Saving(rows inspect.Rows) {
 	e, now := t.entry, time.Since(t.journal.began)
 	e.mu.Lock()
 	defer e.mu.Unlock()
 	s := &e.saves
-	s.active, s.since, s.from, s.to = true, now, s.to, e.handled
+	s.active, s.since, s.from, s.to, s.rows = true, now, s.to, e.handled, rows
 }
 
 // Ended implements inspect.Timer.
@@ -104,6 +105,9 @@ func (t timer) Saved(save inspect.Save) {
 		s.failure = &saveFailure{err.Error(), s.since + took}
 	}
 	m := &e.methods[i]
+	if took >= min(Slow, duration(m.save.mean)) && (!save.Again || save.Rows.Total() > m.rows.Total()) {
+		m.rows = save.Rows
+	}
 	if save.Again && m.saves > 0 {
 		m.save.extend(took, m.saves, s.since+took)
 	} else {

@@ -570,12 +570,15 @@ func (x *FindRequest) GetIdentity() []byte {
 
 // FindReply lists the current activation, if any, followed by recently ended ones, newest first.
 type FindReply struct {
-	state         protoimpl.MessageState `protogen:"open.v1"`
-	Activations   []*Activation          `protobuf:"bytes,1,rep,name=activations,proto3" json:"activations,omitempty"`
-	System        string                 `protobuf:"bytes,2,opt,name=system,proto3" json:"system,omitempty"`      // as in ReportReply
-	Starting      bool                   `protobuf:"varint,3,opt,name=starting,proto3" json:"starting,omitempty"` // an activation has not finished starting
-	Queued        uint64                 `protobuf:"varint,4,opt,name=queued,proto3" json:"queued,omitempty"`     // messages that wait for the activation
-	Failure       *StartFailure          `protobuf:"bytes,5,opt,name=failure,proto3" json:"failure,omitempty"`    // set if the last start on this member failed
+	state       protoimpl.MessageState `protogen:"open.v1"`
+	Activations []*Activation          `protobuf:"bytes,1,rep,name=activations,proto3" json:"activations,omitempty"`
+	System      string                 `protobuf:"bytes,2,opt,name=system,proto3" json:"system,omitempty"`      // as in ReportReply
+	Starting    bool                   `protobuf:"varint,3,opt,name=starting,proto3" json:"starting,omitempty"` // an activation has not finished starting
+	Queued      uint64                 `protobuf:"varint,4,opt,name=queued,proto3" json:"queued,omitempty"`     // messages that wait for the activation
+	Failure     *StartFailure          `protobuf:"bytes,5,opt,name=failure,proto3" json:"failure,omitempty"`    // set if the last start on this member failed
+	// These are set if the member has discarded the failure of any identity of the kind.
+	KindFailure   *StartFailure `protobuf:"bytes,6,opt,name=kind_failure,json=kindFailure,proto3" json:"kind_failure,omitempty"`     // the recent failed starts of all its identities
+	DiscardedAge  int64         `protobuf:"varint,7,opt,name=discarded_age,json=discardedAge,proto3" json:"discarded_age,omitempty"` // nanoseconds since the latest of the discarded failures
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -643,6 +646,20 @@ func (x *FindReply) GetFailure() *StartFailure {
 		return x.Failure
 	}
 	return nil
+}
+
+func (x *FindReply) GetKindFailure() *StartFailure {
+	if x != nil {
+		return x.KindFailure
+	}
+	return nil
+}
+
+func (x *FindReply) GetDiscardedAge() int64 {
+	if x != nil {
+		return x.DiscardedAge
+	}
+	return 0
 }
 
 // StartFailure describes the failed starts of an identity since its last successful one.
@@ -729,6 +746,7 @@ type Activation struct {
 	Waits         []*Wait                `protobuf:"bytes,19,rep,name=waits,proto3" json:"waits,omitempty"`                              // the oldest pending continuations, oldest first
 	Waiting       uint64                 `protobuf:"varint,20,opt,name=waiting,proto3" json:"waiting,omitempty"`                         // the number of all of them
 	Consumed      []string               `protobuf:"bytes,21,rep,name=consumed,proto3" json:"consumed,omitempty"`                        // IDs of the first posted messages that have been handled, and wait for state.Save
+	SavingRows    *Rows                  `protobuf:"bytes,22,opt,name=saving_rows,json=savingRows,proto3" json:"saving_rows,omitempty"`  // of the save in progress
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -910,6 +928,74 @@ func (x *Activation) GetConsumed() []string {
 	return nil
 }
 
+func (x *Activation) GetSavingRows() *Rows {
+	if x != nil {
+		return x.SavingRows
+	}
+	return nil
+}
+
+// Rows counts the rows that a save writes besides the state.
+type Rows struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Messages      uint32                 `protobuf:"varint,1,opt,name=messages,proto3" json:"messages,omitempty"`
+	Events        uint32                 `protobuf:"varint,2,opt,name=events,proto3" json:"events,omitempty"`
+	Reminders     uint32                 `protobuf:"varint,3,opt,name=reminders,proto3" json:"reminders,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *Rows) Reset() {
+	*x = Rows{}
+	mi := &file_dashboardpb_dashboard_proto_msgTypes[7]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *Rows) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*Rows) ProtoMessage() {}
+
+func (x *Rows) ProtoReflect() protoreflect.Message {
+	mi := &file_dashboardpb_dashboard_proto_msgTypes[7]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use Rows.ProtoReflect.Descriptor instead.
+func (*Rows) Descriptor() ([]byte, []int) {
+	return file_dashboardpb_dashboard_proto_rawDescGZIP(), []int{7}
+}
+
+func (x *Rows) GetMessages() uint32 {
+	if x != nil {
+		return x.Messages
+	}
+	return 0
+}
+
+func (x *Rows) GetEvents() uint32 {
+	if x != nil {
+		return x.Events
+	}
+	return 0
+}
+
+func (x *Rows) GetReminders() uint32 {
+	if x != nil {
+		return x.Reminders
+	}
+	return 0
+}
+
 // Wait describes a continuation that has not run yet.
 type Wait struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
@@ -922,7 +1008,7 @@ type Wait struct {
 
 func (x *Wait) Reset() {
 	*x = Wait{}
-	mi := &file_dashboardpb_dashboard_proto_msgTypes[7]
+	mi := &file_dashboardpb_dashboard_proto_msgTypes[8]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -934,7 +1020,7 @@ func (x *Wait) String() string {
 func (*Wait) ProtoMessage() {}
 
 func (x *Wait) ProtoReflect() protoreflect.Message {
-	mi := &file_dashboardpb_dashboard_proto_msgTypes[7]
+	mi := &file_dashboardpb_dashboard_proto_msgTypes[8]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -947,7 +1033,7 @@ func (x *Wait) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Wait.ProtoReflect.Descriptor instead.
 func (*Wait) Descriptor() ([]byte, []int) {
-	return file_dashboardpb_dashboard_proto_rawDescGZIP(), []int{7}
+	return file_dashboardpb_dashboard_proto_rawDescGZIP(), []int{8}
 }
 
 func (x *Wait) GetMethod() string {
@@ -987,13 +1073,14 @@ type Method struct {
 	ErrorShare    float32                `protobuf:"fixed32,11,opt,name=error_share,json=errorShare,proto3" json:"error_share,omitempty"` // of about the last eight calls
 	ErrorAge      int64                  `protobuf:"varint,12,opt,name=error_age,json=errorAge,proto3" json:"error_age,omitempty"`        // nanoseconds since the latest
 	Error         string                 `protobuf:"bytes,13,opt,name=error,proto3" json:"error,omitempty"`                               // the latest; empty if the member withholds stored data
+	Rows          *Rows                  `protobuf:"bytes,14,opt,name=rows,proto3" json:"rows,omitempty"`                                 // of the latest save that was slow, or no faster than the mean
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
 
 func (x *Method) Reset() {
 	*x = Method{}
-	mi := &file_dashboardpb_dashboard_proto_msgTypes[8]
+	mi := &file_dashboardpb_dashboard_proto_msgTypes[9]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1005,7 +1092,7 @@ func (x *Method) String() string {
 func (*Method) ProtoMessage() {}
 
 func (x *Method) ProtoReflect() protoreflect.Message {
-	mi := &file_dashboardpb_dashboard_proto_msgTypes[8]
+	mi := &file_dashboardpb_dashboard_proto_msgTypes[9]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1018,7 +1105,7 @@ func (x *Method) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Method.ProtoReflect.Descriptor instead.
 func (*Method) Descriptor() ([]byte, []int) {
-	return file_dashboardpb_dashboard_proto_rawDescGZIP(), []int{8}
+	return file_dashboardpb_dashboard_proto_rawDescGZIP(), []int{9}
 }
 
 func (x *Method) GetName() string {
@@ -1112,6 +1199,13 @@ func (x *Method) GetError() string {
 	return ""
 }
 
+func (x *Method) GetRows() *Rows {
+	if x != nil {
+		return x.Rows
+	}
+	return nil
+}
+
 type Timing struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Recent        int64                  `protobuf:"varint,1,opt,name=recent,proto3" json:"recent,omitempty"`                  // nanoseconds; the mean of about the last eight
@@ -1126,7 +1220,7 @@ type Timing struct {
 
 func (x *Timing) Reset() {
 	*x = Timing{}
-	mi := &file_dashboardpb_dashboard_proto_msgTypes[9]
+	mi := &file_dashboardpb_dashboard_proto_msgTypes[10]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1138,7 +1232,7 @@ func (x *Timing) String() string {
 func (*Timing) ProtoMessage() {}
 
 func (x *Timing) ProtoReflect() protoreflect.Message {
-	mi := &file_dashboardpb_dashboard_proto_msgTypes[9]
+	mi := &file_dashboardpb_dashboard_proto_msgTypes[10]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1151,7 +1245,7 @@ func (x *Timing) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Timing.ProtoReflect.Descriptor instead.
 func (*Timing) Descriptor() ([]byte, []int) {
-	return file_dashboardpb_dashboard_proto_rawDescGZIP(), []int{9}
+	return file_dashboardpb_dashboard_proto_rawDescGZIP(), []int{10}
 }
 
 func (x *Timing) GetRecent() int64 {
@@ -1215,7 +1309,7 @@ type Message struct {
 
 func (x *Message) Reset() {
 	*x = Message{}
-	mi := &file_dashboardpb_dashboard_proto_msgTypes[10]
+	mi := &file_dashboardpb_dashboard_proto_msgTypes[11]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1227,7 +1321,7 @@ func (x *Message) String() string {
 func (*Message) ProtoMessage() {}
 
 func (x *Message) ProtoReflect() protoreflect.Message {
-	mi := &file_dashboardpb_dashboard_proto_msgTypes[10]
+	mi := &file_dashboardpb_dashboard_proto_msgTypes[11]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1240,7 +1334,7 @@ func (x *Message) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Message.ProtoReflect.Descriptor instead.
 func (*Message) Descriptor() ([]byte, []int) {
-	return file_dashboardpb_dashboard_proto_rawDescGZIP(), []int{10}
+	return file_dashboardpb_dashboard_proto_rawDescGZIP(), []int{11}
 }
 
 func (x *Message) GetType() string {
@@ -1335,7 +1429,7 @@ type AskRequest struct {
 
 func (x *AskRequest) Reset() {
 	*x = AskRequest{}
-	mi := &file_dashboardpb_dashboard_proto_msgTypes[11]
+	mi := &file_dashboardpb_dashboard_proto_msgTypes[12]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1347,7 +1441,7 @@ func (x *AskRequest) String() string {
 func (*AskRequest) ProtoMessage() {}
 
 func (x *AskRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_dashboardpb_dashboard_proto_msgTypes[11]
+	mi := &file_dashboardpb_dashboard_proto_msgTypes[12]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1360,7 +1454,7 @@ func (x *AskRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AskRequest.ProtoReflect.Descriptor instead.
 func (*AskRequest) Descriptor() ([]byte, []int) {
-	return file_dashboardpb_dashboard_proto_rawDescGZIP(), []int{11}
+	return file_dashboardpb_dashboard_proto_rawDescGZIP(), []int{12}
 }
 
 func (x *AskRequest) GetQuestion() string {
@@ -1419,7 +1513,7 @@ type Filter struct {
 
 func (x *Filter) Reset() {
 	*x = Filter{}
-	mi := &file_dashboardpb_dashboard_proto_msgTypes[12]
+	mi := &file_dashboardpb_dashboard_proto_msgTypes[13]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1431,7 +1525,7 @@ func (x *Filter) String() string {
 func (*Filter) ProtoMessage() {}
 
 func (x *Filter) ProtoReflect() protoreflect.Message {
-	mi := &file_dashboardpb_dashboard_proto_msgTypes[12]
+	mi := &file_dashboardpb_dashboard_proto_msgTypes[13]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1444,7 +1538,7 @@ func (x *Filter) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Filter.ProtoReflect.Descriptor instead.
 func (*Filter) Descriptor() ([]byte, []int) {
-	return file_dashboardpb_dashboard_proto_rawDescGZIP(), []int{12}
+	return file_dashboardpb_dashboard_proto_rawDescGZIP(), []int{13}
 }
 
 func (x *Filter) GetTo() string {
@@ -1493,7 +1587,7 @@ type AskReply struct {
 
 func (x *AskReply) Reset() {
 	*x = AskReply{}
-	mi := &file_dashboardpb_dashboard_proto_msgTypes[13]
+	mi := &file_dashboardpb_dashboard_proto_msgTypes[14]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1505,7 +1599,7 @@ func (x *AskReply) String() string {
 func (*AskReply) ProtoMessage() {}
 
 func (x *AskReply) ProtoReflect() protoreflect.Message {
-	mi := &file_dashboardpb_dashboard_proto_msgTypes[13]
+	mi := &file_dashboardpb_dashboard_proto_msgTypes[14]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1518,7 +1612,7 @@ func (x *AskReply) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AskReply.ProtoReflect.Descriptor instead.
 func (*AskReply) Descriptor() ([]byte, []int) {
-	return file_dashboardpb_dashboard_proto_rawDescGZIP(), []int{13}
+	return file_dashboardpb_dashboard_proto_rawDescGZIP(), []int{14}
 }
 
 func (x *AskReply) GetText() string {
@@ -1543,7 +1637,7 @@ type HeirsRequest struct {
 
 func (x *HeirsRequest) Reset() {
 	*x = HeirsRequest{}
-	mi := &file_dashboardpb_dashboard_proto_msgTypes[14]
+	mi := &file_dashboardpb_dashboard_proto_msgTypes[15]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1555,7 +1649,7 @@ func (x *HeirsRequest) String() string {
 func (*HeirsRequest) ProtoMessage() {}
 
 func (x *HeirsRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_dashboardpb_dashboard_proto_msgTypes[14]
+	mi := &file_dashboardpb_dashboard_proto_msgTypes[15]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1568,7 +1662,7 @@ func (x *HeirsRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use HeirsRequest.ProtoReflect.Descriptor instead.
 func (*HeirsRequest) Descriptor() ([]byte, []int) {
-	return file_dashboardpb_dashboard_proto_rawDescGZIP(), []int{14}
+	return file_dashboardpb_dashboard_proto_rawDescGZIP(), []int{15}
 }
 
 type HeirsReply struct {
@@ -1580,7 +1674,7 @@ type HeirsReply struct {
 
 func (x *HeirsReply) Reset() {
 	*x = HeirsReply{}
-	mi := &file_dashboardpb_dashboard_proto_msgTypes[15]
+	mi := &file_dashboardpb_dashboard_proto_msgTypes[16]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1592,7 +1686,7 @@ func (x *HeirsReply) String() string {
 func (*HeirsReply) ProtoMessage() {}
 
 func (x *HeirsReply) ProtoReflect() protoreflect.Message {
-	mi := &file_dashboardpb_dashboard_proto_msgTypes[15]
+	mi := &file_dashboardpb_dashboard_proto_msgTypes[16]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1605,7 +1699,7 @@ func (x *HeirsReply) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use HeirsReply.ProtoReflect.Descriptor instead.
 func (*HeirsReply) Descriptor() ([]byte, []int) {
-	return file_dashboardpb_dashboard_proto_rawDescGZIP(), []int{15}
+	return file_dashboardpb_dashboard_proto_rawDescGZIP(), []int{16}
 }
 
 func (x *HeirsReply) GetHeirs() map[string]uint64 {
@@ -1623,7 +1717,7 @@ type TroublesRequest struct {
 
 func (x *TroublesRequest) Reset() {
 	*x = TroublesRequest{}
-	mi := &file_dashboardpb_dashboard_proto_msgTypes[16]
+	mi := &file_dashboardpb_dashboard_proto_msgTypes[17]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1635,7 +1729,7 @@ func (x *TroublesRequest) String() string {
 func (*TroublesRequest) ProtoMessage() {}
 
 func (x *TroublesRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_dashboardpb_dashboard_proto_msgTypes[16]
+	mi := &file_dashboardpb_dashboard_proto_msgTypes[17]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1648,7 +1742,7 @@ func (x *TroublesRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TroublesRequest.ProtoReflect.Descriptor instead.
 func (*TroublesRequest) Descriptor() ([]byte, []int) {
-	return file_dashboardpb_dashboard_proto_rawDescGZIP(), []int{16}
+	return file_dashboardpb_dashboard_proto_rawDescGZIP(), []int{17}
 }
 
 // TroublesReply lists warnings, oldest first.
@@ -1661,7 +1755,7 @@ type TroublesReply struct {
 
 func (x *TroublesReply) Reset() {
 	*x = TroublesReply{}
-	mi := &file_dashboardpb_dashboard_proto_msgTypes[17]
+	mi := &file_dashboardpb_dashboard_proto_msgTypes[18]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1673,7 +1767,7 @@ func (x *TroublesReply) String() string {
 func (*TroublesReply) ProtoMessage() {}
 
 func (x *TroublesReply) ProtoReflect() protoreflect.Message {
-	mi := &file_dashboardpb_dashboard_proto_msgTypes[17]
+	mi := &file_dashboardpb_dashboard_proto_msgTypes[18]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1686,7 +1780,7 @@ func (x *TroublesReply) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TroublesReply.ProtoReflect.Descriptor instead.
 func (*TroublesReply) Descriptor() ([]byte, []int) {
-	return file_dashboardpb_dashboard_proto_rawDescGZIP(), []int{17}
+	return file_dashboardpb_dashboard_proto_rawDescGZIP(), []int{18}
 }
 
 func (x *TroublesReply) GetTroubles() []*Trouble {
@@ -1707,7 +1801,7 @@ type Trouble struct {
 
 func (x *Trouble) Reset() {
 	*x = Trouble{}
-	mi := &file_dashboardpb_dashboard_proto_msgTypes[18]
+	mi := &file_dashboardpb_dashboard_proto_msgTypes[19]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1719,7 +1813,7 @@ func (x *Trouble) String() string {
 func (*Trouble) ProtoMessage() {}
 
 func (x *Trouble) ProtoReflect() protoreflect.Message {
-	mi := &file_dashboardpb_dashboard_proto_msgTypes[18]
+	mi := &file_dashboardpb_dashboard_proto_msgTypes[19]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1732,7 +1826,7 @@ func (x *Trouble) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Trouble.ProtoReflect.Descriptor instead.
 func (*Trouble) Descriptor() ([]byte, []int) {
-	return file_dashboardpb_dashboard_proto_rawDescGZIP(), []int{18}
+	return file_dashboardpb_dashboard_proto_rawDescGZIP(), []int{19}
 }
 
 func (x *Trouble) GetAge() int64 {
@@ -1764,7 +1858,7 @@ type LeaveRequest struct {
 
 func (x *LeaveRequest) Reset() {
 	*x = LeaveRequest{}
-	mi := &file_dashboardpb_dashboard_proto_msgTypes[19]
+	mi := &file_dashboardpb_dashboard_proto_msgTypes[20]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1776,7 +1870,7 @@ func (x *LeaveRequest) String() string {
 func (*LeaveRequest) ProtoMessage() {}
 
 func (x *LeaveRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_dashboardpb_dashboard_proto_msgTypes[19]
+	mi := &file_dashboardpb_dashboard_proto_msgTypes[20]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1789,7 +1883,7 @@ func (x *LeaveRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use LeaveRequest.ProtoReflect.Descriptor instead.
 func (*LeaveRequest) Descriptor() ([]byte, []int) {
-	return file_dashboardpb_dashboard_proto_rawDescGZIP(), []int{19}
+	return file_dashboardpb_dashboard_proto_rawDescGZIP(), []int{20}
 }
 
 type LeaveReply struct {
@@ -1800,7 +1894,7 @@ type LeaveReply struct {
 
 func (x *LeaveReply) Reset() {
 	*x = LeaveReply{}
-	mi := &file_dashboardpb_dashboard_proto_msgTypes[20]
+	mi := &file_dashboardpb_dashboard_proto_msgTypes[21]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1812,7 +1906,7 @@ func (x *LeaveReply) String() string {
 func (*LeaveReply) ProtoMessage() {}
 
 func (x *LeaveReply) ProtoReflect() protoreflect.Message {
-	mi := &file_dashboardpb_dashboard_proto_msgTypes[20]
+	mi := &file_dashboardpb_dashboard_proto_msgTypes[21]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1825,7 +1919,7 @@ func (x *LeaveReply) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use LeaveReply.ProtoReflect.Descriptor instead.
 func (*LeaveReply) Descriptor() ([]byte, []int) {
-	return file_dashboardpb_dashboard_proto_rawDescGZIP(), []int{20}
+	return file_dashboardpb_dashboard_proto_rawDescGZIP(), []int{21}
 }
 
 type HottestRequest struct {
@@ -1837,7 +1931,7 @@ type HottestRequest struct {
 
 func (x *HottestRequest) Reset() {
 	*x = HottestRequest{}
-	mi := &file_dashboardpb_dashboard_proto_msgTypes[21]
+	mi := &file_dashboardpb_dashboard_proto_msgTypes[22]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1849,7 +1943,7 @@ func (x *HottestRequest) String() string {
 func (*HottestRequest) ProtoMessage() {}
 
 func (x *HottestRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_dashboardpb_dashboard_proto_msgTypes[21]
+	mi := &file_dashboardpb_dashboard_proto_msgTypes[22]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1862,7 +1956,7 @@ func (x *HottestRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use HottestRequest.ProtoReflect.Descriptor instead.
 func (*HottestRequest) Descriptor() ([]byte, []int) {
-	return file_dashboardpb_dashboard_proto_rawDescGZIP(), []int{21}
+	return file_dashboardpb_dashboard_proto_rawDescGZIP(), []int{22}
 }
 
 func (x *HottestRequest) GetLimit() uint32 {
@@ -1882,7 +1976,7 @@ type HottestReply struct {
 
 func (x *HottestReply) Reset() {
 	*x = HottestReply{}
-	mi := &file_dashboardpb_dashboard_proto_msgTypes[22]
+	mi := &file_dashboardpb_dashboard_proto_msgTypes[23]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1894,7 +1988,7 @@ func (x *HottestReply) String() string {
 func (*HottestReply) ProtoMessage() {}
 
 func (x *HottestReply) ProtoReflect() protoreflect.Message {
-	mi := &file_dashboardpb_dashboard_proto_msgTypes[22]
+	mi := &file_dashboardpb_dashboard_proto_msgTypes[23]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1907,7 +2001,7 @@ func (x *HottestReply) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use HottestReply.ProtoReflect.Descriptor instead.
 func (*HottestReply) Descriptor() ([]byte, []int) {
-	return file_dashboardpb_dashboard_proto_rawDescGZIP(), []int{22}
+	return file_dashboardpb_dashboard_proto_rawDescGZIP(), []int{23}
 }
 
 func (x *HottestReply) GetIdentities() []*Heat {
@@ -1928,7 +2022,7 @@ type Heat struct {
 
 func (x *Heat) Reset() {
 	*x = Heat{}
-	mi := &file_dashboardpb_dashboard_proto_msgTypes[23]
+	mi := &file_dashboardpb_dashboard_proto_msgTypes[24]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1940,7 +2034,7 @@ func (x *Heat) String() string {
 func (*Heat) ProtoMessage() {}
 
 func (x *Heat) ProtoReflect() protoreflect.Message {
-	mi := &file_dashboardpb_dashboard_proto_msgTypes[23]
+	mi := &file_dashboardpb_dashboard_proto_msgTypes[24]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1953,7 +2047,7 @@ func (x *Heat) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Heat.ProtoReflect.Descriptor instead.
 func (*Heat) Descriptor() ([]byte, []int) {
-	return file_dashboardpb_dashboard_proto_rawDescGZIP(), []int{23}
+	return file_dashboardpb_dashboard_proto_rawDescGZIP(), []int{24}
 }
 
 func (x *Heat) GetIdentity() string {
@@ -2037,17 +2131,19 @@ const file_dashboardpb_dashboard_proto_rawDesc = "" +
 	"\x05names\x18\x04 \x03(\tR\x05names\"=\n" +
 	"\vFindRequest\x12\x12\n" +
 	"\x04kind\x18\x01 \x01(\tR\x04kind\x12\x1a\n" +
-	"\bidentity\x18\x02 \x01(\fR\bidentity\"\xdd\x01\n" +
+	"\bidentity\x18\x02 \x01(\fR\bidentity\"\xcb\x02\n" +
 	"\tFindReply\x12D\n" +
 	"\vactivations\x18\x01 \x03(\v2\".protocluster.dashboard.ActivationR\vactivations\x12\x16\n" +
 	"\x06system\x18\x02 \x01(\tR\x06system\x12\x1a\n" +
 	"\bstarting\x18\x03 \x01(\bR\bstarting\x12\x16\n" +
 	"\x06queued\x18\x04 \x01(\x04R\x06queued\x12>\n" +
-	"\afailure\x18\x05 \x01(\v2$.protocluster.dashboard.StartFailureR\afailure\"L\n" +
+	"\afailure\x18\x05 \x01(\v2$.protocluster.dashboard.StartFailureR\afailure\x12G\n" +
+	"\fkind_failure\x18\x06 \x01(\v2$.protocluster.dashboard.StartFailureR\vkindFailure\x12#\n" +
+	"\rdiscarded_age\x18\a \x01(\x03R\fdiscardedAge\"L\n" +
 	"\fStartFailure\x12\x14\n" +
 	"\x05times\x18\x01 \x01(\x04R\x05times\x12\x10\n" +
 	"\x03age\x18\x02 \x01(\x03R\x03age\x12\x14\n" +
-	"\x05error\x18\x03 \x01(\tR\x05error\"\xf1\x04\n" +
+	"\x05error\x18\x03 \x01(\tR\x05error\"\xb0\x05\n" +
 	"\n" +
 	"Activation\x12\x14\n" +
 	"\x05epoch\x18\x01 \x01(\x04R\x05epoch\x12\x18\n" +
@@ -2072,11 +2168,17 @@ const file_dashboardpb_dashboard_proto_rawDesc = "" +
 	"\x05saved\x18\x12 \x01(\bR\x05saved\x122\n" +
 	"\x05waits\x18\x13 \x03(\v2\x1c.protocluster.dashboard.WaitR\x05waits\x12\x18\n" +
 	"\awaiting\x18\x14 \x01(\x04R\awaiting\x12\x1a\n" +
-	"\bconsumed\x18\x15 \x03(\tR\bconsumed\"J\n" +
+	"\bconsumed\x18\x15 \x03(\tR\bconsumed\x12=\n" +
+	"\vsaving_rows\x18\x16 \x01(\v2\x1c.protocluster.dashboard.RowsR\n" +
+	"savingRows\"X\n" +
+	"\x04Rows\x12\x1a\n" +
+	"\bmessages\x18\x01 \x01(\rR\bmessages\x12\x16\n" +
+	"\x06events\x18\x02 \x01(\rR\x06events\x12\x1c\n" +
+	"\treminders\x18\x03 \x01(\rR\treminders\"J\n" +
 	"\x04Wait\x12\x16\n" +
 	"\x06method\x18\x01 \x01(\tR\x06method\x12\x10\n" +
 	"\x03age\x18\x02 \x01(\x03R\x03age\x12\x18\n" +
-	"\amessage\x18\x03 \x01(\tR\amessage\"\xca\x03\n" +
+	"\amessage\x18\x03 \x01(\tR\amessage\"\xfc\x03\n" +
 	"\x06Method\x12\x12\n" +
 	"\x04name\x18\x01 \x01(\tR\x04name\x12\x14\n" +
 	"\x05calls\x18\x02 \x01(\x04R\x05calls\x12\x14\n" +
@@ -2092,7 +2194,8 @@ const file_dashboardpb_dashboard_proto_rawDesc = "" +
 	"\verror_share\x18\v \x01(\x02R\n" +
 	"errorShare\x12\x1b\n" +
 	"\terror_age\x18\f \x01(\x03R\berrorAge\x12\x14\n" +
-	"\x05error\x18\r \x01(\tR\x05error\"\x9f\x01\n" +
+	"\x05error\x18\r \x01(\tR\x05error\x120\n" +
+	"\x04rows\x18\x0e \x01(\v2\x1c.protocluster.dashboard.RowsR\x04rows\"\x9f\x01\n" +
 	"\x06Timing\x12\x16\n" +
 	"\x06recent\x18\x01 \x01(\x03R\x06recent\x12\x18\n" +
 	"\alongest\x18\x02 \x01(\x03R\alongest\x12\x12\n" +
@@ -2186,7 +2289,7 @@ func file_dashboardpb_dashboard_proto_rawDescGZIP() []byte {
 }
 
 var file_dashboardpb_dashboard_proto_enumTypes = make([]protoimpl.EnumInfo, 1)
-var file_dashboardpb_dashboard_proto_msgTypes = make([]protoimpl.MessageInfo, 26)
+var file_dashboardpb_dashboard_proto_msgTypes = make([]protoimpl.MessageInfo, 27)
 var file_dashboardpb_dashboard_proto_goTypes = []any{
 	(End)(0),                // 0: protocluster.dashboard.End
 	(*ReportRequest)(nil),   // 1: protocluster.dashboard.ReportRequest
@@ -2196,62 +2299,66 @@ var file_dashboardpb_dashboard_proto_goTypes = []any{
 	(*FindReply)(nil),       // 5: protocluster.dashboard.FindReply
 	(*StartFailure)(nil),    // 6: protocluster.dashboard.StartFailure
 	(*Activation)(nil),      // 7: protocluster.dashboard.Activation
-	(*Wait)(nil),            // 8: protocluster.dashboard.Wait
-	(*Method)(nil),          // 9: protocluster.dashboard.Method
-	(*Timing)(nil),          // 10: protocluster.dashboard.Timing
-	(*Message)(nil),         // 11: protocluster.dashboard.Message
-	(*AskRequest)(nil),      // 12: protocluster.dashboard.AskRequest
-	(*Filter)(nil),          // 13: protocluster.dashboard.Filter
-	(*AskReply)(nil),        // 14: protocluster.dashboard.AskReply
-	(*HeirsRequest)(nil),    // 15: protocluster.dashboard.HeirsRequest
-	(*HeirsReply)(nil),      // 16: protocluster.dashboard.HeirsReply
-	(*TroublesRequest)(nil), // 17: protocluster.dashboard.TroublesRequest
-	(*TroublesReply)(nil),   // 18: protocluster.dashboard.TroublesReply
-	(*Trouble)(nil),         // 19: protocluster.dashboard.Trouble
-	(*LeaveRequest)(nil),    // 20: protocluster.dashboard.LeaveRequest
-	(*LeaveReply)(nil),      // 21: protocluster.dashboard.LeaveReply
-	(*HottestRequest)(nil),  // 22: protocluster.dashboard.HottestRequest
-	(*HottestReply)(nil),    // 23: protocluster.dashboard.HottestReply
-	(*Heat)(nil),            // 24: protocluster.dashboard.Heat
-	nil,                     // 25: protocluster.dashboard.ReportReply.KindsEntry
-	nil,                     // 26: protocluster.dashboard.HeirsReply.HeirsEntry
+	(*Rows)(nil),            // 8: protocluster.dashboard.Rows
+	(*Wait)(nil),            // 9: protocluster.dashboard.Wait
+	(*Method)(nil),          // 10: protocluster.dashboard.Method
+	(*Timing)(nil),          // 11: protocluster.dashboard.Timing
+	(*Message)(nil),         // 12: protocluster.dashboard.Message
+	(*AskRequest)(nil),      // 13: protocluster.dashboard.AskRequest
+	(*Filter)(nil),          // 14: protocluster.dashboard.Filter
+	(*AskReply)(nil),        // 15: protocluster.dashboard.AskReply
+	(*HeirsRequest)(nil),    // 16: protocluster.dashboard.HeirsRequest
+	(*HeirsReply)(nil),      // 17: protocluster.dashboard.HeirsReply
+	(*TroublesRequest)(nil), // 18: protocluster.dashboard.TroublesRequest
+	(*TroublesReply)(nil),   // 19: protocluster.dashboard.TroublesReply
+	(*Trouble)(nil),         // 20: protocluster.dashboard.Trouble
+	(*LeaveRequest)(nil),    // 21: protocluster.dashboard.LeaveRequest
+	(*LeaveReply)(nil),      // 22: protocluster.dashboard.LeaveReply
+	(*HottestRequest)(nil),  // 23: protocluster.dashboard.HottestRequest
+	(*HottestReply)(nil),    // 24: protocluster.dashboard.HottestReply
+	(*Heat)(nil),            // 25: protocluster.dashboard.Heat
+	nil,                     // 26: protocluster.dashboard.ReportReply.KindsEntry
+	nil,                     // 27: protocluster.dashboard.HeirsReply.HeirsEntry
 }
 var file_dashboardpb_dashboard_proto_depIdxs = []int32{
-	25, // 0: protocluster.dashboard.ReportReply.kinds:type_name -> protocluster.dashboard.ReportReply.KindsEntry
+	26, // 0: protocluster.dashboard.ReportReply.kinds:type_name -> protocluster.dashboard.ReportReply.KindsEntry
 	3,  // 1: protocluster.dashboard.ReportReply.sample:type_name -> protocluster.dashboard.Sample
 	7,  // 2: protocluster.dashboard.FindReply.activations:type_name -> protocluster.dashboard.Activation
 	6,  // 3: protocluster.dashboard.FindReply.failure:type_name -> protocluster.dashboard.StartFailure
-	0,  // 4: protocluster.dashboard.Activation.end:type_name -> protocluster.dashboard.End
-	11, // 5: protocluster.dashboard.Activation.last:type_name -> protocluster.dashboard.Message
-	9,  // 6: protocluster.dashboard.Activation.methods:type_name -> protocluster.dashboard.Method
-	8,  // 7: protocluster.dashboard.Activation.waits:type_name -> protocluster.dashboard.Wait
-	10, // 8: protocluster.dashboard.Method.queue:type_name -> protocluster.dashboard.Timing
-	10, // 9: protocluster.dashboard.Method.handler:type_name -> protocluster.dashboard.Timing
-	10, // 10: protocluster.dashboard.Method.save:type_name -> protocluster.dashboard.Timing
-	10, // 11: protocluster.dashboard.Method.encoding:type_name -> protocluster.dashboard.Timing
-	13, // 12: protocluster.dashboard.AskRequest.filter:type_name -> protocluster.dashboard.Filter
-	26, // 13: protocluster.dashboard.HeirsReply.heirs:type_name -> protocluster.dashboard.HeirsReply.HeirsEntry
-	19, // 14: protocluster.dashboard.TroublesReply.troubles:type_name -> protocluster.dashboard.Trouble
-	24, // 15: protocluster.dashboard.HottestReply.identities:type_name -> protocluster.dashboard.Heat
-	1,  // 16: protocluster.dashboard.Reporter.Report:input_type -> protocluster.dashboard.ReportRequest
-	4,  // 17: protocluster.dashboard.Reporter.Find:input_type -> protocluster.dashboard.FindRequest
-	12, // 18: protocluster.dashboard.Reporter.Ask:input_type -> protocluster.dashboard.AskRequest
-	15, // 19: protocluster.dashboard.Reporter.Heirs:input_type -> protocluster.dashboard.HeirsRequest
-	17, // 20: protocluster.dashboard.Reporter.Troubles:input_type -> protocluster.dashboard.TroublesRequest
-	20, // 21: protocluster.dashboard.Reporter.Leave:input_type -> protocluster.dashboard.LeaveRequest
-	22, // 22: protocluster.dashboard.Reporter.Hottest:input_type -> protocluster.dashboard.HottestRequest
-	2,  // 23: protocluster.dashboard.Reporter.Report:output_type -> protocluster.dashboard.ReportReply
-	5,  // 24: protocluster.dashboard.Reporter.Find:output_type -> protocluster.dashboard.FindReply
-	14, // 25: protocluster.dashboard.Reporter.Ask:output_type -> protocluster.dashboard.AskReply
-	16, // 26: protocluster.dashboard.Reporter.Heirs:output_type -> protocluster.dashboard.HeirsReply
-	18, // 27: protocluster.dashboard.Reporter.Troubles:output_type -> protocluster.dashboard.TroublesReply
-	21, // 28: protocluster.dashboard.Reporter.Leave:output_type -> protocluster.dashboard.LeaveReply
-	23, // 29: protocluster.dashboard.Reporter.Hottest:output_type -> protocluster.dashboard.HottestReply
-	23, // [23:30] is the sub-list for method output_type
-	16, // [16:23] is the sub-list for method input_type
-	16, // [16:16] is the sub-list for extension type_name
-	16, // [16:16] is the sub-list for extension extendee
-	0,  // [0:16] is the sub-list for field type_name
+	6,  // 4: protocluster.dashboard.FindReply.kind_failure:type_name -> protocluster.dashboard.StartFailure
+	0,  // 5: protocluster.dashboard.Activation.end:type_name -> protocluster.dashboard.End
+	12, // 6: protocluster.dashboard.Activation.last:type_name -> protocluster.dashboard.Message
+	10, // 7: protocluster.dashboard.Activation.methods:type_name -> protocluster.dashboard.Method
+	9,  // 8: protocluster.dashboard.Activation.waits:type_name -> protocluster.dashboard.Wait
+	8,  // 9: protocluster.dashboard.Activation.saving_rows:type_name -> protocluster.dashboard.Rows
+	11, // 10: protocluster.dashboard.Method.queue:type_name -> protocluster.dashboard.Timing
+	11, // 11: protocluster.dashboard.Method.handler:type_name -> protocluster.dashboard.Timing
+	11, // 12: protocluster.dashboard.Method.save:type_name -> protocluster.dashboard.Timing
+	11, // 13: protocluster.dashboard.Method.encoding:type_name -> protocluster.dashboard.Timing
+	8,  // 14: protocluster.dashboard.Method.rows:type_name -> protocluster.dashboard.Rows
+	14, // 15: protocluster.dashboard.AskRequest.filter:type_name -> protocluster.dashboard.Filter
+	27, // 16: protocluster.dashboard.HeirsReply.heirs:type_name -> protocluster.dashboard.HeirsReply.HeirsEntry
+	20, // 17: protocluster.dashboard.TroublesReply.troubles:type_name -> protocluster.dashboard.Trouble
+	25, // 18: protocluster.dashboard.HottestReply.identities:type_name -> protocluster.dashboard.Heat
+	1,  // 19: protocluster.dashboard.Reporter.Report:input_type -> protocluster.dashboard.ReportRequest
+	4,  // 20: protocluster.dashboard.Reporter.Find:input_type -> protocluster.dashboard.FindRequest
+	13, // 21: protocluster.dashboard.Reporter.Ask:input_type -> protocluster.dashboard.AskRequest
+	16, // 22: protocluster.dashboard.Reporter.Heirs:input_type -> protocluster.dashboard.HeirsRequest
+	18, // 23: protocluster.dashboard.Reporter.Troubles:input_type -> protocluster.dashboard.TroublesRequest
+	21, // 24: protocluster.dashboard.Reporter.Leave:input_type -> protocluster.dashboard.LeaveRequest
+	23, // 25: protocluster.dashboard.Reporter.Hottest:input_type -> protocluster.dashboard.HottestRequest
+	2,  // 26: protocluster.dashboard.Reporter.Report:output_type -> protocluster.dashboard.ReportReply
+	5,  // 27: protocluster.dashboard.Reporter.Find:output_type -> protocluster.dashboard.FindReply
+	15, // 28: protocluster.dashboard.Reporter.Ask:output_type -> protocluster.dashboard.AskReply
+	17, // 29: protocluster.dashboard.Reporter.Heirs:output_type -> protocluster.dashboard.HeirsReply
+	19, // 30: protocluster.dashboard.Reporter.Troubles:output_type -> protocluster.dashboard.TroublesReply
+	22, // 31: protocluster.dashboard.Reporter.Leave:output_type -> protocluster.dashboard.LeaveReply
+	24, // 32: protocluster.dashboard.Reporter.Hottest:output_type -> protocluster.dashboard.HottestReply
+	26, // [26:33] is the sub-list for method output_type
+	19, // [19:26] is the sub-list for method input_type
+	19, // [19:19] is the sub-list for extension type_name
+	19, // [19:19] is the sub-list for extension extendee
+	0,  // [0:19] is the sub-list for field type_name
 }
 
 func init() { file_dashboardpb_dashboard_proto_init() }
@@ -2265,7 +2372,7 @@ func file_dashboardpb_dashboard_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_dashboardpb_dashboard_proto_rawDesc), len(file_dashboardpb_dashboard_proto_rawDesc)),
 			NumEnums:      1,
-			NumMessages:   26,
+			NumMessages:   27,
 			NumExtensions: 0,
 			NumServices:   1,
 		},

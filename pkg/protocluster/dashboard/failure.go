@@ -1,0 +1,77 @@
+package dashboard
+
+import (
+	"fmt"
+	"strings"
+	"time"
+)
+
+// A startFailure describes why an identity can't start.
+type startFailure struct {
+	Member string    `json:"member"`
+	Times  uint64    `json:"times"` // zero if no member has the identity's own record
+	Last   time.Time `json:"last"`
+	Error  string    `json:"error,omitempty"`
+
+	Kind      *kindFailure `json:"kind,omitempty"`      // stands in for the identity's own record
+	Uncertain bool         `json:"uncertain,omitempty"` // only Kind suggests that the identity has failed
+}
+
+// verb returns the words that follow the identity's name.
+func (f *startFailure) verb() string {
+	if f.Uncertain {
+		return "may be unable to start"
+	}
+	return "can't start"
+}
+
+// describe returns a clause about the failure, to follow the verb and a colon.
+func (f *startFailure) describe(now time.Time) string {
+	when := f.Member + " " + relative(f.Last, now)
+	switch {
+	case f.Uncertain:
+		return "its own record, if it had one, was discarded; " + f.Kind.describe(now)
+	case f.Kind != nil:
+		return "it failed on " + when + ", and its own error was discarded; " + f.Kind.describe(now)
+	case f.Times == 0:
+		return "it failed on " + when + "; look for the error in that member's log"
+	}
+	return withError(fmt.Sprintf("it failed %s, most recently on %s", number(f.Times, "time", "times"), when), f.Error)
+}
+
+// isLoad reports whether the known error comes from loading the state.
+func (f *startFailure) isLoad() bool {
+	const prefix = "state: load "
+	return strings.Contains(f.Error, prefix) || f.Kind != nil && strings.Contains(f.Kind.Error, prefix)
+}
+
+// hideErrors removes the text of the errors.
+func (f *startFailure) hideErrors() {
+	if f.Error = ""; f.Kind != nil {
+		f.Kind.Error = ""
+	}
+}
+
+// A kindFailure summarizes the failed starts of a kind on a member that has discarded some of their records.
+type kindFailure struct {
+	Kind   string    `json:"kind"`
+	Member string    `json:"member"`
+	Times  uint64    `json:"times"`
+	Last   time.Time `json:"last"`
+	Error  string    `json:"error,omitempty"` // the latest, of any identity
+
+	discarded time.Time // when the latest of the discarded failures happened
+}
+
+func (k *kindFailure) describe(now time.Time) string {
+	return withError(fmt.Sprintf("%s failed on %s, the latest %s",
+		number(k.Times, "recent start of kind "+k.Kind+" has", "recent starts of kind "+k.Kind+" have"),
+		k.Member, relative(k.Last, now)), k.Error)
+}
+
+func withError(text, err string) string {
+	if err == "" {
+		return text
+	}
+	return text + ": " + err
+}
