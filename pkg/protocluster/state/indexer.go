@@ -135,7 +135,9 @@ func (w indexer) advance(ctx context.Context, at indexPosition) (indexPosition, 
 		if err := w.store.Reindex(ctx, w.IndexID, batch, at.IndexProgress); err != nil || !at.Built {
 			return at, err
 		}
-		w.log.Info("state: built an index")
+		if at.Scanned != "" { // it took more than the batch that Join indexes
+			w.log.Info("state: built an index")
+		}
 	}
 	batch, last, err := w.nextBatch(ctx, &at, func(limit int) ([]string, error) { return w.store.Stale(ctx, w.IndexID, at.stale, limit) })
 	if at.stale = last; err != nil || len(batch) == 0 {
