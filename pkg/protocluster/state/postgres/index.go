@@ -20,10 +20,11 @@ var stateIndexesSchema string
 var _ state.IndexStore = (*Store)(nil)
 
 const (
-	// excludeSaves makes sure that no save commits later without having seen a new index. See grain_index_watch.
-	excludeSaves = `SET LOCAL lock_timeout = '400ms'; LOCK TABLE grain_index IN EXCLUSIVE MODE;
-		UPDATE grain_index SET built = true WHERE kind = ''`
-	insertIndex    = `INSERT INTO grain_index VALUES ($1, $2) ON CONFLICT DO NOTHING`
+	// insertIndex creates an index and, through grain_index_attach, its triggers.
+	insertIndex = `INSERT INTO grain_index VALUES ($1, $2) ON CONFLICT DO NOTHING`
+	// outdateSnapshots makes a transaction that can't see a new index fail when it writes. See grain_index_watch.
+	outdateSnapshots = `SET LOCAL lock_timeout = '400ms'; UPDATE grain_index SET built = true WHERE kind = ''`
+	// selectProgress returns no row if the index does not exist.
 	selectProgress = `SELECT scanned, built FROM grain_index WHERE kind = $1 AND name = $2`
 	selectStale    = `SELECT identity FROM grain_index_stale WHERE kind = $1 AND name = $2 AND identity > $3 ORDER BY identity LIMIT $4`
 	// selectTaken reports for each key whether another identity that has it is stale, or NULL if there is none, and whether
@@ -60,9 +61,9 @@ func (s *Store) OpenIndex(ctx context.Context, index state.IndexID) (state.Index
 		return state.IndexProgress{}, err
 	}
 	return state.IndexProgress{}, classify(withSchemaLock(ctx, s.pool, func(tx pgx.Tx) error {
-		_, err := tx.Exec(ctx, excludeSaves)
+		_, err := tx.Exec(ctx, insertIndex, pgx.QueryExecModeExec, index.Kind, index.Name)
 		if err == nil {
-			_, err = tx.Exec(ctx, insertIndex, pgx.QueryExecModeExec, index.Kind, index.Name)
+			_, err = tx.Exec(ctx, outdateSnapshots)
 		}
 		return err
 	}))

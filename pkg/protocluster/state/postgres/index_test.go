@@ -88,6 +88,47 @@ func indexWithoutMigration(t *testing.T, server *postgrestest.Server) {
 	assert.Equal(t, []string{"ada"}, stale)
 }
 
+// Only the kind's saves that don't maintain an index may pay for a call of its trigger.
+func indexTriggers(t *testing.T, server *postgrestest.Server) {
+	url := server.URL()
+	store, odd := open(t, url), state.IndexID{Kind: `it's {"a,b"} \ 100%s é`, Name: "tag"}
+	conn, err := pgx.Connect(t.Context(), url)
+	require.NoError(t, err)
+	defer conn.Close(t.Context())
+	triggers := func() (n int) {
+		require.NoError(t, conn.QueryRow(t.Context(), "SELECT count(*) FROM pg_trigger WHERE tgrelid = 'grain_state'::regclass").Scan(&n))
+		return n
+	}
+	_, err = store.OpenIndex(t.Context(), tag)
+	require.NoError(t, err)
+	before := triggers()
+	_, err = store.OpenIndex(t.Context(), odd)
+	require.NoError(t, err)
+	save := func(kind, identity string, indexes ...state.IndexKeys) error {
+		for version := range uint64(2) {
+			c := change(version, `1`)
+			c.ID.Kind, c.ID.Identity, c.Indexes = kind, identity, indexes
+			if err := store.Save(t.Context(), c); err != nil {
+				return err
+			}
+		}
+		return nil
+	}
+	require.NoError(t, save(odd.Kind, "ada"))
+	stale, err := store.Stale(t.Context(), odd, "", 10)
+	require.NoError(t, err)
+	assert.Equal(t, []string{"ada"}, stale)
+
+	server.Exec(url, `CREATE OR REPLACE FUNCTION grain_index_watch() RETURNS trigger LANGUAGE plpgsql AS $$ BEGIN RAISE 'called'; END $$`)
+	require.NoError(t, save("other", "bob"))
+	require.NoError(t, save(odd.Kind, "bob", state.IndexKeys{Name: odd.Name, Keys: []string{"k"}}))
+	require.ErrorContains(t, save(odd.Kind, "eve"), "called")
+
+	server.Exec(url, "DELETE FROM grain_index WHERE kind LIKE 'it%'")
+	assert.Equal(t, before, triggers())
+	assert.NoError(t, save(odd.Kind, "eve"))
+}
+
 // An abortCounter counts the transactions that fail, and those of them that include the kind "other".
 type abortCounter struct{ all, shared atomic.Int64 }
 

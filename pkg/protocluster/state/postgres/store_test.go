@@ -57,6 +57,7 @@ func TestPostgres(t *testing.T) {
 		"an existing pool": existingPool, "adding the effect tables": effectTables,
 		"an index under load": indexUnderLoad, "an index after edits": indexAfterEdits,
 		"a race for a key":                    raceForKey,
+		"the triggers of an index":            indexTriggers,
 		"an index and an earlier transaction": indexAndEarlierTransaction, "an index without migration": indexWithoutMigration,
 	} {
 		t.Run(name, func(t *testing.T) { test(t, server) })

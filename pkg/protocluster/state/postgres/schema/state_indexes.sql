@@ -36,15 +36,13 @@ CREATE TABLE grain_index_stale (
 	PRIMARY KEY (kind, name, identity)
 ) WITH (autovacuum_vacuum_scale_factor = 0, autovacuum_vacuum_threshold = 1000); -- most rows are short-lived
 
--- A transaction lists the indexes that it maintains in the setting protocluster.indexed. Once per
--- statement, this function lists the kinds that have other indexes, so that only their rows pay for a
--- call of their own. That call marks the identity as stale, or removes a deleted one from the indexes.
+-- This function marks a changed identity as stale in the indexes that the transaction does not maintain, or
+-- removes a deleted one from all. A transaction lists those that it maintains in the setting protocluster.indexed.
 CREATE FUNCTION grain_index_watch() RETURNS trigger LANGUAGE plpgsql SECURITY DEFINER SET search_path = pg_catalog, pg_temp AS $$
 DECLARE
 	indexed text[] := coalesce(nullif(current_setting('protocluster.indexed', true), ''), '{}');
 BEGIN
 	PERFORM set_config('search_path', quote_ident(TG_TABLE_SCHEMA) || ', pg_temp', true);
-	LOCK TABLE grain_index IN ROW SHARE MODE; -- creating an index waits for the transactions that did not see it
 	IF current_setting('transaction_isolation') <> 'read committed' THEN
 		PERFORM FROM grain_index WHERE kind = '' FOR SHARE; -- fails if an index is newer than the snapshot
 		IF NOT FOUND THEN
@@ -53,9 +51,6 @@ BEGIN
 	END IF;
 	IF TG_OP = 'TRUNCATE' THEN
 		TRUNCATE grain_index_entry, grain_index_stale;
-		RETURN NULL;
-	ELSIF TG_LEVEL = 'STATEMENT' THEN
-		PERFORM set_config('protocluster.unindexed', ARRAY(SELECT kind FROM grain_index WHERE kind || '/' || name <> ALL (indexed))::text, true);
 		RETURN NULL;
 	END IF;
 	IF TG_OP = 'DELETE' OR TG_OP = 'UPDATE' AND
@@ -72,12 +67,38 @@ BEGIN
 	RETURN NULL;
 END $$;
 
-CREATE TRIGGER grain_index_prepare BEFORE UPDATE OF kind, identity, version, state ON grain_state
-	FOR EACH STATEMENT EXECUTE FUNCTION grain_index_watch();
-CREATE TRIGGER grain_index_update AFTER UPDATE OF kind, identity, version, state ON grain_state
-	FOR EACH ROW WHEN (ARRAY[OLD.kind, NEW.kind] && current_setting('protocluster.unindexed')::text[])
-	EXECUTE FUNCTION grain_index_watch();
-CREATE TRIGGER grain_index_insert AFTER INSERT ON grain_state
-	FOR EACH ROW WHEN (NEW.version > 0 OR NEW.state IS NOT NULL) EXECUTE FUNCTION grain_index_watch();
 CREATE TRIGGER grain_index_delete AFTER DELETE ON grain_state FOR EACH ROW EXECUTE FUNCTION grain_index_watch();
 CREATE TRIGGER grain_index_truncate AFTER TRUNCATE ON grain_state FOR EACH STATEMENT EXECUTE FUNCTION grain_index_watch();
+
+-- This function gives each row of grain_index its own triggers for inserts and updates. Their conditions
+-- are constants, so other kinds and the members that maintain the index don't pay for a call. Creating a
+-- trigger also waits for the transactions that have written without it.
+CREATE FUNCTION grain_index_attach() RETURNS trigger LANGUAGE plpgsql SECURITY DEFINER
+	SET search_path = pg_catalog, pg_temp SET lock_timeout = '1500ms' AS $$
+DECLARE
+	i record := coalesce(NEW, OLD);
+	state text := quote_ident(TG_TABLE_SCHEMA) || '.grain_state';
+	prefix text := 'grain_index_' || left(encode(sha256(convert_to(i.kind || '/' || i.name, 'UTF8')), 'hex'), 32);
+	attached boolean := EXISTS (SELECT FROM pg_trigger WHERE tgrelid = state::regclass AND tgname = prefix || '_update');
+	unless_maintained text := format(
+		$c$NOT %L = ANY (coalesce(nullif(current_setting('protocluster.indexed', true), ''), '{}')::text[]))
+		EXECUTE FUNCTION %I.grain_index_watch()$c$, i.kind || '/' || i.name, TG_TABLE_SCHEMA);
+BEGIN
+	IF i.kind = '' OR attached = (TG_OP = 'INSERT') THEN
+		RETURN NULL;
+	END IF;
+	EXECUTE format('LOCK TABLE %s IN SHARE UPDATE EXCLUSIVE MODE', state); -- outlasts an autovacuum, and blocks no save
+	PERFORM set_config('lock_timeout', '400ms', true);
+	IF TG_OP = 'DELETE' THEN
+		EXECUTE format('DROP TRIGGER %1$s_insert ON %2$s; DROP TRIGGER %1$s_update ON %2$s', prefix, state);
+		RETURN NULL;
+	END IF;
+	EXECUTE format('CREATE TRIGGER %s_insert AFTER INSERT ON %s FOR EACH ROW
+		WHEN (NEW.kind = %L AND (NEW.version > 0 OR NEW.state IS NOT NULL) AND %s', prefix, state, i.kind, unless_maintained);
+	EXECUTE format('CREATE TRIGGER %s_update AFTER UPDATE OF kind, identity, version, state ON %s FOR EACH ROW
+		WHEN (%L IN (OLD.kind, NEW.kind) AND %s', prefix, state, i.kind, unless_maintained);
+	RETURN NULL;
+END $$;
+
+CREATE TRIGGER grain_index_attach AFTER INSERT OR DELETE ON grain_index FOR EACH ROW EXECUTE FUNCTION grain_index_attach();
+ALTER TABLE grain_index ENABLE ALWAYS TRIGGER grain_index_attach; -- also for rows that arrive by logical replication
