@@ -108,8 +108,8 @@ func (q *invocation) define(flags *flag.FlagSet) (limit *uint) {
 	flags.StringVar(&q.After, "after", "", "with list, messages and parked, the `position` at which the previous page ended")
 	flags.StringVar(&q.Filter.To, "to", "", "select the messages to this `name`, which is KIND or KIND/IDENTITY")
 	flags.StringVar(&q.Filter.From, "from", "", "select the messages from this `name`, which is KIND or KIND/IDENTITY")
-	flags.StringVar(&q.Filter.Type, "type", "", "select the messages whose method or type contains this `text`")
-	flags.StringVar(&q.Filter.Error, "error", "", "select the messages whose last error contains this `text`")
+	flags.StringVar(&q.Filter.Type, "type", "", "select the messages whose method or type contains this `text` (case-sensitive)")
+	flags.StringVar(&q.Filter.Error, "error", "", "select the messages whose last error contains this `text` (case-sensitive)")
 	return flags.Uint("limit", 0, "maximum `number` of rows in a list (default 20, at most 1000)")
 }
 

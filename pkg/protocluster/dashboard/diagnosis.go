@@ -246,7 +246,7 @@ func (d *diagnosis) checkMessages(c *checkedMessages, direction string) {
 			list = c.parked
 		}
 		for _, g := range groupByCause(list, stuck) {
-			d.reportMessages(g, direction, c == &d.incoming, list.Next != "")
+			d.reportMessages(g, direction, c == &d.incoming, list.Next != "" || stuck == blocked && list.unasked)
 		}
 	}
 	switch checked := number(len(c.first.Messages), "message", "messages"); {
@@ -256,6 +256,10 @@ func (d *diagnosis) checkMessages(c *checkedMessages, direction string) {
 		d.gap("Only the first %s %s were checked.", checked, direction)
 	case c.first.Note != "":
 		d.gap("Only the parked messages %s were checked, because its store cannot be searched.", direction)
+	}
+	for _, g := range groupByCause(c.first, retried) {
+		d.gap("%s been retried by an operator, at an unknown time, and not handled yet. If that lasts, the receiver may be overloaded.",
+			number(g.n, "message "+direction+" has", "messages "+direction+" have"))
 	}
 	if c.first.unasked {
 		d.gap("Only %d receivers of the messages %s were checked.", maxReceivers, direction)

@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"slices"
 	"sync"
 	"testing"
 	"time"
@@ -38,13 +39,16 @@ func TestDiagnosis_FindsMessagesBeyondThoseShown(t *testing.T) {
 	inspecting(t, func(t *testing.T, g *fixture, store *memory.Store) {
 		postLater(t, store, user(1), user(2), 30, state.Message{ID: "f", Attempts: 3, Error: "no", Wake: time.Now().Add(time.Hour)})
 		postLater(t, store, user(3), user(4), 2100, state.Message{ID: "p", Attempts: 10, Error: "no"})
-		postLater(t, store, user(5), user(6), 2100)
+		postLater(t, store, user(5), user(6), 2100, state.Message{ID: "l", Attempts: 3, Error: "no", Wake: time.Now().Add(time.Hour)})
+		post(t, store, user(7), slices.Repeat([]state.Message{{To: user(8), Wake: time.Now()}}, 2100)...)
 		assert.Contains(t, g.inspect("user/1"), "! 1 message from it is failing.")
 		assert.Contains(t, g.inspect("user/2"), "! 1 message to it is failing.")
 		assert.Regexp(t, `user/1 19 .*\n  For more, run the command: messages -to user/2 -after 0.20.`, g.inspect("user/2"))
 		assert.Contains(t, g.inspect("user/3"), "! 1 message from it is parked.")
 		assert.Contains(t, g.inspect("user/4"), "! 1 message to it is parked.")
-		text := g.inspect("user/5")
+		assert.Contains(t, g.inspect("user/5"), "! 1 message from it is failing.")
+		assert.Contains(t, g.inspect("user/6"), "! 1 message to it is failing.")
+		text := g.inspect("user/7")
 		assert.NotRegexp(t, noProblem, text)
 		assert.Contains(t, text, "Only the first 2,000 messages from it, and the parked ones, were checked.")
 	})

@@ -24,7 +24,9 @@ type filter struct {
 	to, from    inspect.Identity // a whole kind if Identity is empty
 	name, error string           // parts of the method or type, and of the last error
 	parked      bool
-	amongParked bool // search the parked messages instead of those of the identity
+	amongParked bool // search one page of all parked messages instead of those of the identity
+
+	skip func(e *inspect.Entry) bool // excludes further messages, unless it is nil
 }
 
 func (r *Reporter) parseFilter(ctx context.Context, from *dashboardpb.Filter) (*filter, error) {
@@ -82,7 +84,8 @@ func (f *filter) matches(e *inspect.Entry) bool {
 		return selector.Kind == "" || id.Kind == selector.Kind && (selector.Identity == "" || id == selector)
 	}
 	return within(e.To, f.to) && within(e.From, f.from) && (!f.parked || e.Wake.IsZero()) &&
-		(strings.Contains(e.Method, f.name) || strings.Contains(e.Type, f.name)) && strings.Contains(e.Error, f.error)
+		(strings.Contains(e.Method, f.name) || strings.Contains(e.Type, f.name)) && strings.Contains(e.Error, f.error) &&
+		(f.skip == nil || !f.skip(e))
 }
 
 // filterText is a filter as the operator wrote it.

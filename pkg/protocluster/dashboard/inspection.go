@@ -191,20 +191,53 @@ func (r *Reporter) readStored(ctx context.Context, in *inspection, id inspect.Id
 	}
 	read("state", func() error { return in.readState(ctx, browsers(databases), id, limit, r.config.Inspect) })
 	read("reminders", func() error { return in.readReminders(ctx, browsers(databases), id) })
-	read("incoming", func() error { return in.incoming.read(ctx, databases, filter{to: id}) })
-	read("outgoing", func() error { return in.outgoing.read(ctx, databases, filter{from: id}) })
+	read("incoming", func() error { return in.incoming.read(ctx, databases, filter{to: id}, r.isHosted) })
+	read("outgoing", func() error { return in.outgoing.read(ctx, databases, filter{from: id}, r.isHosted) })
 	wg.Wait()
 }
 
-func (c *checkedMessages) read(ctx context.Context, databases []inspect.Database, f filter) (err error) {
+// read reads the messages of f, which names one identity. An error after the first read only leaves a gap, which a finding reports.
+func (c *checkedMessages) read(ctx context.Context, databases []inspect.Database, f filter, hosted func(kind string) bool) (err error) {
 	if c.first, err = listMessages(ctx, databases, &f, cursor{}, checkedRows); err != nil || c.first.Next == "" {
 		return err
 	}
-	f.parked, f.amongParked = true, true
-	if parked, err := listMessages(ctx, databases, &f, cursor{}, checkedRows); err == nil { // otherwise a finding reports the gap
-		c.parked = parked
+	if c.readPastDelayed(ctx, databases, f, hosted); c.first.Next == "" {
+		return nil
+	}
+	f.parked = true
+	for _, f.amongParked = range []bool{true, false} { // most outboxes have fewer parked messages than this identity has others
+		parked, err := listMessages(ctx, databases, &f, cursor{}, checkedRows)
+		if err != nil {
+			break
+		}
+		if c.parked = parked; parked.Next == "" {
+			break
+		}
 	}
 	return nil
+}
+
+// readPastDelayed adds a later message for each one that only waits for its time, so that those do not hide a problem.
+func (c *checkedMessages) readPastDelayed(ctx context.Context, databases []inspect.Database, f filter, hosted func(kind string) bool) {
+	now, skipped := time.Now(), 0
+	f.skip = func(e *inspect.Entry) bool {
+		return e.Attempts == 0 && !e.Unfinished && e.Wake.After(now) && hosted(e.To.Kind)
+	}
+	for i := range c.first.Messages {
+		if f.skip(&c.first.Messages[i].entry) {
+			skipped++
+		}
+	}
+	after, err := parseCursor(c.first.Next)
+	if skipped == 0 || len(c.first.Messages) < checkedRows || err != nil {
+		return
+	}
+	if rest, err := listMessages(ctx, databases, &f, after, skipped); err == nil {
+		for i := range rest.Messages {
+			c.first.add(&rest.Messages[i].entry, rest.Messages[i].at)
+		}
+		c.first.Next = rest.Next
+	}
 }
 
 // readState reads the state from the first database that has any. Unless show is true, it omits the content.

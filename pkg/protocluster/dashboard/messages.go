@@ -26,7 +26,8 @@ type messageList struct {
 	Note     string       `json:"note,omitempty"`
 
 	ids     map[string]bool
-	unasked bool // the members were not asked about some of the receivers
+	retried map[[2]inspect.Identity]string // ID of an undelayed message that an operator has retried, by sender and receiver
+	unasked bool                           // the members were not asked about some of the receivers
 }
 
 type messageRow struct {
@@ -55,6 +56,7 @@ const (
 	blocked messageStatus = "blocked" // its receiver cannot take it
 	overdue messageStatus = "overdue" // for no known reason
 	held    messageStatus = "held"    // an earlier message has failed
+	retried messageStatus = "retried" // by an operator, at an unknown time
 	delayed messageStatus = "delayed"
 	waiting messageStatus = "waiting"
 )
@@ -107,7 +109,7 @@ func listMessages(ctx context.Context, databases []inspect.Database, f *filter, 
 	list, s := &messageList{Messages: []messageRow{}, Filter: f.text()}, scan{databases: databases, filter: f, at: after}
 	size, deadline := limit+1, time.Now().Add(readTimeout/2)
 	for pages := 0; !s.done(); pages, size = pages+1, scanPage {
-		if pages == maxScanPages || time.Now().After(deadline) {
+		if pages == maxScanPages || f.amongParked && pages == len(databases) || time.Now().After(deadline) {
 			list.Next, list.Note = s.at.String(), "The search has not reached the end of the outbox."
 			break
 		}
@@ -140,12 +142,21 @@ func (l *messageList) add(e *inspect.Entry, at cursor) {
 		return // the node has opened its database twice
 	}
 	if l.ids == nil {
-		l.ids = make(map[string]bool)
+		l.ids, l.retried = make(map[string]bool), make(map[[2]inspect.Identity]string)
 	}
 	l.ids[e.ID] = true
 	m := messageRow{ID: e.ID, From: field(e.From.String()), To: field(e.To.String()), Type: field(e.Type), Method: field(e.Method),
-		Due: e.Due, Attempts: e.Attempts, Error: field(e.Error), entry: *e, at: at, cause: e.Error}
+		Due: e.Due, Attempts: e.Attempts, Error: field(e.Error), entry: *e, at: at}
 	m.Status, m.Reason = m.storedReason(time.Now())
+	switch pair := [2]inspect.Identity{e.From, e.To}; {
+	case m.Status == parked, m.Status == failing:
+		m.cause = causeOf(e.Error, e.To.String())
+	case e.Delayed:
+	case m.Status == overdue && l.retried[pair] != "":
+		m.Status, m.Reason = held, "it must follow message "+l.retried[pair]+", which an operator has retried"
+	case m.Status == retried:
+		l.retried[pair] = e.ID
+	}
 	l.Messages = append(l.Messages, m)
 }
 

@@ -1,6 +1,7 @@
 package dashboard
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"slices"
@@ -36,6 +37,8 @@ func (m *messageRow) storedReason(now time.Time) (messageStatus, string) {
 		return waiting, "its handler has begun, and has not finished"
 	case e.Wake.After(now):
 		return delayed, "it was posted with a delay"
+	case e.Error != "": // a retry resets only the attempts
+		return retried, "an operator has retried it, and it is ready to be delivered"
 	case now.Sub(e.Due) >= lateThreshold:
 		return overdue, "it was due " + relative(e.Due, now) + ", and has not been handled"
 	}
@@ -46,29 +49,14 @@ func (m *messageRow) storedReason(now time.Time) (messageStatus, string) {
 func (r *Reporter) explainWaits(ctx context.Context, now *snapshot, lists ...*messageList) {
 	ctx, cancel := context.WithTimeout(ctx, commandTimeout)
 	defer cancel()
-	ready := make(map[inspect.Identity][]*messageRow)
-	for _, list := range lists {
-		for i := range list.Messages {
-			m := &list.Messages[i]
-			switch to := m.entry.To; {
-			case m.Status == parked:
-			case !r.isHosted(to.Kind):
-				m.block("no member hosts kind " + shorten(to.Kind))
-			case m.Status == held, m.Status == delayed, m.Status == failing && m.entry.Wake.After(time.Now()):
-			case len(ready) < maxReceivers || ready[to] != nil:
-				ready[to] = append(ready[to], m)
-			default:
-				m.Reason, list.unasked = m.Reason+"; inspect its receiver for more", true
-			}
-		}
-	}
 	var wg sync.WaitGroup
-	for to, messages := range ready {
+	for to, messages := range r.askable(lists) {
 		wg.Go(func() {
 			receiver := now.find(ctx, cluster.Identity(to))
-			if why := obstacle(receiver); why != "" {
+			if why, cause := obstacle(to, receiver); why != "" {
 				for _, m := range messages {
 					m.block(why)
+					m.cause = cause
 				}
 			}
 			doing := receiver.activity()
@@ -83,21 +71,60 @@ func (r *Reporter) explainWaits(ctx context.Context, now *snapshot, lists ...*me
 	wg.Wait()
 }
 
+// askable returns the messages of up to maxReceivers receivers, and prefers those for which no error is known.
+// It blocks the messages to kinds that no member hosts.
+func (r *Reporter) askable(lists []*messageList) map[inspect.Identity][]*messageRow {
+	ready := make(map[inspect.Identity][]*messageRow)
+	add := func(m *messageRow) bool {
+		fits := len(ready) < maxReceivers || ready[m.entry.To] != nil
+		if fits {
+			ready[m.entry.To] = append(ready[m.entry.To], m)
+		}
+		return fits
+	}
+	var failed []*messageRow
+	for _, list := range lists {
+		for i := range list.Messages {
+			switch m := &list.Messages[i]; {
+			case m.Status == parked:
+			case !r.isHosted(m.entry.To.Kind):
+				m.block("no member hosts kind " + shorten(m.entry.To.Kind))
+			case m.Status == held, m.Status == delayed, m.Status == failing && m.entry.Wake.After(time.Now()):
+			case m.Status == failing:
+				failed = append(failed, m)
+			case !add(m):
+				m.Reason, list.unasked = m.Reason+"; inspect its receiver for more", true
+			}
+		}
+	}
+	for _, m := range failed {
+		add(m)
+	}
+	for _, messages := range ready {
+		slices.SortStableFunc(messages, func(a, b *messageRow) int { return cmp.Compare(a.entry.Position, b.entry.Position) })
+	}
+	return ready
+}
+
 func (m *messageRow) block(why string) { m.Status, m.Reason, m.cause = blocked, why, why }
 
-// obstacle returns what keeps a receiver from taking its messages, or "".
-func obstacle(receiver *sighting) string {
-	switch now := receiver.activity(); {
-	case receiver.failure != nil && receiver.failure.Times == 0:
-		return "the receiver " + receiver.failure.verb() + ": " + receiver.failure.describe(time.Now())
-	case receiver.failure != nil:
-		return "the receiver can't start: " + receiver.failure.Error
+// causeOf removes the name of the receiver from an error, so that the same error of different receivers is one cause.
+func causeOf(err, receiver string) string { return strings.ReplaceAll(err, receiver, "") }
+
+// obstacle returns what keeps a receiver from taking its messages, or "". The cause omits its name and any times.
+func obstacle(to inspect.Identity, receiver *sighting) (why, cause string) {
+	switch now, f := receiver.activity(), receiver.failure; {
+	case f != nil && f.Times == 0:
+		return "the receiver " + f.verb() + ": " + f.describe(time.Now()), to.Kind + " " + f.verb()
+	case f != nil:
+		why = "the receiver can't start: " + f.Error
+		return why, causeOf(why, field(to.String()))
 	case now.saving > 0:
-		return "the receiver has been waiting for the database to save for " + elapsed(now.saving.Seconds())
+		return "the receiver has been waiting for the database to save for " + elapsed(now.saving.Seconds()), "saving"
 	case now.running > 0:
-		return fmt.Sprintf("the receiver has been running %s for %s", now.method, elapsed(now.running.Seconds()))
+		return fmt.Sprintf("the receiver has been running %s for %s", now.method, elapsed(now.running.Seconds())), "running " + now.method
 	}
-	return ""
+	return "", ""
 }
 
 // explainContinuations sets the reasons of the messages to one receiver that wait for a continuation, and
@@ -112,7 +139,7 @@ func explainContinuations(messages []*messageRow, waits []*dashboardpb.Wait) {
 		switch first := unfinished[e.From]; {
 		case i >= 0:
 			m.block("its handler has been waiting for a continuation for " + elapsed(time.Duration(waits[i].GetAge()).Seconds()))
-			if m.cause = "a continuation of " + m.To; !e.Delayed {
+			if m.cause = "a continuation"; !e.Delayed {
 				unfinished[e.From] = e
 			}
 		case first != nil && !e.Delayed && e.Position > first.Position:
