@@ -201,20 +201,23 @@ func (c *checkedMessages) read(ctx context.Context, databases []inspect.Database
 	if c.first, err = listMessages(ctx, databases, &f, cursor{}, checkedRows); err != nil || c.first.Next == "" {
 		return err
 	}
-	if c.readPastDelayed(ctx, databases, f, hosted); c.first.Next == "" {
-		return nil
+	if c.readPastDelayed(ctx, databases, f, hosted); c.first.Next != "" {
+		c.readParked(ctx, databases, f)
 	}
+	return nil
+}
+
+func (c *checkedMessages) readParked(ctx context.Context, databases []inspect.Database, f filter) {
 	f.parked = true
 	for _, f.amongParked = range []bool{true, false} { // most outboxes have fewer parked messages than this identity has others
 		parked, err := listMessages(ctx, databases, &f, cursor{}, checkedRows)
 		if err != nil {
-			break
+			return
 		}
 		if c.parked = parked; parked.Next == "" {
-			break
+			return
 		}
 	}
-	return nil
 }
 
 // readPastDelayed adds a later message for each one that only waits for its time, so that those do not hide a problem.

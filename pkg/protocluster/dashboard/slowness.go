@@ -85,7 +85,8 @@ func (d *diagnosis) checkSlowState() bool {
 	var costs []string // of the state itself
 	switch m, current := d.slowest(inEncoding); {
 	case current && !large && rowsTime(m.detail.GetRows()) > 0:
-		d.problem("Encoding after %s takes %s, with %s in one save.", m.Method, elapsed(m.Encoding.Recent), describeRows(m.detail.GetRows()))
+		d.problem("Encoding after %s takes %s, with %s in one save.",
+			m.Method, elapsed(m.Encoding.Recent), describeRows(m.detail.GetRows()))
 	case current:
 		costs = append(costs, m.action("encoding it after ", "decoding it")+" takes "+elapsed(m.Encoding.Recent))
 	case m != nil:
