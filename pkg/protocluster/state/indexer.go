@@ -63,11 +63,14 @@ func (k *keeper) Prepare(ctx context.Context, log *slog.Logger) error {
 		w := newIndexer(ix, k.store, log)
 		w.log.noFailures = true
 		var progress IndexProgress
+		var cause error // of an attempt that the deadline did not cut short
 		if err := retry(ctx, &admission.NewStore(storeTimeout).Writes, func(ctx context.Context) (err error) {
-			progress, err = w.store.OpenIndex(ctx, ix.IndexID)
+			if progress, err = w.store.OpenIndex(ctx, ix.IndexID); ctx.Err() == nil {
+				cause = err
+			}
 			return err
 		}); err != nil {
-			return fmt.Errorf("state: create the index %q of kind %q: %w", ix.Name, ix.Kind, err)
+			return fmt.Errorf("state: create the index %q of kind %q: %w", ix.Name, ix.Kind, cmp.Or(cause, err))
 		}
 		_ = once(ctx, storeTimeout, func(ctx context.Context) error { // run repeats the work, and reports its errors
 			_, err := w.advance(ctx, indexPosition{IndexProgress: progress})

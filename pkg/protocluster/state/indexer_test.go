@@ -2,6 +2,7 @@ package state_test
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"strings"
 	"sync/atomic"
@@ -64,4 +65,21 @@ func TestIndex_LimitsKeysPerTransaction(t *testing.T) {
 	})
 	assert.EqualValues(t, most, store.mostKeys.Load())
 	assert.Less(t, store.loads.Load(), int64(8*identities), "a small transaction must not read a whole batch")
+}
+
+// A lockedStore fails to create an index, which takes so long that the last attempt runs out of time.
+type lockedStore struct{ *memory.Store }
+
+func (lockedStore) OpenIndex(ctx context.Context, _ state.IndexID) (state.IndexProgress, error) {
+	if err := work(ctx, 1500*time.Millisecond); err != nil {
+		return state.IndexProgress{}, err
+	}
+	return state.IndexProgress{}, errors.New("the table is locked")
+}
+
+func TestJoin_SaysWhyItCannotCreateAnIndex(t *testing.T) {
+	kind := userKind(nil, state.Keep(lockedStore{memory.New()}, state.Type[Profile]{}), state.WithIndex(newDirectory(nil, false).Index))
+	testkit.Run(t, 0, func(t *testing.T, c *testkit.Cluster) {
+		assert.ErrorContains(t, c.New(cluster.WithKinds(kind)).Join(t.Context()), "the table is locked")
+	})
 }

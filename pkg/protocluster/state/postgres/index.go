@@ -20,12 +20,16 @@ var stateIndexesSchema string
 var _ state.IndexStore = (*Store)(nil)
 
 const (
-	// insertIndex creates an index and, through grain_index_attach, its triggers.
-	insertIndex = `INSERT INTO grain_index VALUES ($1, $2) ON CONFLICT DO NOTHING`
+	// watched reports whether the trigger of the index ($1, $2) exists. A partial restore of a backup can lose it.
+	watched = `EXISTS (SELECT FROM pg_trigger WHERE tgrelid = 'grain_state'::regclass AND tgname =
+		('grain_index_' || left(encode(sha256(convert_to($1::text || '/' || $2::text, 'UTF8')), 'hex'), 32) || '_update')::name)`
+	// insertIndex creates an index and, through grain_index_attach, its triggers. One that has lost them is built again.
+	insertIndex = `INSERT INTO grain_index VALUES ($1, $2)
+		ON CONFLICT (kind, name) DO UPDATE SET kind = $1, scanned = '', built = false WHERE NOT ` + watched
 	// outdateSnapshots makes a transaction that can't see a new index fail when it writes. See grain_index_watch.
-	outdateSnapshots = `SET LOCAL lock_timeout = '400ms'; UPDATE grain_index SET built = true WHERE kind = ''`
-	// selectProgress returns no row if the index does not exist.
-	selectProgress = `SELECT scanned, built FROM grain_index WHERE kind = $1 AND name = $2`
+	outdateSnapshots = `SET LOCAL lock_timeout = '400ms';
+		INSERT INTO grain_index VALUES ('', '') ON CONFLICT (kind, name) DO UPDATE SET built = true`
+	selectProgress = `SELECT scanned, built FROM grain_index WHERE kind = $1 AND name = $2 AND ` + watched
 	selectStale    = `SELECT identity FROM grain_index_stale WHERE kind = $1 AND name = $2 AND identity > $3 ORDER BY identity LIMIT $4`
 	// selectTaken reports for each key whether another identity that has it is stale, or NULL if there is none, and whether
 	// the index is ready.
@@ -37,12 +41,17 @@ const (
 				AND (SELECT true FROM grain_index_stale WHERE kind = q.kind AND name = q.name LIMIT 1) IS NULL
 		FROM unnest($1::bigint[], $2::text[], $3::text[], $4::text[], $5::bytea[]) AS q (n, kind, identity, name, key)`
 	// selectEntries begins with a row without a key if the index is not ready. Being one statement, it has one snapshot.
+	// An entry without a row gets an empty record, since leaving it out would make its page look like the last.
 	selectEntries = `SELECT NULL, '', 0, 0, NULL, 0, now(), 0 WHERE NOT ` + schema.IndexReady + `
-		UNION ALL SELECT e.key, e.identity, s.* FROM (SELECT key, identity FROM grain_index_entry
-			WHERE kind = $1 AND name = $2 AND (key, identity) > ($3, $4) AND key < $5 ORDER BY key ASC, identity ASC LIMIT $6) e,
-		LATERAL (SELECT version, type, state::text, taken, changed, writer FROM grain_state
-			WHERE kind = $1 AND identity = e.identity LIMIT 1) s`
+		UNION ALL SELECT e.key, e.identity, coalesce(version, 0), coalesce(type, 0), state, coalesce(taken, 0),
+			coalesce(changed, now()), coalesce(writer, 0) FROM (SELECT key, identity FROM grain_index_entry
+			WHERE kind = $1 AND name = $2 AND (key, identity) > ($3, $4) AND key < $5 ORDER BY key ASC, identity ASC LIMIT $6) e
+		LEFT JOIN LATERAL (SELECT version, type, state::text, taken, changed, writer FROM grain_state
+			WHERE kind = $1 AND identity = e.identity LIMIT 1) s ON true`
 )
+
+var errNoTriggers = fmt.Errorf("%w: the triggers for indexes are missing, probably after a partial restore; "+
+	"drop the tables and functions whose names begin with grain_index, and the indexes will be built again", state.ErrRefused)
 
 // OpenIndex implements [state.IndexStore]. It creates the tables of state_indexes.sql if they are missing, or
 // returns an error if the store was opened with [WithoutMigration].
@@ -62,6 +71,13 @@ func (s *Store) OpenIndex(ctx context.Context, index state.IndexID) (state.Index
 	}
 	return state.IndexProgress{}, classify(withSchemaLock(ctx, s.pool, func(tx pgx.Tx) error {
 		_, err := tx.Exec(ctx, insertIndex, pgx.QueryExecModeExec, index.Kind, index.Name)
+		var attached bool
+		if err == nil {
+			err = tx.QueryRow(ctx, "SELECT "+watched, pgx.QueryExecModeExec, index.Kind, index.Name).Scan(&attached)
+		}
+		if err == nil && !attached {
+			return errNoTriggers
+		}
 		if err == nil {
 			_, err = tx.Exec(ctx, outdateSnapshots)
 		}

@@ -40,13 +40,7 @@ func indexAndEarlierTransaction(t *testing.T, server *postgrestest.Server) {
 	url := server.URL()
 	store := open(t, url)
 	require.NoError(t, store.Save(t.Context(), change(0, `1`)))
-	conn, err := pgx.Connect(t.Context(), url)
-	require.NoError(t, err)
-	defer conn.Close(t.Context())
-	run := func(statements string) error {
-		_, err := conn.Exec(t.Context(), statements)
-		return err
-	}
+	run := session(t, url)
 	openIndex := func(name string) error {
 		_, err := store.OpenIndex(t.Context(), state.IndexID{Kind: "account", Name: name})
 		return err
@@ -127,6 +121,99 @@ func indexTriggers(t *testing.T, server *postgrestest.Server) {
 	server.Exec(url, "DELETE FROM grain_index WHERE kind LIKE 'it%'")
 	assert.Equal(t, before, triggers())
 	assert.NoError(t, save(odd.Kind, "eve"))
+}
+
+// session returns a function that runs statements on one connection.
+func session(t *testing.T, url string) func(statements string) error {
+	conn, err := pgx.Connect(t.Context(), url)
+	require.NoError(t, err)
+	t.Cleanup(func() { _ = conn.Close(context.Background()) })
+	return func(statements string) error {
+		_, err := conn.Exec(t.Context(), statements)
+		return err
+	}
+}
+
+func buildTag(t *testing.T, store *postgres.Store) {
+	ada := []state.Reindexed{{Identity: "ada", Version: 1, Keys: []string{"k"}}}
+	require.NoError(t, store.Reindex(t.Context(), tag, ada, state.IndexProgress{Scanned: "ada", Built: true}))
+}
+
+// openTag returns a store with one identity, and an index that has yet to be built.
+func openTag(t *testing.T, url string) *postgres.Store {
+	store := open(t, url)
+	require.NoError(t, store.Save(t.Context(), change(0, `1`)))
+	_, err := store.OpenIndex(t.Context(), tag)
+	require.NoError(t, err)
+	return store
+}
+
+func indexWithoutTriggers(t *testing.T, server *postgrestest.Server) {
+	url := server.URL()
+	store := openTag(t, url)
+	buildTag(t, store)
+	const drop = `DO $$ DECLARE n name; BEGIN
+		FOR n IN SELECT tgname FROM pg_trigger WHERE tgrelid = 'grain_state'::regclass AND tgqual IS NOT NULL LOOP
+			EXECUTE format('DROP TRIGGER %I ON grain_state', n);
+		END LOOP; END $$`
+	server.Exec(url, drop)
+	for range 2 {
+		progress, err := store.OpenIndex(t.Context(), tag)
+		require.NoError(t, err)
+		assert.Zero(t, progress, "it may have missed changes")
+	}
+	buildTag(t, store)
+
+	server.Exec(url, "SET session_replication_role = replica; DELETE FROM grain_state")
+	entries, err := store.Entries(t.Context(), state.IndexQuery{IndexID: tag, End: "z", Limit: 9})
+	require.NoError(t, err)
+	assert.Len(t, entries, 1, "an entry without a row must not shorten the page")
+
+	server.Exec(url, "DROP FUNCTION grain_index_watch, grain_index_attach, grain_index_wait CASCADE")
+	_, err = store.OpenIndex(t.Context(), tag)
+	require.ErrorIs(t, err, state.ErrRefused)
+	require.ErrorContains(t, err, "partial restore")
+	server.Exec(url, "DROP TABLE grain_index, grain_index_entry, grain_index_stale")
+	_, err = store.OpenIndex(t.Context(), tag)
+	require.NoError(t, err)
+	server.Exec(url, "TRUNCATE grain_state, grain_index_entry")
+}
+
+// A transaction can't delete the entries that were added after its snapshot.
+func indexAndSnapshot(t *testing.T, server *postgrestest.Server) {
+	url := server.URL()
+	store, run := openTag(t, url), session(t, url)
+	server.Exec(url, "DELETE FROM grain_index WHERE kind = ''") // as after a dump of only the schema
+	require.NoError(t, run("BEGIN ISOLATION LEVEL REPEATABLE READ; SAVEPOINT s; SELECT 1"))
+	require.ErrorContains(t, run("DELETE FROM grain_state"), "READ COMMITTED")
+	require.NoError(t, run("ROLLBACK TO s"))
+	ada := []state.Reindexed{{Identity: "ada", Version: 1, Keys: []string{"k"}}}
+	require.NoError(t, store.Reindex(t.Context(), tag, ada, state.IndexProgress{}))
+	require.NoError(t, run("UPDATE grain_state SET state = NULL, version = 2, taken = 2; COMMIT"))
+	stale, err := store.Stale(t.Context(), tag, "", 10)
+	require.NoError(t, err)
+	assert.Equal(t, []string{"ada"}, stale)
+}
+
+// Saves queue behind a request for a lock, so an index must not make one while a long transaction is open.
+func indexBehindTransaction(t *testing.T, server *postgrestest.Server) {
+	url := server.URL()
+	store, edit, probe := open(t, url), session(t, url), session(t, url)
+	for _, name := range []string{"first", "second"} {
+		require.NoError(t, edit("BEGIN; UPDATE grain_state SET version = version + 1"))
+		failed := make(chan error, 1)
+		go func() {
+			_, err := store.OpenIndex(t.Context(), state.IndexID{Kind: "account", Name: name})
+			failed <- err
+		}()
+		for len(failed) == 0 {
+			require.NoError(t, probe("BEGIN; LOCK grain_state IN ROW EXCLUSIVE MODE NOWAIT; SELECT pg_sleep(0.01); COMMIT"), name)
+		}
+		require.ErrorContains(t, <-failed, "an open transaction is using grain_state")
+		require.NoError(t, edit("COMMIT"))
+		_, err := store.OpenIndex(t.Context(), state.IndexID{Kind: "account", Name: name})
+		require.NoError(t, err)
+	}
 }
 
 // An abortCounter counts the transactions that fail, and those of them that include the kind "other".

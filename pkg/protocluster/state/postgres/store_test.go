@@ -56,8 +56,10 @@ func TestPostgres(t *testing.T) {
 		"a search path": searchPath, "concurrent creation": concurrentCreation, "the documented query": documentedQuery,
 		"an existing pool": existingPool, "adding the effect tables": effectTables,
 		"an index under load": indexUnderLoad, "an index after edits": indexAfterEdits,
-		"a race for a key":                    raceForKey,
-		"the triggers of an index":            indexTriggers,
+		"a race for a key":          raceForKey,
+		"the triggers of an index":  indexTriggers,
+		"an index without triggers": indexWithoutTriggers, "an index and a snapshot": indexAndSnapshot,
+		"an index behind a transaction":       indexBehindTransaction,
 		"an index and an earlier transaction": indexAndEarlierTransaction, "an index without migration": indexWithoutMigration,
 	} {
 		t.Run(name, func(t *testing.T) { test(t, server) })
