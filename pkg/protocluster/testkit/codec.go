@@ -106,7 +106,8 @@ func isLibraryType(t reflect.Type) bool {
 	if t.Kind() == reflect.Pointer {
 		t = t.Elem()
 	}
-	return strings.HasPrefix(t.PkgPath(), rig.Library) && !strings.Contains(t.PkgPath(), "/gen/") && !strings.HasSuffix(t.PkgPath(), "_test")
+	return strings.HasPrefix(t.PkgPath(), rig.Library) && !strings.Contains(t.PkgPath(), "/gen/") &&
+		!strings.HasSuffix(t.PkgPath(), "_test")
 }
 
 // exported reports whether t, or the type it points to, has an exported name.

@@ -35,6 +35,7 @@ type ProviderSetup struct {
 // TestProvider is the conformance suite for [cluster.Provider] implementations.
 func TestProvider(t *testing.T, setup func(t testing.TB) ProviderSetup) {
 	conformance.Provider(t, func(t testing.TB) (conformance.Network, conformance.ProviderSetup) {
+		t.Helper()
 		return providerNetwork{NewNetwork()}, conformance.ProviderSetup(setup(t))
 	})
 }
@@ -72,11 +73,18 @@ type ViewStoreSetup struct {
 // TestViewStore is the conformance suite for [cluster.ViewStore] implementations. It runs
 // each subtest, including the call to setup, in a [testing/synctest] bubble.
 func TestViewStore(t *testing.T, setup func(t testing.TB) ViewStoreSetup) {
-	conformance.ViewStore(t, func(t testing.TB) conformance.ViewStoreSetup { return conformance.ViewStoreSetup(setup(t)) })
+	conformance.ViewStore(t, internalSetup(setup))
 }
 
 // TestLiveViewStore is like [TestViewStore], for a store outside the process. It runs the
 // subtests in parallel and in real time.
 func TestLiveViewStore(t *testing.T, setup func(t testing.TB) ViewStoreSetup) {
-	conformance.LiveViewStore(t, func(t testing.TB) conformance.ViewStoreSetup { return conformance.ViewStoreSetup(setup(t)) })
+	conformance.LiveViewStore(t, internalSetup(setup))
+}
+
+func internalSetup(setup func(t testing.TB) ViewStoreSetup) func(t testing.TB) conformance.ViewStoreSetup {
+	return func(t testing.TB) conformance.ViewStoreSetup {
+		t.Helper()
+		return conformance.ViewStoreSetup(setup(t))
+	}
 }
