@@ -26,11 +26,7 @@ type Book struct{ Entries []int64 }
 // acknowledged change must be stored exactly once, and no change reported as not executed
 // may be stored.
 func TestKeep_Chaos(t *testing.T) {
-	seeds := 20
-	if testing.Short() {
-		seeds = 2
-	}
-	for seed := range seeds {
+	for seed := range scaled(2, 20) {
 		for name, opts := range map[string][]testkit.ClusterOption{"eventual": nil, "strict": {testkit.WithLookup(partition.New())}} {
 			t.Run(fmt.Sprint(name, seed), func(t *testing.T) { chaos(t, uint64(seed), opts) })
 		}

@@ -130,10 +130,8 @@ type replayingStore struct {
 }
 
 func (s *replayingStore) Journal(ctx context.Context, id cluster.Identity, after uint64, limit int) ([]state.Event, error) {
-	select {
-	case <-time.After(time.Duration(s.delay.Load())):
-	case <-ctx.Done():
-		return nil, ctx.Err()
+	if err := work(ctx, time.Duration(s.delay.Load())); err != nil {
+		return nil, err
 	}
 	events, err := s.Store.Journal(ctx, id, after, limit)
 	s.events.Add(int64(len(events)))

@@ -46,12 +46,12 @@ func newIndexer(ix *index, store Store, log *slog.Logger) indexer {
 type indexLog struct {
 	*slog.Logger
 
-	failures, duplicates logs.Throttle
-	noFailures           bool // the member's background indexer reports them
+	failures   *logs.Throttle // nil except in run, which meets the failures of every other indexer again
+	duplicates logs.Throttle
 }
 
 func (w indexer) warn(ctx context.Context, err error) {
-	if !w.log.noFailures && ctx.Err() == nil && w.log.failures.Allow(warnEvery) {
+	if w.log.failures != nil && ctx.Err() == nil && w.log.failures.Allow(warnEvery) {
 		w.log.Warn("state: cannot update an index, so its queries may fail", "error", err)
 	}
 }
@@ -61,7 +61,6 @@ func (w indexer) warn(ctx context.Context, err error) {
 func (k *keeper) Prepare(ctx context.Context, log *slog.Logger) error {
 	for _, ix := range k.indexes {
 		w := newIndexer(ix, k.store, log)
-		w.log.noFailures = true
 		var progress IndexProgress
 		var cause error // of an attempt that the deadline did not cut short
 		if err := retry(ctx, &admission.NewStore(storeTimeout).Writes, func(ctx context.Context) (err error) {
@@ -82,6 +81,7 @@ func (k *keeper) Prepare(ctx context.Context, log *slog.Logger) error {
 
 // run keeps the index complete until ctx is done.
 func (w indexer) run(ctx context.Context) {
+	w.log.failures = new(logs.Throttle)
 	w.checkKeys(ctx)
 	for at := (indexPosition{}); ; {
 		var more bool

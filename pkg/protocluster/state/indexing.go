@@ -151,8 +151,9 @@ func (x *sealing) applyClaims(e *entry, plan commit.Plan) error {
 	if err := x.apply(e, plan); err != nil || !claims(e.keys) || x.failed() != nil {
 		return err
 	}
-	if e.attempted, e.saveErr = x.unchecked != nil, x.unchecked; e.attempted {
-		return nil
+	if x.unchecked != nil {
+		e.attempted, e.saveErr = true, x.unchecked
+		return nil //nolint:nilerr // the commit reports it as a failed save
 	}
 	if slices.ContainsFunc(x.outputs, func(o output) bool { return o.answers != nil && o.answers != s.request }) {
 		return nil
@@ -176,9 +177,7 @@ func (sc *storeClient) checkClaims(ctx context.Context, ix *index, keys []string
 	if err := sc.call(ctx, func(ctx context.Context) error {
 		taken, err := sc.store.(IndexStore).Taken(ctx, sc.id, ix.Name, keys)
 		if errors.Is(err, ErrIndexNotReady) {
-			w := newIndexer(ix, sc.store, sc.node.System().Logger())
-			w.log.noFailures = true
-			taken, err = w.takenWhileStale(ctx, sc.id, keys)
+			taken, err = newIndexer(ix, sc.store, sc.node.System().Logger()).takenWhileStale(ctx, sc.id, keys)
 		}
 		switch {
 		case errors.Is(err, ErrIndexNotReady): // the store is not at fault

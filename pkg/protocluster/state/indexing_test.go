@@ -21,19 +21,17 @@ import (
 
 func postEdit(t *testing.T, c *testkit.Cluster, from, to string, e Edit) {
 	t.Helper()
-	_, err := c.Node(0).Request(t.Context(), user(from), step(func(ctx actor.Context) {
+	require.NoError(t, askUser(t, c, from, func(ctx actor.Context) {
 		state.Post(ctx, user(to), &e)
 		ctx.Respond(true)
 	}))
-	require.NoError(t, err)
 }
 
 // awaitContinuation makes a request that a continuation answers after two seconds.
 func awaitContinuation(t *testing.T, c *testkit.Cluster, name string) error {
-	_, err := c.Node(0).Request(t.Context(), user(name), step(func(ctx actor.Context) {
+	return askUser(t, c, name, func(ctx actor.Context) {
 		ctx.ReenterAfter(ctx.System().NewFuture(2*time.Second), func(any, error) { ctx.Respond(true) })
-	}))
-	return err
+	})
 }
 
 func (d directory) profiles(t *testing.T) map[string]Profile {
