@@ -12,6 +12,7 @@ import (
 
 	"github.com/protocluster/workshop/pkg/protocluster/actor/internal/dispatch"
 	"github.com/protocluster/workshop/pkg/protocluster/actor/internal/lifetime"
+	"github.com/protocluster/workshop/pkg/protocluster/internal/base/grains"
 	"github.com/protocluster/workshop/pkg/protocluster/internal/base/mpsc"
 	"github.com/protocluster/workshop/pkg/protocluster/internal/base/timers"
 )
@@ -20,9 +21,8 @@ const (
 	// turnBudget is the maximum number of messages that an actor handles before it yields
 	// its worker.
 	turnBudget = 300
-	// defaultMailboxLimit applies when no limit is set. It keeps a mailbox's queue under
-	// 32 MB.
-	defaultMailboxLimit = 1 << 20
+	// defaultMailboxLimit applies when no limit is set.
+	defaultMailboxLimit = grains.MailboxLimit
 	// Buffers that hold more than retainedCap messages are freed if the actor is idle after
 	// linger. Freeing them immediately would mean growing them again for every burst.
 	retainedCap = 8

@@ -260,7 +260,7 @@ func (c Context) Unbecome() {
 // Stash sets the current message aside until [Context.UnstashAll] is called. It ignores
 // [Restarting], [Stopping] and [Stopped]. Stashed messages do not count toward the
 // mailbox limit, and become dead letters if the actor stops. A virtual actor passes them to its next
-// activation instead, up to 16 times in a row.
+// activation instead. If its kind has an idle timeout or an activation limit, it does so at most 16 times in a row.
 func (c Context) Stash() {
 	switch c.Message().(type) {
 	case *Restarting, *Stopping, *Stopped:
@@ -286,8 +286,8 @@ func (c Context) HandleNext(es []Envelope) {
 			c.System().refuse(c.Self(), e, &RejectedError{Reason: ErrMailboxFull})
 		} else if FutureOf(e.Sender).MarkSent() {
 			item := e.Message
-			if len(es) > unweighed && e.Sender == nil && c.cell.props.shedding != nil {
-				item = c.cell.ensureMeter().charge(item) // an inherited backlog counts toward the byte limit
+			if len(es) > grains.Unweighed && e.Sender == nil && c.cell.props.shedding != nil {
+				item, _, _ = c.cell.ensureMeter().charge(item) // an inherited backlog counts toward the byte limit
 			}
 			first.Add(item, attached{e.Sender, e.Meta})
 		}

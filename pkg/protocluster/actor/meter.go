@@ -29,10 +29,8 @@ const (
 	// margin is how many times slower than the pace a request may then be.
 	margin = 3
 
-	// One-way messages count toward the byte limit only if unweighed messages are already
-	// queued, and only if they have at least minWeight bytes. The mailbox limit bounds the
-	// smaller ones.
-	unweighed = 16
+	// One-way messages count toward the byte limit only if they have at least minWeight
+	// bytes. The mailbox limit bounds the smaller ones.
 	minWeight = 64
 )
 
@@ -112,11 +110,8 @@ func (m *meter) screen(e Envelope) (item any, err error) {
 
 // weigh counts a one-way message toward the byte limit, or rejects it.
 func (m *meter) weigh(message any) (item any, err error) {
-	size := int64(m.policy.Size(message))
-	if size < minWeight {
-		return message, nil
-	}
-	if total := m.bytes.Add(size); total > int64(m.policy.MaxBytes) && total > size {
+	item, size, total := m.charge(message)
+	if total > int64(m.policy.MaxBytes) && total > size {
 		m.bytes.Add(-size)
 		m.policy.Shed()
 		return nil, &RejectedError{
@@ -125,17 +120,17 @@ func (m *meter) weigh(message any) (item any, err error) {
 			RetryAfter: minWait,
 		}
 	}
-	return &weighed{message: message, size: size}, nil
+	return item, nil
 }
 
-// charge counts a message that has already been accepted toward the byte limit.
-func (m *meter) charge(message any) (item any) {
-	size := int64(m.policy.Size(message))
+// charge counts a message toward the byte limit, without checking the limit. It returns the item to
+// queue, the bytes counted and the new total. Both are zero if the message is too small to count.
+func (m *meter) charge(message any) (item any, size, total int64) {
+	size = int64(m.policy.Size(message))
 	if size < minWeight {
-		return message
+		return message, 0, 0
 	}
-	m.bytes.Add(size)
-	return &weighed{message: message, size: size}
+	return &weighed{message: message, size: size}, size, m.bytes.Add(size)
 }
 
 // recheck returns an error if the message at the head of the backlog is a request with too

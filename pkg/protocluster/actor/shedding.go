@@ -42,7 +42,7 @@ func (t *threshold) unchecked(sender *PID) int {
 	case n == 0:
 		return defaultMailboxLimit
 	case sender == nil:
-		return unweighed
+		return grains.Unweighed
 	default:
 		return int(max(n, 0))
 	}

@@ -21,9 +21,6 @@ import (
 const (
 	// parkingLimit is the number of parked messages at which a request is rejected. Its caller retries.
 	parkingLimit = 1024
-	// One-way messages are never retried, so they get as much room as in a mailbox: backlogLimit of them,
-	// with the byte limit applying to all but the first few.
-	backlogLimit, unweighed = 1 << 20, 16
 	// maxParked is how long messages wait for an activation that is slow to start.
 	maxParked = time.Minute
 
@@ -78,8 +75,9 @@ func (p *Parking) Park(grain string, e actor.Envelope) (taken bool) {
 	case e.Sender.IsFuture():
 		return p.add(id, e, 0, func(w *queue) bool { return len(w.messages) < parkingLimit }) == nil
 	}
+	// One-way messages are never retried, so they get as much room as in a mailbox.
 	err := p.add(id, e, p.Size(e.Message), func(w *queue) bool {
-		return len(w.messages) < unweighed || len(w.messages) < backlogLimit && w.bytes < p.MaxBytes(id.Kind)
+		return len(w.messages) < grains.Unweighed || len(w.messages) < grains.MailboxLimit && w.bytes < p.MaxBytes(id.Kind)
 	})
 	if errors.Is(err, errQueueFull) && p.warnedFull.Allow(warnInterval) {
 		p.System.Logger().Warn("cluster: rejected one-way messages, because too many are waiting for the next activation;"+
