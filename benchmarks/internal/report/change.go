@@ -23,8 +23,10 @@ func Changes(w io.Writer, results []bench.Result) error {
 			now, before := r.Scores[0], r.Scores[1]
 			row := Row{label(r.Workload, m), cell(before, metric, m.Unit), cell(now, metric, m.Unit), ratioTo(r, before, metric), "", ""}
 			if row[3] != "–" {
-				low, high, sure := between(rounds(now, before, metric, max(r.Workload.Slices, 1)))
-				row[4], row[5] = fmt.Sprintf("%s to %s", plain(low), plain(high)), verdict(low, high, sure, m.LessBetter)
+				row[4] = "needs 6 rounds"
+				if low, high, sure := between(rounds(now, before, metric, max(r.Workload.Slices, 1))); sure {
+					row[4], row[5] = fmt.Sprintf("%s to %s", plain(low), plain(high)), verdict(low, high, m.LessBetter)
+				}
 			}
 			rows = append(rows, row)
 		}
@@ -72,9 +74,9 @@ func between(ratios []float64) (low, high float64, sure bool) {
 // small is the largest relative difference that is considered negligible.
 const small = 0.01
 
-func verdict(low, high float64, sure, lessBetter bool) string {
+func verdict(low, high float64, lessBetter bool) string {
 	switch {
-	case !sure || low <= 1+small && high >= 1-small:
+	case low <= 1+small && high >= 1-small:
 		return ""
 	case high < 1 == lessBetter:
 		return "better"

@@ -51,11 +51,14 @@ func TestChanges(t *testing.T) {
 	}))
 	var verdicts []string
 	for line := range strings.Lines(out.String()) {
-		if fields := strings.Fields(line); !strings.Contains(line, ": bytes") {
+		switch fields := strings.Fields(line); {
+		case strings.HasPrefix(line, "few"):
+			assert.True(t, strings.HasSuffix(strings.TrimSpace(line), "×  needs 6 rounds"), "two rounds give no interval: %s", line)
+		case !strings.Contains(line, ": bytes"):
 			verdicts = append(verdicts, fields[0]+" "+fields[len(fields)-1])
-		} else {
+		default:
 			assert.Equal(t, "1.00", fields[len(fields)-1], "equal values should not be reported as a change: %s", line)
 		}
 	}
-	assert.Equal(t, []string{"Workload CI", "rate better", "time WORSE", "noise 1.30", "few 1.20"}, verdicts, out.String())
+	assert.Equal(t, []string{"Workload CI", "rate better", "time WORSE", "noise 1.30"}, verdicts, out.String())
 }
