@@ -87,6 +87,18 @@ func TestStore_ReplacesTokenAfterRestore(t *testing.T) {
 	}, etcd.WithConfig(etcd.Config{Endpoints: []string{"restored:2379"}, Username: "shop", Password: "secret"}))
 }
 
+// The server has its own timer for a request's deadline, which may fire before the caller's.
+func TestStore_ReportsDeadlineThatServerNoticedFirst(t *testing.T) {
+	inBubble(t, func(t *testing.T, b *fixture) {
+		serveAt(t, b.network, "early", intercept(func(context.Context) error { return context.DeadlineExceeded })...)
+		_, err := b.store.Read(b.within(time.Second))
+		require.ErrorIs(t, err, context.DeadlineExceeded)
+		_, err = b.store.Write(b.within(time.Second), []byte("x"), 0)
+		require.ErrorIs(t, err, context.DeadlineExceeded)
+		require.ErrorIs(t, b.store.Wait(b.within(time.Second), cluster.Record{}), context.DeadlineExceeded)
+	}, etcd.WithEndpoints("early:2379"))
+}
+
 func TestStore_RedactsEndpoints(t *testing.T) {
 	inBubble(t, func(t *testing.T, b *fixture) {
 		b.network.Kill("example.com")

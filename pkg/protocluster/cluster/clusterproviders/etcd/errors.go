@@ -50,6 +50,9 @@ func (s *store) failed(doing string, err error) error {
 	code := status.Code(err)
 	_, words := errors.AsType[rpctypes.EtcdError](err)
 	late := errors.Is(err, context.DeadlineExceeded)
+	if !late && code == codes.DeadlineExceeded { // the server's timer fired before the caller's
+		late, err = true, fmt.Errorf("%w: %w", context.DeadlineExceeded, err)
+	}
 	lost := s.lost.Load()
 	switch {
 	case errors.Is(err, rpctypes.ErrPermissionDenied), errors.Is(err, rpctypes.ErrAuthFailed), errors.Is(err, rpctypes.ErrUserEmpty):
