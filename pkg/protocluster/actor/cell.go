@@ -78,6 +78,7 @@ type cell struct {
 	run       messages    // messages taken from user
 	extras    *extras
 	pending   atomic.Int32          // len(extras.pending); any goroutine may read
+	batched   atomic.Int32          // run.Len() of a virtual actor with a backlog; any goroutine may read
 	countdown int16                 // messages until the next clock reading; 0 if there is no backlog
 	current   uint8                 // index in lifecycleMessages of the message being handled; 0 for any other
 	meter     atomic.Pointer[meter] // nil until there has been a backlog; any goroutine may set it
@@ -244,6 +245,7 @@ func (c *cell) fetch() bool {
 		time.AfterFunc(trimDelay, func() { c.postSystem(inTurn(c.trim)) })
 	}
 	if c.countdown != 0 || c.run.Len() > 1 {
+		c.countBatch()
 		c.trackBacklog()
 	}
 	return !c.run.Empty()
@@ -259,6 +261,9 @@ func (c *cell) trim() {
 // deliver passes the next message to the actor and then releases it.
 func (c *cell) deliver() {
 	message, with := c.run.Next()
+	if c.batched.Load() != 0 {
+		c.countBatch()
+	}
 	message, skipped := c.release(message), false
 	switch m := message.(type) {
 	case *PoisonPill:

@@ -266,4 +266,5 @@ func (c *cell) unstash() {
 func (c *cell) putBack(first messages) {
 	c.waiting.Add(int32(first.Len()))
 	c.run.PutBack(first)
+	c.countBatch()
 }

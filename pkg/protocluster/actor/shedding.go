@@ -48,17 +48,22 @@ func (t *threshold) unchecked(sender *PID) int {
 	}
 }
 
-// queued returns the approximate number of messages in a local actor's mailbox. It may
-// omit up to a few hundred messages that the actor has dequeued as a batch.
+// queued returns the number of messages that wait for a local virtual actor. It misses
+// a batch at the instant when the actor takes it from the mailbox.
 func (s *System) queued(pid *PID) int {
 	c := s.local(pid)
 	if c == nil {
 		return 0
 	}
-	if m := c.meter.Load(); m != nil {
-		return m.queued()
+	return c.user.Len() + int(c.batched.Load())
+}
+
+// countBatch publishes the number of messages left in a virtual actor's batch. The meter's count
+// would not do, because it changes only after a message, and not during the first few.
+func (c *cell) countBatch() {
+	if c.checkFrom.enabled() {
+		c.batched.Store(int32(c.run.Len()))
 	}
-	return c.user.Len()
 }
 
 // ensureMeter returns the actor's meter, allocating it if necessary.

@@ -262,19 +262,22 @@ func TestLeave_ServesConnectingCallers(t *testing.T) {
 	}, testkit.WithKinds(l.kind("user")))
 }
 
-// Each message takes 100 ms, and Leave has 10 s.
+// Leave has 10 s.
 func TestLeave_LosesNoBacklog(t *testing.T) {
 	for _, test := range []struct {
 		name             string
 		strict           bool
 		members, backlog int
+		each             time.Duration
 		forwards         bool
 	}{
-		{"eventual, too long", false, 2, 300, true},
-		{"eventual, just short enough", false, 2, 90, false},
-		{"eventual, no other host", false, 1, 90, false},
-		{"strict", true, 2, 90, true},
-		{"strict, no other host", true, 1, 90, false},
+		{"eventual, too long", false, 2, 300, 100 * time.Millisecond, true},
+		{"eventual, slow messages", false, 2, 10, 3 * time.Second, true},
+		{"eventual, slow messages that fit", false, 2, 3, 3 * time.Second, false},
+		{"eventual, just short enough", false, 2, 90, 100 * time.Millisecond, false},
+		{"eventual, no other host", false, 1, 90, 100 * time.Millisecond, false},
+		{"strict", true, 2, 90, 100 * time.Millisecond, true},
+		{"strict, no other host", true, 1, 90, 100 * time.Millisecond, false},
 	} {
 		t.Run(test.name, func(t *testing.T) {
 			var here, elsewhere atomic.Int64
@@ -282,7 +285,7 @@ func TestLeave_LosesNoBacklog(t *testing.T) {
 				if ctx.Message() != "work" {
 					return
 				}
-				if <-time.After(100 * time.Millisecond); ctx.Self().Address == testkit.NodeAddress(0) {
+				if <-time.After(test.each); ctx.Self().Address == testkit.NodeAddress(0) {
 					here.Add(1)
 				} else {
 					elsewhere.Add(1)
@@ -295,6 +298,7 @@ func TestLeave_LosesNoBacklog(t *testing.T) {
 				id := on(t, c, 0, 1)[0]
 				for range test.backlog {
 					require.NoError(t, c.Node(0).Send(t.Context(), id, "work"))
+					testkit.Advance(0) // all but the first message then form one batch
 				}
 				require.NoError(t, c.Node(0).Leave(within(t, 10*time.Second)))
 				testkit.Advance(time.Minute)

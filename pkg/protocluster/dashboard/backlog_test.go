@@ -3,6 +3,7 @@ package dashboard_test
 import (
 	"context"
 	"errors"
+	"fmt"
 	"slices"
 	"sync"
 	"testing"
@@ -109,13 +110,39 @@ func TestAsk_HotShowsBacklog(t *testing.T) {
 				<-time.After(50 * time.Millisecond)
 			}
 		})
-		testkit.Advance(3 * time.Second)
+		testkit.Advance(3025 * time.Millisecond) // between two messages
 		text, err := g.command(0, &dashboardpb.AskRequest{Question: "hot"}, new(struct{}))
 		load.Wait()
 		require.NoError(t, err)
-		assert.Regexp(t, `\nuser/1 +m\d +(9|10|11) +[1-9]\d*\n$`, text)
+		assert.Regexp(t, `\nuser/1 +m\d +(9|10|11) +40\n$`, text)
 		testkit.Advance(10 * time.Second)
 	}, func(c *fixtureConfig) { c.kind = slow })
+}
+
+// An actor takes its messages from the mailbox in batches.
+func TestAsk_HotCountsTheWholeBacklog(t *testing.T) {
+	var gate chan struct{} // created in the bubble
+	stuck := cluster.NewKind("user", actor.PropsFromFunc(func(ctx actor.Context) {
+		if ctx.Message() == secret {
+			<-gate
+		}
+	}))
+	open(t, 2, func(g *fixture) {
+		gate = make(chan struct{})
+		defer close(gate)
+		for range 8 {
+			require.NoError(t, g.client.Send(g.t.Context(), user(1), secret))
+		}
+		for queued := 7; queued > 0; queued-- {
+			text, err := g.command(0, &dashboardpb.AskRequest{Question: "hot"}, new(struct{}))
+			require.NoError(t, err)
+			assert.Regexp(t, fmt.Sprintf(`\nuser/1 +m\d +\d+ +%d\n$`, queued), text)
+			gate <- struct{}{}
+		}
+		text, err := g.command(0, &dashboardpb.AskRequest{Question: "hot"}, new(struct{}))
+		require.NoError(t, err)
+		assert.NotRegexp(t, `user/1 +m\d +\d+ +[1-9]`, text)
+	}, func(c *fixtureConfig) { c.kind = stuck })
 }
 
 // database is an inspect.Database with fixed contents.
