@@ -7,4 +7,7 @@ CONFORMANCE ?=
 conformance: ## Run the Connect conformance suite against the gateway
 	@$(PROGRESS) 'Building the conformance suite' $(GO) build -C tools/conformance -v -o $(ABS_BIN)/ . tool
 	$(BIN)/connectconformance --mode server --conf tools/conformance/config.yaml \
-		--known-failing @tools/conformance/known-failing.txt $(CONFORMANCE) -- $(BIN)/conformance
+		--known-failing @tools/conformance/known-failing.txt --known-flaky @tools/conformance/known-flaky.txt \
+		$(CONFORMANCE) -- $(BIN)/conformance
+	$(BIN)/connectconformance --mode server --conf tools/conformance/config.yaml \
+		--test-file tools/conformance/timeouts.yaml -- $(BIN)/conformance

@@ -88,6 +88,7 @@ func TestNewHandler(t *testing.T) {
 			{`POST Add {"note":"header"}`, "Tenant: acme", 200, false, `"acme|"`},
 			{`POST Add {"note":"deadline"}`, "Connect-Timeout-Ms: 7000", 200, false, `"7s"`},
 			{`POST Add {"note":"hang"}`, "A: b", 504, false, "deadline_exceeded"},
+			{`POST Add {"note":"hang"}`, "Connect-Timeout-Ms: 200", 504, false, "deadline_exceeded"},
 			{`POST Add {"note":"status"}`, "A: b", 429, false, `{"code":"resource_exhausted","message":"counter is full"}`},
 			{"POST Add", "Grain-Identity: broken", 400, true, "disk is full"},
 			{"POST Add", "Grain-Identity: ", 400, true, "-H 'grain-identity: 42'"},
