@@ -179,11 +179,31 @@ func eachDump(t *testing.T, pattern string, f func(t *testing.T, dump string)) {
 // checkDump verifies the data that the release behind dump was able to store.
 func checkDump(t *testing.T, store state.Store, dump string) {
 	t.Helper()
+	if strings.Contains(dump, "grain_index") {
+		checkDurable(t, store)
+	}
 	checkView(t, store)
 	t.Run("state", func(t *testing.T) { check(t, store) })
 	if strings.Contains(dump, "grain_outbox") {
 		checkEffects(t, store)
 	}
+}
+
+// writeDurable stores the data whose formats were first released in e9d21a15.
+func writeDurable(t *testing.T, store state.Store) {
+	t.Helper()
+	visit(t, store)
+	writeIndexes(t, store)
+	writePrincipals(t, store)
+	writeSchedules(t, store)
+}
+
+func checkDurable(t *testing.T, store state.Store) {
+	t.Helper()
+	t.Run("view", func(t *testing.T) { checkStoredView(t, store) })
+	t.Run("indexes", func(t *testing.T) { checkIndexes(t, store) })
+	t.Run("principals", func(t *testing.T) { checkPrincipals(t, store) })
+	t.Run("schedules", func(t *testing.T) { checkSchedules(t, store) })
 }
 
 func TestSQLite(t *testing.T) {
@@ -217,6 +237,7 @@ func TestWrite(t *testing.T) {
 		t.Run("write", func(t *testing.T) {
 			write(t, store)
 			writeEffects(t, store)
+			writeDurable(t, store)
 		})
 	}
 	if *sqliteFile != "" {
@@ -226,6 +247,7 @@ func TestWrite(t *testing.T) {
 	}
 	store := openSQLite(t, filepath.Join(t.TempDir(), "state.db"))
 	writeAll(store)
+	checkDurable(t, store)
 	t.Run("state", func(t *testing.T) { check(t, store) })
 	checkEffects(t, store)
 }
