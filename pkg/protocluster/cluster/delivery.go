@@ -40,7 +40,8 @@ func newDelivery(ctx context.Context, n *node, call *Call, began time.Time) *del
 func (d *delivery) track(calls grains.Calls) (ended func(err error)) {
 	release := func() {}
 	d.key.Derive = func() (key string, expires time.Time) {
-		key, expires, release = calls.Derive(d.id.Kind, d.id.Identity, d.call.Method, d.call.Message)
+		key, expires, release = calls.Derive(grains.NestedCall{Kind: d.id.Kind, Identity: d.id.Identity,
+			Principal: d.call.Header(grains.PrincipalHeader), Method: d.call.Method, Message: d.call.Message})
 		return key, expires
 	}
 	return func(err error) {

@@ -29,7 +29,8 @@ type Filter = func(next CallFunc) CallFunc
 
 // WithOutgoingFilters adds filters that wrap each Request, Send and Do on this node. A
 // filter runs once per call, around all of its attempts, and may modify the [Call] before
-// calling next. The first filter is the outermost.
+// calling next. Calling next again makes a new call, which shares only an idempotency key that the
+// caller has chosen. The first filter is the outermost.
 func WithOutgoingFilters(filters ...Filter) Option {
 	return func(c *Config) { c.Outgoing = append(slices.Clip(c.Outgoing), filters...) }
 }
@@ -40,7 +41,10 @@ func WithOutgoingFilters(filters ...Filter) Option {
 // Calling next runs the handler and returns the reply that it sent before returning, or
 // nil if it sent none. Calling next again runs the handler again. A panic in the handler
 // propagates through the filters. An error returned by a filter becomes the reply,
-// whether or not the filter called next.
+// whether or not the filter called next. A filter must not return before next does.
+//
+// With state.Durable or state.RollbackOnError, the changes of a run that fails are discarded before next
+// returns, whatever the filter then does. So are those of a run that the filter repeats with an equal Message.
 //
 // The context passed to next must be derived from the filter's own. The handler sees its
 // values, but not its deadline or cancellation. Of the changes made to the [Call], only a

@@ -54,8 +54,11 @@ type activation struct {
 func newActivation(k *keeper) *activation {
 	a := &activation{keeper: k, client: storeClient{backend: &k.backend}}
 	a.state = workingCopy{client: &a.client, codec: k.codec, history: history{journal: k.journal, client: &a.client}}
-	a.replies = replyTable{client: &a.client, retention: k.retention}
-	a.inbox = inbox{client: &a.client}
+	a.replies = replyTable{client: &a.client}
+	a.inbox = inbox{client: &a.client, page: inboxPage}
+	if k.batches {
+		a.inbox.page = batchedInboxPage
+	}
 	return a
 }
 
@@ -81,8 +84,7 @@ func (a *activation) receive(ctx actor.Context, next actor.ReceiveFunc) {
 
 // dispatch processes a message that is not about the actor's lifecycle.
 func (a *activation) dispatch(ctx actor.Context, next actor.ReceiveFunc) {
-	_, fromOutbox := ctx.Message().(*posted)
-	a.beforeWork(fromOutbox)
+	a.beforeWork()
 	a.mu.Lock()
 	failure, resumed := a.failure, a.requests.bySender[ctx.Sender()]
 	a.mu.Unlock()

@@ -63,7 +63,7 @@ func TestPost_StashedMessageSurvivesAnotherSendersError(t *testing.T) {
 	})
 }
 
-// Messages begin a page at a time. If they finished one save at a time, a leave would run out of time
+// In batches, messages begin a page at a time. If they finished one save at a time, a leave would run out of time
 // and interrupt them.
 func TestPost_ContinuationsShareSaves(t *testing.T) {
 	const n = 100
@@ -75,7 +75,7 @@ func TestPost_ContinuationsShareSaves(t *testing.T) {
 		o.postFrom("ada", slices.Repeat([]string{"begun"}, n)...)
 		o.wantAfter(3*time.Second, strings.TrimSpace(strings.Repeat("begun ", n)+strings.Repeat("done ", n)))
 		wantEmptyOutbox(o.T, o.store)
-	})
+	}, state.BatchCommits())
 }
 
 func TestKeep_ForgetsStashedRequestsWhoseCallersHaveGone(t *testing.T) {

@@ -23,8 +23,11 @@ const (
 // BatchCommits lets each virtual actor of a kind handle all the messages that are waiting,
 // save their changes in one transaction, and then send all their replies. It raises the
 // throughput of an identity with many concurrent callers. It must follow [Keep] or
-// [KeepJournal], and cannot be combined with Type.Manual. By default, each request is saved
-// separately.
+// [KeepJournal], and cannot be combined with Type.Manual. By default, each message is saved
+// before the next one is handled.
+//
+// A handler can then see changes that are not saved yet, and that a crash would lose. Replies, streams and
+// posted messages still wait for the save, but a call to an external system doesn't.
 //
 // A batch ends after 256 messages or 50 ms, and never waits for more messages to arrive. Each
 // message has its own outcome: a handler that fails, panics or blocks does not affect the others.
@@ -129,11 +132,10 @@ func (a *activation) mayWait(s *step, e *entry) bool {
 	case *actor.Started, *actor.Stopping:
 		return false
 	}
-	if claims(e.keys) {
+	if !a.batches || claims(e.keys) {
 		return false
 	}
-	morePosted := len(a.inbox.queue) > 0 || len(a.inbox.unfinished) > 1
-	if !a.batches && (s.posted == nil || !morePosted) || !a.unbatched.IsZero() && time.Now().Before(a.unbatched) {
+	if !a.unbatched.IsZero() && time.Now().Before(a.unbatched) {
 		return false
 	}
 	if e.empty() && !a.batch.scheduled {
@@ -158,13 +160,8 @@ func (a *activation) stopBatching() {
 }
 
 // beforeWork prepares the batch for the actor to be busy with another message, which may take any time.
-// Unless the kind batches all its steps, only a posted message may join the batch.
-func (a *activation) beforeWork(posted bool) {
-	switch b := &a.batch; {
-	case b.began.IsZero():
-	case !a.batches && !posted:
-		a.flush()
-	case b.timer == nil:
+func (a *activation) beforeWork() {
+	if b := &a.batch; !b.began.IsZero() && b.timer == nil {
 		b.timer = time.AfterFunc(overdueAfter-time.Since(b.began), a.commitOverdue)
 	}
 }

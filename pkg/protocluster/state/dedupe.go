@@ -2,7 +2,6 @@ package state
 
 import (
 	"cmp"
-	"context"
 	"crypto/rand"
 	"errors"
 	"fmt"
@@ -31,8 +30,8 @@ const generatedGrace = time.Minute
 // A duplicate that arrives while the first request is in progress waits for its reply. Using a
 // key for a different request fails with [cluster.ErrKeyReused]. Unless the caller passes
 // [cluster.WithIdempotencyKey], the cluster generates a key and retries unknown outcomes
-// itself. A handler whose changes were not saved runs again. Its calls to kinds that deduplicate
-// are then not executed again, but its other effects outside the store must be safe to repeat.
+// itself. A handler whose changes were not saved runs again, so anything else that it does
+// must be safe to repeat. To change another actor exactly once, use [Post].
 //
 // Each request costs a commit, even if it changes nothing; see [ReadOnly] for how to avoid that.
 // Replies must be of types that can be sent to another node.
@@ -52,6 +51,8 @@ type call struct {
 	Reply // the stored row, without its payload
 
 	source string // the hash of the key, however it is spelled; other keys are derived from it
+	owner  string // the only principal that can use the key, or "" if there is none
+	reader string // identifies the caller of a streaming method
 	nested nestedCalls
 	erased bool // the identity was erased while the request was in progress
 }
@@ -73,22 +74,34 @@ func keysOf(header map[string]string) (key, alias string) {
 // newCall returns the call of the request of ctx, which has the given key, and the way in which it arrived.
 func newCall(ctx actor.Context, key string, retention time.Duration) (*call, commit.Arrival) {
 	c, arrival := new(call), commit.Retried
-	c.Key, c.Expires = digest([]byte(key)), time.Now().Add(retention)
 	switch ctx.Header(grains.Generated) {
 	case "":
-		c.Request, arrival = requestDigest(ctx), commit.Keyed
+		arrival = commit.Keyed
+		c.Request = requestDigest(ctx)
+		c.reader = ctx.Header(grains.Reader)
 	case grains.FirstAttempt:
 		arrival = commit.Generated
 	}
-	if deadline, ok := ctx.Deadline(); ok && arrival != commit.Keyed {
-		c.Expires = deadline.Add(generatedGrace)
-		if header := ctx.Header(grains.Expires); header != "" { // a derived key lasts as long as its source
-			ms, _ := strconv.ParseInt(header, 10, 64) // zero has no effect
-			c.Expires = time.UnixMilli(max(ms, deadline.UnixMilli()))
-		}
+	if arrival != commit.Keyed || ctx.Header(grains.KeyScope) != "" {
+		c.owner = ctx.Header(grains.PrincipalHeader)
 	}
-	c.Expires = c.Expires.Truncate(time.Millisecond)
+	c.Key = digest([]byte(key))
+	c.Expires = keyExpiry(ctx, arrival, retention).Truncate(time.Millisecond)
 	return c, arrival
+}
+
+// keyExpiry returns when the key of the request of ctx expires. No key expires while its call can be retried.
+func keyExpiry(ctx actor.Context, arrival commit.Arrival, retention time.Duration) time.Time {
+	deadline, limited := ctx.Deadline()
+	if !limited || arrival == commit.Keyed {
+		if retained := time.Now().Add(retention); retained.After(deadline) {
+			return retained
+		}
+	} else if header := ctx.Header(grains.Expires); header != "" { // a derived key lasts as long as its source
+		ms, _ := strconv.ParseInt(header, 10, 64) // zero has no effect
+		return time.UnixMilli(max(ms, deadline.UnixMilli()))
+	}
+	return deadline.Add(generatedGrace)
 }
 
 // isKeyed reports whether the kind deduplicates a request with the given metadata, which may be nil.
@@ -98,12 +111,12 @@ func (k *keeper) isKeyed(meta *actor.Meta) bool {
 
 // upcomingKeys returns the keys of the requests that are next in the mailbox. It omits those in progress,
 // whose replies may be waiting for a save.
-func (a *activation) upcomingKeys() (keys []lookup) {
+func (a *activation) upcomingKeys() (keys []string) {
 	for _, meta := range a.home.System().Internal(bridge.Key{}).Upcoming(a.home, maxBatch) {
 		key, alias := keysOf(meta.Header)
 		for _, key := range [...]string{key, alias} {
 			if key != "" && a.isKeyed(meta) && a.inProgress(key) == nil {
-				keys = append(keys, lookup{digest([]byte(key)), meta.Header[grains.Expires] != ""})
+				keys = append(keys, digest([]byte(key)))
 			}
 		}
 	}
@@ -119,10 +132,10 @@ func (a *activation) deduplicate(ctx actor.Context, next actor.ReceiveFunc) {
 		first = a.inProgress(alias)
 	}
 	if first != nil && first.call != nil {
-		if c.matches(first.call.Request, ctx) {
+		if c.matches(first.call.Request, ctx) && c.reader == first.call.reader {
 			a.filterRepeat(ctx, arrival, func() { a.join(first, ctx) })
 		} else {
-			a.answerRepeat(ctx, arrival, grains.ErrKeyReused)
+			a.answerRepeat(ctx, arrival, c.errReused())
 		}
 		return
 	}
@@ -138,7 +151,7 @@ func (a *activation) deduplicate(ctx actor.Context, next actor.ReceiveFunc) {
 	c.source = spellings[0]
 	var salt []byte
 	for _, spelling := range spellings {
-		stored, err := a.replies.find(ctx, lookup{spelling, ctx.Header(grains.Expires) != ""}, a.upcomingKeys)
+		stored, err := a.replies.find(ctx, spelling, a.upcomingKeys)
 		if err != nil {
 			why := fmt.Errorf("%w: look up the idempotency key: %w", actor.ErrNotDelivered, &saveError{err})
 			ctx.System().Send(ctx.Sender(), &actor.RejectedError{Reason: why})
@@ -149,7 +162,7 @@ func (a *activation) deduplicate(ctx actor.Context, next actor.ReceiveFunc) {
 		}
 		reply := decodeReply(a.client.node.Remote().Types(), stored.Payload)
 		if !c.matches(stored.Request, ctx) {
-			reply = grains.ErrKeyReused
+			reply = c.errReused()
 		}
 		if rejected, ok := reply.(*actor.RejectedError); !ok || errors.Is(rejected, actor.ErrUnknownOutcome) {
 			a.answerRepeat(ctx, arrival, reply)
@@ -179,7 +192,25 @@ func (c *call) forwarded(meta *actor.Meta, id cluster.Identity) *actor.Meta {
 
 // matches reports whether c, the call of ctx, repeats the request with the given digest.
 func (c *call) matches(first string, ctx actor.Context) bool {
-	return first == "" || first == c.Request || c.Request != "" && sameRequest(first, ctx)
+	switch {
+	case first == "", first == c.Request:
+		return true
+	case c.reader != "" && first == c.streamDigest():
+		return true
+	}
+	return c.Request != "" && sameRequest(first, ctx)
+}
+
+// streamDigest returns the digest of a request that has opened a stream. A stream has one reader, so only the
+// retries of the same call match it.
+func (c *call) streamDigest() string { return digest([]byte(c.Request + c.reader)) }
+
+// errReused returns the reply to c if its key belongs to another request.
+func (c *call) errReused() error {
+	if c.reader == "" {
+		return grains.ErrKeyReused
+	}
+	return fmt.Errorf("%w, or has already opened a stream; to read the stream again, use a new key or none", grains.ErrKeyReused)
 }
 
 // answerRepeat responds to a repeat. The reply reveals no unsaved state, so it is not held.
@@ -203,13 +234,6 @@ func (a *activation) filterRepeat(ctx actor.Context, arrival commit.Arrival, acc
 			accept()
 		}
 	})
-}
-
-// SkipReply implements grains.ReplyStore.
-func (k *keeper) SkipReply(ctx context.Context) {
-	if a := of(ctx); a != nil && a.current != nil {
-		a.current.filtered = true
-	}
 }
 
 // nilType is the Payload.Type of a nil reply, which has no encoding.
@@ -238,6 +262,9 @@ func (c *call) encode(record commit.Record, answer any, types *remote.Types) (Re
 		r.Payload.Type = nilType
 		return r, nil
 	}
+	if _, stream := answer.(*actor.PID); stream && c.reader != "" {
+		r.Request = c.streamDigest()
+	}
 	name, data, err := types.Encode(answer)
 	if err != nil {
 		return r, fmt.Errorf("the reply cannot be stored: %v", err) //nolint:errorlint // err is not about the request
@@ -256,7 +283,9 @@ func decodeReply(types *remote.Types, p Payload) any {
 	}
 	reply, err := types.Decode(p.Type, p.Data)
 	if err != nil {
-		return fmt.Errorf("state: the request was already executed, but its stored reply is unreadable: %w", err)
+		//nolint:errorlint // err would claim that the request was not delivered
+		return &actor.RejectedError{RetryAfter: time.Second, Reason: fmt.Errorf(
+			"%w: the request was already executed, but its stored reply is unreadable: %v", actor.ErrUnknownOutcome, err)}
 	}
 	return reply
 }

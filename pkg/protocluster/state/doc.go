@@ -9,7 +9,7 @@
 // [Deduplicate] makes requests safe to retry, [RollbackOnError] undoes a failed handler's
 // changes, [Post] sends a message as part of a change, [Projection] maintains a read model, and
 // [BatchCommits] speeds up a busy identity. An [Index] finds identities by their state.
-// docs/exactly-once.md specifies the outcome of every message.
+// docs/exactly-once.md is the contract, and docs/reference/messages.md specifies the outcome of every message.
 //
 // # Guarantees
 //

@@ -24,8 +24,9 @@ import (
 // change.
 
 const (
-	// inboxPage is the number of messages that a receiver reads at a time.
-	inboxPage = 128
+	// A receiver reads inboxPage messages at a time. Requests wait behind them, so it reads batchedInboxPage
+	// only if they share a commit.
+	inboxPage, batchedInboxPage = 32, 128
 	// maxAttempts is the number of failed attempts after which a message is parked.
 	maxAttempts = 10
 	// holdFor is how long the store holds back the successors of an unfinished message.
@@ -36,6 +37,7 @@ const (
 // postpones those that fail.
 type inbox struct {
 	client     *storeClient
+	page       int
 	queue      []*posted          // messages that are in the mailbox
 	unfinished map[string]*posted // those that are stashed or have continuations, by original ID
 	nudged     bool               // a read is scheduled
@@ -55,7 +57,6 @@ type posted struct {
 	marked  bool          // the mark has been saved
 	stashed bool
 	erased  bool // it was deleted while it was unfinished
-	early   bool // it claims a key in an index that is not ready
 	blocks  bool // a later message from the sender was left in the store because of this one
 }
 
@@ -209,7 +210,7 @@ func (a *activation) warnIfIgnored(s *step, facts commit.Step) {
 // those that are consumed but wait for a Manual kind to save.
 func (in *inbox) read(ctx actor.Context, consumed []string) {
 	var messages []Message
-	limit := inboxPage + len(in.unfinished) + len(consumed)
+	limit := in.page + len(in.unfinished) + len(consumed)
 	in.lastRead = time.Now()
 	if in.client.call(ctx, func(ctx context.Context) (err error) {
 		messages, err = in.client.effects.Inbox(ctx, in.client.id, time.Now(), limit)
@@ -314,7 +315,7 @@ func (in *inbox) settle(ctx actor.Context, handled []result, ending bool) {
 			_ = in.postpone(ctx, parkUnfinished(ctx.Logger(), p.stored(), r.cause)) // otherwise the next read parks it
 		case p.isMark():
 			_ = in.postpone(ctx, parkUnfinished(ctx.Logger(), p.Message, r.cause)) // otherwise the operator's retry continues
-		case p.early:
+		case errors.Is(r.cause, ErrIndexNotReady):
 			if in.postpone(ctx, awaitIndex(ctx.Logger(), p.Message, r.cause)) != nil {
 				return
 			}

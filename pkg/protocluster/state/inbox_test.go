@@ -31,11 +31,13 @@ func after(ctx actor.Context, d time.Duration, then func()) {
 }
 
 // runLetterbox is like runPostOffice, with the given handler and state type for the letterbox.
-func runLetterbox(t *testing.T, kept state.Type[Letters], handle func(ctx actor.Context, text string), f func(o *postOffice)) {
+func runLetterbox(t *testing.T, kept state.Type[Letters], handle func(ctx actor.Context, text string), f func(o *postOffice),
+	opts ...cluster.KindOption,
+) {
 	t.Helper()
 	o := &postOffice{store: memory.New()}
 	runScript(t, func(s script) { o.script = s; f(o) }, scripted(nil, state.Keep(o.store, state.Type[Account]{})), state.Reminders(o.store),
-		commanded("letterbox", handle, state.Keep(o.store, kept)))
+		commanded("letterbox", handle, append([]cluster.KindOption{state.Keep(o.store, kept)}, opts...)...))
 }
 
 func (o *postOffice) postFrom(sender string, texts ...string) {

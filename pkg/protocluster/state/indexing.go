@@ -4,7 +4,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"maps"
 	"slices"
 	"strconv"
 	"strings"
@@ -123,9 +122,7 @@ func (x *sealing) index() {
 	for i, keys := range x.keys {
 		switch err := x.client.checkClaims(s.ctx, x.indexes[i], keys.Claimed); {
 		case errors.Is(err, ErrDuplicate), errors.Is(err, ErrIndexNotReady):
-			if x.broken = fmt.Errorf("%w: %q", err, keys.Name); s.posted != nil {
-				s.posted.early = errors.Is(err, ErrIndexNotReady)
-			}
+			x.broken = fmt.Errorf("%w: %q", err, keys.Name)
 			return
 		case err != nil:
 			x.unchecked = fmt.Errorf("state: save %s: %w: check the unique index %q: %w",
@@ -143,7 +140,7 @@ func (x *sealing) applyClaims(e *entry, plan commit.Plan) error {
 		return x.apply(e, plan)
 	}
 	s, w := x.step, &x.state
-	draft, sum, expected, replacements, taken := w.draft, w.sum, w.expected, maps.Clone(w.replacements), w.index.taken
+	draft, sum, expected, replacements, taken := w.draft, w.sum, w.expected, w.replacements, w.index.taken
 	var mark *Message
 	if s.posted != nil {
 		mark = s.posted.mark

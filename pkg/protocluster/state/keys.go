@@ -22,7 +22,8 @@ const (
 )
 
 // An activation loads its stored keys if there are fewer than prefetch.Limit. Otherwise it looks up
-// each new key. After busyLookups round trips, it loads them if there are fewer than maxLoaded.
+// each new key. After busyLookups round trips, it loads them if there are fewer than maxLoaded, and
+// otherwise tries again after that many round trips.
 const (
 	busyLookups = 16
 	maxLoaded   = 100_000
@@ -35,7 +36,7 @@ type keyIndex struct {
 	recent  map[uint32]int64 // expiry by hash of the key; nil until loaded
 	pruneAt int              // size of recent at which expired keys are next removed
 	runs    []keyRun         // oldest first
-	partial int64            // keys that expire up to this time may be missing
+	partial bool             // keys may be missing; time does not change that, since a key can outlast the retention
 }
 
 // A keyRun is a compact set of keys, which is dropped once they have all expired.
@@ -67,7 +68,7 @@ func (x *keyIndex) prune(now int64) {
 		clear(x.recent)
 	}
 	if len(x.runs) > maxRuns {
-		x.partial = max(x.partial, x.runs[0].expires)
+		x.partial = true
 		x.runs = slices.Delete(x.runs, 0, 1)
 	}
 	x.pruneAt = min(2*len(x.recent)+16, maxRecentKeys)
@@ -84,10 +85,9 @@ func (x *keyIndex) has(key string, now time.Time) bool {
 
 // A replyTable finds the replies that an identity has stored. Only the actor may use it.
 type replyTable struct {
-	client    *storeClient
-	retention time.Duration // zero unless the kind uses Deduplicate
-	empty     bool          // nothing was stored when the activation started, and it has not looked for a key yet
-	keys      keyIndex
+	client *storeClient
+	empty  bool // nothing was stored when the activation started, and it has not looked for a key yet
+	keys   keyIndex
 
 	lookups int              // round trips since the activation started
 	ahead   map[string]Reply // what the last one found for the upcoming keys, unless they have been stored since
@@ -95,42 +95,37 @@ type replyTable struct {
 
 // find returns the unexpired reply that is stored under key, or the zero Reply. If it has to read the
 // store, it also looks up the upcoming keys, so that a batch of requests needs one round trip.
-func (t *replyTable) find(ctx context.Context, key lookup, upcoming func() []lookup) (Reply, error) {
+func (t *replyTable) find(ctx context.Context, key string, upcoming func() []string) (Reply, error) {
 	now := time.Now()
 	if err := t.loadKeys(ctx, now); err != nil || !t.mayHave(key, now) {
 		return Reply{}, err
 	}
-	if found, ok := t.ahead[key.stored]; ok {
-		if delete(t.ahead, key.stored); !found.Expires.After(now) {
+	if found, ok := t.ahead[key]; ok {
+		if delete(t.ahead, key); !found.Expires.After(now) {
 			return Reply{}, nil
 		}
 		return found, nil
 	}
-	if t.lookups++; t.lookups == busyLookups && t.keys.partial != 0 {
+	t.lookups++
+	if t.keys.partial && t.lookups%maxLoaded == busyLookups {
 		_ = t.load(ctx, now, maxLoaded) // the index stays partial after an error
 	}
-	return t.readAhead(ctx, key.stored, now, slices.DeleteFunc(upcoming(), func(k lookup) bool { return !t.mayHave(k, now) }))
+	return t.readAhead(ctx, key, now, slices.DeleteFunc(upcoming(), func(k string) bool { return !t.mayHave(k, now) }))
 }
 
-// A lookup is a key to look for.
-type lookup struct {
-	stored  string // its digest
-	derived bool   // it can outlast the kind's retention, and with it the time for which the index is known to be partial
-}
-
-func (t *replyTable) mayHave(key lookup, now time.Time) bool {
-	return t.keys.partial >= now.UnixMilli() || key.derived && t.keys.partial != 0 || t.keys.has(key.stored, now)
+func (t *replyTable) mayHave(key string, now time.Time) bool {
+	return t.keys.partial || t.keys.has(key, now)
 }
 
 // readAhead is like read, but concurrently reads the other keys into t.ahead. The store may batch the calls.
-func (t *replyTable) readAhead(ctx context.Context, key string, now time.Time, others []lookup) (Reply, error) {
+func (t *replyTable) readAhead(ctx context.Context, key string, now time.Time, others []string) (Reply, error) {
 	defer t.client.node.System().Internal(bridge.Key{}).Yield(ctx)()
 	replies, errs, detached := make([]Reply, len(others)), make([]error, len(others)), context.WithoutCancel(ctx)
 	var reading sync.WaitGroup
 	for i, other := range others {
 		reading.Go(func() {
 			errs[i] = once(detached, attemptTimeout, func(ctx context.Context) (err error) {
-				replies[i], err = t.client.effects.FindReply(ctx, t.client.id, other.stored)
+				replies[i], err = t.client.effects.FindReply(ctx, t.client.id, other)
 				return err
 			})
 		})
@@ -140,7 +135,7 @@ func (t *replyTable) readAhead(ctx context.Context, key string, now time.Time, o
 	t.ahead = make(map[string]Reply, len(others))
 	for i, other := range others {
 		if errs[i] == nil { // otherwise its request reads it again
-			t.ahead[other.stored] = replies[i]
+			t.ahead[other] = replies[i]
 		}
 	}
 	return found, err
@@ -189,11 +184,10 @@ func (t *replyTable) load(ctx context.Context, now time.Time, limit int) error {
 		t.client.warnIfNotServed()
 		t.keys.recent, t.empty = make(map[uint32]int64), false
 	}
-	if len(stored) == limit {
-		t.keys.partial = max(t.keys.partial, now.Add(max(t.retention, generatedGrace)).UnixMilli())
+	t.keys.partial = len(stored) == limit
+	if t.keys.partial {
 		return nil
 	}
-	t.keys.partial = 0
 	for _, r := range stored {
 		t.keys.add(r)
 	}

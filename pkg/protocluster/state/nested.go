@@ -1,6 +1,7 @@
 package state
 
 import (
+	"context"
 	"errors"
 	"fmt"
 	"sync"
@@ -49,8 +50,11 @@ func (c *callsContext) Value(key any) any {
 
 // Derive implements grains.Calls. The key depends on the call's content rather than its position,
 // so a run that makes other calls never receives the reply to a different request.
-func (n *nestedCalls) Derive(kind, identity, method string, message any) (key string, expires time.Time, release func()) {
-	content := fmt.Sprintf("%q %q %s", kind, identity, messageDigest(method, message))
+func (n *nestedCalls) Derive(c grains.NestedCall) (key string, expires time.Time, release func()) {
+	content := fmt.Sprintf("%q %q %s", c.Kind, c.Identity, messageDigest(c.Method, c.Message))
+	if c.Principal != n.call.owner { // otherwise the source implies it, and the key is the one that earlier releases derive
+		content += fmt.Sprintf(" for %q", c.Principal)
+	}
 	n.mu.Lock()
 	defer n.mu.Unlock()
 	if n.derived == nil {
@@ -80,17 +84,52 @@ func (n *nestedCalls) Ended(err error, repeatable bool) {
 	n.mu.Lock()
 	defer n.mu.Unlock()
 	n.unsafe = n.unsafe || !repeatable && !undelivered
-	n.unanswered = errors.Is(err, ErrIndexNotReady) ||
-		!errors.Is(err, actor.ErrPermanent) && (errors.Is(err, actor.ErrNotDelivered) || errors.Is(err, actor.ErrUnknownOutcome))
+	n.unanswered = isTemporary(err)
 }
 
-// describe adds what is known about the calls to the facts about a step. The argument notReady reports whether
-// the step's answer is ErrIndexNotReady.
-func (n *nestedCalls) describe(s *commit.Step, noSideEffects, notReady bool) {
+// isTemporary reports whether err, the error of a call, is no answer from its handler and may pass.
+func isTemporary(err error) bool {
+	switch {
+	case errors.Is(err, ErrIndexNotReady):
+		return true
+	case errors.Is(err, actor.ErrPermanent):
+		return false
+	}
+	return errors.Is(err, actor.ErrNotDelivered) || errors.Is(err, actor.ErrUnknownOutcome) ||
+		errors.Is(err, context.Canceled) || errors.Is(err, context.DeadlineExceeded)
+}
+
+// describe adds what is known about the calls to the facts about a step.
+func (n *nestedCalls) describe(s *commit.Step, noSideEffects bool) {
 	n.mu.Lock()
 	defer n.mu.Unlock()
-	s.Called, s.Harmless = len(n.derived) > 0 || n.unsafe, noSideEffects || s.Harmless && !n.unsafe
-	if s.Answer == commit.Error && (n.unanswered || notReady) && !n.unsafe {
-		s.Answer = commit.Transient
+	s.Called = len(n.derived) > 0 || n.unsafe
+	readOnly := s.Harmless && !n.unsafe
+	s.Harmless = noSideEffects || readOnly
+}
+
+// causedByLibrary reports whether err, with which the handler of ctx has answered c, is the library's fault, so
+// that a repeat should run the handler again. It goes by the context rather than by err, which may not wrap
+// its cause.
+func (c *call) causedByLibrary(ctx actor.Context, err error) bool {
+	if interrupted(ctx) {
+		return true // as after a crash, whatever the handler has called
 	}
+	n := &c.nested
+	n.mu.Lock()
+	defer n.mu.Unlock()
+	temporary := n.unanswered || gaveUp(ctx) || errors.Is(err, ErrIndexNotReady)
+	return temporary && !n.unsafe
+}
+
+// interrupted reports whether the cluster has canceled ctx, because the member lost its lease or is
+// stopping the activation.
+func interrupted(ctx actor.Context) bool {
+	if !errors.Is(ctx.Err(), context.Canceled) {
+		return false
+	}
+	stopped := context.Cause(ctx) == context.Canceled //nolint:errorlint // the cause of a lost lease wraps it
+	host, ok := hostOf(ctx).(interface{ End() grains.End })
+	stoppedItself := stopped && ok && host.End() == grains.Itself
+	return !stoppedItself
 }

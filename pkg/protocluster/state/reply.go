@@ -18,6 +18,7 @@ type output struct {
 	from    actor.Context
 	to      *actor.PID
 	next    actor.SendFunc // nil unless it came through the sender middleware
+	void    bool           // it may reveal changes that have been undone
 }
 
 // forwards reports whether o passes a request on to another actor.

@@ -21,7 +21,7 @@ type request struct {
 	call   *call   // set if it has an idempotency key
 	posted *posted // set if it is from the outbox
 
-	schedule *Appointment // of a scheduled call, until its step ends
+	schedule *Appointment // of a scheduled call, unless a step has canceled or replaced it
 
 	audited bool  // its read-only steps are checked for changes
 	cause   error // its first failure
@@ -167,6 +167,21 @@ func (t *requestTable) hasStashedKey() bool {
 		}
 	}
 	return false
+}
+
+// forgetSchedules keeps the scheduled calls in progress from restoring a schedule that c cancels or replaces.
+func (t *requestTable) forgetSchedules(c *changes) {
+	if !c.erase && len(c.reminders) == 0 {
+		return
+	}
+	for _, r := range t.byKey {
+		if r.schedule == nil {
+			continue
+		}
+		if c.erase || slices.ContainsFunc(c.reminders, func(set Appointment) bool { return set.Name == r.schedule.Name }) {
+			r.schedule = nil
+		}
+	}
 }
 
 func (t *requestTable) remove(r *request) {

@@ -3,6 +3,7 @@ package state
 import (
 	"context"
 	"fmt"
+	"maps"
 	"time"
 
 	"google.golang.org/protobuf/proto"
@@ -67,15 +68,14 @@ func (a *activation) callScheduled(call grains.ScheduledCall, next actor.Receive
 }
 
 // recordOccurrence adds to c that the scheduled call of s is done, so that it is not repeated after a crash.
-// It advances the schedule only in the step that has looked it up, because any other could restore one that
-// was canceled in between.
 func (w *workingCopy) recordOccurrence(s *step, c *changes, outcome commit.Outcome) {
 	if s.arrival != commit.Reminder || outcome != commit.Done && outcome != commit.Drop || c.erase {
 		return
 	}
 	name := s.request.ctx.Message().(*statepb.Reminder).GetName()
 	next, replaced := w.replacements[name]
-	if delete(w.replacements, name); !replaced {
+	w.dropReplacement(name)
+	if !replaced {
 		if s.schedule == nil {
 			return
 		}
@@ -97,6 +97,14 @@ func (w *workingCopy) replaceLater(deferred []Appointment) {
 			w.replacements = make(map[string]Appointment)
 		}
 		w.replacements[r.Name] = r
+	}
+}
+
+// dropReplacement removes the replacement with the given name, if there is one.
+func (w *workingCopy) dropReplacement(name string) {
+	if _, ok := w.replacements[name]; ok {
+		w.replacements = maps.Clone(w.replacements)
+		delete(w.replacements, name)
 	}
 }
 

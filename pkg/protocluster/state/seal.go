@@ -88,8 +88,8 @@ func (a *activation) seal(s *step, end commit.End) *entry {
 	a.client.timing.unsaved(a.state.draft.consumed)
 	a.mu.Lock()
 	s.Message = message
+	a.requests.forgetSchedules(&e.changes)
 	a.mu.Unlock()
-	s.schedule = nil
 	x.report(e, plan)
 	a.noteStep(s.request.ctx, !e.empty())
 	if s.posted != nil {
@@ -113,7 +113,13 @@ func (x *sealing) describe(end commit.End) {
 		x.facts.Answer = commit.Filtered
 	}
 	if s.call != nil {
-		s.call.nested.describe(&x.facts, x.noSideEffects, errors.Is(x.answerError(), ErrIndexNotReady))
+		s.call.nested.describe(&x.facts, x.noSideEffects)
+		if x.facts.Answer == commit.Error && s.call.causedByLibrary(s.ctx, x.answerError()) {
+			x.facts.Answer = commit.Transient
+		}
+	}
+	if s.notUndone && s.invalid == nil && !x.facts.Answer.Failure() {
+		s.invalid = fmt.Errorf("state: %s: %w: %w", x.client.id, ErrRefused, errNotUndone)
 	}
 	// A posted message whose handler has seen that a key is taken may end itself, which discards its changes too.
 	givesUp := s.posted != nil && s.Undoable() && x.facts.Answer == commit.Final && errors.Is(s.invalid, ErrDuplicate)
@@ -126,7 +132,7 @@ func (x *sealing) describe(end commit.End) {
 		return
 	}
 	x.encoded, x.broken = x.state.encode()
-	x.facts.Changed = x.broken != nil || x.encoded.sum != s.mark.sum || x.state.drafted(&s.mark)
+	x.facts.Changed = x.broken != nil || s.notUndone || x.state.changedSince(&s.start, x.encoded)
 	if x.facts.Changed && s.audited {
 		x.reportWrite(s.ctx)
 	}
@@ -165,7 +171,7 @@ func (x *sealing) apply(e *entry, plan commit.Plan) error {
 	switch {
 	case !plan.Keep:
 		if x.facts.Changed && x.facts.End != commit.Panicked {
-			e.discarded, e.stop = true, !x.discard()
+			e.discarded, e.stop = true, !x.discard(s, &s.start)
 		}
 		x.retiring = x.retiring || x.facts.End == commit.Invalid && !x.rollback && !s.follows
 	case !s.saves: // a Manual kind, which has no keys
@@ -207,14 +213,6 @@ func (x *sealing) recordAnswer(c *changes, plan commit.Plan) error {
 	return nil
 }
 
-// discard undoes the changes of the step, and reports whether it could.
-func (x *sealing) discard() bool {
-	restored, wholly := x.state.rollBack(&x.step.mark)
-	// Replacing a Manual kind's activation would lose its unsaved changes.
-	x.retiring = x.retiring || !x.step.follows && (!wholly || !x.rollback)
-	return restored
-}
-
 // report adds the outcome of the step and its other outputs to e.
 func (x *sealing) report(e *entry, plan commit.Plan) {
 	s := x.step
@@ -231,7 +229,7 @@ func (x *sealing) report(e *entry, plan commit.Plan) {
 	for i, o := range x.outputs {
 		switch {
 		case o.answers != s.request:
-			x.answerOther(e, o, void)
+			x.answerOther(e, o, void || o.void)
 		case answered && i == x.answer, void, x.facts.End == commit.Paused, o.next == nil:
 		case s.arrival != commit.Reminder || o.forwards():
 			e.results = append(e.results, result{output: o})

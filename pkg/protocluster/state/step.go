@@ -15,14 +15,18 @@ import (
 type step struct {
 	*request
 
-	ctx  actor.Context
-	mark mark
-	undo undo.Log
+	ctx   actor.Context
+	start savepoint
+	undo  undo.Log // the buffer of start
+
+	lastRun   *handlerRun // nil unless incoming filters have run the handler
+	inRun     bool        // lastRun has not returned
+	notUndone bool        // a run has left changes that could not be undone
 
 	saves    bool  // its changes are saved when it returns
 	follows  bool  // they come after unsaved changes of a Manual kind
 	readOnly bool  // it has declared that it does not change the state
-	filtered bool  // a filter rejected the message before the handler ran
+	filtered bool  // the message was rejected before its handler ran
 	stashes  bool  // it has stashed the message
 	invalid  error // why its changes cannot be stored
 
@@ -69,13 +73,16 @@ func (a *activation) continuation(ctx actor.Context, then actor.Continuation) ac
 	if a.internal || parent == nil {
 		return then
 	}
+	if parent.inRun {
+		then = a.continuationOf(parent.lastRun, then)
+	}
 	r := parent.request
 	a.continuations++
 	a.mu.Lock()
 	r.pending++
 	a.mu.Unlock()
 	return func(value any, err error) {
-		a.beforeWork(r.posted != nil)
+		a.beforeWork()
 		s := a.newStep(ctx, r)
 		a.continuations--
 		a.mu.Lock()
@@ -121,7 +128,8 @@ func (a *activation) run(s *step, next actor.ReceiveFunc) {
 	sealed = true
 	clear(s.outputs)
 	s.undo.Reset()
-	*s, a.state.undo = step{outputs: s.outputs[:0], undo: s.undo}, nil
+	*s = step{outputs: s.outputs[:0], undo: s.undo}
+	a.state.stepStart, a.state.runStart = nil, nil
 	a.steps.Put(s)
 	a.add(e, mayWait)
 }
@@ -131,24 +139,39 @@ func (a *activation) begin(s *step) {
 	var log *undo.Log
 	if (s.Undoable() || a.unique) && (!s.readOnly || s.audited || s.posted != nil) {
 		log = &s.undo
-		log.Reset()
 	}
 	if log != nil || a.manual && s.posted != nil {
 		defer a.client.timing.prepared(a.client.timing.own())
 	}
-	s.mark, s.saves = a.state.begin(log), !a.manual
+	a.state.stepStart = &s.start
+	s.saves = !a.manual
 	switch {
 	case !a.manual:
-	case s.posted != nil:
+		a.state.mark(&s.start, log)
+	case s.posted == nil:
+		a.state.markModified(&s.start, log)
+	default:
 		// The message is consumed together with its changes. If there are earlier changes, which only
 		// Save may store, both must wait for that.
+		a.state.mark(&s.start, log)
 		e, err := a.state.encode()
-		s.saves = err == nil && e.sum == s.mark.sum && a.state.draft.empty()
-		s.mark.sum, s.mark.was, s.follows = e.sum, e.sum, !s.saves
-	case log != nil && log.Partial(): // a rollback will have to be verified
-		e, _ := a.state.encode() // if it fails, so does the verification
-		s.mark.was = e.sum
+		s.saves = err == nil && e.sum == s.start.sum && a.state.draft.empty()
+		s.follows = !s.saves
+		s.start.sum, s.start.was = e.sum, e.sum
 	}
+}
+
+// canUndo reports whether an error would discard the changes of s.
+func (s *step) canUndo() bool { return s.start.log != nil && s.Undoable() }
+
+// discard undoes the changes that s has made since p, and reports whether it could.
+func (a *activation) discard(s *step, p *savepoint) bool {
+	restored, wholly := a.state.rollBack(p)
+	ownFieldsDiffer := !wholly || !a.rollback
+	if ownFieldsDiffer && !s.follows { // replacing a Manual kind's activation would lose its unsaved changes
+		a.retiring = true
+	}
+	return restored
 }
 
 // pause implements Save.
@@ -168,6 +191,9 @@ func (a *activation) pause(ctx context.Context) (err error) {
 	discarded := e.discarded
 	a.add(e, false)
 	a.begin(s)
+	if s.lastRun != nil {
+		a.beginRun(s) // what has been saved stays
+	}
 	if err := a.failed(); err != nil || !discarded {
 		return err
 	}

@@ -1,7 +1,6 @@
 package state
 
 import (
-	"bytes"
 	"context"
 	"crypto/sha256"
 	"errors"
@@ -13,7 +12,6 @@ import (
 
 	"github.com/protocluster/workshop/pkg/protocluster/actor"
 	"github.com/protocluster/workshop/pkg/protocluster/internal/inspect"
-	"github.com/protocluster/workshop/pkg/protocluster/state/internal/undo"
 )
 
 // A workingCopy is an identity's state in memory. It loads the state, collects the changes of each
@@ -34,18 +32,11 @@ type workingCopy struct {
 	version  uint64 // stored version
 	expected uint64 // at least the version that the changes taken so far lead to
 
-	undo   *undo.Log // nil unless the current step can be undone
-	before *Value    // a journal's snapshot from before that step, if undo is partial
+	stepStart *savepoint // nil between steps
+	runStart  *savepoint // nil unless incoming filters have run the handler in this step
 
-	replacements map[string]Appointment // by name; see replaceLater
+	replacements map[string]Appointment // by name; copied on write, since savepoints share it; see replaceLater
 	saveTook     time.Duration          // by the latest save
-}
-
-// A mark is a working copy at the beginning of a step.
-type mark struct {
-	draft changes
-	sum   [32]byte // a step that ends with another hash has changes to save
-	was   [32]byte // hash of the state itself, which differs from sum if a Manual kind has unsaved changes
 }
 
 var errUnreadable = errors.New("stored data is unreadable and was left untouched")
@@ -111,7 +102,7 @@ func (w *workingCopy) raise(raised any) error {
 
 // setReminder adds r to the draft, where it replaces any with the same name.
 func (w *workingCopy) setReminder(r Appointment) {
-	delete(w.replacements, r.Name)
+	w.dropReplacement(r.Name)
 	w.draft.reminders = append(w.draft.reminders, r)
 }
 
@@ -125,27 +116,6 @@ func (w *workingCopy) eraseAll() {
 	toOthers := slices.DeleteFunc(slices.Clone(w.draft.posts), func(m Message) bool { return m.To == w.client.id })
 	w.replacements = nil
 	w.draft = changes{erase: true, posts: toOthers, consumed: w.draft.consumed}
-}
-
-// begin starts a step. Unless log is nil, it uses it to prepare for rollBack.
-func (w *workingCopy) begin(log *undo.Log) mark {
-	if w.undo, w.before = log, nil; log != nil && w.history.journal == nil {
-		log.Add(w.value)
-	}
-	return mark{w.draft, w.sum, w.sum}
-}
-
-// beforeEvent records a journal's state before the step first changes it.
-func (w *workingCopy) beforeEvent() {
-	if w.undo != nil && w.undo.Empty() {
-		w.undo.Add(w.value)
-		if w.undo.Add(w.history.replica); !w.undo.Partial() {
-			return
-		}
-		if before, err := w.history.journal.state.value(w.value); err == nil {
-			w.before = &before
-		}
-	}
 }
 
 // An image is the encoded state at the end of a step.
@@ -176,30 +146,6 @@ func (w *workingCopy) modified() bool {
 	return err == nil && e.sum != w.sum || !w.draft.empty()
 }
 
-// drafted reports whether a handler has added to the draft since m.
-func (w *workingCopy) drafted(m *mark) bool { return w.draft.erase || w.draft.made() > m.draft.made() }
-
-// rollBack undoes the changes made since m. It reports whether the stored fields are restored, and
-// whether everything else in the state is too.
-func (w *workingCopy) rollBack(m *mark) (restored, wholly bool) {
-	w.draft = m.draft
-	if w.undo == nil {
-		return false, false
-	}
-	w.undo.Restore()
-	wholly = !w.undo.Partial()
-	if w.history.journal == nil && wholly {
-		return true, true
-	}
-	e, err := w.encode()
-	if err != nil || e.sum != m.was || w.history.journal == nil || wholly {
-		return err == nil && e.sum == m.was, wholly
-	}
-	// A journal's state and its replica would be wrong in the same way, so comparing them proves nothing.
-	now, err := w.history.journal.state.value(w.value)
-	return err == nil && w.before != nil && bytes.Equal(now.JSON, w.before.JSON), false
-}
-
 // take removes and returns the draft, together with the state, whose encoding is e. If it fails,
 // nothing is removed.
 func (w *workingCopy) take(e image) (changes, error) {
@@ -228,8 +174,8 @@ func (w *workingCopy) complete(c *changes, usable bool) {
 	case w.history.journal == nil || c.erase || len(c.events) > 0 || c.empty():
 	case usable:
 		_ = w.history.snapshot(c, w.value, max(w.expected, w.version)+1) // fails only for an erasure
-	case w.before != nil:
-		c.state, c.hasState = *w.before, true
+	case w.stepStart.snapshot != nil:
+		c.state, c.hasState = *w.stepStart.snapshot, true
 	}
 }
 

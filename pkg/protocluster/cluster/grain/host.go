@@ -5,6 +5,7 @@ import (
 	"reflect"
 
 	"github.com/protocluster/workshop/pkg/protocluster/actor"
+	"github.com/protocluster/workshop/pkg/protocluster/internal/base/grains"
 	"github.com/protocluster/workshop/pkg/protocluster/internal/gen/grainpb"
 )
 
@@ -137,6 +138,7 @@ func (h *host[G]) ReleaseOutput(saved bool) { h.streams.release(saved) }
 // reject responds with why, or publishes a dead letter if the message has no sender.
 func (h *host[G]) reject(ctx actor.Context, why error) {
 	if ctx.Sender() != nil {
+		grains.SkipReply(ctx) // after a rolling update, a repeat may find the method
 		ctx.Respond(why)
 		return
 	}

@@ -83,6 +83,7 @@ type streamer interface {
 }
 
 func wrongRequest(ctx Context, want reflect.Type) error {
+	grains.SkipReply(ctx)
 	return fmt.Errorf("grain: %s on %s takes %v, but got %T; the caller has a different version of the service",
 		ctx.Method(), ctx.Identity(), want, ctx.Message())
 }

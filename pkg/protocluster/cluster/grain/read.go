@@ -12,6 +12,7 @@ import (
 	"github.com/protocluster/workshop/pkg/protocluster/actor"
 	"github.com/protocluster/workshop/pkg/protocluster/cluster"
 	"github.com/protocluster/workshop/pkg/protocluster/cluster/internal/grpcstatus"
+	"github.com/protocluster/workshop/pkg/protocluster/internal/base/grains"
 	"github.com/protocluster/workshop/pkg/protocluster/internal/gen/grainpb"
 )
 
@@ -97,7 +98,7 @@ func (c Client) read(ctx context.Context, m Method, request any, opts []cluster.
 		return nil, cluster.ErrClosed
 	}
 	opts = append([]cluster.CallOption{}, opts...)
-	opts = append(opts, cluster.WithHeader(readerHeader, proxy.Address+" "+proxy.ID))
+	opts = append(opts, cluster.WithHeader(grains.Reader, proxy.Address+" "+proxy.ID))
 	reply, err := c.callWith(ctx, m, request, opts)
 	stream, ok := reply.(*actor.PID)
 	if err == nil && !ok {

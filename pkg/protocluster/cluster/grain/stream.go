@@ -11,12 +11,9 @@ import (
 	"google.golang.org/protobuf/proto"
 
 	"github.com/protocluster/workshop/pkg/protocluster/actor"
+	"github.com/protocluster/workshop/pkg/protocluster/internal/base/grains"
 	"github.com/protocluster/workshop/pkg/protocluster/internal/gen/grainpb"
 )
-
-// readerHeader carries the PID of the actor that represents a stream's reader.
-// The stream ends when that actor stops.
-const readerHeader = "protocluster-reader"
 
 var (
 	// ErrBehind reports that a stream ended because its buffer was full. See
@@ -89,7 +86,7 @@ type streams struct {
 // open starts a stream for the caller of ctx. The stream's output is held until
 // opened is called.
 func (s *streams) open(ctx Context) (*outlet, error) {
-	reader := ctx.Header(readerHeader)
+	reader := ctx.Header(grains.Reader)
 	if reader == "" {
 		return nil, errNoReader
 	}

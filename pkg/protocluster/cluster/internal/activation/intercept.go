@@ -3,7 +3,9 @@ package activation
 import (
 	"context"
 	"errors"
+	"fmt"
 	"sync"
+	"time"
 
 	"github.com/protocluster/workshop/pkg/protocluster/actor"
 	"github.com/protocluster/workshop/pkg/protocluster/internal/base/grains"
@@ -43,8 +45,9 @@ func Intercept(ctx actor.Context, next actor.ReceiveFunc, filters func(ctx conte
 	}
 	h.mu.Unlock()
 	if rejected {
-		if store, ok := h.ctx.Value(grains.StateKey{}).(grains.ReplyStore); ok {
-			store.SkipReply(h.ctx)
+		grains.SkipReply(h.ctx)
+		if h.ctx.Header(grains.Retried) != "" {
+			err = refusedRetry(err)
 		}
 	}
 	if err != nil {
@@ -53,6 +56,14 @@ func Intercept(ctx actor.Context, next actor.ReceiveFunc, filters func(ctx conte
 		h.ctx.Respond(reply)
 	}
 	h.release()
+}
+
+// refusedRetry returns the reply to the cluster's own retry of a call when a filter rejects it with err. That
+// says nothing about the earlier attempt. The retry can't skip the filters either, because the reply under
+// its key may be that of another call.
+func refusedRetry(err error) error {
+	return &actor.RejectedError{RetryAfter: time.Second / 2, Reason: fmt.Errorf(
+		"%w: an incoming filter rejected the retry: %v", actor.ErrUnknownOutcome, err)} //nolint:errorlint // err is not the call's outcome
 }
 
 // release sends the buffered replies and stops buffering.
@@ -97,6 +108,19 @@ func Handle(ctx context.Context, message any) (reply any, err error) {
 	if !ok {
 		return nil, errForeignContext
 	}
+	steps, ok := h.ctx.Value(grains.StateKey{}).(grains.Steps)
+	if !ok {
+		return h.run(ctx, message)
+	}
+	steps.RunHandler(h.ctx, message, func() bool {
+		reply, err = h.run(ctx, message)
+		return err == nil
+	})
+	return reply, err
+}
+
+// run runs the handler once.
+func (h *handling) run(ctx context.Context, message any) (reply any, err error) {
 	h.mu.Lock()
 	h.reached, h.taken, h.replies = true, false, nil // discard replies from an earlier call to next
 	h.mu.Unlock()

@@ -128,6 +128,11 @@ func (d *Directory) WithKey(key *CallKey, kind string, pid *actor.PID, meta *act
 	if !key.Honored {
 		d.WarnIfIgnored(kind, pid, meta.Header)
 	}
+	if key.Honored && key.Own && unknown {
+		header := maps.Clone(meta.Header)
+		header[grains.Retried] = "true"
+		return &actor.Meta{Header: header, Method: meta.Method}
+	}
 	if !key.Honored || key.Own {
 		return meta
 	}

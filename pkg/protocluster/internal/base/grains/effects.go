@@ -18,6 +18,8 @@ const (
 	// Generated is set if the cluster chose the Key. Its value is FirstAttempt until an
 	// attempt has had an unknown outcome, and LaterAttempt from then on.
 	Generated = "protocluster-key-generated"
+	// Retried is set if the caller chose the Key, and an earlier attempt of the same call has had an unknown outcome.
+	Retried = "protocluster-key-retried"
 	// Expires is set if the Key was derived from that of another request. It holds the time at which
 	// that key expires, in Unix milliseconds.
 	Expires = "protocluster-key-expires"
@@ -25,6 +27,10 @@ const (
 
 // MessageID is the header that carries the ID of a posted message or scheduled call to its handler.
 const MessageID = "protocluster-message-id"
+
+// Reader is the header that carries the PID of the actor that represents a stream's reader. The stream ends
+// when that actor stops.
+const Reader = "protocluster-reader"
 
 // AutomaticKey is the prefix of the keys that grain.js adds to calls that have none. The script
 // cannot tell which kinds need one, so it is not a mistake if such a key is ignored.
@@ -54,11 +60,21 @@ type RollsBack struct{}
 // filters. It has no value if the node has none.
 type Filters struct{}
 
-// A ReplyStore is the value of [StateKey]. It stores replies under their idempotency keys.
-type ReplyStore interface {
-	// SkipReply keeps the reply to the current request from being stored, because a filter has
-	// rejected the request.
+// Steps is the value of [StateKey]. It saves or discards the changes of each handler.
+type Steps interface {
+	// SkipReply keeps the reply to the current request from being stored under its caller's key, because the
+	// request was rejected before its handler ran.
 	SkipReply(ctx context.Context)
+	// RunHandler calls handle, which runs the handler on message for an incoming filter. If an error would discard the
+	// handler's changes, RunHandler discards them unless handle returns true.
+	RunHandler(ctx context.Context, message any, handle func() (ok bool))
+}
+
+// SkipReply calls [Steps.SkipReply] if the actor of ctx has persistent state.
+func SkipReply(ctx context.Context) {
+	if steps, ok := ctx.Value(StateKey{}).(Steps); ok {
+		steps.SkipReply(ctx)
+	}
 }
 
 // A Stasher is the value of [StateKey]. It keeps track of the messages that a handler sets aside.
@@ -97,9 +113,17 @@ func NoteCall(ctx context.Context) {
 type Calls interface {
 	// Derive returns the key for the next call with the given content, and when it may expire. If the
 	// call is not delivered, release makes the next such call get the same key.
-	Derive(kind, identity, method string, message any) (key string, expires time.Time, release func())
+	Derive(c NestedCall) (key string, expires time.Time, release func())
 	// Ended records a call's error, and whether executing the call again would be harmless.
 	Ended(err error, repeatable bool)
+}
+
+// A NestedCall is the content of a call that a handler makes.
+type NestedCall struct {
+	Kind, Identity string // of the receiver
+	Principal      string
+	Method         string
+	Message        any
 }
 
 // StateKey is the context key for the [Outbox] of a virtual actor with persistent state.

@@ -1,5 +1,5 @@
 // Package commit decides what becomes of each message that an actor with persistent state
-// handles. docs/exactly-once.md is its specification.
+// handles. docs/reference/messages.md is its specification.
 //
 // A [Message] is a state machine. Its inputs are the end of a step ([Message.End]), an answer that
 // arrives from outside its steps ([Message.Answer]), and the result of a save ([Message.Saved] and

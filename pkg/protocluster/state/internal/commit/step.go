@@ -33,7 +33,7 @@ const (
 	Forward   // another actor will answer
 	Error     // any error that is not listed below
 	Final     // an error that must not be retried
-	Transient // an error after a call that got no answer, if all calls are safe to repeat
+	Transient // an error that the library caused, such as by canceling the handler
 	Filtered  // an incoming filter's error, before the handler ran
 	Rejection // a claim that the message was not executed
 	Unknown   // a report that the outcome is unknown
