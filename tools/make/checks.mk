@@ -51,8 +51,8 @@ explore: ## Model-check the membership protocol and each of its mutations (4 min
 	EXPLORE=all $(GO) test -vet=off -v -timeout=60m -run='^TestExplore$$' $(SEALEDVIEW)/explore
 explore-plain: ## Check the model checker's state reductions against a full search (20 min)
 	$(GO) test -tags=heavy -count=1 -v -timeout=60m -run='^TestHeavy$$' -skip='$(SKIP)' $(SEALEDVIEW)/model
-explore-state: ## Check the commit path and each of its mutations against a reference model (5 min)
-	EXPLORE=all TURN=$(TURN) $(GO) test -vet=off -timeout=60m ./pkg/protocluster/state/internal/model
+explore-state: ## Check package state and its planted bugs against the contract (7 min)
+	EXPLORE=all TURN=$(TURN) $(GO) test -vet=off -timeout=60m ./pkg/protocluster/state/internal/model/...
 simulate: ## Simulate SEEDS clusters each for safety, liveness and rolling restarts (2 min)
 	$(SIMULATE) -mode safety
 	$(SIMULATE) -mode liveness

@@ -1,0 +1,93 @@
+package contract_test
+
+import (
+	"fmt"
+	"os"
+	"slices"
+	"strconv"
+	"sync/atomic"
+	"testing"
+)
+
+// notable lists histories that every run includes, because a small sample is likely to miss their cases.
+var notable = []string{
+	"state healthy@5 plain:flaky:retry",
+	"journal healthy@5 plain:panic:retry",
+	"state healthy@5 posted:flaky:replace",
+	"state healthy@5 plain:write plain:erasefail:replace",
+	"state healthy@5 plain:write:twice",
+	"state healthy@5 keyed:write:veto",
+	"state lostreply@5 keyed:write:limit",
+	"state lostlease@5 keyed:wait",
+	"state healthy@5 hasty:wait",
+	"state cutoff@5 plain:write",
+	"state crash@5 plain:direct",
+	"state unready@5 posted:find",
+	"state healthy@5 posted:broken posted:write",
+	"journal healthy@5 self:erase self:write posted:write recurring:write",
+}
+
+const (
+	labSize    = 50 // histories that share a cluster
+	maxReports = 10 // failures that are printed without -v
+)
+
+// selection returns the histories for the current kind of run.
+func selection(t *testing.T) (histories []history) {
+	t.Helper()
+	for _, text := range notable {
+		histories = append(histories, parseHistory(t, text))
+	}
+	for _, p := range plants {
+		histories = append(histories, parseHistory(t, p.history))
+	}
+	turn, _ := strconv.ParseUint(os.Getenv("TURN"), 10, 32)
+	switch {
+	case testing.Short():
+		return append(histories, sample(0, 300)...)
+	case os.Getenv("EXPLORE") == "all":
+		return slices.Concat(histories, singleCalls(turn), sample(turn, 20_000))
+	}
+	return append(histories, sample(turn, 2000)...)
+}
+
+// TestHistories checks the invariants of many histories. If HISTORY is set, it runs only that one.
+func TestHistories(t *testing.T) {
+	if text := os.Getenv("HISTORY"); text != "" {
+		trace := runHistories(t, []history{parseHistory(t, text)}, bug{})[0]
+		t.Log("\n" + trace.timeline())
+		for name, violation := range trace.violations() {
+			t.Errorf("%s: %s", name, violation)
+		}
+		return
+	}
+	all, alike := selection(t), make(map[string][]history)
+	for _, h := range all {
+		name := fmt.Sprintf("%s,filters=%t", h.fault, h.hasFilter())
+		alike[name] = append(alike[name], h)
+	}
+	t.Log(len(all), "histories")
+	var reports atomic.Int64
+	for name, histories := range alike {
+		for histories := range slices.Chunk(histories, labSize) {
+			t.Run(name, func(t *testing.T) {
+				t.Parallel()
+				for _, trace := range runHistories(t, histories, bug{}) {
+					for name, violation := range trace.violations() {
+						if reports.Add(1) <= maxReports || testing.Verbose() {
+							t.Errorf("%s: %s; rerun: HISTORY='%v' go test -run '^TestHistories$' -v", name, violation, trace.history)
+						}
+					}
+				}
+			})
+		}
+	}
+}
+
+// TestHandlerRunsAgain shows that the repeat which line 9 permits does happen.
+func TestHandlerRunsAgain(t *testing.T) {
+	trace := runHistories(t, []history{parseHistory(t, "state crash@5 posted:direct")}, bug{})[0]
+	if effects := trace.effects(operation{}); len(trace.visits) != 2 || len(effects) != 1 {
+		t.Errorf("%v made direct calls and %v took effect, want two and one\n%s", trace.visits, effects, trace.timeline())
+	}
+}

@@ -1,0 +1,180 @@
+package contract_test
+
+import (
+	"fmt"
+	"maps"
+	"math/rand/v2"
+	"slices"
+	"strings"
+	"testing"
+)
+
+// A history is a few calls to one grain, and a fault. It is written as in
+//
+//	journal+unique crash@15 keyed:flaky:retry posted:erase
+//
+// which gives the kind, the fault and the milliseconds from the first call to it, and then the
+// arrival, shape and optional filter of each call. The calls are named a, b, c and so on.
+type history struct {
+	kind  kind
+	fault fault
+	lead  int
+	calls []call
+}
+
+// A kind is stored as a state or as a journal, and has an index that may be unique.
+type kind string
+
+var kinds = []kind{"state", "state+unique", "journal", "journal+unique"}
+
+func (k kind) isJournal() bool { return strings.HasPrefix(string(k), "journal") }
+func (k kind) isUnique() bool  { return strings.HasSuffix(string(k), "unique") }
+func (k kind) name() string    { return strings.ReplaceAll(string(k), "+", "-") }
+
+type fault string
+
+const (
+	healthy     fault = "healthy"
+	crash       fault = "crash"       // the member is killed
+	move        fault = "move"        // the member leaves
+	lostLease   fault = "lostlease"   // the member is briefly disconnected, which cancels its handlers
+	lostReply   fault = "lostreply"   // replies are lost, and then the connection breaks
+	cutOff      fault = "cutoff"      // likewise, and the retry takes longer than the kind retains keys
+	down        fault = "down"        // saves fail without effect
+	unconfirmed fault = "unconfirmed" // saves take effect, but their responses are lost
+	unready     fault = "unready"     // the index is not ready
+)
+
+var faults = []fault{healthy, crash, move, lostLease, lostReply, cutOff, down, unconfirmed, unready}
+
+type call struct {
+	arrival arrival
+	shape   string // a key of shapes
+	filter  string // a key of filters, or empty
+}
+
+type arrival string
+
+const (
+	plain     arrival = "plain"     // a request, for which the cluster generates a key
+	keyed     arrival = "keyed"     // a request with the caller's own key, which is repeated later
+	doubled   arrival = "doubled"   // like keyed, and also repeated at once
+	hasty     arrival = "hasty"     // like keyed, with a short deadline
+	posted    arrival = "posted"    // by another grain
+	self      arrival = "self"      // posted by the grain itself
+	delayed   arrival = "delayed"   // posted by another grain, with a delay
+	scheduled arrival = "scheduled" // once
+	recurring arrival = "recurring" // scheduled, with two occurrences during the history
+)
+
+var arrivals = []arrival{plain, keyed, doubled, hasty, posted, self, delayed, scheduled, recurring}
+
+func (a arrival) hasOwnKey() bool   { return a == keyed || a == doubled || a == hasty }
+func (a arrival) isRequest() bool   { return a == plain || a.hasOwnKey() }
+func (a arrival) isPosted() bool    { return a == posted || a == self || a == delayed }
+func (a arrival) isScheduled() bool { return a == scheduled || a == recurring }
+func (a arrival) isErasable() bool  { return a == self || a == delayed || a.isScheduled() }
+
+func callName(i int) string      { return string(rune('a' + i)) }
+func callNumber(name string) int { return int(name[0] - 'a') }
+
+func (h history) String() string {
+	text := fmt.Sprintf("%s %s@%d", h.kind, h.fault, h.lead)
+	for _, c := range h.calls {
+		text += strings.TrimSuffix(fmt.Sprintf(" %s:%s:%s", c.arrival, c.shape, c.filter), ":")
+	}
+	return text
+}
+
+func parseHistory(t testing.TB, text string) (h history) {
+	t.Helper()
+	fields := strings.Fields(text)
+	_, err := fmt.Sscan(strings.Replace(text, "@", " ", 1), &h.kind, &h.fault, &h.lead)
+	for _, field := range fields[min(2, len(fields)):] {
+		words := strings.Split(field+"::", ":")
+		h.calls = append(h.calls, call{arrival(words[0]), words[1], words[2]})
+	}
+	if err != nil || !h.isValid() {
+		t.Fatalf("%q is not a valid history; see history_test.go for the notation", text)
+	}
+	return h
+}
+
+func (h history) isValid() bool {
+	for _, c := range h.calls {
+		s, known := shapes[c.shape]
+		switch {
+		case !known, !slices.Contains(arrivals, c.arrival), c.filter != "" && filters[c.filter] == nil:
+			return false
+		case s.needsUnique && !h.kind.isUnique():
+			return false
+		case s.neverSucceeds && c.arrival.isScheduled(), c.filter == "limit" && !c.arrival.isRequest(): // its retries are futile
+			return false
+		case h.fault == cutOff && c.arrival != plain: // the fault concerns generated keys
+			return false
+		}
+	}
+	return len(h.calls) > 0 && slices.Contains(kinds, h.kind) && slices.Contains(faults, h.fault)
+}
+
+func (h history) hasFilter() bool {
+	return slices.ContainsFunc(h.calls, func(c call) bool { return c.filter != "" })
+}
+
+// everyCall combines all arrivals, shapes and filters.
+func everyCall() (calls []call) {
+	for _, a := range arrivals {
+		for _, shape := range slices.Sorted(maps.Keys(shapes)) {
+			for _, filter := range append(slices.Sorted(maps.Keys(filters)), "") {
+				calls = append(calls, call{a, shape, filter})
+			}
+		}
+	}
+	return calls
+}
+
+// leads put a fault before and after each of the first three saves takes effect.
+var leads = []int{5, 15, 25, 35, 45, 55}
+
+// singleCalls returns every call on its own with every fault, before and after its save takes effect.
+// The seed selects the kinds.
+func singleCalls(seed uint64) (histories []history) {
+	random := rand.New(rand.NewPCG(seed, 1))
+	for _, c := range everyCall() {
+		for _, f := range faults {
+			for _, lead := range leads[:2] {
+				for _, k := range random.Perm(len(kinds)) {
+					if h := (history{kinds[k], f, lead, []call{c}}); h.isValid() {
+						histories = append(histories, h)
+						break
+					}
+				}
+			}
+		}
+	}
+	return histories
+}
+
+// sample returns n histories of up to four calls. Half of them run on members without filters.
+func sample(seed uint64, n int) (histories []history) {
+	random, calls := rand.New(rand.NewPCG(seed, 0)), everyCall()
+	for len(histories) < n {
+		h := history{kind: pick(random, kinds), fault: pick(random, faults), calls: make([]call, 1+random.IntN(4))}
+		h.lead = pick(random, leads[:min(2*len(h.calls), len(leads))])
+		for i := range h.calls {
+			h.calls[i] = pick(random, calls)
+			if len(histories)%2 == 0 {
+				h.calls[i].filter = ""
+			}
+			if i > 0 && random.IntN(3) == 0 { // calls that arrive the same way interact the most
+				h.calls[i].arrival = h.calls[i-1].arrival
+			}
+		}
+		if h.isValid() {
+			histories = append(histories, h)
+		}
+	}
+	return histories
+}
+
+func pick[T any](random *rand.Rand, list []T) T { return list[random.IntN(len(list))] }

@@ -1,0 +1,255 @@
+package contract_test
+
+import (
+	"context"
+	"errors"
+	"slices"
+	"strconv"
+	"sync"
+	"testing"
+	"time"
+
+	"google.golang.org/protobuf/types/known/wrapperspb"
+
+	"github.com/protocluster/workshop/pkg/protocluster/actor"
+	"github.com/protocluster/workshop/pkg/protocluster/cluster"
+	"github.com/protocluster/workshop/pkg/protocluster/cluster/grain"
+	"github.com/protocluster/workshop/pkg/protocluster/cluster/identitylookup/partition"
+	"github.com/protocluster/workshop/pkg/protocluster/state"
+	"github.com/protocluster/workshop/pkg/protocluster/state/internal/prefetch"
+	"github.com/protocluster/workshop/pkg/protocluster/state/memory"
+	"github.com/protocluster/workshop/pkg/protocluster/testkit"
+)
+
+// A lab runs histories with the same fault side by side on one member, each on its own identity.
+// The callers are on a client.
+type lab struct {
+	*testkit.Cluster
+	t      *testing.T
+	store  store
+	bug    bug
+	fault  fault
+	config []cluster.Option
+	trials map[string]*trial // by identity; not modified once the cluster runs
+
+	faultAt           time.Time
+	member, client    *testkit.Node
+	callers, watchers sync.WaitGroup
+}
+
+// The numbers and hosts of the first two nodes.
+const (
+	firstMember            = 0
+	memberHost, clientHost = "10.0.0.1", "10.0.0.2"
+)
+
+const (
+	retention = 24 * time.Hour             // of a caller's own key
+	interval  = retention - 10*time.Minute // of a recurring call
+	never     = 1000 * time.Hour           // a delay that outlasts the history
+)
+
+// runHistories runs histories that have the same fault, and returns their traces.
+func runHistories(t *testing.T, histories []history, b bug) (traces []*trace) {
+	t.Helper()
+	l := &lab{t: t, bug: b, fault: histories[0].fault, trials: make(map[string]*trial)}
+	l.store = store{memory.New(), l}
+	for i, h := range histories {
+		tr := newTrial(l, strconv.Itoa(i), h)
+		l.trials[tr.id.Identity], traces = tr, append(traces, &tr.trace)
+	}
+	l.config = l.options(slices.ContainsFunc(histories, history.hasFilter))
+	testkit.Run(t, 0, func(t *testing.T, c *testkit.Cluster) {
+		l.Cluster, l.t, l.faultAt = c, t, time.Now().Add(8*time.Second)
+		l.member, l.client = c.Add(l.config...), c.AddClient(l.config...)
+		if l.fault == crash || l.fault == lostLease { // two members without kinds keep the majority
+			c.Add()
+			c.Add()
+		}
+		l.play()
+		l.repeatKeys("ada")
+		l.skipTo(interval)
+		l.repeatKeys("ada", "bob", "bob")
+		l.skipTo(retention + time.Hour)
+		l.repeatKeys("ada", "ada")
+		l.collect()
+	}, testkit.WithLookup(partition.New()))
+	return traces
+}
+
+func (l *lab) options(filtered bool) []cluster.Option {
+	opts := []cluster.Option{cluster.WithKinds(l.newKind(peerKind, state.Durable(l.store, state.Type[Ledger]{})))}
+	for _, k := range kinds {
+		settings := []cluster.KindOption{k.durable(l.store)}
+		if l.bug.durable != nil && !k.isJournal() {
+			settings = l.bug.durable(l.store)
+		}
+		if l.fault == cutOff {
+			settings = append(settings, state.Deduplicate(time.Minute)) // a running cluster is too slow to simulate a day
+		}
+		opts = append(opts, cluster.WithKinds(l.newKind(k.name(), append(settings, state.WithIndex(k.index()))...)))
+	}
+	if filtered {
+		opts = append(opts, cluster.WithIncomingFilters(l.applyFilters))
+	}
+	if l.bug.send != nil {
+		opts = append(opts, cluster.WithOutgoingFilters(func(next cluster.CallFunc) cluster.CallFunc {
+			return func(ctx context.Context, c *cluster.Call) (any, error) { return l.bug.send(ctx, c, next) }
+		}))
+	}
+	return opts
+}
+
+// call makes a call that is not part of a history. Its outcome may be unknown only because of an Erase.
+func (l *lab) call(from *testkit.Node, to cluster.Identity, m grain.Method, value string) {
+	ctx, cancel := context.WithTimeout(l.t.Context(), l.timeout())
+	defer cancel()
+	_, err := grain.Call[*text](ctx, clientOf(from.Cluster, to), m, wrapperspb.String(value))
+	if err != nil && m != restart && !errors.Is(err, actor.ErrUnknownOutcome) {
+		l.t.Errorf("%s on %v: %v", m.Name, to, err)
+	}
+}
+
+// play makes the calls, injects the fault, and waits until all is quiet.
+func (l *lab) play() {
+	ctx, cancel := context.WithCancel(l.t.Context())
+	defer l.watchers.Wait()
+	defer cancel()
+	testkit.Advance(time.Second) // the indexes become ready
+	for _, k := range kinds {
+		l.call(l.client, cluster.Identity{Kind: k.name(), Identity: "rival"}, occupy, string(k))
+	}
+	for _, t := range l.trials {
+		t.prepare(ctx)
+		for i := range t.calls {
+			l.callers.Go(func() { t.play(i) })
+		}
+	}
+	if time.Until(l.faultAt) < 2*time.Second {
+		l.t.Error("the preparation ended too close to the fault; make faultAt later")
+	}
+	testkit.Advance(time.Until(l.faultAt))
+	l.inject()
+	l.callers.Wait()
+	l.settle()
+}
+
+func (l *lab) inject() {
+	switch l.fault {
+	case crash:
+		l.Kill(firstMember)
+		l.member = l.Add(l.config...)
+	case move:
+		l.Leave(firstMember)
+		l.member = l.Add(l.config...)
+	case lostLease:
+		l.Pause(firstMember)
+		testkit.Advance(2500 * time.Millisecond)
+		l.Resume(firstMember)
+	case lostReply:
+		l.Network.Cut(testkit.Route{From: memberHost, To: clientHost})
+		testkit.Advance(500 * time.Millisecond)
+		l.Network.Reset(memberHost, clientHost)
+		l.Network.HealAll()
+	case cutOff:
+		l.Network.Partition(memberHost, clientHost)
+		l.Network.Reset(memberHost, clientHost)
+		for _, t := range l.trials {
+			l.callers.Go(func() { l.crowd(t.id) })
+		}
+		testkit.Advance(l.outage())
+		l.Network.HealAll()
+	case down, unconfirmed, unready:
+		testkit.Advance(l.outage())
+	case healthy:
+	}
+}
+
+// crowd restarts id with more stored keys than an activation loads at once.
+func (l *lab) crowd(id cluster.Identity) {
+	for range prefetch.Limit {
+		l.call(l.member, id, ping, "")
+	}
+	l.call(l.member, id, restart, "")
+	l.call(l.member, id, ping, "")
+}
+
+// outage returns the longest time that the fault lasts.
+func (l *lab) outage() time.Duration {
+	switch l.fault {
+	case cutOff:
+		return 80 * time.Second // outlasts the retention
+	case unready:
+		return 15 * time.Second // outlasts the attempts of a posted call
+	default:
+		return 5 * time.Second // outlasts the retries of a save
+	}
+}
+
+// timeout outlasts the fault, and the slow handlers of a history.
+func (l *lab) timeout() time.Duration { return l.outage() + 20*time.Second }
+
+// suffers reports whether f is in effect. An index is not ready from before the first call.
+func (l *lab) suffers(f fault) bool {
+	begins := l.faultAt
+	if f == unready {
+		begins = begins.Add(-time.Second)
+	}
+	return l.fault == f && time.Now().After(begins) && time.Since(l.faultAt) < l.outage()
+}
+
+// settle waits until no posted or scheduled call is due, but at most for five minutes.
+func (l *lab) settle() {
+	for range 60 {
+		testkit.Advance(5 * time.Second)
+		soon := time.Now().Add(time.Hour)
+		busy := len(must(l.store.Backlog(l.t.Context(), soon, cluster.Identity{}, 1))) > 0
+		for _, t := range l.trials {
+			t.record(func(moment) {
+				for name := range t.reminders {
+					if r := must(l.store.FindReminder(l.t.Context(), t.id, name)); r.Name != "" && r.At.Before(soon) {
+						busy = true
+					}
+				}
+			})
+		}
+		if !busy {
+			return
+		}
+	}
+}
+
+// repeatKeys repeats every call that has its own key, for each of the principals in turn.
+func (l *lab) repeatKeys(principals ...string) {
+	for _, t := range l.trials {
+		l.callers.Go(func() {
+			for _, principal := range principals {
+				for i, c := range t.calls {
+					if c.arrival.hasOwnKey() {
+						t.request(i, principal, 5*time.Second)
+					}
+				}
+			}
+		})
+	}
+	l.callers.Wait()
+}
+
+// skipTo stops the cluster, and starts it again when d has passed since the fault.
+func (l *lab) skipTo(d time.Duration) {
+	for _, node := range l.Nodes() {
+		if err := node.Leave(l.t.Context()); err != nil {
+			l.t.Error(err)
+		}
+	}
+	testkit.Advance(time.Until(l.faultAt.Add(d)))
+	l.member, l.client = l.Add(l.config...), l.AddClient(l.config...)
+	l.settle()
+}
+
+// collect completes the traces with what is left in the store.
+func (l *lab) collect() {
+	for _, t := range l.trials {
+		t.visits, _ = l.store.readState(l.t.Context(), t.peer())
+	}
+}

@@ -1,0 +1,141 @@
+package contract_test
+
+import (
+	"context"
+	"errors"
+	"slices"
+	"testing"
+	"time"
+
+	"github.com/protocluster/workshop/pkg/protocluster/actor"
+	"github.com/protocluster/workshop/pkg/protocluster/cluster"
+	"github.com/protocluster/workshop/pkg/protocluster/state"
+)
+
+// A bug makes the library misbehave. It is planted at the library's boundaries, in what it passes to the
+// store or to a caller, so it doesn't depend on the library's source. The zero bug has no effect.
+type bug struct {
+	corrupt   func(tx *transaction)                    // changes what is saved
+	skipsWait bool                                     // a save counts as done once it is sent
+	inbox     func(messages []state.Message)           // changes the posted calls that were read
+	durable   func(s state.Store) []cluster.KindOption // replaces state.Durable for the kinds without a journal
+	send      func(ctx context.Context, c *cluster.Call, next cluster.CallFunc) (any, error)
+}
+
+// A plant is a bug, the only invariant that it breaks, and a history in which it does.
+type plant struct {
+	invariant, name, history string
+	bug                      bug
+}
+
+func corrupting(f func(tx *transaction)) bug { return bug{corrupt: f} }
+
+func durableMeans(opts ...cluster.KindOption) bug {
+	return bug{durable: func(s state.Store) []cluster.KindOption {
+		return append([]cluster.KindOption{state.Keep(s, state.Type[Ledger]{})}, opts...)
+	}}
+}
+
+var plants = []plant{
+	{"SavedTogether", "posts are left out", "state healthy@5 plain:write", corrupting(func(tx *transaction) { tx.Posted = nil })},
+	{"SavedTogether", "schedules are left out", "journal healthy@5 plain:write", corrupting(func(tx *transaction) { tx.Appointments = nil })},
+	{"SavedTogether", "index keys are left out", "state healthy@5 plain:write", corrupting(func(tx *transaction) {
+		tx.Indexes = []state.IndexKeys{{Name: tx.Indexes[0].Name}}
+	})},
+
+	{"FailureSavesNothing", "an error is not rolled back", "state healthy@5 plain:flaky", durableMeans(state.Deduplicate(0))},
+	{"FailureSavesNothing", "a unique key is not claimed", "state+unique healthy@5 plain:race", corrupting(func(tx *transaction) {
+		tx.Indexes = []state.IndexKeys{{Name: tx.Indexes[0].Name, Keys: tx.Indexes[0].Keys}}
+	})},
+
+	{"OnlySavedIsSeen", "steps are batched unasked", "state healthy@5 posted:write posted:write",
+		durableMeans(state.Deduplicate(0), state.RollbackOnError(), state.BatchCommits())},
+	{"OnlySavedIsSeen", "a stream doesn't wait for the save", "state healthy@5 scheduled:write", bug{skipsWait: true}},
+
+	{"AtMostOnce", "keys are not stored", "state crash@15 plain:write", corrupting(func(tx *transaction) { tx.Replies = nil })},
+	{"AtMostOnce", "keys expire early", "state healthy@5 keyed:write", durableMeans(state.Deduplicate(23*time.Hour), state.RollbackOnError())},
+	{"AtMostOnce", "principals share their keys", "state healthy@5 keyed:write", bug{
+		send: func(ctx context.Context, c *cluster.Call, next cluster.CallFunc) (any, error) {
+			return next(cluster.ContextWithPrincipal(ctx, "ada"), c)
+		},
+	}},
+
+	{"AnswerIsTrue", "a reply doesn't wait for the save", "state healthy@5 plain:erase", bug{skipsWait: true}},
+	{"AnswerIsTrue", "an unknown outcome is reported as definite", "state unconfirmed@5 hasty:write", bug{
+		send: func(ctx context.Context, c *cluster.Call, next cluster.CallFunc) (any, error) {
+			reply, err := next(ctx, c)
+			if errors.Is(err, actor.ErrUnknownOutcome) {
+				err = actor.ErrNotDelivered
+			}
+			return reply, err
+		},
+	}},
+
+	{"RepeatGetsFirstAnswer", "an error is not stored", "state healthy@5 keyed:flaky", corrupting(func(tx *transaction) {
+		if len(tx.Posted) == 0 {
+			tx.Replies = nil
+		}
+	})},
+	{"RepeatGetsFirstAnswer", "only the key is stored", "state healthy@5 keyed:write", corrupting(func(tx *transaction) {
+		for i := range tx.Replies {
+			tx.Replies[i].Payload = state.Payload{}
+		}
+	})},
+
+	{"PostedOnceInOrder", "a call outlasts its save", "state crash@15 posted:write", corrupting(func(tx *transaction) {
+		if isFirstRun(tx) {
+			tx.Consumed = nil
+		}
+	})},
+	{"PostedOnceInOrder", "the newest call comes first", "state healthy@5 posted:write posted:write", bug{inbox: slices.Reverse[[]state.Message]}},
+	{"PostedOnceInOrder", "a call is parked too soon", "state healthy@5 posted:flaky", bug{inbox: func(messages []state.Message) {
+		for i := range messages {
+			messages[i].Attempts += maxAttempts
+		}
+	}}},
+
+	{"OccurrenceOnce", "an occurrence is not recorded with its changes", "state crash@15 scheduled:write", corrupting(func(tx *transaction) {
+		tx.Appointments = slices.DeleteFunc(slices.Clone(tx.Appointments), func(a state.Appointment) bool { return a.At.IsZero() })
+	})},
+	{"OccurrenceOnce", "a schedule ends after one occurrence", "state healthy@5 recurring:write", corrupting(func(tx *transaction) {
+		for i, a := range tx.Appointments {
+			if a.Every > 0 {
+				tx.Appointments[i].At = time.Time{}
+			}
+		}
+	})},
+
+	{"OnlyRerunsRepeat", "a direct call is resent under a new key", "state healthy@5 posted:direct", bug{
+		send: func(ctx context.Context, c *cluster.Call, next cluster.CallFunc) (any, error) {
+			if c.Method == visit.Name {
+				_, _ = next(ctx, &cluster.Call{ID: c.ID, Method: c.Method, Message: c.Message})
+			}
+			return next(ctx, c)
+		},
+	}},
+
+	{"EraseDeletesAll", "only the state is erased", "state healthy@5 keyed:write plain:erase", corrupting(func(tx *transaction) { tx.erase = false })},
+}
+
+func isFirstRun(tx *transaction) bool {
+	return len(tx.Posted) > 0 && decode(tx.Posted[0].Payload.Data) == "a1"
+}
+
+// TestPlantedBugs checks that each invariant catches its bugs, and that no other invariant does.
+// TestHistories runs the same histories without the bugs.
+func TestPlantedBugs(t *testing.T) {
+	for _, inv := range invariants {
+		if !slices.ContainsFunc(plants, func(p plant) bool { return p.invariant == inv.name }) {
+			t.Errorf("%s has no planted bug; add one to plants", inv.name)
+		}
+	}
+	for _, p := range plants {
+		t.Run(p.invariant+"/"+p.name, func(t *testing.T) {
+			t.Parallel()
+			trace := runHistories(t, []history{parseHistory(t, p.history)}, p.bug)[0]
+			if got := trace.violations(); len(got) != 1 || got[p.invariant] == "" {
+				t.Errorf("violations = %v, want only one of %s\n%s", got, p.invariant, trace.timeline())
+			}
+		})
+	}
+}

@@ -1,0 +1,157 @@
+package contract_test
+
+import (
+	"context"
+	"fmt"
+	"slices"
+	"sync"
+	"time"
+
+	"google.golang.org/protobuf/types/known/wrapperspb"
+
+	"github.com/protocluster/workshop/pkg/protocluster/cluster"
+	"github.com/protocluster/workshop/pkg/protocluster/cluster/grain"
+	"github.com/protocluster/workshop/pkg/protocluster/state"
+)
+
+// A trial makes the calls of one history and records its trace. It is safe for concurrent use.
+type trial struct {
+	lab *lab
+	id  cluster.Identity
+
+	mu sync.Mutex
+	trace
+	now      moment
+	filtered map[int]bool // the calls that have reached their filter
+	// The names and keys that were ever saved, by which a snapshot looks them up.
+	reminders, replyKeys map[string]bool
+}
+
+func newTrial(l *lab, name string, h history) *trial {
+	return &trial{
+		lab: l, id: cluster.Identity{Kind: h.kind.name(), Identity: name},
+		trace:    trace{history: h, arranged: make(map[int]moment), parked: make(map[int]bool)},
+		filtered: make(map[int]bool), reminders: make(map[string]bool), replyKeys: make(map[string]bool),
+	}
+}
+
+// record calls f with the next moment, while holding the lock.
+func (t *trial) record(f func(now moment)) {
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	t.now++
+	f(t.now)
+}
+
+const peerKind = "peer"
+
+func (t *trial) peer() cluster.Identity {
+	return cluster.Identity{Kind: peerKind, Identity: t.id.Identity}
+}
+func (t *trial) indexKey(tag string) string { return t.id.Identity + "/" + tag }
+
+// due returns the time at which call i is made.
+func (t *trial) due(i int) time.Time {
+	return t.lab.faultAt.Add(time.Duration(i-t.lead) * time.Millisecond)
+}
+
+// operationOf returns the operation that call i stands for at this time.
+func (t *trial) operationOf(i int, principal string) operation {
+	op := operation{call: i, principal: principal}
+	switch a := t.calls[i].arrival; {
+	case a.hasOwnKey():
+		op.period = int(time.Since(t.due(i)) / retention)
+	case a == recurring:
+		op.period = int(time.Since(t.due(i)) / interval)
+	}
+	return op
+}
+
+// prepare opens a stream, and arranges the calls that wait for their time in the store.
+func (t *trial) prepare(ctx context.Context) {
+	client := clientOf(t.lab.member.Cluster, t.id)
+	t.lab.watchers.Go(func() {
+		for message, err := range grain.Read[*text](ctx, client, watch, &text{}) {
+			if err == nil {
+				t.see("stream", message.GetValue())
+			}
+		}
+	})
+	for i, c := range t.calls {
+		if c.arrival == delayed || c.arrival.isScheduled() {
+			t.arrange(i)
+		}
+	}
+	t.lab.call(t.lab.client, t.id, ping, "")
+	t.lab.call(t.lab.client, t.peer(), ping, "")
+}
+
+// arrange posts or schedules call i, in one transaction with the other calls that have its arrival.
+func (t *trial) arrange(i int) {
+	a, from := t.calls[i].arrival, t.id
+	if a == posted || a == delayed {
+		from = t.peer()
+	}
+	if i == slices.IndexFunc(t.calls, func(c call) bool { return c.arrival == a }) {
+		t.lab.call(t.lab.client, from, arrange, string(a))
+	}
+}
+
+// play makes call i when it is due.
+func (t *trial) play(i int) {
+	<-time.After(time.Until(t.due(i)))
+	switch t.calls[i].arrival {
+	case posted, self:
+		t.arrange(i)
+	case hasty:
+		t.request(i, "ada", time.Second)
+	case doubled:
+		t.lab.callers.Go(func() { t.request(i, "ada", t.lab.timeout()) })
+		fallthrough
+	case plain, keyed:
+		t.request(i, "ada", t.lab.timeout())
+	case delayed, scheduled, recurring:
+	}
+}
+
+const requestHeader = "request"
+
+// request makes call i and records its answer.
+func (t *trial) request(i int, principal string, timeout time.Duration) {
+	q := &request{operation: t.operationOf(i, principal), calm: time.Now().After(t.lab.faultAt)}
+	t.record(func(now moment) { q.id, q.sent = fmt.Sprint(now), now })
+	opts := []cluster.CallOption{cluster.WithHeader(requestHeader, q.id)}
+	if t.calls[i].arrival.hasOwnKey() {
+		opts = append(opts, cluster.WithIdempotencyKey(callName(i)))
+	}
+	ctx, cancel := context.WithTimeout(cluster.ContextWithPrincipal(t.lab.t.Context(), principal), timeout)
+	defer cancel()
+	reply, err := grain.Call[*text](ctx, clientOf(t.lab.client.Cluster, t.id), do, wrapperspb.String(callName(i)), opts...)
+	t.record(func(now moment) {
+		q.answer, q.answered = classify(reply.GetValue(), err), now
+		t.requests = append(t.requests, q)
+	})
+}
+
+// query looks the identity up in its index.
+func (t *trial) query(ctx context.Context) error {
+	page, err := t.kind.index().Range(ctx, t.lab.store, new(t.indexKey("")), new(t.indexKey("~")), state.Paging{Limit: 1})
+	for _, item := range page.Items {
+		t.see("query", item.State.Tags...)
+	}
+	return err
+}
+
+func (t *trial) see(by string, tags ...string) {
+	t.record(func(now moment) { t.sights = append(t.sights, sight{now, by, tags}) })
+}
+
+// sleep waits for d, unless ctx is done first.
+func sleep(ctx context.Context, d time.Duration) error {
+	select {
+	case <-ctx.Done():
+		return ctx.Err()
+	case <-time.After(d):
+		return nil
+	}
+}
