@@ -1,5 +1,5 @@
-// Package model checks package state against its contract, docs/exactly-once.md. It has only
-// tests, which use the public API, package testkit and the memory store.
+// Package model checks package state against its contract, docs/exactly-once.md and
+// docs/reference/messages.md. It has only tests, which use package testkit and the memory store.
 //
 // # The ten lines
 //

@@ -260,7 +260,7 @@ func (m *model) sharesTransaction(s *subject, n int) (next happening, shared boo
 		case e.what == waitEnds || e.what == lateAnswer:
 		case e.what != stepEnds:
 			return e.what, true
-		case s.steps[n].link == save || !m.batch && (!s.arrival.isPosted() || !other.arrival.isPosted()):
+		case s.steps[n].link == save || !m.batch:
 			return "", false
 		default:
 			s, n = other, e.step
