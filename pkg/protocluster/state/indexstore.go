@@ -44,7 +44,8 @@ type IndexKeys struct {
 	// Claimed lists those of Keys that the identity claims, which lasts until it no longer has the key. If
 	// another identity has claimed one, the save must fail with [ErrDuplicate] and [ErrRefused].
 	Claimed []string
-	// Unchanged is set if the previous change had the same Keys, so the store need not write them.
+	// Unchanged is set if the previous change had the same Keys, so the store need not write them once the index
+	// is built. Until then it must: the index may have been emptied, and the build skips an identity that changes.
 	Unchanged bool
 }
 

@@ -72,7 +72,7 @@ func (s *Store) applyIndexes(c *state.Change) {
 	for id, ix := range s.indexes {
 		switch i := slices.IndexFunc(c.Indexes, func(keys state.IndexKeys) bool { return keys.Name == id.Name }); {
 		case id.Kind != c.ID.Kind:
-		case i >= 0 && c.Indexes[i].Unchanged: // as in the SQL stores, so that tests notice if the flag is wrong
+		case i >= 0 && c.Indexes[i].Unchanged && ix.Built: // as in the SQL stores, so that tests notice if the flag is wrong
 		case i >= 0:
 			ix.replace(c.ID.Identity, c.Indexes[i].Keys, c.Indexes[i].Claimed)
 		case !c.Keep && c.State.JSON == nil:

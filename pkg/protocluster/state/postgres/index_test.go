@@ -33,6 +33,8 @@ func indexUnderLoad(t *testing.T, server *postgrestest.Server) {
 func indexAfterEdits(t *testing.T, server *postgrestest.Server) {
 	url := server.URL()
 	storetest.TestIndexAfterEdits(t, open(t, url), func(statements string) { server.Exec(url, statements) }, "TRUNCATE grain_state")
+	url = server.URL()
+	storetest.TestIndexRebuild(t, open(t, url), func(statements string) { server.Exec(url, statements) })
 }
 
 // A transaction that began before an index was created must not commit without marking its identity.

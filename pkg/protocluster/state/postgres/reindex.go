@@ -17,6 +17,12 @@ const (
 	readCommitted = `SET transaction_isolation = 'read committed'`
 	// declareIndexes tells the trigger which indexes the transaction maintains.
 	declareIndexes = `SELECT set_config('protocluster.indexed', $1::text[]::text, true)`
+	// declareBuilt is declareIndexes for a transaction that skips unchanged entries. It leaves out the indexes that are
+	// being built, so the trigger marks every changed identity as stale in them. It reports whether it left out any.
+	declareBuilt = `SELECT cardinality(set_config('protocluster.indexed', ARRAY(
+			SELECT q FROM unnest($1::text[]) AS q
+			WHERE (SELECT built FROM grain_index WHERE kind = split_part(q, '/', 1) AND name = split_part(q, '/', 2))
+		)::text, true)::text[]) < cardinality($1::text[])`
 	// replaceEntries replaces the entries of each input q whose row has the given version, and the given writer unless that
 	// is -1. The keys of the nth input are the rows of k with that n. Waiting for a row could deadlock with a batch of
 	// saves, so the statement returns the numbers of the inputs that were locked instead.
@@ -76,9 +82,17 @@ func (r *replacement) queue(p *pipeline, locked *[]int) {
 	}
 }
 
+// savedEntries are the entries that a batch of saves writes in its transaction.
+type savedEntries struct {
+	replacement
+
+	building bool // unchanged entries were skipped, but an index is being built; set once the pipeline has been sent
+}
+
 // newSavePipeline returns the pipeline for a batch, and the entries to write at its end. It declares the indexes that all
 // changes of their kind maintain.
-func newSavePipeline(batch []*saveCall) (p *pipeline, r replacement) {
+func newSavePipeline(batch []*saveCall) (p *pipeline, r *savedEntries) {
+	r = new(savedEntries)
 	if !slices.ContainsFunc(batch, func(c *saveCall) bool { return len(c.In.Indexes) > 0 }) {
 		return newPipeline(), r
 	}
@@ -95,17 +109,43 @@ func newSavePipeline(batch []*saveCall) (p *pipeline, r replacement) {
 			maintained = append(maintained, index.Kind+"/"+index.Name)
 		}
 	}
+	skipped := false
 	for _, c := range batch {
 		for _, keys := range c.In.Indexes {
 			// For any other index, the trigger marks even these identities as stale, and writing their entries undoes that.
 			if !keys.Unchanged || declared[state.IndexID{Kind: c.Key.Kind, Name: keys.Name}] < changes[c.Key.Kind] {
 				r.add(c.Key, c.In.Version, int64(c.In.Writer), keys, false)
+			} else {
+				skipped = true
 			}
 		}
 	}
 	p = newPipeline(readCommitted)
-	p.queue(declareIndexes, maintained)
+	if skipped {
+		p.queue(declareBuilt, maintained).QueryRow(func(row pgx.Row) error { return row.Scan(&r.building) })
+	} else {
+		p.queue(declareIndexes, maintained)
+	}
 	return p, r
+}
+
+// writeSkipped writes the unchanged entries of a committed batch if an index is being built. Their identities are
+// then stale, and the indexer cannot catch up with one that saves continuously.
+func (s *Store) writeSkipped(ctx context.Context, batch []*saveCall, saved *savedEntries) {
+	if !saved.building {
+		return
+	}
+	var r replacement
+	for _, c := range batch {
+		for _, keys := range c.In.Indexes {
+			if keys.Unchanged {
+				r.add(c.Key, c.In.Version, int64(c.In.Writer), keys, false)
+			}
+		}
+	}
+	p := newPipeline(readCommitted)
+	r.queue(p, new([]int))
+	_ = s.send(ctx, p) // the saves have succeeded, and the indexer repairs the identities that stay stale
 }
 
 // Reindex implements [state.IndexStore].

@@ -206,6 +206,7 @@ func (s *Store) save(ctx context.Context, batch []*saveCall) error {
 	if err := s.send(ctx, p); err != nil {
 		return err
 	}
+	s.writeSkipped(ctx, batch, entries)
 	if len(made) < len(batch) {
 		others := slices.Clone(batch)
 		for _, n := range made {

@@ -37,6 +37,9 @@ const (
 	deleteEntry = `DELETE FROM grain_index_entry WHERE kind = ? AND name = ? AND identity = ? AND key = ?`
 	markStale   = `INSERT OR IGNORE INTO grain_index_stale (kind, name, identity) VALUES (?, ?, ?)`
 	unmarkStale = `DELETE FROM grain_index_stale WHERE kind = ? AND name = ? AND identity = ?`
+	// unmarkIfBuilt deletes the mark that a save's trigger has just made, unless the index is being built.
+	unmarkIfBuilt = `DELETE FROM grain_index_stale WHERE kind = ?1 AND name = ?2 AND identity = ?3
+		AND (SELECT built FROM grain_index WHERE kind = ?1 AND name = ?2)`
 )
 
 // OpenIndex implements [state.IndexStore]. It creates the tables of state_indexes.sql if they are missing, or
@@ -107,7 +110,12 @@ func (s *Store) Reindex(ctx context.Context, index state.IndexID, identities []s
 
 // writeEntries replaces the entries of id in one index.
 func writeEntries(ctx context.Context, tx transaction, id cluster.Identity, keys state.IndexKeys) error {
-	if _, err := tx.exec(ctx, unmarkStale, id.Kind, keys.Name, id.Identity); err != nil || keys.Unchanged {
+	if keys.Unchanged {
+		if unmarked, err := tx.exec(ctx, unmarkIfBuilt, id.Kind, keys.Name, id.Identity); err != nil || unmarked > 0 {
+			return err
+		}
+	}
+	if _, err := tx.exec(ctx, unmarkStale, id.Kind, keys.Name, id.Identity); err != nil {
 		return err
 	}
 	stored, err := collect(ctx, tx.query, scanString, selectKeys, id.Kind, keys.Name, id.Identity)

@@ -39,3 +39,14 @@ func TestIndex_WithoutMigrationAndAfterEdits(t *testing.T) {
 	exec(string(file))
 	storetest.TestIndexAfterEdits(t, store, exec, "DELETE FROM grain_state")
 }
+
+func TestIndex_Rebuild(t *testing.T) {
+	path := filepath.Join(t.TempDir(), "shop.db")
+	db, err := sql.Open("sqlite", path)
+	require.NoError(t, err)
+	defer db.Close()
+	storetest.TestIndexRebuild(t, open(t, path), func(statements string) {
+		_, err := db.ExecContext(t.Context(), statements)
+		require.NoError(t, err)
+	})
+}

@@ -194,3 +194,23 @@ func indexCalls(db Database, round int) []call {
 		}},
 	}
 }
+
+// TestIndexRebuild deletes an index and builds it again, while an identity saves without changing its keys. The store
+// must be empty, and exec must run SQL in its database.
+func TestIndexRebuild(t testing.TB, s state.IndexStore, exec func(statements string)) {
+	t.Helper()
+	ctx, keys := t.Context(), []string{"7"}
+	if err := catchUp(ctx, s); err != nil {
+		t.Fatal(err)
+	}
+	saveKey(t, s, 0, 0, "7", state.IndexKeys{Name: "tag", Keys: keys})
+	exec("DELETE FROM grain_index_entry; DELETE FROM grain_index")
+	if _, err := s.OpenIndex(ctx, tag()); err != nil {
+		t.Fatal(err)
+	}
+	read := []state.Reindexed{{Identity: account(0).Identity, Version: 1, Keys: keys}}
+	saveKey(t, s, 0, 1, "7", state.IndexKeys{Name: "tag", Keys: keys, Unchanged: true})
+	if err := errors.Join(s.Reindex(ctx, tag(), read, state.IndexProgress{Built: true}), checkEntries(ctx, s, 1)); err != nil {
+		t.Error(err)
+	}
+}
