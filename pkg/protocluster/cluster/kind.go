@@ -11,6 +11,7 @@ import (
 	"google.golang.org/protobuf/reflect/protoreflect"
 
 	"github.com/protocluster/workshop/pkg/protocluster/actor"
+	"github.com/protocluster/workshop/pkg/protocluster/internal/base/grains"
 )
 
 // A Kind is a type of virtual actor that a member can host. It consists of a name and the
@@ -141,6 +142,8 @@ func (k Kind) Validate() error {
 		errs = append(errs, fmt.Errorf("cluster: kind %q has no factory function; pass one to its constructor", k.Name))
 	} else if err := k.Props.Validate(); err != nil {
 		errs = append(errs, fmt.Errorf("cluster: kind %q: %w", k.Name, err))
+	} else if stored, ok := k.Props.Value(grains.StateKey{}).(grains.NameChecker); ok {
+		errs = append(errs, stored.CheckName(k.Name))
 	}
 	if k.IdleTimeout < 0 || k.MaxActive < 0 {
 		errs = append(errs, fmt.Errorf("cluster: kind %q has a negative idle timeout or activation limit; use 0 for none", k.Name))

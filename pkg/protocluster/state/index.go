@@ -67,7 +67,7 @@ func WithIndex[T any, K comparable](ix Index[T, K]) cluster.KindOption {
 		k, _ := kind.Props.Value(grains.StateKey{}).(*keeper)
 		own, err := ix.index()
 		if err == nil {
-			err = k.addIndex(kind.Name, own)
+			err = k.addIndex(own)
 		}
 		if err != nil {
 			kind.Refuse(fmt.Errorf("state: kind %q cannot use the index %q: %w", kind.Name, ix.Name, err))
@@ -110,22 +110,30 @@ func (ix Index[T, K]) index() (*index, error) {
 	return &index{IndexID: IndexID{ix.Kind, ix.Name}, layout: l, unique: ix.Unique, keys: keys}, err
 }
 
-// addIndex makes the named kind maintain ix. The keeper is nil if the kind has no state.
-func (k *keeper) addIndex(kind string, ix *index) error {
+// addIndex makes the kind maintain ix. The keeper is nil if the kind has no state.
+func (k *keeper) addIndex(ix *index) error {
 	if k == nil {
 		return errors.New("state.WithIndex must follow a valid state.Keep or state.KeepJournal option, or state.Durable")
 	}
 	switch _, supported := k.store.(IndexStore); {
 	case !supported:
 		return errNoIndexStore
-	case ix.Kind != kind:
-		return fmt.Errorf("Index.Kind is %q; set it to %q", ix.Kind, kind)
 	case !ix.equals(layout{k.codec, k.journal}):
 		return fmt.Errorf("set Index.Format to the state.Type or state.Journal that the kind stores %s with", k.codec.name)
 	case slices.ContainsFunc(k.indexes, func(other *index) bool { return other.Name == ix.Name }):
 		return errors.New("the kind already has an index with that name; choose another")
 	}
 	k.indexes, k.unique = append(k.indexes, ix), k.unique || ix.unique
+	return nil
+}
+
+// CheckName implements grains.NameChecker.
+func (k *keeper) CheckName(kind string) error {
+	for _, ix := range k.indexes {
+		if ix.Kind != kind {
+			return fmt.Errorf("state: kind %q cannot use the index %q: Index.Kind is %q; set it to %[1]q", kind, ix.Name, ix.Kind)
+		}
+	}
 	return nil
 }
 

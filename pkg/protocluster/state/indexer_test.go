@@ -83,3 +83,21 @@ func TestJoin_SaysWhyItCannotCreateAnIndex(t *testing.T) {
 		assert.ErrorContains(t, c.New(cluster.WithKinds(kind)).Join(t.Context()), "the table is locked")
 	})
 }
+
+func TestIndex_MustHaveTheFinalNameOfItsKind(t *testing.T) {
+	d := newDirectory(nil, true)
+	kind := d.indexed()
+	kind.Name = "customer"
+	require.ErrorContains(t, kind.Validate(), `Index.Kind is "user"; set it to "customer"`)
+
+	d.Kind = "customer"
+	kind = d.indexed()
+	kind.Name = "customer"
+	runUsers(t, 1, kind, func(t *testing.T, c *testkit.Cluster) {
+		for i, want := range []error{nil, state.ErrDuplicate} {
+			_, err := c.Node(0).Request(t.Context(), kind.ID(fmt.Sprint(i)), &Edit{Email: "a"})
+			require.ErrorIs(t, err, want)
+		}
+		assert.Equal(t, []string{"0"}, d.holders(t, "a"))
+	})
+}

@@ -17,3 +17,9 @@ var (
 type Preparer interface {
 	Prepare(ctx context.Context, log *slog.Logger) error
 }
+
+// A NameChecker is the value of [StateKey]. Its options depend on the name of its kind, which can change after
+// they have been applied.
+type NameChecker interface {
+	CheckName(kind string) error
+}
