@@ -59,6 +59,7 @@ type codec struct {
 	variants *variants // nil unless T has variants
 	zero     []byte    // encoding of the zero value
 	risk     risk
+	exact    bool // see loadsExactly
 	structs  structCache
 }
 
@@ -84,7 +85,7 @@ func (t Type[T]) codec() (*codec, error) {
 	}
 	var err error
 	if len(t.Variants) == 0 {
-		c.risk = riskOf(typ)
+		c.risk, c.exact = riskOf(typ), t.Lower == nil && loadsExactly(typ)
 	} else if c.variants, c.risk, err = newVariants(t.Variants); err != nil {
 		return nil, fmt.Errorf("%s: %w", c.name, err)
 	}
@@ -219,6 +220,25 @@ func (c *codec) read(v Value) (any, error) {
 		return nil, fmt.Errorf("decode %s: %w; if the type has changed, raise its Version and add a Lift function", c.name, err)
 	}
 	return got, nil
+}
+
+// reloaded returns v as it would be after a save and a load. The argument data is the encoding of v, or nil if the
+// caller has none. If v cannot be stored, which a journal allows, the result is v itself.
+func (c *codec) reloaded(v any, data []byte) any {
+	if c.exact {
+		return v
+	}
+	stored := Value{Type: c.version, JSON: data}
+	if data == nil || c.lower != nil {
+		var err error
+		if stored, err = c.value(v); err != nil {
+			return v
+		}
+	}
+	if loaded, err := c.read(stored); err == nil {
+		return loaded
+	}
+	return v
 }
 
 func (c *codec) decode(data []byte, into any) error {

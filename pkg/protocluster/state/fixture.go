@@ -20,7 +20,7 @@ func (k *keeper) StoreState(ctx context.Context, kind, identity string, state an
 	if err != nil {
 		return err
 	}
-	keys, err := indexKeysOf(k.indexes, state)
+	keys, err := indexKeysOf(k.indexes, state, nil)
 	if err != nil {
 		return err
 	}

@@ -29,6 +29,7 @@ type Index[T any, K comparable] struct {
 	Format Format[T]
 	// Keys returns the keys under which a state is found. There may be none, one or many. The result must
 	// depend only on the stored fields of t, which Keys must not modify. The zero state has no keys.
+	// A stored time keeps its offset but not its zone, so call its In or UTC method before AddDate.
 	Keys func(t *T) []K
 	// Unique rejects a change that gives an identity a key that another identity has. The caller receives
 	// [ErrDuplicate], and the handler's changes are discarded. By default, identities may share keys.
@@ -152,4 +153,13 @@ func (ix *index) keysOf(value any) (keys []string, err error) {
 	keys = ix.keys(value)
 	slices.Sort(keys)
 	return slices.Compact(keys), nil
+}
+
+// storedKeysOf returns the keys that a save of the state would write.
+func (ix *index) storedKeysOf(value any) ([]string, error) {
+	all, err := indexKeysOf([]*index{ix}, value, nil)
+	if err != nil {
+		return nil, err
+	}
+	return all[0].Keys, nil
 }

@@ -208,7 +208,7 @@ func (w indexer) readKeys(ctx context.Context, identities []string) ([]Reindexed
 		var keys []string
 		value, err := w.read(ctx, w.store, id, &r)
 		if err == nil {
-			keys, err = w.keysOf(value)
+			keys, err = w.storedKeysOf(value)
 		} else if !errors.Is(err, errUnreadable) {
 			return err
 		}

@@ -8,6 +8,7 @@ import (
 	"sync/atomic"
 	"testing"
 	"time"
+	_ "time/tzdata"
 
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
@@ -100,4 +101,32 @@ func TestIndex_MustHaveTheFinalNameOfItsKind(t *testing.T) {
 		}
 		assert.Equal(t, []string{"0"}, d.holders(t, "a"))
 	})
+}
+
+func TestIndex_KeysComeFromTheStoredState(t *testing.T) {
+	type subscription struct{ Started time.Time }
+	zone, err := time.LoadLocation("America/New_York")
+	require.NoError(t, err)
+	start := func(s *subscription, _ *Edit) { s.Started = time.Date(2027, 10, 20, 9, 0, 0, 0, zone) } // summer time ends within a month
+	for name, format := range map[string]state.Format[subscription]{
+		"state":    state.Type[subscription]{},
+		"events":   state.Journal[subscription, Edit]{Apply: start},
+		"snapshot": state.Journal[subscription, Edit]{Apply: start, Every: 1},
+	} {
+		t.Run(name, func(t *testing.T) {
+			store := memory.New()
+			byRenewal := state.Index[subscription, time.Time]{Kind: "account", Name: "renewal", Format: format,
+				Keys: func(s *subscription) []time.Time { return []time.Time{s.Started.AddDate(0, 1, 0)} }}
+			keep, change := state.Keep(store, state.Type[subscription]{}), func(ctx actor.Context) { start(state.Of[subscription](ctx), nil) }
+			if j, ok := format.(state.Journal[subscription, Edit]); ok {
+				keep, change = state.KeepJournal(store, j), func(ctx actor.Context) { state.Raise(ctx, &Edit{}) }
+			}
+			runScript(t, func(s script) {
+				s.do(change)
+				page, err := byRenewal.Range(s.Context(), store, nil, nil, state.Paging{})
+				require.NoError(s, err)
+				assert.Len(s, page.Items, 1)
+			}, scripted(nil, keep, state.WithIndex(byRenewal)))
+		})
+	}
 }

@@ -22,9 +22,18 @@ type indexing struct {
 	written bool        // this activation has saved them, so the store's entries are known to be right
 }
 
-// indexKeysOf returns the keys of a state in each of the indexes.
-func indexKeysOf(indexes []*index, value any) ([]IndexKeys, error) {
-	var all []IndexKeys
+// indexKeysOf returns the keys of a state in each of a kind's indexes. They are those of its stored form, which is all
+// that a query sees. The argument data is the encoding of value, or nil if the caller has none.
+func indexKeysOf(indexes []*index, value any, data []byte) (all []IndexKeys, err error) {
+	if len(indexes) == 0 {
+		return nil, nil
+	}
+	defer func() {
+		if v := recover(); v != nil {
+			err = fmt.Errorf("encoding or decoding the state panicked: %v", v)
+		}
+	}()
+	value = indexes[0].codec.reloaded(value, data)
 	for _, ix := range indexes {
 		keys, err := ix.keysOf(value)
 		if err != nil {
@@ -40,13 +49,13 @@ func newIndexing(indexes []*index, value any) *indexing {
 	if len(indexes) == 0 {
 		return nil
 	}
-	keys, _ := indexKeysOf(indexes, value) // the actor starts anyway, so that a handler can repair the state
+	keys, _ := indexKeysOf(indexes, value, nil) // the actor starts anyway, so that a handler can repair the state
 	return &indexing{indexes: indexes, taken: keys, stored: keys}
 }
 
 // next returns the keys of a changed state, and claims those that are new in a unique index.
-func (n *indexing) next(value any) ([]IndexKeys, error) {
-	keys, err := indexKeysOf(n.indexes, value)
+func (n *indexing) next(value any, data []byte) ([]IndexKeys, error) {
+	keys, err := indexKeysOf(n.indexes, value, data)
 	for i := range keys {
 		if n.indexes[i].unique {
 			keys[i].Claimed = slices.DeleteFunc(slices.Clone(keys[i].Keys), func(key string) (had bool) {
@@ -113,7 +122,7 @@ func (x *sealing) index() {
 	if message := s.Message; !message.End(x.facts).Keep {
 		return
 	}
-	if x.keys, x.broken = w.index.next(w.value); !claims(x.keys) {
+	if x.keys, x.broken = w.index.next(w.value, x.encoded.data); !claims(x.keys) {
 		return
 	}
 	if x.commitWaiting(); x.failed() != nil {

@@ -203,7 +203,10 @@ func (ix *index) find(ctx context.Context, store IndexStore, q IndexQuery) ([]fo
 		}
 		results[i] = found{key: e.Key, identity: e.Identity}
 		keys, err := ix.keysOf(value)
-		if _, matches := slices.BinarySearch(keys, e.Key); matches {
+		if !slices.Contains(keys, e.Key) { // Lift or Apply may have added something that is not stored, such as a time zone
+			keys, err = ix.storedKeysOf(value)
+		}
+		if slices.Contains(keys, e.Key) {
 			results[i].value = value
 		} else if r.Version == e.Record.Version {
 			return cmp.Or(err, errOtherKeys)

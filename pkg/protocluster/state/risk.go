@@ -69,6 +69,37 @@ func nestedRisk(t reflect.Type, seen map[reflect.Type]risk) (r risk) {
 	return r
 }
 
+// loadsExactly reports whether no code can tell a value of t from its stored copy. That is more than being safe: a
+// time loses its zone, and a struct loses the fields that are not stored.
+func loadsExactly(t reflect.Type) bool {
+	if implements[proto.Message](t) {
+		return true
+	}
+	return riskOf(t) == safe && storesEverything(t)
+}
+
+// storesEverything implements loadsExactly for a safe type, which cannot be recursive.
+func storesEverything(t reflect.Type) bool {
+	switch t.Kind() {
+	case reflect.Map:
+		return storesEverything(t.Key()) && storesEverything(t.Elem())
+	case reflect.Pointer, reflect.Slice, reflect.Array:
+		return storesEverything(t.Elem())
+	case reflect.Struct:
+		fields := storedFields(t)
+		for _, f := range fields {
+			collection := f.Type.Kind() == reflect.Slice || f.Type.Kind() == reflect.Map
+			becomesNil := collection && strings.Contains(f.Tag.Get("json"), ",omitempty")
+			if becomesNil || !storesEverything(f.Type) {
+				return false
+			}
+		}
+		return len(fields) == t.NumField()
+	default:
+		return true
+	}
+}
+
 // storedFields returns the fields of a struct that are meant to be stored.
 func storedFields(t reflect.Type) (fields []reflect.StructField) {
 	for f := range t.Fields() {
