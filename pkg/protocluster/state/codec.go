@@ -47,10 +47,17 @@ type Type[T any] struct {
 	// of each type. A value is stored as {"name": value}, so names must not change. It is
 	// loaded as a pointer if the listed value is a pointer. By default, no names are stored.
 	Variants map[string]T
+	// EnumNumbers stores the enums of a protobuf message as numbers, so that a program can load
+	// and keep a value that was added after it was built. By default they are stored as names,
+	// and an unknown name fails the load. Both forms are always read. Enums inside a Go struct
+	// are stored as numbers either way.
+	EnumNumbers bool
 }
 
 // A codec is a Type without its type parameter. Its methods take and return a *T.
 type codec struct {
+	encoder
+
 	name     string
 	version  int
 	fresh    func() any
@@ -66,6 +73,7 @@ type codec struct {
 func (t Type[T]) codec() (*codec, error) {
 	typ := reflect.TypeFor[T]()
 	c := &codec{name: typ.String(), version: max(t.Version, 1), fresh: func() any { return new(T) }}
+	c.enumNumbers = t.EnumNumbers
 	switch {
 	case t.Lower != nil && (t.Version < 2 || t.Lift == nil):
 		return nil, fmt.Errorf("%s has a Lower function, which requires a Lift function and a Version of 2 or more", c.name)
@@ -119,9 +127,9 @@ func (c *codec) convert(v any) any {
 // encode returns the JSON for v in the current version. Equal values have equal encodings.
 func (c *codec) encode(v any) ([]byte, error) {
 	if c.variants != nil {
-		return c.variants.encode(v)
+		return c.variants.encode(c.encoder, v)
 	}
-	return marshal(v)
+	return c.marshal(v)
 }
 
 // state is like store, but returns the zero Value, which deletes the state, if v is zero.
@@ -157,7 +165,7 @@ func (c *codec) store(v any, data []byte) (Value, error) {
 	case opaque(reflect.Indirect(is).Type()):
 		return Value{}, fmt.Errorf("the result of Lower for %s %w", c.name, errOpaque)
 	}
-	data, err := marshal(old)
+	data, err := c.marshal(old)
 	var lifted any
 	if err == nil {
 		lifted, err = c.lift(c.version-1, data)
@@ -248,11 +256,14 @@ func (c *codec) decode(data []byte, into any) error {
 	return unmarshal(data, into)
 }
 
+// An encoder holds the options for writing JSON.
+type encoder struct{ enumNumbers bool }
+
 // marshal encodes v deterministically.
-func marshal(v any) ([]byte, error) {
+func (e encoder) marshal(v any) ([]byte, error) {
 	var text bytes.Buffer
 	if m, ok := v.(proto.Message); ok {
-		data, err := protojson.Marshal(m)
+		data, err := protojson.MarshalOptions{UseEnumNumbers: e.enumNumbers}.Marshal(m)
 		if err == nil {
 			err = json.Compact(&text, data) // protojson adds random whitespace
 		}
