@@ -235,3 +235,44 @@ func TestKeepJournal_OpensEarlierJournalWhoseApplyReadsAClock(t *testing.T) {
 	j := state.Journal[touched, Booked]{Apply: func(a *touched, b *Booked) { clock++; a.Cents += b.Cents; a.At = clock }}
 	runScript(t, func(s script) { s.do(func(actor.Context) {}) }, scripted(nil, state.KeepJournal(store, j)))
 }
+
+func TestKeepJournal_RebuildsAfterManyVersionsWithoutEvents(t *testing.T) {
+	const many = 4100
+	bookMany := func(ctx actor.Context) {
+		for range many {
+			book(1)(ctx)
+		}
+	}
+	for name, prepare := range map[string]func(s script, store state.Store){
+		"saves without events": func(s script, _ state.Store) {
+			for range many {
+				s.do(remindLater)
+			}
+		},
+		"Erase": func(s script, _ state.Store) {
+			s.do(bookMany)
+			s.do(func(ctx actor.Context) { state.Erase(ctx) })
+		},
+		"EraseStored": func(s script, store state.Store) {
+			s.do(bookMany)
+			require.NoError(s, state.EraseStored(s.Context(), store, ada))
+		},
+	} {
+		t.Run(name, func(t *testing.T) {
+			store := memory.New()
+			runScript(t, func(s script) {
+				prepare(s, store)
+				for range 5 {
+					s.deactivate()
+					s.do(book(1))
+				}
+			}, ledger(store))
+			negated := state.Journal[Account, Booked]{State: state.Type[Account]{Version: 2}, Apply: func(a *Account, b *Booked) { a.Cents -= b.Cents }}
+			rebuilds(t, store, negated, Account{Cents: -5})
+			lossy := lossyStore{store, stored(t, store, ada).Version - 4}
+			runScript(t, func(s script) {
+				require.ErrorContains(s, s.try(book(1)), "gap in the journal")
+			}, scripted(nil, state.KeepJournal(lossy, negated)))
+		})
+	}
+}

@@ -1,0 +1,18 @@
+package state
+
+import (
+	"math/rand/v2"
+	"testing"
+)
+
+func TestStamp_RoundTrips(t *testing.T) {
+	random := rand.New(rand.NewPCG(1, 2))
+	for range 100_000 {
+		want := tally{counted: true, count: random.Uint64N(1 << random.IntN(32)), gaps: random.Uint64N(maxGaps + 1)}
+		version := want.count + want.gaps + random.Uint64N(1<<random.IntN(40))
+		r := Record{Version: version, Writer: want.stamp(version)}
+		if count, gaps, stamped := readStamp(r); !stamped || count != want.count || gaps != want.gaps || r.Writer >= 1<<63 {
+			t.Fatalf("readStamp(%+v) = %d, %d, %t, want %d, %d, true", r, count, gaps, stamped, want.count, want.gaps)
+		}
+	}
+}
