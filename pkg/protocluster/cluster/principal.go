@@ -32,7 +32,8 @@ func PrincipalOf(ctx context.Context) string {
 
 // concernsPrincipal reports whether setPrincipal could change c.
 func (c *Call) concernsPrincipal(ctx context.Context) bool {
-	return c.header != nil && c.Header(grains.PrincipalHeader)+c.Header(grains.KeyScope) != "" || ctx.Value(grains.PrincipalKey{}) != nil
+	claimsOrigin := c.header != nil && c.Header(grains.PrincipalHeader)+c.Header(grains.KeyScope)+c.Header(grains.MessageID) != ""
+	return claimsOrigin || ctx.Value(grains.PrincipalKey{}) != nil
 }
 
 // setPrincipal makes c a call of the principal of ctx. It ignores the headers that c has for one, because
@@ -48,6 +49,9 @@ func (c *Call) setPrincipal(ctx context.Context) {
 		if header[name] == "" {
 			delete(header, name)
 		}
+	}
+	if ctx.Value(grains.ImitatesPost{}) == nil {
+		delete(header, grains.MessageID) // filters trust a posted call in place of a principal
 	}
 	c.header = &header
 }

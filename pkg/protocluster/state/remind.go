@@ -24,7 +24,8 @@ import (
 // has [RollbackOnError]. An error that is marked [Final] is not retried.
 type Reminder struct {
 	// Name identifies the reminder within its identity. Setting a reminder replaces any
-	// earlier one with the same name. The default, an empty name, is valid.
+	// earlier one with the same name. The default, an empty name, is valid. Names that begin
+	// with "protocluster-call " are reserved.
 	Name string
 	// At is the due time, truncated to milliseconds. The zero value means now. A reminder
 	// that is due within two seconds may arrive up to a second late.
@@ -45,6 +46,10 @@ type Reminder struct {
 func Remind(ctx context.Context, r Reminder) {
 	if a := modifying(ctx, "Remind"); a != nil {
 		defer a.drafting.Unlock()
+		if isScheduledCall(r.Name) {
+			a.reject(fmt.Errorf("the reminder name %.50q is reserved for scheduled calls; put a prefix of your own before it", r.Name))
+			return
+		}
 		a.addReminder(r)
 	}
 }
@@ -72,7 +77,9 @@ func newSerial() uint64 { return rand.Uint64N(1 << 63) }
 func Forget(ctx context.Context, name string) {
 	if a := modifying(ctx, "Forget"); a != nil {
 		defer a.drafting.Unlock()
-		a.state.setReminder(Appointment{ID: a.client.id, Name: name})
+		if !isScheduledCall(name) { // Remind cannot have set it
+			a.state.setReminder(Appointment{ID: a.client.id, Name: name})
+		}
 	}
 }
 

@@ -89,7 +89,7 @@ func (w *workingCopy) recordOccurrence(s *step, c *changes, outcome commit.Outco
 // call waits until the due occurrence is done, and any other reminder until the next save.
 func (w *workingCopy) replaceLater(deferred []Appointment) {
 	for _, r := range deferred {
-		if _, scheduled := grains.ParseScheduledCall(r.Name); !scheduled {
+		if !isScheduledCall(r.Name) {
 			w.setReminder(r)
 			continue
 		}
@@ -106,6 +106,13 @@ func (w *workingCopy) dropReplacement(name string) {
 		w.replacements = maps.Clone(w.replacements)
 		delete(w.replacements, name)
 	}
+}
+
+// isScheduledCall reports whether a reminder with the given name runs a method. Only Schedule may set or cancel
+// one, because other names can come from a caller.
+func isScheduledCall(name string) bool {
+	_, ok := grains.ParseScheduledCall(name)
+	return ok
 }
 
 // label returns the name of a reminder as logs and operators see it. The request of a scheduled call may

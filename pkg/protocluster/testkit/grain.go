@@ -86,6 +86,7 @@ func withMessageIDs(kind cluster.Kind) ClusterOption {
 			}
 			id, _ := unfinished.LoadOrStore(call.Method, rand.Text())
 			call.SetHeader(grains.MessageID, id.(string))
+			ctx = context.WithValue(ctx, grains.ImitatesPost{}, true)
 			reply, err := next(cluster.ContextWithPrincipal(ctx, ""), call)
 			if err == nil {
 				unfinished.Delete(call.Method)

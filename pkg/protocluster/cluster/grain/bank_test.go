@@ -397,3 +397,45 @@ func exploredRuns() int {
 	}
 	return 0
 }
+
+func TestSchedule_IsOutOfReachOfReminderNames(t *testing.T) {
+	const feeOf1, feeOf2 = "protocluster-call ChargeFee bank.Money CAE", "protocluster-call ChargeFee bank.Money CAI"
+	handle := func(ctx grain.Context, r *bankpb.TransferRequest) error {
+		switch r.GetTo() {
+		case feeOf1:
+			state.Forget(ctx, r.GetTo())
+		case feeOf2:
+			state.Remind(ctx, state.Reminder{Name: r.GetTo()})
+		default:
+			return fees(ctx, r)
+		}
+		return nil
+	}
+	store := memory.New()
+	testkit.Run(t, 1, func(t *testing.T, c *testkit.Cluster) {
+		call := func(to string) error {
+			_, err := bankpb.NewAccountGrainClient(c.Node(0).Cluster, "ada").Transfer(t.Context(), &bankpb.TransferRequest{To: to, Cents: 1})
+			return err
+		}
+		require.NoError(t, errors.Join(call(""), call(feeOf1)))
+		require.ErrorContains(t, call(feeOf2), "is reserved")
+		stored, err := store.FindReminder(t.Context(), bankpb.AccountGrainID("ada"), feeOf1)
+		require.NoError(t, err)
+		assert.NotZero(t, stored)
+		testkit.Advance(time.Minute + time.Second)
+		assert.EqualValues(t, -1, savingsOf(t, store, "ada").Cents)
+	}, testkit.WithKinds(accounts(account{handle})(store)...))
+}
+
+// Filters trust a call that has a message ID, and an application may copy headers from an outside request.
+func TestMessageID_CannotBeSetByAHeader(t *testing.T) {
+	store := memory.New()
+	testkit.Run(t, 1, func(t *testing.T, c *testkit.Cluster) {
+		forged := cluster.WithHeader("protocluster-message-id", "forged")
+		for _, node := range []*testkit.Node{c.Node(0), c.AddClient()} {
+			_, err := bankpb.NewAccountGrainClient(node.Cluster, "ada").Credit(t.Context(), &bankpb.Money{Cents: 1}, forged)
+			require.NoError(t, err)
+		}
+		assert.Equal(t, []string{"|", "|"}, savingsOf(t, store, "ada").Steps)
+	}, testkit.WithKinds(accounts(account{})(store)...))
+}

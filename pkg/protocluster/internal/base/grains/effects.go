@@ -32,6 +32,9 @@ const MessageID = "protocluster-message-id"
 // when that actor stops.
 const Reader = "protocluster-reader"
 
+// ImitatesPost is the context key with which package testkit lets a direct call keep its MessageID header.
+type ImitatesPost struct{}
+
 // AutomaticKey is the prefix of the keys that grain.js adds to calls that have none. The script
 // cannot tell which kinds need one, so it is not a mistake if such a key is ignored.
 const AutomaticKey = "grain.js-"
