@@ -20,6 +20,7 @@ type watchedKind struct {
 	keeper   inspect.Keeper   // nil unless the kind has state
 	database inspect.Database // likewise
 	service  string           // the current name of a typed grain's service
+	methods  []string         // nil unless the kind is typed
 }
 
 func watch(k cluster.Kind) (w watchedKind) {
@@ -29,6 +30,7 @@ func watch(k cluster.Kind) (w watchedKind) {
 	if k.Service != nil {
 		w.service = string(k.Service.FullName())
 	}
+	w.methods, _ = k.Props.Value(grains.Methods{}).([]string)
 	return w
 }
 
@@ -166,7 +168,37 @@ func (r *Reporter) listKinds(ctx context.Context, now *snapshot) result {
 				k.Kind, k.stored()))
 		}
 	}
+	if err == nil || errors.Is(err, inspect.ErrUnsupported) {
+		list.Findings = append(list.Findings, r.checkSchedules(ctx)...)
+	}
 	return list
+}
+
+// checkSchedules reports the methods that have stored schedules, but that this node's kinds lack.
+func (r *Reporter) checkSchedules(ctx context.Context) (findings []finding) {
+	ctx, cancel := context.WithTimeout(ctx, readTimeout)
+	defer cancel()
+	report := func(f finding) {
+		if !slices.Contains(findings, f) {
+			findings = append(findings, f)
+		}
+	}
+	for _, db := range inspect.Of(r.node.Load()).Databases() {
+		reminders, err := db.Reminders(ctx, checkedRows)
+		if err != nil {
+			report(finding{Text: "The schedules were not checked: " + field(err.Error())})
+		} else if len(reminders) == checkedRows {
+			report(finding{Text: "Only the next " + number(checkedRows, "reminder", "reminders") + " were checked for missing methods."})
+		}
+		for _, m := range reminders {
+			kind, _, _ := strings.Cut(m.Actor, "/")
+			if methods := r.watched.kinds[kind].methods; methods != nil && m.Method != "" && !slices.Contains(methods, m.Method) {
+				report(finding{Problem: true, Text: fmt.Sprintf("Kind %s has no method %s, but the database has schedules that call it. "+
+					"If the method was renamed, set the option (protocluster.original_method) to this name.", field(kind), field(m.Method))})
+			}
+		}
+	}
+	return findings
 }
 
 func (r *Reporter) describeKind(now *snapshot, kind string, tables []inspect.Table) kindRow {

@@ -4,6 +4,7 @@ import (
 	"context"
 	"slices"
 
+	"github.com/protocluster/workshop/pkg/protocluster/internal/base/grains"
 	"github.com/protocluster/workshop/pkg/protocluster/internal/inspect"
 )
 
@@ -19,7 +20,8 @@ func (d database) Reminders(ctx context.Context, limit int) ([]inspect.Reminder,
 			return nil, err
 		}
 		for _, r := range due {
-			all = append(all, inspect.Reminder{Actor: r.ID.String(), Name: label(r.Name), Due: r.At, Every: r.Every})
+			call, _ := grains.ParseScheduledCall(r.Name)
+			all = append(all, inspect.Reminder{Actor: r.ID.String(), Name: label(r.Name), Due: r.At, Every: r.Every, Method: call.Method})
 		}
 	}
 	slices.SortStableFunc(all, func(a, b inspect.Reminder) int { return a.Due.Compare(b.Due) })

@@ -99,9 +99,11 @@ func NewKind[G any](
 	var props *actor.Props
 	if produce != nil {
 		k := &kind[G]{service: service, byRequest: map[reflect.Type]string{}}
+		var methods []string
 		for names, h := range handlers {
 			for name := range strings.SplitSeq(names, " ") {
 				k.methods = append(k.methods, named[G]{name, h.handle})
+				methods = append(methods, name)
 			}
 			name, _, _ := strings.Cut(names, " ")
 			if _, another := k.byRequest[h.request]; another {
@@ -110,6 +112,7 @@ func NewKind[G any](
 			k.byRequest[h.request] = name
 		}
 		props = actor.PropsFromProducer(func() actor.Actor { return &host[G]{kind: k, grain: produce()} })
+		props = props.With(actor.WithValue(grains.Methods{}, methods))
 	}
 	opts = append([]cluster.KindOption{func(k *cluster.Kind) { k.Service = service }}, opts...)
 	return cluster.NewKind(grainoptions.Kind(service), props, opts...)

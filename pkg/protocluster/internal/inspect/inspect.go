@@ -79,6 +79,8 @@ type Reminder struct {
 	Due   time.Time
 	Every time.Duration // zero unless the reminder repeats
 	Wake  time.Time     // time of the next attempt
+
+	Method string // of a scheduled call; set only by Database.Reminders
 }
 
 // A Message describes a parked outbox message. It omits the payload.

@@ -28,5 +28,12 @@ func ParseScheduledCall(name string) (ScheduledCall, bool) {
 	}
 	parts := strings.Split(rest, " ")
 	data, err := base64.RawURLEncoding.DecodeString(parts[2])
-	return ScheduledCall{parts[0], parts[1], data}, err == nil
+	if err != nil {
+		return ScheduledCall{}, false
+	}
+	return ScheduledCall{parts[0], parts[1], data}, true
 }
+
+// Methods is the key of a []string in the Props of a typed kind: every name under which it has a method. The
+// kind's service does not list the methods of the services that extend it.
+type Methods struct{}
