@@ -298,3 +298,24 @@ func TestDiagnosis_SaysThatTheMailboxHoldsNudges(t *testing.T) {
 		testkit.Advance(time.Minute)
 	})
 }
+
+func TestDiagnosis_ShowsTheErrorsOfRemindersAndPostedMessages(t *testing.T) {
+	kind := cluster.NewKind("user", actor.PropsFromFunc(func(ctx actor.Context) {
+		switch ctx.Message().(type) {
+		case string:
+			state.Remind(ctx, state.Reminder{Name: "close"})
+			state.Post(ctx, user(1), int64(1))
+			ctx.Respond("ok")
+		case *state.Reminder, int64:
+			ctx.Respond(errors.New("cannot close"))
+		}
+	}), state.Durable(memory.New(), state.Type[int]{}))
+	inspecting(t, func(t *testing.T, g *fixture, _ *memory.Store) {
+		g.ask(user(1), "open")
+		testkit.Advance(20 * time.Second)
+		text := g.inspect("user/1")
+		assert.Regexp(t, `calls of \*state.Reminder return an error.*: cannot close`, text)
+		assert.Regexp(t, `\*state.Reminder +[1-9]\d* +[1-9]`, text)
+		assert.Regexp(t, `int64 +[1-9]\d* +[1-9]`, text)
+	}, func(c *fixtureConfig) { c.kind = kind })
+}

@@ -2,6 +2,7 @@ package state
 
 import (
 	"context"
+	"errors"
 	"sync/atomic"
 	"time"
 
@@ -73,6 +74,19 @@ func (t *timing) unsaved(ids []string) {
 	if t != nil && len(ids) != t.consumed {
 		t.consumed = len(ids)
 		t.timer.Consumed(ids)
+	}
+}
+
+// failed reports the error of r, if it is the result of a reminder or posted message and has one. The reporter sees
+// panics and the errors of requests by itself.
+func (t *timing) failed(r *result) {
+	q := r.request
+	switch {
+	case t == nil, r.cause == nil, !q.arrival.Durable(), errors.Is(r.cause, errPanicked):
+	case q.posted != nil:
+		t.timer.Failed(q.ctx.Method(), q.posted.decoded, r.cause)
+	default:
+		t.timer.Failed(q.ctx.Method(), &Reminder{}, r.cause)
 	}
 }
 

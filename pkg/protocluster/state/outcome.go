@@ -142,6 +142,7 @@ func (r *result) replyToSender() any {
 // tell sends reply to the sender of the request of r.
 func (a *activation) tell(r *result, reply any, repeated bool) {
 	q := r.request
+	a.client.timing.failed(r)
 	switch system := q.ctx.System(); {
 	case q.posted != nil, q.arrival == commit.OneWay:
 	case q.arrival == commit.Reminder:

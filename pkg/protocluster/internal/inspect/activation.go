@@ -55,6 +55,9 @@ type Timer interface {
 	Ended(took time.Duration, paused bool)
 	// Saved records that a call has waited for that save.
 	Saved(s Save)
+	// Failed records the error of a reminder or posted message, which sender middleware does not see. The method is
+	// empty if the type of the message determines it.
+	Failed(method string, message any, err error)
 }
 
 // A Save is one call's wait for a save.

@@ -19,14 +19,15 @@ type errorCount struct {
 func (j *Journal) Send(next actor.SendFunc) actor.SendFunc {
 	return func(from actor.Context, to *actor.PID, envelope actor.Envelope) {
 		if err, failed := envelope.Message.(error); failed && to != nil && to.Equal(from.Sender()) {
-			j.countError(from, err)
+			timer{j, j.entryOf(from)}.Failed(from.Method(), from.Message(), err)
 		}
 		next(from, to, envelope)
 	}
 }
 
-func (j *Journal) countError(ctx actor.Context, err error) {
-	e, name := j.entryOf(ctx), j.methodName(ctx.Method(), ctx.Message())
+// Failed implements inspect.Timer.
+func (t timer) Failed(method string, message any, err error) {
+	e, name := t.entry, t.journal.methodName(method, message)
 	if e == nil {
 		return
 	}
@@ -39,7 +40,7 @@ func (j *Journal) countError(ctx actor.Context, err error) {
 		m.errors = new(errorCount)
 	}
 	c := m.errors
-	c.n, c.share, c.latest, c.at = c.n+1, min(c.share+1.0/recent, 1), text, time.Since(j.began)
+	c.n, c.share, c.latest, c.at = c.n+1, min(c.share+1.0/recent, 1), text, time.Since(t.journal.began)
 }
 
 // decay records that another call has begun.
