@@ -308,3 +308,43 @@ func TestLeave_LosesNoBacklog(t *testing.T) {
 		})
 	}
 }
+
+// A member must not hand the backlog of a strict kind to members that are leaving too.
+func TestLeave_TogetherLosesNoBacklog(t *testing.T) {
+	for _, members := range []int{2, 3} {
+		for _, backlog := range []int{5, 60} {
+			for _, apart := range []time.Duration{0, time.Millisecond, 20 * time.Millisecond, 500 * time.Millisecond, 3 * time.Second} {
+				t.Run(fmt.Sprintf("%d members %v apart with %d messages", members, apart, backlog), func(t *testing.T) {
+					leaveWithBacklog(t, members, backlog, apart)
+				})
+			}
+		}
+	}
+}
+
+func leaveWithBacklog(t *testing.T, members, backlog int, apart time.Duration) {
+	t.Helper()
+	var handled atomic.Int64
+	kind := cluster.NewKind("user", actor.PropsFromFunc(func(ctx actor.Context) {
+		if ctx.Message() == "work" {
+			<-time.After(100 * time.Millisecond)
+			handled.Add(1)
+		}
+	}))
+	testkit.Run(t, members, func(t *testing.T, c *testkit.Cluster) {
+		for i := range members {
+			id := on(t, c, i, 1)[0]
+			for range backlog {
+				require.NoError(t, c.Node(0).Send(t.Context(), id, "work"))
+			}
+		}
+		testkit.Advance(50 * time.Millisecond)
+		var leaving sync.WaitGroup
+		for _, n := range c.Nodes() {
+			leaving.Go(func() { assert.NoError(t, n.Leave(within(t, 30*time.Second))) })
+			testkit.Advance(apart)
+		}
+		leaving.Wait()
+		assert.EqualValues(t, members*backlog, handled.Load())
+	}, testkit.WithKinds(kind), testkit.WithLookup(partition.New()))
+}

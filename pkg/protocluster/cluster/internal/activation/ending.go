@@ -26,6 +26,11 @@ const (
 // progress.
 const finishTimeout = 10 * time.Second
 
+// keepBacklogFor is how long the strict activations of a leaving member keep handling their queued
+// messages. The other hosts may be leaving too, which the view shows only later, and an activation
+// that has stopped cannot take its messages back. It is well below the default request timeout.
+const keepBacklogFor = 2 * time.Second
+
 // End returns the reason why the activation is ending.
 func (a *Activation) End() grains.End {
 	a.table.mu.Lock()
@@ -53,30 +58,42 @@ func (t *Table) Retain(keep func(Identity) bool) {
 // ctx is done first. Each has finishTimeout from the first such call to complete its work
 // in progress, regardless of how long any caller waits, because views can change faster
 // than that. One whose kind no other member hosts also handles its queued messages in that time.
+// On a leaving member, that is decided only after keepBacklogFor.
 func (t *Table) Finish(ctx context.Context, list []*Activation) bool {
 	t.mu.Lock()
 	fresh := slices.DeleteFunc(slices.Clone(list), func(a *Activation) bool { return a.how >= finished })
 	t.mu.Unlock()
-	var last, moving []*Activation
-	for _, a := range list {
-		if t.Roster.HostedElsewhere(a.ID.Kind) {
-			moving = append(moving, a)
-		} else {
-			last = append(last, a)
-		}
+	leaving := t.Roster.Self().Status == roster.Leaving
+	if !leaving {
+		t.end(t.movable(list), finished)
 	}
-	t.end(moving, finished)
-	t.end(last, drained)
+	t.end(list, drained)
 	if len(fresh) > 0 {
 		t.Tasks.Go("displace", func(ctx context.Context) {
-			bounded, cancel := context.WithTimeout(ctx, finishTimeout)
-			defer cancel()
-			if !AwaitStop(bounded, fresh) && ctx.Err() == nil {
-				t.end(slices.DeleteFunc(fresh, func(a *Activation) bool { return a.ended.IsOpen() }), displaced)
+			began := time.Now()
+			if leaving {
+				t.end(t.movable(runningAt(ctx, began.Add(keepBacklogFor), fresh)), finished)
 			}
+			t.end(runningAt(ctx, began.Add(finishTimeout), fresh), displaced)
 		})
 	}
 	return AwaitStop(ctx, list)
+}
+
+// movable returns the activations in list whose kind another member hosts.
+func (t *Table) movable(list []*Activation) []*Activation {
+	return slices.DeleteFunc(slices.Clone(list), func(a *Activation) bool { return !t.Roster.HostedElsewhere(a.ID.Kind) })
+}
+
+// runningAt waits for the given activations to stop, and returns those that have not by the deadline.
+// It returns nil if ctx is done first.
+func runningAt(ctx context.Context, deadline time.Time, list []*Activation) []*Activation {
+	bounded, cancel := context.WithDeadline(ctx, deadline)
+	defer cancel()
+	if AwaitStop(bounded, list) || ctx.Err() != nil {
+		return nil
+	}
+	return slices.DeleteFunc(slices.Clone(list), func(a *Activation) bool { return a.ended.IsOpen() })
 }
 
 // Displace ends all strict activations without letting them complete their work, and
