@@ -11,6 +11,7 @@ import (
 	"github.com/protocluster/workshop/pkg/protocluster/cluster/internal/grpcstatus"
 	"github.com/protocluster/workshop/pkg/protocluster/cluster/internal/ownership"
 	"github.com/protocluster/workshop/pkg/protocluster/cluster/internal/roster"
+	"github.com/protocluster/workshop/pkg/protocluster/internal/wire"
 )
 
 var (
@@ -108,6 +109,9 @@ func (e *RequestError) Error() string {
 // Unwrap returns the final error.
 func (e *RequestError) Unwrap() error { return e.Err }
 
+// Is marks the error, so that a gateway on any node keeps its text from outside callers.
+func (e *RequestError) Is(target error) bool { return target == wire.ErrRequest }
+
 // because finalizes e with err as the reason for giving up.
 func (e *RequestError) because(err error) *RequestError {
 	e.After = time.Since(e.began)
@@ -138,7 +142,13 @@ func (e *earlierError) Is(target error) bool {
 	return target == actor.ErrUnknownOutcome || target != actor.ErrNotDelivered && target != actor.ErrPermanent && errors.Is(e.err, target)
 }
 
-func (e *earlierError) As(target any) bool { return errors.As(e.err, target) }
+// As hides any reply or status inside a failed activation, which would pass for the answer to this request.
+func (e *earlierError) As(target any) bool {
+	if _, reply := target.(**actor.ReplyError); reply || grpcstatus.IsTarget(target) {
+		return false
+	}
+	return errors.As(e.err, target)
+}
 
 // A NoHostError reports that no member that is up hosts the requested kind.
 type NoHostError struct {
@@ -197,7 +207,10 @@ func (e *ActivationError) Error() string {
 
 // Is reports whether target is [actor.ErrNotDelivered] or matches the cause.
 func (e *ActivationError) Is(target error) bool {
-	return target == actor.ErrNotDelivered || target != actor.ErrUnknownOutcome && errors.Is(e.Err, target)
+	if target == actor.ErrNotDelivered || target == wire.ErrActivation {
+		return true
+	}
+	return target != actor.ErrUnknownOutcome && errors.Is(e.Err, target)
 }
 
 // As calls [errors.As] on the cause.

@@ -7,6 +7,7 @@ import (
 
 	"github.com/protocluster/workshop/pkg/protocluster/actor"
 	"github.com/protocluster/workshop/pkg/protocluster/cluster"
+	"github.com/protocluster/workshop/pkg/protocluster/internal/wire"
 )
 
 // Erase deletes the state, events and reminders of the current virtual actor. The state
@@ -54,7 +55,7 @@ func EraseStored(ctx context.Context, store Store, id cluster.Identity) error {
 			return nil
 		}
 		if !errors.Is(err, ErrStale) {
-			return fmt.Errorf("state: erase %s: %w", id, err)
+			return fmt.Errorf("state: erase %s: %w", id, wire.StoreError(err))
 		}
 	}
 }

@@ -13,6 +13,7 @@ import (
 	"github.com/protocluster/workshop/pkg/protocluster/cluster"
 	"github.com/protocluster/workshop/pkg/protocluster/internal/base/bridge"
 	"github.com/protocluster/workshop/pkg/protocluster/internal/base/grains"
+	"github.com/protocluster/workshop/pkg/protocluster/internal/wire"
 )
 
 // Paging selects one page of a query's results. Its fields may come from an untrusted caller.
@@ -133,7 +134,7 @@ func readPage[T any](ctx context.Context, kind string, p Paging, from, to string
 		if calls := grains.CallsOf(ctx); calls != nil { // a handler that passes the error on must run again for a retry
 			calls.Ended(actor.ErrNotDelivered, true)
 		}
-		return Page[T]{}, err
+		return Page[T]{}, wire.StoreError(err)
 	}
 	var page Page[T]
 	if len(results) == q.Limit {

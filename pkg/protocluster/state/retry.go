@@ -16,6 +16,7 @@ import (
 	"github.com/protocluster/workshop/pkg/protocluster/internal/base/grains"
 	"github.com/protocluster/workshop/pkg/protocluster/internal/base/logs"
 	"github.com/protocluster/workshop/pkg/protocluster/internal/inspect"
+	"github.com/protocluster/workshop/pkg/protocluster/internal/wire"
 )
 
 const (
@@ -52,7 +53,7 @@ type storeClient struct {
 // call calls f, which reads, with retries on behalf of a handler.
 func (sc *storeClient) call(ctx context.Context, f func(ctx context.Context) error) error {
 	if sc.node == nil {
-		return f(ctx)
+		return wire.StoreError(f(ctx))
 	}
 	if sc.timing != nil {
 		defer sc.timing.read(time.Now())
@@ -63,13 +64,14 @@ func (sc *storeClient) call(ctx context.Context, f func(ctx context.Context) err
 // callIn is like call, but counts f as part of q. Another worker runs the other actors meanwhile.
 func (sc *storeClient) callIn(ctx context.Context, q *admission.Calls, f func(ctx context.Context) error) error {
 	defer sc.node.System().Internal(bridge.Key{}).Yield(ctx)()
-	return retry(context.WithoutCancel(ctx), q, func(ctx context.Context) error {
+	err := retry(context.WithoutCancel(ctx), q, func(ctx context.Context) error {
 		err := observe(sc.node, f(ctx))
 		if err != nil && !errors.Is(err, ErrStale) && !errors.Is(err, ErrDuplicate) {
 			sc.warnOnce("state: store call failed; requests that need the store are delayed or failing", "error", err)
 		}
 		return err
 	})
+	return wire.StoreError(err)
 }
 
 // observe records the result of a store call for monitoring, and returns it.

@@ -7,6 +7,7 @@ import (
 
 	"github.com/protocluster/workshop/pkg/protocluster/actor"
 	"github.com/protocluster/workshop/pkg/protocluster/cluster"
+	"github.com/protocluster/workshop/pkg/protocluster/internal/wire"
 )
 
 // A Store persists the state, events and reminders of virtual actors. Packages memory,
@@ -63,7 +64,7 @@ var (
 	ErrStale = fmt.Errorf("%w: another activation has taken over the stored state", actor.ErrNotDelivered)
 	// ErrRefused means that an operation was rejected and that retrying it won't help. It
 	// matches [actor.ErrNotDelivered].
-	ErrRefused = fmt.Errorf("%w: rejected by the store", actor.ErrNotDelivered)
+	ErrRefused = wire.ErrRefused
 )
 
 // A Value is an encoded state or event. The zero Value means that nothing is stored.

@@ -3,7 +3,6 @@ package state
 import (
 	"context"
 	"crypto/sha256"
-	"errors"
 	"fmt"
 	"math/rand/v2"
 	"reflect"
@@ -12,6 +11,7 @@ import (
 
 	"github.com/protocluster/workshop/pkg/protocluster/actor"
 	"github.com/protocluster/workshop/pkg/protocluster/internal/inspect"
+	"github.com/protocluster/workshop/pkg/protocluster/internal/wire"
 )
 
 // A workingCopy is an identity's state in memory. It loads the state, collects the changes of each
@@ -39,7 +39,7 @@ type workingCopy struct {
 	saveTook     time.Duration          // by the latest save
 }
 
-var errUnreadable = errors.New("stored data is unreadable and was left untouched")
+var errUnreadable = wire.ErrUnreadable
 
 // load reads the state from the store. A nonzero token fences earlier activations.
 func (w *workingCopy) load(ctx context.Context, token actor.Token) error {

@@ -3,11 +3,11 @@ package gateway
 import (
 	"context"
 	"errors"
+	"fmt"
 	"net"
 	"net/http"
 	"runtime/debug"
 	"slices"
-	"time"
 	"unicode/utf8"
 
 	"google.golang.org/grpc"
@@ -17,6 +17,7 @@ import (
 
 	"github.com/protocluster/workshop/pkg/protocluster/actor"
 	"github.com/protocluster/workshop/pkg/protocluster/cluster"
+	"github.com/protocluster/workshop/pkg/protocluster/internal/base/grains"
 )
 
 // WithAuthenticator identifies each caller. The gateway calls authenticate with the headers or
@@ -26,8 +27,8 @@ import (
 // anonymous.
 //
 // An error rejects the call, and is sent to the caller. Its code is Unauthenticated unless it has a gRPC
-// status. A timeout, a network error or a failed call to a grain means that the credentials could not be
-// checked. It is logged, and the caller gets the code Unavailable, so that it retries. Return that code
+// status. A timeout, a network error, or a failed query or call to a grain means that the credentials could
+// not be checked. It is logged, and the caller gets the code Unavailable, so that it retries. Return that code
 // yourself for other such errors. A panic is logged too, and fails only its call. A stream is
 // authenticated once, when it opens.
 func WithAuthenticator(authenticate func(ctx context.Context, header http.Header) (principal string, err error)) Option {
@@ -76,8 +77,9 @@ func (g *gateway) admit(ctx context.Context) (context.Context, error) {
 	case err == nil:
 		err = status.Error(codes.Unauthenticated, "gateway: the caller's principal is not valid UTF-8")
 	case unchecked(err): // the cause is not for an unauthenticated caller to see
-		g.logFailure(ctx, "gateway: the authenticator could not check a caller's credentials", "error", err)
-		err = status.Error(codes.Unavailable, "gateway: the credentials could not be checked; retry the call")
+		err = g.conceal(ctx, codes.Unavailable, "the credentials could not be checked; retry the call", err)
+	case private(err): // a call to an invalid identity
+		err = g.conceal(ctx, codes.Unauthenticated, "the credentials are invalid", err)
 	case !hasStatus:
 		err = status.Error(codes.Unauthenticated, err.Error())
 	}
@@ -88,8 +90,7 @@ func (g *gateway) admit(ctx context.Context) (context.Context, error) {
 func (g *gateway) authenticate(ctx context.Context) (principal string, err error) {
 	defer func() {
 		if v := recover(); v != nil {
-			g.logFailure(ctx, "gateway: the authenticator panicked", "panic", v, "stack", string(debug.Stack()))
-			err = status.Error(codes.Internal, "gateway: the authenticator failed")
+			err = g.conceal(ctx, codes.Internal, "the authenticator failed", fmt.Errorf("panic: %v\n%s", v, debug.Stack()))
 		}
 	}()
 	md, _ := metadata.FromIncomingContext(ctx)
@@ -100,22 +101,18 @@ func (g *gateway) authenticate(ctx context.Context) (principal string, err error
 	return g.authenticators[0](ctx, header)
 }
 
-// logFailure logs at most one error every ten seconds, because outside callers can cause them.
-func (g *gateway) logFailure(ctx context.Context, message string, args ...any) {
-	if g.logged.Allow(10 * time.Second) {
-		g.node.System().Logger().ErrorContext(ctx, message, args...)
-	}
-}
-
 // unchecked reports whether an authenticator's error says nothing about the credentials.
 func unchecked(err error) bool {
 	if reply, ok := errors.AsType[*actor.ReplyError](err); ok { // the grain may be passing on a failure of its own
 		_, panicked := errors.AsType[*actor.PanicError](reply.Err)
 		return panicked || unchecked(reply.Err)
 	}
+	if errors.Is(err, cluster.ErrInvalidIdentity) && undelivered(err) { // the credentials name no grain
+		return false
+	}
 	_, network := errors.AsType[net.Error](err) // includes context.DeadlineExceeded
-	return network || errors.Is(err, context.Canceled) || errors.Is(err, actor.ErrUnknownOutcome) ||
-		undelivered(err) && !errors.Is(err, cluster.ErrInvalidIdentity)
+	unanswered := undelivered(err) || errors.Is(err, actor.ErrUnknownOutcome) || errors.Is(err, context.Canceled)
+	return network || unanswered || private(err) || errors.Is(err, grains.ErrIndexNotReady)
 }
 
 type authenticatedStream struct {

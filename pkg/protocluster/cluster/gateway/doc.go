@@ -45,8 +45,9 @@
 // No status code proves that a call was not executed. Use [NotExecuted] to decide whether
 // a call that is not idempotent can be retried.
 //
-// Error messages may name members and their addresses. Rewrite them in an interceptor if
-// callers must not see those.
+// If the store or the cluster fails, the caller gets a neutral message with an ID, and the node
+// logs the cause with that ID as error_id. The same holds if a grain, the authenticator or an
+// interceptor of [WithInterceptors] returns or wraps such an error.
 //
 // The package starts one goroutine for the heartbeats of each open JSON stream, and one for each
 // stream whose caller sets the metadata "grain-heartbeat: true". They end with their streams.

@@ -11,7 +11,6 @@ import (
 
 	"github.com/protocluster/workshop/internal/grainoptions"
 	"github.com/protocluster/workshop/pkg/protocluster/cluster"
-	"github.com/protocluster/workshop/pkg/protocluster/internal/base/logs"
 )
 
 // An Option configures the services of [Register] and [NewHandler].
@@ -48,7 +47,7 @@ type gateway struct {
 	unaryInterceptors  []grpc.UnaryServerInterceptor
 	streamInterceptors []grpc.StreamServerInterceptor
 
-	logged   logs.Throttle
+	errorIDs [lastCode + 1]errorIDs // by code
 	services []*grpc.ServiceDesc
 	methods  map[string]*method // by path, including those with original names
 }

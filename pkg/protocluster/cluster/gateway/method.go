@@ -90,7 +90,10 @@ func (m *method) unary() grpc.MethodHandler {
 	call, info := grpc.UnaryHandler(m.call), &grpc.UnaryServerInfo{FullMethod: m.path}
 	for _, intercept := range slices.Backward(m.unaryInterceptors) {
 		next := call
-		call = func(ctx context.Context, request any) (any, error) { return intercept(ctx, request, info, next) }
+		call = func(ctx context.Context, request any) (any, error) {
+			reply, err := intercept(ctx, request, info, next)
+			return reply, m.screen(ctx, err)
+		}
 	}
 	return func(server any, ctx context.Context, decode func(any) error, interceptor grpc.UnaryServerInterceptor) (any, error) {
 		request := m.request.New().Interface()
@@ -115,7 +118,7 @@ func (m *method) call(ctx context.Context, request any) (any, error) {
 	}
 	reply, err := grain.Call[proto.Message](ctx, client, m.Method, request, append(headers, key...)...)
 	if err != nil {
-		return nil, failed(ctx, err)
+		return nil, m.failed(ctx, err)
 	}
 	return reply, m.check(reply)
 }
@@ -125,7 +128,9 @@ func (m *method) stream() grpc.StreamHandler {
 	call, info := grpc.StreamHandler(m.relay), &grpc.StreamServerInfo{FullMethod: m.path, IsServerStream: true}
 	for _, intercept := range slices.Backward(m.streamInterceptors) {
 		next := call
-		call = func(server any, caller grpc.ServerStream) error { return intercept(server, caller, info, next) }
+		call = func(server any, caller grpc.ServerStream) error {
+			return m.screen(caller.Context(), intercept(server, caller, info, next))
+		}
 	}
 	return call
 }
@@ -173,9 +178,9 @@ func (m *method) relay(_ any, caller grpc.ServerStream) error {
 				return status.FromContextError(ctx.Err()).Err()
 			}
 		case reopened: // the method has run, whatever happened to this attempt
-			return statusOf(ended)
+			return m.statusOf(ctx, ended)
 		default:
-			return failed(ctx, ended)
+			return m.failed(ctx, ended)
 		}
 	}
 }
@@ -188,7 +193,7 @@ func asked(ctx context.Context, key string) bool {
 // resumable reports whether a stream ended because its grain moved, stopped or was lost.
 func resumable(err error) bool {
 	_, interrupted := errors.AsType[*grain.InterruptedError](err)
-	return interrupted && status.Code(statusOf(err)) == codes.Unavailable
+	return interrupted && codeOf(err) == codes.Unavailable
 }
 
 // check returns an error if reply has the wrong type, which the caller would silently

@@ -43,14 +43,14 @@ func rejected(ctx context.Context, err error) error {
 
 // failed converts an error from the cluster to a gRPC status, and marks the call
 // as not executed if that is certain.
-func failed(ctx context.Context, err error) error {
+func (g *gateway) failed(ctx context.Context, err error) error {
 	if r, ok := errors.AsType[*actor.RejectedError](err); ok && overloaded(err) {
 		_ = grpc.SetTrailer(ctx, metadata.Pairs(pushbackKey, strconv.FormatInt(r.RetryAfter.Milliseconds(), 10)))
 	}
 	if undelivered(err) {
-		return rejected(ctx, statusOf(err))
+		return rejected(ctx, g.statusOf(ctx, err))
 	}
-	return statusOf(err)
+	return g.statusOf(ctx, err)
 }
 
 // overloaded reports whether the called grain rejected the request because of its backlog.

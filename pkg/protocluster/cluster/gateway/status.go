@@ -3,6 +3,7 @@ package gateway
 import (
 	"context"
 	"errors"
+	"strings"
 
 	"google.golang.org/grpc/codes"
 	"google.golang.org/grpc/status"
@@ -15,30 +16,78 @@ import (
 	"github.com/protocluster/workshop/pkg/protocluster/remote"
 )
 
-// statusOf converts the error of a cluster call to a gRPC status error.
-func statusOf(err error) error {
-	if s, ok := grpcstatus.Of(err); ok {
-		return s.Err()
+// statusOf converts the error of a cluster call to the status error that the caller receives.
+func (g *gateway) statusOf(ctx context.Context, err error) error {
+	if own, ok := ownStatus(err); ok {
+		return own.Err()
 	}
-	if errors.Is(err, cluster.ErrInvalidIdentity) && undelivered(err) {
-		return status.Error(codes.InvalidArgument, err.Error())
+	code, cause := codeOf(err), causeOf(err)
+	_, interrupted := errors.AsType[*grain.InterruptedError](err)
+	unknown := errors.Is(err, actor.ErrUnknownOutcome)
+	lost := unknown || errors.Is(err, actor.ErrNotDelivered)
+	switch {
+	case interrupted && lost:
+		return g.conceal(ctx, code, "the stream was interrupted; call the method again to resume", err)
+	case unknown:
+		return g.conceal(ctx, code, "the call may have taken effect", err)
+	case private(cause):
+		return g.conceal(ctx, code, "the call could not be completed", err)
 	}
-	activation, ok := errors.AsType[*cluster.ActivationError](err)
-	if ok && errors.Is(err, actor.ErrNotDelivered) { // otherwise it is the grain's own reply
-		if temporary(activation.Err) {
-			return status.Error(codes.Unavailable, err.Error())
-		}
-		return status.Error(codes.FailedPrecondition, err.Error())
-	}
-	if own, ok := errors.AsType[*actor.ReplyError](err); ok {
-		return statusOfReply(own.Err)
-	}
-	return status.Error(codeOf(err), err.Error())
+	return status.Error(code, cause.Error())
 }
 
-// codeOf returns the status code for a call that got no reply. The order of the cases
-// matters.
+// ownStatus returns the status with which the grain failed, if it has one that the caller may see.
+func ownStatus(err error) (*status.Status, bool) {
+	s, ok := grpcstatus.Of(err)
+	cause := causeOf(err)
+	if !ok || !private(cause) {
+		return s, ok
+	}
+	// The message of s may be the whole text of cause, or come from the store. Only a message that is
+	// no part of that text was certainly written for callers.
+	var carrier interface{ GRPCStatus() *status.Status }
+	if !errors.As(cause, &carrier) {
+		return nil, false
+	}
+	s = carrier.GRPCStatus()
+	return s, !strings.Contains(cause.Error(), s.Message())
+}
+
+// screen conceals an interceptor's error if it is private. It returns any other error unchanged.
+func (g *gateway) screen(ctx context.Context, err error) error {
+	if err == nil || !private(err) {
+		return err
+	}
+	return g.statusOf(ctx, &actor.ReplyError{Err: err}) // like a grain's error, it is about another call
+}
+
+// codeOf returns the status code for the error of a cluster call.
 func codeOf(err error) codes.Code {
+	_, interrupted := errors.AsType[*grain.InterruptedError](err)
+	if errors.Is(err, actor.ErrUnknownOutcome) && !interrupted { // whatever the last attempt failed with
+		return status.FromContextError(err).Code()
+	}
+	if s, ok := grpcstatus.Of(err); ok {
+		return s.Code()
+	}
+	if errors.Is(err, cluster.ErrInvalidIdentity) && undelivered(err) {
+		return codes.InvalidArgument
+	}
+	if cause := startFailure(err); cause != nil {
+		if temporary(cause) {
+			return codes.Unavailable
+		}
+		return codes.FailedPrecondition
+	}
+	if own, ok := errors.AsType[*actor.ReplyError](err); ok {
+		return codeOfReply(own.Err)
+	}
+	return codeWithoutReply(err)
+}
+
+// codeWithoutReply returns the status code for a call that got no reply. The order of the cases
+// matters.
+func codeWithoutReply(err error) codes.Code {
 	_, interrupted := errors.AsType[*grain.InterruptedError](err)
 	switch {
 	case errors.Is(err, remote.ErrTooLarge), errors.Is(err, grain.ErrBehind), overloaded(err):
@@ -59,8 +108,8 @@ func codeOf(err error) codes.Code {
 	return codes.Unknown
 }
 
-// statusOfReply converts a grain's error that has no status of its own.
-func statusOfReply(err error) error {
+// codeOfReply returns the code for a grain's error that has no status of its own.
+func codeOfReply(err error) codes.Code {
 	code := status.FromContextError(err).Code()
 	_, panicked := errors.AsType[*actor.PanicError](err)
 	switch {
@@ -78,6 +127,9 @@ func statusOfReply(err error) error {
 		code = codes.FailedPrecondition
 	case code == codes.Canceled: // not by the caller: the grain is stopping, or its member has lost its lease
 		code = codes.Unavailable
+	case code == codes.DeadlineExceeded, errors.Is(err, actor.ErrUnknownOutcome): // the grain's own call may have run
+	case storeFailed(err) && !unreadable(err):
+		code = codes.Unavailable
 	}
-	return status.Error(code, err.Error())
+	return code
 }

@@ -152,12 +152,12 @@ func textCause(name named) *remotepb.Cause {
 func (t *Types) unpackReply(f *remotepb.Failure) error {
 	err := UnpackFailure(f)
 	cause := t.causes(f.GetCauses())
-	if cause == nil {
+	if cause == nil && len(f.GetMarkers().GetCodes()) == 0 {
 		return err
 	}
 	e, ok := errors.AsType[*Error](err)
 	if p, panicked := errors.AsType[*actor.PanicError](err); panicked {
-		e, ok = &Error{Message: f.Text}, true
+		e, ok = &Error{Message: f.Text, markers: f.GetMarkers()}, true
 		p.Value = e // the original panic value was an error too
 	}
 	if ok {
@@ -206,11 +206,10 @@ type found struct{ named }
 
 func (f found) Error() string { return f.text }
 
-// Is reports whether target has the same type and text as f.
-func (f found) Is(target error) bool { return plain(target) && nameOf(target) == f.named }
-
-// Is reports whether the original error matches target.
-func (e *Error) Is(target error) bool { return errors.Is(e.cause, target) }
+// Is reports whether target has the same type and text as f. A class is identified only by its code.
+func (f found) Is(target error) bool {
+	return plain(target) && !isClass(target) && nameOf(target) == f.named
+}
 
 // As finds the first error in the original error's tree that matches target.
 func (e *Error) As(target any) bool { return errors.As(e.cause, target) }

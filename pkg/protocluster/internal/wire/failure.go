@@ -30,7 +30,8 @@ type Error struct {
 	Class   error // a sentinel of package remote or actor, or nil
 	Message string
 
-	cause error // the decoded causes of an error reply, or nil
+	cause   error             // the decoded causes of an error reply, or nil
+	markers *remotepb.Markers // nil unless the error was decoded from a Failure that has them
 }
 
 func (e *Error) Error() string { return e.Message }
@@ -75,7 +76,7 @@ func PackFailure(err error) *remotepb.Failure {
 	if err == nil {
 		return nil
 	}
-	f := &remotepb.Failure{}
+	f := &remotepb.Failure{Markers: markersOf(err)}
 	if r, ok := err.(*actor.RejectedError); ok { //nolint:errorlint // a wrapped rejection is about another message
 		f.Rejected, f.RetryAfter = true, int64(r.RetryAfter)
 		err = r.Unwrap()
@@ -102,7 +103,7 @@ func UnpackFailure(f *remotepb.Failure) error {
 	case f.Code == remotepb.Failure_PANIC:
 		return &actor.PanicError{Value: f.Text}
 	}
-	e := &Error{Message: f.Text}
+	e := &Error{Message: f.Text, markers: f.GetMarkers()}
 	for _, c := range classes {
 		if c.code == f.Code {
 			e.Class = c.err

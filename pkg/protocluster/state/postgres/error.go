@@ -7,6 +7,7 @@ import (
 	"github.com/jackc/pgx/v5/pgconn"
 
 	"github.com/protocluster/workshop/pkg/protocluster/actor"
+	"github.com/protocluster/workshop/pkg/protocluster/internal/wire"
 	"github.com/protocluster/workshop/pkg/protocluster/state"
 )
 
@@ -53,8 +54,9 @@ func classify(err error) error {
 
 func refused(err error) bool { return errors.Is(err, state.ErrRefused) }
 
-// explain appends a suggested remedy to err, if one is known.
+// explain marks err as a failure of the store, and appends a suggested remedy if one is known.
 func explain(err error) error {
+	err = wire.StoreError(err)
 	advice := map[string]string{
 		"28": "check the user name and password",
 		"3D": "create the database first, for example with createdb",

@@ -7,6 +7,7 @@ import (
 	"modernc.org/sqlite"
 
 	"github.com/protocluster/workshop/pkg/protocluster/actor"
+	"github.com/protocluster/workshop/pkg/protocluster/internal/wire"
 	"github.com/protocluster/workshop/pkg/protocluster/state"
 )
 
@@ -62,8 +63,9 @@ func (s *Store) commitError(err error) error {
 
 func refused(err error) bool { return errors.Is(err, state.ErrRefused) }
 
-// explain adds the file name and a suggested remedy to an SQLite error.
+// explain marks err as a failure of the store. It adds the file name and a suggested remedy to an SQLite error.
 func (s *Store) explain(err error) error {
+	err = wire.StoreError(err)
 	if code(err) == 0 {
 		return err
 	}

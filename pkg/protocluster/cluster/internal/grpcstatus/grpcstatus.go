@@ -3,12 +3,14 @@ package grpcstatus
 
 import (
 	"errors"
+	"reflect"
 	"strings"
 
 	"google.golang.org/grpc/codes"
 	"google.golang.org/grpc/status"
 
 	"github.com/protocluster/workshop/pkg/protocluster/actor"
+	"github.com/protocluster/workshop/pkg/protocluster/internal/wire"
 	"github.com/protocluster/workshop/pkg/protocluster/remote"
 )
 
@@ -85,6 +87,11 @@ type carrier interface {
 	GRPCStatus() *status.Status
 }
 
+// IsTarget reports whether a call of [errors.As] with target looks for a status, as [status.FromError] does.
+func IsTarget(target any) bool {
+	return reflect.TypeOf(target).Elem().Implements(reflect.TypeFor[interface{ GRPCStatus() *status.Status }]())
+}
+
 // find returns the status in a grain's error.
 func find(err error) (*status.Status, bool) {
 	if remoteErr, ok := errors.Unwrap(err).(*remote.Error); ok { //nolint:errorlint // deeper ones belong to the grain's error
@@ -98,15 +105,12 @@ func find(err error) (*status.Status, bool) {
 		}
 		return s, s.Code() != codes.OK
 	}
-	remoteErr, ok := errors.AsType[*remote.Error](err)
-	if !ok {
-		return nil, false
-	}
 	// Older members send only the error text, so parse the code out of it.
-	before, rest, _ := strings.Cut(remoteErr.Message, "rpc error: code = ")
+	unmarked := wire.UnmarkedText(err)
+	before, rest, _ := strings.Cut(unmarked, "rpc error: code = ")
 	name, text, ok := strings.Cut(rest, " desc = ")
 	if before != "" { // like status.FromError, keep the full text of a wrapping error
-		text = remoteErr.Message
+		text = unmarked
 	}
 	for code := codes.Canceled; ok && code <= codes.Unauthenticated; code++ {
 		if code.String() == name {

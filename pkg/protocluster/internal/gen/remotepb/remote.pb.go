@@ -170,6 +170,79 @@ func (Failure_Code) EnumDescriptor() ([]byte, []int) {
 	return file_remotepb_remote_proto_rawDescGZIP(), []int{8, 0}
 }
 
+type Markers_Code int32
+
+const (
+	Markers_UNSPECIFIED     Markers_Code = 0
+	Markers_STORE           Markers_Code = 1
+	Markers_REFUSED         Markers_Code = 2
+	Markers_UNREADABLE      Markers_Code = 3
+	Markers_ACTIVATION      Markers_Code = 4
+	Markers_REQUEST         Markers_Code = 5
+	Markers_DUPLICATE       Markers_Code = 6
+	Markers_INDEX_NOT_READY Markers_Code = 7
+	Markers_INVALID_PAGING  Markers_Code = 8
+	Markers_KEY_REUSED      Markers_Code = 9
+	Markers_CANCELED        Markers_Code = 10
+)
+
+// Enum value maps for Markers_Code.
+var (
+	Markers_Code_name = map[int32]string{
+		0:  "UNSPECIFIED",
+		1:  "STORE",
+		2:  "REFUSED",
+		3:  "UNREADABLE",
+		4:  "ACTIVATION",
+		5:  "REQUEST",
+		6:  "DUPLICATE",
+		7:  "INDEX_NOT_READY",
+		8:  "INVALID_PAGING",
+		9:  "KEY_REUSED",
+		10: "CANCELED",
+	}
+	Markers_Code_value = map[string]int32{
+		"UNSPECIFIED":     0,
+		"STORE":           1,
+		"REFUSED":         2,
+		"UNREADABLE":      3,
+		"ACTIVATION":      4,
+		"REQUEST":         5,
+		"DUPLICATE":       6,
+		"INDEX_NOT_READY": 7,
+		"INVALID_PAGING":  8,
+		"KEY_REUSED":      9,
+		"CANCELED":        10,
+	}
+)
+
+func (x Markers_Code) Enum() *Markers_Code {
+	p := new(Markers_Code)
+	*p = x
+	return p
+}
+
+func (x Markers_Code) String() string {
+	return protoimpl.X.EnumStringOf(x.Descriptor(), protoreflect.EnumNumber(x))
+}
+
+func (Markers_Code) Descriptor() protoreflect.EnumDescriptor {
+	return file_remotepb_remote_proto_enumTypes[2].Descriptor()
+}
+
+func (Markers_Code) Type() protoreflect.EnumType {
+	return &file_remotepb_remote_proto_enumTypes[2]
+}
+
+func (x Markers_Code) Number() protoreflect.EnumNumber {
+	return protoreflect.EnumNumber(x)
+}
+
+// Deprecated: Use Markers_Code.Descriptor instead.
+func (Markers_Code) EnumDescriptor() ([]byte, []int) {
+	return file_remotepb_remote_proto_rawDescGZIP(), []int{9, 0}
+}
+
 // Frame has at most one field set. An empty frame is a heartbeat.
 type Frame struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
@@ -782,6 +855,7 @@ type Failure struct {
 	RetryAfter    int64                  `protobuf:"varint,4,opt,name=retry_after,json=retryAfter,proto3" json:"retry_after,omitempty"` // nanoseconds, if rejected
 	Causes        []*Cause               `protobuf:"bytes,5,rep,name=causes,proto3" json:"causes,omitempty"`                            // the wrapped errors, for errors.Is and errors.AsType
 	Overloaded    bool                   `protobuf:"varint,6,opt,name=overloaded,proto3" json:"overloaded,omitempty"`                   // refines MAILBOX_FULL, which is all that older nodes see
+	Markers       *Markers               `protobuf:"bytes,7,opt,name=markers,proto3" json:"markers,omitempty"`                          // always set, except by releases up to e9d21a15
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -858,6 +932,66 @@ func (x *Failure) GetOverloaded() bool {
 	return false
 }
 
+func (x *Failure) GetMarkers() *Markers {
+	if x != nil {
+		return x.Markers
+	}
+	return nil
+}
+
+// Markers lists the library's own errors that a Failure matches.
+type Markers struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Codes         []Markers_Code         `protobuf:"varint,1,rep,packed,name=codes,proto3,enum=protocluster.remote.Markers_Code" json:"codes,omitempty"`
+	UnmarkedText  string                 `protobuf:"bytes,2,opt,name=unmarked_text,json=unmarkedText,proto3" json:"unmarked_text,omitempty"` // the text of a Failure without markers that this one passes on
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *Markers) Reset() {
+	*x = Markers{}
+	mi := &file_remotepb_remote_proto_msgTypes[9]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *Markers) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*Markers) ProtoMessage() {}
+
+func (x *Markers) ProtoReflect() protoreflect.Message {
+	mi := &file_remotepb_remote_proto_msgTypes[9]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use Markers.ProtoReflect.Descriptor instead.
+func (*Markers) Descriptor() ([]byte, []int) {
+	return file_remotepb_remote_proto_rawDescGZIP(), []int{9}
+}
+
+func (x *Markers) GetCodes() []Markers_Code {
+	if x != nil {
+		return x.Codes
+	}
+	return nil
+}
+
+func (x *Markers) GetUnmarkedText() string {
+	if x != nil {
+		return x.UnmarkedText
+	}
+	return ""
+}
+
 // Cause is an error wrapped by a Failure. It is either identified by its text or
 // encoded as a message.
 type Cause struct {
@@ -870,7 +1004,7 @@ type Cause struct {
 
 func (x *Cause) Reset() {
 	*x = Cause{}
-	mi := &file_remotepb_remote_proto_msgTypes[9]
+	mi := &file_remotepb_remote_proto_msgTypes[10]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -882,7 +1016,7 @@ func (x *Cause) String() string {
 func (*Cause) ProtoMessage() {}
 
 func (x *Cause) ProtoReflect() protoreflect.Message {
-	mi := &file_remotepb_remote_proto_msgTypes[9]
+	mi := &file_remotepb_remote_proto_msgTypes[10]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -895,7 +1029,7 @@ func (x *Cause) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Cause.ProtoReflect.Descriptor instead.
 func (*Cause) Descriptor() ([]byte, []int) {
-	return file_remotepb_remote_proto_rawDescGZIP(), []int{9}
+	return file_remotepb_remote_proto_rawDescGZIP(), []int{10}
 }
 
 func (x *Cause) GetType() string {
@@ -922,7 +1056,7 @@ type SpawnRequest struct {
 
 func (x *SpawnRequest) Reset() {
 	*x = SpawnRequest{}
-	mi := &file_remotepb_remote_proto_msgTypes[10]
+	mi := &file_remotepb_remote_proto_msgTypes[11]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -934,7 +1068,7 @@ func (x *SpawnRequest) String() string {
 func (*SpawnRequest) ProtoMessage() {}
 
 func (x *SpawnRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_remotepb_remote_proto_msgTypes[10]
+	mi := &file_remotepb_remote_proto_msgTypes[11]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -947,7 +1081,7 @@ func (x *SpawnRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SpawnRequest.ProtoReflect.Descriptor instead.
 func (*SpawnRequest) Descriptor() ([]byte, []int) {
-	return file_remotepb_remote_proto_rawDescGZIP(), []int{10}
+	return file_remotepb_remote_proto_rawDescGZIP(), []int{11}
 }
 
 func (x *SpawnRequest) GetKind() string {
@@ -973,7 +1107,7 @@ type SpawnReply struct {
 
 func (x *SpawnReply) Reset() {
 	*x = SpawnReply{}
-	mi := &file_remotepb_remote_proto_msgTypes[11]
+	mi := &file_remotepb_remote_proto_msgTypes[12]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -985,7 +1119,7 @@ func (x *SpawnReply) String() string {
 func (*SpawnReply) ProtoMessage() {}
 
 func (x *SpawnReply) ProtoReflect() protoreflect.Message {
-	mi := &file_remotepb_remote_proto_msgTypes[11]
+	mi := &file_remotepb_remote_proto_msgTypes[12]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -998,7 +1132,7 @@ func (x *SpawnReply) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SpawnReply.ProtoReflect.Descriptor instead.
 func (*SpawnReply) Descriptor() ([]byte, []int) {
-	return file_remotepb_remote_proto_rawDescGZIP(), []int{11}
+	return file_remotepb_remote_proto_rawDescGZIP(), []int{12}
 }
 
 func (x *SpawnReply) GetId() string {
@@ -1070,7 +1204,7 @@ const file_remotepb_remote_proto_rawDesc = "" +
 	"\x06BOUNCE\x10\x04\x12\r\n" +
 	"\tUNREACHED\x10\x05\x12\v\n" +
 	"\aREACHED\x10\x06\x12\v\n" +
-	"\aGAVE_UP\x10\a\"\xcf\x03\n" +
+	"\aGAVE_UP\x10\a\"\x87\x04\n" +
 	"\aFailure\x125\n" +
 	"\x04code\x18\x01 \x01(\x0e2!.protocluster.remote.Failure.CodeR\x04code\x12\x12\n" +
 	"\x04text\x18\x02 \x01(\tR\x04text\x12\x1a\n" +
@@ -1080,7 +1214,8 @@ const file_remotepb_remote_proto_rawDesc = "" +
 	"\x06causes\x18\x05 \x03(\v2\x1a.protocluster.remote.CauseR\x06causes\x12\x1e\n" +
 	"\n" +
 	"overloaded\x18\x06 \x01(\bR\n" +
-	"overloaded\"\xe7\x01\n" +
+	"overloaded\x126\n" +
+	"\amarkers\x18\a \x01(\v2\x1c.protocluster.remote.MarkersR\amarkers\"\xe7\x01\n" +
 	"\x04Code\x12\x0f\n" +
 	"\vUNSPECIFIED\x10\x00\x12\x11\n" +
 	"\rNOT_DELIVERED\x10\x01\x12\f\n" +
@@ -1098,7 +1233,26 @@ const file_remotepb_remote_proto_rawDesc = "" +
 	"\x05PANIC\x10\v\x12\x0f\n" +
 	"\vAPPLICATION\x10\f\x12\x0e\n" +
 	"\n" +
-	"REPLY_LOST\x10\r\"5\n" +
+	"REPLY_LOST\x10\r\"\x9c\x02\n" +
+	"\aMarkers\x127\n" +
+	"\x05codes\x18\x01 \x03(\x0e2!.protocluster.remote.Markers.CodeR\x05codes\x12#\n" +
+	"\runmarked_text\x18\x02 \x01(\tR\funmarkedText\"\xb2\x01\n" +
+	"\x04Code\x12\x0f\n" +
+	"\vUNSPECIFIED\x10\x00\x12\t\n" +
+	"\x05STORE\x10\x01\x12\v\n" +
+	"\aREFUSED\x10\x02\x12\x0e\n" +
+	"\n" +
+	"UNREADABLE\x10\x03\x12\x0e\n" +
+	"\n" +
+	"ACTIVATION\x10\x04\x12\v\n" +
+	"\aREQUEST\x10\x05\x12\r\n" +
+	"\tDUPLICATE\x10\x06\x12\x13\n" +
+	"\x0fINDEX_NOT_READY\x10\a\x12\x12\n" +
+	"\x0eINVALID_PAGING\x10\b\x12\x0e\n" +
+	"\n" +
+	"KEY_REUSED\x10\t\x12\f\n" +
+	"\bCANCELED\x10\n" +
+	"\"5\n" +
 	"\x05Cause\x12\x12\n" +
 	"\x04type\x18\x01 \x01(\tR\x04type\x12\x18\n" +
 	"\acontent\x18\x02 \x01(\fR\acontent\"6\n" +
@@ -1123,41 +1277,45 @@ func file_remotepb_remote_proto_rawDescGZIP() []byte {
 	return file_remotepb_remote_proto_rawDescData
 }
 
-var file_remotepb_remote_proto_enumTypes = make([]protoimpl.EnumInfo, 2)
-var file_remotepb_remote_proto_msgTypes = make([]protoimpl.MessageInfo, 12)
+var file_remotepb_remote_proto_enumTypes = make([]protoimpl.EnumInfo, 3)
+var file_remotepb_remote_proto_msgTypes = make([]protoimpl.MessageInfo, 13)
 var file_remotepb_remote_proto_goTypes = []any{
 	(Signal_Kind)(0),     // 0: protocluster.remote.Signal.Kind
 	(Failure_Code)(0),    // 1: protocluster.remote.Failure.Code
-	(*Frame)(nil),        // 2: protocluster.remote.Frame
-	(*Hello)(nil),        // 3: protocluster.remote.Hello
-	(*Welcome)(nil),      // 4: protocluster.remote.Welcome
-	(*Join)(nil),         // 5: protocluster.remote.Join
-	(*Batch)(nil),        // 6: protocluster.remote.Batch
-	(*Meta)(nil),         // 7: protocluster.remote.Meta
-	(*Signals)(nil),      // 8: protocluster.remote.Signals
-	(*Signal)(nil),       // 9: protocluster.remote.Signal
-	(*Failure)(nil),      // 10: protocluster.remote.Failure
-	(*Cause)(nil),        // 11: protocluster.remote.Cause
-	(*SpawnRequest)(nil), // 12: protocluster.remote.SpawnRequest
-	(*SpawnReply)(nil),   // 13: protocluster.remote.SpawnReply
+	(Markers_Code)(0),    // 2: protocluster.remote.Markers.Code
+	(*Frame)(nil),        // 3: protocluster.remote.Frame
+	(*Hello)(nil),        // 4: protocluster.remote.Hello
+	(*Welcome)(nil),      // 5: protocluster.remote.Welcome
+	(*Join)(nil),         // 6: protocluster.remote.Join
+	(*Batch)(nil),        // 7: protocluster.remote.Batch
+	(*Meta)(nil),         // 8: protocluster.remote.Meta
+	(*Signals)(nil),      // 9: protocluster.remote.Signals
+	(*Signal)(nil),       // 10: protocluster.remote.Signal
+	(*Failure)(nil),      // 11: protocluster.remote.Failure
+	(*Markers)(nil),      // 12: protocluster.remote.Markers
+	(*Cause)(nil),        // 13: protocluster.remote.Cause
+	(*SpawnRequest)(nil), // 14: protocluster.remote.SpawnRequest
+	(*SpawnReply)(nil),   // 15: protocluster.remote.SpawnReply
 }
 var file_remotepb_remote_proto_depIdxs = []int32{
-	3,  // 0: protocluster.remote.Frame.hello:type_name -> protocluster.remote.Hello
-	4,  // 1: protocluster.remote.Frame.welcome:type_name -> protocluster.remote.Welcome
-	5,  // 2: protocluster.remote.Frame.join:type_name -> protocluster.remote.Join
-	7,  // 3: protocluster.remote.Batch.meta:type_name -> protocluster.remote.Meta
-	9,  // 4: protocluster.remote.Signals.signals:type_name -> protocluster.remote.Signal
+	4,  // 0: protocluster.remote.Frame.hello:type_name -> protocluster.remote.Hello
+	5,  // 1: protocluster.remote.Frame.welcome:type_name -> protocluster.remote.Welcome
+	6,  // 2: protocluster.remote.Frame.join:type_name -> protocluster.remote.Join
+	8,  // 3: protocluster.remote.Batch.meta:type_name -> protocluster.remote.Meta
+	10, // 4: protocluster.remote.Signals.signals:type_name -> protocluster.remote.Signal
 	0,  // 5: protocluster.remote.Signal.kind:type_name -> protocluster.remote.Signal.Kind
-	10, // 6: protocluster.remote.Signal.failure:type_name -> protocluster.remote.Failure
+	11, // 6: protocluster.remote.Signal.failure:type_name -> protocluster.remote.Failure
 	1,  // 7: protocluster.remote.Failure.code:type_name -> protocluster.remote.Failure.Code
-	11, // 8: protocluster.remote.Failure.causes:type_name -> protocluster.remote.Cause
-	2,  // 9: protocluster.remote.Remote.Connect:input_type -> protocluster.remote.Frame
-	2,  // 10: protocluster.remote.Remote.Connect:output_type -> protocluster.remote.Frame
-	10, // [10:11] is the sub-list for method output_type
-	9,  // [9:10] is the sub-list for method input_type
-	9,  // [9:9] is the sub-list for extension type_name
-	9,  // [9:9] is the sub-list for extension extendee
-	0,  // [0:9] is the sub-list for field type_name
+	13, // 8: protocluster.remote.Failure.causes:type_name -> protocluster.remote.Cause
+	12, // 9: protocluster.remote.Failure.markers:type_name -> protocluster.remote.Markers
+	2,  // 10: protocluster.remote.Markers.codes:type_name -> protocluster.remote.Markers.Code
+	3,  // 11: protocluster.remote.Remote.Connect:input_type -> protocluster.remote.Frame
+	3,  // 12: protocluster.remote.Remote.Connect:output_type -> protocluster.remote.Frame
+	12, // [12:13] is the sub-list for method output_type
+	11, // [11:12] is the sub-list for method input_type
+	11, // [11:11] is the sub-list for extension type_name
+	11, // [11:11] is the sub-list for extension extendee
+	0,  // [0:11] is the sub-list for field type_name
 }
 
 func init() { file_remotepb_remote_proto_init() }
@@ -1170,8 +1328,8 @@ func file_remotepb_remote_proto_init() {
 		File: protoimpl.DescBuilder{
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_remotepb_remote_proto_rawDesc), len(file_remotepb_remote_proto_rawDesc)),
-			NumEnums:      2,
-			NumMessages:   12,
+			NumEnums:      3,
+			NumMessages:   13,
 			NumExtensions: 0,
 			NumServices:   1,
 		},

@@ -1,0 +1,58 @@
+package gateway
+
+import (
+	"context"
+	"crypto/rand"
+	"log/slog"
+	"sync"
+	"time"
+
+	"google.golang.org/grpc"
+	"google.golang.org/grpc/codes"
+	"google.golang.org/grpc/status"
+
+	"github.com/protocluster/workshop/pkg/protocluster/internal/base/backoff"
+)
+
+// Outside callers can cause failures, so for each code the gateway logs up to logBurst of them at
+// once, and after that one per logInterval.
+const (
+	logBurst    = 100
+	logInterval = time.Second
+)
+
+// errorIDs issues the IDs under which the failures with one code are logged.
+type errorIDs struct {
+	mu     sync.Mutex
+	budget backoff.Budget
+	last   string
+}
+
+// next returns the ID for a failure, and whether to log it. A failure that is not logged gets
+// the ID of the last one that was.
+func (e *errorIDs) next() (id string, log bool) {
+	e.mu.Lock()
+	defer e.mu.Unlock()
+	if !e.budget.Take(logBurst, logInterval) {
+		return e.last, false
+	}
+	e.last = rand.Text()[:12]
+	return e.last, true
+}
+
+// conceal logs cause under an ID, and returns a status error that reveals only the summary and that ID.
+func (g *gateway) conceal(ctx context.Context, code codes.Code, summary string, cause error) error {
+	id, log := g.errorIDs[min(code, lastCode)].next()
+	if log {
+		level := slog.LevelError
+		if code == codes.Canceled { // the caller has gone away
+			level = slog.LevelDebug
+		}
+		method, _ := grpc.Method(ctx)
+		g.node.System().Logger().Log(ctx, level, "gateway: "+summary, "error_id", id, "method", method, "code", code.String(), "error", cause)
+	}
+	return status.Errorf(code, "gateway: %s (error ID %s)", summary, id)
+}
+
+// lastCode is the highest code that gRPC defines.
+const lastCode = codes.Unauthenticated
