@@ -194,7 +194,8 @@ func (r *Reporter) checkSchedules(ctx context.Context) (findings []finding) {
 			kind, _, _ := strings.Cut(m.Actor, "/")
 			if methods := r.watched.kinds[kind].methods; methods != nil && m.Method != "" && !slices.Contains(methods, m.Method) {
 				report(finding{Problem: true, Text: fmt.Sprintf("Kind %s has no method %s, but the database has schedules that call it. "+
-					"If the method was renamed, set the option (protocluster.original_method) to this name.", field(kind), field(m.Method))})
+					"If the method was renamed, set the option (protocluster.original_method) to this name.",
+					field(kind), field(m.Method))})
 			}
 		}
 	}
