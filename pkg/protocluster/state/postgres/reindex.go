@@ -129,12 +129,19 @@ func newSavePipeline(batch []*saveCall) (p *pipeline, r *savedEntries) {
 	return p, r
 }
 
-// writeSkipped writes the unchanged entries of a committed batch if an index is being built. Their identities are
-// then stale, and the indexer cannot catch up with one that saves continuously.
-func (s *Store) writeSkipped(ctx context.Context, batch []*saveCall, saved *savedEntries) {
-	if !saved.building {
-		return
+// sendWithEntries ends the pipeline of a batch with its entries, and sends it.
+func (s *Store) sendWithEntries(ctx context.Context, p *pipeline, batch []*saveCall, entries *savedEntries) error {
+	entries.queue(p, new([]int))
+	err := s.send(ctx, p)
+	if err == nil && entries.building {
+		s.writeSkipped(ctx, batch)
 	}
+	return err
+}
+
+// writeSkipped writes the unchanged entries of a committed batch while an index is being built. Their identities are
+// then stale, and the indexer cannot catch up with one that saves continuously.
+func (s *Store) writeSkipped(ctx context.Context, batch []*saveCall) {
 	var r replacement
 	for _, c := range batch {
 		for _, keys := range c.In.Indexes {

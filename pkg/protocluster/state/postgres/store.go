@@ -202,11 +202,9 @@ func (s *Store) save(ctx context.Context, batch []*saveCall) error {
 	p.queueAny(record, events)
 	p.queueAny(deleteReminder, gone)
 	p.queueAny(upsertReminder, planned)
-	entries.queue(p, new([]int))
-	if err := s.send(ctx, p); err != nil {
+	if err := s.sendWithEntries(ctx, p, batch, entries); err != nil {
 		return err
 	}
-	s.writeSkipped(ctx, batch, entries)
 	if len(made) < len(batch) {
 		others := slices.Clone(batch)
 		for _, n := range made {
