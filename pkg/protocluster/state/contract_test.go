@@ -45,7 +45,7 @@ func TestKey_DoesNotStoreACancellation(t *testing.T) {
 				go func() { first <- pay() }()
 				testkit.Advance(100 * time.Millisecond)
 				interrupt(c, host)
-				<-first
+				t.Log("the first call returned", <-first)
 				testkit.Advance(5 * time.Second)
 				require.NoError(t, pay())
 				assert.Equal(t, 1, s.count(ada.Identity))
