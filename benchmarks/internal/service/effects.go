@@ -14,6 +14,7 @@ import (
 const (
 	spread     = "64 identities"
 	noKey      = "no key"
+	noBatches  = "no batches"
 	oneMember  = "one member"
 	plainPgx   = "pgx"
 	batchedPgx = "batched pgx"
@@ -122,6 +123,7 @@ func (e effects) transfer() bench.Workload {
 	goals := []bench.Goal{{Than: plainSQL, Factor: 1}, {Than: plainPgx, Factor: 1.5}}
 	return e.throughput("transfer", "Transfers through the outbox", transferToAny, goals,
 		entry{bench.Protocluster, e.some, batchedGrains(1)},
+		entry{noBatches, e.some, grainBank{members: 1}.open},
 		entry{plainSQL, e.some, openSQLBank},
 		entry{plainPgx, e.some, openPgxBank},
 		entry{batchedPgx, e.many, openBatchedBank},
@@ -139,6 +141,7 @@ func (e effects) transferOnThree() bench.Workload {
 func (e effects) transferHot() bench.Workload {
 	return e.throughput("transfer-hot", "Transfers through the outbox to one account", transferToOne, nil,
 		entry{bench.Protocluster, e.some, batchedGrains(1)},
+		entry{noBatches, e.few, grainBank{members: 1}.open},
 		entry{plainSQL, e.few, openSQLBank},
 		entry{plainPgx, e.few, openPgxBank},
 		entry{batchedPgx, e.many, openBatchedBank},
