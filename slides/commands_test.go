@@ -51,8 +51,8 @@ var testedElsewhere = map[string][]string{
 	"the tests of cmd/workshop": {
 		"go tool workshop demo", "go tool workshop diff", "go tool workshop generate 4.12", "go tool workshop hand",
 		"go tool workshop hint", "go tool workshop join cedar47 192.168.1.5", "go tool workshop leave", "go tool workshop price",
-		"go tool workshop room", "go tool workshop room -new", "go tool workshop room -rehearse 30", "go tool workshop start",
-		"go tool workshop watch",
+		"go tool workshop room -agenda one-day", "go tool workshop room -new", "go tool workshop room -rehearse 30",
+		"go tool workshop start", "go tool workshop start -agenda one-day", "go tool workshop watch", "go tool workshop list",
 	},
 }
 
