@@ -36,3 +36,21 @@ func TestMember_ReleasesShareTheDatabase(t *testing.T) {
 		})
 	}
 }
+
+// Members of both versions read and write one view in the database, and admit each other.
+func TestMember_MixedVersionsShareTheView(t *testing.T) {
+	all := releases(t)
+	current := buildMember(t, filepath.Join("..", ".."))
+	for _, release := range all {
+		if _, err := os.Stat(filepath.Join(release, "pkg", "protocluster", "state", "sqlite", "provider.go")); err != nil {
+			continue // the release has no -provider database
+		}
+		programs := map[string]string{"old": buildMember(t, release), "new": current}
+		for _, r := range rollouts() {
+			t.Run(filepath.Base(release)+" "+r.name, func(t *testing.T) {
+				flags := []string{"-provider", "database", "-lookup", "partition", "-store", filepath.Join(t.TempDir(), "shop.db")}
+				replaceMembers(t, programs, r, flags, false)
+			})
+		}
+	}
+}

@@ -64,7 +64,10 @@ func TestService_MixedVersions(t *testing.T) {
 		if _, err := os.Stat(filepath.Join(release, "pkg", "protocluster", "state", "post.go")); err != nil {
 			continue // the release has no outbox and no idempotency keys
 		}
-		t.Run(filepath.Base(release), func(t *testing.T) { testEffects(t, [2]string{buildProgram(t, release, source), current}) })
+		t.Run(filepath.Base(release), func(t *testing.T) {
+			digestsZeros := filepath.Base(release) == "released-3ce47758"
+			testEffects(t, [2]string{buildProgram(t, release, source), current}, digestsZeros)
+		})
 	}
 }
 
@@ -73,8 +76,9 @@ func TestService_MixedVersions(t *testing.T) {
 // request. It still must not execute the repeat.
 const withZeroField = "cents=1000"
 
-// testEffects starts with the release, programs[0], as the host of "east".
-func testEffects(t *testing.T, programs [2]string) {
+// testEffects starts with the release, programs[0], as the host of "east". For digestsZeros,
+// see withZeroField.
+func testEffects(t *testing.T, programs [2]string, digestsZeros bool) {
 	ctx, cancel := context.WithTimeout(t.Context(), 2*time.Minute)
 	defer cancel()
 	b := &bank{t: t, store: filepath.Join(t.TempDir(), "bank.db"), ports: ports.Reserve(t, 4)}
@@ -99,7 +103,7 @@ func testEffects(t *testing.T, programs [2]string) {
 			for caller := range b.members {
 				got := b.transfer(ctx, t, caller, query)
 				rolledBack := round == 1 && strings.HasPrefix(query, "from=west&to=east&key=0-")
-				if rolledBack && strings.HasSuffix(query, withZeroField) && got == "key reused" {
+				if digestsZeros && rolledBack && strings.HasSuffix(query, withZeroField) && got == "key reused" {
 					continue
 				}
 				assert.Equal(t, want, got, "round %d, caller %d: %s", round, caller, query)

@@ -194,45 +194,57 @@ func TestMember_MixedVersions(t *testing.T) {
 // handler of a strict identity that moves, so the few users that are then calling the ledger reply with an error.
 func testRollingReplacement(t *testing.T, programs map[string]string, interrupts bool) {
 	consul := consultest.Start(t, consultest.Config{})
-	rows := []struct{ name, before, after string }{{"upgraded", "old", "new"}, {"rolled back", "new", "old"}}
-	for _, row := range rows {
-		free := ports.Reserve(t, 4)
+	for _, row := range rollouts() {
+		free := ports.Reserve(t, 3)
 		for name, clusterFlags := range map[string][]string{
 			"gossip": {"-seeds", fmt.Sprintf("127.0.0.1:%d,127.0.0.1:%d,127.0.0.1:%d", free[0], free[1], free[2])},
 			"consul": {"-provider", "consul", "-consul", consul.Address, "-lookup", "partition"},
 		} {
 			t.Run(name+" "+row.name, func(t *testing.T) {
-				ctx, cancel := context.WithTimeout(t.Context(), 2*time.Minute)
-				defer cancel()
-				observe := fmt.Sprint("127.0.0.1:", free[3])
 				clusterFlags := append([]string{"-cluster", fmt.Sprint(row.before, free[0])}, clusterFlags...)
-				members := make([]*process, 3)
-				place := func(i int, version string) {
-					members[i] = launch(t, fmt.Sprint(version, i), programs[version], append(clusterFlags, "-ledger", "http://"+observe+"/ledger")...)
-					members[i].awaitLog(ctx, "up")
-				}
-				for i := range members {
-					place(i, row.before)
-				}
-				c := client{launch(t, "client", programs[row.before], append(clusterFlags, "-load", "60", "-observe", observe)...), "http://" + observe + "/report"}
-				c.awaitLog(ctx, "connected")
-				c.awaitMembers(ctx, len(members))
-				for i := range members {
-					members[i].terminate(ctx)
-					place(i, row.after)
-					c.awaitMembers(ctx, len(members))
-				}
-				report := c.report(ctx)
-				total := report.Total()
-				t.Logf("%+v", total) // on a busy machine, a request may time out
-				if interrupts && name == "consul" {
-					require.Less(t, total.Failed, 10, "too many users replied with errors")
-				} else {
-					require.Zero(t, total.Failed, "users replied with errors")
-				}
-				require.NotZero(t, total.Recorded)
-				require.Empty(t, report.Violations)
+				replaceMembers(t, programs, row, clusterFlags, interrupts && name == "consul")
 			})
 		}
 	}
+}
+
+// A rollout replaces the members of one version with those of another.
+type rollout struct{ name, before, after string }
+
+func rollouts() []rollout {
+	return []rollout{{"upgraded", "old", "new"}, {"rolled back", "new", "old"}}
+}
+
+// replaceMembers performs r on a cluster of three members, under load.
+func replaceMembers(t *testing.T, programs map[string]string, r rollout, clusterFlags []string, interrupts bool) {
+	t.Helper()
+	ctx, cancel := context.WithTimeout(t.Context(), 2*time.Minute)
+	defer cancel()
+	observe := fmt.Sprint("127.0.0.1:", ports.Reserve(t, 1)[0])
+	members := make([]*process, 3)
+	place := func(i int, version string) {
+		members[i] = launch(t, fmt.Sprint(version, i), programs[version], append(clusterFlags, "-ledger", "http://"+observe+"/ledger")...)
+		members[i].awaitLog(ctx, "up")
+	}
+	for i := range members {
+		place(i, r.before)
+	}
+	c := client{launch(t, "client", programs[r.before], append(clusterFlags, "-load", "60", "-observe", observe)...), "http://" + observe + "/report"}
+	c.awaitLog(ctx, "connected")
+	c.awaitMembers(ctx, len(members))
+	for i := range members {
+		members[i].terminate(ctx)
+		place(i, r.after)
+		c.awaitMembers(ctx, len(members))
+	}
+	report := c.report(ctx)
+	total := report.Total()
+	t.Logf("%+v", total) // on a busy machine, a request may time out
+	if interrupts {
+		require.Less(t, total.Failed, 10, "too many users replied with errors")
+	} else {
+		require.Zero(t, total.Failed, "users replied with errors")
+	}
+	require.NotZero(t, total.Recorded)
+	require.Empty(t, report.Violations)
 }
