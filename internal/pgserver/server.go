@@ -49,7 +49,7 @@ func (s *Server) install(ctx context.Context, settings []string) error {
 	if out, err := init.CombinedOutput(); err != nil {
 		return fmt.Errorf("initdb: %w\n%s", err, out)
 	}
-	settings = append([]string{"listen_addresses = ''", "unix_socket_directories = '" + s.dir + "'"}, settings...)
+	settings = append([]string{"listen_addresses = ''"}, settings...)
 	return os.WriteFile(filepath.Join(s.data(), "postgresql.auto.conf"), []byte(strings.Join(settings, "\n")+"\n"), 0o600)
 }
 
@@ -68,7 +68,7 @@ func (s *Server) command(ctx context.Context, name string, args ...string) *exec
 // be called again after End.
 func (s *Server) Start(ctx context.Context) error {
 	var err error
-	if s.process, err = process.Start(s.command(ctx, s.binary, "-D", s.data())); err != nil {
+	if s.process, err = process.Start(s.command(ctx, s.binary, "-D", s.data(), "-k", s.dir)); err != nil {
 		return err
 	}
 	ctx, cancel := context.WithTimeout(ctx, time.Minute)
@@ -94,10 +94,8 @@ func (s *Server) SetStandby(standby bool) error {
 func (s *Server) Backup(ctx context.Context) (restore func() error, err error) {
 	s.backups++
 	dir := filepath.Join(s.dir, fmt.Sprint("backup", s.backups))
-	backup := s.command(ctx, filepath.Join(filepath.Dir(s.binary), "pg_basebackup"), "--dbname="+s.Place(), "--pgdata="+dir,
-		"--checkpoint=fast", "--no-sync")
-	if out, err := backup.CombinedOutput(); err != nil {
-		return nil, fmt.Errorf("pg_basebackup: %w\n%s", err, out)
+	if err := s.copyTo(ctx, dir); err != nil {
+		return nil, err
 	}
 	return func() error { return errors.Join(os.RemoveAll(s.data()), os.Rename(dir, s.data())) }, nil
 }
