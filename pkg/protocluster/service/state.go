@@ -100,15 +100,21 @@ func (c *config) connect(ctx context.Context) (closingStore, error) {
 // isUnreachable reports whether err means that the PostgreSQL server is unreachable or still
 // starting.
 func isUnreachable(err error) bool {
-	const starting = "57P03"
+	const shutDown, crashed, starting, fromPooler = "57P01", "57P02", "57P03", "08P01"
 	if pgErr, ok := errors.AsType[*pgconn.PgError](err); ok {
-		return pgErr.Code == starting
+		if pgErr.Code == fromPooler {
+			return !poolerRejection.MatchString(pgErr.Message)
+		}
+		return pgErr.Code == shutDown || pgErr.Code == crashed || pgErr.Code == starting
 	}
 	_, unconnected := errors.AsType[*pgconn.ConnectError](err)
 	return unconnected
 }
 
 var (
+	// poolerRejection matches the errors of PgBouncer that waiting won't fix. All of its errors have the same code.
+	poolerRejection = regexp.MustCompile(`authentication failed|login rejected|config error|` +
+		`no such|does not exist|not allowed|unsupported|SSL required`)
 	// connectionString matches PostgreSQL's keyword/value format, such as "host=db dbname=shop".
 	connectionString = regexp.MustCompile(`(^|\s)(host|hostaddr|port|dbname|user|password|passfile|service|sslmode)\s*=`)
 	// misspelledURL matches text that is a URL or contains credentials, and so is not a file name.
