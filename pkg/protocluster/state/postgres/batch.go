@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"time"
 
 	"github.com/jackc/pgx/v5"
 	"github.com/jackc/pgx/v5/pgconn"
@@ -17,11 +18,19 @@ const (
 	// recognize the store's sessions in pg_stat_activity.
 	marker = "/* protocluster */ "
 	// setLimits bounds the remaining statements of the transaction and reports
-	// whether the server is a standby. The settings are local to the transaction,
+	// its access. The settings are local to the transaction,
 	// so they do not affect other users of the pool or of a PgBouncer connection.
 	// Unless the server is slow, the store holds row locks for far less than 500ms.
-	setLimits = `SELECT pg_is_in_recovery()
+	setLimits = `SELECT ` + accessColumns + `
 		WHERE concat(set_config('statement_timeout', '5s', true), set_config('lock_timeout', '500ms', true), ` + fixPlans + `) <> ''`
+	// accessColumns are the fields of an access.
+	accessColumns = `pg_is_in_recovery(), current_setting('transaction_read_only')::boolean`
+	// awaitStandby makes a transaction wait until the synchronous standbys have all that it has read. A commit
+	// becomes visible without them if its own wait ends in a timeout or a restart. Only a transaction that writes
+	// to the log waits, and an empty message does that without locks or privileges on a table.
+	awaitStandby = `SELECT pg_logical_emit_message(true, 'protocluster', '')
+		WHERE CASE WHEN pg_is_in_recovery() OR current_setting('synchronous_standby_names') = '' THEN false
+			ELSE txid_current_if_assigned() IS NULL END`
 	// freePlans undoes fixPlans for a query that depends on the statistics, apart from JIT compilation.
 	freePlans = `SELECT set_config(name, NULL, true) FROM unnest('{plan_cache_mode, enable_seqscan, enable_bitmapscan, enable_sort,
 		enable_hashjoin, enable_mergejoin}'::text[]) AS name`
@@ -44,12 +53,24 @@ const (
 			AND state = 'active' AND wait_event_type = 'Client' AND xact_start < now() - interval '5s'`
 )
 
-var errStandby = fmt.Errorf("%w: the server is a read-only standby; connect to the primary", actor.ErrNotDelivered)
+var errDemoted = fmt.Errorf("%w: the server is a standby or has become read-only; connect to the primary", actor.ErrNotDelivered)
+
+// An access describes what a session may do.
+type access struct{ standby, readOnly bool }
+
+// lessThan reports whether a has a restriction that before lacked, as it does after a switchover.
+func (a access) lessThan(before access) bool {
+	if a.standby {
+		return !before.standby
+	}
+	return a.readOnly && !before.readOnly
+}
 
 // A pipeline is a list of statements that run as one transaction, in one round trip.
 type pipeline struct {
-	batch   pgx.Batch
-	standby bool // set by send
+	batch     pgx.Batch
+	access    access // set by send
+	committed func() // called by send if it succeeds; may be nil
 }
 
 // newPipeline returns a pipeline that begins with the given settings.
@@ -58,7 +79,7 @@ func newPipeline(settings ...string) *pipeline {
 	for _, setting := range settings {
 		p.queue(setting)
 	}
-	p.queue(setLimits).QueryRow(func(row pgx.Row) error { return row.Scan(&p.standby) })
+	p.queue(setLimits).QueryRow(func(row pgx.Row) error { return row.Scan(&p.access.standby, &p.access.readOnly) })
 	return p
 }
 
@@ -77,24 +98,44 @@ func (p *pipeline) queueAny(query string, rows columns) {
 func (s *Store) send(ctx context.Context, p *pipeline) error {
 	ctx, cancel := context.WithTimeout(ctx, batchTimeout)
 	defer cancel()
-	conn, err := s.pool.Acquire(ctx)
+	pool, began := s.spare.or(s.pool), time.Now()
+	conn, err := acquire(ctx, pool)
 	if err != nil {
+		if time.Since(began) >= silence {
+			s.spare.relieve(ctx, s.pool, err)
+		}
 		return unsent(err)
 	}
 	defer conn.Release()
+	began = time.Now()
 	err = conn.SendBatch(ctx, &p.batch).Close()
+	if err == nil {
+		err = ctx.Err() // a commit succeeds even if the pool has canceled its wait for a standby
+	}
 	switch code := sqlState(err); {
-	case p.standby && !s.replica:
-		// There was a switchover, and reads may be stale. Discard the connection,
-		// because a new one may reach the new primary.
-		_ = conn.Conn().Close(ctx)
-		return errStandby
+	case p.access.lessThan(s.opened):
+		pool.Reset() // reads may be stale, and new connections may reach the new primary
+		return errDemoted
 	case code == codeReadOnly:
-		_ = conn.Conn().Close(ctx)
+		discard(ctx, pool, conn)
 	case code == codeLockTimeout:
 		_, _ = conn.Exec(ctx, terminateAbandoned, pgx.QueryExecModeExec) // best effort; the caller retries either way
+	case conn.Conn().IsClosed():
+		discard(ctx, pool, conn)
+		if time.Since(began) >= silence {
+			pool.Reset() // each idle connection would take as long to fail
+		}
+	case err == nil && p.committed != nil:
+		p.committed()
 	}
 	return classify(err)
+}
+
+// sendDurable is like send, but succeeds only once the rows that p has read would survive a synchronous
+// failover. Use it for all that a handler acts on.
+func (s *Store) sendDurable(ctx context.Context, p *pipeline) error {
+	p.queue(awaitStandby)
+	return s.send(ctx, p)
 }
 
 // unsent classifies a failure to get a connection, which means that nothing was sent.
@@ -132,6 +173,17 @@ func query[T any](ctx context.Context, s *Store, scan pgx.RowToFunc[T], query st
 	p := newPipeline()
 	queueRows(p, &rows, scan, query, args...)
 	if err := s.send(ctx, p); err != nil {
+		return nil, err
+	}
+	return rows, nil
+}
+
+// queryDurable is like query, but uses sendDurable.
+func queryDurable[T any](ctx context.Context, s *Store, scan pgx.RowToFunc[T], query string, args ...any) ([]T, error) {
+	var rows []T
+	p := newPipeline()
+	queueRows(p, &rows, scan, query, args...)
+	if err := s.sendDurable(ctx, p); err != nil {
 		return nil, err
 	}
 	return rows, nil

@@ -3,13 +3,17 @@ package postgres_test
 import (
 	"fmt"
 	"testing"
+	"time"
 
+	"github.com/jackc/pgx/v5"
 	"github.com/jackc/pgx/v5/pgxpool"
 	"github.com/stretchr/testify/require"
 
+	"github.com/protocluster/workshop/pkg/protocluster/internal/base/bridge"
 	"github.com/protocluster/workshop/pkg/protocluster/internal/testserver/postgrestest"
 	"github.com/protocluster/workshop/pkg/protocluster/state"
 	"github.com/protocluster/workshop/pkg/protocluster/state/internal/measure"
+	"github.com/protocluster/workshop/pkg/protocluster/state/internal/scan"
 )
 
 // BenchmarkKeep compares changing state through virtual actors with updating one row at a
@@ -40,6 +44,36 @@ func BenchmarkIndex(b *testing.B) {
 	for _, callers := range []int{1, 16, 256} {
 		b.Run(fmt.Sprintf("callers=%d", callers), func(b *testing.B) {
 			measure.Indexes(b, callers, func() state.IndexStore { return open(b, server.URL()+" pool_max_conns=8") })
+		})
+	}
+}
+
+// BenchmarkOutboxUnderSnapshot reads an empty outbox whose delivered messages a snapshot keeps from being vacuumed.
+func BenchmarkOutboxUnderSnapshot(b *testing.B) {
+	server := postgrestest.Start(b, "fsync = off")
+	for _, delivered := range []int{0, 10_000, 100_000, 500_000} {
+		b.Run(fmt.Sprintf("delivered=%d", delivered), func(b *testing.B) {
+			url := server.URL()
+			s := open(b, url)
+			dump, err := pgx.Connect(b.Context(), url)
+			require.NoError(b, err)
+			defer dump.Close(b.Context())
+			require.NoError(b, errOf(dump.Exec(b.Context(), "BEGIN ISOLATION LEVEL REPEATABLE READ; SELECT 1")))
+			server.Exec(url, fmt.Sprintf(`INSERT INTO grain_outbox
+					(id, from_kind, from_identity, kind, identity, method, type, due, delayed, wake, attempts, error)
+				SELECT n, 'account', n %% 500, 'account', 'ada', '', '', now(), false, 'epoch', 0, '' FROM generate_series(1, %d) n`, delivered))
+			server.Exec(url, "DELETE FROM grain_outbox")
+			server.Exec(url, "VACUUM grain_outbox")
+			b.Run("inbox", func(b *testing.B) {
+				for b.Loop() {
+					require.NoError(b, errOf(s.Inbox(b.Context(), ada, time.Now(), 128)))
+				}
+			})
+			b.Run("sweep", func(b *testing.B) {
+				for b.Loop() {
+					require.NoError(b, errOf(s.Internal(bridge.Key{}, s)(b.Context(), scan.Key{}, time.Now(), 128)))
+				}
+			})
 		})
 	}
 }

@@ -23,7 +23,12 @@ func connect(ctx context.Context, url string) (*pgxpool.Pool, error) {
 	if err != nil {
 		return nil, fmt.Errorf("postgres: cannot parse the connection string: %s; %s", parseFailure(err), syntaxHint)
 	}
+	patient := config.ConnConfig.ConnectTimeout == 0
+	boundWaits(config)
 	pooled, err := behindPooler(ctx, config.ConnConfig)
+	for patient && unanswered(err) && ctx.Err() == nil { // a server that starts on demand needs longer
+		pooled, err = behindPooler(ctx, config.ConnConfig)
+	}
 	switch {
 	case err != nil && misparsed(config.ConnConfig):
 		return nil, errors.New("postgres: cannot connect, and the connection string looks malformed; " + syntaxHint)
@@ -39,6 +44,11 @@ func connect(ctx context.Context, url string) (*pgxpool.Pool, error) {
 		return nil, fmt.Errorf("postgres: %w", err)
 	}
 	return pool, nil
+}
+
+// unanswered reports whether an attempt to connect timed out, and no server rejected it.
+func unanswered(err error) bool {
+	return errors.Is(err, context.DeadlineExceeded) && sqlState(err) == ""
 }
 
 // behindPooler reports whether config leads to a connection pooler such as

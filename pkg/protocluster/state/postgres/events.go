@@ -45,7 +45,7 @@ func (s *Store) readJournals(ctx context.Context, batch []*group.Call[cluster.Id
 	for _, c := range batch {
 		rows.add(c.Key.Kind, c.Key.Identity, int64(c.In.after), int64(c.In.limit))
 	}
-	events, err := query(ctx, s, scanEvent, selectJournals, rows...)
+	events, err := queryDurable(ctx, s, scanEvent, selectJournals, rows...)
 	found := make(map[cluster.Identity][]state.Event, len(batch))
 	for _, e := range events {
 		found[e.ID] = append(found[e.ID], e)
@@ -89,6 +89,7 @@ func (s *Store) Feed(ctx context.Context, kind string, after uint64, limit int) 
 	var events []state.Event
 	p = newPipeline()
 	queueRows(p, &events, scanEvent, `SELECT * FROM (`+feed+`$4) e WHERE position <= $3`, kind, int64(after), highest, limit)
+	p.queue(awaitStandby)
 	if err := s.sendToPrimary(ctx, p); err != nil {
 		return nil, err
 	}
@@ -98,7 +99,7 @@ func (s *Store) Feed(ctx context.Context, kind string, after uint64, limit int) 
 // sendToPrimary is like send, but fails even if the store was opened on a replica.
 func (s *Store) sendToPrimary(ctx context.Context, p *pipeline) error {
 	err := s.send(ctx, p)
-	if err == nil && p.standby {
+	if err == nil && p.access.standby {
 		return fmt.Errorf("%w: following a read replica would skip events; connect to the primary", state.ErrRefused)
 	}
 	return err

@@ -33,7 +33,12 @@ func Example() {
 
 func ExampleOpenPool() {
 	ctx := context.Background()
-	pool, err := pgxpool.New(ctx, "postgres://shop@db.example/shop")
+	config, err := pgxpool.ParseConfig("postgres://shop@db.example/shop?connect_timeout=2")
+	if err != nil {
+		log.Fatal(err)
+	}
+	config.ShouldPing = func(context.Context, pgxpool.ShouldPingParams) bool { return false }
+	pool, err := pgxpool.NewWithConfig(ctx, config)
 	if err != nil {
 		log.Fatal(err)
 	}

@@ -113,7 +113,7 @@ func (s *Store) load(ctx context.Context, batch []*group.Call[cluster.Identity, 
 	if len(keyed) > 0 {
 		queueReplies(p, selectKeys, keyed, func(i int, r state.Reply) { withKeys[i].keys = append(withKeys[i].keys, r) })
 	}
-	if err := s.send(ctx, p); err != nil {
+	if err := s.sendDurable(ctx, p); err != nil {
 		return err
 	}
 	for _, e := range events {

@@ -27,21 +27,22 @@ var indexesSchema string
 const (
 	lockSchema = 0x6772_6169_6e00 + iota
 	lockEvents
+	lockPositions
 )
 
-// migrate upgrades the tables to this program's schema version. If create is
-// false, it only checks the version.
-func migrate(ctx context.Context, pool *pgxpool.Pool, create bool) error {
+// migrate upgrades the tables to this program's schema version. With
+// WithoutMigration, it only checks the version.
+func (s *Store) migrate(ctx context.Context) error {
 	steps, err := schema.Steps(schemas)
 	if err != nil {
 		return err
 	}
-	return withSchemaLock(ctx, pool, func(tx pgx.Tx) error {
+	return withSchemaLock(ctx, s.pool, func(tx pgx.Tx) error {
 		version, err := schemaVersion(ctx, tx)
 		if err != nil {
 			return err
 		}
-		missing, err := schema.Missing(steps, version, create)
+		missing, err := schema.Missing(steps, version, !s.noMigration)
 		if err != nil {
 			return err
 		}
@@ -50,7 +51,12 @@ func migrate(ctx context.Context, pool *pgxpool.Pool, create bool) error {
 				return fmt.Errorf("create tables: %w", err)
 			}
 		}
-		return nil
+		if version == 0 { // a new table has lost no positions
+			var created string
+			err = tx.QueryRow(ctx, "SELECT "+eventsCopy, pgx.QueryExecModeExec).Scan(&created)
+			s.eventsCopy.Store(&created)
+		}
+		return err
 	})
 }
 
@@ -59,9 +65,11 @@ func withSchemaLock(ctx context.Context, pool *pgxpool.Pool, f func(tx pgx.Tx) e
 	// A member that waited for the lock must see the tables that the previous holder
 	// created, whatever the database's default isolation level is.
 	return pgx.BeginTxFunc(ctx, pool, pgx.TxOptions{IsoLevel: pgx.ReadCommitted}, func(tx pgx.Tx) error {
-		// The idle timeout releases the lock of a member that disappears while holding it.
+		// The idle timeout releases the lock of a member that disappears while holding it. The role's
+		// lock_timeout protects the tables' users, whom waiting for this lock does not block.
 		if _, err := tx.Exec(ctx, fmt.Sprintf(`SET LOCAL idle_in_transaction_session_timeout = '10s';
-			SET LOCAL statement_timeout = '30s'; SELECT pg_advisory_xact_lock(%d)`, int64(lockSchema))); err != nil {
+			SET LOCAL statement_timeout = '30s'; SET LOCAL lock_timeout = 0;
+			SELECT pg_advisory_xact_lock(%d); SET LOCAL lock_timeout TO DEFAULT`, int64(lockSchema))); err != nil {
 			return err
 		}
 		return f(tx)
@@ -122,10 +130,11 @@ func migrateOptional(ctx context.Context, pool *pgxpool.Pool, create bool, table
 		case !create:
 			return tables.missing
 		}
-		if _, err := tx.Exec(ctx, "SET LOCAL search_path = "+name+";\n"+tables.sql); err != nil { // regnamespace quotes the name
-			return fmt.Errorf("%w (creating them failed: %w)", tables.missing, err)
+		_, err = tx.Exec(ctx, "SET LOCAL search_path = "+name+";\n"+tables.sql) // regnamespace quotes the name
+		if err == nil || sqlState(err) == codeLockTimeout {                     // applying the file by hand would meet the same lock
+			return err
 		}
-		return nil
+		return fmt.Errorf("%w (creating them failed: %w)", tables.missing, err)
 	})
 }
 

@@ -41,7 +41,8 @@ func WithoutMigration() Option { return func(o *options) { o.noMigration = true 
 // either a URL, such as postgres://shop:secret@db.example:5432/shop, or a list
 // of key=value pairs. Settings that it omits are taken from the standard
 // PostgreSQL environment variables, such as PGPASSWORD. Open detects PgBouncer
-// and avoids named prepared statements when connected through it.
+// and avoids named prepared statements when connected through it. The default
+// connect_timeout is 2 seconds for each of several hosts, and 5 for a single one.
 //
 // Close the store after the nodes that use it have left the cluster.
 func Open(ctx context.Context, url string, opts ...Option) (*Store, error) {
@@ -64,6 +65,12 @@ func Open(ctx context.Context, url string, opts ...Option) (*Store, error) {
 // or rotating credentials. The application can keep using the pool: the store
 // changes no session settings, and [Store.Close] leaves the pool open.
 //
+// To recover from a failover as quickly as with Open, add connect_timeout=2 to the
+// pool's URL, and set its ShouldPing to a function that returns false. OpenPool logs a
+// warning if either is unset. The store resets the pool when the server stops responding
+// or becomes read-only. While a pool without the timeout is stuck connecting, the store
+// uses a second pool with the same settings.
+//
 // If the pool connects through a PgBouncer that does not support prepared
 // statements, set its DefaultQueryExecMode to [pgx.QueryExecModeCacheDescribe].
 func OpenPool(ctx context.Context, pool *pgxpool.Pool, opts ...Option) (*Store, error) {
@@ -79,7 +86,8 @@ func OpenPool(ctx context.Context, pool *pgxpool.Pool, opts ...Option) (*Store, 
 	ctx, cancel := context.WithTimeout(ctx, openTimeout)
 	defer cancel()
 	s := &Store{pool: pool, noMigration: o.noMigration}
-	err := migrate(ctx, pool, !o.noMigration)
+	warnOfWaits(ctx, pool.Config())
+	err := s.migrate(ctx)
 	if err == nil {
 		// A program that doesn't use the optional tables must start even if it may not create them.
 		if err = migrateEffects(ctx, pool, !o.noMigration); errors.Is(err, schema.ErrNoEffects) {
@@ -90,7 +98,7 @@ func OpenPool(ctx context.Context, pool *pgxpool.Pool, opts ...Option) (*Store, 
 		err = s.checkGrants(ctx)
 	}
 	if err == nil {
-		err = pool.QueryRow(ctx, "SELECT pg_is_in_recovery()", pgx.QueryExecModeExec).Scan(&s.replica)
+		err = pool.QueryRow(ctx, "SELECT "+accessColumns, pgx.QueryExecModeExec).Scan(&s.opened.standby, &s.opened.readOnly)
 	}
 	if err != nil {
 		return nil, fmt.Errorf("postgres: open %s: %w", where(pool.Config().ConnConfig), explain(err))
@@ -129,6 +137,7 @@ func (s *Store) Close() error {
 	} {
 		g.Close()
 	}
+	s.spare.close()
 	if s.ownsPool {
 		s.pool.Close()
 	}

@@ -68,7 +68,7 @@ func searchPath(t *testing.T, server *postgrestest.Server) {
 
 func concurrentCreation(t *testing.T, server *postgrestest.Server) {
 	for _, level := range []string{"read committed", "repeatable read", "serializable"} {
-		url := server.URL() + " default_transaction_isolation='" + level + "'"
+		url := server.URL() + " lock_timeout=1 default_transaction_isolation='" + level + "'"
 		var all sync.WaitGroup
 		for range 6 {
 			all.Go(func() {
@@ -112,4 +112,14 @@ func existingPool(t *testing.T, server *postgrestest.Server) {
 	require.NoError(t, pool.QueryRow(t.Context(), "SELECT current_setting('lock_timeout') || current_setting('statement_timeout')").
 		Scan(&timeouts))
 	assert.Equal(t, "00", timeouts, "the store must not change session settings")
+}
+
+// The error must name the lock, and not suggest that a schema file is missing.
+func tablesBehindTransaction(t *testing.T, server *postgrestest.Server) {
+	url := server.URL()
+	s := open(t, url)
+	require.NoError(t, session(t, url)("BEGIN; UPDATE grain_state SET version = version + 1"))
+	_, err := s.OpenIndex(t.Context(), state.IndexID{Kind: "account", Name: "first"})
+	require.ErrorContains(t, err, "an open transaction is using grain_state")
+	assert.NotContains(t, err.Error(), "lacks")
 }

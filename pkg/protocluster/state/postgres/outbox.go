@@ -113,7 +113,7 @@ func (s *Store) readInboxes(ctx context.Context, batch []*inboxCall) error {
 
 		ready bool
 	}
-	rows, err := query(ctx, s, func(from pgx.CollectableRow) (r row, err error) {
+	rows, err := queryDurable(ctx, s, func(from pgx.CollectableRow) (r row, err error) {
 		r.Message, err = scanMessageAnd(from, &r.ready)
 		return r, err
 	}, firstMessages, inboxArgs(batch, schema.InboxSlack)...)
@@ -148,7 +148,7 @@ func (s *Store) searchInboxes(ctx context.Context, batch []*inboxCall) error {
 	if s.indexed {
 		search = searchInboxes
 	}
-	messages, err := query(ctx, s, scanMessage, search, inboxArgs(batch, 0)...)
+	messages, err := queryDurable(ctx, s, scanMessage, search, inboxArgs(batch, 0)...)
 	found := make(map[cluster.Identity][]state.Message, len(batch))
 	for _, m := range messages {
 		found[m.To] = append(found[m.To], m)

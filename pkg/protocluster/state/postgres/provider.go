@@ -21,8 +21,12 @@ var membershipSchema string
 const (
 	// viewPoll is the interval at which each node looks for a new view or join request.
 	viewPoll = 250 * time.Millisecond
-	// viewConnectTimeout bounds the attempt to connect to each host, unless the URL has a connect_timeout.
-	viewConnectTimeout = 5 * time.Second
+	// selectConnectionLimit returns the server's process ID, and the number of connections that the role may have.
+	selectConnectionLimit = `SELECT pg_backend_pid(), least(
+		current_setting('max_connections')::integer - current_setting('superuser_reserved_connections')::integer
+			- coalesce(current_setting('reserved_connections', true)::integer, 0),
+		(SELECT nullif(rolconnlimit, -1) FROM pg_roles WHERE rolname = session_user),
+		(SELECT nullif(datconnlimit, -1) FROM pg_database WHERE datname = current_database()))`
 )
 
 // Provider returns a cluster provider that keeps the membership view in the store's database,
@@ -39,6 +43,7 @@ func (s *Store) Provider(ctx context.Context) (cluster.ViewStore, error) {
 	if err := migrateMembership(ctx, s.pool, !s.noMigration); err != nil {
 		return nil, fmt.Errorf("postgres: open %s: %w", where(s.pool.Config().ConnConfig), explain(err))
 	}
+	connections := viewstore.Connections{PerMember: int(s.pool.Config().MaxConns) + 1, Limit: connectionLimit(ctx, s.pool)}
 	lasting := context.WithoutCancel(ctx)
 	return viewstore.Provider(func(node cluster.Node) (cluster.Store, error) {
 		config := viewPoolConfig(s.pool.Config())
@@ -46,11 +51,28 @@ func (s *Store) Provider(ctx context.Context) (cluster.ViewStore, error) {
 		if err != nil {
 			return nil, fmt.Errorf("postgres: %w", err)
 		}
-		t := &viewTables{pool, node.ClusterName()}
+		// A client may have a read-only role.
+		t := &viewTables{pool, node.ClusterName(), access{readOnly: node.Client() && s.opened.readOnly}}
 		return viewstore.New(node, viewstore.Config{
-			Tables: t, Name: "postgres", Where: where(config.ConnConfig), Poll: viewPoll,
+			Tables: t, Name: "postgres", Where: where(config.ConnConfig), Poll: viewPoll, Connections: connections,
 		}, t.others), nil
 	}), nil
+}
+
+// connectionLimit returns the number of connections that the server accepts from all members together. It
+// returns 0 if that is unknown, as it is behind a pooler.
+func connectionLimit(ctx context.Context, pool *pgxpool.Pool) (limit int) {
+	conn, err := pool.Acquire(ctx)
+	if err != nil {
+		return 0
+	}
+	defer conn.Release()
+	var pid uint32
+	err = conn.QueryRow(ctx, selectConnectionLimit, pgx.QueryExecModeExec).Scan(&pid, &limit)
+	if err != nil || pid != conn.Conn().PgConn().PID() {
+		return 0
+	}
+	return limit
 }
 
 // viewPoolConfig adapts a copy of the store's configuration to a node's membership connection.
@@ -58,7 +80,7 @@ func viewPoolConfig(c *pgxpool.Config) *pgxpool.Config {
 	c.MaxConns, c.MinConns, c.MinIdleConns = 1, 0, 0
 	c.ShouldPing = func(context.Context, pgxpool.ShouldPingParams) bool { return false } // polling tests the connection
 	c.ConnConfig.Tracer = nil                                                            // every poll would start a trace
-	c.ConnConfig.ConnectTimeout = cmp.Or(c.ConnConfig.ConnectTimeout, viewConnectTimeout)
+	c.ConnConfig.ConnectTimeout = cmp.Or(c.ConnConfig.ConnectTimeout, connectTimeout(c.ConnConfig))
 	// With the simple protocol, a transaction is a single message. A node that pauses or
 	// disappears therefore holds no locks, and nothing is prepared in a pooler's session.
 	c.ConnConfig.DefaultQueryExecMode = pgx.QueryExecModeSimpleProtocol

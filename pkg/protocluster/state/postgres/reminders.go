@@ -75,7 +75,7 @@ func (s *Store) find(ctx context.Context, batch []*group.Call[namedKey, struct{}
 	p := newPipeline()
 	queueRows(p, &found, scanReminder, `SELECT r.kind, r.identity, r.name, serial, slot, due, every_ms, each, wake FROM grain_reminder r
 		JOIN unnest($1::text[], $2::text[], $3::text[]) AS a (kind, identity, name) ON `+sameReminder, keys...)
-	if err := s.send(ctx, p); err != nil {
+	if err := s.sendDurable(ctx, p); err != nil {
 		return err
 	}
 	for _, a := range found {

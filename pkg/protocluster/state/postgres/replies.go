@@ -60,7 +60,7 @@ func (s *Store) findReplies(ctx context.Context, batch []*group.Call[namedKey, s
 	}
 	p := newPipeline()
 	queueReplies(p, selectReplies, rows, func(i int, r state.Reply) { batch[i].Out = r })
-	return s.send(ctx, p)
+	return s.sendDurable(ctx, p)
 }
 
 // queueReplies adds a query for replies to p. It calls found with each, and with the index of the row of

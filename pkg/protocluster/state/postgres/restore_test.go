@@ -1,11 +1,15 @@
 package postgres_test
 
 import (
+	"os"
+	"path/filepath"
 	"testing"
 
+	"github.com/jackc/pgx/v5"
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
 
+	"github.com/protocluster/workshop/internal/servers"
 	"github.com/protocluster/workshop/pkg/protocluster/internal/testserver/postgrestest"
 	"github.com/protocluster/workshop/pkg/protocluster/state/internal/storetest"
 	"github.com/protocluster/workshop/pkg/protocluster/state/postgres"
@@ -53,4 +57,32 @@ func TestRestoreInProgress(t *testing.T) {
 		_, err := postgres.Open(t.Context(), url)
 		require.ErrorContains(t, err, "restore")
 	})
+}
+
+func TestDocumentedRestore(t *testing.T) {
+	server, dir := postgrestest.Start(t, "fsync = off"), t.TempDir()
+	url := server.URL() + " search_path=public"
+	server.Exec(url, "CREATE DATABASE shop")
+	config, err := pgx.ParseConfig(url)
+	require.NoError(t, err)
+	binary, err := servers.FindPostgres()
+	require.NoError(t, err)
+	t.Setenv("PATH", filepath.Dir(binary)+string(os.PathListSeparator)+os.Getenv("PATH"))
+	t.Setenv("PGHOST", config.Host)
+	t.Setenv("PGUSER", config.User)
+
+	s := open(t, url+" dbname=shop")
+	require.NoError(t, errOf(storetest.OpenView(t, s).Write(t.Context(), []byte("view"), 0)))
+	storetest.RunDocumented(t, dir, "pg_dump")
+	position := saveAndFollow(t, s, "kept", 0)
+	storetest.RunDocumented(t, dir, "pg_dump")
+	position = saveAndFollow(t, s, "lost", position)
+
+	storetest.RunDocumented(t, dir, "createdb")
+	s = open(t, url+" dbname=shop_restored")
+	saveAndFollow(t, s, "new", position)
+	identities, err := s.Identities(t.Context(), ada.Kind, "", "", 10)
+	require.NoError(t, err)
+	assert.Equal(t, []string{"kept", "new"}, identities)
+	require.NoError(t, errOf(storetest.OpenView(t, s).Write(t.Context(), []byte("view"), 0)), "the old view should be gone")
 }

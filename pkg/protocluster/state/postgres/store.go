@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"slices"
+	"sync/atomic"
 
 	"github.com/jackc/pgx/v5"
 	"github.com/jackc/pgx/v5/pgxpool"
@@ -18,11 +19,15 @@ import (
 type Store struct {
 	pool        *pgxpool.Pool
 	ownsPool    bool
+	spare       sparePool
 	noMigration bool
-	replica     bool  // the server was a standby when the store was opened
-	noEffects   error // why the tables of effects.sql are missing
-	noGrants    error // the privileges that the role lacks on those tables
-	indexed     bool  // the indexes of indexes.sql exist
+	opened      access // what the server allowed when the store was opened
+	noEffects   error  // why the tables of effects.sql are missing
+	noGrants    error  // the privileges that the role lacks on those tables
+	indexed     bool   // the indexes of indexes.sql exist
+
+	// eventsCopy is the copy of grain_event whose next position has never been used, or nil. See skipPositions.
+	eventsCopy atomic.Pointer[string]
 
 	// Every call that an activation makes is batched, so that none can fill the pool.
 	loads         group.Group[cluster.Identity, load, loaded]
@@ -185,7 +190,7 @@ func (s *Store) save(ctx context.Context, batch []*saveCall) error {
 	}
 	p, entries := newSavePipeline(batch)
 	if len(events) > 0 {
-		p.queue(shareEvents, int64(lockEvents))
+		s.queueEventsLock(ctx, p)
 	}
 	if len(first) == 0 {
 		// Run reserve anyway. Until a restore has set the sequences, events and messages would get duplicate positions.

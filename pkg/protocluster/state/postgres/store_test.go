@@ -54,7 +54,7 @@ func TestPostgres(t *testing.T) {
 		"a locked row": lockedRow, "conflicting events": conflictingEvents, "a locked reminder": lockedReminder,
 		"a half-sent batch": halfSentBatch, "a dead connection": deadConnection, "a standby": standby, "PgBouncer": pgBouncer,
 		"a search path": searchPath, "concurrent creation": concurrentCreation, "the documented query": documentedQuery,
-		"an existing pool": existingPool, "adding the effect tables": effectTables,
+		"an existing pool": existingPool, "adding the effect tables": effectTables, "adding tables behind a transaction": tablesBehindTransaction,
 		"an index under load": indexUnderLoad, "an index after edits": indexAfterEdits,
 		"a race for a key":          raceForKey,
 		"the triggers of an index":  indexTriggers,

@@ -18,7 +18,7 @@ const (
 	// would get an error instead of a conflict.
 	setViewIsolation = `SET TRANSACTION ISOLATION LEVEL READ COMMITTED`
 	// setViewLimits also makes the view survive a crash on a server that doesn't wait for commits.
-	setViewLimits = `SELECT pg_is_in_recovery(), set_config('statement_timeout', '5s', true), set_config('lock_timeout', '1s', true),
+	setViewLimits = `SELECT ` + accessColumns + `, set_config('statement_timeout', '5s', true), set_config('lock_timeout', '1s', true),
 		CASE current_setting('synchronous_commit') WHEN 'off' THEN set_config('synchronous_commit', 'on', true) END`
 
 	selectView = `SELECT true, version, CASE WHEN $2 THEN data END FROM grain_view WHERE cluster = $1
@@ -35,12 +35,13 @@ const (
 	selectLastEpoch = `SELECT coalesce(max(epoch), 0) FROM grain_state WHERE NOT EXISTS (SELECT FROM grain_view WHERE cluster = $1)`
 )
 
-var errViewStandby = errors.New("the server is a read-only standby, whose view may be out of date; connect to the primary")
+var errViewStandby = errors.New("the server is a standby or is read-only, so its view may be out of date; connect to the primary")
 
 // viewTables implements [viewstore.Tables].
 type viewTables struct {
 	pool    *pgxpool.Pool
 	cluster string
+	needs   access // a server that allows less may have been replaced
 }
 
 func (t *viewTables) Rows(ctx context.Context, withData bool) (all []viewstore.Row, err error) {
@@ -103,20 +104,10 @@ func (t *viewTables) LastEpoch(ctx context.Context) (epoch int64, err error) {
 
 func (t *viewTables) Close(ctx context.Context) error {
 	for _, conn := range t.pool.AcquireAllIdle(ctx) {
-		t.discard(ctx, conn)
+		discard(ctx, t.pool, conn)
 	}
 	t.pool.Close()
 	return nil
-}
-
-// discard closes conn. The pool would wait up to 15 seconds for a silent server, and would open
-// no other connection in the meantime.
-func (t *viewTables) discard(ctx context.Context, conn *pgxpool.Conn) {
-	taken := conn.Hijack()
-	if before := t.pool.Config().BeforeClose; before != nil {
-		before(taken)
-	}
-	_ = taken.Close(ctx) // the socket is closed either way
 }
 
 // send runs the statements that queue adds, as one transaction on the primary.
@@ -126,17 +117,18 @@ func (t *viewTables) send(ctx context.Context, queue func(*pgx.Batch)) error {
 		return viewError(ctx, err)
 	}
 	var b pgx.Batch
-	var standby bool
+	var has access
 	b.Queue(setViewIsolation)
-	b.Queue(setViewLimits).QueryRow(func(row pgx.Row) error { return row.Scan(&standby, nil, nil, nil) })
+	b.Queue(setViewLimits).QueryRow(func(row pgx.Row) error { return row.Scan(&has.standby, &has.readOnly, nil, nil, nil) })
 	queue(&b)
-	if err = conn.SendBatch(ctx, &b).Close(); standby {
+	if err = conn.SendBatch(ctx, &b).Close(); has.lessThan(t.needs) {
 		err = errViewStandby
 	}
-	if err == nil || sqlState(err) != "" && sqlState(err) != codeReadOnly && !conn.Conn().IsClosed() {
+	onlyRejected := sqlState(err) != "" && sqlState(err) != codeReadOnly && !conn.Conn().IsClosed()
+	if err == nil || onlyRejected {
 		conn.Release()
 	} else {
-		t.discard(ctx, conn) // a new connection may reach a new primary
+		discard(ctx, t.pool, conn) // a new connection may reach a new primary
 	}
 	return viewError(ctx, err)
 }

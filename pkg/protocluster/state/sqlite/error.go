@@ -72,13 +72,16 @@ func (s *Store) explain(err error) error {
 	return fmt.Errorf("sqlite: %s: %w", s.path, withAdvice(err))
 }
 
+const corruptAdvice = "the file is corrupt, as happens when a backup is restored next to the old -wal file; " +
+	"stop all members, move the file and its -wal and -shm files away, and then restore a backup"
+
 // withAdvice appends a suggested remedy to err, if one is known.
 func withAdvice(err error) error {
 	advice := map[int]string{
 		codeError:      "the tables may have been altered; compare them with the schema directory of package sqlite",
 		codeReadOnly:   "this process needs write permission for the file and its directory",
 		codeBusy:       "another process has locked the file",
-		codeCorrupt:    "the file is corrupt; restore a backup",
+		codeCorrupt:    corruptAdvice,
 		codeFull:       "free up disk space",
 		codeCannotOpen: "check that the path names a file, and that its directory exists and is writable",
 		codeNoDatabase: "the file is not an SQLite database; use another path",

@@ -168,6 +168,7 @@ func (s *Store) migrate(ctx context.Context, create bool) error {
 			return fmt.Errorf("create tables: %w", err)
 		}
 	}
+	s.positionsUnused.Store(known == 0)
 	return tx.Commit()
 }
 

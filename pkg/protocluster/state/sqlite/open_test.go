@@ -61,10 +61,10 @@ func TestStore_DocumentedBackup(t *testing.T) {
 	if _, err := osexec.LookPath("sqlite3"); err != nil && os.Getenv("CI") != "true" {
 		t.Skip("sqlite3 is not installed; run apt-get install sqlite3")
 	}
-	const statement = "VACUUM INTO 'copy.db'"
+	const source, statement = "file:shop.db?mode=rw", "VACUUM INTO 'backup.tmp'"
 	page, err := os.ReadFile("../../../../docs/databases.md")
 	require.NoError(t, err)
-	require.Contains(t, string(page), `sqlite3 -cmd ".timeout 5000" shop.db "`+statement+`"`)
+	require.Contains(t, string(page), `sqlite3 -cmd ".timeout 5000" "`+source+`" "`+statement+`"`)
 
 	dir := t.TempDir()
 	s := open(t, filepath.Join(dir, "shop.db"))
@@ -81,12 +81,12 @@ func TestStore_DocumentedBackup(t *testing.T) {
 			assert.NoError(t, s.Save(t.Context(), change(version, `1`)))
 		}
 	})
-	backup := osexec.CommandContext(ctx, "sqlite3", "-cmd", ".timeout 5000", "shop.db", statement)
+	backup := osexec.CommandContext(ctx, "sqlite3", "-cmd", ".timeout 5000", source, statement)
 	backup.Dir = dir
 	out, err := backup.CombinedOutput()
 	require.NoError(t, err, "%s", out)
 
-	r, err := open(t, filepath.Join(dir, "copy.db")).Load(t.Context(), large.ID, actor.Token{})
+	r, err := open(t, filepath.Join(dir, "backup.tmp")).Load(t.Context(), large.ID, actor.Token{})
 	require.NoError(t, err)
 	assert.Len(t, r.State.JSON, len(large.State.JSON))
 }

@@ -21,6 +21,7 @@ type advisor struct {
 	log     *slog.Logger
 	others  func(context.Context) (map[string][]byte, error)
 	waiting sync.Once
+	crowded sync.Once
 
 	mu      sync.Mutex
 	checked time.Time       // when others was last called
@@ -59,6 +60,27 @@ func (a *advisor) wrote(view []byte) {
 			"if you are certain that no running member uses this database, skip the wait by running the statement in sql; "+
 			"never do so if a member might be paused or unreachable, because an identity could then be active twice",
 			"sql", deleteView(a.node.ClusterName()))
+	})
+}
+
+// checkConnections logs a warning, once, if the members in view could exhaust the server's connections. It
+// assumes that their pools are as large as this member's.
+func (a *advisor) checkConnections(view []byte, c Connections) {
+	if c.Limit == 0 || a.node.Client() {
+		return
+	}
+	members := 0
+	for _, m := range summarize(view).Members {
+		if m.State == "up" {
+			members++
+		}
+	}
+	if members*c.PerMember <= c.Limit {
+		return
+	}
+	a.crowded.Do(func() {
+		a.log.Warn("membership: the members may open more connections than the database accepts; "+
+			"lower pool_max_conns in the URL, or raise the server's limit", "members", members, "each", c.PerMember, "limit", c.Limit)
 	})
 }
 

@@ -53,6 +53,9 @@ func TestAdvice(t *testing.T) {
 	eachDatabase(t, func(t *testing.T, create func() database) {
 		t.Run("another cluster", func(t *testing.T) { anotherCluster(t, create()) })
 		t.Run("a copied view", func(t *testing.T) { copiedView(t, create()) })
+		if d, ok := create().(postgresSchema); ok {
+			t.Run("too many connections", func(t *testing.T) { tooManyConnections(t, d) })
+		}
 	})
 }
 
@@ -84,5 +87,17 @@ func copiedView(t *testing.T, d database) {
 		_, log = joinNamed(t, d, "copy", "cart")
 		assert.Equal(t, 1, log.count("skip the wait"))
 		assert.Equal(t, 1, log.count("DELETE FROM grain_view WHERE cluster = 'copy'"))
+	})
+}
+
+func tooManyConnections(t *testing.T, d postgresSchema) {
+	synctest.Test(t, func(t *testing.T) {
+		d.url += " pool_max_conns=23"
+		c, log := joinNamed(t, d, "shop", "cart")
+		testkit.Advance(5 * time.Second)
+		assert.Zero(t, log.count("pool_max_conns"))
+		require.NoError(t, c.New().Join(t.Context()))
+		testkit.Advance(5 * time.Second)
+		assert.Equal(t, 2, log.count("members=2 each=24 limit=47"))
 	})
 }

@@ -68,7 +68,12 @@ type Config struct {
 	Poll time.Duration
 	// Processes proves that other members have exited. It may be nil.
 	Processes membership.Processes
+	// Connections is zero for a database without a server.
+	Connections Connections
 }
+
+// Connections is the number of connections that a member may open, and that the server accepts. A Limit of 0 is unknown.
+type Connections struct{ PerMember, Limit int }
 
 // Store is a node's connection to the view store.
 type Store struct {
@@ -118,6 +123,7 @@ func (s *Store) Read(ctx context.Context) (cluster.Record, error) {
 			record.Data, record.Version = append([]byte{}, r.Data...), uint64(r.Version)
 		}
 	}
+	s.advisor.checkConnections(record.Data, s.config.Connections)
 	return record, nil
 }
 

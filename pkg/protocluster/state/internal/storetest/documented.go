@@ -1,0 +1,33 @@
+package storetest
+
+import (
+	"os"
+	"os/exec"
+	"strings"
+	"testing"
+
+	"github.com/protocluster/workshop/pkg/protocluster/internal/testserver/daemon"
+)
+
+// RunDocumented runs the code block of docs/databases.md that begins with start, in dir. The caller
+// must be the test of a store's package.
+func RunDocumented(t testing.TB, dir, start string) {
+	t.Helper()
+	page, err := os.ReadFile("../../../../docs/databases.md")
+	if err != nil {
+		t.Fatal(err)
+	}
+	_, rest, ok := strings.Cut(string(page), "```text\n"+start)
+	if !ok {
+		t.Fatalf("no code block begins with %q", start)
+	}
+	rest, _, _ = strings.Cut(rest, "```")
+	cmd := exec.CommandContext(t.Context(), "sh", "-ec", start+rest)
+	cmd.Dir = dir
+	const notFound = 127
+	if out, err := cmd.CombinedOutput(); cmd.Err != nil || cmd.ProcessState.ExitCode() == notFound {
+		daemon.Missing(t, "a program is not installed: %v\n%s", err, out)
+	} else if err != nil {
+		t.Fatalf("%s: %v\n%s", start+rest, err, out)
+	}
+}

@@ -1,0 +1,131 @@
+package postgres_test
+
+import (
+	"context"
+	"net"
+	"strings"
+	"sync"
+	"sync/atomic"
+	"testing"
+	"time"
+
+	"github.com/jackc/pgx/v5/pgxpool"
+	"github.com/stretchr/testify/assert"
+	"github.com/stretchr/testify/require"
+
+	"github.com/protocluster/workshop/pkg/protocluster/actor"
+	"github.com/protocluster/workshop/pkg/protocluster/internal/testserver/postgrestest"
+	"github.com/protocluster/workshop/pkg/protocluster/state"
+	"github.com/protocluster/workshop/pkg/protocluster/state/internal/storetest"
+	"github.com/protocluster/workshop/pkg/protocluster/state/postgres"
+)
+
+// Package integration promotes standbys under whole clusters.
+func TestFailover(t *testing.T) {
+	server := postgrestest.Start(t, "fsync = off")
+	t.Run("a read-only primary", func(t *testing.T) { readOnlyPrimary(t, server) })
+	t.Run("a missing standby", func(t *testing.T) { missingStandby(t, server) })
+	t.Run("a pool without timeouts", func(t *testing.T) { poolWithoutTimeouts(t, server) })
+	t.Run("lost positions", func(t *testing.T) { lostPositions(t, server) })
+	t.Run("a role that cannot skip positions", func(t *testing.T) { positionsWithoutGrant(t, server) })
+}
+
+func errOf[T any](_ T, err error) error { return err }
+
+func readOnlyPrimary(t *testing.T, server *postgrestest.Server) {
+	url := server.URL()
+	s := open(t, url)
+	view := storetest.OpenView(t, s)
+	require.NoError(t, errOf(view.Read(t.Context())))
+	server.Set("default_transaction_read_only", "on")
+	defer server.Set("default_transaction_read_only", "off")
+	require.ErrorContains(t, errOf(view.Read(t.Context())), "connect to the primary")
+	require.ErrorContains(t, errOf(s.Load(t.Context(), ada, actor.Token{})), "connect to the primary")
+	require.NoError(t, errOf(open(t, url).Feed(t.Context(), ada.Kind, 0, 1)), "a store that was opened read-only can read")
+}
+
+// No handler may learn of a change that the synchronous standby lacks.
+func missingStandby(t *testing.T, server *postgrestest.Server) {
+	owner, reader := restricted(t, server, "INSERT, UPDATE, DELETE ON ALL TABLES IN SCHEMA $schema")
+	s, hasty := open(t, reader+" pool_max_conns=8 default_transaction_read_only=on"), open(t, owner+" synchronous_commit=local")
+	server.Set("synchronous_standby_names", "missing")
+	ctx := t.Context()
+	assert.NoError(t, hasty.Save(ctx, withEvent("ada", 0, `1`))) //nolint:testifylint // the setting must be reset
+	var released atomic.Bool
+	var reads sync.WaitGroup
+	for name, read := range map[string]func() error{
+		"Load":         func() error { return errOf(s.Load(ctx, ada, actor.Token{})) },
+		"Journal":      func() error { return errOf(s.Journal(ctx, ada, 0, 1)) },
+		"Feed":         func() error { return errOf(s.Feed(ctx, ada.Kind, 0, 1)) },
+		"Inbox":        func() error { return errOf(s.Inbox(ctx, ada, time.Now(), 1)) },
+		"FindReply":    func() error { return errOf(s.FindReply(ctx, ada, "key")) },
+		"FindReminder": func() error { return errOf(s.FindReminder(ctx, ada, "name")) },
+	} {
+		reads.Go(func() {
+			assert.NoError(t, read(), name)
+			assert.True(t, released.Load(), "%s did not wait for the standby", name)
+		})
+	}
+	server.Exec(owner, "SELECT pg_sleep(0.5)")
+	released.Store(true)
+	server.Set("synchronous_standby_names", "")
+	reads.Wait()
+}
+
+func poolWithoutTimeouts(t *testing.T, server *postgrestest.Server) {
+	logged := captureLog(t)
+	config, err := pgxpool.ParseConfig(server.URL() + " pool_max_conns=1")
+	require.NoError(t, err)
+	var silent atomic.Bool
+	config.ConnConfig.DialFunc = func(ctx context.Context, network, address string) (net.Conn, error) {
+		if silent.Swap(false) {
+			<-ctx.Done()
+		}
+		return new(net.Dialer).DialContext(ctx, network, address)
+	}
+	pool, err := pgxpool.NewWithConfig(t.Context(), config)
+	require.NoError(t, err)
+	defer pool.Close()
+	s, err := postgres.OpenPool(t.Context(), pool)
+	require.NoError(t, err)
+	defer s.Close()
+	assert.Contains(t, logged.String(), "connect_timeout")
+
+	silent.Store(true)
+	pool.Reset()
+	ctx, cancel := context.WithTimeout(t.Context(), 2500*time.Millisecond)
+	defer cancel()
+	require.ErrorIs(t, errOf(s.Parked(ctx, 1)), actor.ErrNotDelivered)
+	require.NoError(t, s.Save(t.Context(), change(0, `1`)))
+}
+
+// saveAndFollow saves an event, which must be the only one after the given position, and returns its position.
+func saveAndFollow(t *testing.T, s state.Store, name string, after uint64) uint64 {
+	t.Helper()
+	eventually(t, func() error { return s.Save(t.Context(), withEvent(name, 0, `1`)) })
+	events, err := s.Feed(t.Context(), ada.Kind, after, 10)
+	require.NoError(t, err)
+	require.Len(t, events, 1)
+	return events[0].Position
+}
+
+func lostPositions(t *testing.T, server *postgrestest.Server) {
+	url := server.URL() + " pool_max_conns=1"
+	s := open(t, url)
+	restore, restoreAgain := server.Backup(), server.Backup()
+	position := saveAndFollow(t, s, "first", 0)
+	assert.EqualValues(t, 1, position)
+	restore()
+	position = saveAndFollow(t, s, "from a running member", position)
+	assert.Equal(t, position+1, saveAndFollow(t, s, "next", position))
+	restoreAgain()
+	saveAndFollow(t, open(t, url), "from a new member", position+1)
+}
+
+func positionsWithoutGrant(t *testing.T, server *postgrestest.Server) {
+	logged := captureLog(t)
+	owner, user := restricted(t, server, "DELETE ON grain_event")
+	saveAndFollow(t, open(t, user), "first", 0)
+	server.Exec(owner, strings.ReplaceAll(grantStatements.FindString(logged.String()), `\"`, `"`))
+	saveAndFollow(t, open(t, user), "second", 1000)
+}
