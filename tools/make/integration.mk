@@ -13,12 +13,14 @@ SERVERS = $(sort $(dir $(SERVER_FILES)))
 SERVER_TESTS = $(shell sed -n 's/^func \(Test[A-Za-z0-9_]*\).*/\1/p' $(SERVER_FILES) | sort -u | paste -sd '|' -)
 INTEGRATION = GO=$(GO) tools/scripts/test-integration.sh $(BIN)/$@.log $(RACE)
 
-.PHONY: test-integration test-servers test-processes chaos chaos-state
+.PHONY: test-integration test-servers test-processes test-promotion chaos chaos-state
 test-integration: test-servers test-processes ## Run both of the next two targets
 test-servers: $(CONSUL) $(KUBERNETES) $(BIN)/kustomize $(RELEASED) $(PROMETHEUS) ## Test against real servers and released versions
 	@$(INTEGRATION) -p=4 -parallel=8 -timeout=20m -run='^($(SERVER_TESTS))$$' $(shell $(GO) list -tags=integration $(SERVERS))
 test-processes: $(CONSUL) $(KUBERNETES) ## Inject faults into real processes, for CHAOS and longer
-	@CHAOS=$(CHAOS) $(INTEGRATION) -timeout=0 $(PROCESSES)
+	@CHAOS=$(CHAOS) $(INTEGRATION) -timeout=0 -skip='^TestPromotion$$' $(PROCESSES)
+test-promotion: ## Promote a PostgreSQL standby under load, and print the time until saves resume (2 min)
+	$(GO) test $(RACE) -v -count=1 -tags=integration -timeout=10m -run='^TestPromotion$$' $(PROCESSES)
 chaos: $(if $(filter postgres pgbouncer sqlite,$(STORE)),,$(CONSUL) $(KUBERNETES)) ## Inject faults into a cluster on STORE for CHAOS
 	STORE=$(STORE) CHAOS=$(CHAOS) CHAOS_ONLY='$(ONLY)' $(GO) test $(RACE) -v -count=1 -tags=integration -timeout=0 -run='^TestChaos$$' $(PROCESSES)
 chaos-state: $(CONSUL) ## Inject faults into members and their database for CHAOS, with SQLite and then PostgreSQL

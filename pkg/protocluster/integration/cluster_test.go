@@ -59,6 +59,7 @@ type size struct {
 	servers, members, clients int
 	stateDB                   string // location of the state store
 	layout                    layout
+	store                     store // a running view store to use instead of new servers, or nil
 }
 
 // layout specifies how the member processes run.
@@ -80,7 +81,7 @@ func startCluster(t testing.TB, s size) *testCluster {
 		t.Fatal(err)
 	}
 	pid := os.Getpid()
-	f := &testCluster{TB: t, root: t, dir: dir, name: filepath.Base(dir), stateDB: s.stateDB, layout: s.layout,
+	f := &testCluster{TB: t, root: t, dir: dir, name: filepath.Base(dir), stateDB: s.stateDB, layout: s.layout, store: s.store,
 		network: fmt.Sprintf("127.%d.%d.", 64+pid/256%64, pid%256)}
 	f.rounds = calibrate()
 	f.stalls = watchStalls(t)

@@ -5,6 +5,7 @@
 //	make test-integration           # includes five minutes of fault injection
 //	make test-integration CHAOS=1h  # the same, for an hour
 //	make chaos-state                # state in SQLite and PostgreSQL, five minutes each
+//	make test-promotion             # failovers of PostgreSQL
 //	make measure                    # the figures in docs/measured.md
 //
 // Set STORE=etcd to use a three-server etcd cluster, or STORE=kubernetes to use a
@@ -72,6 +73,8 @@
 // The same test transfers money between wallets through the outbox, with idempotency keys.
 // No transfer may have an unknown outcome, each must be applied exactly once, the total
 // balance must not change, and the outbox must end up empty.
+//
+// TestPromotion makes the same checks while a synchronous standby replaces the database.
 //
 // # Faults
 //

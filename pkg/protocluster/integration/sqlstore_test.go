@@ -18,14 +18,14 @@ import (
 	"github.com/protocluster/workshop/pkg/protocluster/internal/testserver/postgrestest"
 	"github.com/protocluster/workshop/pkg/protocluster/remote"
 	"github.com/protocluster/workshop/pkg/protocluster/state/postgres"
-	"github.com/protocluster/workshop/pkg/protocluster/state/sqlite"
 )
 
 // postgresStore is a view store in one PostgreSQL server.
 type postgresStore struct {
 	*postgrestest.Server
 
-	url, socket string
+	url     string
+	sockets []string // dialed through the nodes' network, which can cut them; if empty, the nodes use url as it is
 }
 
 func startPostgres(f *testCluster, pooled bool) *postgresStore {
@@ -38,12 +38,13 @@ func startPostgres(f *testCluster, pooled bool) *postgresStore {
 	}
 	config, err := pgconn.ParseConfig(s.url)
 	require.NoError(f, err)
-	_, s.socket = pgconn.NetworkAddress(config.Host, config.Port)
+	_, socket := pgconn.NetworkAddress(config.Host, config.Port)
+	s.sockets = []string{socket}
 	return s
 }
 
 func (s *postgresStore) place(int) place {
-	return place{Store: "postgres", Addresses: []string{s.socket}, Database: s.url}
+	return place{Store: "postgres", Addresses: s.sockets, Database: s.url}
 }
 
 func (s *postgresStore) killLeader(*faultRound) { s.Kill() }
@@ -101,8 +102,8 @@ func (p place) awaitProvider(ctx context.Context, network remote.Network) (clust
 
 // openProvider makes one attempt. The caller must call closeDatabase even after an error.
 func (p place) openProvider(ctx context.Context, network remote.Network) (_ cluster.Provider, closeDatabase func(), _ error) {
-	if p.Store == "sqlite" {
-		store, err := sqlite.Open(ctx, p.Database)
+	if len(p.Addresses) == 0 {
+		store, err := openStateStore(ctx, p.Database)
 		if err != nil {
 			return nil, func() {}, err
 		}

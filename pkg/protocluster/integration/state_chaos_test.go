@@ -88,6 +88,12 @@ func (f *testCluster) connect() *cluster.Cluster {
 	f.Helper()
 	c := nodeConfig{Place: f.place(0), Bind: f.host(110) + fmt.Sprint(":", providerPort), Seed: f.host(11) + fmt.Sprint(":", providerPort)}
 	provider, lookup := c.system()
+	if c.Place.Database != "" {
+		opened, closeDatabase, err := c.Place.openProvider(f.Context(), sockets{})
+		f.Cleanup(closeDatabase)
+		require.NoError(f, err)
+		provider = opened
+	}
 	network := remote.WithNetwork(faultnet.New(remote.TCP{})) // like the members, which would not receive UDP gossip
 	node := cluster.New(actor.NewSystem(actor.WithLogger(slog.New(slog.DiscardHandler))),
 		cluster.Configure(f.name, provider, lookup, remote.Configure("", 0, remote.WithoutListener(), network, messages())))

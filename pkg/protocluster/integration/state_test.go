@@ -24,6 +24,7 @@ import (
 // stateStore is a state.Store that the caller must close.
 type stateStore interface {
 	state.Store
+	Provider(ctx context.Context) (cluster.ViewStore, error)
 	Close() error
 }
 
