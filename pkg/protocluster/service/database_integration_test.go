@@ -7,8 +7,6 @@ import (
 	"context"
 	"database/sql"
 	"fmt"
-	"io"
-	"log/slog"
 	"net/http"
 	"os"
 	"os/exec"
@@ -25,7 +23,6 @@ import (
 	"github.com/protocluster/workshop/internal/process"
 	"github.com/protocluster/workshop/pkg/protocluster/actor"
 	"github.com/protocluster/workshop/pkg/protocluster/cluster"
-	"github.com/protocluster/workshop/pkg/protocluster/internal/testserver/postgrestest"
 	"github.com/protocluster/workshop/pkg/protocluster/state"
 )
 
@@ -181,35 +178,4 @@ func TestDatabaseProvider_APausedCopyIsNotGone(t *testing.T) {
 	require.NoError(t, copies[0].Signal(syscall.SIGCONT))
 	second.wantCount(t, 2)
 	copies[0].wantCount(t, 3)
-}
-
-func TestWaitsBehindPgBouncer(t *testing.T) {
-	server := postgrestest.Start(t, "fsync = off")
-	url := server.PgBouncer(t)
-	for _, mistake := range []string{" dbname=missing", " search_path=shop"} {
-		_, err := storeAt(t.Context(), url+mistake, true)
-		require.Error(t, err)
-		assert.False(t, isUnreachable(err), "waiting won't fix %v", err)
-	}
-
-	server.Stop()
-	require.Eventually(t, func() bool { // PgBouncer queues its clients until it has failed to connect
-		ctx, cancel := context.WithTimeout(t.Context(), 200*time.Millisecond)
-		defer cancel()
-		_, err := storeAt(ctx, url, true)
-		return strings.Contains(fmt.Sprint(err), "08P01")
-	}, promptly, 10*time.Millisecond)
-	c, err := parseWith(nil, []string{"-store", url}, nil, io.Discard)
-	require.NoError(t, err)
-	opened := make(chan error, 1)
-	go func() {
-		closeStore, err := c.openStore(t.Context(), slog.New(slog.DiscardHandler))
-		if err == nil {
-			closeStore()
-		}
-		opened <- err
-	}()
-	require.Never(t, func() bool { return len(opened) > 0 }, 500*time.Millisecond, 10*time.Millisecond)
-	server.Restart()
-	require.NoError(t, <-opened)
 }

@@ -5,8 +5,6 @@ import (
 	"os/exec"
 	"strings"
 	"testing"
-
-	"github.com/protocluster/workshop/pkg/protocluster/internal/testserver/daemon"
 )
 
 // RunDocumented runs the code block of docs/databases.md that begins with start, in dir. The caller
@@ -25,8 +23,10 @@ func RunDocumented(t testing.TB, dir, start string) {
 	cmd := exec.CommandContext(t.Context(), "sh", "-ec", start+rest)
 	cmd.Dir = dir
 	const notFound = 127
-	if out, err := cmd.CombinedOutput(); cmd.Err != nil || cmd.ProcessState.ExitCode() == notFound {
-		daemon.Missing(t, "a program is not installed: %v\n%s", err, out)
+	out, err := cmd.CombinedOutput()
+	missing := cmd.Err != nil || cmd.ProcessState.ExitCode() == notFound
+	if missing && os.Getenv("CI") != "true" {
+		t.Skipf("a program is not installed: %v\n%s", err, out)
 	} else if err != nil {
 		t.Fatalf("%s: %v\n%s", start+rest, err, out)
 	}
