@@ -49,7 +49,8 @@ func (g *gateway) conceal(ctx context.Context, code codes.Code, summary string, 
 			level = slog.LevelDebug
 		}
 		method, _ := grpc.Method(ctx)
-		g.node.System().Logger().Log(ctx, level, "gateway: "+summary, "error_id", id, "method", method, "code", code.String(), "error", cause)
+		g.node.System().Logger().Log(ctx, level, "gateway: "+summary,
+			"error_id", id, "method", method, "code", code.String(), "error", cause)
 	}
 	return status.Errorf(code, "gateway: %s (error ID %s)", summary, id)
 }
