@@ -10,6 +10,7 @@ import (
 	"github.com/protocluster/workshop/pkg/protocluster/actor"
 	"github.com/protocluster/workshop/pkg/protocluster/cluster"
 	"github.com/protocluster/workshop/pkg/protocluster/state/internal/commit"
+	"github.com/protocluster/workshop/pkg/protocluster/state/internal/detach"
 )
 
 // A batch is committed once it has maxBatch steps, or its first step ended maxBatchAge ago. If the
@@ -143,7 +144,7 @@ func (a *activation) mayWait(s *step, e *entry) bool {
 	}
 	for i := range e.results {
 		o := &e.results[i].output
-		if !o.forwards() && !detach(&o.Message) {
+		if !o.forwards() && !detach.Reply(&o.Message) {
 			return false
 		}
 	}

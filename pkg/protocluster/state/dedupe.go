@@ -16,6 +16,7 @@ import (
 	"github.com/protocluster/workshop/pkg/protocluster/internal/base/grains"
 	"github.com/protocluster/workshop/pkg/protocluster/remote"
 	"github.com/protocluster/workshop/pkg/protocluster/state/internal/commit"
+	"github.com/protocluster/workshop/pkg/protocluster/state/internal/digest"
 )
 
 // generatedGrace is how long a generated key is kept after its request's deadline. It allows
@@ -77,7 +78,7 @@ func newCall(ctx actor.Context, key string, retention time.Duration) (*call, com
 	switch ctx.Header(grains.Generated) {
 	case "":
 		arrival = commit.Keyed
-		c.Request = requestDigest(ctx)
+		c.Request = digest.Request(ctx.Method(), ctx.Message())
 		c.reader = ctx.Header(grains.Reader)
 	case grains.FirstAttempt:
 		arrival = commit.Generated
@@ -85,7 +86,7 @@ func newCall(ctx actor.Context, key string, retention time.Duration) (*call, com
 	if arrival != commit.Keyed || ctx.Header(grains.KeyScope) != "" {
 		c.owner = ctx.Header(grains.PrincipalHeader)
 	}
-	c.Key = digest([]byte(key))
+	c.Key = digest.Of([]byte(key))
 	c.Expires = keyExpiry(ctx, arrival, retention).Truncate(time.Millisecond)
 	return c, arrival
 }
@@ -116,7 +117,7 @@ func (a *activation) upcomingKeys() (keys []string) {
 		key, alias := keysOf(meta.Header)
 		for _, key := range [...]string{key, alias} {
 			if key != "" && a.isKeyed(meta) && a.inProgress(key) == nil {
-				keys = append(keys, digest([]byte(key)))
+				keys = append(keys, digest.Of([]byte(key)))
 			}
 		}
 	}
@@ -144,7 +145,7 @@ func (a *activation) deduplicate(ctx actor.Context, next actor.ReceiveFunc) {
 	}
 	spellings := []string{c.Key} // the bare one first
 	if alias != "" {
-		if spellings = append(spellings, digest([]byte(alias))); len(alias) < len(key) {
+		if spellings = append(spellings, digest.Of([]byte(alias))); len(alias) < len(key) {
 			slices.Reverse(spellings)
 		}
 	}
@@ -183,7 +184,7 @@ func (c *call) forwarded(meta *actor.Meta, id cluster.Identity) *actor.Meta {
 	}
 	header := maps.Clone(meta.Header)
 	if header[grains.Key] != "" {
-		header[grains.Key] = digest(fmt.Appendf(nil, "%q %s", id, c.source))
+		header[grains.Key] = digest.Of(fmt.Appendf(nil, "%q %s", id, c.source))
 		delete(header, grains.KeyAlias)
 		delete(header, grains.KeyScope) // source includes it
 	}
@@ -198,12 +199,12 @@ func (c *call) matches(first string, ctx actor.Context) bool {
 	case c.reader != "" && first == c.streamDigest():
 		return true
 	}
-	return c.Request != "" && sameRequest(first, ctx)
+	return c.Request != "" && digest.Matches(first, ctx.Method(), ctx.Message())
 }
 
 // streamDigest returns the digest of a request that has opened a stream. A stream has one reader, so only the
 // retries of the same call match it.
-func (c *call) streamDigest() string { return digest([]byte(c.Request + c.reader)) }
+func (c *call) streamDigest() string { return digest.Of([]byte(c.Request + c.reader)) }
 
 // errReused returns the reply to c if its key belongs to another request.
 func (c *call) errReused() error {

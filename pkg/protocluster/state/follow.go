@@ -9,6 +9,7 @@ import (
 
 	"github.com/protocluster/workshop/pkg/protocluster/internal/base/background"
 	"github.com/protocluster/workshop/pkg/protocluster/internal/base/logs"
+	"github.com/protocluster/workshop/pkg/protocluster/state/internal/codec"
 )
 
 // followInterval is how often Follow polls for new events.
@@ -54,8 +55,8 @@ func Follow[E any](ctx context.Context, store Store, kind string, t Type[E], aft
 }
 
 // handleEvent decodes e and passes it to handle.
-func handleEvent[E any](c *codec, e Event, handle func(e Event, event *E) error) error {
-	event, err := c.read(e.Value)
+func handleEvent[E any](c *codec.Codec, e Event, handle func(e Event, event *E) error) error {
+	event, err := c.Read(e.Type, e.JSON)
 	if err != nil {
 		return fmt.Errorf("state: event %d of %s, at position %d: %w", e.Version, e.ID, e.Position, err)
 	}

@@ -37,7 +37,7 @@ func withoutSnapshot(count uint64) tally {
 // the state type has changed, it prefers to replay all events.
 func (h *history) restore(ctx context.Context, r Record) (any, error) {
 	count, gaps, stamped := readStamp(r)
-	if current, unreadable := h.journal.state.isCurrent(r.State); !current {
+	if current, unreadable := h.journal.state.IsCurrent(r.State.Type, r.State.JSON); !current {
 		value, err := h.rebuild(ctx, r.Version, count)
 		if h.gaps = gaps; !errors.Is(err, errUnreadable) {
 			return value, err
@@ -76,25 +76,11 @@ func (h *history) alignReplica(value any) {
 		return
 	}
 	h.client.warnOnce("state: Journal.Apply is not deterministic, so raising events may fail", "error", err)
-	if snapshot, err := h.journal.state.value(value); err == nil {
-		if replica, err := h.journal.state.read(snapshot); err == nil {
+	if snapshot, err := asValue(h.journal.state.Value(value)); err == nil {
+		if replica, err := h.journal.state.Read(snapshot.Type, snapshot.JSON); err == nil {
 			h.replica = replica
 		}
 	}
-}
-
-// isCurrent reports whether this program would write snapshot exactly as it is stored. It
-// returns an error if the snapshot cannot be decoded.
-func (c *codec) isCurrent(snapshot Value) (bool, error) {
-	if snapshot.JSON == nil {
-		return true, nil
-	}
-	value, err := c.read(snapshot)
-	if err != nil {
-		return false, err
-	}
-	now, err := c.value(value)
-	return err == nil && now.Type == snapshot.Type && bytes.Equal(now.JSON, snapshot.JSON), nil
 }
 
 // rebuild derives the state from events alone. It fails unless it can verify that they are
@@ -121,8 +107,8 @@ const pageSize = 1000
 // replay applies the events with versions in (after, last] to two copies of snapshot. It
 // returns both copies and the number of events.
 func (h *history) replay(ctx context.Context, snapshot Value, after, last uint64) (value, replica any, n uint64, err error) {
-	if value, err = h.journal.state.read(snapshot); err == nil {
-		replica, err = h.journal.state.read(snapshot)
+	if value, err = h.journal.state.Read(snapshot.Type, snapshot.JSON); err == nil {
+		replica, err = h.journal.state.Read(snapshot.Type, snapshot.JSON)
 	}
 	if err != nil {
 		return nil, nil, 0, fmt.Errorf("%w: %w", errUnreadable, err)
@@ -151,14 +137,14 @@ func (h *history) replay(ctx context.Context, snapshot Value, after, last uint64
 
 // checkReplica returns an error if value differs from the result of replaying the events.
 func (h *history) checkReplica(value any) error {
-	field, differs := h.journal.state.compare(value, h.replica)
+	field, differs := h.journal.state.Compare(value, h.replica)
 	if !differs {
 		return nil
 	}
 	// A journal's state need not be storable, so the difference may be in a part that JSON
 	// omits, such as a monotonic clock reading.
-	got, err := h.journal.state.encode(value)
-	want, wantErr := h.journal.state.encode(h.replica)
+	got, err := h.journal.state.Encode(value)
+	want, wantErr := h.journal.state.Encode(h.replica)
 	if err == nil && wantErr == nil && bytes.Equal(got, want) {
 		return nil
 	}
@@ -181,7 +167,7 @@ func (h *history) snapshot(c *changes, value any, version uint64) error {
 	if !c.erase && !h.due(version, h.journal.every) {
 		return nil
 	}
-	snapshot, err := h.journal.state.value(value)
+	snapshot, err := asValue(h.journal.state.Value(value))
 	if err == nil {
 		c.state, c.hasState = snapshot, true
 	} else if c.noSnapshot = err; c.erase { // without a snapshot, the next activation would skip the new events

@@ -11,6 +11,7 @@ import (
 
 	"github.com/protocluster/workshop/pkg/protocluster/cluster"
 	"github.com/protocluster/workshop/pkg/protocluster/internal/base/grains"
+	"github.com/protocluster/workshop/pkg/protocluster/state/internal/indexkey"
 )
 
 // An Index finds the identities of a kind by their state, which has type T. Add it to the kind with
@@ -103,11 +104,11 @@ func (ix Index[T, K]) index() (*index, error) {
 	}
 	keys := func(value any) (encoded []string) {
 		for _, key := range ix.Keys(value.(*T)) {
-			encoded = append(encoded, encodeIndexKey(key))
+			encoded = append(encoded, indexkey.Encode(key))
 		}
 		return encoded
 	}
-	err = cmp.Or(err, checkKeyType(reflect.TypeFor[K]()))
+	err = cmp.Or(err, indexkey.CheckType(reflect.TypeFor[K]()))
 	return &index{IndexID: IndexID{ix.Kind, ix.Name}, layout: l, unique: ix.Unique, keys: keys}, err
 }
 
@@ -120,7 +121,7 @@ func (k *keeper) addIndex(ix *index) error {
 	case !supported:
 		return errNoIndexStore
 	case !ix.equals(layout{k.codec, k.journal}):
-		return fmt.Errorf("set Index.Format to the state.Type or state.Journal that the kind stores %s with", k.codec.name)
+		return fmt.Errorf("set Index.Format to the state.Type or state.Journal that the kind stores %s with", k.codec.Name())
 	case slices.ContainsFunc(k.indexes, func(other *index) bool { return other.Name == ix.Name }):
 		return errors.New("the kind already has an index with that name; choose another")
 	}
@@ -142,7 +143,7 @@ var errNoIndexStore = errors.New("the store does not implement state.IndexStore"
 
 // keysOf returns the sorted and distinct keys of a state.
 func (ix *index) keysOf(value any) (keys []string, err error) {
-	if ix.codec.isZero(value) {
+	if ix.codec.IsZero(value) {
 		return nil, nil
 	}
 	defer func() {

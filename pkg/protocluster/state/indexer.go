@@ -14,6 +14,7 @@ import (
 	"github.com/protocluster/workshop/pkg/protocluster/internal/base/admission"
 	"github.com/protocluster/workshop/pkg/protocluster/internal/base/background"
 	"github.com/protocluster/workshop/pkg/protocluster/internal/base/logs"
+	"github.com/protocluster/workshop/pkg/protocluster/state/internal/indexkey"
 )
 
 const (
@@ -109,7 +110,7 @@ func (w indexer) run(ctx context.Context) {
 // checkKeys logs an error if a sample of the entries shows that the Keys function has changed.
 func (w indexer) checkKeys(ctx context.Context) {
 	if err := once(ctx, reindexTimeout, func(ctx context.Context) error {
-		_, err := w.find(ctx, w.store, IndexQuery{End: keysEnd, Limit: 20})
+		_, err := w.find(ctx, w.store, IndexQuery{End: indexkey.End, Limit: 20})
 		return err
 	}); errors.Is(err, errOtherKeys) {
 		w.log.Error("state: queries of an index may miss results", "error", err)

@@ -33,7 +33,7 @@ func indexKeysOf(indexes []*index, value any, data []byte) (all []IndexKeys, err
 			err = fmt.Errorf("encoding or decoding the state panicked: %v", v)
 		}
 	}()
-	value = indexes[0].codec.reloaded(value, data)
+	value = indexes[0].codec.Reloaded(value, data)
 	for _, ix := range indexes {
 		keys, err := ix.keysOf(value)
 		if err != nil {

@@ -6,6 +6,7 @@ import (
 	"errors"
 
 	"github.com/protocluster/workshop/pkg/protocluster/cluster"
+	"github.com/protocluster/workshop/pkg/protocluster/state/internal/codec"
 )
 
 // A Journal configures event sourcing: the kind stores events of type E and derives its
@@ -54,8 +55,8 @@ func (j Journal[T, E]) layout() (layout, error) {
 
 // journal is a Journal without type parameters.
 type journal struct {
-	state  *codec
-	events *codec
+	state  *codec.Codec
+	events *codec.Codec
 	apply  func(value, event any)
 	every  uint64
 }
@@ -65,7 +66,7 @@ func (j *journal) replay(value any, stored Value) error {
 	if stored.JSON == nil {
 		return errors.New("event is empty")
 	}
-	event, err := j.events.read(stored)
+	event, err := j.events.Read(stored.Type, stored.JSON)
 	if err == nil {
 		j.apply(value, event)
 	}

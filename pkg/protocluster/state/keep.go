@@ -11,6 +11,7 @@ import (
 	"github.com/protocluster/workshop/pkg/protocluster/actor"
 	"github.com/protocluster/workshop/pkg/protocluster/cluster"
 	"github.com/protocluster/workshop/pkg/protocluster/internal/base/grains"
+	"github.com/protocluster/workshop/pkg/protocluster/state/internal/codec"
 )
 
 // Keep gives each virtual actor of a kind a value of type T that is persisted in store.
@@ -108,7 +109,7 @@ func isNil(store Store) bool {
 type keeper struct {
 	backend
 
-	codec   *codec
+	codec   *codec.Codec
 	manual  bool
 	journal *journal // nil unless the kind stores events
 

@@ -5,17 +5,17 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"reflect"
 	"slices"
 	"sync"
 
 	"github.com/protocluster/workshop/pkg/protocluster/actor"
 	"github.com/protocluster/workshop/pkg/protocluster/cluster"
+	"github.com/protocluster/workshop/pkg/protocluster/state/internal/codec"
 )
 
 // A layout is a Format without its type parameter. It reads stored state without activating it.
 type layout struct {
-	codec   *codec
+	codec   *codec.Codec
 	journal *journal // nil unless the kind stores events
 }
 
@@ -33,12 +33,13 @@ func (t Type[T]) layout() (layout, error) {
 
 // equals reports whether l and other read the same data, as far as that can be known without calling them.
 func (l layout) equals(other layout) bool {
-	same := func(a, b *codec) bool {
-		return reflect.TypeOf(a.fresh()) == reflect.TypeOf(b.fresh()) && a.version == b.version &&
-			(a.lift == nil) == (b.lift == nil) && (a.variants == nil) == (b.variants == nil)
+	switch {
+	case !l.codec.ReadsLike(other.codec):
+		return false
+	case l.journal == nil, other.journal == nil:
+		return l.journal == other.journal
 	}
-	return same(l.codec, other.codec) && (l.journal == nil) == (other.journal == nil) &&
-		(l.journal == nil || same(l.journal.events, other.journal.events))
+	return l.journal.events.ReadsLike(other.journal.events)
 }
 
 // read returns the state of id at the version of r. If the events of that version have been erased meanwhile, it
@@ -58,12 +59,13 @@ func (l layout) read(ctx context.Context, store Store, id cluster.Identity, r *R
 			return value, err
 		}
 		now, loadErr := store.Load(ctx, id, actor.Token{})
-		if loadErr != nil || now.Taken == r.Taken && now.Version >= r.Version { // erasing replaces the snapshot
+		erased := now.Taken != r.Taken || now.Version < r.Version // erasing replaces the snapshot
+		if loadErr != nil || !erased {
 			return value, cmp.Or(loadErr, err)
 		}
 		*r = now
 	}
-	if value, err = l.codec.read(r.State); err != nil {
+	if value, err = l.codec.Read(r.State.Type, r.State.JSON); err != nil {
 		return nil, fmt.Errorf("%w: %w", errUnreadable, err)
 	}
 	return value, nil

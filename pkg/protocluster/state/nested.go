@@ -12,6 +12,7 @@ import (
 	"github.com/protocluster/workshop/pkg/protocluster/cluster"
 	"github.com/protocluster/workshop/pkg/protocluster/internal/base/grains"
 	"github.com/protocluster/workshop/pkg/protocluster/state/internal/commit"
+	"github.com/protocluster/workshop/pkg/protocluster/state/internal/digest"
 )
 
 // nestedCalls follows the calls that one run of a keyed request's handler makes. It implements
@@ -51,7 +52,7 @@ func (c *callsContext) Value(key any) any {
 // Derive implements grains.Calls. The key depends on the call's content rather than its position,
 // so a run that makes other calls never receives the reply to a different request.
 func (n *nestedCalls) Derive(c grains.NestedCall) (key string, expires time.Time, release func()) {
-	content := fmt.Sprintf("%q %q %s", c.Kind, c.Identity, messageDigest(c.Method, c.Message))
+	content := fmt.Sprintf("%q %q %s", c.Kind, c.Identity, digest.Content(c.Method, c.Message))
 	if c.Principal != n.call.owner { // otherwise the source implies it, and the key is the one that earlier releases derive
 		content += fmt.Sprintf(" for %q", c.Principal)
 	}
@@ -67,7 +68,7 @@ func (n *nestedCalls) Derive(c grains.NestedCall) (key string, expires time.Time
 		n.derived[content]++
 		number = n.derived[content]
 	}
-	key = digest(fmt.Appendf(nil, "%q %s %s %q %s %d", n.id, n.call.source, n.call.Request, n.salt, content, number))
+	key = digest.Of(fmt.Appendf(nil, "%q %s %s %q %s %d", n.id, n.call.source, n.call.Request, n.salt, content, number))
 	return key, n.call.Expires, func() {
 		n.mu.Lock()
 		defer n.mu.Unlock()

@@ -14,6 +14,7 @@ import (
 	"github.com/protocluster/workshop/pkg/protocluster/internal/base/bridge"
 	"github.com/protocluster/workshop/pkg/protocluster/internal/base/grains"
 	"github.com/protocluster/workshop/pkg/protocluster/internal/wire"
+	"github.com/protocluster/workshop/pkg/protocluster/state/internal/indexkey"
 )
 
 // Paging selects one page of a query's results. Its fields may come from an untrusted caller.
@@ -48,7 +49,7 @@ type Item[T any] struct {
 // uncommitted. If the index may be incomplete, Find returns [ErrIndexNotReady].
 func (ix Index[T, K]) Find(ctx context.Context, store Store, key K, p Paging) (Page[T], error) {
 	return ix.query(ctx, store, p, func() (from, to string, err error) {
-		from = encodeIndexKey(key)
+		from = indexkey.Encode(key)
 		return from, from + "\x00", nil
 	})
 }
@@ -61,11 +62,11 @@ func (ix Index[T, K]) Range(ctx context.Context, store Store, from, to *K, p Pag
 		if key == nil {
 			return none
 		}
-		return encodeIndexKey(*key)
+		return indexkey.Encode(*key)
 	}
 	return ix.query(ctx, store, p, func() (low, high string, err error) {
-		if low, high = bound(from, keyFormat), bound(to, keysEnd); max(len(low), len(high)) > maxKeyBytes {
-			err = fmt.Errorf("a bound has more than %d bytes, beyond which keys are not ordered; shorten or hash long fields", maxKeyBytes)
+		if low, high = bound(from, indexkey.Start), bound(to, indexkey.End); max(len(low), len(high)) > indexkey.MaxBytes {
+			err = fmt.Errorf("a bound has more than %d bytes, beyond which keys are not ordered; shorten or hash long fields", indexkey.MaxBytes)
 		}
 		return low, high, err
 	})
@@ -104,7 +105,7 @@ func List[T any](ctx context.Context, store Store, kind string, format Format[T]
 	case p.Descending:
 		err = fmt.Errorf("%w: a list cannot be descending; use an index", ErrInvalidPaging)
 	default:
-		page, err = readPage[T](ctx, kind, p, "", keyFormat, func(q IndexQuery) ([]found, error) { return l.list(ctx, store, kind, q) })
+		page, err = readPage[T](ctx, kind, p, "", indexkey.Start, func(q IndexQuery) ([]found, error) { return l.list(ctx, store, kind, q) })
 	}
 	if err != nil {
 		return Page[T]{}, fmt.Errorf("state: list kind %q: %w", kind, err)
@@ -232,7 +233,7 @@ func (l layout) list(ctx context.Context, store Store, kind string, q IndexQuery
 			return err
 		}
 		value, err := l.read(ctx, store, id, &r)
-		if results[i].identity = id.Identity; err == nil && !l.codec.isZero(value) {
+		if results[i].identity = id.Identity; err == nil && !l.codec.IsZero(value) {
 			results[i].value = value
 		}
 		return err

@@ -7,6 +7,7 @@ import (
 	"github.com/protocluster/workshop/pkg/protocluster/internal/base/bridge"
 	"github.com/protocluster/workshop/pkg/protocluster/internal/base/grains"
 	"github.com/protocluster/workshop/pkg/protocluster/state/internal/commit"
+	"github.com/protocluster/workshop/pkg/protocluster/state/internal/detach"
 )
 
 // An output is a reply or a forwarded request that may reveal the state, and so waits until that
@@ -189,7 +190,7 @@ func (a *activation) route(o output) bool {
 func (a *activation) deferAndUnlock(o output) {
 	r, early := o.answers, o
 	now := r.Recorded() && r.Unanswered() && r.unsaved == 0 && !r.replied && !o.forwards() && o.classify() != commit.Rejection &&
-		detach(&o.Message)
+		detach.Reply(&o.Message)
 	r.replied = r.replied || now
 	if a.late = append(a.late, o); len(a.late) == 1 {
 		a.home.System().Internal(bridge.Key{}).Interject(a.home, a.recordLate)

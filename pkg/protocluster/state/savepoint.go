@@ -53,7 +53,7 @@ func (w *workingCopy) beforeEvent() {
 		if !p.log.Partial() {
 			continue
 		}
-		if snapshot, err := w.history.journal.state.value(w.value); err == nil {
+		if snapshot, err := asValue(w.history.journal.state.Value(w.value)); err == nil {
 			p.snapshot = &snapshot
 		}
 	}
@@ -84,6 +84,6 @@ func (w *workingCopy) rollBack(p *savepoint) (restored, wholly bool) {
 		return true, wholly
 	}
 	// A journal's state and its replica would be wrong in the same way, so comparing them proves nothing.
-	now, err := w.history.journal.state.value(w.value)
+	now, err := asValue(w.history.journal.state.Value(w.value))
 	return err == nil && p.snapshot != nil && bytes.Equal(now.JSON, p.snapshot.JSON), false
 }

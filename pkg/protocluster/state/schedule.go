@@ -12,6 +12,7 @@ import (
 	"github.com/protocluster/workshop/pkg/protocluster/internal/base/grains"
 	"github.com/protocluster/workshop/pkg/protocluster/internal/gen/statepb"
 	"github.com/protocluster/workshop/pkg/protocluster/state/internal/commit"
+	"github.com/protocluster/workshop/pkg/protocluster/state/internal/digest"
 )
 
 // Schedule implements grains.Calendar. A scheduled call is a reminder whose name holds the call.
@@ -22,7 +23,7 @@ func (k *keeper) Schedule(ctx context.Context, p grains.Post, at time.Time, ever
 	}
 	defer a.drafting.Unlock()
 	data, err := encodeKey(p.Message)
-	call := grains.ScheduledCall{Method: p.Method, Type: typeName(p.Message), Data: data}
+	call := grains.ScheduledCall{Method: p.Method, Type: digest.TypeName(p.Message), Data: data}
 	switch name := call.Name(); {
 	case err != nil:
 		a.reject(fmt.Errorf("schedule %s: %v", p.Method, err)) //nolint:errorlint // the cause doesn't describe the caller's request

@@ -12,6 +12,7 @@ import (
 	"github.com/protocluster/workshop/pkg/protocluster/actor"
 	"github.com/protocluster/workshop/pkg/protocluster/internal/inspect"
 	"github.com/protocluster/workshop/pkg/protocluster/internal/wire"
+	"github.com/protocluster/workshop/pkg/protocluster/state/internal/codec"
 )
 
 // A workingCopy is an identity's state in memory. It loads the state, collects the changes of each
@@ -20,7 +21,7 @@ import (
 // Only the actor may use it, except that save may run on another goroutine during a handler.
 type workingCopy struct {
 	client *storeClient
-	codec  *codec
+	codec  *codec.Codec
 	token  actor.Token
 
 	value   any      // *T; nil until loaded
@@ -67,13 +68,13 @@ func (w *workingCopy) load(ctx context.Context, token actor.Token) error {
 
 // restore decodes the stored state.
 func (w *workingCopy) restore(stored Value) error {
-	value, err := w.codec.read(stored)
+	value, err := w.codec.Read(stored.Type, stored.JSON)
 	if err != nil {
 		return fmt.Errorf("%w: %w", errUnreadable, err)
 	}
 	// Hash the current encoding rather than the stored one, which may be of an older version,
 	// lack new fields or have been edited by hand. Reading the state must not rewrite it.
-	data, err := w.codec.encode(value)
+	data, err := w.codec.Encode(value)
 	if err != nil {
 		return fmt.Errorf("%w: %w", errUnreadable, err)
 	}
@@ -85,12 +86,12 @@ func (w *workingCopy) restore(stored Value) error {
 func (w *workingCopy) raise(raised any) error {
 	var event any
 	if w.history.journal != nil {
-		event = w.history.journal.events.convert(raised)
+		event = w.history.journal.events.Convert(raised)
 	}
 	if event == nil {
 		return fmt.Errorf("the kind has no events of type %v; declare the type in state.KeepJournal", reflect.TypeOf(raised).Elem())
 	}
-	stored, err := w.history.journal.events.value(event)
+	stored, err := asValue(w.history.journal.events.Value(event))
 	if err != nil {
 		return err
 	}
@@ -129,13 +130,13 @@ func (w *workingCopy) encode() (image, error) {
 	if w.history.journal != nil {
 		return image{}, w.history.checkReplica(w.value)
 	}
-	data, err := w.codec.encode(w.value)
+	data, err := w.codec.Encode(w.value)
 	if err != nil {
 		return image{}, err
 	}
 	e := image{data, sha256.Sum256(data)}
 	if e.sum == w.sum {
-		err = w.codec.verifyUnchanged(w.value, data)
+		err = w.codec.VerifyUnchanged(w.value, data)
 	}
 	return e, err
 }
@@ -158,7 +159,7 @@ func (w *workingCopy) take(e image) (changes, error) {
 		}
 	case e.sum != w.sum || c.erase:
 		c.hasState = true
-		c.state, err = w.codec.state(w.value, e.data)
+		c.state, err = asValue(w.codec.State(w.value, e.data))
 	}
 	if err != nil {
 		return changes{}, err

@@ -1,4 +1,4 @@
-package state
+package digest
 
 import (
 	"encoding/json"
@@ -27,18 +27,18 @@ import (
 	"github.com/protocluster/workshop/pkg/protocluster/remote"
 )
 
-func digestOf(message any) string { return digestToStore("Pay", message) }
+func digestOf(message any) string { return Request("Pay", message) }
 
-func repeats(first, second any) bool { return matchesDigest(digestOf(first), "Pay", second) }
+func repeats(first, second any) bool { return Matches(digestOf(first), "Pay", second) }
 
 // releasedDigest is the digest that 3ce47758 stores and compares.
 func releasedDigest(message any) string {
 	if m, ok := message.(proto.Message); ok {
 		data, _ := proto.MarshalOptions{Deterministic: true}.Marshal(m)
-		return digest(fmt.Appendf(data, " %s %s", "Pay", proto.MessageName(m)))
+		return Of(fmt.Appendf(data, " %s %s", "Pay", proto.MessageName(m)))
 	}
 	data, _ := json.Marshal(message) //nolint:errchkjson // as released
-	return digest(fmt.Appendf(data, " %s %T", "Pay", message))
+	return Of(fmt.Appendf(data, " %s %T", "Pay", message))
 }
 
 type (
@@ -132,10 +132,10 @@ func TestDigest_EqualRequests(t *testing.T) {
 	} {
 		a, b := pair[0], pair[1]
 		assert.True(t, repeats(a, b) && repeats(b, a), name)
-		assert.Equal(t, messageDigest("Pay", a), messageDigest("Pay", b), name)
+		assert.Equal(t, Content("Pay", a), Content("Pay", b), name)
 		for _, m := range pair {
-			assert.True(t, matchesDigest(releasedDigest(m), "Pay", m), "%s: the released digest", name)
-			assert.True(t, matchesDigest(messageDigest("Pay", m), "Pay", m), "%s: messageDigest", name)
+			assert.True(t, Matches(releasedDigest(m), "Pay", m), "%s: the released digest", name)
+			assert.True(t, Matches(Content("Pay", m), "Pay", m), "%s: Content", name)
 		}
 	}
 }
@@ -163,10 +163,10 @@ func differentRequests() []any {
 func TestDigest_DifferentRequests(t *testing.T) {
 	all := differentRequests()
 	for i, a := range all {
-		assert.NotEqual(t, messageDigest("Pay", a), messageDigest("Refund", a))
+		assert.NotEqual(t, Content("Pay", a), Content("Refund", a))
 		for j, b := range all {
 			assert.Equal(t, i == j, repeats(a, b), "%#v and %#v", a, b)
-			assert.Equal(t, i == j, messageDigest("Pay", a) == messageDigest("Pay", b), "%#v and %#v", a, b)
+			assert.Equal(t, i == j, Content("Pay", a) == Content("Pay", b), "%#v and %#v", a, b)
 		}
 	}
 }

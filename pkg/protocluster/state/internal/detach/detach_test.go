@@ -1,4 +1,4 @@
-package state
+package detach
 
 import (
 	"errors"
@@ -22,7 +22,7 @@ func TestDetach(t *testing.T) {
 	}
 	live := &order{[]*line{{map[string][]int{"tea": {1}}}}, []string{"a"}, wrapperspb.String("a"), time.Now(), errors.New("a"), 1}
 	var reply any = live
-	assert.True(t, detach(&reply))
+	assert.True(t, Reply(&reply))
 	live.Lines[0].Counts["tea"][0], live.Extra.([]string)[0], live.Note.Value, live.count = 2, "b", "b", 2
 	got := reply.(*order)
 	assert.Equal(t, []any{1, []string{"a"}, "a", 1}, []any{got.Lines[0].Counts["tea"][0], got.Extra, got.Note.GetValue(), got.count})
@@ -33,7 +33,7 @@ func TestDetach(t *testing.T) {
 	cyclic.Next = cyclic
 	for _, original := range []any{big.NewInt(5), cyclic} {
 		reply = original
-		assert.False(t, detach(&reply))
+		assert.False(t, Reply(&reply))
 		assert.Same(t, original, reply)
 	}
 }
@@ -46,8 +46,8 @@ func TestDetach_KeepsATypeThatEmbedsAMessage(t *testing.T) {
 	}
 	live := &annotated{wrapperspb.String("a"), "note"}
 	var one, list any = live, []*annotated{live}
-	assert.True(t, detach(&one))
-	assert.True(t, detach(&list))
+	assert.True(t, Reply(&one))
+	assert.True(t, Reply(&list))
 	live.Value = "b"
 	for _, got := range []*annotated{one.(*annotated), list.([]*annotated)[0]} {
 		assert.Equal(t, "a note", got.GetValue()+" "+got.Note)

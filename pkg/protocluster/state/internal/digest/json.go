@@ -1,4 +1,4 @@
-package state
+package digest
 
 import (
 	"bytes"
@@ -6,6 +6,7 @@ import (
 	"encoding/base64"
 	"encoding/json"
 	"fmt"
+	"math"
 	"reflect"
 	"slices"
 	"strconv"
@@ -81,7 +82,7 @@ func (e *jsonEncoder) scalar(v reflect.Value) (empty bool) {
 		e.data = strconv.AppendUint(e.data, v.Uint(), 10)
 	case v.Kind() == reflect.Bool:
 		e.data = strconv.AppendBool(e.data, v.Bool())
-	case v.CanFloat() && (v.Float() == 0 || max(v.Float(), -v.Float()) > 1e-5 && max(v.Float(), -v.Float()) < 1e20): // needs no exponent
+	case v.CanFloat() && needsNoExponent(v.Float()):
 		e.data = strconv.AppendFloat(e.data, v.Float(), 'f', -1, v.Type().Bits())
 	case v.CanFloat() || v.CanComplex():
 		e.data = append(e.data, marshalOrPrint(v.Interface())...)
@@ -220,4 +221,10 @@ func marshalOrPrint(v any) []byte {
 		return fmt.Append(nil, v)
 	}
 	return text
+}
+
+// needsNoExponent reports whether encoding/json is sure to write f without an exponent.
+func needsNoExponent(f float64) bool {
+	moderate := math.Abs(f) > 1e-5 && math.Abs(f) < 1e20
+	return f == 0 || moderate
 }

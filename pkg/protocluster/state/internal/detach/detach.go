@@ -1,4 +1,5 @@
-package state
+// Package detach copies a reply that waits for a save while later handlers run.
+package detach
 
 import (
 	"reflect"
@@ -7,9 +8,9 @@ import (
 	"google.golang.org/protobuf/proto"
 )
 
-// detach replaces *reply with a copy that later handlers cannot change, in case it shares memory
+// Reply replaces *reply with a copy that later handlers cannot change, in case it shares memory
 // with the state. It returns false, and leaves *reply alone, if it cannot make one.
-func detach(reply *any) bool {
+func Reply(reply *any) bool {
 	switch m := (*reply).(type) {
 	case nil, error, string, bool, int, int64: // an error keeps its identity
 		return true
@@ -43,8 +44,8 @@ func embeds(m proto.Message) bool {
 	return false
 }
 
-// maxDetachDepth stops unshare on cyclic values.
-const maxDetachDepth = 32
+// maxDepth stops unshare on cyclic values.
+const maxDepth = 32
 
 // unshare replaces everything that v refers to with a copy. It returns false if some of that is
 // unexported or too deep.
@@ -59,7 +60,10 @@ func unshare(v reflect.Value, depth int) bool {
 	case reflect.Array:
 		return unshareElements(v, depth)
 	case reflect.Pointer, reflect.Interface, reflect.Slice, reflect.Map:
-		return v.IsNil() || v.CanSet() && depth < maxDetachDepth && replace(v, depth+1)
+		if v.IsNil() {
+			return true
+		}
+		return v.CanSet() && depth < maxDepth && replace(v, depth+1)
 	default:
 	}
 	return true

@@ -1,6 +1,15 @@
-package state
+// Package digest hashes idempotency keys and the requests that they belong to. The digests are stored, so they
+// must not change between releases.
+//
+// A request's digest is a hash of its method, its type's name, and a canonical encoding of its
+// message (see json.go and proto.go). Earlier releases hash the standard encoding
+// instead. The two are equal whenever there is nothing to normalize, so that members of those
+// releases match most of the digests that are stored here.
+package digest
 
 import (
+	"crypto/sha256"
+	"encoding/hex"
 	"encoding/json"
 	"fmt"
 	"reflect"
@@ -9,36 +18,23 @@ import (
 	"google.golang.org/protobuf/proto"
 
 	"github.com/protocluster/workshop/internal/grainoptions"
-	"github.com/protocluster/workshop/pkg/protocluster/actor"
 )
 
-// A request's digest is a hash of its method, its type's name, and a canonical encoding of its
-// message (see digest_json.go and digest_proto.go). Earlier releases hash the standard encoding
-// instead. The two are equal whenever there is nothing to normalize, so that members of those
-// releases match most of the digests that are stored here.
-
-// requestDigest returns the digest to store for the request of ctx. Equal requests can have
-// different digests, so use sameRequest to compare one.
-func requestDigest(ctx actor.Context) string { return digestToStore(ctx.Method(), ctx.Message()) }
-
-func digestToStore(method string, message any) string {
-	return digestAs(method, typeName(message), message)
+// Request returns the digest to store for a request. Equal requests can have different digests, so use
+// [Matches] to compare one.
+func Request(method string, message any) string {
+	return digestAs(method, TypeName(message), message)
 }
 
-// sameRequest reports whether the request of ctx repeats the one whose digest is stored, which
-// may come from an earlier release. An empty digest matches no request.
-func sameRequest(stored string, ctx actor.Context) bool {
-	return matchesDigest(stored, ctx.Method(), ctx.Message())
-}
-
-func matchesDigest(stored, method string, message any) bool {
-	names := []string{typeName(message)}
+// Matches reports whether a request repeats the one whose digest is stored, which may come from an earlier
+// release. An empty digest matches no request.
+func Matches(stored, method string, message any) bool {
+	names := []string{TypeName(message)}
 	if _, ok := message.(proto.Message); !ok { // the first caller may have sent a pointer instead of a value, or the reverse
 		names = append(names, strings.TrimPrefix("*"+names[0], "**"))
 	}
 	for _, name := range names {
-		d := digestAs(method, name, message)
-		if half := len(d) / 2; len(stored) == len(d) && (stored[:half] == d[:half] || stored[half:] == d[half:]) {
+		if shareHalf(stored, digestAs(method, name, message)) {
 			return true
 		}
 		if stored == digestOfEncoding(standardEncoding(message), method, name) {
@@ -48,10 +44,19 @@ func matchesDigest(stored, method string, message any) bool {
 	return false
 }
 
-// messageDigest returns a hash that is the same for equal calls. Like the other digests, it
+// shareHalf reports whether two digests have the same first or second half; see digestAs.
+func shareHalf(a, b string) bool {
+	if len(a) != len(b) {
+		return false
+	}
+	half := len(a) / 2
+	return a[:half] == b[:half] || a[half:] == b[half:]
+}
+
+// Content returns a hash that is the same for equal calls. Like the other digests, it
 // ignores the fields that JSON ignores.
-func messageDigest(method string, message any) string {
-	name := strings.TrimPrefix(typeName(message), "*")
+func Content(method string, message any) string {
+	name := strings.TrimPrefix(TypeName(message), "*")
 	if m, ok := message.(proto.Message); ok {
 		_, sorted := canonicalProto(m)
 		return digestOfEncoding(sorted, method, name)
@@ -79,10 +84,11 @@ func digestAs(method, name string, message any) string {
 // append to data.
 func digestOfEncoding(data []byte, method, name string) string {
 	data = append(append(data, ' '), method...)
-	return digest(append(append(data, ' '), name...))
+	return Of(append(append(data, ' '), name...))
 }
 
-func typeName(message any) string {
+// TypeName returns the name under which the type of message is stored.
+func TypeName(message any) string {
 	switch m := message.(type) {
 	case proto.Message:
 		return grainoptions.RenamedMessages().Original(proto.MessageName(m))
@@ -105,3 +111,10 @@ func standardEncoding(message any) []byte {
 
 // digestBuffer is enough room for a small message, its method and the name of its type.
 const digestBuffer = 128
+
+// Of returns a 128-bit hash of data. Keys are stored as digests, so they can have any
+// length and content.
+func Of(data []byte) string {
+	sum := sha256.Sum256(data)
+	return hex.EncodeToString(sum[:16])
+}

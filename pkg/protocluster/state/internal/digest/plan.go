@@ -1,4 +1,4 @@
-package state
+package digest
 
 import (
 	"cmp"
@@ -78,7 +78,7 @@ func (pl jsonPlanner) fields(t reflect.Type, index []int, outer []reflect.Type) 
 		}
 		embedded := f.Anonymous && inner.Kind() == reflect.Struct
 		switch {
-		case f.Tag.Get("json") == "-" || !f.IsExported() && !embedded:
+		case f.Tag.Get("json") == "-", !f.IsExported() && !embedded:
 		case embedded && name == "" && !slices.Contains(outer, inner):
 			if inner != f.Type {
 				fields = append(fields, field)

@@ -1,4 +1,6 @@
-package state
+// Package indexkey encodes the keys of indexes. The encoding is part of the stored format. Its byte order is the
+// order of the keys, and no encoded key is a prefix of another of the same type.
+package indexkey
 
 import (
 	"crypto/sha256"
@@ -10,19 +12,19 @@ import (
 	"time"
 )
 
-// The encoding of keys is part of the stored format. Its byte order is the order of the keys, and no encoded
-// key is a prefix of another of the same type. Each begins with keyFormat, so all of them are less than keysEnd.
 const (
-	keyFormat, keysEnd = "\x01", "\x02"
-	// maxKeyBytes keeps an entry within the limit of a PostgreSQL index. The rest of a longer key is hashed.
-	maxKeyBytes = 1000
+	// Every key begins with Start, so it is greater than Start and less than End.
+	Start, End = "\x01", "\x02"
+	// MaxBytes keeps an entry within the limit of a PostgreSQL index. The rest of a longer key is hashed.
+	MaxBytes = 1000
 )
 
-func encodeIndexKey[K comparable](key K) string {
-	b := appendKey([]byte(keyFormat), reflect.ValueOf(key))
-	if len(b) > maxKeyBytes {
+// Encode encodes a key whose type has passed [CheckType].
+func Encode[K comparable](key K) string {
+	b := appendKey([]byte(Start), reflect.ValueOf(key))
+	if len(b) > MaxBytes {
 		sum := sha256.Sum256(b)
-		b = append(b[:maxKeyBytes], sum[:]...)
+		b = append(b[:MaxBytes], sum[:]...)
 	}
 	return string(b)
 }
@@ -62,13 +64,13 @@ func appendKey(b []byte, v reflect.Value) []byte {
 	return b
 }
 
-// checkKeyType returns an error unless appendKey can encode t.
-func checkKeyType(t reflect.Type) error {
+// CheckType returns an error unless [Encode] can encode t.
+func CheckType(t reflect.Type) error {
 	switch v := reflect.Zero(t); {
 	case t == reflect.TypeFor[time.Time](), t.Kind() == reflect.String, t.Kind() == reflect.Bool, v.CanInt(), v.CanUint(), v.CanFloat():
 		return nil
 	case t.Kind() == reflect.Array:
-		return checkKeyType(t.Elem())
+		return CheckType(t.Elem())
 	case t.Kind() != reflect.Struct:
 		return fmt.Errorf("%v cannot be part of a key; use a string, number, bool or time.Time, or a struct or array of those", t)
 	}
@@ -76,7 +78,7 @@ func checkKeyType(t reflect.Type) error {
 		if !f.IsExported() {
 			return fmt.Errorf("the key type %v has the unexported field %s; export it, or convert the value to a string", t, f.Name)
 		}
-		if err := checkKeyType(f.Type); err != nil {
+		if err := CheckType(f.Type); err != nil {
 			return err
 		}
 	}

@@ -1,4 +1,4 @@
-package state
+package codec
 
 import (
 	"bytes"
@@ -12,22 +12,22 @@ import (
 // maxDepth is the nesting limit of encoding/json. It also stops diff on cyclic values.
 const maxDepth = 10_000
 
-// compare reports whether x and y, both of type *T, differ in anything that is meant to be
+// Compare reports whether x and y, both of type *T, differ in anything that is meant to be
 // stored. It returns the path of the first such field, for example "shop.Order.Items[2]".
-func (c *codec) compare(x, y any) (field string, differs bool) {
+func (c *Codec) Compare(x, y any) (field string, differs bool) {
 	path, differs := c.diff(reflect.ValueOf(x), reflect.ValueOf(y), 0)
 	return c.name + path, differs
 }
 
-// isZero reports whether v, a *T, has nothing to store.
-func (c *codec) isZero(v any) bool {
+// IsZero reports whether v, a *T, has nothing to store.
+func (c *Codec) IsZero(v any) bool {
 	_, differs := c.diff(reflect.ValueOf(v), reflect.ValueOf(c.fresh()), 0)
 	return !differs
 }
 
 // diff implements compare for two values of the same type. Nil and empty collections are
 // equal, and a type with its own encoder is compared by its encoding.
-func (c *codec) diff(x, y reflect.Value, depth int) (path string, differs bool) {
+func (c *Codec) diff(x, y reflect.Value, depth int) (path string, differs bool) {
 	if depth > maxDepth {
 		return "", true
 	}
@@ -49,7 +49,8 @@ func (c *codec) diff(x, y reflect.Value, depth int) (path string, differs bool) 
 		}
 		return path, differs
 	case reflect.Float32, reflect.Float64:
-		return "", x.Float() != y.Float() && (!math.IsNaN(x.Float()) || !math.IsNaN(y.Float()))
+		bothNaN := math.IsNaN(x.Float()) && math.IsNaN(y.Float())
+		return "", x.Float() != y.Float() && !bothNaN
 	case reflect.Func, reflect.Chan:
 		return "", x.IsNil() != y.IsNil()
 	default:
@@ -57,7 +58,7 @@ func (c *codec) diff(x, y reflect.Value, depth int) (path string, differs bool) 
 	}
 }
 
-func (c *codec) diffElements(x, y reflect.Value, depth int) (path string, differs bool) {
+func (c *Codec) diffElements(x, y reflect.Value, depth int) (path string, differs bool) {
 	if x.Len() != y.Len() {
 		return "", true
 	}
@@ -84,7 +85,7 @@ func (c *codec) diffElements(x, y reflect.Value, depth int) (path string, differ
 	return "", false
 }
 
-func (c *codec) diffStructs(x, y reflect.Value, depth int) (path string, differs bool) {
+func (c *Codec) diffStructs(x, y reflect.Value, depth int) (path string, differs bool) {
 	s := c.structs.get(x.Type())
 	switch {
 	case !x.CanInterface(): // embedded and unexported, so only its fields are accessible

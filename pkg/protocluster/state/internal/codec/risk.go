@@ -1,4 +1,4 @@
-package state
+package codec
 
 import (
 	"cmp"
@@ -104,7 +104,8 @@ func storesEverything(t reflect.Type) bool {
 func storedFields(t reflect.Type) (fields []reflect.StructField) {
 	for f := range t.Fields() {
 		embedded := f.Anonymous && indirect(f.Type).Kind() == reflect.Struct && !opaque(indirect(f.Type))
-		if (f.IsExported() || embedded) && f.Tag.Get("json") != "-" && indirect(f.Type).PkgPath() != "sync" {
+		visible := f.IsExported() || embedded
+		if visible && f.Tag.Get("json") != "-" && indirect(f.Type).PkgPath() != "sync" {
 			fields = append(fields, f)
 		}
 	}
@@ -155,7 +156,10 @@ func marshals(t reflect.Type) bool {
 
 // customJSON reports whether the non-pointer type t has its own encoder or decoder.
 func customJSON(t reflect.Type) bool {
-	return t.Kind() != reflect.Pointer && (marshals(t) || implements[json.Unmarshaler](t) || implements[encoding.TextUnmarshaler](t))
+	if t.Kind() == reflect.Pointer {
+		return false
+	}
+	return marshals(t) || implements[json.Unmarshaler](t) || implements[encoding.TextUnmarshaler](t)
 }
 
 // implements reports whether t or *t implements the interface I.

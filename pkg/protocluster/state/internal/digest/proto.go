@@ -1,4 +1,4 @@
-package state
+package digest
 
 import (
 	"bytes"
@@ -68,7 +68,8 @@ func fieldByNumber(fields protoreflect.FieldDescriptors, number protowire.Number
 // normalizeProto returns the canonical form of data, which is a deterministic encoding apart from
 // its unknown fields. If desc is nil, the type is unknown, and data may not be a message at all.
 func normalizeProto(data []byte, desc protoreflect.MessageDescriptor, depth int, sortMaps bool) []byte {
-	if depth == 0 || desc == nil && !sortMaps {
+	opaque := desc == nil && !sortMaps
+	if depth == 0 || opaque {
 		return data
 	}
 	if desc != nil && desc.FullName() == anyName {
@@ -86,7 +87,8 @@ func normalizeProto(data []byte, desc protoreflect.MessageDescriptor, depth int,
 				inner = f.known.Message()
 			}
 		}
-		if f.content != nil && (f.known == nil || inner != nil) {
+		mayBeMessage := f.known == nil || inner != nil
+		if f.content != nil && mayBeMessage {
 			f.setContent(normalizeProto(f.content, inner, depth-1, sortMaps))
 		}
 	}

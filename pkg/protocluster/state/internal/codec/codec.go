@@ -1,0 +1,249 @@
+// Package codec encodes states and events as JSON with a version, and checks that they will load as they were saved.
+// It implements state.Type, which documents the format.
+//
+// codec.go has the operations. risk.go decides which types need a check, compare.go performs it, and variants.go
+// handles interface types.
+package codec
+
+import (
+	"bytes"
+	"errors"
+	"fmt"
+	"reflect"
+)
+
+// A Codec stores the values of one type T. Its methods take and return a *T.
+type Codec struct {
+	encoder
+
+	name     string
+	version  int
+	fresh    func() any
+	lift     func(version int, data []byte) (any, error)
+	lower    func(v any) any
+	variants *variants // nil unless T has variants
+	zero     []byte    // encoding of the zero value
+	risk     risk
+	exact    bool // see loadsExactly
+	structs  structCache
+}
+
+// New returns the codec of T. Its arguments are the fields of a state.Type.
+func New[T any](version int, lift func(int, []byte, *T) error, lower func(*T) any, listed map[string]T, enumNumbers bool) (*Codec, error) {
+	typ := reflect.TypeFor[T]()
+	c := &Codec{name: typ.String(), version: max(version, 1), fresh: func() any { return new(T) }}
+	c.enumNumbers = enumNumbers
+	hasPrevious := version >= 2 && lift != nil
+	switch {
+	case lower != nil && !hasPrevious:
+		return nil, fmt.Errorf("%s has a Lower function, which requires a Lift function and a Version of 2 or more", c.name)
+	case version < 0:
+		return nil, fmt.Errorf("%s has version %d; versions start at 1", c.name, version)
+	case opaque(typ):
+		return nil, fmt.Errorf("%s %w", c.name, errOpaque)
+	}
+	if lift != nil {
+		c.lift = func(version int, data []byte) (any, error) {
+			v := new(T)
+			return v, lift(version, data, v)
+		}
+	}
+	if lower != nil {
+		c.lower = func(v any) any { return lower(v.(*T)) }
+	}
+	var err error
+	if len(listed) == 0 {
+		c.risk = riskOf(typ)
+		c.exact = lower == nil && loadsExactly(typ)
+	} else {
+		c.variants, c.risk, err = newVariants(listed)
+	}
+	if err != nil {
+		return nil, fmt.Errorf("%s: %w", c.name, err)
+	}
+	c.zero, err = c.Encode(c.fresh())
+	if err != nil {
+		return nil, fmt.Errorf("%s cannot be stored: %w", c.name, err)
+	}
+	return c, nil
+}
+
+var errOpaque = errors.New("has no exported fields, so nothing would be stored; export its fields")
+
+// Name returns the name of T.
+func (c *Codec) Name() string { return c.name }
+
+// Fresh returns a pointer to a new zero value.
+func (c *Codec) Fresh() any { return c.fresh() }
+
+// ReadsLike reports whether c and other read the same data, as far as that can be known without calling them.
+func (c *Codec) ReadsLike(other *Codec) bool {
+	return reflect.TypeOf(c.fresh()) == reflect.TypeOf(other.fresh()) && c.version == other.version &&
+		(c.lift == nil) == (other.lift == nil) && (c.variants == nil) == (other.variants == nil)
+}
+
+// Convert returns the pointer v as a *T. It returns nil if v is nil, or points to neither a
+// T nor a variant.
+func (c *Codec) Convert(v any) any {
+	p, t := reflect.ValueOf(v), c.fresh()
+	switch {
+	case p.IsNil():
+		return nil
+	case p.Type() == reflect.TypeOf(t):
+		if e := p.Elem(); c.variants == nil || e.IsNil() {
+			return v
+		}
+		p = p.Elem().Elem()
+	}
+	if c.variants == nil || !c.variants.set(t, p) {
+		return nil
+	}
+	return t
+}
+
+// Encode returns the JSON for v in the current version. Equal values have equal encodings.
+func (c *Codec) Encode(v any) ([]byte, error) {
+	if c.variants != nil {
+		return c.variants.encode(c.encoder, v)
+	}
+	return c.marshal(v)
+}
+
+// State is like Value for a state whose encoding is known. If v is zero, it returns no data, which deletes the state.
+func (c *Codec) State(v any, data []byte) (int, []byte, error) {
+	if bytes.Equal(data, c.zero) {
+		return 0, nil, c.VerifyUnchanged(v, data)
+	}
+	return c.store(v, data)
+}
+
+// Value returns the version and data to store for v, even if it is the zero value.
+func (c *Codec) Value(v any) (int, []byte, error) {
+	data, err := c.Encode(v)
+	if err != nil {
+		return 0, nil, err
+	}
+	return c.store(v, data)
+}
+
+// store returns the version and data to store for v, whose encoding is data. It fails if they
+// would not load as v.
+func (c *Codec) store(v any, data []byte) (int, []byte, error) {
+	if c.lower == nil {
+		if c.risk == safe {
+			return c.version, data, nil
+		}
+		return c.version, data, c.verify(v, data)
+	}
+	old := c.lower(v)
+	switch is := reflect.ValueOf(old); {
+	case !is.IsValid(), is.Kind() == reflect.Pointer && is.IsNil():
+		return 0, nil, fmt.Errorf("the result of Lower for %s is nil; return the whole value", c.name)
+	case opaque(reflect.Indirect(is).Type()):
+		return 0, nil, fmt.Errorf("the result of Lower for %s %w", c.name, errOpaque)
+	}
+	data, err := c.marshal(old)
+	var lifted any
+	if err == nil {
+		lifted, err = c.lift(c.version-1, data)
+	}
+	if err != nil {
+		return 0, nil, fmt.Errorf("the result of Lower for %s: %w", c.name, err)
+	}
+	if field, differs := c.Compare(v, lifted); differs {
+		return 0, nil, fmt.Errorf("the result of Lower for %s loses data: Lift does not restore %.200s", c.name, field)
+	}
+	return c.version - 1, data, nil
+}
+
+// verify returns an error if data, the encoding of v, does not decode as v.
+func (c *Codec) verify(v any, data []byte) error {
+	got := c.fresh()
+	err := c.Decode(data, got)
+	field, differs := c.Compare(v, got) // after an error, this finds where decoding stopped
+	switch {
+	case err != nil:
+		return fmt.Errorf("%.200s could not be loaded again: %w; %s", field, err, storableHint)
+	case differs:
+		return fmt.Errorf("%.200s would load as a different value; %s", field, storableHint)
+	}
+	return nil
+}
+
+const storableHint = "use a concrete type that JSON preserves, or for events of several types, set Type.Variants"
+
+// VerifyUnchanged is verify for an encoding that has been seen before. Only types with
+// fields that JSON drops can have changed.
+func (c *Codec) VerifyUnchanged(v any, data []byte) error {
+	if c.risk < dropsFields {
+		return nil
+	}
+	return c.verify(v, data)
+}
+
+// Read decodes a stored value, upgrading it if necessary.
+func (c *Codec) Read(version int, data []byte) (any, error) {
+	switch {
+	case data == nil:
+		return c.fresh(), nil
+	case version < 1:
+		return nil, fmt.Errorf("stored %s has no version; set its type column", c.name)
+	case version > c.version:
+		return nil, fmt.Errorf("stored %s has version %d, but this program supports up to %d; run a newer release",
+			c.name, version, c.version)
+	case version < c.version && c.lift == nil:
+		return nil, fmt.Errorf("stored %s has version %d, and there is no Lift function to upgrade it to %d", c.name, version, c.version)
+	case version < c.version:
+		lifted, err := c.lift(version, data)
+		if err != nil {
+			return nil, fmt.Errorf("upgrade version %d of %s: %w", version, c.name, err)
+		}
+		return lifted, nil
+	}
+	got := c.fresh()
+	if err := c.Decode(data, got); err != nil {
+		return nil, fmt.Errorf("decode %s: %w; if the type has changed, raise its Version and add a Lift function", c.name, err)
+	}
+	return got, nil
+}
+
+// Reloaded returns v as it would be after a save and a load. The argument data is the encoding of v, or nil if the
+// caller has none. If v cannot be stored, which a journal allows, the result is v itself.
+func (c *Codec) Reloaded(v any, data []byte) any {
+	if c.exact {
+		return v
+	}
+	version := c.version
+	if data == nil || c.lower != nil {
+		var err error
+		if version, data, err = c.Value(v); err != nil {
+			return v
+		}
+	}
+	if loaded, err := c.Read(version, data); err == nil {
+		return loaded
+	}
+	return v
+}
+
+// Decode is the inverse of Encode.
+func (c *Codec) Decode(data []byte, into any) error {
+	if c.variants != nil {
+		return c.variants.decode(data, into)
+	}
+	return unmarshal(data, into)
+}
+
+// IsCurrent reports whether this program would write a value exactly as it is stored. It
+// returns an error if the value cannot be decoded.
+func (c *Codec) IsCurrent(version int, data []byte) (bool, error) {
+	if data == nil {
+		return true, nil
+	}
+	value, err := c.Read(version, data)
+	if err != nil {
+		return false, err
+	}
+	nowVersion, nowData, err := c.Value(value)
+	return err == nil && nowVersion == version && bytes.Equal(nowData, data), nil
+}

@@ -1,0 +1,74 @@
+// Package keyset remembers which idempotency keys an identity may have stored, in bounded memory.
+package keyset
+
+import (
+	"hash/fnv"
+	"maps"
+	"slices"
+	"time"
+)
+
+// A Set holds up to maxRecentKeys keys in a map, and then moves them to a run, of which it keeps up
+// to maxRuns. It therefore uses at most 20 MB.
+const (
+	maxRecentKeys = 1 << 16
+	maxRuns       = 64
+)
+
+// A Set is the set of keys that an identity may have stored. It spares a request with a
+// new key a read from the store. It misses keys stored by a concurrent activation, but then
+// this activation cannot save anyway. Its times are Unix milliseconds.
+type Set struct {
+	recent  map[uint32]int64 // expiry by hash of the key
+	pruneAt int              // size of recent at which expired keys are next removed
+	runs    []run            // oldest first
+	Partial bool             // keys may be missing; time does not change that, since a key can outlast the retention
+}
+
+// A run is a compact set of keys, which is dropped once they have all expired.
+type run struct {
+	hashes  []uint32 // sorted
+	expires int64
+}
+
+func hash(key string) uint32 {
+	h := fnv.New32a()
+	_, _ = h.Write([]byte(key)) // never fails
+	return h.Sum32()
+}
+
+// New returns an empty set.
+func New() *Set { return &Set{recent: make(map[uint32]int64)} }
+
+// Add adds a key.
+func (s *Set) Add(key string, expires time.Time) {
+	if len(s.recent) >= s.pruneAt {
+		s.prune(time.Now().UnixMilli())
+	}
+	h := hash(key)
+	s.recent[h] = max(s.recent[h], expires.UnixMilli())
+}
+
+// prune removes the expired keys, and compacts the rest if there are many.
+func (s *Set) prune(now int64) {
+	maps.DeleteFunc(s.recent, func(_ uint32, expires int64) bool { return expires < now })
+	s.runs = slices.DeleteFunc(s.runs, func(r run) bool { return r.expires < now })
+	if len(s.recent) > maxRecentKeys/2 {
+		s.runs = append(s.runs, run{slices.Sorted(maps.Keys(s.recent)), slices.Max(slices.Collect(maps.Values(s.recent)))})
+		clear(s.recent)
+	}
+	if len(s.runs) > maxRuns {
+		s.Partial = true
+		s.runs = slices.Delete(s.runs, 0, 1)
+	}
+	s.pruneAt = min(2*len(s.recent)+16, maxRecentKeys)
+}
+
+// Has reports whether key, or one with the same hash, has been added and has not expired.
+func (s *Set) Has(key string, now time.Time) bool {
+	h := hash(key)
+	return s.recent[h] >= now.UnixMilli() || slices.ContainsFunc(s.runs, func(r run) bool {
+		_, found := slices.BinarySearch(r.hashes, h)
+		return found
+	})
+}

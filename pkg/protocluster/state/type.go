@@ -1,0 +1,54 @@
+package state
+
+import "github.com/protocluster/workshop/pkg/protocluster/state/internal/codec"
+
+// A Type describes how values of type T are stored. T should be a non-pointer type, such as
+// Account. Values are encoded with encoding/json, or with protojson if T is a protobuf
+// message. Unexported fields, fields tagged `json:"-"` and unknown protobuf fields are not
+// stored.
+//
+// A save fails if the value would load differently, for example because an interface field
+// holds an int that would load as a float64. This check decodes the value again, and is
+// skipped for types that are known to be safe.
+//
+// Loading fails if the stored value has a field that T lacks, so a change to T never loses
+// data silently. To rename or remove a field, raise Version and add a Lift function. During
+// a rolling update, add a field in two releases: first declare it with omitzero, then start
+// using it. Lower allows the same two steps for a new Version.
+//
+// A stored value keeps its version until it is next modified. The zero value is not stored,
+// so it must mean the same in every version.
+type Type[T any] struct {
+	// Version is the current version of T's stored form, starting at 1. Zero means 1.
+	// Values written with a newer version cannot be loaded.
+	Version int
+	// Lift upgrades data stored with an older version into t, which is the zero value. It
+	// may be nil, the default, if there are no older versions.
+	Lift func(version int, data []byte, t *T) error
+	// Lower, if set, downgrades t to the previous version, and its result is stored in place
+	// of t. This lets members running the previous release read the value, and makes a
+	// rollback possible. Lift must be able to restore t from the result. Remove Lower once
+	// all members support Version. By default, the current version is stored.
+	Lower func(t *T) any
+	// Manual disables automatic saving. Changes are saved only by calls to Save. The default is
+	// to save after every handler.
+	Manual bool
+	// Variants lists the concrete types of an interface type T, by mapping a name to a value
+	// of each type. A value is stored as {"name": value}, so names must not change. It is
+	// loaded as a pointer if the listed value is a pointer. By default, no names are stored.
+	Variants map[string]T
+	// EnumNumbers stores the enums of a protobuf message as numbers, so that a program can load
+	// and keep a value that was added after it was built. By default they are stored as names,
+	// and an unknown name fails the load. Both forms are always read. Enums inside a Go struct
+	// are stored as numbers either way.
+	EnumNumbers bool
+}
+
+func (t Type[T]) codec() (*codec.Codec, error) {
+	return codec.New(t.Version, t.Lift, t.Lower, t.Variants, t.EnumNumbers)
+}
+
+// asValue turns the results of a codec's methods into a Value.
+func asValue(version int, data []byte, err error) (Value, error) {
+	return Value{Type: version, JSON: data}, err
+}
