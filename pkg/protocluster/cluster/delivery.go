@@ -123,7 +123,9 @@ func (d *delivery) deliver(ctx context.Context, to func(pid *actor.PID) (any, er
 // call's final error.
 func (d *delivery) fail(ctx context.Context, pid *actor.PID, err error) error {
 	if pid != nil {
-		if _, own := errors.AsType[*actor.ReplyError](err); own {
+		// The error of an activation that failed to start says nothing about an earlier attempt.
+		unresolved := d.failed.unknown && errors.Is(err, actor.ErrNotDelivered)
+		if _, own := errors.AsType[*actor.ReplyError](err); own && !unresolved {
 			return err
 		}
 		if !errors.Is(err, actor.ErrMailboxFull) { // otherwise the PID is right, and a lookup would add load

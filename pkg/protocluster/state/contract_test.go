@@ -172,3 +172,18 @@ func TestPost_WaitsForAnIndexThatItQueries(t *testing.T) {
 		}
 	}, state.Durable(memory.New(), state.Type[visits]{})))
 }
+
+func TestKey_DoesNotStoreAFailedQuery(t *testing.T) {
+	down := memory.New()
+	down.Down(errBusy)
+	runScript(t, func(s script) {
+		_, err := s.node.Request(s.Context(), ada, "pay", cluster.WithIdempotencyKey("k"))
+		require.ErrorIs(s, err, errBusy)
+		_, err = s.node.Request(s.Context(), ada, "pay", cluster.WithIdempotencyKey("k"))
+		require.NoError(s, err)
+	}, countings["state"].payer(func(ctx actor.Context) {
+		_, err := state.List(ctx, down, ada.Kind, state.Type[visits]{}, state.Paging{})
+		ctx.Send(ctx.Self(), "audit")
+		ctx.Respond(err)
+	}))
+}

@@ -8,6 +8,7 @@ import (
 	"maps"
 	"slices"
 	"strconv"
+	"sync"
 	"time"
 
 	"github.com/protocluster/workshop/pkg/protocluster/actor"
@@ -228,12 +229,8 @@ func (a *activation) filterRepeat(ctx actor.Context, arrival commit.Arrival, acc
 		return
 	}
 	a.handle(ctx, a.newRequest(ctx, commit.Request), func(ctx actor.Context) {
-		a.current.readOnly = true
-		accepted := false
-		filters(func(actor.Context) { accepted = true })(ctx)
-		if accepted {
-			accept()
-		}
+		once := sync.OnceFunc(accept) // immediately, in case a filter panics at the nil reply
+		filters(func(actor.Context) { once() })(ctx)
 	})
 }
 

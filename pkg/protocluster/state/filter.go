@@ -6,6 +6,8 @@ import (
 	"reflect"
 	"slices"
 
+	"google.golang.org/protobuf/proto"
+
 	"github.com/protocluster/workshop/pkg/protocluster/actor"
 	"github.com/protocluster/workshop/pkg/protocluster/state/internal/undo"
 )
@@ -38,12 +40,20 @@ func (k *keeper) RunHandler(ctx context.Context, message any, handle func() (ok 
 	}
 	s := a.current
 	if s.lastRun != nil {
-		if reflect.DeepEqual(s.lastRun.message, message) { // a retry replaces the earlier run
+		if equalMessages(s.lastRun.message, message) { // a retry replaces the earlier run
 			a.undoRun(s)
 		}
 		s.readOnly = false // the earlier run may have called ReadOnly
 	}
 	a.runUndoably(s, message, handle)
+}
+
+func equalMessages(x, y any) bool {
+	m, isProto := x.(proto.Message)
+	if other, ok := y.(proto.Message); ok && isProto {
+		return proto.Equal(m, other)
+	}
+	return reflect.DeepEqual(x, y)
 }
 
 // runUndoably calls handle as a run within s, and undoes it unless it returns true.

@@ -177,3 +177,23 @@ func TestFilter_RefusalOfARetryIsNotDefinite(t *testing.T) {
 		})
 	}
 }
+
+func TestFilter_ChangesOnARepeatAreSaved(t *testing.T) {
+	store := memory.New()
+	count := payFilter(func(ctx context.Context, call *cluster.Call, next cluster.CallFunc) (any, error) {
+		state.Of[visits](ctx).N++
+		return next(ctx, call)
+	})
+	kind := scripted(func(ctx actor.Context) { ctx.Respond(true) }, state.Durable(store, state.Type[visits]{}))
+	testkit.Run(t, 0, func(t *testing.T, c *testkit.Cluster) {
+		node := c.Add(cluster.WithKinds(kind), count.option())
+		for range 2 {
+			_, err := node.Request(t.Context(), ada, "pay", cluster.WithIdempotencyKey("k"))
+			require.NoError(t, err)
+		}
+		testkit.Advance(time.Second)
+		stored, err := store.Load(t.Context(), ada, actor.Token{})
+		require.NoError(t, err)
+		assert.JSONEq(t, `{"N":2}`, string(stored.State.JSON))
+	})
+}

@@ -11,6 +11,7 @@ import (
 	"github.com/protocluster/workshop/pkg/protocluster/actor"
 	"github.com/protocluster/workshop/pkg/protocluster/cluster"
 	"github.com/protocluster/workshop/pkg/protocluster/internal/base/grains"
+	"github.com/protocluster/workshop/pkg/protocluster/internal/wire"
 	"github.com/protocluster/workshop/pkg/protocluster/state/internal/commit"
 	"github.com/protocluster/workshop/pkg/protocluster/state/internal/digest"
 )
@@ -113,7 +114,7 @@ func (n *nestedCalls) describe(s *commit.Step, noSideEffects bool) {
 // that a repeat should run the handler again. It goes by the context rather than by err, which may not wrap
 // its cause.
 func (c *call) causedByLibrary(ctx actor.Context, err error) bool {
-	if interrupted(ctx) {
+	if errors.Is(err, wire.ErrStore) || interrupted(ctx) {
 		return true // as after a crash, whatever the handler has called
 	}
 	n := &c.nested

@@ -73,9 +73,13 @@ func (w *workingCopy) recordOccurrence(s *step, c *changes, outcome commit.Outco
 	if s.arrival != commit.Reminder || outcome != commit.Done && outcome != commit.Drop || c.erase {
 		return
 	}
-	name := s.request.ctx.Message().(*statepb.Reminder).GetName()
+	done := s.request.ctx.Message().(*statepb.Reminder)
+	name := done.GetName()
 	next, replaced := w.replacements[name]
 	w.dropReplacement(name)
+	if replaced && next.At.UnixMilli() <= done.GetDueMs() { // the replacement begins with this occurrence
+		next = next.next(time.Now())
+	}
 	if !replaced {
 		if s.schedule == nil {
 			return

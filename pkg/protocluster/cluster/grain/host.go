@@ -4,6 +4,8 @@ import (
 	"fmt"
 	"reflect"
 
+	"google.golang.org/protobuf/proto"
+
 	"github.com/protocluster/workshop/pkg/protocluster/actor"
 	"github.com/protocluster/workshop/pkg/protocluster/internal/base/grains"
 	"github.com/protocluster/workshop/pkg/protocluster/internal/gen/grainpb"
@@ -14,6 +16,7 @@ type host[G any] struct {
 	kind       *kind[G]
 	grain      G
 	consistent bool // the grain has started, and no method is running or has panicked
+	isolated   bool // requests and replies are copied; see isolate
 	streams    streams
 }
 
@@ -21,6 +24,9 @@ type host[G any] struct {
 func (h *host[G]) Receive(ctx actor.Context) {
 	if name := ctx.Method(); name != "" {
 		if handle := h.kind.method(name); handle != nil {
+			if h.isolated {
+				handle = isolate(handle)
+			}
 			h.consistent = false
 			reply, err := handle(h.grain, Context{ctx})
 			if err != nil || ctx.Sender() == nil {
@@ -57,14 +63,35 @@ func (h *host[G]) message(ctx actor.Context) {
 		h.deliver(ctx)
 	default:
 		if name, ok := h.kind.byRequest[reflect.TypeOf(m)]; name != "" {
+			handle := h.kind.method(name)
+			if h.isolated {
+				handle = isolate(handle)
+			}
 			h.consistent = false
-			reply, err := h.kind.method(name)(h.grain, Context{ctx})
+			reply, err := handle(h.grain, Context{ctx})
 			h.respond(ctx, reply, err)
 		} else if ok || !h.deliver(ctx) {
 			h.reject(ctx, fmt.Errorf("%w: %s does not have exactly one method that takes %T; call it with the generated client",
 				ErrNoMethod, Context{ctx}.Identity(), m))
 		}
 	}
+}
+
+// isolate makes method work on a copy of its request, and return a copy of its reply. A caller on the same node
+// shares both, so a retry would see what a discarded run did to the request, and a reply that points into
+// the state would show later, unsaved changes.
+func isolate[G any](method handle[G]) handle[G] {
+	return func(grain G, ctx Context) (any, error) {
+		reply, err := method(grain, Context{ctx.WithMessage(copyOf(ctx.Message()))})
+		return copyOf(reply), err
+	}
+}
+
+func copyOf(message any) any {
+	if m, ok := message.(proto.Message); ok {
+		return proto.Clone(m)
+	}
+	return message
 }
 
 // respond sends a method's result to the caller, unless the method will reply later.
@@ -81,6 +108,8 @@ func (h *host[G]) respond(ctx actor.Context, reply any, err error) {
 // start starts the grain. On failure, it reports the error to the waiting callers and
 // stops the actor.
 func (h *host[G]) start(ctx actor.Context) {
+	h.isolated = ctx.Value(grains.RollsBack{}) != nil
+	h.streams.isolated = h.isolated
 	err := h.kind.check(Context{ctx}, h.grain)
 	if starter, ok := any(h.grain).(Starter); ok && err == nil {
 		err = starter.OnStart(Context{ctx})

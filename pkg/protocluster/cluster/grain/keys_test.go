@@ -89,3 +89,25 @@ func TestSchedule_WithAContinuation(t *testing.T) {
 		}
 	}, testkit.WithKinds(accounts(account{slowFee})(store)...))
 }
+
+// A clock renews its schedule, for each full minute, whenever it starts.
+type clock struct{ account }
+
+func (clock) OnStart(ctx grain.Context) error {
+	next := time.Now().Truncate(time.Minute).Add(time.Minute)
+	return bankpb.AccountFeesGrainSelf(ctx).ScheduleChargeFee(ctx, &bankpb.Money{Cents: 1}, next, time.Minute)
+}
+
+func TestSchedule_OnStartRepeatsNoOccurrence(t *testing.T) {
+	store := memory.New()
+	kind := bankpb.NewAccountFeesKind(func() bankpb.AccountFeesGrain { return clock{} },
+		state.Durable(store, state.Type[savings]{}), cluster.WithIdleTimeout(10*time.Second))
+	testkit.Run(t, 1, func(t *testing.T, c *testkit.Cluster) {
+		for _, wait := range []time.Duration{time.Until(time.Now().Truncate(time.Minute).Add(59 * time.Second)), 90 * time.Second} {
+			_, err := bankpb.NewAccountGrainClient(c.Node(0).Cluster, "ada").Balance(t.Context(), nil)
+			require.NoError(t, err)
+			testkit.Advance(wait)
+		}
+		assert.EqualValues(t, -2, savingsOf(t, store, "ada").Cents)
+	}, testkit.WithKinds(kind))
+}

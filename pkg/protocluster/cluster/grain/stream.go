@@ -47,7 +47,12 @@ type Stream[T proto.Message] struct{ *outlet }
 //
 // If the grain has persistent state, messages sent while a handler is running
 // are delivered after the state is saved, and discarded if the save fails.
-func (s *Stream[T]) Send(m T) error { return s.send(m) }
+func (s *Stream[T]) Send(m T) error {
+	if s.streams.isolated {
+		return s.send(proto.Clone(m))
+	}
+	return s.send(m)
+}
 
 // Wait blocks until there is room to send a message. It returns an error if the
 // stream ends or ctx is done first.
@@ -77,7 +82,8 @@ func (s *Stream[T]) Done() <-chan struct{} { return s.done }
 
 // streams is the set of a grain's open streams.
 type streams struct {
-	holding bool // between hold and release; accessed only by the grain's handlers
+	isolated bool // messages are copied, because they may point into the state; set before any stream opens
+	holding  bool // between hold and release; accessed only by the grain's handlers
 
 	mu  sync.Mutex
 	all map[*outlet]struct{}
