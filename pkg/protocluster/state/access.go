@@ -47,16 +47,24 @@ func Save(ctx context.Context) error {
 	if a == nil || a.state.value == nil {
 		return errors.New("state: actor has no persistent state; add the option state.Keep to its kind")
 	}
-	if !a.handling(ctx) {
+	if !a.replies.handling(ctx) {
 		return errOutsideHandler("Save")
 	}
-	return a.pause(ctx)
+	return a.steps.pause(ctx)
+}
+
+// currentStep returns the step that the actor of ctx is running, or nil.
+func currentStep(ctx context.Context) *step {
+	if a := of(ctx); a != nil {
+		return a.steps.current()
+	}
+	return nil
 }
 
 // modifying returns the activation whose changes the named function may add to. The caller must unlock
 // its drafting. If there is none, modifying logs why, fails the current request and returns nil.
 func modifying(ctx context.Context, function string) *activation {
-	if a := of(ctx); a != nil && a.handling(ctx) {
+	if a := of(ctx); a != nil && a.replies.handling(ctx) {
 		a.drafting.Lock()
 		return a
 	}

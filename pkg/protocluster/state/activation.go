@@ -3,11 +3,8 @@ package state
 import (
 	"context"
 	"errors"
-	"fmt"
-	"strings"
 	"sync"
 	"time"
-	"unicode/utf8"
 
 	"github.com/protocluster/workshop/pkg/protocluster/actor"
 	"github.com/protocluster/workshop/pkg/protocluster/cluster"
@@ -18,55 +15,78 @@ import (
 	"github.com/protocluster/workshop/pkg/protocluster/state/internal/prefetch"
 )
 
-// An activation runs the handlers of one actor instance, from its start until it stops or
-// restarts. Package commit decides what becomes of each message, and the activation carries that
-// out.
+// An activation runs the handlers of one actor instance, from its start until it stops or restarts. It only
+// dispatches messages, and its parts do the rest. Package commit decides what becomes of each message.
 type activation struct {
+	instance
+
+	// These decide whether a message reaches the handler.
+	keys     deduplicator // requests with idempotency keys
+	inbox    inbox        // posted messages
+	alarm    alarm        // reminders and scheduled calls
+	throttle throttle     // overload
+
+	// A message then passes these in order.
+	steps   runner      // runs its handler
+	state   workingCopy // collects its changes, or undoes them
+	batch   batch       // commits them
+	replies replier     // reports its outcome
+
+	drafting sync.Mutex // lets the goroutines that a handler waits for add to its changes
+}
+
+// An instance is what all parts of an activation share. It doesn't change once the state is loaded.
+type instance struct {
 	*keeper
 
-	// These are set when the actor starts.
 	home          actor.Context // of *actor.Started, so it has no sender
 	client        storeClient
 	gate          outputGate // nil unless the actor is one
 	noSideEffects bool
-	unbatched     time.Time // steps are not batched before this time
-
-	// Only the actor uses these.
-	state         workingCopy
-	replies       replyTable
-	inbox         inbox
-	continuations int  // of the application, that have yet to run
-	internal      bool // the continuation being registered is not the application's
-	worked        bool // a step other than *actor.Started has ended
-	retiring      bool // the activation must be replaced once it has no continuations
-
-	drafting sync.Mutex // lets the goroutines that a handler waits for add to its changes
-
-	// Answers may be sent, and an overdue batch is committed, by other goroutines.
-	mu       sync.Mutex
-	current  *step // only the actor sets it, so the actor reads it without mu
-	batch    batch
-	requests requestTable
-	late     []output // answers that wait for the actor to record them
-	failure  error    // if set, nothing more is saved
 }
 
+// inTurn reports whether the calling goroutine is running the actor.
+func (i *instance) inTurn() bool { return i.home.System().Internal(bridge.Key{}).InTurn(i.home) }
+
 func newActivation(k *keeper) *activation {
-	a := &activation{keeper: k, client: storeClient{backend: &k.backend}}
+	a := &activation{instance: instance{keeper: k, client: storeClient{backend: &k.backend}}}
+	i := &a.instance
+	a.keys = deduplicator{instance: i, steps: &a.steps, replies: &a.replies, throttle: &a.throttle, stored: replyTable{client: &a.client}}
+	a.inbox = inbox{instance: i, state: &a.state, steps: &a.steps, throttle: &a.throttle}
+	a.alarm = alarm{instance: i, steps: &a.steps, replies: &a.replies}
+	a.throttle = throttle{instance: i, batch: &a.batch}
+	a.steps = runner{instance: i, state: &a.state, batch: &a.batch, replies: &a.replies,
+		keys: &a.keys.stored, inbox: &a.inbox, throttle: &a.throttle}
 	a.state = workingCopy{client: &a.client, codec: k.codec, history: history{journal: k.journal, client: &a.client}}
-	a.replies = replyTable{client: &a.client}
-	a.inbox = inbox{client: &a.client, page: inboxPage}
-	if k.batches {
-		a.inbox.page = batchedInboxPage
-	}
+	a.batch = batch{instance: i, state: &a.state, replies: &a.replies}
+	a.replies = replier{instance: i, recordLate: a.steps.recordLate}
 	return a
 }
 
-// Reasons for an activation to save nothing more, other than a failed save.
-var (
-	errEnded    = fmt.Errorf("%w: the actor stopped or restarted", actor.ErrNotDelivered)
-	errReplaced = fmt.Errorf("%w: the actor is being replaced because it discarded changes", actor.ErrNotDelivered)
-)
+// receive is the receiver middleware. It is called again each time the actor restarts.
+func (k *keeper) receive(next actor.ReceiveFunc) actor.ReceiveFunc {
+	a := newActivation(k)
+	return func(ctx actor.Context) { a.receive(ctx, next) }
+}
+
+// reenter wraps a continuation so that it runs as a further step of the current message.
+func (k *keeper) reenter(ctx actor.Context, then actor.Continuation) actor.Continuation {
+	if a := k.at(hostOf(ctx)); a != nil {
+		return a.steps.continuation(ctx, then)
+	}
+	return then
+}
+
+// send is the sender middleware. It holds replies and forwarded requests until the state
+// has been saved.
+func (k *keeper) send(next actor.SendFunc) actor.SendFunc {
+	return func(from actor.Context, to *actor.PID, e actor.Envelope) {
+		a := k.at(from.Value(grains.ActivationKey{}))
+		if a == nil || !a.replies.intercept(output{from: from, to: to, Envelope: e, next: next}) {
+			next(from, to, e)
+		}
+	}
+}
 
 // receive processes one message. The actor's own handler is next.
 func (a *activation) receive(ctx actor.Context, next actor.ReceiveFunc) {
@@ -84,10 +104,8 @@ func (a *activation) receive(ctx actor.Context, next actor.ReceiveFunc) {
 
 // dispatch processes a message that is not about the actor's lifecycle.
 func (a *activation) dispatch(ctx actor.Context, next actor.ReceiveFunc) {
-	a.beforeWork()
-	a.mu.Lock()
-	failure, resumed := a.failure, a.requests.bySender[ctx.Sender()]
-	a.mu.Unlock()
+	a.batch.beforeWork()
+	resumed, failure := a.replies.arrival(ctx.Sender())
 	if failure != nil { // for example, a supervisor has resumed the actor after a panic
 		ctx.HandleNext([]actor.Envelope{ctx.Envelope()}) // for the next activation
 		ctx.Stop(ctx.Self())
@@ -95,27 +113,36 @@ func (a *activation) dispatch(ctx actor.Context, next actor.ReceiveFunc) {
 	}
 	switch m := ctx.Message().(type) {
 	case *statepb.Reminder:
-		a.remind(ctx, m, resumed, next)
+		a.alarm.remind(ctx, m, resumed, next)
 	case *statepb.Look:
-		a.checkInbox(ctx)
+		a.inbox.check(ctx)
 	case *posted:
-		a.consume(ctx, m, resumed, next)
+		a.inbox.consume(ctx, m, resumed, next)
 	default:
-		switch {
-		case resumed != nil && resumed.call != nil:
-			a.handle(resumed.call.nested.in(ctx), resumed, next)
-		case resumed != nil:
-			a.handle(ctx, resumed, next)
-		case ctx.Sender() == nil:
-			if a.pace(ctx) {
-				a.handle(ctx, a.newRequest(ctx, commit.OneWay), next)
-			}
-		case a.isKeyed(ctx.Envelope().Meta):
-			a.deduplicate(ctx, next)
-		case !a.shed(ctx):
-			a.handle(ctx, a.newRequest(ctx, commit.Request), next)
+		if r, ctx := a.admit(ctx, resumed); r != nil {
+			a.steps.handle(ctx, r, next)
 		}
 	}
+}
+
+// admit returns the request for a caller's message and the context for its handler, or nil if the handler must not
+// run now. If the message was stashed or forwarded and has returned, resumed is its request.
+func (a *activation) admit(ctx actor.Context, resumed *request) (*request, actor.Context) {
+	switch {
+	case resumed != nil && resumed.call != nil:
+		return resumed, resumed.call.nested.in(ctx)
+	case resumed != nil:
+		return resumed, ctx
+	case ctx.Sender() == nil:
+		if a.throttle.pace(ctx) {
+			return a.newRequest(ctx, commit.OneWay), ctx
+		}
+	case a.isKeyed(ctx.Envelope().Meta):
+		return a.keys.admit(ctx)
+	case !a.throttle.shed(ctx):
+		return a.newRequest(ctx, commit.Request), ctx
+	}
+	return nil, ctx
 }
 
 // start loads the state, runs the *actor.Started handler and saves its changes.
@@ -127,18 +154,18 @@ func (a *activation) start(ctx actor.Context, next actor.ReceiveFunc) {
 	}
 	var deferred []Appointment
 	r := a.newRequest(ctx, commit.OneWay)
-	a.handle(ctx, r, func(ctx actor.Context) {
+	a.steps.handle(ctx, r, func(ctx actor.Context) {
 		next(ctx)
-		if s := a.current; ctx.Err() != nil { // the handler may have refused to start
+		if s := a.steps.current(); ctx.Err() != nil { // the handler may have refused to start
 			s.saves = false
 		} else if s.saves && s.invalid == nil {
 			var err error
 			if deferred, err = a.state.deferDueReminders(ctx); err != nil {
-				a.fail(err)
+				a.replies.fail(err)
 			}
 		}
 	})
-	err := a.failed()
+	err := a.replies.failed()
 	if r.Broken() {
 		err = r.cause
 	}
@@ -146,7 +173,7 @@ func (a *activation) start(ctx actor.Context, next actor.ReceiveFunc) {
 		if !errors.Is(err, ErrStale) { // otherwise the next activation serves the callers
 			ctx.Respond(err)
 		}
-		a.fail(err)
+		a.replies.fail(err)
 	}
 	a.state.replaceLater(deferred)
 }
@@ -160,7 +187,8 @@ func (a *activation) load(ctx actor.Context) error {
 	if err := checkIdentity(id); err != nil {
 		return err
 	}
-	a.client.place, a.client.queues = place{cluster.FromContext(ctx), id}, ctx.System().Internal(bridge.Key{}).Store(ctx)
+	a.client.place = place{cluster.FromContext(ctx), id}
+	a.client.queues = ctx.System().Internal(bridge.Key{}).Store(ctx)
 	a.client.timing = newTiming(ctx)
 	hint := &prefetch.Hint{Events: a.journal != nil, Keys: a.retention > 0}
 	loading := context.Context(ctx)
@@ -171,32 +199,18 @@ func (a *activation) load(ctx actor.Context) error {
 		return err
 	}
 	a.state.index = newIndexing(a.indexes, a.state.value)
-	a.home, a.replies.empty = ctx, a.state.version == 0
+	a.home = ctx
+	a.keys.stored.empty = a.state.version == 0
 	if hint.Keys && hint.Found.Load() != nil {
-		_ = a.replies.loadKeys(loading, time.Now()) // the first request with a key retries
+		_ = a.keys.stored.loadKeys(loading, time.Now()) // the first request with a key retries
 	}
 	a.noSideEffects = ctx.Value(noSideEffectsKey{}) != nil
 	if until, ok := a.refusals.Load(a.client.place); ok {
-		a.unbatched = until.(time.Time)
+		a.batch.unbatched = until.(time.Time)
 	}
 	a.gate, _ = ctx.Actor().(outputGate)
 	a.client.timing.loaded(ctx)
 	a.enter(a)
-	return nil
-}
-
-// maxNameBytes limits identities and reminder names so that they fit in a PostgreSQL index.
-const maxNameBytes = 1000
-
-// checkIdentity returns an error if id cannot be stored.
-func checkIdentity(id cluster.Identity) error {
-	switch s := id.String(); {
-	case len(s) > maxNameBytes:
-		return fmt.Errorf("state: %w: %.50s… has %d bytes; with persistent state, the limit is %d including the kind",
-			cluster.ErrInvalidIdentity, s, len(s), maxNameBytes)
-	case !utf8.ValidString(s) || strings.ContainsRune(s, 0):
-		return fmt.Errorf("state: %w: %q must be valid UTF-8 without NUL bytes to have persistent state", cluster.ErrInvalidIdentity, s)
-	}
 	return nil
 }
 
@@ -205,10 +219,10 @@ func (a *activation) stop(ctx actor.Context, next actor.ReceiveFunc) {
 	if a.state.value == nil {
 		return
 	}
-	a.recordLate()
+	a.steps.recordLate()
 	panicked, _ := ctx.Value(grains.Failed{}).(bool)
-	if a.flush() && !panicked && !a.retiring {
-		a.handle(ctx, a.newRequest(ctx, commit.OneWay), next)
+	if a.steps.flush() && !panicked && !a.steps.retiring {
+		a.steps.handle(ctx, a.newRequest(ctx, commit.OneWay), next)
 	}
 }
 
@@ -218,57 +232,10 @@ func (a *activation) end(ctx actor.Context, next actor.ReceiveFunc) {
 		return
 	}
 	defer a.leave(a)
-	defer a.abandon()
-	if _, stopped := ctx.Message().(*actor.Stopped); stopped && a.unsaved() {
-		a.setFailure(errEnded) // it was killed, so it must not save
+	defer a.replies.abandon()
+	if _, stopped := ctx.Message().(*actor.Stopped); stopped && a.batch.unsaved() {
+		a.replies.setFailure(errEnded) // it was killed, so it must not save
 	}
-	a.flush()
+	a.steps.flush()
 	next(ctx)
-}
-
-// failed returns the reason that the activation saves nothing more, or nil.
-func (a *activation) failed() error {
-	a.mu.Lock()
-	defer a.mu.Unlock()
-	return a.failure
-}
-
-// setFailure keeps the activation from saving anything more.
-func (a *activation) setFailure(err error) {
-	a.mu.Lock()
-	defer a.mu.Unlock()
-	if a.failure == nil {
-		a.failure = err
-	}
-}
-
-// fail is like setFailure, and also stops the actor. Any goroutine may call it.
-func (a *activation) fail(err error) {
-	a.setFailure(err)
-	a.home.Stop(a.home.Self())
-}
-
-// inTurn reports whether the calling goroutine is running the actor.
-func (a *activation) inTurn() bool { return a.home.System().Internal(bridge.Key{}).InTurn(a.home) }
-
-// handling reports whether the caller may change the state: it is the actor, or a goroutine that the
-// running handler, to which ctx belongs, could be waiting for.
-func (a *activation) handling(ctx context.Context) bool {
-	if a.inTurn() {
-		return true
-	}
-	handler, _ := actor.FromContext(ctx)
-	a.mu.Lock()
-	defer a.mu.Unlock()
-	return a.current != nil && sameMessage(a.current.ctx, handler)
-}
-
-// later calls f after the messages that are in the mailbox now. It uses a continuation, which
-// is exempt from the mailbox limit and delays a graceful stop. f is not a step.
-func (a *activation) later(f func()) {
-	done := a.home.System().NewFuture(0)
-	done.Complete(true)
-	a.internal = true
-	a.home.ReenterAfter(done, func(any, error) { f() })
-	a.internal = false
 }

@@ -4,13 +4,11 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"slices"
+	"sync"
 	"time"
 
 	"github.com/protocluster/workshop/pkg/protocluster/actor"
 	"github.com/protocluster/workshop/pkg/protocluster/cluster"
-	"github.com/protocluster/workshop/pkg/protocluster/state/internal/commit"
-	"github.com/protocluster/workshop/pkg/protocluster/state/internal/detach"
 )
 
 // A batch is committed once it has maxBatch steps, or its first step ended maxBatchAge ago. If the
@@ -40,226 +38,99 @@ func BatchCommits() cluster.KindOption {
 	})
 }
 
-// A batch holds the steps that wait for the next commit. Most batches have one.
+// A batch holds the steps that wait for the next commit, and commits them. Without BatchCommits, it has at most one.
 //
 // The actor commits it. If the actor is still busy when the batch is overdue, a timer does, because the
-// running handler may be waiting for one of the batch's callers. The actor claims the batch whenever
-// it ends a step or commits, so the two never overlap.
+// running handler may be waiting for one of the batch's callers.
 type batch struct {
-	// Guarded by activation.mu.
-	entries []*entry
+	*instance
+
+	state   *workingCopy
+	replies *replier
+
+	mu      sync.Mutex
+	entries []*entry // in the order in which their steps ended
+	// claimed is set from when the actor begins to seal a step or to commit, until it has added the entry or flushed.
+	// saving is not nil while the timer commits, and completes afterward.
+	// Invariant: at most one of them is set, so a save never overlaps another save or a sealing.
 	claimed bool
-	saving  *actor.Future // completes when the timer's commit ends; nil if there is none
-	handled []result      // outcomes of posted messages, which only the actor may act on
+	saving  *actor.Future
 
 	// Only the actor uses these.
 	began     time.Time   // when the first entry began to wait; zero after a flush
 	timer     *time.Timer // nil unless the actor has begun other work since then
-	scheduled bool        // a continuation will commit the batch
-	holding   bool        // the actor's other output is being held
+	unbatched time.Time   // no entry waits before this time; see stopBatching
 }
 
 var errEarlierSave = fmt.Errorf("%w: an earlier save failed, or the actor stopped", actor.ErrNotDelivered)
 
-// lockBatch locks a.mu and claims the batch, after waiting for any commit in progress.
-func (a *activation) lockBatch() {
-	a.mu.Lock()
-	for a.batch.saving != nil {
-		saving := a.batch.saving
-		a.mu.Unlock()
-		_, _ = saving.Wait(context.WithoutCancel(a.home))
-		a.mu.Lock()
+// claim keeps the timer from committing, after waiting for any commit in progress.
+func (b *batch) claim() {
+	b.mu.Lock()
+	defer b.mu.Unlock()
+	for b.saving != nil {
+		saving := b.saving
+		b.mu.Unlock()
+		_, _ = saving.Wait(context.WithoutCancel(b.home))
+		b.mu.Lock()
 	}
-	a.batch.claimed = true
+	b.claimed = true
 }
 
-// claim claims the batch for ending s, and removes and returns the outputs of s. A paused step
-// keeps those for its own caller as well.
-func (a *activation) claim(s *step, end commit.End) []output {
-	a.lockBatch()
-	defer a.mu.Unlock()
-	outputs := s.outputs
-	if end == commit.Paused {
-		s.outputs = slices.DeleteFunc(slices.Clone(outputs), func(o output) bool { return o.answers != s.request })
-		return outputs
-	}
-	a.current, s.stashed = nil, s.stashed || s.stashes
-	if i := s.answerIn(outputs); i >= 0 && a.holdRejection(outputs[i]) {
-		outputs = slices.Delete(outputs, i, i+1)
-	}
-	if s.outlasts(outputs) {
-		a.requests.keep(s.request)
-	}
-	return outputs
-}
-
-// unclaim reverses claim for a paused step, given the outputs that claim returned.
-func (a *activation) unclaim(s *step, outputs []output) {
-	a.mu.Lock()
-	s.outputs = append(s.outputs, slices.DeleteFunc(outputs, func(o output) bool { return o.answers == s.request })...)
-	a.mu.Unlock()
-	a.flush()
-}
-
-// add appends e to the batch, which must be claimed. If e may wait, and the batch has something to
-// save and room for more, add schedules a commit. Otherwise it flushes.
-func (a *activation) add(e *entry, mayWait bool) {
+// add appends e to the batch, which must be claimed. If e may wait, and the batch has something to save and room
+// for more, add ends the claim and returns true. Otherwise the caller must flush.
+func (b *batch) add(e *entry, mayWait bool) (waits bool) {
 	if e.erase { // it deletes the replies and events that precede it
-		a.commitWaiting()
+		b.commitWaiting()
 	}
-	a.mu.Lock()
-	for i, r := range e.results {
-		if r.request != nil && (i > 0 || a.current != nil) { // the first takes over the count of its step, if that has ended
-			r.request.unsaved++
-		}
-	}
-	b := &a.batch
+	failure := b.replies.awaitSave(e)
+	b.mu.Lock()
+	defer b.mu.Unlock()
 	b.entries = append(b.entries, e)
-	first := len(b.entries) == 1
-	waits := mayWait && len(b.entries) < maxBatch && !b.entries[0].empty() && !e.erase && !e.stop && !a.retiring && a.failure == nil &&
-		(first || time.Since(b.began) < maxBatchAge)
-	b.claimed = !waits
-	a.mu.Unlock()
-	if waits {
-		a.flushLater(first)
-	} else {
-		a.flush()
-	}
-}
-
-// mayWait reports whether the entry of s may wait for later steps to join its batch.
-func (a *activation) mayWait(s *step, e *entry) bool {
-	switch s.ctx.Message().(type) {
-	case *actor.Started, *actor.Stopping:
+	switch {
+	case !mayWait, failure != nil, e.erase, e.stop, b.entries[0].empty():
+		return false
+	case len(b.entries) == 1:
+		b.began = time.Now()
+		b.timer = nil // any earlier timer has fired
+	case len(b.entries) >= maxBatch, time.Since(b.began) >= maxBatchAge:
 		return false
 	}
-	if !a.batches || claims(e.keys) {
-		return false
-	}
-	if !a.unbatched.IsZero() && time.Now().Before(a.unbatched) {
-		return false
-	}
-	if e.empty() && !a.batch.scheduled {
-		return false // there is nothing to wait for, so spare the copies
-	}
-	for i := range e.results {
-		o := &e.results[i].output
-		if !o.forwards() && !detach.Reply(&o.Message) {
-			return false
-		}
-	}
+	b.claimed = false
 	return true
 }
 
-// stopBatching makes the identity's next activations save each step separately for a while. The store
-// has refused a step, and in a batch, each further refusal would make the steps after it run again.
-func (a *activation) stopBatching() {
-	const duration = 2 * maxRetryDelay // outlasts the backoff of a posted message
-	until, at := time.Now().Add(duration), a.client.place
-	a.refusals.Store(at, until)
-	time.AfterFunc(duration, func() { a.refusals.CompareAndDelete(at, until) })
-}
-
-// beforeWork prepares the batch for the actor to be busy with another message, which may take any time.
-func (a *activation) beforeWork() {
-	if b := &a.batch; !b.began.IsZero() && b.timer == nil {
-		b.timer = time.AfterFunc(overdueAfter-time.Since(b.began), a.commitOverdue)
-	}
-}
-
-// flushLater commits the batch after the messages that are in the mailbox now.
-// The argument first reports whether the batch has just begun.
-func (a *activation) flushLater(first bool) {
-	b := &a.batch
-	if first {
-		b.began, b.timer = time.Now(), nil // any earlier timer has fired
-	}
-	if !b.scheduled {
-		b.scheduled = true
-		a.later(func() {
-			b.scheduled = false
-			a.flush()
-		})
-	}
-}
-
-// commitOverdue commits the batch from the timer's goroutine, unless the actor is about to.
-func (a *activation) commitOverdue() {
-	b := &a.batch
-	a.mu.Lock()
-	if b.claimed || b.saving != nil || len(b.entries) == 0 {
-		a.mu.Unlock()
-		return
-	}
-	entries, done := b.entries, a.home.System().NewFuture(0)
-	b.entries, b.saving = nil, done
-	a.mu.Unlock()
-	if a.commit(entries); a.gate != nil && a.failed() == nil {
-		a.gate.ReleaseKept()
-	}
-	a.mu.Lock()
-	b.saving = nil
-	a.mu.Unlock()
-	done.Complete(true)
-}
-
-// unsaved reports whether any steps are waiting for a commit.
-func (a *activation) unsaved() bool {
-	a.mu.Lock()
-	defer a.mu.Unlock()
-	return len(a.batch.entries) > 0
-}
-
-// commitWaiting claims the batch and commits it. It reports whether its last step has left the
-// state unusable.
-func (a *activation) commitWaiting() (stop bool) {
-	a.lockBatch()
-	entries := a.batch.entries
-	a.batch.entries = nil
-	a.mu.Unlock()
-	stop = len(entries) > 0 && entries[len(entries)-1].stop
-	a.commit(entries)
-	return stop
-}
-
-// flush commits the batch and acts on its outcomes. It returns false if the activation can save
-// nothing more.
-func (a *activation) flush() bool {
-	b := &a.batch
+// flush commits the batch and ends the claim. It reports whether its last step has left the state unusable.
+func (b *batch) flush() (unusable bool) {
 	if b.timer != nil {
 		b.timer.Stop()
 	}
 	b.began, b.timer = time.Time{}, nil
-	stop := a.commitWaiting()
-	if a.retiring && a.manual && a.current == nil && a.state.modified() {
-		a.retiring = false // replacing it would lose the changes that were made while it waited
-	}
-	a.mu.Lock()
-	handled, failure, retires := b.handled, a.failure, a.retiring && !a.requests.hasStashedKey() && !a.inbox.hasStashedMark()
-	b.handled, b.claimed = nil, false
-	a.mu.Unlock()
-	if b.holding && a.current == nil {
-		if a.gate != nil {
-			a.gate.ReleaseOutput(failure == nil)
-		}
-		b.holding = false
-	}
-	if failure == nil && (stop || retires && a.continuations == 0 && a.current == nil) {
-		failure = errReplaced
-		a.fail(failure)
-	}
-	a.inbox.settle(a.home, handled, failure != nil)
-	return failure == nil
+	unusable = b.commitWaiting()
+	b.mu.Lock()
+	defer b.mu.Unlock()
+	b.claimed = false
+	return unusable
+}
+
+// commitWaiting is like flush, but leaves the batch claimed.
+func (b *batch) commitWaiting() (unusable bool) {
+	b.claim()
+	entries := b.entries // the timer leaves them alone while the batch is claimed
+	b.entries = nil
+	unusable = len(entries) > 0 && entries[len(entries)-1].stop
+	b.commit(entries)
+	return unusable
 }
 
 // commit saves entries in one transaction, and reports their outcomes.
-func (a *activation) commit(entries []*entry) {
+func (b *batch) commit(entries []*entry) {
 	if len(entries) == 0 {
 		return
 	}
 	last := entries[len(entries)-1]
-	if a.failed() != nil && !last.attempted {
-		a.abort(entries, errEarlierSave)
+	if b.replies.failed() != nil && !last.attempted {
+		b.replies.abort(entries, errEarlierSave)
 		return
 	}
 	all := &last.changes
@@ -272,23 +143,73 @@ func (a *activation) commit(entries []*entry) {
 	err := last.saveErr
 	if !all.empty() {
 		if !last.attempted {
-			err = a.timedSave(last.ctx, all)
+			err = b.timedSave(last.ctx, all)
 		}
-		a.noteLate(entries)
-		a.timeSave(entries, all, err)
+		b.noteLate(entries)
+		b.timeSave(entries, all, err)
 	}
 	switch {
 	case err == nil:
-		a.release(entries)
+		b.replies.release(entries)
 	case errors.Is(err, ErrRefused) && len(entries) > 1: // find the step that is at fault
 		for i := range entries {
-			a.commit(entries[i : i+1])
+			b.commit(entries[i : i+1])
 		}
 	default:
 		if errors.Is(err, ErrRefused) {
-			a.stopBatching()
+			b.stopBatching()
 		}
-		a.fail(err)
-		a.abort(entries, err)
+		b.replies.fail(err)
+		b.replies.abort(entries, err)
 	}
+}
+
+// unsaved reports whether any steps are waiting for a commit.
+func (b *batch) unsaved() bool {
+	b.mu.Lock()
+	defer b.mu.Unlock()
+	return len(b.entries) > 0
+}
+
+// enabled reports whether steps may share a commit now.
+func (b *batch) enabled() bool {
+	suspended := !b.unbatched.IsZero() && time.Now().Before(b.unbatched)
+	return b.batches && !suspended
+}
+
+// stopBatching makes the identity's next activations save each step separately for a while. The store
+// has refused a step, and in a batch, each further refusal would make the steps after it run again.
+func (b *batch) stopBatching() {
+	const duration = 2 * maxRetryDelay // outlasts the backoff of a posted message
+	until, at := time.Now().Add(duration), b.client.place
+	b.refusals.Store(at, until)
+	time.AfterFunc(duration, func() { b.refusals.CompareAndDelete(at, until) })
+}
+
+// beforeWork prepares the batch for the actor to be busy with another message, which may take any time.
+func (b *batch) beforeWork() {
+	if !b.began.IsZero() && b.timer == nil {
+		b.timer = time.AfterFunc(overdueAfter-time.Since(b.began), b.commitOverdue)
+	}
+}
+
+// commitOverdue commits the batch from the timer's goroutine, unless the actor is about to.
+func (b *batch) commitOverdue() {
+	b.mu.Lock()
+	if b.claimed || b.saving != nil || len(b.entries) == 0 {
+		b.mu.Unlock()
+		return
+	}
+	entries, done := b.entries, b.home.System().NewFuture(0)
+	b.entries = nil
+	b.saving = done
+	b.mu.Unlock()
+	b.commit(entries)
+	if b.gate != nil && b.replies.failed() == nil {
+		b.gate.ReleaseKept()
+	}
+	b.mu.Lock()
+	b.saving = nil
+	b.mu.Unlock()
+	done.Complete(true)
 }

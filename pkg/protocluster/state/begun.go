@@ -26,17 +26,29 @@ const (
 
 var errInterrupted = errors.New("the actor stopped before the handler had finished")
 
-// record adds to c what the step of p stores about it. It does nothing if p is nil.
-func (p *posted) record(c *changes, record commit.Record) {
+// record adds to c what the step of p stores about it, and returns the new mark, if there is one. It does nothing if p is nil.
+func (p *posted) record(c *changes, record commit.Record) (mark *Message) {
+	if p == nil {
+		return nil
+	}
+	needsMark := p.mark == nil || c.erase // erasing may delete an earlier one
 	switch {
-	case p == nil:
 	case record == commit.Consumed:
 		c.consumed = append(c.consumed, p.stored().ID)
-	case record == commit.Begun && !p.erased && (p.mark == nil || c.erase): // erasing may delete an earlier mark
-		m := Message{ID: originalID(p.ID) + markSeparator + rand.Text()[:8], From: p.From, To: p.To, Method: p.Method,
-			Payload: Payload{markPrefix + p.messageType(), p.Payload.Data}, Due: time.Now().Truncate(time.Millisecond), Delayed: true}
-		m.Wake = m.Due
-		c.consumed, c.posts, p.mark = append(c.consumed, p.stored().ID), append(c.posts, m), &m
+	case record == commit.Begun && needsMark && !p.erased:
+		now := time.Now().Truncate(time.Millisecond)
+		mark = &Message{ID: originalID(p.ID) + markSeparator + rand.Text()[:8], From: p.From, To: p.To, Method: p.Method,
+			Payload: Payload{markPrefix + p.messageType(), p.Payload.Data}, Due: now, Wake: now, Delayed: true}
+		c.consumed = append(c.consumed, p.stored().ID)
+		c.posts = append(c.posts, *mark)
+	}
+	return mark
+}
+
+// setMark takes the result of record, once its step can no longer be undone.
+func (p *posted) setMark(mark *Message) {
+	if mark != nil {
+		p.mark = mark
 	}
 }
 
@@ -54,7 +66,10 @@ func (m *Message) messageType() string { return strings.TrimPrefix(m.Payload.Typ
 func (m *Message) isMark() bool { return strings.HasPrefix(m.Payload.Type, markPrefix) }
 
 // interrupted reports whether m is a mark, other than one that an operator has just retried.
-func (m *Message) interrupted() bool { return m.isMark() && (m.Attempts > 0 || m.Error == "") }
+func (m *Message) interrupted() bool {
+	retried := m.Attempts == 0 && m.Error != ""
+	return m.isMark() && !retried
+}
 
 // originalID returns the ID with which the message was posted.
 func originalID(id string) string {

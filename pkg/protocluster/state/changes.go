@@ -4,6 +4,10 @@ import "slices"
 
 // changes is what one or more steps add to a transaction. Its slices are only appended to, so a
 // copy of the struct is a checkpoint.
+//
+// A new kind of change is a field here, which made must count and add must merge. A handler appends it to
+// workingCopy.draft, as post does, and workingCopy.save passes it to the store. It needs no code to be undone,
+// because a savepoint restores the whole draft.
 type changes struct {
 	state      Value // the state or snapshot after the changes, if hasState is set
 	hasState   bool

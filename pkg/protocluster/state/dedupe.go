@@ -2,12 +2,9 @@ package state
 
 import (
 	"cmp"
-	"crypto/rand"
 	"errors"
 	"fmt"
-	"maps"
 	"slices"
-	"strconv"
 	"sync"
 	"time"
 
@@ -15,14 +12,9 @@ import (
 	"github.com/protocluster/workshop/pkg/protocluster/cluster"
 	"github.com/protocluster/workshop/pkg/protocluster/internal/base/bridge"
 	"github.com/protocluster/workshop/pkg/protocluster/internal/base/grains"
-	"github.com/protocluster/workshop/pkg/protocluster/remote"
 	"github.com/protocluster/workshop/pkg/protocluster/state/internal/commit"
 	"github.com/protocluster/workshop/pkg/protocluster/state/internal/digest"
 )
-
-// generatedGrace is how long a generated key is kept after its request's deadline. It allows
-// for clock skew and for attempts that were delayed in the network.
-const generatedGrace = time.Minute
 
 // Deduplicate makes a kind execute each request at most once per idempotency key. The reply or
 // error is stored in the same transaction as the request's changes, and a repeated request
@@ -48,62 +40,18 @@ func Deduplicate(retention time.Duration) cluster.KindOption {
 	})
 }
 
-// A call is the idempotency key of a request.
-type call struct {
-	Reply // the stored row, without its payload
+// A deduplicator answers the repeats among an activation's requests. Only the actor uses it.
+//
+// Invariant: a key that has been admitted is in progress in the replier until its answer is saved, and is in stored
+// from before that save, so a repeat finds it in one or the other.
+type deduplicator struct {
+	*instance
 
-	source string // the hash of the key, however it is spelled; other keys are derived from it
-	owner  string // the only principal that can use the key, or "" if there is none
-	reader string // identifies the caller of a streaming method
-	nested nestedCalls
-	erased bool // the identity was erased while the request was in progress
-}
+	steps    *runner
+	replies  *replier
+	throttle *throttle
 
-// keysOf returns the idempotency key in header and its other spelling, if any, qualified by their
-// scope. A key is valid UTF-8, so none can pass for a qualified one.
-func keysOf(header map[string]string) (key, alias string) {
-	key, alias = header[grains.Key], header[grains.KeyAlias]
-	scope := header[grains.KeyScope]
-	if scope == "" || key == "" {
-		return key, alias
-	}
-	if scope = "\xfe" + scope + "\xfe"; alias != "" {
-		alias = scope + alias
-	}
-	return scope + key, alias
-}
-
-// newCall returns the call of the request of ctx, which has the given key, and the way in which it arrived.
-func newCall(ctx actor.Context, key string, retention time.Duration) (*call, commit.Arrival) {
-	c, arrival := new(call), commit.Retried
-	switch ctx.Header(grains.Generated) {
-	case "":
-		arrival = commit.Keyed
-		c.Request = digest.Request(ctx.Method(), ctx.Message())
-		c.reader = ctx.Header(grains.Reader)
-	case grains.FirstAttempt:
-		arrival = commit.Generated
-	}
-	if arrival != commit.Keyed || ctx.Header(grains.KeyScope) != "" {
-		c.owner = ctx.Header(grains.PrincipalHeader)
-	}
-	c.Key = digest.Of([]byte(key))
-	c.Expires = keyExpiry(ctx, arrival, retention).Truncate(time.Millisecond)
-	return c, arrival
-}
-
-// keyExpiry returns when the key of the request of ctx expires. No key expires while its call can be retried.
-func keyExpiry(ctx actor.Context, arrival commit.Arrival, retention time.Duration) time.Time {
-	deadline, limited := ctx.Deadline()
-	if !limited || arrival == commit.Keyed {
-		if retained := time.Now().Add(retention); retained.After(deadline) {
-			return retained
-		}
-	} else if header := ctx.Header(grains.Expires); header != "" { // a derived key lasts as long as its source
-		ms, _ := strconv.ParseInt(header, 10, 64) // zero has no effect
-		return time.UnixMilli(max(ms, deadline.UnixMilli()))
-	}
-	return deadline.Add(generatedGrace)
+	stored replyTable
 }
 
 // isKeyed reports whether the kind deduplicates a request with the given metadata, which may be nil.
@@ -113,11 +61,11 @@ func (k *keeper) isKeyed(meta *actor.Meta) bool {
 
 // upcomingKeys returns the keys of the requests that are next in the mailbox. It omits those in progress,
 // whose replies may be waiting for a save.
-func (a *activation) upcomingKeys() (keys []string) {
-	for _, meta := range a.home.System().Internal(bridge.Key{}).Upcoming(a.home, maxBatch) {
+func (d *deduplicator) upcomingKeys() (keys []string) {
+	for _, meta := range d.home.System().Internal(bridge.Key{}).Upcoming(d.home, maxBatch) {
 		key, alias := keysOf(meta.Header)
 		for _, key := range [...]string{key, alias} {
-			if key != "" && a.isKeyed(meta) && a.inProgress(key) == nil {
+			if key != "" && d.isKeyed(meta) && d.replies.inProgress(key) == nil {
 				keys = append(keys, digest.Of([]byte(key)))
 			}
 		}
@@ -125,165 +73,85 @@ func (a *activation) upcomingKeys() (keys []string) {
 	return keys
 }
 
-// deduplicate passes a request with a key to the handler, unless it is a repeat.
-func (a *activation) deduplicate(ctx actor.Context, next actor.ReceiveFunc) {
+// admit returns the request of ctx, which has a key, and the context for its handler. It returns nil if it has
+// dealt with the request itself, as it does with a repeat.
+func (d *deduplicator) admit(ctx actor.Context) (*request, actor.Context) {
 	key, alias := keysOf(ctx.Envelope().Meta.Header)
-	c, arrival := newCall(ctx, key, a.retention)
-	first := a.inProgress(key)
+	c, arrival := newCall(ctx, key, d.retention)
+	first := d.replies.inProgress(key)
 	if first == nil && alias != "" {
-		first = a.inProgress(alias)
+		first = d.replies.inProgress(alias)
 	}
 	if first != nil && first.call != nil {
 		if c.matches(first.call.Request, ctx) && c.reader == first.call.reader {
-			a.filterRepeat(ctx, arrival, func() { a.join(first, ctx) })
+			d.filterRepeat(ctx, arrival, func() { d.replies.join(first, ctx) })
 		} else {
-			a.answerRepeat(ctx, arrival, c.errReused())
+			d.answerRepeat(ctx, arrival, c.errReused())
 		}
-		return
+		return nil, ctx
 	}
-	if arrival != commit.Retried && a.shed(ctx) { // only this attempt can resolve the unknown outcome of a retried request
-		return
+	if arrival != commit.Retried && d.throttle.shed(ctx) { // only this attempt can resolve the unknown outcome of a retried request
+		return nil, ctx
 	}
 	spellings := []string{c.Key} // the bare one first
 	if alias != "" {
-		if spellings = append(spellings, digest.Of([]byte(alias))); len(alias) < len(key) {
+		spellings = append(spellings, digest.Of([]byte(alias)))
+		if len(alias) < len(key) {
 			slices.Reverse(spellings)
 		}
 	}
-	c.source = spellings[0]
-	var salt []byte
 	for _, spelling := range spellings {
-		stored, err := a.replies.find(ctx, spelling, a.upcomingKeys)
-		if err != nil {
-			why := fmt.Errorf("%w: look up the idempotency key: %w", actor.ErrNotDelivered, &saveError{err})
-			ctx.System().Send(ctx.Sender(), &actor.RejectedError{Reason: why})
-			return
+		if d.answerFromStore(ctx, c, arrival, spelling) {
+			return nil, ctx
 		}
-		if stored.Key == "" {
-			continue
-		}
-		reply := decodeReply(a.client.node.Remote().Types(), stored.Payload)
-		if !c.matches(stored.Request, ctx) {
-			reply = c.errReused()
-		}
-		if rejected, ok := reply.(*actor.RejectedError); !ok || errors.Is(rejected, actor.ErrUnknownOutcome) {
-			a.answerRepeat(ctx, arrival, reply)
-			return
-		}
-		salt = append(salt, stored.Payload.Data...)
 	}
-	c.nested.id, c.nested.call, c.nested.salt = a.client.id, c, salt
-	r := a.newRequest(ctx, arrival)
+	c.source = spellings[0]
+	c.nested.id = d.client.id
+	c.nested.call = c
+	r := d.newRequest(ctx, arrival)
 	r.call = c
-	a.handle(c.nested.in(a.register(r, key)), r, next)
+	return r, c.nested.in(d.replies.register(r, key))
 }
 
-// forwarded returns meta with a key that is unique beyond id, the identity that forwards the request.
-func (c *call) forwarded(meta *actor.Meta, id cluster.Identity) *actor.Meta {
-	if meta == nil {
-		return nil
-	}
-	header := maps.Clone(meta.Header)
-	if header[grains.Key] != "" {
-		header[grains.Key] = digest.Of(fmt.Appendf(nil, "%q %s", id, c.source))
-		delete(header, grains.KeyAlias)
-		delete(header, grains.KeyScope) // source includes it
-	}
-	return &actor.Meta{Deadline: meta.Deadline, Method: meta.Method, Header: header}
-}
-
-// matches reports whether c, the call of ctx, repeats the request with the given digest.
-func (c *call) matches(first string, ctx actor.Context) bool {
-	switch {
-	case first == "", first == c.Request:
-		return true
-	case c.reader != "" && first == c.streamDigest():
+// answerFromStore answers c if a reply is stored under the given spelling of its key, or if the store can't tell. It
+// reports whether it did.
+func (d *deduplicator) answerFromStore(ctx actor.Context, c *call, arrival commit.Arrival, spelling string) bool {
+	stored, err := d.stored.find(ctx, spelling, d.upcomingKeys)
+	if err != nil {
+		why := fmt.Errorf("%w: look up the idempotency key: %w", actor.ErrNotDelivered, &saveError{err})
+		ctx.System().Send(ctx.Sender(), &actor.RejectedError{Reason: why})
 		return true
 	}
-	return c.Request != "" && digest.Matches(first, ctx.Method(), ctx.Message())
-}
-
-// streamDigest returns the digest of a request that has opened a stream. A stream has one reader, so only the
-// retries of the same call match it.
-func (c *call) streamDigest() string { return digest.Of([]byte(c.Request + c.reader)) }
-
-// errReused returns the reply to c if its key belongs to another request.
-func (c *call) errReused() error {
-	if c.reader == "" {
-		return grains.ErrKeyReused
+	if stored.Key == "" {
+		return false
 	}
-	return fmt.Errorf("%w, or has already opened a stream; to read the stream again, use a new key or none", grains.ErrKeyReused)
+	reply := decodeReply(d.client.node.Remote().Types(), stored.Payload)
+	if !c.matches(stored.Request, ctx) {
+		reply = c.errReused()
+	}
+	if rejected, ok := reply.(*actor.RejectedError); ok && !errors.Is(rejected, actor.ErrUnknownOutcome) {
+		c.nested.salt = append(c.nested.salt, stored.Payload.Data...) // a rejection has freed the key
+		return false
+	}
+	d.answerRepeat(ctx, arrival, reply)
+	return true
 }
 
 // answerRepeat responds to a repeat. The reply reveals no unsaved state, so it is not held.
-func (a *activation) answerRepeat(ctx actor.Context, arrival commit.Arrival, reply any) {
-	a.filterRepeat(ctx, arrival, func() { ctx.System().Send(ctx.Sender(), reply) })
+func (d *deduplicator) answerRepeat(ctx actor.Context, arrival commit.Arrival, reply any) {
+	d.filterRepeat(ctx, arrival, func() { ctx.System().Send(ctx.Sender(), reply) })
 }
 
 // filterRepeat calls accept unless an incoming filter rejects the repeat. A repeat with a
 // generated key skips the filters, because it belongs to a call that they have accepted.
-func (a *activation) filterRepeat(ctx actor.Context, arrival commit.Arrival, accept func()) {
+func (d *deduplicator) filterRepeat(ctx actor.Context, arrival commit.Arrival, accept func()) {
 	filters, _ := ctx.Value(grains.Filters{}).(func(actor.ReceiveFunc) actor.ReceiveFunc)
 	if filters == nil || arrival != commit.Keyed {
 		accept()
 		return
 	}
-	a.handle(ctx, a.newRequest(ctx, commit.Request), func(ctx actor.Context) {
+	d.steps.handle(ctx, d.newRequest(ctx, commit.Request), func(ctx actor.Context) {
 		once := sync.OnceFunc(accept) // immediately, in case a filter panics at the nil reply
 		filters(func(actor.Context) { once() })(ctx)
 	})
-}
-
-// nilType is the Payload.Type of a nil reply, which has no encoding.
-const nilType = "nil"
-
-// noReply returns the response to a duplicate whose original may have had an effect but left
-// no reply.
-func noReply(retryAfter time.Duration) error {
-	return &actor.RejectedError{RetryAfter: retryAfter, Reason: fmt.Errorf(
-		"%w: an earlier request with this idempotency key was interrupted, forwarded or erased", actor.ErrUnknownOutcome)}
-}
-
-// encode returns the Reply that stores record for c. After an error, it holds only the key.
-func (c *call) encode(record commit.Record, answer any, types *remote.Types) (Reply, error) {
-	r := c.Reply
-	switch {
-	case c.erased && record != commit.Rejected:
-		return Reply{Key: c.Key, Expires: c.Expires}, nil
-	case record == commit.Key:
-		return r, nil
-	case record == commit.Rejected:
-		// Any request may use the key again. The random text changes the keys that its calls derive.
-		r.Request = ""
-		answer = &actor.RejectedError{Reason: fmt.Errorf("%w: rejection %s", actor.ErrNotDelivered, rand.Text())}
-	case answer == nil:
-		r.Payload.Type = nilType
-		return r, nil
-	}
-	if _, stream := answer.(*actor.PID); stream && c.reader != "" {
-		r.Request = c.streamDigest()
-	}
-	name, data, err := types.Encode(answer)
-	if err != nil {
-		return r, fmt.Errorf("the reply cannot be stored: %v", err) //nolint:errorlint // err is not about the request
-	}
-	r.Payload = Payload{name, data}
-	return r, nil
-}
-
-// decodeReply returns the response to a duplicate of a request that stored p.
-func decodeReply(types *remote.Types, p Payload) any {
-	switch p.Type {
-	case "":
-		return noReply(time.Second)
-	case nilType:
-		return nil
-	}
-	reply, err := types.Decode(p.Type, p.Data)
-	if err != nil {
-		//nolint:errorlint // err would claim that the request was not delivered
-		return &actor.RejectedError{RetryAfter: time.Second, Reason: fmt.Errorf(
-			"%w: the request was already executed, but its stored reply is unreadable: %v", actor.ErrUnknownOutcome, err)}
-	}
-	return reply
 }

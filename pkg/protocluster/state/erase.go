@@ -28,7 +28,7 @@ func Erase(ctx context.Context) {
 	}
 	defer a.drafting.Unlock()
 	if _, ok := a.store.(Eraser); !ok {
-		a.reject(errNoEraser)
+		a.steps.reject(errNoEraser)
 		return
 	}
 	a.state.eraseAll()
@@ -61,21 +61,3 @@ func EraseStored(ctx context.Context, store Store, id cluster.Identity) error {
 }
 
 var errNoEraser = errors.New("the store does not implement state.Eraser")
-
-// forgetErased makes the work in progress reflect that the request r has erased the stored data.
-func (a *activation) forgetErased(r *request) {
-	a.mu.Lock()
-	for _, other := range a.requests.byKey {
-		if other != r && other.call != nil && other.Unanswered() {
-			other.call.erased = true
-		}
-	}
-	a.mu.Unlock()
-	for _, p := range a.inbox.unfinished {
-		if m := p.stored(); p != r.posted && (m.Delayed && !m.isMark() || m.From == m.To) {
-			p.erased = true
-		}
-	}
-	a.inbox.queue = nil // some of them are deleted
-	a.readLater()
-}

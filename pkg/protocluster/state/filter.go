@@ -4,7 +4,6 @@ import (
 	"context"
 	"errors"
 	"reflect"
-	"slices"
 
 	"google.golang.org/protobuf/proto"
 
@@ -26,26 +25,26 @@ var errNotUndone = errors.New("an incoming filter hid a failure whose changes ca
 
 // SkipReply implements grains.Steps.
 func (k *keeper) SkipReply(ctx context.Context) {
-	if a := of(ctx); a != nil && a.current != nil {
-		a.current.filtered = true
+	if s := currentStep(ctx); s != nil {
+		s.filtered = true
 	}
 }
 
 // RunHandler implements grains.Steps.
 func (k *keeper) RunHandler(ctx context.Context, message any, handle func() (ok bool)) {
-	a := of(ctx)
-	if a == nil || a.current == nil || !a.current.canUndo() {
+	s := currentStep(ctx)
+	if s == nil || !s.canUndo() {
 		handle()
 		return
 	}
-	s := a.current
+	rn := &of(ctx).steps
 	if s.lastRun != nil {
 		if equalMessages(s.lastRun.message, message) { // a retry replaces the earlier run
-			a.undoRun(s)
+			rn.undoRun(s)
 		}
 		s.readOnly = false // the earlier run may have called ReadOnly
 	}
-	a.runUndoably(s, message, handle)
+	rn.runUndoably(s, message, handle)
 }
 
 func equalMessages(x, y any) bool {
@@ -57,11 +56,11 @@ func equalMessages(x, y any) bool {
 }
 
 // runUndoably calls handle as a run within s, and undoes it unless it returns true.
-func (a *activation) runUndoably(s *step, message any, handle func() (ok bool)) {
+func (rn *runner) runUndoably(s *step, message any, handle func() (ok bool)) {
 	run := &handlerRun{message: message}
 	s.lastRun = run
 	s.inRun = true
-	a.beginRun(s)
+	rn.beginRun(s)
 	ok := false
 	defer func() { // a filter may recover from a panic
 		if s.lastRun != run {
@@ -69,55 +68,47 @@ func (a *activation) runUndoably(s *step, message any, handle func() (ok bool)) 
 		}
 		s.inRun = false
 		if !ok {
-			a.undoRun(s)
+			rn.undoRun(s)
 		}
 	}()
 	ok = handle()
 }
 
 // beginRun sets the moment to which undoRun returns.
-func (a *activation) beginRun(s *step) {
+func (rn *runner) beginRun(s *step) {
 	run := s.lastRun
-	a.state.markModified(&run.start, &run.log)
-	a.state.runStart = &run.start
-	a.mu.Lock()
-	defer a.mu.Unlock()
-	run.outputs = len(s.outputs)
+	rn.state.markModified(&run.start, &run.log)
+	rn.state.runStart = &run.start
+	run.outputs = rn.replies.held(s)
 }
 
 // undoRun discards the changes of the latest run within s, and the outputs that could reveal them.
-func (a *activation) undoRun(s *step) {
+func (rn *runner) undoRun(s *step) {
 	run := s.lastRun
 	if run.undone || !s.canUndo() {
 		return
 	}
 	run.undone = true
-	e, err := a.state.encode()
-	changed := err != nil || a.state.changedSince(&run.start, e)
-	if changed && !a.discard(s, &run.start) {
+	e, err := rn.state.encode()
+	changed := err != nil || rn.state.changedSince(&run.start, e)
+	if changed && !rn.discard(s, &run.start) {
 		s.notUndone = true
 	}
-	if changed && a.gate != nil {
-		a.gate.EndStep(false)
+	if changed && rn.gate != nil {
+		rn.gate.EndStep(false)
 	}
-	a.mu.Lock()
-	defer a.mu.Unlock()
-	others := slices.DeleteFunc(s.outputs[run.outputs:], func(o output) bool { return o.answers == s.request })
-	for i := range others {
-		others[i].void = changed
-	}
-	s.outputs = s.outputs[:run.outputs+len(others)]
+	rn.replies.retract(s, run.outputs, changed)
 }
 
 // continuationOf returns a function that calls then, and discards its changes if run has been undone. It still
 // calls then, which may have to release something.
-func (a *activation) continuationOf(run *handlerRun, then actor.Continuation) actor.Continuation {
+func (rn *runner) continuationOf(run *handlerRun, then actor.Continuation) actor.Continuation {
 	return func(value any, err error) {
 		if !run.undone {
 			then(value, err)
 			return
 		}
-		a.runUndoably(a.current, nil, func() bool {
+		rn.runUndoably(rn.current(), nil, func() bool {
 			then(value, err)
 			return false
 		})

@@ -2,18 +2,11 @@ package state
 
 import (
 	"context"
-	"errors"
-	"fmt"
-	"log/slog"
 	"slices"
-	"strings"
-	"sync/atomic"
 	"time"
 
 	"github.com/protocluster/workshop/pkg/protocluster/actor"
-	"github.com/protocluster/workshop/pkg/protocluster/internal/base/backoff"
 	"github.com/protocluster/workshop/pkg/protocluster/internal/base/grains"
-	"github.com/protocluster/workshop/pkg/protocluster/internal/base/logs"
 	"github.com/protocluster/workshop/pkg/protocluster/internal/gen/statepb"
 	"github.com/protocluster/workshop/pkg/protocluster/state/internal/commit"
 )
@@ -34,10 +27,15 @@ const (
 )
 
 // An inbox reads an identity's outbox messages from the store, keeps them in order, and
-// postpones those that fail.
+// postpones those that fail. Only the actor uses it.
 type inbox struct {
-	client     *storeClient
-	page       int
+	*instance
+
+	state    *workingCopy
+	steps    *runner
+	throttle *throttle
+
+	// Invariant: a message is handled only if it is the first in queue, so any other copy in the mailbox is ignored.
 	queue      []*posted          // messages that are in the mailbox
 	unfinished map[string]*posted // those that are stashed or have continuations, by original ID
 	nudged     bool               // a read is scheduled
@@ -65,17 +63,17 @@ func (p *posted) precedes(m *Message) bool {
 	return p.From == m.From && !p.Delayed && !m.Delayed && !p.stashed && p.mark == nil
 }
 
-// checkInbox handles a nudge. While the store is behind, the acknowledgment waits for the work, which
+// check handles a nudge. While the store is behind, the acknowledgment waits for the work, which
 // paces the sweeper.
-func (a *activation) checkInbox(ctx actor.Context) {
+func (in *inbox) check(ctx actor.Context) {
 	switch {
 	case ctx.Sender() == nil:
-	case !a.client.queues.Writes.Delayed() || a.effects.noOutbox != nil:
+	case !in.client.queues.Writes.Delayed() || in.effects.noOutbox != nil:
 		acknowledge(ctx.System(), ctx.Sender())
-	case !gaveUp(ctx) && a.rejects(ctx, true):
+	case !gaveUp(ctx) && in.throttle.rejects(ctx, true):
 		return
 	default:
-		a.inbox.nudgers = append(a.inbox.nudgers, ctx.Sender())
+		in.nudgers = append(in.nudgers, ctx.Sender())
 	}
 	var waited time.Duration
 	deadline, sent := ctx.Deadline() // the nudge that read puts after a page has none
@@ -83,12 +81,12 @@ func (a *activation) checkInbox(ctx actor.Context) {
 		waited = nudgeTimeout - time.Until(deadline)
 	}
 	switch {
-	case !sent && time.Now().Before(a.inbox.turnEnds):
-		a.readInbox(0)
-	case waited > sweepEvery && waited < time.Since(a.inbox.lastRead):
-		a.readInbox(waited) // the mailbox is long, and the messages have already waited for it once
+	case !sent && time.Now().Before(in.turnEnds):
+		in.readNow(0)
+	case waited > sweepEvery && waited < time.Since(in.lastRead):
+		in.readNow(waited) // the mailbox is long, and the messages have already waited for it once
 	default:
-		a.readLater()
+		in.readLater()
 	}
 }
 
@@ -99,49 +97,49 @@ func acknowledge(system *actor.System, nudger *actor.PID) {
 
 // readLater reads the inbox after the messages that are in the mailbox now, so that one read serves
 // all their nudges.
-func (a *activation) readLater() {
-	if a.effects.noOutbox != nil || a.inbox.nudged {
+func (in *inbox) readLater() {
+	if in.effects.noOutbox != nil || in.nudged {
 		return
 	}
-	a.inbox.nudged = true
+	in.nudged = true
 	asked := time.Now()
-	a.later(func() {
-		a.inbox.nudged = false
-		a.readInbox(time.Since(asked))
+	in.steps.later(func() {
+		in.nudged = false
+		in.readNow(time.Since(asked))
 	})
 }
 
-// readInbox puts the deliverable messages at the front of the mailbox. Further pages may follow directly for a
+// readNow puts the deliverable messages at the front of the mailbox. Further pages may follow directly for a
 // quarter of the time that they have waited for the mailbox, and for at most a second, since a stop may be waiting too.
-func (a *activation) readInbox(waited time.Duration) {
+func (in *inbox) readNow(waited time.Duration) {
 	if waited > 0 {
-		a.inbox.turnEnds = time.Now().Add(min(waited/4, time.Second))
+		in.turnEnds = time.Now().Add(min(waited/4, time.Second))
 	}
-	if a.effects.noOutbox == nil && a.flush() {
-		a.inbox.read(a.home, a.state.draft.consumed)
+	if in.effects.noOutbox == nil && in.steps.flush() {
+		in.read(in.home, in.state.draft.consumed)
 	}
-	if nudgers := a.inbox.nudgers; len(nudgers) > 0 {
-		a.inbox.nudgers = nil
-		a.later(func() {
-			a.flush()
+	if nudgers := in.nudgers; len(nudgers) > 0 {
+		in.nudgers = nil
+		in.steps.later(func() {
+			in.steps.flush()
 			for _, nudger := range nudgers {
-				acknowledge(a.home.System(), nudger)
+				acknowledge(in.home.System(), nudger)
 			}
 		})
 	}
 }
 
 // consume passes a posted message to the handler. If the handler has stashed it, r is its request.
-func (a *activation) consume(ctx actor.Context, p *posted, r *request, next actor.ReceiveFunc) {
+func (in *inbox) consume(ctx actor.Context, p *posted, r *request, next actor.ReceiveFunc) {
 	if r == nil {
-		if !a.inbox.take(p) {
+		if !in.take(p) {
 			return // it has to wait for an earlier message, or was read by an earlier activation
 		}
-		r = a.newRequest(ctx, commit.Posted)
+		r = in.newRequest(ctx, commit.Posted)
 		r.posted = p
 	}
-	a.handle(ctx, r, func(ctx actor.Context) {
-		message, err := a.client.node.Remote().Types().Decode(p.messageType(), p.Payload.Data)
+	in.steps.handle(ctx, r, func(ctx actor.Context) {
+		message, err := in.client.node.Remote().Types().Decode(p.messageType(), p.Payload.Data)
 		switch {
 		case p.erased:
 		case err != nil:
@@ -154,55 +152,32 @@ func (a *activation) consume(ctx actor.Context, p *posted, r *request, next acto
 }
 
 // advance updates the inbox after a step of a posted message.
-func (a *activation) advance(s *step, plan commit.Plan, facts commit.Step) {
+func (in *inbox) advance(s *step, plan commit.Plan, facts commit.Step) {
 	p := s.posted
-	a.warnIfIgnored(s, facts)
+	in.warnIfIgnored(s, facts)
 	if plan.Then != commit.Wait {
-		a.finishAttempt(p, plan.Then)
+		in.finishAttempt(p, plan.Then)
 		return
 	}
-	if a.inbox.unfinished == nil {
-		a.inbox.unfinished = make(map[string]*posted)
+	if in.unfinished == nil {
+		in.unfinished = make(map[string]*posted)
 	}
-	a.inbox.unfinished[originalID(p.ID)], p.stashed = p, s.stashed
-	if p.blocks && (p.stashed || p.mark != nil) {
+	in.unfinished[originalID(p.ID)] = p
+	p.stashed = s.stashed
+	if overtakable := p.stashed || p.mark != nil; overtakable && p.blocks {
 		p.blocks = false
-		a.readLater()
+		in.readLater()
 	}
 }
 
 // finishAttempt updates the inbox once the attempt at p has the given outcome.
-func (a *activation) finishAttempt(p *posted, outcome commit.Outcome) {
-	delete(a.inbox.unfinished, originalID(p.ID))
-	if p.stashed = false; outcome == commit.Retry {
-		a.inbox.queue = slices.DeleteFunc(a.inbox.queue, func(later *posted) bool { return p.precedes(&later.Message) })
+func (in *inbox) finishAttempt(p *posted, outcome commit.Outcome) {
+	delete(in.unfinished, originalID(p.ID))
+	p.stashed = false
+	if outcome == commit.Retry {
+		in.queue = slices.DeleteFunc(in.queue, func(later *posted) bool { return p.precedes(&later.Message) })
 	} else if p.blocks {
-		a.readLater()
-	}
-}
-
-// A postedType is what a kind has seen of one type of posted message.
-type postedType struct {
-	handled atomic.Bool
-	warned  logs.Throttle
-}
-
-// warnIfIgnored warns if no handler has ever reacted to a posted message of this type, as happens
-// when the sender is of a newer release than the receiver.
-func (a *activation) warnIfIgnored(s *step, facts commit.Step) {
-	p := s.posted
-	seen, ok := a.postedTypes.Load(p.Payload.Type)
-	if !ok {
-		seen, _ = a.postedTypes.LoadOrStore(p.Payload.Type, new(postedType))
-	}
-	switch t := seen.(*postedType); {
-	case t.handled.Load():
-	case facts.Changed || facts.Answer != commit.None || facts.Pending || facts.End != commit.Returned || s.readOnly:
-		t.handled.Store(true)
-	case t.warned.Allow(time.Hour):
-		s.ctx.Logger().Warn("state: a posted message was deleted although its handler neither changed anything nor responded; "+
-			"respond to the messages that it handles, and with an error to those that it does not know",
-			"type", p.Payload.Type, "id", p.ID, "from", p.From.String(), "to", p.To.String())
+		in.readLater()
 	}
 }
 
@@ -210,7 +185,7 @@ func (a *activation) warnIfIgnored(s *step, facts commit.Step) {
 // those that are consumed but wait for a Manual kind to save.
 func (in *inbox) read(ctx actor.Context, consumed []string) {
 	var messages []Message
-	limit := in.page + len(in.unfinished) + len(consumed)
+	limit := in.pageSize() + len(in.unfinished) + len(consumed)
 	in.lastRead = time.Now()
 	if in.client.call(ctx, func(ctx context.Context) (err error) {
 		messages, err = in.client.effects.Inbox(ctx, in.client.id, time.Now(), limit)
@@ -243,6 +218,12 @@ func (in *inbox) read(ctx actor.Context, consumed []string) {
 			Meta: &actor.Meta{Method: m.Method, Header: map[string]string{grains.MessageID: originalID(m.ID)}}})
 	}
 	more := len(messages) == limit && in.hold(ctx, blocking)
+	in.enqueue(ctx, envelopes, more)
+}
+
+// enqueue puts the envelopes of in.queue at the front of the mailbox. The argument more reports whether the store may
+// have further messages.
+func (in *inbox) enqueue(ctx actor.Context, envelopes []actor.Envelope, more bool) {
 	page := envelopes
 	var readOn *actor.Future // fails if the mailbox is full
 	if more && len(envelopes) > 0 && time.Until(in.turnEnds) > maxBatchAge {
@@ -253,9 +234,32 @@ func (in *inbox) read(ctx actor.Context, consumed []string) {
 	if rejected := slices.IndexFunc(in.queue, func(p *posted) bool { return p.reply.Completed() }); rejected >= 0 {
 		in.queue = in.queue[:rejected] // the mailbox is full
 	}
-	if more && (readOn == nil || readOn.Completed()) || 0 < len(in.queue) && len(in.queue) < len(envelopes) {
+	readsOn := readOn != nil && !readOn.Completed()
+	unread := more && !readsOn
+	cutShort := 0 < len(in.queue) && len(in.queue) < len(envelopes)
+	if unread || cutShort {
 		nudge(in.client.node, in.client.id)
 	}
+}
+
+func (in *inbox) pageSize() int {
+	if in.batches {
+		return batchedInboxPage
+	}
+	return inboxPage
+}
+
+// erased updates the inbox after a step has erased the stored data. The argument by is that step's message, or nil.
+func (in *inbox) erased(by *posted) {
+	for _, p := range in.unfinished {
+		m := p.stored()
+		delayed := m.Delayed && !m.isMark()
+		if deleted := delayed || m.From == m.To; deleted && p != by {
+			p.erased = true
+		}
+	}
+	in.queue = nil // some of them are deleted
+	in.readLater()
 }
 
 // hold makes the store hold back the successors of unfinished messages, which would otherwise fill
@@ -264,7 +268,8 @@ func (in *inbox) hold(ctx actor.Context, unfinished []*posted) bool {
 	for _, p := range unfinished {
 		m := p.Message
 		m.Attempts = max(m.Attempts, 1) // the SQL stores look only among failed messages for those that hold others back
-		if m.Wake = time.Now().Add(holdFor).Truncate(time.Millisecond); in.postpone(ctx, m) != nil {
+		m.Wake = time.Now().Add(holdFor).Truncate(time.Millisecond)
+		if in.postpone(ctx, m) != nil {
 			return false
 		}
 	}
@@ -300,73 +305,4 @@ func (in *inbox) take(p *posted) bool {
 	}
 	in.queue = in.queue[1:]
 	return in.blocker(&p.Message) == nil
-}
-
-// settle acts on the outcomes of attempts. If the activation is ending, as it is after a panic, the next
-// one takes over.
-func (in *inbox) settle(ctx actor.Context, handled []result, ending bool) {
-	for _, r := range handled {
-		switch p := r.request.posted; {
-		case r.outcome == commit.Done, r.outcome == commit.Redeliver:
-		case r.outcome == commit.Drop, p.erased:
-			ctx.Logger().Warn("state: deleted a posted message that failed with a final error, or after it was erased",
-				"id", p.ID, "from", p.From.String(), "to", p.To.String(), "error", r.cause)
-		case r.outcome == commit.Park, p.marked:
-			_ = in.postpone(ctx, parkUnfinished(ctx.Logger(), p.stored(), r.cause)) // otherwise the next read parks it
-		case p.isMark():
-			_ = in.postpone(ctx, parkUnfinished(ctx.Logger(), p.Message, r.cause)) // otherwise the operator's retry continues
-		case errors.Is(r.cause, ErrIndexNotReady):
-			if in.postpone(ctx, awaitIndex(ctx.Logger(), p.Message, r.cause)) != nil {
-				return
-			}
-		case in.postpone(ctx, failAttempt(ctx.Logger(), p.Message, r.cause)) != nil:
-			return // the sweep will nudge the actor again
-		}
-	}
-	if slices.ContainsFunc(handled, func(r result) bool {
-		return r.cause != nil && r.outcome != commit.Redeliver && (ending || errors.Is(r.cause, errPanicked))
-	}) {
-		nudge(in.client.node, in.client.id)
-	}
-}
-
-func (in *inbox) postpone(ctx actor.Context, m Message) error {
-	return in.client.callIn(ctx, &in.client.queues.Writes, func(ctx context.Context) error { return in.client.effects.Postpone(ctx, m) })
-}
-
-// failAttempt logs a failed attempt at m, and returns m scheduled for another attempt, or parked.
-func failAttempt(log *slog.Logger, m Message, cause error) Message {
-	m.Attempts++
-	m.Error = storableText(cause)
-	m.Wake = time.Now().Add(backoff.Delay(m.Attempts, minRetryDelay, maxRetryDelay)).Truncate(time.Millisecond)
-	log = log.With("id", m.ID, "from", m.From.String(), "to", m.To.String(), "attempts", m.Attempts, "error", cause)
-	if m.Attempts >= maxAttempts {
-		m.Wake = time.Time{}
-		log.Error("state: parked a posted message that keeps failing; fix the cause, then retry or drop the message")
-	} else {
-		log.Warn("state: posted message failed and will be retried")
-	}
-	return m
-}
-
-// awaitIndex is like failAttempt, but never parks m. The backoff grows with its age instead of its attempts.
-func awaitIndex(log *slog.Logger, m Message, cause error) Message {
-	m.Attempts, m.Error = max(m.Attempts, 1), storableText(cause) // only a failed message holds back others; see hold
-	m.Wake = time.Now().Add(min(max(time.Since(m.Due)/2, minRetryDelay), maxRetryDelay)).Truncate(time.Millisecond)
-	log.Info("state: posted message is waiting for an index", "id", m.ID, "from", m.From.String(), "to", m.To.String(), "error", cause)
-	return m
-}
-
-// parkUnfinished logs that the message with the mark m cannot be finished, and returns m parked.
-func parkUnfinished(log *slog.Logger, m Message, cause error) Message {
-	log.Error("state: parked a posted message that saved changes and then failed, because another run could repeat them; "+
-		"retry or drop the message, and have its handler change the state only in its last step",
-		"id", m.ID, "from", m.From.String(), "to", m.To.String(), "error", cause)
-	m.Attempts, m.Wake = m.Attempts+1, time.Time{}
-	m.Error = storableText(fmt.Errorf("some changes are saved, and a retry runs the handler from the start: %w", cause))
-	return m
-}
-
-func storableText(err error) string {
-	return strings.ReplaceAll(strings.ToValidUTF8(fmt.Sprintf("%.1000v", err), "?"), "\x00", "?")
 }

@@ -9,7 +9,6 @@ import (
 	"strings"
 
 	"github.com/protocluster/workshop/pkg/protocluster/actor"
-	"github.com/protocluster/workshop/pkg/protocluster/state/internal/commit"
 )
 
 // An indexing tracks the keys of one activation's state. Its methods do nothing if it is nil, as it is for a kind
@@ -112,23 +111,27 @@ func claimedIndexes(keys []IndexKeys) string {
 // broken if they cannot be stored.
 //
 // A duplicate is found here, before the step has been saved. The store's own constraint decides only between
-// simultaneous claims; see applyClaims.
+// simultaneous claims; see saveClaims.
 func (x *sealing) index() {
-	s, w := x.step, &x.state
-	if w.index == nil || !x.checked || !s.saves || x.broken != nil ||
-		x.encoded.sum == w.sum && !w.draft.erase && len(w.draft.events) == 0 {
+	s, w := x.step, x.state
+	if w.index == nil || !x.checked || !s.saves || x.broken != nil {
+		return
+	}
+	if unchanged := x.encoded.sum == w.sum && !w.draft.erase && len(w.draft.events) == 0; unchanged {
 		return
 	}
 	if message := s.Message; !message.End(x.facts).Keep {
 		return
 	}
-	if x.keys, x.broken = w.index.next(w.value, x.encoded.data); !claims(x.keys) {
+	x.indexKeys, x.broken = w.index.next(w.value, x.encoded.data)
+	if !claims(x.indexKeys) {
 		return
 	}
-	if x.commitWaiting(); x.failed() != nil {
+	x.batch.commitWaiting() // a step with a claim is saved alone
+	if x.replies.failed() != nil {
 		return
 	}
-	for i, keys := range x.keys {
+	for i, keys := range x.indexKeys {
 		switch err := x.client.checkClaims(s.ctx, x.indexes[i], keys.Claimed); {
 		case errors.Is(err, ErrDuplicate), errors.Is(err, ErrIndexNotReady):
 			x.broken = fmt.Errorf("%w: %q", err, keys.Name)
@@ -141,38 +144,27 @@ func (x *sealing) index() {
 	}
 }
 
-// applyClaims is like apply, but if the step claims a key, it also saves e. A step that loses the key to a
-// simultaneous claim can then still be undone like any other invalid one. The exception is a step that has
-// answered another message, because that answer may have to be saved with it.
-func (x *sealing) applyClaims(e *entry, plan commit.Plan) error {
-	if !claims(x.keys) {
-		return x.apply(e, plan)
-	}
-	s, w := x.step, &x.state
-	draft, sum, expected, replacements, taken := w.draft, w.sum, w.expected, w.replacements, w.index.taken
-	var mark *Message
-	if s.posted != nil {
-		mark = s.posted.mark
-	}
-	if err := x.apply(e, plan); err != nil || !claims(e.keys) || x.failed() != nil {
-		return err
-	}
-	if x.unchecked != nil {
-		e.attempted, e.saveErr = true, x.unchecked
-		return nil //nolint:nilerr // the commit reports it as a failed save
-	}
-	if slices.ContainsFunc(x.outputs, func(o output) bool { return o.answers != nil && o.answers != s.request }) {
+// saveClaims saves e now if it claims a key, and returns an error if it loses the key to a simultaneous claim. The
+// step can then still be undone like any other invalid one. The commit reports any other result.
+func (x *sealing) saveClaims(e *entry) error {
+	if !claims(e.keys) || x.replies.failed() != nil {
 		return nil
 	}
-	if err := x.timedSave(s.ctx, &e.changes); !errors.Is(err, ErrDuplicate) {
-		e.attempted, e.saveErr = true, err
-		return nil
+	result := x.unchecked
+	if result == nil {
+		answersAnother := func(o output) bool { return o.answers != nil && !x.step.isAnswer(o) }
+		if slices.ContainsFunc(x.outputs, answersAnother) {
+			return nil // that answer may have to be saved with it
+		}
+		result = x.batch.timedSave(x.step.ctx, &e.changes)
 	}
-	w.draft, w.sum, w.expected, w.replacements, w.index.taken = draft, sum, expected, replacements, taken
-	if e.changes, x.broken = (changes{}), fmt.Errorf("%w: %s", ErrDuplicate, claimedIndexes(x.keys)); s.posted != nil {
-		s.posted.mark = mark
+	if errors.Is(result, ErrDuplicate) {
+		x.broken = fmt.Errorf("%w: %s", ErrDuplicate, claimedIndexes(e.keys))
+		return x.broken
 	}
-	return x.broken
+	e.attempted = true
+	e.saveErr = result
+	return nil
 }
 
 // checkClaims returns ErrDuplicate if another identity has one of the keys, and ErrIndexNotReady if that is unknown.

@@ -49,7 +49,8 @@ func (t *timing) loaded(ctx actor.Context) {
 // read records a read from the store that began at the given time and ends now.
 func (t *timing) read(began time.Time) {
 	took := time.Since(began)
-	if t.stored.Add(int64(took)); t.timer != nil {
+	t.stored.Add(int64(took))
+	if t.timer != nil {
 		t.timer.Read(took, 0)
 	}
 }
@@ -65,7 +66,10 @@ func (t *timing) prepared(began time.Duration) {
 func (t *timing) sealed(began time.Duration, e *entry, paused bool) {
 	if t != nil {
 		t.timer.Encoded(max(t.encoding+t.own()-began, 0))
-		t.encoding, e.savesAgain, t.saved = 0, t.saved, paused && (t.saved || !e.empty())
+		t.encoding = 0
+		e.savesAgain = t.saved
+		hasSaved := t.saved || !e.empty()
+		t.saved = paused && hasSaved
 	}
 }
 
@@ -91,18 +95,15 @@ func (t *timing) failed(r *result) {
 }
 
 // timedSave saves c, and tells the activation's timer when the save begins and ends.
-func (a *activation) timedSave(ctx context.Context, c *changes) error {
-	w, t := &a.state, a.client.timing
+func (b *batch) timedSave(ctx context.Context, c *changes) error {
+	w, t := b.state, b.client.timing
 	if t == nil {
 		return w.save(ctx, c)
 	}
 	t.timer.Saving(c.rows())
 	defer func() {
-		a.mu.Lock()
-		running := a.current != nil
-		a.mu.Unlock()
 		t.stored.Add(int64(w.saveTook))
-		t.timer.Ended(w.saveTook, running && a.inTurn()) // true if the handler has called Save
+		t.timer.Ended(w.saveTook, b.inTurn() && b.replies.current != nil) // true if the handler has called Save
 	}()
 	return w.save(ctx, c)
 }
@@ -112,8 +113,8 @@ func (c *changes) rows() inspect.Rows {
 }
 
 // timeSave reports the save of c, which ended with err, for each call that has waited for it.
-func (a *activation) timeSave(entries []*entry, c *changes, err error) {
-	t := a.client.timing
+func (b *batch) timeSave(entries []*entry, c *changes, err error) {
+	t := b.client.timing
 	if t == nil {
 		return
 	}
@@ -123,6 +124,6 @@ func (a *activation) timeSave(entries []*entry, c *changes, err error) {
 			message = p.decoded
 		}
 		t.timer.Saved(inspect.Save{Method: e.ctx.Method(), Message: message, Again: e.savesAgain,
-			Took: a.state.saveTook, Rows: c.rows(), Err: err})
+			Took: b.state.saveTook, Rows: c.rows(), Err: err})
 	}
 }

@@ -83,7 +83,7 @@ func Raise[E any](ctx context.Context, event *E) {
 	if a := modifying(ctx, "Raise"); a != nil {
 		defer a.drafting.Unlock()
 		if err := a.state.raise(event); err != nil {
-			a.reject(err)
+			a.steps.reject(err)
 		}
 	}
 }

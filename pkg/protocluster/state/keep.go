@@ -102,7 +102,8 @@ func keeperOption(name string, set func(kind *cluster.Kind, k *keeper) error) cl
 
 func isNil(store Store) bool {
 	v := reflect.ValueOf(store)
-	return !v.IsValid() || v.Kind() == reflect.Pointer && v.IsNil()
+	nilPointer := v.Kind() == reflect.Pointer && v.IsNil()
+	return store == nil || nilPointer
 }
 
 // A keeper holds the configuration of one kind and tracks its activations in this process.
@@ -124,7 +125,7 @@ type keeper struct {
 	postedTypes     sync.Map // *postedType by Payload.Type
 	writers         sync.Map // the set of each operation that has led to a save
 
-	steps, entries sync.Pool // allocating them takes a tenth of a batched request's time
+	stepPool, entryPool sync.Pool // allocating them takes a tenth of a batched request's time
 
 	mu     sync.RWMutex
 	active map[host]*activation
@@ -162,35 +163,15 @@ func (k *keeper) leave(a *activation) {
 	}
 }
 
-// receive is the receiver middleware. It is called again each time the actor restarts.
-func (k *keeper) receive(next actor.ReceiveFunc) actor.ReceiveFunc {
-	a := newActivation(k)
-	return func(ctx actor.Context) { a.receive(ctx, next) }
-}
-
-// reenter wraps a continuation so that it runs as a further step of the current message.
-func (k *keeper) reenter(ctx actor.Context, then actor.Continuation) actor.Continuation {
-	if a := k.at(hostOf(ctx)); a != nil {
-		return a.continuation(ctx, then)
-	}
-	return then
-}
-
-// send is the sender middleware. It holds replies and forwarded requests until the state
-// has been saved.
-func (k *keeper) send(next actor.SendFunc) actor.SendFunc {
-	return func(from actor.Context, to *actor.PID, e actor.Envelope) {
-		if a := k.at(from.Value(grains.ActivationKey{})); a == nil || !a.intercept(output{from: from, to: to, Envelope: e, next: next}) {
-			next(from, to, e)
-		}
-	}
-}
-
-// Stash implements grains.Stasher.
+// Stash implements grains.Stasher. A later instance must recognize a posted message or reminder, so it returns
+// such a message as it arrived rather than as the handler saw it.
 func (k *keeper) Stash(ctx context.Context) any {
 	handler, _ := actor.FromContext(ctx)
-	if a := of(ctx); a != nil && a.current != nil && a.current.sender == handler.Sender() {
-		return a.stash(handler)
+	if s := currentStep(ctx); s != nil && s.sender == handler.Sender() {
+		s.stashes = true
+		if s.arrival.Durable() {
+			return s.request.ctx.Message()
+		}
 	}
 	return handler.Message()
 }

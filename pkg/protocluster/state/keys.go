@@ -37,7 +37,8 @@ func (t *replyTable) find(ctx context.Context, key string, upcoming func() []str
 		return Reply{}, err
 	}
 	if found, ok := t.ahead[key]; ok {
-		if delete(t.ahead, key); !found.Expires.After(now) {
+		delete(t.ahead, key)
+		if !found.Expires.After(now) {
 			return Reply{}, nil
 		}
 		return found, nil
@@ -89,11 +90,17 @@ func (t *replyTable) read(ctx context.Context, key string, now time.Time) (found
 	return found, nil
 }
 
-// index adds replies that are about to be stored to the index, if that has been loaded.
-func (t *replyTable) index(replies []Reply) {
-	for i := 0; i < len(replies) && t.keys != nil; i++ {
-		t.keys.Add(replies[i].Key, replies[i].Expires)
-		delete(t.ahead, replies[i].Key)
+// index updates the table for changes that are about to be saved.
+func (t *replyTable) index(c *changes) {
+	if t.keys == nil {
+		return
+	}
+	for _, r := range c.replies {
+		t.keys.Add(r.Key, r.Expires)
+		delete(t.ahead, r.Key)
+	}
+	if c.erase {
+		t.ahead = nil
 	}
 }
 

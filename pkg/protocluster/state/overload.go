@@ -39,7 +39,9 @@ func attempt(ctx context.Context, q *admission.Calls, left time.Duration, f func
 	place := q.Enter(began)
 	defer q.Leave()
 	timeout := min(left, attemptTimeout)
-	if (place > longQueue || place > delayedQueue && q.Delayed()) && left > timeout {
+	behindDelayed := place > delayedQueue && q.Delayed()
+	queued := place > longQueue || behindDelayed
+	if queued && left > timeout {
 		// If other calls are succeeding slowly, the response is not lost, and a retry would only move
 		// this call to the end of the queue.
 		var cancel context.CancelCauseFunc
@@ -61,6 +63,14 @@ func attempt(ctx context.Context, q *admission.Calls, left time.Duration, f func
 	return err
 }
 
+// A throttle holds back or rejects an activation's messages while the store is behind. Only the actor uses it.
+type throttle struct {
+	*instance
+
+	batch  *batch
+	worked bool // a step other than *actor.Started has ended
+}
+
 // An operation is a method, or a type of message.
 type operation struct {
 	method  string
@@ -72,56 +82,56 @@ func operationOf(ctx actor.Context) operation {
 }
 
 // noteStep records whether a step for the message of ctx has something to save.
-func (a *activation) noteStep(ctx actor.Context, saves bool) {
-	if _, starting := ctx.Message().(*actor.Started); !starting && !a.worked {
-		a.worked = true
-		a.client.queues.Started(saves)
+func (t *throttle) noteStep(ctx actor.Context, saves bool) {
+	if _, starting := ctx.Message().(*actor.Started); !starting && !t.worked {
+		t.worked = true
+		t.client.queues.Started(saves)
 	}
-	if saves && a.client.queues.Writes.Delayed() {
-		if _, known := a.writers.Load(operationOf(ctx)); !known {
-			a.writers.Store(operationOf(ctx), nil)
+	if saves && t.client.queues.Writes.Delayed() {
+		if _, known := t.writers.Load(operationOf(ctx)); !known {
+			t.writers.Store(operationOf(ctx), nil)
 		}
 	}
 }
 
 // shed reports whether the request of ctx must not run now, because it has been rejected or returned to the
 // mailbox. It is rejected if the store could not save its changes in time.
-func (a *activation) shed(ctx actor.Context) bool {
-	if !a.competes(ctx) {
+func (t *throttle) shed(ctx actor.Context) bool {
+	if !t.competes(ctx) {
 		return false
 	}
 	left, ok := ctx.System().Internal(bridge.Key{}).Sheds(ctx)
-	if ok && !a.holdWhile(ctx, func(held time.Duration) bool {
-		return held+holdPoll < min(left/3, maxHold) && a.client.queues.Writes.Doubts(left-held)
+	if ok && !t.holdWhile(ctx, func(held time.Duration) bool {
+		return held+holdPoll < min(left/3, maxHold) && t.client.queues.Writes.Doubts(left-held)
 	}) {
 		return true
 	}
-	return a.rejects(ctx, !a.worked) // the state has been loaded for the first request
+	return t.rejects(ctx, !t.worked) // the state has been loaded for the first request
 }
 
 // pace holds the one-way message of ctx back while the store is behind. Its save might otherwise time out,
 // which would lose it. It reports whether the message may run now.
-func (a *activation) pace(ctx actor.Context) bool {
-	return !a.competes(ctx) || a.holdWhile(ctx, func(held time.Duration) bool {
-		return a.client.queues.Writes.Exceeds(oneWayWait + min(held/2, time.Second) + held/20)
+func (t *throttle) pace(ctx actor.Context) bool {
+	return !t.competes(ctx) || t.holdWhile(ctx, func(held time.Duration) bool {
+		return t.client.queues.Writes.Exceeds(oneWayWait + min(held/2, time.Second) + held/20)
 	})
 }
 
 // competes reports whether saves are being delayed, and the message of ctx may add one. Operations that have
 // never saved anything don't, so reads keep working.
-func (a *activation) competes(ctx actor.Context) bool {
-	if !a.client.queues.Writes.Delayed() {
+func (t *throttle) competes(ctx actor.Context) bool {
+	if !t.client.queues.Writes.Delayed() {
 		return false
 	}
-	_, writes := a.writers.Load(operationOf(ctx))
+	_, writes := t.writers.Load(operationOf(ctx))
 	return writes
 }
 
 // holdWhile waits while busy returns true, given how long it has waited. A message that joins a batch adds no
 // save, so it never waits. If the actor is stopped or suspended meanwhile, holdWhile returns the message to
 // the mailbox, and returns false.
-func (a *activation) holdWhile(ctx actor.Context, busy func(held time.Duration) bool) bool {
-	if a.unsaved() || !busy(0) {
+func (t *throttle) holdWhile(ctx actor.Context, busy func(held time.Duration) bool) bool {
+	if t.batch.unsaved() || !busy(0) {
 		return true
 	}
 	defer ctx.System().Internal(bridge.Key{}).Yield(ctx)()
@@ -134,20 +144,20 @@ func (a *activation) holdWhile(ctx actor.Context, busy func(held time.Duration) 
 	return false
 }
 
-// noteLate records if the requests of entries have missed their deadlines during a save.
-func (a *activation) noteLate(entries []*entry) {
-	if q := &a.client.queues.Writes; q.Delayed() && slices.ContainsFunc(entries, func(e *entry) bool { return gaveUp(e.ctx) }) {
-		q.Missed()
-	}
-}
-
 // rejects reports whether the store could not save the changes of ctx's request in time, and if so tells the caller.
 // The argument begun reports whether work has been done for it.
-func (a *activation) rejects(ctx actor.Context, begun bool) bool {
+func (t *throttle) rejects(ctx actor.Context, begun bool) bool {
 	system := ctx.System().Internal(bridge.Key{})
-	err := system.Admit(ctx, &a.client.queues.Writes.Queue, begun)
+	err := system.Admit(ctx, &t.client.queues.Writes.Queue, begun)
 	if err != nil {
 		system.Refuse(ctx.Self(), ctx.Envelope(), err)
 	}
 	return err != nil
+}
+
+// noteLate records if the requests of entries have missed their deadlines during a save.
+func (b *batch) noteLate(entries []*entry) {
+	if q := &b.client.queues.Writes; q.Delayed() && slices.ContainsFunc(entries, func(e *entry) bool { return gaveUp(e.ctx) }) {
+		q.Missed()
+	}
 }

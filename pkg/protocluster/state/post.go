@@ -79,7 +79,7 @@ func post(ctx context.Context, p grains.Post) {
 		err = fmt.Errorf("the message has %d bytes, but the limit is %d", len(data), maxPostBytes)
 	}
 	if err := cmp.Or(a.effects.noOutbox, to.Validate(), checkIdentity(to), err); err != nil {
-		a.reject(fmt.Errorf("post %T: %v", p.Message, err)) //nolint:errorlint // the cause doesn't describe the caller's request
+		a.steps.reject(fmt.Errorf("post %T: %v", p.Message, err)) //nolint:errorlint // the cause doesn't describe the caller's request
 		return
 	}
 	a.client.warnIfNotServed()

@@ -22,8 +22,8 @@ import (
 // call every ten seconds. If it made any, a warning is logged and the method is no longer
 // treated as read-only.
 func ReadOnly(ctx context.Context) {
-	if a := of(ctx); a != nil && a.current != nil {
-		a.current.readOnly = true
+	if s := currentStep(ctx); s != nil {
+		s.readOnly = true
 	}
 }
 
@@ -51,16 +51,18 @@ func readOnlyMethods(service protoreflect.ServiceDescriptor) map[string]*readOnl
 
 // declareReadOnly marks s as read-only if it belongs to such a method, and decides whether to check
 // that.
-func (a *activation) declareReadOnly(s *step) {
-	m := a.readOnlyMethods[s.ctx.Method()]
+func (rn *runner) declareReadOnly(s *step) {
+	m := rn.readOnlyMethods[s.ctx.Method()]
 	s.readOnly = m != nil && !m.writes.Load()
-	s.audited = s.audited || s.readOnly && !a.manual && m.audits.Allow(warnEvery)
+	if !s.audited {
+		s.audited = s.readOnly && !rn.manual && m.audits.Allow(warnEvery)
+	}
 }
 
 // reportWrite stops treating the method of ctx as read-only, because an audit found a change.
-func (a *activation) reportWrite(ctx actor.Context) {
-	if m := a.readOnlyMethods[ctx.Method()]; m != nil && !m.writes.Swap(true) {
+func (rn *runner) reportWrite(ctx actor.Context) {
+	if m := rn.readOnlyMethods[ctx.Method()]; m != nil && !m.writes.Swap(true) {
 		ctx.System().Logger().Warn("state: the state changed during or before a method that is marked NO_SIDE_EFFECTS; "+
-			"remove the option from any method that changes the state", "kind", a.client.id.Kind, "method", ctx.Method())
+			"remove the option from any method that changes the state", "kind", rn.client.id.Kind, "method", ctx.Method())
 	}
 }

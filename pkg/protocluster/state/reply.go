@@ -1,132 +1,59 @@
 package state
 
 import (
+	"cmp"
 	"errors"
+	"fmt"
+	"sync"
 
 	"github.com/protocluster/workshop/pkg/protocluster/actor"
 	"github.com/protocluster/workshop/pkg/protocluster/internal/base/bridge"
 	"github.com/protocluster/workshop/pkg/protocluster/internal/base/grains"
+	"github.com/protocluster/workshop/pkg/protocluster/internal/gen/statepb"
 	"github.com/protocluster/workshop/pkg/protocluster/state/internal/commit"
-	"github.com/protocluster/workshop/pkg/protocluster/state/internal/detach"
 )
 
-// An output is a reply or a forwarded request that may reveal the state, and so waits until that
-// is saved.
-type output struct {
-	actor.Envelope
+// A replier holds back each answer until the changes that it might reveal are saved, and then reports the outcome
+// of its message. This file is that path. progress.go records how far each message has come, request.go finds the
+// ones that are waiting, and late.go handles answers from elsewhere.
+//
+// Any goroutine may send an answer, so a replier is safe for concurrent use.
+type replier struct {
+	*instance
 
-	answers *request // nil if the activation no longer tracks the request
-	from    actor.Context
-	to      *actor.PID
-	next    actor.SendFunc // nil unless it came through the sender middleware
-	void    bool           // it may reveal changes that have been undone
-}
+	recordLate func() // makes the actor take the late answers
 
-// forwards reports whether o passes a request on to another actor.
-func (o *output) forwards() bool {
-	return o.Sender != nil && !o.to.IsFuture() && !o.Sender.Equal(o.from.Self())
-}
-
-// caller returns the PID that is waiting for o or for the answer to it.
-func (o *output) caller() *actor.PID {
-	if o.forwards() {
-		return o.Sender
-	}
-	return o.to
-}
-
-// classify returns the kind of answer that o is.
-func (o *output) classify() commit.Answer {
-	err, failed := o.Message.(error)
-	_, rejected := err.(*actor.RejectedError) //nolint:errorlint // a wrapped rejection is about another message
-	switch {
-	case o.forwards():
-		return commit.Forward
-	case !failed:
-		return commit.Reply
-	case rejected && errors.Is(err, actor.ErrUnknownOutcome):
-		return commit.Unknown
-	case rejected:
-		return commit.Rejection
-	case isFinal(err):
-		return commit.Final
-	}
-	return commit.Error
-}
-
-// reply returns the message of o in the form that the caller receives for the given outcome.
-func (o *output) reply(outcome commit.Outcome) any {
-	message := o.Message
-	final, marked := message.(*finalError)
-	if marked {
-		message = final.error
-	}
-	if rejected, ok := message.(*actor.RejectedError); ok && (marked || outcome == commit.SendAsError) {
-		return &actor.ReplyError{Err: rejected}
-	}
-	return message
-}
-
-// send passes o on unchanged.
-func (o *output) send() {
-	if o.next != nil {
-		o.next(o.from, o.to, o.Envelope)
-	}
-}
-
-// respond sends reply, in place of o, to the sender of ctx.
-func (o *output) respond(ctx actor.Context, reply any) {
-	if o.next != nil {
-		o.next(ctx, ctx.Sender(), actor.Envelope{Message: reply, Sender: o.Sender, Meta: o.Meta})
-	} else {
-		ctx.System().Internal(bridge.Key{}).Reply(ctx, reply)
-	}
-}
-
-// answerIn returns the index of the output that answers r, or -1. For a posted message or
-// reminder, any error outranks other outputs, and forwarding outranks a reply.
-func (r *request) answerIn(outputs []output) int {
-	best := -1
-	for i := range outputs {
-		switch o := &outputs[i]; {
-		case o.answers != r:
-		case !r.arrival.Durable() || o.classify().Failure():
-			return i
-		case best < 0 || o.forwards():
-			best = i
-		}
-	}
-	return best
-}
-
-// holdRejection leaves the answer o to the next continuation of its request, if o is a rejection and
-// there is one, because a continuation can still change the state. It reports whether it held o. The
-// caller must hold a.mu.
-func (a *activation) holdRejection(o output) bool {
-	r := o.answers
-	if r == nil || r.pending == 0 || a.rollback || a.failure != nil || r.rejection != nil || !r.Unanswered() ||
-		r.arrival == commit.OneWay || r.arrival.Durable() || o.classify() != commit.Rejection {
-		return false
-	}
-	held := o // a pointer to o would move every output to the heap
-	r.rejection = &held
-	return true
+	// mu also guards the fields of request and step that say so. Only the replier's methods lock it, and they
+	// send nothing while they hold it.
+	mu sync.Mutex
+	// current is the running step, or nil. Only the actor sets it, so the actor reads it without mu.
+	current  *step
+	requests requestTable
+	// late holds answers from other goroutines. Invariant: if there are any, a call of recordLate is on its way.
+	late []output
+	// handled holds the outcomes of posted messages until the next flush, because only the actor may act on them.
+	handled []result
+	// failure is why the activation saves nothing more. Invariant: once set, it never changes.
+	failure error
 }
 
 // intercept takes over a message that the actor is sending, if it is an answer. It reports whether
 // it did.
-func (a *activation) intercept(o output) bool {
+func (rp *replier) intercept(o output) bool {
 	sender := o.from.Sender()
 	switch {
 	case o.to == nil:
-		if _, failed := o.Message.(error); failed && sender == nil && a.inTurn() { // it still becomes a dead letter
-			a.noteError(o)
+		if _, failed := o.Message.(error); failed && sender == nil && rp.inTurn() { // it still becomes a dead letter
+			rp.noteError(o)
 		}
 		return false
-	case o.to.IsFuture(), sender != nil && (sender.Equal(o.to) || o.forwards() && sender.Equal(o.Sender)):
-		return a.route(o)
+	case o.to.IsFuture():
+		return rp.route(o)
+	case sender == nil:
+	case sender.Equal(o.to), o.forwards() && sender.Equal(o.Sender):
+		return rp.route(o)
 	}
-	if a.retention > 0 {
+	if rp.retention > 0 {
 		grains.NoteCall(o.from)
 	}
 	return false
@@ -136,10 +63,10 @@ func (a *activation) intercept(o output) bool {
 func sameMessage(c, d actor.Context) bool { return c.System().Internal(bridge.Key{}).SameMessage(c, d) }
 
 // noteError records the error o if it is the current step's response to its one-way message.
-func (a *activation) noteError(o output) {
-	a.mu.Lock()
-	defer a.mu.Unlock()
-	if s := a.current; s != nil && s.arrival == commit.OneWay && sameMessage(s.ctx, o.from) {
+func (rp *replier) noteError(o output) {
+	rp.mu.Lock()
+	defer rp.mu.Unlock()
+	if s := rp.current; s != nil && s.arrival == commit.OneWay && sameMessage(s.ctx, o.from) {
 		s.outputs = append(s.outputs, output{answers: s.request, Envelope: o.Envelope})
 	}
 }
@@ -147,92 +74,166 @@ func (a *activation) noteError(o output) {
 // route sends the answer o as soon as any state that it might reveal has been saved. It returns false
 // if o answers no request that the activation tracks, and the caller should send it now. Any
 // goroutine may call it.
-func (a *activation) route(o output) bool {
-	a.mu.Lock()
-	s, caller := a.current, o.caller()
-	switch {
-	case o.answers != nil:
-	case s != nil && s.sender.Equal(caller) && (caller.IsFuture() || sameMessage(s.ctx, o.from)):
-		o.answers = s.request
-	default:
-		o.answers = a.requests.bySender[caller]
+func (rp *replier) route(o output) bool {
+	rp.mu.Lock()
+	s, caller := rp.current, o.caller()
+	if o.answers == nil {
+		o.answers = rp.requestOf(caller, o.from)
 	}
 	r := o.answers
+	own := s != nil && r == s.request
 	switch {
-	case (s == nil || r != s.request) && a.holdRejection(o): // claim holds a step's answer to its own request
-	case s != nil && (r == s.request || a.inTurn()): // only the actor can see the state
+	case !own && rp.holdRejection(o): // endStep holds a step's answer to its own request
+	case own, s != nil && rp.inTurn(): // only the actor can see the state
 		s.outputs = append(s.outputs, o)
-	case r == nil && a.failure != nil && !errors.Is(a.failure, errPanicked) && a.inTurn():
-		failure := a.failure
-		a.mu.Unlock()
+	case r == nil && rp.failure != nil && !errors.Is(rp.failure, errPanicked) && rp.inTurn():
+		failure := rp.failure
+		rp.mu.Unlock()
 		o.from.System().Send(caller, uncertain(failure)) // o may reveal changes that were not saved
 		return true
 	case r == nil:
-		a.mu.Unlock()
+		rp.mu.Unlock()
 		if id := o.from.Header(grains.MessageID); id != "" && o.classify().Failure() {
 			o.from.Logger().Warn("state: a goroutine responded with an error after its posted message was done; use actor.Reenter",
-				"id", id, "to", a.client.id.String(), "error", o.Message)
+				"id", id, "to", rp.client.id.String(), "error", o.Message)
 		}
 		return false
-	case r.unsaved > 0 || a.failure == nil && r.arrival != commit.Request:
-		a.deferAndUnlock(o)
+	case r.unsaved > 0, rp.failure == nil && r.arrival != commit.Request:
+		rp.deferAndUnlock(o)
 		return true
 	default: // there is nothing to store, or no way to store it
-		a.answerAndUnlock(o)
+		rp.answerAndUnlock(o)
 		return true
 	}
-	a.mu.Unlock()
+	rp.mu.Unlock()
 	return true
 }
 
-// deferAndUnlock leaves the answer o for the actor to record. The actor may be busy for long, so if
-// the request's key is already stored, the caller gets the answer now. The caller must hold a.mu.
-func (a *activation) deferAndUnlock(o output) {
-	r, early := o.answers, o
-	now := r.Recorded() && r.Unanswered() && r.unsaved == 0 && !r.replied && !o.forwards() && o.classify() != commit.Rejection &&
-		detach.Reply(&o.Message)
-	r.replied = r.replied || now
-	if a.late = append(a.late, o); len(a.late) == 1 {
-		a.home.System().Internal(bridge.Key{}).Interject(a.home, a.recordLate)
+// requestOf returns the request for which caller waits, or nil. The caller must hold rp.mu.
+func (rp *replier) requestOf(caller *actor.PID, from actor.Context) *request {
+	if s := rp.current; s != nil && s.sender.Equal(caller) {
+		if caller.IsFuture() || sameMessage(s.ctx, from) { // an actor can be the sender of many messages
+			return s.request
+		}
 	}
-	a.mu.Unlock()
-	if now {
-		early.respond(r.ctx, early.reply(commit.Send))
+	return rp.requests.bySender[caller]
+}
+
+// release reports the outcomes of entries, which have been saved.
+func (rp *replier) release(entries []*entry) {
+	for _, e := range entries {
+		for i := range e.results {
+			r := &e.results[i]
+			if r.request == nil {
+				r.send()
+				continue
+			}
+			rp.mu.Lock()
+			r.request.Saved()
+			r.request.posted.noteSaved(&e.changes)
+			r.request.unsaved--
+			rp.concludeAndUnlock(r)
+		}
+		rp.recycle(e)
 	}
 }
 
-// answerAndUnlock reports the answer o to a request that has no unsaved steps. The caller must hold
-// a.mu.
-func (a *activation) answerAndUnlock(o output) {
-	r := result{request: o.answers, output: o}
-	r.cause, _ = o.Message.(error)
-	r.outcome = r.request.Answer(o.classify(), r.request.pending > 0).Then
-	if _, panicked := o.Message.(*actor.PanicError); panicked && !r.request.told && !r.request.arrival.Durable() {
-		r.outcome = commit.Send // package actor reports the panic of a continuation to the stand-in
+// abort reports that the save of entries failed with err.
+func (rp *replier) abort(entries []*entry, err error) {
+	failure := commit.MaybeWritten
+	if errors.Is(err, ErrRefused) {
+		failure = commit.Refused
+	} else if errors.Is(err, actor.ErrNotDelivered) {
+		failure = commit.NotWritten
 	}
-	a.concludeAndUnlock(&r)
+	for _, e := range entries {
+		for i := range e.results {
+			r := &e.results[i]
+			if r.request == nil {
+				if own := e.results[0].request; r.answers != own && r.caller().IsFuture() {
+					_ = e.ctx.System().TrySend(r.caller(), errVoid()) // fails if the caller is gone
+				}
+				continue
+			}
+			failure, cause := failure, err
+			if i > 0 && failure == commit.Refused { // the step that answered it was refused, not its own
+				failure, cause = commit.MaybeWritten, errEarlierSave
+			}
+			rp.mu.Lock()
+			if outcome := r.request.NotSaved(r.outcome, failure); outcome != r.outcome {
+				r.outcome, r.cause = outcome, cause
+			}
+			r.request.unsaved--
+			rp.concludeAndUnlock(r)
+		}
+	}
 }
 
-// recordLate runs a step that gives the answers which arrived from other goroutines.
-func (a *activation) recordLate() {
-	a.mu.Lock()
-	late, failure := a.late, a.failure
-	a.late = nil
-	a.mu.Unlock()
-	if len(late) == 0 {
-		return
-	}
-	if failure != nil {
-		a.flush()
-		for _, o := range late {
-			a.route(o)
+// concludeAndUnlock carries out the outcome of r. The caller must hold rp.mu.
+func (rp *replier) concludeAndUnlock(r *result) {
+	q := r.request
+	switch r.outcome {
+	case commit.Wait, commit.Log:
+		if q.arrival == commit.Request && q.Traceless() && !q.working() { // any answer can go straight to the caller
+			rp.requests.remove(q)
+		}
+		rp.mu.Unlock()
+		if r.outcome == commit.Log {
+			rp.logLoss(q, r.cause)
 		}
 		return
+	case commit.Relay:
+		rp.expectAnswer(r)
+		rp.mu.Unlock()
+		r.send()
+		return
+	default:
 	}
-	a.handle(a.home.WithMessage(nil), a.newRequest(a.home, commit.OneWay), func(actor.Context) {
-		a.current.readOnly = true
-		a.mu.Lock()
-		defer a.mu.Unlock()
-		a.current.outputs = append(a.current.outputs, late...)
-	})
+	reply := r.replyToSender()
+	repeats := rp.requests.finish(q, reply)
+	if _, failed := reply.(error); q.call != nil && !failed {
+		q.call.nested.answered.Store(true)
+	}
+	if q.posted != nil {
+		rp.handled = append(rp.handled, *r)
+	} else if done := q.completes(r.outcome); done != nil {
+		rp.requests.completed.add(done)
+	}
+	replied := q.replied
+	rp.mu.Unlock()
+	if !replied {
+		rp.tell(r, reply, len(repeats) > 0)
+	}
+	for _, ctx := range repeats {
+		ctx.System().Send(ctx.Sender(), reply)
+	}
+}
+
+// tell sends reply to the sender of the request of r.
+func (rp *replier) tell(r *result, reply any, repeated bool) {
+	q := r.request
+	rp.client.timing.failed(r)
+	switch system := q.ctx.System(); {
+	case q.posted != nil, q.arrival == commit.OneWay:
+	case q.arrival == commit.Reminder:
+		if r.outcome == commit.Drop {
+			system.Logger().Warn("state: reminder failed with a final error and will not be retried", "identity", rp.client.id.String(),
+				"name", label(q.ctx.Message().(*statepb.Reminder).GetName()), "error", r.cause)
+		}
+		if !repeated { // otherwise the first attempt has timed out
+			system.Send(q.ctx.Sender(), reply)
+		}
+	case r.outcome == commit.Send, r.outcome == commit.SendAsError:
+		r.respond(q.ctx, reply)
+	default:
+		system.Send(q.ctx.Sender(), reply) // it reveals no state, so no guard has to admit it
+	}
+}
+
+// logLoss logs that a step of r was not saved.
+func (rp *replier) logLoss(r *request, err error) {
+	if _, starting := r.ctx.Message().(*actor.Started); !starting { // a failed start is reported to the waiting callers
+		r.ctx.Logger().Warn("state: failed to save changes; they may be lost", "identity", rp.client.id.String(),
+			"message", fmt.Sprintf("%T", r.ctx.Message()), "error", cmp.Or(err, errEarlierSave))
+	}
 }

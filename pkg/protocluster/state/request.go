@@ -26,10 +26,12 @@ type request struct {
 	audited bool  // its read-only steps are checked for changes
 	cause   error // its first failure
 
-	// Guarded by activation.mu, like Message.
+	// Guarded by replier.mu, like Message.
 	pending int  // continuations that have yet to run
 	stashed bool // it will return to the handler
-	unsaved int  // steps that are running or waiting for their save
+	// unsaved counts its running step and its results that wait for a save. Invariant: while it is positive, an answer
+	// from another goroutine waits for the actor.
+	unsaved int
 
 	rejection *output // waits for the next continuation; see holdRejection
 
@@ -40,10 +42,13 @@ type request struct {
 	expiry  *time.Timer     // ends the wait for another actor's answer
 }
 
-func (a *activation) newRequest(ctx actor.Context, arrival commit.Arrival) *request {
-	policy := commit.Policy{Rollback: a.rollback, NoSideEffects: a.noSideEffects}
+func (i *instance) newRequest(ctx actor.Context, arrival commit.Arrival) *request {
+	policy := commit.Policy{Rollback: i.rollback, NoSideEffects: i.noSideEffects}
 	return &request{Message: commit.New(policy, arrival), arrival: arrival, ctx: ctx, sender: ctx.Sender()}
 }
+
+// isAnswer reports whether o answers r.
+func (r *request) isAnswer(o output) bool { return o.answers == r }
 
 // failedWith records that r failed with err, which may be nil, and returns the failure to report.
 // For a posted message or reminder, that is the first one.
@@ -55,53 +60,73 @@ func (r *request) failedWith(err error) error {
 }
 
 // working reports whether r has a step that has yet to run or to be saved. The caller must hold
-// activation.mu.
+// replier.mu.
 func (r *request) working() bool { return r.pending+r.unsaved > 0 }
 
 // outlasts reports whether r can still be answered, or return to the handler, after a step with the given
-// outputs. The caller must hold activation.mu.
+// outputs. The caller must hold replier.mu.
 func (r *request) outlasts(outputs []output) bool {
 	switch {
 	case r.stashed:
 		return true
 	case r.arrival.Durable():
 		return r.pending > 0 || r.arrival == commit.Reminder
+	case !r.Unanswered():
+		return false
 	}
 	answer := r.answerIn(outputs)
-	return r.Unanswered() && (answer < 0 || r.call != nil && outputs[answer].forwards())
+	if answer < 0 {
+		return true
+	}
+	return r.call != nil && outputs[answer].forwards() // the other actor's answer has to be stored
+}
+
+// forgotten reports whether nothing is left to do for r, and no caller can be waiting for it. The caller must
+// hold replier.mu.
+func (r *request) forgotten(now time.Time) bool {
+	switch {
+	case r.working(), r.stashed && r.arrival != commit.Request:
+		return false
+	case r.call != nil:
+		return r.call.Expires.Before(now)
+	case gaveUp(r.ctx):
+		return true
+	}
+	f := actor.FutureOf(r.sender)
+	return f != nil && f.Completed()
 }
 
 // standIn returns the context of r with a sender whose replies reach the activation, whichever
 // way they are sent.
-func (a *activation) standIn(r *request) actor.Context {
+func (rp *replier) standIn(r *request) actor.Context {
 	return r.ctx.System().Internal(bridge.Key{}).Relay(r.ctx, func(reply any) {
-		a.route(output{answers: r, Envelope: actor.Envelope{Message: reply}})
+		rp.route(output{answers: r, Envelope: actor.Envelope{Message: reply}})
 	})
 }
 
 // register gives r a key under which its repeats find it, and returns the context for its handler.
-func (a *activation) register(r *request, key string) actor.Context {
-	ctx := a.standIn(r)
+func (rp *replier) register(r *request, key string) actor.Context {
+	ctx := rp.standIn(r)
 	r.key, r.sender = key, ctx.Sender()
-	a.mu.Lock()
-	defer a.mu.Unlock()
-	if a.requests.byKey == nil {
-		a.requests.byKey = make(map[string]*request)
+	rp.mu.Lock()
+	defer rp.mu.Unlock()
+	if rp.requests.byKey == nil {
+		rp.requests.byKey = make(map[string]*request)
 	}
-	a.requests.byKey[key] = r
+	rp.requests.byKey[key] = r
 	return ctx
 }
 
 // inProgress returns the request with the given key, or nil if it has none or it has an outcome.
-func (a *activation) inProgress(key string) *request {
-	a.mu.Lock()
-	defer a.mu.Unlock()
-	return a.requests.byKey[key]
+func (rp *replier) inProgress(key string) *request {
+	rp.mu.Lock()
+	defer rp.mu.Unlock()
+	return rp.requests.byKey[key]
 }
 
 // join makes the caller of repeat receive the outcome of r.
-func (a *activation) join(r *request, repeat actor.Context) {
-	a.mu.Lock()
+func (rp *replier) join(r *request, repeat actor.Context) {
+	rp.mu.Lock()
 	told, outcome := r.told, r.outcome
 	if !told {
 		if r.arrival == commit.Reminder {
@@ -109,7 +134,7 @@ func (a *activation) join(r *request, repeat actor.Context) {
 		}
 		r.repeats = append(slices.DeleteFunc(r.repeats, gaveUp), repeat)
 	}
-	a.mu.Unlock()
+	rp.mu.Unlock()
 	if told {
 		repeat.System().Send(repeat.Sender(), outcome)
 	}
@@ -148,9 +173,7 @@ func (t *requestTable) keep(r *request) {
 func (t *requestTable) prune() {
 	now := time.Now()
 	for _, r := range t.bySender {
-		switch f := actor.FutureOf(r.sender); {
-		case r.working() || r.stashed && r.arrival != commit.Request:
-		case r.call != nil && r.call.Expires.Before(now), r.call == nil && (gaveUp(r.ctx) || f != nil && f.Completed()):
+		if r.forgotten(now) {
 			r.stashed = false // package actor skips it, since its caller has gone
 			t.remove(r)
 		}
@@ -160,8 +183,10 @@ func (t *requestTable) prune() {
 
 // hasStashedKey reports whether a stashed request has stored its key, so that no other activation could
 // finish it.
-func (t *requestTable) hasStashedKey() bool {
-	for _, r := range t.byKey {
+func (rp *replier) hasStashedKey() bool {
+	rp.mu.Lock()
+	defer rp.mu.Unlock()
+	for _, r := range rp.requests.byKey {
 		if r.stashed && r.Recorded() {
 			return true
 		}
@@ -199,27 +224,30 @@ func (t *requestTable) finish(r *request, outcome any) (repeats []actor.Context)
 	if r.expiry != nil {
 		r.expiry.Stop()
 	}
-	repeats, r.repeats, r.told, r.outcome = r.repeats, nil, true, outcome
+	repeats = r.repeats
+	r.repeats = nil
+	r.told = true
+	r.outcome = outcome
 	return repeats
 }
 
 // abandon tells the waiting repeats and schedulers to retry, because the instance has ended. The
 // first caller of a request keeps waiting, since a goroutine or another actor may still answer it.
-func (a *activation) abandon() {
-	a.setFailure(errEnded)
+func (rp *replier) abandon() {
+	rp.setFailure(errEnded)
 	var waiting []actor.Context
-	a.mu.Lock()
-	late := a.late
-	for _, r := range a.requests.byKey {
+	rp.mu.Lock()
+	late := rp.late
+	for _, r := range rp.requests.byKey {
 		if r.arrival == commit.Reminder && len(r.repeats) == 0 && !r.stashed {
 			waiting = append(waiting, r.ctx)
 		}
 		waiting, r.repeats = append(waiting, r.repeats...), nil
 	}
-	a.late, a.requests = nil, requestTable{}
-	a.mu.Unlock()
+	rp.late, rp.requests = nil, requestTable{}
+	rp.mu.Unlock()
 	for _, o := range late {
-		a.route(o)
+		rp.route(o)
 	}
 	for _, ctx := range waiting {
 		if ctx.Sender().IsFuture() {

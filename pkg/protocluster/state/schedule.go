@@ -8,7 +8,6 @@ import (
 
 	"google.golang.org/protobuf/proto"
 
-	"github.com/protocluster/workshop/pkg/protocluster/actor"
 	"github.com/protocluster/workshop/pkg/protocluster/internal/base/grains"
 	"github.com/protocluster/workshop/pkg/protocluster/internal/gen/statepb"
 	"github.com/protocluster/workshop/pkg/protocluster/state/internal/commit"
@@ -26,12 +25,12 @@ func (k *keeper) Schedule(ctx context.Context, p grains.Post, at time.Time, ever
 	call := grains.ScheduledCall{Method: p.Method, Type: digest.TypeName(p.Message), Data: data}
 	switch name := call.Name(); {
 	case err != nil:
-		a.reject(fmt.Errorf("schedule %s: %v", p.Method, err)) //nolint:errorlint // the cause doesn't describe the caller's request
+		a.steps.reject(fmt.Errorf("schedule %s: %v", p.Method, err)) //nolint:errorlint // the cause doesn't describe the caller's request
 	case at.IsZero() && len(name) > maxNameBytes: // no such call is stored
 	case at.IsZero():
 		a.state.setReminder(Appointment{ID: a.client.id, Name: name})
 	case len(name) > maxNameBytes:
-		a.reject(fmt.Errorf("schedule %s: a request of %d bytes is too large; use a shorter name, or post the call with state.After",
+		a.steps.reject(fmt.Errorf("schedule %s: a request of %d bytes is too large; use a shorter name, or post the call with state.After",
 			p.Method, len(call.Data)))
 	default:
 		a.addReminder(Reminder{Name: name, At: at, Every: every})
@@ -56,35 +55,29 @@ func encodeKey(request any) ([]byte, error) {
 	return proto.MarshalOptions{Deterministic: true}.Marshal(key.Interface())
 }
 
-// callScheduled returns a handler that passes the request of call to next.
-func (a *activation) callScheduled(call grains.ScheduledCall, next actor.ReceiveFunc) actor.ReceiveFunc {
-	return func(ctx actor.Context) {
-		request, err := a.client.node.Remote().Types().Decode(call.Type, call.Data)
-		if err != nil {
-			ctx.Respond(err)
-			return
-		}
-		next(ctx.WithMessage(request))
+// completes returns the reminder that the given outcome of r completes, or nil.
+func (r *request) completes(outcome commit.Outcome) *statepb.Reminder {
+	if done := outcome == commit.Done || outcome == commit.Drop; done && r.arrival == commit.Reminder {
+		return r.ctx.Message().(*statepb.Reminder)
 	}
+	return nil
 }
 
-// recordOccurrence adds to c that the scheduled call of s is done, so that it is not repeated after a crash.
-func (w *workingCopy) recordOccurrence(s *step, c *changes, outcome commit.Outcome) {
-	if s.arrival != commit.Reminder || outcome != commit.Done && outcome != commit.Drop || c.erase {
+// recordOccurrence adds to c that an occurrence of a scheduled call is done, so that it is not repeated after a crash.
+// The schedule is nil if it has been canceled or replaced, or if done is an ordinary reminder.
+func (w *workingCopy) recordOccurrence(c *changes, done *statepb.Reminder, schedule *Appointment) {
+	if done == nil || c.erase {
 		return
 	}
-	done := s.request.ctx.Message().(*statepb.Reminder)
-	name := done.GetName()
-	next, replaced := w.replacements[name]
-	w.dropReplacement(name)
-	if replaced && next.At.UnixMilli() <= done.GetDueMs() { // the replacement begins with this occurrence
+	next, replaced := w.replacements[done.GetName()]
+	switch {
+	case replaced && next.At.UnixMilli() <= done.GetDueMs(): // the replacement begins with this occurrence
 		next = next.next(time.Now())
-	}
-	if !replaced {
-		if s.schedule == nil {
-			return
-		}
-		next = s.schedule.next(time.Now())
+	case replaced:
+	case schedule == nil:
+		return
+	default:
+		next = schedule.next(time.Now())
 		next.Serial = newSerial() // the scheduler's own update then has no effect
 	}
 	c.reminders = append([]Appointment{next}, c.reminders...) // the handler's own change counts

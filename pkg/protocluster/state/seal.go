@@ -5,53 +5,12 @@ import (
 	"fmt"
 	"slices"
 
-	"github.com/protocluster/workshop/pkg/protocluster/actor"
 	"github.com/protocluster/workshop/pkg/protocluster/state/internal/commit"
 )
 
-// An entry is a step that has ended. It shares no memory with the state, so it can be saved
-// whatever later steps do.
-type entry struct {
-	changes
-
-	ctx       actor.Context
-	results   []result // to be reported once the changes are saved
-	discarded bool     // the step made changes that are not kept
-	stop      bool     // the state in memory is no longer usable
-
-	attempted bool  // its save has already been attempted, so it is alone in its batch
-	saveErr   error // the result of that
-
-	savesAgain bool // its handler has saved before; set only if the activation is timed
-}
-
-// newEntry returns an empty entry, which recycle takes back once its results are reported.
-func (k *keeper) newEntry(ctx actor.Context) *entry {
-	e, _ := k.entries.Get().(*entry)
-	if e == nil {
-		e = new(entry)
-	}
-	e.ctx = ctx
-	return e
-}
-
-func (k *keeper) recycle(e *entry) {
-	clear(e.results)
-	*e = entry{results: e.results[:0]}
-	k.entries.Put(e)
-}
-
-// A result is an outcome that waits for a save.
-type result struct {
-	request *request // nil for an output that is simply passed on
-	outcome commit.Outcome
-	output        // the answer, if the outcome needs one
-	cause   error // why the message failed, if it did
-}
-
 // A sealing is the work of turning a step into an entry.
 type sealing struct {
-	*activation
+	*runner
 
 	step    *step
 	outputs []output
@@ -61,44 +20,39 @@ type sealing struct {
 	encoded image // if checked
 	broken  error // why the state cannot be stored
 
-	keys      []IndexKeys // nil unless the kind has indexes and the state has changed
+	indexKeys []IndexKeys // nil unless the kind has indexes and the state has changed
 	unchecked error       // why their claims could not be checked, which keeps them from being saved
 }
 
 // seal ends s and returns its entry, which the caller must pass to add. If s is paused and its
 // changes cannot be stored, seal only sets s.invalid and returns nil.
-func (a *activation) seal(s *step, end commit.End) *entry {
-	x := sealing{activation: a, step: s, outputs: a.claim(s, end)}
-	began := a.client.timing.own()
+func (rn *runner) seal(s *step, end commit.End) *entry {
+	rn.batch.claim()
+	x := sealing{runner: rn, step: s, outputs: rn.replies.endStep(s, end)}
+	began := rn.client.timing.own()
 	x.describe(end)
 	x.index()
-	e := a.newEntry(s.ctx)
-	message := s.Message
+	e := rn.newEntry(s.ctx)
+	message := s.Message // a copy, in case the plan turns out to be impossible
 	plan := message.End(x.facts)
-	if err := x.applyClaims(e, plan); err != nil {
-		if s.invalid = fmt.Errorf("state: save %s: %w: %w", a.client.id, ErrRefused, err); end == commit.Paused {
-			a.unclaim(s, x.outputs)
+	if err := x.apply(e, plan); err != nil {
+		s.invalid = fmt.Errorf("state: save %s: %w: %w", rn.client.id, ErrRefused, err)
+		if end == commit.Paused { // the step goes on, and fails when it ends
+			rn.replies.hold(s, slices.DeleteFunc(x.outputs, s.isAnswer))
+			rn.flush()
 			return nil
 		}
-		x.facts.End, x.facts.Changed, message = commit.Invalid, x.facts.Changed || x.broken != nil, s.Message
+		x.facts.End = commit.Invalid
+		x.facts.Changed = x.facts.Changed || x.broken != nil
+		message = s.Message
 		plan = message.End(x.facts)
 		_ = x.apply(e, plan) // an invalid step stores nothing
 	}
-	a.client.timing.sealed(began, e, end == commit.Paused)
-	a.client.timing.unsaved(a.state.draft.consumed)
-	a.mu.Lock()
-	s.Message = message
-	a.requests.forgetSchedules(&e.changes)
-	a.mu.Unlock()
+	rn.client.timing.sealed(began, e, end == commit.Paused)
+	rn.client.timing.unsaved(rn.state.draft.consumed)
+	rn.replies.sealed(s.request, message, &e.changes)
 	x.report(e, plan)
-	a.noteStep(s.request.ctx, !e.empty())
-	if s.posted != nil {
-		a.advance(s, plan, x.facts)
-	}
-	if e.erase {
-		a.forgetErased(s.request)
-		a.replies.ahead = nil
-	}
+	x.announce(e, plan)
 	return e
 }
 
@@ -106,7 +60,8 @@ func (a *activation) seal(s *step, end commit.End) *entry {
 func (x *sealing) describe(end commit.End) {
 	s := x.step
 	x.facts = commit.Step{End: end, Pending: s.pending > 0, Harmless: x.noSideEffects || s.readOnly}
-	if x.answer = s.answerIn(x.outputs); x.answer >= 0 {
+	x.answer = s.answerIn(x.outputs)
+	if x.answer >= 0 {
 		x.facts.Answer = x.outputs[x.answer].classify()
 	}
 	if s.filtered && x.facts.Answer == commit.Error {
@@ -127,7 +82,8 @@ func (x *sealing) describe(end commit.End) {
 		x.facts.End = commit.Invalid
 	}
 	s.saves = s.saves || end == commit.Paused || x.state.draft.erase // even in a Manual kind
-	if x.checked = end != commit.Panicked && x.mustCheck(); !x.checked {
+	x.checked = end != commit.Panicked && x.mustCheck()
+	if !x.checked {
 		x.facts.Changed = x.facts.End == commit.Invalid || end == commit.Panicked // it may have
 		return
 	}
@@ -153,52 +109,74 @@ func (x *sealing) mustCheck() bool {
 	if !s.saves {
 		return s.posted != nil
 	}
-	arrival := s.arrival
-	return !s.readOnly || s.audited || x.facts.End != commit.Returned || x.facts.Answer.Failure() || !x.state.draft.empty() ||
-		arrival != commit.OneWay && arrival != commit.Request && arrival != commit.Generated
+	trusted := s.readOnly && !s.audited
+	succeeded := x.facts.End == commit.Returned && !x.facts.Answer.Failure()
+	leavesNoRecord := s.arrival == commit.OneWay || s.arrival == commit.Request || s.arrival == commit.Generated
+	return !trusted || !succeeded || !leavesNoRecord || !x.state.draft.empty()
 }
 
-// apply moves the changes of the step to e or discards them, and adds the record that plan asks
-// for. If they cannot be stored, it returns an error and has no effect.
+// apply moves the changes of the step to e or discards them, and adds the records that plan asks
+// for. If they cannot be stored, it returns an error and has no effect, so the step can still be undone.
 func (x *sealing) apply(e *entry, plan commit.Plan) error {
-	s, w := x.step, &x.state
-	var record changes
-	if s.call != nil {
-		if err := x.recordAnswer(&record, plan); err != nil {
-			return err
-		}
+	s, w := x.step, x.state
+	replies, err := x.storedAnswer(plan)
+	if err != nil {
+		return err
 	}
+	takes := plan.Keep && x.checked
 	switch {
 	case !plan.Keep:
-		if x.facts.Changed && x.facts.End != commit.Panicked {
-			e.discarded, e.stop = true, !x.discard(s, &s.start)
-		}
-		x.retiring = x.retiring || x.facts.End == commit.Invalid && !x.rollback && !s.follows
+		x.undo(e)
 	case !s.saves: // a Manual kind, which has no keys
-		s.posted.record(&w.draft, plan.Store)
+		s.posted.setMark(s.posted.record(&w.draft, plan.Store))
 		return nil
 	case x.broken != nil:
 		return x.broken
-	case x.checked:
-		var err error
-		if e.changes, err = w.take(x.encoded); err != nil {
+	case takes:
+		e.changes, err = w.pending(x.encoded)
+		if err != nil {
 			return err
 		}
-		if x.keys != nil {
-			e.keys, w.index.taken = x.keys, x.keys
-		}
+		e.keys = x.indexKeys
 	}
-	e.replies = record.replies // a draft has none
-	s.posted.record(&e.changes, plan.Store)
-	w.recordOccurrence(s, &e.changes, plan.Then)
+	e.replies = replies // a draft has none
+	mark := s.posted.record(&e.changes, plan.Store)
+	done := s.completes(plan.Then)
+	w.recordOccurrence(&e.changes, done, s.schedule)
+	version := w.versionAfter(&e.changes)
+	if err := x.saveClaims(e); err != nil {
+		e.changes = changes{}
+		return err
+	}
+
+	// Nothing can fail from here on.
+	if takes {
+		w.take(x.encoded, e.keys, version)
+	}
+	if done != nil {
+		w.dropReplacement(done.GetName())
+	}
+	s.posted.setMark(mark)
 	return nil
 }
 
-// recordAnswer adds to c what plan stores under the key of the step's request.
-func (x *sealing) recordAnswer(c *changes, plan commit.Plan) error {
+// undo discards the changes of the step. After a panic, the restart does that.
+func (x *sealing) undo(e *entry) {
 	s := x.step
-	if plan.Store == commit.Nothing {
-		return nil
+	if x.facts.Changed && x.facts.End != commit.Panicked {
+		e.discarded = true
+		e.stop = !x.discard(s, &s.start)
+	}
+	if x.facts.End == commit.Invalid && !x.rollback && !s.follows {
+		x.retiring = true
+	}
+}
+
+// storedAnswer returns what plan stores under the key of the step's request, if anything.
+func (x *sealing) storedAnswer(plan commit.Plan) ([]Reply, error) {
+	s := x.step
+	if s.call == nil || plan.Store == commit.Nothing {
+		return nil, nil
 	}
 	var answer any
 	if x.answer >= 0 {
@@ -206,11 +184,11 @@ func (x *sealing) recordAnswer(c *changes, plan commit.Plan) error {
 	}
 	r, err := s.call.encode(plan.Store, answer, x.client.node.Remote().Types())
 	// Without a key of the caller's, a request that changes nothing works with any reply.
-	if err != nil && (s.arrival == commit.Keyed || plan.Keep && x.facts.Changed || !s.Traceless()) {
-		return err
+	changes := plan.Keep && x.facts.Changed
+	if needed := s.arrival == commit.Keyed || changes || !s.Traceless(); needed && err != nil {
+		return nil, err
 	}
-	c.replies = append(c.replies, r)
-	return nil
+	return []Reply{r}, nil
 }
 
 // report adds the outcome of the step and its other outputs to e.
@@ -235,8 +213,21 @@ func (x *sealing) report(e *entry, plan commit.Plan) {
 			e.results = append(e.results, result{output: o})
 		}
 	}
-	x.replies.index(e.replies)
 	x.state.complete(&e.changes, !e.stop && x.facts.End != commit.Panicked)
+}
+
+// announce tells the other parts of the activation about the step.
+func (x *sealing) announce(e *entry, plan commit.Plan) {
+	s := x.step
+	x.keys.index(&e.changes)
+	x.throttle.noteStep(s.request.ctx, !e.empty())
+	if s.posted != nil {
+		x.inbox.advance(s, plan, x.facts)
+	}
+	if e.erase {
+		x.replies.erased(s.request)
+		x.inbox.erased(s.posted)
+	}
 }
 
 // cause returns the reason that the step's message has failed, if it has. For a posted message or
@@ -253,35 +244,4 @@ func (x *sealing) cause() error {
 		err = x.answerError()
 	}
 	return s.failedWith(err)
-}
-
-// answerOther adds to e an answer that the step gave to the caller of another message.
-func (x *sealing) answerOther(e *entry, o output, void bool) {
-	if void {
-		if o.answers == nil && !o.caller().IsFuture() {
-			return
-		}
-		o = output{answers: o.answers, from: o.from, to: o.caller(), next: o.next, Envelope: actor.Envelope{Message: errVoid()}}
-	}
-	r := o.answers
-	if r == nil {
-		e.results = append(e.results, result{output: o})
-		return
-	}
-	x.mu.Lock()
-	plan := r.Answer(o.classify(), r.pending > 0)
-	x.mu.Unlock()
-	switch plan.Store {
-	case commit.Nothing:
-	case commit.Consumed:
-		r.posted.record(&e.changes, plan.Store)
-	default:
-		stored, _ := r.call.encode(plan.Store, o.reply(plan.Then), x.client.node.Remote().Types()) // the key alone, after an error
-		e.replies = append(e.replies, stored)
-	}
-	if r.posted != nil && plan.Then != commit.Wait {
-		x.finishAttempt(r.posted, plan.Then)
-	}
-	cause, _ := o.Message.(error)
-	e.results = append(e.results, result{request: r, outcome: plan.Then, output: o, cause: r.failedWith(cause)})
 }

@@ -7,6 +7,7 @@ import (
 
 	"github.com/protocluster/workshop/pkg/protocluster/actor"
 	"github.com/protocluster/workshop/pkg/protocluster/state/internal/commit"
+	"github.com/protocluster/workshop/pkg/protocluster/state/internal/detach"
 	"github.com/protocluster/workshop/pkg/protocluster/state/internal/undo"
 )
 
@@ -30,16 +31,7 @@ type step struct {
 	stashes  bool  // it has stashed the message
 	invalid  error // why its changes cannot be stored
 
-	outputs []output // guarded by activation.mu
-}
-
-// An outputGate is an actor with output other than replies, such as the streams of a typed
-// grain. That output must also wait for the save.
-type outputGate interface {
-	HoldOutput()
-	EndStep(keep bool)
-	ReleaseKept() // any goroutine may call it
-	ReleaseOutput(saved bool)
+	outputs []output // guarded by replier.mu
 }
 
 var (
@@ -49,7 +41,7 @@ var (
 
 // newStep returns a step of r, which run recycles.
 func (k *keeper) newStep(ctx actor.Context, r *request) *step {
-	s, _ := k.steps.Get().(*step)
+	s, _ := k.stepPool.Get().(*step)
 	if s == nil {
 		s = new(step)
 	}
@@ -57,163 +49,252 @@ func (k *keeper) newStep(ctx actor.Context, r *request) *step {
 	return s
 }
 
+func (k *keeper) recycleStep(s *step) {
+	clear(s.outputs)
+	s.undo.Reset()
+	*s = step{outputs: s.outputs[:0], undo: s.undo}
+	k.stepPool.Put(s)
+}
+
+// canUndo reports whether an error would discard the changes of s.
+func (s *step) canUndo() bool { return s.start.log != nil && s.Undoable() }
+
+// A runner runs an activation's steps, one at a time: it marks the working copy, calls the handler, seals what that
+// has done into an entry, and passes the entry to the batch. Only the actor uses it.
+type runner struct {
+	*instance
+
+	state   *workingCopy
+	batch   *batch
+	replies *replier
+
+	// These are told of each step that ends.
+	keys     *replyTable
+	inbox    *inbox
+	throttle *throttle
+
+	continuations int  // of the application, that have yet to run
+	internal      bool // the continuation being registered is not the application's
+	// flushScheduled is set while a call of flush is in the mailbox. Invariant: it is set whenever entries are
+	// waiting between two messages.
+	flushScheduled bool
+	// holding is set while the gate holds the actor's output: from the beginning of a step until a flush between steps.
+	holding bool
+	// retiring is set once discarded changes may have left the actor's own fields out of step with the state. No
+	// later entry waits, and the first flush that would interrupt nothing replaces the activation; see mayRetire.
+	retiring bool
+}
+
+// current returns the running step, or nil.
+func (rn *runner) current() *step { return rn.replies.current }
+
 // handle runs next as a step of r, which has arrived or has returned to the handler.
-func (a *activation) handle(ctx actor.Context, r *request, next actor.ReceiveFunc) {
-	s := a.newStep(ctx, r)
-	a.mu.Lock()
-	r.Resume()
-	r.stashed, r.unsaved, a.current = false, r.unsaved+1, s
-	a.mu.Unlock()
-	a.run(s, next)
+func (rn *runner) handle(ctx actor.Context, r *request, next actor.ReceiveFunc) {
+	s := rn.newStep(ctx, r)
+	rn.replies.beginHandler(s)
+	rn.run(s, next)
 }
 
 // continuation returns a function that runs then as a step of the current message.
-func (a *activation) continuation(ctx actor.Context, then actor.Continuation) actor.Continuation {
-	parent := a.current
-	if a.internal || parent == nil {
+func (rn *runner) continuation(ctx actor.Context, then actor.Continuation) actor.Continuation {
+	parent := rn.current()
+	if rn.internal || parent == nil {
 		return then
 	}
 	if parent.inRun {
-		then = a.continuationOf(parent.lastRun, then)
+		then = rn.continuationOf(parent.lastRun, then)
 	}
 	r := parent.request
-	a.continuations++
-	a.mu.Lock()
-	r.pending++
-	a.mu.Unlock()
+	rn.continuations++
+	rn.replies.expectContinuation(r)
 	return func(value any, err error) {
-		a.beforeWork()
-		s := a.newStep(ctx, r)
-		a.continuations--
-		a.mu.Lock()
-		r.pending, r.unsaved, a.current = r.pending-1, r.unsaved+1, s
-		if r.rejection != nil {
-			s.outputs, r.rejection = append(s.outputs, *r.rejection), nil
-		}
-		failure := a.failure
-		a.mu.Unlock()
-		a.run(s, func(actor.Context) {
+		rn.batch.beforeWork()
+		rn.continuations--
+		s := rn.newStep(ctx, r)
+		failure := rn.replies.beginContinuation(s)
+		rn.run(s, func(actor.Context) {
 			if failure == nil {
 				then(value, err)
 			} else { // the step ends like one whose save fails
-				a.fail(failure)
+				rn.replies.fail(failure)
 			}
 		})
 	}
 }
 
 // run calls next, ends the step, and commits it unless more steps may join its batch.
-func (a *activation) run(s *step, next actor.ReceiveFunc) {
-	if a.gate != nil && !a.batch.holding {
-		a.gate.HoldOutput()
+func (rn *runner) run(s *step, next actor.ReceiveFunc) {
+	if rn.gate != nil && !rn.holding {
+		rn.gate.HoldOutput()
 	}
-	a.batch.holding = true
+	rn.holding = true
 	sealed := false
 	defer func() {
 		if !sealed { // package actor reports the panic to the caller, and restarts the actor
-			a.retiring = false // a restart replaces it
-			a.add(a.seal(s, commit.Panicked), false)
-			a.setFailure(errPanicked)
+			rn.retiring = false // a restart replaces it
+			rn.add(rn.seal(s, commit.Panicked), false)
+			rn.replies.setFailure(errPanicked)
 		}
 	}()
-	a.declareReadOnly(s)
-	a.begin(s)
+	rn.declareReadOnly(s)
+	rn.begin(s)
 	next(s.ctx)
 	end := commit.Returned
 	if s.stashes {
 		end = commit.Stashed
 	}
-	e := a.seal(s, end)
-	mayWait := a.mayWait(s, e)
+	e := rn.seal(s, end)
+	mayWait := rn.mayWait(e)
 	sealed = true
-	clear(s.outputs)
-	s.undo.Reset()
-	*s = step{outputs: s.outputs[:0], undo: s.undo}
-	a.state.stepStart, a.state.runStart = nil, nil
-	a.steps.Put(s)
-	a.add(e, mayWait)
+	rn.state.stepStart, rn.state.runStart = nil, nil
+	rn.recycleStep(s)
+	rn.add(e, mayWait)
 }
 
 // begin marks the state at the beginning of s.
-func (a *activation) begin(s *step) {
+func (rn *runner) begin(s *step) {
 	var log *undo.Log
-	if (s.Undoable() || a.unique) && (!s.readOnly || s.audited || s.posted != nil) {
+	mayBeUndone := s.Undoable() || rn.unique
+	mayChange := !s.readOnly || s.audited || s.posted != nil
+	if mayBeUndone && mayChange {
 		log = &s.undo
 	}
-	if log != nil || a.manual && s.posted != nil {
-		defer a.client.timing.prepared(a.client.timing.own())
+	if encodes := rn.manual && s.posted != nil; encodes || log != nil {
+		defer rn.client.timing.prepared(rn.client.timing.own())
 	}
-	a.state.stepStart = &s.start
-	s.saves = !a.manual
+	rn.state.stepStart = &s.start
+	s.saves = !rn.manual
 	switch {
-	case !a.manual:
-		a.state.mark(&s.start, log)
+	case !rn.manual:
+		rn.state.mark(&s.start, log)
 	case s.posted == nil:
-		a.state.markModified(&s.start, log)
+		rn.state.markModified(&s.start, log)
 	default:
 		// The message is consumed together with its changes. If there are earlier changes, which only
 		// Save may store, both must wait for that.
-		a.state.mark(&s.start, log)
-		e, err := a.state.encode()
-		s.saves = err == nil && e.sum == s.start.sum && a.state.draft.empty()
+		rn.state.mark(&s.start, log)
+		e, err := rn.state.encode()
+		s.saves = err == nil && e.sum == s.start.sum && rn.state.draft.empty()
 		s.follows = !s.saves
 		s.start.sum, s.start.was = e.sum, e.sum
 	}
 }
 
-// canUndo reports whether an error would discard the changes of s.
-func (s *step) canUndo() bool { return s.start.log != nil && s.Undoable() }
-
 // discard undoes the changes that s has made since p, and reports whether it could.
-func (a *activation) discard(s *step, p *savepoint) bool {
-	restored, wholly := a.state.rollBack(p)
-	ownFieldsDiffer := !wholly || !a.rollback
+func (rn *runner) discard(s *step, p *savepoint) bool {
+	restored, wholly := rn.state.rollBack(p)
+	ownFieldsDiffer := !wholly || !rn.rollback
 	if ownFieldsDiffer && !s.follows { // replacing a Manual kind's activation would lose its unsaved changes
-		a.retiring = true
+		rn.retiring = true
 	}
 	return restored
 }
 
 // pause implements Save.
-func (a *activation) pause(ctx context.Context) (err error) {
-	s := a.current
+func (rn *runner) pause(ctx context.Context) (err error) {
+	s := rn.current()
 	if s == nil { // the handler of *actor.Restarting or *actor.Stopped is running
-		a.handle(a.home, a.newRequest(a.home, commit.OneWay), func(actor.Context) { err = a.pause(ctx) })
+		rn.handle(rn.home, rn.newRequest(rn.home, commit.OneWay), func(actor.Context) { err = rn.pause(ctx) })
 		return err
 	}
 	if s.invalid != nil {
 		return s.invalid
 	}
-	e := a.seal(s, commit.Paused)
+	e := rn.seal(s, commit.Paused)
 	if e == nil {
 		return s.invalid
 	}
 	discarded := e.discarded
-	a.add(e, false)
-	a.begin(s)
+	rn.add(e, false)
+	rn.begin(s)
 	if s.lastRun != nil {
-		a.beginRun(s) // what has been saved stays
+		rn.beginRun(s) // what has been saved stays
 	}
-	if err := a.failed(); err != nil || !discarded {
+	if err := rn.replies.failed(); err != nil || !discarded {
 		return err
 	}
 	return errDiscarded
 }
 
 // reject makes the current step fail because the handler asked for something impossible.
-func (a *activation) reject(err error) {
-	if s := a.current; s != nil && s.invalid == nil {
-		s.invalid = fmt.Errorf("state: %s: %w: %w", a.client.id, ErrRefused, err)
+func (rn *runner) reject(err error) {
+	if s := rn.current(); s != nil && s.invalid == nil {
+		s.invalid = fmt.Errorf("state: %s: %w: %w", rn.client.id, ErrRefused, err)
 	}
 }
 
-// stash records that the current step has stashed its message, and returns what to put in the
-// stash. A later instance must recognize a posted message or reminder, so that is the message as it
-// arrived rather than as the handler saw it.
-func (a *activation) stash(ctx actor.Context) any {
-	s := a.current
-	if s.stashes = true; s.arrival.Durable() {
-		return s.request.ctx.Message()
+// mayWait reports whether e may wait for later steps to join its batch. If so, it has copied the replies of e,
+// which those steps could change.
+func (rn *runner) mayWait(e *entry) bool {
+	if !rn.batch.enabled() || rn.retiring || claims(e.keys) {
+		return false
 	}
-	return ctx.Message()
+	switch e.ctx.Message().(type) {
+	case *actor.Started, *actor.Stopping:
+		return false
+	}
+	if e.empty() && !rn.flushScheduled {
+		return false // there is nothing to wait for, so spare the copies
+	}
+	for i := range e.results {
+		o := &e.results[i].output
+		if !o.forwards() && !detach.Reply(&o.Message) {
+			return false
+		}
+	}
+	return true
+}
+
+// add adds e to the batch, and commits that now or after the messages that are in the mailbox.
+func (rn *runner) add(e *entry, mayWait bool) {
+	if waits := rn.batch.add(e, mayWait); !waits {
+		rn.flush()
+		return
+	}
+	if !rn.flushScheduled {
+		rn.flushScheduled = true
+		rn.later(func() {
+			rn.flushScheduled = false
+			rn.flush()
+		})
+	}
+}
+
+// flush commits the batch and acts on its outcomes. It returns false if the activation can save
+// nothing more.
+func (rn *runner) flush() bool {
+	unusable := rn.batch.flush()
+	betweenSteps := rn.current() == nil
+	if rn.retiring && rn.manual && betweenSteps && rn.state.modified() {
+		rn.retiring = false // replacing it would lose the changes that were made while it waited
+	}
+	handled, failure := rn.replies.takeHandled()
+	if rn.holding && betweenSteps {
+		if rn.gate != nil {
+			rn.gate.ReleaseOutput(failure == nil)
+		}
+		rn.holding = false
+	}
+	if replace := unusable || rn.mayRetire(); replace && failure == nil {
+		failure = errReplaced
+		rn.replies.fail(failure)
+	}
+	rn.inbox.settle(handled, failure != nil)
+	return failure == nil
+}
+
+// mayRetire reports whether the activation is retiring, and has no work that another could not finish.
+func (rn *runner) mayRetire() bool {
+	idle := rn.current() == nil && rn.continuations == 0
+	return rn.retiring && idle && !rn.replies.hasStashedKey() && !rn.inbox.hasStashedMark()
+}
+
+// later calls f after the messages that are in the mailbox now. It uses a continuation, which
+// is exempt from the mailbox limit and delays a graceful stop. f is not a step.
+func (rn *runner) later(f func()) {
+	done := rn.home.System().NewFuture(0)
+	done.Complete(true)
+	rn.internal = true
+	rn.home.ReenterAfter(done, func(any, error) { f() })
+	rn.internal = false
 }

@@ -18,6 +18,9 @@ import (
 // A workingCopy is an identity's state in memory. It loads the state, collects the changes of each
 // step or undoes them, and saves them.
 //
+// A handler changes only value, history.replica, draft and replacements, and a savepoint restores exactly those. The other
+// fields change when a step can no longer be undone.
+//
 // Only the actor may use it, except that save may run on another goroutine during a handler.
 type workingCopy struct {
 	client *storeClient
@@ -53,7 +56,8 @@ func (w *workingCopy) load(ctx context.Context, token actor.Token) error {
 	switch {
 	case err != nil:
 	case w.history.journal != nil:
-		if w.value, err = w.history.restore(ctx, stored); err == nil {
+		w.value, err = w.history.restore(ctx, stored)
+		if err == nil {
 			w.history.alignReplica(w.value)
 		}
 	default:
@@ -144,12 +148,12 @@ func (w *workingCopy) encode() (image, error) {
 // modified reports whether anything has changed since the last call to take.
 func (w *workingCopy) modified() bool {
 	e, err := w.encode()
-	return err == nil && e.sum != w.sum || !w.draft.empty()
+	stateChanged := err == nil && e.sum != w.sum
+	return stateChanged || !w.draft.empty()
 }
 
-// take removes and returns the draft, together with the state, whose encoding is e. If it fails,
-// nothing is removed.
-func (w *workingCopy) take(e image) (changes, error) {
+// pending returns the draft together with the state, whose encoding is e. It changes nothing.
+func (w *workingCopy) pending(e image) (changes, error) {
 	c := w.draft
 	var err error
 	switch {
@@ -164,8 +168,23 @@ func (w *workingCopy) take(e image) (changes, error) {
 	if err != nil {
 		return changes{}, err
 	}
-	w.draft, w.sum, w.expected = changes{}, e.sum, max(w.expected, w.version)+uint64(len(c.events))
 	return c, nil
+}
+
+// versionAfter estimates the version that the save of c will lead to.
+func (w *workingCopy) versionAfter(c *changes) uint64 {
+	return max(w.expected, w.version) + uint64(len(c.events))
+}
+
+// take records that the pending changes belong to an entry now, and can no longer be rolled back. The keys are nil if
+// they are unchanged.
+func (w *workingCopy) take(e image, keys []IndexKeys, version uint64) {
+	w.draft = changes{}
+	w.sum = e.sum
+	w.expected = version
+	if keys != nil {
+		w.index.taken = keys
+	}
 }
 
 // complete adds a snapshot to a journal's changes if they have no event and one is due. The argument

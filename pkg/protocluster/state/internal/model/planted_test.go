@@ -18,10 +18,10 @@ var mutations = []mutation{
 	{"a stashed message is done", machine, "s.End == Paused || m.stashed", "s.End == Paused"},
 	{"a failed save counts as an attempt", machine, "return Redeliver", "return Retry"},
 	{"a saved step is forgotten after a failed save", machine, " && m.trace != written", ""},
-	{"an unconfirmed save counts as not written", "outcome.go", "failure := commit.MaybeWritten", "failure := commit.NotWritten"},
+	{"an unconfirmed save counts as not written", "reply.go", "failure := commit.MaybeWritten", "failure := commit.NotWritten"},
 	{"a discarded step answers another caller", "seal.go", "x.answerOther(e, o, void || o.void)", "x.answerOther(e, o, false)"},
-	{"an activation outlives discarded changes", "step.go", "!wholly || !a.rollback", "!wholly"},
+	{"an activation outlives discarded changes", "step.go", "!wholly || !rn.rollback", "!wholly"},
 	{"every call is safe to repeat", "nested.go", "n.unsafe || !repeatable && !undelivered", "n.unsafe && undelivered"},
-	{"a derived key ignores the identity", "dedupe.go", "c.nested.id, c.nested.call, c.nested.salt = a.client.id, c, salt", "c.nested.call, c.nested.salt = c, salt"},
+	{"a derived key ignores the identity", "dedupe.go", "c.nested.id = d.client.id", ""},
 	{"a posted message overtakes an unfinished one", "inbox.go", "return in.blocker(&p.Message) == nil", "return true"},
 }

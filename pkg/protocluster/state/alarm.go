@@ -17,9 +17,17 @@ import (
 // which identifies a sentinel error by its type and text.
 var errOutdated = errors.New("state: reminder was canceled or replaced")
 
+// An alarm passes an activation's reminders and scheduled calls to its handler. Only the actor uses it.
+type alarm struct {
+	*instance
+
+	steps   *runner
+	replies *replier
+}
+
 // remind passes a reminder to the handler, unless it is a repeat or has been canceled. If the handler
 // has stashed it, r is its request.
-func (a *activation) remind(ctx actor.Context, m *statepb.Reminder, r *request, next actor.ReceiveFunc) {
+func (al *alarm) remind(ctx actor.Context, m *statepb.Reminder, r *request, next actor.ReceiveFunc) {
 	call, scheduled := grains.ParseScheduledCall(m.GetName())
 	if e := ctx.Envelope(); e.Meta != nil && !e.Meta.Deadline.IsZero() {
 		// The deadline limits how long the scheduler waits for one attempt. It must not limit
@@ -36,15 +44,18 @@ func (a *activation) remind(ctx actor.Context, m *statepb.Reminder, r *request, 
 		return
 	}
 	key := "\xff" + m.GetId() // no idempotency key has that byte
-	if ctx.Sender() == nil || r == nil && a.repeatsReminder(ctx, key, m) {
+	if ctx.Sender() == nil {
 		return
 	}
-	if !a.flush() { // the batch may cancel the reminder
+	if r == nil && al.replies.repeatsReminder(ctx, key, m) {
+		return
+	}
+	if !al.steps.flush() { // the batch may cancel the reminder
 		ctx.System().Internal(bridge.Key{}).Refuse(ctx.Self(), ctx.Envelope(), actor.ErrStopped)
 		return
 	}
 	// The scheduler reads ahead, so its copy may be stale.
-	stored, err := a.client.findReminder(ctx, m.GetName())
+	stored, err := al.client.findReminder(ctx, m.GetName())
 	if err != nil {
 		err = fmt.Errorf("state: look up reminder: %w", err)
 	} else if stored.At.IsZero() || stored.occurrenceID() != m.GetId() {
@@ -55,33 +66,45 @@ func (a *activation) remind(ctx actor.Context, m *statepb.Reminder, r *request, 
 		return
 	}
 	if r == nil {
-		r = a.newRequest(ctx, commit.Reminder)
-		ctx = a.register(r, key)
+		r = al.newRequest(ctx, commit.Reminder)
+		ctx = al.replies.register(r, key)
 	}
 	if err != nil {
 		next = func(ctx actor.Context) { ctx.Respond(err) }
 	} else if scheduled {
-		next, r.schedule = a.callScheduled(call, next), &stored
+		next, r.schedule = al.callScheduled(call, next), &stored
 	}
-	a.handle(ctx.WithMessage(&Reminder{Name: m.GetName(), ID: m.GetId(), At: time.UnixMilli(m.GetDueMs()),
+	al.steps.handle(ctx.WithMessage(&Reminder{Name: m.GetName(), ID: m.GetId(), At: time.UnixMilli(m.GetDueMs()),
 		Every: time.Duration(m.GetEveryMs()) * time.Millisecond, EachMissed: m.GetEach()}), r, next)
+}
+
+// callScheduled returns a handler that passes the request of call to next.
+func (al *alarm) callScheduled(call grains.ScheduledCall, next actor.ReceiveFunc) actor.ReceiveFunc {
+	return func(ctx actor.Context) {
+		request, err := al.client.node.Remote().Types().Decode(call.Type, call.Data)
+		if err != nil {
+			ctx.Respond(err)
+			return
+		}
+		next(ctx.WithMessage(request))
+	}
 }
 
 // repeatsReminder reports whether m is in progress or completed. If so, the sender receives the
 // result of the earlier attempt. A reminder that was forwarded and not answered runs again.
-func (a *activation) repeatsReminder(ctx actor.Context, key string, m *statepb.Reminder) bool {
-	a.mu.Lock()
-	first, completed := a.requests.byKey[key], a.requests.completed.has(m)
+func (rp *replier) repeatsReminder(ctx actor.Context, key string, m *statepb.Reminder) bool {
+	rp.mu.Lock()
+	first, completed := rp.requests.byKey[key], rp.requests.completed.has(m)
 	if first != nil && first.Forwarded() && !first.working() {
-		a.requests.remove(first)
+		rp.requests.remove(first)
 		first = nil
 	}
-	a.mu.Unlock()
+	rp.mu.Unlock()
 	switch {
 	case completed:
 		ctx.System().Send(ctx.Sender(), &statepb.Done{})
 	case first != nil:
-		a.join(first, ctx)
+		rp.join(first, ctx)
 	}
 	return completed || first != nil
 }
