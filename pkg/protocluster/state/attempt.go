@@ -14,6 +14,7 @@ import (
 	"github.com/protocluster/workshop/pkg/protocluster/internal/base/backoff"
 	"github.com/protocluster/workshop/pkg/protocluster/internal/base/logs"
 	"github.com/protocluster/workshop/pkg/protocluster/state/internal/commit"
+	"github.com/protocluster/workshop/pkg/protocluster/state/internal/sweep"
 )
 
 // This file decides what becomes of a posted message after an attempt at it.
@@ -44,7 +45,7 @@ func (in *inbox) settle(handled []result, ending bool) {
 		dropsQueue := ending || errors.Is(r.cause, errPanicked)
 		return dropsQueue && r.cause != nil && r.outcome != commit.Redeliver
 	}) {
-		nudge(in.client.node, in.client.id)
+		sweep.Nudge(in.client.node, in.client.id)
 	}
 }
 

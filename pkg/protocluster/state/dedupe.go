@@ -151,7 +151,7 @@ func (d *deduplicator) filterRepeat(ctx actor.Context, arrival commit.Arrival, a
 		return
 	}
 	d.steps.handle(ctx, d.newRequest(ctx, commit.Request), func(ctx actor.Context) {
-		once := sync.OnceFunc(accept) // immediately, in case a filter panics at the nil reply
-		filters(func(actor.Context) { once() })(ctx)
+		acceptOnce := sync.OnceFunc(accept) // immediately, in case a filter panics at the nil reply
+		filters(func(actor.Context) { acceptOnce() })(ctx)
 	})
 }

@@ -42,19 +42,21 @@
 //
 // # Reading order
 //
-// Start with the package example, then keep.go, access.go and codec.go, which define the
+// Start with the package example, then durable.go, keep.go, access.go and type.go, which define the
 // API. store.go and effects.go are the storage contract.
 //
-// Package commit decides what becomes of a message, and the rest carries that out. activation.go
-// passes messages to the handler, step.go runs one step, and seal.go turns it into an entry of the
-// batch. batch.go saves the entries, and outcome.go reports their outcomes. reply.go holds answers
-// until then, and request.go tracks the messages that are waiting for one.
+// A call passes five files on its way from the mailbox to its reply. activation.go dispatches it, step.go runs
+// its handler, seal.go keeps or discards the changes as package commit decides, batch.go commits
+// them, and reply.go holds the answer until then.
 //
-// Below them, workingcopy.go loads, undoes and saves the state, journal.go and history.go add
-// events, retry.go calls the store, and overload.go rejects the requests that it can't save in time.
+// changes.go lists what a step can change. workingcopy.go loads the state, collects those changes and writes
+// them, and savepoint.go undoes them.
 //
-// remind.go, schedule.go, delivery.go, scheduler.go and share.go implement reminders; post.go, inbox.go,
-// begun.go, sweep.go and nudger.go the outbox; and dedupe.go, keys.go, digest.go and nested.go
-// idempotency keys. index.go and query.go are the API of indexes, indexing.go maintains them in a step, and
-// indexer.go builds them.
+// Each feature adds files of its own:
+//
+//   - Events: journal.go, history.go and stamp.go, and follow.go and projection.go for readers.
+//   - Idempotency keys: dedupe.go, call.go, keys.go and nested.go.
+//   - The outbox: post.go, inbox.go, attempt.go and begun.go, and package sweep.
+//   - Reminders: remind.go, schedule.go and alarm.go, and scheduler.go and share.go in the background.
+//   - Indexes: index.go, query.go and indexing.go, and indexer.go in the background.
 package state

@@ -39,7 +39,8 @@ func (h *history) restore(ctx context.Context, r Record) (any, error) {
 	count, gaps, stamped := readStamp(r)
 	if current, unreadable := h.journal.state.IsCurrent(r.State.Type, r.State.JSON); !current {
 		value, err := h.rebuild(ctx, r.Version, count)
-		if h.gaps = gaps; !errors.Is(err, errUnreadable) {
+		h.gaps = gaps
+		if !errors.Is(err, errUnreadable) {
 			return value, err
 		}
 		if unreadable != nil {
@@ -170,7 +171,10 @@ func (h *history) snapshot(c *changes, value any, version uint64) error {
 	snapshot, err := asValue(h.journal.state.Value(value))
 	if err == nil {
 		c.state, c.hasState = snapshot, true
-	} else if c.noSnapshot = err; c.erase { // without a snapshot, the next activation would skip the new events
+		return nil
+	}
+	c.noSnapshot = err
+	if c.erase { // without a snapshot, the next activation would skip the new events
 		return err
 	}
 	return nil
@@ -184,7 +188,9 @@ func (h *history) prepare(c *Change, from *changes) tally {
 		t = withoutSnapshot(0)
 	}
 	t.count += uint64(len(c.Events))
-	if t.blank = (t.blank || from.erase) && len(c.Events) == 0; t.blank {
+	nothingStored := t.blank || from.erase
+	t.blank = nothingStored && len(c.Events) == 0
+	if t.blank {
 		c.State = Value{} // a snapshot would make the identity exist
 	}
 	due := t.due(c.Version, h.journal.every)

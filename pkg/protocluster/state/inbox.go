@@ -9,6 +9,7 @@ import (
 	"github.com/protocluster/workshop/pkg/protocluster/internal/base/grains"
 	"github.com/protocluster/workshop/pkg/protocluster/internal/gen/statepb"
 	"github.com/protocluster/workshop/pkg/protocluster/state/internal/commit"
+	"github.com/protocluster/workshop/pkg/protocluster/state/internal/sweep"
 )
 
 // A receiver reads its messages from the store, and deletes them with the change that they
@@ -78,12 +79,12 @@ func (in *inbox) check(ctx actor.Context) {
 	var waited time.Duration
 	deadline, sent := ctx.Deadline() // the nudge that read puts after a page has none
 	if sent {
-		waited = nudgeTimeout - time.Until(deadline)
+		waited = sweep.NudgeTimeout - time.Until(deadline)
 	}
 	switch {
 	case !sent && time.Now().Before(in.turnEnds):
 		in.readNow(0)
-	case waited > sweepEvery && waited < time.Since(in.lastRead):
+	case waited > sweep.Every && waited < time.Since(in.lastRead):
 		in.readNow(waited) // the mailbox is long, and the messages have already waited for it once
 	default:
 		in.readLater()
@@ -164,7 +165,8 @@ func (in *inbox) advance(s *step, plan commit.Plan, facts commit.Step) {
 	}
 	in.unfinished[originalID(p.ID)] = p
 	p.stashed = s.stashed
-	if overtakable := p.stashed || p.mark != nil; overtakable && p.blocks {
+	overtakable := p.stashed || p.mark != nil
+	if overtakable && p.blocks {
 		p.blocks = false
 		in.readLater()
 	}
@@ -238,7 +240,7 @@ func (in *inbox) enqueue(ctx actor.Context, envelopes []actor.Envelope, more boo
 	unread := more && !readsOn
 	cutShort := 0 < len(in.queue) && len(in.queue) < len(envelopes)
 	if unread || cutShort {
-		nudge(in.client.node, in.client.id)
+		sweep.Nudge(in.client.node, in.client.id)
 	}
 }
 
@@ -254,7 +256,8 @@ func (in *inbox) erased(by *posted) {
 	for _, p := range in.unfinished {
 		m := p.stored()
 		delayed := m.Delayed && !m.isMark()
-		if deleted := delayed || m.From == m.To; deleted && p != by {
+		deleted := delayed || m.From == m.To
+		if deleted && p != by {
 			p.erased = true
 		}
 	}

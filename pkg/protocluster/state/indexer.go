@@ -15,6 +15,7 @@ import (
 	"github.com/protocluster/workshop/pkg/protocluster/internal/base/background"
 	"github.com/protocluster/workshop/pkg/protocluster/internal/base/logs"
 	"github.com/protocluster/workshop/pkg/protocluster/state/internal/indexkey"
+	"github.com/protocluster/workshop/pkg/protocluster/state/internal/storecall"
 )
 
 const (
@@ -27,7 +28,7 @@ const (
 	// reindexTimeout limits the work on one batch, which may have to replay long journals.
 	reindexTimeout = time.Minute
 	// catchUpTimeout limits the work that a claim does on stale identities.
-	catchUpTimeout = attemptTimeout / 2
+	catchUpTimeout = storecall.AttemptTimeout / 2
 )
 
 // An indexer adds the identities that were saved without an index to that index: those that were stored before it
@@ -64,7 +65,7 @@ func (k *keeper) Prepare(ctx context.Context, log *slog.Logger) error {
 		w := newIndexer(ix, k.store, log)
 		var progress IndexProgress
 		var cause error // of an attempt that the deadline did not cut short
-		if err := retry(ctx, &admission.NewStore(storeTimeout).Writes, func(ctx context.Context) (err error) {
+		if err := storecall.Retry(ctx, &admission.NewStore(storecall.Timeout).Writes, func(ctx context.Context) (err error) {
 			if progress, err = w.store.OpenIndex(ctx, ix.IndexID); ctx.Err() == nil {
 				cause = err
 			}
@@ -72,7 +73,7 @@ func (k *keeper) Prepare(ctx context.Context, log *slog.Logger) error {
 		}); err != nil {
 			return fmt.Errorf("state: create the index %q of kind %q: %w", ix.Name, ix.Kind, cmp.Or(cause, err))
 		}
-		_ = once(ctx, storeTimeout, func(ctx context.Context) error { // run repeats the work, and reports its errors
+		_ = storecall.Once(ctx, storecall.Timeout, func(ctx context.Context) error { // run repeats the work, and reports its errors
 			_, err := w.advance(ctx, indexPosition{IndexProgress: progress})
 			return err
 		})
@@ -86,10 +87,11 @@ func (w indexer) run(ctx context.Context) {
 	w.checkKeys(ctx)
 	for at := (indexPosition{}); ; {
 		var more bool
-		err := once(ctx, reindexTimeout, func(ctx context.Context) error {
+		err := storecall.Once(ctx, reindexTimeout, func(ctx context.Context) error {
 			now, err := w.store.OpenIndex(ctx, w.IndexID)
 			elsewhere := !now.Built && now != at.IndexProgress // another member is building it
-			if at.IndexProgress = now; err != nil || elsewhere {
+			at.IndexProgress = now
+			if err != nil || elsewhere {
 				return err
 			}
 			next, err := w.advance(ctx, at)
@@ -109,7 +111,7 @@ func (w indexer) run(ctx context.Context) {
 
 // checkKeys logs an error if a sample of the entries shows that the Keys function has changed.
 func (w indexer) checkKeys(ctx context.Context) {
-	if err := once(ctx, reindexTimeout, func(ctx context.Context) error {
+	if err := storecall.Once(ctx, reindexTimeout, func(ctx context.Context) error {
 		_, err := w.find(ctx, w.store, IndexQuery{End: indexkey.End, Limit: 20})
 		return err
 	}); errors.Is(err, errOtherKeys) {
@@ -144,7 +146,8 @@ func (w indexer) advance(ctx context.Context, at indexPosition) (indexPosition, 
 		}
 	}
 	batch, last, err := w.nextBatch(ctx, &at, func(limit int) ([]string, error) { return w.store.Stale(ctx, w.IndexID, at.stale, limit) })
-	if at.stale = last; err != nil || len(batch) == 0 {
+	at.stale = last
+	if err != nil || len(batch) == 0 {
 		return at, err
 	}
 	return at, w.refresh(ctx, batch)
@@ -160,7 +163,9 @@ func (w indexer) nextBatch(ctx context.Context, at *indexPosition, list func(lim
 	if err == nil {
 		batch, err = w.readKeys(ctx, identities)
 	}
-	if batch = fitting(batch); err != nil || len(batch) == len(identities) && len(batch) < limit {
+	batch = fitting(batch)
+	exhausted := len(batch) == len(identities) && len(batch) < limit
+	if err != nil || exhausted {
 		return batch, "", err
 	}
 	at.limit = min(2*len(batch), reindexBatch)
@@ -213,7 +218,8 @@ func (w indexer) readKeys(ctx context.Context, identities []string) ([]Reindexed
 		} else if !errors.Is(err, errUnreadable) {
 			return err
 		}
-		if batch[i] = (Reindexed{Identity: id.Identity, Version: r.Version, Keys: keys, Failed: err != nil}); err != nil {
+		batch[i] = Reindexed{Identity: id.Identity, Version: r.Version, Keys: keys, Failed: err != nil}
+		if err != nil {
 			w.warn(ctx, fmt.Errorf("%w; repair or erase %q", err, id))
 		}
 		return nil

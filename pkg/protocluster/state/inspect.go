@@ -52,7 +52,8 @@ func (d database) Stored(ctx context.Context, id inspect.Identity, events int) (
 	began := time.Now()
 	r, err := d.store.Load(ctx, cluster.Identity(id), actor.Token{})
 	s := inspect.Stored{Version: r.Version, Changed: r.Changed, Taken: r.Taken, Type: r.State.Type, State: r.State.JSON}
-	if s.Took = time.Since(began); err != nil || events == 0 || r.Version == 0 {
+	s.Took = time.Since(began)
+	if err != nil || events == 0 || r.Version == 0 {
 		return s, err
 	}
 	last, err := d.lastEvents(ctx, cluster.Identity(id), r.Version, events)
@@ -152,7 +153,8 @@ func (d database) RemindersOf(ctx context.Context, id inspect.Identity, limit in
 // Kinds implements inspect.Tables.
 func (d database) Kinds(ctx context.Context, table inspect.Table) ([]string, error) {
 	t, err := d.tables()
-	if err != nil || table == inspect.Outbox && d.outbox() == nil {
+	missing := table == inspect.Outbox && d.outbox() == nil
+	if err != nil || missing {
 		return nil, err
 	}
 	return t.Kinds(ctx, table)

@@ -9,6 +9,7 @@ import (
 	"github.com/protocluster/workshop/pkg/protocluster/internal/base/bridge"
 	"github.com/protocluster/workshop/pkg/protocluster/state/internal/keyset"
 	"github.com/protocluster/workshop/pkg/protocluster/state/internal/prefetch"
+	"github.com/protocluster/workshop/pkg/protocluster/state/internal/storecall"
 )
 
 // An activation loads its stored keys if there are fewer than prefetch.Limit. Otherwise it looks up
@@ -61,7 +62,7 @@ func (t *replyTable) readAhead(ctx context.Context, key string, now time.Time, o
 	var reading sync.WaitGroup
 	for i, other := range others {
 		reading.Go(func() {
-			errs[i] = once(detached, attemptTimeout, func(ctx context.Context) (err error) {
+			errs[i] = storecall.Once(detached, storecall.AttemptTimeout, func(ctx context.Context) (err error) {
 				replies[i], err = t.client.effects.FindReply(ctx, t.client.id, other)
 				return err
 			})

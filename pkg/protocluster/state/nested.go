@@ -85,7 +85,9 @@ func (n *nestedCalls) Ended(err error, repeatable bool) {
 	}
 	n.mu.Lock()
 	defer n.mu.Unlock()
-	n.unsafe = n.unsafe || !repeatable && !undelivered
+	if !repeatable && !undelivered {
+		n.unsafe = true
+	}
 	n.unanswered = isTemporary(err)
 }
 

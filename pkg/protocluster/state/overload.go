@@ -1,23 +1,18 @@
 package state
 
 import (
-	"context"
 	"reflect"
 	"slices"
 	"time"
 
 	"github.com/protocluster/workshop/pkg/protocluster/actor"
-	"github.com/protocluster/workshop/pkg/protocluster/internal/base/admission"
 	"github.com/protocluster/workshop/pkg/protocluster/internal/base/background"
 	"github.com/protocluster/workshop/pkg/protocluster/internal/base/backoff"
 	"github.com/protocluster/workshop/pkg/protocluster/internal/base/bridge"
+	"github.com/protocluster/workshop/pkg/protocluster/state/internal/storecall"
 )
 
 const (
-	// A slow attempt may be waiting for the others if there were longQueue of them, or fewer that were already
-	// delayed, and they are now delayed by queuedFor.
-	longQueue, delayedQueue = 64, 16
-	queuedFor               = 250 * time.Millisecond
 	// A request is held back in its mailbox for at most maxHold, and the store is checked about every holdPoll.
 	maxHold, holdPoll = 3 * time.Second, 100 * time.Millisecond
 	// A one-way message cannot be rejected. It is held back while saves are delayed by oneWayWait. That rises
@@ -28,39 +23,9 @@ const (
 // Store implements grains.Stored.
 func (k *keeper) Store() (key any, timeout time.Duration) {
 	if reflect.ValueOf(k.store).Comparable() {
-		return k.store, storeTimeout
+		return k.store, storecall.Timeout
 	}
-	return k, storeTimeout
-}
-
-// attempt calls f once, as one of the calls q. The argument left is the time that remains for all attempts.
-func attempt(ctx context.Context, q *admission.Calls, left time.Duration, f func(ctx context.Context) error) error {
-	began := time.Now()
-	place := q.Enter(began)
-	defer q.Leave()
-	timeout := min(left, attemptTimeout)
-	behindDelayed := place > delayedQueue && q.Delayed()
-	queued := place > longQueue || behindDelayed
-	if queued && left > timeout {
-		// If other calls are succeeding slowly, the response is not lost, and a retry would only move
-		// this call to the end of the queue.
-		var cancel context.CancelCauseFunc
-		ctx, cancel = context.WithCancelCause(ctx)
-		defer cancel(nil)
-		defer time.AfterFunc(timeout, func() {
-			if !q.Exceeds(queuedFor) {
-				cancel(context.DeadlineExceeded)
-			}
-		}).Stop()
-		timeout = left
-	}
-	err := once(ctx, timeout, f)
-	if now := time.Now(); err == nil || now.Sub(began) < attemptTimeout/2 { // a quick failure is no sign of overload
-		q.Served(now, 1, place, now.Sub(began))
-	} else {
-		q.TimedOut(now, place, now.Sub(began))
-	}
-	return err
+	return k, storecall.Timeout
 }
 
 // A throttle holds back or rejects an activation's messages while the store is behind. Only the actor uses it.

@@ -10,16 +10,13 @@ import (
 	"github.com/protocluster/workshop/pkg/protocluster/actor"
 	"github.com/protocluster/workshop/pkg/protocluster/cluster"
 	"github.com/protocluster/workshop/pkg/protocluster/internal/base/grains"
-	"github.com/protocluster/workshop/pkg/protocluster/internal/gen/statepb"
 	"github.com/protocluster/workshop/pkg/protocluster/state/internal/scan"
+	"github.com/protocluster/workshop/pkg/protocluster/state/internal/sweep"
 )
 
 const (
 	// maxPostBytes limits an encoded message, because receivers read many at a time.
 	maxPostBytes = 1 << 20
-	// nudgeTimeout limits the wait for a receiver to acknowledge a nudge. One that has reached the mailbox
-	// does not expire.
-	nudgeTimeout = 5 * time.Second
 )
 
 // A PostOption configures a message sent with [Post] or a generated client's Post methods.
@@ -97,13 +94,7 @@ func nudgeReceivers(node *cluster.Cluster, saved []Message) {
 	for _, m := range saved {
 		if !m.Delayed && !nudged[m.To] {
 			nudged[m.To] = true
-			nudge(node, m.To)
+			sweep.Nudge(node, m.To)
 		}
 	}
-}
-
-// nudge tells a virtual actor to read its inbox. A nudge carries no data, so losing or
-// repeating one is harmless.
-func nudge(node *cluster.Cluster, id cluster.Identity) *actor.Future {
-	return node.RequestFuture(id, &statepb.Look{}, nudgeTimeout) //nolint:staticcheck // a nudge has no principal
 }

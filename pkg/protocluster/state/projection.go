@@ -10,6 +10,7 @@ import (
 	"github.com/protocluster/workshop/pkg/protocluster/cluster"
 	"github.com/protocluster/workshop/pkg/protocluster/internal/base/backoff"
 	"github.com/protocluster/workshop/pkg/protocluster/internal/base/grains"
+	"github.com/protocluster/workshop/pkg/protocluster/state/internal/storecall"
 )
 
 // checkpointEvery limits the time that a projection spends on events between checkpoints.
@@ -101,7 +102,7 @@ func (p *projection) poll(ctx actor.Context) {
 // advance handles some of the events after *position, and reports whether there may be more.
 func (p *projection) advance(ctx context.Context, position *uint64) (more bool, err error) {
 	var events []Event
-	if err := observe(cluster.FromContext(ctx), once(ctx, storeTimeout, func(ctx context.Context) (err error) {
+	if err := storecall.Observe(cluster.FromContext(ctx), storecall.Once(ctx, storecall.Timeout, func(ctx context.Context) (err error) {
 		events, err = p.store.Feed(ctx, p.kind, *position, pageSize)
 		return err
 	})); err != nil {

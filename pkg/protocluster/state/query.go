@@ -233,7 +233,8 @@ func (l layout) list(ctx context.Context, store Store, kind string, q IndexQuery
 			return err
 		}
 		value, err := l.read(ctx, store, id, &r)
-		if results[i].identity = id.Identity; err == nil && !l.codec.IsZero(value) {
+		results[i].identity = id.Identity
+		if err == nil && !l.codec.IsZero(value) {
 			results[i].value = value
 		}
 		return err

@@ -87,9 +87,10 @@ func (r Reminder) validate() error {
 	switch year := r.At.Year(); {
 	case len(r.Name) > maxNameBytes || !utf8.ValidString(r.Name) || strings.ContainsRune(r.Name, 0):
 		return fmt.Errorf("invalid reminder name %.50q; use valid UTF-8 without NUL bytes, and at most %d bytes", r.Name, maxNameBytes)
-	case r.Every < 0 || 0 < r.Every && r.Every < time.Second:
+	case r.Every != 0 && r.Every < time.Second:
 		return fmt.Errorf("reminder %q repeats every %v; the minimum is one second, so use a timer instead", label(r.Name), r.Every)
-	case !r.At.IsZero() && (year < 1970 || year > 9999):
+	case r.At.IsZero():
+	case year < 1970, year > 9999:
 		return fmt.Errorf("reminder %q is due in the year %d; use a year from 1970 to 9999", label(r.Name), year)
 	}
 	return nil

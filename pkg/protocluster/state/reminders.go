@@ -13,6 +13,7 @@ import (
 	"github.com/protocluster/workshop/pkg/protocluster/internal/base/background"
 	"github.com/protocluster/workshop/pkg/protocluster/internal/base/logs"
 	"github.com/protocluster/workshop/pkg/protocluster/internal/inspect"
+	"github.com/protocluster/workshop/pkg/protocluster/state/internal/sweep"
 )
 
 const (
@@ -50,15 +51,10 @@ func newSchedulerKind(kind string, store Store, share *share) cluster.Kind {
 		needed = func(ctx context.Context) []int { return slotsInUse(ctx, store) }
 	}
 	k := cluster.NewKind(kind, props, cluster.WithBackground(func(ctx context.Context, c *cluster.Cluster) {
-		key := &servedStore{c, store}
-		served.Store(key, nil)
-		defer served.Delete(key)
 		inspect.Of(c).AddDatabase(kind, database{store})
 		var sweeping sync.WaitGroup
 		defer sweeping.Wait()
-		if s := newSweeper(c, kind, store); s.store.EffectStore != nil {
-			sweeping.Go(func() { s.run(ctx) })
-		}
+		sweeping.Go(func() { sweepStore(ctx, c, kind, store) })
 		keepActive(ctx, c, kind, needed)
 	}))
 	if isNil(store) {
@@ -83,7 +79,7 @@ func keepActive(ctx context.Context, c *cluster.Cluster, kind string, needed fun
 			return
 		}
 		for _, i := range needed(ctx) {
-			nudge(c, cluster.Identity{Kind: kind, Identity: strconv.Itoa(i)})
+			sweep.Nudge(c, cluster.Identity{Kind: kind, Identity: strconv.Itoa(i)})
 		}
 	}
 	var watch sync.WaitGroup
@@ -105,28 +101,19 @@ func isFirstHost(c *cluster.Cluster, kind string) bool {
 	return len(hosts) > 0 && hosts[0].ID == self.ID
 }
 
-// served is the set of *servedStore for the running members in this process. It is used only
-// for a warning, and is global because one kind cannot inspect the configuration of another.
-var served sync.Map //nolint:gochecknoglobals // see above
-
-type servedStore struct {
-	node  *cluster.Cluster
-	store Store
-}
-
 // warnIfNotServed warns if the member's Reminders kind is for another store than the kind's.
 func (sc *storeClient) warnIfNotServed() {
 	if sc.storeChecked.Allow(warnEvery) {
-		time.AfterFunc(pollEvery, sc.warnIfStoreNotServed) // a member that has just joined may not be in served yet
+		time.AfterFunc(pollEvery, sc.warnIfStoreNotServed) // a member that has just joined may not have listed its databases yet
 	}
 }
 
 // warnIfStoreNotServed warns if the member hosts schedulers, but none for the kind's store.
 func (sc *storeClient) warnIfStoreNotServed() {
 	other := false
-	for key := range served.Range {
-		if s := key.(*servedStore); s.node == sc.node {
-			if !reflect.ValueOf(sc.store).Comparable() || s.store == sc.store {
+	for _, served := range inspect.Of(sc.node).Databases() {
+		if d, ok := served.(database); ok {
+			if !reflect.ValueOf(sc.store).Comparable() || d.store == sc.store {
 				return
 			}
 			other = true

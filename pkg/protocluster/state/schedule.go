@@ -57,7 +57,8 @@ func encodeKey(request any) ([]byte, error) {
 
 // completes returns the reminder that the given outcome of r completes, or nil.
 func (r *request) completes(outcome commit.Outcome) *statepb.Reminder {
-	if done := outcome == commit.Done || outcome == commit.Drop; done && r.arrival == commit.Reminder {
+	done := outcome == commit.Done || outcome == commit.Drop
+	if done && r.arrival == commit.Reminder {
 		return r.ctx.Message().(*statepb.Reminder)
 	}
 	return nil

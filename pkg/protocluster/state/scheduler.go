@@ -16,6 +16,7 @@ import (
 	"github.com/protocluster/workshop/pkg/protocluster/internal/base/logs"
 	"github.com/protocluster/workshop/pkg/protocluster/internal/gen/statepb"
 	"github.com/protocluster/workshop/pkg/protocluster/internal/inspect"
+	"github.com/protocluster/workshop/pkg/protocluster/state/internal/storecall"
 )
 
 // The limits apply to each scheduler separately.
@@ -181,7 +182,8 @@ func (s *scheduler) poll(ctx actor.Context) {
 		for _, r := range results {
 			delete(s.unsettled, keyOf(r))
 		}
-		if s.pollDelay = max(minPollDelay, 4*time.Since(began)); s.behind {
+		s.pollDelay = max(minPollDelay, 4*time.Since(began))
+		if s.behind {
 			s.pollSoon(ctx)
 		}
 		s.truncated = len(due) == limit
@@ -211,7 +213,9 @@ func (s *scheduler) enqueue(ctx actor.Context, due []Appointment) {
 		// A kind that no member hosts may belong to another service that shares the database.
 		// Touching its reminders would interfere with that service's schedulers.
 		hosted := slices.ContainsFunc(members, func(m cluster.Member) bool { return m.Hosts(r.ID.Kind) })
-		if f := s.failed[keyOf(r)]; hosted && (!f.outdated || !now.Before(f.retryAt)) {
+		f := s.failed[keyOf(r)]
+		backsOff := f.outdated && now.Before(f.retryAt) // the store has the backoff of any other failure
+		if hosted && !backsOff {
 			return false
 		}
 		if !hosted && now.Sub(r.Wake) > maxRetryDelay && s.warned.Allow(warnEvery) {
@@ -233,7 +237,9 @@ func (s *scheduler) pollSoon(ctx actor.Context) {
 // callStore runs f in the background. The future yields an outcome.
 func (s *scheduler) callStore(ctx actor.Context, f func(ctx context.Context) error) *actor.Future {
 	node, done := cluster.FromContext(ctx), ctx.System().NewFuture(0)
-	s.tasks.Go("call the store", func(ctx context.Context) { done.Complete(outcome{observe(node, once(ctx, storeTimeout, f))}) })
+	s.tasks.Go("call the store", func(ctx context.Context) {
+		done.Complete(outcome{storecall.Observe(node, storecall.Once(ctx, storecall.Timeout, f))})
+	})
 	return done
 }
 
@@ -260,7 +266,8 @@ func (s *scheduler) tick(ctx actor.Context) {
 			s.skipped++
 			continue
 		}
-		if s.throttled = len(s.recent) >= maxRecent || s.inFlight >= maxInFlight; s.throttled {
+		s.throttled = len(s.recent) >= maxRecent || s.inFlight >= maxInFlight
+		if s.throttled {
 			return
 		}
 		s.send(ctx, r)
@@ -307,7 +314,8 @@ func (s *scheduler) send(ctx actor.Context, r Appointment) {
 		}
 		s.inFlight--
 		s.unthrottle(ctx, k)
-		if s.perIdentity[r.ID]--; s.perIdentity[r.ID] == 0 {
+		s.perIdentity[r.ID]--
+		if s.perIdentity[r.ID] == 0 {
 			delete(s.perIdentity, r.ID)
 		}
 		if parked := s.parked[r.ID]; len(parked) > 0 {
@@ -338,7 +346,8 @@ func (s *scheduler) retry(ctx actor.Context, r Appointment, err error) {
 	if errors.Is(err, context.DeadlineExceeded) && errors.Is(err, actor.ErrUnknownOutcome) {
 		// The handler is probably still running. Retry without backoff, so that an attempt is
 		// waiting for the result when it finishes.
-		if f.timeouts++; f.timeouts%int(maxRetryDelay/deliveryTimeout) == 0 {
+		f.timeouts++
+		if f.timeouts%int(maxRetryDelay/deliveryTimeout) == 0 {
 			ctx.System().Logger().Warn("state: reminder has not finished after a minute or more",
 				"identity", r.ID.String(), "name", label(r.Name))
 		}

@@ -185,7 +185,8 @@ func (x *sealing) storedAnswer(plan commit.Plan) ([]Reply, error) {
 	r, err := s.call.encode(plan.Store, answer, x.client.node.Remote().Types())
 	// Without a key of the caller's, a request that changes nothing works with any reply.
 	changes := plan.Keep && x.facts.Changed
-	if needed := s.arrival == commit.Keyed || changes || !s.Traceless(); needed && err != nil {
+	needed := s.arrival == commit.Keyed || changes || !s.Traceless()
+	if needed && err != nil {
 		return nil, err
 	}
 	return []Reply{r}, nil

@@ -14,6 +14,8 @@ import (
 	"github.com/protocluster/workshop/pkg/protocluster/cluster"
 	"github.com/protocluster/workshop/pkg/protocluster/internal/base/grains"
 	"github.com/protocluster/workshop/pkg/protocluster/internal/inspect"
+	"github.com/protocluster/workshop/pkg/protocluster/state/internal/storecall"
+	"github.com/protocluster/workshop/pkg/protocluster/state/internal/sweep"
 )
 
 // Join adds a delivery kind for each store that a member's kinds use. Members that host the same kind
@@ -109,6 +111,9 @@ func deliveryKindsOf(view *cluster.View, kind string) (found []string) {
 
 func isSchedulerKind(kind string) bool { return strings.HasPrefix(kind+"-", schedulerKind+"-") }
 
+// standbyEvery is how often an unused scheduler polls, and how long it leaves an overdue reminder to another.
+const standbyEvery = 20 * time.Second
+
 // A standby watches the reminders that are outside a scheduler's share. A kind named "reminders" may be
 // for another database, or be the application's own, so the scheduler takes over any that stay overdue.
 type standby map[overdue]time.Time // when each was first seen
@@ -154,7 +159,7 @@ func slotsInUse(ctx context.Context, store Store) []int {
 	for group := range slices.Chunk(allSlots(), slots/slotReaders) {
 		reading.Go(func() {
 			for _, slot := range group {
-				if once(ctx, storeTimeout, func(ctx context.Context) error {
+				if storecall.Once(ctx, storecall.Timeout, func(ctx context.Context) error {
 					due, err := store.Due(ctx, slot, endOfTime(), 1)
 					used[slot] = len(due) > 0
 					return err
@@ -192,6 +197,6 @@ func (sc *storeClient) wakeScheduler() {
 	}
 	sc.woken[slot].Store(&wakeUp{view, time.Now()})
 	for _, kind := range deliveryKindsOf(view, sc.id.Kind) {
-		nudge(sc.node, cluster.Identity{Kind: kind, Identity: strconv.Itoa(slot)})
+		sweep.Nudge(sc.node, cluster.Identity{Kind: kind, Identity: strconv.Itoa(slot)})
 	}
 }

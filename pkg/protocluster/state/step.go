@@ -159,7 +159,8 @@ func (rn *runner) begin(s *step) {
 	if mayBeUndone && mayChange {
 		log = &s.undo
 	}
-	if encodes := rn.manual && s.posted != nil; encodes || log != nil {
+	encodes := rn.manual && s.posted != nil
+	if encodes || log != nil {
 		defer rn.client.timing.prepared(rn.client.timing.own())
 	}
 	rn.state.stepStart = &s.start
@@ -275,7 +276,8 @@ func (rn *runner) flush() bool {
 		}
 		rn.holding = false
 	}
-	if replace := unusable || rn.mayRetire(); replace && failure == nil {
+	replace := unusable || rn.mayRetire()
+	if replace && failure == nil {
 		failure = errReplaced
 		rn.replies.fail(failure)
 	}

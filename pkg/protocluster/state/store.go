@@ -2,12 +2,12 @@ package state
 
 import (
 	"context"
-	"fmt"
 	"time"
 
 	"github.com/protocluster/workshop/pkg/protocluster/actor"
 	"github.com/protocluster/workshop/pkg/protocluster/cluster"
 	"github.com/protocluster/workshop/pkg/protocluster/internal/wire"
+	"github.com/protocluster/workshop/pkg/protocluster/state/internal/storecall"
 )
 
 // A Store persists the state, events and reminders of virtual actors. Packages memory,
@@ -61,7 +61,7 @@ type ReminderFinder interface {
 var (
 	// ErrStale means that another activation of the identity has started or saved in the
 	// meantime. It matches [actor.ErrNotDelivered].
-	ErrStale = fmt.Errorf("%w: another activation has taken over the stored state", actor.ErrNotDelivered)
+	ErrStale = storecall.ErrStale
 	// ErrRefused means that an operation was rejected and that retrying it won't help. It
 	// matches [actor.ErrNotDelivered].
 	ErrRefused = wire.ErrRefused

@@ -65,7 +65,8 @@ func New(p Policy, a Arrival) Message { return Message{policy: p, arrival: a} }
 // Undoable reports whether a step that neither panics nor is invalid may have to be discarded.
 // A posted message that has saved nothing must stay that way when it fails, so that it can be retried.
 func (m *Message) Undoable() bool {
-	return m.policy.Rollback || m.arrival == Posted && m.trace == noTrace
+	retriable := m.arrival == Posted && m.trace == noTrace
+	return m.policy.Rollback || retriable
 }
 
 // Unanswered reports whether the message is waiting for an answer.
@@ -86,7 +87,8 @@ func (m *Message) Recorded() bool { return m.arrival.HasKey() && m.trace != noTr
 
 // Resume records that a message that was stashed or forwarded has returned to the handler.
 func (m *Message) Resume() {
-	if m.stashed = false; m.state == forwarded {
+	m.stashed = false
+	if m.state == forwarded {
 		m.state = open
 	}
 }
@@ -127,7 +129,8 @@ func (m *Message) endRequest(s Step, changed bool) (Record, Outcome) {
 	case s.End == Panicked: // package actor tells the caller
 		m.state = broken
 	case s.End == Invalid:
-		if m.state = broken; unanswered && m.arrival != OneWay {
+		m.state = broken
+		if unanswered && m.arrival != OneWay {
 			return Nothing, Refuse
 		}
 		return Nothing, Log
@@ -149,7 +152,8 @@ func (m *Message) endRequest(s Step, changed bool) (Record, Outcome) {
 
 // answer gives a request the answer of s.
 func (m *Message) answer(s Step) (Record, Outcome) {
-	if m.state = answered; s.Answer.Failure() {
+	m.state = answered
+	if s.Answer.Failure() {
 		m.state = failed
 	}
 	record, then := m.record(s), Send
@@ -176,13 +180,16 @@ func (m *Message) answer(s Step) (Record, Outcome) {
 // record returns what a request with a key stores for the answer of s.
 func (m *Message) record(s Step) Record {
 	// A continuation or a stashed copy can still change the state, unless its steps are discarded.
-	traceless := m.trace == noTrace && (!s.Pending && !m.stashed || m.state == failed && m.policy.Rollback)
+	moreSteps := s.Pending || m.stashed
+	discarded := m.state == failed && m.policy.Rollback
+	mayChange := moreSteps && !discarded
+	traceless := m.trace == noTrace && !mayChange
 	switch a := s.Answer; {
 	case a == Forward, a == Unknown && !traceless:
 		return Key
 	case a == Rejection && m.trace >= kept:
 		return Answered
-	case a == Rejection && (m.trace == marked || s.Called):
+	case a == Rejection && m.trace == marked, a == Rejection && s.Called:
 		return Rejected
 	case a == Rejection, a == Unknown:
 		return Nothing
@@ -215,7 +222,8 @@ func (m *Message) endDurable(s Step, changed bool) (Record, Outcome) {
 	if !unfinished || s.End == Panicked { // a panic ends the continuations
 		then = m.finish()
 	}
-	if m.arrival == Posted && (then == Done || then == Drop) {
+	over := then == Done || then == Drop
+	if m.arrival == Posted && over {
 		record = Consumed
 	}
 	return record, then
@@ -224,7 +232,8 @@ func (m *Message) endDurable(s Step, changed bool) (Record, Outcome) {
 // finish ends the current attempt at a durable message.
 func (m *Message) finish() Outcome {
 	was := m.state
-	switch m.state = closed; {
+	m.state = closed
+	switch {
 	case was == dropped:
 		return Drop
 	case was != failed && was != broken:
@@ -257,7 +266,8 @@ func (m *Message) Saved() {
 // planned for it.
 func (m *Message) NotSaved(planned Outcome, f Failure) Outcome {
 	unanswered, wasClosed := m.Unanswered(), m.state == closed
-	noEffect := f == NotWritten && m.policy.NoSideEffects && m.trace != written && (m.trace != marked || planned == Relay)
+	atWorkElsewhere := m.trace == marked && planned != Relay // a forwarded request has not been sent yet
+	noEffect := f == NotWritten && m.policy.NoSideEffects && m.trace != written && !atWorkElsewhere
 	if noEffect && unanswered && m.stashed && !m.arrival.Durable() {
 		return Wait // the stashed copy is the retry
 	}

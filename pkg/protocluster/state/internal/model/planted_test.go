@@ -4,13 +4,13 @@ const machine = "internal/commit/message.go"
 
 // mutations lists the bugs that the short sample of histories must catch.
 var mutations = []mutation{
-	{"a failed posted message keeps its changes", machine, " || m.arrival == Posted && m.trace == noTrace", ""},
+	{"a failed posted message keeps its changes", machine, "retriable := m.arrival == Posted && m.trace == noTrace", "retriable := false"},
 	{"a posted message that has saved changes runs again", machine, "if changed && m.arrival == Posted {", "if false {"},
 	{"steps after a discarded one are kept", machine, "\t\treturn !m.Undoable()", "\t\treturn true"},
 	{"an unfinished request doesn't store its key", machine, "\tcase changed:", "\tcase changed && s.End == Paused:"},
 	{"a rejection after changes is retried", machine, "then = SendAsError", "then = Send"},
 	{"a forwarded request doesn't store its key", machine, "case a == Forward, a == Unknown", "case a == Unknown"},
-	{"a rejection doesn't renew the derived keys", machine, "m.trace == marked || s.Called", "m.trace == marked"},
+	{"a rejection doesn't renew the derived keys", machine, ", a == Rejection && s.Called", ""},
 	{"a nested timeout is stored", machine, "case a == Transient, a == Filtered", "case a == Filtered"},
 	{"a read with its own key isn't stored", machine, "s.Harmless && m.arrival == Generated", "s.Harmless"},
 	{"a final error is retried", machine, "m.state = dropped", "m.state = failed"},
@@ -21,7 +21,7 @@ var mutations = []mutation{
 	{"an unconfirmed save counts as not written", "reply.go", "failure := commit.MaybeWritten", "failure := commit.NotWritten"},
 	{"a discarded step answers another caller", "seal.go", "x.answerOther(e, o, void || o.void)", "x.answerOther(e, o, false)"},
 	{"an activation outlives discarded changes", "step.go", "!wholly || !rn.rollback", "!wholly"},
-	{"every call is safe to repeat", "nested.go", "n.unsafe || !repeatable && !undelivered", "n.unsafe && undelivered"},
+	{"every call is safe to repeat", "nested.go", "n.unsafe = true", ""},
 	{"a derived key ignores the identity", "dedupe.go", "c.nested.id = d.client.id", ""},
 	{"a posted message overtakes an unfinished one", "inbox.go", "return in.blocker(&p.Message) == nil", "return true"},
 }

@@ -1,4 +1,4 @@
-package state
+package sweep
 
 import (
 	"context"
@@ -12,10 +12,16 @@ import (
 	"github.com/protocluster/workshop/pkg/protocluster/cluster"
 	"github.com/protocluster/workshop/pkg/protocluster/internal/base/background"
 	"github.com/protocluster/workshop/pkg/protocluster/internal/base/backoff"
+	"github.com/protocluster/workshop/pkg/protocluster/internal/gen/statepb"
 	"github.com/protocluster/workshop/pkg/protocluster/state/internal/scan"
 )
 
 const (
+	// NudgeTimeout limits the wait for a receiver to acknowledge a nudge. One that has reached the mailbox
+	// does not expire.
+	NudgeTimeout = 5 * time.Second
+	// checkEvery is how often a nudger that has to wait looks at the nudges in flight.
+	checkEvery = 10 * time.Millisecond
 	// maxNudges limits the nudges in flight for a backlog, so that it drains at the pace of the store. If none of
 	// them is answered for stalledAfter, their receivers are stuck, and they stop counting.
 	maxNudges    = 500
@@ -26,6 +32,12 @@ const (
 	// maxReceivers limits the receivers whose backoff is remembered.
 	maxReceivers = 100_000
 )
+
+// Nudge tells a virtual actor to read its inbox. A nudge carries no data, so losing or
+// repeating one is harmless.
+func Nudge(node *cluster.Cluster, id cluster.Identity) *actor.Future {
+	return node.RequestFuture(id, &statepb.Look{}, NudgeTimeout) //nolint:staticcheck // a nudge has no principal
+}
 
 // A nudger sends the nudges of a sweeper, and keeps stuck receivers from delaying the others.
 type nudger struct {
@@ -61,6 +73,7 @@ type receiver struct {
 
 // wants reports whether to nudge r about h.
 func (r *receiver) wants(h scan.Head, now time.Time) bool {
+	progressed := h.ID != r.message || h.Attempts != r.attempts
 	switch {
 	case h.Wake.After(r.sent) && !r.cannotStart: // no earlier nudge covers it
 		r.tries = 0
@@ -68,7 +81,7 @@ func (r *receiver) wants(h scan.Head, now time.Time) bool {
 	case h.Wake.After(r.sent) && !r.excused && now.Before(r.next): // it may have recovered
 		r.excused = true
 		return true
-	case !r.failing && (h.ID != r.message || h.Attempts != r.attempts) && now.Sub(r.sent) >= sweepEvery/2:
+	case !r.failing && progressed && now.Sub(r.sent) >= Every/2:
 		r.tries, r.next = 0, now
 	}
 	due := r.inFlight == 0 && !now.Before(r.next)
@@ -85,10 +98,11 @@ func (n *nudger) nudge(ctx context.Context, h scan.Head, onTime bool, deadline t
 		return true
 	}
 	for !onTime && len(n.counted) >= maxNudges {
-		if time.Now().After(deadline) || !background.Sleep(ctx, minPollDelay) {
+		if time.Now().After(deadline) || !background.Sleep(ctx, checkEvery) {
 			return false
 		}
-		if n.counted = n.collect(ctx, n.counted); len(n.counted) >= maxNudges && time.Since(n.progressed) >= stalledAfter {
+		n.counted = n.collect(ctx, n.counted)
+		if len(n.counted) >= maxNudges && time.Since(n.progressed) >= stalledAfter {
 			n.others, n.counted = append(n.others, n.counted...), nil
 		}
 	}
@@ -97,8 +111,12 @@ func (n *nudger) nudge(ctx context.Context, h scan.Head, onTime bool, deadline t
 			n.receivers[h.To] = r
 		}
 	}
-	r.message, r.attempts, r.sent, r.tries, r.inFlight = h.ID, h.Attempts, time.Now(), r.tries+1, r.inFlight+1
-	if sent := (sentNudge{h, r, nudge(n.node, h.To)}); onTime {
+	r.message = h.ID
+	r.attempts = h.Attempts
+	r.sent = time.Now()
+	r.tries++
+	r.inFlight++
+	if sent := (sentNudge{h, r, Nudge(n.node, h.To)}); onTime {
 		n.others = append(n.others, sent)
 	} else {
 		n.counted, n.progressed = append(n.counted, sent), r.sent
@@ -108,7 +126,7 @@ func (n *nudger) nudge(ctx context.Context, h scan.Head, onTime bool, deadline t
 
 // hasRoom gives the latest nudges a moment to arrive, and reports whether none has been rejected for overload.
 func (n *nudger) hasRoom(ctx context.Context) bool {
-	return background.Sleep(ctx, 2*minPollDelay) && !slices.ContainsFunc(n.others, func(sent sentNudge) bool {
+	return background.Sleep(ctx, 2*checkEvery) && !slices.ContainsFunc(n.others, func(sent sentNudge) bool {
 		if !sent.result.Completed() {
 			return false
 		}
@@ -153,8 +171,10 @@ func (n *nudger) collect(ctx context.Context, nudges []sentNudge) (inFlight []se
 func (r *receiver) ended(err error) {
 	_, r.cannotStart = errors.AsType[*cluster.ActivationError](err)
 	_, answered := errors.AsType[*actor.ReplyError](err)
-	r.known, r.failing, r.inFlight = true, err != nil && !answered, r.inFlight-1
-	r.next = r.sent.Add(backoff.Delay(r.tries, sweepEvery, r.maxBackoff()) - sweepEvery/2) // between two sweeps
+	r.known = true
+	r.failing = err != nil && !answered
+	r.inFlight--
+	r.next = r.sent.Add(backoff.Delay(r.tries, Every, r.maxBackoff()) - Every/2) // between two sweeps
 }
 
 func (r *receiver) maxBackoff() time.Duration {

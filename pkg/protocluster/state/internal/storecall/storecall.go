@@ -1,0 +1,121 @@
+// Package storecall makes calls to a store, with timeouts and retries.
+package storecall
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"sync/atomic"
+	"time"
+
+	"github.com/protocluster/workshop/pkg/protocluster/actor"
+	"github.com/protocluster/workshop/pkg/protocluster/cluster"
+	"github.com/protocluster/workshop/pkg/protocluster/internal/base/admission"
+	"github.com/protocluster/workshop/pkg/protocluster/internal/base/background"
+	"github.com/protocluster/workshop/pkg/protocluster/internal/base/backoff"
+	"github.com/protocluster/workshop/pkg/protocluster/internal/base/grains"
+	"github.com/protocluster/workshop/pkg/protocluster/internal/inspect"
+	"github.com/protocluster/workshop/pkg/protocluster/internal/wire"
+)
+
+const (
+	// Timeout limits a store call, including retries. It is shorter than the handoff
+	// timeout, and a second shorter than the default request timeout so that the caller
+	// learns the cause. The caller's own deadline doesn't apply: one caller with a short
+	// deadline would otherwise stop the activation for everyone.
+	Timeout = 4 * time.Second
+	// AttemptTimeout limits a single attempt, in case its response is lost.
+	AttemptTimeout = 2 * time.Second
+
+	minBackoff, maxBackoff = 10 * time.Millisecond, 250 * time.Millisecond
+
+	// A slow attempt may be waiting for the others if there were longQueue of them, or fewer that were already
+	// delayed, and they are now delayed by queuedFor.
+	longQueue, delayedQueue = 64, 16
+	queuedFor               = 250 * time.Millisecond
+)
+
+// ErrStale is state.ErrStale.
+var ErrStale = fmt.Errorf("%w: another activation has taken over the stored state", actor.ErrNotDelivered)
+
+// Retry calls f until it succeeds, fails permanently, or Timeout has passed. If any
+// attempt may have taken effect, the error does not match actor.ErrNotDelivered.
+func Retry(ctx context.Context, q *admission.Calls, f func(ctx context.Context) error) error {
+	deadline := time.Now().Add(Timeout) // a context would cost every save a second timer
+	var unknown error                   // from an attempt whose outcome is unknown
+	for failures := 1; ; failures++ {
+		err := attempt(ctx, q, time.Until(deadline), f)
+		switch {
+		case err == nil:
+			return nil
+		case !errors.Is(err, actor.ErrNotDelivered):
+			unknown = err
+		}
+		final := errors.Is(err, ErrStale) || errors.Is(err, wire.ErrRefused)
+		delay := min(backoff.Half(backoff.Delay(failures, minBackoff, maxBackoff)), time.Until(deadline))
+		if !final && background.Sleep(ctx, delay) && time.Until(deadline) > 0 {
+			continue
+		}
+		if unknown != nil && !errors.Is(unknown, err) {
+			return fmt.Errorf("%w; last attempt: %v", unknown, err) //nolint:errorlint // wrapping err would claim that nothing changed
+		}
+		return err
+	}
+}
+
+// attempt calls f once, as one of the calls q. The argument left is the time that remains for all attempts.
+func attempt(ctx context.Context, q *admission.Calls, left time.Duration, f func(ctx context.Context) error) error {
+	began := time.Now()
+	place := q.Enter(began)
+	defer q.Leave()
+	timeout := min(left, AttemptTimeout)
+	behindDelayed := place > delayedQueue && q.Delayed()
+	queued := place > longQueue || behindDelayed
+	if queued && left > timeout {
+		// If other calls are succeeding slowly, the response is not lost, and a retry would only move
+		// this call to the end of the queue.
+		var cancel context.CancelCauseFunc
+		ctx, cancel = context.WithCancelCause(ctx)
+		defer cancel(nil)
+		defer time.AfterFunc(timeout, func() {
+			if !q.Exceeds(queuedFor) {
+				cancel(context.DeadlineExceeded)
+			}
+		}).Stop()
+		timeout = left
+	}
+	err := Once(ctx, timeout, f)
+	if now := time.Now(); err == nil || now.Sub(began) < AttemptTimeout/2 { // a quick failure is no sign of overload
+		q.Served(now, 1, place, now.Sub(began))
+	} else {
+		q.TimedOut(now, place, now.Sub(began))
+	}
+	return err
+}
+
+// Once makes a single attempt, converting a panic into an error.
+func Once(ctx context.Context, timeout time.Duration, f func(ctx context.Context) error) (err error) {
+	if killed, _ := ctx.Value(grains.Killed{}).(*atomic.Bool); killed != nil && killed.Load() {
+		return fmt.Errorf("%w: the node was killed", wire.ErrRefused)
+	}
+	ctx, cancel := context.WithTimeout(ctx, timeout)
+	defer cancel()
+	defer func() {
+		if v := recover(); v != nil { // the fault is not the handler's, and the outcome is unknown
+			err = fmt.Errorf("the store panicked: %v", v)
+		}
+	}()
+	return f(ctx)
+}
+
+// Observe records the result of a store call for monitoring, and returns it.
+func Observe(node *cluster.Cluster, err error) error {
+	switch {
+	case errors.Is(err, context.Canceled): // the store is not at fault
+	case errors.Is(err, ErrStale), errors.Is(err, wire.ErrRefused): // the store responded
+		inspect.Of(node).Store.Observe(nil)
+	default:
+		inspect.Of(node).Store.Observe(err)
+	}
+	return err
+}

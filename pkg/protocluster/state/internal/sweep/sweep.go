@@ -1,0 +1,246 @@
+// Package sweep finds the posted messages that are delayed or whose receiver was not notified, and deletes expired
+// replies. It delivers nothing itself: it nudges each receiver to read its inbox.
+//
+// sweep.go searches the outbox, and nudger.go paces the nudges.
+package sweep
+
+import (
+	"context"
+	"errors"
+	"math"
+	"sync"
+	"time"
+
+	"github.com/protocluster/workshop/pkg/protocluster/cluster"
+	"github.com/protocluster/workshop/pkg/protocluster/internal/base/background"
+	"github.com/protocluster/workshop/pkg/protocluster/internal/base/grains"
+	"github.com/protocluster/workshop/pkg/protocluster/internal/base/logs"
+	"github.com/protocluster/workshop/pkg/protocluster/internal/inspect"
+	"github.com/protocluster/workshop/pkg/protocluster/state/internal/scan"
+	"github.com/protocluster/workshop/pkg/protocluster/state/internal/storecall"
+)
+
+const (
+	// Every is how often the leading member sweeps.
+	Every = time.Second
+	// standbyEvery is how often the others do, in case that one is stuck or runs a release without an outbox.
+	standbyEvery = 20 * time.Second
+	// tidyEvery is how often each host counts parked messages and deletes expired replies.
+	tidyEvery = 20 * time.Second
+	// recentlyDue is how long a message that has become due is looked for ahead of older ones.
+	recentlyDue = 10 * time.Second
+	// A message that has had no attempt after overdueAfter is logged. Warnings are at least warnEvery apart.
+	overdueAfter, warnEvery = time.Minute, 10 * time.Second
+	// pageSize is the number of rows that one call reads or deletes.
+	pageSize = 1000
+)
+
+// An Outbox is the table of posted messages.
+type Outbox interface {
+	// Heads is a [scan.Func] if Indexed returns true. Otherwise it returns the first deliverable message of each receiver
+	// that follows after.To, at a cost that grows with the outbox.
+	Heads(ctx context.Context, after scan.Key, until time.Time, limit int) ([]scan.Head, error)
+	Indexed() bool
+	// Fail records a failed attempt at a message.
+	Fail(ctx context.Context, message scan.Head, cause error) error
+	// CountParked returns the number of parked messages, up to limit.
+	CountParked(ctx context.Context, limit int) (int, error)
+}
+
+// Replies is the table of stored replies.
+type Replies interface {
+	ExpireReplies(ctx context.Context, now time.Time, limit int) (int, error)
+}
+
+// A sweeper nudges the receivers of deliverable messages, and deletes expired replies.
+//
+// Each sweep reads the messages that have become due since the last. It also continues a pass over the
+// whole outbox, which finds those whose nudge was lost. The pass reads one page per sweep, and more only
+// while it finds receivers that take their messages, so the messages that wait cost no more however many
+// they are. Nudges are lost when a member or the store fails, so the next pass then has no limit.
+type sweeper struct {
+	node    *cluster.Cluster
+	outbox  Outbox
+	replies Replies
+	leads   func() bool
+	warned  logs.Throttle
+
+	nudger
+	swept  time.Time // messages that wake up to this time have been read
+	recent scan.Key  // position of a pass over the messages that are recently due
+	all    scan.Key  // position of the pass over the whole outbox
+	epoch  uint64    // of the view at the last sweep
+	urgent int       // passes that must end before their pages are limited again
+}
+
+// Run sweeps until ctx is done. Either table is nil if the store lacks it. The function leads reports whether this
+// member is the one that should sweep often.
+func Run(ctx context.Context, node *cluster.Cluster, outbox Outbox, replies Replies, leads func() bool) {
+	s := &sweeper{node: node, outbox: outbox, replies: replies, leads: leads, swept: time.Now().Truncate(time.Millisecond)}
+	s.nudger = nudger{node: node, failed: s.nudgeFailed}
+	s.forget()
+	s.run(ctx)
+}
+
+func (s *sweeper) run(ctx context.Context) {
+	var tidying sync.WaitGroup
+	defer tidying.Wait()
+	tidying.Go(func() {
+		for background.Sleep(ctx, tidyEvery) {
+			s.tidy(ctx)
+		}
+	})
+	if s.outbox == nil {
+		return
+	}
+	ticks := time.NewTicker(Every)
+	defer ticks.Stop()
+	for last := time.Now(); ; {
+		select {
+		case <-ticks.C:
+		case <-ctx.Done():
+			return
+		}
+		s.update(ctx)
+		if first := s.leads(); first || time.Since(last) >= standbyEvery || s.found >= maxNudges {
+			if epoch := s.node.View().Epoch; first && epoch != s.epoch {
+				s.epoch = epoch
+				s.startOver()
+			}
+			s.sweep(ctx)
+			last = time.Now()
+		}
+	}
+}
+
+// startOver makes the sweeper reach every receiver as soon as it can.
+func (s *sweeper) startOver() {
+	s.forget()
+	s.urgent = 1
+	if s.all != (scan.Key{}) {
+		s.urgent++ // the rest of this pass is not enough
+	}
+}
+
+// sweep nudges the receivers that have a deliverable message.
+func (s *sweeper) sweep(ctx context.Context) {
+	now, pages := time.Now().Truncate(time.Millisecond), 1+2*s.found/pageSize
+	s.found = 0
+	if s.outbox.Indexed() {
+		since := s.swept
+		s.swept = now
+		s.pass(ctx, &scan.Key{Wake: since.Add(time.Millisecond)}, now, math.MaxInt, true)
+		if oldest := now.Add(-recentlyDue); s.recent.Wake.Before(oldest) {
+			s.recent = scan.Key{Wake: oldest}
+		}
+		s.pass(ctx, &s.recent, since, pages, false)
+	}
+	if s.urgent > 0 || !s.outbox.Indexed() {
+		pages = math.MaxInt
+	}
+	if s.pass(ctx, &s.all, now, pages, false) {
+		s.urgent = max(s.urgent-1, 0)
+	}
+}
+
+// pass nudges the receivers of the messages that follow *at and wake by until. It stops after the given
+// number of pages, or once it has taken its share of the sweep, and leaves its position in *at. If it
+// reaches the end, it resets *at and returns true. The argument onTime reports whether the messages
+// have only just become due.
+func (s *sweeper) pass(ctx context.Context, at *scan.Key, until time.Time, pages int, onTime bool) (ended bool) {
+	for deadline := time.Now().Add(Every / 2); pages > 0 && !time.Now().After(deadline); pages-- {
+		heads, ok := s.page(ctx, *at, until)
+		if !ok {
+			return false
+		}
+		for i, h := range heads {
+			switch {
+			case h.Held:
+				*at = h.Key
+				continue
+			case !s.isHosted(h), i > 0 && h.To == heads[i-1].To && !heads[i-1].Held && h.Wake.Equal(heads[i-1].Wake):
+			case !s.nudge(ctx, h, onTime, deadline):
+				return false
+			}
+			*at = h.PastReceiver()
+			if !s.outbox.Indexed() {
+				at.To = h.To
+			}
+		}
+		if len(heads) < pageSize {
+			*at = scan.Key{}
+			return true
+		}
+		if onTime && !s.hasRoom(ctx) {
+			return false
+		}
+	}
+	return false
+}
+
+// page reads the messages that follow after. It reports whether it could.
+func (s *sweeper) page(ctx context.Context, after scan.Key, until time.Time) (heads []scan.Head, ok bool) {
+	ok = s.call(ctx, func(ctx context.Context) (err error) {
+		heads, err = s.outbox.Heads(ctx, after, until, pageSize)
+		return err
+	})
+	if !ok {
+		s.startOver()
+	}
+	return heads, ok
+}
+
+// isHosted reports whether the receiver of h can be nudged, and warns if h is overdue. A kind that no
+// member hosts may belong to another service that shares the database.
+func (s *sweeper) isHosted(h scan.Head) bool {
+	age := time.Since(h.Due)
+	inspect.Of(s.node).OutboxAge.Observe(int64(age))
+	hosted := len(s.node.View().Hosts(h.To.Kind)) > 0
+	if age > overdueAfter && h.Attempts == 0 {
+		s.warn("state: a posted message is overdue; its receiver must be hosted, keep its state in the sender's database"+
+			" and finish handling it",
+			"id", h.ID, "to", h.To.String(), "hosted", hosted)
+	}
+	return hosted
+}
+
+// nudgeFailed handles the error of a nudge. A receiver without state cannot record a failed attempt, so
+// the sweeper does that for it.
+func (s *sweeper) nudgeFailed(ctx context.Context, h scan.Head, err error) {
+	if !errors.Is(err, grains.ErrNoState) {
+		s.warn("state: posted messages are delayed because their receiver is not responding", "to", h.To.String(), "error", err)
+		return
+	}
+	s.call(ctx, func(ctx context.Context) error { return s.outbox.Fail(ctx, h, grains.ErrNoState) })
+}
+
+// tidy counts the parked messages, up to pageSize, and deletes the expired replies.
+func (s *sweeper) tidy(ctx context.Context) {
+	more := s.outbox == nil || s.call(ctx, func(ctx context.Context) error {
+		parked, err := s.outbox.CountParked(ctx, pageSize)
+		inspect.Of(s.node).Parked.Observe(int64(parked))
+		return err
+	})
+	for now := time.Now(); more && s.replies != nil; {
+		var n int
+		more = s.call(ctx, func(ctx context.Context) (err error) {
+			n, err = s.replies.ExpireReplies(ctx, now, pageSize)
+			return err
+		}) && n == pageSize
+	}
+}
+
+// call makes one store call and reports whether it succeeded.
+func (s *sweeper) call(ctx context.Context, f func(ctx context.Context) error) bool {
+	err := storecall.Observe(s.node, storecall.Once(ctx, storecall.Timeout, f))
+	if err != nil && ctx.Err() == nil {
+		s.warn("state: failed to sweep the outbox or delete expired replies", "error", err)
+	}
+	return err == nil
+}
+
+func (s *sweeper) warn(text string, args ...any) {
+	if s.warned.Allow(warnEvery) {
+		s.node.System().Logger().Warn(text, args...)
+	}
+}
