@@ -43,10 +43,12 @@ func (b Bench) Accepts(subject string, f story.Failure) {
 	if o.Ending == Passed {
 		return
 	}
+	if o.Ending != Failed { // f explains a check that fails, not a panic or a hang
+		f = story.Failure{Read: f.Read}
+	}
 	if o.leaked() {
-		f.Misconception, f.Happened = b.Leaves, "A goroutine that your test started in a bubble was still running or "+
-			"blocked when the test returned."
-		f.Lesson = "A bubble can't end until all of its goroutines have exited. Does your test close everything that it opens?"
+		f.Misconception, f.Happened = b.Leaves, "A goroutine in its bubble was still blocked when the test returned."
+		f.Lesson = "A bubble can't end until all of its goroutines have exited."
 	}
 	if o.bubbleInBubble() {
 		f.Misconception, f.Happened = "", "It calls synctest.Test inside a bubble, but bubbles can't be nested."
@@ -70,10 +72,10 @@ func (b Bench) Catches(subject Subject, f story.Failure) {
 		f.Happened = "Your test passes on " + b.What + " that " + subject.Does + ". " + f.Happened
 	case Hung:
 		f.Happened = "Your test of " + b.What + " that " + subject.Does + " never finishes."
-		f.Misconception, f.Lesson = "", "It is waiting for something that never happens. Decide how long is long "+
-			"enough, then check the result and fail."
+		f.Misconception, f.Lesson = "", "A test must end and report a failure, even if what it expects never happens."
 	default:
-		f.Happened = "Your test of " + b.What + " that " + subject.Does + " ends without reporting a failure. " + f.Happened
+		f.Happened = "Your test of " + b.What + " that " + subject.Does + " ends without reporting a failure."
+		f.Misconception, f.Lesson = "", "A panic doesn't count as catching the bug."
 	}
 	f.Got, f.Want = o, "failed, because "+b.What+" "+subject.Does
 	b.Story.Fatal(f)

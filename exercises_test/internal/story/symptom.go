@@ -25,15 +25,8 @@ func (f Failure) given(found hang.Finding, supported bool) Failure {
 		f.Happened = strings.TrimSpace(found.Evidence + " " + f.Happened)
 		return f
 	}
-	lesson := "While you hold a mutex, don't block, and don't call code that may need the same mutex."
-	switch found.Cause {
-	case hang.Abandoned:
-		lesson = "Unlock on every path, including early returns. The simplest way is to put defer mu.Unlock() right after mu.Lock()."
-	case hang.Relocked:
-		lesson = "A goroutine can't lock a mutex that it already holds. Unlock it first."
-	case hang.Contended:
-		lesson = "Look for a loop that never ends, and for a path that doesn't unlock the mutex."
-	case hang.NoMutex, hang.Held:
+	if found.Cause == hang.Abandoned {
+		return Failure{Happened: found.Evidence, Lesson: "Unlock on every path, including early returns."}
 	}
-	return Failure{Happened: found.Evidence, Lesson: lesson}
+	return Failure{Happened: found.Evidence} // a stack doesn't show which mutex a call is waiting for, or why
 }

@@ -92,13 +92,12 @@ func compiles(e *course.Exercise, mine []message) string {
 		return fmt.Sprintf("Delete line %s of %s. Only the stub needed that import.", first.line, path.Base(first.file))
 	}
 	if len(mine) > 1 && strings.Contains(mine[1].text, "other declaration of") && mine[0].file != mine[1].file {
-		return fmt.Sprintf("%s and %s declare the same name. Keep backup copies in another directory, or give them an "+
-			"extension other than .go.",
+		return fmt.Sprintf("%s and %s declare the same name. Go compiles all .go files in a directory together.",
 			path.Base(first.file), path.Base(mine[1].file))
 	}
 	if name, ok := strings.CutPrefix(first.text, "undefined: "); ok {
 		if from := imported(e, name); from != "" {
-			return fmt.Sprintf("%s does not compile: line %s uses package %s. Add import %q.",
+			return fmt.Sprintf("%s does not compile: line %s uses %s, which is undefined. If you mean the package, add import %q.",
 				path.Base(first.file), first.line, name, from)
 		}
 	}

@@ -3,23 +3,12 @@ package diagnose
 import (
 	"cmp"
 	"fmt"
+	"regexp"
+	"slices"
 	"strings"
 
 	"github.com/protocluster/workshop/cmd/workshop/internal/suite"
 )
-
-// advice maps the start of a panic message to a suggested fix.
-var advice = []struct{ text, advice string }{
-	{"assignment to entry in nil map", "initialize the map with make before writing to it, for example where you create its struct"},
-	{"runtime error: invalid memory address or nil pointer", "look for a pointer, interface, map or function that was never initialized"},
-	{"runtime error: index out of range", "check the length before indexing"},
-	{"runtime error: slice bounds out of range", "check the length before slicing"},
-	{"sync: negative WaitGroup counter", "every call to Done needs a matching earlier Add"},
-	{"close of closed channel", "close the channel in only one place, or use sync.Once"},
-	{"close of nil channel", "create the channel with make first"},
-	{"send on closed channel", "close a channel only after all senders have finished"},
-	{"interface conversion", "use the form v, ok := x.(T), and handle the case where ok is false"},
-}
 
 // crashes maps the start of a line printed by a crashing test binary to its diagnosis. The
 // first match wins.
@@ -28,56 +17,57 @@ var crashes = []struct {
 	kind     Kind
 	sentence string
 }{
-	{"panic: deadlock: main bubble goroutine has exited", Leak, "A goroutine that your code started was still running " +
-		"or blocked when the test ended. Every goroutine needs an owner that stops it, using a context or a " +
-		"channel, and waits for it to exit."},
 	{"panic: deadlock", Deadlock, allBlocked},
 	{"fatal error: all goroutines are asleep", Deadlock, allBlocked},
-	{"fatal error: concurrent map", Race, "Two goroutines accessed the same map concurrently. Go reports only one of them, " +
-		"and the mistake may be in the other. Hold the same mutex in every method that reads or writes the map."},
+	{"fatal error: concurrent map", Race, "Two goroutines accessed the same map concurrently. Go reports only one of them."},
 	{"fatal error: sync: unlock of unlocked", Panic, notLocked},
-	{"fatal error: sync: Unlock of unlocked", Panic, notLocked},
-	{"fatal error: sync: RUnlock of unlocked", Panic, notLocked},
-	{"runtime: goroutine stack exceeds", Panic, infiniteRecursion},
-	{"fatal error: stack overflow", Panic, infiniteRecursion},
+	{"fatal error: sync: Unlock of unlocked", Panic, "Unlock was called on a mutex that was not locked for writing."},
+	{"fatal error: sync: RUnlock of unlocked", Panic, "RUnlock was called on a mutex that was not locked for reading."},
+	{"runtime: goroutine stack exceeds", Panic, overflow},
+	{"fatal error: stack overflow", Panic, overflow},
 }
 
 const (
-	allBlocked = "All goroutines are blocked, and nothing can wake them. Look for a mutex that is never unlocked, or a " +
-		"channel that is never sent to or closed."
-	sendAdvice = "A send blocks until a goroutine receives, unless the channel's buffer has room. Check which goroutine " +
-		"should receive, and whether it can be busy or gone by then."
-	receiveAdvice = "Check which goroutine should send on that channel or close it, and whether it does so on every path."
-	notLocked     = "Your code unlocked a mutex that was not locked. Put defer mu.Unlock() right after mu.Lock(), and " +
-		"don't unlock it anywhere else."
-	dataRace = "Two goroutines accessed the same memory concurrently. The mistake can be on either side: " +
-		"both must hold the same mutex, even to read, unless each has its own copy."
-	infiniteRecursion = "A function is stuck in infinite recursion. Check its base case."
+	allBlocked = "All goroutines are blocked, and nothing can wake them."
+	sendRule   = "A send blocks until a goroutine receives, unless the channel's buffer has room."
+	notLocked  = "Unlock was called on a mutex that was not locked."
+	dataRace   = "Two goroutines accessed the same memory, and nothing ordered one access before the other."
+	overflow   = "A recursion went so deep that the stack overflowed."
 )
+
+var crashStart = regexp.MustCompile(`^(panic: |fatal error: |runtime: goroutine stack exceeds|` + raceWarning + `)`)
 
 // crash diagnoses a test binary's crash from its output. It returns nil if the binary did
 // not crash.
 func crash(r *suite.Result, lines []string) *Diagnosis {
-	stack := frames(r.Exercise, lines)
-	for _, line := range lines {
+	for i, line := range lines {
 		text := strings.TrimSpace(line)
+		if !crashStart.MatchString(text) {
+			continue
+		}
+		dump := lines[i:] // earlier stacks belong to other failures
+		stack := frames(r.Exercise, dump)
+		if strings.HasPrefix(text, "panic: deadlock: main bubble goroutine has exited") {
+			return leak(stack, dump)
+		}
 		if how, ok := strings.CutPrefix(text, "panic: test hung: "); ok {
 			return hang(stack, strings.HasPrefix(how, "busy"), lines)
 		}
-		if strings.HasPrefix(text, "WARNING: DATA RACE") {
+		if strings.HasPrefix(text, raceWarning) {
 			return &Diagnosis{Kind: Race, Where: raceSides(r.Exercise, lines), Message: dataRace}
 		}
 		for _, end := range crashes {
 			if strings.HasPrefix(text, end.text) {
-				if v := blockedSend(stack); v != nil && end.kind == Deadlock {
+				if end.kind != Deadlock {
+					stack = stack.crashed()
+				} else if v := blockedSend(stack); v != nil {
 					return v
 				}
 				return &Diagnosis{Kind: end.kind, Where: stack.where(), Message: end.sentence}
 			}
 		}
-		if what, ok := strings.CutPrefix(text, "panic: "); ok {
-			return panicked(what, stack)
-		}
+		_, what, _ := strings.Cut(text, ": ")
+		return panicked(what, stack.crashed(), dump)
 	}
 	return nil
 }
@@ -92,53 +82,55 @@ func evidence(lines []string, label string) string {
 	return ""
 }
 
-func panicked(text string, stack stack) *Diagnosis {
+func panicked(text string, stack stack, dump []string) *Diagnosis {
 	text = strings.TrimSuffix(strings.TrimSuffix(text, " [recovered, repanicked]"), " [recovered]")
-	todo := "return an error instead, because library code should not panic"
-	for _, a := range advice {
-		if strings.HasPrefix(text, a.text) {
-			todo = a.advice
-		}
+	if len(stack) == 0 {
+		return &Diagnosis{Kind: Panic, Where: providedPlaces(dump),
+			Message: fmt.Sprintf("The test panicked: %s. None of your functions was on the stack.", text)}
 	}
-	sentence := fmt.Sprintf("Your code panicked: %s. %s%s.", text, strings.ToUpper(todo[:1]), todo[1:])
-	return &Diagnosis{Kind: Panic, Where: stack.where(), Message: sentence}
+	return &Diagnosis{Kind: Panic, Where: stack.where(), Message: fmt.Sprintf("Your code panicked: %s.", text)}
+}
+
+// leak describes the goroutines that were left in a test's bubble.
+func leak(stack stack, dump []string) *Diagnosis {
+	stack = slices.DeleteFunc(stack, func(f frame) bool { return !f.bubbled })
+	if len(stack) == 0 {
+		return &Diagnosis{Kind: Leak, Where: providedPlaces(bubbled(dump)),
+			Message: "Goroutines were still blocked when the test ended. They are in the library or the test, not in your functions:"}
+	}
+	return &Diagnosis{Kind: Leak, Where: stack.where(), Message: "A goroutine was still blocked when the test ended:"}
 }
 
 // hang diagnoses a timeout from the state of the learner's goroutines, and from whether the process
 // was mostly busy or blocked. The lines of the crash may explain why they are waiting for a mutex.
 func hang(stack stack, busy bool, lines []string) *Diagnosis {
 	stack = stack.suspectsFirst(busy)
-	v := &Diagnosis{Kind: Hang, TimedOut: true, Where: stack.where(), Message: "The tests timed out. Look for an infinite loop, or for " +
-		"code that waits for something that never happens."}
+	v := &Diagnosis{Kind: Hang, TimedOut: true, Where: stack.where(), Message: "The tests timed out."}
 	if len(stack) == 0 {
 		return v
 	}
 	if deep := stack.recursion(); deep != nil {
-		return &Diagnosis{Kind: Panic, TimedOut: true, Where: deep.where(), Message: infiniteRecursion}
+		return &Diagnosis{Kind: Hang, TimedOut: true, Where: deep.where(), Message: "The tests timed out while your code was deep in a recursion."}
 	}
 	channel, send := evidence(lines, "channel"), blockedSend(stack)
 	switch state := stack[0].state; {
 	case stack[0].locked() && channel != "":
 		root, _, _ := strings.Cut(channel, ", and ")
 		v.Kind, v.Where = Deadlock, stack.startingWith(func(f frame) bool { return strings.HasSuffix(root, " "+f.line()) }).where()
-		v.Message = channel + " " + receiveAdvice
+		v.Message = channel
 		if strings.Contains(root, " to send ") {
-			v.Message = channel + " " + sendAdvice
+			v.Message = channel + " " + sendRule
 		}
-		v.Message += " If the other side needs the mutex to get there, unlock it first."
 	case stack[0].locked():
 		v.Kind = Deadlock
-		v.Message = cmp.Or(evidence(lines, "mutex"), "The tests hung because your code is waiting for a mutex that is never unlocked.") +
-			" Put defer mu.Unlock() right after mu.Lock(). While you hold the mutex, don't block, and don't call anything " +
-			"that locks it again."
+		v.Message = cmp.Or(evidence(lines, "mutex"), "The tests hung while your code was waiting for a mutex.")
 	case !busy && send != nil:
 		v.Kind, v.Message, v.Where = Deadlock, send.Message, send.Where
 	case !busy && (strings.HasPrefix(state, "chan") || strings.HasPrefix(state, "select")):
 		v.Kind = Deadlock
-		v.Message = "The tests hung because your code is waiting on a channel that is never sent to or closed. Select " +
-			"on ctx.Done() as well."
+		v.Message = "The tests hung while your code was waiting on a channel."
 	case busy && stack[0].running():
-		v.Message = "The tests hung because your code is in an infinite loop. Check what should make the loop's condition false."
+		v.Message = "The tests timed out while your code was still running."
 	}
 	return v
 }
@@ -150,9 +142,9 @@ func blockedSend(stack stack) *Diagnosis {
 		return nil
 	}
 	line, function, _ := strings.Cut(stack[0].place, " in ")
-	why := "nothing is receiving from it. " + sendAdvice
+	why := "nothing is receiving from it. " + sendRule
 	if strings.Contains(stack[0].state, "nil chan") {
-		why = "the channel is nil. Create it with make first."
+		why = "the channel is nil, so the send blocks forever."
 	}
 	return &Diagnosis{Kind: Deadlock, Where: stack.where(),
 		Message: fmt.Sprintf("%s is waiting to send on a channel at %s, and %s", function, line, why)}

@@ -1,12 +1,16 @@
 // Package diagnose explains why an exercise's tests could not run to completion, for example
 // because of a compile error, panic, deadlock, data race or missing file.
 //
+// A diagnosis says what happened and where. It names a fix only if the evidence establishes the cause,
+// which a stack trace does not: the same panic, race or leak results from many different mistakes.
+//
 // It works from the test result. For build failures, it also reads the package clauses of
 // the learner's files and the imports of the solution.
 package diagnose
 
 import (
 	"slices"
+	"strings"
 
 	"github.com/protocluster/workshop/cmd/workshop/internal/suite"
 )
@@ -15,8 +19,9 @@ import (
 type Diagnosis struct {
 	TimedOut bool // the tests ran until their timeout
 	Kind     Kind
-	Message  string   // what happened and how to fix it
-	Where    []string // up to three locations in the learner's code, or compiler errors
+	Message  string      // what happened
+	In       *suite.Test // the test in which it happened, or nil
+	Where    []string    // up to three locations in the learner's code, or compiler errors
 }
 
 // Kind classifies an abnormal end of a test run.
@@ -65,14 +70,17 @@ const maxLocations = 3
 // passed.
 func Of(r *suite.Result) *Diagnosis {
 	v := classify(r)
-	if v != nil && v.Kind == Race && slices.ContainsFunc(v.Where, readInLiteral.MatchString) {
-		v.Message += " " + lateRead
+	if v == nil {
+		return nil
 	}
-	if v != nil && len(v.Where) > maxLocations {
-		v.Where = v.Where[:maxLocations]
+	v.In, v.Where = r.Last(), v.Where[:min(len(v.Where), maxLocations)]
+	if i := slices.IndexFunc(r.Tests, raced); v.Kind == Race && i >= 0 { // the tests continue after a race
+		v.In = r.Tests[i]
 	}
 	return v
 }
+
+func raced(t *suite.Test) bool { return strings.Contains(strings.Join(t.Output, "\n"), raceWarning) }
 
 func classify(r *suite.Result) *Diagnosis {
 	if r.Ended == suite.Broken {
@@ -92,8 +100,8 @@ func classify(r *suite.Result) *Diagnosis {
 	}
 	unfinished := func(t *suite.Test) bool { return t.Ended == suite.Unfinished }
 	if len(r.Tests) == 0 || slices.ContainsFunc(r.Tests, unfinished) {
-		return &Diagnosis{Kind: Exit, Message: "The test process exited before the tests finished. Calling os.Exit or " +
-			"log.Fatal also terminates the tests, so return an error instead."}
+		return &Diagnosis{Kind: Exit, Message: "The test process ended before the tests finished, without a panic. Either it " +
+			"was killed, or something called os.Exit, as log.Fatal does."}
 	}
 	return nil
 }

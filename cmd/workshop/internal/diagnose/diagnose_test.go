@@ -38,18 +38,18 @@ func rows() []row {
 		{name: "changed parameters", code: "func F(n int) int { return n }\n", want: diagnose.Signature, contains: []string{"Keep the parameters and results", "not enough arguments"}},
 		{name: "deleted", want: diagnose.Deleted, contains: []string{"has no Go files. Run \"go tool workshop reset " + anID + "\" to restore"}},
 		{name: "file from another package", code: good, extra: "package main\n", want: diagnose.Stray, contains: []string{"extra.go declares package main, but files in that directory must be in package p"}},
-		{name: "backup copy", code: good, extra: "package p\n\n" + good, want: diagnose.Compile, contains: []string{"p.go and extra.go declare the same name. Keep backup copies in another directory"}},
-		{name: "a panic", code: "func F() int {\n\tvar m map[int]int\n\tm[1] = 1\n\treturn 1\n}\n", want: diagnose.Panic, contains: []string{"assignment to entry in nil map. Initialize the map", "p.go:5 in F"}},
-		{name: "infinite loop", code: "func F() int {\n\tfor n := 0; ; n++ {\n\t\tif n < 0 {\n\t\t\treturn 1\n\t\t}\n\t\tn = 0\n\t}\n}\n", want: diagnose.Hang, contains: []string{"in an infinite loop", "in F"}},
-		{name: "mutex locked twice", code: "import \"sync\"\n\nvar mu sync.Mutex\n\nfunc F() int {\n\tmu.Lock()\n\tmu.Lock()\n\treturn 1\n}\n", want: diagnose.Deadlock, contains: []string{"waiting for a mutex", "locks it again", "p.go:9 in F"}},
+		{name: "backup copy", code: good, extra: "package p\n\n" + good, want: diagnose.Compile, contains: []string{"p.go and extra.go declare the same name."}},
+		{name: "a panic", code: "func F() int {\n\tvar m map[int]int\n\tm[1] = 1\n\treturn 1\n}\n", want: diagnose.Panic, contains: []string{"assignment to entry in nil map.", "p.go:5 in F"}},
+		{name: "infinite loop", code: "func F() int {\n\tfor n := 0; ; n++ {\n\t\tif n < 0 {\n\t\t\treturn 1\n\t\t}\n\t\tn = 0\n\t}\n}\n", want: diagnose.Hang, contains: []string{"was still running", "in F"}},
+		{name: "mutex locked twice", code: "import \"sync\"\n\nvar mu sync.Mutex\n\nfunc F() int {\n\tmu.Lock()\n\tmu.Lock()\n\treturn 1\n}\n", want: diagnose.Deadlock, contains: []string{"waiting for a mutex", "F already holds a mutex", "p.go:9 in F"}},
 		{name: "mutex left locked", code: "import \"sync\"\n\nvar mu sync.Mutex\n\nfunc g() {\n\tmu.Lock()\n}\n\nfunc F() int {\n\tvar w sync.WaitGroup\n\tfor range 50 {\n\t\tw.Go(g)\n\t}\n\tw.Wait()\n\treturn 1\n}\n", want: diagnose.Deadlock, contains: []string{"g is waiting for a mutex at p.go:8", "Check g, which can return at p.go:9 with mu locked"}},
 		{name: "send with a mutex held", code: "import \"sync\"\n\nvar mu sync.Mutex\n\nfunc F() int {\n\tmu.Lock()\n\tdefer mu.Unlock()\n\tgo func() {\n\t\tmu.Lock()\n\t\tdefer mu.Unlock()\n\t}()\n\tmake(chan int) <- 1\n\treturn 1\n}\n", want: diagnose.Deadlock, contains: []string{"F is waiting to send on a channel at p.go:14, and nothing is receiving from it. It holds a mutex", "buffer has room"}},
 		{name: "send without a receiver", code: "func F() int {\n\tmake(chan int) <- 1\n\treturn 1\n}\n", want: diagnose.Deadlock, contains: []string{"F is waiting to send on a channel at p.go:4, and nothing is receiving"}},
-		{name: "waits for a loop", code: "func F() int {\n\tc := make(chan int)\n\tgo func() {\n\t\tfor {\n\t\t}\n\t}()\n\treturn <-c\n}\n", want: diagnose.Hang, contains: []string{"in an infinite loop", "in F.func1"}},
+		{name: "waits for a loop", code: "func F() int {\n\tc := make(chan int)\n\tgo func() {\n\t\tfor {\n\t\t}\n\t}()\n\treturn <-c\n}\n", want: diagnose.Hang, contains: []string{"was still running", "in F.func1"}},
 		{name: "deadlock in a bubble", code: "func F() int {\n\t<-make(chan int)\n\treturn 1\n}\n", want: diagnose.Deadlock, contains: []string{"All goroutines are blocked"}},
-		{name: "goroutine leak", code: "func F() int {\n\tgo func() { <-make(chan int) }()\n\treturn 1\n}\n", want: diagnose.Leak, contains: []string{"still running or blocked when the test ended", "p.go:4 in F"}},
+		{name: "goroutine leak", code: "func F() int {\n\tgo func() { <-make(chan int) }()\n\treturn 1\n}\n", want: diagnose.Leak, contains: []string{"still blocked when the test ended", "p.go:4 in F"}},
 		{name: "concurrent map writes", code: "import \"sync\"\n\nfunc F() int {\n\tm := map[int]int{}\n\tvar w sync.WaitGroup\n\tfor range 2 {\n\t\tw.Go(func() {\n\t\t\tfor n := 0; ; n++ {\n\t\t\t\tm[n%7] = n\n\t\t\t}\n\t\t})\n\t}\n\tw.Wait()\n\treturn 1\n}\n", want: diagnose.Race, contains: []string{"the same map concurrently", "p.go:11 in F.func1"}},
-		{name: "recursion", code: "import \"runtime/debug\"\n\nfunc init() { debug.SetMaxStack(1 << 20) }\n\nfunc F() int { return F() + 1 }\n", want: diagnose.Panic, contains: []string{"infinite recursion", "p.go:7 in F"}},
+		{name: "recursion", code: "import \"runtime/debug\"\n\nfunc init() { debug.SetMaxStack(1 << 20) }\n\nfunc F() int { return F() + 1 }\n", want: diagnose.Panic, contains: []string{"stack overflowed", "p.go:7 in F"}},
 		{name: "early exit", code: "import \"os\"\n\nfunc F() int {\n\tos.Exit(3)\n\treturn 1\n}\n", want: diagnose.Exit, contains: []string{"os.Exit"}},
 		{name: "ordinary failure", code: "func F() int { return 2 }\n"},
 	}
@@ -227,7 +227,7 @@ func TestOf_MissingImport(t *testing.T) {
 	const path = "github.com/protocluster/workshop/pkg/protocluster/actor"
 	fixture.Write(t, c.Root, e.SolutionDir()+"/p.go", "package p\n\nimport \""+path+"\"\n\nvar _ actor.PID\n")
 	for name, want := range map[string]string{
-		"actor": `p.go does not compile: line 4 uses package actor. Add import "` + path + `".`,
+		"actor": `p.go does not compile: line 4 uses actor, which is undefined. If you mean the package, add import "` + path + `".`,
 		"actr":  "p.go does not compile. See line 4.",
 	} {
 		r := &suite.Result{Exercise: e, Ended: suite.Broken, Build: []string{"# x", e.LearnerDir() + "/p.go:4:9: undefined: " + name}}
@@ -245,8 +245,8 @@ func TestOf_TimeoutInRecursion(t *testing.T) {
 	}
 	r := &suite.Result{Exercise: c.Exercises()[0], Ended: suite.Failed,
 		Tests: []*suite.Test{{Name: "TestF", Ended: suite.Unfinished, Output: lines}}}
-	if v := diagnose.Of(r); v == nil || v.Kind != diagnose.Panic || !strings.Contains(v.Message, "infinite recursion") {
-		t.Errorf("diagnosis = %+v, want one about infinite recursion", v)
+	if v := diagnose.Of(r); v == nil || v.Kind != diagnose.Hang || !strings.Contains(v.Message, "deep in a recursion") {
+		t.Errorf("diagnosis = %+v, want one about recursion", v)
 	}
 }
 
@@ -261,5 +261,43 @@ func TestOf_ManyWaitersAreNotRecursion(t *testing.T) {
 		Tests: []*suite.Test{{Name: "TestF", Ended: suite.Unfinished, Output: lines}}}
 	if v := diagnose.Of(r); v == nil || v.Kind != diagnose.Deadlock || !strings.Contains(v.Message, "waiting for a mutex") {
 		t.Errorf("diagnosis = %+v, want one about a mutex", v)
+	}
+}
+
+// Each of these dumps has several possible causes, so the whole diagnosis is what happened and where.
+func TestOf_DoesNotGuess(t *testing.T) {
+	e := workshop(t, []row{{name: "p", code: good}}).Exercises()[0]
+	const (
+		running = "\ngoroutine 7 [running]:"
+		mine    = "\ngithub.com/protocluster/workshop/chapters/chapter9/01_p.F.func1()\n\t/w/p.go:3 +0xf"
+		library = "\ngithub.com/protocluster/workshop/pkg/protocluster/actor.(*System).run(0x1)\n\t/w/system.go:9 +0xf"
+		idle    = "\ngoroutine 8 [chan receive]:" + mine
+	)
+	for _, test := range []struct{ dump, want string }{
+		{"panic: send on closed channel" + running + mine, "Your code panicked: send on closed channel. [p.go:3 in F.func1]"},
+		{"panic: invalid argument to N" + running + mine, "Your code panicked: invalid argument to N. [p.go:3 in F.func1]"},
+		{"fatal error: out of memory" + running + mine, "Your code panicked: out of memory. [p.go:3 in F.func1]"},
+		{"panic: oops" + running + library + idle,
+			"The test panicked: oops. None of your functions was on the stack. [system.go:9 in actor.(*System).run]"},
+		{"panic: deadlock: main bubble goroutine has exited\ngoroutine 9 [select (durable), synctest bubble 1]:" + library + idle,
+			"Goroutines were still blocked when the test ended. They are in the library or the test, not in your functions: " +
+				"[system.go:9 in actor.(*System).run]"},
+		{"WARNING: DATA RACE\nRead at 0x1 by goroutine 1:" + mine + "\nPrevious write at 0x1 by goroutine 2:" + mine,
+			"Two goroutines accessed the same memory, and nothing ordered one access before the other. " +
+				"[read at p.go:3 in F.func1 write at p.go:3 in F.func1]"},
+	} {
+		failed := &suite.Test{Name: "TestF", Ended: suite.Failed, Output: strings.Split(test.dump, "\n")}
+		v := diagnose.Of(&suite.Result{Exercise: e, Ended: suite.Failed, Tests: []*suite.Test{failed}})
+		if got := fmt.Sprint(v.Message, " ", v.Where); got != test.want {
+			t.Errorf("diagnosis = %s\nwant        %s", got, test.want)
+		}
+	}
+}
+
+func TestOf_RaceNamesTheTestThatRaced(t *testing.T) {
+	e := workshop(t, []row{{name: "p", code: good}}).Exercises()[0]
+	tests := []*suite.Test{{Name: "TestF", Ended: suite.Failed, Output: strings.Split(race, "\n")}, {Name: "TestG", Ended: suite.Failed}}
+	if v := diagnose.Of(&suite.Result{Exercise: e, Ended: suite.Failed, Tests: tests}); v.In != tests[0] {
+		t.Errorf("the race happened in %s, want TestF", v.In.Name)
 	}
 }

@@ -11,11 +11,7 @@ import (
 // access matches the header of one side of a race detector's report.
 var access = regexp.MustCompile(`(?i)^(?:previous )?(?:atomic )?(read|write) at 0x`)
 
-// readInLiteral matches the side of a race that reads in a function literal.
-var readInLiteral = regexp.MustCompile(`^read at .*\.func\d+`)
-
-const lateRead = "The read is in a function literal, which sees a variable's value when it runs, not when it was created. " +
-	"If it needs the earlier value, copy that to a local variable first: a mutex would only hide the mistake."
+const raceWarning = "WARNING: DATA RACE"
 
 // raceSides describes the two accesses of the first data race in lines. Each is the innermost frame
 // in the learner's code or, failing that, in the tests.

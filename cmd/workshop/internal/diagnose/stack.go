@@ -16,6 +16,7 @@ type frame struct {
 	goroutine int    // position of the goroutine in the dump
 	state     string // goroutine state: "running", "sync.Mutex.Lock", "chan receive"
 	place     string // "kinds.go:52 in (*Registry).Register"
+	bubbled   bool   // the goroutine is in a synctest bubble
 	innermost bool   // only the runtime's frames are above it
 }
 
@@ -40,33 +41,80 @@ var (
 // rather than file paths, because an overlay may substitute a file from another
 // directory.
 func frames(e *course.Exercise, lines []string) stack {
+	own := regexp.MustCompile(`/(?:` + strings.Join(learnerDirs(e), "|") + `)\.(.*)`)
 	var s stack
+	inBubble := false
 	state, count, top := "", 0, 0 // top is the line of the goroutine's first frame outside the runtime
 	for i, line := range lines {
 		text := strings.TrimSpace(line)
 		if m := goroutine.FindStringSubmatch(text); m != nil {
 			state, _, _ = strings.Cut(m[1], ",")
-			count, top = count+1, i+1
+			count, top, inBubble = count+1, i+1, strings.Contains(m[1], bubbleMark)
 			continue
 		}
 		if i == top && strings.HasPrefix(text, "runtime.") {
 			top += 2
 		}
-		_, function, mine := strings.Cut(text, "/"+e.LearnerDir()+".")
-		if !mine || i+1 >= len(lines) {
+		function := own.FindStringSubmatch(text)
+		if function == nil || i+1 >= len(lines) {
 			continue
 		}
 		where := file.FindString(lines[i+1])
 		if where == "" {
 			continue
 		}
-		name, _, created := strings.Cut(function, " in goroutine")
+		name, _, created := strings.Cut(function[1], " in goroutine")
 		if arguments := strings.LastIndex(name, "("); !created && arguments > 0 {
 			name = name[:arguments]
 		}
-		s = append(s, frame{goroutine: count, state: state, place: path.Base(where) + " in " + name, innermost: i == top})
+		s = append(s, frame{goroutine: count, state: state, bubbled: inBubble, place: path.Base(where) + " in " + name, innermost: i == top})
 	}
 	return s
+}
+
+// learnerDirs returns patterns for the directories whose code is the learner's. A lab or a stage also runs
+// the code of other exercises.
+func learnerDirs(e *course.Exercise) []string {
+	dirs := []string{regexp.QuoteMeta(e.LearnerDir()), `chapters/chapter\d+/\d\w+`}
+	if earlier, _ := e.Stages(); len(earlier) > 0 {
+		dirs = append(dirs, regexp.QuoteMeta(earlier[0].LearnerDir()))
+	}
+	return dirs
+}
+
+const bubbleMark = "synctest bubble"
+
+// bubbled returns the part of a dump that describes the goroutines in a bubble, without the one that waits for it.
+func bubbled(dump []string) (lines []string) {
+	keep := false
+	for _, line := range dump {
+		if m := goroutine.FindStringSubmatch(strings.TrimSpace(line)); m != nil {
+			keep = strings.Contains(m[1], bubbleMark) && strings.Contains(m[1], "(durable)")
+		}
+		if keep {
+			lines = append(lines, line)
+		}
+	}
+	return lines
+}
+
+var providedCall = regexp.MustCompile(`/workshop/(?:pkg|exercises_test)/(?:\w+/)*(\S+)\(.*\)$`)
+
+// providedPlaces returns the distinct locations in the library and the tests that a dump has.
+func providedPlaces(dump []string) []string {
+	var s stack
+	for i := 1; i < len(dump); i++ {
+		call, where := providedCall.FindStringSubmatch(dump[i-1]), file.FindString(dump[i])
+		if call != nil && where != "" {
+			s = append(s, frame{place: where + " in " + call[1]})
+		}
+	}
+	return s.where()
+}
+
+// crashed returns the frames of the first goroutine of the dump, which is the one that crashed.
+func (s stack) crashed() stack {
+	return slices.DeleteFunc(slices.Clone(s), func(f frame) bool { return f.goroutine > 1 })
 }
 
 // where returns the distinct locations in s.
