@@ -19,6 +19,7 @@ func recordPass(record *progress.Record, e *course.Exercise, fingerprint string,
 // recordFailure notes which tests of an exercise fail, if it has passed before. A stage is no
 // longer done.
 func recordFailure(record *progress.Record, r *suite.Result) {
+	record.Inputs = ""
 	if record.Passed != "" {
 		record.Revision = max(record.Revision, 1) // earlier releases recorded none
 	}

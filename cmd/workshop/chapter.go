@@ -14,55 +14,97 @@ import (
 )
 
 // testChapter tests the exercises of c in order and prints a line for each, followed by the
-// first failure of a required exercise.
+// first failure of a required exercise. Unless o has options, it runs no tests whose result is known.
 func (a *app) testChapter(ctx context.Context, c *course.Chapter, o suite.Options) error {
 	if o.Run != "" {
 		return &usageError{fmt.Sprintf("-run needs one exercise, such as %s.1", c.ID)}
 	}
-	exercises, before, err := a.tracker.chapterStates(c)
+	at, err := a.tracker.position()
 	if err != nil {
 		return err
 	}
+	route, err := at.routeIn(c)
+	if err != nil {
+		return err
+	}
+	exercises := inChapter(c, at.all)
 	a.term.printf("%s\nCompiling and testing. The first run can take a few minutes.\n\n", a.term.paint(bold, c.Heading()))
-	var failure *suite.Result
-	var unfinished []*course.Exercise // optional exercises that are started and fail
-	var unsolved []*course.Exercise   // required exercises that fail
-	unraced := ""
+	run := &chapterRun{at: at}
 	for _, e := range exercises {
-		if base := buildsOn(e, unsolved); base != nil {
-			printVerdictLine(a.term, e, faint, "-", "builds on "+base.ID)
-			continue
-		}
-		optional := e.Level == course.Stretch || before.skipped(e, exercises)
-		modified, err := checksum.Changes(e)
-		if err != nil {
+		optional := e.Level == course.Stretch || at.states.skipped(e, exercises) || !slices.Contains(route, e)
+		if err := a.testInChapter(ctx, run, e, o, optional); err != nil {
 			return err
 		}
-		r, err := a.runner.attempt(ctx, e, o, len(modified) == 0, func(r *suite.Result) bool {
-			return r.Solved() && before[e] != passed || !r.Solved() && !optional && failure == nil
-		})
-		if err != nil {
-			return err
-		}
-		switch solved := printVerdict(a.term, r, before[e], optional, len(modified) > 0); {
-		case !solved && !optional:
-			failure, unsolved = cmp.Or(failure, r), append(unsolved, e)
-		case !solved && before[e] != untouched:
-			unfinished = append(unfinished, e)
-		}
-		unraced = cmp.Or(unraced, a.runner.raceSkipReason)
 	}
-	if unraced != "" {
-		a.term.printf("\n%s\n", a.term.wrap("Not checked for data races: "+unraced, ""))
+	if run.unraced != "" {
+		a.term.printf("\n%s\n", a.term.wrap("Not checked for data races: "+run.unraced, ""))
 	}
-	if failure != nil {
-		a.notifyRoom(ctx, failure)
-		return a.chapterFailed(failure)
+	if run.failure != nil {
+		a.tracker.moveTo(run.failure.Exercise)
+		a.notifyRoom(ctx, run.failure)
+		return a.chapterFailed(run.failure)
 	}
-	for _, e := range unfinished {
+	for _, e := range run.unfinished {
 		a.term.printf("\nTo see why the optional %s fails, run: go tool workshop test %s\n", title(e), e.ID)
 	}
-	a.chapterPassed(exercises)
+	a.chapterPassed(route[0], at.route)
+	return nil
+}
+
+// chapterRun holds the results of a chapter's exercises so far.
+type chapterRun struct {
+	at         *position          // before the run
+	failure    *suite.Result      // of the first required exercise that fails
+	unsolved   []*course.Exercise // required exercises that fail
+	unfinished []*course.Exercise // optional exercises that are started and fail
+	unraced    string             // why an exercise was not checked for data races, or ""
+}
+
+// testInChapter tests e, prints its line and adds its result to run.
+func (a *app) testInChapter(ctx context.Context, run *chapterRun, e *course.Exercise, o suite.Options, optional bool) error {
+	before := run.at.states[e]
+	if base := buildsOn(e, run.unsolved); base != nil {
+		printVerdictLine(a.term, e, faint, "-", "builds on "+base.ID)
+		return nil
+	}
+	explained := !optional && run.failure == nil // a failure of e would be the one to explain
+	modified, err := checksum.Changes(e)
+	if err != nil {
+		return err
+	}
+	plain := o == suite.Options{} && len(modified) == 0
+	isStub := before == untouched && e.HasCode() && !e.IsStage()
+	switch {
+	case plain && a.tracker.stillPasses(e):
+		printVerdictLine(a.term, e, green, "ok", markOptional("unchanged since it passed", optional))
+		if run.at.Exercises[e.ID].RaceUnchecked {
+			run.unraced = noCompiler
+		}
+		return nil
+	case plain && isStub && !explained:
+		printVerdictLine(a.term, e, faint, "todo", markOptional("not started", optional))
+		if !optional {
+			run.unsolved = append(run.unsolved, e)
+		}
+		return nil
+	}
+	r, err := a.runner.attempt(ctx, e, o, len(modified) == 0, func(r *suite.Result) bool {
+		return r.Solved() || explained || before == passed
+	})
+	if err != nil {
+		return err
+	}
+	switch solved := printVerdict(a.term, r, before, optional, len(modified) > 0); {
+	case !solved && !optional:
+		run.failure, run.unsolved = cmp.Or(run.failure, r), append(run.unsolved, e)
+	case !solved && before != untouched:
+		run.unfinished = append(run.unfinished, e)
+	}
+	if r.Solved() && before != passed {
+		a.tracker.moveTo(e)
+		a.notifyRoom(ctx, r)
+	}
+	run.unraced = cmp.Or(run.unraced, a.runner.raceSkipReason)
 	return nil
 }
 
@@ -92,11 +134,15 @@ func printVerdict(term *terminal, r *suite.Result, s state, optional, modified b
 	case s == untouched && e.HasCode() && r.Count() == 0:
 		color, mark, remark = faint, "todo", "not started"
 	}
-	if optional {
-		remark += " (optional)"
-	}
-	printVerdictLine(term, e, color, mark, remark)
+	printVerdictLine(term, e, color, mark, markOptional(remark, optional))
 	return solved
+}
+
+func markOptional(remark string, optional bool) string {
+	if optional {
+		return remark + " (optional)"
+	}
+	return remark
 }
 
 func printVerdictLine(term *terminal, e *course.Exercise, color, mark, remark string) {
@@ -123,12 +169,15 @@ func (a *app) chapterFailed(r *suite.Result) error {
 	return errFailed
 }
 
-// chapterPassed points to the reference solutions of a chapter's exercises, and to the next chapter.
-func (a *app) chapterPassed(exercises []*course.Exercise) {
-	first := exercises[0]
+// chapterPassed points to the reference solutions of the chapter that begins with first, and to the next
+// chapter on the route.
+func (a *app) chapterPassed(first *course.Exercise, route []*course.Exercise) {
 	a.term.printf("\n%s\n\nCompare with a reference solution: go tool workshop diff %s\nRead the reference solutions:      %s/\n",
 		a.term.paint(green, "All required exercises pass."), first.ID, path.Dir(first.SolutionDir()))
-	if later := a.course.Chapters[slices.Index(a.course.Chapters, first.Chapter())+1:]; len(later) > 0 {
-		a.term.printf("\nNext, read chapters/%s/README.md and run:\n  go tool workshop watch %[1]s\n", later[0].Dir)
+	for _, later := range a.course.Chapters[slices.Index(a.course.Chapters, first.Chapter())+1:] {
+		if len(inChapter(later, route)) > 0 {
+			a.term.printf("\nNext, read chapters/%s/README.md and run:\n  go tool workshop watch %[1]s\n", later.Dir)
+			return
+		}
 	}
 }

@@ -27,6 +27,22 @@ func TestChapter_NeedsOnlyRequiredExercises(t *testing.T) {
 	l.run(1, "", "test", "9").has("the tests were modified", "Move more_test.go elsewhere")
 }
 
+func TestChapter_RerunsOnlyWhatChanged(t *testing.T) {
+	variation(t)
+	const skipped, imported = "unchanged since it passed", "chapters/limit/limit.go"
+	l := workshop(t)
+	l.solve()
+	l.replace(one, "package one\n", "package one\n\nimport \"github.com/protocluster/workshop/chapters/limit\"\n")
+	l.replace(one, "n < 0", "n < limit.Min")
+	fixture.Write(t, l.root, imported, "package limit\n\nconst Min = 0\n")
+	l.run(0, "", "test", "-seeds=1", "9")
+	l.run(0, "", "test", "9").excludes(skipped)
+	l.run(0, "", "test", "9").has(skipped)
+	l.run(0, "", "test", "-seeds=1", "9").excludes(skipped)
+	l.replace(imported, "0", "-5")
+	l.run(1, "", "test", "9").has("FAIL  9.1")
+}
+
 func TestChapter_LabWaitsForItsExercises(t *testing.T) {
 	variation(t)
 	l := workshop(t)
@@ -91,6 +107,14 @@ func TestProject_StagesShareOnePackage(t *testing.T) {
 	l.run(0, "", "list").has("done     9.1").excludes("started")
 	l.run(1, "", "test").has("9.2 Two: all", "The earlier stage 9.1 One fails")
 	l.run(0, "", "next").has("You are on 9.1")
+
+	l.run(2, "", "catchup", "9.1").has("has no earlier stages")
+	l.run(0, "n\n", "catchup", "9.2").has("Canceled.")
+	l.run(0, "y\n", "catchup", "9.2").has("Your code was saved in", "has the solution to 9.1")
+	require.Equal(t, first, fixture.Read(t, l.root, project))
+	l.run(0, "", "catchup", "9.2").excludes("[y/N]")
+	l.run(0, "", "next").has("You are on 9.2")
+	l.run(0, "", "test", "9.1")
 
 	l.run(0, "y\n", "reset", "9.1").has("the project of all stages")
 	l.run(0, "", "list").excludes("done")

@@ -2,11 +2,11 @@ package main
 
 import (
 	"context"
-	"errors"
 	"flag"
 	"fmt"
 	"maps"
 	"os"
+	"path"
 	"slices"
 	"strconv"
 	"strings"
@@ -15,6 +15,7 @@ import (
 	"github.com/protocluster/workshop/cmd/workshop/internal/course"
 	"github.com/protocluster/workshop/cmd/workshop/internal/linediff"
 	"github.com/protocluster/workshop/cmd/workshop/internal/variant"
+	"github.com/protocluster/workshop/internal/textfile"
 )
 
 const around = 3 // lines of context around each difference
@@ -48,13 +49,14 @@ func diff(ctx context.Context, a *app, args []string) error {
 	if err != nil {
 		return err
 	}
+	mine, err := e.Read(e.LearnerDir())
+	if err != nil {
+		return err
+	}
+	others = alignFiles(mine, others)
 	same := true
 	for _, name := range slices.Sorted(maps.Keys(others)) {
-		mine, err := os.ReadFile(e.Path(e.LearnerDir(), name))
-		if err != nil && !errors.Is(err, os.ErrNotExist) {
-			return err
-		}
-		lines := linediff.Lines(string(mine), string(others[name]))
+		lines := linediff.Lines(string(textfile.Decode(mine[name])), string(others[name]))
 		hunks := linediff.Hunks(lines, around)
 		if len(hunks) == 0 {
 			continue
@@ -71,6 +73,33 @@ func diff(ctx context.Context, a *app, args []string) error {
 		a.term.println("No differences.")
 	}
 	return nil
+}
+
+// alignFiles returns others under the names of the learner's files. A file that the learner lacks takes the
+// name of the most similar one that the learner added. Any other added file, except a test, is paired
+// with an empty one.
+func alignFiles(mine, others map[string][]byte) map[string][]byte {
+	aligned := maps.Clone(others)
+	added := slices.DeleteFunc(slices.Sorted(maps.Keys(mine)), func(name string) bool {
+		return others[name] != nil || strings.HasSuffix(name, "_test.go")
+	})
+	for _, name := range added {
+		aligned[name] = nil
+	}
+	for _, name := range slices.Sorted(maps.Keys(others)) {
+		free := slices.DeleteFunc(slices.Clone(added), func(own string) bool { return aligned[own] != nil || path.Ext(own) != path.Ext(name) })
+		if mine[name] != nil || len(free) == 0 {
+			continue
+		}
+		renamed := slices.MaxFunc(free, func(x, y string) int { return commonLines(mine[x], others[name]) - commonLines(mine[y], others[name]) })
+		aligned[renamed] = others[name]
+		delete(aligned, name)
+	}
+	return aligned
+}
+
+func commonLines(a, b []byte) int {
+	return len(slices.DeleteFunc(linediff.Lines(string(a), string(b)), func(l linediff.Line) bool { return l.Kind != linediff.Both }))
 }
 
 // references returns the contents of the files to compare with, keyed by file name.

@@ -9,12 +9,32 @@ import (
 	"strings"
 	"unicode/utf8"
 
+	"github.com/protocluster/workshop/cmd/workshop/internal/agenda"
 	"github.com/protocluster/workshop/cmd/workshop/internal/course"
 	"github.com/protocluster/workshop/cmd/workshop/internal/progress"
 )
 
 // start checks the workshop's prerequisites and shows where to begin.
-func start(ctx context.Context, a *app, _ []string) error {
+func start(ctx context.Context, a *app, args []string) error {
+	var name string
+	rest, err := flags("start", args, func(f *flag.FlagSet) {
+		f.StringVar(&name, "agenda", "", "do only the exercises of the agenda with this `name`, such as one-day; all means the whole course")
+	})
+	if err != nil {
+		return err
+	}
+	if len(rest) > 0 {
+		return &usageError{fmt.Sprintf("start takes no arguments, got %q; to follow a class, use a flag such as -agenda one-day", rest[0])}
+	}
+	if name != "" {
+		chosen, err := agenda.Load(a.course, name)
+		if err != nil {
+			return &usageError{err.Error()}
+		}
+		if err := a.tracker.follow(chosen); err != nil {
+			return err
+		}
+	}
 	const welcome = "Welcome! You'll start with a single actor, build your own cluster, and finish by writing tests " +
 		"that find bugs in one. First, let's check your setup."
 	a.term.printf("%s\n\n", a.term.wrap(welcome, ""))
@@ -38,41 +58,50 @@ func start(ctx context.Context, a *app, _ []string) error {
 
 // next prints the learner's progress and current exercise.
 func next(_ context.Context, a *app, _ []string) error {
-	p, err := a.tracker.progress()
+	at, err := a.tracker.position()
 	if err != nil {
 		return err
 	}
-	e, err := a.tracker.current()
-	if err != nil {
-		return err
-	}
-	all, err := a.tracker.states(p)
-	if err != nil {
-		return err
-	}
-	done, count, minutes, whole := 0, 0, 0, 0
-	for one, s := range all {
-		count, whole = count+1, whole+one.Minutes
-		if s == passed {
-			done, minutes = done+1, minutes+one.Minutes
+	done, minutes, whole := 0, 0, 0
+	for _, e := range at.route {
+		whole += e.Minutes
+		if !at.open(e) {
+			done, minutes = done+1, minutes+e.Minutes
 		}
 	}
-	far := fmt.Sprintf("%s %d of %d exercises done (%d of %d minutes).", bar(minutes, whole), done, count, minutes, whole)
+	if !at.Agenda.IsZero() {
+		printAgenda(a.term, a.course, at.Agenda)
+	}
+	far := fmt.Sprintf("%s %d of %d exercises done (%d of %d minutes).", bar(minutes, whole), done, len(at.route), minutes, whole)
 	a.term.println(a.term.wrap(far, "") + "\n")
-	a.proceed(e, all)
+	a.proceed(at)
 	return nil
 }
 
-// proceed introduces the current exercise e. The course is complete without the optional exercises.
-func (a *app) proceed(e *course.Exercise, all states) {
-	if all.complete() {
-		printCompletion(a.term)
-		if all[e] == passed {
-			return
-		}
-		a.term.println("\nWhat remains is optional.")
+func printAgenda(term *terminal, c *course.Course, followed agenda.Agenda) {
+	var ids []string
+	for _, e := range followed.Exercises(c) {
+		ids = append(ids, e.ID)
 	}
-	a.announce(e)
+	term.println(term.wrap(fmt.Sprintf("Your agenda is %v: %s.", followed, strings.Join(ids, ", ")), ""))
+}
+
+// proceed introduces the current exercise. The course is complete without the optional exercises.
+func (a *app) proceed(at *position) {
+	e := at.current()
+	switch {
+	case at.states.complete():
+		printCompletion(a.term)
+		if at.open(e) {
+			a.term.println("\nWhat remains is optional.")
+		}
+	case at.finishedAgenda():
+		a.term.printf("%s To continue with the whole course, run:\n  go tool workshop start -agenda %s\n",
+			a.term.paint(green, "You've finished the agenda!"), agenda.All)
+	}
+	if at.open(e) {
+		a.announce(e, at.route)
+	}
 }
 
 // printCompletion suggests what to do after the last exercise.
@@ -86,7 +115,7 @@ func printCompletion(term *terminal) {
 }
 
 // announce introduces an exercise and lists the steps to start it.
-func (a *app) announce(e *course.Exercise) {
+func (a *app) announce(e *course.Exercise, route []*course.Exercise) {
 	where := a.term.wrap(fmt.Sprintf("You are on %s: %s About %d minutes.", title(e), e.Objective, e.Minutes), "")
 	a.term.println(strings.Replace(where, title(e)+":", a.term.paint(bold, title(e)+":"), 1))
 	if notice := a.runner.changeNotice(e, "  "); notice != "" {
@@ -106,11 +135,11 @@ func (a *app) announce(e *course.Exercise) {
 	if e.HasCode() {
 		a.term.printf("  write  %s\n", mainFile(e, e.LearnerDir()))
 	}
-	fmt.Fprint(a.term.out, "  test   go tool workshop watch (on every save)\n         go tool workshop test (once)\n")
+	a.term.printf("  test   go tool workshop watch %s (on every save)\n         go tool workshop test %[1]s (once)\n", e.ID)
 	if e.HasCode() {
 		a.term.printf("  hint   go tool workshop hint %s\n", e.ID)
 	}
-	if further := nextRequired(a.course, e); further != nil {
+	if further := nextRequired(route, e); further != nil {
 		a.term.printf("  skip   go tool workshop watch %s (this exercise is optional)\n", further.ID)
 	}
 }
@@ -125,12 +154,11 @@ func mainFile(e *course.Exercise, dir string) string {
 
 // nextRequired returns the exercise to continue with if the learner skips e. It returns nil if
 // e is not optional or no required exercise follows it.
-func nextRequired(c *course.Course, e *course.Exercise) *course.Exercise {
-	if e.Level != course.Stretch {
+func nextRequired(route []*course.Exercise, e *course.Exercise) *course.Exercise {
+	if e.Level != course.Stretch || !slices.Contains(route, e) {
 		return nil
 	}
-	all := c.Exercises()
-	for _, further := range all[slices.Index(all, e)+1:] {
+	for _, further := range route[slices.Index(route, e)+1:] {
 		if further.Level != course.Stretch {
 			return further
 		}

@@ -15,6 +15,7 @@ import (
 	"io"
 	"os"
 	"os/signal"
+	"path/filepath"
 	"slices"
 	"sync"
 	"syscall"
@@ -36,7 +37,7 @@ type command struct {
 // output has a heading for the first command of each group.
 func commands() []command {
 	return []command{
-		{"start", "", "check your setup and show where to begin", start},
+		{"start", "[-agenda name]", "check your setup and show where to begin", start},
 		{"watch", "[exercise]", "run the tests on every save", watch},
 		{"next", "", "show what to do next", next},
 		{"list", "[chapter]", "list the exercises and your progress", list},
@@ -45,6 +46,7 @@ func commands() []command {
 		{"diff", "[exercise]", "compare your code with the solution", diff},
 		{"price", "[exercise]", "show cost metrics for your passing solution", showPrice},
 		{"reset", "[exercise]", "restore the stub, keeping a copy of your code", reset},
+		{"catchup", "STAGE", "install the solution to the capstone's earlier stages, keeping a copy of your code", catchUp},
 		{"generate", "[exercise]", "generate Go code from an exercise's .proto file", generate},
 		{"replay", "SEED [exercise]", "show every step of a failure or a limitation", replay},
 		{"trace", "[exercise]", "step through a failing test in your browser", showTrace},
@@ -164,6 +166,7 @@ func near(a, b string) bool {
 
 // app holds the parts that the commands use. No part refers back to it.
 type app struct {
+	dir     string // the working directory
 	course  *course.Course
 	term    *terminal
 	tracker *tracker
@@ -185,7 +188,7 @@ func newApp(ctx context.Context, term *terminal) (*app, error) {
 		return nil, err
 	}
 	detector := sync.OnceValue(func() bool { return detects(ctx) })
-	a := &app{course: c, term: term, room: room.NewReporter(root, room.NewClient(nil))}
+	a := &app{dir: dir, course: c, term: term, room: room.NewReporter(root, room.NewClient(nil))}
 	a.tracker = &tracker{course: c, store: progress.Open(root), stderr: term.stderr, detector: detector}
 	a.runner = &runner{course: c, tracker: a.tracker, term: term, room: a.room, detector: detector}
 	return a, nil
@@ -227,7 +230,7 @@ func selectExercises(c *course.Course, names []string) ([]*course.Exercise, erro
 	var all []*course.Exercise
 	for _, name := range names {
 		if chapter := c.Chapter(name); chapter != nil {
-			all = append(all, slices.DeleteFunc(c.Exercises(), func(e *course.Exercise) bool { return e.Chapter() != chapter })...)
+			all = append(all, inChapter(chapter, c.Exercises())...)
 			continue
 		}
 		e, err := c.Exercise(name)
@@ -239,11 +242,12 @@ func selectExercises(c *course.Course, names []string) ([]*course.Exercise, erro
 	return all, nil
 }
 
-// one returns the named exercise, or the current one of the named chapter or of the course.
+// one returns the named exercise, the current one of the named chapter, or by default the one that
+// the learner is in.
 func (a *app) one(command string, names []string) (*course.Exercise, error) {
 	switch len(names) {
 	case 0:
-		return a.tracker.current()
+		return a.here()
 	case 1:
 		if c := a.course.Chapter(names[0]); c != nil {
 			return a.tracker.currentIn(c)
@@ -255,4 +259,21 @@ func (a *app) one(command string, names []string) (*course.Exercise, error) {
 		return e, nil
 	}
 	return nil, &usageError{fmt.Sprintf("%s takes one exercise, such as 4.1", command)}
+}
+
+// here returns the exercise that the working directory belongs to, or else the current one.
+func (a *app) here() (*course.Exercise, error) {
+	for _, e := range a.course.Exercises() {
+		inside := func(dir string) bool {
+			below, err := filepath.Rel(e.Path(dir), a.dir)
+			return err == nil && filepath.IsLocal(below)
+		}
+		switch {
+		case inside(e.TextDir()), inside(e.TestDir()):
+			return e, nil
+		case inside(e.LearnerDir()): // the package that all stages share
+			return a.tracker.currentIn(e.Chapter())
+		}
+	}
+	return a.tracker.current()
 }

@@ -227,7 +227,7 @@ func TestDo_RejectsNegative(t *testing.T) {
 `)
 	l.run(0, "", "author", "stubs", "-compatible", "9.1") // updates the test checksums
 	fixture.Write(t, l.root, one, "package one\n\nfunc Do(int) error {\n\tgo func() { select {} }()\n\treturn nil\n}\n")
-	l.run(1, "", "test").has("a test failed, and the rest could not run", "Do accepted a negative number.", "hint:", "goroutine leak", "your code started was still running", "one.go:4 in Do").
+	l.run(1, "", "test").has("a test failed, and the rest could not run", "Do accepted a negative number.", "hint:", "goroutine leak", "was still blocked", "one.go:4 in Do").
 		excludes("panic:", "]:\n", "created by")
 }
 
@@ -252,6 +252,28 @@ func TestDiff_AsksBeforeItShowsTheSolution(t *testing.T) {
 	l.solve()
 	l.run(0, "", "test")
 	l.run(0, "", "diff", "9.1").has("No differences.").excludes("[y/N]")
+}
+
+func TestDiff_SeesThroughRenameAndByteOrderMark(t *testing.T) {
+	l := workshop(t)
+	fixture.Write(t, l.root, "chapters/chapter9/01_one/mine.go", "\ufeff"+fixture.Read(t, l.root, one))
+	if err := os.Remove(one); err != nil {
+		t.Fatal(err)
+	}
+	l.run(0, "", "diff", "-stub").has("No differences.")
+	fixture.Write(t, l.root, "chapters/chapter9/01_one/added.go", "package one\n\nvar added int\n")
+	l.run(0, "", "diff", "-stub").has("-var added int").excludes("mine.go")
+}
+
+func TestTest_SucceedsIfSelectedTestsPass(t *testing.T) {
+	l := workshop(t)
+	fixture.Manifest(t, l.root, []fixture.Exercise{
+		{ID: "9.1", Dir: "01_one", Title: "One", Objective: "o", Minutes: 1, Level: "core", Tests: []string{"TestDo_RejectsNegative", "TestOther"}},
+	})
+	l.run(1, "", "test", "-run=Negative")
+	l.solve()
+	l.run(0, "", "test", "-run=Negative").has("1 of 1 selected tests pass")
+	l.run(0, "", "list").excludes("done")
 }
 
 // Ctrl-C cancels a prompt, and later input is not taken as its answer.
@@ -294,7 +316,8 @@ func TestReset_KeepsACopy(t *testing.T) {
 	l.run(0, "n\n", "reset").has("Canceled.")
 	more := strings.Replace(one, "one.go", "more.go", 1)
 	fixture.Write(t, l.root, more, "package one\n")
-	l.run(0, "y\n", "reset").has("Your code was saved in .workshop/copies/9.1-", "/one.go.txt "+one, "/more.go.txt "+more)
+	l.run(0, "y\n", "reset").has("Your code was saved in .workshop/copies/9.1-",
+		filepath.FromSlash("/one.go.txt "+one), filepath.FromSlash("/more.go.txt "+more))
 	copies, err := filepath.Glob(filepath.Join(l.root, progress.Dir, "copies", "9.1-*", "one.go.txt"))
 	if err != nil || len(copies) != 1 {
 		t.Fatalf("copies = %v, %v, want one", copies, err)

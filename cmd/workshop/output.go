@@ -64,13 +64,10 @@ func printResult(term *terminal, r *suite.Result, raceSkipReason string) error {
 		return nil
 	}
 	term.printf("%s %d of %d tests pass\n\n", term.paint(bold, title(e)+":"), r.Count(), len(e.Tests))
-	var report strings.Builder
-	buffered := *term
-	buffered.out = &report
-	err := printFirstFailure(&buffered, r)
+	report, err := term.capture(func() error { return printFirstFailure(term, r) })
 	const heading = 2 // lines
-	printTests(term, r, misconception.Evidence(r), firstScreen-heading-strings.Count(report.String(), "\n"))
-	term.printf("%s", report.String())
+	printTests(term, r, misconception.Evidence(r), firstScreen-heading-strings.Count(report, "\n"))
+	term.printf("%s", report)
 	return err
 }
 
@@ -136,7 +133,7 @@ func printFirstFailure(term *terminal, r *suite.Result) error {
 // printInterrupted explains why the tests could not run to completion. If the last test had
 // already failed, its report comes first, because the crash may be only a consequence.
 func printInterrupted(term *terminal, r *suite.Result, v *diagnose.Diagnosis) {
-	last, story := r.Last(), []string(nil)
+	last, story := v.In, []string(nil)
 	if last != nil {
 		story = last.Story()
 	}

@@ -32,6 +32,7 @@ func predict(ctx context.Context, a *app, args []string) error {
 		}
 	}
 	a.term.println()
+	a.tracker.moveTo(e)
 	r, err := a.runner.try(ctx, e, suite.Options{})
 	if err != nil {
 		return err

@@ -13,6 +13,8 @@ import (
 // raceOverhead is the factor by which the race detector extends the timeout.
 const raceOverhead = 3
 
+const noCompiler = "no C compiler was found. Install gcc or clang, then run the tests again."
+
 // races reruns the passing exercises with the race detector and replaces the result of
 // any that has a data race, since such code does not count as solved, or that gets no verdict.
 // It also reruns an exercise that crashed on a concurrent map access, because only the detector shows
@@ -29,7 +31,7 @@ func (rn *runner) races(ctx context.Context, results []*suite.Result) error {
 		return nil
 	}
 	if !rn.detector() {
-		rn.raceSkipReason = "no C compiler was found. Install gcc or clang, then run the tests again."
+		rn.raceSkipReason = noCompiler
 		return ctx.Err()
 	}
 	rn.term.note("Checking for data races, which takes a minute the first time…")

@@ -64,11 +64,14 @@ func (rn *runner) recheckSome(ctx context.Context, exercises []*course.Exercise)
 	}
 }
 
-// recheckStages reruns the stages before e, which share its code. It reports those that
-// fail and returns errFailed if there are any.
+// recheckStages reruns the stages before e, unless their code is known to pass. It reports those
+// that fail and returns errFailed if there are any.
 func (rn *runner) recheckStages(ctx context.Context, e *course.Exercise) error {
 	earlier, _ := e.Stages()
-	if len(earlier) == 0 {
+	if e.Separate && caughtUp(e) {
+		return nil
+	}
+	if earlier = slices.DeleteFunc(earlier, rn.tracker.stillPasses); len(earlier) == 0 {
 		return nil
 	}
 	rn.term.note("Rechecking the earlier stages…")

@@ -69,6 +69,7 @@ func report(ctx context.Context, a *app, args []string) error {
 
 func (rn *runner) grade(ctx context.Context, exercises []*course.Exercise) ([]graded, error) {
 	prints, broken := map[*course.Exercise]string{}, map[*course.Exercise]*suite.Result{}
+	inputs := map[*course.Exercise]string{}
 	unknown := map[*course.Exercise]bool{} // exercises whose generated code may be stale
 	for _, e := range exercises {
 		var err error
@@ -81,6 +82,9 @@ func (rn *runner) grade(ctx context.Context, exercises []*course.Exercise) ([]gr
 			return nil, err
 		}
 		prints[e] = mark
+		if inputs[e], err = progress.InputsFingerprint(e); err != nil {
+			return nil, err
+		}
 	}
 	results, err := suite.Run(ctx, rn.course.Root, exercises, suite.Options{})
 	for i, r := range results {
@@ -114,6 +118,7 @@ func (rn *runner) grade(ctx context.Context, exercises []*course.Exercise) ([]gr
 				record.Tests = tests
 				if g.Solved {
 					recordPass(record, r.Exercise, prints[r.Exercise], rn.raceSkipReason != "")
+					record.Inputs = inputs[r.Exercise]
 				} else {
 					recordFailure(record, r)
 				}

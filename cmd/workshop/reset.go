@@ -1,6 +1,7 @@
 package main
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"flag"
@@ -9,9 +10,7 @@ import (
 	"os"
 	"path"
 	"slices"
-	"time"
 
-	"github.com/protocluster/workshop/cmd/workshop/internal/atomicfile"
 	"github.com/protocluster/workshop/cmd/workshop/internal/course"
 	"github.com/protocluster/workshop/cmd/workshop/internal/progress"
 	"github.com/protocluster/workshop/cmd/workshop/internal/variant"
@@ -28,6 +27,7 @@ func reset(ctx context.Context, a *app, args []string) error {
 	if err != nil {
 		return err
 	}
+	a.restoreTexts(ctx, e)
 	same, err := isStub(e, identical)
 	if err != nil {
 		return err
@@ -46,30 +46,17 @@ func reset(ctx context.Context, a *app, args []string) error {
 			return err
 		}
 	}
-	names, err = e.Sources(e.LearnerDir()) // includes files that the learner added
+	stubs, err := variant.Stubs(e)
 	if err != nil {
 		return err
 	}
-	copied, err := backUp(e, names)
-	if err != nil {
-		return fmt.Errorf("reset failed, and nothing was changed: %w", err)
-	}
-	if err := restoreStubs(e, names); err != nil {
-		if copied != "" {
-			err = fmt.Errorf("%w\nYour code was saved in %s", err, copied)
-		}
+	if err := a.replaceCode(e, stubs); err != nil {
 		return err
 	}
 	for _, one := range dependents(e) {
 		a.tracker.update(one, func(r *progress.Record) { r.Passed = "" })
 	}
 	a.term.printf("%s is in its original state.\n", what)
-	if copied != "" {
-		a.term.printf("Your code was saved in %s.\nTo restore it, run:\n", copied)
-		for _, name := range names {
-			a.term.printf("  cp %s/%s.txt %s/%s\n", copied, name, e.LearnerDir(), name)
-		}
-	}
 	return nil
 }
 
@@ -82,52 +69,29 @@ func dependents(e *course.Exercise) []*course.Exercise {
 	return slices.Concat(earlier, later, []*course.Exercise{e})
 }
 
-// backUp copies the named files to a new backup directory and returns its path, or ""
-// if names is empty.
-func backUp(e *course.Exercise, names []string) (string, error) {
-	if len(names) == 0 {
-		return "", nil
+// restoreTexts restores the README and the hints of e from Git, if they were deleted.
+func (a *app) restoreTexts(ctx context.Context, e *course.Exercise) {
+	files := []string{path.Join(e.TextDir(), "README.md")}
+	if e.HasCode() {
+		files = append(files, path.Join(e.TextDir(), "HINTS.md"))
 	}
-	dir := path.Join(progress.Dir, "copies", e.ID+"-"+time.Now().Format("20060102-150405.000"))
-	for _, name := range names {
-		text, err := os.ReadFile(e.Path(e.LearnerDir(), name))
-		if err != nil {
-			return "", err
+	for _, file := range files {
+		if _, err := os.Stat(e.Path(file)); !errors.Is(err, fs.ErrNotExist) {
+			continue
 		}
-		// Add an extension so that tools do not treat the copies as source code.
-		if err := atomicfile.Write(e.Path(dir, name+".txt"), text); err != nil {
-			return "", err
+		if err := clone(a.course.Root).undelete(ctx, file); err != nil {
+			fmt.Fprintf(a.term.stderr, "%s is missing and could not be restored. Copy it from a new clone.\n%v\n", file, err)
+		} else {
+			a.term.printf("Restored %s.\n", file)
 		}
 	}
-	return dir, nil
 }
 
-// restoreStubs overwrites the learner's files with the stubs, then removes generated files
-// and any other files that were backed up. A file that cannot be written is left
-// unchanged, as is a file created since the backup.
-func restoreStubs(e *course.Exercise, copied []string) error {
-	stubs, err := variant.Stubs(e)
-	if err != nil {
-		return err
+// undelete restores the last committed version of file, even if its deletion was committed too.
+func (c clone) undelete(ctx context.Context, file string) error {
+	commit, err := c.git(ctx, "log", "-1", "--format=%H", "--diff-filter=AM", "--", file)
+	if err == nil {
+		_, err = c.git(ctx, "restore", "--source="+cmp.Or(commit, "HEAD"), "--", file)
 	}
-	for name, text := range stubs {
-		if err := atomicfile.Write(e.Path(e.LearnerDir(), name), text); err != nil {
-			return err
-		}
-	}
-	rest, err := generatedOf(e)
-	if err != nil {
-		return err
-	}
-	for _, name := range copied {
-		if _, is := stubs[name]; !is {
-			rest = append(rest, e.Path(e.LearnerDir(), name))
-		}
-	}
-	for _, file := range rest {
-		if err := os.Remove(file); err != nil && !errors.Is(err, fs.ErrNotExist) {
-			return err
-		}
-	}
-	return nil
+	return err
 }

@@ -1,6 +1,7 @@
 package main
 
 import (
+	"os"
 	"testing"
 
 	"github.com/stretchr/testify/require"
@@ -10,7 +11,7 @@ import (
 )
 
 // An editor may create a file while the others are being backed up.
-func TestRestoreStubs_RemovesOnlyBackedUpFiles(t *testing.T) {
+func TestOverwrite_RemovesOnlyBackedUpFiles(t *testing.T) {
 	l := workshop(t)
 	const dir = "chapters/chapter9/01_one/"
 	stub := fixture.Read(t, l.root, one)
@@ -19,8 +20,26 @@ func TestRestoreStubs_RemovesOnlyBackedUpFiles(t *testing.T) {
 	fixture.Write(t, l.root, dir+"later.go", "package one\n\nvar later int\n")
 	c, err := course.Load(l.root)
 	require.NoError(t, err)
-	require.NoError(t, restoreStubs(c.Exercises()[0], []string{"copied.go", "gone.go", "one.go"}))
+	require.NoError(t, overwrite(c.Exercises()[0], map[string][]byte{"one.go": []byte(stub)}, []string{"copied.go", "gone.go", "one.go"}))
 	require.Equal(t, stub, fixture.Read(t, l.root, one))
 	require.NoFileExists(t, dir+"copied.go")
 	require.Equal(t, "package one\n\nvar later int\n", fixture.Read(t, l.root, dir+"later.go"))
+}
+
+func TestReset_RestoresDeletedReadme(t *testing.T) {
+	const readme = "chapters/chapter9/01_one/README.md"
+	l := workshop(t)
+	commit := func() {
+		for _, args := range [][]string{{"init"}, {"add", "."}, {"-c", "user.name=A", "-c", "user.email=a@example.com", "commit", "-m", "m"}} {
+			_, err := clone(l.root).git(t.Context(), args...)
+			require.NoError(t, err)
+		}
+	}
+	commit()
+	for _, afterDeleting := range []func(){func() {}, commit} {
+		require.NoError(t, os.Remove(readme))
+		afterDeleting()
+		l.run(0, "", "reset", "9.1").has("Restored " + readme)
+		require.FileExists(t, readme)
+	}
 }

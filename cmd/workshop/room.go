@@ -10,6 +10,7 @@ import (
 	"strings"
 	"sync"
 
+	"github.com/protocluster/workshop/cmd/workshop/internal/agenda"
 	"github.com/protocluster/workshop/cmd/workshop/internal/course"
 	"github.com/protocluster/workshop/cmd/workshop/internal/diagnose"
 	"github.com/protocluster/workshop/cmd/workshop/internal/misconception"
@@ -20,7 +21,13 @@ import (
 // openRoom serves the instructor's page until ctx is done.
 func openRoom(ctx context.Context, a *app, args []string) error {
 	address, fresh, rehearse := ":"+room.Port, false, 0
+	var chosen *agenda.Agenda
 	rest, err := flags("room", args, func(f *flag.FlagSet) {
+		f.Func("agenda", "give the learners who join the agenda with this `name`, such as one-day", func(name string) error {
+			loaded, err := agenda.Load(a.course, name)
+			chosen = &loaded
+			return err
+		})
 		f.StringVar(&address, "http", address, "`address` to listen on; without a host, all interfaces")
 		f.BoolVar(&fresh, "new", false, "start an empty room with a new join code instead of restoring today's room")
 		f.Func("rehearse", "preview the page with `n` simulated learners, on this machine only", func(text string) (err error) {
@@ -50,6 +57,9 @@ func openRoom(ctx context.Context, a *app, args []string) error {
 	r, err := room.Open(a.course)
 	if err != nil {
 		return err
+	}
+	if chosen != nil {
+		r.SetAgenda(*chosen)
 	}
 	l, err := r.Listen(ctx, address)
 	if err != nil {
@@ -131,6 +141,11 @@ func join(ctx context.Context, a *app, args []string) error {
 	if err != nil {
 		return joinError(err, word, at)
 	}
+	if !j.Agenda.IsZero() {
+		if where, err = a.followRoom(ctx, j.Agenda); err != nil {
+			return err
+		}
+	}
 	text, err := json.Marshal(j.Record(where))
 	if err != nil {
 		return err
@@ -139,6 +154,19 @@ func join(ctx context.Context, a *app, args []string) error {
 	a.term.printf("After each test run, only this record is sent to the instructor's machine:\n\n  %s\n\n", text)
 	fmt.Fprint(a.term.out, "  ask for help  go tool workshop hand\n  leave         go tool workshop leave (automatic after 12 hours)\n")
 	return nil
+}
+
+// followRoom makes the learner follow the room's agenda, and reports the resulting position to the room.
+func (a *app) followRoom(ctx context.Context, received agenda.Agenda) (room.Where, error) {
+	if err := a.tracker.follow(received); err != nil {
+		return room.Where{}, err
+	}
+	printAgenda(a.term, a.course, received)
+	where, err := a.where()
+	if err == nil && a.room.Begin(ctx) {
+		a.room.Report(ctx, where)
+	}
+	return where, err
 }
 
 // joinError turns an error from joining into a message that suggests a fix.

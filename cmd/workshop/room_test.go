@@ -20,6 +20,7 @@ import (
 // instructor is a test room and a client for its page.
 type instructor struct {
 	t      *testing.T
+	room   *room.Room
 	server *httptest.Server
 	word   string
 }
@@ -30,7 +31,7 @@ func instruct(t *testing.T, root string) *instructor {
 	require.NoError(t, err)
 	r, err := room.Open(c)
 	require.NoError(t, err)
-	i := &instructor{t: t, server: httptest.NewServer(r), word: strings.Fields(r.Line())[4]}
+	i := &instructor{t: t, room: r, server: httptest.NewServer(r), word: strings.Fields(r.Line())[4]}
 	t.Cleanup(i.server.Close)
 	return i
 }

@@ -51,6 +51,10 @@ func (rn *runner) attempt(ctx context.Context, e *course.Exercise, o suite.Optio
 	if err != nil {
 		return nil, err
 	}
+	inputs, err := progress.InputsFingerprint(e)
+	if err != nil {
+		return nil, err
+	}
 	o.Width = rn.term.width
 	rn.room.Begin(ctx)
 	rn.term.note(fmt.Sprintf("Compiling and testing %s (a test that hangs is stopped after %.0f s)…", title(e), suite.Timeout(e).Seconds()))
@@ -77,6 +81,9 @@ func (rn *runner) attempt(ctx context.Context, e *course.Exercise, o suite.Optio
 		record.Tests = tests
 		if r.Solved() && intact && o.Seed == 0 {
 			recordPass(record, e, before, rn.raceSkipReason != "")
+			if o.Seeds == 0 {
+				record.Inputs = inputs
+			}
 		} else if r.Ended != suite.Passed {
 			recordFailure(record, r)
 		}
@@ -112,11 +119,11 @@ func (rn *runner) testsIntact(e *course.Exercise) (bool, error) {
 // seeds and having it print each step immediately. It does not rerun a test that timed
 // out.
 func (rn *runner) steps(ctx context.Context, r *suite.Result, o suite.Options) error {
-	t := r.Last()
 	v := diagnose.Of(r)
-	if t == nil || v == nil || v.TimedOut || r.Ended == suite.Broken {
+	if v == nil || v.In == nil || v.TimedOut {
 		return nil
 	}
+	t := v.In
 	o.Steps, o.Run = true, "^"+t.Name+"$"
 	again, err := suite.Run(ctx, rn.course.Root, []*course.Exercise{r.Exercise}, o)
 	if err != nil {

@@ -99,11 +99,16 @@ func isStub(e *course.Exercise, same func(a, b []byte) bool) (bool, error) {
 	if err != nil {
 		return false, err
 	}
+	return hasFiles(e, stubs, same)
+}
+
+// hasFiles reports whether the learner's files for e match files, according to same.
+func hasFiles(e *course.Exercise, files map[string][]byte, same func(a, b []byte) bool) (bool, error) {
 	names, err := e.Sources(e.LearnerDir())
-	if err != nil || len(names) != len(stubs) {
+	if err != nil || len(names) != len(files) {
 		return false, err
 	}
-	for name, want := range stubs {
+	for name, want := range files {
 		got, err := os.ReadFile(e.Path(e.LearnerDir(), name))
 		if errors.Is(err, os.ErrNotExist) {
 			return false, nil
@@ -154,69 +159,22 @@ func (s states) complete() bool {
 	return true
 }
 
-// current returns the exercise that the learner should work on. That is the first one that
-// has neither passed nor been skipped, searching from the start of the learner's chapter and
-// wrapping around. If all have passed, current returns the last exercise.
-func (tr *tracker) current() (*course.Exercise, error) {
+// stillPasses reports whether e has passed and nothing that its tests run has changed since, so that
+// they need not run again. In case of an error it returns false, and the run reports the error.
+func (tr *tracker) stillPasses(e *course.Exercise) bool {
 	p, err := tr.progress()
-	if err != nil {
-		return nil, err
+	r := p.Exercises[e.ID]
+	if err != nil || r.Inputs == "" {
+		return false
 	}
-	all := tr.course.Exercises()
-	if len(all) == 0 {
-		return nil, errors.New("the course has no exercises yet")
+	if r.RaceUnchecked && tr.detector() {
+		return false
 	}
-	s, err := tr.states(p)
-	if err != nil {
-		return nil, err
+	if mark, err := progress.Fingerprint(e); err != nil || mark != r.Passed {
+		return false
 	}
-	// The learner's chapter is the last one with changes or, failing that, the one tested last.
-	latest := slices.MaxFunc(all, func(x, y *course.Exercise) int { return p.Exercises[x.ID].Last.Compare(p.Exercises[y.ID].Last) })
-	for _, e := range all {
-		if s[e] != untouched {
-			latest = e
-		}
-	}
-	from := slices.IndexFunc(all, func(e *course.Exercise) bool { return e.Chapter() == latest.Chapter() })
-	order := slices.Concat(all[from:], all[:from])
-	open := func(e *course.Exercise) bool { return s[e] != passed }
-	for _, e := range order {
-		if open(e) && !s.skipped(e, all) {
-			return e, nil
-		}
-	}
-	if i := slices.IndexFunc(order, open); i >= 0 {
-		return order[i], nil
-	}
-	return all[len(all)-1], nil
-}
-
-// currentIn is like current, but stays within c.
-func (tr *tracker) currentIn(c *course.Chapter) (*course.Exercise, error) {
-	exercises, s, err := tr.chapterStates(c)
-	if err != nil {
-		return nil, err
-	}
-	for _, e := range exercises {
-		if s[e] != passed && !s.skipped(e, exercises) {
-			return e, nil
-		}
-	}
-	return exercises[len(exercises)-1], nil
-}
-
-// chapterStates returns the exercises of c and the status of every exercise.
-func (tr *tracker) chapterStates(c *course.Chapter) ([]*course.Exercise, states, error) {
-	exercises, err := selectExercises(tr.course, []string{c.ID})
-	if err != nil || len(exercises) == 0 {
-		return nil, nil, &usageError{c.Heading() + " has no exercises yet"}
-	}
-	p, err := tr.progress()
-	if err != nil {
-		return nil, nil, err
-	}
-	s, err := tr.states(p)
-	return exercises, s, err
+	inputs, err := progress.InputsFingerprint(e)
+	return err == nil && inputs == r.Inputs
 }
 
 // stale returns the exercises that passed an earlier version of their tests and

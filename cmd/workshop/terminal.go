@@ -21,14 +21,33 @@ type terminal struct {
 	screen bool      // out is a terminal that supports escape sequences
 	color  bool
 	width  int // terminal width in columns; 0 if unknown
+	height int // in rows; 0 if unknown
 }
 
 func newTerminal(in io.Reader, out, stderr io.Writer) *terminal {
 	t := &terminal{in: bufio.NewReader(in), out: out, stderr: stderr}
 	if f, ok := out.(*os.File); ok && console.Screen(f) {
-		t.screen, t.color, t.width = true, os.Getenv("NO_COLOR") == "", columns(f)
+		t.screen, t.color = true, os.Getenv("NO_COLOR") == ""
 	}
+	t.measure()
 	return t
+}
+
+// measure updates the terminal's size, which the learner can change at any time.
+func (t *terminal) measure() {
+	if f, ok := t.out.(*os.File); ok && t.screen {
+		t.width, t.height = screenSize(f)
+	}
+}
+
+// capture returns what write prints to t, instead of showing it.
+func (t *terminal) capture(write func() error) (string, error) {
+	var text strings.Builder
+	out := t.out
+	defer func() { t.out = out }()
+	t.out = &text
+	err := write()
+	return text.String(), err
 }
 
 func (t *terminal) printf(format string, args ...any) { fmt.Fprintf(t.out, format, args...) }

@@ -39,11 +39,17 @@ func test(ctx context.Context, a *app, args []string) error {
 	if err := matches(e, o.Run); err != nil {
 		return err
 	}
+	a.tracker.moveTo(e)
 	r, err := a.runner.try(ctx, e, o)
 	if err != nil {
 		return err
 	}
 	a.notifyRoom(ctx, r)
+	if o.Run != "" && r.Ended == suite.Passed && !r.Solved() {
+		a.term.printf("%s %d of %d selected tests pass\n", a.term.paint(bold, title(e)+":"), r.Count(), len(r.Tests))
+		a.term.printf("To finish the exercise, run them all: go tool workshop test %s\n", e.ID)
+		return nil
+	}
 	if err := printResult(a.term, r, a.runner.raceSkipReason); err != nil {
 		return err
 	}
@@ -72,20 +78,12 @@ func matches(e *course.Exercise, pattern string) error {
 // solved prints the limitations of a solved exercise and introduces the next one.
 func (a *app) solved(e *course.Exercise) error {
 	printLimitations(a.term, e)
-	following, err := a.tracker.current()
-	if err != nil || following == e {
-		return err
-	}
-	p, err := a.tracker.progress()
-	if err != nil {
+	at, err := a.tracker.position()
+	if err != nil || at.open(e) { // a pass doesn't count if the tests were modified
 		return err
 	}
 	a.term.println()
-	all, err := a.tracker.states(p)
-	if err != nil {
-		return err
-	}
-	a.proceed(following, all)
+	a.proceed(at)
 	return nil
 }
 

@@ -57,15 +57,24 @@ func watch(ctx context.Context, a *app, args []string) error {
 // exercises that have changed.
 func (a *app) runAndShow(ctx context.Context, e *course.Exercise) error {
 	a.term.clearScreen()
+	a.term.measure()
+	a.tracker.moveTo(e)
 	r, err := a.runner.try(ctx, e, suite.Options{})
 	if err != nil {
 		return err
 	}
 	a.notifyRoom(ctx, r)
-	if err := printResult(a.term, r, a.runner.raceSkipReason); err != nil {
+	report, err := a.term.capture(func() error {
+		err := printResult(a.term, r, a.runner.raceSkipReason)
+		a.runner.printChanges(r)
+		return err
+	})
+	if err != nil {
 		return err
 	}
-	a.runner.printChanges(r)
+	const promptRows = 3 // a blank line, the keys and the cursor
+	a.term.printf("%s", shorten(report, a.term.width, a.term.height-promptRows,
+		a.term.paint(faint, "See the full report: go tool workshop test "+e.ID)))
 	if err := a.runner.recheckChanged(ctx, e); err != nil {
 		return err
 	}
@@ -80,7 +89,7 @@ func (a *app) runAndShow(ctx context.Context, e *course.Exercise) error {
 	if a.room.Begin(ctx) {
 		moves += ", ? raise your hand"
 	}
-	a.term.printf("\n%s\n", a.term.paint(faint, "Save a file, or type a key and Enter: "+moves))
+	a.term.printf("\n%s\n", a.term.paint(faint, "Save, or type a key and Enter: "+moves))
 	return nil
 }
 
@@ -89,8 +98,15 @@ func (a *app) runAndShow(ctx context.Context, e *course.Exercise) error {
 func (a *app) press(ctx context.Context, e *course.Exercise, key string) (_ *course.Exercise, run bool, err error) {
 	switch key {
 	case "n":
-		following, err := a.tracker.current()
-		return following, true, err
+		at, err := a.tracker.position()
+		if err != nil {
+			return e, false, err
+		}
+		if following := at.current(); at.open(following) {
+			return following, true, nil
+		}
+		a.proceed(at) // nothing is left
+		return e, false, nil
 	case "h":
 		return e, false, hint(ctx, a, []string{e.ID})
 	case "l":

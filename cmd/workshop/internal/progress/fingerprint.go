@@ -5,7 +5,6 @@ import (
 	"crypto/sha256"
 	"encoding/hex"
 	"fmt"
-	"go/parser"
 	"go/scanner"
 	"go/token"
 	"io/fs"
@@ -103,11 +102,9 @@ func imported(e *course.Exercise) ([]string, error) {
 		if err != nil {
 			return err
 		}
-		parsed, _ := parser.ParseFile(token.NewFileSet(), file, text, parser.ImportsOnly) // a partial result is enough
-		for _, spec := range parsed.Imports {
-			_, dir, ok := strings.Cut(strings.Trim(spec.Path.Value, "\"`"), "/"+chapters)
-			if ok && !strings.HasPrefix(chapters+dir+"/", e.LearnerDir()+"/") {
-				dirs = append(dirs, chapters+dir)
+		for _, dir := range importedDirs(text) {
+			if strings.HasPrefix(dir, chapters) && !strings.HasPrefix(dir+"/", e.LearnerDir()+"/") {
+				dirs = append(dirs, dir)
 			}
 		}
 		return nil

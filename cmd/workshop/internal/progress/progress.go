@@ -16,6 +16,7 @@ import (
 	"path/filepath"
 	"time"
 
+	"github.com/protocluster/workshop/cmd/workshop/internal/agenda"
 	"github.com/protocluster/workshop/cmd/workshop/internal/atomicfile"
 )
 
@@ -28,13 +29,16 @@ const breakThreshold = 5 * time.Minute
 
 // Progress holds a learner's records for all exercises.
 type Progress struct {
-	Exercises map[string]Record `json:"exercises"` // keyed by ID
+	Exercises map[string]Record `json:"exercises"`        // keyed by ID
+	Tested    string            `json:"tested,omitempty"` // ID of the exercise that the learner last chose to test
+	Agenda    agenda.Agenda     `json:"agenda,omitzero"`
 }
 
 // Record is a learner's progress on one exercise.
 type Record struct {
 	Passed        string        `json:"passed,omitempty"`   // fingerprint of the code and tests that last passed
 	Tests         string        `json:"tests,omitempty"`    // fingerprint of the tests that last ran
+	Inputs        string        `json:"inputs,omitempty"`   // [InputsFingerprint] of the last full run, if no run has failed since
 	RaceUnchecked bool          `json:"unraced,omitempty"`  // passed without the race detector
 	Revision      int           `json:"revision,omitempty"` // 1 plus the number of changes to the tests that last passed
 	Failing       []string      `json:"failing,omitempty"`  // tests that failed in the latest failure since then
@@ -113,6 +117,16 @@ func (s *Store) Load() (Progress, error) {
 // Update applies change to the record of an exercise. If saving fails, the stored
 // progress is unchanged.
 func (s *Store) Update(id string, change func(r *Record)) error {
+	return s.Change(func(p *Progress) {
+		r := p.Exercises[id]
+		r.activeAt(time.Now())
+		change(&r)
+		p.Exercises[id] = r
+	})
+}
+
+// Change is like [Store.Update], for the progress as a whole.
+func (s *Store) Change(change func(p *Progress)) error {
 	unlock, err := acquire(s.lock)
 	if err != nil {
 		return fmt.Errorf("failed to save your progress: %w", err)
@@ -122,10 +136,7 @@ func (s *Store) Update(id string, change func(r *Record)) error {
 	if _, corrupt := errors.AsType[*CorruptError](err); err != nil && !corrupt {
 		return fmt.Errorf("failed to save your progress: %w", err)
 	}
-	r := p.Exercises[id]
-	r.activeAt(time.Now())
-	change(&r)
-	p.Exercises[id] = r
+	change(&p)
 	text, encoding := json.MarshalIndent(p, "", "  ")
 	if encoding == nil {
 		encoding = atomicfile.Write(s.file, append(text, '\n'))

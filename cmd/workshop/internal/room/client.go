@@ -60,7 +60,7 @@ func (c *Client) Join(ctx context.Context, root, word, address, sign string, whe
 	if before != nil && !again {
 		_, _ = c.send(ctx, before.Address, before.Record(Where{State: Left})) // a learner is in at most one room
 	}
-	j.Sign, j.Until = answer.Sign, time.Now().Add(Day)
+	j.Sign, j.Agenda, j.Until = answer.Sign, answer.Agenda, time.Now().Add(Day)
 	return j, j.save(root)
 }
 

@@ -28,10 +28,19 @@ type learner struct {
 	Sign string `json:"sign"`
 	Where
 	Heard  time.Time                `json:"heard"`
-	Hand   int                      `json:"hand"`            // value from the last record
-	Raised time.Time                `json:"raised,omitzero"` // when the hand was raised; zero if not waiting
-	Helped int                      `json:"helped"`          // the last Hand value that the instructor marked as helped
-	Spent  map[string]time.Duration `json:"spent"`           // time spent, by exercise
+	Hand   int                      `json:"hand"`             // value from the last record
+	Raised time.Time                `json:"raised,omitzero"`  // when the hand was raised; zero if not waiting
+	Helped int                      `json:"helped"`           // the last Hand value that the instructor marked as helped
+	Spent  map[string]time.Duration `json:"spent"`            // time spent, by exercise
+	Passed []string                 `json:"passed,omitempty"` // the exercises whose latest record was Solved
+}
+
+// noteResult updates Passed from the learner's latest record.
+func (l *learner) noteResult() {
+	l.Passed = slices.DeleteFunc(l.Passed, func(id string) bool { return id == l.Exercise })
+	if l.State == Solved {
+		l.Passed = append(l.Passed, l.Exercise)
+	}
 }
 
 // quiet reports whether the learner is inactive.
@@ -85,6 +94,7 @@ func (ls learners) receive(r Record, now time.Time) (Reply, error) {
 		l.Spent[r.Exercise] += gap
 	}
 	l.Where, l.Heard, l.Hand = r.Where, now, r.Hand
+	l.noteResult()
 	switch {
 	case r.Hand <= l.Helped:
 		l.Raised = time.Time{}

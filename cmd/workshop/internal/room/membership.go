@@ -8,6 +8,7 @@ import (
 	"path/filepath"
 	"time"
 
+	"github.com/protocluster/workshop/cmd/workshop/internal/agenda"
 	"github.com/protocluster/workshop/cmd/workshop/internal/atomicfile"
 	"github.com/protocluster/workshop/cmd/workshop/internal/progress"
 )
@@ -22,6 +23,8 @@ type Membership struct {
 	Raised  int       `json:"raised"` // number of times the hand has been raised
 	Up      bool      `json:"up"`     // whether the hand is raised
 	Until   time.Time `json:"until"`
+
+	Agenda agenda.Agenda `json:"-"` // the room's; set only by [Client.Join]
 }
 
 func joinedFile(root string) string { return filepath.Join(root, progress.Dir, "joined.json") }

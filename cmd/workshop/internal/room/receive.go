@@ -68,5 +68,7 @@ func (r *Room) note(record Record) (Reply, error) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	r.changed = true
-	return r.learners.receive(record, r.now())
+	reply, err := r.learners.receive(record, r.now())
+	reply.Agenda = r.agenda
+	return reply, err
 }

@@ -3,6 +3,8 @@ package room
 import (
 	"regexp"
 	"time"
+
+	"github.com/protocluster/workshop/cmd/workshop/internal/agenda"
 )
 
 // State is a learner's status on an exercise.
@@ -34,8 +36,9 @@ type Record struct {
 
 // Reply is a room's response to a record.
 type Reply struct {
-	Sign  string `json:"sign"`
-	Ahead int    `json:"ahead"` // number of learners ahead in the help queue
+	Sign   string        `json:"sign"`
+	Ahead  int           `json:"ahead"` // number of learners ahead in the help queue
+	Agenda agenda.Agenda `json:"agenda,omitzero"`
 }
 
 const (

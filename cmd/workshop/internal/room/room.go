@@ -12,6 +12,7 @@ import (
 	"sync"
 	"time"
 
+	"github.com/protocluster/workshop/cmd/workshop/internal/agenda"
 	"github.com/protocluster/workshop/cmd/workshop/internal/course"
 )
 
@@ -28,9 +29,10 @@ type Room struct {
 	callers   callers
 
 	mu       sync.Mutex
-	learners learners // guarded by mu
-	changed  bool     // since the last save; guarded by mu
-	address  string   // the address that learners type; guarded by mu
+	learners learners      // guarded by mu
+	agenda   agenda.Agenda // guarded by mu
+	changed  bool          // since the last save; guarded by mu
+	address  string        // the address that learners type; guarded by mu
 }
 
 // Open returns the working copy's room. It restores the previous room if that was open
@@ -55,6 +57,13 @@ func newRoom(c *course.Course, clock func() time.Time) (*Room, error) {
 	}
 	r.pages, r.routes = templates(), r.router()
 	return r, nil
+}
+
+// SetAgenda sets the agenda that learners receive when they join.
+func (r *Room) SetAgenda(a agenda.Agenda) {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	r.agenda, r.changed = a, true
 }
 
 // now returns the time without a monotonic reading, because the monotonic clock stops

@@ -53,9 +53,11 @@ func TestPage_ShowsProgressAndOverruns(t *testing.T) {
 		send(t, r, 2, solved)
 		send(t, r, 3, func(r *room.Record) { r.Exercise = "9.2" })
 		got := page(t, r)
-		assert.Contains(t, got, "Most learners are on 9.1 One. Finished: 3 of 5.")
+		assert.Contains(t, got, "Most learners are on 9.1 One. Finished: 2 of 5.", "moving on is not finishing")
 		assert.Contains(t, got, "9.1 One 2 done 2 working 14 of 10 ▲ over time")
 		assert.Contains(t, got, "9.2 Two 1 working 7 of 20")
+		send(t, r, 2, func(r *room.Record) { r.Exercise = "9.2" })
+		assert.Contains(t, page(t, r), "Most learners are on 9.1 One. Finished: 2 of 5.", "a pass still counts after moving on")
 	})
 }
 

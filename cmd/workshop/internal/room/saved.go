@@ -11,6 +11,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/protocluster/workshop/cmd/workshop/internal/agenda"
 	"github.com/protocluster/workshop/cmd/workshop/internal/atomicfile"
 	"github.com/protocluster/workshop/cmd/workshop/internal/progress"
 )
@@ -18,13 +19,14 @@ import (
 // version is the format version of the files that this package writes.
 const version = 1
 
-// saved is the contents of a room's state file. It holds only data from records and their
+// saved is the contents of a room's state file. Of the learners, it holds only data from records and their
 // arrival times.
 type saved struct {
-	Version  int        `json:"version"`
-	At       time.Time  `json:"at"`
-	Word     string     `json:"word"`
-	Learners []*learner `json:"learners"`
+	Version  int           `json:"version"`
+	At       time.Time     `json:"at"`
+	Word     string        `json:"word"`
+	Agenda   agenda.Agenda `json:"agenda,omitzero"`
+	Learners []*learner    `json:"learners"`
 }
 
 func fileOf(root string) string { return filepath.Join(root, progress.Dir, "room.json") }
@@ -48,11 +50,12 @@ func (r *Room) load() error {
 	if r.now().Sub(s.At) >= Day || s.Word == "" {
 		return nil
 	}
-	r.word = s.Word
+	r.word, r.agenda = s.Word, s.Agenda
 	for _, l := range s.Learners {
 		if l.Spent == nil {
 			l.Spent = map[string]time.Duration{}
 		}
+		l.noteResult() // earlier releases saved no Passed
 		r.learners[l.ID] = l
 	}
 	return nil
@@ -89,7 +92,8 @@ func (r *Room) text() ([]byte, error) {
 	if r.file == "" || !r.changed {
 		return nil, nil
 	}
-	s := saved{Version: version, At: r.now(), Word: r.word, Learners: slices.AppendSeq([]*learner{}, maps.Values(r.learners))}
+	s := saved{Version: version, At: r.now(), Word: r.word, Agenda: r.agenda,
+		Learners: slices.AppendSeq([]*learner{}, maps.Values(r.learners))}
 	slices.SortFunc(s.Learners, func(a, b *learner) int { return cmp.Compare(a.ID, b.ID) })
 	text, err := json.MarshalIndent(s, "", "  ")
 	r.changed = err != nil

@@ -87,7 +87,7 @@ func (ls learners) buildView(exercises []*course.Exercise, said mistakes, now ti
 	}
 	v.MoreHands = len(up) - len(v.Hands)
 	v.Mistakes = ls.mistakes(exercises, said, now)
-	v.Summary, v.Size = summary(v), size(len(v.Rows))
+	v.Summary, v.Size = ls.summary(v), size(len(v.Rows))
 	return v
 }
 
@@ -156,17 +156,16 @@ func (ls learners) mistakes(exercises []*course.Exercise, said mistakes, now tim
 }
 
 // summary describes the exercise that most learners are on.
-func summary(v view) string {
+func (ls learners) summary(v view) string {
 	if len(v.Rows) == 0 {
 		return ""
 	}
 	most := slices.MaxFunc(v.Rows, func(a, b row) int { return cmp.Compare(len(a.Marks), len(b.Marks)) })
-	solved, after := most.Solved, false
-	for _, r := range v.Rows {
-		if after {
-			solved += len(r.Marks)
+	solved := 0
+	for _, l := range ls {
+		if slices.Contains(l.Passed, most.ID) {
+			solved++
 		}
-		after = after || r.ID == most.ID
 	}
 	return fmt.Sprintf("Most learners are on %s %s. Finished: %d of %d.", most.ID, most.Title, solved, v.Everyone)
 }

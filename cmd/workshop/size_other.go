@@ -8,11 +8,11 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// columns returns the terminal's width, or 0 if it is unknown.
-func columns(terminal *os.File) int {
+// screenSize returns the terminal's size, or zeros if it is unknown.
+func screenSize(terminal *os.File) (columns, rows int) {
 	size, err := unix.IoctlGetWinsize(int(terminal.Fd()), unix.TIOCGWINSZ) //nolint:gosec // file descriptors fit in an int
 	if err != nil {
-		return 0
+		return 0, 0
 	}
-	return int(size.Col)
+	return int(size.Col), int(size.Row)
 }

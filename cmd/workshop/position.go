@@ -1,0 +1,151 @@
+package main
+
+import (
+	"errors"
+	"fmt"
+	"slices"
+
+	"github.com/protocluster/workshop/cmd/workshop/internal/agenda"
+	"github.com/protocluster/workshop/cmd/workshop/internal/course"
+	"github.com/protocluster/workshop/cmd/workshop/internal/progress"
+)
+
+// position is where the learner stands in the course at one moment. It decides what to do next.
+type position struct {
+	progress.Progress
+
+	states states
+	all    []*course.Exercise // the whole course
+	route  []*course.Exercise // the exercises of the agenda, or the whole course; never empty
+	tested *course.Exercise   // the exercise that the learner last chose to test, or nil
+}
+
+func (tr *tracker) position() (*position, error) {
+	p, err := tr.progress()
+	if err != nil {
+		return nil, err
+	}
+	at := &position{Progress: p, all: tr.course.Exercises(), route: p.Agenda.Exercises(tr.course)}
+	if len(at.route) == 0 {
+		return nil, errors.New("the course has no exercises yet")
+	}
+	at.tested, _ = tr.course.Exercise(p.Tested) // nil before the first test
+	at.states, err = tr.states(p)
+	return at, err
+}
+
+// moveTo notes that the learner is working on e. A failure to save is only a warning.
+func (tr *tracker) moveTo(e *course.Exercise) {
+	if err := tr.store.Change(func(p *progress.Progress) { p.Tested = e.ID }); err != nil {
+		fmt.Fprintln(tr.stderr, err)
+	}
+}
+
+// follow makes the learner follow a.
+func (tr *tracker) follow(a agenda.Agenda) error {
+	return tr.store.Change(func(p *progress.Progress) {
+		p.Agenda = a
+		if !a.IsZero() && !slices.Contains(a.IDs, p.Tested) {
+			p.Tested = ""
+		}
+	})
+}
+
+// current returns the exercise that the learner should work on.
+func (tr *tracker) current() (*course.Exercise, error) {
+	at, err := tr.position()
+	if err != nil {
+		return nil, err
+	}
+	return at.current(), nil
+}
+
+// currentIn is like current, but stays within c.
+func (tr *tracker) currentIn(c *course.Chapter) (*course.Exercise, error) {
+	at, err := tr.position()
+	if err != nil {
+		return nil, err
+	}
+	if e := at.current(); e.Chapter() == c {
+		return e, nil
+	}
+	exercises, err := at.routeIn(c)
+	if err != nil {
+		return nil, err
+	}
+	return at.firstOpen(exercises, 0), nil
+}
+
+// current returns the exercise that was tested last, until it passes, and then the next open one.
+func (at *position) current() *course.Exercise {
+	if at.tested != nil && at.open(at.tested) {
+		return at.tested
+	}
+	return at.firstOpen(at.route, at.origin())
+}
+
+func (at *position) open(e *course.Exercise) bool { return at.states[e] != passed }
+
+// origin returns the index in the route from which the learner continues.
+func (at *position) origin() int {
+	if i := slices.Index(at.route, at.tested); i >= 0 {
+		if at.tested.IsStage() { // it may have broken an earlier stage
+			return at.chapterStart(at.tested)
+		}
+		return i
+	}
+	latest := at.route[0]
+	for _, e := range at.route {
+		if r := at.Exercises[e.ID]; r.Runs > 0 && r.Last.After(at.Exercises[latest.ID].Last) {
+			latest = e
+		}
+	}
+	if !at.Agenda.IsZero() { // return to the class after an exercise that it skips
+		return slices.Index(at.route, latest)
+	}
+	for _, e := range at.route { // without a record of the last test, go by the files
+		if at.states[e] != untouched {
+			latest = e
+		}
+	}
+	return at.chapterStart(latest)
+}
+
+func (at *position) chapterStart(of *course.Exercise) int {
+	return slices.IndexFunc(at.route, func(e *course.Exercise) bool { return e.Chapter() == of.Chapter() })
+}
+
+// firstOpen returns the first of exercises that has not passed, searching from an index and wrapping
+// around. Skipped exercises come last. If all have passed, firstOpen returns the last exercise.
+func (at *position) firstOpen(exercises []*course.Exercise, from int) *course.Exercise {
+	order := slices.Concat(exercises[from:], exercises[:from])
+	for _, e := range order {
+		if at.open(e) && !at.states.skipped(e, exercises) {
+			return e
+		}
+	}
+	if i := slices.IndexFunc(order, at.open); i >= 0 {
+		return order[i]
+	}
+	return exercises[len(exercises)-1]
+}
+
+// finishedAgenda reports whether the learner follows an agenda and has passed all of its exercises.
+func (at *position) finishedAgenda() bool {
+	return !at.Agenda.IsZero() && !slices.ContainsFunc(at.route, at.open)
+}
+
+// routeIn returns the part of the route that is in c, or all of c if the route leaves c out.
+func (at *position) routeIn(c *course.Chapter) ([]*course.Exercise, error) {
+	if exercises := inChapter(c, at.route); len(exercises) > 0 {
+		return exercises, nil
+	}
+	if exercises := inChapter(c, at.all); len(exercises) > 0 {
+		return exercises, nil
+	}
+	return nil, &usageError{c.Heading() + " has no exercises yet"}
+}
+
+func inChapter(c *course.Chapter, exercises []*course.Exercise) []*course.Exercise {
+	return slices.DeleteFunc(slices.Clone(exercises), func(e *course.Exercise) bool { return e.Chapter() != c })
+}

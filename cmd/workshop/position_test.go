@@ -1,0 +1,85 @@
+package main
+
+import (
+	"fmt"
+	"path/filepath"
+	"testing"
+
+	"github.com/stretchr/testify/require"
+
+	"github.com/protocluster/workshop/cmd/workshop/internal/agenda"
+	"github.com/protocluster/workshop/cmd/workshop/internal/course"
+	"github.com/protocluster/workshop/cmd/workshop/internal/fixture"
+	"github.com/protocluster/workshop/cmd/workshop/internal/progress"
+)
+
+// class creates a workshop with the exercises 9.1 to 9.5, and the agenda "short" with 9.1, 9.3 and 9.5.
+func class(t *testing.T) *learner {
+	t.Helper()
+	l := workshop(t)
+	var exercises []fixture.Exercise
+	for i, name := range []string{"one", "two", "three", "four", "five"} {
+		exercises = append(exercises, fixture.Exercise{ID: fmt.Sprint("9.", i+1), Dir: fmt.Sprintf("%02d_%s", i+1, name),
+			Title: name, Objective: "o", Minutes: 1, Level: "core", Tests: []string{"TestDo_RejectsNegative"}, Draft: true})
+	}
+	fixture.Manifest(t, l.root, exercises)
+	for i := range exercises {
+		if exercises[i].Draft = false; i >= 2 {
+			l.run(0, "", "author", "new", exercises[i].ID)
+		}
+	}
+	fixture.Manifest(t, l.root, exercises)
+	l.run(0, "", "author", "stubs")
+	fixture.Write(t, l.root, agenda.Guide,
+		"### Short (3 minutes)\r\n| 0:00 | 1 | Exercise 9.1 |\r\n| 0:01 | 1 | Exercise 9.3 |\r\n| 0:02 | 1 | Exercise 9.5 |\r\n")
+	return l
+}
+
+// pass solves and tests an exercise.
+func (l *learner) pass(id string) output {
+	l.t.Helper()
+	c, err := course.Load(l.root)
+	require.NoError(l.t, err)
+	e, err := c.Exercise(id)
+	require.NoError(l.t, err)
+	fixture.Write(l.t, l.root, mainFile(e, e.LearnerDir()), fixture.Read(l.t, l.root, mainFile(e, e.SolutionDir())))
+	return l.run(0, "", "test", id)
+}
+
+func TestPosition_FollowsAgenda(t *testing.T) {
+	variation(t)
+	l := class(t)
+	l.run(2, "", "start", "-agenda=long").has("the agendas are short, all")
+	l.run(0, "", "start", "-agenda=short").has("Your agenda is short: 9.1, 9.3, 9.5.", "0 of 3 exercises", "You are on 9.1")
+	l.run(1, "", "test")
+	l.run(1, "", "test", "9.3") // the class moves on
+	l.run(0, "", "hint").has("9.3 three, hint 1")
+	l.pass("9.3").has("You are on 9.5")
+	l.run(1, "", "test", "9.2") // an extra
+	l.run(0, "", "next").has("You are on 9.2")
+	l.pass("9.2").has("You are on 9.5")
+	l.pass("9.5").has("You are on 9.1")
+	l.pass("9.1").has("finished the agenda").excludes("You are on")
+	l.run(0, "", "test", "9").has("not started (optional)", "All required exercises pass")
+	l.run(0, "", "start", "-agenda=all").has("4 of 5 exercises", "You are on 9.4")
+}
+
+func TestPosition_ContinuesFromLastPass(t *testing.T) {
+	l := class(t)
+	l.pass("9.3").has("You are on 9.4", "workshop test 9.4")
+	t.Chdir(filepath.Dir(two))
+	l.run(0, "", "hint").has("9.2 two, hint 1")
+	l.run(1, "", "test").has("9.2 two: 0 of 1")
+}
+
+func TestJoin_ReceivesAgenda(t *testing.T) {
+	l := class(t)
+	fixture.Write(t, l.root, progress.Dir+"/progress.json", `{"exercises": {"9.4": {"hints": 2}}}`) // as released
+	i := instruct(t, l.root)
+	i.room.SetAgenda(agenda.Agenda{Name: "own", IDs: []string{"9.4", "9.2", "9.9"}})
+	l.run(0, "", "join", i.word, i.address()).has("Your agenda is own: 9.4, 9.2.", `"exercise":"9.4"`)
+	l.run(0, "", "hint").has("9.4 four, hint 3")
+	i.room.SetAgenda(agenda.Agenda{})
+	l.run(0, "", "join", i.word, i.address())
+	l.run(0, "", "next").has("Your agenda is own")
+}
