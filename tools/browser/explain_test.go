@@ -122,6 +122,21 @@ func checkDifference(b *tab) {
 		}))
 		b.sees("#difference", row.want)
 	}
+	failed := func(text string) object { return object{"at": 0, "lane": "a", "text": text, "failed": true} }
+	quoted := func(err string) object { return object{"at": 0, "lane": "a", "text": "returns " + err, "error": err} }
+	for _, row := range []struct {
+		own, reference object
+		want           string
+	}{
+		{failed("Book: taken"), failed("Book: seat 7: not free"), "take the same steps."},
+		{quoted("taken"), quoted("not free"), "take the same steps."},
+		{failed("Book: taken"), note(0, "a", "Book: ok"), "First difference"},
+		{failed("Book: taken"), failed("Buy: taken"), "First difference"},
+		{failed("error: code = NotFound"), failed("error: code = Aborted"), "First difference"},
+	} {
+		b.load(tracePage(b.t, object{"events": []object{row.own}, "reference": object{"events": []object{row.reference}}}))
+		b.sees("#difference", row.want)
+	}
 }
 
 func checkCrowd(b *tab) {

@@ -80,7 +80,13 @@ func (s *Story) Note(who, format string, args ...any) { s.NoteTo(who, "", format
 // participant.
 func (s *Story) NoteTo(who, to, format string, args ...any) {
 	what := fmt.Sprintf(format, args...)
-	s.note(who, what, drawn{trace.Event{Lane: who, To: to, Text: what}, true})
+	e := trace.Event{Lane: who, To: to, Text: what}
+	for _, arg := range args {
+		if err, ok := arg.(error); ok {
+			e.Error = fmt.Sprint(err) // unlike Error, Sprint accepts a nil pointer
+		}
+	}
+	s.note(who, what, drawn{e, true})
 }
 
 // Recall adds a row about something that happened earlier to the report. The row has no time, and is not drawn.

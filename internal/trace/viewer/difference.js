@@ -1,14 +1,21 @@
 // The first difference between a run and the reference run is a step that one takes and the other
-// doesn't. Random IDs and shifts in time are not differences.
+// doesn't. Random IDs, shifts in time and the wording of errors are not differences.
 const randomID = /\b([A-Z2-7]{26}|[0-9a-f]{8}(-[0-9a-f]{4}){3}-[0-9a-f]{12}|(?=\d*[a-f])[0-9a-f]{16,}|0x[0-9a-f]{6,})\b/g;
 const duration = /\b(\d+(\.\d+)?(ns|µs|ms|s|m|h))+\b/g;
 const maxShift = 50; // how many steps later the other run may take the same step
+
+// outcomeOf returns the label of a step without the wording of its error. A status code is part of the outcome.
+function outcomeOf(e) {
+  const wording = e.error ?? (e.failed && e.text?.match(/: (.+)/s)?.[1]);
+  if (!wording) return label(e);
+  return label({ ...e, text: e.text.replace(wording, `ERROR ${wording.match(/\bcode = (\w+)/)?.[1] ?? ""}`) });
+}
 
 // comparedSteps returns the steps of run that can differ, each with the key by which it is compared.
 function comparedSteps({ steps, trace }) {
   const compared = (e) => !e.routine && !e.checking && e.kind !== "failure" && !(trace.untimed && ["lease", "expiry"].includes(e.kind));
   // Package protobuf varies the spaces in its text from build to build.
-  const text = (e) => label(e).replace(randomID, "ID").replace(duration, "TIME").replace(/\s+/g, " ");
+  const text = (e) => outcomeOf(e).replace(randomID, "ID").replace(duration, "TIME").replace(/\s+/g, " ");
   return steps.filter(compared).map((e) => ({ e, key: JSON.stringify([e.lane, e.to, e.identity, text(e)]) }));
 }
 
