@@ -71,8 +71,10 @@ func run(ctx context.Context, module, dir string, out io.Writer) error {
 	if p.dir != "." {
 		fmt.Fprintf(out, "  cd \"%s\"\n", p.dir)
 	}
-	fmt.Fprintf(out, "  go run .\n\nThen, in another terminal:\n\n  curl localhost:8080/%s.Cart/Add -H 'Grain-Identity: ada' "+
-		"-H 'Content-Type: application/json' -d '{\"item\": \"tea\", \"count\": 2}'\n\nREADME.md has the next steps.\n", p.Package)
+	const call = `curl localhost:8080/%s.Cart/Add -H "Grain-Identity: ada" -H "Content-Type: application/json" ` +
+		`-d "{\"item\":\"tea\",\"count\":2}"`
+	fmt.Fprintf(out, "  go run .\n\nThen, in another terminal (in PowerShell, type curl.exe --%% instead of curl):\n\n  "+
+		call+"\n\nREADME.md has the next steps.\n", p.Package)
 	return nil
 }
 

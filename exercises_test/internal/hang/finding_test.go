@@ -40,7 +40,7 @@ func TestExamine(t *testing.T) {
 		t.Fatal(err)
 	}
 	at := func(function string, line int) string {
-		return fmt.Sprintf("\nexample.com/w/chapters/chapter9/01_p.%s(0x1)\n\t%s:%d +0xf", function, file, line)
+		return fmt.Sprintf("\nexample.com/w/chapters/chapter9/01_p.%s(0x1)\n\t%s:%d +0xf", function, filepath.ToSlash(file), line)
 	}
 	g := func(state string, frames ...string) string {
 		return "\n\ngoroutine 7 [" + state + "]:\ninternal/sync.wait(...)\n\t/go/wait.go:1" + strings.Join(frames, "")

@@ -63,7 +63,7 @@ func TestOpenStore_WaitsForServer(t *testing.T) {
 	defer enough()
 	logs := writer(func(line []byte) {
 		assert.Contains(t, string(line), "waiting for the store to become reachable")
-		assert.Contains(t, string(line), "connection refused")
+		assert.Contains(t, string(line), "refused")
 		enough()
 	})
 	c := &config{program: new(program.Program), store: fmt.Sprintf("postgres://user@%s/shop?sslmode=disable", unusedAddress(t))}
@@ -86,7 +86,7 @@ func TestStoreAt_AddressIsNeverAFileName(t *testing.T) {
 	t.Chdir(t.TempDir())
 	host, port, _ := strings.Cut(unusedAddress(t), ":")
 	for where, want := range map[string]string{
-		"host=" + host + " port=" + port + " password=hunter2": "connection refused",
+		"host=" + host + " port=" + port + " password=hunter2": "refused",
 		"host=" + host + " port=x password='a hunter2":         "invalid connection string",
 		"postgres://shop:a/hunter2@" + host + "/shop":          "invalid connection string",
 		"postgress://shop:hunter2@" + host + "/shop":           "must begin with postgres://",

@@ -27,7 +27,7 @@ import (
 func failingSchedule(t *testing.T, r testkit.Report) string {
 	t.Helper()
 	require.True(t, r.Failed, r.Text)
-	m := regexp.MustCompile(`TESTKIT_REPLAY='([^']+)' go test`).FindStringSubmatch(r.Text)
+	m := regexp.MustCompile(`TESTKIT_REPLAY='?([^'&]+)(?:'|&&) go test`).FindStringSubmatch(r.Text)
 	require.NotNil(t, m, r.Text)
 	return m[1]
 }

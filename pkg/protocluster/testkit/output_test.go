@@ -6,7 +6,6 @@ import (
 	"context"
 	"os"
 	"os/exec"
-	"regexp"
 	"syscall"
 	"testing"
 	"time"
@@ -47,18 +46,18 @@ func onFailedCharge(f func()) testkit.Scenario {
 	return s
 }
 
-const replayOfLostRequest = "TESTKIT_REPLAY='lose@request:the+bank#1' go test -run '^Test"
+const replayOfLostRequest = `TESTKIT_REPLAY='?lose@request:the\+bank#1('|&&) go test -run ['^]\^Test` // in either shell's form
 
 func TestExplore_ReportsLeakedGoroutine(t *testing.T) {
 	r := testkit.Search(t, onFailedCharge(func() { go func() { <-make(chan int) }() }), "")
-	assert.Contains(t, r.Text, replayOfLostRequest)
+	assert.Regexp(t, replayOfLostRequest, r.Text)
 	assert.Regexp(t, `still blocked after the cluster had stopped\n.*\n\ngoroutine \d+ \[chan receive.*\n.*\n.*output_test.go:\d+`, r.Text)
 }
 
 func TestExplore_NamesScheduleAfterPanic(t *testing.T) {
 	text, passed := output(t, onFailedCharge(func() { time.AfterFunc(time.Second, func() { panic("oops") }) }))
 	assert.False(t, passed)
-	assert.Regexp(t, `(?s)^panic: oops.*the test binary exited.*`+regexp.QuoteMeta(replayOfLostRequest), text)
+	assert.Regexp(t, `(?s)^panic: oops.*the test binary exited.*`+replayOfLostRequest, text)
 }
 
 func TestExplore_IsSilentWhenComplete(t *testing.T) {

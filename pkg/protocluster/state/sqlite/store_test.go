@@ -46,7 +46,11 @@ func exec(t testing.TB, path, statements string) {
 func TestStore(t *testing.T) {
 	statetest.TestStore(t, func(t testing.TB) state.Store {
 		t.Helper()
-		return open(t, filepath.Join(t.TempDir(), "a 100% odd?name#.db"))
+		name := "a 100% odd?name#.db"
+		if os.PathSeparator == '\\' {
+			name = "a 100% odd name#.db" // Windows allows no question mark
+		}
+		return open(t, filepath.Join(t.TempDir(), name))
 	})
 }
 

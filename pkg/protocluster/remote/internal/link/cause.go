@@ -47,12 +47,20 @@ var hints = []struct {
 	{"any IP SANs", "the peer's certificate does not match the host in its address", unclear},
 	{"unknown authority", "the peer's certificate is not signed by a CA that this node trusts", unclear},
 	{"server preface", "the peer closed the connection immediately; does it expect TLS, or is it another program?", unclear},
-	{"connection refused", "nothing is listening there; check that the node is running and that the address is correct", unclear},
+	{connectionRefused, "nothing is listening there; check that the node is running and that the address is correct", unclear},
 	{"no such host", "the host name cannot be resolved", unclear},
 	{"no route to host", "check that the address is correct", unclear},
 	{"network is unreachable", "check that the address is correct", unclear},
 	{"deadline exceeded", "no response; check the address and any firewall in between", unclear},
 	{"i/o timeout", "no response; check the address and any firewall in between", unclear},
+}
+
+const connectionRefused = "connection refused"
+
+// portable rewords a refusal on Windows or Wine as on other systems. Only the text of a dial error
+// survives gRPC and a peer's report, and the peer may run on another system than this node.
+func portable(text string) string {
+	return strings.NewReplacer("actively refused", connectionRefused, "Connection refused", connectionRefused).Replace(text)
 }
 
 // Explain describes why a call on a new connection failed and what to check.
@@ -62,7 +70,7 @@ func Explain(err error) string { return explain(err).String() }
 func explain(err error) cause {
 	c := cause{text: stripGRPC(reason(err))}
 	for _, h := range hints {
-		if strings.Contains(c.text, h.contains) {
+		if strings.Contains(portable(c.text), h.contains) {
 			c.hint, c.blame = h.hint, h.blame
 			break
 		}

@@ -35,7 +35,7 @@ func (r report) after(last report) report {
 // maxLag returns how long after the first report a failure like r's can still be left
 // over from a partition.
 func (r report) maxLag() time.Duration {
-	if strings.Contains(r.dialError, "connection refused") {
+	if strings.Contains(portable(r.dialError), connectionRefused) {
 		return minProbeBackoff // the dial got a response, so only the report can be late
 	}
 	return probeTimeout

@@ -1,6 +1,7 @@
 package link
 
 import (
+	"errors"
 	"testing"
 	"time"
 )
@@ -35,5 +36,15 @@ func TestReport_Confirmed(t *testing.T) {
 		if last.confirmed != row.want {
 			t.Errorf("%s: confirmed = %v, want %v", row.name, last.confirmed, row.want)
 		}
+	}
+}
+
+func TestWindowsRefusal(t *testing.T) {
+	const text = "connectex: No connection could be made because the target machine actively refused it."
+	if got := (report{dialError: text}).maxLag(); got != minProbeBackoff {
+		t.Errorf("maxLag = %v, want %v", got, minProbeBackoff)
+	}
+	if got, want := explain(errors.New(text)).hint, explain(errors.New(connectionRefused)).hint; got != want {
+		t.Errorf("hint = %q, want %q", got, want)
 	}
 }

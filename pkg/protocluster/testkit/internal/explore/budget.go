@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"math"
 	"os"
+	"runtime"
 	"slices"
 	"testing"
 	"time"
@@ -82,8 +83,11 @@ func warn(t *testing.T, text string) {
 	if testing.Verbose() {
 		return
 	}
-	out := os.Stderr
-	if terminal, err := os.OpenFile("/dev/tty", os.O_WRONLY, 0); err == nil {
+	out, device := os.Stderr, "/dev/tty"
+	if runtime.GOOS == "windows" {
+		device = "CONOUT$"
+	}
+	if terminal, err := os.OpenFile(device, os.O_WRONLY, 0); err == nil {
 		defer func() { _ = terminal.Close() }() // nothing is buffered
 		out = terminal
 	}

@@ -9,10 +9,7 @@ import (
 	"context"
 	"fmt"
 	"os"
-	"regexp"
-	"runtime/debug"
 	"slices"
-	"strings"
 	"testing"
 	"time"
 
@@ -87,31 +84,3 @@ func Search(t *testing.T, s Scenario, replay string) Report {
 	}
 	return e.replay(plan)
 }
-
-// replayCommand returns the shell command that replays plan in the named test. It works in any
-// directory of the test's module.
-func replayCommand(test string, plan schedule) string {
-	levels := strings.Split(test, "/")
-	for i, name := range levels {
-		levels[i] = "^" + regexp.QuoteMeta(name) + "$"
-	}
-	return fmt.Sprintf("%s='%v' go test -run %s %s", replayVariable, plan, shellQuote(strings.Join(levels, "/")), testPackage())
-}
-
-// testPackage returns the arguments that make go test build the running test binary.
-func testPackage() string {
-	info, ok := debug.ReadBuildInfo()
-	if !ok || info.Path == "" || strings.HasPrefix(info.Path, "command-line-arguments") {
-		dir, _ := os.Getwd() // without it, the command works only in the package's directory
-		return shellQuote(cmp.Or(dir, "."))
-	}
-	path := strings.TrimSuffix(info.Path, ".test")
-	for _, s := range info.Settings {
-		if s.Key == "-tags" {
-			return "-tags " + s.Value + " " + path
-		}
-	}
-	return path
-}
-
-func shellQuote(s string) string { return "'" + strings.ReplaceAll(s, "'", `'\''`) + "'" }

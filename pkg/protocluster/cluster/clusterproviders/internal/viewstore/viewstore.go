@@ -31,11 +31,13 @@ func Segment(name string) string {
 	return url.PathEscape(name)
 }
 
+const refusedOnWindows = syscall.Errno(10061) // WSAECONNREFUSED
+
 // Hint returns advice in parentheses if err suggests that the store's address is wrong,
 // and otherwise the empty string.
 func Hint(err error, advice string) string {
 	_, unknown := errors.AsType[*net.DNSError](err)
-	if unknown || errors.Is(err, syscall.ECONNREFUSED) {
+	if unknown || errors.Is(err, syscall.ECONNREFUSED) || errors.Is(err, refusedOnWindows) {
 		return " (" + advice + ")"
 	}
 	return ""
