@@ -79,6 +79,10 @@ slides-test: ## Check the slides' code excerpts and the agendas' times
 slides-browser-test: ## Render every slide in Chromium and check its layout
 	$(GO) test -C slides -count=1 -tags=integration -run='^TestBrowser$$' .
 
+.PHONY: test-windows
+test-windows: ## Follow the one-day agenda with a Windows toolchain under Wine (needs wine, wine64, binutils-mingw-w64-x86-64)
+	GO=$(GO) tools/scripts/test-windows.sh $(BIN)/wine
+
 # The nested modules that contain code, and the build tags that their checks need.
 MODULES := tools/api tools/browser tools/conformance slides benchmarks exercises_test/lab
 TAGS := integration,pictures,containers

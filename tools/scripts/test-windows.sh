@@ -1,0 +1,63 @@
+#!/bin/sh
+# Follows a learner through the one-day agenda with a Windows toolchain under Wine, in a copy of the
+# last commit. DIR keeps the toolchain and its build cache between runs.
+#
+#   test-windows.sh DIR
+set -eu
+tools/scripts/wine-go.sh "$1"
+dir=$(cd "$1" && pwd)
+${GO:-go} mod download
+
+clone="$dir/my workshop" # home directories on Windows often have a space
+rm -rf "$clone"
+mkdir "$clone"
+git archive HEAD | tar -x -C "$clone"
+cd "$clone"
+
+# Wine's services inherit the output of the first program, and would keep it open. So start them here.
+export WINEPREFIX="$dir/prefix"
+wineserver -w
+wineserver -p
+trap 'wineserver -k' EXIT
+"$dir/win" wineboot </dev/null >/dev/null 2>&1
+
+# expect STATUS TEXT COMMAND... runs a Windows command, and checks its exit status and its output.
+expect() {
+	want=$1 text=$2 got=0
+	shift 2
+	echo "$*"
+	output=$("$dir/win" "$@" </dev/null 2>&1) || got=$?
+	if [ "$got" != "$want" ] || ! printf '%s\n' "$output" | grep -qF "$text"; then
+		printf '%s\n\nThe exit status is %s. Want %s, and output that contains "%s".\n' "$output" "$got" "$want" "$text" >&2
+		exit 1
+	fi
+}
+
+# solve DIR saves an exercise's reference solution as the learner's code, with Windows line endings.
+solve() {
+	for stub in "exercises_test/testdata/stubs/$1"/*.txt; do
+		file=$1/$(basename "$stub" .txt)
+		sed 's/$/\r/' "solutions/$file" >"chapters/$file"
+	done
+}
+
+expect 0 'You are on 1.1' go tool workshop start -agenda one-day
+expect 1 'Not implemented yet' go tool workshop test
+(cd chapters/chapter1/04_ask && expect 0 '1.4 Ask, hint 1' go tool workshop hint)
+
+solve chapter1/01_first
+expect 0 'To restore it' go tool workshop reset -yes 1.1
+printf '%s\n' "$output" | sed -n 's/^  copy /copy /p' >restore.bat
+expect 0 copy cmd /c restore.bat
+expect 0 'No differences' go tool workshop diff -yes 1.1
+
+expect 0 'You are on 1.1' go tool workshop next
+while exercise=$(printf '%s\n' "$output" | sed -n 's|^  read   chapters/\(.*\)/README.md$|\1|p') && [ -n "$exercise" ]; do
+	echo "Solving $exercise"
+	solve "$exercise"
+	expect 0 'tests pass' go tool workshop test
+done
+expect 0 'finished the agenda' go tool workshop next
+
+expect 0 ok go test -vet=off -short -run 'TestExamine|TestStore$|TestWindows' ./exercises_test/internal/hang \
+	./pkg/protocluster/state/sqlite ./pkg/protocluster/testkit/internal/explore
