@@ -383,6 +383,33 @@ func TestHandle_DecidesEachFailureByItsOwnError(t *testing.T) {
 	}
 }
 
+func TestHandle_KeepsErrorWhenRestartFails(t *testing.T) {
+	s := story.Begin(t, "Handle returns the message's error, whatever becomes of the new instance.")
+	for _, next := range []actor.Directive{actor.DirectiveStop, actor.DirectiveEscalate, actor.DirectiveResume, actor.DirectiveRestart} {
+		strategy := twice
+		strategy.Decide = func(reason error) actor.Directive {
+			if strings.Contains(reason.Error(), "locked") {
+				return next
+			}
+			return actor.DirectiveRestart
+		}
+		by, c := supervision.New(strategy), newClerk(s, "clerk")
+		c.start(by)
+		c.failStarts = 5 // more than the restart limit
+		c.handle(by, "boom")
+		if got := fmt.Sprint(c.reason); !strings.Contains(got, "boom") {
+			s.Fatal(story.Failure{
+				Misconception: "the-error-explains-the-directive",
+				Happened:      `A clerk panicked with "boom", and no new instance could start.`,
+				Got:           got, Want: "the message's error, boom",
+				Lesson:    "The error is for the sender, which needs to know why its own message failed.",
+				Otherwise: "Handle must return the error from the message that failed.",
+				Read:      "the-message-that-failed",
+			}.If(strings.Contains(got, "locked")))
+		}
+	}
+}
+
 func TestHandle_ConcurrentFailures(t *testing.T) {
 	s := story.Begin(t, "Children that fail concurrently are all supervised.")
 	by := supervision.New(twice)
