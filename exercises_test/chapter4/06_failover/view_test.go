@@ -2,6 +2,7 @@ package failover_test
 
 import (
 	"fmt"
+	"sync/atomic"
 	"testing"
 	"time"
 
@@ -26,5 +27,58 @@ func TestChange_DoesNotModifyView(t *testing.T) {
 				Read:   "reporting-departed-members",
 			})
 		}
+	}
+}
+
+func TestAdmit_WaitsWhileViewsExpire(t *testing.T) {
+	story.Bubble(t, "A Change in the middle of Admit does not hide a failed owner.", func(t *testing.T, s *story.Story) {
+		s.Need(notImplemented(), story.Failure{Read: "concurrency"})
+		for call := range int32(3) { // one for each replaced view
+			changeDuringOwner(t, s, call+1)
+		}
+	})
+}
+
+// changeDuringOwner makes the oldest view expire while Admit is inside its nth call of Owner.
+func changeDuringOwner(t *testing.T, s *story.Story, n int32) {
+	t.Helper()
+	var callsLeft atomic.Int32
+	changed := make(chan struct{})
+	g := gate(s, func(id cluster.Identity, members []cluster.Member) (cluster.Member, error) {
+		if callsLeft.Add(-1) == 0 {
+			s.Note("", "Admit is inside Owner")
+			select {
+			case <-changed:
+			case <-t.Context().Done():
+			}
+		}
+		return (&places{lists: map[cluster.Identity]string{user1: "n1 n3"}}).owner(id, members)
+	})
+	g.change(0, view(1, "n2", "n3"))
+	g.change(10*time.Second, view(2, "n1", "n2", "n3"))
+	g.change(11*time.Second, view(3, "n2", "n3"))
+	g.change(11500*time.Millisecond, view(4, "n2", "n3", "n4"))
+	const now = 11900 * time.Millisecond
+	f := story.Failure{
+		Happened: "n1 owned user/1 until it failed at 11s.", Got: "admitted at 11.9s", Want: "not before 13s",
+		Lesson: "Admit must wait for the lease of every failed owner.", Read: "waiting-for-previous-owners",
+	}
+	if g.admit(now, user1) == nil {
+		s.Fatal(f)
+	}
+
+	blocked := story.Failure{Happened: "Change was called while Admit was inside Owner.", Lesson: "A call of Owner must not hold up Change.", Read: "concurrency"}
+	callsLeft.Store(n)
+	result := make(chan error, 1)
+	go func() { result <- g.admit(now, user1) }()
+	s.Settle(blocked)
+	callsLeft.Store(0)
+	go g.change(10*time.Second+term, view(5, "n2", "n3", "n4", "n5"))
+	s.Settle(blocked)
+	close(changed)
+	if <-result == nil {
+		f.Misconception, f.Read = "a-slice-is-a-snapshot", "concurrency"
+		f.Lesson = "The same call was rejected when no Change interrupted it. Check whether Change modifies memory that Admit is still reading."
+		s.Fatal(f)
 	}
 }
