@@ -28,7 +28,7 @@ func startUpToStore(ctx context.Context, url string) error {
 			cancel()
 		}
 		return nil
-	}, service.WithArgs("-provider=database", "-store", url))
+	}, service.WithArgs("-provider=database", "-api=127.0.0.1:0", "-store", url))
 	if opened {
 		return nil
 	}
