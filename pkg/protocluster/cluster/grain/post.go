@@ -45,8 +45,8 @@ func Post(ctx context.Context, c Client, m Method, request any, opts ...PostOpti
 // state.After.
 //
 // A call that fails is retried like a state.Reminder. One that succeeds is recorded together with its
-// changes, so they take effect once, unless the handler uses a continuation or state.Save. A Manual kind
-// must call that, as for any reminder.
+// changes, so they take effect once, unless an earlier step of the handler has saved some. A Manual kind
+// must call state.Save, as for any reminder.
 //
 // Schedule returns an error only if c is the client of another grain, or ctx does not belong to a
 // handler of a kind with persistent state.

@@ -40,6 +40,7 @@ const (
 	//   - A join compares the kind with ANY (ARRAY[...]), or uses LATERAL. With =, the planner may read a
 	//     whole index that it believes to be empty.
 	//   - An ORDER BY matches only the intended index. To keep a column in it, a range stands in for =.
+	//   - OFFSET 0 keeps a subquery from being merged into the outer query, whose conditions could select another index.
 	fixPlans = `set_config('jit', 'off', true), set_config('plan_cache_mode', 'force_generic_plan', true),
 		set_config('enable_seqscan', 'off', true), set_config('enable_bitmapscan', 'off', true), set_config('enable_sort', 'off', true),
 		set_config('enable_hashjoin', 'off', true), set_config('enable_mergejoin', 'off', true),

@@ -4,7 +4,6 @@ import (
 	"context"
 	_ "embed" // for stateIndexesSchema
 	"fmt"
-	"strings"
 
 	"github.com/jackc/pgx/v5"
 
@@ -40,12 +39,18 @@ const (
 			(SELECT built FROM grain_index WHERE kind = q.kind AND name = q.name) IS TRUE
 				AND (SELECT true FROM grain_index_stale WHERE kind = q.kind AND name = q.name LIMIT 1) IS NULL
 		FROM unnest($1::bigint[], $2::text[], $3::text[], $4::text[], $5::bytea[]) AS q (n, kind, identity, name, key)`
-	// selectEntries begins with a row without a key if the index is not ready. Being one statement, it has one snapshot.
+	// These begin with a row without a key if the index is not ready. Being one statement, each has one snapshot.
 	// An entry without a row gets an empty record, since leaving it out would make its page look like the last.
+	entriesAscending = selectEntries + `(SELECT key, identity FROM grain_index_entry
+		WHERE kind = $1 AND name = $2 AND (key, identity) > ($3, $4) AND key < $5
+		ORDER BY key, identity LIMIT $6) e` + withRecords
+	entriesDescending = selectEntries + `(SELECT key, identity FROM grain_index_entry
+		WHERE kind = $1 AND name = $2 AND (key, identity) < ($3, $4) AND key >= $5
+		ORDER BY key DESC, identity DESC LIMIT $6) e` + withRecords
 	selectEntries = `SELECT NULL, '', 0, 0, NULL, 0, now(), 0 WHERE NOT ` + schema.IndexReady + `
 		UNION ALL SELECT e.key, e.identity, coalesce(version, 0), coalesce(type, 0), state, coalesce(taken, 0),
-			coalesce(changed, now()), coalesce(writer, 0) FROM (SELECT key, identity FROM grain_index_entry
-			WHERE kind = $1 AND name = $2 AND (key, identity) > ($3, $4) AND key < $5 ORDER BY key ASC, identity ASC LIMIT $6) e
+			coalesce(changed, now()), coalesce(writer, 0) FROM `
+	withRecords = `
 		LEFT JOIN LATERAL (SELECT version, type, state::text, taken, changed, writer FROM grain_state
 			WHERE kind = $1 AND identity = e.identity LIMIT 1) s ON true`
 )
@@ -125,9 +130,9 @@ func (s *Store) findTaken(ctx context.Context, batch []*group.Call[namedKey, []s
 
 // Entries implements [state.IndexStore]. On a read replica, it reflects the changes that have reached the replica.
 func (s *Store) Entries(ctx context.Context, q state.IndexQuery) ([]state.IndexEntry, error) {
-	statement := selectEntries
+	statement := entriesAscending
 	if q.Descending {
-		statement = strings.NewReplacer(") > (", ") < (", "key < ", "key >= ", " ASC", " DESC").Replace(statement)
+		statement = entriesDescending
 	}
 	entries, err := query(ctx, s, func(row pgx.CollectableRow) (e state.IndexEntry, err error) {
 		var key []byte
@@ -136,7 +141,8 @@ func (s *Store) Entries(ctx context.Context, q state.IndexQuery) ([]state.IndexE
 		e.Key = string(key)
 		return e, err
 	}, statement, q.Kind, q.Name, []byte(q.Key), q.Identity, []byte(q.End), q.Limit)
-	if sqlState(err) == codeNoTable || len(entries) > 0 && entries[0].Identity == "" {
+	notReady := len(entries) > 0 && entries[0].Identity == ""
+	if notReady || sqlState(err) == codeNoTable {
 		return nil, state.ErrIndexNotReady
 	}
 	return entries, err

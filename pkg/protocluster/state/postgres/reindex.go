@@ -26,6 +26,9 @@ const (
 	// replaceEntries replaces the entries of each input q whose row has the given version, and the given writer unless that
 	// is -1. The keys of the nth input are the rows of k with that n. Waiting for a row could deadlock with a batch of
 	// saves, so the statement returns the numbers of the inputs that were locked instead.
+	//
+	// The first OFFSET 0 keeps the planner from merging its subquery into a join over all entries, and the second makes
+	// it filter the inputs before it looks up their rows. See fixPlans for the other planner hints.
 	replaceEntries = `WITH q AS (
 			SELECT * FROM unnest($1::text[], $2::text[], $3::bigint[], $4::bigint[], $5::text[], $6::boolean[])
 				WITH ORDINALITY AS q (kind, identity, version, writer, name, failed, n)

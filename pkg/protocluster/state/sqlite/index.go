@@ -6,7 +6,6 @@ import (
 	_ "embed" // for stateIndexesSchema
 	"errors"
 	"fmt"
-	"strings"
 
 	"github.com/protocluster/workshop/pkg/protocluster/cluster"
 	"github.com/protocluster/workshop/pkg/protocluster/state"
@@ -27,10 +26,13 @@ const (
 	selectTaken = `SELECT (SELECT EXISTS (SELECT 1 FROM grain_index_stale t WHERE t.kind = $1 AND t.name = $2 AND t.identity = e.identity)
 		FROM grain_index_entry e WHERE kind = $1 AND name = $2 AND key = $3 AND identity <> $4 LIMIT 1), ` + schema.IndexReady
 	// selectEntries begins with a row without a key if the index is not ready. Being one statement, it has one snapshot.
+	// CROSS JOIN makes SQLite read the entries first, so that it stops at the limit.
 	selectEntries = `SELECT NULL, '', 0, 0, NULL, 0, '1970-01-01', 0 WHERE NOT ` + schema.IndexReady + `
 		UNION ALL SELECT * FROM (SELECT key, e.identity, version, type, state, taken, changed, writer
 		FROM grain_index_entry e CROSS JOIN grain_state s ON s.kind = e.kind AND s.identity = e.identity
-		WHERE e.kind = $1 AND name = $2 AND (key, e.identity) > ($3, $4) AND key < $5 ORDER BY key ASC, e.identity ASC LIMIT $6)`
+		WHERE e.kind = $1 AND name = $2 `
+	entriesAscending  = selectEntries + `AND (key, e.identity) > ($3, $4) AND key < $5 ORDER BY key, e.identity LIMIT $6)`
+	entriesDescending = selectEntries + `AND (key, e.identity) < ($3, $4) AND key >= $5 ORDER BY key DESC, e.identity DESC LIMIT $6)`
 
 	selectKeys  = `SELECT key FROM grain_index_entry INDEXED BY grain_index_identity WHERE kind = ? AND name = ? AND identity = ?`
 	insertEntry = `INSERT INTO grain_index_entry (kind, name, identity, key, claimed) VALUES (?, ?, ?, ?, ?)`
@@ -169,9 +171,9 @@ func (s *Store) Taken(ctx context.Context, id cluster.Identity, index string, ke
 
 // Entries implements [state.IndexStore].
 func (s *Store) Entries(ctx context.Context, q state.IndexQuery) ([]state.IndexEntry, error) {
-	statement := selectEntries
+	statement := entriesAscending
 	if q.Descending {
-		statement = strings.NewReplacer(") > (", ") < (", "key < ", "key >= ", " ASC", " DESC").Replace(statement)
+		statement = entriesDescending
 	}
 	entries, err := collect(ctx, s.reader.query, func(rows *sql.Rows, e *state.IndexEntry) error {
 		var key []byte
@@ -181,7 +183,8 @@ func (s *Store) Entries(ctx context.Context, q state.IndexQuery) ([]state.IndexE
 		e.Key = string(key)
 		return errors.Join(err, parseTime(changed, &r.Changed))
 	}, statement, q.Kind, q.Name, []byte(q.Key), q.Identity, []byte(q.End), q.Limit)
-	if len(entries) > 0 && entries[0].Identity == "" || s.lacksStateIndexes(ctx, err) {
+	notReady := len(entries) > 0 && entries[0].Identity == ""
+	if notReady || s.lacksStateIndexes(ctx, err) {
 		return nil, state.ErrIndexNotReady
 	}
 	return entries, s.notApplied(err)
