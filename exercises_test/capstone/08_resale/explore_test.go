@@ -40,16 +40,11 @@ func search(service stage.Extension, scenario func() market.Scenario) testkit.Sc
 	)
 	return testkit.Scenario{
 		Claim: scenario().Claim, Members: 2, Random: 10, Settle: 5 * time.Second, MustFinish: true,
-		Options: []testkit.ClusterOption{testkit.WithConfig(func(_ int, c *cluster.Config) *cluster.Config {
-			c.Remote = c.Remote.With(remote.WithTypes(service.Messages()...))
-			return c
-		})},
+		Options: []testkit.ClusterOption{withMessages(service)},
 		Kinds: func(store state.Store) []cluster.Kind {
 			hang.Progress()
 			current, cards = scenario(), &payments.Fake{Latency: cardLatency}
-			return append(service.Kinds(theater.Env{Store: store, Payments: external{cards}, HoldFor: 10 * time.Minute}),
-				theater.NewShowKind(func() theater.ShowGrain { return standIn{} }),
-				theater.NewWalletKind(func() theater.WalletGrain { return standIn{} }, state.Durable(store, state.Type[wallet]{})))
+			return besideStandIn(service, store, cards, standIn{})
 		},
 		Run: func(ctx context.Context, node *cluster.Cluster) error {
 			return current.Run(ctx, market.NewClient(node, "hamlet", cards))
@@ -58,6 +53,20 @@ func search(service stage.Extension, scenario func() market.Scenario) testkit.Sc
 			return await(func() error { return current.Check(ctx, market.NewClient(node, "hamlet", cards)) })
 		},
 	}
+}
+
+// besideStandIn returns the kinds of a service and of a stand-in for the box office.
+func besideStandIn(service stage.Extension, store state.Store, cards *payments.Fake, show theater.ShowGrain) []cluster.Kind {
+	return append(service.Kinds(theater.Env{Store: store, Payments: external{cards}, HoldFor: 10 * time.Minute}),
+		theater.NewShowKind(func() theater.ShowGrain { return show }),
+		theater.NewWalletKind(func() theater.WalletGrain { return standIn{} }, state.Durable(store, state.Type[wallet]{})))
+}
+
+func withMessages(service stage.Extension) testkit.ClusterOption {
+	return testkit.WithConfig(func(_ int, c *cluster.Config) *cluster.Config {
+		c.Remote = c.Remote.With(remote.WithTypes(service.Messages()...))
+		return c
+	})
 }
 
 // external makes the provider's calls fault points.
@@ -187,9 +196,23 @@ func rehearse(t *testing.T, claim string) {
 	}
 }
 
+// noFaults is the schedule of Explore's first run.
+const noFaults = "order=0"
+
+// shortenSearch limits Explore to the run without faults if the tests run with -short. That is for checking a
+// solution that has passed for data races, for which the other tests inject enough faults.
+func shortenSearch(t *testing.T) {
+	t.Helper()
+	if testing.Short() {
+		t.Setenv("TESTKIT_REPLAY", noFaults)
+		t.Setenv("TESTKIT_TRACES", "off")
+	}
+}
+
 func TestResale_SurvivesEveryFault(t *testing.T) {
 	slow(t)
 	rehearse(t, race().Claim)
+	shortenSearch(t)
 	report := story.Begin(t, race().Claim)
 	s := tracePayout(search(yours, race))
 	var failure string

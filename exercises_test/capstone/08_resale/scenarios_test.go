@@ -35,15 +35,23 @@ func TestMain(m *testing.M) {
 		}})
 	}
 	for _, b := range planted.Bugs() {
-		subjects = append(subjects, judge.Subject{Name: string(b.Service), Does: b.Does, Test: func(t *testing.T) {
-			t.Setenv("TESTKIT_REPLAY", "")
-			t.Setenv("TESTKIT_TRACES", "off")
-			exploreAll(t, stage.Extension{Kinds: b.Service.Kinds, Messages: b.Service.Messages}, func(s *testkit.Scenario) {
-				s.Run, s.Check = onError(s.Run, exit), onError(s.Check, exit)
-			})
-		}})
+		subjects = append(subjects, buggy(b, ""))
+	}
+	for _, b := range planted.OptionalBugs() {
+		subjects = append(subjects, buggy(b, noFaults))
 	}
 	judge.Main(m, subjects)
+}
+
+// buggy returns the subject that runs the learner's scenarios on b under one schedule, or under all if it is "".
+func buggy(b planted.Bug, schedule string) judge.Subject {
+	return judge.Subject{Name: string(b.Service), Does: b.Does, Test: func(t *testing.T) {
+		t.Setenv("TESTKIT_REPLAY", schedule)
+		t.Setenv("TESTKIT_TRACES", "off")
+		exploreAll(t, stage.Extension{Kinds: b.Service.Kinds, Messages: b.Service.Messages}, func(s *testkit.Scenario) {
+			s.Run, s.Check = onError(s.Run, exit), onError(s.Check, exit)
+		})
+	}}
 }
 
 // answerLate delays the answer to Buy until a fast card has been charged, which the rules allow. A scenario that
@@ -102,6 +110,9 @@ func needScenarios(s *story.Story) {
 // needAccepted ends the test unless the learner's scenarios pass on the correct services.
 func needAccepted(t *testing.T, s *story.Story) {
 	t.Helper()
+	if testing.Short() {
+		t.Skip("With -short, your scenarios run only on your own service.")
+	}
 	needScenarios(s)
 	for _, service := range correct {
 		o := judge.Try(t, string(service))
@@ -165,12 +176,31 @@ func TestScenarios_CatchPlantedBugs(t *testing.T) {
 	s.Fatal(f)
 }
 
+// A missed bug skips this test, because a failure would keep the stage from passing.
+func TestScenarios_CatchOptionalBugs(t *testing.T) {
+	slow(t)
+	needAccepted(t, story.Begin(t, "Your scenarios catch the optional bugs too."))
+	missed := 0
+	for i, b := range planted.OptionalBugs() {
+		if judge.Try(t, string(b.Service)).Mentions(caught) {
+			fmt.Fprintf(t.Output(), "optional bug %d, caught: it %s\n", i+1, b.Does)
+			continue
+		}
+		fmt.Fprintf(t.Output(), "optional bug %d, MISSED: it breaks the rule %q.\n  %s\n", i+1, b.Rule, b.Nudge)
+		missed++
+	}
+	if missed > 0 {
+		t.Skipf("Your scenarios missed %d of the optional bugs.", missed)
+	}
+}
+
 func TestScenarios_PassOnYourService(t *testing.T) {
 	slow(t)
 	const claim = "Your scenarios pass on your own resale service."
 	s := story.Begin(t, claim)
 	needScenarios(s)
 	rehearse(t, claim)
+	shortenSearch(t)
 	if exploreAll(t, yours, func(*testkit.Scenario) {}); t.Failed() {
 		s.Fatal(story.Failure{Happened: "The report above shows how one of them failed.", Read: "your-test"})
 	}

@@ -5,6 +5,7 @@ import (
 	"crypto/rand"
 	"errors"
 	"fmt"
+	"maps"
 	"time"
 
 	"google.golang.org/grpc/codes"
@@ -43,6 +44,7 @@ type sale struct {
 	Seat   int32
 	Seller string
 	Charge payments.Charge
+	Seats  map[int32]ticket // if set, the settlement writes these back
 }
 
 // A settlement is the outcome of a sale.
@@ -65,11 +67,11 @@ func seats(ctx actor.Context) map[int32]ticket {
 	return b.Seats
 }
 
-func (ledger) Offer(ctx grain.Context, r *market.OfferRequest) (*emptypb.Empty, error) {
+func (l ledger) Offer(ctx grain.Context, r *market.OfferRequest) (*emptypb.Empty, error) {
 	switch t := seats(ctx.Context)[r.GetSeat()]; {
 	case r.GetCustomer() == "" || r.GetCents() < 1 || r.GetCents() > theater.MaxDeposit:
 		return nil, errInvalid
-	case t.Owner != r.GetCustomer() || t.Buyer != "":
+	case t.Owner != r.GetCustomer(), t.Buyer != "" && l.is != lateOffer:
 		return nil, errNotAllowed
 	}
 	seats(ctx.Context)[r.GetSeat()] = ticket{Owner: r.GetCustomer(), Cents: r.GetCents()}
@@ -97,8 +99,11 @@ func (l ledger) Buy(ctx grain.Context, r *market.BuyRequest) (*emptypb.Empty, er
 	t.Buyer = r.GetCustomer()
 	b.Seats[r.GetSeat()] = t
 	b.Sales++
-	s := &sale{ctx.Identity(), r.GetSeat(), t.Owner,
-		payments.Charge{Key: fmt.Sprint("sale-", b.Sales), Customer: t.Buyer, Card: r.GetCard(), Cents: t.Cents}}
+	s := &sale{Ledger: ctx.Identity(), Seat: r.GetSeat(), Seller: t.Owner,
+		Charge: payments.Charge{Key: fmt.Sprint("sale-", b.Sales), Customer: t.Buyer, Card: r.GetCard(), Cents: t.Cents}}
+	if l.is == restoresSeats {
+		s.Seats = maps.Clone(b.Seats)
+	}
 	switch l.is {
 	case Leisurely:
 		state.Post(ctx, cluster.Identity{Kind: cashierKind, Identity: t.Buyer}, s)
@@ -147,6 +152,9 @@ func (l ledger) receive(ctx actor.Context) {
 // charge reports whether the buyer has paid, or returns an error if that is unknown.
 func (l ledger) charge(ctx context.Context, node *cluster.Cluster, s *sale) (paid bool, err error) {
 	c := s.Charge
+	if l.is == keyPerSeat {
+		c.Key = fmt.Sprint("seat-", s.Seat)
+	}
 	if l.is == newKey {
 		c.Key = rand.Text()
 	}
@@ -163,7 +171,11 @@ func (l ledger) charge(ctx context.Context, node *cluster.Cluster, s *sale) (pai
 // finish pays the seller and settles the ticket.
 func (l ledger) finish(ctx actor.Context, s settlement) {
 	if s.Paid && l.is != directDeposit || l.is == paysOnDecline {
-		wallet := theater.NewWalletGrainClient(cluster.FromContext(ctx), s.Sale.Seller)
+		payee := s.Sale.Seller
+		if l.is == paysFirst {
+			payee = "ann"
+		}
+		wallet := theater.NewWalletGrainClient(cluster.FromContext(ctx), payee)
 		if err := wallet.PostDeposit(ctx, &theater.Money{Cents: s.Sale.Charge.Cents}); err != nil {
 			ctx.Respond(err)
 			return
@@ -181,5 +193,6 @@ func (s settlement) apply(ctx actor.Context) {
 	if s.Paid {
 		t = ticket{Owner: s.Sale.Charge.Customer}
 	}
+	maps.Copy(seats(ctx), s.Sale.Seats)
 	seats(ctx)[s.Sale.Seat] = t
 }

@@ -29,6 +29,11 @@ const (
 	paysOnDecline Service = "pays-on-decline"
 	noKeys        Service = "no-keys"
 	inMemory      Service = "in-memory"
+
+	lateOffer     Service = "late-offer"
+	keyPerSeat    Service = "key-per-seat"
+	paysFirst     Service = "pays-first-owner"
+	restoresSeats Service = "restores-seats"
 )
 
 // A Bug describes a service that breaks one rule.
@@ -51,6 +56,17 @@ func Bugs() []Bug {
 		{paysOnDecline, "Payment", "pays the seller for a declined card", "Not every payment succeeds. What must be true then?"},
 		{noKeys, "Retries", "executes a repeated request again", "The client retries for you. Is each answer that it returns true?"},
 		{inMemory, "Progress", "forgets a purchase in a crash", "Would your check pass if nothing happened after Buy?"},
+	}
+}
+
+// OptionalBugs returns the bugs that the README's example misses. They need the right requests, but no fault.
+func OptionalBugs() []Bug {
+	return []Bug{
+		{lateOffer, "One winner", "changes the price of a seat that is being bought", "Do you try everything that the rule forbids?"},
+		{keyPerSeat, "Payment", "uses one key for every sale of a seat", "What might work the first time, and only then?"},
+		{paysFirst, "Payment", "always pays a ticket's first owner", "Which role is always played by the same customer?"},
+		{restoresSeats, "One winner", "undoes changes to other seats when a purchase settles",
+			"An accepted request must take effect. Which ones are allowed while a purchase is pending?"},
 	}
 }
 
