@@ -30,6 +30,9 @@ var demonstrations = map[string][]demonstration{
 		{"4.6 same-epoch-is-enough", `(?s)n2 would let \S+ act at.*"lane":"n2"[^}]*"text":"paused"`},
 		{"4.6 timeout-is-death", `(?s)was active on n2 and on n1.*"lane":"n2"[^}]*"text":"paused"`},
 	},
+	"go tool workshop trace -run Design4_Breaks 4.14": {
+		{"solutions", `(?s)is paused.*resumes.*ok 1.*serves at the same time as n2`},
+	},
 	"go tool workshop replay 1 6.7 -run Crowd": {
 		{"6.7 crashes-are-rare", `paid \$100\.00, but has \$50\.00`},
 	},

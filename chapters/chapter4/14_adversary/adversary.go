@@ -1,0 +1,30 @@
+// Package adversary is exercise 4.14: finding the faults that break four failover designs.
+package adversary
+
+// Break1 returns faults that break design 1 but not design 2. In design 1, n1 serves until it
+// is told to stop.
+func Break1() []Fault {
+	// Replace nil with your schedule, such as []Fault{Pause(N2).During(1.5, 4)}.
+	return nil
+}
+
+// Break2 returns faults that break design 2 but not design 3. In design 2, n1 also stops when
+// it has sent three heartbeats since the last ok.
+func Break2() []Fault {
+	// Replace nil with your schedule.
+	return nil
+}
+
+// Break3 returns faults that break design 3 but not design 4. In design 3, n1 serves for three
+// seconds after it handles an ok.
+func Break3() []Fault {
+	// Replace nil with your schedule.
+	return nil
+}
+
+// Break4 returns faults that break design 4, which is like design 3 but ignores an ok unless it
+// answers the latest heartbeat.
+func Break4() []Fault {
+	// Replace nil with your schedule.
+	return nil
+}

@@ -1,0 +1,142 @@
+package adversary_test
+
+import (
+	"fmt"
+	"math/rand/v2"
+	"slices"
+	"strings"
+	"testing"
+
+	adversary "github.com/protocluster/workshop/chapters/chapter4/14_adversary"
+	"github.com/protocluster/workshop/chapters/todo"
+	"github.com/protocluster/workshop/exercises_test/internal/story"
+)
+
+// A round is one of the learner's schedules, with the design that it must break and the one that it must not.
+type round struct {
+	function       string
+	faults         func() []adversary.Fault
+	target, repair design
+	held           story.Failure // the lesson if the target's own rule kept n1 from serving
+}
+
+var (
+	round1 = round{"Break1", adversary.Break1, design1, design2, story.Failure{}}
+	round2 = round{"Break2", adversary.Break2, design2, design3, story.Failure{Misconception: "the-count-is-a-clock",
+		Lesson: "n1 counted to three in time. Look for what the design's argument takes for granted."}}
+	round3 = round{"Break3", adversary.Break3, design3, design4, story.Failure{Misconception: "the-last-ok-comes-first",
+		Lesson: "n1's three seconds were over. To serve alongside n2, it needs a later deadline."}}
+	round4 = round{"Break4", adversary.Break4, design4, lease, story.Failure{Misconception: "the-latest-is-recent",
+		Lesson: "n1's three seconds were over. Only the answer to its latest heartbeat gives it a later deadline."}}
+)
+
+// schedule returns the learner's schedule, or ends the test if it is missing or invalid.
+func (r round) schedule(s *story.Story) schedule {
+	faults := r.faults()
+	if len(faults) == 0 {
+		s.Need(s.Did(r.function, todo.Error("4.14")), story.Failure{Read: "the-designs"})
+	}
+	for i, f := range faults {
+		if err := validate(f); err != nil {
+			s.Fatal(story.Failure{Happened: fmt.Sprintf("Fault %d of %s is invalid: %v.", i+1, r.function, err), Read: "your-faults"})
+		}
+	}
+	return faults
+}
+
+func (r round) breaks(t *testing.T) {
+	t.Helper()
+	claim := fmt.Sprintf("In %s, %s makes both members serve at once.", r.target.name, r.function)
+	story.Bubble(t, claim, func(_ *testing.T, s *story.Story) {
+		w := simulate(r.target, r.schedule(s))
+		w.tell(s)
+		if !w.broken() {
+			s.Fatal(r.explain(w))
+		}
+	})
+}
+
+// explain reports what kept the members from serving at once.
+func (r round) explain(w *world) story.Failure {
+	switch {
+	case !w.replaced:
+		return story.Failure{Misconception: "any-silence-is-a-failure", Happened: "The registry never gave up on n1, so n2 never served.",
+			Got: fmt.Sprintf("it noticed at most %v without a heartbeat", w.silence), Want: timeout,
+			Lesson: "Two members can serve only after a failover, so cause one first.", Read: "the-cluster"}
+	case !w.started:
+		return story.Failure{Happened: "The registry gave up on n1, but n2 never handled start.",
+			Lesson: fmt.Sprintf("The registry sends start only once, and the run ends at %v.", length), Read: "the-cluster"}
+	}
+	was := func(s status) bool {
+		return slices.ContainsFunc(w.alongside, func(p phase) bool { return p.status == s })
+	}
+	var f story.Failure
+	switch {
+	case was(status(r.target.lapse)):
+		f = r.held
+		f.Read = "the-designs"
+	case was(dismissed):
+		f = story.Failure{Misconception: "silence-is-enough", Lesson: "In every design, n1 never serves again once it has handled stop.", Read: "the-cluster"}
+	default:
+		f = story.Failure{Lesson: fmt.Sprintf("A member doesn't serve while it is paused, and the run ends at %v.", length), Read: "your-faults"}
+	}
+	phases := make([]string, len(w.alongside))
+	for i, p := range w.alongside {
+		phases[i] = fmt.Sprintf("at %v: %s", p.from, p.status)
+	}
+	f.Happened = fmt.Sprintf("n2 took over at %v, but n1 never served alongside it.", w.alongside[0].from)
+	f.Got, f.Want = "n1 "+strings.Join(phases, "; "), "n1 serving"
+	return f
+}
+
+func (r round) isRepaired(t *testing.T) {
+	t.Helper()
+	story.Bubble(t, fmt.Sprintf("%s does not break %s.", r.function, r.repair.name), func(_ *testing.T, s *story.Story) {
+		w := simulate(r.repair, r.schedule(s))
+		w.tell(s)
+		if w.broken() {
+			s.Fatal(story.Failure{Misconception: "one-schedule-fits-all", Read: "the-designs",
+				Happened: fmt.Sprintf("In %s, both members served at %v.", r.repair.name, w.overlap),
+				Lesson:   fmt.Sprintf("You have found a later flaw, so keep this schedule. %s needs the flaw that %s repairs.", r.function, r.repair.name)})
+		}
+	})
+}
+
+func TestDesign1_Breaks(t *testing.T)   { round1.breaks(t) }
+func TestDesign2_Repairs1(t *testing.T) { round1.isRepaired(t) }
+func TestDesign2_Breaks(t *testing.T)   { round2.breaks(t) }
+func TestDesign3_Repairs2(t *testing.T) { round2.isRepaired(t) }
+func TestDesign3_Breaks(t *testing.T)   { round3.breaks(t) }
+func TestDesign4_Repairs3(t *testing.T) { round3.isRepaired(t) }
+func TestDesign4_Breaks(t *testing.T)   { round4.breaks(t) }
+func TestLease_Repairs4(t *testing.T)   { round4.isRepaired(t) }
+
+func TestLease_SurvivesRandomSchedules(t *testing.T) {
+	const schedules = 300
+	s := story.Begin(t, "Random schedules break every design but the lease.")
+	round4.schedule(s)
+	for _, d := range []design{design1, design2, design3, design4, lease} {
+		r, broken := rand.New(rand.NewPCG(1, 1)), 0
+		for range schedules {
+			if simulate(d, randomSchedule(r)).broken() {
+				broken++
+			}
+		}
+		s.Note("", "%d of %d schedules break %s", broken, schedules, d.name)
+		if safe := d.name == lease.name; safe != (broken == 0) {
+			s.Fatal(story.Failure{Happened: "The simulation is wrong about " + d.name + ". This test depends only on the provided code, which includes fault.go."})
+		}
+	}
+}
+
+func TestLimitation_LeaseLeavesGap(t *testing.T) {
+	story.Bubble(t, "With a lease, there is a time in which no member serves.", func(_ *testing.T, s *story.Story) {
+		round1.schedule(s)
+		w := simulate(lease, schedule{adversary.Partition(n1, registry).During(1.5, 6.5)})
+		w.tell(s)
+		s.Note("", "no member served %s for %v, although both were running", identity, w.unserved)
+		if w.unserved < timeout-term {
+			s.Fatal(story.Failure{Happened: "The gap is shorter than the design's margin.", Got: w.unserved, Want: timeout - term, Read: "what-this-does-not-guarantee"})
+		}
+	})
+}

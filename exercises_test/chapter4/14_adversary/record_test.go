@@ -1,0 +1,144 @@
+package adversary_test
+
+import (
+	"fmt"
+	"time"
+
+	adversary "github.com/protocluster/workshop/chapters/chapter4/14_adversary"
+	"github.com/protocluster/workshop/exercises_test/internal/story"
+	"github.com/protocluster/workshop/internal/trace"
+	"github.com/protocluster/workshop/pkg/protocluster/testkit"
+)
+
+const identity = "user/1"
+
+// A record is what an observer of all three nodes sees in a run.
+type record struct {
+	now     time.Duration
+	entries []entry
+
+	first, second status        // of n1 and n2, in the latest step
+	alongside     []phase       // n1's statuses while n2 was serving
+	overlap       time.Duration // when both first served; 0 if they never did
+	unserved      time.Duration // for how long neither served
+}
+
+// An entry is an event on the trace's page, and its row in the report if it has one.
+type entry struct {
+	event trace.Event
+	row   string
+}
+
+type phase struct {
+	from   time.Duration
+	status status
+}
+
+func (r *record) broken() bool { return r.overlap > 0 }
+
+func (r *record) add(e trace.Event, row string) {
+	e.At = r.now
+	r.entries = append(r.entries, entry{e, row})
+}
+
+func (r *record) note(n adversary.Node, kind trace.Kind, text string) {
+	e := trace.Event{Lane: string(n), Kind: kind, Text: text}
+	if kind == trace.Start || kind == trace.Stop {
+		e.Identity = identity
+	}
+	r.add(e, string(n)+" "+text)
+}
+
+// noteFaults records the faults that begin or end now.
+func (r *record) noteFaults(faults schedule) {
+	for _, n := range []adversary.Node{n1, n2, registry} {
+		switch was, is := faults.pauses(n, r.now-step), faults.pauses(n, r.now); {
+		case is && !was:
+			r.note(n, trace.Fault, "is paused")
+		case was && !is:
+			r.note(n, trace.Recover, "resumes")
+		}
+	}
+	for _, f := range faults {
+		switch {
+		case duration(f.From) != r.now:
+		case f.Kind == adversary.Partitioned:
+			r.note(f.Node, "", fmt.Sprintf("is cut off from %s until %vs", f.Peer, f.Until))
+		case f.Kind == adversary.Delayed:
+			r.note(f.Node, "", fmt.Sprintf("sends to %s with a delay of %vs until %vs", f.Peer, f.By, f.Until))
+		}
+	}
+}
+
+// noteSent shows when a heartbeat left, because a message is drawn at the time that it is handled.
+func (r *record) noteSent(m message) {
+	if m.verb == heartbeat {
+		r.add(trace.Event{Lane: string(m.from), Text: "sends " + m.String()}, "")
+	}
+}
+
+func (r *record) noteLost(m message) {
+	e, row := story.Message(string(m.from), string(m.to), m.String()), ""
+	e.Lost = true
+	if m.verb != heartbeat {
+		row = fmt.Sprintf("%s sends %v, which is lost", m.from, m)
+	}
+	r.add(e, row)
+}
+
+func (r *record) noteHandled(m message) {
+	e, row := story.Message(string(m.from), string(m.to), m.String()), ""
+	e.Took = r.now - m.sent
+	if e.Took > latency || m.verb == stop {
+		row = fmt.Sprintf("%s handles %v, sent at %v", m.to, m, m.sent)
+	}
+	r.add(e, row)
+}
+
+// observe records the statuses of n1 and n2 at the end of a step.
+func (r *record) observe(first, second status) {
+	if second == serving {
+		r.noteChange(n1, r.first, first)
+		r.noteChange(n2, r.second, second)
+	} else { // a stop must precede a start, or the page would draw an overlap
+		r.noteChange(n2, r.second, second)
+		r.noteChange(n1, r.first, first)
+	}
+	changed := first != r.first || second != r.second
+	r.first, r.second = first, second
+	if changed && second == serving {
+		r.alongside = append(r.alongside, phase{r.now, first})
+	}
+	switch {
+	case first != serving && second != serving:
+		r.unserved += step
+	case first == second && !r.broken():
+		r.overlap = r.now
+		r.note(n1, "", "serves at the same time as n2")
+	}
+}
+
+func (r *record) noteChange(n adversary.Node, was, is status) {
+	switch {
+	case was == is:
+	case is == serving:
+		r.note(n, trace.Start, "serves "+identity)
+	case was == serving:
+		r.note(n, trace.Stop, "stops serving: "+string(is))
+	case was == suspended:
+		r.note(n, "", "does not serve: "+string(is))
+	}
+}
+
+// tell replays the run in s, which must be in a bubble.
+func (r *record) tell(s *story.Story) {
+	began := time.Now()
+	for _, e := range r.entries {
+		testkit.Advance(e.event.At - time.Since(began))
+		if e.row == "" {
+			s.Draw(e.event)
+		} else {
+			s.NoteAs(e.event, "", "%s", e.row)
+		}
+	}
+}
