@@ -141,7 +141,7 @@ func (w *writer) kind(s *protogen.Service) {
 	w.P("}")
 }
 
-// names generates the name of the service's kind, and the constructors of an identity and of a grain's
+// names generates the names of the service's kind and methods, and the constructors of an identity and of a grain's
 // client for itself. It omits those whose Go name is taken by a declaration.
 func (w *writer) names(s *protogen.Service) {
 	free := func(suffix string) bool { return w.all.goNames[w.file.GoImportPath.Ident(s.GoName+suffix)] == "" }
@@ -150,6 +150,15 @@ func (w *writer) names(s *protogen.Service) {
 		w.P("// ", s.GoName, "GrainKind is the name of the kind that New", s.GoName, "Kind returns.")
 		w.P("const ", s.GoName, "GrainKind = ", quote(w.all.kind(s)))
 	}
+	w.P()
+	w.P("// The methods of ", s.GoName, "Grain, as filters, authorizers and retry policies name them.")
+	w.P("const (")
+	for _, m := range s.Methods {
+		if suffix := "Grain" + m.GoName + "Method"; free(suffix) {
+			w.P(s.GoName, suffix, " = ", quote(grainoptions.Method(m.Desc)))
+		}
+	}
+	w.P(")")
 	if free("GrainID") {
 		w.P()
 		w.P("// ", s.GoName, "GrainID returns the full identity of a grain of kind ", w.all.kind(s), ".")

@@ -146,6 +146,14 @@ groups:
           summary: Outbox messages in {{ $labels.job }} are up to {{ $value | humanizeDuration }} late.
           description: Their receivers are failing or overloaded, or no member hosts their kind.
 
+      # The metric is set only after an attempt, so the range must exceed the retry policy's longest delay.
+      - alert: ProtoclusterOutboxFailing
+        expr: max by (job) (max_over_time(protocluster_outbox_failing_seconds[30m])) > 900
+        labels: {severity: warning}
+        annotations:
+          summary: Posted calls in {{ $labels.job }} have been failing for up to {{ $value | humanizeDuration }}.
+          description: They are still being retried. The log has their receivers and errors.
+
       - alert: ProtoclusterOutboxParked
         expr: max by (job) (protocluster_outbox_parked_messages) > 0
         labels: {severity: warning}

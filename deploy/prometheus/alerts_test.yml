@@ -78,6 +78,7 @@ tests:
       - {series: 'protocluster_messages_shed_total{job="bank", instance="m1"}', values: 0x20 500x60}
       - {series: 'protocluster_reminder_lag_seconds{job="bank", instance="m1"}', values: 0x20 90x4 0x60}
       - {series: 'protocluster_outbox_age_seconds{job="bank", instance="m1"}', values: 0x20 90x4 0x60}
+      - {series: 'protocluster_outbox_failing_seconds{job="bank", instance="m1"}', values: 0x20 240x2 0x60}
       - {series: 'protocluster_outbox_parked_messages{job="bank", instance="m1"}', values: 0x80}
     promql_expr_test:
       - expr: count_over_time(ALERTS{alertstate="firing"}[20m])
@@ -96,6 +97,7 @@ tests:
       - {series: 'protocluster_messages_shed_total{job="bank", instance="m1"}', values: 0+10x80}
       - {series: 'protocluster_reminder_lag_seconds{job="bank", instance="m1"}', values: 90x80}
       - {series: 'protocluster_outbox_age_seconds{job="bank", instance="m1"}', values: 90x80}
+      - {series: 'protocluster_outbox_failing_seconds{job="bank", instance="m1"}', values: 1200x2 0x78}
       - {series: 'protocluster_outbox_parked_messages{job="bank", instance="m1"}', values: 1x80}
     promql_expr_test:
       - expr: count by (alertname) (ALERTS{alertstate="firing"})
@@ -108,4 +110,5 @@ tests:
           - {labels: '{alertname="ProtoclusterOverloaded"}', value: 1}
           - {labels: '{alertname="ProtoclusterRemindersLate"}', value: 1}
           - {labels: '{alertname="ProtoclusterOutboxLate"}', value: 1}
+          - {labels: '{alertname="ProtoclusterOutboxFailing"}', value: 1}
           - {labels: '{alertname="ProtoclusterOutboxParked"}', value: 1}

@@ -39,6 +39,14 @@ func NewResaleKind(produce func() ResaleGrain, opts ...cluster.KindOption) clust
 // ResaleGrainKind is the name of the kind that NewResaleKind returns.
 const ResaleGrainKind = "market.Resale"
 
+// The methods of ResaleGrain, as filters, authorizers and retry policies name them.
+const (
+	ResaleGrainOfferMethod    = "Offer"
+	ResaleGrainWithdrawMethod = "Withdraw"
+	ResaleGrainBuyMethod      = "Buy"
+	ResaleGrainLookupMethod   = "Lookup"
+)
+
 // ResaleGrainID returns the full identity of a grain of kind market.Resale.
 func ResaleGrainID(identity string) cluster.Identity {
 	return cluster.Identity{Kind: "market.Resale", Identity: identity}

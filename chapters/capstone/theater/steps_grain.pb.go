@@ -43,6 +43,13 @@ func NewShowStepsKind(produce func() ShowStepsGrain, opts ...cluster.KindOption)
 // ShowStepsGrainKind is the name of the kind that NewShowStepsKind returns.
 const ShowStepsGrainKind = "boxoffice.Show"
 
+// The methods of ShowStepsGrain, as filters, authorizers and retry policies name them.
+const (
+	ShowStepsGrainExpireMethod  = "Expire"
+	ShowStepsGrainSettleMethod  = "Settle"
+	ShowStepsGrainPublishMethod = "Publish"
+)
+
 // ShowStepsGrainID returns the full identity of a grain of kind boxoffice.Show.
 func ShowStepsGrainID(identity string) cluster.Identity {
 	return cluster.Identity{Kind: "boxoffice.Show", Identity: identity}
@@ -154,6 +161,12 @@ func NewWalletStepsKind(produce func() WalletStepsGrain, opts ...cluster.KindOpt
 
 // WalletStepsGrainKind is the name of the kind that NewWalletStepsKind returns.
 const WalletStepsGrainKind = "boxoffice.Wallet"
+
+// The methods of WalletStepsGrain, as filters, authorizers and retry policies name them.
+const (
+	WalletStepsGrainPayMethod    = "Pay"
+	WalletStepsGrainChargeMethod = "Charge"
+)
 
 // WalletStepsGrainID returns the full identity of a grain of kind boxoffice.Wallet.
 func WalletStepsGrainID(identity string) cluster.Identity {

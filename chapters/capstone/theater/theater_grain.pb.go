@@ -40,6 +40,14 @@ func NewShowKind(produce func() ShowGrain, opts ...cluster.KindOption) cluster.K
 // ShowGrainKind is the name of the kind that NewShowKind returns.
 const ShowGrainKind = "boxoffice.Show"
 
+// The methods of ShowGrain, as filters, authorizers and retry policies name them.
+const (
+	ShowGrainBookMethod  = "Book"
+	ShowGrainBuyMethod   = "Buy"
+	ShowGrainSeatsMethod = "Seats"
+	ShowGrainWatchMethod = "Watch"
+)
+
 // ShowGrainID returns the full identity of a grain of kind boxoffice.Show.
 func ShowGrainID(identity string) cluster.Identity {
 	return cluster.Identity{Kind: "boxoffice.Show", Identity: identity}
@@ -119,6 +127,12 @@ func NewWalletKind(produce func() WalletGrain, opts ...cluster.KindOption) clust
 
 // WalletGrainKind is the name of the kind that NewWalletKind returns.
 const WalletGrainKind = "boxoffice.Wallet"
+
+// The methods of WalletGrain, as filters, authorizers and retry policies name them.
+const (
+	WalletGrainDepositMethod = "Deposit"
+	WalletGrainBalanceMethod = "Balance"
+)
 
 // WalletGrainID returns the full identity of a grain of kind boxoffice.Wallet.
 func WalletGrainID(identity string) cluster.Identity {

@@ -126,6 +126,27 @@ func TestDiagnosis_ShowsAHungContinuation(t *testing.T) {
 	})
 }
 
+func TestDiagnosis_ShowsTheRetryPolicy(t *testing.T) {
+	store := memory.New()
+	bank := cluster.NewKind("bank", actor.PropsFromFunc(func(ctx actor.Context) {
+		switch {
+		case ctx.Message() != "charge":
+		case state.FailingFor(ctx) == 0:
+			ctx.Respond(state.RetryAfter(errors.New("provider down"), 20*time.Second))
+		default:
+			actor.Reenter(ctx, func(context.Context) (time.Time, error) { return <-time.After(15 * time.Second), nil }, func(time.Time, error) {})
+		}
+	}), state.Durable(store, state.Type[int]{}), state.WithRetries(state.RetryPolicy{For: 5 * time.Hour}))
+	inspecting(t, func(t *testing.T, g *fixture, _ *memory.Store) {
+		g.ask(user(1), "post bank/1")
+		testkit.Advance(5 * time.Second)
+		assert.Regexp(t, `(?m)is retried in 1\d s \(its retry policy ends in .*\): provider down$`, g.inspect("user/1"))
+		testkit.Advance(25 * time.Second)
+		assert.Regexp(t, `(?m)a continuation for .*; attempt 2 was due .* ago \(its retry policy ends in .*: provider down$`, g.inspect("user/1"))
+		testkit.Advance(10 * time.Second)
+	}, func(c *fixtureConfig) { c.kind, c.moreKinds = profiles(store), []cluster.Kind{bank} })
+}
+
 func TestDiagnosis_ShowsAHungStop(t *testing.T) {
 	withBank(t, func(t *testing.T, g *fixture, release func()) {
 		require.NoError(t, g.client.Send(t.Context(), cluster.Identity{Kind: "bank", Identity: "1"}, "stop"))

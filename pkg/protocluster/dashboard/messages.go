@@ -42,6 +42,8 @@ type messageRow struct {
 	Status   messageStatus `json:"status"`
 	Reason   string        `json:"reason"` // why it waits
 
+	RetriedUntil time.Time `json:"retriedUntil,omitzero"` // when its retry policy ends
+
 	entry inspect.Entry
 	at    cursor
 	cause string // equal for the messages that are stuck for the same reason
@@ -146,7 +148,7 @@ func (l *messageList) add(e *inspect.Entry, at cursor) {
 	}
 	l.ids[e.ID] = true
 	m := messageRow{ID: e.ID, From: field(e.From.String()), To: field(e.To.String()), Type: field(e.Type), Method: field(e.Method),
-		Due: e.Due, Attempts: e.Attempts, Error: field(e.Error), entry: *e, at: at}
+		Due: e.Due, Attempts: e.Attempts, Error: field(e.Error), RetriedUntil: e.RetriedUntil, entry: *e, at: at}
 	m.Status, m.Reason = m.storedReason(time.Now())
 	switch pair := [2]inspect.Identity{e.From, e.To}; {
 	case m.Status == parked, m.Status == failing:

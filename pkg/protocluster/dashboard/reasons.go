@@ -27,10 +27,11 @@ func (m *messageRow) storedReason(now time.Time) (messageStatus, string) {
 	case e.Behind != "":
 		return held, "it must follow message " + e.Behind + ", which is failing, parked or unfinished"
 	case e.Attempts > 0 && e.Error != "" && e.Wake.After(now):
-		return failing, fmt.Sprintf("it failed %s, and is retried %s: %s",
-			number(e.Attempts, "time", "times"), relative(e.Wake, now), m.Error)
+		return failing, fmt.Sprintf("it failed %s, and is retried %s%s: %s",
+			number(e.Attempts, "time", "times"), relative(e.Wake, now), m.policyEnd(now), m.Error)
 	case e.Attempts > 0 && e.Error != "":
-		return failing, fmt.Sprintf("it failed %s, and is due to be retried: %s", number(e.Attempts, "time", "times"), m.Error)
+		return failing, fmt.Sprintf("it failed %s, and is due to be retried%s: %s",
+			number(e.Attempts, "time", "times"), m.policyEnd(now), m.Error)
 	case (e.Attempts > 0 || e.Unfinished) && now.Sub(e.Due) >= lateThreshold:
 		return overdue, "it was due " + relative(e.Due, now) + "; its handler has begun, and has not finished"
 	case e.Attempts > 0 || e.Unfinished:
@@ -106,7 +107,25 @@ func (r *Reporter) askable(lists []*messageList) map[inspect.Identity][]*message
 	return ready
 }
 
-func (m *messageRow) block(why string) { m.Status, m.Reason, m.cause = blocked, why, why }
+// block replaces the reason that m waits, and keeps the record of any failed attempts in view.
+func (m *messageRow) block(why string) {
+	m.Status, m.Reason, m.cause = blocked, why, why
+	if e, now := &m.entry, time.Now(); e.Attempts > 0 && e.Error != "" {
+		m.Reason += fmt.Sprintf("; attempt %d was due %s%s, and the last one failed: %s",
+			e.Attempts+1, relative(e.Wake, now), m.policyEnd(now), m.Error)
+	}
+}
+
+// policyEnd returns a remark on when m will be parked, or "" if it has no retry policy.
+func (m *messageRow) policyEnd(now time.Time) string {
+	switch {
+	case m.RetriedUntil.IsZero():
+		return ""
+	case m.RetriedUntil.Before(now):
+		return " (its retry policy has ended, so that attempt is the last)"
+	}
+	return " (its retry policy ends " + relative(m.RetriedUntil, now) + ")"
+}
 
 // causeOf removes the name of the receiver from an error, so that the same error of different receivers is one cause.
 func causeOf(err, receiver string) string { return strings.ReplaceAll(err, receiver, "") }

@@ -187,6 +187,8 @@ func backlogMetrics() []metric {
 			values: func(now *scrapeState) map[string]float64 { return seconds(now.measured.ReminderLag.Value()) }},
 		{name: "outbox_age_seconds", help: "Longest time for which a due outbox message had waited in the last 30 to 60 seconds.",
 			values: func(now *scrapeState) map[string]float64 { return seconds(now.measured.OutboxAge.Value()) }},
+		{name: "outbox_failing_seconds", help: "Longest time since the first failure of an outbox message that has just failed again.",
+			values: func(now *scrapeState) map[string]float64 { return seconds(now.measured.OutboxFailing.Value()) }},
 		{name: "outbox_parked_messages", help: "Parked outbox messages in the database, up to 1,000. Aggregate with max.",
 			values: func(now *scrapeState) map[string]float64 { return one(float64(now.measured.Parked.Value())) }},
 	}

@@ -13,11 +13,36 @@ import (
 	"github.com/protocluster/workshop/pkg/protocluster/actor"
 	"github.com/protocluster/workshop/pkg/protocluster/internal/base/backoff"
 	"github.com/protocluster/workshop/pkg/protocluster/internal/base/logs"
+	"github.com/protocluster/workshop/pkg/protocluster/internal/inspect"
 	"github.com/protocluster/workshop/pkg/protocluster/state/internal/commit"
 	"github.com/protocluster/workshop/pkg/protocluster/state/internal/sweep"
 )
 
-// This file decides what becomes of a posted message after an attempt at it.
+// This file decides when a posted message is attempted, and what becomes of it afterward.
+
+// failure returns the record of the failures of m since it was posted, or since an operator retried it.
+func (m *Message) failure() inspect.Failure {
+	if m.Attempts == 0 {
+		return inspect.Failure{}
+	}
+	return inspect.ParseFailure(m.Error)
+}
+
+// beginAttempt reports whether p may be attempted now. If its retry budget is spent, it postpones p instead.
+func (in *inbox) beginAttempt(p *posted) bool {
+	since := p.failure().Since
+	if since.IsZero() {
+		return true
+	}
+	p.failingFor = max(time.Since(since), 0)
+	if budget := in.retries.budget(&p.Message); budget == nil || budget.take() {
+		return true
+	}
+	in.finishAttempt(p, commit.Retry)
+	p.Wake = time.Now().Add(in.retries.policy(p.Method).delay(since)).Truncate(time.Millisecond)
+	_ = in.postpone(in.home, p.Message) // otherwise the sweep nudges the actor again
+	return false
+}
 
 // settle acts on the outcomes of attempts. If the activation is ending, as it is after a panic, the next
 // one takes over.
@@ -25,7 +50,11 @@ func (in *inbox) settle(handled []result, ending bool) {
 	ctx := in.home
 	for _, r := range handled {
 		switch p := r.request.posted; {
-		case r.outcome == commit.Done, r.outcome == commit.Redeliver:
+		case r.outcome == commit.Done:
+			if budget := in.retries.budget(&p.Message); budget != nil {
+				budget.succeeded()
+			}
+		case r.outcome == commit.Redeliver:
 		case r.outcome == commit.Drop, p.erased:
 			ctx.Logger().Warn("state: deleted a posted message that failed with a final error, or after it was erased",
 				"id", p.ID, "from", p.From.String(), "to", p.To.String(), "error", r.cause)
@@ -37,8 +66,11 @@ func (in *inbox) settle(handled []result, ending bool) {
 			if in.postpone(ctx, awaitIndex(ctx.Logger(), p.Message, r.cause)) != nil {
 				return
 			}
-		case in.postpone(ctx, failAttempt(ctx.Logger(), p.Message, r.cause)) != nil:
-			return // the sweep will nudge the actor again
+		default:
+			inspect.Of(in.client.node).OutboxFailing.Observe(int64(p.failingFor))
+			if in.postpone(ctx, failAttempt(ctx.Logger(), p, in.retries.policy(p.Method), r.cause)) != nil {
+				return // the sweep will nudge the actor again
+			}
 		}
 	}
 	if slices.ContainsFunc(handled, func(r result) bool {
@@ -53,24 +85,41 @@ func (in *inbox) postpone(ctx actor.Context, m Message) error {
 	return in.client.callIn(ctx, &in.client.queues.Writes, func(ctx context.Context) error { return in.client.effects.Postpone(ctx, m) })
 }
 
-// failAttempt logs a failed attempt at m, and returns m scheduled for another attempt, or parked.
-func failAttempt(log *slog.Logger, m Message, cause error) Message {
-	m.Attempts++
-	m.Error = storableText(cause)
-	m.Wake = time.Now().Add(backoff.Delay(m.Attempts, minRetryDelay, maxRetryDelay)).Truncate(time.Millisecond)
-	log = log.With("id", m.ID, "from", m.From.String(), "to", m.To.String(), "attempts", m.Attempts, "error", cause)
-	if m.Attempts >= maxAttempts {
-		m.Wake = time.Time{}
-		log.Error("state: parked a posted message that keeps failing; fix the cause, then retry or drop the message")
-	} else {
-		log.Warn("state: posted message failed and will be retried")
+// failAttempt logs a failed attempt at p, and returns its message scheduled for another attempt, or parked.
+func failAttempt(log *slog.Logger, p *posted, policy RetryPolicy, cause error) Message {
+	m, now := p.Message, time.Now().Truncate(time.Millisecond)
+	f := inspect.Failure{Cause: storableText(cause), Since: m.failure().Since}
+	if f.Since.IsZero() {
+		f.Since = now
 	}
+	m.Attempts++
+	last, delay := m.Attempts >= maxAttempts, backoff.Delay(m.Attempts, minRetryDelay, maxRetryDelay)
+	if policy.For > 0 {
+		f.Until = f.Since.Add(policy.For)
+		last, delay = p.failingFor >= policy.For, policy.delay(f.Since)
+	}
+	log = log.With("id", m.ID, "from", m.From.String(), "to", m.To.String(), "attempts", m.Attempts, "error", cause)
+	if last {
+		log.Error("state: parked a posted message that keeps failing; fix the cause, then retry or drop the message")
+		m.Error = inspect.Failure{Cause: f.Cause}.String()
+		m.Wake = time.Time{}
+		return m
+	}
+	log.Warn("state: posted message failed and will be retried")
+	if asked, ok := errors.AsType[*delayError](cause); ok {
+		delay += asked.delay
+	}
+	m.Error = f.String()
+	m.Wake = now.Add(delay).Truncate(time.Millisecond)
 	return m
 }
 
 // awaitIndex is like failAttempt, but never parks m. The backoff grows with its age instead of its attempts.
 func awaitIndex(log *slog.Logger, m Message, cause error) Message {
-	m.Attempts, m.Error = max(m.Attempts, 1), storableText(cause) // only a failed message holds back others; see hold
+	f := m.failure() // waiting neither starts nor resets its time
+	f.Cause = storableText(cause)
+	m.Error = f.String()
+	m.Attempts = max(m.Attempts, 1) // only a failed message holds back others; see hold
 	m.Wake = time.Now().Add(min(max(time.Since(m.Due)/2, minRetryDelay), maxRetryDelay)).Truncate(time.Millisecond)
 	log.Info("state: posted message is waiting for an index", "id", m.ID, "from", m.From.String(), "to", m.To.String(), "error", cause)
 	return m

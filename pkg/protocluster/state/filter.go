@@ -89,8 +89,8 @@ func (rn *runner) undoRun(s *step) {
 		return
 	}
 	run.undone = true
-	e, err := rn.state.encode()
-	changed := err != nil || rn.state.changedSince(&run.start, e)
+	s.awaits = false
+	changed := rn.state.differsFrom(&run.start)
 	if changed && !rn.discard(s, &run.start) {
 		s.notUndone = true
 	}

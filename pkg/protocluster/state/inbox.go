@@ -21,7 +21,7 @@ const (
 	// A receiver reads inboxPage messages at a time. Requests wait behind them, so it reads batchedInboxPage
 	// only if they share a commit.
 	inboxPage, batchedInboxPage = 32, 128
-	// maxAttempts is the number of failed attempts after which a message is parked.
+	// maxAttempts is the number of failed attempts after which a message without a retry policy is parked.
 	maxAttempts = 10
 	// holdFor is how long the store holds back the successors of an unfinished message.
 	holdFor = 5 * time.Second
@@ -50,13 +50,14 @@ type posted struct {
 	grains.Private
 	Message
 
-	decoded any           // what the handler received
-	reply   *actor.Future // stands in for the sender
-	mark    *Message      // replaces the message once it has saved changes
-	marked  bool          // the mark has been saved
-	stashed bool
-	erased  bool // it was deleted while it was unfinished
-	blocks  bool // a later message from the sender was left in the store because of this one
+	failingFor time.Duration // when this attempt began
+	decoded    any           // what the handler received
+	reply      *actor.Future // stands in for the sender
+	mark       *Message      // replaces the message once it has saved changes
+	marked     bool          // the mark has been saved
+	stashed    bool
+	erased     bool // it was deleted while it was unfinished
+	blocks     bool // a later message from the sender was left in the store because of this one
 }
 
 // precedes reports whether m has to wait for p.
@@ -136,6 +137,9 @@ func (in *inbox) consume(ctx actor.Context, p *posted, r *request, next actor.Re
 		if !in.take(p) {
 			return // it has to wait for an earlier message, or was read by an earlier activation
 		}
+		if !in.beginAttempt(p) {
+			return
+		}
 		r = in.newRequest(ctx, commit.Posted)
 		r.posted = p
 	}
@@ -147,6 +151,9 @@ func (in *inbox) consume(ctx actor.Context, p *posted, r *request, next actor.Re
 			ctx.Respond(err)
 		default:
 			p.decoded = message
+			if p.failingFor > 0 {
+				ctx = ctx.WithValues(context.WithValue(ctx, failingKey{}, p.failingFor))
+			}
 			next(ctx.WithMessage(message))
 		}
 	})

@@ -132,6 +132,9 @@ func (d database) Messages(ctx context.Context, q inspect.Query) ([]inspect.Entr
 	found, err := t.Messages(ctx, q)
 	for i := range found {
 		e := &found[i]
+		f := inspect.ParseFailure(e.Error)
+		e.Error = f.Cause
+		e.RetriedUntil = f.Until
 		e.Unfinished = strings.HasPrefix(e.Type, markPrefix)
 	}
 	return found, err

@@ -117,6 +117,7 @@ type keeper struct {
 	indexes []*index
 	unique  bool // one of them is
 
+	retries         retries
 	batches         bool
 	rollback        bool
 	retention       time.Duration // of replies; zero unless the kind uses Deduplicate

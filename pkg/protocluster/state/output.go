@@ -55,6 +55,9 @@ func (o *output) classify() commit.Answer {
 // reply returns the message of o in the form that the caller receives for the given outcome.
 func (o *output) reply(outcome commit.Outcome) any {
 	message := o.Message
+	if delayed, ok := message.(*delayError); ok {
+		message = delayed.error
+	}
 	final, marked := message.(*finalError)
 	if marked {
 		message = final.error

@@ -33,7 +33,7 @@ func After(d time.Duration) PostOption { return func(p *grains.Post) { p.Delay =
 // receiver arrive in order. A message is done once its handler and continuations have returned.
 //
 // If one of them panics or responds with an error, its changes are discarded and the message is
-// retried with backoff. After ten attempts, the message is parked until an operator retries or
+// retried with backoff. After ten attempts, or as [WithRetries] says, it is parked until an operator retries or
 // drops it. An error that is marked [Final] deletes the message instead. Other replies are ignored.
 // A message that fails or is interrupted after it has saved changes, through [Save] or before a
 // continuation, is parked immediately.

@@ -120,7 +120,7 @@ func (rp *replier) erased(by *request) {
 	rp.mu.Lock()
 	defer rp.mu.Unlock()
 	for _, r := range rp.requests.byKey {
-		if r != by && r.call != nil && r.Unanswered() {
+		if r != by && r.call != nil && r.Unanswered() && !r.awaited {
 			r.call.erased = true
 		}
 	}

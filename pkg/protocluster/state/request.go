@@ -21,8 +21,10 @@ type request struct {
 	call   *call   // set if it has an idempotency key
 	posted *posted // set if it is from the outbox
 
-	schedule *Appointment // of a scheduled call, unless a step has canceled or replaced it
+	schedule       *Appointment // of a scheduled call, unless a step has canceled or replaced it
+	scheduleErased bool         // by another message
 
+	awaited bool  // it has called grain.Await, so all of its effect is in its last step
 	audited bool  // its read-only steps are checked for changes
 	cause   error // its first failure
 
@@ -200,6 +202,9 @@ func (t *requestTable) forgetSchedules(c *changes) {
 		return
 	}
 	for _, r := range t.byKey {
+		if c.erase && r.arrival == commit.Reminder {
+			r.scheduleErased = true
+		}
 		if r.schedule == nil {
 			continue
 		}

@@ -64,6 +64,12 @@ func (w *workingCopy) changedSince(p *savepoint, e image) bool {
 	return e.sum != p.sum || w.draft.erase || w.draft.made() > p.draft.made()
 }
 
+// differsFrom is like changedSince, but encodes the state itself.
+func (w *workingCopy) differsFrom(p *savepoint) bool {
+	e, err := w.encode()
+	return err != nil || w.changedSince(p, e)
+}
+
 // rollBack undoes the changes made since p. It reports whether the stored fields are restored, and
 // whether everything else in the state is too.
 func (w *workingCopy) rollBack(p *savepoint) (restored, wholly bool) {

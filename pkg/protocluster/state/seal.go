@@ -74,7 +74,7 @@ func (x *sealing) describe(end commit.End) {
 		}
 	}
 	if s.notUndone && s.invalid == nil && !x.facts.Answer.Failure() {
-		s.invalid = fmt.Errorf("state: %s: %w: %w", x.client.id, ErrRefused, errNotUndone)
+		s.invalid = x.refusal(errNotUndone)
 	}
 	// A posted message whose handler has seen that a key is taken may end itself, which discards its changes too.
 	givesUp := s.posted != nil && s.Undoable() && x.facts.Answer == commit.Final && errors.Is(s.invalid, ErrDuplicate)
@@ -89,6 +89,10 @@ func (x *sealing) describe(end commit.End) {
 	}
 	x.encoded, x.broken = x.state.encode()
 	x.facts.Changed = x.broken != nil || s.notUndone || x.state.changedSince(&s.start, x.encoded)
+	if x.facts.Changed && s.awaits && s.invalid == nil {
+		s.invalid = x.refusal(errChangedBeforeAwait)
+		x.facts.End = commit.Invalid
+	}
 	if x.facts.Changed && s.audited {
 		x.reportWrite(s.ctx)
 	}

@@ -28,6 +28,7 @@ type step struct {
 	follows  bool  // they come after unsaved changes of a Manual kind
 	readOnly bool  // it has declared that it does not change the state
 	filtered bool  // the message was rejected before its handler ran
+	awaits   bool  // it has called grain.Await, so it must change nothing
 	stashes  bool  // it has stashed the message
 	invalid  error // why its changes cannot be stored
 
@@ -105,6 +106,10 @@ func (rn *runner) continuation(ctx actor.Context, then actor.Continuation) actor
 		then = rn.continuationOf(parent.lastRun, then)
 	}
 	r := parent.request
+	if parent.awaits {
+		r.awaited = true
+		then = r.unlessErased(then)
+	}
 	rn.continuations++
 	rn.replies.expectContinuation(r)
 	return func(value any, err error) {
@@ -220,8 +225,12 @@ func (rn *runner) pause(ctx context.Context) (err error) {
 // reject makes the current step fail because the handler asked for something impossible.
 func (rn *runner) reject(err error) {
 	if s := rn.current(); s != nil && s.invalid == nil {
-		s.invalid = fmt.Errorf("state: %s: %w: %w", rn.client.id, ErrRefused, err)
+		s.invalid = rn.refusal(err)
 	}
+}
+
+func (rn *runner) refusal(why error) error {
+	return fmt.Errorf("state: %s: %w: %w", rn.client.id, ErrRefused, why)
 }
 
 // mayWait reports whether e may wait for later steps to join its batch. If so, it has copied the replies of e,

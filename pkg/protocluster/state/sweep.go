@@ -55,7 +55,7 @@ func (o sweptOutbox) Heads(ctx context.Context, after scan.Key, until time.Time,
 
 func (o sweptOutbox) Fail(ctx context.Context, h scan.Head, cause error) error {
 	m := Message{ID: h.ID, From: h.From, To: h.To, Due: h.Due, Attempts: h.Attempts}
-	return o.store.Postpone(ctx, failAttempt(o.log, m, cause))
+	return o.store.Postpone(ctx, failAttempt(o.log, &posted{Message: m}, RetryPolicy{}, cause))
 }
 
 func (o sweptOutbox) CountParked(ctx context.Context, limit int) (int, error) {

@@ -3,6 +3,8 @@
 package boxoffice
 
 import (
+	"time"
+
 	"github.com/protocluster/workshop/chapters/capstone/theater"
 	"github.com/protocluster/workshop/pkg/protocluster/cluster"
 	"github.com/protocluster/workshop/pkg/protocluster/state"
@@ -16,6 +18,7 @@ func Kinds(env theater.Env) []cluster.Kind {
 	)
 	wallets := theater.NewWalletStepsKind(func() theater.WalletStepsGrain { return &wallet{env: env} },
 		state.Durable(env.Store, state.Type[account]{}),
+		state.WithRetries(state.RetryPolicy{For: 7 * 24 * time.Hour, MaxDelay: time.Minute}), // outlasts an outage of the provider
 	)
 	return []cluster.Kind{shows, wallets}
 }

@@ -32,6 +32,12 @@ func NewShowKind(produce func() ShowGrain, opts ...cluster.KindOption) cluster.K
 // ShowGrainKind is the name of the kind that NewShowKind returns.
 const ShowGrainKind = "theater.Show"
 
+// The methods of ShowGrain, as filters, authorizers and retry policies name them.
+const (
+	ShowGrainBookMethod = "Book"
+	ShowGrainFreeMethod = "Free"
+)
+
 // ShowGrainID returns the full identity of a grain of kind theater.Show.
 func ShowGrainID(identity string) cluster.Identity {
 	return cluster.Identity{Kind: "theater.Show", Identity: identity}

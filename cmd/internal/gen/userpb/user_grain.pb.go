@@ -31,6 +31,12 @@ func NewUserKind(produce func() UserGrain, opts ...cluster.KindOption) cluster.K
 // UserGrainKind is the name of the kind that NewUserKind returns.
 const UserGrainKind = "workshop.user.User"
 
+// The methods of UserGrain, as filters, authorizers and retry policies name them.
+const (
+	UserGrainVisitMethod  = "Visit"
+	UserGrainRecordMethod = "Record"
+)
+
 // UserGrainID returns the full identity of a grain of kind workshop.user.User.
 func UserGrainID(identity string) cluster.Identity {
 	return cluster.Identity{Kind: "workshop.user.User", Identity: identity}

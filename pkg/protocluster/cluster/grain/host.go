@@ -29,11 +29,11 @@ func (h *host[G]) Receive(ctx actor.Context) {
 			}
 			h.consistent = false
 			reply, err := handle(h.grain, Context{ctx})
+			h.consistent = true
 			if err != nil || ctx.Sender() == nil {
-				h.respond(ctx, reply, err)
+				respond(ctx, reply, err)
 				return
 			}
-			h.consistent = true
 			ctx.Respond(reply) // inlined from respond, because each copy of a Context is measurable
 			return
 		}
@@ -69,7 +69,8 @@ func (h *host[G]) message(ctx actor.Context) {
 			}
 			h.consistent = false
 			reply, err := handle(h.grain, Context{ctx})
-			h.respond(ctx, reply, err)
+			h.consistent = true
+			respond(ctx, reply, err)
 		} else if ok || !h.deliver(ctx) {
 			h.reject(ctx, fmt.Errorf("%w: %s does not have exactly one method that takes %T; call it with the generated client",
 				ErrNoMethod, Context{ctx}.Identity(), m))
@@ -95,8 +96,7 @@ func copyOf(message any) any {
 }
 
 // respond sends a method's result to the caller, unless the method will reply later.
-func (h *host[G]) respond(ctx actor.Context, reply any, err error) {
-	h.consistent = true
+func respond(ctx actor.Context, reply any, err error) {
 	switch {
 	case err == nil && ctx.Sender() != nil:
 		ctx.Respond(reply)

@@ -31,11 +31,12 @@ func Of(cluster interface{ inspected() *Node }) *Node { return cluster.inspected
 
 // A Node holds the measurements of one node. It is safe for concurrent use.
 type Node struct {
-	Store       Health          // calls to the state stores
-	Saves       tally.Durations // time taken by saves, including their retries
-	ReminderLag Peak            // nanoseconds by which reminders are overdue
-	OutboxAge   Peak            // nanoseconds for which due, unparked outbox messages have waited
-	Parked      Peak            // number of parked outbox messages
+	Store         Health          // calls to the state stores
+	Saves         tally.Durations // time taken by saves, including their retries
+	ReminderLag   Peak            // nanoseconds by which reminders are overdue
+	OutboxFailing Peak            // nanoseconds for which the outbox messages that have just failed had been failing
+	OutboxAge     Peak            // nanoseconds for which due, unparked outbox messages have waited
+	Parked        Peak            // number of parked outbox messages
 
 	QueueWait Peak          // nanoseconds that messages have waited in the mailboxes of virtual actors
 	Shed      atomic.Uint64 // messages that this node rejected because of overload

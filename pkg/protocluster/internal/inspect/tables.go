@@ -105,7 +105,8 @@ type Entry struct {
 	Error    string // from the last attempt
 	Behind   string // ID of an earlier message that has failed and must be handled first
 
-	Unfinished bool // its handler has saved changes, which another attempt would repeat; not set by Tables
+	Unfinished   bool      // its handler has saved changes, which another attempt would repeat; not set by Tables
+	RetriedUntil time.Time // when its retry policy ends, if it has one and has failed; not set by Tables
 }
 
 // CursorOf returns the cursor after which the message follows that q selects after e.

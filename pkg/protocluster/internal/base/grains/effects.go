@@ -71,6 +71,8 @@ type Steps interface {
 	// RunHandler calls handle, which runs the handler on message for an incoming filter. If an error would discard the
 	// handler's changes, RunHandler discards them unless handle returns true.
 	RunHandler(ctx context.Context, message any, handle func() (ok bool))
+	// Await records that the current step leaves all its changes to a continuation, and fails it if it has made any.
+	Await(ctx context.Context) error
 }
 
 // SkipReply calls [Steps.SkipReply] if the actor of ctx has persistent state.

@@ -10,6 +10,7 @@ import (
 	"github.com/protocluster/workshop/pkg/protocluster/actor"
 	"github.com/protocluster/workshop/pkg/protocluster/cluster"
 	"github.com/protocluster/workshop/pkg/protocluster/internal/base/grains"
+	"github.com/protocluster/workshop/pkg/protocluster/internal/inspect"
 	"github.com/protocluster/workshop/pkg/protocluster/state"
 	"github.com/protocluster/workshop/pkg/protocluster/state/memory"
 )
@@ -69,7 +70,8 @@ func (s *trialStore) Postpone(ctx context.Context, m state.Message) error {
 	if !ok || err != nil || m.Error == "" {
 		return err
 	}
-	e := event{kind: eventFail, identity: m.To, failed: true, call: s.trial.callOf(m.ID), text: "a posted message failed: " + m.Error}
+	e := event{kind: eventFail, identity: m.To, failed: true, call: s.trial.callOf(m.ID),
+		text: "a posted message failed: " + inspect.ParseFailure(m.Error).Cause}
 	if m.Wake.IsZero() {
 		e.text = "a posted message was parked, and will not be retried: " + m.Error
 	} else if s.trial.hasFailed(e.call) {

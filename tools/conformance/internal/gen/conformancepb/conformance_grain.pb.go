@@ -33,6 +33,13 @@ func NewConformanceServiceKind(produce func() ConformanceServiceGrain, opts ...c
 // ConformanceServiceGrainKind is the name of the kind that NewConformanceServiceKind returns.
 const ConformanceServiceGrainKind = "connectrpc.conformance.v1.ConformanceService"
 
+// The methods of ConformanceServiceGrain, as filters, authorizers and retry policies name them.
+const (
+	ConformanceServiceGrainUnaryMethod           = "Unary"
+	ConformanceServiceGrainServerStreamMethod    = "ServerStream"
+	ConformanceServiceGrainIdempotentUnaryMethod = "IdempotentUnary"
+)
+
 // ConformanceServiceGrainID returns the full identity of a grain of kind connectrpc.conformance.v1.ConformanceService.
 func ConformanceServiceGrainID(identity string) cluster.Identity {
 	return cluster.Identity{Kind: "connectrpc.conformance.v1.ConformanceService", Identity: identity}

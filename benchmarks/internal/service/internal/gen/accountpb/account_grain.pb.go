@@ -28,6 +28,11 @@ func NewAccountKind(produce func() AccountGrain, opts ...cluster.KindOption) clu
 // AccountGrainKind is the name of the kind that NewAccountKind returns.
 const AccountGrainKind = "protocluster.bench.account.Account"
 
+// The methods of AccountGrain, as filters, authorizers and retry policies name them.
+const (
+	AccountGrainDepositMethod = "Deposit"
+)
+
 // AccountGrainID returns the full identity of a grain of kind protocluster.bench.account.Account.
 func AccountGrainID(identity string) cluster.Identity {
 	return cluster.Identity{Kind: "protocluster.bench.account.Account", Identity: identity}

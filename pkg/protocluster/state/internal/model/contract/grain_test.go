@@ -53,6 +53,21 @@ var handlers = grain.Handlers[*subject]{
 // do handles the named call of the history, and replies with the tag of the run.
 func (s *subject) do(ctx grain.Context, name *text) (*text, error) {
 	t, i := s.lab.trials[ctx.Identity().Identity], callNumber(name.GetValue())
+	d := shapes[t.calls[i].shape].awaits
+	if d == 0 {
+		return s.run(ctx, t, i)
+	}
+	slow := func(ctx context.Context) (bool, error) { return true, sleep(ctx, d) }
+	return grain.Await(ctx, slow, func(_ bool, err error) (*text, error) {
+		if err != nil {
+			return nil, err
+		}
+		return s.run(ctx, t, i)
+	})
+}
+
+// run performs and records one run of call i.
+func (s *subject) run(ctx grain.Context, t *trial, i int) (*text, error) {
 	r := &run{operation: t.operationOf(i, cluster.PrincipalOf(ctx)), request: ctx.Header(requestHeader), saw: slices.Clone(state.Of[Ledger](ctx).Tags)}
 	shape := shapes[t.calls[i].shape]
 	t.record(func(now moment) {

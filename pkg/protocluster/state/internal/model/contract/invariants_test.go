@@ -121,6 +121,9 @@ func repeatGetsFirstAnswer(t *trace, require requireFunc) {
 		first := firsts[q.operation]
 		ran := slices.ContainsFunc(t.runs, func(r *run) bool { return r.request == q.id })
 		erased := slices.ContainsFunc(t.runs, func(r *run) bool { return r.call == q.call && t.isErased(r.began, q.answered) })
+		if first != nil && shapes[t.calls[q.call].shape].awaits > 0 && t.tagged(first.text).tag == "" {
+			erased = erased || t.isErased(first.sent, q.answered) // a filter has answered before the run began
+		}
 		switch {
 		case q.calm && t.calls[q.call].filter == "limit" && t.tagged(callName(q.call)+"1").began < q.sent:
 			require(q.class == refused, "%v, has bypassed the filters", q)

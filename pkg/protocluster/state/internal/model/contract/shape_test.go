@@ -18,7 +18,8 @@ import (
 // arrival, filter and fault. The invariants read only what its runs record, and never its name.
 type shape struct {
 	handle        func(h handler) error
-	everyRun      bool // otherwise only the call's first run has the shape, and later runs just write
+	everyRun      bool          // otherwise only the call's first run has the shape, and later runs just write
+	awaits        time.Duration // the run is the continuation of a slow call that takes this long
 	needsUnique   bool
 	neverSucceeds bool
 }
@@ -45,6 +46,11 @@ var shapes = map[string]shape{
 
 	"direct": {handle: func(h handler) error { return cmp.Or(h.write(), h.callPeer()) }, everyRun: true},
 	"wait":   {handle: func(h handler) error { return cmp.Or(h.write(), sleep(h.ctx, 4*time.Second)) }},
+
+	"await":          {handle: handler.write, awaits: 30 * time.Millisecond},
+	"awaitlong":      {handle: handler.write, awaits: 2 * time.Second},
+	"awaitflaky":     {handle: handler.writeAndFail, awaits: 30 * time.Millisecond},
+	"awaitduplicate": {handle: func(h handler) error { return h.claim(takenKey) }, awaits: 30 * time.Millisecond, needsUnique: true},
 }
 
 // A handler performs one run, and records what it does.

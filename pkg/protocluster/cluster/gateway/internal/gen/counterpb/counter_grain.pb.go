@@ -34,6 +34,13 @@ func NewCounterKind(produce func() CounterGrain, opts ...cluster.KindOption) clu
 // CounterGrainKind is the name of the kind that NewCounterKind returns.
 const CounterGrainKind = "counter.Counter"
 
+// The methods of CounterGrain, as filters, authorizers and retry policies name them.
+const (
+	CounterGrainAddMethod   = "Add"
+	CounterGrainTotalMethod = "Total"
+	CounterGrainWatchMethod = "Watch"
+)
+
 // CounterGrainID returns the full identity of a grain of kind counter.Counter.
 func CounterGrainID(identity string) cluster.Identity {
 	return cluster.Identity{Kind: "counter.Counter", Identity: identity}

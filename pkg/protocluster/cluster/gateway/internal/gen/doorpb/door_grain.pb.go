@@ -37,6 +37,14 @@ func NewDoorKind(produce func() DoorGrain, opts ...cluster.KindOption) cluster.K
 // DoorGrainKind is the name of the kind that NewDoorKind returns.
 const DoorGrainKind = "old.Gate"
 
+// The methods of DoorGrain, as filters, authorizers and retry policies name them.
+const (
+	DoorGrainKnockMethod  = "Ring"
+	DoorGrainPeekMethod   = "Look"
+	DoorGrainUnlockMethod = "Open"
+	DoorGrainAuditMethod  = "Audit"
+)
+
 // DoorGrainID returns the full identity of a grain of kind old.Gate.
 func DoorGrainID(identity string) cluster.Identity {
 	return cluster.Identity{Kind: "old.Gate", Identity: identity}

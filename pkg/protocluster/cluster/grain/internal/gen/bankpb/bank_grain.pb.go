@@ -37,6 +37,13 @@ func NewAccountKind(produce func() AccountGrain, opts ...cluster.KindOption) clu
 // AccountGrainKind is the name of the kind that NewAccountKind returns.
 const AccountGrainKind = "bank.Account"
 
+// The methods of AccountGrain, as filters, authorizers and retry policies name them.
+const (
+	AccountGrainTransferMethod = "Transfer"
+	AccountGrainBalanceMethod  = "Balance"
+	AccountGrainCreditMethod   = "Credit"
+)
+
 // AccountGrainID returns the full identity of a grain of kind bank.Account.
 func AccountGrainID(identity string) cluster.Identity {
 	return cluster.Identity{Kind: "bank.Account", Identity: identity}
@@ -125,6 +132,11 @@ func NewAccountFeesKind(produce func() AccountFeesGrain, opts ...cluster.KindOpt
 // AccountFeesGrainKind is the name of the kind that NewAccountFeesKind returns.
 const AccountFeesGrainKind = "bank.Account"
 
+// The methods of AccountFeesGrain, as filters, authorizers and retry policies name them.
+const (
+	AccountFeesGrainChargeFeeMethod = "ChargeFee"
+)
+
 // AccountFeesGrainID returns the full identity of a grain of kind bank.Account.
 func AccountFeesGrainID(identity string) cluster.Identity {
 	return cluster.Identity{Kind: "bank.Account", Identity: identity}
@@ -188,6 +200,13 @@ func NewOrderKind(produce func() OrderGrain, opts ...cluster.KindOption) cluster
 
 // OrderGrainKind is the name of the kind that NewOrderKind returns.
 const OrderGrainKind = "bank.Order"
+
+// The methods of OrderGrain, as filters, authorizers and retry policies name them.
+const (
+	OrderGrainPlaceMethod  = "Place"
+	OrderGrainChargeMethod = "Charge"
+	OrderGrainRemindMethod = "Remind"
+)
 
 // OrderGrainID returns the full identity of a grain of kind bank.Order.
 func OrderGrainID(identity string) cluster.Identity {
@@ -285,6 +304,12 @@ func NewVaultKind(produce func() VaultGrain, opts ...cluster.KindOption) cluster
 
 // VaultGrainKind is the name of the kind that NewVaultKind returns.
 const VaultGrainKind = "oldbank.Safe"
+
+// The methods of VaultGrain, as filters, authorizers and retry policies name them.
+const (
+	VaultGrainStoreMethod = "Put"
+	VaultGrainCountMethod = "Get"
+)
 
 // VaultGrainID returns the full identity of a grain of kind oldbank.Safe.
 func VaultGrainID(identity string) cluster.Identity {

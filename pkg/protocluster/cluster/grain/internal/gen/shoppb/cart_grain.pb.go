@@ -37,6 +37,13 @@ func NewCartKind(produce func() CartGrain, opts ...cluster.KindOption) cluster.K
 // CartGrainKind is the name of the kind that NewCartKind returns.
 const CartGrainKind = "shop.Cart"
 
+// The methods of CartGrain, as filters, authorizers and retry policies name them.
+const (
+	CartGrainAddMethod   = "Add"
+	CartGrainItemsMethod = "Items"
+	CartGrainWatchMethod = "Watch"
+)
+
 // CartGrainID returns the full identity of a grain of kind shop.Cart.
 func CartGrainID(identity string) cluster.Identity {
 	return cluster.Identity{Kind: "shop.Cart", Identity: identity}
@@ -102,6 +109,11 @@ func NewTillKind(produce func() TillGrain, opts ...cluster.KindOption) cluster.K
 // TillGrainKind is the name of the kind that NewTillKind returns.
 const TillGrainKind = "shop.Till"
 
+// The methods of TillGrain, as filters, authorizers and retry policies name them.
+const (
+	TillGrainPayMethod = "Pay"
+)
+
 // TillGrainID returns the full identity of a grain of kind shop.Till.
 func TillGrainID(identity string) cluster.Identity {
 	return cluster.Identity{Kind: "shop.Till", Identity: identity}
@@ -153,6 +165,12 @@ func NewBellKind(produce func() BellGrain, opts ...cluster.KindOption) cluster.K
 
 // BellGrainKind is the name of the kind that NewBellKind returns.
 const BellGrainKind = "shop.Bell"
+
+// The methods of BellGrain, as filters, authorizers and retry policies name them.
+const (
+	BellGrainRingMethod = "Ring"
+	BellGrainTollMethod = "Toll"
+)
 
 // BellGrainID returns the full identity of a grain of kind shop.Bell.
 func BellGrainID(identity string) cluster.Identity {

@@ -1,0 +1,44 @@
+package grain
+
+import (
+	"context"
+
+	"google.golang.org/protobuf/proto"
+
+	"github.com/protocluster/workshop/pkg/protocluster/actor"
+	"github.com/protocluster/workshop/pkg/protocluster/internal/base/grains"
+)
+
+// Await makes a slow call without blocking the grain. A unary method must return its results unchanged:
+//
+//	return grain.Await(ctx, work, then)
+//
+// The function work runs in a new goroutine while the grain handles other calls, so it must not use the grain or its
+// state, and must return when its context is done. A posted call has no deadline, so set one. If work panics, its error is an
+// [*actor.PanicError].
+//
+// The continuation then runs in the grain, like a method, and its results are those of the call. Other calls may have
+// changed the state in the meantime. It may return the results of another Await. It doesn't run if the grain crashes, or
+// if state.Erase has deleted the posted or scheduled call.
+//
+// With persistent state, only the continuation may change the state, post or schedule. Otherwise the call fails, and work
+// does not start. The method can therefore run again after an error or a crash, and still takes effect once.
+func Await[V any, R proto.Message](
+	ctx Context, work func(ctx context.Context) (V, error), then func(value V, err error) (R, error),
+) (R, error) {
+	var none R
+	if steps, ok := ctx.Value(grains.StateKey{}).(grains.Steps); ok {
+		if err := steps.Await(ctx); err != nil {
+			return none, err
+		}
+	}
+	actor.Reenter(ctx.Context, work, func(value V, err error) {
+		reply, err := then(value, err)
+		if err != nil {
+			respond(ctx.Context, nil, err)
+			return
+		}
+		respond(ctx.Context, copyOf(orEmpty(reply)), nil)
+	})
+	return none, ErrLater
+}
