@@ -51,9 +51,10 @@ func (s *Store) deliverable(now time.Time, limit int, match func(m state.Message
 		switch pair := [2]cluster.Identity{m.From, m.To}; {
 		case len(found) == limit:
 			return found
+		case !match(m): // it depends only on the receiver
 		case m.Wake.IsZero() || m.Wake.After(now):
 			held[pair] = held[pair] || !m.Delayed
-		case (m.Delayed || !held[pair]) && match(m):
+		case m.Delayed || !held[pair]:
 			m.Payload.Data = bytes.Clone(m.Payload.Data)
 			found = append(found, m)
 		}
@@ -96,15 +97,26 @@ func (s *Store) Internal(_ bridge.Key, store any) scan.Func {
 // scan is a scan.Func, except that it reads every message.
 func (s *Store) scan(ctx context.Context, after scan.Key, until time.Time, limit int) (heads []scan.Head, err error) {
 	err = s.fault.do(ctx, false, func() error {
-		held := make(map[[2]cluster.Identity]bool)
-		for _, m := range s.outbox {
-			key, pair := scan.Key{Wake: m.Wake, To: m.To, From: m.From}, [2]cluster.Identity{m.From, m.To}
-			if m.Wake.IsZero() || m.Wake.After(until) {
-				held[pair] = held[pair] || !m.Delayed
-			} else if key.Compare(after) > 0 {
-				heads = append(heads, scan.Head{Key: key, ID: m.ID, Due: m.Due, Attempts: m.Attempts,
-					Held: m.Wake.Equal(scan.Immediately()) && held[pair]})
+		held, checked := make(map[[2]cluster.Identity]bool), 0
+		waits := func(m *state.Message) bool { return m.Wake.After(until) || m.Wake.IsZero() }
+		for i := range s.outbox {
+			m := &s.outbox[i]
+			if waits(m) {
+				continue
 			}
+			h := scan.Head{Key: scan.Key{Wake: m.Wake, To: m.To, From: m.From}, ID: m.ID, Due: m.Due, Attempts: m.Attempts}
+			if h.Compare(after) <= 0 {
+				continue
+			}
+			if m.Wake.Equal(scan.Immediately()) {
+				for ; checked < i; checked++ { // only on demand, because a test may sweep a backlog for days of virtual time
+					if earlier := &s.outbox[checked]; waits(earlier) && !earlier.Delayed {
+						held[[2]cluster.Identity{earlier.From, earlier.To}] = true
+					}
+				}
+				h.Held = held[[2]cluster.Identity{m.From, m.To}]
+			}
+			heads = append(heads, h)
 		}
 		return nil
 	}, &s.mu)
