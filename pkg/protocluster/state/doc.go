@@ -54,7 +54,7 @@
 //
 // Each feature adds files of its own:
 //
-//   - Events: journal.go, history.go and stamp.go, and follow.go and projection.go for readers.
+//   - Events: journal.go, history.go and stamp.go, and events.go, follow.go and projection.go for readers.
 //   - Idempotency keys: dedupe.go, call.go, keys.go and nested.go.
 //   - The outbox: post.go, inbox.go, attempt.go, retry.go and begun.go, and package sweep.
 //   - Reminders: remind.go, schedule.go and alarm.go, and scheduler.go and share.go in the background.

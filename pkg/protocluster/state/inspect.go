@@ -56,38 +56,11 @@ func (d database) Stored(ctx context.Context, id inspect.Identity, events int) (
 	if err != nil || events == 0 || r.Version == 0 {
 		return s, err
 	}
-	last, err := d.lastEvents(ctx, cluster.Identity(id), r.Version, events)
+	last, err := lastEvents(ctx, d.store, cluster.Identity(id), r.Version, events)
 	for _, e := range last {
 		s.Events = append(s.Events, inspect.Event{Version: e.Version, At: e.At, JSON: e.JSON})
 	}
 	return s, err
-}
-
-// lastEvents returns the last n events of an identity that is at the given version. A store reads a journal only
-// forward, and a save without events also takes a version, so this searches for the version at which they begin.
-func (d database) lastEvents(ctx context.Context, id cluster.Identity, version uint64, n int) (last []Event, err error) {
-	low, high, step := uint64(0), version, uint64(n) // the version is at least low, and below high
-	for probes := 0; low < high; probes++ {
-		after := max((low+high)/2, high-min(high, step))
-		switch probes {
-		case 0: // every save has had events
-			after = high - min(high, step)
-		case 1: // few saves have
-			after = low
-		}
-		page, err := d.store.Journal(ctx, id, after, n+1)
-		switch {
-		case err != nil:
-			return nil, err
-		case len(page) > n:
-			low, last = page[0].Version, page[1:]
-		case len(page) == n || after == 0:
-			return page, nil
-		default:
-			high, step = after, min(4*step, version)
-		}
-	}
-	return last, nil
 }
 
 // Identities implements inspect.Browser.

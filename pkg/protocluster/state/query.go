@@ -72,6 +72,12 @@ func (ix Index[T, K]) Range(ctx context.Context, store Store, from, to *K, p Pag
 	})
 }
 
+// Prefix is like [Index.Range], but returns the identities whose key has the same first n fields as key, which must be a
+// struct or an array. The other fields of key are ignored.
+func (ix Index[T, K]) Prefix(ctx context.Context, store Store, key K, n int, p Paging) (Page[T], error) {
+	return ix.query(ctx, store, p, func() (from, to string, err error) { return indexkey.Prefix(key, n) })
+}
+
 // query calls bounds only once it knows that keys can be encoded.
 func (ix Index[T, K]) query(ctx context.Context, store Store, p Paging, bounds func() (from, to string, err error)) (
 	page Page[T], err error,
@@ -127,15 +133,9 @@ func readPage[T any](ctx context.Context, kind string, p Paging, from, to string
 	if err != nil {
 		return Page[T]{}, err
 	}
-	if handler, ok := actor.FromContext(ctx); ok {
-		defer handler.System().Internal(bridge.Key{}).Yield(ctx)()
-	}
-	results, err := read(q)
+	results, err := runQuery(ctx, func() ([]found, error) { return read(q) })
 	if err != nil {
-		if calls := grains.CallsOf(ctx); calls != nil { // a handler that passes the error on must run again for a retry
-			calls.Ended(actor.ErrNotDelivered, true)
-		}
-		return Page[T]{}, wire.StoreError(err)
+		return Page[T]{}, err
 	}
 	var page Page[T]
 	if len(results) == q.Limit {
@@ -151,24 +151,44 @@ func readPage[T any](ctx context.Context, kind string, p Paging, from, to string
 	return page, nil
 }
 
+// runQuery calls read, which reads the store for a query that a handler may be making.
+func runQuery[T any](ctx context.Context, read func() ([]T, error)) ([]T, error) {
+	if handler, ok := actor.FromContext(ctx); ok {
+		defer handler.System().Internal(bridge.Key{}).Yield(ctx)()
+	}
+	results, err := read()
+	if calls := grains.CallsOf(ctx); err != nil && calls != nil { // a handler that passes the error on must run again for a retry
+		calls.Ended(actor.ErrNotDelivered, true)
+	}
+	return results, wire.StoreError(err)
+}
+
+var errForeignCursor = fmt.Errorf("%w: the cursor is not from this query; start again without one", ErrInvalidPaging)
+
+// limit returns the most results on the page.
+func (p Paging) limit() (int, error) {
+	if p.Limit < 0 {
+		return 0, fmt.Errorf("%w: the limit is %d; use 0 for the default", ErrInvalidPaging, p.Limit)
+	}
+	return min(cmp.Or(p.Limit, 100), 1000), nil
+}
+
 // query returns the query for the page and one extra result. A cursor cannot lead outside [from, to).
 func (p Paging) query(from, to string) (IndexQuery, error) {
-	q := IndexQuery{Descending: p.Descending, Key: from, End: to, Limit: min(cmp.Or(p.Limit, 100), 1000) + 1}
+	limit, err := p.limit()
+	q := IndexQuery{Descending: p.Descending, Key: from, End: to, Limit: limit + 1}
 	if p.Descending {
 		q.Key, q.End = to, from
 	}
-	if p.Limit < 0 {
-		return q, fmt.Errorf("%w: the limit is %d; use 0 for the default", ErrInvalidPaging, p.Limit)
-	}
-	if p.After == "" {
-		return q, nil
+	if err != nil || p.After == "" {
+		return q, err
 	}
 	cursor, err := base64.RawURLEncoding.DecodeString(p.After[1:])
 	var ok bool
 	q.Identity, q.Key, ok = strings.Cut(string(cursor), "\x00")
 	if err != nil || !ok || p.After[:1] != p.direction() ||
 		q.Key < from || q.Key >= to || checkIdentity(cluster.Identity{Identity: q.Identity}) != nil {
-		return q, fmt.Errorf("%w: the cursor is not from this query; start again without one", ErrInvalidPaging)
+		return q, errForeignCursor
 	}
 	return q, nil
 }

@@ -4,6 +4,9 @@ import (
 	"bytes"
 	"context"
 	"log/slog"
+	"math"
+	"strconv"
+	"strings"
 	"testing"
 	"time"
 
@@ -115,4 +118,43 @@ func TestList_OmitsJournalThatStoresOnlyReplies(t *testing.T) {
 	}
 	d.put(t, "ada", 1, `{"Email":"","Visits":0}`) // the snapshot that earlier releases take
 	assert.Empty(t, d.profiles(t))
+}
+
+func TestIndex_Prefix(t *testing.T) {
+	type key struct {
+		Customer string
+		Number   uint64
+	}
+	keys := []key{{"", 1}, {"ad", 1}, {"ada", 0}, {"ada", 255}, {"ada", 256}, {"ada", math.MaxUint64}, {"ada\x00", 1}, {"adam", 1}}
+	store := memory.New()
+	ix := state.Index[key, key]{Kind: ada.Kind, Name: "key", Keys: func(k *key) []key { return []key{*k} }}
+	runScript(t, func(s script) {
+		for i, k := range keys {
+			_, err := s.node.Request(s.Context(), cluster.Identity{Kind: ada.Kind, Identity: strconv.Itoa(i)},
+				step(func(ctx actor.Context) { *state.Of[key](ctx) = k }))
+			require.NoError(s, err)
+		}
+		all := func(k key, fields int, descending bool) (found string) {
+			for p := (state.Paging{Limit: 3, Descending: descending}); ; {
+				page, err := ix.Prefix(s.Context(), store, k, fields, p)
+				if err != nil {
+					return err.Error()
+				}
+				for _, item := range page.Items {
+					found += item.ID.Identity
+				}
+				if p.After = page.Next; p.After == "" {
+					return found
+				}
+			}
+		}
+		assert.Equal(s, "2345", all(key{"ada", 7}, 1, false))
+		assert.Equal(s, "5432", all(key{Customer: "ada"}, 1, true))
+		assert.Equal(s, "0", all(key{}, 1, false))
+		for i, k := range keys {
+			assert.Equal(s, strconv.Itoa(i), all(k, 2, true))
+		}
+		assert.Contains(s, all(key{}, 0, false), "use 1 to 2")
+		assert.Contains(s, all(key{Customer: strings.Repeat("x", 1000)}, 1, false), "shorten")
+	}, scripted(nil, state.Durable(store, state.Type[key]{}), state.WithIndex(ix)))
 }

@@ -29,6 +29,35 @@ func Encode[K comparable](key K) string {
 	return string(b)
 }
 
+// Prefix returns the bounds of the keys that have the same first n fields or elements as key. The upper one is exclusive.
+func Prefix[K comparable](key K, n int) (from, to string, err error) {
+	v := reflect.ValueOf(key)
+	count, part := v.Len, v.Index
+	switch {
+	case v.Kind() == reflect.Array:
+	case v.Kind() == reflect.Struct && v.Type() != reflect.TypeFor[time.Time]():
+		count, part = v.NumField, v.Field
+	default:
+		return "", "", fmt.Errorf("a key of type %v has no fields; use a struct as the key, or call Find or Range", v.Type())
+	}
+	if n < 1 || n > count() {
+		return "", "", fmt.Errorf("a prefix of %v cannot have %d fields; use 1 to %d", v.Type(), n, count())
+	}
+	b := []byte(Start)
+	for i := range n {
+		b = appendKey(b, part(i))
+	}
+	if len(b) > MaxBytes {
+		return "", "", fmt.Errorf("the prefix has more than %d bytes, beyond which keys are hashed; shorten or hash long fields", MaxBytes)
+	}
+	from = string(b)
+	for b[len(b)-1] == 0xff { // ends at Start, if not before
+		b = b[:len(b)-1]
+	}
+	b[len(b)-1]++
+	return from, string(b), nil
+}
+
 func appendKey(b []byte, v reflect.Value) []byte {
 	const sign = 1 << 63
 	switch t, isTime := reflect.TypeAssert[time.Time](v); {
