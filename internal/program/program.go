@@ -19,12 +19,13 @@ import (
 
 // Program describes a program that package service runs.
 type Program struct {
-	Name    string
-	Kinds   func(state.Store) []cluster.Kind
-	Flags   []func(*flag.FlagSet)
-	Routes  []func(*http.ServeMux, *cluster.Cluster)
-	Cluster []cluster.Option
-	Gateway []gateway.Option
+	Name         string
+	Kinds        func(state.Store) []cluster.Kind
+	Flags        []func(*flag.FlagSet)
+	Routes       []func(*http.ServeMux, *cluster.Cluster)
+	Cluster      []cluster.Option
+	Gateway      []gateway.Option
+	GatewayFuncs []func(*cluster.Cluster, state.Store) []gateway.Option
 
 	// Defaults holds entries of the form -name=value, which replace the flags' default values.
 	Defaults []string

@@ -149,7 +149,14 @@ func (c *config) apiHandler(leaving context.Context, node *cluster.Cluster, kind
 		}
 	}
 	mux.Handle("/grain.js", grains)
-	mux.Handle("/", routes)
+	withRoute := grains.(interface{ HasRoute(r *http.Request) bool })
+	mux.HandleFunc("/", func(w http.ResponseWriter, r *http.Request) {
+		if withRoute.HasRoute(r) {
+			grains.ServeHTTP(w, r)
+		} else {
+			routes.ServeHTTP(w, r)
+		}
+	})
 	return c.api.checkHost(mux), nil
 }
 

@@ -1,17 +1,25 @@
 package service
 
 import (
+	"context"
+	"fmt"
 	"io"
 	"net/http"
 	"net/http/httptest"
+	"strings"
+	"sync"
 	"testing"
+	"time"
 
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
+	"google.golang.org/grpc/health/grpc_health_v1"
 	healthpb "google.golang.org/grpc/health/grpc_health_v1"
 
 	"github.com/protocluster/workshop/pkg/protocluster/actor"
 	"github.com/protocluster/workshop/pkg/protocluster/cluster"
+	"github.com/protocluster/workshop/pkg/protocluster/cluster/gateway"
+	"github.com/protocluster/workshop/pkg/protocluster/state"
 )
 
 func TestAPI_Hosts(t *testing.T) {
@@ -69,4 +77,42 @@ func TestAPI_InvalidHosts(t *testing.T) {
 		_, err = c.clusterConfig(t.Context())
 		assert.ErrorContains(t, err, "use names without a scheme, port or wildcard", hosts)
 	}
+}
+
+func TestWithGatewayFunc(t *testing.T) {
+	var kept state.Store
+	kinds := func(store state.Store) []cluster.Kind {
+		kept = store
+		kind := cluster.NewKind("health", actor.PropsFromFunc(func(actor.Context) {}))
+		kind.Service = grpc_health_v1.File_grpc_health_v1_health_proto.Services().Get(0)
+		return []cluster.Kind{kind}
+	}
+	options := func(node *cluster.Cluster, store state.Store) []gateway.Option {
+		return []gateway.Option{gateway.WithRoute("GET /me", func(r *http.Request) ([]any, error) {
+			return []any{cluster.PrincipalOf(r.Context()), node != nil, store == kept}, nil
+		})}
+	}
+	page := func(mux *http.ServeMux, node *cluster.Cluster) {
+		mux.HandleFunc("/", func(w http.ResponseWriter, r *http.Request) {
+			if _, err := node.Locate(r.Context(), cluster.Identity{Kind: "health", Identity: "1"}); err != nil { // it has yet to join
+				w.WriteHeader(http.StatusServiceUnavailable)
+				return
+			}
+			fmt.Fprint(w, "page ")
+		})
+	}
+	ada := gateway.WithAuthenticator(func(context.Context, http.Header) (string, error) { return "ada", nil })
+	api := unusedAddress(t)
+	ctx, cancel := context.WithTimeout(t.Context(), time.Minute)
+	var running sync.WaitGroup
+	defer running.Wait()
+	defer cancel()
+	running.Go(func() {
+		assert.NoError(t, Run(ctx, "routes", kinds, WithGatewayFunc(options), WithGateway(ada), WithRoutes(page),
+			WithArgs("-store=", "-api", api, "-bind", "127.0.0.1:0")))
+	})
+	var got strings.Builder
+	require.Eventually(t, func() bool { return fetch(ctx, "http://"+api, &got) == nil }, time.Minute, 20*time.Millisecond)
+	require.NoError(t, fetch(ctx, "http://"+api+"/me", &got))
+	assert.Equal(t, "page [\"ada\",true,true]\n", got.String())
 }

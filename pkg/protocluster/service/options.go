@@ -8,14 +8,15 @@ import (
 	"github.com/protocluster/workshop/pkg/protocluster/cluster"
 	"github.com/protocluster/workshop/pkg/protocluster/cluster/gateway"
 	"github.com/protocluster/workshop/pkg/protocluster/remote"
+	"github.com/protocluster/workshop/pkg/protocluster/state"
 )
 
 // An Option configures [Main] or [Run].
 type Option func(*program.Program)
 
 // WithRoutes adds HTTP handlers, such as a web page, to the -api port. The function is called
-// once, before node joins the cluster. The gateway's interceptors don't apply to these
-// handlers. By default, the port serves only the typed grains.
+// once, before node joins the cluster. These handlers are not authenticated; for that, use
+// [gateway.WithRoute]. By default, the port serves only the typed grains.
 func WithRoutes(add func(mux *http.ServeMux, node *cluster.Cluster)) Option {
 	return func(p *program.Program) { p.Routes = append(p.Routes, add) }
 }
@@ -49,10 +50,16 @@ func WithRemote(opts ...remote.Option) Option {
 }
 
 // WithGateway adds gateway options, which apply to both gRPC and HTTP. Use it with
-// [gateway.WithInterceptors] to authorize calls. By default, anyone who can connect can call
+// [gateway.WithAuthorizer] to authorize calls. By default, anyone who can connect can call
 // every grain.
 func WithGateway(opts ...gateway.Option) Option {
 	return func(p *program.Program) { p.Gateway = append(p.Gateway, opts...) }
+}
+
+// WithGatewayFunc is like [WithGateway], for options that need the member's node or store, such as an authenticator that
+// looks tokens up. The function is called once, before node joins the cluster. By default, there are no such options.
+func WithGatewayFunc(options func(node *cluster.Cluster, store state.Store) []gateway.Option) Option {
+	return func(p *program.Program) { p.GatewayFuncs = append(p.GatewayFuncs, options) }
 }
 
 // WithArgs sets the command line, without the program's name. The default is os.Args[1:].

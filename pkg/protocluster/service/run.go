@@ -71,6 +71,9 @@ func run(ctx context.Context, c *config, signals <-chan os.Signal, out io.Writer
 func (c *config) serveGateways(unready context.Context, node *cluster.Cluster, config *cluster.Config, logger *slog.Logger) (
 	stop func(), err error,
 ) {
+	for _, options := range c.program.GatewayFuncs {
+		c.gateway.options = slices.Concat(c.gateway.options, options(node, c.openedStore))
+	}
 	c.warnExposed(logger, config.Kinds)
 	leaving, endStreams := context.WithCancel(context.WithoutCancel(unready))
 	stopGRPC, err := c.gateway.serve(unready, leaving, node, config, logger)

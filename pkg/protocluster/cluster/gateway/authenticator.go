@@ -71,28 +71,39 @@ func (g *gateway) authenticateStream(server any, caller grpc.ServerStream, _ *gr
 // admit returns ctx with the caller's principal, or the status error that rejects the call.
 func (g *gateway) admit(ctx context.Context) (context.Context, error) {
 	principal, err := g.authenticate(ctx)
-	switch _, hasStatus := status.FromError(err); {
-	case err == nil && utf8.ValidString(principal):
-		return cluster.ContextWithPrincipal(ctx, principal), nil
-	case err == nil:
-		err = status.Error(codes.Unauthenticated, "gateway: the caller's principal is not valid UTF-8")
-	case unchecked(err): // the cause is not for an unauthenticated caller to see
-		err = g.conceal(ctx, codes.Unavailable, "the credentials could not be checked; retry the call", err)
-	case private(err): // a call to an invalid identity
-		err = g.conceal(ctx, codes.Unauthenticated, "the credentials are invalid", err)
-	case !hasStatus:
-		err = status.Error(codes.Unauthenticated, err.Error())
+	switch {
+	case err != nil:
+		return nil, rejected(ctx, g.denial(ctx, codes.Unauthenticated, err))
+	case !utf8.ValidString(principal):
+		return nil, rejected(ctx, status.Error(codes.Unauthenticated, "gateway: the caller's principal is not valid UTF-8"))
 	}
-	return nil, rejected(ctx, err)
+	return cluster.ContextWithPrincipal(ctx, principal), nil
 }
 
-// authenticate calls the authenticator. Unlike net/http, a gRPC server would not survive its panic.
+// denial converts the error of an authenticator or authorizer to a status error, by default with the given code.
+func (g *gateway) denial(ctx context.Context, code codes.Code, err error) error {
+	switch _, hasStatus := status.FromError(err); {
+	case unchecked(err): // the cause is not for such a caller to see
+		return g.conceal(ctx, codes.Unavailable, "the credentials could not be checked; retry the call", err)
+	case private(err): // a call to an invalid identity
+		return g.conceal(ctx, code, "the credentials are invalid", err)
+	case !hasStatus:
+		return status.Error(code, err.Error())
+	}
+	return err
+}
+
+// recoverAs, when deferred, turns a panic of the application's code into *err. Unlike net/http, a gRPC server would not
+// survive it.
+func (g *gateway) recoverAs(ctx context.Context, message string, err *error) {
+	if v := recover(); v != nil {
+		*err = g.conceal(ctx, codes.Internal, message, fmt.Errorf("panic: %v\n%s", v, debug.Stack()))
+	}
+}
+
+// authenticate calls the authenticator.
 func (g *gateway) authenticate(ctx context.Context) (principal string, err error) {
-	defer func() {
-		if v := recover(); v != nil {
-			err = g.conceal(ctx, codes.Internal, "the authenticator failed", fmt.Errorf("panic: %v\n%s", v, debug.Stack()))
-		}
-	}()
+	defer g.recoverAs(ctx, "the authenticator failed", &err)
 	md, _ := metadata.FromIncomingContext(ctx)
 	header := make(http.Header, len(md))
 	for key, values := range md {

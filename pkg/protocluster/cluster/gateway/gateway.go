@@ -24,7 +24,7 @@ func WithHeaders(keys ...string) Option {
 }
 
 // WithInterceptors runs unary around each unary call and stream around each streaming
-// call, whether it arrives over gRPC or HTTP. Use it to authorize calls. Either
+// call, whether it arrives over gRPC or HTTP. To authorize calls, use [WithAuthorizer]. Either
 // interceptor may be nil, which leaves its methods unprotected. If the option is repeated,
 // the interceptors run in the order given, after those of the gRPC server.
 func WithInterceptors(unary grpc.UnaryServerInterceptor, stream grpc.StreamServerInterceptor) Option {
@@ -44,6 +44,8 @@ type gateway struct {
 	headers            []string
 	origins            []string
 	authenticators     []authenticator // only one is allowed
+	authorizers        []authorizer
+	ownRoutes          []ownRoute
 	unaryInterceptors  []grpc.UnaryServerInterceptor
 	streamInterceptors []grpc.StreamServerInterceptor
 
@@ -83,7 +85,7 @@ func newGateway(node *cluster.Cluster, kinds []cluster.Kind, opts []Option, exis
 			opt(g)
 		}
 	}
-	errs := []error{g.checkHeaders(), g.installAuthenticator()}
+	errs := []error{g.checkHeaders(), g.installAuthenticator(), g.checkAuthorizers()}
 	taken := map[string]bool{}
 	for name := range existing {
 		taken[name] = true

@@ -36,6 +36,7 @@ type handler struct {
 	limits  Limits
 	origins origins
 	routes  map[string]route // by path
+	own     http.ServeMux    // the routes of WithRoute
 	calls   atomic.Int64
 }
 
@@ -49,7 +50,7 @@ type route struct {
 // /package.Service/Method, and request headers take the place of gRPC metadata. The
 // handler also serves /grain.js, a JavaScript module for calling the services.
 //
-// The interceptors of a gRPC server do not apply to the handler. Use [WithInterceptors]
+// The interceptors of a gRPC server do not apply to the handler. Use [WithAuthorizer]
 // to authorize calls, and [Limits.HTTPServer] to enforce the limits on connections.
 func NewHandler(node *cluster.Cluster, kinds []cluster.Kind, limits Limits, opts ...Option) (http.Handler, error) {
 	if node == nil {
@@ -63,6 +64,11 @@ func NewHandler(node *cluster.Cluster, kinds []cluster.Kind, limits Limits, opts
 	h := &handler{limits: limits.withDefaults(), origins: allowed, routes: map[string]route{}}
 	for path, m := range g.methods {
 		h.routes[path] = route{m, m.connect(h.limits)}
+	}
+	for _, route := range g.ownRoutes {
+		if err := h.addRoute(g, route); err != nil {
+			return nil, err
+		}
 	}
 	return h, nil
 }
@@ -80,6 +86,10 @@ func (h *handler) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 		return
 	}
 	target, ok := h.routes[r.URL.Path]
+	if !ok && h.HasRoute(r) {
+		h.own.ServeHTTP(w, r)
+		return
+	}
 	if !ok {
 		refuse(w, http.StatusNotFound, connect.CodeUnimplemented, "no method at %.100q; use one of %s",
 			r.URL.Path, strings.Join(slices.Sorted(maps.Keys(h.routes)), ", "))

@@ -207,9 +207,12 @@ func (m *method) check(reply proto.Message) error {
 }
 
 // client returns a client for the grain named in the call's metadata, and the options
-// that forward its headers.
+// that forward its headers. It fails unless the caller may call that grain.
 func (m *method) client(ctx context.Context) (grain.Client, []cluster.CallOption, error) {
 	identity, err := Identity(ctx)
+	if err == nil {
+		err = m.authorize(ctx, identity)
+	}
 	if err != nil {
 		return grain.Client{}, nil, err
 	}

@@ -25,6 +25,50 @@ const (
 	_ = protoimpl.EnforceVersion(protoimpl.MaxVersion - 20)
 )
 
+type SignUpRequest struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Token         string                 `protobuf:"bytes,1,opt,name=token,proto3" json:"token,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *SignUpRequest) Reset() {
+	*x = SignUpRequest{}
+	mi := &file_bankpb_bank_proto_msgTypes[0]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *SignUpRequest) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*SignUpRequest) ProtoMessage() {}
+
+func (x *SignUpRequest) ProtoReflect() protoreflect.Message {
+	mi := &file_bankpb_bank_proto_msgTypes[0]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use SignUpRequest.ProtoReflect.Descriptor instead.
+func (*SignUpRequest) Descriptor() ([]byte, []int) {
+	return file_bankpb_bank_proto_rawDescGZIP(), []int{0}
+}
+
+func (x *SignUpRequest) GetToken() string {
+	if x != nil {
+		return x.Token
+	}
+	return ""
+}
+
 type PlaceRequest struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Seller        string                 `protobuf:"bytes,1,opt,name=seller,proto3" json:"seller,omitempty"`
@@ -36,7 +80,7 @@ type PlaceRequest struct {
 
 func (x *PlaceRequest) Reset() {
 	*x = PlaceRequest{}
-	mi := &file_bankpb_bank_proto_msgTypes[0]
+	mi := &file_bankpb_bank_proto_msgTypes[1]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -48,7 +92,7 @@ func (x *PlaceRequest) String() string {
 func (*PlaceRequest) ProtoMessage() {}
 
 func (x *PlaceRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_bankpb_bank_proto_msgTypes[0]
+	mi := &file_bankpb_bank_proto_msgTypes[1]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -61,7 +105,7 @@ func (x *PlaceRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PlaceRequest.ProtoReflect.Descriptor instead.
 func (*PlaceRequest) Descriptor() ([]byte, []int) {
-	return file_bankpb_bank_proto_rawDescGZIP(), []int{0}
+	return file_bankpb_bank_proto_rawDescGZIP(), []int{1}
 }
 
 func (x *PlaceRequest) GetSeller() string {
@@ -94,7 +138,7 @@ type ChargeRequest struct {
 
 func (x *ChargeRequest) Reset() {
 	*x = ChargeRequest{}
-	mi := &file_bankpb_bank_proto_msgTypes[1]
+	mi := &file_bankpb_bank_proto_msgTypes[2]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -106,7 +150,7 @@ func (x *ChargeRequest) String() string {
 func (*ChargeRequest) ProtoMessage() {}
 
 func (x *ChargeRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_bankpb_bank_proto_msgTypes[1]
+	mi := &file_bankpb_bank_proto_msgTypes[2]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -119,7 +163,7 @@ func (x *ChargeRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ChargeRequest.ProtoReflect.Descriptor instead.
 func (*ChargeRequest) Descriptor() ([]byte, []int) {
-	return file_bankpb_bank_proto_rawDescGZIP(), []int{1}
+	return file_bankpb_bank_proto_rawDescGZIP(), []int{2}
 }
 
 func (x *ChargeRequest) GetCard() string {
@@ -139,7 +183,7 @@ type TransferRequest struct {
 
 func (x *TransferRequest) Reset() {
 	*x = TransferRequest{}
-	mi := &file_bankpb_bank_proto_msgTypes[2]
+	mi := &file_bankpb_bank_proto_msgTypes[3]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -151,7 +195,7 @@ func (x *TransferRequest) String() string {
 func (*TransferRequest) ProtoMessage() {}
 
 func (x *TransferRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_bankpb_bank_proto_msgTypes[2]
+	mi := &file_bankpb_bank_proto_msgTypes[3]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -164,7 +208,7 @@ func (x *TransferRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TransferRequest.ProtoReflect.Descriptor instead.
 func (*TransferRequest) Descriptor() ([]byte, []int) {
-	return file_bankpb_bank_proto_rawDescGZIP(), []int{2}
+	return file_bankpb_bank_proto_rawDescGZIP(), []int{3}
 }
 
 func (x *TransferRequest) GetTo() string {
@@ -190,7 +234,7 @@ type Money struct {
 
 func (x *Money) Reset() {
 	*x = Money{}
-	mi := &file_bankpb_bank_proto_msgTypes[3]
+	mi := &file_bankpb_bank_proto_msgTypes[4]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -202,7 +246,7 @@ func (x *Money) String() string {
 func (*Money) ProtoMessage() {}
 
 func (x *Money) ProtoReflect() protoreflect.Message {
-	mi := &file_bankpb_bank_proto_msgTypes[3]
+	mi := &file_bankpb_bank_proto_msgTypes[4]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -215,7 +259,7 @@ func (x *Money) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Money.ProtoReflect.Descriptor instead.
 func (*Money) Descriptor() ([]byte, []int) {
-	return file_bankpb_bank_proto_rawDescGZIP(), []int{3}
+	return file_bankpb_bank_proto_rawDescGZIP(), []int{4}
 }
 
 func (x *Money) GetCents() int64 {
@@ -234,7 +278,7 @@ type Coins struct {
 
 func (x *Coins) Reset() {
 	*x = Coins{}
-	mi := &file_bankpb_bank_proto_msgTypes[4]
+	mi := &file_bankpb_bank_proto_msgTypes[5]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -246,7 +290,7 @@ func (x *Coins) String() string {
 func (*Coins) ProtoMessage() {}
 
 func (x *Coins) ProtoReflect() protoreflect.Message {
-	mi := &file_bankpb_bank_proto_msgTypes[4]
+	mi := &file_bankpb_bank_proto_msgTypes[5]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -259,7 +303,7 @@ func (x *Coins) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Coins.ProtoReflect.Descriptor instead.
 func (*Coins) Descriptor() ([]byte, []int) {
-	return file_bankpb_bank_proto_rawDescGZIP(), []int{4}
+	return file_bankpb_bank_proto_rawDescGZIP(), []int{5}
 }
 
 func (x *Coins) GetCount() int64 {
@@ -273,7 +317,9 @@ var File_bankpb_bank_proto protoreflect.FileDescriptor
 
 const file_bankpb_bank_proto_rawDesc = "" +
 	"\n" +
-	"\x11bankpb/bank.proto\x12\x04bank\x1a\x1bgoogle/protobuf/empty.proto\x1a\x18protocluster/grain.proto\"P\n" +
+	"\x11bankpb/bank.proto\x12\x04bank\x1a\x1bgoogle/protobuf/empty.proto\x1a\x18protocluster/grain.proto\"%\n" +
+	"\rSignUpRequest\x12\x14\n" +
+	"\x05token\x18\x01 \x01(\tR\x05token\"P\n" +
 	"\fPlaceRequest\x12\x16\n" +
 	"\x06seller\x18\x01 \x01(\tR\x06seller\x12\x14\n" +
 	"\x05cents\x18\x02 \x01(\x03R\x05cents\x12\x12\n" +
@@ -296,7 +342,10 @@ const file_bankpb_bank_proto_rawDesc = "" +
 	"\x05Order\x123\n" +
 	"\x05Place\x12\x12.bank.PlaceRequest\x1a\x16.google.protobuf.Empty\x12<\n" +
 	"\x06Charge\x12\x13.bank.ChargeRequest\x1a\x16.google.protobuf.Empty\"\x05\xa8\xda\xf7\x01\x01\x12?\n" +
-	"\x06Remind\x12\x16.google.protobuf.Empty\x1a\x16.google.protobuf.Empty\"\x05\xa8\xda\xf7\x01\x012\x82\x01\n" +
+	"\x06Remind\x12\x16.google.protobuf.Empty\x1a\x16.google.protobuf.Empty\"\x05\xa8\xda\xf7\x01\x012v\n" +
+	"\x04User\x125\n" +
+	"\x06SignUp\x12\x13.bank.SignUpRequest\x1a\x16.google.protobuf.Empty\x127\n" +
+	"\x05Close\x12\x16.google.protobuf.Empty\x1a\x16.google.protobuf.Empty2\x82\x01\n" +
 	"\x05Vault\x12+\n" +
 	"\x05Store\x12\v.bank.Coins\x1a\v.bank.Coins\"\b\xb2\xda\xf7\x01\x03Put\x129\n" +
 	"\x05Count\x12\x16.google.protobuf.Empty\x1a\v.bank.Coins\"\v\xb2\xda\xf7\x01\x03Get\x90\x02\x01\x1a\x11\xba\xda\xf7\x01\foldbank.SafeBUZSgithub.com/protocluster/workshop/pkg/protocluster/cluster/grain/internal/gen/bankpbb\x06proto3"
@@ -313,39 +362,44 @@ func file_bankpb_bank_proto_rawDescGZIP() []byte {
 	return file_bankpb_bank_proto_rawDescData
 }
 
-var file_bankpb_bank_proto_msgTypes = make([]protoimpl.MessageInfo, 5)
+var file_bankpb_bank_proto_msgTypes = make([]protoimpl.MessageInfo, 6)
 var file_bankpb_bank_proto_goTypes = []any{
-	(*PlaceRequest)(nil),    // 0: bank.PlaceRequest
-	(*ChargeRequest)(nil),   // 1: bank.ChargeRequest
-	(*TransferRequest)(nil), // 2: bank.TransferRequest
-	(*Money)(nil),           // 3: bank.Money
-	(*Coins)(nil),           // 4: bank.Coins
-	(*emptypb.Empty)(nil),   // 5: google.protobuf.Empty
+	(*SignUpRequest)(nil),   // 0: bank.SignUpRequest
+	(*PlaceRequest)(nil),    // 1: bank.PlaceRequest
+	(*ChargeRequest)(nil),   // 2: bank.ChargeRequest
+	(*TransferRequest)(nil), // 3: bank.TransferRequest
+	(*Money)(nil),           // 4: bank.Money
+	(*Coins)(nil),           // 5: bank.Coins
+	(*emptypb.Empty)(nil),   // 6: google.protobuf.Empty
 }
 var file_bankpb_bank_proto_depIdxs = []int32{
-	2, // 0: bank.Account.Transfer:input_type -> bank.TransferRequest
-	5, // 1: bank.Account.Balance:input_type -> google.protobuf.Empty
-	3, // 2: bank.Account.Credit:input_type -> bank.Money
-	3, // 3: bank.AccountFees.ChargeFee:input_type -> bank.Money
-	0, // 4: bank.Order.Place:input_type -> bank.PlaceRequest
-	1, // 5: bank.Order.Charge:input_type -> bank.ChargeRequest
-	5, // 6: bank.Order.Remind:input_type -> google.protobuf.Empty
-	4, // 7: bank.Vault.Store:input_type -> bank.Coins
-	5, // 8: bank.Vault.Count:input_type -> google.protobuf.Empty
-	3, // 9: bank.Account.Transfer:output_type -> bank.Money
-	3, // 10: bank.Account.Balance:output_type -> bank.Money
-	5, // 11: bank.Account.Credit:output_type -> google.protobuf.Empty
-	5, // 12: bank.AccountFees.ChargeFee:output_type -> google.protobuf.Empty
-	5, // 13: bank.Order.Place:output_type -> google.protobuf.Empty
-	5, // 14: bank.Order.Charge:output_type -> google.protobuf.Empty
-	5, // 15: bank.Order.Remind:output_type -> google.protobuf.Empty
-	4, // 16: bank.Vault.Store:output_type -> bank.Coins
-	4, // 17: bank.Vault.Count:output_type -> bank.Coins
-	9, // [9:18] is the sub-list for method output_type
-	0, // [0:9] is the sub-list for method input_type
-	0, // [0:0] is the sub-list for extension type_name
-	0, // [0:0] is the sub-list for extension extendee
-	0, // [0:0] is the sub-list for field type_name
+	3,  // 0: bank.Account.Transfer:input_type -> bank.TransferRequest
+	6,  // 1: bank.Account.Balance:input_type -> google.protobuf.Empty
+	4,  // 2: bank.Account.Credit:input_type -> bank.Money
+	4,  // 3: bank.AccountFees.ChargeFee:input_type -> bank.Money
+	1,  // 4: bank.Order.Place:input_type -> bank.PlaceRequest
+	2,  // 5: bank.Order.Charge:input_type -> bank.ChargeRequest
+	6,  // 6: bank.Order.Remind:input_type -> google.protobuf.Empty
+	0,  // 7: bank.User.SignUp:input_type -> bank.SignUpRequest
+	6,  // 8: bank.User.Close:input_type -> google.protobuf.Empty
+	5,  // 9: bank.Vault.Store:input_type -> bank.Coins
+	6,  // 10: bank.Vault.Count:input_type -> google.protobuf.Empty
+	4,  // 11: bank.Account.Transfer:output_type -> bank.Money
+	4,  // 12: bank.Account.Balance:output_type -> bank.Money
+	6,  // 13: bank.Account.Credit:output_type -> google.protobuf.Empty
+	6,  // 14: bank.AccountFees.ChargeFee:output_type -> google.protobuf.Empty
+	6,  // 15: bank.Order.Place:output_type -> google.protobuf.Empty
+	6,  // 16: bank.Order.Charge:output_type -> google.protobuf.Empty
+	6,  // 17: bank.Order.Remind:output_type -> google.protobuf.Empty
+	6,  // 18: bank.User.SignUp:output_type -> google.protobuf.Empty
+	6,  // 19: bank.User.Close:output_type -> google.protobuf.Empty
+	5,  // 20: bank.Vault.Store:output_type -> bank.Coins
+	5,  // 21: bank.Vault.Count:output_type -> bank.Coins
+	11, // [11:22] is the sub-list for method output_type
+	0,  // [0:11] is the sub-list for method input_type
+	0,  // [0:0] is the sub-list for extension type_name
+	0,  // [0:0] is the sub-list for extension extendee
+	0,  // [0:0] is the sub-list for field type_name
 }
 
 func init() { file_bankpb_bank_proto_init() }
@@ -359,9 +413,9 @@ func file_bankpb_bank_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_bankpb_bank_proto_rawDesc), len(file_bankpb_bank_proto_rawDesc)),
 			NumEnums:      0,
-			NumMessages:   5,
+			NumMessages:   6,
 			NumExtensions: 0,
-			NumServices:   4,
+			NumServices:   5,
 		},
 		GoTypes:           file_bankpb_bank_proto_goTypes,
 		DependencyIndexes: file_bankpb_bank_proto_depIdxs,

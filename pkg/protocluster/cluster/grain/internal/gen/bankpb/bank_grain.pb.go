@@ -283,6 +283,74 @@ func (c OrderGrainClient) UnscheduleRemind(ctx context.Context, request *emptypb
 	return grain.Unschedule(ctx, c.client, grain.Method{Name: "Remind"}, request)
 }
 
+// UserGrain is the interface implemented by grains of kind bank.User.
+// A grain may also implement [grain.Starter], [grain.Stopper] and [grain.Receiver].
+//
+// User is the example in docs/guides/users.md.
+type UserGrain interface {
+	SignUp(ctx grain.Context, request *SignUpRequest) (*emptypb.Empty, error)
+	Close(ctx grain.Context, request *emptypb.Empty) (*emptypb.Empty, error)
+}
+
+// NewUserKind returns the kind bank.User. It calls produce to create each activation.
+func NewUserKind(produce func() UserGrain, opts ...cluster.KindOption) cluster.Kind {
+	return grain.NewKind(File_bankpb_bank_proto.Services().ByName("User"), produce, grain.Handlers[UserGrain]{
+		"SignUp": grain.Unary(UserGrain.SignUp),
+		"Close":  grain.Unary(UserGrain.Close),
+	}, opts...)
+}
+
+// UserGrainKind is the name of the kind that NewUserKind returns.
+const UserGrainKind = "bank.User"
+
+// The methods of UserGrain, as filters, authorizers and retry policies name them.
+const (
+	UserGrainSignUpMethod = "SignUp"
+	UserGrainCloseMethod  = "Close"
+)
+
+// UserGrainID returns the full identity of a grain of kind bank.User.
+func UserGrainID(identity string) cluster.Identity {
+	return cluster.Identity{Kind: "bank.User", Identity: identity}
+}
+
+// UserGrainSelf returns a client with which a grain posts and schedules calls to itself.
+func UserGrainSelf(ctx grain.Context) UserGrainClient {
+	return NewUserGrainClient(ctx.Cluster(), ctx.Identity().Identity, grain.OfKind(ctx.Identity().Kind))
+}
+
+// UserGrainClient calls one grain of kind bank.User.
+// It is safe for concurrent use.
+type UserGrainClient struct{ client grain.Client }
+
+// NewUserGrainClient returns a client for the grain with the given identity.
+// Clients are cheap to create, so there is no need to cache them.
+func NewUserGrainClient(node *cluster.Cluster, identity string, opts ...grain.ClientOption) UserGrainClient {
+	return UserGrainClient{grain.NewClient(node, "bank.User", identity, opts...)}
+}
+
+// SignUp calls SignUp on the grain.
+func (c UserGrainClient) SignUp(ctx context.Context, request *SignUpRequest, opts ...cluster.CallOption) (*emptypb.Empty, error) {
+	return grain.Call[*emptypb.Empty](ctx, c.client, grain.Method{Name: "SignUp"}, request, opts...)
+}
+
+// Close calls Close on the grain.
+func (c UserGrainClient) Close(ctx context.Context, request *emptypb.Empty, opts ...cluster.CallOption) (*emptypb.Empty, error) {
+	return grain.Call[*emptypb.Empty](ctx, c.client, grain.Method{Name: "Close"}, request, opts...)
+}
+
+// PostSignUp saves a call of SignUp with the calling actor's state, for later delivery.
+// See [grain.Post].
+func (c UserGrainClient) PostSignUp(ctx context.Context, request *SignUpRequest, opts ...grain.PostOption) error {
+	return grain.Post(ctx, c.client, grain.Method{Name: "SignUp"}, request, opts...)
+}
+
+// PostClose saves a call of Close with the calling actor's state, for later delivery.
+// See [grain.Post].
+func (c UserGrainClient) PostClose(ctx context.Context, request *emptypb.Empty, opts ...grain.PostOption) error {
+	return grain.Post(ctx, c.client, grain.Method{Name: "Close"}, request, opts...)
+}
+
 // VaultGrain is the interface implemented by grains of kind oldbank.Safe.
 // A grain may also implement [grain.Starter], [grain.Stopper] and [grain.Receiver].
 //

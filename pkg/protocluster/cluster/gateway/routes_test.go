@@ -1,0 +1,77 @@
+package gateway_test
+
+import (
+	"errors"
+	"io"
+	"net/http"
+	"net/http/httptest"
+	"slices"
+	"strings"
+	"testing"
+
+	"github.com/stretchr/testify/assert"
+	"github.com/stretchr/testify/require"
+	"google.golang.org/grpc/codes"
+	"google.golang.org/grpc/status"
+
+	"github.com/protocluster/workshop/pkg/protocluster/cluster"
+	"github.com/protocluster/workshop/pkg/protocluster/cluster/gateway"
+	"github.com/protocluster/workshop/pkg/protocluster/cluster/gateway/internal/gen/doorpb"
+	"github.com/protocluster/workshop/pkg/protocluster/state"
+	"github.com/protocluster/workshop/pkg/protocluster/state/memory"
+	"github.com/protocluster/workshop/pkg/protocluster/testkit"
+)
+
+func TestWithRoute(t *testing.T) {
+	store := memory.New()
+	kinds := []cluster.Kind{doorpb.NewDoorKind(func() doorpb.DoorGrain { return door{} }, state.Durable(store, state.Type[knocks]{}))}
+	testkit.Run(t, 1, func(t *testing.T, c *testkit.Cluster) {
+		node := c.Node(0).Cluster
+		list := gateway.WithRoute("GET /doors", func(r *http.Request) (int, error) {
+			page, err := state.List(r.Context(), store, doorpb.DoorGrainKind, state.Type[knocks]{}, state.Paging{After: r.FormValue("after")})
+			return len(page.Items), err
+		})
+		handler, err := gateway.NewHandler(node, kinds, gateway.Limits{MaxRequestBytes: 100}, list,
+			gateway.WithAuthenticator(byToken), gateway.WithAuthorizer(onlyOwner), gateway.WithOrigins("https://shop.example"),
+			gateway.WithRoute("POST /{id}/", func(r *http.Request) (*text, error) {
+				switch body, _ := io.ReadAll(r.Body); string(body) {
+				case "panic":
+					panic("secret")
+				case "missing":
+					return nil, status.Error(codes.NotFound, "no such door")
+				}
+				return doorpb.NewDoorGrainClient(node, r.PathValue("id")).Knock(r.Context(), nil)
+			}))
+		require.NoError(t, err)
+		want := func(code int, text, request, body string, header ...string) {
+			t.Helper()
+			method, path, _ := strings.Cut(request, " ")
+			r, w := httptest.NewRequestWithContext(t.Context(), method, path, strings.NewReader(body)), httptest.NewRecorder()
+			for pair := range slices.Chunk(header, 2) {
+				r.Header.Set(pair[0], pair[1])
+			}
+			handler.ServeHTTP(w, r)
+			assert.Equal(t, code, w.Code, request)
+			assert.Contains(t, w.Body.String(), text, request)
+			assert.NotContains(t, w.Body.String(), "secret", request)
+		}
+		want(200, `"ada:1"`, "POST /1/", "", "Authorization", "ada")
+		want(200, "1\n", "GET /doors", "", "Origin", "https://shop.example")
+		want(403, "origin", "GET /doors", "", "Origin", "https://other.example")
+		want(401, "unknown token", "GET /doors", "", "Authorization", "wrong")
+		want(400, "invalid_argument", "GET /doors?after=x", "")
+		want(404, `{"code":"not_found","message":"no such door"}`, "POST /1/", "missing")
+		want(500, "the route failed", "POST /1/", "panic")
+		want(429, "exceeds the limit", "POST /1/", strings.Repeat("x", 200))
+		want(403, "not yours", "POST /door.Door/Knock", `""`, "Content-Type", "application/json", "Grain-Identity", "1")
+		store.Down(errors.New("secret host"))
+		want(503, "unavailable", "GET /doors", "")
+		want(503, "unavailable", "POST /2/", "")
+		store.Up()
+
+		_, err = gateway.NewHandler(node, kinds, gateway.Limits{}, list, list)
+		assert.ErrorContains(t, err, "conflicts")
+		_, err = gateway.NewHandler(node, kinds, gateway.Limits{}, gateway.WithRoute[int]("/", nil))
+		assert.ErrorContains(t, err, "nil function")
+	}, testkit.WithKinds(kinds...))
+}
