@@ -15,13 +15,9 @@ import (
 // than it drains ends up starting every request just before its deadline, so that the
 // actor does all the work and no caller gets a reply.
 //
-// While an actor has a backlog, it measures its pace, the time it takes per message, and how
-// long messages wait. Once a request has missed its deadline, others are rejected on arrival if
-// the backlog would outlast theirs, and again at the head of the queue if too little time is
-// left. An actor without a backlog reads no clock and has no meter.
-//
-// The meter in meter.go measures a mailbox, and package admission the queues that actors share.
-// This file applies their decisions.
+// Package admission makes the decisions, both for a mailbox and for the queues that actors
+// share, and this file applies them. An actor that has never had a backlog reads no clock and
+// has no meter.
 
 // A threshold is the queue length from which requests are screened. It is separate from
 // the meter because every sender reads it.
@@ -88,40 +84,73 @@ func (c *cell) release(item any) any {
 // shed reports whether to skip the current message, because it is a request whose caller has
 // stopped waiting or that it has just rejected.
 func (c *cell) shed(message any, with attached) bool {
-	policy, m := c.props.shedding, c.meter.Load()
-	if policy == nil {
+	policy := c.props.shedding
+	switch {
+	case policy == nil:
 		return with.expired()
-	}
-	if policy.Tick(message) {
+	case policy.Tick(message):
+		return false
+	case !policy.Deadlines:
+		return with.expired()
+	case with.expired():
+		c.noteExpired(with)
+		return true
+	case grains.IsPrivate(message), !with.hasDeadline():
 		return false
 	}
-	if with.expired() {
-		if left, ok := with.timeLeft(); m != nil && c.countdown != 0 {
-			m.skip(ok && left <= 0)
-		} else if ok && left <= 0 && policy.Deadlines {
+	err := c.admitHead(with)
+	if err != nil {
+		c.system.refuse(&c.pid, Envelope{message, with.sender, with.meta}, err)
+	}
+	return err != nil
+}
+
+// activeMeter returns the actor's meter if it is measuring a backlog, and otherwise nil.
+func (c *cell) activeMeter() *meter {
+	if m := c.meter.Load(); m != nil && m.backlog.Measuring() {
+		return m
+	}
+	return nil
+}
+
+// noteExpired reports a request whose caller has stopped waiting to the queue that delayed it.
+func (c *cell) noteExpired(with attached) {
+	left, waits := with.timeLeft()
+	missed := waits && left <= 0 // otherwise it was canceled
+	switch m := c.meter.Load(); {
+	case m == nil || c.countdown == 0: // there is no backlog to blame
+		if missed {
 			c.system.workers.Queue().Missed()
 		}
-		return true
+	case missed:
+		m.backlog.Expired(c.run.Len() + c.user.Len())
+	default:
+		m.backlog.Skipped()
 	}
-	if grains.IsPrivate(message) {
-		return false
+}
+
+// admitHead returns an error if the current request, which has a deadline, must not run.
+func (c *cell) admitHead(with attached) error {
+	m := c.activeMeter()
+	if m == nil {
+		return c.admitToWorker(with)
 	}
-	var err error
-	if m != nil && m.pace.Load() != 0 {
-		err = m.recheck(with, c.run.Len())
-	}
+	err := m.recheck(with.meta.Deadline, c.run.Len())
 	if err == nil {
-		first := c.life.Number() <= 2 // it follows *Started, which ran for its sake
-		err = admit(policy, with, admission.Request{Passed: true, Begun: first}, c.system.workers.Queue())
+		err = c.admitToWorker(with)
 	}
-	if err == nil {
-		return false
+	if err != nil {
+		m.backlog.Skipped()
+		return err
 	}
-	if m != nil {
-		m.skip(false)
-	}
-	c.system.refuse(&c.pid, Envelope{message, with.sender, with.meta}, err)
-	return true
+	m.backlog.Started(with.meta.Deadline)
+	return nil
+}
+
+// admitToWorker returns an error if the workers are too busy for the current request.
+func (c *cell) admitToWorker(with attached) error {
+	first := c.life.Number() <= 2 // it follows *Started, which ran for its sake
+	return admit(c.props.shedding, with, admission.Request{Passed: true, Begun: first}, c.system.workers.Queue())
 }
 
 // admit returns an error if a request must not wait in q. The argument r lacks its deadline.
@@ -129,10 +158,11 @@ func admit(policy *grains.Shedding, with attached, r admission.Request, q *admis
 	if !q.Delayed() || !policy.Deadlines {
 		return nil
 	}
-	var waits bool
-	if r.Left, waits = with.timeLeft(); !waits {
+	left, waits := with.timeLeft()
+	if !waits {
 		return nil
 	}
+	r.Left = left
 	r.Nested = with.fromHandler()
 	wait, ok := q.Admit(r)
 	if ok {
@@ -158,17 +188,31 @@ func (s *System) admitStart(p *Props, e Envelope) error {
 	return admit(policy, with, r, &policy.Store.Reads.Queue)
 }
 
+// hasDeadline reports whether a caller is waiting with a deadline.
+func (a attached) hasDeadline() bool {
+	return a.meta != nil && !a.meta.Deadline.IsZero() && a.sender.IsFuture()
+}
+
+// timeLeft returns the time until the deadline of a request, or false if it has none.
+func (a attached) timeLeft() (time.Duration, bool) {
+	if !a.hasDeadline() {
+		return 0, false
+	}
+	return time.Until(a.meta.Deadline), true
+}
+
 // fromHandler reports whether a handler has made the request.
 func (a attached) fromHandler() bool {
 	f := FutureOf(a.sender)
-	return f != nil && f.requester.Load() != nil || a.meta.Header[grains.Callers] != ""
+	local := f != nil && f.requester.Load() != nil
+	return local || a.meta.Header[grains.Callers] != ""
 }
 
 // tooLate counts a rejected request and returns its error. The retry delay has jitter, so
 // that rejected callers do not return together.
 func tooLate(policy *grains.Shedding, reason error, wait time.Duration) error {
 	policy.Shed()
-	return &RejectedError{Reason: reason, RetryAfter: backoff.Half(max(wait/2, minWait)).Round(time.Millisecond)}
+	return &RejectedError{Reason: reason, RetryAfter: backoff.Half(max(wait/2, admission.MinWait)).Round(time.Millisecond)}
 }
 
 var (
@@ -189,7 +233,7 @@ func (c *cell) trackBacklog() {
 // stopMeasuring ends the measurement of the current backlog, if there is one.
 func (c *cell) stopMeasuring() {
 	c.countdown = 0
-	if m := c.meter.Load(); m != nil && !m.turn.began.IsZero() {
+	if m := c.activeMeter(); m != nil {
 		m.reset()
 	}
 }

@@ -220,6 +220,34 @@ func TestOverload_RejectsNothingThatCanSucceed(t *testing.T) {
 	}
 }
 
+// Some cheap requests expire behind the slow ones. The others must be answered when their turn comes.
+func TestOverload_SlowRequestsRejectNoCheapOnes(t *testing.T) {
+	for _, between := range []int{0, 2} {
+		t.Run(fmt.Sprint(between, " cheap requests between the slow ones"), func(t *testing.T) {
+			w := newWorker(0)
+			testkit.Run(t, 1, func(t *testing.T, c *testkit.Cluster) {
+				slow := &traffic{from: c.Node(0), id: w.ID("1"), timeout: time.Minute}
+				cheap := &traffic{from: c.Node(0), id: w.ID("1"), timeout: 5 * time.Second}
+				offer := func(n int) {
+					for range n {
+						cheap.request(t, time.Millisecond)
+						testkit.Advance(50 * time.Millisecond)
+					}
+				}
+				offer(10)
+				for range 10 {
+					slow.request(t, time.Second)
+					offer(between)
+				}
+				offer(300)
+				assert.EqualValues(t, 10, slow.answered.Load())
+				assert.Positive(t, cheap.other.Load(), "some requests should expire")
+				assert.Zero(t, cheap.rejected.Load())
+			}, testkit.WithKinds(w.Kind))
+		})
+	}
+}
+
 // With batched commits, most of the time is spent between handlers.
 func TestOverload_BatchedCommits(t *testing.T) {
 	type total struct{ N int }

@@ -6,13 +6,15 @@ import (
 )
 
 const (
-	// A stay counts as recent for one to two windows.
+	// window is the unit of measurement. A stay counts as recent for one to two windows.
 	window = 200 * time.Millisecond
 	// The pace is the median of the last three spans in which entries have left, so that neither a pause nor
 	// two batches that end together affect it.
 	span = 300 * time.Millisecond
 	// A span with surge times as many entries replaces the others, because large batches are faster per entry.
 	surge = 3
+	// fullSpan is the number of entries in a span from which the pace is that of full batches.
+	fullSpan = 256
 	// latencyWindow is how long the shortest stay counts as the latency.
 	latencyWindow = 2 * time.Second
 )
@@ -21,10 +23,10 @@ const (
 type gauge struct {
 	moved time.Time // when an entry last left, or arrived at the empty queue
 
-	stuck int // entries that the last one to leave has overtaken, such as saves of a locked row
+	stuck int // entries that the last one to leave has overtaken, such as saves of a locked row; never negative
 
 	spanBegan time.Time
-	outflows  [3]outflow // latest first
+	outflows  [3]outflow // latest first; only spans before the first entry are empty
 
 	windowBegan time.Time
 	stays       [2]time.Duration // the longest in the current and the previous window
@@ -39,6 +41,7 @@ type outflow struct {
 	took    time.Duration
 }
 
+// resume records that the queue has been idle until now. After a long rest, earlier stays no longer count.
 func (g *gauge) resume(now time.Time) {
 	if now.Sub(g.moved) > max(window, g.longest()) {
 		g.stays = [2]time.Duration{}
@@ -46,43 +49,72 @@ func (g *gauge) resume(now time.Time) {
 	g.moved, g.stuck = now, 0
 }
 
+// served implements Queue.Served.
 func (g *gauge) served(now time.Time, n, place int, stayed time.Duration) {
 	if now.Sub(g.spanBegan) >= span {
 		copy(g.outflows[1:], g.outflows[:])
-		g.spanBegan, g.outflows[0] = now, outflow{}
+		g.outflows[0] = outflow{}
+		g.spanBegan = now
 	}
-	g.outflows[0], g.moved = outflow{g.outflows[0].entries + n, g.outflows[0].took + now.Sub(g.moved)}, now
-	if g.stuck = 0; stayed < min(g.latency, 2*minStay)+minStay/4 {
+	g.outflows[0].entries += n
+	g.outflows[0].took += now.Sub(g.moved)
+	g.moved = now
+	g.stayed(now, stayed)
+
+	// An entry that took about the latency has not waited for those before it. A long latency may include
+	// waiting, so it is capped.
+	g.stuck = 0
+	if overtook := stayed < min(g.latency, 2*MinWait)+MinWait/4; overtook {
 		g.stuck = place - 1
 	}
-	if g.stayed(now, stayed); place <= minLength && (stayed <= g.latency || now.Sub(g.latencyAt) > latencyWindow) {
-		g.latency, g.latencyAt = stayed, now
+
+	// The latency is the shortest recent stay in a short queue.
+	replaces := stayed <= g.latency || now.Sub(g.latencyAt) > latencyWindow
+	if place <= minLength && replaces {
+		g.latency = stayed
+		g.latencyAt = now
 	}
 }
 
+// stayed records that an entry has been in the queue for d.
 func (g *gauge) stayed(now time.Time, d time.Duration) {
 	if now.Sub(g.windowBegan) >= window {
-		g.windowBegan, g.stays = now, [2]time.Duration{0, g.stays[0]}
+		g.stays = [2]time.Duration{0, g.stays[0]}
+		g.windowBegan = now
 	}
 	g.stays[0] = max(g.stays[0], d)
 }
+
+// stalled returns the time for which no entry has left.
+func (g *gauge) stalled(now time.Time) time.Duration { return now.Sub(g.moved) }
 
 // longest returns the longest recent stay of an entry that has left.
 func (g *gauge) longest() time.Duration { return max(g.stays[0], g.stays[1]) }
 
 // observed is like longest, but also counts the time for which no entry has left.
-func (g *gauge) observed(now time.Time) time.Duration { return max(g.longest(), now.Sub(g.moved)) }
+func (g *gauge) observed(now time.Time) time.Duration { return max(g.longest(), g.stalled(now)) }
 
-// estimate returns the stay of an entry that finds length others in the queue.
-func (g *gauge) estimate(length int) time.Duration {
+// settled reports whether the pace is unlikely to improve with larger batches.
+func (g *gauge) settled() bool { return g.outflows[1].entries >= fullSpan }
+
+// pace returns the recent time per entry.
+func (g *gauge) pace() time.Duration {
 	var paces [len(g.outflows)]time.Duration // one that is unknown counts as zero
 	for i, o := range g.outflows {
 		paces[i] = o.took / time.Duration(max(o.entries, 1))
 	}
-	pace := paces[0]
-	if o := g.outflows; o[1].entries > 0 && o[0].entries < surge*max(o[1].entries, o[2].entries) {
-		slices.Sort(paces[:])
-		pace = paces[1]
+	if earlier := max(g.outflows[1].entries, g.outflows[2].entries); g.outflows[0].entries >= surge*earlier {
+		return paces[0]
 	}
-	return time.Duration(length+1) * pace
+	slices.Sort(paces[:])
+	return paces[1]
+}
+
+// estimate returns the stay of an entry that finds length others in the queue.
+func (g *gauge) estimate(length int) time.Duration { return time.Duration(length+1) * g.pace() }
+
+// expected returns as much of the estimate as an observed stay supports: the latency, and lead times the rest.
+func (g *gauge) expected(length int, observed time.Duration, lead int) time.Duration {
+	latency := min(g.latency, observed)
+	return min(g.estimate(length), latency+time.Duration(lead)*(observed-latency))
 }

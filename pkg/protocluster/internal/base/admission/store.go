@@ -19,7 +19,7 @@ const (
 type Store struct {
 	Reads, Writes Calls
 
-	savingStarts atomic.Int64 // recent share of activations whose first message led to a save, out of allStarts
+	savingStarts atomic.Int64 // recent share of activations whose first message led to a save, from 0 to allStarts
 }
 
 // NewStore returns the queues of a store whose calls fail after timeout.
@@ -34,11 +34,11 @@ func NewStore(timeout time.Duration) *Store {
 
 // Started records whether the first message of an activation has led to a save.
 func (s *Store) Started(saves bool) {
-	share, now := s.savingStarts.Load(), int64(0)
+	share, sample := s.savingStarts.Load(), int64(0)
 	if saves {
-		now = allStarts
+		sample = allStarts
 	}
-	s.savingStarts.Store(share + (now-share)/16) // a moving average, which can afford to lose an update
+	s.savingStarts.Store(share + (sample-share)/16) // a moving average, which can afford to lose an update
 }
 
 // Coming returns the number of writes that are expected to follow the reads in progress.
@@ -55,11 +55,12 @@ type Calls struct {
 
 // Enter adds a call, and returns its place in line. Leave must follow.
 func (c *Calls) Enter(now time.Time) (place int) {
-	if place = int(c.inProgress.Add(1)); place == 1 {
+	place = int(c.inProgress.Add(1))
+	if place == 1 {
 		c.Resume(now)
 	} else if place > minLength && !c.Delayed() { // no call may end for a long time
 		c.mu.Lock()
-		c.gauge.stayed(now, now.Sub(c.gauge.moved))
+		c.gauge.stayed(now, c.gauge.stalled(now))
 		c.unlock(now)
 	}
 	return place

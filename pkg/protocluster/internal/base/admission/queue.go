@@ -1,0 +1,225 @@
+package admission
+
+import (
+	"cmp"
+	"sync"
+	"sync/atomic"
+	"time"
+)
+
+const (
+	// MinWait is the shortest wait that counts as a delay.
+	MinWait = 20 * time.Millisecond
+	// minLength is the length from which entries are taken to wait for each other, and not only for the server.
+	minLength = 16
+	// earlyLead replaces Queue.Lead where a decision cannot wait for more evidence. At ten times the capacity, it
+	// is due when the delay is a tenth of what is acceptable.
+	earlyLead = 16
+)
+
+// usable returns the part of d that may be planned for waiting. The rest absorbs errors in the estimate.
+func usable(d time.Duration) time.Duration { return d - d/4 }
+
+// A Queue decides which requests to keep out of a queue that many actors share.
+//
+// The control law: the expected wait is the queue's length times its recent pace, but at most Lead times the
+// delay that entries have really had. Reject a request if that wait would outlast its deadline, or three quarters
+// of Timeout. If admitted requests miss their deadlines anyway, because they wait several times or the estimate is
+// wrong, also reject new work whose wait exceeds a limit, which falls with such misses and rises with time. While
+// there is no limit, a queue with fewer than minLength entries, counting Request.Ahead, rejects nothing.
+//
+// Set its exported fields before first use. Its methods are safe for concurrent use.
+type Queue struct {
+	// Length returns the number of entries.
+	Length func() int
+	// Lead is how many times longer than the observed delay the estimated wait may be, for a request to be
+	// rejected. It must exceed 1 if an entry cannot be rejected once it is in the queue.
+	Lead int
+	// Floor is the wait, beyond the latency, that the limit falls to under sustained overload.
+	Floor time.Duration
+	// Timeout is the time after which an entry fails whatever its request's deadline. Zero means none.
+	Timeout time.Duration
+
+	delayed atomic.Bool // see Delayed; written only by unlock
+
+	mu    sync.Mutex // guards the fields below
+	gauge gauge
+	limit limit
+
+	freshest   time.Duration // the most time that a nested request has had left recently
+	freshestAt time.Time     // when that request arrived
+}
+
+// A Request is what the decision depends on.
+type Request struct {
+	Left   time.Duration // until its deadline
+	Ahead  int           // entries that will join the queue before it does
+	Begun  bool          // work has already been done for it, which a rejection would waste
+	Nested bool          // a handler has made it
+	Passed bool          // it has reached the head of the queue
+}
+
+// Resume records that an entry has arrived at the empty queue.
+func (q *Queue) Resume(now time.Time) {
+	q.mu.Lock()
+	defer q.unlock(now)
+	q.gauge.resume(now)
+}
+
+// Served records that n entries have left the queue. The last of them had the given place in line when it
+// arrived, counting from 1.
+func (q *Queue) Served(now time.Time, n, place int, stayed time.Duration) {
+	q.mu.Lock()
+	defer q.unlock(now)
+	q.gauge.served(now, n, place, stayed)
+}
+
+// TimedOut records that an entry has given up. Unless the queue was long, that is not a sign of overload.
+func (q *Queue) TimedOut(now time.Time, place int, stayed time.Duration) {
+	if place > minLength {
+		q.mu.Lock()
+		defer q.unlock(now)
+		q.gauge.stayed(now, stayed)
+		q.miss(now)
+	}
+}
+
+// Missed records that a request has missed its deadline after it was admitted.
+func (q *Queue) Missed() {
+	if q.Delayed() {
+		q.mu.Lock()
+		defer q.mu.Unlock()
+		q.miss(time.Now())
+	}
+}
+
+// miss records that work has been wasted, and lowers the limit if that is common. The caller must hold q.mu.
+func (q *Queue) miss(now time.Time) {
+	if !q.limit.miss(now) {
+		return
+	}
+	observed := q.gauge.observed(now)
+	wait := max(observed, q.gauge.expected(q.Length(), observed, q.Lead))
+	wait = min(wait, cmp.Or(q.Timeout, time.Minute)) // a long stall must not freeze the limit for as long again
+	q.limit.fall(now, wait, q.gauge.latency+q.Floor)
+}
+
+// unlock publishes the measurements and unlocks q.mu.
+func (q *Queue) unlock(now time.Time) {
+	delayed := q.gauge.longest() >= MinWait || q.limit.active(now)
+	if delayed != q.delayed.Load() { // every request reads this cache line
+		q.delayed.Store(delayed)
+	}
+	q.mu.Unlock()
+}
+
+// Delayed reports whether entries have recently had to wait. If not, callers skip Admit.
+// It costs one atomic load.
+func (q *Queue) Delayed() bool { return q.delayed.Load() }
+
+// Exceeds reports whether a new entry seems likely to wait for others for longer than d, judging only by
+// those that have left.
+func (q *Queue) Exceeds(d time.Duration) bool {
+	length := q.Length()
+	q.mu.Lock()
+	defer q.mu.Unlock()
+	length -= q.gauge.stuck
+	return length >= minLength && q.gauge.expected(length, q.gauge.longest(), earlyLead) > q.gauge.latency+d
+}
+
+// Doubts reports whether a request with the given time left seems likely to be too late. Waiting outside the
+// queue is then safer. Under sustained overload it returns false, since Admit is certain enough.
+func (q *Queue) Doubts(left time.Duration) bool {
+	length, now := q.Length(), time.Now()
+	q.mu.Lock()
+	defer q.mu.Unlock()
+	length -= q.gauge.stuck
+	if length < minLength || q.limit.active(now) {
+		return false
+	}
+	observed := q.gauge.observed(now)
+	wait := q.gauge.expected(length, observed, earlyLead)
+	unproven := wait > 2*observed // otherwise Admit has the evidence to decide
+	return unproven && wait > min(left, usable(q.Timeout))
+}
+
+// Admit reports whether r should run, and returns how long a new entry is expected to stay.
+func (q *Queue) Admit(r Request) (wait time.Duration, ok bool) {
+	length, now := q.Length(), time.Now()
+	q.mu.Lock()
+	defer q.unlock(now)
+	if length == 0 { // it is idle, not stalled
+		q.gauge.resume(now)
+	}
+	length = max(length+r.Ahead-q.gauge.stuck, 0)
+	observed := q.gauge.observed(now)
+	wait = q.gauge.expected(length, observed, q.leadFor(r))
+
+	continues := r.Nested && q.continues(now, r, wait)
+	invested := r.Begun || r.Passed || continues // a rejection wastes work, as a missed deadline does
+	// A stale request has used up its time in a mailbox, and a fresher one can take its place.
+	stale := length > 0 && !invested && r.Left < min(observed, 2*wait)
+
+	switch {
+	case stale && q.limit.active(now):
+		return wait, false
+	case length < minLength: // too short to judge
+	case q.nearsTimeout(now, r, wait):
+		q.miss(now)
+		return wait, false
+	case r.isLate(wait):
+		if invested {
+			q.miss(now)
+		}
+		return wait, false
+	case !r.Begun && q.overLimit(now, length, continues):
+		return wait, false
+	}
+	q.limit.count(now)
+	return wait, true
+}
+
+// leadFor returns the lead that applies to r. A start cannot be held back, so it is rejected earlier, but
+// only once the pace has settled.
+func (q *Queue) leadFor(r Request) int {
+	if r.Ahead > 0 && q.gauge.settled() {
+		return earlyLead
+	}
+	return q.Lead
+}
+
+// nearsTimeout reports whether an entry for r is likely to run into q.Timeout.
+func (q *Queue) nearsTimeout(now time.Time, r Request, wait time.Duration) bool {
+	stay := q.gauge.stalled(now)
+	if r.Ahead == 0 { // otherwise, part of the wait passes before the entry's timeout starts
+		stay = max(stay, wait)
+	}
+	return q.Timeout > 0 && stay > usable(q.Timeout)
+}
+
+// overLimit reports whether the limit rejects a request behind length entries. Overload is certain while there
+// is a limit, so the estimate counts in full.
+func (q *Queue) overLimit(now time.Time, length int, continues bool) bool {
+	wait := max(q.gauge.estimate(length), q.gauge.stalled(now))
+	if continues {
+		wait /= 2 // so that new work is rejected first
+	}
+	return q.limit.rejects(now, wait)
+}
+
+// isLate reports whether r cannot afford the expected wait.
+func (r Request) isLate(wait time.Duration) bool {
+	if r.Passed {
+		return wait/4 > r.Left // its own wait is over, but the handler and the reply also compete for the resource
+	}
+	return wait > r.Left
+}
+
+// continues reports whether the nested request r seems to belong to work that has waited in the queue before.
+// A handler's first call to a stored actor is new work for the store, but its second has less time left.
+func (q *Queue) continues(now time.Time, r Request, wait time.Duration) bool {
+	if r.Left >= q.freshest || now.Sub(q.freshestAt) > period {
+		q.freshest, q.freshestAt = r.Left, now
+	}
+	return r.Passed || r.Left < q.freshest-wait/4
+}
