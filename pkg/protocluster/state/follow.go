@@ -26,8 +26,8 @@ const followInterval = 200 * time.Millisecond
 //
 // To maintain a read model, store Event.Position with it and resume from that position
 // after a restart. Update both in one transaction if no event may be applied twice. A
-// [Projection] stores the position for you. Positions need a 64-bit column: the SQL stores
-// leave large gaps, so that events after a restore never reuse the positions of lost ones.
+// [Projection] stores the position for you. Use a 64-bit column: after a restore or a failover,
+// the SQL stores skip far ahead, so that new events don't reuse the positions of lost ones.
 func Follow[E any](ctx context.Context, store Store, kind string, t Type[E], after uint64, handle func(e Event, event *E) error) error {
 	c, err := t.codec()
 	if err != nil {

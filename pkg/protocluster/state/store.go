@@ -110,7 +110,7 @@ type Change struct {
 type Event struct {
 	ID       cluster.Identity
 	Version  uint64 // version of the identity after this event
-	Position uint64 // order among all events of the kind; starts at 1 and may have gaps
+	Position uint64 // order among all events of the kind; starts at 1, may have gaps, and needs 64 bits after a restore or failover
 	At       time.Time
 	Value
 }

@@ -8,6 +8,7 @@ import (
 
 	"github.com/jackc/pgx/v5"
 	"github.com/jackc/pgx/v5/pgconn"
+	"github.com/jackc/pgx/v5/pgxpool"
 
 	"github.com/protocluster/workshop/pkg/protocluster/actor"
 	"github.com/protocluster/workshop/pkg/protocluster/cluster"
@@ -69,9 +70,8 @@ func (a access) lessThan(before access) bool {
 
 // A pipeline is a list of statements that run as one transaction, in one round trip.
 type pipeline struct {
-	batch     pgx.Batch
-	access    access // set by send
-	committed func() // called by send if it succeeds; may be nil
+	batch  pgx.Batch
+	access access // set by send
 }
 
 // newPipeline returns a pipeline that begins with the given settings.
@@ -100,6 +100,7 @@ func (s *Store) send(ctx context.Context, p *pipeline) error {
 	ctx, cancel := context.WithTimeout(ctx, batchTimeout)
 	defer cancel()
 	pool, began := s.spare.or(s.pool), time.Now()
+	acceptReadOnly := s.seekWritable(pool)
 	conn, err := acquire(ctx, pool)
 	if err != nil {
 		if time.Since(began) >= silence {
@@ -113,9 +114,14 @@ func (s *Store) send(ctx context.Context, p *pipeline) error {
 	if err == nil {
 		err = ctx.Err() // a commit succeeds even if the pool has canceled its wait for a standby
 	}
+	demoted := p.access.lessThan(s.opened)
+	if err == nil && !demoted {
+		s.readOnlyReset.Store(nil)
+	}
 	switch code := sqlState(err); {
-	case p.access.lessThan(s.opened):
+	case demoted && p.access.standby, demoted && !acceptReadOnly:
 		pool.Reset() // reads may be stale, and new connections may reach the new primary
+		s.readOnlyReset.Store(new(time.Now()))
 		return errDemoted
 	case code == codeReadOnly:
 		discard(ctx, pool, conn)
@@ -126,16 +132,32 @@ func (s *Store) send(ctx context.Context, p *pipeline) error {
 		if time.Since(began) >= silence {
 			pool.Reset() // each idle connection would take as long to fail
 		}
-	case err == nil && p.committed != nil:
-		p.committed()
 	}
 	return classify(err)
+}
+
+// seekWritable reports whether the primary is known to be read-only. If so, it replaces the pool's connections
+// every second, so that the server answers reads only as long as new connections lead to no successor.
+func (s *Store) seekWritable(pool *pgxpool.Pool) bool {
+	last := s.readOnlyReset.Load()
+	if last != nil && time.Since(*last) >= time.Second {
+		pool.Reset()
+		s.readOnlyReset.CompareAndSwap(last, new(time.Now()))
+	}
+	return last != nil
+}
+
+// queueAwait adds awaitStandby to p, if the role may execute it.
+func (s *Store) queueAwait(p *pipeline) {
+	if s.mayAwait {
+		p.queue(awaitStandby)
+	}
 }
 
 // sendDurable is like send, but succeeds only once the rows that p has read would survive a synchronous
 // failover. Use it for all that a handler acts on.
 func (s *Store) sendDurable(ctx context.Context, p *pipeline) error {
-	p.queue(awaitStandby)
+	s.queueAwait(p)
 	return s.send(ctx, p)
 }
 

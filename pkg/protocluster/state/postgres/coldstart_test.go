@@ -46,7 +46,8 @@ func (c *distantConn) Read(p []byte) (int, error) {
 
 // openDistant opens a store with four distant connections. Call it in a synctest bubble.
 func openDistant(t *testing.T, url string) *postgres.Store {
-	config, err := pgxpool.ParseConfig(url + " pool_max_conns=4")
+	// Preparing a statement would add a round trip, depending on which connection a batch happens to get.
+	config, err := pgxpool.ParseConfig(url + " pool_max_conns=4 default_query_exec_mode=exec")
 	require.NoError(t, err)
 	config.ShouldPing = func(context.Context, pgxpool.ShouldPingParams) bool { return false }
 	config.ConnConfig.DialFunc = func(ctx context.Context, network, address string) (net.Conn, error) {

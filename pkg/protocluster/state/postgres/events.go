@@ -72,6 +72,7 @@ const (
 // Feed returns an error that wraps [state.ErrRefused], because only the primary
 // can tell whether an event with a lower position is still to be committed.
 func (s *Store) Feed(ctx context.Context, kind string, after uint64, limit int) ([]state.Event, error) {
+	s.warnOfReuse(ctx)
 	var pending bool
 	p := newPipeline()
 	p.queue(`SELECT count(*) > 0 FROM (`+feed+`1) e`, kind, int64(after)).
@@ -89,7 +90,7 @@ func (s *Store) Feed(ctx context.Context, kind string, after uint64, limit int) 
 	var events []state.Event
 	p = newPipeline()
 	queueRows(p, &events, scanEvent, `SELECT * FROM (`+feed+`$4) e WHERE position <= $3`, kind, int64(after), highest, limit)
-	p.queue(awaitStandby)
+	s.queueAwait(p)
 	if err := s.sendToPrimary(ctx, p); err != nil {
 		return nil, err
 	}

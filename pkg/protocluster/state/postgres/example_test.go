@@ -33,12 +33,7 @@ func Example() {
 
 func ExampleOpenPool() {
 	ctx := context.Background()
-	config, err := pgxpool.ParseConfig("postgres://shop@db.example/shop?connect_timeout=2")
-	if err != nil {
-		log.Fatal(err)
-	}
-	config.ShouldPing = func(context.Context, pgxpool.ShouldPingParams) bool { return false }
-	pool, err := pgxpool.NewWithConfig(ctx, config)
+	pool, err := pgxpool.New(ctx, "postgres://shop@db.example/shop?connect_timeout=2&pool_ping_timeout=1s")
 	if err != nil {
 		log.Fatal(err)
 	}

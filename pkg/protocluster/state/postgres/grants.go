@@ -49,3 +49,18 @@ func (s *Store) checkGrants(ctx context.Context) error {
 	}
 	return nil
 }
+
+// checkAwait sets s.mayAwait, and logs a warning if it is false. PostgreSQL checks the privilege even
+// when awaitStandby doesn't call the function, whose parameters depend on the server's version.
+func (s *Store) checkAwait(ctx context.Context) error {
+	var grant string
+	err := s.pool.QueryRow(ctx, `SELECT has_function_privilege(oid, 'EXECUTE'),
+			format('GRANT EXECUTE ON FUNCTION %s TO %I;', oid::regprocedure, current_user)
+		FROM pg_proc WHERE proname = 'pg_logical_emit_message' AND proargtypes[2] = 'text'::regtype`,
+		pgx.QueryExecModeExec).Scan(&s.mayAwait, &grant)
+	if err == nil && !s.mayAwait {
+		slog.WarnContext(ctx, "postgres: this role's loads cannot wait for a synchronous standby, so a failover can lose an "+
+			"acknowledged change; if you use one, run the statement in sql as an administrator, then restart this program", "sql", grant)
+	}
+	return err
+}

@@ -27,7 +27,6 @@ var indexesSchema string
 const (
 	lockSchema = 0x6772_6169_6e00 + iota
 	lockEvents
-	lockPositions
 )
 
 // migrate upgrades the tables to this program's schema version. With
@@ -51,12 +50,7 @@ func (s *Store) migrate(ctx context.Context) error {
 				return fmt.Errorf("create tables: %w", err)
 			}
 		}
-		if version == 0 { // a new table has lost no positions
-			var created string
-			err = tx.QueryRow(ctx, "SELECT "+eventsCopy, pgx.QueryExecModeExec).Scan(&created)
-			s.eventsCopy.Store(&created)
-		}
-		return err
+		return nil
 	})
 }
 

@@ -65,11 +65,10 @@ func Open(ctx context.Context, url string, opts ...Option) (*Store, error) {
 // or rotating credentials. The application can keep using the pool: the store
 // changes no session settings, and [Store.Close] leaves the pool open.
 //
-// To recover from a failover as quickly as with Open, add connect_timeout=2 to the
-// pool's URL, and set its ShouldPing to a function that returns false. OpenPool logs a
-// warning if either is unset. The store resets the pool when the server stops responding
-// or becomes read-only. While a pool without the timeout is stuck connecting, the store
-// uses a second pool with the same settings.
+// Add connect_timeout=2 and pool_ping_timeout=1s to the pool's URL, so that it leaves a
+// silent server after a failover. OpenPool logs a warning if either is unset. The store resets
+// the pool when the server stops responding or becomes read-only. While a pool without
+// connect_timeout is stuck connecting, the store uses a second pool with the same settings.
 //
 // If the pool connects through a PgBouncer that does not support prepared
 // statements, set its DefaultQueryExecMode to [pgx.QueryExecModeCacheDescribe].
@@ -98,17 +97,26 @@ func OpenPool(ctx context.Context, pool *pgxpool.Pool, opts ...Option) (*Store, 
 		err = s.checkGrants(ctx)
 	}
 	if err == nil {
+		err = s.checkAwait(ctx)
+	}
+	if err == nil {
 		err = pool.QueryRow(ctx, "SELECT "+accessColumns, pgx.QueryExecModeExec).Scan(&s.opened.standby, &s.opened.readOnly)
 	}
 	if err != nil {
 		return nil, fmt.Errorf("postgres: open %s: %w", where(pool.Config().ConnConfig), explain(err))
 	}
+	s.noOrigin = migratePositions(ctx, pool, !o.noMigration)
 	if s.noEffects == nil {
 		s.indexed = migrateIndexes(ctx, pool, !o.noMigration)
 	}
 	if s.indexed && !o.noMigration {
 		migrateSenders(ctx, pool)
 	}
+	s.setUpBatches()
+	return s, nil
+}
+
+func (s *Store) setUpBatches() {
 	batched(&s.loads, skippingLocked(s, s.load))
 	batched(&s.saves, skippingLocked(s, s.save))
 	batched(&s.claims, skippingLocked(s, s.saveClaims))
@@ -121,7 +129,6 @@ func OpenPool(ctx context.Context, pool *pgxpool.Pool, opts ...Option) (*Store, 
 	batched(&s.taken, s.findTaken)
 	s.saves.Size, s.claims.Size = save.size, save.size
 	s.postponements.Split = func(err error) bool { return refused(err) || sqlState(err) == codeLockTimeout }
-	return s, nil
 }
 
 // batched sets g up to execute its batches with run.

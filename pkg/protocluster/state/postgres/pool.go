@@ -51,9 +51,10 @@ func connectTimeout(c *pgx.ConnConfig) time.Duration {
 
 // warnOfWaits logs a warning if a pool has the defaults that boundWaits replaces.
 func warnOfWaits(ctx context.Context, c *pgxpool.Config) {
-	if c.ConnConfig.ConnectTimeout == 0 || c.ShouldPing == nil {
+	defaultPing := c.PingTimeout == 0 && c.ShouldPing == nil
+	if c.ConnConfig.ConnectTimeout == 0 || defaultPing {
 		slog.WarnContext(ctx, "postgres: the pool will be slow to recover from a failover; "+
-			"add connect_timeout=2 to its URL, and set its ShouldPing to a function that returns false")
+			"add connect_timeout=2 and pool_ping_timeout=1s to its URL")
 	}
 }
 

@@ -1,8 +1,10 @@
 package postgres_test
 
 import (
+	"errors"
 	"os"
 	"path/filepath"
+	"strings"
 	"testing"
 
 	"github.com/jackc/pgx/v5"
@@ -59,10 +61,12 @@ func TestRestoreInProgress(t *testing.T) {
 	})
 }
 
-func TestDocumentedRestore(t *testing.T) {
-	server, dir := postgrestest.Start(t, "fsync = off"), t.TempDir()
-	url := server.URL() + " search_path=public"
-	server.Exec(url, "CREATE DATABASE shop")
+// administer starts a server, and points PostgreSQL's programs at it. It also returns a connection string
+// without a search path.
+func administer(t *testing.T) (*postgrestest.Server, string) {
+	t.Helper()
+	server := postgrestest.Start(t, "fsync = off")
+	url, _, _ := strings.Cut(server.URL(), " search_path=")
 	config, err := pgx.ParseConfig(url)
 	require.NoError(t, err)
 	binary, err := servers.FindPostgres()
@@ -70,19 +74,40 @@ func TestDocumentedRestore(t *testing.T) {
 	t.Setenv("PATH", filepath.Dir(binary)+string(os.PathListSeparator)+os.Getenv("PATH"))
 	t.Setenv("PGHOST", config.Host)
 	t.Setenv("PGUSER", config.User)
+	return server, url
+}
 
-	s := open(t, url+" dbname=shop")
-	require.NoError(t, errOf(storetest.OpenView(t, s).Write(t.Context(), []byte("view"), 0)))
-	storetest.RunDocumented(t, dir, "pg_dump")
-	position := saveAndFollow(t, s, "kept", 0)
-	storetest.RunDocumented(t, dir, "pg_dump")
-	position = saveAndFollow(t, s, "lost", position)
+func TestDocumentedRestore(t *testing.T) {
+	const member = " dbname=shop user=app"
+	for _, scope := range []string{"ROLE app", "ROLE app IN DATABASE shop", "DATABASE shop"} {
+		t.Run("a search path for "+scope, func(t *testing.T) {
+			dir := t.TempDir()
+			server, url := administer(t)
+			server.Exec(url, "CREATE ROLE app LOGIN")
+			server.Exec(url, "CREATE DATABASE shop OWNER app")
+			server.Exec(url+member, "CREATE SCHEMA billing; ALTER "+scope+" SET search_path = billing")
+			s := open(t, url+member)
+			view := storetest.OpenView(t, s)
+			require.NoError(t, errOf(view.Write(t.Context(), []byte("view"), 0)))
+			storetest.RunDocumented(t, dir, "pg_dumpall")
+			position := saveAndFollow(t, s, "kept", 0)
+			storetest.RunDocumented(t, dir, "pg_dumpall")
+			position = saveAndFollow(t, s, "lost", position)
+			require.NoError(t, errors.Join(view.Close(t.Context()), s.Close()))
 
-	storetest.RunDocumented(t, dir, "createdb")
-	s = open(t, url+" dbname=shop_restored")
-	saveAndFollow(t, s, "new", position)
-	identities, err := s.Identities(t.Context(), ada.Kind, "", "", 10)
-	require.NoError(t, err)
-	assert.Equal(t, []string{"kept", "new"}, identities)
-	require.NoError(t, errOf(storetest.OpenView(t, s).Write(t.Context(), []byte("view"), 0)), "the old view should be gone")
+			restore := func(url, preparation string) {
+				storetest.RunDocumented(t, dir, preparation)
+				storetest.RunDocumented(t, dir, "pg_restore")
+				s := open(t, url+member)
+				position = saveAndFollow(t, s, "new", position)
+				identities, err := s.Identities(t.Context(), ada.Kind, "", "", 10)
+				require.NoError(t, err)
+				assert.Equal(t, []string{"kept", "new"}, identities)
+				require.NoError(t, errOf(storetest.OpenView(t, s).Write(t.Context(), []byte("view"), 0)), "the old view should be gone")
+			}
+			restore(url, "psql --command")
+			_, url = administer(t)
+			restore(url, "psql --file")
+		})
+	}
 }

@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"slices"
 	"sync/atomic"
+	"time"
 
 	"github.com/jackc/pgx/v5"
 	"github.com/jackc/pgx/v5/pgxpool"
@@ -25,9 +26,12 @@ type Store struct {
 	noEffects   error  // why the tables of effects.sql are missing
 	noGrants    error  // the privileges that the role lacks on those tables
 	indexed     bool   // the indexes of indexes.sql exist
+	noOrigin    error  // why the table of positions.sql is missing
+	mayAwait    bool   // the role may execute awaitStandby
 
-	// eventsCopy is the copy of grain_event whose next position has never been used, or nil. See skipPositions.
-	eventsCopy atomic.Pointer[string]
+	warnedOfReuse atomic.Bool
+	// readOnlyReset is when the pool was last reset because the primary has become read-only, or nil if it is writable.
+	readOnlyReset atomic.Pointer[time.Time]
 
 	// Every call that an activation makes is batched, so that none can fill the pool.
 	loads         group.Group[cluster.Identity, load, loaded]
@@ -190,7 +194,7 @@ func (s *Store) save(ctx context.Context, batch []*saveCall) error {
 	}
 	p, entries := newSavePipeline(batch)
 	if len(events) > 0 {
-		s.queueEventsLock(ctx, p)
+		p.queue(shareEvents, int64(lockEvents))
 	}
 	if len(first) == 0 {
 		// Run reserve anyway. Until a restore has set the sequences, events and messages would get duplicate positions.

@@ -146,6 +146,9 @@ func (s *Store) migrate(ctx context.Context, create bool) error {
 	if err != nil {
 		return err
 	}
+	if err := skipLostPositions(ctx, s.file); err != nil {
+		return err
+	}
 	// The tables are usually up to date, so check before waiting for the write lock.
 	if version, err := version(ctx, s.reader.db); err != nil || version == len(steps) {
 		return err
@@ -168,7 +171,6 @@ func (s *Store) migrate(ctx context.Context, create bool) error {
 			return fmt.Errorf("create tables: %w", err)
 		}
 	}
-	s.positionsUnused.Store(known == 0)
 	return tx.Commit()
 }
 

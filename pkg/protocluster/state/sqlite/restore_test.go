@@ -66,3 +66,21 @@ func TestRestoreNextToOldLog(t *testing.T) {
 	_, err = sqlite.Open(t.Context(), restored)
 	require.ErrorContains(t, err, "old -wal file")
 }
+
+// A read model may keep positions in a 32-bit column.
+func TestPositionsJumpOnlyInABackup(t *testing.T) {
+	live, backup := filepath.Join(t.TempDir(), "shop.db"), filepath.Join(t.TempDir(), "backup.db")
+	tables, err := os.ReadFile("schema/1.sql")
+	require.NoError(t, err)
+	exec(t, live, string(tables))
+	s := open(t, live)
+	record(t, s, 0, 1)
+	require.NoError(t, s.Close())
+	exec(t, live, "VACUUM; VACUUM INTO '"+backup+"'")
+	assert.EqualValues(t, 2, record(t, open(t, live), 1, 1)[1].Position, "after a restart")
+	assert.EqualValues(t, 3, record(t, open(t, live), 2, 1)[2].Position, "on a second member")
+
+	skipped := record(t, open(t, backup), 1, 1)[1].Position
+	assert.Greater(t, skipped, uint64(3))
+	assert.Equal(t, skipped+1, record(t, open(t, backup), 2, 1)[2].Position)
+}

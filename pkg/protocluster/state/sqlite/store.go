@@ -26,8 +26,7 @@ type Store struct {
 	noEffects      error // why the tables of effects.sql cannot be used
 	indexed        bool  // the indexes of indexes.sql exist
 
-	stateIndexes    atomic.Bool // the tables of state_indexes.sql are known to exist
-	positionsUnused atomic.Bool // this store has created the tables, or has called skipPositions
+	stateIndexes atomic.Bool // the tables of state_indexes.sql are known to exist
 }
 
 var (
@@ -136,13 +135,7 @@ func (s *Store) Save(ctx context.Context, c *state.Change) error { return s.save
 func (s *Store) Erase(ctx context.Context, c *state.Change) error { return s.save(ctx, c, true) }
 
 func (s *Store) save(ctx context.Context, c *state.Change, erase bool) error {
-	skip := len(c.Events) > 0 && !s.positionsUnused.Load()
 	_, err := s.do(ctx, func(ctx context.Context, tx transaction) (none state.Record, err error) {
-		if skip {
-			if err := skipPositions(ctx, tx); err != nil {
-				return none, err
-			}
-		}
 		now := text(time.Now())
 		row := []any{c.ID.Kind, c.ID.Identity, int64(c.Version), int64(c.Writer), now, int64(c.Token.Epoch), int64(c.Token.Counter),
 			c.Keep, c.State.Type, nullable(c.State.JSON), int64(c.From)}
@@ -174,18 +167,6 @@ func (s *Store) save(ctx context.Context, c *state.Change, erase bool) error {
 			return none, fmt.Errorf("%w: the stored fencing token is %v, but the change has %v", state.ErrStale, e.token, c.Token)
 		}
 	})
-	if skip && err == nil {
-		s.positionsUnused.Store(true)
-	}
-	return err
-}
-
-// skipPositions advances the next event's position to the time in microseconds, which rises faster than
-// events are saved. The file may be a restored backup, and readers remember the positions of lost events.
-func skipPositions(ctx context.Context, tx transaction) error {
-	_, err := tx.exec(ctx, `INSERT INTO sqlite_sequence (name, seq) SELECT 'grain_event', 0
-			WHERE NOT EXISTS (SELECT 1 FROM sqlite_sequence WHERE name = 'grain_event');
-		UPDATE sqlite_sequence SET seq = max(seq, CAST(unixepoch('subsec') * 1e6 AS INTEGER)) WHERE name = 'grain_event'`)
 	return err
 }
 

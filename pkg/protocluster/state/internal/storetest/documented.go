@@ -7,9 +7,9 @@ import (
 	"testing"
 )
 
-// RunDocumented runs the code block of docs/databases.md that begins with start, in dir. The caller
+// Documented returns the code block of docs/databases.md that begins with start. The caller
 // must be the test of a store's package.
-func RunDocumented(t testing.TB, dir, start string) {
+func Documented(t testing.TB, start string) string {
 	t.Helper()
 	page, err := os.ReadFile("../../../../docs/databases.md")
 	if err != nil {
@@ -20,7 +20,14 @@ func RunDocumented(t testing.TB, dir, start string) {
 		t.Fatalf("no code block begins with %q", start)
 	}
 	rest, _, _ = strings.Cut(rest, "```")
-	cmd := exec.CommandContext(t.Context(), "sh", "-ec", start+rest)
+	return start + rest
+}
+
+// RunDocumented runs the commands that [Documented] returns, in dir.
+func RunDocumented(t testing.TB, dir, start string) {
+	t.Helper()
+	script := Documented(t, start)
+	cmd := exec.CommandContext(t.Context(), "sh", "-ec", script)
 	cmd.Dir = dir
 	const notFound = 127
 	out, err := cmd.CombinedOutput()
@@ -28,6 +35,6 @@ func RunDocumented(t testing.TB, dir, start string) {
 	if missing && os.Getenv("CI") != "true" {
 		t.Skipf("a program is not installed: %v\n%s", err, out)
 	} else if err != nil {
-		t.Fatalf("%s: %v\n%s", start+rest, err, out)
+		t.Fatalf("%s: %v\n%s", script, err, out)
 	}
 }

@@ -2,8 +2,7 @@
 -- schema of the search path. If you open it with postgres.WithoutMigration, apply this file
 -- yourself: psql -1 -f 1.sql
 --
--- The store needs SELECT, INSERT, UPDATE and DELETE privileges on the tables. For event-sourced
--- kinds, also grant UPDATE on the sequence grain_event_position_seq.
+-- The store needs SELECT, INSERT, UPDATE and DELETE privileges on the tables.
 --
 -- You can read the tables at any time. When you edit a state by hand, add 1 to its version in
 -- the same statement. The current activation then stops instead of overwriting your change,
