@@ -13,7 +13,6 @@ import (
 
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
-	"google.golang.org/grpc/health/grpc_health_v1"
 	healthpb "google.golang.org/grpc/health/grpc_health_v1"
 
 	"github.com/protocluster/workshop/pkg/protocluster/actor"
@@ -84,7 +83,7 @@ func TestWithGatewayFunc(t *testing.T) {
 	kinds := func(store state.Store) []cluster.Kind {
 		kept = store
 		kind := cluster.NewKind("health", actor.PropsFromFunc(func(actor.Context) {}))
-		kind.Service = grpc_health_v1.File_grpc_health_v1_health_proto.Services().Get(0)
+		kind.Service = healthpb.File_grpc_health_v1_health_proto.Services().Get(0)
 		return []cluster.Kind{kind}
 	}
 	options := func(node *cluster.Cluster, store state.Store) []gateway.Option {

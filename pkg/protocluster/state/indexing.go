@@ -148,7 +148,7 @@ func (x *sealing) index() {
 // step can then still be undone like any other invalid one. The commit reports any other result.
 func (x *sealing) saveClaims(e *entry) error {
 	if !claims(e.keys) || x.replies.failed() != nil {
-		return nil
+		return nil //nolint:nilerr // the commit reports an earlier failure
 	}
 	result := x.unchecked
 	if result == nil {

@@ -66,7 +66,8 @@ func (ix Index[T, K]) Range(ctx context.Context, store Store, from, to *K, p Pag
 	}
 	return ix.query(ctx, store, p, func() (low, high string, err error) {
 		if low, high = bound(from, indexkey.Start), bound(to, indexkey.End); max(len(low), len(high)) > indexkey.MaxBytes {
-			err = fmt.Errorf("a bound has more than %d bytes, beyond which keys are not ordered; shorten or hash long fields", indexkey.MaxBytes)
+			err = fmt.Errorf("a bound has more than %d bytes, beyond which keys are not ordered; shorten or hash long fields",
+				indexkey.MaxBytes)
 		}
 		return low, high, err
 	})
@@ -111,7 +112,9 @@ func List[T any](ctx context.Context, store Store, kind string, format Format[T]
 	case p.Descending:
 		err = fmt.Errorf("%w: a list cannot be descending; use an index", ErrInvalidPaging)
 	default:
-		page, err = readPage[T](ctx, kind, p, "", indexkey.Start, func(q IndexQuery) ([]found, error) { return l.list(ctx, store, kind, q) })
+		page, err = readPage[T](ctx, kind, p, "", indexkey.Start, func(q IndexQuery) ([]found, error) {
+			return l.list(ctx, store, kind, q)
+		})
 	}
 	if err != nil {
 		return Page[T]{}, fmt.Errorf("state: list kind %q: %w", kind, err)

@@ -47,7 +47,7 @@ func Remind(ctx context.Context, r Reminder) {
 	if a := modifying(ctx, "Remind"); a != nil {
 		defer a.drafting.Unlock()
 		if isScheduledCall(r.Name) {
-			a.steps.reject(fmt.Errorf("the reminder name %.50q is reserved for scheduled calls; put a prefix of your own before it", r.Name))
+			a.steps.reject(fmt.Errorf("the reminder name %.50q is reserved for scheduled calls; put your own prefix before it", r.Name))
 			return
 		}
 		a.addReminder(r)

@@ -13,8 +13,10 @@ import (
 )
 
 const (
-	// Every key begins with Start, so it is greater than Start and less than End.
-	Start, End = "\x01", "\x02"
+	// Start begins every key, so it is less than all of them.
+	Start = "\x01"
+	// End is greater than every key.
+	End = "\x02"
 	// MaxBytes keeps an entry within the limit of a PostgreSQL index. The rest of a longer key is hashed.
 	MaxBytes = 1000
 )
