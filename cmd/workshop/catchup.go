@@ -31,7 +31,8 @@ func catchUp(ctx context.Context, a *app, args []string) error {
 	}
 	if !caughtUp(e) {
 		if !yes {
-			question := fmt.Sprintf("Replace %s with the solution to %s?\nYour files will be backed up first.", previous.LearnerDir(), previous.ID)
+			question := fmt.Sprintf("Replace %s with the solution to %s?\nYour files will be backed up first.",
+				previous.LearnerDir(), previous.ID)
 			if yes, err = a.term.ask(ctx, question); err != nil || !yes {
 				return err
 			}

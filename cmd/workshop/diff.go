@@ -87,11 +87,15 @@ func alignFiles(mine, others map[string][]byte) map[string][]byte {
 		aligned[name] = nil
 	}
 	for _, name := range slices.Sorted(maps.Keys(others)) {
-		free := slices.DeleteFunc(slices.Clone(added), func(own string) bool { return aligned[own] != nil || path.Ext(own) != path.Ext(name) })
+		free := slices.DeleteFunc(slices.Clone(added), func(own string) bool {
+			return aligned[own] != nil || path.Ext(own) != path.Ext(name)
+		})
 		if mine[name] != nil || len(free) == 0 {
 			continue
 		}
-		renamed := slices.MaxFunc(free, func(x, y string) int { return commonLines(mine[x], others[name]) - commonLines(mine[y], others[name]) })
+		renamed := slices.MaxFunc(free, func(x, y string) int {
+			return commonLines(mine[x], others[name]) - commonLines(mine[y], others[name])
+		})
 		aligned[renamed] = others[name]
 		delete(aligned, name)
 	}

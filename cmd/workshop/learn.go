@@ -18,7 +18,7 @@ import (
 func start(ctx context.Context, a *app, args []string) error {
 	var name string
 	rest, err := flags("start", args, func(f *flag.FlagSet) {
-		f.StringVar(&name, "agenda", "", "do only the exercises of the agenda with this `name`, such as one-day; all means the whole course")
+		f.StringVar(&name, "agenda", "", "follow the agenda with this `name`, such as one-day; all means the whole course")
 	})
 	if err != nil {
 		return err

@@ -27,6 +27,7 @@ var (
 	listedLine     = regexp.MustCompile(`^  (ok|FAIL|skip|-|…)  |^    (trace|replay|hint):  |^Other exercises |` +
 		`^Step through a simulation |^  go tool workshop trace -run `)
 	pointerLine = regexp.MustCompile(`^    read:  |^Step through `)
+	tableHeader = regexp.MustCompile(`^ {6,}(step|time)  `)
 	valueLine   = regexp.MustCompile(`^    (got|want):`)
 )
 
@@ -69,6 +70,8 @@ func rank(lines []string) []importance {
 			ranks[i] = listedTest
 		case pointerLine.MatchString(line):
 			ranks[i] = pointer
+		case tableHeader.MatchString(line):
+			ranks[i] = lateStep
 		case inTable, inCrash:
 			ranks[i], steps = earlyStep, append(steps, i)
 		default:

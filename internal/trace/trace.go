@@ -42,7 +42,7 @@ type Event struct {
 	Kind     Kind          `json:"kind,omitempty"`
 	Identity string        `json:"identity,omitempty"` // the actor that the event concerns, if any
 	Text     string        `json:"text,omitempty"`
-	Error    string        `json:"error,omitempty"` // the part of Text that quotes an error; if Failed, by default all after the first colon
+	Error    string        `json:"error,omitempty"` // the part of Text that quotes an error; if Failed, the default follows ": "
 
 	To      string        `json:"to,omitempty"`      // the lane that a Message was sent to, if known
 	Took    time.Duration `json:"took,omitempty"`    // how long a Message was in flight

@@ -110,7 +110,8 @@ func hang(stack stack, busy bool, lines []string) *Diagnosis {
 		return v
 	}
 	if deep := stack.recursion(); deep != nil {
-		return &Diagnosis{Kind: Hang, TimedOut: true, Where: deep.where(), Message: "The tests timed out while your code was deep in a recursion."}
+		return &Diagnosis{Kind: Hang, TimedOut: true, Where: deep.where(),
+			Message: "The tests timed out while your code was deep in a recursion."}
 	}
 	channel, send := evidence(lines, "channel"), blockedSend(stack)
 	switch state := stack[0].state; {

@@ -67,7 +67,8 @@ func frames(e *course.Exercise, lines []string) stack {
 		if arguments := strings.LastIndex(name, "("); !created && arguments > 0 {
 			name = name[:arguments]
 		}
-		s = append(s, frame{goroutine: count, state: state, bubbled: inBubble, place: path.Base(where) + " in " + name, innermost: i == top})
+		s = append(s, frame{goroutine: count, state: state, bubbled: inBubble,
+			place: path.Base(where) + " in " + name, innermost: i == top})
 	}
 	return s
 }
