@@ -75,7 +75,11 @@ func (b Bench) Catches(subject Subject, f story.Failure) {
 		f.Misconception, f.Lesson = "", "A test must end and report a failure, even if what it expects never happens."
 	default:
 		f.Happened = "Your test of " + b.What + " that " + subject.Does + " ends without reporting a failure."
-		f.Misconception, f.Lesson = "", "A panic doesn't count as catching the bug."
+		f.Otherwise = "A panic or a deadlock doesn't count as catching the bug. The test must fail and then return."
+		f.Lesson = f.Otherwise
+		if !o.Mentions("deadlock") { // the known mistakes only block, so another panic has another cause
+			f.Misconception = ""
+		}
 	}
 	f.Got, f.Want = o, "failed, because "+b.What+" "+subject.Does
 	b.Story.Fatal(f)
