@@ -57,7 +57,7 @@ func printResult(term *terminal, r *suite.Result, raceSkipReason string) error {
 		return nil
 	}
 	if r.Solved() {
-		term.printf("%s %s\n", term.paint(bold, title(e)+":"), term.paint(green, fmt.Sprintf("all %d tests pass", len(r.Tests))))
+		term.printf("%s %s\n", term.paint(bold, title(e)+":"), term.paint(green, passSummary(r)))
 		if raceSkipReason != "" {
 			term.println(term.wrap("Not checked for data races: "+raceSkipReason, ""))
 		}
@@ -69,6 +69,20 @@ func printResult(term *terminal, r *suite.Result, raceSkipReason string) error {
 	printTests(term, r, misconception.Evidence(r), firstScreen-heading-strings.Count(report, "\n"))
 	term.printf("%s", report)
 	return err
+}
+
+// passSummary counts the tests of a solved exercise.
+func passSummary(r *suite.Result) string {
+	skipped := 0
+	for _, t := range r.Tests {
+		if t.Ended == suite.Skipped {
+			skipped++
+		}
+	}
+	if skipped == 0 {
+		return fmt.Sprintf("all %d tests pass", len(r.Tests))
+	}
+	return fmt.Sprintf("all %d required tests pass, %d skipped", len(r.Tests)-skipped, skipped)
 }
 
 const (

@@ -215,7 +215,11 @@ func (f *fleet) restart(old *server, name string) error {
 	ctx, cancel := context.WithTimeout(context.Background(), limit)
 	defer cancel()
 	err := old.drain.Drain(ctx)
-	f.s.Note(old.name, "exits%s", suffix(err))
+	if err != nil {
+		f.s.Note(old.name, "exits: %v", err)
+	} else {
+		f.s.Note(old.name, "exits")
+	}
 	close(old.exited)
 	return err
 }

@@ -326,7 +326,11 @@ func TestApply_ReturnsAtDeadline(t *testing.T) {
 			s.Note("first", "gets r2 +5, with a 5ms timeout")
 			got, err := row.account.Apply(ctx, state.Deposit{Request: "r2", Amount: 5})
 			cancel()
-			s.Note("first", "%s", outcome("r2", err))
+			if err != nil {
+				s.Note("first", "r2: %v", err)
+			} else {
+				s.Note("first", "r2")
+			}
 			if !s.Is(err, context.DeadlineExceeded) {
 				s.Fatal(story.Failure{
 					Misconception: "a-context-of-its-own",

@@ -169,13 +169,6 @@ func (b *bank) open(who string) *state.Account {
 	return a
 }
 
-func outcome(what string, err error) string {
-	if err != nil {
-		return fmt.Sprintf("%s: %v", what, err)
-	}
-	return what
-}
-
 // deposit applies a deposit and adds the result to the trace.
 func (b *bank) deposit(who string, a *state.Account, request string, amount int64) (state.Balance, error) {
 	b.s.NoteAs(story.Message("client", who, fmt.Sprintf("deposit %s %+d", request, amount)), who, "gets %s %+d", request, amount)

@@ -27,6 +27,7 @@ import (
 type Options struct {
 	Overlay  string        // file for go test -overlay; "" tests the learner's own code
 	Race     bool          // enable the race detector
+	Short    bool          // pass -short, which omits the longest searches
 	Shuffle  bool          // run the tests in random order
 	First    bool          // stop each exercise at its first failure, and skip go vet
 	Fresh    bool          // bypass the test cache
@@ -136,6 +137,7 @@ func (o Options) arguments(exercises []*course.Exercise) []string {
 	}
 	add(o.Overlay != "", "-overlay="+o.Overlay)
 	add(o.Race, "-race")
+	add(o.Short, "-short")
 	add(o.Shuffle, "-shuffle=on")
 	add(o.First, "-vet=off")
 	add(o.Count > 0, "-count="+strconv.Itoa(o.Count))
