@@ -98,6 +98,10 @@ func TestDocumentedRestore(t *testing.T) {
 			restore := func(url, preparation string) {
 				storetest.RunDocumented(t, dir, preparation)
 				storetest.RunDocumented(t, dir, "pg_restore")
+				if scope == "ROLE app" { // as in a backup from before positions.sql
+					server.Exec(url+member, "DROP TABLE grain_origin; DROP FUNCTION grain_skip_positions CASCADE")
+					server.Exec(url+" dbname=shop", storetest.Documented(t, "SELECT setval"))
+				}
 				s := open(t, url+member)
 				position = saveAndFollow(t, s, "new", position)
 				identities, err := s.Identities(t.Context(), ada.Kind, "", "", 10)
