@@ -79,7 +79,8 @@ func WithConfig(f func(node int, c *cluster.Config) *cluster.Config) ClusterOpti
 	return func(c *clusterConfig) { c.adapt = append(c.adapt, f) }
 }
 
-// WithClusterLogger sets the nodes' logger. By default, logs are discarded.
+// WithClusterLogger sets the nodes' logger. By default, logs are discarded, except that a failed test shows the
+// first warnings of package state.
 func WithClusterLogger(l *slog.Logger) ClusterOption { return func(c *clusterConfig) { c.logger = l } }
 
 // Run starts a cluster of n members in a [testing/synctest] bubble, waits for the members
@@ -99,9 +100,13 @@ func Run(t *testing.T, n int, f func(t *testing.T, c *Cluster), opts ...ClusterO
 func NewCluster(t testing.TB, n int, opts ...ClusterOption) *Cluster {
 	t.Helper()
 	c := &Cluster{Network: NewNetwork(), Agent: test.NewInMemAgent(), t: t}
-	c.config = clusterConfig{lookup: disthash.New(), logger: slog.New(slog.DiscardHandler)}
+	warnings := new(stateWarnings)
+	c.config = clusterConfig{lookup: disthash.New(), logger: slog.New(warningHandler{stateWarnings: warnings})}
 	for _, opt := range opts {
 		opt(&c.config)
+	}
+	if c.config.hook == nil { // Explore has its own report
+		t.Cleanup(func() { warnings.showIfFailed(t) })
 	}
 	up := false
 	defer func() {
