@@ -160,7 +160,7 @@ func (d *diagnosis) checkHandlers(now activity) {
 	}
 	if len(now.waits) > 0 {
 		d.problem("A call of %s has been waiting for its continuation for %s; %s pending. "+
-			"Look at what it passes to Reenter or ReenterAfter.", shorten(now.waits[0].GetMethod()),
+			"Look at what it passes to Await, Reenter or ReenterAfter.", shorten(now.waits[0].GetMethod()),
 			elapsed(time.Duration(now.waits[0].GetAge()).Seconds()), number(now.waiting, "continuation is", "continuations are"))
 	}
 	if len(now.consumed) > 0 {

@@ -141,6 +141,7 @@ func TestDiagnosis_ShowsTheRetryPolicy(t *testing.T) {
 		g.ask(user(1), "post bank/1")
 		testkit.Advance(5 * time.Second)
 		assert.Regexp(t, `(?m)is retried in 1\d s \(its retry policy ends in .*\): provider down$`, g.inspect("user/1"))
+		assert.Regexp(t, `string +1 +1 `, g.inspect("bank/1"), "one call and one error")
 		testkit.Advance(25 * time.Second)
 		assert.Regexp(t, `(?m)a continuation for .*; attempt 2 was due .* ago \(its retry policy ends in .*: provider down$`, g.inspect("user/1"))
 		testkit.Advance(10 * time.Second)

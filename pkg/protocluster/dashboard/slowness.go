@@ -179,7 +179,7 @@ func (d *diagnosis) checkSlowHandlers() {
 		return
 	}
 	if name := strings.TrimSuffix(m.Method, " (continuation)"); current {
-		d.problem("Calls of %s wait %s for their continuations. Look at what they pass to Reenter or ReenterAfter.",
+		d.problem("Calls of %s wait %s for their continuations. Look at what they pass to Await, Reenter or ReenterAfter.",
 			name, elapsed(m.Queue.Recent))
 	} else {
 		d.fault(false, "The wait for a continuation of %s was slow %s.", name, m.Queue.lastSlow())

@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"github.com/protocluster/workshop/pkg/protocluster/actor"
+	"github.com/protocluster/workshop/pkg/protocluster/internal/base/grains"
 )
 
 // An errorCount describes the errors that a method has responded with.
@@ -15,10 +16,11 @@ type errorCount struct {
 	at     time.Duration
 }
 
-// Send is sender middleware that counts the replies that are errors.
+// Send is sender middleware that counts the replies that are errors. Package state reports those of posted calls.
 func (j *Journal) Send(next actor.SendFunc) actor.SendFunc {
 	return func(from actor.Context, to *actor.PID, envelope actor.Envelope) {
-		if err, failed := envelope.Message.(error); failed && to != nil && to.Equal(from.Sender()) {
+		err, failed := envelope.Message.(error)
+		if failed && to != nil && to.Equal(from.Sender()) && from.Header(grains.MessageID) == "" {
 			timer{j, j.entryOf(from)}.Failed(from.Method(), from.Message(), err)
 		}
 		next(from, to, envelope)
