@@ -1,17 +1,22 @@
 package state
 
 import (
+	"cmp"
 	"context"
 	"errors"
 
 	"github.com/protocluster/workshop/pkg/protocluster/actor"
+	"github.com/protocluster/workshop/pkg/protocluster/state/internal/commit"
 )
 
 // A method that calls grain.Await has two steps, but takes effect as one: the first may change nothing, so the call can
 // run again until the second is saved.
 
-var errChangedBeforeAwait = errors.New("the method changed the state, posted or scheduled outside the continuation of grain.Await; " +
+var errChangedBeforeAwait = errors.New("state: the method changed the state, posted or scheduled outside the continuation of grain.Await; " +
 	"make the change in the continuation, or in an earlier method that posts this one")
+
+var errRepliedBeforeAwait = errors.New("state: the call was answered before the continuation of grain.Await had run; " +
+	"have the method return its results unchanged, and filters pass a nil reply on")
 
 // Await implements grains.Steps.
 func (k *keeper) Await(ctx context.Context) error {
@@ -19,12 +24,27 @@ func (k *keeper) Await(ctx context.Context) error {
 	if s == nil || k.manual { // a Manual kind saves nothing between the steps
 		return nil
 	}
-	a := of(ctx)
 	s.awaits = true
-	if a.state.differsFrom(&s.start) {
-		a.steps.reject(errChangedBeforeAwait)
+	if saved := !s.Traceless(); saved || of(ctx).state.differsFrom(&s.start) {
+		s.invalid = cmp.Or(s.invalid, errChangedBeforeAwait)
 	}
 	return s.invalid
+}
+
+// checkAwait makes a step invalid if it has called Await and then done what only the continuation may.
+func (x *sealing) checkAwait() {
+	s := x.step
+	switch {
+	case !s.awaits, s.invalid != nil, x.facts.End == commit.Panicked:
+		return
+	case x.facts.Changed:
+		s.invalid = errChangedBeforeAwait
+	case x.facts.Answer == commit.Reply && !s.arrival.Durable():
+		s.invalid = errRepliedBeforeAwait
+	default:
+		return
+	}
+	x.facts.End = commit.Invalid
 }
 
 // unlessErased returns a continuation of r that calls then, unless Erase has deleted the call meanwhile. It would
@@ -32,7 +52,7 @@ func (k *keeper) Await(ctx context.Context) error {
 func (r *request) unlessErased(then actor.Continuation) actor.Continuation {
 	return func(value any, err error) {
 		postErased := r.posted != nil && r.posted.erased
-		if !postErased && !r.scheduleErased {
+		if !postErased && r.scheduleEnd != scheduleErased {
 			then(value, err)
 		}
 	}

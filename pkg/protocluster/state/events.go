@@ -25,6 +25,7 @@ type HistoryPage[E any] struct {
 type HistoryItem[E any] struct {
 	Version uint64 // of the identity after the event; versions can have gaps
 	At      time.Time
+	Variant string // its name in Type.Variants, if the journal has any
 	Event   *E
 }
 
@@ -67,7 +68,7 @@ func readHistory[E any](ctx context.Context, store Store, id cluster.Identity, t
 		if err != nil {
 			return page, fmt.Errorf("%w: event %d: %w", errUnreadable, e.Version, err)
 		}
-		page.Items = append(page.Items, HistoryItem[E]{Version: e.Version, At: e.At, Event: event.(*E)})
+		page.Items = append(page.Items, HistoryItem[E]{Version: e.Version, At: e.At, Variant: c.Variant(event), Event: event.(*E)})
 	}
 	return page, nil
 }

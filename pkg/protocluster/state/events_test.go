@@ -57,3 +57,14 @@ func TestHistory(t *testing.T) {
 		}
 	}, scripted(nil, state.Durable(store, written)))
 }
+
+func TestHistory_NamesVariants(t *testing.T) {
+	store := memory.New()
+	j := state.Journal[int, any]{Event: state.Type[any]{Variants: map[string]any{"visited": visits{}}}, Apply: func(n *int, _ *any) { *n++ }}
+	runScript(t, func(s script) {
+		s.do(func(ctx actor.Context) { state.Raise(ctx, &visits{1}) })
+		page, err := state.History(s.Context(), store, ada, j, state.Paging{})
+		require.NoError(s, err)
+		assert.Equal(s, "visited", page.Items[0].Variant)
+	}, scripted(nil, state.Durable(store, j)))
+}

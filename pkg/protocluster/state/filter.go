@@ -18,6 +18,7 @@ type handlerRun struct {
 	start   savepoint
 	log     undo.Log
 	outputs int  // number of the step's outputs that precede the run
+	awaits  int  // number of its calls of grain.Await
 	undone  bool // its changes are discarded, and so are those of its continuations
 }
 
@@ -90,6 +91,7 @@ func (rn *runner) undoRun(s *step) {
 	}
 	run.undone = true
 	s.awaits = false
+	rn.replies.dropContinuations(s.request, run.awaits)
 	changed := rn.state.differsFrom(&run.start)
 	if changed && !rn.discard(s, &run.start) {
 		s.notUndone = true

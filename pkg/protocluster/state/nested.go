@@ -122,7 +122,8 @@ func (c *call) causedByLibrary(ctx actor.Context, err error) bool {
 	n := &c.nested
 	n.mu.Lock()
 	defer n.mu.Unlock()
-	temporary := n.unanswered || gaveUp(ctx) || errors.Is(err, ErrIndexNotReady)
+	_, panicked := errors.AsType[*actor.PanicError](err) // in a goroutine or actor that the handler has called
+	temporary := n.unanswered || panicked || gaveUp(ctx) || errors.Is(err, ErrIndexNotReady)
 	return temporary && !n.unsafe
 }
 

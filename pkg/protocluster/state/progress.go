@@ -34,6 +34,13 @@ func (rp *replier) expectContinuation(r *request) {
 	r.pending++
 }
 
+// dropContinuations records that n of the continuations of r will not run.
+func (rp *replier) dropContinuations(r *request, n int) {
+	rp.mu.Lock()
+	defer rp.mu.Unlock()
+	r.pending -= n
+}
+
 // beginContinuation records that s runs a continuation of its message, and returns the result of failed.
 func (rp *replier) beginContinuation(s *step) error {
 	rp.mu.Lock()
@@ -112,7 +119,7 @@ func (rp *replier) sealed(r *request, now commit.Message, c *changes) {
 	rp.mu.Lock()
 	defer rp.mu.Unlock()
 	r.Message = now
-	rp.requests.forgetSchedules(c)
+	rp.requests.updateSchedules(c)
 }
 
 // erased keeps the requests in progress, other than by, from storing a reply that could hold erased data.
@@ -120,7 +127,7 @@ func (rp *replier) erased(by *request) {
 	rp.mu.Lock()
 	defer rp.mu.Unlock()
 	for _, r := range rp.requests.byKey {
-		if r != by && r.call != nil && r.Unanswered() && !r.awaited {
+		if r != by && r.call != nil && r.Unanswered() {
 			r.call.erased = true
 		}
 	}

@@ -50,11 +50,11 @@ func Remind(ctx context.Context, r Reminder) {
 			a.steps.reject(fmt.Errorf("the reminder name %.50q is reserved for scheduled calls; put your own prefix before it", r.Name))
 			return
 		}
-		a.addReminder(r)
+		a.addReminder(r, newSerial())
 	}
 }
 
-func (a *activation) addReminder(r Reminder) {
+func (a *activation) addReminder(r Reminder, serial uint64) {
 	if err := r.validate(); err != nil {
 		a.steps.reject(err)
 		return
@@ -66,7 +66,7 @@ func (a *activation) addReminder(r Reminder) {
 		at = time.Now()
 	}
 	at = at.Truncate(time.Millisecond)
-	a.state.setReminder(Appointment{ID: a.client.id, Name: r.Name, Serial: newSerial(), Slot: slotOf(a.client.id),
+	a.state.setReminder(Appointment{ID: a.client.id, Name: r.Name, Serial: serial, Slot: slotOf(a.client.id),
 		At: at, Wake: at, Every: r.Every.Truncate(time.Millisecond), Each: r.EachMissed})
 }
 

@@ -21,8 +21,8 @@ type request struct {
 	call   *call   // set if it has an idempotency key
 	posted *posted // set if it is from the outbox
 
-	schedule       *Appointment // of a scheduled call, unless a step has canceled or replaced it
-	scheduleErased bool         // by another message
+	schedule    *Appointment // of a scheduled call, unless a step has canceled or replaced it
+	scheduleEnd scheduleEnd
 
 	awaited bool  // it has called grain.Await, so all of its effect is in its last step
 	audited bool  // its read-only steps are checked for changes
@@ -194,24 +194,6 @@ func (rp *replier) hasStashedKey() bool {
 		}
 	}
 	return false
-}
-
-// forgetSchedules keeps the scheduled calls in progress from restoring a schedule that c cancels or replaces.
-func (t *requestTable) forgetSchedules(c *changes) {
-	if !c.erase && len(c.reminders) == 0 {
-		return
-	}
-	for _, r := range t.byKey {
-		if c.erase && r.arrival == commit.Reminder {
-			r.scheduleErased = true
-		}
-		if r.schedule == nil {
-			continue
-		}
-		if c.erase || slices.ContainsFunc(c.reminders, func(set Appointment) bool { return set.Name == r.schedule.Name }) {
-			r.schedule = nil
-		}
-	}
 }
 
 func (t *requestTable) remove(r *request) {

@@ -33,7 +33,63 @@ func (k *keeper) Schedule(ctx context.Context, p grains.Post, at time.Time, ever
 		a.steps.reject(fmt.Errorf("schedule %s: a request of %d bytes is too large; use a shorter name, or post the call with state.After",
 			p.Method, len(call.Data)))
 	default:
-		a.addReminder(Reminder{Name: name, At: at, Every: every})
+		a.schedule(ctx, Reminder{Name: name, At: at, Every: every})
+	}
+}
+
+// schedule sets the reminder of a scheduled call, which may be in progress.
+func (a *activation) schedule(ctx context.Context, r Reminder) {
+	serial := newSerial()
+	s := a.steps.current()
+	own := s != nil && s.reminder().GetName() == r.Name
+	switch {
+	case own && s.awaited && s.scheduleEnd == scheduleCanceled:
+		return // as if the cancellation had waited for the call
+	case !own && !r.At.After(time.Now()):
+		// Renewing an occurrence that is already due must not make it another one, with another MessageID.
+		stored, err := a.client.findReminder(ctx, r.Name)
+		if err != nil {
+			a.replies.fail(err)
+		} else if stored.At.UnixMilli() == r.At.UnixMilli() {
+			serial = stored.Serial
+		}
+	}
+	a.addReminder(r, serial)
+}
+
+// A scheduleEnd is how a schedule has ended while one of its calls was in progress, or zero.
+type scheduleEnd uint8
+
+const (
+	scheduleCanceled scheduleEnd = iota + 1
+	scheduleErased
+)
+
+// updateSchedules tells the scheduled calls in progress what c does to their schedules, so that they don't restore them.
+func (t *requestTable) updateSchedules(c *changes) {
+	if !c.erase && len(c.reminders) == 0 {
+		return
+	}
+	for _, r := range t.byKey {
+		running := r.reminder()
+		if running == nil || !isScheduledCall(running.GetName()) {
+			continue
+		}
+		if c.erase || r.scheduleEnd == scheduleErased {
+			r.schedule, r.scheduleEnd = nil, scheduleErased
+			continue
+		}
+		for _, set := range c.reminders {
+			switch {
+			case set.Name != running.GetName():
+			case set.At.IsZero():
+				r.schedule, r.scheduleEnd = nil, scheduleCanceled
+			case set.occurrenceID() == running.GetId():
+				r.schedule, r.scheduleEnd = &set, 0
+			default:
+				r.schedule, r.scheduleEnd = nil, 0
+			}
+		}
 	}
 }
 
@@ -55,11 +111,18 @@ func encodeKey(request any) ([]byte, error) {
 	return proto.MarshalOptions{Deterministic: true}.Marshal(key.Interface())
 }
 
+// reminder returns the message of r if it is a reminder or a scheduled call, and otherwise nil.
+func (r *request) reminder() *statepb.Reminder {
+	if r.arrival != commit.Reminder {
+		return nil
+	}
+	return r.ctx.Message().(*statepb.Reminder)
+}
+
 // completes returns the reminder that the given outcome of r completes, or nil.
 func (r *request) completes(outcome commit.Outcome) *statepb.Reminder {
-	done := outcome == commit.Done || outcome == commit.Drop
-	if done && r.arrival == commit.Reminder {
-		return r.ctx.Message().(*statepb.Reminder)
+	if outcome == commit.Done || outcome == commit.Drop {
+		return r.reminder()
 	}
 	return nil
 }
@@ -79,8 +142,8 @@ func (w *workingCopy) recordOccurrence(c *changes, done *statepb.Reminder, sched
 		return
 	default:
 		next = schedule.next(time.Now())
-		next.Serial = newSerial() // the scheduler's own update then has no effect
 	}
+	next.Serial = newSerial()                                 // the scheduler's own update then has no effect
 	c.reminders = append([]Appointment{next}, c.reminders...) // the handler's own change counts
 }
 

@@ -31,6 +31,7 @@ func (rn *runner) seal(s *step, end commit.End) *entry {
 	x := sealing{runner: rn, step: s, outputs: rn.replies.endStep(s, end)}
 	began := rn.client.timing.own()
 	x.describe(end)
+	x.checkAwait()
 	x.index()
 	e := rn.newEntry(s.ctx)
 	message := s.Message // a copy, in case the plan turns out to be impossible
@@ -89,10 +90,6 @@ func (x *sealing) describe(end commit.End) {
 	}
 	x.encoded, x.broken = x.state.encode()
 	x.facts.Changed = x.broken != nil || s.notUndone || x.state.changedSince(&s.start, x.encoded)
-	if x.facts.Changed && s.awaits && s.invalid == nil {
-		s.invalid = x.refusal(errChangedBeforeAwait)
-		x.facts.End = commit.Invalid
-	}
 	if x.facts.Changed && s.audited {
 		x.reportWrite(s.ctx)
 	}

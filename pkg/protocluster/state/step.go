@@ -102,7 +102,12 @@ func (rn *runner) continuation(ctx actor.Context, then actor.Continuation) actor
 	if rn.internal || parent == nil {
 		return then
 	}
-	if parent.inRun {
+	var awaiting *handlerRun // undoing it drops the continuation
+	switch {
+	case parent.inRun && parent.awaits:
+		awaiting = parent.lastRun
+		awaiting.awaits++
+	case parent.inRun:
 		then = rn.continuationOf(parent.lastRun, then)
 	}
 	r := parent.request
@@ -115,6 +120,10 @@ func (rn *runner) continuation(ctx actor.Context, then actor.Continuation) actor
 	return func(value any, err error) {
 		rn.batch.beforeWork()
 		rn.continuations--
+		if awaiting != nil && awaiting.undone {
+			rn.flush() // a retiring activation may have been waiting for it
+			return
+		}
 		s := rn.newStep(ctx, r)
 		failure := rn.replies.beginContinuation(s)
 		rn.run(s, func(actor.Context) {

@@ -19,7 +19,8 @@ import (
 //
 // The continuation then runs in the grain, like a method, and its results are those of the call. Other calls may have
 // changed the state in the meantime. It may return the results of another Await. It doesn't run if the grain crashes, or
-// if state.Erase has deleted the posted or scheduled call.
+// if state.Erase has deleted the posted or scheduled call. If the call's schedule has been canceled meanwhile, it runs
+// but cannot renew that schedule.
 //
 // With persistent state, only the continuation may change the state, post or schedule. Otherwise the call fails, and work
 // does not start. The method can therefore run again after an error or a crash, and still takes effect once.

@@ -100,3 +100,13 @@ func (vs *variants) decode(data []byte, into any) error {
 	}
 	return nil
 }
+
+// Variant returns the name of the variant that v holds, or "" if there is none.
+func (c *Codec) Variant(v any) string {
+	held := reflect.ValueOf(v).Elem()
+	if c.variants == nil || held.IsNil() {
+		return ""
+	}
+	name, _, _ := c.variants.find(held.Elem())
+	return name
+}

@@ -121,8 +121,9 @@ func repeatGetsFirstAnswer(t *trace, require requireFunc) {
 		first := firsts[q.operation]
 		ran := slices.ContainsFunc(t.runs, func(r *run) bool { return r.request == q.id })
 		erased := slices.ContainsFunc(t.runs, func(r *run) bool { return r.call == q.call && t.isErased(r.began, q.answered) })
-		if first != nil && shapes[t.calls[q.call].shape].awaits > 0 && t.tagged(first.text).tag == "" {
-			erased = erased || t.isErased(first.sent, q.answered) // a filter has answered before the run began
+		if shapes[t.calls[q.call].shape].awaits > 0 { // the call began before its run, and may have read the state then
+			spansErasure := func(other *request) bool { return other.operation == q.operation && t.isErased(other.sent, q.answered) }
+			erased = erased || slices.ContainsFunc(t.requests, spansErasure)
 		}
 		switch {
 		case q.calm && t.calls[q.call].filter == "limit" && t.tagged(callName(q.call)+"1").began < q.sent:
