@@ -134,7 +134,7 @@ func lostPositions(t *testing.T, server *postgrestest.Server) {
 	promote(second)
 	position = saveAndFollow(t, open(t, url), "from a new member", position+1)
 	snapshot()
-	server.Exec(owner, storetest.Documented(t, "SELECT setval('grain_event_position_seq'"))
+	server.Exec(owner, storetest.Documented(t, "SELECT setval(oid"))
 	saveAndFollow(t, open(t, url), "after the manual step", position)
 }
 

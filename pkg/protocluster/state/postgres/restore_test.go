@@ -100,7 +100,7 @@ func TestDocumentedRestore(t *testing.T) {
 				storetest.RunDocumented(t, dir, "pg_restore")
 				if scope == "ROLE app" { // as in a backup from before positions.sql
 					server.Exec(url+member, "DROP TABLE grain_origin; DROP FUNCTION grain_skip_positions CASCADE")
-					server.Exec(url+" dbname=shop", storetest.Documented(t, "SELECT setval"))
+					server.Exec(url+" dbname=shop", storetest.Documented(t, "SELECT setval(oid"))
 				}
 				s := open(t, url+member)
 				position = saveAndFollow(t, s, "new", position)
