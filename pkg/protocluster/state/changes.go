@@ -7,7 +7,7 @@ import "slices"
 //
 // A new kind of change is a field here, which made must count and add must merge. A handler appends it to
 // workingCopy.draft, as post does, and workingCopy.save passes it to the store. It needs no code to be undone,
-// because a savepoint restores the whole draft.
+// because a savepoint restores the whole draft. Erase drops it from the draft, unless workingCopy.eraseAll keeps it.
 type changes struct {
 	state      Value // the state or snapshot after the changes, if hasState is set
 	hasState   bool

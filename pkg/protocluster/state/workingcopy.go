@@ -34,9 +34,9 @@ type workingCopy struct {
 	index   *indexing
 
 	version  uint64 // stored version
-	expected uint64 // at least the version that the changes taken so far lead to
+	expected uint64 // the version after the last events that were taken; saves without events can overtake it
 
-	stepStart *savepoint // nil between steps
+	stepStart *savepoint // of the running step; meaningless between steps
 	runStart  *savepoint // nil unless incoming filters have run the handler in this step
 
 	replacements map[string]Appointment // by name; copied on write, since savepoints share it; see replaceLater
