@@ -22,11 +22,13 @@ const (
 //
 // The control law: reject nothing until the actor has lost the time of maxLost messages. Time is lost if the
 // request that it was spent on ends after its deadline, or if requests are still expiring a whole queue after
-// the first one did. From then until the mailbox is empty, reject a request on arrival if the queue would take
-// three quarters of its time, and at the head of the queue if it has less than margin times the pace left.
+// the first one did, behind a flood of other messages. From then until the mailbox is empty, reject a request on
+// arrival if the queue would take three quarters of its time, and at the head of the queue if it has less than
+// margin times the pace left.
 //
 // Expired requests alone are no sign of overload. Any stall leaves some behind, skipping them is free, and the
-// pace of the messages that caused the stall says nothing about those that follow.
+// pace of the messages that caused the stall says nothing about those that follow. It does only in a flood,
+// where most of the messages that leave the queue are handled.
 //
 // The zero value is ready for use. Any goroutine may call Pace and AdmitArrival. Only the actor may call the
 // other methods.
@@ -49,6 +51,7 @@ type history struct {
 	expired  bool    // a request has expired in the queue
 	older    int     // messages that are left of those queued at that moment; never negative
 	standing bool    // a newer request has expired since the last reading; implies older == 0
+	surplus  int     // handled messages minus expired ones, since older reached zero
 	lost     float64 // in messages; never falls
 }
 
@@ -88,6 +91,7 @@ func (b *Backlog) Expired(behind int) {
 	case h.older > 0:
 		h.advance(1)
 	default:
+		h.surplus--
 		h.standing = true
 	}
 }
@@ -134,10 +138,14 @@ func (h *history) advance(n int) { h.older = max(h.older-n, 0) }
 // endStride accounts for the messages since the last clock reading.
 func (h *history) endStride(now time.Time) {
 	overran := !h.deadline.IsZero() && !now.Before(h.deadline)
-	inVain := overran || h.standing
+	flooded := h.standing && h.surplus > 0
+	inVain := overran || flooded
 	if inVain && h.median > 0 {
 		// A cheap message counts for little, and a very slow one only once.
 		h.lost += min(float64(now.Sub(h.read))/float64(h.median), 1)
+	}
+	if h.expired && h.older == 0 {
+		h.surplus += h.stride
 	}
 	h.advance(h.stride)
 	h.handled += h.stride

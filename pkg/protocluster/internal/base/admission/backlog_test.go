@@ -14,10 +14,11 @@ import (
 type mailbox struct {
 	*simulation
 
-	backlog   admission.Backlog
-	queue     []*request
-	busy      bool
-	countdown int
+	backlog    admission.Backlog
+	queue      []*request
+	busy       bool
+	countdown  int
+	unmeasured bool // so it rejects nothing
 }
 
 func newMailbox(s *simulation) server { return (&mailbox{simulation: s}).arrive }
@@ -61,7 +62,7 @@ func (m *mailbox) next() {
 func (m *mailbox) finish(r *request) {
 	m.end(r)
 	m.countdown--
-	if m.countdown <= 0 {
+	if m.countdown <= 0 && !m.unmeasured {
 		m.countdown = m.backlog.Measure(func(time.Duration) {})
 	}
 	m.next()
@@ -125,5 +126,21 @@ func TestBacklog_RejectsBehindAStandingQueue(t *testing.T) {
 			s.offer(newMailbox(s), steady(2, 20*sec, 10*ms, time.Hour), stream{n: 200, gap: 100 * ms, cost: ms, timeout: sec})
 		})
 		assert.Greater(t, s.total().rejected, 120, "seed %d", seed)
+	}
+}
+
+// Slow queries that arrive over some time leave a standing queue, but no handler runs in vain.
+func TestBacklog_SpreadStallCostsNoAnswers(t *testing.T) {
+	for _, queries := range []int{10, 20} {
+		for seed := range 10 * seeds() {
+			answered := func(sheds bool) int {
+				return simulate(t, seed, func(s *simulation) {
+					m := &mailbox{simulation: s, unmeasured: !sheds}
+					s.offer(m.arrive, stream{n: 1000, gap: 50 * ms, cost: ms, timeout: 2 * sec},
+						stream{n: queries, gap: sec / 2, cost: sec, timeout: time.Minute})
+				}).total().answered
+			}
+			assert.GreaterOrEqual(t, answered(true), answered(false), "%d queries, seed %d", queries, seed)
+		}
 	}
 }
