@@ -91,7 +91,7 @@ func (r round) explain(w *world) story.Failure {
 
 func (r round) isRepaired(t *testing.T) {
 	t.Helper()
-	story.Bubble(t, fmt.Sprintf("%s does not break %s.", r.function, r.repair.name), func(_ *testing.T, s *story.Story) {
+	story.Bubble(t, fmt.Sprintf("%s must not break %s.", r.function, r.repair.name), func(_ *testing.T, s *story.Story) {
 		w := simulate(r.repair, r.schedule(s))
 		w.tell(s)
 		if w.broken() {
