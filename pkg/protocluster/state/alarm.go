@@ -72,7 +72,8 @@ func (al *alarm) remind(ctx actor.Context, m *statepb.Reminder, r *request, next
 	if err != nil {
 		next = func(ctx actor.Context) { ctx.Respond(err) }
 	} else if scheduled {
-		next, r.schedule = al.callScheduled(call, next), &stored
+		next = al.callScheduled(call, next)
+		r.occurrence, r.schedule = &stored, &stored
 	}
 	al.steps.handle(ctx.WithMessage(&Reminder{Name: m.GetName(), ID: m.GetId(), At: time.UnixMilli(m.GetDueMs()),
 		Every: time.Duration(m.GetEveryMs()) * time.Millisecond, EachMissed: m.GetEach()}), r, next)

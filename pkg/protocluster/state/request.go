@@ -21,7 +21,9 @@ type request struct {
 	call   *call   // set if it has an idempotency key
 	posted *posted // set if it is from the outbox
 
-	schedule    *Appointment // of a scheduled call, unless a step has canceled or replaced it
+	// These are set for a scheduled call.
+	occurrence  *Appointment // as it was stored when the call began
+	schedule    *Appointment // what to advance when it is done; nil if a step has canceled or replaced that
 	scheduleEnd scheduleEnd
 
 	awaited bool  // it has called grain.Await, so all of its effect is in its last step

@@ -22,7 +22,8 @@ import (
 // served. [Register] ignores this option.
 //
 // A route has the same authenticator, limits, cross-origin policy and error responses as a grain's method. Authorizers and
-// interceptors don't apply, so handle must check the [cluster.PrincipalOf] its request's context.
+// interceptors don't apply, so handle must check the [cluster.PrincipalOf] its request's context. An Idempotency-Key header has
+// no effect unless handle passes it to a call with [cluster.WithIdempotencyKey].
 func WithRoute[T any](pattern string, handle func(r *http.Request) (T, error)) Option {
 	own := ownRoute{pattern: pattern}
 	if handle != nil {

@@ -162,3 +162,45 @@ func TestAwait_OfAReplacedRunDoesNotDelayCompletion(t *testing.T) {
 		}
 	})
 }
+
+func TestSchedule_RenewedFromItsStartDoesNotRewind(t *testing.T) {
+	var start time.Time
+	runCommands(t, func(ctx grain.Context, command string) error {
+		if command == "bill" {
+			state.Of[savings](ctx).Cents++
+		}
+		return grain.Schedule(ctx, grain.NewClient(ctx.Cluster(), bankpb.AccountGrainKind, "ada"),
+			grain.Method{Name: bankpb.AccountGrainTransferMethod}, &bankpb.TransferRequest{To: "bill"}, start, time.Minute)
+	}, func(t *testing.T, store *memory.Store, call func(string, ...cluster.CallOption) error) {
+		start = time.Now()
+		for range 10 {
+			require.NoError(t, call("renew"))
+			testkit.Advance(15 * time.Second)
+		}
+		assert.EqualValues(t, 3, savingsOf(t, store, "ada").Cents)
+	})
+}
+
+func TestSchedule_ResumedDuringAwaitIsOneOccurrence(t *testing.T) {
+	var due time.Time
+	runCommands(t, func(ctx grain.Context, command string) error {
+		switch command {
+		case "start":
+			return bill(ctx, due)
+		case "stop":
+			return bill(ctx, time.Time{})
+		}
+		return slowly(ctx, 8*time.Second, func() error {
+			state.Of[savings](ctx).Cents++
+			return nil
+		})
+	}, func(t *testing.T, store *memory.Store, call func(string, ...cluster.CallOption) error) {
+		due = time.Now()
+		for _, command := range []string{"start", "stop", "start"} {
+			require.NoError(t, call(command))
+			testkit.Advance(2 * time.Second)
+		}
+		testkit.Advance(time.Minute)
+		assert.EqualValues(t, 1, savingsOf(t, store, "ada").Cents)
+	})
+}

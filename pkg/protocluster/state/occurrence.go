@@ -1,0 +1,160 @@
+package state
+
+import (
+	"context"
+	"maps"
+	"time"
+
+	"github.com/protocluster/workshop/pkg/protocluster/internal/gen/statepb"
+	"github.com/protocluster/workshop/pkg/protocluster/state/internal/commit"
+)
+
+// This file makes each occurrence of a schedule take effect once, whatever happens to the schedule meanwhile.
+
+// schedule sets the reminder of a scheduled call. Renewing a schedule from a time that has come must neither repeat
+// an occurrence that is done, nor give one that has begun another MessageID.
+func (a *activation) schedule(ctx context.Context, r Reminder) {
+	s := a.steps.current()
+	own := s != nil && s.reminder().GetName() == r.Name // the call is renewing its own schedule
+	if own && s.awaited && s.scheduleEnd == scheduleCanceled {
+		return // as if the cancellation had waited for the call
+	}
+	if r.At.After(time.Now()) || a.state.draft.erase {
+		a.addReminder(r, newSerial())
+		return
+	}
+	current, running := a.replies.runningOccurrence(r)
+	if !running {
+		var err error
+		if current, err = a.client.findReminder(ctx, r.Name); err != nil {
+			a.replies.fail(err)
+		}
+	}
+	serial := newSerial()
+	switch {
+	case !r.includes(current):
+	case !own:
+		r.At, serial = current.At, current.Serial
+	case r.Every >= time.Second: // a single call that renews itself asks to run again
+		r.At = Appointment{At: current.At, Every: r.Every}.next(time.Now()).At
+	}
+	a.addReminder(r, serial)
+}
+
+// includes reports whether the next occurrence of stored is the first of r, or a later one of the same series.
+func (r Reminder) includes(stored Appointment) bool {
+	offset, every := stored.At.UnixMilli()-r.At.UnixMilli(), r.Every.Milliseconds()
+	if offset == 0 {
+		return true
+	}
+	return offset > 0 && every > 0 && every == stored.Every.Milliseconds() && offset%every == 0
+}
+
+// runningOccurrence returns an occurrence of schedule whose call is in progress, even if it is no longer stored.
+func (rp *replier) runningOccurrence(schedule Reminder) (occurrence Appointment, ok bool) {
+	rp.mu.Lock()
+	defer rp.mu.Unlock()
+	for _, r := range rp.requests.byKey {
+		if r.occurrence == nil || r.scheduleEnd == scheduleErased {
+			continue
+		}
+		if r.occurrence.Name == schedule.Name && schedule.includes(*r.occurrence) {
+			return *r.occurrence, true
+		}
+	}
+	return Appointment{}, false
+}
+
+// A scheduleEnd is how a schedule has ended while one of its calls was in progress, or zero.
+type scheduleEnd uint8
+
+const (
+	scheduleCanceled scheduleEnd = iota + 1
+	scheduleErased
+)
+
+// updateSchedules tells the scheduled calls in progress what c does to their schedules, so that they don't restore them.
+func (t *requestTable) updateSchedules(c *changes) {
+	if !c.erase && len(c.reminders) == 0 {
+		return
+	}
+	for _, r := range t.byKey {
+		if r.occurrence == nil {
+			continue
+		}
+		if c.erase || r.scheduleEnd == scheduleErased {
+			r.schedule, r.scheduleEnd = nil, scheduleErased
+			continue
+		}
+		for _, set := range c.reminders {
+			switch {
+			case set.Name != r.occurrence.Name:
+			case set.At.IsZero():
+				r.schedule, r.scheduleEnd = nil, scheduleCanceled
+			case set.occurrenceID() == r.occurrence.occurrenceID():
+				r.schedule, r.scheduleEnd = &set, 0
+			default:
+				r.schedule, r.scheduleEnd = nil, 0
+			}
+		}
+	}
+}
+
+// reminder returns the message of r if it is a reminder or a scheduled call, and otherwise nil.
+func (r *request) reminder() *statepb.Reminder {
+	if r.arrival != commit.Reminder {
+		return nil
+	}
+	return r.ctx.Message().(*statepb.Reminder)
+}
+
+// completes returns the reminder that the given outcome of r completes, or nil.
+func (r *request) completes(outcome commit.Outcome) *statepb.Reminder {
+	if outcome == commit.Done || outcome == commit.Drop {
+		return r.reminder()
+	}
+	return nil
+}
+
+// recordOccurrence adds to c that an occurrence of a scheduled call is done, so that it is not repeated after a crash.
+// The schedule is nil if it has been canceled or replaced, or if done is an ordinary reminder.
+func (w *workingCopy) recordOccurrence(c *changes, done *statepb.Reminder, schedule *Appointment) {
+	if done == nil || c.erase {
+		return
+	}
+	next, replaced := w.replacements[done.GetName()]
+	switch {
+	case replaced && next.At.UnixMilli() <= done.GetDueMs(): // the replacement begins with this occurrence
+		next = next.next(time.Now())
+	case replaced:
+	case schedule == nil:
+		return
+	default:
+		next = schedule.next(time.Now())
+	}
+	next.Serial = newSerial()                                 // the scheduler's own update then has no effect
+	c.reminders = append([]Appointment{next}, c.reminders...) // the handler's own change counts
+}
+
+// replaceLater takes the reminders with which the *actor.Started handler has replaced due ones. A scheduled
+// call waits until the due occurrence is done, and any other reminder until the next save.
+func (w *workingCopy) replaceLater(deferred []Appointment) {
+	for _, r := range deferred {
+		if !isScheduledCall(r.Name) {
+			w.setReminder(r)
+			continue
+		}
+		if w.replacements == nil {
+			w.replacements = make(map[string]Appointment)
+		}
+		w.replacements[r.Name] = r
+	}
+}
+
+// dropReplacement removes the replacement with the given name, if there is one.
+func (w *workingCopy) dropReplacement(name string) {
+	if _, ok := w.replacements[name]; ok {
+		w.replacements = maps.Clone(w.replacements)
+		delete(w.replacements, name)
+	}
+}
