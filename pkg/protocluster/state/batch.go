@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"slices"
 	"sync"
 	"time"
 
@@ -169,6 +170,18 @@ func (b *batch) unsaved() bool {
 	b.mu.Lock()
 	defer b.mu.Unlock()
 	return len(b.entries) > 0
+}
+
+// reminder returns the last change that the waiting steps make to the reminder with the given name, if there is one.
+func (b *batch) reminder(name string) (r Appointment, ok bool) {
+	b.mu.Lock()
+	defer b.mu.Unlock()
+	for _, e := range slices.Backward(b.entries) {
+		if r, ok := e.reminder(name); ok {
+			return r, true
+		}
+	}
+	return Appointment{}, false
 }
 
 // enabled reports whether steps may share a commit now.

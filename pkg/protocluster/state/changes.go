@@ -46,6 +46,16 @@ func (c *changes) add(later *changes) {
 	c.replies = append(c.replies, later.replies...)
 }
 
+// reminder returns the last change to the reminder with the given name, if there is one.
+func (c *changes) reminder(name string) (r Appointment, ok bool) {
+	for _, r := range slices.Backward(c.reminders) {
+		if r.Name == name {
+			return r, true
+		}
+	}
+	return Appointment{}, false
+}
+
 // lastOfEach returns the elements of s that no later element with the same key replaces.
 func lastOfEach[T any](s []T, key func(*T) string) []T {
 	if len(s) < 2 {

@@ -23,12 +23,9 @@ func (a *activation) schedule(ctx context.Context, r Reminder) {
 		a.addReminder(r, newSerial())
 		return
 	}
-	current, running := a.replies.runningOccurrence(r)
-	if !running {
-		var err error
-		if current, err = a.client.findReminder(ctx, r.Name); err != nil {
-			a.replies.fail(err)
-		}
+	current, err := a.currentOccurrence(ctx, r)
+	if err != nil {
+		a.replies.fail(err)
 	}
 	serial := newSerial()
 	switch {
@@ -37,17 +34,40 @@ func (a *activation) schedule(ctx context.Context, r Reminder) {
 		r.At, serial = current.At, current.Serial
 	case r.Every >= time.Second: // a single call that renews itself asks to run again
 		r.At = Appointment{At: current.At, Every: r.Every}.next(time.Now()).At
+		serial = advancedSerial()
 	}
 	a.addReminder(r, serial)
 }
 
-// includes reports whether the next occurrence of stored is the first of r, or a later one of the same series.
+// currentOccurrence returns the occurrence that r would replace, or one with a zero At.
+func (a *activation) currentOccurrence(ctx context.Context, r Reminder) (Appointment, error) {
+	if running, ok := a.replies.runningOccurrence(r); ok {
+		return running, nil
+	}
+	if drafted, ok := a.state.draft.reminder(r.Name); ok {
+		return drafted, nil
+	}
+	if waiting, ok := a.batch.reminder(r.Name); ok {
+		return waiting, nil
+	}
+	return a.client.findReminder(ctx, r.Name)
+}
+
+// A schedule's serial is a multiple of advancedSerials once an occurrence is done, and odd before that. The store has
+// no other record of whether the series has begun. An earlier release's serial is almost never such a multiple.
+const advancedSerials = 1 << 20
+
+func advancedSerial() uint64 { return newSerial() &^ (advancedSerials - 1) }
+
+// includes reports whether the next occurrence of stored is the first of r, or a later one to which the same series
+// has advanced.
 func (r Reminder) includes(stored Appointment) bool {
 	offset, every := stored.At.UnixMilli()-r.At.UnixMilli(), r.Every.Milliseconds()
 	if offset == 0 {
 		return true
 	}
-	return offset > 0 && every > 0 && every == stored.Every.Milliseconds() && offset%every == 0
+	sameTimes := every > 0 && every == stored.Every.Milliseconds() && offset%every == 0
+	return offset > 0 && sameTimes && stored.Serial%advancedSerials == 0
 }
 
 // runningOccurrence returns an occurrence of schedule whose call is in progress, even if it is no longer stored.
@@ -132,7 +152,7 @@ func (w *workingCopy) recordOccurrence(c *changes, done *statepb.Reminder, sched
 	default:
 		next = schedule.next(time.Now())
 	}
-	next.Serial = newSerial()                                 // the scheduler's own update then has no effect
+	next.Serial = advancedSerial()                            // the scheduler's own update then has no effect
 	c.reminders = append([]Appointment{next}, c.reminders...) // the handler's own change counts
 }
 

@@ -204,3 +204,28 @@ func TestSchedule_ResumedDuringAwaitIsOneOccurrence(t *testing.T) {
 		assert.EqualValues(t, 1, savingsOf(t, store, "ada").Cents)
 	})
 }
+
+func TestSchedule_MovedEarlierOrBegunAgainRunsAtOnce(t *testing.T) {
+	var start time.Time
+	runCommands(t, func(ctx grain.Context, command string) error {
+		at := start
+		switch command {
+		case "bill":
+			state.Of[savings](ctx).Cents++
+			return nil
+		case "trial":
+			at = start.Add(time.Minute)
+		case "begin again":
+			_ = bill(ctx, time.Time{})
+		}
+		return grain.Schedule(ctx, grain.NewClient(ctx.Cluster(), bankpb.AccountGrainKind, "ada"),
+			grain.Method{Name: bankpb.AccountGrainTransferMethod}, &bankpb.TransferRequest{To: "bill"}, at, time.Minute)
+	}, func(t *testing.T, store *memory.Store, call func(string, ...cluster.CallOption) error) {
+		start = time.Now()
+		for bills, command := range []string{"trial", "end the trial", "begin again"} {
+			require.NoError(t, call(command))
+			testkit.Advance(5 * time.Second)
+			assert.EqualValues(t, bills, savingsOf(t, store, "ada").Cents, command)
+		}
+	})
+}
