@@ -12,8 +12,8 @@ import (
 // A method that calls grain.Await has two steps, but takes effect as one: the first may change nothing, so the call can
 // run again until the second is saved.
 
-var errChangedBeforeAwait = errors.New("state: the method changed the state, posted or scheduled outside the continuation of grain.Await; " +
-	"make the change in the continuation, or in an earlier method that posts this one")
+var errChangedBeforeAwait = errors.New("state: the method changed the state, posted or scheduled " +
+	"outside the continuation of grain.Await; make the change in the continuation, or in an earlier method that posts this one")
 
 var errRepliedBeforeAwait = errors.New("state: the call was answered before the continuation of grain.Await had run; " +
 	"have the method return its results unchanged, and filters pass a nil reply on")

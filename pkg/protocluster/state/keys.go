@@ -14,7 +14,7 @@ import (
 
 // An activation loads its stored keys if there are fewer than prefetch.Limit. Otherwise it looks up
 // each new key. After busyLookups round trips, it loads them if there are fewer than maxLoaded, and
-// otherwise tries again after that many round trips.
+// otherwise retries after that many round trips.
 const (
 	busyLookups = 16
 	maxLoaded   = 100_000

@@ -38,7 +38,7 @@ func (rn *runner) seal(s *step, end commit.End) *entry {
 	plan := message.End(x.facts)
 	if err := x.apply(e, plan); err != nil {
 		s.invalid = fmt.Errorf("state: save %s: %w: %w", rn.client.id, ErrRefused, err)
-		if end == commit.Paused { // the step goes on, and fails when it ends
+		if end == commit.Paused { // the step continues, and fails when it ends
 			rn.replies.hold(s, slices.DeleteFunc(x.outputs, s.isAnswer))
 			rn.flush()
 			return nil

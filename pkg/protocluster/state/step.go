@@ -69,7 +69,7 @@ type runner struct {
 	batch   *batch
 	replies *replier
 
-	// These are told of each step that ends.
+	// These are notified of each step that ends.
 	keys     *replyTable
 	inbox    *inbox
 	throttle *throttle
