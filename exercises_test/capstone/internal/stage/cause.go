@@ -177,7 +177,7 @@ func (e evidence) stuckStep(ctx context.Context, entries []entry) *story.Failure
 	const lesson = "A step that returns an error is undone and retried, so whatever depends on it never happens. Fix this error first."
 	for _, m := range outbox(ctx, e.store) {
 		step := fmt.Sprintf("The message %s, posted to %s,", cmp.Or(m.Method, m.Payload.Type), m.To)
-		m.Error = strings.TrimPrefix(m.Error, "rpc error: ")
+		m.Error, _, _ = strings.Cut(strings.TrimPrefix(m.Error, "rpc error: "), " [failing since ")
 		switch {
 		case !hosts(e.kinds, m.To.Kind):
 			return new(missingKind(m.To.Kind, "", e.kinds))

@@ -2,7 +2,9 @@ package stage
 
 import (
 	"encoding/json"
+	"path"
 	"reflect"
+	"slices"
 	"strings"
 
 	"github.com/protocluster/workshop/pkg/protocluster/cluster"
@@ -36,7 +38,7 @@ func constructors(v reflect.Value, depth int) (all []*func() any) {
 		return constructors(v.Elem(), depth)
 	case v.Type() == reflect.TypeFor[func() any]() && v.CanAddr() && !v.IsNil():
 		return []*func() any{(*func() any)(v.Addr().UnsafePointer())}
-	case v.Kind() == reflect.Struct && (strings.HasSuffix(v.Type().PkgPath(), "/actor") || strings.HasSuffix(v.Type().PkgPath(), "/state")):
+	case v.Kind() == reflect.Struct && slices.Contains([]string{"actor", "state", "codec"}, path.Base(v.Type().PkgPath())):
 		for _, field := range v.Fields() {
 			all = append(all, constructors(field, depth-1)...)
 		}
