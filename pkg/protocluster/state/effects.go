@@ -74,7 +74,7 @@ type Message struct {
 	Delayed  bool      // it is exempt from ordering
 	Wake     time.Time // earliest time of the next attempt; zero if the message is parked
 	Attempts int       // number of failed attempts
-	Error    string    // why the last attempt failed
+	Error    string    // why the last attempt failed and, unless it is parked, since when; a store must keep the text unchanged
 }
 
 // A Reply is the stored outcome of a request with an idempotency key.
