@@ -4,6 +4,7 @@ import (
 	"context"
 	"fmt"
 	"slices"
+	"strings"
 
 	"github.com/protocluster/workshop/cmd/workshop/internal/course"
 	"github.com/protocluster/workshop/cmd/workshop/internal/suite"
@@ -89,29 +90,56 @@ func (rn *runner) recheckStages(ctx context.Context, e *course.Exercise) error {
 	return err
 }
 
-// recheckChanged reports previously passing exercises, other than but, that now fail.
-func (rn *runner) recheckChanged(ctx context.Context, but *course.Exercise) error {
+// changedExercises returns the exercises, other than but, that have changed since they passed.
+func (rn *runner) changedExercises(but *course.Exercise) ([]*course.Exercise, error) {
 	p, err := rn.tracker.progress()
 	if err != nil {
-		return err
+		return nil, err
 	}
-	before := "\n"
+	var found []*course.Exercise
 	for _, e := range rn.course.Exercises() {
 		s, err := rn.tracker.state(e, p)
 		if err != nil {
-			return err
+			return nil, err
 		}
-		if e == but || s != changed {
-			continue
+		if e != but && s == changed {
+			found = append(found, e)
 		}
+	}
+	return found, nil
+}
+
+// recheckChanged reruns exercises that used to pass, and reports those that fail in one line.
+func (rn *runner) recheckChanged(ctx context.Context, exercises []*course.Exercise) error {
+	var failing []*course.Exercise
+	for _, e := range exercises {
 		r, err := rn.try(ctx, e, suite.Options{})
 		if err != nil {
 			return err
 		}
 		if !r.Solved() {
-			rn.term.printf("%s%s no longer passes. Run: go tool workshop test %s\n", before, rn.term.paint(red, title(e)), e.ID)
-			before = ""
+			failing = append(failing, e)
 		}
 	}
+	if len(failing) > 0 {
+		rn.term.printf("%s Run: go tool workshop test %s\n", rn.term.paint(red, noLongerPass(failing)), failing[0].ID)
+	}
 	return nil
+}
+
+// noLongerPass returns a short sentence about one or more exercises that used to pass.
+func noLongerPass(failing []*course.Exercise) string {
+	if len(failing) == 1 {
+		return title(failing[0]) + " no longer passes."
+	}
+	var names []string
+	for _, e := range failing {
+		names = append(names, e.ID)
+	}
+	const named = 3 // leaves room for a command in 80 columns
+	if len(names) > named+1 {
+		names = append(names[:named], fmt.Sprint(len(names)-named, " more"))
+	}
+	last := len(names) - 1
+	return strings.Join(names[:last], ", ") + " and " + names[last] + " no longer pass."
 }

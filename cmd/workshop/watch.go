@@ -72,10 +72,17 @@ func (a *app) runAndShow(ctx context.Context, e *course.Exercise) error {
 	if err != nil {
 		return err
 	}
-	const promptRows = 3 // a blank line, the keys and the cursor
-	a.term.printf("%s", shorten(report, a.term.width, a.term.height-promptRows,
+	others, err := a.runner.changedExercises(e)
+	if err != nil {
+		return err
+	}
+	rowsBelow := 3 // a blank line, the keys and the cursor
+	if len(others) > 0 {
+		rowsBelow++ // for those that no longer pass
+	}
+	a.term.printf("%s", shorten(report, a.term.width, a.term.height-rowsBelow,
 		a.term.paint(faint, "See the full report: go tool workshop test "+e.ID)))
-	if err := a.runner.recheckChanged(ctx, e); err != nil {
+	if err := a.runner.recheckChanged(ctx, others); err != nil {
 		return err
 	}
 	moves := "h hint, r run, l list, q quit"

@@ -96,7 +96,7 @@ func leak(stack stack, dump []string) *Diagnosis {
 	stack = slices.DeleteFunc(stack, func(f frame) bool { return !f.bubbled })
 	if len(stack) == 0 {
 		return &Diagnosis{Kind: Leak, Where: providedPlaces(bubbled(dump)),
-			Message: "Goroutines were still blocked when the test ended. They are in the library or the test, not in your functions:"}
+			Message: "Goroutines were still blocked when the test ended:"}
 	}
 	return &Diagnosis{Kind: Leak, Where: stack.where(), Message: "A goroutine was still blocked when the test ended:"}
 }

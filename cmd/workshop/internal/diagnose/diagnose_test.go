@@ -280,7 +280,7 @@ func TestOf_DoesNotGuess(t *testing.T) {
 		{"panic: oops" + running + library + idle,
 			"The test panicked: oops. None of your functions was on the stack. [system.go:9 in actor.(*System).run]"},
 		{"panic: deadlock: main bubble goroutine has exited\ngoroutine 9 [select (durable), synctest bubble 1]:" + library + idle,
-			"Goroutines were still blocked when the test ended. They are in the library or the test, not in your functions: " +
+			"Goroutines were still blocked when the test ended: " +
 				"[system.go:9 in actor.(*System).run]"},
 		{"WARNING: DATA RACE\nRead at 0x1 by goroutine 1:" + mine + "\nPrevious write at 0x1 by goroutine 2:" + mine,
 			"Two goroutines accessed the same memory, and nothing ordered one access before the other. " +
