@@ -3,7 +3,6 @@ package first_test
 import (
 	"context"
 	"fmt"
-	"log/slog"
 	"slices"
 	"strings"
 	"sync"
@@ -25,7 +24,7 @@ type fixture struct {
 
 func open(t *testing.T, s *story.Story) *fixture {
 	t.Helper()
-	r := &fixture{t, s, actor.NewSystem(actor.WithLogger(slog.New(slog.DiscardHandler)))}
+	r := &fixture{t, s, actor.NewSystem(actor.WithLogger(s.Logger()))}
 	t.Cleanup(func() { _ = r.system.Shutdown(context.WithoutCancel(t.Context())) })
 	return r
 }

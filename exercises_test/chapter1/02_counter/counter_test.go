@@ -3,7 +3,6 @@ package counter_test
 import (
 	"context"
 	"fmt"
-	"log/slog"
 	"maps"
 	"sync"
 	"testing"
@@ -23,7 +22,7 @@ type fixture struct {
 
 func open(t *testing.T, s *story.Story) *fixture {
 	t.Helper()
-	w := &fixture{t, s, actor.NewSystem(actor.WithLogger(slog.New(slog.DiscardHandler)))}
+	w := &fixture{t, s, actor.NewSystem(actor.WithLogger(s.Logger()))}
 	t.Cleanup(func() { _ = w.system.Shutdown(context.WithoutCancel(t.Context())) })
 	return w
 }

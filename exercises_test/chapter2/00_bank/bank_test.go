@@ -4,7 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"log/slog"
+	"strings"
 	"testing"
 	"testing/synctest"
 	"time"
@@ -30,7 +30,7 @@ type world struct {
 
 // open opens the bank and deposits 5. Its teller replies with its own ID and its total.
 func open(t *testing.T, s *story.Story) *world {
-	w := &world{System: actor.NewSystem(actor.WithLogger(slog.New(slog.DiscardHandler))), s: s}
+	w := &world{System: actor.NewSystem(actor.WithLogger(s.Logger())), s: s}
 	t.Cleanup(func() { _ = w.Shutdown(context.WithoutCancel(t.Context())) })
 	w.vault = w.Spawn(actor.PropsFromFunc(func(actor.Context) {}))
 	w.teller = actor.PropsFromProducer(func() actor.Actor {
@@ -57,7 +57,7 @@ func open(t *testing.T, s *story.Story) *world {
 			Lesson:    "Name the actors bank and teller, and spawn the teller with ctx so that it becomes the bank's child.",
 			Otherwise: "The bank must forward every deposit, with its sender, to one child named teller.",
 			Read:      "spawning",
-		}
+		}.If(strings.HasSuffix(got, " has 5")) // a teller replied, under another name
 		switch got {
 		case "teller has 5":
 			f.Misconception = "a-root-is-a-child"

@@ -3,7 +3,6 @@ package observe_test
 import (
 	"context"
 	"errors"
-	"log/slog"
 	"slices"
 	"testing"
 	"time"
@@ -23,7 +22,7 @@ type world struct {
 }
 
 func newWorld(t *testing.T, s *story.Story) *world {
-	w := &world{Meter: observe.New(), t: t, s: s, system: actor.NewSystem(actor.WithLogger(slog.New(slog.DiscardHandler))), over: make(chan struct{})}
+	w := &world{Meter: observe.New(), t: t, s: s, system: actor.NewSystem(actor.WithLogger(s.Logger(errDeliberate))), over: make(chan struct{})}
 	t.Cleanup(func() {
 		close(w.over)
 		ctx, cancel := context.WithTimeout(context.Background(), time.Hour)

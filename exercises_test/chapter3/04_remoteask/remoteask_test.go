@@ -277,9 +277,11 @@ func TestAsk_ReplyBeforeSendReturns(t *testing.T) {
 		if returned < 2 {
 			s.Fatal(story.Failure{
 				Misconception: "replies-come-once",
-				Happened:      "A reply and its duplicate arrived before send returned, and Reply blocked until Ask was ready.",
-				Lesson:        "Reply must never wait for the caller. Remove the request as soon as it has a reply, so that a duplicate is dropped.", Read: "delivering-replies",
-			})
+				Happened:      "A reply and its duplicate arrived before send returned, and the second call to Reply blocked.",
+				Lesson:        "Reply must never wait for the caller. Remove the request as soon as it has a reply, so that a duplicate is dropped.",
+				Otherwise:     "Reply must drop a duplicate without blocking.",
+				Read:          "delivering-replies",
+			}.If(replies.Load() == 2)) // it returned once Ask was ready
 		}
 	})
 }

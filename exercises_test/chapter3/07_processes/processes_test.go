@@ -3,7 +3,6 @@ package processes_test
 import (
 	"context"
 	"fmt"
-	"log/slog"
 	"math/rand/v2"
 	"net"
 	"os"
@@ -39,8 +38,6 @@ func TestMain(m *testing.M) {
 func ready(s *story.Story) {
 	s.Need(processes.Ready(), story.Failure{Happened: "The remote transport is incomplete.", Lesson: "Finish the earlier exercises first."})
 }
-
-func quiet() *actor.System { return actor.NewSystem(actor.WithLogger(slog.New(slog.DiscardHandler))) }
 
 func TestProcesses_DetectKilledPeer(t *testing.T) {
 	s := story.Begin(t, "Two processes communicate over your transport, and one notices when the other is killed.")
@@ -79,7 +76,7 @@ func open(t *testing.T, s *story.Story, maker play.Maker, wrap func(remote.Netwo
 		place **play.Place
 	}{{"n1", &p.here}, {"n2", &p.there}} {
 		config := remote.Configure(node.name, 0, play.Types(), play.Kinds(), remote.WithNetwork(wrap(p.network.Host(node.name)))).With(opts...)
-		place, err := play.Open(t.Context(), maker, quiet(), config)
+		place, err := play.Open(t.Context(), maker, actor.NewSystem(actor.WithLogger(s.Logger())), config)
 		s.Need(err, story.Failure{Happened: "A node failed to start.", Lesson: "Run the tests of the exercise that the error comes from.", Read: "how-the-parts-fit-together"})
 		*node.place = place
 	}

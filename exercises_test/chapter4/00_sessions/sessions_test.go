@@ -30,6 +30,7 @@ func run(t *testing.T, claim string, f func(c *shop, s *story.Story)) {
 	t.Helper()
 	story.Bubble(t, claim, func(t *testing.T, s *story.Story) {
 		s.Untimed()
+		s.WatchDefaultLogger()
 		c, network, provider := &shop{t: t, s: s}, testkit.NewNetwork(), test.NewTestProvider(test.NewInMemAgent())
 		for _, host := range []string{"n1", "n2"} {
 			node, err := sessions.Join(t.Context(), provider, disthash.New(), remote.Configure(host, 8090, remote.WithNetwork(network.Host(host))))
@@ -59,6 +60,9 @@ func (c *shop) call(n int, user string) *sessions.Session {
 	via := fmt.Sprint("n", n)
 	c.s.NoteAs(story.Message("caller", via, ""), via, "calls session/%s", user)
 	got, err := sessions.Call(c.t.Context(), c.nodes[n-1], user)
+	if strings.Contains(fmt.Sprint(err), "WithTypes got") { // the type is registered, and Got would cut off the error's advice
+		c.s.Fatal(story.Failure{Happened: fmt.Sprintf("A call through n%d failed: %v.", n, err), Read: "calling-a-grain"})
+	}
 	lesson := "A message that crosses the network must have a registered type."
 	if strings.Contains(fmt.Sprint(err), "sessions.Visit{}") { // if only the reply's type is missing, the result of With is in use
 		lesson += " If Join already registers it, check that it uses the result of network.With, which returns a copy."

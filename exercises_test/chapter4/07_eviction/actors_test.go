@@ -3,7 +3,6 @@ package eviction_test
 import (
 	"context"
 	"fmt"
-	"log/slog"
 	"sync"
 	"testing"
 	"time"
@@ -43,7 +42,7 @@ type host struct {
 func newHost(t *testing.T, s *story.Story, policy eviction.Policy) *host {
 	// Provide a worker for every actor that blocks, so that timing doesn't depend on the
 	// number of CPUs.
-	h := &host{s: s, system: actor.NewSystem(actor.WithLogger(slog.New(slog.DiscardHandler)), actor.WithWorkers(8)),
+	h := &host{s: s, system: actor.NewSystem(actor.WithLogger(s.Logger()), actor.WithWorkers(8)),
 		active: make(map[cluster.Identity]*actor.PID), pids: make(map[cluster.Identity]*actor.PID),
 		done: make(map[cluster.Identity][]int), ending: make(map[cluster.Identity]int)}
 	h.passivator = eviction.New(policy, h.stop)

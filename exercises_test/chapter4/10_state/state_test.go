@@ -5,7 +5,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"log/slog"
 	"math/rand/v2"
 	"testing"
 	"time"
@@ -413,7 +412,7 @@ func TestReceive_LoadsAndStopsWhenStale(t *testing.T) {
 				"balance.",
 			Read: "what-to-write",
 		})
-		system := actor.NewSystem(actor.WithLogger(slog.New(slog.DiscardHandler)))
+		system := actor.NewSystem(actor.WithLogger(s.Logger()))
 		// nothing is running that could block it
 		t.Cleanup(func() { _ = system.Shutdown(context.WithoutCancel(t.Context())) })
 		s.Note("actor", "starts")

@@ -162,7 +162,8 @@ func TestAssembled_FailsOverAfterKill(t *testing.T) {
 		s.Untimed()
 		ready(s)
 		r := newChecker(s)
-		c := testkit.NewCluster(t, 3, testkit.WithLookup(assembled.New()), testkit.WithKinds(r.kind()), testkit.WithTTL(ttl))
+		c := testkit.NewCluster(t, 3, testkit.WithClusterLogger(s.Logger()),
+			testkit.WithLookup(assembled.New()), testkit.WithKinds(r.kind()), testkit.WithTTL(ttl))
 		defer c.Close()
 		settle()
 		victim := testkit.NodeAddress(2)
@@ -185,7 +186,8 @@ func TestAssembled_LeavesGracefully(t *testing.T) {
 		s.Untimed()
 		ready(s)
 		r := newChecker(s)
-		c := testkit.NewCluster(t, 3, testkit.WithLookup(assembled.New()), testkit.WithKinds(r.kind()), testkit.WithTTL(ttl))
+		c := testkit.NewCluster(t, 3, testkit.WithClusterLogger(s.Logger()),
+			testkit.WithLookup(assembled.New()), testkit.WithKinds(r.kind()), testkit.WithTTL(ttl))
 		defer c.Close()
 		client := c.AddClient()
 		ask(t, s, client, time.Minute)
@@ -209,7 +211,8 @@ func TestAssembled_EvictsIdleActors(t *testing.T) {
 		ready(s)
 		r := newChecker(s)
 		lookup := assembled.NewWith(assembled.Config{Eviction: eviction.Policy{Idle: 10 * time.Second, Sweep: time.Second}})
-		c := testkit.NewCluster(t, 3, testkit.WithLookup(lookup), testkit.WithKinds(lookup.Kind(r.kind())))
+		c := testkit.NewCluster(t, 3, testkit.WithClusterLogger(s.Logger()),
+			testkit.WithLookup(lookup), testkit.WithKinds(lookup.Kind(r.kind())))
 		defer c.Close()
 		ask(t, s, c.Node(0), time.Minute)
 		testkit.Advance(12 * time.Second)
@@ -233,7 +236,8 @@ func TestAssembled_MinorityStopsServing(t *testing.T) {
 		s.Untimed()
 		ready(s, "4.9")
 		r := newChecker(s)
-		c := testkit.NewCluster(t, 3, testkit.WithLookup(assembled.New()), testkit.WithKinds(r.kind()), testkit.WithTTL(ttl))
+		c := testkit.NewCluster(t, 3, testkit.WithClusterLogger(s.Logger()),
+			testkit.WithLookup(assembled.New()), testkit.WithKinds(r.kind()), testkit.WithTTL(ttl))
 		defer c.Close()
 		settle()
 		ask(t, s, c.Node(0), time.Minute)
@@ -268,7 +272,8 @@ func TestAssembled_RejoinedMemberVotesUnderNewID(t *testing.T) {
 			adapted.Provider = store.For(fmt.Sprint(node))
 			return &adapted
 		})
-		c := testkit.NewCluster(t, 3, testkit.WithLookup(assembled.New()), testkit.WithKinds(r.kind()), sealed)
+		c := testkit.NewCluster(t, 3, testkit.WithClusterLogger(s.Logger()),
+			testkit.WithLookup(assembled.New()), testkit.WithKinds(r.kind()), sealed)
 		defer c.Close()
 		settle()
 		ask(t, s, c.Node(0), time.Minute)
@@ -325,7 +330,8 @@ func TestAssembled_NoAcknowledgedDepositIsLost(t *testing.T) {
 			adapted.Remote = c.Remote.With(remote.WithTypes(&state.Deposit{}, &state.Balance{}))
 			return &adapted
 		})
-		c := testkit.NewCluster(t, 3, testkit.WithLookup(assembled.New()), testkit.WithKinds(kind), testkit.WithTTL(ttl), typed)
+		c := testkit.NewCluster(t, 3, testkit.WithClusterLogger(s.Logger()),
+			testkit.WithLookup(assembled.New()), testkit.WithKinds(kind), testkit.WithTTL(ttl), typed)
 		defer c.Close()
 		settle()
 		id := kind.ID("savings")

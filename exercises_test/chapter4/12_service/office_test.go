@@ -53,7 +53,8 @@ func open(t *testing.T, s *story.Story) *office {
 			Lesson: "A gateway needs the kind's service descriptor to know which methods to expose.", Read: "implementing-the-grain",
 		})
 	}
-	o.cluster = testkit.NewCluster(t, members, testkit.WithKinds(o.kind), testkit.WithConfig(func(node int, c *cluster.Config) *cluster.Config {
+	logger := testkit.WithClusterLogger(s.Logger())
+	o.cluster = testkit.NewCluster(t, members, logger, testkit.WithKinds(o.kind), testkit.WithConfig(func(node int, c *cluster.Config) *cluster.Config {
 		return c.With(cluster.WithIncomingFilters(func(next cluster.CallFunc) cluster.CallFunc {
 			return func(ctx context.Context, call *cluster.Call) (any, error) {
 				s.Draw(story.Message("gateway", lane(node), fmt.Sprint(call.Method, " of ", call.ID.Identity)))

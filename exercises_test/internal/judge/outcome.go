@@ -86,7 +86,7 @@ func outcomeOf(output string, err error, killed bool) Outcome {
 	}
 	switch o.Ending {
 	case Panicked:
-		o.Said = []string{panicOf(o.Said)}
+		o.Said = []string{panicSite(output) + panicOf(o.Said)}
 	case Hung:
 		o.Said = []string{hangOf(o.Said)}
 	}
@@ -99,7 +99,7 @@ func panicOf(said []string) string {
 	for _, line := range said {
 		for _, mark := range []string{"panic: ", "fatal error: "} {
 			if about, ok := strings.CutPrefix(line, mark); ok {
-				return about
+				return strings.TrimSuffix(about, " [recovered, repanicked]")
 			}
 		}
 	}
@@ -108,6 +108,21 @@ func panicOf(said []string) string {
 
 // learnerFrame matches a stack frame in the learner's code.
 var learnerFrame = regexp.MustCompile(`/chapters/(?:chapter\d+|capstone)/\w+/(\w+\.go:\d+)`)
+
+// panicSite returns the learner's innermost line in the goroutine that panicked, as in "flake.go:12: ", or "".
+func panicSite(output string) string {
+	_, crash, _ := strings.Cut("\n"+output, "\npanic: ")
+	if strings.HasPrefix(crash, "deadlock: ") { // raised by the bubble, not by the goroutine that is blocked
+		return ""
+	}
+	_, stack, _ := strings.Cut(crash, "\ngoroutine ")
+	stack, _, _ = strings.Cut(stack, "\n\n")
+	stack, _, _ = strings.Cut(stack, "\ncreated by ")
+	if frame := learnerFrame.FindStringSubmatch(stack); frame != nil {
+		return frame[1] + ": "
+	}
+	return ""
+}
 
 // hangOf describes where a hung test is stuck.
 func hangOf(said []string) string {

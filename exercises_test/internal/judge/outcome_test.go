@@ -50,6 +50,19 @@ FAIL
 	}
 }
 
+func TestOutcome_LocatesPanic(t *testing.T) {
+	const running, learner = "\n\ngoroutine 7 [running]:", "\n\tw/chapters/chapter5/02_bubble/bubble.go:44 +0x1"
+	for output, want := range map[string]string{
+		"panic: oops [recovered, repanicked]" + running + learner: "panicked: bubble.go:44: oops",
+		"panic: oops" + running + running + learner:               "panicked: oops",
+		"panic: deadlock: blocked" + running + learner:            "panicked: deadlock: blocked",
+	} {
+		if got := outcomeOf(output, errors.New("exit status 2"), false).String(); got != want {
+			t.Errorf("got  %s\nwant %s", got, want)
+		}
+	}
+}
+
 func TestOutcome_LocatesHang(t *testing.T) {
 	const inABubble = `panic: test hung: blocked for 10s
 

@@ -9,6 +9,7 @@ import (
 	"regexp"
 	"strings"
 	"sync"
+	"sync/atomic"
 	"testing"
 	"time"
 
@@ -28,6 +29,8 @@ type Story struct {
 	begin   time.Time
 	before  string            // set by Begin: a snapshot of the goroutines that existed then
 	usage   func() hang.Usage // set by RealTime
+
+	recovered atomic.Pointer[Failure] // the first panic in the learner's code that was logged
 
 	mu        sync.Mutex
 	events    []event  // guarded by mu
@@ -178,10 +181,13 @@ func panicked(err error) string {
 // cluster, where random backoff changes when events happen but not which ones.
 func (s *Story) Untimed() { s.untimed = true }
 
-// Fatal prints a report for f and ends the test.
+// Fatal prints a report for f, or for a panic that [Story.Logger] has seen, and ends the test.
 func (s *Story) Fatal(f Failure) {
 	s.t.Helper()
 	s.excuseStall()
+	if cause := s.recovered.Load(); cause != nil {
+		f = *cause
+	}
 	f = s.explain(f)
 	t, _ := s.t.(*testing.T)
 	if t != nil && f.Misconception != "" {

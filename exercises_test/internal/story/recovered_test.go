@@ -1,0 +1,33 @@
+package story
+
+import (
+	"errors"
+	"os"
+	"testing"
+
+	"github.com/stretchr/testify/assert"
+)
+
+func TestChild_Recovered(t *testing.T) {
+	if os.Getenv(childVariable) == "" {
+		return
+	}
+	const (
+		learner = "\n\tw/chapters/chapter2/00_bank/bank.go:37 +0x1"
+		test    = "\n\tw/exercises_test/chapter2/00_bank/bank_test.go:41 +0x1"
+	)
+	Bubble(t, "The bank replies.", func(_ *testing.T, s *Story) {
+		logger := s.Logger(errors.New("planned"))
+		logger.Error("panicked", "panic", "the test's own", "stack", panicFrame+test+learner)
+		logger.Error("panicked", "panic", "planned", "stack", panicFrame+learner)
+		logger.Error("panicked", "panic", "by zero", "stack", panicFrame+learner+test)
+		logger.Error("panicked", "panic", "a consequence", "stack", panicFrame+learner)
+		s.Fatal(Failure{Happened: "There was no reply.", Lesson: "Call Respond."})
+	})
+}
+
+func TestStory_ReportsFirstUnplannedPanicInsteadOfSymptom(t *testing.T) {
+	got := child(t, "TestChild_Recovered")
+	assert.Contains(t, got, "Your code panicked at bank.go:37: by zero.")
+	assert.NotContains(t, got, "Call Respond.")
+}
