@@ -22,6 +22,8 @@ import (
 	"github.com/ory/dockertest/v3/docker"
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
+
+	"github.com/protocluster/workshop/internal/soak"
 )
 
 const project = "protocluster-lab-test"
@@ -46,7 +48,7 @@ func open(t *testing.T) *lab {
 	build.Dir = root
 	out, err := build.CombinedOutput()
 	require.NoError(t, err, "%s", out)
-	require.NoError(t, os.RemoveAll(filepath.Join(root, ".workshop/lab", project, "check.json")))
+	require.NoError(t, os.RemoveAll(l.reportFile()))
 	t.Cleanup(func() {
 		ctx, cancel := context.WithTimeout(context.Background(), time.Minute)
 		defer cancel()
@@ -110,21 +112,46 @@ type facts struct {
 // results.
 func (l *lab) check() facts {
 	l.Helper()
-	l.does("check")
+	require.NoError(l, os.RemoveAll(l.reportFile()))
+	out, err := l.run(l.Context(), "", "check")
+	l.Logf("lab check: %v\n%s", err, out)
+	allOK := true
+	for _, finding := range l.report().Findings {
+		allOK = allOK && finding.OK
+		if finding.Late {
+			soak.Latef(l, "%s", finding.Text)
+		} else if !finding.OK {
+			l.Fatal(finding.Text)
+		}
+	}
+	require.Equal(l, allOK, err == nil, "the exit status must match the findings")
 	return l.facts()
+}
+
+// A report is the file that "lab check" writes.
+type report struct {
+	Facts    facts
+	Findings []struct {
+		OK, Late bool
+		Text     string
+	}
+}
+
+func (l *lab) reportFile() string {
+	return filepath.Join(l.root, ".workshop/lab", project, "check.json")
+}
+
+func (l *lab) report() (r report) {
+	l.Helper()
+	text, err := os.ReadFile(l.reportFile())
+	require.NoError(l, err)
+	require.NoError(l, json.Unmarshal(text, &r))
+	return r
 }
 
 func (l *lab) facts() facts {
 	l.Helper()
-	text, err := os.ReadFile(filepath.Join(l.root, ".workshop/lab", project, "check.json"))
-	if err != nil {
-		l.Fatal(err)
-	}
-	var checked struct{ Facts facts }
-	if err := json.Unmarshal(text, &checked); err != nil {
-		l.Fatal(err)
-	}
-	f := checked.Facts
+	f := l.report().Facts
 	if f.Total.Answered == 0 || f.Total.Recorded == 0 {
 		l.Errorf("got %d replies and %d writes, want at least one of each", f.Total.Answered, f.Total.Recorded)
 	}
@@ -222,7 +249,7 @@ func TestLab_LibraryKeepsGuarantees(t *testing.T) {
 		}
 		l.does("heal")
 		if f := l.check(); f.Evicted {
-			t.Errorf("facts = %+v, want no member removed, because the others can still reach the store", f)
+			soak.Latef(t, "facts = %+v, want no member removed, because the others can still reach the store", f)
 		}
 	})
 	t.Run("partition from a member", func(t *testing.T) {
@@ -340,7 +367,7 @@ func TestCompose_ServesDashboard(t *testing.T) {
 }
 
 // After every container is killed, the members prove that their old processes have exited,
-// instead of waiting 82 s for their leases to expire.
+// instead of waiting for their leases to expire.
 func TestCompose_RecoversFromKill(t *testing.T) {
 	t.Setenv("LAB_USERS", "200")
 	l := open(t)

@@ -10,12 +10,14 @@ import (
 	"testing"
 	"time"
 
+	"github.com/protocluster/workshop/internal/soak"
 	"github.com/protocluster/workshop/pkg/protocluster/actor"
 	"github.com/protocluster/workshop/pkg/protocluster/testkit"
 )
 
 // randomActors is a set of actors that perform random operations on one another.
 type randomActors struct {
+	rng        *rand.Rand
 	strategies []actor.Strategy
 	lease      lease // guards every second actor
 
@@ -26,14 +28,14 @@ type randomActors struct {
 func (m *randomActors) any() *actor.PID {
 	m.mu.Lock()
 	defer m.mu.Unlock()
-	return m.pids[rand.IntN(len(m.pids))]
+	return m.pids[m.rng.IntN(len(m.pids))]
 }
 
 // join adds the actor that spawn starts.
 func (m *randomActors) join(spawn func(*actor.Props) *actor.PID) {
-	strategy := m.strategies[rand.IntN(len(m.strategies))]
+	strategy := m.strategies[m.rng.IntN(len(m.strategies))]
 	props := actor.PropsFromFunc(m.receive, actor.WithMailboxLimit(50), actor.WithSupervisor(strategy))
-	if rand.IntN(2) == 0 {
+	if m.rng.IntN(2) == 0 {
 		props = props.With(actor.WithGuard(&m.lease))
 	}
 	pid := spawn(props)
@@ -45,7 +47,7 @@ func (m *randomActors) join(spawn func(*actor.Props) *actor.PID) {
 func (m *randomActors) receive(ctx actor.Context) {
 	switch n := ctx.Message().(type) {
 	case *actor.Stopping, *actor.Restarting:
-		if rand.IntN(5) == 0 {
+		if m.rng.IntN(5) == 0 {
 			m.join(ctx.Spawn)
 		}
 		m.misbehave(ctx, 10)
@@ -76,7 +78,7 @@ func (m *randomActors) act(ctx actor.Context, what int) {
 	case 9:
 		ctx.UnstashAll()
 	case 10:
-		f := ctx.RequestFuture(m.any(), rand.IntN(25), 3*time.Millisecond)
+		f := ctx.RequestFuture(m.any(), m.rng.IntN(25), 3*time.Millisecond)
 		ctx.ReenterAfter(f, func(any, error) { m.misbehave(ctx, 10) })
 	case 11:
 		ctx.SetReceiveTimeout(time.Millisecond)
@@ -95,17 +97,17 @@ func (m *randomActors) act(ctx actor.Context, what int) {
 
 // misbehave occasionally misbehaves.
 func (m *randomActors) misbehave(ctx actor.Context, odds int) {
-	switch rand.IntN(odds) {
+	switch m.rng.IntN(odds) {
 	case 0:
 		panic("stumbled")
 	case 1:
 		runtime.Goexit()
 	case 2:
-		pass(time.Duration(rand.IntN(3)) * time.Millisecond)
+		pass(time.Duration(m.rng.IntN(3)) * time.Millisecond)
 	case 3:
 		short, cancel := context.WithTimeout(ctx, 5*time.Millisecond)
 		defer cancel()
-		_, _ = ctx.System().Ask(short, m.any(), rand.IntN(25))
+		_, _ = ctx.System().Ask(short, m.any(), m.rng.IntN(25))
 	case 4:
 		if _, ok := ctx.Message().(int); ok {
 			<-ctx.Done()
@@ -132,11 +134,12 @@ func (m *randomActors) flap(s *actor.System) {
 
 // Shutdown stops all actors and leaks nothing, whatever they are doing.
 func TestSystem_ShutdownAfterRandomActivity(t *testing.T) {
+	rng := soak.Rand(t)
 	for round := range 10 {
 		t.Run(fmt.Sprint(round), func(t *testing.T) {
-			random := func(error) actor.Directive { return actor.Directive(rand.IntN(4)) }
+			random := func(error) actor.Directive { return actor.Directive(rng.IntN(4)) }
 			bubble(t, func(t *testing.T, s *actor.System) {
-				m := &randomActors{strategies: []actor.Strategy{
+				m := &randomActors{rng: rng, strategies: []actor.Strategy{
 					{}, {AllForOne: true}, {Backoff: time.Millisecond},
 					{Decide: random}, {AllForOne: true, Backoff: time.Millisecond, Decide: random},
 				}}
@@ -147,7 +150,7 @@ func TestSystem_ShutdownAfterRandomActivity(t *testing.T) {
 				for range 4 {
 					wg.Go(func() {
 						for n := range 400 {
-							s.Send(m.any(), rand.IntN(25))
+							s.Send(m.any(), m.rng.IntN(25))
 							if n%50 == 0 {
 								pass(time.Millisecond)
 							}
@@ -167,7 +170,7 @@ func TestSystem_ShutdownAfterRandomActivity(t *testing.T) {
 				if err := s.Shutdown(ctx); err != nil {
 					t.Fatal(err)
 				}
-			}, actor.WithWorkers(1+rand.IntN(6)), actor.WithGuardian(actor.Strategy{Decide: random}))
+			}, actor.WithWorkers(1+rng.IntN(6)), actor.WithGuardian(actor.Strategy{Decide: random}))
 		})
 	}
 }

@@ -4,7 +4,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"math/rand/v2"
 	"runtime"
 	"strings"
 	"sync"
@@ -12,6 +11,7 @@ import (
 	"testing/synctest"
 	"time"
 
+	"github.com/protocluster/workshop/internal/soak"
 	"github.com/protocluster/workshop/pkg/protocluster/actor"
 	"github.com/protocluster/workshop/pkg/protocluster/testkit"
 )
@@ -326,8 +326,9 @@ func TestLifecycle_TreesStopBottomUp(t *testing.T) {
 		}
 		roots := []*actor.PID{s.Spawn(tree(5)), s.Spawn(tree(4))}
 		synctest.Wait()
+		rng := soak.Rand(t)
 		for range 20 { // stop some subtrees first
-			s.Stop(actor.NewPID("", fmt.Sprintf("%s/%d/%d", roots[0].ID, rand.IntN(5), rand.IntN(4))))
+			s.Stop(actor.NewPID("", fmt.Sprintf("%s/%d/%d", roots[0].ID, rng.IntN(5), rng.IntN(4))))
 		}
 		for _, pid := range roots {
 			if err := s.StopAndWait(context.Background(), pid); err != nil {

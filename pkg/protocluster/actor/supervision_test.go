@@ -4,7 +4,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"math/rand/v2"
 	"runtime"
 	"strings"
 	"sync"
@@ -12,6 +11,7 @@ import (
 	"testing/synctest"
 	"time"
 
+	"github.com/protocluster/workshop/internal/soak"
 	"github.com/protocluster/workshop/pkg/protocluster/actor"
 	"github.com/protocluster/workshop/pkg/protocluster/testkit"
 )
@@ -385,8 +385,9 @@ func TestFailure_UnderLoad(t *testing.T) {
 			}
 		})
 		var j journal
+		rng := soak.Rand(t)
 		strategy := actor.Strategy{MaxRestarts: -1, Decide: func(error) actor.Directive {
-			return actor.Directive(rand.IntN(2)) // restart or resume
+			return actor.Directive(rng.IntN(2)) // restart or resume
 		}}
 		parent := spawn(t, s, nil, "parent", j.puppet("parent", actor.WithSupervisor(strategy)))
 		var wg sync.WaitGroup
@@ -394,7 +395,7 @@ func TestFailure_UnderLoad(t *testing.T) {
 			pid := spawn(t, s, parent, fmt.Sprint(i), child)
 			wg.Go(func() {
 				for range each {
-					s.Send(pid, rand.IntN(30))
+					s.Send(pid, rng.IntN(30))
 				}
 			})
 		}

@@ -2,7 +2,6 @@ package cluster_test
 
 import (
 	"fmt"
-	"math/rand/v2"
 	"sync"
 	"sync/atomic"
 	"testing"
@@ -11,6 +10,7 @@ import (
 
 	"github.com/stretchr/testify/assert"
 
+	"github.com/protocluster/workshop/internal/soak"
 	"github.com/protocluster/workshop/pkg/protocluster/actor"
 	"github.com/protocluster/workshop/pkg/protocluster/cluster"
 	"github.com/protocluster/workshop/pkg/protocluster/testkit"
@@ -129,6 +129,7 @@ func TestDeactivation_ByMaxActive(t *testing.T) {
 // deactivated.
 func TestDeactivation_HandlesEachMessageOnce(t *testing.T) {
 	t.Parallel()
+	rng := soak.Rand(t)
 	const senders = 12
 	each := 100
 	if testing.Short() {
@@ -140,12 +141,12 @@ func TestDeactivation_HandlesEachMessageOnce(t *testing.T) {
 		disturb func(t *testing.T, c *testkit.Cluster, id cluster.Identity) // called at random intervals
 	}{
 		{"poison pills", nil, func(t *testing.T, c *testkit.Cluster, id cluster.Identity) {
-			if err := c.Node(rand.IntN(3)).Send(t.Context(), id, &actor.PoisonPill{}); err != nil {
+			if err := c.Node(rng.IntN(3)).Send(t.Context(), id, &actor.PoisonPill{}); err != nil {
 				t.Error(err)
 			}
 		}},
 		{"stops", nil, func(t *testing.T, c *testkit.Cluster, id cluster.Identity) {
-			if err := c.Node(rand.IntN(3)).Send(t.Context(), id, "stop"); err != nil {
+			if err := c.Node(rng.IntN(3)).Send(t.Context(), id, "stop"); err != nil {
 				t.Error(err)
 			}
 		}},
@@ -155,7 +156,7 @@ func TestDeactivation_HandlesEachMessageOnce(t *testing.T) {
 		}},
 		{"all combined", []cluster.KindOption{cluster.WithMaxActive(2), cluster.WithIdleTimeout(time.Millisecond)}, func(t *testing.T, c *testkit.Cluster, id cluster.Identity) {
 			for _, m := range []any{&actor.PoisonPill{}, "stop"} {
-				if err := c.Node(rand.IntN(3)).Send(t.Context(), id, m); err != nil {
+				if err := c.Node(rng.IntN(3)).Send(t.Context(), id, m); err != nil {
 					t.Error(err)
 				}
 			}
@@ -169,7 +170,7 @@ func TestDeactivation_HandlesEachMessageOnce(t *testing.T) {
 				for s := range senders {
 					work.Go(func() {
 						for i := range each {
-							id := user(fmt.Sprint(rand.IntN(5)))
+							id := user(fmt.Sprint(rng.IntN(5)))
 							message := int64(s*each + i)
 							if s%2 == 0 {
 								if _, err := c.Node(s%3).Request(within(t, time.Minute), id, message); err != nil {
@@ -178,7 +179,7 @@ func TestDeactivation_HandlesEachMessageOnce(t *testing.T) {
 							} else if err := c.Node(s%3).Send(within(t, time.Minute), id, message); err != nil {
 								t.Errorf("Send: %v", err)
 							}
-							if row.disturb != nil && rand.IntN(4) == 0 {
+							if row.disturb != nil && rng.IntN(4) == 0 {
 								row.disturb(t, c, id)
 							}
 						}

@@ -4,7 +4,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"math/rand/v2"
 	"strings"
 	"sync"
 	"sync/atomic"
@@ -14,6 +13,7 @@ import (
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
 
+	"github.com/protocluster/workshop/internal/soak"
 	"github.com/protocluster/workshop/pkg/protocluster/actor"
 	"github.com/protocluster/workshop/pkg/protocluster/cluster"
 	"github.com/protocluster/workshop/pkg/protocluster/cluster/identitylookup/partition"
@@ -101,7 +101,7 @@ func TestOverload_ActorKeepsAnswering(t *testing.T) {
 			continue // each makes 6,000 remote requests
 		}
 		t.Run(fmt.Sprintf("%+v", row), func(t *testing.T) {
-			w, random := newWorker(0), rand.New(rand.NewPCG(1, 2))
+			w, random := newWorker(0), soak.Rand(t)
 			testkit.Run(t, 2, func(t *testing.T, c *testkit.Cluster) {
 				host := c.NodeOf(c.Node(0), w.ID("hot"))
 				l := &traffic{from: c.Node(1 - host), id: w.ID("hot"), timeout: row.timeout}

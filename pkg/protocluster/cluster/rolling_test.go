@@ -8,6 +8,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/protocluster/workshop/internal/soak"
 	"github.com/protocluster/workshop/pkg/protocluster/actor"
 	"github.com/protocluster/workshop/pkg/protocluster/cluster"
 	"github.com/protocluster/workshop/pkg/protocluster/cluster/identitylookup/disthash"
@@ -27,7 +28,7 @@ func TestRolling(t *testing.T) {
 		"eventual": testkit.WithLookup(disthash.New()),
 		"gossip":   testkit.WithConfig(withAutomanaged),
 	} {
-		for seed := range seeds {
+		for _, seed := range soak.Seeds(t, seeds) {
 			t.Run(fmt.Sprint(name, " ", seed), func(t *testing.T) {
 				rng := rand.New(rand.NewPCG(seed, 0))
 				testkit.Run(t, 2+rng.IntN(4), func(t *testing.T, c *testkit.Cluster) { roll(t, c, rng) },

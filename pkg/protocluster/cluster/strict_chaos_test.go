@@ -9,6 +9,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/protocluster/workshop/internal/soak"
 	"github.com/protocluster/workshop/pkg/protocluster/cluster"
 	"github.com/protocluster/workshop/pkg/protocluster/cluster/identitylookup/partition"
 	"github.com/protocluster/workshop/pkg/protocluster/testkit"
@@ -22,7 +23,7 @@ func TestStrict_Chaos(t *testing.T) {
 	if testing.Short() {
 		seeds, rounds = 1, 5
 	}
-	for seed := range seeds {
+	for _, seed := range soak.Seeds(t, seeds) {
 		t.Run(fmt.Sprint("seed ", seed), func(t *testing.T) {
 			r := newChecker()
 			testkit.Run(t, 5, func(t *testing.T, c *testkit.Cluster) {

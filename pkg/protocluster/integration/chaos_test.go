@@ -16,6 +16,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/protocluster/workshop/internal/soak"
 	"github.com/protocluster/workshop/pkg/protocluster/integration/internal/checker"
 	"github.com/protocluster/workshop/pkg/protocluster/internal/base/background"
 )
@@ -47,7 +48,7 @@ type faultRound struct {
 }
 
 // TestChaos injects faults into a multi-process cluster for the duration in the CHAOS
-// environment variable (default 5m), running every nemesis at least once. CHAOS_SEED
+// environment variable (default 5m), running every nemesis at least once. The seed
 // determines the order of the nemeses and their targets. CHAOS_ONLY selects the nemeses
 // whose names contain its value. Without it, the long ones run only if CHAOS exceeds shortRun.
 func TestChaos(t *testing.T) {
@@ -55,11 +56,7 @@ func TestChaos(t *testing.T) {
 	if err != nil {
 		t.Fatalf("CHAOS: %v; use a duration such as 1h", err)
 	}
-	seed, err := strconv.ParseUint(cmp.Or(os.Getenv("CHAOS_SEED"), fmt.Sprint(rand.Uint64())), 10, 64)
-	if err != nil {
-		t.Fatalf("CHAOS_SEED: %v", err)
-	}
-	t.Logf("to repeat this run (timing may differ): CHAOS=%v CHAOS_SEED=%d", duration, seed)
+	seed := chaosSeed(t)
 	rng := rand.New(rand.NewPCG(seed, 0))
 	long := 10 * time.Second
 	if duration > shortRun {
@@ -97,6 +94,21 @@ func TestChaos(t *testing.T) {
 	v := f.checker.Check()
 	t.Logf("%d identities, %d activations, %d messages, %d replies, %d stragglers, %d violations",
 		v.Identities, v.Activations, v.Entries, v.Replies, len(v.Stragglers), len(v.Violations))
+}
+
+// chaosSeed returns the seed of the faults: CHAOS_SEED if it is set, and otherwise the turn.
+func chaosSeed(t *testing.T) uint64 {
+	t.Helper()
+	text := os.Getenv("CHAOS_SEED")
+	if text == "" {
+		return soak.Turn(t)
+	}
+	seed, err := strconv.ParseUint(text, 10, 64)
+	if err != nil {
+		t.Fatalf("CHAOS_SEED: %v", err)
+	}
+	t.Logf("to repeat these faults, set CHAOS_SEED=%d", seed)
+	return seed
 }
 
 // roundTimeout exceeds the duration of any round. The longest round waits for two
@@ -160,7 +172,7 @@ func (b *faultRound) converged() (after time.Duration) {
 		err = try(more)
 	}
 	if err != nil {
-		b.Errorf("%v after healing, %v", after.Round(time.Millisecond), err)
+		soak.Latef(b, "%v after healing, %v", after.Round(time.Millisecond), err)
 	}
 	return after
 }
@@ -199,7 +211,7 @@ func (b *faultRound) quiet() {
 func (b *faultRound) answered(s *sweepResult) {
 	b.Helper()
 	for _, identity := range slices.Sorted(maps.Keys(s.Errors)) {
-		b.Errorf("%s did not respond: %s", identity, s.Errors[identity])
+		soak.Latef(b, "%s did not respond: %s", identity, s.Errors[identity])
 	}
 }
 
@@ -208,12 +220,12 @@ func (b *faultRound) answered(s *sweepResult) {
 // are only logged: a member that gets no CPU for half a second is effectively down.
 func (b *faultRound) checkPreserved(before, after *sweepResult, total loadResult, busy bool) {
 	b.Helper()
-	fault := b.Errorf
+	fault := func(format string, args ...any) { soak.Latef(b, format, args...) }
 	if busy {
 		fault = b.Logf
 	}
 	if lost := changed(before, after); lost > 0 {
-		fault("%d of %d identities lost their state", lost, len(before.Activations))
+		fault("%d of %d identities were reactivated", lost, len(before.Activations))
 	}
 	if failed := total.NotExecuted + total.Unknown; failed > 0 {
 		fault("%d requests failed", failed)

@@ -7,6 +7,7 @@ import (
 	"errors"
 	"fmt"
 	"maps"
+	"math/rand/v2"
 	"os"
 	"path/filepath"
 	"runtime"
@@ -16,6 +17,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/protocluster/workshop/internal/soak"
 	"github.com/protocluster/workshop/pkg/protocluster/cluster"
 	"github.com/protocluster/workshop/pkg/protocluster/integration/internal/checker"
 	"github.com/protocluster/workshop/pkg/protocluster/internal/base/background"
@@ -49,6 +51,7 @@ type testCluster struct {
 	layout        layout
 	rounds        int64 // iterations of spin per millisecond
 	stalls        *stalls
+	traffic       *rand.Rand // chooses the requests; safe for concurrent use
 	gone          []*process // processes that the test has ended
 	expectedError string     // an error that is expected in the logs, or ""
 	stateDB       string     // location of the state store, or "" for none
@@ -83,6 +86,7 @@ func startCluster(t testing.TB, s size) *testCluster {
 	pid := os.Getpid()
 	f := &testCluster{TB: t, root: t, dir: dir, name: filepath.Base(dir), stateDB: s.stateDB, layout: s.layout, store: s.store,
 		network: fmt.Sprintf("127.%d.%d.", 64+pid/256%64, pid%256)}
+	f.traffic = soak.Rand(t)
 	f.rounds = calibrate()
 	f.stalls = watchStalls(t)
 	t.Cleanup(func() { f.cleanLogs() })
@@ -401,6 +405,7 @@ func names(group string, n int) []string {
 func (f *testCluster) load(l load) {
 	f.Helper()
 	for _, p := range f.clients {
+		l.Seed = f.traffic.Uint64()
 		f.tell(p, command{Load: &l})
 	}
 }

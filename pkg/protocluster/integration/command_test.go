@@ -34,6 +34,7 @@ type load struct {
 	MaxOps     int           `json:"most"`  // maximum reads and writes per identity
 	Retry      bool          `json:"retry"` // mark requests as idempotent
 	Burn       int64         `json:"burn"`  // if nonzero, iterations of spin per request
+	Seed       uint64        `json:"seed"`  // must differ between clients, so that they write different values
 }
 
 // sweep tells a client to send a request to all identities concurrently, retrying each

@@ -12,10 +12,10 @@
 // Kubernetes API server. STORE=postgres and STORE=sqlite keep the view in a database, and
 // STORE=pgbouncer reaches PostgreSQL through PgBouncer in transaction mode.
 //
-// CHAOS_SEED repeats an earlier run of TestChaos, although timing may differ. CHAOS_ONLY
-// selects the nemeses (fault generators) whose names contain its value. If a test fails
-// or CHAOS_KEEP is set, the logs of all processes are kept and their directory is
-// printed.
+// TURN selects the faults and the requests, so it repeats an earlier run, although timing
+// may differ. CHAOS_SEED selects only the faults. CHAOS_ONLY selects the nemeses (fault
+// generators) whose names contain its value. If a test fails or CHAOS_KEEP is set, the
+// logs of all processes are kept and their directory is printed.
 //
 // TestChaos kills, pauses and partitions members, and makes the store unavailable, while
 // clients increment counters and read and write registers. After each fault heals, all

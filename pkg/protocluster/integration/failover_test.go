@@ -4,13 +4,13 @@ package integration_test
 
 import (
 	"fmt"
-	"math/rand/v2"
 	"strings"
 	"testing"
 	"time"
 
 	"github.com/stretchr/testify/require"
 
+	"github.com/protocluster/workshop/internal/soak"
 	"github.com/protocluster/workshop/pkg/protocluster/integration/internal/checker"
 	"github.com/protocluster/workshop/pkg/protocluster/internal/base/background"
 )
@@ -45,14 +45,14 @@ func failoverTable(t *testing.T, kills int) string {
 // measureFailover repeatedly kills and replaces a random member. It returns the time
 // from each SIGKILL until all of 1,000 virtual actors had responded again.
 func measureFailover(t *testing.T, s size, kills int) (times []time.Duration) {
-	b := &faultRound{testCluster: startCluster(t, s)}
+	b := &faultRound{testCluster: startCluster(t, s), rng: soak.Rand(t)}
 	identities := names("failover", 1000)
 	for range kills {
 		b.converge()
 		b.answered(b.sweep(identities, waitTimeout))
 		// The jitter spreads the kills over the heartbeat interval.
-		background.Sleep(t.Context(), time.Second+rand.N(500*time.Millisecond))
-		slot := rand.N(len(b.members))
+		background.Sleep(t.Context(), time.Second+time.Duration(b.rng.IntN(500))*time.Millisecond)
+		slot := b.rng.IntN(len(b.members))
 		victim, killed := b.members[slot], checker.Now()
 		require.NoError(t, victim.crash())
 		result := b.sweep(identities, waitTimeout)

@@ -33,10 +33,11 @@ func (n *node) start(ctx context.Context, l load) *running {
 	ctx, cancel := context.WithCancel(ctx)
 	r := &running{load: l, node: n, end: cancel, asked: make(map[string]int)}
 	for i := range l.Users {
+		rng := rand.New(rand.NewPCG(l.Seed, uint64(i)))
 		r.users.Go(func() {
 			for ctx.Err() == nil {
-				r.request(context.WithoutCancel(ctx), i)
-				background.Sleep(ctx, time.Duration(rand.ExpFloat64()*float64(l.Pause)))
+				r.request(context.WithoutCancel(ctx), rng, i)
+				background.Sleep(ctx, time.Duration(rng.ExpFloat64()*float64(l.Pause)))
 			}
 		})
 	}
@@ -51,12 +52,12 @@ func (r *running) stop() *loadResult {
 }
 
 // request sends one request on behalf of user.
-func (r *running) request(ctx context.Context, user int) {
+func (r *running) request(ctx context.Context, rng *rand.Rand, user int) {
 	o := checker.Operation{Client: user, Verb: checker.Burn, Value: r.Burn}
-	o.Identity = r.pick(user)
+	o.Identity = r.pick(rng, user)
 	if r.Burn == 0 {
-		o.Verb = r.verb(o.Identity)
-		o.Value = 1 + rand.Int64N(1<<50) // unique with high probability
+		o.Verb = r.verb(rng, o.Identity)
+		o.Value = 1 + rng.Int64N(1<<50) // unique with high probability
 	}
 	ctx, cancel := context.WithTimeout(ctx, r.Timeout)
 	defer cancel()
@@ -73,14 +74,14 @@ func (r *running) request(ctx context.Context, user int) {
 
 // pick returns one of the identities assigned to user. Users have separate identities so
 // that one unavailable identity cannot block them all.
-func (r *running) pick(user int) string {
+func (r *running) pick(rng *rand.Rand, user int) string {
 	own := max(1, len(r.Identities)/r.Users)
-	return r.Identities[(user+rand.IntN(own)*r.Users)%len(r.Identities)]
+	return r.Identities[(user+rng.IntN(own)*r.Users)%len(r.Identities)]
 }
 
 // verb picks a random request type, limiting the number of reads and writes per identity.
-func (r *running) verb(identity string) checker.Verb {
-	verb := [...]checker.Verb{checker.Count, checker.Read, checker.Write}[rand.IntN(3)]
+func (r *running) verb(rng *rand.Rand, identity string) checker.Verb {
+	verb := [...]checker.Verb{checker.Count, checker.Read, checker.Write}[rng.IntN(3)]
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	if verb != checker.Count && r.asked[identity] == r.MaxOps {

@@ -5,7 +5,6 @@ package integration_test
 import (
 	"cmp"
 	"fmt"
-	"math/rand/v2"
 	"os"
 	"runtime"
 	"slices"
@@ -16,6 +15,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
+	"github.com/protocluster/workshop/internal/soak"
 	"github.com/protocluster/workshop/pkg/protocluster/internal/base/background"
 )
 
@@ -74,7 +74,7 @@ func fillRegions(t *testing.T, file string, regions map[string]string) string {
 // faultTable measures the faults other than failover, in a cluster of five members.
 func faultTable(t *testing.T) string {
 	table := new(figures)
-	b := &faultRound{testCluster: startCluster(t, size{servers: 3, members: 5, clients: 2}), rng: rand.New(rand.NewPCG(rand.Uint64(), 0))}
+	b := &faultRound{testCluster: startCluster(t, size{servers: 3, members: 5, clients: 2}), rng: soak.Rand(t)}
 	b.converge()
 	measure := func(name string, f func(t *testing.T, b *faultRound)) {
 		t.Run(name, func(t *testing.T) {

@@ -7,6 +7,7 @@ import (
 	"math"
 	"time"
 
+	"github.com/protocluster/workshop/internal/soak"
 	"github.com/protocluster/workshop/pkg/protocluster/integration/internal/faultnet"
 	"github.com/protocluster/workshop/pkg/protocluster/internal/base/background"
 )
@@ -264,7 +265,7 @@ func (b *faultRound) burn() {
 	lapses := b.lapses() - lapsed
 	b.Logf("%d leases expired; other processes used %.0f%% of the CPU", lapses, 100*others)
 	if lapses > 0 && others < maxOtherCPU {
-		b.Errorf("leases expired under CPU load")
+		soak.Latef(b, "leases expired under CPU load")
 	}
 }
 

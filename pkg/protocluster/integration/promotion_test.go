@@ -6,6 +6,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/protocluster/workshop/internal/soak"
 	"github.com/protocluster/workshop/pkg/protocluster/internal/base/background"
 	"github.com/protocluster/workshop/pkg/protocluster/internal/testserver/postgrestest"
 )
@@ -52,7 +53,7 @@ func promote(t *testing.T, strict bool, inject func(primary *postgrestest.Server
 	took, others := time.Since(promoted), f.usage().others(used)
 	t.Logf("%s: saves resumed %.1f s after the promotion; other processes used %.0f%% of the CPU", t.Name(), took.Seconds(), 100*others)
 	if took > resumeDeadline {
-		t.Errorf("saves resumed after %v, want at most %v", took, resumeDeadline)
+		soak.Latef(t, "saves resumed after %v, want at most %v", took, resumeDeadline)
 	}
 
 	f.members = append(f.members, nil)

@@ -46,15 +46,15 @@ func TestStateChaos(t *testing.T) {
 	if duration == 0 {
 		rows = rows[:2]
 	}
-	for _, row := range rows {
+	seed := chaosSeed(t)
+	for i, row := range rows {
 		consistency := map[int]string{0: "eventual", 1: "strict"}[row.servers]
 		t.Run(row.database+" "+consistency, func(t *testing.T) {
-			seed := rand.Uint64()
-			t.Logf("seed %d", seed)
+			defer endWithin(duration+roundTimeout, t.Name())()
 			d := startDatabase(t, row.database)
 			f := startCluster(t, size{servers: row.servers, members: 3, stateDB: d.where()})
 			f.expectedError = removedRepeatedly
-			r := &stateRun{testCluster: f, database: d, rng: rand.New(rand.NewPCG(seed, 0)), node: f.connect()}
+			r := &stateRun{testCluster: f, database: d, rng: rand.New(rand.NewPCG(seed, uint64(i))), node: f.connect()}
 			r.run(duration)
 			r.verify()
 		})
@@ -66,7 +66,7 @@ type stateRun struct {
 	*testCluster
 
 	database database
-	rng      *rand.Rand
+	rng      *rand.Rand       // chooses the faults
 	node     *cluster.Cluster // a client node
 
 	mu        sync.Mutex
@@ -183,13 +183,13 @@ func (o *stateRun) writeAll(round int) (halt func()) {
 	repeat := func(callers int, call func()) {
 		for range callers {
 			all.Go(func() {
-				for background.Sleep(ctx, time.Duration(rand.ExpFloat64()*float64(30*time.Millisecond))) {
+				for background.Sleep(ctx, time.Duration(o.traffic.ExpFloat64()*float64(30*time.Millisecond))) {
 					call()
 				}
 			})
 		}
 	}
-	repeat(writers, func() { _ = o.write(bookOf(round, rand.IntN(books))) }) // verify checks the outcome
+	repeat(writers, func() { _ = o.write(bookOf(round, o.traffic.IntN(books))) }) // verify checks the outcome
 	repeat(payers, func() { o.transfer(round) })
 	return func() {
 		cancel()
@@ -199,7 +199,7 @@ func (o *stateRun) writeAll(round int) (halt func()) {
 
 // write asks id to append a unique number.
 func (o *stateRun) write(id cluster.Identity) error {
-	d := writeResult{id: id, enter: enter{Number: rand.Int64(), Remind: id.Kind == bookKind && rand.IntN(4) == 0}}
+	d := writeResult{id: id, enter: enter{Number: o.traffic.Int64(), Remind: id.Kind == bookKind && o.traffic.IntN(4) == 0}}
 	ctx, cancel := context.WithTimeout(context.WithoutCancel(o.Context()), 8*time.Second)
 	defer cancel()
 	answer, err := cluster.Request[*entered](ctx, o.node, id, &enter{d.Number, d.Remind})

@@ -6,7 +6,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"math/rand/v2"
 	"slices"
 	"time"
 
@@ -44,8 +43,8 @@ type transferResult struct {
 // the key that the cluster generates. The others have their own key and are sent twice,
 // first with a timeout so short that the caller often abandons the request.
 func (o *stateRun) transfer(round int) {
-	pair := rand.Perm(wallets)
-	t := transfer{Number: rand.Int64(), From: walletOf(round, pair[0]), To: walletOf(round, pair[1]), Cents: 1 + rand.Int64N(200)}
+	pair := o.traffic.Perm(wallets)
+	t := transfer{Number: o.traffic.Int64(), From: walletOf(round, pair[0]), To: walletOf(round, pair[1]), Cents: 1 + o.traffic.Int64N(200)}
 	request := func(timeout time.Duration, opts ...cluster.CallOption) (*receipt, error) {
 		ctx, cancel := context.WithTimeout(context.WithoutCancel(o.Context()), timeout)
 		defer cancel()
@@ -56,12 +55,12 @@ func (o *stateRun) transfer(round int) {
 			}
 		}
 	}
-	result := transferResult{transfer: t, repeated: rand.IntN(2) == 0}
+	result := transferResult{transfer: t, repeated: o.traffic.IntN(2) == 0}
 	var key []cluster.CallOption
 	var first, last *receipt
 	if result.repeated {
 		key = append(key, cluster.WithIdempotencyKey(fmt.Sprint(t.Number)))
-		first, _ = request(time.Duration(rand.ExpFloat64()*float64(20*time.Millisecond)), key...) // nil if abandoned
+		first, _ = request(time.Duration(o.traffic.ExpFloat64()*float64(20*time.Millisecond)), key...) // nil if abandoned
 	}
 	if last, result.err = request(transferTimeout, key...); result.err == nil {
 		result.receipt = *last

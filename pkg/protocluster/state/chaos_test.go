@@ -11,6 +11,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
+	"github.com/protocluster/workshop/internal/soak"
 	"github.com/protocluster/workshop/pkg/protocluster/actor"
 	"github.com/protocluster/workshop/pkg/protocluster/cluster"
 	"github.com/protocluster/workshop/pkg/protocluster/cluster/identitylookup/partition"
@@ -26,7 +27,7 @@ type Book struct{ Entries []int64 }
 // acknowledged change must be stored exactly once, and no change reported as not executed
 // may be stored.
 func TestKeep_Chaos(t *testing.T) {
-	for seed := range scaled(2, 20) {
+	for _, seed := range soak.Seeds(t, scaled(2, 20)) {
 		for name, opts := range map[string][]testkit.ClusterOption{"eventual": nil, "strict": {testkit.WithLookup(partition.New())}} {
 			t.Run(fmt.Sprint(name, seed), func(t *testing.T) { chaos(t, uint64(seed), opts) })
 		}

@@ -2,20 +2,20 @@ package state_test
 
 import (
 	"encoding/json"
-	"math/rand/v2"
 	"slices"
 	"testing"
 
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
 
+	"github.com/protocluster/workshop/internal/soak"
 	"github.com/protocluster/workshop/pkg/protocluster/actor"
 	"github.com/protocluster/workshop/pkg/protocluster/state"
 	"github.com/protocluster/workshop/pkg/protocluster/state/memory"
 )
 
 func TestHistory(t *testing.T) {
-	store, random := memory.New(), rand.New(rand.NewPCG(1, 2))
+	store, random := memory.New(), soak.Rand(t)
 	written := state.Journal[visits, int]{Apply: func(s *visits, e *int) { s.N += *e }}
 	lifted := state.Journal[visits, visits]{Event: state.Type[visits]{Version: 2,
 		Lift: func(_ int, data []byte, e *visits) error { return json.Unmarshal(data, &e.N) }}}

@@ -1,12 +1,13 @@
 package state
 
 import (
-	"math/rand/v2"
 	"testing"
+
+	"github.com/protocluster/workshop/internal/soak"
 )
 
 func TestStamp_RoundTrips(t *testing.T) {
-	random := rand.New(rand.NewPCG(1, 2))
+	random := soak.Rand(t)
 	for range 100_000 {
 		want := tally{counted: true, count: random.Uint64N(1 << random.IntN(32)), gaps: random.Uint64N(maxGaps + 1)}
 		version := want.count + want.gaps + random.Uint64N(1<<random.IntN(40))

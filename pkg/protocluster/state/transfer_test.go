@@ -11,6 +11,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
+	"github.com/protocluster/workshop/internal/soak"
 	"github.com/protocluster/workshop/pkg/protocluster/actor"
 	"github.com/protocluster/workshop/pkg/protocluster/cluster"
 	"github.com/protocluster/workshop/pkg/protocluster/cluster/identitylookup/partition"
@@ -51,7 +52,7 @@ func purse(ctx actor.Context) {
 // losing responses. Money is conserved, each transfer is applied once and in order on both
 // sides, every repeat gets the original reply, and the outbox ends up empty.
 func TestTransfers_Chaos(t *testing.T) {
-	for seed := range scaled(1, 12) {
+	for _, seed := range soak.Seeds(t, scaled(1, 12)) {
 		for name, opts := range map[string][]testkit.ClusterOption{"eventual": nil, "strict": {testkit.WithLookup(partition.New())}} {
 			t.Run(fmt.Sprint(name, seed), func(t *testing.T) { transferChaos(t, uint64(seed), opts) })
 		}

@@ -31,7 +31,7 @@ func availability(r *checker.Report, actions []Action, overload string) Finding 
 	warn := func(why string) Finding { return Finding{OK: true, Warn: true, Text: text + why + overload} }
 	switch {
 	case s.Longest > maxOutage:
-		return Finding{Text: fmt.Sprintf("%sno failover should take more than %v%s", text, maxOutage, overload)}
+		return Finding{Late: true, Text: fmt.Sprintf("%sno failover should take more than %v%s", text, maxOutage, overload)}
 	case len(actions) == 0:
 		return warn(noFault)
 	}
@@ -45,7 +45,7 @@ func availability(r *checker.Report, actions []Action, overload string) Finding 
 	case overload != "":
 		return warn(promise)
 	default:
-		return Finding{Text: fmt.Sprintf("%s%s, but %d users waited for a second or more; see the timeline", text, promise, timedOut)}
+		return Finding{Late: true, Text: fmt.Sprintf("%s%s, but %d users waited for a second or more; see the timeline", text, promise, timedOut)}
 	}
 }
 

@@ -30,6 +30,7 @@ type Finding struct {
 	OK   bool
 	Text string
 	Warn bool `json:",omitempty"` // OK, but worse than the faults should cause; Text explains why
+	Late bool `json:",omitempty"` // not OK, but only because something took too long; no data was at risk
 }
 
 // OK reports whether every guarantee held.

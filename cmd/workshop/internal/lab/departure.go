@@ -34,7 +34,8 @@ func departures(r *checker.Report, actions []Action, overload string) Finding {
 	case len(actionsSince(actions, r.Since)) == 0:
 		return Finding{OK: true, Warn: true, Text: text.String() + noFault + overload}
 	}
-	return Finding{OK: overload != "", Warn: overload != "", Text: text.String() + "see the timeline and the member's log" + overload}
+	excused := overload != ""
+	return Finding{OK: excused, Warn: excused, Late: !excused, Text: text.String() + "see the timeline and the member's log" + overload}
 }
 
 // target is what an action applies to: the two sides of a partition, or "" and a container.

@@ -2,11 +2,11 @@ package linediff_test
 
 import (
 	"fmt"
-	"math/rand/v2"
 	"strings"
 	"testing"
 
 	"github.com/protocluster/workshop/cmd/workshop/internal/linediff"
+	"github.com/protocluster/workshop/internal/soak"
 )
 
 func text(lines []linediff.Line) string {
@@ -37,7 +37,7 @@ func TestLines(t *testing.T) {
 
 // Both texts can be reconstructed from the diff.
 func TestLines_ReproducesInputs(t *testing.T) {
-	r := rand.New(rand.NewPCG(1, 1))
+	r := soak.Rand(t)
 	random := func() string {
 		var b strings.Builder
 		for range r.IntN(20) {

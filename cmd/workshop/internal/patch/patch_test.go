@@ -1,7 +1,6 @@
 package patch_test
 
 import (
-	"math/rand/v2"
 	"strings"
 	"testing"
 
@@ -9,6 +8,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/protocluster/workshop/cmd/workshop/internal/patch"
+	"github.com/protocluster/workshop/internal/soak"
 )
 
 // lines turns "a b" into two lines.
@@ -23,7 +23,7 @@ func TestMake_WritesUnifiedDiff(t *testing.T) {
 
 // With so few distinct lines, many hunks need extra context to be unique.
 func TestApply_ReversesMake(t *testing.T) {
-	r := rand.New(rand.NewPCG(1, 2))
+	r := soak.Rand(t)
 	line := func() string { return []string{"a\n", "a\n", "a\n", "\n", "--- b\n"}[r.IntN(5)] }
 	for range 500 {
 		var before, after strings.Builder

@@ -8,6 +8,7 @@ import (
 
 	"github.com/protocluster/workshop/cmd/workshop/internal/lab"
 	"github.com/protocluster/workshop/internal/ports"
+	"github.com/protocluster/workshop/internal/soak"
 )
 
 // verified is the Compose project used for verification. It is separate from the
@@ -39,15 +40,16 @@ func (p *Checker) lab(ctx context.Context) (f Result, err error) {
 			return f, err
 		}
 		answered, begun = answered+c.Facts.Total.Answered, begun+c.Facts.Begun
-		if c.OK() {
-			continue
-		}
+		known := len(f.Problems)
 		for _, finding := range c.Findings {
-			if !finding.OK {
+			retried := finding.Late && soak.RequestRetry(s.Name+": "+finding.Text)
+			if !finding.OK && !retried {
 				f.problem("%s: %s", s.Name, finding.Text)
 			}
 		}
-		f.problem("%s", c.Timeline)
+		if len(f.Problems) > known {
+			f.problem("%s", c.Timeline)
+		}
 	}
 	f.Summary = fmt.Sprintf("no double activations or lost writes: %s, %d replies, %d activations",
 		plural(len(lab.Scenarios()), "scenario"), answered, begun)

@@ -6,6 +6,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/protocluster/workshop/internal/soak"
 	"github.com/protocluster/workshop/pkg/protocluster/internal/membership"
 	"github.com/protocluster/workshop/pkg/protocluster/testkit"
 )
@@ -26,7 +27,7 @@ func TestChaos(t *testing.T) {
 	if testing.Short() {
 		seeds = 1
 	}
-	for seed := range seeds {
+	for _, seed := range soak.Seeds(t, seeds) {
 		t.Run(fmt.Sprint("seed ", seed), func(t *testing.T) {
 			inWorld(t, func(w *world) {
 				c := &chaos{

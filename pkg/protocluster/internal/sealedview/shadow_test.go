@@ -7,6 +7,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/protocluster/workshop/internal/soak"
 	"github.com/protocluster/workshop/pkg/protocluster/internal/sealedview"
 	"github.com/protocluster/workshop/pkg/protocluster/internal/sealedview/model"
 )
@@ -326,7 +327,7 @@ func TestShadow_NodesRefineModel(t *testing.T) {
 		plays = 15
 	}
 	taken := make(map[model.Kind]int)
-	for seed := range 2 * plays {
+	for _, seed := range soak.Seeds(t, 2*plays) {
 		w := play(t, seed)
 		if w.fault != "" {
 			t.Fatalf("seed %d: %s", seed, w.fault)

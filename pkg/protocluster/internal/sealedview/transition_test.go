@@ -5,6 +5,7 @@ import (
 	"slices"
 	"testing"
 
+	"github.com/protocluster/workshop/internal/soak"
 	"github.com/protocluster/workshop/pkg/protocluster/internal/sealedview"
 	"github.com/protocluster/workshop/pkg/protocluster/internal/sealedview/model"
 )
@@ -75,7 +76,7 @@ func TestTwin_MatchesModel(t *testing.T) {
 		t.Run(config.String(), func(t *testing.T) {
 			t.Parallel()
 			var served, removed, refused int
-			for seed := range walks {
+			for _, seed := range soak.Seeds(t, walks) {
 				w := newTwin(t, config)
 				s, r := w.walk(rand.New(rand.NewPCG(uint64(seed), 1)), all, 400)
 				if w.fault != "" {

@@ -1,14 +1,15 @@
 package dispatch
 
 import (
-	"math/rand/v2"
 	"sync"
 	"testing"
+
+	"github.com/protocluster/workshop/internal/soak"
 )
 
 // A shard behaves like a slice-based queue under random pushes and pops.
 func TestShard_IsFIFO(t *testing.T) {
-	random := rand.New(rand.NewPCG(1, 2))
+	random := soak.Rand(t)
 	for range 50 {
 		var s shard
 		var want []*Job

@@ -8,6 +8,7 @@ import (
 	"sync/atomic"
 	"testing"
 
+	"github.com/protocluster/workshop/internal/soak"
 	"github.com/protocluster/workshop/pkg/protocluster/actor/internal/outputgate"
 )
 
@@ -52,7 +53,7 @@ func (p *pipe) Send(v int)  { p.sent = append(p.sent, v) }
 func (p *pipe) Drop(int)    {}
 
 func TestQueue_MatchesModel(t *testing.T) {
-	for seed := range uint64(500) {
+	for _, seed := range soak.Seeds(t, uint64(500)) {
 		random := rand.New(rand.NewPCG(seed, 1))
 		var q outputgate.Queue[int]
 		k, want := &pipe{}, &plain{}

@@ -1,10 +1,11 @@
 package activation
 
 import (
-	"math/rand/v2"
 	"slices"
 	"testing"
 	"time"
+
+	"github.com/protocluster/workshop/internal/soak"
 )
 
 type thing struct {
@@ -16,7 +17,7 @@ type thing struct {
 
 // The heap agrees with a linear search under random operations.
 func TestLRUHeap_MatchesLinearSearch(t *testing.T) {
-	rng := rand.New(rand.NewPCG(1, 2))
+	rng := soak.Rand(t)
 	things := make([]*thing, 50)
 	for i := range things {
 		things[i] = new(thing)

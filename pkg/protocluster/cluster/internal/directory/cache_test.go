@@ -2,7 +2,6 @@ package directory
 
 import (
 	"fmt"
-	"math/rand/v2"
 	"sync"
 	"testing"
 	"time"
@@ -10,6 +9,7 @@ import (
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
 
+	"github.com/protocluster/workshop/internal/soak"
 	"github.com/protocluster/workshop/pkg/protocluster/actor"
 	"github.com/protocluster/workshop/pkg/protocluster/cluster/internal/activation"
 	"github.com/protocluster/workshop/pkg/protocluster/cluster/internal/roster"
@@ -77,7 +77,7 @@ func TestCache_IgnoresMismatchedPID(t *testing.T) {
 
 // The cache agrees with a map under random operations.
 func TestCache_IsAMap(t *testing.T) {
-	rng := rand.New(rand.NewPCG(1, 2))
+	rng := soak.Rand(t)
 	c, want, epoch := stringCache(100_000), map[string]*actor.PID{}, uint64(0)
 	for step := range 100_000 {
 		id := fmt.Sprint("grain/user/", rng.IntN(2000))

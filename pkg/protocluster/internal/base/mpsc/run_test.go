@@ -2,10 +2,10 @@ package mpsc_test
 
 import (
 	"math"
-	"math/rand/v2"
 	"slices"
 	"testing"
 
+	"github.com/protocluster/workshop/internal/soak"
 	"github.com/protocluster/workshop/pkg/protocluster/internal/base/mpsc"
 )
 
@@ -14,7 +14,7 @@ type pair struct{ item, with int }
 // An attachment stays with its item through single and batched pushes, multiple slabs,
 // PutBack and Close.
 func TestRun_AttachmentsFollowItems(t *testing.T) {
-	random := rand.New(rand.NewPCG(7, 11))
+	random := soak.Rand(t)
 	for range 200 {
 		var (
 			q         mpsc.Queue[int, int]

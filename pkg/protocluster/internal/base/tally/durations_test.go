@@ -1,16 +1,16 @@
 package tally_test
 
 import (
-	"math/rand/v2"
 	"slices"
 	"testing"
 	"time"
 
+	"github.com/protocluster/workshop/internal/soak"
 	"github.com/protocluster/workshop/pkg/protocluster/internal/base/tally"
 )
 
 func TestDurations_QuantilesAreCloseToTheExactOnes(t *testing.T) {
-	random := rand.New(rand.NewPCG(1, 2))
+	random := soak.Rand(t)
 	var d tally.Durations
 	var all []time.Duration
 	for range 10_000 {

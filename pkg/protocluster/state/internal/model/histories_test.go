@@ -5,10 +5,10 @@ import (
 	"log/slog"
 	"os"
 	"slices"
-	"strconv"
 	"sync/atomic"
 	"testing"
 
+	"github.com/protocluster/workshop/internal/soak"
 	"github.com/protocluster/workshop/pkg/protocluster/testkit"
 )
 
@@ -31,8 +31,9 @@ func budget[T any](short, long, all T) T {
 }
 
 // turn selects the samples and seeds. The nightly run changes it, but the short tests ignore it.
-func turn() uint64 {
-	n, _ := strconv.ParseUint(os.Getenv("TURN"), 10, 32)
+func turn(t *testing.T) uint64 {
+	t.Helper()
+	n := soak.Turn(t)
 	return budget(0, n, n)
 }
 
@@ -52,7 +53,7 @@ func TestHistories(t *testing.T) {
 		histories = append(histories, parseHistory(text))
 	}
 	for _, f := range families {
-		sample := f.histories(budget(f.short, f.long, f.all), turn())
+		sample := f.histories(budget(f.short, f.long, f.all), turn(t))
 		t.Logf("%s: %d histories", f.name, len(sample))
 		histories = append(histories, sample...)
 	}

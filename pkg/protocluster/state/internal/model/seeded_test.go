@@ -19,7 +19,7 @@ import (
 func TestSeeded(t *testing.T) {
 	seeds, rounds := budget[uint64](1, 2, 30), budget(3, 10, 10)
 	for i := range seeds {
-		seed := turn()*seeds + i
+		seed := turn(t)*seeds + i
 		t.Run(fmt.Sprint("seed ", seed), func(t *testing.T) {
 			t.Parallel()
 			random, store := rand.New(rand.NewPCG(seed, 0)), memory.New()

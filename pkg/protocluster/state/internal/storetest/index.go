@@ -10,6 +10,7 @@ import (
 	"sync"
 	"testing"
 
+	"github.com/protocluster/workshop/internal/soak"
 	"github.com/protocluster/workshop/pkg/protocluster/actor"
 	"github.com/protocluster/workshop/pkg/protocluster/state"
 )
@@ -83,7 +84,7 @@ func TestIndexUnderLoad(t testing.TB, s state.IndexStore) {
 	var writing, indexing sync.WaitGroup
 	for i := range writers {
 		writing.Go(func() {
-			random, last := rand.New(rand.NewPCG(1, uint64(i))), "" //nolint:gosec // a reproducible workload
+			random, last := rand.New(rand.NewPCG(1+soak.Turn(t), uint64(i))), "" //nolint:gosec // a reproducible workload
 			for from := 1; from < saves; from++ {
 				key := fmt.Sprint(random.IntN(3))
 				if from == saves/3 {

@@ -3,11 +3,11 @@ package storetest
 import (
 	"context"
 	"fmt"
-	"math/rand/v2"
 	"slices"
 	"testing"
 	"time"
 
+	"github.com/protocluster/workshop/internal/soak"
 	"github.com/protocluster/workshop/pkg/protocluster/cluster"
 	"github.com/protocluster/workshop/pkg/protocluster/internal/base/bridge"
 	"github.com/protocluster/workshop/pkg/protocluster/internal/inspect"
@@ -28,7 +28,7 @@ func TestInspect(t testing.TB, s Store) {
 	t.Helper()
 	testKnownRows(t, s)
 	const receivers = 12
-	now, random, model := time.Now().Truncate(time.Second), rand.New(rand.NewPCG(3, 4)), memory.New()
+	now, random, model := time.Now().Truncate(time.Second), soak.Rand(t), memory.New()
 	kind := inspect.Identity{Kind: "account"}
 	queries := []inspect.Query{{}, {To: kind}, {From: kind}}
 	for r := range receivers {

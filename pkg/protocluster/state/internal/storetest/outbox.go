@@ -7,6 +7,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/protocluster/workshop/internal/soak"
 	"github.com/protocluster/workshop/pkg/protocluster/cluster"
 	"github.com/protocluster/workshop/pkg/protocluster/internal/base/bridge"
 	"github.com/protocluster/workshop/pkg/protocluster/state"
@@ -20,7 +21,7 @@ import (
 func TestOutbox(t testing.TB, s Store) {
 	t.Helper()
 	const receivers = 60
-	now, random, model := time.Now().Truncate(time.Second), rand.New(rand.NewPCG(1, 2)), memory.New()
+	now, random, model := time.Now().Truncate(time.Second), soak.Rand(t), memory.New()
 	for r := range receivers {
 		change, failed := randomInbox(random, account(r), now)
 		for _, store := range []Store{s, model} {

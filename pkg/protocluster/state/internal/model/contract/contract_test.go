@@ -4,9 +4,10 @@ import (
 	"fmt"
 	"os"
 	"slices"
-	"strconv"
 	"sync/atomic"
 	"testing"
+
+	"github.com/protocluster/workshop/internal/soak"
 )
 
 // notable lists histories that every run includes, because a small sample is likely to miss their cases.
@@ -41,7 +42,7 @@ func selection(t *testing.T) (histories []history) {
 	for _, p := range plants {
 		histories = append(histories, parseHistory(t, p.history))
 	}
-	turn, _ := strconv.ParseUint(os.Getenv("TURN"), 10, 32)
+	turn := soak.Turn(t)
 	switch {
 	case testing.Short():
 		return append(histories, sample(0, 300)...)
