@@ -5,7 +5,8 @@ on:
     branches: [main]
   pull_request:
   schedule:
-    - cron: "0 3 * * *"
+    - cron: "0 3 * * *" # nightly
+    - cron: "0 5 * * 0" # weekly
 
 permissions:
   contents: read
@@ -31,7 +32,8 @@ jobs:
             .bin/kube-apiserver
           key: servers-${{ hashFiles('tools/consul/go.*', 'tools/etcd/go.*', 'tools/kubernetes/go.*') }}
       - run: .ci/run
-      - run: make soak
-        if: ${{ !cancelled() && github.event_name == 'schedule' }}
-        env:
-          TURN: ${{ github.run_number }} # rotates the seeds and samples
+      # Consecutive turns cover all of the samples, so TURN counts days or weeks.
+      - run: make soak TURN=$(($(date +%s) / 86400))
+        if: ${{ !cancelled() && github.event.schedule == '0 3 * * *' }}
+      - run: make weekly TURN=$(($(date +%s) / 604800))
+        if: ${{ !cancelled() && github.event.schedule == '0 5 * * 0' }}

@@ -49,7 +49,7 @@ var notInCI = map[string]string{
 var (
 	rule       = regexp.MustCompile(`^([a-z][a-z0-9 -]*):([^=]*)$`)
 	included   = regexp.MustCompile(`tools/make/\w+\.mk`)
-	makes      = regexp.MustCompile(`\bmake ([a-z][a-z0-9-]*)`)
+	makes      = regexp.MustCompile(`\bmake((?: [a-z][a-z0-9-]*)+)`)
 	inlineMake = regexp.MustCompile("`make ([a-z][a-z0-9-]*)")
 )
 
@@ -91,12 +91,19 @@ func parseCommands(makefile, ci string) *commands {
 	}
 	for _, line := range unfold(ci) {
 		line, _, _ = strings.Cut(line, "#")
-		for _, match := range makes.FindAllStringSubmatch(line, -1) {
-			c.runTarget(match[1])
-		}
+		c.runTargetsIn(line)
 		c.run[strings.TrimPrefix(words(line), "step ")] = true
 	}
 	return c
+}
+
+// runTargetsIn records that CI runs the targets that line passes to make.
+func (c *commands) runTargetsIn(line string) {
+	for _, match := range makes.FindAllStringSubmatch(line, -1) {
+		for name := range strings.FieldsSeq(match[1]) {
+			c.runTarget(name)
+		}
+	}
 }
 
 // runTarget records that CI runs a target, its prerequisites and their recipes.
@@ -111,9 +118,7 @@ func (c *commands) runTarget(name string) {
 	}
 	for _, line := range t.recipe {
 		line = strings.NewReplacer("$(GO)", "go", "$(MAKE)", "make").Replace(line)
-		for _, match := range makes.FindAllStringSubmatch(line, -1) {
-			c.runTarget(match[1])
-		}
+		c.runTargetsIn(line)
 		c.run[words(line)] = true
 	}
 }

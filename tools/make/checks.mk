@@ -3,6 +3,7 @@
 # Targets that sample their work run one part in SAMPLE. TURN selects the part and the seeds.
 SAMPLE ?= 1
 TURN ?= 0
+sample = $(shell printf '%s\n' $(1) | awk 'NR % $(SAMPLE) == $(TURN) % $(SAMPLE)')
 
 # CI clears SHUFFLE so that test results can be cached, and shuffles in make test-repeat instead.
 SHUFFLE ?= -shuffle=on
@@ -12,29 +13,35 @@ TEST = tools/scripts/retry-race.sh $(GO) test -vet=off $(SHUFFLE) -timeout=10m
 SEALEDVIEW := ./pkg/protocluster/internal/sealedview
 SEQUENTIAL = $(shell $(GO) list $(SEALEDVIEW)/... ./pkg/protocluster/cluster/internal/gossip ./pkg/protocluster/cluster/identitylookup/internal/rendezvous)
 
-# These spend their time in SQLite, which the race detector slows down as much. make test-long runs them with it.
+# These spend their time in SQLite, which the race detector slows down as much. make test-sqlite runs them with it.
 SQLITE = $(shell $(GO) list ./pkg/protocluster/state/sqlite ./pkg/protocluster/state/internal/viewstore)
 
 # By default a binary built with -race sleeps for a second before it exits. The tests wait for
 # their goroutines, so the delay finds nothing.
-test test-long: export GORACE ?= atexit_sleep_ms=10
+test test-long test-sqlite: export GORACE ?= atexit_sleep_ms=10
 
-LONG = $(shell $(GO) list $(addprefix ./,$(sort $(dir $(shell grep -rl --include='*_test.go' 'testing\.Short()' pkg cmd tools/protogen)))))
+LONG = $(shell $(GO) list $(addprefix ./,$(sort $(dir $(shell grep -rl --include='*_test.go' 'testing\.Short()' pkg cmd tools/protogen tools/scripts)))))
 
-# STEPS selects steps of make check and make soak by substring, as in STEPS='explore simulate'.
+# STEPS selects steps of make check, soak and weekly by substring, as in STEPS='explore simulate'.
 STEPS ?=
+REPEATS ?= 20
+REPEATED ?= ./pkg/...
 
-.PHONY: check soak test-long test-repeat
+.PHONY: check soak weekly test-long test-sqlite test-repeat
 check: ## Run the checks that CI runs on every change (needs Docker; installs missing Debian packages)
 	@.ci/run $(STEPS)
-soak: ## Run the long and randomized suites that CI runs nightly (same requirements)
+soak: ## Run the long and randomized checks that CI runs nightly (same requirements; under an hour)
 	@.ci/run --soak $(STEPS)
+weekly: ## Run the remaining checks, which CI runs weekly (same requirements)
+	@.ci/run --weekly $(STEPS)
 test-long: ## Run the tests that make test shortens or skips
-	$(TEST) -timeout=30m $(RACE) $(filter-out $(SEQUENTIAL),$(LONG))
+	$(TEST) -timeout=30m $(RACE) $(call sample,$(filter-out $(SEQUENTIAL),$(LONG)))
 	$(TEST) $(filter $(SEQUENTIAL),$(LONG))
-test-repeat: ## Run the library's tests 20 times in random order to find flaky ones
-	$(GO) test -vet=off -count=20 -short -shuffle=on -timeout=20m \
-		$(filter-out $(SEQUENTIAL),$(shell $(GO) list ./pkg/... | awk 'NR % $(SAMPLE) == $(TURN) % $(SAMPLE)'))
+test-sqlite: ## Run the short SQLite tests with the race detector
+	$(TEST) -short $(RACE) $(SQLITE)
+test-repeat: ## Run the tests of the packages REPEATED in random order, REPEATS times, to find flaky ones
+	$(GO) test -vet=off -count=$(REPEATS) -short -shuffle=$(TURN) -timeout=20m \
+		$(call sample,$(filter-out $(SEQUENTIAL),$(shell $(GO) list $(REPEATED))))
 
 # FUZZTIME is a count, because fuzzing for a duration can fail spuriously (go.dev/issue/75804).
 FUZZTIME ?= 50000x
@@ -79,8 +86,10 @@ slides-test: ## Check the slides' code excerpts and the agendas' times
 slides-browser-test: ## Render every slide in Chromium and check its layout
 	$(GO) test -C slides -count=1 -tags=integration -run='^TestBrowser$$' .
 
-.PHONY: test-windows
-test-windows: ## Follow the one-day agenda with a Windows toolchain under Wine (needs wine, wine64, binutils-mingw-w64-x86-64)
+.PHONY: windows-toolchain test-windows
+windows-toolchain: ## Build a Windows toolchain that runs under Wine (needs wine, wine64, binutils-mingw-w64-x86-64)
+	GO=$(GO) tools/scripts/wine-go.sh $(BIN)/wine
+test-windows: windows-toolchain ## Follow the one-day agenda with that toolchain
 	GO=$(GO) tools/scripts/test-windows.sh $(BIN)/wine
 
 # The nested modules that contain code, and the build tags that their checks need.

@@ -10,4 +10,5 @@ conformance: ## Run the Connect conformance suite against the gateway
 		--known-failing @tools/conformance/known-failing.txt --known-flaky @tools/conformance/known-flaky.txt \
 		$(CONFORMANCE) -- $(BIN)/conformance
 	$(BIN)/connectconformance --mode server --conf tools/conformance/config.yaml \
-		--test-file tools/conformance/timeouts.yaml -- $(BIN)/conformance
+		--test-file tools/conformance/timeouts.yaml -- $(BIN)/conformance \
+		$(if $(MISSED_DEADLINES),|| echo 'a case in timeouts.yaml failed' >>"$$MISSED_DEADLINES")

@@ -14,11 +14,12 @@ SERVER_TESTS = $(shell sed -n 's/^func \(Test[A-Za-z0-9_]*\).*/\1/p' $(SERVER_FI
 INTEGRATION = GO=$(GO) tools/scripts/test-integration.sh $(BIN)/$@.log $(RACE)
 
 .PHONY: test-integration test-servers test-processes test-promotion chaos chaos-state
-test-integration: test-servers test-processes ## Run both of the next two targets
+test-integration: test-servers test-processes ## Run both of the next two targets, and the faults of make chaos-state once
+	@$(MAKE) chaos-state CHAOS=0
 test-servers: $(CONSUL) $(KUBERNETES) $(BIN)/kustomize $(RELEASED) $(PROMETHEUS) ## Test against real servers and released versions
 	@$(INTEGRATION) -p=4 -parallel=8 -timeout=20m -run='^($(SERVER_TESTS))$$' $(shell $(GO) list -tags=integration $(SERVERS))
 test-processes: $(CONSUL) $(KUBERNETES) ## Inject faults into real processes, for CHAOS and longer
-	@CHAOS=$(CHAOS) $(INTEGRATION) -timeout=0 -skip='^TestPromotion$$' $(PROCESSES)
+	@CHAOS=$(CHAOS) $(INTEGRATION) -timeout=0 -skip='^Test(Promotion|StateChaos)$$' $(PROCESSES)
 test-promotion: ## Promote a PostgreSQL standby under load, and print the time until saves resume (2 min)
 	$(GO) test $(RACE) -v -count=1 -tags=integration -timeout=10m -run='^TestPromotion$$' $(PROCESSES)
 chaos: $(if $(filter postgres pgbouncer sqlite,$(STORE)),,$(CONSUL) $(KUBERNETES)) ## Inject faults into a cluster on STORE for CHAOS
@@ -34,7 +35,7 @@ verify-lab: images ## Run the reference solutions through every lab scenario (3 
 test-capstone-lab: images ## Kill members of the sample application in Docker, and audit the result (2 min)
 	$(GO) run ./chapters/capstone/lab -code solutions
 test-lab: images ## Test the lab with real containers (4 min)
-	$(GO) test -C exercises_test/lab -v -count=1 -tags=integration -timeout=20m .
+	$(GO) test -C exercises_test/lab -v -count=1 -tags=integration -timeout=20m -skip='^TestSmoke$$' .
 test-lab-smoke: images ## Start the lab, kill one member, check the guarantees and stop (1 min)
 	$(GO) test -C exercises_test/lab -v -count=1 -tags=integration -run='^TestSmoke$$' .
 test-compose: export DOCKER_CONFIG := $(CURDIR)/$(BIN)/docker

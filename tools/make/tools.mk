@@ -61,7 +61,7 @@ RELEASED := $(addprefix $(BIN)/released-,$(RELEASES))
 $(RELEASED):
 	@tools/scripts/export-commit.sh $(@:$(BIN)/released-%=%) $@
 
-.PHONY: compose consul etcd kube-apiserver kustomize prometheus released
+.PHONY: compose consul etcd kube-apiserver kustomize prometheus released servers
 compose: $(COMPOSE) ## Build Docker Compose into .bin (3 min)
 consul: $(BIN)/consul ## Build Consul into .bin (10 min)
 etcd: $(BIN)/etcd ## Build etcd into .bin (2 min)
@@ -69,3 +69,4 @@ kube-apiserver: $(BIN)/kube-apiserver ## Build the Kubernetes API server into .b
 kustomize: $(BIN)/kustomize ## Build kustomize into .bin
 prometheus: $(BIN)/promtool ## Unpack Debian's Prometheus package into .bin
 released: $(RELEASED) ## Export the sources of the released versions into .bin
+servers: $(CONSUL) $(KUBERNETES) ## Build Consul, etcd and the Kubernetes API server, unless they are installed

@@ -1,10 +1,9 @@
 #!/bin/sh
 # Follows a learner through the one-day agenda with a Windows toolchain under Wine, in a copy of the
-# last commit. DIR keeps the toolchain and its build cache between runs.
+# last commit. DIR holds the toolchain from wine-go.sh, and keeps its build cache between runs.
 #
 #   test-windows.sh DIR
 set -eu
-tools/scripts/wine-go.sh "$1"
 dir=$(cd "$1" && pwd)
 ${GO:-go} mod download
 

@@ -1,0 +1,97 @@
+//go:build linux
+
+package scripts_test
+
+import (
+	"os"
+	"os/exec"
+	"path/filepath"
+	"strings"
+	"testing"
+
+	"github.com/stretchr/testify/assert"
+	"github.com/stretchr/testify/require"
+)
+
+// A checkout is a repository that has only the CI scripts, and fakes of the programs that they call.
+type checkout struct {
+	*testing.T
+
+	dir string
+}
+
+func newCheckout(t *testing.T) checkout {
+	t.Helper()
+	if testing.Short() {
+		t.Skip("the scripts start thousands of processes")
+	}
+	c := checkout{t, t.TempDir()}
+	for _, script := range []string{".ci/run", "tools/scripts/soak-step.sh"} {
+		text, err := os.ReadFile(filepath.Join("../..", script))
+		require.NoError(t, err)
+		c.write(script, string(text))
+	}
+	for _, program := range []string{"chromium", "postgres", "pgbouncer", "nginx", "sqlite3", "pgrep"} {
+		c.write("fakes/"+program, "")
+	}
+	c.write("fakes/make", "#!/bin/sh\necho \"ran $1\"\n[ \"$1\" != simulate ] || eval \"$SIMULATE\"\n")
+	c.write(".gitignore", ".bin\n")
+	out, ok := c.run("git init -q && git add . && git -c user.name=test -c user.email=test@example.com commit -qm first")
+	require.True(t, ok, out)
+	return c
+}
+
+func (c checkout) write(name, text string) {
+	name = filepath.Join(c.dir, name)
+	require.NoError(c, os.MkdirAll(filepath.Dir(name), 0o700))
+	require.NoError(c, os.WriteFile(name, []byte(text), 0o700))
+}
+
+func (c checkout) run(command string, env ...string) (output string, ok bool) {
+	cmd := exec.CommandContext(c.Context(), "sh", "-c", command)
+	cmd.Dir, cmd.Env = c.dir, append(env, "PATH="+c.dir+"/fakes:"+os.Getenv("PATH"))
+	out, err := cmd.CombinedOutput()
+	return string(out), err == nil
+}
+
+func TestSoak_RetriesOnlyAMissedDeadline(t *testing.T) {
+	const late = `echo slow >>"$MISSED_DEADLINES"` // fails on the retry, like a real test
+	c := newCheckout(t)
+	for _, test := range []struct {
+		name, script, timeout, outcome string
+		attempts                       int
+	}{
+		{"a pass", "true", "", "passed", 1},
+		{"late once", late + "; true", "", "passed on retry", 2},
+		{"late twice", late, "", "FAILED on retry", 2},
+		{"a violation", "false", "", "FAILED", 1},
+		{"late, and a violation", late + "; false", "", "FAILED", 1},
+		{"a hang", "sleep 600", "0.1s", "TIMED OUT", 1},
+	} {
+		out, ok := c.run(".ci/run --soak simulate", "SIMULATE="+test.script, "STEP_TIMEOUT="+test.timeout)
+		assert.Equal(t, strings.HasPrefix(test.outcome, "passed"), ok, test.name)
+		assert.Contains(t, out, "  "+test.outcome+"  make simulate", test.name)
+		assert.Equal(t, test.attempts, 1+strings.Count(out, "a deadline was missed:\nslow"), test.name)
+	}
+}
+
+func TestSoak_RepeatsOnlyWhatHasNotPassed(t *testing.T) {
+	c := newCheckout(t)
+	for _, run := range []struct {
+		name, command               string
+		passes, explores, simulates bool
+	}{
+		{"one step", ".ci/run --soak explore", true, true, false},
+		{"the rest, with a failure", "SIMULATE=false .ci/run --soak", false, false, true},
+		{"after a fix", "echo 1 >fix && .ci/run --soak", true, false, true},
+		{"nothing left", ".ci/run --soak", true, false, false},
+		{"a selected step", ".ci/run --soak explore", true, true, false},
+		{"another turn", "TURN=1 .ci/run --soak", true, true, true},
+		{"a change after it finished", "echo 2 >fix && .ci/run --soak", true, true, true},
+	} {
+		out, ok := c.run(run.command)
+		require.Equal(t, run.passes, ok, "%s:\n%s", run.name, out)
+		assert.Equal(t, run.explores, strings.Contains(out, "ran explore\n"), run.name)
+		assert.Equal(t, run.simulates, strings.Contains(out, "ran simulate\n"), run.name)
+	}
+}
