@@ -461,6 +461,7 @@ func TestClose_ConcurrentWithPost(t *testing.T) {
 	post(s, first, "hello")
 	mustClose(s, first)
 	run(s, first)
+	s.Note("", "Four senders post to a new mailbox while it is being closed")
 	const senders = 4
 	enough := make(chan struct{})
 	go func() {

@@ -302,7 +302,26 @@ func TestStopChildren_StopsOnlyDirectChildren(t *testing.T) {
 			Read: "children",
 		})
 	}
+
+	s.Note("", "StopChildren is called for 20 children, which each call Ended from their own goroutine")
+	var ending sync.WaitGroup
+	for n := range 20 {
+		_, err := w.SpawnNamed("bank/west", fmt.Sprint(n), &selfEnding{w: w, ending: &ending})
+		s.Need(err, story.Failure{Happened: "SpawnNamed failed for a child of bank/west.", Read: "children"})
+	}
+	w.StopChildren("bank/west") // the race detector checks this call
+	ending.Wait()
 }
+
+// A selfEnding process reports its end from its own goroutine, as a real actor does.
+type selfEnding struct {
+	w      *world
+	ending *sync.WaitGroup
+	id     string
+}
+
+func (p *selfEnding) Start(id string) { p.id = id }
+func (p *selfEnding) Stop()           { p.ending.Go(func() { p.w.Ended(p.id) }) }
 
 func TestSpawnNamed_IsAtomic(t *testing.T) {
 	s := story.Begin(t, "Of fifty concurrent attempts to take one name, exactly one succeeds.")

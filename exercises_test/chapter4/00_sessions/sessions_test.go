@@ -71,7 +71,7 @@ func (c *shop) call(n int, user string) *sessions.Session {
 		Misconception: "any-type-can-travel",
 		Happened:      fmt.Sprintf("A call through n%d failed.", n),
 		Lesson:        lesson,
-		Otherwise:     "Call must send a request to the user's session, and return its reply. The error above shows which part failed.",
+		Otherwise:     "A call through the node that Join returned must reach the user's session. The error above shows which part failed.",
 		Read:          "calling-a-grain",
 	}.If(strings.Contains(fmt.Sprint(err), "WithTypes")))
 	if got == nil || got.Host != "n1:8090" && got.Host != "n2:8090" {
@@ -102,6 +102,7 @@ func (c *shop) want(got *sessions.Session, visits int, f story.Failure) {
 func TestJoin_StartsMemberOrFails(t *testing.T) {
 	run(t, "Join starts a member of the cluster shop with the given parts, or returns an error.", func(c *shop, s *story.Story) {
 		network := remote.Configure("n3", 8090, remote.WithNetwork(testkit.NewNetwork().Host("n3")))
+		s.Note("", "Join is called on n3 without a lookup, so it must fail")
 		node, err := sessions.Join(c.t.Context(), test.NewTestProvider(test.NewInMemAgent()), nil, network)
 		if node != nil {
 			defer node.Close()

@@ -38,15 +38,32 @@ type Test struct {
 	unjudged      string // why the test has no verdict, in which case it counts as skipped
 }
 
-// Story returns the test's failure report without any crash output that follows it. It
-// returns nil if the test printed no report.
+// Story returns the test's failure report without the race detector's reports or any crash
+// output that follows it. It returns nil if the test printed no report.
 func (t *Test) Story() []string {
 	for i, line := range slices.Backward(t.Output) {
 		if strings.HasPrefix(line, "    hint:    ") || strings.HasPrefix(line, "    read:    ") {
-			return t.Output[:i+1]
+			return withoutRaces(t.Output[:i+1])
 		}
 	}
 	return nil
+}
+
+// withoutRaces returns the lines that are not part of a report of the race detector.
+func withoutRaces(lines []string) (rest []string) {
+	const rule = "==================" // begins and ends a report
+	inReport := false
+	for i, line := range lines {
+		switch {
+		case inReport:
+			inReport = line != rule
+		case line == rule && i+1 < len(lines) && lines[i+1] == "WARNING: DATA RACE":
+			inReport = true
+		default:
+			rest = append(rest, line)
+		}
+	}
+	return rest
 }
 
 // Outcome is the result of a test or of an entire exercise.

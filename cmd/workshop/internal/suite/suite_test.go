@@ -125,3 +125,12 @@ func TestOptions(t *testing.T) {
 		t.Errorf("environment = %s, want all variables cleared", plain)
 	}
 }
+
+func TestStory_OmitsRaceReports(t *testing.T) {
+	const race = "==================\nWARNING: DATA RACE\nWrite at 0x1\n==================\n"
+	const want = "==================\n    got:  1\n    hint:    go tool workshop hint 4.3"
+	test := Test{Output: strings.Split(race+race+want+"\npanic: boom", "\n")}
+	if got := strings.Join(test.Story(), "\n"); got != want {
+		t.Errorf("Story = %q, want %q", got, want)
+	}
+}
