@@ -39,11 +39,12 @@ func TestInspector(t *testing.T) {
 		b.save("inspector-" + strings.ReplaceAll(name, "/", "-") + ".png")
 	}
 	search(b, "order/", "#search button[formaction]")
-	follow(b, `a[href="inspect?id=order%2F1"]`)
+	follow(b, `a[href="inspect?id=order%2F3"]`)
 	if state := b.text("pre"); !strings.Contains(state, "injected") || strings.Contains(b.text("title"), "injected") {
 		t.Errorf("state = %q and title = %q, want the script as text", state, b.text("title"))
 	}
 
+	search(b, "order/1", "#search button")
 	if !value[bool](b, `(() => {
 		const row = document.querySelector('.retry').closest('tr'), cell = row.cells[3], text = cell.textContent
 		cell.textContent = 'github.com/example/shop/internal/billing.ChargeRequest'

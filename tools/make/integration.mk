@@ -53,6 +53,8 @@ test-lab-page: ## Test the dashboard of a running lab in Chromium
 	$(BROWSER) -tags=integration,containers -run='^TestLabPage$$' .
 pictures: $(CONSUL) ## Regenerate the screenshots in the docs
 	$(BROWSER) -tags=pictures -run='^Test(Pictures.*|Terminal)$$' .
+	$(BROWSER) -tags=integration -run='^TestInspector$$' .
+	cp $(BIN)/artifacts/inspector-order-1.png docs/inspector.png
 .PHONY: traces
 traces: ## Record the traces in the slides and the README's animation (needs Chromium)
 	$(BROWSER) -tags=pictures -run='^TestTraces$$' .

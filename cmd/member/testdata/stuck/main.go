@@ -38,7 +38,10 @@ func receive(ctx actor.Context) {
 	switch m := ctx.Message().(type) {
 	case Place:
 		to, _ := cluster.ParseIdentity(m.To)
-		r.Customer = `<script>document.title = "injected"</script>`
+		r.Customer = to.Identity
+		if to.Kind == "mailer" {
+			r.Customer = `<script>document.title = "injected"</script>`
+		}
 		state.Post(ctx, to, Charge{})
 		state.Post(ctx, to, Charge{})
 	case Charge:
