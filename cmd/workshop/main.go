@@ -78,7 +78,7 @@ func (e *usageError) Error() string { return e.text }
 
 func main() {
 	signal.Ignore(syscall.SIGPIPE) // the reader of a pipe may exit early
-	ctx, stop := signal.NotifyContext(context.Background(), os.Interrupt)
+	ctx, stop := signal.NotifyContext(context.Background(), os.Interrupt, syscall.SIGTERM)
 	code := run(ctx, os.Args[1:], os.Stdin, os.Stdout, os.Stderr)
 	stop()
 	os.Exit(code)

@@ -17,7 +17,16 @@ unset MISSED_DEADLINES STEP_TIMEOUT
 # timeout starts a process group, so that it can end all of the command's processes. Ctrl-C does
 # not reach that group, so pass it on.
 running=''
-trap 'kill $running; wait $running; exit 130' INT TERM HUP
+trap 'kill $running; wait $running; end_group; exit 130' INT TERM HUP
+
+# end_group gives the processes that outlive a terminated command 30 seconds to clean up.
+end_group() {
+	for _ in {1..300}; do
+		kill -0 -- "-$running" 2>/dev/null || return 0
+		sleep 0.1
+	done
+	kill -KILL -- "-$running"
+}
 
 attempt() {
 	timeout --kill-after=30s "$limit" "$@" > >(tee -ia "$record.log") 2>&1 &
@@ -38,7 +47,10 @@ if [ "$status" -eq 0 ] && [ -s "$record.missed" ]; then
 fi
 case $status in
 0) echo "passed$retried" ;;
-124) echo "TIMED OUT$retried" ;;
+124)
+	end_group
+	echo "TIMED OUT$retried"
+	;;
 *) echo "FAILED$retried" ;;
 esac >"$record.result"
 exit "$status"

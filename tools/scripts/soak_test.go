@@ -66,7 +66,8 @@ func TestSoak_RetriesOnlyAMissedDeadline(t *testing.T) {
 		{"late twice", late, "", "FAILED on retry", 2},
 		{"a violation", "false", "", "FAILED", 1},
 		{"late, and a violation", late + "; false", "", "FAILED", 1},
-		{"a hang", "sleep 600", "0.1s", "TIMED OUT", 1},
+		{"a hang", "exec sleep 600", "0.1s", "TIMED OUT", 1},
+		{"a pass without a fix", "true", "", "passed after FAILING on the same code", 1},
 	} {
 		out, ok := c.run(".ci/run --soak simulate", "SIMULATE="+test.script, "STEP_TIMEOUT="+test.timeout)
 		assert.Equal(t, strings.HasPrefix(test.outcome, "passed"), ok, test.name)

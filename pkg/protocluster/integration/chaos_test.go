@@ -139,6 +139,10 @@ func (b *faultRound) run(n nemesis, identities []string) {
 	n.inject(b)
 	agreed := b.converged()
 	after := b.sweep(identities, respondDeadline)
+	if len(after.Errors) > 0 {
+		soak.Latef(b, "identities did not respond within %v: %v", respondDeadline, after.Errors)
+		after = b.sweep(identities, waitTimeout)
+	}
 	b.answered(after)
 	total := b.halt()
 	b.Logf("views converged %v after healing; requests: %d answered, %d not executed, %d rejected, %d with unknown outcome",
@@ -147,7 +151,7 @@ func (b *faultRound) run(n nemesis, identities []string) {
 		b.Error("no request was answered")
 	}
 	if n.preserves {
-		b.checkPreserved(before, after, total, b.lapses() > lapsed && b.usage().others(used) > maxOtherCPU)
+		b.checkPreserved(before, after, total, b.lapses() > lapsed, b.usage().others(used) > maxOtherCPU)
 	}
 	b.verify()
 }
@@ -173,6 +177,7 @@ func (b *faultRound) converged() (after time.Duration) {
 	}
 	if err != nil {
 		soak.Latef(b, "%v after healing, %v", after.Round(time.Millisecond), err)
+		b.converge() // late is not the same as never
 	}
 	return after
 }
@@ -211,18 +216,21 @@ func (b *faultRound) quiet() {
 func (b *faultRound) answered(s *sweepResult) {
 	b.Helper()
 	for _, identity := range slices.Sorted(maps.Keys(s.Errors)) {
-		soak.Latef(b, "%s did not respond: %s", identity, s.Errors[identity])
+		b.Errorf("%s did not respond: %s", identity, s.Errors[identity])
 	}
 }
 
 // checkPreserved checks that no activation ended between two sweeps and that no request
 // failed. If a lease expired because unrelated processes kept the machine busy, failures
 // are only logged: a member that gets no CPU for half a second is effectively down.
-func (b *faultRound) checkPreserved(before, after *sweepResult, total loadResult, busy bool) {
+func (b *faultRound) checkPreserved(before, after *sweepResult, total loadResult, expired, busy bool) {
 	b.Helper()
-	fault := func(format string, args ...any) { soak.Latef(b, format, args...) }
-	if busy {
+	fault := b.Errorf
+	switch {
+	case expired && busy:
 		fault = b.Logf
+	case expired:
+		fault = func(format string, args ...any) { soak.Latef(b, format, args...) }
 	}
 	if lost := changed(before, after); lost > 0 {
 		fault("%d of %d identities were reactivated", lost, len(before.Activations))

@@ -13,7 +13,7 @@ import (
 // Erase deletes the state, events and reminders of the current virtual actor. The state
 // is reset to its zero value immediately. The stored data is deleted in one transaction
 // before the reply is sent, even if the kind sets Type.Manual. Changes that the handler
-// makes after calling Erase are kept.
+// makes after calling Erase are kept, and so are those of pending continuations.
 //
 // Erase also deletes the actor's stored replies, the messages that it has posted to itself, and
 // the delayed messages addressed to it. Other messages are still delivered.

@@ -17,8 +17,8 @@
 // Create the server with the options from [Limits.ServerOptions], because gRPC's defaults
 // let one caller exhaust the node's memory. For TLS, add grpc.Creds; the configuration
 // passed to remote.WithTLS works, with ClientAuth set if callers must present
-// certificates. Authorize calls with [WithInterceptors], using [Identity] to find out
-// which grain is called. Streaming methods pass through the stream interceptors, and all
+// certificates. Authorize calls with [WithAuthorizer]. In [WithInterceptors], [Identity] returns
+// the grain that is called. Streaming methods pass through the stream interceptors, and all
 // others through the unary interceptors. [RegisterHealth] adds a health service, and
 // gRPC's reflection package lists the registered services.
 //

@@ -7,7 +7,6 @@ import (
 
 	"github.com/stretchr/testify/assert"
 
-	"github.com/protocluster/workshop/internal/soak"
 	"github.com/protocluster/workshop/pkg/protocluster/internal/base/admission"
 )
 
@@ -79,7 +78,7 @@ func TestBacklog_KeepsAnswering(t *testing.T) {
 	for _, row := range rows {
 		for _, load := range []float64{2, 10} {
 			t.Run(fmt.Sprint(load, row.cost, row.timeout), func(t *testing.T) {
-				for _, seed := range soak.Seeds(t, seeds()) {
+				for seed := range seeds() {
 					s := simulate(t, seed, func(s *simulation) {
 						s.offer(newMailbox(s), steady(load, row.lasts, row.cost, row.timeout))
 					})
@@ -105,14 +104,14 @@ func stall(s *simulation) []stream {
 }
 
 func TestBacklog_StallRejectsNothing(t *testing.T) {
-	for _, seed := range soak.Seeds(t, 40*seeds()) {
+	for seed := range 40 * seeds() {
 		s := simulate(t, seed, func(s *simulation) { s.offer(newMailbox(s), stall(s)...) })
 		assert.Zero(t, s.total().rejected, "seed %d", seed)
 	}
 }
 
 func TestBacklog_BurstRejectsNothing(t *testing.T) {
-	for _, seed := range soak.Seeds(t, seeds()) {
+	for seed := range seeds() {
 		s := simulate(t, seed, func(s *simulation) {
 			s.offer(newMailbox(s), steady(0.8, 30*sec, 10*ms, 5*sec), stream{n: 450, from: sec, cost: 10 * ms, timeout: 5 * sec})
 		})
@@ -122,7 +121,7 @@ func TestBacklog_BurstRejectsNothing(t *testing.T) {
 
 // No handler runs in vain here, but callers should still learn early that they won't get a turn.
 func TestBacklog_RejectsBehindAStandingQueue(t *testing.T) {
-	for _, seed := range soak.Seeds(t, seeds()) {
+	for seed := range seeds() {
 		s := simulate(t, seed, func(s *simulation) {
 			s.offer(newMailbox(s), steady(2, 20*sec, 10*ms, time.Hour), stream{n: 200, gap: 100 * ms, cost: ms, timeout: sec})
 		})
@@ -133,7 +132,7 @@ func TestBacklog_RejectsBehindAStandingQueue(t *testing.T) {
 // Slow queries that arrive over some time leave a standing queue, but no handler runs in vain.
 func TestBacklog_SpreadStallCostsNoAnswers(t *testing.T) {
 	for _, queries := range []int{10, 20} {
-		for _, seed := range soak.Seeds(t, 10*seeds()) {
+		for seed := range 10 * seeds() {
 			answered := func(sheds bool) int {
 				return simulate(t, seed, func(s *simulation) {
 					m := &mailbox{simulation: s, unmeasured: !sheds}

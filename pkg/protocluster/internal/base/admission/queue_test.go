@@ -7,7 +7,6 @@ import (
 
 	"github.com/stretchr/testify/assert"
 
-	"github.com/protocluster/workshop/internal/soak"
 	"github.com/protocluster/workshop/pkg/protocluster/internal/base/admission"
 )
 
@@ -150,7 +149,7 @@ func TestQueue_KeepsAnswering(t *testing.T) {
 		for _, load := range []float64{2, 10} {
 			for _, timeout := range []time.Duration{sec, 5 * sec} {
 				t.Run(fmt.Sprint(name, " ", load, timeout), func(t *testing.T) {
-					for _, seed := range soak.Seeds(t, seeds()) {
+					for seed := range seeds() {
 						s := simulate(t, seed, func(s *simulation) { s.offer(d.start(s), steady(load, 40*sec, 10*ms, timeout)) })
 						got := s.between(12*sec, 40*sec)
 						t.Log(got)
@@ -203,7 +202,7 @@ func TestQueue_BurstsAndPauses(t *testing.T) {
 	} {
 		for _, row := range rows {
 			t.Run(name+" "+row.name, func(t *testing.T) {
-				for _, seed := range soak.Seeds(t, seeds()) {
+				for seed := range seeds() {
 					for _, load := range []float64{0.05, 0.6} {
 						s := simulate(t, seed, func(s *simulation) { s.offer(d.start(s), steady(load, 12*sec, 2*ms, 5*sec), row.extra) })
 						assert.Zero(t, s.total().late, "seed %d, load %v", seed, load)
@@ -217,7 +216,7 @@ func TestQueue_BurstsAndPauses(t *testing.T) {
 
 // A nearly idle database pays for a commit with each call, so its pace says nothing about a burst.
 func TestQueue_PaceFollowsTheBatchSize(t *testing.T) {
-	for _, seed := range soak.Seeds(t, seeds()) {
+	for seed := range seeds() {
 		s := simulate(t, seed, func(s *simulation) {
 			s.offer(database{batch: 500, commit: 5 * ms, cold: true}.start(s),
 				steady(0.02, 4*sec, ms/4, 5*sec), stream{n: 10_000, from: 2 * sec, gap: ms / 50, cost: ms / 4, timeout: 5 * sec})
@@ -237,7 +236,7 @@ func TestQueue_RejectsWhileTheDatabaseHangs(t *testing.T) {
 
 // Callers that wait for their replies keep the queue long, but cannot overload it.
 func TestQueue_LimitEndsAfterAPause(t *testing.T) {
-	for _, seed := range soak.Seeds(t, seeds()) {
+	for seed := range seeds() {
 		s := simulate(t, seed, func(s *simulation) {
 			to := database{batch: 10}.start(s)
 			s.loop(to, 100, 40*sec, 10*ms, 2500*ms)

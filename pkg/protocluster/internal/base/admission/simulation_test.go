@@ -14,7 +14,8 @@ const (
 	sec = time.Second
 )
 
-// seeds returns the number of seeds to try.
+// seeds returns the number of seeds to try. They don't follow TURN: shedding acts on estimates, so a
+// rare load costs a few needless rejections, and only fixed loads allow the tests to demand none.
 func seeds() int {
 	if testing.Short() {
 		return 1
