@@ -287,3 +287,32 @@ func TestExplore_RejectsBadInput(t *testing.T) {
 		})
 	}
 }
+
+// A member with an index cannot join while the store is down.
+func TestExplore_RestartsMemberAfterOutage(t *testing.T) {
+	type counter struct{ N int }
+	byCount := state.Index[counter, int]{Kind: "counter", Name: "count", Keys: func(c *counter) []int { return []int{c.N} }}
+	count := func(ctx context.Context, c *cluster.Cluster) error {
+		_, err := c.Request(ctx, cluster.Identity{Kind: "counter", Identity: "a"}, "count")
+		return err
+	}
+	r := testkit.Search(t, testkit.Scenario{
+		Kinds: func(store state.Store) []cluster.Kind {
+			return []cluster.Kind{cluster.NewKind("counter", actor.PropsFromFunc(func(ctx actor.Context) {
+				if ctx.Message() == "count" {
+					state.Of[counter](ctx).N++
+					ctx.Respond("counted")
+				}
+			}), state.Durable(store, state.Type[counter]{}), state.WithIndex(byCount))}
+		},
+		Run: func(ctx context.Context, c *cluster.Cluster) error {
+			beforeRestart := time.After(5900 * time.Millisecond)
+			err := count(ctx, c)
+			<-beforeRestart
+			_ = count(ctx, c) // the store goes down
+			return err
+		},
+		Check: count,
+	}, "kill@save:counter/a#1,outage@save:counter/a#3")
+	assert.False(t, r.Failed, r.Text)
+}

@@ -9,6 +9,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/protocluster/workshop/internal/soak"
 	"github.com/protocluster/workshop/pkg/protocluster/internal/sealedview"
 	"github.com/protocluster/workshop/pkg/protocluster/internal/sealedview/sim"
 )
@@ -64,7 +65,7 @@ func TestRun_UpholdsGuarantees(t *testing.T) {
 	for _, mode := range []sim.Mode{sim.Safety, sim.Liveness} {
 		t.Run(string(mode), func(t *testing.T) {
 			var views, steps int
-			runs(sim.Config{Mode: mode}, 1, seeds, func(r sim.Result) {
+			runs(sim.Config{Mode: mode}, 1+soak.Turn(t)*seeds, seeds, func(r sim.Result) {
 				if r.Fault != "" {
 					t.Errorf("%s", r)
 				}

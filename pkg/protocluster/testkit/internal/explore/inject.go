@@ -190,16 +190,25 @@ func (r *trial) heal(n *rig.Node) {
 	})
 }
 
-// restart replaces a member that has ended, after the given time.
+// restart replaces a member that has ended, after the given time. Like a supervisor, it tries again
+// if another fault may have kept the member from joining.
 func (r *trial) restart(old *rig.Node, after time.Duration) string {
 	<-time.After(after)
 	var n *rig.Node
 	r.locked(func() { n = r.cluster.Replace(old.Number) })
 	ctx, cancel := context.WithTimeout(r.t.Context(), rig.SettleTime)
 	defer cancel()
-	if err := n.Join(ctx); err != nil {
-		r.failWith(fmt.Errorf("the cluster did not recover: restarting %s: %w", r.lane(n), err))
-		return "failed to restart"
+	began := time.Now()
+	err := n.Join(ctx)
+	if err == nil {
+		return "restarted"
 	}
-	return "restarted"
+	var disturbed bool
+	r.locked(func() { disturbed = r.disrupted[storeLane] || r.calmSince.After(began) })
+	if disturbed {
+		n.Kill()
+		return r.restart(n, faultTime)
+	}
+	r.failWith(fmt.Errorf("the cluster did not recover: restarting %s: %w", r.lane(n), err))
+	return "failed to restart"
 }
