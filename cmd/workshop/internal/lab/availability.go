@@ -45,7 +45,8 @@ func availability(r *checker.Report, actions []Action, overload string) Finding 
 	case overload != "":
 		return warn(promise)
 	default:
-		return Finding{Late: true, Text: fmt.Sprintf("%s%s, but %d users waited for a second or more; see the timeline", text, promise, timedOut)}
+		return Finding{Late: true, Text: fmt.Sprintf("%s%s, but %d users waited for a second or more; see the timeline",
+			text, promise, timedOut)}
 	}
 }
 
