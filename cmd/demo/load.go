@@ -188,3 +188,6 @@ func (s state) since(users []cluster.Identity, t time.Time) bool {
 	}
 	return true
 }
+
+// violation returns the safety violations that the load has seen, or nil.
+func (s state) violation() error { return errors.Join(s.audit.fault, s.lostVisits) }

@@ -30,7 +30,7 @@ func (d *demo) play(ctx context.Context) (string, error) {
 		what, err := act(ctx)
 		if err == nil {
 			s, _ := d.load.state()
-			err = errors.Join(s.audit.fault, s.lostVisits)
+			err = s.violation()
 		}
 		if err != nil {
 			return "", err
@@ -42,7 +42,7 @@ func (d *demo) play(ctx context.Context) (string, error) {
 	if d.discovery.fenced() {
 		sums = append(sums, fmt.Sprintf("stale fencing tokens: %d in %d replies", end.audit.backwards, end.audit.checked))
 	}
-	if err := errors.Join(end.audit.fault, end.lostVisits); err != nil {
+	if err := end.violation(); err != nil {
 		return "", err
 	}
 	if err := d.leave(ctx); err != nil {
