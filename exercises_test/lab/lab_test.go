@@ -82,14 +82,21 @@ func (l *lab) run(ctx context.Context, input string, args ...string) (string, er
 	return string(out), err
 }
 
-// does is like run, but fails the test on error.
-func (l *lab) does(args ...string) string {
+// try is like run, but has a timeout and logs the output.
+func (l *lab) try(args ...string) (string, error) {
 	l.Helper()
 	ctx, cancel := context.WithTimeout(l.Context(), 2*time.Minute)
 	defer cancel()
 	began := time.Now()
 	out, err := l.run(ctx, "", args...)
 	l.Logf("lab %s, %.1f s:\n%s", strings.Join(args, " "), time.Since(began).Seconds(), out)
+	return out, err
+}
+
+// does is like try, but fails the test on error.
+func (l *lab) does(args ...string) string {
+	l.Helper()
+	out, err := l.try(args...)
 	if err != nil {
 		l.Fatalf("lab %s: %v", strings.Join(args, " "), err)
 	}
@@ -113,8 +120,7 @@ type facts struct {
 func (l *lab) check() facts {
 	l.Helper()
 	require.NoError(l, os.RemoveAll(l.reportFile()))
-	out, err := l.run(l.Context(), "", "check")
-	l.Logf("lab check: %v\n%s", err, out)
+	_, err := l.try("check")
 	allOK := true
 	for _, finding := range l.report().Findings {
 		allOK = allOK && finding.OK

@@ -5,8 +5,8 @@ SAMPLE ?= 1
 TURN ?= 0
 sample = $(shell printf '%s\n' $(1) | awk 'NR % $(SAMPLE) == $(TURN) % $(SAMPLE)')
 
-# TEST_TIMEOUT limits each package of the long tests.
-TEST_TIMEOUT ?= 60m
+# TEST_TIMEOUT overrides the timeout for each package of the long tests.
+TEST_TIMEOUT ?=
 
 # CI clears SHUFFLE so that test results can be cached, and shuffles in make test-repeat instead.
 SHUFFLE ?= -shuffle=on
@@ -38,12 +38,12 @@ soak: ## Run the long and randomized checks that CI runs nightly (same requireme
 weekly: ## Run the remaining checks, which CI runs weekly (same requirements)
 	@.ci/run --weekly $(STEPS)
 test-long: ## Run the tests that make test shortens or skips
-	$(TEST) -timeout=$(TEST_TIMEOUT) $(RACE) $(call sample,$(filter-out $(SEQUENTIAL),$(LONG)))
+	$(TEST) -timeout=$(or $(TEST_TIMEOUT),30m) $(RACE) $(call sample,$(filter-out $(SEQUENTIAL),$(LONG)))
 	$(TEST) $(filter $(SEQUENTIAL),$(LONG))
 test-sqlite: ## Run the short SQLite tests with the race detector
 	$(TEST) -short $(RACE) $(SQLITE)
 test-repeat: ## Run the tests of the packages REPEATED in random order, REPEATS times, to find flaky ones
-	$(GO) test -vet=off -count=$(REPEATS) -short -shuffle=$(TURN) -timeout=$(TEST_TIMEOUT) \
+	$(GO) test -vet=off -count=$(REPEATS) -short -shuffle=$(TURN) -timeout=$(or $(TEST_TIMEOUT),20m) \
 		$(call sample,$(filter-out $(SEQUENTIAL),$(shell $(GO) list $(REPEATED))))
 
 # FUZZTIME is a count, because fuzzing for a duration can fail spuriously (go.dev/issue/75804).
@@ -58,11 +58,11 @@ SIMULATE = $(GO) run $(SEALEDVIEW)/simulate -seed $$(($(TURN) * $(SEEDS) + 1)) -
 
 .PHONY: explore explore-plain explore-state simulate
 explore: ## Model-check the membership protocol and each of its mutations (4 min)
-	EXPLORE=all $(GO) test -vet=off -v -timeout=$(TEST_TIMEOUT) -run='^TestExplore$$' $(SEALEDVIEW)/explore
+	EXPLORE=all $(GO) test -vet=off -v -timeout=$(or $(TEST_TIMEOUT),60m) -run='^TestExplore$$' $(SEALEDVIEW)/explore
 explore-plain: ## Check the model checker's state reductions against a full search (20 min)
-	$(GO) test -tags=heavy -count=1 -v -timeout=$(TEST_TIMEOUT) -run='^TestHeavy$$' -skip='$(SKIP)' $(SEALEDVIEW)/model
-explore-state: ## Check package state and its planted bugs against the contract (7 min)
-	EXPLORE=all TURN=$(TURN) $(GO) test -vet=off -timeout=$(TEST_TIMEOUT) ./pkg/protocluster/state/internal/model/...
+	$(GO) test -tags=heavy -count=1 -v -timeout=$(or $(TEST_TIMEOUT),60m) -run='^TestHeavy$$' -skip='$(SKIP)' $(SEALEDVIEW)/model
+explore-state: ## Check package state and its planted bugs against the contract (5 min)
+	EXPLORE=all TURN=$(TURN) $(GO) test -vet=off -timeout=$(or $(TEST_TIMEOUT),60m) ./pkg/protocluster/state/internal/model/...
 simulate: ## Simulate SEEDS clusters each for safety, liveness and rolling restarts (2 min)
 	$(SIMULATE) -mode safety
 	$(SIMULATE) -mode liveness
