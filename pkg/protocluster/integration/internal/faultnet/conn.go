@@ -18,7 +18,8 @@ type conn struct {
 	writes  deadline
 	reads   deadline
 
-	held arrival // data received while In was cut; owned by the reader
+	reading sync.Mutex // serializes Read, which a net.Conn must allow concurrently
+	held    arrival    // data received while In was cut; guarded by reading
 }
 
 // arrival is the result of a Read that has not been returned to the caller yet.
@@ -37,6 +38,8 @@ func (c *conn) Write(p []byte) (int, error) {
 
 // Read implements net.Conn. Data that arrives during a cut is held until the cut heals.
 func (c *conn) Read(p []byte) (int, error) {
+	c.reading.Lock()
+	defer c.reading.Unlock()
 	if c.held.data == nil && c.held.err == nil {
 		n, err := c.Conn.Read(p)
 		if c.network.pass(c.address, In, c.closed, c.reads.expired()) {
