@@ -81,10 +81,11 @@ func TestIndexUnderLoad(t testing.TB, s state.IndexStore) {
 		saveKey(t, s, i, 0, "0")
 	}
 	opened, written := make(chan struct{}), make(chan struct{})
+	seed := 1 + soak.Turn(t)
 	var writing, indexing sync.WaitGroup
 	for i := range writers {
 		writing.Go(func() {
-			random, last := rand.New(rand.NewPCG(1+soak.Turn(t), uint64(i))), "" //nolint:gosec // a reproducible workload
+			random, last := rand.New(rand.NewPCG(seed, uint64(i))), "" //nolint:gosec // a reproducible workload
 			for from := 1; from < saves; from++ {
 				key := fmt.Sprint(random.IntN(3))
 				if from == saves/3 {

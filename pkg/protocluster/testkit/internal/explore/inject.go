@@ -190,7 +190,7 @@ func (r *trial) heal(n *rig.Node) {
 	})
 }
 
-// restart replaces a member that has ended, after the given time. Like a supervisor, it tries again
+// restart waits for the given time, and then replaces a stopped member. It retries
 // if another fault may have kept the member from joining.
 func (r *trial) restart(old *rig.Node, after time.Duration) string {
 	<-time.After(after)
