@@ -248,6 +248,7 @@ func (w *shadow) amended(before, after *sealedview.View) {
 	}
 	switch {
 	case before.Override == "" && after.Override != "":
+		w.over = w.s.Epoch() == model.MaxViews // the model has no room for the forced view
 		w.take(model.Step{Kind: model.Intend})
 	case before.Override != "" && after.Override == "":
 		w.take(model.Step{Kind: model.Cancel})
@@ -322,12 +323,13 @@ func (s *stage) trouble(rng *rand.Rand, all []string) {
 }
 
 func TestShadow_NodesRefineModel(t *testing.T) {
+	const voterExitsAfterExcluding, overrideOfLastView = 2622, 1111 // seeds of rare runs
 	plays := uint64(150)
 	if testing.Short() {
 		plays = 15
 	}
 	taken := make(map[model.Kind]int)
-	for _, seed := range soak.Seeds(t, 2*plays) {
+	for _, seed := range append(soak.Seeds(t, 2*plays), voterExitsAfterExcluding, overrideOfLastView) {
 		w := play(t, seed)
 		if w.fault != "" {
 			t.Fatalf("seed %d: %s", seed, w.fault)

@@ -22,12 +22,15 @@ func (cr *changeRules) mayRemoveFrom(s *State, e, r int) bool {
 }
 
 // exclusionHolds implements R1: a majority of the view's voters has excluded r, and their
-// grants to r from all epochs have expired.
+// grants to r from all epochs have expired. A voter that has exited never grants again, so
+// it counts as excluding every member. That covers any exclusion that it had reported.
 func (cr *changeRules) exclusionHolds(s *State, e, r int) bool {
 	f := &cr.views[s.View(e)]
 	n := 0
 	for c := range maxVoters {
-		if f.voterSet.Has(c) && s.installed(c) == e && s.marks.has(excluded, c, r) && cr.promiseOver(s, c, r) {
+		excludes := s.installed(c) == e && s.marks.has(excluded, c, r)
+		exited := s.ended.Has(c) && s.installed(c) == gone
+		if f.voterSet.Has(c) && (excludes || exited) && cr.promiseOver(s, c, r) {
 			n++
 		}
 	}
