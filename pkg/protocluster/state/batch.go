@@ -69,13 +69,18 @@ var errEarlierSave = fmt.Errorf("%w: an earlier save failed, or the actor stoppe
 func (b *batch) claim() {
 	b.mu.Lock()
 	defer b.mu.Unlock()
+	b.awaitTimer()
+	b.claimed = true
+}
+
+// awaitTimer waits until the timer is not committing. The caller holds b.mu, which is released during the wait.
+func (b *batch) awaitTimer() {
 	for b.saving != nil {
 		saving := b.saving
 		b.mu.Unlock()
 		_, _ = saving.Wait(context.WithoutCancel(b.home))
 		b.mu.Lock()
 	}
-	b.claimed = true
 }
 
 // add appends e to the batch, which must be claimed. If e may wait, and the batch has something to save and room
@@ -176,6 +181,7 @@ func (b *batch) unsaved() bool {
 func (b *batch) reminder(name string) (r Appointment, ok bool) {
 	b.mu.Lock()
 	defer b.mu.Unlock()
+	b.awaitTimer() // until then, its steps are neither here nor in the store
 	for _, e := range slices.Backward(b.entries) {
 		if r, ok := e.reminder(name); ok {
 			return r, true

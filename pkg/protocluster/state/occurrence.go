@@ -11,7 +11,7 @@ import (
 
 // This file makes each occurrence of a schedule take effect once, whatever happens to the schedule meanwhile.
 
-// schedule sets the reminder of a scheduled call. Renewing a schedule from a time that has come must neither repeat
+// schedule sets the reminder of a scheduled call. Renewing a schedule must neither repeat
 // an occurrence that is done, nor give one that has begun another MessageID.
 func (a *activation) schedule(ctx context.Context, r Reminder) {
 	s := a.steps.current()
@@ -19,22 +19,25 @@ func (a *activation) schedule(ctx context.Context, r Reminder) {
 	if own && s.awaited && s.scheduleEnd == scheduleCanceled {
 		return // as if the cancellation had waited for the call
 	}
-	if r.At.After(time.Now()) || a.state.draft.erase {
-		a.addReminder(r, newSerial())
+	future := r.At.After(time.Now())
+	if future && r.Every == 0 || a.state.draft.erase {
+		a.addReminder(r, firstSerial())
 		return
 	}
 	current, err := a.currentOccurrence(ctx, r)
 	if err != nil {
 		a.replies.fail(err)
 	}
-	serial := newSerial()
+	serial := firstSerial()
 	switch {
-	case !r.includes(current):
+	case own && future && r.beginsWith(current.next(time.Now())):
+		serial = newSerial()
+	case future && !r.beginsWith(current), !r.includes(current):
 	case !own:
 		r.At, serial = current.At, current.Serial
 	case r.Every >= time.Second: // a single call that renews itself asks to run again
 		r.At = Appointment{At: current.At, Every: r.Every}.next(time.Now()).At
-		serial = advancedSerial()
+		serial = newSerial()
 	}
 	a.addReminder(r, serial)
 }
@@ -53,11 +56,17 @@ func (a *activation) currentOccurrence(ctx context.Context, r Reminder) (Appoint
 	return a.client.findReminder(ctx, r.Name)
 }
 
-// A schedule's serial is a multiple of advancedSerials once an occurrence is done, and odd before that. The store has
-// no other record of whether the series has begun. An earlier release's serial is almost never such a multiple.
-const advancedSerials = 1 << 20
+// A schedule's serial is a multiple of firstSerials until an occurrence is done, and odd after that. The store has no
+// other record of whether the series has begun. An earlier release's serial is almost never such a multiple, so its
+// series counts as begun, and is not rewound.
+const firstSerials = 1 << 20
 
-func advancedSerial() uint64 { return newSerial() &^ (advancedSerials - 1) }
+func firstSerial() uint64 { return newSerial() &^ (firstSerials - 1) }
+
+// beginsWith reports whether r has exactly the times that remain of stored.
+func (r Reminder) beginsWith(stored Appointment) bool {
+	return r.At.UnixMilli() == stored.At.UnixMilli() && r.Every.Milliseconds() == stored.Every.Milliseconds()
+}
 
 // includes reports whether the next occurrence of stored is the first of r, or a later one to which the same series
 // has advanced.
@@ -67,7 +76,7 @@ func (r Reminder) includes(stored Appointment) bool {
 		return true
 	}
 	sameTimes := every > 0 && every == stored.Every.Milliseconds() && offset%every == 0
-	return offset > 0 && sameTimes && stored.Serial%advancedSerials == 0
+	return offset > 0 && sameTimes && stored.Serial%firstSerials != 0
 }
 
 // runningOccurrence returns an occurrence of schedule whose call is in progress, even if it is no longer stored.
@@ -152,7 +161,7 @@ func (w *workingCopy) recordOccurrence(c *changes, done *statepb.Reminder, sched
 	default:
 		next = schedule.next(time.Now())
 	}
-	next.Serial = advancedSerial()                            // the scheduler's own update then has no effect
+	next.Serial = newSerial()                                 // the scheduler's own update then has no effect
 	c.reminders = append([]Appointment{next}, c.reminders...) // the handler's own change counts
 }
 

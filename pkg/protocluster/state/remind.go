@@ -70,7 +70,7 @@ func (a *activation) addReminder(r Reminder, serial uint64) {
 		At: at, Wake: at, Every: r.Every.Truncate(time.Millisecond), Each: r.EachMissed})
 }
 
-func newSerial() uint64 { return rand.Uint64N(1<<63) | 1 } // see advancedSerials
+func newSerial() uint64 { return rand.Uint64N(1<<63) | 1 } // see firstSerials
 
 // Forget cancels the current virtual actor's reminder with the given name, if there is one.
 // Once the cancellation is saved, the reminder does not fire.

@@ -22,7 +22,7 @@ type request struct {
 	posted *posted // set if it is from the outbox
 
 	// These are set for a scheduled call.
-	occurrence  *Appointment // as it was stored when the call began
+	occurrence  *Appointment // as it was stored when the call began; nil once it is done
 	schedule    *Appointment // what to advance when it is done; nil if a step has canceled or replaced that
 	scheduleEnd scheduleEnd
 

@@ -156,6 +156,7 @@ func (x *sealing) apply(e *entry, plan commit.Plan) error {
 	}
 	if done != nil {
 		w.dropReplacement(done.GetName())
+		s.occurrence = nil
 	}
 	s.posted.setMark(mark)
 	return nil

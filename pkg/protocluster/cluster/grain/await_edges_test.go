@@ -169,8 +169,7 @@ func TestSchedule_RenewedFromItsStartDoesNotRewind(t *testing.T) {
 		if command == "bill" {
 			state.Of[savings](ctx).Cents++
 		}
-		return grain.Schedule(ctx, grain.NewClient(ctx.Cluster(), bankpb.AccountGrainKind, "ada"),
-			grain.Method{Name: bankpb.AccountGrainTransferMethod}, &bankpb.TransferRequest{To: "bill"}, start, time.Minute)
+		return billEveryMinute(ctx, start)
 	}, func(t *testing.T, store *memory.Store, call func(string, ...cluster.CallOption) error) {
 		start = time.Now()
 		for range 10 {
@@ -218,8 +217,7 @@ func TestSchedule_MovedEarlierOrBegunAgainRunsAtOnce(t *testing.T) {
 		case "begin again":
 			_ = bill(ctx, time.Time{})
 		}
-		return grain.Schedule(ctx, grain.NewClient(ctx.Cluster(), bankpb.AccountGrainKind, "ada"),
-			grain.Method{Name: bankpb.AccountGrainTransferMethod}, &bankpb.TransferRequest{To: "bill"}, at, time.Minute)
+		return billEveryMinute(ctx, at)
 	}, func(t *testing.T, store *memory.Store, call func(string, ...cluster.CallOption) error) {
 		start = time.Now()
 		for bills, command := range []string{"trial", "end the trial", "begin again"} {
