@@ -19,8 +19,8 @@ func (a *activation) schedule(ctx context.Context, r Reminder) {
 	if own && s.awaited && s.scheduleEnd == scheduleCanceled {
 		return // as if the cancellation had waited for the call
 	}
-	future := r.At.After(time.Now())
-	if future && r.Every == 0 || a.state.draft.erase {
+	onceLater := r.Every == 0 && r.At.After(time.Now())
+	if onceLater || a.state.draft.erase {
 		a.addReminder(r, firstSerial())
 		return
 	}
@@ -28,18 +28,26 @@ func (a *activation) schedule(ctx context.Context, r Reminder) {
 	if err != nil {
 		a.replies.fail(err)
 	}
-	serial := firstSerial()
-	switch {
-	case own && future && r.beginsWith(current.next(time.Now())):
-		serial = newSerial()
-	case future && !r.beginsWith(current), !r.includes(current):
-	case !own:
-		r.At, serial = current.At, current.Serial
-	case r.Every >= time.Second: // a single call that renews itself asks to run again
-		r.At = Appointment{At: current.At, Every: r.Every}.next(time.Now()).At
-		serial = newSerial()
-	}
+	completing := own && current.occurrenceID() == s.reminder().GetId() // false if the schedule is already renewed
+	var serial uint64
+	r.At, serial = r.renew(current, completing, time.Now())
 	a.addReminder(r, serial)
+}
+
+// renew returns the time and the serial with which r replaces current. If completing is set, the call that sets r is
+// the occurrence current.
+func (r Reminder) renew(current Appointment, completing bool, now time.Time) (time.Time, uint64) {
+	due := completing || !current.At.After(now)
+	switch {
+	case due && r.beginsWith(current.next(now)): // the same series, from its next time
+		return r.At, newSerial()
+	case !r.includes(current): // another series
+	case !completing:
+		return current.At, current.Serial
+	case r.Every >= time.Second: // a single call that renews itself asks to run again
+		return Appointment{At: current.At, Every: r.Every}.next(now).At, newSerial()
+	}
+	return r.At, firstSerial()
 }
 
 // currentOccurrence returns the occurrence that r would replace, or one with a zero At.
@@ -57,11 +65,16 @@ func (a *activation) currentOccurrence(ctx context.Context, r Reminder) (Appoint
 }
 
 // A schedule's serial is a multiple of firstSerials until an occurrence is done, and odd after that. The store has no
-// other record of whether the series has begun. An earlier release's serial is almost never such a multiple, so its
-// series counts as begun, and is not rewound.
+// other record of whether the series has begun. An earlier release's serial is almost never such a multiple.
 const firstSerials = 1 << 20
 
 func firstSerial() uint64 { return newSerial() &^ (firstSerials - 1) }
+
+// begun reports whether an occurrence of r's series may be done. If so, the next is at most one interval away.
+func (r Appointment) begun() bool {
+	const clockSkew = time.Minute
+	return r.Serial%firstSerials != 0 && time.Until(r.At)-clockSkew <= r.Every
+}
 
 // beginsWith reports whether r has exactly the times that remain of stored.
 func (r Reminder) beginsWith(stored Appointment) bool {
@@ -76,7 +89,7 @@ func (r Reminder) includes(stored Appointment) bool {
 		return true
 	}
 	sameTimes := every > 0 && every == stored.Every.Milliseconds() && offset%every == 0
-	return offset > 0 && sameTimes && stored.Serial%firstSerials != 0
+	return offset > 0 && sameTimes && stored.begun()
 }
 
 // runningOccurrence returns an occurrence of schedule whose call is in progress, even if it is no longer stored.

@@ -2,7 +2,9 @@ package grain_test
 
 import (
 	"context"
+	"errors"
 	"slices"
+	"strings"
 	"testing"
 	"time"
 
@@ -23,33 +25,49 @@ func billEveryMinute(ctx grain.Context, from time.Time) error {
 		grain.Method{Name: bankpb.AccountGrainTransferMethod}, &bankpb.TransferRequest{To: "bill"}, from, time.Minute)
 }
 
-func TestSchedule_RenewedFromItsNextTimeDoesNotRewindLater(t *testing.T) {
-	for _, renewer := range []string{"bill", "another method"} {
-		t.Run(renewer, func(t *testing.T) {
-			var start time.Time
-			runCommands(t, func(ctx grain.Context, command string) error {
-				if command == "bill" {
-					state.Of[savings](ctx).Cents++
-				}
-				switch command {
-				case renewer:
-					return billEveryMinute(ctx, start.Add(time.Minute))
-				case "start":
-					return billEveryMinute(ctx, start)
-				}
-				return nil
-			}, func(t *testing.T, store *memory.Store, call func(string, ...cluster.CallOption) error) {
-				start = time.Now()
-				for _, command := range []string{"start", "another method", "start"} {
-					require.NoError(t, call(command))
-					testkit.Advance(5 * time.Second)
-				}
-				assert.EqualValues(t, 1, savingsOf(t, store, "ada").Cents)
-				testkit.Advance(time.Minute)
-				assert.EqualValues(t, 2, savingsOf(t, store, "ada").Cents)
-			})
-		})
+// Any mix of renewals from the first time and from the next leaves one occurrence per minute.
+func TestSchedule_RenewalsKeepTheSeries(t *testing.T) {
+	choices := []string{"", "first", "next", "first next", "next first", "next next"}
+	for _, during := range choices {
+		for _, own := range choices {
+			for _, after := range choices[:3] {
+				t.Run(during+","+own+","+after, func(t *testing.T) { testRenewals(t, during, own, after) })
+			}
+		}
 	}
+}
+
+// testRenewals renews a schedule while each occurrence awaits, in its continuation, and after it.
+func testRenewals(t *testing.T, during, own, after string) {
+	t.Helper()
+	var start time.Time
+	renew := func(ctx grain.Context, renewals string) (err error) {
+		times := map[string]time.Time{"first": start, "next": start.Add(time.Since(start).Truncate(time.Minute) + time.Minute)}
+		for from := range strings.FieldsSeq(renewals) {
+			err = errors.Join(err, billEveryMinute(ctx, times[from]))
+		}
+		return err
+	}
+	runCommands(t, func(ctx grain.Context, command string) error {
+		if command != "bill" {
+			return renew(ctx, command)
+		}
+		return slowly(ctx, 5*time.Second, func() error {
+			state.Of[savings](ctx).Cents++
+			return renew(ctx, own)
+		})
+	}, func(t *testing.T, store *memory.Store, call func(string, ...cluster.CallOption) error) {
+		start = time.Now()
+		require.NoError(t, call("first"))
+		for minute := range 2 {
+			testkit.Advance(3 * time.Second)
+			require.NoError(t, call(during))
+			testkit.Advance(7 * time.Second)
+			require.NoError(t, call(after))
+			testkit.Advance(50 * time.Second)
+			require.EqualValues(t, minute+1, savingsOf(t, store, "ada").Cents)
+		}
+	})
 }
 
 // editingStore passes the reminders of each commit to edit before it saves them.
@@ -75,7 +93,7 @@ func TestSchedule_RenewalSeesTheFinishedOccurrence(t *testing.T) {
 		renewal time.Duration // how long the renewing method works first
 		edit    func(*state.Appointment)
 	}{
-		"of an earlier release": {edit: func(a *state.Appointment) { a.Serial = a.Serial>>32 | 1 }},
+		"of an earlier release": {edit: unmarkSerial},
 		"in its own batch":      {opts: []cluster.KindOption{state.BatchCommits()}, edit: func(*state.Appointment) {}},
 		"in an overdue batch": {opts: []cluster.KindOption{state.BatchCommits()}, renewal: 150 * time.Millisecond,
 			edit: func(*state.Appointment) { <-time.After(100 * time.Millisecond) }},
@@ -105,4 +123,28 @@ func TestSchedule_RenewalSeesTheFinishedOccurrence(t *testing.T) {
 			})
 		})
 	}
+}
+
+// unmarkSerial gives a the kind of serial that e9d21a15 wrote, which doesn't tell whether the series has begun.
+func unmarkSerial(a *state.Appointment) { a.Serial = a.Serial>>32 | 1 }
+
+func TestSchedule_OfAnEarlierReleaseMovesEarlier(t *testing.T) {
+	var from time.Time
+	store := editingStore{memory.New(), unmarkSerial}
+	kinds := accounts(account{func(ctx grain.Context, r *bankpb.TransferRequest) error {
+		if r.GetTo() == "bill" {
+			state.Of[savings](ctx).Cents++
+			return nil
+		}
+		return billEveryMinute(ctx, from)
+	}})(store)
+	testkit.Run(t, 0, func(t *testing.T, c *testkit.Cluster) {
+		ada := bankpb.NewAccountGrainClient(c.Add(cluster.WithKinds(kinds...)).Cluster, "ada")
+		for _, from = range []time.Time{time.Now().Add(10 * time.Minute), time.Now()} {
+			_, err := ada.Transfer(t.Context(), &bankpb.TransferRequest{To: "set"})
+			require.NoError(t, err)
+		}
+		testkit.Advance(10 * time.Second)
+		assert.EqualValues(t, 1, savingsOf(t, store, "ada").Cents)
+	})
 }
