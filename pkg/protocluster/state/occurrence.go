@@ -39,7 +39,7 @@ func (a *activation) schedule(ctx context.Context, r Reminder) {
 func (r Reminder) renew(current Appointment, completing bool, now time.Time) (time.Time, uint64) {
 	due := completing || !current.At.After(now)
 	switch {
-	case due && r.beginsWith(current.next(now)): // the same series, from its next time
+	case due && r.inStep(current) && r.At.UnixMilli() > current.At.UnixMilli(): // the same series, from a later time
 		return r.At, newSerial()
 	case !r.includes(current): // another series
 	case !completing:
@@ -52,16 +52,22 @@ func (r Reminder) renew(current Appointment, completing bool, now time.Time) (ti
 
 // currentOccurrence returns the occurrence that r would replace, or one with a zero At.
 func (a *activation) currentOccurrence(ctx context.Context, r Reminder) (Appointment, error) {
-	if running, ok := a.replies.runningOccurrence(r); ok {
-		return running, nil
+	latest, err := a.latestReminder(ctx, r.Name)
+	if running, ok := a.replies.runningOccurrence(r); ok && !r.includes(latest) {
+		return running, err
 	}
-	if drafted, ok := a.state.draft.reminder(r.Name); ok {
+	return latest, err
+}
+
+// latestReminder returns the reminder with the given name as it was last set, whether or not that is saved.
+func (a *activation) latestReminder(ctx context.Context, name string) (Appointment, error) {
+	if drafted, ok := a.state.draft.reminder(name); ok {
 		return drafted, nil
 	}
-	if waiting, ok := a.batch.reminder(r.Name); ok {
+	if waiting, ok := a.batch.reminder(name); ok {
 		return waiting, nil
 	}
-	return a.client.findReminder(ctx, r.Name)
+	return a.client.findReminder(ctx, name)
 }
 
 // A schedule's serial is a multiple of firstSerials until an occurrence is done, and odd after that. The store has no
@@ -72,24 +78,21 @@ func firstSerial() uint64 { return newSerial() &^ (firstSerials - 1) }
 
 // begun reports whether an occurrence of r's series may be done. If so, the next is at most one interval away.
 func (r Appointment) begun() bool {
-	const clockSkew = time.Minute
+	const clockSkew = 10 * time.Second
 	return r.Serial%firstSerials != 0 && time.Until(r.At)-clockSkew <= r.Every
 }
 
-// beginsWith reports whether r has exactly the times that remain of stored.
-func (r Reminder) beginsWith(stored Appointment) bool {
-	return r.At.UnixMilli() == stored.At.UnixMilli() && r.Every.Milliseconds() == stored.Every.Milliseconds()
+// inStep reports whether r and stored repeat at the same times, apart from when they begin.
+func (r Reminder) inStep(stored Appointment) bool {
+	every := r.Every.Milliseconds()
+	return every > 0 && every == stored.Every.Milliseconds() && (stored.At.UnixMilli()-r.At.UnixMilli())%every == 0
 }
 
 // includes reports whether the next occurrence of stored is the first of r, or a later one to which the same series
 // has advanced.
 func (r Reminder) includes(stored Appointment) bool {
-	offset, every := stored.At.UnixMilli()-r.At.UnixMilli(), r.Every.Milliseconds()
-	if offset == 0 {
-		return true
-	}
-	sameTimes := every > 0 && every == stored.Every.Milliseconds() && offset%every == 0
-	return offset > 0 && sameTimes && stored.begun()
+	offset := stored.At.UnixMilli() - r.At.UnixMilli()
+	return offset == 0 || offset > 0 && r.inStep(stored) && stored.begun()
 }
 
 // runningOccurrence returns an occurrence of schedule whose call is in progress, even if it is no longer stored.

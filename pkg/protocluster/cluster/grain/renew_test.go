@@ -5,6 +5,7 @@ import (
 	"errors"
 	"slices"
 	"strings"
+	"sync/atomic"
 	"testing"
 	"time"
 
@@ -147,4 +148,37 @@ func TestSchedule_OfAnEarlierReleaseMovesEarlier(t *testing.T) {
 		testkit.Advance(10 * time.Second)
 		assert.EqualValues(t, 1, savingsOf(t, store, "ada").Cents)
 	})
+}
+
+// The first occurrence outlasts the interval, and renews the schedule from the second.
+func TestSchedule_RenewedAroundALateOccurrence(t *testing.T) {
+	for name, requests := range map[string]map[int]string{ // by second
+		"after it":  {0: "first", 73: "first"},
+		"during it": {0: "first", 30: "second", 68: "first"},
+	} {
+		t.Run(name, func(t *testing.T) {
+			var start time.Time
+			var runs atomic.Int32
+			runCommands(t, func(ctx grain.Context, command string) error {
+				switch {
+				case command == "first":
+					return billEveryMinute(ctx, start)
+				case command == "second":
+					return billEveryMinute(ctx, start.Add(time.Minute))
+				case runs.Add(1) == 1:
+					return slowly(ctx, 70*time.Second, func() error { return billEveryMinute(ctx, start.Add(time.Minute)) })
+				}
+				return slowly(ctx, 5*time.Second, func() error { return nil })
+			}, func(t *testing.T, _ *memory.Store, call func(string, ...cluster.CallOption) error) {
+				start = time.Now()
+				for second := range 100 {
+					if command, ok := requests[second]; ok {
+						require.NoError(t, call(command))
+					}
+					testkit.Advance(time.Second)
+				}
+				assert.EqualValues(t, 2, runs.Load())
+			})
+		})
+	}
 }
