@@ -81,7 +81,7 @@ func (m Measured) markdown() string {
 }
 
 // days formats the measurement dates. The most common date comes first, and each other
-// date is followed by its workloads.
+// date is followed by its workloads, or by their number if there are many.
 func days(results []bench.Result) string {
 	titles := make(map[string][]string)
 	for _, r := range results {
@@ -96,7 +96,11 @@ func days(results []bench.Result) string {
 		if day, err := time.Parse(time.DateOnly, date); err == nil {
 			texts[i] = day.Format("2 January 2006")
 		}
-		if i > 0 {
+		switch n := len(titles[date]); {
+		case i == 0:
+		case n > 3:
+			texts[i] += fmt.Sprintf(" (%d workloads)", n)
+		default:
 			texts[i] += " (" + strings.Join(titles[date], "; ") + ")"
 		}
 	}
