@@ -38,7 +38,7 @@ soak: ## Run the long and randomized checks that CI runs nightly (same requireme
 weekly: ## Run the remaining checks, which CI runs weekly (same requirements)
 	@.ci/run --weekly $(STEPS)
 test-long: ## Run the tests that make test shortens or skips
-	$(TEST) -timeout=$(or $(TEST_TIMEOUT),30m) $(RACE) $(call sample,$(filter-out $(SEQUENTIAL),$(LONG)))
+	$(TEST) -timeout=$(or $(TEST_TIMEOUT),30m) -skip='$(SKIP)' $(RACE) $(call sample,$(filter-out $(SEQUENTIAL),$(LONG)))
 	$(TEST) $(filter $(SEQUENTIAL),$(LONG))
 test-sqlite: ## Run the short SQLite tests with the race detector
 	$(TEST) -short $(RACE) $(SQLITE)
