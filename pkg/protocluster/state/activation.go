@@ -152,7 +152,7 @@ func (a *activation) start(ctx actor.Context, next actor.ReceiveFunc) {
 		ctx.Stop(ctx.Self())
 		return
 	}
-	var deferred []Appointment
+	var deferred []booking
 	r := a.newRequest(ctx, commit.OneWay)
 	a.steps.handle(ctx, r, func(ctx actor.Context) {
 		next(ctx)

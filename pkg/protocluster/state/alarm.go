@@ -56,10 +56,13 @@ func (al *alarm) remind(ctx actor.Context, m *statepb.Reminder, r *request, next
 	}
 	// The scheduler reads ahead, so its copy may be stale.
 	stored, err := al.client.findReminder(ctx, m.GetName())
-	if err != nil {
+	switch {
+	case err != nil:
 		err = fmt.Errorf("state: look up reminder: %w", err)
-	} else if stored.At.IsZero() || stored.occurrenceID() != m.GetId() {
+	case stored.At.IsZero(), stored.occurrenceID() != m.GetId():
 		err = errOutdated
+	case scheduled && r == nil && al.replies.overtaken(stored):
+		err = errOutdated // the scheduler tries again later
 	}
 	if r == nil && err != nil {
 		ctx.System().Send(ctx.Sender(), err)
@@ -73,7 +76,7 @@ func (al *alarm) remind(ctx actor.Context, m *statepb.Reminder, r *request, next
 		next = func(ctx actor.Context) { ctx.Respond(err) }
 	} else if scheduled {
 		next = al.callScheduled(call, next)
-		r.occurrence, r.schedule = &stored, &stored
+		r.occurrence, r.schedule = &stored, &booking{Appointment: stored}
 	}
 	al.steps.handle(ctx.WithMessage(&Reminder{Name: m.GetName(), ID: m.GetId(), At: time.UnixMilli(m.GetDueMs()),
 		Every: time.Duration(m.GetEveryMs()) * time.Millisecond, EachMissed: m.GetEach()}), r, next)

@@ -178,7 +178,7 @@ func (b *batch) unsaved() bool {
 }
 
 // reminder returns the last change that the waiting steps make to the reminder with the given name, if there is one.
-func (b *batch) reminder(name string) (r Appointment, ok bool) {
+func (b *batch) reminder(name string) (r booking, ok bool) {
 	b.mu.Lock()
 	defer b.mu.Unlock()
 	b.awaitTimer() // until then, its steps are neither here nor in the store
@@ -187,7 +187,7 @@ func (b *batch) reminder(name string) (r Appointment, ok bool) {
 			return r, true
 		}
 	}
-	return Appointment{}, false
+	return booking{}, false
 }
 
 // enabled reports whether steps may share a commit now.

@@ -17,7 +17,7 @@ type changes struct {
 	keys []IndexKeys // of the state after the changes; nil if it is unchanged
 
 	events    []Value
-	reminders []Appointment // the last of each name counts
+	reminders []booking // the last of each name counts
 	posts     []Message
 	consumed  []string // IDs of outbox messages
 	replies   []Reply  // the last of each key counts
@@ -47,13 +47,13 @@ func (c *changes) add(later *changes) {
 }
 
 // reminder returns the last change to the reminder with the given name, if there is one.
-func (c *changes) reminder(name string) (r Appointment, ok bool) {
+func (c *changes) reminder(name string) (r booking, ok bool) {
 	for _, r := range slices.Backward(c.reminders) {
 		if r.Name == name {
 			return r, true
 		}
 	}
-	return Appointment{}, false
+	return booking{}, false
 }
 
 // lastOfEach returns the elements of s that no later element with the same key replaces.
@@ -71,6 +71,6 @@ func lastOfEach[T any](s []T, key func(*T) string) []T {
 	return last
 }
 
-func reminderName(r *Appointment) string { return r.Name }
+func reminderName(r *booking) string { return r.Name }
 
 func replyKey(r *Reply) string { return r.Key }

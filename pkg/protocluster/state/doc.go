@@ -57,6 +57,6 @@
 //   - Events: journal.go, history.go and stamp.go, and events.go, follow.go and projection.go for readers.
 //   - Idempotency keys: dedupe.go, call.go, keys.go and nested.go.
 //   - The outbox: post.go, inbox.go, attempt.go, retry.go and begun.go, and package sweep.
-//   - Reminders: remind.go, schedule.go, occurrence.go and alarm.go, and scheduler.go and share.go in the background.
+//   - Reminders: remind.go, schedule.go, booking.go, occurrence.go and alarm.go, and scheduler.go and share.go in the background.
 //   - Indexes: index.go, query.go and indexing.go, and indexer.go in the background.
 package state

@@ -3,6 +3,7 @@ package state
 import (
 	"context"
 	"maps"
+	"slices"
 	"time"
 
 	"github.com/protocluster/workshop/pkg/protocluster/internal/gen/statepb"
@@ -11,7 +12,7 @@ import (
 
 // This file makes each occurrence of a schedule take effect once, whatever happens to the schedule meanwhile.
 
-// schedule sets the reminder of a scheduled call. Renewing a schedule must neither repeat
+// schedule sets the reminder of a scheduled call. Replacing a schedule must neither repeat
 // an occurrence that is done, nor give one that has begun another MessageID.
 func (a *activation) schedule(ctx context.Context, r Reminder) {
 	s := a.steps.current()
@@ -19,95 +20,71 @@ func (a *activation) schedule(ctx context.Context, r Reminder) {
 	if own && s.awaited && s.scheduleEnd == scheduleCanceled {
 		return // as if the cancellation had waited for the call
 	}
-	onceLater := r.Every == 0 && r.At.After(time.Now())
-	if onceLater || a.state.draft.erase {
-		a.addReminder(r, firstSerial())
+	b, ok := a.book(r)
+	if !ok {
 		return
 	}
-	current, err := a.currentOccurrence(ctx, r)
+	if onceLater := b.Every == 0 && b.At.After(time.Now()); onceLater || a.state.draft.erase {
+		a.state.setReminder(b)
+		return
+	}
+	old, err := a.latestBooking(ctx, r.Name)
 	if err != nil {
 		a.replies.fail(err)
 	}
-	completing := own && current.occurrenceID() == s.reminder().GetId() // false if the schedule is already renewed
-	var serial uint64
-	r.At, serial = r.renew(current, completing, time.Now())
-	a.addReminder(r, serial)
-}
-
-// renew returns the time and the serial with which r replaces current. If completing is set, the call that sets r is
-// the occurrence current.
-func (r Reminder) renew(current Appointment, completing bool, now time.Time) (time.Time, uint64) {
-	due := completing || !current.At.After(now)
-	switch {
-	case due && r.inStep(current) && r.At.UnixMilli() > current.At.UnixMilli(): // the same series, from a later time
-		return r.At, newSerial()
-	case !r.includes(current): // another series
-	case !completing:
-		return current.At, current.Serial
-	case r.Every >= time.Second: // a single call that renews itself asks to run again
-		return Appointment{At: current.At, Every: r.Every}.next(now).At, newSerial()
+	if b.Every > 0 {
+		b = b.after(old.done)
 	}
-	return r.At, firstSerial()
-}
-
-// currentOccurrence returns the occurrence that r would replace, or one with a zero At.
-func (a *activation) currentOccurrence(ctx context.Context, r Reminder) (Appointment, error) {
-	latest, err := a.latestReminder(ctx, r.Name)
-	if running, ok := a.replies.runningOccurrence(r); ok && !r.includes(latest) {
-		return running, err
+	if begun, ok := a.begunOccurrence(b.Appointment, old.Appointment); ok {
+		if runsAgain := b.Every == 0 && own && begun.occurrenceID() == s.reminder().GetId(); !runsAgain {
+			b.At, b.Wake, b.Serial = begun.At, begun.At, begun.Serial
+		}
 	}
-	return latest, err
+	a.state.setReminder(b)
 }
 
-// latestReminder returns the reminder with the given name as it was last set, whether or not that is saved.
-func (a *activation) latestReminder(ctx context.Context, name string) (Appointment, error) {
+// latestBooking returns the schedule with the given name as it was last set, whether or not that is saved.
+func (a *activation) latestBooking(ctx context.Context, name string) (booking, error) {
 	if drafted, ok := a.state.draft.reminder(name); ok {
 		return drafted, nil
 	}
 	if waiting, ok := a.batch.reminder(name); ok {
 		return waiting, nil
 	}
-	return a.client.findReminder(ctx, name)
+	return a.client.findBooking(ctx, name)
 }
 
-// A schedule's serial is a multiple of firstSerials until an occurrence is done, and odd after that. The store has no
-// other record of whether the series has begun. An earlier release's serial is almost never such a multiple.
-const firstSerials = 1 << 20
-
-func firstSerial() uint64 { return newSerial() &^ (firstSerials - 1) }
-
-// begun reports whether an occurrence of r's series may be done. If so, the next is at most one interval away.
-func (r Appointment) begun() bool {
-	const clockSkew = 10 * time.Second
-	return r.Serial%firstSerials != 0 && time.Until(r.At)-clockSkew <= r.Every
+// begunOccurrence returns an occurrence that may have begun, and whose time is one of those of schedule, which replaces old.
+// It stands for any earlier ones, since they are overdue together.
+func (a *activation) begunOccurrence(schedule, old Appointment) (Appointment, bool) {
+	due := !old.At.After(time.Now())
+	if old.At.Equal(schedule.At) || due && schedule.includes(old.At) {
+		return old, true
+	}
+	running := a.replies.runningOccurrence(schedule.Name)
+	return running, schedule.includes(running.At)
 }
 
-// inStep reports whether r and stored repeat at the same times, apart from when they begin.
-func (r Reminder) inStep(stored Appointment) bool {
-	every := r.Every.Milliseconds()
-	return every > 0 && every == stored.Every.Milliseconds() && (stored.At.UnixMilli()-r.At.UnixMilli())%every == 0
+// overtaken reports whether the next occurrence of schedule must wait, because it has been moved to before a call in
+// progress. If that call succeeds, it stands for both.
+func (rp *replier) overtaken(schedule Appointment) bool {
+	return schedule.Every > 0 && !schedule.At.After(rp.runningOccurrence(schedule.Name).At)
 }
 
-// includes reports whether the next occurrence of stored is the first of r, or a later one to which the same series
-// has advanced.
-func (r Reminder) includes(stored Appointment) bool {
-	offset := stored.At.UnixMilli() - r.At.UnixMilli()
-	return offset == 0 || offset > 0 && r.inStep(stored) && stored.begun()
-}
-
-// runningOccurrence returns an occurrence of schedule whose call is in progress, even if it is no longer stored.
-func (rp *replier) runningOccurrence(schedule Reminder) (occurrence Appointment, ok bool) {
+// runningOccurrence returns the latest occurrence with the given name whose call is in progress, even if it is no longer
+// stored, or else the zero Appointment.
+func (rp *replier) runningOccurrence(name string) (latest Appointment) {
 	rp.mu.Lock()
 	defer rp.mu.Unlock()
 	for _, r := range rp.requests.byKey {
 		if r.occurrence == nil || r.scheduleEnd == scheduleErased {
 			continue
 		}
-		if r.occurrence.Name == schedule.Name && schedule.includes(*r.occurrence) {
-			return *r.occurrence, true
+		if r.occurrence.Name == name && r.occurrence.At.After(latest.At) {
+			latest = *r.occurrence
 		}
 	}
-	return Appointment{}, false
+	return latest
 }
 
 // A scheduleEnd is how a schedule has ended while one of its calls was in progress, or zero.
@@ -131,15 +108,10 @@ func (t *requestTable) updateSchedules(c *changes) {
 			r.schedule, r.scheduleEnd = nil, scheduleErased
 			continue
 		}
-		for _, set := range c.reminders {
-			switch {
-			case set.Name != r.occurrence.Name:
-			case set.At.IsZero():
-				r.schedule, r.scheduleEnd = nil, scheduleCanceled
-			case set.occurrenceID() == r.occurrence.occurrenceID():
-				r.schedule, r.scheduleEnd = &set, 0
-			default:
-				r.schedule, r.scheduleEnd = nil, 0
+		if set, ok := c.reminder(r.occurrence.Name); ok {
+			r.schedule, r.scheduleEnd = &set, 0
+			if canceled := set.Serial == 0; canceled { // a single call that is done keeps its serial
+				r.scheduleEnd = scheduleCanceled
 			}
 		}
 	}
@@ -161,36 +133,48 @@ func (r *request) completes(outcome commit.Outcome) *statepb.Reminder {
 	return nil
 }
 
-// recordOccurrence adds to c that an occurrence of a scheduled call is done, so that it is not repeated after a crash.
-// The schedule is nil if it has been canceled or replaced, or if done is an ordinary reminder.
-func (w *workingCopy) recordOccurrence(c *changes, done *statepb.Reminder, schedule *Appointment) {
-	if done == nil || c.erase {
+// recordOccurrence adds to c that r is done, if it is a scheduled call, so that it is not repeated after a crash.
+func (w *workingCopy) recordOccurrence(c *changes, r *request) {
+	if r.occurrence == nil || r.scheduleEnd == scheduleErased || c.erase {
 		return
 	}
-	next, replaced := w.replacements[done.GetName()]
+	schedule, ok := c.reminder(r.occurrence.Name)
+	if !ok {
+		schedule, ok = w.replacements[r.occurrence.Name]
+	}
+	if !ok {
+		schedule = *r.schedule
+	}
+	c.reminders = append(slices.Clip(c.reminders), schedule.without(*r.occurrence, time.Now()))
+}
+
+// without returns what is left of b once the occurrence o is done. Since o began, b may have replaced its schedule.
+func (b booking) without(o Appointment, now time.Time) booking {
 	switch {
-	case replaced && next.At.UnixMilli() <= done.GetDueMs(): // the replacement begins with this occurrence
-		next = next.next(time.Now())
-	case replaced:
-	case schedule == nil:
-		return
-	default:
-		next = schedule.next(time.Now())
+	case b.Every == 0:
+		if b.occurrenceID() == o.occurrenceID() {
+			b.At = time.Time{}
+		}
+		return b
+	case b.At.After(now) && b.At.After(o.At): // postponed
+		return b.after(o.lastBy(now))
+	case b.At.After(o.At): // set to a later time that is overdue, to catch up
+		return b.after(o.lastBy(b.At.Add(-time.Millisecond)))
 	}
-	next.Serial = newSerial()                                 // the scheduler's own update then has no effect
-	c.reminders = append([]Appointment{next}, c.reminders...) // the handler's own change counts
+	b.Serial = newSerial() // the scheduler's own update then has no effect
+	return b.after(laterOf(o.At, b.lastBy(now)))
 }
 
 // replaceLater takes the reminders with which the *actor.Started handler has replaced due ones. A scheduled
 // call waits until the due occurrence is done, and any other reminder until the next save.
-func (w *workingCopy) replaceLater(deferred []Appointment) {
+func (w *workingCopy) replaceLater(deferred []booking) {
 	for _, r := range deferred {
 		if !isScheduledCall(r.Name) {
 			w.setReminder(r)
 			continue
 		}
 		if w.replacements == nil {
-			w.replacements = make(map[string]Appointment)
+			w.replacements = make(map[string]booking)
 		}
 		w.replacements[r.Name] = r
 	}

@@ -50,14 +50,17 @@ func Remind(ctx context.Context, r Reminder) {
 			a.steps.reject(fmt.Errorf("the reminder name %.50q is reserved for scheduled calls; put your own prefix before it", r.Name))
 			return
 		}
-		a.addReminder(r, newSerial())
+		if b, ok := a.book(r); ok {
+			a.state.setReminder(b)
+		}
 	}
 }
 
-func (a *activation) addReminder(r Reminder, serial uint64) {
+// book prepares r to be set. If r is invalid, it fails the step instead.
+func (a *activation) book(r Reminder) (b booking, ok bool) {
 	if err := r.validate(); err != nil {
 		a.steps.reject(err)
-		return
+		return booking{}, false
 	}
 	a.client.warnIfNotServed()
 	a.client.wakeScheduler()
@@ -66,11 +69,12 @@ func (a *activation) addReminder(r Reminder, serial uint64) {
 		at = time.Now()
 	}
 	at = at.Truncate(time.Millisecond)
-	a.state.setReminder(Appointment{ID: a.client.id, Name: r.Name, Serial: serial, Slot: slotOf(a.client.id),
-		At: at, Wake: at, Every: r.Every.Truncate(time.Millisecond), Each: r.EachMissed})
+	return booking{Appointment: Appointment{ID: a.client.id, Name: r.Name, Serial: newSerial(), Slot: slotOf(a.client.id),
+		At: at, Wake: at, Every: r.Every.Truncate(time.Millisecond), Each: r.EachMissed}}, true
 }
 
-func newSerial() uint64 { return rand.Uint64N(1<<63) | 1 } // see firstSerials
+// newSerial returns an Appointment.Serial other than zero, which is that of a cancellation.
+func newSerial() uint64 { return 1 + rand.Uint64N(1<<63-1) }
 
 // Forget cancels the current virtual actor's reminder with the given name, if there is one.
 // Once the cancellation is saved, the reminder does not fire.
@@ -78,10 +82,13 @@ func Forget(ctx context.Context, name string) {
 	if a := modifying(ctx, "Forget"); a != nil {
 		defer a.drafting.Unlock()
 		if !isScheduledCall(name) { // Remind cannot have set it
-			a.state.setReminder(Appointment{ID: a.client.id, Name: name})
+			a.state.cancelReminder(name)
 		}
 	}
 }
+
+// maxYear is the last year that every store can represent.
+const maxYear = 9999
 
 func (r Reminder) validate() error {
 	switch year := r.At.Year(); {
@@ -90,7 +97,7 @@ func (r Reminder) validate() error {
 	case r.Every != 0 && r.Every < time.Second:
 		return fmt.Errorf("reminder %q repeats every %v; the minimum is one second, so use a timer instead", label(r.Name), r.Every)
 	case r.At.IsZero():
-	case year < 1970, year > 9999:
+	case year < 1970, year > maxYear:
 		return fmt.Errorf("reminder %q is due in the year %d; use a year from 1970 to 9999", label(r.Name), year)
 	}
 	return nil
@@ -99,11 +106,11 @@ func (r Reminder) validate() error {
 // deferDueReminders removes and returns the unsaved reminders that would replace one that
 // is due. The stored reminder may be what activated the actor. If the *actor.Started handler
 // replaced it on every activation, it would never fire.
-func (w *workingCopy) deferDueReminders(ctx context.Context) (deferred []Appointment, err error) {
+func (w *workingCopy) deferDueReminders(ctx context.Context) (deferred []booking, err error) {
 	if w.version == 0 || w.draft.erase {
 		return nil, nil // no reminders are stored
 	}
-	w.draft.reminders = slices.DeleteFunc(lastOfEach(w.draft.reminders, reminderName), func(r Appointment) bool {
+	w.draft.reminders = slices.DeleteFunc(lastOfEach(w.draft.reminders, reminderName), func(r booking) bool {
 		if r.At.IsZero() || err != nil {
 			return false
 		}

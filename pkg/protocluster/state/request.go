@@ -23,7 +23,7 @@ type request struct {
 
 	// These are set for a scheduled call.
 	occurrence  *Appointment // as it was stored when the call began; nil once it is done
-	schedule    *Appointment // what to advance when it is done; nil if a step has canceled or replaced that
+	schedule    *booking     // as a step last set or canceled it, or else the occurrence; nil if it is erased
 	scheduleEnd scheduleEnd
 
 	awaited bool  // it has called grain.Await, so all of its effect is in its last step

@@ -10,7 +10,7 @@ import (
 // handler under incoming filters.
 type savepoint struct {
 	draft        changes
-	replacements map[string]Appointment
+	replacements map[string]booking
 
 	sum [32]byte // a step that ends with another hash has changes to save
 	was [32]byte // hash of the state itself, which differs from sum if it had unsaved changes

@@ -25,7 +25,7 @@ func (k *keeper) Schedule(ctx context.Context, p grains.Post, at time.Time, ever
 		a.steps.reject(fmt.Errorf("schedule %s: %v", p.Method, err)) //nolint:errorlint // the cause doesn't describe the caller's request
 	case at.IsZero() && len(name) > maxNameBytes: // no such call is stored
 	case at.IsZero():
-		a.state.setReminder(Appointment{ID: a.client.id, Name: name})
+		a.state.cancelReminder(name)
 	case len(name) > maxNameBytes:
 		a.steps.reject(fmt.Errorf("schedule %s: a request of %d bytes is too large; use a shorter name, or post the call with state.After",
 			p.Method, len(call.Data)))

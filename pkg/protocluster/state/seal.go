@@ -143,7 +143,9 @@ func (x *sealing) apply(e *entry, plan commit.Plan) error {
 	e.replies = replies // a draft has none
 	mark := s.posted.record(&e.changes, plan.Store)
 	done := s.completes(plan.Then)
-	w.recordOccurrence(&e.changes, done, s.schedule)
+	if done != nil {
+		w.recordOccurrence(&e.changes, s.request)
+	}
 	version := w.versionAfter(&e.changes)
 	if err := x.saveClaims(e); err != nil {
 		e.changes = changes{}

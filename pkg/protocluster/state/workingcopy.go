@@ -39,8 +39,8 @@ type workingCopy struct {
 	stepStart *savepoint // of the running step; meaningless between steps
 	runStart  *savepoint // nil unless incoming filters have run the handler in this step
 
-	replacements map[string]Appointment // by name; copied on write, since savepoints share it; see replaceLater
-	saveTook     time.Duration          // by the latest save
+	replacements map[string]booking // by name; copied on write, since savepoints share it; see replaceLater
+	saveTook     time.Duration      // by the latest save
 }
 
 var errUnreadable = wire.ErrUnreadable
@@ -106,9 +106,14 @@ func (w *workingCopy) raise(raised any) error {
 }
 
 // setReminder adds r to the draft, where it replaces any with the same name.
-func (w *workingCopy) setReminder(r Appointment) {
+func (w *workingCopy) setReminder(r booking) {
 	w.dropReplacement(r.Name)
 	w.draft.reminders = append(w.draft.reminders, r)
+}
+
+// cancelReminder makes the draft delete the reminder with the given name.
+func (w *workingCopy) cancelReminder(name string) {
+	w.setReminder(booking{Appointment: Appointment{ID: w.client.id, Name: name}})
 }
 
 // eraseAll resets the state and makes the next save delete the stored data.
@@ -204,8 +209,9 @@ func (w *workingCopy) complete(c *changes, usable bool) {
 func (w *workingCopy) save(ctx context.Context, from *changes) error {
 	c := &Change{ID: w.client.id, Token: w.token, Writer: rand.Uint64N(1 << 63), From: w.version,
 		Version: w.version + max(1, uint64(len(from.events))), Keep: !from.hasState, State: from.state, Events: from.events,
-		Appointments: lastOfEach(from.reminders, reminderName), Posted: from.posts, Consumed: from.consumed,
-		Replies: lastOfEach(from.replies, replyKey), Indexes: w.index.forSave(from.keys)}
+		Posted: from.posts, Consumed: from.consumed, Replies: slices.Clip(lastOfEach(from.replies, replyKey)),
+		Indexes: w.index.forSave(from.keys)}
+	w.client.addBookings(c, lastOfEach(from.reminders, reminderName))
 	c.Posted = withoutConsumed(c.Posted, c.Consumed)
 	var after tally
 	if w.history.journal != nil {

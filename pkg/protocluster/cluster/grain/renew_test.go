@@ -71,18 +71,17 @@ func testRenewals(t *testing.T, during, own, after string) {
 	})
 }
 
-// editingStore passes the reminders of each commit to edit before it saves them.
+// editingStore passes each commit that has reminders to edit before it saves it.
 type editingStore struct {
 	*memory.Store
 
-	edit func(*state.Appointment)
+	edit func(*state.Change)
 }
 
 func (s editingStore) Save(ctx context.Context, change *state.Change) error {
 	c := *change
-	c.Appointments = slices.Clone(c.Appointments)
-	for i := range c.Appointments {
-		s.edit(&c.Appointments[i])
+	if len(c.Appointments) > 0 {
+		s.edit(&c)
 	}
 	return s.Store.Save(ctx, &c)
 }
@@ -92,12 +91,12 @@ func TestSchedule_RenewalSeesTheFinishedOccurrence(t *testing.T) {
 	for name, tc := range map[string]struct {
 		opts    []cluster.KindOption
 		renewal time.Duration // how long the renewing method works first
-		edit    func(*state.Appointment)
+		edit    func(*state.Change)
 	}{
-		"of an earlier release": {edit: unmarkSerial},
-		"in its own batch":      {opts: []cluster.KindOption{state.BatchCommits()}, edit: func(*state.Appointment) {}},
+		"of an earlier release": {edit: dropReceipts},
+		"in its own batch":      {opts: []cluster.KindOption{state.BatchCommits()}, edit: func(*state.Change) {}},
 		"in an overdue batch": {opts: []cluster.KindOption{state.BatchCommits()}, renewal: 150 * time.Millisecond,
-			edit: func(*state.Appointment) { <-time.After(100 * time.Millisecond) }},
+			edit: func(*state.Change) { <-time.After(100 * time.Millisecond) }},
 	} {
 		t.Run(name, func(t *testing.T) {
 			var start time.Time
@@ -126,12 +125,14 @@ func TestSchedule_RenewalSeesTheFinishedOccurrence(t *testing.T) {
 	}
 }
 
-// unmarkSerial gives a the kind of serial that e9d21a15 wrote, which doesn't tell whether the series has begun.
-func unmarkSerial(a *state.Appointment) { a.Serial = a.Serial>>32 | 1 }
+// dropReceipts makes c like a change by e9d21a15, which doesn't store how far a schedule has run.
+func dropReceipts(c *state.Change) {
+	c.Replies = slices.DeleteFunc(slices.Clone(c.Replies), func(r state.Reply) bool { return r.Payload.Type == "schedule-done" })
+}
 
 func TestSchedule_OfAnEarlierReleaseMovesEarlier(t *testing.T) {
 	var from time.Time
-	store := editingStore{memory.New(), unmarkSerial}
+	store := editingStore{memory.New(), dropReceipts}
 	kinds := accounts(account{func(ctx grain.Context, r *bankpb.TransferRequest) error {
 		if r.GetTo() == "bill" {
 			state.Of[savings](ctx).Cents++

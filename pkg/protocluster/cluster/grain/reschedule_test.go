@@ -1,0 +1,86 @@
+package grain_test
+
+import (
+	"fmt"
+	"math/rand/v2"
+	"strconv"
+	"testing"
+	"time"
+
+	"github.com/stretchr/testify/require"
+
+	"github.com/protocluster/workshop/pkg/protocluster/cluster"
+	"github.com/protocluster/workshop/pkg/protocluster/cluster/grain"
+	"github.com/protocluster/workshop/pkg/protocluster/cluster/grain/internal/gen/bankpb"
+	"github.com/protocluster/workshop/pkg/protocluster/state"
+	"github.com/protocluster/workshop/pkg/protocluster/state/memory"
+	"github.com/protocluster/workshop/pkg/protocluster/testkit"
+)
+
+// A series is the times of a schedule, in minutes since the test began.
+type series struct{ from, every int }
+
+// latest returns the last time of s that is not after now, or -1.
+func (s series) latest(now int) int {
+	if now < s.from {
+		return -1
+	}
+	return now - (now-s.from)%s.every
+}
+
+// However a schedule is moved, it runs exactly when it has a due time after the last one that is done.
+func TestSchedule_MovedAtRandomNeitherRepeatsNorSkips(t *testing.T) {
+	for seed := range uint64(40) {
+		t.Run(strconv.FormatUint(seed, 10), func(t *testing.T) { testMoves(t, rand.New(rand.NewPCG(seed, 0))) })
+	}
+}
+
+func testMoves(t *testing.T, random *rand.Rand) {
+	t.Helper()
+	var start time.Time
+	var current series
+	awaits, reactivates := random.IntN(2) == 0, random.IntN(2) == 0
+	runCommands(t, func(ctx grain.Context, command string) error {
+		charge := func() error {
+			state.Of[savings](ctx).Cents++
+			return nil
+		}
+		switch {
+		case command == "bill" && awaits:
+			return slowly(ctx, 5*time.Second, charge)
+		case command == "bill":
+			return charge()
+		case command == "stop":
+			ctx.Stop(ctx.Self())
+			return nil
+		}
+		return grain.Schedule(ctx, grain.NewClient(ctx.Cluster(), bankpb.AccountGrainKind, "ada"),
+			grain.Method{Name: bankpb.AccountGrainTransferMethod}, &bankpb.TransferRequest{To: "bill"},
+			start.Add(time.Duration(current.from)*time.Minute), time.Duration(current.every)*time.Minute)
+	}, func(t *testing.T, store *memory.Store, call func(string, ...cluster.CallOption) error) {
+		start = time.Now()
+		done, bills := -1, 0
+		var history []string
+		expect := func(now int) {
+			if due := current.latest(now); due > done {
+				done, bills = due, bills+1
+			}
+		}
+		for now := range 5 {
+			// An occurrence that awaits is still running at the first move.
+			testkit.Advance(time.Until(start.Add(time.Duration(now)*time.Minute + 3*time.Second)))
+			for range 3 {
+				current = series{from: random.IntN(now + 3), every: 1 + random.IntN(2)}
+				history = append(history, fmt.Sprintf("at %d %+v", now, current))
+				require.NoError(t, call("move"))
+				expect(now)
+				testkit.Advance(15 * time.Second)
+				require.EqualValues(t, bills, savingsOf(t, store, "ada").Cents, history)
+				if reactivates {
+					require.NoError(t, call("stop"))
+				}
+			}
+			expect(now + 1)
+		}
+	})
+}

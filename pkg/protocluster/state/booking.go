@@ -1,0 +1,100 @@
+package state
+
+import (
+	"context"
+	"strconv"
+	"time"
+
+	"github.com/protocluster/workshop/pkg/protocluster/state/internal/digest"
+)
+
+// A booking is a reminder together with how far it has run.
+//
+// An Appointment has no field for that, so each save of a repeating schedule also stores a Reply, its receipt. Every
+// EffectStore can keep one without a migration, and earlier releases ignore it.
+type booking struct {
+	Appointment
+
+	// done is the latest due time that has taken effect, alone or as one of several overdue ones. It is zero if there is
+	// none, or this is not a repeating scheduled call. Invariant: it is before At.
+	done time.Time
+}
+
+const (
+	receiptType = "schedule-done" // the Payload.Type of a receipt, whose data is booking.done in decimal Unix milliseconds
+	// receiptGrace is how long a receipt outlasts the next due time. Canceling a schedule leaves its receipt to expire.
+	receiptGrace = 24 * time.Hour
+)
+
+// receiptKey returns the key of a schedule's receipt. No idempotency key has the first byte.
+func receiptKey(name string) string { return digest.Of([]byte("\xff" + name)) }
+
+// receipt returns the row that stores b.done. It names the occurrence, because a release without receipts may replace that.
+func (b booking) receipt() Reply {
+	expires := b.At.Add(receiptGrace)
+	if expires.UTC().Year() > maxYear {
+		expires = b.At
+	}
+	return Reply{Key: receiptKey(b.Name), Request: digest.Of([]byte(b.occurrenceID())), Expires: expires,
+		Payload: Payload{Type: receiptType, Data: strconv.AppendInt(nil, b.done.UnixMilli(), 10)}}
+}
+
+// addBookings adds the rows that store bookings to c.
+func (sc *storeClient) addBookings(c *Change, bookings []booking) {
+	for _, b := range bookings {
+		c.Appointments = append(c.Appointments, b.Appointment)
+		if b.Every > 0 && isScheduledCall(b.Name) && sc.effects.noReplies == nil {
+			c.Replies = append(c.Replies, b.receipt())
+		}
+	}
+}
+
+// findBooking returns the stored schedule with the given name, or the zero booking. One without a receipt counts as having
+// run one interval before it is due, if that time has passed.
+func (sc *storeClient) findBooking(ctx context.Context, name string) (b booking, err error) {
+	if b.Appointment, err = sc.findReminder(ctx, name); err != nil || b.Every == 0 {
+		return b, err
+	}
+	var stored Reply
+	want := b.receipt()
+	if sc.effects.noReplies == nil {
+		err = sc.call(ctx, func(ctx context.Context) (err error) {
+			stored, err = sc.effects.FindReply(ctx, sc.id, want.Key)
+			return err
+		})
+	}
+	if done, invalid := strconv.ParseInt(string(stored.Payload.Data), 10, 64); invalid == nil && stored.Request == want.Request {
+		b.done = time.UnixMilli(done)
+	} else if previous := b.At.Add(-b.Every); previous.Before(time.Now()) {
+		b.done = previous
+	}
+	return b, err
+}
+
+// after returns b without its due times up to and including done. It must repeat.
+func (b booking) after(done time.Time) booking {
+	b.done = laterOf(b.done, done)
+	if !b.At.After(b.done) {
+		b.At = b.lastBy(b.done).Add(b.Every)
+		b.Wake = b.At
+	}
+	return b
+}
+
+// lastBy returns the last due time of r that is not after t, or r.At if there is none.
+func (r Appointment) lastBy(t time.Time) time.Time {
+	if r.Every == 0 || t.Before(r.At) {
+		return r.At
+	}
+	return r.At.Add(t.Sub(r.At).Truncate(r.Every))
+}
+
+// includes reports whether t is one of the due times of r.
+func (r Appointment) includes(t time.Time) bool { return r.lastBy(t).Equal(t) }
+
+func laterOf(a, b time.Time) time.Time {
+	if b.After(a) {
+		return b
+	}
+	return a
+}
