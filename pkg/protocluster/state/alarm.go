@@ -61,7 +61,7 @@ func (al *alarm) remind(ctx actor.Context, m *statepb.Reminder, r *request, next
 		err = fmt.Errorf("state: look up reminder: %w", err)
 	case stored.At.IsZero(), stored.occurrenceID() != m.GetId():
 		err = errOutdated
-	case scheduled && r == nil && al.replies.overtaken(stored):
+	case scheduled && r == nil && al.replies.covered(stored):
 		err = errOutdated // the scheduler tries again later
 	}
 	if r == nil && err != nil {
@@ -76,7 +76,8 @@ func (al *alarm) remind(ctx actor.Context, m *statepb.Reminder, r *request, next
 		next = func(ctx actor.Context) { ctx.Respond(err) }
 	} else if scheduled {
 		next = al.callScheduled(call, next)
-		r.occurrence, r.schedule = &stored, &booking{Appointment: stored}
+		r.occurrence = &occurrence{Appointment: stored, through: laterOf(stored.At, time.Now())}
+		r.schedule = &booking{Appointment: stored}
 	}
 	al.steps.handle(ctx.WithMessage(&Reminder{Name: m.GetName(), ID: m.GetId(), At: time.UnixMilli(m.GetDueMs()),
 		Every: time.Duration(m.GetEveryMs()) * time.Millisecond, EachMissed: m.GetEach()}), r, next)

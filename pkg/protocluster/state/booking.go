@@ -22,7 +22,7 @@ type booking struct {
 
 const (
 	receiptType = "schedule-done" // the Payload.Type of a receipt, whose data is booking.done in decimal Unix milliseconds
-	// receiptGrace is how long a receipt outlasts the next due time. Canceling a schedule leaves its receipt to expire.
+	// receiptGrace is how long a receipt outlasts the next two due times. Canceling a schedule leaves its receipt to expire.
 	receiptGrace = 24 * time.Hour
 )
 
@@ -31,7 +31,7 @@ func receiptKey(name string) string { return digest.Of([]byte("\xff" + name)) }
 
 // receipt returns the row that stores b.done. It names the occurrence, because a release without receipts may replace that.
 func (b booking) receipt() Reply {
-	expires := b.At.Add(receiptGrace)
+	expires := b.At.Add(b.Every).Add(receiptGrace)
 	if expires.UTC().Year() > maxYear {
 		expires = b.At
 	}

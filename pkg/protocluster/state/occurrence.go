@@ -10,10 +10,18 @@ import (
 	"github.com/protocluster/workshop/pkg/protocluster/state/internal/commit"
 )
 
-// This file makes each occurrence of a schedule take effect once, whatever happens to the schedule meanwhile.
+// This file makes each occurrence of a schedule take effect once, even if the schedule is replaced meanwhile.
+
+// An occurrence is a scheduled call in progress.
+type occurrence struct {
+	Appointment // as it was stored when the call began
+
+	// The call stands for every due time up to through, since they were overdue together. Invariant: it is not before At.
+	through time.Time
+}
 
 // schedule sets the reminder of a scheduled call. Replacing a schedule must neither repeat
-// an occurrence that is done, nor give one that has begun another MessageID.
+// an occurrence that is done, nor give one that it keeps another MessageID.
 func (a *activation) schedule(ctx context.Context, r Reminder) {
 	s := a.steps.current()
 	own := s != nil && s.reminder().GetName() == r.Name // the call is renewing its own schedule
@@ -24,13 +32,19 @@ func (a *activation) schedule(ctx context.Context, r Reminder) {
 	if !ok {
 		return
 	}
-	if onceLater := b.Every == 0 && b.At.After(time.Now()); onceLater || a.state.draft.erase {
+	if own && s.occurrence != nil {
+		s.occurrence.through = s.occurrence.At // so that it can catch up on missed times
+	}
+	if a.state.draft.erase {
 		a.state.setReminder(b)
 		return
 	}
-	old, err := a.latestBooking(ctx, r.Name)
-	if err != nil {
-		a.replies.fail(err)
+	var old booking
+	if onceLater := b.Every == 0 && b.At.After(time.Now()); !onceLater { // setting a timeout costs no read
+		var err error
+		if old, err = a.latestBooking(ctx, r.Name); err != nil {
+			a.replies.fail(err)
+		}
 	}
 	if b.Every > 0 {
 		b = b.after(old.done)
@@ -62,18 +76,17 @@ func (a *activation) begunOccurrence(schedule, old Appointment) (Appointment, bo
 		return old, true
 	}
 	running := a.replies.runningOccurrence(schedule.Name)
-	return running, schedule.includes(running.At)
+	return running.Appointment, schedule.includes(running.At)
 }
 
-// overtaken reports whether the next occurrence of schedule must wait, because it has been moved to before a call in
-// progress. If that call succeeds, it stands for both.
-func (rp *replier) overtaken(schedule Appointment) bool {
-	return schedule.Every > 0 && !schedule.At.After(rp.runningOccurrence(schedule.Name).At)
+// covered reports whether a call in progress stands for the next occurrence of schedule, which must then wait for its outcome.
+func (rp *replier) covered(schedule Appointment) bool {
+	return schedule.Every > 0 && !schedule.At.After(rp.runningOccurrence(schedule.Name).through)
 }
 
 // runningOccurrence returns the latest occurrence with the given name whose call is in progress, even if it is no longer
-// stored, or else the zero Appointment.
-func (rp *replier) runningOccurrence(name string) (latest Appointment) {
+// stored, or else the zero occurrence.
+func (rp *replier) runningOccurrence(name string) (latest occurrence) {
 	rp.mu.Lock()
 	defer rp.mu.Unlock()
 	for _, r := range rp.requests.byKey {
@@ -135,10 +148,13 @@ func (r *request) completes(outcome commit.Outcome) *statepb.Reminder {
 
 // recordOccurrence adds to c that r is done, if it is a scheduled call, so that it is not repeated after a crash.
 func (w *workingCopy) recordOccurrence(c *changes, r *request) {
-	if r.occurrence == nil || r.scheduleEnd == scheduleErased || c.erase {
+	if r.occurrence == nil || r.scheduleEnd == scheduleErased {
 		return
 	}
 	schedule, ok := c.reminder(r.occurrence.Name)
+	if !ok && c.erase {
+		return
+	}
 	if !ok {
 		schedule, ok = w.replacements[r.occurrence.Name]
 	}
@@ -149,20 +165,20 @@ func (w *workingCopy) recordOccurrence(c *changes, r *request) {
 }
 
 // without returns what is left of b once the occurrence o is done. Since o began, b may have replaced its schedule.
-func (b booking) without(o Appointment, now time.Time) booking {
+func (b booking) without(o occurrence, now time.Time) booking {
 	switch {
 	case b.Every == 0:
 		if b.occurrenceID() == o.occurrenceID() {
 			b.At = time.Time{}
 		}
 		return b
-	case b.At.After(now) && b.At.After(o.At): // postponed
+	case b.At.After(laterOf(o.through, now)): // postponed
 		return b.after(o.lastBy(now))
-	case b.At.After(o.At): // set to a later time that is overdue, to catch up
+	case b.At.After(o.through): // due already, but not as part of o
 		return b.after(o.lastBy(b.At.Add(-time.Millisecond)))
 	}
 	b.Serial = newSerial() // the scheduler's own update then has no effect
-	return b.after(laterOf(o.At, b.lastBy(now)))
+	return b.after(laterOf(o.lastBy(now), b.lastBy(now)))
 }
 
 // replaceLater takes the reminders with which the *actor.Started handler has replaced due ones. A scheduled

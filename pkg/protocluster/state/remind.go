@@ -118,6 +118,9 @@ func (w *workingCopy) deferDueReminders(ctx context.Context) (deferred []booking
 		stored, err = w.client.findReminder(ctx, r.Name)
 		due := !stored.At.IsZero() && time.Until(stored.At) < lookahead
 		if due {
+			if isScheduledCall(r.Name) && r.At.Equal(stored.At) {
+				r.Serial = stored.Serial // it is the same occurrence
+			}
 			deferred = append(deferred, r)
 		}
 		return due

@@ -20,10 +20,14 @@ import (
 	"github.com/protocluster/workshop/pkg/protocluster/testkit"
 )
 
-// billEveryMinute schedules the command "bill" from the given time.
-func billEveryMinute(ctx grain.Context, from time.Time) error {
+// billEvery schedules the command "bill" from the given time.
+func billEvery(ctx grain.Context, from time.Time, every time.Duration) error {
 	return grain.Schedule(ctx, grain.NewClient(ctx.Cluster(), bankpb.AccountGrainKind, "ada"),
-		grain.Method{Name: bankpb.AccountGrainTransferMethod}, &bankpb.TransferRequest{To: "bill"}, from, time.Minute)
+		grain.Method{Name: bankpb.AccountGrainTransferMethod}, &bankpb.TransferRequest{To: "bill"}, from, every)
+}
+
+func billEveryMinute(ctx grain.Context, from time.Time) error {
+	return billEvery(ctx, from, time.Minute)
 }
 
 // Any mix of renewals from the first time and from the next leaves one occurrence per minute.

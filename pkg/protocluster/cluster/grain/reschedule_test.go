@@ -9,10 +9,9 @@ import (
 
 	"github.com/stretchr/testify/require"
 
+	"github.com/protocluster/workshop/internal/soak"
 	"github.com/protocluster/workshop/pkg/protocluster/cluster"
 	"github.com/protocluster/workshop/pkg/protocluster/cluster/grain"
-	"github.com/protocluster/workshop/pkg/protocluster/cluster/grain/internal/gen/bankpb"
-	"github.com/protocluster/workshop/pkg/protocluster/state"
 	"github.com/protocluster/workshop/pkg/protocluster/state/memory"
 	"github.com/protocluster/workshop/pkg/protocluster/testkit"
 )
@@ -30,7 +29,7 @@ func (s series) latest(now int) int {
 
 // However a schedule is moved, it runs exactly when it has a due time after the last one that is done.
 func TestSchedule_MovedAtRandomNeitherRepeatsNorSkips(t *testing.T) {
-	for seed := range uint64(40) {
+	for _, seed := range soak.Seeds(t, uint64(40)) {
 		t.Run(strconv.FormatUint(seed, 10), func(t *testing.T) { testMoves(t, rand.New(rand.NewPCG(seed, 0))) })
 	}
 }
@@ -41,22 +40,16 @@ func testMoves(t *testing.T, random *rand.Rand) {
 	var current series
 	awaits, reactivates := random.IntN(2) == 0, random.IntN(2) == 0
 	runCommands(t, func(ctx grain.Context, command string) error {
-		charge := func() error {
-			state.Of[savings](ctx).Cents++
-			return nil
-		}
 		switch {
 		case command == "bill" && awaits:
-			return slowly(ctx, 5*time.Second, charge)
+			return slowly(ctx, 5*time.Second, func() error { return addCharge(ctx) })
 		case command == "bill":
-			return charge()
+			return addCharge(ctx)
 		case command == "stop":
 			ctx.Stop(ctx.Self())
 			return nil
 		}
-		return grain.Schedule(ctx, grain.NewClient(ctx.Cluster(), bankpb.AccountGrainKind, "ada"),
-			grain.Method{Name: bankpb.AccountGrainTransferMethod}, &bankpb.TransferRequest{To: "bill"},
-			start.Add(time.Duration(current.from)*time.Minute), time.Duration(current.every)*time.Minute)
+		return billEvery(ctx, start.Add(time.Duration(current.from)*time.Minute), time.Duration(current.every)*time.Minute)
 	}, func(t *testing.T, store *memory.Store, call func(string, ...cluster.CallOption) error) {
 		start = time.Now()
 		done, bills := -1, 0

@@ -23,7 +23,7 @@ var (
 	// stream has been closed, its reader has gone, or its grain has stopped.
 	ErrStreamEnded = errors.New("grain: the stream has ended")
 
-	errFailed    = errors.New("grain: the grain panicked, or its changes were not saved")
+	errFailed    = errors.New("grain: the grain panicked, or saving its changes failed")
 	errNoReader  = errors.New("grain: the method returns a stream; call it with the generated client")
 	errBadReader = errors.New("grain: malformed stream reader address")
 )

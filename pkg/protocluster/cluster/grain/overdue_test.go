@@ -1,0 +1,170 @@
+package grain_test
+
+import (
+	"sync/atomic"
+	"testing"
+	"time"
+
+	"github.com/stretchr/testify/assert"
+	"github.com/stretchr/testify/require"
+
+	"github.com/protocluster/workshop/pkg/protocluster/cluster"
+	"github.com/protocluster/workshop/pkg/protocluster/cluster/grain"
+	"github.com/protocluster/workshop/pkg/protocluster/cluster/grain/internal/gen/bankpb"
+	"github.com/protocluster/workshop/pkg/protocluster/state"
+	"github.com/protocluster/workshop/pkg/protocluster/state/memory"
+	"github.com/protocluster/workshop/pkg/protocluster/testkit"
+)
+
+// A starter is an account that runs the command "start" when it is activated.
+type starter struct{ account }
+
+func (s starter) OnStart(ctx grain.Context) error {
+	_, err := s.Transfer(ctx, &bankpb.TransferRequest{To: "start"})
+	return err
+}
+
+// A billing is a cluster of one member, which hosts a starter.
+type billing struct {
+	t       *testing.T
+	cluster *testkit.Cluster
+	member  int
+	store   *memory.Store
+	began   time.Time
+}
+
+func runBilling(t *testing.T, handle func(b *billing, ctx grain.Context, command string) error, f func(t *testing.T, b *billing)) {
+	t.Helper()
+	b := &billing{store: memory.New()}
+	kind := bankpb.NewAccountFeesKind(func() bankpb.AccountFeesGrain {
+		return starter{account{func(ctx grain.Context, r *bankpb.TransferRequest) error { return handle(b, ctx, r.GetTo()) }}}
+	}, state.Durable(b.store, state.Type[savings]{}), cluster.WithIdleTimeout(20*time.Second))
+	testkit.Run(t, 1, func(t *testing.T, c *testkit.Cluster) {
+		b.t, b.cluster, b.began = t, c, time.Now()
+		f(t, b)
+	}, testkit.WithKinds(kind))
+}
+
+// call runs a command, and then waits.
+func (b *billing) call(command string, wait time.Duration) {
+	ada := bankpb.NewAccountGrainClient(b.cluster.Node(b.member).Cluster, "ada")
+	_, err := ada.Transfer(b.t.Context(), &bankpb.TransferRequest{To: command})
+	require.NoError(b.t, err)
+	testkit.Advance(wait)
+}
+
+// outage crashes the member, and starts another after d.
+func (b *billing) outage(d time.Duration) {
+	b.cluster.Crash(b.member)
+	testkit.Advance(d)
+	b.cluster.Add()
+	b.member++
+}
+
+func (b *billing) charges() int { return int(savingsOf(b.t, b.store, "ada").Cents) }
+
+func addCharge(ctx grain.Context) error {
+	state.Of[savings](ctx).Cents++
+	return nil
+}
+
+func TestSchedule_SingleCallRenewedByOnStart(t *testing.T) {
+	for _, activated := range []time.Duration{55 * time.Second, 59 * time.Second, 61 * time.Second} {
+		runBilling(t, func(b *billing, ctx grain.Context, command string) error {
+			switch {
+			case command == "bill":
+				return addCharge(ctx)
+			case command == "start" && state.Of[savings](ctx).Cents == 0:
+				return bill(ctx, b.began.Add(time.Minute))
+			}
+			return nil
+		}, func(t *testing.T, b *billing) {
+			b.call("", activated)
+			b.call("", 20*time.Second)
+			assert.Equal(t, 1, b.charges(), "activated after %v", activated)
+		})
+	}
+}
+
+// After an outage, the overdue call stands for every time that has passed, unless it sets one of them itself.
+func TestSchedule_RenewedAfterAnOutage(t *testing.T) {
+	thisHour := func(b *billing, _ int64) time.Time { return b.began.Add(time.Since(b.began).Truncate(time.Hour)) }
+	unpaidHour := func(b *billing, paid int64) time.Time { return b.began.Add(time.Duration(paid) * time.Hour) }
+	for name, tc := range map[string]struct {
+		by   string // the command that renews the schedule
+		from func(b *billing, paid int64) time.Time
+		want int
+	}{
+		"by OnStart from this hour":   {"start", thisHour, 2},
+		"by OnStart from now":         {"start", func(*billing, int64) time.Time { return time.Now() }, 2},
+		"by a request from this hour": {"request", thisHour, 2},
+		"by the call, to catch up":    {"bill", unpaidHour, 4},
+	} {
+		t.Run(name, func(t *testing.T) {
+			runBilling(t, func(b *billing, ctx grain.Context, command string) error {
+				renew := func() error {
+					if command != tc.by && command != "set" {
+						return nil
+					}
+					return billEvery(ctx, tc.from(b, state.Of[savings](ctx).Cents), time.Hour)
+				}
+				if command != "bill" {
+					return renew()
+				}
+				return slowly(ctx, 8*time.Second, func() error {
+					state.Of[savings](ctx).Cents++
+					return renew()
+				})
+			}, func(t *testing.T, b *billing) {
+				b.call("set", 15*time.Second)
+				b.outage(210 * time.Minute)
+				for range 20 {
+					testkit.Advance(5 * time.Second)
+					b.call("request", 0)
+				}
+				assert.Equal(t, tc.want, b.charges())
+			})
+		})
+	}
+}
+
+func TestSchedule_RenewedByACallThatErases(t *testing.T) {
+	var runs atomic.Int32
+	runBilling(t, func(b *billing, ctx grain.Context, command string) error {
+		if command == "bill" {
+			runs.Add(1)
+			state.Erase(ctx)
+		}
+		return billEveryMinute(ctx, b.began)
+	}, func(t *testing.T, b *billing) {
+		b.call("", 90*time.Second)
+		assert.EqualValues(t, 2, runs.Load())
+	})
+}
+
+func TestSchedule_MovedBackAfterFailingForDays(t *testing.T) {
+	const day = 24 * time.Hour
+	var declined atomic.Bool
+	runBilling(t, func(b *billing, ctx grain.Context, command string) error {
+		switch {
+		case command == "start":
+			return nil
+		case command == "first":
+			declined.Store(false)
+			return billEvery(ctx, b.began, 30*day)
+		case command == "second":
+			declined.Store(true)
+			return billEvery(ctx, b.began.Add(day), 30*day)
+		case declined.Load():
+			return errProviderDown
+		}
+		return addCharge(ctx)
+	}, func(t *testing.T, b *billing) {
+		b.call("first", 10*time.Second)
+		b.call("second", 0)
+		b.outage(3 * day)
+		testkit.Advance(3 * time.Minute)
+		b.call("first", time.Minute)
+		assert.Equal(t, 1, b.charges())
+	})
+}
