@@ -2,7 +2,7 @@ package state
 
 import (
 	"context"
-	"strconv"
+	"fmt"
 	"time"
 
 	"github.com/protocluster/workshop/pkg/protocluster/state/internal/digest"
@@ -15,13 +15,14 @@ import (
 type booking struct {
 	Appointment
 
-	// done is the latest due time that has taken effect, alone or as one of several overdue ones. It is zero if there is
-	// none, or this is not a repeating scheduled call. Invariant: it is before At.
-	done time.Time
+	// These are zero until a call has completed, and unless this is a repeating scheduled call. Invariant: ran <= done < At.
+	ran  time.Time // the latest due time for which a call has completed
+	done time.Time // like ran, but includes the missed times that such a call stood for
 }
 
 const (
-	receiptType = "schedule-done" // the Payload.Type of a receipt, whose data is booking.done in decimal Unix milliseconds
+	receiptType   = "schedule-done" // the Payload.Type of a receipt
+	receiptFormat = "%d %d"         // its data: ran and done, in Unix milliseconds
 	// receiptGrace is how long a receipt outlasts the next two due times. Canceling a schedule leaves its receipt to expire.
 	receiptGrace = 24 * time.Hour
 )
@@ -29,14 +30,14 @@ const (
 // receiptKey returns the key of a schedule's receipt. No idempotency key has the first byte.
 func receiptKey(name string) string { return digest.Of([]byte("\xff" + name)) }
 
-// receipt returns the row that stores b.done. It names the occurrence, because a release without receipts may replace that.
+// receipt returns the row that stores b.ran and b.done. It names the occurrence, because a release without receipts may replace that.
 func (b booking) receipt() Reply {
 	expires := b.At.Add(b.Every).Add(receiptGrace)
 	if expires.UTC().Year() > maxYear {
 		expires = b.At
 	}
 	return Reply{Key: receiptKey(b.Name), Request: digest.Of([]byte(b.occurrenceID())), Expires: expires,
-		Payload: Payload{Type: receiptType, Data: strconv.AppendInt(nil, b.done.UnixMilli(), 10)}}
+		Payload: Payload{Type: receiptType, Data: fmt.Appendf(nil, receiptFormat, b.ran.UnixMilli(), b.done.UnixMilli())}}
 }
 
 // addBookings adds the rows that store bookings to c.
@@ -63,12 +64,38 @@ func (sc *storeClient) findBooking(ctx context.Context, name string) (b booking,
 			return err
 		})
 	}
-	if done, invalid := strconv.ParseInt(string(stored.Payload.Data), 10, 64); invalid == nil && stored.Request == want.Request {
-		b.done = time.UnixMilli(done)
+	var ran, done int64
+	if _, invalid := fmt.Sscanf(string(stored.Payload.Data), receiptFormat, &ran, &done); invalid == nil && stored.Request == want.Request {
+		b.ran, b.done = time.UnixMilli(ran), time.UnixMilli(done)
 	} else if previous := b.At.Add(-b.Every); previous.Before(time.Now()) {
-		b.done = previous
+		b.ran, b.done = previous, previous
 	}
 	return b, err
+}
+
+// continuing returns b, which must repeat, as the replacement of old.
+func (b booking) continuing(old booking) booking {
+	b.ran = old.ran
+	if catchesUp := b.At.After(old.ran) && !b.At.After(old.done); catchesUp {
+		return b.after(b.At.Add(-time.Millisecond))
+	}
+	return b.after(old.done)
+}
+
+// without returns what is left of b once the occurrence o is done. Since o began, b may have replaced its schedule.
+func (b booking) without(o Appointment, now time.Time) booking {
+	if b.Every == 0 {
+		if b.occurrenceID() == o.occurrenceID() {
+			b.At = time.Time{}
+		}
+		return b
+	}
+	completed := booking{ran: laterOf(b.ran, o.At), done: o.lastBy(now)}
+	if !b.At.After(o.At) {
+		b.Serial = newSerial() // the scheduler's own update then has no effect
+		completed.done = laterOf(completed.done, b.lastBy(now))
+	}
+	return b.continuing(completed)
 }
 
 // after returns b without its due times up to and including done. It must repeat.

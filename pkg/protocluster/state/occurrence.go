@@ -12,14 +12,6 @@ import (
 
 // This file makes each occurrence of a schedule take effect once, even if the schedule is replaced meanwhile.
 
-// An occurrence is a scheduled call in progress.
-type occurrence struct {
-	Appointment // as it was stored when the call began
-
-	// The call stands for every due time up to through, since they were overdue together. Invariant: it is not before At.
-	through time.Time
-}
-
 // schedule sets the reminder of a scheduled call. Replacing a schedule must neither repeat
 // an occurrence that is done, nor give one that it keeps another MessageID.
 func (a *activation) schedule(ctx context.Context, r Reminder) {
@@ -32,28 +24,27 @@ func (a *activation) schedule(ctx context.Context, r Reminder) {
 	if !ok {
 		return
 	}
-	if own && s.occurrence != nil {
-		s.occurrence.through = s.occurrence.At // so that it can catch up on missed times
-	}
-	if a.state.draft.erase {
-		a.state.setReminder(b)
-		return
-	}
 	var old booking
-	if onceLater := b.Every == 0 && b.At.After(time.Now()); !onceLater { // setting a timeout costs no read
+	onceLater := b.Every == 0 && b.At.After(time.Now()) // setting a timeout costs no read
+	if !onceLater && !a.state.draft.erase {
 		var err error
 		if old, err = a.latestBooking(ctx, r.Name); err != nil {
 			a.replies.fail(err)
 		}
 	}
+	running := a.replies.runningOccurrence(r.Name)
 	if b.Every > 0 {
-		b = b.after(old.done)
+		if r.At.IsZero() { // "now" is a new time, even if the clock has not moved since the last call
+			b.At = laterOf(b.At, laterOf(old.ran, running.At).Add(time.Millisecond))
+		}
+		b = b.continuing(old)
 	}
-	if begun, ok := a.begunOccurrence(b.Appointment, old.Appointment); ok {
+	if begun, ok := b.keeps(old.Appointment, running); ok && !a.state.draft.erase {
 		if runsAgain := b.Every == 0 && own && begun.occurrenceID() == s.reminder().GetId(); !runsAgain {
-			b.At, b.Wake, b.Serial = begun.At, begun.At, begun.Serial
+			b.At, b.Serial = begun.At, begun.Serial
 		}
 	}
+	b.Wake = b.At
 	a.state.setReminder(b)
 }
 
@@ -68,25 +59,24 @@ func (a *activation) latestBooking(ctx context.Context, name string) (booking, e
 	return a.client.findBooking(ctx, name)
 }
 
-// begunOccurrence returns an occurrence that may have begun, and whose time is one of those of schedule, which replaces old.
-// It stands for any earlier ones, since they are overdue together.
-func (a *activation) begunOccurrence(schedule, old Appointment) (Appointment, bool) {
+// keeps returns an occurrence that may have begun, and whose time is one of those of b, which replaces old. It stands for any
+// earlier ones, since they are overdue together.
+func (b booking) keeps(old, running Appointment) (Appointment, bool) {
 	due := !old.At.After(time.Now())
-	if old.At.Equal(schedule.At) || due && schedule.includes(old.At) {
+	if old.At.Equal(b.At) || due && b.includes(old.At) {
 		return old, true
 	}
-	running := a.replies.runningOccurrence(schedule.Name)
-	return running.Appointment, schedule.includes(running.At)
+	return running, b.includes(running.At)
 }
 
 // covered reports whether a call in progress stands for the next occurrence of schedule, which must then wait for its outcome.
 func (rp *replier) covered(schedule Appointment) bool {
-	return schedule.Every > 0 && !schedule.At.After(rp.runningOccurrence(schedule.Name).through)
+	return schedule.Every > 0 && !schedule.At.After(rp.runningOccurrence(schedule.Name).At)
 }
 
 // runningOccurrence returns the latest occurrence with the given name whose call is in progress, even if it is no longer
-// stored, or else the zero occurrence.
-func (rp *replier) runningOccurrence(name string) (latest occurrence) {
+// stored, or else the zero Appointment.
+func (rp *replier) runningOccurrence(name string) (latest Appointment) {
 	rp.mu.Lock()
 	defer rp.mu.Unlock()
 	for _, r := range rp.requests.byKey {
@@ -151,34 +141,21 @@ func (w *workingCopy) recordOccurrence(c *changes, r *request) {
 	if r.occurrence == nil || r.scheduleEnd == scheduleErased {
 		return
 	}
-	schedule, ok := c.reminder(r.occurrence.Name)
-	if !ok && c.erase {
+	o, now := *r.occurrence, time.Now()
+	schedule, changed := c.reminder(o.Name)
+	switch replacement, replaced := w.replacements[o.Name]; {
+	case changed:
+	case c.erase:
 		return
-	}
-	if !ok {
-		schedule, ok = w.replacements[r.occurrence.Name]
-	}
-	if !ok {
+	case replaced:
+		schedule = replacement
+		if schedule.Every > 0 && !schedule.At.After(now) { // it has waited for o, so they were overdue together
+			o.At = laterOf(o.At, schedule.At)
+		}
+	default:
 		schedule = *r.schedule
 	}
-	c.reminders = append(slices.Clip(c.reminders), schedule.without(*r.occurrence, time.Now()))
-}
-
-// without returns what is left of b once the occurrence o is done. Since o began, b may have replaced its schedule.
-func (b booking) without(o occurrence, now time.Time) booking {
-	switch {
-	case b.Every == 0:
-		if b.occurrenceID() == o.occurrenceID() {
-			b.At = time.Time{}
-		}
-		return b
-	case b.At.After(laterOf(o.through, now)): // postponed
-		return b.after(o.lastBy(now))
-	case b.At.After(o.through): // due already, but not as part of o
-		return b.after(o.lastBy(b.At.Add(-time.Millisecond)))
-	}
-	b.Serial = newSerial() // the scheduler's own update then has no effect
-	return b.after(laterOf(o.lastBy(now), b.lastBy(now)))
+	c.reminders = append(slices.Clip(c.reminders), schedule.without(o, now))
 }
 
 // replaceLater takes the reminders with which the *actor.Started handler has replaced due ones. A scheduled

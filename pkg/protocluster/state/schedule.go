@@ -18,20 +18,37 @@ func (k *keeper) Schedule(ctx context.Context, p grains.Post, at time.Time, ever
 		return
 	}
 	defer a.drafting.Unlock()
-	data, err := encodeKey(p.Message)
-	call := grains.ScheduledCall{Method: p.Method, Type: digest.TypeName(p.Message), Data: data}
-	switch name := call.Name(); {
+	switch call, err := scheduledCall(p); {
 	case err != nil:
-		a.steps.reject(fmt.Errorf("schedule %s: %v", p.Method, err)) //nolint:errorlint // the cause doesn't describe the caller's request
-	case at.IsZero() && len(name) > maxNameBytes: // no such call is stored
-	case at.IsZero():
-		a.state.cancelReminder(name)
-	case len(name) > maxNameBytes:
+		a.steps.reject(err)
+	case len(call.Name()) > maxNameBytes:
 		a.steps.reject(fmt.Errorf("schedule %s: a request of %d bytes is too large; use a shorter name, or post the call with state.After",
 			p.Method, len(call.Data)))
 	default:
-		a.schedule(ctx, Reminder{Name: name, At: at, Every: every})
+		a.schedule(ctx, Reminder{Name: call.Name(), At: at, Every: every})
 	}
+}
+
+// Unschedule implements grains.Calendar.
+func (k *keeper) Unschedule(ctx context.Context, p grains.Post) {
+	a := modifying(ctx, "Unschedule")
+	if a == nil {
+		return
+	}
+	defer a.drafting.Unlock()
+	if call, err := scheduledCall(p); err != nil {
+		a.steps.reject(err)
+	} else if name := call.Name(); len(name) <= maxNameBytes { // otherwise no such call is stored
+		a.state.cancelReminder(name)
+	}
+}
+
+func scheduledCall(p grains.Post) (call grains.ScheduledCall, err error) {
+	data, err := encodeKey(p.Message)
+	if err != nil {
+		return call, fmt.Errorf("schedule %s: %v", p.Method, err) //nolint:errorlint // the cause doesn't describe the caller's request
+	}
+	return grains.ScheduledCall{Method: p.Method, Type: digest.TypeName(p.Message), Data: data}, nil
 }
 
 // encodeKey encodes the request of a scheduled call, which identifies its schedule. Only one field is allowed,

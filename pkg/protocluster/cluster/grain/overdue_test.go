@@ -1,6 +1,7 @@
 package grain_test
 
 import (
+	"context"
 	"sync/atomic"
 	"testing"
 	"time"
@@ -86,7 +87,7 @@ func TestSchedule_SingleCallRenewedByOnStart(t *testing.T) {
 	}
 }
 
-// After an outage, the overdue call stands for every time that has passed, unless it sets one of them itself.
+// After an outage, the overdue call stands for every time that has passed, unless a method sets the schedule from one of them.
 func TestSchedule_RenewedAfterAnOutage(t *testing.T) {
 	thisHour := func(b *billing, _ int64) time.Time { return b.began.Add(time.Since(b.began).Truncate(time.Hour)) }
 	unpaidHour := func(b *billing, paid int64) time.Time { return b.began.Add(time.Duration(paid) * time.Hour) }
@@ -97,7 +98,9 @@ func TestSchedule_RenewedAfterAnOutage(t *testing.T) {
 	}{
 		"by OnStart from this hour":   {"start", thisHour, 2},
 		"by OnStart from now":         {"start", func(*billing, int64) time.Time { return time.Now() }, 2},
-		"by a request from this hour": {"request", thisHour, 2},
+		"by a request from this hour": {"request", thisHour, 3},
+		"by a request from the start": {"request", func(b *billing, _ int64) time.Time { return b.began }, 2},
+		"by a request, to catch up":   {"request", unpaidHour, 4},
 		"by the call, to catch up":    {"bill", unpaidHour, 4},
 	} {
 		t.Run(name, func(t *testing.T) {
@@ -167,4 +170,39 @@ func TestSchedule_MovedBackAfterFailingForDays(t *testing.T) {
 		b.call("first", time.Minute)
 		assert.Equal(t, 1, b.charges())
 	})
+}
+
+// A slowFinder takes some time to look up a reminder.
+type slowFinder struct {
+	*memory.Store
+
+	latency time.Duration
+}
+
+func (s slowFinder) FindReminder(ctx context.Context, id cluster.Identity, name string) (state.Appointment, error) {
+	<-time.After(s.latency)
+	return s.Store.FindReminder(ctx, id, name)
+}
+
+// A daily job that has more to do asks to run again now, in the millisecond in which it was due.
+func TestSchedule_RunsAgainNow(t *testing.T) {
+	for latency, now := range map[time.Duration]func() time.Time{0: func() time.Time { return time.Time{} }, time.Microsecond: time.Now} {
+		store := slowFinder{memory.New(), latency}
+		kinds := accounts(account{func(ctx grain.Context, r *bankpb.TransferRequest) error {
+			if r.GetTo() == "set" {
+				return billEvery(ctx, time.Now().Add(time.Minute), 24*time.Hour)
+			}
+			s := state.Of[savings](ctx)
+			if s.Cents++; s.Cents == 3 {
+				return nil
+			}
+			return billEvery(ctx, now(), 24*time.Hour)
+		}})(store)
+		testkit.Run(t, 1, func(t *testing.T, c *testkit.Cluster) {
+			_, err := bankpb.NewAccountGrainClient(c.Node(0).Cluster, "ada").Transfer(t.Context(), &bankpb.TransferRequest{To: "set"})
+			require.NoError(t, err)
+			testkit.Advance(2 * time.Minute)
+			assert.EqualValues(t, 3, savingsOf(t, store, "ada").Cents, "with a latency of %v", latency)
+		}, testkit.WithKinds(kinds...))
+	}
 }

@@ -42,7 +42,7 @@ func Post(ctx context.Context, c Client, m Method, request any, opts ...PostOpti
 // The request names the schedule, so scheduling an equal one replaces it. It may set only its field 1, to a
 // number or a string of up to about 700 bytes. Otherwise the handler fails, whatever it replies. The
 // schedule is saved with the handler's other changes. For a single call with more data, use [Post] with
-// state.After. When one repeating schedule replaces another, it skips the times up to the last completed call.
+// state.After. When one repeating schedule replaces another, it doesn't repeat the calls that have completed.
 //
 // A call that fails is retried like a state.Reminder. One that succeeds is recorded together with its
 // changes, so they take effect once, unless an earlier step of the handler has saved some. A Manual kind
@@ -51,27 +51,32 @@ func Post(ctx context.Context, c Client, m Method, request any, opts ...PostOpti
 // Schedule returns an error only if c is the client of another grain, or ctx does not belong to a
 // handler of a kind with persistent state.
 func Schedule(ctx context.Context, c Client, m Method, request any, at time.Time, every time.Duration) error {
-	if at.IsZero() {
-		at = time.Now()
+	calendar, err := c.calendar(ctx, m)
+	if err == nil {
+		calendar.Schedule(ctx, grains.Post{Method: m.Name, Message: request}, at, every)
 	}
-	return c.schedule(ctx, m, request, at, every)
+	return err
 }
 
 // Unschedule cancels the schedule that [Schedule] made for an equal request, if there is one, and returns
 // the same errors. It is called by generated code.
 func Unschedule(ctx context.Context, c Client, m Method, request any) error {
-	return c.schedule(ctx, m, request, time.Time{}, 0)
+	calendar, err := c.calendar(ctx, m)
+	if err == nil {
+		calendar.Unschedule(ctx, grains.Post{Method: m.Name, Message: request})
+	}
+	return err
 }
 
-func (c Client) schedule(ctx context.Context, m Method, request any, at time.Time, every time.Duration) error {
+// calendar returns the schedules of the calling grain, which must be that of c.
+func (c Client) calendar(ctx context.Context, m Method) (grains.Calendar, error) {
 	calendar, ok := ctx.Value(grains.StateKey{}).(grains.Calendar)
 	if !ok {
-		return fmt.Errorf("grain: cannot schedule %s on %s; pass the context of a handler whose kind uses state.Durable", m.Name, c.id)
+		return nil, fmt.Errorf("grain: cannot schedule %s on %s; pass the context of a handler whose kind uses state.Durable", m.Name, c.id)
 	}
 	if self, _ := cluster.IdentityOf(ctx); self != c.id {
-		return fmt.Errorf("grain: %s cannot schedule %s on %s; a grain schedules only its own methods, so post the call with state.After",
+		return nil, fmt.Errorf("grain: %s cannot schedule %s on %s; a grain schedules only its own methods, so post the call with state.After",
 			self, m.Name, c.id)
 	}
-	calendar.Schedule(ctx, grains.Post{Method: m.Name, Message: request}, at, every)
-	return nil
+	return calendar, nil
 }

@@ -27,7 +27,8 @@ func (s series) latest(now int) int {
 	return now - (now-s.from)%s.every
 }
 
-// However a schedule is moved, it runs exactly when it has a due time after the last one that is done.
+// However a schedule is moved, it runs exactly when it has a due time after the last one that is done, or begins with
+// one that was missed.
 func TestSchedule_MovedAtRandomNeitherRepeatsNorSkips(t *testing.T) {
 	for _, seed := range soak.Seeds(t, uint64(40)) {
 		t.Run(strconv.FormatUint(seed, 10), func(t *testing.T) { testMoves(t, rand.New(rand.NewPCG(seed, 0))) })
@@ -52,10 +53,17 @@ func testMoves(t *testing.T, random *rand.Rand) {
 		return billEvery(ctx, start.Add(time.Duration(current.from)*time.Minute), time.Duration(current.every)*time.Minute)
 	}, func(t *testing.T, store *memory.Store, call func(string, ...cluster.CallOption) error) {
 		start = time.Now()
-		done, bills := -1, 0
+		ran, done, bills := -1, -1, 0
 		var history []string
 		expect := func(now int) {
+			if current.from > ran {
+				done = min(done, current.from-1)
+			}
 			if due := current.latest(now); due > done {
+				ran = current.from
+				for ran <= done {
+					ran += current.every
+				}
 				done, bills = due, bills+1
 			}
 		}

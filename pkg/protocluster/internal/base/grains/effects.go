@@ -141,8 +141,10 @@ type Outbox interface {
 
 // A Calendar is the value of [StateKey]. It saves scheduled calls in the same way.
 type Calendar interface {
-	// Schedule sets a reminder that delivers p to the actor itself, or cancels it if at is zero.
+	// Schedule sets a reminder that delivers p to the actor itself. The zero time means now.
 	Schedule(ctx context.Context, p Post, at time.Time, every time.Duration)
+	// Unschedule cancels that reminder.
+	Unschedule(ctx context.Context, p Post)
 }
 
 // A Post is a message to be added to an [Outbox].
