@@ -88,7 +88,7 @@ func (al *alarm) remind(ctx actor.Context, m *statepb.Reminder, r *request, next
 // waitPastDue waits until this member's clock has left the millisecond in which a repeating call is due. If the call sets its
 // schedule from time.Now, that would otherwise name the occurrence itself. A test's clock, which is exactly on time, doesn't wait.
 func waitPastDue(ctx actor.Context, r Appointment) {
-	const maxSkew = time.Second
+	const maxSkew = time.Second // limits the wait
 	if late := time.Since(r.At); r.Every > 0 && late != 0 && late < time.Millisecond {
 		defer ctx.System().Internal(bridge.Key{}).Yield(ctx)()
 		background.Sleep(ctx, min(time.Millisecond-late, maxSkew))

@@ -16,8 +16,8 @@ type booking struct {
 	Appointment
 
 	// These are zero until a call has completed, and unless this is a repeating scheduled call. Invariant: ran <= done < At.
-	ran  time.Time // the latest due time for which a call has completed
-	done time.Time // like ran, but includes the missed times that such a call stood for
+	ran  time.Time // the latest due time of a completed call, or of the replacement that it absorbed
+	done time.Time // completed calls stand for every time up to this one, including missed ones
 }
 
 const (

@@ -75,8 +75,8 @@ func (c Client) calendar(ctx context.Context, m Method) (grains.Calendar, error)
 		return nil, fmt.Errorf("grain: cannot schedule %s on %s; pass the context of a handler whose kind uses state.Durable", m.Name, c.id)
 	}
 	if self, _ := cluster.IdentityOf(ctx); self != c.id {
-		return nil, fmt.Errorf("grain: %s cannot schedule %s on %s; a grain schedules only its own methods, so post the call with state.After",
-			self, m.Name, c.id)
+		return nil, fmt.Errorf("grain: %s cannot schedule %s on %s; a grain schedules only its own methods, "+
+			"so post the call with state.After", self, m.Name, c.id)
 	}
 	return calendar, nil
 }
