@@ -63,7 +63,7 @@ func (al *alarm) remind(ctx actor.Context, m *statepb.Reminder, r *request, next
 	case stored.At.IsZero(), stored.occurrenceID() != m.GetId():
 		err = errOutdated
 	case scheduled && r == nil && al.replies.covered(stored):
-		err = errOutdated // the scheduler tries again later
+		err = errOutdated // the scheduler retries after a backoff
 	}
 	if r == nil && err != nil {
 		ctx.System().Send(ctx.Sender(), err)

@@ -52,7 +52,7 @@ func (x *sealing) checkAwait() {
 func (r *request) unlessErased(then actor.Continuation) actor.Continuation {
 	return func(value any, err error) {
 		postErased := r.posted != nil && r.posted.erased
-		if !postErased && r.scheduleEnd != scheduleErased {
+		if !postErased && !r.scheduleErased {
 			then(value, err)
 		}
 	}

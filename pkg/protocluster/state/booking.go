@@ -59,10 +59,7 @@ func (sc *storeClient) findBooking(ctx context.Context, name string) (b booking,
 	var stored Reply
 	want := b.receipt()
 	if sc.effects.noReplies == nil {
-		err = sc.call(ctx, func(ctx context.Context) (err error) {
-			stored, err = sc.effects.FindReply(ctx, sc.id, want.Key)
-			return err
-		})
+		stored, err = sc.findReply(ctx, want.Key)
 	}
 	var ran, done int64
 	if _, invalid := fmt.Sscanf(string(stored.Payload.Data), receiptFormat, &ran, &done); invalid == nil && stored.Request == want.Request {

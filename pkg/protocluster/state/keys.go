@@ -80,15 +80,21 @@ func (t *replyTable) readAhead(ctx context.Context, key string, now time.Time, o
 }
 
 // read is like find, but does not consult the index.
-func (t *replyTable) read(ctx context.Context, key string, now time.Time) (found Reply, err error) {
-	err = t.client.call(ctx, func(ctx context.Context) (err error) {
-		found, err = t.client.effects.FindReply(ctx, t.client.id, key)
-		return err
-	})
+func (t *replyTable) read(ctx context.Context, key string, now time.Time) (Reply, error) {
+	found, err := t.client.findReply(ctx, key)
 	if err != nil || !found.Expires.After(now) {
 		return Reply{}, err
 	}
 	return found, nil
+}
+
+// findReply returns the reply that is stored under key, even if it has expired, or the zero Reply.
+func (sc *storeClient) findReply(ctx context.Context, key string) (found Reply, err error) {
+	err = sc.call(ctx, func(ctx context.Context) (err error) {
+		found, err = sc.effects.FindReply(ctx, sc.id, key)
+		return err
+	})
+	return found, err
 }
 
 // index updates the table for changes that are about to be saved.

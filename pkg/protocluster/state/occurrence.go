@@ -17,7 +17,7 @@ import (
 func (a *activation) schedule(ctx context.Context, r Reminder) {
 	s := a.steps.current()
 	own := s != nil && s.reminder().GetName() == r.Name // the call is renewing its own schedule
-	if own && s.awaited && s.scheduleEnd == scheduleCanceled {
+	if own && s.awaited && s.scheduleCanceled() {
 		return // as if the cancellation had waited for the call
 	}
 	b, ok := a.book(r)
@@ -80,7 +80,7 @@ func (rp *replier) runningOccurrence(name string) (latest Appointment) {
 	rp.mu.Lock()
 	defer rp.mu.Unlock()
 	for _, r := range rp.requests.byKey {
-		if r.occurrence == nil || r.scheduleEnd == scheduleErased {
+		if r.occurrence == nil || r.scheduleErased {
 			continue
 		}
 		if r.occurrence.Name == name && r.occurrence.At.After(latest.At) {
@@ -90,13 +90,10 @@ func (rp *replier) runningOccurrence(name string) (latest Appointment) {
 	return latest
 }
 
-// A scheduleEnd is how a schedule has ended while one of its calls was in progress, or zero.
-type scheduleEnd uint8
-
-const (
-	scheduleCanceled scheduleEnd = iota + 1
-	scheduleErased
-)
+// scheduleCanceled reports whether r is a scheduled call whose schedule has been canceled since it began.
+func (r *request) scheduleCanceled() bool {
+	return r.schedule != nil && r.schedule.Serial == 0 // a single call that is done keeps its serial
+}
 
 // updateSchedules tells the scheduled calls in progress what c does to their schedules, so that they don't restore them.
 func (t *requestTable) updateSchedules(c *changes) {
@@ -107,15 +104,10 @@ func (t *requestTable) updateSchedules(c *changes) {
 		if r.occurrence == nil {
 			continue
 		}
-		if c.erase || r.scheduleEnd == scheduleErased {
-			r.schedule, r.scheduleEnd = nil, scheduleErased
-			continue
-		}
-		if set, ok := c.reminder(r.occurrence.Name); ok {
-			r.schedule, r.scheduleEnd = &set, 0
-			if canceled := set.Serial == 0; canceled { // a single call that is done keeps its serial
-				r.scheduleEnd = scheduleCanceled
-			}
+		if c.erase || r.scheduleErased {
+			r.schedule, r.scheduleErased = nil, true
+		} else if set, ok := c.reminder(r.occurrence.Name); ok {
+			r.schedule = &set
 		}
 	}
 }
@@ -138,7 +130,7 @@ func (r *request) completes(outcome commit.Outcome) *statepb.Reminder {
 
 // recordOccurrence adds to c that r is done, if it is a scheduled call, so that it is not repeated after a crash.
 func (w *workingCopy) recordOccurrence(c *changes, r *request) {
-	if r.occurrence == nil || r.scheduleEnd == scheduleErased {
+	if r.occurrence == nil || r.scheduleErased {
 		return
 	}
 	o, now := *r.occurrence, time.Now()

@@ -169,11 +169,10 @@ func (r Appointment) next(now time.Time) Appointment {
 		r.At = time.Time{}
 		return r
 	}
-	steps := time.Duration(1)
-	if missed := now.Sub(r.At); !r.Each && missed > 0 {
-		steps += missed / r.Every
+	if !r.Each {
+		r.At = r.lastBy(now)
 	}
-	r.At = r.At.Add(steps * r.Every)
+	r.At = r.At.Add(r.Every)
 	r.Wake = r.At
 	return r
 }

@@ -22,9 +22,9 @@ type request struct {
 	posted *posted // set if it is from the outbox
 
 	// These are set for a scheduled call.
-	occurrence  *Appointment // as it was stored when the call began; nil once it is done
-	schedule    *booking     // as a step last set or canceled it, or else the occurrence; nil if it is erased
-	scheduleEnd scheduleEnd
+	occurrence     *Appointment // as it was stored when the call began; nil once it is done
+	schedule       *booking     // as a step last set or canceled it, or else the occurrence; nil if it is erased
+	scheduleErased bool
 
 	awaited bool  // it has called grain.Await, so all of its effect is in its last step
 	audited bool  // its read-only steps are checked for changes

@@ -18,14 +18,15 @@ func (k *keeper) Schedule(ctx context.Context, p grains.Post, at time.Time, ever
 		return
 	}
 	defer a.drafting.Unlock()
-	switch call, err := scheduledCall(p); {
+	call, err := scheduledCall(p)
+	switch name := call.Name(); {
 	case err != nil:
 		a.steps.reject(err)
-	case len(call.Name()) > maxNameBytes:
+	case len(name) > maxNameBytes:
 		a.steps.reject(fmt.Errorf("schedule %s: a request of %d bytes is too large; use a shorter name, or post the call with state.After",
 			p.Method, len(call.Data)))
 	default:
-		a.schedule(ctx, Reminder{Name: call.Name(), At: at, Every: every})
+		a.schedule(ctx, Reminder{Name: name, At: at, Every: every})
 	}
 }
 
