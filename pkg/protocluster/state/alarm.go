@@ -7,7 +7,6 @@ import (
 	"time"
 
 	"github.com/protocluster/workshop/pkg/protocluster/actor"
-	"github.com/protocluster/workshop/pkg/protocluster/internal/base/background"
 	"github.com/protocluster/workshop/pkg/protocluster/internal/base/bridge"
 	"github.com/protocluster/workshop/pkg/protocluster/internal/base/grains"
 	"github.com/protocluster/workshop/pkg/protocluster/internal/gen/statepb"
@@ -62,7 +61,7 @@ func (al *alarm) remind(ctx actor.Context, m *statepb.Reminder, r *request, next
 		err = fmt.Errorf("state: look up reminder: %w", err)
 	case stored.At.IsZero(), stored.occurrenceID() != m.GetId():
 		err = errOutdated
-	case scheduled && r == nil && al.replies.covered(stored):
+	case al.continuesSchedules && r == nil && al.replies.covered(stored):
 		err = errOutdated // the scheduler retries after a backoff
 	}
 	if r == nil && err != nil {
@@ -76,23 +75,15 @@ func (al *alarm) remind(ctx actor.Context, m *statepb.Reminder, r *request, next
 	if err != nil {
 		next = func(ctx actor.Context) { ctx.Respond(err) }
 	} else if scheduled {
-		waitPastDue(ctx, stored)
+		if al.continuesSchedules {
+			waitPastDue(ctx, stored)
+		}
 		next = al.callScheduled(call, next)
 		r.occurrence = &stored
 		r.schedule = &booking{Appointment: stored}
 	}
 	al.steps.handle(ctx.WithMessage(&Reminder{Name: m.GetName(), ID: m.GetId(), At: time.UnixMilli(m.GetDueMs()),
 		Every: time.Duration(m.GetEveryMs()) * time.Millisecond, EachMissed: m.GetEach()}), r, next)
-}
-
-// waitPastDue waits until this member's clock has left the millisecond in which a repeating call is due. If the call sets its
-// schedule from time.Now, that would otherwise name the occurrence itself. A test's clock, which is exactly on time, doesn't wait.
-func waitPastDue(ctx actor.Context, r Appointment) {
-	const maxSkew = time.Second // limits the wait
-	if late := time.Since(r.At); r.Every > 0 && late != 0 && late < time.Millisecond {
-		defer ctx.System().Internal(bridge.Key{}).Yield(ctx)()
-		background.Sleep(ctx, min(time.Millisecond-late, maxSkew))
-	}
 }
 
 // callScheduled returns a handler that passes the request of call to next.

@@ -10,8 +10,8 @@ import (
 
 // A booking is a reminder together with how far it has run.
 //
-// An Appointment has no field for that, so each save of a repeating schedule also stores a Reply, its receipt. Every
-// EffectStore can keep one without a migration, and earlier releases ignore it.
+// An Appointment has no field for that, so with ContinueSchedules each save of a repeating schedule also stores a Reply, its
+// receipt. Every EffectStore can keep one without a migration, and earlier releases ignore it.
 type booking struct {
 	Appointment
 
@@ -30,7 +30,7 @@ const (
 // receiptKey returns the key of a schedule's receipt. No idempotency key has the first byte.
 func receiptKey(name string) string { return digest.Of([]byte("\xff" + name)) }
 
-// receipt returns the row that stores b.ran and b.done. It names the occurrence, because a release without receipts may replace that.
+// receipt returns the row that stores b.ran and b.done. It names the occurrence, because a member without receipts may replace that.
 func (b booking) receipt() Reply {
 	expires := b.At.Add(b.Every).Add(receiptGrace)
 	if expires.UTC().Year() > maxYear {
@@ -44,7 +44,7 @@ func (b booking) receipt() Reply {
 func (sc *storeClient) addBookings(c *Change, bookings []booking) {
 	for _, b := range bookings {
 		c.Appointments = append(c.Appointments, b.Appointment)
-		if b.Every > 0 && isScheduledCall(b.Name) && sc.effects.noReplies == nil {
+		if sc.continuesSchedules && b.Every > 0 && isScheduledCall(b.Name) {
 			c.Replies = append(c.Replies, b.receipt())
 		}
 	}
@@ -56,11 +56,8 @@ func (sc *storeClient) findBooking(ctx context.Context, name string) (b booking,
 	if b.Appointment, err = sc.findReminder(ctx, name); err != nil || b.Every == 0 {
 		return b, err
 	}
-	var stored Reply
 	want := b.receipt()
-	if sc.effects.noReplies == nil {
-		stored, err = sc.findReply(ctx, want.Key)
-	}
+	stored, err := sc.findReply(ctx, want.Key)
 	var ran, done int64
 	if _, invalid := fmt.Sscanf(string(stored.Payload.Data), receiptFormat, &ran, &done); invalid == nil && stored.Request == want.Request {
 		b.ran, b.done = time.UnixMilli(ran), time.UnixMilli(done)

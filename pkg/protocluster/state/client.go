@@ -17,6 +17,8 @@ type backend struct {
 	store   Store
 	effects effects
 
+	continuesSchedules bool // if so, the store is a ReminderFinder and can keep replies
+
 	warned, storeChecked logs.Throttle
 	woken                wakeUps
 }

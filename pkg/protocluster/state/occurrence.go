@@ -12,8 +12,7 @@ import (
 
 // This file makes each occurrence of a schedule take effect once, even if the schedule is replaced meanwhile.
 
-// schedule sets the reminder of a scheduled call. Replacing a schedule must neither repeat
-// an occurrence that is done, nor give one that it keeps another MessageID.
+// schedule sets the reminder of a scheduled call.
 func (a *activation) schedule(ctx context.Context, r Reminder) {
 	s := a.steps.current()
 	own := s != nil && s.reminder().GetName() == r.Name // the call is renewing its own schedule
@@ -24,70 +23,10 @@ func (a *activation) schedule(ctx context.Context, r Reminder) {
 	if !ok {
 		return
 	}
-	var old booking
-	onceLater := b.Every == 0 && b.At.After(time.Now()) // setting a timeout costs no read
-	if !onceLater && !a.state.draft.erase {
-		var err error
-		if old, err = a.latestBooking(ctx, r.Name); err != nil {
-			a.replies.fail(err)
-		}
+	if a.continuesSchedules {
+		b = a.renew(ctx, b, r.At.IsZero())
 	}
-	running := a.replies.runningOccurrence(r.Name)
-	if b.Every > 0 {
-		if r.At.IsZero() { // "now" is a new time, even if the clock has not moved since the last call
-			b.At = laterOf(b.At, laterOf(old.ran, running.At).Add(time.Millisecond))
-		}
-		b = b.continuing(old)
-	}
-	if begun, ok := b.keeps(old.Appointment, running); ok && !a.state.draft.erase {
-		if runsAgain := b.Every == 0 && own && begun.occurrenceID() == s.reminder().GetId(); !runsAgain {
-			b.At, b.Serial = begun.At, begun.Serial
-		}
-	}
-	b.Wake = b.At
 	a.state.setReminder(b)
-}
-
-// latestBooking returns the schedule with the given name as it was last set, whether or not that is saved.
-func (a *activation) latestBooking(ctx context.Context, name string) (booking, error) {
-	if drafted, ok := a.state.draft.reminder(name); ok {
-		return drafted, nil
-	}
-	if waiting, ok := a.batch.reminder(name); ok {
-		return waiting, nil
-	}
-	return a.client.findBooking(ctx, name)
-}
-
-// keeps returns an occurrence that may have begun, and whose time is one of those of b, which replaces old. It stands for any
-// earlier ones, since they are overdue together.
-func (b booking) keeps(old, running Appointment) (Appointment, bool) {
-	due := !old.At.After(time.Now())
-	if old.At.Equal(b.At) || due && b.includes(old.At) {
-		return old, true
-	}
-	return running, b.includes(running.At)
-}
-
-// covered reports whether a call in progress stands for the next occurrence of schedule, which must then wait for its outcome.
-func (rp *replier) covered(schedule Appointment) bool {
-	return schedule.Every > 0 && !schedule.At.After(rp.runningOccurrence(schedule.Name).At)
-}
-
-// runningOccurrence returns the latest occurrence with the given name whose call is in progress, even if it is no longer
-// stored, or else the zero Appointment.
-func (rp *replier) runningOccurrence(name string) (latest Appointment) {
-	rp.mu.Lock()
-	defer rp.mu.Unlock()
-	for _, r := range rp.requests.byKey {
-		if r.occurrence == nil || r.scheduleErased {
-			continue
-		}
-		if r.occurrence.Name == name && r.occurrence.At.After(latest.At) {
-			latest = *r.occurrence
-		}
-	}
-	return latest
 }
 
 // scheduleCanceled reports whether r is a scheduled call whose schedule has been canceled since it began.
@@ -135,19 +74,25 @@ func (w *workingCopy) recordOccurrence(c *changes, r *request) {
 	}
 	o, now := *r.occurrence, time.Now()
 	schedule, changed := c.reminder(o.Name)
+	continues := w.client.continuesSchedules
 	switch replacement, replaced := w.replacements[o.Name]; {
 	case changed:
 	case c.erase:
 		return
 	case replaced:
 		schedule = replacement
-		if schedule.Every > 0 && !schedule.At.After(now) { // it has waited for o, so they were overdue together
+		if overdueTogether := schedule.Every > 0 && !schedule.At.After(now); continues && overdueTogether { // it has waited for o
 			o.At = laterOf(o.At, schedule.At)
 		}
+	case !continues && r.schedule.occurrenceID() != o.occurrenceID():
+		return // another step has replaced the schedule
 	default:
 		schedule = *r.schedule
 	}
-	c.reminders = append(slices.Clip(c.reminders), schedule.without(o, now))
+	if continues || schedule.occurrenceID() == o.occurrenceID() {
+		schedule = schedule.without(o, now)
+	}
+	c.reminders = append(slices.Clip(c.reminders), schedule)
 }
 
 // replaceLater takes the reminders with which the *actor.Started handler has replaced due ones. A scheduled

@@ -51,7 +51,7 @@ type Eraser interface {
 
 // A ReminderFinder is a [Store] that can look up a single reminder. Each reminder is looked
 // up just before it is handled, in case it has been canceled. For other stores, this
-// requires a slower search with Store.Due, and renewing a schedule can repeat a call.
+// requires a slower search with Store.Due.
 type ReminderFinder interface {
 	// FindReminder returns the reminder of id with the given name, or the zero
 	// Appointment if there is none.

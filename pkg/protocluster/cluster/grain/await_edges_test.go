@@ -32,7 +32,8 @@ func runCommands(t *testing.T, handle func(ctx grain.Context, command string) er
 ) {
 	t.Helper()
 	store := memory.New()
-	kinds := accounts(account{func(ctx grain.Context, r *bankpb.TransferRequest) error { return handle(ctx, r.GetTo()) }})(store)
+	kinds := accounts(account{func(ctx grain.Context, r *bankpb.TransferRequest) error { return handle(ctx, r.GetTo()) }},
+		state.ContinueSchedules())(store)
 	testkit.Run(t, 0, func(t *testing.T, c *testkit.Cluster) {
 		ada := bankpb.NewAccountGrainClient(c.Add(cluster.WithKinds(kinds...), cluster.WithIncomingFilters(filters...)).Cluster, "ada")
 		f(t, store, func(command string, opts ...cluster.CallOption) error {

@@ -34,12 +34,14 @@ type billing struct {
 	began   time.Time
 }
 
-func runBilling(t *testing.T, handle func(b *billing, ctx grain.Context, command string) error, f func(t *testing.T, b *billing)) {
+func runBilling(t *testing.T, handle func(b *billing, ctx grain.Context, command string) error, f func(t *testing.T, b *billing),
+	opts ...cluster.KindOption,
+) {
 	t.Helper()
 	b := &billing{store: memory.New()}
 	kind := bankpb.NewAccountFeesKind(func() bankpb.AccountFeesGrain {
 		return starter{account{func(ctx grain.Context, r *bankpb.TransferRequest) error { return handle(b, ctx, r.GetTo()) }}}
-	}, state.Durable(b.store, state.Type[savings]{}), cluster.WithIdleTimeout(20*time.Second))
+	}, append([]cluster.KindOption{state.Durable(b.store, state.Type[savings]{}), cluster.WithIdleTimeout(20 * time.Second)}, opts...)...)
 	testkit.Run(t, 1, func(t *testing.T, c *testkit.Cluster) {
 		b.t, b.cluster, b.began = t, c, time.Now()
 		f(t, b)
@@ -70,6 +72,12 @@ func addCharge(ctx grain.Context) error {
 }
 
 func TestSchedule_SingleCallRenewedByOnStart(t *testing.T) {
+	t.Run("default", func(t *testing.T) { testSingleCallRenewedByOnStart(t) })
+	t.Run("continued", func(t *testing.T) { testSingleCallRenewedByOnStart(t, state.ContinueSchedules()) })
+}
+
+func testSingleCallRenewedByOnStart(t *testing.T, opts ...cluster.KindOption) {
+	t.Helper()
 	for _, activated := range []time.Duration{55 * time.Second, 59 * time.Second, 61 * time.Second} {
 		runBilling(t, func(b *billing, ctx grain.Context, command string) error {
 			switch {
@@ -83,7 +91,7 @@ func TestSchedule_SingleCallRenewedByOnStart(t *testing.T) {
 			b.call("", activated)
 			b.call("", 20*time.Second)
 			assert.Equal(t, 1, b.charges(), "activated after %v", activated)
-		})
+		}, opts...)
 	}
 }
 
@@ -126,7 +134,7 @@ func TestSchedule_RenewedAfterAnOutage(t *testing.T) {
 					b.call("request", 0)
 				}
 				assert.Equal(t, tc.want, b.charges())
-			})
+			}, state.ContinueSchedules())
 		})
 	}
 }
@@ -142,7 +150,7 @@ func TestSchedule_RenewedByACallThatErases(t *testing.T) {
 	}, func(t *testing.T, b *billing) {
 		b.call("", 90*time.Second)
 		assert.EqualValues(t, 2, runs.Load())
-	})
+	}, state.ContinueSchedules())
 }
 
 func TestSchedule_MovedBackAfterFailingForDays(t *testing.T) {
@@ -169,7 +177,7 @@ func TestSchedule_MovedBackAfterFailingForDays(t *testing.T) {
 		testkit.Advance(3 * time.Minute)
 		b.call("first", time.Minute)
 		assert.Equal(t, 1, b.charges())
-	})
+	}, state.ContinueSchedules())
 }
 
 // A slowFinder takes some time to look up a reminder.
@@ -197,7 +205,7 @@ func TestSchedule_RunsAgainNow(t *testing.T) {
 				return nil
 			}
 			return billEvery(ctx, now(), 24*time.Hour)
-		}})(store)
+		}}, state.ContinueSchedules())(store)
 		testkit.Run(t, 1, func(t *testing.T, c *testkit.Cluster) {
 			_, err := bankpb.NewAccountGrainClient(c.Node(0).Cluster, "ada").Transfer(t.Context(), &bankpb.TransferRequest{To: "set"})
 			require.NoError(t, err)

@@ -42,7 +42,8 @@ func Post(ctx context.Context, c Client, m Method, request any, opts ...PostOpti
 // The request names the schedule, so scheduling an equal one replaces it. It may set only its field 1, to a
 // number or a string of up to about 700 bytes. Otherwise the handler fails, whatever it replies. The
 // schedule is saved with the handler's other changes. For a single call with more data, use [Post] with
-// state.After. When one repeating schedule replaces another, it doesn't repeat the calls that have completed.
+// state.After. A time in the past is due immediately, even if the replaced schedule has already run for it;
+// state.ContinueSchedules prevents that for a repeating schedule.
 //
 // A call that fails is retried like a state.Reminder. One that succeeds is recorded together with its
 // changes, so they take effect once, unless an earlier step of the handler has saved some. A Manual kind

@@ -113,7 +113,7 @@ func TestSchedule_RenewalSeesTheFinishedOccurrence(t *testing.T) {
 				}
 				<-time.After(tc.renewal)
 				return billEveryMinute(ctx, start)
-			}}, tc.opts...)(store)
+			}}, append(tc.opts, state.ContinueSchedules())...)(store)
 			testkit.Run(t, 0, func(t *testing.T, c *testkit.Cluster) {
 				ada := bankpb.NewAccountGrainClient(c.Add(cluster.WithKinds(kinds...)).Cluster, "ada")
 				start = time.Now()
@@ -143,7 +143,7 @@ func TestSchedule_OfAnEarlierReleaseMovesEarlier(t *testing.T) {
 			return nil
 		}
 		return billEveryMinute(ctx, from)
-	}})(store)
+	}}, state.ContinueSchedules())(store)
 	testkit.Run(t, 0, func(t *testing.T, c *testkit.Cluster) {
 		ada := bankpb.NewAccountGrainClient(c.Add(cluster.WithKinds(kinds...)).Cluster, "ada")
 		for _, from = range []time.Time{time.Now().Add(10 * time.Minute), time.Now()} {
@@ -185,5 +185,39 @@ func TestSchedule_RenewedAroundALateOccurrence(t *testing.T) {
 				assert.EqualValues(t, 2, runs.Load())
 			})
 		})
+	}
+}
+
+func TestContinueSchedules_WithOtherOptions(t *testing.T) {
+	others := []cluster.KindOption{state.BatchCommits(), state.Deduplicate(time.Second), state.RollbackOnError(), state.SafeToRepeat(),
+		state.WithRetries(state.RetryPolicy{For: time.Hour})}
+	for subset := range 1 << len(others) {
+		store := memory.New()
+		opts := []cluster.KindOption{state.Keep(store, state.Type[savings]{}), state.ContinueSchedules(), cluster.WithIdleTimeout(time.Second)}
+		for i, opt := range others {
+			if subset&(1<<i) != 0 {
+				opts = append(opts, opt)
+			}
+		}
+		var start time.Time
+		kind := bankpb.NewAccountFeesKind(func() bankpb.AccountFeesGrain {
+			return starter{account{func(ctx grain.Context, r *bankpb.TransferRequest) error {
+				switch r.GetTo() {
+				case "bill":
+					return addCharge(ctx)
+				case "postpone":
+					return billEveryMinute(ctx, start.Add(time.Hour))
+				}
+				return billEveryMinute(ctx, start)
+			}}}
+		}, opts...)
+		testkit.Run(t, 1, func(t *testing.T, c *testkit.Cluster) {
+			start = time.Now()
+			b := billing{t: t, cluster: c, store: store}
+			for _, command := range []string{"renew", "postpone", "renew", "renew"} {
+				b.call(command, 25*time.Second)
+			}
+			assert.Equal(t, 2, b.charges(), "with the options %05b", subset)
+		}, testkit.WithKinds(kind))
 	}
 }

@@ -84,6 +84,9 @@ func (l *lab) options(filtered bool) []cluster.Option {
 		if l.bug.durable != nil && !k.isJournal() {
 			settings = l.bug.durable(l.store)
 		}
+		if k.isJournal() == k.isUnique() { // each feature is checked with the option and without it
+			settings = append(settings, state.ContinueSchedules())
+		}
 		if l.fault == cutOff {
 			settings = append(settings, state.Deduplicate(time.Minute)) // a running cluster is too slow to simulate a day
 		}

@@ -1,0 +1,28 @@
+package state_test
+
+import (
+	"testing"
+
+	"github.com/stretchr/testify/assert"
+
+	"github.com/protocluster/workshop/pkg/protocluster/cluster"
+	"github.com/protocluster/workshop/pkg/protocluster/state"
+	"github.com/protocluster/workshop/pkg/protocluster/state/memory"
+)
+
+// Package grain tests the schedules themselves.
+func TestContinueSchedules_InvalidConfiguration(t *testing.T) {
+	type finder struct {
+		state.Store
+		state.ReminderFinder
+	}
+	store := memory.New()
+	for want, first := range map[string]cluster.KindOption{
+		"must follow":          cluster.WithMaxActive(1),
+		"Type.Manual":          state.Keep(store, state.Type[Account]{Manual: true}),
+		"state.ReminderFinder": state.Keep(struct{ state.Store }{store}, state.Type[Account]{}),
+		"state.EffectStore":    state.Keep(finder{store, store}, state.Type[Account]{}),
+	} {
+		assert.ErrorContains(t, scripted(nil, first, state.ContinueSchedules()).Validate(), want)
+	}
+}
