@@ -11,10 +11,10 @@ import (
 	"github.com/protocluster/workshop/pkg/protocluster/internal/base/bridge"
 )
 
-// ContinueSchedules lets a grain set a schedule again, for example on every start, without repeating its calls.
-// A repeating schedule that replaces another skips the times up to that of its latest call, and a call that is
-// running or being retried keeps its [MessageID] if the new schedule includes its time. By default, the new
-// schedule starts at the time that it is given, even if a call has already run for that time.
+// ContinueSchedules lets a grain set a repeating schedule again, for example on every start, without repeating or
+// losing a call. Pass the same first time and interval each time; a time that comes from the clock moves the schedule.
+// The schedule skips the times up to that of its latest call, and a call that is running or being retried keeps its
+// [MessageID]. By default, a schedule starts at the time that it is given, even if a call has already run for that time.
 //
 // Setting a schedule then costs up to two reads. The option doesn't affect [Remind]. It must follow [Durable], [Keep] or
 // [KeepJournal], cannot be combined with Type.Manual, and needs a store that is an [EffectStore] and a [ReminderFinder].
