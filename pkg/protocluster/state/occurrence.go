@@ -79,9 +79,11 @@ func (w *workingCopy) recordOccurrence(c *changes, r *request) {
 	case changed:
 	case c.erase:
 		return
+	case replaced && !continues:
+		schedule, now = replacement, o.At // o stands for none of the replacement's later times
 	case replaced:
 		schedule = replacement
-		if overdueTogether := schedule.Every > 0 && !schedule.At.After(now); continues && overdueTogether { // it has waited for o
+		if schedule.Every > 0 && !schedule.At.After(now) { // it has waited for o, so they were overdue together
 			o.At = laterOf(o.At, schedule.At)
 		}
 	case !continues && r.schedule.occurrenceID() != o.occurrenceID():

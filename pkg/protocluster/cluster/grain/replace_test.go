@@ -85,3 +85,21 @@ func TestSchedule_ReplacementOutlivesTheRunningCall(t *testing.T) {
 		assert.Equal(t, 2, b.charges())
 	})
 }
+
+// The overdue call takes the place of the first time that OnStart sets, but not of the second.
+func TestSchedule_CatchesUpFromOnStart(t *testing.T) {
+	runBilling(t, func(b *billing, ctx grain.Context, command string) error {
+		switch command {
+		case "bill":
+			return addCharge(ctx)
+		case "start":
+			return billEvery(ctx, b.began.Add(time.Duration(state.Of[savings](ctx).Cents)*time.Hour), time.Hour)
+		}
+		return nil
+	}, func(t *testing.T, b *billing) {
+		b.call("", 15*time.Second)
+		b.outage(150 * time.Minute)
+		testkit.Advance(time.Minute)
+		assert.Equal(t, 3, b.charges())
+	})
+}
