@@ -61,7 +61,7 @@ func (al *alarm) remind(ctx actor.Context, m *statepb.Reminder, r *request, next
 		err = fmt.Errorf("state: look up reminder: %w", err)
 	case stored.At.IsZero(), stored.occurrenceID() != m.GetId():
 		err = errOutdated
-	case al.continuesSchedules && r == nil && al.replies.covered(stored):
+	case scheduled && al.continuesSchedules && r == nil && al.replies.covered(stored):
 		err = errOutdated // the scheduler retries after a backoff
 	}
 	if r == nil && err != nil {
