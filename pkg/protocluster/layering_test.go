@@ -144,7 +144,7 @@ var layers = []layer{
 			"state/internal/codec", "state/internal/detach", "state/internal/digest", "state/internal/indexkey", "state/internal/keyset",
 			"state/internal/storecall", "state/internal/sweep",
 			"state/internal/prefetch", "state/internal/scan", "internal/gen/", "internal/inspect", "internal/wire"},
-		modules: []string{protobuf, shared + "grainoptions"},
+		modules: []string{protobuf, grpc + "codes/", grpc + "status/", shared + "grainoptions"},
 	},
 	{pkg: "state/internal/group", base: "background", ours: []string{"actor"}},
 	{pkg: "state/internal/released"},
@@ -157,7 +157,7 @@ var layers = []layer{
 	{pkg: "state/statetest", ours: []string{"actor", "cluster", "state", "state/internal/schema"}},
 	{pkg: "state/memory", base: "bridge", ours: []string{"internal/inspect", "actor", "cluster", "state", "state/internal/scan"}},
 	{pkg: "state/sqlite", base: "background bridge", ours: []string{"internal/inspect", "actor", "cluster", "state", "state/internal/", "internal/membership", "internal/wire"}, modules: []string{"modernc.org/sqlite"}},
-	{pkg: "state/postgres", base: "bridge grains", ours: []string{"internal/inspect", "actor", "cluster", "state", "state/internal/", "internal/wire"}, modules: []string{"github.com/jackc/pgx/v5/"}},
+	{pkg: "state/postgres", base: "bridge grains logs", ours: []string{"internal/inspect", "actor", "cluster", "state", "state/internal/", "internal/wire"}, modules: []string{"github.com/jackc/pgx/v5/"}},
 	{
 		pkg: "service", base: "bridge grains", ours: []string{"actor", "admin", "cluster/", "dashboard", "internal/inspect", "monitor", "remote/", "state/"},
 		modules: []string{grpc, protobuf, "github.com/jackc/pgx/v5/", shared},

@@ -51,6 +51,8 @@ func (r *result) replyToSender() any {
 	switch r.outcome {
 	case commit.Send, commit.SendAsError:
 		return r.reply(r.outcome)
+	case commit.Withhold:
+		return r.cause
 	case commit.Refuse: // a retry would fail too, so send it as the actor's own error
 		return &actor.ReplyError{Err: refusal{r.cause}}
 	case commit.NotDelivered:

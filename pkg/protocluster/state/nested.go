@@ -11,7 +11,6 @@ import (
 	"github.com/protocluster/workshop/pkg/protocluster/actor"
 	"github.com/protocluster/workshop/pkg/protocluster/cluster"
 	"github.com/protocluster/workshop/pkg/protocluster/internal/base/grains"
-	"github.com/protocluster/workshop/pkg/protocluster/internal/wire"
 	"github.com/protocluster/workshop/pkg/protocluster/state/internal/commit"
 	"github.com/protocluster/workshop/pkg/protocluster/state/internal/digest"
 )
@@ -110,31 +109,4 @@ func (n *nestedCalls) describe(s *commit.Step, noSideEffects bool) {
 	s.Called = len(n.derived) > 0 || n.unsafe
 	readOnly := s.Harmless && !n.unsafe
 	s.Harmless = noSideEffects || readOnly
-}
-
-// causedByLibrary reports whether err, with which the handler of ctx has answered c, is the library's fault, so
-// that a repeat should run the handler again. It goes by the context rather than by err, which may not wrap
-// its cause.
-func (c *call) causedByLibrary(ctx actor.Context, err error) bool {
-	if errors.Is(err, wire.ErrStore) || interrupted(ctx) {
-		return true // as after a crash, whatever the handler has called
-	}
-	n := &c.nested
-	n.mu.Lock()
-	defer n.mu.Unlock()
-	_, panicked := errors.AsType[*actor.PanicError](err) // in a goroutine or actor that the handler has called
-	temporary := n.unanswered || panicked || gaveUp(ctx) || errors.Is(err, ErrIndexNotReady)
-	return temporary && !n.unsafe
-}
-
-// interrupted reports whether the cluster has canceled ctx, because the member lost its lease or is
-// stopping the activation.
-func interrupted(ctx actor.Context) bool {
-	if !errors.Is(ctx.Err(), context.Canceled) {
-		return false
-	}
-	stopped := context.Cause(ctx) == context.Canceled //nolint:errorlint // the cause of a lost lease wraps it
-	host, ok := hostOf(ctx).(interface{ End() grains.End })
-	stoppedItself := stopped && ok && host.End() == grains.Itself
-	return !stoppedItself
 }

@@ -70,8 +70,8 @@ func (x *sealing) describe(end commit.End) {
 	}
 	if s.call != nil {
 		s.call.nested.describe(&x.facts, x.noSideEffects)
-		if x.facts.Answer == commit.Error && s.call.causedByLibrary(s.ctx, x.answerError()) {
-			x.facts.Answer = commit.Transient
+		if x.facts.Answer == commit.Error {
+			x.facts.Answer = s.call.classify(s.ctx, x.answerError())
 		}
 	}
 	if s.notUndone && s.invalid == nil && !x.facts.Answer.Failure() {
@@ -207,6 +207,11 @@ func (x *sealing) report(e *entry, plan commit.Plan) {
 	answered := slices.Contains([]commit.Outcome{commit.Send, commit.SendAsError, commit.Relay}, plan.Then)
 	if answered {
 		own.output = x.outputs[x.answer]
+	}
+	if plan.Then == commit.Withhold {
+		x.client.warnOnce("state: a handler failed after it was canceled or a call of its own got no answer, so its caller was "+
+			"told to retry; wrap that cause with %w, or use state.Final to make the error stand", "error", own.cause)
+		own.cause, answered = errWithheld(s.ctx), true
 	}
 	e.results = append(e.results, own)
 	for i, o := range x.outputs {

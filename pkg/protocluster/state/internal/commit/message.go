@@ -162,6 +162,8 @@ func (m *Message) answer(s Step) (Record, Outcome) {
 		m.state, then = forwarded, Relay
 	case s.Answer == Rejection && m.trace >= kept:
 		then = SendAsError
+	case s.Answer == Masked && m.arrival == Keyed && record == Nothing:
+		then = Withhold // a repeat could get another answer
 	}
 	switch {
 	case !m.arrival.HasKey():
@@ -195,7 +197,7 @@ func (m *Message) record(s Step) Record {
 		return Nothing
 	case !traceless:
 		return Answered
-	case a == Transient, a == Filtered && m.arrival == Keyed, s.Harmless && m.arrival == Generated:
+	case a == Transient, a == Masked, a == Filtered && m.arrival == Keyed, s.Harmless && m.arrival == Generated:
 		return Nothing
 	}
 	return Answered

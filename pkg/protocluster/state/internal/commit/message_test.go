@@ -64,7 +64,10 @@ func (o *observer) next(s commit.Step, resumes bool, result save) (violated stri
 	reports := !slices.Contains([]commit.Outcome{commit.Wait, commit.Log, commit.Relay}, outcome)
 	rejected := outcome == commit.Send && s.Answer == commit.Rejection
 	o.answered, o.over = o.answered || reports, result != saved || s.End == commit.Panicked || reports && arrival.Durable()
+	looksOwn := slices.Contains([]commit.Answer{commit.Reply, commit.Error, commit.Final, commit.Masked}, s.Answer)
 	switch {
+	case arrival == commit.Keyed && outcome == commit.Send && looksOwn && plan.Store != commit.Answered:
+		return "a caller with its own key receives the handler's answer only if that is stored"
 	case reports && !first:
 		return "a message has one outcome"
 	case (rejected || outcome == commit.NotDelivered) && o.changed:

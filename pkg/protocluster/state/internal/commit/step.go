@@ -34,6 +34,7 @@ const (
 	Error     // any error that is not listed below
 	Final     // an error that must not be retried
 	Transient // an error that the library caused, such as by canceling the handler
+	Masked    // like Transient, but it looks like the handler's own error
 	Filtered  // an incoming filter's error, before the handler ran
 	Rejection // a claim that the message was not executed
 	Unknown   // a report that the outcome is unknown
@@ -72,6 +73,7 @@ const (
 	// For requests.
 	Send         // the caller receives the answer as it was given
 	SendAsError  // the caller receives the rejection as an ordinary error
+	Withhold     // the caller receives the library's error, because the answer is not stored under its key
 	Relay        // the request is forwarded, and its answer must be passed to Message.Answer
 	Refuse       // the caller learns that the changes cannot be stored
 	NotDelivered // the caller learns that the request had no effect

@@ -11,7 +11,7 @@ var mutations = []mutation{
 	{"a rejection after changes is retried", machine, "then = SendAsError", "then = Send"},
 	{"a forwarded request doesn't store its key", machine, "case a == Forward, a == Unknown", "case a == Unknown"},
 	{"a rejection doesn't renew the derived keys", machine, ", a == Rejection && s.Called", ""},
-	{"a nested timeout is stored", machine, "case a == Transient, a == Filtered", "case a == Filtered"},
+	{"a nested timeout is stored", machine, "a == Transient, a == Masked, ", ""},
 	{"a read with its own key isn't stored", machine, "s.Harmless && m.arrival == Generated", "s.Harmless"},
 	{"a final error is retried", machine, "m.state = dropped", "m.state = failed"},
 	{"a message is done before its continuation", machine, "unfinished := s.Pending || ", "unfinished := "},

@@ -21,6 +21,8 @@ var notable = []string{
 	"state lostreply@5 keyed:write:limit",
 	"state lostlease@5 keyed:wait",
 	"state healthy@5 hasty:wait",
+	"state lapse@5 keyed:waitflaky",
+	"state move@5 doubled:waitflaky",
 	"state cutoff@5 plain:write",
 	"state crash@5 plain:direct",
 	"state unready@5 posted:find",

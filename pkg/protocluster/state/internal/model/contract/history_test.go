@@ -38,6 +38,7 @@ const (
 	crash       fault = "crash"       // the member is killed
 	move        fault = "move"        // the member leaves
 	lostLease   fault = "lostlease"   // the member is briefly disconnected, which cancels its handlers
+	lapse       fault = "lapse"       // likewise, but so briefly that it keeps its activations
 	lostReply   fault = "lostreply"   // replies are lost, and then the connection breaks
 	cutOff      fault = "cutoff"      // likewise, and the retry takes longer than the kind retains keys
 	down        fault = "down"        // saves fail without effect
@@ -45,7 +46,7 @@ const (
 	unready     fault = "unready"     // the index is not ready
 )
 
-var faults = []fault{healthy, crash, move, lostLease, lostReply, cutOff, down, unconfirmed, unready}
+var faults = []fault{healthy, crash, move, lostLease, lapse, lostReply, cutOff, down, unconfirmed, unready}
 
 type call struct {
 	arrival arrival

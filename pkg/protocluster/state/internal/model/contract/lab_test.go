@@ -37,10 +37,10 @@ type lab struct {
 	callers, watchers sync.WaitGroup
 }
 
-// The numbers and hosts of the first two nodes.
+// The numbers of the members, and the hosts of the first member and the client.
 const (
-	firstMember            = 0
-	memberHost, clientHost = "10.0.0.1", "10.0.0.2"
+	firstMember, secondMember, thirdMember = 0, 2, 3
+	memberHost, clientHost                 = "10.0.0.1", "10.0.0.2"
 )
 
 const (
@@ -62,7 +62,7 @@ func runHistories(t *testing.T, histories []history, b bug) (traces []*trace) {
 	testkit.Run(t, 0, func(t *testing.T, c *testkit.Cluster) {
 		l.Cluster, l.t, l.faultAt = c, t, time.Now().Add(8*time.Second)
 		l.member, l.client = c.Add(l.config...), c.AddClient(l.config...)
-		if l.fault == crash || l.fault == lostLease { // two members without kinds keep the majority
+		if l.fault == crash || l.fault == lostLease || l.fault == lapse { // two members without kinds keep the majority
 			c.Add()
 			c.Add()
 		}
@@ -149,6 +149,12 @@ func (l *lab) inject() {
 		l.Pause(firstMember)
 		testkit.Advance(2500 * time.Millisecond)
 		l.Resume(firstMember)
+	case lapse:
+		l.Partition(firstMember, secondMember)
+		l.Partition(firstMember, thirdMember)
+		l.Partition(secondMember, thirdMember) // so that they can't evict it
+		testkit.Advance(1100 * time.Millisecond)
+		l.Network.HealAll()
 	case lostReply:
 		l.Network.Cut(testkit.Route{From: memberHost, To: clientHost})
 		testkit.Advance(500 * time.Millisecond)

@@ -7,6 +7,9 @@ import (
 	"testing"
 	"time"
 
+	"google.golang.org/grpc/codes"
+	"google.golang.org/grpc/status"
+
 	"github.com/protocluster/workshop/pkg/protocluster/actor"
 	"github.com/protocluster/workshop/pkg/protocluster/cluster"
 	"github.com/protocluster/workshop/pkg/protocluster/state"
@@ -76,6 +79,15 @@ var plants = []plant{
 			tx.Replies = nil
 		}
 	})},
+	{"RepeatGetsFirstAnswer", "an unstored error reaches the caller", "state healthy@5 keyed:directflaky", bug{
+		send: func(ctx context.Context, c *cluster.Call, next cluster.CallFunc) (any, error) {
+			reply, err := next(ctx, c)
+			if status.Code(err) == codes.Unavailable {
+				err = errors.New(ownError + "a1")
+			}
+			return reply, err
+		},
+	}},
 	{"RepeatGetsFirstAnswer", "only the key is stored", "state healthy@5 keyed:write", corrupting(func(tx *transaction) {
 		for i := range tx.Replies {
 			tx.Replies[i].Payload = state.Payload{}

@@ -47,6 +47,10 @@ var shapes = map[string]shape{
 	"direct": {handle: func(h handler) error { return cmp.Or(h.write(), h.callPeer()) }, everyRun: true},
 	"wait":   {handle: func(h handler) error { return cmp.Or(h.write(), sleep(h.ctx, 4*time.Second)) }},
 
+	// These fail with an error of their own, whatever has happened to their context or their call.
+	"waitflaky":   {handle: func(h handler) error { _ = sleep(h.ctx, 4*time.Second); return h.writeAndFail() }},
+	"directflaky": {handle: func(h handler) error { h.callPeerInVain(); return h.writeAndFail() }},
+
 	"await":          {handle: handler.write, awaits: 30 * time.Millisecond},
 	"awaitlong":      {handle: handler.write, awaits: 2 * time.Second},
 	"awaitflaky":     {handle: handler.writeAndFail, awaits: 30 * time.Millisecond},
@@ -111,6 +115,13 @@ func (h handler) callPeer() error {
 	reply, err := grain.Call[*text](ctx, clientOf(h.ctx.Cluster(), h.peer()), visit, &text{})
 	h.note(func(r *run) { r.peerReply = reply.GetValue() })
 	return err
+}
+
+// callPeerInVain makes a direct call that gets no answer, and is safe to repeat.
+func (h handler) callPeerInVain() {
+	ctx, cancel := context.WithCancel(h.ctx)
+	cancel()
+	_, _ = grain.Call[*text](ctx, clientOf(h.ctx.Cluster(), h.peer()), ping, &text{})
 }
 
 // The texts by which a caller recognizes the application's answers.

@@ -1,0 +1,76 @@
+package state
+
+import (
+	"context"
+	"errors"
+	"fmt"
+
+	"google.golang.org/grpc/codes"
+	"google.golang.org/grpc/status"
+
+	"github.com/protocluster/workshop/pkg/protocluster/actor"
+	"github.com/protocluster/workshop/pkg/protocluster/internal/base/grains"
+	"github.com/protocluster/workshop/pkg/protocluster/internal/wire"
+	"github.com/protocluster/workshop/pkg/protocluster/state/internal/commit"
+)
+
+// This file decides which errors of a handler are not stored under its request's key, and what the caller learns of them.
+
+// classify returns the kind of answer that err is, with which the handler of ctx has answered c.
+func (c *call) classify(ctx actor.Context, err error) commit.Answer {
+	switch {
+	case !c.causedByLibrary(ctx, err):
+		return commit.Error
+	case invitesRetry(err):
+		return commit.Transient
+	}
+	return commit.Masked
+}
+
+// invitesRetry reports whether a caller can tell from err that a repeat may get another answer.
+func invitesRetry(err error) bool {
+	if errors.Is(err, wire.ErrStore) {
+		return true
+	}
+	if s, ok := status.FromError(err); ok { // a gateway's caller sees nothing else
+		return s.Code() == codes.Unavailable || s.Code() == codes.DeadlineExceeded || s.Code() == codes.Canceled
+	}
+	_, panicked := errors.AsType[*actor.PanicError](err)
+	return panicked || isTemporary(err)
+}
+
+// errWithheld returns the reply that replaces a [commit.Masked] answer from the handler of ctx. The cluster retries a
+// handler that was cut short, as it does after a crash. Retrying one whose own call has failed would multiply an overload.
+func errWithheld(ctx actor.Context) error {
+	if interrupted(ctx) || gaveUp(ctx) {
+		return &actor.RejectedError{Reason: fmt.Errorf("%w: the handler failed after its context had ended", actor.ErrUnknownOutcome)}
+	}
+	return status.Error(codes.Unavailable, "state: the handler failed after one of its calls got no answer; repeat the request")
+}
+
+// causedByLibrary reports whether err, with which the handler of ctx has answered c, is the library's fault, so
+// that a repeat should run the handler again. It goes by the context rather than by err, which may not wrap
+// its cause.
+func (c *call) causedByLibrary(ctx actor.Context, err error) bool {
+	if errors.Is(err, wire.ErrStore) || interrupted(ctx) {
+		return true // as after a crash, whatever the handler has called
+	}
+	n := &c.nested
+	n.mu.Lock()
+	defer n.mu.Unlock()
+	_, panicked := errors.AsType[*actor.PanicError](err) // in a goroutine or actor that the handler has called
+	temporary := n.unanswered || panicked || gaveUp(ctx) || errors.Is(err, ErrIndexNotReady)
+	return temporary && !n.unsafe
+}
+
+// interrupted reports whether the cluster has canceled ctx, because the member lost its lease or is
+// stopping the activation.
+func interrupted(ctx actor.Context) bool {
+	if !errors.Is(ctx.Err(), context.Canceled) {
+		return false
+	}
+	stopped := context.Cause(ctx) == context.Canceled //nolint:errorlint // the cause of a lost lease wraps it
+	host, ok := hostOf(ctx).(interface{ End() grains.End })
+	stoppedItself := stopped && ok && host.End() == grains.Itself
+	return !stoppedItself
+}
