@@ -56,7 +56,7 @@ $(BIN)/promtool:
 	@tools/scripts/fetch-prometheus.sh $(BIN)
 
 # Programs written for these commits must keep working.
-RELEASES := 7abffdc c213977 3ce47758 e9d21a15
+RELEASES := 7abffdc c213977 3ce47758 e9d21a15 1dddc737
 RELEASED := $(addprefix $(BIN)/released-,$(RELEASES))
 $(RELEASED):
 	@tools/scripts/export-commit.sh $(@:$(BIN)/released-%=%) $@
