@@ -71,13 +71,22 @@ func checkSchedules(t *testing.T, store state.Store) {
 // intervals returns the interval of each stored schedule of kind.
 func intervals(t *testing.T, store state.Store, kind cluster.Kind) (all []time.Duration) {
 	t.Helper()
+	for _, a := range schedules(t, store, kind) {
+		all = append(all, a.Every)
+	}
+	return all
+}
+
+// schedules returns the stored schedules of kind.
+func schedules(t *testing.T, store state.Store, kind cluster.Kind) (all []state.Appointment) {
+	t.Helper()
 	const slots = 256 // at least as many as any release has
 	for slot := range slots {
 		due, err := store.Due(t.Context(), slot, time.Now().Add(2*century), 10)
 		require.NoError(t, err)
 		for _, a := range due {
 			if a.ID.Kind == kind.Name {
-				all = append(all, a.Every)
+				all = append(all, a)
 			}
 		}
 	}

@@ -187,6 +187,9 @@ func checkDump(t *testing.T, store state.Store, dump string) {
 	if strings.Contains(dump, "grain_outbox") {
 		checkEffects(t, store)
 	}
+	if strings.Contains(dump, "schedule-done") {
+		checkProgress(t, store)
+	}
 }
 
 // writeDurable stores the data whose formats were first released in e9d21a15.
@@ -235,6 +238,7 @@ func TestWrite(t *testing.T) {
 	t.Parallel()
 	writeAll := func(store state.Store) {
 		t.Run("write", func(t *testing.T) {
+			writeProgress(t, store)
 			write(t, store)
 			writeEffects(t, store)
 			writeDurable(t, store)
@@ -250,4 +254,5 @@ func TestWrite(t *testing.T) {
 	checkDurable(t, store)
 	t.Run("state", func(t *testing.T) { check(t, store) })
 	checkEffects(t, store)
+	checkProgress(t, store)
 }
