@@ -62,7 +62,8 @@ var (
 	// ErrStale means that another activation of the identity has started or saved in the
 	// meantime. It matches [actor.ErrNotDelivered].
 	ErrStale = storecall.ErrStale
-	// ErrRefused means that an operation was rejected and that retrying it won't help. It
+	// ErrRefused means that an operation was rejected and that retrying it won't help. A store
+	// must not use it for an outage, such as a rejected login or a missing table. It
 	// matches [actor.ErrNotDelivered].
 	ErrRefused = wire.ErrRefused
 )

@@ -42,11 +42,11 @@ func (s *Store) notApplied(err error) error {
 	if err == nil {
 		return nil
 	}
-	if errors.Is(err, errFileLost) || errors.Is(err, state.ErrDuplicate) {
+	if errors.Is(err, state.ErrDuplicate) {
 		return fmt.Errorf("%w: %w", state.ErrRefused, err)
 	}
 	switch code(err) {
-	case codeError, codeReadOnly, codeCorrupt, codeTooBig, codeConstraint, codeMismatch, codeNoDatabase:
+	case codeTooBig, codeConstraint, codeMismatch: // any other code describes the file rather than the change
 		return fmt.Errorf("%w: %w", state.ErrRefused, s.explain(err))
 	}
 	return fmt.Errorf("%w: %w", actor.ErrNotDelivered, s.explain(err))
@@ -61,7 +61,11 @@ func (s *Store) commitError(err error) error {
 	return s.notApplied(err)
 }
 
-func refused(err error) bool { return errors.Is(err, state.ErrRefused) }
+// mayConcernOne reports whether the other calls of a batch that has failed with err may succeed without one of them.
+// Besides its data, that call may need a table or a page that the others don't.
+func mayConcernOne(err error) bool {
+	return errors.Is(err, state.ErrRefused) || code(err) == codeError || code(err) == codeCorrupt
+}
 
 // explain marks err as a failure of the store. It adds the file name and a suggested remedy to an SQLite error.
 func (s *Store) explain(err error) error {

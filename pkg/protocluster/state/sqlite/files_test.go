@@ -39,7 +39,8 @@ func TestProvider_LostFile(t *testing.T) {
 			require.NoError(t, lose(path))
 
 			err = s.Save(t.Context(), change(1, `2`))
-			require.ErrorIs(t, err, state.ErrRefused)
+			require.ErrorIs(t, err, actor.ErrNotDelivered)
+			require.NotErrorIs(t, err, state.ErrRefused)
 			require.ErrorContains(t, err, want)
 			_, err = s.Load(t.Context(), ada, actor.Token{})
 			require.ErrorContains(t, err, want)

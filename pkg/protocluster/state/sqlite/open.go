@@ -100,7 +100,7 @@ func Open(ctx context.Context, path string, opts ...Option) (*Store, error) {
 		return nil, errors.Join(fmt.Errorf("sqlite: open %s: %w", path, withAdvice(err)), s.close())
 	}
 	s.writes = group.Group[*op, op, state.Record]{
-		Run: s.write, Split: refused, MaxBatch: maxBatch, Parallel: 1, Timeout: txTimeout, Gap: gap,
+		Run: s.write, Split: mayConcernOne, MaxBatch: maxBatch, Parallel: 1, Timeout: txTimeout, Gap: gap,
 	}
 	return s, nil
 }
