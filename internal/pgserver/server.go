@@ -79,6 +79,12 @@ func (s *Server) Start(ctx context.Context) error {
 	})
 }
 
+// WriteFile writes a file that only the server can read to its data directory.
+func (s *Server) WriteFile(name string, data []byte) error {
+	path := filepath.Join(s.data(), name)
+	return errors.Join(os.WriteFile(path, data, 0o600), chown(path))
+}
+
 // SetStandby selects whether the next Start runs the server as a read-only standby.
 func (s *Server) SetStandby(standby bool) error {
 	signal := filepath.Join(s.data(), "standby.signal")

@@ -24,8 +24,6 @@ const (
 	// Unless the server is slow, the store holds row locks for far less than 500ms.
 	setLimits = `SELECT ` + accessColumns + `
 		WHERE concat(set_config('statement_timeout', '5s', true), set_config('lock_timeout', '500ms', true), ` + fixPlans + `) <> ''`
-	// accessColumns are the fields of an access.
-	accessColumns = `pg_is_in_recovery(), current_setting('transaction_read_only')::boolean`
 	// awaitStandby makes a transaction wait until the synchronous standbys have all that it has read. A commit
 	// becomes visible without them if its own wait ends in a timeout or a restart. Only a transaction that writes
 	// to the log waits, and an empty message does that without locks or privileges on a table.
@@ -57,21 +55,11 @@ const (
 
 var errDemoted = fmt.Errorf("%w: the server is a standby or has become read-only; connect to the primary", actor.ErrNotDelivered)
 
-// An access describes what a session may do.
-type access struct{ standby, readOnly bool }
-
-// lessThan reports whether a has a restriction that before lacked, as it does after a switchover.
-func (a access) lessThan(before access) bool {
-	if a.standby {
-		return !before.standby
-	}
-	return a.readOnly && !before.readOnly
-}
-
 // A pipeline is a list of statements that run as one transaction, in one round trip.
 type pipeline struct {
-	batch  pgx.Batch
-	access access // set by send
+	batch   pgx.Batch
+	isQuery bool   // its commit doesn't wait for the disk
+	access  access // set by send
 }
 
 // newPipeline returns a pipeline that begins with the given settings.
@@ -101,7 +89,11 @@ func (s *Store) send(ctx context.Context, p *pipeline) error {
 	defer cancel()
 	pool, began := s.spare.or(s.pool), time.Now()
 	acceptReadOnly := s.seekWritable(pool)
-	conn, err := acquire(ctx, pool)
+	stalls := &s.writeStalls
+	if p.isQuery {
+		stalls = &s.readStalls
+	}
+	conn, err := stalls.acquire(ctx, pool)
 	if err != nil {
 		if time.Since(began) >= silence {
 			s.spare.relieve(ctx, s.pool, err)
@@ -110,12 +102,13 @@ func (s *Store) send(ctx context.Context, p *pipeline) error {
 	}
 	defer conn.Release()
 	began = time.Now()
-	err = conn.SendBatch(ctx, &p.batch).Close()
+	err = commit(ctx, conn, &p.batch)
 	if err == nil {
 		err = ctx.Err() // a commit succeeds even if the pool has canceled its wait for a standby
 	}
-	demoted := p.access.lessThan(s.opened)
+	demoted := s.tolerates.rejects(p.access)
 	if err == nil && !demoted {
+		s.tolerates.saw(p.access)
 		s.readOnlyReset.Store(nil)
 	}
 	switch code := sqlState(err); {
@@ -128,6 +121,7 @@ func (s *Store) send(ctx context.Context, p *pipeline) error {
 	case code == codeLockTimeout:
 		_, _ = conn.Exec(ctx, terminateAbandoned, pgx.QueryExecModeExec) // best effort; the caller retries either way
 	case conn.Conn().IsClosed():
+		stalls.abandoned()
 		discard(ctx, pool, conn)
 		if time.Since(began) >= silence {
 			pool.Reset() // each idle connection would take as long to fail
@@ -163,7 +157,7 @@ func (s *Store) sendDurable(ctx context.Context, p *pipeline) error {
 
 // unsent classifies a failure to get a connection, which means that nothing was sent.
 func unsent(err error) error {
-	if err = classify(err); errors.Is(err, actor.ErrNotDelivered) {
+	if err = explain(err); errors.Is(err, actor.ErrNotDelivered) {
 		return err
 	}
 	return fmt.Errorf("%w: %w", actor.ErrNotDelivered, err)
@@ -190,10 +184,11 @@ func queueIdentities(p *pipeline, set map[cluster.Identity]bool, query string, a
 	})
 }
 
-// query runs one query and returns its rows.
+// query runs one query that changes nothing, and returns its rows.
 func query[T any](ctx context.Context, s *Store, scan pgx.RowToFunc[T], query string, args ...any) ([]T, error) {
 	var rows []T
 	p := newPipeline()
+	p.isQuery = true
 	queueRows(p, &rows, scan, query, args...)
 	if err := s.send(ctx, p); err != nil {
 		return nil, err

@@ -18,16 +18,17 @@ const syntaxHint = "percent-encode special characters in a URL, or put single qu
 // connect returns a pool for the connection string url. Its errors never
 // include the string, because a password cannot be located reliably in a
 // malformed one.
-func connect(ctx context.Context, url string) (*pgxpool.Pool, error) {
+func connect(ctx context.Context, url string, o options) (*pgxpool.Pool, error) {
 	config, err := pgxpool.ParseConfig(url)
 	if err != nil {
 		return nil, fmt.Errorf("postgres: cannot parse the connection string: %s; %s", parseFailure(err), syntaxHint)
 	}
 	patient := config.ConnConfig.ConnectTimeout == 0
 	boundWaits(config)
-	pooled, err := behindPooler(ctx, config.ConnConfig)
+	config.BeforeConnect = (&credentials{url: url, password: o.password, last: config.ConnConfig.Config.Copy()}).apply
+	pooled, err := behindPooler(ctx, config)
 	for patient && unanswered(err) && ctx.Err() == nil { // a server that starts on demand needs longer
-		pooled, err = behindPooler(ctx, config.ConnConfig)
+		pooled, err = behindPooler(ctx, config)
 	}
 	switch {
 	case err != nil && misparsed(config.ConnConfig):
@@ -53,8 +54,12 @@ func unanswered(err error) bool {
 
 // behindPooler reports whether config leads to a connection pooler such as
 // PgBouncer. A pooler gives its clients an invented process ID.
-func behindPooler(ctx context.Context, config *pgx.ConnConfig) (bool, error) {
-	conn, err := pgx.ConnectConfig(ctx, config)
+func behindPooler(ctx context.Context, config *pgxpool.Config) (bool, error) {
+	login := config.ConnConfig.Copy()
+	if err := config.BeforeConnect(ctx, login); err != nil {
+		return false, err
+	}
+	conn, err := pgx.ConnectConfig(ctx, login)
 	if err != nil {
 		return false, err
 	}

@@ -1,8 +1,11 @@
 package postgres
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
+	"slices"
+	"strings"
 
 	"github.com/jackc/pgx/v5/pgconn"
 
@@ -33,32 +36,69 @@ func class(err error) string {
 	return code[:min(2, len(code))]
 }
 
-// classify wraps err to indicate whether the transaction may have committed.
+// classify wraps err to indicate whether the transaction may have committed, and whether a retry is futile.
 func classify(err error) error {
 	if err == nil {
 		return nil
 	}
-	if e, ok := errors.AsType[*pgconn.PgError](err); ok && e.ConstraintName == "grain_index_claim" {
+	e := statementError(err)
+	_, unconnected := errors.AsType[*pgconn.ConnectError](err)
+	switch {
+	case e != nil && e.ConstraintName == "grain_index_claim":
 		return fmt.Errorf("%w: %w", state.ErrRefused, state.ErrDuplicate)
-	}
-	switch c := class(err); {
-	case c == "0A", c == "22", c == "23", c == "28", c == "3D", c == "3F", c == "42", c == "54":
+	case e != nil && isAboutData(e):
 		return fmt.Errorf("%w: %w", state.ErrRefused, explain(err))
-	case pgconn.SafeToRetry(err):
+	case e != nil && rolledBack(e), unconnected, pgconn.SafeToRetry(err):
 		return fmt.Errorf("%w: %w", actor.ErrNotDelivered, explain(err))
-	case c == "", c == "08", c == "57", c == "XX": // the connection broke, possibly just after the commit
-		return explain(err)
 	}
-	return fmt.Errorf("%w: %w", actor.ErrNotDelivered, explain(err))
+	return explain(err)
 }
 
-func refused(err error) bool { return errors.Is(err, state.ErrRefused) }
+// statementError returns the server's error in err, or nil if there is none or it has ended the session. That can
+// happen before a login or after a commit, whatever the code.
+func statementError(err error) *pgconn.PgError {
+	if e, ok := errors.AsType[*pgconn.PgError](err); ok && cmp.Or(e.SeverityUnlocalized, e.Severity) == "ERROR" {
+		return e
+	}
+	return nil
+}
+
+// isAboutData reports whether e rejects the values that were sent. All other errors, including missing privileges,
+// tables and features, describe the server, and pass once an operator has repaired it. The codes are listed in
+// https://www.postgresql.org/docs/current/errcodes-appendix.html.
+func isAboutData(e *pgconn.PgError) bool {
+	switch class(e) {
+	case "22": // data exception
+		const sequenceExhausted, invalidSetting = "2200H", "22023"
+		return e.Code != sequenceExhausted && e.Code != invalidSetting
+	case "23": // integrity constraint violation; a position comes from a sequence, not from the change
+		return e.ConstraintName != "grain_event_pkey"
+	case "44": // WITH CHECK OPTION violation
+		return true
+	case "54": // program limit exceeded, which is also the code of a server that refuses to wrap its transaction IDs around
+		return e.Routine != "GetNewTransactionId" && e.Routine != "GetNewMultiXactId"
+	}
+	return false
+}
+
+// rolledBack reports whether e proves that its transaction has not committed.
+func rolledBack(e *pgconn.PgError) bool {
+	const completionUnknown = "40003"
+	return e.Code != completionUnknown && !slices.Contains([]string{"", "08", "57", "58", "XX"}, class(e))
+}
+
+// mayConcernOne reports whether the other calls of a batch that has failed with err may succeed without one of them.
+// Besides its data, that call may need a table, a privilege or a trigger that the others don't.
+func mayConcernOne(err error) bool {
+	e := statementError(err)
+	return errors.Is(err, state.ErrRefused) || e != nil && slices.Contains([]string{"0A", "22", "23", "42", "P0"}, class(e))
+}
 
 // explain marks err as a failure of the store, and appends a suggested remedy if one is known.
 func explain(err error) error {
 	err = wire.StoreError(err)
 	advice := map[string]string{
-		"28": "check the user name and password",
+		"28": "check the user name and password; to rotate a password without a restart, keep it in a password file",
 		"3D": "create the database first, for example with createdb",
 		"42": "check this user's privileges, and compare the tables with the schema directory of package postgres",
 		"53": "free up disk space, memory or connections on the server",
@@ -69,6 +109,9 @@ func explain(err error) error {
 		case e.ConstraintName == "grain_event_pkey":
 			advice = "the position sequence is behind the table, as it is after logical replication; run " +
 				"SELECT setval(pg_get_serial_sequence('grain_event', 'position'), max(position)) FROM grain_event"
+		case strings.Contains(e.Where, "grain_skip_positions"):
+			advice = "the trigger function is out of date; as its owner, run the CREATE OR REPLACE FUNCTION statement " +
+				"of positions.sql from the schema directory of package postgres"
 		case e.Code == "42P10": // no key matches an ON CONFLICT clause
 			advice = "a table lacks its primary key; if a restore is in progress, wait for it to finish, " +
 				"and otherwise add the key as in the schema directory of package postgres"

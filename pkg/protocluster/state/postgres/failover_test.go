@@ -31,6 +31,10 @@ func TestFailover(t *testing.T) {
 	t.Run("lost positions", func(t *testing.T) { lostPositions(t, server) })
 	t.Run("positions after an upgrade and a restart", func(t *testing.T) { steadyPositions(t, server) })
 	t.Run("a role that cannot wait for a standby", func(t *testing.T) { awaitWithoutGrant(t, server) })
+	t.Run("a canceled wait for the standby", func(t *testing.T) { canceledWait(t, server) })
+	t.Run("a store that was opened read-only", func(t *testing.T) { openedReadOnly(t, server) })
+	t.Run("a store that was opened on a standby", func(t *testing.T) { openedOnStandby(t, server) })
+	t.Run("a server without the WAL functions", func(t *testing.T) { withoutWALFunctions(t, server) })
 	t.Run("a read-only primary with a successor", func(t *testing.T) { readOnlyWithSuccessor(t, server) })
 }
 

@@ -26,9 +26,18 @@ func withEvent(name string, from uint64, json string) *state.Change {
 	return c
 }
 
+const eventuallyTimeout, eventuallyPoll = 30 * time.Second, 20 * time.Millisecond
+
 func eventually(t *testing.T, f func() error) {
 	t.Helper()
-	require.EventuallyWithT(t, func(c *assert.CollectT) { assert.NoError(c, f()) }, 30*time.Second, 20*time.Millisecond)
+	require.EventuallyWithT(t, func(c *assert.CollectT) { assert.NoError(c, f()) }, eventuallyTimeout, eventuallyPoll)
+}
+
+// requireOutage requires that err has changed nothing, and blames the server rather than the call.
+func requireOutage(t *testing.T, err error) {
+	t.Helper()
+	require.ErrorIs(t, err, actor.ErrNotDelivered)
+	require.NotErrorIs(t, err, state.ErrRefused)
 }
 
 // An event that cannot be inserted must fail the save.
@@ -38,7 +47,7 @@ func conflictingEvents(t *testing.T, server *postgrestest.Server) {
 	require.NoError(t, s.Save(t.Context(), withEvent("ada", 0, `1`)))
 	server.Exec(url, "ALTER TABLE grain_event ALTER position RESTART")
 	err := s.Save(t.Context(), withEvent("ada", 1, `2`))
-	require.ErrorIs(t, err, state.ErrRefused)
+	requireOutage(t, err)
 	_, repair, ok := strings.Cut(err.Error(), "; run ")
 	require.True(t, ok, err)
 	server.Exec(url, repair)

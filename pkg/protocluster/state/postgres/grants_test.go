@@ -88,7 +88,7 @@ func noGrants(t *testing.T, server *postgrestest.Server) {
 	_, user := restricted(t, server, "ALL ON grain_outbox, grain_reply")
 	s := open(t, user)
 	require.NoError(t, s.Save(t.Context(), change(0, `1`)))
-	require.ErrorIs(t, s.Erase(t.Context(), change(1, `2`)), state.ErrRefused)
+	requireOutage(t, s.Erase(t.Context(), change(1, `2`)))
 }
 
 func readingRole(t *testing.T, server *postgrestest.Server) {

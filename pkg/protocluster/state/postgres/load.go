@@ -116,6 +116,9 @@ func (s *Store) load(ctx context.Context, batch []*group.Call[cluster.Identity, 
 	if err := s.sendDurable(ctx, p); err != nil {
 		return err
 	}
+	if len(strict) > 0 {
+		s.tolerates.wrote()
+	}
 	for _, e := range events {
 		results[e.ID].events = append(results[e.ID].events, e)
 	}

@@ -28,7 +28,19 @@ const (
 // An Option configures a [Store].
 type Option func(*options)
 
-type options struct{ noMigration bool }
+type options struct {
+	noMigration bool
+	password    func(ctx context.Context, address, user string) (string, error)
+}
+
+func optionsOf(opts []Option) (o options) {
+	for _, opt := range opts {
+		if opt != nil {
+			opt(&o)
+		}
+	}
+	return o
+}
 
 // WithoutMigration prevents [Open] and [OpenPool] from creating or altering
 // tables. They only check that an administrator has applied the files in this
@@ -44,15 +56,19 @@ func WithoutMigration() Option { return func(o *options) { o.noMigration = true 
 // and avoids named prepared statements when connected through it. The default
 // connect_timeout is 2 seconds for each of several hosts, and 5 for a single one.
 //
+// The password file and the files named by sslrootcert, sslcert and sslkey are read again for
+// each new connection, so they can be rotated. See also [WithPassword].
+//
 // Close the store after the nodes that use it have left the cluster.
 func Open(ctx context.Context, url string, opts ...Option) (*Store, error) {
 	connecting, cancel := context.WithTimeout(ctx, openTimeout)
 	defer cancel()
-	pool, err := connect(connecting, url)
+	o := optionsOf(opts)
+	pool, err := connect(connecting, url, o)
 	if err != nil {
 		return nil, err
 	}
-	s, err := OpenPool(ctx, pool, opts...)
+	s, err := open(ctx, pool, o)
 	if err != nil {
 		pool.Close()
 		return nil, err
@@ -61,9 +77,9 @@ func Open(ctx context.Context, url string, opts ...Option) (*Store, error) {
 	return s, nil
 }
 
-// OpenPool is like [Open] but uses an existing pool, such as one with a tracer
-// or rotating credentials. The application can keep using the pool: the store
-// changes no session settings, and [Store.Close] leaves the pool open.
+// OpenPool is like [Open] but uses an existing pool, such as one with a tracer.
+// The application can keep using the pool: the store changes no session settings, and
+// [Store.Close] leaves the pool open. To rotate its credentials, set its BeforeConnect function.
 //
 // Add connect_timeout=2 and pool_ping_timeout=1s to the pool's URL, so that it leaves a
 // silent server after a failover. OpenPool logs a warning if either is unset. The store resets
@@ -76,12 +92,15 @@ func OpenPool(ctx context.Context, pool *pgxpool.Pool, opts ...Option) (*Store, 
 	if pool == nil {
 		return nil, errors.New("postgres: the pool is nil")
 	}
-	var o options
-	for _, opt := range opts {
-		if opt != nil {
-			opt(&o)
-		}
+	o := optionsOf(opts)
+	if o.password != nil {
+		return nil, errors.New("postgres: WithPassword cannot change an existing pool; set the password in the pool's BeforeConnect function")
 	}
+	return open(ctx, pool, o)
+}
+
+// open prepares the database of pool, and returns its store.
+func open(ctx context.Context, pool *pgxpool.Pool, o options) (*Store, error) {
 	ctx, cancel := context.WithTimeout(ctx, openTimeout)
 	defer cancel()
 	s := &Store{pool: pool, noMigration: o.noMigration}
@@ -100,7 +119,9 @@ func OpenPool(ctx context.Context, pool *pgxpool.Pool, opts ...Option) (*Store, 
 		err = s.checkAwait(ctx)
 	}
 	if err == nil {
-		err = pool.QueryRow(ctx, "SELECT "+accessColumns, pgx.QueryExecModeExec).Scan(&s.opened.standby, &s.opened.readOnly)
+		var opened access
+		err = pool.QueryRow(ctx, "SELECT "+accessColumns, pgx.QueryExecModeExec).Scan(&opened.standby, &opened.readOnly)
+		s.tolerates.allow(opened)
 	}
 	if err != nil {
 		return nil, fmt.Errorf("postgres: open %s: %w", where(pool.Config().ConnConfig), explain(err))
@@ -128,12 +149,12 @@ func (s *Store) setUpBatches() {
 	batched(&s.replies, s.findReplies)
 	batched(&s.taken, s.findTaken)
 	s.saves.Size, s.claims.Size = save.size, save.size
-	s.postponements.Split = func(err error) bool { return refused(err) || sqlState(err) == codeLockTimeout }
+	s.postponements.Split = func(err error) bool { return mayConcernOne(err) || sqlState(err) == codeLockTimeout }
 }
 
 // batched sets g up to execute its batches with run.
 func batched[K comparable, In, Out any](g *group.Group[K, In, Out], run func(context.Context, []*group.Call[K, In, Out]) error) {
-	g.Run, g.Split, g.MaxBatch, g.Parallel, g.Timeout = run, refused, maxBatch, parallel, batchTimeout
+	g.Run, g.Split, g.MaxBatch, g.Parallel, g.Timeout = run, mayConcernOne, maxBatch, parallel, batchTimeout
 }
 
 // Close waits for the loads and saves in progress. It then closes the

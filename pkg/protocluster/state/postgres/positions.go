@@ -5,7 +5,9 @@ import (
 	_ "embed"
 	"errors"
 	"log/slog"
+	"strings"
 
+	"github.com/jackc/pgx/v5"
 	"github.com/jackc/pgx/v5/pgxpool"
 )
 
@@ -14,16 +16,49 @@ var positionsSchema string
 
 var errNoOrigin = errors.New("the database lacks the table grain_origin and its trigger")
 
-// migratePositions applies positions.sql if its table is missing and create is true. It returns an
-// error if the table is still missing.
+const (
+	// selectSkipFunction returns the schema and the source of the trigger's function, if the role owns it and the server is writable.
+	selectSkipFunction = `SELECT pronamespace::regnamespace::text, prosrc FROM pg_proc
+		WHERE proname = 'grain_skip_positions' AND pronamespace = (SELECT relnamespace FROM pg_class WHERE oid = to_regclass('grain_schema'))
+			AND pg_has_role(proowner, 'USAGE') AND NOT current_setting('transaction_read_only')::boolean`
+	// probeOrigin fails on a server on which that function cannot detect a failover.
+	probeOrigin = `SELECT pg_walfile_name(pg_current_wal_lsn()) FROM pg_control_system()`
+)
+
+// migratePositions applies positions.sql, or updates its function, if create is true. It returns an error if the
+// positions are not protected.
 func migratePositions(ctx context.Context, pool *pgxpool.Pool, create bool) error {
-	return migrateOptional(ctx, pool, create, optionalTables{"grain_origin", positionsSchema, errNoOrigin})
+	if err := migrateOptional(ctx, pool, create, optionalTables{"grain_origin", positionsSchema, errNoOrigin}); err != nil {
+		return err
+	}
+	err := withSchemaLock(ctx, pool, func(tx pgx.Tx) error {
+		var name, source string
+		err := tx.QueryRow(ctx, selectSkipFunction, pgx.QueryExecModeExec).Scan(&name, &source)
+		// Up to 1dddc737, the function had no handler, and failed where probeOrigin does.
+		if err == nil && create && !strings.Contains(source, "EXCEPTION") {
+			_, err = tx.Exec(ctx, "SET LOCAL search_path = "+name+";\n"+skipFunction()) // regnamespace quotes the name
+		}
+		return err
+	})
+	if errors.Is(err, pgx.ErrNoRows) {
+		return nil
+	}
+	if err == nil {
+		_, err = pool.Exec(ctx, probeOrigin, pgx.QueryExecModeExec)
+	}
+	return err
 }
 
-// warnOfReuse logs one warning if positions.sql is missing, which matters only to readers of the feed.
+// skipFunction returns the statement of positions.sql that defines the trigger's function.
+func skipFunction() string {
+	return positionsSchema[strings.Index(positionsSchema, "CREATE OR REPLACE FUNCTION"):strings.Index(positionsSchema, "REVOKE ALL")]
+}
+
+// warnOfReuse logs one warning if positions.sql is missing or ineffective, which matters only to readers of the feed.
 func (s *Store) warnOfReuse(ctx context.Context) {
 	if s.noOrigin != nil && !s.warnedOfReuse.Swap(true) {
 		slog.WarnContext(ctx, "postgres: read models will miss events after a restore or an asynchronous failover; "+
-			"apply positions.sql from the store package's schema directory, as the owner of the tables", "reason", s.noOrigin)
+			"apply positions.sql from the store package's schema directory, as the owner of the tables, on a server that allows "+
+			"its functions", "reason", s.noOrigin)
 	}
 }

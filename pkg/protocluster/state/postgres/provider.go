@@ -51,8 +51,8 @@ func (s *Store) Provider(ctx context.Context) (cluster.ViewStore, error) {
 		if err != nil {
 			return nil, fmt.Errorf("postgres: %w", err)
 		}
-		// A client may have a read-only role.
-		t := &viewTables{pool, node.ClusterName(), access{readOnly: node.Client() && s.opened.readOnly}}
+		t := &viewTables{pool: pool, cluster: node.ClusterName()}
+		t.tolerates.allow(access{readOnly: node.Client() && s.tolerates.readOnly.Load()}) // a client may have a read-only role
 		return viewstore.New(node, viewstore.Config{
 			Tables: t, Name: "postgres", Where: where(config.ConnConfig), Poll: viewPoll, Connections: connections,
 		}, t.others), nil

@@ -109,9 +109,37 @@ func TestDocumentedRestore(t *testing.T) {
 				assert.Equal(t, []string{"kept", "new"}, identities)
 				require.NoError(t, errOf(storetest.OpenView(t, s).Write(t.Context(), []byte("view"), 0)), "the old view should be gone")
 			}
-			restore(url, "psql --command")
+			restore(url, `psql --command="ALTER`)
 			_, url = administer(t)
 			restore(url, "psql --file")
 		})
 	}
+}
+
+// The administrator of a managed server is not a superuser.
+func TestDocumentedRestore_WithoutSuperuser(t *testing.T) {
+	dir := t.TempDir()
+	manage := func() string {
+		server, url := administer(t)
+		// The role shop is the server's superuser, which cannot rename itself.
+		server.Exec(url, "CREATE ROLE provider LOGIN SUPERUSER; CREATE ROLE admin LOGIN CREATEDB CREATEROLE")
+		server.Exec(url+" user=provider", "ALTER ROLE shop RENAME TO bootstrap")
+		t.Setenv("PGUSER", "admin")
+		return url
+	}
+	const join = "psql --command='GRANT"
+	url := manage()
+	require.NoError(t, session(t, url+" user=admin")("CREATE ROLE shop LOGIN"))
+	require.NoError(t, session(t, url+" user=provider")("CREATE DATABASE shop OWNER shop"))
+	position := saveAndFollow(t, open(t, url+" dbname=shop"), "kept", 0)
+	storetest.RunDocumented(t, dir, join)
+	storetest.RunDocumented(t, dir, "pg_dumpall")
+
+	url = manage()
+	for _, step := range []string{"psql --file", join, "pg_restore"} {
+		storetest.RunDocumented(t, dir, step)
+	}
+	require.NoError(t, session(t, url+" user=admin")("ALTER ROLE shop LOGIN"))
+	require.NoError(t, session(t, url+" user=admin dbname=shop")(storetest.Documented(t, "SELECT setval(oid")))
+	saveAndFollow(t, open(t, url+" dbname=shop"), "new", position)
 }

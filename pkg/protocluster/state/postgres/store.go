@@ -22,12 +22,14 @@ type Store struct {
 	ownsPool    bool
 	spare       sparePool
 	noMigration bool
-	opened      access // what the server allowed when the store was opened
-	noEffects   error  // why the tables of effects.sql are missing
-	noGrants    error  // the privileges that the role lacks on those tables
-	indexed     bool   // the indexes of indexes.sql exist
-	noOrigin    error  // why the table of positions.sql is missing
-	mayAwait    bool   // the role may execute awaitStandby
+	noEffects   error // why the tables of effects.sql are missing
+	noGrants    error // the privileges that the role lacks on those tables
+	indexed     bool  // the indexes of indexes.sql exist
+	noOrigin    error // why positions.sql doesn't protect the positions of events
+	mayAwait    bool  // the role may execute awaitStandby
+
+	tolerates               tolerance
+	readStalls, writeStalls stallGuard
 
 	warnedOfReuse atomic.Bool
 	// readOnlyReset is when the pool was last reset because the primary has become read-only, or nil if it is writable.
@@ -214,6 +216,7 @@ func (s *Store) save(ctx context.Context, batch []*saveCall) error {
 	if err := s.sendWithEntries(ctx, p, batch, entries); err != nil {
 		return err
 	}
+	s.tolerates.wrote()
 	if len(made) < len(batch) {
 		others := slices.Clone(batch)
 		for _, n := range made {

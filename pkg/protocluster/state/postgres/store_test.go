@@ -111,7 +111,7 @@ func changedTable(t *testing.T, server *postgrestest.Server) {
 	require.NoError(t, s.Save(t.Context(), change(0, `1`)))
 	server.Exec(url, "ALTER TABLE grain_state RENAME taken TO of_version")
 	err := s.Save(t.Context(), change(1, `2`))
-	require.ErrorIs(t, err, state.ErrRefused)
+	requireOutage(t, err)
 	require.ErrorContains(t, err, "taken")
 	server.Exec(url, "ALTER TABLE grain_state RENAME of_version TO taken")
 	require.NoError(t, s.Save(t.Context(), change(1, `2`)))

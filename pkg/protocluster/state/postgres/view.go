@@ -41,11 +41,13 @@ var errViewStandby = errors.New("the server is a standby or is read-only, so its
 type viewTables struct {
 	pool    *pgxpool.Pool
 	cluster string
-	needs   access // a server that allows less may have been replaced
+
+	tolerates               tolerance
+	readStalls, writeStalls stallGuard
 }
 
 func (t *viewTables) Rows(ctx context.Context, withData bool) (all []viewstore.Row, err error) {
-	err = t.send(ctx, func(b *pgx.Batch) {
+	err = t.send(ctx, &t.readStalls, func(b *pgx.Batch) {
 		b.Queue(selectView, t.cluster, withData).Query(func(rows pgx.Rows) (err error) {
 			all, err = pgx.CollectRows(rows, pgx.RowToStructByPos[viewstore.Row])
 			return err
@@ -57,7 +59,7 @@ func (t *viewTables) Rows(ctx context.Context, withData bool) (all []viewstore.R
 // others returns the views of the other clusters, by name.
 func (t *viewTables) others(ctx context.Context) (map[string][]byte, error) {
 	views := make(map[string][]byte)
-	return views, t.send(ctx, func(b *pgx.Batch) {
+	return views, t.send(ctx, &t.readStalls, func(b *pgx.Batch) {
 		b.Queue(selectOtherViews, t.cluster).Query(func(rows pgx.Rows) error {
 			var name string
 			var data []byte
@@ -75,7 +77,7 @@ func (t *viewTables) Swap(ctx context.Context, version int64, next viewstore.Row
 	if version != 0 {
 		query, args = updateView, append(args, version)
 	}
-	err = t.send(ctx, func(b *pgx.Batch) {
+	err = t.send(ctx, &t.writeStalls, func(b *pgx.Batch) {
 		b.Queue(query, args...).Exec(func(tag pgconn.CommandTag) error {
 			swapped = tag.RowsAffected() > 0
 			return nil
@@ -85,18 +87,18 @@ func (t *viewTables) Swap(ctx context.Context, version int64, next viewstore.Row
 }
 
 func (t *viewTables) Put(ctx context.Context, id string, request viewstore.Row) error {
-	return t.send(ctx, func(b *pgx.Batch) {
+	return t.send(ctx, &t.writeStalls, func(b *pgx.Batch) {
 		b.Queue(upsertJoin, t.cluster, id, request.Version, request.Data, viewstore.TTL.Seconds())
 		b.Queue(expireJoins, t.cluster)
 	})
 }
 
 func (t *viewTables) Delete(ctx context.Context, id string) error {
-	return t.send(ctx, func(b *pgx.Batch) { b.Queue(deleteJoin, t.cluster, id) })
+	return t.send(ctx, &t.writeStalls, func(b *pgx.Batch) { b.Queue(deleteJoin, t.cluster, id) })
 }
 
 func (t *viewTables) LastEpoch(ctx context.Context) (epoch int64, err error) {
-	err = t.send(ctx, func(b *pgx.Batch) {
+	err = t.send(ctx, &t.readStalls, func(b *pgx.Batch) {
 		b.Queue(selectLastEpoch, t.cluster).QueryRow(func(row pgx.Row) error { return row.Scan(&epoch) })
 	})
 	return epoch, err
@@ -111,18 +113,23 @@ func (t *viewTables) Close(ctx context.Context) error {
 }
 
 // send runs the statements that queue adds, as one transaction on the primary.
-func (t *viewTables) send(ctx context.Context, queue func(*pgx.Batch)) error {
-	conn, err := t.pool.Acquire(ctx)
+func (t *viewTables) send(ctx context.Context, stalls *stallGuard, queue func(*pgx.Batch)) error {
+	conn, err := stalls.acquire(ctx, t.pool)
 	if err != nil {
 		return viewError(ctx, err)
 	}
 	var b pgx.Batch
 	var has access
-	b.Queue(setViewIsolation)
+	b.Queue(marker + setViewIsolation)
 	b.Queue(setViewLimits).QueryRow(func(row pgx.Row) error { return row.Scan(&has.standby, &has.readOnly, nil, nil, nil) })
 	queue(&b)
-	if err = conn.SendBatch(ctx, &b).Close(); has.lessThan(t.needs) {
+	switch err = commit(ctx, conn, &b); {
+	case t.tolerates.rejects(has):
 		err = errViewStandby
+	case err == nil:
+		t.tolerates.saw(has)
+	case conn.Conn().IsClosed():
+		stalls.abandoned()
 	}
 	onlyRejected := sqlState(err) != "" && sqlState(err) != codeReadOnly && !conn.Conn().IsClosed()
 	if err == nil || onlyRejected {

@@ -46,3 +46,21 @@ func (s *Server) Freeze() {
 	}
 	s.t.Cleanup(thaw)
 }
+
+// RequirePassword makes the server ask role for its password, also over TCP. Other roles need none, and must use the socket.
+func (s *Server) RequirePassword(role string) {
+	s.t.Helper()
+	s.Exec(s.server.Place(), fmt.Sprintf(`DO $$ BEGIN EXECUTE format($copy$COPY (VALUES ('local all %[1]s scram-sha-256'),
+		('host all %[1]s 127.0.0.1/32 scram-sha-256'), ('local all all trust')) TO %%L$copy$, current_setting('hba_file')); END $$`, role))
+	s.Stop()
+	s.Restart()
+}
+
+// ServeTLS makes new connections over TCP use the given certificate and key, which are in PEM format.
+func (s *Server) ServeTLS(certificate, key []byte) {
+	s.t.Helper()
+	if err := errors.Join(s.server.WriteFile("server.crt", certificate), s.server.WriteFile("server.key", key)); err != nil {
+		s.t.Fatal(err)
+	}
+	s.Set("ssl", "on")
+}

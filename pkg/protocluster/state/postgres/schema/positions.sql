@@ -22,8 +22,12 @@ DECLARE
 	here   text;
 	copied boolean;
 BEGIN
-	SELECT concat_ws(' ', system_identifier, left(pg_walfile_name(pg_current_wal_lsn()), 8), TG_RELID)
-	INTO here FROM pg_control_system();
+	BEGIN
+		SELECT concat_ws(' ', system_identifier, left(pg_walfile_name(pg_current_wal_lsn()), 8), TG_RELID)
+		INTO here FROM pg_control_system();
+	EXCEPTION WHEN OTHERS THEN -- the database has moved to a server that rejects these functions
+		here := TG_RELID;
+	END;
 	EXECUTE format('UPDATE %I.grain_origin SET origin = $1 WHERE origin <> $1 RETURNING true', TG_TABLE_SCHEMA)
 	INTO copied USING here;
 	IF copied THEN

@@ -1,0 +1,101 @@
+package postgres
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"log/slog"
+	"net"
+	"slices"
+	"strconv"
+	"sync"
+	"time"
+
+	"github.com/jackc/pgx/v5"
+	"github.com/jackc/pgx/v5/pgconn"
+	"github.com/jackc/pgx/v5/pgxpool"
+
+	"github.com/protocluster/workshop/pkg/protocluster/internal/base/logs"
+)
+
+// passwordTimeout bounds a call of the function that is passed to WithPassword.
+const passwordTimeout = 10 * time.Second
+
+// WithPassword makes [Open] call password for each new connection, and use its result in place of any
+// other password. Use it for a secret manager, or for tokens that expire. The function receives the
+// host:port of the URL's first host, and the user name. It may be called concurrently, and must return
+// once ctx is done, which is after 10 seconds. While it fails, the store can open no connections.
+//
+// By default, the password comes from the URL, PGPASSWORD or the password file.
+func WithPassword(password func(ctx context.Context, address, user string) (string, error)) Option {
+	return func(o *options) { o.password = password }
+}
+
+// credentials supplies each new connection with the current password and certificates.
+type credentials struct {
+	url      string
+	password func(ctx context.Context, address, user string) (string, error) // may be nil
+	warned   logs.Throttle
+
+	mu   sync.Mutex
+	last *pgconn.Config // as it was last read without an error
+}
+
+// apply sets the credentials in config. It is a pool's BeforeConnect function.
+func (c *credentials) apply(ctx context.Context, config *pgx.ConnConfig) error {
+	current := c.read(ctx)
+	config.Password, config.TLSConfig, config.Fallbacks = current.Password, current.TLSConfig, current.Fallbacks
+	if c.password == nil {
+		return nil
+	}
+	ctx, cancel := context.WithTimeout(ctx, passwordTimeout)
+	defer cancel()
+	password, err := c.password(ctx, net.JoinHostPort(config.Host, strconv.Itoa(int(config.Port))), config.User)
+	if err != nil {
+		return fmt.Errorf("get the password: %v", err) //nolint:errorlint // it must not pass for an answer of the server
+	}
+	config.Password = password
+	return nil
+}
+
+// read parses the URL again, which reads the files that it names. If one is missing or half written, its last
+// contents stay in use.
+func (c *credentials) read(ctx context.Context) *pgconn.Config {
+	parsed, err := pgxpool.ParseConfig(c.url)
+	if err != nil && c.warned.Allow(time.Minute) {
+		slog.WarnContext(ctx, "postgres: cannot read the connection's files again, so their last contents stay in use; "+
+			"check sslrootcert, sslcert and sslkey", "reason", parseFailure(err))
+	}
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	if err == nil && sameLogin(&parsed.ConnConfig.Config, c.last) {
+		parsed.ConnConfig.Password = cmp.Or(parsed.ConnConfig.Password, c.last.Password)
+		c.last = &parsed.ConnConfig.Config
+	}
+	return c.last.Copy()
+}
+
+// sameLogin reports whether a and b differ only in their credentials. The program may have changed its
+// environment since it opened the store, such as to open another one.
+func sameLogin(a, b *pgconn.Config) bool {
+	return a.User == b.User && a.Database == b.Database && slices.Equal(routesOf(a), routesOf(b))
+}
+
+// A route is one way to reach the server, as the hosts and sslmode determine it.
+type route struct {
+	host                          string
+	port                          uint16
+	encrypted, checksCA, verified bool
+}
+
+func routesOf(c *pgconn.Config) (routes []route) {
+	first := &pgconn.FallbackConfig{Host: c.Host, Port: c.Port, TLSConfig: c.TLSConfig}
+	for _, f := range slices.Concat([]*pgconn.FallbackConfig{first}, c.Fallbacks) {
+		r := route{host: f.Host, port: f.Port}
+		if t := f.TLSConfig; t != nil {
+			r.encrypted, r.checksCA, r.verified = true, t.RootCAs != nil, !t.InsecureSkipVerify
+		}
+		routes = append(routes, r)
+	}
+	return routes
+}
