@@ -27,6 +27,9 @@ type Program struct {
 	Gateway      []gateway.Option
 	GatewayFuncs []func(*cluster.Cluster, state.Store) []gateway.Option
 
+	// DatabasePassword supplies the password of each connection to PostgreSQL. It may be nil.
+	DatabasePassword func(ctx context.Context, address, user string) (string, error)
+
 	// Defaults holds entries of the form -name=value, which replace the flags' default values.
 	Defaults []string
 

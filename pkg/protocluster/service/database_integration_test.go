@@ -29,6 +29,9 @@ import (
 // copyVariable makes the test binary run as a copy of a service.
 const copyVariable = "PROTOCLUSTER_TEST_COPY"
 
+// tokenVariable names a file from which a copy takes the database's password through WithDatabasePassword.
+const tokenVariable = "PROTOCLUSTER_TEST_TOKEN"
+
 // promptly is far less than the 80 seconds that recovery takes without proof, and leaves room
 // for a busy machine.
 const promptly = 20 * time.Second
@@ -46,7 +49,14 @@ func TestCopy(t *testing.T) {
 			}
 		}), state.Keep(store, state.Type[int]{}))}
 	}
-	Main("shop", kinds, WithArgs(), WithDefaults("-provider=database"), WithRoutes(func(mux *http.ServeMux, node *cluster.Cluster) {
+	var password func(context.Context, string, string) (string, error)
+	if file := os.Getenv(tokenVariable); file != "" {
+		password = func(context.Context, string, string) (string, error) {
+			token, err := os.ReadFile(file)
+			return string(token), err
+		}
+	}
+	Main("shop", kinds, WithArgs(), WithDefaults("-provider=database"), WithDatabasePassword(password), WithRoutes(func(mux *http.ServeMux, node *cluster.Cluster) {
 		for n, path := range []string{"/read", "/add"} {
 			mux.HandleFunc(path, func(w http.ResponseWriter, r *http.Request) {
 				sum, err := cluster.Request[int](r.Context(), node, cluster.Identity{Kind: "counter", Identity: "ada"}, n)
@@ -67,11 +77,12 @@ type serviceCopy struct {
 	api string
 }
 
-func startCopy(t *testing.T, dir string) serviceCopy {
+func startCopy(t *testing.T, dir string, env ...string) serviceCopy {
 	t.Helper()
 	api := unusedAddress(t)
 	cmd := exec.Command(os.Args[0], "-test.run=^TestCopy$")
 	cmd.Dir, cmd.Env = dir, append(os.Environ(), copyVariable+"=1", "MEMBER_API="+api)
+	cmd.Env = append(cmd.Env, env...)
 	p, err := process.Start(cmd)
 	require.NoError(t, err)
 	t.Cleanup(p.Kill)

@@ -10,6 +10,7 @@ import (
 	"github.com/protocluster/workshop/internal/program"
 	"github.com/protocluster/workshop/pkg/protocluster/internal/base/bridge"
 	"github.com/protocluster/workshop/pkg/protocluster/internal/inspect"
+	"github.com/protocluster/workshop/pkg/protocluster/state/postgres"
 )
 
 // discoverTimeout limits the search for a member, and dialTimeout each attempt to reach one.
@@ -25,7 +26,7 @@ func discover(ctx context.Context, p *program.Program) string {
 	}
 	ctx, cancel := context.WithTimeout(ctx, discoverTimeout)
 	defer cancel()
-	for _, address := range storedMembers(ctx, where, cmp.Or(env("MEMBER_CLUSTER"), d.cluster)) {
+	for _, address := range storedMembers(ctx, p, where, cmp.Or(env("MEMBER_CLUSTER"), d.cluster)) {
 		if conn, err := (&net.Dialer{Timeout: dialTimeout}).DialContext(ctx, "tcp", address); err == nil { // some may have crashed
 			_ = conn.Close()
 			return address
@@ -35,8 +36,8 @@ func discover(ctx context.Context, p *program.Program) string {
 }
 
 // storedMembers returns the addresses in the view of a cluster, or nil if it cannot be read. It changes nothing.
-func storedMembers(ctx context.Context, where, cluster string) (addresses []string) {
-	store, err := storeAt(ctx, where, false)
+func storedMembers(ctx context.Context, p *program.Program, where, cluster string) (addresses []string) {
+	store, err := storeAt(ctx, where, false, postgres.WithPassword(p.DatabasePassword))
 	if err != nil {
 		return nil
 	}

@@ -1,6 +1,7 @@
 package service
 
 import (
+	"context"
 	"flag"
 	"net/http"
 
@@ -60,6 +61,13 @@ func WithGateway(opts ...gateway.Option) Option {
 // looks tokens up. The function is called once, before node joins the cluster. By default, there are no such options.
 func WithGatewayFunc(options func(node *cluster.Cluster, store state.Store) []gateway.Option) Option {
 	return func(p *program.Program) { p.GatewayFuncs = append(p.GatewayFuncs, options) }
+}
+
+// WithDatabasePassword supplies the password for each new connection to a PostgreSQL -store, such as a token that
+// expires. See [postgres.WithPassword] for how the function is called. It has no effect with SQLite. By default, the
+// password comes from -store, PGPASSWORD or the password file.
+func WithDatabasePassword(password func(ctx context.Context, address, user string) (string, error)) Option {
+	return func(p *program.Program) { p.DatabasePassword = password }
 }
 
 // WithArgs sets the command line, without the program's name. The default is os.Args[1:].

@@ -87,7 +87,7 @@ func (c *config) openStore(ctx context.Context, logger *slog.Logger) (closeStore
 
 // connect makes one attempt to open the store, and its provider if -provider selects it.
 func (c *config) connect(ctx context.Context) (closingStore, error) {
-	store, err := storeAt(ctx, c.store, true)
+	store, err := storeAt(ctx, c.store, true, postgres.WithPassword(c.program.DatabasePassword))
 	if err != nil || c.provider.name != providerDatabase {
 		return store, err
 	}
@@ -135,12 +135,12 @@ func isMisnamedFile(where string) bool {
 }
 
 // storeAt opens the PostgreSQL database or SQLite file named by a -store value.
-// If create is false, the tables must already exist.
-func storeAt(ctx context.Context, where string, create bool) (closingStore, error) {
+// If create is false, the tables must already exist. The options apply only to PostgreSQL.
+func storeAt(ctx context.Context, where string, create bool, opts ...postgres.Option) (closingStore, error) {
 	switch {
 	case isMisnamedFile(where):
 	case isPostgres(where):
-		return openPostgres(ctx, where, create)
+		return openPostgres(ctx, where, create, opts...)
 	case misspelledURL.MatchString(where):
 		return nil, errors.New("the value is neither a file name nor a PostgreSQL address; a URL must begin with postgres://")
 	}
@@ -150,7 +150,7 @@ func storeAt(ctx context.Context, where string, create bool) (closingStore, erro
 	return sqlite.Open(ctx, where, sqlite.WithoutMigration())
 }
 
-func openPostgres(ctx context.Context, where string, create bool) (closingStore, error) {
+func openPostgres(ctx context.Context, where string, create bool, opts ...postgres.Option) (closingStore, error) {
 	// pgx cannot reliably mask the password in a string that it failed to parse.
 	if _, err := pgxpool.ParseConfig(where); err != nil {
 		if missing, ok := errors.AsType[*fs.PathError](err); ok { // a certificate or key
@@ -159,10 +159,10 @@ func openPostgres(ctx context.Context, where string, create bool) (closingStore,
 		return nil, errors.New("postgres: invalid connection string (not shown, because it may contain a password);" +
 			" use postgres://USER@HOST:PORT/DATABASE, and percent-encode special characters in the password")
 	}
-	if create {
-		return postgres.Open(ctx, where)
+	if !create {
+		opts = append(opts, postgres.WithoutMigration())
 	}
-	return postgres.Open(ctx, where, postgres.WithoutMigration())
+	return postgres.Open(ctx, where, opts...)
 }
 
 // showState implements the state subcommand.
@@ -187,7 +187,7 @@ func showState(ctx context.Context, p *program.Program) error {
 	if err != nil {
 		return err
 	}
-	store, err := storeAt(ctx, *where, false)
+	store, err := storeAt(ctx, *where, false, postgres.WithPassword(p.DatabasePassword))
 	if err != nil {
 		return fmt.Errorf("member: -store: %w", err)
 	}
