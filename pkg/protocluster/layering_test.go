@@ -36,6 +36,7 @@ const (
 // it. If several rows match a package, the last one applies.
 var layers = []layer{
 	{pkg: "internal/base/", base: "admission"},
+	{pkg: "internal/stablejson"},
 	{pkg: "internal/sealedview"},
 	{pkg: "internal/sealedview/", ours: []string{"internal/sealedview/"}},
 	{pkg: "internal/gen/", ours: []string{"internal/gen/"}, modules: []string{protobuf, grpc}},
@@ -44,7 +45,7 @@ var layers = []layer{
 	{pkg: "actor", base: "admission backoff bridge grains logs mpsc timers", ours: []string{"actor/internal/"}},
 	{pkg: "router", base: "bridge", ours: []string{"actor"}},
 	{pkg: "internal/inspect", base: "tally", ours: []string{"actor"}},
-	{pkg: "internal/wire", base: "grains", ours: []string{"actor", "internal/gen/"}, modules: []string{protobuf, grpc + "codes/", grpc + "status/", shared + "grainoptions"}},
+	{pkg: "internal/wire", base: "grains", ours: []string{"actor", "internal/gen/", "internal/stablejson"}, modules: []string{protobuf, grpc + "codes/", grpc + "status/", shared + "grainoptions"}},
 	{pkg: "remote/internal/link", base: "backoff grains", ours: []string{"actor", "internal/wire", "internal/gen/"}, modules: []string{protobuf, grpc}},
 	{pkg: "remote", base: "bridge", ours: []string{"actor", "internal/wire", "remote/internal/link", "internal/gen/"}, modules: []string{grpc}},
 	{pkg: "remote/actorpb", ours: []string{"actor"}, modules: []string{protobuf}},
@@ -131,9 +132,9 @@ var layers = []layer{
 	{pkg: "state/internal/undo"},
 	{pkg: "state/internal/storecall", base: "admission background backoff grains", ours: []string{"actor", "cluster", "internal/inspect", "internal/wire"}},
 	{pkg: "state/internal/sweep", base: "background backoff grains logs", ours: []string{"actor", "cluster", "internal/gen/", "internal/inspect", "state/internal/scan", "state/internal/storecall"}},
-	{pkg: "state/internal/codec", modules: []string{protobuf}},
+	{pkg: "state/internal/codec", ours: []string{"internal/stablejson"}, modules: []string{protobuf}},
 	{pkg: "state/internal/detach", modules: []string{protobuf}},
-	{pkg: "state/internal/digest", ours: []string{"remote", "internal/gen/"}, modules: []string{protobuf, shared + "grainoptions"}},
+	{pkg: "state/internal/digest", ours: []string{"remote", "internal/gen/", "internal/stablejson"}, modules: []string{protobuf, shared + "grainoptions"}},
 	{pkg: "state/internal/indexkey"},
 	{pkg: "state/internal/keyset", ours: []string{"state/internal/digest"}},
 	{pkg: "state/internal/prefetch"},
