@@ -5,7 +5,8 @@ import "github.com/protocluster/workshop/pkg/protocluster/state/internal/codec"
 // A Type describes how values of type T are stored. T should be a non-pointer type, such as
 // Account. Values are encoded with encoding/json, or with protojson if T is a protobuf
 // message. Unexported fields, fields tagged `json:"-"` and unknown protobuf fields are not
-// stored.
+// stored. The rules of encoding/json in Go 1.26 apply with every version of Go, so methods and
+// tags that only encoding/json/v2 defines have no effect.
 //
 // A save fails if the value would load differently, for example because an interface field
 // holds an int that would load as a float64. This check decodes the value again, and is

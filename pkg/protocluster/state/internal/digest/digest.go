@@ -10,7 +10,6 @@ package digest
 import (
 	"crypto/sha256"
 	"encoding/hex"
-	"encoding/json"
 	"fmt"
 	"reflect"
 	"strings"
@@ -18,6 +17,7 @@ import (
 	"google.golang.org/protobuf/proto"
 
 	"github.com/protocluster/workshop/internal/grainoptions"
+	"github.com/protocluster/workshop/pkg/protocluster/internal/stablejson"
 )
 
 // Request returns the digest to store for a request. Equal requests can have different digests, so use
@@ -95,7 +95,7 @@ func TypeName(message any) string {
 	case nil:
 		return fmt.Sprintf("%T", m)
 	}
-	return reflect.TypeOf(message).String()
+	return stablejson.TypeString(reflect.TypeOf(message))
 }
 
 // standardEncoding returns the encoding that earlier releases hash. If the message cannot be
@@ -105,7 +105,7 @@ func standardEncoding(message any) []byte {
 		data, _ := proto.MarshalOptions{Deterministic: true}.MarshalAppend(make([]byte, 0, digestBuffer), m)
 		return data
 	}
-	data, _ := json.Marshal(message) //nolint:errchkjson // see above
+	data, _ := stablejson.Marshal(message)
 	return data
 }
 

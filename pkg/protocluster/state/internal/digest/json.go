@@ -4,7 +4,6 @@ import (
 	"bytes"
 	"cmp"
 	"encoding/base64"
-	"encoding/json"
 	"fmt"
 	"math"
 	"reflect"
@@ -12,12 +11,14 @@ import (
 	"strconv"
 
 	"google.golang.org/protobuf/types/known/anypb"
+
+	"github.com/protocluster/workshop/pkg/protocluster/internal/stablejson"
 )
 
 // maxDigestDepth limits the nesting of a canonical encoding, which a cycle would never end.
 const maxDigestDepth = 200
 
-// canonicalJSON returns what json.Marshal would, with these differences:
+// canonicalJSON returns what stablejson.Marshal would, with these differences:
 //
 //   - A struct omits its empty fields, so that its type can gain or lose some.
 //   - A nil slice or map is encoded as an empty one, and a nil message as a zero one.
@@ -114,7 +115,7 @@ func (e *jsonEncoder) custom(v reflect.Value, p *jsonPlan) (empty bool) {
 		e.data = append(base64.StdEncoding.AppendEncode(append(e.data, '"'), sorted), '"')
 		return len(sorted) == 0
 	}
-	text, _ := json.Marshal(v.Addr().Interface()) //nolint:errchkjson // the other fields still count
+	text, _ := stablejson.Marshal(v.Addr().Interface()) // if this fails, the other fields still count
 	e.data = append(e.data, text...)
 	return bytes.Equal(text, p.zero())
 }
@@ -216,14 +217,14 @@ func (e *jsonEncoder) end(bracket byte) {
 }
 
 func marshalOrPrint(v any) []byte {
-	text, err := json.Marshal(v)
+	text, err := stablejson.Marshal(v)
 	if err != nil {
 		return fmt.Append(nil, v)
 	}
 	return text
 }
 
-// needsNoExponent reports whether encoding/json is sure to write f without an exponent.
+// needsNoExponent reports whether stablejson is sure to write f without an exponent.
 func needsNoExponent(f float64) bool {
 	moderate := math.Abs(f) > 1e-5 && math.Abs(f) < 1e20
 	return f == 0 || moderate

@@ -11,6 +11,8 @@ import (
 	"sync"
 
 	"google.golang.org/protobuf/types/known/anypb"
+
+	"github.com/protocluster/workshop/pkg/protocluster/internal/stablejson"
 )
 
 // A jsonPlan is what canonicalJSON needs to know about a type. It is immutable.
@@ -55,11 +57,11 @@ func (pl jsonPlanner) plan(t reflect.Type) *jsonPlan {
 	switch t.Kind() {
 	case reflect.Pointer, reflect.Slice, reflect.Array, reflect.Map:
 		if p.elem = pl.plan(t.Elem()); p.elem.label != "" {
-			p.label = strings.TrimPrefix(t.String(), "*")
+			p.label = strings.TrimPrefix(stablejson.TypeString(t), "*")
 		}
 	case reflect.Struct:
 		if !p.custom {
-			p.label = t.String()
+			p.label = stablejson.TypeString(t)
 		}
 		p.fields = pl.fields(t, nil, nil)
 		nameFields(p.fields)
@@ -116,6 +118,6 @@ func nameFields(fields []jsonField) {
 // zeroJSON returns the encoding of the zero value of t, or nil if its marshaler rejects that value.
 func zeroJSON(t reflect.Type) (text []byte) {
 	defer func() { _ = recover() }()
-	text, _ = json.Marshal(reflect.New(t).Interface()) //nolint:errchkjson // see above
+	text, _ = stablejson.Marshal(reflect.New(t).Interface())
 	return text
 }

@@ -1,0 +1,97 @@
+package codec_test
+
+import (
+	"encoding/json"
+	"net/netip"
+	"testing"
+	"time"
+
+	"github.com/stretchr/testify/assert"
+	"github.com/stretchr/testify/require"
+
+	"github.com/protocluster/workshop/pkg/protocluster/state/internal/codec"
+)
+
+type (
+	// host overrides MarshalText, but inherits AppendText.
+	host struct{ netip.Addr }
+	// customer passes its fields to encoding/json, as most marshalers do.
+	customer struct{ Name string }
+
+	order struct {
+		Note     string            `json:"note,omitempty"`
+		Degrees  float64           `json:"°C,omitempty"`            //nolint:staticcheck // Go 1.26 ignores the name, and Go 1.27 does not
+		Timeout  time.Duration     `json:",omitempty,format:units"` //nolint:staticcheck // likewise for the option
+		Labels   map[string]string `json:",omitempty"`
+		Host     *host             `json:",omitempty"`
+		Customer *customer         `json:",omitempty"`
+		Raw      json.RawMessage   `json:",omitempty"`
+		Extra    any               `json:",omitempty"`
+		Quoted   string            `json:",omitempty,string"`
+	}
+)
+
+func (h host) MarshalText() ([]byte, error)  { return []byte("@" + h.String()), nil }
+func (h *host) UnmarshalText(b []byte) error { return h.Addr.UnmarshalText(b[1:]) }
+
+func (c customer) MarshalJSON() ([]byte, error) {
+	type fields customer
+	return json.Marshal(fields(c))
+}
+
+func codecOf[T any](t *testing.T, variants map[string]T) *codec.Codec {
+	t.Helper()
+	c, err := codec.New(1, nil, nil, variants, false)
+	require.NoError(t, err)
+	return c
+}
+
+// The texts are those that 1dddc737 stores if it is built with Go 1.26.
+func TestCodec_StoredBytes(t *testing.T) {
+	plain, variants := codecOf[order](t, nil), codecOf(t, map[string]any{"<order>": order{}})
+	for want, v := range map[string]order{
+		"{\"note\":\"<é\\n\\u2028\ufffd\"}":    {Note: "<é\n\u2028\ufffd"},
+		`{"note":"\\ufffd"}`:                   {Note: `\ufffd`},
+		`{"Degrees":1e-7,"Timeout":1000}`:      {Degrees: 1e-7, Timeout: time.Microsecond},
+		`{"Labels":{"A":"","a":"","b":""}}`:    {Labels: map[string]string{"b": "", "a": "", "A": ""}},
+		`{"Host":"@::1"}`:                      {Host: &host{netip.IPv6Loopback()}},
+		"{\"Customer\":{\"Name\":\"\ufffd\"}}": {Customer: &customer{"\ufffd"}},
+		`{"Raw":{"b":"\u0041","a":1.0}}`:       {Raw: json.RawMessage(`{"b":"\u0041","a":1.0}`)},
+	} {
+		_, data, err := plain.Value(&v)
+		require.NoError(t, err, want)
+		assert.Equal(t, want, string(data))
+		got, err := plain.Read(1, []byte(want))
+		require.NoError(t, err, want)
+		assert.Equal(t, &v, got)
+
+		_, data, err = variants.Value(new(any(v)))
+		require.NoError(t, err, want)
+		assert.Equal(t, `{"<order>":`+want+`}`, string(data))
+	}
+}
+
+func TestCodec_RefusesInvalidUTF8(t *testing.T) {
+	c, cut := codecOf[order](t, nil), "café"[:4]
+	for name, v := range map[string]order{
+		"field": {Note: cut}, "key": {Labels: map[string]string{cut: ""}}, "interface": {Extra: cut},
+		"marshaler": {Customer: &customer{cut}}, "quoted": {Quoted: cut},
+	} {
+		_, _, err := c.Value(&v)
+		assert.ErrorContains(t, err, "not valid UTF-8", name)
+	}
+}
+
+func TestCodec_RefusesCycles(t *testing.T) {
+	var self any
+	self = &self
+	_, _, err := codecOf[order](t, nil).Value(&order{Extra: self})
+	assert.ErrorContains(t, err, "cycle")
+}
+
+// Go 1.27 could write these keys, but a member built with Go 1.26 could not read them.
+func TestCodec_RefusesFloatKeys(t *testing.T) {
+	type prices struct{ Levels map[float64]int }
+	_, err := codec.New[prices](1, nil, nil, nil, false)
+	assert.ErrorContains(t, err, "unsupported type")
+}
