@@ -1,9 +1,11 @@
 package wire
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
+	"io"
 	"reflect"
 	"slices"
 	"strings"
@@ -14,6 +16,7 @@ import (
 
 	"github.com/protocluster/workshop/pkg/protocluster/actor"
 	"github.com/protocluster/workshop/pkg/protocluster/internal/gen/remotepb"
+	"github.com/protocluster/workshop/pkg/protocluster/internal/stablejson"
 )
 
 // Limits on the part of an error tree that is sent with the error's text.
@@ -29,17 +32,26 @@ const statusType = "google.rpc.Status"
 // has no other identity.
 type named struct{ typ, text string }
 
-func nameOf(err error) named { return named{reflect.TypeOf(err).String(), err.Error()} }
+func nameOf(err error) named {
+	t := reflect.TypeOf(err)
+	if t == reflect.TypeOf(context.DeadlineExceeded) {
+		return named{"context.deadlineExceededError", err.Error()}
+	}
+	return named{cmp.Or(plainTypes[t], stablejson.TypeString(t)), err.Error()}
+}
+
+// plainTypes fixes the names of the types that errors.New and fmt.Errorf return, which another version of Go may change.
+//
+//nolint:gochecknoglobals // read-only table
+var plainTypes = map[reflect.Type]string{
+	reflect.TypeOf(errors.New("")):                     "*errors.errorString",
+	reflect.TypeOf(fmt.Errorf("%w", io.EOF)):           "*fmt.wrapError",
+	reflect.TypeOf(fmt.Errorf("%w%w", io.EOF, io.EOF)): "*fmt.wrapErrors",
+}
 
 // plain reports whether err was created by errors.New or fmt.Errorf, and so consists only
 // of its text and the errors it wraps.
-func plain(err error) bool {
-	switch reflect.TypeOf(err).String() {
-	case "*errors.errorString", "*fmt.wrapError", "*fmt.wrapErrors":
-		return true
-	}
-	return false
-}
+func plain(err error) bool { return plainTypes[reflect.TypeOf(err)] != "" }
 
 // sentinels holds the registered errors, which keep their identity across nodes.
 type sentinels map[named]error

@@ -2,13 +2,14 @@ package wire
 
 import (
 	"encoding/binary"
-	"encoding/json"
 	"errors"
 	"fmt"
 	"math"
 	"reflect"
 
 	"google.golang.org/protobuf/proto"
+
+	"github.com/protocluster/workshop/pkg/protocluster/internal/stablejson"
 )
 
 // The exact encoding of a value is a marker byte followed by the value's data. Struct
@@ -102,7 +103,7 @@ func (w *writer) float(mark byte, f float64) {
 
 // custom appends the custom or protobuf encoding of the value that p points to.
 func (w *writer) custom(form form, p any) error {
-	marshal := json.Marshal
+	marshal := stablejson.Marshal
 	if form == protobuf {
 		marshal = func(p any) ([]byte, error) { return proto.Marshal(p.(proto.Message)) }
 	}

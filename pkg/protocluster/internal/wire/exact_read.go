@@ -2,13 +2,14 @@ package wire
 
 import (
 	"encoding/binary"
-	"encoding/json"
 	"errors"
 	"fmt"
 	"math"
 	"reflect"
 
 	"google.golang.org/protobuf/proto"
+
+	"github.com/protocluster/workshop/pkg/protocluster/internal/stablejson"
 )
 
 var errShort = errors.New("unexpected end of data")
@@ -179,7 +180,7 @@ func (r *exactReader) bytes(v reflect.Value) error {
 	}
 	switch form := r.types.shapes.of(v.Type()).form; {
 	case form == ownJSON:
-		return json.Unmarshal(p, v.Addr().Interface())
+		return stablejson.Unmarshal(p, v.Addr().Interface())
 	case form == protobuf:
 		return proto.UnmarshalOptions{RecursionLimit: maxDepth}.Unmarshal(p, v.Addr().Interface().(proto.Message))
 	case v.Kind() == reflect.String:

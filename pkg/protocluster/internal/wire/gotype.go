@@ -1,7 +1,6 @@
 package wire
 
 import (
-	"bytes"
 	"encoding"
 	"encoding/json"
 	"errors"
@@ -9,6 +8,8 @@ import (
 	"math"
 	"reflect"
 	"unicode/utf8"
+
+	"github.com/protocluster/workshop/pkg/protocluster/internal/stablejson"
 )
 
 // goType is a type registered with WithTypes.
@@ -25,9 +26,6 @@ type goType struct {
 }
 
 const exactMark = 0
-
-// replaced is the escape that encoding/json writes for invalid UTF-8, and not otherwise.
-const replaced = `\ufffd`
 
 // newGoType describes the type of v. The name includes the package path, which
 // distinguishes types with the same name.
@@ -52,19 +50,19 @@ func (t *Types) newGoType(v any) (*goType, error) {
 		return g, nil
 	}
 	if t.shapes.of(elem).form != open {
-		g.marshal, g.decoder = json.Marshal, decodeInto(rt, json.Unmarshal)
+		g.marshal, g.decoder = stablejson.Marshal, decodeInto(rt, stablejson.Unmarshal)
 		return g, nil
 	}
 	plain := t.shapes.of(elem).plain
 	g.open = true
 	g.marshal = func(m any) ([]byte, error) {
-		p, err := json.Marshal(m)
-		if plain && err == nil && !bytes.Contains(p, []byte(replaced)) {
+		p, replaced, err := stablejson.Encode(m, true)
+		if plain && err == nil && !replaced {
 			return p, nil
 		}
 		return t.complete(m, p, err)
 	}
-	decodeJSON := decodeInto(rt, json.Unmarshal)
+	decodeJSON := decodeInto(rt, stablejson.Unmarshal)
 	g.decoder = func(p []byte) (any, error) {
 		if n := len(p); n == 0 || p[0] != exactMark && bits(p[n-1]) < 0 {
 			return decodeJSON(p) // allocates less
@@ -137,7 +135,7 @@ func (t *Types) encodeCompact(message any, limit int) []byte {
 	if err := w.value(reflect.ValueOf(message)); err == nil && len(w.buf) <= limit {
 		return w.buf
 	}
-	text, err := json.Marshal(message)
+	text, err := stablejson.Marshal(message)
 	if err != nil || len(text) > limit {
 		return nil
 	}
@@ -159,7 +157,7 @@ func (t *Types) decodeGo(rt reflect.Type, p []byte) (any, error) {
 		m.Set(reflect.New(rt.Elem())) // JSON null leaves it unchanged
 		into = m
 	}
-	err := json.Unmarshal(text, into.Interface())
+	err := stablejson.Unmarshal(text, into.Interface())
 	if len(exact) == 0 {
 		return m.Interface(), err
 	}

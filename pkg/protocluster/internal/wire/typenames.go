@@ -5,6 +5,8 @@ import (
 	"strings"
 	"sync"
 	"time"
+
+	"github.com/protocluster/workshop/pkg/protocluster/internal/stablejson"
 )
 
 const (
@@ -40,7 +42,7 @@ func nameOfType(t reflect.Type) string {
 	if t.Name() == "" || t.PkgPath() == "" {
 		return ""
 	}
-	return goPrefix + t.PkgPath() + "." + t.Name()
+	return goPrefix + stablejson.TypePath(t)
 }
 
 // learn registers t and the types of its visible components.
