@@ -3,7 +3,6 @@ package explore
 import (
 	"cmp"
 	"context"
-	"encoding/json"
 	"fmt"
 	"reflect"
 	"runtime"
@@ -15,6 +14,7 @@ import (
 	"github.com/protocluster/workshop/pkg/protocluster/cluster"
 	"github.com/protocluster/workshop/pkg/protocluster/internal/base/bridge"
 	"github.com/protocluster/workshop/pkg/protocluster/internal/base/grains"
+	"github.com/protocluster/workshop/pkg/protocluster/internal/stablejson"
 	"github.com/protocluster/workshop/pkg/protocluster/state"
 	"github.com/protocluster/workshop/pkg/protocluster/testkit/internal/rig"
 )
@@ -85,7 +85,7 @@ func orderKey(call *cluster.Call) string {
 		return "error: " + err.Error()
 	}
 	key := cmp.Or(call.Method, typeName(call.Message))
-	if fields, err := json.Marshal(call.Message); err == nil {
+	if fields, err := stablejson.Marshal(call.Message); err == nil {
 		key += " " + string(fields)
 	}
 	return key
