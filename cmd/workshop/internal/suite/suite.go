@@ -177,7 +177,7 @@ func (o Options) environment() []string {
 		variables = append(variables, "SCHEDULE="+o.Faults)
 	}
 	if o.Offline {
-		variables = append(variables, "GOPROXY=off", "GOTOOLCHAIN=local")
+		variables = append(variables, "GOPROXY=off") // which still allows a toolchain that GOTOOLCHAIN has selected before
 	}
 	return variables
 }
