@@ -129,9 +129,9 @@ func TestLocate_ReturnsOwnerError(t *testing.T) {
 	story.Bubble(t, "If no member hosts the kind, the lookup fails and no actor is started.", func(t *testing.T, s *story.Story) {
 		w := newWorld(t, s)
 		w.locate(w.nodes[0], user1)
-		w.owner = func(_ *node, id cluster.Identity) (cluster.Member, error) {
+		w.place(func(_ *node, id cluster.Identity) (cluster.Member, error) {
 			return cluster.Member{}, &cluster.NoHostError{ID: id}
-		}
+		})
 		for _, ask := range []func(context.Context, cluster.Identity) (*actor.PID, error){w.nodes[0].Locate, w.nodes[0].Serve} {
 			pid, err := ask(t.Context(), cart1)
 			noHost, ok := errors.AsType[*cluster.NoHostError](err)
@@ -150,7 +150,7 @@ func TestLocate_CoalescesConcurrentStarts(t *testing.T) {
 	story.Seeds(t, 20, "A hundred callers on three members get the same actor.", func(t *testing.T, s *story.Story, rng *rand.Rand) {
 		w := newWorld(t, s)
 		owner, takes := w.nodes[rng.IntN(3)], time.Duration(10+rng.IntN(50))*time.Millisecond
-		w.owner = func(*node, cluster.Identity) (cluster.Member, error) { return owner.self, nil }
+		w.place(func(*node, cluster.Identity) (cluster.Member, error) { return owner.self, nil })
 		w.start = func(cluster.Identity, int) (time.Duration, error) { return takes, nil }
 		wrong := story.Failure{
 			Misconception: "check-then-activate",
@@ -349,12 +349,12 @@ func TestLimitation_StaleViewDuplicatesActor(t *testing.T) {
 		w := newWorld(t, s)
 		late := w.nodes[1+rng.IntN(2)]
 		w.locate(w.nodes[0], user1)
-		w.owner = func(asked *node, _ cluster.Identity) (cluster.Member, error) {
+		w.place(func(asked *node, _ cluster.Identity) (cluster.Member, error) {
 			if asked == late {
 				return late.self, nil
 			}
 			return w.nodes[0].self, nil
-		}
+		})
 		s.Note(late.self.ID, "sees itself as the owner of user/1")
 		w.await(w.call(late, user1, timeout))
 		_, peak := w.started(user1)

@@ -55,7 +55,7 @@ func TestLocate_FollowsOwnerChange(t *testing.T) {
 		w := newWorld(t, s)
 		n1, n2 := w.nodes[0], w.nodes[1]
 		old := w.locate(n1, user1)
-		w.owner = func(*node, cluster.Identity) (cluster.Member, error) { return n2.self, nil }
+		w.place(func(*node, cluster.Identity) (cluster.Member, error) { return n2.self, nil })
 		s.Note("", "user/1 now belongs to n2")
 		got := w.locate(n1, user1)
 		served, err := n1.Serve(t.Context(), user1)

@@ -28,10 +28,11 @@ type world struct {
 	over  chan struct{} // closed when the test ends, to release all waits
 
 	// These fields script the test. Set them before use. Starts are numbered from 1.
-	owner        func(asked *node, id cluster.Identity) (cluster.Member, error)
 	start        func(id cluster.Identity, nth int) (takes time.Duration, fault error)
 	ignoreCancel bool                                               // starts ignore cancellation
 	ready        func(n *node, id cluster.Identity, pid *actor.PID) // called before Start returns
+
+	owner atomic.Pointer[placement] // not behind mu, which could hide a data race in a Locator
 
 	mu     sync.Mutex
 	starts map[cluster.Identity]int // total starts
@@ -49,12 +50,18 @@ func newWorld(t *testing.T, s *story.Story) *world {
 		n.Locator = lookup.New(n)
 		w.nodes = append(w.nodes, n)
 	}
-	w.owner = func(*node, cluster.Identity) (cluster.Member, error) { return w.nodes[0].self, nil }
+	w.place(func(*node, cluster.Identity) (cluster.Member, error) { return w.nodes[0].self, nil })
 	w.start = func(cluster.Identity, int) (time.Duration, error) { return 100 * time.Millisecond, nil }
 	w.ready = func(*node, cluster.Identity, *actor.PID) {}
 	t.Cleanup(func() { close(w.over) })
 	return w
 }
+
+// A placement returns the owner of id in the view of the asked member.
+type placement func(asked *node, id cluster.Identity) (cluster.Member, error)
+
+// place changes the owners of identities. A Locator may be calling Owner meanwhile.
+func (w *world) place(p placement) { w.owner.Store(&p) }
 
 // node is one member. It implements lookup.Node for its own Locator.
 type node struct {
@@ -65,7 +72,9 @@ type node struct {
 
 func (n *node) Self() cluster.Member { return n.self }
 
-func (n *node) Owner(id cluster.Identity) (cluster.Member, error) { return n.world.owner(n, id) }
+func (n *node) Owner(id cluster.Identity) (cluster.Member, error) {
+	return (*n.world.owner.Load())(n, id)
+}
 
 func (n *node) Ask(ctx context.Context, m cluster.Member, id cluster.Identity) (*actor.PID, error) {
 	if m.ID == n.self.ID {

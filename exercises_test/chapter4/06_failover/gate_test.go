@@ -44,14 +44,14 @@ func view(epoch uint64, members ...string) *cluster.View {
 }
 
 // places assigns each identity to the first member in its preference list that is up. It
-// counts the calls to owner.
+// counts the calls to owner, which may be concurrent.
 type places struct {
 	lists map[cluster.Identity]string
-	asked int
+	asked atomic.Int64
 }
 
 func (p *places) owner(id cluster.Identity, members []cluster.Member) (cluster.Member, error) {
-	p.asked++
+	p.asked.Add(1)
 	for name := range strings.FieldsSeq(p.lists[id]) {
 		for _, m := range members {
 			if m.ID == name && m.Status == cluster.Up {
@@ -62,11 +62,12 @@ func (p *places) owner(id cluster.Identity, members []cluster.Member) (cluster.M
 	return cluster.Member{}, &cluster.NoHostError{ID: id, Members: members}
 }
 
-// gated wraps a gate and traces the calls to it. Times are relative to noon.
+// gated wraps a gate and traces the calls to it. Times are relative to noon. Calls of admit
+// may overlap each other and one call of change.
 type gated struct {
 	s     *story.Story
 	gate  *failover.Gate
-	epoch uint64
+	epoch atomic.Uint64 // not behind a mutex, which could hide a data race in the gate
 }
 
 func gate(s *story.Story, owner failover.Owner) *gated {
@@ -80,7 +81,7 @@ func (g *gated) change(at time.Duration, v *cluster.View) string {
 		names = append(names, m.ID)
 	}
 	slices.Sort(names)
-	g.epoch = max(g.epoch, v.Epoch)
+	g.epoch.Store(max(g.epoch.Load(), v.Epoch))
 	g.s.NoteAs(story.Message("lease service", "gate", ""), "", "at %v: Change(epoch %d: %s), gone: %v", at, v.Epoch, list(v), names)
 	return fmt.Sprint(names)
 }
@@ -100,7 +101,7 @@ func (g *gated) admit(at time.Duration, id cluster.Identity) error {
 	now := noon().Add(at)
 	call := fmt.Sprintf("at %v: Admit(%s)", at, id)
 	g.s.Draw(story.Message("caller", "gate", call))
-	err := g.gate.Admit(now, failover.Lease{Epoch: g.epoch, Until: now.Add(term)}, id)
+	err := g.gate.Admit(now, failover.Lease{Epoch: g.epoch.Load(), Until: now.Add(term)}, id)
 	return g.s.DidAs(story.Reply("gate", "caller", "admitted", err), call, err)
 }
 
@@ -461,18 +462,18 @@ func TestGate_DiscardsExpiredViews(t *testing.T) {
 	for i := range 100 {
 		g.change(time.Duration(i)*time.Minute, view(uint64(i+1), "n1", fmt.Sprintf("x%d", i)))
 	}
-	p.asked = 0
+	p.asked.Store(0)
 	s.Need(g.admit(99*time.Minute, user1), story.Failure{
 		Misconception: "stops-the-world",
 		Happened:      "x98 failed, but it never owned user/1.",
 		Lesson:        "Only a failed owner of this identity may delay it. Check that you call Owner on each replaced view.",
 		Read:          "waiting-for-previous-owners",
 	})
-	if p.asked > 5 {
+	if asked := p.asked.Load(); asked > 5 {
 		s.Fatal(story.Failure{
 			Misconception: "keeps-every-view",
 			Happened:      "The view changed once a minute, a hundred times. Then Admit was called for user/1.",
-			Got:           fmt.Sprintf("%d calls to Owner", p.asked), Want: "one or two",
+			Got:           fmt.Sprintf("%d calls to Owner", asked), Want: "one or two",
 			Lesson: "A replaced view is irrelevant after one lease duration. A gate that keeps every view gets slower over time.", Read: "waiting-for-previous-owners",
 		})
 	}
