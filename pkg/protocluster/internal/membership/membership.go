@@ -204,7 +204,7 @@ func (m *Membership) Leave() {
 func (m *Membership) Drained() { m.step(sealedview.Drained{}) }
 
 // Takeover returns how much longer a joining node must wait before it can override
-// unresponsive members, or 0 if it is not waiting for an override.
+// the members, or 0 if it is not waiting for an override.
 func (m *Membership) Takeover() time.Duration {
 	m.mu.Lock()
 	defer m.mu.Unlock()

@@ -136,7 +136,7 @@ func (k *leaseKeeper) undisputed() bool {
 // canRecover reports whether the cluster can recover without an override: the store holds
 // the installed view, the view is sealed, and a majority of its voters is responsive.
 // Voters on an older view do not count, because they may be unable to follow. While
-// this holds, the member cancels other nodes' intents, which is always safe.
+// this holds, a monitor cancels other nodes' intents, which is always safe.
 func (k *leaseKeeper) canRecover() bool {
 	return k.view != nil && k.undisputed() && k.Sealed() && k.quorumSatisfies(func(p *peer) bool { return !p.behind })
 }

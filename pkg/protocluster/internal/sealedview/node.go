@@ -122,7 +122,7 @@ func (n *Node) Confirmation() (at time.Duration, known bool) {
 }
 
 // Takeover returns how much longer this joining node must wait before it can override
-// unresponsive members, or 0 if it is not waiting for an override.
+// the members, or 0 if it is not waiting for an override.
 func (n *Node) Takeover(now time.Duration) time.Duration {
 	if n.view != nil || n.evicted || n.overrider.intent == "" {
 		return 0

@@ -7,9 +7,9 @@ import (
 
 // overrider declares, cancels and executes overrides. An override recovers from losing a
 // majority of the voters at once, which makes normal removal impossible, or from losing
-// every member. A survivor writes an intent to the store, waits until every view
-// confirmation must have expired, and then forces a new view. A member that still has a
-// quorum cancels the intent.
+// every member. It also replaces members that can no longer reach the store. A survivor or
+// a joiner writes an intent to the store, waits until every view confirmation must have
+// expired, and then forces a new view. A monitor that still has a quorum cancels the intent.
 type overrider struct {
 	*env
 	store   *storeClient
@@ -23,6 +23,7 @@ type overrider struct {
 	lastRecoverable time.Duration // when canRecover was last true
 	since           time.Duration // for a joiner, the last sign of a live member
 	nonce           string        // the nonce of the last record seen
+	changed         time.Duration // when that record was first seen
 	attempts        int           // intents declared without success, for backoff
 	reported        time.Duration // when progress was last reported
 	own             string        // the last intent that this node declared
@@ -39,7 +40,7 @@ func (o *overrider) observe(v *View) {
 	}
 	o.intent = v.Override
 	if v.Nonce != o.nonce {
-		o.nonce, o.since = v.Nonce, o.now
+		o.nonce, o.changed, o.since = v.Nonce, o.now, o.now
 	}
 }
 
@@ -61,9 +62,18 @@ func (o *overrider) run(hasDrained bool) {
 	case o.intent == "":
 		o.declare()
 	case o.lease.canRecover():
-		o.store.write(o.view.amended(o.store.nonce(), func(v *View) { v.Override, v.Stood = "", 0 }))
+		o.cancel()
 	default:
 		o.execute()
+	}
+}
+
+// cancel cancels the pending intent if this node is a monitor. Other members can neither
+// change the view nor confirm it for the monitors, so the cluster needs the override if no
+// monitor can reach the store.
+func (o *overrider) cancel() {
+	if o.peers.isMonitor {
+		o.store.write(o.view.amended(o.store.nonce(), func(v *View) { v.Override, v.Stood = "", 0 }))
 	}
 }
 
@@ -93,10 +103,9 @@ func (o *overrider) declare() {
 	recoveryTimeout := o.p.recoveryTimeout() << min(o.attempts, 4)
 	v := o.store.stored
 	if o.view == nil {
-		if v == nil || o.now-o.since < recoveryTimeout {
+		if v == nil || !o.stopsWaiting(v, recoveryTimeout) {
 			return
 		}
-		o.warn("no member of epoch %d is responding; taking over in %v unless one responds", v.Epoch, o.p.Stale().Round(time.Second))
 	} else {
 		if o.lease.leased() || o.now-max(o.lease.served, o.lastRecoverable) < recoveryTimeout+o.peers.staggerDelay() || o.store.garbled {
 			return
@@ -110,6 +119,25 @@ func (o *overrider) declare() {
 	o.attempts++
 	o.own = o.store.nonce()
 	o.store.write(v.amended(o.own, func(v *View) { v.Override, v.Stood = o.own, 0 }))
+}
+
+// stopsWaiting reports whether a joiner has waited long enough for the members of v to admit
+// it, and if so logs why. Members that respond get twice the timeout, but no more, because they
+// cannot admit anyone without the store. Time in which the joiner could not read the store
+// either does not count against them.
+func (o *overrider) stopsWaiting(v *View, timeout time.Duration) bool {
+	wait := o.p.Stale().Round(time.Second)
+	switch {
+	case o.now-o.since >= timeout:
+		o.warn("no member of epoch %d is responding; taking over in %v unless one responds; "+
+			"if they are running but cannot reach the view store, restart them once this node is ready", v.Epoch, wait)
+	case o.now-max(o.changed, o.store.since) >= 2*timeout:
+		o.warn("no member of epoch %d has admitted this node, although some respond; they probably cannot reach the view store; "+
+			"taking over in %v unless one reaches it; check their credentials, and restart them once this node is ready", v.Epoch, wait)
+	default:
+		return false
+	}
+	return true
 }
 
 // execute executes the override once the intent has been pending for long enough.
