@@ -139,6 +139,7 @@ func (m *Membership) hear(from *sealedview.Member, to string, message sealedview
 	}
 	if view := m.place.Load().view; view == nil {
 		m.met = from.ID
+		m.peers.dismissConflicts()
 	} else if known, ok := view.Member(from.ID); ok && known.Address != from.Address {
 		return followUp{}, foreign
 	}

@@ -49,7 +49,7 @@ type peers struct {
 	ended         bool
 	parting       bool                 // new messages must be delivered before finish returns
 	open          map[string]*peer     // keyed by address
-	conflicts     map[string]time.Time // other IDs that advertise this node's address, and when first seen
+	conflicts     map[string]time.Time // other IDs that advertise this node's address, and when first seen; zero once logged or dismissed
 	known         map[string]time.Time // when each address was last seen in the store
 	sent, dropped uint64
 }
@@ -161,6 +161,17 @@ func (l *peers) addressConflict(to *sealedview.Member, now time.Time) {
 	if tell {
 		l.log.Warn("membership: another node advertises this node's address; unless it is a previous process on this "+
 			"machine, give each node an address that the other can dial", "peer", l.address, "id", to.ID)
+	}
+}
+
+// dismissConflicts suppresses the warnings about the known address conflicts. It is called
+// when a member has reached this joining node, which shows that the address leads here, and
+// that the other nodes that advertise it are previous processes.
+func (l *peers) dismissConflicts() {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	for id := range l.conflicts {
+		l.conflicts[id] = time.Time{}
 	}
 }
 

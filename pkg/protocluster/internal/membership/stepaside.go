@@ -23,11 +23,18 @@ func (m *Membership) StepBack() { m.peers.aside.Store(false) }
 // Obstacle returns the reason why this node cannot reach the members or is not being
 // admitted. It returns nil if no reason is known or the node is a member.
 func (m *Membership) Obstacle() error {
-	o := m.peers.obstacle.Load()
-	if o == nil || m.place.Load().view != nil {
+	m.mu.Lock()
+	reached := m.met != ""
+	m.mu.Unlock()
+	switch o := m.peers.obstacle.Load(); {
+	case m.place.Load().view != nil:
 		return nil
+	case o != nil && (o.address != m.peers.address || !reached): // see dismissConflicts
+		return errors.New(o.why)
+	case reached && !m.peers.aside.Load():
+		return errors.New("membership: members have responded but not admitted this node; check that they can reach the view store")
 	}
-	return errors.New(o.why)
+	return nil
 }
 
 // dials reports whether f must use an outgoing connection. A Knock tests that its
