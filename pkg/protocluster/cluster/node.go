@@ -143,7 +143,7 @@ func (n *node) awaitView(ctx context.Context, missing string, is func(*roster.Vi
 	}
 	err := fmt.Errorf("%s (the view has %d members): %w", missing, len(n.roster.View().Members), context.Cause(ctx))
 	if left := n.cluster.takeover(); left > 0 {
-		err = fmt.Errorf("%w; no member of the view is responding, and this node can replace them in %v: restart it to "+
+		err = fmt.Errorf("%w; no member of the view has admitted this node, and it can replace them in %v: restart it to "+
 			"resume the wait", err, left.Round(time.Second))
 	}
 	return n.owners.Sealed.Explain(n.remote, err)

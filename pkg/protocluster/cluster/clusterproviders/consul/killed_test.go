@@ -246,7 +246,7 @@ func TestKilled_TakeoverWaitSurvivesRestart(t *testing.T) {
 			cancel()
 			if err != nil {
 				require.ErrorIs(f, err, context.DeadlineExceeded)
-				assert.Regexp(f, `no member of the view is responding, and this node can replace them in \d+s`, err)
+				assert.Regexp(f, `no member of the view has admitted this node, and it can replace them in \d+s`, err)
 				f.kill(0)
 			}
 		}
