@@ -56,9 +56,10 @@ func (a *advisor) wrote(view []byte) {
 		}
 	}
 	a.waiting.Do(func() {
-		a.log.Warn("membership: the database lists members that don't respond, as it does after a copy or a restore; "+
-			"if you are certain that no running member uses this database, skip the wait by running the statement in sql; "+
-			"never do so if a member might be paused or unreachable, because an identity could then be active twice",
+		a.log.Warn("membership: the database lists members that don't admit this node, as it does after a copy, a restore or a "+
+			"password change; if you are certain that no running member is configured with this database, "+
+			"skip the wait by running the statement in sql; "+
+			"never do so if a member might be paused, unreachable or unable to log in, because an identity could then be active twice",
 			"sql", deleteView(a.node.ClusterName()))
 	})
 }
