@@ -18,6 +18,7 @@ type backend struct {
 	effects effects
 
 	continuesSchedules bool // if so, the store is a ReminderFinder and can keep replies
+	prunes             bool // the records of empty identities are deleted if the kind is strict
 
 	warned, storeChecked logs.Throttle
 	woken                wakeUps

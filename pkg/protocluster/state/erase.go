@@ -19,8 +19,8 @@ import (
 // the delayed messages addressed to it. Other messages are still delivered.
 //
 // The store keeps the identity's name, version and fencing token, so that an earlier
-// activation cannot write the erased data back. If the store is not an [Eraser], the
-// request fails and nothing is deleted.
+// activation cannot write the erased data back. With [Edition2026], it deletes those too, a day
+// or two later. If the store is not an [Eraser], the request fails and nothing is deleted.
 func Erase(ctx context.Context) {
 	a := modifying(ctx, "Erase")
 	if a == nil {

@@ -15,17 +15,20 @@ import (
 // losing a call. Pass the same first time and interval each time; a time that comes from the clock moves the schedule.
 // The schedule skips the times up to that of its latest call, and a call that is running or being retried keeps its
 // [MessageID]. By default, a schedule starts at the time that it is given, even if a call has already run for that time.
+// [Edition2026] includes this option.
 //
 // Setting a schedule then costs up to two reads. The option doesn't affect [Remind]. It must follow [Durable], [Keep] or
 // [KeepJournal], cannot be combined with Type.Manual, and needs a store that is an [EffectStore] and a [ReminderFinder].
 func ContinueSchedules() cluster.KindOption {
-	return keeperOption("ContinueSchedules", func(_ *cluster.Kind, k *keeper) error {
-		if _, ok := k.store.(ReminderFinder); !ok {
-			return errors.New("the store does not implement state.ReminderFinder")
-		}
-		k.continuesSchedules = true
-		return k.effects.noReplies
-	})
+	return keeperOption("ContinueSchedules", func(_ *cluster.Kind, k *keeper) error { return k.continueSchedules() })
+}
+
+func (k *keeper) continueSchedules() error {
+	if _, ok := k.store.(ReminderFinder); !ok {
+		return errors.New("the store does not implement state.ReminderFinder")
+	}
+	k.continuesSchedules = true
+	return k.effects.noReplies
 }
 
 // renew returns b as the continuation of the schedule that it replaces. It neither repeats an occurrence that is done, nor

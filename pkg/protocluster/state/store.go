@@ -12,7 +12,7 @@ import (
 
 // A Store persists the state, events and reminders of virtual actors. Packages memory,
 // sqlite and postgres provide implementations, and package statetest tests new ones. A
-// Store should also implement [Eraser], [ReminderFinder], [EffectStore] and [IndexStore].
+// Store should also implement [Eraser], [ReminderFinder], [EffectStore], [IndexStore] and [Pruner].
 //
 // Methods must be safe for concurrent use and must return once ctx is done. An error that
 // matches [actor.ErrNotDelivered] means that nothing was changed. After any other error,
@@ -92,6 +92,7 @@ type Change struct {
 	Writer  uint64      // below 1<<63; identifies retries of this change, and must be stored exactly (see Record.Writer)
 	From    uint64      // version that the change is based on
 	Version uint64      // new version, greater than From
+	Claimed bool        // the change is stale unless the record exists and has exactly this Token; set only for a [Pruner]
 
 	Keep         bool          // ignore State and keep the stored state
 	State        Value         // new state

@@ -210,7 +210,7 @@ func (w *workingCopy) save(ctx context.Context, from *changes) error {
 	c := &Change{ID: w.client.id, Token: w.token, Writer: rand.Uint64N(1 << 63), From: w.version,
 		Version: w.version + max(1, uint64(len(from.events))), Keep: !from.hasState, State: from.state, Events: from.events,
 		Posted: from.posts, Consumed: from.consumed, Replies: slices.Clip(lastOfEach(from.replies, replyKey)),
-		Indexes: w.index.forSave(from.keys)}
+		Indexes: w.index.forSave(from.keys), Claimed: w.client.prunes && w.token != actor.Token{}}
 	w.client.addBookings(c, lastOfEach(from.reminders, reminderName))
 	c.Posted = withoutConsumed(c.Posted, c.Consumed)
 	var after tally

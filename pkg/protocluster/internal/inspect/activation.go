@@ -8,6 +8,7 @@ import (
 
 // A Status describes an identity on one node.
 type Status struct {
+	Strict   bool // its kind is strict on this node
 	Starting bool // it has an activation that has not finished starting
 	Queued   int  // messages that wait for the activation
 	Failure  StartFailure

@@ -40,6 +40,7 @@ var (
 // An entry is the stored record of an identity, with its fencing token.
 type entry struct {
 	state.Record
+	created time.Time // set if a load has created it
 	token   actor.Token
 	replies map[string]state.Reply
 }
@@ -63,7 +64,7 @@ func (s *Store) Load(ctx context.Context, id cluster.Identity, token actor.Token
 		case e == nil && token == actor.Token{}:
 			return nil
 		case e == nil:
-			e = new(entry)
+			e = &entry{created: time.Now()}
 			s.entries[id] = e
 		}
 		if err := e.claim(token); err != nil {
@@ -106,6 +107,9 @@ func (s *Store) save(ctx context.Context, c *state.Change, erase bool) error {
 		}
 		if e.Version != c.From {
 			return fmt.Errorf("%w: the stored version is %d, but the change is based on version %d", state.ErrStale, e.Version, c.From)
+		}
+		if c.Claimed && e.token != c.Token {
+			return fmt.Errorf("%w: the stored fencing token is %v, but the change has %v", state.ErrStale, e.token, c.Token)
 		}
 		if err := s.checkClaims(c); err != nil {
 			return err

@@ -13,7 +13,8 @@ const (
 	// for the first time.
 	eraseEffects = `WITH fresh AS (
 			SELECT c.kind, c.identity
-			FROM unnest($1::text[], $2::text[], $3::bigint[], $4::bigint[], $5::bigint[]) AS c (kind, identity, made_from, epoch, counter),
+			FROM unnest($1::text[], $2::text[], $3::bigint[], $4::bigint[], $5::bigint[], $6::boolean[])
+					AS c (kind, identity, made_from, epoch, counter, claimed),
 				LATERAL (SELECT FROM grain_state s WHERE s.kind = c.kind AND s.identity = c.identity AND ` + isNext + ` FOR NO KEY UPDATE) s
 		), messages AS (
 			DELETE FROM grain_outbox WHERE id = ANY (ARRAY(SELECT id FROM fresh f, LATERAL (

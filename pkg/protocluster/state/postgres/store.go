@@ -61,8 +61,10 @@ const (
 	reserve = `INSERT INTO grain_state (kind, identity, version, epoch, counter, writer, type, taken)
 		SELECT kind, identity, 0, 0, 0, 0, 0, 0 FROM unnest($1::text[], $2::text[]) AS q (kind, identity) ORDER BY kind, identity
 		ON CONFLICT (kind, identity) DO NOTHING`
-	// isNext is true of a row s that has the version that c expects, and no newer fencing token.
-	isNext = `s.version = c.made_from AND (c.epoch = 0 AND c.counter = 0 OR (s.epoch, s.counter) <= (c.epoch, c.counter))`
+	// isNext is true of a row s that has the version that c expects, and no newer fencing token. If c has claimed
+	// the row, an older token shows that the row has been deleted since.
+	isNext = `s.version = c.made_from AND (c.epoch = 0 AND c.counter = 0 OR (s.epoch, s.counter) <= (c.epoch, c.counter))
+		AND (NOT c.claimed OR (s.epoch, s.counter) >= (c.epoch, c.counter))`
 	// change updates the rows for which that holds, and returns the numbers of their changes.
 	change = `UPDATE grain_state s SET version = c.version, writer = c.writer, changed = now(),
 			epoch   = greatest(s.epoch, c.epoch),
@@ -71,8 +73,8 @@ const (
 			state = CASE WHEN c.keep THEN s.state ELSE c.state::json END,
 			taken = CASE WHEN c.keep THEN s.taken ELSE c.version END
 		FROM unnest($1::text[], $2::text[], $3::bigint[], $4::bigint[], $5::bigint[], $6::bigint[], $7::bigint[], $8::boolean[],
-				$9::integer[], $10::text[])
-			WITH ORDINALITY AS c (kind, identity, made_from, version, epoch, counter, writer, keep, type, state, n)
+				$9::integer[], $10::text[], $11::boolean[])
+			WITH ORDINALITY AS c (kind, identity, made_from, version, epoch, counter, writer, keep, type, state, claimed, n)
 		WHERE s.kind = ANY (ARRAY[c.kind]) AND s.identity = c.identity AND ` + isNext + `
 		RETURNING c.n`
 	// confirm selects the rows that already hold a change, which makes retries idempotent. It writes, so
@@ -173,13 +175,13 @@ func (s *Store) save(ctx context.Context, batch []*saveCall) error {
 	var first, changes, erasing, erased, events, gone, planned columns
 	for _, call := range batch {
 		c := call.In
-		if c.From == 0 {
+		if c.From == 0 && !c.Claimed {
 			first.add(c.ID.Kind, c.ID.Identity)
 		}
 		changes.add(c.ID.Kind, c.ID.Identity, int64(c.From), int64(c.Version), int64(c.Token.Epoch), int64(c.Token.Counter),
-			int64(c.Writer), c.Keep, int32(c.State.Type), text(c.State.JSON))
+			int64(c.Writer), c.Keep, int32(c.State.Type), text(c.State.JSON), c.Claimed)
 		if c.erase {
-			erasing.add(c.ID.Kind, c.ID.Identity, int64(c.From), int64(c.Token.Epoch), int64(c.Token.Counter))
+			erasing.add(c.ID.Kind, c.ID.Identity, int64(c.From), int64(c.Token.Epoch), int64(c.Token.Counter), c.Claimed)
 			erased.add(c.ID.Kind, c.ID.Identity, int64(c.Version), int64(c.Writer), int64(c.From))
 		}
 		for i, e := range c.Events {

@@ -17,15 +17,16 @@ const (
 			WHERE (epoch, counter) <= (excluded.epoch, excluded.counter)
 		RETURNING version, epoch, counter, writer, type, state, taken, changed`
 	// change updates a row whose version is ?11 and whose fencing token is not newer than
-	// (?6, ?7).
+	// (?6, ?7). If ?12 is true, it must not be older either.
 	change = `UPDATE grain_state SET version = ?3, writer = ?4, changed = ?5,
 			epoch   = CASE WHEN ?6 = 0 AND ?7 = 0 THEN epoch   ELSE ?6 END,
 			counter = CASE WHEN ?6 = 0 AND ?7 = 0 THEN counter ELSE ?7 END,
 			type    = CASE WHEN ?8 THEN type  ELSE ?9  END,
 			state   = CASE WHEN ?8 THEN state ELSE ?10 END,
 			taken   = CASE WHEN ?8 THEN taken ELSE ?3  END
-		WHERE kind = ?1 AND identity = ?2 AND version = ?11 AND (?6 = 0 AND ?7 = 0 OR (epoch, counter) <= (?6, ?7))`
-	// create takes the same parameters as change, for an identity that has no row yet.
+		WHERE kind = ?1 AND identity = ?2 AND version = ?11 AND (?6 = 0 AND ?7 = 0 OR (epoch, counter) <= (?6, ?7))
+			AND (NOT ?12 OR (epoch, counter) = (?6, ?7))`
+	// create takes the first eleven parameters of change, for an identity that has no row yet.
 	create = `INSERT INTO grain_state (kind, identity, version, writer, changed, epoch, counter, type, state, taken)
 		SELECT ?1, ?2, ?3, ?4, ?5, ?6, ?7, ?9, ?10, CASE WHEN ?8 THEN 0 ELSE ?3 END WHERE ?11 = 0`
 

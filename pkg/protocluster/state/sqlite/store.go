@@ -139,7 +139,7 @@ func (s *Store) save(ctx context.Context, c *state.Change, erase bool) error {
 		now := text(time.Now())
 		row := []any{c.ID.Kind, c.ID.Identity, int64(c.Version), int64(c.Writer), now, int64(c.Token.Epoch), int64(c.Token.Counter),
 			c.Keep, c.State.Type, nullable(c.State.JSON), int64(c.From)}
-		changed, err := tx.exec(ctx, change, row...)
+		changed, err := tx.exec(ctx, change, append(row, c.Claimed)...)
 		if err != nil {
 			return none, err
 		} else if changed > 0 {
@@ -149,13 +149,13 @@ func (s *Store) save(ctx context.Context, c *state.Change, erase bool) error {
 		switch {
 		case err != nil:
 			return none, err
-		case len(found) == 0 && c.From == 0:
+		case len(found) == 0 && c.From == 0 && !c.Claimed:
 			if _, err := tx.exec(ctx, create, row...); err != nil {
 				return none, err
 			}
 			return none, s.writeAttachments(ctx, tx, c, now, erase)
 		case len(found) == 0:
-			return none, fmt.Errorf("%w: nothing is stored, but the change is based on version %d", state.ErrStale, c.From)
+			return none, fmt.Errorf("%w: the row is missing, but the change is based on its version %d", state.ErrStale, c.From)
 		}
 		switch e := found[0]; {
 		case e.Version == c.Version && e.Writer == c.Writer:

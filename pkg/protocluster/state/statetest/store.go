@@ -17,7 +17,7 @@ import (
 )
 
 // TestStore tests the guarantees of [state.Store], and of [state.Eraser],
-// [state.ReminderFinder], [state.EffectStore], [state.Lister] and [state.IndexStore] if the store
+// [state.ReminderFinder], [state.EffectStore], [state.Lister], [state.Pruner] and [state.IndexStore] if the store
 // implements them. It calls
 // open once per subtest, and open must return an empty store. The subtests run in real time,
 // because most stores use a disk or a network.
@@ -40,6 +40,7 @@ func TestStore(t *testing.T, open func(t testing.TB) state.Store) {
 		{"finding a reminder", findReminder},
 		{"erasing an identity", erasure},
 		{"listing identities", listing},
+		{"pruning empty records", pruning},
 		{"messages are posted and consumed with a change", outbox},
 		{"a failed message holds back only its own pair", failedMessages},
 		{"replies are stored with a change", replies},

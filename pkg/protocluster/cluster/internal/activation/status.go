@@ -100,6 +100,9 @@ func (u *unstarted) of(id Identity) (s inspect.Status) {
 // Status describes id for an operator.
 func (t *Table) Status(id inspect.Identity) inspect.Status {
 	s := t.Failures.unstarted.of(Identity(id))
+	if k := t.Kinds[id.Kind]; k != nil {
+		s.Strict = k.Strict
+	}
 	t.mu.Lock()
 	a := t.active[Identity(id)]
 	if s.Starting = a != nil && a.pid == nil; s.Starting {

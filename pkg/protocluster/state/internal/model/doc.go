@@ -4,7 +4,7 @@
 // # The ten lines
 //
 // The directory contract checks the recommended path, a typed grain with state.Durable, including
-// filters, indexes, Erase, principals and the expiry of keys. Each run of a handler writes a tag of
+// filters, indexes, Erase, principals, and the deletion of expired keys and empty records. Each run of a handler writes a tag of
 // its own to every part of the stored data. A trace records the runs, the answers, and the tags in the
 // store after each transaction. Each line of the contract is a named invariant of that trace, and has
 // planted bugs that break only that invariant.

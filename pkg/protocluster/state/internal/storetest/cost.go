@@ -135,7 +135,7 @@ func outboxCalls(db Database, round int) []call {
 func addIdentities(db Database, series string) {
 	db.Exec(strings.NewReplacer("SERIES", series, "LATER", `'2999-01-01 00:00:00.000'`).Replace(`
 		INSERT INTO grain_state (kind, identity, version, epoch, counter, writer, type, taken, changed)
-			SELECT 'account', n, 1, 0, 0, 0, 0, 0, LATER FROM SERIES;
+			SELECT 'account', n, 1, 0, 0, 0, 0, 0, '2001-01-01 00:00:00.000' FROM SERIES;
 		INSERT INTO grain_event (kind, identity, version, type, event, recorded) SELECT 'account', n, 1, 1, '1', LATER FROM SERIES;
 		INSERT INTO grain_reminder (kind, identity, name, serial, slot, due, every_ms, each, wake)
 			SELECT 'account', n, 'a', 1, 0, LATER, 0, false, LATER FROM SERIES;
@@ -158,6 +158,9 @@ func identityCalls(db Database, round int) []call {
 		{"a repeated Save", func(ctx context.Context) error { return db.Save(ctx, change(0)) }},
 		{"Identities", func(ctx context.Context) error {
 			return second(db.Store.(state.Lister).Identities(ctx, id.Kind, "", "5", 20))
+		}},
+		{"Prune", func(ctx context.Context) error {
+			return second(db.Store.(state.Pruner).Prune(ctx, id.Kind, "5", time.Hour, 20))
 		}},
 		{"Journal", func(ctx context.Context) error { return second(db.Journal(ctx, id, 0, 1000)) }},
 		{"Feed", func(ctx context.Context) error { return second(db.Feed(ctx, id.Kind, 0, 100)) }},

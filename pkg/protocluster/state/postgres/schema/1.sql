@@ -23,10 +23,8 @@ CREATE TABLE grain_state (
 	PRIMARY KEY (kind, identity)
 ) WITH (fillfactor = 80);      -- leaves room for updates on the same page
 
--- Deleting a state keeps its row, so that the version never goes backward. You can remove
--- such rows once no activation that used them can still be running:
--- DELETE FROM grain_state s WHERE state IS NULL AND changed < now() - interval '1 day'
---   AND NOT EXISTS (SELECT FROM grain_event e WHERE e.kind = s.kind AND e.identity = s.identity);
+-- Deleting a state keeps its row, so that the version never goes backward. A strict kind of
+-- state.Edition2026 deletes such rows once nothing can need them.
 
 -- The journals of event-sourced kinds.
 CREATE TABLE grain_event (

@@ -22,10 +22,8 @@ CREATE TABLE grain_state (
 	PRIMARY KEY (kind, identity)
 ) STRICT;
 
--- Deleting a state keeps its row, so that the version never goes backward. You can remove
--- such rows once no activation that used them can still be running:
--- DELETE FROM grain_state WHERE state IS NULL AND changed < datetime('now', '-1 day')
---   AND NOT EXISTS (SELECT 1 FROM grain_event e WHERE e.kind = grain_state.kind AND e.identity = grain_state.identity);
+-- Deleting a state keeps its row, so that the version never goes backward. A strict kind of
+-- state.Edition2026 deletes such rows once nothing can need them.
 
 -- The journals of event-sourced kinds.
 CREATE TABLE grain_event (

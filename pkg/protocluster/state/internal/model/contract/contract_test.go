@@ -23,6 +23,7 @@ var notable = []string{
 	"state healthy@5 hasty:wait",
 	"state lapse@5 keyed:waitflaky",
 	"state move@5 doubled:waitflaky",
+	"journal straggler@5 keyed:write plain:erase",
 	"state cutoff@5 plain:write",
 	"state crash@5 plain:direct",
 	"state unready@5 posted:find",

@@ -43,10 +43,11 @@ const (
 	cutOff      fault = "cutoff"      // likewise, and the retry takes longer than the kind retains keys
 	down        fault = "down"        // saves fail without effect
 	unconfirmed fault = "unconfirmed" // saves take effect, but their responses are lost
+	straggler   fault = "straggler"   // the member is killed, and its saves arrive days later, after empty records are deleted
 	unready     fault = "unready"     // the index is not ready
 )
 
-var faults = []fault{healthy, crash, move, lostLease, lapse, lostReply, cutOff, down, unconfirmed, unready}
+var faults = []fault{healthy, crash, move, lostLease, lapse, lostReply, cutOff, down, unconfirmed, straggler, unready}
 
 type call struct {
 	arrival arrival
@@ -110,6 +111,8 @@ func (h history) isValid() bool {
 		case s.needsUnique && !h.kind.isUnique():
 			return false
 		case s.neverSucceeds && c.arrival.isScheduled(), c.filter == "limit" && !c.arrival.isRequest(): // its retries are futile
+			return false
+		case h.fault == straggler && (s.neverSucceeds || c.arrival == recurring): // its identity never holds nothing
 			return false
 		case h.fault == cutOff && c.arrival != plain: // the fault concerns generated keys
 			return false

@@ -35,6 +35,7 @@ type lab struct {
 	faultAt           time.Time
 	member, client    *testkit.Node
 	callers, watchers sync.WaitGroup
+	stragglers        chan func() // the saves that are still on their way
 }
 
 // The numbers of the members, and the hosts of the first member and the client.
@@ -62,12 +63,18 @@ func runHistories(t *testing.T, histories []history, b bug) (traces []*trace) {
 	testkit.Run(t, 0, func(t *testing.T, c *testkit.Cluster) {
 		l.Cluster, l.t, l.faultAt = c, t, time.Now().Add(8*time.Second)
 		l.member, l.client = c.Add(l.config...), c.AddClient(l.config...)
-		if l.fault == crash || l.fault == lostLease || l.fault == lapse { // two members without kinds keep the majority
+		if slices.Contains([]fault{crash, lostLease, lapse, straggler}, l.fault) { // two members without kinds keep the majority
 			c.Add()
 			c.Add()
 		}
+		l.stragglers = make(chan func(), len(histories))
 		l.play()
 		l.repeatKeys("ada")
+		if l.fault == straggler {
+			l.deliverStragglers()
+			l.collect()
+			return
+		}
 		l.skipTo(interval)
 		l.repeatKeys("ada", "bob", "bob")
 		l.skipTo(retention + time.Hour)
@@ -81,6 +88,9 @@ func (l *lab) options(filtered bool) []cluster.Option {
 	opts := []cluster.Option{cluster.WithKinds(l.newKind(peerKind, state.Durable(l.store, state.Type[Ledger]{})))}
 	for _, k := range kinds {
 		settings := []cluster.KindOption{k.durable(l.store)}
+		if l.fault == straggler {
+			settings = []cluster.KindOption{k.ofEdition(l.store)}
+		}
 		if l.bug.durable != nil && !k.isJournal() {
 			settings = l.bug.durable(l.store)
 		}
@@ -139,7 +149,7 @@ func (l *lab) play() {
 
 func (l *lab) inject() {
 	switch l.fault {
-	case crash:
+	case crash, straggler:
 		l.Kill(firstMember)
 		l.member = l.Add(l.config...)
 	case move:
@@ -254,6 +264,17 @@ func (l *lab) skipTo(d time.Duration) {
 	testkit.Advance(time.Until(l.faultAt.Add(d)))
 	l.member, l.client = l.Add(l.config...), l.AddClient(l.config...)
 	l.settle()
+}
+
+// deliverStragglers waits until the keys have expired and the empty records are deleted, and then lets the delayed saves arrive.
+func (l *lab) deliverStragglers() {
+	for days := range 2 { // one member deletes the keys, and the next one the records
+		l.skipTo(time.Duration(2+days) * retention)
+		testkit.Advance(time.Minute)
+	}
+	for len(l.stragglers) > 0 {
+		(<-l.stragglers)()
+	}
 }
 
 // collect completes the traces with what is left in the store.

@@ -99,6 +99,9 @@ var plants = []plant{
 			tx.Consumed = nil
 		}
 	})},
+	{"PostedOnceInOrder", "a deleted record fences no activation", "state straggler@5 posted:erase", corrupting(func(tx *transaction) {
+		tx.Claimed = false
+	})},
 	{"PostedOnceInOrder", "the newest call comes first", "state healthy@5 posted:write posted:write", bug{inbox: slices.Reverse[[]state.Message]}},
 	{"PostedOnceInOrder", "a call is parked too soon", "state healthy@5 posted:flaky", bug{inbox: func(messages []state.Message) {
 		for i := range messages {

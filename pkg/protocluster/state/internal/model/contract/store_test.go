@@ -59,7 +59,10 @@ func (s store) send(ctx context.Context, tx transaction) error {
 	}
 	sent := time.Now()
 	<-time.After(latency)
-	died := s.lab.suffers(crash) && sent.Before(s.lab.faultAt)
+	died := (s.lab.suffers(crash) || s.lab.suffers(straggler)) && sent.Before(s.lab.faultAt)
+	if died && s.lab.fault == straggler {
+		s.lab.stragglers <- func() { _ = s.commit(s.lab.t.Context(), t, tx) }
+	}
 	if died || s.lab.suffers(down) {
 		_ = sleep(ctx, time.Second) // a few slow retries cost less than many quick ones
 		return fmt.Errorf("%w: the store is unreachable", actor.ErrNotDelivered)

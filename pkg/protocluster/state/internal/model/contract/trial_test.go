@@ -70,19 +70,24 @@ func (t *trial) operationOf(i int, principal string) operation {
 // prepare opens a stream, and arranges the calls that wait for their time in the store.
 func (t *trial) prepare(ctx context.Context) {
 	client := clientOf(t.lab.member.Cluster, t.id)
-	t.lab.watchers.Go(func() {
-		for message, err := range grain.Read[*text](ctx, client, watch, &text{}) {
-			if err == nil {
-				t.see("stream", message.GetValue())
+	unused := t.fault == straggler // an identity's first save expects no version, so only its token can fence it
+	if !unused {
+		t.lab.watchers.Go(func() {
+			for message, err := range grain.Read[*text](ctx, client, watch, &text{}) {
+				if err == nil {
+					t.see("stream", message.GetValue())
+				}
 			}
-		}
-	})
+		})
+	}
 	for i, c := range t.calls {
 		if c.arrival == delayed || c.arrival.isScheduled() {
 			t.arrange(i)
 		}
 	}
-	t.lab.call(t.lab.client, t.id, ping, "")
+	if !unused {
+		t.lab.call(t.lab.client, t.id, ping, "")
+	}
 	t.lab.call(t.lab.client, t.peer(), ping, "")
 }
 

@@ -1,0 +1,58 @@
+package state
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"time"
+
+	"github.com/protocluster/workshop/pkg/protocluster/cluster"
+)
+
+// An Edition is a set of defaults for a kind with persistent state. Existing programs must keep their behavior, so a
+// better default goes into a new edition, and a kind chooses when to move to it. Use the latest one for new kinds.
+type Edition int
+
+// Edition2026 is the latest edition. It adds these defaults to those of [Durable]:
+//
+//   - A posted call that fails is retried for a week, as with [WithRetries].
+//   - A repeating schedule that is set again carries on, as with [ContinueSchedules].
+//   - The enums of a protobuf message can gain values, as with Type.EnumNumbers.
+//   - An identity of a strict kind loses its row in the store once it has held nothing for a day, as it does after
+//     [Erase]. Its versions then start again from 1. This needs a store that is a [Pruner].
+//
+// A running kind can move to it with a rolling update, and back again. Its data needs no migration.
+const Edition2026 Edition = 2026
+
+// editionRetries is how long a kind of Edition2026 retries a posted call.
+const editionRetries = 7 * 24 * time.Hour
+
+// Durable is like the function [Durable], with the defaults of e. It is the recommended way to give a kind state:
+//
+//	shoppb.NewCartKind(newCart, state.Edition2026.Durable(store, state.Type[Contents]{}))
+//
+// Options that follow it override its defaults.
+func (e Edition) Durable(store Store, t typeOrJournal) cluster.KindOption {
+	return func(kind *cluster.Kind) {
+		if e != Edition2026 {
+			kind.Refuse(fmt.Errorf("state: kind %q names the unknown edition %d; use state.Edition2026", kind.Name, e))
+			return
+		}
+		stored := t
+		if stored != nil {
+			stored = stored.withEnumNumbers()
+		}
+		k := makeDurable(kind, store, stored)
+		if k == nil {
+			return
+		}
+		if err := k.continueSchedules(); err != nil && !errors.Is(err, k.effects.noReplies) { // Durable has reported that
+			kind.Refuse(fmt.Errorf("state: kind %q cannot use state.Edition2026: %w; use state.Durable", kind.Name, err))
+		}
+		WithRetries(RetryPolicy{For: editionRetries})(kind)
+		if pruner, ok := store.(Pruner); ok {
+			k.prunes = true
+			cluster.WithBackground(func(ctx context.Context, node *cluster.Cluster) { prune(ctx, node, kind.Name, pruner) })(kind)
+		}
+	}
+}

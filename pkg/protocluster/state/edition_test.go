@@ -1,0 +1,176 @@
+package state_test
+
+import (
+	"errors"
+	"testing"
+	"time"
+
+	"github.com/stretchr/testify/assert"
+	"github.com/stretchr/testify/require"
+	"google.golang.org/protobuf/types/known/typepb"
+
+	"github.com/protocluster/workshop/pkg/protocluster/actor"
+	"github.com/protocluster/workshop/pkg/protocluster/cluster"
+	"github.com/protocluster/workshop/pkg/protocluster/cluster/identitylookup/partition"
+	"github.com/protocluster/workshop/pkg/protocluster/state"
+	"github.com/protocluster/workshop/pkg/protocluster/state/memory"
+	"github.com/protocluster/workshop/pkg/protocluster/testkit"
+)
+
+// fields returns a kind whose state is a protobuf message with an enum.
+func fields(opts ...cluster.KindOption) cluster.Kind {
+	return cluster.NewKind("field", actor.PropsFromFunc(func(ctx actor.Context) {
+		switch ctx.Message() {
+		case "add":
+			f := state.Of[typepb.Field](ctx)
+			f.Kind, f.Number = typepb.Field_TYPE_BOOL, f.GetNumber()+1
+		case "erase":
+			state.Erase(ctx)
+		case "post":
+			state.Post(ctx, cluster.Identity{Kind: "field", Identity: "receiver"}, "fail")
+		case "fail":
+			ctx.Respond(errors.New("the provider is down"))
+			return
+		case "read":
+			state.ReadOnly(ctx)
+		default:
+			return
+		}
+		ctx.Respond(int(state.Of[typepb.Field](ctx).GetNumber()))
+	}), opts...)
+}
+
+func askField(t *testing.T, node *testkit.Node, identity, message string) any {
+	t.Helper()
+	reply, err := node.Request(t.Context(), cluster.Identity{Kind: "field", Identity: identity}, message)
+	require.NoError(t, err)
+	return reply
+}
+
+func fieldRecord(t *testing.T, store state.Store, identity string) state.Record {
+	t.Helper()
+	r, err := store.Load(t.Context(), cluster.Identity{Kind: "field", Identity: identity}, actor.Token{})
+	require.NoError(t, err)
+	return r
+}
+
+func TestEdition_Mistakes(t *testing.T) {
+	store, stored := memory.New(), state.Type[visits]{}
+	type withoutFinder struct {
+		state.Store
+		state.EffectStore
+	}
+	for want, option := range map[string]cluster.KindOption{
+		"unknown edition 2030":                      state.Edition(2030).Durable(store, stored),
+		"the store is nil":                          state.Edition2026.Durable(nil, stored),
+		"passes nil to state.Durable":               state.Edition2026.Durable(store, nil),
+		"cannot use state.Durable with Type.Manual": state.Edition2026.Durable(store, state.Type[visits]{Manual: true}),
+		"state.ReminderFinder":                      state.Edition2026.Durable(withoutFinder{store, store}, stored),
+	} {
+		err := fields(option).Validate()
+		require.ErrorContains(t, err, want)
+		assert.NotContains(t, err.Error(), "\n", "one mistake gives one error")
+	}
+}
+
+func TestEdition_RetriesUnlessOverridden(t *testing.T) {
+	for name, parks := range map[string]bool{"default": false, "overridden": true} {
+		t.Run(name, func(t *testing.T) {
+			store := memory.New()
+			opts := []cluster.KindOption{state.Edition2026.Durable(store, state.Type[typepb.Field]{})}
+			if parks {
+				opts = append(opts, state.WithRetries(state.RetryPolicy{For: time.Minute}))
+			}
+			testkit.Run(t, 1, func(t *testing.T, c *testkit.Cluster) {
+				askField(t, c.Node(0), "sender", "post")
+				testkit.Advance(7 * time.Minute) // outlasts the ten attempts of Durable
+				parked, err := store.Parked(t.Context(), 1)
+				require.NoError(t, err)
+				assert.Equal(t, parks, len(parked) == 1)
+			}, testkit.WithKinds(fields(opts...)))
+		})
+	}
+}
+
+// Each member is replaced by one with the edition, and then by one without it again.
+func TestEdition_RollingUpdate(t *testing.T) {
+	store, identities := memory.New(), []string{"a", "b", "c", "d", "e", "f"}
+	old := cluster.WithKinds(fields(state.Durable(store, state.Type[typepb.Field]{})))
+	next := cluster.WithKinds(fields(state.Edition2026.Durable(store, state.Type[typepb.Field]{})))
+	testkit.Run(t, 0, func(t *testing.T, c *testkit.Cluster) {
+		c.Add(old)
+		c.Add(old)
+		var stored []string
+		for i, release := range []cluster.Option{old, next, next, old, old} {
+			node := c.Add(release)
+			c.Leave(i)
+			for _, identity := range identities {
+				require.Equal(t, i+1, askField(t, node, identity, "add"))
+			}
+			stored = append(stored, string(fieldRecord(t, store, "a").State.JSON))
+		}
+		assert.JSONEq(t, `{"kind": "TYPE_BOOL", "number": 1}`, stored[0])
+		assert.JSONEq(t, `{"kind": 8, "number": 3}`, stored[2])
+		assert.JSONEq(t, `{"kind": "TYPE_BOOL", "number": 5}`, stored[4])
+	}, testkit.WithLookup(partition.New()))
+}
+
+// hasRecord reports whether the store has a row for an identity that a strict kind has activated.
+func hasRecord(t *testing.T, store state.Store, identity string) bool {
+	t.Helper()
+	_, err := store.Load(t.Context(), cluster.Identity{Kind: "field", Identity: identity}, actor.Token{Counter: 1})
+	return errors.Is(err, state.ErrStale)
+}
+
+func TestEdition_DeletesEmptyRecords(t *testing.T) {
+	for _, row := range []struct {
+		name             string
+		edition, deletes bool
+		consistency      cluster.KindOption
+	}{
+		{"strict", true, true, cluster.Strict()},
+		{"eventual", true, false, cluster.Eventual()},
+		{"Durable alone", false, false, cluster.Strict()},
+	} {
+		t.Run(row.name, func(t *testing.T) {
+			store := memory.New()
+			durable := state.Durable(store, state.Type[typepb.Field]{})
+			if row.edition {
+				durable = state.Edition2026.Durable(store, state.Type[typepb.Field]{})
+			}
+			testkit.Run(t, 1, func(t *testing.T, c *testkit.Cluster) {
+				for identity, messages := range map[string][]string{"kept": {"add"}, "erased": {"add", "erase"}, "read": {"read"}} {
+					for _, message := range messages {
+						askField(t, c.Node(0), identity, message)
+					}
+				}
+				restartAfter := func(i int, d time.Duration) {
+					c.Leave(i)
+					testkit.Advance(d)
+					c.Add()
+					testkit.Advance(2 * time.Minute)
+				}
+				restartAfter(0, 23*time.Hour)
+				assert.EqualValues(t, 2, fieldRecord(t, store, "erased").Version, "deleted too early")
+				restartAfter(1, time.Hour)
+				assert.Equal(t, row.deletes, fieldRecord(t, store, "erased").Version == 0)
+				if row.name != "eventual" { // whose reads leave no row
+					assert.Equal(t, !row.deletes, hasRecord(t, store, "read"))
+				}
+				assert.Equal(t, 2, askField(t, c.Node(2), "kept", "add"))
+				assert.Equal(t, 1, askField(t, c.Node(2), "erased", "add"))
+			}, testkit.WithKinds(fields(durable, row.consistency)), testkit.WithLookup(partition.New()))
+		})
+	}
+}
+
+func TestEdition_ActivationOutlivesItsRecord(t *testing.T) {
+	store := memory.New()
+	testkit.Run(t, 1, func(t *testing.T, c *testkit.Cluster) {
+		askField(t, c.Node(0), "a", "read")
+		_, err := store.Prune(t.Context(), "field", "", 0, 1)
+		require.NoError(t, err)
+		assert.Equal(t, 1, askField(t, c.Node(0), "a", "add"))
+		assert.Equal(t, 2, askField(t, c.Node(0), "a", "add"))
+	}, testkit.WithKinds(fields(state.Edition2026.Durable(store, state.Type[typepb.Field]{}))), testkit.WithLookup(partition.New()))
+}

@@ -1,0 +1,42 @@
+package memory
+
+import (
+	"context"
+	"slices"
+	"time"
+
+	"github.com/protocluster/workshop/pkg/protocluster/cluster"
+	"github.com/protocluster/workshop/pkg/protocluster/state"
+)
+
+var _ state.Pruner = (*Store)(nil)
+
+// Prune implements [state.Pruner].
+func (s *Store) Prune(ctx context.Context, kind, after string, idle time.Duration, limit int) (last string, err error) {
+	err = s.fault.do(ctx, false, func() error {
+		var page []string
+		for id := range s.entries {
+			if id.Kind == kind && id.Identity > after {
+				page = append(page, id.Identity)
+			}
+		}
+		slices.Sort(page)
+		inUse := make(map[cluster.Identity]bool)
+		for _, e := range s.events {
+			inUse[e.ID] = true
+		}
+		for key := range s.appointments {
+			inUse[key.id] = true
+		}
+		for _, last = range page[:min(limit, len(page))] {
+			id := cluster.Identity{Kind: kind, Identity: last}
+			e := s.entries[id]
+			empty := e.State.JSON == nil && len(e.replies) == 0 && !inUse[id]
+			if empty && time.Since(e.created) >= idle && time.Since(e.Changed) >= idle {
+				delete(s.entries, id)
+			}
+		}
+		return nil
+	}, &s.mu)
+	return last, err
+}

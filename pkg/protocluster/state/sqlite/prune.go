@@ -1,0 +1,31 @@
+package sqlite
+
+import (
+	"context"
+	"time"
+
+	"github.com/protocluster/workshop/pkg/protocluster/state"
+)
+
+var _ state.Pruner = (*Store)(nil)
+
+const (
+	selectPageEnd = `SELECT coalesce(max(identity), '') FROM (
+		SELECT identity FROM grain_state WHERE kind = ? AND identity > ? ORDER BY identity LIMIT ?)`
+	prune = `DELETE FROM grain_state AS s WHERE kind = ? AND identity > ? AND identity <= ? AND state IS NULL AND changed <= ?
+		AND NOT EXISTS (SELECT 1 FROM grain_event e WHERE e.kind = s.kind AND e.identity = s.identity)
+		AND NOT EXISTS (SELECT 1 FROM grain_reminder r WHERE r.kind = s.kind AND r.identity = s.identity)
+		AND NOT EXISTS (SELECT 1 FROM grain_reply r WHERE r.kind = s.kind AND r.identity = s.identity)`
+)
+
+// Prune implements [state.Pruner].
+func (s *Store) Prune(ctx context.Context, kind, after string, idle time.Duration, limit int) (last string, err error) {
+	found, err := collect(ctx, s.reader.query, scanString, selectPageEnd, kind, after, limit)
+	if err != nil || found[0] == "" {
+		return "", s.notApplied(err)
+	}
+	if _, err := s.exec(ctx, prune, kind, after, found[0], text(time.Now().Add(-idle))); err != nil {
+		return "", err
+	}
+	return found[0], nil
+}

@@ -1,0 +1,71 @@
+package statetest
+
+import (
+	"slices"
+	"time"
+
+	"github.com/protocluster/workshop/pkg/protocluster/actor"
+	"github.com/protocluster/workshop/pkg/protocluster/state"
+)
+
+func pruning(s *suite) {
+	pruner, ok := s.Store.(state.Pruner)
+	if !ok {
+		s.Skip("the store does not implement state.Pruner")
+	}
+	load := func(name string, token actor.Token) state.Record {
+		s.Helper()
+		r, err := s.Load(s.Context(), identity(name), token)
+		if err != nil {
+			s.Fatal(err)
+		}
+		return r
+	}
+	prune := func(idle time.Duration) (ends []string) {
+		s.Helper()
+		for last := ""; len(ends) == 0 || last != ""; ends = append(ends, last) {
+			var err error
+			if last, err = pruner.Prune(s.Context(), "account", last, idle, 4); err != nil {
+				s.Fatal(err)
+			}
+		}
+		return ends
+	}
+	empty := func(name string) *state.Change { return &state.Change{ID: identity(name), Writer: 1, Version: 1} }
+	events, reminder, reply, other := empty("events"), empty("reminder"), empty("reply"), empty("empty")
+	events.Events = fullStep("events", 0, "").Events
+	reminder.Appointments = fullStep("reminder", 0, "it").Appointments
+	reply.Replies = []state.Reply{{Key: "key", Expires: time.Now().Add(time.Hour).Truncate(time.Millisecond)}}
+	other.ID.Kind = "accounts"
+	for _, c := range []*state.Change{empty("empty"), events, reminder, reply, other, step("state", 0, `1`)} {
+		s.save(c)
+	}
+	old, current := actor.Token{Epoch: 1}, actor.Token{Epoch: 2}
+	load("Activated", old)
+
+	prune(time.Hour)
+	s.wantState("empty", 1, "")
+	if ends, want := prune(0), []string{"reminder", "state", ""}; !slices.Equal(ends, want) {
+		s.Errorf("the pages end at %q, want %q", ends, want)
+	}
+	for name, want := range map[string]uint64{"empty": 0, "events": 1, "reminder": 1, "reply": 1, "state": 1} {
+		if got := load(name, actor.Token{}).Version; got != want {
+			s.Errorf("after Prune, %s has version %d, want %d", name, got, want)
+		}
+	}
+	if r, err := s.Load(s.Context(), other.ID, actor.Token{}); err != nil || r.Version != 1 {
+		s.Errorf("after Prune, the record of another kind is %+v, %v", r, err)
+	}
+
+	// The earlier activation must stay fenced, whether the record is missing, or has been created again without a token.
+	late := step("Activated", 0, `1`)
+	late.Token, late.Claimed = old, true
+	s.wantStale(late)
+	s.save(&state.Change{ID: late.ID, Writer: 9, Version: 1})
+	late.From, late.Version = 1, 2
+	s.wantStale(late)
+	load("Activated", current)
+	late.Token = current
+	s.save(late)
+	s.save(late)
+}
