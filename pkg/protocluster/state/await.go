@@ -18,6 +18,9 @@ var errChangedBeforeAwait = errors.New("state: the method changed the state, pos
 var errRepliedBeforeAwait = errors.New("state: the call was answered before the continuation of grain.Await had run; " +
 	"have the method return its results unchanged, and filters pass a nil reply on")
 
+var errChangedInWork = errors.New("state: the state was changed between two calls, probably by the work of grain.Await, " +
+	"which runs in another goroutine; return the result from the work, and change the state in the continuation")
+
 // Await implements grains.Steps.
 func (k *keeper) Await(ctx context.Context) error {
 	s := currentStep(ctx)
@@ -25,7 +28,9 @@ func (k *keeper) Await(ctx context.Context) error {
 		return nil
 	}
 	s.awaits = true
-	if saved := !s.Traceless(); saved || of(ctx).state.differsFrom(&s.start) {
+	w := &of(ctx).state
+	e, err := w.encode()
+	if saved := !s.Traceless(); saved || err != nil || w.changedSince(&s.start, w.ignoringOrder(e)) {
 		s.invalid = cmp.Or(s.invalid, errChangedBeforeAwait)
 	}
 	return s.invalid
@@ -45,6 +50,21 @@ func (x *sealing) checkAwait() {
 		return
 	}
 	x.facts.End = commit.Invalid
+}
+
+// checkWork looks for changes that the work of an Await has made before s. A kind of an edition must not save them, so
+// its steps fail until the activation is replaced.
+func (rn *runner) checkWork(s *step) {
+	if rn.awaiting > 0 && !rn.tampered && !rn.manual && rn.journal == nil { // a journal checks every step
+		e, err := rn.state.encode()
+		if changed := err != nil || rn.state.ignoringOrder(e).sum != rn.state.sum; changed {
+			rn.client.warnOnce(errChangedInWork.Error())
+			rn.tampered = rn.edition != 0
+		}
+	}
+	if rn.tampered {
+		s.invalid, rn.retiring = cmp.Or(s.invalid, errChangedInWork), true
+	}
 }
 
 // unlessErased returns a continuation of r that calls then, unless Erase has deleted the call meanwhile. It would

@@ -18,6 +18,7 @@ type Edition int
 //   - A posted call that fails is retried for a week, as with [WithRetries].
 //   - A repeating schedule that is set again carries on, as with [ContinueSchedules].
 //   - The enums of a protobuf message can gain values, as with Type.EnumNumbers.
+//   - A call fails if the work of grain.Await has changed the state. Without the edition, that is only logged.
 //   - An identity of a strict kind loses its row in the store once it has held nothing for a day, as it does after
 //     [Erase]. Its versions then start again from 1. This needs a store that is a [Pruner].
 //
@@ -49,6 +50,7 @@ func (e Edition) Durable(store Store, t typeOrJournal) cluster.KindOption {
 		if err := k.continueSchedules(); err != nil && !errors.Is(err, k.effects.noReplies) { // Durable has reported that
 			kind.Refuse(fmt.Errorf("state: kind %q cannot use state.Edition2026: %w; use state.Durable", kind.Name, err))
 		}
+		k.edition = e
 		WithRetries(RetryPolicy{For: editionRetries})(kind)
 		if pruner, ok := store.(Pruner); ok {
 			k.prunes = true

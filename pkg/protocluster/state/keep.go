@@ -117,6 +117,7 @@ type keeper struct {
 	indexes []*index
 	unique  bool // one of them is
 
+	edition         Edition // zero if the kind names none
 	retries         retries
 	batches         bool
 	rollback        bool

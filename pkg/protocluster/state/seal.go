@@ -89,6 +89,9 @@ func (x *sealing) describe(end commit.End) {
 		return
 	}
 	x.encoded, x.broken = x.state.encode()
+	if mustNotChange := s.awaits || s.readOnly && s.audited; mustNotChange && x.broken == nil {
+		x.encoded = x.state.ignoringOrder(x.encoded)
+	}
 	x.facts.Changed = x.broken != nil || s.notUndone || x.state.changedSince(&s.start, x.encoded)
 	if x.facts.Changed && s.audited {
 		x.reportWrite(s.ctx)

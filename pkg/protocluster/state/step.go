@@ -75,6 +75,8 @@ type runner struct {
 	throttle *throttle
 
 	continuations int  // of the application, that have yet to run
+	awaiting      int  // those of grain.Await, including one that is running
+	tampered      bool // the state has a change that was made outside a step; see checkWork
 	internal      bool // the continuation being registered is not the application's
 	// flushScheduled is set while a call of flush is in the mailbox. Invariant: it is set whenever entries are
 	// waiting between two messages.
@@ -111,7 +113,9 @@ func (rn *runner) continuation(ctx actor.Context, then actor.Continuation) actor
 		then = rn.continuationOf(parent.lastRun, then)
 	}
 	r := parent.request
-	if parent.awaits {
+	awaits := parent.awaits
+	if awaits {
+		rn.awaiting++
 		r.awaited = true
 		then = r.unlessErased(then)
 	}
@@ -120,6 +124,9 @@ func (rn *runner) continuation(ctx actor.Context, then actor.Continuation) actor
 	return func(value any, err error) {
 		rn.batch.beforeWork()
 		rn.continuations--
+		if awaits {
+			defer func() { rn.awaiting-- }()
+		}
 		if awaiting != nil && awaiting.undone {
 			rn.flush() // a retiring activation may have been waiting for it
 			return
@@ -170,6 +177,9 @@ func (rn *runner) begin(s *step) {
 	var log *undo.Log
 	mayBeUndone := s.Undoable() || rn.unique
 	mayChange := !s.readOnly || s.audited || s.posted != nil
+	if mayChange {
+		rn.checkWork(s)
+	}
 	if mayBeUndone && mayChange {
 		log = &s.undo
 	}

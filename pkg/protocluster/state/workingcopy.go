@@ -29,6 +29,7 @@ type workingCopy struct {
 
 	value   any      // *T; nil until loaded
 	sum     [32]byte // hash of value's encoding when its changes were last taken
+	anagram uint64   // another hash of that encoding; see image
 	draft   changes  // made since then
 	history history  // used only with a journal
 	index   *indexing
@@ -82,7 +83,7 @@ func (w *workingCopy) restore(stored Value) error {
 	if err != nil {
 		return fmt.Errorf("%w: %w", errUnreadable, err)
 	}
-	w.value, w.sum = value, sha256.Sum256(data)
+	w.value, w.sum, w.anagram = value, sha256.Sum256(data), w.codec.Anagram(data)
 	return nil
 }
 
@@ -130,8 +131,9 @@ func (w *workingCopy) eraseAll() {
 
 // An image is the encoded state at the end of a step.
 type image struct {
-	data []byte // nil for a journal
-	sum  [32]byte
+	data    []byte // nil for a journal
+	sum     [32]byte
+	anagram uint64 // a hash that ignores the order of the bytes
 }
 
 // encode encodes the state. It fails if the state has changed in a way that would not be stored.
@@ -143,11 +145,21 @@ func (w *workingCopy) encode() (image, error) {
 	if err != nil {
 		return image{}, err
 	}
-	e := image{data, sha256.Sum256(data)}
+	e := image{data, sha256.Sum256(data), w.codec.Anagram(data)}
 	if e.sum == w.sum {
 		err = w.codec.VerifyUnchanged(w.value, data)
 	}
 	return e, err
+}
+
+// ignoringOrder returns e with the sum of the unchanged state if they seem to differ only because the encoding has no
+// fixed order. Swapping two values of such a state looks the same, so use it only where no change is allowed. A change
+// that it hides is saved with a later step.
+func (w *workingCopy) ignoringOrder(e image) image {
+	if e.sum != w.sum && e.anagram == w.anagram && w.codec.Varies(w.value, e.data) {
+		e.sum = w.sum
+	}
+	return e
 }
 
 // modified reports whether anything has changed since the last call to take.
@@ -185,7 +197,7 @@ func (w *workingCopy) versionAfter(c *changes) uint64 {
 // they are unchanged.
 func (w *workingCopy) take(e image, keys []IndexKeys, version uint64) {
 	w.draft = changes{}
-	w.sum = e.sum
+	w.sum, w.anagram = e.sum, e.anagram
 	w.expected = version
 	if keys != nil {
 		w.index.taken = keys

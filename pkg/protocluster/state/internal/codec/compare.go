@@ -96,7 +96,7 @@ func (c *Codec) diffStructs(x, y reflect.Value, depth int) (path string, differs
 	case s.opaque:
 		return "", !reflect.DeepEqual(x.Interface(), y.Interface())
 	case s.encodesItself:
-		return "", !sameEncoding(x, y)
+		return "", !sameEncoding(x, y) && !reflect.DeepEqual(x.Interface(), y.Interface()) // the encoding may have no fixed order
 	}
 	for _, f := range s.fields {
 		if path, differs := c.diff(x.Field(f.Index[0]), y.Field(f.Index[0]), depth+1); differs {

@@ -1,0 +1,139 @@
+package grain_test
+
+import (
+	"context"
+	"encoding/json"
+	"maps"
+	"slices"
+	"testing"
+	"time"
+
+	"github.com/stretchr/testify/assert"
+	"github.com/stretchr/testify/require"
+	"google.golang.org/protobuf/types/known/emptypb"
+
+	"github.com/protocluster/workshop/pkg/protocluster/actor"
+	"github.com/protocluster/workshop/pkg/protocluster/cluster/grain"
+	"github.com/protocluster/workshop/pkg/protocluster/cluster/grain/internal/gen/bankpb"
+	"github.com/protocluster/workshop/pkg/protocluster/state"
+	"github.com/protocluster/workshop/pkg/protocluster/state/memory"
+	"github.com/protocluster/workshop/pkg/protocluster/testkit"
+)
+
+// A tagSet is encoded as an array in the order of its map.
+type tagSet struct{ tags map[string]bool }
+
+func (s tagSet) MarshalJSON() ([]byte, error) { return json.Marshal(slices.Collect(maps.Keys(s.tags))) }
+
+func (s *tagSet) UnmarshalJSON(data []byte) error {
+	var tags []string
+	err := json.Unmarshal(data, &tags)
+	for _, tag := range tags {
+		s.add(tag)
+	}
+	return err
+}
+
+func (s *tagSet) add(tag string) {
+	if s.tags == nil {
+		s.tags = make(map[string]bool)
+	}
+	s.tags[tag] = true
+}
+
+type taggedPurchase struct {
+	Tags   tagSet
+	Status string
+}
+
+// A taggedOrder's Place adds a tag, and its Charge makes the mistake that the card names.
+type taggedOrder struct{ bankpb.OrderGrain }
+
+func (taggedOrder) Place(ctx grain.Context, r *bankpb.PlaceRequest) (*emptypb.Empty, error) {
+	state.Of[taggedPurchase](ctx).Tags.add(r.GetCard())
+	return nil, nil
+}
+
+func (taggedOrder) Charge(ctx grain.Context, r *bankpb.ChargeRequest) (*emptypb.Empty, error) {
+	p := state.Of[taggedPurchase](ctx)
+	if r.GetCard() == "change before" {
+		p.Status = "early"
+	}
+	return grain.Await(ctx, func(context.Context) (bool, error) {
+		<-time.After(time.Second)
+		if r.GetCard() == "change in the work" {
+			p.Status = "tampered"
+		}
+		<-time.After(time.Second)
+		return true, nil
+	}, func(bool, error) (*emptypb.Empty, error) {
+		p.Status += "+"
+		return nil, nil
+	})
+}
+
+// runTaggedOrder calls f with an order that has the given tags, and returns the status that is stored afterward.
+func runTaggedOrder(t *testing.T, edition bool, tags []string, f func(t *testing.T, order bankpb.OrderGrainClient)) string {
+	t.Helper()
+	store := memory.New()
+	durable := state.Durable(store, state.Type[taggedPurchase]{})
+	if edition {
+		durable = state.Edition2026.Durable(store, state.Type[taggedPurchase]{})
+	}
+	testkit.Run(t, 1, func(t *testing.T, c *testkit.Cluster) {
+		order := bankpb.NewOrderGrainClient(c.Node(0).Cluster, "1")
+		for _, tag := range tags {
+			_, err := order.Place(t.Context(), &bankpb.PlaceRequest{Card: tag})
+			require.NoError(t, err)
+		}
+		f(t, order)
+	}, testkit.WithKinds(bankpb.NewOrderKind(func() bankpb.OrderGrain { return taggedOrder{} }, durable)))
+	stored, err := store.Load(t.Context(), bankpb.OrderGrainID("1"), actor.Token{})
+	require.NoError(t, err)
+	var p taggedPurchase
+	require.NoError(t, json.Unmarshal(stored.State.JSON, &p))
+	return p.Status
+}
+
+func chargeWith(t *testing.T, order bankpb.OrderGrainClient, card string) error {
+	t.Helper()
+	_, err := order.Charge(t.Context(), &bankpb.ChargeRequest{Card: card})
+	return err
+}
+
+func TestAwait_AcceptsAStateWithoutAFixedOrder(t *testing.T) {
+	status := runTaggedOrder(t, true, []string{"a", "b", "c", "d", "e"}, func(t *testing.T, order bankpb.OrderGrainClient) {
+		for range 10 {
+			require.NoError(t, chargeWith(t, order, "good"))
+		}
+		require.ErrorContains(t, chargeWith(t, order, "change before"), "make the change in the continuation")
+	})
+	assert.Equal(t, "++++++++++", status)
+}
+
+func TestAwait_CatchesAChangeInItsWork(t *testing.T) {
+	t.Run("alone", func(t *testing.T) {
+		status := runTaggedOrder(t, true, []string{"a"}, func(t *testing.T, order bankpb.OrderGrainClient) {
+			require.ErrorContains(t, chargeWith(t, order, "change in the work"), "the work of grain.Await")
+			require.NoError(t, chargeWith(t, order, "good"))
+		})
+		assert.Equal(t, "+", status)
+	})
+	t.Run("without the edition", func(t *testing.T) {
+		status := runTaggedOrder(t, false, []string{"a"}, func(t *testing.T, order bankpb.OrderGrainClient) {
+			require.NoError(t, chargeWith(t, order, "change in the work"))
+		})
+		assert.Equal(t, "tampered+", status)
+	})
+	t.Run("with another call in between", func(t *testing.T) {
+		status := runTaggedOrder(t, true, []string{"a"}, func(t *testing.T, order bankpb.OrderGrainClient) {
+			charged := make(chan error)
+			go func() { charged <- chargeWith(t, order, "change in the work") }()
+			testkit.Advance(1500 * time.Millisecond)
+			_, err := order.Place(t.Context(), &bankpb.PlaceRequest{Card: "b"})
+			assert.ErrorContains(t, err, "the work of grain.Await") //nolint:testifylint // the goroutine must end
+			require.ErrorContains(t, <-charged, "the work of grain.Await")
+		})
+		assert.Empty(t, status)
+	})
+}
