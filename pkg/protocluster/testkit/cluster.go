@@ -44,6 +44,10 @@ type Node struct {
 	gone bool
 	life *lifeline
 	rig  *rig.Node
+
+	// These let Skip start it again.
+	opts  []cluster.Option
+	begin func(*cluster.Cluster, context.Context) error // nil if the test has started it
 }
 
 // A ClusterOption configures a [Cluster].
@@ -144,11 +148,19 @@ func (c *Cluster) AddClient(opts ...cluster.Option) *Node {
 
 func (c *Cluster) start(begin func(*cluster.Cluster, context.Context) error, opts []cluster.Option) *Node {
 	c.t.Helper()
-	n := c.New(opts...)
+	c.New(opts...)
+	return c.begin(len(c.nodes)-1, begin)
+}
+
+// begin starts node i with Join or Connect.
+func (c *Cluster) begin(i int, begin func(*cluster.Cluster, context.Context) error) *Node {
+	c.t.Helper()
+	n := c.nodes[i]
+	n.begin = begin
 	ctx, cancel := context.WithTimeout(c.t.Context(), rig.SettleTime)
 	defer cancel()
 	if err := begin(n.Cluster, ctx); err != nil {
-		c.t.Fatalf("starting node %d: %v", len(c.nodes)-1, err)
+		c.t.Fatalf("starting node %d: %v", i, err)
 	}
 	return n
 }
@@ -166,12 +178,7 @@ func (c *Cluster) Restart(i int, opts ...cluster.Option) *Node {
 	c.t.Helper()
 	c.Network.Restart(c.nodes[i].host)
 	c.nodes[i] = c.node(i, opts)
-	ctx, cancel := context.WithTimeout(c.t.Context(), rig.SettleTime)
-	defer cancel()
-	if err := c.nodes[i].Join(ctx); err != nil {
-		c.t.Fatalf("restarting node %d: %v", i, err)
-	}
-	return c.nodes[i]
+	return c.begin(i, (*cluster.Cluster).Join)
 }
 
 func (c *Cluster) node(i int, opts []cluster.Option) *Node {
@@ -183,7 +190,7 @@ func (c *Cluster) node(i int, opts []cluster.Option) *Node {
 		config = adapt(i, config)
 	}
 	system := actor.NewSystem(actor.WithLogger(c.config.logger))
-	n := &Node{host: host, id: system.ID(), life: new(lifeline)}
+	n := &Node{host: host, id: system.ID(), life: new(lifeline), opts: opts}
 	n.rig = &rig.Node{Number: i, Killed: &n.life.killed,
 		Kill: func() { c.end(n, c.Network.Kill) }, Isolate: func() { c.Network.Isolate(host) }}
 	config = n.life.attach(config)

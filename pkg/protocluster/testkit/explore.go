@@ -36,7 +36,7 @@ type Scenario struct {
 	// kinds are strict by default.
 	Options []ClusterOption
 	// Settle is how long the cluster must run without a fault between Run and Check, in virtual
-	// time. It lets background work such as reminders finish. Zero means 15 seconds.
+	// time. It lets background work such as reminders finish. Zero means 15 seconds, and the limit is six hours.
 	Settle time.Duration
 	// Random is the number of random schedules to try after the single faults. Zero means 50,
 	// and a negative number means none.
@@ -45,7 +45,9 @@ type Scenario struct {
 	Seed uint64
 	// Outlast lists timeouts and delays of the service, such as the time for which a seat is held. Faults
 	// normally last six seconds. For each duration, Explore also tries delays, outages, pauses and partitions
-	// that last six seconds longer, so Run and Check must accept that the timer may expire.
+	// that last six seconds longer, so Run and Check must accept that the timer may expire. Each such run
+	// simulates that time, so a duration of over six hours is left out, and makes the search incomplete.
+	// Test such a timer with [Cluster.Skip].
 	Outlast []time.Duration
 
 	// Runs limits the number of runs, not counting those that shrink and confirm a failure. A limited search

@@ -7,10 +7,13 @@ import (
 	"time"
 
 	"github.com/stretchr/testify/assert"
+	"github.com/stretchr/testify/require"
 
 	"github.com/protocluster/workshop/pkg/protocluster/actor"
 	"github.com/protocluster/workshop/pkg/protocluster/cluster"
+	"github.com/protocluster/workshop/pkg/protocluster/cluster/identitylookup/partition"
 	"github.com/protocluster/workshop/pkg/protocluster/state"
+	"github.com/protocluster/workshop/pkg/protocluster/state/memory"
 	"github.com/protocluster/workshop/pkg/protocluster/testkit"
 )
 
@@ -86,4 +89,58 @@ func TestExternal_DelayEndsWithContext(t *testing.T) {
 	})
 	assert.Contains(t, testkit.Search(t, s, "delay@response:the+bank#1~10s").Text, "charged 2 times")
 	assert.ErrorIs(t, first, context.DeadlineExceeded)
+}
+
+func TestExplore_LeavesOutAFaultOfAMonth(t *testing.T) {
+	const month = 28 * 24 * time.Hour
+	s := scenario(func(store state.Store) []cluster.Kind {
+		return []cluster.Kind{stateful("order", store, func(ctx actor.Context, _ *Roster) {
+			if _, ok := ctx.Message().(Claim); ok {
+				state.Remind(ctx, state.Reminder{Name: "bill", At: time.Now().Add(month)})
+				state.Remind(ctx, state.Reminder{Name: "nag", At: time.Now().Add(time.Minute)})
+				ctx.Respond(true)
+			}
+		})}
+	}, sendAll(id("order", "1"), Claim{"ada"}), func(context.Context, *cluster.Cluster) error { return nil })
+	s.Members, s.Random, s.Runs = 1, -1, 2
+	r := testkit.Search(t, s, "")
+	assert.Contains(t, r.Text, "timer of 1m0s. To look for races with it, add it to Scenario.Outlast.")
+	assert.Contains(t, r.Text, "timer of 672h0m0s. To look for races with it, test it with testkit.Run and Cluster.Skip")
+
+	s.Outlast, s.Runs = []time.Duration{month}, 0
+	r = testkit.Search(t, s, "")
+	assert.True(t, r.Incomplete)
+	assert.Contains(t, r.Text, "a fault of 672h0m0s is too long to simulate")
+
+	s.Settle = month
+	assert.Contains(t, testkit.Search(t, s, "").Text, "Settle of 672h0m0s is too long")
+}
+
+func TestSkip_ReachesNextMonth(t *testing.T) {
+	const month = 30 * 24 * time.Hour
+	kind := stateful("order", memory.New(), func(ctx actor.Context, bills *Roster) {
+		switch ctx.Message().(type) {
+		case Claim:
+			state.Remind(ctx, state.Reminder{At: time.Now().Add(month), Every: month})
+			ctx.Respond(true)
+		case *state.Reminder:
+			bills.Names = append(bills.Names, "bill")
+		case Query:
+			ctx.Respond(len(bills.Names))
+		}
+	})
+	testkit.Run(t, 0, func(t *testing.T, c *testkit.Cluster) {
+		for range 3 {
+			c.Add(cluster.WithKinds(kind))
+		}
+		c.Kill(1)
+		_, err := c.AddClient().Request(t.Context(), kind.ID("1"), Claim{"ada"})
+		require.NoError(t, err)
+		for bills := 1; bills <= 3; bills++ {
+			c.Skip(month)
+			testkit.Advance(5 * time.Second)
+			require.NoError(t, answers(kind.ID("1"), bills)(t.Context(), c.Node(3).Cluster))
+			c.AwaitMembers(2)
+		}
+	}, append(scenario(nil, nil, nil).Options, testkit.WithLookup(partition.New()))...)
 }

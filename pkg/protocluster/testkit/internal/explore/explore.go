@@ -21,6 +21,13 @@ import (
 // replayVariable is the environment variable that holds a schedule to replay.
 const replayVariable = "TESTKIT_REPLAY"
 
+// Simulating an hour takes a few seconds, and a search has dozens of runs. It therefore suggests faults of up
+// to longestAdvised, and attempts those of up to longestSimulated.
+const longestAdvised, longestSimulated = time.Hour, 6 * time.Hour
+
+// skipAdvice is the advice for a longer time.
+const skipAdvice = "test it with testkit.Run and Cluster.Skip, or let the scenario configure a shorter time"
+
 // A Scenario is a testkit.Scenario, whose options have become Start.
 type Scenario struct {
 	Claim      string
@@ -70,10 +77,16 @@ func Search(t *testing.T, s Scenario, replay string) Report {
 		return Report{Failed: true, Text: "testkit: the Scenario's Members, Settle, Runs or Budget is negative; use 0 for the default"}
 	case len(s.Outlast) > 0 && slices.Min(s.Outlast) <= 0:
 		return Report{Failed: true, Text: "testkit: the durations in the Scenario's Outlast must be positive"}
+	case s.Settle > longestSimulated:
+		return Report{Failed: true, Text: fmt.Sprintf("testkit: the Scenario's Settle of %v is too long to simulate; %s", s.Settle, skipAdvice)}
 	}
 	s.Members, s.Random = cmp.Or(s.Members, 3), max(0, cmp.Or(s.Random, 50))
 	s.Settle, s.Outlast = cmp.Or(s.Settle, 15*time.Second), slices.Compact(slices.Sorted(slices.Values(s.Outlast)))
+	feasible, _ := slices.BinarySearch(s.Outlast, longestSimulated+1)
+	tooLong := s.Outlast[feasible:]
+	s.Outlast = s.Outlast[:feasible]
 	e := newSearch(t, s)
+	e.tooLong = tooLong
 	defer e.crashes.stop()
 	if replay == "" {
 		return e.explore()

@@ -27,9 +27,10 @@ type search struct {
 	crashes   *crashReporter
 	logged    sync.Map // texts that have been written to the test log
 
-	faultless trace         // of the first run
-	points    []point       // reached without faults
-	timer     time.Duration // the longest that was set without faults
+	faultless trace           // of the first run
+	points    []point         // reached without faults
+	timers    timers          // those that were set without faults
+	tooLong   []time.Duration // left out of Scenario.Outlast
 	passed    []outcome
 	tried     map[string]bool
 	singles   int // placements of a single fault that have been tried
@@ -76,7 +77,7 @@ func (e *search) explore() Report {
 	if first.err != nil {
 		return e.report()
 	}
-	if e.faultless, e.points, e.timer = first.trace, first.points, first.timer; len(e.points) == 0 {
+	if e.faultless, e.points, e.timers = first.trace, first.points, first.timers; len(e.points) == 0 {
 		return Report{Failed: true, Text: "testkit: the scenario called no virtual actor, so there is nowhere to inject a fault"}
 	}
 	rng := rand.New(rand.NewPCG(e.scenario.Seed, 0)) //nolint:gosec // must be reproducible
@@ -211,11 +212,21 @@ func (e *search) report() Report {
 		r.Text += fmt.Sprintf("\n%d of those faults were never injected, because their points did not recur. "+
 			"Make the scenario use the same identities and messages in every run.", e.missed)
 	}
-	if e.timer > faultTime && !slices.ContainsFunc(e.scenario.Outlast, func(d time.Duration) bool { return d >= e.timer }) {
-		r.Text += fmt.Sprintf("\nNo fault outlasted the scenario's timer of %v. To look for races with it, add it to Scenario.Outlast.",
-			e.timer)
+	if len(e.tooLong) > 0 {
+		r.Incomplete = true
+		r.Text += fmt.Sprintf("\nThe search is incomplete, because a fault of %v is too long to simulate. Remove it from Scenario.Outlast, and %s.",
+			e.tooLong[0], skipAdvice)
 	}
+	r.Text += e.adviseOn(e.timers.short, "add it to Scenario.Outlast") + e.adviseOn(e.timers.long, skipAdvice)
 	return r
+}
+
+// adviseOn returns a line about a timer of the scenario, or "" if Scenario.Outlast covers it.
+func (e *search) adviseOn(timer time.Duration, advice string) string {
+	if timer <= faultTime || slices.ContainsFunc(slices.Concat(e.scenario.Outlast, e.tooLong), func(d time.Duration) bool { return d >= timer }) {
+		return ""
+	}
+	return fmt.Sprintf("\nNo fault outlasted the scenario's timer of %v. To look for races with it, %s.", timer, advice)
 }
 
 // coverage describes what has been tried, as a sentence without its subject.

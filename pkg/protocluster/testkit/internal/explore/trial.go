@@ -51,14 +51,25 @@ type trial struct {
 type outcome struct {
 	claim     string
 	plan      schedule
-	err       error         // nil if the trial passed
-	points    []point       // in the order in which they were reached
-	injected  []injection   // likewise
-	lastFault int           // length of points when the last fault was injected
-	timer     time.Duration // the longest delay of a reminder or posted message
-	race      bool          // the order of calls alone is known to cause the failure
-	missing   []string      // steps that happen only without the faults
+	err       error       // nil if the trial passed
+	points    []point     // in the order in which they were reached
+	injected  []injection // likewise
+	lastFault int         // length of points when the last fault was injected
+	timers    timers
+	race      bool     // the order of calls alone is known to cause the failure
+	missing   []string // steps that happen only without the faults
 	trace     trace
+}
+
+// timers holds the longest delays of reminders and posted messages: one of up to longestAdvised, and one beyond.
+type timers struct{ short, long time.Duration }
+
+func (t *timers) add(due time.Time) {
+	if d := time.Until(due).Round(time.Second); d <= longestAdvised {
+		t.short = max(t.short, d)
+	} else {
+		t.long = max(t.long, d)
+	}
 }
 
 // String describes a failed trial.

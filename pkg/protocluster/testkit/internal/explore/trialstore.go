@@ -5,7 +5,6 @@ import (
 	"errors"
 	"fmt"
 	"reflect"
-	"time"
 
 	"github.com/protocluster/workshop/pkg/protocluster/actor"
 	"github.com/protocluster/workshop/pkg/protocluster/cluster"
@@ -114,10 +113,10 @@ func (s *trialStore) apply(ctx context.Context, c *state.Change, erases bool) er
 	r.recordEvents(ctx, c, erases)
 	r.locked(func() {
 		for _, a := range c.Appointments {
-			r.timer = max(r.timer, time.Until(a.At).Round(time.Second))
+			r.timers.add(a.At)
 		}
 		for _, m := range c.Posted {
-			r.timer = max(r.timer, time.Until(m.Due).Round(time.Second))
+			r.timers.add(m.Due)
 		}
 	})
 	return nil
