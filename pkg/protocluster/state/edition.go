@@ -6,7 +6,9 @@ import (
 	"fmt"
 	"time"
 
+	"github.com/protocluster/workshop/pkg/protocluster/actor"
 	"github.com/protocluster/workshop/pkg/protocluster/cluster"
+	"github.com/protocluster/workshop/pkg/protocluster/internal/base/grains"
 )
 
 // An Edition is a set of defaults for a kind with persistent state. Existing programs must keep their behavior, so a
@@ -19,6 +21,7 @@ type Edition int
 //   - A repeating schedule that is set again carries on, as with [ContinueSchedules].
 //   - The enums of a protobuf message can gain values, as with Type.EnumNumbers.
 //   - A call fails if the work of grain.Await has changed the state. Without the edition, that is only logged.
+//   - A gateway that serves the kind checks the callers of its open streams again, as with gateway.WithStreamRechecks.
 //   - An identity of a strict kind loses its row in the store once it has held nothing for a day, as it does after
 //     [Erase]. Its versions then start again from 1. This needs a store that is a [Pruner].
 //
@@ -50,7 +53,7 @@ func (e Edition) Durable(store Store, t typeOrJournal) cluster.KindOption {
 		if err := k.continueSchedules(); err != nil && !errors.Is(err, k.effects.noReplies) { // Durable has reported that
 			kind.Refuse(fmt.Errorf("state: kind %q cannot use state.Edition2026: %w; use state.Durable", kind.Name, err))
 		}
-		k.edition = e
+		k.edition, kind.Props = e, kind.Props.With(actor.WithValue(grains.Edition{}, int(e)))
 		WithRetries(RetryPolicy{For: editionRetries})(kind)
 		if pruner, ok := store.(Pruner); ok {
 			k.prunes = true

@@ -29,8 +29,8 @@ import (
 // An error rejects the call, and is sent to the caller. Its code is Unauthenticated unless it has a gRPC
 // status. A timeout, a network error, or a failed query or call to a grain means that the credentials could
 // not be checked. It is logged, and the caller gets the code Unavailable, so that it retries. Return that code
-// yourself for other such errors. A panic is logged too, and fails only its call. A stream is
-// authenticated once, when it opens.
+// yourself for other such errors. A panic is logged too, and fails only its call. For open streams, see
+// [WithStreamRechecks].
 func WithAuthenticator(authenticate func(ctx context.Context, header http.Header) (principal string, err error)) Option {
 	return func(g *gateway) { g.authenticators = append(g.authenticators, authenticate) }
 }
@@ -65,7 +65,7 @@ func (g *gateway) authenticateStream(server any, caller grpc.ServerStream, _ *gr
 	if err != nil {
 		return err
 	}
-	return next(server, authenticatedStream{caller, ctx})
+	return next(server, authenticatedStream{caller, context.WithValue(ctx, authenticatedKey{}, cluster.PrincipalOf(ctx))})
 }
 
 // admit returns ctx with the caller's principal, or the status error that rejects the call.
@@ -125,6 +125,9 @@ func unchecked(err error) bool {
 	unanswered := undelivered(err) || errors.Is(err, actor.ErrUnknownOutcome) || errors.Is(err, context.Canceled)
 	return network || unanswered || private(err) || errors.Is(err, grains.ErrIndexNotReady)
 }
+
+// authenticatedKey is the context key for the principal that the authenticator gave a stream. An interceptor may set another.
+type authenticatedKey struct{}
 
 type authenticatedStream struct {
 	grpc.ServerStream

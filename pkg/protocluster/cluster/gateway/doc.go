@@ -6,7 +6,7 @@
 // grain-identity-bin if the identity is not printable ASCII. The gateway forwards each
 // call, with its deadline, to the member that hosts the grain. For a unary method, it
 // passes the metadata key idempotency-key to [cluster.WithIdempotencyKey]. The values
-// k and "k" are the same key.
+// k and "k" are the same key. [WithRequiredKeys] makes it mandatory.
 //
 // [NewHandler] serves the same services over HTTP, using the Connect protocol. Both
 // protocols share one call path, so what follows applies to both, with HTTP headers in
@@ -30,7 +30,7 @@
 // failures have these codes:
 //
 //   - InvalidArgument: the identity is missing or invalid, or the idempotency key is
-//     invalid or belongs to a different request.
+//     missing, invalid or belongs to a different request.
 //   - ResourceExhausted: the grain is overloaded, a message is too large, or a stream's
 //     reader is too slow. For overload, the trailer grpc-retry-pushback-ms has the retry delay.
 //   - FailedPrecondition: the grain could not be activated for a lasting reason, or the store
@@ -49,7 +49,7 @@
 // logs the cause with that ID as error_id. The same holds if a grain, the authenticator or an
 // interceptor of [WithInterceptors] returns or wraps such an error.
 //
-// The package starts one goroutine for the heartbeats of each open JSON stream, and one for each
-// stream whose caller sets the metadata "grain-heartbeat: true". They end with their streams.
+// The package starts one goroutine for the heartbeats of each open JSON stream, one for each
+// stream whose caller sets the metadata "grain-heartbeat: true", and one for the checks of [WithStreamRechecks]. They end with their streams.
 // Importing the package registers gRPC's gzip compressor.
 package gateway

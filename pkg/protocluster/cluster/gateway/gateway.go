@@ -4,6 +4,7 @@ import (
 	"errors"
 	"fmt"
 	"strings"
+	"time"
 
 	"google.golang.org/grpc"
 	_ "google.golang.org/grpc/encoding/gzip" // gRPC has no other way to accept compressed requests
@@ -46,6 +47,8 @@ type gateway struct {
 	authenticators     []authenticator // only one is allowed
 	authorizers        []authorizer
 	ownRoutes          []ownRoute
+	requiresKeys       bool
+	recheckEvery       time.Duration // zero if streams are not checked again
 	unaryInterceptors  []grpc.UnaryServerInterceptor
 	streamInterceptors []grpc.StreamServerInterceptor
 
@@ -79,13 +82,13 @@ func Register(server reflection.GRPCServer, node *cluster.Cluster, kinds []clust
 
 // newGateway builds the services of kinds, whose names must differ from those in existing.
 func newGateway(node *cluster.Cluster, kinds []cluster.Kind, opts []Option, existing map[string]grpc.ServiceInfo) (*gateway, error) {
-	g := &gateway{node: node, methods: map[string]*method{}}
+	g := &gateway{node: node, methods: map[string]*method{}, recheckEvery: defaultRechecks(kinds)}
 	for _, opt := range opts {
 		if opt != nil {
 			opt(g)
 		}
 	}
-	errs := []error{g.checkHeaders(), g.installAuthenticator(), g.checkAuthorizers()}
+	errs := []error{g.checkHeaders(), g.installAuthenticator(), g.checkAuthorizers(), g.checkRechecks()}
 	taken := map[string]bool{}
 	for name := range existing {
 		taken[name] = true

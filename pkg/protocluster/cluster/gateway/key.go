@@ -2,7 +2,10 @@ package gateway
 
 import (
 	"context"
+	"crypto/sha256"
+	"fmt"
 	"strings"
+	"sync"
 	"unicode/utf8"
 
 	"google.golang.org/grpc/codes"
@@ -16,20 +19,85 @@ import (
 // idempotencyKey is the metadata key for a call's idempotency key.
 const idempotencyKey = "idempotency-key"
 
+// WithRequiredKeys rejects a call that could change a grain unless it has an idempotency key, so that no caller can
+// retry unsafely. That covers the unary methods without an idempotency_level, and the calls of such methods that a route
+// makes. The code is InvalidArgument. By default, a key is optional.
+func WithRequiredKeys() Option { return func(g *gateway) { g.requiresKeys = true } }
+
+func errKeyRequired() error {
+	return status.Error(codes.InvalidArgument, "gateway: this call needs an idempotency key; "+
+		"send a random value in the header Idempotency-Key, and the same one with each retry")
+}
+
+// keyIn returns the idempotency key in the call's metadata, or "" if there is none.
+func keyIn(ctx context.Context) (string, error) {
+	keys := metadata.ValueFromIncomingContext(ctx, idempotencyKey)
+	if len(keys) == 0 {
+		return "", nil
+	}
+	key := keys[0]
+	if len(keys) > 1 || key == "" || key == `""` || !utf8.ValidString(key) {
+		return "", status.Errorf(codes.InvalidArgument, "gateway: metadata %s must have one nonempty UTF-8 value", idempotencyKey)
+	}
+	return key, nil
+}
+
+// withRouteKeys returns the context for a route, whose calls get their keys from that of its request.
+func (g *gateway) withRouteKeys(ctx context.Context) (context.Context, error) {
+	key, err := keyIn(ctx)
+	if err != nil || key == "" && !g.requiresKeys {
+		return ctx, err
+	}
+	if bare, quoted := unquote(key); quoted {
+		key = bare
+	}
+	keys := &routeKeys{key: key, made: make(map[grains.NestedCall]int), released: make(map[grains.NestedCall][]int)}
+	return context.WithValue(ctx, grains.RouteKeysKey{}, grains.RouteKeys(keys.next)), nil
+}
+
+// routeKeys derives the keys for the calls of one request to a route. A key names its call's position among those to the
+// same method and grain, and not its content, so a retry with other content fails instead of running.
+type routeKeys struct {
+	key string // of the request; empty if it has none
+
+	mu       sync.Mutex
+	made     map[grains.NestedCall]int   // the number of positions that have been used
+	released map[grains.NestedCall][]int // those whose calls got no answer
+}
+
+// next implements grains.RouteKeys.
+func (r *routeKeys) next(c grains.NestedCall) (key string, release func(), err error) {
+	if r.key == "" {
+		return "", nil, errKeyRequired()
+	}
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	var position int
+	if released := r.released[c]; len(released) > 0 {
+		position, r.released[c] = released[0], released[1:]
+	} else {
+		r.made[c]++
+		position = r.made[c]
+	}
+	return fmt.Sprintf("route-%x", sha256.Sum256(fmt.Appendf(nil, "%q %q %d", r.key, c.Method, position))), func() {
+		r.mu.Lock()
+		defer r.mu.Unlock()
+		r.released[c] = append(r.released[c], position)
+	}, nil
+}
+
 // keyOptions returns the options that pass on the idempotency key in the call's metadata.
 //
 // The key is passed as the caller spelled it, with its other spelling as an alias. Normalizing it
 // would execute a retry twice if only one attempt went through an earlier release, which doesn't.
 func (m *method) keyOptions(ctx context.Context) ([]cluster.CallOption, error) {
-	keys := metadata.ValueFromIncomingContext(ctx, idempotencyKey)
-	if len(keys) == 0 {
-		return nil, nil
-	}
-	key := keys[0]
-	if len(keys) > 1 || key == "" || key == `""` || !utf8.ValidString(key) {
-		return nil, status.Errorf(codes.InvalidArgument, "gateway: metadata %s must have one nonempty UTF-8 value", idempotencyKey)
-	}
-	if m.Idempotent && strings.HasPrefix(key, grains.AutomaticKey) { // storing the reply would gain nothing
+	key, err := keyIn(ctx)
+	switch {
+	case err != nil:
+		return nil, err
+	case key == "" && m.requiresKeys && !m.Idempotent:
+		return nil, errKeyRequired()
+	case key == "", m.Idempotent && strings.HasPrefix(key, grains.AutomaticKey): // storing the reply would gain nothing
 		return nil, nil
 	}
 	opts := []cluster.CallOption{cluster.WithIdempotencyKey(key)}

@@ -1,6 +1,7 @@
 package gateway
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -135,8 +136,7 @@ func (m *method) stream() grpc.StreamHandler {
 	return call
 }
 
-// relay copies a grain's stream to the caller. It reads from the grain only as fast as the
-// caller reads, so backpressure reaches the grain.
+// relay serves a streaming call.
 func (m *method) relay(_ any, caller grpc.ServerStream) error {
 	request := m.request.New().Interface()
 	if err := caller.RecvMsg(request); err != nil {
@@ -152,13 +152,21 @@ func (m *method) relay(_ any, caller grpc.ServerStream) error {
 		caller, stop = withHeartbeats(caller, m.reply.New().Interface())
 		defer stop()
 	}
+	return m.whileAllowed(ctx, func(ctx context.Context) error { return m.copyStream(ctx, caller, client, request, headers) })
+}
+
+// copyStream copies a grain's stream to the caller. It reads from the grain only as fast as the
+// caller reads, so backpressure reaches the grain.
+func (m *method) copyStream(
+	ctx context.Context, caller grpc.ServerStream, client grain.Client, request proto.Message, headers []cluster.CallOption,
+) error {
 	resume := asked(ctx, resumeKey)
 	called := m.Method
 	called.Idempotent = called.Idempotent || resume
 	for reopened := false; ; reopened = true {
 		var ended error
 		for message, err := range grain.Read[proto.Message](ctx, client, called, request, headers...) {
-			if ended = err; err != nil {
+			if ended = cmp.Or(err, ctx.Err()); ended != nil { // a buffered message must not outlast the caller's access
 				break
 			}
 			if err := m.check(message); err != nil {

@@ -64,6 +64,11 @@ func undelivered(err error) bool {
 	if errors.Is(err, actor.ErrNotDelivered) { // a ReplyError never matches this
 		return true
 	}
+	return notRunning(err)
+}
+
+// notRunning reports whether err means that the gateway's own node has not started yet, or has left.
+func notRunning(err error) bool {
 	_, replied := errors.AsType[*actor.ReplyError](err)
 	return !replied && (errors.Is(err, cluster.ErrNotJoined) || errors.Is(err, cluster.ErrClosed))
 }

@@ -22,8 +22,11 @@ import (
 // served. [Register] ignores this option.
 //
 // A route has the same authenticator, limits, cross-origin policy and error responses as a grain's method. Authorizers and
-// interceptors don't apply, so handle must check the [cluster.PrincipalOf] its request's context. An Idempotency-Key header has
-// no effect unless handle passes it to a call with [cluster.WithIdempotencyKey].
+// interceptors don't apply, so handle must check the [cluster.PrincipalOf] its request's context.
+//
+// If the request has an Idempotency-Key header, each call that handle makes with that context gets a key that is derived from it,
+// unless the call is idempotent or has a key of its own. A retry runs handle again, and its calls receive their first replies. It
+// must make the same calls in the same order, so derive a new grain's identity from the request, not from a random number.
 func WithRoute[T any](pattern string, handle func(r *http.Request) (T, error)) Option {
 	own := ownRoute{pattern: pattern}
 	if handle != nil {
@@ -83,6 +86,9 @@ func (h *handler) serveRoute(g *gateway, route ownRoute, w http.ResponseWriter, 
 	if err == nil && len(g.authenticators) > 0 {
 		ctx, err = g.admit(ctx)
 	}
+	if err == nil {
+		ctx, err = g.withRouteKeys(ctx)
+	}
 	if err != nil {
 		reject(w, r, err)
 		return
@@ -105,7 +111,7 @@ func (g *gateway) runRoute(route ownRoute, r *http.Request) (result []byte, err 
 		return result, nil
 	}
 	_, replied := errors.AsType[*actor.ReplyError](err)
-	fromCall := replied || requestFailed(err) || errors.Is(err, cluster.ErrInvalidIdentity)
+	fromCall := replied || requestFailed(err) || notRunning(err) || errors.Is(err, cluster.ErrInvalidIdentity)
 	if !fromCall { // it is the route's own error or a query's, which a method could have returned too
 		err = &actor.ReplyError{Err: err}
 	}

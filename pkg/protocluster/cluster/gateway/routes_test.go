@@ -1,7 +1,9 @@
 package gateway_test
 
 import (
+	"context"
 	"errors"
+	"fmt"
 	"io"
 	"net/http"
 	"net/http/httptest"
@@ -74,4 +76,78 @@ func TestWithRoute(t *testing.T) {
 		_, err = gateway.NewHandler(node, kinds, gateway.Limits{}, gateway.WithRoute[int]("/", nil))
 		assert.ErrorContains(t, err, "nil function")
 	}, testkit.WithKinds(kinds...))
+}
+
+// serve sends a POST request, and returns the status and the body of its response.
+func serve(t *testing.T, handler http.Handler, path, body string, header ...string) string {
+	t.Helper()
+	r, w := httptest.NewRequestWithContext(t.Context(), http.MethodPost, path, strings.NewReader(body)), httptest.NewRecorder()
+	for pair := range slices.Chunk(header, 2) {
+		r.Header.Set(pair[0], pair[1])
+	}
+	handler.ServeHTTP(w, r)
+	return fmt.Sprint(w.Code, " ", strings.TrimSpace(w.Body.String()))
+}
+
+// knockTwice is a route that makes two equal calls. The first attempt of the second one fails if the request says so.
+func knockTwice(node *cluster.Cluster) gateway.Option {
+	return gateway.WithRoute("POST /twice", func(r *http.Request) (*text, error) {
+		body, _ := io.ReadAll(r.Body)
+		door, request := doorpb.NewDoorGrainClient(node, "1"), &text{Value: string(body)}
+		if _, err := door.Knock(r.Context(), request); err != nil {
+			return nil, err
+		}
+		if r.Header.Get("Fail") != "" {
+			canceled, cancel := context.WithCancel(r.Context())
+			cancel()
+			_, _ = door.Knock(canceled, request)
+		}
+		return door.Knock(r.Context(), request)
+	})
+}
+
+func TestWithRoute_DerivesKeys(t *testing.T) {
+	kinds := []cluster.Kind{doorpb.NewDoorKind(func() doorpb.DoorGrain { return door{} }, state.Durable(memory.New(), state.Type[knocks]{}))}
+	testkit.Run(t, 1, func(t *testing.T, c *testkit.Cluster) {
+		node := c.Node(0).Cluster
+		handler, err := gateway.NewHandler(node, kinds, gateway.Limits{}, gateway.WithAuthenticator(byToken), knockTwice(node))
+		require.NoError(t, err)
+		const key, user = "Idempotency-Key", "Authorization"
+		assert.Equal(t, `200 "ada:2"`, serve(t, handler, "/twice", "", user, "ada", key, "k", "Fail", "once"))
+		assert.Equal(t, `200 "ada:2"`, serve(t, handler, "/twice", "", user, "ada", key, `"k"`))
+		assert.Regexp(t, "^400 .*different request", serve(t, handler, "/twice", "other", user, "ada", key, "k"))
+		assert.Regexp(t, "^400 .*nonempty", serve(t, handler, "/twice", "", key, ""))
+		assert.Equal(t, `200 "bob:4"`, serve(t, handler, "/twice", "", user, "bob", key, "k"))
+		assert.Equal(t, `200 "ada:6"`, serve(t, handler, "/twice", "", user, "ada"))
+	}, testkit.WithKinds(kinds...))
+}
+
+func TestWithRequiredKeys(t *testing.T) {
+	kinds := []cluster.Kind{doorpb.NewDoorKind(func() doorpb.DoorGrain { return door{} }, state.Durable(memory.New(), state.Type[knocks]{}))}
+	testkit.Run(t, 1, func(t *testing.T, c *testkit.Cluster) {
+		node := c.Node(0).Cluster
+		handler, err := gateway.NewHandler(node, kinds, gateway.Limits{}, gateway.WithRequiredKeys(), knockTwice(node),
+			gateway.WithRoute("POST /webhook", func(r *http.Request) (*text, error) {
+				return doorpb.NewDoorGrainClient(node, "1").Knock(r.Context(), nil, cluster.WithIdempotencyKey("event-7"))
+			}))
+		require.NoError(t, err)
+		call := []string{"Content-Type", "application/json", "Grain-Identity", "1"}
+		assert.Regexp(t, "^400 .*needs an idempotency key", serve(t, handler, "/door.Door/Knock", `""`, call...))
+		assert.Regexp(t, "^400 .*needs an idempotency key", serve(t, handler, "/twice", ""))
+		assert.Equal(t, `200 ":1"`, serve(t, handler, "/door.Door/Knock", `""`, append(call, "Idempotency-Key", "k")...))
+		assert.Equal(t, `200 ":3"`, serve(t, handler, "/twice", "", "Idempotency-Key", "k"))
+		assert.Equal(t, `200 ":4"`, serve(t, handler, "/webhook", ""))
+		assert.Regexp(t, `^200 {"result"`, serve(t, handler, "/door.Door/Peek", `""`, call...))
+	}, testkit.WithKinds(kinds...))
+}
+
+func TestHandler_BeforeTheNodeHasJoined(t *testing.T) {
+	testkit.Run(t, 0, func(t *testing.T, c *testkit.Cluster) {
+		node := c.New().Cluster
+		handler, err := gateway.NewHandler(node, []cluster.Kind{doorpb.NewDoorKind(nil)}, gateway.Limits{}, knockTwice(node))
+		require.NoError(t, err)
+		for _, path := range []string{"/door.Door/Knock", "/twice"} {
+			assert.Regexp(t, "^503 .*starting or shutting down; retry", serve(t, handler, path, `""`, "Content-Type", "application/json", "Grain-Identity", "1"))
+		}
+	})
 }

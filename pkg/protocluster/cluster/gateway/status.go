@@ -32,6 +32,8 @@ func (g *gateway) statusOf(ctx context.Context, err error) error {
 		return g.conceal(ctx, code, "the call may have taken effect", err)
 	case private(cause):
 		return g.conceal(ctx, code, "the call could not be completed", err)
+	case notRunning(err):
+		return status.Error(code, "gateway: this server is starting or shutting down; retry the call")
 	}
 	return status.Error(code, cause.Error())
 }

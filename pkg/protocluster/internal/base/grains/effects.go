@@ -107,6 +107,16 @@ func CallsOf(ctx context.Context) Calls {
 	return calls
 }
 
+// RouteKeysKey is the context key for the [RouteKeys] of a request to a gateway's route.
+type RouteKeysKey struct{}
+
+// RouteKeys returns the idempotency key for a route's next call that has none and is not idempotent, or an error if
+// the call must not be made. If the call gets no answer, release makes the next such call get the same key.
+type RouteKeys func(c NestedCall) (key string, release func(), err error)
+
+// Edition is the key of a value in the Props of a kind that names a state.Edition. The value is its year, as an int.
+type Edition struct{}
+
 // NoteCall records that the handler of ctx has sent a message that is not safe to repeat.
 func NoteCall(ctx context.Context) {
 	if calls := CallsOf(ctx); calls != nil {

@@ -1,0 +1,92 @@
+package gateway
+
+import (
+	"context"
+	"errors"
+	"slices"
+	"sync"
+	"time"
+
+	"google.golang.org/grpc/codes"
+	"google.golang.org/grpc/status"
+
+	"github.com/protocluster/workshop/pkg/protocluster/cluster"
+	"github.com/protocluster/workshop/pkg/protocluster/internal/base/backoff"
+	"github.com/protocluster/workshop/pkg/protocluster/internal/base/grains"
+)
+
+// A check that takes longer than recheckTimeout fails. Together with editionRechecks, that is under a minute.
+const editionRechecks, recheckTimeout = 45 * time.Second, 10 * time.Second
+
+// WithStreamRechecks calls the authenticator and the authorizers again for each open stream, at least once per interval,
+// so that a revoked token stops receiving messages. The stream ends if they reject its caller, cannot check it within ten
+// seconds, or return another principal. Zero means never.
+//
+// The default is 45 seconds if one of the gateway's kinds has state.Edition2026, and otherwise never.
+func WithStreamRechecks(interval time.Duration) Option {
+	return func(g *gateway) { g.recheckEvery = interval }
+}
+
+func defaultRechecks(kinds []cluster.Kind) time.Duration {
+	if slices.ContainsFunc(kinds, func(k cluster.Kind) bool { return k.Props != nil && k.Props.Value(grains.Edition{}) != nil }) {
+		return editionRechecks
+	}
+	return 0
+}
+
+func (g *gateway) checkRechecks() error {
+	if g.recheckEvery < 0 {
+		return errors.New("gateway: WithStreamRechecks called with a negative interval; use 0 for no checks")
+	}
+	return nil
+}
+
+// whileAllowed calls relay with a context that ends once the caller of ctx may no longer read its stream. It then
+// returns the reason instead of relay's error.
+func (m *method) whileAllowed(ctx context.Context, relay func(ctx context.Context) error) error {
+	if m.recheckEvery == 0 || len(m.authenticators)+len(m.authorizers) == 0 {
+		return relay(ctx)
+	}
+	ctx, cancel := context.WithCancel(ctx)
+	defer cancel()
+	var denied error
+	var checking sync.WaitGroup
+	checking.Go(func() {
+		defer cancel()
+		for denied == nil {
+			select {
+			case <-time.After(backoff.Half(m.recheckEvery)): // streams that opened together are checked apart
+			case <-ctx.Done():
+				return
+			}
+			if err := m.recheck(ctx); ctx.Err() == nil {
+				denied = err
+			}
+		}
+	})
+	err := relay(ctx)
+	cancel()
+	if checking.Wait(); denied != nil {
+		return denied
+	}
+	return err
+}
+
+// recheck returns the status error that ends the stream of ctx, or nil.
+func (m *method) recheck(ctx context.Context) error {
+	ctx, cancel := context.WithTimeout(ctx, recheckTimeout)
+	defer cancel()
+	if len(m.authenticators) > 0 {
+		switch principal, err := m.authenticate(ctx); {
+		case err != nil:
+			return m.denial(ctx, codes.Unauthenticated, err)
+		case ctx.Value(authenticatedKey{}) != principal:
+			return status.Error(codes.Unauthenticated, "gateway: the stream's credentials are no longer valid")
+		}
+	}
+	identity, err := Identity(ctx)
+	if err != nil {
+		return err
+	}
+	return m.authorize(ctx, identity)
+}

@@ -1,0 +1,84 @@
+package gateway_test
+
+import (
+	"context"
+	"errors"
+	"net/http"
+	"testing"
+	"time"
+
+	"github.com/stretchr/testify/assert"
+	"github.com/stretchr/testify/require"
+
+	"github.com/protocluster/workshop/pkg/protocluster/cluster"
+	"github.com/protocluster/workshop/pkg/protocluster/cluster/gateway"
+	"github.com/protocluster/workshop/pkg/protocluster/cluster/gateway/internal/gen/doorpb"
+	"github.com/protocluster/workshop/pkg/protocluster/cluster/grain"
+	"github.com/protocluster/workshop/pkg/protocluster/state"
+	"github.com/protocluster/workshop/pkg/protocluster/state/memory"
+	"github.com/protocluster/workshop/pkg/protocluster/testkit"
+)
+
+// An openDoor never ends its streams.
+type openDoor struct{ door }
+
+func (openDoor) Peek(grain.Context, *text, *grain.Stream[*text]) error { return nil }
+
+func TestWithStreamRechecks(t *testing.T) {
+	const revokedAfter, closedAfter = 3 * time.Minute, 5 * time.Minute
+	for _, row := range []struct {
+		name, mishap string
+		edition      bool
+		option       gateway.Option
+		want         string // "" if the stream stays open
+	}{
+		{"a revoked token", "revoked", true, nil, "unknown token"},
+		{"a token that has become anonymous", "anonymous", true, nil, "no longer valid"},
+		{"a revoked permission", "forbidden", true, nil, "permission_denied"},
+		{"a check that hangs", "hangs", true, nil, "unavailable"},
+		{"a valid token", "", true, nil, ""},
+		{"no edition", "revoked", false, nil, ""},
+		{"the option alone", "revoked", false, gateway.WithStreamRechecks(time.Minute), "unknown token"},
+		{"turned off", "revoked", true, gateway.WithStreamRechecks(0), ""},
+	} {
+		t.Run(row.name, func(t *testing.T) {
+			durable := state.Durable(memory.New(), state.Type[knocks]{})
+			if row.edition {
+				durable = state.Edition2026.Durable(memory.New(), state.Type[knocks]{})
+			}
+			kind := doorpb.NewDoorKind(func() doorpb.DoorGrain { return openDoor{} }, durable)
+			testkit.Run(t, 1, func(t *testing.T, c *testkit.Cluster) {
+				began := time.Now()
+				has := func(mishap string) bool { return row.mishap == mishap && time.Since(began) > revokedAfter }
+				authenticate := func(ctx context.Context, _ http.Header) (string, error) {
+					switch {
+					case has("revoked"):
+						return "", errors.New("unknown token")
+					case has("anonymous"):
+						return "", nil
+					case has("hangs"):
+						<-ctx.Done()
+					}
+					return "ada", ctx.Err()
+				}
+				authorize := func(context.Context, cluster.Identity, string) error {
+					if has("forbidden") {
+						return errors.New("not yours")
+					}
+					return nil
+				}
+				handler, err := gateway.NewHandler(c.Node(0).Cluster, []cluster.Kind{kind}, gateway.Limits{},
+					gateway.WithAuthenticator(authenticate), gateway.WithAuthorizer(authorize), row.option)
+				require.NoError(t, err)
+				got := serve(t, handler, "/door.Door/Peek", `""`, "Content-Type", "application/json", "Grain-Identity", "1",
+					"Connect-Timeout-Ms", "300000")
+				if row.want == "" {
+					assert.Equal(t, closedAfter, time.Since(began), got)
+					return
+				}
+				assert.Contains(t, got, row.want)
+				assert.WithinRange(t, time.Now(), began.Add(revokedAfter), began.Add(revokedAfter+time.Minute))
+			}, testkit.WithKinds(kind))
+		})
+	}
+}
