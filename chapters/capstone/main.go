@@ -29,5 +29,5 @@ func main() {
 		return append(boxoffice.Kinds(env), resale.Kinds(env)...)
 	}
 	types := remote.WithTypes(append(boxoffice.Messages(), resale.Messages()...)...)
-	service.Main("capstone", kinds, service.WithFlags(flags), service.WithRemote(types), service.WithRoutes(web.Routes))
+	service.Main("capstone", kinds, service.WithFlags(flags), service.WithRemote(types), service.WithPublicRoutes(web.Routes))
 }

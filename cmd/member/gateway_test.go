@@ -184,7 +184,7 @@ func TestRun_APIAuthorizesLikeGateway(t *testing.T) {
 	defer cancel()
 	running.Go(func() {
 		assert.NoError(t, command(ctx, append(ca.flags(), "-bind", at[0], "-gateway", at[1], "-api", at[2]), environment(nil), io.Discard,
-			service.WithGateway(gateway.WithInterceptors(onlyAda, nil)), service.WithRoutes(page)))
+			service.WithGateway(gateway.WithInterceptors(onlyAda, nil)), service.WithPublicRoutes(page)))
 	})
 	secure, err := certificates.Files{Certificate: ca.file("cert.pem"), Key: ca.file("key.pem"), Authorities: ca.file("ca.pem")}.Load()
 	require.NoError(t, err)

@@ -63,7 +63,7 @@ func TestTutorial(t *testing.T) {
 	for _, name := range []string{"clear.go", "page.go"} {
 		require.NoError(t, os.WriteFile(name, []byte(quote("(?s)(// "+name+"\n.*?)```")), 0o600))
 	}
-	sh(t, `sed -i.old 's/kinds, defaults)/kinds, defaults, service.WithRoutes(routes))/' main.go && go generate && go vet && go test`)
+	sh(t, `sed -i.old 's/kinds, defaults)/kinds, defaults, service.WithPublicRoutes(routes))/' main.go && go generate && go vet && go test`)
 	first, _ = start(t)
 	assert.Equal(t, "tea:8", call("carts/ada", first))
 	assert.Equal(t, "{}", call("shop.Cart/Clear", first))

@@ -35,5 +35,5 @@ func main() {
 		mux.HandleFunc("GET /tickets", func(w http.ResponseWriter, r *http.Request) { boxoffice.Tickets(env.Store, w, r) })
 	}
 	types := remote.WithTypes(resale.Messages()...)
-	service.Main("boxoffice", kinds, service.WithFlags(flags), service.WithRemote(types), service.WithRoutes(routes))
+	service.Main("boxoffice", kinds, service.WithFlags(flags), service.WithRemote(types), service.WithPublicRoutes(routes))
 }

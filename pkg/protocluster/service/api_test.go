@@ -107,7 +107,7 @@ func TestWithGatewayFunc(t *testing.T) {
 	defer running.Wait()
 	defer cancel()
 	running.Go(func() {
-		assert.NoError(t, Run(ctx, "routes", kinds, WithGatewayFunc(options), WithGateway(ada), WithRoutes(page),
+		assert.NoError(t, Run(ctx, "routes", kinds, WithGatewayFunc(options), WithGateway(ada), WithPublicRoutes(page),
 			WithArgs("-store=", "-api", api, "-bind", "127.0.0.1:0")))
 	})
 	var got strings.Builder

@@ -11,7 +11,7 @@
 // database, Consul, etcd or Kubernetes as the provider, a virtual actor is never active twice.
 // A new service should pass WithDefaults("-provider=database"), which needs no other server.
 //
-// The -api port serves only the grains and the handlers from [WithRoutes]. Probes and metrics
+// The -api port serves only the grains and the handlers from [WithPublicRoutes]. Probes and metrics
 // (-http), the dashboard (-dashboard) and gRPC (-gateway) have their own ports, which are off
 // by default. Admin commands use the member port (-address). Run a service with -help to list
 // its flags.

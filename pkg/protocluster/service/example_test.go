@@ -34,5 +34,5 @@ func ExampleMain() {
 			fmt.Fprintln(w, count)
 		})
 	}
-	service.Main("visits", kinds, service.WithRoutes(routes), service.WithRemote(remote.WithTypes(&Visit{})))
+	service.Main("visits", kinds, service.WithPublicRoutes(routes), service.WithRemote(remote.WithTypes(&Visit{})))
 }

@@ -15,11 +15,18 @@ import (
 // An Option configures [Main] or [Run].
 type Option func(*program.Program)
 
-// WithRoutes adds HTTP handlers, such as a web page, to the -api port. The function is called
-// once, before node joins the cluster. These handlers are not authenticated; for that, use
+// WithPublicRoutes adds HTTP handlers that anyone can call, such as a web page, to the -api port. The
+// function is called once, before node joins the cluster. For a route that is authenticated, use
 // [gateway.WithRoute]. By default, the port serves only the typed grains.
-func WithRoutes(add func(mux *http.ServeMux, node *cluster.Cluster)) Option {
+func WithPublicRoutes(add func(mux *http.ServeMux, node *cluster.Cluster)) Option {
 	return func(p *program.Program) { p.Routes = append(p.Routes, add) }
+}
+
+// WithRoutes is the same as [WithPublicRoutes].
+//
+// Deprecated: Use [WithPublicRoutes], whose name shows that its handlers are not authenticated.
+func WithRoutes(add func(mux *http.ServeMux, node *cluster.Cluster)) Option {
+	return WithPublicRoutes(add)
 }
 
 // WithFlags defines additional flags, which are parsed before the kinds are created. Like the

@@ -88,7 +88,7 @@ func TestRun_OwnParts(t *testing.T) {
 	defer running.Wait()
 	defer cancel()
 	running.Go(func() {
-		assert.NoError(t, Run(ctx, "shop", kinds, WithRoutes(routes), WithRemote(remote.WithTypes(&greet{})),
+		assert.NoError(t, Run(ctx, "shop", kinds, WithPublicRoutes(routes), WithRemote(remote.WithTypes(&greet{})),
 			WithFlags(func(f *flag.FlagSet) { f.StringVar(&text, "greeting", "", "") }), WithArgs("-api", api, "-bind", "127.0.0.1:0"),
 			func(p *program.Program) {
 				p.Getenv, p.Stdout = environment(map[string]string{"MEMBER_GREETING": "hello"}), io.Discard
