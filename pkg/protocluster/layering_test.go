@@ -154,7 +154,7 @@ var layers = []layer{
 	{pkg: "internal/testserver/postgrestest", ours: []string{"internal/testserver/daemon"}, modules: []string{shared, "github.com/jackc/pgx/v5/"}},
 	{pkg: "state/internal/measure", ours: []string{"actor", "remote", "cluster/", "state"}},
 	{pkg: "state/internal/model"},
-	{pkg: "state/internal/storetest", base: "bridge", ours: []string{"internal/inspect", "actor", "cluster", "state", "state/memory", "state/internal/prefetch", "state/internal/scan", "state/internal/schema"}, modules: []string{shared + "soak"}},
+	{pkg: "state/internal/storetest", base: "bridge", ours: []string{"internal/inspect", "actor", "cluster", "state", "state/memory", "state/internal/indexkey", "state/internal/prefetch", "state/internal/scan", "state/internal/schema"}, modules: []string{shared + "soak"}},
 	{pkg: "state/statetest", ours: []string{"actor", "cluster", "state", "state/internal/schema"}},
 	{pkg: "state/memory", base: "bridge", ours: []string{"internal/inspect", "actor", "cluster", "state", "state/internal/scan"}},
 	{pkg: "state/sqlite", base: "background bridge", ours: []string{"internal/inspect", "actor", "cluster", "state", "state/internal/", "internal/membership", "internal/wire"}, modules: []string{"modernc.org/sqlite"}},

@@ -50,8 +50,9 @@ var (
 	// ErrDuplicate means that a change was rejected because another identity has the same key in a
 	// unique [Index]. The error that wraps it also matches [ErrRefused].
 	ErrDuplicate = grains.ErrDuplicate
-	// ErrIndexNotReady means that an [Index] may lack entries. It is being built, or a member that does
-	// not declare it has just saved. Try again later, and see the members' logs if the error persists.
+	// ErrIndexNotReady means that an [Index] may lack entries. It is being built, a member that does not
+	// declare it has just saved, or an unreadable identity may have the key. Try again later, and see the
+	// members' logs if the error persists.
 	ErrIndexNotReady = grains.ErrIndexNotReady
 )
 

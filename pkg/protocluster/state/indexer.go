@@ -9,7 +9,6 @@ import (
 	"slices"
 	"time"
 
-	"github.com/protocluster/workshop/pkg/protocluster/actor"
 	"github.com/protocluster/workshop/pkg/protocluster/cluster"
 	"github.com/protocluster/workshop/pkg/protocluster/internal/base/admission"
 	"github.com/protocluster/workshop/pkg/protocluster/internal/base/background"
@@ -29,6 +28,8 @@ const (
 	reindexTimeout = time.Minute
 	// catchUpTimeout limits the work that a claim does on stale identities.
 	catchUpTimeout = storecall.AttemptTimeout / 2
+	// maxLogged is the most unreadable identities that one warning names.
+	maxLogged = 20
 )
 
 // An indexer adds the identities that were saved without an index to that index: those that were stored before it
@@ -52,9 +53,9 @@ type indexLog struct {
 	duplicates logs.Throttle
 }
 
-func (w indexer) warn(ctx context.Context, err error) {
+func (w indexer) warn(ctx context.Context, err error, attributes ...any) {
 	if w.log.failures != nil && ctx.Err() == nil && w.log.failures.Allow(warnEvery) {
-		w.log.Warn("state: cannot update an index, so its queries may fail", "error", err)
+		w.log.Warn("state: cannot update an index, so its queries may fail", append([]any{"error", err}, attributes...)...)
 	}
 }
 
@@ -202,28 +203,24 @@ func (w indexer) refresh(ctx context.Context, batch []Reindexed) error {
 	})
 }
 
-// readKeys computes the keys of stored identities.
+// readKeys computes the keys of stored identities, and logs those for which it cannot.
 func (w indexer) readKeys(ctx context.Context, identities []string) ([]Reindexed, error) {
-	batch := make([]Reindexed, len(identities))
-	return batch, readEach(len(batch), func(i int) error {
-		id := cluster.Identity{Kind: w.Kind, Identity: identities[i]}
-		r, err := w.store.Load(ctx, id, actor.Token{})
-		if err != nil {
-			return err
-		}
-		var keys []string
-		value, err := w.read(ctx, w.store, id, &r)
-		if err == nil {
-			keys, err = w.storedKeysOf(value)
-		} else if !errors.Is(err, errUnreadable) {
-			return err
-		}
-		batch[i] = Reindexed{Identity: id.Identity, Version: r.Version, Keys: keys, Failed: err != nil}
-		if err != nil {
-			w.warn(ctx, fmt.Errorf("%w; repair or erase %q", err, id))
-		}
-		return nil
+	batch, causes := make([]Reindexed, len(identities)), make([]error, len(identities))
+	err := readEach(len(batch), func(i int) error {
+		r, keys, cause, err := w.loadKeys(ctx, w.store, identities[i])
+		batch[i], causes[i] = Reindexed{Identity: identities[i], Version: r.Version, Keys: keys, Failed: cause != nil}, cause
+		return err
 	})
+	var failed []string
+	for _, r := range batch {
+		if r.Failed && len(failed) < maxLogged {
+			failed = append(failed, r.Identity)
+		}
+	}
+	if failed != nil {
+		w.warn(ctx, cmp.Or(causes...), "unreadable", failed)
+	}
+	return batch, err
 }
 
 // takenWhileStale is IndexStore.Taken for an index that lacks only a batch of stale identities, which it reads. Claims
@@ -240,7 +237,15 @@ func (w indexer) takenWhileStale(ctx context.Context, id cluster.Identity, keys 
 	if err != nil {
 		return false, err
 	}
+	allKnown := true
 	for _, other := range others {
+		if other.Failed && allKnown {
+			u, err := w.examine(ctx, w.store, other.Identity)
+			if err != nil {
+				return false, err
+			}
+			other.Keys, allKnown = u.keys, u.known
+		}
 		if slices.ContainsFunc(other.Keys, func(key string) bool { return slices.Contains(keys, key) }) {
 			return true, nil
 		}
@@ -251,7 +256,7 @@ func (w indexer) takenWhileStale(ctx context.Context, id cluster.Identity, keys 
 			taken, err = w.store.Taken(ctx, id, w.Name, keys)
 		}
 	}
-	if !taken && errors.Is(err, ErrIndexNotReady) && !slices.ContainsFunc(others, func(r Reindexed) bool { return r.Failed }) {
+	if !taken && errors.Is(err, ErrIndexNotReady) && allKnown {
 		return false, nil
 	}
 	return taken, err

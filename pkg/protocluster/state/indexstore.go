@@ -71,6 +71,10 @@ type IndexQuery struct {
 	Key, Identity string // the entries follow this position in the direction of the query
 	End           string // their keys are less than End, or at least End if the query is descending
 	Limit         int
+
+	// AllowStale asks for the entries of a built index even if it has stale identities, including their old entries.
+	// If a store ignores it, one unreadable identity fails every query of the index.
+	AllowStale bool
 }
 
 // An IndexEntry is an entry of an index, with the record of its identity.

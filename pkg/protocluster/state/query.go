@@ -46,7 +46,7 @@ type Item[T any] struct {
 
 // Find returns the identities that have the given key, ordered by identity. It reads them from store and
 // activates nothing. Each page reflects every change that was acknowledged before the call, and none that is
-// uncommitted. If the index may be incomplete, Find returns [ErrIndexNotReady].
+// uncommitted. If the page may be incomplete, Find returns [ErrIndexNotReady].
 func (ix Index[T, K]) Find(ctx context.Context, store Store, key K, p Paging) (Page[T], error) {
 	return ix.query(ctx, store, p, func() (from, to string, err error) {
 		from = indexkey.Encode(key)
@@ -210,9 +210,24 @@ var errOtherKeys = errors.New("an entry does not match its state, because Keys, 
 func (ix *index) find(ctx context.Context, store IndexStore, q IndexQuery) ([]found, error) {
 	q.IndexID = ix.IndexID
 	entries, err := store.Entries(ctx, q)
+	if err == nil {
+		return ix.readEntries(ctx, store, q, entries)
+	}
+	if errors.Is(err, ErrIndexNotReady) {
+		entries, err = ix.entriesAround(ctx, store, q)
+	}
 	if err != nil {
 		return nil, err
 	}
+	results, err := ix.readEntries(ctx, store, q, entries)
+	if errors.Is(err, errOtherKeys) { // the identity may have become stale meanwhile
+		err = ErrIndexNotReady
+	}
+	return results, err
+}
+
+// readEntries decodes the states of the entries that q has selected.
+func (ix *index) readEntries(ctx context.Context, store Store, q IndexQuery, entries []IndexEntry) ([]found, error) {
 	results := make([]found, len(entries))
 	return results, readEach(min(len(entries), q.Limit-1), func(i int) error {
 		e, r := entries[i], entries[i].Record

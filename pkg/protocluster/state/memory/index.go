@@ -152,7 +152,7 @@ func (s *Store) Entries(ctx context.Context, q state.IndexQuery) (found []state.
 		return cmp.Or(cmp.Compare(a.Key, b.Key), cmp.Compare(a.Identity, b.Identity))
 	}
 	err = s.inIndex(ctx, q.IndexID, func(ix *index) error {
-		if !ix.ready() {
+		if !ix.Built || len(ix.stale) > 0 && !q.AllowStale {
 			return state.ErrIndexNotReady
 		}
 		for key, holders := range ix.holders {

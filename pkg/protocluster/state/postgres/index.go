@@ -39,7 +39,9 @@ const (
 			(SELECT built FROM grain_index WHERE kind = q.kind AND name = q.name) IS TRUE
 				AND (SELECT true FROM grain_index_stale WHERE kind = q.kind AND name = q.name LIMIT 1) IS NULL
 		FROM unnest($1::bigint[], $2::text[], $3::text[], $4::text[], $5::bytea[]) AS q (n, kind, identity, name, key)`
-	// These begin with a row without a key if the index is not ready. Being one statement, each has one snapshot.
+	// rowUnless and a condition precede the next two, which then begin with a row without a key if the index is not ready.
+	// Being one statement, they have one snapshot.
+	rowUnless = `SELECT NULL, '', 0, 0, NULL, 0, now(), 0 WHERE NOT `
 	// An entry without a row gets an empty record, since leaving it out would make its page look like the last.
 	entriesAscending = selectEntries + `(SELECT key, identity FROM grain_index_entry
 		WHERE kind = $1 AND name = $2 AND (key, identity) > ($3, $4) AND key < $5
@@ -47,7 +49,7 @@ const (
 	entriesDescending = selectEntries + `(SELECT key, identity FROM grain_index_entry
 		WHERE kind = $1 AND name = $2 AND (key, identity) < ($3, $4) AND key >= $5
 		ORDER BY key DESC, identity DESC LIMIT $6) e` + withRecords
-	selectEntries = `SELECT NULL, '', 0, 0, NULL, 0, now(), 0 WHERE NOT ` + schema.IndexReady + `
+	selectEntries = `
 		UNION ALL SELECT e.key, e.identity, coalesce(version, 0), coalesce(type, 0), state, coalesce(taken, 0),
 			coalesce(changed, now()), coalesce(writer, 0) FROM `
 	withRecords = `
@@ -134,6 +136,11 @@ func (s *Store) Entries(ctx context.Context, q state.IndexQuery) ([]state.IndexE
 	if q.Descending {
 		statement = entriesDescending
 	}
+	condition := schema.IndexReady
+	if q.AllowStale {
+		condition = schema.IndexBuilt
+	}
+	statement = rowUnless + condition + statement
 	entries, err := query(ctx, s, func(row pgx.CollectableRow) (e state.IndexEntry, err error) {
 		var key []byte
 		r := &e.Record

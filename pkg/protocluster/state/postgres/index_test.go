@@ -30,6 +30,10 @@ func indexUnderLoad(t *testing.T, server *postgrestest.Server) {
 	}
 }
 
+func indexUnreadableRow(t *testing.T, server *postgrestest.Server) {
+	storetest.TestIndexWithUnreadableRow(t, open(t, server.URL()))
+}
+
 func indexAfterEdits(t *testing.T, server *postgrestest.Server) {
 	url := server.URL()
 	storetest.TestIndexAfterEdits(t, open(t, url), func(statements string) { server.Exec(url, statements) }, "TRUNCATE grain_state")

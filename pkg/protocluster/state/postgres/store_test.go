@@ -56,6 +56,7 @@ func TestPostgres(t *testing.T) {
 		"a search path": searchPath, "concurrent creation": concurrentCreation, "the documented query": documentedQuery,
 		"an existing pool": existingPool, "adding the effect tables": effectTables, "adding tables behind a transaction": tablesBehindTransaction,
 		"an index under load": indexUnderLoad, "an index after edits": indexAfterEdits,
+		"an unreadable row":         indexUnreadableRow,
 		"a race for a key":          raceForKey,
 		"the triggers of an index":  indexTriggers,
 		"an index without triggers": indexWithoutTriggers, "an index and a snapshot": indexAndSnapshot,

@@ -25,9 +25,11 @@ const (
 	// selectTaken reports whether another identity that has a key is stale, or NULL if there is none, and whether the index is ready.
 	selectTaken = `SELECT (SELECT EXISTS (SELECT 1 FROM grain_index_stale t WHERE t.kind = $1 AND t.name = $2 AND t.identity = e.identity)
 		FROM grain_index_entry e WHERE kind = $1 AND name = $2 AND key = $3 AND identity <> $4 LIMIT 1), ` + schema.IndexReady
-	// selectEntries begins with a row without a key if the index is not ready. Being one statement, it has one snapshot.
+	// rowUnless and a condition precede selectEntries, which then begins with a row without a key if the index is not ready.
+	// Being one statement, they have one snapshot.
+	rowUnless = `SELECT NULL, '', 0, 0, NULL, 0, '1970-01-01', 0 WHERE NOT `
 	// CROSS JOIN makes SQLite read the entries first, so that it stops at the limit.
-	selectEntries = `SELECT NULL, '', 0, 0, NULL, 0, '1970-01-01', 0 WHERE NOT ` + schema.IndexReady + `
+	selectEntries = `
 		UNION ALL SELECT * FROM (SELECT key, e.identity, version, type, state, taken, changed, writer
 		FROM grain_index_entry e CROSS JOIN grain_state s ON s.kind = e.kind AND s.identity = e.identity
 		WHERE e.kind = $1 AND name = $2 `
@@ -175,6 +177,11 @@ func (s *Store) Entries(ctx context.Context, q state.IndexQuery) ([]state.IndexE
 	if q.Descending {
 		statement = entriesDescending
 	}
+	condition := schema.IndexReady
+	if q.AllowStale {
+		condition = schema.IndexBuilt
+	}
+	statement = rowUnless + condition + statement
 	entries, err := collect(ctx, s.reader.query, func(rows *sql.Rows, e *state.IndexEntry) error {
 		var key []byte
 		var changed string

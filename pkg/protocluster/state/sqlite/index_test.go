@@ -17,6 +17,10 @@ func TestIndex_UnderLoad(t *testing.T) {
 	storetest.TestIndexUnderLoad(t, open(t, filepath.Join(t.TempDir(), "shop.db")))
 }
 
+func TestIndex_UnreadableRow(t *testing.T) {
+	storetest.TestIndexWithUnreadableRow(t, open(t, filepath.Join(t.TempDir(), "shop.db")))
+}
+
 func TestIndex_WithoutMigrationAndAfterEdits(t *testing.T) {
 	path := filepath.Join(t.TempDir(), "shop.db")
 	require.NoError(t, open(t, path).Close())

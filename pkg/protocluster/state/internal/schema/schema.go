@@ -82,6 +82,9 @@ func PrefixEnd(prefix string) string {
 var ErrNoStateIndexes = errors.New("the database lacks the tables for indexes; " +
 	"apply state_indexes.sql from the store package's schema directory")
 
-// IndexReady is an SQL condition that is true if the index named $2 of the kind $1 has all of its entries.
-const IndexReady = `(EXISTS (SELECT 1 FROM grain_index WHERE kind = $1 AND name = $2 AND built)
+// IndexBuilt is an SQL condition that is true if the index named $2 of the kind $1 has been built.
+const IndexBuilt = `EXISTS (SELECT 1 FROM grain_index WHERE kind = $1 AND name = $2 AND built)`
+
+// IndexReady is like IndexBuilt, but the index must also have no stale identity.
+const IndexReady = `(` + IndexBuilt + `
 	AND NOT EXISTS (SELECT 1 FROM grain_index_stale WHERE kind = $1 AND name = $2))`

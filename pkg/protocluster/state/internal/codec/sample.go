@@ -1,0 +1,136 @@
+package codec
+
+import (
+	"bytes"
+	"encoding/json"
+	"maps"
+	"slices"
+	"strconv"
+	"strings"
+)
+
+// The functions in this file work on trees: JSON that has been decoded into an any, with a json.Number for each number.
+
+// parse returns the tree of data, or nil if data is not JSON.
+func parse(data []byte) (tree any) {
+	d := json.NewDecoder(bytes.NewReader(data))
+	d.UseNumber()
+	if !json.Valid(data) || d.Decode(&tree) != nil {
+		return nil
+	}
+	return tree
+}
+
+func text(tree any) []byte {
+	data, _ := json.Marshal(tree) // a tree can always be encoded
+	return data
+}
+
+func sortedKeys[V any](m map[string]V) []string { return slices.Sorted(maps.Keys(m)) }
+
+// sample returns a tree of the shape in which as few values as possible are zero. It returns nil if it knows none.
+func (s *shape) sample() any {
+	switch t := s.Type; {
+	case t == objectType:
+		object, oneofs := map[string]any{}, map[string]bool{}
+		for _, name := range sortedKeys(s.Fields) {
+			f := s.Fields[name]
+			if v := f.sample(); v != nil && !oneofs[f.Oneof] {
+				object[name], oneofs[f.Oneof] = v, f.Oneof != ""
+			}
+		}
+		return object
+	case s.Elem != nil:
+		return s.collectionSample()
+	case t == enumType:
+		return json.Number(strconv.FormatInt(slices.Max(append(slices.Collect(maps.Values(s.Values)), 0)), 10))
+	}
+	return scalarSample(s.Type)
+}
+
+func (s *shape) collectionSample() any {
+	elem := s.Elem.sample()
+	key, isMap := strings.CutPrefix(s.Type, mapType)
+	switch name := scalarSample(key); {
+	case elem == nil, isMap && name == nil:
+		return nil
+	case isMap:
+		return map[string]any{strings.Trim(string(text(name)), `"`): elem}
+	}
+	n, _ := strconv.Atoi(strings.TrimPrefix(s.Type, arrayType)) // 0 for a list
+	return slices.Repeat([]any{elem}, max(n, 1))
+}
+
+func scalarSample(t string) any {
+	if inner, ok := strings.CutPrefix(t, quotedType); ok && scalarSample(inner) != nil {
+		return string(text(scalarSample(inner)))
+	}
+	switch strings.TrimRight(t, "0123456789") {
+	case "int", "uint", "float":
+		return json.Number("7")
+	case "bool":
+		return true
+	case "string":
+		return "7"
+	case "bytes":
+		return "Nw=="
+	case "time", "google.protobuf.Timestamp":
+		return "2001-02-03T04:05:06Z"
+	case "google.protobuf.Duration":
+		return "7s"
+	}
+	return nil
+}
+
+// A stray is a member of an object that the object's shape lacks.
+type stray struct {
+	path, name string
+	object     map[string]any
+	shape      *shape // of the object
+}
+
+// strays returns the strays of tree, whose path is given.
+func (s *shape) strays(path string, tree any) (found []stray) {
+	switch tree := tree.(type) {
+	case []any:
+		for i := 0; i < len(tree) && s.Elem != nil; i++ {
+			found = append(found, s.Elem.strays(path+"[]", tree[i])...)
+		}
+	case map[string]any:
+		for _, name := range sortedKeys(tree) {
+			switch f := s.field(name); {
+			case s.Elem != nil:
+				found = append(found, s.Elem.strays(path+"[]", tree[name])...)
+			case f != nil:
+				found = append(found, f.strays(path+"."+name, tree[name])...)
+			case s.Type == objectType, s.Type == variantsType:
+				found = append(found, stray{path + "." + name, name, tree, s})
+			}
+		}
+	}
+	return found
+}
+
+// field returns the field that a decoder may read the named member into, or nil.
+func (s *shape) field(name string) *shape {
+	if f := s.Fields[name]; f != nil {
+		return f
+	}
+	for _, other := range sortedKeys(s.Fields) {
+		if strings.EqualFold(other, name) || other == camelCase(name) {
+			return s.Fields[other]
+		}
+	}
+	return nil
+}
+
+// camelCase returns the default JSON name of a protobuf field.
+func camelCase(name string) string {
+	words := strings.Split(name, "_")
+	for i, w := range words {
+		if i > 0 && w != "" {
+			words[i] = strings.ToUpper(w[:1]) + w[1:]
+		}
+	}
+	return strings.Join(words, "")
+}

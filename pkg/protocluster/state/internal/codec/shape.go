@@ -1,0 +1,207 @@
+package codec
+
+import (
+	"fmt"
+	"reflect"
+	"slices"
+	"strconv"
+	"strings"
+	"time"
+
+	"google.golang.org/protobuf/proto"
+	"google.golang.org/protobuf/reflect/protoreflect"
+
+	"github.com/protocluster/workshop/pkg/protocluster/internal/stablejson"
+)
+
+// A shape describes the JSON of a type, without the names of Go types and messages, which are not stored.
+// Applications check its own JSON in, so later releases must describe the same type in the same way.
+type shape struct {
+	Type     string            `json:"type"`
+	Omitted  bool              `json:"omitted,omitzero"`  // a field that is left out while it is empty
+	Nullable bool              `json:"nullable,omitzero"` // a scalar for which unset differs from zero
+	Oneof    string            `json:"oneof,omitzero"`    // the protobuf oneof that a field belongs to
+	Values   map[string]int64  `json:"values,omitempty"`  // of an enum
+	Fields   map[string]*shape `json:"fields,omitempty"`  // of an object, or the variants by name
+	Elem     *shape            `json:"elem,omitzero"`     // of a list or a map
+}
+
+// The types that need special treatment.
+const (
+	objectType   = "object"
+	variantsType = "variants"
+	enumType     = "enum" // of protobuf; a Go enum is an integer with Values
+	listType     = "list"
+	arrayType    = "array of " // followed by the length
+	mapType      = "map by "   // followed by the type of the keys
+	quotedType   = "quoted "   // followed by a scalar type
+)
+
+func (c *Codec) shape() *shape {
+	if c.variants == nil {
+		return rootShape(reflect.TypeOf(c.fresh()).Elem())
+	}
+	s := &shape{Type: variantsType, Fields: map[string]*shape{}}
+	for name, t := range c.variants.types {
+		s.Fields[name] = rootShape(indirect(t))
+	}
+	return s
+}
+
+// rootShape returns the shape of a type that is encoded by itself. Only such a message uses protojson.
+func rootShape(t reflect.Type) *shape {
+	if m, ok := reflect.New(t).Interface().(proto.Message); ok {
+		return messageShape(m.ProtoReflect().Descriptor(), nil)
+	}
+	return goShape(t, nil)
+}
+
+// goShape returns the shape of t, which is nested in the types of outer.
+func goShape(t reflect.Type, outer []reflect.Type) *shape {
+	if i := slices.Index(outer, t); i >= 0 {
+		return recursion(len(outer) - i)
+	}
+	inner := append(outer[:len(outer):len(outer)], t)
+	switch k := t.Kind(); {
+	case k == reflect.Pointer && t.Name() == "":
+		s := goShape(t.Elem(), outer)
+		s.Nullable = s.Fields == nil && s.Elem == nil && t.Elem().Kind() != reflect.Struct
+		return s
+	case k == reflect.Pointer:
+		return goShape(t.Elem(), inner)
+	case k == reflect.Interface:
+		return &shape{Type: "any"}
+	case t == reflect.TypeFor[time.Time]():
+		return &shape{Type: "time"}
+	case marshals(t):
+		return customShape(t)
+	case k == reflect.Slice && t.Elem().Kind() == reflect.Uint8 && !marshals(t.Elem()):
+		return &shape{Type: "bytes"}
+	case k == reflect.Slice:
+		return &shape{Type: listType, Elem: goShape(t.Elem(), inner)}
+	case k == reflect.Array:
+		return &shape{Type: arrayType + strconv.Itoa(t.Len()), Elem: goShape(t.Elem(), inner)}
+	case k == reflect.Map:
+		return &shape{Type: mapType + goShape(t.Key(), inner).Type, Values: constants(t.Key()), Elem: goShape(t.Elem(), inner)}
+	case k == reflect.Struct:
+		s := &shape{Type: objectType, Fields: map[string]*shape{}}
+		for _, m := range stablejson.Members(t) {
+			f := goShape(m.Type, inner)
+			if f.Omitted = m.Omitted; m.Quoted {
+				f.Type = quotedType + f.Type
+			}
+			s.Fields[m.Name] = f
+		}
+		return s
+	case k == reflect.Int, k == reflect.Uint:
+		return &shape{Type: k.String() + "64", Values: constants(t)}
+	default:
+		return &shape{Type: k.String(), Values: constants(t)}
+	}
+}
+
+func recursion(levels int) *shape {
+	return &shape{Type: fmt.Sprintf("the type %d levels up", levels)}
+}
+
+// customShape describes a type with its own encoding by that of its zero value, which is all that can be known.
+func customShape(t reflect.Type) *shape {
+	var zero []byte
+	_ = safely(func() (err error) { // a type need not accept its zero value
+		zero, err = stablejson.Marshal(reflect.New(t).Interface())
+		return err
+	})
+	return &shape{Type: strings.TrimSpace("custom " + string(zero))}
+}
+
+// constants returns the small values of an integer type by the names that its String method gives them. It leaves out
+// the fallbacks for undefined values, which contain the number or are repeated.
+func constants(t reflect.Type) map[string]int64 {
+	v := reflect.New(t)
+	s, ok := v.Interface().(fmt.Stringer)
+	if !ok || marshals(t) || !v.Elem().CanInt() && !v.Elem().CanUint() {
+		return nil
+	}
+	values, seen := map[string]int64{}, map[string]bool{}
+	for n := range int64(100) {
+		v.Elem().Set(reflect.ValueOf(n).Convert(t))
+		var name string
+		_ = safely(func() error { name = s.String(); return nil }) // it may index a table
+		if seen[name] || name == "" || strings.Contains(name, strconv.FormatInt(n, 10)) {
+			delete(values, name)
+		} else {
+			values[name], seen[name] = n, true
+		}
+	}
+	return values
+}
+
+// messageShape returns the shape of d, which is nested in the messages of outer. Field numbers are not stored.
+func messageShape(d protoreflect.MessageDescriptor, outer []protoreflect.FullName) *shape {
+	if d.FullName().Parent() == "google.protobuf" { // most of these have their own encoding
+		return &shape{Type: string(d.FullName())}
+	}
+	if i := slices.Index(outer, d.FullName()); i >= 0 {
+		return recursion(len(outer) - i)
+	}
+	inner := append(outer[:len(outer):len(outer)], d.FullName())
+	s := &shape{Type: objectType, Fields: map[string]*shape{}}
+	for i := range d.Fields().Len() {
+		field := d.Fields().Get(i)
+		var f *shape
+		switch {
+		case field.IsMap():
+			f = &shape{Type: mapType + valueShape(field.MapKey(), inner).Type, Elem: valueShape(field.MapValue(), inner)}
+		case field.IsList():
+			f = &shape{Type: listType, Elem: valueShape(field, inner)}
+		default:
+			f = valueShape(field, inner)
+			f.Nullable = field.HasPresence() && field.Message() == nil
+		}
+		if oneof := field.ContainingOneof(); oneof != nil && !oneof.IsSynthetic() {
+			f.Oneof = string(oneof.Name())
+		}
+		f.Omitted = field.Cardinality() != protoreflect.Required
+		s.Fields[field.JSONName()] = f
+	}
+	return s
+}
+
+// valueShape returns the shape of one value of a field.
+func valueShape(field protoreflect.FieldDescriptor, outer []protoreflect.FullName) *shape {
+	switch field.Kind() {
+	case protoreflect.MessageKind, protoreflect.GroupKind:
+		return messageShape(field.Message(), outer)
+	case protoreflect.EnumKind:
+		s := &shape{Type: enumType, Values: map[string]int64{}}
+		for i := range field.Enum().Values().Len() {
+			v := field.Enum().Values().Get(i)
+			s.Values[string(v.Name())] = int64(v.Number())
+		}
+		return s
+	case protoreflect.Int32Kind, protoreflect.Sint32Kind, protoreflect.Sfixed32Kind:
+		return &shape{Type: "int32"}
+	case protoreflect.Uint32Kind, protoreflect.Fixed32Kind:
+		return &shape{Type: "uint32"}
+	case protoreflect.Int64Kind, protoreflect.Sint64Kind, protoreflect.Sfixed64Kind:
+		return &shape{Type: quotedType + "int64"}
+	case protoreflect.Uint64Kind, protoreflect.Fixed64Kind:
+		return &shape{Type: quotedType + "uint64"}
+	case protoreflect.FloatKind:
+		return &shape{Type: "float32"}
+	case protoreflect.DoubleKind:
+		return &shape{Type: "float64"}
+	default:
+		return &shape{Type: field.Kind().String()}
+	}
+}
+
+// safely calls f, which runs the application's code, and returns a panic as an error.
+func safely(f func() error) (err error) {
+	defer func() {
+		if v := recover(); v != nil {
+			err = fmt.Errorf("panic: %v", v)
+		}
+	}()
+	return f()
+}

@@ -1,0 +1,62 @@
+package storetest
+
+import (
+	"errors"
+	"slices"
+	"strings"
+	"testing"
+
+	"github.com/protocluster/workshop/pkg/protocluster/actor"
+	"github.com/protocluster/workshop/pkg/protocluster/cluster"
+	"github.com/protocluster/workshop/pkg/protocluster/state"
+	"github.com/protocluster/workshop/pkg/protocluster/state/internal/indexkey"
+)
+
+type user struct{ Token, Card string }
+
+// TestIndexWithUnreadableRow checks that a stale identity that can't be decoded fails only the queries that could return it.
+func TestIndexWithUnreadableRow(t *testing.T, s state.IndexStore) {
+	ctx := t.Context()
+	must := func(err error) {
+		if t.Helper(); err != nil {
+			t.Fatal(err)
+		}
+	}
+	save := func(name, json string, indexes ...state.IndexKeys) {
+		id := cluster.Identity{Kind: "user", Identity: name}
+		r, err := s.Load(ctx, id, actor.Token{})
+		must(err)
+		must(s.Save(ctx, &state.Change{ID: id, Writer: 1, From: r.Version, Version: r.Version + 1, Indexes: indexes,
+			State: state.Value{Type: 1, JSON: []byte(json)}}))
+	}
+	ix := state.Index[user, string]{Kind: "user", Name: "token", Keys: func(u *user) []string { return strings.Fields(u.Token) }}
+	wantFailures := func(want ...string) {
+		t.Helper()
+		for key, holders := range map[string]int{"a": 0, "b": 1, "new": 0, "none": 0} {
+			for _, descending := range []bool{false, true} {
+				page, err := ix.Find(ctx, s, key, state.Paging{Descending: descending})
+				fails := slices.Contains(want, key)
+				if fails && !errors.Is(err, state.ErrIndexNotReady) || !fails && (err != nil || len(page.Items) != holders) {
+					t.Errorf("Find(%q) = %v, %v, want ErrIndexNotReady only for %q", key, page.Items, err, want)
+				}
+			}
+		}
+	}
+	id := state.IndexID{Kind: ix.Kind, Name: ix.Name}
+	_, err := s.OpenIndex(ctx, id)
+	must(err)
+	save("ada", `{"Token":"a"}`, state.IndexKeys{Name: ix.Name, Keys: []string{indexkey.Encode("a")}})
+	save("bob", `{"Token":"b"}`, state.IndexKeys{Name: ix.Name, Keys: []string{indexkey.Encode("b")}})
+	save("ada", `{"Token":"new","Crad":"x"}`)
+	wantFailures("a", "b", "new", "none") // the index is not built
+	must(s.Reindex(ctx, id, nil, state.IndexProgress{Built: true}))
+	wantFailures("a", "new")
+
+	save("ada", `{"Tokn":"new","Card":"x"}`) // it may have any key
+	wantFailures("a", "b", "new", "none")
+	ix.Unique = true
+	wantFailures("a", "new", "none")
+
+	save("eve", `{"Token":"b"}`) // an acknowledged change that the index lacks
+	wantFailures("a", "b", "new", "none")
+}
