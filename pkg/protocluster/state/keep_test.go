@@ -382,7 +382,7 @@ func TestKeep_UnreadableRow(t *testing.T) {
 	put("unversioned", state.Value{JSON: []byte(`{}`)})
 	testkit.Run(t, 1, func(t *testing.T, c *testkit.Cluster) {
 		for name, want := range map[string]string{
-			"renamed":                 `unknown field "Holder"; if the type has changed, raise its Version and add a Lift`,
+			"renamed":                 `unknown field "Holder"; if a newer release added it, run that release again or declare it in this one (a Go field with omitzero); if this release renamed or removed it, raise the type's Version and add a Lift`,
 			"broken":                  "unexpected EOF",
 			"newer":                   "stored state_test.Account has version 2, but this program supports up to 1; run a newer release",
 			"unversioned":             "stored state_test.Account has no version",

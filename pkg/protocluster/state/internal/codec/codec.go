@@ -202,9 +202,20 @@ func (c *Codec) Read(version int, data []byte) (any, error) {
 	}
 	got := c.fresh()
 	if err := c.Decode(data, got); err != nil {
-		return nil, fmt.Errorf("decode %s: %w; if the type has changed, raise its Version and add a Lift function", c.name, err)
+		return nil, fmt.Errorf("decode %s: %w; %s", c.name, err, c.remedy(data))
 	}
 	return got, nil
+}
+
+// remedy returns the advice for data that has the current version but cannot be decoded. After a rollback, raising the
+// version would be wrong: the data is newer than the program, and Lift would drop part of it.
+func (c *Codec) remedy(data []byte) string {
+	if len(c.shape().strays("", parse(data))) > 0 {
+		return "if a newer release added it, run that release again or declare it in this one (a Go field with omitzero); " +
+			"if this release renamed or removed it, raise the type's Version and add a Lift function"
+	}
+	return "if a newer release wrote it, run that release again; " +
+		"if this release changed the type, raise its Version and add a Lift function"
 }
 
 // Reloaded returns v as it would be after a save and a load. The argument data is the encoding of v, or nil if the
