@@ -28,7 +28,7 @@ type frame struct {
 func (f frame) place() string { return fmt.Sprintf("%s:%d", path.Base(f.file), f.line) }
 
 var (
-	header          = regexp.MustCompile(`^goroutine \d+ .*?\[([^,\]]*)(.*)\]:`)
+	header          = regexp.MustCompile(`^goroutine \d+ .*?\[([^,\]]*)([^\]]*)\]`)
 	stackFrame      = regexp.MustCompile(`(?m)^(\S+)\(.*\)\n\t(.+):(\d+)`)
 	learnerFunction = regexp.MustCompile(`/chapters/(?:chapter\d+|capstone)/[\w/]+\.(.+)`)
 )

@@ -58,6 +58,7 @@ func TestExamine(t *testing.T) {
 		{"the test's mutex", g(lock, fake, at("Post", 9)), NoMutex, "Post is waiting for a call to return", false},
 		{"alone", waiter, Abandoned, "Check Post, which can return at p.go:6 with mu locked.", false},
 		{"in a bubble", g(lock+", synctest bubble 1", at("Close", 21)), Abandoned, "Close is waiting for a mutex at p.go:21.", true},
+		{"with labels", strings.Replace(g(lock+", synctest bubble 1", at("Close", 21)), "]:", "] {job: a}:", 1), Abandoned, "Close is waiting", true},
 		{"another call has unlocked", waiter + g("chan receive", at("Run", 16)), Abandoned, "returned without unlocking", false},
 		{"the caller has unlocked", g(lock, at("Close", 21), at("Run", 17)), Abandoned, "returned without unlocking", false},
 		{"sync.Cond", waiter + g("sync.Cond.Wait", at("Close", 23)), Abandoned, "returned without unlocking", false},

@@ -65,7 +65,7 @@ func hasAnyPrefix(s string, prefixes ...string) bool {
 
 // parseHeader parses a goroutine's header and returns its state and bubble.
 func parseHeader(goroutine string) (state, bubble string) {
-	head, _, _ := strings.Cut(goroutine, "]:")
+	head, _, _ := strings.Cut(goroutine, "]") // profiler labels may follow
 	_, head, _ = strings.Cut(head, "[")
 	for field := range strings.SplitSeq(head, ", ") {
 		switch {

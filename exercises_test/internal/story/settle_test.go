@@ -78,6 +78,7 @@ func TestParseSnapshot_UsesCallersBubble(t *testing.T) {
 		{"blocked on something outside the bubble", "goroutine 8 [chan receive, 2 minutes, synctest bubble 2]:", false, false},
 		{"waits", "goroutine 8 [select (durable), 2 minutes, synctest bubble 2]:", true, false},
 		{"locked", "goroutine 8 [sync.RWMutex.RLock, synctest bubble 2]:\nf()\n\ngoroutine 9 [select (durable), synctest bubble 2]:", true, true},
+		{"with labels", "goroutine 8 [sync.Mutex.Lock, synctest bubble 2] {job: a}:\nf()", true, true},
 		{"about to be unlocked", "goroutine 8 [sync.Mutex.Lock, synctest bubble 2]:\nf()\n\ngoroutine 9 [running, synctest bubble 2]:", false, true},
 	} {
 		if settled, locked := parseSnapshot(me + test.others); settled != test.settled || locked != test.locked {

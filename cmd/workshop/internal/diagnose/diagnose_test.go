@@ -279,6 +279,8 @@ func TestOf_DoesNotGuess(t *testing.T) {
 		{"fatal error: out of memory" + running + mine, "Your code panicked: out of memory. [p.go:3 in F.func1]"},
 		{"panic: oops" + running + library + idle,
 			"The test panicked: oops. None of your functions was on the stack. [system.go:9 in actor.(*System).run]"},
+		{"panic: oops" + running + library + "\ngoroutine 8 [chan receive] {job: a}:" + mine,
+			"The test panicked: oops. None of your functions was on the stack. [system.go:9 in actor.(*System).run]"},
 		{"panic: deadlock: main bubble goroutine has exited\ngoroutine 9 [select (durable), synctest bubble 1]:" + library + idle,
 			"Goroutines were still blocked when the test ended: " +
 				"[system.go:9 in actor.(*System).run]"},

@@ -33,7 +33,7 @@ func (f frame) locked() bool { return strings.Contains(f.state, "Mutex") }
 func (f frame) running() bool { return strings.HasPrefix(f.state, "runn") }
 
 var (
-	goroutine = regexp.MustCompile(`^goroutine \d+ .*?\[([^\]]*)\]:`)
+	goroutine = regexp.MustCompile(`^goroutine \d+ .*?\[([^\]]*)\]`)
 	file      = regexp.MustCompile(`([^/\\\s]+\.go:\d+)`)
 )
 
