@@ -17,7 +17,7 @@ INTEGRATION = GO=$(GO) tools/scripts/test-integration.sh $(BIN)/$@.log $(RACE)
 test-integration: test-servers test-processes ## Run both of the next two targets, and the faults of make chaos-state once
 	@$(MAKE) chaos-state CHAOS=0
 test-servers: $(CONSUL) $(KUBERNETES) $(BIN)/kustomize $(RELEASED) $(PROMETHEUS) ## Test against real servers and released versions
-	@$(INTEGRATION) -p=4 -parallel=8 -timeout=20m -run='^($(SERVER_TESTS))$$' $(shell $(GO) list -tags=integration $(SERVERS))
+	@OTHER_GO=$(OTHER_GO) $(INTEGRATION) -p=4 -parallel=8 -timeout=20m -run='^($(SERVER_TESTS))$$' $(shell $(GO) list -tags=integration $(SERVERS))
 test-processes: $(CONSUL) $(KUBERNETES) ## Inject faults into real processes, for CHAOS and longer
 	@CHAOS=$(CHAOS) $(INTEGRATION) -timeout=0 -skip='^Test(Promotion|StateChaos)$$' $(PROCESSES)
 test-promotion: ## Promote a PostgreSQL standby under load, and print the time until saves resume (2 min)

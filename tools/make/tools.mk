@@ -55,6 +55,11 @@ $(BIN)/kube-apiserver: tools/kubernetes/go.mod tools/kubernetes/go.sum
 $(BIN)/promtool:
 	@tools/scripts/fetch-prometheus.sh $(BIN)
 
+# The project supports the two latest releases of Go, which .github/workflows/ci.yml lists too.
+# OTHER_GO is the one that is not in use. The go command downloads it if necessary.
+TOOLCHAINS := go1.26.8 go1.27.3
+OTHER_GO ?= $(lastword $(filter-out $(basename $(shell $(GO) env GOVERSION)).%,$(TOOLCHAINS)))
+
 # Programs written for these commits must keep working.
 RELEASES := 7abffdc c213977 3ce47758 e9d21a15 1dddc737
 RELEASED := $(addprefix $(BIN)/released-,$(RELEASES))
