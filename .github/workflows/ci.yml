@@ -13,6 +13,10 @@ permissions:
 
 jobs:
   run:
+    strategy:
+      fail-fast: false
+      matrix:
+        go: [1.26.x, 1.27.x] # the two latest releases, as in tools/make/tools.mk
     runs-on: ubuntu-latest
     timeout-minutes: 300
     steps:
@@ -21,7 +25,7 @@ jobs:
           fetch-depth: 0 # the compatibility checks need the released commits
       - uses: actions/setup-go@v6
         with:
-          go-version: 1.26.x # tools/compose needs a later patch release than go.mod does
+          go-version: ${{ matrix.go }} # tools/compose needs a later patch release than go.mod does
           check-latest: true
           cache-dependency-path: "**/go.sum"
       - uses: actions/cache@v4

@@ -46,6 +46,19 @@ test-repeat: ## Run the tests of the packages REPEATED in random order, REPEATS 
 	$(GO) test -vet=off -count=$(REPEATS) -short -shuffle=$(TURN) -timeout=$(or $(TEST_TIMEOUT),20m) \
 		$(call sample,$(filter-out $(SEQUENTIAL),$(shell $(GO) list $(REPEATED))))
 
+# These packages depend on details of the toolchain: JSON, error texts, the runtime, goroutine dumps, race
+# reports or the output of go test. Their long tests are included, because those run the real go command.
+TOOLCHAIN_DEPENDENT := $(addprefix ./pkg/protocluster/,actor/internal/dispatch internal/stablejson internal/wire \
+	remote/internal/link state/internal/codec state/internal/detach state/internal/digest state/internal/undo) \
+	$(addprefix ./exercises_test/internal/,hang judge story) ./cmd/workshop/internal/diagnose ./cmd/workshop/internal/suite
+# Larger packages contribute only these tests, so that the target stays within five minutes with a cold cache.
+TOOLCHAIN_TESTS := TestLearner_DataRaceFails|TestExplore_ReportsLeakedGoroutine|TestExplore_NamesScheduleAfterPanic
+
+.PHONY: test-other-go
+test-other-go: ## Test what depends on the toolchain with the other supported version of Go
+	GOTOOLCHAIN=$(OTHER_GO) $(TEST) $(TOOLCHAIN_DEPENDENT)
+	GOTOOLCHAIN=$(OTHER_GO) $(TEST) -run='^($(TOOLCHAIN_TESTS))$$' ./cmd/workshop ./pkg/protocluster/testkit
+
 # FUZZTIME is a count, because fuzzing for a duration can fail spuriously (go.dev/issue/75804).
 FUZZTIME ?= 50000x
 
