@@ -37,5 +37,5 @@ func (t *tolerance) saw(a access) {
 	}
 }
 
-// wrote records that the store has changed an identity's row, and so is meant for the primary.
-func (t *tolerance) wrote() { t.standby.CompareAndSwap(true, false) }
+// needPrimary records that the store has done what only a primary allows, and so is not meant for a replica.
+func (t *tolerance) needPrimary() { t.standby.CompareAndSwap(true, false) }

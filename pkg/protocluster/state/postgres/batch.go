@@ -57,9 +57,9 @@ var errDemoted = fmt.Errorf("%w: the server is a standby or has become read-only
 
 // A pipeline is a list of statements that run as one transaction, in one round trip.
 type pipeline struct {
-	batch   pgx.Batch
-	isQuery bool   // its commit doesn't wait for the disk
-	access  access // set by send
+	batch    pgx.Batch
+	workload workload
+	access   access // set by send
 }
 
 // newPipeline returns a pipeline that begins with the given settings.
@@ -89,11 +89,7 @@ func (s *Store) send(ctx context.Context, p *pipeline) error {
 	defer cancel()
 	pool, began := s.spare.or(s.pool), time.Now()
 	acceptReadOnly := s.seekWritable(pool)
-	stalls := &s.writeStalls
-	if p.isQuery {
-		stalls = &s.readStalls
-	}
-	conn, err := stalls.acquire(ctx, pool)
+	conn, err := s.stalls.acquire(ctx, pool, p.workload)
 	if err != nil {
 		if time.Since(began) >= silence {
 			s.spare.relieve(ctx, s.pool, err)
@@ -121,7 +117,7 @@ func (s *Store) send(ctx context.Context, p *pipeline) error {
 	case code == codeLockTimeout:
 		_, _ = conn.Exec(ctx, terminateAbandoned, pgx.QueryExecModeExec) // best effort; the caller retries either way
 	case conn.Conn().IsClosed():
-		stalls.abandoned()
+		s.stalls.suspect(p.workload)
 		discard(ctx, pool, conn)
 		if time.Since(began) >= silence {
 			pool.Reset() // each idle connection would take as long to fail
@@ -188,7 +184,7 @@ func queueIdentities(p *pipeline, set map[cluster.Identity]bool, query string, a
 func query[T any](ctx context.Context, s *Store, scan pgx.RowToFunc[T], query string, args ...any) ([]T, error) {
 	var rows []T
 	p := newPipeline()
-	p.isQuery = true
+	p.workload = queries
 	queueRows(p, &rows, scan, query, args...)
 	if err := s.send(ctx, p); err != nil {
 		return nil, err

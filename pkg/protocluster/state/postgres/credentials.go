@@ -6,8 +6,10 @@ import (
 	"fmt"
 	"log/slog"
 	"net"
+	"os"
 	"slices"
 	"strconv"
+	"strings"
 	"sync"
 	"time"
 
@@ -34,6 +36,7 @@ func WithPassword(password func(ctx context.Context, address, user string) (stri
 // credentials supplies each new connection with the current password and certificates.
 type credentials struct {
 	url      string
+	env      []string                                                        // when the store was opened
 	password func(ctx context.Context, address, user string) (string, error) // may be nil
 	warned   logs.Throttle
 
@@ -45,6 +48,7 @@ type credentials struct {
 func (c *credentials) apply(ctx context.Context, config *pgx.ConnConfig) error {
 	current := c.read(ctx)
 	config.Password, config.TLSConfig, config.Fallbacks = current.Password, current.TLSConfig, current.Fallbacks
+	config.Host, config.Port, config.User = current.Host, current.Port, current.User // a service file may change them too
 	if c.password == nil {
 		return nil
 	}
@@ -59,7 +63,7 @@ func (c *credentials) apply(ctx context.Context, config *pgx.ConnConfig) error {
 }
 
 // read parses the URL again, which reads the files that it names. If one is missing or half written, its last
-// contents stay in use.
+// contents stay in use. They all do if the program has changed its environment, such as to open another store.
 func (c *credentials) read(ctx context.Context) *pgconn.Config {
 	parsed, err := pgxpool.ParseConfig(c.url)
 	if err != nil && c.warned.Allow(time.Minute) {
@@ -68,34 +72,14 @@ func (c *credentials) read(ctx context.Context) *pgconn.Config {
 	}
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	if err == nil && sameLogin(&parsed.ConnConfig.Config, c.last) {
+	if err == nil && slices.Equal(environment(), c.env) {
 		parsed.ConnConfig.Password = cmp.Or(parsed.ConnConfig.Password, c.last.Password)
 		c.last = &parsed.ConnConfig.Config
 	}
 	return c.last.Copy()
 }
 
-// sameLogin reports whether a and b differ only in their credentials. The program may have changed its
-// environment since it opened the store, such as to open another one.
-func sameLogin(a, b *pgconn.Config) bool {
-	return a.User == b.User && a.Database == b.Database && slices.Equal(routesOf(a), routesOf(b))
-}
-
-// A route is one way to reach the server, as the hosts and sslmode determine it.
-type route struct {
-	host                          string
-	port                          uint16
-	encrypted, checksCA, verified bool
-}
-
-func routesOf(c *pgconn.Config) (routes []route) {
-	first := &pgconn.FallbackConfig{Host: c.Host, Port: c.Port, TLSConfig: c.TLSConfig}
-	for _, f := range slices.Concat([]*pgconn.FallbackConfig{first}, c.Fallbacks) {
-		r := route{host: f.Host, port: f.Port}
-		if t := f.TLSConfig; t != nil {
-			r.encrypted, r.checksCA, r.verified = true, t.RootCAs != nil, !t.InsecureSkipVerify
-		}
-		routes = append(routes, r)
-	}
-	return routes
+// environment returns the variables that a connection's settings can come from.
+func environment() []string {
+	return slices.Sorted(slices.Values(slices.DeleteFunc(os.Environ(), func(v string) bool { return !strings.HasPrefix(v, "PG") })))
 }

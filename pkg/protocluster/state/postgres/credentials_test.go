@@ -57,9 +57,7 @@ func TestCredentials(t *testing.T) {
 		t.Setenv("PGPASSWORD", "first")
 		s := open(t, url)
 		t.Setenv("PGPASSWORD", "other")
-		t.Setenv("PGPORT", "1")
-		server.Exec(admin+" port=5432", "SELECT pg_terminate_backend(pid) FROM pg_stat_activity WHERE usename = 'app'; SELECT pg_sleep(0.2)")
-		eventually(t, func() error { return read(s) })
+		require.NoError(t, logIn(s))
 	})
 	t.Run("a function", func(t *testing.T) {
 		var token atomic.Pointer[string]

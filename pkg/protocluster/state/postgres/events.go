@@ -100,8 +100,12 @@ func (s *Store) Feed(ctx context.Context, kind string, after uint64, limit int) 
 // sendToPrimary is like send, but fails even if the store was opened on a replica.
 func (s *Store) sendToPrimary(ctx context.Context, p *pipeline) error {
 	err := s.send(ctx, p)
-	if err == nil && p.access.standby {
+	switch {
+	case err != nil:
+		return err
+	case p.access.standby:
 		return fmt.Errorf("%w: following a read replica would skip events; connect to the primary", state.ErrRefused)
 	}
-	return err
+	s.tolerates.needPrimary()
+	return nil
 }

@@ -117,7 +117,7 @@ func (s *Store) load(ctx context.Context, batch []*group.Call[cluster.Identity, 
 		return err
 	}
 	if len(strict) > 0 {
-		s.tolerates.wrote()
+		s.tolerates.needPrimary()
 	}
 	for _, e := range events {
 		results[e.ID].events = append(results[e.ID].events, e)

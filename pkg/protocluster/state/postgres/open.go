@@ -165,6 +165,7 @@ func (s *Store) Close() error {
 	} {
 		g.Close()
 	}
+	s.stalls.close()
 	s.spare.close()
 	if s.ownsPool {
 		s.pool.Close()

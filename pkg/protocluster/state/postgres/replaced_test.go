@@ -91,8 +91,9 @@ func openedOnStandby(t *testing.T, server *postgrestest.Server) {
 	url := server.URL()
 	require.NoError(t, open(t, url).Close())
 	server.RestartAs(true)
-	member, reader := open(t, url), open(t, url)
+	member, follower, reader := open(t, url), open(t, url), open(t, url)
 	server.RestartAs(false)
+	eventually(t, func() error { return errOf(follower.Feed(t.Context(), ada.Kind, 0, 1)) })
 	eventually(t, func() error { return member.Save(t.Context(), change(0, `1`)) })
 	eventually(t, func() error { return errOf(reader.Load(t.Context(), ada, actor.Token{})) })
 	server.RestartAs(true)
@@ -100,6 +101,7 @@ func openedOnStandby(t *testing.T, server *postgrestest.Server) {
 	eventually(t, func() error { return errOf(reader.Load(t.Context(), ada, actor.Token{})) })
 	require.EventuallyWithT(t, func(c *assert.CollectT) {
 		assert.ErrorContains(c, errOf(member.FindReply(t.Context(), ada, "key")), "connect to the primary")
+		assert.ErrorContains(c, errOf(follower.Feed(t.Context(), ada.Kind, 0, 1)), "has become read-only")
 	}, eventuallyTimeout, eventuallyPoll)
 }
 

@@ -76,3 +76,25 @@ func TestStalledDisk(t *testing.T) {
 	eventually(t, func() error { return s.Save(t.Context(), change(0, `1`)) })
 	assert.Less(t, time.Since(began), 10*time.Second)
 }
+
+// A member that is killed while its commit waits for a standby leaves its session behind.
+func TestOrphansAreNoStall(t *testing.T) {
+	t.Parallel()
+	server := postgrestest.Start(t, "fsync = off")
+	url := server.URL()
+	s := open(t, url+" synchronous_commit=local pool_max_conns=1 application_name=member")
+	server.Set("synchronous_standby_names", "missing")
+	var orphans sync.WaitGroup
+	defer orphans.Wait()
+	defer server.Set("synchronous_standby_names", "")
+	for range 4 {
+		exec := session(t, url)
+		orphans.Go(func() { assert.NoError(t, exec("/* protocluster */ SELECT pg_logical_emit_message(true, '', '')")) })
+	}
+	server.Exec(url, "SELECT pg_sleep(4.5)")
+	server.Exec(url, "SELECT pg_terminate_backend(pid) FROM pg_stat_activity WHERE application_name = 'member'")
+	canceled, cancel := context.WithCancel(t.Context())
+	cancel()
+	require.Error(t, errOf(s.Feed(canceled, ada.Kind, 0, 1))) // makes the store check the server
+	eventually(t, func() error { return s.Save(t.Context(), change(0, `1`)) })
+}

@@ -28,8 +28,8 @@ type Store struct {
 	noOrigin    error // why positions.sql doesn't protect the positions of events
 	mayAwait    bool  // the role may execute awaitStandby
 
-	tolerates               tolerance
-	readStalls, writeStalls stallGuard
+	tolerates tolerance
+	stalls    stallGuard
 
 	warnedOfReuse atomic.Bool
 	// readOnlyReset is when the pool was last reset because the primary has become read-only, or nil if it is writable.
@@ -218,7 +218,7 @@ func (s *Store) save(ctx context.Context, batch []*saveCall) error {
 	if err := s.sendWithEntries(ctx, p, batch, entries); err != nil {
 		return err
 	}
-	s.tolerates.wrote()
+	s.tolerates.needPrimary()
 	if len(made) < len(batch) {
 		others := slices.Clone(batch)
 		for _, n := range made {

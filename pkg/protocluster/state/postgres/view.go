@@ -42,12 +42,12 @@ type viewTables struct {
 	pool    *pgxpool.Pool
 	cluster string
 
-	tolerates               tolerance
-	readStalls, writeStalls stallGuard
+	tolerates tolerance
+	stalls    stallGuard
 }
 
 func (t *viewTables) Rows(ctx context.Context, withData bool) (all []viewstore.Row, err error) {
-	err = t.send(ctx, &t.readStalls, func(b *pgx.Batch) {
+	err = t.send(ctx, queries, func(b *pgx.Batch) {
 		b.Queue(selectView, t.cluster, withData).Query(func(rows pgx.Rows) (err error) {
 			all, err = pgx.CollectRows(rows, pgx.RowToStructByPos[viewstore.Row])
 			return err
@@ -59,7 +59,7 @@ func (t *viewTables) Rows(ctx context.Context, withData bool) (all []viewstore.R
 // others returns the views of the other clusters, by name.
 func (t *viewTables) others(ctx context.Context) (map[string][]byte, error) {
 	views := make(map[string][]byte)
-	return views, t.send(ctx, &t.readStalls, func(b *pgx.Batch) {
+	return views, t.send(ctx, queries, func(b *pgx.Batch) {
 		b.Queue(selectOtherViews, t.cluster).Query(func(rows pgx.Rows) error {
 			var name string
 			var data []byte
@@ -77,7 +77,7 @@ func (t *viewTables) Swap(ctx context.Context, version int64, next viewstore.Row
 	if version != 0 {
 		query, args = updateView, append(args, version)
 	}
-	err = t.send(ctx, &t.writeStalls, func(b *pgx.Batch) {
+	err = t.send(ctx, commits, func(b *pgx.Batch) {
 		b.Queue(query, args...).Exec(func(tag pgconn.CommandTag) error {
 			swapped = tag.RowsAffected() > 0
 			return nil
@@ -87,24 +87,25 @@ func (t *viewTables) Swap(ctx context.Context, version int64, next viewstore.Row
 }
 
 func (t *viewTables) Put(ctx context.Context, id string, request viewstore.Row) error {
-	return t.send(ctx, &t.writeStalls, func(b *pgx.Batch) {
+	return t.send(ctx, commits, func(b *pgx.Batch) {
 		b.Queue(upsertJoin, t.cluster, id, request.Version, request.Data, viewstore.TTL.Seconds())
 		b.Queue(expireJoins, t.cluster)
 	})
 }
 
 func (t *viewTables) Delete(ctx context.Context, id string) error {
-	return t.send(ctx, &t.writeStalls, func(b *pgx.Batch) { b.Queue(deleteJoin, t.cluster, id) })
+	return t.send(ctx, commits, func(b *pgx.Batch) { b.Queue(deleteJoin, t.cluster, id) })
 }
 
 func (t *viewTables) LastEpoch(ctx context.Context) (epoch int64, err error) {
-	err = t.send(ctx, &t.readStalls, func(b *pgx.Batch) {
+	err = t.send(ctx, queries, func(b *pgx.Batch) {
 		b.Queue(selectLastEpoch, t.cluster).QueryRow(func(row pgx.Row) error { return row.Scan(&epoch) })
 	})
 	return epoch, err
 }
 
 func (t *viewTables) Close(ctx context.Context) error {
+	t.stalls.close()
 	for _, conn := range t.pool.AcquireAllIdle(ctx) {
 		discard(ctx, t.pool, conn)
 	}
@@ -113,8 +114,8 @@ func (t *viewTables) Close(ctx context.Context) error {
 }
 
 // send runs the statements that queue adds, as one transaction on the primary.
-func (t *viewTables) send(ctx context.Context, stalls *stallGuard, queue func(*pgx.Batch)) error {
-	conn, err := stalls.acquire(ctx, t.pool)
+func (t *viewTables) send(ctx context.Context, w workload, queue func(*pgx.Batch)) error {
+	conn, err := t.stalls.acquire(ctx, t.pool, w)
 	if err != nil {
 		return viewError(ctx, err)
 	}
@@ -129,7 +130,7 @@ func (t *viewTables) send(ctx context.Context, stalls *stallGuard, queue func(*p
 	case err == nil:
 		t.tolerates.saw(has)
 	case conn.Conn().IsClosed():
-		stalls.abandoned()
+		t.stalls.suspect(w)
 	}
 	onlyRejected := sqlState(err) != "" && sqlState(err) != codeReadOnly && !conn.Conn().IsClosed()
 	if err == nil || onlyRejected {
