@@ -67,17 +67,17 @@ func scalarSample(t string) any {
 	}
 	switch strings.TrimRight(t, "0123456789") {
 	case "int", "uint", "float":
-		return json.Number("7")
+		return json.Number("1")
 	case "bool":
 		return true
 	case "string":
-		return "7"
+		return "1"
 	case "bytes":
-		return "Nw=="
+		return "MQ=="
 	case "time", "google.protobuf.Timestamp":
 		return "2001-02-03T04:05:06Z"
 	case "google.protobuf.Duration":
-		return "7s"
+		return "1s"
 	}
 	return nil
 }
@@ -133,4 +133,59 @@ func camelCase(name string) string {
 		}
 	}
 	return strings.Join(words, "")
+}
+
+// samples returns JSON of the shape: one sample for each variant, or else only one.
+func (s *shape) samples() (all [][]byte) {
+	if s.Type != variantsType && s.sample() != nil {
+		return [][]byte{text(s.sample())}
+	}
+	for _, name := range sortedKeys(s.Fields) {
+		if v := s.Fields[name].sample(); v != nil {
+			all = append(all, text(map[string]any{name: v}))
+		}
+	}
+	return all
+}
+
+// A part is a field or an element of a tree, or the whole of it.
+type part struct {
+	*shape
+
+	value any // nil if the tree lacks it
+}
+
+// parts returns every part of the shape by its path, with its value in tree. The first element stands for a collection.
+// Variants that tree does not hold are left out.
+func (s *shape) parts(tree any) map[string]part {
+	all := map[string]part{}
+	var add func(path string, s *shape, tree any)
+	add = func(path string, s *shape, tree any) {
+		all[path] = part{s, tree}
+		object, _ := tree.(map[string]any)
+		for name, f := range s.Fields {
+			if s.Type != variantsType || object[name] != nil {
+				add(path+"."+name, f, object[name])
+			}
+		}
+		if s.Elem == nil {
+			return
+		}
+		var first any
+		if list, _ := tree.([]any); len(list) > 0 {
+			first = list[0]
+		} else if len(object) > 0 {
+			first = object[sortedKeys(object)[0]]
+		}
+		add(path+"[]", s.Elem, first)
+	}
+	add("", s, tree)
+	return all
+}
+
+func (p part) leaf() bool { return p.Elem == nil && p.Type != objectType && p.Type != variantsType }
+
+// empty reports whether a leaf has the zero value.
+func (p part) empty() bool {
+	return slices.Contains([]string{`null`, `0`, `"0"`, `""`, `false`, `"false"`, `"0001-01-01T00:00:00Z"`}, string(text(p.value)))
 }

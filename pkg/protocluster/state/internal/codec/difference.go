@@ -1,0 +1,109 @@
+package codec
+
+import (
+	"cmp"
+	"fmt"
+	"maps"
+	"slices"
+)
+
+// Findings are the results of comparing a type with its [Record].
+type Findings struct {
+	Breaking []string // changes that old members or old rows can't survive, with their safe steps
+	Cautions []string // what the author of a compatible change must still observe
+}
+
+func (f *Findings) breaks(format string, args ...any) {
+	f.Breaking = append(f.Breaking, fmt.Sprintf(format, args...))
+}
+
+func (f *Findings) cautions(format string, args ...any) {
+	f.Cautions = append(f.Cautions, fmt.Sprintf(format, args...))
+}
+
+// A difference compares two shapes of one version.
+type difference struct {
+	Findings
+
+	enumNames bool     // enums have been stored as names
+	convert   string   // the safe steps for a change that needs a new version
+	invisible []string // the changes after which old data still decodes, and encodes as it did
+}
+
+func (d *difference) needsVersion(path, format string, args ...any) {
+	d.breaks("%s %s. Undo that, or %s", label(path), fmt.Sprintf(format, args...), d.convert)
+}
+
+func label(path string) string { return cmp.Or(path, "the value") }
+
+func (d *difference) compare(path string, old, now *shape) {
+	switch {
+	case old.Type != now.Type:
+		d.needsVersion(path, "changed from %s to %s, so the two releases may not read each other's data", old.Type, now.Type)
+		return
+	case old.Nullable != now.Nullable:
+		d.needsVersion(path, "gained or lost the difference between unset and zero, which one of the releases would drop")
+	}
+	if old.Elem != nil {
+		d.compare(path+"[]", old.Elem, now.Elem)
+	}
+	d.compareValues(path, old, now)
+	for _, name := range sortedKeys(old.Fields) {
+		switch f := now.Fields[name]; {
+		case f == nil:
+			d.needsVersion(path+"."+name, "was removed or renamed, so data that has it can't be loaded")
+		case !slices.Equal(alternatives(old, name, now), alternatives(now, name, old)):
+			d.needsVersion(path+"."+name, "moved into or out of a oneof, so data with both alternatives can't be loaded")
+		default:
+			d.compare(path+"."+name, old.Fields[name], f)
+		}
+	}
+	for _, name := range sortedKeys(now.Fields) {
+		if old.Fields[name] == nil {
+			d.added(path+"."+name, now, now.Fields[name])
+		}
+	}
+}
+
+func (d *difference) added(path string, parent, field *shape) {
+	switch {
+	case parent.Type == variantsType:
+		d.cautions("%s is a new variant, which old members can't load. Don't store it until the next release", path)
+	case field.Omitted:
+		d.cautions("%s is new, and old members can't load it once it is set. Leave it empty until the next release", path)
+		d.invisible = append(d.invisible, path+" is new")
+	default:
+		d.breaks("%s is new and is stored even when empty, so old members can't load anything that this release saves. "+
+			"Tag it `json:\",omitzero\"` (in protobuf, don't make it required), and leave it empty until the next release", path)
+	}
+}
+
+// alternatives returns the other fields of s that are in the same oneof as the named one, and that other also has.
+func alternatives(s *shape, name string, other *shape) []string {
+	return slices.DeleteFunc(sortedKeys(s.Fields), func(n string) bool {
+		return n == name || other.Fields[n] == nil || s.Fields[n].Oneof == "" || s.Fields[n].Oneof != s.Fields[name].Oneof
+	})
+}
+
+func (d *difference) compareValues(path string, old, now *shape) {
+	protobuf, numbers := old.Type == enumType, slices.Collect(maps.Values(now.Values))
+	for _, name := range sortedKeys(old.Values) {
+		was := old.Values[name]
+		switch is, kept := now.Values[name]; {
+		case kept && is != was:
+			d.needsVersion(path, "changed its value %s from %d to %d, so stored numbers would change their meaning", name, was, is)
+			d.invisible = append(d.invisible, label(path)+" has renumbered values")
+		case kept:
+		case protobuf && d.enumNames:
+			d.needsVersion(path, "lost its value %s, so data that has that name can't be loaded", name)
+		case len(numbers) > 0 && !slices.Contains(numbers, was):
+			d.needsVersion(path, "lost its value %s, which stored data may have", name)
+		}
+	}
+	for _, name := range sortedKeys(now.Values) {
+		if _, had := old.Values[name]; !had && protobuf && d.enumNames {
+			d.cautions("%s has the new value %s, whose name old members can't load. Don't use it until the next release, "+
+				"unless the kind has state.Edition2026", label(path), name)
+		}
+	}
+}

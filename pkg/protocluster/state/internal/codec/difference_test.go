@@ -1,0 +1,86 @@
+package codec
+
+import (
+	"strings"
+	"testing"
+
+	"github.com/stretchr/testify/assert"
+	"github.com/stretchr/testify/require"
+	"google.golang.org/protobuf/encoding/prototext"
+	"google.golang.org/protobuf/reflect/protodesc"
+	"google.golang.org/protobuf/reflect/protoreflect"
+	"google.golang.org/protobuf/types/descriptorpb"
+	"google.golang.org/protobuf/types/dynamicpb"
+)
+
+const orderFile = `name: "order.proto" syntax: "proto3"
+	enum_type { name: "Phase" value { name: "OPEN" number: 0 } value { name: "PAID" number: 1 } }
+	message_type { name: "Order"
+		field { name: "total_cents" number: 1 type: TYPE_INT64 }
+		field { name: "phase" number: 2 type: TYPE_ENUM type_name: "Phase" }
+		field { name: "parts" number: 3 type: TYPE_MESSAGE type_name: "Order" label: LABEL_REPEATED }
+		field { name: "note" number: 4 type: TYPE_STRING }
+		field { name: "card" number: 5 type: TYPE_STRING oneof_index: 0 }
+		field { name: "voucher" number: 6 type: TYPE_BYTES oneof_index: 0 }
+		oneof_decl { name: "payment" }
+	}`
+
+func order(t *testing.T, replacements ...string) protoreflect.MessageDescriptor {
+	t.Helper()
+	var d descriptorpb.FileDescriptorProto
+	require.NoError(t, prototext.Unmarshal([]byte(strings.NewReplacer(replacements...).Replace(orderFile)), &d))
+	file, err := protodesc.NewFile(&d, nil)
+	require.NoError(t, err)
+	return file.Messages().Get(0)
+}
+
+func TestDifference_Protobuf(t *testing.T) {
+	for _, row := range []struct {
+		name, old, now string
+		enumNames      bool
+		want           string // empty if the change is compatible
+	}{
+		{name: "rename a field", old: "total_cents", now: "cents", want: ".totalCents was removed"},
+		{name: "keep its JSON name", old: `"total_cents"`, now: `"cents" json_name: "totalCents"`},
+		{name: "renumber a field", old: "number: 4", now: "number: 9"},
+		{name: "rename a message", old: "Order", now: "Purchase"},
+		{name: "rename a oneof", old: "payment", now: "means"},
+		{name: "add a field", old: "oneof_decl", now: `field { name: "x" number: 7 type: TYPE_BOOL } oneof_decl`},
+		{name: "change a type", old: "TYPE_INT64", now: "TYPE_DOUBLE", want: "to float64"},
+		{name: "make a field repeated", old: "number: 4", now: "number: 4 label: LABEL_REPEATED", want: "to list"},
+		{name: "move into a oneof", old: "number: 4", now: "number: 4 oneof_index: 0", want: "oneof"},
+		{name: "add a value", old: `number: 1 }`, now: `number: 1 } value { name: "HELD" number: 2 }`},
+		{name: "rename a value", old: "PAID", now: "SETTLED"},
+		{name: "rename a stored name", old: "PAID", now: "SETTLED", enumNames: true, want: "lost its value PAID"},
+		{name: "renumber a value", old: `number: 1 }`, now: `number: 2 }`, want: "PAID from 1 to 2"},
+		{name: "remove a value", old: `value { name: "PAID" number: 1 }`, want: "lost its value PAID"},
+	} {
+		d := difference{enumNames: row.enumNames}
+		d.compare("", messageShape(order(t), nil), messageShape(order(t, row.old, row.now), nil))
+		if row.want == "" {
+			assert.Empty(t, d.Breaking, row.name)
+		} else {
+			assert.Contains(t, strings.Join(d.Breaking, "\n"), row.want, row.name)
+		}
+	}
+}
+
+func TestSample_IsValidProtobuf(t *testing.T) {
+	d := order(t)
+	data := messageShape(d, nil).samples()[0]
+	assert.JSONEq(t, `{"card":"1","note":"1","phase":1,"totalCents":"1"}`, string(data))
+	require.NoError(t, unmarshal(data, dynamicpb.NewMessage(d)))
+}
+
+func TestGuesses_NestedAndProtobuf(t *testing.T) {
+	type line struct{ Item, Note string }
+	nested, err := New[struct{ Lines []line }](1, nil, nil, nil, false)
+	require.NoError(t, err)
+	assert.Equal(t, []any{&struct{ Lines []line }{[]line{{"tea", ""}}}, &struct{ Lines []line }{[]line{{"tea", "hot"}}}},
+		nested.Guesses(1, []byte(`{"Lines":[{"Item":"tea","Noet":"hot"}]}`)))
+
+	s := messageShape(order(t), nil)
+	strays := s.strays("", parse([]byte(`{"total_cents":"1","extra":1}`)))
+	require.Len(t, strays, 1)
+	assert.NotContains(t, strays[0].absent(), "totalCents")
+}

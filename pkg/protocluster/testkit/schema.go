@@ -1,0 +1,150 @@
+package testkit
+
+import (
+	"bytes"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"io/fs"
+	"maps"
+	"os"
+	"path/filepath"
+	"runtime"
+	"slices"
+	"strings"
+	"testing"
+
+	"github.com/protocluster/workshop/pkg/protocluster/cluster"
+	"github.com/protocluster/workshop/pkg/protocluster/internal/base/grains"
+	"github.com/protocluster/workshop/pkg/protocluster/state"
+	"github.com/protocluster/workshop/pkg/protocluster/state/memory"
+)
+
+const updateVariable = "TESTKIT_UPDATE_SCHEMA"
+
+// CheckSchema compares the stored form of the state and events of kinds with a record of it in file, which belongs in
+// version control. It fails t if old members or old rows can't survive a change, and names the safe steps.
+//
+// After a compatible change, it fails until the file is up to date. If the environment variable
+// TESTKIT_UPDATE_SCHEMA is 1, it creates or updates the file instead, but never with a breaking change. To accept one,
+// for example because the kind has never been deployed, delete the kind's entry from the file first.
+//
+// CheckSchema runs Lift and Lower on made-up values. It cannot see which releases are deployed, whether a new field is
+// already set, what a custom MarshalJSON method writes, or the constants of a Go type without a String method.
+func CheckSchema(t testing.TB, kinds func(state.Store) []cluster.Kind, file string) {
+	t.Helper()
+	update, command := os.Getenv(updateVariable) == "1", updateCommand(t.Name())
+	recorded, err := readSchema(file)
+	if missing := errors.Is(err, fs.ErrNotExist); missing && !update {
+		t.Fatalf("testkit: %s is missing. Restore it from version control or, for a new service, create it:\n\n\t%s", file, command)
+	} else if err != nil && !missing {
+		t.Fatalf("testkit: read %s: %v; restore it from version control", file, err)
+	}
+	c, err := compareSchema(recorded, kinds(memory.New()))
+	switch {
+	case err != nil:
+		t.Fatalf("testkit: check %s: %v", file, err)
+	case len(c.breaking) > 0:
+		t.Fatalf("testkit: these changes would break an update or a rollback:\n%s\n"+
+			"%s is not updated with such changes. If you have recorded a form that was never deployed, restore the file of the "+
+			"last release. If a kind has no stored data that matters, delete its entry from the file.", bullets(c.breaking), file)
+	case len(c.changed) == 0 && recorded != nil:
+	case !update:
+		t.Fatalf("testkit: %s is out of date for %s. The changes are compatible.\n%s\nRecord them, and commit the file:\n\n\t%s",
+			file, strings.Join(c.changed, ", "), bullets(c.cautions), command)
+	default:
+		if err := writeSchema(file, c.next); err != nil {
+			t.Fatalf("testkit: update %s: %v", file, err)
+		}
+		t.Logf("testkit: updated %s\n%s", file, bullets(c.cautions))
+	}
+}
+
+// A schema holds the record of each kind by its name. Package state defines the records.
+type schema map[string]json.RawMessage
+
+// An evolver is the persistent state of a kind.
+type evolver interface {
+	EvolveSchema(recorded []byte) (record []byte, breaking, cautions []string, err error)
+}
+
+// A schemaChange is the difference between a schema and the current kinds.
+type schemaChange struct {
+	next               schema
+	changed            []string // kinds
+	breaking, cautions []string
+}
+
+func compareSchema(recorded schema, kinds []cluster.Kind) (schemaChange, error) {
+	c := schemaChange{next: schema{}}
+	for _, kind := range kinds {
+		if err := kind.Validate(); err != nil {
+			return c, err
+		}
+		stored, ok := kind.Props.Value(grains.StateKey{}).(evolver)
+		if !ok {
+			continue
+		}
+		record, breaking, cautions, err := stored.EvolveSchema(recorded[kind.Name])
+		if err != nil {
+			return c, fmt.Errorf("the entry of %s is invalid: %w; restore it from version control", kind.Name, err)
+		}
+		if c.next[kind.Name] = record; !sameJSON(record, recorded[kind.Name]) {
+			c.changed = append(c.changed, kind.Name)
+		}
+		for _, text := range breaking {
+			c.breaking = append(c.breaking, kind.Name+": "+text)
+		}
+		for _, text := range cautions {
+			c.cautions = append(c.cautions, kind.Name+": "+text)
+		}
+	}
+	for _, name := range slices.Sorted(maps.Keys(recorded)) {
+		if c.next[name] == nil {
+			c.breaking = append(c.breaking, fmt.Sprintf("%s: the kind was renamed or removed, or has lost its state, so its data is "+
+				"out of reach. Keep the name; in a renamed service, write: option (protocluster.original_service) = %[1]q", name))
+		}
+	}
+	return c, nil
+}
+
+func sameJSON(compact, other []byte) bool {
+	var b bytes.Buffer
+	return json.Compact(&b, other) == nil && bytes.Equal(compact, b.Bytes())
+}
+
+func readSchema(file string) (s schema, err error) {
+	data, err := os.ReadFile(file)
+	if err == nil {
+		err = json.Unmarshal(data, &s)
+	}
+	return s, err
+}
+
+func writeSchema(file string, s schema) error {
+	data, err := json.MarshalIndent(s, "", "  ")
+	if err == nil {
+		err = os.MkdirAll(filepath.Dir(file), 0o755)
+	}
+	if err != nil {
+		return err
+	}
+	return os.WriteFile(file, append(data, '\n'), 0o644)
+}
+
+func bullets(items []string) string {
+	var b strings.Builder
+	for _, item := range items {
+		fmt.Fprintf(&b, "\n- %s.\n", item)
+	}
+	return b.String()
+}
+
+// updateCommand returns the command that updates the file of the named test, in the test's directory.
+func updateCommand(test string) string {
+	test, _, _ = strings.Cut(test, "/")
+	if runtime.GOOS == "windows" && os.Getenv("MSYSTEM") == "" { // Git Bash sets MSYSTEM
+		return fmt.Sprintf(`cmd /c "set %s=1&& go test -v -run %s"`, updateVariable, test)
+	}
+	return fmt.Sprintf("%s=1 go test -v -run %s", updateVariable, test)
+}

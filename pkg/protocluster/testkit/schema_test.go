@@ -1,0 +1,276 @@
+package testkit_test
+
+import (
+	"encoding/json"
+	"errors"
+	"fmt"
+	"os"
+	"path/filepath"
+	"runtime"
+	"strconv"
+	"testing"
+	"time"
+
+	"github.com/stretchr/testify/assert"
+	"github.com/stretchr/testify/require"
+
+	"github.com/protocluster/workshop/pkg/protocluster/actor"
+	"github.com/protocluster/workshop/pkg/protocluster/cluster"
+	"github.com/protocluster/workshop/pkg/protocluster/state"
+	"github.com/protocluster/workshop/pkg/protocluster/testkit"
+)
+
+// A release is the kinds function of one version of a service.
+type release = func(state.Store) []cluster.Kind
+
+func releaseOf(name string, durable func(state.Store) cluster.KindOption) release {
+	return func(s state.Store) []cluster.Kind {
+		props := actor.PropsFromFunc(func(actor.Context) {})
+		return []cluster.Kind{cluster.NewKind(name, props, durable(s)), cluster.NewKind("stateless", props)}
+	}
+}
+
+func storing[T any](t state.Type[T]) release {
+	return releaseOf("cart", func(s state.Store) cluster.KindOption { return state.Edition2026.Durable(s, t) })
+}
+
+func plain[T any]() release { return storing(state.Type[T]{}) }
+
+func journaling[T any](version int, events map[string]any) release {
+	return releaseOf("cart", func(s state.Store) cluster.KindOption {
+		return state.Edition2026.Durable(s, state.Journal[T, any]{
+			State: state.Type[T]{Version: version}, Event: state.Type[any]{Variants: events}, Apply: func(*T, *any) {}})
+	})
+}
+
+// A schemaT records the failure of CheckSchema.
+type schemaT struct {
+	testing.TB
+
+	failure string
+}
+
+func (s *schemaT) Logf(string, ...any) {}
+
+func (s *schemaT) Fatalf(format string, args ...any) {
+	s.failure = fmt.Sprintf(format, args...)
+	runtime.Goexit()
+}
+
+func checkSchema(t *testing.T, r release, file, update string) string {
+	t.Setenv("TESTKIT_UPDATE_SCHEMA", update)
+	s, done := &schemaT{TB: t}, make(chan struct{})
+	go func() {
+		defer close(done)
+		testkit.CheckSchema(s, r, file)
+	}()
+	<-done
+	return s.failure
+}
+
+// recordAll records each release in turn, and returns the file.
+func recordAll(t *testing.T, releases ...release) string {
+	file := filepath.Join(t.TempDir(), "schema.json")
+	for i, r := range releases {
+		require.Empty(t, checkSchema(t, r, file, "1"), "recording release %d", i)
+		require.Empty(t, checkSchema(t, r, file, ""), "checking release %d", i)
+	}
+	return file
+}
+
+// wantBreaking checks that the last release fails after the others, even with an update.
+func wantBreaking(t *testing.T, want string, releases ...release) {
+	file := recordAll(t, releases[:len(releases)-1]...)
+	before, err := os.ReadFile(file)
+	require.NoError(t, err)
+	for _, update := range []string{"", "1"} {
+		failure := checkSchema(t, releases[len(releases)-1], file, update)
+		assert.Contains(t, failure, "would break")
+		assert.Contains(t, failure, want)
+	}
+	after, err := os.ReadFile(file)
+	require.NoError(t, err)
+	assert.Equal(t, string(before), string(after))
+}
+
+type (
+	fundsV1 struct{ Cents, Limit int64 }
+	fundsV2 struct{ Available, Limit int64 }
+	fundsV3 struct {
+		Available string
+		Limit     int64
+	}
+
+	phase         int
+	phaseInserted int
+	phaseAppended int
+
+	category struct{ Children []category }
+)
+
+func (p phase) String() string         { return []string{"open", "paid"}[p] }
+func (p phaseInserted) String() string { return []string{"open", "held", "paid"}[p] }
+func (p phaseAppended) String() string { return []string{"open", "paid", "held"}[p] }
+
+func liftFunds(_ int, data []byte, f *fundsV2) error {
+	var old fundsV1
+	err := json.Unmarshal(data, &old)
+	*f = fundsV2{old.Cents, old.Limit}
+	return err
+}
+
+func lowerFunds(f *fundsV2) any { return &fundsV1{f.Available, f.Limit} }
+
+func second(lift func(int, []byte, *fundsV2) error, lower func(*fundsV2) any) release {
+	return storing(state.Type[fundsV2]{Version: 2, Lift: lift, Lower: lower})
+}
+
+// third converts version 1 with the given function.
+func third(first func(int, []byte, *fundsV2) error) release {
+	return storing(state.Type[fundsV3]{
+		Version: 3,
+		Lift: func(version int, data []byte, f *fundsV3) (err error) {
+			var old fundsV2
+			if version == 1 && first != nil {
+				err = first(1, data, &old)
+			} else {
+				err = json.Unmarshal(data, &old)
+			}
+			*f = fundsV3{strconv.FormatInt(old.Available, 10), old.Limit}
+			return err
+		},
+		Lower: func(f *fundsV3) any {
+			n, _ := strconv.ParseInt(f.Available, 10, 64)
+			return fundsV2{n, f.Limit}
+		},
+	})
+}
+
+func TestCheckSchema_CatchesCarelessChanges(t *testing.T) {
+	type one[T any] struct{ A T }
+	type two[T any] struct {
+		A int64
+		B T `json:",omitempty"`
+	}
+	number, v1, lowering, v2 := plain[one[int64]](), plain[fundsV1](), second(liftFunds, lowerFunds), second(liftFunds, nil)
+	events := map[string]any{"added": one[int64]{}, "removed": fundsV1{}}
+	failing := func(int, []byte, *fundsV2) error { return errors.New("unknown version") }
+	for _, row := range []struct {
+		name, want string
+		releases   []release
+	}{
+		{"add a field", "omitzero", []release{number, plain[struct{ A, B int64 }]()}},
+		{"add a time with omitempty", ".B is new and is stored", []release{number, plain[two[time.Time]]()}},
+		{"add a nested field", ".A[][].B is new", []release{plain[one[map[string][]*one[int]]](), plain[one[map[string][]*struct{ A, B int }]]()}},
+		{"remove a field", ".B was removed", []release{number, plain[two[string]](), number}},
+		{"rename a field", "set Version to 2 with a Lift and a Lower", []release{v1, plain[fundsV2]()}},
+		{"add a tag", ".A was removed", []release{number, plain[struct {
+			A int64 `json:"amount"`
+		}]()}},
+		{"quote a number", "from int64 to quoted int64", []release{number, plain[struct {
+			A int64 `json:",string"`
+		}]()}},
+		{"change a type", "from int64 to float64", []release{number, plain[one[float64]]()}},
+		{"narrow a type", "from int64 to int32", []release{number, plain[one[int32]]()}},
+		{"make a pointer", "unset and zero", []release{number, plain[one[*int64]]()}},
+		{"make a list", "from int64 to list", []release{number, plain[one[[]int64]]()}},
+		{"nest a field", "from int64 to object", []release{number, plain[one[one[int64]]]()}},
+		{"change a key", "to map by int64", []release{plain[map[string]bool](), plain[map[int]bool]()}},
+		{"shorten an array", "to array of 2", []release{plain[[3]int](), plain[[2]int]()}},
+		{"insert a constant", "paid from 1 to 2", []release{plain[one[phase]](), plain[one[phaseInserted]]()}},
+		{"rename the kind", `original_service) = "cart"`, []release{v1, releaseOf("basket", func(s state.Store) cluster.KindOption {
+			return state.Edition2026.Durable(s, state.Type[fundsV1]{})
+		})}},
+		{"remove the kind", "renamed or removed", []release{v1, func(state.Store) []cluster.Kind { return nil }}},
+		{"raise the version alone", "no Lift function", []release{v1, second(nil, nil)}},
+		{"omit Lower", "Add a Lower function", []release{v1, v2}},
+		{"remove Lift", "no Lift function", []release{v1, lowering, v2, second(nil, nil)}},
+		{"skip a version", "from 1 to 3", []release{v1, third(liftFunds)}},
+		{"lower the version", "from 2 to 1", []release{v1, lowering, v2, v1}},
+		{"roll back twice", "from 2 to 1", []release{v1, lowering, v2, lowering, v1}},
+		{"fail in Lift", "unknown version", []release{v1, second(failing, lowerFunds)}},
+		{"forget the renamed field", "drops .Cents and leaves the new .Available", []release{v1,
+			second(func(_ int, data []byte, f *fundsV2) error { return json.Unmarshal(data, f) }, lowerFunds)}},
+		{"forget another field", "Lift drops .Limit", []release{v1, second(func(v int, data []byte, f *fundsV2) error {
+			defer func() { f.Limit = 0 }()
+			return liftFunds(v, data, f)
+		}, lowerFunds)}},
+		{"forget a field in Lower", "can't be saved", []release{v1, second(liftFunds, func(f *fundsV2) any { return fundsV1{Cents: f.Available} })}},
+		{"store more in Lower", "Lower stores .Extra", []release{v1, second(liftFunds, func(f *fundsV2) any {
+			return map[string]int64{"Cents": f.Available, "Limit": f.Limit, "Extra": 0}
+		})}},
+		{"forget version 1", `.Available = "0" instead of "1"`, []release{v1, lowering, v2, third(nil)}},
+		{"switch to events", "state.Journal", []release{v1, journaling[fundsV1](1, events)}},
+		{"rename a variant", ".removed was removed", []release{journaling[fundsV1](1, events),
+			journaling[fundsV1](1, map[string]any{"added": one[int64]{}, "taken": fundsV1{}})}},
+		{"add a field to an event", ".added.B is new", []release{journaling[fundsV1](1, events),
+			journaling[fundsV1](1, map[string]any{"added": struct{ A, B int64 }{}, "removed": fundsV1{}})}},
+		{"derive a new field", "Set State.Version to 2", []release{journaling[one[int64]](1, events), journaling[two[int]](1, events)}},
+	} {
+		t.Run(row.name, func(t *testing.T) { wantBreaking(t, row.want, row.releases...) })
+	}
+}
+
+func TestCheckSchema_AcceptsSafeSteps(t *testing.T) {
+	type one[T any] struct{ A T }
+	type added struct {
+		A int64
+		B time.Time `json:",omitzero"`
+	}
+	v1, lowering, v2 := plain[fundsV1](), second(liftFunds, lowerFunds), second(liftFunds, nil)
+	removing := state.Type[struct{ Cents int64 }]{Version: 2,
+		Lift:  func(_ int, data []byte, f *struct{ Cents int64 }) error { return json.Unmarshal(data, f) },
+		Lower: func(f *struct{ Cents int64 }) any { return fundsV1{Cents: f.Cents} }}
+	events := map[string]any{"added": one[int64]{}}
+	renamedVariant := releaseOf("cart", func(s state.Store) cluster.KindOption {
+		return state.Edition2026.Durable(s, state.Journal[fundsV1, any]{Apply: func(*fundsV1, *any) {}, Event: state.Type[any]{
+			Version: 2, Variants: map[string]any{"put": one[int64]{}},
+			Lift: func(_ int, data []byte, e *any) error {
+				var old map[string]one[int64]
+				err := json.Unmarshal(data, &old)
+				*e = old["added"]
+				return err
+			},
+			Lower: func(e *any) any { return map[string]any{"added": *e} },
+		}})
+	})
+	for name, releases := range map[string][]release{
+		"add a field":        {plain[one[int64]](), plain[added]()},
+		"append a constant":  {plain[one[phase]](), plain[one[phaseAppended]]()},
+		"convert twice":      {v1, lowering, v2, third(liftFunds)},
+		"roll back":          {v1, lowering, v1, lowering, v2, lowering},
+		"remove a field":     {v1, storing(removing)},
+		"add a kind":         {func(state.Store) []cluster.Kind { return nil }, v1},
+		"add a variant":      {journaling[fundsV1](1, events), journaling[fundsV1](1, map[string]any{"added": one[int64]{}, "new": added{}})},
+		"rename a variant":   {journaling[fundsV1](1, events), renamedVariant},
+		"change a snapshot":  {journaling[fundsV1](1, events), journaling[fundsV2](1, events)},
+		"derive a new field": {journaling[one[int64]](1, events), journaling[added](2, events)},
+		"a recursive type":   {plain[category]()},
+	} {
+		t.Run(name, func(t *testing.T) { recordAll(t, releases...) })
+	}
+}
+
+func TestCheckSchema_IgnoresWhatIsNotStored(t *testing.T) {
+	type Limits struct{ Limit int }
+	type refactored struct {
+		Limits
+		Balance int64  `json:"Cents"`
+		Cache   string `json:"-"`
+	}
+	assert.Empty(t, checkSchema(t, plain[refactored](), recordAll(t, plain[fundsV1]()), ""))
+}
+
+func TestCheckSchema_NeedsCurrentFile(t *testing.T) {
+	file := recordAll(t, plain[fundsV1]())
+	failure := checkSchema(t, second(liftFunds, lowerFunds), file, "")
+	assert.Contains(t, failure, "Keep Lower")
+	assert.Contains(t, failure, "TESTKIT_UPDATE_SCHEMA=1")
+
+	for _, damaged := range []string{"", "<<<<<<< HEAD", `{"cart":{}}`, `{"cart":{"state":{}}}`} {
+		require.NoError(t, os.WriteFile(file, []byte(damaged), 0o600))
+		assert.Contains(t, checkSchema(t, plain[fundsV1](), file, "1"), "restore it from version control")
+	}
+	require.NoError(t, os.Remove(file))
+	assert.Contains(t, checkSchema(t, plain[fundsV1](), file, ""), "is missing")
+}
