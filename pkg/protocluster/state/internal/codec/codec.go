@@ -2,7 +2,8 @@
 // It implements state.Type, which documents the format.
 //
 // codec.go has the operations. risk.go decides which types need a check, compare.go performs it, and variants.go
-// handles interface types.
+// handles interface types. shape.go describes the JSON of a type, which record.go compares between releases, and which
+// guess.go uses to interpret unreadable data.
 package codec
 
 import (
