@@ -180,7 +180,7 @@ func part(more ...string) []string {
 
 // inTests lists additional packages that in-package tests may import. External tests
 // (package x_test) may import anything.
-var inTests = []string{"github.com/stretchr/testify/", shared + "soak"}
+var inTests = []string{"github.com/stretchr/testify/", shared + "soak", library + "internal/testserver/"}
 
 func TestLayering(t *testing.T) {
 	seen := map[string]bool{}

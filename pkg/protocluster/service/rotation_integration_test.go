@@ -24,7 +24,6 @@ import (
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
 
-	"github.com/protocluster/workshop/pkg/protocluster/internal/base/background"
 	"github.com/protocluster/workshop/pkg/protocluster/internal/testserver/postgrestest"
 )
 
@@ -59,7 +58,7 @@ func TestRotatedCredentials(t *testing.T) {
 	}
 	setPassword := func(password string) {
 		server.Exec(admin, "ALTER ROLE app PASSWORD '"+password+"'")
-		background.Sleep(t.Context(), 500*time.Millisecond) // the secret takes time to reach the members
+		server.Exec(admin, "SELECT pg_sleep(0.5)") // the secret takes time to reach the members
 		write("pgpass", []byte("*:*:*:app:"+password+"\n"))
 		write("token", []byte(password))
 	}
@@ -82,7 +81,10 @@ func TestRotatedCredentials(t *testing.T) {
 	defer stop()
 	for _, c := range copies {
 		callers.Go(func() {
-			for background.Sleep(loaded, 5*time.Millisecond) && assert.NoError(t, fetch(t.Context(), "http://"+c.api+"/add", new(bytes.Buffer))) {
+			for range time.Tick(5 * time.Millisecond) {
+				if loaded.Err() != nil || !assert.NoError(t, fetch(t.Context(), "http://"+c.api+"/add", new(bytes.Buffer))) {
+					return
+				}
 				added.Add(1)
 			}
 		})
