@@ -13,12 +13,12 @@ import (
 // Kinds returns the kinds that every member hosts.
 func Kinds(env theater.Env) []cluster.Kind {
 	shows := theater.NewShowStepsKind(func() theater.ShowStepsGrain { return &show{env: env} },
-		state.Durable(env.Store, state.Type[house]{}),
+		state.Edition2026.Durable(env.Store, state.Type[house]{}),
 		state.BatchCommits(),
 	)
 	wallets := theater.NewWalletStepsKind(func() theater.WalletStepsGrain { return &wallet{env: env} },
-		state.Durable(env.Store, state.Type[account]{}),
-		state.WithRetries(state.RetryPolicy{For: 7 * 24 * time.Hour, MaxDelay: time.Minute}), // outlasts an outage of the provider
+		state.Edition2026.Durable(env.Store, state.Type[account]{}),
+		state.WithRetries(state.RetryPolicy{For: 7 * 24 * time.Hour, MaxDelay: time.Minute}), // resumes soon after an outage of the provider
 	)
 	return []cluster.Kind{shows, wallets}
 }
