@@ -9,6 +9,8 @@
 // clause is compiled separately. Imports may be omitted. Code that the reader does not
 // need to see goes in an HTML comment that starts with "<!-- go".
 //
+// TestShop also runs the service that the guides of the manual's path build.
+//
 // The package is used only by its own test.
 package docs
 

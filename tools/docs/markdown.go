@@ -19,6 +19,7 @@ type fence struct {
 	line     int // line number at which text starts
 	language string
 	text     string
+	hidden   bool // it is an HTML comment
 }
 
 func (d *document) fault(line int, format string, args ...any) Fault {
@@ -33,7 +34,7 @@ func parse(file, text string) document {
 		prose, trimmed := "", strings.TrimLeft(line, " \t>")
 		switch {
 		case open == nil && strings.HasPrefix(trimmed, "<!-- go"):
-			open, closing, indent = &fence{line: i + 2, language: "go"}, "-->", ""
+			open, closing, indent = &fence{line: i + 2, language: "go", hidden: true}, "-->", ""
 		case open == nil && opensFence(trimmed):
 			indent = line[:len(line)-len(trimmed)]
 			closing = trimmed[:len(trimmed)-len(strings.TrimLeft(trimmed, trimmed[:1]))]

@@ -1,0 +1,94 @@
+package docs
+
+import (
+	"bytes"
+	"encoding/json"
+	"fmt"
+	"go/ast"
+	"go/format"
+	"go/token"
+	"os"
+	"os/exec"
+	"path"
+	"path/filepath"
+	"slices"
+	"testing"
+)
+
+// TestShop builds the service of the manual's path from the code that its guides show. It runs the
+// tests of the testing guide, and those in testdata/shop_test.go.
+func TestShop(t *testing.T) {
+	root, err := filepath.Abs("../..")
+	if err != nil {
+		t.Fatal(err)
+	}
+	// The generated code is internal, so an overlay puts the service where it can import that.
+	const dir = "pkg/protocluster/cluster/grain/internal"
+	files, temp := shopFiles(t, root), t.TempDir()
+	overlay := map[string]string{}
+	for i, source := range files {
+		name := fmt.Sprintf("shop%d_test.go", i)
+		overlay[filepath.Join(root, dir, name)] = filepath.Join(temp, name)
+		writeFile(t, filepath.Join(temp, name), source)
+	}
+	encoded, err := json.Marshal(map[string]any{"Replace": overlay})
+	if err != nil {
+		t.Fatal(err)
+	}
+	writeFile(t, filepath.Join(temp, "overlay.json"), encoded)
+	cmd := exec.CommandContext(t.Context(), "go", slices.Concat([]string{"test"}, buildFlags(),
+		[]string{"-vet=off", "-overlay", filepath.Join(temp, "overlay.json"), "./" + dir})...)
+	cmd.Dir = root
+	if out, err := cmd.CombinedOutput(); err != nil {
+		t.Errorf("go test: %v\n%s", err, out)
+	}
+}
+
+// shopFiles returns the Go files of the service and its tests.
+func shopFiles(t *testing.T, root string) [][]byte {
+	t.Helper()
+	c := &checker{root: root, fset: token.NewFileSet()}
+	if err := c.listPackages(t.Context()); err != nil {
+		t.Fatal(err)
+	}
+	var blocks []*ast.File
+	for _, guide := range []string{"grains.md", "users.md", "sagas.md", "testing.md"} {
+		name := path.Join("docs/guides", guide)
+		for _, f := range parse(name, string(readFile(t, filepath.Join(root, name)))).fences {
+			if f.language != "go" || f.hidden { // hidden blocks stand in for the code of other guides
+				continue
+			}
+			block, err := c.parse("package shop\n" + f.text)
+			if err != nil {
+				t.Fatalf("%s:%d: %v", name, f.line, err)
+			}
+			blocks = append(blocks, block)
+		}
+	}
+	files := [][]byte{readFile(t, "testdata/shop_test.go")}
+	for _, block := range blocks {
+		c.addImports(block, declarations(blocks))
+		var source bytes.Buffer
+		if err := format.Node(&source, c.fset, block); err != nil {
+			t.Fatal(err)
+		}
+		files = append(files, source.Bytes())
+	}
+	return files
+}
+
+func readFile(t *testing.T, name string) []byte {
+	t.Helper()
+	data, err := os.ReadFile(name)
+	if err != nil {
+		t.Fatal(err)
+	}
+	return data
+}
+
+func writeFile(t *testing.T, name string, data []byte) {
+	t.Helper()
+	if err := os.WriteFile(name, data, 0o600); err != nil {
+		t.Fatal(err)
+	}
+}
