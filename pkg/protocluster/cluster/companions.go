@@ -8,17 +8,10 @@ import (
 	"github.com/protocluster/workshop/pkg/protocluster/internal/base/grains"
 )
 
-// A storedKind is the value of grains.StateKey in the Props of a kind with persistent state.
-type storedKind interface {
-	// DeliveryKinds returns the kinds that a member with the given kinds also has to host, so that the
-	// reminders and posted messages of all of them are delivered.
-	DeliveryKinds(hosted []Kind) []Kind
-}
-
 // withCompanions returns the application's kinds and those that the library needs beside them.
 func withCompanions(kinds []Kind) []Kind {
 	for _, k := range kinds {
-		if stored, ok := k.Props.Value(grains.StateKey{}).(storedKind); ok {
+		if stored, ok := k.Props.Value(grains.StateKey{}).(grains.Deliverer[Kind]); ok {
 			return slices.Concat(kinds, stored.DeliveryKinds(kinds))
 		}
 	}

@@ -11,6 +11,7 @@ import (
 	"github.com/protocluster/workshop/pkg/protocluster/actor"
 	"github.com/protocluster/workshop/pkg/protocluster/cluster"
 	"github.com/protocluster/workshop/pkg/protocluster/internal/base/grains"
+	"github.com/protocluster/workshop/pkg/protocluster/internal/inspect"
 	"github.com/protocluster/workshop/pkg/protocluster/state/internal/codec"
 )
 
@@ -132,6 +133,22 @@ type keeper struct {
 	mu     sync.RWMutex
 	active map[host]*activation
 }
+
+// Other packages find the keeper under grains.StateKey, and assert it to these interfaces at run time.
+var (
+	_ grains.Calendar                = (*keeper)(nil)
+	_ grains.Decoder[Value]          = (*keeper)(nil)
+	_ grains.Deliverer[cluster.Kind] = (*keeper)(nil)
+	_ grains.Fixture                 = (*keeper)(nil)
+	_ grains.NameChecker             = (*keeper)(nil)
+	_ grains.Outbox                  = (*keeper)(nil)
+	_ grains.Preparer                = (*keeper)(nil)
+	_ grains.Replayer[Value]         = (*keeper)(nil)
+	_ grains.Stasher                 = (*keeper)(nil)
+	_ grains.Steps                   = (*keeper)(nil)
+	_ grains.Stored                  = (*keeper)(nil)
+	_ inspect.Keeper                 = (*keeper)(nil)
+)
 
 // A host is the cluster's record of an activation, which the handler's context provides. It stays the
 // same when the actor restarts.

@@ -49,6 +49,7 @@ const (
 var ErrKeyReused = errors.New("cluster: the idempotency key was already used for a different request")
 
 // ErrNoState is the reply of a kind without persistent state when it is told to read its inbox.
+// Members of other releases recognize it by its text, which must not change.
 var ErrNoState = errors.New("cluster: the kind has no persistent state, so it cannot receive posted messages; add the option state.Keep")
 
 // Deduplicates is the key of a value in a kind's Props. The value is true if the kind stores
@@ -96,6 +97,24 @@ type Fixture interface {
 	StoreState(ctx context.Context, kind, identity string, state any) error
 	// CopyState returns a deep copy of the state of the handler that ctx belongs to.
 	CopyState(ctx context.Context) (any, error)
+}
+
+// A Decoder is the value of [StateKey]. It decodes what a kind has stored. V is state.Value.
+type Decoder[V any] interface {
+	DecodeState(stored V) (any, error)
+	DecodeEvent(stored V) (any, error)
+}
+
+// A Replayer is the value of [StateKey]. It checks that a journal's events always yield the same state. V is state.Value.
+type Replayer[V any] interface {
+	ReplayTwice(events []V, between func()) (event V, field string)
+}
+
+// A Deliverer is the value of [StateKey]. K is cluster.Kind.
+type Deliverer[K any] interface {
+	// DeliveryKinds returns the kinds that a member with the given kinds also has to host, so that the
+	// reminders and posted messages of all of them are delivered.
+	DeliveryKinds(hosted []K) []K
 }
 
 // CallsKey is the context key for the [Calls] of a keyed request's handler.

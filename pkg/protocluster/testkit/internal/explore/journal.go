@@ -25,10 +25,7 @@ type journal struct {
 	events  []state.Value
 }
 
-// A replayer is the value of [grains.StateKey].
-type replayer interface {
-	ReplayTwice(events []state.Value, between func()) (event state.Value, field string)
-}
+type replayer = grains.Replayer[state.Value]
 
 // recordEvents adds the events of a change that has been saved to their journal.
 func (r *trial) recordEvents(ctx context.Context, c *state.Change, erases bool) {

@@ -22,11 +22,7 @@ type trialStore struct {
 	trial *trial
 }
 
-// A decoder is the value of [grains.StateKey]. It decodes what a kind has stored.
-type decoder interface {
-	DecodeState(stored state.Value) (any, error)
-	DecodeEvent(stored state.Value) (any, error)
-}
+type decoder = grains.Decoder[state.Value]
 
 var (
 	errKilled   = fmt.Errorf("%w: the member was killed", state.ErrRefused)
