@@ -76,6 +76,7 @@ var layers = []layer{
 	{pkg: "cluster/grain", base: "bridge grains", ours: []string{"actor", "cluster", "cluster/internal/activation", "cluster/internal/grpcstatus", "internal/gen/"}, modules: []string{protobuf, shared + "grainoptions"}},
 	{pkg: "cluster/grain/grainpb", modules: []string{protobuf}},
 	{pkg: "cluster/grain/internal/gen/", ours: []string{"cluster", "cluster/grain/"}, modules: []string{protobuf}},
+	{pkg: "internal/example/gen/", ours: []string{"cluster", "cluster/grain/"}, modules: []string{protobuf}},
 	// The OpenTelemetry API only. The application chooses the SDK.
 	{
 		pkg: "cluster/otelcluster", ours: []string{"actor", "cluster"},

@@ -13,14 +13,14 @@ import (
 // goGet matches the go get commands in a document.
 var goGet = regexp.MustCompile("(?m)(?:^|`)(go get [^`\n]+)")
 
-// TestFirstProgram follows the README's instructions in a new module and checks that they
+// TestFirstProgram follows the instructions of the raw actors guide in a new module and checks that they
 // fetch everything the example imports.
 func TestFirstProgram(t *testing.T) {
 	root, err := filepath.Abs("../..")
 	if err != nil {
 		t.Fatal(err)
 	}
-	readme, err := os.ReadFile(filepath.Join(root, "README.md"))
+	guide, err := os.ReadFile(filepath.Join(root, "docs/guides/raw-actors.md"))
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -28,7 +28,7 @@ func TestFirstProgram(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	_, program, _ := strings.Cut(string(readme), "```go\n")
+	_, program, _ := strings.Cut(string(guide), "```go\n")
 	program, _, _ = strings.Cut(program, "```\n")
 	module := t.TempDir()
 	for name, text := range map[string]string{
@@ -41,7 +41,7 @@ func TestFirstProgram(t *testing.T) {
 		}
 	}
 	var commands []string
-	for _, match := range goGet.FindAllStringSubmatch(string(readme), -1) {
+	for _, match := range goGet.FindAllStringSubmatch(string(guide), -1) {
 		commands = append(commands, match[1])
 	}
 	for _, command := range append(commands, "go list -deps .") { // go list finds missing imports without compiling

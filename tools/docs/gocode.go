@@ -179,10 +179,11 @@ func buildFlags() []string {
 // the standard library's, and shorter paths to longer ones.
 func (c *checker) listPackages(ctx context.Context) error {
 	c.packages = map[string]string{
-		"rand":    "math/rand/v2",
-		"shoppb":  shoppb,
-		"bankpb":  strings.TrimSuffix(shoppb, "shoppb") + "bankpb",
-		"emptypb": "google.golang.org/protobuf/types/known/emptypb",
+		"rand":      "math/rand/v2",
+		"shoppb":    shoppb,
+		"bankpb":    strings.TrimSuffix(shoppb, "shoppb") + "bankpb",
+		"billingpb": "github.com/protocluster/workshop/pkg/protocluster/internal/example/gen/billingpb",
+		"emptypb":   "google.golang.org/protobuf/types/known/emptypb",
 	}
 	for _, pattern := range []string{"./pkg/...", "std"} {
 		paths, err := c.golist(ctx, "-e", "-f", "{{.ImportPath}} {{.Name}}", pattern)
