@@ -1,38 +1,32 @@
 package service_test
 
 import (
-	"fmt"
-	"net/http"
-
-	"github.com/protocluster/workshop/pkg/protocluster/actor"
 	"github.com/protocluster/workshop/pkg/protocluster/cluster"
-	"github.com/protocluster/workshop/pkg/protocluster/remote"
+	"github.com/protocluster/workshop/pkg/protocluster/cluster/grain"
+	"github.com/protocluster/workshop/pkg/protocluster/internal/example/gen/billingpb"
 	"github.com/protocluster/workshop/pkg/protocluster/service"
 	"github.com/protocluster/workshop/pkg/protocluster/state"
 )
 
-// A service with one persistent kind and one HTTP route. Run it with "go run .", then try
-// "curl -X POST localhost:8080/visits/ada".
+// Balance is the state of a wallet.
+type Balance struct{ Cents int64 }
+
+// wallet implements billingpb.WalletGrain, the interface generated for the Wallet service.
+type wallet struct{}
+
+func (wallet) Deposit(ctx grain.Context, r *billingpb.Money) (*billingpb.Money, error) {
+	b := state.Of[Balance](ctx)
+	b.Cents += r.GetCents()
+	return &billingpb.Money{Cents: b.Cents}, nil // sent once the change is saved
+}
+
+// A service with one typed, durable grain. Run it with "go run .", then try:
+//
+//	curl localhost:8080/billing.Wallet/Deposit -H "Grain-Identity: ada" --json '{"cents":100}'
 func ExampleMain() {
-	type Visit struct{}
-	type Visits struct{ Count int }
 	kinds := func(store state.Store) []cluster.Kind {
-		return []cluster.Kind{cluster.NewKind("user", actor.PropsFromFunc(func(ctx actor.Context) {
-			if _, ok := ctx.Message().(*Visit); ok {
-				state.Of[Visits](ctx).Count++
-				ctx.Respond(state.Of[Visits](ctx).Count)
-			}
-		}), state.Keep(store, state.Type[Visits]{}))}
+		return []cluster.Kind{billingpb.NewWalletKind(func() billingpb.WalletGrain { return wallet{} },
+			state.Edition2026.Durable(store, state.Type[Balance]{}))}
 	}
-	routes := func(mux *http.ServeMux, node *cluster.Cluster) {
-		mux.HandleFunc("POST /visits/{user}", func(w http.ResponseWriter, r *http.Request) {
-			count, err := cluster.Request[int](r.Context(), node, cluster.Identity{Kind: "user", Identity: r.PathValue("user")}, &Visit{})
-			if err != nil {
-				http.Error(w, err.Error(), http.StatusServiceUnavailable)
-				return
-			}
-			fmt.Fprintln(w, count)
-		})
-	}
-	service.Main("visits", kinds, service.WithPublicRoutes(routes), service.WithRemote(remote.WithTypes(&Visit{})))
+	service.Main("bank", kinds, service.WithDefaults("-provider=database"))
 }

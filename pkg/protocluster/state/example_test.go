@@ -20,8 +20,8 @@ import (
 type Visits struct{ Count int }
 
 // This example counts a user's visits on one node, then continues the count on another
-// node that starts later.
-func Example() {
+// node that starts later. It uses a raw actor; the package example shows the recommended form.
+func ExampleKeep() {
 	ctx := context.Background()
 	dir, err := os.MkdirTemp("", "")
 	if err != nil {
@@ -79,7 +79,7 @@ func join(ctx context.Context, kinds ...cluster.Kind) *cluster.Cluster {
 }
 
 // This example stores events of two types and derives a shopping cart from them.
-func ExampleKeepJournal() {
+func ExampleJournal() {
 	type (
 		Cart    struct{ Items []string }
 		Added   struct{ Item string }
@@ -105,7 +105,7 @@ func ExampleKeepJournal() {
 			}
 			ctx.Respond(fmt.Sprint(state.Of[Cart](ctx).Items))
 		}
-	}), state.KeepJournal(memory.New(), journal))
+	}), state.Edition2026.Durable(memory.New(), journal))
 
 	ctx := context.Background()
 	node := join(ctx, cart)
@@ -119,7 +119,8 @@ func ExampleKeepJournal() {
 	// [] <nil>
 }
 
-// This example sets a reminder that is due immediately, and waits for it to fire.
+// This example sets a reminder that is due immediately, and waits for it to fire. A typed
+// grain would schedule a call instead.
 func ExampleRemind() {
 	store, fired := memory.New(), make(chan string, 1)
 	user := cluster.NewKind("user", actor.PropsFromFunc(func(ctx actor.Context) {
@@ -130,7 +131,7 @@ func ExampleRemind() {
 		case *state.Reminder:
 			fired <- m.Name
 		}
-	}), state.Keep(store, state.Type[Visits]{}))
+	}), state.Edition2026.Durable(store, state.Type[Visits]{}))
 
 	ctx := context.Background()
 	node := join(ctx, user)

@@ -12,21 +12,28 @@ import (
 	"github.com/protocluster/workshop/pkg/protocluster/cluster/grain/internal/gen/shoppb"
 	"github.com/protocluster/workshop/pkg/protocluster/cluster/identitylookup/disthash"
 	"github.com/protocluster/workshop/pkg/protocluster/remote"
+	"github.com/protocluster/workshop/pkg/protocluster/state"
+	"github.com/protocluster/workshop/pkg/protocluster/state/memory"
 )
 
 // drawer implements shoppb.TillGrain, the interface generated for the Till service.
-type drawer struct{ cents int64 }
+type drawer struct{}
 
-func (d *drawer) Pay(ctx grain.Context, request *shoppb.AddRequest) (*shoppb.AddReply, error) {
-	d.cents += request.GetCount()
-	fmt.Println(ctx.Identity(), "has", d.cents)
-	return &shoppb.AddReply{Count: d.cents}, nil
+// Takings is the state of a till.
+type Takings struct{ Cents int64 }
+
+func (drawer) Pay(ctx grain.Context, request *shoppb.AddRequest) (*shoppb.AddReply, error) {
+	t := state.Of[Takings](ctx)
+	t.Cents += request.GetCount()
+	fmt.Println(ctx.Identity(), "has", t.Cents)
+	return &shoppb.AddReply{Count: t.Cents}, nil
 }
 
 // This example hosts a service as a kind and calls one of its grains through the
 // generated client.
 func Example() {
-	tills := shoppb.NewTillKind(func() shoppb.TillGrain { return &drawer{} })
+	tills := shoppb.NewTillKind(func() shoppb.TillGrain { return drawer{} },
+		state.Edition2026.Durable(memory.New(), state.Type[Takings]{}))
 	config := cluster.Configure("shop", test.NewTestProvider(test.NewInMemAgent()), disthash.New(),
 		remote.Configure("127.0.0.1", 0), cluster.WithKinds(tills))
 	node := cluster.New(actor.NewSystem(), config)

@@ -5,14 +5,25 @@ import (
 	"fmt"
 	"log"
 
-	"github.com/jackc/pgx/v5/pgxpool"
-
-	"github.com/protocluster/workshop/pkg/protocluster/actor"
-	"github.com/protocluster/workshop/pkg/protocluster/cluster"
+	"github.com/protocluster/workshop/pkg/protocluster/cluster/grain"
+	"github.com/protocluster/workshop/pkg/protocluster/internal/example/gen/billingpb"
 	"github.com/protocluster/workshop/pkg/protocluster/state"
 	"github.com/protocluster/workshop/pkg/protocluster/state/postgres"
 )
 
+// Balance is the state of a wallet.
+type Balance struct{ Cents int64 }
+
+// wallet implements billingpb.WalletGrain, the interface generated for the Wallet service.
+type wallet struct{}
+
+func (wallet) Deposit(ctx grain.Context, r *billingpb.Money) (*billingpb.Money, error) {
+	b := state.Of[Balance](ctx)
+	b.Cents += r.GetCents()
+	return &billingpb.Money{Cents: b.Cents}, nil // sent once the change is saved
+}
+
+// Package service opens the store that its -store flag names. Other programs open it themselves.
 func Example() {
 	store, err := postgres.Open(context.Background(), "postgres://shop@db.example/shop?pool_max_conns=8")
 	if err != nil {
@@ -20,29 +31,7 @@ func Example() {
 	}
 	defer store.Close()
 
-	type Account struct{ Cents int64 }
-	accounts := cluster.NewKind("account", actor.PropsFromFunc(func(ctx actor.Context) {
-		if cents, ok := ctx.Message().(int64); ok {
-			a := state.Of[Account](ctx)
-			a.Cents += cents
-			ctx.Respond(a.Cents) // sent once the change is committed
-		}
-	}), state.Keep(store, state.Type[Account]{}))
-	fmt.Println(accounts.ID("ada")) // host the kind with cluster.WithKinds(accounts)
-}
-
-func ExampleOpenPool() {
-	ctx := context.Background()
-	pool, err := pgxpool.New(ctx, "postgres://shop@db.example/shop?connect_timeout=2&pool_ping_timeout=1s")
-	if err != nil {
-		log.Fatal(err)
-	}
-	defer pool.Close()
-
-	store, err := postgres.OpenPool(ctx, pool)
-	if err != nil {
-		log.Print(err)
-		return
-	}
-	defer store.Close() // leaves the pool open
+	wallets := billingpb.NewWalletKind(func() billingpb.WalletGrain { return wallet{} },
+		state.Edition2026.Durable(store, state.Type[Balance]{}))
+	fmt.Println(wallets.ID("ada")) // host the kind with cluster.WithKinds(wallets)
 }
