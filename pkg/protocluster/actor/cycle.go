@@ -38,7 +38,7 @@ type CycleError struct {
 
 func (e *CycleError) Error() string {
 	return fmt.Sprintf("actor: deadlock: request cycle %s; to break the cycle, use Send, respond before making the "+
-		"request, or use ReenterAfter instead of blocking", strings.Join(e.Actors, " → "))
+		"request, or wait without blocking, with grain.Await or actor.Reenter", strings.Join(e.Actors, " → "))
 }
 
 // Is reports whether target describes the outcome of the request.

@@ -4,6 +4,9 @@
 // Create a [System], describe an actor with [Props], and start it with [System.Spawn].
 // Send messages to the resulting [PID] with [System.Send], or make requests with [Ask].
 //
+// This is the library's lowest layer. To build a service, start with the typed, durable grains of
+// package [github.com/protocluster/workshop/pkg/protocluster].
+//
 // # Guarantees
 //
 //   - An actor handles one message at a time. Messages from one sender to one actor are
@@ -43,11 +46,11 @@
 // A System starts workers on demand: up to twice GOMAXPROCS, plus one for each blocked
 // handler. [System.Shutdown] stops them and waits for them. Receive timeouts, restart
 // backoff, futures and the [Scheduler] use runtime timers.
-//
-// # Source layout
+package actor
+
+// Source layout
 //
 // Start with actor.go and context.go. The lifecycle is in cell.go, lifecycle.go and
 // supervision.go, watches in watch.go, reentrancy in reenter.go, deadlock detection in
 // cycle.go, stand-ins for a sender in relay.go, load shedding in shedding.go and meter.go,
 // and support for single activations in guard.go and fence.go.
-package actor

@@ -60,6 +60,7 @@ func (s *continuations) remove(k *continuation) int32 {
 // ReenterAfter arranges for then to be called with the result of f. The continuation runs
 // like a message handler, so it may access the actor's state, and the actor handles other
 // messages until f completes. To wait for a function instead of a future, use [Reenter].
+// A typed grain should use grain.Await.
 //
 // A pending continuation counts as work: it keeps a virtual actor from becoming idle, and
 // a [PoisonPill] waits up to 30 seconds for it. If the actor stops or restarts first,

@@ -9,7 +9,8 @@ import (
 // Reenter calls f in a new goroutine and passes the result to then, which runs as a
 // continuation; see [Context.ReenterAfter]. The actor handles other messages in the
 // meantime. Use Reenter for blocking calls such as database queries and generated
-// clients.
+// clients. A typed grain should use grain.Await instead, which also replies and keeps the
+// call's changes atomic.
 //
 // f receives the handler's Context, so its calls share the request's trace and deadline.
 // f must return when that context is done, and must not access the actor's state; then

@@ -2,8 +2,9 @@
 // [Identity], such as "user/123". The first message sent to it activates it on one of the
 // cluster's members, and the sender does not need to know which.
 //
-// Describe each type of actor with [NewKind], create a node with [Configure] and [New],
-// and call [Cluster.Join]. Package service does all of that for a program.
+// Most programs generate typed grains from a .proto file and run them with package service, as package
+// [github.com/protocluster/workshop/pkg/protocluster] shows. To work a level below that, describe each
+// type of actor with [NewKind], create a node with [Configure] and [New], and call [Cluster.Join].
 //
 // # Making calls
 //
@@ -12,7 +13,8 @@
 //   - To send a message that may be lost, use [Send].
 //   - To send one that must arrive, post it from a handler: use the generated client's Post methods, or
 //     state.Post.
-//   - To wait for a reply without blocking a handler, make the call inside [actor.Reenter].
+//   - To wait for a reply without blocking a handler, make the call inside grain.Await, or in a raw
+//     actor, inside [actor.Reenter].
 //
 // [Cluster.Do] is for code that builds calls at run time, such as a proxy.
 //
@@ -40,7 +42,7 @@
 // member that is still reachable, the new owner waits up to 10 seconds for it. After
 // that, an activation of an eventual kind is dropped without saving.
 //
-// An actor with a pending ReenterAfter continuation is not idle. It has up to 30 seconds
+// An actor with a pending continuation is not idle. It has up to 30 seconds
 // to finish when it is deactivated or its member leaves, and 10 seconds when it moves. An
 // actor of a strict kind also has only 10 seconds when its member leaves. After that, its
 // handler's context is canceled.
@@ -123,8 +125,9 @@
 //   - [*UnansweredError], [*MovedError] or [*FencedError]: a member did not accept the
 //     message, but a retry may succeed.
 //   - [*actor.CycleError]: the request would deadlock.
-//
-// # Reading the code
+package cluster
+
+// Source layout
 //
 //   - Basic types: identity.go, kind.go, view.go.
 //   - The path of a call: request.go, call.go, filter.go, delivery.go, attempts.go.
@@ -133,4 +136,3 @@
 //
 // The parts of a node are in the internal directory. Read them in the order roster,
 // activation, ownership, directory, peers.
-package cluster

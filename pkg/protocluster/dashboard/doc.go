@@ -57,11 +57,11 @@
 // and waits for them before returning. [Page.Serve] starts one more for the listener. A
 // search or an admin command uses one per member while it runs. A Reporter has no
 // goroutines of its own.
-//
-// # Source layout
+package dashboard
+
+// Source layout
 //
 // Start with reporter.go and internal/journal, which collect the data. Then read page.go,
 // composer.go and link.go, which poll it and build snapshots, and handler.go and
 // stream.go, which serve them. The admin commands start in operator.go. The inspector
 // starts in inspection.go, and console.go serves its pages.
-package dashboard

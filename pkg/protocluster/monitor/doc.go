@@ -18,5 +18,5 @@
 // To add the metrics to your own registry, use [NewCollector]. No label contains an
 // identity or a member ID, so the number of series grows only with the number of kinds.
 //
-// The package starts no goroutines. The metrics are defined in metrics.go.
+// The package starts no goroutines.
 package monitor

@@ -42,10 +42,10 @@
 // A Remote runs one goroutine for the listener, one for heartbeats, one per destination
 // node, and a reader and a writer per stream, in addition to gRPC's own. [Remote.Stop]
 // stops all of them.
-//
-// # Source layout
+package remote
+
+// Source layout
 //
 // Start with deliver.go and receive.go, followed by watch.go and remote.go. Connections
 // are managed by remote/internal/link, and internal/wire encodes messages in the frames defined
 // by remote.proto.
-package remote

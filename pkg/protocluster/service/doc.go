@@ -1,7 +1,7 @@
 // Package service runs your kinds as a production cluster member. It provides what the member
 // command does: flags and environment variables, a provider, a store, TLS, probes, metrics,
 // admin commands, a dashboard, gRPC and HTTP gateways, and graceful shutdown. See [Main] and
-// its example.
+// its example, and package [github.com/protocluster/workshop/pkg/protocluster] for how to write the kinds.
 //
 // # Defaults
 //
@@ -22,6 +22,6 @@
 // -shutdown-delay so that load balancers can notice. It then ends its callers' streams, waits
 // up to 5 seconds for other calls, hands off its virtual actors within -drain, and leaves the
 // cluster. [Run] waits for the goroutines of its servers before it returns.
-//
-// To read the code, start with service.go and run.go. Each group of flags has its own file.
 package service
+
+// To read the code, start with service.go and run.go. Each group of flags has its own file.

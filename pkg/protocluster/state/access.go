@@ -15,8 +15,8 @@ import (
 // Of returns the state of the current virtual actor. The context must be a handler's
 // context, or derived from one.
 //
-// The state is the zero value of T if nothing is stored. With [Keep], modify it in place;
-// resetting it to the zero value deletes it from the store. With [KeepJournal], it is
+// The state is the zero value of T if nothing is stored. With a [Type], modify it in place;
+// resetting it to the zero value deletes it from the store. With a [Journal], it is
 // read-only. Do not use the state from other goroutines, and copy any maps, slices or
 // pointers in it before sending them in a message.
 //
@@ -31,7 +31,7 @@ func Of[T any](ctx context.Context) *T {
 	if c := cluster.FromContext(ctx); c != nil {
 		id, _ := cluster.IdentityOf(ctx)
 		c.System().Logger().Error(fmt.Sprintf("state: kind %q has no state of type %v; "+
-			"add the option state.Keep(store, state.Type[%[2]v]{})", id.Kind, reflect.TypeFor[T]()))
+			"add the option state.Edition2026.Durable(store, state.Type[%[2]v]{})", id.Kind, reflect.TypeFor[T]()))
 	}
 	return nil
 }
@@ -45,7 +45,7 @@ func Of[T any](ctx context.Context) *T {
 func Save(ctx context.Context) error {
 	a := of(ctx)
 	if a == nil || a.state.value == nil {
-		return errors.New("state: actor has no persistent state; add the option state.Keep to its kind")
+		return errors.New("state: actor has no persistent state; add the option state.Edition2026.Durable to its kind")
 	}
 	if !a.replies.handling(ctx) {
 		return errOutsideHandler("Save")
@@ -73,9 +73,9 @@ func modifying(ctx context.Context, function string) *activation {
 	case ctx.Value(grains.StateKey{}) != nil || !virtual:
 		err = errOutsideHandler(function)
 	case function == "Raise":
-		err = fmt.Errorf("state: kind %q cannot use state.Raise; add the option state.KeepJournal", id.Kind)
+		err = fmt.Errorf("state: kind %q cannot use state.Raise; add the option state.Edition2026.Durable with a state.Journal", id.Kind)
 	default:
-		err = fmt.Errorf("state: kind %q cannot use state.%s; add the option state.Keep", id.Kind, function)
+		err = fmt.Errorf("state: kind %q cannot use state.%s; add the option state.Edition2026.Durable", id.Kind, function)
 	}
 	handler, ok := actor.FromContext(ctx)
 	if !ok {

@@ -22,7 +22,7 @@ const (
 
 // BatchCommits lets each virtual actor of a kind handle all the messages that are waiting,
 // save their changes in one transaction, and then send all their replies. It raises the
-// throughput of an identity with many concurrent callers. It must follow [Keep] or
+// throughput of an identity with many concurrent callers. It must follow [Edition.Durable], [Keep] or
 // [KeepJournal], and cannot be combined with Type.Manual. By default, each message is saved
 // before the next one is handled.
 //

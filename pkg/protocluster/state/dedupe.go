@@ -19,7 +19,7 @@ import (
 // Deduplicate makes a kind execute each request at most once per idempotency key. The reply or
 // error is stored in the same transaction as the request's changes, and a repeated request
 // receives it without running the handler. Replies are kept for retention; zero means 24 hours.
-// The option must follow [Keep] or [KeepJournal], and cannot be combined with Type.Manual.
+// [Edition.Durable] includes this option. Otherwise it must follow [Keep] or [KeepJournal], and cannot be combined with Type.Manual.
 //
 // A duplicate that arrives while the first request is in progress waits for its reply. Using a
 // key for a different request fails with [cluster.ErrKeyReused]. Unless the caller passes

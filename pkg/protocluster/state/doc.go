@@ -1,14 +1,24 @@
 // Package state persists the state, events and reminders of virtual actors.
 //
-// Start with [Durable], which combines the options that a public service needs. A kind configured
-// with it or with [Keep] loads its state on activation and saves every change before the reply is
-// sent, so an acknowledged change survives any crash. [KeepJournal]
-// stores events instead of state, and [Remind] schedules a durable reminder. Packages
-// sqlite, postgres and memory provide implementations of [Store].
+// Give a kind the option [Edition.Durable] of [Edition2026], and use [Of] in its methods:
 //
-// [Deduplicate] makes requests safe to retry, [RollbackOnError] undoes a failed handler's
-// changes, [Post] sends a message as part of a change, [Projection] maintains a read model, and
-// [BatchCommits] speeds up a busy identity. An [Index] finds identities by their state.
+//	billingpb.NewWalletKind(newWallet, state.Edition2026.Durable(store, state.Type[Balance]{}))
+//
+//	state.Of[Balance](ctx).Cents += r.GetCents()
+//
+// The state is loaded on activation, and every change is saved before the reply is sent. A retried call takes
+// effect once, and a failed call changes nothing. Packages sqlite, postgres and memory provide the [Store].
+// Package [github.com/protocluster/workshop/pkg/protocluster] walks through a complete grain.
+//
+// A typed grain changes another grain with the Post methods of its generated client, schedules its own calls
+// with the Schedule methods, and waits for a slow call with grain.Await. An [Index] finds identities by their state,
+// a [Journal] stores events instead of state, a [Projection] maintains a read model, and [BatchCommits] speeds up a
+// busy identity.
+//
+// [Keep], [KeepJournal], [Deduplicate] and [RollbackOnError] are the parts of Durable, for kinds that need only
+// some of them. [Post] and [Remind] are for raw actors. Only the authors of stores need [Change], [Record] and the
+// interfaces that extend Store.
+//
 // docs/exactly-once.md is the contract, and docs/reference/messages.md specifies the outcome of every message.
 //
 // # Guarantees
@@ -37,12 +47,13 @@
 // member runs four more for each store until it leaves, to keep the reminder schedulers active,
 // sweep the outbox and delete expired replies, and eight while it checks which slots hold reminders.
 // Each outbox notification in flight uses one goroutine. A [Projection] uses two on each host, and one
-// more while it reads and handles events. Each index uses one on each host. A query or an index that is
+// more while it reads and handles events. Each index uses one on each host, as does each kind with an edition. A query or an index that is
 // catching up reads with up to 64 more, and waits for them.
+package state
+
+// Source layout
 //
-// # Reading order
-//
-// Start with the package example, then durable.go, keep.go, access.go and type.go, which define the
+// Start with the package example, then edition.go, durable.go, keep.go, access.go and type.go, which define the
 // API. store.go and effects.go are the storage contract.
 //
 // A call passes five files on its way from the mailbox to its reply. activation.go dispatches it, step.go runs
@@ -57,6 +68,6 @@
 //   - Events: journal.go, history.go and stamp.go, and events.go, follow.go and projection.go for readers.
 //   - Idempotency keys: dedupe.go, call.go, keys.go and nested.go.
 //   - The outbox: post.go, inbox.go, attempt.go, retry.go and begun.go, and package sweep.
-//   - Reminders: remind.go, schedule.go, booking.go, occurrence.go and alarm.go, and scheduler.go and share.go in the background.
+//   - Reminders: remind.go, schedule.go, booking.go, renew.go, occurrence.go and alarm.go, and scheduler.go and share.go in the background.
 //   - Indexes: index.go, query.go and indexing.go, and indexer.go in the background.
-package state
+//   - Deletion: erase.go, and prune.go in the background.

@@ -13,8 +13,8 @@ import (
 
 // RollbackOnError makes a kind discard the changes of a handler or continuation that responds
 // with an error, however the message arrived. That covers the state, events, reminders, posted
-// messages and [Erase], but not the actor's own fields or changes that were saved earlier. It
-// must follow [Keep] or [KeepJournal], and cannot be combined with Type.Manual.
+// messages and [Erase], but not the actor's own fields or changes that were saved earlier.
+// [Edition.Durable] includes this option. Otherwise it must follow [Keep] or [KeepJournal], and cannot be combined with Type.Manual.
 //
 // By default, such changes are discarded only for a posted message. The option costs a copy of
 // the state for each message.

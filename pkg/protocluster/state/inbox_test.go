@@ -237,7 +237,7 @@ func TestPost_ParksAMessageToAKindWithoutState(t *testing.T) {
 		parked, err := store.Parked(t.Context(), 10)
 		require.NoError(t, err)
 		require.Len(t, parked, 1)
-		assert.Contains(t, parked[0].Error, "state.Keep")
+		assert.Contains(t, parked[0].Error, "state.Edition2026.Durable")
 	}, testkit.WithKinds(scripted(nil, state.Keep(store, state.Type[Account]{})), stateless, state.Reminders(store)))
 }
 

@@ -116,7 +116,7 @@ func (ix Index[T, K]) index() (*index, error) {
 // addIndex makes the kind maintain ix. The keeper is nil if the kind has no state.
 func (k *keeper) addIndex(ix *index) error {
 	if k == nil {
-		return errors.New("state.WithIndex must follow a valid state.Keep or state.KeepJournal option, or state.Durable")
+		return errors.New("state.WithIndex must follow a valid option that gives the kind state, such as state.Edition2026.Durable")
 	}
 	switch _, supported := k.store.(IndexStore); {
 	case !supported:

@@ -16,7 +16,8 @@ import (
 )
 
 // Keep gives each virtual actor of a kind a value of type T that is persisted in store.
-// Handlers access the value with [Of].
+// Handlers access the value with [Of]. Most kinds should use [Edition.Durable] instead, which also
+// makes retries safe and discards the changes of a failed call.
 //
 // The value is loaded before the handler receives *actor.Started. Changes are saved when a
 // handler or continuation returns, even if it responded with an error (see [RollbackOnError]),
@@ -32,7 +33,7 @@ func Keep[T any](store Store, t Type[T]) cluster.KindOption {
 
 // SafeToRepeat declares that a kind's handlers affect nothing but their own state, events
 // and reminders, or that their other effects are safe to repeat. Use it together with
-// [Keep] or [KeepJournal].
+// [Edition.Durable], [Keep] or [KeepJournal].
 //
 // If a save fails and nothing was written, a request to such a kind counts as not
 // executed: the cluster retries it, and reports [actor.ErrNotDelivered] if time runs out.
@@ -89,7 +90,7 @@ func keeperOption(name string, set func(kind *cluster.Kind, k *keeper) error) cl
 		var err error
 		switch k, ok := kind.Props.Value(grains.StateKey{}).(*keeper); {
 		case !ok:
-			err = errors.New("it must follow a valid state.Keep or state.KeepJournal option, or state.Durable")
+			err = errors.New("it must follow a valid option that gives the kind state, such as state.Edition2026.Durable")
 		case k.manual:
 			err = errors.New("it cannot be combined with Type.Manual")
 		default:

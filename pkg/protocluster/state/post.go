@@ -41,6 +41,8 @@ func After(d time.Duration) PostOption { return func(p *grains.Post) { p.Delay =
 // The receiver must keep its state in the same database. The message must be of a type that can be
 // sent to another node, and at most 1 MiB when encoded. If it cannot be posted, the caller receives
 // an error regardless of the handler's reply.
+//
+// To call a typed grain, use the Post methods of its generated client instead.
 func Post(ctx context.Context, to cluster.Identity, message any, opts ...PostOption) {
 	p := grains.Post{Kind: to.Kind, Identity: to.Identity, Message: message}
 	for _, opt := range opts {

@@ -13,8 +13,8 @@ import (
 	"github.com/protocluster/workshop/pkg/protocluster/cluster"
 )
 
-// A Reminder is a durable timer, set with [Remind] by a virtual actor whose kind uses [Keep]
-// or [KeepJournal]. When it is due, the actor receives a *Reminder message, even if the
+// A Reminder is a durable timer, set with [Remind] by a virtual actor whose kind has
+// persistent state. When it is due, the actor receives a *Reminder message, even if the
 // actor was inactive, its member crashed, or the whole cluster was down in the meantime.
 //
 // Delivery is at least once. A reminder is done when its handler and all continuations
@@ -43,6 +43,9 @@ type Reminder struct {
 // Remind sets a reminder for the current virtual actor. The reminder is saved in the same
 // transaction as the handler's other changes. If r is invalid, the caller receives an error
 // regardless of the handler's reply.
+//
+// A reminder can take effect twice. A typed grain should use the Schedule methods of its generated
+// client instead, whose calls take effect once; see grain.Schedule.
 func Remind(ctx context.Context, r Reminder) {
 	if a := modifying(ctx, "Remind"); a != nil {
 		defer a.drafting.Unlock()

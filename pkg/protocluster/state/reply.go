@@ -94,7 +94,8 @@ func (rp *replier) route(o output) bool {
 	case r == nil:
 		rp.mu.Unlock()
 		if id := o.from.Header(grains.MessageID); id != "" && o.classify().Failure() {
-			o.from.Logger().Warn("state: a goroutine responded with an error after its posted message was done; use actor.Reenter",
+			o.from.Logger().Warn("state: a goroutine responded with an error after its posted message was done; "+
+				"use grain.Await, or actor.Reenter in a raw actor",
 				"id", id, "to", rp.client.id.String(), "error", o.Message)
 		}
 		return false

@@ -94,7 +94,7 @@ func (w *workingCopy) raise(raised any) error {
 		event = w.history.journal.events.Convert(raised)
 	}
 	if event == nil {
-		return fmt.Errorf("the kind has no events of type %v; declare the type in state.KeepJournal", reflect.TypeOf(raised).Elem())
+		return fmt.Errorf("the kind has no events of type %v; declare the type in its state.Journal", reflect.TypeOf(raised).Elem())
 	}
 	stored, err := asValue(w.history.journal.events.Value(event))
 	if err != nil {

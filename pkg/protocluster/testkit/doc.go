@@ -1,6 +1,6 @@
 // Package testkit provides tools for testing actors and clusters: probes, an in-memory
-// network with fault injection, and clusters that run in virtual time. Start with [Run].
-// [Explore] searches for the faults that break a service.
+// network with fault injection, and clusters that run in virtual time. [RunGrain] tests one
+// grain, [Run] starts a cluster, and [Explore] searches for the faults that break a service.
 //
 // # Virtual time
 //
@@ -26,12 +26,11 @@
 // # Exploring faults
 //
 // [Explore] runs a [Scenario] many times, injecting faults where virtual actors exchange
-// messages, use the store or call an [External] system. It is implemented in internal/explore.
+// messages, use the store or call an [External] system.
 //
 // # Conformance suites
 //
 // [TestProvider], [TestViewStore] and [TestLookup] check implementations of the cluster's interfaces.
-// They are implemented in internal/conformance.
 //
 // # The network
 //
@@ -56,3 +55,5 @@
 // The network starts no goroutines. A test needs to close only the listeners and
 // connections that it opened.
 package testkit
+
+// Explore is implemented in internal/explore, and the conformance suites in internal/conformance.

@@ -6,6 +6,12 @@
 // [Context]. It may also implement [Starter], [Stopper] and [Receiver]. A grain handles
 // one call at a time.
 //
+// A grain's fields are lost when it is deactivated, so give its kind the option
+// state.Edition2026.Durable, and keep its data in state.Of. Make slow calls with [Await]. To change
+// another grain or to run a method later, use the generated client's Post and Schedule methods, which
+// [Post] and [Schedule] describe. Package [github.com/protocluster/workshop/pkg/protocluster] walks
+// through a complete grain.
+//
 // # Calls
 //
 // Methods are identified by name, so members with and without a new method can run in the
@@ -13,7 +19,7 @@
 // [ErrNoMethod]. Other errors are the same as for [cluster.Request].
 //
 // A call is retried if it is known not to have been executed. If the outcome is unknown,
-// it is retried only if the method's idempotency_level permits that.
+// it is retried only if the kind is durable or the method's idempotency_level permits that.
 //
 // Requests and replies travel without a wrapper, so typed and untyped code can be mixed.
 // [cluster.Request] can call a grain if exactly one of its methods takes the request's
@@ -26,6 +32,6 @@
 // member. Instead, the reader gets an [*InterruptedError], which has the information it
 // needs to resume.
 //
-// The package starts no goroutines. Each stream uses two actors, one at each end, which
+// The package starts no goroutines except for the work of [Await]. Each stream uses two actors, one at each end, which
 // stop when the reader's loop ends.
 package grain

@@ -49,8 +49,8 @@ var (
 	// not executed.
 	ErrNoMethod = errors.New("grain: no such method")
 	// ErrLater is returned by a method to defer its reply. The method must later call
-	// Respond on its [Context] with the reply or an error, typically from a ReenterAfter
-	// continuation.
+	// Respond on its [Context] with the reply or an error, for example from the handler of
+	// another message. To wait for a slow call, use [Await] instead.
 	ErrLater = errors.New("grain: the method will reply later")
 )
 

@@ -22,8 +22,8 @@ type PostOption = grains.PostOption
 func Post(ctx context.Context, c Client, m Method, request any, opts ...PostOption) error {
 	outbox, ok := ctx.Value(grains.StateKey{}).(grains.Outbox)
 	if !ok {
-		return fmt.Errorf("grain: cannot post %s to %s without an outbox; pass the context of a handler whose kind uses state.Keep"+
-			" or state.Durable", m.Name, c.id)
+		return fmt.Errorf("grain: cannot post %s to %s without an outbox; pass the context of a handler whose kind uses"+
+			" state.Edition2026.Durable", m.Name, c.id)
 	}
 	p := grains.Post{Kind: c.id.Kind, Identity: c.id.Identity, Method: m.Name, Message: request}
 	for _, opt := range opts {
@@ -43,7 +43,7 @@ func Post(ctx context.Context, c Client, m Method, request any, opts ...PostOpti
 // number or a string of up to about 700 bytes. Otherwise the handler fails, whatever it replies. The
 // schedule is saved with the handler's other changes. For a single call with more data, use [Post] with
 // state.After. A time in the past is due immediately, even if the replaced schedule has already run for it;
-// state.ContinueSchedules prevents that for a repeating schedule.
+// state.Edition2026 or state.ContinueSchedules prevents that for a repeating schedule.
 //
 // A call that fails is retried like a state.Reminder. One that succeeds is recorded together with its
 // changes, so they take effect once, unless an earlier step of the handler has saved some. A Manual kind
@@ -73,7 +73,8 @@ func Unschedule(ctx context.Context, c Client, m Method, request any) error {
 func (c Client) calendar(ctx context.Context, m Method) (grains.Calendar, error) {
 	calendar, ok := ctx.Value(grains.StateKey{}).(grains.Calendar)
 	if !ok {
-		return nil, fmt.Errorf("grain: cannot schedule %s on %s; pass the context of a handler whose kind uses state.Durable", m.Name, c.id)
+		return nil, fmt.Errorf("grain: cannot schedule %s on %s; pass the context of a handler whose kind uses"+
+			" state.Edition2026.Durable", m.Name, c.id)
 	}
 	if self, _ := cluster.IdentityOf(ctx); self != c.id {
 		return nil, fmt.Errorf("grain: %s cannot schedule %s on %s; a grain schedules only its own methods, "+

@@ -211,8 +211,12 @@ func (s *sweeper) nudgeFailed(ctx context.Context, h scan.Head, err error) {
 		s.warn("state: posted messages are delayed because their receiver is not responding", "to", h.To.String(), "error", err)
 		return
 	}
-	s.call(ctx, func(ctx context.Context) error { return s.outbox.Fail(ctx, h, grains.ErrNoState) })
+	s.call(ctx, func(ctx context.Context) error { return s.outbox.Fail(ctx, h, errNoState) })
 }
+
+// errNoState is what an operator sees in place of grains.ErrNoState, whose advice cannot be updated.
+var errNoState = errors.New("state: the kind has no persistent state, so it cannot receive posted messages; " +
+	"add the option state.Edition2026.Durable")
 
 // tidy counts the parked messages, up to pageSize, and deletes the expired replies.
 func (s *sweeper) tidy(ctx context.Context) {

@@ -96,7 +96,7 @@ func leakError(leaked []goroutine) error {
 		own = others
 	}
 	return fmt.Errorf("a goroutine was still blocked after the cluster had stopped\n"+
-		"End it when its actor receives *actor.Stopped, or use actor.Reenter and return when the context is done.\n\n%s",
+		"End it when its actor receives *actor.Stopped, or use grain.Await or actor.Reenter and return when the context is done.\n\n%s",
 		strings.Join(own[:min(len(own), maxLeaks)], "\n\n"))
 }
 
