@@ -19,7 +19,8 @@ import (
 var ErrClosed = fmt.Errorf("%w: the store is closed", actor.ErrNotDelivered)
 
 // A batch that takes more than twice slowBatch makes the next ones smaller, down to minBatch calls.
-// Otherwise a slow store would finish every batch after its callers had given up.
+// Otherwise a slow store would finish every batch after its callers had given up. For the same reason,
+// a batch grows only to the size that would take twice slowBatch at the pace of the last one.
 const (
 	slowBatch = 750 * time.Millisecond
 	minBatch  = 16
@@ -52,7 +53,9 @@ type Group[K comparable, In, Out any] struct {
 
 	mu      sync.Mutex
 	waiting []*Call[K, In, Out]
-	limit   int // maximum size of the next batch, if that is less than MaxBatch; otherwise 0
+	limit   int           // maximum size of the next batch, if that is less than MaxBatch; otherwise 0
+	fits    int           // the number of calls that would take twice slowBatch at the last pace; 0 if that is unknown
+	fastest time.Duration // the shortest time that a successful batch has taken, which stands for the round trip
 	running int
 	closed  bool
 	runners sync.WaitGroup
@@ -122,7 +125,7 @@ func (g *Group[K, In, Out]) serve(ctx context.Context) {
 		again = true
 		began := time.Now()
 		err := g.run(ctx, batch)
-		g.adapt(len(batch), time.Since(began))
+		g.adapt(len(batch), time.Since(began), err)
 		g.finish(ctx, batch, err)
 	}
 }
@@ -141,8 +144,8 @@ func (g *Group[K, In, Out]) finish(ctx context.Context, batch []*Call[K, In, Out
 	}
 }
 
-// adapt sizes the next batches after one of n calls took the given time.
-func (g *Group[K, In, Out]) adapt(n int, took time.Duration) {
+// adapt sizes the next batches after one of n calls took the given time and ended with err.
+func (g *Group[K, In, Out]) adapt(n int, took time.Duration, err error) {
 	g.mu.Lock()
 	defer g.mu.Unlock()
 	switch {
@@ -154,6 +157,14 @@ func (g *Group[K, In, Out]) adapt(n int, took time.Duration) {
 	if g.limit >= g.MaxBatch {
 		g.limit = 0
 	}
+	if err != nil {
+		return
+	}
+	g.fastest = min(cmp.Or(g.fastest, took), took)
+	if n >= minBatch { // a smaller batch says little about the pace
+		work := max(took-g.fastest, time.Millisecond)
+		g.fits = max(minBatch, int(time.Duration(n)*2*slowBatch/work))
+	}
 }
 
 // next dequeues the oldest calls, at most one per key. The remaining calls keep their
@@ -162,7 +173,7 @@ func (g *Group[K, In, Out]) next() []*Call[K, In, Out] {
 	g.mu.Lock()
 	defer g.mu.Unlock()
 	var batch, repeats []*Call[K, In, Out]
-	limit, rest := cmp.Or(g.limit, g.MaxBatch), g.waiting
+	limit, rest := min(cmp.Or(g.limit, g.MaxBatch), cmp.Or(g.fits, g.MaxBatch)), g.waiting
 	seen := make(map[K]bool, min(len(rest), limit))
 	for size := 0; len(rest) > 0 && len(batch) < limit && size < maxBytes; rest = rest[1:] {
 		switch c := rest[0]; {

@@ -170,6 +170,40 @@ func TestGroup_SlowBatchesShrink(t *testing.T) {
 	})
 }
 
+func TestGroup_BatchesGrowAsFarAsThePaceAllows(t *testing.T) {
+	rows := []struct {
+		name               string
+		roundTrip, perCall time.Duration
+		want               int
+	}{
+		{"a slow store", 0, 10 * time.Millisecond, 157},
+		{"a distant store", time.Second, 0, 500},
+	}
+	for _, row := range rows {
+		t.Run(row.name, func(t *testing.T) {
+			synctest.Test(t, func(t *testing.T) {
+				var sizes []int
+				g := group.Group[int, int, int]{MaxBatch: 500, Parallel: 1, Timeout: time.Minute,
+					Run: func(_ context.Context, batch []*group.Call[int, int, int]) error {
+						<-time.After(row.roundTrip + time.Duration(len(batch))*row.perCall)
+						sizes = append(sizes, len(batch))
+						return nil
+					}}
+				defer g.Close()
+				for _, n := range []int{21, 501} {
+					var all sync.WaitGroup
+					for i := range n {
+						all.Go(func() { _, _ = g.Do(t.Context(), i, i) })
+						synctest.Wait()
+					}
+					all.Wait()
+				}
+				assert.Equal(t, []int{1, 20, 1, row.want}, sizes[:4])
+			})
+		})
+	}
+}
+
 func TestGroup_LimitsBytes(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		s := newSlow()
