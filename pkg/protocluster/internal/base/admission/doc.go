@@ -12,4 +12,5 @@
 //     cannot be taken back, so a Queue has to predict. gauge.go measures it, and limit.go corrects it.
 //
 // The package starts no goroutines. Its tests are seeded simulations; add a scenario there before adding a rule.
+// They simplify batches and retries, so also check any change against TestOverload in package postgres.
 package admission

@@ -10,16 +10,23 @@ const (
 	missedShare = 20
 	// recovery is the time in which a limit grows e-fold, and within which a second fall is a relapse.
 	recovery = 12 * time.Second
+	// descent is the number of seconds in which a descending limit loses one. Meanwhile, the queue admits all but
+	// that fraction of what it can serve.
+	descent = 8
 )
 
-// A limit is the longest wait that an overloaded queue accepts. Like TCP's congestion window, it falls at once
-// and rises slowly.
+// A limit is the longest wait that an overloaded queue accepts. Like TCP's congestion window, it falls when
+// there is trouble, and then rises slowly.
 //
 // At first it falls to three quarters of the current wait, which is undone within a few seconds, because the
 // cause may have been a burst or a pause. A relapse shows that the overload is sustained, and takes it to the
 // floor. It ends after a period without a rejection.
+//
+// A sudden fall rejects every request until the queue has drained to the new limit, which can take seconds. It is
+// therefore reserved for work that is being wasted. Otherwise the limit descends gradually to the same level.
 type limit struct {
 	wait     time.Duration // meaningful only while the limit is active
+	target   time.Duration // the wait that it is descending to; zero while it rises
 	changed  time.Time     // when wait was last set
 	rejected time.Time     // when it last fell or rejected a request; never after changed
 	settles  time.Time     // when the entries from before the last fall have left; it does not fall again until then
@@ -34,19 +41,33 @@ func (l *limit) active(now time.Time) bool {
 	return l.wait > 0 && needed
 }
 
+// descending reports whether the limit has yet to reach its target.
+func (l *limit) descending() bool { return l.target > 0 }
+
 // rejects reports whether to reject a request that would wait for the given time.
 func (l *limit) rejects(now time.Time, wait time.Duration) bool {
 	if !l.active(now) {
 		return false
 	}
-	growth := float64(now.Sub(l.changed)) / float64(recovery)
-	l.wait += time.Duration(growth * float64(l.wait))
-	l.changed = now
+	l.advance(now)
 	if wait <= l.wait {
 		return false
 	}
 	l.rejected = now
 	return true
+}
+
+// advance lets the limit descend or rise for the time since it last changed.
+func (l *limit) advance(now time.Time) {
+	switch passed := now.Sub(l.changed); {
+	case !l.descending():
+		l.wait += time.Duration(float64(passed) / float64(recovery) * float64(l.wait))
+	case l.wait-passed/descent > l.target:
+		l.wait -= passed / descent
+	default:
+		l.wait, l.target = l.target, 0
+	}
+	l.changed = now
 }
 
 // count counts a request that was admitted or has missed its deadline.
@@ -66,14 +87,25 @@ func (l *limit) miss(now time.Time) bool {
 	return widespread && !now.Before(l.settles)
 }
 
-// fall lowers the limit, given how long entries are waiting now.
+// fall lowers the limit at once, given how long entries are waiting now.
 func (l *limit) fall(now time.Time, wait, floor time.Duration) {
 	if relapse := now.Sub(l.rejected) < recovery; relapse {
 		l.wait = min(floor, wait/2) // the latency in the floor may be that of a large batch
 	} else {
 		l.wait = usable(wait)
 	}
+	l.target = 0
 	l.changed, l.rejected = now, now
 	l.settles = now.Add(wait)
 	l.judged, l.missed = 0, 0
+}
+
+// descend is like fall, but lowers the limit gradually.
+func (l *limit) descend(now time.Time, wait, floor time.Duration) {
+	from := wait
+	if l.active(now) {
+		from = min(wait, l.wait)
+	}
+	l.fall(now, wait, floor)
+	l.wait, l.target = max(from, l.wait), l.wait
 }

@@ -24,8 +24,12 @@ func usable(d time.Duration) time.Duration { return d - d/4 }
 //
 // The control law: the expected wait is the queue's length times its recent pace, but at most Lead times the
 // delay that entries have really had. Reject a request if that wait would outlast its deadline, or three quarters
-// of Timeout. If admitted requests miss their deadlines anyway, because they wait several times or the estimate is
-// wrong, also reject new work whose wait exceeds a limit, which falls with such misses and rises with time. While
+// of Timeout. A start waits twice, so it may plan with only three quarters of its time. If admitted requests miss
+// their deadlines anyway, because they wait several times or the estimate is wrong, or if the wait keeps nearing
+// Timeout, also reject new work whose wait exceeds a limit, which falls in those cases and rises with time.
+//
+// Against Timeout and the limit, new work is judged by the whole load: the entries in the queue, and those that
+// admitted requests have yet to add. It would otherwise take their place, and waste what was done for them. While
 // there is no limit, a queue with fewer than minLength entries, counting Request.Ahead, rejects nothing.
 //
 // Set its exported fields before first use. Its methods are safe for concurrent use.
@@ -39,6 +43,8 @@ type Queue struct {
 	Floor time.Duration
 	// Timeout is the time after which an entry fails whatever its request's deadline. Zero means none.
 	Timeout time.Duration
+
+	coming func() int // returns the number of entries that admitted requests have yet to add; may be nil
 
 	delayed atomic.Bool // see Delayed; written only by unlock
 
@@ -99,9 +105,25 @@ func (q *Queue) miss(now time.Time) {
 		return
 	}
 	observed := q.gauge.observed(now)
-	wait := max(observed, q.gauge.expected(q.Length(), observed, q.Lead))
+	wait := max(observed, q.gauge.expected(q.Length()+q.pending(), observed, q.Lead))
 	wait = min(wait, cmp.Or(q.Timeout, time.Minute)) // a long stall must not freeze the limit for as long again
 	q.limit.fall(now, wait, q.gauge.latency+q.Floor)
+}
+
+// warn records that a request was rejected because the wait nears q.Timeout, and lowers the limit gradually if
+// that is common. The caller must hold q.mu.
+func (q *Queue) warn(now time.Time) {
+	if q.limit.miss(now) {
+		q.limit.descend(now, usable(q.Timeout), q.gauge.latency+q.Floor)
+	}
+}
+
+// pending returns the number of entries that admitted requests have yet to add.
+func (q *Queue) pending() int {
+	if q.coming == nil {
+		return 0
+	}
+	return q.coming()
 }
 
 // unlock publishes the measurements and unlocks q.mu.
@@ -128,13 +150,13 @@ func (q *Queue) Exceeds(d time.Duration) bool {
 }
 
 // Doubts reports whether a request with the given time left seems likely to be too late. Waiting outside the
-// queue is then safer. Under sustained overload it returns false, since Admit is certain enough.
+// queue is then safer. Once a limit has reached its target it returns false, since Admit is certain enough.
 func (q *Queue) Doubts(left time.Duration) bool {
 	length, now := q.Length(), time.Now()
 	q.mu.Lock()
 	defer q.mu.Unlock()
 	length -= q.gauge.stuck
-	if length < minLength || q.limit.active(now) {
+	if length < minLength || q.limit.active(now) && !q.limit.descending() {
 		return false
 	}
 	observed := q.gauge.observed(now)
@@ -151,12 +173,15 @@ func (q *Queue) Admit(r Request) (wait time.Duration, ok bool) {
 	if length == 0 { // it is idle, not stalled
 		q.gauge.resume(now)
 	}
-	length = max(length+r.Ahead-q.gauge.stuck, 0)
+	queued := length - q.gauge.stuck
+	length = max(queued+r.Ahead, 0)
+	load := max(queued+q.pending(), 0)
 	observed := q.gauge.observed(now)
 	wait = q.gauge.expected(length, observed, q.leadFor(r))
 
 	continues := r.Nested && q.continues(now, r, wait)
 	invested := r.Begun || r.Passed || continues // a rejection wastes work, as a missed deadline does
+	wasted := invested && r.isLate(wait)
 	// A stale request has used up its time in a mailbox, and a fresher one can take its place.
 	stale := length > 0 && !invested && r.Left < min(observed, 2*wait)
 
@@ -164,15 +189,17 @@ func (q *Queue) Admit(r Request) (wait time.Duration, ok bool) {
 	case stale && q.limit.active(now):
 		return wait, false
 	case length < minLength: // too short to judge
-	case q.nearsTimeout(now, r, wait):
+	case !r.Begun && !wasted && q.overLimit(now, load, continues): // comes first, because its rejections keep the limit active
+		return wait, false
+	case !invested && q.lacksMargin(r, wait):
+		return wait, false
+	case invested && q.nearsTimeout(now, queued), !invested && q.nearsTimeout(now, load):
+		q.warn(now)
+		return wait, false
+	case wasted:
 		q.miss(now)
 		return wait, false
 	case r.isLate(wait):
-		if invested {
-			q.miss(now)
-		}
-		return wait, false
-	case !r.Begun && q.overLimit(now, length, continues):
 		return wait, false
 	}
 	q.limit.count(now)
@@ -188,13 +215,19 @@ func (q *Queue) leadFor(r Request) int {
 	return q.Lead
 }
 
-// nearsTimeout reports whether an entry for r is likely to run into q.Timeout.
-func (q *Queue) nearsTimeout(now time.Time, r Request, wait time.Duration) bool {
-	stay := q.gauge.stalled(now)
-	if r.Ahead == 0 { // otherwise, part of the wait passes before the entry's timeout starts
-		stay = max(stay, wait)
+// lacksMargin reports whether r is a start that would spend over three quarters of its time waiting for others.
+func (q *Queue) lacksMargin(r Request, wait time.Duration) bool {
+	return r.Ahead > 0 && wait-q.gauge.latency > usable(r.Left-q.gauge.latency)
+}
+
+// nearsTimeout reports whether an entry behind length others is likely to run into q.Timeout. As in overLimit, the
+// estimate counts in full while there is a limit.
+func (q *Queue) nearsTimeout(now time.Time, length int) bool {
+	wait := q.gauge.estimate(length)
+	if !q.limit.active(now) {
+		wait = q.gauge.expected(length, q.gauge.observed(now), q.Lead)
 	}
-	return q.Timeout > 0 && stay > usable(q.Timeout)
+	return q.Timeout > 0 && max(wait, q.gauge.stalled(now)) > usable(q.Timeout)
 }
 
 // overLimit reports whether the limit rejects a request behind length entries. Overload is certain while there

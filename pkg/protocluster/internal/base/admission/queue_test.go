@@ -2,6 +2,7 @@ package admission_test
 
 import (
 	"fmt"
+	"slices"
 	"testing"
 	"time"
 
@@ -159,6 +160,23 @@ func TestQueue_KeepsAnswering(t *testing.T) {
 				})
 			}
 		}
+	}
+}
+
+// Lowering the limit must not shut callers out while the queue drains.
+func TestQueue_KeepsAdmitting(t *testing.T) {
+	const cost, length = 10 * ms, 80 * sec
+	for _, load := range []float64{1.2, 2, 10} {
+		s := simulate(t, 0, func(s *simulation) {
+			s.offer(database{batch: 30, commit: 3 * ms}.start(s), steady(load, length, cost, 5*sec))
+		})
+		var useful [length / (2 * sec)]time.Duration // by the time of arrival
+		for _, r := range s.requests {
+			if i := int((r.deadline - 5*sec) / (2 * sec)); i < len(useful) && r.answered() {
+				useful[i] += r.cost
+			}
+		}
+		assert.Greater(t, slices.Min(useful[3:len(useful)-1]), sec, "load %v: %v", load, useful)
 	}
 }
 

@@ -29,6 +29,7 @@ func NewStore(timeout time.Duration) *Store {
 		c.Length = func() int { return int(c.inProgress.Load()) }
 		c.Lead, c.Floor, c.Timeout = storeLead, storeFloor, timeout
 	}
+	s.Writes.coming = s.Coming
 	return s
 }
 
