@@ -22,11 +22,12 @@ func usable(d time.Duration) time.Duration { return d - d/4 }
 
 // A Queue decides which requests to keep out of a queue that many actors share.
 //
-// The control law: the expected wait is the queue's length times its recent pace, but at most Lead times the
-// delay that entries have really had. Reject a request if that wait would outlast its deadline, or three quarters
-// of Timeout. A start waits twice, so it may plan with only three quarters of its time. If admitted requests miss
-// their deadlines anyway, because they wait several times or the estimate is wrong, or if the wait keeps nearing
-// Timeout, also reject new work whose wait exceeds a limit, which falls in those cases and rises with time.
+// The control law: the expected wait is the queue's length times its recent pace, but at most Lead times the delay
+// that entries have really had. Reject a request if that wait would outlast its deadline, or three quarters of
+// Timeout. A start waits for its load as well, so the delay of loads counts too, and it may plan with only three
+// quarters of its time. If admitted requests miss their deadlines anyway, because they wait several times or the
+// estimate is wrong, or if the wait keeps nearing Timeout, also reject new work whose wait exceeds a limit, which
+// falls in those cases and rises with time.
 //
 // Against Timeout and the limit, new work is judged by the whole load: the entries in the queue, and those that
 // admitted requests have yet to add. It would otherwise take their place, and waste what was done for them. While
@@ -44,7 +45,9 @@ type Queue struct {
 	// Timeout is the time after which an entry fails whatever its request's deadline. Zero means none.
 	Timeout time.Duration
 
-	coming func() int // returns the number of entries that admitted requests have yet to add; may be nil
+	// coming returns the number of entries that admitted requests have yet to add, and how long such requests have
+	// recently been delayed on their way. It may be nil. It may lock another queue, but never this one.
+	coming func(now time.Time) (entries int, delay time.Duration)
 
 	delayed atomic.Bool // see Delayed; written only by unlock
 
@@ -104,8 +107,9 @@ func (q *Queue) miss(now time.Time) {
 	if !q.limit.miss(now) {
 		return
 	}
+	coming, delay := q.pending(now)
 	observed := q.gauge.observed(now)
-	wait := max(observed, q.gauge.expected(q.Length()+q.pending(), observed, q.Lead))
+	wait := max(observed, q.gauge.expected(q.Length()+coming, observed+delay, q.Lead))
 	wait = min(wait, cmp.Or(q.Timeout, time.Minute)) // a long stall must not freeze the limit for as long again
 	q.limit.fall(now, wait, q.gauge.latency+q.Floor)
 }
@@ -118,12 +122,12 @@ func (q *Queue) warn(now time.Time) {
 	}
 }
 
-// pending returns the number of entries that admitted requests have yet to add.
-func (q *Queue) pending() int {
+// pending calls q.coming, if there is one.
+func (q *Queue) pending(now time.Time) (entries int, delay time.Duration) {
 	if q.coming == nil {
-		return 0
+		return 0, 0
 	}
-	return q.coming()
+	return q.coming(now)
 }
 
 // unlock publishes the measurements and unlocks q.mu.
@@ -175,8 +179,12 @@ func (q *Queue) Admit(r Request) (wait time.Duration, ok bool) {
 	}
 	queued := length - q.gauge.stuck
 	length = max(queued+r.Ahead, 0)
-	load := max(queued+q.pending(), 0)
+	coming, delay := q.pending(now)
+	load := max(queued+coming, 0)
 	observed := q.gauge.observed(now)
+	if r.Ahead > 0 {
+		observed = max(observed, delay) // not their sum, because a stall delays both
+	}
 	wait = q.gauge.expected(length, observed, q.leadFor(r))
 
 	continues := r.Nested && q.continues(now, r, wait)
@@ -189,7 +197,7 @@ func (q *Queue) Admit(r Request) (wait time.Duration, ok bool) {
 	case stale && q.limit.active(now):
 		return wait, false
 	case length < minLength: // too short to judge
-	case !r.Begun && !wasted && q.overLimit(now, load, continues): // comes first, because its rejections keep the limit active
+	case !r.Begun && !wasted && q.overLimit(now, load, continues): // first, as rejections keep the limit active
 		return wait, false
 	case !invested && q.lacksMargin(r, wait):
 		return wait, false

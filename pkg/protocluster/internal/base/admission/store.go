@@ -29,7 +29,7 @@ func NewStore(timeout time.Duration) *Store {
 		c.Length = func() int { return int(c.inProgress.Load()) }
 		c.Lead, c.Floor, c.Timeout = storeLead, storeFloor, timeout
 	}
-	s.Writes.coming = s.Coming
+	s.Writes.coming = s.loading
 	return s
 }
 
@@ -45,6 +45,16 @@ func (s *Store) Started(saves bool) {
 // Coming returns the number of writes that are expected to follow the reads in progress.
 func (s *Store) Coming() int {
 	return int(s.Reads.inProgress.Load() * s.savingStarts.Load() / allStarts)
+}
+
+// loading implements Queue.coming for the writes.
+func (s *Store) loading(now time.Time) (writes int, delay time.Duration) {
+	if writes = s.Coming(); writes < minLength {
+		return writes, 0
+	}
+	s.Reads.mu.Lock()
+	defer s.Reads.mu.Unlock()
+	return writes, max(s.Reads.gauge.observed(now)-s.Reads.gauge.latency, 0)
 }
 
 // Calls is a queue of calls that are in progress.
