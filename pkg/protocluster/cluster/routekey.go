@@ -2,10 +2,8 @@ package cluster
 
 import (
 	"context"
-	"errors"
 	"maps"
 
-	"github.com/protocluster/workshop/pkg/protocluster/actor"
 	"github.com/protocluster/workshop/pkg/protocluster/internal/base/grains"
 )
 
@@ -22,7 +20,7 @@ func (c *Call) routeKeys(ctx context.Context) grains.RouteKeys {
 	return keys
 }
 
-// withRouteKey returns a copy of c with the next of keys, and a function to call with its error. c stays as it is, because
+// withRouteKey returns a copy of c with its key from keys, and a function to call with its error. c stays as it is, because
 // a filter may send it again.
 func (c *Call) withRouteKey(keys grains.RouteKeys) (keyed *Call, ended func(err error), err error) {
 	key, release, err := keys(grains.NestedCall{Kind: c.ID.Kind, Identity: c.ID.Identity, Method: c.Method})
@@ -35,7 +33,7 @@ func (c *Call) withRouteKey(keys grains.RouteKeys) (keyed *Call, ended func(err 
 	keyed.header = &header
 	return keyed, func(err error) {
 		c.Tries = keyed.Tries
-		if _, answered := errors.AsType[*actor.ReplyError](err); err != nil && !answered {
+		if err != nil {
 			release()
 		}
 	}, nil

@@ -1,6 +1,7 @@
 package gateway
 
 import (
+	"cmp"
 	"context"
 	"crypto/sha256"
 	"fmt"
@@ -51,18 +52,17 @@ func (g *gateway) withRouteKeys(ctx context.Context) (context.Context, error) {
 	if bare, quoted := unquote(key); quoted {
 		key = bare
 	}
-	keys := &routeKeys{key: key, made: make(map[grains.NestedCall]int), released: make(map[grains.NestedCall][]int)}
+	keys := &routeKeys{key: key, principal: cluster.PrincipalOf(ctx)}
 	return context.WithValue(ctx, grains.RouteKeysKey{}, grains.RouteKeys(keys.next)), nil
 }
 
-// routeKeys derives the keys for the calls of one request to a route. A key names its call's position among those to the
-// same method and grain, and not its content, so a retry with other content fails instead of running.
+// routeKeys derives the keys for the calls of one request to a route. A method of a grain always gets the same key, so it
+// takes effect at most once, whatever the route and its retries send. A second call would be lost, so it is refused.
 type routeKeys struct {
-	key string // of the request; empty if it has none
+	key       string // of the request; empty if it has none
+	principal string // the route may make its calls for another one
 
-	mu       sync.Mutex
-	made     map[grains.NestedCall]int   // the number of positions that have been used
-	released map[grains.NestedCall][]int // those whose calls got no answer
+	called sync.Map // the set of each grains.NestedCall that is in progress or has succeeded
 }
 
 // next implements grains.RouteKeys.
@@ -70,20 +70,12 @@ func (r *routeKeys) next(c grains.NestedCall) (key string, release func(), err e
 	if r.key == "" {
 		return "", nil, errKeyRequired()
 	}
-	r.mu.Lock()
-	defer r.mu.Unlock()
-	var position int
-	if released := r.released[c]; len(released) > 0 {
-		position, r.released[c] = released[0], released[1:]
-	} else {
-		r.made[c]++
-		position = r.made[c]
+	if _, again := r.called.LoadOrStore(c, nil); again {
+		return "", nil, status.Errorf(codes.Internal, "gateway: the route calls %s of one grain twice, but Idempotency-Key covers one call; "+
+			"give each call a key of its own with cluster.WithIdempotencyKey", cmp.Or(c.Method, "the handler"))
 	}
-	return fmt.Sprintf("route-%x", sha256.Sum256(fmt.Appendf(nil, "%q %q %d", r.key, c.Method, position))), func() {
-		r.mu.Lock()
-		defer r.mu.Unlock()
-		r.released[c] = append(r.released[c], position)
-	}, nil
+	sum := sha256.Sum256(fmt.Appendf(nil, "%q %q %q", r.principal, r.key, c.Method))
+	return fmt.Sprintf("route-%x", sum), func() { r.called.Delete(c) }, nil
 }
 
 // keyOptions returns the options that pass on the idempotency key in the call's metadata.

@@ -59,7 +59,10 @@ func (m *method) whileAllowed(ctx context.Context, relay func(ctx context.Contex
 			case <-ctx.Done():
 				return
 			}
-			if err := m.recheck(ctx); ctx.Err() == nil {
+			overdue := time.AfterFunc(recheckTimeout, cancel) // ends the stream even if the check ignores its context
+			if err := m.recheck(ctx); !overdue.Stop() {
+				denied = status.Error(codes.Unavailable, "gateway: the stream's credentials could not be checked in time; open it again")
+			} else if ctx.Err() == nil {
 				denied = err
 			}
 		}
@@ -74,8 +77,6 @@ func (m *method) whileAllowed(ctx context.Context, relay func(ctx context.Contex
 
 // recheck returns the status error that ends the stream of ctx, or nil.
 func (m *method) recheck(ctx context.Context) error {
-	ctx, cancel := context.WithTimeout(ctx, recheckTimeout)
-	defer cancel()
 	if len(m.authenticators) > 0 {
 		switch principal, err := m.authenticate(ctx); {
 		case err != nil:

@@ -24,9 +24,10 @@ import (
 // A route has the same authenticator, limits, cross-origin policy and error responses as a grain's method. Authorizers and
 // interceptors don't apply, so handle must check the [cluster.PrincipalOf] its request's context.
 //
-// If the request has an Idempotency-Key header, each call that handle makes with that context gets a key that is derived from it,
-// unless the call is idempotent or has a key of its own. A retry runs handle again, and its calls receive their first replies. It
-// must make the same calls in the same order, so derive a new grain's identity from the request, not from a random number.
+// If the request has an Idempotency-Key header, the calls that handle makes with that context get keys that are derived from it.
+// A retry runs handle again, and its calls to kinds that deduplicate receive their first replies. It must send the same messages to
+// the same grains, so take a new identity from the request, not from a random number. To call one method of a grain several times,
+// pass your own keys with [cluster.WithIdempotencyKey]. Idempotent calls and one-way messages get no key.
 func WithRoute[T any](pattern string, handle func(r *http.Request) (T, error)) Option {
 	own := ownRoute{pattern: pattern}
 	if handle != nil {

@@ -89,20 +89,26 @@ func serve(t *testing.T, handler http.Handler, path, body string, header ...stri
 	return fmt.Sprint(w.Code, " ", strings.TrimSpace(w.Body.String()))
 }
 
-// knockTwice is a route that makes two equal calls. The first attempt of the second one fails if the request says so.
-func knockTwice(node *cluster.Cluster) gateway.Option {
-	return gateway.WithRoute("POST /twice", func(r *http.Request) (*text, error) {
+// knockRoute is a route that knocks on two doors. Its header Plan can add an attempt that fails or one that is too many,
+// or have it act for a service.
+func knockRoute(node *cluster.Cluster) gateway.Option {
+	return gateway.WithRoute("POST /knock", func(r *http.Request) (*text, error) {
 		body, _ := io.ReadAll(r.Body)
-		door, request := doorpb.NewDoorGrainClient(node, "1"), &text{Value: string(body)}
-		if _, err := door.Knock(r.Context(), request); err != nil {
-			return nil, err
-		}
-		if r.Header.Get("Fail") != "" {
-			canceled, cancel := context.WithCancel(r.Context())
+		ctx, door, request := r.Context(), doorpb.NewDoorGrainClient(node, "1"), &text{Value: string(body)}
+		switch r.Header.Get("Plan") {
+		case "fail":
+			canceled, cancel := context.WithCancel(ctx)
 			cancel()
 			_, _ = door.Knock(canceled, request)
+		case "twice":
+			_, _ = door.Knock(ctx, request)
+		case "service":
+			ctx = cluster.ContextWithPrincipal(ctx, "service")
 		}
-		return door.Knock(r.Context(), request)
+		if _, err := doorpb.NewDoorGrainClient(node, "2").Knock(ctx, request); err != nil {
+			return nil, err
+		}
+		return door.Knock(ctx, request)
 	})
 }
 
@@ -110,15 +116,17 @@ func TestWithRoute_DerivesKeys(t *testing.T) {
 	kinds := []cluster.Kind{doorpb.NewDoorKind(func() doorpb.DoorGrain { return door{} }, state.Durable(memory.New(), state.Type[knocks]{}))}
 	testkit.Run(t, 1, func(t *testing.T, c *testkit.Cluster) {
 		node := c.Node(0).Cluster
-		handler, err := gateway.NewHandler(node, kinds, gateway.Limits{}, gateway.WithAuthenticator(byToken), knockTwice(node))
+		handler, err := gateway.NewHandler(node, kinds, gateway.Limits{}, gateway.WithAuthenticator(byToken), knockRoute(node))
 		require.NoError(t, err)
 		const key, user = "Idempotency-Key", "Authorization"
-		assert.Equal(t, `200 "ada:2"`, serve(t, handler, "/twice", "", user, "ada", key, "k", "Fail", "once"))
-		assert.Equal(t, `200 "ada:2"`, serve(t, handler, "/twice", "", user, "ada", key, `"k"`))
-		assert.Regexp(t, "^400 .*different request", serve(t, handler, "/twice", "other", user, "ada", key, "k"))
-		assert.Regexp(t, "^400 .*nonempty", serve(t, handler, "/twice", "", key, ""))
-		assert.Equal(t, `200 "bob:4"`, serve(t, handler, "/twice", "", user, "bob", key, "k"))
-		assert.Equal(t, `200 "ada:6"`, serve(t, handler, "/twice", "", user, "ada"))
+		assert.Equal(t, `200 "ada:1"`, serve(t, handler, "/knock", "", user, "ada", key, "k", "Plan", "fail"))
+		assert.Equal(t, `200 "ada:1"`, serve(t, handler, "/knock", "", user, "ada", key, `"k"`))
+		assert.Regexp(t, "^400 .*different request", serve(t, handler, "/knock", "other", user, "ada", key, "k"))
+		assert.Regexp(t, "^400 .*nonempty", serve(t, handler, "/knock", "", key, ""))
+		assert.Regexp(t, "^500 .*a key of its own", serve(t, handler, "/knock", "", user, "ada", key, "k", "Plan", "twice"))
+		assert.Equal(t, `200 "service:2"`, serve(t, handler, "/knock", "", user, "bob", key, "k", "Plan", "service"))
+		assert.Equal(t, `200 "service:3"`, serve(t, handler, "/knock", "", user, "eve", key, "k", "Plan", "service"))
+		assert.Equal(t, `200 "ada:5"`, serve(t, handler, "/knock", "", user, "ada", "Plan", "twice"))
 	}, testkit.WithKinds(kinds...))
 }
 
@@ -126,17 +134,17 @@ func TestWithRequiredKeys(t *testing.T) {
 	kinds := []cluster.Kind{doorpb.NewDoorKind(func() doorpb.DoorGrain { return door{} }, state.Durable(memory.New(), state.Type[knocks]{}))}
 	testkit.Run(t, 1, func(t *testing.T, c *testkit.Cluster) {
 		node := c.Node(0).Cluster
-		handler, err := gateway.NewHandler(node, kinds, gateway.Limits{}, gateway.WithRequiredKeys(), knockTwice(node),
+		handler, err := gateway.NewHandler(node, kinds, gateway.Limits{}, gateway.WithRequiredKeys(), knockRoute(node),
 			gateway.WithRoute("POST /webhook", func(r *http.Request) (*text, error) {
 				return doorpb.NewDoorGrainClient(node, "1").Knock(r.Context(), nil, cluster.WithIdempotencyKey("event-7"))
 			}))
 		require.NoError(t, err)
 		call := []string{"Content-Type", "application/json", "Grain-Identity", "1"}
 		assert.Regexp(t, "^400 .*needs an idempotency key", serve(t, handler, "/door.Door/Knock", `""`, call...))
-		assert.Regexp(t, "^400 .*needs an idempotency key", serve(t, handler, "/twice", ""))
+		assert.Regexp(t, "^400 .*needs an idempotency key", serve(t, handler, "/knock", ""))
 		assert.Equal(t, `200 ":1"`, serve(t, handler, "/door.Door/Knock", `""`, append(call, "Idempotency-Key", "k")...))
-		assert.Equal(t, `200 ":3"`, serve(t, handler, "/twice", "", "Idempotency-Key", "k"))
-		assert.Equal(t, `200 ":4"`, serve(t, handler, "/webhook", ""))
+		assert.Equal(t, `200 ":2"`, serve(t, handler, "/knock", "", "Idempotency-Key", "k"))
+		assert.Equal(t, `200 ":3"`, serve(t, handler, "/webhook", ""))
 		assert.Regexp(t, `^200 {"result"`, serve(t, handler, "/door.Door/Peek", `""`, call...))
 	}, testkit.WithKinds(kinds...))
 }
@@ -144,9 +152,9 @@ func TestWithRequiredKeys(t *testing.T) {
 func TestHandler_BeforeTheNodeHasJoined(t *testing.T) {
 	testkit.Run(t, 0, func(t *testing.T, c *testkit.Cluster) {
 		node := c.New().Cluster
-		handler, err := gateway.NewHandler(node, []cluster.Kind{doorpb.NewDoorKind(nil)}, gateway.Limits{}, knockTwice(node))
+		handler, err := gateway.NewHandler(node, []cluster.Kind{doorpb.NewDoorKind(nil)}, gateway.Limits{}, knockRoute(node))
 		require.NoError(t, err)
-		for _, path := range []string{"/door.Door/Knock", "/twice"} {
+		for _, path := range []string{"/door.Door/Knock", "/knock"} {
 			assert.Regexp(t, "^503 .*starting or shutting down; retry", serve(t, handler, path, `""`, "Content-Type", "application/json", "Grain-Identity", "1"))
 		}
 	})

@@ -130,7 +130,7 @@ func CallsOf(ctx context.Context) Calls {
 type RouteKeysKey struct{}
 
 // RouteKeys returns the idempotency key for a route's next call that has none and is not idempotent, or an error if
-// the call must not be made. If the call gets no answer, release makes the next such call get the same key.
+// the call must not be made. If the call fails, release allows another attempt.
 type RouteKeys func(c NestedCall) (key string, release func(), err error)
 
 // Edition is the key of a value in the Props of a kind that names a state.Edition. The value is its year, as an int.
