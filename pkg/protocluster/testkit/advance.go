@@ -19,20 +19,28 @@ func Advance(d time.Duration) {
 
 // Skip moves the clock forward by d, such as a month, without simulating the time in between. It makes the running nodes
 // leave, and afterward starts new ones with the same numbers and options, so get them again with [Cluster.Node].
+// The members must be able to leave, so end any pause or partition first.
 //
 // To the grains, that is an outage: only their stored data remains, and the overdue times of a schedule count as
 // one. Call [Advance] to let the calls arrive that have become due.
 func (c *Cluster) Skip(d time.Duration) {
 	c.t.Helper()
-	running := slices.DeleteFunc(c.Nodes(), func(n *Node) bool { _, member := n.Self(); return !member && n.begin == nil })
-	for _, n := range slices.Backward(running) {
+	var members, clients []*Node
+	for _, n := range c.Nodes() {
+		if _, member := n.Self(); member {
+			members = append(members, n)
+		} else if n.Ready() == nil {
+			clients = append(clients, n)
+		}
+	}
+	for _, n := range slices.Concat(clients, members) {
 		c.Leave(n.rig.Number)
 	}
 	Advance(d)
-	for _, old := range running {
-		begin := old.begin
-		if begin == nil {
-			begin = (*cluster.Cluster).Join
+	for _, old := range slices.Concat(members, clients) {
+		begin := (*cluster.Cluster).Join
+		if slices.Contains(clients, old) {
+			begin = (*cluster.Cluster).Connect
 		}
 		c.nodes[old.rig.Number] = c.node(old.rig.Number, old.opts)
 		c.begin(old.rig.Number, begin)

@@ -44,10 +44,7 @@ type Node struct {
 	gone bool
 	life *lifeline
 	rig  *rig.Node
-
-	// These let Skip start it again.
-	opts  []cluster.Option
-	begin func(*cluster.Cluster, context.Context) error // nil if the test has started it
+	opts []cluster.Option // with which Skip starts it again
 }
 
 // A ClusterOption configures a [Cluster].
@@ -156,7 +153,6 @@ func (c *Cluster) start(begin func(*cluster.Cluster, context.Context) error, opt
 func (c *Cluster) begin(i int, begin func(*cluster.Cluster, context.Context) error) *Node {
 	c.t.Helper()
 	n := c.nodes[i]
-	n.begin = begin
 	ctx, cancel := context.WithTimeout(c.t.Context(), rig.SettleTime)
 	defer cancel()
 	if err := begin(n.Cluster, ctx); err != nil {

@@ -130,16 +130,17 @@ func TestSkip_ReachesNextMonth(t *testing.T) {
 		}
 	})
 	testkit.Run(t, 0, func(t *testing.T, c *testkit.Cluster) {
-		for range 3 {
-			c.Add(cluster.WithKinds(kind))
-		}
-		c.Kill(1)
-		_, err := c.AddClient().Request(t.Context(), kind.ID("1"), Claim{"ada"})
+		c.Add(cluster.WithKinds(kind))
+		client := c.AddClient()
+		c.Add(cluster.WithKinds(kind))
+		c.Add(cluster.WithKinds(kind))
+		c.Kill(0)
+		_, err := client.Request(t.Context(), kind.ID("1"), Claim{"ada"})
 		require.NoError(t, err)
 		for bills := 1; bills <= 3; bills++ {
 			c.Skip(month)
 			testkit.Advance(5 * time.Second)
-			require.NoError(t, answers(kind.ID("1"), bills)(t.Context(), c.Node(3).Cluster))
+			require.NoError(t, answers(kind.ID("1"), bills)(t.Context(), c.Node(1).Cluster))
 			c.AwaitMembers(2)
 		}
 	}, append(scenario(nil, nil, nil).Options, testkit.WithLookup(partition.New()))...)
