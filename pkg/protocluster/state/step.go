@@ -177,7 +177,7 @@ func (rn *runner) begin(s *step) {
 	var log *undo.Log
 	mayBeUndone := s.Undoable() || rn.unique
 	mayChange := !s.readOnly || s.audited || s.posted != nil
-	if mayChange {
+	if mayChange || s.awaited {
 		rn.checkWork(s)
 	}
 	if mayBeUndone && mayChange {

@@ -39,13 +39,16 @@ func invitesRetry(err error) bool {
 	return panicked || isTemporary(err)
 }
 
+var errNestedCall = fmt.Errorf("one of its calls got no answer: %w", context.Canceled)
+
 // errWithheld returns the reply that replaces a [commit.Masked] answer from the handler of ctx. The cluster retries a
 // handler that was cut short, as it does after a crash. Retrying one whose own call has failed would multiply an overload.
 func errWithheld(ctx actor.Context) error {
 	if interrupted(ctx) || gaveUp(ctx) {
 		return &actor.RejectedError{Reason: fmt.Errorf("%w: the handler failed after its context had ended", actor.ErrUnknownOutcome)}
 	}
-	return status.Error(codes.Unavailable, "state: the handler failed after one of its calls got no answer; repeat the request")
+	// A grain that passes this on must not store it either, so it also matches an error that isTemporary knows.
+	return fmt.Errorf("%w: %w", status.Error(codes.Unavailable, "state: the handler failed; repeat the request"), errNestedCall)
 }
 
 // causedByLibrary reports whether err, with which the handler of ctx has answered c, is the library's fault, so

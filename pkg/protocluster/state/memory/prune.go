@@ -33,10 +33,21 @@ func (s *Store) Prune(ctx context.Context, kind, after string, idle time.Duratio
 			e := s.entries[id]
 			empty := e.State.JSON == nil && len(e.replies) == 0 && !inUse[id]
 			if empty && time.Since(e.created) >= idle && time.Since(e.Changed) >= idle {
-				delete(s.entries, id)
+				s.remove(id)
 			}
 		}
 		return nil
 	}, &s.mu)
 	return last, err
+}
+
+// remove deletes the record of id, and what the indexes have of it.
+func (s *Store) remove(id cluster.Identity) {
+	delete(s.entries, id)
+	for name, ix := range s.indexes {
+		if name.Kind == id.Kind {
+			ix.replace(id.Identity, nil, nil)
+			delete(ix.keys, id.Identity)
+		}
+	}
 }

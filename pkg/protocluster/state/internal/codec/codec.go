@@ -246,8 +246,8 @@ func (c *Codec) Decode(data []byte, into any) error {
 	return unmarshal(data, into)
 }
 
-// IsCurrent reports whether this program would write a value exactly as it is stored. It
-// returns an error if the value cannot be decoded.
+// IsCurrent reports whether this program would write a value exactly as it is stored, apart from an order
+// that is not fixed. It returns an error if the value cannot be decoded.
 func (c *Codec) IsCurrent(version int, data []byte) (bool, error) {
 	if data == nil {
 		return true, nil
@@ -257,5 +257,11 @@ func (c *Codec) IsCurrent(version int, data []byte) (bool, error) {
 		return false, err
 	}
 	nowVersion, nowData, err := c.Value(value)
-	return err == nil && nowVersion == version && bytes.Equal(nowData, data), nil
+	if err != nil || nowVersion != version {
+		return false, nil
+	}
+	if bytes.Equal(nowData, data) {
+		return true, nil
+	}
+	return c.lower == nil && c.Anagram(nowData) == c.Anagram(data) && c.Varies(value, nowData), nil
 }
