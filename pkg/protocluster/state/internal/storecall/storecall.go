@@ -44,6 +44,7 @@ func Retry(ctx context.Context, q *admission.Calls, f func(ctx context.Context) 
 	deadline := time.Now().Add(Timeout) // a context would cost every save a second timer
 	var unknown error                   // from an attempt whose outcome is unknown
 	for failures := 1; ; failures++ {
+		began := time.Now()
 		err := attempt(ctx, q, time.Until(deadline), f)
 		switch {
 		case err == nil:
@@ -53,7 +54,11 @@ func Retry(ctx context.Context, q *admission.Calls, f func(ctx context.Context) 
 		}
 		final := errors.Is(err, ErrStale) || errors.Is(err, wire.ErrRefused)
 		delay := min(backoff.Half(backoff.Delay(failures, minBackoff, maxBackoff)), time.Until(deadline))
-		if !final && background.Sleep(ctx, delay) && time.Until(deadline) > 0 {
+		var needed time.Duration // an attempt that is cut short would hide a quick, definite failure behind an unknown outcome
+		if unknown == nil {
+			needed = min(2*time.Since(began), maxBackoff)
+		}
+		if !final && background.Sleep(ctx, delay) && time.Until(deadline) > needed {
 			continue
 		}
 		if unknown != nil && !errors.Is(unknown, err) {
