@@ -98,7 +98,7 @@ func (c *Cluster) do(ctx context.Context, n *node, call *Call) (reply any, err e
 	began := n.began.Add(time.Since(n.began)) // cheaper than time.Now, which reads two clocks
 	defer n.calls.Leave()
 	var pid *actor.PID
-	if !call.OneWay && n.outgoing == nil && call.passes == nil && !call.concernsPrincipal(ctx) && call.routeKeys(ctx) == nil &&
+	if !call.OneWay && n.outgoing == nil && call.passes == nil && !call.concernsPrincipal(ctx) &&
 		(call.header == nil || n.config.checkHeader(call) == nil) {
 		pid = n.directory.Cached(call.ID.internal())
 	}
@@ -140,13 +140,6 @@ func (n *node) filter(ctx context.Context, call *Call) (any, error) {
 // and cause is its error.
 func (n *node) deliver(ctx context.Context, call *Call, began time.Time, tried *actor.PID, cause error) (reply any, err error) {
 	call.pass(ctx)
-	if keys := call.routeKeys(ctx); keys != nil {
-		var ended func(error)
-		if call, ended, err = call.withRouteKey(keys); err != nil {
-			return nil, err
-		}
-		defer func() { ended(err) }()
-	}
 	call.setPrincipal(ctx)
 	d := newDelivery(ctx, n, call, began)
 	if !call.OneWay && !isTick(call.Message) {

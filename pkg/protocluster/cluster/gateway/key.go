@@ -1,12 +1,9 @@
 package gateway
 
 import (
-	"cmp"
 	"context"
-	"crypto/sha256"
-	"fmt"
+	"slices"
 	"strings"
-	"sync"
 	"unicode/utf8"
 
 	"google.golang.org/grpc/codes"
@@ -21,8 +18,8 @@ import (
 const idempotencyKey = "idempotency-key"
 
 // WithRequiredKeys rejects a call that could change a grain unless it has an idempotency key, so that no caller can
-// retry unsafely. That covers the unary methods without an idempotency_level, and the calls of such methods that a route
-// makes. The code is InvalidArgument. By default, a key is optional.
+// retry unsafely. That covers the unary methods without an idempotency_level, and the routes that call such
+// a method. The code is InvalidArgument. By default, a key is optional.
 func WithRequiredKeys() Option { return func(g *gateway) { g.requiresKeys = true } }
 
 func errKeyRequired() error {
@@ -30,52 +27,23 @@ func errKeyRequired() error {
 		"send a random value in the header Idempotency-Key, and the same one with each retry")
 }
 
-// keyIn returns the idempotency key in the call's metadata, or "" if there is none.
-func keyIn(ctx context.Context) (string, error) {
-	keys := metadata.ValueFromIncomingContext(ctx, idempotencyKey)
-	if len(keys) == 0 {
-		return "", nil
+// guardRoute returns the context for a route, whose changing calls must not ignore its request's key. The gateway can't choose
+// their keys: a retry would replay some of the calls and run others, even if the route had undone them in between.
+func (g *gateway) guardRoute(ctx context.Context) context.Context {
+	hasKey := slices.ContainsFunc(metadata.ValueFromIncomingContext(ctx, idempotencyKey), func(key string) bool { return key != "" })
+	if !hasKey && !g.requiresKeys {
+		return ctx
 	}
-	key := keys[0]
-	if len(keys) > 1 || key == "" || key == `""` || !utf8.ValidString(key) {
-		return "", status.Errorf(codes.InvalidArgument, "gateway: metadata %s must have one nonempty UTF-8 value", idempotencyKey)
-	}
-	return key, nil
-}
-
-// withRouteKeys returns the context for a route, whose calls get their keys from that of its request.
-func (g *gateway) withRouteKeys(ctx context.Context) (context.Context, error) {
-	key, err := keyIn(ctx)
-	if err != nil || key == "" && !g.requiresKeys {
-		return ctx, err
-	}
-	if bare, quoted := unquote(key); quoted {
-		key = bare
-	}
-	keys := &routeKeys{key: key, principal: cluster.PrincipalOf(ctx)}
-	return context.WithValue(ctx, grains.RouteKeysKey{}, grains.RouteKeys(keys.next)), nil
-}
-
-// routeKeys derives the keys for the calls of one request to a route. A method of a grain always gets the same key, so it
-// takes effect at most once, whatever the route and its retries send. A second call would be lost, so it is refused.
-type routeKeys struct {
-	key       string // of the request; empty if it has none
-	principal string // the route may make its calls for another one
-
-	called sync.Map // the set of each grains.NestedCall that is in progress or has succeeded
-}
-
-// next implements grains.RouteKeys.
-func (r *routeKeys) next(c grains.NestedCall) (key string, release func(), err error) {
-	if r.key == "" {
-		return "", nil, errKeyRequired()
-	}
-	if _, again := r.called.LoadOrStore(c, nil); again {
-		return "", nil, status.Errorf(codes.Internal, "gateway: the route calls %s of one grain twice, but Idempotency-Key covers one call; "+
-			"give each call a key of its own with cluster.WithIdempotencyKey", cmp.Or(c.Method, "the handler"))
-	}
-	sum := sha256.Sum256(fmt.Appendf(nil, "%q %q %q", r.principal, r.key, c.Method))
-	return fmt.Sprintf("route-%x", sum), func() { r.called.Delete(c) }, nil
+	return context.WithValue(ctx, grains.RouteGuardKey{}, grains.RouteGuard(func(method string, keyed bool) error {
+		switch {
+		case !hasKey:
+			return errKeyRequired()
+		case !keyed:
+			return status.Errorf(codes.Unimplemented, "gateway: this route does not support Idempotency-Key; omit the header, or make the "+
+				`route call %s with cluster.WithIdempotencyKey(r.Header.Get("Idempotency-Key"))`, method)
+		}
+		return nil
+	}))
 }
 
 // keyOptions returns the options that pass on the idempotency key in the call's metadata.
@@ -83,13 +51,17 @@ func (r *routeKeys) next(c grains.NestedCall) (key string, release func(), err e
 // The key is passed as the caller spelled it, with its other spelling as an alias. Normalizing it
 // would execute a retry twice if only one attempt went through an earlier release, which doesn't.
 func (m *method) keyOptions(ctx context.Context) ([]cluster.CallOption, error) {
-	key, err := keyIn(ctx)
-	switch {
-	case err != nil:
-		return nil, err
-	case key == "" && m.requiresKeys && !m.Idempotent:
+	keys := metadata.ValueFromIncomingContext(ctx, idempotencyKey)
+	if len(keys) == 0 && m.requiresKeys && !m.Idempotent {
 		return nil, errKeyRequired()
-	case key == "", m.Idempotent && strings.HasPrefix(key, grains.AutomaticKey): // storing the reply would gain nothing
+	} else if len(keys) == 0 {
+		return nil, nil
+	}
+	key := keys[0]
+	if len(keys) > 1 || key == "" || key == `""` || !utf8.ValidString(key) {
+		return nil, status.Errorf(codes.InvalidArgument, "gateway: metadata %s must have one nonempty UTF-8 value", idempotencyKey)
+	}
+	if m.Idempotent && strings.HasPrefix(key, grains.AutomaticKey) { // storing the reply would gain nothing
 		return nil, nil
 	}
 	opts := []cluster.CallOption{cluster.WithIdempotencyKey(key)}

@@ -24,10 +24,12 @@ import (
 // A route has the same authenticator, limits, cross-origin policy and error responses as a grain's method. Authorizers and
 // interceptors don't apply, so handle must check the [cluster.PrincipalOf] its request's context.
 //
-// If the request has an Idempotency-Key header, the calls that handle makes with that context get keys that are derived from it.
-// A retry runs handle again, and its calls to kinds that deduplicate receive their first replies. It must send the same messages to
-// the same grains, so take a new identity from the request, not from a random number. To call one method of a grain several times,
-// pass your own keys with [cluster.WithIdempotencyKey]. Idempotent calls and one-way messages get no key.
+// To change a grain, pass the request's key on, so that a retry takes effect once. This also makes the header mandatory:
+//
+//	cart.Add(r.Context(), item, cluster.WithIdempotencyKey(r.Header.Get("Idempotency-Key")))
+//
+// If the request has that header, a typed call that has neither a key nor an idempotency_level fails with the code
+// Unimplemented, and is not made. Make only one such call, and let that grain post any further changes.
 func WithRoute[T any](pattern string, handle func(r *http.Request) (T, error)) Option {
 	own := ownRoute{pattern: pattern}
 	if handle != nil {
@@ -87,14 +89,11 @@ func (h *handler) serveRoute(g *gateway, route ownRoute, w http.ResponseWriter, 
 	if err == nil && len(g.authenticators) > 0 {
 		ctx, err = g.admit(ctx)
 	}
-	if err == nil {
-		ctx, err = g.withRouteKeys(ctx)
-	}
 	if err != nil {
 		reject(w, r, err)
 		return
 	}
-	r = r.WithContext(ctx)
+	r = r.WithContext(g.guardRoute(ctx))
 	r.Body = io.NopCloser(bytes.NewReader(body))
 	result, err := g.runRoute(route, r)
 	if err != nil {

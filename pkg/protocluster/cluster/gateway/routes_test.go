@@ -1,7 +1,6 @@
 package gateway_test
 
 import (
-	"context"
 	"errors"
 	"fmt"
 	"io"
@@ -89,44 +88,33 @@ func serve(t *testing.T, handler http.Handler, path, body string, header ...stri
 	return fmt.Sprint(w.Code, " ", strings.TrimSpace(w.Body.String()))
 }
 
-// knockRoute is a route that knocks on two doors. Its header Plan can add an attempt that fails or one that is too many,
-// or have it act for a service.
+// knockRoute is a route that passes its request's key on, unless the body is "forget" or "own".
 func knockRoute(node *cluster.Cluster) gateway.Option {
 	return gateway.WithRoute("POST /knock", func(r *http.Request) (*text, error) {
-		body, _ := io.ReadAll(r.Body)
-		ctx, door, request := r.Context(), doorpb.NewDoorGrainClient(node, "1"), &text{Value: string(body)}
-		switch r.Header.Get("Plan") {
-		case "fail":
-			canceled, cancel := context.WithCancel(ctx)
-			cancel()
-			_, _ = door.Knock(canceled, request)
-		case "twice":
-			_, _ = door.Knock(ctx, request)
-		case "service":
-			ctx = cluster.ContextWithPrincipal(ctx, "service")
+		door := doorpb.NewDoorGrainClient(node, "1")
+		switch body, _ := io.ReadAll(r.Body); string(body) {
+		case "forget":
+			return door.Knock(r.Context(), nil)
+		case "own":
+			return door.Knock(r.Context(), nil, cluster.WithIdempotencyKey(r.Header.Get("Idempotency-Key")+"/1"))
 		}
-		if _, err := doorpb.NewDoorGrainClient(node, "2").Knock(ctx, request); err != nil {
-			return nil, err
-		}
-		return door.Knock(ctx, request)
+		return door.Knock(r.Context(), nil, cluster.WithIdempotencyKey(r.Header.Get("Idempotency-Key")))
 	})
 }
 
-func TestWithRoute_DerivesKeys(t *testing.T) {
+func TestWithRoute_DoesNotIgnoreAKey(t *testing.T) {
 	kinds := []cluster.Kind{doorpb.NewDoorKind(func() doorpb.DoorGrain { return door{} }, state.Durable(memory.New(), state.Type[knocks]{}))}
 	testkit.Run(t, 1, func(t *testing.T, c *testkit.Cluster) {
 		node := c.Node(0).Cluster
 		handler, err := gateway.NewHandler(node, kinds, gateway.Limits{}, gateway.WithAuthenticator(byToken), knockRoute(node))
 		require.NoError(t, err)
 		const key, user = "Idempotency-Key", "Authorization"
-		assert.Equal(t, `200 "ada:1"`, serve(t, handler, "/knock", "", user, "ada", key, "k", "Plan", "fail"))
-		assert.Equal(t, `200 "ada:1"`, serve(t, handler, "/knock", "", user, "ada", key, `"k"`))
-		assert.Regexp(t, "^400 .*different request", serve(t, handler, "/knock", "other", user, "ada", key, "k"))
-		assert.Regexp(t, "^400 .*nonempty", serve(t, handler, "/knock", "", key, ""))
-		assert.Regexp(t, "^500 .*a key of its own", serve(t, handler, "/knock", "", user, "ada", key, "k", "Plan", "twice"))
-		assert.Equal(t, `200 "service:2"`, serve(t, handler, "/knock", "", user, "bob", key, "k", "Plan", "service"))
-		assert.Equal(t, `200 "service:3"`, serve(t, handler, "/knock", "", user, "eve", key, "k", "Plan", "service"))
-		assert.Equal(t, `200 "ada:5"`, serve(t, handler, "/knock", "", user, "ada", "Plan", "twice"))
+		assert.Regexp(t, "^501 .*call Knock with cluster.WithIdempotencyKey", serve(t, handler, "/knock", "forget", user, "ada", key, "k"))
+		assert.Equal(t, `200 "ada:1"`, serve(t, handler, "/knock", "", user, "ada", key, "k"))
+		assert.Equal(t, `200 "ada:1"`, serve(t, handler, "/knock", "", user, "ada", key, "k"))
+		assert.Equal(t, `200 "bob:2"`, serve(t, handler, "/knock", "", user, "bob", key, "k"))
+		assert.Regexp(t, "^400 .*key is empty", serve(t, handler, "/knock", "", user, "ada"))
+		assert.Equal(t, `200 "ada:3"`, serve(t, handler, "/knock", "forget", user, "ada"))
 	}, testkit.WithKinds(kinds...))
 }
 
@@ -135,16 +123,16 @@ func TestWithRequiredKeys(t *testing.T) {
 	testkit.Run(t, 1, func(t *testing.T, c *testkit.Cluster) {
 		node := c.Node(0).Cluster
 		handler, err := gateway.NewHandler(node, kinds, gateway.Limits{}, gateway.WithRequiredKeys(), knockRoute(node),
-			gateway.WithRoute("POST /webhook", func(r *http.Request) (*text, error) {
-				return doorpb.NewDoorGrainClient(node, "1").Knock(r.Context(), nil, cluster.WithIdempotencyKey("event-7"))
-			}))
+			gateway.WithRoute("POST /search", func(*http.Request) (int, error) { return 0, nil }))
 		require.NoError(t, err)
 		call := []string{"Content-Type", "application/json", "Grain-Identity", "1"}
 		assert.Regexp(t, "^400 .*needs an idempotency key", serve(t, handler, "/door.Door/Knock", `""`, call...))
-		assert.Regexp(t, "^400 .*needs an idempotency key", serve(t, handler, "/knock", ""))
+		for _, body := range []string{"", "forget", "own"} {
+			assert.Regexp(t, "^400 .*needs an idempotency key", serve(t, handler, "/knock", body))
+		}
 		assert.Equal(t, `200 ":1"`, serve(t, handler, "/door.Door/Knock", `""`, append(call, "Idempotency-Key", "k")...))
-		assert.Equal(t, `200 ":2"`, serve(t, handler, "/knock", "", "Idempotency-Key", "k"))
-		assert.Equal(t, `200 ":3"`, serve(t, handler, "/webhook", ""))
+		assert.Equal(t, `200 ":2"`, serve(t, handler, "/knock", "", "Idempotency-Key", "other"))
+		assert.Equal(t, "200 0", serve(t, handler, "/search", ""))
 		assert.Regexp(t, `^200 {"result"`, serve(t, handler, "/door.Door/Peek", `""`, call...))
 	}, testkit.WithKinds(kinds...))
 }

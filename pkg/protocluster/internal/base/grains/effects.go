@@ -126,12 +126,12 @@ func CallsOf(ctx context.Context) Calls {
 	return calls
 }
 
-// RouteKeysKey is the context key for the [RouteKeys] of a request to a gateway's route.
-type RouteKeysKey struct{}
+// RouteGuardKey is the context key for the [RouteGuard] of a request to a gateway's route.
+type RouteGuardKey struct{}
 
-// RouteKeys returns the idempotency key for a route's next call that has none and is not idempotent, or an error if
-// the call must not be made. If the call fails, release allows another attempt.
-type RouteKeys func(c NestedCall) (key string, release func(), err error)
+// A RouteGuard returns an error if a route must not call a method that is not idempotent. The argument keyed reports whether
+// the call has an idempotency key.
+type RouteGuard func(method string, keyed bool) error
 
 // Edition is the key of a value in the Props of a kind that names a state.Edition. The value is its year, as an int.
 type Edition struct{}
