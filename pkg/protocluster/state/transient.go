@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"slices"
 
 	"google.golang.org/grpc/codes"
 	"google.golang.org/grpc/status"
@@ -21,19 +22,20 @@ func (c *call) classify(ctx actor.Context, err error) commit.Answer {
 	switch {
 	case !c.causedByLibrary(ctx, err):
 		return commit.Error
-	case invitesRetry(err):
+	case invitesRetry(err, cutShort(ctx)):
 		return commit.Transient
 	}
 	return commit.Masked
 }
 
-// invitesRetry reports whether a caller can tell from err that a repeat may get another answer.
-func invitesRetry(err error) bool {
+// invitesRetry reports whether a caller can tell from err that a repeat may get another answer. The status of a
+// handler that was cut short may be its own verdict, whatever the code.
+func invitesRetry(err error, cutShort bool) bool {
 	if errors.Is(err, wire.ErrStore) {
 		return true
 	}
 	if s, ok := status.FromError(err); ok { // a gateway's caller sees nothing else
-		return s.Code() == codes.Unavailable || s.Code() == codes.DeadlineExceeded || s.Code() == codes.Canceled
+		return !cutShort && slices.Contains([]codes.Code{codes.Unavailable, codes.DeadlineExceeded, codes.Canceled}, s.Code())
 	}
 	_, panicked := errors.AsType[*actor.PanicError](err)
 	return panicked || isTemporary(err)
@@ -44,12 +46,15 @@ var errNestedCall = fmt.Errorf("one of its calls got no answer: %w", context.Can
 // errWithheld returns the reply that replaces a [commit.Masked] answer from the handler of ctx. The cluster retries a
 // handler that was cut short, as it does after a crash. Retrying one whose own call has failed would multiply an overload.
 func errWithheld(ctx actor.Context) error {
-	if interrupted(ctx) || gaveUp(ctx) {
+	if cutShort(ctx) {
 		return &actor.RejectedError{Reason: fmt.Errorf("%w: the handler failed after its context had ended", actor.ErrUnknownOutcome)}
 	}
 	// A grain that passes this on must not store it either, so it also matches an error that isTemporary knows.
 	return fmt.Errorf("%w: %w", status.Error(codes.Unavailable, "state: the handler failed; repeat the request"), errNestedCall)
 }
+
+// cutShort reports whether the context of a handler has ended for a reason other than its own.
+func cutShort(ctx actor.Context) bool { return interrupted(ctx) || gaveUp(ctx) }
 
 // causedByLibrary reports whether err, with which the handler of ctx has answered c, is the library's fault, so
 // that a repeat should run the handler again. It goes by the context rather than by err, which may not wrap
