@@ -159,7 +159,7 @@ var layers = []layer{
 	{pkg: "state/statetest", ours: []string{"actor", "cluster", "state", "state/internal/schema"}},
 	{pkg: "state/memory", base: "bridge", ours: []string{"internal/inspect", "actor", "cluster", "state", "state/internal/scan"}},
 	{pkg: "state/sqlite", base: "background bridge", ours: []string{"internal/inspect", "actor", "cluster", "state", "state/internal/", "internal/membership", "internal/wire"}, modules: []string{"modernc.org/sqlite"}},
-	{pkg: "state/postgres", base: "bridge grains logs", ours: []string{"internal/inspect", "actor", "cluster", "state", "state/internal/", "internal/wire"}, modules: []string{"github.com/jackc/pgx/v5/"}},
+	{pkg: "state/postgres", base: "background bridge grains logs", ours: []string{"internal/inspect", "actor", "cluster", "state", "state/internal/", "internal/wire"}, modules: []string{"github.com/jackc/pgx/v5/"}},
 	{
 		pkg: "service", base: "bridge grains", ours: []string{"actor", "admin", "cluster/", "dashboard", "internal/inspect", "monitor", "remote/", "state/"},
 		modules: []string{grpc, protobuf, "github.com/jackc/pgx/v5/", shared},

@@ -117,7 +117,7 @@ func (s *Store) send(ctx context.Context, p *pipeline) error {
 	case code == codeLockTimeout:
 		_, _ = conn.Exec(ctx, terminateAbandoned, pgx.QueryExecModeExec) // best effort; the caller retries either way
 	case conn.Conn().IsClosed():
-		s.stalls.suspect(p.workload)
+		s.stalls.abandoned(conn, p.workload)
 		discard(ctx, pool, conn)
 		if time.Since(began) >= silence {
 			pool.Reset() // each idle connection would take as long to fail

@@ -7,9 +7,9 @@ import (
 	"log/slog"
 	"net"
 	"os"
+	"regexp"
 	"slices"
 	"strconv"
-	"strings"
 	"sync"
 	"time"
 
@@ -79,7 +79,9 @@ func (c *credentials) read(ctx context.Context) *pgconn.Config {
 	return c.last.Copy()
 }
 
-// environment returns the variables that a connection's settings can come from.
+// environment returns the variables that a login's settings can come from.
 func environment() []string {
-	return slices.Sorted(slices.Values(slices.DeleteFunc(os.Environ(), func(v string) bool { return !strings.HasPrefix(v, "PG") })))
+	return slices.Sorted(slices.Values(slices.DeleteFunc(os.Environ(), func(v string) bool { return !loginVariable.MatchString(v) })))
 }
+
+var loginVariable = regexp.MustCompile(`^PG(HOST|PORT|DATABASE|USER|PASS|SERVICE|SSL)`)

@@ -2,7 +2,9 @@ package postgres
 
 import (
 	"context"
+	"errors"
 	"fmt"
+	"slices"
 	"sync"
 	"time"
 
@@ -10,25 +12,28 @@ import (
 	"github.com/jackc/pgx/v5/pgxpool"
 
 	"github.com/protocluster/workshop/pkg/protocluster/actor"
+	"github.com/protocluster/workshop/pkg/protocluster/internal/base/background"
 )
 
-// countStuck counts the members' sessions whose transactions are about to be abandoned, or have been. It omits those that
-// wait for their client or a standby, which a cancellation ends, and which say nothing about new transactions. It avoids
-// the view pg_stat_activity, whose planning needs statistics that an ANALYZE on the stalled disk may have locked.
-const countStuck = `SELECT count(*) FROM pg_stat_get_activity(NULL)
-	WHERE datid = (SELECT datid FROM pg_stat_get_activity(pg_backend_pid()))
-		AND starts_with(query, '` + marker + `') AND state = 'active' AND xact_start < now() - interval '4s'
+// selectStuck selects those of the sessions $1 that are still at work. It omits those that wait for their client or a standby,
+// whose cancellation was lost, and which say nothing about new transactions. It avoids the view pg_stat_activity,
+// whose planning needs statistics that an ANALYZE on the stalled disk may have locked.
+const selectStuck = `SELECT pid FROM pg_stat_get_activity(NULL)
+	WHERE pid = ANY ($1::bigint[]) AND datid = (SELECT datid FROM pg_stat_get_activity(pg_backend_pid()))
+		AND starts_with(query, '` + marker + `') AND state = 'active'
 		AND wait_event_type IS DISTINCT FROM 'Client' AND wait_event IS DISTINCT FROM 'SyncRep'`
 
 const (
-	// maxStuck is the number of stuck sessions from which a server counts as stalled. A few can be
-	// stuck for reasons of their own, which must not stop all other work.
-	maxStuck = 4
+	// cancelTime is how long a healthy server may take to end a session that pgx has canceled.
+	cancelTime = 500 * time.Millisecond
 	// stallPoll is how long a stalled server is left alone before the store looks at it, or its successor, again.
 	stallPoll = time.Second
 )
 
-var errStalled = fmt.Errorf("%w: the server has stopped finishing transactions; check its disk", actor.ErrNotDelivered)
+var (
+	errStalled    = fmt.Errorf("%w: the server has stopped finishing transactions; check its disk", actor.ErrNotDelivered)
+	errNoResponse = errors.New("no response from the server")
+)
 
 // A workload is a group of transactions that a stall affects alike. Queries often survive one.
 type workload int
@@ -44,12 +49,14 @@ const (
 // server's successor.
 //
 // Once a transaction has been abandoned, the later ones of its workload therefore wait for a check, which asks the server
-// how many sessions are stuck, until there are none. Only one check runs at a time, in case that gets stuck too.
+// which of the abandoned sessions remain, until none does. The server is stalled if they would fill the pool. Only one
+// check runs at a time, in case that gets stuck too.
 //
 // The zero guard is ready to use, and is safe for concurrent use.
 type stallGuard struct {
 	mu       sync.Mutex
 	suspects [workloads]bool
+	sessions []int64     // the process IDs of the abandoned sessions that may remain
 	check    *stallCheck // the latest one; nil until there has been one
 	closed   bool
 }
@@ -64,11 +71,11 @@ type stallCheck struct {
 	expires time.Time // until then, it stands for a new check
 }
 
-// suspect records that a transaction or a login may have left a session behind.
-func (g *stallGuard) suspect(w workload) {
+// abandoned records that a transaction has lost its connection, which may have left its session behind.
+func (g *stallGuard) abandoned(conn *pgxpool.Conn, w workload) {
 	g.mu.Lock()
 	defer g.mu.Unlock()
-	g.suspects[w] = true
+	g.suspects[w], g.sessions = true, append(g.sessions, int64(conn.Conn().PgConn().PID()))
 }
 
 // acquire is like the function acquire, but returns an error instead of a connection to a stalled server.
@@ -76,7 +83,7 @@ func (g *stallGuard) acquire(ctx context.Context, pool *pgxpool.Pool, w workload
 	if c := g.checkFor(ctx, pool, w); c != nil {
 		select {
 		case <-ctx.Done():
-			return nil, fmt.Errorf("no response from the server: %w", ctx.Err())
+			return nil, fmt.Errorf("%w: %w", errNoResponse, ctx.Err())
 		case <-c.done:
 		}
 		if c.err != nil {
@@ -84,8 +91,10 @@ func (g *stallGuard) acquire(ctx context.Context, pool *pgxpool.Pool, w workload
 		}
 	}
 	conn, err := acquire(ctx, pool)
-	if err != nil {
-		g.suspect(w)
+	if err != nil { // a login may hang too, so let only the check attempt it
+		g.mu.Lock()
+		defer g.mu.Unlock()
+		g.suspects[w] = true
 	}
 	return conn, err
 }
@@ -124,19 +133,37 @@ func (g *stallGuard) run(ctx context.Context, pool *pgxpool.Pool, c *stallCheck)
 		return
 	}
 	defer conn.Release()
-	var stuck int
-	switch err = conn.QueryRow(ctx, countStuck, pgx.QueryExecModeExec).Scan(&stuck); {
+	limit := int(pool.Stat().MaxConns())
+	stuck := g.countStuck(ctx, conn)
+	if stuck >= limit && background.Sleep(ctx, cancelTime) {
+		stuck = g.countStuck(ctx, conn)
+	}
+	switch {
 	case conn.Conn().IsClosed():
 		discard(ctx, pool, conn)
-		c.err = err
-	case stuck >= maxStuck:
+		c.err = errNoResponse
+	case stuck >= limit:
 		pool.Reset() // only new connections can lead to a successor
 		c.err, c.expires = errStalled, time.Now().Add(stallPoll)
-	case stuck == 0: // or the role may not look
-		g.mu.Lock()
-		defer g.mu.Unlock()
+	}
+}
+
+// countStuck returns the number of abandoned sessions that remain, and forgets the others.
+func (g *stallGuard) countStuck(ctx context.Context, conn *pgxpool.Conn) int {
+	g.mu.Lock()
+	asked := slices.Clone(g.sessions)
+	g.mu.Unlock()
+	rows, _ := conn.Query(ctx, selectStuck, pgx.QueryExecModeExec, asked) // CollectRows returns the error
+	stuck, _ := pgx.CollectRows(rows, pgx.RowTo[int64])                   // a role that may not look finds none
+	if conn.Conn().IsClosed() {
+		return 0
+	}
+	g.mu.Lock()
+	defer g.mu.Unlock()
+	if g.sessions = slices.Concat(stuck, g.sessions[len(asked):]); len(g.sessions) == 0 {
 		g.suspects = [workloads]bool{}
 	}
+	return len(stuck)
 }
 
 // close ends the check in progress, and waits for it.

@@ -130,7 +130,7 @@ func (t *viewTables) send(ctx context.Context, w workload, queue func(*pgx.Batch
 	case err == nil:
 		t.tolerates.saw(has)
 	case conn.Conn().IsClosed():
-		t.stalls.suspect(w)
+		t.stalls.abandoned(conn, w)
 	}
 	onlyRejected := sqlState(err) != "" && sqlState(err) != codeReadOnly && !conn.Conn().IsClosed()
 	if err == nil || onlyRejected {
