@@ -85,6 +85,8 @@ func (d *decoder) value(text []byte, v reflect.Value, p *plan) {
 		v.SetBytes(content)
 	case k == reflect.Slice, k == reflect.Array:
 		d.elements(text, v, p)
+	case k == reflect.Map && isJSONKey(v.Type().Key()):
+		d.jsonEntries(text, v, p)
 	case k == reflect.Map && decodableKey(v.Type().Key()):
 		d.entries(text, v, p)
 	default:
@@ -192,5 +194,30 @@ func (d *decoder) entries(text []byte, v reflect.Value, p *plan) {
 			return
 		}
 		v.SetMapIndex(key, value)
+	}
+}
+
+// jsonEntries is like entries, but passes each key to its UnmarshalJSON method exactly as it is written.
+func (d *decoder) jsonEntries(text []byte, v reflect.Value, p *plan) {
+	if !d.check(d.standard(text, new(map[string]json.RawMessage))) {
+		return
+	}
+	v.Set(reflect.MakeMap(v.Type()))
+	r := json.NewDecoder(bytes.NewReader(text))
+	_, _ = r.Token() // text is a valid object, so reading it cannot fail
+	for r.More() {
+		start := r.InputOffset()
+		_, _ = r.Token()
+		name := bytes.TrimLeft(text[start:r.InputOffset()], ", \t\r\n")
+		var entry json.RawMessage
+		_ = r.Decode(&entry)
+		key, value := reflect.New(v.Type().Key()), reflect.New(v.Type().Elem()).Elem()
+		if d.value(entry, value, p.elem); d.fatal == nil {
+			d.custom(name, key)
+		}
+		if d.fatal != nil {
+			return
+		}
+		v.SetMapIndex(key.Elem(), value)
 	}
 }

@@ -26,7 +26,7 @@ func isPortable(t reflect.Type, seen map[reflect.Type]bool) bool {
 	case reflect.Pointer, reflect.Slice, reflect.Array:
 		return isPortable(t.Elem(), seen)
 	case reflect.Map:
-		return decodableKey(t.Key()) && isPortable(t.Elem(), seen)
+		return decodableKey(t.Key()) && !isJSONKey(t.Key()) && isPortable(t.Elem(), seen)
 	case reflect.Struct:
 		return hasPortableFields(t, seen, nil)
 	}
@@ -65,6 +65,14 @@ func hasPortableTag(f reflect.StructField) bool {
 
 func decodableKey(t reflect.Type) bool {
 	return t.Kind() == reflect.String || isInteger(t.Kind()) || reflect.PointerTo(t).Implements(reflect.TypeFor[encoding.TextUnmarshaler]())
+}
+
+// isJSONKey reports whether Go 1.26 decodes a map key of type t with UnmarshalJSON, where Go 1.27 uses UnmarshalText.
+// For a time, the two agree.
+func isJSONKey(t reflect.Type) bool {
+	p := reflect.PointerTo(t)
+	return p.Implements(reflect.TypeFor[json.Unmarshaler]()) && p.Implements(reflect.TypeFor[encoding.TextUnmarshaler]()) &&
+		t != reflect.TypeFor[time.Time]()
 }
 
 func unmarshals(t reflect.Type) bool {

@@ -120,6 +120,12 @@ func TestUnmarshal_StopsWhenAnUnmarshalerFails(t *testing.T) {
 	assert.Equal(t, 1, v.Last)
 }
 
+func TestUnmarshal_PrefersUnmarshalJSONForKeys(t *testing.T) {
+	var got map[literal][]int
+	require.NoError(t, stablejson.Unmarshal([]byte(` { "\u0061" : [1] ,	"b":null}`), &got))
+	assert.Equal(t, map[literal][]int{`"\u0061"`: {1}, `"b"`: nil}, got)
+}
+
 type pair[A, B any] struct{}
 
 func TestTypeNames(t *testing.T) {

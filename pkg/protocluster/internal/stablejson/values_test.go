@@ -149,6 +149,7 @@ func values() map[string]any {
 		"string keys": Counts{"<": 1, "A": 2, "\U0001F600": 3, "\uffff": 4, "\n": 5}, "invalid key": Counts{"\xff": 1},
 		"integer keys": map[int]int{-1: 1, 10: 2, 9: 3}, "text keys": map[text]int{{"b"}: 1, {"<"}: 2}, "label keys": map[label]int{"a": 1},
 		"time keys": map[time.Time]int{time.Unix(1, 0).UTC(): 1}, "nil key": map[*text]int{nil: 1}, "byPointer keys": map[byPointer]int{1: 1},
+		"date keys": map[date]int{{time.Unix(0, 0).UTC()}: 1}, "literal keys": map[literal]int{`"a"`: 1, "<": 2},
 		"float keys": map[float64]int{1.5: 1}, "no bool keys": map[bool]int{}, "nil with struct keys": map[Inner]int(nil),
 		"any keys": map[any]int{1: 1}, "pointer keys": map[*string]int{new("a"): 1}, "appender keys": map[appender]int{{"a"}: 1},
 
@@ -208,6 +209,20 @@ func values() map[string]any {
 	}
 	return all
 }
+
+// A date inherits the text methods of its time, whose format its UnmarshalJSON rejects.
+type date struct{ time.Time }
+
+func (d *date) UnmarshalJSON(data []byte) (err error) {
+	d.Time, err = time.Parse(`"`+time.DateOnly+`"`, string(data))
+	return err
+}
+
+// A literal shows which of its methods has decoded it.
+type literal string
+
+func (l *literal) UnmarshalJSON(data []byte) error { *l = literal(data); return nil }
+func (l *literal) UnmarshalText(data []byte) error { *l = literal(data); return nil }
 
 // inputs returns texts that no encoder writes for a catalog, but that another version of a program might.
 func inputs() []string {
