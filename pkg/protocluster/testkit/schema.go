@@ -29,8 +29,9 @@ const updateVariable = "TESTKIT_UPDATE_SCHEMA"
 // TESTKIT_UPDATE_SCHEMA is 1, it creates or updates the file instead, but never with a breaking change. To accept one,
 // for example because the kind has never been deployed, delete the kind's entry from the file first.
 //
-// CheckSchema runs Lift and Lower on made-up values. It cannot see which releases are deployed, whether a new field is
-// already set, what a custom MarshalJSON method writes, or the constants of a Go type without a String method.
+// CheckSchema runs Lift and Lower on made-up values, and names the fields for which it has none. It cannot see which
+// releases are deployed, whether a new field is already set, what a custom MarshalJSON method writes, or the constants
+// of a Go type without a String method.
 func CheckSchema(t testing.TB, kinds func(state.Store) []cluster.Kind, file string) {
 	t.Helper()
 	update, command := os.Getenv(updateVariable) == "1", updateCommand(t.Name())

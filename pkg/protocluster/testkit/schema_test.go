@@ -1,9 +1,12 @@
 package testkit_test
 
 import (
+	"cmp"
 	"encoding/json"
 	"errors"
 	"fmt"
+	"math/big"
+	"net/netip"
 	"os"
 	"path/filepath"
 	"runtime"
@@ -146,6 +149,72 @@ func third(first func(int, []byte, *fundsV2) error) release {
 	})
 }
 
+type (
+	tier         int
+	tierInserted int
+	level        int
+
+	pair[A, B any] struct {
+		A A
+		B B
+	}
+)
+
+func (t tier) String() string         { return []string{"NONE", "TIER_1"}[t] }
+func (t tierInserted) String() string { return []string{"NONE", "TRIAL", "TIER_1"}[t] }
+
+func (*level) UnmarshalText([]byte) error { return nil }
+
+// converting returns a release that stores Old, and its successor.
+func converting[Old, New any](lift func(Old) New, lower func(New) Old) []release {
+	return []release{plain[Old](), storing(state.Type[New]{Version: 2,
+		Lift: func(_ int, data []byte, v *New) error {
+			var old Old
+			err := json.Unmarshal(data, &old)
+			*v = lift(old)
+			return err
+		},
+		Lower: func(v *New) any { return lower(*v) },
+	})}
+}
+
+// forgetting returns releases whose Lift and Lower don't copy the field B.
+func forgetting[Old, New any]() []release {
+	return converting(
+		func(p pair[int, Old]) pair[int, New] { return pair[int, New]{A: p.A} },
+		func(p pair[int, New]) pair[int, Old] { return pair[int, Old]{A: p.A} })
+}
+
+// liftingEvents returns releases whose Lift converts the variant "added", and passes "removed" to the given function.
+func liftingEvents(removed func(name string, data []byte) (any, error)) []release {
+	events := map[string]any{"added": fundsV1{}, "removed": fundsV2{}}
+	return []release{journaling[fundsV1](1, events), releaseOf("cart", func(s state.Store) cluster.KindOption {
+		return state.Edition2026.Durable(s, state.Journal[fundsV1, any]{Apply: func(*fundsV1, *any) {}, Event: state.Type[any]{
+			Version: 2, Variants: events,
+			Lift: func(_ int, data []byte, e *any) error {
+				var old map[string]json.RawMessage
+				err := json.Unmarshal(data, &old)
+				for name, content := range old {
+					if name == "added" {
+						var f fundsV1
+						err = json.Unmarshal(content, &f)
+						*e = f
+					} else {
+						*e, err = removed(name, content)
+					}
+				}
+				return err
+			},
+			Lower: func(e *any) any {
+				if _, ok := (*e).(fundsV1); ok {
+					return map[string]any{"added": *e}
+				}
+				return map[string]any{"removed": *e}
+			},
+		}})
+	})}
+}
+
 func TestCheckSchema_CatchesCarelessChanges(t *testing.T) {
 	type one[T any] struct{ A T }
 	type two[T any] struct {
@@ -173,6 +242,39 @@ func TestCheckSchema_CatchesCarelessChanges(t *testing.T) {
 		{"change a type", "from int64 to float64", []release{number, plain[one[float64]]()}},
 		{"narrow a type", "from int64 to int32", []release{number, plain[one[int32]]()}},
 		{"make a pointer", "unset and zero", []release{number, plain[one[*int64]]()}},
+		{"make a time a pointer", "unset and zero", []release{plain[one[time.Time]](), plain[one[*time.Time]]()}},
+		{"remove a pointer to a struct", "unset and zero", []release{plain[one[*fundsV1]](), plain[one[fundsV1]]()}},
+		{"embed a pointer", "unset and zero", []release{plain[struct {
+			fundsV1
+			A int
+		}](), plain[struct {
+			*fundsV1
+			A int
+		}]()}},
+		{"add a map", "leave it nil", []release{number, plain[pair[int64, map[string]int]]()}},
+		{"make a json.Number", "from string to number", []release{plain[one[string]](), plain[one[json.Number]]()}},
+		{"add UnmarshalText", "from int64 to custom", []release{number, plain[one[level]]()}},
+		{"replace a custom type", "to custom netip.Prefix", []release{plain[one[netip.Addr]](), plain[one[netip.Prefix]]()}},
+		{"shift a numbered constant", "TIER_1 from 1 to 2", []release{plain[one[tier]](), plain[one[tierInserted]]()}},
+		{"forget an address", "Lift drops .B", forgetting[netip.Addr, netip.Addr]()},
+		{"forget a big.Int", "Lift drops .B", forgetting[*big.Int, *big.Int]()},
+		{"forget raw JSON", "Lift drops .B", forgetting[json.RawMessage, json.RawMessage]()},
+		{"forget a widened field", "Lift drops .B", forgetting[int32, int64]()},
+		{"forget a field that became a list", "Lift drops .B", forgetting[string, []string]()},
+		{"swap two fields", "can't be saved", converting(func(f fundsV1) fundsV2 { return fundsV2{f.Limit, f.Cents} }, func(f fundsV2) fundsV1 {
+			return fundsV1{f.Available, f.Limit}
+		})},
+		{"copy the wrong field", "replace .Limit with the value of .Cents", converting(
+			func(f fundsV1) pair[int64, int64] { return pair[int64, int64]{f.Cents, f.Cents} },
+			func(p pair[int64, int64]) fundsV1 { return fundsV1{p.A, p.B} })},
+		{"copy the wrong bool", "Lift drops .B", converting(
+			func(p pair[bool, bool]) pair[bool, bool] { return pair[bool, bool]{p.A, p.A} },
+			func(p pair[bool, bool]) pair[bool, bool] { return p })},
+		{"forget a variant", "drops the variant removed", liftingEvents(func(string, []byte) (any, error) { return nil, nil })},
+		{"mistake a variant", "drops the variant removed", liftingEvents(func(string, []byte) (any, error) { return fundsV1{}, nil })},
+		{"reject a variant", "unknown event removed", liftingEvents(func(name string, data []byte) (any, error) {
+			return nil, fmt.Errorf("unknown event %s: %s", name, data)
+		})},
 		{"make a list", "from int64 to list", []release{number, plain[one[[]int64]]()}},
 		{"nest a field", "from int64 to object", []release{number, plain[one[one[int64]]]()}},
 		{"change a key", "to map by int64", []release{plain[map[string]bool](), plain[map[int]bool]()}},
@@ -245,9 +347,31 @@ func TestCheckSchema_AcceptsSafeSteps(t *testing.T) {
 		"rename a variant":   {journaling[fundsV1](1, events), renamedVariant},
 		"change a snapshot":  {journaling[fundsV1](1, events), journaling[fundsV2](1, events)},
 		"derive a new field": {journaling[one[int64]](1, events), journaling[added](2, events)},
-		"a recursive type":   {plain[category]()},
+		"make a duration":    {plain[one[int64]](), plain[one[time.Duration]]()},
+		"derive a removed field": converting(func(f fundsV1) one[int64] { return one[int64]{f.Cents} }, func(o one[int64]) fundsV1 {
+			return fundsV1{o.A, o.A}
+		}),
+		"a recursive type": {plain[category]()},
 	} {
 		t.Run(name, func(t *testing.T) { recordAll(t, releases...) })
+	}
+}
+
+func TestCheckSchema_NamesWhatItCannotCheck(t *testing.T) {
+	for want, releases := range map[string][]release{
+		".B.Children[] has no made-up value": converting(
+			func(p pair[int, category]) pair[int, category] { return p }, func(p pair[int, category]) pair[int, category] { return p }),
+		".B may not survive": forgetting[string, phase](), // Lift may not know the made-up name
+		"Lift rejects the made-up value": liftingEvents(func(name string, data []byte) (any, error) {
+			if name != "removed" {
+				return nil, errors.New("unknown event")
+			}
+			return nil, cmp.Or(json.Unmarshal(data, new(fundsV2)), errors.New("the limit is too low"))
+		}),
+	} {
+		failure := checkSchema(t, releases[1], recordAll(t, releases[0]), "")
+		assert.Contains(t, failure, "The changes are compatible")
+		assert.Contains(t, failure, want)
 	}
 }
 

@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"maps"
 	"slices"
+	"strings"
 )
 
 // Findings are the results of comparing a type with its [Record].
@@ -38,10 +39,14 @@ func label(path string) string { return cmp.Or(path, "the value") }
 
 func (d *difference) compare(path string, old, now *shape) {
 	switch {
+	case old.Type != now.Type && strings.Contains(old.Type, customType) && strings.Contains(now.Type, customType):
+		d.needsVersion(path, "changed from %s to %s. If you only renamed the Go type, rename it in the file too. Otherwise, "+
+			"the two releases may not read each other's data", old.Type, now.Type)
+		return
 	case old.Type != now.Type:
 		d.needsVersion(path, "changed from %s to %s, so the two releases may not read each other's data", old.Type, now.Type)
 		return
-	case old.Nullable != now.Nullable:
+	case old.Nullable != now.Nullable, old.Embedded != now.Embedded:
 		d.needsVersion(path, "gained or lost the difference between unset and zero, which one of the releases would drop")
 	}
 	if old.Elem != nil {
@@ -66,15 +71,19 @@ func (d *difference) compare(path string, old, now *shape) {
 }
 
 func (d *difference) added(path string, parent, field *shape) {
+	advice := "leave it empty until the next release"
+	if field.Elem != nil && !strings.HasPrefix(field.Type, arrayType) || field.Type == "bytes" || field.Nullable {
+		advice = "leave it nil until the next release, because omitzero stores an empty value that is not nil"
+	}
 	switch {
 	case parent.Type == variantsType:
 		d.cautions("%s is a new variant, which old members can't load. Don't store it until the next release", path)
 	case field.Omitted:
-		d.cautions("%s is new, and old members can't load it once it is set. Leave it empty until the next release", path)
+		d.cautions("%s is new, and old members can't load it once it is set, so %s", path, advice)
 		d.invisible = append(d.invisible, path+" is new")
 	default:
 		d.breaks("%s is new and is stored even when empty, so old members can't load anything that this release saves. "+
-			"Tag it `json:\",omitzero\"` (in protobuf, don't make it required), and leave it empty until the next release", path)
+			"Tag it `json:\",omitzero\"` (in protobuf, don't make it required), and %s", path, advice)
 	}
 }
 
@@ -94,7 +103,7 @@ func (d *difference) compareValues(path string, old, now *shape) {
 			d.needsVersion(path, "changed its value %s from %d to %d, so stored numbers would change their meaning", name, was, is)
 			d.invisible = append(d.invisible, label(path)+" has renumbered values")
 		case kept:
-		case protobuf && d.enumNames:
+		case protobuf: // rows that are older than the record may hold names
 			d.needsVersion(path, "lost its value %s, so data that has that name can't be loaded", name)
 		case len(numbers) > 0 && !slices.Contains(numbers, was):
 			d.needsVersion(path, "lost its value %s, which stored data may have", name)

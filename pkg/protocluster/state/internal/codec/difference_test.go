@@ -7,10 +7,12 @@ import (
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
 	"google.golang.org/protobuf/encoding/prototext"
+	"google.golang.org/protobuf/proto"
 	"google.golang.org/protobuf/reflect/protodesc"
 	"google.golang.org/protobuf/reflect/protoreflect"
 	"google.golang.org/protobuf/types/descriptorpb"
 	"google.golang.org/protobuf/types/dynamicpb"
+	"google.golang.org/protobuf/types/known/wrapperspb"
 )
 
 const orderFile = `name: "order.proto" syntax: "proto3"
@@ -50,7 +52,7 @@ func TestDifference_Protobuf(t *testing.T) {
 		{name: "make a field repeated", old: "number: 4", now: "number: 4 label: LABEL_REPEATED", want: "to list"},
 		{name: "move into a oneof", old: "number: 4", now: "number: 4 oneof_index: 0", want: "oneof"},
 		{name: "add a value", old: `number: 1 }`, now: `number: 1 } value { name: "HELD" number: 2 }`},
-		{name: "rename a value", old: "PAID", now: "SETTLED"},
+		{name: "rename a value", old: "PAID", now: "SETTLED", want: "lost its value PAID"},
 		{name: "rename a stored name", old: "PAID", now: "SETTLED", enumNames: true, want: "lost its value PAID"},
 		{name: "renumber a value", old: `number: 1 }`, now: `number: 2 }`, want: "PAID from 1 to 2"},
 		{name: "remove a value", old: `value { name: "PAID" number: 1 }`, want: "lost its value PAID"},
@@ -67,9 +69,27 @@ func TestDifference_Protobuf(t *testing.T) {
 
 func TestSample_IsValidProtobuf(t *testing.T) {
 	d := order(t)
-	data := messageShape(d, nil).samples()[0]
-	assert.JSONEq(t, `{"card":"1","note":"1","phase":1,"totalCents":"1"}`, string(data))
-	require.NoError(t, unmarshal(data, dynamicpb.NewMessage(d)))
+	var all []string
+	for _, data := range messageShape(d, nil).samples() {
+		require.NoError(t, unmarshal(data, dynamicpb.NewMessage(d)))
+		all = append(all, string(data))
+	}
+	assert.Equal(t, []string{
+		`{"card":"1","note":"2","phase":1,"totalCents":"4"}`,
+		`{"card":"1","note":"2","phase":0,"totalCents":"4"}`,
+		`{"note":"1","phase":1,"totalCents":"3","voucher":"NA=="}`,
+	}, all)
+}
+
+func TestSample_IsValidWrapper(t *testing.T) {
+	for _, m := range []proto.Message{
+		new(wrapperspb.Int32Value), new(wrapperspb.Int64Value), new(wrapperspb.UInt32Value), new(wrapperspb.UInt64Value), new(wrapperspb.BoolValue),
+		new(wrapperspb.FloatValue), new(wrapperspb.DoubleValue), new(wrapperspb.StringValue), new(wrapperspb.BytesValue),
+	} {
+		samples := messageShape(m.ProtoReflect().Descriptor(), nil).samples()
+		require.Len(t, samples, 1, "%T", m)
+		require.NoError(t, unmarshal(samples[0], m))
+	}
 }
 
 func TestGuesses_NestedAndProtobuf(t *testing.T) {

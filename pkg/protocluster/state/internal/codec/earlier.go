@@ -7,6 +7,7 @@ import (
 	"maps"
 	"reflect"
 	"slices"
+	"strings"
 )
 
 // An earlier is a version that may still be stored. Lift and Lower are code, so they are checked by running them on samples.
@@ -45,14 +46,23 @@ func (c *Codec) checkEarlier(old, next *Record, f *Findings) {
 	for _, version := range slices.Sorted(maps.Keys(next.Older)) {
 		e, isNew := next.Older[version], version == old.Version
 		e.Samples = slices.Clone(e.Samples)
+		if isNew {
+			e.reportUnchecked(f)
+		}
 		for i, sample := range e.Samples {
 			value, loads, err := c.load(version, sample.Stored)
-			if err != nil && (sample.Loads != nil || c.rejectsAll(version, err)) {
+			variant := c.keptVariant(e.Shape, sample)
+			if err != nil && (sample.Loads != nil || c.rejectsAll(version, e.Shape, err) ||
+				isNew && variant != "" && c.rejectsVariant(version, variant, sample, err)) {
 				f.breaks("Lift fails for %s: %v. It must read every earlier version", text(parse(sample.Stored)), err)
 			} else if err != nil && isNew {
 				f.cautions("Lift rejects the made-up value %s: %v. Test Lift and Lower with stored data", sample.Stored, err)
 			}
 			if err != nil {
+				continue
+			}
+			if isNew && variant != "" && c.Variant(value) == "" {
+				f.breaks(droppedVariant, variant)
 				continue
 			}
 			c.checkSameLoad(version, old.Version, sample, loads, f)
@@ -66,12 +76,64 @@ func (c *Codec) checkEarlier(old, next *Record, f *Findings) {
 		}
 		next.Older[version] = e
 	}
+	f.Breaking, f.Cautions = distinct(f.Breaking), distinct(f.Cautions) // several samples may show one fault
+}
+
+const droppedVariant = "Lift drops the variant %s, so old data would lose it. Convert it in both Lift and Lower"
+
+func distinct(all []string) (kept []string) {
+	for _, s := range all {
+		if !slices.Contains(kept, s) {
+			kept = append(kept, s)
+		}
+	}
+	return kept
+}
+
+// reportUnchecked names the parts that no sample has a value for.
+func (e earlier) reportUnchecked(f *Findings) {
+	unchecked := e.Shape.parts(nil)
+	for _, sample := range e.Samples {
+		for path, p := range e.Shape.parts(parse(sample.Stored)) {
+			if p.value != nil {
+				delete(unchecked, path)
+			}
+		}
+	}
+	for _, path := range sortedKeys(unchecked) {
+		if unchecked[path].leaf() {
+			f.cautions("%s has no made-up value, so nothing checks that Lift and Lower keep it. Test them with stored data", label(path))
+		}
+	}
+}
+
+// keptVariant returns the name of the variant that sample holds, if the current version has it too.
+func (c *Codec) keptVariant(previous *shape, sample example) string {
+	object, _ := parse(sample.Stored).(map[string]any)
+	for name := range object {
+		if previous.Type == variantsType && c.variants != nil && c.variants.types[name] != nil {
+			return name
+		}
+	}
+	return ""
+}
+
+// rejectsVariant reports whether the error of Lift for a sample is due to its variant, and not to its made-up values:
+// Lift fails in the same way if the variant has an unknown name or malformed content.
+func (c *Codec) rejectsVariant(version int, name string, sample example, err error) bool {
+	const suffix = "_unknown"
+	object, _ := parse(sample.Stored).(map[string]any)
+	return slices.ContainsFunc([]map[string]any{{name + suffix: object[name]}, {name: [][]any{{}}}}, func(probe map[string]any) bool {
+		_, _, other := c.load(version, text(probe))
+		return other != nil && strings.ReplaceAll(other.Error(), suffix, "") == err.Error()
+	})
 }
 
 // rejectsAll reports whether the error of Lift for a sample would also occur with real data: Lift expects another type,
 // or fails without looking at the data.
-func (c *Codec) rejectsAll(version int, err error) bool {
+func (c *Codec) rejectsAll(version int, previous *shape, err error) bool {
 	_, mismatch := errors.AsType[*json.UnmarshalTypeError](err)
+	mismatch = mismatch && !slices.ContainsFunc(slices.Collect(maps.Values(previous.parts(nil))), part.untyped)
 	other := safely(func() error { _, err := c.Read(version, []byte("not JSON")); return err })
 	return mismatch || other != nil && other.Error() == err.Error()
 }
@@ -112,27 +174,37 @@ func (c *Codec) checkLower(previous *shape, sample example, value any, isNew boo
 		f.breaks("Lower stores %s, which old members can't load. It must return exactly the previous version", s.path)
 	}
 	before, after, now := previous.parts(parse(sample.Stored)), previous.parts(lowered), c.shape().parts(parse(current))
+	if variant := c.keptVariant(previous, sample); isNew && variant != "" && after["."+variant].value == nil {
+		f.breaks(droppedVariant, variant)
+		return
+	}
 	for _, path := range sortedKeys(before) {
 		was, is := before[path], part{before[path].shape, after[path].value}
 		switch {
 		case was.value == nil:
-		case is.value != nil && was.Type != enumType && reflect.TypeOf(was.value) != reflect.TypeOf(is.value):
+		case is.value != nil && was.Type != enumType && !was.untyped() && reflect.TypeOf(was.value) != reflect.TypeOf(is.value):
 			f.breaks("Lower stores %s as %s, but old members expect %s. It must return exactly the previous version",
 				label(path), text(is.value), was.Type)
-		case was.leaf() && is.empty() && isNew:
+		case !was.leaf() || was.empty() || !isNew:
+		case is.empty():
 			reportDropped(path, before, now, f)
+		case !reflect.DeepEqual(was.value, is.value) && was.Type != enumType: // an enum may come back as a name
+			reportChanged(path, is.value, before, now, f)
 		}
 	}
 }
 
 // reportDropped reports that the part at path does not survive Lift and Lower. That is how a field is removed, so it is
 // breaking only if the new version has an empty place for it.
-func reportDropped(path string, before, now map[string]part, f *Findings) {
+func reportDropped(path string, before, now layout, f *Findings) {
 	for _, place := range sortedKeys(now) {
 		_, existed := before[place]
 		p := now[place]
+		if now.lacks(place) {
+			continue
+		}
 		switch fits := p.Type == before[path].Type && maps.Equal(p.Values, before[path].Values) && p.empty(); {
-		case fits && place == path:
+		case place == path && (fits || p.empty() && widens(before[path].shape, p.shape)):
 			f.breaks("Lift drops %s, so old data would lose it. Copy it in both Lift and Lower", label(path))
 			return
 		case fits && !existed:
@@ -141,5 +213,27 @@ func reportDropped(path string, before, now map[string]part, f *Findings) {
 			return
 		}
 	}
-	f.cautions("%s may not survive Lift and Lower. Unless you are removing it, test them with stored data", label(path))
+	f.cautions(mayNotSurvive, label(path))
+}
+
+const mayNotSurvive = "%s may not survive Lift and Lower. Unless you are removing it, test them with stored data"
+
+// widens reports whether now has room for any made-up value of old. It need not if Lift has to parse or look up the value.
+func widens(old, now *shape) bool {
+	if now.Elem != nil && now.Elem.Type == old.Type {
+		return true
+	}
+	quantity := slices.Contains([]string{"int", "uint", "float", "number", "time"}, family(strings.TrimPrefix(old.Type, quotedType)))
+	return quantity && len(old.Values)+len(now.Values) == 0 && now.Type != "bool"
+}
+
+// reportChanged reports that the part at path has another value after Lift and Lower. Lower may derive a removed field
+// from another one, so that is breaking only if the new version holds the value of the other field in its place.
+func reportChanged(path string, value any, before, now layout, f *Findings) {
+	_, kept := now[path]
+	if sources := before.holding(value); len(sources) > 0 && (kept || len(now.holding(value)) > 1) {
+		f.breaks("Lift and Lower replace %s with the value of %s. Copy each field to its own place in both", label(path), sources[0])
+	} else {
+		f.cautions(mayNotSurvive, label(path))
+	}
 }

@@ -1,12 +1,16 @@
 package codec
 
 import (
+	"encoding"
+	"encoding/json"
 	"fmt"
+	"math"
 	"reflect"
 	"slices"
 	"strconv"
 	"strings"
 	"time"
+	"unicode"
 
 	"google.golang.org/protobuf/proto"
 	"google.golang.org/protobuf/reflect/protoreflect"
@@ -14,12 +18,14 @@ import (
 	"github.com/protocluster/workshop/pkg/protocluster/internal/stablejson"
 )
 
-// A shape describes the JSON of a type, without the names of Go types and messages, which are not stored.
-// Applications check its own JSON in, so later releases must describe the same type in the same way.
+// A shape describes the JSON of a type, without the names of Go types and messages, which are not stored. Only a type
+// with its own encoding is named. Applications check the JSON of a shape in, so later releases must describe the same type
+// in the same way.
 type shape struct {
 	Type     string            `json:"type"`
 	Omitted  bool              `json:"omitted,omitzero"`  // a field that is left out while it is empty
-	Nullable bool              `json:"nullable,omitzero"` // a scalar for which unset differs from zero
+	Nullable bool              `json:"nullable,omitzero"` // unset differs from zero
+	Embedded bool              `json:"embedded,omitzero"` // a field of a struct that is embedded as a pointer
 	Oneof    string            `json:"oneof,omitzero"`    // the protobuf oneof that a field belongs to
 	Values   map[string]int64  `json:"values,omitempty"`  // of an enum
 	Fields   map[string]*shape `json:"fields,omitempty"`  // of an object, or the variants by name
@@ -34,6 +40,7 @@ const (
 	listType     = "list"
 	arrayType    = "array of " // followed by the length
 	mapType      = "map by "   // followed by the type of the keys
+	customType   = "custom "   // followed by the Go type and the JSON of its zero value
 	quotedType   = "quoted "   // followed by a scalar type
 )
 
@@ -64,16 +71,16 @@ func goShape(t reflect.Type, outer []reflect.Type) *shape {
 	inner := append(outer[:len(outer):len(outer)], t)
 	switch k := t.Kind(); {
 	case k == reflect.Pointer && t.Name() == "":
-		s := goShape(t.Elem(), outer)
-		s.Nullable = s.Fields == nil && s.Elem == nil && t.Elem().Kind() != reflect.Struct
-		return s
+		return goShape(t.Elem(), outer).nullable()
 	case k == reflect.Pointer:
-		return goShape(t.Elem(), inner)
+		return goShape(t.Elem(), inner).nullable()
 	case k == reflect.Interface:
 		return &shape{Type: "any"}
 	case t == reflect.TypeFor[time.Time]():
 		return &shape{Type: "time"}
-	case marshals(t):
+	case t == reflect.TypeFor[json.Number]():
+		return &shape{Type: "number"}
+	case marshals(t), k != reflect.String && implements[encoding.TextUnmarshaler](t) && !implements[json.Unmarshaler](t):
 		return customShape(t)
 	case k == reflect.Slice && t.Elem().Kind() == reflect.Uint8 && !marshals(t.Elem()):
 		return &shape{Type: "bytes"}
@@ -84,15 +91,7 @@ func goShape(t reflect.Type, outer []reflect.Type) *shape {
 	case k == reflect.Map:
 		return &shape{Type: mapType + goShape(t.Key(), inner).Type, Values: constants(t.Key()), Elem: goShape(t.Elem(), inner)}
 	case k == reflect.Struct:
-		s := &shape{Type: objectType, Fields: map[string]*shape{}}
-		for _, m := range stablejson.Members(t) {
-			f := goShape(m.Type, inner)
-			if f.Omitted = m.Omitted; m.Quoted {
-				f.Type = quotedType + f.Type
-			}
-			s.Fields[m.Name] = f
-		}
-		return s
+		return structShape(t, inner)
 	case k == reflect.Int, k == reflect.Uint:
 		return &shape{Type: k.String() + "64", Values: constants(t)}
 	default:
@@ -100,34 +99,67 @@ func goShape(t reflect.Type, outer []reflect.Type) *shape {
 	}
 }
 
+// nullable turns s into the shape of a pointer. A list or a map can be null without one.
+func (s *shape) nullable() *shape {
+	s.Nullable = s.Elem == nil
+	return s
+}
+
+// structShape returns the shape of the struct t, which is the last type of inner.
+func structShape(t reflect.Type, inner []reflect.Type) *shape {
+	s := &shape{Type: objectType, Fields: map[string]*shape{}}
+	for _, m := range stablejson.Members(t) {
+		f := goShape(m.Type, inner)
+		if f.Omitted = m.Omitted; m.Quoted {
+			f.Type = quotedType + f.Type
+		}
+		s.Fields[m.Name] = f
+	}
+	for _, field := range reflect.VisibleFields(t) {
+		if !field.Anonymous || field.Type.Kind() != reflect.Pointer || field.Type.Elem().Kind() != reflect.Struct {
+			continue
+		}
+		for _, m := range stablejson.Members(field.Type.Elem()) {
+			if f := s.Fields[m.Name]; f != nil && f.Omitted {
+				f.Embedded = true
+			}
+		}
+	}
+	return s
+}
+
 func recursion(levels int) *shape {
 	return &shape{Type: fmt.Sprintf("the type %d levels up", levels)}
 }
 
-// customShape describes a type with its own encoding by that of its zero value, which is all that can be known.
+// customShape describes a type with its own encoding by its name and its zero value, which is all that can be known.
 func customShape(t reflect.Type) *shape {
 	var zero []byte
 	_ = safely(func() (err error) { // a type need not accept its zero value
 		zero, err = stablejson.Marshal(reflect.New(t).Interface())
 		return err
 	})
-	return &shape{Type: strings.TrimSpace("custom " + string(zero))}
+	return &shape{Type: strings.TrimSpace(customType + stablejson.TypeString(t) + " " + string(zero))}
 }
 
 // constants returns the small values of an integer type by the names that its String method gives them. It leaves out
-// the fallbacks for undefined values, which contain the number or are repeated.
+// the fallbacks for undefined values, which are repeated or only format the number.
 func constants(t reflect.Type) map[string]int64 {
 	v := reflect.New(t)
 	s, ok := v.Interface().(fmt.Stringer)
 	if !ok || marshals(t) || !v.Elem().CanInt() && !v.Elem().CanUint() {
 		return nil
 	}
-	values, seen := map[string]int64{}, map[string]bool{}
-	for n := range int64(100) {
+	nameOf := func(n int64) (name string) {
 		v.Elem().Set(reflect.ValueOf(n).Convert(t))
-		var name string
 		_ = safely(func() error { name = s.String(); return nil }) // it may index a table
-		if seen[name] || name == "" || strings.Contains(name, strconv.FormatInt(n, 10)) {
+		return name
+	}
+	values, seen, fallback := map[string]int64{}, map[string]bool{}, withoutDigits(nameOf(math.MaxInt8))
+	for n := range int64(100) {
+		name, number := nameOf(n), strconv.FormatInt(n, 10)
+		formatted := strings.HasPrefix(name, number) || strings.Contains(name, number) && withoutDigits(name) == fallback
+		if seen[name] || name == "" || formatted {
 			delete(values, name)
 		} else {
 			values[name], seen[name] = n, true
@@ -135,6 +167,8 @@ func constants(t reflect.Type) map[string]int64 {
 	}
 	return values
 }
+
+func withoutDigits(s string) string { return strings.Join(strings.FieldsFunc(s, unicode.IsDigit), "") }
 
 // messageShape returns the shape of d, which is nested in the messages of outer. Field numbers are not stored.
 func messageShape(d protoreflect.MessageDescriptor, outer []protoreflect.FullName) *shape {
@@ -156,7 +190,7 @@ func messageShape(d protoreflect.MessageDescriptor, outer []protoreflect.FullNam
 			f = &shape{Type: listType, Elem: valueShape(field, inner)}
 		default:
 			f = valueShape(field, inner)
-			f.Nullable = field.HasPresence() && field.Message() == nil
+			f.Nullable = field.HasPresence()
 		}
 		if oneof := field.ContainingOneof(); oneof != nil && !oneof.IsSynthetic() {
 			f.Oneof = string(oneof.Name())

@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"encoding/json"
 	"maps"
+	"reflect"
 	"slices"
 	"strings"
 )
@@ -87,18 +88,35 @@ type part struct {
 	value any // nil if the tree lacks it
 }
 
+// A layout holds the parts of a tree by their paths.
+type layout map[string]part
+
+// holding returns the paths of the parts that have the value.
+func (l layout) holding(value any) []string {
+	return slices.DeleteFunc(sortedKeys(l), func(path string) bool { return !reflect.DeepEqual(l[path].value, value) })
+}
+
+// lacks reports whether path is in a variant that the tree does not hold.
+func (l layout) lacks(path string) bool {
+	return l[""].Type == variantsType && !slices.ContainsFunc(sortedKeys(l[""].Fields), func(name string) bool {
+		return l["."+name].value != nil && within(path, "."+name)
+	})
+}
+
+// within reports whether path is that of the part at outer, or of a part inside it.
+func within(path, outer string) bool {
+	return path == outer || strings.HasPrefix(path, outer+".") || strings.HasPrefix(path, outer+"[]")
+}
+
 // parts returns every part of the shape by its path, with its value in tree. The first element stands for a collection.
-// Variants that tree does not hold are left out.
-func (s *shape) parts(tree any) map[string]part {
-	all := map[string]part{}
+func (s *shape) parts(tree any) layout {
+	all := layout{}
 	var add func(path string, s *shape, tree any)
 	add = func(path string, s *shape, tree any) {
 		all[path] = part{s, tree}
 		object, _ := tree.(map[string]any)
 		for name, f := range s.Fields {
-			if s.Type != variantsType || object[name] != nil {
-				add(path+"."+name, f, object[name])
-			}
+			add(path+"."+name, f, object[name])
 		}
 		if s.Elem == nil {
 			return
@@ -117,7 +135,10 @@ func (s *shape) parts(tree any) map[string]part {
 
 func (p part) leaf() bool { return p.Elem == nil && p.Type != objectType && p.Type != variantsType }
 
-// empty reports whether a leaf has the zero value.
+// empty reports whether the part holds nothing but zero values.
 func (p part) empty() bool {
+	if !p.leaf() {
+		return !slices.ContainsFunc(slices.Collect(maps.Values(p.parts(p.value))), func(q part) bool { return q.leaf() && !q.empty() })
+	}
 	return slices.Contains([]string{`null`, `0`, `"0"`, `""`, `false`, `"false"`, `"0001-01-01T00:00:00Z"`}, string(text(p.value)))
 }
