@@ -297,12 +297,19 @@ func (a *api) watch(ctx context.Context, name string, d time.Duration, events ch
 		}
 	}
 	query := url.Values{"watch": {"true"}, "fieldSelector": {"metadata.name=" + name}, "timeoutSeconds": {fmt.Sprint(int(d.Seconds()))}}
-	answer, err := a.do(ctx, http.MethodGet, a.all+"?"+query.Encode(), "", nil)
+	request, cancel := context.WithCancel(ctx)
+	defer cancel()
+	answer, err := a.do(request, http.MethodGet, a.all+"?"+query.Encode(), "", nil)
 	if err != nil {
 		tell(event{err: err})
 		return
 	}
-	defer answer.Body.Close()
+	defer func() {
+		// If a body is closed before a read has failed, net/http may go on reading it in the background.
+		cancel()
+		_, _ = io.Copy(io.Discard, answer.Body)
+		_ = answer.Body.Close()
+	}()
 	stream := json.NewDecoder(answer.Body)
 	for e := (event{}); tell(e); {
 		e = event{}
