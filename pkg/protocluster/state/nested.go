@@ -29,6 +29,7 @@ type nestedCalls struct {
 	unused     map[string][]int // numbers of those that were not delivered
 	unsafe     bool             // running the handler again could repeat the effect of a call
 	unanswered bool             // the last call got no answer, or found an index not ready
+	passedOn   bool             // the other actor has replied with that failure, and may have stored it
 }
 
 // in returns ctx, the context of a run of the handler, with n as its record of calls.
@@ -79,7 +80,8 @@ func (n *nestedCalls) Derive(c grains.NestedCall) (key string, expires time.Time
 // Ended implements grains.Calls.
 func (n *nestedCalls) Ended(err error, repeatable bool) {
 	undelivered := errors.Is(err, actor.ErrNotDelivered) && !errors.Is(err, actor.ErrUnknownOutcome)
-	if reply, ok := errors.AsType[*actor.ReplyError](err); ok {
+	reply, replied := errors.AsType[*actor.ReplyError](err)
+	if replied {
 		err = reply.Err // the other actor may be passing on that its own call got no answer
 	}
 	n.mu.Lock()
@@ -87,7 +89,14 @@ func (n *nestedCalls) Ended(err error, repeatable bool) {
 	if !repeatable && !undelivered {
 		n.unsafe = true
 	}
-	n.unanswered = isTemporary(err)
+	n.unanswered, n.passedOn = isTemporary(err), replied
+}
+
+// lastReplied reports whether the last call has failed with the other actor's own error.
+func (n *nestedCalls) lastReplied() bool {
+	n.mu.Lock()
+	defer n.mu.Unlock()
+	return n.passedOn
 }
 
 // isTemporary reports whether err, the error of a call, is no answer from its handler and may pass.

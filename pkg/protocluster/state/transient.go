@@ -24,6 +24,8 @@ func (c *call) classify(ctx actor.Context, err error) commit.Answer {
 		return commit.Error
 	case invitesRetry(err, cutShort(ctx)):
 		return commit.Transient
+	case !cutShort(ctx) && c.nested.lastReplied(): // a repeat may get that reply again, so the verdict has to stand
+		return commit.Error
 	}
 	return commit.Masked
 }

@@ -50,3 +50,22 @@ func TestWithheldError_IsNotStoredByACaller(t *testing.T) {
 		require.NoError(t, err)
 	}, testkit.WithKinds(kind))
 }
+
+// The inner actor stores its timeout, so no repeat of the outer request could end differently.
+func TestOwnError_AfterAStoredTimeoutStands(t *testing.T) {
+	kind := cluster.NewKind("desk", actor.PropsFromFunc(func(ctx actor.Context) {
+		switch ctx.Message() {
+		case "outer":
+			_, _ = cluster.FromContext(ctx).Request(ctx, cluster.Identity{Kind: "desk", Identity: "inner"}, "inner")
+			ctx.Respond(errors.New("declined"))
+		case "inner":
+			ctx.Respond(context.DeadlineExceeded)
+		}
+	}), state.Durable(memory.New(), state.Type[visits]{}))
+	testkit.Run(t, 1, func(t *testing.T, c *testkit.Cluster) {
+		for range 2 {
+			_, err := c.Node(0).Request(t.Context(), kind.ID("outer"), "outer", cluster.WithIdempotencyKey("outer"))
+			require.ErrorContains(t, err, "declined")
+		}
+	}, testkit.WithKinds(kind))
+}
