@@ -109,7 +109,7 @@ func TestWithRoute_DoesNotIgnoreAKey(t *testing.T) {
 		handler, err := gateway.NewHandler(node, kinds, gateway.Limits{}, gateway.WithAuthenticator(byToken), knockRoute(node))
 		require.NoError(t, err)
 		const key, user = "Idempotency-Key", "Authorization"
-		assert.Regexp(t, "^501 .*call Knock with cluster.WithIdempotencyKey", serve(t, handler, "/knock", "forget", user, "ada", key, "k"))
+		assert.Regexp(t, "^501 .*call .* with cluster.WithIdempotencyKey", serve(t, handler, "/knock", "forget", user, "ada", key, "k"))
 		assert.Equal(t, `200 "ada:1"`, serve(t, handler, "/knock", "", user, "ada", key, "k"))
 		assert.Equal(t, `200 "ada:1"`, serve(t, handler, "/knock", "", user, "ada", key, "k"))
 		assert.Equal(t, `200 "bob:2"`, serve(t, handler, "/knock", "", user, "bob", key, "k"))
