@@ -50,6 +50,7 @@
 // interceptor of [WithInterceptors] returns or wraps such an error.
 //
 // The package starts one goroutine for the heartbeats of each open JSON stream, one for each
-// stream whose caller sets the metadata "grain-heartbeat: true", and one for the checks of [WithStreamRechecks]. They end with their streams.
+// stream whose caller sets the metadata "grain-heartbeat: true", and one for the checks of [WithStreamRechecks].
+// They end with their streams.
 // Importing the package registers gRPC's gzip compressor.
 package gateway

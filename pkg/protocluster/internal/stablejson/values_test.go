@@ -57,7 +57,7 @@ type (
 
 	// priced has a tag that Go 1.26 ignores.
 	priced struct {
-		Cents int `json:"€"` //nolint:staticcheck // see above
+		Cents int `json:"€"`
 		Note  string
 	}
 	// catalog uses priced in every position.
@@ -73,7 +73,7 @@ type (
 		At     time.Time
 		Serial int64   `json:",string"`
 		Limit  *string `json:",string"`
-		Dash   int     `json:"-,"`
+		Dash   int     `json:"-,"` //nolint:staticcheck // the name is "-"
 		Any    any
 	}
 )

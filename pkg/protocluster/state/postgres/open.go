@@ -94,7 +94,7 @@ func OpenPool(ctx context.Context, pool *pgxpool.Pool, opts ...Option) (*Store, 
 	}
 	o := optionsOf(opts)
 	if o.password != nil {
-		return nil, errors.New("postgres: WithPassword cannot change an existing pool; set the password in the pool's BeforeConnect function")
+		return nil, errors.New("postgres: WithPassword cannot change an existing pool; set the password in its BeforeConnect function")
 	}
 	return open(ctx, pool, o)
 }

@@ -19,7 +19,8 @@ var errNoOrigin = errors.New("the database lacks the table grain_origin and its 
 const (
 	// selectSkipFunction returns the schema and the source of the trigger's function, if the role owns it and the server is writable.
 	selectSkipFunction = `SELECT pronamespace::regnamespace::text, prosrc FROM pg_proc
-		WHERE proname = 'grain_skip_positions' AND pronamespace = (SELECT relnamespace FROM pg_class WHERE oid = to_regclass('grain_schema'))
+		WHERE proname = 'grain_skip_positions'
+			AND pronamespace = (SELECT relnamespace FROM pg_class WHERE oid = to_regclass('grain_schema'))
 			AND pg_has_role(proowner, 'USAGE') AND NOT current_setting('transaction_read_only')::boolean`
 	// probeOrigin fails on a server on which that function cannot detect a failover.
 	probeOrigin = `SELECT pg_walfile_name(pg_current_wal_lsn()) FROM pg_control_system()`

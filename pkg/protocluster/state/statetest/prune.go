@@ -40,7 +40,7 @@ func pruning(s *suite) {
 	for _, c := range []*state.Change{empty("empty"), events, reminder, reply, other, step("state", 0, `1`)} {
 		s.save(c)
 	}
-	old, current := actor.Token{Epoch: 1}, actor.Token{Epoch: 2}
+	old := actor.Token{Epoch: 1}
 	load("Activated", old)
 
 	prune(time.Hour)
@@ -56,16 +56,21 @@ func pruning(s *suite) {
 	if r, err := s.Load(s.Context(), other.ID, actor.Token{}); err != nil || r.Version != 1 {
 		s.Errorf("after Prune, the record of another kind is %+v, %v", r, err)
 	}
+	fencedAfterPruning(s, "Activated", old)
+}
 
-	// The earlier activation must stay fenced, whether the record is missing, or has been created again without a token.
-	late := step("Activated", 0, `1`)
+// An earlier activation must stay fenced, whether its record is missing, or has been created again without a token.
+func fencedAfterPruning(s *suite, name string, old actor.Token) {
+	late := step(name, 0, `1`)
 	late.Token, late.Claimed = old, true
 	s.wantStale(late)
 	s.save(&state.Change{ID: late.ID, Writer: 9, Version: 1})
 	late.From, late.Version = 1, 2
 	s.wantStale(late)
-	load("Activated", current)
-	late.Token = current
+	late.Token.Epoch++
+	if _, err := s.Load(s.Context(), late.ID, late.Token); err != nil {
+		s.Fatal(err)
+	}
 	s.save(late)
 	s.save(late)
 }

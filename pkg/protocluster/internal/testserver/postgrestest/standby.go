@@ -51,7 +51,8 @@ func (s *Server) Freeze() {
 func (s *Server) RequirePassword(role string) {
 	s.t.Helper()
 	s.Exec(s.server.Place(), fmt.Sprintf(`DO $$ BEGIN EXECUTE format($copy$COPY (VALUES ('local all %[1]s scram-sha-256'),
-		('host all %[1]s 127.0.0.1/32 scram-sha-256'), ('local all all trust')) TO %%L$copy$, current_setting('hba_file')); END $$`, role))
+		('host all %[1]s 127.0.0.1/32 scram-sha-256'), ('local %[2]s %[2]s trust')) TO %%L$copy$, current_setting('hba_file')); END $$`,
+		role, "all"))
 	s.Stop()
 	s.Restart()
 }

@@ -257,11 +257,5 @@ func (c *Codec) IsCurrent(version int, data []byte) (bool, error) {
 		return false, err
 	}
 	nowVersion, nowData, err := c.Value(value)
-	if err != nil || nowVersion != version {
-		return false, nil
-	}
-	if bytes.Equal(nowData, data) {
-		return true, nil
-	}
-	return c.lower == nil && c.Anagram(nowData) == c.Anagram(data) && c.Varies(value, nowData), nil
+	return err == nil && nowVersion == version && (bytes.Equal(nowData, data) || c.reorders(value, nowData, data)), nil
 }

@@ -27,3 +27,8 @@ func (c *Codec) Varies(v any, data []byte) bool {
 	}
 	return false
 }
+
+// reorders reports whether now, the stored form of v, seems to differ from earlier only because it has no fixed order.
+func (c *Codec) reorders(v any, now, earlier []byte) bool {
+	return c.lower == nil && c.Anagram(now) == c.Anagram(earlier) && c.Varies(v, now)
+}

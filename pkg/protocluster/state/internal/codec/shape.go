@@ -57,7 +57,7 @@ func (c *Codec) shape() *shape {
 
 // rootShape returns the shape of a type that is encoded by itself. Only such a message uses protojson.
 func rootShape(t reflect.Type) *shape {
-	if m, ok := reflect.New(t).Interface().(proto.Message); ok {
+	if m, ok := reflect.TypeAssert[proto.Message](reflect.New(t)); ok {
 		return messageShape(m.ProtoReflect().Descriptor(), nil)
 	}
 	return goShape(t, nil)
@@ -68,7 +68,7 @@ func goShape(t reflect.Type, outer []reflect.Type) *shape {
 	if i := slices.Index(outer, t); i >= 0 {
 		return recursion(len(outer) - i)
 	}
-	inner := append(outer[:len(outer):len(outer)], t)
+	inner := append(slices.Clip(outer), t)
 	switch k := t.Kind(); {
 	case k == reflect.Pointer && t.Name() == "":
 		return goShape(t.Elem(), outer).nullable()
@@ -146,7 +146,7 @@ func customShape(t reflect.Type) *shape {
 // the fallbacks for undefined values, which are repeated or only format the number.
 func constants(t reflect.Type) map[string]int64 {
 	v := reflect.New(t)
-	s, ok := v.Interface().(fmt.Stringer)
+	s, ok := reflect.TypeAssert[fmt.Stringer](v)
 	if !ok || marshals(t) || !v.Elem().CanInt() && !v.Elem().CanUint() {
 		return nil
 	}
@@ -178,7 +178,7 @@ func messageShape(d protoreflect.MessageDescriptor, outer []protoreflect.FullNam
 	if i := slices.Index(outer, d.FullName()); i >= 0 {
 		return recursion(len(outer) - i)
 	}
-	inner := append(outer[:len(outer):len(outer)], d.FullName())
+	inner := append(slices.Clip(outer), d.FullName())
 	s := &shape{Type: objectType, Fields: map[string]*shape{}}
 	for i := range d.Fields().Len() {
 		field := d.Fields().Get(i)

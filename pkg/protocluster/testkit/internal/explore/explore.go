@@ -78,7 +78,8 @@ func Search(t *testing.T, s Scenario, replay string) Report {
 	case len(s.Outlast) > 0 && slices.Min(s.Outlast) <= 0:
 		return Report{Failed: true, Text: "testkit: the durations in the Scenario's Outlast must be positive"}
 	case s.Settle > longestSimulated:
-		return Report{Failed: true, Text: fmt.Sprintf("testkit: the Scenario's Settle of %v is too long to simulate; %s", s.Settle, skipAdvice)}
+		return Report{Failed: true,
+			Text: fmt.Sprintf("testkit: the Scenario's Settle of %v is too long to simulate; %s", s.Settle, skipAdvice)}
 	}
 	s.Members, s.Random = cmp.Or(s.Members, 3), max(0, cmp.Or(s.Random, 50))
 	s.Settle, s.Outlast = cmp.Or(s.Settle, 15*time.Second), slices.Compact(slices.Sorted(slices.Values(s.Outlast)))

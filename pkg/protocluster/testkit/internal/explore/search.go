@@ -214,8 +214,8 @@ func (e *search) report() Report {
 	}
 	if len(e.tooLong) > 0 {
 		r.Incomplete = true
-		r.Text += fmt.Sprintf("\nThe search is incomplete, because a fault of %v is too long to simulate. Remove it from Scenario.Outlast, and %s.",
-			e.tooLong[0], skipAdvice)
+		r.Text += fmt.Sprintf("\nThe search is incomplete, because a fault of %v is too long to simulate. "+
+			"Remove it from Scenario.Outlast, and %s.", e.tooLong[0], skipAdvice)
 	}
 	r.Text += e.adviseOn(e.timers.short, "add it to Scenario.Outlast") + e.adviseOn(e.timers.long, skipAdvice)
 	return r
@@ -223,7 +223,8 @@ func (e *search) report() Report {
 
 // adviseOn returns a line about a timer of the scenario, or "" if Scenario.Outlast covers it.
 func (e *search) adviseOn(timer time.Duration, advice string) string {
-	if timer <= faultTime || slices.ContainsFunc(slices.Concat(e.scenario.Outlast, e.tooLong), func(d time.Duration) bool { return d >= timer }) {
+	listed := slices.Concat(e.scenario.Outlast, e.tooLong)
+	if timer <= faultTime || slices.ContainsFunc(listed, func(d time.Duration) bool { return d >= timer }) {
 		return ""
 	}
 	return fmt.Sprintf("\nNo fault outlasted the scenario's timer of %v. To look for races with it, %s.", timer, advice)
