@@ -42,7 +42,7 @@ func (c *Cluster) Skip(d time.Duration) {
 		if slices.Contains(clients, old) {
 			begin = (*cluster.Cluster).Connect
 		}
-		c.nodes[old.rig.Number] = c.node(old.rig.Number, old.opts)
+		c.nodes[old.rig.Number] = c.node(old.rig.Number, *old.opts)
 		c.begin(old.rig.Number, begin)
 	}
 }

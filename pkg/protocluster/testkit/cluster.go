@@ -44,7 +44,7 @@ type Node struct {
 	gone bool
 	life *lifeline
 	rig  *rig.Node
-	opts []cluster.Option // with which Skip starts it again
+	opts *[]cluster.Option // with which Skip starts it again; a pointer keeps Node comparable
 }
 
 // A ClusterOption configures a [Cluster].
@@ -186,7 +186,7 @@ func (c *Cluster) node(i int, opts []cluster.Option) *Node {
 		config = adapt(i, config)
 	}
 	system := actor.NewSystem(actor.WithLogger(c.config.logger))
-	n := &Node{host: host, id: system.ID(), life: new(lifeline), opts: opts}
+	n := &Node{host: host, id: system.ID(), life: new(lifeline), opts: &opts}
 	n.rig = &rig.Node{Number: i, Killed: &n.life.killed,
 		Kill: func() { c.end(n, c.Network.Kill) }, Isolate: func() { c.Network.Isolate(host) }}
 	config = n.life.attach(config)
