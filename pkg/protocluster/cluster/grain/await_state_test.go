@@ -47,21 +47,25 @@ type taggedPurchase struct {
 }
 
 // A taggedOrder's Place adds a tag, and its Charge makes the mistake that the card names.
-type taggedOrder struct{ bankpb.OrderGrain }
+type taggedOrder struct {
+	bankpb.OrderGrain
+
+	tamper chan struct{} // orders the work's mistake among the steps, so that the race detector accepts it
+}
 
 func (taggedOrder) Place(ctx grain.Context, r *bankpb.PlaceRequest) (*emptypb.Empty, error) {
 	state.Of[taggedPurchase](ctx).Tags.add(r.GetCard())
 	return nil, nil
 }
 
-func (taggedOrder) Charge(ctx grain.Context, r *bankpb.ChargeRequest) (*emptypb.Empty, error) {
+func (o taggedOrder) Charge(ctx grain.Context, r *bankpb.ChargeRequest) (*emptypb.Empty, error) {
 	p := state.Of[taggedPurchase](ctx)
 	if r.GetCard() == "change before" {
 		p.Status = "early"
 	}
 	return grain.Await(ctx, func(context.Context) (bool, error) {
-		<-time.After(time.Second)
 		if r.GetCard() == "change in the work" {
+			<-o.tamper
 			p.Status = "tampered"
 		}
 		<-time.After(time.Second)
@@ -72,22 +76,31 @@ func (taggedOrder) Charge(ctx grain.Context, r *bankpb.ChargeRequest) (*emptypb.
 	})
 }
 
+// A taggedClient calls a taggedOrder.
+type taggedClient struct {
+	bankpb.OrderGrainClient
+
+	tamper chan struct{}
+}
+
 // runTaggedOrder calls f with an order that has the given tags, and returns the status that is stored afterward.
-func runTaggedOrder(t *testing.T, edition bool, tags []string, f func(t *testing.T, order bankpb.OrderGrainClient)) string {
+func runTaggedOrder(t *testing.T, edition bool, tags []string, f func(t *testing.T, order taggedClient)) string {
 	t.Helper()
 	store := memory.New()
 	durable := state.Durable(store, state.Type[taggedPurchase]{})
 	if edition {
 		durable = state.Edition2026.Durable(store, state.Type[taggedPurchase]{})
 	}
+	var tamper chan struct{} // must belong to the bubble
 	testkit.Run(t, 1, func(t *testing.T, c *testkit.Cluster) {
-		order := bankpb.NewOrderGrainClient(c.Node(0).Cluster, "1")
+		tamper = make(chan struct{})
+		order := taggedClient{bankpb.NewOrderGrainClient(c.Node(0).Cluster, "1"), tamper}
 		for _, tag := range tags {
 			_, err := order.Place(t.Context(), &bankpb.PlaceRequest{Card: tag})
 			require.NoError(t, err)
 		}
 		f(t, order)
-	}, testkit.WithKinds(bankpb.NewOrderKind(func() bankpb.OrderGrain { return taggedOrder{} }, durable)))
+	}, testkit.WithKinds(bankpb.NewOrderKind(func() bankpb.OrderGrain { return taggedOrder{tamper: tamper} }, durable)))
 	stored, err := store.Load(t.Context(), bankpb.OrderGrainID("1"), actor.Token{})
 	require.NoError(t, err)
 	var p taggedPurchase
@@ -95,14 +108,25 @@ func runTaggedOrder(t *testing.T, edition bool, tags []string, f func(t *testing
 	return p.Status
 }
 
-func chargeWith(t *testing.T, order bankpb.OrderGrainClient, card string) error {
+func chargeWith(t *testing.T, order taggedClient, card string) error {
 	t.Helper()
 	_, err := order.Charge(t.Context(), &bankpb.ChargeRequest{Card: card})
 	return err
 }
 
+// tamperWith starts a call whose work changes the state, and returns once it has. The call ends a second later.
+func tamperWith(t *testing.T, order taggedClient) (charged <-chan error) {
+	t.Helper()
+	result := make(chan error, 1)
+	go func() { result <- chargeWith(t, order, "change in the work") }()
+	testkit.Advance(100 * time.Millisecond)
+	order.tamper <- struct{}{}
+	testkit.Advance(100 * time.Millisecond)
+	return result
+}
+
 func TestAwait_AcceptsAStateWithoutAFixedOrder(t *testing.T) {
-	status := runTaggedOrder(t, true, []string{"a", "b", "c", "d", "e"}, func(t *testing.T, order bankpb.OrderGrainClient) {
+	status := runTaggedOrder(t, true, []string{"a", "b", "c", "d", "e"}, func(t *testing.T, order taggedClient) {
 		for range 10 {
 			require.NoError(t, chargeWith(t, order, "good"))
 		}
@@ -113,23 +137,21 @@ func TestAwait_AcceptsAStateWithoutAFixedOrder(t *testing.T) {
 
 func TestAwait_CatchesAChangeInItsWork(t *testing.T) {
 	t.Run("alone", func(t *testing.T) {
-		status := runTaggedOrder(t, true, []string{"a"}, func(t *testing.T, order bankpb.OrderGrainClient) {
-			require.ErrorContains(t, chargeWith(t, order, "change in the work"), "the work of grain.Await")
+		status := runTaggedOrder(t, true, []string{"a"}, func(t *testing.T, order taggedClient) {
+			require.ErrorContains(t, <-tamperWith(t, order), "the work of grain.Await")
 			require.NoError(t, chargeWith(t, order, "good"))
 		})
 		assert.Equal(t, "+", status)
 	})
 	t.Run("without the edition", func(t *testing.T) {
-		status := runTaggedOrder(t, false, []string{"a"}, func(t *testing.T, order bankpb.OrderGrainClient) {
-			require.NoError(t, chargeWith(t, order, "change in the work"))
+		status := runTaggedOrder(t, false, []string{"a"}, func(t *testing.T, order taggedClient) {
+			require.NoError(t, <-tamperWith(t, order))
 		})
 		assert.Equal(t, "tampered+", status)
 	})
 	t.Run("with another call in between", func(t *testing.T) {
-		status := runTaggedOrder(t, true, []string{"a"}, func(t *testing.T, order bankpb.OrderGrainClient) {
-			charged := make(chan error)
-			go func() { charged <- chargeWith(t, order, "change in the work") }()
-			testkit.Advance(1500 * time.Millisecond)
+		status := runTaggedOrder(t, true, []string{"a"}, func(t *testing.T, order taggedClient) {
+			charged := tamperWith(t, order)
 			_, err := order.Place(t.Context(), &bankpb.PlaceRequest{Card: "b"})
 			assert.ErrorContains(t, err, "the work of grain.Await") //nolint:testifylint // the goroutine must end
 			require.ErrorContains(t, <-charged, "the work of grain.Await")
