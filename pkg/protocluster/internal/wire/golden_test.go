@@ -18,7 +18,7 @@ type (
 	levels   struct{ Sizes map[float64]int }
 	flags    struct{ Counts map[bool]int }
 	reading  struct {
-		Degrees int `json:"°C"` //nolint:staticcheck // Go 1.26 ignores the name, and Go 1.27 does not
+		Degrees int `json:"°C"` // Go 1.26 ignores the name, and Go 1.27 does not
 	}
 	document struct {
 		Raw json.RawMessage

@@ -20,8 +20,8 @@ type (
 
 	order struct {
 		Note     string            `json:"note,omitempty"`
-		Degrees  float64           `json:"°C,omitempty"`            //nolint:staticcheck // Go 1.26 ignores the name, and Go 1.27 does not
-		Timeout  time.Duration     `json:",omitempty,format:units"` //nolint:staticcheck // likewise for the option
+		Degrees  float64           `json:"°C,omitempty"`            // Go 1.26 ignores the name, and Go 1.27 does not
+		Timeout  time.Duration     `json:",omitempty,format:units"` // likewise for the option
 		Labels   map[string]string `json:",omitempty"`
 		Host     *host             `json:",omitempty"`
 		Customer *customer         `json:",omitempty"`
