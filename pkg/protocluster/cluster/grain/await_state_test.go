@@ -46,11 +46,11 @@ type taggedPurchase struct {
 	Status string
 }
 
-// A taggedOrder's Place adds a tag, and its Charge makes the mistake that the card names.
+// A taggedOrder's Place adds a tag, and its Charge changes the state too early if the card says so.
 type taggedOrder struct {
 	bankpb.OrderGrain
 
-	tamper chan struct{} // orders the work's mistake among the steps, so that the race detector accepts it
+	tamper chan struct{} // makes the work change the state, at a moment that the race detector accepts
 }
 
 func (taggedOrder) Place(ctx grain.Context, r *bankpb.PlaceRequest) (*emptypb.Empty, error) {
@@ -64,9 +64,10 @@ func (o taggedOrder) Charge(ctx grain.Context, r *bankpb.ChargeRequest) (*emptyp
 		p.Status = "early"
 	}
 	return grain.Await(ctx, func(context.Context) (bool, error) {
-		if r.GetCard() == "change in the work" {
-			<-o.tamper
+		select {
+		case <-o.tamper:
 			p.Status = "tampered"
+		case <-time.After(time.Second):
 		}
 		<-time.After(time.Second)
 		return true, nil
@@ -118,7 +119,7 @@ func chargeWith(t *testing.T, order taggedClient, card string) error {
 func tamperWith(t *testing.T, order taggedClient) (charged <-chan error) {
 	t.Helper()
 	result := make(chan error, 1)
-	go func() { result <- chargeWith(t, order, "change in the work") }()
+	go func() { result <- chargeWith(t, order, "good") }()
 	testkit.Advance(100 * time.Millisecond)
 	order.tamper <- struct{}{}
 	testkit.Advance(100 * time.Millisecond)
@@ -154,8 +155,8 @@ func TestAwait_CatchesAChangeInItsWork(t *testing.T) {
 			charged := tamperWith(t, order)
 			_, err := order.Place(t.Context(), &bankpb.PlaceRequest{Card: "b"})
 			assert.ErrorContains(t, err, "the work of grain.Await") //nolint:testifylint // the goroutine must end
-			require.ErrorContains(t, <-charged, "the work of grain.Await")
+			require.NoError(t, <-charged, "the cluster retries it on a new activation, whose work changes nothing")
 		})
-		assert.Empty(t, status)
+		assert.Equal(t, "+", status)
 	})
 }
