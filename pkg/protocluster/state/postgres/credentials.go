@@ -30,14 +30,20 @@ const passwordTimeout = 10 * time.Second
 //
 // By default, the password comes from the URL, PGPASSWORD or the password file.
 func WithPassword(password func(ctx context.Context, address, user string) (string, error)) Option {
-	return func(o *options) { o.password = password }
+	return func(o *options) {
+		if o.password = nil; password != nil {
+			o.password = &password
+		}
+	}
 }
+
+type passwordFunc = func(ctx context.Context, address, user string) (string, error)
 
 // credentials supplies each new connection with the current password and certificates.
 type credentials struct {
 	url      string
-	env      []string                                                        // when the store was opened
-	password func(ctx context.Context, address, user string) (string, error) // may be nil
+	env      []string      // when the store was opened
+	password *passwordFunc // may be nil
 	warned   logs.Throttle
 
 	mu   sync.Mutex
@@ -54,7 +60,7 @@ func (c *credentials) apply(ctx context.Context, config *pgx.ConnConfig) error {
 	}
 	ctx, cancel := context.WithTimeout(ctx, passwordTimeout)
 	defer cancel()
-	password, err := c.password(ctx, net.JoinHostPort(config.Host, strconv.Itoa(int(config.Port))), config.User)
+	password, err := (*c.password)(ctx, net.JoinHostPort(config.Host, strconv.Itoa(int(config.Port))), config.User)
 	if err != nil {
 		return fmt.Errorf("get the password: %v", err) //nolint:errorlint // it must not pass for an answer of the server
 	}

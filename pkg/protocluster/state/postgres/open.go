@@ -30,7 +30,7 @@ type Option func(*options)
 
 type options struct {
 	noMigration bool
-	password    func(ctx context.Context, address, user string) (string, error)
+	password    *passwordFunc // a pointer keeps the struct comparable
 }
 
 func optionsOf(opts []Option) (o options) {
