@@ -305,7 +305,7 @@ func (a *api) watch(ctx context.Context, name string, d time.Duration, events ch
 		return
 	}
 	defer func() {
-		// If a body is closed before a read has failed, net/http may go on reading it in the background.
+		// If a body is closed before a read has failed, net/http may keep reading it in the background.
 		cancel()
 		_, _ = io.Copy(io.Discard, answer.Body)
 		_ = answer.Body.Close()
