@@ -29,9 +29,12 @@ const updateVariable = "TESTKIT_UPDATE_SCHEMA"
 // TESTKIT_UPDATE_SCHEMA is 1, it creates or updates the file instead, but never with a breaking change. To accept one,
 // for example because the kind has never been deployed, delete the kind's entry from the file first.
 //
-// CheckSchema runs Lift and Lower on made-up values, and names the fields for which it has none. It cannot see which
-// releases are deployed, whether a new field is already set, what a custom MarshalJSON method writes, or the constants
-// of a Go type without a String method.
+// CheckSchema runs Lift and Lower on made-up values of the previous version: zero, empty and full ones. They must accept
+// each, return its nonzero fields unchanged, and keep the name of an enum value that both versions have. If a made-up value
+// doesn't suit a field, add "sample" with a realistic value to that field in the file. To remove a field, add "sample": null.
+//
+// It cannot see which releases are deployed, whether a new field is already set, what a custom MarshalJSON method writes, or
+// Go constants other than those from 0 to 999 of a type with a String method.
 func CheckSchema(t testing.TB, kinds func(state.Store) []cluster.Kind, file string) {
 	t.Helper()
 	update, command := os.Getenv(updateVariable) == "1", updateCommand(t.Name())

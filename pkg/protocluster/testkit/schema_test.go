@@ -1,7 +1,6 @@
 package testkit_test
 
 import (
-	"cmp"
 	"encoding/json"
 	"errors"
 	"fmt"
@@ -256,22 +255,22 @@ func TestCheckSchema_CatchesCarelessChanges(t *testing.T) {
 		{"add UnmarshalText", "from int64 to custom", []release{number, plain[one[level]]()}},
 		{"replace a custom type", "to custom netip.Prefix", []release{plain[one[netip.Addr]](), plain[one[netip.Prefix]]()}},
 		{"shift a numbered constant", "TIER_1 from 1 to 2", []release{plain[one[tier]](), plain[one[tierInserted]]()}},
-		{"forget an address", "Lift drops .B", forgetting[netip.Addr, netip.Addr]()},
-		{"forget a big.Int", "Lift drops .B", forgetting[*big.Int, *big.Int]()},
-		{"forget raw JSON", "Lift drops .B", forgetting[json.RawMessage, json.RawMessage]()},
-		{"forget a widened field", "Lift drops .B", forgetting[int32, int64]()},
-		{"forget a field that became a list", "Lift drops .B", forgetting[string, []string]()},
+		{"forget an address", "don't restore .B", forgetting[netip.Addr, netip.Addr]()},
+		{"forget a big.Int", "don't restore .B", forgetting[*big.Int, *big.Int]()},
+		{"forget raw JSON", "don't restore .B", forgetting[json.RawMessage, json.RawMessage]()},
+		{"forget a widened field", "don't restore .B", forgetting[int32, int64]()},
+		{"forget a field that became a list", "don't restore .B", forgetting[string, []string]()},
 		{"swap two fields", "can't be saved", converting(func(f fundsV1) fundsV2 { return fundsV2{f.Limit, f.Cents} }, func(f fundsV2) fundsV1 {
 			return fundsV1{f.Available, f.Limit}
 		})},
-		{"copy the wrong field", "replace .Limit with the value of .Cents", converting(
+		{"copy the wrong field", "don't restore .Limit", converting(
 			func(f fundsV1) pair[int64, int64] { return pair[int64, int64]{f.Cents, f.Cents} },
 			func(p pair[int64, int64]) fundsV1 { return fundsV1{p.A, p.B} })},
-		{"copy the wrong bool", "Lift drops .B", converting(
+		{"copy the wrong bool", "don't restore .B", converting(
 			func(p pair[bool, bool]) pair[bool, bool] { return pair[bool, bool]{p.A, p.A} },
 			func(p pair[bool, bool]) pair[bool, bool] { return p })},
-		{"forget a variant", "drops the variant removed", liftingEvents(func(string, []byte) (any, error) { return nil, nil })},
-		{"mistake a variant", "drops the variant removed", liftingEvents(func(string, []byte) (any, error) { return fundsV1{}, nil })},
+		{"forget a variant", "don't restore .removed", liftingEvents(func(string, []byte) (any, error) { return nil, nil })},
+		{"mistake a variant", `comes back as {"added"`, liftingEvents(func(string, []byte) (any, error) { return fundsV1{}, nil })},
 		{"reject a variant", "unknown event removed", liftingEvents(func(name string, data []byte) (any, error) {
 			return nil, fmt.Errorf("unknown event %s: %s", name, data)
 		})},
@@ -291,17 +290,17 @@ func TestCheckSchema_CatchesCarelessChanges(t *testing.T) {
 		{"lower the version", "from 2 to 1", []release{v1, lowering, v2, v1}},
 		{"roll back twice", "from 2 to 1", []release{v1, lowering, v2, lowering, v1}},
 		{"fail in Lift", "unknown version", []release{v1, second(failing, lowerFunds)}},
-		{"forget the renamed field", "drops .Cents and leaves the new .Available", []release{v1,
+		{"forget the renamed field", "don't restore .Cents", []release{v1,
 			second(func(_ int, data []byte, f *fundsV2) error { return json.Unmarshal(data, f) }, lowerFunds)}},
-		{"forget another field", "Lift drops .Limit", []release{v1, second(func(v int, data []byte, f *fundsV2) error {
+		{"forget another field", "don't restore .Limit", []release{v1, second(func(v int, data []byte, f *fundsV2) error {
 			defer func() { f.Limit = 0 }()
 			return liftFunds(v, data, f)
 		}, lowerFunds)}},
 		{"forget a field in Lower", "can't be saved", []release{v1, second(liftFunds, func(f *fundsV2) any { return fundsV1{Cents: f.Available} })}},
-		{"store more in Lower", "Lower stores .Extra", []release{v1, second(liftFunds, func(f *fundsV2) any {
+		{"store more in Lower", "Lower has .Extra", []release{v1, second(liftFunds, func(f *fundsV2) any {
 			return map[string]int64{"Cents": f.Available, "Limit": f.Limit, "Extra": 0}
 		})}},
-		{"forget version 1", `.Available = "0" instead of "1"`, []release{v1, lowering, v2, third(nil)}},
+		{"forget version 1", `.Available = "0" instead of "6000"`, []release{v1, lowering, v2, third(nil)}},
 		{"switch to events", "state.Journal", []release{v1, journaling[fundsV1](1, events)}},
 		{"rename a variant", ".removed was removed", []release{journaling[fundsV1](1, events),
 			journaling[fundsV1](1, map[string]any{"added": one[int64]{}, "taken": fundsV1{}})}},
@@ -320,9 +319,6 @@ func TestCheckSchema_AcceptsSafeSteps(t *testing.T) {
 		B time.Time `json:",omitzero"`
 	}
 	v1, lowering, v2 := plain[fundsV1](), second(liftFunds, lowerFunds), second(liftFunds, nil)
-	removing := state.Type[struct{ Cents int64 }]{Version: 2,
-		Lift:  func(_ int, data []byte, f *struct{ Cents int64 }) error { return json.Unmarshal(data, f) },
-		Lower: func(f *struct{ Cents int64 }) any { return fundsV1{Cents: f.Cents} }}
 	events := map[string]any{"added": one[int64]{}}
 	renamedVariant := releaseOf("cart", func(s state.Store) cluster.KindOption {
 		return state.Edition2026.Durable(s, state.Journal[fundsV1, any]{Apply: func(*fundsV1, *any) {}, Event: state.Type[any]{
@@ -341,38 +337,23 @@ func TestCheckSchema_AcceptsSafeSteps(t *testing.T) {
 		"append a constant":  {plain[one[phase]](), plain[one[phaseAppended]]()},
 		"convert twice":      {v1, lowering, v2, third(liftFunds)},
 		"roll back":          {v1, lowering, v1, lowering, v2, lowering},
-		"remove a field":     {v1, storing(removing)},
 		"add a kind":         {func(state.Store) []cluster.Kind { return nil }, v1},
 		"add a variant":      {journaling[fundsV1](1, events), journaling[fundsV1](1, map[string]any{"added": one[int64]{}, "new": added{}})},
 		"rename a variant":   {journaling[fundsV1](1, events), renamedVariant},
 		"change a snapshot":  {journaling[fundsV1](1, events), journaling[fundsV2](1, events)},
 		"derive a new field": {journaling[one[int64]](1, events), journaling[added](2, events)},
 		"make a duration":    {plain[one[int64]](), plain[one[time.Duration]]()},
-		"derive a removed field": converting(func(f fundsV1) one[int64] { return one[int64]{f.Cents} }, func(o one[int64]) fundsV1 {
-			return fundsV1{o.A, o.A}
-		}),
-		"a recursive type": {plain[category]()},
+		"a recursive type":   {plain[category]()},
 	} {
 		t.Run(name, func(t *testing.T) { recordAll(t, releases...) })
 	}
 }
 
 func TestCheckSchema_NamesWhatItCannotCheck(t *testing.T) {
-	for want, releases := range map[string][]release{
-		".B.Children[] has no made-up value": converting(
-			func(p pair[int, category]) pair[int, category] { return p }, func(p pair[int, category]) pair[int, category] { return p }),
-		".B may not survive": forgetting[string, phase](), // Lift may not know the made-up name
-		"Lift rejects the made-up value": liftingEvents(func(name string, data []byte) (any, error) {
-			if name != "removed" {
-				return nil, errors.New("unknown event")
-			}
-			return nil, cmp.Or(json.Unmarshal(data, new(fundsV2)), errors.New("the limit is too low"))
-		}),
-	} {
-		failure := checkSchema(t, releases[1], recordAll(t, releases[0]), "")
-		assert.Contains(t, failure, "The changes are compatible")
-		assert.Contains(t, failure, want)
-	}
+	releases := boxing(func(c category) category { return c }, func(c category) category { return c })
+	failure := checkSchema(t, releases[1], recordAll(t, releases[0]), "")
+	assert.Contains(t, failure, "The changes are compatible")
+	assert.Contains(t, failure, ".A.Children[] has no made-up value")
 }
 
 func TestCheckSchema_IgnoresWhatIsNotStored(t *testing.T) {

@@ -48,6 +48,9 @@ func (d *difference) compare(path string, old, now *shape) {
 		return
 	case old.Nullable != now.Nullable, old.Embedded != now.Embedded:
 		d.needsVersion(path, "gained or lost the difference between unset and zero, which one of the releases would drop")
+	case !old.Omitted && now.Omitted && strings.HasPrefix(now.Type, mapType):
+		d.cautions("%s is now omitted. With omitempty, an empty map loads as a nil map, so both releases must make it before "+
+			"they write to it; omitzero keeps it", label(path))
 	}
 	if old.Elem != nil {
 		d.compare(path+"[]", old.Elem, now.Elem)
@@ -98,7 +101,7 @@ func (d *difference) compareValues(path string, old, now *shape) {
 	protobuf, numbers := old.Type == enumType, slices.Collect(maps.Values(now.Values))
 	for _, name := range sortedKeys(old.Values) {
 		was := old.Values[name]
-		switch is, kept := now.Values[name]; {
+		switch is, kept := now.constant(name); {
 		case kept && is != was:
 			d.needsVersion(path, "changed its value %s from %d to %d, so stored numbers would change their meaning", name, was, is)
 			d.invisible = append(d.invisible, label(path)+" has renumbered values")

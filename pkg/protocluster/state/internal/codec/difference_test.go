@@ -1,6 +1,7 @@
 package codec
 
 import (
+	"slices"
 	"strings"
 	"testing"
 
@@ -70,14 +71,15 @@ func TestDifference_Protobuf(t *testing.T) {
 func TestSample_IsValidProtobuf(t *testing.T) {
 	d := order(t)
 	var all []string
-	for _, data := range messageShape(d, nil).samples() {
+	for _, data := range slices.Concat(messageShape(d, nil).samples()) {
 		require.NoError(t, unmarshal(data, dynamicpb.NewMessage(d)))
 		all = append(all, string(data))
 	}
 	assert.Equal(t, []string{
-		`{"card":"1","note":"2","phase":1,"totalCents":"4"}`,
-		`{"card":"1","note":"2","phase":0,"totalCents":"4"}`,
-		`{"note":"1","phase":1,"totalCents":"3","voucher":"NA=="}`,
+		`{"card":"1","note":"2","phase":1,"totalCents":"24000"}`,
+		`{"card":"1","note":"2","phase":0,"totalCents":"24000"}`,
+		`{"note":"1","phase":1,"totalCents":"18000","voucher":"NA=="}`,
+		`{}`, `{"card":""}`, `{"parts":[]}`,
 	}, all)
 }
 
@@ -86,9 +88,11 @@ func TestSample_IsValidWrapper(t *testing.T) {
 		new(wrapperspb.Int32Value), new(wrapperspb.Int64Value), new(wrapperspb.UInt32Value), new(wrapperspb.UInt64Value), new(wrapperspb.BoolValue),
 		new(wrapperspb.FloatValue), new(wrapperspb.DoubleValue), new(wrapperspb.StringValue), new(wrapperspb.BytesValue),
 	} {
-		samples := messageShape(m.ProtoReflect().Descriptor(), nil).samples()
-		require.Len(t, samples, 1, "%T", m)
-		require.NoError(t, unmarshal(samples[0], m))
+		full, sparse := messageShape(m.ProtoReflect().Descriptor(), nil).samples()
+		require.Len(t, full, 1, "%T", m)
+		for _, data := range slices.Concat(full, sparse) {
+			require.NoError(t, unmarshal(data, m))
+		}
 	}
 }
 

@@ -9,32 +9,69 @@ import (
 	"slices"
 	"strconv"
 	"strings"
+	"time"
 )
 
-// A sampler makes up a tree in which as few values as possible are zero or equal, so that a lost or misplaced value shows.
+// A sampler makes up a tree. Unless the tree is sparse, as few values as possible are zero or equal, so that a lost or
+// misplaced value shows.
 type sampler struct {
-	// focus is the path of a part that the tree must include, if it is in a variant or a oneof. A bool or an enum has too few
-	// values to be unique, so it takes a different one when it has the focus.
-	focus string
-	count int // of the values so far
+	focus  string // the path of a part that the tree must include, even if it is in a variant or a oneof
+	choice int    // the index of the value that a bool or an enum takes when it has the focus; the others take their last
+	round  bool   // numbers are multiples of their shape's unit
+	sparse bool   // everything is zero, except for the pointers and collections that lead to the focus
+	count  int64  // of the values so far
 }
 
 // sample returns a tree of the shape, or nil if it knows none.
 func (s *shape) sample() any { return new(sampler).tree("", s) }
 
-// samples returns JSON of the shape, with a sample for each variant and for each alternative of a oneof.
-func (s *shape) samples() (all [][]byte) {
-	seen := map[string]bool{"null": true}
-	for _, path := range sortedKeys(s.parts(nil)) {
-		if data := text((&sampler{focus: path}).tree("", s)); !seen[string(data)] {
-			all, seen[string(data)] = append(all, data), true
+// samples returns JSON of the shape. The full samples include each variant, each alternative of a oneof and each value of
+// a bool or an enum. The sparse samples have each pointer and collection nil, empty, and holding a zero value.
+func (s *shape) samples() (full, sparse [][]byte) {
+	seen, parts := map[string]bool{"null": true}, s.parts(nil)
+	add := func(to *[][]byte, m sampler) {
+		if data := text(m.tree("", s)); !seen[string(data)] {
+			*to, seen[string(data)] = append(*to, data), true
 		}
 	}
-	return all
+	for _, path := range sortedKeys(parts) {
+		for choice := max(len(parts[path].choices())-1, 0); choice >= 0; choice-- {
+			add(&full, sampler{focus: path, choice: choice, round: true})
+		}
+		add(&sparse, sampler{focus: path, sparse: true})
+	}
+	return full, sparse
+}
+
+// choices returns the values of a bool or an enum, or the keys of a map by an enum.
+func (s *shape) choices() []int64 {
+	if strings.TrimPrefix(s.Type, quotedType) == "bool" {
+		return []int64{0, 1}
+	}
+	return slices.Sorted(maps.Values(s.Values))
+}
+
+// unit returns a factor that lets a number survive the usual changes of unit, such as from cents or to minutes, without
+// overflowing in the opposite direction.
+func (s *shape) unit() int64 {
+	const day = 24 * time.Hour
+	switch {
+	case s.Duration:
+		return int64(day)
+	case s.Type == "google.protobuf.Duration":
+		return int64(day / time.Second)
+	case s.leaf() && !strings.HasPrefix(s.Type, customType) && (strings.Contains(s.Type, "32") || strings.Contains(s.Type, "64")):
+		return 6000
+	}
+	return 1
 }
 
 func (m *sampler) tree(path string, s *shape) any {
-	switch values := slices.Sorted(maps.Values(s.Values)); {
+	switch {
+	case s.Sample != nil:
+		return parse(s.Sample)
+	case m.sparse && s.Nullable && !within(m.focus, path):
+		return nil
 	case s.Type == variantsType:
 		for _, name := range sortedKeys(s.Fields) {
 			if !within(m.focus, path+"."+name) {
@@ -49,15 +86,24 @@ func (m *sampler) tree(path string, s *shape) any {
 		return m.object(path, s)
 	case s.Elem != nil:
 		return m.collection(path, s)
-	case len(values) > 0 && path == m.focus:
-		return scalar(s.Type, int(values[0]))
-	case len(values) > 0:
-		return scalar(s.Type, int(values[len(values)-1]))
-	case strings.HasSuffix(s.Type, "bool") && path == m.focus && path != "":
-		return scalar(s.Type, 0)
+	case m.sparse:
+		return zeroScalar(s.Type)
 	}
-	m.count++
-	return scalar(s.Type, (m.count-1)%math.MaxInt8+1)
+	return scalar(s.Type, m.number(path, s))
+}
+
+// number returns the number from which the next scalar or key is made.
+func (m *sampler) number(path string, s *shape) int64 {
+	if choices := s.choices(); len(choices) > 0 && path == m.focus {
+		return choices[m.choice]
+	} else if len(choices) > 0 {
+		return choices[len(choices)-1]
+	}
+	m.count = m.count%math.MaxInt8 + 1
+	if m.round {
+		return m.count * s.unit()
+	}
+	return m.count
 }
 
 func (m *sampler) object(path string, s *shape) any {
@@ -68,34 +114,68 @@ func (m *sampler) object(path string, s *shape) any {
 		}
 	}
 	for _, name := range sortedKeys(s.Fields) {
-		if f := s.Fields[name]; f.Oneof == "" || chosen[f.Oneof] == name {
-			if v := m.tree(path+"."+name, f); v != nil {
-				object[name] = v
-			}
+		f := s.Fields[name]
+		needed := f.Sample != nil || within(m.focus, path+"."+name) && (f.Nullable || !f.leaf())
+		if f.Oneof != "" && chosen[f.Oneof] != name || m.sparse && f.Omitted && !needed {
+			continue
+		}
+		if v := m.tree(path+"."+name, f); v != nil || m.sparse && !f.Omitted && f.Sample == nil {
+			object[name] = v
 		}
 	}
 	return object
 }
 
 func (m *sampler) collection(path string, s *shape) any {
-	elem := m.tree(path+"[]", s.Elem)
 	key, isMap := strings.CutPrefix(s.Type, mapType)
-	switch name := scalar(key, 1); {
-	case elem == nil, isMap && name == nil:
+	length, _ := strconv.Atoi(strings.TrimPrefix(s.Type, arrayType)) // 0 for a list or a map
+	switch {
+	case !m.sparse, length > 0, within(m.focus, path+"[]"):
+	case m.focus != path:
 		return nil
 	case isMap:
+		return map[string]any{}
+	default:
+		return []any{}
+	}
+	elem := m.tree(path+"[]", s.Elem)
+	if elem == nil {
+		return nil
+	}
+	if !isMap {
+		return slices.Repeat([]any{elem}, max(length, 1))
+	}
+	if name := scalar(key, m.number(path, s)); name != nil {
 		return map[string]any{strings.Trim(string(text(name)), `"`): elem}
 	}
-	n, _ := strconv.Atoi(strings.TrimPrefix(s.Type, arrayType)) // 0 for a list
-	return slices.Repeat([]any{elem}, max(n, 1))
+	return nil
+}
+
+// zeroScalar returns the zero value of the type t.
+func zeroScalar(t string) any {
+	if custom, ok := strings.CutPrefix(t, customType); ok {
+		_, zero, _ := strings.Cut(custom, " ")
+		return parse([]byte(zero))
+	}
+	switch t {
+	case "any", "bytes":
+		return nil
+	case "string":
+		return ""
+	case quotedType + "string":
+		return `""`
+	case "time":
+		return "0001-01-01T00:00:00Z"
+	}
+	return scalar(t, 0)
 }
 
 // scalar returns the nth value of the type t, or nil if it knows none.
-func scalar(t string, n int) any {
+func scalar(t string, n int64) any {
 	if inner, ok := strings.CutPrefix(t, quotedType); ok && scalar(inner, n) != nil {
 		return string(text(scalar(inner, n)))
 	}
-	switch number := strconv.Itoa(n); family(t) {
+	switch number := strconv.FormatInt(n, 10); family(t) {
 	case "int", "uint", "float", "number", enumType, "big.Int", "Int32Value", "UInt32Value", "FloatValue", "DoubleValue":
 		return json.Number(number)
 	case "bool", "BoolValue":
@@ -125,9 +205,4 @@ func family(t string) string {
 		return name
 	}
 	return strings.TrimRight(strings.TrimPrefix(t, "google.protobuf."), "0123456789")
-}
-
-// untyped reports whether the part can hold any JSON, so that its sample may not be of the type that Lift expects.
-func (p part) untyped() bool {
-	return slices.Contains([]string{"any", "json.RawMessage", "Value"}, family(p.Type))
 }

@@ -4,7 +4,7 @@ import (
 	"encoding"
 	"encoding/json"
 	"fmt"
-	"math"
+	"maps"
 	"reflect"
 	"slices"
 	"strconv"
@@ -30,6 +30,8 @@ type shape struct {
 	Values   map[string]int64  `json:"values,omitempty"`  // of an enum
 	Fields   map[string]*shape `json:"fields,omitempty"`  // of an object, or the variants by name
 	Elem     *shape            `json:"elem,omitzero"`     // of a list or a map
+	Duration bool              `json:"duration,omitzero"` // an integer that counts nanoseconds
+	Sample   json.RawMessage   `json:"sample,omitempty"`  // added by hand to replace the made-up values; null leaves the part out
 }
 
 // The types that need special treatment.
@@ -78,6 +80,8 @@ func goShape(t reflect.Type, outer []reflect.Type) *shape {
 		return &shape{Type: "any"}
 	case t == reflect.TypeFor[time.Time]():
 		return &shape{Type: "time"}
+	case t == reflect.TypeFor[time.Duration]():
+		return &shape{Type: "int64", Duration: true}
 	case t == reflect.TypeFor[json.Number]():
 		return &shape{Type: "number"}
 	case marshals(t), k != reflect.String && implements[encoding.TextUnmarshaler](t) && !implements[json.Unmarshaler](t):
@@ -142,30 +146,44 @@ func customShape(t reflect.Type) *shape {
 	return &shape{Type: strings.TrimSpace(customType + stablejson.TypeString(t) + " " + string(zero))}
 }
 
-// constants returns the small values of an integer type by the names that its String method gives them. It leaves out
+// constants returns the values below 1000 of an integer type by the names that its String method gives them. It leaves out
 // the fallbacks for undefined values, which are repeated or only format the number.
 func constants(t reflect.Type) map[string]int64 {
+	const limit, maxAlike = 1000, 50 // more names than maxAlike that differ only in digits are formatted numbers
 	v := reflect.New(t)
 	s, ok := reflect.TypeAssert[fmt.Stringer](v)
 	if !ok || marshals(t) || !v.Elem().CanInt() && !v.Elem().CanUint() {
 		return nil
 	}
-	nameOf := func(n int64) (name string) {
+	values, uses, alike := map[string]int64{}, map[string]int{}, map[string]int{}
+	for n := range int64(limit) {
+		if v.Elem().CanInt() && t.OverflowInt(n) || v.Elem().CanUint() && t.OverflowUint(uint64(n)) {
+			break
+		}
 		v.Elem().Set(reflect.ValueOf(n).Convert(t))
+		var name string
 		_ = safely(func() error { name = s.String(); return nil }) // it may index a table
-		return name
+		values[name] = n
+		uses[name]++
+		alike[withoutDigits(name)]++
 	}
-	values, seen, fallback := map[string]int64{}, map[string]bool{}, withoutDigits(nameOf(math.MaxInt8))
-	for n := range int64(100) {
-		name, number := nameOf(n), strconv.FormatInt(n, 10)
-		formatted := strings.HasPrefix(name, number) || strings.Contains(name, number) && withoutDigits(name) == fallback
-		if seen[name] || name == "" || formatted {
-			delete(values, name)
-		} else {
-			values[name], seen[name] = n, true
+	maps.DeleteFunc(values, func(name string, n int64) bool {
+		return name == "" || uses[name] > 1 || alike[withoutDigits(name)] > maxAlike || strings.HasPrefix(name, strconv.FormatInt(n, 10))
+	})
+	return values
+}
+
+// constant returns the number of the named value of an enum. Only protobuf stores names, so Go's may differ in case.
+func (s *shape) constant(name string) (int64, bool) {
+	if n, ok := s.Values[name]; ok || s.Type == enumType {
+		return n, ok
+	}
+	for _, other := range sortedKeys(s.Values) {
+		if strings.EqualFold(other, name) {
+			return s.Values[other], true
 		}
 	}
-	return values
+	return 0, false
 }
 
 func withoutDigits(s string) string { return strings.Join(strings.FieldsFunc(s, unicode.IsDigit), "") }

@@ -4,9 +4,10 @@ import (
 	"bytes"
 	"encoding/json"
 	"maps"
-	"reflect"
 	"slices"
+	"strconv"
 	"strings"
+	"time"
 )
 
 // The functions in this file work on trees: JSON that has been decoded into an any, with a json.Number for each number.
@@ -91,18 +92,6 @@ type part struct {
 // A layout holds the parts of a tree by their paths.
 type layout map[string]part
 
-// holding returns the paths of the parts that have the value.
-func (l layout) holding(value any) []string {
-	return slices.DeleteFunc(sortedKeys(l), func(path string) bool { return !reflect.DeepEqual(l[path].value, value) })
-}
-
-// lacks reports whether path is in a variant that the tree does not hold.
-func (l layout) lacks(path string) bool {
-	return l[""].Type == variantsType && !slices.ContainsFunc(sortedKeys(l[""].Fields), func(name string) bool {
-		return l["."+name].value != nil && within(path, "."+name)
-	})
-}
-
 // within reports whether path is that of the part at outer, or of a part inside it.
 func within(path, outer string) bool {
 	return path == outer || strings.HasPrefix(path, outer+".") || strings.HasPrefix(path, outer+"[]")
@@ -133,12 +122,34 @@ func (s *shape) parts(tree any) layout {
 	return all
 }
 
-func (p part) leaf() bool { return p.Elem == nil && p.Type != objectType && p.Type != variantsType }
+func (s *shape) leaf() bool { return s.Elem == nil && s.Type != objectType && s.Type != variantsType }
 
-// empty reports whether the part holds nothing but zero values.
-func (p part) empty() bool {
-	if !p.leaf() {
-		return !slices.ContainsFunc(slices.Collect(maps.Values(p.parts(p.value))), func(q part) bool { return q.leaf() && !q.empty() })
+// content returns what the part holds apart from its fields and elements, as JSON that is equal for equal values.
+// For a map, that is the first key, and for variants the name.
+func (p part) content() string {
+	object, _ := p.value.(map[string]any)
+	s, _ := p.value.(string)
+	if n, ok := p.Values[s]; ok && p.Type == enumType {
+		return strconv.FormatInt(n, 10)
 	}
-	return slices.Contains([]string{`null`, `0`, `"0"`, `""`, `false`, `"false"`, `"0001-01-01T00:00:00Z"`}, string(text(p.value)))
+	if t, err := time.Parse(time.RFC3339, s); err == nil && p.Type == "time" {
+		return string(text(t.UTC()))
+	}
+	switch {
+	case p.leaf():
+		return string(text(p.value))
+	case len(object) > 0 && p.Type != objectType:
+		return string(text(sortedKeys(object)[0]))
+	}
+	return "null"
+}
+
+// empty reports whether the content of the part is a zero value.
+func (p part) empty() bool {
+	return slices.Contains([]string{`null`, `0`, `"0"`, `""`, `false`, `"false"`, `"0001-01-01T00:00:00Z"`}, p.content())
+}
+
+// holds reports whether the content of the part is the number n. A part that is left out holds 0.
+func (p part) holds(n int64) bool {
+	return n == 0 && p.empty() || strings.Trim(p.content(), `"`) == strconv.FormatInt(n, 10)
 }
