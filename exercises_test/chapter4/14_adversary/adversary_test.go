@@ -10,6 +10,7 @@ import (
 	adversary "github.com/protocluster/workshop/chapters/chapter4/14_adversary"
 	"github.com/protocluster/workshop/chapters/todo"
 	"github.com/protocluster/workshop/exercises_test/internal/story"
+	"github.com/protocluster/workshop/exercises_test/internal/takeover"
 )
 
 // A round is one of the learner's schedules, with the design that it must break and the one that it must not.
@@ -31,13 +32,13 @@ var (
 )
 
 // schedule returns the learner's schedule, or ends the test if it is missing or invalid.
-func (r round) schedule(s *story.Story) schedule {
+func (r round) schedule(s *story.Story) takeover.Schedule {
 	faults := r.faults()
 	if len(faults) == 0 {
 		s.Need(s.Did(r.function, todo.Error("4.14")), story.Failure{Read: "the-designs"})
 	}
 	for i, f := range faults {
-		if err := validate(f); err != nil {
+		if err := takeover.Validate(f); err != nil {
 			s.Fatal(story.Failure{Happened: fmt.Sprintf("Fault %d of %s is invalid: %v.", i+1, r.function, err), Read: "your-faults"})
 		}
 	}
@@ -49,42 +50,42 @@ func (r round) breaks(t *testing.T) {
 	claim := fmt.Sprintf("In %s, %s makes both members serve at once.", r.target.name, r.function)
 	story.Bubble(t, claim, func(_ *testing.T, s *story.Story) {
 		w := simulate(r.target, r.schedule(s))
-		w.tell(s)
-		if !w.broken() {
+		w.Tell(s)
+		if !w.Broken() {
 			s.Fatal(r.explain(w))
 		}
 	})
 }
 
 // explain reports what kept the members from serving at once.
-func (r round) explain(w *world) story.Failure {
+func (r round) explain(w *takeover.Run) story.Failure {
 	switch {
-	case !w.replaced:
+	case !w.Replaced:
 		return story.Failure{Misconception: "any-silence-is-a-failure", Happened: "The registry never gave up on n1, so n2 never served.",
-			Got: fmt.Sprintf("it noticed at most %v without a heartbeat", w.silence), Want: timeout,
+			Got: fmt.Sprintf("it noticed at most %v without a heartbeat", w.Silence), Want: takeover.Timeout,
 			Lesson: "Two members can serve only after a failover, so cause one first.", Read: "the-cluster"}
-	case !w.started:
+	case !w.Started:
 		return story.Failure{Happened: "The registry gave up on n1, but n2 never handled start.",
-			Lesson: fmt.Sprintf("The registry sends start only once, and the run ends at %v.", length), Read: "the-cluster"}
+			Lesson: fmt.Sprintf("The registry sends start only once, and the run ends at %v.", takeover.Length), Read: "the-cluster"}
 	}
-	was := func(s status) bool {
-		return slices.ContainsFunc(w.alongside, func(p phase) bool { return p.status == s })
+	was := func(s takeover.Status) bool {
+		return slices.ContainsFunc(w.Alongside, func(p takeover.Phase) bool { return p.Status == s })
 	}
 	var f story.Failure
 	switch {
-	case was(status(r.target.lapse)):
+	case was(r.target.lapse):
 		f = r.held
 		f.Read = "the-designs"
-	case was(dismissed):
+	case was(takeover.Dismissed):
 		f = story.Failure{Misconception: "silence-is-enough", Lesson: "In every design, n1 never serves again once it has handled stop.", Read: "the-cluster"}
 	default:
-		f = story.Failure{Lesson: fmt.Sprintf("A member doesn't serve while it is paused, and the run ends at %v.", length), Read: "your-faults"}
+		f = story.Failure{Lesson: fmt.Sprintf("A member doesn't serve while it is paused, and the run ends at %v.", takeover.Length), Read: "your-faults"}
 	}
-	phases := make([]string, len(w.alongside))
-	for i, p := range w.alongside {
-		phases[i] = fmt.Sprintf("at %v: %s", p.from, p.status)
+	phases := make([]string, len(w.Alongside))
+	for i, p := range w.Alongside {
+		phases[i] = fmt.Sprintf("at %v: %s", p.From, p.Status)
 	}
-	f.Happened = fmt.Sprintf("n2 took over at %v, but n1 never served alongside it.", w.alongside[0].from)
+	f.Happened = fmt.Sprintf("n2 took over at %v, but n1 never served alongside it.", w.Alongside[0].From)
 	f.Got, f.Want = "n1 "+strings.Join(phases, "; "), "n1 serving"
 	return f
 }
@@ -93,10 +94,10 @@ func (r round) isRepaired(t *testing.T) {
 	t.Helper()
 	story.Bubble(t, fmt.Sprintf("%s must not break %s.", r.function, r.repair.name), func(_ *testing.T, s *story.Story) {
 		w := simulate(r.repair, r.schedule(s))
-		w.tell(s)
-		if w.broken() {
+		w.Tell(s)
+		if w.Broken() {
 			s.Fatal(story.Failure{Misconception: "one-schedule-fits-all", Read: "the-designs",
-				Happened: fmt.Sprintf("In %s, both members served at %v.", r.repair.name, w.overlap),
+				Happened: fmt.Sprintf("In %s, both members served at %v.", r.repair.name, w.Overlap),
 				Lesson:   fmt.Sprintf("You have found a later flaw, so keep this schedule. %s needs the flaw that %s repairs.", r.function, r.repair.name)})
 		}
 	})
@@ -118,7 +119,7 @@ func TestLease_SurvivesRandomSchedules(t *testing.T) {
 	for _, d := range []design{design1, design2, design3, design4, lease} {
 		r, broken := rand.New(rand.NewPCG(1, 1)), 0
 		for range schedules {
-			if simulate(d, randomSchedule(r)).broken() {
+			if simulate(d, takeover.RandomSchedule(r)).Broken() {
 				broken++
 			}
 		}
@@ -132,11 +133,11 @@ func TestLease_SurvivesRandomSchedules(t *testing.T) {
 func TestLimitation_LeaseLeavesGap(t *testing.T) {
 	story.Bubble(t, "With a lease, there is a time in which no member serves.", func(_ *testing.T, s *story.Story) {
 		round1.schedule(s)
-		w := simulate(lease, schedule{adversary.Partition(n1, registry).During(1.5, 6.5)})
-		w.tell(s)
-		s.Note("", "no member served %s for %v, although both were running", identity, w.unserved)
-		if w.unserved < timeout-term {
-			s.Fatal(story.Failure{Happened: "The gap is shorter than the design's margin.", Got: w.unserved, Want: timeout - term, Read: "what-this-does-not-guarantee"})
+		w := simulate(lease, takeover.Schedule{adversary.Partition(adversary.N1, adversary.Registry).During(1.5, 6.5)})
+		w.Tell(s)
+		s.Note("", "no member served %s for %v, although both were running", takeover.Identity, w.Unserved)
+		if w.Unserved < takeover.Timeout-term {
+			s.Fatal(story.Failure{Happened: "The gap is shorter than the design's margin.", Got: w.Unserved, Want: takeover.Timeout - term, Read: "what-this-does-not-guarantee"})
 		}
 	})
 }

@@ -1,4 +1,4 @@
-package adversary_test
+package takeover
 
 import (
 	"fmt"
@@ -10,17 +10,19 @@ import (
 	"github.com/protocluster/workshop/pkg/protocluster/testkit"
 )
 
-const identity = "user/1"
+// Identity is the identity that the members serve.
+const Identity = "user/1"
 
 // A record is what an observer of all three nodes sees in a run.
 type record struct {
 	now     time.Duration
 	entries []entry
 
-	first, second status        // of n1 and n2, in the latest step
-	alongside     []phase       // n1's statuses while n2 was serving
-	overlap       time.Duration // when both first served; 0 if they never did
-	unserved      time.Duration // for how long neither served
+	first, second Status // of n1 and n2, in the latest step
+
+	Alongside []Phase       // n1's statuses while n2 was serving
+	Overlap   time.Duration // when both first served; 0 if they never did
+	Unserved  time.Duration // for how long neither served
 }
 
 // An entry is an event on the trace's page, and its row in the report if it has one.
@@ -29,12 +31,14 @@ type entry struct {
 	row   string
 }
 
-type phase struct {
-	from   time.Duration
-	status status
+// A Phase is the status of n1 from a given time.
+type Phase struct {
+	From   time.Duration
+	Status Status
 }
 
-func (r *record) broken() bool { return r.overlap > 0 }
+// Broken reports whether both members served at once.
+func (r *record) Broken() bool { return r.Overlap > 0 }
 
 func (r *record) add(e trace.Event, row string) {
 	e.At = r.now
@@ -44,13 +48,13 @@ func (r *record) add(e trace.Event, row string) {
 func (r *record) note(n adversary.Node, kind trace.Kind, text string) {
 	e := trace.Event{Lane: string(n), Kind: kind, Text: text}
 	if kind == trace.Start || kind == trace.Stop {
-		e.Identity = identity
+		e.Identity = Identity
 	}
 	r.add(e, string(n)+" "+text)
 }
 
 // noteFaults records the faults that begin or end now.
-func (r *record) noteFaults(faults schedule) {
+func (r *record) noteFaults(faults Schedule) {
 	for _, n := range []adversary.Node{n1, n2, registry} {
 		switch was, is := faults.pauses(n, r.now-step), faults.pauses(n, r.now); {
 		case is && !was:
@@ -96,7 +100,7 @@ func (r *record) noteHandled(m message) {
 }
 
 // observe records the statuses of n1 and n2 at the end of a step.
-func (r *record) observe(first, second status) {
+func (r *record) observe(first, second Status) {
 	if second == serving {
 		r.noteChange(n1, r.first, first)
 		r.noteChange(n2, r.second, second)
@@ -107,22 +111,22 @@ func (r *record) observe(first, second status) {
 	changed := first != r.first || second != r.second
 	r.first, r.second = first, second
 	if changed && second == serving {
-		r.alongside = append(r.alongside, phase{r.now, first})
+		r.Alongside = append(r.Alongside, Phase{r.now, first})
 	}
 	switch {
 	case first != serving && second != serving:
-		r.unserved += step
-	case first == second && !r.broken():
-		r.overlap = r.now
+		r.Unserved += step
+	case first == second && !r.Broken():
+		r.Overlap = r.now
 		r.note(n1, "", "serves at the same time as n2")
 	}
 }
 
-func (r *record) noteChange(n adversary.Node, was, is status) {
+func (r *record) noteChange(n adversary.Node, was, is Status) {
 	switch {
 	case was == is:
 	case is == serving:
-		r.note(n, trace.Start, "serves "+identity)
+		r.note(n, trace.Start, "serves "+Identity)
 	case was == serving:
 		r.note(n, trace.Stop, "stops serving: "+string(is))
 	case was == suspended:
@@ -130,10 +134,16 @@ func (r *record) noteChange(n adversary.Node, was, is status) {
 	}
 }
 
-// tell replays the run in s, which must be in a bubble.
-func (r *record) tell(s *story.Story) {
+// Tell replays the run in s, which must be in a bubble.
+func (r *record) Tell(s *story.Story) { r.TellUntil(s, Length) }
+
+// TellUntil is like Tell, but omits what happened after end.
+func (r *record) TellUntil(s *story.Story, end time.Duration) {
 	began := time.Now()
 	for _, e := range r.entries {
+		if e.event.At > end {
+			return
+		}
 		testkit.Advance(e.event.At - time.Since(began))
 		if e.row == "" {
 			s.Draw(e.event)
