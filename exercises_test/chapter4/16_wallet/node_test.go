@@ -1,0 +1,145 @@
+package wallet_test
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"runtime"
+	"time"
+
+	"github.com/protocluster/workshop/exercises_test/internal/story"
+	"github.com/protocluster/workshop/internal/trace"
+)
+
+const storeLatency = 20 * time.Millisecond // in each direction
+
+var (
+	errStore   = errors.New("the store is unavailable")
+	errCrashed = errors.New("the member has crashed")
+)
+
+// A mishap is what happens to a call to the store.
+type mishap string
+
+const (
+	loadFails    mishap = "Load fails"
+	saveFails    mishap = "Save fails"
+	saveTimesOut mishap = "Save is applied, but times out"
+)
+
+// A node is a member in a simulated world, and that member's link.
+type node struct {
+	name   string
+	world  *world
+	member *member
+	ctx    context.Context // done once the node has crashed
+	cancel context.CancelFunc
+
+	// The other fields are guarded by world.mu.
+	attempt  *attempt         // the latest one
+	trap     func(point) bool // selects the point at which the node is held
+	held     chan struct{}    // not nil while the node is held; closed to release it
+	mishap   mishap           // for the next call that it applies to
+	zombies  int              // calls since the crash
+	active   bool
+	loads    int // calls to Load, successful or not
+	loaded   bool
+	reloaded bool // Load has succeeded since Deposit was last called
+}
+
+func (n *node) reach(p point) error {
+	w := n.world
+	w.mu.Lock()
+	if p == beforeDeposit {
+		n.reloaded = false
+	}
+	if n.trap != nil && (n.trap(p) || p == beforeReply) {
+		n.trap, n.held = nil, make(chan struct{})
+		n.attempt.heldAt <- p
+	}
+	held := n.held
+	w.mu.Unlock()
+	if held != nil {
+		select {
+		case <-held:
+		case <-n.ctx.Done():
+		}
+	}
+	return n.alive()
+}
+
+// alive returns an error if n has crashed. It ends a goroutine that keeps calling regardless.
+func (n *node) alive() error {
+	if n.ctx.Err() == nil {
+		return nil
+	}
+	n.world.mu.Lock()
+	defer n.world.mu.Unlock()
+	if n.zombies++; n.zombies > 100 {
+		runtime.Goexit()
+	}
+	return errCrashed
+}
+
+// call runs f when a request reaches the store, and waits for the response.
+func (n *node) call(f func() error) error {
+	<-time.After(storeLatency)
+	if err := n.alive(); err != nil {
+		return err
+	}
+	defer func() { <-time.After(storeLatency) }()
+	n.world.mu.Lock()
+	defer n.world.mu.Unlock()
+	return f()
+}
+
+// suffers reports whether m happens to this call.
+func (n *node) suffers(m mishap) bool {
+	if n.mishap != m {
+		return false
+	}
+	n.mishap = ""
+	n.world.record(story.Reply("store", n.name, nil, errors.New(string(m))), fmt.Sprintf("%s: %s", n.name, m))
+	return true
+}
+
+func (n *node) load() (data []byte, err error) {
+	err = n.call(func() error {
+		n.loads++
+		if n.suffers(loadFails) {
+			return errStore
+		}
+		data, n.loaded, n.reloaded = n.world.store.load(n.name), true, true
+		n.world.record(story.Message("store", n.name, "loads "+show(data)), n.name+" loads "+show(data))
+		return nil
+	})
+	return data, err
+}
+
+func (n *node) save(data []byte) error {
+	n.world.mu.Lock()
+	a := n.attempt
+	a.saves++
+	n.world.mu.Unlock()
+	return n.call(func() error {
+		if n.suffers(saveFails) {
+			a.saveErr = errStore
+			return errStore
+		}
+		w, err := n.world.store.save(n.name, data)
+		e := trace.Event{Kind: trace.Message, Lane: n.name, To: "store", Text: "saves " + show(data), Failed: err != nil, Cause: w.overwrites()}
+		if err != nil {
+			e.Text, a.saveErr = "is rejected: "+show(data), err
+		} else {
+			a.applied++
+		}
+		n.world.record(e, n.name+" "+e.Text)
+		if w.overwrites() {
+			n.world.overwrite = &overwrite{w, n.reloaded}
+		}
+		if err == nil && n.suffers(saveTimesOut) {
+			return errStore
+		}
+		return err
+	})
+}

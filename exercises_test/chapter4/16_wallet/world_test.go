@@ -1,0 +1,263 @@
+package wallet_test
+
+import (
+	"context"
+	"fmt"
+	"sync"
+	"testing"
+	"testing/synctest"
+	"time"
+
+	wallet "github.com/protocluster/workshop/chapters/chapter4/16_wallet"
+	"github.com/protocluster/workshop/exercises_test/internal/story"
+	"github.com/protocluster/workshop/internal/trace"
+	"github.com/protocluster/workshop/pkg/protocluster/testkit"
+)
+
+const (
+	identity      = "wallet/ada"
+	clientLatency = 5 * time.Millisecond
+	patience      = time.Minute // for one attempt
+	maxAttempts   = 3           // at a deposit, once the faults are over
+	term          = 3 * time.Second
+	failoverTime  = 5 * time.Second
+)
+
+// A world is a simulated client, store and members. After its first failure, its methods do nothing.
+type world struct {
+	store *store
+	began time.Time
+
+	nodes        []*node
+	owner        *node // gets the client's deposits
+	attempts     []*attempt
+	acknowledged map[string]int64 // amounts by ID
+	disturbed    bool             // there has been a fault
+	doubled      story.Failure    // the lesson if the audit finds that a retry was counted twice
+
+	mu        sync.Mutex
+	failure   *story.Failure
+	entries   []entry
+	overwrite *overwrite
+}
+
+// An entry is an event on the trace's page, and its row in the report if it has one.
+type entry struct {
+	event trace.Event
+	row   string
+}
+
+// An overwrite is a write that replaced a state that its member had not seen.
+type overwrite struct {
+	write
+
+	reloaded bool // the member had called Load from Deposit
+}
+
+// An attempt is one delivery of a deposit to a member.
+type attempt struct {
+	wallet.Deposit
+
+	node    *node
+	call    int // identifies the attempt on the trace's page
+	heldAt  chan point
+	done    chan struct{}
+	balance int64
+	err     error
+
+	// These fields are guarded by world.mu.
+	saves, applied int
+	saveErr        error  // of a Save that was not applied
+	unsaved        string // why the deposit was not in the store when it was acknowledged, or ""
+}
+
+// simulate runs a scenario in a bubble of its own.
+func simulate(t *testing.T, scenario func(*world)) (w *world) {
+	t.Helper()
+	synctest.Test(t, func(*testing.T) {
+		w = &world{store: newStore(), began: time.Now(), acknowledged: map[string]int64{}}
+		w.addOwner()
+		scenario(w)
+		for _, n := range w.nodes {
+			n.cancel()
+		}
+		testkit.Advance(time.Hour) // lets the learner's goroutines end
+	})
+	return w
+}
+
+// play reports the first of scenarios that fails. If none does, the trace is that of the first.
+func play(t *testing.T, claim string, scenarios ...func(*world)) {
+	t.Helper()
+	var shown *world
+	for _, scenario := range scenarios {
+		w := simulate(t, scenario)
+		if shown == nil || w.failure != nil {
+			shown = w
+		}
+		if w.failure != nil {
+			break
+		}
+	}
+	story.Bubble(t, claim, func(_ *testing.T, s *story.Story) { shown.tell(s) })
+}
+
+// tell replays the run in s, and ends the test if the run failed.
+func (w *world) tell(s *story.Story) {
+	began := time.Now()
+	for _, e := range w.entries {
+		testkit.Advance(e.event.At - time.Since(began))
+		if e.row == "" {
+			s.Draw(e.event)
+		} else {
+			s.NoteAs(e.event, "", "%s", e.row)
+		}
+	}
+	if w.failure != nil {
+		s.Fatal(*w.failure)
+	}
+}
+
+// record adds an event to the trace. The caller must hold w.mu.
+func (w *world) record(e trace.Event, row string) {
+	if w.failure == nil {
+		e.At = time.Since(w.began)
+		w.entries = append(w.entries, entry{e, row})
+	}
+}
+
+func (w *world) note(e trace.Event, row string) {
+	w.locked(func() { w.record(e, row) })
+}
+
+func (w *world) locked(f func()) {
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	f()
+}
+
+func (w *world) fail(f story.Failure) {
+	f.Read = "what-to-write"
+	w.locked(func() { w.failure = &f })
+}
+
+// addOwner starts another member, and routes all further deposits to it.
+func (w *world) addOwner() {
+	n := &node{name: fmt.Sprint("n", len(w.nodes)+1), world: w}
+	n.ctx, n.cancel = context.WithCancel(context.Background())
+	n.member = newMember(n)
+	w.nodes, w.owner = append(w.nodes, n), n
+}
+
+// send delivers d to the owner. If trap is not nil, the owner is held at the first point that trap
+// selects, or else before it replies.
+func (w *world) send(d wallet.Deposit, trap func(point) bool) *attempt {
+	n := w.owner
+	a := &attempt{Deposit: d, node: n, call: len(w.attempts) + 1, heldAt: make(chan point, 1), done: make(chan struct{})}
+	if w.failure != nil {
+		return a
+	}
+	e := story.Message("client", n.name, fmt.Sprintf("%s +%d", d.ID, d.Amount))
+	if len(w.attemptsAt(d.ID)) > 0 {
+		e.Text += " again"
+	}
+	e.Call, w.attempts = a.call, append(w.attempts, a)
+	testkit.Advance(clientLatency)
+	w.locked(func() {
+		w.record(e, fmt.Sprintf("%s gets %s", n.name, e.Text))
+		if !n.active {
+			w.record(trace.Event{Lane: n.name, Kind: trace.Start, Identity: identity, Text: "activates the wallet"}, "")
+		}
+		n.attempt, n.trap, n.active = a, trap, true
+	})
+	go func() {
+		defer close(a.done)
+		a.balance, a.err = n.member.deposit(n.ctx, d)
+	}()
+	return a
+}
+
+func (w *world) attemptsAt(id string) (all []*attempt) {
+	for _, a := range w.attempts {
+		if a.ID == id {
+			all = append(all, a)
+		}
+	}
+	return all
+}
+
+// wait returns the point at which a is held, or "" once it has ended or the world has failed.
+func (w *world) wait(a *attempt) point {
+	if w.failure != nil {
+		return ""
+	}
+	select {
+	case p := <-a.heldAt:
+		return p
+	case <-a.done:
+	case <-time.After(patience):
+		w.fail(story.Failure{Happened: fmt.Sprintf("On %s, %s had not returned after %v.", a.node.name, a.ID, patience), Lesson: w.rejection()})
+	}
+	return ""
+}
+
+// receive waits for the reply to a, and reports whether it is an acknowledgment.
+func (w *world) receive(a *attempt) bool {
+	if w.wait(a); w.failure != nil {
+		return false
+	}
+	testkit.Advance(clientLatency)
+	e := story.Reply(a.node.name, "client", fmt.Sprint("ok, balance ", a.balance), a.err)
+	e.Call = a.call
+	if a.err != nil {
+		w.note(e, fmt.Sprintf("%s fails %s: %v", a.node.name, a.ID, a.err))
+		return false
+	}
+	w.note(e, fmt.Sprintf("%s acknowledges %s: balance %d", a.node.name, a.ID, a.balance))
+	w.acknowledged[a.ID] = a.Amount
+	w.locked(func() { a.unsaved = w.whyUnsaved(a) })
+	return true
+}
+
+// deposit sends d until it is acknowledged, and returns the balance in the reply.
+func (w *world) deposit(d wallet.Deposit) int64 {
+	var a *attempt
+	for range maxAttempts {
+		if a = w.send(d, nil); w.receive(a) || w.failure != nil {
+			break
+		}
+	}
+	switch {
+	case w.failure != nil:
+	case a.err != nil:
+		w.fail(w.whyRefused(a))
+	case !w.disturbed && a.balance != w.total():
+		w.fail(story.Failure{
+			Happened: fmt.Sprintf("Without any fault, the reply to %s had the wrong balance.", d.ID), Got: a.balance, Want: w.total(),
+			Lesson: "Deposit must return the balance with the new deposit in it. Deposits with different IDs all count.",
+		})
+	}
+	return a.balance
+}
+
+func (w *world) total() (sum int64) {
+	for _, amount := range w.acknowledged {
+		sum += amount
+	}
+	return sum
+}
+
+// audit reads the balance on a new member, and compares it with the acknowledged deposits.
+func (w *world) audit() {
+	if n := w.owner; n.active {
+		w.note(trace.Event{Lane: n.name, Kind: trace.Stop, Text: "is shut down for the audit"}, n.name+" is shut down for the audit")
+		n.cancel()
+		w.addOwner()
+	}
+	w.disturbed = true
+	if got := w.deposit(wallet.Deposit{ID: "audit"}); w.failure == nil && got != w.total() {
+		var f story.Failure
+		w.locked(func() { f = w.explain(got) })
+		w.fail(f)
+	}
+}

@@ -1,0 +1,54 @@
+// Package wallet is exercise 4.16: a wallet that survives crashes, retries and pauses.
+package wallet
+
+import (
+	"context"
+	"slices"
+)
+
+// State is the contents of the wallet. The store keeps it as JSON, so only exported fields survive.
+type State struct {
+	Balance int64
+	Applied []string
+	Token   int  // increases with each activation
+	Claims  bool // this write begins an activation
+}
+
+// A Wallet is an activation of the wallet on one member. It handles one deposit at a time.
+type Wallet struct {
+	store Store
+	state State
+}
+
+// Activate is called when a member gets a deposit and has no Wallet. If it returns an error, the
+// client tries again.
+func Activate(ctx context.Context, store Store) (*Wallet, error) {
+	s, err := store.Load(ctx)
+	if err != nil {
+		return nil, err
+	}
+	s.Token++
+	s.Claims = true
+	return &Wallet{store: store, state: s}, store.Save(ctx, s)
+}
+
+// Deposit adds d to the wallet and returns the balance. A nil error acknowledges the deposit.
+// After any other result, the member discards w and the client tries again.
+func (w *Wallet) Deposit(ctx context.Context, d Deposit) (int64, error) {
+	if slices.Contains(w.state.Applied, d.ID) {
+		return w.state.Balance, nil
+	}
+	w.state.Claims = false
+	w.state.Balance += d.Amount
+	w.state.Applied = append(w.state.Applied, d.ID)
+	return w.state.Balance, w.store.Save(ctx, w.state)
+}
+
+// Accept runs in the store, like the condition of an SQL UPDATE. It reports whether next may
+// replace stored, which is the zero State at first. No other write can come in between.
+func Accept(stored, next State) bool {
+	if next.Claims {
+		return next.Token > stored.Token && len(next.Applied) == len(stored.Applied)
+	}
+	return next.Token == stored.Token
+}
