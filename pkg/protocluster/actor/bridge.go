@@ -72,6 +72,12 @@ func (i internals) Suspend(pid *PID) { i.s.suspend(pid) }
 
 func (i internals) Finish(pid *PID) { i.s.finishActor(pid) }
 
+// Evict is like [System.Poison], but an actor that has pending continuations by then keeps running. It calls declined
+// instead, and settled once it has none.
+func (i internals) Evict(pid *PID, declined, settled func()) {
+	i.s.evict(pid, &eviction{declined: declined, settled: settled})
+}
+
 func (i internals) Kill(pid *PID) { i.s.kill(pid) }
 
 func (i internals) Relay(c Context, then func(reply any)) Context { return c.relay(then) }

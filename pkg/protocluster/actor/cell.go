@@ -111,6 +111,7 @@ type extras struct {
 	stash     messages
 	behind    messages      // queued after the PoisonPill of a finishing actor
 	pending   continuations // continuations that have not run yet
+	eviction  *eviction     // declined, and waiting for those
 	timers    timers.Owner  // the actor's timers in the Scheduler
 	timer     *receiveTimer
 	failures  map[*cell][]pastFailure // recent failures of its children, and its own if it is a root actor
@@ -166,7 +167,7 @@ func (c *cell) post(e Envelope) error {
 // private reports whether message is meaningful only to the actor it was sent to.
 func private(message any) bool {
 	switch message.(type) {
-	case *PoisonPill, *continuation, *Terminated:
+	case *PoisonPill, *eviction, *continuation, *Terminated:
 		return true
 	}
 	return false
@@ -268,6 +269,8 @@ func (c *cell) deliver() {
 	switch m := message.(type) {
 	case *PoisonPill:
 		c.poisoned()
+	case *eviction:
+		c.evicted(m)
 	case *continuation:
 		c.reenter(m)
 	case *tick:

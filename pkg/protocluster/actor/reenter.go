@@ -93,7 +93,7 @@ func (c *cell) reenter(k *continuation) {
 	if k.incarnation != c.incarnation {
 		return
 	}
-	c.pending.Store(c.extras.pending.remove(k))
+	c.setPending(c.extras.pending.remove(k))
 	k.then(k.value, k.err)
 }
 
@@ -111,7 +111,7 @@ func (c *cell) abandon() {
 		}
 	}
 	c.extras.pending = nil
-	c.pending.Store(0)
+	c.setPending(0)
 }
 
 // poisoned stops the actor once it has no pending continuations, held replies or poisoned

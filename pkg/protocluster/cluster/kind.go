@@ -26,7 +26,8 @@ type Kind struct {
 	// no timeout.
 	IdleTimeout time.Duration
 	// MaxActive limits the number of activations on each member. When another one has
-	// started, the least recently used is deactivated. Zero means no limit.
+	// started, the least recently used one without pending continuations is deactivated.
+	// Zero means no limit.
 	MaxActive int
 	// MaxQueuedBytes limits the estimated size of the one-way messages that are waiting for
 	// one activation. Zero means 64 MiB.
@@ -93,8 +94,8 @@ func NewKind(name string, props *actor.Props, opts ...KindOption) Kind {
 func WithIdleTimeout(d time.Duration) KindOption { return func(k *Kind) { k.IdleTimeout = d } }
 
 // WithMaxActive limits each member to n activations of the kind by deactivating the least
-// recently used. Activations that are still starting or already stopping do not count.
-// Zero, the default, means no limit.
+// recently used. Activations that are starting, stopping or waiting for a continuation
+// may exceed the limit. Zero, the default, means no limit.
 func WithMaxActive(n int) KindOption { return func(k *Kind) { k.MaxActive = n } }
 
 // WithMaxQueuedBytes limits the estimated size of the one-way messages that are waiting

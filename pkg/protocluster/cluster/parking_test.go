@@ -166,24 +166,24 @@ func TestParking_StashedMessagesDoNotReactivateForever(t *testing.T) {
 	}
 }
 
-// The first actor is evicted while it waits for a continuation.
+// The actor is poisoned while it waits for a continuation.
 func TestParking_ASenderWaitsForAStoppingActorsFullMailbox(t *testing.T) {
 	var handled atomic.Int64
 	kind := cluster.NewKind("user", actor.PropsFromFunc(func(ctx actor.Context) {
 		switch ctx.Message() {
 		case "call":
 			ctx.ReenterAfter(ctx.System().NewFuture(2*time.Second), func(any, error) {})
+			ctx.Poison(ctx.Self())
 		case "work":
 			handled.Add(1)
 		}
-	}, actor.WithMailboxLimit(10)), cluster.WithMaxActive(1))
+	}, actor.WithMailboxLimit(10)))
 	testkit.Run(t, 1, func(t *testing.T, c *testkit.Cluster) {
 		send := func(name, message string) {
 			require.NoError(t, c.Node(0).Send(t.Context(), user(name), message))
 			testkit.Advance(10 * time.Millisecond)
 		}
 		send("1", "call")
-		send("2", "hello")
 		for range 100 {
 			send("1", "work")
 		}

@@ -38,6 +38,8 @@ type Activation struct {
 	waits        []actor.Envelope // placeholders for other handlers that are waiting for it to start or stop
 	hook         *actor.Context   // context of the running *Started or *Stopping handler
 
+	eviction *background.Latch // opens once an evicted activation has stopped or been spared; guarded by Table.mu
+
 	pins    atomic.Int32 // number of KeepActive calls not yet released
 	stashed atomic.Int32 // number of stashed messages, if the kind is limited
 
@@ -188,7 +190,7 @@ func (a *Activation) joined(pid *actor.PID) (waiting []actor.Envelope, idle []*A
 		return waiting, []*Activation{a}, a.how
 	}
 	a.use.Use(time.Since(a.table.began))
-	return waiting, a.kind.push(a), drained
+	return waiting, a.kind.push(a), evicted
 }
 
 // restart delivers *Started to the actor's new instance. The supervisor deals with a
@@ -227,6 +229,9 @@ func (a *Activation) remove() {
 		a.started.Open()
 	}
 	a.ended.Open()
+	if a.eviction != nil {
+		a.eviction.Open()
+	}
 	if t.closed && len(t.active) == 0 {
 		close(t.none)
 	}

@@ -16,7 +16,8 @@ import (
 type end uint8
 
 const (
-	drained   end = iota // handles its queued messages first
+	evicted   end = iota // like the next mode, but stays active if it then has pending continuations
+	drained              // handles its queued messages first
 	finished             // finishes work in progress; queued messages go to the next activation
 	displaced            // like the previous mode, but abandons work in progress
 	dropped              // like the previous mode, but saves nothing, because it may no longer act
@@ -199,6 +200,8 @@ func (t *Table) end(list []*Activation, how end) {
 // finish stops the actor of an activation that is ending.
 func (a *Activation) finish(how end) {
 	switch how {
+	case evicted:
+		a.table.System.Internal(bridge.Key{}).Evict(a.pid, a.spare, a.settle)
 	case drained:
 		a.table.System.Poison(a.pid)
 	case finished:

@@ -34,8 +34,35 @@ func (k *Kind) push(a *Activation) (list []*Activation) {
 func endingAll(list []*Activation) []*Activation {
 	for _, a := range list {
 		a.ending, a.endRequested, a.idle = true, true, true
+		a.eviction = new(background.Latch)
 	}
 	return list
+}
+
+// spare takes back the eviction of a, which has pending continuations, unless it is also ending for another reason.
+// It stays out of the heap until it settles, so it does not count toward the limit.
+func (a *Activation) spare() {
+	a.table.mu.Lock()
+	defer a.table.mu.Unlock()
+	if a.how == evicted {
+		a.ending, a.endRequested, a.idle = false, false, false
+		a.eviction.Open()
+		a.eviction = nil
+	}
+}
+
+// settle makes a spared activation eligible for deactivation again.
+func (a *Activation) settle() {
+	var list []*Activation
+	a.table.mu.Lock()
+	if !a.ending {
+		a.use.Use(time.Since(a.table.began))
+		list = a.kind.push(a)
+	}
+	a.table.mu.Unlock()
+	for _, a := range list {
+		a.finish(evicted)
+	}
 }
 
 // drop makes a ineligible for deactivation.
@@ -72,7 +99,7 @@ func (t *Table) deactivateIdle(now time.Duration) (pause time.Duration) {
 	endingAll(list)
 	t.mu.Unlock()
 	for _, a := range list {
-		a.finish(drained)
+		a.finish(evicted)
 	}
 	return pause
 }

@@ -89,6 +89,13 @@ type Claim struct {
 	Activation *Activation
 	New        bool // the caller created it, and must spawn it
 	Ending     bool // it accepts no more messages
+
+	eviction *background.Latch // as it was in the activation
+}
+
+// claim returns a claim of an existing activation. It requires Table.mu to be held.
+func (a *Activation) claim() Claim {
+	return Claim{Activation: a, Ending: a.ending, eviction: a.eviction}
 }
 
 // Find returns the activation of id or, if there is none, the kind to activate. It returns
@@ -99,7 +106,7 @@ func (t *Table) Find(id Identity) (Claim, *Kind, error) {
 	a, kind := t.active[id], t.Kinds[id.Kind]
 	switch {
 	case a != nil:
-		return Claim{Activation: a, Ending: a.ending}, nil, nil
+		return a.claim(), nil, nil
 	case t.closed:
 		return Claim{}, nil, t.cannotActivate(id, "is leaving")
 	case kind == nil:
@@ -128,7 +135,7 @@ func (t *Table) Begin(id Identity, kind *Kind, mark uint64, lease *Lease, token 
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	if a := t.active[id]; a != nil {
-		return Claim{Activation: a, Ending: a.ending}, nil
+		return a.claim(), nil
 	} else if t.closed {
 		return Claim{}, t.cannotActivate(id, "is leaving")
 	}

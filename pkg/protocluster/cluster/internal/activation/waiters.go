@@ -1,6 +1,7 @@
 package activation
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"slices"
@@ -13,8 +14,8 @@ import (
 )
 
 // Await spawns the activation if it is new, waits for it to start and returns the result.
-// If it is ending, Await waits for it to stop and returns two nils, and the caller should
-// claim the next one.
+// If it is ending, Await waits for it to stop or be spared and returns two nils, and the
+// caller should claim the identity again.
 func (c Claim) Await(ctx context.Context) (*actor.PID, error) {
 	a := c.Activation
 	if c.New {
@@ -22,7 +23,7 @@ func (c Claim) Await(ctx context.Context) (*actor.PID, error) {
 	}
 	ready := &a.started
 	if c.Ending {
-		ready = &a.ended
+		ready = cmp.Or(c.eviction, &a.ended)
 	}
 	done := a.addWaiter(ctx)
 	err := ready.Wait(ctx)

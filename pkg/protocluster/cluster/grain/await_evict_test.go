@@ -1,0 +1,36 @@
+package grain_test
+
+import (
+	"testing"
+	"time"
+
+	"github.com/stretchr/testify/assert"
+
+	"github.com/protocluster/workshop/pkg/protocluster/cluster"
+	"github.com/protocluster/workshop/pkg/protocluster/cluster/grain/internal/gen/bankpb"
+	"github.com/protocluster/workshop/pkg/protocluster/cluster/identitylookup/partition"
+	"github.com/protocluster/workshop/pkg/protocluster/testkit"
+)
+
+func TestAwait_IsNotEvicted(t *testing.T) {
+	limits := map[string]cluster.KindOption{"limit": cluster.WithMaxActive(3), "idle": cluster.WithIdleTimeout(time.Second)}
+	for name, limit := range limits {
+		for _, how := range []string{"posted", "scheduled", "direct", "one-way"} {
+			t.Run(name+"/"+how, func(t *testing.T) {
+				s := &slowShop{takes: 45 * time.Second}
+				testkit.Run(t, 1, func(t *testing.T, c *testkit.Cluster) {
+					defer s.charge(t, c.Node(0).Cluster, how)()
+					testkit.Advance(10 * time.Second)
+					stop := keepCalling(t, c.Node(0).Cluster)
+					testkit.Advance(time.Second)
+					stop()
+					testkit.Advance(time.Minute)
+					assert.EqualValues(t, slowOrders, s.started.Load())
+					assert.EqualValues(t, slowOrders, s.paid.Load())
+					load := c.Node(0).Loads()[c.Node(0).View().Members[0].ID]
+					assert.LessOrEqual(t, load.Activations[bankpb.OrderGrainID("0").Kind], 3, "activations after the calls")
+				}, s.options(partition.New(), durablePurchase(), limit)...)
+			})
+		}
+	}
+}
