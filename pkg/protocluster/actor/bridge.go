@@ -72,6 +72,10 @@ func (i internals) Suspend(pid *PID) { i.s.suspend(pid) }
 
 func (i internals) Finish(pid *PID) { i.s.finishActor(pid) }
 
+func (i internals) Interrupt(pid *PID) { i.s.interrupt(pid) }
+
+func (i internals) AllowInterrupt(c Context, interrupted func()) { c.cell.allowInterrupt(interrupted) }
+
 // Evict is like [System.Poison], but an actor that has pending continuations by then keeps running. It calls declined
 // instead, and settled once it has none.
 func (i internals) Evict(pid *PID, declined, settled func()) {

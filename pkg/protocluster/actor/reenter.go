@@ -36,6 +36,7 @@ type continuation struct {
 	number      uint64 // belongs to that message
 	incarnation uint64 // the instance that registered the continuation
 	place       int    // index in its continuations set
+	interrupted func() // if non-nil, an interrupt may drop the continuation, and then calls this
 }
 
 // continuations is an unordered set with constant-time insertion and removal.
@@ -104,6 +105,9 @@ func (c *cell) abandon() {
 		return
 	}
 	for _, k := range c.extras.pending {
+		if c.extras.interrupted && k.interrupted != nil {
+			k.interrupted()
+		}
 		if k.sender.IsFuture() {
 			why := fmt.Errorf("%w: %v stopped or restarted before it replied", ErrUnknownOutcome, &c.pid)
 			// an error means that the caller is gone
@@ -182,7 +186,11 @@ func (c *cell) startFinishTimer() {
 // immediately, because a child may be blocked on one of them.
 func (c *cell) finish() {
 	for c.phase == finishing && c.unfinished() {
-		if c.run.Empty() && !c.fetch() || !c.admitted() {
+		empty := c.run.Empty() && !c.fetch()
+		if empty && c.mayInterrupt() {
+			break
+		}
+		if empty || !c.admitted() {
 			return
 		}
 		if c.limit > 0 {

@@ -42,10 +42,10 @@
 // member that is still reachable, the new owner waits up to 10 seconds for it. After
 // that, an activation of an eventual kind is dropped without saving.
 //
-// An actor with a pending continuation is not idle. It has up to 30 seconds
-// to finish when it is deactivated or its member leaves, and 10 seconds when it moves. An
-// actor of a strict kind also has only 10 seconds when its member leaves. After that, its
-// handler's context is canceled.
+// An actor with a pending continuation is neither idle nor evicted. It has 10 seconds to
+// finish when it moves, or up to 30 if its kind is eventual and its member leaves. After
+// that, its handler's context is canceled. A call of grain.Await that can run again has
+// only 1.5 seconds.
 //
 // An actor that cannot start should respond to [actor.Started] with an error and stop, or
 // panic. It saves nothing, and its callers receive an [*ActivationError]. Further

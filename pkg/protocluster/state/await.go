@@ -22,10 +22,10 @@ var errChangedInWork = errors.New("state: the state was changed between two call
 	"which runs in another goroutine; return the result from the work, and change the state in the continuation")
 
 // Await implements grains.Steps.
-func (k *keeper) Await(ctx context.Context) error {
+func (k *keeper) Await(ctx context.Context) (retried bool, _ error) {
 	s := currentStep(ctx)
 	if s == nil || k.manual { // a Manual kind saves nothing between the steps
-		return nil
+		return false, nil
 	}
 	s.awaits = true
 	w := &of(ctx).state
@@ -33,7 +33,8 @@ func (k *keeper) Await(ctx context.Context) error {
 	if saved := !s.Traceless(); saved || err != nil || w.changedSince(&s.start, w.ignoringOrder(e)) {
 		s.invalid = cmp.Or(s.invalid, errChangedBeforeAwait)
 	}
-	return s.invalid
+	idempotent := s.arrival == commit.Request && k.readOnlyMethods[s.ctx.Method()] != nil
+	return s.arrival.Durable() || s.arrival.HasKey() || idempotent, s.invalid
 }
 
 // checkAwait makes a step invalid if it has called Await and then done what only the continuation may.

@@ -2,10 +2,12 @@ package grain
 
 import (
 	"context"
+	"time"
 
 	"google.golang.org/protobuf/proto"
 
 	"github.com/protocluster/workshop/pkg/protocluster/actor"
+	"github.com/protocluster/workshop/pkg/protocluster/internal/base/bridge"
 	"github.com/protocluster/workshop/pkg/protocluster/internal/base/grains"
 )
 
@@ -24,12 +26,19 @@ import (
 //
 // With persistent state, only the continuation may change the state, post or schedule. Otherwise the call fails, and work
 // does not start. The method can therefore run again after an error or a crash, and still takes effect once.
+//
+// When a grain with state.Durable moves or its member leaves, work has 1.5 seconds to return. Then its context is
+// canceled, a warning is logged, and the call runs again on the next activation, which does not count as a failure. A
+// direct call is retried within its deadline. A call that nothing would retry, such as a one-way message or a call of a
+// grain without persistent state, delays the move for up to 10 seconds instead.
 func Await[V any, R proto.Message](
 	ctx Context, work func(ctx context.Context) (V, error), then func(value V, err error) (R, error),
 ) (R, error) {
 	var none R
+	var retried bool
 	if steps, ok := ctx.Value(grains.StateKey{}).(grains.Steps); ok {
-		if err := steps.Await(ctx); err != nil {
+		var err error
+		if retried, err = steps.Await(ctx); err != nil {
 			return none, err
 		}
 	}
@@ -41,5 +50,20 @@ func Await[V any, R proto.Message](
 		}
 		respond(ctx.Context, copyOf(orEmpty(reply)), nil)
 	})
+	if retried {
+		allowInterrupt(ctx)
+	}
 	return none, ErrLater
+}
+
+// allowInterrupt lets a move interrupt the Await that has just begun. That counts as no failure, so the warning is what
+// reveals a call that deploys keep interrupting.
+func allowInterrupt(ctx Context) {
+	began := time.Now()
+	ctx.System().Internal(bridge.Key{}).AllowInterrupt(ctx.Context, func() {
+		ctx.System().Logger().Warn("grain: interrupted a slow call, because its grain is moving; the call is retried from the start, "+
+			"so if this repeats, deploy less often or split the call",
+			"identity", ctx.Identity().String(), "method", ctx.Method(), "id", ctx.Header(grains.MessageID),
+			"ran", time.Since(began).String())
+	})
 }

@@ -27,6 +27,10 @@ const (
 // progress.
 const finishTimeout = 10 * time.Second
 
+// interruptAfter is how long a moving activation waits for the calls of grain.Await that can run again. It answers
+// nothing meanwhile, so this leaves half a second for the handoff before other calls have waited for two.
+const interruptAfter = 1500 * time.Millisecond
+
 // keepBacklogFor is how long the strict activations of a leaving member keep handling their queued
 // messages. The other hosts may be leaving too, which the view shows only later, and an activation
 // that has stopped cannot take its messages back. It is well below the default request timeout.
@@ -52,6 +56,7 @@ func (a *Activation) End() grains.End {
 func (t *Table) Retain(keep func(Identity) bool) {
 	list := t.Filter(func(a *Activation) bool { return a.Eventual() && !keep(a.ID) })
 	t.end(list, drained)
+	t.interruptLater(list)
 	t.Counters.Displaced.Add(uint64(len(list)))
 }
 
@@ -69,6 +74,7 @@ func (t *Table) Finish(ctx context.Context, list []*Activation) bool {
 		t.end(t.movable(list), finished)
 	}
 	t.end(list, drained)
+	t.interruptLater(fresh)
 	if len(fresh) > 0 {
 		t.Tasks.Go("displace", func(ctx context.Context) {
 			began := time.Now()
@@ -79,6 +85,20 @@ func (t *Table) Finish(ctx context.Context, list []*Activation) bool {
 		})
 	}
 	return AwaitStop(ctx, list)
+}
+
+// interruptLater interrupts those of the given ending activations that are still running after interruptAfter.
+func (t *Table) interruptLater(list []*Activation) {
+	if len(list) == 0 {
+		return
+	}
+	t.Tasks.Go("interrupt", func(ctx context.Context) {
+		for _, a := range runningAt(ctx, time.Now().Add(interruptAfter), list) {
+			if a.started.IsOpen() {
+				t.System.Internal(bridge.Key{}).Interrupt(a.pid)
+			}
+		}
+	})
 }
 
 // movable returns the activations in list whose kind another member hosts.
@@ -125,7 +145,9 @@ func (t *Table) Reset() []*Activation {
 // is done first, it returns an error, and the actors are later stopped with messages still queued.
 func (t *Table) Drain(ctx context.Context) error {
 	t.Close()
-	t.end(t.Filter(func(*Activation) bool { return true }), drained)
+	all := t.Filter(func(*Activation) bool { return true })
+	t.end(all, drained)
+	t.interruptLater(all)
 	if deadline, ok := ctx.Deadline(); ok {
 		if stop := t.Tasks.Go("hand over", func(ctx context.Context) { t.handOver(ctx, time.Until(deadline)) }); stop != nil {
 			defer stop()

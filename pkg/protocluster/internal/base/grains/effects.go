@@ -73,7 +73,8 @@ type Steps interface {
 	// handler's changes, RunHandler discards them unless handle returns true.
 	RunHandler(ctx context.Context, message any, handle func() (ok bool))
 	// Await records that the current step leaves all its changes to a continuation, and fails it if it has made any.
-	Await(ctx context.Context) error
+	// It reports whether the call is retried if the continuation never runs.
+	Await(ctx context.Context) (retried bool, err error)
 }
 
 // SkipReply calls [Steps.SkipReply] if the actor of ctx has persistent state.
