@@ -132,9 +132,10 @@ func (c *Cluster) start(ctx context.Context, client bool) error {
 // for its own calls in flight, withdraws from the provider and shuts down the actor
 // system.
 //
-// If ctx is done first, Leave stops waiting and returns within a few seconds. It performs
-// every step even if an earlier one fails, and joins the errors. A second call waits for
-// the first and returns the same result.
+// Just before ctx's deadline, Leave cancels the handlers and continuations that it is still
+// waiting for. If ctx is done first, Leave stops waiting and returns within a few seconds.
+// It performs every step even if an earlier one fails, and joins the errors. A second call
+// waits for the first and returns the same result.
 //
 // A message or event handler cannot wait for its own node to stop. When called from one,
 // Leave starts the shutdown in the background and returns nil. In a message handler it

@@ -36,6 +36,9 @@ const interruptAfter = 1500 * time.Millisecond
 // that has stopped cannot take its messages back. It is well below the default request timeout.
 const keepBacklogFor = 2 * time.Second
 
+// maxStopTime is how long before the deadline of Drain the remaining work is canceled, so that the actors can stop in time.
+const maxStopTime = 500 * time.Millisecond
+
 // End returns the reason why the activation is ending.
 func (a *Activation) End() grains.End {
 	a.table.mu.Lock()
@@ -141,15 +144,19 @@ func (t *Table) Reset() []*Activation {
 }
 
 // Drain closes the table, deactivates everything and waits for the actors to stop. Those that
-// would miss ctx's deadline hand their queued messages over to other members. If ctx
-// is done first, it returns an error, and the actors are later stopped with messages still queued.
+// would miss ctx's deadline hand their queued messages over to other members, and abandon their work
+// in progress. If ctx is done first, it returns an error, and the actors are later stopped with messages still queued.
 func (t *Table) Drain(ctx context.Context) error {
 	t.Close()
 	all := t.Filter(func(*Activation) bool { return true })
 	t.end(all, drained)
 	t.interruptLater(all)
 	if deadline, ok := ctx.Deadline(); ok {
-		if stop := t.Tasks.Go("hand over", func(ctx context.Context) { t.handOver(ctx, time.Until(deadline)) }); stop != nil {
+		if stop := t.Tasks.Go("hand over", func(ctx context.Context) {
+			left := time.Until(deadline)
+			t.handOver(ctx, left)
+			t.cutShort(runningAt(ctx, deadline.Add(-min(left/10, maxStopTime)), all))
+		}); stop != nil {
 			defer stop()
 		}
 	}
@@ -186,6 +193,16 @@ func (t *Table) handOver(ctx context.Context, left time.Duration) {
 		}
 	}
 	t.end(late, finished)
+}
+
+// cutShort cancels the work in progress of the given activations, except for those that still have to handle a backlog.
+func (t *Table) cutShort(list []*Activation) {
+	t.mu.Lock()
+	list = slices.DeleteFunc(list, func(a *Activation) bool {
+		return a.how < finished && t.System.Internal(bridge.Key{}).Queued(a.pid) > 1 // one is the PoisonPill
+	})
+	t.mu.Unlock()
+	t.end(list, displaced)
 }
 
 // Close prevents further activations.
