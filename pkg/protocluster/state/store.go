@@ -12,7 +12,7 @@ import (
 
 // A Store persists the state, events and reminders of virtual actors. Packages memory,
 // sqlite and postgres provide implementations, and package statetest tests new ones. A
-// Store should also implement [Eraser], [ReminderFinder], [EffectStore], [IndexStore] and [Pruner].
+// Store should also implement [Eraser], [ReminderFinder], [EffectStore], [WorkStore], [IndexStore] and [Pruner].
 //
 // Methods must be safe for concurrent use and must return once ctx is done. An error that
 // matches [actor.ErrNotDelivered] means that nothing was changed. After any other error,
@@ -103,6 +103,9 @@ type Change struct {
 	Posted   []Message // messages to add to the outbox, in order
 	Consumed []string  // IDs of messages to delete from the outbox
 	Replies  []Reply   // replies to store, replacing any with the same key
+
+	// Schedules is set only if the store is a [WorkStore]. Each replaces any with the same name.
+	Schedules []Schedule
 
 	// Indexes has an element for each index that the kind declares. See [IndexStore].
 	Indexes []IndexKeys

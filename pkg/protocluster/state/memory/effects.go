@@ -128,8 +128,8 @@ func (s *Store) scan(ctx context.Context, after scan.Key, until time.Time, limit
 // Postpone implements [state.EffectStore].
 func (s *Store) Postpone(ctx context.Context, m state.Message) error {
 	return s.fault.do(ctx, true, func() error {
-		if i := slices.IndexFunc(s.outbox, func(stored state.Message) bool { return stored.ID == m.ID }); i >= 0 {
-			s.outbox[i].Attempts, s.outbox[i].Wake, s.outbox[i].Error = m.Attempts, m.Wake, m.Error
+		if stored := s.message(m.ID); stored != nil {
+			stored.Attempts, stored.Wake, stored.Error = m.Attempts, m.Wake, m.Error
 		}
 		return nil
 	}, &s.mu)

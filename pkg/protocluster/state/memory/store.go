@@ -28,6 +28,9 @@ type Store struct {
 	indexes      map[state.IndexID]*index
 	positions    map[string]int64 // of the messages, by ID; see numberedOutbox
 	numbered     int64            // the highest position so far
+	schedules    map[reminderKey]state.Schedule
+	holds        map[string]state.Hold // by message ID
+	pauses       []state.Pause         // sorted
 }
 
 var (
@@ -53,7 +56,8 @@ type reminderKey struct {
 // New returns an empty store with no faults.
 func New() *Store {
 	return &Store{entries: make(map[cluster.Identity]*entry), appointments: make(map[reminderKey]state.Appointment),
-		slots: make(map[int]map[reminderKey]bool), indexes: make(map[state.IndexID]*index)}
+		slots: make(map[int]map[reminderKey]bool), indexes: make(map[state.IndexID]*index),
+		schedules: make(map[reminderKey]state.Schedule), holds: make(map[string]state.Hold)}
 }
 
 // Load implements [state.Store].
@@ -133,6 +137,7 @@ func (s *Store) save(ctx context.Context, c *state.Change, erase bool) error {
 		s.appendChange(c)
 		s.applyIndexes(c)
 		s.applyEffects(e, c, erase)
+		s.applySchedules(c, erase)
 		return nil
 	}, &s.mu)
 }

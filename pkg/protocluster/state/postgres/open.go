@@ -112,6 +112,9 @@ func open(ctx context.Context, pool *pgxpool.Pool, o options) (*Store, error) {
 			s.noEffects, err = err, nil
 		}
 	}
+	if err == nil && s.noEffects == nil {
+		err = s.migrateWork(ctx, !o.noMigration)
+	}
 	if err == nil {
 		err = s.checkGrants(ctx)
 	}
@@ -148,8 +151,12 @@ func (s *Store) setUpBatches() {
 	batched(&s.keys, s.readKeys)
 	batched(&s.replies, s.findReplies)
 	batched(&s.taken, s.findTaken)
+	batched(&s.schedules, s.findSchedules)
+	batched(&s.holds, s.hold)
+	batched(&s.heldMessages, s.findHolds)
 	s.saves.Size, s.claims.Size = save.size, save.size
 	s.postponements.Split = func(err error) bool { return mayConcernOne(err) || sqlState(err) == codeLockTimeout }
+	s.holds.Split = s.postponements.Split
 }
 
 // batched sets g up to execute its batches with run.
@@ -161,7 +168,8 @@ func batched[K comparable, In, Out any](g *group.Group[K, In, Out], run func(con
 // connections, unless the store was created by [OpenPool].
 func (s *Store) Close() error {
 	for _, g := range []interface{ Close() }{
-		&s.loads, &s.journals, &s.finds, &s.inboxes, &s.postponements, &s.keys, &s.replies, &s.taken, &s.claims, &s.saves,
+		&s.loads, &s.journals, &s.finds, &s.inboxes, &s.postponements, &s.keys, &s.replies, &s.taken,
+		&s.schedules, &s.holds, &s.heldMessages, &s.claims, &s.saves,
 	} {
 		g.Close()
 	}

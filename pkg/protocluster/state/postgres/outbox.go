@@ -102,8 +102,13 @@ type inbox struct {
 type inboxCall = group.Call[cluster.Identity, inbox, []state.Message]
 
 // Inbox implements [state.EffectStore]. Concurrent calls share one query, which uses the
-// latest of their times.
+// latest of their times. A call for a time in the future has its own.
 func (s *Store) Inbox(ctx context.Context, id cluster.Identity, now time.Time, limit int) ([]state.Message, error) {
+	if time.Until(now) > time.Second {
+		own := &inboxCall{Key: id, In: inbox{now, limit}}
+		err := s.readInboxes(ctx, []*inboxCall{own})
+		return own.Out, err
+	}
 	return s.inboxes.Do(ctx, id, inbox{now, limit})
 }
 
@@ -213,9 +218,7 @@ func scanMessageAnd(row pgx.CollectableRow, more ...any) (m state.Message, err e
 	var wake *time.Time
 	err = row.Scan(append([]any{&m.ID, &m.From.Kind, &m.From.Identity, &m.To.Kind, &m.To.Identity, &m.Method, &m.Payload.Type, &m.Due,
 		&m.Delayed, &wake, &m.Attempts, &m.Error, &m.Payload.Data}, more...)...)
-	if wake != nil {
-		m.Wake = *wake
-	}
+	m.Wake = zeroIfNull(wake)
 	return m, err
 }
 
@@ -228,11 +231,7 @@ func (s *Store) Postpone(ctx context.Context, m state.Message) error {
 func (s *Store) postpone(ctx context.Context, batch []*group.Call[string, state.Message, struct{}]) error {
 	var rows columns
 	for _, c := range batch {
-		var wake *time.Time
-		if !c.In.Wake.IsZero() {
-			wake = &c.In.Wake
-		}
-		rows.add(c.Key, int32(c.In.Attempts), wake, c.In.Error)
+		rows.add(c.Key, int32(c.In.Attempts), nullIfZero(c.In.Wake), c.In.Error)
 	}
 	_, err := s.exec(ctx, postpone, rows...)
 	return err

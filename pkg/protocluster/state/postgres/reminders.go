@@ -14,6 +14,9 @@ import (
 // sameReminder joins a row r of grain_reminder with the input a.
 const sameReminder = `r.kind = ANY (ARRAY[a.kind]) AND r.identity = a.identity AND r.name = a.name`
 
+const findReminders = `SELECT r.kind, r.identity, r.name, serial, slot, due, every_ms, each, wake FROM grain_reminder r
+	JOIN unnest($1::text[], $2::text[], $3::text[]) AS a (kind, identity, name) ON ` + sameReminder
+
 // Due implements [state.Store]. It omits reminders whose rows another
 // transaction has locked, since [Store.Settle] could not update them.
 func (s *Store) Due(ctx context.Context, slot int, until time.Time, limit int) ([]state.Appointment, error) {
@@ -73,8 +76,7 @@ func (s *Store) find(ctx context.Context, batch []*group.Call[namedKey, struct{}
 	}
 	var found []state.Appointment
 	p := newPipeline()
-	queueRows(p, &found, scanReminder, `SELECT r.kind, r.identity, r.name, serial, slot, due, every_ms, each, wake FROM grain_reminder r
-		JOIN unnest($1::text[], $2::text[], $3::text[]) AS a (kind, identity, name) ON `+sameReminder, keys...)
+	queueRows(p, &found, scanReminder, findReminders, keys...)
 	if err := s.sendDurable(ctx, p); err != nil {
 		return err
 	}

@@ -24,6 +24,7 @@ type Store struct {
 	noMigration bool
 	noEffects   error // why the tables of effects.sql are missing
 	noGrants    error // the privileges that the role lacks on those tables
+	noWork      error // why the tables of work.sql cannot be used
 	indexed     bool  // the indexes of indexes.sql exist
 	noOrigin    error // why positions.sql doesn't protect the positions of events
 	mayAwait    bool  // the role may execute awaitStandby
@@ -45,6 +46,9 @@ type Store struct {
 	postponements group.Group[string, state.Message, struct{}]
 	keys          group.Group[cluster.Identity, keysQuery, []state.Reply]
 	replies       group.Group[namedKey, struct{}, state.Reply]
+	schedules     group.Group[namedKey, struct{}, foundSchedule]
+	holds         group.Group[string, []state.Hold, struct{}]
+	heldMessages  group.Group[string, struct{}, state.Hold]
 	taken         group.Group[namedKey, []string, bool]
 }
 
@@ -215,6 +219,7 @@ func (s *Store) save(ctx context.Context, batch []*saveCall) error {
 	p.queueAny(record, events)
 	p.queueAny(deleteReminder, gone)
 	p.queueAny(upsertReminder, planned)
+	s.queueSchedules(p, batch, erased)
 	if err := s.sendWithEntries(ctx, p, batch, entries); err != nil {
 		return err
 	}

@@ -21,7 +21,7 @@ var effectsSchema string
 var indexesSchema string
 
 const (
-	hasEffects = `SELECT count(*) > 0 FROM sqlite_schema WHERE name = 'grain_outbox'`
+	hasTable = `SELECT count(*) > 0 FROM sqlite_schema WHERE name = ?`
 	// hasIndexes also reports whether creating them would take more than about a second.
 	hasIndexes = `SELECT count(*) = 3, EXISTS (SELECT 1 FROM grain_outbox LIMIT 1 OFFSET 100000) FROM sqlite_schema
 		WHERE name IN ('grain_outbox_ready', 'grain_outbox_timed', 'grain_outbox_holding')`
@@ -34,28 +34,48 @@ const (
 	eraseReplies  = `UPDATE grain_reply SET request = '', type = '', payload = NULL WHERE kind = ? AND identity = ?`
 )
 
-// migrateEffects creates the tables of effects.sql if they are missing and create is true. It
-// returns an error if they are still missing.
-func (s *Store) migrateEffects(ctx context.Context, create bool) error {
+// migrateOptional sets up the tables of effects.sql and work.sql. A program that doesn't use them must start even if it
+// may not create them.
+func (s *Store) migrateOptional(ctx context.Context, create bool) error {
+	err := s.createTables(ctx, create, "grain_outbox", effectsSchema, schema.ErrNoEffects)
+	if err == nil {
+		err = s.createTables(ctx, create, "grain_schedule", workSchema, schema.ErrNoWork)
+	}
+	switch {
+	case code(err) == codeBusy:
+		return err
+	case errors.Is(err, schema.ErrNoEffects):
+		s.noEffects = err
+	case errors.Is(err, schema.ErrNoWork):
+		s.noWork = err
+	default:
+		return err
+	}
+	return nil
+}
+
+// createTables applies a schema file if its first table is missing and create is true. If the table is still missing, the
+// error matches missing.
+func (s *Store) createTables(ctx context.Context, create bool, first, file string, missing error) error {
 	var exist bool
-	if err := s.reader.db.QueryRowContext(ctx, hasEffects).Scan(&exist); err != nil || exist {
+	if err := s.reader.db.QueryRowContext(ctx, hasTable, first).Scan(&exist); err != nil || exist {
 		return err
 	}
 	if !create {
-		return schema.ErrNoEffects
+		return missing
 	}
 	tx, err := s.writer.db.BeginTx(ctx, nil) // locks out other processes
 	if err == nil {
 		defer tx.Rollback() //nolint:errcheck // a no-op after Commit
-		err = tx.QueryRowContext(ctx, hasEffects).Scan(&exist)
+		err = tx.QueryRowContext(ctx, hasTable, first).Scan(&exist)
 	}
 	if err == nil && !exist {
-		if _, err = tx.ExecContext(ctx, effectsSchema); err == nil {
+		if _, err = tx.ExecContext(ctx, file); err == nil {
 			err = tx.Commit()
 		}
 	}
 	if err != nil {
-		return fmt.Errorf("%w (creating them failed: %w)", schema.ErrNoEffects, err)
+		return fmt.Errorf("%w (creating them failed: %w)", missing, err)
 	}
 	return nil
 }

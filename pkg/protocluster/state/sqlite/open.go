@@ -79,10 +79,7 @@ func Open(ctx context.Context, path string, opts ...Option) (*Store, error) {
 		err = s.migrate(ctx, !o.noMigration)
 	}
 	if err == nil {
-		// A program that doesn't use the optional tables must start even if it may not create them.
-		if err = s.migrateEffects(ctx, !o.noMigration); errors.Is(err, schema.ErrNoEffects) && code(err) != codeBusy {
-			s.noEffects, err = err, nil
-		}
+		err = s.migrateOptional(ctx, !o.noMigration)
 	}
 	if err == nil && s.noEffects == nil {
 		s.indexed = s.migrateIndexes(ctx, !o.noMigration)

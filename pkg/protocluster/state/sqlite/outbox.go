@@ -79,6 +79,8 @@ const (
 			WHERE wake <= $1 AND (kind, identity) > ($2, $3) AND ` + notHeldBack + `
 			GROUP BY kind, identity ORDER BY kind, identity LIMIT $4)
 		ORDER BY kind, identity`
+
+	postpone = `UPDATE grain_outbox SET attempts = ?, wake = ?, error = ? WHERE id = ?`
 )
 
 // Inbox implements [state.EffectStore].
@@ -153,8 +155,7 @@ func scanMessage(rows *sql.Rows, m *state.Message, more ...any) error {
 
 // Postpone implements [state.EffectStore].
 func (s *Store) Postpone(ctx context.Context, m state.Message) error {
-	wake := sql.NullString{String: text(m.Wake), Valid: !m.Wake.IsZero()}
-	_, err := s.exec(ctx, `UPDATE grain_outbox SET attempts = ?, wake = ?, error = ? WHERE id = ?`, m.Attempts, wake, m.Error, m.ID)
+	_, err := s.exec(ctx, postpone, m.Attempts, nullIfZero(m.Wake), m.Error, m.ID)
 	return err
 }
 

@@ -24,6 +24,7 @@ type Store struct {
 	writer, reader *statements
 	writes         group.Group[*op, op, state.Record]
 	noEffects      error // why the tables of effects.sql cannot be used
+	noWork         error // why those of work.sql are missing
 	indexed        bool  // the indexes of indexes.sql exist
 
 	stateIndexes atomic.Bool // the tables of state_indexes.sql are known to exist
@@ -178,6 +179,9 @@ func (s *Store) writeAttachments(ctx context.Context, tx transaction, c *state.C
 		if s.noEffects == nil {
 			queries = append(queries, eraseMessages, eraseReplies)
 		}
+		if s.CheckWork() == nil {
+			queries = append(queries, eraseSchedules)
+		}
 		for _, query := range queries {
 			if _, err := tx.exec(ctx, query, c.ID.Kind, c.ID.Identity); err != nil {
 				return err
@@ -206,6 +210,9 @@ func (s *Store) writeAttachments(ctx context.Context, tx transaction, c *state.C
 		if err := writeEntries(ctx, tx, c.ID, keys); err != nil {
 			return err
 		}
+	}
+	if err := writeSchedules(ctx, tx, c); err != nil {
+		return err
 	}
 	return writeEffects(ctx, tx, c)
 }

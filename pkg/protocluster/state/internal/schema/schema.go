@@ -88,3 +88,32 @@ const IndexBuilt = `EXISTS (SELECT 1 FROM grain_index WHERE kind = $1 AND name =
 // IndexReady is like IndexBuilt, but the index must also have no stale identity.
 const IndexReady = `(` + IndexBuilt + `
 	AND NOT EXISTS (SELECT 1 FROM grain_index_stale WHERE kind = $1 AND name = $2))`
+
+// ErrNoWork means that the tables of schema/work.sql are missing. They too are optional.
+var ErrNoWork = errors.New("the database lacks the tables for schedules, limits and pauses; " +
+	"apply work.sql from the store package's schema directory, then restart this program")
+
+// StoredCall is an SQL expression on a row s of grain_schedule. It is the ID of its call in the outbox, or empty. A
+// message whose handling has begun has a period and more text after its ID, and a slash sorts right after a period.
+const StoredCall = `coalesce((SELECT id FROM grain_outbox m WHERE s.call <> '' AND m.id >= s.call AND m.id < s.call || '/'
+	ORDER BY m.id LIMIT 1), '')`
+
+// HeldReceiver is an SQL expression on a row h of grain_hold. It is the identity that its message is addressed to, or
+// NULL if the hold has ended.
+const HeldReceiver = `(SELECT CASE WHEN m.wake = h.wake THEN m.identity END FROM grain_outbox m WHERE m.id = h.id)`
+
+// QueuedMethods is an SQL query that skips from each method of the kind $1 with queued holds to the next.
+const QueuedMethods = `WITH RECURSIVE methods (method) AS (
+		SELECT (SELECT method FROM grain_hold WHERE kind = $1 AND queued IS NOT NULL ORDER BY kind, method LIMIT 1)
+		UNION ALL
+		SELECT (SELECT method FROM grain_hold WHERE kind = $1 AND queued IS NOT NULL AND method > m.method ORDER BY kind, method LIMIT 1)
+		FROM methods m WHERE m.method IS NOT NULL
+	) SELECT method FROM methods WHERE method IS NOT NULL`
+
+// These SQL queries return the id, wake, queued and HeldReceiver of holds. The first reads $3 queued holds of the
+// kind $1 and the method $2, and the second some of the kind's other holds.
+const (
+	QueuedHolds = selectHolds + `method = $2 AND queued IS NOT NULL ORDER BY kind, method, queued LIMIT $3`
+	BegunHolds  = selectHolds + `queued IS NULL ORDER BY kind, wake LIMIT 10000`
+	selectHolds = `SELECT id, wake, queued, ` + HeldReceiver + ` FROM grain_hold h WHERE kind = $1 AND `
+)

@@ -1,0 +1,175 @@
+package memory
+
+import (
+	"bytes"
+	"cmp"
+	"context"
+	"maps"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/protocluster/workshop/pkg/protocluster/cluster"
+	"github.com/protocluster/workshop/pkg/protocluster/state"
+)
+
+var _ state.WorkStore = (*Store)(nil)
+
+// CheckWork implements [state.WorkStore].
+func (s *Store) CheckWork() error { return nil }
+
+// applySchedules applies the schedules of c.
+func (s *Store) applySchedules(c *state.Change, erase bool) {
+	if erase {
+		maps.DeleteFunc(s.schedules, func(key reminderKey, _ state.Schedule) bool { return key.id == c.ID })
+	}
+	for _, r := range c.Schedules {
+		if key := (reminderKey{c.ID, r.Name}); !r.Repeated && r.Call == "" {
+			delete(s.schedules, key)
+		} else {
+			s.schedules[key] = r
+		}
+	}
+}
+
+// FindSchedule implements [state.WorkStore].
+func (s *Store) FindSchedule(ctx context.Context, id cluster.Identity, name string) (next state.Appointment, r state.Schedule, err error) {
+	err = s.fault.do(ctx, false, func() error {
+		next, r = s.appointments[reminderKey{id, name}], s.schedules[reminderKey{id, name}]
+		call := r.Call
+		r.Call = ""
+		for i := 0; call != "" && i < len(s.outbox); i++ {
+			if rest, ok := strings.CutPrefix(s.outbox[i].ID, call); ok && (rest == "" || rest[0] == '.') {
+				r.Call = s.outbox[i].ID
+				break
+			}
+		}
+		return nil
+	}, &s.mu)
+	return next, r, err
+}
+
+// message returns the message with the given ID, or nil.
+func (s *Store) message(id string) *state.Message {
+	for i := range s.outbox {
+		if s.outbox[i].ID == id {
+			return &s.outbox[i]
+		}
+	}
+	return nil
+}
+
+// Hold implements [state.WorkStore].
+func (s *Store) Hold(ctx context.Context, holds []state.Hold) error {
+	return s.fault.do(ctx, true, func() error {
+		for _, h := range holds {
+			m := s.message(h.ID)
+			if m == nil {
+				continue
+			}
+			m.Attempts, m.Wake, m.Error = h.Attempts, h.Wake, h.Error
+			if earlier := s.holds[h.ID].Queued; !earlier.IsZero() && earlier.Before(h.Queued) {
+				h.Queued = earlier
+			}
+			h.Message = *m
+			s.holds[h.ID] = h
+		}
+		return nil
+	}, &s.mu)
+}
+
+// FindHold implements [state.WorkStore].
+func (s *Store) FindHold(ctx context.Context, messageID string) (found state.Hold, err error) {
+	err = s.fault.do(ctx, false, func() error {
+		h, held := s.holds[messageID]
+		if m := s.message(messageID); held && m != nil && m.Wake.Equal(h.Wake) {
+			found = state.Hold{Message: *m, Queued: h.Queued, Crashes: h.Crashes}
+			found.Payload.Data = bytes.Clone(m.Payload.Data)
+		}
+		return nil
+	}, &s.mu)
+	return found, err
+}
+
+// deleteEndedHolds keeps only the holds whose message is still stored with their Wake.
+func (s *Store) deleteEndedHolds() {
+	if len(s.holds) == 0 {
+		return
+	}
+	lasting := make(map[string]state.Hold, len(s.holds))
+	for i := range s.outbox {
+		if h, held := s.holds[s.outbox[i].ID]; held && h.Wake.Equal(s.outbox[i].Wake) {
+			lasting[h.ID] = h
+		}
+	}
+	s.holds = lasting
+}
+
+// Queue implements [state.WorkStore].
+func (s *Store) Queue(ctx context.Context, kind, method string, limit int) (found []state.Hold, err error) {
+	err = s.fault.do(ctx, false, func() error {
+		s.deleteEndedHolds()
+		for _, h := range s.holds {
+			if h.To.Kind == kind && h.Method == method && !h.Queued.IsZero() {
+				h.Payload.Data = nil
+				found = append(found, h)
+			}
+		}
+		return nil
+	}, &s.mu)
+	slices.SortFunc(found, func(a, b state.Hold) int { return cmp.Or(a.Queued.Compare(b.Queued), cmp.Compare(a.ID, b.ID)) })
+	return found[:min(len(found), limit)], err
+}
+
+// QueuedMethods implements [state.WorkStore].
+func (s *Store) QueuedMethods(ctx context.Context, kind string) ([]string, error) {
+	methods := make(map[string]bool)
+	err := s.fault.do(ctx, false, func() error {
+		for id, h := range s.holds {
+			switch {
+			case h.To.Kind != kind:
+			case !h.Queued.IsZero():
+				methods[h.Method] = true
+			case s.message(id) == nil:
+				delete(s.holds, id)
+			}
+		}
+		return nil
+	}, &s.mu)
+	return slices.Sorted(maps.Keys(methods)), err
+}
+
+// Release implements [state.WorkStore].
+func (s *Store) Release(ctx context.Context, h state.Hold, wake time.Time) error {
+	return s.fault.do(ctx, true, func() error {
+		if m := s.message(h.ID); m != nil && m.Wake.Equal(h.Wake) {
+			m.Wake = wake
+		}
+		return nil
+	}, &s.mu)
+}
+
+// Pauses implements [state.WorkStore].
+func (s *Store) Pauses(ctx context.Context) (found []state.Pause, err error) {
+	err = s.fault.do(ctx, false, func() error {
+		found = slices.Clone(s.pauses)
+		return nil
+	}, &s.mu)
+	return found, err
+}
+
+// SetPause implements [state.WorkStore].
+func (s *Store) SetPause(ctx context.Context, p state.Pause) error {
+	return s.fault.do(ctx, true, func() error {
+		i, found := slices.BinarySearchFunc(s.pauses, p, func(a, b state.Pause) int {
+			return cmp.Or(cmp.Compare(a.Kind, b.Kind), cmp.Compare(a.Method, b.Method))
+		})
+		switch resumes := p.Since.IsZero(); {
+		case found && resumes:
+			s.pauses = slices.Delete(s.pauses, i, i+1)
+		case !found && !resumes:
+			s.pauses = slices.Insert(s.pauses, i, p)
+		}
+		return nil
+	}, &s.mu)
+}

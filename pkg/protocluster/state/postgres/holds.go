@@ -1,0 +1,121 @@
+package postgres
+
+import (
+	"context"
+	"time"
+
+	"github.com/jackc/pgx/v5"
+
+	"github.com/protocluster/workshop/pkg/protocluster/state"
+	"github.com/protocluster/workshop/pkg/protocluster/state/internal/group"
+	"github.com/protocluster/workshop/pkg/protocluster/state/internal/schema"
+)
+
+const (
+	// hold takes the arguments of postpone, followed by the columns queued and crashes.
+	hold = `WITH held AS (` + postpone + ` RETURNING id, kind, method, wake)
+		INSERT INTO grain_hold AS h (id, kind, method, wake, queued, crashes)
+		SELECT id, kind, method, wake, ($5::timestamptz[])[array_position($1, id)], ($6::integer[])[array_position($1, id)] FROM held
+		ON CONFLICT (id) DO UPDATE SET wake = excluded.wake, crashes = excluded.crashes,
+			queued = CASE WHEN excluded.queued IS NOT NULL THEN least(h.queued, excluded.queued) END`
+	// The comparisons with IS NOT DISTINCT FROM cannot use an index, so that the planner uses the primary key.
+	findHolds = selectMessage + `payload, queued, crashes FROM grain_outbox m, LATERAL (
+			SELECT queued, crashes FROM grain_hold h WHERE h.id = m.id AND h.wake IS NOT DISTINCT FROM m.wake OFFSET 0) h
+		WHERE id = ANY ($1::text[])`
+	release     = `UPDATE grain_outbox SET wake = $3 WHERE id = $1 AND wake IS NOT DISTINCT FROM $2`
+	deleteHolds = `DELETE FROM grain_hold WHERE ctid = ANY (ARRAY(SELECT ctid FROM grain_hold
+		WHERE id = ANY ($1::text[]) AND wake IS NOT DISTINCT FROM ($2::timestamptz[])[array_position($1, id)] FOR UPDATE SKIP LOCKED))`
+)
+
+// Hold implements [state.WorkStore]. Concurrent calls share one statement.
+func (s *Store) Hold(ctx context.Context, holds []state.Hold) error {
+	if len(holds) == 0 {
+		return nil
+	}
+	_, err := s.holds.Do(ctx, holds[0].ID, holds)
+	return err
+}
+
+func (s *Store) hold(ctx context.Context, batch []*group.Call[string, []state.Hold, struct{}]) error {
+	var rows columns
+	for _, c := range batch {
+		for _, h := range c.In {
+			rows.add(h.ID, int32(h.Attempts), h.Wake, h.Error, nullIfZero(h.Queued), int32(h.Crashes))
+		}
+	}
+	_, err := s.exec(ctx, hold, rows...)
+	return err
+}
+
+// FindHold implements [state.WorkStore].
+func (s *Store) FindHold(ctx context.Context, messageID string) (state.Hold, error) {
+	return s.heldMessages.Do(ctx, messageID, struct{}{})
+}
+
+func (s *Store) findHolds(ctx context.Context, batch []*group.Call[string, struct{}, state.Hold]) error {
+	var ids columns
+	calls := make(map[string]*state.Hold, len(batch))
+	for _, c := range batch {
+		ids.add(c.Key)
+		calls[c.Key] = &c.Out
+	}
+	found, err := queryDurable(ctx, s, func(row pgx.CollectableRow) (h state.Hold, err error) {
+		var queued *time.Time
+		h.Message, err = scanMessageAnd(row, &queued, &h.Crashes)
+		h.Queued = zeroIfNull(queued)
+		return h, err
+	}, findHolds, ids...)
+	for _, h := range found {
+		*calls[h.ID] = h
+	}
+	return err
+}
+
+// Queue implements [state.WorkStore].
+func (s *Store) Queue(ctx context.Context, kind, method string, limit int) ([]state.Hold, error) {
+	for {
+		found, ended, err := s.readHolds(ctx, schema.QueuedHolds, kind, method, limit)
+		if err != nil || ended <= limit/2 {
+			return found, err
+		}
+	}
+}
+
+// QueuedMethods implements [state.WorkStore].
+func (s *Store) QueuedMethods(ctx context.Context, kind string) ([]string, error) {
+	if _, _, err := s.readHolds(ctx, schema.BegunHolds, kind); err != nil {
+		return nil, err
+	}
+	return query(ctx, s, pgx.RowTo[string], schema.QueuedMethods, kind)
+}
+
+// readHolds runs a query for the holds of a kind. It deletes and counts those that have ended, and returns the others.
+func (s *Store) readHolds(ctx context.Context, text, kind string, more ...any) (found []state.Hold, ended int, err error) {
+	rows, err := query(ctx, s, func(row pgx.CollectableRow) (h state.Hold, err error) {
+		var queued *time.Time
+		var receiver *string
+		if err = row.Scan(&h.ID, &h.Wake, &queued, &receiver); receiver != nil {
+			h.To.Kind, h.To.Identity = kind, *receiver
+		}
+		h.Queued = zeroIfNull(queued)
+		return h, err
+	}, text, append([]any{kind}, more...)...)
+	var gone columns
+	for _, h := range rows {
+		if h.To.Kind == "" {
+			gone.add(h.ID, h.Wake)
+		} else {
+			found = append(found, h)
+		}
+	}
+	if len(gone) > 0 {
+		ended, err = s.exec(ctx, deleteHolds, gone...)
+	}
+	return found, ended, err
+}
+
+// Release implements [state.WorkStore].
+func (s *Store) Release(ctx context.Context, h state.Hold, wake time.Time) error {
+	_, err := s.exec(ctx, release, h.ID, h.Wake, wake)
+	return err
+}

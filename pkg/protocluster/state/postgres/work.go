@@ -1,0 +1,177 @@
+package postgres
+
+import (
+	"cmp"
+	"context"
+	_ "embed" // for workSchema
+	"errors"
+	"fmt"
+	"time"
+
+	"github.com/jackc/pgx/v5"
+
+	"github.com/protocluster/workshop/pkg/protocluster/cluster"
+	"github.com/protocluster/workshop/pkg/protocluster/state"
+	"github.com/protocluster/workshop/pkg/protocluster/state/internal/group"
+	"github.com/protocluster/workshop/pkg/protocluster/state/internal/schema"
+)
+
+var _ state.WorkStore = (*Store)(nil)
+
+//go:embed schema/work.sql
+var workSchema string
+
+const (
+	// selectWorkGrant returns the statement that gives the current role its privileges on the tables of work.sql, or ""
+	// if it has them.
+	selectWorkGrant = `SELECT CASE WHEN bool_and(has_table_privilege(c.oid, privilege)) THEN ''
+			ELSE format('GRANT SELECT, INSERT, UPDATE, DELETE ON %s TO %I;', string_agg(DISTINCT c.oid::regclass::text, ', '), current_user) END
+		FROM pg_class c, unnest('{SELECT,INSERT,UPDATE,DELETE}'::text[]) AS privilege
+		WHERE relname IN ('grain_schedule', 'grain_hold', 'grain_pause')
+			AND relnamespace = (SELECT relnamespace FROM pg_class WHERE oid = to_regclass('grain_schema'))`
+
+	// These apply their input a only if the row s holds the change, like the statements for reminders.
+	eraseSchedules = `DELETE FROM grain_schedule r
+		USING unnest($1::text[], $2::text[], $3::bigint[], $4::bigint[], $5::bigint[]) AS a (kind, identity, made, writer, made_from)
+			JOIN grain_state s ON ` + holdsChange + `
+		WHERE r.kind = ANY (ARRAY[a.kind]) AND r.identity = a.identity`
+	deleteSchedule = `DELETE FROM grain_schedule r
+		USING unnest($1::text[], $2::text[], $3::bigint[], $4::bigint[], $5::text[]) AS a (kind, identity, made, writer, name)
+			JOIN grain_state s ON ` + holdsChange + `
+		WHERE ` + sameReminder
+	upsertSchedule = `INSERT INTO grain_schedule (kind, identity, name, repeated, cron, zone, serial, last, call)
+		SELECT a.kind, a.identity, a.name, a.repeated, a.cron, a.zone, a.serial, a.last, a.call
+		FROM unnest($1::text[], $2::text[], $3::bigint[], $4::bigint[], $5::text[], $6::boolean[], $7::text[], $8::text[],
+				$9::bigint[], $10::timestamptz[], $11::text[])
+			AS a (kind, identity, made, writer, name, repeated, cron, zone, serial, last, call)
+			JOIN grain_state s ON ` + holdsChange + `
+		ON CONFLICT (kind, identity, name) DO UPDATE SET repeated = excluded.repeated, cron = excluded.cron, zone = excluded.zone,
+			serial = excluded.serial, last = excluded.last, call = excluded.call`
+
+	findSchedules = `SELECT s.kind, s.identity, s.name, repeated, cron, zone, serial, last, ` + schema.StoredCall + `
+		FROM unnest($1::text[], $2::text[], $3::text[]) AS a (kind, identity, name)
+			JOIN grain_schedule s ON s.kind = ANY (ARRAY[a.kind]) AND s.identity = a.identity AND s.name = a.name`
+)
+
+// migrateWork creates the tables of work.sql if they are missing and create is true. If they cannot be used, it sets s.noWork.
+func (s *Store) migrateWork(ctx context.Context, create bool) error {
+	err := migrateOptional(ctx, s.pool, create, optionalTables{"grain_schedule", workSchema, schema.ErrNoWork})
+	if errors.Is(err, schema.ErrNoWork) {
+		s.noWork = err
+		return nil
+	}
+	var grant string
+	if err == nil {
+		err = s.pool.QueryRow(ctx, selectWorkGrant, pgx.QueryExecModeExec).Scan(&grant)
+	}
+	if grant != "" {
+		s.noWork = fmt.Errorf("the database role lacks privileges on the tables for schedules, limits and pauses; "+
+			"run the following as their owner, then restart this program: %s", grant)
+	}
+	return err
+}
+
+// CheckWork implements [state.WorkStore]. It reports the tables and privileges that were missing when the store was opened.
+func (s *Store) CheckWork() error { return cmp.Or(s.noEffects, s.noWork) }
+
+// queueSchedules adds the statements that save the schedules of a batch to p. The argument erased is the input of erase.
+func (s *Store) queueSchedules(p *pipeline, batch []*saveCall, erased columns) {
+	var gone, kept columns
+	for _, call := range batch {
+		c := call.In
+		for _, r := range c.Schedules {
+			if !r.Repeated && r.Call == "" {
+				gone.add(c.ID.Kind, c.ID.Identity, int64(c.Version), int64(c.Writer), r.Name)
+				continue
+			}
+			kept.add(c.ID.Kind, c.ID.Identity, int64(c.Version), int64(c.Writer), r.Name, r.Repeated, r.Cron, r.Zone, int64(r.Serial),
+				nullIfZero(r.Last), r.Call)
+		}
+	}
+	if s.CheckWork() == nil {
+		p.queueAny(eraseSchedules, erased)
+	}
+	p.queueAny(deleteSchedule, gone)
+	p.queueAny(upsertSchedule, kept)
+}
+
+// foundSchedule is the result of a FindSchedule call.
+type foundSchedule struct {
+	next     state.Appointment
+	schedule state.Schedule
+}
+
+// FindSchedule implements [state.WorkStore].
+func (s *Store) FindSchedule(ctx context.Context, id cluster.Identity, name string) (state.Appointment, state.Schedule, error) {
+	found, err := s.schedules.Do(ctx, namedKey{id, name}, struct{}{})
+	return found.next, found.schedule, err
+}
+
+func (s *Store) findSchedules(ctx context.Context, batch []*group.Call[namedKey, struct{}, foundSchedule]) error {
+	type row struct {
+		state.Schedule
+
+		id cluster.Identity
+	}
+	var keys columns
+	calls := make(map[namedKey]*foundSchedule, len(batch))
+	for _, c := range batch {
+		keys.add(c.Key.id.Kind, c.Key.id.Identity, c.Key.name)
+		calls[c.Key] = &c.Out
+	}
+	var reminders []state.Appointment
+	var schedules []row
+	p := newPipeline()
+	queueRows(p, &reminders, scanReminder, findReminders, keys...)
+	queueRows(p, &schedules, func(from pgx.CollectableRow) (r row, err error) {
+		var last *time.Time
+		err = from.Scan(&r.id.Kind, &r.id.Identity, &r.Name, &r.Repeated, &r.Cron, &r.Zone, &r.Serial, &last, &r.Call)
+		r.Last = zeroIfNull(last)
+		return r, err
+	}, findSchedules, keys...)
+	if err := s.sendDurable(ctx, p); err != nil {
+		return err
+	}
+	for _, a := range reminders {
+		calls[namedKey{a.ID, a.Name}].next = a
+	}
+	for _, r := range schedules {
+		calls[namedKey{r.id, r.Name}].schedule = r.Schedule
+	}
+	return nil
+}
+
+// Pauses implements [state.WorkStore].
+func (s *Store) Pauses(ctx context.Context) ([]state.Pause, error) {
+	var found []state.Pause
+	p := newPipeline()
+	queueRows(p, &found, pgx.RowToStructByPos[state.Pause], `SELECT kind, method, since FROM grain_pause ORDER BY kind, method`)
+	if err := s.send(ctx, p); err != nil {
+		return nil, err
+	}
+	return found, nil
+}
+
+// SetPause implements [state.WorkStore].
+func (s *Store) SetPause(ctx context.Context, p state.Pause) (err error) {
+	if p.Since.IsZero() {
+		_, err = s.exec(ctx, `DELETE FROM grain_pause WHERE kind = $1 AND method = $2`, p.Kind, p.Method)
+	} else {
+		_, err = s.exec(ctx, `INSERT INTO grain_pause (kind, method, since) VALUES ($1, $2, $3) ON CONFLICT DO NOTHING`, p.Kind, p.Method, p.Since)
+	}
+	return err
+}
+
+func nullIfZero(t time.Time) *time.Time {
+	if t.IsZero() {
+		return nil
+	}
+	return &t
+}
+
+func zeroIfNull(t *time.Time) time.Time {
+	if t == nil {
+		return time.Time{}
+	}
+	return *t
+}

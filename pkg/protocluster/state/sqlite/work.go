@@ -1,0 +1,190 @@
+package sqlite
+
+import (
+	"cmp"
+	"context"
+	"database/sql"
+	_ "embed" // for workSchema
+	"errors"
+	"time"
+
+	"github.com/protocluster/workshop/pkg/protocluster/cluster"
+	"github.com/protocluster/workshop/pkg/protocluster/state"
+	"github.com/protocluster/workshop/pkg/protocluster/state/internal/schema"
+)
+
+var _ state.WorkStore = (*Store)(nil)
+
+//go:embed schema/work.sql
+var workSchema string
+
+const (
+	eraseSchedules = `DELETE FROM grain_schedule WHERE kind = ? AND identity = ?`
+	deleteSchedule = eraseSchedules + ` AND name = ?`
+	upsertSchedule = `INSERT OR REPLACE INTO grain_schedule (kind, identity, name, repeated, cron, zone, serial, last, call)
+		VALUES (?, ?, ?, ?, ?, ?, ?, ?, ?)`
+	findSchedule = `SELECT name, repeated, cron, zone, serial, last, ` + schema.StoredCall + ` FROM grain_schedule s
+		WHERE kind = ? AND identity = ? AND name = ?`
+
+	upsertHold = `INSERT INTO grain_hold (id, kind, method, wake, queued, crashes)
+		SELECT id, kind, method, wake, $2, $3 FROM grain_outbox WHERE id = $1
+		ON CONFLICT (id) DO UPDATE SET wake = excluded.wake, crashes = excluded.crashes,
+			queued = min(coalesce(queued, excluded.queued), excluded.queued)`
+	findHold = selectMessage + `payload, queued, crashes FROM grain_outbox
+		JOIN (SELECT id, wake, queued, crashes FROM grain_hold) USING (id, wake) WHERE id = ?`
+)
+
+// CheckWork implements [state.WorkStore]. It returns an error if tables were missing or the file was read-only when the
+// store was opened.
+func (s *Store) CheckWork() error { return cmp.Or(s.noEffects, s.noWork) }
+
+// writeSchedules writes the schedules of a change.
+func writeSchedules(ctx context.Context, tx transaction, c *state.Change) (err error) {
+	for _, r := range c.Schedules {
+		if !r.Repeated && r.Call == "" {
+			_, err = tx.exec(ctx, deleteSchedule, c.ID.Kind, c.ID.Identity, r.Name)
+		} else {
+			_, err = tx.exec(ctx, upsertSchedule, c.ID.Kind, c.ID.Identity, r.Name, r.Repeated, r.Cron, r.Zone, int64(r.Serial),
+				nullIfZero(r.Last), r.Call)
+		}
+		if err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// FindSchedule implements [state.WorkStore].
+func (s *Store) FindSchedule(ctx context.Context, id cluster.Identity, name string) (state.Appointment, state.Schedule, error) {
+	next, err := s.FindReminder(ctx, id, name)
+	if err != nil {
+		return next, state.Schedule{}, err
+	}
+	found, err := collect(ctx, s.reader.query, func(rows *sql.Rows, r *state.Schedule) error {
+		var last sql.NullString
+		err := rows.Scan(&r.Name, &r.Repeated, &r.Cron, &r.Zone, &r.Serial, &last, &r.Call)
+		return errors.Join(err, parseNullTime(last, &r.Last))
+	}, findSchedule, id.Kind, id.Identity, name)
+	if err != nil || len(found) == 0 {
+		return next, state.Schedule{}, s.notApplied(err)
+	}
+	return next, found[0], nil
+}
+
+// Hold implements [state.WorkStore].
+func (s *Store) Hold(ctx context.Context, holds []state.Hold) error {
+	_, err := s.do(ctx, func(ctx context.Context, tx transaction) (none state.Record, err error) {
+		for _, h := range holds {
+			if _, err := tx.exec(ctx, postpone, h.Attempts, text(h.Wake), h.Error, h.ID); err != nil {
+				return none, err
+			}
+			if _, err := tx.exec(ctx, upsertHold, h.ID, nullIfZero(h.Queued), h.Crashes); err != nil {
+				return none, err
+			}
+		}
+		return none, nil
+	})
+	return err
+}
+
+// FindHold implements [state.WorkStore].
+func (s *Store) FindHold(ctx context.Context, messageID string) (state.Hold, error) {
+	found, err := collect(ctx, s.reader.query, func(rows *sql.Rows, h *state.Hold) error {
+		var queued sql.NullString
+		err := scanMessage(rows, &h.Message, &queued, &h.Crashes)
+		return errors.Join(err, parseNullTime(queued, &h.Queued))
+	}, findHold, messageID)
+	if err != nil || len(found) == 0 {
+		return state.Hold{}, s.notApplied(err)
+	}
+	return found[0], nil
+}
+
+// Queue implements [state.WorkStore].
+func (s *Store) Queue(ctx context.Context, kind, method string, limit int) ([]state.Hold, error) {
+	for {
+		found, ended, err := s.readHolds(ctx, schema.QueuedHolds, kind, method, limit)
+		if err != nil || ended <= limit/2 {
+			return found, err
+		}
+	}
+}
+
+// QueuedMethods implements [state.WorkStore].
+func (s *Store) QueuedMethods(ctx context.Context, kind string) ([]string, error) {
+	if _, _, err := s.readHolds(ctx, schema.BegunHolds, kind); err != nil {
+		return nil, err
+	}
+	found, err := collect(ctx, s.reader.query, scanString, schema.QueuedMethods, kind)
+	return found, s.notApplied(err)
+}
+
+// readHolds runs a query for the holds of a kind. It deletes and counts those that have ended, and returns the others.
+func (s *Store) readHolds(ctx context.Context, query, kind string, more ...any) (found []state.Hold, ended int, err error) {
+	rows, err := collect(ctx, s.reader.query, func(rows *sql.Rows, h *state.Hold) error {
+		var wake, queued, receiver sql.NullString
+		err := rows.Scan(&h.ID, &wake, &queued, &receiver)
+		if receiver.Valid {
+			h.To = cluster.Identity{Kind: kind, Identity: receiver.String}
+		}
+		return errors.Join(err, parseNullTime(wake, &h.Wake), parseNullTime(queued, &h.Queued))
+	}, query, append([]any{kind}, more...)...)
+	var gone []state.Hold
+	for _, h := range rows {
+		if h.To.Kind == "" {
+			gone = append(gone, h)
+		} else {
+			found = append(found, h)
+		}
+	}
+	if len(gone) == 0 {
+		return found, 0, s.notApplied(err)
+	}
+	_, err = s.do(ctx, func(ctx context.Context, tx transaction) (none state.Record, err error) {
+		for _, h := range gone {
+			if _, err := tx.exec(ctx, `DELETE FROM grain_hold WHERE id = ? AND wake = ?`, h.ID, text(h.Wake)); err != nil {
+				return none, err
+			}
+		}
+		return none, nil
+	})
+	return found, len(gone), err
+}
+
+// Release implements [state.WorkStore].
+func (s *Store) Release(ctx context.Context, h state.Hold, wake time.Time) error {
+	_, err := s.exec(ctx, `UPDATE grain_outbox SET wake = ? WHERE id = ? AND +wake = ?`, text(wake), h.ID, text(h.Wake))
+	return err
+}
+
+// Pauses implements [state.WorkStore].
+func (s *Store) Pauses(ctx context.Context) ([]state.Pause, error) {
+	found, err := collect(ctx, s.reader.query, func(rows *sql.Rows, p *state.Pause) error {
+		var since string
+		err := rows.Scan(&p.Kind, &p.Method, &since)
+		return errors.Join(err, parseTime(since, &p.Since))
+	}, `SELECT kind, method, since FROM grain_pause ORDER BY kind, method`)
+	return found, s.notApplied(err)
+}
+
+// SetPause implements [state.WorkStore].
+func (s *Store) SetPause(ctx context.Context, p state.Pause) (err error) {
+	if p.Since.IsZero() {
+		_, err = s.exec(ctx, `DELETE FROM grain_pause WHERE kind = ? AND method = ?`, p.Kind, p.Method)
+	} else {
+		_, err = s.exec(ctx, `INSERT OR IGNORE INTO grain_pause (kind, method, since) VALUES (?, ?, ?)`, p.Kind, p.Method, text(p.Since))
+	}
+	return err
+}
+
+func nullIfZero(t time.Time) sql.NullString {
+	return sql.NullString{String: text(t), Valid: !t.IsZero()}
+}
+
+// parseNullTime is like parseTime, but leaves t alone if s is NULL.
+func parseNullTime(s sql.NullString, t *time.Time) error {
+	if !s.Valid {
+		return nil
+	}
+	return parseTime(s.String, t)
+}

@@ -1,0 +1,179 @@
+package statetest
+
+import (
+	"fmt"
+	"slices"
+	"time"
+
+	"github.com/protocluster/workshop/pkg/protocluster/state"
+)
+
+// A workSuite is a suite for a [state.WorkStore].
+type workSuite struct {
+	*effectSuite
+	state.WorkStore
+}
+
+func (s *suite) work() workSuite {
+	s.Helper()
+	store, ok := s.Store.(state.WorkStore)
+	if !ok {
+		s.Skip("the store does not implement state.WorkStore")
+	}
+	w := workSuite{s.effects(), store}
+	w.must(store.CheckWork())
+	return w
+}
+
+func (s workSuite) must(err error) {
+	s.Helper()
+	if err != nil {
+		s.Fatal(err)
+	}
+}
+
+// wantSchedule checks the schedule of ada named "it", and the serial of its reminder.
+func (s workSuite) wantSchedule(serial uint64, want state.Schedule) {
+	s.Helper()
+	next, got, err := s.FindSchedule(s.Context(), identity("ada"), "it")
+	got.Last = got.Last.UTC()
+	if err != nil || got != want || next.Serial != serial {
+		s.Fatalf("FindSchedule = serial %d, %+v, %v, want serial %d, %+v", next.Serial, got, err, serial, want)
+	}
+}
+
+func schedules(base *suite) {
+	s := base.work()
+	s.wantSchedule(0, state.Schedule{})
+	want := state.Schedule{Name: "it", Repeated: true, Cron: "0 9 1 * *", Zone: "Europe/Zurich", Serial: 1 << 62, Last: s.now, Call: "a-1"}
+	c := fullStep("ada", 0, "it")
+	c.Schedules = []state.Schedule{want}
+	s.post(c, "a-1", "ada", time.Hour)
+	s.post(c, "a-10", "ada", time.Hour)
+	s.save(c)
+	s.wantSchedule(1, want)
+
+	c = step("ada", 1, `1`)
+	c.Consumed, want.Call = []string{"a-1"}, "a-1.begun"
+	s.post(c, want.Call, "ada", time.Hour)
+	s.save(c)
+	s.wantSchedule(1, want)
+
+	c = step("ada", 2, `1`)
+	c.Consumed, want.Call = []string{want.Call}, ""
+	s.save(c)
+	stale := step("ada", 0, `1`)
+	stale.Schedules = []state.Schedule{{Name: "it"}}
+	s.wantStale(stale)
+	s.wantSchedule(1, want)
+
+	c = step("ada", 3, `1`)
+	c.Schedules = stale.Schedules
+	s.save(c)
+	s.wantSchedule(1, state.Schedule{})
+
+	c = step("ada", 4, `1`)
+	c.Schedules = []state.Schedule{{Name: "it", Repeated: true}}
+	s.save(c)
+	s.wantSchedule(1, c.Schedules[0])
+	if eraser, ok := s.Store.(state.Eraser); ok {
+		s.must(eraser.Erase(s.Context(), step("ada", 5, `1`)))
+		s.wantSchedule(0, state.Schedule{})
+	}
+}
+
+// hold posts n messages from ada, with the IDs 0, 1 and so on, and queues them in that order.
+func (s workSuite) hold(n int) (holds []state.Hold) {
+	c := step("ada", 0, `1`)
+	for i := range n {
+		m := s.post(c, fmt.Sprint(i), fmt.Sprint("bob", i), 0)
+		m.Attempts, m.Wake, m.Error = 1, s.now.Add(time.Hour), "why"
+		holds = append(holds, state.Hold{Message: m, Queued: s.now.Add(time.Duration(i) * time.Second), Crashes: i})
+	}
+	s.save(c)
+	s.must(s.Hold(s.Context(), holds))
+	return holds
+}
+
+// wantQueue checks the first n IDs of the queue.
+func (s workSuite) wantQueue(n int, ids string) {
+	s.Helper()
+	holds, err := s.Queue(s.Context(), "account", "Credit", 2*n)
+	var messages []state.Message
+	for _, h := range holds[:min(n, len(holds))] {
+		if h.To != identity("bob"+h.ID) || !h.Wake.After(s.now) || h.Queued.IsZero() {
+			s.Errorf("Queue returned %+v, want the message's receiver and times", h)
+		}
+		messages = append(messages, h.Message)
+	}
+	s.want(ids)(messages, err)
+}
+
+func (s workSuite) wantHold(id string, want state.Hold) {
+	s.Helper()
+	got, err := s.FindHold(s.Context(), id)
+	same := got.ID == want.ID && got.From == want.From && got.Attempts == want.Attempts && got.Error == want.Error &&
+		got.Crashes == want.Crashes && slices.Equal(got.Payload.Data, want.Payload.Data)
+	if err != nil || !same || !got.Wake.Equal(want.Wake) || !got.Queued.Equal(want.Queued) {
+		s.Fatalf("FindHold(%s) = %+v, %v, want %+v", id, got, err, want)
+	}
+}
+
+func holds(base *suite) {
+	s := base.work()
+	held := s.hold(4)
+	s.want("")(s.inbox("bob1", 0))
+	s.wantHold("1", held[1])
+	s.wantQueue(4, "0 1 2 3")
+
+	again := held[0]
+	again.Wake, again.Queued = s.now.Add(2*time.Hour), s.now.Add(time.Hour)
+	held[1].Queued = time.Time{}
+	s.must(s.Hold(s.Context(), []state.Hold{again, held[1], {Message: state.Message{ID: "gone", Wake: s.now}, Queued: s.now}}))
+	s.wantQueue(4, "0 2 3")
+	s.wantHold("gone", state.Hold{})
+
+	s.must(s.Release(s.Context(), held[0], s.now)) // that hold has ended
+	s.must(s.Release(s.Context(), held[2], s.now))
+	s.want("2")(s.inbox("bob2", 0))
+	s.wantHold("2", state.Hold{})
+	held[3].Wake = s.now.Add(time.Minute)
+	s.must(s.Postpone(s.Context(), held[3].Message))
+	s.wantHold("3", state.Hold{})
+	s.wantQueue(4, "0")
+
+	for kind, want := range map[string][]string{"account": {"Credit"}, "other": nil} {
+		if got, err := s.QueuedMethods(s.Context(), kind); err != nil || !slices.Equal(got, want) {
+			s.Errorf("QueuedMethods(%s) = %q, %v, want %q", kind, got, err, want)
+		}
+	}
+	s.wantHold("1", held[1])
+}
+
+func endedHolds(base *suite) {
+	s := base.work()
+	for i, h := range s.hold(22)[:20] {
+		c := step(fmt.Sprint("bob", i), 0, `1`)
+		c.Consumed = []string{h.ID}
+		s.save(c)
+	}
+	s.wantQueue(2, "20 21")
+}
+
+func pauses(base *suite) {
+	s := base.work()
+	later := s.now.Add(time.Hour)
+	for _, p := range []state.Pause{
+		{Kind: "b", Method: "Charge", Since: s.now}, {Kind: "b", Since: s.now}, {Kind: "a", Since: s.now},
+		{Kind: "b", Since: later}, {Kind: "a"}, {Kind: "c"},
+	} {
+		s.must(s.SetPause(s.Context(), p))
+	}
+	got, err := s.Pauses(s.Context())
+	for i := range got {
+		got[i].Since = got[i].Since.UTC()
+	}
+	if want := []state.Pause{{Kind: "b", Since: s.now}, {Kind: "b", Method: "Charge", Since: s.now}}; err != nil || !slices.Equal(got, want) {
+		s.Errorf("Pauses = %v, %v, want %v", got, err, want)
+	}
+}
