@@ -201,7 +201,7 @@ func (w *writer) client(s *protogen.Service) {
 			w.post(client, m)
 		}
 		if grainoptions.Internal(m.Desc) && !hasMethod(s, "Schedule"+m.GoName) && !hasMethod(s, "Unschedule"+m.GoName) {
-			w.schedule(client, m)
+			w.schedule(client, m, !hasMethod(s, "Schedule"+m.GoName+"On") && !hasMethod(s, m.GoName+"On"))
 		}
 	}
 }
@@ -210,8 +210,9 @@ func hasMethod(s *protogen.Service, goName string) bool {
 	return slices.ContainsFunc(s.Methods, func(m *protogen.Method) bool { return m.GoName == goName })
 }
 
-// schedule generates the client methods that schedule and cancel the calls of an internal method.
-func (w *writer) schedule(client string, m *protogen.Method) {
+// schedule generates the client methods that schedule and cancel the calls of an internal method. The argument calendars
+// reports whether the name of the one for a calendar is free.
+func (w *writer) schedule(client string, m *protogen.Method, calendars bool) {
 	c, ctx, request := w.parameters["c"], w.parameters["ctx"], w.parameters["request"]
 	parameters := fmt.Sprint(ctx, " ", w.QualifiedGoIdent(contextPackage.Ident("Context")), ", ", request, " *",
 		w.QualifiedGoIdent(m.Input.GoIdent))
@@ -224,6 +225,14 @@ func (w *writer) schedule(client string, m *protogen.Method) {
 		", every ", timePackage.Ident("Duration"), ") error {")
 	w.P("return ", grainPackage.Ident("Schedule"), "(", arguments, ", at, every)")
 	w.P("}")
+	if calendars {
+		w.P()
+		w.P("// Schedule", m.GoName, "On calls ", m.Desc.Name(), " on the calling grain at the times of a calendar.")
+		w.P("// See [grain.ScheduleOn].")
+		w.P("func (", c, " ", client, ") Schedule", m.GoName, "On(", parameters, ", on ", grainPackage.Ident("Calendar"), ") error {")
+		w.P("return ", grainPackage.Ident("ScheduleOn"), "(", arguments, ", on)")
+		w.P("}")
+	}
 	w.P()
 	w.P("// Unschedule", m.GoName, " cancels the calls that were scheduled with an equal request.")
 	w.P("func (", c, " ", client, ") Unschedule", m.GoName, "(", parameters, ") error {")

@@ -97,6 +97,12 @@ func (c ShowStepsGrainClient) ScheduleExpire(ctx context.Context, request *Hold,
 	return grain.Schedule(ctx, c.client, grain.Method{Name: "Expire"}, request, at, every)
 }
 
+// ScheduleExpireOn calls Expire on the calling grain at the times of a calendar.
+// See [grain.ScheduleOn].
+func (c ShowStepsGrainClient) ScheduleExpireOn(ctx context.Context, request *Hold, on grain.Calendar) error {
+	return grain.ScheduleOn(ctx, c.client, grain.Method{Name: "Expire"}, request, on)
+}
+
 // UnscheduleExpire cancels the calls that were scheduled with an equal request.
 func (c ShowStepsGrainClient) UnscheduleExpire(ctx context.Context, request *Hold) error {
 	return grain.Unschedule(ctx, c.client, grain.Method{Name: "Expire"}, request)
@@ -114,6 +120,12 @@ func (c ShowStepsGrainClient) ScheduleSettle(ctx context.Context, request *Outco
 	return grain.Schedule(ctx, c.client, grain.Method{Name: "Settle"}, request, at, every)
 }
 
+// ScheduleSettleOn calls Settle on the calling grain at the times of a calendar.
+// See [grain.ScheduleOn].
+func (c ShowStepsGrainClient) ScheduleSettleOn(ctx context.Context, request *Outcome, on grain.Calendar) error {
+	return grain.ScheduleOn(ctx, c.client, grain.Method{Name: "Settle"}, request, on)
+}
+
 // UnscheduleSettle cancels the calls that were scheduled with an equal request.
 func (c ShowStepsGrainClient) UnscheduleSettle(ctx context.Context, request *Outcome) error {
 	return grain.Unschedule(ctx, c.client, grain.Method{Name: "Settle"}, request)
@@ -129,6 +141,12 @@ func (c ShowStepsGrainClient) PostPublish(ctx context.Context, request *Tick, op
 // unless every is zero. See [grain.Schedule].
 func (c ShowStepsGrainClient) SchedulePublish(ctx context.Context, request *Tick, at time.Time, every time.Duration) error {
 	return grain.Schedule(ctx, c.client, grain.Method{Name: "Publish"}, request, at, every)
+}
+
+// SchedulePublishOn calls Publish on the calling grain at the times of a calendar.
+// See [grain.ScheduleOn].
+func (c ShowStepsGrainClient) SchedulePublishOn(ctx context.Context, request *Tick, on grain.Calendar) error {
+	return grain.ScheduleOn(ctx, c.client, grain.Method{Name: "Publish"}, request, on)
 }
 
 // UnschedulePublish cancels the calls that were scheduled with an equal request.
@@ -210,6 +228,12 @@ func (c WalletStepsGrainClient) SchedulePay(ctx context.Context, request *Purcha
 	return grain.Schedule(ctx, c.client, grain.Method{Name: "Pay"}, request, at, every)
 }
 
+// SchedulePayOn calls Pay on the calling grain at the times of a calendar.
+// See [grain.ScheduleOn].
+func (c WalletStepsGrainClient) SchedulePayOn(ctx context.Context, request *Purchase, on grain.Calendar) error {
+	return grain.ScheduleOn(ctx, c.client, grain.Method{Name: "Pay"}, request, on)
+}
+
 // UnschedulePay cancels the calls that were scheduled with an equal request.
 func (c WalletStepsGrainClient) UnschedulePay(ctx context.Context, request *Purchase) error {
 	return grain.Unschedule(ctx, c.client, grain.Method{Name: "Pay"}, request)
@@ -225,6 +249,12 @@ func (c WalletStepsGrainClient) PostCharge(ctx context.Context, request *Purchas
 // unless every is zero. See [grain.Schedule].
 func (c WalletStepsGrainClient) ScheduleCharge(ctx context.Context, request *Purchase, at time.Time, every time.Duration) error {
 	return grain.Schedule(ctx, c.client, grain.Method{Name: "Charge"}, request, at, every)
+}
+
+// ScheduleChargeOn calls Charge on the calling grain at the times of a calendar.
+// See [grain.ScheduleOn].
+func (c WalletStepsGrainClient) ScheduleChargeOn(ctx context.Context, request *Purchase, on grain.Calendar) error {
+	return grain.ScheduleOn(ctx, c.client, grain.Method{Name: "Charge"}, request, on)
 }
 
 // UnscheduleCharge cancels the calls that were scheduled with an equal request.

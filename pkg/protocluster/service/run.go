@@ -9,6 +9,7 @@ import (
 	"slices"
 	"strings"
 	"sync"
+	_ "time/tzdata" // a grain.Calendar needs it in an image without zone data
 
 	"github.com/protocluster/workshop/pkg/protocluster/actor"
 	"github.com/protocluster/workshop/pkg/protocluster/cluster"

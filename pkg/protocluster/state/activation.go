@@ -26,6 +26,8 @@ type activation struct {
 	alarm    alarm        // reminders and scheduled calls
 	throttle throttle     // overload
 
+	planner planner // runs the schedules, with ContinueSchedules
+
 	// A message then passes these in order.
 	steps   runner      // runs its handler
 	state   workingCopy // collects its changes, or undoes them
@@ -53,10 +55,11 @@ func newActivation(k *keeper) *activation {
 	i := &a.instance
 	a.keys = deduplicator{instance: i, steps: &a.steps, replies: &a.replies, throttle: &a.throttle, stored: replyTable{client: &a.client}}
 	a.inbox = inbox{instance: i, state: &a.state, steps: &a.steps, throttle: &a.throttle}
-	a.alarm = alarm{instance: i, steps: &a.steps, replies: &a.replies}
+	a.alarm = alarm{instance: i, steps: &a.steps, replies: &a.replies, planner: &a.planner}
+	a.planner = planner{instance: i, state: &a.state, batch: &a.batch, steps: &a.steps, inbox: &a.inbox}
 	a.throttle = throttle{instance: i, batch: &a.batch}
 	a.steps = runner{instance: i, state: &a.state, batch: &a.batch, replies: &a.replies,
-		keys: &a.keys.stored, inbox: &a.inbox, throttle: &a.throttle}
+		keys: &a.keys.stored, inbox: &a.inbox, planner: &a.planner, throttle: &a.throttle}
 	a.state = workingCopy{client: &a.client, codec: k.codec, history: history{journal: k.journal, client: &a.client}}
 	a.batch = batch{instance: i, state: &a.state, replies: &a.replies}
 	a.replies = replier{instance: i, recordLate: a.steps.recordLate}
@@ -115,7 +118,11 @@ func (a *activation) dispatch(ctx actor.Context, next actor.ReceiveFunc) {
 	case *statepb.Reminder:
 		a.alarm.remind(ctx, m, resumed, next)
 	case *statepb.Look:
-		a.inbox.check(ctx)
+		if m.GetTurnOf() != "" && ctx.Sender() != nil {
+			a.inbox.takeTurn(ctx, m)
+		} else {
+			a.inbox.check(ctx)
+		}
 	case *posted:
 		a.inbox.consume(ctx, m, resumed, next)
 	default:
@@ -233,6 +240,7 @@ func (a *activation) end(ctx actor.Context, next actor.ReceiveFunc) {
 	}
 	defer a.leave(a)
 	defer a.replies.abandon()
+	defer a.inbox.abandon()
 	if _, stopped := ctx.Message().(*actor.Stopped); stopped && a.batch.unsaved() {
 		a.replies.setFailure(errEnded) // it was killed, so it must not save
 	}

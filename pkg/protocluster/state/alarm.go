@@ -11,11 +11,16 @@ import (
 	"github.com/protocluster/workshop/pkg/protocluster/internal/base/grains"
 	"github.com/protocluster/workshop/pkg/protocluster/internal/gen/statepb"
 	"github.com/protocluster/workshop/pkg/protocluster/state/internal/commit"
+	"github.com/protocluster/workshop/pkg/protocluster/state/internal/schedule"
 )
 
 // errOutdated is the reply to a reminder that is no longer stored. It is part of the wire protocol,
 // which identifies a sentinel error by its type and text.
 var errOutdated = errors.New("state: reminder was canceled or replaced")
+
+// errWaiting is the reply to a reminder that is paused, or whose schedule's last call is unfinished. It too is part of
+// the wire protocol.
+var errWaiting = errors.New("state: reminder is waiting for an earlier call, or for the end of a pause")
 
 // An alarm passes an activation's reminders and scheduled calls to its handler. Only the actor uses it.
 type alarm struct {
@@ -23,6 +28,7 @@ type alarm struct {
 
 	steps   *runner
 	replies *replier
+	planner *planner
 }
 
 // remind passes a reminder to the handler, unless it is a repeat or has been canceled. If the handler
@@ -54,16 +60,8 @@ func (al *alarm) remind(ctx actor.Context, m *statepb.Reminder, r *request, next
 		ctx.System().Internal(bridge.Key{}).Refuse(ctx.Self(), ctx.Envelope(), actor.ErrStopped)
 		return
 	}
-	// The scheduler reads ahead, so its copy may be stale.
-	stored, err := al.client.findReminder(ctx, m.GetName())
-	switch {
-	case err != nil:
-		err = fmt.Errorf("state: look up reminder: %w", err)
-	case stored.At.IsZero(), stored.occurrenceID() != m.GetId():
-		err = errOutdated
-	case scheduled && al.continuesSchedules && r == nil && al.replies.covered(stored):
-		err = errOutdated // the scheduler retries after a backoff
-	}
+	planned := scheduled && al.continuesSchedules
+	stored, err := al.confirm(ctx, m, call.Method, planned)
 	if r == nil && err != nil {
 		ctx.System().Send(ctx.Sender(), err)
 		return
@@ -72,18 +70,40 @@ func (al *alarm) remind(ctx actor.Context, m *statepb.Reminder, r *request, next
 		r = al.newRequest(ctx, commit.Reminder)
 		ctx = al.replies.register(r, key)
 	}
-	if err != nil {
+	switch {
+	case err != nil:
 		next = func(ctx actor.Context) { ctx.Respond(err) }
-	} else if scheduled {
-		if al.continuesSchedules {
-			waitPastDue(ctx, stored)
-		}
-		next = al.callScheduled(call, next)
-		r.occurrence = &stored
-		r.schedule = &booking{Appointment: stored}
+	case planned:
+		next = func(actor.Context) { al.planner.tick(stored) }
+	case scheduled:
+		ctx, next = withScheduledFor(ctx, stored.At), al.callScheduled(call, next)
+		r.occurrence, r.schedule = &stored.Appointment, &stored
 	}
 	al.steps.handle(ctx.WithMessage(&Reminder{Name: m.GetName(), ID: m.GetId(), At: time.UnixMilli(m.GetDueMs()),
 		Every: time.Duration(m.GetEveryMs()) * time.Millisecond, EachMissed: m.GetEach()}), r, next)
+}
+
+// confirm returns the stored reminder that m is about, or the reason that it must not run now. The scheduler reads ahead,
+// so m may be stale.
+func (al *alarm) confirm(ctx actor.Context, m *statepb.Reminder, method string, planned bool) (stored booking, err error) {
+	var waits bool
+	if planned { // a pause applies to its call
+		stored, err = al.planner.find(ctx, &changes{}, m.GetName())
+		waits = stored.state().Call != schedule.Finished
+	} else if stored.Appointment, err = al.client.findReminder(ctx, m.GetName()); err == nil {
+		waits, err = al.client.paused(ctx, method)
+	}
+	switch {
+	case err != nil:
+		return stored, fmt.Errorf("state: look up reminder: %w", err)
+	case stored.At.IsZero(), stored.occurrenceID() != m.GetId():
+		return stored, errOutdated
+	case waits:
+		return stored, errWaiting
+	case planned:
+		return stored, stored.check(time.Now())
+	}
+	return stored, nil
 }
 
 // callScheduled returns a handler that passes the request of call to next.

@@ -12,6 +12,7 @@ import (
 
 	"github.com/protocluster/workshop/pkg/protocluster/actor"
 	"github.com/protocluster/workshop/pkg/protocluster/internal/base/backoff"
+	"github.com/protocluster/workshop/pkg/protocluster/internal/base/crashes"
 	"github.com/protocluster/workshop/pkg/protocluster/internal/base/logs"
 	"github.com/protocluster/workshop/pkg/protocluster/internal/inspect"
 	"github.com/protocluster/workshop/pkg/protocluster/state/internal/commit"
@@ -28,17 +29,49 @@ func (m *Message) failure() inspect.Failure {
 	return inspect.ParseFailure(m.Error)
 }
 
-// beginAttempt reports whether p may be attempted now. If its retry budget is spent, it postpones p instead.
+// likeReminder reports whether m is retried as a reminder is: without limit, and whatever the kind's policy. That is how the
+// scheduled calls of a kind without an edition behave.
+func (k *keeper) likeReminder(m *Message) bool { return k.edition == 0 && m.scheduled() }
+
+// beginAttempt reports whether p may be attempted now. If not, it has postponed p, or the sweep will nudge the actor again.
 func (in *inbox) beginAttempt(p *posted) bool {
+	if since := p.failure().Since; !since.IsZero() && !in.likeReminder(&p.Message) {
+		p.failingFor = max(time.Since(since), 0)
+	}
+	if in.work == nil {
+		return in.spendBudget(p)
+	}
+	paused, err := in.client.paused(in.home, p.Method)
+	if err == nil && !p.hasTurn() {
+		err = in.loadCrashes(p)
+	}
+	_, limited := in.limits[p.Method]
+	switch {
+	case err != nil:
+	case p.held.Crashes >= crashes.Limit:
+		in.parkCrashing(p)
+	case paused:
+		in.awaitTurn(p)
+	case p.hasTurn():
+		return in.countAttempt(p)
+	case p.held.Crashes == 0 && !in.spendBudget(p):
+	case limited:
+		in.awaitTurn(p)
+	default:
+		return in.countAttempt(p)
+	}
+	return false
+}
+
+// spendBudget reports whether the retry budget allows an attempt at p. If not, it postpones p.
+func (in *inbox) spendBudget(p *posted) bool {
 	since := p.failure().Since
-	if since.IsZero() {
+	if since.IsZero() || in.likeReminder(&p.Message) {
 		return true
 	}
-	p.failingFor = max(time.Since(since), 0)
-	if budget := in.retries.budget(&p.Message); budget == nil || budget.take() {
+	if budget := in.retries.budget(p.Method); budget == nil || budget.take(p.isYoung()) {
 		return true
 	}
-	in.finishAttempt(p, commit.Retry)
 	p.Wake = time.Now().Add(in.retries.policy(p.Method).delay(since)).Truncate(time.Millisecond)
 	_ = in.postpone(in.home, p.Message) // otherwise the sweep nudges the actor again
 	return false
@@ -47,31 +80,21 @@ func (in *inbox) beginAttempt(p *posted) bool {
 // settle acts on the outcomes of attempts. If the activation is ending, as it is after a panic, the next
 // one takes over.
 func (in *inbox) settle(handled []result, ending bool) {
-	ctx := in.home
+	var interrupted []*posted
+	stored := true
 	for _, r := range handled {
-		switch p := r.request.posted; {
-		case r.outcome == commit.Done:
-			if budget := in.retries.budget(&p.Message); budget != nil {
-				budget.succeeded()
-			}
-		case r.outcome == commit.Redeliver:
-		case r.outcome == commit.Drop, p.erased:
-			ctx.Logger().Warn("state: deleted a posted message that failed with a final error, or after it was erased",
-				"id", p.ID, "from", p.From.String(), "to", p.To.String(), "error", r.cause)
-		case r.outcome == commit.Park, p.marked:
-			_ = in.postpone(ctx, parkUnfinished(ctx.Logger(), p.stored(), r.cause)) // otherwise the next read parks it
-		case p.isMark():
-			_ = in.postpone(ctx, parkUnfinished(ctx.Logger(), p.Message, r.cause)) // otherwise the operator's retry continues
-		case errors.Is(r.cause, ErrIndexNotReady):
-			if in.postpone(ctx, awaitIndex(ctx.Logger(), p.Message, r.cause)) != nil {
-				return
-			}
-		default:
-			inspect.Of(in.client.node).OutboxFailing.Observe(int64(p.failingFor))
-			if in.postpone(ctx, failAttempt(ctx.Logger(), p, in.retries.policy(p.Method), r.cause)) != nil {
-				return // the sweep will nudge the actor again
-			}
+		if r.outcome == commit.Redeliver {
+			interrupted = append(interrupted, r.request.posted)
+		} else if stored {
+			stored = in.settleOne(r)
 		}
+	}
+	in.uncount(interrupted)
+	for _, r := range handled {
+		in.endAttempt(r.request.posted)
+	}
+	if !stored {
+		return // the sweep will nudge the actor again
 	}
 	if slices.ContainsFunc(handled, func(r result) bool {
 		dropsQueue := ending || errors.Is(r.cause, errPanicked)
@@ -79,6 +102,33 @@ func (in *inbox) settle(handled []result, ending bool) {
 	}) {
 		sweep.Nudge(in.client.node, in.client.id)
 	}
+}
+
+// settleOne acts on the outcome of one attempt. It returns false if the store has failed to record that the message must wait.
+func (in *inbox) settleOne(r result) bool {
+	ctx, p := in.home, r.request.posted
+	switch {
+	case r.outcome == commit.Done:
+		if budget := in.retries.budget(p.Method); budget != nil {
+			budget.succeeded(p.failingFor > 0)
+		}
+	case r.outcome == commit.Drop, p.erased:
+		ctx.Logger().Warn("state: deleted a posted message that failed with a final error, or after it was erased",
+			"id", p.ID, "from", p.From.String(), "to", p.To.String(), "error", r.cause)
+	case r.outcome == commit.Park, p.marked:
+		_ = in.postpone(ctx, parkUnfinished(ctx.Logger(), p.stored(), r.cause)) // otherwise the next read parks it
+	case p.isMark():
+		_ = in.postpone(ctx, parkUnfinished(ctx.Logger(), p.Message, r.cause)) // otherwise the operator's retry continues
+	case p.withdrawn:
+	case in.likeReminder(&p.Message):
+		return in.postpone(ctx, failLikeReminder(ctx.Logger(), p.Message, r.cause)) == nil
+	case errors.Is(r.cause, ErrIndexNotReady):
+		return in.postpone(ctx, awaitIndex(ctx.Logger(), p.Message, r.cause)) == nil
+	default:
+		inspect.Of(in.client.node).OutboxFailing.Observe(int64(p.failingFor))
+		return in.postpone(ctx, failAttempt(ctx.Logger(), p, in.retries.policy(p.Method), r.cause)) == nil
+	}
+	return true
 }
 
 func (in *inbox) postpone(ctx actor.Context, m Message) error {
@@ -91,6 +141,9 @@ func failAttempt(log *slog.Logger, p *posted, policy RetryPolicy, cause error) M
 	f := inspect.Failure{Cause: storableText(cause), Since: m.failure().Since}
 	if f.Since.IsZero() {
 		f.Since = now
+	}
+	if m.Error == "" { // it has only been held
+		m.Attempts = 0
 	}
 	m.Attempts++
 	last, delay := m.Attempts >= maxAttempts, backoff.Delay(m.Attempts, minRetryDelay, maxRetryDelay)
@@ -111,6 +164,15 @@ func failAttempt(log *slog.Logger, p *posted, policy RetryPolicy, cause error) M
 	}
 	m.Error = f.String()
 	m.Wake = now.Add(delay).Truncate(time.Millisecond)
+	return m
+}
+
+// failLikeReminder is like failAttempt, but never parks m, and ignores RetryAfter.
+func failLikeReminder(log *slog.Logger, m Message, cause error) Message {
+	log.Warn("state: reminder failed and will be retried", "identity", m.To.String(), "name", label(m.scheduleName()), "error", cause)
+	m.Attempts++
+	m.Error = inspect.Failure{Cause: storableText(cause)}.String()
+	m.Wake = time.Now().Add(backoff.Delay(m.Attempts, minRetryDelay, maxRetryDelay)).Truncate(time.Millisecond)
 	return m
 }
 

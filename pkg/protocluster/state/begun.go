@@ -39,6 +39,9 @@ func (p *posted) record(c *changes, record commit.Record) (mark *Message) {
 		now := time.Now().Truncate(time.Millisecond)
 		mark = &Message{ID: originalID(p.ID) + markSeparator + rand.Text()[:8], From: p.From, To: p.To, Method: p.Method,
 			Payload: Payload{markPrefix + p.messageType(), p.Payload.Data}, Due: now, Wake: now, Delayed: true}
+		if p.scheduled() {
+			mark.Due = p.Due // for ScheduledFor
+		}
 		c.consumed = append(c.consumed, p.stored().ID)
 		c.posts = append(c.posts, *mark)
 	}
@@ -77,10 +80,10 @@ func originalID(id string) string {
 	return id
 }
 
-// withoutConsumed returns posts without the marks that the same transaction deletes again.
+// withoutConsumed returns posts without the marks and scheduled calls that the same transaction deletes again.
 func withoutConsumed(posts []Message, consumed []string) []Message {
 	gone := func(m Message) bool {
-		return m.isMark() && slices.Contains(consumed, m.ID)
+		return (m.isMark() || m.scheduled()) && slices.Contains(consumed, m.ID)
 	}
 	if !slices.ContainsFunc(posts, gone) {
 		return posts

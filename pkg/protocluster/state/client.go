@@ -16,12 +16,20 @@ import (
 type backend struct {
 	store   Store
 	effects effects
+	work    WorkStore // nil unless the store can be used as one
 
-	continuesSchedules bool // if so, the store is a ReminderFinder and can keep replies
-	prunes             bool // the records of empty identities are deleted if the kind is strict
+	edition            Edition // zero if the kind names none; otherwise work is not nil
+	continuesSchedules bool    // if so, the store is a ReminderFinder and has all effects
 
-	warned, storeChecked logs.Throttle
-	woken                wakeUps
+	warned, storeChecked, queueWarned logs.Throttle
+	woken                             wakeUps
+	pauses                            pauseCache
+}
+
+// prunes reports whether the records of empty identities are deleted if the kind is strict.
+func (b *backend) prunes() bool {
+	_, ok := b.store.(Pruner)
+	return ok && b.edition != 0
 }
 
 // A storeClient calls the store for one activation, with retries, and logs its problems.

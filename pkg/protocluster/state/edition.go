@@ -2,7 +2,6 @@ package state
 
 import (
 	"context"
-	"errors"
 	"fmt"
 	"time"
 
@@ -19,6 +18,8 @@ type Edition int
 //
 //   - A posted call that fails is retried for a week, as with [WithRetries].
 //   - A repeating schedule that is set again carries on, as with [ContinueSchedules].
+//   - A scheduled call is a posted call once it is due, with the same retries, limits and controls. A schedule can follow a
+//     calendar. The store must be a [WorkStore].
 //   - The enums of a protobuf message can gain values, as with Type.EnumNumbers.
 //   - A call fails if the work of grain.Await has changed the state. Without the edition, that is only logged.
 //   - A gateway that serves the kind checks the callers of its open streams again, as with gateway.WithStreamRechecks.
@@ -51,13 +52,13 @@ func (e Edition) Durable(store Store, t typeOrJournal) cluster.KindOption {
 		if k == nil {
 			return
 		}
-		if err := k.continueSchedules(); err != nil && !errors.Is(err, k.effects.noReplies) { // Durable has reported that
-			kind.Refuse(fmt.Errorf("state: kind %q cannot use state.Edition2026: %w; use state.Durable", kind.Name, err))
+		if _, err := workOf(store); err != nil && k.effects.noReplies == nil { // otherwise Durable has reported the cause
+			kind.Refuse(fmt.Errorf("state: kind %q cannot use state.Edition2026: %w; fix that, or use state.Durable", kind.Name, err))
 		}
-		k.edition, kind.Props = e, kind.Props.With(actor.WithValue(grains.Edition{}, int(e)))
+		k.edition, k.continuesSchedules = e, true
+		kind.Props = kind.Props.With(actor.WithValue(grains.Edition{}, int(e))) // for the packages that cannot import this one
 		WithRetries(RetryPolicy{For: editionRetries})(kind)
 		if pruner, ok := store.(Pruner); ok {
-			k.prunes = true
 			cluster.WithBackground(func(ctx context.Context, node *cluster.Cluster) { prune(ctx, node, kind.Name, pruner) })(kind)
 		}
 	}

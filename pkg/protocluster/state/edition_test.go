@@ -56,7 +56,7 @@ func fieldRecord(t *testing.T, store state.Store, identity string) state.Record 
 
 func TestEdition_Mistakes(t *testing.T) {
 	store, stored := memory.New(), state.Type[visits]{}
-	type withoutFinder struct {
+	type withoutWork struct {
 		state.Store
 		state.EffectStore
 	}
@@ -65,7 +65,7 @@ func TestEdition_Mistakes(t *testing.T) {
 		"the store is nil":                          state.Edition2026.Durable(nil, stored),
 		"passes nil to state.Durable":               state.Edition2026.Durable(store, nil),
 		"cannot use state.Durable with Type.Manual": state.Edition2026.Durable(store, state.Type[visits]{Manual: true}),
-		"state.ReminderFinder":                      state.Edition2026.Durable(withoutFinder{store, store}, stored),
+		"state.WorkStore":                           state.Edition2026.Durable(withoutWork{store, store}, stored),
 	} {
 		err := fields(option).Validate()
 		require.ErrorContains(t, err, want)

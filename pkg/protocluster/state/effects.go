@@ -1,6 +1,7 @@
 package state
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"time"
@@ -91,6 +92,9 @@ type effects struct {
 
 	noOutbox, noReplies error // why a feature cannot be used
 }
+
+// missing returns the reason that a feature cannot be used, or nil.
+func (e effects) missing() error { return cmp.Or(e.noReplies, e.noOutbox) }
 
 func effectsOf(store Store) effects {
 	s, ok := store.(EffectStore)

@@ -43,6 +43,10 @@ type inbox struct {
 	nudgers    []*actor.PID       // wait for the messages of that read to be handled
 	lastRead   time.Time
 	turnEnds   time.Time // until then, the next page is read without waiting for the mailbox
+
+	queueing []Hold             // to be saved before the next read; see awaitTurn
+	watched  map[string]*posted // the attempts in progress that have a turn or are counted, by ID
+	attempts int                // begun by this activation
 }
 
 // posted is an outbox message on its way through the receiver's mailbox and handler.
@@ -58,6 +62,18 @@ type posted struct {
 	stashed    bool
 	erased     bool // it was deleted while it was unfinished
 	blocks     bool // a later message from the sender was left in the store because of this one
+	withdrawn  bool // another step has canceled its schedule while it was unfinished
+
+	held       Hold       // as it was stored before this attempt; set only if the store is a WorkStore
+	dispatcher *actor.PID // waits for the end of this attempt
+	counted    bool       // this attempt is stored as a crash; see countAttempt
+}
+
+// newPosted returns m as it is put in the mailbox.
+func newPosted(ctx actor.Context, m Message) (*posted, actor.Envelope) {
+	p := &posted{Message: m, reply: ctx.System().NewFuture(0)}
+	return p, actor.Envelope{Message: p, Sender: p.reply.PID(),
+		Meta: &actor.Meta{Method: m.Method, Header: map[string]string{grains.MessageID: originalID(m.ID)}}}
 }
 
 // precedes reports whether m has to wait for p.
@@ -117,7 +133,7 @@ func (in *inbox) readNow(waited time.Duration) {
 	if waited > 0 {
 		in.turnEnds = time.Now().Add(min(waited/4, time.Second))
 	}
-	if in.effects.noOutbox == nil && in.steps.flush() {
+	if in.effects.noOutbox == nil && in.steps.flush() && in.saveQueueing() {
 		in.read(in.home, in.state.draft.consumed)
 	}
 	if nudgers := in.nudgers; len(nudgers) > 0 {
@@ -134,25 +150,37 @@ func (in *inbox) readNow(waited time.Duration) {
 // consume passes a posted message to the handler. If the handler has stashed it, r is its request.
 func (in *inbox) consume(ctx actor.Context, p *posted, r *request, next actor.ReceiveFunc) {
 	if r == nil {
-		if !in.take(p) {
-			return // it has to wait for an earlier message, or was read by an earlier activation
-		}
-		if !in.beginAttempt(p) {
+		if !in.take(p) { // it has to wait for an earlier message, or was read by an earlier activation
+			in.endAttempt(p)
 			return
 		}
+		if !in.beginAttempt(p) {
+			in.finishAttempt(p, commit.Retry)
+			in.endAttempt(p)
+			return
+		}
+		if p.scheduled() {
+			waitPastDue(ctx, p.Due)
+		}
 		r = in.newRequest(ctx, commit.Posted)
+		if in.likeReminder(&p.Message) {
+			r.RetryLikeReminder()
+		}
 		r.posted = p
 	}
 	in.steps.handle(ctx, r, func(ctx actor.Context) {
 		message, err := in.client.node.Remote().Types().Decode(p.messageType(), p.Payload.Data)
 		switch {
-		case p.erased:
+		case p.erased, p.withdrawn:
 		case err != nil:
 			ctx.Respond(err)
 		default:
 			p.decoded = message
 			if p.failingFor > 0 {
 				ctx = ctx.WithValues(context.WithValue(ctx, failingKey{}, p.failingFor))
+			}
+			if p.scheduled() {
+				ctx = withScheduledFor(ctx, p.Due)
 			}
 			next(ctx.WithMessage(message))
 		}
@@ -221,10 +249,8 @@ func (in *inbox) read(ctx actor.Context, consumed []string) {
 			}
 			continue
 		}
-		p := &posted{Message: m, reply: ctx.System().NewFuture(0)}
-		in.queue = append(in.queue, p)
-		envelopes = append(envelopes, actor.Envelope{Message: p, Sender: p.reply.PID(),
-			Meta: &actor.Meta{Method: m.Method, Header: map[string]string{grains.MessageID: originalID(m.ID)}}})
+		p, envelope := newPosted(ctx, m)
+		in.queue, envelopes = append(in.queue, p), append(envelopes, envelope)
 	}
 	more := len(messages) == limit && in.hold(ctx, blocking)
 	in.enqueue(ctx, envelopes, more)
@@ -272,14 +298,28 @@ func (in *inbox) erased(by *posted) {
 	in.readLater()
 }
 
+// withdraw updates the inbox after a step has deleted the given messages, which it does to the call of a schedule that it
+// cancels. The argument by is that step's message, or nil.
+func (in *inbox) withdraw(consumed []string, by *posted) {
+	for _, id := range consumed {
+		if p := in.unfinished[originalID(id)]; p != nil && p != by {
+			p.withdrawn = true
+		}
+	}
+	in.queue = slices.DeleteFunc(in.queue, func(p *posted) bool { return p.Delayed && slices.Contains(consumed, p.ID) })
+}
+
 // hold makes the store hold back the successors of unfinished messages, which would otherwise fill
 // every page and keep the messages of other senders waiting. It reports whether it succeeded.
 func (in *inbox) hold(ctx actor.Context, unfinished []*posted) bool {
 	for _, p := range unfinished {
-		m := p.Message
-		m.Attempts = max(m.Attempts, 1) // the SQL stores look only among failed messages for those that hold others back
-		m.Wake = time.Now().Add(holdFor).Truncate(time.Millisecond)
-		if in.postpone(ctx, m) != nil {
+		var err error
+		if p.counted {
+			err = in.saveHolds(p.crashed(holdFor))
+		} else {
+			err = in.postpone(ctx, p.heldUntil(time.Now().Add(holdFor)))
+		}
+		if err != nil {
 			return false
 		}
 	}

@@ -13,6 +13,7 @@ import (
 	"github.com/protocluster/workshop/pkg/protocluster/internal/base/grains"
 	"github.com/protocluster/workshop/pkg/protocluster/internal/inspect"
 	"github.com/protocluster/workshop/pkg/protocluster/state/internal/codec"
+	"github.com/protocluster/workshop/pkg/protocluster/state/internal/dispatch"
 )
 
 // Keep gives each virtual actor of a kind a value of type T that is persisted in store.
@@ -75,6 +76,12 @@ func kindOption(store Store, k *keeper, err error) cluster.KindOption {
 		own := &keeper{backend: backend{store: store}, codec: k.codec, manual: k.manual, journal: k.journal,
 			active: make(map[host]*activation), readOnlyMethods: readOnlyMethods(kind.Service)}
 		own.effects = effectsOf(store)
+		if own.work, _ = workOf(store); own.work != nil {
+			cluster.WithBackground(watchCrashes)(kind)
+			cluster.WithBackground(func(ctx context.Context, node *cluster.Cluster) {
+				dispatch.Run(ctx, queuedKind{own, node, kind.Name}, own.limits)
+			})(kind)
+		}
 		kind.Props = kind.Props.With(actor.WithValue(grains.StateKey{}, own),
 			actor.WithReceiverMiddleware(own.receive), actor.WithReentry(own.reenter), actor.WithSenderMiddleware(own.send))
 	}
@@ -119,8 +126,8 @@ type keeper struct {
 	indexes []*index
 	unique  bool // one of them is
 
-	edition         Edition // zero if the kind names none
 	retries         retries
+	limits          map[string]dispatch.Limit // by method
 	batches         bool
 	rollback        bool
 	retention       time.Duration // of replies; zero unless the kind uses Deduplicate

@@ -1,7 +1,6 @@
 package state
 
 import (
-	"context"
 	"maps"
 	"slices"
 	"time"
@@ -10,23 +9,17 @@ import (
 	"github.com/protocluster/workshop/pkg/protocluster/state/internal/commit"
 )
 
-// This file makes each occurrence of a schedule take effect once, even if the schedule is replaced meanwhile.
+// Without ContinueSchedules, the reminder of a schedule calls the method directly, and setting a schedule again starts a new
+// one. This file makes each of those calls take effect once. With the option, a planner does all of that instead.
 
-// schedule sets the reminder of a scheduled call.
-func (a *activation) schedule(ctx context.Context, r Reminder) {
+// restartSchedule sets the reminder of a scheduled call.
+func (a *activation) restartSchedule(r Appointment) {
 	s := a.steps.current()
 	own := s != nil && s.reminder().GetName() == r.Name // the call is renewing its own schedule
 	if own && s.awaited && s.scheduleCanceled() {
 		return // as if the cancellation had waited for the call
 	}
-	b, ok := a.book(r)
-	if !ok {
-		return
-	}
-	if a.continuesSchedules {
-		b = a.renew(ctx, b, r.At.IsZero())
-	}
-	a.state.setReminder(b)
+	a.state.setReminder(booking{Appointment: r})
 }
 
 // scheduleCanceled reports whether r is a scheduled call whose schedule has been canceled since it began.
@@ -74,25 +67,22 @@ func (w *workingCopy) recordOccurrence(c *changes, r *request) {
 	}
 	o, now := *r.occurrence, time.Now()
 	schedule, changed := c.reminder(o.Name)
-	continues := w.client.continuesSchedules
 	switch replacement, replaced := w.replacements[o.Name]; {
 	case changed:
 	case c.erase:
 		return
-	case replaced && !continues:
-		schedule, now = replacement, o.At // o stands for none of the replacement's later times
 	case replaced:
-		schedule = replacement
-		if schedule.Every > 0 && !schedule.At.After(now) { // it has waited for o, so they were overdue together
-			o.At = laterOf(o.At, schedule.At)
-		}
-	case !continues && r.schedule.occurrenceID() != o.occurrenceID():
+		schedule, now = replacement, o.At // o stands for none of the replacement's later times
+	case r.schedule.occurrenceID() != o.occurrenceID():
 		return // another step has replaced the schedule
 	default:
 		schedule = *r.schedule
 	}
-	if continues || schedule.occurrenceID() == o.occurrenceID() {
-		schedule = schedule.without(o, now)
+	if schedule.occurrenceID() == o.occurrenceID() {
+		o.At = laterOf(o.lastBy(now), schedule.lastBy(now))
+		if schedule.Appointment = schedule.next(o.At); schedule.Every > 0 {
+			schedule.Serial = newSerial() // the scheduler's own update then has no effect
+		}
 	}
 	c.reminders = append(slices.Clip(c.reminders), schedule)
 }

@@ -90,11 +90,11 @@ func post(ctx context.Context, p grains.Post) {
 	a.state.draft.posts = append(a.state.draft.posts, m)
 }
 
-// nudgeReceivers nudges the receivers of the undelayed messages that have just been saved.
+// nudgeReceivers nudges the receivers of the undelayed messages and the scheduled calls that have just been saved.
 func nudgeReceivers(node *cluster.Cluster, saved []Message) {
 	nudged := make(map[cluster.Identity]bool)
 	for _, m := range saved {
-		if !m.Delayed && !nudged[m.To] {
+		if due := !m.Delayed || m.scheduled() && !m.isMark(); due && !nudged[m.To] {
 			nudged[m.To] = true
 			sweep.Nudge(node, m.To)
 		}

@@ -53,27 +53,32 @@ func Remind(ctx context.Context, r Reminder) {
 			a.steps.reject(fmt.Errorf("the reminder name %.50q is reserved for scheduled calls; put your own prefix before it", r.Name))
 			return
 		}
-		if b, ok := a.book(r); ok {
-			a.state.setReminder(b)
+		if err := r.validate(); err != nil {
+			a.steps.reject(err)
+			return
 		}
+		a.state.setReminder(booking{Appointment: a.client.book(r)})
 	}
 }
 
-// book prepares r to be set. If r is invalid, it fails the step instead.
-func (a *activation) book(r Reminder) (b booking, ok bool) {
-	if err := r.validate(); err != nil {
-		a.steps.reject(err)
-		return booking{}, false
+// book returns the row that stores r, which must be valid.
+func (sc *storeClient) book(r Reminder) Appointment {
+	if r.At.IsZero() {
+		r.At = time.Now()
 	}
-	a.client.warnIfNotServed()
-	a.client.wakeScheduler()
-	at := r.At
+	booked := sc.appointment(r.Name, r.At.Truncate(time.Millisecond), r.Every.Truncate(time.Millisecond))
+	booked.Each = r.EachMissed
+	return booked
+}
+
+// appointment returns a new reminder that is about to be saved. If at is zero, it cancels the one with that name.
+func (sc *storeClient) appointment(name string, at time.Time, every time.Duration) Appointment {
 	if at.IsZero() {
-		at = time.Now()
+		return Appointment{ID: sc.id, Name: name}
 	}
-	at = at.Truncate(time.Millisecond)
-	return booking{Appointment: Appointment{ID: a.client.id, Name: r.Name, Serial: newSerial(), Slot: slotOf(a.client.id),
-		At: at, Wake: at, Every: r.Every.Truncate(time.Millisecond), Each: r.EachMissed}}, true
+	sc.warnIfNotServed()
+	sc.wakeScheduler()
+	return Appointment{ID: sc.id, Name: name, Serial: newSerial(), Slot: slotOf(sc.id), At: at, Wake: at, Every: every}
 }
 
 // newSerial returns an Appointment.Serial other than zero, which is that of a cancellation.
@@ -114,7 +119,8 @@ func (w *workingCopy) deferDueReminders(ctx context.Context) (deferred []booking
 		return nil, nil // no reminders are stored
 	}
 	w.draft.reminders = slices.DeleteFunc(lastOfEach(w.draft.reminders, reminderName), func(r booking) bool {
-		if r.At.IsZero() || err != nil {
+		planned := w.client.continuesSchedules && isScheduledCall(r.Name) // the planner has made the call
+		if r.At.IsZero() || planned || err != nil {
 			return false
 		}
 		var stored Appointment
@@ -178,4 +184,19 @@ func (r Appointment) next(now time.Time) Appointment {
 	r.At = r.At.Add(r.Every)
 	r.Wake = r.At
 	return r
+}
+
+// lastBy returns the last due time of r that is not after t, or r.At if there is none.
+func (r Appointment) lastBy(t time.Time) time.Time {
+	if r.Every == 0 || t.Before(r.At) {
+		return r.At
+	}
+	return r.At.Add(t.Sub(r.At).Truncate(r.Every))
+}
+
+func laterOf(a, b time.Time) time.Time {
+	if b.After(a) {
+		return b
+	}
+	return a
 }

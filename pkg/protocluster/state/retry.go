@@ -26,11 +26,13 @@ type RetryPolicy struct {
 // WithRetries sets the retry policy for the posted calls that a kind receives. If methods are given, such as
 // shoppb.OrderGrainChargeMethod, it applies only to those, and takes precedence over a policy without methods. It
 // must follow [Durable], [Keep] or [KeepJournal], and cannot be combined with Type.Manual. By default, a call is parked
-// after ten attempts, which take about four minutes, and with [Edition2026] after a week.
+// after ten attempts, which take about four minutes, and with [Edition2026] after a week. Only in an edition does the policy also
+// apply to scheduled calls, as do [FailingFor] and [RetryAfter].
 //
 // The delay begins at a second and roughly doubles, with jitter. However large the backlog, a member retries
 // five calls of a method per second while they fail, after a first burst, and speeds up gradually once they succeed. A call
-// that has to wait for that skips an attempt. First attempts are not limited.
+// that has to wait for that skips an attempt. While other calls of the method succeed, a call's first three retries are
+// exempt, so that one destination's backlog doesn't starve them. To limit first attempts too, use [WithLimit].
 func WithRetries(p RetryPolicy, methods ...string) cluster.KindOption {
 	p.MaxDelay = cmp.Or(p.MaxDelay, 10*time.Minute)
 	return keeperOption("WithRetries", func(kind *cluster.Kind, k *keeper) error {
@@ -93,12 +95,15 @@ type retries struct {
 
 func (r *retries) policy(method string) RetryPolicy { return cmp.Or(r.byMethod[method], r.all) }
 
-// budget returns the budget that the next attempt at m draws on, or nil if it is not limited.
-func (r *retries) budget(m *Message) *retryBudget {
-	if r.policy(m.Method).For == 0 || m.failure().Since.IsZero() {
+// budget returns the budget that the retries of a method draw on, or nil if they are not limited.
+func (r *retries) budget(method string) *retryBudget {
+	if r.policy(method).For == 0 {
 		return nil
 	}
-	b, _ := r.budgets.LoadOrStore(m.Method, new(retryBudget))
+	b, ok := r.budgets.Load(method)
+	if !ok {
+		b, _ = r.budgets.LoadOrStore(method, new(retryBudget))
+	}
 	return b.(*retryBudget)
 }
 
@@ -111,18 +116,29 @@ func (p RetryPolicy) delay(since time.Time) time.Duration {
 // Time adds retriesPerSecond tokens to a budget, up to retryBurst. Successes add more, up to maxRetryTokens.
 const retriesPerSecond, retryBurst, maxRetryTokens = 5, 20, 200
 
+// A call is young while it has failed at most youngAttempts times, within youngFor. A method counts as partly healthy
+// for healthyFor after a success.
+const youngAttempts, youngFor, healthyFor = 3, time.Minute, 10 * time.Minute
+
+func (p *posted) isYoung() bool { return p.Attempts <= youngAttempts && p.failingFor < youngFor }
+
 // A retryBudget limits the retries of one method. Each costs a token, and one that succeeds earns two, so the rate
-// stays low during an outage and then grows as in TCP's slow start. It is safe for concurrent use.
+// stays low during an outage and then grows as in TCP's slow start. While the method is partly healthy, young calls retry
+// for free, because the budget may be spent on another destination's backlog. It is safe for concurrent use.
 type retryBudget struct {
 	mu     sync.Mutex
 	tokens float64   // invariant: 0 <= tokens <= maxRetryTokens
 	filled time.Time // when time last added tokens
+	worked time.Time // when a call last succeeded
 }
 
-// take spends a token, and reports whether there was one.
-func (b *retryBudget) take() bool {
+// take pays for a retry, and reports whether it could.
+func (b *retryBudget) take(young bool) bool {
 	b.mu.Lock()
 	defer b.mu.Unlock()
+	if young && time.Since(b.worked) < healthyFor {
+		return true
+	}
 	earned := time.Since(b.filled).Seconds() * retriesPerSecond
 	b.tokens = max(b.tokens, min(b.tokens+earned, retryBurst))
 	b.filled = time.Now()
@@ -133,8 +149,10 @@ func (b *retryBudget) take() bool {
 	return true
 }
 
-func (b *retryBudget) succeeded() {
+func (b *retryBudget) succeeded(retry bool) {
 	b.mu.Lock()
 	defer b.mu.Unlock()
-	b.tokens = min(b.tokens+2, maxRetryTokens)
+	if b.worked = time.Now(); retry {
+		b.tokens = min(b.tokens+2, maxRetryTokens)
+	}
 }

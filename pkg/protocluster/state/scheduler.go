@@ -343,7 +343,10 @@ func (s *scheduler) retry(ctx actor.Context, r Appointment, err error) {
 	k := keyOf(r)
 	f := s.failed[k]
 	f.retryAt, f.outdated = time.Now(), errors.Is(err, errOutdated)
-	if errors.Is(err, context.DeadlineExceeded) && errors.Is(err, actor.ErrUnknownOutcome) {
+	switch {
+	case errors.Is(err, errWaiting):
+		f.retryAt = f.retryAt.Add(backoff.Half(min(max(time.Since(r.At), minRetryDelay), maxRetryDelay)))
+	case errors.Is(err, context.DeadlineExceeded) && errors.Is(err, actor.ErrUnknownOutcome):
 		// The handler is probably still running. Retry without backoff, so that an attempt is
 		// waiting for the result when it finishes.
 		f.timeouts++
@@ -351,7 +354,7 @@ func (s *scheduler) retry(ctx actor.Context, r Appointment, err error) {
 			ctx.System().Logger().Warn("state: reminder has not finished after a minute or more",
 				"identity", r.ID.String(), "name", label(r.Name))
 		}
-	} else {
+	default:
 		f.errors++
 		f.retryAt = f.retryAt.Add(backoff.Delay(f.errors, minRetryDelay, maxRetryDelay))
 		if !f.outdated {

@@ -149,6 +149,9 @@ func (x *sealing) apply(e *entry, plan commit.Plan) error {
 	if done != nil {
 		w.recordOccurrence(&e.changes, s.request)
 	}
+	if plan.Store == commit.Consumed && x.continuesSchedules && s.posted.scheduled() {
+		x.planner.finish(s.ctx, &e.changes, &s.posted.Message)
+	}
 	version := w.versionAfter(&e.changes)
 	if err := x.saveClaims(e); err != nil {
 		e.changes = changes{}
@@ -236,6 +239,9 @@ func (x *sealing) announce(e *entry, plan commit.Plan) {
 	x.throttle.noteStep(s.request.ctx, !e.empty())
 	if s.posted != nil {
 		x.inbox.advance(s, plan, x.facts)
+	}
+	if len(e.reminders) > 0 {
+		x.inbox.withdraw(e.consumed, s.posted)
 	}
 	if e.erase {
 		x.replies.erased(s.request)

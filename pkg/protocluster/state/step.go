@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"time"
 
 	"github.com/protocluster/workshop/pkg/protocluster/actor"
 	"github.com/protocluster/workshop/pkg/protocluster/state/internal/commit"
@@ -17,6 +18,7 @@ type step struct {
 	*request
 
 	ctx   actor.Context
+	began time.Time // in whole milliseconds; set only with ContinueSchedules
 	start savepoint
 	undo  undo.Log // the buffer of start
 
@@ -47,6 +49,9 @@ func (k *keeper) newStep(ctx actor.Context, r *request) *step {
 		s = new(step)
 	}
 	s.request, s.ctx = r, ctx
+	if k.continuesSchedules {
+		s.began = time.Now().Truncate(time.Millisecond)
+	}
 	return s
 }
 
@@ -72,6 +77,7 @@ type runner struct {
 	// These are notified of each step that ends.
 	keys     *replyTable
 	inbox    *inbox
+	planner  *planner
 	throttle *throttle
 
 	continuations int  // of the application, that have yet to run

@@ -54,7 +54,7 @@ func (o sweptOutbox) Heads(ctx context.Context, after scan.Key, until time.Time,
 }
 
 func (o sweptOutbox) Fail(ctx context.Context, h scan.Head, cause error) error {
-	m := Message{ID: h.ID, From: h.From, To: h.To, Due: h.Due, Attempts: h.Attempts}
+	m := Message{ID: h.ID, From: h.From, To: h.To, Due: h.Due, Attempts: h.Attempts, Error: cause.Error()}
 	return o.store.Postpone(ctx, failAttempt(o.log, &posted{Message: m}, RetryPolicy{}, cause))
 }
 

@@ -114,7 +114,7 @@ func (w *workingCopy) setReminder(r booking) {
 
 // cancelReminder makes the draft delete the reminder with the given name.
 func (w *workingCopy) cancelReminder(name string) {
-	w.setReminder(booking{Appointment: Appointment{ID: w.client.id, Name: name}})
+	w.setReminder(booking{Appointment: w.client.appointment(name, time.Time{}, 0)})
 }
 
 // eraseAll resets the state and makes the next save delete the stored data.
@@ -222,7 +222,7 @@ func (w *workingCopy) save(ctx context.Context, from *changes) error {
 	c := &Change{ID: w.client.id, Token: w.token, Writer: rand.Uint64N(1 << 63), From: w.version,
 		Version: w.version + max(1, uint64(len(from.events))), Keep: !from.hasState, State: from.state, Events: from.events,
 		Posted: from.posts, Consumed: from.consumed, Replies: slices.Clip(lastOfEach(from.replies, replyKey)),
-		Indexes: w.index.forSave(from.keys), Claimed: w.client.prunes && w.token != actor.Token{}}
+		Indexes: w.index.forSave(from.keys), Claimed: w.client.prunes() && w.token != actor.Token{}}
 	w.client.addBookings(c, lastOfEach(from.reminders, reminderName))
 	c.Posted = withoutConsumed(c.Posted, c.Consumed)
 	var after tally

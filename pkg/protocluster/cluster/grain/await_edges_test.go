@@ -205,7 +205,7 @@ func TestSchedule_ResumedDuringAwaitIsOneOccurrence(t *testing.T) {
 	})
 }
 
-func TestSchedule_MovedEarlierOrBegunAgainRunsAtOnce(t *testing.T) {
+func TestSchedule_MovedEarlierOrBegunAgainRunsOnlyFromNow(t *testing.T) {
 	var start time.Time
 	runCommands(t, func(ctx grain.Context, command string) error {
 		at := start
@@ -217,14 +217,20 @@ func TestSchedule_MovedEarlierOrBegunAgainRunsAtOnce(t *testing.T) {
 			at = start.Add(time.Minute)
 		case "begin again":
 			_ = bill(ctx, time.Time{})
+		case "bill from now":
+			at = time.Now()
+			<-time.After(time.Second) // the time is still ahead for this handler
 		}
 		return billEveryMinute(ctx, at)
 	}, func(t *testing.T, store *memory.Store, call func(string, ...cluster.CallOption) error) {
 		start = time.Now()
-		for bills, command := range []string{"trial", "end the trial", "begin again"} {
+		for _, command := range []string{"trial", "end the trial", "begin again"} {
 			require.NoError(t, call(command))
 			testkit.Advance(5 * time.Second)
-			assert.EqualValues(t, bills, savingsOf(t, store, "ada").Cents, command)
+			assert.Zero(t, savingsOf(t, store, "ada").Cents, command)
 		}
+		require.NoError(t, call("bill from now"))
+		testkit.Advance(5 * time.Second)
+		assert.EqualValues(t, 1, savingsOf(t, store, "ada").Cents)
 	})
 }

@@ -95,7 +95,7 @@ func testSingleCallRenewedByOnStart(t *testing.T, opts ...cluster.KindOption) {
 	}
 }
 
-// After an outage, the overdue call stands for every time that has passed, unless a method sets the schedule from one of them.
+// After an outage, the overdue call stands for every time that has passed, even if a method sets the schedule from one of them.
 func TestSchedule_RenewedAfterAnOutage(t *testing.T) {
 	thisHour := func(b *billing, _ int64) time.Time { return b.began.Add(time.Since(b.began).Truncate(time.Hour)) }
 	unpaidHour := func(b *billing, paid int64) time.Time { return b.began.Add(time.Duration(paid) * time.Hour) }
@@ -106,10 +106,10 @@ func TestSchedule_RenewedAfterAnOutage(t *testing.T) {
 	}{
 		"by OnStart from this hour":   {"start", thisHour, 2},
 		"by OnStart from now":         {"start", func(*billing, int64) time.Time { return time.Now() }, 2},
-		"by a request from this hour": {"request", thisHour, 3},
+		"by a request from this hour": {"request", thisHour, 2},
 		"by a request from the start": {"request", func(b *billing, _ int64) time.Time { return b.began }, 2},
-		"by a request, to catch up":   {"request", unpaidHour, 4},
-		"by the call, to catch up":    {"bill", unpaidHour, 4},
+		"by a request, to catch up":   {"request", unpaidHour, 2},
+		"by the call, to catch up":    {"bill", unpaidHour, 2},
 	} {
 		t.Run(name, func(t *testing.T) {
 			runBilling(t, func(b *billing, ctx grain.Context, command string) error {
@@ -153,7 +153,7 @@ func TestSchedule_RenewedByACallThatErases(t *testing.T) {
 	}, state.ContinueSchedules())
 }
 
-func TestSchedule_MovedBackAfterFailingForDays(t *testing.T) {
+func TestSchedule_MovedWhileFailingKeepsTheCall(t *testing.T) {
 	const day = 24 * time.Hour
 	var declined atomic.Bool
 	runBilling(t, func(b *billing, ctx grain.Context, command string) error {
@@ -176,20 +176,20 @@ func TestSchedule_MovedBackAfterFailingForDays(t *testing.T) {
 		b.outage(3 * day)
 		testkit.Advance(3 * time.Minute)
 		b.call("first", time.Minute)
-		assert.Equal(t, 1, b.charges())
+		assert.Equal(t, 2, b.charges(), "the first time has had its call, and the declined one is retried")
 	}, state.ContinueSchedules())
 }
 
-// A slowFinder takes some time to look up a reminder.
+// A slowFinder takes some time to look up a schedule.
 type slowFinder struct {
 	*memory.Store
 
 	latency time.Duration
 }
 
-func (s slowFinder) FindReminder(ctx context.Context, id cluster.Identity, name string) (state.Appointment, error) {
+func (s slowFinder) FindSchedule(ctx context.Context, id cluster.Identity, name string) (state.Appointment, state.Schedule, error) {
 	<-time.After(s.latency)
-	return s.Store.FindReminder(ctx, id, name)
+	return s.Store.FindSchedule(ctx, id, name)
 }
 
 // A daily job that has more to do asks to run again now, in the millisecond in which it was due.

@@ -42,12 +42,16 @@ func Post(ctx context.Context, c Client, m Method, request any, opts ...PostOpti
 // The request names the schedule, so scheduling an equal one replaces it. It may set only its field 1, to a
 // number or a string of up to about 700 bytes. Otherwise the handler fails, whatever it replies. The
 // schedule is saved with the handler's other changes. For a single call with more data, use [Post] with
-// state.After. A time in the past is due immediately, even if the replaced schedule has already run for it;
-// state.Edition2026 or state.ContinueSchedules prevents that for a repeating schedule.
+// state.After.
 //
-// A call that fails is retried like a state.Reminder. One that succeeds is recorded together with its
-// changes, so they take effect once, unless an earlier step of the handler has saved some. A Manual kind
-// must call state.Save, as for any reminder.
+// With state.Edition2026, a call that is due is a posted call, and is retried and limited like one. A repeating
+// schedule that is set again, even after a change or a cancellation, goes on with its first time that is still ahead.
+// A new one whose first time has passed gets one call now. Calls never overlap or pile up: a time that comes while the last
+// call is unfinished waits for it, and times that are overdue together get one call; see state.ScheduledFor.
+//
+// Without an edition, a call that fails is retried like a state.Reminder, and takes effect once unless an earlier step of
+// the handler has saved changes. Unless the kind has state.ContinueSchedules, a time in the past is due immediately, even
+// if the replaced schedule has already run for it. A Manual kind must call state.Save, as for any reminder.
 //
 // Schedule returns an error only if c is the client of another grain, or ctx does not belong to a
 // handler of a kind with persistent state.
@@ -59,8 +63,31 @@ func Schedule(ctx context.Context, c Client, m Method, request any, at time.Time
 	return err
 }
 
-// Unschedule cancels the schedule that [Schedule] made for an equal request, if there is one, and returns
-// the same errors. It is called by generated code.
+// A Calendar gives the times of a schedule in local time. A local time that the clocks repeat gets a call when it first
+// comes, and one that they skip gets a call when they go forward.
+type Calendar struct {
+	// Cron has the five fields of a crontab: minute, hour, day, month and weekday. "0 9 1 * *" is 09:00 on the first of each
+	// month. The day L is the last of a month. A date matches if its day or its weekday does, unless either is *.
+	Cron string
+	// Zone is "UTC" or an IANA name, such as "Europe/Zurich". Package service includes the zone data. Other programs need
+	// the system's, or must import time/tzdata.
+	Zone string
+}
+
+// ScheduleOn is like [Schedule], but calls the method at each time of on that is still ahead. It is called by generated
+// code. If on is invalid, the handler fails, whatever it replies.
+//
+// The kind must have state.Edition2026, on every member. A member without it would end the schedule after one call.
+func ScheduleOn(ctx context.Context, c Client, m Method, request any, on Calendar) error {
+	calendar, err := c.calendar(ctx, m)
+	if err == nil {
+		calendar.ScheduleOn(ctx, grains.Post{Method: m.Name, Message: request}, on.Cron, on.Zone)
+	}
+	return err
+}
+
+// Unschedule cancels the schedule that [Schedule] or [ScheduleOn] made for an equal request, if there is one, and returns
+// the same errors. No further attempt at its unfinished call starts. It is called by generated code.
 func Unschedule(ctx context.Context, c Client, m Method, request any) error {
 	calendar, err := c.calendar(ctx, m)
 	if err == nil {

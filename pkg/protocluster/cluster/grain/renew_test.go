@@ -3,7 +3,6 @@ package grain_test
 import (
 	"context"
 	"errors"
-	"slices"
 	"strings"
 	"sync/atomic"
 	"testing"
@@ -97,7 +96,7 @@ func TestSchedule_RenewalSeesTheFinishedOccurrence(t *testing.T) {
 		renewal time.Duration // how long the renewing method works first
 		edit    func(*state.Change)
 	}{
-		"of an earlier release": {edit: dropReceipts},
+		"of an earlier release": {edit: dropRecords},
 		"in its own batch":      {opts: []cluster.KindOption{state.BatchCommits()}, edit: func(*state.Change) {}},
 		"in an overdue batch": {opts: []cluster.KindOption{state.BatchCommits()}, renewal: 150 * time.Millisecond,
 			edit: func(*state.Change) { <-time.After(100 * time.Millisecond) }},
@@ -129,14 +128,12 @@ func TestSchedule_RenewalSeesTheFinishedOccurrence(t *testing.T) {
 	}
 }
 
-// dropReceipts makes c like a change by e9d21a15, which doesn't store how far a schedule has run.
-func dropReceipts(c *state.Change) {
-	c.Replies = slices.DeleteFunc(slices.Clone(c.Replies), func(r state.Reply) bool { return r.Payload.Type == "schedule-done" })
-}
+// dropRecords makes c like a change by e9d21a15, which doesn't store how far a schedule has run.
+func dropRecords(c *state.Change) { c.Schedules = nil }
 
 func TestSchedule_OfAnEarlierReleaseMovesEarlier(t *testing.T) {
 	var from time.Time
-	store := editingStore{memory.New(), dropReceipts}
+	store := editingStore{memory.New(), dropRecords}
 	kinds := accounts(account{func(ctx grain.Context, r *bankpb.TransferRequest) error {
 		if r.GetTo() == "bill" {
 			state.Of[savings](ctx).Cents++

@@ -27,8 +27,7 @@ func (s series) latest(now int) int {
 	return now - (now-s.from)%s.every
 }
 
-// However a schedule is moved, it runs exactly when it has a due time after the last one that is done, or begins with
-// one that was missed.
+// However a schedule is moved, it runs once if it begins in the past, and then exactly when one of its times comes.
 func TestSchedule_MovedAtRandomNeitherRepeatsNorSkips(t *testing.T) {
 	for _, seed := range soak.Seeds(t, uint64(40)) {
 		t.Run(strconv.FormatUint(seed, 10), func(t *testing.T) { testMoves(t, rand.New(rand.NewPCG(seed, 0))) })
@@ -53,20 +52,8 @@ func testMoves(t *testing.T, random *rand.Rand) {
 		return billEvery(ctx, start.Add(time.Duration(current.from)*time.Minute), time.Duration(current.every)*time.Minute)
 	}, func(t *testing.T, store *memory.Store, call func(string, ...cluster.CallOption) error) {
 		start = time.Now()
-		ran, done, bills := -1, -1, 0
+		bills := 0
 		var history []string
-		expect := func(now int) {
-			if current.from > ran {
-				done = min(done, current.from-1)
-			}
-			if due := current.latest(now); due > done {
-				ran = current.from
-				for ran <= done {
-					ran += current.every
-				}
-				done, bills = due, bills+1
-			}
-		}
 		for now := range 5 {
 			// An occurrence that awaits is still running at the first move.
 			testkit.Advance(time.Until(start.Add(time.Duration(now)*time.Minute + 3*time.Second)))
@@ -74,14 +61,18 @@ func testMoves(t *testing.T, random *rand.Rand) {
 				current = series{from: random.IntN(now + 3), every: 1 + random.IntN(2)}
 				history = append(history, fmt.Sprintf("at %d %+v", now, current))
 				require.NoError(t, call("move"))
-				expect(now)
+				if len(history) == 1 && current.from == 0 {
+					bills++
+				}
 				testkit.Advance(15 * time.Second)
 				require.EqualValues(t, bills, savingsOf(t, store, "ada").Cents, history)
 				if reactivates {
 					require.NoError(t, call("stop"))
 				}
 			}
-			expect(now + 1)
+			if current.latest(now+1) == now+1 {
+				bills++
+			}
 		}
 	})
 }

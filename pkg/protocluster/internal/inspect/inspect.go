@@ -11,6 +11,7 @@ import (
 	"sync/atomic"
 	"time"
 
+	"github.com/protocluster/workshop/pkg/protocluster/internal/base/crashes"
 	"github.com/protocluster/workshop/pkg/protocluster/internal/base/tally"
 )
 
@@ -37,6 +38,8 @@ type Node struct {
 	OutboxFailing Peak            // nanoseconds for which the outbox messages that have just failed had been failing
 	OutboxAge     Peak            // nanoseconds for which due, unparked outbox messages have waited
 	Parked        Peak            // number of parked outbox messages
+
+	Crashes crashes.Watch // shared by the kinds with state
 
 	QueueWait Peak          // nanoseconds that messages have waited in the mailboxes of virtual actors
 	Shed      atomic.Uint64 // messages that this node rejected because of overload

@@ -138,9 +138,12 @@ func (*Done) Descriptor() ([]byte, []int) {
 	return file_statepb_state_proto_rawDescGZIP(), []int{1}
 }
 
-// Look activates a reminder scheduler. The reply is Done.
+// Look activates a reminder scheduler, or tells a virtual actor to read its inbox. The reply is Done.
 type Look struct {
-	state         protoimpl.MessageState `protogen:"open.v1"`
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// If set, the actor instead attempts the queued message with this ID, and replies once that has ended.
+	TurnOf        string `protobuf:"bytes,1,opt,name=turn_of,json=turnOf,proto3" json:"turn_of,omitempty"`
+	WakeMs        int64  `protobuf:"varint,2,opt,name=wake_ms,json=wakeMs,proto3" json:"wake_ms,omitempty"` // of that message, in Unix time; the turn is void if it has another
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -175,6 +178,20 @@ func (*Look) Descriptor() ([]byte, []int) {
 	return file_statepb_state_proto_rawDescGZIP(), []int{2}
 }
 
+func (x *Look) GetTurnOf() string {
+	if x != nil {
+		return x.TurnOf
+	}
+	return ""
+}
+
+func (x *Look) GetWakeMs() int64 {
+	if x != nil {
+		return x.WakeMs
+	}
+	return 0
+}
+
 var File_statepb_state_proto protoreflect.FileDescriptor
 
 const file_statepb_state_proto_rawDesc = "" +
@@ -186,8 +203,10 @@ const file_statepb_state_proto_rawDesc = "" +
 	"\x06due_ms\x18\x03 \x01(\x03R\x05dueMs\x12\x19\n" +
 	"\bevery_ms\x18\x04 \x01(\x03R\aeveryMs\x12\x12\n" +
 	"\x04each\x18\x05 \x01(\bR\x04each\"\x06\n" +
-	"\x04Done\"\x06\n" +
-	"\x04LookBHZFgithub.com/protocluster/workshop/pkg/protocluster/internal/gen/statepbb\x06proto3"
+	"\x04Done\"8\n" +
+	"\x04Look\x12\x17\n" +
+	"\aturn_of\x18\x01 \x01(\tR\x06turnOf\x12\x17\n" +
+	"\awake_ms\x18\x02 \x01(\x03R\x06wakeMsBHZFgithub.com/protocluster/workshop/pkg/protocluster/internal/gen/statepbb\x06proto3"
 
 var (
 	file_statepb_state_proto_rawDescOnce sync.Once

@@ -57,15 +57,24 @@ type Message struct {
 	state   state
 	trace   trace
 	stashed bool // it will return to the handler, if necessary in the next activation
+	// repeatable is set for a posted message that may run again after it has saved changes, as a reminder may.
+	repeatable bool
 }
 
 // New returns the state of a message that has not been handled yet.
 func New(p Policy, a Arrival) Message { return Message{policy: p, arrival: a} }
 
+// RetryLikeReminder makes a posted message fail as a reminder does: Policy.Rollback alone decides whether its changes
+// are discarded, and it is retried even if it has saved some.
+func (m *Message) RetryLikeReminder() { m.repeatable = true }
+
+// runsOnce reports whether the message must not run again once it has saved changes.
+func (m *Message) runsOnce() bool { return m.arrival == Posted && !m.repeatable }
+
 // Undoable reports whether a step that neither panics nor is invalid may have to be discarded.
 // A posted message that has saved nothing must stay that way when it fails, so that it can be retried.
 func (m *Message) Undoable() bool {
-	retriable := m.arrival == Posted && m.trace == noTrace
+	retriable := m.runsOnce() && m.trace == noTrace
 	return m.policy.Rollback || retriable
 }
 
@@ -217,7 +226,7 @@ func (m *Message) endDurable(s Step, changed bool) (Record, Outcome) {
 		m.state = forwarded
 	}
 	record, then := Nothing, Wait
-	if changed && m.arrival == Posted {
+	if changed && m.runsOnce() {
 		record = Begun
 	}
 	unfinished := s.Pending || s.End == Paused || m.stashed || m.state == forwarded
@@ -240,7 +249,7 @@ func (m *Message) finish() Outcome {
 		return Drop
 	case was != failed && was != broken:
 		return Done
-	case m.arrival == Posted && m.trace != noTrace:
+	case m.runsOnce() && m.trace != noTrace:
 		return Park
 	}
 	return Retry

@@ -194,6 +194,9 @@ func (s *sweeper) page(ctx context.Context, after scan.Key, until time.Time) (he
 // member hosts may belong to another service that shares the database.
 func (s *sweeper) isHosted(h scan.Head) bool {
 	age := time.Since(h.Due)
+	if h.Attempts == 0 { // a schedule may have posted it long after its time
+		age = min(age, time.Since(h.Wake))
+	}
 	inspect.Of(s.node).OutboxAge.Observe(int64(age))
 	hosted := len(s.node.View().Hosts(h.To.Kind)) > 0
 	if age > overdueAfter && h.Attempts == 0 {

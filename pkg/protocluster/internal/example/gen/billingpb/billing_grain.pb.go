@@ -94,6 +94,12 @@ func (c OrderGrainClient) ScheduleCharge(ctx context.Context, request *Money, at
 	return grain.Schedule(ctx, c.client, grain.Method{Name: "Charge"}, request, at, every)
 }
 
+// ScheduleChargeOn calls Charge on the calling grain at the times of a calendar.
+// See [grain.ScheduleOn].
+func (c OrderGrainClient) ScheduleChargeOn(ctx context.Context, request *Money, on grain.Calendar) error {
+	return grain.ScheduleOn(ctx, c.client, grain.Method{Name: "Charge"}, request, on)
+}
+
 // UnscheduleCharge cancels the calls that were scheduled with an equal request.
 func (c OrderGrainClient) UnscheduleCharge(ctx context.Context, request *Money) error {
 	return grain.Unschedule(ctx, c.client, grain.Method{Name: "Charge"}, request)
@@ -232,6 +238,12 @@ func (c SubscriptionGrainClient) PostBill(ctx context.Context, request *emptypb.
 // unless every is zero. See [grain.Schedule].
 func (c SubscriptionGrainClient) ScheduleBill(ctx context.Context, request *emptypb.Empty, at time.Time, every time.Duration) error {
 	return grain.Schedule(ctx, c.client, grain.Method{Name: "Bill"}, request, at, every)
+}
+
+// ScheduleBillOn calls Bill on the calling grain at the times of a calendar.
+// See [grain.ScheduleOn].
+func (c SubscriptionGrainClient) ScheduleBillOn(ctx context.Context, request *emptypb.Empty, on grain.Calendar) error {
+	return grain.ScheduleOn(ctx, c.client, grain.Method{Name: "Bill"}, request, on)
 }
 
 // UnscheduleBill cancels the calls that were scheduled with an equal request.

@@ -103,6 +103,12 @@ func (c DoorGrainClient) ScheduleUnlock(ctx context.Context, request *wrapperspb
 	return grain.Schedule(ctx, c.client, grain.Method{Name: "Open"}, request, at, every)
 }
 
+// ScheduleUnlockOn calls Unlock on the calling grain at the times of a calendar.
+// See [grain.ScheduleOn].
+func (c DoorGrainClient) ScheduleUnlockOn(ctx context.Context, request *wrapperspb.StringValue, on grain.Calendar) error {
+	return grain.ScheduleOn(ctx, c.client, grain.Method{Name: "Open"}, request, on)
+}
+
 // UnscheduleUnlock cancels the calls that were scheduled with an equal request.
 func (c DoorGrainClient) UnscheduleUnlock(ctx context.Context, request *wrapperspb.StringValue) error {
 	return grain.Unschedule(ctx, c.client, grain.Method{Name: "Open"}, request)

@@ -103,6 +103,12 @@ func (c AccountGrainClient) ScheduleCredit(ctx context.Context, request *Money, 
 	return grain.Schedule(ctx, c.client, grain.Method{Name: "Credit"}, request, at, every)
 }
 
+// ScheduleCreditOn calls Credit on the calling grain at the times of a calendar.
+// See [grain.ScheduleOn].
+func (c AccountGrainClient) ScheduleCreditOn(ctx context.Context, request *Money, on grain.Calendar) error {
+	return grain.ScheduleOn(ctx, c.client, grain.Method{Name: "Credit"}, request, on)
+}
+
 // UnscheduleCredit cancels the calls that were scheduled with an equal request.
 func (c AccountGrainClient) UnscheduleCredit(ctx context.Context, request *Money) error {
 	return grain.Unschedule(ctx, c.client, grain.Method{Name: "Credit"}, request)
@@ -172,6 +178,12 @@ func (c AccountFeesGrainClient) PostChargeFee(ctx context.Context, request *Mone
 // unless every is zero. See [grain.Schedule].
 func (c AccountFeesGrainClient) ScheduleChargeFee(ctx context.Context, request *Money, at time.Time, every time.Duration) error {
 	return grain.Schedule(ctx, c.client, grain.Method{Name: "ChargeFee"}, request, at, every)
+}
+
+// ScheduleChargeFeeOn calls ChargeFee on the calling grain at the times of a calendar.
+// See [grain.ScheduleOn].
+func (c AccountFeesGrainClient) ScheduleChargeFeeOn(ctx context.Context, request *Money, on grain.Calendar) error {
+	return grain.ScheduleOn(ctx, c.client, grain.Method{Name: "ChargeFee"}, request, on)
 }
 
 // UnscheduleChargeFee cancels the calls that were scheduled with an equal request.
@@ -261,6 +273,12 @@ func (c OrderGrainClient) ScheduleCharge(ctx context.Context, request *ChargeReq
 	return grain.Schedule(ctx, c.client, grain.Method{Name: "Charge"}, request, at, every)
 }
 
+// ScheduleChargeOn calls Charge on the calling grain at the times of a calendar.
+// See [grain.ScheduleOn].
+func (c OrderGrainClient) ScheduleChargeOn(ctx context.Context, request *ChargeRequest, on grain.Calendar) error {
+	return grain.ScheduleOn(ctx, c.client, grain.Method{Name: "Charge"}, request, on)
+}
+
 // UnscheduleCharge cancels the calls that were scheduled with an equal request.
 func (c OrderGrainClient) UnscheduleCharge(ctx context.Context, request *ChargeRequest) error {
 	return grain.Unschedule(ctx, c.client, grain.Method{Name: "Charge"}, request)
@@ -276,6 +294,12 @@ func (c OrderGrainClient) PostRemind(ctx context.Context, request *emptypb.Empty
 // unless every is zero. See [grain.Schedule].
 func (c OrderGrainClient) ScheduleRemind(ctx context.Context, request *emptypb.Empty, at time.Time, every time.Duration) error {
 	return grain.Schedule(ctx, c.client, grain.Method{Name: "Remind"}, request, at, every)
+}
+
+// ScheduleRemindOn calls Remind on the calling grain at the times of a calendar.
+// See [grain.ScheduleOn].
+func (c OrderGrainClient) ScheduleRemindOn(ctx context.Context, request *emptypb.Empty, on grain.Calendar) error {
+	return grain.ScheduleOn(ctx, c.client, grain.Method{Name: "Remind"}, request, on)
 }
 
 // UnscheduleRemind cancels the calls that were scheduled with an equal request.

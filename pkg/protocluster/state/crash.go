@@ -1,0 +1,109 @@
+package state
+
+import (
+	"context"
+	"errors"
+	"slices"
+	"time"
+
+	"github.com/protocluster/workshop/pkg/protocluster/cluster"
+	"github.com/protocluster/workshop/pkg/protocluster/internal/base/backoff"
+	"github.com/protocluster/workshop/pkg/protocluster/internal/base/crashes"
+	"github.com/protocluster/workshop/pkg/protocluster/internal/inspect"
+	"github.com/protocluster/workshop/pkg/protocluster/state/internal/storecall"
+)
+
+// An attempt that may crash its member is stored as having done so before it begins. Any outcome then replaces
+// that record. Package crashes decides which attempts those are.
+
+const (
+	// maxSuspects is how many of its first attempts an activation checks. A message that was running during a crash is
+	// at the front of its inbox, so a long one costs no more writes than this.
+	maxSuspects = inboxPage
+	// The backoff after a crash quadruples from minCrashDelay to maxCrashDelay.
+	minCrashDelay, maxCrashDelay = 4 * time.Second, 4 * time.Minute
+)
+
+var (
+	errUnended = errors.New("the latest attempt is still running, or its member has crashed")
+	errCrashes = errors.New("several attempts in a row have ended with a crash of their member, as when it runs out of memory")
+)
+
+// watchCrashes notes that node has started, and then each member that fails, until ctx is done.
+func watchCrashes(ctx context.Context, node *cluster.Cluster) {
+	watch := &inspect.Of(node).Crashes
+	watch.Notice()
+	var up []cluster.Member
+	for view := range node.Views(ctx) {
+		present := slices.DeleteFunc(slices.Clone(view.Members), func(m cluster.Member) bool { return m.Status == cluster.Down })
+		if slices.ContainsFunc(up, func(m cluster.Member) bool {
+			return !slices.ContainsFunc(present, func(other cluster.Member) bool { return other.ID == m.ID })
+		}) {
+			watch.Notice()
+		}
+		up = slices.DeleteFunc(present, func(m cluster.Member) bool { return m.Status != cluster.Up })
+	}
+}
+
+func (in *inbox) crashes() *crashes.Watch { return &inspect.Of(in.client.node).Crashes }
+
+// loadCrashes sets p.held for a message from the inbox.
+func (in *inbox) loadCrashes(p *posted) error {
+	p.held = Hold{Message: p.Message}
+	if p.failure().Cause != errUnended.Error() { // it can have no crashes, so spare the read
+		return nil
+	}
+	stored, err := in.findHold(p.ID)
+	p.held.Crashes = stored.Crashes
+	return err
+}
+
+// countAttempt counts the attempt at p in advance if it is a suspect. It reports whether the attempt may begin.
+func (in *inbox) countAttempt(p *posted) bool {
+	count, ready := p.held.Crashes, p.held.Queued
+	if !p.hasTurn() {
+		ready = laterOf(p.Due, p.Wake)
+	}
+	in.attempts++
+	if suspect := count > 0 || in.attempts <= maxSuspects && in.crashes().Suspects(ready); !suspect {
+		return true
+	}
+	if !in.crashes().Enter(count) {
+		_ = in.saveHolds(Hold{Message: p.heldUntil(time.Now().Add(backoff.Half(minCrashDelay))), Crashes: count}) // or the sweep nudges
+		return false
+	}
+	p.counted = true
+	in.watch(p)
+	return in.saveHolds(p.crashed(backoff.Half(min(minCrashDelay<<(2*count), maxCrashDelay)))) == nil
+}
+
+// crashed returns what is stored about p while its attempt is counted. The next attempt is after the given delay.
+func (p *posted) crashed(delay time.Duration) Hold {
+	m, f := p.Message, p.failure()
+	f.Cause = errUnended.Error()
+	m.Attempts, m.Error, m.Wake = max(m.Attempts, 1), f.String(), time.Now().Add(delay).Truncate(time.Millisecond)
+	return Hold{Message: m, Crashes: p.held.Crashes + 1}
+}
+
+// parkCrashing parks p, which has crashed too many members.
+func (in *inbox) parkCrashing(p *posted) {
+	in.home.Logger().Error("state: parked a posted message that keeps crashing its member; fix the cause, then retry or drop the message",
+		"id", p.ID, "from", p.From.String(), "to", p.To.String(), "method", p.Method, "crashes", p.held.Crashes)
+	m := p.Message
+	m.Attempts, m.Wake, m.Error = max(m.Attempts, p.held.Crashes), time.Time{}, errCrashes.Error()
+	_ = in.postpone(in.home, m) // otherwise the sweep nudges the actor again
+}
+
+// uncount undoes countAttempt for attempts that were interrupted without a crash. It tries only briefly, because the cause
+// may be that the store is failing.
+func (in *inbox) uncount(interrupted []*posted) {
+	var holds []Hold
+	for _, p := range interrupted {
+		if p.counted {
+			holds = append(holds, p.held)
+		}
+	}
+	if len(holds) > 0 {
+		_ = storecall.Once(context.WithoutCancel(in.home), time.Second, func(ctx context.Context) error { return in.work.Hold(ctx, holds) })
+	}
+}
