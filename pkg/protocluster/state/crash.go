@@ -58,14 +58,22 @@ func (in *inbox) loadCrashes(p *posted) error {
 	return err
 }
 
+// suspects reports whether the attempt that is about to begin may repeat one that crashed a member.
+func (in *inbox) suspects(p *posted) bool {
+	in.attempts++
+	switch {
+	case p.held.Crashes > 0:
+		return true
+	case p.hasTurn(): // it may have gone to the back of its queue since
+		return in.crashes().Predates(p.Due)
+	}
+	return in.attempts <= maxSuspects && in.crashes().Recent() && in.crashes().Predates(laterOf(p.Due, p.Wake))
+}
+
 // countAttempt counts the attempt at p in advance if it is a suspect. It reports whether the attempt may begin.
 func (in *inbox) countAttempt(p *posted) bool {
-	count, ready := p.held.Crashes, p.held.Queued
-	if !p.hasTurn() {
-		ready = laterOf(p.Due, p.Wake)
-	}
-	in.attempts++
-	if suspect := count > 0 || in.attempts <= maxSuspects && in.crashes().Suspects(ready); !suspect {
+	count := p.held.Crashes
+	if !in.suspects(p) {
 		return true
 	}
 	if !in.crashes().Enter(count) {
@@ -82,7 +90,7 @@ func (p *posted) crashed(delay time.Duration) Hold {
 	m, f := p.Message, p.failure()
 	f.Cause = errUnended.Error()
 	m.Attempts, m.Error, m.Wake = max(m.Attempts, 1), f.String(), time.Now().Add(delay).Truncate(time.Millisecond)
-	return Hold{Message: m, Crashes: p.held.Crashes + 1}
+	return Hold{Message: m, Queued: p.held.Queued, Crashes: p.held.Crashes + 1} // a new dispatcher must find it in its queue
 }
 
 // parkCrashing parks p, which has crashed too many members.

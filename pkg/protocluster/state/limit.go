@@ -104,7 +104,11 @@ func (q queuedKind) Attempt(ctx context.Context, c dispatch.Call) {
 
 func (q queuedKind) Release(ctx context.Context, c dispatch.Call) {
 	_ = q.call(ctx, func(ctx context.Context) error {
-		return q.work.Release(ctx, Hold{Message: Message{ID: c.ID, Wake: c.Wake}}, time.Now().Add(minRetryDelay).Truncate(time.Millisecond))
+		wake := c.Wake
+		if backsOff := time.Until(wake) <= maxCrashDelay; !backsOff {
+			wake = time.Now().Add(minRetryDelay).Truncate(time.Millisecond)
+		}
+		return q.work.Release(ctx, Hold{Message: Message{ID: c.ID, Wake: c.Wake}}, wake)
 	})
 }
 

@@ -65,6 +65,10 @@ func (in *inbox) takeTurn(ctx actor.Context, turn *statepb.Look) {
 		acknowledge(ctx.System(), ctx.Sender())
 		return
 	}
+	if backsOff := h.Crashes > 0 && time.Until(h.Wake) <= maxCrashDelay; backsOff { // it joins the queue again when it wakes
+		acknowledge(ctx.System(), ctx.Sender())
+		return
+	}
 	p, envelope := newPosted(ctx, h.Message)
 	p.held, p.dispatcher, p.blocks = h, ctx.Sender(), !p.Delayed
 	if f := p.failure(); !f.Since.IsZero() { // waiting is not failing

@@ -33,7 +33,7 @@ type WorkStore interface {
 	// QueuedMethods returns the methods of a kind that have queued holds, which may have ended. It is called regularly,
 	// so it and Queue can delete the holds that have ended.
 	QueuedMethods(ctx context.Context, kind string) ([]string, error)
-	// Release sets the Wake of the message of h to wake, unless h has ended.
+	// Release takes h out of its queue, and sets its Wake and that of its message to wake, unless it has ended.
 	Release(ctx context.Context, h Hold, wake time.Time) error
 
 	// Pauses returns all pauses, ordered by kind and method.

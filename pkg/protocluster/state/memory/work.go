@@ -144,6 +144,7 @@ func (s *Store) Release(ctx context.Context, h state.Hold, wake time.Time) error
 	return s.fault.do(ctx, true, func() error {
 		if m := s.message(h.ID); m != nil && m.Wake.Equal(h.Wake) {
 			m.Wake = wake
+			s.holds[h.ID] = state.Hold{Message: *m, Crashes: s.holds[h.ID].Crashes}
 		}
 		return nil
 	}, &s.mu)

@@ -22,7 +22,8 @@ const (
 	findHolds = selectMessage + `payload, queued, crashes FROM grain_outbox m, LATERAL (
 			SELECT queued, crashes FROM grain_hold h WHERE h.id = m.id AND h.wake IS NOT DISTINCT FROM m.wake OFFSET 0) h
 		WHERE id = ANY ($1::text[])`
-	release     = `UPDATE grain_outbox SET wake = $3 WHERE id = $1 AND wake IS NOT DISTINCT FROM $2`
+	release = `WITH woken AS (UPDATE grain_outbox SET wake = $3 WHERE id = $1 AND wake IS NOT DISTINCT FROM $2 RETURNING id)
+		UPDATE grain_hold SET wake = $3, queued = NULL WHERE id = (SELECT id FROM woken)`
 	deleteHolds = `DELETE FROM grain_hold WHERE ctid = ANY (ARRAY(SELECT ctid FROM grain_hold
 		WHERE id = ANY ($1::text[]) AND wake IS NOT DISTINCT FROM ($2::timestamptz[])[array_position($1, id)] FOR UPDATE SKIP LOCKED))`
 )

@@ -153,7 +153,13 @@ func (s *Store) readHolds(ctx context.Context, query, kind string, more ...any) 
 
 // Release implements [state.WorkStore].
 func (s *Store) Release(ctx context.Context, h state.Hold, wake time.Time) error {
-	_, err := s.exec(ctx, `UPDATE grain_outbox SET wake = ? WHERE id = ? AND +wake = ?`, text(wake), h.ID, text(h.Wake))
+	_, err := s.do(ctx, func(ctx context.Context, tx transaction) (none state.Record, err error) {
+		woken, err := tx.exec(ctx, `UPDATE grain_outbox SET wake = ? WHERE id = ? AND +wake = ?`, text(wake), h.ID, text(h.Wake))
+		if woken > 0 {
+			_, err = tx.exec(ctx, `UPDATE grain_hold SET wake = ?, queued = NULL WHERE id = ?`, text(wake), h.ID)
+		}
+		return none, err
+	})
 	return err
 }
 

@@ -136,7 +136,8 @@ func holds(base *suite) {
 	s.must(s.Release(s.Context(), held[0], s.now)) // that hold has ended
 	s.must(s.Release(s.Context(), held[2], s.now))
 	s.want("2")(s.inbox("bob2", 0))
-	s.wantHold("2", state.Hold{})
+	held[2].Wake, held[2].Queued = s.now, time.Time{}
+	s.wantHold("2", held[2])
 	held[3].Wake = s.now.Add(time.Minute)
 	s.must(s.Postpone(s.Context(), held[3].Message))
 	s.wantHold("3", state.Hold{})

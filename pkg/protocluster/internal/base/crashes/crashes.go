@@ -37,11 +37,18 @@ func (w *Watch) Notice() {
 	w.noticed = time.Now()
 }
 
-// Suspects reports whether a call that has been ready since the given time may have been running during the last crash.
-func (w *Watch) Suspects(ready time.Time) bool {
+// Predates reports whether t is before the last crash that there may have been.
+func (w *Watch) Predates(t time.Time) bool {
 	w.mu.Lock()
 	defer w.mu.Unlock()
-	return w.noticed.IsZero() || ready.Before(w.noticed) && time.Since(w.noticed) < suspectFor
+	return w.noticed.IsZero() || t.Before(w.noticed)
+}
+
+// Recent reports whether the calls that were running during that crash may not have been attempted again yet.
+func (w *Watch) Recent() bool {
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	return w.noticed.IsZero() || time.Since(w.noticed) < suspectFor
 }
 
 // Enter reports whether a call with the given count may begin. If so, Leave must be called with that count when it ends.
