@@ -76,9 +76,14 @@ func accounts(a account, opts ...cluster.KindOption) func(state.Store) []cluster
 	}
 }
 
-func savingsOf(t *testing.T, store state.Store, name string) (s savings) {
+func savingsOf(t *testing.T, store state.Store, name string) savings {
 	t.Helper()
-	r, err := store.Load(t.Context(), bankpb.AccountGrainID(name), actor.Token{})
+	return storedSavings(t, store, bankpb.AccountGrainID(name))
+}
+
+func storedSavings(t *testing.T, store state.Store, id cluster.Identity) (s savings) {
+	t.Helper()
+	r, err := store.Load(t.Context(), id, actor.Token{})
 	require.NoError(t, err)
 	if r.State.JSON != nil {
 		require.NoError(t, json.Unmarshal(r.State.JSON, &s))

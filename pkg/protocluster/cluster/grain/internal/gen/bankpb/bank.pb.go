@@ -338,11 +338,12 @@ const file_bankpb_bank_proto_rawDesc = "" +
 	"\aBalance\x12\x16.google.protobuf.Empty\x1a\v.bank.Money\"\x03\x90\x02\x01\x124\n" +
 	"\x06Credit\x12\v.bank.Money\x1a\x16.google.protobuf.Empty\"\x05\xa8\xda\xf7\x01\x012Y\n" +
 	"\vAccountFees\x127\n" +
-	"\tChargeFee\x12\v.bank.Money\x1a\x16.google.protobuf.Empty\"\x05\xa8\xda\xf7\x01\x01\x1a\x11\xc2\xda\xf7\x01\fbank.Account2\xbb\x01\n" +
+	"\tChargeFee\x12\v.bank.Money\x1a\x16.google.protobuf.Empty\"\x05\xa8\xda\xf7\x01\x01\x1a\x11\xc2\xda\xf7\x01\fbank.Account2\xfd\x01\n" +
 	"\x05Order\x123\n" +
 	"\x05Place\x12\x12.bank.PlaceRequest\x1a\x16.google.protobuf.Empty\x12<\n" +
 	"\x06Charge\x12\x13.bank.ChargeRequest\x1a\x16.google.protobuf.Empty\"\x05\xa8\xda\xf7\x01\x01\x12?\n" +
-	"\x06Remind\x12\x16.google.protobuf.Empty\x1a\x16.google.protobuf.Empty\"\x05\xa8\xda\xf7\x01\x012v\n" +
+	"\x06Remind\x12\x16.google.protobuf.Empty\x1a\x16.google.protobuf.Empty\"\x05\xa8\xda\xf7\x01\x01\x12@\n" +
+	"\aDispute\x12\x16.google.protobuf.Empty\x1a\x16.google.protobuf.Empty\"\x05\xa8\xda\xf7\x01\x012v\n" +
 	"\x04User\x125\n" +
 	"\x06SignUp\x12\x13.bank.SignUpRequest\x1a\x16.google.protobuf.Empty\x127\n" +
 	"\x05Close\x12\x16.google.protobuf.Empty\x1a\x16.google.protobuf.Empty2\x82\x01\n" +
@@ -380,23 +381,25 @@ var file_bankpb_bank_proto_depIdxs = []int32{
 	1,  // 4: bank.Order.Place:input_type -> bank.PlaceRequest
 	2,  // 5: bank.Order.Charge:input_type -> bank.ChargeRequest
 	6,  // 6: bank.Order.Remind:input_type -> google.protobuf.Empty
-	0,  // 7: bank.User.SignUp:input_type -> bank.SignUpRequest
-	6,  // 8: bank.User.Close:input_type -> google.protobuf.Empty
-	5,  // 9: bank.Vault.Store:input_type -> bank.Coins
-	6,  // 10: bank.Vault.Count:input_type -> google.protobuf.Empty
-	4,  // 11: bank.Account.Transfer:output_type -> bank.Money
-	4,  // 12: bank.Account.Balance:output_type -> bank.Money
-	6,  // 13: bank.Account.Credit:output_type -> google.protobuf.Empty
-	6,  // 14: bank.AccountFees.ChargeFee:output_type -> google.protobuf.Empty
-	6,  // 15: bank.Order.Place:output_type -> google.protobuf.Empty
-	6,  // 16: bank.Order.Charge:output_type -> google.protobuf.Empty
-	6,  // 17: bank.Order.Remind:output_type -> google.protobuf.Empty
-	6,  // 18: bank.User.SignUp:output_type -> google.protobuf.Empty
-	6,  // 19: bank.User.Close:output_type -> google.protobuf.Empty
-	5,  // 20: bank.Vault.Store:output_type -> bank.Coins
-	5,  // 21: bank.Vault.Count:output_type -> bank.Coins
-	11, // [11:22] is the sub-list for method output_type
-	0,  // [0:11] is the sub-list for method input_type
+	6,  // 7: bank.Order.Dispute:input_type -> google.protobuf.Empty
+	0,  // 8: bank.User.SignUp:input_type -> bank.SignUpRequest
+	6,  // 9: bank.User.Close:input_type -> google.protobuf.Empty
+	5,  // 10: bank.Vault.Store:input_type -> bank.Coins
+	6,  // 11: bank.Vault.Count:input_type -> google.protobuf.Empty
+	4,  // 12: bank.Account.Transfer:output_type -> bank.Money
+	4,  // 13: bank.Account.Balance:output_type -> bank.Money
+	6,  // 14: bank.Account.Credit:output_type -> google.protobuf.Empty
+	6,  // 15: bank.AccountFees.ChargeFee:output_type -> google.protobuf.Empty
+	6,  // 16: bank.Order.Place:output_type -> google.protobuf.Empty
+	6,  // 17: bank.Order.Charge:output_type -> google.protobuf.Empty
+	6,  // 18: bank.Order.Remind:output_type -> google.protobuf.Empty
+	6,  // 19: bank.Order.Dispute:output_type -> google.protobuf.Empty
+	6,  // 20: bank.User.SignUp:output_type -> google.protobuf.Empty
+	6,  // 21: bank.User.Close:output_type -> google.protobuf.Empty
+	5,  // 22: bank.Vault.Store:output_type -> bank.Coins
+	5,  // 23: bank.Vault.Count:output_type -> bank.Coins
+	12, // [12:24] is the sub-list for method output_type
+	0,  // [0:12] is the sub-list for method input_type
 	0,  // [0:0] is the sub-list for extension type_name
 	0,  // [0:0] is the sub-list for extension extendee
 	0,  // [0:0] is the sub-list for field type_name

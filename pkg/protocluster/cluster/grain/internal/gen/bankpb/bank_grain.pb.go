@@ -199,14 +199,16 @@ type OrderGrain interface {
 	Place(ctx grain.Context, request *PlaceRequest) (*emptypb.Empty, error)
 	Charge(ctx grain.Context, request *ChargeRequest) (*emptypb.Empty, error)
 	Remind(ctx grain.Context, request *emptypb.Empty) (*emptypb.Empty, error)
+	Dispute(ctx grain.Context, request *emptypb.Empty) (*emptypb.Empty, error)
 }
 
 // NewOrderKind returns the kind bank.Order. It calls produce to create each activation.
 func NewOrderKind(produce func() OrderGrain, opts ...cluster.KindOption) cluster.Kind {
 	return grain.NewKind(File_bankpb_bank_proto.Services().ByName("Order"), produce, grain.Handlers[OrderGrain]{
-		"Place":  grain.Unary(OrderGrain.Place),
-		"Charge": grain.Unary(OrderGrain.Charge),
-		"Remind": grain.Unary(OrderGrain.Remind),
+		"Place":   grain.Unary(OrderGrain.Place),
+		"Charge":  grain.Unary(OrderGrain.Charge),
+		"Remind":  grain.Unary(OrderGrain.Remind),
+		"Dispute": grain.Unary(OrderGrain.Dispute),
 	}, opts...)
 }
 
@@ -215,9 +217,10 @@ const OrderGrainKind = "bank.Order"
 
 // The methods of OrderGrain, as filters, authorizers and retry policies name them.
 const (
-	OrderGrainPlaceMethod  = "Place"
-	OrderGrainChargeMethod = "Charge"
-	OrderGrainRemindMethod = "Remind"
+	OrderGrainPlaceMethod   = "Place"
+	OrderGrainChargeMethod  = "Charge"
+	OrderGrainRemindMethod  = "Remind"
+	OrderGrainDisputeMethod = "Dispute"
 )
 
 // OrderGrainID returns the full identity of a grain of kind bank.Order.
@@ -253,6 +256,11 @@ func (c OrderGrainClient) Charge(ctx context.Context, request *ChargeRequest, op
 // Remind calls Remind on the grain.
 func (c OrderGrainClient) Remind(ctx context.Context, request *emptypb.Empty, opts ...cluster.CallOption) (*emptypb.Empty, error) {
 	return grain.Call[*emptypb.Empty](ctx, c.client, grain.Method{Name: "Remind"}, request, opts...)
+}
+
+// Dispute calls Dispute on the grain.
+func (c OrderGrainClient) Dispute(ctx context.Context, request *emptypb.Empty, opts ...cluster.CallOption) (*emptypb.Empty, error) {
+	return grain.Call[*emptypb.Empty](ctx, c.client, grain.Method{Name: "Dispute"}, request, opts...)
 }
 
 // PostPlace saves a call of Place with the calling actor's state, for later delivery.
@@ -305,6 +313,29 @@ func (c OrderGrainClient) ScheduleRemindOn(ctx context.Context, request *emptypb
 // UnscheduleRemind cancels the calls that were scheduled with an equal request.
 func (c OrderGrainClient) UnscheduleRemind(ctx context.Context, request *emptypb.Empty) error {
 	return grain.Unschedule(ctx, c.client, grain.Method{Name: "Remind"}, request)
+}
+
+// PostDispute saves a call of Dispute with the calling actor's state, for later delivery.
+// See [grain.Post].
+func (c OrderGrainClient) PostDispute(ctx context.Context, request *emptypb.Empty, opts ...grain.PostOption) error {
+	return grain.Post(ctx, c.client, grain.Method{Name: "Dispute"}, request, opts...)
+}
+
+// ScheduleDispute calls Dispute on the calling grain at the given time, and then repeatedly
+// unless every is zero. See [grain.Schedule].
+func (c OrderGrainClient) ScheduleDispute(ctx context.Context, request *emptypb.Empty, at time.Time, every time.Duration) error {
+	return grain.Schedule(ctx, c.client, grain.Method{Name: "Dispute"}, request, at, every)
+}
+
+// ScheduleDisputeOn calls Dispute on the calling grain at the times of a calendar.
+// See [grain.ScheduleOn].
+func (c OrderGrainClient) ScheduleDisputeOn(ctx context.Context, request *emptypb.Empty, on grain.Calendar) error {
+	return grain.ScheduleOn(ctx, c.client, grain.Method{Name: "Dispute"}, request, on)
+}
+
+// UnscheduleDispute cancels the calls that were scheduled with an equal request.
+func (c OrderGrainClient) UnscheduleDispute(ctx context.Context, request *emptypb.Empty) error {
+	return grain.Unschedule(ctx, c.client, grain.Method{Name: "Dispute"}, request)
 }
 
 // UserGrain is the interface implemented by grains of kind bank.User.

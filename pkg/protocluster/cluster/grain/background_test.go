@@ -1,0 +1,376 @@
+package grain_test
+
+import (
+	"context"
+	"fmt"
+	"log/slog"
+	"slices"
+	"strconv"
+	"sync"
+	"sync/atomic"
+	"testing"
+	"time"
+
+	"github.com/stretchr/testify/assert"
+	"github.com/stretchr/testify/require"
+	"google.golang.org/protobuf/types/known/emptypb"
+
+	"github.com/protocluster/workshop/pkg/protocluster/cluster"
+	"github.com/protocluster/workshop/pkg/protocluster/cluster/grain"
+	"github.com/protocluster/workshop/pkg/protocluster/cluster/grain/internal/gen/bankpb"
+	"github.com/protocluster/workshop/pkg/protocluster/cluster/identitylookup/partition"
+	"github.com/protocluster/workshop/pkg/protocluster/state"
+	"github.com/protocluster/workshop/pkg/protocluster/state/memory"
+	"github.com/protocluster/workshop/pkg/protocluster/testkit"
+)
+
+// An attempt is one run of a job's work.
+type attempt struct {
+	identity, card, id, member string
+	began, scheduledFor        time.Time
+	failingFor                 time.Duration
+}
+
+// jobs runs orders of an edition, whose Charge method awaits work. Place calls place, or else posts Charge.
+type jobs struct {
+	*testing.T
+
+	work  func(ctx context.Context, a attempt) error
+	place func(ctx grain.Context, charge *bankpb.ChargeRequest) error
+	store *memory.Store
+	nodes *testkit.Cluster
+
+	mu                   sync.Mutex
+	attempts             []attempt
+	running, mostRunning int
+}
+
+type job struct {
+	bankpb.OrderGrain
+	*jobs
+}
+
+func (j job) Place(ctx grain.Context, r *bankpb.PlaceRequest) (*emptypb.Empty, error) {
+	if j.place != nil {
+		return nil, j.place(ctx, &bankpb.ChargeRequest{Card: r.GetCard()})
+	}
+	return nil, bankpb.OrderGrainSelf(ctx).PostCharge(ctx, &bankpb.ChargeRequest{Card: r.GetCard()})
+}
+
+func (j job) Charge(ctx grain.Context, r *bankpb.ChargeRequest) (*emptypb.Empty, error) {
+	id, _ := cluster.IdentityOf(ctx)
+	a := attempt{identity: id.Identity, card: r.GetCard(), member: ctx.Self().Address, began: time.Now()}
+	return grain.Await(ctx, func(ctx context.Context) (bool, error) {
+		a.id, a.scheduledFor, a.failingFor = state.MessageID(ctx), state.ScheduledFor(ctx), state.FailingFor(ctx)
+		j.mu.Lock()
+		j.attempts, j.running = append(j.attempts, a), j.running+1
+		j.mostRunning = max(j.mostRunning, j.running)
+		j.mu.Unlock()
+		defer func() {
+			j.mu.Lock()
+			defer j.mu.Unlock()
+			j.running--
+		}()
+		return true, j.work(ctx, a)
+	}, func(_ bool, err error) (*emptypb.Empty, error) {
+		s := state.Of[savings](ctx)
+		s.Steps = append(s.Steps, a.card)
+		return nil, err
+	})
+}
+
+func (job) Remind(ctx grain.Context, _ *emptypb.Empty) (*emptypb.Empty, error) {
+	return nil, addCharge(ctx)
+}
+
+// taking returns work that succeeds after d.
+func taking(d time.Duration) func(context.Context, attempt) error {
+	return func(ctx context.Context, _ attempt) error {
+		select {
+		case <-time.After(d):
+			return nil
+		case <-ctx.Done():
+			return ctx.Err()
+		}
+	}
+}
+
+func (j *jobs) kind(opts ...cluster.KindOption) cluster.Kind {
+	return bankpb.NewOrderKind(func() bankpb.OrderGrain { return job{jobs: j} }, opts...)
+}
+
+func (j *jobs) run(t *testing.T, members int, f func(), opts ...cluster.KindOption) {
+	t.Helper()
+	j.store = memory.New()
+	j.runKind(t, members, f, j.kind(append([]cluster.KindOption{state.Edition2026.Durable(j.store, state.Type[savings]{})}, opts...)...))
+}
+
+func (j *jobs) runKind(t *testing.T, members int, f func(), kind cluster.Kind) {
+	t.Helper()
+	testkit.Run(t, members, func(t *testing.T, c *testkit.Cluster) {
+		j.T, j.nodes = t, c
+		f()
+	}, testkit.WithKinds(kind), testkit.WithLookup(partition.New()), testkit.WithClusterLogger(slog.New(slog.DiscardHandler)))
+}
+
+// order calls Place for each card.
+func (j *jobs) order(identity string, cards ...string) {
+	j.Helper()
+	for _, card := range cards {
+		_, err := bankpb.NewOrderGrainClient(j.nodes.Node(0).Cluster, identity).Place(j.Context(), &bankpb.PlaceRequest{Card: card})
+		require.NoError(j, err)
+	}
+}
+
+func (j *jobs) made() []attempt {
+	j.mu.Lock()
+	defer j.mu.Unlock()
+	return slices.Clone(j.attempts)
+}
+
+func (j *jobs) saved(identity string) savings {
+	j.Helper()
+	return storedSavings(j.T, j.store, bankpb.OrderGrainID(identity))
+}
+
+func (j *jobs) parked() []state.Message {
+	j.Helper()
+	parked, err := j.store.Parked(j.Context(), 1000)
+	require.NoError(j, err)
+	return parked
+}
+
+func (j *jobs) pause(method string, since time.Time) {
+	j.Helper()
+	require.NoError(j, j.store.SetPause(j.Context(), state.Pause{Kind: bankpb.OrderGrainKind, Method: method, Since: since}))
+	testkit.Advance(time.Second)
+}
+
+func limit(inProgress int, perSecond float64) cluster.KindOption {
+	return state.WithLimit(state.Limit{InProgress: inProgress, PerSecond: perSecond}, bankpb.OrderGrainChargeMethod)
+}
+
+func TestWithLimit_HoldsForTheWholeCluster(t *testing.T) {
+	byStep := state.Index[savings, string]{Kind: bankpb.OrderGrainKind, Name: "step", Keys: func(s *savings) []string { return s.Steps }}
+	for name, option := range map[string]cluster.KindOption{
+		"batched": state.BatchCommits(), "indexed": state.WithIndex(byStep), "safe to repeat": state.SafeToRepeat(),
+		"evicted": cluster.WithIdleTimeout(time.Second), "few active": cluster.WithMaxActive(5), "eventual": cluster.Eventual(),
+		"retries": state.WithRetries(state.RetryPolicy{For: time.Hour}), "continued": state.ContinueSchedules(),
+	} {
+		t.Run(name, func(t *testing.T) {
+			j := &jobs{work: taking(time.Second)}
+			j.run(t, 3, func() {
+				for i := range 30 {
+					j.order(strconv.Itoa(i), "a", "b")
+				}
+				testkit.Advance(23 * time.Second) // 90% of three per second, and a second to begin
+				for i := range 30 {
+					assert.Equal(j, []string{"a", "b"}, j.saved(strconv.Itoa(i)).Steps)
+				}
+				assert.Len(j, j.made(), 60)
+				assert.Equal(j, 3, j.mostRunning)
+			}, limit(3, 100), option)
+		})
+	}
+}
+
+func TestWithLimit_OneSenderUsesTheRate(t *testing.T) {
+	j := &jobs{work: taking(time.Millisecond)}
+	j.run(t, 2, func() {
+		var cards []string
+		for i := range 200 {
+			cards = append(cards, strconv.Itoa(i))
+		}
+		j.order("1", cards...)
+		testkit.Advance(12 * time.Second)
+		require.Equal(j, cards, j.saved("1").Steps)
+		made := j.made()
+		assert.WithinRange(j, made[199].began, made[0].began.Add(199*50*time.Millisecond), made[0].began.Add(11*time.Second))
+	}, limit(0, 20))
+}
+
+func TestWithLimit_DelaysNoOtherMethod(t *testing.T) {
+	j := &jobs{work: taking(time.Hour), place: func(ctx grain.Context, charge *bankpb.ChargeRequest) error {
+		to := bankpb.NewOrderGrainClient(ctx.Cluster(), "busy")
+		if charge.GetCard() == "" {
+			return to.PostRemind(ctx, nil)
+		}
+		return to.PostCharge(ctx, charge)
+	}}
+	j.run(t, 1, func() {
+		for i := range 100 {
+			j.order(strconv.Itoa(i), "card")
+		}
+		j.order("99", "") // it is behind its sender's charge
+		j.order("other", "")
+		testkit.Advance(2 * time.Second)
+		assert.EqualValues(j, 1, j.saved("busy").Cents)
+		assert.Len(j, j.made(), 1)
+	}, limit(1, 0))
+}
+
+func TestWithLimit_SurvivesItsDispatcher(t *testing.T) {
+	for lost := range 3 {
+		j := &jobs{work: taking(30 * time.Second)}
+		j.run(t, 3, func() {
+			for i := range 12 {
+				j.order(strconv.Itoa(i), "a")
+			}
+			testkit.Advance(10 * time.Second)
+			j.nodes.Leave(lost)
+			testkit.Advance(3 * time.Minute)
+			for i := range 12 {
+				assert.Equal(j, []string{"a"}, j.saved(strconv.Itoa(i)).Steps)
+			}
+			assert.Equal(j, 4, j.mostRunning)
+		}, limit(4, 0))
+	}
+}
+
+func TestWithLimit_Mistakes(t *testing.T) {
+	edition := state.Edition2026.Durable(memory.New(), state.Type[savings]{})
+	for want, opts := range map[string][]cluster.KindOption{
+		"must follow state.Edition2026": {state.Durable(memory.New(), state.Type[savings]{}), limit(1, 1)},
+		`no method "Pay"`:               {edition, state.WithLimit(state.Limit{InProgress: 1}, "Pay")},
+		"{InProgress:0 PerSecond:0}":    {edition, limit(0, 0)},
+		"{InProgress:1 PerSecond:-1}":   {edition, limit(1, -1)},
+	} {
+		assert.ErrorContains(t, new(jobs).kind(opts...).Validate(), want)
+	}
+}
+
+// A call that has failed once is paused for longer than its retry policy lasts.
+func TestPause_SurvivesRestartsAndIsNoFailure(t *testing.T) {
+	for _, method := range []string{"", bankpb.OrderGrainChargeMethod} {
+		var failures atomic.Int32
+		j := &jobs{work: func(context.Context, attempt) error {
+			if failures.Add(1) <= 2 {
+				return state.RetryAfter(errProviderDown, 5*time.Second)
+			}
+			return nil
+		}}
+		j.run(t, 2, func() {
+			j.order("1", "a", "b")
+			j.pause(method, time.Now())
+			testkit.Advance(10 * time.Second)
+			j.nodes.Skip(2 * week)
+			testkit.Advance(time.Minute)
+			require.Len(j, j.made(), 1)
+
+			j.pause(method, time.Time{})
+			testkit.Advance(30 * time.Second)
+			assert.Equal(j, []string{"a", "b"}, j.saved("1").Steps)
+			assert.Less(j, j.made()[2].failingFor, time.Minute)
+		})
+	}
+}
+
+func TestPause_StopsTheSchedulesOfAKindWithoutAnEdition(t *testing.T) {
+	j := &jobs{work: taking(0), store: memory.New(), place: func(ctx grain.Context, charge *bankpb.ChargeRequest) error {
+		return bankpb.OrderGrainSelf(ctx).ScheduleCharge(ctx, charge, time.Time{}, time.Hour)
+	}}
+	j.runKind(t, 1, func() {
+		j.pause(bankpb.OrderGrainChargeMethod, time.Now())
+		j.order("1", "a")
+		set := time.Now()
+		testkit.Advance(5 * time.Minute)
+		require.Empty(j, j.made())
+		j.pause(bankpb.OrderGrainChargeMethod, time.Time{})
+		testkit.Advance(time.Minute)
+		require.Len(j, j.made(), 1)
+		assert.WithinDuration(j, set, j.made()[0].scheduledFor, time.Millisecond)
+	}, j.kind(state.Durable(j.store, state.Type[savings]{})))
+}
+
+// The innocent calls take so long that they are running during every crash, on the only member.
+func TestCrashingCall_IsParkedAlone(t *testing.T) {
+	for name, opts := range map[string][]cluster.KindOption{"plain": nil, "limited": {limit(10, 0)}, "batched": {state.BatchCommits()}} {
+		t.Run(name, func(t *testing.T) {
+			var fatal atomic.Bool
+			j := &jobs{work: func(ctx context.Context, a attempt) error {
+				if a.card == "fatal" {
+					fatal.Store(true)
+				}
+				return taking(5*time.Minute)(ctx, a)
+			}}
+			j.run(t, 1, func() {
+				for i, card := range []string{"a", "b", "fatal", "c"} {
+					j.order(strconv.Itoa(i), card)
+				}
+				crashes := 0
+				for range 1500 {
+					if testkit.Advance(2 * time.Second); fatal.Swap(false) {
+						crashes++
+						j.nodes.Kill(0)
+						j.nodes.Restart(0)
+					}
+				}
+				assert.Equal(j, 6, crashes)
+				fatals := slices.DeleteFunc(j.made(), func(a attempt) bool { return a.card != "fatal" })
+				assert.Greater(j, fatals[4].began.Sub(fatals[3].began), 30*time.Second, "the backoff")
+				require.Len(j, j.parked(), 1)
+				assert.Equal(j, "2", j.parked()[0].To.Identity)
+				assert.Equal(j, []string{"a", "b", "c"}, slices.Concat(j.saved("0").Steps, j.saved("1").Steps, j.saved("3").Steps))
+			}, opts...)
+		})
+	}
+}
+
+func TestCrashingCall_DeploysDoNotCount(t *testing.T) {
+	j := &jobs{work: taking(5 * time.Minute)}
+	j.run(t, 1, func() {
+		j.order("1", "a")
+		for range 10 {
+			testkit.Advance(20 * time.Second)
+			j.nodes.Skip(time.Second)
+		}
+		testkit.Advance(6 * time.Minute)
+		assert.Len(j, j.made(), 11)
+		assert.Equal(j, []string{"a"}, j.saved("1").Steps)
+	})
+}
+
+// A holdCounter counts the writes that come before an attempt.
+type holdCounter struct {
+	*memory.Store
+
+	held *atomic.Int32
+}
+
+func (s holdCounter) Hold(ctx context.Context, holds []state.Hold) error {
+	s.held.Add(int32(len(holds)))
+	return s.Store.Hold(ctx, holds)
+}
+
+func TestCrashingCall_AFirstAttemptCostsNoWrite(t *testing.T) {
+	j, held := &jobs{work: taking(0), store: memory.New()}, new(atomic.Int32)
+	j.runKind(t, 2, func() {
+		j.order("1", "a", "b")
+		testkit.Advance(time.Second)
+		assert.Len(j, j.made(), 2)
+		assert.Zero(j, held.Load())
+	}, j.kind(state.Edition2026.Durable(holdCounter{j.store, held}, state.Type[savings]{})))
+}
+
+func TestRetries_ABacklogDoesNotStarveHealthyCalls(t *testing.T) {
+	j := &jobs{work: func(_ context.Context, a attempt) error {
+		if a.card == "down" || a.card == "flaky" && a.failingFor < 2*time.Second {
+			return errProviderDown
+		}
+		return nil
+	}}
+	j.run(t, 1, func() {
+		j.order("healthy", "fine")
+		for second := range 60 {
+			for i := range 8 {
+				j.order(fmt.Sprint("down", second, "-", i), "down")
+			}
+			j.order(strconv.Itoa(second), "flaky")
+			testkit.Advance(time.Second)
+		}
+		testkit.Advance(20 * time.Second)
+		for second := range 60 {
+			assert.Len(j, j.saved(strconv.Itoa(second)).Steps, 1, "the call of second %d", second)
+		}
+	})
+}
