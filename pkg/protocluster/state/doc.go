@@ -47,14 +47,15 @@
 // member runs four more for each store until it leaves, to keep the reminder schedulers active,
 // sweep the outbox and delete expired replies, and eight while it checks which slots hold reminders.
 // Each outbox notification in flight uses one goroutine. A [Projection] uses two on each host, and one
-// more while it reads and handles events. Each index uses one on each host, as does each kind with an edition. A query or an index that is
+// more while it reads and handles events. Each kind uses two on each host, or three with an edition, and each index one. Each
+// method whose calls wait for a limit or a pause uses one, as does each of those calls while it runs. A query or an index that is
 // catching up reads with up to 64 more, and waits for them.
 package state
 
 // Source layout
 //
 // Start with the package example, then edition.go, durable.go, keep.go, access.go and type.go, which define the
-// API. store.go and effects.go are the storage contract.
+// API. store.go, effects.go and work.go are the storage contract.
 //
 // A call passes five files on its way from the mailbox to its reply. activation.go dispatches it, step.go runs
 // its handler, seal.go keeps or discards the changes as package commit decides, batch.go commits
@@ -68,6 +69,9 @@ package state
 //   - Events: journal.go, history.go and stamp.go, and events.go, follow.go and projection.go for readers.
 //   - Idempotency keys: dedupe.go, call.go, keys.go and nested.go.
 //   - The outbox: post.go, inbox.go, attempt.go, retry.go and begun.go, and package sweep.
-//   - Reminders: remind.go, schedule.go, booking.go, renew.go, occurrence.go and alarm.go, and scheduler.go and share.go in the background.
+//   - Limits, pauses and crashes: turn.go, limit.go, pause.go and crash.go, and package dispatch.
+//   - Reminders: remind.go and alarm.go, and scheduler.go and share.go in the background.
+//   - Schedules: package schedule has the rules, and schedule.go, planner.go and booking.go apply them. Without an edition,
+//     occurrence.go and receipt.go stand in for parts of that.
 //   - Indexes: index.go, query.go and indexing.go, and indexer.go in the background.
 //   - Deletion: erase.go, and prune.go in the background.
