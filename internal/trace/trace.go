@@ -19,6 +19,10 @@ type Trace struct {
 	Untimed  bool     `json:"untimed,omitempty"`  // times vary between runs, so comparisons ignore leases
 	Events   []Event  `json:"events"`             // in order of time
 	External []string `json:"external,omitempty"` // the lanes that are external systems
+	Lanes    []string `json:"lanes,omitempty"`    // the order of the lanes, if the default doesn't suit
+
+	// Verdict replaces "Holds" or "Violated" if the claim is not an invariant, as when a test passes by breaking a design.
+	Verdict string `json:"verdict,omitempty"`
 
 	// Reference is a run of the reference solution with the same seed or schedule.
 	Reference *Trace `json:"reference,omitempty"`
@@ -48,7 +52,7 @@ type Event struct {
 	Took    time.Duration `json:"took,omitempty"`    // how long a Message was in flight
 	Lost    bool          `json:"lost,omitempty"`    // the Message never arrived
 	Routine bool          `json:"routine,omitempty"` // background traffic, hidden by default
-	Until   time.Duration `json:"until,omitempty"`   // when a Lease expires
+	Until   time.Duration `json:"until,omitempty"`   // when a Lease expires, or a Partition or Delay ends
 
 	State string `json:"state,omitempty"` // the state that Identity has saved with this event
 
@@ -73,4 +77,7 @@ const (
 	Fault   Kind = "fault"   // a fault begins, and lasts until the lane's next Recover
 	Kill    Kind = "kill"    // a Fault that ends the lane's activations
 	Recover Kind = "recover"
+
+	Partition Kind = "partition" // messages between Lane and To are lost until Until
+	Delay     Kind = "delay"     // messages from Lane to To are late until Until
 )

@@ -70,6 +70,7 @@ func TestViewer(t *testing.T) {
 		"steps": checkSteps, "hostile text": checkHostileText, "long run": checkLongRun, "difference": checkDifference, "crowd": checkCrowd,
 		"double charge": checkDoubleCharge, "lost refund": checkLostRefund, "double activation": checkDoubleActivation, "labels": checkLabels,
 		"many activations": checkManyActivations, "refund lost in a kill": checkRefundLostInKill, "unknown receiver": checkUnknownReceiver,
+		"attack": checkAttack,
 	} {
 		t.Run(name, func(t *testing.T) { check(&tab{b.Tab, t}) })
 	}
@@ -103,6 +104,22 @@ func checkSteps(b *tab) {
 	must(b.t, b.Click("#play"))
 	b.await("the animation to end", `document.querySelector('#play').textContent === 'Play'`)
 	b.sees("#caption", "Step 4 of 4")
+}
+
+// An attack has a verdict of its own, opens at its cause, and draws a partition as a band.
+func checkAttack(b *tab) {
+	b.load(tracePage(b.t, object{"title": "Attack", "verdict": "Design broken", "lanes": []string{"n1", "registry", "n2"}, "events": []object{
+		{"at": 0, "lane": "n1", "kind": "start", "identity": "user/1", "text": "serves"},
+		{"at": 1e9, "lane": "n1", "kind": "partition", "to": "registry", "until": 8e9, "text": "is cut off"},
+		{"at": 6e9, "lane": "n2", "kind": "start", "identity": "user/1", "text": "takes over", "cause": true},
+		{"at": 9e9, "lane": "n1", "kind": "stop", "text": "stops"},
+	}}))
+	b.sees("#verdict.broken", "Design broken")
+	b.sees("#lanes", "n1registryn2")
+	b.sees(selected, "takes over")
+	b.sees("#known .outage", "is cut off")
+	b.sees("#timeline", "partition")
+	b.await("a band between two lanes", `document.querySelector('.bar.partition').offsetWidth > 100`)
 }
 
 func checkHostileText(b *tab) {

@@ -58,14 +58,14 @@ function lastSave({ steps }, kill) {
 // opens. An entry has a step e, and may have a name, a text, a detail and the step that is its result.
 function accountOf(run) {
   const { steps, trace, external } = run;
-  if (!trace.failure) return { account: [] };
+  if (!trace.failure) return { account: [], cause: trace.verdict ? steps.find((e) => e.cause) : undefined };
   const entries = new Map(), twice = doubleActivation(run);
   const add = (e, more) => e && entries.set(e, { e, ...entries.get(e), ...more });
   for (const { e, ...more } of twice) add(e, more);
 
   // Only faults that began or lasted during the first activation can explain the second.
-  const outages = run.spans.filter((s) => s.type === "outage" && (!twice.length || (s.to > twice[0].e.i && s.from < twice[1].e.i)));
-  const onLanes = outages.filter((s) => !s.lane || (twice.length ? s.lane === twice[0].e.lane : mentions(trace.failure.happened, s.lane)));
+  const outages = run.spans.filter((s) => (s.type === "outage" || s.peer) && (!twice.length || (s.to > twice[0].e.i && s.from < twice[1].e.i)));
+  const onLanes = outages.filter((s) => !s.lane || (s.peer || (twice.length ? s.lane === twice[0].e.lane : mentions(trace.failure.happened, s.lane))));
   const faults = trace.schedule ? steps.filter((e) => isFault(e) || e.lost) : (onLanes.length ? onLanes : outages).map((s) => steps[s.from]);
   for (const e of trace.schedule ? faults.slice(0, maxFaults) : faults.slice(-maxFaults)) add(e, { name: "Fault" });
   const expiry = steps.findLast((e) => e.kind === "expiry" && mentions(trace.failure.happened, e.lane));

@@ -18,6 +18,12 @@ function abbreviations(e) {
   return [whole, ...forms];
 }
 
+// briefly returns the forms of a step's label that suit a slide.
+function briefly(e) {
+  const text = abbreviations(e).at(-1);
+  return [text, text.replace(/: .*/, "")];
+}
+
 // newLabels returns a function that writes a label into parent, an SVG element of the given width.
 // The label is the first of texts that fits at one of the heights ys, between x and the limit,
 // without touching an earlier label. Failing that, the last text is cut short. The function returns

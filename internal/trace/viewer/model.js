@@ -43,7 +43,7 @@ function stepsOf(trace) {
   return steps;
 }
 
-// spansOf returns the activations, leases and outages of a run.
+// spansOf returns the activations, leases, outages, partitions and delays of a run. Only the last two have a peer.
 function spansOf(steps) {
   const spans = [], open = new Map(), lapsed = new Set();
   const begin = (type, e, more) => {
@@ -86,6 +86,10 @@ function spansOf(steps) {
       case "fault":
         begin("outage", e);
         break;
+      case "partition":
+      case "delay":
+        spans.push({ type: e.kind, lane: e.lane, peer: e.to, text: e.text, until: e.until, from: e.i, to: steps.find((s) => s.i > e.i && s.at >= e.until)?.i ?? Infinity });
+        break;
       case "recover":
         end(all("outage"));
     }
@@ -112,9 +116,10 @@ function newRun(trace) {
   const lanes = new Set(steps.flatMap((e) => (e.to ? [e.lane, e.to] : e.lane ? [e.lane] : [])));
   const external = new Set(trace.external);
   const rank = (lane) => (external.has(lane) ? 3 : /^(client|caller|$)/.test(lane) ? 0 : /^(store|database|registry|lease service)$/.test(lane) ? 2 : 1);
+  const place = (lane) => trace.lanes?.indexOf(lane) ?? 0;
   const run = {
     trace, steps, external, spans: [...spans, ...overlapsOf(spans)], timed: steps.at(-1)?.at > 0,
-    lanes: [...lanes].sort((a, b) => rank(a) - rank(b) || byName(a, b)),
+    lanes: [...lanes].sort((a, b) => place(a) - place(b) || rank(a) - rank(b) || byName(a, b)),
     identities: [...new Set(steps.map((e) => e.identity).filter(Boolean))].sort(byName),
   };
   const culprits = run.identities.filter((identity) => mentions(trace.failure?.happened.slice(0, 1000) ?? "", identity));
@@ -183,7 +188,7 @@ function knownAt(view, e) {
   const holding = Map.groupBy(view.spans.filter((s) => s.from <= e.i && e.i < s.to), (s) => s.lane);
   return [...known].map(([lane, { lease, view: sees, last }]) => {
     const spans = holding.get(lane) ?? [], twice = new Set(spans.map((s) => s.of));
-    const facts = spans.filter((s) => s.type === "outage").map((s) => ["outage", s.text]);
+    const facts = spans.filter((s) => s.type === "outage" || s.peer).map((s) => ["outage", s.text]);
     const active = spans.filter((s) => s.type === "activation");
     for (const s of active.slice(0, 8)) {
       facts.push([twice.has(s) ? "overlap" : s.unleased ? "activation unleased" : "activation", s.killed ? `${s.text} presumed active` : s.text]);

@@ -24,7 +24,9 @@ function drawRows(parent, view, first, last, current, stepping) {
   for (const s of visible.filter((s) => column.has(s.lane) || s.type === "outage")) {
     const from = Math.max(first - 1, rowOf(s.from)), to = Math.min(last + 2, rowOf(s.to));
     const classes = ["bar", s.type, s.unleased && "unleased", s.killed && "killed", !column.has(s.lane) && "wide"];
-    element(parent, "i", classes.filter(Boolean).join(" "), "", { x: column.get(s.lane) ?? 0, y: from, rows: to - from, track: s.track ?? 0 }).title = s.text;
+    const x = column.get(s.lane) ?? 0, peer = column.get(s.peer) ?? x;
+    const place = { x: Math.min(x, peer), lanes: Math.abs(peer - x), y: from, rows: to - from, track: s.track ?? 0 };
+    element(parent, "i", classes.filter(Boolean).join(" "), "", place).title = s.text;
   }
   for (let n = first; n <= last; n++) {
     const e = rows[n], row = element(parent, "div", "row", "", { y: n });
@@ -50,7 +52,7 @@ function drawRows(parent, view, first, last, current, stepping) {
       const target = to ?? (x > 1 ? x - 0.4 : x + 0.4), end = e.lost && to ? target - Math.sign(target - x) * 0.3 : target;
       element(row, "i", end > x ? "arrow" : "arrow left", "", { x: Math.min(x, end), lanes: Math.abs(end - x) });
       start = Math.min(x, end);
-    } else {
+    } else if (!["partition", "delay"].includes(e.kind)) { // a partition or a delay has a band instead
       element(row, "i", "dot", "", { x });
     }
     // Text that would run off the right edge moves left: along its arrow, or to the other side of its lane.

@@ -20,9 +20,9 @@ function shape(parent, name, attributes, text = "") {
 // scaleOf returns a function that maps a time, and optionally a step's index, to a position from 0
 // to 1. Part of the width is divided by time and the rest by step, so that bursts remain readable.
 // The steps in the account of a failure get extra room.
-function scaleOf({ steps, run }) {
+function scaleOf({ steps, run }, brief) {
   const start = Math.min(steps[0].at, 0), end = steps.at(-1).at * lookAhead;
-  const share = end <= start ? 0 : steps.length > 40 && !run.trace.schedule ? (run.account.length ? 0.55 : 0.8) : 0.18;
+  const share = end <= start ? 0 : steps.length > 40 && !run.trace.schedule ? (run.account.length ? 0.55 : 0.8) : brief ? 0.08 : 0.18;
   const extra = steps.length / (share > 0.5 ? 9 : 14), roomy = (e) => e?.number || (e?.kind === "failure" && run.account.length);
   const places = [0.5];
   steps.forEach((e, n) => places.push(places[n] + (roomy(e) || roomy(steps[n + 1]) ? Math.max(1, extra) : 1)));
@@ -46,9 +46,9 @@ function search(items, test) {
 }
 
 // drawTimeline returns the image, and a function that returns the x coordinate of a step. All sizes
-// are multiples of the font size em.
-function drawTimeline(view, { width, em, laneHeight }) {
-  const { lanes, steps, timed, differs, external } = view.run, scale = scaleOf(view), measure = measurer();
+// are multiples of the font size em. If brief is set, the labels of messages omit their fields, and notes have no dots.
+function drawTimeline(view, { width, em, laneHeight, brief }) {
+  const { lanes, steps, timed, differs, external } = view.run, scale = scaleOf(view, brief), measure = measurer();
   const names = lanes.map((lane) => (lane.length > 14 ? `${lane.slice(0, 13)}…` : laneName(lane)));
   const left = em * 1.5 + Math.max(em * 2.7, ...names.map((name) => measure(name, em, "bold"))), right = width - em * 0.6;
   const messages = view.steps.filter((e) => e.kind === "message" && lanes.includes(e.lane));
@@ -92,13 +92,18 @@ function drawTimeline(view, { width, em, laneHeight }) {
     [free, previous] = [x(e) + em * 6, text];
   }
 
-  const thick = Math.min(laneHeight * 0.62, em * 1.5), order = ["lease", "activation", "outage", "overlap"];
+  const thick = Math.min(laneHeight * 0.62, em * 1.5), order = ["partition", "delay", "lease", "activation", "outage", "overlap"];
   const outages = view.spans.filter((s) => s.type === "outage");
   const covered = new Set(view.spans.map((s) => s.of)), captions = [];
   for (const s of order.flatMap((type) => view.spans.filter((s) => s.type === type))) {
     const from = x(steps[s.from]), to = s.to < Infinity ? x(steps[s.to]) : right;
     const box = (py, h, more) => shape(bars, "rect", { x: from, y: py, width: Math.max(2, to - from), height: h, rx: em / 6, ...more });
-    if (s.type === "outage") {
+    if (s.peer !== undefined) { // a band between the two lanes, which need not end at a step
+      const py = Math.min(y(s.lane), y(s.peer)) + thick / 2 + 2, h = Math.max(4, Math.abs(y(s.lane) - y(s.peer)) - thick - 4);
+      const end = s.to < Infinity ? xAt(s.until) : right, [fill, stroke] = s.type === "delay" ? [color.yellow, color.amber] : [color.red, color.red];
+      box(py, h, { width: Math.max(2, end - from), fill, "fill-opacity": s.type === "delay" ? 0.25 : 0.12, stroke, "stroke-opacity": 0.35 });
+      captions.push([[s.type], from + em * 0.25, [py + h / 2], Math.max(end, from + em * 5), { "data-x": from, fill: stroke, ...bold, ...halo }]);
+    } else if (s.type === "outage") {
       const [py, h] = row.has(s.lane) ? [y(s.lane) - laneHeight / 2 + 1, laneHeight - 2] : [top, bottom - top];
       box(py, h, { fill: color.gray, "fill-opacity": 0.16 });
       labels.prepend(shape(null, "path", { d: `M${from} ${py}v${h}`, "data-x": from, stroke: color.red, "stroke-width": em / 5 }));
@@ -139,7 +144,7 @@ function drawTimeline(view, { width, em, laneHeight }) {
     if (e.lost) paths.crosses += `M${x2 - tip} ${y2 - tip}l${2 * tip} ${2 * tip}m0 ${-2 * tip}l${-2 * tip} ${2 * tip}`;
     else if (clear) paths[path] += `m${-tip} ${-down * tip * 1.5}l${tip} ${down * tip * 1.5}l${tip} ${-down * tip * 1.5}`;
   }
-  for (const e of view.steps.filter((e) => (!e.kind || e.to === e.lane) && row.has(e.lane))) paths.notes += `M${x(e)} ${y(e.lane)}h0`;
+  for (const e of view.steps.filter((e) => !brief && (!e.kind || e.to === e.lane) && row.has(e.lane))) paths.notes += `M${x(e)} ${y(e.lane)}h0`;
   for (const [d, stroke, thickness, opacity] of [
     [paths.sent, color.blue, 1, 0.3], [paths.lost, color.red, 1, 0.3], [paths.marked, color.blue, em / 10, 1],
     [paths.errors, color.red, em / 10, 1], [paths.repeated, color.orange, em / 5, 1],
@@ -158,7 +163,7 @@ function drawTimeline(view, { width, em, laneHeight }) {
     const outer = outerOf(e), side = outer === lanes[0] ? -1 : 1, next = written.filter((other) => other.i > e.i && outerOf(other) === outer)[1];
     const size = em * 0.8, ys = [0, 1].map((line) => y(outer) + side * (line * size * 1.3 + em * 0.15));
     const fill = e.lost || e.failed ? color.red : e.step ? color.orange : color.ink;
-    write(abbreviations(e), x(e) - em * 0.5, ys, next ? x(next) - em * 0.8 : width, { "data-x": x(e), "font-size": size, fill, ...(e.step && { "font-weight": "bold" }), ...halo });
+    write(brief ? briefly(e) : abbreviations(e), x(e) - em * 0.5, ys, next ? x(next) - em * 0.8 : width, { "data-x": x(e), "font-size": size, fill, ...(e.step && { "font-weight": "bold" }), ...halo });
   }
   return { svg, x, left, bottom, labels };
 }

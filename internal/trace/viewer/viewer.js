@@ -2,6 +2,10 @@
 const $ = (id) => document.getElementById(id);
 const trace = JSON.parse($("trace").textContent);
 const slide = location.search === "?slide";
+if (slide) { // Lanes that only renew their leases would take room from the others.
+  const busy = new Set(trace.events.flatMap((e) => (e.kind === "lease" ? [] : [e.lane, e.to])));
+  trace.events = trace.events.filter((e) => busy.has(e.lane));
+}
 const runs = [trace, trace.reference].filter(Boolean).map(newRun);
 let view, timeline, cursor, veil, current = 0, player;
 let stepping = false; // whether the steps after the current one are dimmed
@@ -15,7 +19,8 @@ function show(run, position) {
   view = viewOf(run, $("identity").value, $("everything").checked);
   if (!view.rows.length) view.rows = view.steps = [{ lane: "", i: 0, at: 0, text: "No events match the filter." }];
   const failed = run.trace.failure;
-  $("verdict").textContent = failed ? "Violated" : "Holds";
+  $("verdict").textContent = run.trace.verdict ?? (failed ? "Violated" : "Holds");
+  $("verdict").className = !run.trace.verdict ? "" : failed ? "withstood" : "broken";
   document.body.classList.toggle("failed", !!failed);
   $("yours").ariaPressed = run === runs[0];
   $("reference").ariaPressed = run !== runs[0];
@@ -37,13 +42,13 @@ function show(run, position) {
 
 // layOut draws everything that depends on the size of the window.
 function layOut() {
-  const { lanes } = view.run, box = $("timeline"), em = rem();
+  const { lanes } = view.run, box = $("timeline"), em = rem() * (slide ? 1.3 : 1);
   const width = `${$("sequence").clientWidth - 1}px`; // excludes the scrollbar, and may have been rounded up
   Object.entries({ width, row: `${rowHeight()}px`, count: Math.max(1, lanes.length), total: view.rows.length })
     .forEach(([name, value]) => $("sequence").style.setProperty(`--${name}`, value));
   box.hidden = !slide && !view.spans.length && !view.run.external.size && view.rows.length < 30 || !lanes.length;
-  const laneHeight = slide ? (box.clientHeight - em * 3.1) / lanes.length : em * Math.max(1.4, Math.min(3.2, 9.5 / lanes.length));
-  timeline = drawTimeline(view, { width: box.clientWidth, em, laneHeight });
+  const laneHeight = slide ? (box.clientHeight - em * 3) / lanes.length : em * Math.max(1.4, Math.min(3.2, 9.5 / lanes.length));
+  timeline = drawTimeline(view, { width: box.clientWidth, em, laneHeight, brief: slide });
   veil = shape(timeline.svg, "rect", { width: "100%", height: timeline.bottom, fill: "#fff", opacity: slide ? 0.88 : 0.55, class: "moving" });
   timeline.labels.before(veil);
   cursor = shape(timeline.svg, "rect", { width: 2, height: timeline.bottom, fill: color.ink, class: "moving" });
