@@ -52,8 +52,10 @@ func (r round) breaks(t *testing.T) {
 		w := simulate(r.target, r.schedule(s))
 		w.Tell(s)
 		if !w.Broken() {
+			s.Verdict("Attack fails")
 			s.Fatal(r.explain(w))
 		}
+		s.Verdict("Design broken")
 	})
 }
 

@@ -88,6 +88,20 @@ func (s *Story) External(lane string) {
 	s.external = append(s.external, lane)
 }
 
+// Lanes sets the order in which the page draws the lanes.
+func (s *Story) Lanes(order ...string) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	s.lanes = order
+}
+
+// Verdict replaces the page's "Holds" or "Violated". Use it if the claim is that something breaks.
+func (s *Story) Verdict(text string) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	s.verdict = text
+}
+
 // Message returns the event for a message between two lanes.
 func Message(from, to, text string) trace.Event {
 	return trace.Event{Kind: trace.Message, Lane: from, To: to, Text: text}
@@ -135,12 +149,13 @@ func (s *Story) savePage(f *Failure) string {
 	t, ok := s.t.(*testing.T)
 	s.mu.Lock()
 	all, external := slices.Clone(s.drawn), slices.Clone(s.external)
+	lanes, verdict := s.lanes, s.verdict
 	s.mu.Unlock()
 	if !ok || len(all) == 0 {
 		return ""
 	}
 	page := trace.Trace{Title: s.place.exercise + " " + t.Name(), Claim: s.claim, Seed: s.seed, Replay: s.replay(), Untimed: s.untimed}
-	page.External = external
+	page.External, page.Lanes, page.Verdict = external, lanes, verdict
 	for _, e := range all {
 		if e.note {
 			e.Event = interpret(e.Event)

@@ -36,6 +36,8 @@ type Story struct {
 	events    []event  // guarded by mu
 	drawn     []drawn  // guarded by mu
 	external  []string // guarded by mu
+	lanes     []string // guarded by mu
+	verdict   string   // guarded by mu
 	unmatched mismatch // the latest failed call to Is; guarded by mu
 }
 

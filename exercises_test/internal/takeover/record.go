@@ -2,6 +2,7 @@ package takeover
 
 import (
 	"fmt"
+	"slices"
 	"time"
 
 	adversary "github.com/protocluster/workshop/chapters/chapter4/14_adversary"
@@ -13,10 +14,16 @@ import (
 // Identity is the identity that the members serve.
 const Identity = "user/1"
 
+// maxLostShown is how many lost heartbeats in a row the page shows by default. Design 2 counts that many.
+const maxLostShown = 3
+
+const overlapText = "serves at the same time as n2"
+
 // A record is what an observer of all three nodes sees in a run.
 type record struct {
 	now     time.Duration
 	entries []entry
+	lost    int // heartbeats in a row
 
 	first, second Status // of n1 and n2, in the latest step
 
@@ -67,16 +74,21 @@ func (r *record) noteFaults(faults Schedule) {
 		switch {
 		case duration(f.From) != r.now:
 		case f.Kind == adversary.Partitioned:
-			r.note(f.Node, "", fmt.Sprintf("is cut off from %s until %vs", f.Peer, f.Until))
+			r.noteLink(f, trace.Partition, fmt.Sprintf("is cut off from %s until %vs", f.Peer, f.Until))
 		case f.Kind == adversary.Delayed:
-			r.note(f.Node, "", fmt.Sprintf("sends to %s with a delay of %vs until %vs", f.Peer, f.By, f.Until))
+			r.noteLink(f, trace.Delay, fmt.Sprintf("sends to %s with a delay of %vs until %vs", f.Peer, f.By, f.Until))
 		}
 	}
+}
+
+func (r *record) noteLink(f adversary.Fault, kind trace.Kind, text string) {
+	r.add(trace.Event{Lane: string(f.Node), To: string(f.Peer), Kind: kind, Text: text, Until: duration(f.Until)}, string(f.Node)+" "+text)
 }
 
 // noteSent shows when a heartbeat left, because a message is drawn at the time that it is handled.
 func (r *record) noteSent(m message) {
 	if m.verb == heartbeat {
+		r.lost = 0
 		r.add(trace.Event{Lane: string(m.from), Text: "sends " + m.String()}, "")
 	}
 }
@@ -86,6 +98,9 @@ func (r *record) noteLost(m message) {
 	e.Lost = true
 	if m.verb != heartbeat {
 		row = fmt.Sprintf("%s sends %v, which is lost", m.from, m)
+	} else {
+		r.lost++
+		e.Routine = r.lost > maxLostShown
 	}
 	r.add(e, row)
 }
@@ -118,7 +133,7 @@ func (r *record) observe(first, second Status) {
 		r.Unserved += step
 	case first == second && !r.Broken():
 		r.Overlap = r.now
-		r.note(n1, "", "serves at the same time as n2")
+		r.note(n1, "", overlapText)
 	}
 }
 
@@ -134,13 +149,31 @@ func (r *record) noteChange(n adversary.Node, was, is Status) {
 	}
 }
 
+// decisive returns the index of the entry at which the page opens: the overlap, or else the takeover, or else the first fault.
+func (r *record) decisive() int {
+	for _, match := range []func(trace.Event) bool{
+		func(e trace.Event) bool { return e.Text == overlapText },
+		func(e trace.Event) bool { return e.Kind == trace.Start && e.Lane == string(n2) },
+		func(e trace.Event) bool {
+			return e.Kind == trace.Fault || e.Kind == trace.Partition || e.Kind == trace.Delay
+		},
+	} {
+		if i := slices.IndexFunc(r.entries, func(e entry) bool { return match(e.event) }); i >= 0 {
+			return i
+		}
+	}
+	return -1
+}
+
 // Tell replays the run in s, which must be in a bubble.
 func (r *record) Tell(s *story.Story) { r.TellUntil(s, Length) }
 
 // TellUntil is like Tell, but omits what happened after end.
 func (r *record) TellUntil(s *story.Story, end time.Duration) {
-	began := time.Now()
-	for _, e := range r.entries {
+	s.Lanes(string(n1), string(registry), string(n2)) // so that no message or partition crosses a lane
+	began, decisive := time.Now(), r.decisive()
+	for i, e := range r.entries {
+		e.event.Cause = i == decisive
 		if e.event.At > end {
 			return
 		}
