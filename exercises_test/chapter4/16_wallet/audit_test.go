@@ -42,7 +42,7 @@ func TestProcesses_PassTheAudit(t *testing.T) {
 	s.NoteAs(story.Message("n3", "client", fmt.Sprint("audit: balance ", got)), "",
 		"audit: %d acknowledged deposits add up to %d, and the balance is %d", deposits, want, got)
 	if got != want {
-		s.Fatal(story.Failure{Happened: "The audit failed. " + c.evidence(), Got: got, Want: want, Read: "the-audit"})
+		s.Fatal(story.Failure{Happened: "The audit failed. " + c.evidence(got > want), Got: got, Want: want, Read: "the-audit"})
 	}
 }
 
@@ -121,9 +121,12 @@ func (c *Cluster) disturb(ctx context.Context, s *story.Story, first *trap) erro
 }
 
 // evidence returns what the store's history shows about a failed audit.
-func (c *Cluster) evidence() string {
+func (c *Cluster) evidence(tooHigh bool) string {
 	if _, ok := c.store.last(func(w write) bool { return w.accepted }); !ok {
 		return "Nothing was ever saved."
+	}
+	if tooHigh {
+		return "The balance is too high, after the clients retried the deposits that n1 and n2 had not answered."
 	}
 	if w, ok := c.store.last(write.overwrites); ok {
 		return w.by + " replaced a state that it had never loaded."

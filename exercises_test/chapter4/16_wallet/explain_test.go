@@ -150,7 +150,7 @@ func (w *world) rejection() string {
 	if last.stale {
 		return text + " " + last.by + " had never loaded that stored state."
 	}
-	return text + " No other member had saved in between."
+	return text + " No other member had saved since the last Load or Save of " + last.by + "."
 }
 
 // unexported returns the name of a field of State that JSON omits, or "".
