@@ -80,7 +80,8 @@ func whyOverlapped(last exchange, at time.Duration) story.Failure {
 			Lesson:        "A late ok 1 renews your lease only if later heartbeats were sent. It proves nothing about those heartbeats.",
 		}
 	}
-	rule := fmt.Sprintf("n1 was serving %v after it sent that heartbeat, and the registry waits for only 5s after it receives one.", at-last.sent)
+	rule := fmt.Sprintf("n1 was serving %v after it sent that heartbeat, and the registry waits for only 5s after it receives one.",
+		at-last.sent)
 	return story.Failure{
 		Misconception: "a-recent-answer-is-new",
 		Lesson:        "Your lease ignores a very late ok, but the later an ok that counts, the later the lease ends. " + rule,

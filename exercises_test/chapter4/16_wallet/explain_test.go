@@ -100,7 +100,8 @@ func (o overwrite) explain() story.Failure {
 		f.Lesson = "Deposit did call Load, but the member was paused after that. A pause can follow any check that a member makes."
 	default:
 		f.Misconception = "a-replaced-member-is-gone"
-		f.Lesson = "The lease kept " + o.by + " from beginning another deposit, but not from finishing this one. It can't tell that it was paused."
+		f.Lesson = "The lease kept " + o.by + " from beginning another deposit, but not from finishing this one. " +
+			"It can't tell that it was paused."
 	}
 	return f
 }

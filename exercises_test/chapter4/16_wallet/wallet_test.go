@@ -90,10 +90,13 @@ func round2() []func(*world) {
 	for n := range maxPoints {
 		scenarios = append(scenarios, retry(func(w *world) { w.crashDuring(d2, after(n)) }, story.Failure{
 			Misconception: "two-saves-are-one",
-			Lesson:        "Your wallet recognizes a retry if the first attempt got to its end, but not if it crashed after only some of its writes.",
+			Lesson: "Your wallet recognizes a retry if the first attempt got to its end, " +
+				"but not if it crashed after only some of its writes.",
 		}))
 	}
-	return append(scenarios, retry(func(w *world) { w.disrupt(saveTimesOut) }, story.Failure{Lesson: "A Save that returns an error may have been applied."}))
+	return append(scenarios, retry(func(w *world) { w.disrupt(saveTimesOut) }, story.Failure{
+		Lesson: "A Save that returns an error may have been applied.",
+	}))
 }
 
 func round3() []func(*world) {

@@ -39,10 +39,7 @@ func (w *Wallet) Deposit(ctx context.Context, d Deposit) (int64, error) {
 	w.state.Applied = append(w.state.Applied, d.ID)
 	w.state.Version++
 	// One write holds both the money and the ID, so no crash can separate them.
-	if err := w.store.Save(ctx, w.state); err != nil {
-		return 0, err
-	}
-	return w.state.Balance, nil
+	return w.state.Balance, w.store.Save(ctx, w.state)
 }
 
 // Accept runs in the store, like the condition of an SQL UPDATE. It reports whether next may

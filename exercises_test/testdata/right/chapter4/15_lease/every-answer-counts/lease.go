@@ -9,27 +9,26 @@ const Term = 3 * time.Second
 // A Lease decides whether n1 may serve. All times are measured from the start of the run, and
 // never decrease from one call to the next. The methods are never called concurrently.
 type Lease struct {
-	latest   int
-	asked    time.Duration // when the latest heartbeat was sent
+	sent     map[int]time.Duration // when each unanswered heartbeat was sent
 	deadline time.Duration
 }
 
 // New returns the lease of a member whose heartbeat was sent and answered at time 0.
 func New() *Lease {
-	return &Lease{deadline: Term}
+	return &Lease{sent: map[int]time.Duration{}, deadline: Term}
 }
 
 // Sent is called when n1 sends a heartbeat. Heartbeats are numbered 1, 2, 3 and so on.
 func (l *Lease) Sent(number int, now time.Duration) {
-	l.latest, l.asked = number, now
+	l.sent[number] = now
 }
 
 // Answered is called when n1 handles the ok for a heartbeat. An ok can be late, arrive out of
 // order, or never arrive.
 func (l *Lease) Answered(number int, now time.Duration) {
-	if number == l.latest {
-		l.deadline = l.asked + Term
-	}
+	// The registry can't have started counting before the heartbeat was sent, however late the ok is.
+	l.deadline = max(l.deadline, l.sent[number]+Term)
+	delete(l.sent, number)
 }
 
 // Serves is called before every request, and reports whether n1 may serve it.
