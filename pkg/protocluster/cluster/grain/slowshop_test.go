@@ -31,7 +31,11 @@ type slowShop struct {
 }
 
 // A slowOrder's Place starts a charge in the way that the card names. Its Remind does nothing.
-type slowOrder struct{ shop *slowShop }
+type slowOrder struct {
+	bankpb.OrderGrain
+
+	shop *slowShop
+}
 
 func (slowOrder) Place(ctx grain.Context, r *bankpb.PlaceRequest) (*emptypb.Empty, error) {
 	if r.GetCard() == "scheduled" {
@@ -63,7 +67,7 @@ func (o slowOrder) Charge(ctx grain.Context, _ *bankpb.ChargeRequest) (*emptypb.
 
 // options returns the options of a cluster that hosts the shop's orders.
 func (s *slowShop) options(lookup cluster.IdentityLookup, opts ...cluster.KindOption) []testkit.ClusterOption {
-	kind := bankpb.NewOrderKind(func() bankpb.OrderGrain { return slowOrder{s} }, opts...)
+	kind := bankpb.NewOrderKind(func() bankpb.OrderGrain { return slowOrder{shop: s} }, opts...)
 	return []testkit.ClusterOption{testkit.WithKinds(kind), testkit.WithLookup(lookup), testkit.WithClusterLogger(slog.New(s))}
 }
 
