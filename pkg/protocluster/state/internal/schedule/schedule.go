@@ -7,8 +7,8 @@
 //   - If it is set again, whether unchanged, changed or after being canceled, its next call is at its first time that
 //     is still ahead. A call that is already due or unfinished is kept.
 //   - Times that are overdue together get one call, which is for the latest of them.
-//   - A time that comes while the last call is unfinished waits for that call. A change that removes this time from the
-//     schedule ends the wait, without a call.
+//   - A time that comes while the last call is unfinished waits for that call. Any change of the schedule ends
+//     that wait, and the time gets no call.
 //   - Canceling it withdraws its unfinished call.
 //
 // No time gets two calls. A single call is made at its time even if that has passed, but it too waits for the last call.
@@ -50,7 +50,10 @@ func (r Rule) latest(t time.Time) time.Time {
 	return r.First.Add(t.Sub(r.First).Truncate(r.Every))
 }
 
-func (r Rule) includes(t time.Time) bool { return r.after(t.Add(-time.Millisecond)).Equal(t) }
+// continues reports whether r has the same times as rest, from the first of those on.
+func (r Rule) continues(rest Rule) bool {
+	return r.Every == rest.Every && r.Calendar == rest.Calendar && r.after(rest.First.Add(-time.Millisecond)).Equal(rest.First)
+}
 
 // A State is the state of one schedule. The zero value is a schedule that has never been set, or has been erased.
 //
@@ -128,7 +131,7 @@ func (s State) replace(r Rule, now time.Time, called bool) State {
 		ahead = s.unusedFrom(now.Add(time.Millisecond))
 	case !s.Repeated && r.Every > 0: // it is new
 		ahead = s.unusedFrom(r.First)
-	case s.Due(now) && r.includes(s.Rest.First): // that time goes on waiting for the last call
+	case s.Due(now) && r.continues(s.Rest): // it is unchanged, so it goes on waiting for the last call
 		ahead = s.unusedFrom(s.Rest.First)
 	}
 	s.Repeated = true

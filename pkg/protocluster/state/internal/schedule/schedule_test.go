@@ -63,19 +63,20 @@ func (w *world) want(call time.Time, mayStart bool) error {
 
 func (w *world) set(r rule, onStart bool) error {
 	var call time.Time
+	samePace := r.Every == w.state.Rest.Every && r.Calendar == w.state.Rest.Calendar
 	if onStart {
 		w.state, call = w.state.SetOnStart(r.Rule, minute(w.now), minute(w.now).Add(time.Second))
 	} else {
 		w.state, call = w.state.Set(r.Rule, minute(w.now))
 	}
 	err := w.want(call, true)
-	from := w.now
+	from, unchanged := w.now, samePace && len(w.owed) > 0 && slices.Contains(r.times, w.owed[0])
 	switch waiting := len(w.owed) > 0 && w.owed[0] <= w.now; {
 	case !call.IsZero():
 		from = w.now + 1
 	case !w.known && r.Every > 0:
 		from = 0
-	case waiting && slices.Contains(r.times, w.owed[0]):
+	case waiting && unchanged:
 		from = w.owed[0]
 	}
 	first, _ := slices.BinarySearch(r.times, max(from, w.last+1))
