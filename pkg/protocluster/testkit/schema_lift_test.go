@@ -2,6 +2,7 @@ package testkit_test
 
 import (
 	"fmt"
+	"maps"
 	"os"
 	"slices"
 	"strings"
@@ -48,18 +49,35 @@ func TestCheckSchema_CatchesFaultyConversions(t *testing.T) {
 	}{
 		{"Lift follows a nil pointer", `Lift fails for {"A":null}: panic`, boxing(dereference, func(n int) *int { return &n })},
 		{"Lower follows a nil pointer", `Lower fails for {"A":null}: panic`, boxing(func(n int) *int { return &n }, dereference)},
-		{"Lift indexes an empty list", `Lift fails for {"A":[]}: panic`, boxing(func(l []int) int {
+		{"Lift indexes an empty list", `Lift fails for {"A":[]}: panic`, boxing(func(l []int) []int {
 			if l == nil {
-				return 0
+				return nil
 			}
-			return l[0]
-		}, func(n int) []int { return []int{n} })},
-		{"Lift follows a nil pointer in an element", `Lift fails for {"A":[{"A":null}]}: panic`, boxing(func(l []box[*int]) (n int) {
+			return append([]int{l[0]}, l[1:]...)
+		}, slices.Clone[[]int])},
+		{"Lift follows a nil pointer in an element", `Lift fails for {"A":[{"A":null}]}: panic`, boxing(func(l []box[*int]) (all []int) {
 			for _, b := range l {
-				n += *b.A
+				all = append(all, *b.A)
 			}
-			return n
-		}, func(n int) []box[*int] { return []box[*int]{{&n}} })},
+			return all
+		}, func(all []int) (l []box[*int]) {
+			for _, n := range all {
+				l = append(l, box[*int]{&n})
+			}
+			return l
+		})},
+		{"Lift keeps only one element", "don't restore .A", boxing(func(l []int) []int64 {
+			if len(l) == 0 {
+				return nil
+			}
+			return []int64{int64(l[len(l)-1])}
+		}, func(l []int64) (old []int) {
+			for _, n := range l {
+				old = append(old, int(n))
+			}
+			return old
+		})},
+		{"take seconds for a duration", "stored in nanoseconds", []release{plain[box[int64]](), plain[box[time.Duration]]()}},
 		{"cast a renumbered enum", "the value paid of .A", casting[phase, phaseInserted]()},
 		{"cast large constants", "the value paid of .A", casting[httpCode, httpCodeSwapped]()},
 		{"cast a recapitalized enum", "the value paid of .A", casting[phase, phaseShouted]()},
@@ -95,12 +113,25 @@ func TestCheckSchema_AcceptsCorrectConversions(t *testing.T) {
 		"seconds to a time":     boxing(toTime, time.Time.Unix),
 		"a time to seconds":     boxing(time.Time.Unix, toTime),
 		"cents to dollars":      boxing(func(m money) int { return int(m / 100) }, func(n int) money { return money(n * 100) }),
-		"an appended constant":  casting[phase, phaseAppended](),
+		"a list to a set": boxing(func(l []string) map[string]bool {
+			set := map[string]bool{}
+			for _, s := range l {
+				set[s] = true
+			}
+			return set
+		}, func(set map[string]bool) []string { return slices.Collect(maps.Keys(set)) }),
+		"an appended constant": casting[phase, phaseAppended](),
 		"a renumbered enum": boxing(
 			func(p phase) phaseInserted { return phaseInserted(p * 2) }, func(p phaseInserted) phase { return phase(p / 2) }),
 	} {
 		t.Run(name, func(t *testing.T) { recordAll(t, releases...) })
 	}
+}
+
+func TestCheckSchema_WarnsOfALiftedZero(t *testing.T) {
+	not := func(b bool) bool { return !b }
+	releases := boxing(not, not)
+	assert.Contains(t, checkSchema(t, releases[1], recordAll(t, releases[0]), ""), "Lift sets .A even for a zero value")
 }
 
 func TestCheckSchema_UsesTheAuthorsSample(t *testing.T) {

@@ -342,7 +342,6 @@ func TestCheckSchema_AcceptsSafeSteps(t *testing.T) {
 		"rename a variant":   {journaling[fundsV1](1, events), renamedVariant},
 		"change a snapshot":  {journaling[fundsV1](1, events), journaling[fundsV2](1, events)},
 		"derive a new field": {journaling[one[int64]](1, events), journaling[added](2, events)},
-		"make a duration":    {plain[one[int64]](), plain[one[time.Duration]]()},
 		"a recursive type":   {plain[category]()},
 	} {
 		t.Run(name, func(t *testing.T) { recordAll(t, releases...) })

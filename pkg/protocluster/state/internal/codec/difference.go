@@ -46,6 +46,9 @@ func (d *difference) compare(path string, old, now *shape) {
 	case old.Type != now.Type:
 		d.needsVersion(path, "changed from %s to %s, so the two releases may not read each other's data", old.Type, now.Type)
 		return
+	case old.Duration != now.Duration:
+		d.needsVersion(path, "changed to or from a time.Duration, which is stored in nanoseconds. If both count those, change "+
+			`"duration" in the file too. Otherwise, stored numbers would change their meaning`)
 	case old.Nullable != now.Nullable, old.Embedded != now.Embedded:
 		d.needsVersion(path, "gained or lost the difference between unset and zero, which one of the releases would drop")
 	case !old.Omitted && now.Omitted && strings.HasPrefix(now.Type, mapType):

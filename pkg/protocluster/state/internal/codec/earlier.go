@@ -60,6 +60,9 @@ func (c *Codec) checkEarlier(old, next *Record, f *Findings) {
 		}
 		next.Older[version] = e
 	}
+	if previous, ok := next.Older[old.Version]; ok {
+		c.checkLiftOfZero(old.Version, previous.Shape, f)
+	}
 	if next.Lowers {
 		c.checkLowerOfZeros(f)
 	}
@@ -111,7 +114,9 @@ func (c *Codec) checkLower(previous *shape, stored, value any) error {
 // lostIn returns the first path whose content is not zero in l, and differs in other.
 func (l layout) lostIn(other layout) (path string, lost bool) {
 	for _, path := range sortedKeys(l) {
-		if !l[path].empty() && l[path].content() != other[path].content() {
+		list, _ := l[path].value.([]any)
+		now, _ := other[path].value.([]any)
+		if changed := !l[path].empty() && l[path].content() != other[path].content(); changed || len(now) < len(list) {
 			return path, true
 		}
 	}
@@ -145,6 +150,15 @@ func checkEnums(before, now layout) error {
 // naming returns the paths of the enums that have the named value.
 func (l layout) naming(name string) []string {
 	return slices.DeleteFunc(sortedKeys(l), func(path string) bool { _, ok := l[path].constant(name); return !ok })
+}
+
+// checkLiftOfZero warns if Lift makes something of nothing. A zero state is not stored, so it never passes through Lift.
+func (c *Codec) checkLiftOfZero(version int, s *shape, f *Findings) {
+	_, loads, err := c.load(version, text((&sampler{sparse: true}).tree("", s)))
+	if path, set := c.shape().parts(parse(loads)).lostIn(c.shape().parts(nil)); err == nil && set {
+		f.cautions("Lift sets %s even for a zero value, but a new grain or one whose state was zero starts without Lift. "+
+			"Choose a form whose zero value means the same as the old one", label(path))
+	}
 }
 
 // checkLowerOfZeros checks that Lower does not panic on a value that Lift may never return, but that a new grain can hold.

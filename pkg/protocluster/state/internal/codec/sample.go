@@ -1,6 +1,7 @@
 package codec
 
 import (
+	"bytes"
 	"encoding/base64"
 	"encoding/json"
 	"fmt"
@@ -141,6 +142,11 @@ func (m *sampler) collection(path string, s *shape) any {
 	elem := m.tree(path+"[]", s.Elem)
 	if elem == nil {
 		return nil
+	}
+	if isList := !isMap && length == 0; isList && !m.sparse {
+		if second := m.tree(path+"[]", s.Elem); !bytes.Equal(text(second), text(elem)) { // a set may not hold duplicates
+			return []any{elem, second}
+		}
 	}
 	if !isMap {
 		return slices.Repeat([]any{elem}, max(length, 1))

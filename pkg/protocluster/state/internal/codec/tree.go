@@ -97,7 +97,8 @@ func within(path, outer string) bool {
 	return path == outer || strings.HasPrefix(path, outer+".") || strings.HasPrefix(path, outer+"[]")
 }
 
-// parts returns every part of the shape by its path, with its value in tree. The first element stands for a collection.
+// parts returns every part of the shape by its path, with its value in tree. The least element stands for a collection,
+// because its order may come from a map.
 func (s *shape) parts(tree any) layout {
 	all := layout{}
 	var add func(path string, s *shape, tree any)
@@ -112,7 +113,7 @@ func (s *shape) parts(tree any) layout {
 		}
 		var first any
 		if list, _ := tree.([]any); len(list) > 0 {
-			first = list[0]
+			first = slices.MinFunc(list, func(a, b any) int { return bytes.Compare(text(a), text(b)) })
 		} else if len(object) > 0 {
 			first = object[sortedKeys(object)[0]]
 		}
