@@ -105,7 +105,7 @@ var plants = []plant{
 	{"PostedOnceInOrder", "the newest call comes first", "state healthy@5 posted:write posted:write", bug{inbox: slices.Reverse[[]state.Message]}},
 	{"PostedOnceInOrder", "a call is parked too soon", "state healthy@5 posted:flaky", bug{inbox: func(messages []state.Message) {
 		for i := range messages {
-			messages[i].Attempts += maxAttempts
+			messages[i].Attempts, messages[i].Error = maxAttempts, "an earlier failure"
 		}
 	}}},
 
