@@ -4,8 +4,8 @@ const machine = "internal/commit/message.go"
 
 // mutations lists the bugs that the short sample of histories must catch.
 var mutations = []mutation{
-	{"a failed posted message keeps its changes", machine, "retriable := m.arrival == Posted && m.trace == noTrace", "retriable := false"},
-	{"a posted message that has saved changes runs again", machine, "if changed && m.arrival == Posted {", "if false {"},
+	{"a failed posted message keeps its changes", machine, "retriable := m.runsOnce() && m.trace == noTrace", "retriable := false"},
+	{"a posted message that has saved changes runs again", machine, "if changed && m.runsOnce() {", "if false {"},
 	{"steps after a discarded one are kept", machine, "\t\treturn !m.Undoable()", "\t\treturn true"},
 	{"an unfinished request doesn't store its key", machine, "\tcase changed:", "\tcase changed && s.End == Paused:"},
 	{"a rejection after changes is retried", machine, "then = SendAsError", "then = Send"},
