@@ -29,6 +29,7 @@ var notable = []string{
 	"state unready@5 posted:find",
 	"state healthy@5 posted:broken posted:write",
 	"journal healthy@5 self:erase self:write posted:write recurring:write",
+	"state/edition healthy@5 renewed:slow plain:every20 plain@21000:every20 plain@45000:cancel",
 }
 
 const (
@@ -50,9 +51,9 @@ func selection(t *testing.T) (histories []history) {
 	case testing.Short():
 		return append(histories, sample(0, 300)...)
 	case os.Getenv("EXPLORE") == "all":
-		return slices.Concat(histories, singleCalls(turn), sample(turn, 20_000))
+		return slices.Concat(histories, singleCalls(turn), sample(turn, 20_000), sampleSetups(turn, 16, labSize))
 	}
-	return append(histories, sample(turn, 2000)...)
+	return slices.Concat(histories, sample(turn, 2000), sampleSetups(turn, 1, 10))
 }
 
 // TestHistories checks the invariants of many histories. If HISTORY is set, it runs only that one.
@@ -66,8 +67,15 @@ func TestHistories(t *testing.T) {
 		return
 	}
 	all, alike := selection(t), make(map[string][]history)
+	var killers int
 	for _, h := range all {
-		name := fmt.Sprintf("%s,filters=%t", h.fault, h.hasFilter())
+		name := fmt.Sprintf("%s,filters=%t,setup=%s", h.fault, h.hasFilter(), h.setup)
+		if h.killer() >= 0 {
+			killers++
+		}
+		if h.fault == poisoned { // each killer shares a lab with the histories that follow it
+			name += fmt.Sprint(",killer=", killers)
+		}
 		alike[name] = append(alike[name], h)
 	}
 	t.Log(len(all), "histories")

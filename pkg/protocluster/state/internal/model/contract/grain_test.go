@@ -53,12 +53,14 @@ var handlers = grain.Handlers[*subject]{
 // do handles the named call of the history, and replies with the tag of the run.
 func (s *subject) do(ctx grain.Context, name *text) (*text, error) {
 	t, i := s.lab.trials[ctx.Identity().Identity], callNumber(name.GetValue())
-	d := shapes[t.calls[i].shape].awaits
+	d, end := shapes[t.calls[i].shape].awaits, t.beginAttempt(ctx, i)
 	if d == 0 {
+		defer end()
 		return s.run(ctx, t, i)
 	}
 	slow := func(ctx context.Context) (bool, error) { return true, sleep(ctx, d) }
 	return grain.Await(ctx, slow, func(_ bool, err error) (*text, error) {
+		defer end()
 		if err != nil {
 			return nil, err
 		}
@@ -68,7 +70,8 @@ func (s *subject) do(ctx grain.Context, name *text) (*text, error) {
 
 // run performs and records one run of call i.
 func (s *subject) run(ctx grain.Context, t *trial, i int) (*text, error) {
-	r := &run{operation: t.operationOf(i, cluster.PrincipalOf(ctx)), request: ctx.Header(requestHeader), saw: slices.Clone(state.Of[Ledger](ctx).Tags)}
+	r := &run{operation: t.handledBy(ctx, i), request: ctx.Header(requestHeader), at: time.Now()}
+	r.saw = slices.Clone(state.Of[Ledger](ctx).Tags)
 	shape := shapes[t.calls[i].shape]
 	t.record(func(now moment) {
 		earlier := len(t.runsWhere(func(other *run) bool { return other.call == i }))

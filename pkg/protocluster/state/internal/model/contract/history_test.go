@@ -1,10 +1,12 @@
 package contract_test
 
 import (
+	"cmp"
 	"fmt"
 	"maps"
 	"math/rand/v2"
 	"slices"
+	"strconv"
 	"strings"
 	"testing"
 )
@@ -14,9 +16,15 @@ import (
 //	journal+unique crash@15 keyed:flaky:retry posted:erase
 //
 // which gives the kind, the fault and the milliseconds from the first call to it, and then the
-// arrival, shape and optional filter of each call. The calls are named a, b, c and so on.
+// arrival, shape and optional filter of each call. The calls are named a, b, c and so on, and are
+// a millisecond apart. In
+//
+//	state/edition down@20005 renewed:write plain:every20 plain@75000:cancel
+//
+// the kind has a setup, and the last call is 75,000 milliseconds later.
 type history struct {
 	kind  kind
+	setup setup // empty for a kind without an edition
 	fault fault
 	lead  int
 	calls []call
@@ -45,6 +53,7 @@ const (
 	unconfirmed fault = "unconfirmed" // saves take effect, but their responses are lost
 	straggler   fault = "straggler"   // the member is killed, and its saves arrive days later, after empty records are deleted
 	unready     fault = "unready"     // the index is not ready
+	poisoned    fault = "poisoned"    // the member is killed whenever a handler asks for it; only for the setup edition
 )
 
 var faults = []fault{healthy, crash, move, lostLease, lapse, lostReply, cutOff, down, unconfirmed, straggler, unready}
@@ -53,6 +62,7 @@ type call struct {
 	arrival arrival
 	shape   string // a key of shapes
 	filter  string // a key of filters, or empty
+	offset  int    // in milliseconds
 }
 
 type arrival string
@@ -67,6 +77,7 @@ const (
 	delayed   arrival = "delayed"   // posted by another grain, with a delay
 	scheduled arrival = "scheduled" // once
 	recurring arrival = "recurring" // scheduled, with two occurrences during the history
+	renewed   arrival = "renewed"   // by the schedule that the history's handlers set and cancel; only as call a, and with a setup
 )
 
 var arrivals = []arrival{plain, keyed, doubled, hasty, posted, self, delayed, scheduled, recurring}
@@ -81,9 +92,10 @@ func callName(i int) string      { return string(rune('a' + i)) }
 func callNumber(name string) int { return int(name[0] - 'a') }
 
 func (h history) String() string {
-	text := fmt.Sprintf("%s %s@%d", h.kind, h.fault, h.lead)
+	text := fmt.Sprintf("%s %s@%d", strings.TrimSuffix(fmt.Sprintf("%s/%s", h.kind, h.setup), "/"), h.fault, h.lead)
 	for _, c := range h.calls {
-		text += strings.TrimSuffix(fmt.Sprintf(" %s:%s:%s", c.arrival, c.shape, c.filter), ":")
+		when := strings.TrimSuffix(fmt.Sprintf("%s@%d", c.arrival, c.offset), "@0")
+		text += strings.TrimSuffix(fmt.Sprintf(" %s:%s:%s", when, c.shape, c.filter), ":")
 	}
 	return text
 }
@@ -92,9 +104,13 @@ func parseHistory(t testing.TB, text string) (h history) {
 	t.Helper()
 	fields := strings.Fields(text)
 	_, err := fmt.Sscan(strings.Replace(text, "@", " ", 1), &h.kind, &h.fault, &h.lead)
+	k, s, _ := strings.Cut(string(h.kind), "/")
+	h.kind, h.setup = kind(k), setup(s)
 	for _, field := range fields[min(2, len(fields)):] {
 		words := strings.Split(field+"::", ":")
-		h.calls = append(h.calls, call{arrival(words[0]), words[1], words[2]})
+		a, ms, _ := strings.Cut(words[0], "@")
+		offset, invalid := strconv.Atoi(cmp.Or(ms, "0"))
+		h.calls, err = append(h.calls, call{arrival(a), words[1], words[2], offset}), cmp.Or(err, invalid)
 	}
 	if err != nil || !h.isValid() {
 		t.Fatalf("%q is not a valid history; see history_test.go for the notation", text)
@@ -103,10 +119,12 @@ func parseHistory(t testing.TB, text string) (h history) {
 }
 
 func (h history) isValid() bool {
-	for _, c := range h.calls {
+	for i, c := range h.calls {
 		s, known := shapes[c.shape]
 		switch {
-		case !known, !slices.Contains(arrivals, c.arrival), c.filter != "" && filters[c.filter] == nil:
+		case !known, !slices.Contains(arrivals, c.arrival) && (c.arrival != renewed || i > 0), c.filter != "" && filters[c.filter] == nil:
+			return false
+		case h.setup == "" && (s.needsSetup || c.arrival == renewed), h.setup != "" && s.neverSucceeds: // an edition retries for a week
 			return false
 		case s.needsUnique && !h.kind.isUnique():
 			return false
@@ -114,23 +132,33 @@ func (h history) isValid() bool {
 			return false
 		case h.fault == straggler && (s.neverSucceeds || c.arrival == recurring): // its identity never holds nothing
 			return false
+		case c.shape == "kill" && (h.fault != poisoned || c.arrival.isRequest()):
+			return false
 		case h.fault == cutOff && c.arrival != plain: // the fault concerns generated keys
 			return false
 		}
 	}
-	return len(h.calls) > 0 && slices.Contains(kinds, h.kind) && slices.Contains(faults, h.fault)
+	knownFault := slices.Contains(faults, h.fault) || h.fault == poisoned && h.setup == edition
+	return len(h.calls) > 0 && slices.Contains(kinds, h.kind) && knownFault && (h.setup == "" || slices.Contains(setups, h.setup))
 }
 
 func (h history) hasFilter() bool {
 	return slices.ContainsFunc(h.calls, func(c call) bool { return c.filter != "" })
 }
 
-// everyCall combines all arrivals, shapes and filters.
+// killer returns the number of the call that crashes its member, or -1.
+func (h history) killer() int {
+	return slices.IndexFunc(h.calls, func(c call) bool { return c.shape == "kill" })
+}
+
+// everyCall combines all arrivals, shapes and filters that need no setup.
 func everyCall() (calls []call) {
 	for _, a := range arrivals {
 		for _, shape := range slices.Sorted(maps.Keys(shapes)) {
 			for _, filter := range append(slices.Sorted(maps.Keys(filters)), "") {
-				calls = append(calls, call{a, shape, filter})
+				if !shapes[shape].needsSetup {
+					calls = append(calls, call{arrival: a, shape: shape, filter: filter})
+				}
 			}
 		}
 	}
@@ -148,7 +176,7 @@ func singleCalls(seed uint64) (histories []history) {
 		for _, f := range faults {
 			for _, lead := range leads[:2] {
 				for _, k := range random.Perm(len(kinds)) {
-					if h := (history{kinds[k], f, lead, []call{c}}); h.isValid() {
+					if h := (history{kind: kinds[k], fault: f, lead: lead, calls: []call{c}}); h.isValid() {
 						histories = append(histories, h)
 						break
 					}

@@ -28,10 +28,13 @@ var invariants = [10]invariant{
 	{"EraseDeletesAll", eraseDeletesAll},
 }
 
+// allInvariants returns the ten lines, and the promises of limits and pauses.
+func allInvariants() []invariant { return slices.Concat(invariants[:], controls) }
+
 // violations returns the first violation of each invariant that t breaks, by name.
 func (t *trace) violations() map[string]string {
 	found := make(map[string]string)
-	for _, inv := range invariants {
+	for _, inv := range allInvariants() {
 		inv.check(t, func(ok bool, format string, args ...any) {
 			if !ok && found[inv.name] == "" {
 				found[inv.name] = fmt.Sprintf(format, args...)
@@ -142,8 +145,9 @@ func repeatGetsFirstAnswer(t *trace, require requireFunc) {
 }
 
 // 7. A posted call takes effect once, and in order unless it is delayed; otherwise it fails
-// finally or is parked. Only a call's own failures may park it.
+// finally or is parked. Only a call's own failures or crashes may park it, and its crashes must.
 func postedOnceInOrder(t *trace, require requireFunc) {
+	onlyGuiltyAreParked(t, require)
 	latest, blocked := make(map[arrival]moment), make(map[arrival]bool) // each arrival has one sender
 	for i, c := range t.calls {
 		if !c.arrival.isPosted() {
@@ -154,10 +158,6 @@ func postedOnceInOrder(t *trace, require requireFunc) {
 		erased := c.arrival.isErasable() && t.isErased(t.arranged[i], theEnd)
 		require(len(effects) <= 1, "one posted call took effect as %v", effects)
 		require(t.isSettled(op) || t.parked[i] || blocked[c.arrival] || erased, "%s is lost", name)
-		if t.parked[i] {
-			failures := t.runsWhere(func(r *run) bool { return r.call == i && r.guilty })
-			require(len(failures) >= maxAttempts && len(effects) == 0, "%s is parked after the failures %v and effects %v", name, failures, effects)
-		}
 		if c.arrival == delayed {
 			continue
 		}
@@ -169,16 +169,35 @@ func postedOnceInOrder(t *trace, require requireFunc) {
 	}
 }
 
+// onlyGuiltyAreParked includes scheduled calls, which an edition posts.
+func onlyGuiltyAreParked(t *trace, require requireFunc) {
+	for i := range t.calls {
+		failures := t.runsWhere(func(r *run) bool { return r.call == i && r.guilty })
+		kills := t.runsWhere(func(r *run) bool { return r.call == i && r.kills })
+		require(len(kills) == 0 || t.parked[i] && len(kills) < maxKills, "%v have crashed members, and are not parked in time", kills)
+		if t.parked[i] {
+			effects := t.effects(operation{call: i})
+			guilty := len(failures) >= maxAttempts || len(kills) > 1
+			require(guilty && len(effects) == 0, "%s is parked after the failures %v and effects %v", callName(i), failures, effects)
+		}
+	}
+}
+
 // maxAttempts is the number of failures after which a posted call is parked.
 const maxAttempts = 10
 
-// 8. Each occurrence of a schedule takes effect once, unless it fails finally or is erased.
+// 8. Each occurrence of a schedule takes effect once, unless it fails finally, is parked or is erased.
+// A schedule that is set again follows the table in renewal_test.go.
 func occurrenceOnce(t *trace, require requireFunc) {
+	if t.calls[0].arrival == renewed {
+		followsTable(t, require)
+	}
 	for i, c := range t.calls {
 		for period := range map[arrival]int{scheduled: 1, recurring: 2}[c.arrival] {
 			op := operation{call: i, period: period}
 			require(len(t.effects(op)) <= 1, "one occurrence took effect as %v", t.effects(op))
-			require(t.isSettled(op) || t.isErased(t.arranged[i], theEnd), "occurrence %d of %s is lost", period+1, callName(i))
+			excused := t.parked[i] || t.isErased(t.arranged[i], theEnd)
+			require(t.isSettled(op) || excused, "occurrence %d of %s is lost", period+1, callName(i))
 		}
 	}
 }

@@ -1,8 +1,10 @@
 package contract_test
 
 import (
+	"cmp"
 	"context"
 	"errors"
+	"maps"
 	"slices"
 	"strconv"
 	"sync"
@@ -21,13 +23,14 @@ import (
 	"github.com/protocluster/workshop/pkg/protocluster/testkit"
 )
 
-// A lab runs histories with the same fault side by side on one member, each on its own identity.
+// A lab runs histories with the same setup and fault side by side on one member, each on its own identity.
 // The callers are on a client.
 type lab struct {
 	*testkit.Cluster
 	t      *testing.T
 	store  store
 	bug    bug
+	setup  setup
 	fault  fault
 	config []cluster.Option
 	trials map[string]*trial // by identity; not modified once the cluster runs
@@ -35,7 +38,8 @@ type lab struct {
 	faultAt           time.Time
 	member, client    *testkit.Node
 	callers, watchers sync.WaitGroup
-	stragglers        chan func() // the saves that are still on their way
+	stragglers        chan func()   // the saves that are still on their way
+	kills             chan struct{} // the requests of handlers to kill the member
 }
 
 // The numbers of the members, and the hosts of the first member and the client.
@@ -50,10 +54,10 @@ const (
 	never     = 1000 * time.Hour           // a delay that outlasts the history
 )
 
-// runHistories runs histories that have the same fault, and returns their traces.
+// runHistories runs histories that have the same setup and fault, and returns their traces.
 func runHistories(t *testing.T, histories []history, b bug) (traces []*trace) {
 	t.Helper()
-	l := &lab{t: t, bug: b, fault: histories[0].fault, trials: make(map[string]*trial)}
+	l := &lab{t: t, bug: b, setup: histories[0].setup, fault: histories[0].fault, trials: make(map[string]*trial)}
 	l.store = store{memory.New(), l}
 	for i, h := range histories {
 		tr := newTrial(l, strconv.Itoa(i), h)
@@ -61,13 +65,13 @@ func runHistories(t *testing.T, histories []history, b bug) (traces []*trace) {
 	}
 	l.config = l.options(slices.ContainsFunc(histories, history.hasFilter))
 	testkit.Run(t, 0, func(t *testing.T, c *testkit.Cluster) {
-		l.Cluster, l.t, l.faultAt = c, t, time.Now().Add(8*time.Second)
+		l.Cluster, l.t, l.faultAt = c, t, setClock(histories)
 		l.member, l.client = c.Add(l.config...), c.AddClient(l.config...)
-		if slices.Contains([]fault{crash, lostLease, lapse, straggler}, l.fault) { // two members without kinds keep the majority
+		if slices.Contains([]fault{crash, lostLease, lapse, straggler, poisoned}, l.fault) { // two members without kinds keep the majority
 			c.Add()
 			c.Add()
 		}
-		l.stragglers = make(chan func(), len(histories))
+		l.stragglers, l.kills = make(chan func(), len(histories)), make(chan struct{}, maxKills)
 		l.play()
 		l.repeatKeys("ada")
 		if l.fault == straggler {
@@ -84,11 +88,21 @@ func runHistories(t *testing.T, histories []history, b bug) (traces []*trace) {
 	return traces
 }
 
+// setClock returns the time of the fault. If the clocks change during the histories, it first skips to that night.
+func setClock(histories []history) (faultAt time.Time) {
+	latest := slices.MaxFunc(histories, func(a, b history) int { return a.lead - b.lead })
+	wait := 8*time.Second + (time.Duration(latest.lead) * time.Millisecond).Truncate(time.Second)
+	if times := nights(latest.setup); times != nil { // the first time is 20 seconds into the first history
+		testkit.Advance(time.Until(times[0].Add(time.Duration(histories[0].lead-20_000)*time.Millisecond - wait)))
+	}
+	return time.Now().Add(wait)
+}
+
 func (l *lab) options(filtered bool) []cluster.Option {
 	opts := []cluster.Option{cluster.WithKinds(l.newKind(peerKind, state.Durable(l.store, state.Type[Ledger]{})))}
 	for _, k := range kinds {
 		settings := []cluster.KindOption{k.durable(l.store)}
-		if l.fault == straggler {
+		if l.fault == straggler || l.setup != "" {
 			settings = []cluster.KindOption{k.ofEdition(l.store)}
 		}
 		if l.bug.durable != nil && !k.isJournal() {
@@ -96,6 +110,9 @@ func (l *lab) options(filtered bool) []cluster.Option {
 		}
 		if k.isJournal() == k.isUnique() { // each feature is checked with the option and without it
 			settings = append(settings, state.ContinueSchedules())
+		}
+		if l.setup == limited {
+			settings = append(settings, state.WithLimit(cmp.Or(l.bug.limit, limit), do.Name))
 		}
 		if l.fault == cutOff {
 			settings = append(settings, state.Deduplicate(time.Minute)) // a running cluster is too slow to simulate a day
@@ -141,6 +158,9 @@ func (l *lab) play() {
 	if time.Until(l.faultAt) < 2*time.Second {
 		l.t.Error("the preparation ended too close to the fault; make faultAt later")
 	}
+	if l.setup == paused {
+		l.callers.Go(l.pause)
+	}
 	testkit.Advance(time.Until(l.faultAt))
 	l.inject()
 	l.callers.Wait()
@@ -180,7 +200,37 @@ func (l *lab) inject() {
 		l.Network.HealAll()
 	case down, unconfirmed, unready:
 		testkit.Advance(l.outage())
+	case poisoned:
+		l.serveKills()
 	case healthy:
+	}
+}
+
+// serveKills kills and restarts the member for each handler that asks, until their calls are parked or have given up.
+func (l *lab) serveKills() {
+	for time.Since(l.faultAt) < 15*time.Minute && slices.ContainsFunc(slices.Collect(maps.Values(l.trials)), (*trial).mayKill) {
+		select {
+		case <-l.kills:
+			l.Kill(firstMember)
+			l.member = l.Restart(firstMember, l.config...)
+		case <-time.After(time.Second):
+		}
+	}
+}
+
+// pause pauses the method of the journals and the whole of the other kinds, and later resumes them.
+func (l *lab) pause() {
+	for _, step := range []struct{ at, since time.Time }{{l.faultAt.Add(-pausedBefore), l.faultAt}, {at: l.faultAt.Add(pausedAfter)}} {
+		<-time.After(time.Until(step.at))
+		for _, k := range kinds {
+			p := state.Pause{Kind: k.name(), Since: step.since}
+			if k.isJournal() {
+				p.Method = do.Name
+			}
+			if err := l.store.SetPause(l.t.Context(), p); err != nil {
+				l.t.Error(err)
+			}
+		}
 	}
 }
 
@@ -279,7 +329,14 @@ func (l *lab) deliverStragglers() {
 
 // collect completes the traces with what is left in the store.
 func (l *lab) collect() {
+	var attempts []*attempt
+	for _, t := range l.trials {
+		t.record(func(moment) { attempts = append(attempts, t.attempts...) })
+	}
+	slices.SortStableFunc(attempts, func(a, b *attempt) int { return a.at.Compare(b.at) })
 	for _, t := range l.trials {
 		t.visits, _ = l.store.readState(l.t.Context(), t.peer())
+		t.start, t.faultAt, t.end = t.due(0), l.faultAt, time.Now()
+		t.labAttempts = slices.DeleteFunc(slices.Clone(attempts), func(a *attempt) bool { return a.kind != t.kind })
 	}
 }

@@ -12,6 +12,8 @@ import (
 
 	"github.com/protocluster/workshop/pkg/protocluster/actor"
 	"github.com/protocluster/workshop/pkg/protocluster/cluster"
+	"github.com/protocluster/workshop/pkg/protocluster/internal/base/crashes"
+	"github.com/protocluster/workshop/pkg/protocluster/internal/inspect"
 	"github.com/protocluster/workshop/pkg/protocluster/state"
 )
 
@@ -23,6 +25,11 @@ type bug struct {
 	inbox     func(messages []state.Message)           // changes the posted calls that were read
 	durable   func(s state.Store) []cluster.KindOption // replaces state.Durable for the kinds without a journal
 	send      func(ctx context.Context, c *cluster.Call, next cluster.CallFunc) (any, error)
+
+	limit       state.Limit         // replaces the limit
+	hold        func(h *state.Hold) // changes what is stored about a call that waits, or that may crash its member
+	losesPauses bool                // the store has no pauses after the fault
+	losesQueues bool                // the store finds no call that waits for its turn
 }
 
 // A plant is a bug, the only invariant that it breaks, and a history in which it does.
@@ -108,6 +115,10 @@ var plants = []plant{
 			messages[i].Attempts, messages[i].Error = maxAttempts, "an earlier failure"
 		}
 	}}},
+	{"PostedOnceInOrder", "crashes are not counted", besideKiller, bug{hold: func(h *state.Hold) { h.Crashes = 0 }}},
+	{"PostedOnceInOrder", "a call is parked for another's crashes", besideKiller, bug{hold: func(h *state.Hold) {
+		h.Crashes *= crashes.Limit
+	}}},
 
 	{"OccurrenceOnce", "an occurrence is not recorded with its changes", "state crash@15 scheduled:write", corrupting(func(tx *transaction) {
 		tx.Appointments = slices.DeleteFunc(slices.Clone(tx.Appointments), func(a state.Appointment) bool { return a.At.IsZero() })
@@ -120,6 +131,28 @@ var plants = []plant{
 		}
 	})},
 
+	{"OccurrenceOnce", "a canceled schedule counts as new", resumed, corrupting(func(tx *transaction) {
+		editSchedules(tx, func(s *state.Schedule) { s.Repeated, s.Last = false, time.Time{} })
+	})},
+	{"OccurrenceOnce", "a canceled call is retried", withdrawn, corrupting(func(tx *transaction) {
+		if slices.ContainsFunc(tx.Appointments, func(a state.Appointment) bool { return a.At.IsZero() }) {
+			tx.Consumed = nil
+		}
+	})},
+	{"OccurrenceOnce", "calls pile up", changed, corrupting(func(tx *transaction) {
+		editSchedules(tx, func(s *state.Schedule) { s.Call = "" })
+	})},
+	{"OccurrenceOnce", "a calendar keeps its offset from UTC", "state/autumn healthy@5 renewed:write plain:nightly",
+		corrupting(func(tx *transaction) { editSchedules(tx, func(s *state.Schedule) { s.Zone = "Etc/GMT-2" }) })},
+	{"OccurrenceOnce", "a skipped local time gets no call", "state/spring healthy@5 renewed:write plain:nightly",
+		corrupting(func(tx *transaction) {
+			for i, a := range tx.Appointments {
+				if times := nights(spring); a.At.Equal(times[0]) {
+					tx.Appointments[i].At, tx.Appointments[i].Wake = times[1], times[1]
+				}
+			}
+		})},
+
 	{"OnlyRerunsRepeat", "a direct call is resent under a new key", "state healthy@5 posted:direct", bug{
 		send: func(ctx context.Context, c *cluster.Call, next cluster.CallFunc) (any, error) {
 			if c.Method == visit.Name {
@@ -130,6 +163,31 @@ var plants = []plant{
 	}},
 
 	{"EraseDeletesAll", "only the state is erased", "state healthy@5 keyed:write plain:erase", corrupting(func(tx *transaction) { tx.erase = false })},
+
+	{"LimitHolds", "calls in progress are not limited", backlog, bug{limit: state.Limit{PerSecond: limit.PerSecond}}},
+	{"LimitHolds", "the rate is not limited", backlog, bug{limit: state.Limit{InProgress: limit.InProgress}}},
+	{"PauseHolds", "a crash ends a pause", "state/paused crash@15 posted:write scheduled:write", bug{losesPauses: true}},
+	{"WaitingEnds", "resuming starts no call", "state/paused crash@15 posted:write", bug{losesQueues: true}},
+	{"WaitingIsNoFailure", "waiting starts the retry period", backlog, bug{hold: func(h *state.Hold) {
+		h.Attempts, h.Error = 1, inspect.Failure{Cause: "waiting", Since: h.Due.Add(-time.Second)}.String()
+	}}},
+}
+
+// The longer histories of plants.
+const (
+	besideKiller = "state/edition poisoned@5 delayed:kill posted:awaitlong scheduled:awaitlong"
+	resumed      = "state/edition healthy@5 renewed:write plain:every20 plain@25000:cancel plain@30000:every20 plain@45000:cancel"
+	withdrawn    = "state/edition healthy@5 renewed:stubborn plain:every20 plain@10000:cancel"
+	changed      = "state/edition healthy@5 renewed:stubborn plain:every20 plain@5000:every10 plain@45000:cancel"
+	backlog      = "state/limited healthy@5 posted:write posted:write posted:write posted:write posted:write posted:write " +
+		"delayed@5000:awaitlong delayed@5000:awaitlong scheduled@5000:awaitlong"
+)
+
+func editSchedules(tx *transaction, edit func(s *state.Schedule)) {
+	tx.Schedules = slices.Clone(tx.Schedules)
+	for i := range tx.Schedules {
+		edit(&tx.Schedules[i])
+	}
 }
 
 func isFirstRun(tx *transaction) bool {
@@ -139,7 +197,7 @@ func isFirstRun(tx *transaction) bool {
 // TestPlantedBugs checks that each invariant catches its bugs, and that no other invariant does.
 // TestHistories runs the same histories without the bugs.
 func TestPlantedBugs(t *testing.T) {
-	for _, inv := range invariants {
+	for _, inv := range allInvariants() {
 		if !slices.ContainsFunc(plants, func(p plant) bool { return p.invariant == inv.name }) {
 			t.Errorf("%s has no planted bug; add one to plants", inv.name)
 		}

@@ -21,6 +21,7 @@ type shape struct {
 	everyRun      bool          // otherwise only the call's first run has the shape, and later runs just write
 	awaits        time.Duration // the run is the continuation of a slow call that takes this long
 	needsUnique   bool
+	needsSetup    bool
 	neverSucceeds bool
 }
 
@@ -55,6 +56,19 @@ var shapes = map[string]shape{
 	"awaitlong":      {handle: handler.write, awaits: 2 * time.Second},
 	"awaitflaky":     {handle: handler.writeAndFail, awaits: 30 * time.Millisecond},
 	"awaitduplicate": {handle: func(h handler) error { return h.claim(takenKey) }, awaits: 30 * time.Millisecond, needsUnique: true},
+
+	// These set the schedule of call a.
+	"every10": setting("every10"),
+	"every20": setting("every20"),
+	"later":   setting("later"),
+	"nightly": setting("nightly"),
+	"cancel":  setting(canceled),
+
+	// These keep a scheduled call unfinished beyond the next time of its schedule.
+	"stubborn": {handle: handler.failAtFirst, everyRun: true, needsSetup: true},
+	"slow":     {handle: handler.write, awaits: 24 * time.Second, needsSetup: true},
+
+	"kill": {handle: handler.kill, awaits: time.Second, everyRun: true, needsSetup: true},
 }
 
 // A handler performs one run, and records what it does.
@@ -95,6 +109,28 @@ func (h handler) edit(e *Edit) { h.kind.edit(h.ctx, e) }
 func (h handler) writeAndFail() error {
 	h.note(func(r *run) { r.guilty = true })
 	return cmp.Or(h.write(), errors.New(ownError+h.run.tag))
+}
+
+// failAtFirst fails until 24 seconds after the time that its scheduled call is for.
+func (h handler) failAtFirst() error {
+	if time.Since(state.ScheduledFor(h.ctx)) < 24*time.Second {
+		return h.writeAndFail()
+	}
+	return h.write()
+}
+
+// maxKills is more than a call may cause before it is parked.
+const maxKills = 8
+
+// kill crashes the member. It gives up after maxKills runs, so that its history ends.
+func (h handler) kill() error {
+	var earlier int
+	h.note(func(r *run) { earlier, r.kills = len(h.runsWhere(func(r *run) bool { return r.kills })), true })
+	if earlier < maxKills {
+		h.lab.kills <- struct{}{}
+		<-h.ctx.Done()
+	}
+	return h.write()
 }
 
 // claim adds a unique key that another identity has.

@@ -169,14 +169,45 @@ func (s store) Inbox(ctx context.Context, id cluster.Identity, now time.Time, li
 	return messages, err
 }
 
-// Postpone implements [state.EffectStore]. It records parked calls, and shortens the backoff of others.
+// Postpone implements [state.EffectStore]. It records parked calls, and shortens the backoff of others unless their kind has a setup.
 func (s store) Postpone(ctx context.Context, m state.Message) error {
 	if t := s.lab.trials[m.To.Identity]; m.Wake.IsZero() {
 		t.record(func(moment) { t.parked[callNumber(decode(m.Payload.Data))] = true })
-	} else {
+	} else if s.lab.setup == "" {
 		m.Wake = time.Now().Add(100 * time.Millisecond).Truncate(time.Millisecond)
 	}
 	return s.Store.Postpone(ctx, m)
+}
+
+// Hold implements [state.WorkStore]. It shortens the backoff after a crash, which also makes the suspects run together.
+func (s store) Hold(ctx context.Context, holds []state.Hold) error {
+	holds = slices.Clone(holds)
+	for i := range holds {
+		h := &holds[i]
+		if soon := time.Now().Add(5 * time.Second).Truncate(time.Millisecond); h.Queued.IsZero() && h.Wake.After(soon) {
+			h.Wake = soon
+		}
+		if s.lab.bug.hold != nil {
+			s.lab.bug.hold(h)
+		}
+	}
+	return s.Store.Hold(ctx, holds)
+}
+
+// Pauses implements [state.WorkStore].
+func (s store) Pauses(ctx context.Context) ([]state.Pause, error) {
+	if s.lab.bug.losesPauses && time.Now().After(s.lab.faultAt) {
+		return nil, nil
+	}
+	return s.Store.Pauses(ctx)
+}
+
+// Queue implements [state.WorkStore].
+func (s store) Queue(ctx context.Context, kind, method string, limit int) ([]state.Hold, error) {
+	if s.lab.bug.losesQueues {
+		return nil, nil
+	}
+	return s.Store.Queue(ctx, kind, method, limit)
 }
 
 const noLimit = 1 << 20

@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"slices"
 	"strings"
+	"time"
 
 	"github.com/protocluster/workshop/pkg/protocluster/actor"
 )
@@ -19,6 +20,11 @@ type trace struct {
 	arranged  map[int]moment // when each call was posted or scheduled
 	parked    map[int]bool   // by call
 	visits    []string       // the tags of the runs whose direct calls took effect
+
+	attempts     []*attempt // at posted and scheduled calls, in the order in which they began
+	labAttempts  []*attempt // those of all histories in the lab that have this kind, in the same order
+	start        time.Time  // when call a is made
+	faultAt, end time.Time
 }
 
 // A moment orders the observations of a trace. The first is 1.
@@ -31,11 +37,29 @@ type operation struct {
 	period    int // counts the occurrences of a schedule, or the lifetimes of a key
 }
 
+// An attempt is one entry into the method. It begins earlier than its run if it awaits, and may then have none.
+type attempt struct {
+	operation
+	kind       kind
+	began      moment
+	at, ended  time.Time // ended is zero if the continuation was never called
+	id         string    // from state.MessageID
+	due        time.Time // from state.ScheduledFor
+	failingFor time.Duration
+}
+
+func (a *attempt) String() string {
+	return fmt.Sprintf("the attempt at %s at %s", callName(a.call), clock(a.at))
+}
+
+func clock(t time.Time) string { return t.UTC().Format("Jan 2 15:04:05.000") }
+
 // A run is one execution of a handler.
 type run struct {
 	operation
 	tag     string // "b2" for the second run of call b
 	request string // the ID of the request that started it, if any
+	at      time.Time
 	began   moment
 	saved   moment // of the first snapshot that has its tag anywhere; zero if none has
 
@@ -47,6 +71,8 @@ type run struct {
 	succeeded bool   // neither it nor its filter returned an error or panicked
 	guilty    bool   // it failed of its own accord
 	final     bool   // it failed, and it or its filter ruled out a retry
+	kills     bool   // it crashed its member
+	sets      string // the key of the timetable that it gave to the schedule of call a, or canceled
 }
 
 func (r *run) isSaved() bool            { return r.saved != 0 }
@@ -168,7 +194,10 @@ func (t *trace) timeline() string {
 		lines = append(lines, fmt.Sprintf("%5d ", at)+fmt.Sprintf(format, args...))
 	}
 	for _, r := range t.runs {
-		add(r.began, "run %v sees %v; request=%s succeeded=%t", r, r.saw, r.request, r.succeeded)
+		add(r.began, "run %v at %s sees %v; request=%s succeeded=%t", r, clock(r.at), r.saw, r.request, r.succeeded)
+	}
+	for _, a := range t.attempts {
+		add(a.began, "%v has the ID %s and is for %s", a, a.id, clock(a.due))
 	}
 	for _, q := range t.requests {
 		add(q.answered, "%v", q)

@@ -52,7 +52,7 @@ func (t *trial) indexKey(tag string) string { return t.id.Identity + "/" + tag }
 
 // due returns the time at which call i is made.
 func (t *trial) due(i int) time.Time {
-	return t.lab.faultAt.Add(time.Duration(i-t.lead) * time.Millisecond)
+	return t.lab.faultAt.Add(time.Duration(i+t.calls[i].offset-t.lead) * time.Millisecond)
 }
 
 // operationOf returns the operation that call i stands for at this time.
@@ -65,6 +65,36 @@ func (t *trial) operationOf(i int, principal string) operation {
 		op.period = int(time.Since(t.due(i)) / interval)
 	}
 	return op
+}
+
+// handledBy returns the operation of the handler of call i that has the given context.
+func (t *trial) handledBy(ctx context.Context, i int) operation {
+	op := t.operationOf(i, cluster.PrincipalOf(ctx))
+	if t.calls[i].arrival == renewed {
+		op.period = int(state.ScheduledFor(ctx).Sub(t.due(0)).Milliseconds())
+	}
+	return op
+}
+
+// beginAttempt records an attempt at call i, unless that is a request. The result records its end.
+func (t *trial) beginAttempt(ctx context.Context, i int) (end func()) {
+	a := &attempt{
+		operation: t.handledBy(ctx, i), kind: t.kind, at: time.Now(),
+		id: state.MessageID(ctx), due: state.ScheduledFor(ctx), failingFor: state.FailingFor(ctx),
+	}
+	if !t.calls[i].arrival.isRequest() {
+		t.record(func(now moment) { a.began, t.attempts = now, append(t.attempts, a) })
+	}
+	return func() { t.record(func(moment) { a.ended = time.Now() }) }
+}
+
+// mayKill reports whether a call may still crash its member.
+func (t *trial) mayKill() (may bool) {
+	t.record(func(moment) {
+		i := t.killer()
+		may = i >= 0 && !t.parked[i] && len(t.runsWhere(func(r *run) bool { return r.kills })) <= maxKills
+	})
+	return may
 }
 
 // prepare opens a stream, and arranges the calls that wait for their time in the store.
@@ -115,7 +145,7 @@ func (t *trial) play(i int) {
 		fallthrough
 	case plain, keyed:
 		t.request(i, "ada", t.lab.timeout())
-	case delayed, scheduled, recurring:
+	case delayed, scheduled, recurring, renewed:
 	}
 }
 
