@@ -67,7 +67,7 @@ func (b *bulkResult) retryPage(ctx context.Context, s *scan) error {
 	if db, ok := s.databases[database].(inspect.Browser); !ok {
 		return inspect.ErrUnsupported
 	} else if !b.DryRun {
-		n, err = db.RetryAll(ctx, ids)
+		n, err = db.RetryAll(ctx, ids, inspect.OnlyParked)
 	}
 	b.Messages += n
 	return err

@@ -21,7 +21,8 @@ func (d database) Reminders(ctx context.Context, limit int) ([]inspect.Reminder,
 		}
 		for _, r := range due {
 			call, _ := grains.ParseScheduledCall(r.Name)
-			all = append(all, inspect.Reminder{Actor: r.ID.String(), Name: label(r.Name), Due: r.At, Every: r.Every, Method: call.Method})
+			all = append(all, inspect.Reminder{Actor: r.ID.String(), Name: label(r.Name), Due: r.At, Every: r.Every, Method: call.Method,
+				Key: r.Name, Serial: r.Serial})
 		}
 	}
 	slices.SortStableFunc(all, func(a, b inspect.Reminder) int { return a.Due.Compare(b.Due) })
@@ -44,7 +45,7 @@ func (d database) Parked(ctx context.Context, limit int) (all []inspect.Message,
 	}
 	for _, m := range parked {
 		all = append(all, inspect.Message{ID: m.ID, From: m.From.String(), To: m.To.String(), Type: m.Payload.Type, Posted: m.Due,
-			Attempts: m.Attempts, Error: m.Error, Unfinished: m.isMark()})
+			Method: m.Method, Attempts: m.Attempts, Error: m.Error, Unfinished: m.isMark()})
 	}
 	return all, err
 }

@@ -3,6 +3,8 @@ package state
 import (
 	"context"
 	"errors"
+	"maps"
+	"slices"
 	"strings"
 	"time"
 
@@ -10,6 +12,7 @@ import (
 	"github.com/protocluster/workshop/pkg/protocluster/cluster"
 	"github.com/protocluster/workshop/pkg/protocluster/internal/base/bridge"
 	"github.com/protocluster/workshop/pkg/protocluster/internal/inspect"
+	"github.com/protocluster/workshop/pkg/protocluster/state/internal/scan"
 )
 
 // This file makes a database an inspect.Browser.
@@ -103,14 +106,54 @@ func (d database) Messages(ctx context.Context, q inspect.Query) ([]inspect.Entr
 		return nil, err
 	}
 	found, err := t.Messages(ctx, q)
+	if err != nil || len(found) == 0 {
+		return nil, err
+	}
+	pauses, err := d.Pauses(ctx)
+	if err != nil {
+		return nil, err
+	}
 	for i := range found {
 		e := &found[i]
 		f := inspect.ParseFailure(e.Error)
 		e.Error = f.Cause
 		e.RetriedUntil = f.Until
 		e.Unfinished = strings.HasPrefix(e.Type, markPrefix)
+		m := Message{ID: e.ID, From: cluster.Identity(e.From), To: cluster.Identity(e.To), Delayed: e.Delayed}
+		e.Scheduled = m.scheduled()
+		e.Paused = pauses.Include(e.To.Kind, e.Method)
 	}
-	return found, err
+	return found, d.addHolds(ctx, found)
+}
+
+// workTables returns nil if the store cannot be searched, or has no tables for schedules and holds.
+func (d database) workTables() inspect.WorkTables {
+	t, _ := d.tables()
+	if w, ok := t.(inspect.WorkTables); ok && d.CheckWork() == nil {
+		return w
+	}
+	return nil
+}
+
+// addHolds sets the fields of entries that come from their holds.
+func (d database) addHolds(ctx context.Context, entries []inspect.Entry) error {
+	postponed := make(map[string]*inspect.Entry)
+	for i := range entries {
+		if e := &entries[i]; e.Wake.After(scan.Immediately()) {
+			postponed[e.ID] = e
+		}
+	}
+	t := d.workTables()
+	if t == nil || len(postponed) == 0 {
+		return nil
+	}
+	holds, err := t.Holds(ctx, slices.Collect(maps.Keys(postponed)))
+	for _, h := range holds {
+		if e := postponed[h.ID]; e.Wake.Equal(h.Wake) {
+			e.Queued, e.Crashes = h.Queued, h.Crashes
+		}
+	}
+	return err
 }
 
 // RemindersOf implements inspect.Tables.
@@ -121,7 +164,7 @@ func (d database) RemindersOf(ctx context.Context, id inspect.Identity, limit in
 	}
 	found, err := t.RemindersOf(ctx, id, limit)
 	for i := range found {
-		found[i].Name = label(found[i].Name) // the name of a scheduled call contains its request
+		found[i].Key, found[i].Name = found[i].Name, label(found[i].Name)
 	}
 	return found, err
 }
@@ -136,14 +179,26 @@ func (d database) Kinds(ctx context.Context, table inspect.Table) ([]string, err
 	return t.Kinds(ctx, table)
 }
 
-// RetryAll implements inspect.Tables.
-func (d database) RetryAll(ctx context.Context, ids []string) (int, error) {
+// RetryAll implements inspect.Tables. In a store that cannot be searched, it retries only parked messages.
+func (d database) RetryAll(ctx context.Context, ids []string, scope inspect.Scope) (int, error) {
 	if t, err := d.tables(); err == nil && len(ids) > 0 {
-		return t.RetryAll(ctx, ids)
+		return t.RetryAll(ctx, ids, scope)
 	}
-	n := 0
+	return countFound(ctx, ids, d.Retry)
+}
+
+// DropAll implements inspect.Tables. In a store that cannot be searched, it drops only parked messages.
+func (d database) DropAll(ctx context.Context, ids []string, scope inspect.Scope) (int, error) {
+	if t, err := d.tables(); err == nil && len(ids) > 0 {
+		return t.DropAll(ctx, ids, scope)
+	}
+	return countFound(ctx, ids, d.Drop)
+}
+
+// countFound applies change to each message, and returns the number that it has found.
+func countFound(ctx context.Context, ids []string, change func(context.Context, string) (bool, error)) (n int, err error) {
 	for _, id := range ids {
-		if found, err := d.Retry(ctx, id); err != nil {
+		if found, err := change(ctx, id); err != nil {
 			return n, err
 		} else if found {
 			n++
@@ -159,4 +214,39 @@ func (d database) DropTo(ctx context.Context, kind string, limit int) (int, erro
 		return 0, err
 	}
 	return t.DropTo(ctx, kind, limit)
+}
+
+// Schedules implements inspect.Work.
+func (d database) Schedules(ctx context.Context, id inspect.Identity, limit int) ([]inspect.Schedule, error) {
+	if t := d.workTables(); t != nil {
+		return t.Schedules(ctx, id, limit)
+	}
+	return nil, nil
+}
+
+// CheckWork implements inspect.Work.
+func (d database) CheckWork() error {
+	_, err := workOf(d.store)
+	return err
+}
+
+// Pauses implements inspect.Work.
+func (d database) Pauses(ctx context.Context) (all inspect.Pauses, err error) {
+	var found []Pause
+	if w, _ := workOf(d.store); w != nil {
+		found, err = w.Pauses(ctx)
+	}
+	for _, p := range found {
+		all = append(all, inspect.Pause(p))
+	}
+	return all, err
+}
+
+// SetPause implements inspect.Work.
+func (d database) SetPause(ctx context.Context, p inspect.Pause) error {
+	w, err := workOf(d.store)
+	if err != nil {
+		return err
+	}
+	return w.SetPause(ctx, Pause(p))
 }

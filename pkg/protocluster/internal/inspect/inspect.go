@@ -51,6 +51,7 @@ type Node struct {
 
 	mu        sync.Mutex
 	databases map[string]Database
+	pauses    map[string]Pauses // by database
 }
 
 // Scheduler is the key of a value in a kind's Props. The value is true if the kind delivers the
@@ -84,13 +85,16 @@ type Reminder struct {
 	Every time.Duration // zero unless the reminder repeats
 	Wake  time.Time     // time of the next attempt
 
-	Method string // of a scheduled call; set only by Database.Reminders
+	Key    string // the stored name; that of a schedule contains its request, so it must not be logged
+	Serial uint64
+	Method string // of a schedule; set only by Database.Reminders
 }
 
 // A Message describes a parked outbox message. It omits the payload.
 type Message struct {
 	ID       string
 	From, To string // kind/identity
+	Method   string
 	Type     string
 	Posted   time.Time
 	Attempts int

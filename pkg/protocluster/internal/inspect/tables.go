@@ -23,6 +23,7 @@ type Keeper interface {
 // A Browser is a [Database] whose identities can be examined.
 type Browser interface {
 	Tables
+	Work
 
 	// Stored returns the state of id, and its most recent events, oldest first.
 	Stored(ctx context.Context, id Identity, events int) (Stored, error)
@@ -45,11 +46,23 @@ type Tables interface {
 	RemindersOf(ctx context.Context, id Identity, limit int) ([]Reminder, error)
 	// Kinds returns the kinds that have rows in table, in order.
 	Kinds(ctx context.Context, table Table) ([]string, error)
-	// RetryAll resumes the delivery of those of the given messages that are parked, and returns their number.
-	RetryAll(ctx context.Context, ids []string) (int, error)
+	// RetryAll treats those of the given messages that are in scope as EffectStore.RetryParked does, and returns their number.
+	// It doesn't change the order of a sender's messages.
+	RetryAll(ctx context.Context, ids []string, scope Scope) (int, error)
+	// DropAll deletes those of the given messages that are in scope, and returns their number.
+	DropAll(ctx context.Context, ids []string, scope Scope) (int, error)
 	// DropTo deletes up to limit messages that are addressed to a kind, and returns their number.
 	DropTo(ctx context.Context, kind string, limit int) (int, error)
 }
+
+// A Scope limits the messages that a change applies to.
+type Scope bool
+
+// The scopes.
+const (
+	OnlyParked Scope = false
+	AnyWaiting Scope = true
+)
 
 // A Row is a row of States. It remains after the identity's state has been deleted.
 type Row struct {
@@ -76,9 +89,10 @@ const (
 // MaxKinds is the number of kinds that Tables.Kinds returns at most.
 const MaxKinds = 1000
 
-// A Query selects the messages to or from an identity or a kind. If it names none of
+// A Query selects one message, or the messages to or from an identity or a kind. If it names none of
 // them, it selects the parked messages.
 type Query struct {
+	ID    string
 	To    Identity // the whole kind if To.Identity is empty
 	From  Identity // likewise
 	After Cursor
@@ -105,8 +119,13 @@ type Entry struct {
 	Error    string // from the last attempt
 	Behind   string // ID of an earlier message that has failed and must be handled first
 
-	Unfinished   bool      // its handler has saved changes, which another attempt would repeat; not set by Tables
-	RetriedUntil time.Time // when its retry policy ends, if it has one and has failed; not set by Tables
+	// A Browser sets these fields, and a store's Tables do not.
+	Unfinished   bool      // its handler has saved changes, which another attempt would repeat
+	RetriedUntil time.Time // when its retry policy ends, if it has one and has failed
+	Scheduled    bool      // a schedule has posted it
+	Paused       bool      // its method or its receiver's kind is paused
+	Queued       time.Time // since when it has waited for a limit or a pause; zero if it doesn't
+	Crashes      int       // consecutive attempts that have begun and not ended
 }
 
 // CursorOf returns the cursor after which the message follows that q selects after e.

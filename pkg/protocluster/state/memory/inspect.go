@@ -43,6 +43,8 @@ func (t tables) Messages(ctx context.Context, q inspect.Query) (found []inspect.
 		switch {
 		case compare(q.CursorOf(&e), q.After) <= 0:
 			return true
+		case q.ID != "":
+			return e.ID != q.ID
 		case byReceiver:
 			return e.To.Kind != q.To.Kind
 		case q.To.Kind != "":
@@ -106,7 +108,8 @@ func (t tables) RemindersOf(ctx context.Context, id inspect.Identity, limit int)
 	err = t.s.fault.do(ctx, false, func() error {
 		for key, a := range t.s.appointments {
 			if key.id == cluster.Identity(id) {
-				found = append(found, inspect.Reminder{Actor: id.String(), Name: a.Name, Due: a.At, Every: a.Every, Wake: a.Wake})
+				found = append(found, inspect.Reminder{Actor: id.String(), Name: a.Name, Due: a.At, Every: a.Every, Wake: a.Wake,
+					Serial: a.Serial})
 			}
 		}
 		return nil
@@ -139,14 +142,29 @@ func (t tables) Kinds(ctx context.Context, table inspect.Table) ([]string, error
 }
 
 // RetryAll implements inspect.Tables.
-func (t tables) RetryAll(ctx context.Context, ids []string) (n int, err error) {
+func (t tables) RetryAll(ctx context.Context, ids []string, scope inspect.Scope) (n int, err error) {
 	err = t.s.fault.do(ctx, true, func() error {
 		for i := range t.s.outbox {
-			if m := &t.s.outbox[i]; m.Wake.IsZero() && slices.Contains(ids, m.ID) {
+			if m := &t.s.outbox[i]; inScope(m, scope) && slices.Contains(ids, m.ID) {
 				unpark(m)
 				n++
 			}
 		}
+		return nil
+	}, &t.s.mu)
+	return n, err
+}
+
+func inScope(m *state.Message, scope inspect.Scope) bool {
+	return scope == inspect.AnyWaiting || m.Wake.IsZero()
+}
+
+// DropAll implements inspect.Tables.
+func (t tables) DropAll(ctx context.Context, ids []string, scope inspect.Scope) (n int, err error) {
+	err = t.s.fault.do(ctx, true, func() error {
+		before := len(t.s.outbox)
+		t.s.outbox = slices.DeleteFunc(t.s.outbox, func(m state.Message) bool { return inScope(&m, scope) && slices.Contains(ids, m.ID) })
+		n = before - len(t.s.outbox)
 		return nil
 	}, &t.s.mu)
 	return n, err
@@ -165,4 +183,37 @@ func (t tables) DropTo(ctx context.Context, kind string, limit int) (n int, err 
 		return nil
 	}, &t.s.mu)
 	return n, err
+}
+
+// Holds implements inspect.WorkTables.
+func (t tables) Holds(ctx context.Context, ids []string) (found []inspect.Hold, err error) {
+	err = t.s.fault.do(ctx, false, func() error {
+		for _, id := range ids {
+			if h, held := t.s.holds[id]; held {
+				found = append(found, inspect.Hold{ID: id, Wake: h.Wake, Queued: h.Queued, Crashes: h.Crashes})
+			}
+		}
+		return nil
+	}, &t.s.mu)
+	return found, err
+}
+
+// Schedules implements inspect.WorkTables.
+func (t tables) Schedules(ctx context.Context, id inspect.Identity, limit int) (found []inspect.Schedule, err error) {
+	err = t.s.fault.do(ctx, false, func() error {
+		for key, r := range t.s.schedules {
+			if key.id != cluster.Identity(id) || r.Cron == "" && r.Call == "" {
+				continue
+			}
+			s := inspect.Schedule{Key: r.Name, Cron: r.Cron, Zone: r.Zone, Serial: r.Serial}
+			isCall := func(m state.Message) bool { return r.Call != "" && strings.HasPrefix(m.ID+".", r.Call+".") }
+			if i := slices.IndexFunc(t.s.outbox, isCall); i >= 0 {
+				s.Call = t.s.outbox[i].ID
+			}
+			found = append(found, s)
+		}
+		return nil
+	}, &t.s.mu)
+	slices.SortFunc(found, func(a, b inspect.Schedule) int { return cmp.Compare(a.Key, b.Key) })
+	return found[:min(len(found), limit)], err
 }

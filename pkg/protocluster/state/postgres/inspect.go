@@ -34,6 +34,10 @@ const (
 	entriesFromKind = selectEntry + `(from_kind || '/' || from_identity, position) > ($3, $2) AND from_kind || '/' || from_identity < $4
 		ORDER BY from_kind || '/' || from_identity, position LIMIT $1`
 	entriesParked = selectEntry + `wake IS NULL AND position > $2 ORDER BY position LIMIT $1`
+	entryByID     = selectEntry + `id = $3 AND position + 0 > $2 LIMIT $1`
+
+	// listedInScope is a condition whose arguments are a list of IDs and an inspect.Scope.
+	listedInScope = `id = ANY ($1::text[]) AND ($2::boolean OR ` + isParked + `)`
 
 	// kindsIn skips from each kind of a table to the next.
 	kindsIn = `WITH RECURSIVE kinds (kind) AS (
@@ -76,6 +80,8 @@ type tables struct{ s *Store }
 func (t tables) Messages(ctx context.Context, q inspect.Query) ([]inspect.Entry, error) {
 	text, args := entriesParked, []any{q.Limit, q.After.Position}
 	switch {
+	case q.ID != "":
+		text, args = entryByID, append(args, q.ID)
 	case q.To.Identity != "":
 		text, args = entriesTo, append(args, q.To.Kind, q.To.Identity)
 	case q.To.Kind != "":
@@ -107,7 +113,7 @@ func (t tables) Rows(ctx context.Context, kind, prefix, after string, limit int)
 func (t tables) RemindersOf(ctx context.Context, id inspect.Identity, limit int) ([]inspect.Reminder, error) {
 	return query(ctx, t.s, func(row pgx.CollectableRow) (inspect.Reminder, error) {
 		a, err := scanReminder(row)
-		return inspect.Reminder{Actor: id.String(), Name: a.Name, Due: a.At, Every: a.Every, Wake: a.Wake}, err
+		return inspect.Reminder{Actor: id.String(), Name: a.Name, Due: a.At, Every: a.Every, Wake: a.Wake, Serial: a.Serial}, err
 	}, `SELECT kind, identity, name, serial, slot, due, every_ms, each, wake FROM grain_reminder
 		WHERE kind = $1 AND identity = $2 ORDER BY kind, identity, name LIMIT $3`, id.Kind, id.Identity, limit)
 }
@@ -118,10 +124,15 @@ func (t tables) Kinds(ctx context.Context, table inspect.Table) ([]string, error
 }
 
 // RetryAll implements inspect.Tables.
-func (t tables) RetryAll(ctx context.Context, ids []string) (int, error) {
+func (t tables) RetryAll(ctx context.Context, ids []string, scope inspect.Scope) (int, error) {
 	return t.s.exec(ctx, `UPDATE grain_outbox
 		SET attempts = 0, wake = CASE WHEN delayed THEN 'epoch'::timestamptz + interval '1s' ELSE 'epoch' END
-		WHERE id = ANY ($1::text[]) AND `+isParked, ids)
+		WHERE `+listedInScope, ids, bool(scope))
+}
+
+// DropAll implements inspect.Tables.
+func (t tables) DropAll(ctx context.Context, ids []string, scope inspect.Scope) (int, error) {
+	return t.s.exec(ctx, `DELETE FROM grain_outbox WHERE `+listedInScope, ids, bool(scope))
 }
 
 // DropTo implements inspect.Tables.
@@ -137,4 +148,21 @@ func (t tables) View(ctx context.Context, cluster string) ([]byte, error) {
 		return nil, err
 	}
 	return found[0], nil
+}
+
+// Holds implements inspect.WorkTables.
+func (t tables) Holds(ctx context.Context, ids []string) ([]inspect.Hold, error) {
+	return query(ctx, t.s, func(row pgx.CollectableRow) (h inspect.Hold, err error) {
+		var queued *time.Time
+		err = row.Scan(&h.ID, &h.Wake, &queued, &h.Crashes)
+		h.Queued = zeroIfNull(queued)
+		return h, err
+	}, `SELECT id, wake, queued, crashes FROM grain_hold WHERE id = ANY ($1::text[])`, ids)
+}
+
+// Schedules implements inspect.WorkTables.
+func (t tables) Schedules(ctx context.Context, id inspect.Identity, limit int) ([]inspect.Schedule, error) {
+	return query(ctx, t.s, pgx.RowToStructByPos[inspect.Schedule], `SELECT name, cron, zone, serial, `+schema.StoredCall+`
+		FROM grain_schedule s WHERE kind = $1 AND identity = $2 AND (cron <> '' OR call <> '')
+		ORDER BY kind, identity, name LIMIT $3`, id.Kind, id.Identity, limit)
 }

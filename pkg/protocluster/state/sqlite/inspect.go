@@ -74,6 +74,8 @@ type tables struct{ s *Store }
 func (t tables) Messages(ctx context.Context, q inspect.Query) ([]inspect.Entry, error) {
 	after := q.After.Position
 	switch {
+	case q.ID != "":
+		return t.entries(ctx, selectEntry+`WHERE id = $1 AND +position > $2`, q.ID, after)
 	case q.To.Identity != "":
 		return t.entries(ctx, entriesTo, q.Limit, after, q.To.Kind, q.To.Identity)
 	case q.To.Kind != "":
@@ -125,7 +127,7 @@ func (t tables) RemindersOf(ctx context.Context, id inspect.Identity, limit int)
 	found, err := collect(ctx, t.s.reader.query, func(rows *sql.Rows, r *inspect.Reminder) error {
 		var a state.Appointment
 		err := scanReminder(rows, &a)
-		*r = inspect.Reminder{Actor: id.String(), Name: a.Name, Due: a.At, Every: a.Every, Wake: a.Wake}
+		*r = inspect.Reminder{Actor: id.String(), Name: a.Name, Due: a.At, Every: a.Every, Wake: a.Wake, Serial: a.Serial}
 		return err
 	}, `SELECT kind, identity, name, serial, slot, due, every_ms, each, wake FROM grain_reminder
 		WHERE kind = ? AND identity = ? ORDER BY name LIMIT ?`, id.Kind, id.Identity, limit)
@@ -140,13 +142,22 @@ func (t tables) Kinds(ctx context.Context, table inspect.Table) ([]string, error
 }
 
 // RetryAll implements inspect.Tables.
-func (t tables) RetryAll(ctx context.Context, ids []string) (int, error) {
-	list, err := json.Marshal(ids)
-	if err != nil {
-		return 0, err
-	}
-	return t.s.exec(ctx, `UPDATE grain_outbox SET attempts = 0, wake = iif(delayed, ?, `+immediately+`)
-		WHERE id IN (SELECT value FROM json_each(?)) AND +wake IS NULL`, text(scan.Immediately().Add(time.Second)), string(list))
+func (t tables) RetryAll(ctx context.Context, ids []string, scope inspect.Scope) (int, error) {
+	return t.s.exec(ctx, `UPDATE grain_outbox SET attempts = 0, wake = iif(delayed, ?, `+immediately+`) WHERE `+listedInScope,
+		text(scan.Immediately().Add(time.Second)), jsonList(ids), bool(scope))
+}
+
+// DropAll implements inspect.Tables.
+func (t tables) DropAll(ctx context.Context, ids []string, scope inspect.Scope) (int, error) {
+	return t.s.exec(ctx, `DELETE FROM grain_outbox WHERE `+listedInScope, jsonList(ids), bool(scope))
+}
+
+// listedInScope is a condition whose arguments are a jsonList of IDs and an inspect.Scope.
+const listedInScope = `id IN (SELECT value FROM json_each(?)) AND (? OR +wake IS NULL)`
+
+func jsonList(ids []string) string {
+	list, _ := json.Marshal(ids) // strings cannot fail
+	return string(list)
 }
 
 // DropTo implements inspect.Tables.
@@ -163,4 +174,23 @@ func (t tables) View(ctx context.Context, cluster string) ([]byte, error) {
 		return nil, t.s.notApplied(err)
 	}
 	return found[0], nil
+}
+
+// Holds implements inspect.WorkTables.
+func (t tables) Holds(ctx context.Context, ids []string) ([]inspect.Hold, error) {
+	found, err := collect(ctx, t.s.reader.query, func(rows *sql.Rows, h *inspect.Hold) error {
+		var wake, queued sql.NullString
+		err := rows.Scan(&h.ID, &wake, &queued, &h.Crashes)
+		return errors.Join(err, parseNullTime(wake, &h.Wake), parseNullTime(queued, &h.Queued))
+	}, `SELECT id, wake, queued, crashes FROM grain_hold WHERE id IN (SELECT value FROM json_each(?))`, jsonList(ids))
+	return found, t.s.notApplied(err)
+}
+
+// Schedules implements inspect.WorkTables.
+func (t tables) Schedules(ctx context.Context, id inspect.Identity, limit int) ([]inspect.Schedule, error) {
+	found, err := collect(ctx, t.s.reader.query, func(rows *sql.Rows, s *inspect.Schedule) error {
+		return rows.Scan(&s.Key, &s.Cron, &s.Zone, &s.Serial, &s.Call)
+	}, `SELECT name, cron, zone, serial, `+schema.StoredCall+` FROM grain_schedule s
+		WHERE kind = ? AND identity = ? AND (cron <> '' OR call <> '') ORDER BY name LIMIT ?`, id.Kind, id.Identity, limit)
+	return found, t.s.notApplied(err)
 }

@@ -27,6 +27,7 @@ func tablesOf(s Store) inspect.Tables {
 func TestInspect(t testing.TB, s Store) {
 	t.Helper()
 	testKnownRows(t, s)
+	testWaitingRows(t, s)
 	const receivers = 12
 	now, random, model := time.Now().Truncate(time.Second), soak.Rand(t), memory.New()
 	kind := inspect.Identity{Kind: "account"}
@@ -84,7 +85,7 @@ func testKnownRows(t testing.TB, s Store) {
 	reminders, err := tables.RemindersOf(ctx, inspect.Identity(from), 2)
 	expect("the number of reminders", len(reminders), err, "2")
 	expect("the second reminder", []any{reminders[1].Name, reminders[1].Every, reminders[1].Wake.Equal(now)}, nil, "[b 1h0m0s true]")
-	n, err := tables.RetryAll(ctx, []string{"a", "b", "unknown"})
+	n, err := tables.RetryAll(ctx, []string{"a", "b", "unknown"}, inspect.OnlyParked)
 	expect("RetryAll", n, err, "1")
 	inbox, err := s.Inbox(ctx, gone, now, 10)
 	expect("Inbox after RetryAll", ids(inbox), err, "[a b c]")
@@ -94,6 +95,44 @@ func testKnownRows(t testing.TB, s Store) {
 		n, err = tables.DropTo(ctx, "gone", 2)
 		expect("DropTo", n, err, want)
 	}
+}
+
+// testWaitingRows checks the queries and changes that concern messages that are not parked. It leaves no message behind.
+func testWaitingRows(t testing.TB, s Store) {
+	t.Helper()
+	ctx, tables, now := t.Context(), tablesOf(s), time.Now().Truncate(time.Second)
+	id, later, work := cluster.Identity{Kind: "order", Identity: "waiting"}, now.Add(time.Hour), tables.(inspect.WorkTables)
+	change := &state.Change{ID: id, Version: 1, Keep: true, Schedules: []state.Schedule{
+		{Name: "canceled", Repeated: true},
+		{Name: "daily", Repeated: true, Cron: "0 9 * * *", Zone: "UTC", Serial: 7},
+		{Name: "once", Call: "z"},
+	}}
+	for _, name := range []string{"x", "y", "z.1"} {
+		change.Posted = append(change.Posted, state.Message{ID: name, From: id, To: id, Due: now, Wake: scan.Immediately()})
+	}
+	must(t, s.Save(ctx, change))
+	held := state.Hold{Message: state.Message{ID: "x", Attempts: 1, Wake: later}, Queued: now, Crashes: 2}
+	must(t, s.(state.WorkStore).Hold(ctx, []state.Hold{held}))
+	expect := func(call string, got any, err error, want string) {
+		t.Helper()
+		if must(t, err); fmt.Sprint(got) != want {
+			t.Errorf("%s = %v, want %s", call, got, want)
+		}
+	}
+	expect("the message with an ID", readAll(t, s, inspect.Query{ID: "y"}, 1), nil, "[y parked=false attempts=0 behind=x]")
+	holds, err := work.Holds(ctx, []string{"x", "y"})
+	expect("the number of holds", len(holds), err, "1")
+	expect("the hold", []any{holds[0].ID, holds[0].Wake.Equal(later), holds[0].Queued.Equal(now), holds[0].Crashes}, nil, "[x true true 2]")
+	schedules, err := work.Schedules(ctx, inspect.Identity(id), 10)
+	expect("Schedules", schedules, err, "[{daily 0 9 * * * UTC 7 } {once   0 z.1}]")
+	n, err := tables.DropAll(ctx, []string{"x", "y"}, inspect.OnlyParked)
+	expect("DropAll of the parked messages", n, err, "0")
+	n, err = tables.RetryAll(ctx, []string{"x", "unknown"}, inspect.AnyWaiting)
+	expect("RetryAll of any message", n, err, "1")
+	inbox, err := s.Inbox(ctx, id, now, 10)
+	expect("Inbox after RetryAll", ids(inbox), err, "[x y z.1]")
+	n, err = tables.DropAll(ctx, []string{"x", "y", "z.1", "unknown"}, inspect.AnyWaiting)
+	expect("DropAll of any message", n, err, "3")
 }
 
 // readAll describes the messages of q, which it reads in pages of the given size.
@@ -130,6 +169,10 @@ func inspectCalls(db Database, half int) (calls []call) {
 	return append(calls,
 		call{"Rows", func(ctx context.Context) error { return second(t.Rows(ctx, "account", "", "5", 20)) }},
 		call{"RemindersOf", func(ctx context.Context) error { return second(t.RemindersOf(ctx, id(1), 20)) }},
-		call{"RetryAll", func(ctx context.Context) error { return second(t.RetryAll(ctx, []string{"x", "y"})) }},
+		call{"RetryAll", func(ctx context.Context) error {
+			return second(t.RetryAll(ctx, []string{"x", "y"}, inspect.OnlyParked))
+		}},
+		call{"DropAll", func(ctx context.Context) error { return second(t.DropAll(ctx, []string{"x", "y"}, inspect.AnyWaiting)) }},
+		call{"a message by ID", func(ctx context.Context) error { return second(t.Messages(ctx, inspect.Query{ID: "m999", Limit: 1})) }},
 		call{"DropTo", func(ctx context.Context) error { return second(t.DropTo(ctx, "gone", 20)) }})
 }
