@@ -2,11 +2,11 @@ package state
 
 import (
 	"context"
-	"log/slog"
 	"time"
 
 	"github.com/protocluster/workshop/pkg/protocluster/cluster"
 	"github.com/protocluster/workshop/pkg/protocluster/internal/base/bridge"
+	"github.com/protocluster/workshop/pkg/protocluster/internal/inspect"
 	"github.com/protocluster/workshop/pkg/protocluster/state/internal/scan"
 	"github.com/protocluster/workshop/pkg/protocluster/state/internal/sweep"
 )
@@ -19,7 +19,8 @@ func sweepStore(ctx context.Context, node *cluster.Cluster, kind string, store S
 	}
 	var outbox sweep.Outbox
 	if e.noOutbox == nil {
-		o := sweptOutbox{store: e, log: node.System().Logger()}
+		o := sweptOutbox{store: e, name: kind, node: node}
+		o.work, _ = workOf(store)
 		if source, ok := store.(scan.Source); ok {
 			o.scan = source.Internal(bridge.Key{}, store)
 		}
@@ -36,7 +37,9 @@ func sweepStore(ctx context.Context, node *cluster.Cluster, kind string, store S
 type sweptOutbox struct {
 	store EffectStore
 	scan  scan.Func // nil if the store has only Backlog
-	log   *slog.Logger
+	work  WorkStore // nil if the store has no pauses and queues
+	name  string    // of the database among those of the node
+	node  *cluster.Cluster
 }
 
 func (o sweptOutbox) Indexed() bool { return o.scan != nil }
@@ -55,10 +58,29 @@ func (o sweptOutbox) Heads(ctx context.Context, after scan.Key, until time.Time,
 
 func (o sweptOutbox) Fail(ctx context.Context, h scan.Head, cause error) error {
 	m := Message{ID: h.ID, From: h.From, To: h.To, Due: h.Due, Attempts: h.Attempts, Error: cause.Error()}
-	return o.store.Postpone(ctx, failAttempt(o.log, &posted{Message: m}, RetryPolicy{}, cause))
+	return o.store.Postpone(ctx, failAttempt(o.node.System().Logger(), &posted{Message: m}, RetryPolicy{}, cause))
 }
 
 func (o sweptOutbox) CountParked(ctx context.Context, limit int) (int, error) {
 	parked, err := o.store.Parked(ctx, limit)
 	return len(parked), err
+}
+
+func (o sweptOutbox) ObservePauses(ctx context.Context) error {
+	if o.work == nil {
+		return nil
+	}
+	found, err := database{o.work.(Store)}.Pauses(ctx)
+	if err == nil {
+		inspect.Of(o.node).ObservePauses(o.name, found)
+	}
+	return err
+}
+
+func (o sweptOutbox) HasQueue(ctx context.Context, kind string) (bool, error) {
+	if o.work == nil {
+		return false, nil
+	}
+	methods, err := o.work.QueuedMethods(ctx, kind)
+	return len(methods) > 0, err
 }

@@ -1,7 +1,7 @@
 // Package sweep finds the posted messages that are delayed or whose receiver was not notified, and deletes expired
 // replies. It delivers nothing itself: it nudges each receiver to read its inbox.
 //
-// sweep.go searches the outbox, and nudger.go paces the nudges.
+// sweep.go searches the outbox, nudger.go paces the nudges, and lateness.go measures how late the messages are.
 package sweep
 
 import (
@@ -25,7 +25,7 @@ const (
 	Every = time.Second
 	// standbyEvery is how often the others do, in case that one is stuck or runs a release without an outbox.
 	standbyEvery = 20 * time.Second
-	// tidyEvery is how often each host counts parked messages and deletes expired replies.
+	// tidyEvery is how often each host counts parked messages, reads the pauses and deletes expired replies.
 	tidyEvery = 20 * time.Second
 	// recentlyDue is how long a message that has become due is looked for ahead of older ones.
 	recentlyDue = 10 * time.Second
@@ -45,6 +45,10 @@ type Outbox interface {
 	Fail(ctx context.Context, message scan.Head, cause error) error
 	// CountParked returns the number of parked messages, up to limit.
 	CountParked(ctx context.Context, limit int) (int, error)
+	// ObservePauses reads the pauses, and records them in the node's measurements.
+	ObservePauses(ctx context.Context) error
+	// HasQueue reports whether messages to kind wait for a limit or a pause, or did so a moment ago.
+	HasQueue(ctx context.Context, kind string) (bool, error)
 }
 
 // Replies is the table of stored replies.
@@ -64,6 +68,7 @@ type sweeper struct {
 	replies Replies
 	leads   func() bool
 	warned  logs.Throttle
+	queues  map[string]queueRecord // by kind
 
 	nudger
 	swept  time.Time // messages that wake up to this time have been read
@@ -77,6 +82,7 @@ type sweeper struct {
 // member is the one that should sweep often.
 func Run(ctx context.Context, node *cluster.Cluster, outbox Outbox, replies Replies, leads func() bool) {
 	s := &sweeper{node: node, outbox: outbox, replies: replies, leads: leads, swept: time.Now().Truncate(time.Millisecond)}
+	s.queues = make(map[string]queueRecord)
 	s.nudger = nudger{node: node, failed: s.nudgeFailed}
 	s.forget()
 	s.run(ctx)
@@ -126,6 +132,7 @@ func (s *sweeper) startOver() {
 func (s *sweeper) sweep(ctx context.Context) {
 	now, pages := time.Now().Truncate(time.Millisecond), 1+2*s.found/pageSize
 	s.found = 0
+	s.notePauses(now)
 	if s.outbox.Indexed() {
 		since := s.swept
 		s.swept = now
@@ -158,7 +165,7 @@ func (s *sweeper) pass(ctx context.Context, at *scan.Key, until time.Time, pages
 			case h.Held:
 				*at = h.Key
 				continue
-			case !s.isHosted(h), i > 0 && h.To == heads[i-1].To && !heads[i-1].Held && h.Wake.Equal(heads[i-1].Wake):
+			case !s.isHosted(ctx, h), i > 0 && h.To == heads[i-1].To && !heads[i-1].Held && h.Wake.Equal(heads[i-1].Wake):
 			case !s.nudge(ctx, h, onTime, deadline):
 				return false
 			}
@@ -192,13 +199,16 @@ func (s *sweeper) page(ctx context.Context, after scan.Key, until time.Time) (he
 
 // isHosted reports whether the receiver of h can be nudged, and warns if h is overdue. A kind that no
 // member hosts may belong to another service that shares the database.
-func (s *sweeper) isHosted(h scan.Head) bool {
+func (s *sweeper) isHosted(ctx context.Context, h scan.Head) bool {
+	hosted := len(s.node.View().Hosts(h.To.Kind)) > 0
 	age := time.Since(h.Due)
 	if h.Attempts == 0 { // a schedule may have posted it long after its time
 		age = min(age, time.Since(h.Wake))
 	}
+	if hosted {
+		age = s.withoutQueueing(ctx, h, age)
+	}
 	inspect.Of(s.node).OutboxAge.Observe(int64(age))
-	hosted := len(s.node.View().Hosts(h.To.Kind)) > 0
 	if age > overdueAfter && h.Attempts == 0 {
 		s.warn("state: a posted message is overdue; its receiver must be hosted, keep its state in the sender's database"+
 			" and finish handling it",
@@ -221,12 +231,15 @@ func (s *sweeper) nudgeFailed(ctx context.Context, h scan.Head, err error) {
 var errNoState = errors.New("state: the kind has no persistent state, so it cannot receive posted messages; " +
 	"add the option state.Edition2026.Durable")
 
-// tidy counts the parked messages, up to pageSize, and deletes the expired replies.
+// tidy counts the parked messages, up to pageSize, reads the pauses, and deletes the expired replies.
 func (s *sweeper) tidy(ctx context.Context) {
 	more := s.outbox == nil || s.call(ctx, func(ctx context.Context) error {
 		parked, err := s.outbox.CountParked(ctx, pageSize)
 		inspect.Of(s.node).Parked.Observe(int64(parked))
-		return err
+		if err != nil {
+			return err
+		}
+		return s.outbox.ObservePauses(ctx)
 	})
 	for now := time.Now(); more && s.replies != nil; {
 		var n int
