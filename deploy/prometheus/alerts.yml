@@ -136,14 +136,14 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: Reminders in {{ $labels.job }} are up to {{ $value | humanizeDuration }} late.
-          description: List them with "member admin reminders", and check the log for failed deliveries.
+          description: List them with "member admin schedules", and check the log for failed deliveries.
 
       - alert: ProtoclusterOutboxLate
         expr: max by (job) (protocluster_outbox_age_seconds) > 60
         for: 5m
         labels: {severity: warning}
         annotations:
-          summary: Outbox messages in {{ $labels.job }} are up to {{ $value | humanizeDuration }} late.
+          summary: Posted calls in {{ $labels.job }} are up to {{ $value | humanizeDuration }} late.
           description: Their receivers are failing or overloaded, or no member hosts their kind.
 
       # The metric is set only after an attempt, so the range must exceed the retry policy's longest delay.
@@ -152,11 +152,19 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: Posted calls in {{ $labels.job }} have been failing for up to {{ $value | humanizeDuration }}.
-          description: They are still being retried. The log has their receivers and errors.
+          description: They are still being retried. The log has their receivers and errors. After a fix, run "member admin retry -all -waiting -to KIND".
 
       - alert: ProtoclusterOutboxParked
         expr: max by (job) (protocluster_outbox_parked_messages) > 0
         labels: {severity: warning}
         annotations:
-          summary: Outbox messages in {{ $labels.job }} are parked.
+          summary: Posted calls in {{ $labels.job }} are parked.
           description: List them with "member admin parked", fix the cause, and then retry or drop them.
+
+      # The database holds the time at which a pause began. The range covers a restart of all members.
+      - alert: ProtoclusterPaused
+        expr: max by (job, kind, method) (max_over_time(protocluster_paused_seconds[2m])) > 300
+        labels: {severity: warning}
+        annotations:
+          summary: An operator has paused {{ $labels.kind }}{{ with $labels.method }}.{{ . }}{{ end }} in {{ $labels.job }} for {{ $value | humanizeDuration }}.
+          description: Its background work is waiting. List the pauses with "member admin pauses", and end them with "member admin resume".

@@ -112,3 +112,21 @@ tests:
           - {labels: '{alertname="ProtoclusterOutboxLate"}', value: 1}
           - {labels: '{alertname="ProtoclusterOutboxFailing"}', value: 1}
           - {labels: '{alertname="ProtoclusterOutboxParked"}', value: 1}
+
+  - name: a pause that outlasts a restart, and a brief one
+    interval: 1m
+    input_series:
+      - {series: 'protocluster_paused_seconds{job="bank", instance="m1", kind="order", method="Charge"}', values: 0+60x9 stale}
+      - {series: 'protocluster_paused_seconds{job="bank", instance="m2", kind="order", method="Charge"}', values: _x11 660+60x4 stale}
+      - {series: 'protocluster_paused_seconds{job="bank", instance="m1", kind="mailer"}', values: _x7 0+60x3 stale}
+    alert_rule_test:
+      - eval_time: 10m
+        alertname: ProtoclusterPaused
+        exp_alerts:
+          - exp_labels: {severity: warning, job: bank, kind: order, method: Charge}
+            exp_annotations:
+              summary: An operator has paused order.Charge in bank for 9m 0s.
+              description: Its background work is waiting. List the pauses with "member admin pauses", and end them with "member admin resume".
+      - eval_time: 20m
+        alertname: ProtoclusterPaused
+        exp_alerts: []

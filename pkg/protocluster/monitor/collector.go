@@ -3,6 +3,7 @@ package monitor
 import (
 	"math"
 	"sync/atomic"
+	"time"
 
 	"github.com/prometheus/client_golang/prometheus"
 
@@ -19,6 +20,7 @@ type collector struct {
 	latency *prometheus.Desc
 	kinds   *prometheus.Desc // latency by kind
 	saves   *prometheus.Desc
+	paused  *prometheus.Desc
 
 	lost, deadLetters atomic.Uint64 // counted since NewCollector
 }
@@ -42,6 +44,8 @@ func NewCollector(node *cluster.Cluster) prometheus.Collector {
 		"The sum is estimated from the buckets.")
 	c.kinds = describe("kind_request_duration_seconds", "Latency of requests made by this node, by target kind.", "kind")
 	c.saves = describe("state_save_duration_seconds", "Latency of saves to the state store, including retries.")
+	c.paused = describe("paused_seconds", "How long an operator has paused a kind's background work, or one method of it. "+
+		"Absent if nothing is paused. Aggregate with max.", "kind", "method")
 	node.System().Events().Subscribe(c.onEvent)
 	return c
 }
@@ -65,6 +69,7 @@ func (c *collector) Describe(to chan<- *prometheus.Desc) {
 	to <- c.latency
 	to <- c.kinds
 	to <- c.saves
+	to <- c.paused
 }
 
 // Collect implements prometheus.Collector.
@@ -88,6 +93,9 @@ func (c *collector) Collect(to chan<- prometheus.Metric) {
 	to <- histogram(c.saves, now.measured.Saves.Counts())
 	for kind, stats := range now.kinds {
 		to <- histogram(c.kinds, stats.Latency, kind)
+	}
+	for _, p := range now.measured.Pauses() {
+		to <- prometheus.MustNewConstMetric(c.paused, prometheus.GaugeValue, max(time.Since(p.Since), 0).Seconds(), p.Kind, p.Method)
 	}
 }
 

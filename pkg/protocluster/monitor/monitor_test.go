@@ -17,6 +17,7 @@ import (
 	"os"
 	"strings"
 	"testing"
+	"testing/synctest"
 	"time"
 
 	dto "github.com/prometheus/client_model/go"
@@ -305,5 +306,26 @@ func TestMetrics_ExportBacklog(t *testing.T) {
 	assert.Subset(t, scrape(t, monitor.Handler(node, monitor.Config{})), map[string]float64{
 		"state_outage_seconds": 0, "state_errors_total": 1, "state_save_duration_seconds": 2, "queue_wait_seconds": 3,
 		"messages_shed_total": 4, "reminder_lag_seconds": 5, "outbox_age_seconds": 6, "outbox_failing_seconds": 8, "outbox_parked_messages": 7,
+	})
+}
+
+func TestMetrics_ShowPauses(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		node := cluster.New(actor.NewSystem(), nil)
+		defer node.Close()
+		metrics := func() string {
+			w := httptest.NewRecorder()
+			monitor.Handler(node, monitor.Config{}).ServeHTTP(w, httptest.NewRequestWithContext(t.Context(), http.MethodGet, "/metrics", nil))
+			return w.Body.String()
+		}
+		pauses := inspect.Pauses{{Kind: "order", Method: "Charge", Since: time.Now().Add(-time.Hour)}}
+		for _, database := range []string{"a", "b"} { // a node may open a database twice
+			inspect.Of(node).ObservePauses(database, pauses)
+		}
+		assert.Contains(t, metrics(), `protocluster_paused_seconds{kind="order",method="Charge"} 3600`)
+		for _, database := range []string{"a", "b"} {
+			inspect.Of(node).ObservePauses(database, nil)
+		}
+		assert.NotContains(t, metrics(), "protocluster_paused_seconds")
 	})
 }
