@@ -27,8 +27,8 @@ func TestInspector(t *testing.T) {
 	follow(b, "#found-inspect")
 
 	for name, want := range map[string]string{
-		"order/1":      "1 message from it is parked. main.Charge to wallet/ada: it failed 10 times, and waits for an operator: the wallet is frozen",
-		"order/2":      "2 messages from it are blocked. main.Charge to courier/carl: the receiver can't start",
+		"order/1":      "1 posted call from it is parked. main.Charge to wallet/ada: it failed 10 times, and waits for an operator: the wallet is frozen",
+		"order/2":      "2 posted calls from it are blocked. main.Charge to courier/carl: the receiver can't start",
 		"courier/carl": `unknown field "Rating"`,
 		"report/daily": "The handler of main.Render is slow",
 		"ledger/main":  "The database is slow: saving after main.Charge",
@@ -60,7 +60,7 @@ func TestInspector(t *testing.T) {
 	follow(b, `nav a[href=parked]`)
 	b.save("inspector-parked.png")
 	follow(b, "#retry-all")
-	reloadUntil(b, "#findings", "1 message will be retried")
+	reloadUntil(b, "#findings", "1 posted call will be retried")
 	search(b, "order/1", "#search button")
 	reloadUntil(b, "#findings", "No problem was found")
 
@@ -69,7 +69,7 @@ func TestInspector(t *testing.T) {
 	scheme(b, true)
 	b.save("inspector-kinds.png")
 	follow(b, "button.danger")
-	reloadUntil(b, "#findings", "Dropped 2 messages")
+	reloadUntil(b, "#findings", "Dropped 2 posted calls")
 	checkConsole(t, b)
 
 	admin := exec.CommandContext(t.Context(), stuck, "admin", "inspect", "order/2") // finds a member by itself

@@ -21,6 +21,7 @@ type backlog struct {
 	stateOut                          time.Duration // how long calls to the state store have been failing
 	queueWait, reminderLag, outboxAge time.Duration
 	parked                            uint64
+	paused                            string // names the kinds and methods
 }
 
 // reportBacklog adds a node's measurements to its report.
@@ -29,12 +30,14 @@ func reportBacklog(n *inspect.Node, reply *dashboardpb.ReportReply) {
 	reply.Databases = len(n.Databases()) > 0
 	reply.QueueWait, reply.Shed = n.QueueWait.Value(), n.Shed.Load()
 	reply.ReminderLag, reply.OutboxAge, reply.Parked = n.ReminderLag.Value(), n.OutboxAge.Value(), uint64(n.Parked.Value())
+	reply.Paused = pauseNames(n.Pauses())
 }
 
 func newBacklog(r *dashboardpb.ReportReply) backlog {
 	return backlog{
 		stateOut: time.Duration(r.GetStateOut()), queueWait: time.Duration(r.GetQueueWait()),
 		reminderLag: time.Duration(r.GetReminderLag()), outboxAge: time.Duration(r.GetOutboxAge()), parked: r.GetParked(),
+		paused: joinFew(r.GetPaused()),
 	}
 }
 
@@ -43,6 +46,7 @@ func (b backlog) max(o backlog) backlog {
 	return backlog{
 		stateOut: max(b.stateOut, o.stateOut), queueWait: max(b.queueWait, o.queueWait),
 		reminderLag: max(b.reminderLag, o.reminderLag), outboxAge: max(b.outboxAge, o.outboxAge), parked: max(b.parked, o.parked),
+		paused: max(b.paused, o.paused),
 	}
 }
 
@@ -59,9 +63,9 @@ func (b backlog) problem(last point) string {
 	case last.saveLatency >= slowThreshold:
 		return "Saving state is slow: the 99th percentile is " + roughly(last.saveLatency)
 	case b.parked > 0:
-		return "Outbox messages are parked; list them with the admin command parked"
+		return "Posted calls are parked; list them with the admin command parked"
 	case b.outboxAge >= lateThreshold:
-		return "Outbox messages were up to " + roughly(b.outboxAge) + " late in the last minute"
+		return "Posted calls were up to " + roughly(b.outboxAge) + " late in the last minute"
 	case b.reminderLag >= lateThreshold:
 		return "Reminders were up to " + roughly(b.reminderLag) + " late in the last minute"
 	case b.queueWait >= slowThreshold:

@@ -14,19 +14,20 @@ import (
 	"github.com/protocluster/workshop/pkg/protocluster/internal/inspect"
 )
 
-// bulkResult is the result of retrying or dropping many messages.
+// bulkResult is the result of retrying or dropping many posted calls.
 type bulkResult struct {
 	Messages int  `json:"messages"`
 	Dropped  bool `json:"dropped"` // false if they are retried
 	DryRun   bool `json:"dryRun"`
 	Skipped  int  `json:"skipped"`  // messages whose handlers have saved changes
+	Left     int  `json:"left"`     // calls that were not retried, because they don't wait for a backoff
 	Complete bool `json:"complete"` // false if time ran out
 
 	Note string `json:"note,omitempty"`
 }
 
-// retryAll resumes the delivery of the parked messages that match a filter.
-func (r *Reporter) retryAll(ctx context.Context, request *dashboardpb.AskRequest) (result, error) {
+// changeCalls retries or drops the calls that match a filter. They must be parked, unless the filter has Waiting.
+func (r *Reporter) changeCalls(ctx context.Context, request *dashboardpb.AskRequest, drop bool) (result, error) {
 	if err := r.authorizeChange(ctx); err != nil {
 		return nil, err
 	}
@@ -34,40 +35,58 @@ func (r *Reporter) retryAll(ctx context.Context, request *dashboardpb.AskRequest
 	if err != nil {
 		return nil, err
 	}
+	f.parked = !request.GetFilter().GetWaiting()
+	if _, ok := f.query(); !ok {
+		return nil, status.Error(codes.InvalidArgument,
+			"to select calls that are not parked, name their receiver or their sender, or the kind of either")
+	}
+	if drop && f.text() == (filterText{Parked: true}) {
+		return nil, status.Error(codes.InvalidArgument, "to drop calls in bulk, select them with a filter")
+	}
 	databases, err := r.databases()
 	if err != nil {
 		return nil, err
 	}
-	f.parked = true
-	b, s := &bulkResult{DryRun: !request.GetDo()}, scan{databases: databases, filter: f}
+	b, s := &bulkResult{Dropped: drop, DryRun: !request.GetDo()}, scan{databases: databases, filter: f}
 	for inTime := timeLimit(ctx); err == nil && !s.done() && inTime(); {
-		err = b.retryPage(ctx, &s)
+		err = b.changePage(ctx, &s)
 	}
 	b.Complete, b.Note = s.done(), s.gap
-	if b.Messages+b.Skipped == 0 {
-		b.Note = strings.TrimSpace(r.unhostedIn(f) + " " + b.Note)
+	if b.Messages+b.Skipped+b.Left == 0 {
+		b.Note = strings.TrimSpace(r.unknownIn(f) + " " + b.Note)
 	}
-	return r.finishBulk(ctx, b, err, "admin: retrying parked outbox messages", "filter", f.text())
+	if drop {
+		return r.finishBulk(ctx, b, err, "admin: dropped posted calls", "filter", f.text())
+	}
+	return r.finishBulk(ctx, b, err, "admin: retrying posted calls", "filter", f.text())
 }
 
-func (b *bulkResult) retryPage(ctx context.Context, s *scan) error {
+func (b *bulkResult) changePage(ctx context.Context, s *scan) error {
 	found, database, err := s.next(ctx, scanPage)
 	if err != nil {
 		return err
 	}
 	var ids []string
 	for i := range found {
-		if found[i].Unfinished {
+		switch e := &found[i]; {
+		case e.Unfinished:
 			b.Skipped++
-		} else {
-			ids = append(ids, found[i].ID)
+		case b.Dropped, hasFailed(e):
+			ids = append(ids, e.ID)
+		default:
+			b.Left++
 		}
 	}
-	n := len(ids)
-	if db, ok := s.databases[database].(inspect.Browser); !ok {
+	db, ok := s.databases[database].(inspect.Browser)
+	n, scope := len(ids), inspect.Scope(!s.filter.parked)
+	switch {
+	case !ok:
 		return inspect.ErrUnsupported
-	} else if !b.DryRun {
-		n, err = db.RetryAll(ctx, ids, inspect.OnlyParked)
+	case b.DryRun:
+	case b.Dropped:
+		n, err = db.DropAll(ctx, ids, scope)
+	default:
+		n, err = db.RetryAll(ctx, ids, scope)
 	}
 	b.Messages += n
 	return err
@@ -78,10 +97,7 @@ func (r *Reporter) dropKind(ctx context.Context, request *dashboardpb.AskRequest
 	if err := r.authorizeChange(ctx); err != nil {
 		return nil, err
 	}
-	kind, err := parseSelector(request.GetAbout())
-	if err == nil && kind.Kind != request.GetAbout() {
-		err = status.Errorf(codes.InvalidArgument, "%.100q is not the name of a kind; omit the identity", request.GetAbout())
-	}
+	kind, err := parseKind(request.GetAbout())
 	if err != nil {
 		return nil, err
 	}
@@ -89,14 +105,24 @@ func (r *Reporter) dropKind(ctx context.Context, request *dashboardpb.AskRequest
 	if err != nil {
 		return nil, err
 	}
-	b, s := &bulkResult{Dropped: true, DryRun: !request.GetDo()}, scan{databases: databases, filter: &filter{to: kind}}
+	b := &bulkResult{Dropped: true, DryRun: !request.GetDo()}
+	s := scan{databases: databases, filter: &filter{to: inspect.Identity{Kind: kind}}}
 	for inTime := timeLimit(ctx); err == nil && !s.done() && inTime(); {
-		if err = r.checkGone(kind.Kind); err == nil { // a host may join meanwhile
+		if err = r.checkGone(kind); err == nil { // a host may join meanwhile
 			err = b.dropPage(ctx, &s)
 		}
 	}
 	b.Complete, b.Note = s.done(), s.gap
-	return r.finishBulk(ctx, b, err, "admin: dropped the outbox messages to a kind", "kind", kind.Kind)
+	return r.finishBulk(ctx, b, err, "admin: dropped the posted calls to a kind", "kind", kind)
+}
+
+// parseKind parses the name of a kind.
+func parseKind(text string) (string, error) {
+	id, err := parseSelector(text)
+	if err == nil && id.Kind != text {
+		err = status.Errorf(codes.InvalidArgument, "%.100q is not the name of a kind; omit the identity", text)
+	}
+	return id.Kind, err
 }
 
 // checkGone returns an error unless this node knows that no member hosts kind.
@@ -106,7 +132,7 @@ func (r *Reporter) checkGone(kind string) error {
 	}
 	if r.isHosted(kind) {
 		return status.Errorf(codes.FailedPrecondition,
-			"a member hosts kind %s, so its messages can still be delivered; drop parked ones by their IDs", shorten(kind))
+			"a member hosts kind %s, so its calls can still be delivered; drop them by their IDs, or with drop -all", shorten(kind))
 	}
 	return nil
 }
@@ -150,7 +176,7 @@ func (r *Reporter) finishBulk(ctx context.Context, b *bulkResult, err error, tex
 		return b, nil
 	case changed:
 		return nil, status.Errorf(status.Code(err), "stopped after %s: %s",
-			number(b.Messages, "message", "messages"), status.Convert(err).Message())
+			number(b.Messages, "posted call", "posted calls"), status.Convert(err).Message())
 	}
 	return nil, err
 }
@@ -165,10 +191,14 @@ func (b *bulkResult) document() *document {
 	case b.DryRun:
 		format = "Dry run: %s would be retried."
 	}
-	d := &document{Title: "Done", Findings: []finding{{Text: fmt.Sprintf(format, number(b.Messages, "message", "messages"))}}}
+	d := &document{Title: "Done", Findings: []finding{{Text: fmt.Sprintf(format, number(b.Messages, "posted call", "posted calls"))}}}
 	if b.Skipped > 0 {
-		d.Findings = append(d.Findings, finding{Problem: true, Text: "Skipped " + number(b.Skipped, "message", "messages") +
+		d.Findings = append(d.Findings, finding{Problem: true, Text: "Skipped " + number(b.Skipped, "posted call", "posted calls") +
 			" whose handler has already saved changes, which a retry would repeat. Retry or drop each of those by its ID."})
+	}
+	if b.Left > 0 {
+		d.Findings = append(d.Findings, finding{Text: "Left " + number(b.Left, "posted call", "posted calls") +
+			" unchanged. Only those that are parked or failing are retried."})
 	}
 	if b.Note != "" {
 		d.Findings = append(d.Findings, finding{Problem: true, Text: b.Note})

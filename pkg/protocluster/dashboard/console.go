@@ -52,12 +52,15 @@ func (p *Page) routeConsole(mux *http.ServeMux) {
 	for _, page := range consolePages() {
 		mux.HandleFunc("GET /"+page, p.console)
 	}
-	mux.HandleFunc("POST /retry", p.console)
-	mux.HandleFunc("POST /drop", p.console)
+	for _, action := range []string{"retry", "drop", "pause", "resume"} {
+		mux.HandleFunc("POST /"+action, p.console)
+	}
 }
 
 // consolePages returns the paths of the inspector's pages that change nothing.
-func consolePages() []string { return []string{"inspect", "list", "messages", "parked", "hot"} }
+func consolePages() []string {
+	return []string{"inspect", "list", "calls", "messages", "parked", "pauses", "hot"}
+}
 
 func isConsolePage(path string) bool { return slices.Contains(consolePages(), path) }
 
@@ -74,7 +77,8 @@ func (p *Page) console(w http.ResponseWriter, r *http.Request) {
 	}
 	view.Here = view.Tab + "?" + r.URL.Query().Encode()
 	view.Query = cmp.Or(form.Get("id"), typedName(form.Get("q")))
-	view.Filter = filterText{To: form.Get("to"), From: form.Get("from"), Type: form.Get("type"), Error: form.Get("error")}
+	view.Filter = filterText{To: form.Get("to"), From: form.Get("from"), Method: form.Get("method"), Type: form.Get("type"),
+		Error: form.Get("error")}
 	request, answer, err := view.command(form)
 	if err = cmp.Or(p.authorizeConsole(r), err); err == nil {
 		err = p.ask(r.Context(), request, answer)
@@ -100,7 +104,7 @@ func typedName(text string) string {
 
 // backURL returns from if it is one of the inspector's pages, and otherwise the list of parked messages.
 func backURL(from string) string {
-	if page, _, _ := strings.Cut(from, "?"); page == "inspect" || page == "messages" || page == "parked" {
+	if page, _, _ := strings.Cut(from, "?"); isConsolePage(page) {
 		return from
 	}
 	return "parked"
@@ -110,24 +114,21 @@ func backURL(from string) string {
 func (v *consolePage) command(form url.Values) (*dashboardpb.AskRequest, documented, error) {
 	f := v.Filter
 	q := &dashboardpb.AskRequest{Question: v.Tab, About: v.Query, After: form.Get("after"), Limit: consoleRows, Do: v.Back != "",
-		Filter: &dashboardpb.Filter{To: f.To, From: f.From, Type: f.Type, Error: f.Error}}
+		Filter: &dashboardpb.Filter{To: f.To, From: f.From, Method: f.Method, Type: f.Type, Error: f.Error}}
 	_, identity, _ := strings.Cut(v.Query, "/")
 	switch {
 	case v.Tab == "hot":
 		return q, new(hotList), nil
-	case v.Tab == "messages", v.Tab == "parked":
-		return q, new(messageList), nil
-	case v.Tab == "retry" && form.Has("all"):
-		q.Question = "retry-all"
-		return q, new(bulkResult), nil
-	case v.Tab == "drop" && form.Has("kind"):
-		if q.Question, q.About = "drop-kind", form.Get("kind"); form.Get("confirm") != q.About {
-			return nil, nil, status.Error(codes.InvalidArgument, "nothing was dropped, because the name that you typed is not the kind's")
+	case v.Back != "":
+		answer, err := v.action(form, q)
+		return q, answer, err
+	case v.Tab == "pauses":
+		return q, new(pauseList), nil
+	case v.Tab == "calls", v.Tab == "messages", v.Tab == "parked":
+		if q.Question, q.Filter.Parked = "messages", v.Tab == "parked"; f.Method != "" {
+			q.Question = "calls" // an earlier release would ignore the method, but rejects this command
 		}
-		return q, new(bulkResult), nil
-	case v.Tab == "retry", v.Tab == "drop":
-		q.About = form.Get("message")
-		return q, new(unparkResult), nil
+		return q, new(messageList), nil
 	case v.Query == "":
 		q.Question = "kinds"
 		return q, new(kindList), nil
@@ -137,6 +138,33 @@ func (v *consolePage) command(form url.Values) (*dashboardpb.AskRequest, documen
 	}
 	q.Limit = 0
 	return q, new(inspection), nil
+}
+
+// action completes q for a form that changes something, and returns an empty result for it.
+func (v *consolePage) action(form url.Values, q *dashboardpb.AskRequest) (documented, error) {
+	q.Filter.Waiting = form.Has("waiting")
+	switch {
+	case v.Tab == "pause", v.Tab == "resume":
+		q.About, q.Filter.Method = strings.TrimSpace(form.Get("kind")), strings.TrimSpace(v.Filter.Method)
+		return new(pauseResult), nil
+	case v.Tab == "retry" && form.Has("all"):
+		if q.Question = "retry-all"; q.GetFilter().GetWaiting() || v.Filter.Method != "" {
+			q.Question = "retry-calls" // an earlier release would ignore those fields, but rejects this command
+		}
+		return new(bulkResult), nil
+	case v.Tab == "drop" && form.Has("all"):
+		if q.Question = "drop-calls"; form.Get("confirm") != "drop" {
+			return nil, status.Error(codes.InvalidArgument, `nothing was dropped, because you did not type "drop"`)
+		}
+		return new(bulkResult), nil
+	case v.Tab == "drop" && form.Has("kind"):
+		if q.Question, q.About = "drop-kind", form.Get("kind"); form.Get("confirm") != q.GetAbout() {
+			return nil, status.Error(codes.InvalidArgument, "nothing was dropped, because the name that you typed is not the kind's")
+		}
+		return new(bulkResult), nil
+	}
+	q.About = form.Get("message")
+	return new(callResult), nil
 }
 
 // authorizeConsole returns an error unless the viewer may use the inspector. ServeHTTP has checked the

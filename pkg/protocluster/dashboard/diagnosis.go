@@ -39,6 +39,7 @@ func (in *inspection) diagnose(where *searchResult, seen *sighting, unhosted str
 	d.checkHandlers(now)
 	d.checkPanics()
 	d.checkErrors()
+	d.checkPauses()
 	d.checkMessages(&in.incoming, "to it")
 	d.checkMessages(&in.outgoing, "from it")
 	d.checkReminders()
@@ -164,8 +165,8 @@ func (d *diagnosis) checkHandlers(now activity) {
 			elapsed(time.Duration(now.waits[0].GetAge()).Seconds()), number(now.waiting, "continuation is", "continuations are"))
 	}
 	if len(now.consumed) > 0 {
-		d.problem("It has handled posted messages, but has not called state.Save. Its kind is Manual and it had unsaved changes, " +
-			"so the messages remain in the outbox until it does.")
+		d.problem("It has handled posted calls, but has not called state.Save. Its kind is Manual and it had unsaved changes, " +
+			"so the calls remain in the outbox until it does.")
 	}
 	d.checkSlowHandlers()
 	d.checkMailbox(now)
@@ -173,21 +174,21 @@ func (d *diagnosis) checkHandlers(now activity) {
 
 func (d *diagnosis) checkMailbox(now activity) {
 	m, current := d.slowest(inMailbox)
-	queued := number(d.Queued, "message", "messages")
-	due := func(m messageRow) bool { return m.Status != parked && m.Status != delayed }
+	holds := number(d.Queued, "message", "messages")
+	due := func(m messageRow) bool { return !slices.Contains([]messageStatus{parked, delayed, paused}, m.Status) }
 	if d.Queued > 0 && slices.ContainsFunc(d.incoming.first.Messages, due) {
-		queued += ", including the library's repeated prompts to read its posted messages"
+		holds += ", including the library's repeated prompts to read its posted calls"
 	}
 	switch {
 	case current:
-		d.problem("Calls of %s wait %s in its mailbox, which now holds %s.", m.Method, elapsed(m.Queue.Recent), queued)
+		d.problem("Calls of %s wait %s in its mailbox, which now holds %s.", m.Method, elapsed(m.Queue.Recent), holds)
 		return
 	case d.Queued == 0:
 	case now.running > 0 || now.saving > 0:
-		d.problem("Its mailbox holds %s.", queued)
+		d.problem("Its mailbox holds %s.", holds)
 	case len(d.Activations) == 0 || len(d.Activations[0].Last) == 0 || d.At.Sub(d.Activations[0].Last[0].At) >= slowThreshold:
 		d.gap("It is unknown why no call has begun lately, although its mailbox holds %s. "+
-			"If that lasts, it may be waiting to read the database.", queued)
+			"If that lasts, it may be waiting to read the database.", holds)
 	}
 	if m != nil {
 		d.fault(false, "The mailbox was slow for %s %s.", m.Method, m.Queue.lastSlow())
@@ -237,32 +238,45 @@ func (d *diagnosis) checkPanics() {
 	}
 }
 
+// checkPauses names the pauses of the identity's kind. One is a problem only if it holds up this identity.
+func (d *diagnosis) checkPauses() {
+	for _, p := range d.Pauses {
+		covers := func(method string) bool { return p.Method == "" || p.Method == method }
+		calls := slices.ContainsFunc(d.incoming.first.Messages, func(m messageRow) bool { return m.Status == paused && covers(m.Method) })
+		due := slices.ContainsFunc(d.Reminders, func(r reminderRow) bool { return covers(r.Method) && r.Due.Before(d.At) })
+		d.Findings = append(d.Findings, finding{Problem: calls || due, Text: p.describe(d.At)})
+	}
+}
+
 // checkMessages adds a finding for each way in which the messages of one direction are stuck.
 func (d *diagnosis) checkMessages(c *checkedMessages, direction string) {
 	allParked := c.parked != nil && c.parked.Next == ""
-	for _, stuck := range []messageStatus{parked, failing, blocked, overdue} {
+	for _, stuck := range []messageStatus{parked, failing, blocked, overdue, paused, queued} {
 		list := c.first
 		if stuck == parked && c.parked != nil && (allParked || len(c.parked.Messages) > 0) {
 			list = c.parked
+		}
+		if c == &d.outgoing && d.incoming.first.Next == "" && d.Unread["incoming"] == "" {
+			list = list.withoutCallsTo(d.Identity) // they have been reported as incoming
 		}
 		for _, g := range groupByCause(list, stuck) {
 			d.reportMessages(g, direction, c == &d.incoming, list.Next != "" || stuck == blocked && list.unasked)
 		}
 	}
-	switch checked := number(len(c.first.Messages), "message", "messages"); {
+	switch checked := number(len(c.first.Messages), "posted call", "posted calls"); {
 	case allParked:
 		d.gap("Only the first %s %s, and the parked ones, were checked.", checked, direction)
 	case c.first.Next != "":
 		d.gap("Only the first %s %s were checked.", checked, direction)
 	case c.first.Note != "":
-		d.gap("Only the parked messages %s were checked, because its store cannot be searched.", direction)
+		d.gap("Only the parked calls %s were checked, because its store cannot be searched.", direction)
 	}
 	for _, g := range groupByCause(c.first, retried) {
 		d.gap("%s been retried by an operator, at an unknown time, and not handled yet. If that lasts, the receiver may be overloaded.",
-			number(g.n, "message "+direction+" has", "messages "+direction+" have"))
+			number(g.n, "posted call "+direction+" has", "posted calls "+direction+" have"))
 	}
 	if c.first.unasked {
-		d.gap("Only %d receivers of the messages %s were checked.", maxReceivers, direction)
+		d.gap("Only %d receivers of the posted calls %s were checked.", maxReceivers, direction)
 	}
 }
 
@@ -293,7 +307,7 @@ func groupByCause(list *messageList, stuck messageStatus) (groups []messageGroup
 }
 
 func (d *diagnosis) reportMessages(g messageGroup, direction string, incoming, partial bool) {
-	m, subject := g.first, number(g.n, "message "+direction+" is", "messages "+direction+" are")
+	m, subject := g.first, number(g.n, "posted call "+direction+" is", "posted calls "+direction+" are")
 	if partial {
 		subject = "At least " + subject
 	}
@@ -308,21 +322,24 @@ func (d *diagnosis) reportMessages(g messageGroup, direction string, incoming, p
 		d.problem("%s waiting.", subject)
 		return
 	}
-	if d.problem("%s %s. %s %s %s: %s", subject, how, m.name(), preposition, peer, m.Reason); peer != d.Identity {
-		d.Findings[len(d.Findings)-1].See = peer
+	f := finding{Problem: m.Status != queued, Text: fmt.Sprintf("%s %s. %s %s %s: %s", subject, how, m.name(), preposition, peer, m.Reason)}
+	if peer != d.Identity {
+		f.See = peer
 	}
+	d.Findings = append(d.Findings, f)
 }
 
 func (d *diagnosis) checkReminders() {
 	late := slices.DeleteFunc(slices.Clone(d.Reminders), func(r reminderRow) bool {
-		return d.At.Sub(r.Due) < lateThreshold && (r.Retry.IsZero() || r.Due.After(d.At))
+		return r.waits() || d.At.Sub(r.Due) < lateThreshold && (r.Retry.IsZero() || r.Due.After(d.At))
 	})
 	if len(late) > 0 {
 		others := ""
 		if len(late) > 1 {
-			others = " " + number(len(late)-1, "other reminder is", "other reminders are") + " late too."
+			others = " " + number(len(late)-1, "other is", "others are") + " late too."
 		}
-		d.problem("Its reminder %s was due %s, and has not been handled successfully.%s", late[0].Name, relative(late[0].Due, d.At), others)
+		d.problem("Its %s %s was due %s, and has not been handled successfully.%s",
+			late[0].noun(), late[0].title(), relative(late[0].Due, d.At), others)
 	}
 	if len(d.Reminders) > checkedRows {
 		d.gap("Only its first %s by name were checked.", number(checkedRows, "reminder", "reminders"))

@@ -41,16 +41,16 @@ func TestDiagnosis_FindsMessagesBeyondThoseShown(t *testing.T) {
 		postLater(t, store, user(3), user(4), 2100, state.Message{ID: "p", Attempts: 10, Error: "no"})
 		postLater(t, store, user(5), user(6), 2100, state.Message{ID: "l", Attempts: 3, Error: "no", Wake: time.Now().Add(time.Hour)})
 		post(t, store, user(7), slices.Repeat([]state.Message{{To: user(8), Wake: time.Now()}}, 2100)...)
-		assert.Contains(t, g.inspect("user/1"), "! 1 message from it is failing.")
-		assert.Contains(t, g.inspect("user/2"), "! 1 message to it is failing.")
-		assert.Regexp(t, `user/1 19 .*\n  For more, run the command: messages -to user/2 -after 0.20.`, g.inspect("user/2"))
-		assert.Contains(t, g.inspect("user/3"), "! 1 message from it is parked.")
-		assert.Contains(t, g.inspect("user/4"), "! 1 message to it is parked.")
-		assert.Contains(t, g.inspect("user/5"), "! 1 message from it is failing.")
-		assert.Contains(t, g.inspect("user/6"), "! 1 message to it is failing.")
+		assert.Contains(t, g.inspect("user/1"), "! 1 posted call from it is failing.")
+		assert.Contains(t, g.inspect("user/2"), "! 1 posted call to it is failing.")
+		assert.Regexp(t, `user/1 19 .*\n  For more, run the command: calls -to user/2 -after 0.20.`, g.inspect("user/2"))
+		assert.Contains(t, g.inspect("user/3"), "! 1 posted call from it is parked.")
+		assert.Contains(t, g.inspect("user/4"), "! 1 posted call to it is parked.")
+		assert.Contains(t, g.inspect("user/5"), "! 1 posted call from it is failing.")
+		assert.Contains(t, g.inspect("user/6"), "! 1 posted call to it is failing.")
 		text := g.inspect("user/7")
 		assert.NotRegexp(t, noProblem, text)
-		assert.Contains(t, text, "Only the first 2,000 messages from it, and the parked ones, were checked.")
+		assert.Contains(t, text, "Only the first 2,000 posted calls from it, and the parked ones, were checked.")
 	})
 }
 
@@ -65,7 +65,7 @@ func TestDiagnosis_FindsRemindersBeyondThoseShown(t *testing.T) {
 			c.Appointments = append(c.Appointments, state.Appointment{ID: c.ID, Name: "z", At: time.Now().Add(-time.Minute), Wake: later})
 			save(t, store, c)
 		}
-		assert.Regexp(t, `(?s)! Its reminder z was due 1 min.*REPEATS\n  z `, g.inspect("user/few"))
+		assert.Regexp(t, `(?s)! Its reminder z was due 1 min.*REPEATS +STATUS\n  z `, g.inspect("user/few"))
 		text := g.inspect("user/many")
 		assert.NotRegexp(t, noProblem, text)
 		assert.Contains(t, text, "Only its first 2,000 reminders by name were checked.")
@@ -119,7 +119,7 @@ func TestDiagnosis_ShowsAHungContinuation(t *testing.T) {
 		testkit.Advance(10 * time.Second)
 		assert.Regexp(t, `! A call of string has been waiting for its continuation for (9\.\d|10) s`, g.inspect("bank/1"))
 		text := g.inspect("user/1")
-		assert.Regexp(t, `blocked +its handler has been waiting for a continuation for .*\n.*held +it must follow message`, text)
+		assert.Regexp(t, `blocked +its handler has been waiting for a continuation for .*\n.*held +it must follow call`, text)
 		assert.NotContains(t, text, "ready to be delivered")
 		release()
 		assert.Regexp(t, noProblem, g.inspect("bank/1"))
@@ -161,8 +161,8 @@ func TestDiagnosis_ShowsAnOverdueBacklog(t *testing.T) {
 	inspecting(t, func(t *testing.T, g *fixture, store *memory.Store) {
 		save(t, store, &state.Change{ID: user(1), Keep: true, Posted: []state.Message{
 			{ID: "late", From: user(1), To: user(2), Due: time.Now().Add(-time.Minute), Wake: time.Now()}}})
-		assert.Regexp(t, `! 1 message from it is overdue. .* it was due 1 min \d+ s ago`, g.inspect("user/1"))
-		assert.Contains(t, g.inspect("user/2"), "! 1 message to it is overdue.")
+		assert.Regexp(t, `! 1 posted call from it is overdue. .* it was due 1 min \d+ s ago`, g.inspect("user/1"))
+		assert.Contains(t, g.inspect("user/2"), "! 1 posted call to it is overdue.")
 	})
 }
 
@@ -235,7 +235,7 @@ func TestDiagnosis_GivesEachCauseOfBlockedMessages(t *testing.T) {
 			g.ask(user(1), "post "+to)
 		}
 		testkit.Advance(10 * time.Second)
-		assert.Regexp(t, `! 2 messages from it are blocked. .* no member hosts kind mailer\n! 1 message from it is blocked. .* can't start`,
+		assert.Regexp(t, `! 2 posted calls from it are blocked. .* no member hosts kind mailer\n! 1 posted call from it is blocked. .* can't start`,
 			g.inspect("user/1"))
 	})
 }
@@ -251,7 +251,7 @@ func TestInspect_ShowsTheLastEventsAfterSavesWithoutAny(t *testing.T) {
 			if i > 0 {
 				want += fmt.Sprintf(`(.*\n){%d}.* %d\n`, min(i, 19)-1, max(i-19, 0))
 			}
-			require.Regexp(t, want+"\nReminders", g.inspect("user/1"))
+			require.Regexp(t, want+"\nSchedules and reminders", g.inspect("user/1"))
 		}
 	})
 }
@@ -293,8 +293,8 @@ func TestDiagnosis_NamesAMissingSave(t *testing.T) {
 		g.ask(manual.ID("1"), "edit")
 		g.ask(user(1), "post draft/1")
 		testkit.Advance(time.Minute)
-		assert.Regexp(t, `! 1 message from it is blocked. .* it has been handled, but .* state.Save`, g.inspect("user/1"))
-		assert.Regexp(t, `! It has handled posted messages, but has not called state.Save`, g.inspect("draft/1"))
+		assert.Regexp(t, `! 1 posted call from it is blocked. .* it has been handled, but .* state.Save`, g.inspect("user/1"))
+		assert.Regexp(t, `! It has handled posted calls, but has not called state.Save`, g.inspect("draft/1"))
 		g.ask(manual.ID("1"), "save")
 		assert.Regexp(t, noProblem, g.inspect("draft/1"))
 	}, func(c *fixtureConfig) { c.kind, c.moreKinds = profiles(store), []cluster.Kind{manual} })

@@ -36,9 +36,9 @@
 //
 // # The inspector
 //
-// With [ReporterConfig.Inspect], the dashboard also has pages that show one identity's state, messages
-// and timings, list identities, and retry or drop outbox messages. They require the token or, if there
-// is none, a loopback connection.
+// With [ReporterConfig.Inspect], the dashboard also has pages that show one identity's state, posted calls
+// and timings, list identities, retry or drop posted calls, and pause background work. They require the
+// token or, if there is none, a loopback connection.
 //
 // # Admin commands
 //

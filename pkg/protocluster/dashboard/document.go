@@ -37,9 +37,11 @@ type section struct {
 }
 
 type row struct {
-	Cells  []cell
-	Parked string // the ID of a message that can be retried or dropped
-	Gone   string // a kind whose messages can be dropped
+	Cells []cell
+	Call  string    // the ID of a posted call, which can be dropped
+	Retry string    // the label of the button that retries it, if it has one
+	Pause *pauseRow // a pause, which can be ended
+	Gone  string    // a kind whose messages can be dropped
 }
 
 type cell struct {

@@ -23,6 +23,7 @@ const scanPage = 1000
 type filter struct {
 	to, from    inspect.Identity // a whole kind if Identity is empty
 	name, error string           // parts of the method or type, and of the last error
+	method      string
 	parked      bool
 	amongParked bool // search one page of all parked messages instead of those of the identity
 
@@ -41,6 +42,7 @@ func (r *Reporter) parseFilter(ctx context.Context, from *dashboardpb.Filter) (*
 		}
 		id.Kind = r.resolve(ctx, id.Kind)
 	}
+	f.method = r.watched.kinds[f.to.Kind].storedName(from.GetMethod())
 	return f, nil
 }
 
@@ -68,13 +70,16 @@ func (f *filter) cursorOf(e *inspect.Entry) inspect.Cursor {
 	return q.CursorOf(e)
 }
 
-// unhostedIn names the kinds in f that no member hosts, which may be misspelled. It returns "" if there are none.
-func (r *Reporter) unhostedIn(f *filter) string {
+// unknownIn names the kinds and the method in f that don't exist, and may be misspelled. It returns "" if there are none.
+func (r *Reporter) unknownIn(f *filter) string {
 	var text []string
 	for _, kind := range slices.Compact([]string{f.to.Kind, f.from.Kind}) {
 		if kind != "" && !r.isHosted(kind) {
 			text = append(text, r.unhosted(kind))
 		}
+	}
+	if w, known := r.watched.kinds[f.to.Kind]; known && f.method != "" && !slices.Contains(w.methods, f.method) {
+		text = append(text, "Kind "+shorten(f.to.Kind)+" "+w.lacks(f.method)+".")
 	}
 	return strings.Join(text, " ")
 }
@@ -85,13 +90,14 @@ func (f *filter) matches(e *inspect.Entry) bool {
 	}
 	return within(e.To, f.to) && within(e.From, f.from) && (!f.parked || e.Wake.IsZero()) &&
 		(strings.Contains(e.Method, f.name) || strings.Contains(e.Type, f.name)) && strings.Contains(e.Error, f.error) &&
-		(f.skip == nil || !f.skip(e))
+		(f.method == "" || e.Method == f.method) && (f.skip == nil || !f.skip(e))
 }
 
 // filterText is a filter as the operator wrote it.
 type filterText struct {
 	To     string `json:"to,omitempty"`
 	From   string `json:"from,omitempty"`
+	Method string `json:"method,omitempty"`
 	Type   string `json:"type,omitempty"`
 	Error  string `json:"error,omitempty"`
 	Parked bool   `json:"parked"`
@@ -104,18 +110,18 @@ func (f *filter) text() filterText {
 		}
 		return id.String()
 	}
-	return filterText{selector(f.to), selector(f.from), f.name, f.error, f.parked}
+	return filterText{selector(f.to), selector(f.from), f.method, f.name, f.error, f.parked}
 }
 
 // page returns the command and URL that list the messages of f that follow a cursor.
 func (f filterText) page(after string) *more {
-	name := "messages"
+	name := "calls"
 	if f.Parked {
 		name = "parked"
 	}
 	return &more{
-		Command: commandLine(name, "-to", f.To, "-from", f.From, "-type", f.Type, "-error", f.Error, "-after", after),
-		URL:     pageURL(name, "to", f.To, "from", f.From, "type", f.Type, "error", f.Error, "after", after),
+		Command: commandLine(name, "-to", f.To, "-from", f.From, "-method", f.Method, "-type", f.Type, "-error", f.Error, "-after", after),
+		URL:     pageURL(name, "to", f.To, "from", f.From, "method", f.Method, "type", f.Type, "error", f.Error, "after", after),
 	}
 }
 
@@ -180,12 +186,12 @@ func (s *scan) read(ctx context.Context, limit int) ([]inspect.Entry, error) {
 	// Any store can list its first parked messages.
 	first, err := s.databases[s.at.database].Parked(ctx, scanPage-1)
 	if !s.filter.parked || len(first) == scanPage-1 {
-		s.gap = "Only the first parked messages of a store were read: " + inspect.ErrUnsupported.Error() + "."
+		s.gap = "Only the first parked calls of a store were read: " + inspect.ErrUnsupported.Error() + "."
 	}
 	var page []inspect.Entry
 	for i := s.at.Position; i < int64(len(first)) && len(page) < limit; i++ {
 		m := &first[i]
-		e := inspect.Entry{ID: m.ID, Position: i + 1, Type: m.Type, Due: m.Posted,
+		e := inspect.Entry{ID: m.ID, Position: i + 1, Method: m.Method, Type: m.Type, Due: m.Posted,
 			Attempts: m.Attempts, Error: m.Error, Unfinished: m.Unfinished}
 		e.From.Kind, e.From.Identity, _ = strings.Cut(m.From, "/")
 		e.To.Kind, e.To.Identity, _ = strings.Cut(m.To, "/")

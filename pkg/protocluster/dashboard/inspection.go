@@ -46,12 +46,13 @@ type inspection struct {
 
 	Stateless     bool          `json:"stateless"`
 	Stored        storedState   `json:"stored"`
-	Reminders     []reminderRow `json:"reminders"`
+	Pauses        []pauseRow    `json:"pauses"`    // of its kind
+	Reminders     []reminderRow `json:"reminders"` // includes the schedules
 	MoreReminders bool          `json:"moreReminders"`
 	Incoming      *messageList  `json:"incoming"`
 	Outgoing      *messageList  `json:"outgoing"`
 	Similar       []string      `json:"similar"` // identities that begin with this one, if it is unknown
-	// Unread holds the errors of the parts that could not be read: state, reminders, incoming or outgoing.
+	// Unread holds the errors of the parts that could not be read: state, reminders, pauses, incoming or outgoing.
 	Unread map[string]string `json:"unread"`
 
 	incoming, outgoing checkedMessages
@@ -190,7 +191,11 @@ func (r *Reporter) readStored(ctx context.Context, in *inspection, id inspect.Id
 		})
 	}
 	read("state", func() error { return in.readState(ctx, browsers(databases), id, limit, r.config.Inspect) })
-	read("reminders", func() error { return in.readReminders(ctx, browsers(databases), id) })
+	read("reminders", func() error { return r.readReminders(ctx, in, browsers(databases), id) })
+	read("pauses", func() (err error) {
+		in.Pauses, err = readPauses(ctx, databases, id.Kind)
+		return err
+	})
 	read("incoming", func() error { return in.incoming.read(ctx, databases, filter{to: id}, r.isHosted) })
 	read("outgoing", func() error { return in.outgoing.read(ctx, databases, filter{from: id}, r.isHosted) })
 	wg.Wait()
@@ -288,16 +293,21 @@ func indent(data []byte) string {
 	return text.String()
 }
 
-func (in *inspection) readReminders(ctx context.Context, databases []inspect.Browser, id inspect.Identity) error {
+func (r *Reporter) readReminders(ctx context.Context, in *inspection, databases []inspect.Browser, id inspect.Identity) error {
 	for _, db := range databases {
 		found, err := db.RemindersOf(ctx, id, checkedRows+1)
 		if err != nil {
 			return err
 		}
-		for _, m := range found {
-			in.Reminders = append(in.Reminders, newReminderRow(m))
+		rr, err := r.newReminderReader(ctx, db.(inspect.Database))
+		if err != nil {
+			return err
 		}
-		if len(found) > 0 {
+		rows, err := rr.rowsOf(ctx, id, found)
+		if err != nil {
+			return err
+		}
+		if in.Reminders = append(in.Reminders, rows...); len(rows) > 0 {
 			break
 		}
 	}

@@ -113,15 +113,15 @@ func TestInspect_ExplainsEachWait(t *testing.T) {
 			g.ask(user(1), message)
 		}
 		testkit.Advance(10 * time.Second)
-		assert.Regexp(t, `! 1 message from it is failing. string to user/2: it failed \d times, and is retried in`, g.inspect("user/1"))
+		assert.Regexp(t, `! 1 posted call from it is failing. string to user/2: it failed \d times, and is retried in`, g.inspect("user/1"))
 		testkit.Advance(10 * time.Minute)
 		text := g.inspect("user/1")
-		assert.Contains(t, text, `! 1 message from it is parked. string to user/2: it failed 10 times, and waits for an operator: no\nfunds`)
-		assert.Regexp(t, `user/2 .* held +it must follow message \w+,`, text)
+		assert.Contains(t, text, `! 1 posted call from it is parked. string to user/2: it failed 10 times, and waits for an operator: no\nfunds`)
+		assert.Regexp(t, `user/2 .* held +it must follow call \w+,`, text)
 		assert.Regexp(t, `user/3 +string +in 49 min \d+ s +delayed`, text)
 		assert.Regexp(t, `mailer/1 .* blocked +no member hosts kind mailer`, text)
-		assert.Contains(t, g.inspect("user/2"), "! 1 message to it is parked. string from user/1")
-		assert.Contains(t, g.inspect("mailer/1"), "! No member hosts kind mailer. The hosted kinds are user.\n! 1 message to it is waiting.")
+		assert.Contains(t, g.inspect("user/2"), "! 1 posted call to it is parked. string from user/1")
+		assert.Contains(t, g.inspect("mailer/1"), "! No member hosts kind mailer. The hosted kinds are user.\n! 1 posted call to it is waiting.")
 	})
 }
 
@@ -130,7 +130,7 @@ func TestInspect_ShowsWhyAnIdentityCannotStart(t *testing.T) {
 		save(t, store, &state.Change{ID: user(2), State: value(`{"Rating":5}`)})
 		g.ask(user(1), "post user/2")
 		testkit.Advance(time.Minute)
-		assert.Regexp(t, `! 1 message from it is blocked. string to user/2: the receiver can't start: .*"Rating"`, g.inspect("user/1"))
+		assert.Regexp(t, `! 1 posted call from it is blocked. string to user/2: the receiver can't start: .*"Rating"`, g.inspect("user/1"))
 		assert.Regexp(t, `^! user/2 can't start: it failed \d+ times, most recently on m\d .* ago: .*"Rating"`, g.inspect("user/2"))
 		assert.Regexp(t, `^user/2 can't start: .*"Rating"`, g.text(&dashboardpb.AskRequest{Question: "where", About: "user/2"}))
 
@@ -319,13 +319,13 @@ func TestRetryAll_RetriesWhatMatches(t *testing.T) {
 		f := &dashboardpb.Filter{To: "mailer", Error: "time"}
 		assert.Equal(t, 1251, g.countParked(f))
 		assert.Equal(t, 10, g.countParked(&dashboardpb.Filter{From: "user/sender", Type: "Cred"}))
-		assert.Contains(t, g.text(&dashboardpb.AskRequest{Question: "retry-all", Filter: f}), "Dry run: 1,250 messages would be retried.")
+		assert.Contains(t, g.text(&dashboardpb.AskRequest{Question: "retry-all", Filter: f}), "Dry run: 1,250 posted calls would be retried.")
 		assert.Equal(t, 2511, g.countParked(nil))
 		assert.Contains(t, g.text(&dashboardpb.AskRequest{Question: "retry-all", Filter: f, Do: true}),
-			"1,250 messages will be retried.\n! Skipped 1 message whose handler has already saved changes")
+			"1,250 posted calls will be retried.\n! Skipped 1 posted call whose handler has already saved changes")
 		assert.Equal(t, 1261, g.countParked(nil))
 		_, page := g.visitConsole("/retry", url.Values{"all": {"1"}, "to": {"bank"}, "back": {"//elsewhere.example"}})
-		assert.Contains(t, page, "10 messages will be retried.")
+		assert.Contains(t, page, "10 posted calls will be retried.")
 		assert.NotContains(t, page, "elsewhere")
 		assert.Equal(t, 1251, g.countParked(nil))
 	})
@@ -339,9 +339,9 @@ func TestRetryAll_WorksWithAnyStore(t *testing.T) {
 	inspecting(t, func(t *testing.T, g *fixture, _ *memory.Store) {
 		park(t, store, "mailer", "Send", 700)
 		assert.Equal(t, 700, g.countParked(nil))
-		assert.Contains(t, g.inspect("user/sender"), "Only the first parked messages of a store were read")
+		assert.Contains(t, g.inspect("user/sender"), "Only the first parked calls of a store were read")
 		request := &dashboardpb.AskRequest{Question: "retry-all", Filter: &dashboardpb.Filter{Error: "frozen"}, Do: true}
-		assert.Equal(t, "350 messages will be retried.\n", g.text(request))
+		assert.Equal(t, "350 posted calls will be retried.\n", g.text(request))
 		assert.Equal(t, 350, g.countParked(nil))
 	}, func(c *fixtureConfig) { c.kind = profiles(store) })
 }
@@ -355,13 +355,13 @@ func TestDropKind_DropsOnlyWhatNoMemberHosts(t *testing.T) {
 			return g.text(&dashboardpb.AskRequest{Question: "drop-kind", About: kind, Do: do})
 		}
 		kinds := &dashboardpb.AskRequest{Question: "kinds"}
-		assert.Regexp(t, `! No member hosts kind mailer, but the database has its incoming messages. .*original_service`, g.text(kinds))
+		assert.Regexp(t, `! No member hosts kind mailer, but the database has its posted calls. .*original_service`, g.text(kinds))
 		assert.Contains(t, drop("user", true), "a member hosts kind user")
 		assert.Contains(t, drop("mailer/1", true), "omit the identity")
-		assert.Equal(t, "Dry run: 1,501 messages would be dropped.\n", drop("mailer", false))
+		assert.Equal(t, "Dry run: 1,501 posted calls would be dropped.\n", drop("mailer", false))
 		code, _ := g.visitConsole("/drop", url.Values{"kind": {"mailer"}, "confirm": {"mail"}})
 		assert.Equal(t, http.StatusBadRequest, code)
-		assert.Equal(t, "Dropped 1,501 messages.\n", drop("mailer", true))
+		assert.Equal(t, "Dropped 1,501 posted calls.\n", drop("mailer", true))
 		assert.NotContains(t, g.text(kinds), "mailer")
 		assert.Equal(t, 2, g.countParked(nil))
 	})

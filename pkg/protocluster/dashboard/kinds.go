@@ -9,6 +9,9 @@ import (
 	"slices"
 	"strconv"
 	"strings"
+	"time"
+
+	"google.golang.org/protobuf/reflect/protoreflect"
 
 	"github.com/protocluster/workshop/pkg/protocluster/cluster"
 	"github.com/protocluster/workshop/pkg/protocluster/internal/base/grains"
@@ -21,6 +24,8 @@ type watchedKind struct {
 	database inspect.Database // likewise
 	service  string           // the current name of a typed grain's service
 	methods  []string         // nil unless the kind is typed
+
+	descriptor protoreflect.ServiceDescriptor // likewise
 }
 
 func watch(k cluster.Kind) (w watchedKind) {
@@ -28,7 +33,7 @@ func watch(k cluster.Kind) (w watchedKind) {
 		w.keeper, w.database = keeper, keeper.Database()
 	}
 	if k.Service != nil {
-		w.service = string(k.Service.FullName())
+		w.service, w.descriptor = string(k.Service.FullName()), k.Service
 	}
 	w.methods, _ = k.Props.Value(grains.Methods{}).([]string)
 	return w
@@ -170,6 +175,10 @@ func (r *Reporter) listKinds(ctx context.Context, now *snapshot) result {
 	}
 	if err == nil || errors.Is(err, inspect.ErrUnsupported) {
 		list.Findings = append(list.Findings, r.checkSchedules(ctx)...)
+		pauses, _ := readPauses(ctx, inspect.Of(r.node.Load()).Databases(), "") // the other reads report a failing database
+		for _, p := range pauses {
+			problem(p.describe(time.Now()))
+		}
 	}
 	return list
 }
@@ -224,7 +233,7 @@ func (k *kindRow) stored() string {
 	var parts []string
 	for i, has := range []bool{k.State, k.Reminders, k.Messages} {
 		if has {
-			parts = append(parts, []string{"state", "reminders", "incoming messages"}[i])
+			parts = append(parts, []string{"state", "schedules or reminders", "posted calls"}[i])
 		}
 	}
 	if last := len(parts) - 1; last > 0 {

@@ -5,19 +5,20 @@ import (
 	"fmt"
 	"slices"
 	"strconv"
+	"strings"
 )
 
 // This file lays out an inspection as a document.
 
 func (in *inspection) document() *document {
-	sections := []section{in.unlessUnread("incoming", in.Incoming.section("Messages to it", in.At)),
-		in.unlessUnread("outgoing", in.Outgoing.section("Messages from it", in.At)), in.callSection()}
+	sections := []section{in.unlessUnread("incoming", in.Incoming.section("Posted calls to it", in.At)),
+		in.unlessUnread("outgoing", in.Outgoing.section("Posted calls from it", in.At)), in.callSection()}
 	if !in.Stateless {
 		sections = append(sections, in.unlessUnread("state", in.stateSection()))
 		if len(in.Stored.Events) > 0 {
 			sections = append(sections, in.eventSection())
 		}
-		sections = append(sections, in.unlessUnread("reminders", in.reminderSection()))
+		sections = append(sections, in.reminderSections()...)
 	}
 	if recent := in.recentSection(); len(recent.Rows) > 0 {
 		sections = append(sections, recent)
@@ -106,19 +107,40 @@ func (in *inspection) eventSection() section {
 	return s
 }
 
-func (in *inspection) reminderSection() section {
-	s := section{Title: "Reminders", Header: []string{"Name", "Due", "Repeats"}, Empty: "None."}
-	for _, r := range in.Reminders {
-		due := cell{Text: relative(r.Due, in.At), Alert: in.At.Sub(r.Due) >= lateThreshold}
-		if r.Retry.After(in.At) {
-			due.Text += "; next attempt " + relative(r.Retry, in.At)
+// reminderSections returns a section for the schedules and one for the reminders, or a single one if there are neither.
+func (in *inspection) reminderSections() []section {
+	schedules := section{Title: "Schedules", Header: []string{"Call", "Due", "Repeats", "Status"}}
+	reminders := section{Title: "Reminders", Header: []string{"Name", "Due", "Repeats", "Status"}}
+	for i := range in.Reminders {
+		r, s := &in.Reminders[i], &reminders
+		if r.Method != "" {
+			s = &schedules
 		}
-		s.Rows = append(s.Rows, row{Cells: []cell{{Text: r.Name}, due, {Text: r.repeats()}}})
+		if r.Withheld {
+			s.Note = "The requests are not shown. To show them, start the members with -dashboard-inspect (ReporterConfig.Inspect)."
+		}
+		s.Rows = append(s.Rows, row{Cells: []cell{{Text: r.title(), Wide: true}, in.dueCell(r), {Text: r.repeats()},
+			{Text: cmp.Or(r.status(), "-"), Wide: true}}})
 	}
-	if in.MoreReminders {
-		s.Note = fmt.Sprintf("It has more reminders than these %d.", len(in.Reminders))
+	all := slices.DeleteFunc([]section{schedules, reminders}, func(s section) bool { return len(s.Rows) == 0 })
+	if len(all) == 0 {
+		return []section{in.unlessUnread("reminders", section{Title: "Schedules and reminders", Empty: "None."})}
 	}
-	return s
+	if last := &all[len(all)-1]; in.MoreReminders {
+		last.Note = strings.TrimSpace(fmt.Sprintf("It has more schedules or reminders than these %d. %s", len(in.Reminders), last.Note))
+	}
+	return all
+}
+
+func (in *inspection) dueCell(r *reminderRow) cell {
+	if r.Due.IsZero() {
+		return cell{Text: "-"}
+	}
+	due := cell{Text: relative(r.Due, in.At), Alert: in.At.Sub(r.Due) >= lateThreshold && !r.waits()}
+	if r.Retry.After(in.At) && !r.waits() {
+		due.Text += "; next attempt " + relative(r.Retry, in.At)
+	}
+	return due
 }
 
 func (in *inspection) activationSection() section {

@@ -18,16 +18,16 @@ import (
 // maxScanPages limits the search for one page of results, since no index serves every filter.
 const maxScanPages = 50
 
-// messageList is the result of the messages and parked commands.
+// messageList is the result of the calls and parked commands.
 type messageList struct {
 	Messages []messageRow `json:"messages"`
 	Filter   filterText   `json:"filter"`
 	Next     string       `json:"next,omitempty"` // where the next page begins, if there may be one
 	Note     string       `json:"note,omitempty"`
 
-	ids     map[string]bool
-	retried map[[2]inspect.Identity]string // ID of an undelayed message that an operator has retried, by sender and receiver
-	unasked bool                           // the members were not asked about some of the receivers
+	statuses map[string]messageStatus       // by ID, as far as the database shows
+	retried  map[[2]inspect.Identity]string // ID of an undelayed message that an operator has retried, by sender and receiver
+	unasked  bool                           // the members were not asked about some of the receivers
 }
 
 type messageRow struct {
@@ -42,6 +42,8 @@ type messageRow struct {
 	Status   messageStatus `json:"status"`
 	Reason   string        `json:"reason"` // why it waits
 
+	Retryable    bool      `json:"retryable"`             // the retry command would start it sooner
+	Scheduled    bool      `json:"scheduled,omitempty"`   // a schedule has posted it
 	RetriedUntil time.Time `json:"retriedUntil,omitzero"` // when its retry policy ends
 
 	entry inspect.Entry
@@ -57,11 +59,21 @@ const (
 	failing messageStatus = "failing" // it will be retried
 	blocked messageStatus = "blocked" // its receiver cannot take it
 	overdue messageStatus = "overdue" // for no known reason
-	held    messageStatus = "held"    // an earlier message has failed
+	held    messageStatus = "held"    // it must follow an earlier message
+	paused  messageStatus = "paused"
+	queued  messageStatus = "queued"  // for a limit, or after a pause
 	retried messageStatus = "retried" // by an operator, at an unknown time
 	delayed messageStatus = "delayed"
 	waiting messageStatus = "waiting"
 )
+
+// asObstacle describes a message with status s that holds back others.
+func (s messageStatus) asObstacle() string {
+	if s == waiting || s == overdue {
+		return "unfinished"
+	}
+	return string(s)
+}
 
 // messages lists the outbox messages that match a filter.
 func (r *Reporter) messages(ctx context.Context, request *dashboardpb.AskRequest, onlyParked bool) (result, error) {
@@ -79,7 +91,7 @@ func (r *Reporter) messages(ctx context.Context, request *dashboardpb.AskRequest
 	}
 	f.parked = onlyParked
 	if _, ok := f.query(); !ok {
-		return nil, status.Error(codes.InvalidArgument, "to list messages, name their receiver or their sender, or the kind of either")
+		return nil, status.Error(codes.InvalidArgument, "to list posted calls, name their receiver or their sender, or the kind of either")
 	}
 	after, err := parseCursor(request.GetAfter())
 	if err != nil {
@@ -94,7 +106,7 @@ func (r *Reporter) messages(ctx context.Context, request *dashboardpb.AskRequest
 		return nil, storeError(err)
 	}
 	if len(list.Messages) == 0 {
-		list.Note = strings.TrimSpace(r.unhostedIn(f) + " " + list.Note)
+		list.Note = strings.TrimSpace(r.unknownIn(f) + " " + list.Note)
 	}
 	if onlyParked {
 		slices.SortStableFunc(list.Messages, func(a, b messageRow) int { return a.Due.Compare(b.Due) })
@@ -140,22 +152,27 @@ func notBefore(c cursor, database int) cursor {
 }
 
 func (l *messageList) add(e *inspect.Entry, at cursor) {
-	if l.ids[e.ID] {
+	if l.statuses[e.ID] != "" {
 		return // the node has opened its database twice
 	}
-	if l.ids == nil {
-		l.ids, l.retried = make(map[string]bool), make(map[[2]inspect.Identity]string)
+	if l.statuses == nil {
+		l.statuses, l.retried = make(map[string]messageStatus), make(map[[2]inspect.Identity]string)
 	}
-	l.ids[e.ID] = true
 	m := messageRow{ID: e.ID, From: field(e.From.String()), To: field(e.To.String()), Type: field(e.Type), Method: field(e.Method),
-		Due: e.Due, Attempts: e.Attempts, Error: field(e.Error), RetriedUntil: e.RetriedUntil, entry: *e, at: at}
+		Due: e.Due, Attempts: e.Attempts, Error: field(e.Error), Scheduled: e.Scheduled, RetriedUntil: e.RetriedUntil, entry: *e, at: at}
 	m.Status, m.Reason = m.storedReason(time.Now())
+	m.Retryable = whyNotRetry(e) == "" && (e.Wake.IsZero() || e.Wake.After(time.Now()))
+	if l.statuses[e.ID] = m.Status; m.Status == held && l.statuses[e.Behind] != "" {
+		m.Reason = "it must follow call " + e.Behind + ", which is " + l.statuses[e.Behind].asObstacle()
+	}
 	switch pair := [2]inspect.Identity{e.From, e.To}; {
 	case m.Status == parked, m.Status == failing:
 		m.cause = causeOf(e.Error, e.To.String())
+	case m.Status == queued:
+		m.cause = e.To.Kind + " " + e.Method
 	case e.Delayed:
 	case m.Status == overdue && l.retried[pair] != "":
-		m.Status, m.Reason = held, "it must follow message "+l.retried[pair]+", which an operator has retried"
+		m.Status, m.Reason = held, "it must follow call "+l.retried[pair]+", which an operator has retried"
 	case m.Status == retried:
 		l.retried[pair] = e.ID
 	}
@@ -169,6 +186,12 @@ func (l *messageList) firstPage(limit int) *messageList {
 		page.Messages, page.Next = l.Messages[:limit], l.Messages[limit-1].at.String()
 	}
 	return &page
+}
+
+func (l *messageList) withoutCallsTo(receiver string) *messageList {
+	rest := *l
+	rest.Messages = slices.DeleteFunc(slices.Clone(l.Messages), func(m messageRow) bool { return m.To == receiver })
+	return &rest
 }
 
 func (m *messageRow) name() string { return cmp.Or(m.Method, m.typeName()) }
@@ -188,8 +211,16 @@ func (l *messageList) section(title string, now time.Time) section {
 		stuck := m.Status == parked || m.Status == failing || m.Status == blocked || m.Status == overdue
 		r := row{Cells: []cell{{Text: m.ID}, identityCell(m.From), identityCell(m.To), {Text: m.name()}, {Text: relative(m.Due, now)},
 			{Text: string(m.Status), Alert: stuck}, {Text: m.Reason, Wide: true}}}
-		if m.Status == parked {
-			r.Parked = m.ID
+		if m.Scheduled {
+			r.Cells[3].Text += " (scheduled)"
+		}
+		r.Call = m.ID
+		switch {
+		case !m.Retryable:
+		case m.Status == delayed:
+			r.Retry = "Run now"
+		default:
+			r.Retry = "Retry"
 		}
 		s.Rows = append(s.Rows, r)
 	}
@@ -199,23 +230,23 @@ func (l *messageList) section(title string, now time.Time) section {
 func (l *messageList) document() *document {
 	s := l.section("", time.Now())
 	if !l.Filter.Parked {
-		return &document{Title: "Outbox messages", Sections: []section{s}}
+		return &document{Title: "Posted calls", Sections: []section{s}}
 	}
-	s.Header = []string{"ID", "From", "To", "Type", "Age", "Attempts", "Last error"}
+	s.Header = []string{"ID", "From", "To", "Call", "Age", "Attempts", "Last error"}
 	for i := range l.Messages {
 		m := &l.Messages[i]
-		s.Rows[i].Cells = slices.Concat(s.Rows[i].Cells[:3],
-			texts(m.typeName(), span(time.Since(m.Due).Seconds()), strconv.Itoa(m.Attempts)),
+		s.Rows[i].Cells = slices.Concat(s.Rows[i].Cells[:4],
+			texts(span(time.Since(m.Due).Seconds()), strconv.Itoa(m.Attempts)),
 			[]cell{{Text: m.Error, Wide: true}})
 	}
 	switch {
 	case l.Next != "":
 	case l.Filter == filterText{Parked: true}:
-		s.Empty = "No messages are parked."
+		s.Empty = "No calls are parked."
 	default:
-		s.Empty = "No parked message matches."
+		s.Empty = "No parked call matches."
 	}
-	return &document{Title: "Parked messages", Sections: []section{s}}
+	return &document{Title: "Parked calls", Sections: []section{s}}
 }
 
 func (l *messageList) String() string { return l.document().String() }

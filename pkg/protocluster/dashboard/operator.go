@@ -45,12 +45,16 @@ func (r *Reporter) run(ctx context.Context, request *dashboardpb.AskRequest) (re
 	switch command {
 	case "reminders":
 		return r.reminders(ctx, limit)
-	case "parked", "messages":
+	case "parked", "messages", "calls":
 		return r.messages(ctx, request, command == "parked")
 	case "retry", "drop":
-		return r.unpark(ctx, arg, command == "drop")
-	case "retry-all":
-		return r.retryAll(ctx, request)
+		return r.changeCall(ctx, arg, command == "drop")
+	case "retry-all", "retry-calls", "drop-calls":
+		return r.changeCalls(ctx, request, command == "drop-calls")
+	case "pause", "resume":
+		return r.changePause(ctx, request, command == "pause")
+	case "pauses":
+		return r.listPauses(ctx)
 	case "drop-kind":
 		return r.dropKind(ctx, request)
 	case "inspect", "list", "kinds", "active":

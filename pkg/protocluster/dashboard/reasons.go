@@ -24,8 +24,18 @@ func (m *messageRow) storedReason(now time.Time) (messageStatus, string) {
 	switch e := &m.entry; {
 	case e.Wake.IsZero():
 		return parked, fmt.Sprintf("it failed %s, and waits for an operator: %s", number(e.Attempts, "time", "times"), m.Error)
+	case e.Paused && m.onlyPaused(now):
+		return paused, "an operator has paused its method or its receiver's kind" + m.lastFailure()
 	case e.Behind != "":
-		return held, "it must follow message " + e.Behind + ", which is failing, parked or unfinished"
+		return held, "it must follow call " + e.Behind + ", which is failing, parked, queued or unfinished"
+	case !e.Queued.IsZero():
+		return queued, "it has waited " + span(now.Sub(e.Queued).Seconds()) +
+			" for its turn, because its method has a limit or was paused" + m.lastFailure()
+	case e.Crashes == 1:
+		return waiting, m.Error
+	case e.Attempts > 0 && e.Error != "" && e.Paused:
+		return failing, fmt.Sprintf("it failed %s, and is not retried before its pause has ended: %s",
+			number(e.Attempts, "time", "times"), m.Error)
 	case e.Attempts > 0 && e.Error != "" && e.Wake.After(now):
 		return failing, fmt.Sprintf("it failed %s, and is retried %s%s: %s",
 			number(e.Attempts, "time", "times"), relative(e.Wake, now), m.policyEnd(now), m.Error)
@@ -44,6 +54,23 @@ func (m *messageRow) storedReason(now time.Time) (messageStatus, string) {
 		return overdue, "it was due " + relative(e.Due, now) + ", and has not been handled"
 	}
 	return waiting, "it is ready to be delivered"
+}
+
+// onlyPaused reports whether nothing but a pause would keep m from starting, given that there is one.
+func (m *messageRow) onlyPaused(now time.Time) bool {
+	e := &m.entry
+	return !e.Queued.IsZero() || !e.Unfinished && !e.Wake.After(now)
+}
+
+// lastFailure returns a remark on the error of a call that now waits for another reason, or "" if it has none.
+func (m *messageRow) lastFailure() string {
+	switch {
+	case m.Attempts == 0, m.Error == "":
+		return ""
+	case m.entry.Crashes > 0: // it may not have failed
+		return "; " + m.Error
+	}
+	return "; its last attempt failed: " + m.Error
 }
 
 // explainWaits replaces the reasons of the messages whose receivers cannot take them.
@@ -90,7 +117,8 @@ func (r *Reporter) askable(lists []*messageList) map[inspect.Identity][]*message
 			case m.Status == parked:
 			case !r.isHosted(m.entry.To.Kind):
 				m.block("no member hosts kind " + shorten(m.entry.To.Kind))
-			case m.Status == held, m.Status == delayed, m.Status == failing && m.entry.Wake.After(time.Now()):
+			case m.Status == held, m.Status == delayed, m.Status == paused, m.Status == queued:
+			case m.Status == failing && m.entry.Wake.After(time.Now()):
 			case m.Status == failing:
 				failed = append(failed, m)
 			case !add(m):
@@ -162,7 +190,7 @@ func explainContinuations(messages []*messageRow, waits []*dashboardpb.Wait) {
 				unfinished[e.From] = e
 			}
 		case first != nil && !e.Delayed && e.Position > first.Position:
-			m.Status, m.Reason = held, "it must follow message "+first.ID+", which is unfinished"
+			m.Status, m.Reason = held, "it must follow call "+first.ID+", which is unfinished"
 		}
 	}
 }

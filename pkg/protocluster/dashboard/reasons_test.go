@@ -27,13 +27,13 @@ func TestReasons_ChecksUnexplainedMessagesFirst(t *testing.T) {
 		}
 		post(t, store, user(1), append(failing, fan[0])...)
 		text := g.inspect("user/1")
-		assert.Contains(t, text, "! 12 messages from it are failing. ")
-		assert.Regexp(t, `! 1 message from it is blocked. .* the receiver can't start`, text)
+		assert.Contains(t, text, "! 12 posted calls from it are failing. ")
+		assert.Regexp(t, `! 1 posted call from it is blocked. .* the receiver can't start`, text)
 		assert.NotContains(t, text, "Only 10 receivers")
 
 		post(t, store, user(2), fan...)
 		text = g.inspect("user/2")
-		assert.Regexp(t, `! At least 10 messages from it are blocked. .*no licence key.*\nOnly 10 receivers`, text)
+		assert.Regexp(t, `! At least 10 posted calls from it are blocked. .*no licence key.*\nOnly 10 receivers`, text)
 		assert.NotContains(t, text, "other reasons")
 	}, func(c *fixtureConfig) { c.moreKinds = []cluster.Kind{wallet} })
 }
@@ -49,13 +49,13 @@ func TestReasons_DoesNotCallARetriedMessageOverdue(t *testing.T) {
 		text := g.inspect("user/2")
 		assert.NotContains(t, text, "overdue")
 		assert.NotRegexp(t, noProblem, text)
-		assert.Contains(t, text, "1 message to it has been retried by an operator")
-		assert.Regexp(t, `held +it must follow message user/1#0`, text)
+		assert.Contains(t, text, "1 posted call to it has been retried by an operator")
+		assert.Regexp(t, `held +it must follow call user/1#0`, text)
 
 		post(t, store, user(3), late)
 		post(t, store, user(4), late)
 		text = g.inspect("user/2")
-		assert.Contains(t, text, "! 2 messages to it are overdue.")
+		assert.Contains(t, text, "! 2 posted calls to it are overdue.")
 		assert.Equal(t, 1, strings.Count(text, "! "), text)
 	})
 }

@@ -42,9 +42,9 @@ type ReporterConfig struct {
 	// It also lets any authenticated caller run the admin commands that list identities. Searching
 	// for a known identity works either way.
 	Names bool
-	// Inspect lets operators read stored state and events with the inspect command, and adds the inspector
-	// to a [Page] of this node. The inspector also lists identities, and retries and drops outbox messages. It
-	// requires the token or, if there is none, a loopback connection.
+	// Inspect lets operators read stored state, events and the requests of schedules with the inspect command, and adds
+	// the inspector to a [Page] of this node. The inspector also lists identities, retries and drops posted calls, and pauses
+	// background work. It requires the token or, if there is none, a loopback connection.
 	Inspect bool
 }
 

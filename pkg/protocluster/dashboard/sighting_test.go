@@ -76,7 +76,7 @@ func TestDiagnosis_FallsBackOnTheStartErrorOfTheKind(t *testing.T) {
 		assert.Contains(t, g.inspect("user/9"), "the next message will activate it")
 
 		post(t, store, user(1), state.Message{To: wallet.ID("other"), Wake: time.Now()})
-		assert.Regexp(t, `! 1 message from it is blocked. .*: the receiver may be unable to start: .*`+ofKind, g.inspect("user/1"))
+		assert.Regexp(t, `! 1 posted call from it is blocked. .*: the receiver may be unable to start: .*`+ofKind, g.inspect("user/1"))
 
 		testkit.Advance(3 * time.Minute)
 		text := g.inspect("wallet/later")

@@ -67,7 +67,7 @@ func TestAsk_ManagesParkedMessages(t *testing.T) {
 		}
 		g.ask(user(1), "post")
 		testkit.Advance(10 * time.Minute)
-		assert.Contains(t, summary(), "Outbox messages are parked")
+		assert.Contains(t, summary(), "Posted calls are parked")
 		var parked struct {
 			Messages []struct{ ID, To, Error string }
 		}

@@ -2,9 +2,10 @@ package dashboard
 
 import (
 	"context"
-	"slices"
+	"errors"
 	"strings"
 	"time"
+	"unicode/utf8"
 
 	"google.golang.org/grpc/codes"
 	"google.golang.org/grpc/status"
@@ -12,7 +13,7 @@ import (
 	"github.com/protocluster/workshop/pkg/protocluster/internal/inspect"
 )
 
-// This file implements the admin commands reminders, retry and drop. They use this node's own
+// This file implements the admin commands retry and drop for one call. They use this node's own
 // databases and contact no other member.
 
 func (r *Reporter) databases() ([]inspect.Database, error) {
@@ -27,71 +28,15 @@ func (r *Reporter) databases() ([]inspect.Database, error) {
 // storeError avoids the code Unavailable, which would suggest that the member is down.
 func storeError(err error) error { return status.Errorf(codes.Internal, "state store error: %v", err) }
 
-// reminderList is the result of the reminders command.
-type reminderList struct {
-	Reminders []reminderRow `json:"reminders"`
-}
-
-type reminderRow struct {
-	Identity string    `json:"identity"`
-	Name     string    `json:"name"`
-	Due      time.Time `json:"due"`
-	Every    float64   `json:"everySeconds,omitempty"`
-	Retry    time.Time `json:"retry,omitzero"` // time of the next attempt, if it is known that one has failed
-}
-
-func newReminderRow(m inspect.Reminder) reminderRow {
-	r := reminderRow{Identity: field(m.Actor), Name: field(m.Name), Due: m.Due, Every: m.Every.Seconds()}
-	if m.Wake.After(m.Due) {
-		r.Retry = m.Wake
-	}
-	return r
-}
-
-func (r *reminderRow) repeats() string {
-	if r.Every == 0 {
-		return "-"
-	}
-	return "every " + span(r.Every)
-}
-
-// reminders merges the first limit reminders of every database.
-func (r *Reporter) reminders(ctx context.Context, limit int) (result, error) {
-	if err := r.authorizeNames(ctx); err != nil {
-		return nil, err
-	}
-	databases, err := r.databases()
-	if err != nil {
-		return nil, err
-	}
-	all := []reminderRow{}
-	for _, db := range databases {
-		found, err := db.Reminders(ctx, limit)
-		if err != nil {
-			return nil, storeError(err)
-		}
-		for _, m := range found {
-			all = append(all, newReminderRow(m))
-		}
-	}
-	slices.SortStableFunc(all, func(a, b reminderRow) int { return a.Due.Compare(b.Due) })
-	return &reminderList{all[:min(limit, len(all))]}, nil
-}
-
-func (l *reminderList) String() string {
-	return table("No reminders are set.", "IDENTITY\tNAME\tDUE\tREPEATS", l.Reminders, func(r reminderRow) []string {
-		return []string{r.Identity, r.Name, relative(r.Due, time.Now()), r.repeats()}
-	})
-}
-
-// unparkResult is the result of the retry and drop commands.
-type unparkResult struct {
+// callResult is the result of the retry and drop commands.
+type callResult struct {
 	ID      string `json:"id"`
-	Dropped bool   `json:"dropped"` // false if the message will be retried
+	Dropped bool   `json:"dropped"` // false if the call will be retried
+	Note    string `json:"note,omitempty"`
 }
 
-// unpark retries or drops a parked message.
-func (r *Reporter) unpark(ctx context.Context, id string, drop bool) (result, error) {
+// changeCall retries or drops one posted call.
+func (r *Reporter) changeCall(ctx context.Context, id string, drop bool) (result, error) {
 	if err := r.authorizeChange(ctx); err != nil {
 		return nil, err
 	}
@@ -99,29 +44,117 @@ func (r *Reporter) unpark(ctx context.Context, id string, drop bool) (result, er
 	if err != nil {
 		return nil, err
 	}
-	apply, logged := inspect.Database.Retry, "admin: retrying a parked outbox message"
+	c, logged, gap := &callResult{ID: id, Dropped: drop}, "admin: retrying a posted call", ""
 	if drop {
-		apply, logged = inspect.Database.Drop, "admin: dropped a parked outbox message"
+		logged = "admin: dropped a posted call"
 	}
 	for _, db := range databases {
-		switch found, err := apply(db, ctx, id); {
+		found, err := c.apply(ctx, db)
+		switch _, refused := status.FromError(err); {
+		case errors.Is(err, inspect.ErrUnsupported):
+			gap = ". Only parked calls were considered: " + err.Error()
+		case err != nil && refused:
+			return nil, err
 		case err != nil:
 			return nil, storeError(err)
 		case found:
 			r.node.Load().System().Logger().InfoContext(ctx, logged, "id", id)
-			return &unparkResult{ID: id, Dropped: drop}, nil
+			return c, nil
 		}
 	}
-	return nil, status.Errorf(codes.NotFound, "no parked message has ID %.100q; list them with the parked command", id)
+	return nil, status.Errorf(codes.NotFound, "no waiting call has ID %.100q; list them with the calls or parked command%s", id, gap)
 }
 
-func (u *unparkResult) String() string {
-	if u.Dropped {
-		return "Dropped message " + u.ID + ".\n"
+// apply makes the change in db, and reports whether db has the call.
+func (c *callResult) apply(ctx context.Context, db inspect.Database) (bool, error) {
+	e, err := findCall(ctx, db, c.ID)
+	if errors.Is(err, inspect.ErrUnsupported) {
+		change := db.Retry
+		if c.Dropped {
+			change = db.Drop
+		}
+		if found, err := change(ctx, c.ID); found || err != nil {
+			return found, err
+		}
 	}
-	return "Message " + u.ID + " will be retried.\n"
+	if e == nil {
+		return false, err
+	}
+	change, scope := db.(inspect.Browser).RetryAll, inspect.Scope(!e.Wake.IsZero())
+	if c.Note = noteOn(e, c.Dropped); c.Dropped {
+		change = db.(inspect.Browser).DropAll
+	} else if why := whyNotRetry(e); why != "" {
+		return false, status.Errorf(codes.FailedPrecondition, "call %s cannot be retried now, because %s", e.ID, why)
+	}
+	n, err := change(ctx, []string{e.ID}, scope)
+	return n > 0, err
 }
 
-func (u *unparkResult) document() *document {
-	return &document{Title: "Done", Findings: []finding{{Text: strings.TrimSpace(u.String())}}}
+// findCall returns the call with the given ID, or nil.
+func findCall(ctx context.Context, db inspect.Database, id string) (*inspect.Entry, error) {
+	b, ok := db.(inspect.Browser)
+	switch {
+	case !ok:
+		return nil, inspect.ErrUnsupported
+	case id == "", strings.ContainsRune(id, 0), !utf8.ValidString(id):
+		return nil, nil
+	}
+	found, err := b.Messages(ctx, inspect.Query{ID: id, Limit: 1})
+	if err != nil || len(found) == 0 {
+		return nil, err
+	}
+	return &found[0], nil
 }
+
+// whyNotRetry returns the reason that a retry would not start e sooner, or would not be safe. It returns "" if there is none.
+func whyNotRetry(e *inspect.Entry) string {
+	switch {
+	case e.Wake.IsZero():
+		return ""
+	case e.Unfinished:
+		return "its handler has saved changes and may still be running; it is parked if that fails"
+	case e.Paused && !hasFailed(e):
+		return "its method or kind is paused; see the pauses command"
+	case e.Behind != "":
+		return "it must follow call " + e.Behind + "; retry or drop that one"
+	case !e.Queued.IsZero():
+		return "it is queued for its method's limit, which also applies to retries"
+	case e.Attempts > 0 && e.Error == "":
+		return "its handler has begun, and has not finished"
+	}
+	return ""
+}
+
+// hasFailed reports whether e is parked, or waits for the backoff after an error. The backoff after a crash doesn't count.
+func hasFailed(e *inspect.Entry) bool {
+	return e.Wake.IsZero() || e.Attempts > 0 && e.Error != "" && e.Queued.IsZero() && e.Crashes == 0
+}
+
+// noteOn returns what an operator who retries or drops e may not expect, or "".
+func noteOn(e *inspect.Entry, drop bool) string {
+	switch {
+	case drop && e.Scheduled:
+		return "A repeating schedule continues with its next time. An attempt that has already begun may still finish."
+	case drop && !e.Wake.IsZero():
+		return "An attempt that has already begun may still finish."
+	case drop:
+	case e.Paused:
+		return "Its method or kind is paused, so it waits until that is resumed."
+	case e.Delayed && e.Due.After(time.Now()):
+		return "It runs before its time, which was " + relative(e.Due, time.Now()) + "."
+	}
+	return ""
+}
+
+func (c *callResult) document() *document {
+	d := &document{Title: "Done", Findings: []finding{{Text: "Call " + c.ID + " will be retried."}}}
+	if c.Dropped {
+		d.Findings[0].Text = "Dropped call " + c.ID + "."
+	}
+	if c.Note != "" {
+		d.Findings = append(d.Findings, finding{Text: c.Note})
+	}
+	return d
+}
+
+func (c *callResult) String() string { return c.document().String() }

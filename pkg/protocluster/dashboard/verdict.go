@@ -57,6 +57,9 @@ func judge(members []memberInfo, twice int, last point) verdict {
 	}
 	problem := stuck.problem(last)
 	where := number(identities, "identity", "identities") + " on " + number(up, "member", "members")
+	if stuck.paused != "" {
+		where += "; paused: " + stuck.paused
+	}
 	switch {
 	case twice > 0:
 		return verdict{worst, fmt.Sprintf("%s active on two members at once", number(twice, "identity is", "identities are"))}

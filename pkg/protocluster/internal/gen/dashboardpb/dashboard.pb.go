@@ -174,6 +174,7 @@ type ReportReply struct {
 	OutboxAge     int64                  `protobuf:"varint,65,opt,name=outbox_age,json=outboxAge,proto3" json:"outbox_age,omitempty"`       // nanoseconds
 	Parked        uint64                 `protobuf:"varint,66,opt,name=parked,proto3" json:"parked,omitempty"`                              // outbox messages
 	Databases     bool                   `protobuf:"varint,67,opt,name=databases,proto3" json:"databases,omitempty"`                        // the member has a database that operators can inspect
+	Paused        []string               `protobuf:"bytes,68,rep,name=paused,proto3" json:"paused,omitempty"`                               // the kinds and methods that are paused
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -444,6 +445,13 @@ func (x *ReportReply) GetDatabases() bool {
 		return x.Databases
 	}
 	return false
+}
+
+func (x *ReportReply) GetPaused() []string {
+	if x != nil {
+		return x.Paused
+	}
+	return nil
 }
 
 // Sample lists the active identities whose hash has at least level trailing zero bits. All members
@@ -1499,14 +1507,17 @@ func (x *AskRequest) GetFilter() *Filter {
 	return nil
 }
 
-// Filter selects outbox messages. An empty field matches all of them.
+// Filter selects posted calls. An empty field matches all of them.
 type Filter struct {
-	state         protoimpl.MessageState `protogen:"open.v1"`
-	To            string                 `protobuf:"bytes,1,opt,name=to,proto3" json:"to,omitempty"`       // KIND or KIND/IDENTITY
-	From          string                 `protobuf:"bytes,2,opt,name=from,proto3" json:"from,omitempty"`   // KIND or KIND/IDENTITY
-	Type          string                 `protobuf:"bytes,3,opt,name=type,proto3" json:"type,omitempty"`   // part of the method or the type
-	Error         string                 `protobuf:"bytes,4,opt,name=error,proto3" json:"error,omitempty"` // part of the last error
-	Parked        bool                   `protobuf:"varint,5,opt,name=parked,proto3" json:"parked,omitempty"`
+	state  protoimpl.MessageState `protogen:"open.v1"`
+	To     string                 `protobuf:"bytes,1,opt,name=to,proto3" json:"to,omitempty"`       // KIND or KIND/IDENTITY
+	From   string                 `protobuf:"bytes,2,opt,name=from,proto3" json:"from,omitempty"`   // KIND or KIND/IDENTITY
+	Type   string                 `protobuf:"bytes,3,opt,name=type,proto3" json:"type,omitempty"`   // part of the method or the type
+	Error  string                 `protobuf:"bytes,4,opt,name=error,proto3" json:"error,omitempty"` // part of the last error
+	Parked bool                   `protobuf:"varint,5,opt,name=parked,proto3" json:"parked,omitempty"`
+	// Earlier releases ignore these fields, so they are sent only with commands that those releases reject.
+	Method        string `protobuf:"bytes,6,opt,name=method,proto3" json:"method,omitempty"`    // the whole name; also the method to pause or resume
+	Waiting       bool   `protobuf:"varint,7,opt,name=waiting,proto3" json:"waiting,omitempty"` // a bulk command also selects calls that are not parked
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1572,6 +1583,20 @@ func (x *Filter) GetError() string {
 func (x *Filter) GetParked() bool {
 	if x != nil {
 		return x.Parked
+	}
+	return false
+}
+
+func (x *Filter) GetMethod() string {
+	if x != nil {
+		return x.Method
+	}
+	return ""
+}
+
+func (x *Filter) GetWaiting() bool {
+	if x != nil {
+		return x.Waiting
 	}
 	return false
 }
@@ -2079,7 +2104,7 @@ const file_dashboardpb_dashboard_proto_rawDesc = "" +
 	"\rReportRequest\x12\x16\n" +
 	"\x06system\x18\x01 \x01(\tR\x06system\x12\x18\n" +
 	"\aversion\x18\x02 \x01(\x04R\aversion\x12\x14\n" +
-	"\x05level\x18\x03 \x01(\rR\x05level\"\x8f\b\n" +
+	"\x05level\x18\x03 \x01(\rR\x05level\"\xa7\b\n" +
 	"\vReportReply\x12\x16\n" +
 	"\x06system\x18\x01 \x01(\tR\x06system\x12\x12\n" +
 	"\x04name\x18\x02 \x01(\tR\x04name\x12\x16\n" +
@@ -2119,7 +2144,8 @@ const file_dashboardpb_dashboard_proto_rawDesc = "" +
 	"\n" +
 	"outbox_age\x18A \x01(\x03R\toutboxAge\x12\x16\n" +
 	"\x06parked\x18B \x01(\x04R\x06parked\x12\x1c\n" +
-	"\tdatabases\x18C \x01(\bR\tdatabases\x1a8\n" +
+	"\tdatabases\x18C \x01(\bR\tdatabases\x12\x16\n" +
+	"\x06paused\x18D \x03(\tR\x06paused\x1a8\n" +
 	"\n" +
 	"KindsEntry\x12\x10\n" +
 	"\x03key\x18\x01 \x01(\tR\x03key\x12\x14\n" +
@@ -2223,13 +2249,15 @@ const file_dashboardpb_dashboard_proto_rawDesc = "" +
 	"\x02do\x18\x03 \x01(\bR\x02do\x12\x14\n" +
 	"\x05limit\x18\x04 \x01(\rR\x05limit\x12\x14\n" +
 	"\x05after\x18\x05 \x01(\tR\x05after\x126\n" +
-	"\x06filter\x18\x06 \x01(\v2\x1e.protocluster.dashboard.FilterR\x06filter\"n\n" +
+	"\x06filter\x18\x06 \x01(\v2\x1e.protocluster.dashboard.FilterR\x06filter\"\xa0\x01\n" +
 	"\x06Filter\x12\x0e\n" +
 	"\x02to\x18\x01 \x01(\tR\x02to\x12\x12\n" +
 	"\x04from\x18\x02 \x01(\tR\x04from\x12\x12\n" +
 	"\x04type\x18\x03 \x01(\tR\x04type\x12\x14\n" +
 	"\x05error\x18\x04 \x01(\tR\x05error\x12\x16\n" +
-	"\x06parked\x18\x05 \x01(\bR\x06parked\"2\n" +
+	"\x06parked\x18\x05 \x01(\bR\x06parked\x12\x16\n" +
+	"\x06method\x18\x06 \x01(\tR\x06method\x12\x18\n" +
+	"\awaiting\x18\a \x01(\bR\awaiting\"2\n" +
 	"\bAskReply\x12\x12\n" +
 	"\x04text\x18\x01 \x01(\tR\x04text\x12\x12\n" +
 	"\x04json\x18\x02 \x01(\fR\x04json\"\x0e\n" +
