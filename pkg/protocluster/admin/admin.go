@@ -39,7 +39,7 @@ const tokenHeader = "protocluster-dashboard-token"
 // [flag.ErrHelp].
 //
 // Run waits up to 15 seconds for the result, one minute for a drain, and ten minutes to retry
-// or drop messages in bulk. The -timeout flag overrides these.
+// or drop calls in bulk. The -timeout flag overrides these.
 func Run(ctx context.Context, c Config, args []string, out io.Writer) error {
 	q, err := c.parse(args, out)
 	if err != nil {

@@ -3,6 +3,7 @@ package admin_test
 import (
 	"context"
 	"errors"
+	"fmt"
 	"io"
 	"net"
 	"strings"
@@ -26,24 +27,11 @@ func (silent) Ask(ctx context.Context, _ *dashboardpb.AskRequest) (*dashboardpb.
 
 // A drain can continue after the command times out, and the error must say so.
 func TestRun_Timeout(t *testing.T) {
-	l, err := new(net.ListenConfig).Listen(t.Context(), "tcp", "127.0.0.1:0")
-	if err != nil {
-		t.Fatal(err)
-	}
-	server := grpc.NewServer()
-	dashboardpb.RegisterReporterServer(server, silent{})
-	served := make(chan error, 1)
-	go func() { served <- server.Serve(l) }()
-	defer func() {
-		server.Stop()
-		if err := <-served; err != nil {
-			t.Error(err)
-		}
-	}()
+	config := serve(t, silent{})
 	const hint = "the drain may have started, so check with the members command"
 	for command, warns := range map[string]bool{"drain m2": true, "drain -dry-run m2": false, "members": false} {
 		args := append(strings.Fields(command), "-timeout", "100ms")
-		err := admin.Run(t.Context(), admin.Config{Address: l.Addr().String()}, args, io.Discard)
+		err := admin.Run(t.Context(), config, args, io.Discard)
 		if !errors.Is(err, context.DeadlineExceeded) || strings.Contains(err.Error(), hint) != warns {
 			t.Errorf("%s: got %v, want a timeout (containing %q: %t)", command, err, hint, warns)
 		}
@@ -53,19 +41,77 @@ func TestRun_Timeout(t *testing.T) {
 // A flag that is ignored could make a command change more than intended.
 func TestRun_RejectsMisplacedFlags(t *testing.T) {
 	for command, want := range map[string]string{
-		"retry":                 "retry requires the ID of a parked message, or -all",
+		"retry":                 "retry requires the ID of a call, or -all",
 		"retry -all A1":         `unexpected argument "A1" after retry -all`,
 		"retry -all -to=":       "-to is empty",
 		"retry A1 -dry-run":     "-dry-run applies only to drain",
 		"retry -all -kind user": "-kind applies only to drop",
-		"drop -kind user -to a": "-to applies only to messages, parked and retry -all",
-		"drop A1 -all":          "-all applies only to retry",
+		"drop -kind user -to a": "-to applies only to calls, parked, retry -all and drop -all",
+		"drop A1 -all":          `unexpected argument "A1" after drop -all`,
+		"drop -all -kind user":  "-kind applies only to drop without -all",
+		"parked -all":           "-all applies only to retry and drop",
+		"retry A1 -waiting":     "-waiting applies only to retry -all",
+		"pause":                 "pause requires KIND",
+		"pause a B C":           "pause requires KIND",
+		"pause a -method B":     "-method applies only to",
+		"pause a -dry-run":      "-dry-run applies only to",
 		"hot -after x":          "-after applies only to",
 		"inspect user/\xff":     "not valid UTF-8",
 	} {
 		err := admin.Run(t.Context(), admin.Config{}, strings.Fields(command), io.Discard)
 		if err == nil || !strings.Contains(err.Error(), want) {
 			t.Errorf("%q: got %v, want an error containing %q", command, err, want)
+		}
+	}
+}
+
+func serve(t *testing.T, reporter dashboardpb.ReporterServer) admin.Config {
+	t.Helper()
+	l, err := new(net.ListenConfig).Listen(t.Context(), "tcp", "127.0.0.1:0")
+	if err != nil {
+		t.Fatal(err)
+	}
+	server := grpc.NewServer()
+	dashboardpb.RegisterReporterServer(server, reporter)
+	served := make(chan error, 1)
+	go func() { served <- server.Serve(l) }()
+	t.Cleanup(func() {
+		server.Stop()
+		if err := <-served; err != nil {
+			t.Error(err)
+		}
+	})
+	return admin.Config{Address: l.Addr().String()}
+}
+
+// echo is a reporter that describes the request.
+type echo struct {
+	dashboardpb.UnimplementedReporterServer
+}
+
+func (echo) Ask(_ context.Context, r *dashboardpb.AskRequest) (*dashboardpb.AskReply, error) {
+	f := r.GetFilter()
+	return &dashboardpb.AskReply{Text: fmt.Sprintf("%s/%s/%s/%t", r.GetQuestion(), r.GetAbout(), f.GetMethod(), f.GetWaiting())}, nil
+}
+
+// An earlier release ignores -method and -waiting, so it must get a command that it rejects. Otherwise it gets one that it knows.
+func TestRun_ChoosesTheCommand(t *testing.T) {
+	config := serve(t, echo{})
+	for command, want := range map[string]string{
+		"schedules":                 "reminders///false",
+		"calls -to a":               "messages///false",
+		"messages -to a -method B":  "calls//B/false",
+		"parked -method B":          "calls//B/false",
+		"retry -all -to a":          "retry-all///false",
+		"retry -all -method B":      "retry-calls//B/false",
+		"retry -all -to a -waiting": "retry-calls///true",
+		"drop -all -to a":           "drop-calls///false",
+		"pause a":                   "pause/a//false",
+		"resume a B":                "resume/a/B/false",
+	} {
+		var got strings.Builder
+		if err := admin.Run(t.Context(), config, strings.Fields(command), &got); err != nil || got.String() != want {
+			t.Errorf("%q sent %q and returned %v, want %q", command, got.String(), err, want)
 		}
 	}
 }

@@ -24,7 +24,7 @@ const (
 const usage = `%[1]s inspects and controls a running cluster.
 
   %[1]s members                list the members and their status
-  %[1]s inspect KIND/IDENTITY  show an identity's problems, messages, calls, state and reminders
+  %[1]s inspect KIND/IDENTITY  show an identity's problems, calls, state, schedules and reminders
   %[1]s where KIND/IDENTITY    show where an identity is hosted, and why
   %[1]s kinds                  list the hosted and the stored kinds
   %[1]s list KIND[/PREFIX]     list the stored and the active identities of a kind
@@ -32,15 +32,20 @@ const usage = `%[1]s inspects and controls a running cluster.
   %[1]s drain MEMBER           make a member leave, and wait until it has
   %[1]s failures               show the members' recent warnings
   %[1]s hot                    list the busiest identities
-  %[1]s reminders              list the reminders that are due next
-  %[1]s messages FILTER        list outbox messages, and why they wait
-  %[1]s parked [FILTER]        list the parked outbox messages
-  %[1]s retry ID               deliver a parked message again
-  %[1]s retry -all [FILTER]    deliver all parked messages again
-  %[1]s drop ID                delete a parked message without delivering it
-  %[1]s drop -kind KIND        delete all messages to a kind that no member hosts
+  %[1]s schedules              list the schedules and reminders that are due next
+  %[1]s calls FILTER           list posted and scheduled calls, and why they wait
+  %[1]s parked [FILTER]        list the parked calls
+  %[1]s retry ID               attempt a parked, failing or delayed call now
+  %[1]s retry -all [FILTER]    retry the parked calls, and with -waiting the failing ones too
+  %[1]s drop ID                delete a waiting call without delivering it
+  %[1]s drop -all FILTER       delete the parked calls, and with -waiting all others too
+  %[1]s drop -kind KIND        delete all calls to a kind that no member hosts
+  %[1]s pause KIND [METHOD]    stop starting a kind's background work, or a method's calls
+  %[1]s resume KIND [METHOD]   end a pause
+  %[1]s pauses                 list the pauses
 
-A FILTER consists of the flags -to, -from, -type and -error.
+A FILTER consists of the flags -to, -from, -method, -type and -error.
+The commands reminders and messages are the same as schedules and calls.
 
 `
 
@@ -101,15 +106,18 @@ func (q *invocation) define(flags *flag.FlagSet) (limit *uint) {
 	q.Filter = new(dashboardpb.Filter)
 	flags.BoolVar(&q.json, "json", false, "print the result as JSON")
 	flags.DurationVar(&q.timeout, "timeout", 0, "maximum `time` to wait for the result "+
-		"(default 15s, 1m for drain, 10m for retry -all and drop -kind)")
-	flags.BoolVar(&q.dryRun, "dry-run", false, "with drain, retry -all and drop -kind, show the effect without changing anything")
-	flags.BoolVar(&q.all, "all", false, "with retry, retry all parked messages that match the filter")
-	flags.StringVar(&q.kind, "kind", "", "with drop, delete all messages to this `kind`, which no member may host")
-	flags.StringVar(&q.After, "after", "", "with list, messages and parked, the `position` at which the previous page ended")
-	flags.StringVar(&q.Filter.To, "to", "", "select the messages to this `name`, which is KIND or KIND/IDENTITY")
-	flags.StringVar(&q.Filter.From, "from", "", "select the messages from this `name`, which is KIND or KIND/IDENTITY")
-	flags.StringVar(&q.Filter.Type, "type", "", "select the messages whose method or type contains this `text` (case-sensitive)")
-	flags.StringVar(&q.Filter.Error, "error", "", "select the messages whose last error contains this `text` (case-sensitive)")
+		"(default 15s, 1m for drain, 10m for -all and -kind)")
+	flags.BoolVar(&q.dryRun, "dry-run", false, "with drain, -all and -kind, show the effect without changing anything")
+	flags.BoolVar(&q.all, "all", false, "with retry and drop, select all parked calls that match the filter")
+	flags.BoolVar(&q.Filter.Waiting, "waiting", false, "with -all and either -to or -from, also retry the failing calls, "+
+		"or also drop all other calls, even delayed ones")
+	flags.StringVar(&q.kind, "kind", "", "with drop, delete all calls to this `kind`, which no member may host")
+	flags.StringVar(&q.After, "after", "", "with list, calls and parked, the `position` at which the previous page ended")
+	flags.StringVar(&q.Filter.To, "to", "", "select the calls to this `name`, which is KIND or KIND/IDENTITY")
+	flags.StringVar(&q.Filter.From, "from", "", "select the calls from this `name`, which is KIND or KIND/IDENTITY")
+	flags.StringVar(&q.Filter.Method, "method", "", "select the calls of the method with exactly this `name`")
+	flags.StringVar(&q.Filter.Type, "type", "", "select the calls whose method or type contains this `text` (case-sensitive)")
+	flags.StringVar(&q.Filter.Error, "error", "", "select the calls whose last error contains this `text` (case-sensitive)")
 	return flags.Uint("limit", 0, "maximum `number` of rows in a list (default 20, at most 1000)")
 }
 
@@ -121,9 +129,19 @@ func (q *invocation) setCommand(program string, words []string) error {
 	switch {
 	case name == "retry" && q.all:
 		q.Question, q.Do, name = "retry-all", !q.dryRun, "retry -all"
+	case name == "drop" && q.all:
+		q.Question, q.Do, name = "drop-calls", !q.dryRun, "drop -all"
 	case name == "drop" && q.kind != "":
 		q.Question, q.Do, q.About, name = "drop-kind", !q.dryRun, q.kind, "drop -kind"
-	case slices.Contains([]string{"members", "failures", "hot", "reminders", "parked", "messages", "kinds"}, name):
+	case slices.Contains([]string{"members", "failures", "hot", "reminders", "parked", "messages", "kinds", "pauses"}, name):
+	case name == "schedules":
+		q.Question = "reminders"
+	case name == "calls":
+		q.Question = "messages"
+	case name == "pause", name == "resume":
+		if argument, q.Do = "KIND, or KIND and METHOD, such as order Charge", true; len(args) == 2 && args[1] != "" {
+			q.About, q.Filter.Method, args = args[0], args[1], args[:1]
+		}
 	case name == "where", name == "inspect":
 		argument = "KIND/IDENTITY, such as user/123"
 	case name == "list":
@@ -131,9 +149,9 @@ func (q *invocation) setCommand(program string, words []string) error {
 	case name == "drain":
 		argument, q.Do = "a member's name, address or ID", !q.dryRun
 	case name == "retry":
-		argument, q.Do = "the ID of a parked message, or -all", true
+		argument, q.Do = "the ID of a call, or -all", true
 	case name == "drop":
-		argument, q.Do = "the ID of a parked message, or -kind", true
+		argument, q.Do = "the ID of a call, -all or -kind", true
 	default:
 		return fmt.Errorf("admin: unknown command %q; see %s -help", name, program)
 	}
@@ -159,26 +177,40 @@ func (q *invocation) checkFlags(flags *flag.FlagSet) error {
 		switch f.Name {
 		case "dry-run":
 			if q.dryRun {
-				only("drain, retry -all and drop -kind", "drain", "retry-all", "drop-kind")
+				only("drain, retry -all, drop -all and drop -kind", "drain", "retry-all", "drop-calls", "drop-kind")
 			}
 		case "all":
-			only("retry", "retry-all")
+			only("retry and drop", "retry-all", "drop-calls")
+		case "waiting":
+			only("retry -all and drop -all", "retry-all", "drop-calls")
 		case "kind":
-			only("drop", "drop-kind")
+			only("drop without -all", "drop-kind")
 		case "after":
 			narrowed = true
-			only("list, messages and parked", "list", "messages", "parked")
-		case "to", "from", "type", "error":
+			only("list, calls and parked", "list", "messages", "parked")
+		case "to", "from", "method", "type", "error":
 			narrowed = true
-			if only("messages, parked and retry -all", "messages", "parked", "retry-all"); f.Value.String() == "" {
-				errs = append(errs, fmt.Errorf("admin: -%s is empty; omit it to select all messages", f.Name))
+			if only("calls, parked, retry -all and drop -all", "messages", "parked", "retry-all", "drop-calls"); f.Value.String() == "" {
+				errs = append(errs, fmt.Errorf("admin: -%s is empty; omit it to select all calls", f.Name))
 			}
 		}
 	})
-	if narrowed && q.GetQuestion() == "parked" { // an earlier release would ignore the flags, but rejects this command
+	q.protectFilter(narrowed)
+	return errors.Join(errs...)
+}
+
+// protectFilter changes the command to one that an earlier release rejects, if that release would ignore some of the flags.
+func (q *invocation) protectFilter(narrowed bool) {
+	if narrowed && q.GetQuestion() == "parked" {
 		q.Question, q.Filter.Parked = "messages", true
 	}
-	return errors.Join(errs...)
+	switch f := q.GetFilter(); {
+	case f.GetMethod() == "" && !f.GetWaiting():
+	case q.GetQuestion() == "messages":
+		q.Question = "calls"
+	case q.GetQuestion() == "retry-all":
+		q.Question = "retry-calls"
+	}
 }
 
 func (q *invocation) drains() bool { return q.GetQuestion() == "drain" && q.GetDo() }
@@ -187,7 +219,7 @@ func (q *invocation) defaultTimeout() time.Duration {
 	switch {
 	case q.drains():
 		return drainTimeout
-	case q.GetQuestion() == "retry-all", q.GetQuestion() == "drop-kind":
+	case q.all, q.kind != "":
 		return bulkTimeout
 	}
 	return queryTimeout

@@ -1,6 +1,6 @@
 // Package admin implements a command line for operating a cluster. It lists members, warnings,
-// reminders and the busiest identities, finds and inspects identities, drains a member, and manages
-// parked outbox messages.
+// schedules, reminders and the busiest identities, finds and inspects identities, drains a member, retries
+// and drops posted calls, and pauses background work.
 //
 // Call [Run] from your own program to add these commands to it:
 //
@@ -14,13 +14,13 @@
 //
 // # Access control
 //
-// Anyone who can reach the node's port can run members, where, failures and a dry run of drain.
+// Anyone who can reach the node's port can run members, where, failures, pauses and a dry run of drain.
 // With TLS that requires a client certificate, and with dashboard.ReporterConfig.Token it also
 // requires the token.
 //
-// The commands drain, retry, drop, inspect, kinds, list and messages require the token, if one is
+// The commands drain, retry, drop, pause, resume, inspect, kinds, list and calls require the token, if one is
 // set. Otherwise they require a member's certificate or, without TLS, a loopback connection to each member
-// involved. The commands hot, reminders and parked require the same, unless
-// dashboard.ReporterConfig.Names is set and no token is. The command inspect shows state and events only if
-// dashboard.ReporterConfig.Inspect is set.
+// involved. The commands hot, schedules and parked require the same, unless
+// dashboard.ReporterConfig.Names is set and no token is. State, events and the requests of schedules always
+// require that credential, and are shown only if dashboard.ReporterConfig.Inspect is set.
 package admin
