@@ -77,7 +77,7 @@ func TestAdmin_InvalidArguments(t *testing.T) {
 		{"-at 127.0.0.1:1 members m1", `unexpected argument "m1" after members`},
 		{"-at 127.0.0.1:1 members -dry-run", "-dry-run applies only to drain"},
 		{"-at 127.0.0.1:1 -tls-ca /nowhere members", "add -tls-cert"},
-		{"-at 127.0.0.1:1 retry", "retry requires the ID of a parked message"},
+		{"-at 127.0.0.1:1 retry", "retry requires the ID of a call"},
 		{"-at 127.0.0.1:1 drop 7 -dry-run", "-dry-run applies only to drain"},
 		{"-at 127.0.0.1:1 hot -limit -1", "invalid value"},
 		{"-at", "needs an argument"},
