@@ -132,6 +132,7 @@ func printFirstFailure(term *terminal, r *suite.Result) error {
 	for _, line := range condense(term, first.Output, first.TraceFile) {
 		term.println(strings.TrimRight(line, " "))
 	}
+	printCauses(term, r)
 	if first.TraceFile != "" {
 		term.printf("\nStep through this failure: go tool workshop trace %s\n", r.Exercise.ID)
 		printSimulation(term, r, first)
@@ -144,9 +145,20 @@ func printFirstFailure(term *terminal, r *suite.Result) error {
 	return nil
 }
 
+// printCauses prints the mistakes that were found in the learner's source.
+func printCauses(term *terminal, r *suite.Result) {
+	if len(r.Causes) > 0 {
+		term.printf("\n%s\n", term.paint(bold, "In your code:"))
+	}
+	for _, cause := range r.Causes {
+		term.println(term.wrap(cause, "  "))
+	}
+}
+
 // printInterrupted explains why the tests could not run to completion. If the last test had
 // already failed, its report comes first, because the crash may be only a consequence.
 func printInterrupted(term *terminal, r *suite.Result, v *diagnose.Diagnosis) {
+	defer printCauses(term, r)
 	last, story := v.In, []string(nil)
 	if last != nil {
 		story = last.Story()

@@ -76,6 +76,9 @@ func (rn *runner) attempt(ctx context.Context, e *course.Exercise, o suite.Optio
 	if !counts(r) {
 		return r, nil
 	}
+	rn.term.note("Looking for the cause in your code…")
+	r.Causes = diagnose.Pointers(ctx, r)
+	rn.term.erase()
 	rn.tracker.update(e, func(record *progress.Record) {
 		record.Runs++
 		record.Tests = tests

@@ -5,7 +5,7 @@
 // which a stack trace does not: the same panic, race or leak results from many different mistakes.
 //
 // It works from the test result. For build failures, it also reads the package clauses of
-// the learner's files and the imports of the solution.
+// the learner's files and the imports of the solution. [Pointers] examines the source of any failing exercise.
 package diagnose
 
 import (

@@ -18,6 +18,7 @@ type Result struct {
 	Output   []string      // output of the test binary outside any test
 	Elapsed  time.Duration // running time of the test binary
 	Cached   bool          // the result came from the go test cache
+	Causes   []string      // mistakes found in the source of a failing exercise; [Run] leaves it to the caller
 }
 
 // Test is the result of one test function, including its subtests.
