@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"strings"
+	"sync/atomic"
 	"testing"
 	"testing/synctest"
 	"time"
@@ -26,6 +27,25 @@ type world struct {
 	s           *story.Story
 	bank, vault *actor.PID
 	teller      *actor.Props
+
+	// What the tellers have received.
+	deposits, anonymous, pointers, restarts, stops atomic.Int32
+}
+
+// observe counts a message that a teller has received.
+func (w *world) observe(ctx actor.Context) {
+	switch ctx.Message().(type) {
+	case bank.Deposit:
+		if w.deposits.Add(1); ctx.Sender() == nil {
+			w.anonymous.Add(1)
+		}
+	case *bank.Deposit:
+		w.pointers.Add(1)
+	case *actor.Restarting:
+		w.restarts.Add(1)
+	case *actor.Stopped:
+		w.stops.Add(1)
+	}
 }
 
 // open opens the bank and deposits 5. Its teller replies with its own ID and its total.
@@ -36,6 +56,7 @@ func open(t *testing.T, s *story.Story) *world {
 	w.teller = actor.PropsFromProducer(func() actor.Actor {
 		total := 0
 		return actor.ReceiveFunc(func(ctx actor.Context) {
+			w.observe(ctx)
 			switch deposit, ok := ctx.Message().(bank.Deposit); {
 			case deposit.Amount == invalid:
 				panic(bank.ErrInvalid)
@@ -49,7 +70,11 @@ func open(t *testing.T, s *story.Story) *world {
 	})
 	var err error
 	w.bank, err = bank.Open(w.System, w.teller, w.vault)
-	s.Need(s.Did("Open", err), story.Failure{Happened: "Open failed on a new system.", Lesson: "Return the results of system.SpawnNamed.", Read: "spawning"})
+	s.Need(s.Did("Open", err), story.Failure{
+		Happened: "Open failed on a new system.",
+		Lesson:   "No other actor is named bank, so Open must succeed.",
+		Read:     "spawning",
+	})
 	if got := w.deposit(5); got != "bank/teller has 5" {
 		f := story.Failure{
 			Happened: "The bank received its first deposit.",
@@ -62,11 +87,63 @@ func open(t *testing.T, s *story.Story) *world {
 		case "teller has 5":
 			f.Misconception = "a-root-is-a-child"
 		case "no reply":
-			f.Lesson, f.Read = "Did the teller get the deposit together with its sender? ctx.Send leaves the sender out.", "forwarding"
+			f.Misconception, f.Lesson = w.unanswered()
+			f.Read = "forwarding"
 		}
 		s.Fatal(f)
 	}
 	return w
+}
+
+// unanswered finds out how far a deposit without a reply got.
+func (w *world) unanswered() (misconception, lesson string) {
+	switch {
+	case w.anonymous.Load() > 0:
+		return "send-keeps-the-sender", "The teller received the deposit without a sender, so its reply went nowhere. " +
+			"ctx.Forward keeps the sender, and ctx.Send leaves it out."
+	case w.deposits.Load() > 0:
+		return "", "The teller received the deposit and replied to its sender, but the customer got no reply. " +
+			"The deposit must keep the customer as its sender."
+	case w.pointers.Load() > 0:
+		return "", "The teller received a *Deposit, but it handles only a Deposit. A pointer and a value are different types."
+	}
+	w.Send(w.bank, &bank.Deposit{Amount: 5})
+	if synctest.Wait(); w.pointers.Load()+w.deposits.Load() > 0 {
+		return "a-pointer-matches-a-value", "The bank ignored the Deposit, but it does pass on a *Deposit. Customers send the " +
+			"value, and a case for a pointer doesn't match a value."
+	}
+	return "", "The deposit never reached a teller. The bank must start one, and forward every Deposit to it."
+}
+
+// unlimited finds out why there is still a teller after four failures in 45s.
+func (w *world) unlimited() (misconception, lesson string) {
+	if w.stops.Load() > 0 {
+		return "hires-another-teller", "The teller did stop, but another one took the deposit. The bank must not replace a " +
+			"teller that has stopped."
+	}
+	<-time.After(time.Hour) // the earlier failures no longer count
+	if w.restartsAtInterval(time.Second) == 3 {
+		return "the-default-limit", "The limit of three applies to failures 1s apart, but not to failures 15s apart, so the " +
+			"window is too short. Within sets it, and the default is 10s."
+	}
+	<-time.After(time.Hour)
+	if w.stops.Load() == 0 && w.restartsAtInterval(0) == 3 {
+		return "a-duration-is-in-seconds", "The limit of three applies to failures at one instant, but not to failures 1s apart, " +
+			"so the window is far too short. Within is a time.Duration, in which 60 means 60ns."
+	}
+	return "", "The teller was never stopped, and more frequent failures don't stop it after three restarts " +
+		"either. MaxRestarts in the bank's strategy sets that limit, and the default is 10."
+}
+
+// restartsAtInterval makes the teller panic twenty times, and returns how often it was restarted.
+func (w *world) restartsAtInterval(d time.Duration) int32 {
+	w.restarts.Store(0)
+	for range 20 {
+		w.Send(w.bank, bank.Deposit{Amount: corrupt})
+		synctest.Wait()
+		<-time.After(d)
+	}
+	return w.restarts.Load()
 }
 
 // deposit makes a deposit and describes the outcome.
@@ -175,9 +252,11 @@ func TestBank_ClosesWhenTellerStops(t *testing.T) {
 		case f.Got == f.Want:
 			return
 		case f.Got == "bank/teller has 2":
-			f.Misconception, f.Lesson, f.Read = "the-default-limit", "There is still a teller. Set MaxRestarts and Within, and don't replace a teller that has stopped.", "supervising"
+			f.Misconception, f.Lesson = w.unlimited()
+			f.Read = "supervising"
 		case f.Got == "not delivered" && w.TrySend(w.bank, "ping") != nil:
-			f.Misconception, f.Lesson = "every-terminated-is-the-vault", "The bank stopped too. A parent receives Terminated for its children, so check the Who field."
+			f.Misconception, f.Lesson = "every-terminated-is-the-vault", "The bank stopped too. A parent also receives "+
+				"Terminated for its children. Check how you tell those from the vault's."
 		case f.Got == "not delivered":
 			f.Misconception, f.Lesson = "forwards-to-the-dead", "The bank forwarded the deposit to a teller that had stopped. Which message reported that?"
 		}
@@ -194,9 +273,10 @@ func TestBank_StopsWithVault(t *testing.T) {
 		w.expect("not delivered", "bank/teller has 7", story.Failure{
 			Misconception: "terminated-comes-by-itself",
 			Happened:      "The vault stopped, and then a deposit was sent to the bank.",
-			Lesson:        "The bank is still working. The vault isn't its child, so it must call Watch, and then act on Terminated.",
-			Otherwise:     "When the vault stops, the bank must stop too, so that the deposit is not delivered.",
-			Read:          "watching",
+			Lesson: "The bank is still working. Check that it watches the vault, that a case matches " +
+				"*actor.Terminated, and that it then stops itself.",
+			Otherwise: "When the vault stops, the bank must stop too, so that the deposit is not delivered.",
+			Read:      "watching",
 		})
 	})
 }

@@ -7,6 +7,7 @@ import (
 	"slices"
 	"strings"
 	"sync"
+	"sync/atomic"
 	"testing"
 
 	"github.com/protocluster/workshop/exercises_test/internal/story"
@@ -395,4 +396,28 @@ func TestLimitation_NamesCanBeReused(t *testing.T) {
 		}
 		s.Note("", "%d different actors have had the name bank", w.starts())
 	})
+}
+
+// The race detector reports any access that a solution leaves unguarded.
+func TestStopChildren_ConcurrentWithSpawn(t *testing.T) {
+	s := story.Begin(t, "StopChildren is safe while the parent's other children start and end.")
+	w := newWorld(t, s)
+	parent := w.generate("")
+	var stops atomic.Int32
+	_, _ = w.SpawnNamed(parent, "clerk", quiet{&stops})
+	var all sync.WaitGroup
+	for n := range 50 {
+		all.Go(func() { w.StopChildren(parent) })
+		all.Go(func() {
+			if id, err := w.SpawnNamed(parent, fmt.Sprint("porter", n%10), quiet{}); err == nil {
+				w.Ended(id)
+			}
+		})
+	}
+	if all.Wait(); stops.Load() == 0 {
+		s.Fatal(story.Failure{
+			Happened: "StopChildren was called fifty times, and never stopped a child that was running all along.",
+			Lesson:   "StopChildren must call Stop on every child that is running.", Read: "what-to-write",
+		})
+	}
 }

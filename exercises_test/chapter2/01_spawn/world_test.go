@@ -6,6 +6,7 @@ import (
 	"slices"
 	"strings"
 	"sync"
+	"sync/atomic"
 	"testing"
 
 	spawn "github.com/protocluster/workshop/chapters/chapter2/01_spawn"
@@ -168,4 +169,15 @@ func (w *world) starts() int {
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	return len(w.started)
+}
+
+// quiet is an actor that takes no lock, which could hide a data race. It counts its stops if stops is set.
+type quiet struct{ stops *atomic.Int32 }
+
+func (quiet) Start(string) {}
+
+func (q quiet) Stop() {
+	if q.stops != nil {
+		q.stops.Add(1)
+	}
 }

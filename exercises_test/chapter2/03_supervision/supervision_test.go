@@ -421,7 +421,11 @@ func TestHandle_ConcurrentFailures(t *testing.T) {
 	outcome := make([]string, len(clerks))
 	var all sync.WaitGroup
 	for n := range clerks { // no trace here, because its lock could hide a data race
-		all.Go(func() { _ = by.Decide(fmt.Sprint("porter", n), errors.New("it is too heavy")) })
+		all.Go(func() {
+			for range twice.MaxRestarts + 1 { // the last failure exceeds the limit
+				_ = by.Decide(fmt.Sprint("porter", n), errors.New("it is too heavy"))
+			}
+		})
 	}
 	all.Wait()
 	for n, c := range clerks {

@@ -6,6 +6,7 @@ import (
 	"sync"
 	"testing"
 
+	watch "github.com/protocluster/workshop/chapters/chapter2/04_watch"
 	"github.com/protocluster/workshop/exercises_test/internal/story"
 	"github.com/protocluster/workshop/pkg/protocluster/actor"
 )
@@ -186,7 +187,8 @@ func TestUnwatch_NewWatchDoesNotReviveNotification(t *testing.T) {
 	w.expect("boss", "", story.Failure{
 		Misconception: "a-new-watch-revives",
 		Happened:      "worker stopped, and boss called Unwatch. It then watched a new worker, which is still running.",
-		Lesson:        "The queued notification is about the old worker. Wants must check for a stop, not merely for a watch.", Read: "unwatch",
+		Lesson: "The queued notification is about the old worker, and Unwatch canceled it. A new watch must " +
+			"not revive it.", Read: "unwatch",
 	})
 }
 
@@ -346,4 +348,27 @@ func TestLimitation_NameMayBeReusedBeforeNotification(t *testing.T) {
 		s.Note("", "worker number %d is running when boss reads its mailbox", successors+2)
 		w.receive("boss")
 	})
+}
+
+// The race detector reports any access that a solution leaves unguarded.
+func TestBoard_ConcurrentUse(t *testing.T) {
+	s := story.Begin(t, "Watchers can stop, unwatch and read their notifications while their targets stop.")
+	newWorld(s, "boss", "worker").watch("boss", "worker")
+	b := watch.New(func(string, string) {}) // no trace here, because its lock could hide a data race
+	var all sync.WaitGroup
+	for n := range 50 {
+		boss, worker := fmt.Sprint("boss", n), fmt.Sprint("worker", n)
+		for _, id := range []string{boss, worker} {
+			b.Spawned(id)
+			b.Handled(id, &actor.Started{})
+		}
+		_ = b.Watch(boss, worker)
+		all.Go(func() { b.Handled(worker, &actor.Stopped{}) })
+		if n%2 == 0 {
+			all.Go(func() { b.Handled(boss, &actor.Stopped{}) })
+		} else {
+			all.Go(func() { _ = b.Wants(boss, worker); b.Unwatch(boss, worker) })
+		}
+	}
+	all.Wait()
 }

@@ -75,8 +75,9 @@ func TestMiddleware_PropagatesPanics(t *testing.T) {
 				Misconception: "in-other-words",
 				Happened:      "A worker panicked with an error value, which its supervisor uses to choose a directive.",
 				Got:           fmt.Sprintf("the supervisor receives %T %q", failure.Value, fmt.Sprint(failure.Value)), Want: fmt.Sprintf("the supervisor receives the original %T %q", errDeliberate, errDeliberate),
-				Lesson: "A string with the same text doesn't match the original error in errors.Is. You can count a panic without touching its value.",
-				Read:   "counting-failures",
+				Lesson: "The supervisor must receive the original value, or errors.Is can't find it. You can count a panic " +
+					"without touching its value.",
+				Read: "counting-failures",
 			})
 		}
 	})
@@ -454,5 +455,30 @@ func TestLimitation_MetricsLagBehindReplies(t *testing.T) {
 		early := w.read("worker").Handled
 		<-time.After(cleanup)
 		s.Note("", "Handled is %d when the reply arrives; %v later it is %d", early, cleanup, w.read("worker").Handled)
+	})
+}
+
+// The race detector reports any access that a solution leaves unguarded.
+func TestMeter_ConcurrentFailures(t *testing.T) {
+	story.Bubble(t, "No failure is lost when many actors panic at once.", func(t *testing.T, s *story.Story) {
+		w := newWorld(t, s)
+		workers := make([]*actor.PID, 20)
+		for n := range workers {
+			workers[n] = w.spawn("worker")
+		}
+		_ = w.read("worker")
+		var all sync.WaitGroup
+		for _, pid := range workers {
+			all.Go(func() { w.system.Send(pid, "fail") })
+			all.Go(func() { _, _ = w.Read("worker") })
+		}
+		s.Settle(blocked)
+		all.Wait()
+		if got := w.read("worker").Failed; int(got) != len(workers) {
+			s.Fatal(story.Failure{
+				Happened: "Twenty workers each panicked once, at the same time.", Got: fmt.Sprint(got, " failed"), Want: "20 failed",
+				Lesson: "Every panic must count as one failure.", Read: "counting-failures",
+			})
+		}
 	})
 }

@@ -118,7 +118,8 @@ func TestGreet_AcrossProcesses(t *testing.T) {
 	}.If(false)
 	if errors.Is(err, remote.ErrUnknownType) || errors.Is(err, remote.ErrReplyLost) {
 		f.Misconception, f.Read = "registers-only-the-request", "starting-a-node"
-		f.Lesson = "Register both the request and the reply, as values rather than pointers."
+		f.Lesson = "Both nodes must be able to decode the request and the reply. Check that Start registers both types, as " +
+			"values, in the configuration that it uses."
 	}
 	s.Need(err, f)
 	if got.Number == os.Getpid() {

@@ -9,6 +9,7 @@ import (
 	"reflect"
 	"regexp"
 	"strings"
+	"sync"
 	"testing"
 	"time"
 
@@ -420,4 +421,17 @@ func TestLimitation_UnknownFieldsAreDropped(t *testing.T) {
 		got, _, err := decode(there, encode(s, here, sent))
 		s.Note("", "a node whose order type has no Count decodes it: %+v, %v", got, err)
 	})
+}
+
+// The race detector reports any access that a solution leaves unguarded.
+func TestDecode_ConcurrentCalls(t *testing.T) {
+	s := story.Begin(t, "Decode is safe for concurrent use.")
+	r := newRegistry(s, "order", order{})
+	data := encode(s, r, tea)
+	var all sync.WaitGroup
+	for range 20 {
+		all.Go(func() { _, _, _ = decode(r, data) })
+		all.Go(func() { _, _ = r.Encode(tea) })
+	}
+	all.Wait()
 }

@@ -214,7 +214,11 @@ func TestRun_GivesUpAfterPatience(t *testing.T) {
 				Lesson: "Actors that watch that node are waiting for a notification. If you retry forever, they never get it.", Read: "giving-up",
 			})
 		case !onTime:
-			s.Fatal(story.Failure{Happened: "The endpoint gave up long after Patience had elapsed.", Lesson: "Check the elapsed time after every failed Dial.", Read: "giving-up"})
+			s.Fatal(story.Failure{
+				Happened: "The endpoint gave up long after Patience had elapsed.",
+				Lesson:   "The endpoint must give up at the first failed Dial after Patience. Check when you start counting, and when you compare.",
+				Read:     "giving-up",
+			})
 		case len(got.ends) > 1:
 			s.Fatal(story.Failure{Happened: "The node was killed once.", Got: fmt.Sprint(len(got.ends), " calls to Ended"), Want: 1, Lesson: "Each call may cause a watcher to start a replacement.", Read: "giving-up"})
 		case !s.Is(got.ends[0], errRefused):
@@ -432,3 +436,30 @@ func TestLimitation_MessageInFlightCanBeLost(t *testing.T) {
 		s.Note("", "%d messages were accepted, and %d arrived", last, len(got.got))
 	})
 }
+
+// The race detector reports any access that a solution leaves unguarded.
+func TestPost_ConcurrentWithStop(t *testing.T) {
+	story.Bubble(t, "Post is safe while the endpoint sends and stops.", func(t *testing.T, s *story.Story) {
+		newWorld(t, s, true).post(1, 1)
+		e := endpoint.New(endpoint.Config{
+			Dial:  func(context.Context) (endpoint.Connection, error) { return discard{}, nil },
+			Queue: queue, Pause: pause, Patience: patience, Ended: func(error) {},
+		})
+		ctx, stop := context.WithTimeout(t.Context(), 10*latency)
+		defer stop()
+		go e.Run(ctx)
+		for n := range 20 {
+			go func() { // from before the first Send until after the stop
+				<-time.After(time.Duration(n) * latency)
+				_ = e.Post([]byte("x"))
+			}()
+		}
+		testkit.Advance(time.Minute)
+	})
+}
+
+// discard is a connection that takes no lock, which could hide a data race.
+type discard struct{}
+
+func (discard) Send([]byte) error { return nil }
+func (discard) Close() error      { return nil }

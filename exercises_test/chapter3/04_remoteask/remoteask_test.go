@@ -449,3 +449,34 @@ func TestLimitation_OutcomeStaysUnknown(t *testing.T) {
 		w.poll("Ann", answered)
 	})
 }
+
+// The race detector reports any access that a solution leaves unguarded.
+func TestTable_ConcurrentUse(t *testing.T) {
+	story.Bubble(t, "A request ends once if its reply, its timeout and the loss of its node coincide.", func(t *testing.T, s *story.Story) {
+		newWorld(t, s).startAsk("Ann", "is there milk?")
+		const many = 50
+		sent := make(chan uint64, many) // no trace here, because its lock could hide a data race
+		table := remoteask.New(func(number uint64, _ any) error { sent <- number; return nil })
+		ctx, cancel := context.WithCancel(t.Context())
+		defer cancel()
+		var all sync.WaitGroup
+		for range many {
+			all.Go(func() { _, _ = table.Ask(ctx, "is there milk?") })
+		}
+		blocked := story.Failure{
+			Happened: "Fifty requests were pending when their replies, a cancellation and Lost arrived together.",
+			Lesson:   "None of these calls may wait for another while it holds the lock.", Read: "cleaning-up",
+		}
+		s.Settle(blocked)
+		for n := range len(sent) {
+			number := <-sent
+			all.Go(func() { table.Reply(number, "yes") })
+			all.Go(func() { _ = table.Waiting() })
+			if n == many/2 {
+				all.Go(func() { table.Lost(errors.New("the node is gone")) })
+				all.Go(cancel)
+			}
+		}
+		s.Settle(blocked)
+	})
+}

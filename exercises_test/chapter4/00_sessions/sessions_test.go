@@ -91,6 +91,14 @@ func (c *shop) call(n int, user string) *sessions.Session {
 	return got
 }
 
+// forgetsAtOnce reports whether a session starts counting again after a millisecond.
+func (c *shop) forgetsAtOnce() bool {
+	_, _ = sessions.Call(c.t.Context(), c.nodes[0], "eve")
+	testkit.Advance(time.Millisecond)
+	got, _ := sessions.Call(c.t.Context(), c.nodes[0], "eve")
+	return got != nil && got.Visits == 1
+}
+
 // want fails the test unless got is that visit.
 func (c *shop) want(got *sessions.Session, visits int, f story.Failure) {
 	if got.Visits != visits {
@@ -146,7 +154,11 @@ func TestCall_UsesContext(t *testing.T) {
 		ctx, cancel := context.WithCancel(c.t.Context())
 		cancel()
 		if _, err := sessions.Call(ctx, c.nodes[0], "ann"); err == nil {
-			s.Fatal(story.Failure{Happened: "Call succeeded with a canceled context.", Lesson: "Pass ctx to the request.", Read: "calling-a-grain"})
+			s.Fatal(story.Failure{
+				Happened: "Call succeeded with a canceled context.",
+				Lesson:   "Call must give up when ctx is done. Check which context the request gets.",
+				Read:     "calling-a-grain",
+			})
 		}
 	})
 }
@@ -154,7 +166,15 @@ func TestCall_UsesContext(t *testing.T) {
 func TestSession_StopsOnlyWhenIdle(t *testing.T) {
 	run(t, "A session stays active while it is in use, and stops when it is idle.", func(c *shop, s *story.Story) {
 		for visits := 1; visits <= 3; visits++ {
-			c.want(c.call(1, "ann"), visits, story.Failure{Happened: "ann visited every 19s.", Lesson: "Each visit restarts the timeout.", Read: "evicting-idle-sessions"})
+			got := c.call(1, "ann")
+			c.want(got, visits, story.Failure{
+				Misconception: "a-duration-is-in-seconds",
+				Happened:      "ann visited every 19s.",
+				Lesson: "A session loses its count even between visits that are 1ms apart. Check when it stops. A timeout is a " +
+					"time.Duration, in which 20 means 20ns.",
+				Otherwise: "A session must count every visit, and stay active until it has had none for Idle.",
+				Read:      "evicting-idle-sessions",
+			}.If(got.Visits < visits && c.forgetsAtOnce()))
 			testkit.Advance(sessions.Idle - time.Second)
 		}
 		testkit.Advance(2 * time.Second)
@@ -169,7 +189,11 @@ func TestSession_StopsOnlyWhenIdle(t *testing.T) {
 				Read: "evicting-idle-sessions",
 			})
 		}
-		c.want(got, 1, story.Failure{Happened: "ann returned after her session had stopped.", Lesson: "Keep the count in the actor.", Read: "the-session-grain"})
+		c.want(got, 1, story.Failure{
+			Happened: "ann returned after her session had stopped.",
+			Lesson:   "A new activation must count from 1. Check whether the count outlives the actor.",
+			Read:     "the-session-grain",
+		})
 	})
 }
 

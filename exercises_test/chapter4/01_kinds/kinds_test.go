@@ -144,12 +144,13 @@ func TestRegistry_HasNoGlobalState(t *testing.T) {
 	if found || err != nil || len(n2.Kinds()) != 1 {
 		s.Fatal(story.Failure{
 			Misconception: "one-registry-for-all",
-			Happened:      "A kind registered on one member appeared on another.",
+			Happened:      "A kind was registered on one member, and then on another.",
 			Got:           fmt.Sprintf("found on the second member: %v; Register there: %v", found, err), Want: "false; nil",
 			Lesson: "Tests run several members in one process, each with its own kinds. Keep the state in the " +
 				"Registry, not in a package-level variable.",
-			Read: "no-global-state",
-		})
+			Read:      "no-global-state",
+			Otherwise: "A new registry must accept the kind, and then list only that kind.",
+		}.If(found || err != nil))
 	}
 }
 

@@ -86,7 +86,9 @@ func TestApply_TracksEachStatus(t *testing.T) {
 	}
 	w.apply(event("n3", 1, cluster.Up, "c"), event("n2", 1, cluster.Up, "b"))
 	w.expect("[n2 up at b, n3 up at c]", story.Failure{
-		Happened: "Two nodes joined, first n3 and then n2.", Lesson: "Sort the members by ID, so that views with the same contents are equal.", Read: "what-to-write",
+		Happened: "Two nodes joined, first n3 and then n2.",
+		Lesson:   "Members must list both nodes, sorted by ID, so that views with the same contents are equal.",
+		Read:     "what-to-write",
 	})
 }
 

@@ -89,7 +89,8 @@ func TestLocate_AsksTheOwnerEachTime(t *testing.T) {
 			}
 			if w.locate(n1, user1).Equal(first) {
 				f.Misconception, f.Read = "", "when-an-actor-stops"
-				f.Lesson = "n1 kept the PID after Ended was called. Compare PIDs with Equal, because two different pointers can refer to the same actor."
+				f.Lesson = "n1 kept the PID after Ended was called. Check that Ended removes the entry, and that it compares PIDs " +
+					"with Equal: two different pointers can refer to the same actor."
 			}
 			s.Fatal(f)
 		}

@@ -168,3 +168,26 @@ func TestLocator_ConcurrentUse(t *testing.T) {
 		})
 	})
 }
+
+// The race detector reports any access that a solution leaves unguarded.
+func TestLocator_ConcurrentFailures(t *testing.T) {
+	story.Bubble(t, "Lookups are safe while starts fail, callers give up and actors end.", func(t *testing.T, s *story.Story) {
+		w := newWorld(t, s)
+		n1 := w.nodes[0]
+		old := w.locate(n1, user2)
+		s.Untimed()
+		const takes = 100 * time.Millisecond
+		w.start = func(cluster.Identity, int) (time.Duration, error) { return takes, errors.New("out of memory") }
+		ctx, cancel := context.WithTimeout(t.Context(), takes)
+		defer cancel()
+		var callers sync.WaitGroup
+		for range 20 {
+			callers.Go(func() { _, _ = n1.Locate(ctx, user1) })
+			callers.Go(func() { _ = w.wait(t.Context(), takes); _, _ = n1.Locate(t.Context(), user2) })
+			callers.Go(func() { _ = w.wait(t.Context(), takes); n1.Ended(user1, old) })
+		}
+		w.settle()
+		callers.Wait()
+		<-time.After(takes)
+	})
+}

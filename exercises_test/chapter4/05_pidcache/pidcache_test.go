@@ -136,8 +136,9 @@ func TestRemoveIf_KeepsNewerEntry(t *testing.T) {
 				Misconception: "an-actor-is-its-member",
 				Happened:      "user/1 was reactivated on the same member. Then RemoveIf was called with the PID of the previous activation.",
 				Got:           fmt.Sprint(pid, ", ", ok), Want: at(2, "user/1"),
-				Lesson: "Successive activations of an identity can run on the same member. Compare the whole PID, not just its address.",
-				Read:   "conditional-invalidation",
+				Lesson: "RemoveIf must keep an entry with another PID. Successive activations can run on the same member, so check " +
+					"that it compares the whole PID.",
+				Read: "conditional-invalidation",
 			})
 		}
 		w.cache.RemoveIf(user2, at(2, "user/1"))
@@ -576,3 +577,18 @@ func TestLimitation_LateLookupCachesStalePID(t *testing.T) {
 }
 
 var _ pidcache.Router = (*world)(nil)
+
+// The race detector reports any access that a solution leaves unguarded.
+func TestRequest_ConcurrentRetries(t *testing.T) {
+	story.Bubble(t, "Requests that share a cache can retry at the same time.", func(t *testing.T, s *story.Story) {
+		w := newWorld(t, s)
+		w.works("Request failed, although the router returned no errors.")
+		ctx, cancel := context.WithTimeout(t.Context(), time.Second)
+		defer cancel()
+		var callers sync.WaitGroup
+		for range 20 {
+			callers.Go(func() { _, _ = pidcache.Request(ctx, w.cache, &moving{}, user2, "ping") })
+		}
+		callers.Wait()
+	})
+}

@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"strings"
 	"sync"
+	"sync/atomic"
 	"testing"
 	"time"
 
@@ -237,3 +238,18 @@ var (
 	errUnknown = &actor.TimeoutError{After: time.Second, Class: actor.ErrUnknownOutcome}
 	errOwn     = &actor.ReplyError{Err: errors.New("the account is frozen")}
 )
+
+// moving is the router of one request, whose first two deliveries fail. It shares no lock with other requests, because
+// that could hide a data race.
+type moving struct{ attempts atomic.Int32 }
+
+func (*moving) Locate(_ context.Context, id cluster.Identity) (*actor.PID, error) {
+	return at(2, id.String()), nil
+}
+
+func (m *moving) Deliver(context.Context, *actor.PID, any) (any, error) {
+	if m.attempts.Add(1) <= 2 {
+		return nil, actor.ErrNotDelivered
+	}
+	return usualReply, nil
+}

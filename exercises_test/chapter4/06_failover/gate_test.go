@@ -3,6 +3,7 @@ package failover_test
 import (
 	"errors"
 	"fmt"
+	"runtime"
 	"slices"
 	"strings"
 	"sync"
@@ -506,7 +507,7 @@ func TestAdmit_NoWaitWithoutPreviousOwner(t *testing.T) {
 // The race detector reports any access that a solution leaves unguarded.
 func TestGate_ConcurrentUse(t *testing.T) {
 	story.Bubble(t, "Admit and Change are safe for concurrent use.", func(_ *testing.T, s *story.Story) {
-		g := failover.New(func(_ cluster.Identity, members []cluster.Member) (cluster.Member, error) { return members[0], nil }, term)
+		g := failover.New(func(_ cluster.Identity, members []cluster.Member) (cluster.Member, error) { return members[1], nil }, term)
 		g.Change(noon(), view(1, "n1", "n2"))
 		lease := failover.Lease{Epoch: 1, Until: noon().Add(2 * term)}
 		s.Need(g.Admit(noon().Add(term), lease, user1), story.Failure{
@@ -528,9 +529,15 @@ func TestGate_ConcurrentUse(t *testing.T) {
 			})
 		}
 		for i := range uint64(100) {
-			epoch.Store(i + 2)
 			callers.Go(func() { g.Change(noon().Add(term), view(1, "n1", "n2")) })
-			g.Change(noon().Add(term+time.Duration(i)*term/2), view(i+2, "n1", "n2"))
+			now := noon().Add(term + time.Duration(i)*term/2)
+			g.Change(now, churn(i+2))
+			epoch.Store(i + 2)
+			// These calls overlap the next Change, and find a previous owner that has failed.
+			for range 2 {
+				callers.Go(func() { _ = g.Admit(now, failover.Lease{Epoch: i + 2, Until: now.Add(term)}, user1) })
+			}
+			runtime.Gosched()
 		}
 		callers.Wait()
 		if admitted.Load() {

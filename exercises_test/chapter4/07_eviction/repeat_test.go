@@ -67,14 +67,20 @@ func TestRun_LimitSparesBusyActors(t *testing.T) {
 			w.queue(user(n), "work")
 		}
 		w.pass(2 * sweep)
-		busy := story.Failure{Happened: "Two actors are active, the limit is one, and user/0 is busy.", Lesson: "Never evict a busy actor.", Read: "limiting-the-number-of-actors"}
+		busy := story.Failure{
+			Happened: "Two actors are active, the limit is one, and both are busy.",
+			Lesson:   "Never evict a busy actor.",
+			Read:     "limiting-the-number-of-actors",
+		}
 		w.spared(user(0), busy)
+		w.spared(user(1), busy)
 		w.use(user(0), probe{})
 		w.pass(sweep)
 		w.spared(user(0), story.Failure{Misconception: "a-quiet-message-is-work-done", Happened: "user/0 handled a health check while another message was still queued.",
 			Lesson: "A quiet message was never counted as pending, so handling it must not reduce the count.", Read: "quiet-messages"})
 		w.handle(user(1), "work")
 		if w.pass(sweep); w.stoppedNames() != "[user/1]" {
+			busy.Happened = "Two actors are active, the limit is one, and user/0 is busy."
 			busy.Got, busy.Want, busy.Lesson = w.stoppedNames(), "[user/1]", "user/1 has finished its work, so it can be evicted."
 			s.Fatal(busy)
 		}
@@ -122,6 +128,37 @@ func TestPassivator_ConcurrentUse(t *testing.T) {
 				Got:      got, Want: "[user/0]",
 				Lesson: "user/0 must be stopped once, and no other actor. Check that each method is atomic.",
 				Read:   "what-to-write",
+			})
+		}
+	})
+}
+
+// The race detector reports any access that a solution leaves unguarded.
+func TestDeliver_ConcurrentWhileStopping(t *testing.T) {
+	story.Bubble(t, "Concurrent messages for a stopping actor are all buffered.", func(t *testing.T, s *story.Story) {
+		w := newWorld(t, s, byIdle)
+		w.lingers = true
+		w.start(user(1))
+		if w.pass(idle + sweep); !w.wasStopped(user(1)) {
+			s.Fatal(story.Failure{
+				Happened: "user/1 was idle for 11s.",
+				Lesson:   "Idle actors must be evicted.",
+				Read:     "when-an-actor-is-idle",
+			})
+		}
+		const many = 20
+		var callers sync.WaitGroup
+		for n := range many {
+			callers.Go(func() { w.Deliver(user(1), n) })
+			callers.Go(func() { _ = w.Started(user(1)) })
+		}
+		callers.Wait()
+		if held := w.end(user(1)); len(held) != many {
+			s.Fatal(story.Failure{
+				Happened: "Twenty goroutines each sent a message to user/1 while it was stopping.",
+				Got:      fmt.Sprint(len(held), " messages from Ended"), Want: many,
+				Lesson: "Ended must return every message that arrived while the actor was stopping.",
+				Read:   "messages-that-arrive-while-an-actor-is-stopping",
 			})
 		}
 	})

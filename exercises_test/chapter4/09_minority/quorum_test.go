@@ -554,3 +554,24 @@ func TestLimitation_ShiftingPartition(t *testing.T) {
 	s.Note("n1", "has a lease: %v", n1.quorum.Until(at).After(at))
 	s.Note("n3", "has a lease: %v", n3.quorum.Until(at).After(at))
 }
+
+// The race detector reports any access that a solution leaves unguarded.
+func TestQuorum_ConcurrentVoterChanges(t *testing.T) {
+	story.Bubble(t, "A Quorum is safe for concurrent use while its voters change.", func(_ *testing.T, s *story.Story) {
+		q := quorum(s, "n1, n2, n3")
+		q.granted(0, "n2")
+		for n := range uint64(50) {
+			now, joined := noon().Add(time.Duration(n)*term), fmt.Sprint("x", n)
+			var callers sync.WaitGroup
+			callers.Go(func() { q.quorum.Change(now, view(n+2, "n1, n2, "+joined)) })
+			for _, voter := range []string{"n2", "n3", joined} {
+				callers.Go(func() { _ = q.quorum.Until(now) })
+				callers.Go(func() { _ = q.quorum.Granted(voter, now) })
+			}
+			callers.Wait()
+			callers.Go(func() { _ = q.quorum.Granted("n2", now) }) // approves the new voters, unless its first vote did
+			callers.Go(func() { _ = q.quorum.Until(now) })
+			callers.Wait()
+		}
+	})
+}

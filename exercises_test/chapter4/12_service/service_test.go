@@ -173,7 +173,8 @@ func TestFree_IsRetried(t *testing.T) {
 				Happened:      "The reply to a call to Free was lost.",
 				Got:           fmt.Sprintf("%s, %d free seats", status.Code(err), free), Want: fmt.Sprintf("%s, %d", codes.OK, house-1),
 				Lesson: "The cluster can't know that Free has no side effects. Unless you declare that, it won't retry the call.", Read: "idempotency",
-			})
+				Otherwise: "The retried call must return the number of free seats, and change nothing.",
+			}.If(err != nil))
 		}
 	})
 }
