@@ -47,7 +47,7 @@ func (a *app) testChapter(ctx context.Context, c *course.Chapter, o suite.Option
 	for _, e := range run.unfinished {
 		a.term.printf("\nTo see why the optional %s fails, run: go tool workshop test %s\n", title(e), e.ID)
 	}
-	a.chapterPassed(route[0], at.route)
+	a.chapterPassed(route[0], at)
 	return nil
 }
 
@@ -171,13 +171,18 @@ func (a *app) chapterFailed(r *suite.Result) error {
 
 // chapterPassed points to the reference solutions of the chapter that begins with first, and to the next
 // chapter on the route.
-func (a *app) chapterPassed(first *course.Exercise, route []*course.Exercise) {
+func (a *app) chapterPassed(first *course.Exercise, at *position) {
 	a.term.printf("\n%s\n\nCompare with a reference solution: go tool workshop diff %s\nRead the reference solutions:      %s/\n",
 		a.term.paint(green, "All required exercises pass."), first.ID, path.Dir(first.SolutionDir()))
 	for _, later := range a.course.Chapters[slices.Index(a.course.Chapters, first.Chapter())+1:] {
-		if len(inChapter(later, route)) > 0 {
-			a.term.printf("\nNext, read chapters/%s/README.md and run:\n  go tool workshop watch %[1]s\n", later.Dir)
-			return
+		if len(inChapter(later, at.route)) == 0 {
+			continue
 		}
+		if at.Agenda.IsZero() {
+			a.term.printf("\nNext, read chapters/%s/README.md and run:\n  go tool workshop watch %[1]s\n", later.Dir)
+		} else {
+			a.term.printf("\nNext, run:\n  go tool workshop watch %s\n", later.Dir)
+		}
+		return
 	}
 }

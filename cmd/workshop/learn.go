@@ -14,7 +14,7 @@ import (
 	"github.com/protocluster/workshop/cmd/workshop/internal/progress"
 )
 
-// start checks the workshop's prerequisites and shows where to begin.
+// start shows what the learner will build, checks the workshop's prerequisites and shows where to begin.
 func start(ctx context.Context, a *app, args []string) error {
 	var name string
 	rest, err := flags("start", args, func(f *flag.FlagSet) {
@@ -35,9 +35,7 @@ func start(ctx context.Context, a *app, args []string) error {
 			return err
 		}
 	}
-	const welcome = "Welcome! You'll start with a single actor, build your own cluster, and finish by writing tests " +
-		"that find bugs in one. First, let's check your setup."
-	a.term.printf("%s\n\n", a.term.wrap(welcome, ""))
+	printOpening(a.term)
 	for _, runAndShow := range a.checks() {
 		c := runAndShow(ctx)
 		if ctx.Err() != nil {
@@ -100,7 +98,7 @@ func (a *app) proceed(at *position) {
 			a.term.paint(green, "You've finished the agenda!"), agenda.All)
 	}
 	if at.open(e) {
-		a.announce(e, at.route)
+		a.announce(e, at)
 	}
 }
 
@@ -115,7 +113,11 @@ func printCompletion(term *terminal) {
 }
 
 // announce introduces an exercise and lists the steps to start it.
-func (a *app) announce(e *course.Exercise, route []*course.Exercise) {
+func (a *app) announce(e *course.Exercise, at *position) {
+	c, opens := e.Chapter(), opensChapter(e, at.route)
+	if opens && c.Piece != "" {
+		a.term.printf("%s\n%s\n\n", a.term.paint(bold, c.Heading()), a.term.wrap(c.Piece, ""))
+	}
 	where := a.term.wrap(fmt.Sprintf("You are on %s: %s About %d minutes.", title(e), e.Objective, e.Minutes), "")
 	a.term.println(strings.Replace(where, title(e)+":", a.term.paint(bold, title(e)+":"), 1))
 	if notice := a.runner.changeNotice(e, "  "); notice != "" {
@@ -125,7 +127,7 @@ func (a *app) announce(e *course.Exercise, route []*course.Exercise) {
 			"workshop test "+e.ID+
 			"\" to recheck it, or \"go tool workshop report\" to recheck everything.", "  "))
 	}
-	if c := e.Chapter(); c.Exercises[0] == e {
+	if opens && at.Agenda.IsZero() { // an agenda has no time for the introductions
 		a.term.printf("  about  %s/README.md (%s)\n", path.Dir(e.TextDir()), c.Heading())
 	}
 	if e.Try != "" {
@@ -139,7 +141,7 @@ func (a *app) announce(e *course.Exercise, route []*course.Exercise) {
 	if e.HasCode() {
 		a.term.printf("  hint   go tool workshop hint %s\n", e.ID)
 	}
-	if further := nextRequired(route, e); further != nil {
+	if further := nextRequired(at.route, e); further != nil {
 		a.term.printf("  skip   go tool workshop watch %s (this exercise is optional)\n", further.ID)
 	}
 }

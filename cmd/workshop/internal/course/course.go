@@ -34,6 +34,7 @@ type Chapter struct {
 	ID        string // "4"
 	Dir       string `json:"-"` // "chapter4", under chapters, solutions and exercises_test
 	Title     string
+	Piece     string // one sentence: which piece of the opening run the learner builds
 	Project   string // if set, the one package that all exercises build, as its stages
 	Exercises []*Exercise
 }

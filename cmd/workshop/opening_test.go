@@ -1,0 +1,69 @@
+package main
+
+import (
+	"encoding/json"
+	"fmt"
+	"slices"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/stretchr/testify/require"
+
+	"github.com/protocluster/workshop/cmd/workshop/internal/course"
+	"github.com/protocluster/workshop/cmd/workshop/internal/fixture"
+)
+
+func TestOpening_RetellsRecording(t *testing.T) {
+	var recording struct {
+		Events []struct {
+			At                   time.Duration
+			Kind, Lane, To, Text string
+		}
+	}
+	require.NoError(t, json.Unmarshal([]byte(fixture.Read(t, "../..", "slides/traces/failover.json")), &recording))
+	var got, want []string
+	for _, e := range recording.Events {
+		switch at := fmt.Sprintf("%.1fs", e.At.Seconds()); {
+		case e.Kind == "start":
+			want = append(want, at+" "+e.Lane+" starts")
+		case e.Kind == "kill":
+			want = append(want, at+" "+e.Lane+" is killed")
+		case e.To == "client":
+			want = append(want, at+" "+e.Text)
+		}
+	}
+	for _, m := range opening() {
+		if _, reply, ok := strings.Cut(m.what, "reply: "); ok {
+			got = append(got, m.at+" "+reply)
+		} else if verb, _, _ := strings.Cut(m.what, " the actor"); m.who != "client" {
+			got = append(got, m.at+" "+m.who+" "+verb)
+		}
+	}
+	if !slices.Equal(got, want) {
+		t.Errorf("the opening shows %q, want the recording's %q", got, want)
+	}
+}
+
+func TestChapters_NameTheirPiece(t *testing.T) {
+	c, err := course.Load("../..")
+	require.NoError(t, err)
+	for _, chapter := range c.Chapters {
+		text := strings.Join(strings.Fields(fixture.Read(t, c.Root, "chapters/"+chapter.Dir+"/README.md")), " ")
+		text = strings.ReplaceAll(text, "[the opening run](../../docs/failover.svg)", "the opening run")
+		if chapter.Piece == "" || !strings.Contains(text, chapter.Piece) {
+			t.Errorf("the README of %s lacks the manifest's piece, %q", chapter.Dir, chapter.Piece)
+		}
+	}
+}
+
+func TestNext_IntroducesChapter(t *testing.T) {
+	l := class(t)
+	const manifest, piece = "chapters/chapter9/" + course.Contents, "You build the wallet."
+	fixture.Write(t, l.root, manifest, strings.Replace(fixture.Read(t, l.root, manifest), "{", `{"piece": "`+piece+`",`, 1))
+	l.run(0, "", "next").has(piece, "about  chapters/chapter9/README.md")
+	started := l.run(0, "", "start", "-agenda=short").has(piece).excludes("about  ")
+	if killed := strings.Index(started.text, "is killed"); killed < 0 || killed > strings.Index(started.text, "Compiling") {
+		t.Errorf("start does not show the run before it compiles:\n%s", started.text)
+	}
+}
