@@ -13,6 +13,7 @@ import (
 	"os"
 	"path/filepath"
 	"regexp"
+	"slices"
 	"strconv"
 	"strings"
 
@@ -69,6 +70,14 @@ func (s Slide) Heading() Heading {
 		return Heading{Kind: m[1], Exercise: m[2], Text: m[3]}
 	}
 	return Heading{Text: s.Title}
+}
+
+// ShowsMistake reports whether the cards of s are a common mistake and its fix, which the theme shows in red and green.
+func (s Slide) ShowsMistake() bool {
+	return slices.ContainsFunc(s.Elems, func(e present.Elem) bool {
+		text, ok := e.(present.HTML)
+		return ok && strings.Contains(string(text.HTML), "<strong>Common mistake</strong>")
+	})
 }
 
 // ReadAll reads the chapters' decks in dir, in the order of the course. They are followed by

@@ -31,7 +31,7 @@ const (
 var (
 	// testedPath matches the directories whose code is run by tests. The rest of the
 	// chapters directory belongs to the learner.
-	testedPath = regexp.MustCompile(`^\.\./(solutions|pkg|chapters/.+/programs|chapters/capstone/theater)/`)
+	testedPath = regexp.MustCompile(`^\.\./(solutions|pkg|chapters/.+/(programs|hello)|chapters/capstone/theater)/`)
 	// stagePath matches an incorrect solution to a stage of the capstone. A deck may quote the one
 	// that is the reference solution to the previous stage.
 	stagePath = regexp.MustCompile(`^\.\./exercises_test/testdata/wrong/capstone/(\d+)_\w+/([\w-]+)/(\w+\.go)$`)

@@ -2,6 +2,7 @@ package slides
 
 import (
 	"bytes"
+	"encoding/json"
 	"errors"
 	"fmt"
 	"html/template"
@@ -10,6 +11,7 @@ import (
 	"os"
 	"path/filepath"
 	"slices"
+	"strings"
 	text "text/template"
 
 	"golang.org/x/image/font/gofont/gobold"
@@ -29,7 +31,10 @@ func Handler(dir string) http.Handler {
 		mux.HandleFunc("GET /fonts/"+name+".ttf", func(w http.ResponseWriter, _ *http.Request) { _, _ = w.Write(font) })
 	}
 	mux.HandleFunc("GET /traces/{name}", func(w http.ResponseWriter, r *http.Request) {
-		writeError(w, renderTrace(w, dir, r.PathValue("name")))
+		writeError(w, renderTrace(w, dir, r.PathValue("name"), nil))
+	})
+	mux.HandleFunc("GET /traces/{name}/without/{hidden}", func(w http.ResponseWriter, r *http.Request) {
+		writeError(w, renderTrace(w, dir, r.PathValue("name"), strings.Split(r.PathValue("hidden"), ",")))
 	})
 	mux.HandleFunc("GET /{$}", func(w http.ResponseWriter, _ *http.Request) {
 		decks, err := ReadAll(dir)
@@ -69,8 +74,12 @@ func readNamed(dir, name string) (*Deck, error) {
 }
 
 // renderTrace writes the trace viewer's page for the named file in the directory traces.
-func renderTrace(w http.ResponseWriter, dir, name string) error {
+// It leaves out the hidden lanes and kinds of event.
+func renderTrace(w http.ResponseWriter, dir, name string, hidden []string) error {
 	data, err := fs.ReadFile(os.DirFS(filepath.Join(dir, "traces")), name)
+	if err == nil && len(hidden) > 0 {
+		data, err = without(data, hidden)
+	}
 	if err != nil {
 		return err
 	}
@@ -79,6 +88,20 @@ func renderTrace(w http.ResponseWriter, dir, name string) error {
 		return fmt.Errorf("slides: %w", err)
 	}
 	return viewer.ExecuteTemplate(w, "viewer.html", string(data))
+}
+
+// without removes from a trace the events whose kind, lane or destination is hidden.
+func without(data []byte, hidden []string) ([]byte, error) {
+	var trace map[string]any
+	if err := json.Unmarshal(data, &trace); err != nil {
+		return nil, fmt.Errorf("slides: %w", err)
+	}
+	events, _ := trace["events"].([]any)
+	trace["events"] = slices.DeleteFunc(events, func(event any) bool {
+		e, _ := event.(map[string]any)
+		return slices.ContainsFunc(hidden, func(name string) bool { return e["kind"] == name || e["lane"] == name || e["to"] == name })
+	})
+	return json.Marshal(trace)
 }
 
 // writeError responds with err, unless it is nil.

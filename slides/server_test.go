@@ -71,3 +71,15 @@ func get(t testing.TB, url string, status int) string {
 	}
 	return string(body)
 }
+
+func TestHandler_HidesPartsOfTrace(t *testing.T) {
+	server := httptest.NewServer(Handler("."))
+	defer server.Close()
+	page := get(t, server.URL+"/traces/failover.json/without/store,lease", http.StatusOK)
+	parts := map[string]bool{`"text":"killed"`: true, `"lane":"store"`: false, `"to":"store"`: false, `"kind":"lease"`: false}
+	for part, want := range parts {
+		if got := strings.Contains(page, part); got != want {
+			t.Errorf("the page contains %s: %v, want %v", part, got, want)
+		}
+	}
+}

@@ -14,7 +14,10 @@ func TestLoad_ReadsTheGuide(t *testing.T) {
 	c, err := course.Load("../../../..")
 	require.NoError(t, err)
 	for name, want := range map[string][]string{
-		"half-day": {"1.1", "4.6"}, "One day": {"1.1", "4.0", "4.6"}, "two-days": {"1.2", "4.6"}, "capstone-day": {"6.1", "6.7"},
+		"half-day":     {"1.1", "4.14", "4.15", "4.16"},
+		"One day":      {"1.1", "4.0", "4.14", "4.15", "4.6", "4.16"},
+		"two-days":     {"1.2", "4.0", "4.14", "4.15", "4.6", "4.16"},
+		"capstone-day": {"6.1", "6.7"},
 	} {
 		a, err := agenda.Load(c, name)
 		require.NoError(t, err)
