@@ -141,7 +141,7 @@ func (a *app) announce(e *course.Exercise, at *position) {
 	if e.HasCode() {
 		a.term.printf("  hint   go tool workshop hint %s\n", e.ID)
 	}
-	if further := nextRequired(at.route, e); further != nil {
+	if further := nextRequired(at.route, e); further != nil && at.optional(e) {
 		a.term.printf("  skip   go tool workshop watch %s (this exercise is optional)\n", further.ID)
 	}
 }

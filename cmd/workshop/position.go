@@ -120,7 +120,7 @@ func (at *position) chapterStart(of *course.Exercise) int {
 func (at *position) firstOpen(exercises []*course.Exercise, from int) *course.Exercise {
 	order := slices.Concat(exercises[from:], exercises[:from])
 	for _, e := range order {
-		if at.open(e) && !at.states.skipped(e, exercises) {
+		if at.open(e) && !at.skipped(e, exercises) {
 			return e
 		}
 	}
@@ -128,6 +128,16 @@ func (at *position) firstOpen(exercises []*course.Exercise, from int) *course.Ex
 		return order[i]
 	}
 	return exercises[len(exercises)-1]
+}
+
+// optional reports whether the learner may leave e out. An agenda requires all of its exercises.
+func (at *position) optional(e *course.Exercise) bool {
+	return e.Level == course.Stretch && (at.Agenda.IsZero() || !slices.Contains(at.route, e))
+}
+
+// skipped reports whether the learner has chosen to leave e out.
+func (at *position) skipped(e *course.Exercise, exercises []*course.Exercise) bool {
+	return (e.Level != course.Stretch || at.optional(e)) && at.states.skipped(e, exercises)
 }
 
 // finishedAgenda reports whether the learner follows an agenda and has passed all of its exercises.

@@ -83,3 +83,22 @@ func TestJoin_ReceivesAgenda(t *testing.T) {
 	l.run(0, "", "join", i.word, i.address())
 	l.run(0, "", "next").has("Your agenda is own")
 }
+
+func TestPosition_AgendaRequiresOptionalExercise(t *testing.T) {
+	c, err := course.Load("../..")
+	require.NoError(t, err)
+	day, err := agenda.Load(c, "one-day")
+	require.NoError(t, err)
+	at := &position{all: c.Exercises(), route: day.Exercises(c), states: states{}}
+	at.Agenda = day
+	for _, e := range at.route {
+		at.states[e] = untouched
+	}
+	last := at.route[len(at.route)-1]
+	require.Equal(t, course.Stretch, last.Level)
+	at.tested = at.route[len(at.route)-2]
+	at.states[at.route[0]], at.states[at.tested] = started, passed // the class moved on from the first exercise
+	if got := at.current(); got != last {
+		t.Errorf("after %s, the current exercise is %s, want %s", at.tested.ID, got.ID, last.ID)
+	}
+}
