@@ -195,6 +195,11 @@ func (a *activation) load(ctx actor.Context) error {
 		return err
 	}
 	a.client.place = place{cluster.FromContext(ctx), id}
+	transport := a.client.node.Remote()
+	if transport == nil {
+		return actor.ErrStopped // the node has been closed
+	}
+	a.client.types = transport.Types()
 	a.client.queues = ctx.System().Internal(bridge.Key{}).Store(ctx)
 	a.client.timing = newTiming(ctx)
 	hint := &prefetch.Hint{Events: a.journal != nil, Keys: a.retention > 0}

@@ -109,7 +109,7 @@ func (al *alarm) confirm(ctx actor.Context, m *statepb.Reminder, method string, 
 // callScheduled returns a handler that passes the request of call to next.
 func (al *alarm) callScheduled(call grains.ScheduledCall, next actor.ReceiveFunc) actor.ReceiveFunc {
 	return func(ctx actor.Context) {
-		request, err := al.client.node.Remote().Types().Decode(call.Type, call.Data)
+		request, err := al.client.types.Decode(call.Type, call.Data)
 		if err != nil {
 			ctx.Respond(err)
 			return

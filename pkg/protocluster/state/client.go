@@ -9,6 +9,7 @@ import (
 	"github.com/protocluster/workshop/pkg/protocluster/internal/base/bridge"
 	"github.com/protocluster/workshop/pkg/protocluster/internal/base/logs"
 	"github.com/protocluster/workshop/pkg/protocluster/internal/wire"
+	"github.com/protocluster/workshop/pkg/protocluster/remote"
 	"github.com/protocluster/workshop/pkg/protocluster/state/internal/storecall"
 )
 
@@ -39,6 +40,7 @@ type storeClient struct {
 	// These are set when the actor starts. A query has only the identity, and neither retries nor logs.
 	place
 	queues *admission.Store
+	types  *remote.Types // kept here because a node that is closed has no Remote, while its handlers may still run
 	timing *timing
 }
 

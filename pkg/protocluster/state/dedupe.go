@@ -125,7 +125,7 @@ func (d *deduplicator) answerFromStore(ctx actor.Context, c *call, arrival commi
 	if stored.Key == "" {
 		return false
 	}
-	reply := decodeReply(d.client.node.Remote().Types(), stored.Payload)
+	reply := decodeReply(d.client.types, stored.Payload)
 	if !c.matches(stored.Request, ctx) {
 		reply = c.errReused()
 	}

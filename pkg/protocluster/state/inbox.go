@@ -169,7 +169,7 @@ func (in *inbox) consume(ctx actor.Context, p *posted, r *request, next actor.Re
 		r.posted = p
 	}
 	in.steps.handle(ctx, r, func(ctx actor.Context) {
-		message, err := in.client.node.Remote().Types().Decode(p.messageType(), p.Payload.Data)
+		message, err := in.client.types.Decode(p.messageType(), p.Payload.Data)
 		switch {
 		case p.erased, p.withdrawn:
 		case err != nil:

@@ -383,3 +383,20 @@ func TestPost_RefusalsDoNotMultiplyTheRunsOfOtherMessages(t *testing.T) {
 		assert.LessOrEqual(s, runs.Load(), int32(2))
 	}, scripted(nil, state.Keep(store, state.Type[Account]{})), receiver, state.Reminders(store))
 }
+
+func TestPost_FromAHandlerThatOutlivesItsNode(t *testing.T) {
+	var posted atomic.Bool
+	runLetterbox(t, state.Type[Letters]{}, func(ctx actor.Context, text string) {
+		for node := cluster.FromContext(ctx); node.Remote() != nil; {
+			<-time.After(time.Second)
+		}
+		state.Post(ctx, letterbox, text)
+		posted.Store(true)
+	}, func(o *postOffice) {
+		o.tell("late")
+		testkit.Advance(5 * time.Second)
+		o.node.Close()
+		testkit.Advance(5 * time.Second)
+		assert.True(o, posted.Load(), "Post has panicked")
+	})
+}

@@ -138,7 +138,7 @@ func (x *sealing) answerOther(e *entry, o output, void bool) {
 	case commit.Consumed:
 		r.posted.record(&e.changes, plan.Store)
 	default:
-		stored, _ := r.call.encode(plan.Store, o.reply(plan.Then), x.client.node.Remote().Types()) // the key alone, after an error
+		stored, _ := r.call.encode(plan.Store, o.reply(plan.Then), x.client.types) // the key alone, after an error
 		e.replies = append(e.replies, stored)
 	}
 	if r.posted != nil && plan.Then != commit.Wait {

@@ -73,7 +73,7 @@ func post(ctx context.Context, p grains.Post) {
 	}
 	defer a.drafting.Unlock()
 	to, now := cluster.Identity{Kind: p.Kind, Identity: p.Identity}, time.Now()
-	name, data, err := a.client.node.Remote().Types().Encode(p.Message)
+	name, data, err := a.client.types.Encode(p.Message)
 	if err == nil && len(data) > maxPostBytes {
 		err = fmt.Errorf("the message has %d bytes, but the limit is %d", len(data), maxPostBytes)
 	}

@@ -192,7 +192,7 @@ func (x *sealing) storedAnswer(plan commit.Plan) ([]Reply, error) {
 	if x.answer >= 0 {
 		answer = x.outputs[x.answer].reply(plan.Then)
 	}
-	r, err := s.call.encode(plan.Store, answer, x.client.node.Remote().Types())
+	r, err := s.call.encode(plan.Store, answer, x.client.types)
 	// Without a key of the caller's, a request that changes nothing works with any reply.
 	changes := plan.Keep && x.facts.Changed
 	needed := s.arrival == commit.Keyed || changes || !s.Traceless()
