@@ -43,21 +43,21 @@ func (in *inbox) beginAttempt(p *posted) bool {
 	}
 	paused, err := in.client.paused(in.home, p.Method)
 	if err == nil && !p.hasTurn() {
-		err = in.loadCrashes(p)
+		err = in.loadHold(p)
 	}
 	_, limited := in.limits[p.Method]
+	needsBudget := p.held.Crashes == 0 && p.held.Queued.IsZero() // skipping an attempt would end its hold
 	switch {
 	case err != nil:
 	case p.held.Crashes >= crashes.Limit:
 		in.parkCrashing(p)
 	case paused:
 		in.awaitTurn(p)
-	case p.hasTurn():
-		return in.countAttempt(p)
-	case p.held.Crashes == 0 && !in.spendBudget(p):
-	case limited:
+	case needsBudget && !in.spendBudget(p):
+	case limited && !p.hasTurn():
 		in.awaitTurn(p)
 	default:
+		p.endWait()
 		return in.countAttempt(p)
 	}
 	return false

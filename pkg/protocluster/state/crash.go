@@ -47,17 +47,6 @@ func watchCrashes(ctx context.Context, node *cluster.Cluster) {
 
 func (in *inbox) crashes() *crashes.Watch { return &inspect.Of(in.client.node).Crashes }
 
-// loadCrashes sets p.held for a message from the inbox.
-func (in *inbox) loadCrashes(p *posted) error {
-	p.held = Hold{Message: p.Message}
-	if p.failure().Cause != errUnended.Error() { // it can have no crashes, so spare the read
-		return nil
-	}
-	stored, err := in.findHold(p.ID)
-	p.held.Crashes = stored.Crashes
-	return err
-}
-
 // suspects reports whether the attempt that is about to begin may repeat one that crashed a member.
 func (in *inbox) suspects(p *posted) bool {
 	in.attempts++

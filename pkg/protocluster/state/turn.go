@@ -71,10 +71,6 @@ func (in *inbox) takeTurn(ctx actor.Context, turn *statepb.Look) {
 	}
 	p, envelope := newPosted(ctx, h.Message)
 	p.held, p.dispatcher, p.blocks = h, ctx.Sender(), !p.Delayed
-	if f := p.failure(); !f.Since.IsZero() { // waiting is not failing
-		f.Since = f.Since.Add(max(time.Since(h.Queued), 0)).Truncate(time.Millisecond)
-		p.Error = f.String()
-	}
 	in.watch(p)
 	if ctx.HandleNext([]actor.Envelope{envelope}); p.reply.Completed() { // the mailbox is full
 		in.endAttempt(p)
@@ -84,7 +80,27 @@ func (in *inbox) takeTurn(ctx actor.Context, turn *statepb.Look) {
 }
 
 // hasTurn reports whether the dispatcher has started this attempt at p.
-func (p *posted) hasTurn() bool { return !p.held.Queued.IsZero() && p.dispatcher != nil }
+func (p *posted) hasTurn() bool { return p.dispatcher != nil }
+
+// endWait takes the time that p has spent in its queue off the time for which it has been failing.
+func (p *posted) endWait() {
+	if f := p.failure(); !f.Since.IsZero() && !p.held.Queued.IsZero() {
+		waited := max(time.Since(p.held.Queued), 0).Truncate(time.Millisecond)
+		f.Since, p.failingFor = f.Since.Add(waited), max(p.failingFor-waited, 0)
+		p.Error = f.String()
+	}
+}
+
+// loadHold sets p.held for a message from the inbox.
+func (in *inbox) loadHold(p *posted) error {
+	p.held = Hold{Message: p.Message}
+	if f := p.failure(); f.Since.IsZero() && f.Cause != errUnended.Error() { // a hold would make no difference, so spare the read
+		return nil
+	}
+	stored, err := in.findHold(p.ID)
+	p.held.Queued, p.held.Crashes = stored.Queued, stored.Crashes
+	return err
+}
 
 // watch makes sure that endAttempt is called for p, even if the activation ends first.
 func (in *inbox) watch(p *posted) {

@@ -241,7 +241,7 @@ func TestWithLimit_Mistakes(t *testing.T) {
 
 // A call that has failed once is paused for longer than its retry policy lasts.
 func TestPause_SurvivesRestartsAndIsNoFailure(t *testing.T) {
-	for _, method := range []string{"", bankpb.OrderGrainChargeMethod} {
+	for method, resumedWhileDown := range map[string]bool{"": false, bankpb.OrderGrainChargeMethod: true} {
 		var failures atomic.Int32
 		j := &jobs{work: func(context.Context, attempt) error {
 			if failures.Add(1) <= 2 {
@@ -257,6 +257,10 @@ func TestPause_SurvivesRestartsAndIsNoFailure(t *testing.T) {
 			testkit.Advance(time.Minute)
 			require.Len(j, j.made(), 1)
 
+			if resumedWhileDown { // the call then wakes before it gets a turn
+				time.AfterFunc(week, func() { _ = j.store.SetPause(j.Context(), state.Pause{Kind: bankpb.OrderGrainKind, Method: method}) })
+				j.nodes.Skip(2 * week)
+			}
 			j.pause(method, time.Time{})
 			testkit.Advance(30 * time.Second)
 			assert.Equal(j, []string{"a", "b"}, j.saved("1").Steps)
