@@ -35,6 +35,10 @@ type activation struct {
 	replies replier     // reports its outcome
 
 	drafting sync.Mutex // lets the goroutines that a handler waits for add to its changes
+
+	// These are nil until a method has called grain.Await. A restart ends an activation without canceling its handlers' context.
+	ended     context.Context
+	markEnded context.CancelFunc
 }
 
 // An instance is what all parts of an activation share. It doesn't change once the state is loaded.
@@ -242,6 +246,9 @@ func (a *activation) stop(ctx actor.Context, next actor.ReceiveFunc) {
 func (a *activation) end(ctx actor.Context, next actor.ReceiveFunc) {
 	if a.state.value == nil {
 		return
+	}
+	if a.markEnded != nil {
+		a.markEnded()
 	}
 	defer a.leave(a)
 	defer a.replies.abandon()

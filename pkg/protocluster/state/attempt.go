@@ -89,6 +89,7 @@ func (in *inbox) settle(handled []result, ending bool) {
 			stored = in.settleOne(r)
 		}
 	}
+	in.attempts += len(handled)
 	in.uncount(interrupted)
 	for _, r := range handled {
 		in.endAttempt(r.request.posted)

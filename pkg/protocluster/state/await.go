@@ -22,19 +22,26 @@ var errChangedInWork = errors.New("state: the state was changed between two call
 	"which runs in another goroutine; return the result from the work, and change the state in the continuation")
 
 // Await implements grains.Steps.
-func (k *keeper) Await(ctx context.Context) (retried bool, _ error) {
+func (k *keeper) Await(ctx context.Context) (abandoned context.Context, _ error) {
 	s := currentStep(ctx)
 	if s == nil || k.manual { // a Manual kind saves nothing between the steps
-		return false, nil
+		return nil, nil
 	}
 	s.awaits = true
-	w := &of(ctx).state
+	a := of(ctx)
+	w := &a.state
 	e, err := w.encode()
 	if saved := !s.Traceless(); saved || err != nil || w.changedSince(&s.start, w.ignoringOrder(e)) {
 		s.invalid = cmp.Or(s.invalid, errChangedBeforeAwait)
 	}
 	idempotent := s.arrival == commit.Request && k.readOnlyMethods[s.ctx.Method()] != nil
-	return s.arrival.Durable() || s.arrival.HasKey() || idempotent, s.invalid
+	if retried := s.arrival.Durable() || s.arrival.HasKey() || idempotent; !retried {
+		return nil, s.invalid
+	}
+	if a.ended == nil {
+		a.ended, a.markEnded = context.WithCancel(context.WithoutCancel(a.home))
+	}
+	return a.ended, s.invalid
 }
 
 // checkAwait makes a step invalid if it has called Await and then done what only the continuation may.

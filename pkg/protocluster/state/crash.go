@@ -17,8 +17,8 @@ import (
 // that record. Package crashes decides which attempts those are.
 
 const (
-	// maxSuspects is how many of its first attempts an activation checks. A message that was running during a crash is
-	// at the front of its inbox, so a long one costs no more writes than this.
+	// An activation looks for suspects until it has ended maxSuspects attempts. The messages that were running during a crash
+	// are at the front of their inbox, so the rest of a long one costs no writes.
 	maxSuspects = inboxPage
 	// The backoff after a crash quadruples from minCrashDelay to maxCrashDelay.
 	minCrashDelay, maxCrashDelay = 4 * time.Second, 4 * time.Minute
@@ -49,14 +49,13 @@ func (in *inbox) crashes() *crashes.Watch { return &inspect.Of(in.client.node).C
 
 // suspects reports whether the attempt that is about to begin may repeat one that crashed a member.
 func (in *inbox) suspects(p *posted) bool {
-	in.attempts++
 	switch {
 	case p.held.Crashes > 0:
 		return true
 	case p.hasTurn(): // it may have gone to the back of its queue since
 		return in.crashes().Predates(p.Due)
 	}
-	return in.attempts <= maxSuspects && in.crashes().Recent() && in.crashes().Predates(laterOf(p.Due, p.Wake))
+	return in.attempts < maxSuspects && in.crashes().Recent() && in.crashes().Predates(laterOf(p.Due, p.Wake))
 }
 
 // countAttempt counts the attempt at p in advance if it is a suspect. It reports whether the attempt may begin.

@@ -46,7 +46,7 @@ type inbox struct {
 
 	queueing []Hold             // to be saved before the next read; see awaitTurn
 	watched  map[string]*posted // the attempts in progress that have a turn or are counted, by ID
-	attempts int                // begun by this activation
+	attempts int                // that have ended in this activation
 }
 
 // posted is an outbox message on its way through the receiver's mailbox and handler.

@@ -51,12 +51,11 @@ func (pl *planner) set(ctx context.Context, name string, rule schedule.Rule) err
 		now = s.began // so that a time that the handler has read from the clock is still ahead
 	}
 	own := s.callOf(name)
-	if own != nil && own.withdrawn && s.awaited {
-		return nil // as if the cancellation had waited for the call
-	}
+	withdrawn := own != nil && own.withdrawn && s.awaited
 	starting := s.starting() && pl.state.version > 0
+	_, changed := pl.unsaved(draft, name)
 	timeout := !rule.Repeats() && rule.First.After(time.Now())
-	if _, changed := pl.unsaved(draft, name); timeout && !changed && !starting { // what is stored doesn't matter, so spare the read
+	if timeout && !changed && !starting && !withdrawn { // what is stored doesn't matter, so spare the read
 		draft.reminders = append(draft.reminders, booking{Appointment: pl.client.appointment(name, rule.First, 0)})
 		return nil
 	}
@@ -66,6 +65,9 @@ func (pl *planner) set(ctx context.Context, name string, rule schedule.Rule) err
 	}
 	if err != nil {
 		return err
+	}
+	if stillCanceled := withdrawn && b.At.IsZero(); stillCanceled {
+		return nil // as if the cancellation had waited for the call
 	}
 	if own != nil && !rule.Repeats() && rule.First.Equal(own.Due) {
 		rule.First = time.Time{} // the call wants to run again, and the clock has not moved

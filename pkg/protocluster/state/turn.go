@@ -17,7 +17,11 @@ const queueFor = time.Hour
 // awaitTurn puts p in its method's queue, instead of attempting it. The messages of one page share a write.
 func (in *inbox) awaitTurn(p *posted) {
 	now := time.Now().Truncate(time.Millisecond)
-	in.queueing = append(in.queueing, Hold{Message: p.heldUntil(now.Add(queueFor)), Queued: now, Crashes: p.held.Crashes})
+	h := Hold{Message: p.heldUntil(now.Add(queueFor)), Queued: p.held.Queued, Crashes: p.held.Crashes}
+	if h.Queued.IsZero() { // otherwise it keeps its place
+		h.Queued = now
+	}
+	in.queueing = append(in.queueing, h)
 	if len(in.queueing) == 1 {
 		in.steps.later(func() { in.saveQueueing() })
 	}
@@ -94,7 +98,7 @@ func (p *posted) endWait() {
 // loadHold sets p.held for a message from the inbox.
 func (in *inbox) loadHold(p *posted) error {
 	p.held = Hold{Message: p.Message}
-	if f := p.failure(); f.Since.IsZero() && f.Cause != errUnended.Error() { // a hold would make no difference, so spare the read
+	if neverHeld := p.Attempts == 0 && p.Wake.Sub(p.Due) < queueFor; neverHeld { // spare a first attempt the read
 		return nil
 	}
 	stored, err := in.findHold(p.ID)

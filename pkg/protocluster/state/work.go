@@ -22,8 +22,7 @@ type WorkStore interface {
 	// period and more text. It is empty if there is no such message.
 	FindSchedule(ctx context.Context, id cluster.Identity, name string) (Appointment, Schedule, error)
 
-	// Hold atomically postpones each message that is still stored, and replaces its hold. If the hold that it
-	// replaces and the new one are both queued, the earlier Queued stays.
+	// Hold atomically postpones each message that is still stored, and replaces its hold.
 	Hold(ctx context.Context, holds []Hold) error
 	// FindHold returns the hold of a message, or the zero Hold if it has none or it has ended.
 	FindHold(ctx context.Context, messageID string) (Hold, error)

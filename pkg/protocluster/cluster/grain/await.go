@@ -35,14 +35,14 @@ func Await[V any, R proto.Message](
 	ctx Context, work func(ctx context.Context) (V, error), then func(value V, err error) (R, error),
 ) (R, error) {
 	var none R
-	var retried bool
+	var abandoned context.Context
 	if steps, ok := ctx.Value(grains.StateKey{}).(grains.Steps); ok {
 		var err error
-		if retried, err = steps.Await(ctx); err != nil {
+		if abandoned, err = steps.Await(ctx); err != nil {
 			return none, err
 		}
 	}
-	actor.Reenter(ctx.Context, work, func(value V, err error) {
+	actor.Reenter(ctx.Context, untilAbandoned(abandoned, work), func(value V, err error) {
 		reply, err := then(value, err)
 		if err != nil {
 			respond(ctx.Context, nil, err)
@@ -50,10 +50,24 @@ func Await[V any, R proto.Message](
 		}
 		respond(ctx.Context, copyOf(orEmpty(reply)), nil)
 	})
-	if retried {
+	if abandoned != nil {
 		allowInterrupt(ctx)
 	}
 	return none, ErrLater
+}
+
+// untilAbandoned returns work with a context that is also canceled once abandoned is done, so that it doesn't run beside
+// its own retry. If abandoned is nil, it returns work.
+func untilAbandoned[V any](abandoned context.Context, work func(context.Context) (V, error)) func(context.Context) (V, error) {
+	if abandoned == nil {
+		return work
+	}
+	return func(ctx context.Context) (V, error) {
+		ctx, cancel := context.WithCancel(ctx)
+		defer cancel()
+		defer context.AfterFunc(abandoned, cancel)()
+		return work(ctx)
+	}
 }
 
 // allowInterrupt lets a move interrupt the Await that has just begun. That counts as no failure, so the warning is what

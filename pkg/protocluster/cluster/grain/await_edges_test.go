@@ -2,6 +2,7 @@ package grain_test
 
 import (
 	"context"
+	"errors"
 	"slices"
 	"sync/atomic"
 	"testing"
@@ -202,6 +203,30 @@ func TestSchedule_ResumedDuringAwaitIsOneOccurrence(t *testing.T) {
 		}
 		testkit.Advance(time.Minute)
 		assert.EqualValues(t, 1, savingsOf(t, store, "ada").Cents)
+	})
+}
+
+func TestSchedule_ChainSurvivesAPauseDuringItsCall(t *testing.T) {
+	var next time.Time
+	runCommands(t, func(ctx grain.Context, command string) error {
+		switch command {
+		case "start":
+			return bill(ctx, next)
+		case "stop":
+			return bill(ctx, time.Time{})
+		}
+		return slowly(ctx, 8*time.Second, func() error {
+			next = next.Add(time.Minute)
+			return errors.Join(addCharge(ctx), bill(ctx, next))
+		})
+	}, func(t *testing.T, store *memory.Store, call func(string, ...cluster.CallOption) error) {
+		next = time.Now()
+		for _, command := range []string{"start", "stop", "start"} {
+			require.NoError(t, call(command))
+			testkit.Advance(2 * time.Second)
+		}
+		testkit.Advance(150 * time.Second)
+		assert.EqualValues(t, 3, savingsOf(t, store, "ada").Cents)
 	})
 }
 

@@ -6,6 +6,7 @@ import (
 	"log/slog"
 	"slices"
 	"strconv"
+	"strings"
 	"sync"
 	"sync/atomic"
 	"testing"
@@ -227,6 +228,59 @@ func TestWithLimit_SurvivesItsDispatcher(t *testing.T) {
 	}
 }
 
+// Retries go to the back of the queue, and their waits there don't stop the clock of their policy for good.
+func TestWithLimit_FailingCallsTakeTurnsWithOthers(t *testing.T) {
+	j := &jobs{work: func(_ context.Context, a attempt) error {
+		if a.card == "down" {
+			return errProviderDown
+		}
+		return nil
+	}}
+	j.run(t, 1, func() {
+		for i := range 300 {
+			j.order(strconv.Itoa(i), "down")
+		}
+		testkit.Advance(time.Second)
+		j.order("healthy", "fine")
+		testkit.Advance(155 * time.Second)
+		assert.Len(j, j.saved("healthy").Steps, 1)
+		testkit.Advance(15 * time.Minute)
+		assert.Len(j, j.parked(), 300)
+	}, limit(0, 2), state.WithRetries(state.RetryPolicy{For: 2 * time.Second}))
+}
+
+// The queue is so long that each call is looked at again while it waits.
+func TestWithLimit_KeepsTheOrderForHours(t *testing.T) {
+	j := &jobs{work: taking(50 * time.Minute)}
+	j.run(t, 1, func() {
+		for i := range 4 {
+			j.order(strconv.Itoa(i), strconv.Itoa(i))
+			testkit.Advance(25 * time.Minute)
+		}
+		testkit.Advance(55 * time.Minute)
+		require.Len(j, j.made(), 4)
+		assert.True(j, slices.IsSortedFunc(j.made(), func(a, b attempt) int { return strings.Compare(a.card, b.card) }))
+	}, limit(1, 0))
+}
+
+func TestWithLimit_HoldsThroughAPanic(t *testing.T) {
+	j := &jobs{work: taking(30 * time.Second), place: func(ctx grain.Context, charge *bankpb.ChargeRequest) error {
+		if charge.GetCard() == "panic" {
+			panic("bug")
+		}
+		return bankpb.OrderGrainSelf(ctx).PostCharge(ctx, charge)
+	}}
+	j.run(t, 1, func() {
+		j.order("1", "a")
+		testkit.Advance(2 * time.Second)
+		_, err := bankpb.NewOrderGrainClient(j.nodes.Node(0).Cluster, "1").Place(j.Context(), &bankpb.PlaceRequest{Card: "panic"})
+		require.Error(j, err)
+		testkit.Advance(time.Minute)
+		assert.Equal(j, []string{"a"}, j.saved("1").Steps)
+		assert.Equal(j, 1, j.mostRunning)
+	}, limit(1, 0))
+}
+
 func TestWithLimit_Mistakes(t *testing.T) {
 	edition := state.Edition2026.Durable(memory.New(), state.Type[savings]{})
 	for want, opts := range map[string][]cluster.KindOption{
@@ -318,6 +372,27 @@ func TestCrashingCall_IsParkedAlone(t *testing.T) {
 			}, opts...)
 		})
 	}
+}
+
+func TestCrashingCall_IsFoundBehindManyOthers(t *testing.T) {
+	var fatal atomic.Bool
+	j := &jobs{place: func(ctx grain.Context, charge *bankpb.ChargeRequest) error {
+		return bankpb.OrderGrainSelf(ctx).PostCharge(ctx, charge, state.After(time.Second))
+	}, work: func(ctx context.Context, a attempt) error {
+		fatal.CompareAndSwap(false, a.card == "fatal")
+		return taking(10*time.Second)(ctx, a)
+	}}
+	j.run(t, 1, func() {
+		j.order("1", append(slices.Repeat([]string{"a"}, 40), "fatal")...)
+		for range 700 {
+			if testkit.Advance(2 * time.Second); fatal.Swap(false) {
+				j.nodes.Kill(0)
+				j.nodes.Restart(0)
+			}
+		}
+		assert.Len(j, j.parked(), 1)
+		assert.Len(j, j.saved("1").Steps, 40)
+	})
 }
 
 func TestCrashingCall_DeploysDoNotCount(t *testing.T) {

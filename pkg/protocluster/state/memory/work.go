@@ -68,9 +68,6 @@ func (s *Store) Hold(ctx context.Context, holds []state.Hold) error {
 				continue
 			}
 			m.Attempts, m.Wake, m.Error = h.Attempts, h.Wake, h.Error
-			if earlier := s.holds[h.ID].Queued; !earlier.IsZero() && earlier.Before(h.Queued) {
-				h.Queued = earlier
-			}
 			h.Message = *m
 			s.holds[h.ID] = h
 		}

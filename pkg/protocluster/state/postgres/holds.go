@@ -14,10 +14,9 @@ import (
 const (
 	// hold takes the arguments of postpone, followed by the columns queued and crashes.
 	hold = `WITH held AS (` + postpone + ` RETURNING id, kind, method, wake)
-		INSERT INTO grain_hold AS h (id, kind, method, wake, queued, crashes)
+		INSERT INTO grain_hold (id, kind, method, wake, queued, crashes)
 		SELECT id, kind, method, wake, ($5::timestamptz[])[array_position($1, id)], ($6::integer[])[array_position($1, id)] FROM held
-		ON CONFLICT (id) DO UPDATE SET wake = excluded.wake, crashes = excluded.crashes,
-			queued = CASE WHEN excluded.queued IS NOT NULL THEN least(h.queued, excluded.queued) END`
+		ON CONFLICT (id) DO UPDATE SET wake = excluded.wake, queued = excluded.queued, crashes = excluded.crashes`
 	// The comparisons with IS NOT DISTINCT FROM cannot use an index, so that the planner uses the primary key.
 	findHolds = selectMessage + `payload, queued, crashes FROM grain_outbox m, LATERAL (
 			SELECT queued, crashes FROM grain_hold h WHERE h.id = m.id AND h.wake IS NOT DISTINCT FROM m.wake OFFSET 0) h

@@ -26,10 +26,8 @@ const (
 	findSchedule = `SELECT name, repeated, cron, zone, serial, last, ` + schema.StoredCall + ` FROM grain_schedule s
 		WHERE kind = ? AND identity = ? AND name = ?`
 
-	upsertHold = `INSERT INTO grain_hold (id, kind, method, wake, queued, crashes)
-		SELECT id, kind, method, wake, $2, $3 FROM grain_outbox WHERE id = $1
-		ON CONFLICT (id) DO UPDATE SET wake = excluded.wake, crashes = excluded.crashes,
-			queued = min(coalesce(queued, excluded.queued), excluded.queued)`
+	upsertHold = `INSERT OR REPLACE INTO grain_hold (id, kind, method, wake, queued, crashes)
+		SELECT id, kind, method, wake, $2, $3 FROM grain_outbox WHERE id = $1`
 	findHold = selectMessage + `payload, queued, crashes FROM grain_outbox
 		JOIN (SELECT id, wake, queued, crashes FROM grain_hold) USING (id, wake) WHERE id = ?`
 )

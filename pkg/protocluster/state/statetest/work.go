@@ -130,7 +130,7 @@ func holds(base *suite) {
 	again.Wake, again.Queued = s.now.Add(2*time.Hour), s.now.Add(time.Hour)
 	held[1].Queued = time.Time{}
 	s.must(s.Hold(s.Context(), []state.Hold{again, held[1], {Message: state.Message{ID: "gone", Wake: s.now}, Queued: s.now}}))
-	s.wantQueue(4, "0 2 3")
+	s.wantQueue(4, "2 3 0")
 	s.wantHold("gone", state.Hold{})
 
 	s.must(s.Release(s.Context(), held[0], s.now)) // that hold has ended

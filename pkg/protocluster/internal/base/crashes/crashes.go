@@ -11,10 +11,10 @@ import (
 )
 
 const (
-	// Limit is the count at which a call is parked. A call that merely ran beside it stops short of that: it can be one
-	// ahead, and shares no attempt from the count alone on.
+	// Limit is the count at which a call is parked. A call that merely ran beside it stops short of that, because
+	// from the count alone on, it meets only the guilty call's first two attempts.
 	Limit = 5
-	// From these counts on, at most fewAtOnce such calls run on a member, and then one.
+	// From the count few on, at most fewAtOnce such calls run on a member. From alone on, a call runs beside no other that has a count.
 	few, alone = 2, 3
 	fewAtOnce  = 16
 	// suspectFor is how long after a crash its calls are expected to be attempted again. If one takes longer, it causes
@@ -25,9 +25,9 @@ const (
 // A Watch is one member's knowledge of crashes. The zero value is that of a member that is starting. It is safe for
 // concurrent use.
 type Watch struct {
-	mu          sync.Mutex
-	noticed     time.Time // when the member started, or last saw another fail
-	few, single int       // attempts in progress
+	mu      sync.Mutex
+	noticed time.Time      // when the member started, or last saw another fail
+	running [alone + 1]int // attempts in progress, by their count up to alone
 }
 
 // Notice records that the member has started, or that another has failed.
@@ -52,24 +52,24 @@ func (w *Watch) Recent() bool {
 }
 
 // Enter reports whether a call with the given count may begin. If so, Leave must be called with that count when it ends.
-func (w *Watch) Enter(count int) bool { return w.add(count, 1) }
-
-// Leave undoes Enter.
-func (w *Watch) Leave(count int) { w.add(count, -1) }
-
-func (w *Watch) add(count, n int) bool {
-	if count < few {
-		return true
-	}
+func (w *Watch) Enter(count int) bool {
 	w.mu.Lock()
 	defer w.mu.Unlock()
-	running, most := &w.few, fewAtOnce
-	if count >= alone {
-		running, most = &w.single, 1
-	}
-	if *running+n > most {
+	count = min(count, alone)
+	switch {
+	case count == 0:
+	case w.running[alone] > 0, count == few && w.running[few] == fewAtOnce:
+		return false
+	case count == alone && w.running[1]+w.running[few] > 0:
 		return false
 	}
-	*running += n
+	w.running[count]++
 	return true
+}
+
+// Leave undoes Enter.
+func (w *Watch) Leave(count int) {
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	w.running[min(count, alone)]--
 }
