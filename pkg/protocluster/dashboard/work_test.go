@@ -253,6 +253,9 @@ func TestInspect_ShowsASchedule(t *testing.T) {
 		testkit.Advance(5 * time.Minute)
 		ids, _ := s.calls("1")
 		require.Len(t, ids, 1)
+		for _, node := range s.Nodes() {
+			assert.Less(t, time.Duration(inspect.Of(node.Cluster).ReminderLag.Value()), 30*time.Second, "a paused schedule is not late")
+		}
 		row := `Charge\(\{"cents":"1200"\}\) .*\* \* \* \* \* \(UTC\) +.*call ` + ids[0]
 		text := s.inspect(orderKind + "/1")
 		assert.Regexp(t, `Schedules\n.*\n +`+row, text)

@@ -89,6 +89,7 @@ func keyOf(r Appointment) key { return key{r.ID, r.Name, r.Serial} }
 
 // A failure records a reminder's unsuccessful attempts.
 type failure struct {
+	waited           bool // the last attempt ended with errWaiting
 	errors, timeouts int
 	retryAt          time.Time
 	outdated         bool // the actor could not find the reminder in its store
@@ -299,7 +300,10 @@ func (s *scheduler) send(ctx actor.Context, r Appointment) {
 	s.recent[k] = ctx.System().Scheduler().SendOnce(recentFor, ctx.Self(), slow{k})
 	m := &statepb.Reminder{Name: r.Name, Id: r.occurrenceID(), DueMs: r.At.UnixMilli(), EveryMs: r.Every.Milliseconds(), Each: r.Each}
 	node, done := cluster.FromContext(ctx), ctx.System().NewFuture(0)
-	inspect.Of(node).ReminderLag.Observe(int64(time.Since(r.At)))
+	lag := time.Since(r.At)
+	if s.failed[k].waited {
+		lag = time.Since(r.Wake)
+	}
 	s.tasks.Go("deliver a reminder", func(ctx context.Context) {
 		ctx, cancel := context.WithTimeout(ctx, deliveryTimeout)
 		defer cancel()
@@ -307,7 +311,11 @@ func (s *scheduler) send(ctx actor.Context, r Appointment) {
 		done.Complete(outcome{err})
 	})
 	ctx.ReenterAfter(done, func(v any, _ error) {
-		if err := v.(outcome).err; err != nil {
+		err := v.(outcome).err
+		if !errors.Is(err, errWaiting) { // waiting for a pause or an earlier call is not being late
+			inspect.Of(node).ReminderLag.Observe(int64(lag))
+		}
+		if err != nil {
 			s.retry(ctx, r, err)
 		} else {
 			s.advance(ctx, r)
@@ -343,6 +351,7 @@ func (s *scheduler) retry(ctx actor.Context, r Appointment, err error) {
 	k := keyOf(r)
 	f := s.failed[k]
 	f.retryAt, f.outdated = time.Now(), errors.Is(err, errOutdated)
+	f.waited = errors.Is(err, errWaiting)
 	switch {
 	case errors.Is(err, errWaiting):
 		f.retryAt = f.retryAt.Add(backoff.Half(min(max(time.Since(r.At), minRetryDelay), maxRetryDelay)))
