@@ -33,7 +33,7 @@ const updateVariable = "TESTKIT_UPDATE_SCHEMA"
 // each, return its nonzero fields unchanged, and keep the name of an enum value that both versions have. If a made-up value
 // doesn't suit a field, add "sample" with a realistic value to that field in the file. To remove a field, add "sample": null.
 //
-// The made-up numbers are round and small, so test any arithmetic in Lift and Lower yourself.
+// The made-up numbers are round and small, and most collections have one element, so also test Lift and Lower with real data.
 // It cannot see which releases are deployed, whether a new field is already set, what a custom MarshalJSON method writes, or
 // Go constants other than those from 0 to 999 of a type with a String method.
 func CheckSchema(t testing.TB, kinds func(state.Store) []cluster.Kind, file string) {

@@ -107,6 +107,10 @@ func TestCheckSchema_AcceptsCorrectConversions(t *testing.T) {
 	toSeconds := func(d time.Duration) int64 { return int64(d / time.Second) }
 	toDuration := func(s int64) time.Duration { return time.Duration(s) * time.Second }
 	toTime := func(s int64) time.Time { return time.Unix(s, 0).In(time.FixedZone("", 3600)) }
+	type step struct {
+		Phase phase
+		N     int
+	}
 	for name, releases := range map[string][]release{
 		"a duration to seconds": boxing(toSeconds, toDuration),
 		"seconds to a duration": boxing(toDuration, toSeconds),
@@ -120,6 +124,18 @@ func TestCheckSchema_AcceptsCorrectConversions(t *testing.T) {
 			}
 			return set
 		}, func(set map[string]bool) []string { return slices.Collect(maps.Keys(set)) }),
+		"a list to a map by an enum": boxing(func(l []step) map[phase]int {
+			m := map[phase]int{}
+			for _, s := range l {
+				m[s.Phase] = s.N
+			}
+			return m
+		}, func(m map[phase]int) (l []step) {
+			for p, n := range m {
+				l = append(l, step{p, n})
+			}
+			return l
+		}),
 		"an appended constant": casting[phase, phaseAppended](),
 		"a renumbered enum": boxing(
 			func(p phase) phaseInserted { return phaseInserted(p * 2) }, func(p phaseInserted) phase { return phase(p / 2) }),

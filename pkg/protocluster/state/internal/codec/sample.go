@@ -143,8 +143,8 @@ func (m *sampler) collection(path string, s *shape) any {
 	if elem == nil {
 		return nil
 	}
-	if isList := !isMap && length == 0; isList && !m.sparse {
-		if second := m.tree(path+"[]", s.Elem); !bytes.Equal(text(second), text(elem)) { // a set may not hold duplicates
+	if isList := !isMap && length == 0; isList && !m.sparse && !s.Elem.hasFixedPart() { // Lift may make any part the key of a map
+		if second := m.tree(path+"[]", s.Elem); !bytes.Equal(text(second), text(elem)) {
 			return []any{elem, second}
 		}
 	}
@@ -155,6 +155,11 @@ func (m *sampler) collection(path string, s *shape) any {
 		return map[string]any{strings.Trim(string(text(name)), `"`): elem}
 	}
 	return nil
+}
+
+// hasFixedPart reports whether a part of the shape, other than a bool, has the same value in any two trees of one sample.
+func (s *shape) hasFixedPart() bool {
+	return slices.ContainsFunc(slices.Collect(maps.Values(s.parts(nil))), func(p part) bool { return p.Sample != nil || len(p.Values) > 0 })
 }
 
 // zeroScalar returns the zero value of the type t.
