@@ -51,6 +51,7 @@ func TestRun_RejectsMisplacedFlags(t *testing.T) {
 		"drop -all -kind user":  "-kind applies only to drop without -all",
 		"parked -all":           "-all applies only to retry and drop",
 		"retry A1 -waiting":     "-waiting applies only to retry -all",
+		"drop -all -limit 1":    "-limit applies only to lists",
 		"pause":                 "pause requires KIND",
 		"pause a B C":           "pause requires KIND",
 		"pause a -method B":     "-method applies only to",

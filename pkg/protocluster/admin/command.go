@@ -185,6 +185,10 @@ func (q *invocation) checkFlags(flags *flag.FlagSet) error {
 			only("retry -all and drop -all", "retry-all", "drop-calls")
 		case "kind":
 			only("drop without -all", "drop-kind")
+		case "limit":
+			if q.GetQuestion() == "drop-calls" || q.GetFilter().GetWaiting() {
+				only("lists; narrow the filter instead")
+			}
 		case "after":
 			narrowed = true
 			only("list, calls and parked", "list", "messages", "parked")

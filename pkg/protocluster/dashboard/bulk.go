@@ -43,6 +43,9 @@ func (r *Reporter) changeCalls(ctx context.Context, request *dashboardpb.AskRequ
 	if drop && f.text() == (filterText{Parked: true}) {
 		return nil, status.Error(codes.InvalidArgument, "to drop calls in bulk, select them with a filter")
 	}
+	if err := checkNamesAreWhole(request.GetFilter()); err != nil && (drop || !f.parked) {
+		return nil, err
+	}
 	databases, err := r.databases()
 	if err != nil {
 		return nil, err
@@ -59,6 +62,16 @@ func (r *Reporter) changeCalls(ctx context.Context, request *dashboardpb.AskRequ
 		return r.finishBulk(ctx, b, err, "admin: dropped posted calls", "filter", f.text())
 	}
 	return r.finishBulk(ctx, b, err, "admin: retrying posted calls", "filter", f.text())
+}
+
+// checkNamesAreWhole rejects "KIND/", which selects a whole kind but is what an unset shell variable leaves of an identity.
+func checkNamesAreWhole(f *dashboardpb.Filter) error {
+	for _, name := range []string{f.GetTo(), f.GetFrom()} {
+		if kind, identity, hasSlash := strings.Cut(name, "/"); hasSlash && identity == "" {
+			return status.Errorf(codes.InvalidArgument, "%.100q lacks an identity; to select the whole kind, give only %.100q", name, kind)
+		}
+	}
+	return nil
 }
 
 func (b *bulkResult) changePage(ctx context.Context, s *scan) error {
@@ -198,7 +211,7 @@ func (b *bulkResult) document() *document {
 	}
 	if b.Left > 0 {
 		d.Findings = append(d.Findings, finding{Text: "Left " + number(b.Left, "posted call", "posted calls") +
-			" unchanged. Only those that are parked or failing are retried."})
+			" unchanged. Only those that are parked or wait for a backoff after an error are retried."})
 	}
 	if b.Note != "" {
 		d.Findings = append(d.Findings, finding{Problem: true, Text: b.Note})

@@ -168,6 +168,7 @@ func TestBulk_SelectsWaitingCallsOnlyOnRequest(t *testing.T) {
 		assert.Contains(t, s.bulk("retry-all", &dashboardpb.Filter{To: orderKind}), "0 posted calls will be retried")
 		assert.Contains(t, s.bulk("drop-calls", &dashboardpb.Filter{To: orderKind}), "Dropped 0 posted calls")
 		assert.Contains(t, s.bulk("drop-calls", nil), "InvalidArgument")
+		assert.Contains(t, s.bulk("drop-calls", &dashboardpb.Filter{To: orderKind + "/", Waiting: true}), "lacks an identity")
 		assert.Contains(t, s.bulk("retry-calls", &dashboardpb.Filter{Waiting: true}), "name their receiver")
 		assert.Contains(t, s.bulk("retry-calls", &dashboardpb.Filter{To: orderKind, Method: "Charg", Waiting: true}), "has no method")
 		_, page := s.visitConsole("/drop", url.Values{"all": {"1"}, "waiting": {"1"}, "to": {orderKind + "/2"}})
