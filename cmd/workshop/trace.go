@@ -22,10 +22,12 @@ import (
 // showTrace runs an exercise's tests, and opens the trace of the first failure in a browser.
 func showTrace(ctx context.Context, a *app, args []string) error {
 	o, compare, open := suite.Options{Fresh: true}, true, true
+	var parsed *flag.FlagSet
 	names, err := flags("trace", args, func(f *flag.FlagSet) {
+		parsed = f
 		f.StringVar(&o.Run, "run", "", "run only the tests that match this `pattern`, and show one even if it passes")
 		f.Uint64Var(&o.Seed, "seed", 0, "run only this `seed`; 0 means each test's default seeds")
-		f.BoolVar(&compare, "compare", compare, "include a run of the reference solution with the same seed")
+		f.BoolVar(&compare, "compare", compare, "include a run of the reference solution with the same seed; off for 4.14 to 4.16, whose answer it shows")
 		f.BoolVar(&open, "open", open, "open the trace in a browser")
 	})
 	if err != nil {
@@ -51,7 +53,7 @@ func showTrace(ctx context.Context, a *app, args []string) error {
 		return errors.Join(printResult(a.term, r, a.runner.raceSkipReason),
 			errors.New("there is no trace, because the tests stopped before they recorded a step"))
 	}
-	if compare && e.HasCode() {
+	if compare && e.HasCode() && (!e.Puzzle || wasGiven(parsed, "compare")) {
 		if err := a.runner.addReference(ctx, e, t); err != nil {
 			fmt.Fprintf(a.term.stderr, "The trace omits the reference solution: %v\n", err)
 		}
@@ -62,6 +64,12 @@ func showTrace(ctx context.Context, a *app, args []string) error {
 	}
 	printSimulation(a.term, r, t)
 	return ctx.Err()
+}
+
+// wasGiven reports whether the command line has the named flag.
+func wasGiven(flags *flag.FlagSet, name string) (given bool) {
+	flags.Visit(func(f *flag.Flag) { given = given || f.Name == name })
+	return given
 }
 
 // printSimulation points to the trace of a failed simulation, unless shown is one. A test of a single

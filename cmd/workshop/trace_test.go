@@ -1,6 +1,8 @@
 package main
 
 import (
+	"bytes"
+	"os"
 	"path/filepath"
 	"strings"
 	"testing"
@@ -25,6 +27,17 @@ func TestTrace_ComparesWithReference(t *testing.T) {
 	require.NotNil(t, page.Reference)
 	assert.Equal(t, "Do(1)", page.Reference.Events[0].Text)
 	assert.True(t, page.Failure != nil && page.Reference.Failure == nil, "only the learner's run should fail")
+
+	manifest := filepath.Join("chapters", "chapter9", "exercises.json")
+	data, err := os.ReadFile(manifest)
+	require.NoError(t, err)
+	require.NoError(t, os.WriteFile(manifest, bytes.Replace(data, []byte(`"id":`), []byte(`"puzzle": true, "id":`), 1), 0o600))
+	for flag, compares := range map[string]bool{"-open=false": false, "-compare": true} {
+		l.run(0, "", "trace", flag, "9.1")
+		page, err = trace.ReadFile(name)
+		require.NoError(t, err)
+		assert.Equal(t, compares, page.Reference != nil, "a puzzle's trace with %s", flag)
+	}
 
 	l.solve()
 	l.run(1, "", "trace", "9.1").has("no test of 9.1 failed", "-run")

@@ -24,6 +24,7 @@ type Exercise struct {
 	Needs     []string // IDs of prerequisite exercises
 	Try       string   // optional command to run before starting
 	Draft     bool     // hidden from learners
+	Puzzle    bool     // a run of the reference solution gives the answer away, so a trace omits it by default
 	Tests     []string // the exact set of tests that must run
 	Wrong     []Wrong  // incorrect solutions, which must fail
 	Before    string   // for a stage, the incorrect solution that is the project after the previous stage
