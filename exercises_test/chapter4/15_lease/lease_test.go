@@ -52,8 +52,8 @@ func TestLease_SurvivesLateAnswers(t *testing.T) {
 		late := adversary.Delay(registry, n1, by).During(2, 3)
 		attacks = append(attacks,
 			attack{fmt.Sprintf("an outage of %vs", by), takeover.Schedule{cut.During(1.5, 1.5+by)}},
-			attack{fmt.Sprintf("an ok that is %vs late", by), takeover.Schedule{late}},
-			attack{fmt.Sprintf("a last ok that is %vs late", by), takeover.Schedule{late, cut.During(3, 20)}},
+			attack{fmt.Sprintf("a run with an ok that is %vs late", by), takeover.Schedule{late}},
+			attack{fmt.Sprintf("a run whose last ok is %vs late", by), takeover.Schedule{late, cut.During(3, 20)}},
 			attack{fmt.Sprintf("a pause of %vs before the last ok", by), takeover.Schedule{pause.During(2.1, 2.1+by), cut.During(2.2, 20)}},
 			attack{fmt.Sprintf("a pause of %vs after the last ok", by), takeover.Schedule{pause.During(2.3, 2.3+by), cut.During(2.2, 20)}},
 		)

@@ -18,8 +18,13 @@ func seconds(s float64) time.Duration { return time.Duration(s * float64(time.Se
 // beats sends the heartbeats from first to last, each on time.
 func (p probe) beats(first, last int) probe {
 	for n := first; n <= last; n++ {
-		p.lease.Sent(n, seconds(float64(n)))
+		p.sent(n, float64(n))
 	}
+	return p
+}
+
+func (p probe) sent(number int, at float64) probe {
+	p.lease.Sent(number, seconds(at))
 	return p
 }
 
@@ -46,13 +51,19 @@ func whyRefused() story.Failure {
 	case overtaken().serves(4.5) && !overtaken().ok(1, 4.4).serves(4.5):
 		return story.Failure{
 			Misconception: "answers-arrive-in-order",
-			Lesson:        "Your lease serves after ok 4, but no longer once ok 1 arrives late. An old ok takes nothing back.",
+			Lesson:        "Your lease ends earlier if an old ok arrives after a newer one. An old ok takes nothing back.",
 		}
 	case newProbe().beats(1, 1).ok(1, 1.2).beats(2, 2).ok(2, 2.2).beats(3, 4).serves(4.4) && !inOrder().serves(4.4):
 		return story.Failure{
 			Misconception: "expiry-is-final",
 			Lesson: "Your lease doesn't recover from two lost heartbeats, even when the next one is answered. " +
 				"The registry answers only as long as it has not replaced n1.",
+		}
+	case newProbe().beats(1, 4).ok(4, 4.2).serves(6.4) && !newProbe().sent(1, 4).ok(1, 4.2).serves(6.4):
+		return story.Failure{
+			Misconception: "heartbeats-are-on-time",
+			Lesson: "A prompt ok for a heartbeat sent at 4s renews your lease if its number is 4, but not if it is 1. " +
+				"A paused member skips heartbeats, so a number doesn't show when a heartbeat was sent.",
 		}
 	}
 	return story.Failure{Lesson: rule, Otherwise: rule}
@@ -61,6 +72,7 @@ func whyRefused() story.Failure {
 // whyOverlapped returns the lesson for a lease that served alongside n2 at the given time.
 func whyOverlapped(last exchange, at time.Duration) story.Failure {
 	idle, unanswered := newProbe().serves(15), newProbe().beats(1, 15).serves(15)
+	confusedAt := confusion()
 	switch {
 	case idle && unanswered:
 		return story.Failure{Lesson: "Your lease still serves after 15s without any ok. n1 must stop by itself, because stop can be lost."}
@@ -74,10 +86,16 @@ func whyOverlapped(last exchange, at time.Duration) story.Failure {
 			Misconception: "a-heartbeat-renews",
 			Lesson:        "Sending a heartbeat extends your lease, even if no ok follows. A heartbeat that is lost doesn't reach the registry.",
 		}
-	case newProbe().beats(1, 9).ok(1, 9.2).serves(9.2) && !newProbe().beats(1, 1).ok(1, 9.2).serves(9.2):
+	case confusedAt == 2:
 		return story.Failure{
 			Misconception: "any-ok-answers-the-latest",
-			Lesson:        "A late ok 1 renews your lease only if later heartbeats were sent. It proves nothing about those heartbeats.",
+			Lesson:        "A late ok renews your lease only if later heartbeats were sent. It proves nothing about those heartbeats.",
+		}
+	case confusedAt > 2:
+		return story.Failure{
+			Misconception: "answers-are-never-that-late",
+			Lesson: fmt.Sprintf("A very late ok 1 doesn't renew your lease after heartbeat %d, but it does after heartbeat %d. "+
+				"Any number of heartbeats can be sent before an ok arrives.", confusedAt-1, confusedAt),
 		}
 	}
 	rule := fmt.Sprintf("n1 was serving %v after it sent that heartbeat, and the registry waits for only 5s after it receives one.",
@@ -87,6 +105,20 @@ func whyOverlapped(last exchange, at time.Duration) story.Failure {
 		Lesson:        "Your lease ignores a very late ok, but the later an ok that counts, the later the lease ends. " + rule,
 		Otherwise:     rule,
 	}.If(!newProbe().beats(1, 1).ok(1, 9.2).serves(9.2) && lasts(last) > lasts(exchange{last.number, last.sent, last.sent}))
+}
+
+// confusion returns how many heartbeats must have been sent for a very late ok 1 to renew the lease, or 0 if it never does.
+func confusion() int {
+	for last := 1; last <= 20; last++ {
+		p, now := newProbe().beats(1, 1), float64(10+last)
+		for n := 2; n <= last; n++ {
+			p.sent(n, float64(10+n))
+		}
+		if p.ok(1, now+0.2).serves(now + 0.2) {
+			return last
+		}
+	}
+	return 0
 }
 
 // lasts returns when a lease ends whose only ok is that of e.

@@ -1,6 +1,7 @@
 package wallet_test
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"reflect"
@@ -81,20 +82,50 @@ func (w *world) whyLost() (f story.Failure, found bool) {
 			}, true
 		}
 	}
-	if w.overwrite != nil {
-		return w.overwrite.explain(), true
+	if o := w.overwrite; o != nil && (w.forced == nil || w.forced.revision != o.revision) {
+		return o.explain(), true
 	}
-	return f, false
+	if f, found = w.whyTorn(); found || w.forced == nil {
+		return f, found
+	}
+	return story.Failure{
+		Misconception: "a-failed-save-needs-a-new-version",
+		Happened: fmt.Sprintf("After a Save had failed, %s saved again, and replaced %s with %s.",
+			w.forced.by, show(w.forced.stored), show(w.forced.next)),
+		Lesson: "Accept doesn't allow the state in the first Save, but it allowed the second. " +
+			"A second Save must build on everything in the stored state, not only on what Accept compares.",
+	}, true
+}
+
+// whyTorn explains a deposit that was interrupted between two saves, and whose retry saved nothing.
+func (w *world) whyTorn() (story.Failure, bool) {
+	for _, a := range w.attempts {
+		if a.heldBefore != beforeSave || a.written == 0 || a.err == nil {
+			continue
+		}
+		all := w.attemptsAt(a.ID)
+		if retry := all[len(all)-1]; retry != a && retry.written == 0 {
+			return story.Failure{
+				Misconception: "the-id-is-saved-first",
+				Happened: fmt.Sprintf("%s was interrupted between two saves for %s, and %s acknowledged the retry without saving it.",
+					a.node.name, a.ID, retry.node.name),
+				Lesson: "The first save was enough to make the retry look like a duplicate, but not to put the money in the balance.",
+			}, true
+		}
+	}
+	return story.Failure{}, false
 }
 
 func (o overwrite) explain() story.Failure {
 	f := story.Failure{Happened: fmt.Sprintf("%s replaced %s, which it had never loaded, with %s.", o.by, show(o.stored), show(o.next))}
 	switch {
 	case !accepts(o.stored, nil):
-		f.Misconception = "equal-is-new-enough"
-		f.Otherwise = "Accept returned true for these two states, although the second doesn't build on the first."
-		f.Lesson = f.Otherwise + " It also lets a state replace itself."
-		return f.If(accepts(o.next, o.next))
+		const allowed = "Accept returned true for these two states, although the second doesn't build on the first. "
+		f.Misconception = "larger-is-newer"
+		f.Lesson = allowed + "Accept needs proof that the member has seen the stored state, and a larger or later value is no proof."
+		if accepts(o.next, o.stored) {
+			f.Misconception, f.Lesson = "equal-is-new-enough", allowed+"It returns true for them in the opposite order too."
+		}
 	case o.reloaded:
 		f.Misconception = "looks-before-saving"
 		f.Lesson = "Deposit did call Load, but the member was paused after that. A pause can follow any check that a member makes."
@@ -109,11 +140,22 @@ func (o overwrite) explain() story.Failure {
 func (w *world) whyDoubled(excess int64) (story.Failure, bool) {
 	for _, a := range w.attempts {
 		saved := slices.DeleteFunc(w.attemptsAt(a.ID), func(a *attempt) bool { return a.applied == 0 })
+		if len(saved) == 1 && saved[0].reapplied && saved[0].written > 1 {
+			saved = append(saved, saved[0])
+		}
 		if len(saved) < 2 || a.Amount != excess {
 			continue
 		}
+		slices.SortFunc(saved, func(a, b *attempt) int { return cmp.Compare(a.revision, b.revision) })
 		f := w.doubled
-		f.Happened = fmt.Sprintf("%s was saved by %s, and its retry was saved again by %s.", a.ID, saved[0].node.name, saved[1].node.name)
+		if saved[1].reapplied {
+			f = story.Failure{
+				Misconception: "a-reload-has-no-duplicates",
+				Lesson: saved[1].node.name + " called Load after its Save had failed, and added the deposit to a state " +
+					"that already had it. A check for a duplicate holds only for the state that was checked.",
+			}
+		}
+		f.Happened = fmt.Sprintf("%s was saved by %s, and then saved again by %s.", a.ID, saved[0].node.name, saved[1].node.name)
 		for i, e := range w.entries {
 			if call := e.event.Call; e.event.Lane == "client" && (call == saved[0].call || call == saved[1].call) {
 				w.entries[i].event.Step, w.entries[i].event.Again = 1, call == saved[1].call

@@ -54,9 +54,11 @@ func (w *world) loseReply(d wallet.Deposit) {
 }
 
 // disrupt makes m happen to the owner's next call to the store that it applies to.
-func (w *world) disrupt(m mishap) {
+func (w *world) disrupt(m mishap) { w.disruptNode(w.owner, m) }
+
+func (w *world) disruptNode(n *node, m mishap) {
 	w.disturbed = true
-	w.locked(func() { w.owner.mishap = m })
+	w.locked(func() { n.mishap = m })
 }
 
 // pauseDuring sends d, pauses the owner at the point that trap selects, and replaces it once its lease has expired.

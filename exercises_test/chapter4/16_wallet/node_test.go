@@ -1,6 +1,7 @@
 package wallet_test
 
 import (
+	"bytes"
 	"context"
 	"errors"
 	"fmt"
@@ -36,25 +37,28 @@ type node struct {
 	cancel context.CancelFunc
 
 	// The other fields are guarded by world.mu.
-	attempt  *attempt         // the latest one
-	trap     func(point) bool // selects the point at which the node is held
-	held     chan struct{}    // not nil while the node is held; closed to release it
-	mishap   mishap           // for the next call that it applies to
-	zombies  int              // calls since the crash
-	active   bool
-	loads    int // calls to Load, successful or not
-	loaded   bool
-	reloaded bool // Load has succeeded since Deposit was last called
+	attempt    *attempt         // the latest one
+	trap       func(point) bool // selects the point at which the node is held
+	held       chan struct{}    // not nil while the node is held; closed to release it
+	mishap     mishap           // for the next call that it applies to
+	zombies    int              // calls since the crash
+	active     bool
+	loads      int // calls to Load, successful or not
+	loaded     bool
+	reloaded   bool // Load has succeeded since Deposit was last called
+	recovered  bool // Load has succeeded since a Save last failed
+	depositing bool // the latest attempt has reached Deposit
 }
 
 func (n *node) reach(p point) error {
 	w := n.world
 	w.mu.Lock()
 	if p == beforeDeposit {
-		n.reloaded = false
+		n.reloaded, n.depositing = false, true
 	}
 	if n.trap != nil && (n.trap(p) || p == beforeReply) {
 		n.trap, n.held = nil, make(chan struct{})
+		n.attempt.heldBefore = p
 		n.attempt.heldAt <- p
 	}
 	held := n.held
@@ -109,7 +113,7 @@ func (n *node) load() (data []byte, err error) {
 		if n.suffers(loadFails) {
 			return errStore
 		}
-		data, n.loaded, n.reloaded = n.world.store.load(n.name), true, true
+		data, n.loaded, n.reloaded, n.recovered = n.world.store.load(n.name), true, true, true
 		n.world.record(story.Message("store", n.name, "loads "+show(data)), n.name+" loads "+show(data))
 		return nil
 	})
@@ -122,24 +126,51 @@ func (n *node) save(data []byte) error {
 	a.saves++
 	n.world.mu.Unlock()
 	return n.call(func() error {
-		if n.suffers(saveFails) {
-			a.saveErr = errStore
-			return errStore
-		}
-		w, err := n.world.store.save(n.name, data)
-		e := trace.Event{Kind: trace.Message, Lane: n.name, To: "store", Text: "saves " + show(data), Failed: err != nil, Cause: w.overwrites()}
+		err := n.write(a, data)
 		if err != nil {
-			e.Text, a.saveErr = "is rejected: "+show(data), err
-		} else {
-			a.applied++
-		}
-		n.world.record(e, n.name+" "+e.Text)
-		if w.overwrites() {
-			n.world.overwrite = &overwrite{w, n.reloaded}
-		}
-		if err == nil && n.suffers(saveTimesOut) {
-			return errStore
+			a.failed, n.recovered = data, false
 		}
 		return err
 	})
+}
+
+// write handles a Save of attempt a that has reached the store.
+func (n *node) write(a *attempt, data []byte) error {
+	if n.suffers(saveFails) {
+		a.saveErr = errStore
+		return errStore
+	}
+	w, err := n.world.store.save(n.name, data)
+	e := trace.Event{Kind: trace.Message, Lane: n.name, To: "store", Text: "saves " + show(data), Failed: err != nil, Cause: w.overwrites()}
+	if err != nil {
+		e.Text, a.saveErr = "is rejected: "+show(data), err
+	}
+	n.world.record(e, n.name+" "+e.Text)
+	if err != nil {
+		return err
+	}
+	n.applied(a, w)
+	if n.suffers(saveTimesOut) {
+		return errStore
+	}
+	return nil
+}
+
+// applied keeps the evidence that w, an accepted write of attempt a, provides for a failed audit.
+func (n *node) applied(a *attempt, w write) {
+	a.applied, a.revision = a.applied+1, w.revision+1
+	if n.depositing {
+		a.written++
+	}
+	if w.overwrites() {
+		n.world.overwrite = &overwrite{w, n.reloaded}
+	}
+	if a.failed == nil {
+		return
+	}
+	a.reapplied = a.reapplied || n.recovered
+	if !bytes.Equal(w.stored, a.failed) && !accepts(w.stored, a.failed) {
+		n.world.forced = &w
+	}
+	a.failed = nil
 }

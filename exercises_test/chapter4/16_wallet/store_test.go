@@ -23,6 +23,7 @@ type write struct {
 	stored, next []byte
 	accepted     bool
 	stale        bool // the member had not seen stored
+	revision     int  // of stored
 }
 
 func newStore() *store { return &store{seen: map[string]int{}} }
@@ -37,7 +38,7 @@ func (st *store) load(by string) []byte {
 func (st *store) save(by string, data []byte) (write, error) {
 	st.mu.Lock()
 	defer st.mu.Unlock()
-	w := write{by: by, stored: st.data, next: data, stale: st.seen[by] != st.revision}
+	w := write{by: by, stored: st.data, next: data, stale: st.seen[by] != st.revision, revision: st.revision}
 	stored, storedErr := decode(w.stored)
 	next, nextErr := decode(w.next)
 	if err := errors.Join(storedErr, nextErr); err != nil {

@@ -17,6 +17,8 @@ var (
 	d1 = wallet.Deposit{ID: "d1", Amount: 10}
 	d2 = wallet.Deposit{ID: "d2", Amount: 20}
 	d3 = wallet.Deposit{ID: "d3", Amount: 40}
+
+	resumedWithDuplicate = story.Failure{Lesson: "A member that resumes may hold a deposit that its successor has already applied."}
 )
 
 // others makes n deposits of 5, as other clients would. Their IDs are in no order.
@@ -101,6 +103,7 @@ func round2() []func(*world) {
 
 func round3() []func(*world) {
 	scenarios := []func(*world){func(w *world) {
+		w.doubled = resumedWithDuplicate
 		w.deposit(d1)
 		paused := w.pauseDuring(d2, at(beforeSave))
 		w.deposit(d2)
@@ -108,12 +111,20 @@ func round3() []func(*world) {
 		w.resume(paused)
 		w.audit()
 	}}
-	// The member is paused at every point of its first or second deposit, while its successor makes up to three.
+	for _, m := range []mishap{"", saveFails, saveTimesOut, loadFails} {
+		scenarios = append(scenarios, pauses(m)...)
+	}
+	return scenarios
+}
+
+// pauses returns scenarios in which a member is paused at every point of its first or second deposit, while its successor
+// makes up to three. Unless m is "", m happens to the member once it resumes.
+func pauses(m mishap) (scenarios []func(*world)) {
 	for _, earlier := range [][]wallet.Deposit{{d1}, nil} {
 		for _, meanwhile := range [][]wallet.Deposit{{d3}, {{ID: "d4", Amount: 1}}, {d2}, {d3, d2, {ID: "d4", Amount: 1}}, nil} {
 			for n := range 2 * maxPoints {
 				scenarios = append(scenarios, func(w *world) {
-					w.doubled = story.Failure{Lesson: "A member that resumes may hold a deposit that its successor has already applied."}
+					w.doubled = resumedWithDuplicate
 					for _, d := range earlier {
 						w.deposit(d)
 					}
@@ -121,6 +132,7 @@ func round3() []func(*world) {
 					for _, d := range meanwhile {
 						w.deposit(d)
 					}
+					w.disruptNode(paused.node, m)
 					if !w.resume(paused) && !slices.Contains(meanwhile, d2) {
 						w.deposit(d2)
 					}

@@ -39,6 +39,7 @@ type world struct {
 	failure   *story.Failure
 	entries   []entry
 	overwrite *overwrite
+	forced    *write // succeeded in place of a failed Save that Accept would not have allowed
 }
 
 // An entry is an event on the trace's page, and its row in the report if it has one.
@@ -69,6 +70,11 @@ type attempt struct {
 	saves, applied int
 	saveErr        error  // of a Save that was not applied
 	unsaved        string // why the deposit was not in the store when it was acknowledged, or ""
+	failed         []byte // the state in the latest Save that returned an error
+	written        int    // how many of the applied saves came from Deposit
+	revision       int    // of the store, after the latest applied Save
+	reapplied      bool   // a Save was applied after a failed Save and a Load
+	heldBefore     point  // where the member was crashed or paused, or ""
 }
 
 // simulate runs a scenario in a bubble of its own.
@@ -168,7 +174,7 @@ func (w *world) send(d wallet.Deposit, trap func(point) bool) *attempt {
 		if !n.active {
 			w.record(trace.Event{Lane: n.name, Kind: trace.Start, Identity: identity, Text: "activates the wallet"}, "")
 		}
-		n.attempt, n.trap, n.active = a, trap, true
+		n.attempt, n.trap, n.active, n.depositing = a, trap, true, false
 	})
 	go func() {
 		defer close(a.done)
