@@ -7,7 +7,6 @@ import (
 	"time"
 
 	"github.com/protocluster/workshop/pkg/protocluster/cluster"
-	"github.com/protocluster/workshop/pkg/protocluster/internal/base/backoff"
 	"github.com/protocluster/workshop/pkg/protocluster/internal/base/crashes"
 	"github.com/protocluster/workshop/pkg/protocluster/internal/inspect"
 	"github.com/protocluster/workshop/pkg/protocluster/state/internal/storecall"
@@ -16,17 +15,13 @@ import (
 // An attempt that may crash its member is stored as having done so before it begins. Any outcome then replaces
 // that record. Package crashes decides which attempts those are.
 
-const (
-	// An activation looks for suspects until it has ended maxSuspects attempts. The messages that were running during a crash
-	// are at the front of their inbox, so the rest of a long one costs no writes.
-	maxSuspects = inboxPage
-	// The backoff after a crash quadruples from minCrashDelay to maxCrashDelay.
-	minCrashDelay, maxCrashDelay = 4 * time.Second, 4 * time.Minute
-)
+// An activation looks for suspects until it has ended maxSuspects attempts. The messages that were running during a crash
+// are at the front of their inbox, so the rest of a long one costs no writes.
+const maxSuspects = inboxPage
 
 var (
 	errUnended = errors.New("the latest attempt is still running, or its member has crashed")
-	errCrashes = errors.New("several attempts in a row have ended with a crash of their member, as when it runs out of memory")
+	errCrashes = errors.New("all of its latest attempts have ended with a crash of their member, as when it runs out of memory")
 )
 
 // watchCrashes notes that node has started, and then each member that fails, until ctx is done.
@@ -60,25 +55,23 @@ func (in *inbox) suspects(p *posted) bool {
 
 // countAttempt counts the attempt at p in advance if it is a suspect. It reports whether the attempt may begin.
 func (in *inbox) countAttempt(p *posted) bool {
-	count := p.held.Crashes
 	if !in.suspects(p) {
 		return true
 	}
-	if !in.crashes().Enter(count) {
-		_ = in.saveHolds(Hold{Message: p.heldUntil(time.Now().Add(backoff.Half(minCrashDelay))), Crashes: count}) // or the sweep nudges
-		return false
-	}
 	p.counted = true
 	in.watch(p)
-	return in.saveHolds(p.crashed(backoff.Half(min(minCrashDelay<<(2*count), maxCrashDelay)))) == nil
+	return in.saveHolds(p.crashed(crashes.Backoff(p.held.Crashes+1))) == nil
 }
 
 // crashed returns what is stored about p while its attempt is counted. The next attempt is after the given delay.
 func (p *posted) crashed(delay time.Duration) Hold {
-	m, f := p.Message, p.failure()
+	h, f := Hold{Message: p.Message, Crashes: p.held.Crashes + 1}, p.failure()
 	f.Cause = errUnended.Error()
-	m.Attempts, m.Error, m.Wake = max(m.Attempts, 1), f.String(), time.Now().Add(delay).Truncate(time.Millisecond)
-	return Hold{Message: m, Queued: p.held.Queued, Crashes: p.held.Crashes + 1} // a new dispatcher must find it in its queue
+	h.Attempts, h.Error, h.Wake = max(h.Attempts, 1), f.String(), time.Now().Add(delay).Truncate(time.Millisecond)
+	if p.held.Crashes == 0 { // a new dispatcher must find it in its queue; only a call that has met a crash leaves that to back off
+		h.Queued = p.held.Queued
+	}
+	return h
 }
 
 // parkCrashing parks p, which has crashed too many members.

@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"github.com/protocluster/workshop/pkg/protocluster/actor"
+	"github.com/protocluster/workshop/pkg/protocluster/internal/base/crashes"
 	"github.com/protocluster/workshop/pkg/protocluster/internal/base/grains"
 	"github.com/protocluster/workshop/pkg/protocluster/internal/gen/statepb"
 	"github.com/protocluster/workshop/pkg/protocluster/state/internal/commit"
@@ -315,7 +316,7 @@ func (in *inbox) hold(ctx actor.Context, unfinished []*posted) bool {
 	for _, p := range unfinished {
 		var err error
 		if p.counted {
-			err = in.saveHolds(p.crashed(holdFor))
+			err = in.saveHolds(p.crashed(max(holdFor, crashes.Backoff(p.held.Crashes+1))))
 		} else {
 			err = in.postpone(ctx, p.heldUntil(time.Now().Add(holdFor)))
 		}

@@ -104,10 +104,7 @@ func (q queuedKind) Attempt(ctx context.Context, c dispatch.Call) {
 
 func (q queuedKind) Release(ctx context.Context, c dispatch.Call) {
 	_ = q.call(ctx, func(ctx context.Context) error {
-		wake := c.Wake
-		if backsOff := time.Until(wake) <= maxCrashDelay; !backsOff {
-			wake = time.Now().Add(minRetryDelay).Truncate(time.Millisecond)
-		}
+		wake := time.Now().Add(minRetryDelay).Truncate(time.Millisecond)
 		return q.work.Release(ctx, Hold{Message: Message{ID: c.ID, Wake: c.Wake}}, wake)
 	})
 }

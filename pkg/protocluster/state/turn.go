@@ -69,10 +69,6 @@ func (in *inbox) takeTurn(ctx actor.Context, turn *statepb.Look) {
 		acknowledge(ctx.System(), ctx.Sender())
 		return
 	}
-	if backsOff := h.Crashes > 0 && time.Until(h.Wake) <= maxCrashDelay; backsOff { // it joins the queue again when it wakes
-		acknowledge(ctx.System(), ctx.Sender())
-		return
-	}
 	p, envelope := newPosted(ctx, h.Message)
 	p.held, p.dispatcher, p.blocks = h, ctx.Sender(), !p.Delayed
 	in.watch(p)
@@ -120,9 +116,6 @@ func (in *inbox) endAttempt(p *posted) {
 		return
 	}
 	delete(in.watched, p.ID)
-	if p.counted {
-		in.crashes().Leave(p.held.Crashes)
-	}
 	if p.dispatcher != nil {
 		acknowledge(in.home.System(), p.dispatcher)
 	}

@@ -340,32 +340,47 @@ func TestPause_StopsTheSchedulesOfAKindWithoutAnEdition(t *testing.T) {
 	}, j.kind(state.Durable(j.store, state.Type[savings]{})))
 }
 
-// The innocent calls take so long that they are running during every crash, on the only member.
+// supervise runs the only member until a call is parked, and restarts it whenever fatal is set. It returns the number of crashes.
+// To save time, the member is down whenever no call is in progress or due.
+func (j *jobs) supervise(fatal *atomic.Bool) (crashes int) {
+	for began := time.Now(); len(j.parked()) == 0 && time.Since(began) < 4*time.Hour; {
+		testkit.Advance(2 * time.Second)
+		due, err := j.store.Backlog(j.Context(), time.Now().Add(2*time.Minute), cluster.Identity{}, 1)
+		require.NoError(j, err)
+		j.mu.Lock()
+		idle := j.running == 0 && len(due) == 0 && len(j.attempts) > 0
+		j.mu.Unlock()
+		if fatal.Swap(false) {
+			crashes++
+			j.nodes.Kill(0)
+			j.nodes.Restart(0)
+		} else if queued, _ := j.store.Queue(j.Context(), bankpb.OrderGrainKind, bankpb.OrderGrainChargeMethod, 2); idle && len(queued) == 0 {
+			j.nodes.Skip(100 * time.Second)
+		}
+	}
+	return crashes
+}
+
+// crashing returns work that takes ten seconds, and sets fatal if its card is "fatal".
+func crashing(fatal *atomic.Bool) func(context.Context, attempt) error {
+	return func(ctx context.Context, a attempt) error {
+		fatal.CompareAndSwap(false, a.card == "fatal")
+		return taking(10*time.Second)(ctx, a)
+	}
+}
+
 func TestCrashingCall_IsParkedAlone(t *testing.T) {
 	for name, opts := range map[string][]cluster.KindOption{"plain": nil, "limited": {limit(10, 0)}, "batched": {state.BatchCommits()}} {
 		t.Run(name, func(t *testing.T) {
 			var fatal atomic.Bool
-			j := &jobs{work: func(ctx context.Context, a attempt) error {
-				if a.card == "fatal" {
-					fatal.Store(true)
-				}
-				return taking(5*time.Minute)(ctx, a)
-			}}
+			j := &jobs{work: crashing(&fatal)}
 			j.run(t, 1, func() {
 				for i, card := range []string{"a", "b", "fatal", "c"} {
 					j.order(strconv.Itoa(i), card)
 				}
-				crashes := 0
-				for range 1500 {
-					if testkit.Advance(2 * time.Second); fatal.Swap(false) {
-						crashes++
-						j.nodes.Kill(0)
-						j.nodes.Restart(0)
-					}
-				}
-				assert.Equal(j, 6, crashes)
-				fatals := slices.DeleteFunc(j.made(), func(a attempt) bool { return a.card != "fatal" })
-				assert.Greater(j, fatals[4].began.Sub(fatals[3].began), 30*time.Second, "the backoff")
+				began := time.Now()
+				assert.Equal(j, 11, j.supervise(&fatal))
+				assert.Greater(j, time.Since(began), 15*time.Minute, "the backoff")
 				require.Len(j, j.parked(), 1)
 				assert.Equal(j, "2", j.parked()[0].To.Identity)
 				assert.Equal(j, []string{"a", "b", "c"}, slices.Concat(j.saved("0").Steps, j.saved("1").Steps, j.saved("3").Steps))
@@ -376,22 +391,31 @@ func TestCrashingCall_IsParkedAlone(t *testing.T) {
 
 func TestCrashingCall_IsFoundBehindManyOthers(t *testing.T) {
 	var fatal atomic.Bool
-	j := &jobs{place: func(ctx grain.Context, charge *bankpb.ChargeRequest) error {
+	j := &jobs{work: crashing(&fatal), place: func(ctx grain.Context, charge *bankpb.ChargeRequest) error {
 		return bankpb.OrderGrainSelf(ctx).PostCharge(ctx, charge, state.After(time.Second))
-	}, work: func(ctx context.Context, a attempt) error {
-		fatal.CompareAndSwap(false, a.card == "fatal")
-		return taking(10*time.Second)(ctx, a)
 	}}
 	j.run(t, 1, func() {
 		j.order("1", append(slices.Repeat([]string{"a"}, 40), "fatal")...)
-		for range 700 {
-			if testkit.Advance(2 * time.Second); fatal.Swap(false) {
-				j.nodes.Kill(0)
-				j.nodes.Restart(0)
-			}
-		}
-		assert.Len(j, j.parked(), 1)
+		assert.Equal(j, 11, j.supervise(&fatal))
 		assert.Len(j, j.saved("1").Steps, 40)
+	})
+}
+
+func TestCrashingCall_OthersRunTogetherAfterward(t *testing.T) {
+	j := &jobs{work: taking(30 * time.Second)}
+	j.run(t, 1, func() {
+		for i := range 60 {
+			j.order(strconv.Itoa(i), "a")
+		}
+		for range 4 {
+			testkit.Advance(20 * time.Second)
+			j.nodes.Kill(0)
+			j.nodes.Restart(0)
+		}
+		testkit.Advance(2 * time.Minute)
+		for i := range 60 {
+			assert.Len(j, j.saved(strconv.Itoa(i)).Steps, 1)
+		}
 	})
 }
 

@@ -120,7 +120,7 @@ func (h handler) failAtFirst() error {
 }
 
 // maxKills is more than a call may cause before it is parked.
-const maxKills = 8
+const maxKills = 13
 
 // kill crashes the member. It gives up after maxKills runs, so that its history ends.
 func (h handler) kill() error {

@@ -179,13 +179,13 @@ func (s store) Postpone(ctx context.Context, m state.Message) error {
 	return s.Store.Postpone(ctx, m)
 }
 
-// Hold implements [state.WorkStore]. It shortens the backoff after a crash, which also makes the suspects run together.
+// Hold implements [state.WorkStore]. It shortens the backoff after a crash, so that a killer is parked within minutes.
 func (s store) Hold(ctx context.Context, holds []state.Hold) error {
 	holds = slices.Clone(holds)
 	for i := range holds {
 		h := &holds[i]
-		if soon := time.Now().Add(5 * time.Second).Truncate(time.Millisecond); h.Queued.IsZero() && h.Wake.After(soon) {
-			h.Wake = soon
+		if delay := time.Until(h.Wake); h.Queued.IsZero() && delay > time.Second {
+			h.Wake = time.Now().Add(time.Second + delay/60).Truncate(time.Millisecond)
 		}
 		if s.lab.bug.hold != nil {
 			s.lab.bug.hold(h)
