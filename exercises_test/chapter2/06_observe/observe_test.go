@@ -474,7 +474,7 @@ func TestMeter_ConcurrentFailures(t *testing.T) {
 		}
 		s.Settle(blocked)
 		all.Wait()
-		if got := w.read("worker").Failed; int(got) != len(workers) {
+		if got := w.read("worker").Failed; got != len(workers) {
 			s.Fatal(story.Failure{
 				Happened: "Twenty workers each panicked once, at the same time.", Got: fmt.Sprint(got, " failed"), Want: "20 failed",
 				Lesson: "Every panic must count as one failure.", Read: "counting-failures",

@@ -55,7 +55,6 @@ func judge(members []memberInfo, twice int, last point) verdict {
 		waiting += m.unavailable()
 		idle = max(idle, m.Idle)
 	}
-	problem := stuck.problem(last)
 	where := number(identities, "identity", "identities") + " on " + number(up, "member", "members")
 	if stuck.paused != "" {
 		where += "; paused: " + stuck.paused
@@ -72,8 +71,8 @@ func judge(members []memberInfo, twice int, last point) verdict {
 	case out >= outageThreshold:
 		return verdict{bad, "View store unreachable for " + roughly(out) +
 			": members cannot join or be replaced, and strict kinds pause after 68 s"}
-	case problem != "":
-		return verdict{bad, problem}
+	case stuck.problem(last) != "":
+		return verdict{bad, stuck.problem(last)}
 	case len(away) > 0:
 		return verdict{plain, where + "; " + joinFew(away)}
 	}

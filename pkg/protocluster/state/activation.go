@@ -37,7 +37,7 @@ type activation struct {
 	drafting sync.Mutex // lets the goroutines that a handler waits for add to its changes
 
 	// These are nil until a method has called grain.Await. A restart ends an activation without canceling its handlers' context.
-	ended     context.Context
+	ended     context.Context //nolint:containedctx // it only signals, and is meant for context.AfterFunc
 	markEnded context.CancelFunc
 }
 

@@ -225,13 +225,18 @@ func (s *Store) save(ctx context.Context, batch []*saveCall) error {
 	}
 	s.tolerates.needPrimary()
 	if len(made) < len(batch) {
-		others := slices.Clone(batch)
-		for _, n := range made {
-			others[n-1] = nil
-		}
-		s.confirm(ctx, slices.DeleteFunc(others, func(c *saveCall) bool { return c == nil }))
+		s.confirm(ctx, without(batch, made))
 	}
 	return nil
+}
+
+// without returns the calls of batch other than those with the given numbers, which begin at 1.
+func without(batch []*saveCall, numbers []int) []*saveCall {
+	others := slices.Clone(batch)
+	for _, n := range numbers {
+		others[n-1] = nil
+	}
+	return slices.DeleteFunc(others, func(c *saveCall) bool { return c == nil })
 }
 
 // confirm fails the given calls, which changed nothing, unless they repeat the last change of their identity.

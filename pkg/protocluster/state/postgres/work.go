@@ -25,7 +25,8 @@ const (
 	// selectWorkGrant returns the statement that gives the current role its privileges on the tables of work.sql, or ""
 	// if it has them.
 	selectWorkGrant = `SELECT CASE WHEN bool_and(has_table_privilege(c.oid, privilege)) THEN ''
-			ELSE format('GRANT SELECT, INSERT, UPDATE, DELETE ON %s TO %I;', string_agg(DISTINCT c.oid::regclass::text, ', '), current_user) END
+			ELSE format('GRANT SELECT, INSERT, UPDATE, DELETE ON %s TO %I;',
+				string_agg(DISTINCT c.oid::regclass::text, ', '), current_user) END
 		FROM pg_class c, unnest('{SELECT,INSERT,UPDATE,DELETE}'::text[]) AS privilege
 		WHERE relname IN ('grain_schedule', 'grain_hold', 'grain_pause')
 			AND relnamespace = (SELECT relnamespace FROM pg_class WHERE oid = to_regclass('grain_schema'))`
@@ -157,7 +158,8 @@ func (s *Store) SetPause(ctx context.Context, p state.Pause) (err error) {
 	if p.Since.IsZero() {
 		_, err = s.exec(ctx, `DELETE FROM grain_pause WHERE kind = $1 AND method = $2`, p.Kind, p.Method)
 	} else {
-		_, err = s.exec(ctx, `INSERT INTO grain_pause (kind, method, since) VALUES ($1, $2, $3) ON CONFLICT DO NOTHING`, p.Kind, p.Method, p.Since)
+		_, err = s.exec(ctx, `INSERT INTO grain_pause (kind, method, since) VALUES ($1, $2, $3) ON CONFLICT DO NOTHING`,
+			p.Kind, p.Method, p.Since)
 	}
 	return err
 }

@@ -174,7 +174,8 @@ func pauses(base *suite) {
 	for i := range got {
 		got[i].Since = got[i].Since.UTC()
 	}
-	if want := []state.Pause{{Kind: "b", Since: s.now}, {Kind: "b", Method: "Charge", Since: s.now}}; err != nil || !slices.Equal(got, want) {
+	want := []state.Pause{{Kind: "b", Since: s.now}, {Kind: "b", Method: "Charge", Since: s.now}}
+	if err != nil || !slices.Equal(got, want) {
 		s.Errorf("Pauses = %v, %v, want %v", got, err, want)
 	}
 }

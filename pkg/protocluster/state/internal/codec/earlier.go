@@ -191,7 +191,8 @@ func (e earlier) reportUnchecked(f *Findings) {
 	}
 	for _, path := range sortedKeys(unchecked) {
 		if unchecked[path].leaf() {
-			f.cautions(`%s has no made-up value, so nothing checks that Lift and Lower keep it. Give it a "sample" in the file`, label(path))
+			f.cautions(`%s has no made-up value, so nothing checks that Lift and Lower keep it. Give it a "sample" in the file`,
+				label(path))
 		}
 	}
 }

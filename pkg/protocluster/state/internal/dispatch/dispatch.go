@@ -17,8 +17,8 @@ import (
 )
 
 const (
-	// A dispatcher looks for queues every Every, or every idleEvery if it has no limits and has found none.
-	Every, idleEvery = time.Second, 5 * time.Second
+	// A dispatcher looks for queues every lookEvery, or every idleEvery if it has no limits and has found none.
+	lookEvery, idleEvery = time.Second, 5 * time.Second
 	// maxInProgress applies to a method without a limit on its calls in progress, so that its backlog stays in the store.
 	maxInProgress = 2000
 )
@@ -57,9 +57,9 @@ func Run(ctx context.Context, k Kind, limits map[string]Limit) {
 	var lanes sync.WaitGroup
 	defer lanes.Wait()
 	ended := make(map[string]*atomic.Bool) // for each lane
-	for wait := Every; background.Sleep(ctx, wait); {
+	for wait := lookEvery; background.Sleep(ctx, wait); {
 		maps.DeleteFunc(ended, func(_ string, done *atomic.Bool) bool { return done.Load() })
-		if wait = Every; !k.Leads() {
+		if wait = lookEvery; !k.Leads() {
 			continue
 		}
 		methods := k.Methods(ctx)

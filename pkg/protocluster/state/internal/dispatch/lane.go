@@ -13,7 +13,7 @@ const (
 	// page is the number of calls that a read aims to find, besides those in progress.
 	page = 128
 	// A lane that finds nothing to start reads again after minPoll, and then at doubling intervals of up to maxPoll.
-	minPoll, maxPoll = 2 * time.Millisecond, Every / 4
+	minPoll, maxPoll = 2 * time.Millisecond, lookEvery / 4
 	// catchUp is how far a lane may fall behind its rate, because of a late timer or a read, and still make up for it.
 	catchUp = 20 * time.Millisecond
 )
@@ -26,7 +26,7 @@ type lane struct {
 	interval time.Duration // between two starts
 
 	waiting    []Call               // read and not yet started
-	inProgress map[string]bool      // by ID; invariant: it has at most most entries
+	inProgress map[string]bool      // by ID; invariant: len(inProgress) <= most
 	attempted  map[string]time.Time // the Wake of each call that has ended since the last read
 	ends       chan Call            // has room for all calls in progress
 	next       time.Time            // earliest time of the next start
@@ -58,7 +58,7 @@ func (l *lane) run(ctx context.Context) {
 		case len(l.waiting) > 0:
 			l.start(ctx)
 			poll, active = minPoll, time.Now()
-		case len(l.inProgress) == 0 && time.Since(active) > Every:
+		case len(l.inProgress) == 0 && time.Since(active) > lookEvery:
 			return
 		case l.awaitEnd(ctx, poll): // its receiver may now queue the next call of the same sender
 			poll, active = minPoll, time.Now()
@@ -71,7 +71,7 @@ func (l *lane) run(ctx context.Context) {
 // awaitTurn waits until the limits let another call start. It returns false if ctx is done.
 func (l *lane) awaitTurn(ctx context.Context) bool {
 	for len(l.inProgress) == l.most || len(l.ends) > 0 {
-		if !l.awaitEnd(ctx, Every) && (ctx.Err() != nil || !l.kind.Leads()) {
+		if !l.awaitEnd(ctx, lookEvery) && (ctx.Err() != nil || !l.kind.Leads()) {
 			return false
 		}
 	}

@@ -30,8 +30,8 @@ func (c Calendar) Check(now time.Time) error {
 
 func (c Calendar) parse() (calendarTimes, error) {
 	if c.Zone == "" || c.Zone == "Local" {
-		return calendarTimes{}, fmt.Errorf(`the time zone is %q, but all members must agree on it; use "UTC" or a name such as "Europe/Zurich"`,
-			c.Zone)
+		return calendarTimes{}, fmt.Errorf(`the time zone is %q, but all members must agree on it; `+
+			`use "UTC" or a name such as "Europe/Zurich"`, c.Zone)
 	}
 	zone, err := time.LoadLocation(c.Zone)
 	if err != nil {

@@ -28,7 +28,7 @@ func TestCalendar_Times(t *testing.T) {
 		now, _ := time.Parse(layout, tc.from)
 		s, _ := schedule.State{}.Set(schedule.Rule{Calendar: schedule.Calendar{Cron: tc.cron, Zone: tc.zone}}, now)
 		var got []string
-		for range strings.Split(tc.want, ",") {
+		for range strings.SplitSeq(tc.want, ",") {
 			var call time.Time
 			s, call = s.Finish(s.Rest.First)
 			got = append(got, call.UTC().Format(layout))

@@ -122,7 +122,7 @@ func testWaitingRows(t testing.TB, s Store) {
 	expect("the message with an ID", readAll(t, s, inspect.Query{ID: "y"}, 1), nil, "[y parked=false attempts=0 behind=x]")
 	holds, err := work.Holds(ctx, []string{"x", "y"})
 	expect("the number of holds", len(holds), err, "1")
-	expect("the hold", []any{holds[0].ID, holds[0].Wake.Equal(later), holds[0].Queued.Equal(now), holds[0].Crashes}, nil, "[x true true 2]")
+	expect("the hold", []any{holds[0].Wake.Equal(later), holds[0].ID, holds[0].Queued.Equal(now), holds[0].Crashes}, nil, "[true x true 2]")
 	schedules, err := work.Schedules(ctx, inspect.Identity(id), 10)
 	expect("Schedules", schedules, err, "[{daily 0 9 * * * UTC 7 } {once   0 z.1}]")
 	n, err := tables.DropAll(ctx, []string{"x", "y"}, inspect.OnlyParked)
