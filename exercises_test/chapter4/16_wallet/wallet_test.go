@@ -79,7 +79,7 @@ func round2() []func(*world) {
 		}),
 		retry(func(w *world) { w.crashDuring(d2, at(beforeReply)) }, story.Failure{
 			Misconception: "remembers-in-memory",
-			Lesson:        "Your wallet recognizes a retry on the same activation, but not on the next. A new activation has only what it loads.",
+			Lesson:        "Your wallet recognizes a retry on the same activation, but not on the next. That one has only what was in the saved state.",
 		}),
 		retry(func(w *world) { w.loseReply(d2); w.others(3) }, story.Failure{
 			Misconception: "a-retry-comes-next",
