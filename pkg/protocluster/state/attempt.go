@@ -52,12 +52,12 @@ func (in *inbox) beginAttempt(p *posted) bool {
 	case p.held.Crashes >= crashes.Limit:
 		in.parkCrashing(p)
 	case paused:
+		p.Error = inspect.Failure{Cause: inspect.ParseFailure(p.Error).Cause}.String() // its retry period starts again, as after an operator's retry
 		in.awaitTurn(p)
 	case needsBudget && !in.spendBudget(p):
 	case limited && !p.hasTurn():
 		in.awaitTurn(p)
 	default:
-		p.endWait()
 		return in.countAttempt(p)
 	}
 	return false

@@ -201,6 +201,9 @@ func (in *inbox) advance(s *step, plan commit.Plan, facts commit.Step) {
 	}
 	in.unfinished[originalID(p.ID)] = p
 	p.stashed = s.stashed
+	if p.stashed && p.counted { // it has crashed nothing, and may stay stashed through any number of other crashes
+		p.held.Crashes, p.counted = 0, in.saveHolds(Hold{Message: p.held.Message, Queued: p.held.Queued}) != nil
+	}
 	overtakable := p.stashed || p.mark != nil
 	if overtakable && p.blocks {
 		p.blocks = false

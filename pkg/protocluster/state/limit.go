@@ -26,7 +26,7 @@ type Limit struct {
 // WithLimit limits the posted and scheduled calls of a method, such as shoppb.OrderGrainChargeMethod. It counts first attempts
 // and retries, but not direct calls. It must follow [Edition.Durable], and every member that hosts the kind must have it.
 //
-// A call waits for its turn in the store, which costs a write and is not a failure. Calls start in the order in which they
+// A call waits for its turn in the store, which costs a write or two and is not a failure. Calls start in the order in which they
 // began to wait, and up to a second late if the method was idle. Only the later undelayed calls of the same sender to the
 // same grain wait behind one.
 //

@@ -82,15 +82,6 @@ func (in *inbox) takeTurn(ctx actor.Context, turn *statepb.Look) {
 // hasTurn reports whether the dispatcher has started this attempt at p.
 func (p *posted) hasTurn() bool { return p.dispatcher != nil }
 
-// endWait takes the time that p has spent in its queue off the time for which it has been failing.
-func (p *posted) endWait() {
-	if f := p.failure(); !f.Since.IsZero() && !p.held.Queued.IsZero() {
-		waited := max(time.Since(p.held.Queued), 0).Truncate(time.Millisecond)
-		f.Since, p.failingFor = f.Since.Add(waited), max(p.failingFor-waited, 0)
-		p.Error = f.String()
-	}
-}
-
 // loadHold sets p.held for a message from the inbox.
 func (in *inbox) loadHold(p *posted) error {
 	p.held = Hold{Message: p.Message}

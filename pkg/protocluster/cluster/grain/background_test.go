@@ -1,6 +1,7 @@
 package grain_test
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"log/slog"
@@ -59,6 +60,10 @@ func (j job) Place(ctx grain.Context, r *bankpb.PlaceRequest) (*emptypb.Empty, e
 }
 
 func (j job) Charge(ctx grain.Context, r *bankpb.ChargeRequest) (*emptypb.Empty, error) {
+	if r.GetCard() == "stash" {
+		ctx.Stash()
+		return nil, grain.ErrLater
+	}
 	id, _ := cluster.IdentityOf(ctx)
 	a := attempt{identity: id.Identity, card: r.GetCard(), member: ctx.Self().Address, began: time.Now()}
 	return grain.Await(ctx, func(ctx context.Context) (bool, error) {
@@ -228,7 +233,7 @@ func TestWithLimit_SurvivesItsDispatcher(t *testing.T) {
 	}
 }
 
-// Retries go to the back of the queue, and their waits there don't stop the clock of their policy for good.
+// Retries go to the back of the queue.
 func TestWithLimit_FailingCallsTakeTurnsWithOthers(t *testing.T) {
 	j := &jobs{work: func(_ context.Context, a attempt) error {
 		if a.card == "down" {
@@ -320,6 +325,29 @@ func TestPause_SurvivesRestartsAndIsNoFailure(t *testing.T) {
 			assert.Equal(j, []string{"a", "b"}, j.saved("1").Steps)
 			assert.Less(j, j.made()[2].failingFor, time.Minute)
 		})
+	}
+}
+
+// However its next attempt is interrupted, a call that was paused fails for as long as its policy says, and with a backoff.
+func TestPause_RestartsTheRetryPeriodOnce(t *testing.T) {
+	for name, interrupt := range map[string]func(*testkit.Cluster){
+		"move": func(c *testkit.Cluster) { c.Skip(time.Second) }, "crash": func(c *testkit.Cluster) { c.Kill(0); c.Restart(0) },
+	} {
+		j := &jobs{work: func(ctx context.Context, a attempt) error { return cmp.Or(taking(20*time.Second)(ctx, a), errProviderDown) }}
+		j.run(t, 1, func() {
+			j.order("1", "a")
+			j.pause("", time.Now().Add(time.Second))
+			testkit.Advance(time.Minute)
+			j.nodes.Skip(50 * time.Minute)
+			j.pause("", time.Time{})
+			testkit.Advance(10 * time.Second)
+			interrupt(j.nodes)
+			testkit.Advance(4 * time.Minute)
+			assert.Empty(j, j.parked(), name)
+			testkit.Advance(16 * time.Minute)
+			assert.Len(j, j.parked(), 1, name)
+			assert.Less(j, len(j.made()), 15, name)
+		}, state.WithRetries(state.RetryPolicy{For: 5 * time.Minute}))
 	}
 }
 
@@ -416,6 +444,23 @@ func TestCrashingCall_OthersRunTogetherAfterward(t *testing.T) {
 		for i := range 60 {
 			assert.Len(j, j.saved(strconv.Itoa(i)).Steps, 1)
 		}
+	})
+}
+
+func TestCrashingCall_AStashedOneIsNoSuspect(t *testing.T) {
+	j := &jobs{work: taking(0)}
+	j.run(t, 1, func() {
+		j.order("1", "stash")
+		for range 12 {
+			testkit.Advance(10 * time.Second)
+			j.nodes.Kill(0)
+			j.nodes.Restart(0)
+		}
+		testkit.Advance(10 * time.Second)
+		j.order("1", "next")
+		testkit.Advance(time.Second)
+		assert.Equal(j, []string{"next"}, j.saved("1").Steps)
+		assert.Empty(j, j.parked())
 	})
 }
 
