@@ -55,9 +55,12 @@ func (in *inbox) suspects(p *posted) bool {
 
 // countAttempt counts the attempt at p in advance if it is a suspect. It reports whether the attempt may begin.
 func (in *inbox) countAttempt(p *posted) bool {
-	if !in.suspects(p) {
-		return true
-	}
+	p.suspect = in.suspects(p)
+	return !p.suspect || in.count(p)
+}
+
+// count stores that the attempt at p has crashed its member, and reports whether it could.
+func (in *inbox) count(p *posted) bool {
 	p.counted = true
 	in.watch(p)
 	return in.saveHolds(p.crashed(crashes.Backoff(p.held.Crashes+1))) == nil

@@ -67,6 +67,7 @@ type posted struct {
 
 	held       Hold       // as it was stored before this attempt; set only if the store is a WorkStore
 	dispatcher *actor.PID // waits for the end of this attempt
+	suspect    bool       // its steps may crash the member
 	counted    bool       // this attempt is stored as a crash; see countAttempt
 }
 
@@ -168,6 +169,8 @@ func (in *inbox) consume(ctx actor.Context, p *posted, r *request, next actor.Re
 			r.RetryLikeReminder()
 		}
 		r.posted = p
+	} else if p.suspect && p.mark == nil {
+		in.count(p) // if that fails, so does the step's own save
 	}
 	in.steps.handle(ctx, r, func(ctx actor.Context) {
 		message, err := in.client.types.Decode(p.messageType(), p.Payload.Data)
@@ -201,8 +204,8 @@ func (in *inbox) advance(s *step, plan commit.Plan, facts commit.Step) {
 	}
 	in.unfinished[originalID(p.ID)] = p
 	p.stashed = s.stashed
-	if p.stashed && p.counted { // it has crashed nothing, and may stay stashed through any number of other crashes
-		p.held.Crashes, p.counted = 0, in.saveHolds(Hold{Message: p.held.Message, Queued: p.held.Queued}) != nil
+	if p.stashed && p.mark == nil {
+		in.suspend(p)
 	}
 	overtakable := p.stashed || p.mark != nil
 	if overtakable && p.blocks {

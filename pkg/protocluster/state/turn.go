@@ -101,6 +101,18 @@ func (in *inbox) watch(p *posted) {
 	in.watched[p.ID] = p
 }
 
+// suspend makes p an ordinary deliverable message again once it is stashed. It may stay so for any time, during which it
+// holds back no others and crashes nothing.
+func (in *inbox) suspend(p *posted) {
+	if !p.counted && p.held.Queued.IsZero() {
+		return
+	}
+	p.held.Wake, p.held.Queued = time.Now().Truncate(time.Millisecond), time.Time{}
+	if in.saveHolds(p.held) == nil {
+		p.counted = false
+	}
+}
+
 // endAttempt frees what the attempt at p has occupied.
 func (in *inbox) endAttempt(p *posted) {
 	if in.watched[p.ID] != p {

@@ -42,6 +42,8 @@ type jobs struct {
 	store *memory.Store
 	nodes *testkit.Cluster
 
+	warmsUp bool // each activation stashes its first call for a moment
+
 	mu                   sync.Mutex
 	attempts             []attempt
 	running, mostRunning int
@@ -50,6 +52,8 @@ type jobs struct {
 type job struct {
 	bankpb.OrderGrain
 	*jobs
+
+	warm *bool
 }
 
 func (j job) Place(ctx grain.Context, r *bankpb.PlaceRequest) (*emptypb.Empty, error) {
@@ -60,8 +64,11 @@ func (j job) Place(ctx grain.Context, r *bankpb.PlaceRequest) (*emptypb.Empty, e
 }
 
 func (j job) Charge(ctx grain.Context, r *bankpb.ChargeRequest) (*emptypb.Empty, error) {
-	if r.GetCard() == "stash" {
-		ctx.Stash()
+	if r.GetCard() == "stash" || j.warmsUp && !*j.warm {
+		if ctx.Stash(); j.warmsUp {
+			*j.warm = true
+			ctx.UnstashAll()
+		}
 		return nil, grain.ErrLater
 	}
 	id, _ := cluster.IdentityOf(ctx)
@@ -102,7 +109,7 @@ func taking(d time.Duration) func(context.Context, attempt) error {
 }
 
 func (j *jobs) kind(opts ...cluster.KindOption) cluster.Kind {
-	return bankpb.NewOrderKind(func() bankpb.OrderGrain { return job{jobs: j} }, opts...)
+	return bankpb.NewOrderKind(func() bankpb.OrderGrain { return job{jobs: j, warm: new(bool)} }, opts...)
 }
 
 func (j *jobs) run(t *testing.T, members int, f func(), opts ...cluster.KindOption) {
@@ -333,7 +340,9 @@ func TestPause_RestartsTheRetryPeriodOnce(t *testing.T) {
 	for name, interrupt := range map[string]func(*testkit.Cluster){
 		"move": func(c *testkit.Cluster) { c.Skip(time.Second) }, "crash": func(c *testkit.Cluster) { c.Kill(0); c.Restart(0) },
 	} {
-		j := &jobs{work: func(ctx context.Context, a attempt) error { return cmp.Or(taking(20*time.Second)(ctx, a), errProviderDown) }}
+		j := &jobs{work: func(ctx context.Context, a attempt) error {
+			return cmp.Or(taking(20*time.Second)(ctx, a), errProviderDown)
+		}}
 		j.run(t, 1, func() {
 			j.order("1", "a")
 			j.pause("", time.Now().Add(time.Second))
@@ -462,6 +471,24 @@ func TestCrashingCall_AStashedOneIsNoSuspect(t *testing.T) {
 		assert.Equal(j, []string{"next"}, j.saved("1").Steps)
 		assert.Empty(j, j.parked())
 	})
+}
+
+func TestCrashingCall_IsParkedAlthoughItWasStashed(t *testing.T) {
+	var fatal atomic.Bool
+	j := &jobs{work: crashing(&fatal), warmsUp: true}
+	j.run(t, 1, func() {
+		j.order("1", "fatal")
+		assert.Equal(j, 11, j.supervise(&fatal))
+	})
+}
+
+func TestWithLimit_AStashedCallHoldsBackNoOther(t *testing.T) {
+	j := &jobs{work: taking(0)}
+	j.run(t, 1, func() {
+		j.order("1", "stash", "next")
+		testkit.Advance(5 * time.Second)
+		assert.Equal(j, []string{"next"}, j.saved("1").Steps)
+	}, limit(0, 10))
 }
 
 func TestCrashingCall_DeploysDoNotCount(t *testing.T) {
