@@ -51,8 +51,8 @@ func (in *inbox) beginAttempt(p *posted) bool {
 	case err != nil:
 	case p.held.Crashes >= crashes.Limit:
 		in.parkCrashing(p)
-	case paused:
-		p.Error = inspect.Failure{Cause: inspect.ParseFailure(p.Error).Cause}.String() // its retry period starts again, as after an operator's retry
+	case paused: // its retry period starts again, as after an operator's retry
+		p.Error = inspect.Failure{Cause: inspect.ParseFailure(p.Error).Cause}.String()
 		in.awaitTurn(p)
 	case needsBudget && !in.spendBudget(p):
 	case limited && !p.hasTurn():

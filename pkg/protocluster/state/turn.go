@@ -10,7 +10,7 @@ import (
 
 // A message that is limited or paused waits in its method's queue, until package dispatch gives it a turn.
 
-// queueFor is how long a message stays in a queue before its receiver looks at it again. That matters only if no
+// queueFor is how long a message stays in a queue before its receiver looks at it again. That delivers it even if no
 // member runs a dispatcher, as after a rollback to an earlier release.
 const queueFor = time.Hour
 
