@@ -27,7 +27,7 @@ var (
 	// refused matches the error of a step that asked package state for something impossible.
 	refused = regexp.MustCompile(`rejected by the store: (.+)`)
 	// injected matches the errors that the tests' own faults cause.
-	injected = regexp.MustCompile(providerPrefix + `|connection to ` + providerLane +
+	injected = regexp.MustCompile(providerPrefix + `|or its member has crashed|connection to ` + providerLane +
 		`|was killed|store is down|response was lost|has taken over|context canceled`)
 	// routine matches the warnings that any box office causes when members come and go.
 	routine = regexp.MustCompile(`^(cluster|membership|remote): |are delayed because|message is overdue|^` + failedCall)
