@@ -89,7 +89,7 @@ var layers = []layer{
 	{
 		pkg: "dashboard", base: "background grains latest tally",
 		ours:    []string{"actor", "remote", "cluster", "dashboard/internal/", "internal/inspect", "internal/gen/"},
-		modules: []string{grpc, "golang.org/x/net/netutil"},
+		modules: []string{grpc, protobuf, "golang.org/x/net/netutil", shared + "grainoptions"},
 	},
 	{pkg: "admin", ours: []string{"internal/gen/"}, modules: []string{grpc}},
 	{pkg: "monitor", ours: []string{"actor", "cluster", "internal/inspect"}, modules: []string{"github.com/prometheus/client_golang/"}},

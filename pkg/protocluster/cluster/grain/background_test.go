@@ -317,6 +317,7 @@ func TestPause_SurvivesRestartsAndIsNoFailure(t *testing.T) {
 		}}
 		j.run(t, 2, func() {
 			j.order("1", "a", "b")
+			testkit.Advance(time.Second)
 			j.pause(method, time.Now())
 			testkit.Advance(10 * time.Second)
 			j.nodes.Skip(2 * week)
@@ -345,7 +346,8 @@ func TestPause_RestartsTheRetryPeriodOnce(t *testing.T) {
 		}}
 		j.run(t, 1, func() {
 			j.order("1", "a")
-			j.pause("", time.Now().Add(time.Second))
+			testkit.Advance(time.Second)
+			j.pause("", time.Now())
 			testkit.Advance(time.Minute)
 			j.nodes.Skip(50 * time.Minute)
 			j.pause("", time.Time{})

@@ -12,6 +12,7 @@ import (
 	"github.com/protocluster/workshop/pkg/protocluster/cluster/internal/activation"
 	"github.com/protocluster/workshop/pkg/protocluster/cluster/internal/roster"
 	"github.com/protocluster/workshop/pkg/protocluster/internal/base/latest"
+	"github.com/protocluster/workshop/pkg/protocluster/internal/base/background"
 	"github.com/protocluster/workshop/pkg/protocluster/internal/inspect"
 )
 
@@ -51,7 +52,9 @@ func TestOwners_FollowThePlacement(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		system, r := actor.NewSystem(), roster.New(false, latest.New(new(roster.View)), nil, nil)
 		defer system.Shutdown(t.Context())
-		table := activation.NewTable(activation.Config{System: system, Roster: r, Counters: new(inspect.Counters),
+		tasks := background.NewTasks(t.Context())
+		defer func() { _ = tasks.Stop(t.Context()) }()
+		table := activation.NewTable(activation.Config{System: system, Roster: r, Tasks: tasks, Counters: new(inspect.Counters),
 			Check: func(identity) error { return nil }, Forget: func(identity, *actor.PID) {}},
 			[]*activation.Kind{{Name: "user", Props: actor.PropsFromFunc(func(actor.Context) {})}})
 		o, owner, id := New(Config{Roster: r, Table: table}), r.Self(), identity{Kind: "user", Identity: "1"}
