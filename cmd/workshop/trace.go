@@ -27,7 +27,7 @@ func showTrace(ctx context.Context, a *app, args []string) error {
 		parsed = f
 		f.StringVar(&o.Run, "run", "", "run only the tests that match this `pattern`, and show one even if it passes")
 		f.Uint64Var(&o.Seed, "seed", 0, "run only this `seed`; 0 means each test's default seeds")
-		f.BoolVar(&compare, "compare", compare, "include a run of the reference solution with the same seed; off by default for 4.14 to 4.16")
+		f.BoolVar(&compare, "compare", compare, "include a run of the reference solution with the same seed; off for 4.14 to 4.16")
 		f.BoolVar(&open, "open", open, "open the trace in a browser")
 	})
 	if err != nil {
