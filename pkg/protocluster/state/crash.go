@@ -63,13 +63,14 @@ func (in *inbox) countAttempt(p *posted) bool {
 func (in *inbox) count(p *posted) bool {
 	p.counted = true
 	in.watch(p)
-	return in.saveHolds(p.crashed(crashes.Backoff(p.held.Crashes+1))) == nil
+	return in.saveHolds(p.crashed(0)) == nil
 }
 
-// crashed returns what is stored about p while its attempt is counted. The next attempt is after the given delay.
-func (p *posted) crashed(delay time.Duration) Hold {
+// crashed returns what is stored about p while its attempt is counted. The next attempt is after a backoff of at least minDelay.
+func (p *posted) crashed(minDelay time.Duration) Hold {
 	h, f := Hold{Message: p.Message, Crashes: p.held.Crashes + 1}, p.failure()
 	f.Cause = errUnended.Error()
+	delay := max(minDelay, crashes.Backoff(h.Crashes))
 	h.Attempts, h.Error, h.Wake = max(h.Attempts, 1), f.String(), time.Now().Add(delay).Truncate(time.Millisecond)
 	if p.held.Crashes == 0 { // a new dispatcher must find it in its queue; only a call that has met a crash leaves that to back off
 		h.Queued = p.held.Queued

@@ -6,7 +6,6 @@ import (
 	"time"
 
 	"github.com/protocluster/workshop/pkg/protocluster/actor"
-	"github.com/protocluster/workshop/pkg/protocluster/internal/base/crashes"
 	"github.com/protocluster/workshop/pkg/protocluster/internal/base/grains"
 	"github.com/protocluster/workshop/pkg/protocluster/internal/gen/statepb"
 	"github.com/protocluster/workshop/pkg/protocluster/state/internal/commit"
@@ -170,7 +169,7 @@ func (in *inbox) consume(ctx actor.Context, p *posted, r *request, next actor.Re
 		}
 		r.posted = p
 	} else if p.suspect && p.mark == nil {
-		in.count(p) // if that fails, so does the step's own save
+		in.count(p) // it has returned from the stash, so it runs even if that fails
 	}
 	in.steps.handle(ctx, r, func(ctx actor.Context) {
 		message, err := in.client.types.Decode(p.messageType(), p.Payload.Data)
@@ -322,7 +321,7 @@ func (in *inbox) hold(ctx actor.Context, unfinished []*posted) bool {
 	for _, p := range unfinished {
 		var err error
 		if p.counted {
-			err = in.saveHolds(p.crashed(max(holdFor, crashes.Backoff(p.held.Crashes+1))))
+			err = in.saveHolds(p.crashed(holdFor))
 		} else {
 			err = in.postpone(ctx, p.heldUntil(time.Now().Add(holdFor)))
 		}

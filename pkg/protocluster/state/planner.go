@@ -72,9 +72,12 @@ func (pl *planner) set(ctx context.Context, name string, rule schedule.Rule) err
 	if own != nil && !rule.Repeats() && rule.First.Equal(own.Due) {
 		rule.First = time.Time{} // the call wants to run again, and the clock has not moved
 	}
-	next, call := b.state().Set(rule, now)
+	var next schedule.State
+	var call time.Time
 	if starting {
 		next, call = b.state().SetOnStart(rule, now, now.Add(lookahead))
+	} else {
+		next, call = b.state().Set(rule, now)
 	}
 	pl.apply(draft, b, next, call)
 	return nil
@@ -152,8 +155,7 @@ func (pl *planner) running(name string) time.Time {
 }
 
 // apply adds to c that the schedule b has the state next, and that it makes a call for the given time unless that is zero.
-// It returns the new booking.
-func (pl *planner) apply(c *changes, b booking, next schedule.State, call time.Time) booking {
+func (pl *planner) apply(c *changes, b booking, next schedule.State, call time.Time) {
 	was, record := b.state(), *b.record
 	if next.Call != schedule.Posted {
 		record.Call = ""
@@ -172,7 +174,6 @@ func (pl *planner) apply(c *changes, b booking, next schedule.State, call time.T
 		b.ID, b.record = pl.client.id, &record
 		c.reminders = append(slices.Clip(c.reminders), b)
 	}
-	return b
 }
 
 // message returns the call that a schedule makes for the time at. It counts as delayed, so it is not ordered.
