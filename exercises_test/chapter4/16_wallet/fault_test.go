@@ -71,7 +71,7 @@ func (w *world) pauseDuring(d wallet.Deposit, trap func(point) bool) *attempt {
 	return a
 }
 
-// resume lets the member that was paused during a go on, and reports whether it acknowledges a.
+// resume resumes the member that was paused during a, and reports whether it acknowledges a.
 func (w *world) resume(a *attempt) bool {
 	n := a.node
 	testkit.Advance(time.Second)

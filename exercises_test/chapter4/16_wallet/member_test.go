@@ -20,7 +20,7 @@ const (
 
 // A link connects a member to the test: to a simulated world, or to the test's process.
 type link interface {
-	// reach is called at each point, and returns when the member may go on.
+	// reach is called at each point, and returns when the member may continue.
 	reach(p point) error
 	load() ([]byte, error)
 	save(data []byte) error

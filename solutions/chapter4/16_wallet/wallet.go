@@ -20,7 +20,7 @@ type Wallet struct {
 }
 
 // Activate is called when a member gets a deposit and has no Wallet. If it returns an error, the
-// client tries again.
+// client retries.
 func Activate(ctx context.Context, store Store) (*Wallet, error) {
 	state, err := store.Load(ctx)
 	if err != nil {
@@ -30,7 +30,7 @@ func Activate(ctx context.Context, store Store) (*Wallet, error) {
 }
 
 // Deposit adds d to the wallet and returns the balance. A nil error acknowledges the deposit.
-// After any other result, the member discards w and the client tries again.
+// After any other result, the member discards w and the client retries.
 func (w *Wallet) Deposit(ctx context.Context, d Deposit) (int64, error) {
 	if slices.Contains(w.state.Applied, d.ID) {
 		return w.state.Balance, nil

@@ -45,7 +45,7 @@ func Post(ctx context.Context, c Client, m Method, request any, opts ...PostOpti
 // state.After.
 //
 // With state.Edition2026, a call that is due is a posted call, and is retried and limited like one. A repeating
-// schedule that is set again, even after a change or a cancellation, goes on with its first time that is still ahead.
+// schedule that is set again, even after a change or a cancellation, continues at its first time that is still ahead.
 // A new one whose first time has passed gets one call now. Calls never overlap or pile up: a time that comes while the last
 // call is unfinished waits for it, and times that are overdue together get one call; see state.ScheduledFor.
 //

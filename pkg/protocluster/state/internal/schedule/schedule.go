@@ -131,7 +131,7 @@ func (s State) replace(r Rule, now time.Time, called bool) State {
 		ahead = s.unusedFrom(now.Add(time.Millisecond))
 	case !s.Repeated && r.Every > 0: // it is new
 		ahead = s.unusedFrom(r.First)
-	case s.Due(now) && r.continues(s.Rest): // it is unchanged, so it goes on waiting for the last call
+	case s.Due(now) && r.continues(s.Rest): // it is unchanged, so it keeps waiting for the last call
 		ahead = s.unusedFrom(s.Rest.First)
 	}
 	s.Repeated = true
