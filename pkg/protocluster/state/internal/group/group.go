@@ -75,20 +75,28 @@ type Call[K comparable, In, Out any] struct {
 // Do queues a call and waits for its result. If ctx is done before the call has started,
 // the call is dropped and the error wraps [actor.ErrNotDelivered].
 func (g *Group[K, In, Out]) Do(ctx context.Context, key K, in In) (Out, error) {
+	var none Out
+	if ctx.Err() != nil {
+		return none, errQueued(ctx)
+	}
 	c := &Call[K, In, Out]{Key: key, In: in, done: make(chan struct{})}
 	if !g.add(ctx, c) {
-		return c.Out, ErrClosed
+		return none, ErrClosed
 	}
 	select {
 	case <-c.done:
 		return c.Out, c.Err
 	case <-ctx.Done():
 	}
-	var none Out
 	if g.withdraw(c) {
-		return none, fmt.Errorf("%w: still queued for the store: %w", actor.ErrNotDelivered, context.Cause(ctx))
+		return none, errQueued(ctx)
 	}
 	return none, fmt.Errorf("no response from the store: %w", context.Cause(ctx))
+}
+
+// errQueued returns the error of a call that had not started when ctx was done.
+func errQueued(ctx context.Context) error {
+	return fmt.Errorf("%w: still queued for the store: %w", actor.ErrNotDelivered, context.Cause(ctx))
 }
 
 func (g *Group[K, In, Out]) add(ctx context.Context, c *Call[K, In, Out]) bool {

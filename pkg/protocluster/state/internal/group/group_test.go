@@ -213,3 +213,14 @@ func TestGroup_LimitsBytes(t *testing.T) {
 		assert.Equal(t, [][]int{{1}, {9}, {2, 3}, {1}}, s.batches)
 	})
 }
+
+func TestGroup_NeverStartsCanceledCall(t *testing.T) {
+	g := &group.Group[int, int, int]{MaxBatch: 1, Parallel: 1, Timeout: time.Minute}
+	g.Run = func(context.Context, []*group.Call[int, int, int]) error { return nil }
+	g.Close() // a call that reached the queue would now fail with ErrClosed
+	ctx, cancel := context.WithCancel(t.Context())
+	cancel()
+	_, err := g.Do(ctx, 1, 1)
+	require.ErrorIs(t, err, context.Canceled)
+	require.ErrorIs(t, err, actor.ErrNotDelivered)
+}
