@@ -30,7 +30,7 @@ func Effects(quick bool) []bench.Workload {
 		near := newEffects(s, quick)
 		all = append(all, near.batch(), near.key())
 		if s.name == "postgres" {
-			far := newEffects(distant(s), quick)
+			far := newEffects(distantStore(), quick)
 			all = append(all, far.key(), near.keyOnThree(), near.transfer(), far.transfer(), near.transferOnThree(),
 				near.transferHot(), near.transferLatency(), far.transferLatency())
 		}

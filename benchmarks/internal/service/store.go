@@ -2,15 +2,14 @@ package service
 
 import (
 	"context"
-	"errors"
 	"io"
 	"os"
 	"path/filepath"
+	"time"
 
 	_ "github.com/jackc/pgx/v5/stdlib" // registers the "pgx" driver
 
-	"github.com/protocluster/workshop/internal/pgserver"
-	"github.com/protocluster/workshop/internal/servers"
+	"github.com/protocluster/workshop/benchmarks/internal/database"
 	"github.com/protocluster/workshop/pkg/protocluster/state"
 	"github.com/protocluster/workshop/pkg/protocluster/state/postgres"
 	"github.com/protocluster/workshop/pkg/protocluster/state/sqlite"
@@ -47,29 +46,32 @@ func stores() []store {
 		},
 		connections: 1,
 	}}
-	if server, err := servers.FindPostgres(); err == nil {
-		all = append(all, store{
-			name: "postgres", title: "PostgreSQL",
-			open:        func(ctx context.Context) (string, func() error, error) { return serve(ctx, server) },
-			keep:        func(ctx context.Context, place string) (closer, error) { return postgres.Open(ctx, place) },
-			driver:      "pgx",
-			source:      func(place string) string { return place },
-			connections: 32,
-		})
+	if database.Available() {
+		all = append(all, postgresStore("postgres", "PostgreSQL", database.Config{}))
 	}
 	return all
 }
 
-// serve starts a PostgreSQL server.
-func serve(ctx context.Context, binary string) (place string, release func() error, err error) {
-	server, err := pgserver.New(ctx, binary)
-	if err != nil {
-		return "", nil, err
+// distantStore returns PostgreSQL with 2 ms added to each round trip.
+func distantStore() store {
+	return postgresStore("postgres-2ms", "PostgreSQL 2 ms away", database.Config{Delay: 2 * time.Millisecond})
+}
+
+func postgresStore(name, title string, c database.Config) store {
+	return store{
+		name: name, title: title,
+		open: func(ctx context.Context) (string, func() error, error) {
+			server, err := database.Start(ctx, c)
+			if err != nil {
+				return "", nil, err
+			}
+			return server.Place, server.Close, nil
+		},
+		keep:        func(ctx context.Context, place string) (closer, error) { return postgres.Open(ctx, place) },
+		driver:      "pgx",
+		source:      func(place string) string { return place },
+		connections: c.Connections(),
 	}
-	if err := server.Start(ctx); err != nil {
-		return "", nil, errors.Join(err, server.Remove())
-	}
-	return server.Place(), server.Remove, nil
 }
 
 // tempFile returns the path of a SQLite file in a new temporary directory.
