@@ -38,7 +38,7 @@ func versions(w bench.Workload, f *flags) bench.Workload {
 		isolate.Contender(os.Args[0], report.Now, args...),
 		isolate.Contender(f.against, report.Before, args...),
 	}
-	if !f.quick {
+	if !f.quick && w.MaxRounds == 0 {
 		w.Slices = max(w.Slices, 2) // use new processes for each round
 	}
 	return w

@@ -27,6 +27,9 @@ func Run(ctx context.Context, w Workload, o Options) Result {
 	if o.Rounds == 0 {
 		o.Rounds = 5
 	}
+	if w.MaxRounds > 0 {
+		o.Rounds, o.Cold = min(o.Rounds, w.MaxRounds), true
+	}
 	if o.Timeout == 0 {
 		o.Timeout = 3 * time.Minute
 	}

@@ -22,6 +22,9 @@ type Workload struct {
 	// machine's speed changes less within a run. Memory layout alone can shift a result
 	// by several percent, so each round of a sliced workload uses new processes.
 	Slices int
+	// MaxRounds limits the rounds of a workload whose runs are long. Such a workload has no warm-up round and no
+	// slices. Zero means no limit.
+	MaxRounds int
 }
 
 // Growth places a workload in a series that varies one parameter.
