@@ -7,17 +7,19 @@ import (
 	"io"
 	"os"
 	"regexp"
+	"runtime"
 	"runtime/pprof"
 	"slices"
 
 	"github.com/protocluster/workshop/benchmarks/internal/bench"
 )
 
-// These environment variables pass the paths of CPU profiles to a contender's process and
+// These environment variables pass the paths of profiles to a contender's process and
 // to its server.
 const (
 	contenderProfile = "BENCHMARKS_PROFILE"
 	serverProfile    = "BENCHMARKS_SERVER_PROFILE"
+	serverAllocs     = "BENCHMARKS_SERVER_ALLOCS"
 )
 
 // flags holds the command-line options.
@@ -30,7 +32,7 @@ type flags struct {
 	against    string
 	options    bench.Options
 
-	cpuProfile, serverProfile string // file paths
+	cpuProfile, serverProfile, serverAllocs string // file paths
 }
 
 func parseFlags(args []string, out io.Writer) (*flags, error) {
@@ -46,6 +48,7 @@ func parseFlags(args []string, out io.Writer) (*flags, error) {
 	set.StringVar(&f.page, "write", "", "write the tables to the Markdown `file`, and the chart and samples next to it")
 	set.StringVar(&f.cpuProfile, "cpuprofile", "", "write a CPU profile of the contender's last process to `file`; select one contender")
 	set.StringVar(&f.serverProfile, "serverprofile", "", "write a CPU profile of the contender's server process, if any, to `file`")
+	set.StringVar(&f.serverAllocs, "serverallocs", "", "write a profile of every allocation in that server to `file`; this slows it down")
 	if err := set.Parse(args); err != nil {
 		return nil, err
 	}
@@ -92,4 +95,21 @@ func profile(name string) (stop func(), err error) {
 		pprof.StopCPUProfile()
 		_ = file.Close() // best effort
 	}, nil
+}
+
+// profileAllocations starts recording every allocation. The returned function writes the profile to the named file.
+// Nothing is recorded or written if name is empty.
+func profileAllocations(name string) (write func() error) {
+	if name == "" {
+		return func() error { return nil }
+	}
+	runtime.MemProfileRate = 1
+	return func() error {
+		file, err := os.Create(name)
+		if err != nil {
+			return err
+		}
+		runtime.GC() // the profile ends at the last collection
+		return errors.Join(pprof.Lookup("allocs").WriteTo(file, 0), file.Close())
+	}
 }

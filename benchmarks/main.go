@@ -52,16 +52,17 @@ func begin(ctx context.Context, args []string) error {
 	if !ok {
 		return fmt.Errorf("benchmarks: unknown server %q", args[1])
 	}
-	name := os.Getenv(serverProfile)
+	cpu, allocs := os.Getenv(serverProfile), os.Getenv(serverAllocs)
 	if args[1] == isolate.Server {
-		name = os.Getenv(contenderProfile)
+		cpu, allocs = os.Getenv(contenderProfile), ""
 	}
-	stopProfile, err := profile(name)
+	writeAllocations := profileAllocations(allocs)
+	stopProfile, err := profile(cpu)
 	if err != nil {
 		return err
 	}
 	defer stopProfile()
-	return process.Serve(ctx, server, args[2:])
+	return errors.Join(process.Serve(ctx, server, args[2:]), writeAllocations())
 }
 
 // workloads returns all workloads.
@@ -70,7 +71,7 @@ func workloads(quick bool) []bench.Workload {
 	limited := processors.Workloads(all, map[string]string{
 		"local/tell/8to8": "local messages", "local/ask/64to64": "local requests", "cluster/request/half/64": "cluster requests",
 	})
-	return slices.Concat(all, services(quick), scale.Workloads(quick), limited)
+	return slices.Concat(all, pathWorkloads(quick), services(quick), scale.Workloads(quick), limited)
 }
 
 // servers returns the servers that run in subprocesses, keyed by name.
@@ -78,6 +79,7 @@ func servers() map[string]process.Server {
 	all := remote.Servers()
 	maps.Copy(all, cluster.Servers())
 	maps.Copy(all, scale.Servers())
+	maps.Copy(all, pathServers())
 	all[isolate.Server] = isolate.Serve(find)
 	return all
 }
@@ -128,7 +130,8 @@ func run(ctx context.Context, args []string, out, log io.Writer) error {
 			return err // fail now rather than after measuring
 		}
 	}
-	err = errors.Join(os.Setenv(contenderProfile, f.cpuProfile), os.Setenv(serverProfile, f.serverProfile))
+	err = errors.Join(os.Setenv(contenderProfile, f.cpuProfile), os.Setenv(serverProfile, f.serverProfile),
+		os.Setenv(serverAllocs, f.serverAllocs))
 	if err != nil {
 		return err
 	}

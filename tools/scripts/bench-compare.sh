@@ -17,15 +17,22 @@ cp benchmarks/go.sum "$old/benchmarks.sum"
 "$go" mod edit -replace="github.com/protocluster/workshop=$old" "$old/benchmarks.mod"
 
 # Generated grain code may need a newer library, so use the code that COMMIT generated.
-grain=benchmarks/internal/service/internal/gen/accountpb/account_grain.pb.go
-git show "$commit:$grain" >"$old/grain.txt" 2>/dev/null || cp "$grain" "$old/grain.txt"
-printf '{"Replace": {"%s": "%s"}}\n' "$PWD/$grain" "$old/grain.txt" >"$old/overlay.json"
+replaced=
+for grain in $(git ls-files 'benchmarks/*_grain.pb.go'); do
+	copy=$old/${grain//\//_}.txt
+	git show "$commit:$grain" >"$copy" 2>/dev/null || cp "$grain" "$copy"
+	replaced+="${replaced:+, }\"$PWD/$grain\": \"$copy\""
+done
+printf '{"Replace": {%s}}\n' "$replaced" >"$old/overlay.json"
 
 # Omit the workloads that COMMIT cannot compile.
-if [[ ! -d $old/pkg/protocluster/state ]]; then
-	tags=released
-elif ! grep -rq '^func BatchCommits(' "$old/pkg/protocluster/state"; then
-	tags=noeffects
+state=$old/pkg/protocluster/state
+if [[ ! -d $state ]]; then
+	tags=released,noedition
+elif ! grep -rq '^func BatchCommits(' "$state"; then
+	tags=noeffects,noedition
+elif ! grep -rq '^const Edition2026 ' "$state" || ! grep -rq '^func WithGatewayFunc(' "$old/pkg/protocluster/service"; then
+	tags=noedition
 fi
 "$go" build -C benchmarks -modfile="$old/benchmarks.mod" -mod=mod -overlay="$old/overlay.json" \
 	-tags="${tags:-}" -o "$bin/benchmarks-old" .

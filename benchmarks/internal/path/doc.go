@@ -1,0 +1,7 @@
+// Package path benchmarks the path that the manual recommends: the template service with state.Edition2026.Durable,
+// called through the gateway with JSON, a token and an idempotency key. The baseline serves the same requests with
+// net/http and pgx. The two servers are in internal/shop and internal/plain.
+//
+// Read workloads.go first. task.go defines the requests and checks their replies, and caller.go sends them. rig.go
+// starts a database and a server from side.go, and measures a run. The callers' goroutines end with each run.
+package path

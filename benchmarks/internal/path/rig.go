@@ -1,0 +1,199 @@
+package path
+
+import (
+	"context"
+	"encoding/json"
+	"errors"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/jackc/pgx/v5"
+	"golang.org/x/sync/errgroup"
+
+	"github.com/protocluster/workshop/benchmarks/internal/bench"
+	"github.com/protocluster/workshop/benchmarks/internal/database"
+	"github.com/protocluster/workshop/benchmarks/internal/process"
+)
+
+// maxPrepared is the number of grains that are activated before the first run. It exceeds the edition's limit on active
+// grains, so that with a larger population each measured activation also causes an eviction.
+const maxPrepared = 12_000
+
+// A rig is one side of a row: a database, a server and the callers.
+type rig struct {
+	row  row
+	side side
+
+	database   *database.Server
+	admin      *pgx.Conn
+	postmaster int // the ID of PostgreSQL's first process
+
+	server       *process.Process
+	api, counter string // the server's addresses
+	callers      []*caller
+}
+
+// openRig returns a rig that is ready to run. The caller must call close.
+func openRig(ctx context.Context, w row, s side) (*rig, error) {
+	r := &rig{row: w, side: s}
+	for i := range w.callers {
+		r.callers = append(r.callers, newCaller(w.population, i))
+	}
+	for _, step := range []func(context.Context) error{r.startDatabase, r.startServer, r.prepare} {
+		if err := step(ctx); err != nil {
+			return nil, errors.Join(err, r.close())
+		}
+	}
+	return r, nil
+}
+
+func (r *rig) startDatabase(ctx context.Context) (err error) {
+	if r.database, err = database.Start(ctx, r.row.database); err != nil {
+		return err
+	}
+	if r.admin, err = pgx.Connect(ctx, r.database.Direct); err != nil {
+		return err
+	}
+	return r.admin.QueryRow(ctx, `SELECT split_part(pg_read_file('postmaster.pid'), E'\n', 1)::int`).Scan(&r.postmaster)
+}
+
+func (r *rig) startServer(ctx context.Context) error {
+	config, err := json.Marshal(settings{
+		Place: r.database.Place, Connections: r.row.database.Connections(),
+		Kind: r.row.task.kind, Anonymous: r.row.anonymous, Retention: r.row.retention,
+	})
+	if err != nil {
+		return err
+	}
+	if r.server, err = process.Start(ctx, r.side.serverName(), string(config)); err != nil {
+		return err
+	}
+	r.api, r.counter, _ = strings.Cut(r.server.Address, " ")
+	return nil
+}
+
+// prepare creates the users and the grains.
+func (r *rig) prepare(ctx context.Context) error {
+	hangUp, err := r.connect(ctx)
+	if err != nil {
+		return err
+	}
+	defer hangUp()
+	if !r.row.anonymous {
+		err = r.each((*caller).signUp)
+	}
+	if err == nil && r.row.seeded {
+		err = r.copyCart(ctx)
+	}
+	if err == nil {
+		err = r.each(func(c *caller) error { return c.forOwnGrains(maxPrepared, r.row.task.prepare) })
+	}
+	if err != nil {
+		return err
+	}
+	return r.settle(ctx)
+}
+
+func (r *rig) close() error {
+	var errs []error
+	if r.server != nil {
+		errs = append(errs, r.server.Stop())
+	}
+	if r.admin != nil {
+		errs = append(errs, r.admin.Close(context.Background()))
+	}
+	if r.database != nil {
+		errs = append(errs, r.database.Close())
+	}
+	return errors.Join(errs...)
+}
+
+// connect gives each caller a new connection, because a server may close an idle one between runs. The connections
+// are closed when ctx is done or hangUp is called.
+func (r *rig) connect(ctx context.Context) (hangUp func(), err error) {
+	ctx, hangUp = context.WithCancel(ctx)
+	for _, c := range r.callers {
+		if c.conn, err = dial(ctx, r.api); err != nil {
+			hangUp()
+			return nil, err
+		}
+		context.AfterFunc(ctx, c.conn.close)
+	}
+	return hangUp, nil
+}
+
+// each calls do for all callers concurrently, and returns the first error.
+func (r *rig) each(do func(c *caller) error) error {
+	var all errgroup.Group
+	for _, c := range r.callers {
+		all.Go(func() error { return do(c) })
+	}
+	return all.Wait()
+}
+
+// run measures the row's requests, and then audits the grains.
+func (r *rig) run(ctx context.Context) (bench.Sample, error) {
+	hangUp, err := r.connect(ctx)
+	if err != nil {
+		return nil, err
+	}
+	defer hangUp()
+	before, err := r.usage(ctx)
+	if err != nil {
+		return nil, err
+	}
+	times, err := r.load(ctx)
+	if err != nil {
+		return nil, err
+	}
+	after, err := r.usage(ctx)
+	if err != nil {
+		return nil, err
+	}
+	return r.row.sample(times, usage{after.cpu - before.cpu, after.allocations - before.allocations}), r.audit()
+}
+
+// load sends requests for the row's duration. The clock stops when their effects have all been committed.
+func (r *rig) load(ctx context.Context) (*bench.Times, error) {
+	began := time.Now()
+	err := r.each(func(c *caller) error { return c.repeat(began.Add(r.row.duration), r.row.task.do) })
+	if err == nil {
+		err = r.settle(ctx)
+	}
+	times := &bench.Times{Took: time.Since(began)}
+	for _, c := range r.callers {
+		times.Each = append(times.Each, c.times...)
+	}
+	slices.Sort(times.Each)
+	return times, err
+}
+
+func (r *rig) audit() error {
+	if r.row.task.audit == nil {
+		return nil
+	}
+	audit := func(c *caller, grain int) error { return r.row.task.audit(c, grain, r.callers) }
+	return r.each(func(c *caller) error { return c.forOwnGrains(c.grains, audit) })
+}
+
+// usage is an amount of resources.
+type usage struct {
+	cpu         time.Duration // of the server and PostgreSQL; zero unless measuresCPU
+	allocations uint64        // in the server
+}
+
+// usage returns the resources that have been used so far.
+func (r *rig) usage(ctx context.Context) (u usage, err error) {
+	if u.allocations, err = allocations(ctx, r.counter); err != nil || !measuresCPU {
+		return u, err
+	}
+	for _, pid := range []int{r.server.Pid(), r.postmaster} {
+		used, err := cpuTime(pid)
+		if err != nil {
+			return u, err
+		}
+		u.cpu += used
+	}
+	return u, nil
+}

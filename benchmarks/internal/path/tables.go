@@ -1,0 +1,64 @@
+package path
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"time"
+
+	"github.com/protocluster/workshop/benchmarks/internal/bench"
+)
+
+// copyCart stores a cart with one apple for every grain. It creates the first through the API, and copies that row.
+func (r *rig) copyCart(ctx context.Context) error {
+	if _, err := r.callers[0].change("shop.Cart/Add", 0, addApple); err != nil {
+		return err
+	}
+	table, column := r.side.carts, r.side.cartColumn
+	const otherColumns = `SELECT string_agg(quote_ident(column_name), ', ') FROM information_schema.columns
+		WHERE table_name = $1 AND column_name <> $2`
+	var others string
+	if err := r.admin.QueryRow(ctx, otherColumns, table, column).Scan(&others); err != nil {
+		return err
+	}
+	insert := fmt.Sprintf(`INSERT INTO %[1]s (%[2]s, %[3]s)
+		SELECT 'u' || g %% %[4]d || ':' || g, %[3]s FROM %[1]s, generate_series(1, %[5]d) AS g WHERE %[2]s = '%[6]s'`,
+		table, column, others, r.row.callers, r.row.grains-1, r.row.identity(0))
+	// PostgreSQL would otherwise vacuum and write the new rows during a run, perhaps the other side's.
+	for _, statement := range []string{insert, "VACUUM ANALYZE " + table, "CHECKPOINT"} {
+		if _, err := r.admin.Exec(ctx, statement); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// settle waits until the outbox is empty. A posted call is deleted by the transaction that commits its effect.
+func (r *rig) settle(ctx context.Context) error {
+	if r.side.outbox == "" {
+		return nil
+	}
+	var err error
+	timeout := bench.Until(ctx, "the outbox is empty", func() bool {
+		var waiting bool
+		err = r.admin.QueryRow(ctx, "SELECT EXISTS (SELECT FROM "+r.side.outbox+")").Scan(&waiting)
+		return err != nil || !waiting
+	})
+	return errors.Join(err, timeout)
+}
+
+// checkUpkeep returns an error unless keys have been deleted, and autovacuum has processed their table since the given time.
+func (r *rig) checkUpkeep(ctx context.Context, since time.Time) error {
+	const query = `SELECT n_tup_del, n_dead_tup < n_tup_del AND (last_autovacuum > $2) IS TRUE FROM pg_stat_user_tables WHERE relname = $1`
+	var deleted int64
+	var vacuumed bool
+	switch err := r.admin.QueryRow(ctx, query, r.side.keys, since).Scan(&deleted, &vacuumed); {
+	case err != nil:
+		return err
+	case deleted == 0:
+		return fmt.Errorf("path: no expired key was deleted from %s during the run", r.side.keys)
+	case !vacuumed:
+		return fmt.Errorf("path: autovacuum did not remove the %d keys that were deleted from %s", deleted, r.side.keys)
+	}
+	return nil
+}

@@ -1,0 +1,129 @@
+package path
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"time"
+
+	"github.com/protocluster/workshop/benchmarks/internal/bench"
+	"github.com/protocluster/workshop/benchmarks/internal/database"
+)
+
+// A row describes a workload.
+type row struct {
+	population // zero fields mean 64 callers and 1,000 grains
+
+	name, title string
+	task        task
+	goal        float64 // for the throughput, relative to the baseline; zero means none
+	detailed    bool    // also report allocations and latency
+
+	anonymous bool // requests have no token
+	seeded    bool // every cart is stored beforehand, with one apple
+	sustained bool // see runSustained
+	database  database.Config
+	retention time.Duration // of idempotency keys; zero means 24 hours
+	duration  time.Duration // of a run; zero means 1.5s
+}
+
+func rows(quick bool) []row {
+	change := changeCart(0)
+	return []row{
+		{name: "change", title: "change one of 1,000 active carts", task: change, goal: 1.8, detailed: true},
+		{name: "no-token", title: "change a cart, without a token", task: change, goal: 2, anonymous: true},
+		{name: "million", title: "change one of a million carts", task: changeCart(1), goal: 1.3,
+			seeded: true, population: population{grains: bench.Pick(quick, 2000, 1_000_000)}},
+		{name: "read", title: "read an active cart", task: readCart(), goal: 2},
+		{name: "indexes", title: "change a state with two indexes", task: scanParcel(), goal: 1.3},
+		{name: "transfer", title: "transfer between accounts", task: transfer(), goal: 1.1},
+		{name: "large", title: "small change to a state of 50 kB", task: restock(),
+			population: population{grains: bench.Pick(quick, 64, 256)}},
+		{name: "4-callers", title: "change a cart, 4 callers", task: change, population: population{callers: 4}},
+		{name: "2ms", title: "change a cart, PostgreSQL 2 ms away", task: change, database: database.Config{Delay: 2 * time.Millisecond}},
+		// Both sides delete expired keys every 20 seconds, so a run includes two passes.
+		{name: "sustained", title: "change a cart, with key expiry and vacuum", task: change, sustained: !quick,
+			duration: 45 * time.Second, retention: 2 * time.Second, database: database.Config{Settings: []string{"autovacuum_naptime = 2s"}}},
+	}
+}
+
+// Workloads returns the workloads, or none if PostgreSQL is not installed.
+func Workloads(quick bool) []bench.Workload {
+	if !database.Available() {
+		return nil
+	}
+	var all []bench.Workload
+	for _, r := range rows(quick) {
+		r.callers, r.grains = cmp.Or(r.callers, 64), cmp.Or(r.grains, bench.Pick(quick, 200, 1000))
+		r.duration = cmp.Or(r.duration, 1500*time.Millisecond)
+		if quick {
+			r.duration = 50 * time.Millisecond
+		}
+		all = append(all, r.workload())
+	}
+	return all
+}
+
+func (r row) workload() bench.Workload {
+	w := bench.Workload{Name: "path/" + r.name, Title: "Template service, " + r.title, Metrics: r.metrics()}
+	if r.sustained {
+		w.MaxRounds = 2
+	}
+	for _, s := range sides() {
+		w.Contenders = append(w.Contenders, bench.Contender{Name: s.name, Open: func(ctx context.Context) (*bench.Instance, error) {
+			if r.sustained {
+				return &bench.Instance{Run: func(ctx context.Context) (bench.Sample, error) { return r.runSustained(ctx, s) }}, nil
+			}
+			rig, err := openRig(ctx, r, s)
+			if err != nil {
+				return nil, err
+			}
+			return &bench.Instance{Run: rig.run, Close: rig.close}, nil
+		}})
+	}
+	return w
+}
+
+// runSustained performs one run, which fails unless keys expired and were vacuumed. Each run has its own server and
+// database. Otherwise one side would delete its keys and vacuum while the other is measured.
+func (r row) runSustained(ctx context.Context, s side) (bench.Sample, error) {
+	rig, err := openRig(ctx, r, s)
+	if err != nil {
+		return nil, err
+	}
+	halfway := time.Now().Add(r.duration / 2) // an earlier vacuum may have been caused by the inserts alone
+	sample, err := rig.run(ctx)
+	if err == nil {
+		err = rig.checkUpkeep(ctx, halfway)
+	}
+	return sample, errors.Join(err, rig.close())
+}
+
+// metrics describes the values that sample returns.
+func (r row) metrics() []bench.Metric {
+	metrics := []bench.Metric{{Unit: "/s"}}
+	if r.goal > 0 {
+		metrics[0].Goals = []bench.Goal{{Than: baseline, Factor: r.goal}}
+	}
+	if measuresCPU {
+		metrics = append(metrics, bench.Metric{Name: "CPU per request", Unit: "ns", LessBetter: true})
+	}
+	if r.detailed {
+		metrics = append(metrics,
+			bench.Metric{Name: "allocations each", LessBetter: true, Goals: []bench.Goal{{Factor: 200}}},
+			bench.Metric{Name: "p99 latency", Unit: "ns", LessBetter: true})
+	}
+	return metrics
+}
+
+func (r row) sample(times *bench.Times, used usage) bench.Sample {
+	requests := float64(len(times.Each))
+	sample := bench.Sample{times.Rate()}
+	if measuresCPU {
+		sample = append(sample, float64(used.cpu)/requests)
+	}
+	if r.detailed {
+		sample = append(sample, float64(used.allocations)/requests, times.Percentile(99))
+	}
+	return sample
+}

@@ -1,0 +1,14 @@
+//go:build !noedition
+
+package main
+
+import (
+	"github.com/protocluster/workshop/benchmarks/internal/bench"
+	"github.com/protocluster/workshop/benchmarks/internal/path"
+	"github.com/protocluster/workshop/benchmarks/internal/process"
+)
+
+// pathWorkloads returns the workloads that need state.Edition2026.
+func pathWorkloads(quick bool) []bench.Workload { return path.Workloads(quick) }
+
+func pathServers() map[string]process.Server { return path.Servers() }
