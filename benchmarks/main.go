@@ -74,6 +74,9 @@ func workloads(quick bool) []bench.Workload {
 	return slices.Concat(all, pathWorkloads(quick), services(quick), scale.Workloads(quick), limited)
 }
 
+// retired names the workloads that no longer exist, so that -write removes their archived results.
+var retired = []string{"service/sqlite", "service/postgres"}
+
 // servers returns the servers that run in subprocesses, keyed by name.
 func servers() map[string]process.Server {
 	all := remote.Servers()
@@ -157,7 +160,7 @@ func write(f *flags, results []bench.Result) error {
 	for _, w := range workloads(f.quick) {
 		names = append(names, w.Name)
 	}
-	results, err := bench.Archive(beside(f.page, ".json"), results, names)
+	results, err := bench.Archive(beside(f.page, ".json"), results, names, retired...)
 	if err != nil {
 		return err
 	}

@@ -1,4 +1,4 @@
-//go:build !released
+//go:build !noeffects
 
 package main
 
@@ -7,8 +7,5 @@ import (
 	"github.com/protocluster/workshop/benchmarks/internal/service"
 )
 
-// services returns the workloads that need packages missing from the library's first
-// release.
-func services(quick bool) []bench.Workload {
-	return append(service.Workloads(quick), service.Effects(quick)...)
-}
+// services returns the workloads that need batched commits and the outbox.
+func services(quick bool) []bench.Workload { return service.Effects(quick) }

@@ -27,9 +27,7 @@ printf '{"Replace": {%s}}\n' "$replaced" >"$old/overlay.json"
 
 # Omit the workloads that COMMIT cannot compile.
 state=$old/pkg/protocluster/state
-if [[ ! -d $state ]]; then
-	tags=released,noedition
-elif ! grep -rq '^func BatchCommits(' "$state"; then
+if ! grep -rqs '^func BatchCommits(' "$state"; then
 	tags=noeffects,noedition
 elif ! grep -rq '^const Edition2026 ' "$state" || ! grep -rq '^func WithGatewayFunc(' "$old/pkg/protocluster/service"; then
 	tags=noedition

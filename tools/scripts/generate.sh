@@ -25,5 +25,5 @@ exercises=$(for file in solutions/*/*/*.proto exercises_test/testdata/*/*/*/*/*.
 
 cd benchmarks
 "$@" -module $module/benchmarks internal/proto
-"$@" -module $module/benchmarks -plugins $grain internal/service/internal/proto
+"$@" -module $module/benchmarks -plugins protoc-gen-go internal/service/internal/proto
 "$@" -module $module/benchmarks -plugins $grain internal/path/internal/proto

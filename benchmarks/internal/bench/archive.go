@@ -24,12 +24,14 @@ type archivedScore struct {
 
 // Archive merges results into a JSON file, replacing earlier results of the same
 // workloads. It returns all results in the file, ordered by names. Workloads that are not
-// in names come last.
-func Archive(file string, results []Result, names []string) ([]Result, error) {
+// in names come last, because they may have been measured on a machine that can run more.
+// The results of the retired workloads are removed.
+func Archive(file string, results []Result, names []string, retired ...string) ([]Result, error) {
 	kept, err := load(file)
 	if err != nil {
 		return nil, err
 	}
+	kept = slices.DeleteFunc(kept, func(a archived) bool { return slices.Contains(retired, a.Name) })
 	for _, r := range results {
 		kept = slices.DeleteFunc(kept, func(a archived) bool { return a.Name == r.Workload.Name })
 		kept = append(kept, r.archived())

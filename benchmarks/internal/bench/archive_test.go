@@ -15,10 +15,10 @@ func TestArchive(t *testing.T) {
 			Scores: []bench.Score{{Name: "x", Samples: []bench.Sample{{v}}, Err: err}}}
 	}
 	names := []string{"a", "b"}
-	if _, err := bench.Archive(file, []bench.Result{of("b", 1, errors.New("lost")), of("a", 2, nil)}, names); err != nil {
+	if _, err := bench.Archive(file, []bench.Result{of("b", 1, errors.New("lost")), of("a", 2, nil), of("retired", 4, nil)}, names); err != nil {
 		t.Fatal(err)
 	}
-	all, err := bench.Archive(file, []bench.Result{of("b", 3, nil)}, names)
+	all, err := bench.Archive(file, []bench.Result{of("b", 3, nil)}, names, "retired")
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -1,5 +1,3 @@
-//go:build !noeffects
-
 package service
 
 import (
@@ -10,12 +8,18 @@ import (
 	"github.com/protocluster/workshop/pkg/protocluster/state"
 )
 
+const (
+	callers  = 64
+	accounts = 16 // per caller
+)
+
 // Names of contenders.
 const (
 	spread     = "64 identities"
 	noKey      = "no key"
 	noBatches  = "no batches"
 	oneMember  = "one member"
+	plainSQL   = "database/sql"
 	plainPgx   = "pgx"
 	batchedPgx = "batched pgx"
 	riverQueue = "River"

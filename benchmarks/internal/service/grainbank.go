@@ -1,11 +1,10 @@
-//go:build !noeffects
-
 package service
 
 import (
 	"context"
 	"database/sql"
 	"errors"
+	"log/slog"
 	"slices"
 	"strconv"
 	"sync/atomic"
@@ -15,6 +14,8 @@ import (
 	"github.com/protocluster/workshop/benchmarks/internal/service/internal/gen/accountpb"
 	"github.com/protocluster/workshop/pkg/protocluster/actor"
 	"github.com/protocluster/workshop/pkg/protocluster/cluster"
+	"github.com/protocluster/workshop/pkg/protocluster/cluster/clusterproviders/test"
+	"github.com/protocluster/workshop/pkg/protocluster/cluster/identitylookup/partition"
 	"github.com/protocluster/workshop/pkg/protocluster/remote"
 	"github.com/protocluster/workshop/pkg/protocluster/state"
 )
@@ -23,6 +24,9 @@ const (
 	walletKind   = "wallet"
 	keyRetention = time.Hour
 )
+
+// accountState is the persistent state of an account.
+type accountState struct{ Cents int64 }
 
 // grainBank configures a bank whose accounts are virtual actors.
 type grainBank struct {
@@ -58,7 +62,7 @@ func (g grainBank) open(ctx context.Context, s store, place string) (bank, error
 		return nil, err
 	}
 	w := &wallets{grainBank: g, db: db, pending: newBacklog()}
-	provider := newProvider()
+	provider := test.NewTestProvider(test.NewInMemAgent())
 	for range g.members {
 		if err := w.addMember(ctx, provider, s, place); err != nil {
 			return nil, errors.Join(err, w.close())
@@ -73,7 +77,7 @@ func (g grainBank) open(ctx context.Context, s store, place string) (bank, error
 	return w, nil
 }
 
-// addMember starts a member with its own connections to the database.
+// addMember starts a member that uses leases, and has its own connections to the database.
 func (w *wallets) addMember(ctx context.Context, provider cluster.Provider, s store, place string) error {
 	store, err := s.keep(ctx, place)
 	if err != nil {
@@ -81,9 +85,11 @@ func (w *wallets) addMember(ctx context.Context, provider cluster.Provider, s st
 	}
 	options := append([]cluster.KindOption{state.Keep(store, state.Type[accountState]{})}, w.options...)
 	kinds := []cluster.Kind{cluster.NewKind(walletKind, actor.PropsFromFunc(w.receive), options...), state.Reminders(store)}
-	node, err := join(ctx, provider, kinds, remote.WithTypes(&transfer{}, &inquiry{}))
+	at := remote.Configure("127.0.0.1", 0, remote.WithTypes(&transfer{}, &inquiry{}))
+	config := cluster.Configure("bank", provider, partition.New(), at, cluster.WithKinds(kinds...))
+	node := cluster.New(actor.NewSystem(actor.WithLogger(slog.New(slog.DiscardHandler))), config)
 	w.nodes, w.stores = append(w.nodes, node), append(w.stores, store)
-	return err
+	return node.Join(ctx)
 }
 
 func wallet(name string) cluster.Identity { return cluster.Identity{Kind: walletKind, Identity: name} }

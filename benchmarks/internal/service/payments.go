@@ -1,5 +1,3 @@
-//go:build !noeffects
-
 package service
 
 import (

@@ -1,5 +1,3 @@
-//go:build !noeffects
-
 package service
 
 import (
@@ -9,6 +7,12 @@ import (
 	"time"
 )
 
+const (
+	table = `CREATE TABLE account (name text PRIMARY KEY, cents bigint NOT NULL)`
+	add   = `INSERT INTO account (name, cents) VALUES ($1, $2)
+		ON CONFLICT (name) DO UPDATE SET cents = account.cents + excluded.cents RETURNING cents`
+)
+
 // sqlBank is a bank whose accounts are rows.
 type sqlBank struct {
 	db  *sql.DB
@@ -16,9 +20,18 @@ type sqlBank struct {
 }
 
 func openSQLBank(ctx context.Context, s store, place string) (bank, error) {
-	db, statement, err := openAccounts(ctx, s, place)
+	db, err := sql.Open(s.driver, s.source(place))
 	if err != nil {
 		return nil, err
+	}
+	db.SetMaxOpenConns(s.connections)
+	db.SetMaxIdleConns(s.connections)
+	if _, err := db.ExecContext(ctx, table); err != nil {
+		return nil, errors.Join(err, db.Close())
+	}
+	statement, err := db.PrepareContext(ctx, add)
+	if err != nil {
+		return nil, errors.Join(err, db.Close())
 	}
 	return sqlBank{db, statement}, nil
 }

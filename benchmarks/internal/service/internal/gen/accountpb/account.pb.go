@@ -4,7 +4,7 @@
 // 	protoc        (unknown)
 // source: accountpb/account.proto
 
-// The typed grain of the HTTP service benchmark.
+// The messages of the accounts that are virtual actors.
 
 package accountpb
 
@@ -119,9 +119,7 @@ const file_accountpb_account_proto_rawDesc = "" +
 	"\x06Amount\x12\x14\n" +
 	"\x05cents\x18\x01 \x01(\x03R\x05cents\"\x1f\n" +
 	"\aBalance\x12\x14\n" +
-	"\x05cents\x18\x01 \x01(\x03R\x05cents2]\n" +
-	"\aAccount\x12R\n" +
-	"\aDeposit\x12\".protocluster.bench.account.Amount\x1a#.protocluster.bench.account.BalanceBUZSgithub.com/protocluster/workshop/benchmarks/internal/service/internal/gen/accountpbb\x06proto3"
+	"\x05cents\x18\x01 \x01(\x03R\x05centsBUZSgithub.com/protocluster/workshop/benchmarks/internal/service/internal/gen/accountpbb\x06proto3"
 
 var (
 	file_accountpb_account_proto_rawDescOnce sync.Once
@@ -141,10 +139,8 @@ var file_accountpb_account_proto_goTypes = []any{
 	(*Balance)(nil), // 1: protocluster.bench.account.Balance
 }
 var file_accountpb_account_proto_depIdxs = []int32{
-	0, // 0: protocluster.bench.account.Account.Deposit:input_type -> protocluster.bench.account.Amount
-	1, // 1: protocluster.bench.account.Account.Deposit:output_type -> protocluster.bench.account.Balance
-	1, // [1:2] is the sub-list for method output_type
-	0, // [0:1] is the sub-list for method input_type
+	0, // [0:0] is the sub-list for method output_type
+	0, // [0:0] is the sub-list for method input_type
 	0, // [0:0] is the sub-list for extension type_name
 	0, // [0:0] is the sub-list for extension extendee
 	0, // [0:0] is the sub-list for field type_name
@@ -163,7 +159,7 @@ func file_accountpb_account_proto_init() {
 			NumEnums:      0,
 			NumMessages:   2,
 			NumExtensions: 0,
-			NumServices:   1,
+			NumServices:   0,
 		},
 		GoTypes:           file_accountpb_account_proto_goTypes,
 		DependencyIndexes: file_accountpb_account_proto_depIdxs,
