@@ -35,8 +35,9 @@ func Effects(quick bool) []bench.Workload {
 		all = append(all, near.batch(), near.key())
 		if s.name == "postgres" {
 			far := newEffects(distantStore(), quick)
-			all = append(all, far.key(), near.keyOnThree(), near.transfer(), far.transfer(), near.transferOnThree(),
-				near.transferHot(), near.transferLatency(), far.transferLatency())
+			all = append(all, far.key(), near.keyOnThree(), near.transfer(), far.transfer())
+			all = append(all, near.editionWorkloads()...)
+			all = append(all, near.transferHot(), near.transferLatency(), far.transferLatency())
 		}
 	}
 	return all
@@ -133,13 +134,6 @@ func (e effects) transfer() bench.Workload {
 		entry{batchedPgx, e.many, openBatchedBank},
 		entry{riverQueue, e.fewest, openRiverBank},
 		entry{dbosFlows, e.fewest, openDBOSBank})
-}
-
-func (e effects) transferOnThree() bench.Workload {
-	return e.throughput("transfer-3members", "Transfers through the outbox, 3 members", transferToAny, nil,
-		entry{bench.Protocluster, e.some, batchedGrains(3)},
-		entry{oneMember, e.some, batchedGrains(1)},
-		entry{plainPgx, e.some, openPgxBank})
 }
 
 func (e effects) transferHot() bench.Workload {

@@ -30,9 +30,10 @@ type accountState struct{ Cents int64 }
 
 // grainBank configures a bank whose accounts are virtual actors.
 type grainBank struct {
-	members int                  // all in this process, connected over TCP
-	options []cluster.KindOption // applied after state.Keep
-	keys    bool                 // the callers supply idempotency keys
+	members int                                  // all in this process, connected over TCP
+	keep    func(state.Store) cluster.KindOption // nil means state.Keep
+	options []cluster.KindOption                 // applied after keep
+	keys    bool                                 // the callers supply idempotency keys
 }
 
 // Requests to a wallet, in addition to a deposit, which is an accountpb.Amount.
@@ -83,7 +84,11 @@ func (w *wallets) addMember(ctx context.Context, provider cluster.Provider, s st
 	if err != nil {
 		return err
 	}
-	options := append([]cluster.KindOption{state.Keep(store, state.Type[accountState]{})}, w.options...)
+	keep := state.Keep(store, state.Type[accountState]{})
+	if w.keep != nil {
+		keep = w.keep(store)
+	}
+	options := append([]cluster.KindOption{keep}, w.options...)
 	kinds := []cluster.Kind{cluster.NewKind(walletKind, actor.PropsFromFunc(w.receive), options...), state.Reminders(store)}
 	at := remote.Configure("127.0.0.1", 0, remote.WithTypes(&transfer{}, &inquiry{}))
 	config := cluster.Configure("bank", provider, partition.New(), at, cluster.WithKinds(kinds...))

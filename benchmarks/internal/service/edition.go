@@ -1,0 +1,22 @@
+//go:build !noedition
+
+package service
+
+import (
+	"github.com/protocluster/workshop/benchmarks/internal/bench"
+	"github.com/protocluster/workshop/pkg/protocluster/cluster"
+	"github.com/protocluster/workshop/pkg/protocluster/state"
+)
+
+// editionWorkloads returns the workloads that need state.Edition2026.
+func (e effects) editionWorkloads() []bench.Workload {
+	goals := []bench.Goal{{Than: oneMember, Factor: 0.7}}
+	return []bench.Workload{e.throughput("transfer-3members", "Transfers through the outbox, 3 members", transferToAny, goals,
+		entry{bench.Protocluster, e.some, grainBank{members: 3, keep: durable}.open},
+		entry{oneMember, e.some, grainBank{members: 1, keep: durable}.open},
+		entry{plainPgx, e.some, openPgxBank})}
+}
+
+func durable(store state.Store) cluster.KindOption {
+	return state.Edition2026.Durable(store, state.Type[accountState]{})
+}
