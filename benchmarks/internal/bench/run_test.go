@@ -143,3 +143,18 @@ func TestMedian(t *testing.T) {
 		}
 	}
 }
+
+func TestRun_MaxRoundsLimitsTheRunsAndSkipsTheWarmUp(t *testing.T) {
+	runs := 0
+	open := func(context.Context) (*bench.Instance, error) {
+		return &bench.Instance{Run: func(context.Context) (bench.Sample, error) {
+			runs++
+			return bench.Sample{1}, nil
+		}}, nil
+	}
+	w := bench.Workload{Metrics: []bench.Metric{{}}, MaxRounds: 2, Contenders: []bench.Contender{{Name: "x", Open: open}}}
+	result := bench.Run(t.Context(), w, bench.Options{Rounds: 5})
+	if samples := len(result.Scores[0].Samples); runs != 2 || samples != 2 {
+		t.Errorf("got %d runs and %d samples, want 2 of each", runs, samples)
+	}
+}
