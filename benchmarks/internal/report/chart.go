@@ -18,7 +18,8 @@ import (
 
 const (
 	chartColumns = 2
-	mostBars     = 6 // every panel has room for this many, so that all bars are equally thick
+	barHeight    = 5.5 * vg.Millimeter // including the gap
+	titleHeight  = 9 * vg.Millimeter   // including the padding above it
 )
 
 // HasLeads reports whether results include any of the metrics that [Chart] draws.
@@ -26,34 +27,52 @@ func HasLeads(results []bench.Result) bool { return len(leadResults(results)) > 
 
 // Chart writes an SVG image with a bar chart for each of the page's leading metrics.
 func Chart(w io.Writer, results []bench.Result) error {
-	var panels []*plot.Plot
-	for _, r := range leadResults(results) {
-		p, err := bars(r)
-		if err != nil {
+	rows := slices.Collect(slices.Chunk(leadResults(results), chartColumns))
+	var height vg.Length
+	for _, row := range rows {
+		height += rowHeight(row)
+	}
+	canvas := vgsvg.New(chartColumns*12*vg.Centimeter, height)
+	rest := draw.New(canvas)
+	rest.SetColor(color.White) // so that it is readable on a dark page
+	rest.Fill(rest.Path())
+	for _, row := range rows {
+		height -= rowHeight(row)
+		if err := drawRow(draw.Crop(rest, 0, 0, height, 0), row); err != nil {
 			return err
 		}
-		panels = append(panels, p)
-	}
-	rows := (len(panels) + chartColumns - 1) / chartColumns
-	canvas := vgsvg.New(chartColumns*12*vg.Centimeter, vg.Length(rows)*4.2*vg.Centimeter)
-	c := draw.New(canvas)
-	c.SetColor(color.White) // so that it is readable on a dark page
-	c.Fill(c.Path())
-	tiles := draw.Tiles{Rows: rows, Cols: chartColumns, PadX: 8 * vg.Millimeter, PadY: 3 * vg.Millimeter,
-		PadTop: 3 * vg.Millimeter, PadLeft: 3 * vg.Millimeter, PadRight: 3 * vg.Millimeter}
-	var grid [][]*plot.Plot
-	for row := range slices.Chunk(panels, chartColumns) {
-		grid = append(grid, append(row, make([]*plot.Plot, chartColumns-len(row))...))
-	}
-	for i, tile := range slices.Concat(plot.Align(grid, tiles, c)...)[:len(panels)] {
-		panels[i].Draw(tile)
+		rest.Max.Y = rest.Min.Y + height
 	}
 	_, err := canvas.WriteTo(w)
 	return err
 }
 
-// bars returns the chart of one metric, with this library's bar at the top.
-func bars(r leadResult) (*plot.Plot, error) {
+// mostBars returns the number of bars that each panel of a row has room for, so that all bars are equally far apart.
+func mostBars(row []leadResult) (most int) {
+	for _, r := range row {
+		most = max(most, len(r.Scores))
+	}
+	return most
+}
+
+func rowHeight(row []leadResult) vg.Length { return titleHeight + vg.Length(mostBars(row))*barHeight }
+
+// drawRow draws the panels of a row side by side.
+func drawRow(c draw.Canvas, row []leadResult) error {
+	tiles := draw.Tiles{Rows: 1, Cols: chartColumns, PadX: 8 * vg.Millimeter,
+		PadTop: 3 * vg.Millimeter, PadLeft: 3 * vg.Millimeter, PadRight: 3 * vg.Millimeter}
+	for i, r := range row {
+		p, err := bars(r, mostBars(row))
+		if err != nil {
+			return err
+		}
+		p.Draw(tiles.At(c, i, 0))
+	}
+	return nil
+}
+
+// bars returns the chart of one metric, with this library's bar at the top, and room for the given number of bars.
+func bars(r leadResult, room int) (*plot.Plot, error) {
 	m, p := r.Workload.Metrics[r.metric], plot.New()
 	var names plot.ConstantTicks
 	var values plotter.XYLabels
@@ -87,6 +106,6 @@ func bars(r leadResult) (*plot.Plot, error) {
 	p.HideX()
 	p.Title.Text, p.Title.TextStyle.Font = r.caption+direction(m), font.From(sans, 11)
 	p.Y.Tick.Marker, p.Y.Tick.Label.Font, p.Y.Tick.Length, p.Y.Width, p.Y.Padding = names, sans, 0, 0, 2*vg.Millimeter
-	p.X.Max, p.Y.Min, p.Y.Max = 1.2*p.X.Max, 0.5-float64(max(mostBars, len(r.Scores))), 0.5
+	p.X.Max, p.Y.Min, p.Y.Max = 1.2*p.X.Max, 0.5-float64(room), 0.5
 	return p, nil
 }

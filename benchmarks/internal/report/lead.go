@@ -15,6 +15,16 @@ type lead struct {
 
 func leads() []lead {
 	return []lead{
+		{"path/change", "", "HTTP: change an active cart"},
+		{"path/no-token", "", "HTTP: change a cart, without a token"},
+		{"path/million", "", "HTTP: change one of a million carts"},
+		{"path/read", "", "HTTP: read an active cart"},
+		{"path/indexes", "", "HTTP: change a state with two indexes"},
+		{"path/transfer", "", "HTTP: transfer between accounts"},
+		{"path/large", "", "HTTP: small change to a state of 50 kB"},
+		{"path/4-callers", "", "HTTP: change a cart, 4 callers"},
+		{"path/2ms", "", "HTTP: change a cart, database 2 ms away"},
+		{"path/sustained", "", "HTTP: change a cart, with expiry and vacuum"},
 		{"effects/key/postgres", "", "Payments with an idempotency key"},
 		{"effects/transfer/postgres", "", "Transfers among 1,024 accounts"},
 		{"effects/transfer-hot/postgres", "", "Transfers to one account"},
