@@ -41,9 +41,11 @@ func rows(quick bool) []row {
 			population: population{grains: bench.Pick(quick, 64, 256)}},
 		{name: "4-callers", title: "change a cart, 4 callers", task: change, population: population{callers: 4}},
 		{name: "2ms", title: "change a cart, PostgreSQL 2 ms away", task: change, database: database.Config{Delay: 2 * time.Millisecond}},
-		// Both sides delete expired keys every 20 seconds, so a run includes two passes.
+		// Both sides delete expired keys every 20 seconds, so a run includes two passes. The retention exceeds a call's
+		// timeout, because the library would otherwise keep each key for another minute.
 		{name: "sustained", title: "change a cart, with key expiry and vacuum", task: change, sustained: !quick,
-			duration: 45 * time.Second, retention: 2 * time.Second, database: database.Config{Settings: []string{"autovacuum_naptime = 2s"}}},
+			duration: 45 * time.Second, retention: 6 * time.Second,
+			database: database.Config{Settings: []string{"autovacuum_naptime = 2s"}}},
 	}
 }
 
