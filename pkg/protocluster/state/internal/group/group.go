@@ -26,6 +26,10 @@ const (
 	minBatch  = 16
 )
 
+// A store that needs nearby or longer for every batch spends that time waiting, so parallel batches cost it little and save
+// its callers a round trip.
+const nearby = 2 * time.Millisecond
+
 // maxBytes keeps the first batch of an overload short. A larger one would gain nothing.
 const maxBytes = 1 << 20
 
@@ -45,6 +49,9 @@ type Group[K comparable, In, Out any] struct {
 	Size func(In) int
 	// Parallel is the maximum number of batches in flight.
 	Parallel int
+	// Patience is how long a batch must have been in flight before another starts beside it. Fewer batches cost less, but one
+	// that is stuck must not hold up the calls behind it. It applies only while the store is near.
+	Patience time.Duration
 	// Timeout is the timeout for one batch.
 	Timeout time.Duration
 	// Gap is the pause between back-to-back batches. It gives other processes a chance to
@@ -56,7 +63,9 @@ type Group[K comparable, In, Out any] struct {
 	limit   int           // maximum size of the next batch, if that is less than MaxBatch; otherwise 0
 	fits    int           // the number of calls that would take twice slowBatch at the last pace; 0 if that is unknown
 	fastest time.Duration // the shortest time that a successful batch has taken, which stands for the round trip
-	running int
+	running int           // goroutines
+	flying  []time.Time   // when each batch in flight began, oldest first
+	near    bool          // a batch has taken less than nearby, and none has failed since
 	closed  bool
 	runners sync.WaitGroup
 }
@@ -125,17 +134,55 @@ func (g *Group[K, In, Out]) withdraw(c *Call[K, In, Out]) bool {
 
 // serve runs batches until the queue is empty.
 func (g *Group[K, In, Out]) serve(ctx context.Context) {
-	again := false
-	for batch := g.next(); len(batch) > 0; batch = g.next() {
+	for again := false; ; again = true {
+		batch, started := g.start(ctx)
+		if len(batch) == 0 {
+			return
+		}
 		if again && g.Gap > 0 {
 			background.Sleep(ctx, g.Gap)
 		}
-		again = true
 		began := time.Now()
 		err := g.run(ctx, batch)
 		g.adapt(len(batch), time.Since(began), err)
 		g.finish(ctx, batch, err)
+		g.end(started)
 	}
+}
+
+// start waits until a batch may start, and returns it and the time. Without a batch, the calling goroutine must exit.
+//
+// It waits only while another goroutine has a batch in flight, and that one takes the queue as soon as it has finished.
+func (g *Group[K, In, Out]) start(ctx context.Context) (batch []*Call[K, In, Out], now time.Time) {
+	g.mu.Lock()
+	defer g.mu.Unlock()
+	for wait := g.patienceLeft(); wait > 0; wait = g.patienceLeft() {
+		g.mu.Unlock()
+		background.Sleep(ctx, wait)
+		g.mu.Lock()
+	}
+	if batch, now = g.next(), time.Now(); len(batch) == 0 {
+		g.running--
+	} else {
+		g.flying = append(g.flying, now)
+	}
+	return batch, now
+}
+
+// patienceLeft returns how much longer the queue must wait for the batches in flight. The caller holds g.mu.
+func (g *Group[K, In, Out]) patienceLeft() time.Duration {
+	if !g.near || len(g.flying) == 0 || len(g.waiting) == 0 {
+		return 0
+	}
+	return g.Patience - time.Since(g.flying[len(g.flying)-1])
+}
+
+// end records the end of the batch that started at the given time.
+func (g *Group[K, In, Out]) end(started time.Time) {
+	g.mu.Lock()
+	defer g.mu.Unlock()
+	i := slices.IndexFunc(g.flying, started.Equal)
+	g.flying = slices.Delete(g.flying, i, i+1)
 }
 
 // finish answers the calls of a batch that has ended with err. If one call may be at fault, it bisects
@@ -152,7 +199,7 @@ func (g *Group[K, In, Out]) finish(ctx context.Context, batch []*Call[K, In, Out
 	}
 }
 
-// adapt sizes the next batches after one of n calls took the given time and ended with err.
+// adapt sizes and paces the next batches after one of n calls took the given time and ended with err.
 func (g *Group[K, In, Out]) adapt(n int, took time.Duration, err error) {
 	g.mu.Lock()
 	defer g.mu.Unlock()
@@ -166,8 +213,10 @@ func (g *Group[K, In, Out]) adapt(n int, took time.Duration, err error) {
 		g.limit = 0
 	}
 	if err != nil {
+		g.near = false // a failover may lead to a distant server
 		return
 	}
+	g.near = g.near || took < nearby
 	g.fastest = min(cmp.Or(g.fastest, took), took)
 	if n >= minBatch { // a smaller batch says little about the pace
 		work := max(took-g.fastest, time.Millisecond)
@@ -176,10 +225,8 @@ func (g *Group[K, In, Out]) adapt(n int, took time.Duration, err error) {
 }
 
 // next dequeues the oldest calls, at most one per key. The remaining calls keep their
-// order.
+// order. The caller holds g.mu.
 func (g *Group[K, In, Out]) next() []*Call[K, In, Out] {
-	g.mu.Lock()
-	defer g.mu.Unlock()
 	var batch, repeats []*Call[K, In, Out]
 	limit, rest := min(cmp.Or(g.limit, g.MaxBatch), cmp.Or(g.fits, g.MaxBatch)), g.waiting
 	seen := make(map[K]bool, min(len(rest), limit))
@@ -196,9 +243,6 @@ func (g *Group[K, In, Out]) next() []*Call[K, In, Out] {
 		}
 	}
 	g.waiting = append(repeats, rest...)
-	if len(batch) == 0 {
-		g.running--
-	}
 	return batch
 }
 

@@ -1,8 +1,10 @@
 package group_test
 
 import (
+	"cmp"
 	"context"
 	"errors"
+	"slices"
 	"sync"
 	"testing"
 	"testing/synctest"
@@ -223,4 +225,51 @@ func TestGroup_NeverStartsCanceledCall(t *testing.T) {
 	_, err := g.Do(ctx, 1, 1)
 	require.ErrorIs(t, err, context.Canceled)
 	require.ErrorIs(t, err, actor.ErrNotDelivered)
+}
+
+// newTimed returns a Group whose batches take as long as their longest input, and fail if that is negative.
+func newTimed() *group.Group[int, time.Duration, int] {
+	g := &group.Group[int, time.Duration, int]{MaxBatch: 10, Parallel: 2, Patience: 20 * time.Millisecond, Timeout: time.Minute}
+	g.Run = func(_ context.Context, batch []*group.Call[int, time.Duration, int]) error {
+		longest := slices.MaxFunc(batch, func(a, b *group.Call[int, time.Duration, int]) int { return cmp.Compare(a.In, b.In) }).In
+		if <-time.After(longest); longest < 0 {
+			return errBad
+		}
+		return nil
+	}
+	return g
+}
+
+func TestGroup_StartsSecondBatchOnlyIfFirstIsSlowOrDistant(t *testing.T) {
+	const ms = time.Millisecond
+	for name, c := range map[string]struct {
+		earlier []time.Duration // batches that have ended
+		first   time.Duration   // the batch in flight
+		want    time.Duration   // for three calls of 2 ms behind it, one after another
+	}{
+		"near":           {[]time.Duration{ms, 5 * ms}, 10 * ms, 16 * ms},
+		"near but stuck": {[]time.Duration{ms}, time.Second, 26 * ms},
+		"distant":        {[]time.Duration{2 * ms, 5 * ms}, 10 * ms, 6 * ms},
+		"near again":     {[]time.Duration{ms, -1, ms}, 10 * ms, 16 * ms},
+		"failed over":    {[]time.Duration{ms, -1, 5 * ms}, 10 * ms, 6 * ms},
+	} {
+		synctest.Test(t, func(t *testing.T) {
+			g := newTimed()
+			defer g.Close()
+			do := func(d time.Duration) {
+				_, err := g.Do(t.Context(), 1, d)
+				assert.Equal(t, d < 0, err != nil, name)
+			}
+			for _, d := range c.earlier {
+				do(d)
+			}
+			go do(c.first)
+			synctest.Wait()
+			begin := time.Now()
+			for range 3 {
+				do(2 * ms)
+			}
+			assert.Equal(t, c.want, time.Since(begin), name)
+		})
+	}
 }
