@@ -26,7 +26,6 @@ type Codec struct {
 	zero     []byte    // encoding of the zero value
 	risk     risk
 	exact    bool // see loadsExactly
-	structs  structCache
 }
 
 // New returns the codec of T. Its arguments are the fields of a state.Type.
@@ -34,13 +33,14 @@ func New[T any](version int, lift func(int, []byte, *T) error, lower func(*T) an
 	typ := reflect.TypeFor[T]()
 	c := &Codec{name: typ.String(), version: max(version, 1), fresh: func() any { return new(T) }}
 	c.enumNumbers = enumNumbers
+	traits := traitsOf(typ)
 	hasPrevious := version >= 2 && lift != nil
 	switch {
 	case lower != nil && !hasPrevious:
 		return nil, fmt.Errorf("%s has a Lower function, which requires a Lift function and a Version of 2 or more", c.name)
 	case version < 0:
 		return nil, fmt.Errorf("%s has version %d; versions start at 1", c.name, version)
-	case opaque(typ):
+	case traits.opaque:
 		return nil, fmt.Errorf("%s %w", c.name, errOpaque)
 	}
 	if lift != nil {
@@ -54,8 +54,7 @@ func New[T any](version int, lift func(int, []byte, *T) error, lower func(*T) an
 	}
 	var err error
 	if len(listed) == 0 {
-		c.risk = riskOf(typ)
-		c.exact = lower == nil && loadsExactly(typ)
+		c.risk, c.exact = traits.risk, lower == nil && traits.loadsExactly
 	} else {
 		c.variants, c.risk, err = newVariants(listed)
 	}

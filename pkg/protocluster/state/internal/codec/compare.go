@@ -5,7 +5,6 @@ import (
 	"fmt"
 	"math"
 	"reflect"
-	"sync"
 	"time"
 )
 
@@ -86,7 +85,7 @@ func (c *Codec) diffElements(x, y reflect.Value, depth int) (path string, differ
 }
 
 func (c *Codec) diffStructs(x, y reflect.Value, depth int) (path string, differs bool) {
-	s := c.structs.get(x.Type())
+	s := structInfoOf(x.Type())
 	switch {
 	case !x.CanInterface(): // embedded and unexported, so only its fields are accessible
 	case x.Type() == reflect.TypeFor[time.Time]():
@@ -117,20 +116,13 @@ func sameEncoding(x, y reflect.Value) bool {
 	return errA == nil && errB == nil && bytes.Equal(a, b)
 }
 
-// A structCache remembers how to compare each struct type. The zero value is ready to use.
-type structCache struct{ types sync.Map }
-
+// A structInfo says how to compare a struct type.
 type structInfo struct {
 	fields        []reflect.StructField
 	opaque        bool
 	encodesItself bool
 }
 
-func (c *structCache) get(t reflect.Type) *structInfo {
-	s, ok := c.types.Load(t)
-	if !ok {
-		s = &structInfo{fields: storedFields(t), opaque: opaque(t), encodesItself: marshals(t) && !embedsMarshaler(t)}
-		c.types.Store(t, s)
-	}
-	return s.(*structInfo)
-}
+var structInfoOf = perType(func(t reflect.Type) *structInfo {
+	return &structInfo{fields: storedFields(t), opaque: opaque(t), encodesItself: marshals(t) && !embedsMarshaler(t)}
+})
