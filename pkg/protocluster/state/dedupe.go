@@ -18,7 +18,8 @@ import (
 
 // Deduplicate makes a kind execute each request at most once per idempotency key. The reply or
 // error is stored in the same transaction as the request's changes, and a repeated request
-// receives it without running the handler. Replies are kept for retention; zero means 24 hours.
+// receives it without running the handler. Replies are kept for retention, or longer if the request can still be retried;
+// zero means 24 hours.
 // [Edition.Durable] includes this option. Otherwise it must follow [Keep] or [KeepJournal], and cannot be combined with Type.Manual.
 //
 // A duplicate that arrives while the first request is in progress waits for its reply. Using a
@@ -100,8 +101,8 @@ func (d *deduplicator) admit(ctx actor.Context) (*request, actor.Context) {
 			slices.Reverse(spellings)
 		}
 	}
-	for _, spelling := range spellings {
-		if d.answerFromStore(ctx, c, arrival, spelling) {
+	for i := range spellings {
+		if d.answerFromStore(ctx, c, arrival, spellings[i:]) {
 			return nil, ctx
 		}
 	}
@@ -113,10 +114,10 @@ func (d *deduplicator) admit(ctx actor.Context) (*request, actor.Context) {
 	return r, c.nested.in(d.replies.register(r, key))
 }
 
-// answerFromStore answers c if a reply is stored under the given spelling of its key, or if the store can't tell. It
-// reports whether it did.
-func (d *deduplicator) answerFromStore(ctx actor.Context, c *call, arrival commit.Arrival, spelling string) bool {
-	stored, err := d.stored.find(ctx, spelling, d.upcomingKeys)
+// answerFromStore answers c if a reply is stored under the first of the given spellings of its key, or if the store can't
+// tell. It reports whether it did. The other spellings share its round trip.
+func (d *deduplicator) answerFromStore(ctx actor.Context, c *call, arrival commit.Arrival, spellings []string) bool {
+	stored, err := d.stored.find(ctx, spellings[0], func() []string { return append(d.upcomingKeys(), spellings[1:]...) })
 	if err != nil {
 		why := fmt.Errorf("%w: look up the idempotency key: %w", actor.ErrNotDelivered, &saveError{err})
 		ctx.System().Send(ctx.Sender(), &actor.RejectedError{Reason: why})

@@ -17,6 +17,7 @@ import (
 	"github.com/protocluster/workshop/pkg/protocluster/actor"
 	"github.com/protocluster/workshop/pkg/protocluster/cluster"
 	"github.com/protocluster/workshop/pkg/protocluster/cluster/identitylookup/partition"
+	"github.com/protocluster/workshop/pkg/protocluster/internal/base/grains"
 	"github.com/protocluster/workshop/pkg/protocluster/state"
 	"github.com/protocluster/workshop/pkg/protocluster/state/internal/group"
 	"github.com/protocluster/workshop/pkg/protocluster/state/memory"
@@ -424,6 +425,11 @@ func TestDeduplicate_ManyStoredKeysKeepBatching(t *testing.T) {
 				wg.Wait()
 				assert.EqualValues(t, 1+callers*each, runs.Load())
 				assert.Less(t, time.Since(began), each*40*time.Millisecond, "each round should take a lookup and a save")
+
+				began = time.Now()
+				_, err := next.Request(t.Context(), id, 1, cluster.WithIdempotencyKey("k"), cluster.WithHeader(grains.KeyAlias, `"k"`))
+				require.NoError(t, err)
+				assert.Less(t, time.Since(began), 30*time.Millisecond, "both spellings of a key should share a lookup")
 			}, testkit.WithKinds(kind))
 		})
 	}
