@@ -124,7 +124,7 @@ func (a *activation) dispatch(ctx actor.Context, next actor.ReceiveFunc) {
 	case *statepb.Look:
 		if m.GetTurnOf() != "" && ctx.Sender() != nil {
 			a.inbox.takeTurn(ctx, m)
-		} else {
+		} else if !a.inbox.accept(ctx, m.GetHandoff()) {
 			a.inbox.check(ctx)
 		}
 	case *posted:
@@ -216,6 +216,7 @@ func (a *activation) load(ctx actor.Context) error {
 	}
 	a.state.index = newIndexing(a.indexes, a.state.value)
 	a.home = ctx
+	a.inbox.handoffs.Distrust(a.state.version)
 	a.keys.stored.empty = a.state.version == 0
 	if hint.Keys && hint.Found.Load() != nil {
 		_ = a.keys.stored.loadKeys(loading, time.Now()) // the first request with a key retries

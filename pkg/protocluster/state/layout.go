@@ -88,6 +88,9 @@ const readers = 64
 
 // readEach calls read with each number below n, and returns the first error.
 func readEach(n int, read func(i int) error) error {
+	if n == 1 { // spare it a goroutine
+		return read(0)
+	}
 	errs := make([]error, n)
 	var reading sync.WaitGroup
 	for first := range min(n, readers) {

@@ -209,7 +209,7 @@ var errOtherKeys = errors.New("an entry does not match its state, because Keys, 
 
 func (ix *index) find(ctx context.Context, store IndexStore, q IndexQuery) ([]found, error) {
 	q.IndexID = ix.IndexID
-	entries, err := store.Entries(ctx, q)
+	entries, err := ix.entries(ctx, store, q)
 	if err == nil {
 		return ix.readEntries(ctx, store, q, entries)
 	}
@@ -224,6 +224,18 @@ func (ix *index) find(ctx context.Context, store IndexStore, q IndexQuery) ([]fo
 		err = ErrIndexNotReady
 	}
 	return results, err
+}
+
+// entries calls store.Entries. For one key of a unique index, it first asks for a page that is small enough to be batched.
+func (ix *index) entries(ctx context.Context, store IndexStore, q IndexQuery) ([]IndexEntry, error) {
+	if oneKey := q.End == q.Key+"\x00"; ix.unique && oneKey && q.Limit > indexkey.LookupLimit {
+		lookup := q
+		lookup.Limit = indexkey.LookupLimit
+		if entries, err := store.Entries(ctx, lookup); len(entries) < lookup.Limit {
+			return entries, err
+		}
+	}
+	return store.Entries(ctx, q)
 }
 
 // readEntries decodes the states of the entries that q has selected.

@@ -13,6 +13,7 @@ import (
 	"github.com/protocluster/workshop/pkg/protocluster/internal/inspect"
 	"github.com/protocluster/workshop/pkg/protocluster/internal/wire"
 	"github.com/protocluster/workshop/pkg/protocluster/state/internal/codec"
+	"github.com/protocluster/workshop/pkg/protocluster/state/internal/handoff"
 )
 
 // A workingCopy is an identity's state in memory. It loads the state, collects the changes of each
@@ -229,6 +230,10 @@ func (w *workingCopy) save(ctx context.Context, from *changes) error {
 	if w.history.journal != nil {
 		after = w.history.prepare(c, from)
 	}
+	probe := probeFor(c.Posted)
+	if probe != nil {
+		ctx = handoff.With(ctx, probe)
+	}
 	began, erase := time.Now(), from.erase
 	err := w.client.callIn(ctx, &w.client.queues.Writes, func(ctx context.Context) error {
 		if erase {
@@ -241,7 +246,11 @@ func (w *workingCopy) save(ctx context.Context, from *changes) error {
 	if err != nil {
 		return fmt.Errorf("state: save %s: %w", w.client.id, err)
 	}
-	nudgeReceivers(w.client.node, c.Posted)
+	if probed, ok := probe.Version(); ok {
+		handOff(w.client.node, &c.Posted[0], probed)
+	} else {
+		nudgeReceivers(w.client.node, c.Posted)
+	}
 	w.index.saved(c.Indexes)
 	w.version, w.history.tally = c.Version, after
 	return nil

@@ -12,6 +12,7 @@ import (
 	"github.com/protocluster/workshop/pkg/protocluster/cluster"
 	"github.com/protocluster/workshop/pkg/protocluster/internal/base/bridge"
 	"github.com/protocluster/workshop/pkg/protocluster/state"
+	"github.com/protocluster/workshop/pkg/protocluster/state/internal/handoff"
 	"github.com/protocluster/workshop/pkg/protocluster/state/internal/scan"
 )
 
@@ -38,6 +39,17 @@ func (s *Store) applyEffects(e *entry, c *state.Change, erase bool) {
 		}
 		r.Payload.Data = bytes.Clone(r.Payload.Data)
 		e.replies[r.Key] = r
+	}
+}
+
+// answer answers the probe of c, which is being applied. The probe may be nil.
+func (s *Store) answer(probe *handoff.Probe, c *state.Change) {
+	if probe == nil || len(c.Posted) != 1 || c.Posted[0].ID != probe.MessageID {
+		return
+	}
+	to := c.Posted[0].To
+	if e := s.entries[to]; e != nil && !slices.ContainsFunc(s.outbox, func(m state.Message) bool { return m.To == to }) {
+		probe.Empty(e.Version)
 	}
 }
 

@@ -12,6 +12,7 @@ import (
 	"github.com/protocluster/workshop/pkg/protocluster/actor"
 	"github.com/protocluster/workshop/pkg/protocluster/cluster"
 	"github.com/protocluster/workshop/pkg/protocluster/state"
+	"github.com/protocluster/workshop/pkg/protocluster/state/internal/handoff"
 )
 
 // Store is an in-memory [state.Store]. It is safe for concurrent use.
@@ -136,6 +137,7 @@ func (s *Store) save(ctx context.Context, c *state.Change, erase bool) error {
 		}
 		s.appendChange(c)
 		s.applyIndexes(c)
+		s.answer(handoff.From(ctx), c)
 		s.applyEffects(e, c, erase)
 		s.applySchedules(c, erase)
 		return nil

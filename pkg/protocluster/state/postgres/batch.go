@@ -98,7 +98,11 @@ func (s *Store) send(ctx context.Context, p *pipeline) error {
 	}
 	defer conn.Release()
 	began = time.Now()
-	err = commit(ctx, conn, &p.batch)
+	if p.workload == queries { // it has nothing to commit
+		err = conn.SendBatch(ctx, &p.batch).Close()
+	} else {
+		err = commit(ctx, conn, &p.batch)
+	}
 	if err == nil {
 		err = ctx.Err() // a commit succeeds even if the pool has canceled its wait for a standby
 	}

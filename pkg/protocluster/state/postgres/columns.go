@@ -2,7 +2,10 @@ package postgres
 
 import "time"
 
-// columns holds rows in the form that unnest expects: one array per column.
+// columns holds rows in the form that unnest expects: a pointer to one array per column.
+//
+// A statement with many columns should unnest each in a select list. In a FROM clause, the server would set up a
+// tuple store for each, which costs more than the rest of a small batch.
 type columns []any
 
 // add appends a row. Each column must have the same type in every row.
@@ -33,6 +36,10 @@ func (c *columns) add(values ...any) {
 }
 
 func push[T any](c columns, i int, v T) {
-	column, _ := c[i].([]T)
-	c[i] = append(column, v)
+	column, ok := c[i].(*[]T)
+	if !ok {
+		column = new(make([]T, 0, 8))
+		c[i] = column
+	}
+	*column = append(*column, v)
 }

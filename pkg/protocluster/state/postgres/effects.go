@@ -26,19 +26,21 @@ const (
 
 	// These are parts of the statement change. The column n of their input is the number of the change that
 	// a row belongs to. They skip a duplicate, which would post a message again that may have been consumed.
+	// The positions of the messages follow the order of their input.
 	ifMade         = ` WHERE n = ANY (ARRAY(SELECT n FROM made))`
 	deleteMessages = `consumed AS (DELETE FROM grain_outbox WHERE id = ANY (ARRAY(
-		SELECT id FROM unnest($%d::bigint[], $%d::text[]) AS c (n, id)` + ifMade + `)))`
+		SELECT id FROM (SELECT unnest($%d::bigint[]), unnest($%d::text[])) AS c (n, id)` + ifMade + `)))`
 	insertMessages = `posted AS (INSERT INTO grain_outbox
 			(id, from_kind, from_identity, kind, identity, method, type, payload, due, delayed, wake, attempts, error)
 		SELECT id, from_kind, from_identity, kind, identity, method, type, payload, due, delayed, wake, 0, ''
-		FROM unnest($%d::bigint[], $%d::text[], $%d::text[], $%d::text[], $%d::text[], $%d::text[], $%d::text[], $%d::text[], $%d::bytea[],
-				$%d::timestamptz[], $%d::boolean[], $%d::timestamptz[])
-			WITH ORDINALITY AS m (n, id, from_kind, from_identity, kind, identity, method, type, payload, due, delayed, wake, place)` +
-		ifMade + ` ORDER BY place)`
+		FROM (SELECT unnest($%d::bigint[]), unnest($%d::text[]), unnest($%d::text[]), unnest($%d::text[]), unnest($%d::text[]),
+				unnest($%d::text[]), unnest($%d::text[]), unnest($%d::text[]), unnest($%d::bytea[]), unnest($%d::timestamptz[]),
+				unnest($%d::boolean[]), unnest($%d::timestamptz[]))
+			AS m (n, id, from_kind, from_identity, kind, identity, method, type, payload, due, delayed, wake)` + ifMade + `)`
 	upsertReplies = `replies AS (INSERT INTO grain_reply (kind, identity, key, request, type, payload, expires)
 		SELECT kind, identity, key, request, type, payload, expires
-		FROM unnest($%d::bigint[], $%d::text[], $%d::text[], $%d::text[], $%d::text[], $%d::text[], $%d::bytea[], $%d::timestamptz[])
+		FROM (SELECT unnest($%d::bigint[]), unnest($%d::text[]), unnest($%d::text[]), unnest($%d::text[]), unnest($%d::text[]),
+				unnest($%d::text[]), unnest($%d::bytea[]), unnest($%d::timestamptz[]))
 			AS r (n, kind, identity, key, request, type, payload, expires)` + ifMade + `
 		ON CONFLICT (kind, identity, key) DO UPDATE
 			SET request = excluded.request, type = excluded.type, payload = excluded.payload, expires = excluded.expires)`

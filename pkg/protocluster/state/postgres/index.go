@@ -50,9 +50,9 @@ const (
 		WHERE kind = $1 AND name = $2 AND (key, identity) < ($3, $4) AND key >= $5
 		ORDER BY key DESC, identity DESC LIMIT $6) e` + withRecords
 	selectEntries = `
-		UNION ALL SELECT e.key, e.identity, coalesce(version, 0), coalesce(type, 0), state, coalesce(taken, 0),
-			coalesce(changed, now()), coalesce(writer, 0) FROM `
-	withRecords = `
+		UNION ALL SELECT e.key, e.identity, ` + recordColumns + ` FROM `
+	recordColumns = `coalesce(version, 0), coalesce(type, 0), state, coalesce(taken, 0), coalesce(changed, now()), coalesce(writer, 0)`
+	withRecords   = `
 		LEFT JOIN LATERAL (SELECT version, type, state::text, taken, changed, writer FROM grain_state
 			WHERE kind = $1 AND identity = e.identity LIMIT 1) s ON true`
 )
@@ -131,7 +131,19 @@ func (s *Store) findTaken(ctx context.Context, batch []*group.Call[namedKey, []s
 }
 
 // Entries implements [state.IndexStore]. On a read replica, it reflects the changes that have reached the replica.
-func (s *Store) Entries(ctx context.Context, q state.IndexQuery) ([]state.IndexEntry, error) {
+func (s *Store) Entries(ctx context.Context, q state.IndexQuery) (entries []state.IndexEntry, err error) {
+	if isLookup(q) {
+		entries, err = s.lookups.Do(ctx, &q, struct{}{})
+	} else {
+		entries, err = s.readEntries(ctx, q)
+	}
+	if sqlState(err) == codeNoTable {
+		return nil, state.ErrIndexNotReady
+	}
+	return entries, err
+}
+
+func (s *Store) readEntries(ctx context.Context, q state.IndexQuery) ([]state.IndexEntry, error) {
 	statement := entriesAscending
 	if q.Descending {
 		statement = entriesDescending
@@ -148,8 +160,7 @@ func (s *Store) Entries(ctx context.Context, q state.IndexQuery) ([]state.IndexE
 		e.Key = string(key)
 		return e, err
 	}, statement, q.Kind, q.Name, []byte(q.Key), q.Identity, []byte(q.End), q.Limit)
-	notReady := len(entries) > 0 && entries[0].Identity == ""
-	if notReady || sqlState(err) == codeNoTable {
+	if notReady := len(entries) > 0 && entries[0].Identity == ""; notReady {
 		return nil, state.ErrIndexNotReady
 	}
 	return entries, err

@@ -19,6 +19,8 @@ const (
 	// parallel is the maximum number of batches of each type in
 	// flight. Calls that arrive in the meantime form the next batch.
 	parallel = 2
+	// patience is how long calls wait for a batch in flight before they form another beside it.
+	patience = 20 * time.Millisecond
 	// batchTimeout bounds each round trip. setLimits and terminateAbandoned use the same value.
 	batchTimeout = 5 * time.Second
 	// openTimeout bounds connecting, and separately the migration.
@@ -122,6 +124,9 @@ func open(ctx context.Context, pool *pgxpool.Pool, o options) (*Store, error) {
 		err = s.checkAwait(ctx)
 	}
 	if err == nil {
+		err = s.checkLZ4(ctx)
+	}
+	if err == nil {
 		var opened access
 		err = pool.QueryRow(ctx, "SELECT "+accessColumns, pgx.QueryExecModeExec).Scan(&opened.standby, &opened.readOnly)
 		s.tolerates.allow(opened)
@@ -151,6 +156,7 @@ func (s *Store) setUpBatches() {
 	batched(&s.keys, s.readKeys)
 	batched(&s.replies, s.findReplies)
 	batched(&s.taken, s.findTaken)
+	batched(&s.lookups, s.lookUp)
 	batched(&s.schedules, s.findSchedules)
 	batched(&s.holds, s.hold)
 	batched(&s.heldMessages, s.findHolds)
@@ -162,13 +168,14 @@ func (s *Store) setUpBatches() {
 // batched sets g up to execute its batches with run.
 func batched[K comparable, In, Out any](g *group.Group[K, In, Out], run func(context.Context, []*group.Call[K, In, Out]) error) {
 	g.Run, g.Split, g.MaxBatch, g.Parallel, g.Timeout = run, mayConcernOne, maxBatch, parallel, batchTimeout
+	g.Patience = patience
 }
 
 // Close waits for the loads and saves in progress. It then closes the
 // connections, unless the store was created by [OpenPool].
 func (s *Store) Close() error {
 	for _, g := range []interface{ Close() }{
-		&s.loads, &s.journals, &s.finds, &s.inboxes, &s.postponements, &s.keys, &s.replies, &s.taken,
+		&s.loads, &s.journals, &s.finds, &s.inboxes, &s.postponements, &s.keys, &s.replies, &s.taken, &s.lookups,
 		&s.schedules, &s.holds, &s.heldMessages, &s.claims, &s.saves,
 	} {
 		g.Close()

@@ -29,12 +29,12 @@ const (
 	//
 	// The first OFFSET 0 keeps the planner from merging its subquery into a join over all entries, and the second makes
 	// it filter the inputs before it looks up their rows. See fixPlans for the other planner hints.
-	replaceEntries = `WITH q AS (
-			SELECT * FROM unnest($1::text[], $2::text[], $3::bigint[], $4::bigint[], $5::text[], $6::boolean[])
-				WITH ORDINALITY AS q (kind, identity, version, writer, name, failed, n)
-		), k AS (
-			SELECT * FROM unnest($7::bigint[], $8::text[], $9::text[], $10::bytea[], $11::text[], $12::boolean[])
-				AS k (n, kind, name, key, identity, claimed)
+	replaceEntries = `WITH q (kind, identity, version, writer, name, failed, n) AS (
+			SELECT unnest($1::text[]), unnest($2::text[]), unnest($3::bigint[]), unnest($4::bigint[]), unnest($5::text[]),
+				unnest($6::boolean[]), generate_series(1::bigint, cardinality($1))
+		), k (n, kind, name, key, identity, claimed) AS (
+			SELECT unnest($7::bigint[]), unnest($8::text[]), unnest($9::text[]), unnest($10::bytea[]), unnest($11::text[]),
+				unnest($12::boolean[])
 		), a AS (
 			SELECT q.* FROM q, LATERAL (` + rowOfInput + ` FOR NO KEY UPDATE SKIP LOCKED) s
 		), removed AS (

@@ -14,6 +14,7 @@ import (
 	"github.com/protocluster/workshop/pkg/protocluster/cluster"
 	"github.com/protocluster/workshop/pkg/protocluster/state"
 	"github.com/protocluster/workshop/pkg/protocluster/state/internal/group"
+	"github.com/protocluster/workshop/pkg/protocluster/state/internal/handoff"
 )
 
 // Store is a [state.Store] backed by PostgreSQL. It is safe for concurrent use.
@@ -28,6 +29,7 @@ type Store struct {
 	indexed     bool  // the indexes of indexes.sql exist
 	noOrigin    error // why positions.sql doesn't protect the positions of events
 	mayAwait    bool  // the role may execute awaitStandby
+	hasLZ4      bool  // see checkLZ4
 
 	tolerates tolerance
 	stalls    stallGuard
@@ -50,6 +52,7 @@ type Store struct {
 	holds         group.Group[string, []state.Hold, struct{}]
 	heldMessages  group.Group[string, struct{}, state.Hold]
 	taken         group.Group[namedKey, []string, bool]
+	lookups       group.Group[*state.IndexQuery, struct{}, []state.IndexEntry]
 }
 
 var (
@@ -76,9 +79,10 @@ const (
 			type  = CASE WHEN c.keep THEN s.type  ELSE c.type END,
 			state = CASE WHEN c.keep THEN s.state ELSE c.state::json END,
 			taken = CASE WHEN c.keep THEN s.taken ELSE c.version END
-		FROM unnest($1::text[], $2::text[], $3::bigint[], $4::bigint[], $5::bigint[], $6::bigint[], $7::bigint[], $8::boolean[],
-				$9::integer[], $10::text[], $11::boolean[])
-			WITH ORDINALITY AS c (kind, identity, made_from, version, epoch, counter, writer, keep, type, state, claimed, n)
+		FROM (SELECT unnest($1::text[]), unnest($2::text[]), unnest($3::bigint[]), unnest($4::bigint[]), unnest($5::bigint[]),
+				unnest($6::bigint[]), unnest($7::bigint[]), unnest($8::boolean[]), unnest($9::integer[]), unnest($10::text[]),
+				unnest($11::boolean[]), generate_series(1::bigint, cardinality($1)))
+			AS c (kind, identity, made_from, version, epoch, counter, writer, keep, type, state, claimed, n)
 		WHERE s.kind = ANY (ARRAY[c.kind]) AND s.identity = c.identity AND ` + isNext + `
 		RETURNING c.n`
 	// confirm selects the rows that already hold a change, which makes retries idempotent. It writes, so
@@ -125,12 +129,12 @@ const (
 
 // Save implements [state.Store].
 func (s *Store) Save(ctx context.Context, c *state.Change) error {
-	return s.enqueue(ctx, save{c, false})
+	return s.enqueue(ctx, save{Change: c, probe: handoff.From(ctx)})
 }
 
 // Erase implements [state.Eraser].
 func (s *Store) Erase(ctx context.Context, c *state.Change) error {
-	return s.enqueue(ctx, save{c, true})
+	return s.enqueue(ctx, save{Change: c, erase: true})
 }
 
 // enqueue adds c to a batch and waits for it. A lost claim aborts its transaction, so claims have their own batches.
@@ -151,6 +155,7 @@ type save struct {
 	*state.Change
 
 	erase bool
+	probe *handoff.Probe // may be nil
 }
 
 // size returns the number of bytes of data in c.
@@ -201,6 +206,7 @@ func (s *Store) save(ctx context.Context, batch []*saveCall) error {
 		}
 	}
 	p, entries := newSavePipeline(batch)
+	s.queueCompression(p, batch)
 	if len(events) > 0 {
 		p.queue(shareEvents, int64(lockEvents))
 	}
@@ -213,6 +219,7 @@ func (s *Store) save(ctx context.Context, batch []*saveCall) error {
 		p.queue(eraseEffects, erasing...)
 	}
 	var made []int
+	empty := queueProbes(p, batch)
 	statement, args := changeWithEffects(batch, changes)
 	queueRows(p, &made, pgx.RowTo[int], statement, args...)
 	p.queueAny(erase, erased)
@@ -224,6 +231,7 @@ func (s *Store) save(ctx context.Context, batch []*saveCall) error {
 		return err
 	}
 	s.tolerates.needPrimary()
+	empty.report(batch, made)
 	if len(made) < len(batch) {
 		s.confirm(ctx, without(batch, made))
 	}

@@ -48,6 +48,7 @@ func TestPostgres(t *testing.T) {
 	t.Run("erase", func(t *testing.T) { storetest.TestErase(t, open(t, server.URL())) })
 	t.Run("inspect", func(t *testing.T) { storetest.TestInspect(t, open(t, server.URL())) })
 	t.Run("outbox", func(t *testing.T) { storetest.TestOutbox(t, open(t, server.URL())) })
+	t.Run("probe", func(t *testing.T) { storetest.TestProbe(t, open(t, server.URL())) })
 	for name, test := range map[string]func(*testing.T, *postgrestest.Server){
 		"a cold start": coldStart, "an outbox without indexes": missingIndexes,
 		"schema versions": versions, "an altered table": changedTable, "a restart": restart, "a wrong address": wrongAddress,
@@ -55,6 +56,7 @@ func TestPostgres(t *testing.T) {
 		"a half-sent batch": halfSentBatch, "a dead connection": deadConnection, "a standby": standby, "PgBouncer": pgBouncer,
 		"a search path": searchPath, "concurrent creation": concurrentCreation, "the documented query": documentedQuery,
 		"an existing pool": existingPool, "adding the effect tables": effectTables, "adding tables behind a transaction": tablesBehindTransaction,
+		"batched lookups": batchedLookups, "lookups after changes": lookupsAfterChanges, "compression": compression,
 		"an index under load": indexUnderLoad, "an index after edits": indexAfterEdits,
 		"an unreadable row":         indexUnreadableRow,
 		"a race for a key":          raceForKey,

@@ -142,8 +142,10 @@ func (*Done) Descriptor() ([]byte, []int) {
 type Look struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	// If set, the actor instead attempts the queued message with this ID, and replies once that has ended.
-	TurnOf        string `protobuf:"bytes,1,opt,name=turn_of,json=turnOf,proto3" json:"turn_of,omitempty"`
-	WakeMs        int64  `protobuf:"varint,2,opt,name=wake_ms,json=wakeMs,proto3" json:"wake_ms,omitempty"` // of that message, in Unix time; the turn is void if it has another
+	TurnOf string `protobuf:"bytes,1,opt,name=turn_of,json=turnOf,proto3" json:"turn_of,omitempty"`
+	WakeMs int64  `protobuf:"varint,2,opt,name=wake_ms,json=wakeMs,proto3" json:"wake_ms,omitempty"` // of that message, in Unix time; the turn is void if it has another
+	// If set, the actor may take this message instead of reading its inbox.
+	Handoff       *Handoff `protobuf:"bytes,3,opt,name=handoff,proto3" json:"handoff,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -192,6 +194,114 @@ func (x *Look) GetWakeMs() int64 {
 	return 0
 }
 
+func (x *Look) GetHandoff() *Handoff {
+	if x != nil {
+		return x.Handoff
+	}
+	return nil
+}
+
+// Handoff is an undelayed message that has just been saved in an empty inbox.
+type Handoff struct {
+	state           protoimpl.MessageState `protogen:"open.v1"`
+	ReceiverVersion uint64                 `protobuf:"varint,1,opt,name=receiver_version,json=receiverVersion,proto3" json:"receiver_version,omitempty"` // while the inbox was still empty
+	Id              string                 `protobuf:"bytes,2,opt,name=id,proto3" json:"id,omitempty"`
+	FromKind        string                 `protobuf:"bytes,3,opt,name=from_kind,json=fromKind,proto3" json:"from_kind,omitempty"`
+	FromIdentity    string                 `protobuf:"bytes,4,opt,name=from_identity,json=fromIdentity,proto3" json:"from_identity,omitempty"`
+	Method          string                 `protobuf:"bytes,5,opt,name=method,proto3" json:"method,omitempty"`
+	Type            string                 `protobuf:"bytes,6,opt,name=type,proto3" json:"type,omitempty"`
+	Data            []byte                 `protobuf:"bytes,7,opt,name=data,proto3" json:"data,omitempty"`
+	DueMs           int64                  `protobuf:"varint,8,opt,name=due_ms,json=dueMs,proto3" json:"due_ms,omitempty"` // Unix time
+	unknownFields   protoimpl.UnknownFields
+	sizeCache       protoimpl.SizeCache
+}
+
+func (x *Handoff) Reset() {
+	*x = Handoff{}
+	mi := &file_statepb_state_proto_msgTypes[3]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *Handoff) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*Handoff) ProtoMessage() {}
+
+func (x *Handoff) ProtoReflect() protoreflect.Message {
+	mi := &file_statepb_state_proto_msgTypes[3]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use Handoff.ProtoReflect.Descriptor instead.
+func (*Handoff) Descriptor() ([]byte, []int) {
+	return file_statepb_state_proto_rawDescGZIP(), []int{3}
+}
+
+func (x *Handoff) GetReceiverVersion() uint64 {
+	if x != nil {
+		return x.ReceiverVersion
+	}
+	return 0
+}
+
+func (x *Handoff) GetId() string {
+	if x != nil {
+		return x.Id
+	}
+	return ""
+}
+
+func (x *Handoff) GetFromKind() string {
+	if x != nil {
+		return x.FromKind
+	}
+	return ""
+}
+
+func (x *Handoff) GetFromIdentity() string {
+	if x != nil {
+		return x.FromIdentity
+	}
+	return ""
+}
+
+func (x *Handoff) GetMethod() string {
+	if x != nil {
+		return x.Method
+	}
+	return ""
+}
+
+func (x *Handoff) GetType() string {
+	if x != nil {
+		return x.Type
+	}
+	return ""
+}
+
+func (x *Handoff) GetData() []byte {
+	if x != nil {
+		return x.Data
+	}
+	return nil
+}
+
+func (x *Handoff) GetDueMs() int64 {
+	if x != nil {
+		return x.DueMs
+	}
+	return 0
+}
+
 var File_statepb_state_proto protoreflect.FileDescriptor
 
 const file_statepb_state_proto_rawDesc = "" +
@@ -203,10 +313,20 @@ const file_statepb_state_proto_rawDesc = "" +
 	"\x06due_ms\x18\x03 \x01(\x03R\x05dueMs\x12\x19\n" +
 	"\bevery_ms\x18\x04 \x01(\x03R\aeveryMs\x12\x12\n" +
 	"\x04each\x18\x05 \x01(\bR\x04each\"\x06\n" +
-	"\x04Done\"8\n" +
+	"\x04Done\"o\n" +
 	"\x04Look\x12\x17\n" +
 	"\aturn_of\x18\x01 \x01(\tR\x06turnOf\x12\x17\n" +
-	"\awake_ms\x18\x02 \x01(\x03R\x06wakeMsBHZFgithub.com/protocluster/workshop/pkg/protocluster/internal/gen/statepbb\x06proto3"
+	"\awake_ms\x18\x02 \x01(\x03R\x06wakeMs\x125\n" +
+	"\ahandoff\x18\x03 \x01(\v2\x1b.protocluster.state.HandoffR\ahandoff\"\xdd\x01\n" +
+	"\aHandoff\x12)\n" +
+	"\x10receiver_version\x18\x01 \x01(\x04R\x0freceiverVersion\x12\x0e\n" +
+	"\x02id\x18\x02 \x01(\tR\x02id\x12\x1b\n" +
+	"\tfrom_kind\x18\x03 \x01(\tR\bfromKind\x12#\n" +
+	"\rfrom_identity\x18\x04 \x01(\tR\ffromIdentity\x12\x16\n" +
+	"\x06method\x18\x05 \x01(\tR\x06method\x12\x12\n" +
+	"\x04type\x18\x06 \x01(\tR\x04type\x12\x12\n" +
+	"\x04data\x18\a \x01(\fR\x04data\x12\x15\n" +
+	"\x06due_ms\x18\b \x01(\x03R\x05dueMsBHZFgithub.com/protocluster/workshop/pkg/protocluster/internal/gen/statepbb\x06proto3"
 
 var (
 	file_statepb_state_proto_rawDescOnce sync.Once
@@ -220,18 +340,20 @@ func file_statepb_state_proto_rawDescGZIP() []byte {
 	return file_statepb_state_proto_rawDescData
 }
 
-var file_statepb_state_proto_msgTypes = make([]protoimpl.MessageInfo, 3)
+var file_statepb_state_proto_msgTypes = make([]protoimpl.MessageInfo, 4)
 var file_statepb_state_proto_goTypes = []any{
 	(*Reminder)(nil), // 0: protocluster.state.Reminder
 	(*Done)(nil),     // 1: protocluster.state.Done
 	(*Look)(nil),     // 2: protocluster.state.Look
+	(*Handoff)(nil),  // 3: protocluster.state.Handoff
 }
 var file_statepb_state_proto_depIdxs = []int32{
-	0, // [0:0] is the sub-list for method output_type
-	0, // [0:0] is the sub-list for method input_type
-	0, // [0:0] is the sub-list for extension type_name
-	0, // [0:0] is the sub-list for extension extendee
-	0, // [0:0] is the sub-list for field type_name
+	3, // 0: protocluster.state.Look.handoff:type_name -> protocluster.state.Handoff
+	1, // [1:1] is the sub-list for method output_type
+	1, // [1:1] is the sub-list for method input_type
+	1, // [1:1] is the sub-list for extension type_name
+	1, // [1:1] is the sub-list for extension extendee
+	0, // [0:1] is the sub-list for field type_name
 }
 
 func init() { file_statepb_state_proto_init() }
@@ -245,7 +367,7 @@ func file_statepb_state_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_statepb_state_proto_rawDesc), len(file_statepb_state_proto_rawDesc)),
 			NumEnums:      0,
-			NumMessages:   3,
+			NumMessages:   4,
 			NumExtensions: 0,
 			NumServices:   0,
 		},

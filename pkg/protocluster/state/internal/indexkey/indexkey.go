@@ -12,6 +12,10 @@ import (
 	"time"
 )
 
+// LookupLimit is the limit of the query that asks who has a key of a unique index. A second entry means that several
+// identities had the key before the index was built.
+const LookupLimit = 2
+
 const (
 	// Start begins every key, so it is less than all of them.
 	Start = "\x01"
@@ -23,7 +27,7 @@ const (
 
 // Encode encodes a key whose type has passed [CheckType].
 func Encode[K comparable](key K) string {
-	b := appendKey([]byte(Start), reflect.ValueOf(key))
+	b := appendKey(append(make([]byte, 0, 128), Start...), reflect.ValueOf(key))
 	if len(b) > MaxBytes {
 		sum := sha256.Sum256(b)
 		b = append(b[:MaxBytes], sum[:]...)
@@ -88,8 +92,8 @@ func appendKey(b []byte, v reflect.Value) []byte {
 			b = appendKey(b, v.Index(i))
 		}
 	default:
-		for _, field := range v.Fields() {
-			b = appendKey(b, field)
+		for i := range v.NumField() { //nolint:modernize // an iterator would move b to the heap
+			b = appendKey(b, v.Field(i))
 		}
 	}
 	return b

@@ -12,6 +12,7 @@ import (
 	"github.com/protocluster/workshop/pkg/protocluster/actor"
 	"github.com/protocluster/workshop/pkg/protocluster/cluster"
 	"github.com/protocluster/workshop/pkg/protocluster/state"
+	"github.com/protocluster/workshop/pkg/protocluster/state/internal/handoff"
 	"github.com/protocluster/workshop/pkg/protocluster/state/internal/prefetch"
 	"github.com/protocluster/workshop/pkg/protocluster/state/internal/scan"
 )
@@ -118,6 +119,7 @@ func outboxCalls(db Database, round int) []call {
 			return second(scanOf(db.Store)(ctx, scan.Key{Wake: now.Add(-time.Second)}, now, 1000))
 		}},
 		{"posting", func(ctx context.Context) error {
+			ctx = handoff.With(ctx, &handoff.Probe{MessageID: m.ID})
 			return db.Save(ctx, &state.Change{ID: account(-1 - round), Version: 1, Keep: true, Posted: []state.Message{m}})
 		}},
 		inbox(account(0)),

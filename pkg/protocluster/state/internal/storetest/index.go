@@ -13,6 +13,7 @@ import (
 	"github.com/protocluster/workshop/internal/soak"
 	"github.com/protocluster/workshop/pkg/protocluster/actor"
 	"github.com/protocluster/workshop/pkg/protocluster/state"
+	"github.com/protocluster/workshop/pkg/protocluster/state/internal/indexkey"
 )
 
 // tag is the index of these checks. The only key of an identity is its state.
@@ -181,6 +182,9 @@ func indexCalls(db Database, round int) []call {
 	return []call{
 		{"building", func(ctx context.Context) error { return catchUp(ctx, s) }},
 		{"a first page", page(state.IndexQuery{Key: "\x01", End: "\x01\x00"})},
+		{"a lookup", func(ctx context.Context) error {
+			return second(s.Entries(ctx, state.IndexQuery{IndexID: tag(), Key: "\x01", End: "\x01\x00", Limit: indexkey.LookupLimit}))
+		}},
 		{"a later page", page(state.IndexQuery{Key: "\x01", Identity: "5", End: "\x01\x00"})},
 		{"a descending page", page(state.IndexQuery{Descending: true, Key: "\x01", Identity: "5", End: "\x01"})},
 		{"an empty range", page(state.IndexQuery{End: "\x01"})},

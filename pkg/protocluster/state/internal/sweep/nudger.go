@@ -36,7 +36,12 @@ const (
 // Nudge tells a virtual actor to read its inbox. A nudge carries no data, so losing or
 // repeating one is harmless.
 func Nudge(node *cluster.Cluster, id cluster.Identity) *actor.Future {
-	return node.RequestFuture(id, &statepb.Look{}, NudgeTimeout) //nolint:staticcheck // a nudge has no principal
+	return NudgeWith(node, id, &statepb.Look{})
+}
+
+// NudgeWith is like Nudge, but sends the given message.
+func NudgeWith(node *cluster.Cluster, id cluster.Identity, look *statepb.Look) *actor.Future {
+	return node.RequestFuture(id, look, NudgeTimeout) //nolint:staticcheck // a nudge has no principal
 }
 
 // A nudger sends the nudges of a sweeper, and keeps stuck receivers from delaying the others.

@@ -73,6 +73,7 @@ const (
 	doubled   arrival = "doubled"   // like keyed, and also repeated at once
 	hasty     arrival = "hasty"     // like keyed, with a short deadline
 	posted    arrival = "posted"    // by another grain
+	overtaken arrival = "overtaken" // like posted, but the grain reads it before the nudge that may carry it arrives
 	self      arrival = "self"      // posted by the grain itself
 	delayed   arrival = "delayed"   // posted by another grain, with a delay
 	scheduled arrival = "scheduled" // once
@@ -80,11 +81,11 @@ const (
 	renewed   arrival = "renewed"   // by the schedule that the history's handlers set and cancel; only as call a, and with a setup
 )
 
-var arrivals = []arrival{plain, keyed, doubled, hasty, posted, self, delayed, scheduled, recurring}
+var arrivals = []arrival{plain, keyed, doubled, hasty, posted, overtaken, self, delayed, scheduled, recurring}
 
 func (a arrival) hasOwnKey() bool   { return a == keyed || a == doubled || a == hasty }
 func (a arrival) isRequest() bool   { return a == plain || a.hasOwnKey() }
-func (a arrival) isPosted() bool    { return a == posted || a == self || a == delayed }
+func (a arrival) isPosted() bool    { return a == posted || a == overtaken || a == self || a == delayed }
 func (a arrival) isScheduled() bool { return a == scheduled || a == recurring }
 func (a arrival) isErasable() bool  { return a == self || a == delayed || a.isScheduled() }
 
@@ -133,6 +134,8 @@ func (h history) isValid() bool {
 		case h.fault == straggler && (s.neverSucceeds || c.arrival == recurring): // its identity never holds nothing
 			return false
 		case c.shape == "kill" && (h.fault != poisoned || c.arrival.isRequest()):
+			return false
+		case c.arrival == overtaken && slices.ContainsFunc(h.calls, func(c call) bool { return c.arrival == posted }): // they share a sender
 			return false
 		case h.fault == cutOff && c.arrival != plain: // the fault concerns generated keys
 			return false

@@ -26,6 +26,8 @@ type bug struct {
 	durable   func(s state.Store) []cluster.KindOption // replaces state.Durable for the kinds without a journal
 	send      func(ctx context.Context, c *cluster.Call, next cluster.CallFunc) (any, error)
 
+	probesLate bool // a sender learns its receiver's version only after the receiver has read the call
+
 	limit       state.Limit         // replaces the limit
 	hold        func(h *state.Hold) // changes what is stored about a call that waits, or that may crash its member
 	losesPauses bool                // the store has no pauses after the fault
@@ -110,11 +112,12 @@ var plants = []plant{
 		tx.Claimed = false
 	})},
 	{"PostedOnceInOrder", "the newest call comes first", "state healthy@5 posted:write posted:write", bug{inbox: slices.Reverse[[]state.Message]}},
-	{"PostedOnceInOrder", "a call is parked too soon", "state healthy@5 posted:flaky", bug{inbox: func(messages []state.Message) {
+	{"PostedOnceInOrder", "a call is parked too soon", "state healthy@5 overtaken:flaky", bug{inbox: func(messages []state.Message) {
 		for i := range messages {
 			messages[i].Attempts, messages[i].Error = maxAttempts, "an earlier failure"
 		}
 	}}},
+	{"PostedOnceInOrder", "a nudge carries a consumed call", "state healthy@5 overtaken:write", bug{probesLate: true}},
 	{"PostedOnceInOrder", "crashes are not counted", besideKiller, bug{hold: func(h *state.Hold) { h.Crashes = 0 }}},
 	{"PostedOnceInOrder", "a call is parked for another's crashes", besideKiller, bug{hold: func(h *state.Hold) {
 		h.Crashes *= crashes.Limit

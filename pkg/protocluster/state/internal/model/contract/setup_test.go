@@ -122,9 +122,10 @@ func drawBacklog(random *rand.Rand, h history) history {
 	if h.fault != poisoned {
 		h.lead += pick(random, []int{0, 1000, 2000})
 	}
+	byPeer := pick(random, []arrival{posted, posted, overtaken})
 	for range 1 + random.IntN(4) {
 		h.calls = append(h.calls, call{
-			arrival: pick(random, []arrival{posted, posted, self, delayed, scheduled, recurring}),
+			arrival: pick(random, []arrival{byPeer, byPeer, self, delayed, scheduled, recurring}),
 			shape:   pick(random, []string{"write", "flaky", "final", "panic", "await", "awaitlong", "awaitflaky"}),
 		})
 	}

@@ -15,6 +15,8 @@ import (
 	"github.com/protocluster/workshop/pkg/protocluster/cluster"
 	"github.com/protocluster/workshop/pkg/protocluster/internal/base/grains"
 	"github.com/protocluster/workshop/pkg/protocluster/state"
+	"github.com/protocluster/workshop/pkg/protocluster/state/internal/handoff"
+	"github.com/protocluster/workshop/pkg/protocluster/state/internal/sweep"
 	"github.com/protocluster/workshop/pkg/protocluster/state/memory"
 )
 
@@ -47,8 +49,10 @@ func (s store) Erase(ctx context.Context, c *state.Change) error {
 func (s store) send(ctx context.Context, tx transaction) error {
 	t := s.lab.trials[tx.ID.Identity]
 	switch {
-	case t == nil || tx.ID != t.id:
+	case t == nil:
 		return s.Store.Save(ctx, &tx.Change)
+	case tx.ID != t.id:
+		return s.saveOther(ctx, t, &tx.Change)
 	case time.Now().Before(t.due(0)):
 		return s.commit(ctx, t, tx)
 	case s.lab.bug.skipsWait:
@@ -72,6 +76,20 @@ func (s store) send(ctx context.Context, tx transaction) error {
 	if s.lab.suffers(unconfirmed) {
 		_ = sleep(ctx, time.Second)
 		return errors.New("the store's response was lost")
+	}
+	return err
+}
+
+// saveOther saves a change of another grain than the one under test, such as its peer.
+func (s store) saveOther(ctx context.Context, t *trial, c *state.Change) error {
+	err := s.Store.Save(ctx, c)
+	if len(c.Posted) == 0 || t.calls[callNumber(decode(c.Posted[0].Payload.Data))].arrival != overtaken {
+		return err
+	}
+	sweep.Nudge(s.lab.client.Cluster, t.id)
+	<-time.After(3 * latency)
+	if s.lab.bug.probesLate {
+		handoff.From(ctx).Empty(must(s.Load(ctx, t.id, actor.Token{})).Version)
 	}
 	return err
 }

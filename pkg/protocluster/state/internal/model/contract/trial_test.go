@@ -124,7 +124,7 @@ func (t *trial) prepare(ctx context.Context) {
 // arrange posts or schedules call i, in one transaction with the other calls that have its arrival.
 func (t *trial) arrange(i int) {
 	a, from := t.calls[i].arrival, t.id
-	if a == posted || a == delayed {
+	if a == posted || a == overtaken || a == delayed {
 		from = t.peer()
 	}
 	if i == slices.IndexFunc(t.calls, func(c call) bool { return c.arrival == a }) {
@@ -136,7 +136,7 @@ func (t *trial) arrange(i int) {
 func (t *trial) play(i int) {
 	<-time.After(time.Until(t.due(i)))
 	switch t.calls[i].arrival {
-	case posted, self:
+	case posted, overtaken, self:
 		t.arrange(i)
 	case hasty:
 		t.request(i, "ada", time.Second)

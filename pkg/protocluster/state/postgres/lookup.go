@@ -1,0 +1,74 @@
+package postgres
+
+import (
+	"context"
+
+	"github.com/jackc/pgx/v5"
+
+	"github.com/protocluster/workshop/pkg/protocluster/state"
+	"github.com/protocluster/workshop/pkg/protocluster/state/internal/group"
+	"github.com/protocluster/workshop/pkg/protocluster/state/internal/indexkey"
+	"github.com/protocluster/workshop/pkg/protocluster/state/internal/schema"
+)
+
+// entriesOfKeys is like entriesAscending for the first entries of many keys. Each row begins with the number of its key,
+// or with 0 if the index is not ready.
+const entriesOfKeys = `SELECT 0, '', 0, 0, NULL, 0, now(), 0 WHERE NOT ` + schema.IndexReady + `
+	UNION ALL SELECT q.n, e.identity, ` + recordColumns + `
+	FROM unnest($3::bytea[]) WITH ORDINALITY AS q (key, n) CROSS JOIN LATERAL (
+		SELECT identity FROM grain_index_entry WHERE kind = $1 AND name = $2 AND key BETWEEN q.key AND q.key
+		ORDER BY key, identity LIMIT $4) e` + withRecords
+
+// A lookup is a query that can share a statement with others. It is identified by its address, so that equal queries can
+// be in one batch. A lookup never joins a batch that has begun, and therefore sees every change that preceded it.
+type lookup = group.Call[*state.IndexQuery, struct{}, []state.IndexEntry]
+
+// isLookup reports whether q asks who has a key of a unique index. Larger pages would delay the rest of a batch.
+func isLookup(q state.IndexQuery) bool {
+	fromFirstOfOneKey := !q.Descending && q.Identity == "" && q.End == q.Key+"\x00"
+	return fromFirstOfOneKey && q.Limit == indexkey.LookupLimit && !q.AllowStale
+}
+
+func (s *Store) lookUp(ctx context.Context, batch []*lookup) error {
+	byIndex := make(map[state.IndexID][]*lookup)
+	for _, c := range batch {
+		byIndex[c.Key.IndexID] = append(byIndex[c.Key.IndexID], c)
+	}
+	p := newPipeline()
+	p.workload = queries
+	for index, calls := range byIndex {
+		keys := make([][]byte, len(calls))
+		for i, c := range calls {
+			keys[i] = []byte(c.Key.Key)
+		}
+		p.queue(entriesOfKeys, index.Kind, index.Name, keys, indexkey.LookupLimit).Query(func(rows pgx.Rows) error {
+			return scanLookups(rows, calls)
+		})
+	}
+	return s.send(ctx, p)
+}
+
+// scanLookups gives each of the calls its rows of entriesOfKeys.
+func scanLookups(rows pgx.Rows, calls []*lookup) error {
+	var n int
+	var e state.IndexEntry
+	ready, r := true, &e.Record
+	row := []any{&n, &e.Identity, &r.Version, &r.State.Type, &r.State.JSON, &r.Taken, &r.Changed, &r.Writer}
+	_, err := pgx.ForEachRow(rows, row, func() error {
+		if n == 0 {
+			ready = false
+			return nil
+		}
+		c := calls[n-1]
+		e.Key = c.Key.Key
+		c.Out = append(c.Out, e)
+		r.State.JSON = nil // don't share the buffer with the next row
+		return nil
+	})
+	if !ready {
+		for _, c := range calls {
+			c.Out, c.Err = nil, state.ErrIndexNotReady
+		}
+	}
+	return err
+}
