@@ -216,7 +216,6 @@ func (a *activation) load(ctx actor.Context) error {
 	}
 	a.state.index = newIndexing(a.indexes, a.state.value)
 	a.home = ctx
-	a.inbox.handoffs.Distrust(a.state.version)
 	a.keys.stored.empty = a.state.version == 0
 	if hint.Keys && hint.Found.Load() != nil {
 		_ = a.keys.stored.loadKeys(loading, time.Now()) // the first request with a key retries

@@ -22,7 +22,7 @@ const (
 )
 
 // probeFor returns the probe for a change that posts the given messages, or nil if none can be handed off.
-func probeFor(posted []Message) *handoff.Probe {
+func probeFor(store Store, posted []Message) *handoff.Probe {
 	if len(posted) != 1 {
 		return nil
 	}
@@ -30,12 +30,12 @@ func probeFor(posted []Message) *handoff.Probe {
 	if m.Delayed || m.To == m.From || len(m.Payload.Data) > maxHandoffBytes {
 		return nil
 	}
-	return &handoff.Probe{MessageID: m.ID}
+	return &handoff.Probe{Store: store}
 }
 
-// handOff nudges the receiver of m, which has just been saved. Its probe has found the given version.
+// handOff nudges the receiver of m, which has just been saved. Its probe has found the given writer.
 func handOff(node *cluster.Cluster, m *Message, probed uint64) {
-	sweep.NudgeWith(node, m.To, &statepb.Look{Handoff: &statepb.Handoff{ReceiverVersion: probed,
+	sweep.NudgeWith(node, m.To, &statepb.Look{Handoff: &statepb.Handoff{ReceiverWriter: probed,
 		Id: m.ID, FromKind: m.From.Kind, FromIdentity: m.From.Identity, Method: m.Method,
 		Type: m.Payload.Type, Data: m.Payload.Data, DueMs: m.Due.UnixMilli()}})
 }
@@ -48,7 +48,7 @@ func (in *inbox) accept(ctx actor.Context, h *statepb.Handoff) bool {
 		return false
 	}
 	due := time.UnixMilli(h.GetDueMs())
-	if time.Since(due).Abs() > maxHandoffAge || !in.handoffs.Admit(h.GetReceiverVersion(), in.state.version) {
+	if time.Since(due).Abs() > maxHandoffAge || !in.state.handoffs.Admit(h.GetReceiverWriter()) {
 		return false
 	}
 	if ctx.Sender() != nil {

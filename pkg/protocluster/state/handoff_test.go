@@ -11,7 +11,10 @@ import (
 
 	"github.com/protocluster/workshop/pkg/protocluster/actor"
 	"github.com/protocluster/workshop/pkg/protocluster/cluster"
+	"github.com/protocluster/workshop/pkg/protocluster/cluster/identitylookup/partition"
+	"github.com/protocluster/workshop/pkg/protocluster/internal/gen/statepb"
 	"github.com/protocluster/workshop/pkg/protocluster/state"
+	"github.com/protocluster/workshop/pkg/protocluster/state/internal/handoff"
 	"github.com/protocluster/workshop/pkg/protocluster/state/internal/sweep"
 	"github.com/protocluster/workshop/pkg/protocluster/state/memory"
 	"github.com/protocluster/workshop/pkg/protocluster/testkit"
@@ -26,6 +29,9 @@ type slowSender struct {
 }
 
 func (s *slowSender) Save(ctx context.Context, c *state.Change) error {
+	if probe := handoff.From(ctx); probe != nil { // otherwise a wrapped store gets no handoffs
+		probe.Store = s.Store
+	}
 	err := s.Store.Save(ctx, c)
 	if len(c.Posted) > 0 {
 		<-time.After(time.Duration(s.delay.Load()))
@@ -120,4 +126,49 @@ func TestHandoff_IsIgnoredWhenLate(t *testing.T) {
 		})
 		o.wantAfter(0, "first")
 	})
+}
+
+// Another activation of an eventual kind may have queued the message.
+func TestHandoff_IsIgnoredAfterATurn(t *testing.T) {
+	runHandoff(t, func(o *postOffice, store *slowSender) {
+		overtake(o, store, "once", 100*time.Millisecond, func() {
+			waiting, err := o.store.Inbox(o.Context(), letterbox, time.Now(), 1)
+			require.NoError(o, err)
+			m := waiting[0]
+			m.Attempts, m.Wake = 1, time.Now().Add(time.Hour).Truncate(time.Millisecond)
+			require.NoError(o, store.Hold(o.Context(), []state.Hold{{Message: m, Queued: time.Now()}}))
+			sweep.NudgeWith(o.node.Cluster, letterbox, &statepb.Look{TurnOf: m.ID, WakeMs: m.Wake.UnixMilli()})
+		})
+		o.wantAfter(0, "first once")
+	})
+}
+
+// After pruning, the receiver's versions start again, and soon reach the one that the sender saw.
+func TestHandoff_IsIgnoredAfterPruning(t *testing.T) {
+	o := &postOffice{store: memory.New()}
+	store := &slowSender{Store: o.store}
+	receive := func(ctx actor.Context) {
+		if ctx.Message() == "erase" {
+			state.Erase(ctx)
+		} else {
+			o.receive(ctx)
+		}
+	}
+	kinds := testkit.WithKinds(scripted(nil, state.Keep(store, state.Type[Account]{})),
+		cluster.NewKind(letterbox.Kind, actor.PropsFromFunc(receive),
+			state.Edition2026.Durable(store, state.Type[Letters]{}), cluster.Strict(), cluster.WithIdleTimeout(3*time.Second)))
+	testkit.Run(t, 1, func(t *testing.T, c *testkit.Cluster) {
+		o.script = script{t, c.Node(0)}
+		o.do(post("first", "erase"))
+		o.deactivate()
+		overtake(o, store, "once", 20*time.Millisecond, func() {
+			_, err := store.Prune(o.Context(), letterbox.Kind, "", time.Second, 10)
+			require.NoError(o, err)
+			store.delay.Store(0)
+			_, err = o.node.Request(o.Context(), cluster.Identity{Kind: ada.Kind, Identity: "eve"}, post("other"))
+			require.NoError(o, err)
+		})
+		o.wantAfter(0, "once other")
+		assert.EqualValues(o, 2, stored(o.T, o.store, letterbox).Version)
+	}, kinds, testkit.WithLookup(partition.New()))
 }

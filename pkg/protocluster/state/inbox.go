@@ -9,7 +9,6 @@ import (
 	"github.com/protocluster/workshop/pkg/protocluster/internal/base/grains"
 	"github.com/protocluster/workshop/pkg/protocluster/internal/gen/statepb"
 	"github.com/protocluster/workshop/pkg/protocluster/state/internal/commit"
-	"github.com/protocluster/workshop/pkg/protocluster/state/internal/handoff"
 	"github.com/protocluster/workshop/pkg/protocluster/state/internal/sweep"
 )
 
@@ -42,7 +41,6 @@ type inbox struct {
 	unfinished map[string]*posted // those that are stashed or have continuations, by original ID
 	nudged     bool               // a read is scheduled
 	nudgers    []*actor.PID       // wait for the messages of that read to be handled
-	handoffs   handoff.Guard
 	lastRead   time.Time
 	turnEnds   time.Time // until then, the next page is read without waiting for the mailbox
 
@@ -239,7 +237,7 @@ func (in *inbox) read(ctx actor.Context, consumed []string) {
 		return // the sweep will nudge the actor again
 	}
 	if len(messages) > 0 {
-		in.handoffs.Distrust(in.state.version)
+		in.state.handoffs.Distrust()
 	}
 	in.queue = nil
 	var envelopes []actor.Envelope

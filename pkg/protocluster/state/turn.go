@@ -64,6 +64,7 @@ func (in *inbox) takeTurn(ctx actor.Context, turn *statepb.Look) {
 	var h Hold
 	if in.work != nil && in.steps.flush() {
 		h, _ = in.findHold(turn.GetTurnOf()) // after an error, the dispatcher releases the message
+		in.state.handoffs.Distrust()
 	}
 	if h.Queued.IsZero() || h.Wake.UnixMilli() != turn.GetWakeMs() || in.unfinished[originalID(h.ID)] != nil {
 		acknowledge(ctx.System(), ctx.Sender())

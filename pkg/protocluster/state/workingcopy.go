@@ -37,6 +37,7 @@ type workingCopy struct {
 
 	version  uint64 // stored version
 	expected uint64 // the version after the last events that were taken; saves without events can overtake it
+	handoffs handoff.Guard
 
 	stepStart *savepoint // of the running step; meaningless between steps
 	runStart  *savepoint // nil unless incoming filters have run the handler in this step
@@ -230,7 +231,7 @@ func (w *workingCopy) save(ctx context.Context, from *changes) error {
 	if w.history.journal != nil {
 		after = w.history.prepare(c, from)
 	}
-	probe := probeFor(c.Posted)
+	probe := probeFor(w.client.store, c.Posted)
 	if probe != nil {
 		ctx = handoff.With(ctx, probe)
 	}
@@ -246,8 +247,9 @@ func (w *workingCopy) save(ctx context.Context, from *changes) error {
 	if err != nil {
 		return fmt.Errorf("state: save %s: %w", w.client.id, err)
 	}
-	if probed, ok := probe.Version(); ok {
-		handOff(w.client.node, &c.Posted[0], probed)
+	w.handoffs.Saved(c.Writer)
+	if probe != nil && probe.Writer.Load() != 0 {
+		handOff(w.client.node, &c.Posted[0], probe.Writer.Load())
 	} else {
 		nudgeReceivers(w.client.node, c.Posted)
 	}

@@ -44,12 +44,12 @@ func (s *Store) applyEffects(e *entry, c *state.Change, erase bool) {
 
 // answer answers the probe of c, which is being applied. The probe may be nil.
 func (s *Store) answer(probe *handoff.Probe, c *state.Change) {
-	if probe == nil || len(c.Posted) != 1 || c.Posted[0].ID != probe.MessageID {
+	if probe == nil {
 		return
 	}
 	to := c.Posted[0].To
 	if e := s.entries[to]; e != nil && !slices.ContainsFunc(s.outbox, func(m state.Message) bool { return m.To == to }) {
-		probe.Empty(e.Version)
+		probe.Writer.Store(e.Writer)
 	}
 }
 

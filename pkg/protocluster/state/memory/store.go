@@ -137,7 +137,7 @@ func (s *Store) save(ctx context.Context, c *state.Change, erase bool) error {
 		}
 		s.appendChange(c)
 		s.applyIndexes(c)
-		s.answer(handoff.From(ctx), c)
+		s.answer(handoff.For(ctx, s), c)
 		s.applyEffects(e, c, erase)
 		s.applySchedules(c, erase)
 		return nil

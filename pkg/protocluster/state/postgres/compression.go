@@ -18,8 +18,8 @@ const (
 )
 
 // checkLZ4 sets s.hasLZ4. With the default method, compressing a large state takes most of the time of its save.
-func (s *Store) checkLZ4(ctx context.Context) error {
-	return s.pool.QueryRow(ctx, selectLZ4, pgx.QueryExecModeExec).Scan(&s.hasLZ4)
+func (s *Store) checkLZ4(ctx context.Context) {
+	_ = s.pool.QueryRow(ctx, selectLZ4, pgx.QueryExecModeExec).Scan(&s.hasLZ4) // a role that may not look does without
 }
 
 // queueCompression adds useLZ4 to p if batch would gain from it.

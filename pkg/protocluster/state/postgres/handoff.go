@@ -4,20 +4,20 @@ import (
 	"github.com/jackc/pgx/v5"
 )
 
-// selectEmpty returns the number and version of each receiver that has no messages.
-const selectEmpty = `SELECT q.n, s.version FROM unnest($1::bigint[], $2::text[], $3::text[]) AS q (n, kind, identity),
-		LATERAL (SELECT version FROM grain_state s WHERE s.kind = q.kind AND s.identity = q.identity LIMIT 1) s
+// selectEmpty returns the number and writer of each receiver that has no messages.
+const selectEmpty = `SELECT q.n, s.writer FROM unnest($1::bigint[], $2::text[], $3::text[]) AS q (n, kind, identity),
+		LATERAL (SELECT writer FROM grain_state s WHERE s.kind = q.kind AND s.identity = q.identity LIMIT 1) s
 	WHERE (SELECT position FROM grain_outbox m WHERE m.kind = q.kind AND m.identity = q.identity
 		ORDER BY kind, identity, position LIMIT 1) IS NULL`
 
-// emptyInboxes holds the results of selectEmpty: versions, by the number of the change that posts to the receiver.
+// emptyInboxes holds the results of selectEmpty: writers, by the number of the change that posts to the receiver.
 type emptyInboxes map[int]uint64
 
 // queueProbes adds the probes of batch to p, which must not add its messages before them. The result is filled once p is sent.
 func queueProbes(p *pipeline, batch []*saveCall) emptyInboxes {
 	var receivers columns
 	for i, call := range batch {
-		if c := call.In; c.probe != nil && len(c.Posted) == 1 && c.Posted[0].ID == c.probe.MessageID {
+		if c := call.In; c.probe != nil {
 			receivers.add(int64(i+1), c.Posted[0].To.Kind, c.Posted[0].To.Identity)
 		}
 	}
@@ -26,9 +26,9 @@ func queueProbes(p *pipeline, batch []*saveCall) emptyInboxes {
 	}
 	found := make(emptyInboxes, len(batch))
 	p.queue(selectEmpty, receivers...).Query(func(rows pgx.Rows) error {
-		var n, version int64
-		_, err := pgx.ForEachRow(rows, []any{&n, &version}, func() error {
-			found[int(n)] = uint64(version)
+		var n, writer int64
+		_, err := pgx.ForEachRow(rows, []any{&n, &writer}, func() error {
+			found[int(n)] = uint64(writer)
 			return nil
 		})
 		return err
@@ -39,8 +39,8 @@ func queueProbes(p *pipeline, batch []*saveCall) emptyInboxes {
 // report answers the probes of the changes of batch that have been applied, whose numbers are given.
 func (e emptyInboxes) report(batch []*saveCall, made []int) {
 	for _, n := range made {
-		if version, ok := e[n]; ok {
-			batch[n-1].In.probe.Empty(version)
+		if writer, ok := e[n]; ok {
+			batch[n-1].In.probe.Writer.Store(writer)
 		}
 	}
 }

@@ -3,6 +3,7 @@ package postgres
 import (
 	"context"
 	_ "embed" // for stateIndexesSchema
+	"errors"
 	"fmt"
 
 	"github.com/jackc/pgx/v5"
@@ -134,6 +135,9 @@ func (s *Store) findTaken(ctx context.Context, batch []*group.Call[namedKey, []s
 func (s *Store) Entries(ctx context.Context, q state.IndexQuery) (entries []state.IndexEntry, err error) {
 	if isLookup(q) {
 		entries, err = s.lookups.Do(ctx, &q, struct{}{})
+		if err != nil && ctx.Err() != nil && !errors.Is(err, ctx.Err()) { // it has only the context's cause
+			err = fmt.Errorf("%w: %w", err, ctx.Err())
+		}
 	} else {
 		entries, err = s.readEntries(ctx, q)
 	}

@@ -2,6 +2,7 @@ package postgres
 
 import (
 	"context"
+	"slices"
 
 	"github.com/jackc/pgx/v5"
 
@@ -31,8 +32,11 @@ func isLookup(q state.IndexQuery) bool {
 
 func (s *Store) lookUp(ctx context.Context, batch []*lookup) error {
 	byIndex := make(map[state.IndexID][]*lookup)
+	first := make(map[state.IndexQuery]*lookup, len(batch)) // so that many calls for one large state transfer it once
 	for _, c := range batch {
-		byIndex[c.Key.IndexID] = append(byIndex[c.Key.IndexID], c)
+		if first[*c.Key] == nil {
+			first[*c.Key], byIndex[c.Key.IndexID] = c, append(byIndex[c.Key.IndexID], c)
+		}
 	}
 	p := newPipeline()
 	p.workload = queries
@@ -45,7 +49,23 @@ func (s *Store) lookUp(ctx context.Context, batch []*lookup) error {
 			return scanLookups(rows, calls)
 		})
 	}
-	return s.send(ctx, p)
+	if err := s.send(ctx, p); err != nil {
+		return err
+	}
+	for _, c := range batch {
+		if f := first[*c.Key]; f != c {
+			c.Out, c.Err = cloneEntries(f.Out), f.Err
+		}
+	}
+	return nil
+}
+
+func cloneEntries(entries []state.IndexEntry) []state.IndexEntry {
+	entries = slices.Clone(entries)
+	for i := range entries {
+		entries[i].Record.State.JSON = slices.Clone(entries[i].Record.State.JSON)
+	}
+	return entries
 }
 
 // scanLookups gives each of the calls its rows of entriesOfKeys.

@@ -2,6 +2,7 @@ package postgres_test
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"strconv"
 	"sync"
@@ -16,6 +17,7 @@ import (
 	"github.com/protocluster/workshop/pkg/protocluster/internal/testserver/postgrestest"
 	"github.com/protocluster/workshop/pkg/protocluster/state"
 	"github.com/protocluster/workshop/pkg/protocluster/state/internal/indexkey"
+	"github.com/protocluster/workshop/pkg/protocluster/state/internal/storetest"
 	"github.com/protocluster/workshop/pkg/protocluster/state/postgres"
 )
 
@@ -137,5 +139,26 @@ func lookupsAfterChanges(t *testing.T, server *postgrestest.Server) {
 			require.Equal(t, want, got, "token %d after change %d", token, n)
 		}
 		revoked.Add(1)
+	}
+}
+
+func lookupWithCause(t *testing.T, server *postgrestest.Server) {
+	users := newTokens(t, open(t, server.URL()), "user", true)
+	ctx, cancel := context.WithCancelCause(t.Context())
+	cancel(errors.New("the caller has left"))
+	_, err := users.holders(ctx, "a")
+	require.ErrorIs(t, err, context.Canceled)
+}
+
+// An application's pool may use any of these modes, some of which don't ask the server for the types of parameters.
+func execModes(t *testing.T, server *postgrestest.Server) {
+	for _, mode := range []string{"cache_describe", "describe_exec", "exec", "simple_protocol"} {
+		store := open(t, server.URL()+" default_query_exec_mode="+mode)
+		storetest.TestProbe(t, store)
+		users := newTokens(t, store, "user", true)
+		require.NoError(t, users.give(t.Context(), "ada", 0, "a"), mode)
+		got, err := users.holders(t.Context(), "a")
+		require.NoError(t, err, mode)
+		assert.Equal(t, []string{"user/ada"}, got, mode)
 	}
 }

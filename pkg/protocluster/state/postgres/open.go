@@ -19,6 +19,8 @@ const (
 	// parallel is the maximum number of batches of each type in
 	// flight. Calls that arrive in the meantime form the next batch.
 	parallel = 2
+	// parallelLookups is higher, because every request may need a lookup, even one that saves nothing.
+	parallelLookups = 8
 	// patience is how long calls wait for a batch in flight before they form another beside it.
 	patience = 20 * time.Millisecond
 	// batchTimeout bounds each round trip. setLimits and terminateAbandoned use the same value.
@@ -124,9 +126,6 @@ func open(ctx context.Context, pool *pgxpool.Pool, o options) (*Store, error) {
 		err = s.checkAwait(ctx)
 	}
 	if err == nil {
-		err = s.checkLZ4(ctx)
-	}
-	if err == nil {
 		var opened access
 		err = pool.QueryRow(ctx, "SELECT "+accessColumns, pgx.QueryExecModeExec).Scan(&opened.standby, &opened.readOnly)
 		s.tolerates.allow(opened)
@@ -134,6 +133,7 @@ func open(ctx context.Context, pool *pgxpool.Pool, o options) (*Store, error) {
 	if err != nil {
 		return nil, fmt.Errorf("postgres: open %s: %w", where(pool.Config().ConnConfig), explain(err))
 	}
+	s.checkLZ4(ctx)
 	s.noOrigin = migratePositions(ctx, pool, !o.noMigration)
 	if s.noEffects == nil {
 		s.indexed = migrateIndexes(ctx, pool, !o.noMigration)
@@ -160,6 +160,7 @@ func (s *Store) setUpBatches() {
 	batched(&s.schedules, s.findSchedules)
 	batched(&s.holds, s.hold)
 	batched(&s.heldMessages, s.findHolds)
+	s.lookups.Parallel = parallelLookups
 	s.saves.Size, s.claims.Size = save.size, save.size
 	s.postponements.Split = func(err error) bool { return mayConcernOne(err) || sqlState(err) == codeLockTimeout }
 	s.holds.Split = s.postponements.Split

@@ -31,7 +31,7 @@ const (
 	// it filter the inputs before it looks up their rows. See fixPlans for the other planner hints.
 	replaceEntries = `WITH q (kind, identity, version, writer, name, failed, n) AS (
 			SELECT unnest($1::text[]), unnest($2::text[]), unnest($3::bigint[]), unnest($4::bigint[]), unnest($5::text[]),
-				unnest($6::boolean[]), generate_series(1::bigint, cardinality($1))
+				unnest($6::boolean[]), generate_series(1::bigint, cardinality($1::text[]))
 		), k (n, kind, name, key, identity, claimed) AS (
 			SELECT unnest($7::bigint[]), unnest($8::text[]), unnest($9::text[]), unnest($10::bytea[]), unnest($11::text[]),
 				unnest($12::boolean[])

@@ -81,7 +81,7 @@ const (
 			taken = CASE WHEN c.keep THEN s.taken ELSE c.version END
 		FROM (SELECT unnest($1::text[]), unnest($2::text[]), unnest($3::bigint[]), unnest($4::bigint[]), unnest($5::bigint[]),
 				unnest($6::bigint[]), unnest($7::bigint[]), unnest($8::boolean[]), unnest($9::integer[]), unnest($10::text[]),
-				unnest($11::boolean[]), generate_series(1::bigint, cardinality($1)))
+				unnest($11::boolean[]), generate_series(1::bigint, cardinality($1::text[])))
 			AS c (kind, identity, made_from, version, epoch, counter, writer, keep, type, state, claimed, n)
 		WHERE s.kind = ANY (ARRAY[c.kind]) AND s.identity = c.identity AND ` + isNext + `
 		RETURNING c.n`
@@ -129,7 +129,7 @@ const (
 
 // Save implements [state.Store].
 func (s *Store) Save(ctx context.Context, c *state.Change) error {
-	return s.enqueue(ctx, save{Change: c, probe: handoff.From(ctx)})
+	return s.enqueue(ctx, save{Change: c, probe: handoff.For(ctx, s)})
 }
 
 // Erase implements [state.Eraser].

@@ -203,17 +203,17 @@ func (x *Look) GetHandoff() *Handoff {
 
 // Handoff is an undelayed message that has just been saved in an empty inbox.
 type Handoff struct {
-	state           protoimpl.MessageState `protogen:"open.v1"`
-	ReceiverVersion uint64                 `protobuf:"varint,1,opt,name=receiver_version,json=receiverVersion,proto3" json:"receiver_version,omitempty"` // while the inbox was still empty
-	Id              string                 `protobuf:"bytes,2,opt,name=id,proto3" json:"id,omitempty"`
-	FromKind        string                 `protobuf:"bytes,3,opt,name=from_kind,json=fromKind,proto3" json:"from_kind,omitempty"`
-	FromIdentity    string                 `protobuf:"bytes,4,opt,name=from_identity,json=fromIdentity,proto3" json:"from_identity,omitempty"`
-	Method          string                 `protobuf:"bytes,5,opt,name=method,proto3" json:"method,omitempty"`
-	Type            string                 `protobuf:"bytes,6,opt,name=type,proto3" json:"type,omitempty"`
-	Data            []byte                 `protobuf:"bytes,7,opt,name=data,proto3" json:"data,omitempty"`
-	DueMs           int64                  `protobuf:"varint,8,opt,name=due_ms,json=dueMs,proto3" json:"due_ms,omitempty"` // Unix time
-	unknownFields   protoimpl.UnknownFields
-	sizeCache       protoimpl.SizeCache
+	state          protoimpl.MessageState `protogen:"open.v1"`
+	ReceiverWriter uint64                 `protobuf:"varint,1,opt,name=receiver_writer,json=receiverWriter,proto3" json:"receiver_writer,omitempty"` // identifies the receiver's latest version while the inbox was still empty
+	Id             string                 `protobuf:"bytes,2,opt,name=id,proto3" json:"id,omitempty"`
+	FromKind       string                 `protobuf:"bytes,3,opt,name=from_kind,json=fromKind,proto3" json:"from_kind,omitempty"`
+	FromIdentity   string                 `protobuf:"bytes,4,opt,name=from_identity,json=fromIdentity,proto3" json:"from_identity,omitempty"`
+	Method         string                 `protobuf:"bytes,5,opt,name=method,proto3" json:"method,omitempty"`
+	Type           string                 `protobuf:"bytes,6,opt,name=type,proto3" json:"type,omitempty"`
+	Data           []byte                 `protobuf:"bytes,7,opt,name=data,proto3" json:"data,omitempty"`
+	DueMs          int64                  `protobuf:"varint,8,opt,name=due_ms,json=dueMs,proto3" json:"due_ms,omitempty"` // Unix time
+	unknownFields  protoimpl.UnknownFields
+	sizeCache      protoimpl.SizeCache
 }
 
 func (x *Handoff) Reset() {
@@ -246,9 +246,9 @@ func (*Handoff) Descriptor() ([]byte, []int) {
 	return file_statepb_state_proto_rawDescGZIP(), []int{3}
 }
 
-func (x *Handoff) GetReceiverVersion() uint64 {
+func (x *Handoff) GetReceiverWriter() uint64 {
 	if x != nil {
-		return x.ReceiverVersion
+		return x.ReceiverWriter
 	}
 	return 0
 }
@@ -317,9 +317,9 @@ const file_statepb_state_proto_rawDesc = "" +
 	"\x04Look\x12\x17\n" +
 	"\aturn_of\x18\x01 \x01(\tR\x06turnOf\x12\x17\n" +
 	"\awake_ms\x18\x02 \x01(\x03R\x06wakeMs\x125\n" +
-	"\ahandoff\x18\x03 \x01(\v2\x1b.protocluster.state.HandoffR\ahandoff\"\xdd\x01\n" +
-	"\aHandoff\x12)\n" +
-	"\x10receiver_version\x18\x01 \x01(\x04R\x0freceiverVersion\x12\x0e\n" +
+	"\ahandoff\x18\x03 \x01(\v2\x1b.protocluster.state.HandoffR\ahandoff\"\xdb\x01\n" +
+	"\aHandoff\x12'\n" +
+	"\x0freceiver_writer\x18\x01 \x01(\x04R\x0ereceiverWriter\x12\x0e\n" +
 	"\x02id\x18\x02 \x01(\tR\x02id\x12\x1b\n" +
 	"\tfrom_kind\x18\x03 \x01(\tR\bfromKind\x12#\n" +
 	"\rfrom_identity\x18\x04 \x01(\tR\ffromIdentity\x12\x16\n" +

@@ -26,9 +26,9 @@ const (
 	minBatch  = 16
 )
 
-// A store that needs nearby or longer for every batch spends that time waiting, so parallel batches cost it little and save
-// its callers a round trip.
-const nearby = 2 * time.Millisecond
+// A store is distant unless a batch has taken less than nearby within the last nearFor. Its batches spend their time waiting,
+// so a second one costs little and saves its callers a round trip.
+const nearby, nearFor = 2 * time.Millisecond, 10 * time.Second
 
 // maxBytes keeps the first batch of an overload short. A larger one would gain nothing.
 const maxBytes = 1 << 20
@@ -50,7 +50,7 @@ type Group[K comparable, In, Out any] struct {
 	// Parallel is the maximum number of batches in flight.
 	Parallel int
 	// Patience is how long a batch must have been in flight before another starts beside it. Fewer batches cost less, but one
-	// that is stuck must not hold up the calls behind it. It applies only while the store is near.
+	// that is stuck must not hold up the calls behind it. A distant store gets a second one at once.
 	Patience time.Duration
 	// Timeout is the timeout for one batch.
 	Timeout time.Duration
@@ -65,7 +65,7 @@ type Group[K comparable, In, Out any] struct {
 	fastest time.Duration // the shortest time that a successful batch has taken, which stands for the round trip
 	running int           // goroutines
 	flying  []time.Time   // when each batch in flight began, oldest first
-	near    bool          // a batch has taken less than nearby, and none has failed since
+	nearAt  time.Time     // when a batch last took less than nearby
 	closed  bool
 	runners sync.WaitGroup
 }
@@ -171,7 +171,8 @@ func (g *Group[K, In, Out]) start(ctx context.Context) (batch []*Call[K, In, Out
 
 // patienceLeft returns how much longer the queue must wait for the batches in flight. The caller holds g.mu.
 func (g *Group[K, In, Out]) patienceLeft() time.Duration {
-	if !g.near || len(g.flying) == 0 || len(g.waiting) == 0 {
+	besideDistant := len(g.flying) == 1 && time.Since(g.nearAt) > nearFor
+	if len(g.flying) == 0 || len(g.waiting) == 0 || besideDistant {
 		return 0
 	}
 	return g.Patience - time.Since(g.flying[len(g.flying)-1])
@@ -213,10 +214,11 @@ func (g *Group[K, In, Out]) adapt(n int, took time.Duration, err error) {
 		g.limit = 0
 	}
 	if err != nil {
-		g.near = false // a failover may lead to a distant server
 		return
 	}
-	g.near = g.near || took < nearby
+	if took < nearby {
+		g.nearAt = time.Now()
+	}
 	g.fastest = min(cmp.Or(g.fastest, took), took)
 	if n >= minBatch { // a smaller batch says little about the pace
 		work := max(took-g.fastest, time.Millisecond)

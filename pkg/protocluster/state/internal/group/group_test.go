@@ -1,10 +1,8 @@
 package group_test
 
 import (
-	"cmp"
 	"context"
 	"errors"
-	"slices"
 	"sync"
 	"testing"
 	"testing/synctest"
@@ -227,44 +225,38 @@ func TestGroup_NeverStartsCanceledCall(t *testing.T) {
 	require.ErrorIs(t, err, actor.ErrNotDelivered)
 }
 
-// newTimed returns a Group whose batches take as long as their longest input, and fail if that is negative.
-func newTimed() *group.Group[int, time.Duration, int] {
-	g := &group.Group[int, time.Duration, int]{MaxBatch: 10, Parallel: 2, Patience: 20 * time.Millisecond, Timeout: time.Minute}
-	g.Run = func(_ context.Context, batch []*group.Call[int, time.Duration, int]) error {
-		longest := slices.MaxFunc(batch, func(a, b *group.Call[int, time.Duration, int]) int { return cmp.Compare(a.In, b.In) }).In
-		if <-time.After(longest); longest < 0 {
-			return errBad
-		}
-		return nil
-	}
-	return g
-}
-
-func TestGroup_StartsSecondBatchOnlyIfFirstIsSlowOrDistant(t *testing.T) {
+func TestGroup_StartsAnotherBatchOnlyBesideSlowOrDistantOnes(t *testing.T) {
 	const ms = time.Millisecond
+	type durations = []time.Duration
 	for name, c := range map[string]struct {
-		earlier []time.Duration // batches that have ended
-		first   time.Duration   // the batch in flight
-		want    time.Duration   // for three calls of 2 ms behind it, one after another
+		ended, flying durations     // of the batches
+		want          time.Duration // for three calls of 2 ms, one after another
 	}{
-		"near":           {[]time.Duration{ms, 5 * ms}, 10 * ms, 16 * ms},
-		"near but stuck": {[]time.Duration{ms}, time.Second, 26 * ms},
-		"distant":        {[]time.Duration{2 * ms, 5 * ms}, 10 * ms, 6 * ms},
-		"near again":     {[]time.Duration{ms, -1, ms}, 10 * ms, 16 * ms},
-		"failed over":    {[]time.Duration{ms, -1, 5 * ms}, 10 * ms, 6 * ms},
+		"near":                  {durations{ms, 5 * ms}, durations{10 * ms}, 16 * ms},
+		"near but stuck":        {durations{ms}, durations{time.Second}, 26 * ms},
+		"distant":               {durations{2 * ms, 5 * ms}, durations{10 * ms}, 6 * ms},
+		"no longer near":        {durations{ms, 11 * time.Second}, durations{10 * ms}, 6 * ms},
+		"distant, two at once":  {nil, durations{10 * ms, 15 * ms}, 16 * ms},
+		"distant and two stuck": {nil, durations{time.Second, time.Second}, 26 * ms},
 	} {
 		synctest.Test(t, func(t *testing.T) {
-			g := newTimed()
+			g := &group.Group[int, time.Duration, int]{MaxBatch: 1, Parallel: 4, Patience: 20 * ms, Timeout: time.Minute}
+			g.Run = func(_ context.Context, batch []*group.Call[int, time.Duration, int]) error {
+				<-time.After(batch[0].In)
+				return nil
+			}
 			defer g.Close()
 			do := func(d time.Duration) {
 				_, err := g.Do(t.Context(), 1, d)
-				assert.Equal(t, d < 0, err != nil, name)
+				assert.NoError(t, err, name)
 			}
-			for _, d := range c.earlier {
+			for _, d := range c.ended {
 				do(d)
 			}
-			go do(c.first)
-			synctest.Wait()
+			for _, d := range c.flying {
+				go do(d)
+				synctest.Wait()
+			}
 			begin := time.Now()
 			for range 3 {
 				do(2 * ms)

@@ -1,34 +1,27 @@
 // Package handoff decides when a nudge may carry a posted message, which spares its receiver a read of the inbox.
 //
 // The message is stored as usual. Before the sender's transaction adds it, a [Probe] finds that the receiver's inbox is
-// empty, so nothing precedes the message. The probe also notes the receiver's version. The receiver's [Guard] admits
-// the message only if that version proves that no activation has seen it yet. In every other case the nudge is
+// empty, so nothing precedes the message. The probe also notes the receiver's latest change. The receiver's [Guard] admits
+// the message only if it has saved that change itself, and has seen no message since. In every other case the nudge is
 // an ordinary one, as it is for a release that doesn't know about handoffs.
+//
+// A change is identified by its random Writer. Its version would not do, because versions start again after pruning.
 package handoff
 
 import (
 	"context"
+	"slices"
 	"sync/atomic"
 )
 
-// A Probe asks a store about the receiver of a message that a change posts. A store may ignore it. It is safe for
-// concurrent use, since an attempt to save can outlive its caller.
+// A Probe asks a store about the receiver of the only message that a change posts. A store may ignore it.
 type Probe struct {
-	MessageID string
-
-	next atomic.Uint64 // the receiver's version plus one; zero until Empty is called
-}
-
-// Empty records that the receiver had no messages at all, and the given version, at one moment before the message was added.
-// Only the attempt that has applied the change may call it, since a repeat may look after the message has been consumed.
-func (p *Probe) Empty(version uint64) { p.next.Store(version + 1) }
-
-// Version returns the argument of Empty, and whether it has been called. A nil Probe has none.
-func (p *Probe) Version() (version uint64, ok bool) {
-	if p == nil || p.next.Load() == 0 {
-		return 0, false
-	}
-	return p.next.Load() - 1, true
+	// Store is the kind's store. No other may answer, since a type that wraps a store may alter or copy its messages.
+	Store any
+	// Writer is that of the receiver's latest change, at a moment before the message was added at which the receiver had no
+	// messages at all. Otherwise it is zero. Only the attempt that has applied the change may set it, since a repeat may
+	// look after the message has been consumed. An attempt can outlive its caller.
+	Writer atomic.Uint64
 }
 
 type key struct{}
@@ -42,23 +35,33 @@ func From(ctx context.Context) *Probe {
 	return p
 }
 
-// A Guard belongs to one activation of a receiver. The argument current of its methods is the version that the activation
-// has last loaded or saved. No save may be in progress.
-type Guard struct {
-	// Invariant: the activation has saved this version and all later ones itself, and has taken no message since
-	// before it did. A message that was posted after that is therefore new to it, and to every earlier activation.
-	quietFrom uint64
+// For returns the probe of ctx if store may answer it, and otherwise nil.
+func For[S any](ctx context.Context, store *S) *Probe {
+	if p := From(ctx); p != nil && p.Store == any(store) {
+		return p
+	}
+	return nil
 }
 
-// Distrust makes g reject every message that has been posted so far. Call it when the state has been loaded, and when the
-// inbox has returned messages.
-func (g *Guard) Distrust(current uint64) { g.quietFrom = current + 1 }
+// A Guard belongs to one activation of a receiver. Its methods must not be called while a save is in progress. The zero
+// Guard admits nothing.
+type Guard struct {
+	// Invariant: the activation has saved these changes since it last saw a message, so any message that was posted after one
+	// of them is new to it. There are two, because a change is often saved while a nudge is on its way.
+	writers [2]uint64
+}
 
-// Admit reports whether the activation may take a message whose probe found the given version. If so, it must.
-func (g *Guard) Admit(probed, current uint64) bool {
-	if probed < g.quietFrom || probed > current {
+// Saved records a change that the activation has saved.
+func (g *Guard) Saved(writer uint64) { g.writers = [2]uint64{writer, g.writers[0]} }
+
+// Distrust makes g reject every message that has been posted so far. Call it whenever the store has returned a message.
+func (g *Guard) Distrust() { *g = Guard{} }
+
+// Admit reports whether the activation may take a message whose probe found the given writer. If so, it must.
+func (g *Guard) Admit(probed uint64) bool {
+	if probed == 0 || !slices.Contains(g.writers[:], probed) {
 		return false
 	}
-	g.Distrust(current)
+	g.Distrust()
 	return true
 }

@@ -12,18 +12,14 @@ import (
 // A world is one receiver, the messages that are posted to it, and their nudges. A nudge may arrive at any time after its
 // message was saved, any number of times.
 type world struct {
-	stored   uint64 // the receiver's version in the store
+	writer   uint64 // of the receiver's latest change; a counter stands in for the random numbers
 	messages [3]message
-
-	// The receiver's current activation.
-	current uint64
-	guard   handoff.Guard
+	guard    handoff.Guard // of the receiver's current activation
 }
 
 type message struct {
 	stage     stage
-	probed    uint64
-	carried   bool // the probe found an empty inbox
+	probed    uint64 // zero unless the probe found an empty inbox
 	attempted bool
 }
 
@@ -39,13 +35,13 @@ const (
 // follows has the message that each one's sender has posted before it, or -1. The last has another sender.
 var follows = [...]int{-1, 0, -1}
 
-const maxVersion = 5
+const maxChanges = 5
 
 // A bug leaves out one of the duties that the package gives its callers.
 type bug string
 
 const (
-	trustsLoad     bug = "a new activation trusts the version that it loads"
+	trustsLoad     bug = "a new activation trusts the change that it loads"
 	trustsRead     bug = "a read of the inbox is not reported"
 	forgetsAdmit   bug = "a copy of the guard admits the message"
 	ignoresBacklog bug = "the probe ignores earlier messages"
@@ -54,9 +50,9 @@ const (
 
 // next calls visit with each world that one event leads to, and returns a description of any violation.
 func (w world) next(b bug, visit func(world)) (violation string) {
-	restarted := world{stored: w.stored, messages: w.messages, current: w.stored}
-	if b != trustsLoad {
-		restarted.guard.Distrust(w.stored)
+	restarted := world{writer: w.writer, messages: w.messages}
+	if b == trustsLoad {
+		restarted.guard.Saved(w.writer)
 	}
 	visit(restarted)
 	visit(w.afterSave())
@@ -64,17 +60,19 @@ func (w world) next(b bug, visit func(world)) (violation string) {
 		v := w
 		switch mayPost := follows[i] < 0 || w.messages[follows[i]].stage >= saved; {
 		case m.stage == unsent && mayPost:
-			v.messages[i] = message{stage: probed, probed: w.stored, carried: w.inboxIsEmpty() || b == ignoresBacklog}
+			if v.messages[i].stage = probed; w.inboxIsEmpty() || b == ignoresBacklog {
+				v.messages[i].probed = w.writer
+			}
 		case m.stage == probed:
 			v.messages[i].stage = saved
 		case m.stage == saved && w.isFirst(i): // a read
 			if b != trustsRead {
-				v.guard.Distrust(v.current)
+				v.guard.Distrust()
 			}
 			v.attempt(i, visit)
 			continue
 		case m.stage == consumed && b == repeatAnswers && w.inboxIsEmpty():
-			v.messages[i].probed, v.messages[i].carried = w.stored, true
+			v.messages[i].probed = w.writer
 		}
 		visit(v)
 	}
@@ -85,7 +83,7 @@ func (w world) next(b bug, visit func(world)) (violation string) {
 func (w world) nudge(b bug, visit func(world)) (violation string) {
 	for i, m := range w.messages {
 		v := w
-		if m.stage < saved || !m.carried || !v.guard.Admit(m.probed, v.current) {
+		if m.stage < saved || !v.guard.Admit(m.probed) {
 			continue
 		}
 		if m.attempted || !w.isFirst(i) {
@@ -108,8 +106,8 @@ func (w world) attempt(i int, visit func(world)) {
 }
 
 func (w world) afterSave() world {
-	w.stored++
-	w.current = w.stored
+	w.writer++
+	w.guard.Saved(w.writer)
 	return w
 }
 
@@ -126,12 +124,10 @@ func (w world) isFirst(i int) bool { return follows[i] < 0 || w.messages[follows
 
 // explore visits every world, and returns the first violation.
 func explore(b bug) (violation string) {
-	var first world
-	first.guard.Distrust(0)
-	seen, queue := map[world]bool{first: true}, []world{first}
+	seen, queue := map[world]bool{{}: true}, []world{{}}
 	for ; len(queue) > 0 && violation == ""; queue = queue[1:] {
 		violation = queue[0].next(b, func(w world) {
-			if w.stored <= maxVersion && !seen[w] {
+			if w.writer <= maxChanges && !seen[w] {
 				seen[w], queue = true, append(queue, w)
 			}
 		})
@@ -146,10 +142,12 @@ func TestGuard_AdmitsOnlyNewMessagesInOrder(t *testing.T) {
 	}
 }
 
-func TestGuard_AdmitsOnlyVersionsThatItsActivationSaved(t *testing.T) {
-	for probed, want := range map[uint64]bool{3: false, 4: true, 5: true, 6: false} {
+func TestGuard_AdmitsOnlyItsLatestChanges(t *testing.T) {
+	for probed, want := range map[uint64]bool{0: false, 7: false, 3: true, 5: true, 6: false} {
 		var g handoff.Guard
-		g.Distrust(3)
-		assert.Equal(t, want, g.Admit(probed, 5), "version %d", probed)
+		for _, writer := range []uint64{7, 3, 5} {
+			g.Saved(writer)
+		}
+		assert.Equal(t, want, g.Admit(probed), "writer %d", probed)
 	}
 }

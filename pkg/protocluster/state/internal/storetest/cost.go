@@ -119,7 +119,7 @@ func outboxCalls(db Database, round int) []call {
 			return second(scanOf(db.Store)(ctx, scan.Key{Wake: now.Add(-time.Second)}, now, 1000))
 		}},
 		{"posting", func(ctx context.Context) error {
-			ctx = handoff.With(ctx, &handoff.Probe{MessageID: m.ID})
+			ctx = handoff.With(ctx, &handoff.Probe{Store: db.Store})
 			return db.Save(ctx, &state.Change{ID: account(-1 - round), Version: 1, Keep: true, Posted: []state.Message{m}})
 		}},
 		inbox(account(0)),

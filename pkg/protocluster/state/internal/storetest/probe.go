@@ -17,25 +17,26 @@ func TestProbe(t testing.TB, s Store) {
 			Posted: []state.Message{{ID: id, From: account(0), To: account(1), Due: time.Now(), Wake: scan.Immediately()}}}
 	}
 	receive := func(from uint64, consumed ...string) {
-		must(t, s.Save(t.Context(), &state.Change{ID: account(1), From: from, Version: from + 1, Keep: true, Consumed: consumed}))
+		must(t, s.Save(t.Context(), &state.Change{ID: account(1), Writer: 101 + from, From: from, Version: from + 1, Keep: true,
+			Consumed: consumed}))
 	}
-	check := func(when string, c *state.Change, probedID string, want uint64) {
+	check := func(when string, c *state.Change, of any, want uint64) {
 		t.Helper()
-		probe := &handoff.Probe{MessageID: probedID}
+		probe := &handoff.Probe{Store: of}
 		must(t, s.Save(handoff.With(t.Context(), probe), c))
-		if got, ok := probe.Version(); got != want || ok != (want > 0) {
-			t.Errorf("%s: the probe's Version = %d, %t; want %d, %t", when, got, ok, want, want > 0)
+		if got := probe.Writer.Load(); got != want {
+			t.Errorf("%s: the probe's Writer = %d, want %d", when, got, want)
 		}
 	}
 	receive(0)
-	check("an empty inbox", posting(0, "a"), "a", 1)
-	check("a waiting message", posting(1, "b"), "b", 0)
+	check("an empty inbox", posting(0, "a"), s, 101)
+	check("a waiting message", posting(1, "b"), s, 0)
 	receive(1, "a")
 	must(t, s.Postpone(t.Context(), state.Message{ID: "b", Attempts: 1}))
-	check("a parked message", posting(2, "c"), "c", 0)
+	check("a parked message", posting(2, "c"), s, 0)
 	receive(2, "b", "c")
-	check("a repeat after the message was consumed", posting(2, "c"), "c", 0)
-	check("a probe for another message", posting(3, "d"), "e", 0)
+	check("a repeat after the message was consumed", posting(2, "c"), s, 0)
+	check("a wrapped store", posting(3, "d"), struct{ Store }{s}, 0)
 	receive(3, "d")
-	check("an emptied inbox", posting(4, "e"), "e", 4)
+	check("an emptied inbox", posting(4, "e"), s, 104)
 }

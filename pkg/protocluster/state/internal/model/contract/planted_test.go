@@ -26,7 +26,7 @@ type bug struct {
 	durable   func(s state.Store) []cluster.KindOption // replaces state.Durable for the kinds without a journal
 	send      func(ctx context.Context, c *cluster.Call, next cluster.CallFunc) (any, error)
 
-	probesLate bool // a sender learns its receiver's version only after the receiver has read the call
+	probesLate bool // a sender learns its receiver's latest change only after the receiver has read the call
 
 	limit       state.Limit         // replaces the limit
 	hold        func(h *state.Hold) // changes what is stored about a call that waits, or that may crash its member

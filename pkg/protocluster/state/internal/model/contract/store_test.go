@@ -47,6 +47,9 @@ func (s store) Erase(ctx context.Context, c *state.Change) error {
 }
 
 func (s store) send(ctx context.Context, tx transaction) error {
+	if probe := handoff.From(ctx); probe != nil { // otherwise a wrapped store gets no handoffs
+		probe.Store = s.Store
+	}
 	t := s.lab.trials[tx.ID.Identity]
 	switch {
 	case t == nil:
@@ -60,6 +63,7 @@ func (s store) send(ctx context.Context, tx transaction) error {
 		return nil
 	case s.lab.bug.corrupt != nil:
 		s.lab.bug.corrupt(&tx)
+		ctx = handoff.With(ctx, nil)
 	}
 	sent := time.Now()
 	<-time.After(latency)
@@ -89,7 +93,7 @@ func (s store) saveOther(ctx context.Context, t *trial, c *state.Change) error {
 	sweep.Nudge(s.lab.client.Cluster, t.id)
 	<-time.After(3 * latency)
 	if s.lab.bug.probesLate {
-		handoff.From(ctx).Empty(must(s.Load(ctx, t.id, actor.Token{})).Version)
+		handoff.From(ctx).Writer.Store(must(s.Load(ctx, t.id, actor.Token{})).Writer)
 	}
 	return err
 }
