@@ -26,10 +26,11 @@ type caller struct {
 	random *rand.ChaCha8
 	pick   *rand.Rand
 
-	added map[int]int64   // what the caller has added to each count or balance, as the task numbers them
-	times []time.Duration // of the requests in the current run
-	key   [32]byte
-	body  []byte // a buffer for tasks
+	added   map[int]int64   // what the caller has added to each count or balance, as the task numbers them
+	times   []time.Duration // of the requests in the current run
+	key     [32]byte
+	body    []byte // a buffer for tasks
+	changes int64  // the number that it has made
 }
 
 func newCaller(p population, index int) *caller {
@@ -69,6 +70,7 @@ func (c *caller) signUp() error {
 
 // change calls a method with a new idempotency key.
 func (c *caller) change(method string, grain int, body []byte) ([]byte, error) {
+	c.changes++ // a failure ends the run
 	return c.conn.post(request{method: method, identity: c.identity(grain), token: c.token, key: c.randomHex(), body: body})
 }
 

@@ -139,6 +139,10 @@ func (r *rig) run(ctx context.Context) (bench.Sample, error) {
 		return nil, err
 	}
 	defer hangUp()
+	unstored, err := r.unstored(ctx)
+	if err != nil {
+		return nil, err
+	}
 	before, err := r.usage(ctx)
 	if err != nil {
 		return nil, err
@@ -151,7 +155,17 @@ func (r *rig) run(ctx context.Context) (bench.Sample, error) {
 	if err != nil {
 		return nil, err
 	}
-	return r.row.sample(times, usage{after.cpu - before.cpu, after.allocations - before.allocations}), r.audit()
+	return r.row.sample(times, usage{after.cpu - before.cpu, after.allocations - before.allocations}),
+		errors.Join(r.checkStored(ctx, unstored), r.audit())
+}
+
+// checkStored returns an error if the result of unstored has changed, unless keys expire.
+func (r *rig) checkStored(ctx context.Context, before int64) error {
+	now, err := r.unstored(ctx)
+	if err == nil && now != before && r.row.retention == 0 {
+		return fmt.Errorf("path: %d acknowledged changes have no key in %s", now-before, r.side.keys)
+	}
+	return err
 }
 
 // load sends requests for the row's duration. The clock stops when their effects have all been committed.

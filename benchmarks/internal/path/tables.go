@@ -47,7 +47,22 @@ func (r *rig) settle(ctx context.Context) error {
 	return errors.Join(err, timeout)
 }
 
-// checkUpkeep returns an error unless keys have been deleted, and autovacuum has processed their table since the given time.
+// unstored returns the number of acknowledged changes whose key is not in the database. A key is committed with its change.
+func (r *rig) unstored(ctx context.Context) (n int64, err error) {
+	err = r.admin.QueryRow(ctx, "SELECT -count(*) FROM "+r.side.keys).Scan(&n)
+	return n + r.changes(), err
+}
+
+// changes returns the number of changes that have been acknowledged.
+func (r *rig) changes() (n int64) {
+	for _, c := range r.callers {
+		n += c.changes
+	}
+	return n
+}
+
+// checkUpkeep returns an error unless a third of the keys have been deleted, and autovacuum has processed their table
+// since the given time.
 func (r *rig) checkUpkeep(ctx context.Context, since time.Time) error {
 	const query = `SELECT n_tup_del, n_dead_tup < n_tup_del AND (last_autovacuum > $2) IS TRUE FROM pg_stat_user_tables WHERE relname = $1`
 	var deleted int64
@@ -55,8 +70,8 @@ func (r *rig) checkUpkeep(ctx context.Context, since time.Time) error {
 	switch err := r.admin.QueryRow(ctx, query, r.side.keys, since).Scan(&deleted, &vacuumed); {
 	case err != nil:
 		return err
-	case deleted == 0:
-		return fmt.Errorf("path: no expired key was deleted from %s during the run", r.side.keys)
+	case deleted < r.changes()/3:
+		return fmt.Errorf("path: only %d of %d keys were deleted from %s during the run", deleted, r.changes(), r.side.keys)
 	case !vacuumed:
 		return fmt.Errorf("path: autovacuum did not remove the %d keys that were deleted from %s", deleted, r.side.keys)
 	}

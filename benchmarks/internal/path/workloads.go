@@ -58,6 +58,9 @@ func Workloads(quick bool) []bench.Workload {
 	for _, r := range rows(quick) {
 		r.callers, r.grains = cmp.Or(r.callers, 64), cmp.Or(r.grains, bench.Pick(quick, 200, 1000))
 		r.duration = cmp.Or(r.duration, 1500*time.Millisecond)
+		if r.retention == 0 { // both databases stay up, so one could vacuum while the other is measured
+			r.database.Settings = []string{"autovacuum = off"}
+		}
 		if quick {
 			r.duration = 50 * time.Millisecond
 		}
