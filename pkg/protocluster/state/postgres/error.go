@@ -7,6 +7,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/jackc/pgx/v5"
 	"github.com/jackc/pgx/v5/pgconn"
 
 	"github.com/protocluster/workshop/pkg/protocluster/actor"
@@ -88,8 +89,11 @@ func rolledBack(e *pgconn.PgError) bool {
 }
 
 // mayConcernOne reports whether the other calls of a batch that has failed with err may succeed without one of them.
-// Besides its data, that call may need a table, a privilege or a trigger that the others don't.
+// Besides its data, that call may need a table, a privilege or a trigger that the others don't, or read a damaged row.
 func mayConcernOne(err error) bool {
+	if _, damaged := errors.AsType[pgx.ScanArgError](err); damaged {
+		return true
+	}
 	e := statementError(err)
 	return errors.Is(err, state.ErrRefused) || e != nil && slices.Contains([]string{"0A", "22", "23", "42", "P0"}, class(e))
 }

@@ -71,7 +71,8 @@ func (x tokens) holders(ctx context.Context, token string) (users []string, err 
 }
 
 func batchedLookups(t *testing.T, server *postgrestest.Server) {
-	config, err := pgxpool.ParseConfig(server.URL() + " connect_timeout=30 pool_ping_timeout=30s")
+	url := server.URL()
+	config, err := pgxpool.ParseConfig(url + " connect_timeout=30 pool_ping_timeout=30s")
 	require.NoError(t, err)
 	trips := new(roundTrips)
 	config.ConnConfig.Tracer = trips
@@ -82,6 +83,8 @@ func batchedLookups(t *testing.T, server *postgrestest.Server) {
 	require.NoError(t, err)
 	defer store.Close()
 	users, bots, unbuilt := newTokens(t, store, "user", true), newTokens(t, store, "bot", true), newTokens(t, store, "new", false)
+	require.NoError(t, bots.give(t.Context(), "damaged", 0, "damaged"))
+	server.Exec(url, "UPDATE grain_state SET changed = 'infinity'")
 	for _, name := range []string{"a", "b", "c"} {
 		require.NoError(t, users.give(t.Context(), name, 0, "shared"))
 		require.NoError(t, bots.give(t.Context(), name, 0, name))
@@ -113,7 +116,15 @@ func batchedLookups(t *testing.T, server *postgrestest.Server) {
 
 	cases[0].index, cases[0].want, cases[0].err = unbuilt, nil, state.ErrIndexNotReady
 	cases[3].index, cases[3].want = users, []string{"user/a", "user/b", "user/c"}
+	var damaged sync.WaitGroup
+	for range repeats {
+		damaged.Go(func() {
+			_, err := bots.holders(t.Context(), "damaged")
+			assert.Error(t, err)
+		})
+	}
 	lookUp()
+	damaged.Wait()
 }
 
 // A lookup sees every change that was acknowledged before it began, even while others ask for the same key.

@@ -19,8 +19,6 @@ const (
 	// parallel is the maximum number of batches of each type in
 	// flight. Calls that arrive in the meantime form the next batch.
 	parallel = 2
-	// parallelLookups is higher, because every request may need a lookup, even one that saves nothing.
-	parallelLookups = 8
 	// patience is how long calls wait for a batch in flight before they form another beside it.
 	patience = 20 * time.Millisecond
 	// batchTimeout bounds each round trip. setLimits and terminateAbandoned use the same value.
@@ -160,7 +158,7 @@ func (s *Store) setUpBatches() {
 	batched(&s.schedules, s.findSchedules)
 	batched(&s.holds, s.hold)
 	batched(&s.heldMessages, s.findHolds)
-	s.lookups.Parallel = parallelLookups
+	s.lookups.Parallel = max(parallel, int(s.pool.Stat().MaxConns())/2) // every request may need one, but saves need the rest
 	s.saves.Size, s.claims.Size = save.size, save.size
 	s.postponements.Split = func(err error) bool { return mayConcernOne(err) || sqlState(err) == codeLockTimeout }
 	s.holds.Split = s.postponements.Split
