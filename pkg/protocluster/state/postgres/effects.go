@@ -33,15 +33,15 @@ const (
 	insertMessages = `posted AS (INSERT INTO grain_outbox
 			(id, from_kind, from_identity, kind, identity, method, type, payload, due, delayed, wake, attempts, error)
 		SELECT id, from_kind, from_identity, kind, identity, method, type, payload, due, delayed, wake, 0, ''
-		FROM (SELECT unnest($%d::bigint[]), unnest($%d::text[]), unnest($%d::text[]), unnest($%d::text[]), unnest($%d::text[]),
-				unnest($%d::text[]), unnest($%d::text[]), unnest($%d::text[]), unnest($%d::bytea[]), unnest($%d::timestamptz[]),
-				unnest($%d::boolean[]), unnest($%d::timestamptz[]))
-			AS m (n, id, from_kind, from_identity, kind, identity, method, type, payload, due, delayed, wake)` + ifMade + `)`
+		FROM (SELECT unnest($%d::bigint[]) AS n, unnest($%d::text[]) AS id, unnest($%d::text[]) AS from_kind,
+			unnest($%d::text[]) AS from_identity, unnest($%d::text[]) AS kind, unnest($%d::text[]) AS identity,
+			unnest($%d::text[]) AS method, unnest($%d::text[]) AS type, unnest($%d::bytea[]) AS payload,
+			unnest($%d::timestamptz[]) AS due, unnest($%d::boolean[]) AS delayed, unnest($%d::timestamptz[]) AS wake) m` + ifMade + `)`
 	upsertReplies = `replies AS (INSERT INTO grain_reply (kind, identity, key, request, type, payload, expires)
 		SELECT kind, identity, key, request, type, payload, expires
-		FROM (SELECT unnest($%d::bigint[]), unnest($%d::text[]), unnest($%d::text[]), unnest($%d::text[]), unnest($%d::text[]),
-				unnest($%d::text[]), unnest($%d::bytea[]), unnest($%d::timestamptz[]))
-			AS r (n, kind, identity, key, request, type, payload, expires)` + ifMade + `
+		FROM (SELECT unnest($%d::bigint[]) AS n, unnest($%d::text[]) AS kind, unnest($%d::text[]) AS identity, unnest($%d::text[]) AS key,
+			unnest($%d::text[]) AS request, unnest($%d::text[]) AS type, unnest($%d::bytea[]) AS payload,
+			unnest($%d::timestamptz[]) AS expires) r` + ifMade + `
 		ON CONFLICT (kind, identity, key) DO UPDATE
 			SET request = excluded.request, type = excluded.type, payload = excluded.payload, expires = excluded.expires)`
 )

@@ -210,11 +210,7 @@ func (s *Store) save(ctx context.Context, batch []*saveCall) error {
 	if len(events) > 0 {
 		p.queue(shareEvents, int64(lockEvents))
 	}
-	if len(first) == 0 {
-		// Run reserve anyway. Until a restore has set the sequences, events and messages would get duplicate positions.
-		first = columns{[]string{}, []string{}}
-	}
-	p.queue(reserve, first...)
+	queueReserve(p, first)
 	if len(erasing) > 0 && s.noEffects == nil {
 		p.queue(eraseEffects, erasing...)
 	}
@@ -236,6 +232,15 @@ func (s *Store) save(ctx context.Context, batch []*saveCall) error {
 		s.confirm(ctx, without(batch, made))
 	}
 	return nil
+}
+
+// queueReserve adds reserve to p, even if there are no new identities. Until a restore has set the sequences, events and
+// messages would get duplicate positions.
+func queueReserve(p *pipeline, identities columns) {
+	if len(identities) == 0 {
+		identities = columns{[]string{}, []string{}}
+	}
+	p.queue(reserve, identities...)
 }
 
 // without returns the calls of batch other than those with the given numbers, which begin at 1.

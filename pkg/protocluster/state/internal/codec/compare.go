@@ -123,6 +123,7 @@ type structInfo struct {
 	encodesItself bool
 }
 
+//nolint:gochecknoglobals // a cache
 var structInfoOf = perType(func(t reflect.Type) *structInfo {
 	return &structInfo{fields: storedFields(t), opaque: opaque(t), encodesItself: marshals(t) && !embedsMarshaler(t)}
 })

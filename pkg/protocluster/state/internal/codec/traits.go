@@ -11,6 +11,7 @@ type traits struct {
 	risk                 risk
 }
 
+//nolint:gochecknoglobals // a cache
 var traitsOf = perType(func(t reflect.Type) traits {
 	return traits{opaque: opaque(t), loadsExactly: loadsExactly(t), risk: riskOf(t)}
 })
