@@ -105,7 +105,8 @@ func bars(r leadResult, room int) (*plot.Plot, error) {
 	p.Add(labels)
 	p.HideX()
 	p.Title.Text, p.Title.TextStyle.Font = r.caption+direction(m), font.From(sans, 11)
-	p.Y.Tick.Marker, p.Y.Tick.Label.Font, p.Y.Tick.Length, p.Y.Width, p.Y.Padding = names, sans, 0, 0, 2*vg.Millimeter
+	p.Y.Tick.Marker, p.Y.Tick.Label.Font, p.Y.Tick.Length, p.Y.Width = names, sans, 0, 0
+	p.Y.Padding = 4 * vg.Millimeter // a browser's font may be wider than this one
 	p.X.Max, p.Y.Min, p.Y.Max = 1.2*p.X.Max, 0.5-float64(room), 0.5
 	return p, nil
 }
