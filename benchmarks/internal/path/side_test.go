@@ -9,7 +9,7 @@ import (
 	"github.com/protocluster/workshop/benchmarks/internal/database"
 )
 
-// serve runs a side in this process until the test ends, and returns a caller who has signed up as u0.
+// serve runs a side in this process until the test ends, and returns a caller that is signed up as u0.
 func serve(t *testing.T, s side) *caller {
 	t.Helper()
 	if !database.Available() {

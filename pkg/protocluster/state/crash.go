@@ -66,7 +66,7 @@ func (in *inbox) count(p *posted) bool {
 	return in.saveHolds(p.crashed(0)) == nil
 }
 
-// crashed returns what is stored about p while its attempt is counted. The next attempt is after a backoff of at least minDelay.
+// crashed returns the Hold to store while the attempt at p is counted. It delays the next attempt by at least minDelay.
 func (p *posted) crashed(minDelay time.Duration) Hold {
 	h, f := Hold{Message: p.Message, Crashes: p.held.Crashes + 1}, p.failure()
 	f.Cause = errUnended.Error()

@@ -24,7 +24,7 @@ const entriesOfKeys = `SELECT 0, '', 0, 0, NULL, 0, now(), 0 WHERE NOT ` + schem
 // be in one batch. A lookup never joins a batch that has begun, and therefore sees every change that preceded it.
 type lookup = group.Call[*state.IndexQuery, struct{}, []state.IndexEntry]
 
-// isLookup reports whether q asks who has a key of a unique index. Larger pages would delay the rest of a batch.
+// isLookup reports whether q looks up one key of a unique index. Larger pages would delay the rest of a batch.
 func isLookup(q state.IndexQuery) bool {
 	fromFirstOfOneKey := !q.Descending && q.Identity == "" && q.End == q.Key+"\x00"
 	return fromFirstOfOneKey && q.Limit == indexkey.LookupLimit && !q.AllowStale

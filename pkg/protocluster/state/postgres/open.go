@@ -19,7 +19,7 @@ const (
 	// parallel is the maximum number of batches of each type in
 	// flight. Calls that arrive in the meantime form the next batch.
 	parallel = 2
-	// patience is how long calls wait for a batch in flight before they form another beside it.
+	// patience is how long calls wait for a batch in flight before a second one starts.
 	patience = 20 * time.Millisecond
 	// batchTimeout bounds each round trip. setLimits and terminateAbandoned use the same value.
 	batchTimeout = 5 * time.Second

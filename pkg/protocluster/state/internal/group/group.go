@@ -49,8 +49,8 @@ type Group[K comparable, In, Out any] struct {
 	Size func(In) int
 	// Parallel is the maximum number of batches in flight.
 	Parallel int
-	// Patience is how long a batch must have been in flight before another starts beside it. Fewer batches cost less, but one
-	// that is stuck must not hold up the calls behind it. A distant store gets a second one at once.
+	// Patience is how long a batch must have been in flight before another may start. Fewer batches cost less, but a stuck
+	// batch must not block later calls. If the store is distant, a second batch starts immediately.
 	Patience time.Duration
 	// Timeout is the timeout for one batch.
 	Timeout time.Duration

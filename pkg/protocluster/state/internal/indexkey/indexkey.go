@@ -12,7 +12,7 @@ import (
 	"time"
 )
 
-// LookupLimit is the limit of the query that asks who has a key of a unique index. A second entry means that several
+// LookupLimit is the limit of the query that looks up one key of a unique index. A second entry means that several
 // identities had the key before the index was built.
 const LookupLimit = 2
 
