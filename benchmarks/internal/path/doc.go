@@ -3,5 +3,5 @@
 // net/http and pgx. The two servers are in internal/shop and internal/plain.
 //
 // Read workloads.go first. task.go defines the requests and checks their replies, and caller.go sends them. rig.go
-// starts a database and a server from side.go, and measures a run. The callers' goroutines end with each run.
+// starts a database and the servers from side.go, and measures a run. The callers' goroutines end with each run.
 package path

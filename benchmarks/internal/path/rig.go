@@ -21,7 +21,7 @@ import (
 // grains, so that with a larger population each measured activation also causes an eviction.
 const maxPrepared = 12_000
 
-// A rig is one side of a row: a database, a server and the callers.
+// A rig is one side of a row: a database, its servers and the callers.
 type rig struct {
 	row  row
 	side side
@@ -30,9 +30,15 @@ type rig struct {
 	admin      *pgx.Conn
 	postmaster int // the ID of PostgreSQL's first process
 
-	server       *process.Process
-	api, counter string // the server's addresses
-	callers      []*caller
+	servers []server
+	callers []*caller
+}
+
+// A server is a process of a side.
+type server struct {
+	*process.Process
+
+	api, counter string // its addresses; see [side.host]
 }
 
 // openRig returns a rig that is ready to run. The caller must call close.
@@ -41,7 +47,7 @@ func openRig(ctx context.Context, w row, s side) (*rig, error) {
 	for i := range w.callers {
 		r.callers = append(r.callers, newCaller(w.population, i))
 	}
-	for _, step := range []func(context.Context) error{r.startDatabase, r.startServer, r.prepare} {
+	for _, step := range []func(context.Context) error{r.startDatabase, r.startServers, r.prepare} {
 		if err := step(ctx); err != nil {
 			return nil, errors.Join(err, r.close())
 		}
@@ -59,7 +65,7 @@ func (r *rig) startDatabase(ctx context.Context) (err error) {
 	return r.admin.QueryRow(ctx, `SELECT split_part(pg_read_file('postmaster.pid'), E'\n', 1)::int`).Scan(&r.postmaster)
 }
 
-func (r *rig) startServer(ctx context.Context) error {
+func (r *rig) startServers(ctx context.Context) error {
 	config, err := json.Marshal(settings{
 		Place: r.database.Place, Connections: r.row.database.Connections(),
 		Kind: r.row.task.kind, Anonymous: r.row.anonymous, Retention: r.row.retention,
@@ -67,10 +73,18 @@ func (r *rig) startServer(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	if r.server, err = process.Start(ctx, r.side.serverName(), string(config)); err != nil {
-		return err
+	count := 1
+	if r.side.clustered {
+		count = r.row.members
 	}
-	r.api, r.counter, _ = strings.Cut(r.server.Address, " ")
+	for range count {
+		p, err := process.Start(ctx, r.side.serverName(), string(config))
+		if err != nil {
+			return err
+		}
+		api, counter, _ := strings.Cut(p.Address, " ")
+		r.servers = append(r.servers, server{p, api, counter})
+	}
 	return nil
 }
 
@@ -88,7 +102,7 @@ func (r *rig) prepare(ctx context.Context) error {
 		err = r.copyCart(ctx)
 	}
 	if err == nil {
-		err = r.each(func(c *caller) error { return c.forOwnGrains(maxPrepared, r.row.task.prepare) })
+		err = r.each(r.warmUp)
 	}
 	if err != nil {
 		return err
@@ -96,10 +110,23 @@ func (r *rig) prepare(ctx context.Context) error {
 	return r.settle(ctx)
 }
 
+// warmUp activates the grains of c. In a skewed population, its usual requests decide which ones those are.
+func (r *rig) warmUp(c *caller) error {
+	if !c.skewed {
+		return c.forOwnGrains(maxPrepared, r.row.task.prepare)
+	}
+	for range 2 * c.grains / c.callers {
+		if err := r.row.task.prepare(c, c.ownGrain()); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
 func (r *rig) close() error {
 	var errs []error
-	if r.server != nil {
-		errs = append(errs, r.server.Stop())
+	for _, s := range r.servers {
+		errs = append(errs, s.Stop())
 	}
 	if r.admin != nil {
 		errs = append(errs, r.admin.Close(context.Background()))
@@ -115,7 +142,7 @@ func (r *rig) close() error {
 func (r *rig) connect(ctx context.Context) (hangUp func(), err error) {
 	ctx, hangUp = context.WithCancel(ctx)
 	for _, c := range r.callers {
-		if c.conn, err = dial(ctx, r.api); err != nil {
+		if c.conn, err = dial(ctx, r.servers[c.index%len(r.servers)].api); err != nil {
 			hangUp()
 			return nil, err
 		}
@@ -194,16 +221,24 @@ func (r *rig) audit() error {
 
 // usage is an amount of resources.
 type usage struct {
-	cpu         time.Duration // of the server and PostgreSQL; zero unless measuresCPU
-	allocations uint64        // in the server
+	cpu         time.Duration // of the servers and PostgreSQL; zero unless measuresCPU
+	allocations uint64        // in the servers
 }
 
 // usage returns the resources that have been used so far.
 func (r *rig) usage(ctx context.Context) (u usage, err error) {
-	if u.allocations, err = allocations(ctx, r.counter); err != nil || !measuresCPU {
-		return u, err
+	pids := []int{r.postmaster}
+	for _, s := range r.servers {
+		n, err := allocations(ctx, s.counter)
+		if err != nil {
+			return u, err
+		}
+		u.allocations, pids = u.allocations+n, append(pids, s.Pid())
 	}
-	for _, pid := range []int{r.server.Pid(), r.postmaster} {
+	if !measuresCPU {
+		return u, nil
+	}
+	for _, pid := range pids {
 		used, err := cpuTime(pid)
 		if err != nil {
 			return u, err

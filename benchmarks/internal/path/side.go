@@ -19,6 +19,7 @@ type side struct {
 	name  string
 	serve func(ctx context.Context, s settings, ready func(address string)) error
 
+	clustered         bool   // it runs a server for each of a row's members; otherwise one server takes all requests
 	carts, cartColumn string // the table of carts, and its column of identities
 	keys              string // the table of idempotency keys
 	outbox            string // the table of credits that are yet to be committed, or "" if there is none
@@ -38,7 +39,8 @@ const baseline = "net/http + pgx"
 
 func sides() []side {
 	return []side{{
-		name: bench.Protocluster, carts: "grain_state", cartColumn: "identity", keys: "grain_reply", outbox: "grain_outbox",
+		name: bench.Protocluster, clustered: true,
+		carts: "grain_state", cartColumn: "identity", keys: "grain_reply", outbox: "grain_outbox",
 		serve: func(ctx context.Context, s settings, ready func(string)) error {
 			return shop.Serve(ctx, shop.Config{Place: s.Place, Kind: s.Kind, Anonymous: s.Anonymous, Retention: s.Retention}, ready)
 		},

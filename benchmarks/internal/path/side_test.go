@@ -28,7 +28,7 @@ func serve(t *testing.T, s side) *caller {
 		cancel()
 		require.NoError(t, <-ended)
 	})
-	c := newCaller(population{callers: 2, grains: 4}, 0)
+	c := newCaller(population{callers: 2, users: 2, grains: 4}, 0)
 	c.conn, err = dial(ctx, <-address)
 	require.NoError(t, err)
 	t.Cleanup(c.conn.close)
@@ -54,18 +54,18 @@ func TestSides_HaveTheSameDuties(t *testing.T) {
 			add := func(identity, token, key string, body []byte) request {
 				return request{method: "shop.Cart/Add", identity: identity, token: token, key: []byte(key), body: body}
 			}
-			post(add("u0:0", c.token, "first", addApple), "count", 1)
-			post(add("u0:0", c.token, "second", addApple), "count", 2)
-			post(add("u0:0", c.token, "first", addApple), "count", 1) // the stored reply
-			refuse(add("u0:0", c.token, "first", []byte(`{"item":"pear","count":1}`)), "status 4")
-			refuse(add("u0:0", c.token, "third", []byte(`{"item":"apple","count":0}`)), "status 400")
+			post(add("u0:0", c.token(0), "first", addApple), "count", 1)
+			post(add("u0:0", c.token(0), "second", addApple), "count", 2)
+			post(add("u0:0", c.token(0), "first", addApple), "count", 1) // the stored reply
+			refuse(add("u0:0", c.token(0), "first", []byte(`{"item":"pear","count":1}`)), "status 4")
+			refuse(add("u0:0", c.token(0), "third", []byte(`{"item":"apple","count":0}`)), "status 400")
 			refuse(add("u0:0", "", "third", addApple), "status 401")
 			refuse(add("u0:0", "unknown", "third", addApple), "status 401")
-			refuse(add("u1:1", c.token, "third", addApple), "status 403")
+			refuse(add("u1:1", c.token(0), "third", addApple), "status 403")
 			require.NoError(t, c.read("shop.Cart/Items", 0, "apple", 2))
 			require.ErrorContains(t, c.read("shop.Cart/Items", 0, "apple", 3), "want apple to be 3")
 
-			pay := request{method: "shop.Account/Transfer", identity: "u0:2", token: c.token, key: []byte("rent"),
+			pay := request{method: "shop.Account/Transfer", identity: "u0:2", token: c.token(0), key: []byte("rent"),
 				body: []byte(`{"to":"u0:0","cents":5}`)}
 			post(pay, "cents", -5)
 			post(pay, "cents", -5)

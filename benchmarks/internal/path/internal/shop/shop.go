@@ -32,7 +32,8 @@ type Config struct {
 	Retention time.Duration // of the carts' idempotency keys; zero means the edition's default
 }
 
-// Serve runs a member until ctx is done. It calls ready with the address of its HTTP API once it has joined.
+// Serve runs a member until ctx is done. It calls ready with the address of its HTTP API once it has joined. Like the
+// template, it uses [service.Main], so it ends the process on a failure, and interrupts it to stop the member.
 func Serve(ctx context.Context, c Config, ready func(address string)) error {
 	opts := []service.Option{
 		service.WithDefaults(defaults...),
@@ -44,7 +45,13 @@ func Serve(ctx context.Context, c Config, ready func(address string)) error {
 	if !c.Anonymous {
 		opts = append(opts, service.WithGatewayFunc(api))
 	}
-	return service.Run(ctx, "shop", c.kinds, opts...)
+	self, err := os.FindProcess(os.Getpid())
+	if err != nil {
+		return err
+	}
+	defer context.AfterFunc(ctx, func() { _ = self.Signal(os.Interrupt) })() // the parent kills a process that keeps running
+	service.Main("shop", c.kinds, opts...)
+	return nil
 }
 
 func (c Config) kinds(store state.Store) []cluster.Kind {
