@@ -186,7 +186,7 @@ var layers = []layer{
 	{pkg: "state/postgres", base: "bridge grains servicedb", ours: []string{"internal/inspect", "actor", "cluster", "state", "state/driver", "state/internal/", "state/postgres/internal/connection"}, modules: []string{"github.com/jackc/pgx/v5/"}},
 	{
 		pkg: "service", base: "bridge grains servicedb", ours: []string{"actor", "admin", "cluster/", "dashboard", "internal/inspect", "monitor", "remote/", "state/"},
-		modules: []string{grpc, protobuf, "github.com/jackc/pgx/v5/", shared},
+		modules: []string{grpc, protobuf, "github.com/jackc/pgx/v5/", "github.com/KimMachineGun/automemlimit/memlimit", shared},
 	},
 	{pkg: "integration"},
 	{pkg: "integration/internal/checker", modules: []string{"golang.org/x/sys/"}},
