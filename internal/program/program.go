@@ -36,6 +36,8 @@ type Program struct {
 	Args           []string
 	Getenv         func(string) string
 	Stdout, Stderr io.Writer
+	// OwnsProcess is set by service.Main. It allows settings that affect the whole process.
+	OwnsProcess bool
 
 	// Host, if set, replaces Kinds for a program whose flags choose its kinds. Such a program has no default
 	// store or API port, so the store is nil without -store.

@@ -6,6 +6,7 @@ import (
 	"io"
 	"log/slog"
 	"os"
+	"runtime"
 	"slices"
 	"strings"
 	"sync"
@@ -35,6 +36,7 @@ func run(ctx context.Context, c *config, signals <-chan os.Signal, out io.Writer
 	if err != nil {
 		return err
 	}
+	defer runtime.KeepAlive(reserveHeapFloor(c.program))
 	health, withHealth := serveHealth()
 	defer health.Shutdown()
 	config.Remote = config.Remote.With(withHealth)

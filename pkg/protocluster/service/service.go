@@ -17,11 +17,16 @@ import (
 // Main is like [Run], but is meant to be the whole of a main function. It runs until the
 // process receives SIGINT or SIGTERM. If Run fails, Main prints the error and exits with
 // status 1. SIGINT, or a second SIGTERM, skips the rest of -shutdown-delay.
+//
+// Main also gives the heap a floor, so that the garbage collector runs less often. That takes up to
+// 32 MiB, and at most a sixteenth of a container's memory limit. There is no floor if GOGC or
+// GOMEMLIMIT is set, or if the program has changed either with runtime/debug by the time kinds returns.
 func Main(name string, kinds func(store state.Store) []cluster.Kind, opts ...Option) {
 	signals := make(chan os.Signal, 4)
 	signal.Notify(signals, syscall.SIGTERM, os.Interrupt)
 	ctx, stop := signal.NotifyContext(context.Background(), syscall.SIGTERM, os.Interrupt) //nolint:forbidigo // the program starts here
-	err := runProgram(ctx, signals, name, kinds, opts)
+	ownProcess := func(p *program.Program) { p.OwnsProcess = true }
+	err := runProgram(ctx, signals, name, kinds, append([]Option{ownProcess}, opts...))
 	stop()
 	signal.Stop(signals)
 	if err != nil && !errors.Is(err, flag.ErrHelp) {
