@@ -144,7 +144,10 @@ func TestDB_PostgreSQL(t *testing.T) {
 		plain, err := sql.Open("pgx/v5", url)
 		require.NoError(t, err)
 		defer plain.Close()
-		db := service.DB(openPostgres(t, url))
+		store := openPostgres(t, url)
+		_, err = store.Load(t.Context(), cluster.Identity{Kind: "cart", Identity: "ada"}, actor.Token{}) // its connection now has limits
+		require.NoError(t, err)
+		db := service.DB(store)
 		assert.Equal(t, selectText(t, plain, settings), selectText(t, db, settings))
 		assert.Equal(t, "0", selectText(t, db, "SELECT count(*) FROM grain_state"))
 	})

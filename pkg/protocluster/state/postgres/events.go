@@ -103,7 +103,7 @@ func (s *Store) sendToPrimary(ctx context.Context, p *pipeline) error {
 	switch {
 	case err != nil:
 		return err
-	case p.access.Standby:
+	case p.Access.Standby:
 		return fmt.Errorf("%w: following a read replica would skip events; connect to the primary", driver.ErrRefused)
 	}
 	s.conns.NeedPrimary()

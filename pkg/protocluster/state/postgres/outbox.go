@@ -14,6 +14,7 @@ import (
 	"github.com/protocluster/workshop/pkg/protocluster/state/internal/group"
 	"github.com/protocluster/workshop/pkg/protocluster/state/internal/scan"
 	"github.com/protocluster/workshop/pkg/protocluster/state/internal/schema"
+	"github.com/protocluster/workshop/pkg/protocluster/state/postgres/internal/connection"
 )
 
 const (
@@ -236,7 +237,7 @@ func inboxArgs(batch []*inboxCall, slack int) []any {
 func (s *Store) Backlog(ctx context.Context, now time.Time, after cluster.Identity, limit int) ([]driver.Message, error) {
 	var found []driver.Message
 	p := newPipeline()
-	p.queue(freePlans)
+	p.queue(connection.FreePlans)
 	queueRows(p, &found, scanMessage, s.traces.Select(backlog), now, after.Kind, after.Identity, limit)
 	if err := s.send(ctx, p); err != nil {
 		return nil, err

@@ -28,7 +28,7 @@ const (
 	// saves, so the statement returns the numbers of the inputs that were locked instead.
 	//
 	// The first OFFSET 0 keeps the planner from merging its subquery into a join over all entries, and the second makes
-	// it filter the inputs before it looks up their rows. See fixPlans for the other planner hints.
+	// it filter the inputs before it looks up their rows. See fixPlans in package connection for the other planner hints.
 	replaceEntries = `WITH q (kind, identity, version, writer, name, failed, n) AS (
 			SELECT unnest($1::text[]), unnest($2::text[]), unnest($3::bigint[]), unnest($4::bigint[]), unnest($5::text[]),
 				unnest($6::boolean[]), generate_series(1::bigint, cardinality($1::text[]))

@@ -37,20 +37,38 @@ func open(t testing.TB, url string) *postgres.Store {
 	return s
 }
 
+// forms returns a function like open for each form of the statements. Most batches of a test are small, and have no arrays.
+func forms() map[string]func(t testing.TB, url string) *postgres.Store {
+	return map[string]func(testing.TB, string) *postgres.Store{
+		"scalars": open,
+		"arrays": func(t testing.TB, url string) *postgres.Store {
+			t.Helper()
+			s := open(t, url)
+			s.UseOnlyArrays()
+			return s
+		},
+	}
+}
+
 // The subtests share one server, because creating one takes several seconds.
 func TestPostgres(t *testing.T) {
 	server := postgrestest.Start(t, "fsync = off")
-	t.Run("store", func(t *testing.T) {
-		statetest.TestStore(t, func(t testing.TB) state.Store {
-			t.Helper()
-			return open(t, server.URL())
+	for form, open := range forms() {
+		t.Run(form, func(t *testing.T) {
+			t.Run("store", func(t *testing.T) {
+				statetest.TestStore(t, func(t testing.TB) state.Store {
+					t.Helper()
+					return open(t, server.URL())
+				})
+			})
+			t.Run("erase", func(t *testing.T) { storetest.TestErase(t, open(t, server.URL())) })
+			t.Run("inspect", func(t *testing.T) { storetest.TestInspect(t, open(t, server.URL())) })
+			t.Run("outbox", func(t *testing.T) { storetest.TestOutbox(t, open(t, server.URL())) })
+			t.Run("queued from", func(t *testing.T) { storetest.TestQueuedFrom(t, open(t, server.URL())) })
+			t.Run("inbox check", func(t *testing.T) { storetest.TestInboxCheck(t, open(t, server.URL())) })
+			t.Run("traces", func(t *testing.T) { storetest.TestTraceParent(t, open(t, server.URL()), true) })
 		})
-	})
-	t.Run("erase", func(t *testing.T) { storetest.TestErase(t, open(t, server.URL())) })
-	t.Run("inspect", func(t *testing.T) { storetest.TestInspect(t, open(t, server.URL())) })
-	t.Run("outbox", func(t *testing.T) { storetest.TestOutbox(t, open(t, server.URL())) })
-	t.Run("queued from", func(t *testing.T) { storetest.TestQueuedFrom(t, open(t, server.URL())) })
-	t.Run("inbox check", func(t *testing.T) { storetest.TestInboxCheck(t, open(t, server.URL())) })
+	}
 	for name, test := range map[string]func(*testing.T, *postgrestest.Server){
 		"a cold start": coldStart, "an outbox without indexes": missingIndexes,
 		"schema versions": versions, "an altered table": changedTable, "a restart": restart, "a wrong address": wrongAddress,
@@ -59,7 +77,7 @@ func TestPostgres(t *testing.T) {
 		"a search path": searchPath, "concurrent creation": concurrentCreation, "the documented query": documentedQuery,
 		"an existing pool": existingPool, "adding the effect tables": effectTables, "adding tables behind a transaction": tablesBehindTransaction,
 		"batched lookups": batchedLookups, "lookups after changes": lookupsAfterChanges, "compression": compression,
-		"a canceled lookup": lookupWithCause, "the modes of a pool": execModes,
+		"a small batch": smallBatch, "a canceled lookup": lookupWithCause, "the modes of a pool": execModes,
 		"an index under load": indexUnderLoad, "an index after edits": indexAfterEdits,
 		"an unreadable row":         indexUnreadableRow,
 		"a race for a key":          raceForKey,

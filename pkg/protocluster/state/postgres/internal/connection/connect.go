@@ -56,7 +56,9 @@ func Login(ctx context.Context, url string, password *PasswordFunc) (*pgxpool.Co
 
 // Connect returns the store's own pool. It doesn't modify login.
 func Connect(ctx context.Context, login *pgxpool.Config) (*pgxpool.Pool, error) {
-	pool, err := pgxpool.NewWithConfig(context.WithoutCancel(ctx), login.Copy()) // it opens pool_min_conns in the background
+	config := login.Copy()
+	keepSessions(config)
+	pool, err := pgxpool.NewWithConfig(context.WithoutCancel(ctx), config) // it opens pool_min_conns in the background
 	if err != nil {
 		return nil, fmt.Errorf("postgres: %w", err)
 	}
@@ -68,8 +70,7 @@ func unanswered(err error) bool {
 	return errors.Is(err, context.DeadlineExceeded) && SQLState(err) == ""
 }
 
-// behindPooler reports whether config leads to a connection pooler such as
-// PgBouncer. A pooler gives its clients an invented process ID.
+// behindPooler reports whether config leads to a connection pooler such as PgBouncer.
 func behindPooler(ctx context.Context, config *pgxpool.Config) (bool, error) {
 	login := config.ConnConfig.Copy()
 	if err := config.BeforeConnect(ctx, login); err != nil {
@@ -80,8 +81,13 @@ func behindPooler(ctx context.Context, config *pgxpool.Config) (bool, error) {
 		return false, err
 	}
 	defer conn.Close(ctx)
+	return isPooled(ctx, conn)
+}
+
+// isPooled reports whether conn leads to a pooler, which gives its clients an invented process ID.
+func isPooled(ctx context.Context, conn *pgx.Conn) (bool, error) {
 	var pid uint32
-	err = conn.QueryRow(ctx, "SELECT pg_backend_pid()", pgx.QueryExecModeExec).Scan(&pid)
+	err := conn.QueryRow(ctx, "SELECT pg_backend_pid()", pgx.QueryExecModeExec).Scan(&pid)
 	return pid != conn.PgConn().PID(), err
 }
 

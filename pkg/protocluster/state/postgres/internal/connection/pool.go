@@ -1,7 +1,6 @@
 package connection
 
 import (
-	"bytes"
 	"cmp"
 	"context"
 	"errors"
@@ -10,7 +9,6 @@ import (
 	"time"
 
 	"github.com/jackc/pgx/v5"
-	"github.com/jackc/pgx/v5/pgproto3"
 	"github.com/jackc/pgx/v5/pgxpool"
 
 	"github.com/protocluster/workshop/pkg/protocluster/actor"
@@ -47,7 +45,7 @@ type Pool struct {
 // NewPool returns a Pool that uses the connections of main, and tolerates the present restrictions of its server.
 func NewPool(ctx context.Context, main *pgxpool.Pool) (*Pool, error) {
 	var opened Access
-	if err := main.QueryRow(ctx, "SELECT "+AccessColumns, pgx.QueryExecModeExec).Scan(&opened.Standby, &opened.ReadOnly); err != nil {
+	if err := opened.scan(main.QueryRow(ctx, "SELECT "+AccessColumns, pgx.QueryExecModeExec)); err != nil {
 		return nil, err
 	}
 	p := &Pool{main: main}
@@ -55,14 +53,13 @@ func NewPool(ctx context.Context, main *pgxpool.Pool) (*Pool, error) {
 	return p, nil
 }
 
-// Send runs b as one transaction, waiting at most Timeout, and classifies the error. A statement of b must scan
-// AccessColumns into access.
-func (p *Pool) Send(ctx context.Context, b *pgx.Batch, w Workload, access *Access) error {
+// Send runs t, waiting at most Timeout, and classifies the error.
+func (p *Pool) Send(ctx context.Context, t *Transaction) error {
 	ctx, cancel := context.WithTimeout(ctx, Timeout)
 	defer cancel()
 	pool, began := p.spare.or(p.main), time.Now()
 	acceptReadOnly := p.seekWritable(pool)
-	conn, err := p.stalls.acquire(ctx, pool, w)
+	conn, err := p.stalls.acquire(ctx, pool, t.Workload)
 	if err != nil {
 		if time.Since(began) >= silence {
 			p.spare.relieve(ctx, p.main, err)
@@ -71,21 +68,16 @@ func (p *Pool) Send(ctx context.Context, b *pgx.Batch, w Workload, access *Acces
 	}
 	defer conn.Release()
 	began = time.Now()
-	if w == Queries { // it has nothing to commit
-		err = conn.SendBatch(ctx, b).Close()
-	} else {
-		err = commit(ctx, conn, b)
-	}
-	if err == nil {
+	if err = t.send(ctx, conn); err == nil {
 		err = ctx.Err() // a commit succeeds even if the pool has canceled its wait for a standby
 	}
-	demoted := p.tolerates.rejects(*access)
+	demoted := p.tolerates.rejects(t.Access)
 	if err == nil && !demoted {
-		p.tolerates.saw(*access)
+		p.tolerates.saw(t.Access)
 		p.readOnlyReset.Store(nil)
 	}
 	switch code := SQLState(err); {
-	case demoted && access.Standby, demoted && !acceptReadOnly:
+	case demoted && t.Access.Standby, demoted && !acceptReadOnly:
 		pool.Reset() // reads may be stale, and new connections may reach the new primary
 		p.readOnlyReset.Store(new(time.Now()))
 		return errDemoted
@@ -94,7 +86,7 @@ func (p *Pool) Send(ctx context.Context, b *pgx.Batch, w Workload, access *Acces
 	case code == CodeLockTimeout:
 		_, _ = conn.Exec(ctx, terminateAbandoned, pgx.QueryExecModeExec) // best effort; the caller retries either way
 	case conn.Conn().IsClosed():
-		p.stalls.abandoned(conn, w)
+		p.stalls.abandoned(conn, t.Workload)
 		discard(ctx, pool, conn)
 		if time.Since(began) >= silence {
 			pool.Reset() // each idle connection would take as long to fail
@@ -206,49 +198,13 @@ func (s *Single) Close(ctx context.Context) {
 	s.pool.Close()
 }
 
-// beforeCommit is the last statement of a transaction. It reports whether the commit may wait for a standby, and makes
-// sure that the client receives warnings, but nothing less severe.
-const beforeCommit = Marker + `SELECT current_setting('synchronous_standby_names') <> '',
-	set_config('client_min_messages', 'warning', true)`
-
-var errUnconfirmed = errors.New("the commit's wait for a synchronous standby was canceled, so a failover may lose it")
-
-// commit sends b as one transaction. If pg_cancel_backend ends its wait for a synchronous standby, PostgreSQL reports
-// success, and only a warning shows the difference. commit then returns errUnconfirmed.
-func commit(ctx context.Context, conn *pgxpool.Conn, b *pgx.Batch) error {
-	var synchronous bool
-	var warnings warningDetector
-	// A handler for notices cannot be added to an application's pool, so the last messages are traced instead.
-	frontend := conn.Conn().PgConn().Frontend()
-	b.Queue(beforeCommit).Fn = func(results pgx.BatchResults) error {
-		frontend.Trace(&warnings, pgproto3.TracerOptions{SuppressTimestamps: true})
-		return results.QueryRow().Scan(&synchronous, nil)
-	}
-	err := conn.SendBatch(ctx, b).Close()
-	if !conn.Conn().IsClosed() { // otherwise a goroutine of pgx is using the frontend
-		frontend.Untrace()
-	}
-	if err == nil && synchronous && warnings.seen.Load() {
-		return errUnconfirmed
-	}
-	return err
-}
-
-// A warningDetector reads a trace of the messages of a connection.
-type warningDetector struct{ seen atomic.Bool }
-
-func (d *warningDetector) Write(message []byte) (int, error) {
-	if bytes.Contains(message, []byte("NoticeResponse")) {
-		d.seen.Store(true)
-	}
-	return len(message), nil
-}
-
 // AccessColumns selects the fields of an Access.
 const AccessColumns = `pg_is_in_recovery(), current_setting('transaction_read_only')::boolean`
 
 // An Access describes what a session may do.
 type Access struct{ Standby, ReadOnly bool }
+
+func (a *Access) scan(row pgx.Row) error { return row.Scan(&a.Standby, &a.ReadOnly) }
 
 // A tolerance is the set of restrictions that are accepted from a server. The zero tolerance accepts none. It is safe
 // for concurrent use.

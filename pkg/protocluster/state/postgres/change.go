@@ -1,0 +1,135 @@
+package postgres
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+
+	"github.com/jackc/pgx/v5"
+)
+
+// maxScalars is the size of the largest batch that is faster with a statement for each change than with arrays.
+const maxScalars = 3
+
+const (
+	// change updates the rows for which isNext is true, and returns the numbers of their changes.
+	change = `UPDATE grain_state s SET version = c.version, writer = c.writer, changed = now(),
+			epoch   = greatest(s.epoch, c.epoch),
+			counter = CASE WHEN (s.epoch, s.counter) > (c.epoch, c.counter) THEN s.counter ELSE c.counter END,
+			type  = CASE WHEN c.keep THEN s.type  ELSE c.type END,
+			state = CASE WHEN c.keep THEN s.state ELSE c.state::json END,
+			taken = CASE WHEN c.keep THEN s.taken ELSE c.version END
+		FROM (SELECT unnest($1::text[]), unnest($2::text[]), unnest($3::bigint[]), unnest($4::bigint[]), unnest($5::bigint[]),
+				unnest($6::bigint[]), unnest($7::bigint[]), unnest($8::boolean[]), unnest($9::integer[]), unnest($10::text[]),
+				unnest($11::boolean[]), unnest($12::bigint[]))
+			AS c (kind, identity, made_from, version, epoch, counter, writer, keep, type, state, claimed, n)
+		WHERE s.kind = ANY (ARRAY[c.kind]) AND s.identity = c.identity AND ` + isNext + `
+		RETURNING c.n`
+
+	// These are further parts of that statement. The column n of their input is the number of the change that
+	// a row belongs to. They skip a duplicate, which would post a message again that may have been consumed.
+	// The positions of the messages follow the order of their input.
+	ifMade         = ` WHERE n = ANY (ARRAY(SELECT n FROM made))`
+	deleteMessages = `consumed AS (DELETE FROM grain_outbox WHERE id = ANY (ARRAY(
+		SELECT id FROM (SELECT unnest($%d::bigint[]), unnest($%d::text[])) AS c (n, id)` + ifMade + `)))`
+	insertMessages = `posted AS (INSERT INTO grain_outbox (` + postedColumns + `, attempts, error)
+		SELECT ` + postedColumns + `, 0, '' FROM (` + postedInput + `) m` + ifMade + `)`
+	insertTraced = `posted AS (INSERT INTO grain_outbox (` + postedColumns + `, attempts, error, traceparent)
+		SELECT ` + postedColumns + `, 0, '', traceparent FROM (` + postedInput + `, unnest($%d::text[]) AS traceparent) m` + ifMade + `)`
+	postedColumns = `id, from_kind, from_identity, kind, identity, method, type, payload, due, delayed, wake`
+	postedInput   = `SELECT unnest($%d::bigint[]) AS n, unnest($%d::text[]) AS id, unnest($%d::text[]) AS from_kind,
+			unnest($%d::text[]) AS from_identity, unnest($%d::text[]) AS kind, unnest($%d::text[]) AS identity,
+			unnest($%d::text[]) AS method, unnest($%d::text[]) AS type, unnest($%d::bytea[]) AS payload,
+			unnest($%d::timestamptz[]) AS due, unnest($%d::boolean[]) AS delayed, unnest($%d::timestamptz[]) AS wake`
+	upsertReplies = `replies AS (INSERT INTO grain_reply (kind, identity, key, request, type, payload, expires)
+		SELECT kind, identity, key, request, type, payload, expires
+		FROM (SELECT unnest($%d::bigint[]) AS n, unnest($%d::text[]) AS kind, unnest($%d::text[]) AS identity, unnest($%d::text[]) AS key,
+			unnest($%d::text[]) AS request, unnest($%d::text[]) AS type, unnest($%d::bytea[]) AS payload,
+			unnest($%d::timestamptz[]) AS expires) r` + ifMade + `
+		ON CONFLICT (kind, identity, key) DO UPDATE
+			SET request = excluded.request, type = excluded.type, payload = excluded.payload, expires = excluded.expires)`
+)
+
+// queueChanges adds the changes of batch to p, together with their messages and replies. Once p has been sent, *made has
+// the numbers of those that were applied, which begin at 1.
+func (s *Store) queueChanges(p *pipeline, made *[]int, batch []*saveCall) {
+	collect := func(rows pgx.Rows) (err error) {
+		*made, err = pgx.AppendRows(*made, rows, pgx.RowTo[int])
+		return err
+	}
+	if s.onlyArrays || len(batch) > maxScalars || slices.ContainsFunc(batch, needsArrays) {
+		statement, args := s.changeWithEffects(batch, 1)
+		p.queue(statement, args...).Query(collect)
+		return
+	}
+	for i := range batch {
+		statement, args := s.changeWithEffects(batch[i:i+1], i+1)
+		p.queue(withoutArrays(statement), args.onlyRow()...).Query(collect)
+	}
+}
+
+// needsArrays reports whether a part of the statement has several rows for c.
+func needsArrays(c *saveCall) bool {
+	return max(len(c.In.Consumed), len(c.In.Posted), len(c.In.Replies)) > 1
+}
+
+// withoutArrays returns a statement of changeWithEffects with each unnest($1::text[]) replaced by ($1::text).
+func withoutArrays(statement string) string {
+	return strings.ReplaceAll(strings.ReplaceAll(statement, "unnest(", "("), "[])", ")")
+}
+
+// changeWithEffects returns the statement that applies the changes of calls, and its arguments. It numbers the changes from
+// first. It names only the tables that the calls need, since a role may lack the privileges for the others.
+func (s *Store) changeWithEffects(calls []*saveCall, first int) (query string, args columns) {
+	var changes, consumed, posted, replies columns
+	traced := false
+	for i, call := range calls {
+		c, n := call.In, int64(first+i)
+		changes.add(c.ID.Kind, c.ID.Identity, int64(c.From), int64(c.Version), int64(c.Token.Epoch), int64(c.Token.Counter),
+			int64(c.Writer), c.Keep, int32(c.State.Type), text(c.State.JSON), c.Claimed, n)
+		for _, id := range c.Consumed {
+			consumed.add(n, id)
+		}
+		for _, m := range c.Posted {
+			posted.add(n, m.ID, m.From.Kind, m.From.Identity, m.To.Kind, m.To.Identity, m.Method, m.Payload.Type, m.Payload.Data,
+				m.Due, m.Delayed, m.Wake)
+			traced = traced || s.traces.Stores(&m)
+		}
+		for _, r := range c.Replies {
+			replies.add(n, c.ID.Kind, c.ID.Identity, r.Key, r.Request, r.Payload.Type, r.Payload.Data, r.Expires)
+		}
+	}
+	var text strings.Builder
+	text.WriteString(`WITH made AS (` + change + `)`)
+	args = changes
+	add := func(part string, rows columns) {
+		if len(rows) == 0 {
+			return
+		}
+		numbers := make([]any, len(rows))
+		for i := range numbers {
+			numbers[i] = len(args) + i + 1
+		}
+		fmt.Fprintf(&text, ", "+part, numbers...)
+		args = append(args, rows...)
+	}
+	add(deleteMessages, consumed)
+	if traced {
+		add(insertTraced, append(posted, traceParents(calls)...))
+	} else {
+		add(insertMessages, posted)
+	}
+	add(upsertReplies, replies)
+	text.WriteString(` SELECT n FROM made`)
+	return text.String(), args
+}
+
+// traceParents returns the last column of the input of insertTraced.
+func traceParents(calls []*saveCall) (column columns) {
+	for _, call := range calls {
+		for _, m := range call.In.Posted {
+			column.add(m.TraceParent)
+		}
+	}
+	return column
+}
