@@ -20,7 +20,7 @@ type session struct {
 	unconfirmed atomic.Bool // the server has canceled the current transaction's wait for a standby
 }
 
-// keepSessions gives a session to each connection of c that is certain to have no pooler.
+// keepSessions gives a session to each connection of c that is certain to have no pooler. The configuration must come from [Login].
 func keepSessions(c *pgxpool.Config) {
 	if c.ConnConfig.DefaultQueryExecMode != pgx.QueryExecModeCacheStatement { // Login or the URL expects a pooler
 		return
@@ -32,6 +32,8 @@ func keepSessions(c *pgxpool.Config) {
 		return err
 	}
 	c.AfterConnect = func(ctx context.Context, conn *pgx.Conn) error {
+		ctx, cancel := context.WithTimeout(ctx, c.ConnConfig.ConnectTimeout) // the pool sets no deadline
+		defer cancel()
 		pooled, err := isPooled(ctx, conn) // another of the URL's hosts may have one
 		if err == nil && !pooled {
 			conn.PgConn().CustomData()[sessionKey] = new(session)
