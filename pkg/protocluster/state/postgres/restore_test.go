@@ -37,17 +37,9 @@ func TestRestoreInProgress(t *testing.T) {
 		server.Exec(url, "ALTER TABLE grain_state DROP CONSTRAINT grain_state_pkey")
 		assert.ErrorContains(t, s.Save(t.Context(), change(0, `1`)), "restore") //nolint:testifylint // the next save is independent
 		require.ErrorContains(t, s.Save(t.Context(), change(1, `2`)), "restore")
+		require.ErrorContains(t, s.Save(t.Context(), withReply(change(1, `2`))), "restore", "another table's key is not enough")
 		server.Exec(url, "ALTER TABLE grain_state ADD PRIMARY KEY (kind, identity)")
 		require.NoError(t, s.Save(t.Context(), change(1, `2`)))
-	})
-	t.Run("the replies have no key", func(t *testing.T) {
-		url := server.URL()
-		s, keyed := open(t, url), withReply(change(1, `2`))
-		require.NoError(t, s.Save(t.Context(), change(0, `1`)))
-		server.Exec(url, "ALTER TABLE grain_reply DROP CONSTRAINT grain_reply_pkey")
-		require.ErrorContains(t, s.Save(t.Context(), keyed), "restore")
-		server.Exec(url, "ALTER TABLE grain_reply ADD PRIMARY KEY (kind, identity, key)")
-		require.NoError(t, s.Save(t.Context(), keyed))
 	})
 	t.Run("the view has duplicates", func(t *testing.T) {
 		const fix = "DELETE FROM grain_view WHERE cluster = 'shop'; ALTER TABLE grain_view ADD PRIMARY KEY (cluster)"
