@@ -18,8 +18,8 @@ import (
 // process receives SIGINT or SIGTERM. If Run fails, Main prints the error and exits with
 // status 1. SIGINT, or a second SIGTERM, skips the rest of -shutdown-delay.
 //
-// Main also gives the heap a floor, so that the garbage collector runs less often. That takes up to
-// 32 MiB, and at most a sixteenth of a container's memory limit. There is no floor if GOGC or
+// Main also gives the heap a floor, so that the garbage collector runs less often. The floor is
+// 32 MiB, or a sixteenth of a container's memory limit if that is less. There is none if GOGC or
 // GOMEMLIMIT is set, or if the program has changed either with runtime/debug by the time kinds returns.
 func Main(name string, kinds func(store state.Store) []cluster.Kind, opts ...Option) {
 	signals := make(chan os.Signal, 4)
