@@ -89,9 +89,11 @@ func openedReadOnly(t *testing.T, server *postgrestest.Server) {
 
 func openedOnStandby(t *testing.T, server *postgrestest.Server) {
 	url := server.URL()
-	require.NoError(t, open(t, url).Close())
+	require.NoError(t, errOf(open(t, url).Provider(t.Context())))
 	server.RestartAs(true)
-	member, follower, reader := open(t, url), open(t, url), open(t, url)
+	member, follower, reader, joiner := open(t, url), open(t, url), open(t, url), open(t, url)
+	storetest.OpenView(t, joiner) // once it has joined through the primary, it would answer from stale rows
+	require.ErrorContains(t, errOf(joiner.Identities(t.Context(), ada.Kind, "", "", 1)), "connect to the primary")
 	server.RestartAs(false)
 	eventually(t, func() error { return errOf(follower.Feed(t.Context(), ada.Kind, 0, 1)) })
 	eventually(t, func() error { return member.Save(t.Context(), change(0, `1`)) })

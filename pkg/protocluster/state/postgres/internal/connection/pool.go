@@ -125,12 +125,13 @@ type Single struct {
 }
 
 // Single returns a new connection with the settings of p. It tolerates no standby, and a read-only role only if p does and
-// the node is a client.
+// the node is a client. From now on, p rejects standbys too, since the node's requests must see every acknowledged change.
 func (p *Pool) Single(ctx context.Context, client bool) (*Single, error) {
 	pool, err := pgxpool.NewWithConfig(ctx, singleConfig(p.main.Config()))
 	if err != nil {
 		return nil, err
 	}
+	p.NeedPrimary()
 	s := &Single{pool: pool}
 	s.tolerates.allow(Access{ReadOnly: client && p.tolerates.readOnly.Load()})
 	return s, nil
