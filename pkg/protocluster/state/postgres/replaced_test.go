@@ -76,10 +76,12 @@ func canceledWait(t *testing.T, server *postgrestest.Server) {
 // Once such a store has seen a writable server, it must notice the next switchover as any other does.
 func openedReadOnly(t *testing.T, server *postgrestest.Server) {
 	url := server.URL()
-	require.NoError(t, open(t, url).Close())
+	require.NoError(t, errOf(open(t, url).Provider(t.Context())))
 	defer server.Set("default_transaction_read_only", "off")
 	server.Set("default_transaction_read_only", "on")
-	s := open(t, url)
+	s, joiner := open(t, url), open(t, url)
+	storetest.OpenView(t, joiner) // a member must look for a successor from the start
+	require.ErrorContains(t, errOf(joiner.Identities(t.Context(), ada.Kind, "", "", 1)), "connect to the primary")
 	require.NoError(t, errOf(s.Load(t.Context(), ada, actor.Token{})))
 	server.Set("default_transaction_read_only", "off")
 	require.NoError(t, errOf(s.Load(t.Context(), ada, actor.Token{})))

@@ -106,7 +106,7 @@ func (p *Pool) seekWritable(pool *pgxpool.Pool) bool {
 	return last != nil
 }
 
-// NeedPrimary makes p reject standbys from now on. Call it once the store has done what only a primary allows.
+// NeedPrimary makes p reject standbys from now on. Call it once the store is used in a way that requires a primary.
 func (p *Pool) NeedPrimary() { p.tolerates.standby.CompareAndSwap(true, false) }
 
 // Close ends the stall check and closes the spare pool. It leaves the main pool open.
@@ -125,15 +125,19 @@ type Single struct {
 }
 
 // Single returns a new connection with the settings of p. It tolerates no standby, and a read-only role only if p does and
-// the node is a client. From now on, p rejects standbys too, since the node's requests must see every acknowledged change.
+// the node is a client. From now on, p tolerates no more than that either, or the node could join through one server and
+// answer from another that is out of date.
 func (p *Pool) Single(ctx context.Context, client bool) (*Single, error) {
 	pool, err := pgxpool.NewWithConfig(ctx, singleConfig(p.main.Config()))
 	if err != nil {
 		return nil, err
 	}
 	p.NeedPrimary()
+	if !client {
+		p.tolerates.readOnly.Store(false)
+	}
 	s := &Single{pool: pool}
-	s.tolerates.allow(Access{ReadOnly: client && p.tolerates.readOnly.Load()})
+	s.tolerates.allow(Access{ReadOnly: p.tolerates.readOnly.Load()})
 	return s, nil
 }
 
