@@ -26,7 +26,11 @@ The project template on PostgreSQL, called over HTTP with JSON, a token and an i
 | Change a state with two indexes | {{template "path" "path/indexes"}} |
 | Transfer between two grains | {{template "path" "path/transfer"}} |
 | Change one of a million grains | {{template "path" "path/million"}} |
-| Change an active grain, with only 4 callers | {{template "path" "path/4-callers"}} |
+| Change the grains of 25,000 users, some much busier than others | {{template "path" "path/users"}} |
+| The same, with three members on the same cores | {{template "path" "path/users-3"}} |
+| Change an active grain, with 16 callers | {{template "path" "path/16-callers"}} |
+| Change an active grain, with 4 callers | {{template "path" "path/4-callers"}} |
+| Change an active grain, with 1 caller | {{template "path" "path/1-caller"}} |
 | Make a small change to a state of 50 kB | {{template "path" "path/large"}} |
 
 Without HTTP, tokens or keys, one member with batched commits makes {{median $transfer "protocluster" | rate}} transfers per second.
