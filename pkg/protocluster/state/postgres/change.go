@@ -8,7 +8,7 @@ import (
 	"github.com/jackc/pgx/v5"
 )
 
-// maxScalars is the size of the largest batch that is faster with a statement for each change than with arrays.
+// maxScalars is the size of the largest batch that gets a statement for each change. Arrays cost more than they save in a small one.
 const maxScalars = 3
 
 const (
