@@ -61,8 +61,8 @@ func withSchemaLock(ctx context.Context, pool *pgxpool.Pool, f func(tx pgx.Tx) e
 	// created, whatever the database's default isolation level is.
 	return pgx.BeginTxFunc(ctx, pool, pgx.TxOptions{IsoLevel: pgx.ReadCommitted}, func(tx pgx.Tx) error {
 		// The idle timeout releases the lock if the member that has it disappears. The role's
-		// lock_timeout protects the tables' users, whom waiting for this lock does not block. The
-		// connection may have the limits of the store's transactions, which don't suit the catalog.
+		// lock_timeout is suspended during the wait for this lock, since that wait blocks no queries.
+		// The connection may have the store's planner settings, which don't suit the catalog.
 		if _, err := tx.Exec(ctx, fmt.Sprintf(`SET LOCAL idle_in_transaction_session_timeout = '10s';
 			SET LOCAL statement_timeout = '30s'; SET LOCAL lock_timeout = 0;
 			SELECT pg_advisory_xact_lock(%d); SET LOCAL lock_timeout TO DEFAULT;

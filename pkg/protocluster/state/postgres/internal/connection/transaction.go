@@ -82,7 +82,7 @@ var errUnconfirmed = errors.New("the commit's wait for a synchronous standby was
 func commit(ctx context.Context, conn *pgxpool.Conn, b *pgx.Batch) error {
 	var synchronous bool
 	var warnings warningDetector
-	// A handler for notices cannot be added to an application's pool, so the last messages are traced instead.
+	// A connection without a session, such as an application's, has no handler for notices, so the last messages are traced instead.
 	frontend := conn.Conn().PgConn().Frontend()
 	b.Queue(beforeCommit).Fn = func(results pgx.BatchResults) error {
 		frontend.Trace(&warnings, pgproto3.TracerOptions{SuppressTimestamps: true})
