@@ -71,14 +71,14 @@ func TestService_MixedVersions(t *testing.T) {
 			continue // the release has no outbox and no idempotency keys
 		}
 		t.Run(filepath.Base(release), func(t *testing.T) {
-			digestsZeros := filepath.Base(release) == "released-3ce47758"
+			digestsZeros := filepath.Base(release) == "released-v0.3.0"
 			testEffects(t, [2]string{buildProgram(t, release, source), current}, digestsZeros)
 		})
 	}
 }
 
 // withZeroField is a request that leaves its delay zero. The current version omits such fields
-// from a request's digest, so after a rollback, 3ce47758 can reject a repeat as a different
+// from a request's digest, so after a rollback, v0.3.0 can reject a repeat as a different
 // request. It still must not execute the repeat.
 const withZeroField = "cents=1000"
 

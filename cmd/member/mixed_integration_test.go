@@ -4,6 +4,7 @@ package main
 
 import (
 	"bufio"
+	"cmp"
 	"context"
 	"encoding/json"
 	"fmt"
@@ -161,11 +162,14 @@ func (c client) awaitMembers(ctx context.Context, members int) {
 	}
 }
 
-// releases returns the source trees of the released versions.
-func releases(t *testing.T) []string {
+// releases returns the source trees of the releases in $VERSIONS, or else of all that have been exported.
+func releases(t *testing.T) (dirs []string) {
 	t.Helper()
-	dirs, err := filepath.Glob(filepath.Join("..", "..", ".bin", "released-*"))
-	require.NoError(t, err)
+	for version := range strings.FieldsSeq(cmp.Or(os.Getenv("VERSIONS"), "v*")) {
+		found, err := filepath.Glob(filepath.Join("..", "..", ".bin", "released-"+version))
+		require.NoError(t, err)
+		dirs = append(dirs, found...)
+	}
 	if len(dirs) == 0 {
 		skip := t.Skip
 		if os.Getenv("CI") == "true" {
@@ -184,7 +188,7 @@ func TestMember_MixedVersions(t *testing.T) {
 	for _, release := range all {
 		t.Run(filepath.Base(release), func(t *testing.T) {
 			t.Parallel() // most of the time is spent waiting
-			interrupts := filepath.Base(release) == "released-7abffdc"
+			interrupts := filepath.Base(release) == "released-v0.1.0"
 			testRollingReplacement(t, map[string]string{"old": buildMember(t, release), "new": current}, interrupts)
 		})
 	}

@@ -11,7 +11,7 @@ SERVER_FILES = $(filter-out $(PROCESSES)%,$(shell grep -rl --include='*_test.go'
 SERVERS = $(sort $(dir $(SERVER_FILES)))
 # The other tests of these packages belong to make test and make test-long.
 SERVER_TESTS = $(shell sed -n 's/^func \(Test[A-Za-z0-9_]*\).*/\1/p' $(SERVER_FILES) | sort -u | paste -sd '|' -)
-INTEGRATION = GO=$(GO) tools/scripts/test-integration.sh $(BIN)/$@.log $(RACE)
+INTEGRATION = GO=$(GO) VERSIONS='$(VERSIONS)' tools/scripts/test-integration.sh $(BIN)/$@.log $(RACE)
 
 .PHONY: test-integration test-servers test-processes test-promotion chaos chaos-state
 test-integration: test-servers test-processes ## Run both of the next two targets, and the faults of make chaos-state once

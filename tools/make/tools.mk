@@ -60,18 +60,23 @@ $(BIN)/promtool:
 TOOLCHAINS := go1.26.8 go1.27.3
 OTHER_GO ?= $(lastword $(filter-out $(basename $(shell $(GO) env GOVERSION)).%,$(TOOLCHAINS)))
 
-# Programs written for these commits must keep working.
-RELEASES := 7abffdc c213977 3ce47758 e9d21a15 1dddc737 054f7f0c
-RELEASED := $(addprefix $(BIN)/released-,$(RELEASES))
+# Programs written for any release must keep working. RELEASES selects those that the checks use: latest, all, or a list of versions.
+RELEASES ?= latest
+RELEASES_all := $(shell awk '/^v/ { print $$1 }' docs/releases.txt)
+RELEASES_latest := $(lastword $(RELEASES_all))
+VERSIONS := $(or $(RELEASES_$(RELEASES)),$(RELEASES))
+RELEASED := $(addprefix $(BIN)/released-,$(VERSIONS))
 $(RELEASED):
-	@tools/scripts/export-commit.sh $(@:$(BIN)/released-%=%) $@
+	@tools/scripts/export-commit.sh $$(tools/scripts/commit-of.sh $(@:$(BIN)/released-%=%)) $@
 
-.PHONY: compose consul etcd kube-apiserver kustomize prometheus released servers
+.PHONY: compose consul etcd kube-apiserver kustomize prometheus released servers tags
 compose: $(COMPOSE) ## Build Docker Compose into .bin (3 min)
 consul: $(BIN)/consul ## Build Consul into .bin (10 min)
 etcd: $(BIN)/etcd ## Build etcd into .bin (2 min)
 kube-apiserver: $(BIN)/kube-apiserver ## Build the Kubernetes API server into .bin (10 min)
 kustomize: $(BIN)/kustomize ## Build kustomize into .bin
 prometheus: $(BIN)/promtool ## Unpack Debian's Prometheus package into .bin
-released: $(RELEASED) ## Export the sources of the released versions into .bin
+released: $(RELEASED) ## Export the sources of RELEASES into .bin
 servers: $(CONSUL) $(KUBERNETES) ## Build Consul, etcd and the Kubernetes API server, unless they are installed
+tags: ## Create the missing Git tags of the releases, without pushing them
+	@tools/scripts/tag-releases.sh docs/releases.txt

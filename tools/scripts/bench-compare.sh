@@ -4,7 +4,7 @@
 # Builds the current benchmarks twice, against the library at COMMIT and against the working
 # tree, and runs the two builds alternately. BIN must be an absolute path.
 set -euo pipefail
-commit=$1 bin=$2 go=${GO:-go}
+commit=$("$(dirname "$0")/commit-of.sh" "$1") bin=$2 go=${GO:-go}
 shift 2
 old=$bin/old
 

@@ -74,3 +74,32 @@ func TestBuildServer_ChecksAPrebuiltArchive(t *testing.T) {
 	out, err = run("echo mine >etcd && xz -k etcd && sha256sum etcd >etcd.sha256")
 	require.NoError(t, err, out)
 }
+
+func TestTagReleases(t *testing.T) {
+	script, err := filepath.Abs("tag-releases.sh")
+	require.NoError(t, err)
+	_, err = os.ReadFile(script) // makes the test cache depend on it
+	require.NoError(t, err)
+	if _, err := exec.LookPath("git"); err != nil {
+		t.Skip("git is not installed")
+	}
+	dir := t.TempDir()
+	for _, step := range []struct {
+		command, want string
+		passes        bool
+	}{
+		{`git init -q && for v in v0.1.0 v0.2.0; do
+			git -c user.name=test -c user.email=test@example.com commit -qm $v --allow-empty && echo $v $(git rev-parse HEAD) >>list
+		done`, "^$", true},
+		{`git tag v0.2.0 && "$TAG" list`, "^Created v0.1.0.*\n$", true},
+		{`"$TAG" list && git log -1 --format=%s v0.1.0`, "^v0.1.0\n$", true},
+		{`git tag -f v0.1.0 && "$TAG" list`, "git tag -d v0.1.0", false},
+		{`echo v0.3.0 1234567 >list && "$TAG" list`, "--unshallow", false},
+	} {
+		cmd := exec.CommandContext(t.Context(), "sh", "-c", step.command)
+		cmd.Dir, cmd.Env = dir, []string{"TAG=" + script, "PATH=" + os.Getenv("PATH")}
+		out, err := cmd.CombinedOutput()
+		require.Equal(t, step.passes, err == nil, "%s: %s", step.command, out)
+		assert.Regexp(t, step.want, string(out), step.command)
+	}
+}

@@ -12,7 +12,7 @@ import (
 
 type page[T any] struct{ Items []T }
 
-// An application may send, post or hash these types, which releases up to 054f7f0c declare in package state.
+// An application may send, post or hash these types, which releases up to v0.6.0 declare in package state.
 func TestDriverTypes_KeepTheirNamesInMessages(t *testing.T) {
 	const state = "github.com/protocluster/workshop/pkg/protocluster/state"
 	for want, v := range map[string]any{

@@ -41,14 +41,9 @@
 //
 // # Goroutines
 //
-// An activation starts goroutines only to look up several keys at once, and waits for them. A timer
-// commits a batch that a slow handler would hold up. Each reminder in flight uses one goroutine. A
-// member runs four more for each store until it leaves, to keep the reminder schedulers active,
-// sweep the outbox and delete expired replies, and eight while it checks which slots hold reminders.
-// Each outbox notification in flight uses one goroutine. A [Projection] uses two on each host, and one
-// more while it reads and handles events. Each kind uses three on each host, or four with an edition, and each index one. Each
-// method whose calls wait for a limit or a pause uses one, as does each of those calls while it runs. A query or an index that is
-// catching up reads with up to 64 more, and waits for them.
+// The goroutines that deliver reminders and posted calls, run projections and build indexes belong to the member.
+// [cluster.Cluster.Leave] stops them and waits for them, so close the store only after it has returned. An activation or a
+// query waits for the goroutines that it starts.
 package state
 
 // This package holds only the API: each file has one feature's options and accessors, and their documentation. The

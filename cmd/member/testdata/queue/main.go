@@ -1,5 +1,5 @@
 // Queue is a service that TestService_QueueSurvivesAnUpdateAndARollback builds from the sources of different versions.
-// It must use only what 054f7f0c exports.
+// It must use only what v0.6.0 exports.
 package main
 
 import (

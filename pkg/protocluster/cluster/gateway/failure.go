@@ -12,7 +12,7 @@ import (
 	"github.com/protocluster/workshop/pkg/protocluster/internal/wire"
 )
 
-// marked reports whether err matches marker. Releases up to e9d21a15 send no markers, so their errors
+// marked reports whether err matches marker. Releases up to v0.4.0 send no markers, so their errors
 // are recognized by the texts that those releases write.
 func marked(err, marker error, texts ...string) bool {
 	unmarked := wire.UnmarkedText(err)

@@ -129,7 +129,7 @@ func TestSchedule_RenewalSeesTheFinishedOccurrence(t *testing.T) {
 	}
 }
 
-// dropRecords makes c like a change by e9d21a15, which doesn't store how far a schedule has run.
+// dropRecords makes c like a change by v0.4.0, which doesn't store how far a schedule has run.
 func dropRecords(c *driver.Change) { c.Schedules = nil }
 
 func TestSchedule_OfAnEarlierReleaseMovesEarlier(t *testing.T) {

@@ -13,7 +13,7 @@ import (
 	"github.com/protocluster/workshop/pkg/protocluster/testkit"
 )
 
-// Without state.ContinueSchedules, a schedule starts at the time that it is given. Programs for e9d21a15 rely on that.
+// Without state.ContinueSchedules, a schedule starts at the time that it is given. Programs for v0.4.0 rely on that.
 
 func TestSchedule_CatchesUpFromACursor(t *testing.T) {
 	const period, gap = 2 * time.Minute, 10 * time.Minute

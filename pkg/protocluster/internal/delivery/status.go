@@ -1,5 +1,5 @@
 // Package delivery holds the status of a posted call, and decides how it changes. It has no I/O, clocks or goroutines.
-// [Decode] is the only code that interprets the stored fields, and each transition returns the [Row] to store.
+// [Decode] derives the status from the stored fields, and each transition returns the [Row] to store.
 //
 // A call is posted as Ready, or as Delayed until its time. Its receiver then calls [Call.Begin], which leads to:
 //
@@ -150,5 +150,5 @@ func OriginalID(id string) string {
 }
 
 // MayHaveHold reports whether a store may have Queued and Crashes for the message that r was made from, which saves most
-// calls a read. Release 054f7f0c postpones a queued call by only an hour.
+// calls a read. Release v0.6.0 postpones a queued call by only an hour.
 func (r Row) MayHaveHold() bool { return r.Attempts > 0 || r.Wake.Sub(r.Due) >= time.Hour }

@@ -31,7 +31,7 @@ type (
 func (s server) MarshalText() ([]byte, error)  { return []byte("@" + s.String()), nil }
 func (s *server) UnmarshalText(b []byte) error { return s.Addr.UnmarshalText(b[1:]) }
 
-// The names and payloads are those that 1dddc737 sends and stores if it is built with Go 1.26.
+// The names and payloads are those that v0.5.0 sends and stores if it is built with Go 1.26.
 func TestGoTypes_Golden(t *testing.T) {
 	types := newTypes(t, greeting{}, levels{}, flags{}, reading{}, document{}, pair[server]{}, json.RawMessage{}, pair[json.RawMessage]{})
 	// makes the exact encoding legible

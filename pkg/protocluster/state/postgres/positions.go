@@ -35,7 +35,7 @@ func migratePositions(ctx context.Context, pool *pgxpool.Pool, create bool) erro
 	err := withSchemaLock(ctx, pool, func(tx pgx.Tx) error {
 		var name, source string
 		err := tx.QueryRow(ctx, selectSkipFunction, pgx.QueryExecModeExec).Scan(&name, &source)
-		// Up to 1dddc737, the function had no handler, and failed where checkOrigin does.
+		// Up to v0.5.0, the function had no handler, and failed where checkOrigin does.
 		if err == nil && create && !strings.Contains(source, "EXCEPTION") {
 			_, err = tx.Exec(ctx, "SET LOCAL search_path = "+name+";\n"+skipFunction()) // regnamespace quotes the name
 		}

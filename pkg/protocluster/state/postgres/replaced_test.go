@@ -125,7 +125,7 @@ func withoutWALFunctions(t *testing.T, server *postgrestest.Server) {
 	file, err := os.ReadFile("schema/positions.sql")
 	require.NoError(t, err)
 	function := regexp.MustCompile(`(?s)CREATE OR REPLACE FUNCTION.*END \$\$;`).Find(file)
-	server.Exec(url, string(regexp.MustCompile(`EXCEPTION .*\n.*\n`).ReplaceAll(function, nil))) // as 1dddc737 defines it
+	server.Exec(url, string(regexp.MustCompile(`EXCEPTION .*\n.*\n`).ReplaceAll(function, nil))) // as v0.5.0 defines it
 	err = running.Save(t.Context(), withEvent("released", 0, `1`))
 	requireOutage(t, err)
 	require.ErrorContains(t, err, "positions.sql")

@@ -223,7 +223,7 @@ func wrongAddress(t *testing.T, server *postgrestest.Server) {
 	}
 }
 
-// The tables of 3ce47758 have no indexes.sql.
+// The tables of v0.3.0 have no indexes.sql.
 func missingIndexes(t *testing.T, server *postgrestest.Server) {
 	const drop = "DROP INDEX grain_outbox_ready, grain_outbox_timed, grain_outbox_holding, grain_outbox_parked"
 	url, log := server.URL(), captureLog(t)

@@ -67,7 +67,7 @@ func TestStore_Outbox(t *testing.T) {
 	storetest.TestOutbox(t, open(t, filepath.Join(t.TempDir(), "shop.db")))
 }
 
-// The tables of 3ce47758 have no indexes.sql.
+// The tables of v0.3.0 have no indexes.sql.
 func TestOpen_AddsIndexes(t *testing.T) {
 	path := filepath.Join(t.TempDir(), "shop.db")
 	require.NoError(t, open(t, path).Close())

@@ -12,7 +12,7 @@ import (
 )
 
 // erasesAll is a store whose Erase also deletes the messages from other identities, as release
-// 3ce47758 required.
+// v0.3.0 required.
 type erasesAll struct{ *memory.Store }
 
 func (s erasesAll) Erase(ctx context.Context, c *driver.Change) error {

@@ -855,7 +855,7 @@ type Failure struct {
 	RetryAfter    int64                  `protobuf:"varint,4,opt,name=retry_after,json=retryAfter,proto3" json:"retry_after,omitempty"` // nanoseconds, if rejected
 	Causes        []*Cause               `protobuf:"bytes,5,rep,name=causes,proto3" json:"causes,omitempty"`                            // the wrapped errors, for errors.Is and errors.AsType
 	Overloaded    bool                   `protobuf:"varint,6,opt,name=overloaded,proto3" json:"overloaded,omitempty"`                   // refines MAILBOX_FULL, which is all that older nodes see
-	Markers       *Markers               `protobuf:"bytes,7,opt,name=markers,proto3" json:"markers,omitempty"`                          // always set, except by releases up to e9d21a15
+	Markers       *Markers               `protobuf:"bytes,7,opt,name=markers,proto3" json:"markers,omitempty"`                          // always set, except by releases up to v0.4.0
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }

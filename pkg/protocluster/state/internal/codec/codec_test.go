@@ -46,7 +46,7 @@ func codecOf[T any](t *testing.T, variants map[string]T) *codec.Codec {
 	return c
 }
 
-// The texts are those that 1dddc737 stores if it is built with Go 1.26.
+// The texts are those that v0.5.0 stores if it is built with Go 1.26.
 func TestCodec_StoredBytes(t *testing.T) {
 	plain, variants := codecOf[order](t, nil), codecOf(t, map[string]any{"<order>": order{}})
 	for want, v := range map[string]order{

@@ -31,7 +31,7 @@ func digestOf(message any) string { return Request("Pay", message) }
 
 func repeats(first, second any) bool { return Matches(digestOf(first), "Pay", second) }
 
-// releasedDigest is the digest that 3ce47758 stores and compares.
+// releasedDigest is the digest that v0.3.0 stores and compares.
 func releasedDigest(message any) string {
 	if m, ok := message.(proto.Message); ok {
 		data, _ := proto.MarshalOptions{Deterministic: true}.Marshal(m)
@@ -188,7 +188,7 @@ func TestDigest_LocalAndRemoteCallers(t *testing.T) {
 	assert.Greater(t, sent, 40)
 }
 
-// A member of 3ce47758 matches the digest of a request that has nothing to normalize.
+// A member of v0.3.0 matches the digest of a request that has nothing to normalize.
 func TestDigest_UnchangedForOrdinaryRequests(t *testing.T) {
 	type tagged struct {
 		DigestBase

@@ -23,7 +23,7 @@ func (h goldenHost) MarshalText() ([]byte, error) { return []byte("@" + h.String
 
 func (n goldenName) MarshalJSON() ([]byte, error) { return json.Marshal(n.text) }
 
-// The digests are those that 1dddc737 and 3ce47758 store if they are built with Go 1.26.
+// The digests are those that v0.5.0 and v0.3.0 store if they are built with Go 1.26.
 func TestDigest_Golden(t *testing.T) {
 	var self any
 	self = &self

@@ -15,7 +15,7 @@ import (
 //	bits 24-35: the number of them in total, or unknownGaps
 //	bits  0-23: random
 //
-// Once the total no longer fits, the stamp takes a wide form, which releases up to e9d21a15 see as no stamp. Its bits
+// Once the total no longer fits, the stamp takes a wide form, which releases up to v0.4.0 see as no stamp. Its bits
 // 24-62 are masked with a hash of the version and the random bits:
 //
 //	bits 32-62: the number of events
@@ -24,7 +24,7 @@ import (
 //
 // The stamp is kept in Writer because every save overwrites it. A member running an earlier release removes the stamp
 // when it saves, and so does an administrator who increments the version. Neither can leave a false assertion behind.
-// Releases up to 3ce47758 recognize a stamp only if every version since the snapshot has an event.
+// Releases up to v0.3.0 recognize a stamp only if every version since the snapshot has an event.
 const (
 	unknownGaps = 1<<12 - 1
 	// maxGaps is the most versions without an event that a stamp can assert since the snapshot. A

@@ -18,7 +18,7 @@ import (
 	"github.com/protocluster/workshop/pkg/protocluster/state/memory"
 )
 
-// This file covers scheduled calls and the keys of principals, which releases have stored since e9d21a15.
+// This file covers scheduled calls and the keys of principals, which releases have stored since v0.4.0.
 
 // clockKind returns a kind that stores the scheduled calls that it receives, and responds with
 // them to each command.

@@ -21,7 +21,7 @@ import (
 	"github.com/protocluster/workshop/pkg/protocluster/state/driver"
 )
 
-// This file covers the data that releases have stored since 3ce47758: posted messages, replies
+// This file covers the data that releases have stored since v0.3.0: posted messages, replies
 // and the checkpoints of projections.
 
 // century keeps the replies in the dumps from expiring, and a delayed message from becoming due.

@@ -13,7 +13,7 @@ import (
 	"github.com/protocluster/workshop/pkg/protocluster/state"
 )
 
-// This file covers indexes, which releases have stored since e9d21a15.
+// This file covers indexes, which releases have stored since v0.4.0.
 
 type (
 	user struct {

@@ -17,7 +17,7 @@ import (
 	"github.com/protocluster/workshop/pkg/protocluster/state/driver"
 )
 
-// This file covers the retry periods of posted calls and the progress of schedules, which releases have stored since 1dddc737.
+// This file covers the retry periods of posted calls and the progress of schedules, which releases have stored since v0.5.0.
 
 // writeProgress must run first, because its members deliver every reminder and message that is due.
 func writeProgress(t *testing.T, store state.Store) {

@@ -193,7 +193,7 @@ func checkDump(t *testing.T, store state.Store, dump string) {
 	}
 }
 
-// writeDurable stores the data whose formats were first released in e9d21a15.
+// writeDurable stores the data whose formats were first released in v0.4.0.
 func writeDurable(t *testing.T, store state.Store) {
 	t.Helper()
 	visit(t, store)

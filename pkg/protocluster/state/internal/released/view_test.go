@@ -24,7 +24,7 @@ func checkView(t *testing.T, store state.Store) {
 	require.NoError(t, err)
 }
 
-// visit starts a member whose view is in store, as releases have allowed since e9d21a15. The member
+// visit starts a member whose view is in store, as releases have allowed since v0.4.0. The member
 // adds its epoch to the state of a strict identity and leaves. The result is that state.
 func visit(t *testing.T, store state.Store) (epochs []uint64) {
 	t.Helper()

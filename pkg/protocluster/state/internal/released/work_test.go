@@ -17,7 +17,7 @@ import (
 	"github.com/protocluster/workshop/pkg/protocluster/testkit"
 )
 
-// This file covers calendars, calls that wait for a limit, pauses and crash counts, which releases have stored since 054f7f0c.
+// This file covers calendars, calls that wait for a limit, pauses and crash counts, which releases have stored since v0.6.0.
 // The checks observe only what grains and operators can, so that they still apply if the data is stored in another way.
 
 // march returns an hour, in UTC, of a day in March 2000. A bubble's clock starts in January of that year, and European
@@ -87,7 +87,7 @@ func writeQueue(t *testing.T, store state.Store) {
 	require.Equal(t, []string{"finished"}, j.begun())
 }
 
-// checkQueue verifies the order between senders only if recent is true. Release 054f7f0c queued a call for an hour. After that, its
+// checkQueue verifies the order between senders only if recent is true. Release v0.6.0 queued a call for an hour. After that, its
 // receiver queues it again, and a call whose turn comes at that moment is overtaken.
 func checkQueue(t *testing.T, store state.Store, recent bool) {
 	t.Helper()

@@ -63,7 +63,7 @@ type Call struct {
 	Wake     time.Time // distinguishes the times that the call has joined the queue
 }
 
-// A Ticket identifies an offer or a roll call. A leader of release 054f7f0c has only the zero Ticket.
+// A Ticket identifies an offer or a roll call. A leader of release v0.6.0 has only the zero Ticket.
 type Ticket struct {
 	Lane   uint64 // random, and not zero
 	Serial uint64 // increases with each ticket of that lane

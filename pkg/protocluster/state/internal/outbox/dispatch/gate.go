@@ -28,7 +28,7 @@ type Roll struct {
 	Awaits    bool      // a gate has been told that the method awaits
 
 	// These mean that other attempts may be running, and that other offers may still begin.
-	Partial     bool // a member cannot answer, as in release 054f7f0c
+	Partial     bool // a member cannot answer, as in release v0.6.0
 	Unreachable bool // a member has not answered
 }
 

@@ -55,7 +55,7 @@ var events = []struct {
 	{"down", func(h *history) { h.receiver("b").down = !h.receiver("b").down; h.troubled["b"] = h.now }},
 	{"pause", func(h *history) { h.paused = !h.paused }},
 	{"lead", func(h *history) { h.lead() }},
-	{"overlap", func(h *history) { // a leader of release 054f7f0c starts the last call
+	{"overlap", func(h *history) { // a leader of release v0.6.0 starts the last call
 		if len(h.queue) > 0 && h.attemptAt(h.queue[len(h.queue)-1].ID) < 0 && !h.receiver(h.queue[len(h.queue)-1].Receiver).busy {
 			h.overlapped = h.now
 			h.send(letter{Offer: dispatch.Offer{Call: h.queue[len(h.queue)-1]}})

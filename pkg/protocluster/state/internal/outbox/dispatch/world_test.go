@@ -23,7 +23,7 @@ type world struct {
 	cut      bool          // the lane cannot reach member 1
 	blocking bool          // an attempt blocks its receiver
 	latency  time.Duration // before each action
-	silent   bool          // member 1 doesn't answer roll calls, and its receivers don't say that a call stays, as in release 054f7f0c
+	silent   bool          // member 1 doesn't answer roll calls, and its receivers don't say that a call stays, as in release v0.6.0
 
 	queue     []dispatch.Call
 	posted    int
