@@ -8,7 +8,7 @@ tool github.com/protocluster/workshop/cmd/workshop
 
 require (
 	connectrpc.com/connect v1.21.1
-	github.com/KimMachineGun/automemlimit v1.0.2
+	github.com/KimMachineGun/automemlimit v0.7.5
 	github.com/anishathalye/porcupine v1.3.1
 	github.com/bufbuild/protocompile v0.14.1
 	github.com/hashicorp/consul/api v1.34.1
