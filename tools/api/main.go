@@ -3,7 +3,8 @@
 //
 //	api OLD NEW ./pkg/...
 //
-// Internal packages are ignored, because other modules cannot import them.
+// Internal packages are ignored, because other modules cannot import them. The command also
+// fails if NEW requires a version of a module that requirements.txt doesn't allow.
 package main
 
 import (
@@ -23,6 +24,16 @@ func main() {
 		fmt.Fprintln(os.Stderr, "usage: api OLD NEW PATTERN...; OLD and NEW are checkouts of one module, and PATTERN "+
 			"is a package pattern for go list")
 		os.Exit(2)
+	}
+	unchecked, err := uncheckedRequirements(os.Args[2], checkedRequirements)
+	if err != nil {
+		fmt.Fprintln(os.Stderr, "api:", err)
+		os.Exit(2)
+	}
+	if len(unchecked) > 0 {
+		fmt.Println(strings.Join(unchecked, "\n"))
+		fmt.Println("these requirements can break programs that use earlier versions; check them as tools/api/requirements.txt describes")
+		os.Exit(1)
 	}
 	breaks, compared, err := compare(os.Args[1], os.Args[2], os.Args[3:]...)
 	if err != nil {
