@@ -40,4 +40,7 @@ type outcome[R any] struct {
 	err   error
 }
 
+// Failed reports whether the function returned an error. It is for the middleware of package state, which wraps continuations.
+func (o outcome[R]) Failed() bool { return o.err != nil }
+
 var errGoexit = errors.New("actor: function called runtime.Goexit, possibly through FailNow")

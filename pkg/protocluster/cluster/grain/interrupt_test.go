@@ -57,8 +57,7 @@ func TestAwait_RunsAgainAfterALapse(t *testing.T) {
 	}
 }
 
-// The continuation would get a canceled context, and could store the failure of a call that it makes.
-func TestAwait_RunsAgainEvenIfTheWorkIgnoresALapse(t *testing.T) {
+func TestAwait_KeepsWorkThatSucceedsDespiteALapse(t *testing.T) {
 	j := &jobs{work: func(ctx context.Context, a attempt) error {
 		return taking(5*time.Second)(context.WithoutCancel(ctx), a)
 	}}
@@ -69,7 +68,7 @@ func TestAwait_RunsAgainEvenIfTheWorkIgnoresALapse(t *testing.T) {
 		testkit.Advance(time.Second)
 		lapse(j.nodes, 3)
 		testkit.Advance(20 * time.Second)
-		assert.Len(j, j.made(), 12)
+		assert.Len(j, j.made(), 6)
 		assert.Len(j, j.allSaved(), 6)
 	})
 }

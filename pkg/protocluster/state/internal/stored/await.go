@@ -76,12 +76,15 @@ func (rn *runner) checkWork(s *step) {
 }
 
 // afterWork returns a continuation that calls then, the continuation of grain.Await, except in two cases. If Erase has deleted
-// the call, then would write to the erased identity. If the library has canceled the work, then would take that for its result.
+// the call, then would write to the erased identity. If the call was interrupted, then would take the interruption
+// for the work's result. Work that returns no error despite a cancellation has a result, and is not repeated.
 func (rn *runner) afterWork(then actor.Continuation) actor.Continuation {
 	return func(value any, err error) {
+		work, ok := value.(interface{ Failed() bool }) // actor.Reenter passes the work's error in the value
+		succeeded := ok && !work.Failed()
 		switch s := rn.current(); {
 		case s.erased, s.posted != nil && s.posted.Erased():
-		case s.retried && errors.Is(s.ctx.Err(), context.Canceled):
+		case s.interrupted(), !succeeded && s.retried && errors.Is(s.ctx.Err(), context.Canceled):
 			s.skipped = true
 		default:
 			then(value, err)

@@ -13,7 +13,7 @@ import (
 // The library cancels the context of a running call when the member's lease lapses, when the activation is stopped, and through
 // outbox.Attempt.Interrupt. That is never the call's failure, so package commit has the call run again in three cases:
 //
-//   - The work of grain.Await was canceled. Its continuation is skipped; see runner.afterWork.
+//   - The work of grain.Await returns an error after the cancellation. Its continuation is skipped; see runner.afterWork.
 //   - The attempt at a posted call was interrupted. Its handler is skipped, or its step is discarded whatever it returns.
 //   - A posted call or a reminder answers with an error after the cancellation; see sealing.excuseError.
 
