@@ -11,7 +11,7 @@
 //
 // Invariants:
 //
-//   - A snapshot is only a cache. It is never newer than the events, and is saved in the same transaction.
+//   - A snapshot is only a cache. It is never newer than the events.
 //   - An activation never starts from events that a stamp shows to be incomplete.
 //
 // journal.go also pages through the events of one identity. follow.go reads those of a whole kind in order, for state.Follow

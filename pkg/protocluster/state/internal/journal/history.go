@@ -21,6 +21,10 @@ type History struct {
 
 	replica any // *T that only events are applied to, for detecting other changes
 	Tally       // as of the last save
+
+	// replayed is the number of events that Load has applied. It is zero if some may be missing, or if Load has upgraded
+	// a snapshot, because the stored snapshot may then hold data that exists nowhere else.
+	replayed uint64
 }
 
 // NewHistory returns the history of the identity of client. Call Load first.
@@ -65,7 +69,8 @@ func withoutSnapshot(count uint64) Tally {
 // the state type has changed, it prefers to replay all events.
 func (h *History) restore(ctx context.Context, r driver.Record) (any, error) {
 	count, gaps, stamped := readStamp(r)
-	if current, unreadable := h.journal.state.IsCurrent(r.State.Type, r.State.JSON); !current {
+	current, unreadable := h.journal.state.IsCurrent(r.State.Type, r.State.JSON)
+	if !current {
 		value, err := h.rebuild(ctx, r.Version, count)
 		h.gaps = gaps
 		if !errors.Is(err, wire.ErrUnreadable) {
@@ -93,8 +98,20 @@ func (h *History) restore(ctx context.Context, r driver.Record) (any, error) {
 		h.snapshotDue = true
 		h.client.Warn("state: journal has versions without events; this is harmless if an earlier release saved only reminders"+
 			" in those versions, but otherwise events are missing", "identity", h.client.ID().String())
+	} else if current {
+		h.replayed = n
 	}
 	return value, nil
+}
+
+// OverdueSnapshot returns a snapshot of value, the result of Load, if saving it would spare later activations a long replay.
+func (h *History) OverdueSnapshot(value any) (snapshot driver.Value, ok bool) {
+	if h.replayed < h.journal.every {
+		return driver.Value{}, false
+	}
+	snapshot, err := codec.AsValue(h.journal.state.Value(value))
+	usable, _ := h.journal.state.IsCurrent(snapshot.Type, snapshot.JSON)
+	return snapshot, err == nil && usable
 }
 
 // alignReplica lets an actor start even if Apply is not deterministic, by replacing the replica
@@ -126,7 +143,7 @@ func (h *History) rebuild(ctx context.Context, version, count uint64) (any, erro
 		}
 		return nil, err
 	}
-	h.replica, h.Tally = replica, withoutSnapshot(n)
+	h.replica, h.Tally, h.replayed = replica, withoutSnapshot(n), n
 	return value, nil
 }
 

@@ -3,6 +3,7 @@ package journal_test
 import (
 	"context"
 	"encoding/json"
+	"errors"
 	"fmt"
 	"slices"
 	"testing"
@@ -264,6 +265,38 @@ func TestKeepJournal_RebuildsAfterManyVersionsWithoutEvents(t *testing.T) {
 			statefixture.RunScript(t, func(s statefixture.Script) {
 				require.ErrorContains(s, s.Try(book(1)), "gap in the journal")
 			}, statefixture.Scripted(nil, state.KeepJournal(lossy, negated)))
+		})
+	}
+}
+
+// A readOnlyStore fails every save.
+type readOnlyStore struct{ *memory.Store }
+
+func (readOnlyStore) Save(context.Context, *driver.Change) error {
+	return errors.New("the disk is full")
+}
+
+func TestKeepJournal_SavesASnapshotAfterALongReplay(t *testing.T) {
+	var applied int
+	release := func(version, every int) state.Journal[Price, Booked] {
+		return state.Journal[Price, Booked]{Every: every, State: state.Type[Price]{Version: version},
+			Apply: func(p *Price, b *Booked) { p.Amount += b.Cents; applied++ }}
+	}
+	for name, before := range map[string]state.Journal[Price, Booked]{"a new version": release(1, 3), "a shorter interval": release(2, 100)} {
+		t.Run(name, func(t *testing.T) {
+			store, after := memory.New(), release(2, 3)
+			statefixture.RunScript(t, func(s statefixture.Script) {
+				for range 10 {
+					s.Do(book(1))
+				}
+			}, statefixture.Scripted(nil, state.KeepJournal(store, before)))
+			rebuilds(t, readOnlyStore{store}, after, Price{10})
+			rebuilds(t, store, after, Price{10})
+			applied = 0
+			rebuilds(t, store, after, Price{10})
+			assert.Zero(t, applied)
+			assert.EqualValues(t, 11, statefixture.Record(t, store, statefixture.Ada()).Version, "only one activation has saved")
+			rebuilds(t, store, before, Price{10}) // a rollback
 		})
 	}
 }

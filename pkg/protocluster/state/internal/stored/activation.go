@@ -165,6 +165,7 @@ func (a *activation) start(ctx actor.Context, next actor.ReceiveFunc) {
 		ctx.Stop(ctx.Self())
 		return
 	}
+	a.state.saveOverdueSnapshot(ctx)
 	var deferred []driver.Reminder
 	r := a.newRequest(ctx, commit.OneWay)
 	a.steps.handle(ctx, r, func(ctx actor.Context) {

@@ -73,6 +73,20 @@ func (w *workingCopy) load(ctx context.Context, token actor.Token) error {
 	return nil
 }
 
+// saveOverdueSnapshot saves a journal's snapshot after a long replay, because an identity that is only read has no other save to carry it.
+//
+// A failure doesn't stop the activation, since the state is the same either way. If the save has taken effect after all, the
+// version check rejects the next one.
+func (w *workingCopy) saveOverdueSnapshot(ctx context.Context) {
+	if w.history == nil {
+		return
+	}
+	if snapshot, ok := w.history.OverdueSnapshot(w.value); ok {
+		_ = w.save(ctx, &changes{state: snapshot, hasState: true}) // the client logs the store's errors
+		w.expected = w.version
+	}
+}
+
 // restore decodes the stored state.
 func (w *workingCopy) restore(stored driver.Value) error {
 	value, err := w.codec.Read(stored.Type, stored.JSON)
