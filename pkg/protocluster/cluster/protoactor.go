@@ -111,12 +111,16 @@ func (c *Cluster) RequestFuture(id Identity, message any, timeout time.Duration)
 		return f
 	}
 	if n.tasks.Go("request", func(ctx context.Context) {
-		ctx, cancel := context.WithTimeout(ctx, cmp.Or(timeout, c.config.requestTimeout()))
+		within, cancel := context.WithTimeout(ctx, cmp.Or(timeout, c.config.requestTimeout()))
 		defer cancel()
-		if reply, err := c.do(ctx, n, &Call{ID: id, Message: message}); err != nil {
-			f.Fail(err)
-		} else {
+		reply, err := c.do(within, n, &Call{ID: id, Message: message, Idempotent: isNudge(message)})
+		if err == nil {
 			f.Complete(reply)
+			return
+		}
+		f.Fail(err)
+		if isNudge(message) {
+			n.noteFailedNudge(ctx, id, err)
 		}
 	}) == nil {
 		n.calls.Leave()

@@ -39,6 +39,7 @@ type Node struct {
 	OutboxFailing Delays          // for which outbox messages have been failing
 	OutboxAge     Delays          // for which due, unparked outbox messages have waited
 	Parked        Peak            // number of parked outbox messages
+	LostNudges    atomic.Uint64   // nudges that this node has failed to deliver
 
 	Crashes crashes.Watch // shared by the kinds with state
 

@@ -34,7 +34,7 @@ const (
 )
 
 // Nudge tells a virtual actor to read its inbox, and to look for the messages of all senders. Losing or
-// repeating a nudge is harmless.
+// repeating a nudge is harmless, so the cluster repeats one whose connection breaks.
 func Nudge(node *cluster.Cluster, id cluster.Identity) *actor.Future {
 	return NudgeWith(node, id, &statepb.Look{})
 }
