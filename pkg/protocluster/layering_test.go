@@ -37,6 +37,7 @@ const (
 var layers = []layer{
 	{pkg: "internal/base/", base: "admission"},
 	{pkg: "internal/stablejson"},
+	{pkg: "internal/servicesqlite", modules: []string{"modernc.org/sqlite"}},
 	{pkg: "internal/sealedview"},
 	{pkg: "internal/sealedview/", ours: []string{"internal/sealedview/"}},
 	{pkg: "internal/gen/", ours: []string{"internal/gen/"}, modules: []string{protobuf, grpc}},
@@ -181,11 +182,11 @@ var layers = []layer{
 	{pkg: "state/internal/storetest", base: "bridge", ours: []string{"internal/inspect", "actor", "cluster", "state", "state/driver", "state/memory", "state/internal/piggyback", "state/internal/indexkey", "state/internal/prefetch", "state/internal/scan", "state/internal/schema"}, modules: []string{shared + "soak"}},
 	{pkg: "state/statetest", ours: []string{"actor", "cluster", "state", "state/driver", "state/internal/schema", "state/internal/storecall"}},
 	{pkg: "state/memory", base: "bridge servicedb", ours: []string{"internal/inspect", "actor", "cluster", "state/driver", "state/internal/piggyback", "state/internal/scan", "state/internal/schema"}},
-	{pkg: "state/sqlite", base: "background bridge servicedb", ours: []string{"internal/inspect", "actor", "cluster", "state", "state/driver", "state/internal/", "internal/membership", "internal/wire"}, modules: []string{"modernc.org/sqlite"}},
+	{pkg: "state/sqlite", base: "background bridge servicedb", ours: []string{"internal/inspect", "actor", "cluster", "state", "state/driver", "state/internal/", "internal/membership", "internal/servicesqlite", "internal/wire"}, modules: []string{"modernc.org/sqlite"}},
 	{pkg: "state/postgres/internal/connection", base: "background logs servicedb", ours: []string{"actor", "cluster", "state/driver", "internal/wire"}, modules: []string{"github.com/jackc/pgx/v5/"}},
 	{pkg: "state/postgres", base: "bridge grains servicedb", ours: []string{"internal/inspect", "actor", "cluster", "state", "state/driver", "state/internal/", "state/postgres/internal/connection"}, modules: []string{"github.com/jackc/pgx/v5/"}},
 	{
-		pkg: "service", base: "bridge grains servicedb", ours: []string{"actor", "admin", "cluster/", "dashboard", "internal/inspect", "monitor", "remote/", "state/"},
+		pkg: "service", base: "bridge grains servicedb", ours: []string{"actor", "admin", "cluster/", "dashboard", "internal/inspect", "internal/servicesqlite", "monitor", "remote/", "state/"},
 		modules: []string{grpc, protobuf, "github.com/jackc/pgx/v5/", "github.com/KimMachineGun/automemlimit/memlimit", shared},
 	},
 	{pkg: "integration"},

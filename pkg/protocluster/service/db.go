@@ -7,12 +7,16 @@ import (
 	"fmt"
 
 	"github.com/protocluster/workshop/pkg/protocluster/internal/base/servicedb"
+	"github.com/protocluster/workshop/pkg/protocluster/internal/servicesqlite"
 	"github.com/protocluster/workshop/pkg/protocluster/state"
 )
 
 // DB returns the database for the service's own tables. It doesn't connect until the first query. Every call with the same
 // store returns the same value, which is closed with the store. Its transactions are separate from the saves of grains, so
 // write to it in a posted call or a [state.Projection], with statements that are safe to repeat.
+//
+// If the value is closed before the store, as some migration tools do, the next call returns a new one with the same tables and
+// connection limit. The old value stays closed, so run such a tool before you keep a result of DB.
 //
 // The database has its own connections, so a slow query or a long transaction takes none from the saves or the leases. There are
 // at most four, unless you call [sql.DB.SetMaxOpenConns]. Only its context limits the duration of a query.
@@ -26,21 +30,23 @@ import (
 //
 // For any other store, every query returns an error. The store may be of a type that embeds one of those three.
 func DB(store state.Store) *sql.DB {
-	if db := servicedb.Of(store, openInMemory); db != nil {
+	if db := servicedb.Of(store, inMemory); db != nil {
 		return db
 	}
 	return sql.OpenDB(failingConnector{fmt.Errorf(
 		"service: a store of type %T has no SQL database; pass DB a store from package postgres, sqlite or memory", store)})
 }
 
-func openInMemory() *sql.DB {
-	db, err := sql.Open("sqlite", ":memory:?"+servicedb.SQLiteSettings) // package sqlite registers the driver
+func inMemory() servicedb.Opener {
+	connector, err := servicesqlite.InMemory()
 	if err != nil {
-		return sql.OpenDB(failingConnector{err})
+		connector = failingConnector{err}
 	}
-	// Each connection would have a database of its own. Waiting for the only one also lets a bubble's clock advance.
-	db.SetMaxOpenConns(1)
-	return db
+	return func() *sql.DB {
+		db := sql.OpenDB(connector)
+		db.SetMaxOpenConns(1) // a bubble's clock can advance while a query waits for the connection, but not for an SQLite lock
+		return db
+	}
 }
 
 // A failingConnector returns its error instead of a connection.

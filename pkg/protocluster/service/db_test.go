@@ -4,8 +4,11 @@ import (
 	"context"
 	"database/sql"
 	"errors"
+	"fmt"
+	"io"
 	"os"
 	"path/filepath"
+	"runtime"
 	"sync"
 	"testing"
 	"testing/synctest"
@@ -205,6 +208,68 @@ func TestDB_InMemory(t *testing.T) {
 		_, err = tx.ExecContext(ctx, "INSERT INTO notes VALUES ($1)", "abandoned")
 		require.NoError(t, err)
 		assert.Equal(t, "0", selectText(t, db, "SELECT count(*) FROM notes"), "the table should outlive a canceled transaction")
+	})
+}
+
+// eachStore runs f as a subtest with each kind of store.
+func eachStore(t *testing.T, f func(t *testing.T, store state.Store)) {
+	t.Helper()
+	t.Run("memory", func(t *testing.T) {
+		synctest.Test(t, func(t *testing.T) {
+			store := memory.New()
+			defer func() { assert.NoError(t, service.DB(store).Close()) }()
+			f(t, store)
+		})
+	})
+	t.Run("SQLite", func(t *testing.T) { f(t, openSQLite(t, filepath.Join(t.TempDir(), "shop.db"))) })
+	t.Run("PostgreSQL", func(t *testing.T) { f(t, openPostgres(t, postgrestest.Start(t, "fsync = off").URL())) })
+}
+
+func TestDB_ReopensAfterAToolClosesIt(t *testing.T) {
+	eachStore(t, func(t *testing.T, store state.Store) {
+		tool := service.DB(store)
+		execute(t, tool, "CREATE TABLE notes (note text); INSERT INTO notes VALUES ('kept')")
+		tool.SetMaxOpenConns(7)
+		require.NoError(t, tool.Close())
+		runtime.GC()
+
+		db := service.DB(store)
+		assert.Equal(t, "kept", selectText(t, db, "SELECT note FROM notes"))
+		assert.Equal(t, 7, db.Stats().MaxOpenConnections)
+		require.NoError(t, tool.Close())
+		assert.Same(t, db, service.DB(store))
+
+		if closer, ok := store.(io.Closer); ok {
+			require.NoError(t, closer.Close())
+			require.ErrorContains(t, db.PingContext(t.Context()), "closed")
+			require.ErrorContains(t, service.DB(store).PingContext(t.Context()), "closed")
+		}
+	})
+}
+
+func TestDB_ScansTimes(t *testing.T) {
+	eachStore(t, func(t *testing.T, store state.Store) {
+		ctx, db, want := t.Context(), service.DB(store), time.Date(2030, 1, 2, 3, 4, 5, 6e6, time.UTC)
+		for i, column := range []string{
+			"timestamptz", "TIMESTAMPTZ (3)", "timestamp with time zone", "timestamp  without time zone", "timestamp(6)", "timestamp",
+		} {
+			table := fmt.Sprint("times", i)
+			execute(t, db, fmt.Sprintf("CREATE TABLE %s (given %s, unset %[2]s, created %[2]s DEFAULT CURRENT_TIMESTAMP)", table, column))
+			prepared, err := db.PrepareContext(ctx, "SELECT * FROM "+table)
+			require.NoError(t, err)
+			defer prepared.Close()
+			check := func(row *sql.Row) {
+				var given time.Time
+				var unset, created sql.NullTime
+				require.NoError(t, row.Scan(&given, &unset, &created), column)
+				assert.Equal(t, want, given.UTC(), column)
+				assert.False(t, unset.Valid, column)
+				assert.True(t, created.Valid, column)
+			}
+			check(db.QueryRowContext(ctx, "INSERT INTO "+table+" (given, unset) VALUES ($1, $2) RETURNING *", want, sql.NullTime{}))
+			check(db.QueryRowContext(ctx, "SELECT * FROM "+table+" WHERE given = $1", want))
+			check(prepared.QueryRowContext(ctx))
+		}
 	})
 }
 

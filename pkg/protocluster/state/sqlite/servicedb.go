@@ -10,6 +10,7 @@ import (
 
 	"github.com/protocluster/workshop/pkg/protocluster/internal/base/background"
 	"github.com/protocluster/workshop/pkg/protocluster/internal/base/servicedb"
+	"github.com/protocluster/workshop/pkg/protocluster/internal/servicesqlite"
 )
 
 type serviceDB = servicedb.Slot //nolint:unused // it keeps the embedded field unexported
@@ -34,11 +35,11 @@ func (c serviceConnector) Connect(ctx context.Context) (driver.Conn, error) {
 		return nil, fmt.Errorf("sqlite: open the service's tables: %w", err)
 	}
 	file += "-tables"
-	source := uri(filepath.ToSlash(file)) + durableSettings + "&" + servicedb.SQLiteSettings
-	conn, err := c.Driver().Open(source)
+	source := uri(filepath.ToSlash(file)) + durableSettings
+	conn, err := servicesqlite.Connect(c.Driver(), source)
 	// As in Open, switching a new file to WAL mode ignores the busy timeout.
 	for deadline := time.Now().Add(txTimeout); code(err) == codeBusy && time.Now().Before(deadline) && background.Sleep(ctx, gap); {
-		conn, err = c.Driver().Open(source)
+		conn, err = servicesqlite.Connect(c.Driver(), source)
 	}
 	if err != nil {
 		return nil, fmt.Errorf("sqlite: open %s: %w", file, err)

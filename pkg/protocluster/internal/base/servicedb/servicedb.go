@@ -5,22 +5,22 @@
 package servicedb
 
 import (
+	"context"
 	"database/sql"
+	"errors"
 	"sync"
 )
 
-const (
-	// Connections is the initial limit on the connections of a database that isn't in memory.
-	Connections = 4
-	// SQLiteSettings make SQLite enforce foreign keys, as PostgreSQL does, and store times in a form that its functions accept.
-	SQLiteSettings = "_pragma=foreign_keys(1)&_time_format=sqlite"
-)
+// Connections is the initial limit on the connections of a database that isn't in memory.
+const Connections = 4
+
+// An Opener returns a new handle to the same database at each call. It must not block.
+type Opener func() *sql.DB
 
 // A Slot holds a store's database for the service's own tables. The zero Slot stands for one in memory.
 type Slot struct {
-	open func() *sql.DB
-
 	mu     sync.Mutex
+	open   Opener
 	db     *sql.DB // nil until it is first needed
 	closed bool
 }
@@ -29,11 +29,12 @@ func (s *Slot) slot() *Slot { return s }
 
 type owner interface{ slot() *Slot }
 
-// Provide sets the function that creates the store's database, which must not block. Call it before the store is shared.
-func Provide(store owner, open func() *sql.DB) { store.slot().open = open }
+// Provide sets the function that opens the store's database. Call it before the store is shared.
+func Provide(store owner, open Opener) { store.slot().open = open }
 
 // Of returns the database of store, or nil if it has no Slot. It calls inMemory if the store has provided no function.
-func Of(store any, inMemory func() *sql.DB) *sql.DB {
+// If a caller has closed the database while the store is open, Of opens it again.
+func Of(store any, inMemory func() Opener) *sql.DB {
 	o, ok := store.(owner)
 	if !ok {
 		return nil
@@ -41,18 +42,28 @@ func Of(store any, inMemory func() *sql.DB) *sql.DB {
 	s := o.slot()
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	if s.db != nil {
-		return s.db
+	if s.open == nil {
+		s.open = inMemory()
 	}
-	if s.open != nil {
+	switch {
+	case s.db == nil:
 		s.db = s.open()
-	} else {
-		s.db = inMemory()
-	}
-	if s.closed {
-		_ = s.db.Close() // it has no connections
+		if s.closed {
+			_ = s.db.Close() // it has no connections
+		}
+	case !s.closed && isClosed(s.db):
+		limit := s.db.Stats().MaxOpenConnections
+		s.db = s.open()
+		s.db.SetMaxOpenConns(limit)
 	}
 	return s.db
+}
+
+// isClosed takes no connection. Package sql reports a closed database in preference to a canceled context.
+func isClosed(db *sql.DB) bool {
+	ctx, cancel := context.WithCancel(context.Background())
+	cancel()
+	return !errors.Is(db.PingContext(ctx), context.Canceled)
 }
 
 // Close closes the database of store, if it has a Slot. If there is no database yet, [Of] will return a closed one.
