@@ -25,11 +25,12 @@ import (
 // jobs is a cluster in a synctest bubble that hosts one typed kind with state.Edition2026. The methods Run and Other
 // await work, and then add their request to the grain's state.
 type jobs struct {
-	t     *testing.T
-	store state.Store
-	nodes *testkit.Cluster
-	kind  string
-	work  func(ctx context.Context, text string) error
+	t       *testing.T
+	store   state.Store
+	nodes   *testkit.Cluster
+	kind    string
+	options []cluster.Option
+	work    func(ctx context.Context, text string) error
 
 	mu       sync.Mutex
 	step     func(ctx grain.Context) error // the body of the method Do
@@ -47,16 +48,22 @@ func startJobs(t *testing.T, store state.Store, kind string, members int, work f
 	opts ...cluster.KindOption,
 ) *jobs {
 	t.Helper()
+	return (&jobs{t: t, store: store, kind: kind, work: work}).start(members, opts...)
+}
+
+func (j *jobs) start(members int, opts ...cluster.KindOption) *jobs {
+	t := j.t
+	t.Helper()
 	file, err := protodesc.NewFile(&descriptorpb.FileDescriptorProto{
-		Name: new("job.proto"), Service: []*descriptorpb.ServiceDescriptorProto{{Name: &kind}},
+		Name: new("job.proto"), Service: []*descriptorpb.ServiceDescriptorProto{{Name: &j.kind}},
 	}, nil)
 	require.NoError(t, err)
-	j := &jobs{t: t, store: store, kind: kind, work: work}
 	handlers := grain.Handlers[*jobs]{
 		"Run": grain.Unary((*jobs).run), "Other": grain.Unary((*jobs).run), "Do": grain.Unary((*jobs).runStep),
 	}
-	opts = append([]cluster.KindOption{state.Edition2026.Durable(store, state.Type[[]string]{})}, opts...)
+	opts = append([]cluster.KindOption{state.Edition2026.Durable(j.store, state.Type[[]string]{})}, opts...)
 	j.nodes = testkit.NewCluster(t, members, testkit.WithLookup(partition.New()), testkit.WithClusterLogger(slog.New(slog.DiscardHandler)),
+		testkit.WithConfig(func(_ int, c *cluster.Config) *cluster.Config { return c.With(j.options...) }),
 		testkit.WithKinds(grain.NewKind(file.Services().Get(0), func() *jobs { return j }, handlers, opts...)))
 	return j
 }

@@ -7,6 +7,7 @@
 //
 // Then dump the databases with "sqlite3 FILE .dump" and "pg_dump --inserts --no-owner".
 // From the second dump, delete the comments, the session settings, the psql commands and "public.".
+// To the first, append the line "-- FILE-tables" and a dump of that file.
 //
 // Don't rename this package or its message types, because the dumps contain their names.
 package released_test
@@ -19,6 +20,7 @@ import (
 	"path/filepath"
 	"strings"
 	"testing"
+	"testing/synctest"
 	"time"
 
 	"github.com/stretchr/testify/assert"
@@ -191,6 +193,9 @@ func checkDump(t *testing.T, store state.Store, dump string) {
 	if strings.Contains(dump, "'payer'") {
 		checkProgress(t, store)
 	}
+	if strings.Contains(dump, "CREATE TABLE orders") {
+		checkTables(t, store)
+	}
 }
 
 // writeDurable stores the data whose formats were first released in v0.4.0.
@@ -217,6 +222,9 @@ func checkCopies(t *testing.T, dump string, restore func(t *testing.T) opener) {
 	if strings.Contains(dump, "grain_hold") {
 		checkWork(t, restore)
 	}
+	if strings.Contains(dump, "traceparent") {
+		t.Run("slow queue", func(t *testing.T) { checkSlowQueue(t, restore(t)) })
+	}
 }
 
 func sqliteAt(path string) opener {
@@ -227,17 +235,26 @@ func postgresAt(url string) opener {
 	return func(t *testing.T) state.Store { return openPostgres(t, url) }
 }
 
+func restoreSQLite(t *testing.T, path, dump string) {
+	t.Helper()
+	db, err := sql.Open("sqlite", path)
+	require.NoError(t, err)
+	_, err = db.ExecContext(t.Context(), dump)
+	require.NoError(t, err)
+	require.NoError(t, db.Close())
+}
+
 func TestSQLite(t *testing.T) {
 	quick.Skip(t, "opens a dump of every release in real time")
 	t.Parallel()
 	eachDump(t, "*.sqlite.sql", func(t *testing.T, dump string) {
 		checkCopies(t, dump, func(t *testing.T) opener {
 			path := filepath.Join(t.TempDir(), "state.db")
-			db, err := sql.Open("sqlite", path)
-			require.NoError(t, err)
-			_, err = db.ExecContext(t.Context(), dump)
-			require.NoError(t, err)
-			require.NoError(t, db.Close())
+			ours, tables, found := strings.Cut(dump, "-- FILE-tables")
+			restoreSQLite(t, path, ours)
+			if found {
+				restoreSQLite(t, path+"-tables", tables)
+			}
 			return sqliteAt(path)
 		})
 	})
@@ -265,6 +282,7 @@ func TestWrite(t *testing.T) {
 			write(t, store)
 			writeEffects(t, store)
 			writeDurable(t, store)
+			writeTables(t, store)
 		})
 	}
 	if *sqliteFile != "" {
@@ -280,6 +298,10 @@ func TestWrite(t *testing.T) {
 	t.Run("state", func(t *testing.T) { check(t, store) })
 	checkEffects(t, store)
 	checkProgress(t, store)
+	checkTables(t, store)
+	slow := sqliteAt(filepath.Join(t.TempDir(), "state.db"))
+	synctest.Test(t, func(t *testing.T) { writeSlowQueue(t, slow(t)) })
+	checkSlowQueue(t, slow)
 	checkWork(t, func(t *testing.T) opener {
 		open := sqliteAt(filepath.Join(t.TempDir(), "state.db"))
 		writeWork(t, open)
