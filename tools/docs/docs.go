@@ -7,7 +7,8 @@
 // document. A statement can use the variables of earlier statements, as well as ctx (a
 // context.Context) and t (a *testing.T), and may return an error. A block with a package
 // clause is compiled separately. Imports may be omitted. Code that the reader does not
-// need to see goes in an HTML comment that starts with "<!-- go".
+// need to see goes in an HTML comment that starts with "<!-- go". Code may import the
+// modules that the library requires, and those in testdata/extra.mod.
 //
 // TestShop also runs the service that the guides of the manual's path build.
 //

@@ -34,6 +34,14 @@ func goFaults(ctx context.Context, root string, documents []document) ([]Fault, 
 	if len(programs) == 0 {
 		return faults, nil
 	}
+	temp, err := os.MkdirTemp("", "docs")
+	if err != nil {
+		return faults, err
+	}
+	defer os.RemoveAll(temp)
+	if c.moduleFlags, err = extendModule(root, temp); err != nil {
+		return faults, err
+	}
 	if err := c.load(ctx, programs); err != nil {
 		return faults, err
 	}
@@ -50,10 +58,11 @@ type program struct {
 }
 
 type checker struct {
-	root     string
-	fset     *token.FileSet
-	packages map[string]string // import paths by package name
-	importer types.Importer
+	root        string
+	moduleFlags []string // from extendModule
+	fset        *token.FileSet
+	packages    map[string]string // import paths by package name
+	importer    types.Importer
 }
 
 // Package shoppb stands in for the code that the reader generates in readersPackage.
@@ -210,7 +219,7 @@ func (c *checker) listPackages(ctx context.Context) error {
 // rest.
 func (c *checker) golist(ctx context.Context, args ...string) (map[string]string, error) {
 	var stdout, stderr bytes.Buffer
-	cmd := exec.CommandContext(ctx, "go", append([]string{"list"}, args...)...)
+	cmd := exec.CommandContext(ctx, "go", slices.Concat([]string{"list"}, c.moduleFlags, args)...)
 	cmd.Dir, cmd.Stdout, cmd.Stderr = c.root, &stdout, &stderr
 	if err := cmd.Run(); err != nil {
 		return nil, fmt.Errorf("docs: go list: %w\n%s", err, stderr.Bytes())

@@ -1,11 +1,9 @@
 package docs
 
 import (
-	"bytes"
 	"encoding/json"
 	"fmt"
 	"go/ast"
-	"go/format"
 	"go/token"
 	"os"
 	"os/exec"
@@ -35,12 +33,23 @@ func TestShop(t *testing.T) {
 		overlay[filepath.Join(root, dir, name)] = filepath.Join(temp, name)
 		writeFile(t, filepath.Join(temp, name), source)
 	}
+	const migration = "1_orders.sql"
+	overlay[filepath.Join(root, dir, "migrations", migration)] = filepath.Join(temp, migration)
+	for _, f := range parse("tables.md", string(readFile(t, filepath.Join(root, "docs/guides/tables.md")))).fences {
+		if strings.HasPrefix(f.text, "-- +goose") {
+			writeFile(t, filepath.Join(temp, migration), []byte(f.text))
+		}
+	}
+	moduleFlags, err := extendModule(root, temp)
+	if err != nil {
+		t.Fatal(err)
+	}
 	encoded, err := json.Marshal(map[string]any{"Replace": overlay})
 	if err != nil {
 		t.Fatal(err)
 	}
 	writeFile(t, filepath.Join(temp, "overlay.json"), encoded)
-	cmd := exec.CommandContext(t.Context(), "go", slices.Concat([]string{"test"}, buildFlags(),
+	cmd := exec.CommandContext(t.Context(), "go", slices.Concat([]string{"test"}, buildFlags(), moduleFlags,
 		[]string{"-vet=off", "-overlay", filepath.Join(temp, "overlay.json"), "./" + dir})...)
 	cmd.Dir = root
 	if out, err := cmd.CombinedOutput(); err != nil {
@@ -56,6 +65,7 @@ func shopFiles(t *testing.T, root string) [][]byte {
 		t.Fatal(err)
 	}
 	var blocks []*ast.File
+	var texts []string
 	for _, guide := range []string{"grains.md", "users.md", "sagas.md", "testing.md", "tables.md"} {
 		name := path.Join("docs/guides", guide)
 		for _, f := range parse(name, withTables(t, guide, string(readFile(t, filepath.Join(root, name))))).fences {
@@ -66,17 +76,18 @@ func shopFiles(t *testing.T, root string) [][]byte {
 			if err != nil {
 				t.Fatalf("%s:%d: %v", name, f.line, err)
 			}
-			blocks = append(blocks, block)
+			blocks, texts = append(blocks, block), append(texts, f.text)
 		}
 	}
 	files := [][]byte{readFile(t, "testdata/shop_test.go")}
-	for _, block := range blocks {
+	for i, block := range blocks {
+		shown := len(block.Imports)
 		c.addImports(block, declarations(blocks))
-		var source bytes.Buffer
-		if err := format.Node(&source, c.fset, block); err != nil {
-			t.Fatal(err)
+		source := []byte("package shop\n")
+		for _, omitted := range block.Imports[shown:] {
+			source = fmt.Appendln(source, "import", omitted.Path.Value)
 		}
-		files = append(files, source.Bytes())
+		files = append(files, append(source, texts[i]...))
 	}
 	return files
 }

@@ -8,7 +8,9 @@ import (
 	"net/http"
 	"net/http/httptest"
 	"net/url"
+	"path/filepath"
 	"strings"
+	"sync"
 	"testing"
 	"time"
 
@@ -20,9 +22,12 @@ import (
 	"github.com/protocluster/workshop/pkg/protocluster/cluster"
 	"github.com/protocluster/workshop/pkg/protocluster/cluster/gateway"
 	"github.com/protocluster/workshop/pkg/protocluster/cluster/grain/internal/gen/bankpb"
+	"github.com/protocluster/workshop/pkg/protocluster/internal/testserver/postgrestest"
 	"github.com/protocluster/workshop/pkg/protocluster/service"
 	"github.com/protocluster/workshop/pkg/protocluster/state"
 	"github.com/protocluster/workshop/pkg/protocluster/state/memory"
+	"github.com/protocluster/workshop/pkg/protocluster/state/postgres"
+	"github.com/protocluster/workshop/pkg/protocluster/state/sqlite"
 	"github.com/protocluster/workshop/pkg/protocluster/testkit"
 )
 
@@ -63,6 +68,48 @@ func TestPayments_AreRefusedInTheirFirstStep(t *testing.T) {
 		testkit.Advance(2 * time.Second)
 		assert.Zero(t, cards.total.Load(), "cents charged")
 	}, testkit.WithKinds(cards.kinds(memory.New())...))
+}
+
+func TestMigrate_ThreeMembersStartAtOnce(t *testing.T) {
+	t.Parallel()
+	server := postgrestest.Start(t, "fsync = off")
+	// A slow migration makes the members overlap.
+	server.Exec(server.URL(), `CREATE FUNCTION slow() RETURNS event_trigger LANGUAGE plpgsql AS
+		$$ BEGIN PERFORM pg_sleep(2) WHERE current_query() LIKE 'CREATE TABLE orders%'; END $$;
+		CREATE EVENT TRIGGER slow ON ddl_command_end EXECUTE FUNCTION slow()`)
+	var members sync.WaitGroup
+	defer members.Wait()
+	for name, url := range map[string]string{"directly": server.URL(), "through PgBouncer": server.PgBouncer(t)} {
+		for range 3 {
+			members.Go(func() {
+				store, err := postgres.Open(t.Context(), url)
+				if !assert.NoError(t, err, name) {
+					return
+				}
+				defer store.Close()
+				assert.NoError(t, migrate(t.Context(), store), name)
+				_, err = service.DB(store).Exec("SELECT * FROM orders")
+				assert.NoError(t, err, name)
+			})
+		}
+	}
+}
+
+func TestMigrate_AllowsARestartAndARollback(t *testing.T) {
+	path := filepath.Join(t.TempDir(), "shop.db")
+	for _, statement := range []string{
+		"INSERT INTO orders VALUES ('ada', '2000', '1', 1)",
+		"INSERT INTO goose_db_version (version_id, is_applied) VALUES (2, true)", // as a newer member would
+		"SELECT 1",
+	} {
+		store, err := sqlite.Open(t.Context(), path)
+		require.NoError(t, err)
+		require.NoError(t, migrate(t.Context(), store))
+		_, err = service.DB(store).Exec(statement)
+		require.NoError(t, err)
+		require.NoError(t, checkRows(t.Context(), service.DB(store)))
+		require.NoError(t, store.Close())
+	}
 }
 
 func TestHistory_IsPagedCountedAndErased(t *testing.T) {
