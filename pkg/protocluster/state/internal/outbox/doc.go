@@ -38,6 +38,9 @@
 // An attempt can be interrupted, which cancels its context and saves nothing (interrupt.go). Each member does that to the running
 // attempts whose calls have been dropped (running.go).
 //
+// To save a step, package stored calls these methods of its [Attempt] in order: DeferInterrupts, Record, SetPlaceholder once the step
+// can no longer be undone, and AllowInterrupts.
+//
 // # Invariants
 //
 //   - A row is deleted if and only if its handler's changes are saved, or it has been dropped, canceled or erased.
