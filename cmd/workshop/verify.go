@@ -22,6 +22,7 @@ func verify(ctx context.Context, a *app, args []string) error {
 		}
 		f.IntVar(&p.Seeds, "seeds", 0, "number of `seeds` to run per test; 0 means each test's default")
 		f.BoolVar(&p.Race, "race", false, "run solutions with the race detector")
+		f.BoolVar(&p.Short, "short", false, "shorten the tests of the reference solutions, as the learner's check for data races does")
 		f.IntVar(&p.Traces, "times", 0, "compare the traces of `n` runs of one seed; 0 means 20")
 		f.IntVar(&p.Sample.OneIn, "sample", 1,
 			"try only one in `n` mutants and incorrect and alternative solutions; -turn selects which")

@@ -30,6 +30,7 @@ type Checker struct {
 	Exercises []*course.Exercise
 	Seeds     int  // number of seeds per seeded test; 0 means the test's default
 	Race      bool // run solutions with the race detector
+	Short     bool // run the reference solutions' tests with -short, which lets them skip
 	Traces    int  // number of runs whose traces are compared; 0 means 20
 	Load      bool // compare traces under full CPU load
 	Sample    Sample

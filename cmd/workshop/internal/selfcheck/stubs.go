@@ -105,7 +105,7 @@ func (p *Checker) solutions(ctx context.Context) (Result, error) {
 		return f, err
 	}
 	how := suite.Options{Race: p.Race, Shuffle: true, Fresh: true, Price: !p.Race, Seeds: p.Seeds, From: p.Sample.firstSeed(p.Seeds)}
-	how.Timeout = 20 * time.Minute
+	how.Short, how.Timeout = p.Short, 20*time.Minute
 	results, err := p.run(ctx, plan, p.Exercises, how)
 	if err != nil {
 		return f, err
@@ -120,7 +120,7 @@ func (p *Checker) solutions(ctx context.Context) (Result, error) {
 			f.problem("%s: the solution fails: %s", r.Exercise.ID, describeFailure(r))
 		}
 		for _, t := range r.Tests {
-			if t.Ended == suite.Skipped {
+			if t.Ended == suite.Skipped && !p.Short {
 				f.problem("%s: %s was skipped even though every exercise is solved", r.Exercise.ID, t.Name)
 			}
 		}
