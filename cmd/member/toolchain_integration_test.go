@@ -29,7 +29,7 @@ func buildTwice(t *testing.T, main string) [2]string {
 		if os.Getenv("CI") == "true" {
 			skip = t.Fatal
 		}
-		skip("OTHER_GO does not name a toolchain; run make test-servers")
+		skip("OTHER_GO does not name a toolchain; run make test-other-go")
 	}
 	other := filepath.Join(t.TempDir(), "member")
 	cmd := exec.CommandContext(t.Context(), "go", "build", "-o", other, main)

@@ -20,11 +20,17 @@ SEALEDVIEW := ./pkg/protocluster/internal/sealedview
 SEQUENTIAL = $(shell $(GO) list $(SEALEDVIEW)/... ./pkg/protocluster/cluster/internal/gossip ./pkg/protocluster/cluster/identitylookup/internal/rendezvous)
 
 # These spend their time in SQLite, which the race detector slows down as much. make test-sqlite runs them with it.
-SQLITE = $(shell $(GO) list ./pkg/protocluster/state/sqlite ./pkg/protocluster/state/internal/viewstore)
+SQLITE = $(shell $(GO) list $(addprefix ./pkg/protocluster/state/,sqlite internal/viewstore internal/released))
+
+# make test-race also runs these packages and tests without the detector, and make test-race-rest runs them with it. The packages are
+# state machines without goroutines, or run the go command. The tests simulate hours of a cluster, or count the pages that PostgreSQL reads.
+SLOW_PACKAGES = $(shell $(GO) list $(addprefix ./pkg/protocluster/state/internal/,commit outbox/dispatch) ./tools/docs ./tools/protogen)
+SLOW_TESTS := ^Test(WithLimit_(KeepsTheOrderForHours|OnlyAnAttemptUsesATurn|UsesItsAllowance)|ScheduleOn_BillsAYear|Pause_HoldsCallsUntilResumed|Cost)$$
+SLOW_TESTED = $(shell $(GO) list $(addprefix ./pkg/protocluster/,cluster/grain dashboard state/postgres))
 
 # By default a binary built with -race sleeps for a second before it exits. The tests wait for
 # their goroutines, so the delay finds nothing.
-test-race test-long test-sqlite: export GORACE ?= atexit_sleep_ms=10
+test-race test-race-rest test-long test-sqlite test-solutions: export GORACE ?= atexit_sleep_ms=10
 
 LONG = $(shell $(GO) list $(addprefix ./,$(sort $(dir $(shell grep -rl --include='*_test.go' 'testing\.Short()' pkg cmd tools/protogen tools/scripts)))))
 
@@ -35,19 +41,23 @@ REPEATED ?= ./pkg/...
 # Package state and the subsystems that hold its tests. .ci/run names this list in REPEATED.
 STATE_TESTED := ./pkg/protocluster/state $(addprefix ./pkg/protocluster/state/internal/,stored outbox reminder index journal dedupe)
 
-.PHONY: check soak weekly test-race test-long test-sqlite test-repeat
+.PHONY: check soak weekly test-race test-race-rest test-long test-sqlite test-repeat
 check: ## Run the checks that CI runs on every change (needs Docker; installs missing Debian packages)
 	@.ci/run $(STEPS)
-soak: ## Run the long and randomized checks that CI runs nightly (same requirements; under an hour)
+soak: ## Run the long and randomized checks that CI runs nightly (same requirements)
 	@.ci/run --soak $(STEPS)
 weekly: ## Run the remaining checks, which CI runs weekly (same requirements)
 	@.ci/run --weekly $(STEPS)
 test-race: ## Run all short tests, including those that make test skips, with the race detector
 	@$(if $(RACE),,echo 'No C compiler found; testing without the race detector.')
 	@$(PROGRESS) 'Compiling' $(GO) build -v $(RACE) $(PACKAGES)
-	@INTERVAL=30 $(PROGRESS) 'Testing' $(TEST) -short $(RACE) $(filter-out $(SEQUENTIAL) $(SQLITE),$(TESTED))
-	$(TEST) -short $(SQLITE)
+	@INTERVAL=30 $(PROGRESS) 'Testing' $(TEST) -short $(RACE) -skip='$(SLOW_TESTS)' $(filter-out $(SEQUENTIAL) $(SQLITE) $(SLOW_PACKAGES),$(TESTED))
+	$(TEST) -short $(SQLITE) $(SLOW_PACKAGES)
+	$(TEST) -short -run='$(SLOW_TESTS)' $(SLOW_TESTED)
 	$(TEST) -short -tags=purego ./pkg/protocluster/actor/internal/dispatch
+test-race-rest: ## Use the race detector for the slow packages and tests that make test-race runs without it
+	$(TEST) -short $(RACE) $(SLOW_PACKAGES)
+	$(TEST) -short $(RACE) -run='$(SLOW_TESTS)' $(SLOW_TESTED)
 test-long: ## Run the tests that -short shortens or skips
 	$(TEST) -timeout=$(or $(TEST_TIMEOUT),30m) -skip='$(SKIP)' $(RACE) $(call sample,$(filter-out $(SEQUENTIAL),$(LONG)))
 	$(TEST) $(filter $(SEQUENTIAL),$(LONG))
@@ -62,13 +72,14 @@ test-repeat: ## Run the tests of the packages REPEATED in random order, REPEATS 
 TOOLCHAIN_DEPENDENT := $(addprefix ./pkg/protocluster/,actor/internal/dispatch internal/stablejson internal/wire \
 	remote/internal/link state/internal/codec state/internal/detach state/internal/digest state/internal/undo) \
 	$(addprefix ./exercises_test/internal/,hang judge story) ./cmd/workshop/internal/diagnose ./cmd/workshop/internal/suite
-# Larger packages contribute only these tests, so that the target stays within five minutes with a cold cache.
+# Larger packages contribute only these tests, to keep the target quick.
 TOOLCHAIN_TESTS := TestLearner_DataRaceFails|TestExplore_ReportsLeakedGoroutine|TestExplore_NamesScheduleAfterPanic
 
 .PHONY: test-other-go
 test-other-go: ## Test what depends on the toolchain with the other supported version of Go
 	GOTOOLCHAIN=$(OTHER_GO) $(TEST) $(TOOLCHAIN_DEPENDENT)
 	GOTOOLCHAIN=$(OTHER_GO) $(TEST) -run='^($(TOOLCHAIN_TESTS))$$' ./cmd/workshop ./pkg/protocluster/testkit
+	@OTHER_GO=$(OTHER_GO) $(INTEGRATION) -run='$(call tests_in,$(MIXED_TOOLCHAINS))' ./cmd/member
 
 # FUZZTIME is a count, because fuzzing for a duration can fail spuriously (go.dev/issue/75804).
 FUZZTIME ?= 50000x
@@ -96,20 +107,22 @@ EACH ?= 200
 TIMES ?= 300
 # CHECKS limits make verify-workshop to some checks, as in CHECKS='-texts -wrong'.
 CHECKS ?=
+# SHORT=-short shortens make test-solutions and make slides-test.
+SHORT ?=
 # CHAPTERS limits make verify-mutants to some chapters, as in CHAPTERS=4.
 CHAPTERS ?=
 MUTATED = $(foreach c,$(CHAPTERS),$(shell sed -n 's/^ *"id": "\($(c)\.[0-9]*\)".*/\1/p' chapters/chapter$(c)/exercises.json))
 
 .PHONY: test-solutions verify-workshop verify-mutants slides-test slides-browser-test
 test-solutions: $(WORKSHOP) ## Test the reference solutions with EACH seeds
-	$(WORKSHOP) verify -solutions -seeds=$(EACH) -turn=$(TURN) $(RACE)
+	$(WORKSHOP) verify -solutions -seeds=$(EACH) -turn=$(TURN) $(RACE) $(SHORT)
 verify-workshop: $(WORKSHOP) ## Check that each exercise rejects its stub and the incorrect solutions
 	$(WORKSHOP) verify $(CHECKS) -times=$(TIMES) -sample=$(SAMPLE) -turn=$(TURN) -load
 verify-mutants: $(WORKSHOP) ## Check that the exercise tests catch 90% of the solutions' mutants
 	$(WORKSHOP) verify -mutants -sample=$(SAMPLE) -turn=$(TURN) $(MUTATED)
 # The results are not cached, because go test does not track files outside the module.
 slides-test: ## Check the slides' code excerpts and the agendas' times
-	$(GO) test -C slides -count=1 ./...
+	$(GO) test -C slides -count=1 $(SHORT) ./...
 slides-browser-test: ## Render every slide in Chromium and check its layout
 	$(GO) test -C slides -count=1 -tags=integration -run='^TestBrowser$$' .
 

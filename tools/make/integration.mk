@@ -7,19 +7,23 @@ CHAOS ?= 5m
 STORE ?= etcd
 ONLY ?=
 
-SERVER_FILES = $(filter-out $(PROCESSES)%,$(shell grep -rl --include='*_test.go' '^//go:build integration' ./pkg ./cmd))
+# make test-other-go runs the tests in this file.
+MIXED_TOOLCHAINS := ./cmd/member/toolchain_integration_test.go
+SERVER_FILES = $(filter-out $(PROCESSES)% $(MIXED_TOOLCHAINS),$(shell grep -rl --include='*_test.go' '^//go:build integration' ./pkg ./cmd))
 SERVERS = $(sort $(dir $(SERVER_FILES)))
-# The other tests of these packages belong to make test and make test-long.
-SERVER_TESTS = $(shell sed -n 's/^func \(Test[A-Za-z0-9_]*\).*/\1/p' $(SERVER_FILES) | sort -u | paste -sd '|' -)
+# tests_in returns a pattern for the tests in some files. The other tests of their packages belong to make test and make test-long.
+tests_in = ^($(shell sed -n 's/^func \(Test[A-Za-z0-9_]*\).*/\1/p' $(1) | sort -u | paste -sd '|' -))$$
 INTEGRATION = GO=$(GO) VERSIONS='$(VERSIONS)' tools/scripts/test-integration.sh $(BIN)/$@.log $(RACE)
 
-.PHONY: test-integration test-servers test-processes test-promotion chaos chaos-state
+.PHONY: test-integration test-servers test-releases test-processes test-promotion chaos chaos-state
 test-integration: test-servers test-processes ## Run both of the next two targets, and the faults of make chaos-state once
 	@$(MAKE) chaos-state CHAOS=0
-test-servers: $(CONSUL) $(KUBERNETES) $(BIN)/kustomize $(RELEASED) $(PROMETHEUS) ## Test against real servers and released versions
-	@OTHER_GO=$(OTHER_GO) $(INTEGRATION) -p=4 -parallel=8 -timeout=20m -run='^($(SERVER_TESTS))$$' $(shell $(GO) list -tags=integration $(SERVERS))
+test-servers: $(CONSUL) $(KUBERNETES) $(BIN)/kustomize $(RELEASED) $(PROMETHEUS) ## Test against real servers and the latest release
+	@$(INTEGRATION) -p=4 -parallel=8 -timeout=20m -run='$(call tests_in,$(SERVER_FILES))' $(shell $(GO) list -tags=integration $(SERVERS))
 test-processes: $(CONSUL) $(KUBERNETES) ## Inject faults into real processes, for CHAOS and longer
 	@CHAOS=$(CHAOS) $(INTEGRATION) -timeout=0 -skip='^Test(Promotion|StateChaos)$$' $(PROCESSES)
+test-releases: ## Test clusters that mix this version with each release
+	@$(MAKE) test-servers RELEASES=all SERVER_FILES='$(wildcard ./cmd/member/mixed_*_test.go)'
 test-promotion: ## Promote a PostgreSQL standby under load, and print the time until saves resume (2 min)
 	$(GO) test $(RACE) -v -count=1 -tags=integration -timeout=10m -run='^TestPromotion$$' $(PROCESSES)
 chaos: $(if $(filter postgres pgbouncer sqlite,$(STORE)),,$(CONSUL) $(KUBERNETES)) ## Inject faults into a cluster on STORE for CHAOS

@@ -31,7 +31,7 @@ func newCheckout(t *testing.T) checkout {
 		require.NoError(t, err)
 		c.write(script, string(text))
 	}
-	for _, program := range []string{"chromium", "postgres", "pgbouncer", "nginx", "sqlite3", "pgrep"} {
+	for _, program := range []string{"chromium", "postgres", "pgbouncer", "nginx", "sqlite3", "pgrep", "go"} {
 		c.write("fakes/"+program, "")
 	}
 	c.write("fakes/make", "#!/bin/sh\necho \"ran $1\"\n[ \"$1\" != simulate ] || eval \"$SIMULATE\"\n")
@@ -52,6 +52,18 @@ func (c checkout) run(command string, env ...string) (output string, ok bool) {
 	cmd.Dir, cmd.Env = c.dir, append(env, "PATH="+c.dir+"/fakes:"+os.Getenv("PATH"))
 	out, err := cmd.CombinedOutput()
 	return string(out), err == nil
+}
+
+func TestGate_NamesTheSlowestStepsWhenOverBudget(t *testing.T) {
+	c := newCheckout(t)
+	c.write("fakes/make", "#!/bin/sh\n[ \"$1\" != test-race ] || sleep \"$RACE_TIME\"\n")
+	out, ok := c.run(".ci/run", "BUDGET=1", "RACE_TIME=2")
+	assert.True(t, ok, out)
+	assert.Regexp(t, `WARNING: the gate took \d+ s, but its budget is 1 s.*\n.*passed  make test-race\n.+\n.+\n\n\d+ passed, 0 failed\n$`, out)
+
+	out, ok = c.run(".ci/run", "RACE_TIME=0")
+	assert.True(t, ok, out)
+	assert.NotContains(t, out, "WARNING")
 }
 
 func TestSoak_RetriesOnlyAMissedDeadline(t *testing.T) {
