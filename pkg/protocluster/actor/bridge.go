@@ -46,6 +46,8 @@ func (i internals) HandleMissing(prefix string, take func(id string, e Envelope)
 	i.s.handleMissing(prefix, take)
 }
 
+func (i internals) OnDone(f *Future, then func(value any, err error)) { f.onDone(then) }
+
 func (i internals) Rename(id string) { i.s.rename(id) }
 
 func (i internals) Caller() *PID { return i.s.callerPID() }

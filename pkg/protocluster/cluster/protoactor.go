@@ -111,16 +111,12 @@ func (c *Cluster) RequestFuture(id Identity, message any, timeout time.Duration)
 		return f
 	}
 	if n.tasks.Go("request", func(ctx context.Context) {
-		within, cancel := context.WithTimeout(ctx, cmp.Or(timeout, c.config.requestTimeout()))
+		ctx, cancel := context.WithTimeout(ctx, cmp.Or(timeout, c.config.requestTimeout()))
 		defer cancel()
-		reply, err := c.do(within, n, &Call{ID: id, Message: message, Idempotent: isNudge(message)})
-		if err == nil {
+		if reply, err := c.do(ctx, n, &Call{ID: id, Message: message}); err != nil {
+			f.Fail(err)
+		} else {
 			f.Complete(reply)
-			return
-		}
-		f.Fail(err)
-		if isNudge(message) {
-			n.noteFailedNudge(ctx, id, err)
 		}
 	}) == nil {
 		n.calls.Leave()

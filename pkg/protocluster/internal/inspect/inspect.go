@@ -39,9 +39,10 @@ type Node struct {
 	OutboxFailing Delays          // for which outbox messages have been failing
 	OutboxAge     Delays          // for which due, unparked outbox messages have waited
 	Parked        Peak            // number of parked outbox messages
-	LostNudges    atomic.Uint64   // nudges that this node has failed to deliver
 
-	Crashes crashes.Watch // shared by the kinds with state
+	// These are shared by the kinds with state.
+	Crashes    crashes.Watch
+	LostNudges Nudges // for a sweeper to repeat
 
 	QueueWait Peak          // nanoseconds that messages have waited in the mailboxes of virtual actors
 	Shed      atomic.Uint64 // messages that this node rejected because of overload

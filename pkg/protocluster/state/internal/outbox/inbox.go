@@ -57,6 +57,7 @@ type Inbox struct {
 	unfinished map[string]*Attempt // messages that are stashed or have continuations, by OriginalID
 	senders    senderSet           // those whose messages the next reads look for
 	nudged     bool                // a read is scheduled
+	owesRead   bool                // since the last read, there has been a nudge, or a sender has been unblocked
 	nudgers    []*actor.PID        // senders of nudges, acknowledged once the next read's messages are handled
 	lastRead   time.Time
 	readUntil  time.Time // until then, the next page is read without waiting for the mailbox
@@ -122,6 +123,7 @@ func (in *Inbox) handleNudge(ctx actor.Context) {
 	default:
 		in.nudgers = append(in.nudgers, ctx.Sender())
 	}
+	in.owesRead = in.client.Effects.NoOutbox == nil
 	var waited time.Duration
 	deadline, sent := ctx.Deadline() // the nudge that enqueue puts after a page has no deadline
 	if sent {
@@ -145,6 +147,7 @@ func acknowledge(system *actor.System, nudger *actor.PID) {
 // readLater arranges a read for the messages of the given senders. Without any, it looks for those of all senders,
 // which costs more the more of them are blocked.
 func (in *Inbox) readLater(senders ...cluster.Identity) {
+	in.owesRead = in.owesRead || len(senders) > 0
 	in.senders.add(senders...)
 	in.scheduleRead()
 }
@@ -170,9 +173,11 @@ func (in *Inbox) readNow(waited time.Duration) {
 	if waited > 0 {
 		in.readUntil = time.Now().Add(min(waited/4, time.Second))
 	}
-	if in.client.Effects.NoOutbox == nil && in.actor.Flush() && in.saveQueueing() {
-		in.read(in.home, in.actor.Consumed())
+	hasRead := in.client.Effects.NoOutbox == nil && in.actor.Flush() && in.saveQueueing() && in.read(in.home, in.actor.Consumed())
+	if !hasRead {
+		in.reportUnread()
 	}
+	in.owesRead = false
 	if nudgers := in.nudgers; len(nudgers) > 0 {
 		in.nudgers = nil
 		in.actor.Later(func() {
@@ -222,8 +227,8 @@ func (in *Inbox) finish(p *Attempt, outcome commit.Outcome) {
 }
 
 // read puts the deliverable messages at the front of the mailbox. It skips unfinished messages, and those in consumed,
-// which a Manual kind has handled but not saved yet.
-func (in *Inbox) read(ctx actor.Context, consumed []string) {
+// which a Manual kind has handled but not saved yet. It reports whether the store has answered.
+func (in *Inbox) read(ctx actor.Context, consumed []string) bool {
 	var messages []driver.Message
 	limit := in.readLimit() + len(in.unfinished) + len(consumed)
 	search := in.senders.search(limit)
@@ -232,7 +237,7 @@ func (in *Inbox) read(ctx actor.Context, consumed []string) {
 		messages, err = in.client.Effects.Inbox(scan.WithSearch(ctx, search), in.client.ID(), time.Now(), limit)
 		return err
 	}) != nil {
-		return // the sweep will nudge the actor again
+		return false
 	}
 	if len(messages) > 0 {
 		in.guard.Distrust()
@@ -265,6 +270,7 @@ func (in *Inbox) read(ctx actor.Context, consumed []string) {
 		more = in.blockSuccessors(blocking)
 	}
 	in.enqueue(ctx, envelopes, more)
+	return true
 }
 
 // enqueue puts the envelopes of in.queue at the front of the mailbox. The argument more reports whether the store may
@@ -284,7 +290,7 @@ func (in *Inbox) enqueue(ctx actor.Context, envelopes []actor.Envelope, more boo
 	unread := more && !readsOn
 	cutShort := 0 < len(in.queue) && len(in.queue) < len(envelopes)
 	if unread || cutShort {
-		NudgeWith(in.client.Node(), in.client.ID(), in.nextPage())
+		deliver(in.client.Node(), in.client.ID(), in.nextPage())
 	}
 }
 

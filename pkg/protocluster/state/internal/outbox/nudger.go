@@ -34,7 +34,7 @@ const (
 )
 
 // Nudge tells a virtual actor to read its inbox, and to look for the messages of all senders. Losing or
-// repeating a nudge is harmless, so the cluster repeats one whose connection breaks.
+// repeating a nudge is harmless.
 func Nudge(node *cluster.Cluster, id cluster.Identity) *actor.Future {
 	return NudgeWith(node, id, &statepb.Look{})
 }
@@ -52,12 +52,16 @@ type nudger struct {
 	counted, others []sentNudge // nudges in flight; only the counted ones count toward maxNudges
 	progressed      time.Time   // when a counted nudge was last sent
 	receivers       map[cluster.Identity]*receiver
+	lost            map[cluster.Identity]*lostNudge
 	found           int // number of receivers that have answered their first nudge; the sweeper resets it
 }
 
 // A sentNudge is a nudge about a deliverable message.
 type sentNudge struct {
-	about  scan.Head
+	about   scan.Head          // if it repeats a lost nudge, only To is set
+	senders []cluster.Identity // those that it names
+	repeats int                // how often it is repeated if it is lost
+
 	to     *receiver
 	result *actor.Future
 }
@@ -98,20 +102,39 @@ func (r *receiver) wants(h scan.Head, now time.Time) bool {
 	case !r.failing && progressed && now.Sub(r.sent) >= sweepEvery/2:
 		r.tries, r.next = 0, now
 	}
-	due := r.inFlight == 0 && !now.Before(r.next)
+	due := r.isDue(now)
 	r.excused = r.excused && !due
 	return due
 }
 
-// nudge sends look to the receiver of h, unless it is backing off. If onTime is set, the message has just become due, and the nudge is
-// sent at once. Otherwise nudge waits until fewer than maxNudges are in flight, and returns false if the deadline passes or ctx is done.
-func (n *nudger) nudge(ctx context.Context, h scan.Head, look *statepb.Look, onTime bool, deadline time.Time) bool {
+// isDue reports whether the nudges to r and its backoff have ended.
+func (r *receiver) isDue(now time.Time) bool { return r.inFlight == 0 && !now.Before(r.next) }
+
+// nudge nudges the receiver of h about senders, unless it is backing off. If onTime is set, the message has just become due, and the
+// nudge is sent at once. Otherwise nudge calls awaitRoom, and returns its result.
+func (n *nudger) nudge(ctx context.Context, h scan.Head, senders []cluster.Identity, onTime bool, deadline time.Time) bool {
 	r, now := n.receivers[h.To], time.Now()
-	names := len(look.GetSenders()) > 0 && h.Wake.Equal(scan.Immediately()) // every read finds the messages with another Wake
+	names := len(senders) > 0 && h.Wake.Equal(scan.Immediately()) // every read finds the messages with another Wake
 	if r != nil && !r.wants(h, now) && (!names || !r.lacks(h, now)) {
 		return true
 	}
-	for !onTime && len(n.counted) >= maxNudges {
+	sent := sentNudge{about: h, senders: senders}
+	if onTime {
+		sent.repeats = maxRepeats
+	} else if !n.awaitRoom(ctx, deadline) {
+		return false
+	}
+	r = n.send(sent, onTime)
+	r.message, r.attempts = h.ID, h.Attempts
+	if names {
+		r.namedFor, r.named = h.ID, r.sent
+	}
+	return true
+}
+
+// awaitRoom waits until fewer than maxNudges are in flight. It returns false if the deadline passes or ctx is done.
+func (n *nudger) awaitRoom(ctx context.Context, deadline time.Time) bool {
+	for len(n.counted) >= maxNudges {
 		if time.Now().After(deadline) || !background.Sleep(ctx, checkEvery) {
 			return false
 		}
@@ -120,25 +143,28 @@ func (n *nudger) nudge(ctx context.Context, h scan.Head, look *statepb.Look, onT
 			n.others, n.counted = append(n.others, n.counted...), nil
 		}
 	}
+	return true
+}
+
+// send sends a nudge, and returns the record of its receiver. Unless onTime is set, the nudge counts toward maxNudges.
+func (n *nudger) send(sent sentNudge, onTime bool) *receiver {
+	id := sent.about.To
+	r := n.receivers[id]
 	if r == nil {
 		if r = new(receiver); len(n.receivers) < maxReceivers {
-			n.receivers[h.To] = r
+			n.receivers[id] = r
 		}
 	}
-	r.message = h.ID
-	r.attempts = h.Attempts
 	r.sent = time.Now()
 	r.tries++
 	r.inFlight++
-	if names {
-		r.namedFor, r.named = h.ID, r.sent
-	}
-	if sent := (sentNudge{h, r, NudgeWith(n.node, h.To, look)}); onTime {
+	sent.to, sent.result = r, NudgeWith(n.node, id, lookFor(sent.senders...))
+	if onTime {
 		n.others = append(n.others, sent)
 	} else {
 		n.counted, n.progressed = append(n.counted, sent), r.sent
 	}
-	return true
+	return r
 }
 
 // isFailing reports whether the last nudge to id was not answered.
@@ -185,6 +211,9 @@ func (n *nudger) collect(ctx context.Context, nudges []sentNudge) (inFlight []se
 		} else if !sent.to.known {
 			n.found++
 		}
+		if isUnanswered(err) && sent.repeats > 0 {
+			n.noteLost(sent.about.To, sent.repeats, sent.senders...)
+		}
 		sent.to.ended(err)
 	}
 	return inFlight
@@ -193,11 +222,16 @@ func (n *nudger) collect(ctx context.Context, nudges []sentNudge) (inFlight []se
 // ended starts the backoff after a nudge that ended with err.
 func (r *receiver) ended(err error) {
 	_, r.cannotStart = errors.AsType[*cluster.ActivationError](err)
-	_, answered := errors.AsType[*actor.ReplyError](err)
 	r.known = true
-	r.failing = err != nil && !answered
+	r.failing = isUnanswered(err)
 	r.inFlight--
 	r.next = r.sent.Add(backoff.Delay(r.tries, sweepEvery, r.maxBackoff()) - sweepEvery/2) // end midway between two sweeps
+}
+
+// isUnanswered reports whether a nudge that ended with err got no answer from its receiver.
+func isUnanswered(err error) bool {
+	_, answered := errors.AsType[*actor.ReplyError](err)
+	return err != nil && !answered
 }
 
 func (r *receiver) maxBackoff() time.Duration {

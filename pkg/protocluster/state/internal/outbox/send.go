@@ -77,14 +77,14 @@ func nudgeReceivers(node *cluster.Cluster, saved []driver.Message) {
 	for _, m := range saved {
 		if due := !m.Delayed || IsScheduled(&m) && !IsPlaceholder(&m); due && !nudged[m.To] {
 			nudged[m.To] = true
-			NudgeWith(node, m.To, lookFor(m.From))
+			deliver(node, m.To, lookFor(m.From))
 		}
 	}
 }
 
 // nudgeWithMessage piggybacks m, which has just been saved, on a nudge to its receiver. writer is the result of the inbox check.
 func nudgeWithMessage(node *cluster.Cluster, m *driver.Message, writer uint64) {
-	NudgeWith(node, m.To, &statepb.Look{Piggyback: &statepb.Piggyback{ReceiverWriter: writer,
+	deliver(node, m.To, &statepb.Look{Piggyback: &statepb.Piggyback{ReceiverWriter: writer,
 		Id: m.ID, FromKind: m.From.Kind, FromIdentity: m.From.Identity, Method: m.Method,
 		Type: m.Payload.Type, Data: m.Payload.Data, DueMs: m.Due.UnixMilli(), TraceParent: m.TraceParent}})
 }

@@ -47,7 +47,7 @@ func (in *Inbox) Settle(handled []Result, ending bool) {
 		dropsQueue := ending || r.Panicked
 		return dropsQueue && r.Cause != nil && r.Outcome != commit.Redeliver
 	}) {
-		Nudge(in.client.Node(), in.client.ID())
+		deliver(in.client.Node(), in.client.ID(), lookFor())
 	}
 }
 

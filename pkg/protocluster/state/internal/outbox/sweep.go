@@ -36,8 +36,6 @@ const (
 	// blockedPerSweep is how many blocked senders the pass over the whole outbox visits per sweep, on average. It trades what they
 	// cost while they wait against how soon a lost nudge is made up for.
 	blockedPerSweep = 250
-	// recoveryPages is the number of pages that a sweep reads while the member is looking for nudges that it may have lost.
-	recoveryPages = 5
 )
 
 // A sweeper nudges the receivers of deliverable messages, and deletes expired replies.
@@ -46,7 +44,6 @@ const (
 // outbox, which finds the messages whose nudge was lost. That pass reads one page per sweep, fewer if they are full of blocked
 // messages, and more only while new receivers answer its nudges, so a large outbox of waiting messages costs no more than a
 // small one. A failure of a member or the store may lose many nudges, so the next pass then has no page limit.
-// The leader doesn't see a failure of another member's connections, so that member makes a quick pass itself.
 type sweeper struct {
 	node   *cluster.Cluster
 	kind   string // the delivery kind: its first host leads, and its name identifies the store
@@ -64,9 +61,6 @@ type sweeper struct {
 	urgent int       // number of passes over the whole outbox that have yet to run without a page limit
 	// blocked is the number of blocked heads that the sweeps so far have not paid for; see blockedPerSweep.
 	blocked int
-
-	lostNudges uint64 // the node's count, as of the last tick
-	recovering int    // number of passes over the whole outbox that have yet to run with recoveryPages
 }
 
 // Sweep sweeps store until ctx is done, as one of the hosts of kind. It does nothing for a store that has neither an outbox nor replies.
@@ -80,7 +74,7 @@ func Sweep(ctx context.Context, node *cluster.Cluster, kind string, store driver
 		s.scan = source.Internal(bridge.Key{}, store)
 	}
 	s.queues = make(map[string]queueRecord)
-	s.nudger = nudger{node: node, failed: s.nudgeFailed}
+	s.nudger = nudger{node: node, failed: s.nudgeFailed, lost: make(map[cluster.Identity]*lostNudge)}
 	s.forget()
 	s.run(ctx)
 }
@@ -105,9 +99,7 @@ func (s *sweeper) run(ctx context.Context) {
 			return
 		}
 		s.update(ctx)
-		s.noteLosses()
-		hasWork := s.found >= maxNudges || s.recovering > 0
-		if first := storecall.Leads(s.node, s.kind); first || hasWork || time.Since(last) >= standbyEvery {
+		if first := storecall.Leads(s.node, s.kind); first || time.Since(last) >= standbyEvery || s.found >= maxNudges {
 			if epoch := s.node.View().Epoch; first && epoch != s.epoch {
 				s.epoch = epoch
 				s.startOver()
@@ -115,31 +107,17 @@ func (s *sweeper) run(ctx context.Context) {
 			s.sweep(ctx)
 			last = time.Now()
 		}
+		s.repeatLost(ctx)
 	}
 }
 
 // startOver makes the sweeper reach every receiver as soon as it can.
 func (s *sweeper) startOver() {
 	s.forget()
-	s.urgent = s.passesToCoverAll()
-}
-
-// noteLosses begins a recovery if this member has failed to deliver a nudge, or cannot reach the store to act on one.
-func (s *sweeper) noteLosses() {
-	node := inspect.Of(s.node)
-	lost := node.LostNudges.Load()
-	if s.scan != nil && (lost != s.lostNudges || node.Store.Outage() > 0) { // without a scan, the leader's passes are whole
-		s.recovering = s.passesToCoverAll()
-	}
-	s.lostNudges = lost
-}
-
-// passesToCoverAll returns how many passes over the whole outbox must end before every message has been visited again.
-func (s *sweeper) passesToCoverAll() int {
+	s.urgent = 1
 	if s.all != (scan.Key{}) {
-		return 2 // the current one has already skipped some receivers
+		s.urgent++ // the current pass has already skipped some receivers, so a whole one must follow
 	}
-	return 1
 }
 
 // sweep nudges the receivers that have a deliverable message.
@@ -158,14 +136,12 @@ func (s *sweeper) sweep(ctx context.Context) {
 	}
 	if s.urgent > 0 || s.scan == nil {
 		pages = math.MaxInt
-	} else if s.recovering > 0 {
-		pages = max(pages, recoveryPages)
 	}
 	if s.blocked = max(s.blocked-blockedPerSweep, -blockedPerSweep); pages == 1 && s.blocked > 0 {
 		return
 	}
 	if s.pass(ctx, &s.all, now, pages, false) {
-		s.urgent, s.recovering = max(s.urgent-1, 0), max(s.recovering-1, 0)
+		s.urgent = max(s.urgent-1, 0)
 	}
 	if pages > 1 {
 		s.blocked = 0
@@ -218,7 +194,7 @@ func (s *sweeper) visit(ctx context.Context, heads []scan.Head, onTime bool, dea
 		}
 	}
 	hosted := s.isHosted(ctx, ready[0])
-	if hosted && !s.nudge(ctx, ready[0], lookFor(senders...), onTime, deadline) {
+	if hosted && !s.nudge(ctx, ready[0], senders, onTime, deadline) {
 		return next, false
 	}
 	if s.scan != nil && (!hosted || s.isFailing(next.To)) { // its other senders would only delay the pass
@@ -277,6 +253,9 @@ func (s *sweeper) isHosted(ctx context.Context, h scan.Head) bool {
 func (s *sweeper) nudgeFailed(ctx context.Context, h scan.Head, err error) {
 	if !errors.Is(err, grains.ErrNoState) {
 		s.warn("state: posted messages are delayed because their receiver is not responding", "to", h.To.String(), "error", err)
+		return
+	}
+	if h.ID == "" { // the nudge was a repeat, and a pass will find its messages
 		return
 	}
 	p := &Attempt{Message: driver.Message{ID: h.ID, From: h.From, To: h.To, Due: h.Due, Attempts: h.Attempts, Error: errNoState.Error()}}
