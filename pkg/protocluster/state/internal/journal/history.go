@@ -70,7 +70,7 @@ func withoutSnapshot(count uint64) Tally {
 func (h *History) restore(ctx context.Context, r driver.Record) (any, error) {
 	count, gaps, stamped := readStamp(r)
 	current, unreadable := h.journal.state.IsCurrent(r.State.Type, r.State.JSON)
-	if !current {
+	if !current && (unreadable != nil || !h.lacksFirstEvents(ctx, r.Version, count)) {
 		value, err := h.rebuild(ctx, r.Version, count)
 		h.gaps = gaps
 		if !errors.Is(err, wire.ErrUnreadable) {
@@ -104,9 +104,19 @@ func (h *History) restore(ctx context.Context, r driver.Record) (any, error) {
 	return value, nil
 }
 
+// lacksFirstEvents reports whether the journal begins so late that rebuild would fail, which takes a whole replay to find out.
+func (h *History) lacksFirstEvents(ctx context.Context, version, count uint64) bool {
+	var first []driver.Event
+	err := h.client.Read(ctx, func(ctx context.Context) (err error) {
+		first, err = h.client.Store.Journal(ctx, h.client.ID(), 0, 1)
+		return err
+	})
+	return err == nil && len(first) > 0 && first[0].Version+min(count, version) > version+1
+}
+
 // OverdueSnapshot returns a snapshot of value, the result of Load, if saving it would spare later activations a long replay.
 func (h *History) OverdueSnapshot(value any) (snapshot driver.Value, ok bool) {
-	if h.replayed < h.journal.every {
+	if h.replayed < h.journal.every || !h.counted { // without a count, a version that has no event would prevent a rebuild
 		return driver.Value{}, false
 	}
 	snapshot, err := codec.AsValue(h.journal.state.Value(value))

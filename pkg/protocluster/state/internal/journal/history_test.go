@@ -6,6 +6,7 @@ import (
 	"errors"
 	"fmt"
 	"slices"
+	"sync/atomic"
 	"testing"
 	"time"
 
@@ -278,18 +279,11 @@ func (readOnlyStore) Save(context.Context, *driver.Change) error {
 
 func TestKeepJournal_SavesASnapshotAfterALongReplay(t *testing.T) {
 	var applied int
-	release := func(version, every int) state.Journal[Price, Booked] {
-		return state.Journal[Price, Booked]{Every: every, State: state.Type[Price]{Version: version},
-			Apply: func(p *Price, b *Booked) { p.Amount += b.Cents; applied++ }}
-	}
+	release := func(version, every int) state.Journal[Price, Booked] { return prices(version, every, &applied) }
 	for name, before := range map[string]state.Journal[Price, Booked]{"a new version": release(1, 3), "a shorter interval": release(2, 100)} {
 		t.Run(name, func(t *testing.T) {
 			store, after := memory.New(), release(2, 3)
-			statefixture.RunScript(t, func(s statefixture.Script) {
-				for range 10 {
-					s.Do(book(1))
-				}
-			}, statefixture.Scripted(nil, state.KeepJournal(store, before)))
+			bookTen(t, store, before)
 			rebuilds(t, readOnlyStore{store}, after, Price{10})
 			rebuilds(t, store, after, Price{10})
 			applied = 0
@@ -299,4 +293,74 @@ func TestKeepJournal_SavesASnapshotAfterALongReplay(t *testing.T) {
 			rebuilds(t, store, before, Price{10}) // a rollback
 		})
 	}
+}
+
+// prices returns a journal that counts the events that it applies.
+func prices(version, every int, applied *int) state.Journal[Price, Booked] {
+	return state.Journal[Price, Booked]{Every: every, State: state.Type[Price]{Version: version},
+		Apply: func(p *Price, b *Booked) { p.Amount += b.Cents; *applied++ }}
+}
+
+func bookTen(t *testing.T, store state.Store, j state.Journal[Price, Booked]) {
+	t.Helper()
+	statefixture.RunScript(t, func(s statefixture.Script) {
+		for range 10 {
+			s.Do(book(1))
+		}
+	}, statefixture.Scripted(nil, state.KeepJournal(store, j)))
+}
+
+// A silentStore doesn't answer its first save.
+type silentStore struct {
+	*memory.Store
+
+	applies bool // that save takes effect
+	saves   atomic.Int64
+}
+
+func (s *silentStore) Save(ctx context.Context, c *driver.Change) error {
+	if s.saves.Add(1) > 1 {
+		return s.Store.Save(ctx, c)
+	}
+	if s.applies {
+		_ = s.Store.Save(ctx, c)
+	}
+	<-ctx.Done()
+	return ctx.Err()
+}
+
+func TestKeepJournal_SavesAfterASnapshotWithAnUnknownOutcome(t *testing.T) {
+	for _, applies := range []bool{false, true} {
+		store, applied := &silentStore{Store: memory.New(), applies: applies}, 0
+		bookTen(t, store.Store, prices(1, 3, &applied))
+		statefixture.RunScript(t, func(s statefixture.Script) {
+			s.Do(func(actor.Context) {})
+			assert.EqualValues(s, 1, store.saves.Load(), "attempts that have delayed the start")
+			s.Do(book(1))
+		}, statefixture.Scripted(nil, state.KeepJournal(store, prices(2, 3, &applied))))
+		rebuilds(t, store, prices(3, 3, &applied), Price{11})
+	}
+}
+
+func TestKeepJournal_ReadingKeepsAnUnstampedJournalRebuildable(t *testing.T) {
+	store, applied := memory.New(), 0
+	event := driver.Value{Type: 1, JSON: []byte(`{"Cents":1}`)}
+	require.NoError(t, store.Save(t.Context(), &driver.Change{ID: statefixture.Ada(), Writer: 1, Version: 1,
+		Events: []driver.Value{event}, State: driver.Value{Type: 1, JSON: []byte(`{"Amount":1}`)}}))
+	require.NoError(t, store.Save(t.Context(), &driver.Change{ID: statefixture.Ada(), Writer: 2, From: 1, Version: 10,
+		Events: slices.Repeat([]driver.Value{event}, 9), Keep: true}))
+	rebuilds(t, store, prices(1, 3, &applied), Price{10})
+	rebuilds(t, store, prices(2, 3, &applied), Price{10})
+}
+
+func TestKeepJournal_LiftsWithoutAFutileReplay(t *testing.T) {
+	store, applied := memory.New(), 0
+	require.NoError(t, store.Save(t.Context(), &driver.Change{ID: statefixture.Ada(), Writer: 1, Version: 1,
+		State: driver.Value{Type: 1, JSON: []byte(`{"Amount":7}`)}})) // as state.Keep would
+	bookTen(t, store, prices(1, 1, &applied))
+	lifting := prices(2, 1, &applied)
+	lifting.State.Lift = func(_ int, data []byte, p *Price) error { return json.Unmarshal(data, p) }
+	applied = 0
+	rebuilds(t, store, lifting, Price{17})
+	assert.Zero(t, applied)
 }

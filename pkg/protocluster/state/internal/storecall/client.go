@@ -76,18 +76,28 @@ func (c *Client) Read(ctx context.Context, f func(ctx context.Context) error) er
 	if c.onRead != nil {
 		defer c.onRead(time.Now())
 	}
-	return c.call(ctx, &c.queues.Reads, f)
+	return c.call(ctx, &c.queues.Reads, Retry, f)
 }
 
 // Write calls f, which writes to the store, with retries.
 func (c *Client) Write(ctx context.Context, f func(ctx context.Context) error) error {
-	return c.call(ctx, &c.queues.Writes, f)
+	return c.call(ctx, &c.queues.Writes, Retry, f)
 }
 
-// call retries f as one of the calls q. Another worker runs the other actors meanwhile.
-func (c *Client) call(ctx context.Context, q *admission.Calls, f func(ctx context.Context) error) error {
+// WriteOnce is like Write, but makes a single attempt.
+func (c *Client) WriteOnce(ctx context.Context, f func(ctx context.Context) error) error {
+	return c.call(ctx, &c.queues.Writes, func(ctx context.Context, q *admission.Calls, f func(context.Context) error) error {
+		return attempt(ctx, q, AttemptTimeout, f)
+	}, f)
+}
+
+// A strategy decides how often to attempt f, which is one of the calls q.
+type strategy func(ctx context.Context, q *admission.Calls, f func(ctx context.Context) error) error
+
+// call attempts f as one of the calls q. Another worker runs the other actors meanwhile.
+func (c *Client) call(ctx context.Context, q *admission.Calls, try strategy, f func(ctx context.Context) error) error {
 	defer c.node.System().Internal(bridge.Key{}).Yield(ctx)()
-	err := Retry(context.WithoutCancel(ctx), q, func(ctx context.Context) error {
+	err := try(context.WithoutCancel(ctx), q, func(ctx context.Context) error {
 		err := Observe(c.node, f(ctx))
 		if err != nil && !errors.Is(err, driver.ErrStale) && !errors.Is(err, driver.ErrDuplicate) {
 			c.Warn("state: store call failed; requests that need the store are delayed or failing", "error", err)

@@ -3,6 +3,7 @@ package stored
 import (
 	"context"
 	"crypto/sha256"
+	"errors"
 	"fmt"
 	"math/rand/v2"
 	"reflect"
@@ -43,6 +44,8 @@ type workingCopy struct {
 	version  uint64 // stored version
 	expected uint64 // estimate of the version once the sealed steps are saved; saves without events can overtake it
 
+	unsettled *preparedSave // a snapshot whose outcome is unknown; the next save repeats it first, to learn the stored version
+
 	stepStart *savepoint // of the running step; meaningless between steps
 	runStart  *savepoint // nil unless incoming filters have run the handler in this step
 
@@ -75,16 +78,21 @@ func (w *workingCopy) load(ctx context.Context, token actor.Token) error {
 
 // saveOverdueSnapshot saves a journal's snapshot after a long replay, because an identity that is only read has no other save to carry it.
 //
-// A failure doesn't stop the activation, since the state is the same either way. If the save has taken effect after all, the
-// version check rejects the next one.
+// It makes a single attempt, and a failure doesn't stop the activation, since the state is the same either way.
 func (w *workingCopy) saveOverdueSnapshot(ctx context.Context) {
 	if w.history == nil {
 		return
 	}
-	if snapshot, ok := w.history.OverdueSnapshot(w.value); ok {
-		_ = w.save(ctx, &changes{state: snapshot, hasState: true}) // the client logs the store's errors
-		w.expected = w.version
+	snapshot, ok := w.history.OverdueSnapshot(w.value)
+	if !ok {
+		return
 	}
+	p := w.prepare(&changes{state: snapshot, hasState: true})
+	err := w.write(ctx, p, w.client.WriteOnce) // the client logs the store's errors
+	if mayBeWritten := err != nil && !errors.Is(err, actor.ErrNotDelivered) && !errors.Is(err, driver.ErrRefused); mayBeWritten {
+		w.unsettled = &p
+	}
+	w.expected = w.version
 }
 
 // restore decodes the stored state.
@@ -247,18 +255,41 @@ func (w *workingCopy) complete(c *changes, usable bool) {
 // save writes the changes in from to the store, in one transaction. After an error other than ErrRefused, the stored
 // version is unknown, and nothing more may be saved.
 func (w *workingCopy) save(ctx context.Context, from *changes) error {
+	if p := w.unsettled; p != nil {
+		w.unsettled = nil
+		if err := w.write(ctx, *p, w.client.Write); err != nil && !errors.Is(err, driver.ErrRefused) {
+			return err
+		}
+	}
+	return w.write(ctx, w.prepare(from), w.client.Write)
+}
+
+// A preparedSave is a transaction that follows the stored version. Writing it again has no further effect.
+type preparedSave struct {
+	change *driver.Change
+	erase  bool
+	after  journal.Tally
+}
+
+func (w *workingCopy) prepare(from *changes) preparedSave {
 	c := &driver.Change{ID: w.client.ID(), Token: w.token, Writer: rand.Uint64N(1 << 63), From: w.version,
 		Version: w.version + max(1, uint64(len(from.events))), Keep: !from.hasState, State: from.state, Events: from.events,
 		Posted: from.posts, Consumed: from.consumed, Replies: slices.Clip(lastOfEach(from.replies, replyKey)),
 		Indexes: w.index.ForSave(from.keys), Claimed: w.prunes() && w.token != actor.Token{}}
 	w.addReminders(c, lastOfEach(from.reminders, reminderName))
-	var after journal.Tally
+	p := preparedSave{change: c, erase: from.erase}
 	if w.history != nil {
-		after = w.history.Prepare(c, from.erase, from.noSnapshot)
+		p.after = w.history.Prepare(c, from.erase, from.noSnapshot)
 	}
+	return p
+}
+
+// write writes p through call, which is a method of the client.
+func (w *workingCopy) write(ctx context.Context, p preparedSave, call func(context.Context, func(context.Context) error) error) error {
+	c := p.change
 	ctx, check := outbox.BeforeSave(ctx, w.client.Store, c)
-	began, erase := time.Now(), from.erase
-	err := w.client.Write(ctx, func(ctx context.Context) error {
+	began, erase := time.Now(), p.erase
+	err := call(ctx, func(ctx context.Context) error {
 		if erase {
 			return w.client.Store.(driver.Eraser).Erase(ctx, c)
 		}
@@ -272,7 +303,7 @@ func (w *workingCopy) save(ctx context.Context, from *changes) error {
 	w.inbox.AfterSave(c, check)
 	w.index.Saved(c.Indexes)
 	if w.version = c.Version; w.history != nil {
-		w.history.Saved(after)
+		w.history.Saved(p.after)
 	}
 	return nil
 }
