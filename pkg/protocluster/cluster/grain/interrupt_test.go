@@ -57,6 +57,36 @@ func TestAwait_RunsAgainAfterALapse(t *testing.T) {
 	}
 }
 
+// A checkingOrder has work that ignores a lapse, and a continuation that doesn't.
+type checkingOrder struct{ bankpb.OrderGrain }
+
+func (checkingOrder) Charge(ctx grain.Context, _ *bankpb.ChargeRequest) (*emptypb.Empty, error) {
+	return grain.Await(ctx, func(ctx context.Context) (bool, error) {
+		return true, taking(5*time.Second)(context.WithoutCancel(ctx), attempt{})
+	}, func(bool, error) (*emptypb.Empty, error) {
+		s := state.Of[savings](ctx)
+		s.Steps = append(s.Steps, "charged")
+		return nil, ctx.Err()
+	})
+}
+
+func TestAwait_RetriesARequestWhoseContinuationFailsAfterALapse(t *testing.T) {
+	j := &jobs{store: memory.New()}
+	j.runKind(t, 3, func() {
+		ctx, cancel := context.WithTimeout(j.Context(), time.Minute)
+		defer cancel()
+		client, result := bankpb.NewOrderGrainClient(j.nodes.AddClient().Cluster, "1"), make(chan error, 1)
+		go func() {
+			_, err := client.Charge(ctx, nil)
+			result <- err
+		}()
+		testkit.Advance(3 * time.Second)
+		lapse(j.nodes, 3)
+		require.NoError(j, <-result)
+		assert.Equal(j, []string{"charged"}, j.saved("1").Steps)
+	}, bankpb.NewOrderKind(func() bankpb.OrderGrain { return checkingOrder{} }, state.Edition2026.Durable(j.store, state.Type[savings]{})))
+}
+
 func TestAwait_KeepsWorkThatSucceedsDespiteALapse(t *testing.T) {
 	j := &jobs{work: func(ctx context.Context, a attempt) error {
 		return taking(5*time.Second)(context.WithoutCancel(ctx), a)

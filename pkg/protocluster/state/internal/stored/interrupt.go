@@ -15,19 +15,26 @@ import (
 //
 //   - The work of grain.Await returns an error after the cancellation. Its continuation is skipped; see runner.afterWork.
 //   - The attempt at a posted call was interrupted. Its handler is skipped, or its step is discarded whatever it returns.
-//   - A posted call or a reminder answers with an error after the cancellation; see sealing.excuseError.
+//   - A posted call, a reminder or the continuation of grain.Await answers with an error after the cancellation; see sealing.excuseError.
 
 // interrupted reports whether the library has given up on the message of s, so that nothing more of it may be saved.
 func (s *step) interrupted() bool { return s.skipped || s.posted != nil && s.posted.Interrupted() }
 
-// excuseError makes the error of a posted call or a reminder commit.Transient if the library has canceled its context. A final
-// error stands if the call has changes that are kept, because another run would repeat them.
+// excuseError makes a call run again if it answers with an error after the library has canceled its context. If the call has
+// changes that are kept, a final error or that of a request stands, because another run would repeat them.
 func (x *sealing) excuseError() {
 	s := x.step
+	if retried := s.arrival.Durable() || s.retried; !retried || !x.facts.Answer.Failure() || !dedupe.Interrupted(s.ctx) {
+		return
+	}
 	keepsChanges := !s.Traceless() || x.facts.Changed && !s.Undoable()
-	stands := x.facts.Answer == commit.Final && keepsChanges
-	if s.arrival.Durable() && x.facts.Answer.Failure() && !stands && dedupe.Interrupted(s.ctx) {
-		x.facts.Answer = commit.Transient
+	switch {
+	case s.arrival.Durable():
+		if stands := x.facts.Answer == commit.Final && keepsChanges; !stands {
+			x.facts.Answer = commit.Transient
+		}
+	case x.facts.End == commit.Returned && !keepsChanges:
+		x.facts.Interrupted = true
 	}
 }
 
