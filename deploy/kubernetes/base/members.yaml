@@ -91,6 +91,14 @@ spec:
               port: http
             periodSeconds: 1
             timeoutSeconds: 2
+          # A member serves no probes while it migrates its own tables, so allow ten minutes for that.
+          startupProbe:
+            httpGet:
+              path: /livez
+              port: http
+            periodSeconds: 1
+            timeoutSeconds: 2
+            failureThreshold: 600
           # This fails only if the member cannot recover without a restart.
           livenessProbe:
             httpGet:

@@ -75,7 +75,7 @@ func TestMigrate_ThreeMembersStartAtOnce(t *testing.T) {
 	server := postgrestest.Start(t, "fsync = off")
 	// A slow migration makes the members overlap.
 	server.Exec(server.URL(), `CREATE FUNCTION slow() RETURNS event_trigger LANGUAGE plpgsql AS
-		$$ BEGIN PERFORM pg_sleep(2) WHERE current_query() LIKE 'CREATE TABLE orders%'; END $$;
+		$$ BEGIN PERFORM pg_sleep(2) WHERE current_query() LIKE 'CREATE TABLE IF NOT EXISTS orders%'; END $$;
 		CREATE EVENT TRIGGER slow ON ddl_command_end EXECUTE FUNCTION slow()`)
 	var members sync.WaitGroup
 	defer members.Wait()
