@@ -2,6 +2,7 @@ package outbox
 
 import (
 	"context"
+	"errors"
 	"slices"
 	"time"
 
@@ -57,8 +58,7 @@ type Inbox struct {
 	unfinished map[string]*Attempt // messages that are stashed or have continuations, by OriginalID
 	senders    senderSet           // those whose messages the next reads look for
 	nudged     bool                // a read is scheduled
-	owesRead   bool                // since the last read, there has been a nudge, or a sender has been unblocked
-	nudgers    []*actor.PID        // senders of nudges, acknowledged once the next read's messages are handled
+	nudgers    []*actor.PID        // senders of the nudges that the next read answers
 	lastRead   time.Time
 	readUntil  time.Time // until then, the next page is read without waiting for the mailbox
 	scopes     []*scope  // those that no attempt is using
@@ -111,19 +111,17 @@ func (p *Attempt) precedes(m *driver.Message) bool {
 	return p.From == m.From && !p.Delayed && !m.Delayed && !p.stashed && p.placeholder == nil
 }
 
-// handleNudge acknowledges a nudge and arranges a read of the inbox. While the store is overloaded, the acknowledgment
-// waits until the messages are handled, which slows the sweeper down.
+// handleNudge arranges a read of the inbox, which answers the nudge.
 func (in *Inbox) handleNudge(ctx actor.Context) {
 	switch {
 	case ctx.Sender() == nil:
-	case !in.client.Queues().Writes.Delayed() || in.client.Effects.NoOutbox != nil:
+	case in.client.Effects.NoOutbox != nil:
 		acknowledge(ctx.System(), ctx.Sender())
-	case !background.PastDeadline(ctx) && in.actor.Rejects(ctx):
+	case in.client.Queues().Writes.Delayed() && !background.PastDeadline(ctx) && in.actor.Rejects(ctx):
 		return
 	default:
 		in.nudgers = append(in.nudgers, ctx.Sender())
 	}
-	in.owesRead = in.client.Effects.NoOutbox == nil
 	var waited time.Duration
 	deadline, sent := ctx.Deadline() // the nudge that enqueue puts after a page has no deadline
 	if sent {
@@ -144,10 +142,27 @@ func acknowledge(system *actor.System, nudger *actor.PID) {
 	_ = system.TrySend(nudger, &statepb.Done{}) // fails if the nudge has timed out
 }
 
+var errUnread = errors.New("state: the receiver could not read its posted messages, because it stopped or the store failed")
+
+func (in *Inbox) takeNudgers() (nudgers []*actor.PID) {
+	nudgers, in.nudgers = in.nudgers, nil
+	return nudgers
+}
+
+// answer acknowledges the nudges of nudgers, or fails them if err is not nil.
+func (in *Inbox) answer(nudgers []*actor.PID, err error) {
+	for _, nudger := range nudgers {
+		if err == nil {
+			acknowledge(in.home.System(), nudger)
+		} else {
+			_ = in.home.System().TrySend(nudger, err) // fails if the nudge has timed out
+		}
+	}
+}
+
 // readLater arranges a read for the messages of the given senders. Without any, it looks for those of all senders,
 // which costs more the more of them are blocked.
 func (in *Inbox) readLater(senders ...cluster.Identity) {
-	in.owesRead = in.owesRead || len(senders) > 0
 	in.senders.add(senders...)
 	in.scheduleRead()
 }
@@ -174,18 +189,16 @@ func (in *Inbox) readNow(waited time.Duration) {
 		in.readUntil = time.Now().Add(min(waited/4, time.Second))
 	}
 	hasRead := in.client.Effects.NoOutbox == nil && in.actor.Flush() && in.saveQueueing() && in.read(in.home, in.actor.Consumed())
-	if !hasRead {
-		in.reportUnread()
-	}
-	in.owesRead = false
-	if nudgers := in.nudgers; len(nudgers) > 0 {
-		in.nudgers = nil
+	switch nudgers := in.takeNudgers(); {
+	case !hasRead:
+		in.answer(nudgers, errUnread)
+	case len(nudgers) > 0 && in.client.Queues().Writes.Delayed(): // slow the sweeper down until the messages are handled
 		in.actor.Later(func() {
 			in.actor.Flush()
-			for _, nudger := range nudgers {
-				acknowledge(in.home.System(), nudger)
-			}
+			in.answer(nudgers, nil)
 		})
+	default:
+		in.answer(nudgers, nil)
 	}
 }
 

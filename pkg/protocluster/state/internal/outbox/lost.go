@@ -2,18 +2,20 @@ package outbox
 
 import (
 	"context"
+	"errors"
 	"time"
 
 	"github.com/protocluster/workshop/pkg/protocluster/cluster"
 	"github.com/protocluster/workshop/pkg/protocluster/internal/base/bridge"
+	"github.com/protocluster/workshop/pkg/protocluster/internal/base/grains"
 	"github.com/protocluster/workshop/pkg/protocluster/internal/gen/statepb"
 	"github.com/protocluster/workshop/pkg/protocluster/internal/inspect"
 	"github.com/protocluster/workshop/pkg/protocluster/state/internal/scan"
 )
 
-// A nudge is lost if its receiver doesn't answer it, or answers but then fails to read its inbox. The pass over the whole outbox
-// makes up for that, but takes minutes behind a large backlog. So the member that sees the loss repeats the nudge, with the
-// receiver's usual backoff. That reads nothing from the outbox, so its cost doesn't depend on the backlog.
+// A receiver acknowledges a nudge once it has read its inbox. A nudge that fails instead is lost. The pass over the whole outbox makes
+// up for that, but takes minutes behind a large backlog. So the member that sent the nudge repeats it, with the receiver's usual
+// backoff. That reads nothing from the outbox, so its cost doesn't depend on the backlog.
 
 // maxRepeats limits the repeats of one nudge, which then span at least half a minute.
 const maxRepeats = 6
@@ -24,36 +26,26 @@ type lostNudge struct {
 	repeats int // how many are left
 }
 
+// isLost reports whether a nudge that ended with err is worth repeating.
+func isLost(err error) bool { return err != nil && !errors.Is(err, grains.ErrNoState) }
+
 // deliver sends look to id, and has the sweeper repeat it if it is lost.
 func deliver(node *cluster.Cluster, id cluster.Identity, look *statepb.Look) {
 	node.System().Internal(bridge.Key{}).OnDone(NudgeWith(node, id, look), func(_ any, err error) {
-		if isUnanswered(err) {
-			reportLost(node, id, sendersOf(look))
+		if !isLost(err) {
+			return
+		}
+		senders := sendersOf(look)
+		if len(senders) == 0 {
+			senders = []cluster.Identity{{}} // stands for all
+		}
+		for _, from := range senders {
+			inspect.Of(node).LostNudges.Add(inspect.Nudge{To: inspect.Identity(id), From: inspect.Identity(from)})
 		}
 	})
 }
 
-// reportLost has the sweeper nudge id about the given senders, or about all if there are none.
-func reportLost(node *cluster.Cluster, id cluster.Identity, senders []cluster.Identity) {
-	if len(senders) == 0 {
-		senders = []cluster.Identity{{}}
-	}
-	for _, from := range senders {
-		inspect.Of(node).LostNudges.Add(inspect.Nudge{To: inspect.Identity(id), From: inspect.Identity(from)})
-	}
-}
-
-// reportUnread is called when the inbox can't read or handle its messages. It reports a lost nudge if any may be waiting.
-func (in *Inbox) reportUnread() {
-	if in.owesRead {
-		reportLost(in.client.Node(), in.client.ID(), in.senders.order)
-	}
-	for _, p := range in.queue {
-		reportLost(in.client.Node(), in.client.ID(), []cluster.Identity{p.From})
-	}
-}
-
-// noteLost arranges for the given number of further nudges to id, until one is answered.
+// noteLost arranges for the given number of further nudges to id, until one succeeds.
 func (n *nudger) noteLost(id cluster.Identity, repeats int, senders ...cluster.Identity) {
 	lost := n.lost[id]
 	if lost == nil {

@@ -169,6 +169,24 @@ func TestNudge_BrokenReceiversCostLittle(t *testing.T) {
 	})
 }
 
+func TestNudge_RepeatsEnd(t *testing.T) {
+	quick.Skip(t, "sweeps a backlog for minutes")
+	runBacklog(t, func(b *backlog) {
+		b.onStart.Store(new(func(ctx actor.Context) { ctx.Send(ctx.Self(), "panic") }))
+		b.inboxFails.Store(true)
+		b.post("y")
+		for i := range boxes {
+			posted, err := b.Store.Inbox(b.Context(), box(fmt.Sprint("y", i)), time.Now(), 1)
+			require.NoError(b, err)
+			require.NoError(b, b.Save(b.Context(), &driver.Change{ID: posted[0].To, Version: 1, Keep: true, Consumed: []string{posted[0].ID}}))
+		}
+		testkit.Advance(2 * time.Minute)
+		require.NotZero(b, b.starts.Swap(0))
+		testkit.Advance(time.Minute)
+		assert.Zero(b, b.starts.Load())
+	})
+}
+
 // blockedSenders returns a change that adds n senders whose second message is behind a parked one.
 func blockedSenders(n int) *driver.Change {
 	change := &driver.Change{ID: box("blocked"), Version: 1}

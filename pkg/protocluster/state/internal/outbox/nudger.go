@@ -211,7 +211,7 @@ func (n *nudger) collect(ctx context.Context, nudges []sentNudge) (inFlight []se
 		} else if !sent.to.known {
 			n.found++
 		}
-		if isUnanswered(err) && sent.repeats > 0 {
+		if isLost(err) && sent.repeats > 0 {
 			n.noteLost(sent.about.To, sent.repeats, sent.senders...)
 		}
 		sent.to.ended(err)
@@ -222,16 +222,11 @@ func (n *nudger) collect(ctx context.Context, nudges []sentNudge) (inFlight []se
 // ended starts the backoff after a nudge that ended with err.
 func (r *receiver) ended(err error) {
 	_, r.cannotStart = errors.AsType[*cluster.ActivationError](err)
+	_, answered := errors.AsType[*actor.ReplyError](err)
 	r.known = true
-	r.failing = isUnanswered(err)
+	r.failing = err != nil && !answered
 	r.inFlight--
 	r.next = r.sent.Add(backoff.Delay(r.tries, sweepEvery, r.maxBackoff()) - sweepEvery/2) // end midway between two sweeps
-}
-
-// isUnanswered reports whether a nudge that ended with err got no answer from its receiver.
-func isUnanswered(err error) bool {
-	_, answered := errors.AsType[*actor.ReplyError](err)
-	return err != nil && !answered
 }
 
 func (r *receiver) maxBackoff() time.Duration {
