@@ -61,7 +61,7 @@ func Of(store any, inMemory func() Opener) *sql.DB {
 
 // isClosed takes no connection. Package sql reports a closed database in preference to a canceled context.
 func isClosed(db *sql.DB) bool {
-	ctx, cancel := context.WithCancel(context.Background())
+	ctx, cancel := context.WithCancel(context.Background()) //nolint:forbidigo // it is canceled before use
 	cancel()
 	return !errors.Is(db.PingContext(ctx), context.Canceled)
 }
