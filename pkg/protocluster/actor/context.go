@@ -333,7 +333,7 @@ func (c Context) Value(key any) any {
 			}
 		}
 		if v.values != nil {
-			return v.values.Value(key)
+			return c.valueIn(v.values, key)
 		}
 	}
 	if key == (grains.PrincipalKey{}) {

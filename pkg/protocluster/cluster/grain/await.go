@@ -33,8 +33,8 @@ import (
 // posted call that an operator drops is interrupted too, and does not run again.
 //
 // Work that was cut short must return an error. If it returns nil after a lapse, that is its result: the continuation
-// runs, but its context is already canceled. The call is repeated if the continuation, or the work of a further Await,
-// then returns an error.
+// runs, but its context is already canceled. If the continuation or the work of a further Await then returns an error, the
+// call is repeated, unless it has saved changes.
 //
 // A call that nothing would retry, such as a one-way message or a call of a grain without persistent state, delays a move
 // for up to 10 seconds instead. After a lapse, its continuation receives whatever the canceled work has returned.

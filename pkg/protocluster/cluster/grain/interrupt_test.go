@@ -71,20 +71,33 @@ func (checkingOrder) Charge(ctx grain.Context, _ *bankpb.ChargeRequest) (*emptyp
 }
 
 func TestAwait_RetriesARequestWhoseContinuationFailsAfterALapse(t *testing.T) {
-	j := &jobs{store: memory.New()}
-	j.runKind(t, 3, func() {
-		ctx, cancel := context.WithTimeout(j.Context(), time.Minute)
-		defer cancel()
-		client, result := bankpb.NewOrderGrainClient(j.nodes.AddClient().Cluster, "1"), make(chan error, 1)
-		go func() {
-			_, err := client.Charge(ctx, nil)
-			result <- err
-		}()
-		testkit.Advance(3 * time.Second)
-		lapse(j.nodes, 3)
-		require.NoError(j, <-result)
-		assert.Equal(j, []string{"charged"}, j.saved("1").Steps)
-	}, bankpb.NewOrderKind(func() bankpb.OrderGrain { return checkingOrder{} }, state.Edition2026.Durable(j.store, state.Type[savings]{})))
+	timeout := func(next cluster.CallFunc) cluster.CallFunc {
+		return func(ctx context.Context, call *cluster.Call) (any, error) {
+			ctx, cancel := context.WithTimeout(ctx, time.Minute)
+			defer cancel()
+			return next(ctx, call)
+		}
+	}
+	for name, filters := range map[string][]cluster.Filter{"no filter": nil, "a filter that cancels its context": {timeout}} {
+		t.Run(name, func(t *testing.T) {
+			store := memory.New()
+			kind := bankpb.NewOrderKind(func() bankpb.OrderGrain { return checkingOrder{} }, state.Edition2026.Durable(store, state.Type[savings]{}))
+			testkit.Run(t, 3, func(t *testing.T, c *testkit.Cluster) {
+				ctx, cancel := context.WithTimeout(t.Context(), time.Minute)
+				defer cancel()
+				client, result := bankpb.NewOrderGrainClient(c.AddClient().Cluster, "1"), make(chan error, 1)
+				go func() {
+					_, err := client.Charge(ctx, nil)
+					result <- err
+				}()
+				testkit.Advance(3 * time.Second)
+				lapse(c, 3)
+				require.NoError(t, <-result)
+				assert.Equal(t, []string{"charged"}, storedSavings(t, store, bankpb.OrderGrainID("1")).Steps)
+			}, testkit.WithKinds(kind), testkit.WithLookup(partition.New()),
+				testkit.WithConfig(func(_ int, c *cluster.Config) *cluster.Config { return c.With(cluster.WithIncomingFilters(filters...)) }))
+		})
+	}
 }
 
 func TestAwait_KeepsWorkThatSucceedsDespiteALapse(t *testing.T) {
