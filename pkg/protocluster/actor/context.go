@@ -333,7 +333,10 @@ func (c Context) Value(key any) any {
 			}
 		}
 		if v.values != nil {
-			return c.valueIn(v.values, key)
+			if found := c.lifetimeValue(key); found != nil { // context.Cause must not see the cancellation of v.values
+				return found
+			}
+			return v.values.Value(key)
 		}
 	}
 	if key == (grains.PrincipalKey{}) {
@@ -342,11 +345,16 @@ func (c Context) Value(key any) any {
 	if v := c.cell.props.value.get(key); v != nil {
 		return v
 	}
+	return c.lifetimeValue(key)
+}
+
+// lifetimeValue returns nil, unless key is one of package context's own.
+func (c Context) lifetimeValue(key any) any {
 	if c.neverDone() {
 		return nil
 	}
 	deadline, _ := c.Deadline()
-	return c.cell.life.Value(c.number, deadline, key) // package context looks up its own keys here
+	return c.cell.life.Value(c.number, deadline, key)
 }
 
 // scope returns the context that implements Done and Err.

@@ -26,18 +26,6 @@ func (c Context) WithValues(ctx context.Context) Context {
 	return c
 }
 
-// valueIn returns the value for key in values, the argument of WithValues. Package context finds a cancellation's cause by asking
-// for a value that is a context. That one comes from c, which the cancellation of values doesn't affect.
-func (c Context) valueIn(values context.Context, key any) any {
-	found := values.Value(key)
-	if _, isContext := found.(context.Context); isContext {
-		if own := c.scope().Value(key); own != nil {
-			return own
-		}
-	}
-	return found
-}
-
 // newScope returns a context for withScope. It has no deadline, and is canceled when the actor is stopped or suspended.
 func (c Context) newScope() (context.Context, context.CancelCauseFunc) {
 	return context.WithCancelCause(c.cell.life.Context(c.number, time.Time{}))

@@ -78,7 +78,10 @@ func TestAwait_RetriesARequestWhoseContinuationFailsAfterALapse(t *testing.T) {
 			return next(ctx, call)
 		}
 	}
-	for name, filters := range map[string][]cluster.Filter{"no filter": nil, "a filter that cancels its context": {timeout}} {
+	detach := func(next cluster.CallFunc) cluster.CallFunc {
+		return func(ctx context.Context, call *cluster.Call) (any, error) { return next(context.WithoutCancel(ctx), call) }
+	}
+	for name, filters := range map[string][]cluster.Filter{"no filter": nil, "a timeout": {timeout}, "no cancellation": {detach}} {
 		t.Run(name, func(t *testing.T) {
 			store := memory.New()
 			kind := bankpb.NewOrderKind(func() bankpb.OrderGrain { return checkingOrder{} }, state.Edition2026.Durable(store, state.Type[savings]{}))
