@@ -167,6 +167,7 @@ type Look struct {
 	Ticket        *Ticket   `protobuf:"bytes,5,opt,name=ticket,proto3" json:"ticket,omitempty"`                         // of the turn
 	ResumedMs     int64     `protobuf:"varint,6,opt,name=resumed_ms,json=resumedMs,proto3" json:"resumed_ms,omitempty"` // when the last pause of the turn's method ended, in Unix time
 	Interval      int64     `protobuf:"varint,7,opt,name=interval,proto3" json:"interval,omitempty"`                    // between two starts of that method, in nanoseconds
+	Repeat        bool      `protobuf:"varint,8,opt,name=repeat,proto3" json:"repeat,omitempty"`                        // it repeats a nudge that was lost
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -248,6 +249,13 @@ func (x *Look) GetInterval() int64 {
 		return x.Interval
 	}
 	return 0
+}
+
+func (x *Look) GetRepeat() bool {
+	if x != nil {
+		return x.Repeat
+	}
+	return false
 }
 
 // Sender is an identity that has posted a message.
@@ -936,7 +944,7 @@ const file_statepb_state_proto_rawDesc = "" +
 	"\x04Done\x12\x1f\n" +
 	"\vturn_unused\x18\x01 \x01(\bR\n" +
 	"turnUnused\x12!\n" +
-	"\fstays_queued\x18\x02 \x01(\bR\vstaysQueued\"\x9a\x02\n" +
+	"\fstays_queued\x18\x02 \x01(\bR\vstaysQueued\"\xb2\x02\n" +
 	"\x04Look\x12\x17\n" +
 	"\aturn_of\x18\x01 \x01(\tR\x06turnOf\x12\x17\n" +
 	"\awake_ms\x18\x02 \x01(\x03R\x06wakeMs\x12;\n" +
@@ -945,7 +953,8 @@ const file_statepb_state_proto_rawDesc = "" +
 	"\x06ticket\x18\x05 \x01(\v2\x1a.protocluster.state.TicketR\x06ticket\x12\x1d\n" +
 	"\n" +
 	"resumed_ms\x18\x06 \x01(\x03R\tresumedMs\x12\x1a\n" +
-	"\binterval\x18\a \x01(\x03R\binterval\"8\n" +
+	"\binterval\x18\a \x01(\x03R\binterval\x12\x16\n" +
+	"\x06repeat\x18\b \x01(\bR\x06repeat\"8\n" +
 	"\x06Sender\x12\x12\n" +
 	"\x04kind\x18\x01 \x01(\tR\x04kind\x12\x1a\n" +
 	"\bidentity\x18\x02 \x01(\tR\bidentity\"\x80\x02\n" +

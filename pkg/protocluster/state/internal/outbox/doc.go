@@ -13,7 +13,7 @@
 // Package delivery has the status of a call and every change of it, and this package stores the results (row.go).
 //
 // In the background, one member sweeps the outbox every second (sweep.go). It nudges the receivers of the messages that
-// were delayed, are due for a retry, or whose nudge was lost. A member whose nudge fails also repeats it (lost.go).
+// were delayed, are due for a retry, or whose nudge was lost. A member that notices such a loss repeats the nudge sooner (lost.go).
 //
 // A nudge names the senders that it is about. In an inbox where many messages wait, a read looks only for those
 // of the named senders, so that its cost doesn't grow with the number that are blocked (senders.go).

@@ -2,7 +2,6 @@ package outbox
 
 import (
 	"context"
-	"errors"
 	"slices"
 	"time"
 
@@ -58,7 +57,8 @@ type Inbox struct {
 	unfinished map[string]*Attempt // messages that are stashed or have continuations, by OriginalID
 	senders    senderSet           // those whose messages the next reads look for
 	nudged     bool                // a read is scheduled
-	nudgers    []*actor.PID        // senders of the nudges that the next read answers
+	owesRead   bool                // a nudge that is not a repeat has arrived since the last read
+	nudgers    []*actor.PID        // senders of nudges, acknowledged once the next read's messages are handled
 	lastRead   time.Time
 	readUntil  time.Time // until then, the next page is read without waiting for the mailbox
 	scopes     []*scope  // those that no attempt is using
@@ -78,6 +78,7 @@ func (in *Inbox) Look(ctx actor.Context, m *statepb.Look) {
 	if m.GetTurnOf() != "" && ctx.Sender() != nil {
 		in.takeTurn(ctx, m)
 	} else if !in.accept(ctx, m.GetPiggyback()) {
+		in.owesRead = in.owesRead || !m.GetRepeat() && in.client.Effects.NoOutbox == nil
 		in.senders.add(sendersOf(m)...)
 		in.handleNudge(ctx)
 	}
@@ -111,13 +112,14 @@ func (p *Attempt) precedes(m *driver.Message) bool {
 	return p.From == m.From && !p.Delayed && !m.Delayed && !p.stashed && p.placeholder == nil
 }
 
-// handleNudge arranges a read of the inbox, which answers the nudge.
+// handleNudge acknowledges a nudge and arranges a read of the inbox. While the store is overloaded, the acknowledgment
+// waits until the messages are handled, which slows the sweeper down.
 func (in *Inbox) handleNudge(ctx actor.Context) {
 	switch {
 	case ctx.Sender() == nil:
-	case in.client.Effects.NoOutbox != nil:
+	case !in.client.Queues().Writes.Delayed() || in.client.Effects.NoOutbox != nil:
 		acknowledge(ctx.System(), ctx.Sender())
-	case in.client.Queues().Writes.Delayed() && !background.PastDeadline(ctx) && in.actor.Rejects(ctx):
+	case !background.PastDeadline(ctx) && in.actor.Rejects(ctx):
 		return
 	default:
 		in.nudgers = append(in.nudgers, ctx.Sender())
@@ -140,24 +142,6 @@ func (in *Inbox) handleNudge(ctx actor.Context) {
 // acknowledge answers a nudge. The reply reveals no state, so it need not wait for a save.
 func acknowledge(system *actor.System, nudger *actor.PID) {
 	_ = system.TrySend(nudger, &statepb.Done{}) // fails if the nudge has timed out
-}
-
-var errUnread = errors.New("state: the receiver could not read its posted messages, because it stopped or the store failed")
-
-func (in *Inbox) takeNudgers() (nudgers []*actor.PID) {
-	nudgers, in.nudgers = in.nudgers, nil
-	return nudgers
-}
-
-// answer acknowledges the nudges of nudgers, or fails them if err is not nil.
-func (in *Inbox) answer(nudgers []*actor.PID, err error) {
-	for _, nudger := range nudgers {
-		if err == nil {
-			acknowledge(in.home.System(), nudger)
-		} else {
-			_ = in.home.System().TrySend(nudger, err) // fails if the nudge has timed out
-		}
-	}
 }
 
 // readLater arranges a read for the messages of the given senders. Without any, it looks for those of all senders,
@@ -189,16 +173,18 @@ func (in *Inbox) readNow(waited time.Duration) {
 		in.readUntil = time.Now().Add(min(waited/4, time.Second))
 	}
 	hasRead := in.client.Effects.NoOutbox == nil && in.actor.Flush() && in.saveQueueing() && in.read(in.home, in.actor.Consumed())
-	switch nudgers := in.takeNudgers(); {
-	case !hasRead:
-		in.answer(nudgers, errUnread)
-	case len(nudgers) > 0 && in.client.Queues().Writes.Delayed(): // slow the sweeper down until the messages are handled
+	if !hasRead {
+		in.reportUnread()
+	}
+	in.owesRead = false
+	if nudgers := in.nudgers; len(nudgers) > 0 {
+		in.nudgers = nil
 		in.actor.Later(func() {
 			in.actor.Flush()
-			in.answer(nudgers, nil)
+			for _, nudger := range nudgers {
+				acknowledge(in.home.System(), nudger)
+			}
 		})
-	default:
-		in.answer(nudgers, nil)
 	}
 }
 

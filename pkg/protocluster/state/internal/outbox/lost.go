@@ -2,20 +2,20 @@ package outbox
 
 import (
 	"context"
-	"errors"
 	"time"
 
 	"github.com/protocluster/workshop/pkg/protocluster/cluster"
 	"github.com/protocluster/workshop/pkg/protocluster/internal/base/bridge"
-	"github.com/protocluster/workshop/pkg/protocluster/internal/base/grains"
 	"github.com/protocluster/workshop/pkg/protocluster/internal/gen/statepb"
 	"github.com/protocluster/workshop/pkg/protocluster/internal/inspect"
 	"github.com/protocluster/workshop/pkg/protocluster/state/internal/scan"
 )
 
-// A receiver acknowledges a nudge once it has read its inbox. A nudge that fails instead is lost. The pass over the whole outbox makes
-// up for that, but takes minutes behind a large backlog. So the member that sent the nudge repeats it, with the receiver's usual
-// backoff. That reads nothing from the outbox, so its cost doesn't depend on the backlog.
+// A nudge is lost if its receiver doesn't answer it, or answers but then fails to read its inbox. The pass over the whole outbox
+// makes up for that, but takes minutes behind a large backlog. So the member that sees the loss repeats the nudge, with the
+// receiver's usual backoff. That reads nothing from the outbox, so its cost doesn't depend on the backlog.
+//
+// The repeats always end: a sender makes at most maxRepeats, and a receiver never reports the loss of a repeat.
 
 // maxRepeats limits the repeats of one nudge, which then span at least half a minute.
 const maxRepeats = 6
@@ -26,26 +26,33 @@ type lostNudge struct {
 	repeats int // how many are left
 }
 
-// isLost reports whether a nudge that ended with err is worth repeating.
-func isLost(err error) bool { return err != nil && !errors.Is(err, grains.ErrNoState) }
-
 // deliver sends look to id, and has the sweeper repeat it if it is lost.
 func deliver(node *cluster.Cluster, id cluster.Identity, look *statepb.Look) {
 	node.System().Internal(bridge.Key{}).OnDone(NudgeWith(node, id, look), func(_ any, err error) {
-		if !isLost(err) {
-			return
-		}
-		senders := sendersOf(look)
-		if len(senders) == 0 {
-			senders = []cluster.Identity{{}} // stands for all
-		}
-		for _, from := range senders {
-			inspect.Of(node).LostNudges.Add(inspect.Nudge{To: inspect.Identity(id), From: inspect.Identity(from)})
+		if isUnanswered(err) {
+			reportLost(node, id, sendersOf(look))
 		}
 	})
 }
 
-// noteLost arranges for the given number of further nudges to id, until one succeeds.
+// reportLost has the sweeper nudge id about the given senders, or about all if there are none.
+func reportLost(node *cluster.Cluster, id cluster.Identity, senders []cluster.Identity) {
+	if len(senders) == 0 {
+		senders = []cluster.Identity{{}}
+	}
+	for _, from := range senders {
+		inspect.Of(node).LostNudges.Add(inspect.Nudge{To: inspect.Identity(id), From: inspect.Identity(from)})
+	}
+}
+
+// reportUnread is called when the inbox can't be read. It reports the loss of the nudges that were waiting for that.
+func (in *Inbox) reportUnread() {
+	if in.owesRead {
+		reportLost(in.client.Node(), in.client.ID(), in.senders.order)
+	}
+}
+
+// noteLost arranges for the given number of further nudges to id, until one is answered.
 func (n *nudger) noteLost(id cluster.Identity, repeats int, senders ...cluster.Identity) {
 	lost := n.lost[id]
 	if lost == nil {
@@ -82,7 +89,7 @@ func (s *sweeper) repeatLost(ctx context.Context) {
 		delete(s.lost, id)
 		if len(s.node.View().Hosts(id.Kind)) > 0 {
 			about := scan.Head{Key: scan.Key{To: id}}
-			s.send(sentNudge{about: about, senders: lost.senders.order, repeats: lost.repeats - 1}, false)
+			s.send(sentNudge{about: about, senders: lost.senders.order, isRepeat: true, repeats: lost.repeats - 1}, false)
 		}
 	}
 }

@@ -58,9 +58,10 @@ type nudger struct {
 
 // A sentNudge is a nudge about a deliverable message.
 type sentNudge struct {
-	about   scan.Head          // if it repeats a lost nudge, only To is set
-	senders []cluster.Identity // those that it names
-	repeats int                // how often it is repeated if it is lost
+	about    scan.Head          // of a repeat, only To is set
+	senders  []cluster.Identity // those that it names
+	isRepeat bool
+	repeats  int // how often it is repeated if it is lost
 
 	to     *receiver
 	result *actor.Future
@@ -158,7 +159,9 @@ func (n *nudger) send(sent sentNudge, onTime bool) *receiver {
 	r.sent = time.Now()
 	r.tries++
 	r.inFlight++
-	sent.to, sent.result = r, NudgeWith(n.node, id, lookFor(sent.senders...))
+	look := lookFor(sent.senders...)
+	look.Repeat = sent.isRepeat
+	sent.to, sent.result = r, NudgeWith(n.node, id, look)
 	if onTime {
 		n.others = append(n.others, sent)
 	} else {
@@ -211,7 +214,7 @@ func (n *nudger) collect(ctx context.Context, nudges []sentNudge) (inFlight []se
 		} else if !sent.to.known {
 			n.found++
 		}
-		if isLost(err) && sent.repeats > 0 {
+		if isUnanswered(err) && sent.repeats > 0 {
 			n.noteLost(sent.about.To, sent.repeats, sent.senders...)
 		}
 		sent.to.ended(err)
@@ -222,11 +225,16 @@ func (n *nudger) collect(ctx context.Context, nudges []sentNudge) (inFlight []se
 // ended starts the backoff after a nudge that ended with err.
 func (r *receiver) ended(err error) {
 	_, r.cannotStart = errors.AsType[*cluster.ActivationError](err)
-	_, answered := errors.AsType[*actor.ReplyError](err)
 	r.known = true
-	r.failing = err != nil && !answered
+	r.failing = isUnanswered(err)
 	r.inFlight--
 	r.next = r.sent.Add(backoff.Delay(r.tries, sweepEvery, r.maxBackoff()) - sweepEvery/2) // end midway between two sweeps
+}
+
+// isUnanswered reports whether a nudge that ended with err got no answer from its receiver.
+func isUnanswered(err error) bool {
+	_, answered := errors.AsType[*actor.ReplyError](err)
+	return err != nil && !answered
 }
 
 func (r *receiver) maxBackoff() time.Duration {

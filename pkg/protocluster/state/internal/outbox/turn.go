@@ -21,7 +21,7 @@ func (in *Inbox) awaitTurn(p *Attempt, r delivery.Row) {
 	}
 }
 
-// saveQueueing stores the holds that awaitTurn has collected, and reports whether it could. If not, the sweep nudges the actor again.
+// saveQueueing stores the holds that awaitTurn has collected, and reports whether it could. If not, a sweeper nudges the actor again.
 func (in *Inbox) saveQueueing() bool {
 	holds := in.queueing
 	in.queueing = nil
@@ -121,7 +121,7 @@ func (in *Inbox) endAttempt(p *Attempt) {
 
 // Abandon ends the attempts that are still in progress when the activation ends.
 func (in *Inbox) Abandon() {
-	in.answer(in.takeNudgers(), errUnread)
+	in.reportUnread()
 	var interrupted []*Attempt
 	for _, p := range in.watched {
 		interrupted = append(interrupted, p)
