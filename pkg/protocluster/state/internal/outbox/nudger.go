@@ -218,6 +218,9 @@ func (n *nudger) collect(ctx context.Context, nudges []sentNudge) (inFlight []se
 			n.noteLost(sent.about.To, sent.repeats, sent.senders...)
 		}
 		sent.to.ended(err)
+		if onlyRepeated := sent.to.message == ""; onlyRepeated && sent.repeats == 0 {
+			delete(n.receivers, sent.about.To) // the backoff of the repeats must not make the next pass skip the receiver
+		}
 	}
 	return inFlight
 }
