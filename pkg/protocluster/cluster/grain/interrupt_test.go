@@ -79,7 +79,9 @@ func TestAwait_RetriesARequestWhoseContinuationFailsAfterALapse(t *testing.T) {
 		}
 	}
 	detach := func(next cluster.CallFunc) cluster.CallFunc {
-		return func(ctx context.Context, call *cluster.Call) (any, error) { return next(context.WithoutCancel(ctx), call) }
+		return func(ctx context.Context, call *cluster.Call) (any, error) {
+			return next(context.WithoutCancel(ctx), call)
+		}
 	}
 	for name, filters := range map[string][]cluster.Filter{"no filter": nil, "a timeout": {timeout}, "no cancellation": {detach}} {
 		t.Run(name, func(t *testing.T) {
