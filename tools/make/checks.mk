@@ -23,10 +23,16 @@ SEQUENTIAL = $(shell $(GO) list $(SEALEDVIEW)/... ./pkg/protocluster/cluster/int
 SQLITE = $(shell $(GO) list $(addprefix ./pkg/protocluster/state/,sqlite internal/viewstore internal/released))
 
 # make test-race also runs these packages and tests without the detector, and make test-race-rest runs them with it. The packages are
-# state machines without goroutines, or run the go command. The tests simulate hours of a cluster, or count the pages that PostgreSQL reads.
+# state machines without goroutines, or run the go command. The tests simulate hours of a cluster, an overload or a large backlog.
 SLOW_PACKAGES = $(shell $(GO) list $(addprefix ./pkg/protocluster/state/internal/,commit outbox/dispatch) ./tools/docs ./tools/protogen)
-SLOW_TESTS := ^Test(WithLimit_(KeepsTheOrderForHours|OnlyAnAttemptUsesATurn|UsesItsAllowance)|ScheduleOn_BillsAYear|Pause_HoldsCallsUntilResumed|Cost)$$
-SLOW_TESTED = $(shell $(GO) list $(addprefix ./pkg/protocluster/,cluster/grain dashboard state/postgres))
+SLOW_NAMES := WithLimit_KeepsTheOrderForHours WithLimit_OnlyAnAttemptUsesATurn WithLimit_UsesItsAllowance ScheduleOn_BillsAYear \
+	Pause_HoldsCallsUntilResumed Work_EstimatesALargeBacklog Sweep_StuckReceiversDelayNoOther Nudge_BrokenReceiversCostLittle \
+	Nudge_RepeatsEnd Overload_MemberKeepsAnswering Overload_StoreRejectsNothingThatCanSucceed Queue_KeepsAnswering Cost
+SLOW_TESTS = ^Test($(shell printf '%s\n' $(SLOW_NAMES) | paste -sd '|' -))$$
+SLOW_TESTED = $(shell $(GO) list $(sort $(dir $(shell grep -rlE --include='*_test.go' '^func $(patsubst ^%$$,%,$(SLOW_TESTS))\W' ./pkg))))
+
+# The compiler, the linters and the tests all run faster with fewer garbage collections.
+lint vet test-race test-solutions: export GOGC ?= 300
 
 # By default a binary built with -race sleeps for a second before it exits. The tests wait for
 # their goroutines, so the delay finds nothing.
@@ -52,8 +58,8 @@ test-race: ## Run all short tests, including those that make test skips, with th
 	@$(if $(RACE),,echo 'No C compiler found; testing without the race detector.')
 	@$(PROGRESS) 'Compiling' $(GO) build -v $(RACE) $(PACKAGES)
 	@INTERVAL=30 $(PROGRESS) 'Testing' $(TEST) -short $(RACE) -skip='$(SLOW_TESTS)' $(filter-out $(SEQUENTIAL) $(SQLITE) $(SLOW_PACKAGES),$(TESTED))
-	$(TEST) -short $(SQLITE) $(SLOW_PACKAGES)
-	$(TEST) -short -run='$(SLOW_TESTS)' $(SLOW_TESTED)
+	$(TEST) -short -p=4 -skip='$(SLOW_TESTS)' $(SQLITE) $(SLOW_PACKAGES)
+	$(TEST) -short -p=4 -run='$(SLOW_TESTS)' $(SLOW_TESTED)
 	$(TEST) -short -tags=purego ./pkg/protocluster/actor/internal/dispatch
 test-race-rest: ## Use the race detector for the slow packages and tests that make test-race runs without it
 	$(TEST) -short $(RACE) $(SLOW_PACKAGES)
