@@ -48,11 +48,11 @@ REPEATED ?= ./pkg/...
 STATE_TESTED := ./pkg/protocluster/state $(addprefix ./pkg/protocluster/state/internal/,stored outbox reminder index journal dedupe)
 
 .PHONY: check soak weekly test-race test-race-rest test-long test-sqlite test-repeat
-check: ## Run the checks that CI runs on every change (needs Docker; installs missing Debian packages)
+check: ## Run the checks that CI runs on every change (installs missing Debian packages)
 	@.ci/run $(STEPS)
-soak: ## Run the long and randomized checks that CI runs nightly (same requirements)
+soak: ## Run the long and randomized checks that CI runs nightly (also needs Docker)
 	@.ci/run --soak $(STEPS)
-weekly: ## Run the remaining checks, which CI runs weekly (same requirements)
+weekly: ## Run the remaining checks, which CI runs weekly (also needs Docker)
 	@.ci/run --weekly $(STEPS)
 test-race: ## Run all short tests, including those that make test skips, with the race detector
 	@$(if $(RACE),,echo 'No C compiler found; testing without the race detector.')

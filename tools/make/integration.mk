@@ -19,12 +19,11 @@ INTEGRATION = GO=$(GO) VERSIONS='$(VERSIONS)' tools/scripts/test-integration.sh 
 test-integration: test-servers test-processes ## Run both of the next two targets, and the faults of make chaos-state once
 	@$(MAKE) chaos-state CHAOS=0
 test-servers: $(CONSUL) $(KUBERNETES) $(BIN)/kustomize $(RELEASED) $(PROMETHEUS) ## Test against real servers and the latest release
-	@$(INTEGRATION) -p=4 -parallel=8 -timeout=20m -run='$(call tests_in,$(SERVER_FILES))' -skip='$(SKIP)' \
-		$(shell $(GO) list -tags=integration $(SERVERS))
+	@$(INTEGRATION) -p=4 -parallel=8 -timeout=20m -run='$(call tests_in,$(SERVER_FILES))' $(shell $(GO) list -tags=integration $(SERVERS))
 test-processes: $(CONSUL) $(KUBERNETES) ## Inject faults into real processes, for CHAOS and longer
 	@CHAOS=$(CHAOS) $(INTEGRATION) -timeout=0 -skip='^Test(Promotion|StateChaos)$$' $(PROCESSES)
-test-releases: ## Test clusters that mix this version with each release
-	@$(MAKE) test-servers RELEASES=all SERVER_FILES='$(wildcard ./cmd/member/mixed_*_test.go)'
+test-releases: $(CONSUL) $(RELEASED) ## Test clusters that mix this version with RELEASES
+	@$(INTEGRATION) -parallel=8 -timeout=20m -run='$(call tests_in,$(wildcard cmd/member/mixed_*_test.go))' ./cmd/member
 test-promotion: ## Promote a PostgreSQL standby under load, and print the time until saves resume (2 min)
 	$(GO) test $(RACE) -v -count=1 -tags=integration -timeout=10m -run='^TestPromotion$$' $(PROCESSES)
 chaos: $(if $(filter postgres pgbouncer sqlite,$(STORE)),,$(CONSUL) $(KUBERNETES)) ## Inject faults into a cluster on STORE for CHAOS
