@@ -76,35 +76,33 @@ func (c *Client) Read(ctx context.Context, f func(ctx context.Context) error) er
 	if c.onRead != nil {
 		defer c.onRead(time.Now())
 	}
-	return c.call(ctx, &c.queues.Reads, Retry, f)
+	return c.call(ctx, &c.queues.Reads, true, f)
 }
 
 // Write calls f, which writes to the store, with retries.
 func (c *Client) Write(ctx context.Context, f func(ctx context.Context) error) error {
-	return c.call(ctx, &c.queues.Writes, Retry, f)
+	return c.call(ctx, &c.queues.Writes, true, f)
 }
 
 // WriteOnce is like Write, but makes a single attempt.
 func (c *Client) WriteOnce(ctx context.Context, f func(ctx context.Context) error) error {
-	return c.call(ctx, &c.queues.Writes, func(ctx context.Context, q *admission.Calls, f func(context.Context) error) error {
-		return attempt(ctx, q, AttemptTimeout, f)
-	}, f)
+	return c.call(ctx, &c.queues.Writes, false, f)
 }
 
-// A strategy decides how often to attempt f, which is one of the calls q.
-type strategy func(ctx context.Context, q *admission.Calls, f func(ctx context.Context) error) error
-
-// call attempts f as one of the calls q. Another worker runs the other actors meanwhile.
-func (c *Client) call(ctx context.Context, q *admission.Calls, try strategy, f func(ctx context.Context) error) error {
+// call calls f as one of the calls q, with or without retries. Another worker runs the other actors meanwhile.
+func (c *Client) call(ctx context.Context, q *admission.Calls, retries bool, f func(ctx context.Context) error) error {
 	defer c.node.System().Internal(bridge.Key{}).Yield(ctx)()
-	err := try(context.WithoutCancel(ctx), q, func(ctx context.Context) error {
+	observed := func(ctx context.Context) error {
 		err := Observe(c.node, f(ctx))
 		if err != nil && !errors.Is(err, driver.ErrStale) && !errors.Is(err, driver.ErrDuplicate) {
 			c.Warn("state: store call failed; requests that need the store are delayed or failing", "error", err)
 		}
 		return err
-	})
-	return wire.StoreError(err)
+	}
+	if retries {
+		return wire.StoreError(Retry(context.WithoutCancel(ctx), q, observed))
+	}
+	return wire.StoreError(attempt(context.WithoutCancel(ctx), q, AttemptTimeout, observed))
 }
 
 // Warn logs a warning, unless the kind has logged one within the last WarnEvery.

@@ -88,7 +88,8 @@ func (w *workingCopy) saveOverdueSnapshot(ctx context.Context) {
 		return
 	}
 	p := w.prepare(&changes{state: snapshot, hasState: true})
-	err := w.write(ctx, p, w.client.WriteOnce) // the client logs the store's errors
+	p.once = true
+	err := w.write(ctx, p) // the client logs the store's errors
 	if mayBeWritten := err != nil && !errors.Is(err, actor.ErrNotDelivered) && !errors.Is(err, driver.ErrRefused); mayBeWritten {
 		w.unsettled = &p
 	}
@@ -257,11 +258,12 @@ func (w *workingCopy) complete(c *changes, usable bool) {
 func (w *workingCopy) save(ctx context.Context, from *changes) error {
 	if p := w.unsettled; p != nil {
 		w.unsettled = nil
-		if err := w.write(ctx, *p, w.client.Write); err != nil && !errors.Is(err, driver.ErrRefused) {
+		p.once = false
+		if err := w.write(ctx, *p); err != nil && !errors.Is(err, driver.ErrRefused) {
 			return err
 		}
 	}
-	return w.write(ctx, w.prepare(from), w.client.Write)
+	return w.write(ctx, w.prepare(from))
 }
 
 // A preparedSave is a transaction that follows the stored version. Writing it again has no further effect.
@@ -269,6 +271,7 @@ type preparedSave struct {
 	change *driver.Change
 	erase  bool
 	after  journal.Tally
+	once   bool // write makes a single attempt
 }
 
 func (w *workingCopy) prepare(from *changes) preparedSave {
@@ -284,17 +287,22 @@ func (w *workingCopy) prepare(from *changes) preparedSave {
 	return p
 }
 
-// write writes p through call, which is a method of the client.
-func (w *workingCopy) write(ctx context.Context, p preparedSave, call func(context.Context, func(context.Context) error) error) error {
+func (w *workingCopy) write(ctx context.Context, p preparedSave) error {
 	c := p.change
 	ctx, check := outbox.BeforeSave(ctx, w.client.Store, c)
 	began, erase := time.Now(), p.erase
-	err := call(ctx, func(ctx context.Context) error {
+	send := func(ctx context.Context) error {
 		if erase {
 			return w.client.Store.(driver.Eraser).Erase(ctx, c)
 		}
 		return w.client.Store.Save(ctx, c)
-	})
+	}
+	var err error
+	if p.once {
+		err = w.client.WriteOnce(ctx, send)
+	} else {
+		err = w.client.Write(ctx, send)
+	}
 	w.saveTook = time.Since(began)
 	inspect.Of(w.client.Node()).Saves.Add(w.saveTook)
 	if err != nil {
