@@ -64,7 +64,7 @@ var layers = []layer{
 	// The parts of a node. None of them imports cluster.
 	{pkg: "cluster/internal/roster", base: "latest", ours: []string{"actor", "internal/sealedview"}},
 	{pkg: "cluster/internal/activation", base: "background backoff bridge grains logs", ours: part()},
-	{pkg: "cluster/internal/ownership", base: "background bridge latest mpsc", ours: part("cluster/internal/activation", "remote", "internal/membership/family", "cluster/internal/gossip",
+	{pkg: "cluster/internal/ownership", base: "background backoff bridge latest mpsc", ours: part("cluster/internal/activation", "remote", "internal/membership/family", "cluster/internal/gossip",
 		"internal/membership", "cluster/internal/memo", "internal/sealedview")},
 	{pkg: "cluster/internal/directory", base: "background bridge grains latest logs timers", ours: part("cluster/internal/activation", "remote")},
 	{pkg: "cluster/internal/peers", base: "background bridge latest logs", ours: part("cluster/internal/activation", "remote", "cluster/internal/gossip"), modules: []string{protobuf, shared + "grainoptions"}},
@@ -76,7 +76,7 @@ var layers = []layer{
 	},
 	{pkg: "internal/census", ours: []string{"actor", "cluster", "internal/delivery", "internal/gen/", "internal/inspect"}},
 	{pkg: "cluster/parent", base: "logs", ours: []string{"internal/membership/family", "internal/gen/"}, modules: []string{grpc, "golang.org/x/sys/"}},
-	{pkg: "cluster/grain", base: "bridge grains", ours: []string{"actor", "cluster", "cluster/internal/activation", "cluster/internal/grpcstatus", "internal/gen/"}, modules: []string{protobuf, shared + "grainoptions"}},
+	{pkg: "cluster/grain", base: "bridge grains", ours: []string{"actor", "cluster", "cluster/internal/activation", "cluster/internal/grpcstatus", "internal/gen/", "internal/inspect"}, modules: []string{protobuf, shared + "grainoptions"}},
 	{pkg: "cluster/grain/grainpb", modules: []string{protobuf}},
 	{pkg: "cluster/grain/internal/gen/", ours: []string{"cluster", "cluster/grain/"}, modules: []string{protobuf}},
 	{pkg: "internal/example/gen/", ours: []string{"cluster", "cluster/grain/"}, modules: []string{protobuf}},

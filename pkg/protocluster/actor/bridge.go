@@ -6,6 +6,7 @@ import (
 
 	"github.com/protocluster/workshop/pkg/protocluster/internal/base/admission"
 	"github.com/protocluster/workshop/pkg/protocluster/internal/base/bridge"
+	"github.com/protocluster/workshop/pkg/protocluster/internal/base/grains"
 )
 
 // Internal gives the other packages of this library access to operations that programs do
@@ -74,9 +75,11 @@ func (i internals) Suspend(pid *PID) { i.s.suspend(pid) }
 
 func (i internals) Finish(pid *PID) { i.s.finishActor(pid) }
 
-func (i internals) Interrupt(pid *PID) { i.s.interrupt(pid) }
+func (i internals) Interrupt(pid *PID, upTo grains.Await) { i.s.interrupt(pid, upTo) }
 
-func (i internals) AllowInterrupt(c Context, interrupted func()) { c.cell.allowInterrupt(interrupted) }
+func (i internals) AllowInterrupt(c Context, class grains.Await, interrupted func()) {
+	c.cell.allowInterrupt(class, interrupted)
+}
 
 // NewScope returns a context for WithScope, which is also canceled when the actor of c is stopped or suspended.
 func (i internals) NewScope(c Context) (context.Context, context.CancelCauseFunc) {

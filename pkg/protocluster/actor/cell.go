@@ -119,7 +119,7 @@ type extras struct {
 	reason    error // the failure that is stopping the actor, if any
 	failed    bool  // it had failed when told to stop, so its state may be inconsistent
 
-	interrupted bool // see System.interrupt
+	interrupted grains.Await // see System.interrupt
 }
 
 // ensureExtras returns c.extras, allocating it if necessary.

@@ -1,23 +1,33 @@
 package actor
 
-import "slices"
+import (
+	"slices"
 
-// allowInterrupt marks the continuation that the handler has just registered as one whose message will be delivered
-// again if it never runs. The actor calls interrupted if an interrupt drops it.
-func (c *cell) allowInterrupt(interrupted func()) {
-	c.extras.pending[len(c.extras.pending)-1].interrupted = interrupted
+	"github.com/protocluster/workshop/pkg/protocluster/internal/base/grains"
+)
+
+// allowInterrupt sets the class of the continuation that the handler has just registered, whose message will be delivered
+// again if it never runs. The actor calls interrupted if it gives up on the continuation.
+func (c *cell) allowInterrupt(class grains.Await, interrupted func()) {
+	k := c.extras.pending[len(c.extras.pending)-1]
+	k.class, k.interrupted = class, interrupted
 }
 
-// interrupt keeps a graceful stop of a local actor from waiting for the continuations that allow it. It neither begins
-// a stop nor cuts any other work short.
-func (s *System) interrupt(pid *PID) {
+// interrupt keeps a graceful stop of a local actor from waiting for the continuations of the classes up to the given one.
+// It neither begins a stop nor cuts any other work short.
+func (s *System) interrupt(pid *PID, upTo grains.Await) {
 	if c := s.local(pid); c != nil {
-		c.postSystem(inTurn(func() { c.ensureExtras().interrupted = true }))
+		c.postSystem(inTurn(func() { c.ensureExtras().interrupted = max(c.ensureExtras().interrupted, upTo) }))
 	}
 }
 
-// mayInterrupt reports whether a finishing actor waits only for continuations that an interrupt has given up on.
+// givesUp reports whether a graceful stop no longer waits for k. It never waits for deferred work.
+func (c *cell) givesUp(k *continuation) bool {
+	return k.class != grains.NotRetried && k.class <= max(c.extras.interrupted, grains.Deferred)
+}
+
+// mayInterrupt reports whether a finishing actor waits only for continuations that it has given up on.
 func (c *cell) mayInterrupt() bool {
-	needed := func(k *continuation) bool { return k.interrupted == nil }
-	return c.extras.interrupted && !c.awaitsChildren() && !c.keepsReplies() && !slices.ContainsFunc(c.extras.pending, needed)
+	needed := func(k *continuation) bool { return !c.givesUp(k) }
+	return !slices.ContainsFunc(c.extras.pending, needed) && !c.awaitsChildren() && !c.keepsReplies()
 }

@@ -3,6 +3,8 @@ package actor
 import (
 	"fmt"
 	"time"
+
+	"github.com/protocluster/workshop/pkg/protocluster/internal/base/grains"
 )
 
 // finishTimeout limits how long a poisoned actor waits for its continuations, since a
@@ -32,11 +34,12 @@ type continuation struct {
 	then        Continuation
 	value       any
 	err         error
-	sender      *PID   // the original message's sender, which may be waiting for a reply
-	number      uint64 // belongs to that message
-	incarnation uint64 // the instance that registered the continuation
-	place       int    // index in its continuations set
-	interrupted func() // if non-nil, an interrupt may drop the continuation, and then calls this
+	sender      *PID         // the original message's sender, which may be waiting for a reply
+	number      uint64       // belongs to that message
+	incarnation uint64       // the instance that registered the continuation
+	place       int          // index in its continuations set
+	class       grains.Await // see cell.allowInterrupt
+	interrupted func()       // called if the actor gives up on the continuation; may be nil
 }
 
 // continuations is an unordered set with constant-time insertion and removal.
@@ -105,7 +108,7 @@ func (c *cell) abandon() {
 		return
 	}
 	for _, k := range c.extras.pending {
-		if c.extras.interrupted && k.interrupted != nil {
+		if c.givesUp(k) && k.interrupted != nil {
 			k.interrupted()
 		}
 		if k.sender.IsFuture() {

@@ -21,7 +21,7 @@ import (
 const (
 	// closeTimeout limits the final shutdown steps, which cannot be canceled.
 	closeTimeout = 5 * time.Second
-	// leaveTimeout limits a Leave called from a handler whose context has no deadline.
+	// leaveTimeout limits a Leave called from a handler whose context has no deadline, unless the drain time is longer.
 	leaveTimeout = 30 * time.Second
 )
 
@@ -130,7 +130,7 @@ func (c *Cluster) start(ctx context.Context, client bool) error {
 // Leave gracefully removes the node from the cluster. It notifies the other members,
 // hands off its identities, lets its virtual actors handle or forward their queued messages, waits
 // for its own calls in flight, withdraws from the provider and shuts down the actor
-// system.
+// system. Grains with posted or scheduled calls in grain.Await move once those have ended; see [WithDrainTime].
 //
 // Just before ctx's deadline, Leave cancels the handlers and continuations that it is still
 // waiting for. If ctx is done first, Leave stops waiting and returns within a few seconds.
@@ -140,8 +140,8 @@ func (c *Cluster) start(ctx context.Context, client bool) error {
 // A message or event handler cannot wait for its own node to stop. When called from one,
 // Leave starts the shutdown in the background and returns nil. In a message handler it
 // first waits 100ms for the news to spread, and the handler can still respond. The node
-// leaves after the handler has returned, within ctx's deadline or 30 seconds if there is
-// none. Errors are logged, and are also returned by a later call to Leave or Close.
+// leaves after the handler has returned, within ctx's deadline or, if there is none, the longer of
+// 30 seconds and the drain time. Errors are logged, and are also returned by a later call to Leave or Close.
 func (c *Cluster) Leave(ctx context.Context) error {
 	if c.calledFromHandler() {
 		c.leaveLater(ctx, true)
@@ -174,7 +174,7 @@ func (c *Cluster) calledFromHandler() bool {
 func (c *Cluster) leaveLater(ctx context.Context, drain bool) {
 	deadline, ok := ctx.Deadline()
 	if !ok {
-		deadline = time.Now().Add(leaveTimeout)
+		deadline = time.Now().Add(max(leaveTimeout, c.config.drainTime()))
 	}
 	ctx, cancel := context.WithDeadline(context.WithoutCancel(ctx), deadline) // the shutdown outlives the handler
 	go func() {

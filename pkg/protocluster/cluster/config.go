@@ -37,6 +37,9 @@ type Config struct {
 	// RequestTimeout limits a request, send or lookup whose context has no deadline. Zero
 	// means 5 seconds.
 	RequestTimeout time.Duration
+	// DrainTime is how long a grain that has to move stays for its running calls; see
+	// [WithDrainTime]. Zero means 10 seconds.
+	DrainTime time.Duration
 	// GossipInterval is how often a member gossips its load. Zero means 1 second.
 	GossipInterval time.Duration
 	// MaxIdentityBytes limits the length of an identity; see
@@ -87,6 +90,11 @@ func WithWeight(w float64) Option { return func(c *Config) { c.Weight = w } }
 // 5 seconds.
 func WithRequestTimeout(d time.Duration) Option { return func(c *Config) { c.RequestTimeout = d } }
 
+// WithDrainTime sets how long a strict grain that has to move stays on this member for its posted and scheduled calls
+// in grain.Await. Calls that take longer are interrupted and run again. It applies when members join as well as when
+// this one leaves, but a stay also ends a second before the deadline of [Cluster.Leave]. Zero means 10 seconds.
+func WithDrainTime(d time.Duration) Option { return func(c *Config) { c.DrainTime = d } }
+
 // WithGossipInterval sets how often a member gossips its load. Zero means 1 second.
 func WithGossipInterval(d time.Duration) Option { return func(c *Config) { c.GossipInterval = d } }
 
@@ -124,7 +132,7 @@ func (c *Config) Validate() error {
 	missing(isNil(c.Provider), "no provider is configured; use one such as automanaged.New()")
 	missing(isNil(c.Lookup), "no identity lookup is configured; use one such as disthash.New()")
 	missing(c.Remote == nil, "no remote is configured; use one such as remote.Configure(\"127.0.0.1\", 0)")
-	missing(c.RequestTimeout < 0 || c.GossipInterval < 0, "a timeout or interval is negative; use 0 for the default")
+	missing(c.RequestTimeout < 0 || c.DrainTime < 0 || c.GossipInterval < 0, "a timeout or interval is negative; use 0 for the default")
 	missing(c.MaxIdentityBytes < 0 || c.MaxHeaderBytes < 0, "a size limit is negative; use 0 for the default")
 	missing(!(c.Weight >= 0 && c.Weight <= 1e6), "the weight must be between 0 and 1,000,000 (0 means 1)")
 	noFilter := func(f Filter) bool { return f == nil }
@@ -141,6 +149,7 @@ func (c *Config) Validate() error {
 }
 
 func (c *Config) requestTimeout() time.Duration { return cmp.Or(c.RequestTimeout, 5*time.Second) }
+func (c *Config) drainTime() time.Duration      { return cmp.Or(c.DrainTime, 10*time.Second) }
 func (c *Config) gossipInterval() time.Duration { return cmp.Or(c.GossipInterval, time.Second) }
 
 const (

@@ -60,7 +60,8 @@ type Host interface {
 	// Activate returns the PID of id's activation on this node, starting it if necessary.
 	// It first waits for any activation on a previous owner to stop, and returns once the
 	// new one has started. Concurrent callers share the result. After a failed start, the
-	// next one is delayed briefly.
+	// next one is delayed briefly. While a strict activation stays on a previous owner (see
+	// [WithDrainTime]), Activate returns its PID there.
 	//
 	// If the [Router] moves id to another member in the meantime, the error is a
 	// [*MovedError]. If id is of a strict kind and this member may not activate it, the

@@ -153,7 +153,10 @@ func (n *node) awaitView(ctx context.Context, missing string, is func(*roster.Vi
 func (n *node) handOff(ctx context.Context) error {
 	var errs []error
 	if !n.roster.Client {
+		interrupted := &inspect.Of(n.cluster).Interrupted
+		before := interrupted.Load()
 		errs = append(errs, n.announceLeave(ctx), n.table.Drain(ctx))
+		n.follower.BequeathInterruptions(interrupted.Load() - before)
 		background.Sleep(ctx, forwardFor)
 		n.handedOff = true
 	}

@@ -33,6 +33,6 @@ func TestRoster_MirrorsPublicTypes(t *testing.T) {
 	assert.ElementsMatch(t, fieldsOf(t, member), fieldsOf(t, member.internal()))
 
 	want, mirror := View{Epoch: 3, Members: []Member{member}}, roster.View{Epoch: 3, Members: []roster.Member{member.internal()}}
-	assert.ElementsMatch(t, fieldsOf(t, want), fieldsOf(t, mirror, "Stamp", "Public"))
+	assert.ElementsMatch(t, fieldsOf(t, want), fieldsOf(t, mirror, "Stamp", "Removed", "Public"))
 	assert.Equal(t, &want, exportView(&mirror))
 }

@@ -67,7 +67,7 @@ func (n *node) open(ctx context.Context) (err error) {
 		return err
 	}
 	endpoint := &peers.Endpoint{Config: n.follower.Config, Follower: n.follower, Contracts: n.contracts,
-		Locate: n.directory.Answer, Release: n.owners.Release}
+		Interrupted: &inspect.Of(n.cluster).Interrupted, Locate: n.directory.Answer, Release: n.owners.Release}
 	n.endpoint, err = n.system.SpawnNamed(actor.PropsFromFunc(endpoint.Receive), roster.EndpointName)
 	n.system.Internal(bridge.Key{}).HandleMissing(grains.Prefix, n.table.Parking.Park)
 	n.system.Internal(bridge.Key{}).HandleMissing(grains.Direct, func(name string, e actor.Envelope) bool {
@@ -97,12 +97,13 @@ func (n *node) wireActivations(kinds []Kind) {
 		System: n.system, Roster: n.roster, Tasks: n.tasks, Forwarding: n.forwarding, Counters: n.stats, Errors: errs, Host: n.cluster,
 		Check:  func(id activation.Identity) error { return n.config.checkIdentity(Identity(id)) },
 		Forget: func(id activation.Identity, pid *actor.PID) { n.directory.Forget(id, pid) },
-		Locate: n.locate, Size: n.sizeOf,
+		Locate: n.locate, Size: n.sizeOf, DrainTime: n.config.drainTime(),
 		MaxBytes: func(kind string) int { return cmp.Or(maxBytes[kind], defaultMaxQueuedBytes) },
 	}, hosted)
 	n.owners = ownership.New(ownership.Config{
 		Name: n.config.Name, System: n.system, Roster: n.roster, Table: n.table, Tasks: n.tasks, Errors: errs,
-		Quiet: 3 * n.config.gossipInterval(),
+		Quiet:            3 * n.config.gossipInterval(),
+		NoteDeduplicates: func(kind, address string) { n.directory.NoteDeduplicates(kind, address) },
 	})
 	n.directory = directory.New(directory.Config{
 		System: n.system, Roster: n.roster, Table: n.table, Tasks: n.tasks, Counters: n.stats, Owners: n.owners, Errors: errs,

@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"net/http"
 	"strconv"
+	"sync"
 	"testing"
 	"time"
 
@@ -134,4 +135,18 @@ func TestWork_EstimatesALargeBacklog(t *testing.T) {
 		testkit.Advance(21 * time.Second)
 		assert.Regexp(t, `Healthy: .*; ~\d\d,000 calls of billing.Order.Charge wait for its limit, and need about 1\d d`, s.admin("members", "", ""))
 	}, chargeLimit(state.Limit{PerSecond: 1.0 / 60}))
+}
+
+func TestInspect_ShowsAStay(t *testing.T) {
+	shopping(t, func(t *testing.T, s *shop) {
+		s.place("1", hungCents)
+		ids, _ := s.calls("1")
+		host := s.NodeOf(s.Node(0), billingpb.OrderGrainID("1"))
+		var leaving sync.WaitGroup
+		defer leaving.Wait()
+		leaving.Go(func() { assert.NoError(t, s.Node(host).Leave(t.Context())) })
+		testkit.Advance(3 * time.Second)
+		const stays = `It has to move, but is staying for a call of Charge \(ID %s, running for .+\), until \d\d:\d\d:\d\d UTC at the latest \(in 7`
+		assert.Regexp(t, fmt.Sprintf(stays, ids[0]), s.inspect(orderKind+"/1"))
+	})
 }

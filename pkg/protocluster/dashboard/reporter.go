@@ -241,6 +241,10 @@ func (r *Reporter) find(request *dashboardpb.FindRequest) *dashboardpb.FindReply
 	if reply.Failure, reply.KindFailure = reportFailure(status.Failure), reportFailure(status.Kind); reply.KindFailure != nil {
 		reply.DiscardedAge = int64(time.Since(status.Discarded))
 	}
+	if s := status.Stay; s.Calls > 0 {
+		reply.Stay = &dashboardpb.Stay{Calls: uint64(s.Calls), Method: field(s.Method), Id: field(s.ID),
+			Age: int64(time.Since(s.Began)), Left: int64(time.Until(s.Until))}
+	}
 	found := r.journal.Find(id)
 	for i := range found[:min(len(found), maxFound)] {
 		reply.Activations = append(reply.Activations, r.reportActivation(&found[i]))

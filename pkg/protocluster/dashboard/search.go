@@ -8,6 +8,7 @@ import (
 
 	"github.com/protocluster/workshop/pkg/protocluster/cluster"
 	"github.com/protocluster/workshop/pkg/protocluster/dashboard/internal/journal"
+	"github.com/protocluster/workshop/pkg/protocluster/internal/gen/dashboardpb"
 )
 
 // staleFailure is the age from which a failed start is reported in the past tense. It exceeds the longest backoff.
@@ -61,10 +62,25 @@ func (r *Reporter) newSearchResult(id cluster.Identity, activations []activation
 		Stays: append([]activationInfo{}, activations...), Unasked: seen.unasked, Failure: seen.failure,
 	}
 	f.summarize(seen.starting)
+	if seen.stay != nil && f.Where != "" {
+		f.Answer += describeStay(seen.stay)
+	}
 	if f.Where == "" && len(r.node.Load().View().Members) > 0 && !r.isHosted(id.Kind) {
 		f.Answer = fmt.Sprintf("%s can't start: no member hosts kind %s", f.Identity, shorten(id.Kind))
 	}
 	return f
+}
+
+// describeStay continues the sentence that says where a staying activation is.
+func describeStay(s *dashboardpb.Stay) string {
+	others := ""
+	if s.GetCalls() > 1 {
+		others = " and " + number(s.GetCalls()-1, "later call", "later calls")
+	}
+	left := max(time.Duration(s.GetLeft()), 0)
+	return fmt.Sprintf(". It has to move, but is staying for a call of %s (ID %s, running for %s)%s, until %s at the latest (in %s)",
+		shorten(s.GetMethod()), shorten(s.GetId()), span(time.Duration(s.GetAge()).Seconds()), others,
+		time.Now().Add(left).UTC().Format("15:04:05 UTC"), span(left.Seconds()))
 }
 
 // summarize sets Where and the one-sentence Answer. The argument names a member on which the identity is starting.

@@ -1,6 +1,7 @@
 package dashboard
 
 import (
+	"cmp"
 	"context"
 	"slices"
 	"sync"
@@ -18,6 +19,7 @@ type sighting struct {
 	kind     *kindFailure     // nil unless a member has lately discarded failures of the kind
 	starting string           // name of a member on which an activation has not finished starting
 	queued   uint64
+	stay     *dashboardpb.Stay // nil unless the activation is staying
 }
 
 // find queries all responding members concurrently.
@@ -66,6 +68,7 @@ func (s *sighting) add(m memberInfo, kind string, reply *dashboardpb.FindReply, 
 	if s.queued += reply.GetQueued(); reply.GetStarting() {
 		s.starting = m.Name
 	}
+	s.stay = cmp.Or(reply.GetStay(), s.stay)
 	if f := reply.GetFailure(); f != nil {
 		if last := now.Add(-time.Duration(f.GetAge())); s.failure == nil || last.After(s.failure.Last) {
 			s.failure = &startFailure{Member: m.Name, Times: f.GetTimes(), Last: last, Error: field(f.GetError())}

@@ -66,6 +66,9 @@ func memberMetrics() []metric {
 			values: func(now *scrapeState) map[string]float64 { return one(now.stats.Activations) }},
 		{name: "activations_displaced_total", help: "Activations stopped because their identity moved to another member.", counter: true,
 			values: func(now *scrapeState) map[string]float64 { return one(now.stats.Displaced) }},
+		{name: "calls_interrupted_total", counter: true,
+			help:   "Posted and scheduled calls that a move interrupted in grain.Await. A leaving member passes its count to another.",
+			values: func(now *scrapeState) map[string]float64 { return one(now.measured.Interrupted.Load()) }},
 	}
 }
 

@@ -146,7 +146,8 @@ func (c *config) flags() *flag.FlagSet {
 	flags.StringVar(&c.store, "store", d.store, "`database` for the virtual actors' state: a SQLite file shared by members on "+
 		"one machine, or a PostgreSQL URL or connection string; if empty, state is kept in memory")
 	flags.TextVar(&c.logLevel, "log-level", slog.LevelInfo, "minimum log `level`: debug, info, warn or error")
-	flags.DurationVar(&c.drain, "drain", c.drain, "maximum `duration` of the handoff of virtual actors at shutdown")
+	flags.DurationVar(&c.drain, "drain", c.drain,
+		"maximum `duration` of the handoff at shutdown, and of a moving grain's wait for its running calls")
 	flags.BoolVar(&c.parent, "parent", false, "run the member as a child process and report its exit to the other "+
 		"members, which then fail over immediately instead of after a second")
 	flags.StringVar(&c.probe, "probe", "", "check a `target` and exit: for a member's host:port, exit with status 0 if "+
@@ -196,6 +197,7 @@ func (c *config) clusterConfig(ctx context.Context) (*cluster.Config, error) {
 	}
 	at := remote.Configure(host, port, remote.WithAdvertised(c.advertise), remote.WithTLS(secure))
 	return cluster.Configure(c.cluster, provider, lookup, at, cluster.WithKinds(kinds...),
+		cluster.WithDrainTime(max(c.drain, time.Millisecond)), // zero would mean the default
 		cluster.WithMaxIdentityBytes(c.limits.maxIdentityBytes)).With(c.program.Cluster...), nil
 }
 

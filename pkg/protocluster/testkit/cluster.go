@@ -39,12 +39,13 @@ type Cluster struct {
 type Node struct {
 	*cluster.Cluster
 
-	host string
-	id   string
-	gone bool
-	life *lifeline
-	rig  *rig.Node
-	opts *[]cluster.Option // with which Skip starts it again; a pointer keeps Node comparable
+	host  string
+	id    string
+	gone  bool
+	drain time.Duration // its Config.DrainTime
+	life  *lifeline
+	rig   *rig.Node
+	opts  *[]cluster.Option // with which Skip starts it again; a pointer keeps Node comparable
 }
 
 // A ClusterOption configures a [Cluster].
@@ -196,7 +197,7 @@ func (c *Cluster) node(i int, opts []cluster.Option) *Node {
 	if !c.config.shared {
 		config = copying(config, c.log)
 	}
-	n.Cluster = cluster.New(system, config)
+	n.Cluster, n.drain = cluster.New(system, config), config.DrainTime
 	n.rig.Cluster = n.Cluster
 	return n
 }
@@ -211,10 +212,10 @@ func (c *Cluster) log(text string) {
 }
 
 // Leave makes node i leave gracefully. It fails the test if that takes more than a
-// minute.
+// minute beyond the time that [cluster.WithDrainTime] has set.
 func (c *Cluster) Leave(i int) {
 	c.t.Helper()
-	ctx, cancel := context.WithTimeout(c.t.Context(), rig.SettleTime)
+	ctx, cancel := context.WithTimeout(c.t.Context(), rig.SettleTime+c.nodes[i].drain)
 	defer cancel()
 	if err := c.nodes[i].Leave(ctx); err != nil {
 		c.t.Errorf("node %d failed to leave: %v", i, err)

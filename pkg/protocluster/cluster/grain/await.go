@@ -9,6 +9,7 @@ import (
 	"github.com/protocluster/workshop/pkg/protocluster/actor"
 	"github.com/protocluster/workshop/pkg/protocluster/internal/base/bridge"
 	"github.com/protocluster/workshop/pkg/protocluster/internal/base/grains"
+	"github.com/protocluster/workshop/pkg/protocluster/internal/inspect"
 )
 
 // Await makes a slow call without blocking the grain. A unary method must return its results unchanged:
@@ -27,10 +28,14 @@ import (
 // With persistent state, only the continuation may change the state, post or schedule. Otherwise the call fails, and work
 // does not start. The method can therefore run again after an error or a crash, and still takes effect once.
 //
-// The call of a grain with state.Durable is interrupted when its member's lease lapses, or 1.5 seconds after the grain
-// has begun to move or its member to leave. The context of work is canceled, the continuation is skipped, a warning is
-// logged, and the call runs again, which does not count as a failure. A direct call is retried within its deadline. A
-// posted call that an operator drops is interrupted too, and does not run again.
+// When members join or leave, a strict grain stays on its member until its posted and scheduled calls in Await have ended, for
+// up to the drain time; see cluster.WithDrainTime. If another such call reaches Await meanwhile, its work does not start, and
+// its method runs again after the move.
+//
+// The call of a grain with state.Durable is interrupted when its member's lease lapses, or when it outlasts the stay. A direct
+// call, or one of an eventual kind, gets 1.5 seconds once the grain moves. The context of work is canceled, the continuation is
+// skipped, a warning is logged, and the call runs again, which does not count as a failure. A direct call is retried within its
+// deadline. A posted call that an operator drops is interrupted too, and does not run again.
 //
 // Work that was cut short must return an error. If it returns nil after a lapse, that is its result: the continuation
 // runs, but its context is already canceled. If the continuation or the work of a further Await then returns an error, the
@@ -43,13 +48,14 @@ func Await[V any, R proto.Message](
 ) (R, error) {
 	var none R
 	var abandoned context.Context
+	class := grains.NotRetried
 	if steps, ok := ctx.Value(grains.StateKey{}).(grains.Steps); ok {
 		var err error
-		if abandoned, err = steps.Await(ctx); err != nil {
+		if abandoned, class, err = steps.Await(ctx); err != nil {
 			return none, err
 		}
 	}
-	actor.Reenter(ctx.Context, untilAbandoned(abandoned, work), func(value V, err error) {
+	actor.Reenter(ctx.Context, workOf(class, abandoned, work), func(value V, err error) {
 		reply, err := then(value, err)
 		if err != nil {
 			respond(ctx.Context, nil, err)
@@ -57,19 +63,21 @@ func Await[V any, R proto.Message](
 		}
 		respond(ctx.Context, copyOf(orEmpty(reply)), nil)
 	})
-	if abandoned != nil {
-		allowInterrupt(ctx)
-	}
+	allowInterrupt(ctx, class)
 	return none, ErrLater
 }
 
-// untilAbandoned returns work with a context that is also canceled once abandoned is done, so that it doesn't run beside
-// its own retry. If abandoned is nil, it returns work.
-func untilAbandoned[V any](abandoned context.Context, work func(context.Context) (V, error)) func(context.Context) (V, error) {
-	if abandoned == nil {
+// workOf returns the work to run for a call of the given class. If the call can run again, its context is also canceled once
+// abandoned is done, so that it doesn't run beside its own retry. A deferred call only waits for that.
+func workOf[V any](class grains.Await, abandoned context.Context, work func(context.Context) (V, error)) func(context.Context) (V, error) {
+	if class == grains.NotRetried {
 		return work
 	}
-	return func(ctx context.Context) (V, error) {
+	return func(ctx context.Context) (none V, _ error) {
+		if class == grains.Deferred {
+			<-abandoned.Done()
+			return none, abandoned.Err()
+		}
 		ctx, cancel := context.WithCancel(ctx)
 		defer cancel()
 		defer context.AfterFunc(abandoned, cancel)()
@@ -77,13 +85,22 @@ func untilAbandoned[V any](abandoned context.Context, work func(context.Context)
 	}
 }
 
-// allowInterrupt lets a move interrupt the Await that has just begun. That counts as no failure, so the warning is what
-// reveals a call that deploys keep interrupting.
-func allowInterrupt(ctx Context) {
-	began := time.Now()
-	ctx.System().Internal(bridge.Key{}).AllowInterrupt(ctx.Context, func() {
+// allowInterrupt lets a move interrupt the Await that has just begun. That counts as no failure, so the warning and the metric
+// are what reveals a call that deploys keep interrupting.
+func allowInterrupt(ctx Context, class grains.Await) {
+	system, began := ctx.System().Internal(bridge.Key{}), time.Now()
+	if class == grains.NotRetried || class == grains.Deferred {
+		system.AllowInterrupt(ctx.Context, class, nil)
+		return
+	}
+	system.AllowInterrupt(ctx.Context, class, func() {
+		advice := "post the call, so that the move waits for it"
+		if class == grains.Durable {
+			advice = "raise -drain or cluster.WithDrainTime, and make sure that the kind is strict"
+			inspect.Of(ctx.Cluster()).Interrupted.Add(1)
+		}
 		ctx.System().Logger().Warn("grain: interrupted a slow call, because its grain is moving; the call is retried from the start, "+
-			"so if this repeats, deploy less often or split the call",
+			"so if this repeats, "+advice,
 			"identity", ctx.Identity().String(), "method", ctx.Method(), "id", ctx.Header(grains.MessageID),
 			"ran", time.Since(began).String())
 	})

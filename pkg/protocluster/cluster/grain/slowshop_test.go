@@ -26,6 +26,7 @@ const slowOrders = 20
 // A slowShop counts what happens to orders whose provider is slow, but never fails.
 type slowShop struct {
 	takes time.Duration
+	saves bool // Place calls state.Save
 
 	started, paid, failed, warned atomic.Int64
 }
@@ -37,11 +38,16 @@ type slowOrder struct {
 	shop *slowShop
 }
 
-func (slowOrder) Place(ctx grain.Context, r *bankpb.PlaceRequest) (*emptypb.Empty, error) {
+func (o slowOrder) Place(ctx grain.Context, r *bankpb.PlaceRequest) (_ *emptypb.Empty, err error) {
 	if r.GetCard() == "scheduled" {
-		return nil, bankpb.OrderGrainSelf(ctx).ScheduleCharge(ctx, nil, time.Now(), 0)
+		err = bankpb.OrderGrainSelf(ctx).ScheduleCharge(ctx, nil, time.Now(), 0)
+	} else {
+		err = bankpb.OrderGrainSelf(ctx).PostCharge(ctx, nil)
 	}
-	return nil, bankpb.OrderGrainSelf(ctx).PostCharge(ctx, nil)
+	if err == nil && o.shop.saves {
+		err = state.Save(ctx)
+	}
+	return nil, err
 }
 
 func (slowOrder) Remind(grain.Context, *emptypb.Empty) (*emptypb.Empty, error) { return nil, nil }
@@ -113,6 +119,11 @@ func (s *slowShop) charge(t *testing.T, node *cluster.Cluster, how string) (wait
 // keepCalling calls each order ten times a second, until stop is called. No call may take more than two seconds.
 func keepCalling(t *testing.T, node *cluster.Cluster) (stop func()) {
 	t.Helper()
+	return keepCallingWithin(t, node, 2*time.Second)
+}
+
+func keepCallingWithin(t *testing.T, node *cluster.Cluster, most time.Duration) (stop func()) {
+	t.Helper()
 	var callers sync.WaitGroup
 	var stopped atomic.Bool
 	for i := range slowOrders {
@@ -120,8 +131,8 @@ func keepCalling(t *testing.T, node *cluster.Cluster) (stop func()) {
 			for ticks := time.Tick(100 * time.Millisecond); !stopped.Load(); <-ticks {
 				began := time.Now()
 				_, err := bankpb.NewOrderGrainClient(node, strconv.Itoa(i)).Remind(t.Context(), nil)
-				if took := time.Since(began); err != nil || took > 2*time.Second {
-					t.Errorf("a call of order %d returned %v after %v, want a reply within 2s", i, err, took)
+				if took := time.Since(began); err != nil || took > most {
+					t.Errorf("a call of order %d returned %v after %v, want a reply within %v", i, err, took, most)
 					return
 				}
 			}

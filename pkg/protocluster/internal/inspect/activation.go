@@ -12,6 +12,7 @@ type Status struct {
 	Starting bool // it has an activation that has not finished starting
 	Queued   int  // messages that wait for the activation
 	Failure  StartFailure
+	Stay     Stay
 
 	// These are set if the node has discarded the Failure of any identity of the kind, to bound its memory.
 	Kind      StartFailure // the recent failed starts of all its identities
@@ -24,6 +25,14 @@ func (n *Node) StatusOf(id Identity) Status {
 		return (*status)(id)
 	}
 	return Status{}
+}
+
+// A Stay describes an activation that has to move, and waits for its posted or scheduled calls in grain.Await.
+type Stay struct {
+	Calls      int    // zero if it is not staying
+	Method, ID string // of the oldest call
+	Began      time.Time
+	Until      time.Time // when the stay ends at the latest
 }
 
 // A StartFailure describes the failed starts of an identity since its last successful one.

@@ -46,6 +46,8 @@ type Node struct {
 
 	QueueWait Peak          // nanoseconds that messages have waited in the mailboxes of virtual actors
 	Shed      atomic.Uint64 // messages that this node rejected because of overload
+	// Interrupted counts the posted and scheduled calls that moves have interrupted, including those of members that have left.
+	Interrupted atomic.Uint64
 	// Hottest returns up to limit of the node's activations that have queued messages,
 	// longest queue first. It is nil until the node has started.
 	Hottest atomic.Pointer[func(ctx context.Context, limit int) []Heat]

@@ -32,6 +32,7 @@ type Activation struct {
 	ending       bool             // accepts no more messages; this and the fields below are guarded by Table.mu
 	endRequested bool             // the cluster ended it; it did not stop itself
 	idle         bool             // it was ended for being idle or least recently used
+	moving       bool             // it has to move, so no further slow call may begin
 	how          end              // how it is being ended
 	slow         bool             // it is slow to start, so further direct requests are bounced
 	waiting      []actor.Envelope // direct requests that are waiting for it to start
@@ -39,6 +40,7 @@ type Activation struct {
 	hook         *actor.Context   // context of the running *Started or *Stopping handler
 
 	eviction *background.Latch // opens once an evicted activation has stopped or been spared; guarded by Table.mu
+	calls    *slowCalls        // nil unless it has slow calls or has stayed; guarded by Table.mu
 
 	pins    atomic.Int32 // number of KeepActive calls not yet released
 	stashed atomic.Int32 // number of stashed messages, if the kind is limited

@@ -4,7 +4,7 @@
 // here at all.
 //
 // The package starts goroutines only through the two task groups of its [Config]. They
-// time out slow starts and handoffs, and forward parked messages.
+// time out slow starts, stays and handoffs, and forward parked messages.
 //
 // Read the files in this order:
 //
@@ -14,5 +14,6 @@
 //   - waiters.go, failures.go: callers that wait for a start.
 //   - intercept.go: how incoming filters wrap a handler.
 //   - ending.go, idle.go: deactivation.
+//   - stay.go: how running calls delay a move.
 //   - parking.go, queues.go: messages that arrive between two activations.
 package activation

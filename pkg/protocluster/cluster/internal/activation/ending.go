@@ -37,6 +37,7 @@ const interruptAfter = 1500 * time.Millisecond
 const keepBacklogFor = 2 * time.Second
 
 // maxStopTime is how long before the deadline of Drain the remaining work is canceled, so that the actors can stop in time.
+// Stays end as long before that.
 const maxStopTime = 500 * time.Millisecond
 
 // End returns the reason why the activation is ending.
@@ -69,6 +70,12 @@ func (t *Table) Retain(keep func(Identity) bool) {
 // than that. One whose kind no other member hosts also handles its queued messages in that time.
 // On a leaving member, that is decided only after keepBacklogFor.
 func (t *Table) Finish(ctx context.Context, list []*Activation) bool {
+	t.beginFinish(list)
+	return AwaitStop(ctx, list)
+}
+
+// beginFinish is like Finish, but does not wait.
+func (t *Table) beginFinish(list []*Activation) {
 	t.mu.Lock()
 	fresh := slices.DeleteFunc(slices.Clone(list), func(a *Activation) bool { return a.how >= finished })
 	t.mu.Unlock()
@@ -87,7 +94,6 @@ func (t *Table) Finish(ctx context.Context, list []*Activation) bool {
 			t.end(runningAt(ctx, began.Add(finishTimeout), fresh), displaced)
 		})
 	}
-	return AwaitStop(ctx, list)
 }
 
 // interruptLater interrupts those of the given ending activations that are still running after interruptAfter.
@@ -98,7 +104,7 @@ func (t *Table) interruptLater(list []*Activation) {
 	t.Tasks.Go("interrupt", func(ctx context.Context) {
 		for _, a := range runningAt(ctx, time.Now().Add(interruptAfter), list) {
 			if a.started.IsOpen() {
-				t.System.Internal(bridge.Key{}).Interrupt(a.pid)
+				t.System.Internal(bridge.Key{}).Interrupt(a.pid, grains.Requested)
 			}
 		}
 	})
@@ -143,23 +149,31 @@ func (t *Table) Reset() []*Activation {
 	return list
 }
 
-// Drain closes the table, deactivates everything and waits for the actors to stop. Those that
+// Drain closes the table, deactivates everything after any stay, and waits for the actors to stop. Those that
 // would miss ctx's deadline hand their queued messages over to other members, and abandon their work
 // in progress. If ctx is done first, it returns an error, and the actors are later stopped with messages still queued.
 func (t *Table) Drain(ctx context.Context) error {
 	t.Close()
 	all := t.Filter(func(*Activation) bool { return true })
-	t.end(all, drained)
-	t.interruptLater(all)
+	staying, others := t.Stay(all)
+	t.end(others, drained)
+	t.interruptLater(others)
 	if deadline, ok := ctx.Deadline(); ok {
+		left := time.Until(deadline)
+		stopTime := min(left/10, maxStopTime)
+		stayUntil := deadline.Add(-2 * stopTime)
+		t.noteLimit(staying, stayUntil)
 		if stop := t.Tasks.Go("hand over", func(ctx context.Context) {
-			left := time.Until(deadline)
-			t.handOver(ctx, left)
-			t.cutShort(runningAt(ctx, deadline.Add(-min(left/10, maxStopTime)), all))
+			t.handOver(ctx, others, left)
+			late := runningAt(ctx, stayUntil, staying)
+			t.EndStays(late)
+			t.end(t.movable(late), finished)
+			t.cutShort(runningAt(ctx, deadline.Add(-stopTime), all))
 		}); stop != nil {
 			defer stop()
 		}
 	}
+	t.logStays(ctx, staying)
 	select {
 	case <-t.none:
 		return nil
@@ -173,15 +187,17 @@ func (t *Table) Drain(ctx context.Context) error {
 	return fmt.Errorf("%d activations still have queued messages: %w", len(t.active), context.Cause(ctx))
 }
 
-// handOver measures the pace of each activation during the third quarter of the time that is left. One
+// handOver measures the pace of the given activations during the third quarter of the time that is left. One
 // that cannot handle its backlog in the last quarter then stops after its work in progress.
-func (t *Table) handOver(ctx context.Context, left time.Duration) {
+func (t *Table) handOver(ctx context.Context, list []*Activation, left time.Duration) {
 	system, before := t.System.Internal(bridge.Key{}), make(map[*Activation]int)
 	if !background.Sleep(ctx, left/2) {
 		return
 	}
-	for _, a := range t.Filter(func(a *Activation) bool { return a.started.IsOpen() }) {
-		before[a] = system.Queued(a.pid)
+	for _, a := range list {
+		if a.started.IsOpen() && !a.ended.IsOpen() {
+			before[a] = system.Queued(a.pid)
+		}
 	}
 	if !background.Sleep(ctx, left/4) {
 		return

@@ -107,6 +107,8 @@ func (t *Table) Status(id inspect.Identity) inspect.Status {
 	a := t.active[Identity(id)]
 	if s.Starting = a != nil && a.pid == nil; s.Starting {
 		s.Queued = len(a.waiting)
+	} else if a != nil {
+		s.Stay = a.stay()
 	}
 	t.mu.Unlock()
 	if a != nil && !s.Starting {

@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"slices"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"github.com/protocluster/workshop/pkg/protocluster/actor"
@@ -26,7 +27,8 @@ type Config struct {
 	Forwarding *background.Tasks // forwards parked messages, which a leaving member waits for
 	Counters   *inspect.Counters
 	Errors     Errors
-	Host       any // the *cluster.Cluster that handlers can get from their context
+	Host       any           // the *cluster.Cluster that handlers can get from their context
+	DrainTime  time.Duration // limits a stay
 
 	// Check returns an error if the node does not accept id.
 	Check func(id Identity) error
@@ -64,6 +66,7 @@ type Table struct {
 
 	began      time.Time
 	slowStarts *slowDetector[*Activation] // watches the activations that have direct requests waiting
+	stays      atomic.Int32               // positive while any activation may be staying, which lets Staying skip the lock
 
 	mu     sync.Mutex
 	active map[Identity]*Activation

@@ -25,6 +25,10 @@ type identity = activation.Identity
 // maxPIDs is the capacity of the PID cache.
 const maxPIDs = 100_000
 
+// cacheStayFor is how long the PID of an activation is cached while it stays on a previous owner. No new view marks the end of
+// a stay, and one-way messages would keep taking the detour.
+const cacheStayFor = time.Second
+
 // errClosed fails lookups when the node leaves. The message has not been executed.
 var errClosed = fmt.Errorf("%w: %w", actor.ErrNotDelivered, roster.ErrClosed)
 
@@ -90,6 +94,10 @@ func (d *Directory) Locate(ctx context.Context, until time.Time, id identity, ma
 	pid *actor.PID, direct bool, err error,
 ) {
 	if pid := d.Cached(id); pid != nil {
+		d.Counters.Hits.Add(1)
+		return pid, false, nil
+	}
+	if pid := d.Table.Staying(id); pid != nil { // its running calls may call it, even if it has no new owner
 		d.Counters.Hits.Add(1)
 		return pid, false, nil
 	}
@@ -199,6 +207,9 @@ func (d *Directory) lookUp(ctx context.Context, s lookupKey) (*actor.PID, error)
 			id.Text(), pid.Address, actor.ErrNotDelivered)
 	}
 	d.cache.Put(id, pid, epoch)
+	if owner, ok := d.Owners.Route(id); ok && owner.Address != pid.Address {
+		time.AfterFunc(cacheStayFor, func() { d.Forget(id, pid) })
+	}
 	return pid, nil
 }
 
@@ -227,7 +238,7 @@ func (d *Directory) decode(member roster.Member, id identity, reply *clusterpb.L
 	// interned, so that all PIDs share one string that stays in the CPU cache
 	address := unique.Make(reply.GetAddress()).Value()
 	if reply.GetDeduplicates() {
-		d.keys.honoring.add(d.Roster.View(), id.Kind, address)
+		d.NoteDeduplicates(id.Kind, address)
 	} else if address == member.Address { // a member may not know what another one does
 		d.keys.ignoring.add(d.Roster.View(), id.Kind, address)
 	}

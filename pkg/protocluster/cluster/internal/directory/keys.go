@@ -84,6 +84,11 @@ func (s *hostSet) add(view *roster.View, kind, address string) {
 	s.kinds.Store(new(append(kinds, kindHosts{kind, hosts})))
 }
 
+// NoteDeduplicates records that the member at address deduplicates kind.
+func (d *Directory) NoteDeduplicates(kind, address string) {
+	d.keys.honoring.add(d.Roster.View(), kind, address)
+}
+
 // Keyed reports whether any member is known to deduplicate kind.
 func (d *Directory) Keyed(kind string) bool { return d.keys.honoring.kind(kind) != nil }
 

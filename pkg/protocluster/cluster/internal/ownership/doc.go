@@ -2,8 +2,8 @@
 // identities over when the membership changes. There is one protocol for strict kinds and
 // one for eventual kinds, and [Owners] selects between them.
 //
-// The package starts goroutines only through [Config.Tasks]. They ask previous owners to
-// release identities, send barriers and reconcile with returning members.
+// The package's goroutines all belong to [Config.Tasks]. They ask previous owners to
+// release identities, send barriers and staying lists, and reconcile with returning members.
 //
 // Read the files in this order:
 //
@@ -11,5 +11,6 @@
 //   - eventual.go: eventual kinds.
 //   - absences.go, tracker.go: members that return after a pause or a partition.
 //   - sealed.go, incarnation.go: sealed views and leases, as package membership provides them.
-//   - strict.go, handoff.go: strict kinds. docs/protocol.md explains why they are safe.
+//   - strict.go, handoff.go: strict kinds, on the new owner. docs/protocol.md explains why they are safe.
+//   - release.go, staylist.go: strict kinds, on the previous owner.
 package ownership

@@ -6,7 +6,9 @@ import (
 	"sync"
 	"time"
 
+	"github.com/protocluster/workshop/pkg/protocluster/actor"
 	"github.com/protocluster/workshop/pkg/protocluster/internal/base/background"
+	"github.com/protocluster/workshop/pkg/protocluster/internal/base/backoff"
 	"github.com/protocluster/workshop/pkg/protocluster/internal/membership"
 	"github.com/protocluster/workshop/pkg/protocluster/internal/sealedview"
 )
@@ -17,6 +19,8 @@ const (
 	handoffTimeout = 5 * time.Second
 	// maxHandoffWaiters is the maximum number of lookups that may wait for one identity.
 	maxHandoffWaiters = 64
+	// minResend and maxResend bound the backoff after a message was lost.
+	minResend, maxResend = 10 * time.Millisecond, 250 * time.Millisecond
 )
 
 // errHandoffTimeout reports that handoffTimeout has passed.
@@ -32,8 +36,20 @@ type handoffs struct {
 	waiting map[identity]int
 }
 
-// askToRelease asks a member to release id in a view, and reports whether it did.
-type askToRelease func(ctx context.Context, id identity, member string, view sealedview.Stamp) bool
+// askToRelease asks a member to release id in a view. It returns an error if the member didn't answer.
+type askToRelease func(ctx context.Context, id identity, member string, view sealedview.Stamp) (ruling, error)
+
+// A ruling is what a member has answered to a release request. The zero value is a refusal.
+type ruling struct {
+	released bool
+	staying  *actor.PID // the activation, if it is staying on that member
+}
+
+// An answer is a ruling, with the member and view that it is from.
+type answer struct {
+	membership.Answer
+	ruling
+}
 
 func newHandoffs(tasks *background.Tasks, ask askToRelease) *handoffs {
 	return &handoffs{tasks: tasks, ask: ask, waiting: make(map[identity]int)}
@@ -49,7 +65,7 @@ func (hs *handoffs) begin(id identity) *handoff {
 	}
 	hs.waiting[id]++
 	return &handoff{
-		all: hs, id: id, deadline: time.Now().Add(handoffTimeout), answers: make(chan membership.Answer), over: make(chan struct{}),
+		all: hs, id: id, deadline: time.Now().Add(handoffTimeout), answers: make(chan answer), over: make(chan struct{}),
 	}
 }
 
@@ -70,7 +86,8 @@ type handoff struct {
 	stamp    sealedview.Stamp    // the view that the next two fields refer to
 	asked    map[string]bool     // members that have been asked
 	got      []membership.Answer // confirmations received so far
-	answers  chan membership.Answer
+	staying  *actor.PID          // set once a member has answered that the activation is staying there
+	answers  chan answer
 	over     chan struct{}
 }
 
@@ -91,7 +108,7 @@ func (h *handoff) confirmations() []membership.Answer {
 }
 
 // wait sends a release request to each member that blocked the claim c. It returns nil
-// when the claim should be retried, or an error if the handoff times out or ctx is done.
+// when the claim should be retried or h.staying is set, or an error if the handoff times out or ctx is done.
 func (h *handoff) wait(ctx context.Context, c membership.Claimed) error {
 	if h.stamp != c.Stamp {
 		h.stamp, h.asked, h.got = c.Stamp, make(map[string]bool), nil
@@ -106,7 +123,10 @@ func (h *handoff) wait(ctx context.Context, c membership.Claimed) error {
 	defer enough.Stop()
 	select {
 	case a := <-h.answers:
-		h.got = append(h.got, a)
+		if a.released {
+			h.got = append(h.got, a.Answer)
+		}
+		h.staying = a.staying
 	case <-c.Changed:
 	case <-enough.C:
 		return errHandoffTimeout
@@ -116,18 +136,36 @@ func (h *handoff) wait(ctx context.Context, c membership.Claimed) error {
 	return nil
 }
 
-// send sends a release request to one member. If the request fails, the lookup falls back
-// to waiting for that member's barrier.
+// send asks one member to release the identity. If it refuses, the lookup falls back to waiting for that member's barrier.
 func (h *handoff) send(a membership.Answer) {
 	h.all.tasks.Go("handoff", func(ctx context.Context) {
 		ctx, cancel := context.WithDeadline(ctx, h.deadline)
 		defer cancel()
-		if !h.all.ask(ctx, h.id, a.Member, a.View) {
+		v, _ := insist(ctx, func() (ruling, error) {
+			select {
+			case <-h.over:
+				return ruling{}, nil
+			default:
+				return h.all.ask(ctx, h.id, a.Member, a.View)
+			}
+		})
+		if v == (ruling{}) {
 			return
 		}
 		select {
-		case h.answers <- a:
+		case h.answers <- answer{a, v}:
 		case <-h.over:
 		}
 	})
+}
+
+// insist calls try until it succeeds, it fails permanently or ctx is done. A barrier is no fallback for a lost
+// message, because a stay may withhold it for long.
+func insist[T any](ctx context.Context, try func() (T, error)) (T, error) {
+	for tries := 1; ; tries++ {
+		result, err := try()
+		if err == nil || errors.Is(err, actor.ErrPermanent) || !background.Sleep(ctx, backoff.Delay(tries, minResend, maxResend)) {
+			return result, err
+		}
+	}
 }

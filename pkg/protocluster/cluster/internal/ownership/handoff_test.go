@@ -37,13 +37,13 @@ func slowHandoffs(t *testing.T, asked *counter) *handoffs {
 			t.Errorf("Stop: %v", err)
 		}
 	})
-	return newHandoffs(tasks, func(ctx context.Context, _ identity, member string, _ sealedview.Stamp) bool {
+	return newHandoffs(tasks, func(ctx context.Context, _ identity, member string, _ sealedview.Stamp) (ruling, error) {
 		asked.add(member)
 		select {
 		case <-time.After(time.Second):
-			return member != "deaf"
+			return ruling{released: member != "deaf"}, nil
 		case <-ctx.Done():
-			return false
+			return ruling{}, ctx.Err()
 		}
 	})
 }

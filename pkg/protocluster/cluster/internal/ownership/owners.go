@@ -23,6 +23,9 @@ type Config struct {
 	Errors Errors
 	Quiet  time.Duration // a node that receives no gossip for this long counts as partitioned
 
+	// NoteDeduplicates records that the member at address honors idempotency keys for kind.
+	NoteDeduplicates func(kind, address string)
+
 	placement Placement
 }
 
@@ -61,7 +64,7 @@ type protocol interface {
 	tryClaim(id identity, mark uint64) (activation.Claim, bool)
 	// activate returns the PID of id's activation once it has started. It first waits for
 	// any previous activation to stop, here or on another member, and for the backoff after
-	// a failed start.
+	// a failed start. If the activation is staying on a previous owner, the PID is there.
 	activate(ctx context.Context, id identity, mark uint64) (*actor.PID, error)
 	// release answers a new owner, at the address from, that is waiting for this member.
 	release(ctx context.Context, m *clusterpb.ReleaseRequest, from string) *clusterpb.ReleaseReply

@@ -55,7 +55,9 @@ func newSealed(c *Config, reset func() []*activation.Activation) *Sealed {
 			}
 			members = append(members, m)
 		}
-		return c.Roster.NewView(v.Epoch, v.Stamp, members)
+		view := c.Roster.NewView(v.Epoch, v.Stamp, members)
+		view.Removed = slices.Collect(maps.Keys(v.Why))
+		return view
 	})}
 }
 

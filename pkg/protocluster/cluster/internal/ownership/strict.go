@@ -16,11 +16,13 @@ import (
 // strict is the protocol of strict kinds. When an identity moves, it can be activated only
 // after its previous owners have released it. Each owner eventually sends a barrier, which
 // releases everything that moved in a view. To avoid waiting for that, the new owner asks
-// them to release the one identity that it needs.
+// them to release the one identity that it needs. If the activation is staying on a previous
+// owner, the new owner sends its callers there.
 type strict struct {
 	*Config
 	sealed   *Sealed
 	handoffs *handoffs
+	lists    stayLists
 	tokens   atomic.Uint64
 
 	cancelBarrier context.CancelFunc // nil if there is no barrier to cancel
@@ -46,9 +48,13 @@ func (s *strict) activate(ctx context.Context, id identity, mark uint64) (*actor
 		}
 		c, blocked, err := s.claim(id, mark, wait.confirmations())
 		if blocked != nil {
-			if wait, err = s.awaitHandoff(ctx, wait, id, *blocked, err); err == nil {
-				continue
+			if wait, err = s.awaitHandoff(ctx, wait, id, *blocked, err); err != nil {
+				return nil, err
 			}
+			if wait.staying != nil {
+				return wait.staying, nil
+			}
+			continue
 		}
 		if err != nil {
 			return nil, err
@@ -77,7 +83,7 @@ func (s *strict) claim(id identity, mark uint64, answers []membership.Answer) (
 	c := m.Claim(owner, func(epoch uint64) { // no view can be installed while this runs
 		token := actor.Token{Epoch: epoch, Counter: s.tokens.Add(1)}
 		claim, err = s.Table.Begin(id, kind, mark, &s.sealed.incarnation.Load().lease, token)
-	}, answers...)
+	}, append(s.lists.releases(id), answers...)...)
 	switch {
 	case c.Held():
 		return claim, nil, err
@@ -105,53 +111,23 @@ func (s *strict) awaitHandoff(ctx context.Context, w *handoff, id identity, bloc
 	return w, nil
 }
 
-// askFor asks a member to release id in the given view, and reports whether it did.
-func (s *strict) askFor(ctx context.Context, id identity, member string, view sealedview.Stamp) bool {
-	m, ok := s.sealed.installed().Member(member)
-	if !ok {
-		return false
+// askFor implements askToRelease.
+func (s *strict) askFor(ctx context.Context, id identity, member string, view sealedview.Stamp) (ruling, error) {
+	installed := s.sealed.installed()
+	m, ok := installed.Member(member)
+	if !ok || installed.Stamp != view {
+		return ruling{}, nil
 	}
-	request := &clusterpb.ReleaseRequest{Grain: id.Grain(), Epoch: view.Epoch, Seal: view.Seal}
-	reply, err := actor.Ask[*clusterpb.ReleaseReply](ctx, s.System, roster.Endpoint(m.Address), request)
-	return err == nil && reply.GetReleased()
+	reply, err := s.send(ctx, m, &clusterpb.ReleaseRequest{Grain: id.Grain(), Epoch: view.Epoch, Seal: view.Seal, FollowsStays: true})
+	if !reply.GetStaying() {
+		return ruling{released: reply.GetReleased()}, err
+	}
+	if reply.GetDeduplicates() { // otherwise callers would send their requests there without keys
+		s.NoteDeduplicates(id.Kind, m.Address)
+	}
+	return ruling{staying: id.At(m.Address)}, nil
 }
 
-// release confirms that this node has installed the requested view and no longer hosts the
-// identity.
-func (s *strict) release(ctx context.Context, m *clusterpb.ReleaseRequest, _ string) *clusterpb.ReleaseReply {
-	id, ok := activation.ParseGrain(m.GetGrain())
-	stamp := sealedview.Stamp{Epoch: m.GetEpoch(), Seal: m.GetSeal()}
-	if !ok || s.placement.Owner == nil {
-		return &clusterpb.ReleaseReply{}
-	}
-	seen := s.Roster.Await(ctx, func(v *roster.View) bool { return v.Stamp == stamp || v.Epoch > stamp.Epoch })
-	if view := s.Roster.View(); !seen || view.Stamp != stamp || !s.gone(view, id) {
-		return &clusterpb.ReleaseReply{}
-	}
-	// Any activation from an older view is in the table by now, and this view allows no
-	// new one.
-	return &clusterpb.ReleaseReply{Released: s.Table.Finish(ctx, s.Table.Only(id, true)) && s.sealed.installed().Stamp == stamp}
-}
-
-// sendBarrier sends this member's barrier for view once every strict activation that the
-// view assigns elsewhere has stopped. It supersedes the barrier of the previous view.
-func (s *strict) sendBarrier(view *roster.View) {
-	if s.cancelBarrier != nil {
-		s.cancelBarrier()
-	}
-	m := s.sealed.membership.Load()
-	if m == nil || view.Stamp.Epoch == 0 {
-		return
-	}
-	s.cancelBarrier = s.Tasks.Go("release", func(ctx context.Context) {
-		moved := func(a *activation.Activation) bool { return a.Strict() && s.gone(view, a.ID) }
-		if s.placement.Owner == nil || s.Table.Finish(ctx, s.Table.Filter(moved)) {
-			m.Released(view.Stamp, "")
-		}
-	})
-}
-
-// gone reports whether view does not assign id to this member.
-func (s *strict) gone(view *roster.View, id identity) bool {
-	return s.placement.Owner(view, id).ID != s.Roster.Self().ID
+func (s *strict) send(ctx context.Context, to roster.Member, m *clusterpb.ReleaseRequest) (*clusterpb.ReleaseReply, error) {
+	return actor.Ask[*clusterpb.ReleaseReply](ctx, s.System, roster.Endpoint(to.Address), m)
 }

@@ -3,6 +3,7 @@ package peers
 import (
 	"context"
 	"fmt"
+	"sync/atomic"
 	"time"
 
 	"github.com/protocluster/workshop/pkg/protocluster/actor"
@@ -17,10 +18,11 @@ import (
 // the part of the node that handles it.
 type Endpoint struct {
 	Config
-	Follower  *Follower
-	Contracts *Contracts
-	Locate    func(ctx context.Context, m *clusterpb.LocateRequest) *clusterpb.LocateReply
-	Release   func(ctx context.Context, m *clusterpb.ReleaseRequest, from string) *clusterpb.ReleaseReply
+	Follower    *Follower
+	Contracts   *Contracts
+	Interrupted *atomic.Uint64 // see Follower.BequeathInterruptions
+	Locate      func(ctx context.Context, m *clusterpb.LocateRequest) *clusterpb.LocateReply
+	Release     func(ctx context.Context, m *clusterpb.ReleaseRequest, from string) *clusterpb.ReleaseReply
 
 	misaddressed logs.Throttle // limits warnings about application messages
 }
@@ -37,6 +39,9 @@ func (e *Endpoint) Receive(ctx actor.Context) {
 	case *clusterpb.ReleaseRequest:
 		e.answer(ctx, func(ctx context.Context) any { return e.Release(ctx, m, from) })
 	case *clusterpb.Retiring:
+		if e.Roster.IsMember(from) {
+			e.Interrupted.Add(m.GetInterrupted())
+		}
 		e.answer(ctx, func(ctx context.Context) any {
 			e.Follower.RecordDeparture(ctx, m.GetMember(), from)
 			return m

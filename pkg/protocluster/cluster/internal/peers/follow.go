@@ -99,7 +99,8 @@ func (f *Follower) install(view *roster.View, joined map[string]bool) {
 			id = "" // the same process may return, under a new member ID if views are sealed
 		}
 		cause := fmt.Errorf("cluster: member %s at %s left in epoch %d", m.ID, m.Address, view.Epoch)
-		if m.Status == roster.Leaving && !restarted {
+		lost := m.Status != roster.Leaving || slices.Contains(view.Removed, m.ID)
+		if !lost && !restarted {
 			f.disconnectLater(m, cause)
 		} else {
 			f.Remote.Disconnect(m.Address, id, cause)
@@ -107,7 +108,6 @@ func (f *Follower) install(view *roster.View, joined map[string]bool) {
 		if joined[m.ID] && view.Stamp.Epoch == 0 {
 			f.logDeparture(m, view)
 		}
-		lost := m.Status != roster.Leaving
 		if m.Status = roster.Down; joined[m.ID] {
 			delete(joined, m.ID)
 			f.Left(m, view.Epoch, lost)
@@ -217,5 +217,14 @@ func (f *Follower) AnnounceDeparture(ctx context.Context, timeout time.Duration)
 	}
 	for _, answer := range answers {
 		_, _ = answer.Wait(ctx)
+	}
+}
+
+// BequeathInterruptions adds n to another member's count of interrupted calls, because this member is about to exit, probably
+// before its metrics are read again. It does not wait for a reply.
+func (f *Follower) BequeathInterruptions(n uint64) {
+	members := f.Roster.View().Members
+	if i := slices.IndexFunc(members, func(m roster.Member) bool { return m.Status == roster.Up }); i >= 0 && n > 0 {
+		f.System.RequestFuture(roster.Endpoint(members[i].Address), &clusterpb.Retiring{Member: f.Roster.Self().ID, Interrupted: n}, time.Second)
 	}
 }

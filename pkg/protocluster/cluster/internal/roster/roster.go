@@ -39,6 +39,7 @@ type View struct {
 	Epoch   uint64
 	Members []Member
 	Stamp   sealedview.Stamp // identifies a sealed view; zero for other views
+	Removed []string         // IDs of the members that this sealed view has removed without their consent
 	Public  any              // the same view as a *cluster.View
 }
 

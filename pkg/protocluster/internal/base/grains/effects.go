@@ -73,8 +73,9 @@ type Steps interface {
 	// handler's changes, RunHandler discards them unless handle returns true.
 	RunHandler(ctx context.Context, message any, handle func() (ok bool))
 	// Await records that the current step leaves all its changes to a continuation, and fails it if it has made any. If the
-	// call is retried when its continuation doesn't run, abandoned is done once that is certain. Otherwise it is nil.
-	Await(ctx context.Context) (abandoned context.Context, err error)
+	// call is retried when its continuation doesn't run, abandoned is done once that is certain. Otherwise it is nil,
+	// and class is NotRetried.
+	Await(ctx context.Context) (abandoned context.Context, class Await, err error)
 }
 
 // SkipReply calls [Steps.SkipReply] if the actor of ctx has persistent state.

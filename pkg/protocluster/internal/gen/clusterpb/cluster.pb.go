@@ -239,7 +239,8 @@ func (x *LocateReply) GetDeduplicates() bool {
 
 // ReleaseRequest asks a member to release a virtual actor that has moved.
 //
-// For a strict kind, epoch and seal identify the view in which it moved.
+// For a strict kind, epoch and seal identify the view in which it moved. A request with
+// staying instead of a grain asks for nothing: it is the sender's staying list for that view.
 //
 // For an eventual kind, heir names the new owner, and any view that assigns the actor
 // to that member will do. An empty grain means all actors that the heir now owns. The
@@ -253,6 +254,8 @@ type ReleaseRequest struct {
 	Heir          string                 `protobuf:"bytes,4,opt,name=heir,proto3" json:"heir,omitempty"`      // member ID of the new owner
 	Insist        bool                   `protobuf:"varint,5,opt,name=insist,proto3" json:"insist,omitempty"` // the heir has waited too long; drop the activation without saving
 	Others        []*Neighbour           `protobuf:"bytes,6,rep,name=others,proto3" json:"others,omitempty"`
+	FollowsStays  bool                   `protobuf:"varint,7,opt,name=follows_stays,json=followsStays,proto3" json:"follows_stays,omitempty"` // the new owner understands ReleaseReply.staying
+	Staying       []string               `protobuf:"bytes,8,rep,name=staying,proto3" json:"staying,omitempty"`                                // the only actors that the sender may still host, of those that the view assigns elsewhere
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -329,6 +332,20 @@ func (x *ReleaseRequest) GetOthers() []*Neighbour {
 	return nil
 }
 
+func (x *ReleaseRequest) GetFollowsStays() bool {
+	if x != nil {
+		return x.FollowsStays
+	}
+	return false
+}
+
+func (x *ReleaseRequest) GetStaying() []string {
+	if x != nil {
+		return x.Staying
+	}
+	return nil
+}
+
 // Neighbour is a member to relay a ReleaseRequest to.
 type Neighbour struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
@@ -387,8 +404,10 @@ func (x *Neighbour) GetAddress() string {
 type ReleaseReply struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Released      bool                   `protobuf:"varint,1,opt,name=released,proto3" json:"released,omitempty"`
-	Busy          bool                   `protobuf:"varint,2,opt,name=busy,proto3" json:"busy,omitempty"` // the actor is still stopping, so ask again; eventual kinds only
-	Also          []string               `protobuf:"bytes,3,rep,name=also,proto3" json:"also,omitempty"`  // IDs of the other members that have confirmed the release
+	Busy          bool                   `protobuf:"varint,2,opt,name=busy,proto3" json:"busy,omitempty"`                 // the actor is still stopping, so ask again; eventual kinds only
+	Also          []string               `protobuf:"bytes,3,rep,name=also,proto3" json:"also,omitempty"`                  // IDs of the other members that have confirmed the release
+	Staying       bool                   `protobuf:"varint,4,opt,name=staying,proto3" json:"staying,omitempty"`           // the actor is still running on this member, so send its callers here; strict kinds only
+	Deduplicates  bool                   `protobuf:"varint,5,opt,name=deduplicates,proto3" json:"deduplicates,omitempty"` // for staying: this member honors idempotency keys for the kind
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -442,6 +461,20 @@ func (x *ReleaseReply) GetAlso() []string {
 		return x.Also
 	}
 	return nil
+}
+
+func (x *ReleaseReply) GetStaying() bool {
+	if x != nil {
+		return x.Staying
+	}
+	return false
+}
+
+func (x *ReleaseReply) GetDeduplicates() bool {
+	if x != nil {
+		return x.Deduplicates
+	}
+	return false
 }
 
 // ContractRequest asks a member for the service contracts of the given kinds.
@@ -698,6 +731,7 @@ func (x *MissedReply) GetBeaten() bool {
 type Retiring struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Member        string                 `protobuf:"bytes,1,opt,name=member,proto3" json:"member,omitempty"`
+	Interrupted   uint64                 `protobuf:"varint,2,opt,name=interrupted,proto3" json:"interrupted,omitempty"` // calls that its leaving has interrupted, for the receiver to count
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -737,6 +771,13 @@ func (x *Retiring) GetMember() string {
 		return x.Member
 	}
 	return ""
+}
+
+func (x *Retiring) GetInterrupted() uint64 {
+	if x != nil {
+		return x.Interrupted
+	}
+	return 0
 }
 
 // Gossip carries the loads that members report about themselves.
@@ -1107,21 +1148,25 @@ const file_clusterpb_cluster_proto_rawDesc = "" +
 	"\x06ACTIVE\x10\x01\x12\t\n" +
 	"\x05MOVED\x10\x02\x12\n" +
 	"\n" +
-	"\x06FAILED\x10\x03\"\xb5\x01\n" +
+	"\x06FAILED\x10\x03\"\xf4\x01\n" +
 	"\x0eReleaseRequest\x12\x14\n" +
 	"\x05grain\x18\x01 \x01(\tR\x05grain\x12\x14\n" +
 	"\x05epoch\x18\x02 \x01(\x04R\x05epoch\x12\x12\n" +
 	"\x04seal\x18\x03 \x01(\tR\x04seal\x12\x12\n" +
 	"\x04heir\x18\x04 \x01(\tR\x04heir\x12\x16\n" +
 	"\x06insist\x18\x05 \x01(\bR\x06insist\x127\n" +
-	"\x06others\x18\x06 \x03(\v2\x1f.protocluster.cluster.NeighbourR\x06others\"5\n" +
+	"\x06others\x18\x06 \x03(\v2\x1f.protocluster.cluster.NeighbourR\x06others\x12#\n" +
+	"\rfollows_stays\x18\a \x01(\bR\ffollowsStays\x12\x18\n" +
+	"\astaying\x18\b \x03(\tR\astaying\"5\n" +
 	"\tNeighbour\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\tR\x02id\x12\x18\n" +
-	"\aaddress\x18\x02 \x01(\tR\aaddress\"R\n" +
+	"\aaddress\x18\x02 \x01(\tR\aaddress\"\x90\x01\n" +
 	"\fReleaseReply\x12\x1a\n" +
 	"\breleased\x18\x01 \x01(\bR\breleased\x12\x12\n" +
 	"\x04busy\x18\x02 \x01(\bR\x04busy\x12\x12\n" +
-	"\x04also\x18\x03 \x03(\tR\x04also\"'\n" +
+	"\x04also\x18\x03 \x03(\tR\x04also\x12\x18\n" +
+	"\astaying\x18\x04 \x01(\bR\astaying\x12\"\n" +
+	"\fdeduplicates\x18\x05 \x01(\bR\fdeduplicates\"'\n" +
 	"\x0fContractRequest\x12\x14\n" +
 	"\x05kinds\x18\x01 \x03(\tR\x05kinds\"\xaf\x01\n" +
 	"\rContractReply\x12D\n" +
@@ -1142,9 +1187,10 @@ const file_clusterpb_cluster_proto_rawDesc = "" +
 	"\x05heard\x18\x03 \x01(\bR\x05heard\"9\n" +
 	"\vMissedReply\x12\x12\n" +
 	"\x04anew\x18\x01 \x01(\bR\x04anew\x12\x16\n" +
-	"\x06beaten\x18\x02 \x01(\bR\x06beaten\"\"\n" +
+	"\x06beaten\x18\x02 \x01(\bR\x06beaten\"D\n" +
 	"\bRetiring\x12\x16\n" +
-	"\x06member\x18\x01 \x01(\tR\x06member\":\n" +
+	"\x06member\x18\x01 \x01(\tR\x06member\x12 \n" +
+	"\vinterrupted\x18\x02 \x01(\x04R\vinterrupted\":\n" +
 	"\x06Gossip\x120\n" +
 	"\x05loads\x18\x01 \x03(\v2\x1a.protocluster.cluster.LoadR\x05loads\"\xe7\x01\n" +
 	"\x04Load\x12\x16\n" +

@@ -603,6 +603,7 @@ type FindReply struct {
 	// These are set if the member has discarded the failure of any identity of the kind.
 	KindFailure   *StartFailure `protobuf:"bytes,6,opt,name=kind_failure,json=kindFailure,proto3" json:"kind_failure,omitempty"`     // the recent failed starts of all its identities
 	DiscardedAge  int64         `protobuf:"varint,7,opt,name=discarded_age,json=discardedAge,proto3" json:"discarded_age,omitempty"` // nanoseconds since the latest of the discarded failures
+	Stay          *Stay         `protobuf:"bytes,8,opt,name=stay,proto3" json:"stay,omitempty"`                                      // set if the activation has to move, and stays for its running calls
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -686,6 +687,90 @@ func (x *FindReply) GetDiscardedAge() int64 {
 	return 0
 }
 
+func (x *FindReply) GetStay() *Stay {
+	if x != nil {
+		return x.Stay
+	}
+	return nil
+}
+
+// Stay describes an activation that waits for its posted or scheduled calls in grain.Await before it moves.
+type Stay struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Calls         uint64                 `protobuf:"varint,1,opt,name=calls,proto3" json:"calls,omitempty"`
+	Method        string                 `protobuf:"bytes,2,opt,name=method,proto3" json:"method,omitempty"` // of the oldest call, like the next two fields
+	Id            string                 `protobuf:"bytes,3,opt,name=id,proto3" json:"id,omitempty"`
+	Age           int64                  `protobuf:"varint,4,opt,name=age,proto3" json:"age,omitempty"`   // nanoseconds
+	Left          int64                  `protobuf:"varint,5,opt,name=left,proto3" json:"left,omitempty"` // nanoseconds until the stay ends at the latest
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *Stay) Reset() {
+	*x = Stay{}
+	mi := &file_dashboardpb_dashboard_proto_msgTypes[5]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *Stay) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*Stay) ProtoMessage() {}
+
+func (x *Stay) ProtoReflect() protoreflect.Message {
+	mi := &file_dashboardpb_dashboard_proto_msgTypes[5]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use Stay.ProtoReflect.Descriptor instead.
+func (*Stay) Descriptor() ([]byte, []int) {
+	return file_dashboardpb_dashboard_proto_rawDescGZIP(), []int{5}
+}
+
+func (x *Stay) GetCalls() uint64 {
+	if x != nil {
+		return x.Calls
+	}
+	return 0
+}
+
+func (x *Stay) GetMethod() string {
+	if x != nil {
+		return x.Method
+	}
+	return ""
+}
+
+func (x *Stay) GetId() string {
+	if x != nil {
+		return x.Id
+	}
+	return ""
+}
+
+func (x *Stay) GetAge() int64 {
+	if x != nil {
+		return x.Age
+	}
+	return 0
+}
+
+func (x *Stay) GetLeft() int64 {
+	if x != nil {
+		return x.Left
+	}
+	return 0
+}
+
 // StartFailure describes the failed starts of an identity since its last successful one.
 type StartFailure struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
@@ -698,7 +783,7 @@ type StartFailure struct {
 
 func (x *StartFailure) Reset() {
 	*x = StartFailure{}
-	mi := &file_dashboardpb_dashboard_proto_msgTypes[5]
+	mi := &file_dashboardpb_dashboard_proto_msgTypes[6]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -710,7 +795,7 @@ func (x *StartFailure) String() string {
 func (*StartFailure) ProtoMessage() {}
 
 func (x *StartFailure) ProtoReflect() protoreflect.Message {
-	mi := &file_dashboardpb_dashboard_proto_msgTypes[5]
+	mi := &file_dashboardpb_dashboard_proto_msgTypes[6]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -723,7 +808,7 @@ func (x *StartFailure) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use StartFailure.ProtoReflect.Descriptor instead.
 func (*StartFailure) Descriptor() ([]byte, []int) {
-	return file_dashboardpb_dashboard_proto_rawDescGZIP(), []int{5}
+	return file_dashboardpb_dashboard_proto_rawDescGZIP(), []int{6}
 }
 
 func (x *StartFailure) GetTimes() uint64 {
@@ -777,7 +862,7 @@ type Activation struct {
 
 func (x *Activation) Reset() {
 	*x = Activation{}
-	mi := &file_dashboardpb_dashboard_proto_msgTypes[6]
+	mi := &file_dashboardpb_dashboard_proto_msgTypes[7]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -789,7 +874,7 @@ func (x *Activation) String() string {
 func (*Activation) ProtoMessage() {}
 
 func (x *Activation) ProtoReflect() protoreflect.Message {
-	mi := &file_dashboardpb_dashboard_proto_msgTypes[6]
+	mi := &file_dashboardpb_dashboard_proto_msgTypes[7]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -802,7 +887,7 @@ func (x *Activation) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Activation.ProtoReflect.Descriptor instead.
 func (*Activation) Descriptor() ([]byte, []int) {
-	return file_dashboardpb_dashboard_proto_rawDescGZIP(), []int{6}
+	return file_dashboardpb_dashboard_proto_rawDescGZIP(), []int{7}
 }
 
 func (x *Activation) GetEpoch() uint64 {
@@ -971,7 +1056,7 @@ type Rows struct {
 
 func (x *Rows) Reset() {
 	*x = Rows{}
-	mi := &file_dashboardpb_dashboard_proto_msgTypes[7]
+	mi := &file_dashboardpb_dashboard_proto_msgTypes[8]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -983,7 +1068,7 @@ func (x *Rows) String() string {
 func (*Rows) ProtoMessage() {}
 
 func (x *Rows) ProtoReflect() protoreflect.Message {
-	mi := &file_dashboardpb_dashboard_proto_msgTypes[7]
+	mi := &file_dashboardpb_dashboard_proto_msgTypes[8]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -996,7 +1081,7 @@ func (x *Rows) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Rows.ProtoReflect.Descriptor instead.
 func (*Rows) Descriptor() ([]byte, []int) {
-	return file_dashboardpb_dashboard_proto_rawDescGZIP(), []int{7}
+	return file_dashboardpb_dashboard_proto_rawDescGZIP(), []int{8}
 }
 
 func (x *Rows) GetMessages() uint32 {
@@ -1032,7 +1117,7 @@ type Wait struct {
 
 func (x *Wait) Reset() {
 	*x = Wait{}
-	mi := &file_dashboardpb_dashboard_proto_msgTypes[8]
+	mi := &file_dashboardpb_dashboard_proto_msgTypes[9]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1044,7 +1129,7 @@ func (x *Wait) String() string {
 func (*Wait) ProtoMessage() {}
 
 func (x *Wait) ProtoReflect() protoreflect.Message {
-	mi := &file_dashboardpb_dashboard_proto_msgTypes[8]
+	mi := &file_dashboardpb_dashboard_proto_msgTypes[9]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1057,7 +1142,7 @@ func (x *Wait) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Wait.ProtoReflect.Descriptor instead.
 func (*Wait) Descriptor() ([]byte, []int) {
-	return file_dashboardpb_dashboard_proto_rawDescGZIP(), []int{8}
+	return file_dashboardpb_dashboard_proto_rawDescGZIP(), []int{9}
 }
 
 func (x *Wait) GetMethod() string {
@@ -1104,7 +1189,7 @@ type Method struct {
 
 func (x *Method) Reset() {
 	*x = Method{}
-	mi := &file_dashboardpb_dashboard_proto_msgTypes[9]
+	mi := &file_dashboardpb_dashboard_proto_msgTypes[10]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1116,7 +1201,7 @@ func (x *Method) String() string {
 func (*Method) ProtoMessage() {}
 
 func (x *Method) ProtoReflect() protoreflect.Message {
-	mi := &file_dashboardpb_dashboard_proto_msgTypes[9]
+	mi := &file_dashboardpb_dashboard_proto_msgTypes[10]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1129,7 +1214,7 @@ func (x *Method) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Method.ProtoReflect.Descriptor instead.
 func (*Method) Descriptor() ([]byte, []int) {
-	return file_dashboardpb_dashboard_proto_rawDescGZIP(), []int{9}
+	return file_dashboardpb_dashboard_proto_rawDescGZIP(), []int{10}
 }
 
 func (x *Method) GetName() string {
@@ -1244,7 +1329,7 @@ type Timing struct {
 
 func (x *Timing) Reset() {
 	*x = Timing{}
-	mi := &file_dashboardpb_dashboard_proto_msgTypes[10]
+	mi := &file_dashboardpb_dashboard_proto_msgTypes[11]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1256,7 +1341,7 @@ func (x *Timing) String() string {
 func (*Timing) ProtoMessage() {}
 
 func (x *Timing) ProtoReflect() protoreflect.Message {
-	mi := &file_dashboardpb_dashboard_proto_msgTypes[10]
+	mi := &file_dashboardpb_dashboard_proto_msgTypes[11]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1269,7 +1354,7 @@ func (x *Timing) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Timing.ProtoReflect.Descriptor instead.
 func (*Timing) Descriptor() ([]byte, []int) {
-	return file_dashboardpb_dashboard_proto_rawDescGZIP(), []int{10}
+	return file_dashboardpb_dashboard_proto_rawDescGZIP(), []int{11}
 }
 
 func (x *Timing) GetRecent() int64 {
@@ -1333,7 +1418,7 @@ type Message struct {
 
 func (x *Message) Reset() {
 	*x = Message{}
-	mi := &file_dashboardpb_dashboard_proto_msgTypes[11]
+	mi := &file_dashboardpb_dashboard_proto_msgTypes[12]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1345,7 +1430,7 @@ func (x *Message) String() string {
 func (*Message) ProtoMessage() {}
 
 func (x *Message) ProtoReflect() protoreflect.Message {
-	mi := &file_dashboardpb_dashboard_proto_msgTypes[11]
+	mi := &file_dashboardpb_dashboard_proto_msgTypes[12]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1358,7 +1443,7 @@ func (x *Message) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Message.ProtoReflect.Descriptor instead.
 func (*Message) Descriptor() ([]byte, []int) {
-	return file_dashboardpb_dashboard_proto_rawDescGZIP(), []int{11}
+	return file_dashboardpb_dashboard_proto_rawDescGZIP(), []int{12}
 }
 
 func (x *Message) GetType() string {
@@ -1453,7 +1538,7 @@ type AskRequest struct {
 
 func (x *AskRequest) Reset() {
 	*x = AskRequest{}
-	mi := &file_dashboardpb_dashboard_proto_msgTypes[12]
+	mi := &file_dashboardpb_dashboard_proto_msgTypes[13]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1465,7 +1550,7 @@ func (x *AskRequest) String() string {
 func (*AskRequest) ProtoMessage() {}
 
 func (x *AskRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_dashboardpb_dashboard_proto_msgTypes[12]
+	mi := &file_dashboardpb_dashboard_proto_msgTypes[13]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1478,7 +1563,7 @@ func (x *AskRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AskRequest.ProtoReflect.Descriptor instead.
 func (*AskRequest) Descriptor() ([]byte, []int) {
-	return file_dashboardpb_dashboard_proto_rawDescGZIP(), []int{12}
+	return file_dashboardpb_dashboard_proto_rawDescGZIP(), []int{13}
 }
 
 func (x *AskRequest) GetQuestion() string {
@@ -1540,7 +1625,7 @@ type Filter struct {
 
 func (x *Filter) Reset() {
 	*x = Filter{}
-	mi := &file_dashboardpb_dashboard_proto_msgTypes[13]
+	mi := &file_dashboardpb_dashboard_proto_msgTypes[14]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1552,7 +1637,7 @@ func (x *Filter) String() string {
 func (*Filter) ProtoMessage() {}
 
 func (x *Filter) ProtoReflect() protoreflect.Message {
-	mi := &file_dashboardpb_dashboard_proto_msgTypes[13]
+	mi := &file_dashboardpb_dashboard_proto_msgTypes[14]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1565,7 +1650,7 @@ func (x *Filter) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Filter.ProtoReflect.Descriptor instead.
 func (*Filter) Descriptor() ([]byte, []int) {
-	return file_dashboardpb_dashboard_proto_rawDescGZIP(), []int{13}
+	return file_dashboardpb_dashboard_proto_rawDescGZIP(), []int{14}
 }
 
 func (x *Filter) GetTo() string {
@@ -1628,7 +1713,7 @@ type AskReply struct {
 
 func (x *AskReply) Reset() {
 	*x = AskReply{}
-	mi := &file_dashboardpb_dashboard_proto_msgTypes[14]
+	mi := &file_dashboardpb_dashboard_proto_msgTypes[15]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1640,7 +1725,7 @@ func (x *AskReply) String() string {
 func (*AskReply) ProtoMessage() {}
 
 func (x *AskReply) ProtoReflect() protoreflect.Message {
-	mi := &file_dashboardpb_dashboard_proto_msgTypes[14]
+	mi := &file_dashboardpb_dashboard_proto_msgTypes[15]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1653,7 +1738,7 @@ func (x *AskReply) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AskReply.ProtoReflect.Descriptor instead.
 func (*AskReply) Descriptor() ([]byte, []int) {
-	return file_dashboardpb_dashboard_proto_rawDescGZIP(), []int{14}
+	return file_dashboardpb_dashboard_proto_rawDescGZIP(), []int{15}
 }
 
 func (x *AskReply) GetText() string {
@@ -1678,7 +1763,7 @@ type HeirsRequest struct {
 
 func (x *HeirsRequest) Reset() {
 	*x = HeirsRequest{}
-	mi := &file_dashboardpb_dashboard_proto_msgTypes[15]
+	mi := &file_dashboardpb_dashboard_proto_msgTypes[16]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1690,7 +1775,7 @@ func (x *HeirsRequest) String() string {
 func (*HeirsRequest) ProtoMessage() {}
 
 func (x *HeirsRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_dashboardpb_dashboard_proto_msgTypes[15]
+	mi := &file_dashboardpb_dashboard_proto_msgTypes[16]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1703,7 +1788,7 @@ func (x *HeirsRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use HeirsRequest.ProtoReflect.Descriptor instead.
 func (*HeirsRequest) Descriptor() ([]byte, []int) {
-	return file_dashboardpb_dashboard_proto_rawDescGZIP(), []int{15}
+	return file_dashboardpb_dashboard_proto_rawDescGZIP(), []int{16}
 }
 
 type HeirsReply struct {
@@ -1715,7 +1800,7 @@ type HeirsReply struct {
 
 func (x *HeirsReply) Reset() {
 	*x = HeirsReply{}
-	mi := &file_dashboardpb_dashboard_proto_msgTypes[16]
+	mi := &file_dashboardpb_dashboard_proto_msgTypes[17]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1727,7 +1812,7 @@ func (x *HeirsReply) String() string {
 func (*HeirsReply) ProtoMessage() {}
 
 func (x *HeirsReply) ProtoReflect() protoreflect.Message {
-	mi := &file_dashboardpb_dashboard_proto_msgTypes[16]
+	mi := &file_dashboardpb_dashboard_proto_msgTypes[17]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1740,7 +1825,7 @@ func (x *HeirsReply) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use HeirsReply.ProtoReflect.Descriptor instead.
 func (*HeirsReply) Descriptor() ([]byte, []int) {
-	return file_dashboardpb_dashboard_proto_rawDescGZIP(), []int{16}
+	return file_dashboardpb_dashboard_proto_rawDescGZIP(), []int{17}
 }
 
 func (x *HeirsReply) GetHeirs() map[string]uint64 {
@@ -1758,7 +1843,7 @@ type TroublesRequest struct {
 
 func (x *TroublesRequest) Reset() {
 	*x = TroublesRequest{}
-	mi := &file_dashboardpb_dashboard_proto_msgTypes[17]
+	mi := &file_dashboardpb_dashboard_proto_msgTypes[18]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1770,7 +1855,7 @@ func (x *TroublesRequest) String() string {
 func (*TroublesRequest) ProtoMessage() {}
 
 func (x *TroublesRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_dashboardpb_dashboard_proto_msgTypes[17]
+	mi := &file_dashboardpb_dashboard_proto_msgTypes[18]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1783,7 +1868,7 @@ func (x *TroublesRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TroublesRequest.ProtoReflect.Descriptor instead.
 func (*TroublesRequest) Descriptor() ([]byte, []int) {
-	return file_dashboardpb_dashboard_proto_rawDescGZIP(), []int{17}
+	return file_dashboardpb_dashboard_proto_rawDescGZIP(), []int{18}
 }
 
 // TroublesReply lists warnings, oldest first.
@@ -1796,7 +1881,7 @@ type TroublesReply struct {
 
 func (x *TroublesReply) Reset() {
 	*x = TroublesReply{}
-	mi := &file_dashboardpb_dashboard_proto_msgTypes[18]
+	mi := &file_dashboardpb_dashboard_proto_msgTypes[19]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1808,7 +1893,7 @@ func (x *TroublesReply) String() string {
 func (*TroublesReply) ProtoMessage() {}
 
 func (x *TroublesReply) ProtoReflect() protoreflect.Message {
-	mi := &file_dashboardpb_dashboard_proto_msgTypes[18]
+	mi := &file_dashboardpb_dashboard_proto_msgTypes[19]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1821,7 +1906,7 @@ func (x *TroublesReply) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TroublesReply.ProtoReflect.Descriptor instead.
 func (*TroublesReply) Descriptor() ([]byte, []int) {
-	return file_dashboardpb_dashboard_proto_rawDescGZIP(), []int{18}
+	return file_dashboardpb_dashboard_proto_rawDescGZIP(), []int{19}
 }
 
 func (x *TroublesReply) GetTroubles() []*Trouble {
@@ -1842,7 +1927,7 @@ type Trouble struct {
 
 func (x *Trouble) Reset() {
 	*x = Trouble{}
-	mi := &file_dashboardpb_dashboard_proto_msgTypes[19]
+	mi := &file_dashboardpb_dashboard_proto_msgTypes[20]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1854,7 +1939,7 @@ func (x *Trouble) String() string {
 func (*Trouble) ProtoMessage() {}
 
 func (x *Trouble) ProtoReflect() protoreflect.Message {
-	mi := &file_dashboardpb_dashboard_proto_msgTypes[19]
+	mi := &file_dashboardpb_dashboard_proto_msgTypes[20]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1867,7 +1952,7 @@ func (x *Trouble) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Trouble.ProtoReflect.Descriptor instead.
 func (*Trouble) Descriptor() ([]byte, []int) {
-	return file_dashboardpb_dashboard_proto_rawDescGZIP(), []int{19}
+	return file_dashboardpb_dashboard_proto_rawDescGZIP(), []int{20}
 }
 
 func (x *Trouble) GetAge() int64 {
@@ -1899,7 +1984,7 @@ type LeaveRequest struct {
 
 func (x *LeaveRequest) Reset() {
 	*x = LeaveRequest{}
-	mi := &file_dashboardpb_dashboard_proto_msgTypes[20]
+	mi := &file_dashboardpb_dashboard_proto_msgTypes[21]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1911,7 +1996,7 @@ func (x *LeaveRequest) String() string {
 func (*LeaveRequest) ProtoMessage() {}
 
 func (x *LeaveRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_dashboardpb_dashboard_proto_msgTypes[20]
+	mi := &file_dashboardpb_dashboard_proto_msgTypes[21]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1924,7 +2009,7 @@ func (x *LeaveRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use LeaveRequest.ProtoReflect.Descriptor instead.
 func (*LeaveRequest) Descriptor() ([]byte, []int) {
-	return file_dashboardpb_dashboard_proto_rawDescGZIP(), []int{20}
+	return file_dashboardpb_dashboard_proto_rawDescGZIP(), []int{21}
 }
 
 type LeaveReply struct {
@@ -1935,7 +2020,7 @@ type LeaveReply struct {
 
 func (x *LeaveReply) Reset() {
 	*x = LeaveReply{}
-	mi := &file_dashboardpb_dashboard_proto_msgTypes[21]
+	mi := &file_dashboardpb_dashboard_proto_msgTypes[22]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1947,7 +2032,7 @@ func (x *LeaveReply) String() string {
 func (*LeaveReply) ProtoMessage() {}
 
 func (x *LeaveReply) ProtoReflect() protoreflect.Message {
-	mi := &file_dashboardpb_dashboard_proto_msgTypes[21]
+	mi := &file_dashboardpb_dashboard_proto_msgTypes[22]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1960,7 +2045,7 @@ func (x *LeaveReply) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use LeaveReply.ProtoReflect.Descriptor instead.
 func (*LeaveReply) Descriptor() ([]byte, []int) {
-	return file_dashboardpb_dashboard_proto_rawDescGZIP(), []int{21}
+	return file_dashboardpb_dashboard_proto_rawDescGZIP(), []int{22}
 }
 
 type HottestRequest struct {
@@ -1972,7 +2057,7 @@ type HottestRequest struct {
 
 func (x *HottestRequest) Reset() {
 	*x = HottestRequest{}
-	mi := &file_dashboardpb_dashboard_proto_msgTypes[22]
+	mi := &file_dashboardpb_dashboard_proto_msgTypes[23]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1984,7 +2069,7 @@ func (x *HottestRequest) String() string {
 func (*HottestRequest) ProtoMessage() {}
 
 func (x *HottestRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_dashboardpb_dashboard_proto_msgTypes[22]
+	mi := &file_dashboardpb_dashboard_proto_msgTypes[23]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1997,7 +2082,7 @@ func (x *HottestRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use HottestRequest.ProtoReflect.Descriptor instead.
 func (*HottestRequest) Descriptor() ([]byte, []int) {
-	return file_dashboardpb_dashboard_proto_rawDescGZIP(), []int{22}
+	return file_dashboardpb_dashboard_proto_rawDescGZIP(), []int{23}
 }
 
 func (x *HottestRequest) GetLimit() uint32 {
@@ -2017,7 +2102,7 @@ type HottestReply struct {
 
 func (x *HottestReply) Reset() {
 	*x = HottestReply{}
-	mi := &file_dashboardpb_dashboard_proto_msgTypes[23]
+	mi := &file_dashboardpb_dashboard_proto_msgTypes[24]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2029,7 +2114,7 @@ func (x *HottestReply) String() string {
 func (*HottestReply) ProtoMessage() {}
 
 func (x *HottestReply) ProtoReflect() protoreflect.Message {
-	mi := &file_dashboardpb_dashboard_proto_msgTypes[23]
+	mi := &file_dashboardpb_dashboard_proto_msgTypes[24]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2042,7 +2127,7 @@ func (x *HottestReply) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use HottestReply.ProtoReflect.Descriptor instead.
 func (*HottestReply) Descriptor() ([]byte, []int) {
-	return file_dashboardpb_dashboard_proto_rawDescGZIP(), []int{23}
+	return file_dashboardpb_dashboard_proto_rawDescGZIP(), []int{24}
 }
 
 func (x *HottestReply) GetIdentities() []*Heat {
@@ -2063,7 +2148,7 @@ type Heat struct {
 
 func (x *Heat) Reset() {
 	*x = Heat{}
-	mi := &file_dashboardpb_dashboard_proto_msgTypes[24]
+	mi := &file_dashboardpb_dashboard_proto_msgTypes[25]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2075,7 +2160,7 @@ func (x *Heat) String() string {
 func (*Heat) ProtoMessage() {}
 
 func (x *Heat) ProtoReflect() protoreflect.Message {
-	mi := &file_dashboardpb_dashboard_proto_msgTypes[24]
+	mi := &file_dashboardpb_dashboard_proto_msgTypes[25]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2088,7 +2173,7 @@ func (x *Heat) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Heat.ProtoReflect.Descriptor instead.
 func (*Heat) Descriptor() ([]byte, []int) {
-	return file_dashboardpb_dashboard_proto_rawDescGZIP(), []int{24}
+	return file_dashboardpb_dashboard_proto_rawDescGZIP(), []int{25}
 }
 
 func (x *Heat) GetIdentity() string {
@@ -2175,7 +2260,7 @@ const file_dashboardpb_dashboard_proto_rawDesc = "" +
 	"\x05names\x18\x04 \x03(\tR\x05names\"=\n" +
 	"\vFindRequest\x12\x12\n" +
 	"\x04kind\x18\x01 \x01(\tR\x04kind\x12\x1a\n" +
-	"\bidentity\x18\x02 \x01(\fR\bidentity\"\xcb\x02\n" +
+	"\bidentity\x18\x02 \x01(\fR\bidentity\"\xfd\x02\n" +
 	"\tFindReply\x12D\n" +
 	"\vactivations\x18\x01 \x03(\v2\".protocluster.dashboard.ActivationR\vactivations\x12\x16\n" +
 	"\x06system\x18\x02 \x01(\tR\x06system\x12\x1a\n" +
@@ -2183,7 +2268,14 @@ const file_dashboardpb_dashboard_proto_rawDesc = "" +
 	"\x06queued\x18\x04 \x01(\x04R\x06queued\x12>\n" +
 	"\afailure\x18\x05 \x01(\v2$.protocluster.dashboard.StartFailureR\afailure\x12G\n" +
 	"\fkind_failure\x18\x06 \x01(\v2$.protocluster.dashboard.StartFailureR\vkindFailure\x12#\n" +
-	"\rdiscarded_age\x18\a \x01(\x03R\fdiscardedAge\"L\n" +
+	"\rdiscarded_age\x18\a \x01(\x03R\fdiscardedAge\x120\n" +
+	"\x04stay\x18\b \x01(\v2\x1c.protocluster.dashboard.StayR\x04stay\"j\n" +
+	"\x04Stay\x12\x14\n" +
+	"\x05calls\x18\x01 \x01(\x04R\x05calls\x12\x16\n" +
+	"\x06method\x18\x02 \x01(\tR\x06method\x12\x0e\n" +
+	"\x02id\x18\x03 \x01(\tR\x02id\x12\x10\n" +
+	"\x03age\x18\x04 \x01(\x03R\x03age\x12\x12\n" +
+	"\x04left\x18\x05 \x01(\x03R\x04left\"L\n" +
 	"\fStartFailure\x12\x14\n" +
 	"\x05times\x18\x01 \x01(\x04R\x05times\x12\x10\n" +
 	"\x03age\x18\x02 \x01(\x03R\x03age\x12\x14\n" +
@@ -2335,7 +2427,7 @@ func file_dashboardpb_dashboard_proto_rawDescGZIP() []byte {
 }
 
 var file_dashboardpb_dashboard_proto_enumTypes = make([]protoimpl.EnumInfo, 1)
-var file_dashboardpb_dashboard_proto_msgTypes = make([]protoimpl.MessageInfo, 27)
+var file_dashboardpb_dashboard_proto_msgTypes = make([]protoimpl.MessageInfo, 28)
 var file_dashboardpb_dashboard_proto_goTypes = []any{
 	(End)(0),                // 0: protocluster.dashboard.End
 	(*ReportRequest)(nil),   // 1: protocluster.dashboard.ReportRequest
@@ -2343,68 +2435,70 @@ var file_dashboardpb_dashboard_proto_goTypes = []any{
 	(*Sample)(nil),          // 3: protocluster.dashboard.Sample
 	(*FindRequest)(nil),     // 4: protocluster.dashboard.FindRequest
 	(*FindReply)(nil),       // 5: protocluster.dashboard.FindReply
-	(*StartFailure)(nil),    // 6: protocluster.dashboard.StartFailure
-	(*Activation)(nil),      // 7: protocluster.dashboard.Activation
-	(*Rows)(nil),            // 8: protocluster.dashboard.Rows
-	(*Wait)(nil),            // 9: protocluster.dashboard.Wait
-	(*Method)(nil),          // 10: protocluster.dashboard.Method
-	(*Timing)(nil),          // 11: protocluster.dashboard.Timing
-	(*Message)(nil),         // 12: protocluster.dashboard.Message
-	(*AskRequest)(nil),      // 13: protocluster.dashboard.AskRequest
-	(*Filter)(nil),          // 14: protocluster.dashboard.Filter
-	(*AskReply)(nil),        // 15: protocluster.dashboard.AskReply
-	(*HeirsRequest)(nil),    // 16: protocluster.dashboard.HeirsRequest
-	(*HeirsReply)(nil),      // 17: protocluster.dashboard.HeirsReply
-	(*TroublesRequest)(nil), // 18: protocluster.dashboard.TroublesRequest
-	(*TroublesReply)(nil),   // 19: protocluster.dashboard.TroublesReply
-	(*Trouble)(nil),         // 20: protocluster.dashboard.Trouble
-	(*LeaveRequest)(nil),    // 21: protocluster.dashboard.LeaveRequest
-	(*LeaveReply)(nil),      // 22: protocluster.dashboard.LeaveReply
-	(*HottestRequest)(nil),  // 23: protocluster.dashboard.HottestRequest
-	(*HottestReply)(nil),    // 24: protocluster.dashboard.HottestReply
-	(*Heat)(nil),            // 25: protocluster.dashboard.Heat
-	nil,                     // 26: protocluster.dashboard.ReportReply.KindsEntry
-	nil,                     // 27: protocluster.dashboard.HeirsReply.HeirsEntry
+	(*Stay)(nil),            // 6: protocluster.dashboard.Stay
+	(*StartFailure)(nil),    // 7: protocluster.dashboard.StartFailure
+	(*Activation)(nil),      // 8: protocluster.dashboard.Activation
+	(*Rows)(nil),            // 9: protocluster.dashboard.Rows
+	(*Wait)(nil),            // 10: protocluster.dashboard.Wait
+	(*Method)(nil),          // 11: protocluster.dashboard.Method
+	(*Timing)(nil),          // 12: protocluster.dashboard.Timing
+	(*Message)(nil),         // 13: protocluster.dashboard.Message
+	(*AskRequest)(nil),      // 14: protocluster.dashboard.AskRequest
+	(*Filter)(nil),          // 15: protocluster.dashboard.Filter
+	(*AskReply)(nil),        // 16: protocluster.dashboard.AskReply
+	(*HeirsRequest)(nil),    // 17: protocluster.dashboard.HeirsRequest
+	(*HeirsReply)(nil),      // 18: protocluster.dashboard.HeirsReply
+	(*TroublesRequest)(nil), // 19: protocluster.dashboard.TroublesRequest
+	(*TroublesReply)(nil),   // 20: protocluster.dashboard.TroublesReply
+	(*Trouble)(nil),         // 21: protocluster.dashboard.Trouble
+	(*LeaveRequest)(nil),    // 22: protocluster.dashboard.LeaveRequest
+	(*LeaveReply)(nil),      // 23: protocluster.dashboard.LeaveReply
+	(*HottestRequest)(nil),  // 24: protocluster.dashboard.HottestRequest
+	(*HottestReply)(nil),    // 25: protocluster.dashboard.HottestReply
+	(*Heat)(nil),            // 26: protocluster.dashboard.Heat
+	nil,                     // 27: protocluster.dashboard.ReportReply.KindsEntry
+	nil,                     // 28: protocluster.dashboard.HeirsReply.HeirsEntry
 }
 var file_dashboardpb_dashboard_proto_depIdxs = []int32{
-	26, // 0: protocluster.dashboard.ReportReply.kinds:type_name -> protocluster.dashboard.ReportReply.KindsEntry
+	27, // 0: protocluster.dashboard.ReportReply.kinds:type_name -> protocluster.dashboard.ReportReply.KindsEntry
 	3,  // 1: protocluster.dashboard.ReportReply.sample:type_name -> protocluster.dashboard.Sample
-	7,  // 2: protocluster.dashboard.FindReply.activations:type_name -> protocluster.dashboard.Activation
-	6,  // 3: protocluster.dashboard.FindReply.failure:type_name -> protocluster.dashboard.StartFailure
-	6,  // 4: protocluster.dashboard.FindReply.kind_failure:type_name -> protocluster.dashboard.StartFailure
-	0,  // 5: protocluster.dashboard.Activation.end:type_name -> protocluster.dashboard.End
-	12, // 6: protocluster.dashboard.Activation.last:type_name -> protocluster.dashboard.Message
-	10, // 7: protocluster.dashboard.Activation.methods:type_name -> protocluster.dashboard.Method
-	9,  // 8: protocluster.dashboard.Activation.waits:type_name -> protocluster.dashboard.Wait
-	8,  // 9: protocluster.dashboard.Activation.saving_rows:type_name -> protocluster.dashboard.Rows
-	11, // 10: protocluster.dashboard.Method.queue:type_name -> protocluster.dashboard.Timing
-	11, // 11: protocluster.dashboard.Method.handler:type_name -> protocluster.dashboard.Timing
-	11, // 12: protocluster.dashboard.Method.save:type_name -> protocluster.dashboard.Timing
-	11, // 13: protocluster.dashboard.Method.encoding:type_name -> protocluster.dashboard.Timing
-	8,  // 14: protocluster.dashboard.Method.rows:type_name -> protocluster.dashboard.Rows
-	14, // 15: protocluster.dashboard.AskRequest.filter:type_name -> protocluster.dashboard.Filter
-	27, // 16: protocluster.dashboard.HeirsReply.heirs:type_name -> protocluster.dashboard.HeirsReply.HeirsEntry
-	20, // 17: protocluster.dashboard.TroublesReply.troubles:type_name -> protocluster.dashboard.Trouble
-	25, // 18: protocluster.dashboard.HottestReply.identities:type_name -> protocluster.dashboard.Heat
-	1,  // 19: protocluster.dashboard.Reporter.Report:input_type -> protocluster.dashboard.ReportRequest
-	4,  // 20: protocluster.dashboard.Reporter.Find:input_type -> protocluster.dashboard.FindRequest
-	13, // 21: protocluster.dashboard.Reporter.Ask:input_type -> protocluster.dashboard.AskRequest
-	16, // 22: protocluster.dashboard.Reporter.Heirs:input_type -> protocluster.dashboard.HeirsRequest
-	18, // 23: protocluster.dashboard.Reporter.Troubles:input_type -> protocluster.dashboard.TroublesRequest
-	21, // 24: protocluster.dashboard.Reporter.Leave:input_type -> protocluster.dashboard.LeaveRequest
-	23, // 25: protocluster.dashboard.Reporter.Hottest:input_type -> protocluster.dashboard.HottestRequest
-	2,  // 26: protocluster.dashboard.Reporter.Report:output_type -> protocluster.dashboard.ReportReply
-	5,  // 27: protocluster.dashboard.Reporter.Find:output_type -> protocluster.dashboard.FindReply
-	15, // 28: protocluster.dashboard.Reporter.Ask:output_type -> protocluster.dashboard.AskReply
-	17, // 29: protocluster.dashboard.Reporter.Heirs:output_type -> protocluster.dashboard.HeirsReply
-	19, // 30: protocluster.dashboard.Reporter.Troubles:output_type -> protocluster.dashboard.TroublesReply
-	22, // 31: protocluster.dashboard.Reporter.Leave:output_type -> protocluster.dashboard.LeaveReply
-	24, // 32: protocluster.dashboard.Reporter.Hottest:output_type -> protocluster.dashboard.HottestReply
-	26, // [26:33] is the sub-list for method output_type
-	19, // [19:26] is the sub-list for method input_type
-	19, // [19:19] is the sub-list for extension type_name
-	19, // [19:19] is the sub-list for extension extendee
-	0,  // [0:19] is the sub-list for field type_name
+	8,  // 2: protocluster.dashboard.FindReply.activations:type_name -> protocluster.dashboard.Activation
+	7,  // 3: protocluster.dashboard.FindReply.failure:type_name -> protocluster.dashboard.StartFailure
+	7,  // 4: protocluster.dashboard.FindReply.kind_failure:type_name -> protocluster.dashboard.StartFailure
+	6,  // 5: protocluster.dashboard.FindReply.stay:type_name -> protocluster.dashboard.Stay
+	0,  // 6: protocluster.dashboard.Activation.end:type_name -> protocluster.dashboard.End
+	13, // 7: protocluster.dashboard.Activation.last:type_name -> protocluster.dashboard.Message
+	11, // 8: protocluster.dashboard.Activation.methods:type_name -> protocluster.dashboard.Method
+	10, // 9: protocluster.dashboard.Activation.waits:type_name -> protocluster.dashboard.Wait
+	9,  // 10: protocluster.dashboard.Activation.saving_rows:type_name -> protocluster.dashboard.Rows
+	12, // 11: protocluster.dashboard.Method.queue:type_name -> protocluster.dashboard.Timing
+	12, // 12: protocluster.dashboard.Method.handler:type_name -> protocluster.dashboard.Timing
+	12, // 13: protocluster.dashboard.Method.save:type_name -> protocluster.dashboard.Timing
+	12, // 14: protocluster.dashboard.Method.encoding:type_name -> protocluster.dashboard.Timing
+	9,  // 15: protocluster.dashboard.Method.rows:type_name -> protocluster.dashboard.Rows
+	15, // 16: protocluster.dashboard.AskRequest.filter:type_name -> protocluster.dashboard.Filter
+	28, // 17: protocluster.dashboard.HeirsReply.heirs:type_name -> protocluster.dashboard.HeirsReply.HeirsEntry
+	21, // 18: protocluster.dashboard.TroublesReply.troubles:type_name -> protocluster.dashboard.Trouble
+	26, // 19: protocluster.dashboard.HottestReply.identities:type_name -> protocluster.dashboard.Heat
+	1,  // 20: protocluster.dashboard.Reporter.Report:input_type -> protocluster.dashboard.ReportRequest
+	4,  // 21: protocluster.dashboard.Reporter.Find:input_type -> protocluster.dashboard.FindRequest
+	14, // 22: protocluster.dashboard.Reporter.Ask:input_type -> protocluster.dashboard.AskRequest
+	17, // 23: protocluster.dashboard.Reporter.Heirs:input_type -> protocluster.dashboard.HeirsRequest
+	19, // 24: protocluster.dashboard.Reporter.Troubles:input_type -> protocluster.dashboard.TroublesRequest
+	22, // 25: protocluster.dashboard.Reporter.Leave:input_type -> protocluster.dashboard.LeaveRequest
+	24, // 26: protocluster.dashboard.Reporter.Hottest:input_type -> protocluster.dashboard.HottestRequest
+	2,  // 27: protocluster.dashboard.Reporter.Report:output_type -> protocluster.dashboard.ReportReply
+	5,  // 28: protocluster.dashboard.Reporter.Find:output_type -> protocluster.dashboard.FindReply
+	16, // 29: protocluster.dashboard.Reporter.Ask:output_type -> protocluster.dashboard.AskReply
+	18, // 30: protocluster.dashboard.Reporter.Heirs:output_type -> protocluster.dashboard.HeirsReply
+	20, // 31: protocluster.dashboard.Reporter.Troubles:output_type -> protocluster.dashboard.TroublesReply
+	23, // 32: protocluster.dashboard.Reporter.Leave:output_type -> protocluster.dashboard.LeaveReply
+	25, // 33: protocluster.dashboard.Reporter.Hottest:output_type -> protocluster.dashboard.HottestReply
+	27, // [27:34] is the sub-list for method output_type
+	20, // [20:27] is the sub-list for method input_type
+	20, // [20:20] is the sub-list for extension type_name
+	20, // [20:20] is the sub-list for extension extendee
+	0,  // [0:20] is the sub-list for field type_name
 }
 
 func init() { file_dashboardpb_dashboard_proto_init() }
@@ -2418,7 +2512,7 @@ func file_dashboardpb_dashboard_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_dashboardpb_dashboard_proto_rawDesc), len(file_dashboardpb_dashboard_proto_rawDesc)),
 			NumEnums:      1,
-			NumMessages:   27,
+			NumMessages:   28,
 			NumExtensions: 0,
 			NumServices:   1,
 		},

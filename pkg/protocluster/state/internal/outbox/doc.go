@@ -36,7 +36,7 @@
 // placeholder, which is parked instead of delivered if the handler never finishes (placeholder.go).
 //
 // An attempt can be interrupted, which cancels its context and saves nothing (interrupt.go). Each member does that to the running
-// attempts whose calls have been dropped (running.go).
+// attempts whose calls have been dropped (running.go). One that would delay a move is deferred (stay.go).
 //
 // To save a step, package stored calls these methods of its [Attempt] in order: DeferInterrupts, Record, SetPlaceholder once the step
 // can no longer be undone, and AllowInterrupts.

@@ -248,6 +248,9 @@ func (a *activation) end(ctx actor.Context, next actor.ReceiveFunc) {
 	if a.signalEnd != nil {
 		a.signalEnd()
 	}
+	if stayed := a.stayer().EndCalls(); stayed {
+		defer a.inbox.HandOver()
+	}
 	defer a.inbox.CancelContexts()
 	defer a.leave(a)
 	defer a.replies.abandon()

@@ -4,8 +4,10 @@ import (
 	"cmp"
 	"context"
 	"errors"
+	"time"
 
 	"github.com/protocluster/workshop/pkg/protocluster/actor"
+	"github.com/protocluster/workshop/pkg/protocluster/internal/base/grains"
 	"github.com/protocluster/workshop/pkg/protocluster/state/internal/commit"
 )
 
@@ -22,26 +24,62 @@ var errChangedInWork = errors.New("state: the state was changed between two call
 	"which runs in another goroutine; return the result from the work, and change the state in the continuation")
 
 // Await implements grains.Steps.
-func (k *Kind) Await(ctx context.Context) (abandoned context.Context, _ error) {
+func (k *Kind) Await(ctx context.Context) (abandoned context.Context, class grains.Await, _ error) {
 	s := currentStep(ctx)
-	if s == nil || k.manual { // a Manual kind saves nothing between the steps
-		return nil, nil
+	if s == nil {
+		return nil, grains.NotRetried, nil
+	}
+	a := of(ctx)
+	if k.manual { // it saves nothing between the steps, so its calls are neither deferred nor interrupted
+		if s.arrival.Durable() {
+			a.beginSlowCall(s)
+		}
+		return nil, grains.NotRetried, nil
 	}
 	s.awaits = true
-	a := of(ctx)
 	w := &a.state
 	e, err := w.encode()
 	if saved := !s.Traceless(); saved || err != nil || w.changedSince(&s.start, w.ignoringOrder(e)) {
 		s.invalid = cmp.Or(s.invalid, errChangedBeforeAwait)
 	}
 	idempotent := s.arrival == commit.Request && k.readOnlyMethods[s.ctx.Method()] != nil
-	if s.retried = s.arrival.Durable() || s.arrival.HasKey() || idempotent; !s.retried {
-		return nil, s.invalid
+	if s.retried = s.arrival.Durable() || s.arrival.HasKey() || idempotent; !s.retried || s.invalid != nil {
+		return nil, grains.NotRetried, s.invalid
 	}
 	if a.ended == nil {
 		a.ended, a.signalEnd = context.WithCancel(context.WithoutCancel(a.home))
 	}
-	return a.ended, s.invalid
+	switch {
+	case !s.arrival.Durable():
+		return a.ended, grains.Requested, nil
+	case a.beginSlowCall(s):
+		return a.ended, grains.Durable, nil
+	case s.posted != nil:
+		a.inbox.Defer(s.posted)
+	}
+	return a.ended, grains.Deferred, nil
+}
+
+func (i *instance) stayer() grains.Stayer { return hostOf(i.home).(grains.Stayer) }
+
+// beginSlowCall makes a move wait for the posted or scheduled call of s. It returns false if the activation is already
+// moving, unless the call began before that.
+func (i *instance) beginSlowCall(s *step) bool {
+	if s.slow == nil {
+		call := &grains.SlowCall{Method: s.ctx.Method(), ID: s.ctx.Header(grains.MessageID), Began: time.Now()}
+		if i.stayer().BeginCall(call) {
+			s.slow = call
+		}
+	}
+	return s.slow != nil
+}
+
+// endSlowCall lets a move go ahead if the step was the last of a slow call.
+func (x *sealing) endSlowCall() {
+	if s := x.step; s.slow != nil && !x.facts.Pending && x.facts.End != commit.Saving {
+		x.stayer().EndCall(s.slow)
+		s.slow = nil
+	}
 }
 
 // checkAwait makes a step invalid if it has called Await and then done what only the continuation may.

@@ -7,6 +7,7 @@ import (
 	"github.com/protocluster/workshop/pkg/protocluster/actor"
 	"github.com/protocluster/workshop/pkg/protocluster/internal/base/background"
 	"github.com/protocluster/workshop/pkg/protocluster/internal/base/bridge"
+	"github.com/protocluster/workshop/pkg/protocluster/internal/base/grains"
 	"github.com/protocluster/workshop/pkg/protocluster/state/internal/commit"
 	"github.com/protocluster/workshop/pkg/protocluster/state/internal/dedupe"
 	"github.com/protocluster/workshop/pkg/protocluster/state/internal/outbox"
@@ -22,8 +23,9 @@ type request struct {
 	sender  *actor.PID    // as the handler sees it; a stand-in if the request has a key
 	key     string        // its entry in requestTable.byKey, if it has one
 
-	call   *dedupe.Call    // set if it has an idempotency key
-	posted *outbox.Attempt // set if it is from the outbox
+	call   *dedupe.Call     // set if it has an idempotency key
+	posted *outbox.Attempt  // set if it is from the outbox
+	slow   *grains.SlowCall // set while a move would wait for it
 
 	erased  bool  // Erase has deleted its schedule while it was in progress
 	awaited bool  // it has called grain.Await, so only its last step may change anything

@@ -251,6 +251,7 @@ func (x *sealing) announce(e *entry, plan commit.Plan) {
 		x.inbox.NoteReaction(s.ctx, s.posted, reacted)
 		x.inbox.Advance(s.posted, plan.Then, s.stashed)
 	}
+	x.endSlowCall()
 	if len(e.reminders) > 0 {
 		x.inbox.Withdraw(e.consumed, s.posted)
 	}

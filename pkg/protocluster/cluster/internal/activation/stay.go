@@ -1,0 +1,175 @@
+package activation
+
+import (
+	"context"
+	"maps"
+	"slices"
+	"time"
+
+	"github.com/protocluster/workshop/pkg/protocluster/actor"
+	"github.com/protocluster/workshop/pkg/protocluster/internal/base/bridge"
+	"github.com/protocluster/workshop/pkg/protocluster/internal/base/grains"
+	"github.com/protocluster/workshop/pkg/protocluster/internal/inspect"
+)
+
+// A strict activation that has to move first stays on this member while it has slow calls, for at most Config.DrainTime.
+// It handles messages as usual, but begins no further slow call. It remains in the table, so this member doesn't release its
+// identity. A stay is never called off: if a later view assigns the identity to this member again, the next activation is here.
+
+// logStaysEvery is how often a leaving member logs what it is waiting for.
+const logStaysEvery = 10 * time.Second
+
+// slowCalls are the slow calls of an activation, and its stay for them. They are guarded by Table.mu.
+type slowCalls struct {
+	running map[*grains.SlowCall]struct{} // Invariant: it doesn't grow once the activation is moving.
+	until   time.Time                     // when the stay ends at the latest; zero unless one has begun
+	over    bool                          // endStays has ended the stay
+}
+
+// BeginCall implements grains.Stayer.
+func (a *Activation) BeginCall(c *grains.SlowCall) bool {
+	if a.Eventual() {
+		return true
+	}
+	a.table.mu.Lock()
+	defer a.table.mu.Unlock()
+	if a.moving {
+		return false
+	}
+	if a.calls == nil {
+		a.calls = &slowCalls{running: make(map[*grains.SlowCall]struct{})}
+	}
+	a.calls.running[c] = struct{}{}
+	return true
+}
+
+// EndCall implements grains.Stayer.
+func (a *Activation) EndCall(c *grains.SlowCall) {
+	a.endCalls(func(calls *slowCalls) { delete(calls.running, c) })
+}
+
+// EndCalls implements grains.Stayer.
+func (a *Activation) EndCalls() (stayed bool) {
+	return a.endCalls(func(calls *slowCalls) { clear(calls.running) })
+}
+
+// endCalls calls remove, and ends the stay if no call is left. It reports whether a stay has ever begun.
+func (a *Activation) endCalls(remove func(*slowCalls)) (stayed bool) {
+	a.table.mu.Lock()
+	var done bool
+	if a.calls != nil {
+		remove(a.calls)
+		stayed, done = !a.calls.until.IsZero(), len(a.calls.running) == 0
+	}
+	if done && !stayed {
+		a.calls = nil
+	}
+	a.table.mu.Unlock()
+	if done && stayed {
+		a.table.EndStays([]*Activation{a})
+	}
+	return stayed
+}
+
+// mayStay reports whether a has slow calls that nothing has begun to end. An eviction doesn't count, because the calls will
+// make it spare a. Like staying, it requires Table.mu to be held.
+func (a *Activation) mayStay() bool {
+	return a.calls != nil && !a.calls.over && a.how == evicted && (!a.ending || a.eviction != nil)
+}
+
+func (a *Activation) staying() bool { return a.mayStay() && !a.calls.until.IsZero() }
+
+// Stay is called for activations that have to move. It begins a stay for each that needs one, and returns those that are staying.
+// They later move by themselves. The caller must end the others.
+func (t *Table) Stay(list []*Activation) (staying, others []*Activation) {
+	until := time.Now().Add(max(t.DrainTime, interruptAfter))
+	var fresh []*Activation
+	t.mu.Lock()
+	for _, a := range list {
+		if a.moving = true; !a.mayStay() {
+			others = append(others, a)
+			continue
+		}
+		if staying = append(staying, a); a.calls.until.IsZero() {
+			a.calls.until, fresh = until, append(fresh, a)
+		}
+	}
+	t.mu.Unlock()
+	if len(fresh) > 0 {
+		t.stays.Add(1)
+		t.Tasks.Go("stay", func(ctx context.Context) {
+			defer t.stays.Add(-1)
+			t.EndStays(runningAt(ctx, until, fresh))
+		})
+	}
+	return staying, others
+}
+
+// noteLimit records that the caller will end the stays of the given activations at limit.
+func (t *Table) noteLimit(list []*Activation, limit time.Time) {
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	for _, a := range list {
+		if limit.Before(a.calls.until) {
+			a.calls.until = limit
+		}
+	}
+}
+
+// EndStays makes the staying activations in list move now, and interrupts their slow calls. It does not block.
+func (t *Table) EndStays(list []*Activation) {
+	t.mu.Lock()
+	list = slices.DeleteFunc(slices.Clone(list), func(a *Activation) bool { return !a.staying() })
+	for _, a := range list {
+		a.calls.over = true
+	}
+	t.mu.Unlock()
+	for _, a := range list {
+		t.System.Internal(bridge.Key{}).Interrupt(a.pid, grains.Durable)
+	}
+	t.beginFinish(list)
+}
+
+// Staying returns the PID of id's activation if that is staying on this member, and otherwise nil.
+func (t *Table) Staying(id Identity) *actor.PID {
+	if t.stays.Load() == 0 {
+		return nil
+	}
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	if a := t.active[id]; a != nil && a.staying() {
+		return a.pid
+	}
+	return nil
+}
+
+// stay describes the stay of a, or returns the zero value. It requires Table.mu to be held.
+func (a *Activation) stay() inspect.Stay {
+	if !a.staying() || len(a.calls.running) == 0 {
+		return inspect.Stay{}
+	}
+	oldest := slices.MinFunc(slices.Collect(maps.Keys(a.calls.running)), func(c, d *grains.SlowCall) int { return c.Began.Compare(d.Began) })
+	return inspect.Stay{Calls: len(a.calls.running), Method: oldest.Method, ID: oldest.ID, Began: oldest.Began, Until: a.calls.until}
+}
+
+// logStays logs what a leaving member is waiting for, until the given activations have stopped.
+func (t *Table) logStays(ctx context.Context, list []*Activation) {
+	for ; len(list) > 0; list = runningAt(ctx, time.Now().Add(logStaysEvery), list) {
+		var calls int
+		var oldest inspect.Stay
+		var id Identity
+		t.mu.Lock()
+		for _, a := range list {
+			s := a.stay()
+			if calls += s.Calls; s.Calls > 0 && (oldest.Calls == 0 || s.Began.Before(oldest.Began)) {
+				oldest, id = s, a.ID
+			}
+		}
+		t.mu.Unlock()
+		if calls > 0 {
+			t.System.Logger().Info("cluster: waiting for running calls before leaving; the oldest is shown", "calls", calls,
+				"identity", id.Text(), "method", oldest.Method, "id", oldest.ID,
+				"ran", time.Since(oldest.Began).Round(time.Millisecond).String(), "left", time.Until(oldest.Until).Round(time.Millisecond).String())
+		}
+	}
+}

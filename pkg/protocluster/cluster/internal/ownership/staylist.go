@@ -1,0 +1,75 @@
+package ownership
+
+import (
+	"sync"
+
+	"github.com/protocluster/workshop/pkg/protocluster/cluster/internal/activation"
+	"github.com/protocluster/workshop/pkg/protocluster/internal/gen/clusterpb"
+	"github.com/protocluster/workshop/pkg/protocluster/internal/membership"
+	"github.com/protocluster/workshop/pkg/protocluster/internal/sealedview"
+)
+
+// A member withholds its barrier while any activation stays there. So that its other identities need not wait, it sends
+// a staying list instead, which is a barrier with exceptions: "I have installed this view, and of the identities that it assigns to
+// other members, I hold at most these." Like a barrier, that remains true forever, and counts only in the view that it names.
+
+// newStayList returns the staying list of a member that has installed view. All other activations that view assigns
+// elsewhere must have stopped.
+func newStayList(view sealedview.Stamp, staying []identity) *clusterpb.ReleaseRequest {
+	list := &clusterpb.ReleaseRequest{Epoch: view.Epoch, Seal: view.Seal}
+	for _, id := range staying {
+		list.Staying = append(list.Staying, id.Grain())
+	}
+	return list
+}
+
+func stampOf(m *clusterpb.ReleaseRequest) sealedview.Stamp {
+	return sealedview.Stamp{Epoch: m.GetEpoch(), Seal: m.GetSeal()}
+}
+
+// stayLists holds the staying lists that other members have sent for the newest view. It does no I/O. The zero value is
+// empty, and it is safe for concurrent use.
+type stayLists struct {
+	mu      sync.Mutex
+	view    sealedview.Stamp
+	staying map[string]map[identity]bool // by member ID
+}
+
+// add records the staying list of a member.
+func (l *stayLists) add(member string, list *clusterpb.ReleaseRequest) {
+	staying := make(map[identity]bool)
+	for _, grain := range list.GetStaying() {
+		id, _ := activation.ParseGrain(grain)
+		staying[id] = true
+	}
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	view := stampOf(list)
+	if view.Epoch > l.view.Epoch {
+		l.view, l.staying = view, make(map[string]map[identity]bool)
+	}
+	if view == l.view {
+		l.staying[member] = staying
+	}
+}
+
+// releases returns the releases of id that the lists imply.
+func (l *stayLists) releases(id identity) (answers []membership.Answer) {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	for member, staying := range l.staying {
+		if !staying[id] {
+			answers = append(answers, membership.Answer{View: l.view, Member: member})
+		}
+	}
+	return answers
+}
+
+// forgetBefore frees the lists of views that precede the given one.
+func (l *stayLists) forgetBefore(view sealedview.Stamp) {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	if l.view.Epoch < view.Epoch {
+		l.view, l.staying = view, make(map[string]map[identity]bool)
+	}
+}

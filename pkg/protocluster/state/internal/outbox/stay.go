@@ -1,0 +1,37 @@
+package outbox
+
+import (
+	"slices"
+
+	"github.com/protocluster/workshop/pkg/protocluster/state/internal/outbox/dispatch"
+)
+
+// An activation that has to move stays on its member while posted calls are in grain.Await. A further call that reaches Await
+// is deferred: its work never begins, and it remains unfinished until the activation ends.
+
+// Defer records that p is deferred. If p has a turn, it gives that back, so that other receivers can use it.
+func (in *Inbox) Defer(p *Attempt) {
+	if !p.hasTurn() {
+		return
+	}
+	in.uncount([]*Attempt{p})
+	p.counted, p.answer = false, dispatch.Answer{Unused: true, Stays: true}
+	in.endAttempt(p)
+	p.gates, p.dispatcher = nil, nil
+}
+
+// HandOver tells the next activation about the messages that this one has read and not finished. After other moves, the sweeper
+// does that when it sees the new view, but a stay ends long after that.
+func (in *Inbox) HandOver() {
+	left := slices.Clone(in.queue)
+	for _, p := range in.unfinished {
+		left = append(left, p)
+	}
+	var senders senderSet
+	for _, p := range left {
+		senders.add(p.From)
+	}
+	if len(left) > 0 {
+		deliver(in.client.Node(), in.client.ID(), lookFor(senders.order...))
+	}
+}
