@@ -53,12 +53,19 @@ var handlers = grain.Handlers[*subject]{
 // do handles the named call of the history, and replies with the tag of the run.
 func (s *subject) do(ctx grain.Context, name *text) (*text, error) {
 	t, i := s.lab.trials[ctx.Identity().Identity], callNumber(name.GetValue())
-	d, end := shapes[t.calls[i].shape].awaits, t.beginAttempt(ctx, i)
+	d := shapes[t.calls[i].shape].awaits
+	end, canceled := t.beginAttempt(ctx, i)
 	if d == 0 {
 		defer end()
 		return s.run(ctx, t, i)
 	}
-	slow := func(ctx context.Context) (bool, error) { return true, sleep(ctx, d) }
+	slow := func(ctx context.Context) (bool, error) {
+		err := sleep(ctx, d)
+		if err != nil {
+			canceled()
+		}
+		return true, err
+	}
 	return grain.Await(ctx, slow, func(_ bool, err error) (*text, error) {
 		defer end()
 		if errors.Is(err, context.Canceled) {

@@ -54,9 +54,24 @@ const (
 	straggler   fault = "straggler"   // the member is killed, and its saves arrive days later, after empty records are deleted
 	unready     fault = "unready"     // the index is not ready
 	poisoned    fault = "poisoned"    // the member is killed whenever a handler asks for it; only for the setup edition
+
+	// In these, another host joins, so that grains with a call in Await stay. The rest happens during their stays.
+	handOver  fault = "handover"  // the member leaves
+	handBack  fault = "handback"  // the other host leaves again
+	stayCrash fault = "staycrash" // the member begins to leave, and is killed
+	stayLapse fault = "staylapse" // its lease lapses
 )
 
-var faults = []fault{healthy, crash, move, lostLease, lapse, lostReply, cutOff, down, unconfirmed, straggler, unready}
+var faults = []fault{healthy, crash, move, lostLease, lapse, lostReply, cutOff, down, unconfirmed, straggler, unready,
+	handOver, handBack, stayCrash, stayLapse}
+
+func (f fault) hasStays() bool {
+	return f == handOver || f == handBack || f == stayCrash || f == stayLapse
+}
+func (f fault) isPlanned() bool { return f == move || f == handOver || f == handBack }
+
+// slowCalls are calls for which a grain stays.
+var slowCalls = []call{{arrival: posted, shape: "awaitlong"}, {arrival: self, shape: "awaitlong"}, {arrival: scheduled, shape: "awaitlong"}}
 
 type call struct {
 	arrival arrival
@@ -177,6 +192,9 @@ func singleCalls(seed uint64) (histories []history) {
 	random := rand.New(rand.NewPCG(seed, 1))
 	for _, c := range everyCall() {
 		for _, f := range faults {
+			if f.hasStays() && shapes[c.shape].awaits == 0 {
+				continue
+			}
 			for _, lead := range leads[:2] {
 				for _, k := range random.Perm(len(kinds)) {
 					h := history{kind: kinds[k], fault: f, lead: lead, calls: []call{c}}
@@ -208,6 +226,12 @@ func sample(seed uint64, n int) (histories []history) {
 			if i > 0 && random.IntN(3) == 0 { // calls that arrive the same way interact the most
 				h.calls[i].arrival = h.calls[i-1].arrival
 			}
+		}
+		if h.fault.hasStays() { // the other calls may come before, during or after the stay
+			for i := 1; i < len(h.calls); i++ {
+				h.calls[i].offset = max(h.calls[i-1].offset, pick(random, []int{0, 400, 1000, 2000}))
+			}
+			h.calls[0] = pick(random, slowCalls)
 		}
 		if h.setup = h.sampledSetup(seed); h.isValid() {
 			histories = append(histories, h)

@@ -30,7 +30,7 @@ var invariants = [10]invariant{
 	{"EraseDeletesAll", eraseDeletesAll},
 }
 
-// allInvariants returns the ten lines, and the promises of limits and pauses.
+// allInvariants returns the ten lines, and the promises of limits, pauses and stays.
 func allInvariants() []invariant { return slices.Concat(invariants[:], controls) }
 
 // violations returns the first violation of each invariant that t breaks, by name.

@@ -53,6 +53,7 @@ const (
 	retention = 24 * time.Hour             // of a caller's own key
 	interval  = retention - 10*time.Minute // of a recurring call
 	never     = 1000 * time.Hour           // a delay that outlasts the history
+	drainTime = 10 * time.Second
 )
 
 // runHistories runs histories that have the same setup and fault, and returns their traces.
@@ -68,7 +69,7 @@ func runHistories(t *testing.T, histories []history, b bug) (traces []*trace) {
 	testkit.Run(t, 0, func(t *testing.T, c *testkit.Cluster) {
 		l.Cluster, l.t, l.faultAt = c, t, setClock(histories)
 		l.member, l.client = c.Add(l.config...), c.AddClient(l.config...)
-		if slices.Contains([]fault{crash, lostLease, lapse, straggler, poisoned}, l.fault) { // two members without kinds keep the majority
+		if slices.Contains([]fault{crash, lostLease, lapse, straggler, poisoned, stayCrash, stayLapse}, l.fault) { // two members without kinds keep the majority
 			c.Add()
 			c.Add()
 		}
@@ -120,6 +121,7 @@ func (l *lab) options(filtered bool) []cluster.Option {
 		}
 		opts = append(opts, cluster.WithKinds(l.newKind(k.name(), append(settings, state.WithIndex(k.index()))...)))
 	}
+	opts = append(opts, cluster.WithDrainTime(cmp.Or(l.bug.drainTime, drainTime)))
 	if filtered {
 		opts = append(opts, cluster.WithIncomingFilters(l.applyFilters))
 	}
@@ -181,11 +183,9 @@ func (l *lab) inject() {
 		testkit.Advance(2500 * time.Millisecond)
 		l.Resume(firstMember)
 	case lapse:
-		l.Partition(firstMember, secondMember)
-		l.Partition(firstMember, thirdMember)
-		l.Partition(secondMember, thirdMember) // so that they can't evict it
-		testkit.Advance(1100 * time.Millisecond)
-		l.Network.HealAll()
+		l.lapse()
+	case handOver, handBack, stayCrash, stayLapse:
+		l.disturbStays()
 	case lostReply:
 		l.Network.Cut(testkit.Route{From: memberHost, To: clientHost})
 		testkit.Advance(500 * time.Millisecond)
@@ -204,6 +204,34 @@ func (l *lab) inject() {
 	case poisoned:
 		l.serveKills()
 	case healthy:
+	}
+}
+
+func (l *lab) lapse() {
+	l.Partition(firstMember, secondMember)
+	l.Partition(firstMember, thirdMember)
+	l.Partition(secondMember, thirdMember) // so that they can't evict it
+	testkit.Advance(1100 * time.Millisecond)
+	l.Network.HealAll()
+}
+
+// disturbStays adds a host, and injects the fault while grains are staying.
+func (l *lab) disturbStays() {
+	first, other := l.member, l.Add(l.config...)
+	testkit.Advance(300 * time.Millisecond)
+	switch l.fault {
+	case handOver:
+		l.member = other
+		l.Leave(firstMember)
+	case handBack:
+		l.Leave(len(l.Nodes()) - 1)
+	case stayCrash:
+		l.member = other
+		l.callers.Go(func() { _ = first.Leave(l.t.Context()) }) // the kill interrupts it
+		testkit.Advance(400 * time.Millisecond)
+		l.Kill(firstMember)
+	default:
+		l.lapse()
 	}
 }
 

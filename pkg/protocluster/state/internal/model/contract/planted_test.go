@@ -33,6 +33,8 @@ type bug struct {
 	hold        func(h *driver.Hold) // changes what is stored about a call that waits, or that may crash its member
 	losesPauses bool                 // the store has no pauses after the fault
 	losesQueues bool                 // the store finds no call that waits for its turn, for an hour
+
+	drainTime time.Duration // replaces the drain time
 }
 
 // A plant is a bug, the only invariant that it breaks, and a history in which it does.
@@ -175,6 +177,7 @@ var plants = []plant{
 	{"WaitingIsNoFailure", "waiting starts the retry period", backlog, bug{hold: func(h *driver.Hold) {
 		h.Attempts, h.Error = 1, delivery.Failure{Cause: "waiting", Since: h.Due.Add(-time.Second)}.String()
 	}}},
+	{"RunningCallsFinish", "a stay ends too soon", "state/edition handover@55 posted:awaitlong", bug{drainTime: time.Millisecond}},
 }
 
 // The longer histories of plants.

@@ -27,12 +27,13 @@ var limit = state.Limit{InProgress: 2, PerSecond: 4}
 // A pause begins pausedBefore the fault, and ends pausedAfter it. A member may take pauseLag to notice it.
 const pausedBefore, pausedAfter, pauseLag = 1500 * time.Millisecond, 20 * time.Second, time.Second
 
-// controls are the promises of limits and pauses. They only delay calls, so the ten lines hold as well.
+// controls are the promises of limits, pauses and stays. They only delay calls, so the ten lines hold as well.
 var controls = []invariant{
 	{"LimitHolds", limitHolds},
 	{"PauseHolds", pauseHolds},
 	{"WaitingEnds", waitingEnds},
 	{"WaitingIsNoFailure", waitingIsNoFailure},
+	{"RunningCallsFinish", runningCallsFinish},
 }
 
 // A limit bounds the attempts in progress and their rate, for all identities together. A fault may double the load, and a
@@ -83,6 +84,18 @@ func waitingIsNoFailure(t *trace, require requireFunc) {
 	}
 }
 
+// A planned change of members cuts no work short that fits the drain time. Another call's failure may, if it restarts the grain.
+// So may a filter that runs the handler again.
+func runningCallsFinish(t *trace, require requireFunc) {
+	failures := t.runsWhere(func(r *run) bool { return !r.succeeded })
+	if !t.fault.isPlanned() || len(failures) > 0 || t.hasFilter() {
+		return
+	}
+	for _, a := range t.attempts {
+		require(!a.canceled || shapes[t.calls[a.call].shape].awaits > drainTime, "%v was interrupted", a)
+	}
+}
+
 // recovery is how long after a fault the cluster may take to work normally.
 const recovery = 15 * time.Second
 
@@ -94,7 +107,7 @@ func (t *trace) isDisturbed(at time.Time) bool {
 // Successive rounds and seeds take the faults in turn.
 func sampleSetups(seed uint64, rounds, n int) (histories []history) {
 	random := rand.New(rand.NewPCG(seed, 2))
-	usable := []fault{crash, move, down, lostLease, unconfirmed, healthy, lapse, lostReply}
+	usable := []fault{crash, move, down, lostLease, unconfirmed, healthy, lapse, lostReply, handOver, stayCrash, stayLapse}
 	for round := range rounds {
 		for i, s := range setups {
 			draw, f := drawBacklog, usable[(int(seed)+round+i*i)%len(usable)]

@@ -46,6 +46,7 @@ type attempt struct {
 	id         string    // from state.MessageID
 	due        time.Time // from state.ScheduledFor
 	failingFor time.Duration
+	canceled   bool // the work of its Await was cut short
 }
 
 func (a *attempt) String() string {

@@ -76,8 +76,8 @@ func (t *trial) handledBy(ctx context.Context, i int) operation {
 	return op
 }
 
-// beginAttempt records an attempt at call i, unless that is a request. The result records its end.
-func (t *trial) beginAttempt(ctx context.Context, i int) (end func()) {
+// beginAttempt records an attempt at call i, unless that is a request. The results record its end, and that its work was canceled.
+func (t *trial) beginAttempt(ctx context.Context, i int) (end, cancel func()) {
 	a := &attempt{
 		operation: t.handledBy(ctx, i), kind: t.kind, at: time.Now(),
 		id: state.MessageID(ctx), due: state.ScheduledFor(ctx), failingFor: state.FailingFor(ctx),
@@ -85,7 +85,7 @@ func (t *trial) beginAttempt(ctx context.Context, i int) (end func()) {
 	if !t.calls[i].arrival.isRequest() {
 		t.record(func(now moment) { a.began, t.attempts = now, append(t.attempts, a) })
 	}
-	return func() { t.record(func(moment) { a.ended = time.Now() }) }
+	return func() { t.record(func(moment) { a.ended = time.Now() }) }, func() { t.record(func(moment) { a.canceled = true }) }
 }
 
 // mayKill reports whether a call may still crash its member.
@@ -154,6 +154,9 @@ const requestHeader = "request"
 // request makes call i and records its answer.
 func (t *trial) request(i int, principal string, timeout time.Duration) {
 	q := &request{operation: t.operationOf(i, principal), calm: time.Now().After(t.lab.faultAt)}
+	if t.fault.hasStays() { // such a fault lasts through the history's own calls
+		q.calm = q.calm && time.Now().After(t.due(i))
+	}
 	t.record(func(now moment) { q.id, q.sent = fmt.Sprint(now), now })
 	opts := []cluster.CallOption{cluster.WithHeader(requestHeader, q.id)}
 	if t.calls[i].arrival.hasOwnKey() {
