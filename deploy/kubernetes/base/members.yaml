@@ -54,6 +54,7 @@ spec:
               value: kubernetes
             - name: MEMBER_LOOKUP
               value: partition
+            # Keep this above your slowest call, and raise terminationGracePeriodSeconds with it.
             - name: MEMBER_DRAIN
               value: 30s
             # If the process crashes, the other members need not wait for its lease to expire.
