@@ -26,7 +26,6 @@ const slowOrders = 20
 // A slowShop counts what happens to orders whose provider is slow, but never fails.
 type slowShop struct {
 	takes time.Duration
-	saves bool // Place calls state.Save
 
 	started, paid, failed, warned atomic.Int64
 }
@@ -38,16 +37,11 @@ type slowOrder struct {
 	shop *slowShop
 }
 
-func (o slowOrder) Place(ctx grain.Context, r *bankpb.PlaceRequest) (_ *emptypb.Empty, err error) {
+func (slowOrder) Place(ctx grain.Context, r *bankpb.PlaceRequest) (*emptypb.Empty, error) {
 	if r.GetCard() == "scheduled" {
-		err = bankpb.OrderGrainSelf(ctx).ScheduleCharge(ctx, nil, time.Now(), 0)
-	} else {
-		err = bankpb.OrderGrainSelf(ctx).PostCharge(ctx, nil)
+		return nil, bankpb.OrderGrainSelf(ctx).ScheduleCharge(ctx, nil, time.Now(), 0)
 	}
-	if err == nil && o.shop.saves {
-		err = state.Save(ctx)
-	}
-	return nil, err
+	return nil, bankpb.OrderGrainSelf(ctx).PostCharge(ctx, nil)
 }
 
 func (slowOrder) Remind(grain.Context, *emptypb.Empty) (*emptypb.Empty, error) { return nil, nil }

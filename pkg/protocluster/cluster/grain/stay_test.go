@@ -42,8 +42,8 @@ func TestStay_RepeatsNoCall(t *testing.T) {
 	for name, options := range map[string]func() []cluster.KindOption{
 		"edition": func() []cluster.KindOption { return edition() },
 		"durable": func() []cluster.KindOption { return []cluster.KindOption{durablePurchase()} },
-		"manual": func() []cluster.KindOption {
-			return []cluster.KindOption{state.Keep(memory.New(), state.Type[purchase]{Manual: true})}
+		"kept": func() []cluster.KindOption {
+			return []cluster.KindOption{state.Keep(memory.New(), state.Type[purchase]{})}
 		},
 		"batched": func() []cluster.KindOption { return edition(state.BatchCommits()) },
 		"limited": func() []cluster.KindOption { return edition(limit(slowOrders, 0)) },
@@ -52,11 +52,8 @@ func TestStay_RepeatsNoCall(t *testing.T) {
 		},
 	} {
 		for _, how := range []string{"posted", "scheduled"} {
-			if name == "manual" && how == "scheduled" {
-				continue // only its scheduler records that such a call is done, so any move can repeat it
-			}
 			t.Run(name+"/"+how, func(t *testing.T) {
-				s := &slowShop{takes: 65 * time.Second, saves: true} // longer than Leave would otherwise wait
+				s := &slowShop{takes: 65 * time.Second} // longer than Leave would otherwise wait
 				testkit.Run(t, 2, func(t *testing.T, c *testkit.Cluster) {
 					s.charge(t, c.AddClient().Cluster, how)()
 					testkit.Advance(3 * time.Second)
@@ -193,13 +190,24 @@ func TestStay_DeferredCallLeavesItsPlaceToOthers(t *testing.T) {
 	}, limit(2, 0))
 }
 
-func TestStay_AnswersARequestThatAwaits(t *testing.T) {
+// Requests keep overlapping, yet none is repeated, and the grain moves once the last that began during the posted call has ended.
+func TestStay_AnswersRequestsThatAwait(t *testing.T) {
 	staying(t, &jobs{}, func(s *aStay) {
-		testkit.Advance(7500 * time.Millisecond) // the stay ends during its work
-		_, err := bankpb.NewOrderGrainClient(s.nodes.Node(0).Cluster, s.id).Charge(s.Context(), &bankpb.ChargeRequest{Card: "direct"})
-		require.NoError(s, err)
-		assert.Equal(s, []string{"slow", "direct"}, s.saved(s.id).Steps)
-		assert.Len(s, s.made(), 2)
+		var callers sync.WaitGroup
+		for range 25 {
+			callers.Go(func() {
+				_, err := bankpb.NewOrderGrainClient(s.nodes.Node(0).Cluster, s.id).Charge(s.Context(), &bankpb.ChargeRequest{Card: "direct"})
+				assert.NoError(s, err)
+			})
+			testkit.Advance(400 * time.Millisecond)
+		}
+		callers.Wait()
+		assert.Len(s, s.saved(s.id).Steps, 26)
+		require.Len(s, s.made(), 26)
+		for _, a := range s.made() {
+			during := a.began.Sub(s.made()[0].began) < 9*time.Second
+			assert.Equal(s, during, a.member == testkit.NodeAddress(1))
+		}
 	})
 }
 
@@ -245,22 +253,40 @@ func TestStay_AsksAgainAfterALostRequest(t *testing.T) {
 	})
 }
 
-func TestStay_EndsIfANewOwnerIsUnreachable(t *testing.T) {
-	s := &slowShop{takes: time.Hour}
-	testkit.Run(t, 5, func(t *testing.T, c *testkit.Cluster) {
-		node := c.AddClient().Cluster
-		s.charge(t, node, "posted")()
-		testkit.Advance(time.Second)
-		c.Partition(3, 4)
-		defer c.Network.HealAll()
-		var leaving sync.WaitGroup
-		defer leaving.Wait()
-		leaving.Go(func() { c.Leave(3) })
-		testkit.Advance(4500 * time.Millisecond)
-		assert.Zero(t, s.warned.Load(), "interrupted calls")
-		testkit.Advance(time.Second)
-		assert.Positive(t, s.warned.Load(), "interrupted calls")
-	}, append(s.options(partition.New(), durablePurchase()), withDrainTime(time.Minute))...)
+func TestStay_SurvivesABrokenLinkToANewOwner(t *testing.T) {
+	for name, cutAfter := range map[string]time.Duration{"before the stay": 0, "during the stay": 3 * time.Second} {
+		t.Run(name, func(t *testing.T) {
+			s := &slowShop{takes: 30 * time.Second}
+			testkit.Run(t, 5, func(t *testing.T, c *testkit.Cluster) {
+				node := c.AddClient().Cluster
+				s.charge(t, node, "posted")()
+				testkit.Advance(time.Second)
+				time.AfterFunc(cutAfter, func() { c.Partition(3, 4) })
+				defer c.Network.HealAll()
+				testkit.Advance(time.Millisecond)
+				var leaving sync.WaitGroup
+				leaving.Go(func() { c.Leave(3) })
+				stop := keepCallingWithin(t, node, time.Second)
+				testkit.Advance(20 * time.Second)
+				stop()
+				leaving.Wait()
+				assert.EqualValues(t, slowOrders, s.started.Load())
+			}, append(s.options(partition.New(), durablePurchase()), withDrainTime(time.Minute))...)
+		})
+	}
+}
+
+// Nothing would retry a one-way message that the end of the stay had cut short.
+func TestStay_PassesOneWayCallsOn(t *testing.T) {
+	staying(t, &jobs{}, func(s *aStay) {
+		for range 20 {
+			require.NoError(s, cluster.Send(s.Context(), s.nodes.Node(0).Cluster, bankpb.OrderGrainID(s.id), &bankpb.ChargeRequest{Card: "slow"}))
+			testkit.Advance(500 * time.Millisecond)
+		}
+		testkit.Advance(20 * time.Second)
+		assert.Len(s, s.saved(s.id).Steps, 21)
+		assert.Len(s, s.made(), 21)
+	})
 }
 
 func TestStay_OutlastsItsNewOwner(t *testing.T) {

@@ -12,18 +12,21 @@ import (
 	"github.com/protocluster/workshop/pkg/protocluster/internal/inspect"
 )
 
-// A strict activation that has to move first stays on this member while it has slow calls, for at most Config.DrainTime.
-// It handles messages as usual, but begins no further slow call. It remains in the table, so this member doesn't release its
-// identity. A stay is never called off: if a later view assigns the identity to this member again, the next activation is here.
+// A strict activation that has to move during a durable slow call first stays on this member, until all its slow calls have ended
+// or Config.DrainTime has passed. It handles messages as usual, but defers most new slow calls. It remains in the table, so this member
+// doesn't release its identity.
+//
+// A stay is never called off: if a later view assigns the identity to this member again, the next activation is here.
 
 // logStaysEvery is how often a leaving member logs what it is waiting for.
 const logStaysEvery = 10 * time.Second
 
 // slowCalls are the slow calls of an activation, and its stay for them. They are guarded by Table.mu.
 type slowCalls struct {
-	running map[*grains.SlowCall]struct{} // Invariant: it doesn't grow once the activation is moving.
-	until   time.Time                     // when the stay ends at the latest; zero unless one has begun
-	over    bool                          // endStays has ended the stay
+	running map[*grains.SlowCall]struct{}
+	durable int       // how many of those are durable; invariant: it doesn't grow once the activation is moving
+	until   time.Time // when the stay ends at the latest; zero unless one has begun
+	over    bool      // endStays has ended the stay
 }
 
 // BeginCall implements grains.Stayer.
@@ -33,30 +36,53 @@ func (a *Activation) BeginCall(c *grains.SlowCall) bool {
 	}
 	a.table.mu.Lock()
 	defer a.table.mu.Unlock()
-	if a.moving {
+	if a.defers(c) {
 		return false
 	}
 	if a.calls == nil {
 		a.calls = &slowCalls{running: make(map[*grains.SlowCall]struct{})}
 	}
-	a.calls.running[c] = struct{}{}
+	if a.calls.running[c] = struct{}{}; c.Durable {
+		a.calls.durable++
+	}
 	return true
+}
+
+// defers reports whether c has to wait for the next activation. It requires Table.mu to be held.
+func (a *Activation) defers(c *grains.SlowCall) bool {
+	switch {
+	case c.Durable:
+		return a.moving
+	case !a.staying(), !a.table.Roster.HostedElsewhere(a.ID.Kind): // no next activation might get the message
+		return false
+	}
+	// A request can't wait for a durable call, which may take minutes. A one-way message can, and would be lost if the stay ended first.
+	return c.OneWay || a.calls.durable == 0
 }
 
 // EndCall implements grains.Stayer.
 func (a *Activation) EndCall(c *grains.SlowCall) {
-	a.endCalls(func(calls *slowCalls) { delete(calls.running, c) })
+	a.endCalls(func(calls *slowCalls) {
+		if delete(calls.running, c); c.Durable {
+			calls.durable--
+		}
+	})
 }
 
 // EndCalls implements grains.Stayer.
 func (a *Activation) EndCalls() (stayed bool) {
-	return a.endCalls(func(calls *slowCalls) { clear(calls.running) })
+	a.endCalls(func(calls *slowCalls) {
+		clear(calls.running)
+		exits := a.table.closed && !time.Now().Before(calls.until)
+		calls.durable, stayed = 0, !calls.until.IsZero() && !exits
+	})
+	return stayed
 }
 
-// endCalls calls remove, and ends the stay if no call is left. It reports whether a stay has ever begun.
-func (a *Activation) endCalls(remove func(*slowCalls)) (stayed bool) {
+// endCalls calls remove, and ends the stay if no call is left.
+func (a *Activation) endCalls(remove func(*slowCalls)) {
 	a.table.mu.Lock()
-	var done bool
+	var stayed, done bool
 	if a.calls != nil {
 		remove(a.calls)
 		stayed, done = !a.calls.until.IsZero(), len(a.calls.running) == 0
@@ -68,7 +94,6 @@ func (a *Activation) endCalls(remove func(*slowCalls)) (stayed bool) {
 	if done && stayed {
 		a.table.EndStays([]*Activation{a})
 	}
-	return stayed
 }
 
 // mayStay reports whether a has slow calls that nothing has begun to end. An eviction doesn't count, because the calls will
@@ -86,7 +111,7 @@ func (t *Table) Stay(list []*Activation) (staying, others []*Activation) {
 	var fresh []*Activation
 	t.mu.Lock()
 	for _, a := range list {
-		if a.moving = true; !a.mayStay() {
+		if a.moving = true; !a.staying() && (!a.mayStay() || a.calls.durable == 0) {
 			others = append(others, a)
 			continue
 		}

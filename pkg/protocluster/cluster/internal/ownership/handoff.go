@@ -19,6 +19,8 @@ const (
 	handoffTimeout = 5 * time.Second
 	// maxHandoffWaiters is the maximum number of lookups that may wait for one identity.
 	maxHandoffWaiters = 64
+	// relayAfter is how long a lookup waits for a previous owner before it also asks through another member.
+	relayAfter = 500 * time.Millisecond
 	// minResend and maxResend bound the backoff after a message was lost.
 	minResend, maxResend = 10 * time.Millisecond, 250 * time.Millisecond
 )
@@ -36,8 +38,8 @@ type handoffs struct {
 	waiting map[identity]int
 }
 
-// askToRelease asks a member to release id in a view. It returns an error if the member didn't answer.
-type askToRelease func(ctx context.Context, id identity, member string, view sealedview.Stamp) (ruling, error)
+// askToRelease asks a member to release id in a view, directly or through another member. It returns an error if no answer came.
+type askToRelease func(ctx context.Context, id identity, of membership.Answer, indirect bool) (ruling, error)
 
 // A ruling is what a member has answered to a release request. The zero value is a refusal.
 type ruling struct {
@@ -136,27 +138,42 @@ func (h *handoff) wait(ctx context.Context, c membership.Claimed) error {
 	return nil
 }
 
-// send asks one member to release the identity. If it refuses, the lookup falls back to waiting for that member's barrier.
+// send asks one member to release the identity. If it refuses, the lookup falls back to waiting for that member's barrier. If
+// it is slow to answer, the link to it may be down, so send also asks it through another member.
 func (h *handoff) send(a membership.Answer) {
 	h.all.tasks.Go("handoff", func(ctx context.Context) {
 		ctx, cancel := context.WithDeadline(ctx, h.deadline)
+		var asking sync.WaitGroup
+		defer asking.Wait()
 		defer cancel()
-		v, _ := insist(ctx, func() (ruling, error) {
-			select {
-			case <-h.over:
-				return ruling{}, nil
-			default:
-				return h.all.ask(ctx, h.id, a.Member, a.View)
+		asking.Go(func() {
+			if background.Sleep(ctx, relayAfter) && h.ask(ctx, a, true) {
+				cancel()
 			}
 		})
-		if v == (ruling{}) {
-			return
-		}
+		h.ask(ctx, a, false)
+	})
+}
+
+// ask passes a member's ruling to wait, and reports whether there was one.
+func (h *handoff) ask(ctx context.Context, a membership.Answer, indirect bool) bool {
+	r, _ := insist(ctx, func() (ruling, error) {
 		select {
-		case h.answers <- answer{a, v}:
 		case <-h.over:
+			return ruling{}, nil
+		default:
+			return h.all.ask(ctx, h.id, a, indirect)
 		}
 	})
+	if r == (ruling{}) {
+		return false
+	}
+	select {
+	case h.answers <- answer{a, r}:
+	case <-h.over:
+	case <-ctx.Done():
+	}
+	return true
 }
 
 // insist calls try until it succeeds, it fails permanently or ctx is done. A barrier is no fallback for a lost

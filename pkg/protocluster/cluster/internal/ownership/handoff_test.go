@@ -37,7 +37,11 @@ func slowHandoffs(t *testing.T, asked *counter) *handoffs {
 			t.Errorf("Stop: %v", err)
 		}
 	})
-	return newHandoffs(tasks, func(ctx context.Context, _ identity, member string, _ sealedview.Stamp) (ruling, error) {
+	return newHandoffs(tasks, func(ctx context.Context, _ identity, of membership.Answer, indirect bool) (ruling, error) {
+		member := of.Member
+		if indirect {
+			return ruling{}, nil
+		}
 		asked.add(member)
 		select {
 		case <-time.After(time.Second):

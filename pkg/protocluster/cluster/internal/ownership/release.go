@@ -2,10 +2,8 @@ package ownership
 
 import (
 	"context"
-	"errors"
 	"sync"
 
-	"github.com/protocluster/workshop/pkg/protocluster/actor"
 	"github.com/protocluster/workshop/pkg/protocluster/cluster/internal/activation"
 	"github.com/protocluster/workshop/pkg/protocluster/cluster/internal/roster"
 	"github.com/protocluster/workshop/pkg/protocluster/internal/gen/clusterpb"
@@ -14,7 +12,7 @@ import (
 // This file is the previous owner's side of the strict protocol.
 
 // release confirms that this node has installed the requested view and no longer hosts the identity, or reports that the
-// activation is staying here. The request may also be the staying list of the member at the address from.
+// activation is staying here. The request may also be one to relay, or the staying list of the member at the address from.
 func (s *strict) release(ctx context.Context, m *clusterpb.ReleaseRequest, from string) *clusterpb.ReleaseReply {
 	id, ok := activation.ParseGrain(m.GetGrain())
 	stamp, isList := stampOf(m), len(m.GetStaying()) > 0
@@ -26,10 +24,13 @@ func (s *strict) release(ctx context.Context, m *clusterpb.ReleaseRequest, from 
 	if !seen || view.Stamp != stamp {
 		return &clusterpb.ReleaseReply{}
 	}
-	if sender, isMember := view.At(from); isList && isMember {
+	switch sender, isMember := view.At(from); {
+	case isList && isMember:
 		s.lists.add(sender.ID, m)
-	}
-	if isList || !s.gone(view, id) {
+		return &clusterpb.ReleaseReply{}
+	case len(m.GetOthers()) > 0:
+		return s.relay(ctx, view, m)
+	case isList, !s.gone(view, id):
 		return &clusterpb.ReleaseReply{}
 	}
 	// Any activation from an older view is in the table by now, and this view allows no
@@ -40,6 +41,18 @@ func (s *strict) release(ctx context.Context, m *clusterpb.ReleaseRequest, from 
 		return &clusterpb.ReleaseReply{Staying: true, Deduplicates: s.Table.Kinds[id.Kind].Deduplicates}
 	}
 	return &clusterpb.ReleaseReply{Released: s.Table.Finish(ctx, list) && s.sealed.installed().Stamp == stamp}
+}
+
+// relay passes m on to the member that it names, and returns that member's reply, marked with its ID.
+func (s *strict) relay(ctx context.Context, view *roster.View, m *clusterpb.ReleaseRequest) *clusterpb.ReleaseReply {
+	to, ok := view.Member(m.GetOthers()[0].GetId())
+	if !ok {
+		return &clusterpb.ReleaseReply{}
+	}
+	request := &clusterpb.ReleaseRequest{Grain: m.GetGrain(), Epoch: m.GetEpoch(), Seal: m.GetSeal(), FollowsStays: m.GetFollowsStays()}
+	reply, _ := s.send(ctx, to, request) // the new owner takes an error for a refusal
+	return &clusterpb.ReleaseReply{Released: reply.GetReleased(), Staying: reply.GetStaying(), Deduplicates: reply.GetDeduplicates(),
+		Also: []string{to.ID}}
 }
 
 // sendBarrier sends this member's barrier for view once every strict activation that the
@@ -79,23 +92,10 @@ func (s *strict) moveAway(ctx context.Context, view *roster.View) bool {
 	defer cancel()
 	for _, m := range view.Members {
 		if m.Status == roster.Up && m.ID != s.Roster.Self().ID {
-			sending.Go(func() { s.sendStayList(ctx, m, list, staying) })
+			sending.Go(func() { _, _ = insist(ctx, func() (*clusterpb.ReleaseReply, error) { return s.send(ctx, m, list) }) })
 		}
 	}
 	return activation.AwaitStop(ctx, staying)
-}
-
-// sendStayList sends list to m. If m can't be reached, it can neither activate its identities nor send callers here. Only the
-// barrier, which other members relay, can then help it, so sendStayList ends the stays.
-func (s *strict) sendStayList(ctx context.Context, m roster.Member, list *clusterpb.ReleaseRequest, staying []*activation.Activation) {
-	bounded, cancel := context.WithTimeout(ctx, handoffTimeout)
-	defer cancel()
-	_, err := insist(bounded, func() (*clusterpb.ReleaseReply, error) { return s.send(bounded, m, list) })
-	if err != nil && ctx.Err() == nil && !errors.Is(err, actor.ErrPermanent) {
-		s.System.Logger().Warn("cluster: no longer waiting for running calls, because a member that needs this one's identities is unreachable",
-			"address", m.Address, "error", err)
-		s.Table.EndStays(staying)
-	}
 }
 
 // gone reports whether view does not assign id to this member.

@@ -3,6 +3,8 @@ package ownership
 import (
 	"context"
 	"fmt"
+	"math/rand/v2"
+	"slices"
 	"sync/atomic"
 
 	"github.com/protocluster/workshop/pkg/protocluster/actor"
@@ -112,13 +114,25 @@ func (s *strict) awaitHandoff(ctx context.Context, w *handoff, id identity, bloc
 }
 
 // askFor implements askToRelease.
-func (s *strict) askFor(ctx context.Context, id identity, member string, view sealedview.Stamp) (ruling, error) {
+func (s *strict) askFor(ctx context.Context, id identity, of membership.Answer, indirect bool) (ruling, error) {
 	installed := s.sealed.installed()
-	m, ok := installed.Member(member)
-	if !ok || installed.Stamp != view {
+	m, ok := installed.Member(of.Member)
+	if !ok || installed.Stamp != of.View {
 		return ruling{}, nil
 	}
-	reply, err := s.send(ctx, m, &clusterpb.ReleaseRequest{Grain: id.Grain(), Epoch: view.Epoch, Seal: view.Seal, FollowsStays: true})
+	to, request := m, &clusterpb.ReleaseRequest{Grain: id.Grain(), Epoch: of.View.Epoch, Seal: of.View.Seal, FollowsStays: true}
+	if indirect {
+		self := s.Roster.Self().ID
+		relays := slices.DeleteFunc(slices.Clone(installed.Members), func(o roster.Member) bool { return o.ID == m.ID || o.ID == self })
+		if len(relays) == 0 {
+			return ruling{}, nil
+		}
+		to, request.Others = relays[rand.IntN(len(relays))], []*clusterpb.Neighbour{{Id: m.ID, Address: m.Address}}
+	}
+	reply, err := s.send(ctx, to, request)
+	if indirect && !slices.Contains(reply.GetAlso(), m.ID) { // a member of an older release answers for itself instead
+		return ruling{}, err
+	}
 	if !reply.GetStaying() {
 		return ruling{released: reply.GetReleased()}, err
 	}

@@ -13,17 +13,21 @@ const (
 	Requested               // a request that its caller retries
 )
 
-// A SlowCall is a posted or scheduled call that has called grain.Await and has not ended.
+// A SlowCall is a call that has called grain.Await and has not ended.
 type SlowCall struct {
-	Method, ID string
-	Began      time.Time
+	Method  string
+	ID      string // empty unless it is Durable
+	Began   time.Time
+	Durable bool // it is posted or scheduled
+	OneWay  bool
 }
 
-// A Stayer is the value of [ActivationKey]. If it has to move, it first stays on its member for its slow calls.
+// A Stayer is the value of [ActivationKey]. If it has to move during a durable slow call, it first stays on its member.
 type Stayer interface {
 	// BeginCall reports whether c may begin its work. If so, EndCall or EndCalls must follow.
 	BeginCall(c *SlowCall) bool
 	EndCall(c *SlowCall)
-	// EndCalls ends all slow calls, because the actor is stopping or restarting. It reports whether the activation has stayed.
+	// EndCalls ends all slow calls, because the actor is stopping or restarting. It reports whether the activation
+	// has stayed, and no change of members is about to follow.
 	EndCalls() (stayed bool)
 }

@@ -241,6 +241,7 @@ func (x *LocateReply) GetDeduplicates() bool {
 //
 // For a strict kind, epoch and seal identify the view in which it moved. A request with
 // staying instead of a grain asks for nothing: it is the sender's staying list for that view.
+// If others names a member, the receiver only relays the request to it, and lists it in the reply's also.
 //
 // For an eventual kind, heir names the new owner, and any view that assigns the actor
 // to that member will do. An empty grain means all actors that the heir now owns. The

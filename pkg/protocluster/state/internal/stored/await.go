@@ -26,47 +26,55 @@ var errChangedInWork = errors.New("state: the state was changed between two call
 // Await implements grains.Steps.
 func (k *Kind) Await(ctx context.Context) (abandoned context.Context, class grains.Await, _ error) {
 	s := currentStep(ctx)
-	if s == nil {
-		return nil, grains.NotRetried, nil
-	}
-	a := of(ctx)
-	if k.manual { // it saves nothing between the steps, so its calls are neither deferred nor interrupted
-		if s.arrival.Durable() {
-			a.beginSlowCall(s)
-		}
+	if s == nil || k.manual { // a Manual kind saves nothing between the steps
 		return nil, grains.NotRetried, nil
 	}
 	s.awaits = true
+	a := of(ctx)
 	w := &a.state
 	e, err := w.encode()
 	if saved := !s.Traceless(); saved || err != nil || w.changedSince(&s.start, w.ignoringOrder(e)) {
 		s.invalid = cmp.Or(s.invalid, errChangedBeforeAwait)
 	}
 	idempotent := s.arrival == commit.Request && k.readOnlyMethods[s.ctx.Method()] != nil
-	if s.retried = s.arrival.Durable() || s.arrival.HasKey() || idempotent; !s.retried || s.invalid != nil {
+	if s.retried = s.arrival.Durable() || s.arrival.HasKey() || idempotent; s.invalid != nil {
 		return nil, grains.NotRetried, s.invalid
+	}
+	if class = a.classify(s); !s.retried {
+		return nil, class, nil
 	}
 	if a.ended == nil {
 		a.ended, a.signalEnd = context.WithCancel(context.WithoutCancel(a.home))
 	}
-	switch {
-	case !s.arrival.Durable():
-		return a.ended, grains.Requested, nil
-	case a.beginSlowCall(s):
-		return a.ended, grains.Durable, nil
-	case s.posted != nil:
-		a.inbox.Defer(s.posted)
+	return a.ended, class, nil
+}
+
+// classify returns the class of the Await that s has called.
+func (a *activation) classify(s *step) grains.Await {
+	// A message that nothing retries is deferred by stashing it, which would repeat any earlier step.
+	mayDefer := s.retried || !s.continues
+	switch began := a.beginSlowCall(s); {
+	case !began && mayDefer:
+		if s.posted != nil {
+			a.inbox.Defer(s.posted)
+		}
+		return grains.Deferred
+	case s.arrival.Durable():
+		return grains.Durable
+	case s.retried:
+		return grains.Requested
 	}
-	return a.ended, grains.Deferred, nil
+	return grains.NotRetried
 }
 
 func (i *instance) stayer() grains.Stayer { return hostOf(i.home).(grains.Stayer) }
 
-// beginSlowCall makes a move wait for the posted or scheduled call of s. It returns false if the activation is already
-// moving, unless the call began before that.
+// beginSlowCall makes a stay wait for the call of s. It returns false if the call has to wait for the move instead, which
+// it never has after an earlier Await.
 func (i *instance) beginSlowCall(s *step) bool {
 	if s.slow == nil {
-		call := &grains.SlowCall{Method: s.ctx.Method(), ID: s.ctx.Header(grains.MessageID), Began: time.Now()}
+		call := &grains.SlowCall{Method: s.ctx.Method(), ID: s.ctx.Header(grains.MessageID), Began: time.Now(),
+			Durable: s.arrival.Durable(), OneWay: s.arrival == commit.OneWay}
 		if i.stayer().BeginCall(call) {
 			s.slow = call
 		}
