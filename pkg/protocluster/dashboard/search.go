@@ -77,13 +77,9 @@ func describeStay(s *dashboardpb.Stay) string {
 	if s.GetCalls() > 1 {
 		others = " and " + number(s.GetCalls()-1, "later call", "later calls")
 	}
-	id := ""
-	if s.GetId() != "" {
-		id = "ID " + shorten(s.GetId()) + ", "
-	}
 	left := max(time.Duration(s.GetLeft()), 0)
-	return fmt.Sprintf(". It has to move, but is staying for a call of %s (%srunning for %s)%s, until %s at the latest (in %s)",
-		shorten(s.GetMethod()), id, span(time.Duration(s.GetAge()).Seconds()), others,
+	return fmt.Sprintf(". It has to move, but is staying for a call of %s (ID %s, running for %s)%s, until %s at the latest (in %s)",
+		shorten(s.GetMethod()), shorten(s.GetId()), span(time.Duration(s.GetAge()).Seconds()), others,
 		time.Now().Add(left).UTC().Format("15:04:05 UTC"), span(left.Seconds()))
 }
 

@@ -29,11 +29,11 @@ import (
 // does not start. The method can therefore run again after an error or a crash, and still takes effect once.
 //
 // When members join or leave, a strict grain stays on its member until its posted and scheduled calls in Await have ended, for
-// up to the drain time; see cluster.WithDrainTime. If another such call or a one-way message reaches Await meanwhile, its work does
-// not start, and its method runs again after the move.
+// up to the drain time; see cluster.WithDrainTime. If another such call reaches Await meanwhile, neither its work nor its
+// continuation runs, and its method runs again after the move. A method must therefore leave nothing for its continuation to undo.
 //
-// The call of a grain with state.Durable is interrupted when its member's lease lapses, or when it outlasts the stay. Without a
-// stay, it gets 1.5 seconds once the grain moves. The context of work is canceled, the continuation is
+// The call of a grain with state.Durable is interrupted when its member's lease lapses, or when it outlasts the stay. A direct
+// call, or one of an eventual kind, gets 1.5 seconds once the grain moves. The context of work is canceled, the continuation is
 // skipped, a warning is logged, and the call runs again, which does not count as a failure. A direct call is retried within its
 // deadline. A posted call that an operator drops is interrupted too, and does not run again.
 //
@@ -54,10 +54,6 @@ func Await[V any, R proto.Message](
 		if abandoned, class, err = steps.Await(ctx); err != nil {
 			return none, err
 		}
-	}
-	if class == grains.Deferred && abandoned == nil {
-		ctx.Stash()
-		return none, ErrLater
 	}
 	actor.Reenter(ctx.Context, workOf(class, abandoned, work), func(value V, err error) {
 		reply, err := then(value, err)

@@ -190,25 +190,29 @@ func TestStay_DeferredCallLeavesItsPlaceToOthers(t *testing.T) {
 	}, limit(2, 0))
 }
 
-// Requests keep overlapping, yet none is repeated, and the grain moves once the last that began during the posted call has ended.
-func TestStay_AnswersRequestsThatAwait(t *testing.T) {
-	staying(t, &jobs{}, func(s *aStay) {
-		var callers sync.WaitGroup
-		for range 25 {
-			callers.Go(func() {
-				_, err := bankpb.NewOrderGrainClient(s.nodes.Node(0).Cluster, s.id).Charge(s.Context(), &bankpb.ChargeRequest{Card: "direct"})
-				assert.NoError(s, err)
+// They keep overlapping, but neither wait for the stay nor prolong it.
+func TestStay_RunsOtherCallsThatAwait(t *testing.T) {
+	for name, oneWay := range map[string]bool{"requests": false, "one-way messages": true} {
+		t.Run(name, func(t *testing.T) {
+			staying(t, &jobs{}, func(s *aStay) {
+				var callers sync.WaitGroup
+				for range 25 {
+					callers.Go(func() {
+						_, err := s.nodes.Node(0).Do(s.Context(), &cluster.Call{ID: bankpb.OrderGrainID(s.id), Message: &bankpb.ChargeRequest{}, OneWay: oneWay})
+						assert.NoError(s, err)
+					})
+					testkit.Advance(400 * time.Millisecond)
+				}
+				callers.Wait()
+				testkit.Advance(time.Second)
+				assert.Len(s, s.saved(s.id).Steps, 26)
+				require.Len(s, s.made(), 26)
+				for _, a := range s.made() {
+					assert.Equal(s, a.began.Sub(s.made()[0].began) < 9*time.Second, a.member == testkit.NodeAddress(1))
+				}
 			})
-			testkit.Advance(400 * time.Millisecond)
-		}
-		callers.Wait()
-		assert.Len(s, s.saved(s.id).Steps, 26)
-		require.Len(s, s.made(), 26)
-		for _, a := range s.made() {
-			during := a.began.Sub(s.made()[0].began) < 9*time.Second
-			assert.Equal(s, during, a.member == testkit.NodeAddress(1))
-		}
-	})
+		})
+	}
 }
 
 func TestStay_FailsOverAsFastAsAnyCrash(t *testing.T) {
@@ -274,19 +278,6 @@ func TestStay_SurvivesABrokenLinkToANewOwner(t *testing.T) {
 			}, append(s.options(partition.New(), durablePurchase()), withDrainTime(time.Minute))...)
 		})
 	}
-}
-
-// Nothing would retry a one-way message that the end of the stay had cut short.
-func TestStay_PassesOneWayCallsOn(t *testing.T) {
-	staying(t, &jobs{}, func(s *aStay) {
-		for range 20 {
-			require.NoError(s, cluster.Send(s.Context(), s.nodes.Node(0).Cluster, bankpb.OrderGrainID(s.id), &bankpb.ChargeRequest{Card: "slow"}))
-			testkit.Advance(500 * time.Millisecond)
-		}
-		testkit.Advance(20 * time.Second)
-		assert.Len(s, s.saved(s.id).Steps, 21)
-		assert.Len(s, s.made(), 21)
-	})
 }
 
 func TestStay_OutlastsItsNewOwner(t *testing.T) {

@@ -32,7 +32,7 @@ type Activation struct {
 	ending       bool             // accepts no more messages; this and the fields below are guarded by Table.mu
 	endRequested bool             // the cluster ended it; it did not stop itself
 	idle         bool             // it was ended for being idle or least recently used
-	moving       bool             // it has to move, so no further durable slow call may begin
+	moving       bool             // it has to move, so no further slow call may begin
 	how          end              // how it is being ended
 	slow         bool             // it is slow to start, so further direct requests are bounced
 	waiting      []actor.Envelope // direct requests that are waiting for it to start

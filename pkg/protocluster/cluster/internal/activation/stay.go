@@ -12,9 +12,9 @@ import (
 	"github.com/protocluster/workshop/pkg/protocluster/internal/inspect"
 )
 
-// A strict activation that has to move during a durable slow call first stays on this member, until all its slow calls have ended
-// or Config.DrainTime has passed. It handles messages as usual, but defers most new slow calls. It remains in the table, so this member
-// doesn't release its identity.
+// A strict activation that has to move first stays on this member while it has slow calls, for at most Config.DrainTime.
+// It handles messages as usual, but begins no further slow call. It remains in the table, so this member doesn't release its
+// identity. It then moves like any other activation, so a stay only postpones what a move does to requests and one-way messages.
 //
 // A stay is never called off: if a later view assigns the identity to this member again, the next activation is here.
 
@@ -23,10 +23,9 @@ const logStaysEvery = 10 * time.Second
 
 // slowCalls are the slow calls of an activation, and its stay for them. They are guarded by Table.mu.
 type slowCalls struct {
-	running map[*grains.SlowCall]struct{}
-	durable int       // how many of those are durable; invariant: it doesn't grow once the activation is moving
-	until   time.Time // when the stay ends at the latest; zero unless one has begun
-	over    bool      // endStays has ended the stay
+	running map[*grains.SlowCall]struct{} // Invariant: it doesn't grow once the activation is moving.
+	until   time.Time                     // when the stay ends at the latest; zero unless one has begun
+	over    bool                          // endStays has ended the stay
 }
 
 // BeginCall implements grains.Stayer.
@@ -36,37 +35,19 @@ func (a *Activation) BeginCall(c *grains.SlowCall) bool {
 	}
 	a.table.mu.Lock()
 	defer a.table.mu.Unlock()
-	if a.defers(c) {
+	if a.moving {
 		return false
 	}
 	if a.calls == nil {
 		a.calls = &slowCalls{running: make(map[*grains.SlowCall]struct{})}
 	}
-	if a.calls.running[c] = struct{}{}; c.Durable {
-		a.calls.durable++
-	}
+	a.calls.running[c] = struct{}{}
 	return true
-}
-
-// defers reports whether c has to wait for the next activation. It requires Table.mu to be held.
-func (a *Activation) defers(c *grains.SlowCall) bool {
-	switch {
-	case c.Durable:
-		return a.moving
-	case !a.staying(), !a.table.Roster.HostedElsewhere(a.ID.Kind): // no next activation might get the message
-		return false
-	}
-	// A request can't wait for a durable call, which may take minutes. A one-way message can, and would be lost if the stay ended first.
-	return c.OneWay || a.calls.durable == 0
 }
 
 // EndCall implements grains.Stayer.
 func (a *Activation) EndCall(c *grains.SlowCall) {
-	a.endCalls(func(calls *slowCalls) {
-		if delete(calls.running, c); c.Durable {
-			calls.durable--
-		}
-	})
+	a.endCalls(func(calls *slowCalls) { delete(calls.running, c) })
 }
 
 // EndCalls implements grains.Stayer.
@@ -74,7 +55,7 @@ func (a *Activation) EndCalls() (stayed bool) {
 	a.endCalls(func(calls *slowCalls) {
 		clear(calls.running)
 		exits := a.table.closed && !time.Now().Before(calls.until)
-		calls.durable, stayed = 0, !calls.until.IsZero() && !exits
+		stayed = !calls.until.IsZero() && !exits
 	})
 	return stayed
 }
@@ -111,7 +92,7 @@ func (t *Table) Stay(list []*Activation) (staying, others []*Activation) {
 	var fresh []*Activation
 	t.mu.Lock()
 	for _, a := range list {
-		if a.moving = true; !a.staying() && (!a.mayStay() || a.calls.durable == 0) {
+		if a.moving = true; !a.mayStay() {
 			others = append(others, a)
 			continue
 		}

@@ -13,16 +13,13 @@ const (
 	Requested               // a request that its caller retries
 )
 
-// A SlowCall is a call that has called grain.Await and has not ended.
+// A SlowCall is a posted or scheduled call that has called grain.Await and has not ended.
 type SlowCall struct {
-	Method  string
-	ID      string // empty unless it is Durable
-	Began   time.Time
-	Durable bool // it is posted or scheduled
-	OneWay  bool
+	Method, ID string
+	Began      time.Time
 }
 
-// A Stayer is the value of [ActivationKey]. If it has to move during a durable slow call, it first stays on its member.
+// A Stayer is the value of [ActivationKey]. If it has to move, it first stays on its member for its slow calls.
 type Stayer interface {
 	// BeginCall reports whether c may begin its work. If so, EndCall or EndCalls must follow.
 	BeginCall(c *SlowCall) bool

@@ -74,7 +74,7 @@ type Steps interface {
 	RunHandler(ctx context.Context, message any, handle func() (ok bool))
 	// Await records that the current step leaves all its changes to a continuation, and fails it if it has made any. If the
 	// call is retried when its continuation doesn't run, abandoned is done once that is certain. Otherwise it is nil,
-	// and class is NotRetried, or Deferred if the caller must stash the message for the next activation.
+	// and class is NotRetried.
 	Await(ctx context.Context) (abandoned context.Context, class Await, err error)
 }
 

@@ -37,44 +37,30 @@ func (k *Kind) Await(ctx context.Context) (abandoned context.Context, class grai
 		s.invalid = cmp.Or(s.invalid, errChangedBeforeAwait)
 	}
 	idempotent := s.arrival == commit.Request && k.readOnlyMethods[s.ctx.Method()] != nil
-	if s.retried = s.arrival.Durable() || s.arrival.HasKey() || idempotent; s.invalid != nil {
+	if s.retried = s.arrival.Durable() || s.arrival.HasKey() || idempotent; !s.retried || s.invalid != nil {
 		return nil, grains.NotRetried, s.invalid
-	}
-	if class = a.classify(s); !s.retried {
-		return nil, class, nil
 	}
 	if a.ended == nil {
 		a.ended, a.signalEnd = context.WithCancel(context.WithoutCancel(a.home))
 	}
-	return a.ended, class, nil
-}
-
-// classify returns the class of the Await that s has called.
-func (a *activation) classify(s *step) grains.Await {
-	// A message that nothing retries is deferred by stashing it, which would repeat any earlier step.
-	mayDefer := s.retried || !s.continues
-	switch began := a.beginSlowCall(s); {
-	case !began && mayDefer:
-		if s.posted != nil {
-			a.inbox.Defer(s.posted)
-		}
-		return grains.Deferred
-	case s.arrival.Durable():
-		return grains.Durable
-	case s.retried:
-		return grains.Requested
+	switch {
+	case !s.arrival.Durable():
+		return a.ended, grains.Requested, nil
+	case a.beginSlowCall(s):
+		return a.ended, grains.Durable, nil
+	case s.posted != nil:
+		a.inbox.Defer(s.posted)
 	}
-	return grains.NotRetried
+	return a.ended, grains.Deferred, nil
 }
 
 func (i *instance) stayer() grains.Stayer { return hostOf(i.home).(grains.Stayer) }
 
-// beginSlowCall makes a stay wait for the call of s. It returns false if the call has to wait for the move instead, which
-// it never has after an earlier Await.
+// beginSlowCall makes a move wait for the posted or scheduled call of s. It returns false if the activation is already
+// moving, unless the call began before that.
 func (i *instance) beginSlowCall(s *step) bool {
 	if s.slow == nil {
-		call := &grains.SlowCall{Method: s.ctx.Method(), ID: s.ctx.Header(grains.MessageID), Began: time.Now(),
-			Durable: s.arrival.Durable(), OneWay: s.arrival == commit.OneWay}
+		call := &grains.SlowCall{Method: s.ctx.Method(), ID: s.ctx.Header(grains.MessageID), Began: time.Now()}
 		if i.stayer().BeginCall(call) {
 			s.slow = call
 		}

@@ -28,15 +28,14 @@ type step struct {
 	inRun     bool        // lastRun has not returned
 	notUndone bool        // a run has left changes that could not be undone
 
-	continues bool  // it is a continuation
-	saves     bool  // its changes are saved when it returns
-	follows   bool  // it handles a posted message while a Manual kind has earlier changes that are unsaved
-	readOnly  bool  // it has declared that it does not change the state
-	filtered  bool  // an incoming filter rejected the message before its handler ran
-	awaits    bool  // it has called grain.Await, so it must change nothing: the call may run again before its continuation
-	stashes   bool  // it has stashed the message
-	skipped   bool  // it is a continuation of grain.Await whose work the library has canceled
-	invalid   error // why its changes cannot be stored
+	saves    bool  // its changes are saved when it returns
+	follows  bool  // it handles a posted message while a Manual kind has earlier changes that are unsaved
+	readOnly bool  // it has declared that it does not change the state
+	filtered bool  // an incoming filter rejected the message before its handler ran
+	awaits   bool  // it has called grain.Await, so it must change nothing: the call may run again before its continuation
+	stashes  bool  // it has stashed the message
+	skipped  bool  // it is a continuation of grain.Await whose work the library has canceled
+	invalid  error // why its changes cannot be stored
 
 	outputs []output // guarded by replier.mu
 }
@@ -139,7 +138,6 @@ func (rn *runner) continuation(ctx actor.Context, then actor.Continuation) actor
 			return
 		}
 		s := rn.newStep(ctx, r)
-		s.continues = true
 		failure := rn.replies.beginContinuation(s)
 		rn.run(s, func(actor.Context) {
 			if failure == nil {
