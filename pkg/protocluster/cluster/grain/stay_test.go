@@ -163,7 +163,7 @@ func TestStay_DefersNewCallsUntilTheMove(t *testing.T) {
 				assert.Less(s, s.read(s.id), 50*time.Millisecond)
 				s.left.Wait()
 				moved := s.made()[0].began.Add(9 * time.Second)
-				assert.Less(s, time.Since(moved), 500*time.Millisecond, "the member has left")
+				assert.Less(s, time.Since(moved), 1500*time.Millisecond, "the member has left")
 				testkit.Advance(3 * time.Second)
 				require.Len(s, s.made(), 1+tc.calls)
 				for _, a := range s.made()[1:] {
@@ -295,7 +295,7 @@ func TestStay_OutlastsItsNewOwner(t *testing.T) {
 	}, s.options(partition.New(), durablePurchase())...)
 }
 
-// A streamingCart's posted Add reports its progress through the cart's stream, by calling the cart once a second.
+// A streamingCart's posted Add reports its progress through the cart's stream, by calling the cart once a second. It ends with a burst.
 type streamingCart struct{ *cart }
 
 func (c streamingCart) Add(ctx grain.Context, r *shoppb.AddRequest) (*shoppb.AddReply, error) {
@@ -308,8 +308,11 @@ func (c streamingCart) Add(ctx grain.Context, r *shoppb.AddRequest) (*shoppb.Add
 		return c.cart.Add(ctx, r)
 	}
 	return grain.Await(ctx, func(ctx context.Context) (_ bool, err error) {
-		for i := 0; i < 8 && err == nil; i++ {
-			if err = taking(time.Second)(ctx, attempt{}); err == nil {
+		for i := 0; i < 60 && err == nil; i++ {
+			if i < 8 {
+				err = taking(time.Second)(ctx, attempt{})
+			}
+			if err == nil {
 				_, err = self.Add(ctx, &shoppb.AddRequest{Item: "token", Count: 1})
 			}
 		}
@@ -332,6 +335,7 @@ func TestStay_FeedsStreams(t *testing.T) {
 					for _, err := range client.Watch(t.Context(), &shoppb.WatchRequest{}) {
 						if err == nil {
 							tokens++
+							<-time.After(15 * time.Millisecond)
 						}
 					}
 				})
@@ -341,7 +345,7 @@ func TestStay_FeedsStreams(t *testing.T) {
 				}
 				c.Leave(0)
 				reader.Wait()
-				assert.Equal(t, 8, tokens)
+				assert.Equal(t, 60, tokens)
 			}, testkit.WithKinds(kind), testkit.WithLookup(partition.New()))
 		})
 	}

@@ -158,10 +158,14 @@ func (t *Table) Drain(ctx context.Context) error {
 	staying, others := t.Stay(all)
 	t.end(others, drained)
 	t.interruptLater(others)
+	linger := ctx
 	if deadline, ok := ctx.Deadline(); ok {
 		left := time.Until(deadline)
 		stopTime := min(left/10, maxStopTime)
 		stayUntil := deadline.Add(-2 * stopTime)
+		var cancel context.CancelFunc
+		linger, cancel = context.WithDeadline(ctx, stayUntil)
+		defer cancel()
 		t.noteLimit(staying, stayUntil)
 		if stop := t.Tasks.Go("hand over", func(ctx context.Context) {
 			t.handOver(ctx, others, left)
@@ -173,7 +177,9 @@ func (t *Table) Drain(ctx context.Context) error {
 			defer stop()
 		}
 	}
-	t.logStays(ctx, staying)
+	if t.logStays(ctx, staying); len(staying) > 0 {
+		background.Sleep(linger, lingerFor)
+	}
 	select {
 	case <-t.none:
 		return nil

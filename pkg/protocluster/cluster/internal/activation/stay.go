@@ -18,14 +18,19 @@ import (
 //
 // A stay is never called off: if a later view assigns the identity to this member again, the next activation is here.
 
-// logStaysEvery is how often a leaving member logs what it is waiting for.
-const logStaysEvery = 10 * time.Second
+const (
+	// logStaysEvery is how often a leaving member logs what it is waiting for.
+	logStaysEvery = 10 * time.Second
+	// lingerFor is how long a leaving member outlasts its stays, so that readers can fetch what the calls have last sent to their streams.
+	lingerFor = time.Second
+)
 
 // slowCalls are the slow calls of an activation, and its stay for them. They are guarded by Table.mu.
 type slowCalls struct {
 	running map[*grains.SlowCall]struct{} // Invariant: it doesn't grow once the activation is moving.
 	until   time.Time                     // when the stay ends at the latest; zero unless one has begun
-	over    bool                          // endStays has ended the stay
+	limited bool                          // the member's exit has brought until forward
+	over    bool                          // EndStays has ended the stay
 }
 
 // BeginCall implements grains.Stayer.
@@ -54,7 +59,7 @@ func (a *Activation) EndCall(c *grains.SlowCall) {
 func (a *Activation) EndCalls() (stayed bool) {
 	a.endCalls(func(calls *slowCalls) {
 		clear(calls.running)
-		exits := a.table.closed && !time.Now().Before(calls.until)
+		exits := calls.limited && !time.Now().Before(calls.until)
 		stayed = !calls.until.IsZero() && !exits
 	})
 	return stayed
@@ -117,7 +122,7 @@ func (t *Table) noteLimit(list []*Activation, limit time.Time) {
 	defer t.mu.Unlock()
 	for _, a := range list {
 		if limit.Before(a.calls.until) {
-			a.calls.until = limit
+			a.calls.until, a.calls.limited = limit, true
 		}
 	}
 }
