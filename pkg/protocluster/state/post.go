@@ -2,14 +2,11 @@ package state
 
 import (
 	"context"
-	"errors"
-	"fmt"
 	"time"
 
 	"github.com/protocluster/workshop/pkg/protocluster/actor"
 	"github.com/protocluster/workshop/pkg/protocluster/cluster"
 	"github.com/protocluster/workshop/pkg/protocluster/internal/base/grains"
-	"github.com/protocluster/workshop/pkg/protocluster/state/internal/outbox/dispatch"
 	"github.com/protocluster/workshop/pkg/protocluster/state/internal/stored"
 )
 
@@ -55,42 +52,4 @@ func MessageID(ctx context.Context) string {
 		return handler.Header(grains.MessageID)
 	}
 	return ""
-}
-
-// A Limit bounds the attempts at a method's posted and scheduled calls, in the whole cluster. See [WithLimit].
-type Limit struct {
-	// InProgress is the number of attempts that may have begun and not ended, up to 100,000. Zero means 2,000.
-	// That includes the calls in a stash.
-	InProgress int
-	// PerSecond is the number of attempts that may begin per second. They are evenly spaced. Zero means no limit.
-	PerSecond float64
-}
-
-// WithLimit limits the posted and scheduled calls of a method, such as shoppb.OrderGrainChargeMethod. It counts first attempts
-// and retries, but not direct calls. It must follow [Edition.Durable], and every member that hosts the kind must have it.
-//
-// A call waits for its turn in the store, which costs a write or two and is not a failure. Calls start in the order in which they
-// began to wait, and up to a second late if the method was idle. One that is interrupted, as by a deploy, keeps its place, and one
-// that fails joins the back. The calls of a grain that is busy or cannot start are passed over. Only the later undelayed calls of
-// the same sender to the same grain wait behind one.
-//
-// The limit holds while members join and leave. If it is exceeded, as after a deploy has lowered it, the newest calls are interrupted
-// within 30 seconds. A call begins after its turn if its grain is busy or slow to start, which can bunch a few calls, so leave a
-// margin below a provider's rate. Without a view store, members can disagree on which of them starts the calls, and exceed the
-// limit meanwhile.
-func WithLimit(l Limit, method string) cluster.KindOption {
-	const maxInProgress, minRate, maxRate = 100_000, 1e-6, 1e6
-	return storedOption("WithLimit", func(kind *cluster.Kind, k *stored.Kind) error {
-		validRate := l.PerSecond == 0 || minRate <= l.PerSecond && l.PerSecond <= maxRate
-		switch unknown := checkMethods(kind, method); {
-		case !k.HasEdition():
-			return errors.New("it must follow state.Edition2026.Durable, because scheduled calls would otherwise escape the limit")
-		case unknown != nil:
-			return unknown
-		case l == Limit{}, l.InProgress < 0, l.InProgress > maxInProgress, !validRate:
-			return fmt.Errorf("the limit is %+v; set InProgress to at most 100,000, PerSecond to at most a million, or both", l)
-		}
-		k.Outbox().SetLimit(method, dispatch.Limit(l))
-		return nil
-	})
 }

@@ -67,7 +67,24 @@ func TestWithLimit_HoldsThroughADeployAndKeepsThePlaces(t *testing.T) {
 	}, limit(10, 0))
 }
 
-func TestWithLimit_ALowerLimitInterruptsTheNewestCalls(t *testing.T) {
+func TestWithLimit_CallsKeepTheirPlacesThroughACrash(t *testing.T) {
+	for lost := range 3 {
+		j := &jobs{work: taking(time.Hour)}
+		j.run(t, 3, func() {
+			j.orderEach(30)
+			testkit.Advance(20 * time.Second)
+			j.nodes.Crash(lost)
+			testkit.Advance(20 * time.Second)
+			assert.Equal(j, 10, j.inProgress())
+			assert.Greater(j, len(j.made()), 10)
+			for _, a := range j.made() {
+				assert.Len(j, a.identity, 1, "only the first ten calls have begun")
+			}
+		}, limit(10, 0))
+	}
+}
+
+func TestWithLimit_ALowerLimitAppliesAfterADeploy(t *testing.T) {
 	j, most := &jobs{work: taking(10 * time.Minute), store: memory.New()}, 30
 	kinds := testkit.WithConfig(func(_ int, c *cluster.Config) *cluster.Config {
 		return c.With(cluster.WithKinds(j.kind(state.Edition2026.Durable(j.store, state.Type[savings]{}), limit(most, 0))))
@@ -286,7 +303,7 @@ func TestWithLimit_WarnsOfACallThatHangs(t *testing.T) {
 		testkit.Advance(90 * time.Second)
 	}, testkit.WithKinds(j.kind(state.Edition2026.Durable(j.store, state.Type[savings]{}), limit(1, 0))), testkit.WithLookup(partition.New()),
 		testkit.WithClusterLogger(slog.New(slog.NewTextHandler(log, &slog.HandlerOptions{Level: slog.LevelWarn}))))
-	assert.Equal(t, 1, strings.Count(log.String(), "a posted message is overdue"))
+	assert.Equal(t, 1, strings.Count(log.String(), "a posted message is overdue"), log.String())
 }
 
 func TestPause_RestartsTheRetryPeriodOfAQueuedCall(t *testing.T) {

@@ -10,7 +10,7 @@ import (
 type Facts struct {
 	Paused  bool // its method is paused
 	Limited bool // its method has a limit
-	Turn    bool // the dispatcher has offered it a turn
+	Turn    bool // the dispatcher has invited it
 	// Budget pays for a retry, and reports whether it could. It is called at most once. If it is nil, retries are free.
 	Budget func() bool
 	Policy Policy
@@ -72,6 +72,10 @@ func (c Call) withoutPeriod() Row {
 	r.Error = Failure{Cause: c.Failure.Cause}.String()
 	return r
 }
+
+// Requeue returns the row of a call that has been interrupted after it had started at the given time without joining its queue.
+// No call was waiting then, so it goes before those that are now.
+func (c Call) Requeue(started time.Time) Row { return c.row.queued(started) }
 
 // queued returns r in its method's queue. If it is there already, it keeps its place.
 func (r Row) queued(now time.Time) Row {

@@ -3,8 +3,8 @@
 //
 // A call is posted as Ready, or as Delayed until its time. Its receiver then calls [Call.Begin], which leads to:
 //
-//	Running   by default, or when a Queued call has its turn (package dispatch decides when)
-//	Queued    if its method is paused or has a limit; it is not touched again until its turn
+//	Running   by default, or with a place in its limit (package dispatch decides when)
+//	Queued    if its method is paused or its limit has no room; it is not touched again until its turn
 //	Failing   once more, without an attempt, if too many of the method's calls are being retried
 //	Parked    if it has crashed too many members
 //
@@ -17,7 +17,7 @@
 //	its member crashes as if interrupted, but the next attempt is counted in advance; if that one meets a crash too, the
 //	                   call is a Suspect until its backoff ends, and then Begin again
 //
-// A Failing or Suspect call whose method has a limit joins the back of the queue each time. So does a Queued call that the
+// A Failing or Suspect call whose method has a queue joins the back each time. So does a Queued call that the
 // dispatcher has released because its receiver never takes it; it is Ready meanwhile. A stashed call is still Running.
 // An attempt that has saved some
 // changes is Parked if it fails or is interrupted, since another would repeat them. A Parked call becomes Ready when an

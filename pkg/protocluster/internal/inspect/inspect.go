@@ -41,6 +41,7 @@ type Node struct {
 	Parked        Peak            // number of parked outbox messages
 
 	// These are shared by the kinds with state.
+	Sealed     atomic.Bool // the provider has a view store, so all members number their views alike
 	Crashes    crashes.Watch
 	LostNudges Nudges // for a sweeper to repeat
 

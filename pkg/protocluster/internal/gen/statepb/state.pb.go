@@ -106,6 +106,8 @@ type Done struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	TurnUnused    bool                   `protobuf:"varint,1,opt,name=turn_unused,json=turnUnused,proto3" json:"turn_unused,omitempty"`    // the Look offered a turn, but no attempt began
 	StaysQueued   bool                   `protobuf:"varint,2,opt,name=stays_queued,json=staysQueued,proto3" json:"stays_queued,omitempty"` // the Look offered a turn, and the message may still have its place in the queue
+	NoRoom        bool                   `protobuf:"varint,3,opt,name=no_room,json=noRoom,proto3" json:"no_room,omitempty"`                // the Look offered a turn, but the receiver's claim was refused
+	HasPlace      bool                   `protobuf:"varint,4,opt,name=has_place,json=hasPlace,proto3" json:"has_place,omitempty"`          // the Look was a nudge, and the receiver is running a call under a limit
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -154,6 +156,20 @@ func (x *Done) GetStaysQueued() bool {
 	return false
 }
 
+func (x *Done) GetNoRoom() bool {
+	if x != nil {
+		return x.NoRoom
+	}
+	return false
+}
+
+func (x *Done) GetHasPlace() bool {
+	if x != nil {
+		return x.HasPlace
+	}
+	return false
+}
+
 // Look activates a reminder scheduler, or tells a virtual actor to read its inbox. The reply is Done.
 type Look struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
@@ -164,9 +180,7 @@ type Look struct {
 	Piggyback *Piggyback `protobuf:"bytes,3,opt,name=piggyback,proto3" json:"piggyback,omitempty"`
 	// The senders whose messages may have become deliverable. If there are none, and no piggyback, any sender's may have.
 	Senders       []*Sender `protobuf:"bytes,4,rep,name=senders,proto3" json:"senders,omitempty"`
-	Ticket        *Ticket   `protobuf:"bytes,5,opt,name=ticket,proto3" json:"ticket,omitempty"`                         // of the turn
 	ResumedMs     int64     `protobuf:"varint,6,opt,name=resumed_ms,json=resumedMs,proto3" json:"resumed_ms,omitempty"` // when the last pause of the turn's method ended, in Unix time
-	Interval      int64     `protobuf:"varint,7,opt,name=interval,proto3" json:"interval,omitempty"`                    // between two starts of that method, in nanoseconds
 	Repeat        bool      `protobuf:"varint,8,opt,name=repeat,proto3" json:"repeat,omitempty"`                        // it repeats a nudge that was lost
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -230,23 +244,9 @@ func (x *Look) GetSenders() []*Sender {
 	return nil
 }
 
-func (x *Look) GetTicket() *Ticket {
-	if x != nil {
-		return x.Ticket
-	}
-	return nil
-}
-
 func (x *Look) GetResumedMs() int64 {
 	if x != nil {
 		return x.ResumedMs
-	}
-	return 0
-}
-
-func (x *Look) GetInterval() int64 {
-	if x != nil {
-		return x.Interval
 	}
 	return 0
 }
@@ -420,73 +420,16 @@ func (x *Piggyback) GetTraceParent() string {
 	return ""
 }
 
-// Ticket identifies a turn or a roll call.
-type Ticket struct {
-	state         protoimpl.MessageState `protogen:"open.v1"`
-	Lane          uint64                 `protobuf:"fixed64,1,opt,name=lane,proto3" json:"lane,omitempty"`
-	Serial        uint64                 `protobuf:"varint,2,opt,name=serial,proto3" json:"serial,omitempty"`
-	unknownFields protoimpl.UnknownFields
-	sizeCache     protoimpl.SizeCache
-}
-
-func (x *Ticket) Reset() {
-	*x = Ticket{}
-	mi := &file_statepb_state_proto_msgTypes[5]
-	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
-	ms.StoreMessageInfo(mi)
-}
-
-func (x *Ticket) String() string {
-	return protoimpl.X.MessageStringOf(x)
-}
-
-func (*Ticket) ProtoMessage() {}
-
-func (x *Ticket) ProtoReflect() protoreflect.Message {
-	mi := &file_statepb_state_proto_msgTypes[5]
-	if x != nil {
-		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
-		if ms.LoadMessageInfo() == nil {
-			ms.StoreMessageInfo(mi)
-		}
-		return ms
-	}
-	return mi.MessageOf(x)
-}
-
-// Deprecated: Use Ticket.ProtoReflect.Descriptor instead.
-func (*Ticket) Descriptor() ([]byte, []int) {
-	return file_statepb_state_proto_rawDescGZIP(), []int{5}
-}
-
-func (x *Ticket) GetLane() uint64 {
-	if x != nil {
-		return x.Lane
-	}
-	return 0
-}
-
-func (x *Ticket) GetSerial() uint64 {
-	if x != nil {
-		return x.Serial
-	}
-	return 0
-}
-
-// RollCall asks a member which attempts at a method have a turn. The reply is Roll.
+// RollCall is what a leader of release v0.7.0 asks the members. Later releases reject it, and that leader then counts its own turns.
 type RollCall struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
-	Method        string                 `protobuf:"bytes,1,opt,name=method,proto3" json:"method,omitempty"`
-	Ticket        *Ticket                `protobuf:"bytes,2,opt,name=ticket,proto3" json:"ticket,omitempty"`       // earlier turns may no longer begin,
-	Except        []*Ticket              `protobuf:"bytes,3,rep,name=except,proto3" json:"except,omitempty"`       // except these
-	Interrupt     []string               `protobuf:"bytes,4,rep,name=interrupt,proto3" json:"interrupt,omitempty"` // IDs of the messages whose attempts exceed the limit
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
 
 func (x *RollCall) Reset() {
 	*x = RollCall{}
-	mi := &file_statepb_state_proto_msgTypes[6]
+	mi := &file_statepb_state_proto_msgTypes[5]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -498,7 +441,7 @@ func (x *RollCall) String() string {
 func (*RollCall) ProtoMessage() {}
 
 func (x *RollCall) ProtoReflect() protoreflect.Message {
-	mi := &file_statepb_state_proto_msgTypes[6]
+	mi := &file_statepb_state_proto_msgTypes[5]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -511,116 +454,25 @@ func (x *RollCall) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RollCall.ProtoReflect.Descriptor instead.
 func (*RollCall) Descriptor() ([]byte, []int) {
-	return file_statepb_state_proto_rawDescGZIP(), []int{6}
-}
-
-func (x *RollCall) GetMethod() string {
-	if x != nil {
-		return x.Method
-	}
-	return ""
-}
-
-func (x *RollCall) GetTicket() *Ticket {
-	if x != nil {
-		return x.Ticket
-	}
-	return nil
-}
-
-func (x *RollCall) GetExcept() []*Ticket {
-	if x != nil {
-		return x.Except
-	}
-	return nil
-}
-
-func (x *RollCall) GetInterrupt() []string {
-	if x != nil {
-		return x.Interrupt
-	}
-	return nil
-}
-
-// Roll is the reply to RollCall.
-type Roll struct {
-	state         protoimpl.MessageState `protogen:"open.v1"`
-	Running       []*Roll_Attempt        `protobuf:"bytes,1,rep,name=running,proto3" json:"running,omitempty"`
-	Latest        uint64                 `protobuf:"varint,2,opt,name=latest,proto3" json:"latest,omitempty"`                                 // the serial of the latest turn that has begun
-	Awaits        bool                   `protobuf:"varint,4,opt,name=awaits,proto3" json:"awaits,omitempty"`                                 // an attempt at the method has let its receiver go on with other calls
-	SinceStart    *int64                 `protobuf:"varint,5,opt,name=since_start,json=sinceStart,proto3,oneof" json:"since_start,omitempty"` // nanoseconds since the last attempt began
-	unknownFields protoimpl.UnknownFields
-	sizeCache     protoimpl.SizeCache
-}
-
-func (x *Roll) Reset() {
-	*x = Roll{}
-	mi := &file_statepb_state_proto_msgTypes[7]
-	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
-	ms.StoreMessageInfo(mi)
-}
-
-func (x *Roll) String() string {
-	return protoimpl.X.MessageStringOf(x)
-}
-
-func (*Roll) ProtoMessage() {}
-
-func (x *Roll) ProtoReflect() protoreflect.Message {
-	mi := &file_statepb_state_proto_msgTypes[7]
-	if x != nil {
-		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
-		if ms.LoadMessageInfo() == nil {
-			ms.StoreMessageInfo(mi)
-		}
-		return ms
-	}
-	return mi.MessageOf(x)
-}
-
-// Deprecated: Use Roll.ProtoReflect.Descriptor instead.
-func (*Roll) Descriptor() ([]byte, []int) {
-	return file_statepb_state_proto_rawDescGZIP(), []int{7}
-}
-
-func (x *Roll) GetRunning() []*Roll_Attempt {
-	if x != nil {
-		return x.Running
-	}
-	return nil
-}
-
-func (x *Roll) GetLatest() uint64 {
-	if x != nil {
-		return x.Latest
-	}
-	return 0
-}
-
-func (x *Roll) GetAwaits() bool {
-	if x != nil {
-		return x.Awaits
-	}
-	return false
-}
-
-func (x *Roll) GetSinceStart() int64 {
-	if x != nil && x.SinceStart != nil {
-		return *x.SinceStart
-	}
-	return 0
+	return file_statepb_state_proto_rawDescGZIP(), []int{5}
 }
 
 // Census asks a member about its attempts at the calls of one kind. The reply is Attempts.
+//
+// It also carries the messages about limits, because a member of release v0.7.0 would log an unknown type. That member ignores
+// the fields, and replies with Attempts.
 type Census struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
+	Places        *Places                `protobuf:"bytes,1,opt,name=places,proto3" json:"places,omitempty"`                  // the reply, if one is wanted, is Grants
+	Queued        *Queued                `protobuf:"bytes,2,opt,name=queued,proto3" json:"queued,omitempty"`                  // there is no reply
+	GroupOf       *Groups                `protobuf:"bytes,3,opt,name=group_of,json=groupOf,proto3" json:"group_of,omitempty"` // the reply is Groups
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
 
 func (x *Census) Reset() {
 	*x = Census{}
-	mi := &file_statepb_state_proto_msgTypes[8]
+	mi := &file_statepb_state_proto_msgTypes[6]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -632,7 +484,7 @@ func (x *Census) String() string {
 func (*Census) ProtoMessage() {}
 
 func (x *Census) ProtoReflect() protoreflect.Message {
-	mi := &file_statepb_state_proto_msgTypes[8]
+	mi := &file_statepb_state_proto_msgTypes[6]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -645,7 +497,329 @@ func (x *Census) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Census.ProtoReflect.Descriptor instead.
 func (*Census) Descriptor() ([]byte, []int) {
+	return file_statepb_state_proto_rawDescGZIP(), []int{6}
+}
+
+func (x *Census) GetPlaces() *Places {
+	if x != nil {
+		return x.Places
+	}
+	return nil
+}
+
+func (x *Census) GetQueued() *Queued {
+	if x != nil {
+		return x.Queued
+	}
+	return nil
+}
+
+func (x *Census) GetGroupOf() *Groups {
+	if x != nil {
+		return x.GroupOf
+	}
+	return nil
+}
+
+// Places is a dispatch.Update for the kind's leader, which stores it in the ledger.
+type Places struct {
+	state  protoimpl.MessageState `protogen:"open.v1"`
+	Method string                 `protobuf:"bytes,1,opt,name=method,proto3" json:"method,omitempty"`
+	Member string                 `protobuf:"bytes,2,opt,name=member,proto3" json:"member,omitempty"`
+	Epoch  uint64                 `protobuf:"varint,3,opt,name=epoch,proto3" json:"epoch,omitempty"`
+	Serial uint64                 `protobuf:"varint,4,opt,name=serial,proto3" json:"serial,omitempty"`
+	Used   uint64                 `protobuf:"varint,5,opt,name=used,proto3" json:"used,omitempty"`
+	Held   map[string]int64       `protobuf:"bytes,6,rep,name=held,proto3" json:"held,omitempty" protobuf_key:"bytes,1,opt,name=key" protobuf_val:"varint,2,opt,name=value"`
+	Claims []*Places_Claim        `protobuf:"bytes,7,rep,name=claims,proto3" json:"claims,omitempty"`
+	// The member's limit.
+	InProgress    int64    `protobuf:"varint,8,opt,name=in_progress,json=inProgress,proto3" json:"in_progress,omitempty"`
+	PerSecond     float64  `protobuf:"fixed64,9,opt,name=per_second,json=perSecond,proto3" json:"per_second,omitempty"`
+	PerGroup      int64    `protobuf:"varint,10,opt,name=per_group,json=perGroup,proto3" json:"per_group,omitempty"`
+	Started       []string `protobuf:"bytes,11,rep,name=started,proto3" json:"started,omitempty"` // IDs of invited calls that held counts
+	Awaits        bool     `protobuf:"varint,12,opt,name=awaits,proto3" json:"awaits,omitempty"`  // an attempt at the method has let its receiver go on with other calls
+	Flush         bool     `protobuf:"varint,13,opt,name=flush,proto3" json:"flush,omitempty"`    // store the update even if no claim follows
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *Places) Reset() {
+	*x = Places{}
+	mi := &file_statepb_state_proto_msgTypes[7]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *Places) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*Places) ProtoMessage() {}
+
+func (x *Places) ProtoReflect() protoreflect.Message {
+	mi := &file_statepb_state_proto_msgTypes[7]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use Places.ProtoReflect.Descriptor instead.
+func (*Places) Descriptor() ([]byte, []int) {
+	return file_statepb_state_proto_rawDescGZIP(), []int{7}
+}
+
+func (x *Places) GetMethod() string {
+	if x != nil {
+		return x.Method
+	}
+	return ""
+}
+
+func (x *Places) GetMember() string {
+	if x != nil {
+		return x.Member
+	}
+	return ""
+}
+
+func (x *Places) GetEpoch() uint64 {
+	if x != nil {
+		return x.Epoch
+	}
+	return 0
+}
+
+func (x *Places) GetSerial() uint64 {
+	if x != nil {
+		return x.Serial
+	}
+	return 0
+}
+
+func (x *Places) GetUsed() uint64 {
+	if x != nil {
+		return x.Used
+	}
+	return 0
+}
+
+func (x *Places) GetHeld() map[string]int64 {
+	if x != nil {
+		return x.Held
+	}
+	return nil
+}
+
+func (x *Places) GetClaims() []*Places_Claim {
+	if x != nil {
+		return x.Claims
+	}
+	return nil
+}
+
+func (x *Places) GetInProgress() int64 {
+	if x != nil {
+		return x.InProgress
+	}
+	return 0
+}
+
+func (x *Places) GetPerSecond() float64 {
+	if x != nil {
+		return x.PerSecond
+	}
+	return 0
+}
+
+func (x *Places) GetPerGroup() int64 {
+	if x != nil {
+		return x.PerGroup
+	}
+	return 0
+}
+
+func (x *Places) GetStarted() []string {
+	if x != nil {
+		return x.Started
+	}
+	return nil
+}
+
+func (x *Places) GetAwaits() bool {
+	if x != nil {
+		return x.Awaits
+	}
+	return false
+}
+
+func (x *Places) GetFlush() bool {
+	if x != nil {
+		return x.Flush
+	}
+	return false
+}
+
+// Grants has the result of each claim.
+type Grants struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Waits         []int64                `protobuf:"varint,1,rep,packed,name=waits,proto3" json:"waits,omitempty"` // nanoseconds until the call may start, or -1 if the claim is refused
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *Grants) Reset() {
+	*x = Grants{}
+	mi := &file_statepb_state_proto_msgTypes[8]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *Grants) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*Grants) ProtoMessage() {}
+
+func (x *Grants) ProtoReflect() protoreflect.Message {
+	mi := &file_statepb_state_proto_msgTypes[8]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use Grants.ProtoReflect.Descriptor instead.
+func (*Grants) Descriptor() ([]byte, []int) {
 	return file_statepb_state_proto_rawDescGZIP(), []int{8}
+}
+
+func (x *Grants) GetWaits() []int64 {
+	if x != nil {
+		return x.Waits
+	}
+	return nil
+}
+
+// Queued tells the kind's leader that calls have joined the queue of a method, or are still in it after an attempt.
+type Queued struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Method        string                 `protobuf:"bytes,1,opt,name=method,proto3" json:"method,omitempty"`
+	QueuedMs      []int64                `protobuf:"varint,2,rep,packed,name=queued_ms,json=queuedMs,proto3" json:"queued_ms,omitempty"` // their places, in Unix time
+	Interrupted   []string               `protobuf:"bytes,3,rep,name=interrupted,proto3" json:"interrupted,omitempty"`                   // IDs of those whose attempts have ended
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *Queued) Reset() {
+	*x = Queued{}
+	mi := &file_statepb_state_proto_msgTypes[9]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *Queued) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*Queued) ProtoMessage() {}
+
+func (x *Queued) ProtoReflect() protoreflect.Message {
+	mi := &file_statepb_state_proto_msgTypes[9]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use Queued.ProtoReflect.Descriptor instead.
+func (*Queued) Descriptor() ([]byte, []int) {
+	return file_statepb_state_proto_rawDescGZIP(), []int{9}
+}
+
+func (x *Queued) GetMethod() string {
+	if x != nil {
+		return x.Method
+	}
+	return ""
+}
+
+func (x *Queued) GetQueuedMs() []int64 {
+	if x != nil {
+		return x.QueuedMs
+	}
+	return nil
+}
+
+func (x *Queued) GetInterrupted() []string {
+	if x != nil {
+		return x.Interrupted
+	}
+	return nil
+}
+
+// Groups has receivers of a method in a request, and their groups in the reply.
+type Groups struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Method        string                 `protobuf:"bytes,1,opt,name=method,proto3" json:"method,omitempty"`
+	Names         []string               `protobuf:"bytes,2,rep,name=names,proto3" json:"names,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *Groups) Reset() {
+	*x = Groups{}
+	mi := &file_statepb_state_proto_msgTypes[10]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *Groups) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*Groups) ProtoMessage() {}
+
+func (x *Groups) ProtoReflect() protoreflect.Message {
+	mi := &file_statepb_state_proto_msgTypes[10]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use Groups.ProtoReflect.Descriptor instead.
+func (*Groups) Descriptor() ([]byte, []int) {
+	return file_statepb_state_proto_rawDescGZIP(), []int{10}
+}
+
+func (x *Groups) GetMethod() string {
+	if x != nil {
+		return x.Method
+	}
+	return ""
+}
+
+func (x *Groups) GetNames() []string {
+	if x != nil {
+		return x.Names
+	}
+	return nil
 }
 
 // Attempts is the reply to Census. Its times are in nanoseconds.
@@ -654,13 +828,14 @@ type Attempts struct {
 	Running       []*Attempts_Running    `protobuf:"bytes,1,rep,name=running,proto3" json:"running,omitempty"`
 	Paces         []*Attempts_Pace       `protobuf:"bytes,2,rep,name=paces,proto3" json:"paces,omitempty"`
 	Uptime        int64                  `protobuf:"varint,3,opt,name=uptime,proto3" json:"uptime,omitempty"`
+	Claims        bool                   `protobuf:"varint,4,opt,name=claims,proto3" json:"claims,omitempty"` // the member claims a place for each limited call
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
 
 func (x *Attempts) Reset() {
 	*x = Attempts{}
-	mi := &file_statepb_state_proto_msgTypes[9]
+	mi := &file_statepb_state_proto_msgTypes[11]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -672,7 +847,7 @@ func (x *Attempts) String() string {
 func (*Attempts) ProtoMessage() {}
 
 func (x *Attempts) ProtoReflect() protoreflect.Message {
-	mi := &file_statepb_state_proto_msgTypes[9]
+	mi := &file_statepb_state_proto_msgTypes[11]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -685,7 +860,7 @@ func (x *Attempts) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Attempts.ProtoReflect.Descriptor instead.
 func (*Attempts) Descriptor() ([]byte, []int) {
-	return file_statepb_state_proto_rawDescGZIP(), []int{9}
+	return file_statepb_state_proto_rawDescGZIP(), []int{11}
 }
 
 func (x *Attempts) GetRunning() []*Attempts_Running {
@@ -709,32 +884,37 @@ func (x *Attempts) GetUptime() int64 {
 	return 0
 }
 
-type Roll_Attempt struct {
+func (x *Attempts) GetClaims() bool {
+	if x != nil {
+		return x.Claims
+	}
+	return false
+}
+
+type Places_Claim struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Id            string                 `protobuf:"bytes,1,opt,name=id,proto3" json:"id,omitempty"`
-	Receiver      string                 `protobuf:"bytes,2,opt,name=receiver,proto3" json:"receiver,omitempty"`
-	QueuedMs      int64                  `protobuf:"varint,3,opt,name=queued_ms,json=queuedMs,proto3" json:"queued_ms,omitempty"` // Unix time
-	WakeMs        int64                  `protobuf:"varint,4,opt,name=wake_ms,json=wakeMs,proto3" json:"wake_ms,omitempty"`       // Unix time
-	ForMs         int64                  `protobuf:"varint,5,opt,name=for_ms,json=forMs,proto3" json:"for_ms,omitempty"`
+	Key           string                 `protobuf:"bytes,2,opt,name=key,proto3" json:"key,omitempty"`
+	Invited       bool                   `protobuf:"varint,3,opt,name=invited,proto3" json:"invited,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
 
-func (x *Roll_Attempt) Reset() {
-	*x = Roll_Attempt{}
-	mi := &file_statepb_state_proto_msgTypes[10]
+func (x *Places_Claim) Reset() {
+	*x = Places_Claim{}
+	mi := &file_statepb_state_proto_msgTypes[12]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
 
-func (x *Roll_Attempt) String() string {
+func (x *Places_Claim) String() string {
 	return protoimpl.X.MessageStringOf(x)
 }
 
-func (*Roll_Attempt) ProtoMessage() {}
+func (*Places_Claim) ProtoMessage() {}
 
-func (x *Roll_Attempt) ProtoReflect() protoreflect.Message {
-	mi := &file_statepb_state_proto_msgTypes[10]
+func (x *Places_Claim) ProtoReflect() protoreflect.Message {
+	mi := &file_statepb_state_proto_msgTypes[12]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -745,44 +925,30 @@ func (x *Roll_Attempt) ProtoReflect() protoreflect.Message {
 	return mi.MessageOf(x)
 }
 
-// Deprecated: Use Roll_Attempt.ProtoReflect.Descriptor instead.
-func (*Roll_Attempt) Descriptor() ([]byte, []int) {
+// Deprecated: Use Places_Claim.ProtoReflect.Descriptor instead.
+func (*Places_Claim) Descriptor() ([]byte, []int) {
 	return file_statepb_state_proto_rawDescGZIP(), []int{7, 0}
 }
 
-func (x *Roll_Attempt) GetId() string {
+func (x *Places_Claim) GetId() string {
 	if x != nil {
 		return x.Id
 	}
 	return ""
 }
 
-func (x *Roll_Attempt) GetReceiver() string {
+func (x *Places_Claim) GetKey() string {
 	if x != nil {
-		return x.Receiver
+		return x.Key
 	}
 	return ""
 }
 
-func (x *Roll_Attempt) GetQueuedMs() int64 {
+func (x *Places_Claim) GetInvited() bool {
 	if x != nil {
-		return x.QueuedMs
+		return x.Invited
 	}
-	return 0
-}
-
-func (x *Roll_Attempt) GetWakeMs() int64 {
-	if x != nil {
-		return x.WakeMs
-	}
-	return 0
-}
-
-func (x *Roll_Attempt) GetForMs() int64 {
-	if x != nil {
-		return x.ForMs
-	}
-	return 0
+	return false
 }
 
 type Attempts_Running struct {
@@ -797,7 +963,7 @@ type Attempts_Running struct {
 
 func (x *Attempts_Running) Reset() {
 	*x = Attempts_Running{}
-	mi := &file_statepb_state_proto_msgTypes[11]
+	mi := &file_statepb_state_proto_msgTypes[14]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -809,7 +975,7 @@ func (x *Attempts_Running) String() string {
 func (*Attempts_Running) ProtoMessage() {}
 
 func (x *Attempts_Running) ProtoReflect() protoreflect.Message {
-	mi := &file_statepb_state_proto_msgTypes[11]
+	mi := &file_statepb_state_proto_msgTypes[14]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -822,7 +988,7 @@ func (x *Attempts_Running) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Attempts_Running.ProtoReflect.Descriptor instead.
 func (*Attempts_Running) Descriptor() ([]byte, []int) {
-	return file_statepb_state_proto_rawDescGZIP(), []int{9, 0}
+	return file_statepb_state_proto_rawDescGZIP(), []int{11, 0}
 }
 
 func (x *Attempts_Running) GetId() string {
@@ -861,13 +1027,14 @@ type Attempts_Pace struct {
 	Interval      int64                  `protobuf:"varint,3,opt,name=interval,proto3" json:"interval,omitempty"`                             // between two starts, according to its limit
 	Takes         int64                  `protobuf:"varint,4,opt,name=takes,proto3" json:"takes,omitempty"`                                   // the recent mean duration of an attempt; 0 if it is unknown
 	SinceStart    *int64                 `protobuf:"varint,5,opt,name=since_start,json=sinceStart,proto3,oneof" json:"since_start,omitempty"` // since the last attempt that the member knows of began
+	Grouped       bool                   `protobuf:"varint,6,opt,name=grouped,proto3" json:"grouped,omitempty"`                               // its calls have groups
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
 
 func (x *Attempts_Pace) Reset() {
 	*x = Attempts_Pace{}
-	mi := &file_statepb_state_proto_msgTypes[12]
+	mi := &file_statepb_state_proto_msgTypes[15]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -879,7 +1046,7 @@ func (x *Attempts_Pace) String() string {
 func (*Attempts_Pace) ProtoMessage() {}
 
 func (x *Attempts_Pace) ProtoReflect() protoreflect.Message {
-	mi := &file_statepb_state_proto_msgTypes[12]
+	mi := &file_statepb_state_proto_msgTypes[15]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -892,7 +1059,7 @@ func (x *Attempts_Pace) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Attempts_Pace.ProtoReflect.Descriptor instead.
 func (*Attempts_Pace) Descriptor() ([]byte, []int) {
-	return file_statepb_state_proto_rawDescGZIP(), []int{9, 1}
+	return file_statepb_state_proto_rawDescGZIP(), []int{11, 1}
 }
 
 func (x *Attempts_Pace) GetMethod() string {
@@ -930,6 +1097,13 @@ func (x *Attempts_Pace) GetSinceStart() int64 {
 	return 0
 }
 
+func (x *Attempts_Pace) GetGrouped() bool {
+	if x != nil {
+		return x.Grouped
+	}
+	return false
+}
+
 var File_statepb_state_proto protoreflect.FileDescriptor
 
 const file_statepb_state_proto_rawDesc = "" +
@@ -940,21 +1114,21 @@ const file_statepb_state_proto_rawDesc = "" +
 	"\x02id\x18\x02 \x01(\tR\x02id\x12\x15\n" +
 	"\x06due_ms\x18\x03 \x01(\x03R\x05dueMs\x12\x19\n" +
 	"\bevery_ms\x18\x04 \x01(\x03R\aeveryMs\x12\x12\n" +
-	"\x04each\x18\x05 \x01(\bR\x04each\"J\n" +
+	"\x04each\x18\x05 \x01(\bR\x04each\"\x80\x01\n" +
 	"\x04Done\x12\x1f\n" +
 	"\vturn_unused\x18\x01 \x01(\bR\n" +
 	"turnUnused\x12!\n" +
-	"\fstays_queued\x18\x02 \x01(\bR\vstaysQueued\"\xb2\x02\n" +
+	"\fstays_queued\x18\x02 \x01(\bR\vstaysQueued\x12\x17\n" +
+	"\ano_room\x18\x03 \x01(\bR\x06noRoom\x12\x1b\n" +
+	"\thas_place\x18\x04 \x01(\bR\bhasPlace\"\xee\x01\n" +
 	"\x04Look\x12\x17\n" +
 	"\aturn_of\x18\x01 \x01(\tR\x06turnOf\x12\x17\n" +
 	"\awake_ms\x18\x02 \x01(\x03R\x06wakeMs\x12;\n" +
 	"\tpiggyback\x18\x03 \x01(\v2\x1d.protocluster.state.PiggybackR\tpiggyback\x124\n" +
-	"\asenders\x18\x04 \x03(\v2\x1a.protocluster.state.SenderR\asenders\x122\n" +
-	"\x06ticket\x18\x05 \x01(\v2\x1a.protocluster.state.TicketR\x06ticket\x12\x1d\n" +
+	"\asenders\x18\x04 \x03(\v2\x1a.protocluster.state.SenderR\asenders\x12\x1d\n" +
 	"\n" +
-	"resumed_ms\x18\x06 \x01(\x03R\tresumedMs\x12\x1a\n" +
-	"\binterval\x18\a \x01(\x03R\binterval\x12\x16\n" +
-	"\x06repeat\x18\b \x01(\bR\x06repeat\"8\n" +
+	"resumed_ms\x18\x06 \x01(\x03R\tresumedMs\x12\x16\n" +
+	"\x06repeat\x18\b \x01(\bR\x06repeatJ\x04\b\x05\x10\x06J\x04\b\a\x10\b\"8\n" +
 	"\x06Sender\x12\x12\n" +
 	"\x04kind\x18\x01 \x01(\tR\x04kind\x12\x1a\n" +
 	"\bidentity\x18\x02 \x01(\tR\bidentity\"\x80\x02\n" +
@@ -967,45 +1141,64 @@ const file_statepb_state_proto_rawDesc = "" +
 	"\x04type\x18\x06 \x01(\tR\x04type\x12\x12\n" +
 	"\x04data\x18\a \x01(\fR\x04data\x12\x15\n" +
 	"\x06due_ms\x18\b \x01(\x03R\x05dueMs\x12!\n" +
-	"\ftrace_parent\x18\t \x01(\tR\vtraceParent\"4\n" +
-	"\x06Ticket\x12\x12\n" +
-	"\x04lane\x18\x01 \x01(\x06R\x04lane\x12\x16\n" +
-	"\x06serial\x18\x02 \x01(\x04R\x06serial\"\xa8\x01\n" +
-	"\bRollCall\x12\x16\n" +
-	"\x06method\x18\x01 \x01(\tR\x06method\x122\n" +
-	"\x06ticket\x18\x02 \x01(\v2\x1a.protocluster.state.TicketR\x06ticket\x122\n" +
-	"\x06except\x18\x03 \x03(\v2\x1a.protocluster.state.TicketR\x06except\x12\x1c\n" +
-	"\tinterrupt\x18\x04 \x03(\tR\tinterrupt\"\xad\x02\n" +
-	"\x04Roll\x12:\n" +
-	"\arunning\x18\x01 \x03(\v2 .protocluster.state.Roll.AttemptR\arunning\x12\x16\n" +
-	"\x06latest\x18\x02 \x01(\x04R\x06latest\x12\x16\n" +
-	"\x06awaits\x18\x04 \x01(\bR\x06awaits\x12$\n" +
-	"\vsince_start\x18\x05 \x01(\x03H\x00R\n" +
-	"sinceStart\x88\x01\x01\x1a\x82\x01\n" +
-	"\aAttempt\x12\x0e\n" +
-	"\x02id\x18\x01 \x01(\tR\x02id\x12\x1a\n" +
-	"\breceiver\x18\x02 \x01(\tR\breceiver\x12\x1b\n" +
-	"\tqueued_ms\x18\x03 \x01(\x03R\bqueuedMs\x12\x17\n" +
-	"\awake_ms\x18\x04 \x01(\x03R\x06wakeMs\x12\x15\n" +
-	"\x06for_ms\x18\x05 \x01(\x03R\x05forMsB\x0e\n" +
-	"\f_since_start\"\b\n" +
-	"\x06Census\"\x9d\x03\n" +
+	"\ftrace_parent\x18\t \x01(\tR\vtraceParent\"\n" +
+	"\n" +
+	"\bRollCall\"\xa7\x01\n" +
+	"\x06Census\x122\n" +
+	"\x06places\x18\x01 \x01(\v2\x1a.protocluster.state.PlacesR\x06places\x122\n" +
+	"\x06queued\x18\x02 \x01(\v2\x1a.protocluster.state.QueuedR\x06queued\x125\n" +
+	"\bgroup_of\x18\x03 \x01(\v2\x1a.protocluster.state.GroupsR\agroupOf\"\x91\x04\n" +
+	"\x06Places\x12\x16\n" +
+	"\x06method\x18\x01 \x01(\tR\x06method\x12\x16\n" +
+	"\x06member\x18\x02 \x01(\tR\x06member\x12\x14\n" +
+	"\x05epoch\x18\x03 \x01(\x04R\x05epoch\x12\x16\n" +
+	"\x06serial\x18\x04 \x01(\x04R\x06serial\x12\x12\n" +
+	"\x04used\x18\x05 \x01(\x04R\x04used\x128\n" +
+	"\x04held\x18\x06 \x03(\v2$.protocluster.state.Places.HeldEntryR\x04held\x128\n" +
+	"\x06claims\x18\a \x03(\v2 .protocluster.state.Places.ClaimR\x06claims\x12\x1f\n" +
+	"\vin_progress\x18\b \x01(\x03R\n" +
+	"inProgress\x12\x1d\n" +
+	"\n" +
+	"per_second\x18\t \x01(\x01R\tperSecond\x12\x1b\n" +
+	"\tper_group\x18\n" +
+	" \x01(\x03R\bperGroup\x12\x18\n" +
+	"\astarted\x18\v \x03(\tR\astarted\x12\x16\n" +
+	"\x06awaits\x18\f \x01(\bR\x06awaits\x12\x14\n" +
+	"\x05flush\x18\r \x01(\bR\x05flush\x1aC\n" +
+	"\x05Claim\x12\x0e\n" +
+	"\x02id\x18\x01 \x01(\tR\x02id\x12\x10\n" +
+	"\x03key\x18\x02 \x01(\tR\x03key\x12\x18\n" +
+	"\ainvited\x18\x03 \x01(\bR\ainvited\x1a7\n" +
+	"\tHeldEntry\x12\x10\n" +
+	"\x03key\x18\x01 \x01(\tR\x03key\x12\x14\n" +
+	"\x05value\x18\x02 \x01(\x03R\x05value:\x028\x01\"\x1e\n" +
+	"\x06Grants\x12\x14\n" +
+	"\x05waits\x18\x01 \x03(\x03R\x05waits\"_\n" +
+	"\x06Queued\x12\x16\n" +
+	"\x06method\x18\x01 \x01(\tR\x06method\x12\x1b\n" +
+	"\tqueued_ms\x18\x02 \x03(\x03R\bqueuedMs\x12 \n" +
+	"\vinterrupted\x18\x03 \x03(\tR\vinterrupted\"6\n" +
+	"\x06Groups\x12\x16\n" +
+	"\x06method\x18\x01 \x01(\tR\x06method\x12\x14\n" +
+	"\x05names\x18\x02 \x03(\tR\x05names\"\xcf\x03\n" +
 	"\bAttempts\x12>\n" +
 	"\arunning\x18\x01 \x03(\v2$.protocluster.state.Attempts.RunningR\arunning\x127\n" +
 	"\x05paces\x18\x02 \x03(\v2!.protocluster.state.Attempts.PaceR\x05paces\x12\x16\n" +
-	"\x06uptime\x18\x03 \x01(\x03R\x06uptime\x1a_\n" +
+	"\x06uptime\x18\x03 \x01(\x03R\x06uptime\x12\x16\n" +
+	"\x06claims\x18\x04 \x01(\bR\x06claims\x1a_\n" +
 	"\aRunning\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\tR\x02id\x12\x16\n" +
 	"\x06method\x18\x02 \x01(\tR\x06method\x12\x1a\n" +
 	"\breceiver\x18\x03 \x01(\tR\breceiver\x12\x10\n" +
-	"\x03age\x18\x04 \x01(\x03R\x03age\x1a\x9e\x01\n" +
+	"\x03age\x18\x04 \x01(\x03R\x03age\x1a\xb8\x01\n" +
 	"\x04Pace\x12\x16\n" +
 	"\x06method\x18\x01 \x01(\tR\x06method\x12\x16\n" +
 	"\x06places\x18\x02 \x01(\x03R\x06places\x12\x1a\n" +
 	"\binterval\x18\x03 \x01(\x03R\binterval\x12\x14\n" +
 	"\x05takes\x18\x04 \x01(\x03R\x05takes\x12$\n" +
 	"\vsince_start\x18\x05 \x01(\x03H\x00R\n" +
-	"sinceStart\x88\x01\x01B\x0e\n" +
+	"sinceStart\x88\x01\x01\x12\x18\n" +
+	"\agrouped\x18\x06 \x01(\bR\agroupedB\x0e\n" +
 	"\f_since_startBHZFgithub.com/protocluster/workshop/pkg/protocluster/internal/gen/statepbb\x06proto3"
 
 var (
@@ -1020,36 +1213,40 @@ func file_statepb_state_proto_rawDescGZIP() []byte {
 	return file_statepb_state_proto_rawDescData
 }
 
-var file_statepb_state_proto_msgTypes = make([]protoimpl.MessageInfo, 13)
+var file_statepb_state_proto_msgTypes = make([]protoimpl.MessageInfo, 16)
 var file_statepb_state_proto_goTypes = []any{
 	(*Reminder)(nil),         // 0: protocluster.state.Reminder
 	(*Done)(nil),             // 1: protocluster.state.Done
 	(*Look)(nil),             // 2: protocluster.state.Look
 	(*Sender)(nil),           // 3: protocluster.state.Sender
 	(*Piggyback)(nil),        // 4: protocluster.state.Piggyback
-	(*Ticket)(nil),           // 5: protocluster.state.Ticket
-	(*RollCall)(nil),         // 6: protocluster.state.RollCall
-	(*Roll)(nil),             // 7: protocluster.state.Roll
-	(*Census)(nil),           // 8: protocluster.state.Census
-	(*Attempts)(nil),         // 9: protocluster.state.Attempts
-	(*Roll_Attempt)(nil),     // 10: protocluster.state.Roll.Attempt
-	(*Attempts_Running)(nil), // 11: protocluster.state.Attempts.Running
-	(*Attempts_Pace)(nil),    // 12: protocluster.state.Attempts.Pace
+	(*RollCall)(nil),         // 5: protocluster.state.RollCall
+	(*Census)(nil),           // 6: protocluster.state.Census
+	(*Places)(nil),           // 7: protocluster.state.Places
+	(*Grants)(nil),           // 8: protocluster.state.Grants
+	(*Queued)(nil),           // 9: protocluster.state.Queued
+	(*Groups)(nil),           // 10: protocluster.state.Groups
+	(*Attempts)(nil),         // 11: protocluster.state.Attempts
+	(*Places_Claim)(nil),     // 12: protocluster.state.Places.Claim
+	nil,                      // 13: protocluster.state.Places.HeldEntry
+	(*Attempts_Running)(nil), // 14: protocluster.state.Attempts.Running
+	(*Attempts_Pace)(nil),    // 15: protocluster.state.Attempts.Pace
 }
 var file_statepb_state_proto_depIdxs = []int32{
 	4,  // 0: protocluster.state.Look.piggyback:type_name -> protocluster.state.Piggyback
 	3,  // 1: protocluster.state.Look.senders:type_name -> protocluster.state.Sender
-	5,  // 2: protocluster.state.Look.ticket:type_name -> protocluster.state.Ticket
-	5,  // 3: protocluster.state.RollCall.ticket:type_name -> protocluster.state.Ticket
-	5,  // 4: protocluster.state.RollCall.except:type_name -> protocluster.state.Ticket
-	10, // 5: protocluster.state.Roll.running:type_name -> protocluster.state.Roll.Attempt
-	11, // 6: protocluster.state.Attempts.running:type_name -> protocluster.state.Attempts.Running
-	12, // 7: protocluster.state.Attempts.paces:type_name -> protocluster.state.Attempts.Pace
-	8,  // [8:8] is the sub-list for method output_type
-	8,  // [8:8] is the sub-list for method input_type
-	8,  // [8:8] is the sub-list for extension type_name
-	8,  // [8:8] is the sub-list for extension extendee
-	0,  // [0:8] is the sub-list for field type_name
+	7,  // 2: protocluster.state.Census.places:type_name -> protocluster.state.Places
+	9,  // 3: protocluster.state.Census.queued:type_name -> protocluster.state.Queued
+	10, // 4: protocluster.state.Census.group_of:type_name -> protocluster.state.Groups
+	13, // 5: protocluster.state.Places.held:type_name -> protocluster.state.Places.HeldEntry
+	12, // 6: protocluster.state.Places.claims:type_name -> protocluster.state.Places.Claim
+	14, // 7: protocluster.state.Attempts.running:type_name -> protocluster.state.Attempts.Running
+	15, // 8: protocluster.state.Attempts.paces:type_name -> protocluster.state.Attempts.Pace
+	9,  // [9:9] is the sub-list for method output_type
+	9,  // [9:9] is the sub-list for method input_type
+	9,  // [9:9] is the sub-list for extension type_name
+	9,  // [9:9] is the sub-list for extension extendee
+	0,  // [0:9] is the sub-list for field type_name
 }
 
 func init() { file_statepb_state_proto_init() }
@@ -1057,15 +1254,14 @@ func file_statepb_state_proto_init() {
 	if File_statepb_state_proto != nil {
 		return
 	}
-	file_statepb_state_proto_msgTypes[7].OneofWrappers = []any{}
-	file_statepb_state_proto_msgTypes[12].OneofWrappers = []any{}
+	file_statepb_state_proto_msgTypes[15].OneofWrappers = []any{}
 	type x struct{}
 	out := protoimpl.TypeBuilder{
 		File: protoimpl.DescBuilder{
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_statepb_state_proto_rawDesc), len(file_statepb_state_proto_rawDesc)),
 			NumEnums:      0,
-			NumMessages:   13,
+			NumMessages:   16,
 			NumExtensions: 0,
 			NumServices:   0,
 		},

@@ -24,14 +24,16 @@ type Attempt struct {
 	reply       *actor.Future   // stands in for the sender
 	placeholder *driver.Message // replaces the message once it has saved changes
 	replaced    bool            // the placeholder has been saved
-	stashed     bool
-	erased      bool // it was deleted while it was unfinished
-	blocks      bool // a later message from the sender was left in the store because of this one
-	withdrawn   bool // another step has canceled its schedule while it was unfinished
+	stashed     atomic.Bool     // only the actor sets it
+	erased      bool            // it was deleted while it was unfinished
+	blocks      bool            // a later message from the sender was left in the store because of this one
+	withdrawn   bool            // another step has canceled its schedule while it was unfinished
 
 	call       delivery.Call   // as it was stored before this attempt; set by the time that it begins
-	gates      *gates          // have admitted this attempt; nil unless it has a turn
-	admitted   time.Time       // when they did
+	read       time.Time       // when its row was read
+	invited    bool            // the dispatcher has offered it a turn
+	place      *place          // nil unless it holds one
+	unqueued   time.Time       // when it got a place without joining the queue, or zero
 	dispatcher *actor.PID      // waits for the end of this attempt
 	answer     dispatch.Answer // for the dispatcher, if the attempt ended now
 	suspect    bool            // its steps may crash the member
@@ -42,7 +44,7 @@ type Attempt struct {
 
 // newAttempt returns m as it is put in the mailbox.
 func newAttempt(ctx actor.Context, m driver.Message) (*Attempt, actor.Envelope) {
-	p := &Attempt{Message: m, reply: ctx.System().NewFuture(0)}
+	p := &Attempt{Message: m, read: time.Now(), reply: ctx.System().NewFuture(0)}
 	header := map[string]string{grains.MessageID: OriginalID(m.ID)}
 	switch {
 	case m.TraceParent == "":
@@ -70,7 +72,7 @@ func (in *Inbox) Begin(ctx actor.Context, p *Attempt) bool {
 		in.endAttempt(p)
 		return false
 	}
-	if !in.mayBegin(p) {
+	if !in.mayBegin(ctx, p) {
 		in.finish(p, commit.Retry)
 		in.endAttempt(p)
 		return false
@@ -129,15 +131,18 @@ func (in *Inbox) policy(p *Attempt) delivery.Policy {
 }
 
 // mayBegin reports whether p may be attempted now. If not, it has stored the reason, or the sweep will nudge the actor again.
-func (in *Inbox) mayBegin(p *Attempt) bool {
+func (in *Inbox) mayBegin(ctx actor.Context, p *Attempt) bool {
 	facts, err := in.facts(p)
 	if err != nil {
 		return false
 	}
 	decision, r := p.call.Begin(facts, time.Now())
+	if decision == delivery.Enqueue && !facts.Paused && in.goFirst(ctx, p) {
+		decision = delivery.Run
+	}
 	switch decision {
 	case delivery.Run:
-		p.answer.Unused = !in.countAttempt(p)
+		p.answer.Unused = p.invited && !in.claim(ctx, p) || !in.countAttempt(p)
 		return !p.answer.Unused
 	case delivery.Stay:
 	case delivery.Enqueue:
@@ -155,7 +160,7 @@ func (in *Inbox) mayBegin(p *Attempt) bool {
 
 // facts sets p.call and p.failingFor, and returns what else decides whether p begins.
 func (in *Inbox) facts(p *Attempt) (f delivery.Facts, err error) {
-	if !p.hasTurn() {
+	if !p.invited {
 		r := rowOf(&p.Message)
 		if in.client.Work != nil && r.MayHaveHold() {
 			if r, err = in.withHold(r); err != nil {
@@ -164,7 +169,7 @@ func (in *Inbox) facts(p *Attempt) (f delivery.Facts, err error) {
 		}
 		p.call = decode(r)
 	}
-	f.Turn, f.Policy = p.hasTurn(), in.policy(p)
+	f.Turn, f.Policy = p.invited, in.policy(p)
 	_, f.Limited = in.kind.limits[p.Method]
 	if isRetry := !p.call.Failure.Since.IsZero(); isRetry && !f.Policy.Endless {
 		p.failingFor = p.call.FailingFor(time.Now())

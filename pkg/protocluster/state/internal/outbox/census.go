@@ -42,30 +42,36 @@ func TakeCensus(ctx context.Context, node *cluster.Cluster, kind string, db insp
 	}
 }
 
-// ended records how long an attempt with a turn took.
-func (g *gate) ended(took time.Duration) {
-	if g.takes == 0 {
-		g.takes = took
-	}
-	g.takes += (took - g.takes) / 8
-}
-
 // report answers a census.
-func (g *gates) report(k *Kind, node *cluster.Cluster) *statepb.Attempts {
+func (d *dispatcher) report() *statepb.Attempts {
 	now := time.Now()
-	reply := &statepb.Attempts{Uptime: int64(now.Sub(g.created))}
-	k.running.each(node, func(p *Attempt, began time.Time) {
+	reply := &statepb.Attempts{Uptime: int64(now.Sub(d.created)), Claims: true}
+	d.running.each(d.node, func(p *Attempt, began time.Time) {
 		if len(reply.Running) < maxReported {
 			reply.Running = append(reply.Running,
 				&statepb.Attempts_Running{Id: OriginalID(p.ID), Method: p.Method, Receiver: p.To.Identity, Age: int64(now.Sub(began))})
 		}
 	})
-	g.mu.Lock()
-	defer g.mu.Unlock()
-	for method, at := range g.byMethod {
-		limit := k.limits[method]
-		reply.Paces = append(reply.Paces, &statepb.Attempts_Pace{Method: method, Places: int64(limit.Places()),
-			Interval: int64(limit.Interval()), Takes: int64(at.takes), SinceStart: since(at.LastStart())})
+	for _, m := range d.allMethods() {
+		started, takes := m.places.pace()
+		pace := &statepb.Attempts_Pace{Method: m.name, Places: int64(m.limit.Places()), Interval: int64(m.limit.Interval()),
+			Takes: int64(takes), Grouped: m.groupOf != nil}
+		if !started.IsZero() {
+			pace.SinceStart = new(int64(max(now.Sub(started), 0)))
+		}
+		reply.Paces = append(reply.Paces, pace)
+	}
+	return reply
+}
+
+// reportGroups returns the groups of the receivers in request.
+func (d *dispatcher) reportGroups(request *statepb.Groups) *statepb.Groups {
+	reply := new(statepb.Groups)
+	if d.groups[request.GetMethod()] != nil {
+		m := d.method(request.GetMethod())
+		for _, receiver := range request.GetNames() {
+			reply.Names = append(reply.Names, m.groupOf(receiver))
+		}
 	}
 	return reply
 }

@@ -42,7 +42,7 @@ func (in *Inbox) suspects(p *Attempt) bool {
 	switch {
 	case p.call.Row().Crashes > 0:
 		return true
-	case p.hasTurn(): // the Wake of a queued message says nothing
+	case p.invited: // the Wake of a queued message says nothing
 		return in.crashes().Predates(p.Due)
 	}
 	return in.attempts < maxSuspects && in.crashes().Recent() && in.crashes().Predates(laterOf(p.Due, p.Wake))
@@ -61,12 +61,14 @@ func (in *Inbox) count(p *Attempt) bool {
 	return in.saveHolds(withRow(p.Message, p.call.Count(time.Now()))) == nil
 }
 
-// uncount undoes countAttempt for attempts that were interrupted without a crash. It tries only briefly, because the cause
-// may be that the store is failing.
-func (in *Inbox) uncount(interrupted []*Attempt) {
+// restore stores the rows of attempts that were interrupted without a crash. It undoes countAttempt, and puts a call that has started
+// without joining the queue at its front. It tries only briefly, because the cause may be that the store is failing.
+func (in *Inbox) restore(interrupted []*Attempt) {
 	var holds []driver.Hold
 	for _, p := range interrupted {
-		if p.counted {
+		if keepsPlace := !p.unqueued.IsZero() && !p.stashed.Load() && p.placeholder == nil; keepsPlace {
+			holds = append(holds, withRow(p.Message, p.call.Requeue(p.unqueued)))
+		} else if p.counted {
 			holds = append(holds, withRow(p.Message, p.call.Row()))
 		}
 	}
@@ -75,4 +77,5 @@ func (in *Inbox) uncount(interrupted []*Attempt) {
 			return in.client.Work.Hold(ctx, holds)
 		})
 	}
+	in.announce(holds, interrupted)
 }

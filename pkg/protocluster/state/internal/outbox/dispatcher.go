@@ -3,30 +3,30 @@ package outbox
 import (
 	"context"
 	"errors"
-	"math/rand/v2"
+	"fmt"
+	"maps"
+	"slices"
+	"strings"
 	"sync"
-	"sync/atomic"
 	"time"
 
 	"github.com/protocluster/workshop/pkg/protocluster/actor"
 	"github.com/protocluster/workshop/pkg/protocluster/cluster"
 	"github.com/protocluster/workshop/pkg/protocluster/internal/base/background"
-	"github.com/protocluster/workshop/pkg/protocluster/internal/base/logs"
+	"github.com/protocluster/workshop/pkg/protocluster/internal/base/bridge"
 	"github.com/protocluster/workshop/pkg/protocluster/internal/census"
 	"github.com/protocluster/workshop/pkg/protocluster/internal/gen/statepb"
 	"github.com/protocluster/workshop/pkg/protocluster/state/driver"
 	"github.com/protocluster/workshop/pkg/protocluster/state/internal/outbox/dispatch"
-	"github.com/protocluster/workshop/pkg/protocluster/state/internal/scan"
 	"github.com/protocluster/workshop/pkg/protocluster/state/internal/storecall"
 )
 
 const (
-	// A dispatcher looks for queues every lookEvery, or every idleEvery if its kind has no limits and it has found none.
+	// Members report the calls that they queue. In case a report is lost, the leader also looks for queues every lookEvery, or every
+	// idleEvery if its kind has no limits and it has found none.
 	lookEvery, idleEvery = time.Second, 5 * time.Second
-	// offerTimeout limits one request for a turn. The attempt may take longer, and the request is then repeated.
-	offerTimeout = 10 * time.Second
-	// windDown is how long a call that stays queued keeps its place in the limit, so that any canceled work can return.
-	windDown = 100 * time.Millisecond
+	// maxGroupBytes limits the name of a group, which the ledger may have to store.
+	maxGroupBytes = 200
 )
 
 // A dispatcher carries out the decisions of package dispatch for one kind on one member.
@@ -34,227 +34,159 @@ type dispatcher struct {
 	*Kind
 
 	node    *cluster.Cluster
-	name    string
-	changed atomic.Pointer[time.Time] // when the view last changed
+	kind    string
+	created time.Time
+	tasks   *background.Tasks
+	stopped <-chan struct{}
+
+	mu      sync.Mutex
+	methods map[string]*method // those that have needed a place or had a queue, by name
 }
 
-// A lane runs the dispatch.Lane of one method, from time to time. Only one goroutine at a time uses it.
-type lane struct {
+// A method is what a dispatcher has for one method. Each of its parts has a goroutine.
+type method struct {
 	*dispatcher
 
-	method  string
-	active  atomic.Bool // run has not returned
-	overdue logs.Throttle
-	missed  map[string]*actor.Future // the replies that the last roll call did not get, by member ID
+	name    string
+	limit   dispatch.Limit
+	groupOf func(receiver string) string // nil if it has no groups
+
+	places *places // of this member
+	scribe *scribe // writes the ledger for all members while this one leads, and otherwise only if the leader can't
+	lane   *lane   // runs while this member leads and the method has a queue
 }
 
-// An answered is the result of an offer.
-type answered struct {
-	id string
-	dispatch.Answer
-}
+var errRollCall = fmt.Errorf("state: this release answers no roll calls: %w", actor.ErrPermanent)
 
-// Dispatch answers the roll calls and censuses for the kind with the given name, and starts its queued calls whenever node is the
+// Dispatch holds the places and answers the censuses for the kind with the given name, and invites its queued calls whenever node is the
 // leader, until ctx is done. The store must be a WorkStore.
 func (k *Kind) Dispatch(ctx context.Context, node *cluster.Cluster, name string) {
-	defer k.gates.Delete(node)
-	gates := k.gatesOf(node)
-	pid, err := node.System().SpawnNamed(actor.PropsFromFunc(func(ctx actor.Context) {
-		switch m := ctx.Message().(type) {
-		case *statepb.RollCall:
-			gates.answer(ctx, m)
-		case *statepb.Census:
-			ctx.Respond(gates.report(k, node))
-		}
-	}), census.ActorName(name))
+	d := &dispatcher{Kind: k, node: node, kind: name, created: time.Now(), tasks: background.NewTasks(ctx), stopped: ctx.Done(),
+		methods: make(map[string]*method)}
+	defer d.tasks.Stop(context.WithoutCancel(ctx)) //nolint:errcheck // it fails only if its context is done
+	pid, err := node.System().SpawnNamed(actor.PropsFromFunc(d.receive), census.ActorName(name))
 	if err != nil {
 		return // the actor system has been shut down
 	}
 	defer node.System().Stop(pid)
-	var running sync.WaitGroup
-	defer running.Wait()
-	d, lanes := &dispatcher{Kind: k, node: node, name: name}, make(map[string]*lane)
-	d.changed.Store(new(time.Now()))
-	running.Go(func() {
+	k.dispatchers.Store(node, d)
+	defer k.dispatchers.Delete(node)
+	d.tasks.Go("views", func(ctx context.Context) {
 		for range node.Views(ctx) {
-			d.changed.Store(new(time.Now()))
+			for _, m := range d.allMethods() {
+				signal(m.places.moved)
+			}
 		}
 	})
 	for wait := time.Duration(0); d.awaitLook(ctx, wait); {
 		wait = lookEvery
-		var methods []string
+		var queued []string
 		_ = d.call(ctx, func(ctx context.Context) (err error) {
-			methods, err = k.backend.Work.QueuedMethods(ctx, name)
+			queued, err = k.backend.Work.QueuedMethods(ctx, name)
 			return err
 		})
-		if len(methods)+len(k.limits) == 0 {
+		if len(queued)+len(k.limits) == 0 {
 			wait = idleEvery
 		}
-		for _, method := range methods {
-			if lanes[method] == nil {
-				lanes[method] = &lane{dispatcher: d, method: method}
-			}
-			if l := lanes[method]; !l.active.Swap(true) {
-				running.Go(func() { l.run(ctx) })
-			}
+		for _, name := range queued {
+			d.method(name).lane.start()
 		}
 	}
 }
 
 // awaitLook waits for the given time if this member is the leader, and otherwise until it is. It returns false once ctx is done.
 func (d *dispatcher) awaitLook(ctx context.Context, wait time.Duration) bool {
-	if storecall.Leads(d.node, d.name) && background.Sleep(ctx, wait) && storecall.Leads(d.node, d.name) {
+	if d.leads() && background.Sleep(ctx, wait) && d.leads() {
 		return true
 	}
 	for range d.node.Views(ctx) {
-		if storecall.Leads(d.node, d.name) {
+		if d.leads() {
 			return ctx.Err() == nil
 		}
 	}
 	return false
 }
 
-// run starts calls until the queue has been empty for a while, or this member no longer leads.
-func (l *lane) run(ctx context.Context) {
-	defer l.active.Store(false)
-	record := l.loadRecord(ctx)
-	l.gatesOf(l.node).noteStart(l.method, record.LastStart)
-	machine := dispatch.NewLane(l.limits[l.method], 1|rand.Uint64(), record.LastStart)
-	ctx, cancel := context.WithCancel(ctx)
-	var offers sync.WaitGroup
-	defer offers.Wait()
-	defer cancel()
-	answers := make(chan answered, 128)
-	var paused bool
-	var unknown error // why paused is unknown
-	for checked := (time.Time{}); ctx.Err() == nil; {
-		for range len(answers) {
-			a := <-answers
-			machine.Answered(time.Now(), a.id, a.Answer)
-		}
-		if time.Since(checked) >= pauseLag/4 { // counted from the end of the read, which may be slow
-			paused, unknown = l.paused(ctx)
-			checked = time.Now()
-		}
-		if !storecall.Leads(l.node, l.name) {
-			return
-		}
-		action := machine.Next(time.Now(), *l.changed.Load(), paused || unknown != nil)
-		if unknown == nil && !l.updateRecord(ctx, &record, machine.LastStart(), paused) {
-			return
-		}
-		switch a := action.(type) {
-		case dispatch.Read:
-			l.read(ctx, machine, a)
-		case dispatch.RollCall:
-			roll := l.callRoll(ctx, a)
-			machine.Called(time.Now(), a, roll)
-			l.warnIfOverdue(roll)
-		case dispatch.Offer:
-			resumed := record.Resumed
-			offers.Go(func() { l.offer(ctx, a, resumed, answers) })
-		case dispatch.Release:
-			l.release(ctx, a.Call)
-		case dispatch.Wait:
-			awaitAnswer(ctx, machine, answers, min(time.Until(a.Until), pauseLag))
-		case dispatch.Stop:
-			return
+func (d *dispatcher) leads() bool { return storecall.Leads(d.node, d.kind) }
+
+// leader returns the PID of the leader's dispatcher, or nil if no host is up.
+func (d *dispatcher) leader() *actor.PID {
+	if hosts := d.node.View().Hosts(d.kind); len(hosts) > 0 {
+		return actor.NewPID(hosts[0].Address, census.ActorName(d.kind))
+	}
+	return nil
+}
+
+// receive handles the messages of the other members, and of this one.
+func (d *dispatcher) receive(ctx actor.Context) {
+	switch m := ctx.Message().(type) {
+	case *statepb.RollCall:
+		ctx.System().Internal(bridge.Key{}).Refuse(ctx.Self(), ctx.Envelope(), errRollCall)
+	case *statepb.Census:
+		switch {
+		case m.GetPlaces() != nil:
+			d.method(m.GetPlaces().GetMethod()).scribe.receive(ctx, m.GetPlaces())
+		case m.GetQueued() != nil:
+			d.method(m.GetQueued().GetMethod()).lane.queued(m.GetQueued())
+		case m.GetGroupOf() != nil:
+			ctx.Respond(d.reportGroups(m.GetGroupOf()))
+		default:
+			ctx.Respond(d.report())
 		}
 	}
 }
 
-// awaitAnswer waits up to d for an answer, and reports it.
-func awaitAnswer(ctx context.Context, machine *dispatch.Lane, answers <-chan answered, d time.Duration) {
-	timer := time.NewTimer(d)
-	defer timer.Stop()
-	select {
-	case a := <-answers:
-		machine.Answered(time.Now(), a.id, a.Answer)
-	case <-timer.C:
-	case <-ctx.Done():
+// methodOn returns a method of the kind on node, or nil if node is not dispatching.
+func (k *Kind) methodOn(node *cluster.Cluster, name string) *method {
+	if d, ok := k.dispatchers.Load(node); ok {
+		return d.(*dispatcher).method(name)
 	}
+	return nil
 }
 
-func (l *lane) paused(ctx context.Context) (bool, error) {
-	return l.pauses.include(ctx, l.name, l.method, func(ctx context.Context) (found []driver.Pause, err error) {
-		err = l.call(ctx, func(ctx context.Context) (err error) {
-			found, err = l.backend.Work.Pauses(ctx)
-			return err
-		})
-		return found, err
-	})
+// method returns the method with the given name, and starts its goroutines if it is new.
+func (d *dispatcher) method(name string) *method {
+	d.mu.Lock()
+	defer d.mu.Unlock()
+	m := d.methods[name]
+	if m == nil {
+		m = &method{dispatcher: d, name: name, limit: d.limits[name], groupOf: d.guarded(d.groups[name])}
+		m.places, m.scribe, m.lane = newPlaces(m), newScribe(m), newLane(m)
+		d.methods[name] = m
+		d.tasks.Go("places", m.places.run)
+		d.tasks.Go("scribe", m.scribe.run)
+	}
+	return m
 }
 
-func (l *lane) read(ctx context.Context, machine *dispatch.Lane, r dispatch.Read) {
-	var holds []driver.Hold
-	if l.call(ctx, func(ctx context.Context) (err error) {
-		holds, err = l.backend.Work.Queue(scan.WithQueuedFrom(ctx, r.From), l.name, l.method, r.Limit)
-		return err
-	}) != nil {
-		background.Sleep(ctx, lookEvery)
-		return
-	}
-	calls := make([]dispatch.Call, len(holds))
-	for i := range holds {
-		calls[i] = queuedCall(&holds[i])
-	}
-	machine.Found(time.Now(), r, calls)
+func (d *dispatcher) allMethods() []*method {
+	d.mu.Lock()
+	defer d.mu.Unlock()
+	return slices.Collect(maps.Values(d.methods))
 }
 
-// offer asks the receiver to attempt a call, and sends the result to answers once that has ended or the receiver cannot be
-// reached. The last pause of the method has ended at resumed.
-func (l *lane) offer(ctx context.Context, o dispatch.Offer, resumed time.Time, answers chan<- answered) {
-	to := cluster.Identity{Kind: l.name, Identity: o.Receiver}
-	turn := &statepb.Look{TurnOf: o.ID, WakeMs: o.Wake.UnixMilli(), Ticket: ticketMessage(o.Ticket),
-		Interval: int64(o.Interval), ResumedMs: max(resumed.UnixMilli(), 0)}
-	request := func(opts ...cluster.CallOption) (*statepb.Done, error) {
-		ctx, cancel := context.WithTimeout(ctx, offerTimeout)
-		defer cancel()
-		return cluster.Request[*statepb.Done](ctx, l.node, to, turn, opts...)
+// guarded returns the application's function of, with results that can be stored and without its panics. It returns nil if of is nil.
+func (d *dispatcher) guarded(of func(identity string) string) func(string) string {
+	if of == nil {
+		return nil
 	}
-	done, err := request()
-	// Only the first answer can show that the turn was unused. A repeat gets the same answer if the attempt has ended meanwhile.
-	unused := done.GetTurnUnused() || errors.Is(err, actor.ErrNotDelivered)
-	for running := errors.Is(err, actor.ErrUnknownOutcome); running && ctx.Err() == nil; { // a repeat waits for the same attempt
-		done, err = request(cluster.Idempotent())
-		running = errors.Is(err, context.DeadlineExceeded) && errors.Is(err, actor.ErrUnknownOutcome)
+	return func(identity string) string {
+		defer func() {
+			if v := recover(); v != nil && d.queueWarned.Allow(storecall.WarnEvery) {
+				d.node.System().Logger().Error("state: Groups.Of panicked, so the identity's calls are in the group with the empty name",
+					"identity", d.kind+"/"+identity, "panic", v)
+			}
+		}()
+		group := of(identity)
+		return strings.ReplaceAll(strings.ToValidUTF8(group[:min(len(group), maxGroupBytes)], "?"), "\x00", "?")
 	}
-	if err != nil {
-		l.warn(ctx, "state: a queued call is delayed because its receiver is not responding", "to", to.String(), "error", err)
-	}
-	a := dispatch.Answer{Unused: unused, Stays: err != nil || done.GetStaysQueued(), Lost: err != nil}
-	if a.Stays {
-		background.Sleep(ctx, windDown)
-	}
-	select {
-	case answers <- answered{o.ID, a}:
-	case <-ctx.Done():
-	}
-}
-
-// warnIfOverdue warns of an attempt that takes long, as the sweeper does for one that has no turn.
-func (l *lane) warnIfOverdue(roll dispatch.Roll) {
-	for _, a := range roll.Running {
-		if a.For > overdueAfter && l.overdue.Allow(overdueAfter) {
-			l.node.System().Logger().Warn("state: a posted message is overdue; "+
-				"it takes up a place in its method's limit until its handler has finished",
-				"id", a.ID, "to", l.name+"/"+a.Receiver, "method", l.method, "ran", a.For.Round(time.Second).String())
-		}
-	}
-}
-
-func (l *lane) release(ctx context.Context, c dispatch.Call) {
-	_ = l.call(ctx, func(ctx context.Context) error { // on error, the lane finds the call again
-		h := driver.Hold{Message: driver.Message{ID: c.ID, Wake: c.Wake}}
-		return l.backend.Work.Release(ctx, h, time.Now().Truncate(time.Millisecond))
-	})
 }
 
 // call makes one store call, and logs its error.
 func (d *dispatcher) call(ctx context.Context, f func(ctx context.Context) error) error {
 	err := storecall.Observe(d.node, storecall.Once(ctx, storecall.Timeout, f))
 	if err != nil && !errors.Is(err, driver.ErrStale) {
-		d.warn(ctx, "state: calls that wait for a limit or a pause are delayed because the store is failing", "kind", d.name, "error", err)
+		d.warn(ctx, "state: calls that wait for a limit or a pause are delayed because the store is failing", "kind", d.kind, "error", err)
 	}
 	return err
 }
@@ -262,5 +194,13 @@ func (d *dispatcher) call(ctx context.Context, f func(ctx context.Context) error
 func (d *dispatcher) warn(ctx context.Context, text string, args ...any) {
 	if ctx.Err() == nil && d.queueWarned.Allow(storecall.WarnEvery) {
 		d.node.System().Logger().Warn(text, args...)
+	}
+}
+
+// signal wakes the goroutine that receives from c, which must have a capacity of one.
+func signal(c chan<- struct{}) {
+	select {
+	case c <- struct{}{}:
+	default:
 	}
 }

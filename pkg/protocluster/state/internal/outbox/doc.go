@@ -24,10 +24,10 @@
 //
 // # Calls that must wait or may do harm
 //
-// If a method has a limit or is paused, the receiver doesn't attempt its call. It stores a hold, a second row that puts
-// the call in the method's queue (turn.go). One member runs a dispatcher (dispatcher.go), which offers the queued calls their
-// turns as package dispatch decides. It asks the members which calls are running (gates.go), and stores the little that
-// must outlast them all (record.go).
+// A call of a limited method needs a place, as package dispatch explains. The receiver claims one (turn.go) through its member
+// (places.go), and a scribe stores the claim (scribe.go). If there is no room, or the method is paused, the receiver stores a hold,
+// a second row that puts the call in the method's queue. Each member has a dispatcher (dispatcher.go), and that of the leader invites
+// the queued calls (lane.go, record.go).
 //
 // After a member has crashed, each call that may have caused that is a suspect. Its hold counts the attempt as a crash before
 // it begins, so that a call which keeps killing members is parked in the end (crash.go).

@@ -64,7 +64,8 @@ type Inbox struct {
 	scopes     []*scope  // those that no attempt is using
 
 	queueing []driver.Hold       // to be saved before the next read; see awaitTurn
-	watched  map[string]*Attempt // the attempts in progress that have a turn or are counted as a crash, by ID
+	watched  map[string]*Attempt // the attempts in progress that are invited, have a place or are counted as a crash, by ID
+	places   int                 // how many of those have a place
 	attempts int                 // number of attempts that have ended in this activation
 }
 
@@ -96,7 +97,7 @@ func (in *Inbox) accept(ctx actor.Context, pb *statepb.Piggyback) bool {
 		return false
 	}
 	if ctx.Sender() != nil {
-		acknowledge(ctx.System(), ctx.Sender())
+		in.acknowledge(ctx.Sender())
 	}
 	p, envelope := newAttempt(in.home, driver.Message{ID: pb.GetId(), To: in.client.ID(),
 		From: cluster.Identity{Kind: pb.GetFromKind(), Identity: pb.GetFromIdentity()}, Method: pb.GetMethod(),
@@ -109,7 +110,7 @@ func (in *Inbox) accept(ctx actor.Context, pb *statepb.Piggyback) bool {
 
 // precedes reports whether p blocks m, which is a later message to the same receiver.
 func (p *Attempt) precedes(m *driver.Message) bool {
-	return p.From == m.From && !p.Delayed && !m.Delayed && !p.stashed && p.placeholder == nil
+	return p.From == m.From && !p.Delayed && !m.Delayed && !p.stashed.Load() && p.placeholder == nil
 }
 
 // handleNudge acknowledges a nudge and arranges a read of the inbox. While the store is overloaded, the acknowledgment
@@ -118,7 +119,7 @@ func (in *Inbox) handleNudge(ctx actor.Context) {
 	switch {
 	case ctx.Sender() == nil:
 	case !in.client.Queues().Writes.Delayed() || in.client.Effects.NoOutbox != nil:
-		acknowledge(ctx.System(), ctx.Sender())
+		in.acknowledge(ctx.Sender())
 	case !background.PastDeadline(ctx) && in.actor.Rejects(ctx):
 		return
 	default:
@@ -140,8 +141,8 @@ func (in *Inbox) handleNudge(ctx actor.Context) {
 }
 
 // acknowledge answers a nudge. The reply reveals no state, so it need not wait for a save.
-func acknowledge(system *actor.System, nudger *actor.PID) {
-	_ = system.TrySend(nudger, &statepb.Done{}) // fails if the nudge has timed out
+func (in *Inbox) acknowledge(nudger *actor.PID) {
+	_ = in.home.System().TrySend(nudger, &statepb.Done{HasPlace: in.places > 0}) // fails if the nudge has timed out
 }
 
 // readLater arranges a read for the messages of the given senders. Without any, it looks for those of all senders,
@@ -182,7 +183,7 @@ func (in *Inbox) readNow(waited time.Duration) {
 		in.actor.Later(func() {
 			in.actor.Flush()
 			for _, nudger := range nudgers {
-				acknowledge(in.home.System(), nudger)
+				in.acknowledge(nudger)
 			}
 		})
 	}
@@ -198,14 +199,14 @@ func (in *Inbox) Advance(p *Attempt, outcome commit.Outcome, stashed bool) {
 		in.unfinished = make(map[string]*Attempt)
 	}
 	in.unfinished[OriginalID(p.ID)] = p
-	if p.hasTurn() {
-		p.gates.await(p)
+	if p.place != nil {
+		p.place.awaits()
 	}
-	p.stashed = stashed
-	if p.stashed && p.placeholder == nil {
+	p.stashed.Store(stashed)
+	if stashed && p.placeholder == nil {
 		in.suspend(p)
 	}
-	overtakable := p.stashed || p.placeholder != nil
+	overtakable := stashed || p.placeholder != nil
 	if overtakable && p.blocks {
 		p.blocks = false
 		in.readLater(p.From)
@@ -216,7 +217,7 @@ func (in *Inbox) Advance(p *Attempt, outcome commit.Outcome, stashed bool) {
 func (in *Inbox) finish(p *Attempt, outcome commit.Outcome) {
 	delete(in.unfinished, OriginalID(p.ID))
 	in.release(p)
-	p.stashed = false
+	p.stashed.Store(false)
 	if outcome == commit.Retry || outcome == commit.Redeliver {
 		in.queue = slices.DeleteFunc(in.queue, func(later *Attempt) bool { return p.precedes(&later.Message) })
 	}
@@ -312,6 +313,7 @@ func (in *Inbox) Erased(by *Attempt) {
 		deleted := delayed || m.From == m.To
 		if deleted && p != by {
 			p.erased = true
+			in.giveUpIfStashed(p)
 		}
 		if deleted || p == by {
 			p.outliveRow()
@@ -328,6 +330,9 @@ func (in *Inbox) Withdraw(consumed []string, by *Attempt) {
 		if p := in.unfinished[OriginalID(id)]; p != nil {
 			p.withdrawn = p.withdrawn || p != by
 			p.outliveRow()
+			if p.withdrawn {
+				in.giveUpIfStashed(p)
+			}
 		}
 	}
 	in.queue = slices.DeleteFunc(in.queue, func(p *Attempt) bool { return p.Delayed && slices.Contains(consumed, p.ID) })
@@ -359,7 +364,7 @@ func (in *Inbox) blocker(m *driver.Message) *Attempt {
 // park it instead of finishing it.
 func (in *Inbox) HasStashedPlaceholder() bool {
 	for _, p := range in.unfinished {
-		if p.stashed && p.placeholder != nil {
+		if p.stashed.Load() && p.placeholder != nil {
 			return true
 		}
 	}

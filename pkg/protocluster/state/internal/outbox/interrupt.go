@@ -11,11 +11,7 @@ import (
 	"github.com/protocluster/workshop/pkg/protocluster/internal/base/bridge"
 )
 
-// The causes of an interruption.
-var (
-	errMakingRoom = fmt.Errorf("state: more calls are running than the method's limit allows: %w", context.Canceled)
-	errDropped    = fmt.Errorf("state: the call has been dropped: %w", context.Canceled)
-)
+var errDropped = fmt.Errorf("state: the call has been dropped: %w", context.Canceled)
 
 // An interruption is the part of an Attempt through which other goroutines end it early.
 type interruption struct {
@@ -23,7 +19,6 @@ type interruption struct {
 
 	mu          sync.Mutex
 	scope       *scope // nil before the handler runs, and after the attempt has ended; only the actor sets it
-	requested   bool
 	deferred    bool   // the actor is deciding what to save
 	placeholder string // the ID of the attempt's placeholder, if it has one
 	rowless     bool   // the actor itself has deleted the attempt's row
@@ -37,11 +32,6 @@ type scope struct {
 	ctx    context.Context //nolint:containedctx // its purpose is to hold a context
 	cancel context.CancelCauseFunc
 }
-
-// Interrupt cancels the context of the attempt's handler, and with it the work of its grain.Await. Once those have returned, the
-// attempt ends with commit.Redeliver and saves nothing. Interrupt has no effect if the attempt has ended or has saved changes.
-// Any goroutine may call it at any time, and it doesn't block.
-func (p *Attempt) Interrupt() { p.interruption.update(func(i *interruption) { i.requested = true }) }
 
 // Interrupted reports whether an interruption has taken effect. If so, no further step of p may be saved.
 func (p *Attempt) Interrupted() bool { return p.interruption.happened.Load() }
@@ -69,32 +59,23 @@ func (p *Attempt) placeholderID() (id string) {
 	return id
 }
 
-// interruptDropped is like Interrupt for an attempt that has neither its row nor the given placeholder in the store. It also
-// interrupts one that has saved changes. It does nothing if the actor itself may have deleted or replaced those rows.
+// interruptDropped interrupts an attempt that has neither its row nor the given placeholder in the store. That cancels the context of its
+// handler, and with it the work of its grain.Await. Once those have returned, the attempt ends with commit.Redeliver and saves nothing.
+// It does nothing if the actor itself may have deleted or replaced those rows. Any goroutine may call it, and it doesn't block.
 func (p *Attempt) interruptDropped(placeholder string) {
 	p.interruption.update(func(i *interruption) {
-		if !i.rowless && i.placeholder == placeholder {
-			i.interrupt(errDropped)
+		if !i.rowless && i.placeholder == placeholder && !i.deferred && i.scope != nil {
+			i.happened.Store(true)
+			i.scope.cancel(errDropped)
 		}
 	})
 }
 
-// update calls change, and then interrupts the attempt if Interrupt has asked for that.
+// update calls change while holding i.mu, which keeps other attempts from getting the scope.
 func (i *interruption) update(change func(*interruption)) {
 	i.mu.Lock()
 	defer i.mu.Unlock()
 	change(i)
-	if i.requested && i.placeholder == "" {
-		i.interrupt(errMakingRoom)
-	}
-}
-
-// interrupt interrupts the attempt if that is possible now. The caller must hold i.mu, which keeps other attempts from getting the scope.
-func (i *interruption) interrupt(cause error) {
-	if !i.deferred && i.scope != nil {
-		i.happened.Store(true)
-		i.scope.cancel(cause)
-	}
 }
 
 // Interruptible returns the context for the handler of p, which Begin has admitted or which has returned from the stash.

@@ -22,8 +22,6 @@ import (
 
 // An interrupter is a letterbox whose first attempt a test can interrupt.
 type interrupter struct {
-	early bool // interrupt it before it begins
-
 	first        atomic.Pointer[outbox.Attempt]
 	runs, starts atomic.Int64
 }
@@ -33,8 +31,8 @@ func (in *interrupter) run(t *testing.T, handle func(ctx actor.Context), f func(
 	t.Helper()
 	spy := func(next actor.ReceiveFunc) actor.ReceiveFunc {
 		return func(ctx actor.Context) {
-			if p, ok := ctx.Message().(*outbox.Attempt); ok && in.first.CompareAndSwap(nil, p) && in.early {
-				p.Interrupt()
+			if p, ok := ctx.Message().(*outbox.Attempt); ok {
+				in.first.CompareAndSwap(nil, p)
 			}
 			next(ctx)
 		}
@@ -126,15 +124,6 @@ func TestInterrupt_SparesOtherCalls(t *testing.T) {
 		testkit.Advance(100 * time.Millisecond)
 		in.first.Load().Interrupt()
 		o.wantAfter(3*time.Second, "other slow")
-	})
-}
-
-func TestInterrupt_SkipsAHandlerThatHasNotBegun(t *testing.T) {
-	in := &interrupter{early: true}
-	in.run(t, func(ctx actor.Context) { writeResult(ctx, ctx.Err()) }, func(o *postOffice) {
-		o.postFrom("ada", "slow")
-		o.wantAfter(time.Second, "slow")
-		assert.EqualValues(o, 1, in.runs.Load())
 	})
 }
 

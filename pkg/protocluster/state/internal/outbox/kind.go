@@ -14,12 +14,13 @@ type Kind struct {
 	backend *storecall.Backend
 
 	retries retries
-	limits  map[string]dispatch.Limit // by method
+	limits  map[string]dispatch.Limit               // by method
+	groups  map[string]func(identity string) string // by method
 	// schedulesArePosts is set if the retry policies apply to scheduled calls too, as they do in an edition.
 	schedulesArePosts bool
 
 	pauses      pauseCache
-	gates       sync.Map // *gates by *cluster.Cluster, since several nodes in one process may share a Kind
+	dispatchers sync.Map // *dispatcher by *cluster.Cluster, since several nodes in one process may share a Kind
 	running     running
 	postedTypes sync.Map // *postedType by Payload.Type
 	queueWarned logs.Throttle
@@ -27,7 +28,8 @@ type Kind struct {
 
 // NewKind returns a kind without limits, that retries each call up to ten times.
 func NewKind(backend *storecall.Backend) *Kind {
-	return &Kind{backend: backend, limits: make(map[string]dispatch.Limit), retries: retries{byMethod: make(map[string]RetryPolicy)}}
+	return &Kind{backend: backend, limits: make(map[string]dispatch.Limit), groups: make(map[string]func(string) string),
+		retries: retries{byMethod: make(map[string]RetryPolicy)}}
 }
 
 // SetRetries sets the retry policy of the given methods, or the default one if there are none.
@@ -44,4 +46,15 @@ func (k *Kind) SetRetries(p RetryPolicy, methods []string) {
 func (k *Kind) RetrySchedulesAsPosts() { k.schedulesArePosts = true }
 
 // SetLimit sets the limit of a method.
-func (k *Kind) SetLimit(method string, l dispatch.Limit) { k.limits[method] = l }
+func (k *Kind) SetLimit(method string, inProgress int, perSecond float64) {
+	k.limits[method] = dispatch.Limit{InProgress: inProgress, PerSecond: perSecond, PerGroup: k.limits[method].PerGroup}
+}
+
+// SetGroups sets the groups of a method, and their limit. It returns false if the method has no limit.
+func (k *Kind) SetGroups(method string, of func(identity string) string, inProgress int) bool {
+	limit, limited := k.limits[method]
+	if limit.PerGroup = inProgress; limited {
+		k.limits[method], k.groups[method] = limit, of
+	}
+	return limited
+}

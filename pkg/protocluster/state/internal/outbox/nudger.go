@@ -78,6 +78,7 @@ type receiver struct {
 	known       bool // an earlier nudge has ended
 	failing     bool // the last nudge was not answered
 	cannotStart bool // the last nudge failed because the receiver could not be activated
+	hasPlace    bool // according to its last answer, it is running a call under a limit
 	excused     bool // a newly due message has already had its one extra nudge during this backoff
 
 	namedFor string    // ID of the message of the last nudge that named senders
@@ -192,7 +193,8 @@ func (n *nudger) update(ctx context.Context) {
 	n.counted, n.others = n.collect(ctx, n.counted), n.collect(ctx, n.others)
 	now := time.Now()
 	maps.DeleteFunc(n.receivers, func(_ cluster.Identity, r *receiver) bool {
-		return r.inFlight == 0 && now.Sub(r.next) > r.maxBackoff()
+		neededByStandby := r.hasPlace && now.Sub(r.sent) < 2*standbyEvery
+		return r.inFlight == 0 && now.Sub(r.next) > r.maxBackoff() && !neededByStandby
 	})
 }
 
@@ -208,8 +210,9 @@ func (n *nudger) collect(ctx context.Context, nudges []sentNudge) (inFlight []se
 			inFlight = append(inFlight, sent)
 			continue
 		}
-		_, err := sent.result.Result()
-		if err != nil {
+		reply, err := sent.result.Result()
+		done, _ := reply.(*statepb.Done)
+		if sent.to.hasPlace = done.GetHasPlace(); err != nil {
 			failing.Go(func() { n.failed(ctx, sent.about, err) })
 		} else if !sent.to.known {
 			n.found++

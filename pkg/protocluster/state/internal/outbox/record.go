@@ -12,15 +12,16 @@ import (
 	"github.com/protocluster/workshop/pkg/protocluster/state/driver"
 )
 
-// RecordKind is the kind under which the lanes store their records, as the state of identities such as "order/Charge". No
-// member hosts it. Every store can hold such a state, so it needs no migration.
+// RecordKind is the kind under which each method's record and ledger are stored, as the state of identities such as "order/Charge" and
+// "order/Charge/places". No member hosts it. Every store can hold such a state, so it needs no migration.
 const RecordKind = "protocluster.queue"
 
-// slowRate is the interval between two starts from which the last start is stored. At a faster rate, one early start by a new
-// leader doesn't matter, and isn't worth a write for each call.
+// slowRate is the interval between two starts from which the record has the last start. At a faster rate, one early start during an
+// update doesn't matter, and isn't worth a second write for each call.
 const slowRate = time.Second
 
-// A record is what a method's lane must know after every member has restarted.
+// A record is what a method's lane must know after every member has restarted. It is apart from the ledger, because a leader of release
+// v0.7.0 rewrites it. Its LastStart is how the two releases learn of each other's starts.
 type record struct {
 	LastStart time.Time `json:"lastStart,omitzero"`
 	Paused    bool      `json:"paused,omitempty"`
@@ -29,15 +30,15 @@ type record struct {
 	version uint64
 }
 
-func (l *lane) recordID() cluster.Identity {
-	return cluster.Identity{Kind: RecordKind, Identity: l.name + "/" + l.method}
+func (m *method) recordID() cluster.Identity {
+	return cluster.Identity{Kind: RecordKind, Identity: m.kind + "/" + m.name}
 }
 
 // loadRecord returns an empty record if it fails. A wrapped store may know only the program's own kinds.
-func (l *lane) loadRecord(ctx context.Context) (r record) {
+func (m *method) loadRecord(ctx context.Context) (r record) {
 	var stored driver.Record
-	_ = l.call(ctx, func(ctx context.Context) (err error) {
-		stored, err = l.backend.Store.Load(ctx, l.recordID(), actor.Token{})
+	_ = m.call(ctx, func(ctx context.Context) (err error) {
+		stored, err = m.backend.Store.Load(ctx, m.recordID(), actor.Token{})
 		return err
 	})
 	if json.Unmarshal(stored.State.JSON, &r) != nil || time.Until(r.LastStart) > time.Minute { // none, or from a wrong clock
@@ -49,9 +50,9 @@ func (l *lane) loadRecord(ctx context.Context) (r record) {
 
 // updateRecord stores r if the facts change it. It returns false if another leader has changed the record.
 // After any other error the lane continues, because it can work without the record.
-func (l *lane) updateRecord(ctx context.Context, r *record, lastStart time.Time, paused bool) bool {
+func (m *method) updateRecord(ctx context.Context, r *record, lastStart time.Time, paused bool) bool {
 	was := *r
-	if isNew := lastStart.Sub(r.LastStart) >= slowRate/2; isNew && l.limits[l.method].Interval() >= slowRate { // its times vary a little
+	if isNew := lastStart.Sub(r.LastStart) >= slowRate/2; isNew && m.limit.Interval() >= slowRate { // its times vary a little
 		r.LastStart = lastStart
 	}
 	if r.Paused = paused; was.Paused && !paused {
@@ -60,12 +61,12 @@ func (l *lane) updateRecord(ctx context.Context, r *record, lastStart time.Time,
 	if r.LastStart.Equal(was.LastStart) && r.Paused == was.Paused {
 		return true
 	}
-	err := l.call(ctx, func(ctx context.Context) error {
+	err := m.call(ctx, func(ctx context.Context) error {
 		data, err := json.Marshal(r)
 		if err != nil {
 			return err
 		}
-		return l.backend.Store.Save(ctx, &driver.Change{ID: l.recordID(), Writer: rand.Uint64() >> 1,
+		return m.backend.Store.Save(ctx, &driver.Change{ID: m.recordID(), Writer: rand.Uint64() >> 1,
 			From: r.version, Version: r.version + 1, State: driver.Value{Type: 1, JSON: data}})
 	})
 	if err == nil {

@@ -36,7 +36,7 @@ func (in *Inbox) Settle(handled []Result, ending bool) {
 		}
 	}
 	in.attempts += len(handled)
-	in.uncount(interrupted)
+	in.restore(interrupted)
 	for _, r := range handled {
 		in.endAttempt(r.Attempt)
 	}

@@ -1,23 +1,16 @@
 package outbox
 
-import (
-	"slices"
-
-	"github.com/protocluster/workshop/pkg/protocluster/state/internal/outbox/dispatch"
-)
+import "slices"
 
 // An activation that has to move stays on its member while posted calls are in grain.Await. A further call that reaches Await
 // is deferred: its work never begins, and it remains unfinished until the activation ends.
 
-// Defer records that p is deferred. If p has a turn, it gives that back, so that other receivers can use it.
+// Defer records that p is deferred, which frees its place for others. The dispatcher gets its answer when the activation ends.
 func (in *Inbox) Defer(p *Attempt) {
-	if !p.hasTurn() {
-		return
+	if p.place != nil {
+		p.place.awaits()
+		in.free(p)
 	}
-	in.uncount([]*Attempt{p})
-	p.counted, p.answer = false, dispatch.Answer{Unused: true, Stays: true}
-	in.endAttempt(p)
-	p.gates, p.dispatcher = nil, nil
 }
 
 // HandOver tells the next activation about the messages that this one has read and not finished. After other moves, the sweeper

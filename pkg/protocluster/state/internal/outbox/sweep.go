@@ -342,6 +342,9 @@ func (s *sweeper) notePauses(now time.Time) {
 
 // withoutQueueing returns the part of the age of h that a limit or a pause does not explain.
 func (s *sweeper) withoutQueueing(ctx context.Context, h scan.Head, age time.Duration) time.Duration {
+	if r := s.receivers[h.To]; r != nil && r.hasPlace { // its member warns if that call takes long
+		return 0
+	}
 	if age < queueCheckEvery || s.isStuck(h) {
 		return age
 	}

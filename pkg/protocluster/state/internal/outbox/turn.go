@@ -1,20 +1,66 @@
 package outbox
 
 import (
+	"errors"
 	"slices"
 	"time"
 
 	"github.com/protocluster/workshop/pkg/protocluster/actor"
+	"github.com/protocluster/workshop/pkg/protocluster/internal/base/bridge"
 	"github.com/protocluster/workshop/pkg/protocluster/internal/delivery"
 	"github.com/protocluster/workshop/pkg/protocluster/internal/gen/statepb"
+	"github.com/protocluster/workshop/pkg/protocluster/state/driver"
 	"github.com/protocluster/workshop/pkg/protocluster/state/internal/outbox/dispatch"
 )
 
-// This file is the receiver's side of a method's queue: it puts calls there, and attempts them when they are offered a turn.
+// This file is the receiver's side of a limit: it claims places, queues the calls that get none, and attempts those that are invited.
+
+// goFirst reports whether p has got a place without joining its method's queue. One that was read a while ago may have been dropped
+// since, so it joins the queue, where its row is read again before it runs.
+func (in *Inbox) goFirst(ctx actor.Context, p *Attempt) bool {
+	if !p.call.Row().Queued.IsZero() || time.Since(p.read) > maxPiggybackAge || !in.actor.Flush() || !in.claim(ctx, p) {
+		return false
+	}
+	p.unqueued = p.place.start
+	return true
+}
+
+// claim reports whether p has got a place in its method's limit. If so, it keeps it until endAttempt.
+func (in *Inbox) claim(ctx actor.Context, p *Attempt) bool {
+	m := in.kind.methodOn(in.client.Node(), p.Method)
+	if m == nil {
+		return false
+	}
+	defer ctx.System().Internal(bridge.Key{}).Yield(ctx)()
+	place, err := m.places.claim(p)
+	if p.answer.NoRoom = errors.Is(err, errNoRoom); err != nil {
+		return false
+	}
+	if !place.sleepUntilStart(ctx) { // the member may have lost its lease, and with it the place
+		place.free()
+		return false
+	}
+	p.place, p.answer.Stays = place, true
+	in.places++
+	in.watch(p)
+	return true
+}
+
+// free gives up the place of p at once, if it has one.
+func (in *Inbox) free(p *Attempt) {
+	if p.place != nil {
+		p.place.free()
+		p.place = nil
+		in.places--
+	}
+}
 
 // awaitTurn puts p in its method's queue with the row r. The messages of one page share a write.
 func (in *Inbox) awaitTurn(p *Attempt, r delivery.Row) {
 	r.Queued = p.call.Row().Queued // saveQueueing sets a new place
+	if mayHaveRun := p.call.Status == delivery.Ready && in.suspects(p); mayHaveRun && r.Queued.IsZero() {
+		r.Queued = laterOf(p.Due, p.Wake) // it may have started without joining the queue, and a crash must not cost it its place
+	}
 	in.queueing = append(in.queueing, withRow(p.Message, r))
 	if len(in.queueing) == 1 {
 		in.actor.Later(func() { in.saveQueueing() })
@@ -34,18 +80,46 @@ func (in *Inbox) saveQueueing() bool {
 			holds[i].Queued = time.Now().Truncate(time.Millisecond)
 		}
 	}
-	return in.saveHolds(holds...) == nil
+	err := in.saveHolds(holds...)
+	in.announce(holds, nil)
+	return err == nil
+}
+
+// announce tells the leader of the given holds, and of the limited attempts that have been interrupted. It polls too.
+func (in *Inbox) announce(holds []driver.Hold, interrupted []*Attempt) {
+	news := make(map[string]*statepb.Queued)
+	about := func(method string) *statepb.Queued {
+		if news[method] == nil {
+			news[method] = &statepb.Queued{Method: method}
+		}
+		return news[method]
+	}
+	for i := range holds {
+		if h := &holds[i]; !h.Queued.IsZero() {
+			about(h.Method).QueuedMs = slices.Compact(append(about(h.Method).QueuedMs, h.Queued.UnixMilli()))
+		}
+	}
+	for _, p := range interrupted {
+		if p.invited || !p.unqueued.IsZero() {
+			about(p.Method).Interrupted = append(about(p.Method).Interrupted, p.ID)
+		}
+	}
+	for method, queued := range news {
+		if m := in.kind.methodOn(in.client.Node(), method); m != nil {
+			m.places.announce(queued)
+		}
+	}
 }
 
 // takeTurn attempts the queued message that the dispatcher names, and answers the dispatcher once the attempt has ended.
 func (in *Inbox) takeTurn(ctx actor.Context, turn *statepb.Look) {
 	if p := in.watched[turn.GetTurnOf()]; p != nil {
 		p.dispatcher = ctx.Sender() // the attempt is already running, and the dispatcher waits only for its latest request
-		// The request is repeated every few seconds. A message may never leave the stash, so don't wait if it won't run again anyway.
-		if p.stashed && (p.withdrawn || p.erased || p.Interrupted()) {
-			p.answer = dispatch.Answer{}
-			in.endAttempt(p)
-			p.gates, p.dispatcher = nil, nil
+		p.blocks = p.blocks || !p.Delayed
+		if p.Interrupted() {
+			in.giveUpIfStashed(p)
+		} else if m := in.kind.methodOn(in.client.Node(), p.Method); m != nil && in.unfinished[OriginalID(p.ID)] == p {
+			m.places.confirm(p.ID)
 		}
 		return
 	}
@@ -65,12 +139,7 @@ func (in *Inbox) takeTurn(ctx actor.Context, turn *statepb.Look) {
 	r := rowOf(&h.Message)
 	r.Queued, r.Crashes = h.Queued, h.Crashes
 	p.call = decode(decode(r).AfterPause(time.UnixMilli(turn.GetResumedMs())))
-	offer := dispatch.Offer{Call: queuedCall(&h), Ticket: ticketOf(turn.GetTicket()), Interval: time.Duration(turn.GetInterval())}
-	if p.gates = in.kind.gatesOf(in.client.Node()); !p.gates.admit(p, offer) {
-		refuse(true)
-		return
-	}
-	p.dispatcher, p.answer, p.blocks = ctx.Sender(), dispatch.Answer{Unused: true, Stays: true}, !p.Delayed
+	p.invited, p.dispatcher, p.answer, p.blocks = true, ctx.Sender(), dispatch.Answer{Unused: true, Stays: true}, !p.Delayed
 	in.watch(p)
 	if ctx.HandleNext([]actor.Envelope{envelope}); p.reply.Completed() { // the mailbox is full
 		in.endAttempt(p)
@@ -80,11 +149,18 @@ func (in *Inbox) takeTurn(ctx actor.Context, turn *statepb.Look) {
 }
 
 func answerTurn(system *actor.System, dispatcher *actor.PID, a dispatch.Answer) {
-	_ = system.TrySend(dispatcher, &statepb.Done{TurnUnused: a.Unused, StaysQueued: a.Stays}) // fails if the request has timed out
+	done := &statepb.Done{TurnUnused: a.Unused, StaysQueued: a.Stays, NoRoom: a.NoRoom}
+	_ = system.TrySend(dispatcher, done) // fails if the request has timed out
 }
 
-// hasTurn reports whether the dispatcher has started this attempt at p.
-func (p *Attempt) hasTurn() bool { return p.gates != nil }
+// giveUpIfStashed ends the attempt at p, which won't run again, if it may never leave the stash.
+func (in *Inbox) giveUpIfStashed(p *Attempt) {
+	if p.stashed.Load() && (p.invited || p.place != nil) {
+		p.answer = dispatch.Answer{}
+		in.free(p)
+		in.endAttempt(p)
+	}
+}
 
 // watch makes sure that endAttempt is called for p, even if the activation ends first.
 func (in *Inbox) watch(p *Attempt) {
@@ -105,17 +181,20 @@ func (in *Inbox) suspend(p *Attempt) {
 	}
 }
 
-// endAttempt stops watching p, and tells the dispatcher that its turn is over, if it had one.
+// endAttempt stops watching p, frees its place, and tells the dispatcher that its turn is over, if it had one.
 func (in *Inbox) endAttempt(p *Attempt) {
 	if in.watched[p.ID] != p {
 		return
 	}
 	delete(in.watched, p.ID)
-	if p.hasTurn() {
-		p.gates.end(p)
+	if p.place != nil {
+		p.place.end(p.answer.Stays)
+		p.place = nil
+		in.places--
 	}
 	if p.dispatcher != nil {
 		answerTurn(in.home.System(), p.dispatcher, p.answer)
+		p.dispatcher = nil
 	}
 }
 
@@ -126,7 +205,7 @@ func (in *Inbox) Abandon() {
 	for _, p := range in.watched {
 		interrupted = append(interrupted, p)
 	}
-	in.uncount(interrupted)
+	in.restore(interrupted)
 	for _, p := range interrupted {
 		in.endAttempt(p)
 	}

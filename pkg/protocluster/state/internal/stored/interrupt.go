@@ -10,8 +10,8 @@ import (
 	"github.com/protocluster/workshop/pkg/protocluster/state/internal/dedupe"
 )
 
-// The library cancels the context of a running call when the member's lease lapses, when the activation is stopped, and through
-// outbox.Attempt.Interrupt. That is never the call's failure, so package commit has the call run again in three cases:
+// The library cancels the context of a running call when the member's lease lapses, when the activation is stopped, and when an
+// operator drops the call. That is never the call's failure, so package commit has the call run again in three cases:
 //
 //   - The work of grain.Await returns an error after the cancellation. Its continuation is skipped; see runner.afterWork.
 //   - The attempt at a posted call was interrupted. Its handler is skipped, or its step is discarded whatever it returns.

@@ -7,226 +7,326 @@ import (
 )
 
 const (
-	// catchUp is how far a lane may fall behind its rate, because of a late timer or a read, and still make up for it.
-	catchUp = 50 * time.Millisecond
-	// A receiver rests after a setback, for a time that doubles from minRest to maxRest and counts from the offer.
+	// A lane keeps room for an invitation for minPatience, plus the time of a few store calls. It does so for up to maxPatience for
+	// a receiver that keeps missing its turn, and for movePatience after an interruption, because the grain may have to move first.
+	minPatience, movePatience, maxPatience = 500 * time.Millisecond, 3 * time.Second, 30 * time.Second
+	// A receiver rests after a setback, for a time that doubles from minRest to maxRest and counts from the invitation.
 	minRest, maxRest = time.Second, 30 * time.Second
-	// maxSetbacks is the number of consecutive setbacks after which a call is released, so that it can't keep the others waiting.
+	// restTick is the precision of rests. A probe is followed by one that long, so that receivers which recover together keep their order.
+	restTick = 100 * time.Millisecond
+	// maxSetbacks is the number of consecutive setbacks after which a call is released.
 	maxSetbacks = 8
 	// longRun is how long an attempt must have run for its interruption to end a series of setbacks.
 	longRun = 10 * time.Second
-	// maxBusy limits the receivers that are late to answer. So many mean an overload, to which more offers would only add.
+	// maxBusy limits the receivers that have neither started nor answered. So many mean an overload, to which more invitations would only add.
 	maxBusy = 2000
+	// requeueTime is how long the calls of a departed member take to reach their new receivers, which includes the wait for a sweep.
+	requeueTime = 1500 * time.Millisecond
 	// idleFor is how long a lane outlasts its last call.
 	idleFor = time.Second
 )
 
-// A Lane starts the calls of one method. Call [Lane.Next] and carry out the action, again and again. Report the result of a
-// Read or a RollCall before any other call.
+// A Lane invites the calls of one method. Call [Lane.Next] and carry out the action, again and again. Report the result of a
+// Read before any other call.
 type Lane struct {
-	most     int           // places
-	interval time.Duration // between two starts
+	room  room
+	queue *queue
 
-	queue    window
-	turns    map[string]*turn     // the offers that have no answer yet, by the ID of their call
-	used     int                  // the turns that are not void; invariant: it exceeds most only by what a roll call has found
-	engaged  map[string]int       // the number of turns, by receiver
-	busy     map[string]int       // the number of turns that are late, by receiver
-	resting  map[string]time.Time // until when, by receiver
-	watches  []Offer              // to be made for the attempts that a roll call has found
-	releases []*entry             // to be released
+	turns    map[string]*turn  // the invitations and probes that have no answer yet, by the ID of their call
+	engaged  map[string]int    // the number of turns, by receiver
+	busy     map[string]bool   // the receivers with a turn that is not known to have started
+	resting  map[string]rest   // by receiver
+	running  map[string]bool   // see Survey; only the calls that other lanes have invited
+	skipped  map[string]*entry // those of them that have been taken from the queue
+	releases []*entry          // to be released
 
-	changed   time.Time // when the members last changed
-	ticket    Ticket    // the last one used
-	latest    Ticket    // of the last offer, unless its start has been refunded
-	next      time.Time // earliest time of the next start
-	started   time.Time // see LastStart
-	called    time.Time // when the last roll call ended; zero before the first
-	checkAt   time.Time // no roll call is needed before this
+	awaits    bool      // the method has been seen to await, so a receiver can run several calls at a time
 	restEnds  time.Time // no rest ends before this
-	exceeded  time.Time // since when too many attempts have been running, or zero
-	unreached time.Time // since when every roll call has missed a member, or zero
-	blocks    bool      // the method has never been seen to await, so a receiver can run only one call at a time
-	overdue   bool      // the last roll call has left a late offer its place
-	lastEvent time.Time // when an offer was last answered, or else the first roll call ended
+	lastEvent time.Time // when the lane last had a call
 
-	// These are reset by each Offer and Wait, so that a slow store or member cannot keep the lane from getting to one.
-	hasRead, hasCalled bool
+	hasRead   bool          // the last action was a read; a slow store must not keep the lane from getting to an invitation
+	readBegan time.Time     // of the last read
+	readTook  time.Duration // likewise
 }
 
-// NewLane returns a lane with the given random number, which must not be zero.
-// The method's last start was at the given time, which may be zero.
-func NewLane(limit Limit, number uint64, lastStart time.Time) *Lane {
-	return &Lane{most: limit.Places(), interval: limit.Interval(), queue: newWindow(),
-		turns: make(map[string]*turn), engaged: make(map[string]int), busy: make(map[string]int), resting: make(map[string]time.Time),
-		ticket: Ticket{Lane: number}, started: lastStart}
+// A turn is an invitation or a probe.
+type turn struct {
+	*entry
+
+	due     time.Time // when it should have started
+	started bool
+	refused bool // it has been answered, but the room that it found missing stays unused until it is due
 }
 
-// LastStart returns when the last attempt that is known to have begun did so, for the next lane on any member.
-func (l *Lane) LastStart() time.Time { return l.started }
+type rest struct {
+	until time.Time
+	group string
+}
 
-// Next returns the next action. The members last changed at the given time.
-func (l *Lane) Next(now, changed time.Time, paused bool) Action {
-	l.changed = changed
+// NewLane returns a lane. The function groupOf returns the group of a receiver, and is nil if the method has none. The method's last
+// start was at the given time, which may be zero.
+func NewLane(limit Limit, groupOf func(receiver string) string, lastStart, now time.Time) *Lane {
+	return &Lane{room: room{own: limit, limit: limit, kept: make(map[*turn]bool), keptByKey: make(Share), started: lastStart},
+		queue: newQueue(groupOf, now), turns: make(map[string]*turn), engaged: make(map[string]int), busy: make(map[string]bool),
+		resting: make(map[string]rest), skipped: make(map[string]*entry), lastEvent: now}
+}
+
+// LastStart returns when the last call that a lane has invited began.
+func (l *Lane) LastStart() time.Time { return l.room.started }
+
+// Waiting reports whether a call may be waiting for room, so that a new one must not go first.
+func (l *Lane) Waiting() bool { return len(l.room.kept) > 0 || l.queue.mayHaveMore() }
+
+// NeedsSurvey reports whether the lane depends on a Survey that will go out of date.
+func (l *Lane) NeedsSurvey() bool { return l.room.legacy || len(l.running) > 0 }
+
+// Next returns the next action.
+func (l *Lane) Next(now time.Time, paused bool) Action {
 	action := l.decide(now, paused)
-	switch action.(type) {
-	case Read:
-		l.hasRead = true
-	case RollCall:
-		l.hasCalled = true
-	default:
-		l.hasRead, l.hasCalled = false, false
+	if _, l.hasRead = action.(Read); l.hasRead {
+		l.readBegan = now
 	}
 	return action
 }
 
 func (l *Lane) decide(now time.Time, paused bool) Action {
-	if len(l.watches) > 0 {
-		watch := l.watches[0]
-		l.watches = l.watches[1:]
-		return watch
-	}
-	if due := l.needsRollCall(now); due && !l.hasCalled {
-		return l.rollCall(now)
-	}
-	until := now.Add(time.Hour)
-	if len(l.turns) > 0 {
-		until = l.checkAt
-	}
-	hasRoom := !paused && l.used < l.most && len(l.busy) < maxBusy
-	mayStart := hasRoom && !now.Before(l.next)
-	if mayStart || l.overdue && !paused { // a late offer keeps its place only while no other call waits, so look for one
-		l.endRests(now)
-		l.queue.passOver(l.isAvailable)
-		if read, due := l.queue.read(now, !l.hasRead); due {
-			return read
-		}
-		if l.queue.line.empty() {
-			until = earlier(until, l.queue.pollAt)
-		} else if mayStart {
-			return l.offer(now)
-		}
-	}
-	switch {
-	case len(l.releases) > 0:
+	if len(l.releases) > 0 {
 		e := l.releases[0]
 		l.releases = l.releases[1:]
 		l.queue.remove(e)
 		return Release{e.Call}
-	case mayStart && l.queue.size() == 0 && now.Sub(l.lastEvent) > idleFor:
+	}
+	until := earlier(l.room.lapse(now), l.endRests(now))
+	opens, open := l.room.opens()
+	if open = open && !paused && len(l.busy) < maxBusy; open && now.Before(opens) {
+		open, until = false, earlier(until, opens)
+	}
+	var next *group
+	if open {
+		next = l.firstGroup()
+	}
+	mayInvite := next != nil && !next.line.empty()
+	rested := !now.Before(l.readBegan.Add(2 * l.readTook)) // reads take at most half of the time
+	if !mayInvite || !l.hasRead && (rested || l.queue.hasMissed()) {
+		read, at := l.queue.plan(now, open, next)
+		if !at.After(now) {
+			return read
+		}
+		until = earlier(until, at)
+	}
+	switch {
+	case mayInvite:
+		return l.invite(now, next)
+	case open:
+		l.room.lapses = 0
+	}
+	if !l.queue.isEmpty() {
+		l.lastEvent = now
+	} else if now.Sub(l.lastEvent) >= idleFor {
 		return Stop{}
-	case hasRoom && !mayStart:
-		until = earlier(until, l.next)
 	}
-	return Wait{until}
+	return Wait{earlier(until, l.lastEvent.Add(idleFor))}
 }
 
-// offer gives a turn to the first call in line.
-func (l *Lane) offer(now time.Time) Offer {
-	e := l.queue.take()
-	t := &turn{entry: e, ticket: l.newTicket(), due: now.Add(max(e.patience, patience))}
-	e.offered, e.patience = now, 0
-	l.latest, l.checkAt = t.ticket, earlier(l.checkAt, t.due)
-	l.addTurn(t)
-	if now.Sub(l.next) > catchUp { // a lane that has been held up must not make a burst
-		l.next = now
-	}
-	l.next = l.next.Add(l.interval)
-	return Offer{e.Call, t.ticket, l.interval}
-}
-
-func (l *Lane) addTurn(t *turn) {
-	l.turns[t.ID] = t
-	l.engaged[t.Receiver]++
-	l.used++
-}
-
-func (l *Lane) removeTurn(t *turn) {
-	l.setState(t, void, false)
-	delete(l.turns, t.ID)
-	if l.engaged[t.Receiver]--; l.engaged[t.Receiver] == 0 {
-		delete(l.engaged, t.Receiver)
-		l.queue.line.recall(t.Receiver)
+// firstGroup returns the group whose turn it is, or nil.
+func (l *Lane) firstGroup() *group {
+	for {
+		g := l.queue.first(l.room.hasRoom, l.isAvailable)
+		if g == nil || g.line.empty() {
+			return g
+		}
+		if _, runs := l.running[g.line.first().ID]; !runs {
+			return g
+		}
+		e := l.queue.take(g)
+		l.skipped[e.ID] = e
 	}
 }
 
-func (l *Lane) newTicket() Ticket {
-	l.ticket.Serial++
-	return l.ticket
-}
-
-// refund gives back the start that t has not used. That of an earlier offer has passed, and making up for it would bunch the calls.
-func (l *Lane) refund(t *turn) {
-	if t.ticket == l.latest && t.began.IsZero() {
-		l.next, l.latest = l.next.Add(-l.interval), Ticket{}
+// invite gives a turn to the first call of g. If its receiver has failed, that is only a probe, which costs the others nothing.
+func (l *Lane) invite(now time.Time, g *group) Action {
+	e := l.queue.take(g)
+	t := &turn{entry: e, due: now.Add(max(e.patience, minPatience+4*l.readTook))}
+	e.invited, l.turns[e.ID], l.busy[e.Receiver] = now, t, true
+	l.engaged[e.Receiver]++
+	if e.failed {
+		return Probe{e.Call}
 	}
+	l.room.keep(t, now)
+	l.queue.sendBack(g)
+	return Invite{e.Call}
 }
 
 // Found reports the result of a Read. It has fewer than half of r.Limit calls only if the queue has no more.
 func (l *Lane) Found(now time.Time, r Read, calls []Call) {
+	l.readTook = now.Sub(l.readBegan)
 	// A call that is still queued although its answer did not say so must not be attempted again. Its receiver may be of a Manual kind
 	// that has handled it and not saved yet, which only an inbox knows.
 	l.releases = append(l.releases, l.queue.found(now, r, calls)...)
 }
 
-// Answered reports the result of the offer for a call.
-func (l *Lane) Answered(now time.Time, id string, a Answer) {
+// Queued reports that calls have joined the queue, the first of them with the given time.
+func (l *Lane) Queued(at time.Time) { l.queue.expect(at) }
+
+// Saw reports a stored ledger, with its LastStart by the lane's own clock.
+func (l *Lane) Saw(ledger Ledger) { l.room.saw(ledger) }
+
+// Freed reports that a departed member has lost n places at the given time. Those of its calls that had started without joining the queue
+// are about to join its front, so the lane leaves them time for that.
+func (l *Lane) Freed(at time.Time, n int) {
+	if until := at.Add(requeueTime); n > 0 && until.After(l.room.withheldUntil) {
+		l.room.withheld, l.room.withheldUntil, l.room.lapseAt = n, until, time.Time{}
+	}
+}
+
+// Heard reports an update, which may not be stored yet.
+func (l *Lane) Heard(u Update) { l.room.heard(u.Member, u.Holding) }
+
+// Started reports that the last ledger or update counts the call with the given ID.
+func (l *Lane) Started(now time.Time, id string) {
 	t := l.turns[id]
-	if a.Lost && t.state == running { // only a roll call can tell that it has ended
-		l.watches = append(l.watches, Offer{Call: t.Call, Ticket: t.ticket})
+	if t == nil || t.started {
 		return
 	}
-	l.removeTurn(t)
-	if !t.began.IsZero() && now.Sub(t.began) >= longRun {
-		t.setbacks = 0
+	if l.room.drop(t) {
+		l.room.lag = min(now.Sub(t.invited), minPatience)
 	}
-	if a.Unused {
-		l.refund(t)
-	} else {
-		l.started = later(l.started, t.offered)
-	}
-	if late := now.Sub(t.offered); a.Unused && t.setbacks > 0 && late <= maxLateness {
-		t.patience = 2 * late
-	}
-	if !a.Stays {
-		l.queue.remove(t.entry)
-	} else if !l.setBack(t.entry) {
-		l.queue.putBack(t.entry)
-	}
-	l.overdue = l.overdue && len(l.busy) > 0
-	l.lastEvent = now
-	l.queue.expect(now)
+	t.started, l.room.lapses = true, 0
+	delete(l.busy, t.Receiver)
+	l.queue.recall(t.group.name, t.Receiver)
 }
 
-// setBack rests the receiver of a call that is still queued after its turn. It reports whether the call is to be released.
-func (l *Lane) setBack(e *entry) (released bool) {
-	e.setbacks++
-	until := e.offered.Add(backoff.Delay(e.setbacks, minRest, maxRest))
-	l.resting[e.Receiver], l.restEnds = until, earlier(l.restEnds, until)
-	if e.setbacks >= maxSetbacks {
-		l.releases = append(l.releases, e)
-	}
-	return e.setbacks >= maxSetbacks
-}
-
-// endRests makes the receivers available whose rest is over.
-func (l *Lane) endRests(now time.Time) {
-	if now.Before(l.restEnds) {
-		return
-	}
-	l.restEnds = now.Add(maxPoll)
-	for receiver, until := range l.resting {
-		if !now.Before(until) {
-			delete(l.resting, receiver)
-			l.queue.line.recall(receiver)
+// Awaits reports that an attempt has freed its receiver for other calls before ending.
+func (l *Lane) Awaits() {
+	if !l.awaits {
+		l.awaits = true
+		for _, t := range l.turns {
+			l.queue.recall(t.group.name, t.Receiver)
 		}
 	}
 }
 
+// Surveyed reports what the members are running. The lane takes ownership of s.
+func (l *Lane) Surveyed(now time.Time, s Survey) {
+	l.running, l.room.legacy, l.room.lapseAt, l.room.unclaimed = s.Running, s.Legacy, now, 0
+	for id, unclaimed := range l.running {
+		if l.turns[id] != nil {
+			delete(l.running, id)
+		} else if unclaimed {
+			l.room.unclaimed++
+		}
+	}
+	for id := range l.skipped {
+		if _, runs := l.running[id]; !runs {
+			l.Interrupted(id)
+		}
+	}
+}
+
+// Interrupted reports that an attempt at a call has ended, and that the call may still be queued.
+func (l *Lane) Interrupted(id string) {
+	delete(l.running, id)
+	if e := l.skipped[id]; e != nil {
+		delete(l.skipped, id)
+		l.queue.putFirst(e)
+	}
+}
+
+// endTurn ends the turn of a call, and returns it.
+func (l *Lane) endTurn(id string) *turn {
+	t := l.turns[id]
+	delete(l.turns, id)
+	if !t.started {
+		delete(l.busy, t.Receiver)
+	}
+	if l.engaged[t.Receiver]--; l.engaged[t.Receiver] == 0 {
+		delete(l.engaged, t.Receiver)
+	}
+	l.queue.recall(t.group.name, t.Receiver)
+	return t
+}
+
+// Probed reports the result of the probe for a call.
+func (l *Lane) Probed(now time.Time, id string, answered bool) {
+	e := l.endTurn(id).entry
+	if e.failed = !answered; e.failed {
+		l.setBack(e)
+		return
+	}
+	l.rest(e, now.Add(restTick))
+	l.queue.putFirst(e)
+}
+
+// Answered reports the result of the invitation for a call.
+func (l *Lane) Answered(now time.Time, id string, a Answer) {
+	t := l.endTurn(id)
+	e, took := t.entry, now.Sub(t.invited)
+	if t.refused = a.NoRoom; !t.refused {
+		l.room.drop(t)
+	}
+	if a.Unused {
+		l.room.refund(t)
+	} else if !t.started && l.room.legacy { // the ledger knows nothing of it
+		l.room.started = later(l.room.started, t.invited)
+		l.queue.poll(now) // nor does its member report the calls that it queues
+	}
+	switch {
+	case !a.Stays:
+		l.queue.remove(e)
+	case a.NoRoom:
+		if e.missed && now.After(t.due) {
+			e.patience = min(2*took, maxPatience)
+		}
+		e.missed, l.room.lapseAt = e.missed || now.After(t.due), now
+		l.queue.putFirst(e)
+	case a.Unused || !t.started && !l.room.legacy:
+		e.failed = true
+		l.setBack(e)
+	default:
+		if e.missed, e.patience = false, movePatience; took >= longRun {
+			e.setbacks = 0
+		}
+		l.setBack(e)
+	}
+}
+
+// setBack rests the receiver of a call that is still queued after its turn, and puts the call back or releases it.
+func (l *Lane) setBack(e *entry) {
+	e.setbacks++
+	l.rest(e, e.invited.Add(backoff.Delay(e.setbacks, minRest, maxRest)))
+	if e.setbacks >= maxSetbacks {
+		l.releases = append(l.releases, e)
+	} else {
+		l.queue.putFirst(e)
+	}
+}
+
+func (l *Lane) rest(e *entry, until time.Time) {
+	l.resting[e.Receiver], l.restEnds = rest{until, e.group.name}, earlier(l.restEnds, until)
+}
+
+// endRests makes the receivers available whose rest is over. It returns when the next may be.
+func (l *Lane) endRests(now time.Time) time.Time {
+	if now.Before(l.restEnds) {
+		return l.restEnds
+	}
+	next := now.Add(time.Hour)
+	for receiver, r := range l.resting {
+		if now.Before(r.until) {
+			next = earlier(next, r.until)
+		} else {
+			delete(l.resting, receiver)
+			l.queue.recall(r.group, receiver)
+		}
+	}
+	l.restEnds = later(next, now.Add(restTick))
+	return l.restEnds
+}
+
 func (l *Lane) isAvailable(receiver string) bool {
 	_, rests := l.resting[receiver]
-	occupied := l.blocks && l.engaged[receiver] > 0
-	return !rests && !occupied && l.busy[receiver] == 0
+	occupied := !l.awaits && l.engaged[receiver] > 0
+	return !rests && !occupied && !l.busy[receiver]
 }
 
 func earlier(a, b time.Time) time.Time {

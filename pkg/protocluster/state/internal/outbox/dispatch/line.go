@@ -11,7 +11,7 @@ import (
 type line struct {
 	receivers map[string]*receiver // those with calls, by name
 	open      receiverHeap         // those that have not been set aside
-	aside     int                  // the number of calls of the others
+	available int                  // the number of their calls
 }
 
 type receiver struct {
@@ -31,12 +31,12 @@ func (l *line) add(e *entry) {
 		}
 		l.receivers[e.Receiver] = &receiver{calls: []*entry{e}}
 		heap.Push(&l.open, l.receivers[e.Receiver])
+		l.available++
 		return
 	}
 	i, _ := slices.BinarySearchFunc(r.calls, e, inOrder)
-	if r.calls = slices.Insert(r.calls, i, e); r.index < 0 {
-		l.aside++
-	} else if i == 0 {
+	if r.calls = slices.Insert(r.calls, i, e); r.index >= 0 {
+		l.available++
 		heap.Fix(&l.open, r.index)
 	}
 }
@@ -46,23 +46,30 @@ func (l *line) passOver(available func(receiver string) bool) (passed int) {
 	for len(l.open) > 0 && !available(l.open[0].calls[0].Receiver) {
 		passed += len(heap.Pop(&l.open).(*receiver).calls)
 	}
-	l.aside += passed
+	l.available -= passed
 	return passed
 }
 
-// recall undoes passOver for a receiver.
-func (l *line) recall(name string) {
-	if r := l.receivers[name]; r != nil && r.index < 0 {
-		l.aside -= len(r.calls)
-		heap.Push(&l.open, r)
+// recall undoes passOver for a receiver, and reports whether it had been set aside.
+func (l *line) recall(name string) bool {
+	r := l.receivers[name]
+	if r == nil || r.index >= 0 {
+		return false
 	}
+	l.available += len(r.calls)
+	heap.Push(&l.open, r)
+	return true
 }
 
 // empty reports whether all calls have been set aside.
 func (l *line) empty() bool { return len(l.open) == 0 }
 
-// take removes the first call that has not been set aside.
+// first returns the first call that has not been set aside.
+func (l *line) first() *entry { return l.open[0].calls[0] }
+
+// take removes that call.
 func (l *line) take() *entry {
+	l.available--
 	r := l.open[0]
 	e := r.calls[0]
 	if len(r.calls) > 1 {

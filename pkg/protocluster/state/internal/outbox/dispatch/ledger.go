@@ -1,0 +1,181 @@
+package dispatch
+
+import (
+	"maps"
+	"time"
+)
+
+const (
+	// maxWait is how far ahead an invited call may claim its start, which spreads out the receivers that claim at the same moment.
+	maxWait = time.Second
+	// catchUp is how far the starts may fall behind their rate, because of a late timer or a slow write, and still make up for it.
+	catchUp = 50 * time.Millisecond
+	// maxSkew is how far ahead of a member's clock a ledger's may be. Beyond that, one of them is wrong.
+	maxSkew = time.Minute
+)
+
+// A Ledger is the stored record of one method's places. The zero value is empty. Its JSON is a stored format.
+type Ledger struct {
+	Members map[string]Holding `json:"members,omitempty"` // by member ID
+	Waiting bool               `json:"waiting,omitempty"` // calls are queued, so only invited ones may claim
+
+	LastStart time.Time `json:"lastStart,omitzero"`
+	Refund    Refund    `json:"refund,omitzero"`
+	Clock     time.Time `json:"clock,omitzero"` // when it was written
+}
+
+// A Holding is what one member holds.
+type Holding struct {
+	Epoch  uint64 `json:"epoch"`  // of a sealed view that has the member, or zero
+	Serial uint64 `json:"serial"` // of the update that this results from
+	Limit  Limit  `json:"limit"`  // the member's own, which may differ during a deploy
+	Places Share  `json:"places,omitempty"`
+}
+
+// A Share is a number of places for each result of [Limit.CountAs]. It has no zeros. One that is part of a Holding is never modified.
+type Share map[string]int
+
+func (s Share) add(key string, n int) {
+	if s[key] += n; s[key] == 0 {
+		delete(s, key)
+	}
+}
+
+// A Refund says how to take back the last start, in case its member never learns of the grant. At a slow rate, that would waste hours.
+type Refund struct {
+	Member string    `json:"member"`
+	Serial uint64    `json:"serial"`
+	Before time.Time `json:"before,omitzero"` // the previous Ledger.LastStart
+}
+
+// An Update reports what a member holds, and may claim more.
+type Update struct {
+	Holding
+
+	Member string
+	Used   uint64 // the member will use no grant of the updates between the one with this serial and the current one
+	Claims []Claim
+}
+
+// A Claim asks for a place.
+type Claim struct {
+	ID      string // of the call
+	Key     string // its group, as [Limit.CountAs] returns it
+	Invited bool
+}
+
+// A Grant is the result of a Claim.
+type Grant struct {
+	OK   bool
+	Wait time.Duration // until the call may start
+}
+
+// Clone returns a copy of l that later changes don't affect.
+func (l Ledger) Clone() Ledger {
+	l.Members = maps.Clone(l.Members)
+	return l
+}
+
+// Apply applies u, and decides its claims. The grants count only once l is stored, and are nil if u is out of date. Apply also reports
+// whether l needs to be stored. If not, it is enough to store l with a later change.
+func (l *Ledger) Apply(u Update, now time.Time) (grants []Grant, changed bool) {
+	was := l.Members[u.Member]
+	if u.Serial <= was.Serial {
+		return nil, false
+	}
+	if r := l.Refund; r.Member == u.Member && r.Serial > u.Used {
+		l.LastStart, l.Refund, changed = r.Before, Refund{}, true
+	}
+	if l.Members == nil {
+		l.Members = make(map[string]Holding)
+	}
+	l.Members[u.Member] = u.Holding
+	changed = changed || u.Limit != was.Limit || !maps.Equal(u.Places, was.Places)
+	if len(u.Claims) == 0 {
+		return nil, changed
+	}
+	waiting := l.Waiting
+	grants, granted := l.decide(u, now)
+	return grants, changed || granted > 0 || l.Waiting != waiting
+}
+
+// decide grants as many of the claims of u as its limit allows.
+func (l *Ledger) decide(u Update, now time.Time) (grants []Grant, granted int) {
+	used, byKey := l.usage()
+	own, before := make(Share), l.LastStart
+	maps.Copy(own, u.Places)
+	for _, c := range u.Claims {
+		start, onTime := l.start(u.Limit, c.Invited, now)
+		hasRoom := used < u.Limit.Places() && (u.Limit.PerGroup == 0 || byKey[c.Key] < u.Limit.PerGroup)
+		if overtakes := l.Waiting && !c.Invited; overtakes || !hasRoom || !onTime {
+			l.Waiting, grants = true, append(grants, Grant{})
+			continue
+		}
+		used, granted, l.LastStart = used+1, granted+1, start
+		byKey.add(c.Key, 1)
+		own.add(c.Key, 1)
+		grants = append(grants, Grant{OK: true, Wait: max(start.Sub(now), 0)})
+	}
+	u.Places = own
+	l.Members[u.Member] = u.Holding
+	if granted > 0 {
+		l.Refund = Refund{}
+	}
+	if granted == 1 && u.Limit.Interval() > 0 {
+		l.Refund = Refund{u.Member, u.Serial, before}
+	}
+	return grants, granted
+}
+
+// start returns the time that the next start counts for, and whether a call may claim it now.
+func (l *Ledger) start(limit Limit, invited bool, now time.Time) (_ time.Time, ok bool) {
+	next := l.LastStart.Add(limit.Interval())
+	switch wait := next.Sub(now); {
+	case limit.Interval() == 0, wait < -catchUp, wait <= 0 && !invited:
+		return now, true
+	default:
+		return next, invited && wait <= maxWait
+	}
+}
+
+// usage returns the number of places that are held, in all and by key.
+func (l *Ledger) usage() (used int, byKey Share) {
+	byKey = make(Share)
+	for _, h := range l.Members {
+		for key, n := range h.Places {
+			used += n
+			byKey[key] += n
+		}
+	}
+	return used, byKey
+}
+
+// FreeDeparted deletes the members that a view with the given epoch lacks. It returns the number of their places, and whether there were
+// any such members. It spares one that has reported from a later view, which may only just have joined.
+func (l *Ledger) FreeDeparted(epoch uint64, inView func(member string) bool) (freed int, changed bool) {
+	for member, h := range l.Members {
+		if h.Epoch < epoch && !inView(member) {
+			delete(l.Members, member)
+			for _, n := range h.Places {
+				freed += n
+			}
+			changed = true
+		}
+	}
+	return freed, changed
+}
+
+// A Clock is the time that one member uses for a ledger. If the ledger was written by a clock that is ahead, it moves forward by the
+// difference. The members thus agree on the fastest clock, and skew can advance the starts only once, and only by its own size.
+type Clock struct{ Ahead time.Duration }
+
+// Stamp returns the time for a change of l, given the member's own, and records it in l.
+func (c *Clock) Stamp(l *Ledger, local time.Time) time.Time {
+	if ahead := l.Clock.Sub(local); ahead > maxSkew {
+		l.LastStart, l.Refund, c.Ahead = time.Time{}, Refund{}, 0
+	} else {
+		c.Ahead = max(c.Ahead, ahead)
+	}
+	l.Clock = local.Add(c.Ahead)
+	return l.Clock
+}

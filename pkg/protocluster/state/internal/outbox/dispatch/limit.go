@@ -1,0 +1,43 @@
+package dispatch
+
+import (
+	"cmp"
+	"time"
+)
+
+// A Limit is a state.Limit, together with the limit of its state.Groups.
+type Limit struct {
+	InProgress int     `json:"inProgress,omitempty"` // zero means defaultInProgress
+	PerSecond  float64 `json:"perSecond,omitempty"`  // zero means no limit
+	PerGroup   int     `json:"perGroup,omitempty"`   // zero means no limit
+}
+
+// defaultInProgress applies to a method without a limit on its calls in progress, so that its backlog stays in the store.
+const defaultInProgress = 2000
+
+// Places returns the number of calls that may be in progress.
+func (l Limit) Places() int { return cmp.Or(l.InProgress, defaultInProgress) }
+
+// Interval returns the time between two starts.
+func (l Limit) Interval() time.Duration {
+	if l.PerSecond == 0 {
+		return 0
+	}
+	return time.Duration(float64(time.Second) / l.PerSecond)
+}
+
+// CountAs returns the key under which a [Share] counts the calls of a group.
+func (l Limit) CountAs(group string) string {
+	if l.PerGroup == 0 {
+		return ""
+	}
+	return group
+}
+
+// and returns the strictest of two limits in each respect.
+func (l Limit) and(other Limit) Limit {
+	return Limit{min(l.Places(), other.Places()), lower(l.PerSecond, other.PerSecond), lower(l.PerGroup, other.PerGroup)}
+}
+
+// lower returns the lower of two limits, of which zero means none.
+func lower[N int | float64](a, b N) N { return min(cmp.Or(a, b), cmp.Or(b, a)) }

@@ -1,0 +1,205 @@
+package dispatch
+
+import (
+	"maps"
+	"slices"
+	"time"
+)
+
+const (
+	// A read aims to find as many new calls as have been taken or passed over since the last, but between minPage and maxPage.
+	// One that looks for groups, or audits, has pages of scanPage.
+	minPage, maxPage, scanPage = 8, 256, 1024
+	// Members report the calls that they queue. In case a report is lost, a lane reads the end of the queue every idlePoll while it has
+	// room and nothing to invite, and otherwise every busyPoll if there are groups.
+	idlePoll, busyPoll = 250 * time.Millisecond, time.Second
+	// scanGap is the time between two reads of the end that only look for groups, so that each serves several calls.
+	scanGap = 20 * time.Millisecond
+	// lateBy is how long after its Queued time a call is expected to be visible. A later one is found by an audit.
+	lateBy = time.Second
+	// An audit reads the known part of the queue again, which reveals canceled calls and lets the store delete the holds that have
+	// ended. It happens every auditEvery, or less often if that would read more than one call per auditPerCall.
+	auditEvery, auditPerCall = time.Second, 2 * time.Millisecond
+	// maxMissed limits the reports that wait for a read. An audit makes up for the others.
+	maxMissed = 1000
+)
+
+// A purpose is the reason for a read.
+type purpose uint8
+
+const (
+	extend  purpose = iota // find the calls after the known ones
+	recheck                // find a call that has joined the queue among the known ones
+	refill                 // find more calls of a partial group
+	audit
+)
+
+// reads is the part of a queue that decides what to read.
+type reads struct {
+	horizon time.Time   // the latest Queued time that has been reached
+	end     time.Time   // where the next extension begins
+	whole   bool        // the last extension has reached the end of the queue, and no call has been reported since
+	scanned bool        // some extension has
+	missed  []time.Time // of reported calls before end, in order
+	polled  time.Time   // when the last poll began
+	tailed  time.Time   // when an extension last reached the end
+	passed  int         // calls taken or passed over since the last extension
+	repeats int         // calls that the last read has returned although they were not after its From
+
+	audits    int       // the number of the current or last audit
+	auditing  bool      // one is in progress
+	auditFrom time.Time // where it continues
+	audited   time.Time // when it began
+	length    int       // the calls that it has read
+}
+
+func (r *reads) hasMissed() bool { return len(r.missed) > 0 }
+
+// expect records that a call has joined the queue with the given time.
+func (r *reads) expect(at time.Time) {
+	if !at.Before(r.end) {
+		r.whole = false
+	} else if i, known := slices.BinarySearchFunc(r.missed, at, time.Time.Compare); !known && len(r.missed) < maxMissed {
+		r.missed = slices.Insert(r.missed, i, at)
+	}
+}
+
+// poll makes the next extension find the calls that have been queued since the last poll.
+func (r *reads) poll(now time.Time) {
+	if r.whole {
+		r.end, r.polled, r.whole = r.polled.Add(-lateBy), now, false
+	}
+}
+
+// plan returns the next read, and when it is due. The argument open reports whether a call could be invited now, and next is the
+// group whose turn it is, if any.
+func (q *queue) plan(now time.Time, open bool, next *group) (_ Read, at time.Time) {
+	read := func(p purpose, from time.Time, page int) Read { // a store may return only half
+		return Read{From: from, Limit: 2 * (q.repeats + page), purpose: p, group: next}
+	}
+	switch {
+	case open && q.hasMissed():
+		return read(recheck, q.missed[0], minPage), now
+	case next != nil && next.line.empty():
+		return read(refill, next.from, max(next.reach, q.kept())), now
+	}
+	if at = q.extendAt(now, open && next == nil); !at.After(now) {
+		if q.poll(now); q.groupOf != nil {
+			return read(extend, q.end, scanPage), now
+		}
+		return read(extend, q.end, min(max(q.passed, minPage), maxPage)), now
+	}
+	if !open {
+		return Read{}, at
+	}
+	if due := q.audited.Add(max(auditEvery, time.Duration(max(q.length, len(q.entries)))*auditPerCall)); !q.auditing && now.Before(due) {
+		return Read{}, earlier(at, due)
+	}
+	if !q.auditing {
+		q.audits, q.auditing, q.auditFrom, q.audited, q.length = q.audits+1, true, time.Time{}, now, 0
+	}
+	if q.groupOf != nil {
+		return read(audit, q.auditFrom, scanPage), now
+	}
+	return read(audit, q.auditFrom, min(len(q.entries)+1, scanPage)), now
+}
+
+// extendAt returns when the next extension is due. The argument idle reports whether there is room and nothing to invite.
+func (q *queue) extendAt(now time.Time, idle bool) time.Time {
+	switch {
+	case q.isFull(), !idle && q.groupOf == nil:
+		return now.Add(time.Hour)
+	case idle && q.whole:
+		return q.polled.Add(idlePoll)
+	case idle:
+		return now
+	case q.whole:
+		return q.polled.Add(busyPoll)
+	}
+	return q.tailed.Add(scanGap)
+}
+
+// found adds the result of r. It returns the calls that were believed to have left the queue, but still have their places.
+// Those are taken.
+func (q *queue) found(now time.Time, r Read, calls []Call) (stayed []*entry) {
+	whole, last := len(calls) < r.Limit/2, r.From
+	if len(calls) > 0 {
+		last = later(last, calls[len(calls)-1].Queued)
+	}
+	if q.repeats = slices.IndexFunc(calls, func(c Call) bool { return c.Queued.After(r.From) }); q.repeats < 0 {
+		q.repeats = len(calls)
+	}
+	if r.purpose == extend {
+		q.horizon, q.end, q.whole, q.passed = later(q.horizon, last), last, whole, 0
+		if !q.scanned && q.groupOf != nil {
+			q.length += len(calls) // the first scan is as good as an audit
+		}
+		if whole {
+			q.tailed, q.scanned = now, true
+		}
+	}
+	stayed = q.absorb(r, calls, last, whole)
+	q.missed = slices.DeleteFunc(q.missed, func(at time.Time) bool { return !at.Before(r.From) && (whole || at.Before(last)) })
+	switch g := r.group; {
+	case r.purpose == refill && g.line.empty() && g.seat != nil:
+		g.reach = min(r.Limit, scanPage)
+		q.sendBack(g)
+	case r.purpose == refill:
+		g.reach = 0
+	case r.purpose == audit:
+		q.advanceAudit(len(calls), last, whole)
+	}
+	return stayed
+}
+
+// absorb makes entries of the calls that a read has returned, as far as their groups have room. The read has reached last, and the
+// end of the queue if whole is true.
+func (q *queue) absorb(r Read, calls []Call, last time.Time, whole bool) (stayed []*entry) {
+	overflowed := make(map[*group]bool)
+	for _, c := range calls {
+		if e := q.entries[c.ID]; e != nil {
+			if e.audit = q.audits; !e.taken {
+				e.Wake = c.Wake // it may have joined the queue again
+			}
+			continue
+		}
+		if c.Queued.After(q.horizon) {
+			q.whole = false
+			continue
+		}
+		g := q.groupFor(c.Receiver)
+		switch gone, behindKnown := q.left[c.ID], q.partial[g] && !c.Queued.Before(g.from); {
+		case gone != nil && gone.Wake.Equal(c.Wake):
+			e := q.add(g, c)
+			e.taken, stayed = true, append(stayed, e)
+		case behindKnown && (overflowed[g] || r.From.After(g.from)):
+		case g.line.available >= q.kept() && (behindKnown || !q.partial[g]):
+			q.partial[g], overflowed[g], g.from = true, true, c.Queued
+		default:
+			g.line.add(q.add(g, c))
+			q.seat(g)
+		}
+	}
+	for g := range q.partial {
+		switch {
+		case overflowed[g], r.From.After(g.from):
+		case whole, last.After(q.horizon):
+			delete(q.partial, g)
+			q.tidy(g)
+		default:
+			g.from = later(g.from, last)
+		}
+	}
+	return stayed
+}
+
+// advanceAudit records that the audit has read n more calls. Once it is complete, the calls that it has not found are forgotten.
+func (q *queue) advanceAudit(n int, last time.Time, whole bool) {
+	q.length, q.auditFrom = q.length+n, last
+	if q.auditing = !whole && !last.After(q.horizon); q.auditing {
+		return
+	}
+	unseen := func(e *entry) bool { return e.audit < q.audits }
+	maps.DeleteFunc(q.left, func(_ string, e *entry) bool { return unseen(e) })
+	q.prune(unseen)
+}

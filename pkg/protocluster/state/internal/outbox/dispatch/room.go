@@ -1,0 +1,139 @@
+package dispatch
+
+import (
+	"maps"
+	"time"
+)
+
+// lapsesPerExtra is the number of invitations that must lapse, with no start between them, for a lane to send one more than it has
+// room for. It thus passes over a long run of silent receivers quickly.
+const lapsesPerExtra = 3
+
+// A room is a lane's estimate of the claims that could succeed: what the ledger has left, less what the lane keeps for its invitations.
+type room struct {
+	own    Limit  // the leader's
+	limit  Limit  // the strictest of the members
+	ledger Ledger // the last one seen, with the updates since; its times are by the leader's clock
+	known  bool   // a ledger has been seen
+	used   int    // in ledger
+	byKey  Share  // likewise
+
+	kept      map[*turn]bool // the invitations that have room
+	keptByKey Share          // by group
+	lapseAt   time.Time      // none of them lapses before this
+	lapses    int            // since a call last started
+	legacy    bool           // see Survey; such a member never says that a call has started, so no invitation lapses
+	unclaimed int            // the attempts of such members that other lanes have invited
+
+	withheld      int // the places of a departed member, which are not offered yet
+	withheldUntil time.Time
+
+	paced   time.Time     // when the next invitation is due at a fast rate
+	latest  *turn         // the invitation that has last moved paced
+	started time.Time     // see Lane.LastStart
+	lag     time.Duration // from the last timely invitation to its start
+}
+
+// saw replaces the ledger, but keeps what it knows from later updates.
+func (r *room) saw(l Ledger) {
+	l = l.Clone()
+	for member, h := range l.Members {
+		if heard := r.ledger.Members[member]; heard.Serial > h.Serial {
+			l.Members[member] = heard
+		}
+	}
+	r.ledger, r.known = l, true
+	r.count()
+}
+
+func (r *room) heard(member string, h Holding) {
+	if r.ledger.Members == nil {
+		r.ledger.Members = make(map[string]Holding)
+	}
+	if h.Serial > r.ledger.Members[member].Serial {
+		r.ledger.Members[member] = h
+		r.count()
+	}
+}
+
+func (r *room) count() {
+	r.used, r.byKey = r.ledger.usage()
+	r.limit = r.own
+	for h := range maps.Values(r.ledger.Members) {
+		r.limit = r.limit.and(h.Limit)
+	}
+}
+
+// isSlow reports whether a call could not wait for the start after the next. A lane then keeps room for one at a time.
+func (r *room) isSlow() bool { return r.limit.Interval() > maxWait }
+
+// opens returns when the next call may be invited, or false if a place has to become free first.
+func (r *room) opens() (at time.Time, ok bool) {
+	free, interval := r.limit.Places()-r.used-r.unclaimed-r.withheld, r.limit.Interval()
+	if interval > 0 {
+		at = later(r.paced, r.ledger.LastStart.Add(interval-r.lag))
+	}
+	if r.isSlow() {
+		free, at = min(free, 1), later(at, r.started.Add(interval-r.lag))
+	}
+	return at, r.known && free > 0 && len(r.kept) < free+r.lapses/lapsesPerExtra
+}
+
+// hasRoom reports whether a group is below its own limit.
+func (r *room) hasRoom(group string) bool {
+	return r.limit.PerGroup == 0 || r.byKey[group]+r.keptByKey[group] < r.limit.PerGroup
+}
+
+// keep keeps room for t until it is due.
+func (r *room) keep(t *turn, now time.Time) {
+	r.kept[t], r.lapseAt = true, earlier(r.lapseAt, t.due)
+	r.keptByKey.add(t.group.name, 1)
+	if !r.isSlow() {
+		if now.Sub(r.paced) > catchUp { // a lane that has been held up must not make a burst
+			r.paced = now
+		}
+		r.paced, r.latest = r.paced.Add(r.limit.Interval()), t
+	}
+}
+
+// drop stops keeping room for t, and reports whether it had any.
+func (r *room) drop(t *turn) bool {
+	had := r.kept[t]
+	if had {
+		delete(r.kept, t)
+		r.keptByKey.add(t.group.name, -1)
+	}
+	return had
+}
+
+// refund gives back the start that t has not used. That of an earlier invitation has passed, and making up for it would bunch the calls.
+func (r *room) refund(t *turn) {
+	if t == r.latest {
+		r.paced, r.latest = r.paced.Add(-r.limit.Interval()), nil
+	}
+}
+
+// lapse drops the invitations that are past due, and returns when the next one may be.
+func (r *room) lapse(now time.Time) time.Time {
+	if now.Before(r.lapseAt) {
+		return r.lapseAt
+	}
+	if r.lapseAt = now.Add(time.Hour); now.Before(r.withheldUntil) {
+		r.lapseAt = r.withheldUntil
+	} else {
+		r.withheld = 0
+	}
+	for t := range r.kept {
+		switch {
+		case now.Before(t.due):
+			r.lapseAt = earlier(r.lapseAt, t.due)
+		case t.refused:
+			r.drop(t)
+		case !r.legacy:
+			r.drop(t)
+			r.refund(t)
+			r.lapses++
+		}
+	}
+	return r.lapseAt
+}

@@ -1,0 +1,276 @@
+package outbox
+
+import (
+	"context"
+	"errors"
+	"sync"
+	"time"
+
+	"github.com/protocluster/workshop/pkg/protocluster/actor"
+	"github.com/protocluster/workshop/pkg/protocluster/cluster"
+	"github.com/protocluster/workshop/pkg/protocluster/internal/base/background"
+	"github.com/protocluster/workshop/pkg/protocluster/internal/census"
+	"github.com/protocluster/workshop/pkg/protocluster/internal/gen/statepb"
+	"github.com/protocluster/workshop/pkg/protocluster/state/driver"
+	"github.com/protocluster/workshop/pkg/protocluster/state/internal/outbox/dispatch"
+	"github.com/protocluster/workshop/pkg/protocluster/state/internal/scan"
+)
+
+const (
+	// inviteTimeout limits one request for a turn. The attempt may take longer, and the request is then repeated.
+	inviteTimeout = 10 * time.Second
+	// refreshEvery is how often a lane checks the pause and the ledger.
+	refreshEvery = pauseLag / 2
+	// surveyEvery is how often a lane asks the members what they are running, while it depends on that. It also limits their time to answer.
+	surveyEvery = time.Second
+)
+
+// A lane runs the dispatch.Lane of a method, from time to time.
+type lane struct {
+	*method
+
+	wake chan struct{} // signals that events is not empty
+
+	mu     sync.Mutex
+	active bool    // run has not returned
+	events []event // for run; empty unless active
+	awaits bool    // see dispatch.Lane.Awaits
+
+	// Only run uses these.
+	surveyed   uint64 // the epoch of the last survey, unless that has found a member that doesn't claim
+	surveyedAt time.Time
+}
+
+// An event tells a dispatch.Lane something.
+type event func(l *dispatch.Lane, now time.Time)
+
+func newLane(m *method) *lane { return &lane{method: m, wake: make(chan struct{}, 1)} }
+
+// start runs the lane, unless it is running.
+func (l *lane) start() {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	if !l.active {
+		l.active = l.tasks.Go("lane", l.run) != nil
+	}
+}
+
+// tell passes e to the lane, if it is running.
+func (l *lane) tell(e event) {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	if l.active {
+		l.events = append(l.events, e)
+		signal(l.wake)
+	}
+}
+
+// queued handles a member's report of the calls that it has queued.
+func (l *lane) queued(m *statepb.Queued) {
+	if l.leads() {
+		l.start()
+	}
+	l.tell(func(machine *dispatch.Lane, _ time.Time) {
+		for _, ms := range m.GetQueuedMs() {
+			machine.Queued(time.UnixMilli(ms))
+		}
+		for _, id := range m.GetInterrupted() {
+			machine.Interrupted(id)
+		}
+	})
+}
+
+func (l *lane) noteAwaits() {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	l.awaits = true
+}
+
+// catchUp passes the events to machine.
+func (l *lane) catchUp(machine *dispatch.Lane) {
+	l.mu.Lock()
+	events, awaits := l.events, l.awaits
+	l.events = nil
+	l.mu.Unlock()
+	for _, e := range events {
+		e(machine, time.Now())
+	}
+	if awaits {
+		machine.Awaits()
+	}
+}
+
+// run invites calls until the queue has been empty for a while, or this member no longer leads.
+func (l *lane) run(ctx context.Context) {
+	ctx, cancel := context.WithCancel(ctx)
+	var requests sync.WaitGroup
+	defer l.end()
+	defer requests.Wait()
+	defer cancel()
+	l.scribe.refresh()
+	record := l.loadRecord(ctx)
+	machine := dispatch.NewLane(l.limit, l.groupOf, record.LastStart, time.Now())
+	var paused bool
+	var unknown error // why paused is unknown
+	for checked := (time.Time{}); ctx.Err() == nil && l.leads(); {
+		if time.Since(checked) >= refreshEvery { // counted from the end of the read, which may be slow
+			l.scribe.refresh()
+			l.surveyIfDue(ctx, machine, &requests)
+			paused, unknown = l.paused(ctx)
+			checked = time.Now()
+			if started, _ := l.places.pace(); unknown == nil && !l.updateRecord(ctx, &record, laterOf(started, machine.LastStart()), paused) {
+				return
+			}
+		}
+		l.catchUp(machine)
+		action := machine.Next(time.Now(), paused || unknown != nil)
+		l.scribe.setWaiting(paused || machine.Waiting())
+		switch a := action.(type) {
+		case dispatch.Read:
+			l.read(ctx, machine, a)
+		case dispatch.Invite:
+			resumed := record.Resumed
+			requests.Go(func() { l.invite(ctx, a.Call, resumed) })
+		case dispatch.Probe:
+			requests.Go(func() { l.probe(ctx, a.Call) })
+		case dispatch.Release:
+			l.release(ctx, a.Call)
+		case dispatch.Wait:
+			l.wait(ctx, min(time.Until(a.Until), refreshEvery-time.Since(checked)))
+		case dispatch.Stop:
+			l.scribe.setWaiting(false)
+			l.scribe.refresh()
+			return
+		}
+	}
+	l.surveyed = 0
+}
+
+// end records that run has returned. If a call has been queued meanwhile, the next look finds it.
+func (l *lane) end() {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	l.active, l.events = false, nil
+}
+
+// wait waits up to d for an event.
+func (l *lane) wait(ctx context.Context, d time.Duration) {
+	timer := time.NewTimer(d)
+	defer timer.Stop()
+	select {
+	case <-l.wake:
+	case <-timer.C:
+	case <-ctx.Done():
+	}
+}
+
+// surveyIfDue asks the members what they are running, if they have changed or machine depends on that. The first time, it waits a
+// moment for their answers.
+func (l *lane) surveyIfDue(ctx context.Context, machine *dispatch.Lane, requests *sync.WaitGroup) {
+	epoch := l.node.View().Epoch
+	if isCurrent := epoch == l.surveyed && !machine.NeedsSurvey(); isCurrent || time.Since(l.surveyedAt) < surveyEvery {
+		return
+	}
+	first := l.surveyed == 0
+	l.surveyed, l.surveyedAt = epoch, time.Now()
+	replies := census.Send(l.node, l.kind, &statepb.Census{}, surveyEvery)
+	patience, done := context.WithTimeout(ctx, refreshEvery/2)
+	requests.Go(func() {
+		defer done()
+		s := l.collect(ctx, replies)
+		l.tell(func(machine *dispatch.Lane, now time.Time) { machine.Surveyed(now, s) })
+	})
+	if first {
+		<-patience.Done()
+	}
+}
+
+// collect returns the survey that results from the members' replies to a census.
+func (l *lane) collect(ctx context.Context, replies map[string]*actor.Future) dispatch.Survey {
+	s := dispatch.Survey{Running: make(map[string]bool)}
+	for _, f := range replies {
+		reply, err := f.Wait(ctx)
+		m, answered := reply.(*statepb.Attempts)
+		unclaimed := answered && !m.GetClaims() || errors.Is(err, actor.ErrNoActor)
+		s.Legacy = s.Legacy || unclaimed
+		for _, a := range m.GetRunning() {
+			if a.GetMethod() == l.name {
+				s.Running[a.GetId()] = unclaimed
+			}
+		}
+	}
+	return s
+}
+
+func (l *lane) paused(ctx context.Context) (bool, error) {
+	return l.pauses.include(ctx, l.kind, l.name, func(ctx context.Context) (found []driver.Pause, err error) {
+		err = l.call(ctx, func(ctx context.Context) (err error) {
+			found, err = l.backend.Work.Pauses(ctx)
+			return err
+		})
+		return found, err
+	})
+}
+
+func (l *lane) read(ctx context.Context, machine *dispatch.Lane, r dispatch.Read) {
+	var holds []driver.Hold
+	if l.call(ctx, func(ctx context.Context) (err error) {
+		holds, err = l.backend.Work.Queue(scan.WithQueuedFrom(ctx, r.From), l.kind, l.name, r.Limit)
+		return err
+	}) != nil {
+		background.Sleep(ctx, lookEvery)
+		return
+	}
+	calls := make([]dispatch.Call, len(holds))
+	for i := range holds {
+		h := &holds[i]
+		calls[i] = dispatch.Call{ID: h.ID, Receiver: h.To.Identity, Queued: h.Queued, Wake: h.Wake}
+	}
+	machine.Found(time.Now(), r, calls)
+}
+
+func (l *lane) receiverOf(c dispatch.Call) cluster.Identity {
+	return cluster.Identity{Kind: l.kind, Identity: c.Receiver}
+}
+
+func (l *lane) request(ctx context.Context, c dispatch.Call, look *statepb.Look, opts ...cluster.CallOption) (*statepb.Done, error) {
+	ctx, cancel := context.WithTimeout(ctx, inviteTimeout)
+	defer cancel()
+	return cluster.Request[*statepb.Done](ctx, l.node, l.receiverOf(c), look, opts...)
+}
+
+// invite asks the receiver to attempt a call, and reports the result once that has ended or the receiver cannot be
+// reached. The last pause of the method has ended at resumed.
+func (l *lane) invite(ctx context.Context, c dispatch.Call, resumed time.Time) {
+	turn := &statepb.Look{TurnOf: c.ID, WakeMs: c.Wake.UnixMilli(), ResumedMs: max(resumed.UnixMilli(), 0)}
+	done, err := l.request(ctx, c, turn)
+	// Only the first answer can show that the turn was unused. A repeat gets the same answer if the attempt has ended meanwhile.
+	unused := done.GetTurnUnused() || errors.Is(err, actor.ErrNotDelivered)
+	for running := errors.Is(err, actor.ErrUnknownOutcome); running && ctx.Err() == nil; { // a repeat waits for the same attempt
+		done, err = l.request(ctx, c, turn, cluster.Idempotent())
+		running = errors.Is(err, context.DeadlineExceeded) && errors.Is(err, actor.ErrUnknownOutcome)
+	}
+	l.warnIfSilent(ctx, c, err)
+	a := dispatch.Answer{Unused: unused || done.GetNoRoom(), Stays: err != nil || done.GetStaysQueued(), NoRoom: done.GetNoRoom()}
+	l.tell(func(machine *dispatch.Lane, now time.Time) { machine.Answered(now, c.ID, a) })
+}
+
+// probe nudges the receiver of a call, and reports whether it has answered.
+func (l *lane) probe(ctx context.Context, c dispatch.Call) {
+	_, err := l.request(ctx, c, lookFor(l.receiverOf(c)))
+	l.warnIfSilent(ctx, c, err)
+	l.tell(func(machine *dispatch.Lane, now time.Time) { machine.Probed(now, c.ID, err == nil) })
+}
+
+func (l *lane) warnIfSilent(ctx context.Context, c dispatch.Call, err error) {
+	if err != nil {
+		l.warn(ctx, "state: a queued call is delayed because its receiver is not responding", "to", l.receiverOf(c).String(), "error", err)
+	}
+}
+
+func (l *lane) release(ctx context.Context, c dispatch.Call) {
+	_ = l.call(ctx, func(ctx context.Context) error { // on error, the lane finds the call again
+		h := driver.Hold{Message: driver.Message{ID: c.ID, Wake: c.Wake}}
+		return l.backend.Work.Release(ctx, h, time.Now().Truncate(time.Millisecond))
+	})
+}

@@ -1,0 +1,382 @@
+package outbox
+
+import (
+	"context"
+	"errors"
+	"maps"
+	"slices"
+	"sync"
+	"time"
+
+	"github.com/protocluster/workshop/pkg/protocluster/actor"
+	"github.com/protocluster/workshop/pkg/protocluster/internal/base/background"
+	"github.com/protocluster/workshop/pkg/protocluster/internal/base/bridge"
+	"github.com/protocluster/workshop/pkg/protocluster/internal/base/logs"
+	"github.com/protocluster/workshop/pkg/protocluster/internal/gen/statepb"
+	"github.com/protocluster/workshop/pkg/protocluster/internal/inspect"
+	"github.com/protocluster/workshop/pkg/protocluster/state/internal/outbox/dispatch"
+	"github.com/protocluster/workshop/pkg/protocluster/state/internal/storecall"
+)
+
+const (
+	// windDown is how long an interrupted attempt keeps its place, so that any canceled work can return.
+	windDown = 100 * time.Millisecond
+	// leaderTimeout is how long the leader has to acknowledge an update. If it takes longer, the member writes the ledger itself.
+	leaderTimeout = 250 * time.Millisecond
+	// A member repeats its count every minSync, which repairs any lost update. While it holds nothing, that interval doubles up to maxSync.
+	minSync, maxSync = time.Second, 30 * time.Second
+	// refusedFor is how long after a refusal a member queues its calls without asking, which spares each call of a backlog a claim.
+	refusedFor = 100 * time.Millisecond
+)
+
+var (
+	errNoRoom     = errors.New("state: the limit has no room")
+	errSlowLeader = errors.New("state: the leader has not answered in time")
+)
+
+// places holds the places of one method on one member. It is safe for concurrent use.
+type places struct {
+	*method
+
+	wake    chan struct{} // signals that claims is not empty
+	moved   chan struct{} // signals that the view has changed
+	overdue logs.Throttle
+
+	mu      sync.Mutex // also held while sending an update, so that they arrive in order
+	holder  dispatch.Holder
+	held    map[*place]bool // invariant: holder counts exactly these
+	claims  []*place        // for the next update
+	link    link
+	awaited bool          // an attempt has ended a step and been unfinished
+	refused time.Time     // when a claim was last refused
+	started time.Time     // the last start on any member, as far as this one knows
+	takes   time.Duration // the mean of about the last eight attempts that were not interrupted
+}
+
+// A link is what a member knows of the leader.
+type link uint8
+
+const (
+	prompt link = iota // it writes the ledger for this member
+	slow               // it is too slow for that, but its lane needs to hear of this member's places
+	legacy             // it knows of no ledger, as in release v0.7.0
+)
+
+// A place is the claim of an attempt, and then its place in the limit.
+type place struct {
+	dispatch.Claim
+
+	of      *places
+	attempt *Attempt
+	decided chan struct{} // closed once the next fields are set
+	start   time.Time
+	err     error
+}
+
+func newPlaces(m *method) *places {
+	return &places{method: m, wake: make(chan struct{}, 1), moved: make(chan struct{}, 1), held: make(map[*place]bool)}
+}
+
+// claim returns a place once p may start. The error is errNoRoom if p has to wait for a turn.
+func (s *places) claim(p *Attempt) (*place, error) {
+	pl := &place{Claim: dispatch.Claim{ID: p.ID, Invited: p.invited}, of: s, attempt: p, decided: make(chan struct{})}
+	if s.groupOf != nil {
+		pl.Key = s.limit.CountAs(s.groupOf(p.To.Identity))
+	}
+	s.mu.Lock()
+	if !p.invited && time.Since(s.refused) < refusedFor {
+		s.mu.Unlock()
+		return nil, errNoRoom
+	}
+	s.claims = append(s.claims, pl)
+	s.mu.Unlock()
+	signal(s.wake)
+	select {
+	case <-pl.decided:
+		return pl, pl.err
+	case <-s.stopped:
+		return nil, actor.ErrStopped
+	}
+}
+
+// free gives up the place, unless that has been done. Any goroutine may call it.
+func (pl *place) free() {
+	s := pl.of
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	if s.held[pl] {
+		delete(s.held, pl)
+		s.holder.Free(pl.Key)
+		s.report(nil)
+	}
+}
+
+// end gives up the place of an attempt that has ended.
+func (pl *place) end(interrupted bool) {
+	if interrupted {
+		time.AfterFunc(windDown, pl.free)
+		return
+	}
+	s, took := pl.of, time.Since(pl.start)
+	s.mu.Lock()
+	if s.takes == 0 {
+		s.takes = took
+	}
+	s.takes += (took - s.takes) / 8
+	s.mu.Unlock()
+	pl.free()
+}
+
+// awaits records that the attempt has ended a step and is unfinished.
+func (pl *place) awaits() {
+	s := pl.of
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	if !s.awaited {
+		s.awaited = true
+		s.report(nil)
+	}
+}
+
+// confirm tells the lane that a call which it has invited again needs no room.
+func (s *places) confirm(id string) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	s.report([]string{id})
+}
+
+// announce tells the leader of calls in the queue.
+func (s *places) announce(queued *statepb.Queued) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	if leader := s.remoteLeader(); leader == nil {
+		s.lane.queued(queued)
+	} else if s.link != legacy {
+		_ = s.node.System().TrySend(leader, &statepb.Census{Queued: queued})
+	}
+}
+
+func (s *places) noteStart(at time.Time) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	s.started = laterOf(s.started, at)
+}
+
+// pace returns when the last attempt began, and how long one takes. Either is zero if it is unknown.
+func (s *places) pace() (started time.Time, takes time.Duration) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	return s.started, s.takes
+}
+
+// notice completes an update. The caller must hold s.mu.
+func (s *places) notice(u dispatch.Update, started []string) notice {
+	view := s.node.View() // read before the ID, so that a member which has just been renamed is not taken to have left
+	u.Member, u.Limit = s.node.System().ID(), s.limit
+	if inspect.Of(s.node).Sealed.Load() {
+		u.Epoch = view.Epoch
+	}
+	if len(u.Claims) == 0 {
+		for _, c := range s.holder.Asked() {
+			started = append(started, c.ID)
+		}
+	}
+	return notice{Update: u, started: started, awaits: s.awaited}
+}
+
+// report tells the leader what this member holds, including the calls with the given IDs. The caller must hold s.mu.
+func (s *places) report(started []string) {
+	n, leader := s.notice(s.holder.Report(), started), s.remoteLeader()
+	if leader != nil && s.link != legacy {
+		_ = s.node.System().TrySend(leader, n.message(s.name)) // the next sync repairs a loss
+	}
+	if leader == nil || s.link != prompt {
+		n.flush = !s.leads()
+		s.scribe.submit(n, nil)
+	}
+}
+
+// remoteLeader returns the PID of the leader's dispatcher if that is another member's, and otherwise nil.
+func (s *places) remoteLeader() *actor.PID {
+	if leader := s.leader(); leader != nil && leader.Address != s.node.System().Address() {
+		return leader
+	}
+	return nil
+}
+
+// run decides the claims, one update at a time, and keeps the ledger in step with the member, until ctx is done.
+func (s *places) run(ctx context.Context) {
+	every := minSync
+	timer := time.NewTimer(every)
+	defer timer.Stop()
+	for {
+		select {
+		case <-s.wake:
+			if s.decide(ctx); every > minSync {
+				every = minSync
+				timer.Reset(every)
+			}
+			continue
+		case <-s.moved:
+			every = minSync
+		case <-timer.C:
+			every = min(2*every, maxSync)
+		case <-ctx.Done():
+			return
+		}
+		if s.sync(); s.inspect() {
+			every = minSync
+		}
+		timer.Reset(every)
+	}
+}
+
+// sync has the member's count stored, and finds out whether the leader is prompt. The result completes once that is known.
+func (s *places) sync() *actor.Future {
+	s.mu.Lock()
+	n, leader := s.notice(s.holder.Report(), nil), s.remoteLeader()
+	if n.flush = true; leader == nil || s.link != prompt {
+		s.scribe.submit(n, nil)
+	}
+	if leader == nil {
+		s.link = prompt
+		s.mu.Unlock()
+		return nil
+	}
+	reply := s.node.System().RequestFuture(leader, n.message(s.name), leaderTimeout)
+	s.mu.Unlock()
+	s.node.System().Internal(bridge.Key{}).OnDone(reply, func(reply any, _ error) { s.noteReply(reply) })
+	return reply
+}
+
+// noteReply records how the leader has answered. The reply is nil if it has not.
+func (s *places) noteReply(reply any) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	switch reply.(type) {
+	case *statepb.Grants:
+		s.link = prompt
+	case *statepb.Attempts:
+		s.link = legacy
+	default:
+		s.link = slow
+	}
+}
+
+// inspect warns of an attempt that takes long, and frees the places of dropped calls that may never leave the stash. It reports whether
+// any place was held.
+func (s *places) inspect() bool {
+	s.mu.Lock()
+	held := slices.Collect(maps.Keys(s.held))
+	s.mu.Unlock()
+	for _, pl := range held {
+		if p, ran := pl.attempt, time.Since(pl.start); p.Interrupted() && p.stashed.Load() {
+			pl.free()
+		} else if ran > overdueAfter && s.overdue.Allow(overdueAfter) {
+			s.node.System().Logger().Warn("state: a posted message is overdue; "+
+				"it takes up a place in its method's limit until its handler has finished",
+				"id", pl.ID, "to", p.To.String(), "method", s.name, "ran", ran.Round(time.Second).String())
+		}
+	}
+	return len(held) > 0
+}
+
+// decide decides the claims that have been made. It asks the leader first, and then writes the ledger itself.
+func (s *places) decide(ctx context.Context) {
+	s.mu.Lock()
+	pending, viaLeader := s.claims, s.link == prompt
+	s.claims = nil
+	s.mu.Unlock()
+	if len(pending) == 0 {
+		return
+	}
+	err := s.ask(ctx, pending, viaLeader)
+	for tries := 1; err != nil && tries < 3 && (tries == 1 || errors.Is(err, errOutdated)); tries++ {
+		err = s.ask(ctx, pending, false)
+	}
+	for _, pl := range pending {
+		if err != nil {
+			pl.err = err
+		}
+		close(pl.decided)
+	}
+}
+
+// ask sends one update with the given claims. Unless it fails, it sets the result of each.
+func (s *places) ask(ctx context.Context, pending []*place, viaLeader bool) error {
+	claims := make([]dispatch.Claim, len(pending))
+	for i, pl := range pending {
+		claims[i] = pl.Claim
+	}
+	s.mu.Lock()
+	n, leader := s.notice(s.holder.Ask(claims), nil), s.remoteLeader()
+	var reply *actor.Future
+	if viaLeader = viaLeader && leader != nil; viaLeader {
+		reply = s.node.System().RequestFuture(leader, n.message(s.name), 2*storecall.Timeout)
+	} else {
+		reply = s.node.System().NewFuture(0)
+		s.scribe.submit(n, func(grants []dispatch.Grant, err error) {
+			if err != nil {
+				reply.Fail(err)
+			} else {
+				reply.Complete(grantsMessage(grants))
+			}
+		})
+	}
+	s.mu.Unlock()
+	grants, err := s.awaitGrants(ctx, reply, viaLeader)
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	if !s.holder.Settle(n.Serial, grants) {
+		return errors.Join(err, errUnsettled)
+	}
+	var started []string
+	for i, pl := range pending {
+		if pl.start = time.Now().Add(grants[i].Wait); grants[i].OK {
+			s.held[pl], s.started, started = true, laterOf(s.started, pl.start), append(started, pl.ID)
+		} else {
+			s.refused, pl.err = time.Now(), errNoRoom
+		}
+	}
+	if leaderKnows := viaLeader || leader == nil; !leaderKnows || len(started) < len(pending) { // a report may have counted a refused claim
+		s.report(started)
+	}
+	return nil
+}
+
+var errUnsettled = errors.New("state: the claim for a place has no result")
+
+// awaitGrants waits for the reply to an update. It gives up on a leader that stops acknowledging others, but not on a slow store.
+func (s *places) awaitGrants(ctx context.Context, reply *actor.Future, viaLeader bool) ([]dispatch.Grant, error) {
+	for viaLeader && !awaitFor(ctx, reply, leaderTimeout) && ctx.Err() == nil {
+		if acknowledged := s.sync(); acknowledged == nil {
+			return nil, errSlowLeader
+		} else if _, err := acknowledged.Wait(ctx); err != nil && !reply.Completed() {
+			return nil, errSlowLeader
+		}
+	}
+	result, err := reply.Wait(ctx)
+	if _, old := result.(*statepb.Attempts); old {
+		s.noteReply(result)
+	}
+	m, _ := result.(*statepb.Grants)
+	return grantsOf(m), err
+}
+
+// awaitFor waits up to d for f to complete, and reports whether it has.
+func awaitFor(ctx context.Context, f *actor.Future, d time.Duration) bool {
+	select {
+	case <-f.Done():
+	case <-time.After(d):
+	case <-ctx.Done():
+	}
+	return f.Completed()
+}
+
+// sleepUntilStart waits until the call may start. It returns false if ctx is done by then.
+func (pl *place) sleepUntilStart(ctx context.Context) bool {
+	if wait := time.Until(pl.start); wait > 0 {
+		background.Sleep(ctx, wait)
+	}
+	return ctx.Err() == nil
+}

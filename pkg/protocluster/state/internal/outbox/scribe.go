@@ -1,0 +1,292 @@
+package outbox
+
+import (
+	"context"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"math"
+	"math/rand/v2"
+	"sync"
+	"time"
+
+	"github.com/protocluster/workshop/pkg/protocluster/actor"
+	"github.com/protocluster/workshop/pkg/protocluster/cluster"
+	"github.com/protocluster/workshop/pkg/protocluster/internal/base/background"
+	"github.com/protocluster/workshop/pkg/protocluster/internal/gen/statepb"
+	"github.com/protocluster/workshop/pkg/protocluster/internal/inspect"
+	"github.com/protocluster/workshop/pkg/protocluster/state/driver"
+	"github.com/protocluster/workshop/pkg/protocluster/state/internal/outbox/dispatch"
+	"github.com/protocluster/workshop/pkg/protocluster/state/internal/storecall"
+)
+
+const (
+	// freshFor is how long a scribe trusts its copy of the ledger for a decision that writes nothing. A write checks the version.
+	freshFor = refreshEvery / 2
+	// After maxRejections in a row, a store is taken to reject the library's own kind. A scribe tries it again after rejectedFor.
+	maxRejections, rejectedFor = 3, 10 * time.Second
+)
+
+var errOutdated = errors.New("state: a later update of the limit's ledger has overtaken the claim")
+
+// A scribe applies updates to the stored ledger of a method. It makes one write at a time, each for all that have arrived meanwhile.
+// Any number of scribes may write one ledger.
+type scribe struct {
+	*method
+
+	wake chan struct{}
+
+	mu      sync.Mutex
+	orders  []order // for the next write, in the order of their arrival
+	waiting bool    // the lane's last word
+
+	// Only run uses these.
+	ledger     dispatch.Ledger
+	version    uint64
+	checked    time.Time // when ledger was last known to be stored; zero if it may be out of date
+	clock      dispatch.Clock
+	freed      int       // the places of the members that have last departed
+	freedAt    time.Time // when it found that out
+	exists     bool      // the store has had the ledger
+	rejections int       // see maxRejections
+	unstored   time.Time // until then, the ledger is only in memory
+}
+
+// An order is an update, or else the lane's word on whether calls are waiting.
+type order struct {
+	update  dispatch.Update
+	reply   func([]dispatch.Grant, error) // nil unless the update has claims
+	waiting *bool
+}
+
+func newScribe(m *method) *scribe { return &scribe{method: m, wake: make(chan struct{}, 1)} }
+
+// receive handles another member's update. It answers one without claims at once, which shows that the link works.
+func (s *scribe) receive(ctx actor.Context, m *statepb.Places) {
+	var reply func([]dispatch.Grant, error)
+	if len(m.GetClaims()) > 0 {
+		reply = func(grants []dispatch.Grant, err error) {
+			if err != nil {
+				ctx.Respond(err)
+			} else {
+				ctx.Respond(grantsMessage(grants))
+			}
+		}
+	} else if ctx.Sender() != nil {
+		ctx.Respond(new(statepb.Grants))
+	}
+	s.submit(noticeOf(m), reply)
+}
+
+// submit passes n to the lane, and adds its update to the next write. One without claims waits for a write that has a reason of its own,
+// unless n.flush is set.
+func (s *scribe) submit(n notice, reply func([]dispatch.Grant, error)) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	if s.orders = append(s.orders, order{update: n.Update, reply: reply}); reply != nil || n.flush {
+		signal(s.wake)
+	}
+	if n.awaits {
+		s.lane.noteAwaits()
+	}
+	s.lane.tell(func(machine *dispatch.Lane, now time.Time) {
+		machine.Heard(n.Update)
+		for _, id := range n.started {
+			machine.Started(now, id)
+		}
+	})
+}
+
+// setWaiting records whether the lane has calls that wait for room.
+func (s *scribe) setWaiting(waiting bool) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	if waiting != s.waiting {
+		s.waiting, s.orders = waiting, append(s.orders, order{waiting: &waiting})
+	}
+}
+
+// refresh has the ledger brought up to date and passed to the lane.
+func (s *scribe) refresh() { signal(s.wake) }
+
+func (s *scribe) run(ctx context.Context) {
+	for {
+		select {
+		case <-s.wake:
+		case <-ctx.Done():
+			return
+		}
+		s.mu.Lock()
+		orders := s.orders
+		s.orders = nil
+		s.mu.Unlock()
+		grants, err := s.write(ctx, orders)
+		if err == nil {
+			s.publish(orders, grants)
+		}
+		for i, o := range orders {
+			switch {
+			case o.reply == nil:
+			case err != nil:
+				o.reply(nil, err)
+			case grants[i] == nil:
+				o.reply(nil, errOutdated)
+			default:
+				o.reply(grants[i], nil)
+			}
+		}
+	}
+}
+
+// publish tells the lane of the ledger and of the calls that have got a place.
+func (s *scribe) publish(orders []order, grants [][]dispatch.Grant) {
+	ledger, freed, freedAt := s.ledger, s.freed, s.freedAt
+	if !ledger.LastStart.IsZero() {
+		ledger.LastStart = ledger.LastStart.Add(-s.clock.Ahead)
+	}
+	s.places.noteStart(ledger.LastStart)
+	s.lane.tell(func(machine *dispatch.Lane, now time.Time) {
+		machine.Saw(ledger)
+		machine.Freed(freedAt, freed)
+		for i := range orders {
+			for j, g := range grants[i] {
+				if g.OK {
+					machine.Started(now, orders[i].update.Claims[j].ID)
+				}
+			}
+		}
+	})
+}
+
+// write applies orders to the stored ledger, and returns the grants for each. It starts over if another scribe has come first.
+func (s *scribe) write(ctx context.Context, orders []order) (grants [][]dispatch.Grant, err error) {
+	for deadline := time.Now().Add(storecall.Timeout); ; {
+		began := time.Now()
+		grants, err = s.try(ctx, orders)
+		if err == nil {
+			return grants, nil
+		}
+		s.checked = time.Time{}
+		again := errors.Is(err, driver.ErrStale) || s.mayBeRejected(ctx, err)
+		if !again || time.Now().After(deadline) || !background.Sleep(ctx, rand.N(time.Since(began)+1)) {
+			return nil, err
+		}
+	}
+}
+
+func (s *scribe) try(ctx context.Context, orders []order) ([][]dispatch.Grant, error) {
+	inMemory := time.Now().Before(s.unstored)
+	if s.checked.IsZero() && !inMemory {
+		if err := s.load(ctx); err != nil {
+			return nil, err
+		}
+	}
+	next, grants, changed := s.apply(orders, inMemory)
+	switch {
+	case inMemory:
+	case changed:
+		if err := s.save(ctx, next); err != nil {
+			return nil, err
+		}
+	case time.Since(s.checked) > freshFor:
+		s.checked = time.Time{}
+		return s.try(ctx, orders)
+	}
+	s.ledger = next
+	return grants, nil
+}
+
+// apply returns the ledger that results from orders and the view.
+func (s *scribe) apply(orders []order, inMemory bool) (next dispatch.Ledger, grants [][]dispatch.Grant, changed bool) {
+	next, grants = s.ledger.Clone(), make([][]dispatch.Grant, len(orders))
+	now, view := s.clock.Stamp(&next, time.Now().Round(0)), s.node.View()
+	epoch := view.Epoch
+	if !inspect.Of(s.node).Sealed.Load() { // the members number their views differently, and restore their places after each change
+		epoch = math.MaxUint64
+	}
+	freed, changed := next.FreeDeparted(epoch, func(id string) bool {
+		_, in := view.Member(id)
+		return in
+	})
+	if freed > 0 {
+		s.freed, s.freedAt = freed, time.Now()
+	}
+	if inMemory && !s.leads() { // only the leader's ledger knows of the other members
+		next.Waiting = true
+	}
+	for i, o := range orders {
+		if o.waiting != nil {
+			next.Waiting = *o.waiting
+			continue
+		}
+		var differs bool
+		grants[i], differs = next.Apply(o.update, now)
+		changed = changed || differs
+	}
+	return next, grants, changed || next.Waiting != s.ledger.Waiting
+}
+
+func (s *scribe) ledgerID() cluster.Identity {
+	id := s.recordID()
+	id.Identity += "/places"
+	return id
+}
+
+// load reads the ledger. The first time, it also takes over the last start of a member of release v0.7.0.
+func (s *scribe) load(ctx context.Context) error {
+	var stored driver.Record
+	if err := s.call(ctx, func(ctx context.Context) (err error) {
+		stored, err = s.backend.Store.Load(ctx, s.ledgerID(), actor.Token{})
+		return err
+	}); err != nil {
+		return err
+	}
+	var ledger dispatch.Ledger
+	if stored.Version == 0 {
+		ledger = s.ledger // it has only been in memory, if at all
+	} else if err := json.Unmarshal(stored.State.JSON, &ledger); err != nil {
+		ledger = dispatch.Ledger{} // it has been edited or erased, and the members will restore their places
+	}
+	if !s.exists && s.limit.Interval() >= slowRate {
+		if started := s.loadRecord(ctx).LastStart; started.Sub(ledger.LastStart) > s.limit.Interval()/2 {
+			ledger.LastStart = started
+		}
+	}
+	s.ledger, s.version, s.checked, s.exists = ledger, stored.Version, time.Now(), s.exists || stored.Version > 0
+	return nil
+}
+
+func (s *scribe) save(ctx context.Context, next dispatch.Ledger) error {
+	data, err := json.Marshal(next)
+	if err != nil {
+		return fmt.Errorf("state: encode the limit's ledger: %w", err)
+	}
+	if err := s.call(ctx, func(ctx context.Context) error {
+		return s.backend.Store.Save(ctx, &driver.Change{ID: s.ledgerID(), Writer: rand.Uint64() >> 1,
+			From: s.version, Version: s.version + 1, State: driver.Value{Type: 1, JSON: data}})
+	}); err != nil {
+		return err
+	}
+	s.version, s.checked, s.exists = s.version+1, time.Now(), true
+	return nil
+}
+
+// mayBeRejected reports whether err may be from a wrapped store that knows only the program's own kinds: it has never had the ledger, and
+// it can read the method's own kind. If that keeps happening, the ledger stays in memory for a while.
+func (s *scribe) mayBeRejected(ctx context.Context, err error) bool {
+	if s.exists || errors.Is(err, context.DeadlineExceeded) || s.call(ctx, func(ctx context.Context) error {
+		_, err := s.backend.Store.Load(ctx, cluster.Identity{Kind: s.kind, Identity: RecordKind}, actor.Token{})
+		return err
+	}) != nil {
+		s.rejections = 0
+		return false
+	}
+	if s.rejections++; s.rejections == maxRejections {
+		s.node.System().Logger().Warn("state: the store rejects the kind "+RecordKind+", so a limit may be exceeded when members change; "+
+			"let it load and save that kind", "kind", s.kind, "method", s.name, "error", err)
+	}
+	if s.rejections >= maxRejections {
+		s.unstored = time.Now().Add(rejectedFor)
+	}
+	return true
+}

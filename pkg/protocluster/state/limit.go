@@ -1,0 +1,79 @@
+package state
+
+import (
+	"errors"
+	"fmt"
+
+	"github.com/protocluster/workshop/pkg/protocluster/cluster"
+	"github.com/protocluster/workshop/pkg/protocluster/state/internal/stored"
+)
+
+const maxInProgress = 100_000
+
+// A Limit bounds the attempts at a method's posted and scheduled calls, in the whole cluster. See [WithLimit].
+type Limit struct {
+	// InProgress is the number of attempts that may have begun and not ended, up to 100,000. Zero means 2,000.
+	// That includes the calls in a stash.
+	InProgress int
+	// PerSecond is the number of attempts that may begin per second. They are evenly spaced. Zero means no limit.
+	PerSecond float64
+}
+
+// WithLimit limits the posted and scheduled calls of a method, such as shoppb.OrderGrainChargeMethod. It counts first attempts
+// and retries, but not direct calls. It must follow [Edition.Durable], and every member that hosts the kind must have it.
+//
+// If the limit has room and no call is waiting, a call starts at once. Otherwise it waits for its turn in the store, which is not a
+// failure. Calls start in the order in which they began to wait, unless they have [Groups]. One that is interrupted, as by a deploy,
+// keeps its place, and one that fails joins the back. The calls of a grain that is busy or cannot start are passed over. Only the later
+// undelayed calls of the same sender to the same grain wait behind one.
+//
+// Each attempt claims its place in the store, so a strict kind never exceeds the limit, unless work ignores the cancellation of its
+// context. An eventual kind can exceed it while the members disagree on the view. A call may begin a little after its claim, and a
+// change of leader can advance the calls by the difference between two members' clocks, so leave a margin below a provider's rate.
+func WithLimit(l Limit, method string) cluster.KindOption {
+	const minRate, maxRate = 1e-6, 1e6
+	return storedOption("WithLimit", func(kind *cluster.Kind, k *stored.Kind) error {
+		validRate := l.PerSecond == 0 || minRate <= l.PerSecond && l.PerSecond <= maxRate
+		switch unknown := checkMethods(kind, method); {
+		case !k.HasEdition():
+			return errors.New("it must follow state.Edition2026.Durable, because scheduled calls would otherwise escape the limit")
+		case unknown != nil:
+			return unknown
+		case l == Limit{}, l.InProgress < 0, l.InProgress > maxInProgress, !validRate:
+			return fmt.Errorf("the limit is %+v; set InProgress to at most 100,000, PerSecond to at most a million, or both", l)
+		}
+		k.Outbox().SetLimit(method, l.InProgress, l.PerSecond)
+		return nil
+	})
+}
+
+// Groups divides the calls of a limited method, for example by tenant. See [WithGroups].
+type Groups struct {
+	// Of returns the group of the calls to an identity, such as "acme" for "acme/order-17". Only its first 200 bytes count.
+	// It must be quick, safe for concurrent use, and return the same result on every member.
+	Of func(identity string) string
+	// InProgress is the number of attempts of one group that may have begun and not ended. Zero means that one group may use the
+	// whole limit while no other is waiting.
+	InProgress int
+}
+
+// WithGroups makes the groups of a limited method take turns, so that one group's backlog doesn't hold up the others. A group's own calls
+// start in the order in which they began to wait. It must follow [WithLimit] for that method.
+//
+// Groups are not stored, so you can add or change them while calls are waiting. The member that starts the calls finds the groups by
+// reading the queue once.
+func WithGroups(g Groups, method string) cluster.KindOption {
+	return storedOption("WithGroups", func(kind *cluster.Kind, k *stored.Kind) error {
+		switch unknown := checkMethods(kind, method); {
+		case unknown != nil:
+			return unknown
+		case g.Of == nil:
+			return errors.New("Groups.Of is nil; set it to a function that returns the group of an identity")
+		case g.InProgress < 0, g.InProgress > maxInProgress:
+			return fmt.Errorf("Groups.InProgress is %d; set it to at most 100,000, or to 0 for no limit", g.InProgress)
+		case !k.Outbox().SetGroups(method, g.Of, g.InProgress):
+			return fmt.Errorf("it must follow state.WithLimit for the method %q", method)
+		}
+		return nil
+	})
+}
