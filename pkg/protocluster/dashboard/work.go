@@ -36,6 +36,13 @@ type workRow struct {
 	Error     string  `json:"error,omitempty"`            // of that call, or else of a parked one
 	Longest   string  `json:"longestRunning,omitempty"`   // the identity whose call has been running the longest
 	LongestID string  `json:"longestRunningId,omitempty"` // the ID of that call
+
+	Groups []workGroup `json:"groups,omitempty"` // those with the most waiting calls
+}
+
+type workGroup struct {
+	Name    string `json:"name"`
+	Waiting int    `json:"waiting"`
 }
 
 type workTally struct {
@@ -48,6 +55,9 @@ func newWorkRow(w *inspect.MethodWork) workRow {
 		Remaining: w.Remaining.Seconds(), Stalled: w.Stalled.Seconds(), Failing: w.FailingFor.Seconds(), Error: field(w.Error)}
 	if w.Receiver != "" {
 		r.Longest, r.LongestID = field(w.Kind+"/"+w.Receiver), field(w.Longest)
+	}
+	for _, g := range w.Groups {
+		r.Groups = append(r.Groups, workGroup{field(g.Name), g.Waiting})
 	}
 	for status, t := range w.ByStatus {
 		if t.Count > 0 {
@@ -192,7 +202,21 @@ func (l *workList) document() *document {
 		s.Note += " Counts with ~ are estimates. In such a kind, a count with + may be too low, and so may a missing one."
 	}
 	d.Sections = []section{s}
+	if groups := l.groups(); len(groups.Rows) > 0 {
+		d.Sections = append(d.Sections, groups)
+	}
 	return d
+}
+
+func (l *workList) groups() section {
+	s := section{Title: "Groups with the most waiting calls", Header: []string{"Kind", "Method", "Group", "Waiting"}}
+	for i := range l.Methods {
+		r := &l.Methods[i]
+		for _, g := range r.Groups {
+			s.Rows = append(s.Rows, row{Cells: []cell{{Text: r.Kind}, {Text: r.Method}, {Text: cmp.Or(g.Name, "(empty)")}, {Text: r.count(g.Waiting)}}})
+		}
+	}
+	return s
 }
 
 func (r *workRow) cell(status delivery.Status) cell {

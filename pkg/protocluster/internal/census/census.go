@@ -33,12 +33,14 @@ type count struct {
 	large     map[string]bool             // the kinds that have more than a page
 	fronts    map[*inspect.MethodWork]int // the number of calls that have been seen at the front of each queue
 	estimates map[key]*[delivery.Parked + 1]float64
+	waiters   map[key][]waiter // all of them, or a sample if the kind is large
 }
 
 // Take returns the census of db, ordered by kind and method. Of a store that cannot be searched, it counts only the parked calls.
 func Take(ctx context.Context, node *cluster.Cluster, db inspect.Browser) ([]inspect.MethodWork, error) {
 	c := &count{now: time.Now(), work: make(map[key]*inspect.MethodWork), seen: make(map[string]bool), running: make(map[string]bool),
-		large: make(map[string]bool), fronts: make(map[*inspect.MethodWork]int), estimates: make(map[key]*[delivery.Parked + 1]float64)}
+		large: make(map[string]bool), fronts: make(map[*inspect.MethodWork]int), estimates: make(map[key]*[delivery.Parked + 1]float64),
+		waiters: make(map[key][]waiter)}
 	kinds, err := db.Kinds(ctx, inspect.Outbox)
 	if errors.Is(err, inspect.ErrUnsupported) {
 		err = c.readParked(ctx, db.(inspect.Database))
@@ -61,6 +63,7 @@ func Take(ctx context.Context, node *cluster.Cluster, db inspect.Browser) ([]ins
 	for k, w := range c.work {
 		w.Estimated, w.Paused = c.large[k.kind], pauses.Include(k.kind, k.method)
 		reports[k.kind].forecast(w)
+		w.Groups = reports[k.kind].largestGroups(ctx, node, w, c.waiters[k])
 		all = append(all, *w)
 	}
 	slices.SortFunc(all, func(a, b inspect.MethodWork) int {
@@ -131,6 +134,10 @@ func (c *count) readKind(ctx context.Context, db inspect.Browser, kind string) e
 	found, err := c.read(ctx, db, inspect.Query{To: inspect.Identity{Kind: kind}})
 	if len(found) == page {
 		c.large[kind] = true
+		return err
+	}
+	for i := range found {
+		c.noteWaiter(&found[i], 1)
 	}
 	return err
 }
@@ -201,6 +208,7 @@ func (c *count) extrapolate(sample []inspect.Entry, weight float64) {
 				sampled[k] = new([delivery.Parked + 1]int)
 			}
 			sampled[k][e.Call.Status]++
+			c.noteWaiter(e, weight)
 		}
 	}
 	for k, counts := range sampled {

@@ -15,7 +15,7 @@ import (
 const askTimeout = time.Second
 
 // ActorName returns the name of the actor that speaks for the attempts at a kind's calls on one member. It answers
-// statepb.Census and statepb.RollCall. Release v0.6.0 has none.
+// statepb.Census. Release v0.6.0 has none.
 func ActorName(kind string) string { return "cluster/attempts/" + kind }
 
 // Send sends a request to that actor on every member that may be running calls of kind. It returns the replies by member ID.
@@ -33,8 +33,9 @@ func Send(node *cluster.Cluster, kind string, request any, timeout time.Duration
 type Report struct {
 	Running map[string]Attempt // by the ID with which the call was posted
 
-	paces  map[string][]*statepb.Attempts_Pace // by method, one for each member
-	uptime time.Duration                       // of the oldest member
+	paces   map[string][]*statepb.Attempts_Pace // by method, one for each member
+	grouper map[string]*actor.PID               // by method, the actor of a member that knows its groups
+	uptime  time.Duration                       // of the oldest member
 }
 
 // An Attempt is a call that is running.
@@ -51,8 +52,8 @@ func Ask(ctx context.Context, node *cluster.Cluster, kinds ...string) map[string
 	}
 	reports := make(map[string]Report)
 	for kind, futures := range replies {
-		r := Report{Running: make(map[string]Attempt), paces: make(map[string][]*statepb.Attempts_Pace)}
-		for _, f := range futures {
+		r := Report{Running: make(map[string]Attempt), paces: make(map[string][]*statepb.Attempts_Pace), grouper: make(map[string]*actor.PID)}
+		for id, f := range futures {
 			reply, _ := f.Wait(ctx)
 			m, _ := reply.(*statepb.Attempts)
 			for _, a := range m.GetRunning() {
@@ -60,6 +61,9 @@ func Ask(ctx context.Context, node *cluster.Cluster, kinds ...string) map[string
 			}
 			for _, p := range m.GetPaces() {
 				r.paces[p.GetMethod()] = append(r.paces[p.GetMethod()], p)
+				if member, known := node.View().Member(id); known && p.GetGrouped() {
+					r.grouper[p.GetMethod()] = actor.NewPID(member.Address, ActorName(kind))
+				}
 			}
 			r.uptime = max(r.uptime, time.Duration(m.GetUptime()))
 		}

@@ -23,6 +23,14 @@ type MethodWork struct {
 
 	Remaining time.Duration // until the calls that wait for the limit are done; zero if there are none, or it is unknown
 	Stalled   time.Duration // for how much longer than usual no queued call has started
+
+	Groups []Group // those with the most waiting calls, largest first
+}
+
+// A Group is a group of a limited method's calls.
+type Group struct {
+	Name    string
+	Waiting int
 }
 
 // A Tally counts the calls with one status.

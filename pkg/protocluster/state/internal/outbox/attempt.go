@@ -31,6 +31,7 @@ type Attempt struct {
 
 	call       delivery.Call   // as it was stored before this attempt; set by the time that it begins
 	read       time.Time       // when its row was read
+	inherited  bool            // it was read before any attempt of this activation had ended
 	invited    bool            // the dispatcher has offered it a turn
 	place      *place          // nil unless it holds one
 	unqueued   time.Time       // when it got a place without joining the queue, or zero

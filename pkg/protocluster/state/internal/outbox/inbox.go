@@ -262,6 +262,7 @@ func (in *Inbox) read(ctx actor.Context, consumed []string) bool {
 			continue
 		}
 		p, envelope := newAttempt(ctx, m)
+		p.inherited = in.attempts == 0
 		in.queue, envelopes = append(in.queue, p), append(envelopes, envelope)
 	}
 	full := len(messages) == limit

@@ -58,7 +58,7 @@ func (in *Inbox) free(p *Attempt) {
 // awaitTurn puts p in its method's queue with the row r. The messages of one page share a write.
 func (in *Inbox) awaitTurn(p *Attempt, r delivery.Row) {
 	r.Queued = p.call.Row().Queued // saveQueueing sets a new place
-	if mayHaveRun := p.call.Status == delivery.Ready && in.suspects(p); mayHaveRun && r.Queued.IsZero() {
+	if mayHaveRun := p.inherited && p.call.Status == delivery.Ready && in.suspects(p); mayHaveRun && r.Queued.IsZero() {
 		r.Queued = laterOf(p.Due, p.Wake) // it may have started without joining the queue, and a crash must not cost it its place
 	}
 	in.queueing = append(in.queueing, withRow(p.Message, r))

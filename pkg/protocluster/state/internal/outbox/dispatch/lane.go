@@ -188,10 +188,8 @@ func (l *Lane) Started(now time.Time, id string) {
 	if t == nil || t.started {
 		return
 	}
-	if l.room.drop(t) {
-		l.room.lag = min(now.Sub(t.invited), minPatience)
-	}
-	t.started, l.room.lapses = true, 0
+	l.room.drop(t)
+	t.started, l.room.lapses, l.room.lag = true, 0, min(now.Sub(t.invited), minPatience)
 	delete(l.busy, t.Receiver)
 	l.queue.recall(t.group.name, t.Receiver)
 }

@@ -83,7 +83,8 @@ func (l *Ledger) Apply(u Update, now time.Time) (grants []Grant, changed bool) {
 	if u.Serial <= was.Serial {
 		return nil, false
 	}
-	if r := l.Refund; r.Member == u.Member && r.Serial > u.Used {
+	// If the member has been deleted, its serial is zero, and u may be older than the grant.
+	if r := l.Refund; r.Member == u.Member && u.Used < r.Serial && r.Serial <= was.Serial {
 		l.LastStart, l.Refund, changed = r.Before, Refund{}, true
 	}
 	if l.Members == nil {

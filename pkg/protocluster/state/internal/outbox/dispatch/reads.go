@@ -19,7 +19,7 @@ const (
 	lateBy = time.Second
 	// An audit reads the known part of the queue again, which reveals canceled calls and lets the store delete the holds that have
 	// ended. It happens every auditEvery, or less often if that would read more than one call per auditPerCall.
-	auditEvery, auditPerCall = time.Second, 2 * time.Millisecond
+	auditEvery, auditPerCall = 2 * time.Second, 2 * time.Millisecond
 	// maxMissed limits the reports that wait for a read. An audit makes up for the others.
 	maxMissed = 1000
 )
@@ -36,15 +36,16 @@ const (
 
 // reads is the part of a queue that decides what to read.
 type reads struct {
-	horizon time.Time   // the latest Queued time that has been reached
-	end     time.Time   // where the next extension begins
-	whole   bool        // the last extension has reached the end of the queue, and no call has been reported since
-	scanned bool        // some extension has
-	missed  []time.Time // of reported calls before end, in order
-	polled  time.Time   // when the last poll began
-	tailed  time.Time   // when an extension last reached the end
-	passed  int         // calls taken or passed over since the last extension
-	repeats int         // calls that the last read has returned although they were not after its From
+	horizon  time.Time   // the latest Queued time that has been reached
+	end      time.Time   // where the next extension begins
+	whole    bool        // the last extension has reached the end of the queue, and no call has been reported since
+	scanned  bool        // some extension has
+	missed   []time.Time // of reported calls before end, in order
+	polled   time.Time   // when the last poll began
+	extended time.Time   // when the last extension ended
+	tailed   time.Time   // when an extension last reached the end
+	passed   int         // calls taken or passed over since the last extension
+	repeats  int         // calls that the last read has returned although they were not after its From
 
 	audits    int       // the number of the current or last audit
 	auditing  bool      // one is in progress
@@ -87,7 +88,11 @@ func (q *queue) plan(now time.Time, open bool, next *group) (_ Read, at time.Tim
 		if q.poll(now); q.groupOf != nil {
 			return read(extend, q.end, scanPage), now
 		}
-		return read(extend, q.end, min(max(q.passed, minPage), maxPage)), now
+		page := q.passed
+		if now.Sub(q.extended) > auditEvery { // a slow lane needs few entries, and audits them all
+			page /= 4
+		}
+		return read(extend, q.end, min(max(page, minPage), maxPage)), now
 	}
 	if !open {
 		return Read{}, at
@@ -130,7 +135,7 @@ func (q *queue) found(now time.Time, r Read, calls []Call) (stayed []*entry) {
 		q.repeats = len(calls)
 	}
 	if r.purpose == extend {
-		q.horizon, q.end, q.whole, q.passed = later(q.horizon, last), last, whole, 0
+		q.horizon, q.end, q.whole, q.passed, q.extended = later(q.horizon, last), last, whole, 0, now
 		if !q.scanned && q.groupOf != nil {
 			q.length += len(calls) // the first scan is as good as an audit
 		}

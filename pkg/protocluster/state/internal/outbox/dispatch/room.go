@@ -31,7 +31,7 @@ type room struct {
 	paced   time.Time     // when the next invitation is due at a fast rate
 	latest  *turn         // the invitation that has last moved paced
 	started time.Time     // see Lane.LastStart
-	lag     time.Duration // from the last timely invitation to its start
+	lag     time.Duration // from the last invitation to its start, up to minPatience
 }
 
 // saw replaces the ledger, but keeps what it knows from later updates.

@@ -1,0 +1,63 @@
+package census
+
+import (
+	"cmp"
+	"context"
+	"math"
+	"slices"
+
+	"github.com/protocluster/workshop/pkg/protocluster/actor"
+	"github.com/protocluster/workshop/pkg/protocluster/cluster"
+	"github.com/protocluster/workshop/pkg/protocluster/internal/delivery"
+	"github.com/protocluster/workshop/pkg/protocluster/internal/gen/statepb"
+	"github.com/protocluster/workshop/pkg/protocluster/internal/inspect"
+)
+
+// maxGroups is the number of groups that a census names for each method.
+const maxGroups = 5
+
+// A waiter is a waiting call, which stands for a number of them.
+type waiter struct {
+	receiver string
+	weight   float64
+}
+
+// noteWaiter lets e stand for the given number of calls, if it is waiting.
+func (c *count) noteWaiter(e *inspect.Entry, weight float64) {
+	if waits := e.Call.Status == delivery.Queued || e.Call.Status == delivery.Behind; waits && !c.running[delivery.OriginalID(e.ID)] {
+		k := key{e.To.Kind, e.Method}
+		c.waiters[k] = append(c.waiters[k], waiter{e.To.Identity, weight})
+	}
+}
+
+// largestGroups returns the groups of w with the most waiting calls. Groups are not stored, so it asks a member that knows them.
+func (r Report) largestGroups(ctx context.Context, node *cluster.Cluster, w *inspect.MethodWork, waiters []waiter) []inspect.Group {
+	if r.grouper[w.Method] == nil || len(waiters) == 0 {
+		return nil
+	}
+	request := &statepb.Groups{Method: w.Method}
+	for _, one := range waiters {
+		request.Names = append(request.Names, one.receiver)
+	}
+	ctx, cancel := context.WithTimeout(ctx, askTimeout)
+	defer cancel()
+	reply, _ := actor.Ask[*statepb.Groups](ctx, node.System(), r.grouper[w.Method], &statepb.Census{GroupOf: request})
+	if len(reply.GetNames()) != len(waiters) {
+		return nil
+	}
+	seen, sums := make(map[string]int), make(map[string]float64)
+	for i, name := range reply.GetNames() {
+		seen[name]++
+		sums[name] += waiters[i].weight
+	}
+	var groups []inspect.Group
+	for name, sum := range sums {
+		if !w.Estimated || seen[name] >= minSampled {
+			groups = append(groups, inspect.Group{Name: name, Waiting: int(math.Round(sum))})
+		}
+	}
+	slices.SortFunc(groups, func(a, b inspect.Group) int {
+		return cmp.Or(cmp.Compare(b.Waiting, a.Waiting), cmp.Compare(a.Name, b.Name))
+	})
+	return groups[:min(len(groups), maxGroups)]
+}
