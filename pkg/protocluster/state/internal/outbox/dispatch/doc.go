@@ -28,8 +28,8 @@
 //
 //   - Groups take turns, and the calls of a group are invited in the order of the queue. Without groups, there is one.
 //   - The lane keeps room for an invitation for half a second, and then invites the next call as well.
-//   - A receiver that comes too late for the room has missed its turn, and its call stays at the front. Next time, the lane
-//     keeps room for twice as long as the receiver took, up to 30 seconds. That is how a busy grain gets its turn.
+//   - A receiver that comes too late for the room has missed its turn, and its call stays at the front. After two misses, or a
+//     very long one, the lane keeps room for twice as long as the receiver took, up to 30 seconds. That is how a busy grain gets its turn.
 //   - A call that is interrupted keeps its place in the queue. So does one whose receiver fails, but that receiver is passed over
 //     until it answers a probe. After eight setbacks in a row, the call is released, and joins the back.
 //

@@ -8,7 +8,7 @@ import (
 
 const (
 	// A lane keeps room for an invitation for minPatience, plus the time of a few store calls. It does so for up to maxPatience for
-	// a receiver that has missed its turn, and for movePatience after an interruption, because the grain may have to move first.
+	// a receiver that keeps missing its turn, and for movePatience after an interruption, because the grain may have to move first.
 	minPatience, movePatience, maxPatience = 500 * time.Millisecond, 3 * time.Second, 30 * time.Second
 	// A receiver rests after a setback, for a time that doubles from minRest to maxRest and counts from the invitation.
 	minRest, maxRest = time.Second, 30 * time.Second
@@ -272,16 +272,17 @@ func (l *Lane) Answered(now time.Time, id string, a Answer) {
 	case !a.Stays:
 		l.queue.remove(e)
 	case a.NoRoom:
-		if missed := now.After(t.due); missed {
+		missed := now.After(t.due)
+		if missed && (e.missed || took > maxPatience) {
 			e.patience = min(2*took, maxPatience)
 		}
-		l.room.lapseAt = now
+		e.missed, l.room.lapseAt = e.missed || missed, now
 		l.queue.putFirst(e)
 	case a.Unused || !t.started && !l.room.legacy:
 		e.failed = true
 		l.setBack(e)
 	default:
-		if e.patience = movePatience; took >= longRun {
+		if e.missed, e.patience = false, movePatience; took >= longRun {
 			e.setbacks = 0
 		}
 		l.setBack(e)

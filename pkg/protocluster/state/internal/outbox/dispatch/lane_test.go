@@ -86,7 +86,7 @@ func TestLane_WaitsForAReceiverWithALongMailbox(t *testing.T) {
 	w.takes = 100 * time.Millisecond
 	w.post("slow")
 	w.postMany("", 1000)
-	for range 2 {
+	for range 3 {
 		w.setBusy("slow", true)
 		w.run(3 * time.Second)
 		w.setBusy("slow", false)

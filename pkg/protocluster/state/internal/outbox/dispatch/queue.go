@@ -39,6 +39,7 @@ type entry struct {
 	invited  time.Time     // when it last had a turn
 	setbacks int           // consecutive turns after which it was still queued, for another reason than a lack of room
 	failed   bool          // its receiver did not take the last turn
+	missed   bool          // its receiver has come too late for a turn
 	patience time.Duration // how long the lane keeps room for it, if that is longer than usual
 }
 
