@@ -34,6 +34,8 @@ func TestService_QueueSurvivesAnUpdateAndARollback(t *testing.T) {
 func testQueue(t *testing.T, released, current string) {
 	ctx, cancel := context.WithTimeout(t.Context(), 3*time.Minute)
 	defer cancel()
+	marks := filepath.Join(t.TempDir(), "marks")
+	t.Setenv("QUEUE_MARKS", marks)
 	b, wallets := &bank{t: t, store: filepath.Join(t.TempDir(), "queue.db"), ports: ports.Reserve(t, 4)}, 0
 	deposit := func() {
 		for range 8 {
@@ -51,6 +53,7 @@ func testQueue(t *testing.T, released, current string) {
 	for step, program := range []string{current, current, released} {
 		deposit()
 		b.replace(ctx, step%2, fmt.Sprint("step ", step), program)
+		deposit()
 		await(wallets - 1)
 	}
 	b.transfer(ctx, t, 0, "do=pause")
@@ -60,4 +63,24 @@ func testQueue(t *testing.T, released, current string) {
 	for wallet := range wallets {
 		await(wallet)
 	}
+	assert.LessOrEqual(t, mostInProgress(t, marks), 4, "two releases together may run twice the limit")
+}
+
+// mostInProgress returns the greatest number of calls that have run at a time, given the file with their marks.
+func mostInProgress(t *testing.T, file string) (most int) {
+	t.Helper()
+	marks, err := os.ReadFile(file)
+	require.NoError(t, err)
+	require.NotEmpty(t, marks)
+	running := 0
+	for _, sign := range marks {
+		if sign == '+' {
+			running++
+		} else {
+			running--
+		}
+		most = max(most, running)
+	}
+	t.Logf("at most %d calls ran at a time", most)
+	return most
 }

@@ -31,6 +31,8 @@ if ! grep -rqs '^func BatchCommits(' "$state"; then
 	tags=noeffects,noedition
 elif ! grep -rq '^const Edition2026 ' "$state" || ! grep -rq '^func WithGatewayFunc(' "$old/pkg/protocluster/service"; then
 	tags=noedition
+elif ! grep -rq '^func WithLimit(' "$state"; then
+	tags=nolimit
 fi
 "$go" build -C benchmarks -modfile="$old/benchmarks.mod" -mod=mod -overlay="$old/overlay.json" \
 	-tags="${tags:-}" -o "$bin/benchmarks-old" .

@@ -38,6 +38,7 @@ func Effects(quick bool) []bench.Workload {
 			all = append(all, far.key(), near.keyOnThree(), near.transfer(), far.transfer())
 			all = append(all, near.editionWorkloads()...)
 			all = append(all, near.transferHot(), near.transferLatency(), far.transferLatency())
+			all = append(all, near.limitWorkloads()...)
 		}
 	}
 	return all

@@ -30,10 +30,11 @@ type accountState struct{ Cents int64 }
 
 // grainBank configures a bank whose accounts are virtual actors.
 type grainBank struct {
-	members int                                  // all in this process, connected over TCP
-	keep    func(state.Store) cluster.KindOption // nil means state.Keep
-	options []cluster.KindOption                 // applied after keep
-	keys    bool                                 // the callers supply idempotency keys
+	members int                                      // all in this process, connected over TCP
+	keep    func(state.Store) cluster.KindOption     // nil means state.Keep
+	options []cluster.KindOption                     // applied after keep
+	keys    bool                                     // the callers supply idempotency keys
+	kind    func(...cluster.KindOption) cluster.Kind // nil means an actor with wallets.receive
 }
 
 // Requests to a wallet, in addition to a deposit, which is an accountpb.Amount.
@@ -90,6 +91,9 @@ func (w *wallets) addMember(ctx context.Context, provider cluster.Provider, s st
 	}
 	options := append([]cluster.KindOption{keep}, w.options...)
 	kinds := []cluster.Kind{cluster.NewKind(walletKind, actor.PropsFromFunc(w.receive), options...), state.Reminders(store)}
+	if w.kind != nil {
+		kinds[0] = w.kind(options...)
+	}
 	at := remote.Configure("127.0.0.1", 0, remote.WithTypes(&transfer{}, &inquiry{}))
 	config := cluster.Configure("bank", provider, partition.New(), at, cluster.WithKinds(kinds...))
 	node := cluster.New(actor.NewSystem(actor.WithLogger(slog.New(slog.DiscardHandler))), config)

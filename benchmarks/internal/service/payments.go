@@ -144,3 +144,14 @@ func (p payments) audit(ctx context.Context, b bank, balances map[string]int64) 
 	}
 	return checks.Wait()
 }
+
+// pause stands for a call to a provider, which takes d.
+func pause(ctx context.Context, d time.Duration) error {
+	if d > 0 {
+		select {
+		case <-time.After(d):
+		case <-ctx.Done():
+		}
+	}
+	return ctx.Err()
+}

@@ -17,6 +17,7 @@ import (
 // a job, and another credits the receiver and completes the job. It supports only transfers.
 type riverBank struct {
 	rows
+	riverConfig
 
 	client  *river.Client[pgx.Tx]
 	pending *backlog
@@ -37,12 +38,23 @@ func errorLog() *slog.Logger {
 	return slog.New(slog.NewTextHandler(os.Stderr, &slog.HandlerOptions{Level: slog.LevelError}))
 }
 
+// riverConfig configures a riverBank.
+type riverConfig struct {
+	workers int
+	takes   time.Duration // each job, before its transaction
+}
+
+// openRiverBank uses the number of workers in River's README. Each job needs a connection, so further workers would only wait for the pool.
 func openRiverBank(ctx context.Context, s store, place string) (bank, error) {
+	return riverConfig{workers: 100}.open(ctx, s, place)
+}
+
+func (c riverConfig) open(ctx context.Context, s store, place string) (bank, error) {
 	r, err := openRows(ctx, s, place)
 	if err != nil {
 		return nil, err
 	}
-	b := &riverBank{rows: r, pending: newBacklog()}
+	b := &riverBank{rows: r, riverConfig: c, pending: newBacklog()}
 	if err := b.start(context.WithoutCancel(ctx)); err != nil {
 		return nil, errors.Join(err, r.close())
 	}
@@ -67,11 +79,9 @@ func (b *riverBank) start(ctx context.Context) error {
 		// A job that is inserted during the cooldown sends no notification, and may wait for
 		// the next poll. This is the interval of River's own benchmark; the default is 1 s.
 		FetchPollInterval: 20 * time.Millisecond,
-		// This is the number in River's README. Each job needs a connection, so further
-		// workers would only wait for the pool.
-		Queues:  map[string]river.QueueConfig{river.QueueDefault: {MaxWorkers: 100}},
-		Workers: workers,
-		Logger:  errorLog(),
+		Queues:            map[string]river.QueueConfig{river.QueueDefault: {MaxWorkers: b.workers}},
+		Workers:           workers,
+		Logger:            errorLog(),
 	})
 	if err != nil {
 		return err
@@ -94,6 +104,9 @@ func (b *riverBank) pay(ctx context.Context, from, to string) error {
 // credit completes the job in the credit's transaction. River's batched completion is faster, but
 // would repeat the credit after a crash. The account is updated last, to hold its lock briefly.
 func (b *riverBank) credit(ctx context.Context, job *river.Job[creditJob]) error {
+	if err := pause(ctx, b.takes); err != nil {
+		return err
+	}
 	err := pgx.BeginFunc(ctx, b.pool, func(tx pgx.Tx) error {
 		if _, err := river.JobCompleteTx[*riverpgxv5.Driver](ctx, tx, job); err != nil {
 			return err

@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"net/http"
 	"strconv"
+	"strings"
 	"sync"
 	"testing"
 	"time"
@@ -92,6 +93,20 @@ func TestWork_ShowsCallsThatUseUpTheLimit(t *testing.T) {
 	}, chargeLimit(state.Limit{InProgress: 2}))
 }
 
+func TestWork_NamesTheLargestGroups(t *testing.T) {
+	tenant := state.Groups{Of: func(identity string) string { return strings.TrimRight(identity, "0123456789") }}
+	shopping(t, func(t *testing.T, s *shop) {
+		s.place("running1", hungCents)
+		s.place("small1", 1)
+		s.place("<large>\n1", 1, 2)
+		s.place("<large>\n2", 1)
+		text := s.admin("work", "", "")
+		assert.Regexp(t, `(?s)Groups with the most waiting calls.*Charge +<large>\\n +3\n.*Charge +small +1`, text)
+		_, page := s.visitConsole("/work", nil)
+		assert.Contains(t, page, "&lt;large&gt;")
+	}, chargeLimit(state.Limit{InProgress: 1}), state.WithGroups(tenant, billingpb.OrderGrainChargeMethod))
+}
+
 func TestWork_ShowsACallThatAsksForALongDelay(t *testing.T) {
 	shopping(t, func(t *testing.T, s *shop) {
 		s.setDown(true)
@@ -132,9 +147,11 @@ func TestWork_EstimatesALargeBacklog(t *testing.T) {
 		assert.Equal(t, 1, counts["failing"], "a rare call must not be missed")
 		assert.InDelta(t, calls, row.Calls["queued"].OldestSeconds, 1)
 		assert.InEpsilon(t, calls*60, row.RemainingSeconds, 0.15)
+		assert.Regexp(t, `Charge +all +~\d\d,000`, s.admin("work", "", ""))
 		testkit.Advance(21 * time.Second)
 		assert.Regexp(t, `Healthy: .*; ~\d\d,000 calls of billing.Order.Charge wait for its limit, and need about 1\d d`, s.admin("members", "", ""))
-	}, chargeLimit(state.Limit{PerSecond: 1.0 / 60}))
+	}, chargeLimit(state.Limit{PerSecond: 1.0 / 60}),
+		state.WithGroups(state.Groups{Of: func(string) string { return "all" }}, billingpb.OrderGrainChargeMethod))
 }
 
 func TestInspect_ShowsAStay(t *testing.T) {

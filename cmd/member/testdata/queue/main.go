@@ -6,6 +6,7 @@ import (
 	"context"
 	"fmt"
 	"net/http"
+	"os"
 	"time"
 
 	"google.golang.org/protobuf/types/known/emptypb"
@@ -31,6 +32,8 @@ func (wallet) Deposit(ctx grain.Context, _ *theater.Money) (*theater.Money, erro
 
 func (wallet) Charge(ctx grain.Context, p *theater.Purchase) (*emptypb.Empty, error) {
 	return grain.Await(ctx, func(ctx context.Context) (bool, error) {
+		mark("+")
+		defer mark("-")
 		select {
 		case <-time.After(100 * time.Millisecond):
 			return true, nil
@@ -42,6 +45,18 @@ func (wallet) Charge(ctx grain.Context, p *theater.Purchase) (*emptypb.Empty, er
 		*digits = 10**digits + p.GetCredit()
 		return nil, err
 	})
+}
+
+// mark appends to the file in which all members record the beginnings and ends of their calls.
+func mark(sign string) {
+	f, err := os.OpenFile(os.Getenv("QUEUE_MARKS"), os.O_APPEND|os.O_CREATE|os.O_WRONLY, 0o600)
+	if err != nil {
+		panic(err)
+	}
+	defer f.Close()
+	if _, err := f.WriteString(sign); err != nil {
+		panic(err)
+	}
 }
 
 func (wallet) Balance(ctx grain.Context, _ *emptypb.Empty) (*theater.Money, error) {

@@ -170,7 +170,7 @@ func TestWithLimit_HoldsForTheWholeCluster(t *testing.T) {
 	for name, option := range map[string]cluster.KindOption{
 		"batched": state.BatchCommits(), "indexed": state.WithIndex(byStep), "safe to repeat": state.SafeToRepeat(),
 		"evicted": cluster.WithIdleTimeout(time.Second), "few active": cluster.WithMaxActive(5), "eventual": cluster.Eventual(),
-		"retries": state.WithRetries(state.RetryPolicy{For: time.Hour}), "continued": state.ContinueSchedules(),
+		"retries": state.WithRetries(state.RetryPolicy{For: time.Hour}), "continued": state.ContinueSchedules(), "grouped": groups(2),
 	} {
 		t.Run(name, func(t *testing.T) {
 			j := &jobs{work: taking(time.Second)}

@@ -186,7 +186,9 @@ func TestStay_DeferredCallLeavesItsPlaceToOthers(t *testing.T) {
 		assert.Equal(s, []string{"other"}, s.allSaved())
 		testkit.Advance(time.Minute)
 		assert.Equal(s, []string{"slow", "deferred"}, s.saved(s.id).Steps)
-		assert.Len(s, s.made(), 3)
+		made := s.made()
+		require.Len(s, made, 3)
+		assert.Less(s, made[2].began.Sub(made[0].began), 9*time.Second+2*time.Second, "it starts soon after the move")
 	}, limit(2, 0))
 }
 

@@ -24,12 +24,19 @@ const page = 1000
 
 type key struct{ kind, method string }
 
+// A route is a sender and a receiver, between which undelayed calls keep their order.
+type route struct {
+	from string
+	to   inspect.Identity
+}
+
 // A count is a census in progress.
 type count struct {
 	now       time.Time
 	work      map[key]*inspect.MethodWork
 	seen      map[string]bool             // by the ID with which the call was posted
 	running   map[string]bool             // likewise
+	blocked   map[route]bool              // by a running call
 	large     map[string]bool             // the kinds that have more than a page
 	fronts    map[*inspect.MethodWork]int // the number of calls that have been seen at the front of each queue
 	estimates map[key]*[delivery.Parked + 1]float64
@@ -40,7 +47,7 @@ type count struct {
 func Take(ctx context.Context, node *cluster.Cluster, db inspect.Browser) ([]inspect.MethodWork, error) {
 	c := &count{now: time.Now(), work: make(map[key]*inspect.MethodWork), seen: make(map[string]bool), running: make(map[string]bool),
 		large: make(map[string]bool), fronts: make(map[*inspect.MethodWork]int), estimates: make(map[key]*[delivery.Parked + 1]float64),
-		waiters: make(map[key][]waiter)}
+		blocked: make(map[route]bool), waiters: make(map[key][]waiter)}
 	kinds, err := db.Kinds(ctx, inspect.Outbox)
 	if errors.Is(err, inspect.ErrUnsupported) {
 		err = c.readParked(ctx, db.(inspect.Database))
@@ -82,7 +89,7 @@ func (c *count) of(kind, method string) *inspect.MethodWork {
 
 func (c *count) addRunning(kind string, r Report) {
 	for id, a := range r.Running {
-		c.running[id] = true
+		c.running[id], c.blocked[route{a.Blocks, inspect.Identity{Kind: kind, Identity: a.Receiver}}] = true, true
 		w := c.of(kind, a.Method)
 		t := &w.ByStatus[delivery.Running]
 		if t.Count++; a.For >= t.Oldest {
@@ -125,7 +132,11 @@ func (c *count) read(ctx context.Context, db inspect.Browser, q inspect.Query) (
 	q.Limit = cmp.Or(q.Limit, page)
 	found, err := db.Messages(ctx, q)
 	for i := range found {
-		c.add(&found[i])
+		e := &found[i]
+		if e.Call.Status == delivery.Ready && !e.Delayed && c.blocked[route{e.From.String(), e.To}] { // the store doesn't know what is running
+			e.Call.Status = delivery.Behind
+		}
+		c.add(e)
 	}
 	return found, err
 }

@@ -42,6 +42,7 @@ type Report struct {
 type Attempt struct {
 	Method, Receiver string
 	For              time.Duration
+	Blocks           string // the sender whose later undelayed calls wait for it, or ""
 }
 
 // Ask returns the reports for the given kinds. They omit the members that don't answer.
@@ -57,7 +58,7 @@ func Ask(ctx context.Context, node *cluster.Cluster, kinds ...string) map[string
 			reply, _ := f.Wait(ctx)
 			m, _ := reply.(*statepb.Attempts)
 			for _, a := range m.GetRunning() {
-				r.Running[a.GetId()] = Attempt{a.GetMethod(), a.GetReceiver(), time.Duration(a.GetAge())}
+				r.Running[a.GetId()] = Attempt{a.GetMethod(), a.GetReceiver(), time.Duration(a.GetAge()), a.GetBlocks()}
 			}
 			for _, p := range m.GetPaces() {
 				r.paces[p.GetMethod()] = append(r.paces[p.GetMethod()], p)

@@ -182,6 +182,7 @@ type Look struct {
 	Senders       []*Sender `protobuf:"bytes,4,rep,name=senders,proto3" json:"senders,omitempty"`
 	ResumedMs     int64     `protobuf:"varint,6,opt,name=resumed_ms,json=resumedMs,proto3" json:"resumed_ms,omitempty"` // when the last pause of the turn's method ended, in Unix time
 	Repeat        bool      `protobuf:"varint,8,opt,name=repeat,proto3" json:"repeat,omitempty"`                        // it repeats a nudge that was lost
+	Method        string    `protobuf:"bytes,9,opt,name=method,proto3" json:"method,omitempty"`                         // of the turn's message, so that the actor can claim a place while it reads that
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -256,6 +257,13 @@ func (x *Look) GetRepeat() bool {
 		return x.Repeat
 	}
 	return false
+}
+
+func (x *Look) GetMethod() string {
+	if x != nil {
+		return x.Method
+	}
+	return ""
 }
 
 // Sender is an identity that has posted a message.
@@ -957,6 +965,7 @@ type Attempts_Running struct {
 	Method        string                 `protobuf:"bytes,2,opt,name=method,proto3" json:"method,omitempty"`
 	Receiver      string                 `protobuf:"bytes,3,opt,name=receiver,proto3" json:"receiver,omitempty"`
 	Age           int64                  `protobuf:"varint,4,opt,name=age,proto3" json:"age,omitempty"`
+	Blocks        string                 `protobuf:"bytes,5,opt,name=blocks,proto3" json:"blocks,omitempty"` // the sender whose later undelayed calls wait for it, as kind/identity, if they do
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1017,6 +1026,13 @@ func (x *Attempts_Running) GetAge() int64 {
 		return x.Age
 	}
 	return 0
+}
+
+func (x *Attempts_Running) GetBlocks() string {
+	if x != nil {
+		return x.Blocks
+	}
+	return ""
 }
 
 // Pace describes a method that has had a queue.
@@ -1120,7 +1136,7 @@ const file_statepb_state_proto_rawDesc = "" +
 	"turnUnused\x12!\n" +
 	"\fstays_queued\x18\x02 \x01(\bR\vstaysQueued\x12\x17\n" +
 	"\ano_room\x18\x03 \x01(\bR\x06noRoom\x12\x1b\n" +
-	"\thas_place\x18\x04 \x01(\bR\bhasPlace\"\xee\x01\n" +
+	"\thas_place\x18\x04 \x01(\bR\bhasPlace\"\x86\x02\n" +
 	"\x04Look\x12\x17\n" +
 	"\aturn_of\x18\x01 \x01(\tR\x06turnOf\x12\x17\n" +
 	"\awake_ms\x18\x02 \x01(\x03R\x06wakeMs\x12;\n" +
@@ -1128,7 +1144,8 @@ const file_statepb_state_proto_rawDesc = "" +
 	"\asenders\x18\x04 \x03(\v2\x1a.protocluster.state.SenderR\asenders\x12\x1d\n" +
 	"\n" +
 	"resumed_ms\x18\x06 \x01(\x03R\tresumedMs\x12\x16\n" +
-	"\x06repeat\x18\b \x01(\bR\x06repeatJ\x04\b\x05\x10\x06J\x04\b\a\x10\b\"8\n" +
+	"\x06repeat\x18\b \x01(\bR\x06repeat\x12\x16\n" +
+	"\x06method\x18\t \x01(\tR\x06methodJ\x04\b\x05\x10\x06J\x04\b\a\x10\b\"8\n" +
 	"\x06Sender\x12\x12\n" +
 	"\x04kind\x18\x01 \x01(\tR\x04kind\x12\x1a\n" +
 	"\bidentity\x18\x02 \x01(\tR\bidentity\"\x80\x02\n" +
@@ -1180,17 +1197,18 @@ const file_statepb_state_proto_rawDesc = "" +
 	"\vinterrupted\x18\x03 \x03(\tR\vinterrupted\"6\n" +
 	"\x06Groups\x12\x16\n" +
 	"\x06method\x18\x01 \x01(\tR\x06method\x12\x14\n" +
-	"\x05names\x18\x02 \x03(\tR\x05names\"\xcf\x03\n" +
+	"\x05names\x18\x02 \x03(\tR\x05names\"\xe7\x03\n" +
 	"\bAttempts\x12>\n" +
 	"\arunning\x18\x01 \x03(\v2$.protocluster.state.Attempts.RunningR\arunning\x127\n" +
 	"\x05paces\x18\x02 \x03(\v2!.protocluster.state.Attempts.PaceR\x05paces\x12\x16\n" +
 	"\x06uptime\x18\x03 \x01(\x03R\x06uptime\x12\x16\n" +
-	"\x06claims\x18\x04 \x01(\bR\x06claims\x1a_\n" +
+	"\x06claims\x18\x04 \x01(\bR\x06claims\x1aw\n" +
 	"\aRunning\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\tR\x02id\x12\x16\n" +
 	"\x06method\x18\x02 \x01(\tR\x06method\x12\x1a\n" +
 	"\breceiver\x18\x03 \x01(\tR\breceiver\x12\x10\n" +
-	"\x03age\x18\x04 \x01(\x03R\x03age\x1a\xb8\x01\n" +
+	"\x03age\x18\x04 \x01(\x03R\x03age\x12\x16\n" +
+	"\x06blocks\x18\x05 \x01(\tR\x06blocks\x1a\xb8\x01\n" +
 	"\x04Pace\x12\x16\n" +
 	"\x06method\x18\x01 \x01(\tR\x06method\x12\x16\n" +
 	"\x06places\x18\x02 \x01(\x03R\x06places\x12\x1a\n" +

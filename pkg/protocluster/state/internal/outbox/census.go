@@ -48,8 +48,11 @@ func (d *dispatcher) report() *statepb.Attempts {
 	reply := &statepb.Attempts{Uptime: int64(now.Sub(d.created)), Claims: true}
 	d.running.each(d.node, func(p *Attempt, began time.Time) {
 		if len(reply.Running) < maxReported {
-			reply.Running = append(reply.Running,
-				&statepb.Attempts_Running{Id: OriginalID(p.ID), Method: p.Method, Receiver: p.To.Identity, Age: int64(now.Sub(began))})
+			a := &statepb.Attempts_Running{Id: OriginalID(p.ID), Method: p.Method, Receiver: p.To.Identity, Age: int64(now.Sub(began))}
+			if !p.Delayed && !p.stashed.Load() && p.placeholderID() == "" {
+				a.Blocks = p.From.Kind + "/" + p.From.Identity
+			}
+			reply.Running = append(reply.Running, a)
 		}
 	})
 	for _, m := range d.allMethods() {

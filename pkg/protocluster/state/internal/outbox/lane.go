@@ -242,7 +242,7 @@ func (l *lane) request(ctx context.Context, c dispatch.Call, look *statepb.Look,
 // invite asks the receiver to attempt a call, and reports the result once that has ended or the receiver cannot be
 // reached. The last pause of the method has ended at resumed.
 func (l *lane) invite(ctx context.Context, c dispatch.Call, resumed time.Time) {
-	turn := &statepb.Look{TurnOf: c.ID, WakeMs: c.Wake.UnixMilli(), ResumedMs: max(resumed.UnixMilli(), 0)}
+	turn := &statepb.Look{TurnOf: c.ID, Method: l.name, WakeMs: c.Wake.UnixMilli(), ResumedMs: max(resumed.UnixMilli(), 0)}
 	done, err := l.request(ctx, c, turn)
 	// Only the first answer can show that the turn was unused. A repeat gets the same answer if the attempt has ended meanwhile.
 	unused := done.GetTurnUnused() || errors.Is(err, actor.ErrNotDelivered)

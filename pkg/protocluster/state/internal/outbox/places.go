@@ -67,7 +67,8 @@ type place struct {
 	dispatch.Claim
 
 	of      *places
-	attempt *Attempt
+	attempt *Attempt      // nil until it awaits the result; guarded by places.mu
+	freed   bool          // likewise guarded; a grant that arrives afterward is given up at once
 	decided chan struct{} // closed once the next fields are set
 	start   time.Time
 	err     error
@@ -77,34 +78,46 @@ func newPlaces(m *method) *places {
 	return &places{method: m, wake: make(chan struct{}, 1), moved: make(chan struct{}, 1), held: make(map[*place]bool)}
 }
 
-// claim returns a place once p may start. The error is errNoRoom if p has to wait for a turn.
-func (s *places) claim(p *Attempt) (*place, error) {
-	pl := &place{Claim: dispatch.Claim{ID: p.ID, Invited: p.invited}, of: s, attempt: p, decided: make(chan struct{})}
+// claim claims a place for the call with the given ID and receiver. It doesn't block. The result must be freed, unless await fails.
+func (s *places) claim(id, receiver string, invited bool) *place {
+	pl := &place{Claim: dispatch.Claim{ID: id, Invited: invited}, of: s, decided: make(chan struct{})}
 	if s.groupOf != nil {
-		pl.Key = s.limit.CountAs(s.groupOf(p.To.Identity))
+		pl.Key = s.limit.CountAs(s.groupOf(receiver))
 	}
 	s.mu.Lock()
-	if !p.invited && time.Since(s.refused) < refusedFor {
-		s.mu.Unlock()
-		return nil, errNoRoom
+	defer s.mu.Unlock()
+	if !invited && time.Since(s.refused) < refusedFor {
+		pl.err = errNoRoom
+		close(pl.decided)
+		return pl
 	}
 	s.claims = append(s.claims, pl)
-	s.mu.Unlock()
 	signal(s.wake)
+	return pl
+}
+
+// await returns once the claim is decided. The error is errNoRoom if p has to wait for a turn.
+func (pl *place) await(p *Attempt) error {
+	pl.of.mu.Lock()
+	pl.attempt = p
+	pl.of.mu.Unlock()
 	select {
 	case <-pl.decided:
-		return pl, pl.err
-	case <-s.stopped:
-		return nil, actor.ErrStopped
+		return pl.err
+	case <-pl.of.stopped:
+		return actor.ErrStopped
 	}
 }
 
-// free gives up the place, unless that has been done. Any goroutine may call it.
+// free gives up the place or the claim, unless that has been done or pl is nil. Any goroutine may call it.
 func (pl *place) free() {
+	if pl == nil {
+		return
+	}
 	s := pl.of
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	if s.held[pl] {
+	if pl.freed = true; s.held[pl] {
 		delete(s.held, pl)
 		s.holder.Free(pl.Key)
 		s.report(nil)
@@ -267,7 +280,7 @@ func (s *places) noteReply(reply any) {
 // any place was held.
 func (s *places) inspect() bool {
 	s.mu.Lock()
-	held := slices.Collect(maps.Keys(s.held))
+	held := slices.DeleteFunc(slices.Collect(maps.Keys(s.held)), func(pl *place) bool { return pl.attempt == nil })
 	s.mu.Unlock()
 	for _, pl := range held {
 		if p, ran := pl.attempt, time.Since(pl.start); p.Interrupted() && p.stashed.Load() {
@@ -332,10 +345,13 @@ func (s *places) ask(ctx context.Context, pending []*place, viaLeader bool) erro
 	}
 	var started []string
 	for i, pl := range pending {
-		if pl.start = time.Now().Add(grants[i].Wait); grants[i].OK {
-			s.held[pl], s.started, started = true, laterOf(s.started, pl.start), append(started, pl.ID)
-		} else {
+		switch pl.start = time.Now().Add(grants[i].Wait); {
+		case !grants[i].OK:
 			s.refused, pl.err = time.Now(), errNoRoom
+		case pl.freed:
+			s.holder.Free(pl.Key)
+		default:
+			s.held[pl], s.started, started = true, laterOf(s.started, pl.start), append(started, pl.ID)
 		}
 	}
 	if leaderKnows := viaLeader || leader == nil; !leaderKnows || len(started) < len(pending) { // a report may have counted a refused claim

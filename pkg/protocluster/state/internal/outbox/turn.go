@@ -32,7 +32,11 @@ func (in *Inbox) claim(ctx actor.Context, p *Attempt) bool {
 		return false
 	}
 	defer ctx.System().Internal(bridge.Key{}).Yield(ctx)()
-	place, err := m.places.claim(p)
+	place := p.claim
+	if p.claim = nil; place == nil {
+		place = m.places.claim(p.ID, p.To.Identity, p.invited)
+	}
+	err := place.await(p)
 	if p.answer.NoRoom = errors.Is(err, errNoRoom); err != nil {
 		return false
 	}
@@ -128,10 +132,12 @@ func (in *Inbox) takeTurn(ctx actor.Context, turn *statepb.Look) {
 		refuse(true)
 		return
 	}
+	claim := in.claimEarly(turn)
 	h, err := in.findHold(turn.GetTurnOf())
 	in.guard.Distrust()
 	gone := h.Queued.IsZero() || h.Wake.UnixMilli() != turn.GetWakeMs() || slices.Contains(in.actor.Consumed(), h.ID)
 	if gone || in.unfinished[OriginalID(h.ID)] != nil {
+		claim.free()
 		refuse(err != nil || !gone)
 		return
 	}
@@ -140,12 +146,24 @@ func (in *Inbox) takeTurn(ctx actor.Context, turn *statepb.Look) {
 	r.Queued, r.Crashes = h.Queued, h.Crashes
 	p.call = decode(decode(r).AfterPause(time.UnixMilli(turn.GetResumedMs())))
 	p.invited, p.dispatcher, p.answer, p.blocks = true, ctx.Sender(), dispatch.Answer{Unused: true, Stays: true}, !p.Delayed
+	p.claim = claim
 	in.watch(p)
 	if ctx.HandleNext([]actor.Envelope{envelope}); p.reply.Completed() { // the mailbox is full
 		in.endAttempt(p)
 		return
 	}
 	in.queue = append([]*Attempt{p}, in.queue...)
+}
+
+// claimEarly begins the claim for a turn, so that its write overlaps the read of the call. It returns nil if the method has a rate,
+// because a call that turns out to be gone would use up a start.
+func (in *Inbox) claimEarly(turn *statepb.Look) *place {
+	if limit, limited := in.kind.limits[turn.GetMethod()]; limited && limit.PerSecond == 0 {
+		if m := in.kind.methodOn(in.client.Node(), turn.GetMethod()); m != nil {
+			return m.places.claim(turn.GetTurnOf(), in.client.ID().Identity, true)
+		}
+	}
+	return nil
 }
 
 func answerTurn(system *actor.System, dispatcher *actor.PID, a dispatch.Answer) {
@@ -187,6 +205,7 @@ func (in *Inbox) endAttempt(p *Attempt) {
 		return
 	}
 	delete(in.watched, p.ID)
+	p.claim.free()
 	if p.place != nil {
 		p.place.end(p.answer.Stays)
 		p.place = nil

@@ -111,6 +111,58 @@ func (x *Balance) GetCents() int64 {
 	return 0
 }
 
+type Payment struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	To            string                 `protobuf:"bytes,1,opt,name=to,proto3" json:"to,omitempty"`
+	Cents         int64                  `protobuf:"varint,2,opt,name=cents,proto3" json:"cents,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *Payment) Reset() {
+	*x = Payment{}
+	mi := &file_accountpb_account_proto_msgTypes[2]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *Payment) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*Payment) ProtoMessage() {}
+
+func (x *Payment) ProtoReflect() protoreflect.Message {
+	mi := &file_accountpb_account_proto_msgTypes[2]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use Payment.ProtoReflect.Descriptor instead.
+func (*Payment) Descriptor() ([]byte, []int) {
+	return file_accountpb_account_proto_rawDescGZIP(), []int{2}
+}
+
+func (x *Payment) GetTo() string {
+	if x != nil {
+		return x.To
+	}
+	return ""
+}
+
+func (x *Payment) GetCents() int64 {
+	if x != nil {
+		return x.Cents
+	}
+	return 0
+}
+
 var File_accountpb_account_proto protoreflect.FileDescriptor
 
 const file_accountpb_account_proto_rawDesc = "" +
@@ -119,7 +171,14 @@ const file_accountpb_account_proto_rawDesc = "" +
 	"\x06Amount\x12\x14\n" +
 	"\x05cents\x18\x01 \x01(\x03R\x05cents\"\x1f\n" +
 	"\aBalance\x12\x14\n" +
-	"\x05cents\x18\x01 \x01(\x03R\x05centsBUZSgithub.com/protocluster/workshop/benchmarks/internal/service/internal/gen/accountpbb\x06proto3"
+	"\x05cents\x18\x01 \x01(\x03R\x05cents\"/\n" +
+	"\aPayment\x12\x0e\n" +
+	"\x02to\x18\x01 \x01(\tR\x02to\x12\x14\n" +
+	"\x05cents\x18\x02 \x01(\x03R\x05cents2\xfe\x01\n" +
+	"\aAccount\x12O\n" +
+	"\x03Pay\x12#.protocluster.bench.account.Payment\x1a#.protocluster.bench.account.Balance\x12Q\n" +
+	"\x06Credit\x12\".protocluster.bench.account.Amount\x1a#.protocluster.bench.account.Balance\x12O\n" +
+	"\x04Read\x12\".protocluster.bench.account.Amount\x1a#.protocluster.bench.account.BalanceBUZSgithub.com/protocluster/workshop/benchmarks/internal/service/internal/gen/accountpbb\x06proto3"
 
 var (
 	file_accountpb_account_proto_rawDescOnce sync.Once
@@ -133,14 +192,21 @@ func file_accountpb_account_proto_rawDescGZIP() []byte {
 	return file_accountpb_account_proto_rawDescData
 }
 
-var file_accountpb_account_proto_msgTypes = make([]protoimpl.MessageInfo, 2)
+var file_accountpb_account_proto_msgTypes = make([]protoimpl.MessageInfo, 3)
 var file_accountpb_account_proto_goTypes = []any{
 	(*Amount)(nil),  // 0: protocluster.bench.account.Amount
 	(*Balance)(nil), // 1: protocluster.bench.account.Balance
+	(*Payment)(nil), // 2: protocluster.bench.account.Payment
 }
 var file_accountpb_account_proto_depIdxs = []int32{
-	0, // [0:0] is the sub-list for method output_type
-	0, // [0:0] is the sub-list for method input_type
+	2, // 0: protocluster.bench.account.Account.Pay:input_type -> protocluster.bench.account.Payment
+	0, // 1: protocluster.bench.account.Account.Credit:input_type -> protocluster.bench.account.Amount
+	0, // 2: protocluster.bench.account.Account.Read:input_type -> protocluster.bench.account.Amount
+	1, // 3: protocluster.bench.account.Account.Pay:output_type -> protocluster.bench.account.Balance
+	1, // 4: protocluster.bench.account.Account.Credit:output_type -> protocluster.bench.account.Balance
+	1, // 5: protocluster.bench.account.Account.Read:output_type -> protocluster.bench.account.Balance
+	3, // [3:6] is the sub-list for method output_type
+	0, // [0:3] is the sub-list for method input_type
 	0, // [0:0] is the sub-list for extension type_name
 	0, // [0:0] is the sub-list for extension extendee
 	0, // [0:0] is the sub-list for field type_name
@@ -157,9 +223,9 @@ func file_accountpb_account_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_accountpb_account_proto_rawDesc), len(file_accountpb_account_proto_rawDesc)),
 			NumEnums:      0,
-			NumMessages:   2,
+			NumMessages:   3,
 			NumExtensions: 0,
-			NumServices:   0,
+			NumServices:   1,
 		},
 		GoTypes:           file_accountpb_account_proto_goTypes,
 		DependencyIndexes: file_accountpb_account_proto_depIdxs,
