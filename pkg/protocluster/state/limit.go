@@ -27,8 +27,8 @@ type Limit struct {
 // keeps its place, and one that fails joins the back. The calls of a grain that is busy or cannot start are passed over. Only the later
 // undelayed calls of the same sender to the same grain wait behind one.
 //
-// Each attempt claims its place in the store, so a strict kind never exceeds the limit, unless work ignores the cancellation of its
-// context. An eventual kind can exceed it while the members disagree on the view. A call may begin a little after its claim, and a
+// Each attempt claims its place in the store, so a strict kind never exceeds the limit, unless work outlasts the cancellation of its
+// context by ten seconds, or outlasts its member's lease. An eventual kind can exceed it while the members disagree on the view. A call may begin a little after its claim, and a
 // change of leader can advance the calls by the difference between two members' clocks, so leave a margin below a provider's rate.
 func WithLimit(l Limit, method string) cluster.KindOption {
 	const minRate, maxRate = 1e-6, 1e6

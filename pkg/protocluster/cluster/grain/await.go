@@ -47,15 +47,14 @@ func Await[V any, R proto.Message](
 	ctx Context, work func(ctx context.Context) (V, error), then func(value V, err error) (R, error),
 ) (R, error) {
 	var none R
-	var abandoned context.Context
-	class := grains.NotRetried
+	var call grains.Awaiting
 	if steps, ok := ctx.Value(grains.StateKey{}).(grains.Steps); ok {
 		var err error
-		if abandoned, class, err = steps.Await(ctx); err != nil {
+		if call, err = steps.Await(ctx); err != nil {
 			return none, err
 		}
 	}
-	actor.Reenter(ctx.Context, workOf(class, abandoned, work), func(value V, err error) {
+	actor.Reenter(ctx.Context, workOf(call, work), func(value V, err error) {
 		reply, err := then(value, err)
 		if err != nil {
 			respond(ctx.Context, nil, err)
@@ -63,24 +62,28 @@ func Await[V any, R proto.Message](
 		}
 		respond(ctx.Context, copyOf(orEmpty(reply)), nil)
 	})
-	allowInterrupt(ctx, class)
+	allowInterrupt(ctx, call.Class)
 	return none, ErrLater
 }
 
-// workOf returns the work to run for a call of the given class. If the call can run again, its context is also canceled once
-// abandoned is done, so that it doesn't run beside its own retry. A deferred call only waits for that.
-func workOf[V any](class grains.Await, abandoned context.Context, work func(context.Context) (V, error)) func(context.Context) (V, error) {
-	if class == grains.NotRetried {
+// workOf returns the work to run for call. If that can run again, its context is also canceled once
+// it is abandoned, so that it doesn't run beside its own retry. A deferred call only waits for that.
+func workOf[V any](call grains.Awaiting, work func(context.Context) (V, error)) func(context.Context) (V, error) {
+	if call.Class == grains.NotRetried {
 		return work
 	}
 	return func(ctx context.Context) (none V, _ error) {
-		if class == grains.Deferred {
-			<-abandoned.Done()
-			return none, abandoned.Err()
+		if call.Class == grains.Deferred {
+			<-call.Abandoned.Done()
+			return none, call.Abandoned.Err()
+		}
+		if call.Working != nil {
+			call.Working(1)
+			defer call.Working(-1)
 		}
 		ctx, cancel := context.WithCancel(ctx)
 		defer cancel()
-		defer context.AfterFunc(abandoned, cancel)()
+		defer context.AfterFunc(call.Abandoned, cancel)()
 		return work(ctx)
 	}
 }

@@ -13,8 +13,12 @@ import (
 	"github.com/protocluster/workshop/pkg/protocluster/internal/inspect"
 )
 
-// maxGroups is the number of groups that a census names for each method.
-const maxGroups = 5
+const (
+	// maxGroups is the number of groups that a census names for each method.
+	maxGroups = 5
+	// minInSample is the number of calls that a group must have in a sample. Among many small groups, some have a few by chance.
+	minInSample = 20
+)
 
 // A waiter is a waiting call, which stands for a number of them.
 type waiter struct {
@@ -52,7 +56,7 @@ func (r Report) largestGroups(ctx context.Context, node *cluster.Cluster, w *ins
 	}
 	var groups []inspect.Group
 	for name, sum := range sums {
-		if !w.Estimated || seen[name] >= minSampled {
+		if !w.Estimated || seen[name] >= minInSample {
 			groups = append(groups, inspect.Group{Name: name, Waiting: int(math.Round(sum))})
 		}
 	}

@@ -1,6 +1,9 @@
 package grains
 
-import "time"
+import (
+	"context"
+	"time"
+)
 
 // An Await is a class of calls of grain.Await. A move gives up on the classes in this order, apart from the first.
 type Await uint8
@@ -12,6 +15,15 @@ const (
 	Durable                 // a posted or scheduled call, which has had the time of a stay
 	Requested               // a request that its caller retries
 )
+
+// An Awaiting describes one call of grain.Await. The zero value is of the class NotRetried.
+type Awaiting struct {
+	Class Await
+	// Abandoned is done once it is certain that the continuation won't run. It is nil for NotRetried.
+	Abandoned context.Context //nolint:containedctx // it is only a signal
+	// Working, unless it is nil, must be called with 1 before the work runs, and with -1 once that has returned.
+	Working func(delta int)
+}
 
 // A SlowCall is a posted or scheduled call that has called grain.Await and has not ended.
 type SlowCall struct {

@@ -72,10 +72,8 @@ type Steps interface {
 	// RunHandler calls handle, which runs the handler on message for an incoming filter. If an error would discard the
 	// handler's changes, RunHandler discards them unless handle returns true.
 	RunHandler(ctx context.Context, message any, handle func() (ok bool))
-	// Await records that the current step leaves all its changes to a continuation, and fails it if it has made any. If the
-	// call is retried when its continuation doesn't run, abandoned is done once that is certain. Otherwise it is nil,
-	// and class is NotRetried.
-	Await(ctx context.Context) (abandoned context.Context, class Await, err error)
+	// Await records that the current step leaves all its changes to a continuation, and fails it if it has made any.
+	Await(ctx context.Context) (Awaiting, error)
 }
 
 // SkipReply calls [Steps.SkipReply] if the actor of ctx has persistent state.

@@ -180,9 +180,10 @@ type Look struct {
 	Piggyback *Piggyback `protobuf:"bytes,3,opt,name=piggyback,proto3" json:"piggyback,omitempty"`
 	// The senders whose messages may have become deliverable. If there are none, and no piggyback, any sender's may have.
 	Senders       []*Sender `protobuf:"bytes,4,rep,name=senders,proto3" json:"senders,omitempty"`
-	ResumedMs     int64     `protobuf:"varint,6,opt,name=resumed_ms,json=resumedMs,proto3" json:"resumed_ms,omitempty"` // when the last pause of the turn's method ended, in Unix time
-	Repeat        bool      `protobuf:"varint,8,opt,name=repeat,proto3" json:"repeat,omitempty"`                        // it repeats a nudge that was lost
-	Method        string    `protobuf:"bytes,9,opt,name=method,proto3" json:"method,omitempty"`                         // of the turn's message, so that the actor can claim a place while it reads that
+	ResumedMs     int64     `protobuf:"varint,6,opt,name=resumed_ms,json=resumedMs,proto3" json:"resumed_ms,omitempty"`    // when the last pause of the turn's method ended, in Unix time
+	Repeat        bool      `protobuf:"varint,8,opt,name=repeat,proto3" json:"repeat,omitempty"`                           // it repeats a nudge that was lost
+	Method        string    `protobuf:"bytes,9,opt,name=method,proto3" json:"method,omitempty"`                            // of the turn's message, so that the actor can claim a place while it reads that
+	FollowedBy    []string  `protobuf:"bytes,10,rep,name=followed_by,json=followedBy,proto3" json:"followed_by,omitempty"` // the IDs of the turns that follow at once, whose places the actor can claim in the same write
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -264,6 +265,13 @@ func (x *Look) GetMethod() string {
 		return x.Method
 	}
 	return ""
+}
+
+func (x *Look) GetFollowedBy() []string {
+	if x != nil {
+		return x.FollowedBy
+	}
+	return nil
 }
 
 // Sender is an identity that has posted a message.
@@ -1136,7 +1144,7 @@ const file_statepb_state_proto_rawDesc = "" +
 	"turnUnused\x12!\n" +
 	"\fstays_queued\x18\x02 \x01(\bR\vstaysQueued\x12\x17\n" +
 	"\ano_room\x18\x03 \x01(\bR\x06noRoom\x12\x1b\n" +
-	"\thas_place\x18\x04 \x01(\bR\bhasPlace\"\x86\x02\n" +
+	"\thas_place\x18\x04 \x01(\bR\bhasPlace\"\xa7\x02\n" +
 	"\x04Look\x12\x17\n" +
 	"\aturn_of\x18\x01 \x01(\tR\x06turnOf\x12\x17\n" +
 	"\awake_ms\x18\x02 \x01(\x03R\x06wakeMs\x12;\n" +
@@ -1145,7 +1153,10 @@ const file_statepb_state_proto_rawDesc = "" +
 	"\n" +
 	"resumed_ms\x18\x06 \x01(\x03R\tresumedMs\x12\x16\n" +
 	"\x06repeat\x18\b \x01(\bR\x06repeat\x12\x16\n" +
-	"\x06method\x18\t \x01(\tR\x06methodJ\x04\b\x05\x10\x06J\x04\b\a\x10\b\"8\n" +
+	"\x06method\x18\t \x01(\tR\x06method\x12\x1f\n" +
+	"\vfollowed_by\x18\n" +
+	" \x03(\tR\n" +
+	"followedByJ\x04\b\x05\x10\x06J\x04\b\a\x10\b\"8\n" +
 	"\x06Sender\x12\x12\n" +
 	"\x04kind\x18\x01 \x01(\tR\x04kind\x12\x1a\n" +
 	"\bidentity\x18\x02 \x01(\tR\bidentity\"\x80\x02\n" +

@@ -33,7 +33,6 @@ type Attempt struct {
 	read       time.Time       // when its row was read
 	inherited  bool            // it was read before any attempt of this activation had ended
 	invited    bool            // the dispatcher has offered it a turn
-	claim      *place          // made while its row was being read, and not awaited yet
 	place      *place          // nil unless it holds one
 	unqueued   time.Time       // when it got a place without joining the queue, or zero
 	dispatcher *actor.PID      // waits for the end of this attempt

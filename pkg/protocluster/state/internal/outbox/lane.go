@@ -129,8 +129,9 @@ func (l *lane) run(ctx context.Context) {
 		case dispatch.Read:
 			l.read(ctx, machine, a)
 		case dispatch.Invite:
-			resumed := record.Resumed
-			requests.Go(func() { l.invite(ctx, a.Call, resumed) })
+			for i, turn := range l.turnsOf(a, record.Resumed) {
+				requests.Go(func() { l.invite(ctx, a.Calls[i], turn) })
+			}
 		case dispatch.Probe:
 			requests.Go(func() { l.probe(ctx, a.Call) })
 		case dispatch.Release:
@@ -239,10 +240,19 @@ func (l *lane) request(ctx context.Context, c dispatch.Call, look *statepb.Look,
 	return cluster.Request[*statepb.Done](ctx, l.node, l.receiverOf(c), look, opts...)
 }
 
-// invite asks the receiver to attempt a call, and reports the result once that has ended or the receiver cannot be
-// reached. The last pause of the method has ended at resumed.
-func (l *lane) invite(ctx context.Context, c dispatch.Call, resumed time.Time) {
-	turn := &statepb.Look{TurnOf: c.ID, Method: l.name, WakeMs: c.Wake.UnixMilli(), ResumedMs: max(resumed.UnixMilli(), 0)}
+// turnsOf returns a message for each call of a. The last pause of the method has ended at resumed.
+func (l *lane) turnsOf(a dispatch.Invite, resumed time.Time) (turns []*statepb.Look) {
+	for i, c := range a.Calls {
+		turns = append(turns, &statepb.Look{TurnOf: c.ID, Method: l.name, WakeMs: c.Wake.UnixMilli(), ResumedMs: max(resumed.UnixMilli(), 0)})
+		if i > 0 {
+			turns[0].FollowedBy = append(turns[0].FollowedBy, c.ID)
+		}
+	}
+	return turns
+}
+
+// invite asks the receiver to attempt a call, and reports the result once that has ended or the receiver cannot be reached.
+func (l *lane) invite(ctx context.Context, c dispatch.Call, turn *statepb.Look) {
 	done, err := l.request(ctx, c, turn)
 	// Only the first answer can show that the turn was unused. A repeat gets the same answer if the attempt has ended meanwhile.
 	unused := done.GetTurnUnused() || errors.Is(err, actor.ErrNotDelivered)

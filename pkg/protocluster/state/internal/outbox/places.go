@@ -6,10 +6,10 @@ import (
 	"maps"
 	"slices"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"github.com/protocluster/workshop/pkg/protocluster/actor"
-	"github.com/protocluster/workshop/pkg/protocluster/internal/base/background"
 	"github.com/protocluster/workshop/pkg/protocluster/internal/base/bridge"
 	"github.com/protocluster/workshop/pkg/protocluster/internal/base/logs"
 	"github.com/protocluster/workshop/pkg/protocluster/internal/gen/statepb"
@@ -19,18 +19,16 @@ import (
 )
 
 const (
-	// windDown is how long an interrupted attempt keeps its place, so that any canceled work can return.
-	windDown = 100 * time.Millisecond
 	// leaderTimeout is how long the leader has to acknowledge an update. If it takes longer, the member writes the ledger itself.
 	leaderTimeout = 250 * time.Millisecond
 	// A member repeats its count every minSync, which repairs any lost update. While it holds nothing, that interval doubles up to maxSync.
 	minSync, maxSync = time.Second, 30 * time.Second
-	// refusedFor is how long after a refusal a member queues its calls without asking, which spares each call of a backlog a claim.
-	refusedFor = 100 * time.Millisecond
+	// slowLeaderTimeout is how long a member waits for a slow leader, once it has failed to write the ledger itself.
+	slowLeaderTimeout = 3 * time.Second
 )
 
 var (
-	errNoRoom     = errors.New("state: the limit has no room")
+	errUnsettled  = errors.New("state: the claim for a place has no result")
 	errSlowLeader = errors.New("state: the leader has not answered in time")
 )
 
@@ -41,13 +39,14 @@ type places struct {
 	wake    chan struct{} // signals that claims is not empty
 	moved   chan struct{} // signals that the view has changed
 	overdue logs.Throttle
+	awaited atomic.Bool // an attempt has ended a step and been unfinished
 
 	mu      sync.Mutex // also held while sending an update, so that they arrive in order
 	holder  dispatch.Holder
-	held    map[*place]bool // invariant: holder counts exactly these
-	claims  []*place        // for the next update
+	held    map[*place]bool   // invariant: holder counts exactly these
+	claims  []*place          // for the next update
+	ahead   map[string]*place // the claims that no attempt has taken yet, by ID
 	link    link
-	awaited bool          // an attempt has ended a step and been unfinished
 	refused time.Time     // when a claim was last refused
 	started time.Time     // the last start on any member, as far as this one knows
 	takes   time.Duration // the mean of about the last eight attempts that were not interrupted
@@ -62,93 +61,9 @@ const (
 	legacy             // it knows of no ledger, as in release v0.7.0
 )
 
-// A place is the claim of an attempt, and then its place in the limit.
-type place struct {
-	dispatch.Claim
-
-	of      *places
-	attempt *Attempt      // nil until it awaits the result; guarded by places.mu
-	freed   bool          // likewise guarded; a grant that arrives afterward is given up at once
-	decided chan struct{} // closed once the next fields are set
-	start   time.Time
-	err     error
-}
-
 func newPlaces(m *method) *places {
-	return &places{method: m, wake: make(chan struct{}, 1), moved: make(chan struct{}, 1), held: make(map[*place]bool)}
-}
-
-// claim claims a place for the call with the given ID and receiver. It doesn't block. The result must be freed, unless await fails.
-func (s *places) claim(id, receiver string, invited bool) *place {
-	pl := &place{Claim: dispatch.Claim{ID: id, Invited: invited}, of: s, decided: make(chan struct{})}
-	if s.groupOf != nil {
-		pl.Key = s.limit.CountAs(s.groupOf(receiver))
-	}
-	s.mu.Lock()
-	defer s.mu.Unlock()
-	if !invited && time.Since(s.refused) < refusedFor {
-		pl.err = errNoRoom
-		close(pl.decided)
-		return pl
-	}
-	s.claims = append(s.claims, pl)
-	signal(s.wake)
-	return pl
-}
-
-// await returns once the claim is decided. The error is errNoRoom if p has to wait for a turn.
-func (pl *place) await(p *Attempt) error {
-	pl.of.mu.Lock()
-	pl.attempt = p
-	pl.of.mu.Unlock()
-	select {
-	case <-pl.decided:
-		return pl.err
-	case <-pl.of.stopped:
-		return actor.ErrStopped
-	}
-}
-
-// free gives up the place or the claim, unless that has been done or pl is nil. Any goroutine may call it.
-func (pl *place) free() {
-	if pl == nil {
-		return
-	}
-	s := pl.of
-	s.mu.Lock()
-	defer s.mu.Unlock()
-	if pl.freed = true; s.held[pl] {
-		delete(s.held, pl)
-		s.holder.Free(pl.Key)
-		s.report(nil)
-	}
-}
-
-// end gives up the place of an attempt that has ended.
-func (pl *place) end(interrupted bool) {
-	if interrupted {
-		time.AfterFunc(windDown, pl.free)
-		return
-	}
-	s, took := pl.of, time.Since(pl.start)
-	s.mu.Lock()
-	if s.takes == 0 {
-		s.takes = took
-	}
-	s.takes += (took - s.takes) / 8
-	s.mu.Unlock()
-	pl.free()
-}
-
-// awaits records that the attempt has ended a step and is unfinished.
-func (pl *place) awaits() {
-	s := pl.of
-	s.mu.Lock()
-	defer s.mu.Unlock()
-	if !s.awaited {
-		s.awaited = true
-		s.report(nil)
-	}
+	return &places{method: m, wake: make(chan struct{}, 1), moved: make(chan struct{}, 1), held: make(map[*place]bool),
+		ahead: make(map[string]*place)}
 }
 
 // confirm tells the lane that a call which it has invited again needs no room.
@@ -194,7 +109,7 @@ func (s *places) notice(u dispatch.Update, started []string) notice {
 			started = append(started, c.ID)
 		}
 	}
-	return notice{Update: u, started: started, awaits: s.awaited}
+	return notice{Update: u, started: started, awaits: s.awaited.Load()}
 }
 
 // report tells the leader what this member holds, including the calls with the given IDs. The caller must hold s.mu.
@@ -294,18 +209,40 @@ func (s *places) inspect() bool {
 	return len(held) > 0
 }
 
-// decide decides the claims that have been made. It asks the leader first, and then writes the ledger itself.
+// currentLink returns what the member knows of the leader.
+func (s *places) currentLink() link {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	return s.link
+}
+
+// A route is a way to get an update into the ledger.
+type route uint8
+
+const (
+	viaPromptLeader route = iota // the member gives up as soon as the leader is slow
+	viaOwnScribe
+	viaSlowLeader // the leader writes so often that the member's own writes keep coming second
+)
+
+// decide decides the claims that have been made. It tries the routes in order.
 func (s *places) decide(ctx context.Context) {
 	s.mu.Lock()
-	pending, viaLeader := s.claims, s.link == prompt
+	pending, first := s.claims, viaOwnScribe
 	s.claims = nil
+	if s.link == prompt {
+		first = viaPromptLeader
+	}
 	s.mu.Unlock()
 	if len(pending) == 0 {
 		return
 	}
-	err := s.ask(ctx, pending, viaLeader)
-	for tries := 1; err != nil && tries < 3 && (tries == 1 || errors.Is(err, errOutdated)); tries++ {
-		err = s.ask(ctx, pending, false)
+	err := s.ask(ctx, pending, first)
+	for tries := 1; tries < 3 && err != nil && !errors.Is(err, errLeaveToLeader) && (tries == 1 || errors.Is(err, errOutdated)); tries++ {
+		err = s.ask(ctx, pending, viaOwnScribe)
+	}
+	if errors.Is(err, errLeaveToLeader) {
+		err = s.ask(ctx, pending, viaSlowLeader)
 	}
 	for _, pl := range pending {
 		if err != nil {
@@ -313,10 +250,11 @@ func (s *places) decide(ctx context.Context) {
 		}
 		close(pl.decided)
 	}
+	time.AfterFunc(aheadFor, func() { s.expire(pending) })
 }
 
 // ask sends one update with the given claims. Unless it fails, it sets the result of each.
-func (s *places) ask(ctx context.Context, pending []*place, viaLeader bool) error {
+func (s *places) ask(ctx context.Context, pending []*place, via route) error {
 	claims := make([]dispatch.Claim, len(pending))
 	for i, pl := range pending {
 		claims[i] = pl.Claim
@@ -324,9 +262,13 @@ func (s *places) ask(ctx context.Context, pending []*place, viaLeader bool) erro
 	s.mu.Lock()
 	n, leader := s.notice(s.holder.Ask(claims), nil), s.remoteLeader()
 	var reply *actor.Future
-	if viaLeader = viaLeader && leader != nil; viaLeader {
+	viaLeader := via != viaOwnScribe && leader != nil
+	switch {
+	case viaLeader && via == viaSlowLeader:
+		reply = s.node.System().RequestFuture(leader, n.message(s.name), slowLeaderTimeout)
+	case viaLeader:
 		reply = s.node.System().RequestFuture(leader, n.message(s.name), 2*storecall.Timeout)
-	} else {
+	default:
 		reply = s.node.System().NewFuture(0)
 		s.scribe.submit(n, func(grants []dispatch.Grant, err error) {
 			if err != nil {
@@ -337,7 +279,7 @@ func (s *places) ask(ctx context.Context, pending []*place, viaLeader bool) erro
 		})
 	}
 	s.mu.Unlock()
-	grants, err := s.awaitGrants(ctx, reply, viaLeader)
+	grants, err := s.awaitGrants(ctx, reply, viaLeader && via == viaPromptLeader)
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	if !s.holder.Settle(n.Serial, grants) {
@@ -360,11 +302,10 @@ func (s *places) ask(ctx context.Context, pending []*place, viaLeader bool) erro
 	return nil
 }
 
-var errUnsettled = errors.New("state: the claim for a place has no result")
-
-// awaitGrants waits for the reply to an update. It gives up on a leader that stops acknowledging others, but not on a slow store.
-func (s *places) awaitGrants(ctx context.Context, reply *actor.Future, viaLeader bool) ([]dispatch.Grant, error) {
-	for viaLeader && !awaitFor(ctx, reply, leaderTimeout) && ctx.Err() == nil {
+// awaitGrants waits for the reply to an update. If impatient is set, it gives up on a leader that stops acknowledging other
+// updates, but not on a slow store.
+func (s *places) awaitGrants(ctx context.Context, reply *actor.Future, impatient bool) ([]dispatch.Grant, error) {
+	for impatient && !awaitFor(ctx, reply, leaderTimeout) && ctx.Err() == nil {
 		if acknowledged := s.sync(); acknowledged == nil {
 			return nil, errSlowLeader
 		} else if _, err := acknowledged.Wait(ctx); err != nil && !reply.Completed() {
@@ -387,12 +328,4 @@ func awaitFor(ctx context.Context, f *actor.Future, d time.Duration) bool {
 	case <-ctx.Done():
 	}
 	return f.Completed()
-}
-
-// sleepUntilStart waits until the call may start. It returns false if ctx is done by then.
-func (pl *place) sleepUntilStart(ctx context.Context) bool {
-	if wait := time.Until(pl.start); wait > 0 {
-		background.Sleep(ctx, wait)
-	}
-	return ctx.Err() == nil
 }

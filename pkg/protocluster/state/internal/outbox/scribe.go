@@ -23,11 +23,16 @@ import (
 const (
 	// freshFor is how long a scribe trusts its copy of the ledger for a decision that writes nothing. A write checks the version.
 	freshFor = refreshEvery / 2
+	// After maxConflicts in a row, a scribe leaves its write to the leader, if that can make it.
+	maxConflicts = 3
 	// After maxRejections in a row, a store is taken to reject the library's own kind. A scribe tries it again after rejectedFor.
 	maxRejections, rejectedFor = 3, 10 * time.Second
 )
 
-var errOutdated = errors.New("state: a later update of the limit's ledger has overtaken the claim")
+var (
+	errOutdated      = errors.New("state: a later update of the limit's ledger has overtaken the claim")
+	errLeaveToLeader = errors.New("state: only the leader can write the limit's ledger at present")
+)
 
 // A scribe applies updates to the stored ledger of a method. It makes one write at a time, each for all that have arrived meanwhile.
 // Any number of scribes may write one ledger.
@@ -160,13 +165,21 @@ func (s *scribe) publish(orders []order, grants [][]dispatch.Grant) {
 
 // write applies orders to the stored ledger, and returns the grants for each. It starts over if another scribe has come first.
 func (s *scribe) write(ctx context.Context, orders []order) (grants [][]dispatch.Grant, err error) {
-	for deadline := time.Now().Add(storecall.Timeout); ; {
+	deadline := time.Now().Add(storecall.Timeout)
+	for conflicts := 0; ; {
 		began := time.Now()
+		// A ledger in memory knows of the other members only if it is the leader's.
+		if cannot := conflicts >= maxConflicts || began.Before(s.unstored); cannot && !s.leads() && s.places.currentLink() != legacy {
+			return nil, errLeaveToLeader
+		}
 		grants, err = s.try(ctx, orders)
 		if err == nil {
 			return grants, nil
 		}
 		s.checked = time.Time{}
+		if errors.Is(err, driver.ErrStale) {
+			conflicts++
+		}
 		again := errors.Is(err, driver.ErrStale) || s.mayBeRejected(ctx, err)
 		if !again || time.Now().After(deadline) || !background.Sleep(ctx, rand.N(time.Since(began)+1)) {
 			return nil, err
@@ -211,7 +224,7 @@ func (s *scribe) apply(orders []order, inMemory bool) (next dispatch.Ledger, gra
 	if freed > 0 {
 		s.freed, s.freedAt = freed, time.Now()
 	}
-	if inMemory && !s.leads() { // only the leader's ledger knows of the other members
+	if inMemory && !s.leads() { // only the invitations of that old leader keep the limit
 		next.Waiting = true
 	}
 	for i, o := range orders {

@@ -1,7 +1,6 @@
 package outbox
 
 import (
-	"errors"
 	"slices"
 	"time"
 
@@ -18,11 +17,35 @@ import (
 // goFirst reports whether p has got a place without joining its method's queue. One that was read a while ago may have been dropped
 // since, so it joins the queue, where its row is read again before it runs.
 func (in *Inbox) goFirst(ctx actor.Context, p *Attempt) bool {
-	if !p.call.Row().Queued.IsZero() || time.Since(p.read) > maxPiggybackAge || !in.actor.Flush() || !in.claim(ctx, p) {
+	if !p.call.Row().Queued.IsZero() || time.Since(p.read) > maxPiggybackAge || !in.actor.Flush() {
+		return false
+	}
+	if m := in.kind.methodOn(in.client.Node(), p.Method); m != nil && m.places.awaited.Load() && m.limit.PerSecond == 0 {
+		m.places.claimAhead(p.To.Identity, false, in.runOf(p)...)
+	}
+	if !in.claim(ctx, p) {
 		return false
 	}
 	p.unqueued = p.place.start
 	return true
+}
+
+// runOf returns the IDs of p and of the new calls of its method that directly follow it in the mailbox, and can run beside it.
+func (in *Inbox) runOf(p *Attempt) []string {
+	run := []*Attempt{p}
+	for _, next := range in.queue {
+		if next.Method != p.Method || next.Attempts > 0 {
+			break
+		}
+		if !slices.ContainsFunc(run, func(earlier *Attempt) bool { return earlier.precedes(&next.Message) }) {
+			run = append(run, next)
+		}
+	}
+	ids := make([]string, len(run))
+	for i, a := range run {
+		ids[i] = a.ID
+	}
+	return ids
 }
 
 // claim reports whether p has got a place in its method's limit. If so, it keeps it until endAttempt.
@@ -32,12 +55,9 @@ func (in *Inbox) claim(ctx actor.Context, p *Attempt) bool {
 		return false
 	}
 	defer ctx.System().Internal(bridge.Key{}).Yield(ctx)()
-	place := p.claim
-	if p.claim = nil; place == nil {
-		place = m.places.claim(p.ID, p.To.Identity, p.invited)
-	}
-	err := place.await(p)
-	if p.answer.NoRoom = errors.Is(err, errNoRoom); err != nil {
+	place, err := m.places.claim(p)
+	if err != nil {
+		p.answer.NoRoom = true // even if the store has failed, that is no fault of the receiver
 		return false
 	}
 	if !place.sleepUntilStart(ctx) { // the member may have lost its lease, and with it the place
@@ -54,6 +74,15 @@ func (in *Inbox) claim(ctx actor.Context, p *Attempt) bool {
 func (in *Inbox) free(p *Attempt) {
 	if p.place != nil {
 		p.place.free()
+		p.place = nil
+		in.places--
+	}
+}
+
+// vacate gives up the place of p, if it has one, because its handler has finished or been interrupted.
+func (in *Inbox) vacate(p *Attempt, interrupted bool) {
+	if p.place != nil {
+		p.place.end(interrupted)
 		p.place = nil
 		in.places--
 	}
@@ -132,12 +161,14 @@ func (in *Inbox) takeTurn(ctx actor.Context, turn *statepb.Look) {
 		refuse(true)
 		return
 	}
-	claim := in.claimEarly(turn)
+	m := in.claimEarly(turn)
 	h, err := in.findHold(turn.GetTurnOf())
 	in.guard.Distrust()
 	gone := h.Queued.IsZero() || h.Wake.UnixMilli() != turn.GetWakeMs() || slices.Contains(in.actor.Consumed(), h.ID)
 	if gone || in.unfinished[OriginalID(h.ID)] != nil {
-		claim.free()
+		if m != nil {
+			m.places.withdraw(turn.GetTurnOf())
+		}
 		refuse(err != nil || !gone)
 		return
 	}
@@ -146,7 +177,6 @@ func (in *Inbox) takeTurn(ctx actor.Context, turn *statepb.Look) {
 	r.Queued, r.Crashes = h.Queued, h.Crashes
 	p.call = decode(decode(r).AfterPause(time.UnixMilli(turn.GetResumedMs())))
 	p.invited, p.dispatcher, p.answer, p.blocks = true, ctx.Sender(), dispatch.Answer{Unused: true, Stays: true}, !p.Delayed
-	p.claim = claim
 	in.watch(p)
 	if ctx.HandleNext([]actor.Envelope{envelope}); p.reply.Completed() { // the mailbox is full
 		in.endAttempt(p)
@@ -155,15 +185,18 @@ func (in *Inbox) takeTurn(ctx actor.Context, turn *statepb.Look) {
 	in.queue = append([]*Attempt{p}, in.queue...)
 }
 
-// claimEarly begins the claim for a turn, so that its write overlaps the read of the call. It returns nil if the method has a rate,
-// because a call that turns out to be gone would use up a start.
-func (in *Inbox) claimEarly(turn *statepb.Look) *place {
-	if limit, limited := in.kind.limits[turn.GetMethod()]; limited && limit.PerSecond == 0 {
-		if m := in.kind.methodOn(in.client.Node(), turn.GetMethod()); m != nil {
-			return m.places.claim(turn.GetTurnOf(), in.client.ID().Identity, true)
-		}
+// claimEarly begins the claims for a turn and for those that follow it, and returns their method, or nil. It doesn't for a single turn
+// under a rate, because a call that turns out to be gone would use up a start.
+func (in *Inbox) claimEarly(turn *statepb.Look) *method {
+	if turn.GetMethod() == "" {
+		return nil
 	}
-	return nil
+	m := in.kind.methodOn(in.client.Node(), turn.GetMethod())
+	if m != nil && (m.limit.PerSecond == 0 || len(turn.GetFollowedBy()) > 0) {
+		ids := append([]string{turn.GetTurnOf()}, turn.GetFollowedBy()...)
+		m.places.claimAhead(in.client.ID().Identity, true, slices.DeleteFunc(ids, func(id string) bool { return in.watched[id] != nil })...)
+	}
+	return m
 }
 
 func answerTurn(system *actor.System, dispatcher *actor.PID, a dispatch.Answer) {
@@ -205,12 +238,7 @@ func (in *Inbox) endAttempt(p *Attempt) {
 		return
 	}
 	delete(in.watched, p.ID)
-	p.claim.free()
-	if p.place != nil {
-		p.place.end(p.answer.Stays)
-		p.place = nil
-		in.places--
-	}
+	in.vacate(p, p.answer.Stays)
 	if p.dispatcher != nil {
 		answerTurn(in.home.System(), p.dispatcher, p.answer)
 		p.dispatcher = nil

@@ -24,10 +24,10 @@ var errChangedInWork = errors.New("state: the state was changed between two call
 	"which runs in another goroutine; return the result from the work, and change the state in the continuation")
 
 // Await implements grains.Steps.
-func (k *Kind) Await(ctx context.Context) (abandoned context.Context, class grains.Await, _ error) {
+func (k *Kind) Await(ctx context.Context) (grains.Awaiting, error) {
 	s := currentStep(ctx)
 	if s == nil || k.manual { // a Manual kind saves nothing between the steps
-		return nil, grains.NotRetried, nil
+		return grains.Awaiting{}, nil
 	}
 	s.awaits = true
 	a := of(ctx)
@@ -38,20 +38,21 @@ func (k *Kind) Await(ctx context.Context) (abandoned context.Context, class grai
 	}
 	idempotent := s.arrival == commit.Request && k.readOnlyMethods[s.ctx.Method()] != nil
 	if s.retried = s.arrival.Durable() || s.arrival.HasKey() || idempotent; !s.retried || s.invalid != nil {
-		return nil, grains.NotRetried, s.invalid
+		return grains.Awaiting{}, s.invalid
 	}
 	if a.ended == nil {
 		a.ended, a.signalEnd = context.WithCancel(context.WithoutCancel(a.home))
 	}
+	call := grains.Awaiting{Class: grains.Deferred, Abandoned: a.ended}
 	switch {
 	case !s.arrival.Durable():
-		return a.ended, grains.Requested, nil
+		call.Class = grains.Requested
 	case a.beginSlowCall(s):
-		return a.ended, grains.Durable, nil
+		call.Class, call.Working = grains.Durable, s.posted.WorkCounter()
 	case s.posted != nil:
 		a.inbox.Defer(s.posted)
 	}
-	return a.ended, grains.Deferred, nil
+	return call, nil
 }
 
 func (i *instance) stayer() grains.Stayer { return hostOf(i.home).(grains.Stayer) }

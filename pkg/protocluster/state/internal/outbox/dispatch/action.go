@@ -23,9 +23,9 @@ type Read struct {
 	group   *group // of a refill
 }
 
-// An Invite asks the receiver to attempt the call, or to wait for the attempt that is running. The lane continues meanwhile, and
-// the result goes to [Lane.Answered].
-type Invite struct{ Call }
+// An Invite asks one receiver to attempt each call, or to wait for the attempt that is running. The lane continues meanwhile, and
+// each result goes to [Lane.Answered].
+type Invite struct{ Calls []Call }
 
 // A Probe asks whether the receiver of the call answers at all. The result goes to [Lane.Probed].
 type Probe struct{ Call }

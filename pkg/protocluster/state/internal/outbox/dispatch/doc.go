@@ -10,11 +10,13 @@
 //  2. A member runs a call only after it has learned that a ledger with the grant was stored. If it can't tell, it doesn't run
 //     the call.
 //  3. A member's count falls in only two ways. Either the member reports a lower one, which still includes every attempt that has
-//     not ended and every claim that it may yet use. Or a view that is newer than the member's last report lacks the member. Its lease
-//     has then expired, which has canceled its attempts.
+//     not ended and every claim that it may yet use. An interrupted attempt ends once its canceled work has returned, or
+//     after ten seconds. Or a view (the agreed list of members) that is newer than the member's last report lacks the member. It has
+//     then exited, or its lease has expired, which has canceled its attempts.
 //
 // So a member's count is never below what it is running, and rule 1 keeps the sum within the limit. Silence frees nothing. The
-// same goes for each group's count. The rate holds because each grant moves the ledger's last start on by one interval.
+// same goes for each group's count. Each grant moves the ledger's last start on by one interval, and its call doesn't begin before that
+// time, so the calls cannot get ahead of the rate.
 //
 // A report is an [Update], which a member's [Holder] creates. It has the whole count rather than a difference, and a serial number,
 // and the ledger ignores one that is older than the last. Updates may therefore be lost, late or repeated, and any member may write
@@ -22,16 +24,18 @@
 //
 // # Who goes next
 //
-// If there is room and no call is waiting, a receiver's claim succeeds at once. Otherwise the call joins the method's queue, and
+// If there is room and no call is waiting, the claim of a call's receiver succeeds at once. Otherwise the call joins the method's queue, and
 // stays there until its attempt has ended. The leader runs a [Lane], which reads the queue and invites receivers to claim as
 // room appears. An invitation is only a hint, so a lane that is wrong, or a second one, affects order and speed but not the limit.
 //
 //   - Groups take turns, and the calls of a group are invited in the order of the queue. Without groups, there is one.
-//   - The lane keeps room for an invitation for half a second, and then invites the next call as well.
-//   - A receiver that comes too late for the room has missed its turn, and its call stays at the front. After two misses, or a
-//     very long one, the lane keeps room for twice as long as the receiver took, up to 30 seconds. That is how a busy grain gets its turn.
+//   - The lane keeps room for an invitation for half a second, and then invites the next call as well. That time shrinks while a
+//     group's receivers stay silent.
+//   - A receiver that comes too late for the room has missed its turn, and its call stays at the front. The lane hardly
+//     waits for it again, except in a reservation, which keeps room for twice as long as it took. That is how a busy grain gets its
+//     turn. It takes two misses, or one of 30 seconds, and reservations leave at most a tenth of the limit unused.
 //   - A call that is interrupted keeps its place in the queue. So does one whose receiver fails, but that receiver is passed over
-//     until it answers a probe. After eight setbacks in a row, the call is released, and joins the back.
+//     until it answers a probe. After eight such setbacks in a row, the call is released, and joins the back.
 //
 // Read the files in this order: limit.go, ledger.go and holder.go for the limit; action.go, lane.go, queue.go and line.go for the order.
 package dispatch

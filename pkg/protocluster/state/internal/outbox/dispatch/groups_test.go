@@ -99,3 +99,35 @@ func TestGroups_TakeTurnsInRandomQueues(t *testing.T) {
 		})
 	}
 }
+
+func TestGroups_ASilentOneCostsTheOthersLittle(t *testing.T) {
+	w := newGroupedWorld(dispatch.Limit{InProgress: 4}, tenantOf)
+	w.takes = 100 * time.Millisecond
+	w.postMany("silent/", 1000)
+	for _, c := range w.queue {
+		w.receiver(c.Receiver).busy = true
+	}
+	w.postMany("healthy/", 400)
+	w.run(14 * time.Second)
+	assert.Len(t, w.starts, 400)
+}
+
+func TestGroups_WaitingIsFree(t *testing.T) {
+	w := newGroupedWorld(dispatch.Limit{InProgress: 10, PerGroup: 1}, tenantOf)
+	w.takes = 10 * time.Second
+	w.postMany("a/", 3000)
+	w.run(10 * time.Second)
+	w.rows = 0
+	w.run(time.Hour)
+	assert.Less(t, w.rows/3600, 10, "rows per second")
+}
+
+// The leader has no groups yet, and a new member has a limit for each.
+func TestGroups_TheLimitOfANewMemberDoesNotApplyToAll(t *testing.T) {
+	w := newWorld(dispatch.Limit{InProgress: 20})
+	w.ledger.Apply(dispatch.Update{Member: "new", Holding: dispatch.Holding{Serial: 1, Limit: dispatch.Limit{InProgress: 20, PerGroup: 1}}}, w.now)
+	w.lead()
+	w.postMany("", 40)
+	w.run(time.Second)
+	assert.Len(t, w.running, 20)
+}

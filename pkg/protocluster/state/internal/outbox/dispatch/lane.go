@@ -7,9 +7,11 @@ import (
 )
 
 const (
-	// A lane keeps room for an invitation for minPatience, plus the time of a few store calls. It does so for up to maxPatience for
-	// a receiver that keeps missing its turn, and for movePatience after an interruption, because the grain may have to move first.
-	minPatience, movePatience, maxPatience = 500 * time.Millisecond, 3 * time.Second, 30 * time.Second
+	// A lane keeps room for an invitation for minPatience, plus the time of a few store calls. It does so for up to maxPatience in a
+	// reservation, and for movePatience after an interruption, because the grain may have to move first. See keepRoom.
+	minPatience, movePatience, maxPatience = 500 * time.Millisecond, 3 * time.Second, time.Minute
+	// maxCalls limits the calls in one Invite.
+	maxCalls = 32
 	// A receiver rests after a setback, for a time that doubles from minRest to maxRest and counts from the invitation.
 	minRest, maxRest = time.Second, 30 * time.Second
 	// restTick is the precision of rests. A probe is followed by one that long, so that receivers which recover together keep their order.
@@ -34,7 +36,7 @@ type Lane struct {
 
 	turns    map[string]*turn  // the invitations and probes that have no answer yet, by the ID of their call
 	engaged  map[string]int    // the number of turns, by receiver
-	busy     map[string]bool   // the receivers with a turn that is not known to have started
+	busy     map[string]int    // the number of turns that are not known to have started, by receiver
 	resting  map[string]rest   // by receiver
 	running  map[string]bool   // see Survey; only the calls that other lanes have invited
 	skipped  map[string]*entry // those of them that have been taken from the queue
@@ -53,9 +55,10 @@ type Lane struct {
 type turn struct {
 	*entry
 
-	due     time.Time // when it should have started
-	started bool
-	refused bool // it has been answered, but the room that it found missing stays unused until it is due
+	due      time.Time // until then, the lane keeps room for it
+	started  bool
+	reserved bool // it is due later than usual, at the others' expense
+	refused  bool // it has been answered, but the room that it found missing stays unused until it is due
 }
 
 type rest struct {
@@ -67,7 +70,7 @@ type rest struct {
 // start was at the given time, which may be zero.
 func NewLane(limit Limit, groupOf func(receiver string) string, lastStart, now time.Time) *Lane {
 	return &Lane{room: room{own: limit, limit: limit, kept: make(map[*turn]bool), keptByKey: make(Share), started: lastStart},
-		queue: newQueue(groupOf, now), turns: make(map[string]*turn), engaged: make(map[string]int), busy: make(map[string]bool),
+		queue: newQueue(groupOf, now), turns: make(map[string]*turn), engaged: make(map[string]int), busy: make(map[string]int),
 		resting: make(map[string]rest), skipped: make(map[string]*entry), lastEvent: now}
 }
 
@@ -97,8 +100,9 @@ func (l *Lane) decide(now time.Time, paused bool) Action {
 		return Release{e.Call}
 	}
 	until := earlier(l.room.lapse(now), l.endRests(now))
-	opens, open := l.room.opens()
-	if open = open && !paused && len(l.busy) < maxBusy; open && now.Before(opens) {
+	opens, free := l.room.opens()
+	open := free > 0 && !paused && len(l.busy) < maxBusy
+	if open && now.Before(opens) {
 		open, until = false, earlier(until, opens)
 	}
 	var next *group
@@ -114,11 +118,8 @@ func (l *Lane) decide(now time.Time, paused bool) Action {
 		}
 		until = earlier(until, at)
 	}
-	switch {
-	case mayInvite:
-		return l.invite(now, next)
-	case open:
-		l.room.lapses = 0
+	if mayInvite {
+		return l.invite(now, next, min(free/2, maxCalls))
 	}
 	if !l.queue.isEmpty() {
 		l.lastEvent = now
@@ -144,17 +145,62 @@ func (l *Lane) firstGroup() *group {
 }
 
 // invite gives a turn to the first call of g. If its receiver has failed, that is only a probe, which costs the others nothing.
-func (l *Lane) invite(now time.Time, g *group) Action {
-	e := l.queue.take(g)
-	t := &turn{entry: e, due: now.Add(max(e.patience, minPatience+4*l.readTook))}
-	e.invited, l.turns[e.ID], l.busy[e.Receiver] = now, t, true
-	l.engaged[e.Receiver]++
-	if e.failed {
-		return Probe{e.Call}
+// If the next turns would go to the same receiver, it gets them too, up to the given number in all.
+func (l *Lane) invite(now time.Time, g *group, most int) Action {
+	first := l.beginTurn(now, g)
+	if first.failed {
+		l.busy[first.Receiver] = 1
+		return Probe{first.Call}
+	}
+	calls := []Call{first.Call}
+	for l.awaits && first.misses == 0 && len(calls) < most {
+		opens, _ := l.room.opens()
+		if g = l.firstGroup(); now.Before(opens) || g == nil || g.line.empty() {
+			break
+		}
+		if next := g.line.first(); next.Receiver != first.Receiver || next.failed {
+			break
+		}
+		calls = append(calls, l.beginTurn(now, g).Call)
+	}
+	l.busy[first.Receiver] = len(calls)
+	return Invite{calls}
+}
+
+// beginTurn takes the first call of g.
+func (l *Lane) beginTurn(now time.Time, g *group) *turn {
+	t := &turn{entry: l.queue.take(g)}
+	t.invited, l.turns[t.ID] = now, t
+	l.engaged[t.Receiver]++
+	if !t.failed {
+		l.keepRoom(t, now)
+		l.queue.sendBack(g)
+	}
+	return t
+}
+
+// patience returns the time within which a receiver that isn't busy takes its turn.
+func (l *Lane) patience() time.Duration { return minPatience + 4*l.readTook }
+
+// keepRoom decides how long the others wait for t.
+func (l *Lane) keepRoom(t *turn, now time.Time) {
+	switch deserves := t.misses > 1 || t.misses == 1 && t.took > maxPatience/2; {
+	case deserves && l.room.reserve(t, now, min(2*t.took, maxPatience)):
+	case t.misses > 0: // it is probably still busy
+		t.due = now.Add(l.patience() / 16)
+	case t.moving:
+		t.due = now.Add(max(l.patience(), movePatience))
+	default: // so that a long run of silent receivers is passed over quickly
+		t.due = now.Add(l.patience() / time.Duration(1+t.group.lapses/3))
 	}
 	l.room.keep(t, now)
-	l.queue.sendBack(g)
-	return Invite{e.Call}
+}
+
+// unbusy records that one turn of a receiver has started or ended.
+func (l *Lane) unbusy(receiver string) {
+	if l.busy[receiver]--; l.busy[receiver] == 0 {
+		delete(l.busy, receiver)
+	}
 }
 
 // Found reports the result of a Read. It has fewer than half of r.Limit calls only if the queue has no more.
@@ -188,9 +234,9 @@ func (l *Lane) Started(now time.Time, id string) {
 	if t == nil || t.started {
 		return
 	}
-	l.room.drop(t)
-	t.started, l.room.lapses, l.room.lag = true, 0, min(now.Sub(t.invited), minPatience)
-	delete(l.busy, t.Receiver)
+	l.room.drop(t, now)
+	t.started, t.group.lapses, l.room.lag = true, 0, now.Sub(t.invited)
+	l.unbusy(t.Receiver)
 	l.queue.recall(t.group.name, t.Receiver)
 }
 
@@ -235,7 +281,7 @@ func (l *Lane) endTurn(id string) *turn {
 	t := l.turns[id]
 	delete(l.turns, id)
 	if !t.started {
-		delete(l.busy, t.Receiver)
+		l.unbusy(t.Receiver)
 	}
 	if l.engaged[t.Receiver]--; l.engaged[t.Receiver] == 0 {
 		delete(l.engaged, t.Receiver)
@@ -258,31 +304,32 @@ func (l *Lane) Probed(now time.Time, id string, answered bool) {
 // Answered reports the result of the invitation for a call.
 func (l *Lane) Answered(now time.Time, id string, a Answer) {
 	t := l.endTurn(id)
-	e, took := t.entry, now.Sub(t.invited)
-	if t.refused = a.NoRoom; !t.refused {
-		l.room.drop(t)
+	e := t.entry
+	e.took, t.refused = now.Sub(t.invited), a.NoRoom
+	if !t.refused || t.reserved {
+		l.room.drop(t, now)
 	}
-	if a.Unused {
+	if a.Unused && !a.NoRoom {
 		l.room.refund(t)
-	} else if !t.started && l.room.legacy { // the ledger knows nothing of it
+	} else if !a.Unused && !t.started && l.room.legacy { // the ledger knows nothing of it
 		l.room.started = later(l.room.started, t.invited)
 		l.queue.poll(now) // nor does its member report the calls that it queues
 	}
 	switch {
 	case !a.Stays:
 		l.queue.remove(e)
+	case a.NoRoom && e.took > l.patience():
+		e.misses++
+		l.queue.putFirst(e)
 	case a.NoRoom:
-		missed := now.After(t.due)
-		if missed && (e.missed || took > maxPatience) {
-			e.patience = min(2*took, maxPatience)
-		}
-		e.missed, l.room.lapseAt = e.missed || missed, now
+		e.misses, e.group.lapses = 0, 0
 		l.queue.putFirst(e)
 	case a.Unused || !t.started && !l.room.legacy:
 		e.failed = true
 		l.setBack(e)
 	default:
-		if e.missed, e.patience = false, movePatience; took >= longRun {
+		e.misses, e.moving = 0, true
+		if e.took >= longRun {
 			e.setbacks = 0
 		}
 		l.setBack(e)
@@ -325,7 +372,7 @@ func (l *Lane) endRests(now time.Time) time.Time {
 func (l *Lane) isAvailable(receiver string) bool {
 	_, rests := l.resting[receiver]
 	occupied := !l.awaits && l.engaged[receiver] > 0
-	return !rests && !occupied && !l.busy[receiver]
+	return !rests && !occupied && l.busy[receiver] == 0
 }
 
 func earlier(a, b time.Time) time.Time {

@@ -3,6 +3,7 @@ package dispatch_test
 import (
 	"fmt"
 	"strconv"
+	"strings"
 	"testing"
 	"time"
 
@@ -211,4 +212,42 @@ func TestLane_ALoweredLimitCausesFewRefusals(t *testing.T) {
 	w.run(time.Minute)
 	assert.LessOrEqual(t, w.refusals, 100)
 	assert.InDelta(t, 400+120, len(w.starts), 5)
+}
+
+// Forty receivers handle their mailboxes only every so often.
+func TestLane_BusyReceiversCostLittleAndGetTheirTurns(t *testing.T) {
+	for _, every := range []time.Duration{3 * time.Second, 40 * time.Second} {
+		for _, places := range []int{1, 4} {
+			w := newWorld(dispatch.Limit{InProgress: places})
+			w.takes = 100 * time.Millisecond
+			for i := range 40 {
+				w.receiver(fmt.Sprint("busy", i)).busy = true
+				w.postMany(fmt.Sprint("busy", i), 2)
+			}
+			w.postMany("", 6000*places)
+			for i := 0; w.now.Sub(w.queue[0].Queued) < 10*time.Minute; i++ {
+				w.run(every/40 + time.Microsecond)
+				w.setBusy(fmt.Sprint("busy", i%40), false)
+				w.setBusy(fmt.Sprint("busy", i%40), true)
+			}
+			busy := 0
+			for _, a := range w.starts {
+				if strings.HasPrefix(a.Receiver, "busy") {
+					busy++
+				}
+			}
+			assert.Greater(t, len(w.starts), 3600*places, "every %v with %d places", every, places)
+			assert.Positive(t, busy, "every %v with %d places", every, places)
+			t.Log(every, places, len(w.starts), busy)
+		}
+	}
+}
+
+func TestLane_InvitesSeveralCallsOfOneReceiverAtOnce(t *testing.T) {
+	w := newWorld(dispatch.Limit{InProgress: 100})
+	w.postMany("mailer", 50)
+	w.lane.Awaits()
+	w.receiver("mailer").busy = true
+	w.run(time.Millisecond)
+	assert.Greater(t, len(w.receiver("mailer").mailbox), 10)
 }

@@ -39,16 +39,18 @@ type entry struct {
 	invited  time.Time     // when it last had a turn
 	setbacks int           // consecutive turns after which it was still queued, for another reason than a lack of room
 	failed   bool          // its receiver did not take the last turn
-	missed   bool          // its receiver has come too late for a turn
-	patience time.Duration // how long the lane keeps room for it, if that is longer than usual
+	moving   bool          // its last attempt was interrupted
+	misses   int           // consecutive turns for which its receiver came too late
+	took     time.Duration // until its receiver answered the last turn
 }
 
 // A group holds the entries of the receivers with the same group name.
 type group struct {
-	name string
-	line line
-	size int           // its entries, including the taken ones
-	seat *list.Element // in queue.ring, or nil
+	name   string
+	line   line
+	size   int           // its entries, including the taken ones
+	seat   *list.Element // in queue.ring, or nil
+	lapses int           // of its invitations, since one of them was last taken up
 
 	from  time.Time // if it is partial, its calls that were queued before this are known
 	reach int       // the page of its next refill
@@ -161,6 +163,7 @@ func (q *queue) add(g *group, c Call) *entry {
 func (q *queue) remove(e *entry) {
 	q.forget(e)
 	e.audit, q.left[e.ID] = q.audits, e
+	q.departures++
 }
 
 // forget deletes an entry. It doesn't take it out of its line.

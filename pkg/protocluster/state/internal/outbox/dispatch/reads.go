@@ -18,8 +18,8 @@ const (
 	// lateBy is how long after its Queued time a call is expected to be visible. A later one is found by an audit.
 	lateBy = time.Second
 	// An audit reads the known part of the queue again, which reveals canceled calls and lets the store delete the holds that have
-	// ended. It happens every auditEvery, or less often if that would read more than one call per auditPerCall.
-	auditEvery, auditPerCall = 2 * time.Second, 2 * time.Millisecond
+	// ended. It happens at most every auditEvery. It may read readsPerStart calls for each that has left, or else one per auditPerCall.
+	auditEvery, auditPerCall, readsPerStart = 2 * time.Second, 200 * time.Millisecond, 4
 	// maxMissed limits the reports that wait for a read. An audit makes up for the others.
 	maxMissed = 1000
 )
@@ -47,21 +47,27 @@ type reads struct {
 	passed   int         // calls taken or passed over since the last extension
 	repeats  int         // calls that the last read has returned although they were not after its From
 
-	audits    int       // the number of the current or last audit
-	auditing  bool      // one is in progress
-	auditFrom time.Time // where it continues
-	audited   time.Time // when it began
-	length    int       // the calls that it has read
+	audits     int       // the number of the current or last audit
+	auditing   bool      // one is in progress
+	auditFrom  time.Time // where it continues
+	audited    time.Time // when it began
+	length     int       // the calls that it has read
+	departures int       // the calls that have left the queue since it began
+	overflowed bool      // a report has been dropped since then; see maxMissed
 }
 
 func (r *reads) hasMissed() bool { return len(r.missed) > 0 }
 
 // expect records that a call has joined the queue with the given time.
 func (r *reads) expect(at time.Time) {
-	if !at.Before(r.end) {
+	switch i, known := slices.BinarySearchFunc(r.missed, at, time.Time.Compare); {
+	case !at.Before(r.end):
 		r.whole = false
-	} else if i, known := slices.BinarySearchFunc(r.missed, at, time.Time.Compare); !known && len(r.missed) < maxMissed {
+	case known:
+	case len(r.missed) < maxMissed:
 		r.missed = slices.Insert(r.missed, i, at)
+	default:
+		r.overflowed = true
 	}
 }
 
@@ -97,16 +103,26 @@ func (q *queue) plan(now time.Time, open bool, next *group) (_ Read, at time.Tim
 	if !open {
 		return Read{}, at
 	}
-	if due := q.audited.Add(max(auditEvery, time.Duration(max(q.length, len(q.entries)))*auditPerCall)); !q.auditing && now.Before(due) {
+	if due := q.auditAt(); !q.auditing && now.Before(due) {
 		return Read{}, earlier(at, due)
 	}
 	if !q.auditing {
 		q.audits, q.auditing, q.auditFrom, q.audited, q.length = q.audits+1, true, time.Time{}, now, 0
+		q.departures, q.overflowed = 0, false
 	}
 	if q.groupOf != nil {
 		return read(audit, q.auditFrom, scanPage), now
 	}
 	return read(audit, q.auditFrom, min(len(q.entries)+1, scanPage)), now
+}
+
+// auditAt returns when the next audit is due.
+func (q *queue) auditAt() time.Time {
+	length := max(q.length, len(q.entries))
+	if q.overflowed || readsPerStart*q.departures >= length {
+		return q.audited.Add(auditEvery)
+	}
+	return q.audited.Add(max(auditEvery, time.Duration(length)*auditPerCall))
 }
 
 // extendAt returns when the next extension is due. The argument idle reports whether there is room and nothing to invite.

@@ -5,9 +5,8 @@ import (
 	"time"
 )
 
-// lapsesPerExtra is the number of invitations that must lapse, with no start between them, for a lane to send one more than it has
-// room for. It thus passes over a long run of silent receivers quickly.
-const lapsesPerExtra = 3
+// reservedShare is the inverse of the share of a limit that may stay unused for the sake of busy receivers.
+const reservedShare = 10
 
 // A room is a lane's estimate of the claims that could succeed: what the ledger has left, less what the lane keeps for its invitations.
 type room struct {
@@ -21,7 +20,7 @@ type room struct {
 	kept      map[*turn]bool // the invitations that have room
 	keptByKey Share          // by group
 	lapseAt   time.Time      // none of them lapses before this
-	lapses    int            // since a call last started
+	reserveAt time.Time      // when the next reservation may be made
 	legacy    bool           // see Survey; such a member never says that a call has started, so no invitation lapses
 	unclaimed int            // the attempts of such members that other lanes have invited
 
@@ -31,7 +30,7 @@ type room struct {
 	paced   time.Time     // when the next invitation is due at a fast rate
 	latest  *turn         // the invitation that has last moved paced
 	started time.Time     // see Lane.LastStart
-	lag     time.Duration // from the last invitation to its start, up to minPatience
+	lag     time.Duration // from the last invitation to its start
 }
 
 // saw replaces the ledger, but keeps what it knows from later updates.
@@ -62,21 +61,44 @@ func (r *room) count() {
 	for h := range maps.Values(r.ledger.Members) {
 		r.limit = r.limit.and(h.Limit)
 	}
+	if r.own.PerGroup == 0 { // the leader may not even know the groups
+		r.limit.PerGroup = 0
+	}
 }
 
 // isSlow reports whether a call could not wait for the start after the next. A lane then keeps room for one at a time.
 func (r *room) isSlow() bool { return r.limit.Interval() > maxWait }
 
-// opens returns when the next call may be invited, or false if a place has to become free first.
-func (r *room) opens() (at time.Time, ok bool) {
+// opens returns when the next call may be invited, and the number of places that are neither held nor kept.
+func (r *room) opens() (at time.Time, free int) {
+	if !r.known {
+		return at, 0
+	}
 	free, interval := r.limit.Places()-r.used-r.unclaimed-r.withheld, r.limit.Interval()
 	if interval > 0 {
 		at = later(r.paced, r.ledger.LastStart.Add(interval-r.lag))
 	}
 	if r.isSlow() {
-		free, at = min(free, 1), later(at, r.started.Add(interval-r.lag))
+		free, at = min(free, 1), later(r.ledger.LastStart, r.started).Add(interval-min(r.lag, minPatience))
 	}
-	return at, r.known && free > 0 && len(r.kept) < free+r.lapses/lapsesPerExtra
+	return at, free - len(r.kept)
+}
+
+// reserve reports whether the lane can afford to keep room for t for the given time, and if so makes it due then.
+func (r *room) reserve(t *turn, now time.Time, patience time.Duration) bool {
+	if now.Before(r.reserveAt) {
+		return false
+	}
+	t.due, t.reserved, r.reserveAt = now.Add(patience), true, now.Add(r.priceOf(patience))
+	return true
+}
+
+// priceOf returns the time in which the limit earns a reservation of length d.
+func (r *room) priceOf(d time.Duration) time.Duration {
+	if r.isSlow() {
+		return d * reservedShare
+	}
+	return d * reservedShare / time.Duration(r.limit.Places())
 }
 
 // hasRoom reports whether a group is below its own limit.
@@ -96,14 +118,16 @@ func (r *room) keep(t *turn, now time.Time) {
 	}
 }
 
-// drop stops keeping room for t, and reports whether it had any.
-func (r *room) drop(t *turn) bool {
-	had := r.kept[t]
-	if had {
-		delete(r.kept, t)
-		r.keptByKey.add(t.group.name, -1)
+// drop stops keeping room for t, if it has any.
+func (r *room) drop(t *turn, now time.Time) {
+	if !r.kept[t] {
+		return
 	}
-	return had
+	delete(r.kept, t)
+	r.keptByKey.add(t.group.name, -1)
+	if t.reserved && now.Before(t.due) {
+		r.reserveAt = r.reserveAt.Add(-r.priceOf(t.due.Sub(now)))
+	}
 }
 
 // refund gives back the start that t has not used. That of an earlier invitation has passed, and making up for it would bunch the calls.
@@ -128,11 +152,11 @@ func (r *room) lapse(now time.Time) time.Time {
 		case now.Before(t.due):
 			r.lapseAt = earlier(r.lapseAt, t.due)
 		case t.refused:
-			r.drop(t)
+			r.drop(t, now)
 		case !r.legacy:
-			r.drop(t)
+			r.drop(t, now)
 			r.refund(t)
-			r.lapses++
+			t.group.lapses++
 		}
 	}
 	return r.lapseAt

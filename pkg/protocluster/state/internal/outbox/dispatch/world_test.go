@@ -211,7 +211,9 @@ func (w *world) act(action dispatch.Action) (until time.Time) {
 	case dispatch.Read:
 		w.lane.Found(w.now, a, w.read(a))
 	case dispatch.Invite:
-		w.send(letter{Call: a.Call, from: w.lane})
+		for _, c := range a.Calls {
+			w.send(letter{Call: c, from: w.lane})
+		}
 	case dispatch.Probe:
 		w.send(letter{Call: a.Call, from: w.lane, probe: true})
 	case dispatch.Release:

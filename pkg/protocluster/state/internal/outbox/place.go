@@ -1,0 +1,196 @@
+package outbox
+
+import (
+	"context"
+	"errors"
+	"time"
+
+	"github.com/protocluster/workshop/pkg/protocluster/actor"
+	"github.com/protocluster/workshop/pkg/protocluster/internal/base/background"
+	"github.com/protocluster/workshop/pkg/protocluster/state/internal/outbox/dispatch"
+)
+
+const (
+	// An interrupted attempt keeps its place until its canceled work has returned, but between minWindDown and maxWindDown.
+	minWindDown, maxWindDown = 100 * time.Millisecond, 10 * time.Second
+	// refusedFor is how long after a refusal a member queues its calls without asking, which spares each call of a backlog a claim.
+	refusedFor = 100 * time.Millisecond
+	// aheadFor is how long the result of a claim waits for its attempt to begin.
+	aheadFor = 500 * time.Millisecond
+)
+
+var errNoRoom = errors.New("state: the limit has no room")
+
+// A place is the claim of an attempt, and then its place in the limit.
+type place struct {
+	dispatch.Claim
+
+	of      *places
+	decided chan struct{} // closed once the next two fields are set
+	start   time.Time
+	err     error
+
+	// These are guarded by places.mu.
+	attempt *Attempt // nil until it has taken the claim
+	working int      // the goroutines of grain.Await that are running for it
+	winding bool     // it is free once there are none
+	freed   bool     // a grant that arrives afterward is given up at once
+}
+
+// claimAhead claims places for calls to a receiver that are about to begin, so that they share a write, and it overlaps other work.
+func (s *places) claimAhead(receiver string, invited bool, ids ...string) {
+	key := s.keyOf(receiver)
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	for _, id := range ids {
+		if s.ahead[id] == nil && (invited || time.Since(s.refused) >= refusedFor) {
+			s.ahead[id] = s.begin(dispatch.Claim{ID: id, Key: key, Invited: invited})
+		}
+	}
+}
+
+// withdraw gives up any claim that has been made ahead for a call.
+func (s *places) withdraw(id string) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	if pl := s.ahead[id]; pl != nil {
+		pl.freeLocked()
+	}
+}
+
+// expire gives up those of the decided claims that no attempt has taken.
+func (s *places) expire(decided []*place) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	for _, pl := range decided {
+		if pl.attempt == nil {
+			pl.freeLocked()
+		}
+	}
+}
+
+// claim returns a place for p. The error is errNoRoom if p has to wait for a turn.
+func (s *places) claim(p *Attempt) (*place, error) {
+	key := s.keyOf(p.To.Identity)
+	s.mu.Lock()
+	pl := s.ahead[p.ID]
+	if pl != nil && (pl.Invited != p.invited || pl.isStale()) {
+		pl.freeLocked()
+	}
+	if pl == nil || pl.freed {
+		pl = s.begin(dispatch.Claim{ID: p.ID, Key: key, Invited: p.invited})
+	}
+	delete(s.ahead, p.ID)
+	pl.attempt = p
+	s.mu.Unlock()
+	select {
+	case <-pl.decided:
+		return pl, pl.err
+	case <-s.stopped:
+		return nil, actor.ErrStopped
+	}
+}
+
+func (s *places) keyOf(receiver string) string {
+	if s.groupOf == nil {
+		return ""
+	}
+	return s.limit.CountAs(s.groupOf(receiver))
+}
+
+// begin adds a claim to the next update. The caller must hold s.mu.
+func (s *places) begin(c dispatch.Claim) *place {
+	pl := &place{Claim: c, of: s, decided: make(chan struct{})}
+	if !c.Invited && time.Since(s.refused) < refusedFor {
+		pl.err = errNoRoom
+		close(pl.decided)
+		return pl
+	}
+	s.claims = append(s.claims, pl)
+	signal(s.wake)
+	return pl
+}
+
+// isStale reports whether pl should have expired. If the process has been frozen, the view may have dropped its member meanwhile.
+func (pl *place) isStale() bool {
+	select {
+	case <-pl.decided:
+		return time.Since(pl.start) > aheadFor
+	default:
+		return false
+	}
+}
+
+// sleepUntilStart waits until the call may start. It returns false if ctx is done by then.
+func (pl *place) sleepUntilStart(ctx context.Context) bool {
+	if wait := time.Until(pl.start); wait > 0 {
+		background.Sleep(ctx, wait)
+	}
+	return ctx.Err() == nil
+}
+
+// free gives up the place or the claim, unless that has been done. Any goroutine may call it.
+func (pl *place) free() {
+	pl.of.mu.Lock()
+	defer pl.of.mu.Unlock()
+	pl.freeLocked()
+}
+
+func (pl *place) freeLocked() {
+	s := pl.of
+	pl.freed = true
+	if s.ahead[pl.ID] == pl {
+		delete(s.ahead, pl.ID)
+	}
+	if s.held[pl] {
+		delete(s.held, pl)
+		s.holder.Free(pl.Key)
+		s.report(nil)
+	}
+}
+
+// end gives up the place of an attempt that has ended.
+func (pl *place) end(interrupted bool) {
+	if interrupted {
+		time.AfterFunc(minWindDown, func() { pl.update(func() { pl.winding = true }) })
+		time.AfterFunc(maxWindDown, pl.free)
+		return
+	}
+	s, took := pl.of, time.Since(pl.start)
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	if s.takes == 0 {
+		s.takes = took
+	}
+	s.takes += (took - s.takes) / 8
+	pl.freeLocked()
+}
+
+// update calls change, and then frees pl if it has wound down.
+func (pl *place) update(change func()) {
+	pl.of.mu.Lock()
+	defer pl.of.mu.Unlock()
+	change()
+	if pl.winding && pl.working == 0 {
+		pl.freeLocked()
+	}
+}
+
+// WorkCounter returns the value of grains.Awaiting.Working for p, which may be nil.
+func (p *Attempt) WorkCounter() func(delta int) {
+	if p == nil || p.place == nil {
+		return nil
+	}
+	pl := p.place
+	return func(delta int) { pl.update(func() { pl.working += delta }) }
+}
+
+// awaits records that the attempt has ended a step and is unfinished.
+func (pl *place) awaits() {
+	s := pl.of
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	if !s.awaited.Swap(true) {
+		s.report(nil)
+	}
+}
