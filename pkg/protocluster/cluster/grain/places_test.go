@@ -2,6 +2,7 @@ package grain_test
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"strconv"
 	"strings"
@@ -91,6 +92,58 @@ func TestWithLimit_HoldsWhateverTheNetworkDoes(t *testing.T) {
 			}, limit(4, 0))
 		})
 	}
+}
+
+// Each member gets its share, although the leader and a distant member compete for the ledger.
+func TestWithLimit_ADistantMemberStarvesNoOne(t *testing.T) {
+	j := &jobs{work: taking(0)}
+	j.run(t, 2, func() {
+		j.pause("", time.Now())
+		j.orderEach(900)
+		j.store.Slow(30 * time.Millisecond)
+		j.nodes.Network.Shape(testkit.Link{Latency: 300 * time.Millisecond})
+		j.pause("", time.Time{})
+		for range 3 {
+			before, members := len(j.made()), make(map[string]int)
+			testkit.Advance(3 * time.Second)
+			for _, a := range j.made()[before:] {
+				members[a.member]++
+			}
+			assert.Len(j, members, 2)
+		}
+	}, limit(0, 80))
+}
+
+func TestWithLimit_CountsWorkThatIsCleaningUp(t *testing.T) {
+	j := &jobs{work: func(ctx context.Context, a attempt) error {
+		defer func() { <-time.After(2 * time.Second) }()
+		return taking(time.Hour)(ctx, a)
+	}}
+	j.run(t, 2, func() {
+		j.orderEach(20)
+		j.nodes.Add()
+		testkit.Advance(time.Minute)
+		assert.Greater(j, len(j.made()), 8, "some calls have been interrupted")
+		assert.Equal(j, 8, j.mostRunning)
+		assert.Equal(j, 8, j.inProgress())
+		j.nodes.Close()
+		testkit.Advance(3 * time.Second)
+	}, limit(8, 0))
+}
+
+func TestWithLimit_CallsToOneGrainShareTheirClaims(t *testing.T) {
+	j := &jobs{work: taking(time.Minute), place: func(ctx grain.Context, r *bankpb.ChargeRequest) (err error) {
+		for range 300 {
+			err = errors.Join(err, bankpb.OrderGrainSelf(ctx).PostCharge(ctx, r, state.After(time.Second)))
+		}
+		return err
+	}}
+	j.run(t, 2, func() {
+		j.store.Slow(10 * time.Millisecond)
+		j.order("1", "a")
+		testkit.Advance(3 * time.Second) // a write for each would take three seconds, after the delay
+		assert.Equal(j, 300, j.inProgress())
+	}, limit(300, 0))
 }
 
 // ownKindsOnly is a store that rejects the kinds of the library in writes too.

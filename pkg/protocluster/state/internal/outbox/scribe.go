@@ -50,11 +50,12 @@ type scribe struct {
 	version    uint64
 	checked    time.Time // when ledger was last known to be stored; zero if it may be out of date
 	clock      dispatch.Clock
-	freed      int       // the places of the members that have last departed
-	freedAt    time.Time // when it found that out
-	exists     bool      // the store has had the ledger
-	rejections int       // see maxRejections
-	unstored   time.Time // until then, the ledger is only in memory
+	freed      int           // the places of the members that have last departed
+	freedAt    time.Time     // when it found that out
+	saveTook   time.Duration // the last successful write
+	exists     bool          // the store has had the ledger
+	rejections int           // see maxRejections
+	unstored   time.Time     // until then, the ledger is only in memory
 }
 
 // An order is an update, or else the lane's word on whether calls are waiting.
@@ -125,6 +126,7 @@ func (s *scribe) run(ctx context.Context) {
 		orders := s.orders
 		s.orders = nil
 		s.mu.Unlock()
+		version := s.version
 		grants, err := s.write(ctx, orders)
 		if err == nil {
 			s.publish(orders, grants)
@@ -140,18 +142,22 @@ func (s *scribe) run(ctx context.Context) {
 				o.reply(grants[i], nil)
 			}
 		}
+		if s.version != version && !s.leads() { // a scribe that is behind must read before it writes, so it could never catch up
+			background.Sleep(ctx, 3*s.saveTook)
+		}
 	}
 }
 
 // publish tells the lane of the ledger and of the calls that have got a place.
 func (s *scribe) publish(orders []order, grants [][]dispatch.Grant) {
-	ledger, freed, freedAt := s.ledger, s.freed, s.freedAt
+	ledger, freed, freedAt, took := s.ledger, s.freed, s.freedAt, s.saveTook
 	if !ledger.LastStart.IsZero() {
 		ledger.LastStart = ledger.LastStart.Add(-s.clock.Ahead)
 	}
 	s.places.noteStart(ledger.LastStart)
 	s.lane.tell(func(machine *dispatch.Lane, now time.Time) {
 		machine.Saw(ledger)
+		machine.Wrote(took)
 		machine.Freed(freedAt, freed)
 		for i := range orders {
 			for j, g := range grants[i] {
@@ -274,13 +280,14 @@ func (s *scribe) save(ctx context.Context, next dispatch.Ledger) error {
 	if err != nil {
 		return fmt.Errorf("state: encode the limit's ledger: %w", err)
 	}
+	began := time.Now()
 	if err := s.call(ctx, func(ctx context.Context) error {
 		return s.backend.Store.Save(ctx, &driver.Change{ID: s.ledgerID(), Writer: rand.Uint64() >> 1,
 			From: s.version, Version: s.version + 1, State: driver.Value{Type: 1, JSON: data}})
 	}); err != nil {
 		return err
 	}
-	s.version, s.checked, s.exists = s.version+1, time.Now(), true
+	s.version, s.checked, s.exists, s.saveTook = s.version+1, time.Now(), true, time.Since(began)
 	return nil
 }
 

@@ -49,6 +49,7 @@ type Lane struct {
 	hasRead   bool          // the last action was a read; a slow store must not keep the lane from getting to an invitation
 	readBegan time.Time     // of the last read
 	readTook  time.Duration // likewise
+	writeTook time.Duration // the last write of the ledger
 }
 
 // A turn is an invitation or a probe.
@@ -180,7 +181,7 @@ func (l *Lane) beginTurn(now time.Time, g *group) *turn {
 }
 
 // patience returns the time within which a receiver that isn't busy takes its turn.
-func (l *Lane) patience() time.Duration { return minPatience + 4*l.readTook }
+func (l *Lane) patience() time.Duration { return minPatience + 4*(l.readTook+l.writeTook) }
 
 // keepRoom decides how long the others wait for t.
 func (l *Lane) keepRoom(t *turn, now time.Time) {
@@ -216,6 +217,9 @@ func (l *Lane) Queued(at time.Time) { l.queue.expect(at) }
 
 // Saw reports a stored ledger, with its LastStart by the lane's own clock.
 func (l *Lane) Saw(ledger Ledger) { l.room.saw(ledger) }
+
+// Wrote reports how long the last write of the ledger has taken.
+func (l *Lane) Wrote(took time.Duration) { l.writeTook = took }
 
 // Freed reports that a departed member has lost n places at the given time. Those of its calls that had started without joining the queue
 // are about to join its front, so the lane leaves them time for that.
