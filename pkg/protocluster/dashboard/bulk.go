@@ -103,7 +103,8 @@ func (b *bulkResult) changePage(ctx context.Context, s *scan, receivers *nudger)
 	default:
 		n, err = db.RetryAll(ctx, ids, scope)
 	}
-	if b.Messages += n; n > 0 && !b.DryRun {
+	b.Messages += n
+	if n > 0 && !b.DryRun {
 		receivers.nudge(selected...)
 	}
 	return err
@@ -165,7 +166,8 @@ func (b *bulkResult) dropPage(ctx context.Context, s *scan) error {
 	if errors.Is(err, inspect.ErrUnsupported) {
 		s.gap, err = "One store was skipped: "+err.Error()+".", nil
 	}
-	if b.Messages += n; err == nil && n < scanPage {
+	b.Messages += n
+	if err == nil && n < scanPage {
 		s.skipDatabase()
 	}
 	return err

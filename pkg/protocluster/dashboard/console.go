@@ -85,7 +85,8 @@ func (p *Page) console(w http.ResponseWriter, r *http.Request) {
 	}
 	w.Header().Set("Content-Type", "text/html; charset=utf-8")
 	w.Header().Set("Cache-Control", "no-store")
-	if view.At = time.Now(); err != nil {
+	view.At = time.Now()
+	if err != nil {
 		view.document = &document{Title: "That didn't work", Findings: []finding{{Problem: true, Text: status.Convert(err).Message()}}}
 		w.WriteHeader(httpStatus(err))
 	} else {
@@ -127,7 +128,8 @@ func (v *consolePage) command(form url.Values) (*dashboardpb.AskRequest, documen
 	case v.Tab == "pauses":
 		return q, new(pauseList), nil
 	case v.Tab == "calls", v.Tab == "messages", v.Tab == "parked":
-		if q.Question, q.Filter.Parked = "messages", v.Tab == "parked"; f.Method != "" {
+		q.Question, q.Filter.Parked = "messages", v.Tab == "parked"
+		if f.Method != "" {
 			q.Question = "calls" // an earlier release would ignore the method, but rejects this command
 		}
 		return q, new(messageList), nil
@@ -150,17 +152,20 @@ func (v *consolePage) action(form url.Values, q *dashboardpb.AskRequest) (docume
 		q.About, q.Filter.Method = strings.TrimSpace(form.Get("kind")), strings.TrimSpace(v.Filter.Method)
 		return new(pauseResult), nil
 	case v.Tab == "retry" && form.Has("all"):
-		if q.Question = "retry-all"; q.GetFilter().GetWaiting() || v.Filter.Method != "" {
+		q.Question = "retry-all"
+		if q.GetFilter().GetWaiting() || v.Filter.Method != "" {
 			q.Question = "retry-calls" // an earlier release would ignore those fields, but rejects this command
 		}
 		return new(bulkResult), nil
 	case v.Tab == "drop" && form.Has("all"):
-		if q.Question = "drop-calls"; form.Get("confirm") != "drop" {
+		q.Question = "drop-calls"
+		if form.Get("confirm") != "drop" {
 			return nil, status.Error(codes.InvalidArgument, `nothing was dropped, because you did not type "drop"`)
 		}
 		return new(bulkResult), nil
 	case v.Tab == "drop" && form.Has("kind"):
-		if q.Question, q.About = "drop-kind", form.Get("kind"); form.Get("confirm") != q.GetAbout() {
+		q.Question, q.About = "drop-kind", form.Get("kind")
+		if form.Get("confirm") != q.GetAbout() {
 			return nil, status.Error(codes.InvalidArgument, "nothing was dropped, because the name that you typed is not the kind's")
 		}
 		return new(bulkResult), nil

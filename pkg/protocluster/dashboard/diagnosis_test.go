@@ -284,7 +284,8 @@ func TestDiagnosis_NamesAMissingSave(t *testing.T) {
 	store := memory.New()
 	manual := cluster.NewKind("draft", actor.PropsFromFunc(func(ctx actor.Context) {
 		if text, ok := ctx.Message().(string); ok {
-			if state.Of[profile](ctx).Note = text; text == "save" {
+			state.Of[profile](ctx).Note = text
+			if text == "save" {
 				_ = state.Save(ctx)
 			}
 			ctx.Respond("done")

@@ -47,7 +47,8 @@ func (f *startFailure) isLoad() bool {
 
 // hideErrors removes the text of the errors.
 func (f *startFailure) hideErrors() {
-	if f.Error = ""; f.Kind != nil {
+	f.Error = ""
+	if f.Kind != nil {
 		f.Kind.Error = ""
 	}
 }

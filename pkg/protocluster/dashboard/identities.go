@@ -94,7 +94,8 @@ func (r *Reporter) searchIdentities(ctx context.Context, now *snapshot, prefix i
 	}
 	wg.Wait()
 	names := slices.Sorted(maps.Keys(rows))
-	if list.Next = horizon; horizon != "" {
+	list.Next = horizon
+	if horizon != "" {
 		names = slices.DeleteFunc(names, func(name string) bool { return name > horizon })
 	}
 	if len(names) > limit {

@@ -194,7 +194,8 @@ func (r *Reporter) readStored(ctx context.Context, in *inspection, id inspect.Id
 			if err := f(); err != nil {
 				mu.Lock()
 				defer mu.Unlock()
-				if in.Unread[part] = field(err.Error()); in.storeErr == nil && !errors.Is(err, inspect.ErrUnsupported) {
+				in.Unread[part] = field(err.Error())
+				if in.storeErr == nil && !errors.Is(err, inspect.ErrUnsupported) {
 					in.storeErr = err
 				}
 			}
@@ -255,7 +256,8 @@ func (c *checkedMessages) readParked(ctx context.Context, databases []inspect.Da
 		if err != nil {
 			return
 		}
-		if c.parked = parked; parked.Next == "" {
+		c.parked = parked
+		if parked.Next == "" {
 			return
 		}
 	}
@@ -291,7 +293,8 @@ func (in *inspection) readState(ctx context.Context, databases []inspect.Browser
 	}
 	for _, db := range databases {
 		s, err := db.Stored(ctx, id, events)
-		if in.read = s.Took; err != nil {
+		in.read = s.Took
+		if err != nil {
 			return err
 		}
 		if s.Version == 0 {
@@ -343,7 +346,8 @@ func (r *Reporter) readReminders(ctx context.Context, in *inspection, databases 
 		if err != nil {
 			return err
 		}
-		if in.Reminders = append(in.Reminders, rows...); len(rows) > 0 {
+		in.Reminders = append(in.Reminders, rows...)
+		if len(rows) > 0 {
 			break
 		}
 	}

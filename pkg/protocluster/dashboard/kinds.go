@@ -167,7 +167,8 @@ func (r *Reporter) listKinds(ctx context.Context, now *snapshot) result {
 	slices.Sort(names)
 	for _, kind := range slices.DeleteFunc(slices.Compact(names), grains.IsDelivery) {
 		k := r.describeKind(now, kind, stored[kind])
-		if list.Kinds = append(list.Kinds, k); k.Hosts == 0 {
+		list.Kinds = append(list.Kinds, k)
+		if k.Hosts == 0 {
 			problem(fmt.Sprintf("No member hosts kind %s, but the database has its %s. If its service was renamed, set the option "+
 				"(protocluster.original_service) to this name. It may also belong to another service that shares the database.",
 				k.Kind, k.stored()))

@@ -72,7 +72,8 @@ func (in *inspection) callSection() section {
 		s.Rows = append(s.Rows, row{Cells: append(texts(m.Method, strconv.FormatUint(m.Calls, 10), strconv.FormatUint(m.Errors, 10)),
 			timing(m.Queue, m.Calls), timing(m.Handler, m.Calls), timing(m.Encoding, m.Calls), timing(m.Save, m.Saves))})
 	}
-	if s.Empty = "No member remembers any."; len(s.Rows) > 0 {
+	s.Empty = "No member remembers any."
+	if len(s.Rows) > 0 {
 		s.Note = "Times are means of about the last eight calls. Counts and maxima are for one activation."
 	}
 	return s

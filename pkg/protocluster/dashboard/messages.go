@@ -167,7 +167,8 @@ func (l *messageList) add(e *inspect.Entry, at cursor) {
 		RetriedUntil: e.Call.Failure.Until, entry: *e, at: at}
 	m.Status, m.Reason = m.storedReason(time.Now())
 	m.Retryable = whyNotRetry(e) == "" && !m.isDue(time.Now())
-	if l.statuses[e.ID] = m.Status; m.Status == held && l.statuses[e.Behind] != "" {
+	l.statuses[e.ID] = m.Status
+	if m.Status == held && l.statuses[e.Behind] != "" {
 		m.Reason = "it must follow call " + e.Behind + ", which is " + l.statuses[e.Behind].asObstacle()
 	}
 	switch pair := [2]inspect.Identity{e.From, e.To}; {

@@ -186,14 +186,16 @@ func (r *Reporter) drain(ctx context.Context, now *snapshot, name string, do boo
 		}
 	}
 	d := &drainResult{Member: m.Name, Address: m.Address, ID: m.ID, Heirs: []destination{}, Itself: l.self != nil}
-	if d.Trouble = l.destinations(ctx, d, now); !do {
+	d.Trouble = l.destinations(ctx, d, now)
+	if !do {
 		return d, nil
 	}
 	views := r.node.Load()
 	if err := l.leave(ctx); err != nil {
 		return nil, err
 	}
-	if d.Told = true; d.Itself {
+	d.Told = true
+	if d.Itself {
 		return d, nil // this node is shutting down and must reply first
 	}
 	began := time.Now()

@@ -245,7 +245,8 @@ func explainContinuations(messages []*messageRow, waits []*dashboardpb.Wait) {
 		switch first := unfinished[e.From]; {
 		case i >= 0:
 			m.block("its handler has been waiting for a continuation for " + elapsed(time.Duration(waits[i].GetAge()).Seconds()))
-			if m.cause, m.awaits = "a continuation", true; !e.Delayed {
+			m.cause, m.awaits = "a continuation", true
+			if !e.Delayed {
 				unfinished[e.From] = e
 			}
 		case first != nil && !e.Delayed && e.Position > first.Position:

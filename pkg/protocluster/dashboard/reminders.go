@@ -151,7 +151,8 @@ func (r *reminderRow) addSchedule(m inspect.Reminder, schedules []inspect.Schedu
 		return
 	}
 	s := schedules[i]
-	if r.Call = s.Call; s.Serial == m.Serial && !m.Due.IsZero() { // otherwise the reminder has been replaced since
+	r.Call = s.Call
+	if s.Serial == m.Serial && !m.Due.IsZero() { // otherwise the reminder has been replaced since
 		r.Cron, r.Zone = field(s.Cron), field(s.Zone)
 	}
 }

@@ -238,7 +238,8 @@ func (r *Reporter) find(request *dashboardpb.FindRequest) *dashboardpb.FindReply
 	reply := &dashboardpb.FindReply{System: r.system()}
 	status := inspect.Of(r.node.Load()).StatusOf(inspect.Identity(id))
 	reply.Starting, reply.Queued = status.Starting, uint64(status.Queued)
-	if reply.Failure, reply.KindFailure = reportFailure(status.Failure), reportFailure(status.Kind); reply.KindFailure != nil {
+	reply.Failure, reply.KindFailure = reportFailure(status.Failure), reportFailure(status.Kind)
+	if reply.KindFailure != nil {
 		reply.DiscardedAge = int64(time.Since(status.Discarded))
 	}
 	if s := status.Stay; s.Calls > 0 {

@@ -65,7 +65,8 @@ func (s *sighting) add(m memberInfo, kind string, reply *dashboardpb.FindReply, 
 	for _, a := range reply.GetActivations() {
 		s.reported = append(s.reported, newActivationInfo(m, reply.GetSystem(), a, now))
 	}
-	if s.queued += reply.GetQueued(); reply.GetStarting() {
+	s.queued += reply.GetQueued()
+	if reply.GetStarting() {
 		s.starting = m.Name
 	}
 	s.stay = cmp.Or(reply.GetStay(), s.stay)

@@ -41,7 +41,8 @@ func (g *fixture) discardFailures(kind string) {
 		before := *hook.Load()
 		after := func(id inspect.Identity) inspect.Status {
 			s := before(id)
-			if s.Failure = (inspect.StartFailure{}); id.Kind == kind {
+			s.Failure = (inspect.StartFailure{})
+			if id.Kind == kind {
 				s.Kind, s.Discarded = inspect.StartFailure{Times: 5000, Last: at, Error: "another has no licence key"}, at
 			}
 			return s
@@ -91,7 +92,8 @@ func post(t *testing.T, store state.Store, from cluster.Identity, messages ...dr
 	t.Helper()
 	for i := range messages {
 		m := &messages[i]
-		if m.ID, m.From = fmt.Sprint(from, "#", i), from; m.Due.IsZero() {
+		m.ID, m.From = fmt.Sprint(from, "#", i), from
+		if m.Due.IsZero() {
 			m.Due = time.Now()
 		}
 	}

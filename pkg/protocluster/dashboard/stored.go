@@ -82,7 +82,8 @@ func (c *callResult) apply(ctx context.Context, db inspect.Database, receivers *
 		return false, err
 	}
 	change, scope := db.(inspect.Browser).RetryAll, inspect.Scope(e.Call.Status != delivery.Parked)
-	if c.Note = noteOn(e, c.Dropped); c.Dropped {
+	c.Note = noteOn(e, c.Dropped)
+	if c.Dropped {
 		change = db.(inspect.Browser).DropAll
 	} else if why := whyNotRetry(e); why != "" {
 		return false, status.Errorf(codes.FailedPrecondition, "call %s cannot be retried now, because %s", e.ID, why)

@@ -61,7 +61,8 @@ func (t timer) Encoded(took time.Duration) {
 	case e.sealing != 0:
 		m := &e.methods[e.sealing-1]
 		m.encoding.extend(took, m.calls, m.at+took)
-		if e.sealing = 0; e.noted {
+		e.sealing = 0
+		if e.noted {
 			e.last[(e.handled-1)%maxMessages].encoded += seconds(took)
 		}
 	}
@@ -90,7 +91,8 @@ func (t timer) Ended(took time.Duration, paused bool) {
 	e := t.entry
 	e.mu.Lock()
 	defer e.mu.Unlock()
-	if e.saves.active = false; paused {
+	e.saves.active = false
+	if paused {
 		e.paused, e.saves.from = e.paused+took, e.saves.to
 	}
 }
@@ -101,7 +103,8 @@ func (t timer) Saved(save inspect.Save) {
 	e.mu.Lock()
 	defer e.mu.Unlock()
 	s, i := &e.saves, e.method(name, false)
-	if s.succeeded = err == nil; err != nil {
+	s.succeeded = err == nil
+	if err != nil {
 		s.failure = &saveFailure{err.Error(), s.since + took}
 	}
 	m := &e.methods[i]

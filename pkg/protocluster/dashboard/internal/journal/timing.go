@@ -33,7 +33,8 @@ func (t *timing) add(d time.Duration, n uint64, now time.Duration) {
 func (t *timing) extend(d time.Duration, n uint64, now time.Duration) {
 	t.latest += seconds(d)
 	t.mean += seconds(d) / float32(min(n, recent))
-	if t.longest = max(t.longest, t.latest); t.latest >= seconds(Slow) {
+	t.longest = max(t.longest, t.latest)
+	if t.latest >= seconds(Slow) {
 		t.slow, t.slowAt, t.slowOnes = t.latest, now, t.slowOnes|1
 	}
 }
