@@ -3,17 +3,14 @@ package dashboard
 import (
 	"cmp"
 	"slices"
-	"sync"
 	"time"
 
 	"github.com/protocluster/workshop/pkg/protocluster/cluster"
 	"github.com/protocluster/workshop/pkg/protocluster/internal/gen/dashboardpb"
 )
 
-const (
-	maxSearchResults = 64 // identities whose search results are kept
-	maxActivations   = 16 // activations kept per identity
-)
+// maxActivations is the number of activations kept per identity.
+const maxActivations = 16
 
 // activationInfo describes one activation of an identity.
 type activationInfo struct {
@@ -56,35 +53,15 @@ func (m lastMessage) Label() string {
 	return cmp.Or(map[string]string{"handled": "one-way", "asked": "request"}[m.Outcome], m.Outcome)
 }
 
-// searchCache keeps the results of recent searches, so that an identity's history
-// survives the members that reported it.
-type searchCache struct {
-	mu  sync.Mutex
-	all []*identityHistory // least recently used first
-}
-
 type identityHistory struct {
 	id          cluster.Identity
 	activations []activationInfo
 }
 
-// add merges newly reported activations into the history of id and returns the whole
-// history, newest first.
-func (d *searchCache) add(id cluster.Identity, reported []activationInfo, now *snapshot) []activationInfo {
-	d.mu.Lock()
-	defer d.mu.Unlock()
-	i := slices.IndexFunc(d.all, func(f *identityHistory) bool { return f.id == id })
-	file := &identityHistory{id: id}
-	if i >= 0 {
-		file = d.all[i]
-		d.all = slices.Delete(d.all, i, i+1)
-	}
-	d.all = append(d.all, file)
-	if len(d.all) > maxSearchResults {
-		d.all = slices.Delete(d.all, 0, 1)
-	}
-	file.merge(reported, now)
-	activations := slices.Clone(file.activations)
+// add merges the activations in seen into the history, and returns a copy of the whole history, newest first.
+func (f *identityHistory) add(seen *sighting, now *snapshot) []activationInfo {
+	f.merge(seen.reported, now)
+	activations := slices.Clone(f.activations)
 	explain(activations, now)
 	return activations
 }

@@ -5,7 +5,6 @@ import (
 	"time"
 
 	"github.com/protocluster/workshop/pkg/protocluster/internal/gen/dashboardpb"
-	"github.com/protocluster/workshop/pkg/protocluster/internal/inspect"
 )
 
 const (
@@ -23,16 +22,6 @@ type backlog struct {
 	parked                            uint64
 	paused                            string // names the kinds and methods
 	workProblem, workBacklog          string // see summarizeWork
-}
-
-// reportBacklog adds a node's measurements to its report.
-func reportBacklog(n *inspect.Node, reply *dashboardpb.ReportReply) {
-	reply.StateOut, reply.Saves = int64(n.Store.Outage()), counts(n.Saves.Counts())
-	reply.Databases = len(n.Databases()) > 0
-	reply.QueueWait, reply.Shed = n.QueueWait.Value(), n.Shed.Load()
-	reply.ReminderLag, reply.OutboxAge, reply.Parked = n.ReminderLag.Value(), n.OutboxAge.Value(), uint64(n.Parked.Value())
-	reply.Paused = pauseNames(n.Pauses())
-	reply.WorkProblem, reply.WorkBacklog = summarizeWork(n.Work())
 }
 
 func newBacklog(r *dashboardpb.ReportReply) backlog {

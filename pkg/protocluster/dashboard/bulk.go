@@ -27,11 +27,11 @@ type bulkResult struct {
 }
 
 // changeCalls retries or drops the calls that match a filter. They must be parked, unless the filter has Waiting.
-func (r *Reporter) changeCalls(ctx context.Context, request *dashboardpb.AskRequest, drop bool) (result, error) {
-	if err := r.authorizeChange(ctx); err != nil {
+func (c *commands) changeCalls(ctx context.Context, request *dashboardpb.AskRequest, drop bool) (result, error) {
+	if err := c.reporter.authorizeChange(ctx); err != nil {
 		return nil, err
 	}
-	f, err := r.parseFilter(ctx, request.GetFilter())
+	f, err := c.parseFilter(ctx, request.GetFilter())
 	if err != nil {
 		return nil, err
 	}
@@ -46,23 +46,23 @@ func (r *Reporter) changeCalls(ctx context.Context, request *dashboardpb.AskRequ
 	if err := checkNamesAreWhole(request.GetFilter()); err != nil && (drop || !f.parked) {
 		return nil, err
 	}
-	databases, err := r.databases()
+	databases, err := c.databases()
 	if err != nil {
 		return nil, err
 	}
 	b, s := &bulkResult{Dropped: drop, DryRun: !request.GetDo()}, scan{databases: databases, filter: f}
-	receivers := &nudger{reporter: r, dropped: drop}
+	receivers := &nudger{reporter: c.reporter, dropped: drop}
 	for inTime := timeLimit(ctx); err == nil && !s.done() && inTime(); {
 		err = b.changePage(ctx, &s, receivers)
 	}
 	b.Complete, b.Note = s.done(), s.gap
 	if b.Messages+b.Skipped+b.Left == 0 {
-		b.Note = strings.TrimSpace(r.unknownIn(f) + " " + b.Note)
+		b.Note = strings.TrimSpace(c.unknownIn(f) + " " + b.Note)
 	}
 	if drop {
-		return r.finishBulk(ctx, b, err, "admin: dropped posted calls", "filter", f.text())
+		return c.finishBulk(ctx, b, err, "admin: dropped posted calls", "filter", f.text())
 	}
-	return r.finishBulk(ctx, b, err, "admin: retrying posted calls", "filter", f.text())
+	return c.finishBulk(ctx, b, err, "admin: retrying posted calls", "filter", f.text())
 }
 
 // checkNamesAreWhole rejects "KIND/", which selects a whole kind but is what an unset shell variable leaves of an identity.
@@ -111,27 +111,27 @@ func (b *bulkResult) changePage(ctx context.Context, s *scan, receivers *nudger)
 }
 
 // dropKind deletes the messages that are addressed to a kind that no member hosts.
-func (r *Reporter) dropKind(ctx context.Context, request *dashboardpb.AskRequest) (result, error) {
-	if err := r.authorizeChange(ctx); err != nil {
+func (c *commands) dropKind(ctx context.Context, request *dashboardpb.AskRequest) (result, error) {
+	if err := c.reporter.authorizeChange(ctx); err != nil {
 		return nil, err
 	}
 	kind, err := parseKind(request.GetAbout())
 	if err != nil {
 		return nil, err
 	}
-	databases, err := r.databases()
+	databases, err := c.databases()
 	if err != nil {
 		return nil, err
 	}
 	b := &bulkResult{Dropped: true, DryRun: !request.GetDo()}
 	s := scan{databases: databases, filter: &filter{to: inspect.Identity{Kind: kind}}}
 	for inTime := timeLimit(ctx); err == nil && !s.done() && inTime(); {
-		if err = r.checkGone(kind); err == nil { // a host may join meanwhile
+		if err = c.checkGone(kind); err == nil { // a host may join meanwhile
 			err = b.dropPage(ctx, &s)
 		}
 	}
 	b.Complete, b.Note = s.done(), s.gap
-	return r.finishBulk(ctx, b, err, "admin: dropped the posted calls to a kind", "kind", kind)
+	return c.finishBulk(ctx, b, err, "admin: dropped the posted calls to a kind", "kind", kind)
 }
 
 // parseKind parses the name of a kind.
@@ -144,11 +144,11 @@ func parseKind(text string) (string, error) {
 }
 
 // checkGone returns an error unless this node knows that no member hosts kind.
-func (r *Reporter) checkGone(kind string) error {
-	if err := r.node.Load().Ready(); err != nil {
+func (c *commands) checkGone(kind string) error {
+	if err := c.reporter.attached().Ready(); err != nil {
 		return status.Errorf(codes.FailedPrecondition, "this node may not know all members, because it is not ready: %v", err)
 	}
-	if r.isHosted(kind) {
+	if c.reporter.isHosted(kind) {
 		return status.Errorf(codes.FailedPrecondition,
 			"a member hosts kind %s, so its calls can still be delivered; drop them by their IDs, or with drop -all", shorten(kind))
 	}
@@ -182,10 +182,10 @@ func timeLimit(ctx context.Context) (inTime func() bool) {
 }
 
 // finishBulk logs what was changed, even if err has interrupted the work.
-func (r *Reporter) finishBulk(ctx context.Context, b *bulkResult, err error, text string, args ...any) (result, error) {
+func (c *commands) finishBulk(ctx context.Context, b *bulkResult, err error, text string, args ...any) (result, error) {
 	changed := !b.DryRun && b.Messages > 0
 	if changed {
-		r.node.Load().System().Logger().InfoContext(ctx, text, append(args, "messages", b.Messages)...)
+		c.reporter.attached().System().Logger().InfoContext(ctx, text, append(args, "messages", b.Messages)...)
 	}
 	if _, isStatus := status.FromError(err); !isStatus {
 		err = storeError(err)

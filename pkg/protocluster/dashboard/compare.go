@@ -1,10 +1,6 @@
 package dashboard
 
-import (
-	"cmp"
-	"strings"
-	"time"
-)
+import "time"
 
 // compare adds events for whatever has changed since a node's previous report.
 func (c *composer) compare(l *polledNode, s pollResult, now time.Time) {
@@ -13,15 +9,15 @@ func (c *composer) compare(l *polledNode, s pollResult, now time.Time) {
 	if before.reply == nil || s.reply == nil {
 		return
 	}
-	name := c.name(l.address)
+	name := c.name(l.link.address)
 	emit := func(weight, format string, args ...any) {
-		e := event{At: now, Weight: weight, Member: l.address, Epoch: s.reply.GetEpoch()}
+		e := event{At: now, Weight: weight, Member: l.link.address, Epoch: s.reply.GetEpoch()}
 		c.timeline.add(e, "%s "+format, append([]any{name}, args...)...)
 	}
-	switch yes := l.self != nil || responding(s, now); {
+	switch yes := l.link.isLocal() || s.responding(now); {
 	case !yes && l.silent.IsZero():
 		l.silent = s.answered
-		if _, in := c.view.At(l.address); in || s.reply.GetMember() != "" {
+		if _, in := c.view.At(l.link.address); in || s.reply.GetMember() != "" {
 			emit(bad, "is not responding")
 		}
 	case yes && !l.silent.IsZero():
@@ -67,10 +63,4 @@ func compareStats(l *polledNode, before, s pollResult, emit func(weight, format 
 	case !out && wasOut:
 		emit(good, "is no longer getting errors from the state store")
 	}
-}
-
-// compareNames sorts m2 before m10.
-func compareNames(a, b string) int {
-	x, y := strings.TrimRight(a, "0123456789"), strings.TrimRight(b, "0123456789")
-	return cmp.Or(cmp.Compare(x, y), cmp.Compare(len(a), len(b)), cmp.Compare(a, b))
 }

@@ -14,8 +14,6 @@ import (
 const (
 	// nameTimeout is how long an event waits for its member's name.
 	nameTimeout = time.Second
-	// maxChanges is the number of view changes to remember.
-	maxChanges = 64
 	// maxNames is the number of member names to remember.
 	maxNames = 1024
 )
@@ -39,7 +37,7 @@ type composer struct {
 
 // A polledNode is the composer's state for one node.
 type polledNode struct {
-	*link
+	*poller
 	cancel     context.CancelFunc
 	began      time.Time  // time of the first poll
 	color      int        // -1 until the node has responded
@@ -54,13 +52,6 @@ type polledNode struct {
 type pending struct {
 	event
 	text string // format string; %s is the name
-}
-
-// A change is the difference between two consecutive views.
-type change struct {
-	at                    time.Time
-	epoch                 uint64
-	joined, left, leaving []string // addresses; one that both joined and left has a new incarnation
 }
 
 func newComposer(p *Page, tasks *background.Tasks) *composer {
@@ -152,12 +143,9 @@ func (c *composer) relink(now time.Time) {
 }
 
 func (c *composer) begin(address string) {
-	l := &link{address: address, node: c.page.node, token: c.page.config.Token}
-	if address == c.page.node.System().Address() {
-		l.self = c.page.reporter
-	}
-	cancel := c.tasks.Go("poll", func(ctx context.Context) { l.run(ctx, c.page.config.Interval) })
-	c.links[address] = &polledNode{link: l, cancel: cancel, began: time.Now(), color: -1}
+	p := &poller{link: newLink(c.page.node, address, c.page.reporter, c.page.config.Token)}
+	cancel := c.tasks.Go("poll", func(ctx context.Context) { p.run(ctx, c.page.config.Interval) })
+	c.links[address] = &polledNode{poller: p, cancel: cancel, began: time.Now(), color: -1}
 }
 
 // compose publishes a new snapshot.
@@ -180,7 +168,7 @@ func (c *composer) compose(now time.Time) {
 		l := c.links[address]
 		l.setLevel(c.moves.level)
 		c.compare(l, all[address], now)
-		if serving(all[address], now) {
+		if all[address].serving(now) {
 			l.lastServed = all[address].answered
 		}
 	}
@@ -235,7 +223,7 @@ func (c *composer) inheritColor(address string) (color int, ok bool) {
 // client.
 func (c *composer) client(address string) bool {
 	l := c.links[address]
-	if l == nil || l.self == nil {
+	if l == nil || !l.link.isLocal() {
 		return false
 	}
 	_, in := c.view.At(address)
@@ -267,12 +255,13 @@ func (c *composer) flush(now time.Time) {
 	})
 }
 
-func (c *composer) snapshot(now time.Time, all map[string]pollResult) *snapshot {
+func (c *composer) snapshot(now time.Time, all map[string]pollResult) *liveSnapshot {
 	self := c.page.node.System().Address()
-	s := &snapshot{
-		At: now, Cluster: c.page.reporter.cluster, Epoch: c.view.Epoch, Self: self, Client: c.client(self),
-		Each: 1 << c.moves.level, Twice: len(c.moves.duplicates), Members: []memberInfo{}, level: c.moves.level,
-		samples: make(map[string]*sample), events: c.timeline.events, points: c.rates.points, changes: c.changes,
+	s := &liveSnapshot{
+		snapshot: snapshot{At: now, Cluster: c.page.reporter.clusterName(), Epoch: c.view.Epoch, Self: self, Client: c.client(self),
+			Members: []memberInfo{}, changes: c.changes},
+		Each: 1 << c.moves.level, Twice: len(c.moves.duplicates), level: c.moves.level,
+		samples: make(map[string]*sample), events: c.timeline.events, points: c.rates.points,
 	}
 	for address, l := range c.links {
 		s.links = append(s.links, l.link)
@@ -280,14 +269,14 @@ func (c *composer) snapshot(now time.Time, all map[string]pollResult) *snapshot 
 			continue
 		}
 		in, _ := c.view.At(address)
-		m := newMemberInfo(address, in, all[address], now)
+		m := newMemberInfo(address, in, all[address].response, now)
 		m.Colour, m.Rate = l.color, c.rates.each[address]
 		if sample := all[address].sample; sample != nil {
 			m.Sample = sample.version<<6 | uint64(c.moves.level)
 			s.samples[address] = sample
 			s.Names = s.Names || sample.names != nil
 		}
-		if !l.lastServed.IsZero() && !serving(all[address], now) {
+		if !l.lastServed.IsZero() && !all[address].serving(now) {
 			m.Idle = now.Sub(l.lastServed)
 		}
 		if m.Answers && m.Status != "out" { // a removed member's identities are counted on their new hosts

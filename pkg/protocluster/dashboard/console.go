@@ -3,7 +3,6 @@ package dashboard
 import (
 	"cmp"
 	"context"
-	"encoding/json"
 	"net/http"
 	"net/netip"
 	"net/url"
@@ -28,9 +27,6 @@ const (
 	maxActionBytes = 16 << 10
 )
 
-// A documented is a result that the inspector can show.
-type documented interface{ document() *document }
-
 // consolePage is the data for the inspector's template.
 type consolePage struct {
 	*document
@@ -39,14 +35,13 @@ type consolePage struct {
 	At      time.Time
 	Tab     string // the path of the page
 	Query   string
-	Filter  filterText
+	Filter  filterForm
 	Back    string // where to go after an action
 	Here    string // the URL of the page
 }
 
-// operatorKey is the key of a context value that marks a command from the inspector's pages, whose
-// viewer has already been authorized.
-type operatorKey struct{}
+// filterForm holds the fields of the form that selects calls.
+type filterForm struct{ To, From, Method, Type, Error string }
 
 func (p *Page) routeConsole(mux *http.ServeMux) {
 	for _, page := range consolePages() {
@@ -70,18 +65,18 @@ func (p *Page) console(w http.ResponseWriter, r *http.Request) {
 		http.Error(w, "dashboard: invalid form or query", http.StatusBadRequest)
 		return
 	}
-	form, view := r.Form, consolePage{Cluster: p.reporter.cluster, Tab: strings.TrimPrefix(r.URL.Path, "/")}
+	form, view := r.Form, consolePage{Cluster: p.reporter.clusterName(), Tab: strings.TrimPrefix(r.URL.Path, "/")}
 	if r.Method == http.MethodPost {
 		form = r.PostForm
 		view.Back = backURL(form.Get("back"))
 	}
 	view.Here = view.Tab + "?" + r.URL.Query().Encode()
 	view.Query = cmp.Or(form.Get("id"), typedName(form.Get("q")))
-	view.Filter = filterText{To: form.Get("to"), From: form.Get("from"), Method: form.Get("method"), Type: form.Get("type"),
+	view.Filter = filterForm{To: form.Get("to"), From: form.Get("from"), Method: form.Get("method"), Type: form.Get("type"),
 		Error: form.Get("error")}
-	request, answer, err := view.command(form)
+	request, err := view.request(form)
 	if err = cmp.Or(p.authorizeConsole(r), err); err == nil {
-		err = p.ask(r.Context(), request, answer)
+		view.document, err = p.ask(r.Context(), request)
 	}
 	w.Header().Set("Content-Type", "text/html; charset=utf-8")
 	w.Header().Set("Cache-Control", "no-store")
@@ -89,8 +84,6 @@ func (p *Page) console(w http.ResponseWriter, r *http.Request) {
 	if err != nil {
 		view.document = &document{Title: "That didn't work", Findings: []finding{{Problem: true, Text: status.Convert(err).Message()}}}
 		w.WriteHeader(httpStatus(err))
-	} else {
-		view.document = answer.document()
 	}
 	_ = p.pages.ExecuteTemplate(w, "inspect.html", view) // the client may have disconnected
 }
@@ -111,74 +104,63 @@ func backURL(from string) string {
 	return "parked"
 }
 
-// command returns the admin command of a page, and an empty result for it.
-func (v *consolePage) command(form url.Values) (*dashboardpb.AskRequest, documented, error) {
+// request returns the admin command of a page.
+func (v *consolePage) request(form url.Values) (*dashboardpb.AskRequest, error) {
 	f := v.Filter
 	q := &dashboardpb.AskRequest{Question: v.Tab, About: v.Query, After: form.Get("after"), Limit: consoleRows, Do: v.Back != "",
 		Filter: &dashboardpb.Filter{To: f.To, From: f.From, Method: f.Method, Type: f.Type, Error: f.Error}}
 	_, identity, _ := strings.Cut(v.Query, "/")
 	switch {
-	case v.Tab == "hot":
-		return q, new(hotList), nil
 	case v.Back != "":
-		answer, err := v.action(form, q)
-		return q, answer, err
-	case v.Tab == "work":
-		return q, new(workList), nil
-	case v.Tab == "pauses":
-		return q, new(pauseList), nil
+		return q, v.action(form, q)
+	case v.Tab == "hot", v.Tab == "work", v.Tab == "pauses":
 	case v.Tab == "calls", v.Tab == "messages", v.Tab == "parked":
 		q.Question, q.Filter.Parked = "messages", v.Tab == "parked"
 		if f.Method != "" {
 			q.Question = "calls" // an earlier release would ignore the method, but rejects this command
 		}
-		return q, new(messageList), nil
 	case v.Query == "":
 		q.Question = "kinds"
-		return q, new(kindList), nil
 	case v.Tab == "list", identity == "":
 		q.Question = "list"
-		return q, new(identityList), nil
+	default:
+		q.Limit = 0
 	}
-	q.Limit = 0
-	return q, new(inspection), nil
+	return q, nil
 }
 
-// action completes q for a form that changes something, and returns an empty result for it.
-func (v *consolePage) action(form url.Values, q *dashboardpb.AskRequest) (documented, error) {
+// action completes q for a form that changes something.
+func (v *consolePage) action(form url.Values, q *dashboardpb.AskRequest) error {
 	q.Filter.Waiting = form.Has("waiting")
 	switch {
 	case v.Tab == "pause", v.Tab == "resume":
 		q.About, q.Filter.Method = strings.TrimSpace(form.Get("kind")), strings.TrimSpace(v.Filter.Method)
-		return new(pauseResult), nil
 	case v.Tab == "retry" && form.Has("all"):
 		q.Question = "retry-all"
 		if q.GetFilter().GetWaiting() || v.Filter.Method != "" {
 			q.Question = "retry-calls" // an earlier release would ignore those fields, but rejects this command
 		}
-		return new(bulkResult), nil
 	case v.Tab == "drop" && form.Has("all"):
 		q.Question = "drop-calls"
 		if form.Get("confirm") != "drop" {
-			return nil, status.Error(codes.InvalidArgument, `nothing was dropped, because you did not type "drop"`)
+			return status.Error(codes.InvalidArgument, `nothing was dropped, because you did not type "drop"`)
 		}
-		return new(bulkResult), nil
 	case v.Tab == "drop" && form.Has("kind"):
 		q.Question, q.About = "drop-kind", form.Get("kind")
 		if form.Get("confirm") != q.GetAbout() {
-			return nil, status.Error(codes.InvalidArgument, "nothing was dropped, because the name that you typed is not the kind's")
+			return status.Error(codes.InvalidArgument, "nothing was dropped, because the name that you typed is not the kind's")
 		}
-		return new(bulkResult), nil
+	default:
+		q.About = form.Get("message")
 	}
-	q.About = form.Get("message")
-	return new(callResult), nil
+	return nil
 }
 
 // authorizeConsole returns an error unless the viewer may use the inspector. ServeHTTP has checked the
 // dashboard's token, if it has one.
 func (p *Page) authorizeConsole(r *http.Request) error {
 	from, _ := netip.ParseAddrPort(r.RemoteAddr)
-	switch own := p.reporter.config; {
+	switch own := p.reporter.settings(); {
 	case !own.Inspect:
 		return status.Error(codes.PermissionDenied, "the inspector is off, because it shows stored data; "+
 			"to turn it on, start this node with -dashboard-inspect (ReporterConfig.Inspect)")
@@ -191,36 +173,36 @@ func (p *Page) authorizeConsole(r *http.Request) error {
 	return nil
 }
 
-// ask runs a command and decodes its result into answer.
-func (p *Page) ask(ctx context.Context, request *dashboardpb.AskRequest, answer any) error {
+// ask runs a command and returns the document of its result.
+func (p *Page) ask(ctx context.Context, request *dashboardpb.AskRequest) (*document, error) {
 	select {
 	case p.searches <- struct{}{}:
 		defer func() { <-p.searches }()
 	default:
-		return status.Error(codes.ResourceExhausted, "too many searches in progress; try again shortly")
+		return nil, status.Error(codes.ResourceExhausted, "too many searches in progress; try again shortly")
 	}
 	ctx, cancel := context.WithTimeout(ctx, consoleTimeout)
 	defer cancel()
 	reply, err := p.askAnyMember(ctx, request)
 	if err != nil {
-		return err
+		return nil, err
 	}
-	return json.Unmarshal(reply.GetJson(), answer)
+	return layOut(request.GetQuestion(), reply.GetJson())
 }
 
 // askAnyMember runs a command on this node, or if that has no database, on a member that has one.
 func (p *Page) askAnyMember(ctx context.Context, request *dashboardpb.AskRequest) (*dashboardpb.AskReply, error) {
 	now, _ := p.now.Load()
-	if _, err := p.reporter.databases(); err != nil {
+	if !p.commands.hasDatabase() {
 		for _, l := range now.links {
-			if m, _ := now.member(l.address); l.self == nil && m.Answers && m.databases {
-				own := &link{address: l.address, node: p.node, token: p.config.Token} // polling may close the other's connection
+			if m, _ := now.member(l.address); !l.isLocal() && m.Answers && m.databases {
+				own := l.clone() // polling may close the other's connection
 				defer own.close()
 				return own.ask(ctx, request)
 			}
 		}
 	}
-	return p.reporter.answer(context.WithValue(ctx, operatorKey{}, true), request)
+	return p.commands.answer(asOperator(ctx), request)
 }
 
 func httpStatus(err error) int {

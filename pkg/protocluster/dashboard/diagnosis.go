@@ -15,8 +15,6 @@ const (
 	slowCall = journal.Slow
 	// recentFault is how long a fault that has not recurred remains a problem, unless a call succeeds first.
 	recentFault = time.Minute
-	// pastFailures is how long a failed save or a panic is mentioned at all.
-	pastFailures = 10 * time.Minute
 	// maxCauses limits the findings about the messages of one direction and status.
 	maxCauses = 5
 )

@@ -6,7 +6,6 @@ import (
 	"regexp"
 	"strconv"
 	"strings"
-	"time"
 	"unicode"
 )
 
@@ -40,9 +39,12 @@ type row struct {
 	Cells []cell
 	Call  string    // the ID of a posted call, which can be dropped
 	Retry string    // the label of the button that retries it, if it has one
-	Pause *pauseRow // a pause, which can be ended
+	Pause *pauseKey // a pause, which can be ended
 	Gone  string    // a kind whose messages can be dropped
 }
+
+// A pauseKey identifies a pause. Method is empty if the whole kind is paused.
+type pauseKey struct{ Kind, Method string }
 
 type cell struct {
 	Text  string
@@ -189,23 +191,4 @@ func (s *section) body() string {
 		text.WriteString("For more, run the command: " + oneLine(s.More.Command) + "\n")
 	}
 	return text.String()
-}
-
-// elapsed formats a number of seconds that may be far below one.
-func elapsed(seconds float64) string {
-	switch {
-	case seconds >= 1:
-		return span(seconds)
-	case seconds >= 0.01:
-		return fmt.Sprintf("%.0f ms", seconds*1000)
-	}
-	return took(seconds * 1000)
-}
-
-// relative formats t as seen from now, such as "in 5 s" or "2 min 5 s ago".
-func relative(t, now time.Time) string {
-	if t.After(now) {
-		return "in " + span(t.Sub(now).Seconds())
-	}
-	return span(now.Sub(t).Seconds()) + " ago"
 }

@@ -6,6 +6,12 @@ import (
 	"time"
 )
 
+// staleFailure is the age from which a failed start is reported in the past tense. It exceeds the longest backoff.
+const staleFailure = 2 * time.Minute
+
+// pastFailures is how long a failed start, a failed save or a panic is mentioned at all.
+const pastFailures = 10 * time.Minute
+
 // A startFailure describes why an identity can't start.
 type startFailure struct {
 	Member string    `json:"member"`

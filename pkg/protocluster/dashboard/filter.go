@@ -31,7 +31,7 @@ type filter struct {
 	skip func(e *inspect.Entry) bool // excludes further messages, unless it is nil
 }
 
-func (r *Reporter) parseFilter(ctx context.Context, from *dashboardpb.Filter) (*filter, error) {
+func (c *commands) parseFilter(ctx context.Context, from *dashboardpb.Filter) (*filter, error) {
 	f := &filter{name: from.GetType(), error: from.GetError(), parked: from.GetParked()}
 	for id, text := range map[*inspect.Identity]string{&f.to: from.GetTo(), &f.from: from.GetFrom()} {
 		if text == "" {
@@ -41,9 +41,9 @@ func (r *Reporter) parseFilter(ctx context.Context, from *dashboardpb.Filter) (*
 		if *id, err = parseSelector(text); err != nil {
 			return nil, err
 		}
-		id.Kind = r.resolve(ctx, id.Kind)
+		id.Kind = c.resolve(ctx, id.Kind)
 	}
-	f.method = r.watched.kinds[f.to.Kind].storedName(from.GetMethod())
+	f.method = c.reporter.watchedKinds()[f.to.Kind].storedName(from.GetMethod())
 	return f, nil
 }
 
@@ -72,14 +72,14 @@ func (f *filter) cursorOf(e *inspect.Entry) inspect.Cursor {
 }
 
 // unknownIn names the kinds and the method in f that don't exist, and may be misspelled. It returns "" if there are none.
-func (r *Reporter) unknownIn(f *filter) string {
+func (c *commands) unknownIn(f *filter) string {
 	var text []string
 	for _, kind := range slices.Compact([]string{f.to.Kind, f.from.Kind}) {
-		if kind != "" && !r.isHosted(kind) {
-			text = append(text, r.unhosted(kind))
+		if kind != "" && !c.reporter.isHosted(kind) {
+			text = append(text, c.unhosted(kind))
 		}
 	}
-	if w, known := r.watched.kinds[f.to.Kind]; known && f.method != "" && !slices.Contains(w.methods, f.method) {
+	if w, known := c.reporter.watchedKinds()[f.to.Kind]; known && f.method != "" && !slices.Contains(w.methods, f.method) {
 		text = append(text, "Kind "+shorten(f.to.Kind)+" "+w.lacks(f.method)+".")
 	}
 	return strings.Join(text, " ")

@@ -14,9 +14,8 @@ import (
 var static embed.FS
 
 const (
-	maxViewers    = 64 // concurrent event streams
-	maxSearches   = 16
-	maxQueryBytes = 1024 // bytes in a search query
+	maxViewers  = 64 // concurrent event streams
+	maxSearches = 16
 
 	style  = "text/css; charset=utf-8"
 	script = "text/javascript; charset=utf-8"
@@ -91,7 +90,7 @@ func localHost(host string) bool {
 // index serves the main page, including the fallback for browsers without JavaScript.
 func (p *Page) index(w http.ResponseWriter, r *http.Request) {
 	now, _ := p.now.Load()
-	view := plainPage{snapshot: now, Query: query(r), Inspector: p.reporter.config.Inspect}
+	view := plainPage{liveSnapshot: now, Query: query(r), Inspector: p.reporter.settings().Inspect}
 	if view.Query != "" {
 		view.Found, view.Fault = p.search(r, view.Query)
 	}

@@ -1,20 +1,14 @@
 package dashboard
 
 import (
-	"cmp"
 	"context"
 	"fmt"
 	"slices"
 	"strconv"
 	"strings"
 	"sync"
-	"time"
 
 	"google.golang.org/grpc/status"
-
-	"github.com/protocluster/workshop/pkg/protocluster/cluster"
-	"github.com/protocluster/workshop/pkg/protocluster/internal/gen/dashboardpb"
-	"github.com/protocluster/workshop/pkg/protocluster/internal/inspect"
 )
 
 // hotList is the result of the hot command.
@@ -23,22 +17,9 @@ type hotList struct {
 	Errors     []string `json:"errors"` // one for each member that could not be measured
 }
 
-type hotRow struct {
-	Identity string  `json:"identity"`
-	Member   string  `json:"member"`
-	Rate     float64 `json:"messagesPerSecond"`
-	Queued   uint64  `json:"queued"`
-}
-
-// hotter orders by backlog and then by rate. An actor that cannot keep up matters more than
-// a faster one that can.
-func hotter(a, b hotRow) int {
-	return cmp.Or(cmp.Compare(b.Queued, a.Queued), cmp.Compare(b.Rate, a.Rate), cmp.Compare(a.Identity, b.Identity))
-}
-
 // hot measures all members concurrently and merges their busiest identities.
-func (r *Reporter) hot(ctx context.Context, now *snapshot, limit int) (result, error) {
-	if err := r.authorizeNames(ctx); err != nil {
+func (c *commands) hot(ctx context.Context, now *snapshot, limit int) (result, error) {
+	if err := c.reporter.authorizeNames(ctx); err != nil {
 		return nil, err
 	}
 	ctx, cancel := context.WithTimeout(ctx, commandTimeout)
@@ -56,7 +37,8 @@ func (r *Reporter) hot(ctx context.Context, now *snapshot, limit int) (result, e
 				list.Errors = append(list.Errors, name+": "+status.Convert(err).Message())
 			}
 			for _, h := range reply.GetIdentities() {
-				list.Identities = append(list.Identities, hotRow{h.GetIdentity(), name, h.GetRate(), h.GetQueued()})
+				list.Identities = append(list.Identities,
+					hotRow{Identity: h.GetIdentity(), Member: name, Rate: h.GetRate(), Queued: h.GetQueued()})
 			}
 		})
 	}
@@ -65,50 +47,6 @@ func (r *Reporter) hot(ctx context.Context, now *snapshot, limit int) (result, e
 	slices.SortFunc(list.Identities, hotter)
 	list.Identities = list.Identities[:min(limit, len(list.Identities))]
 	return list, nil
-}
-
-func (l *link) hottest(ctx context.Context, limit int) (*dashboardpb.HottestReply, error) {
-	if l.self != nil {
-		return l.self.hottest(ctx, limit), nil
-	}
-	client, err := l.client()
-	if err != nil {
-		return nil, err
-	}
-	return client.Hottest(l.withToken(ctx), &dashboardpb.HottestRequest{Limit: uint32(limit)})
-}
-
-// Hottest implements dashboardpb.ReporterServer.
-func (s service) Hottest(ctx context.Context, request *dashboardpb.HottestRequest) (*dashboardpb.HottestReply, error) {
-	if err := s.r.authenticate(ctx); err != nil {
-		return nil, err
-	}
-	if err := s.r.authorizeNames(ctx); err != nil {
-		return nil, err
-	}
-	return s.r.hottest(ctx, rowLimit(request.GetLimit())), nil
-}
-
-// hottest counts this node's messages for a second, and then adds the mailbox lengths.
-func (r *Reporter) hottest(ctx context.Context, limit int) *dashboardpb.HottestReply {
-	rates := r.journal.Rates(ctx, time.Second)
-	var rows []hotRow
-	if backlogs := inspect.Of(r.node.Load()).Hottest.Load(); backlogs != nil {
-		for _, b := range (*backlogs)(ctx, limit) {
-			id := cluster.Identity{Kind: b.Kind, Identity: b.Identity}
-			rows = append(rows, hotRow{Identity: id.String(), Rate: rates[id], Queued: uint64(b.Queued)})
-			delete(rates, id)
-		}
-	}
-	for id, rate := range rates {
-		rows = append(rows, hotRow{Identity: id.String(), Rate: rate})
-	}
-	slices.SortFunc(rows, hotter)
-	reply := new(dashboardpb.HottestReply)
-	for _, row := range rows[:min(limit, len(rows))] {
-		reply.Identities = append(reply.Identities, &dashboardpb.Heat{Identity: field(row.Identity), Rate: row.Rate, Queued: row.Queued})
-	}
-	return reply
 }
 
 func (h *hotList) String() string {

@@ -3,10 +3,8 @@ package dashboard
 import (
 	"cmp"
 	"context"
-	"encoding/json"
 	"maps"
 	"slices"
-	"strings"
 	"sync"
 
 	"google.golang.org/grpc/status"
@@ -30,7 +28,7 @@ type identityRow struct {
 }
 
 // listIdentities lists the stored and the active identities of a kind that begin with a prefix.
-func (r *Reporter) listIdentities(ctx context.Context, now *snapshot, request *dashboardpb.AskRequest) (result, error) {
+func (c *commands) listIdentities(ctx context.Context, now *snapshot, request *dashboardpb.AskRequest) (result, error) {
 	prefix, err := parseSelector(request.GetAbout())
 	if err == nil {
 		_, err = parseSelector("after/" + request.GetAfter())
@@ -38,18 +36,18 @@ func (r *Reporter) listIdentities(ctx context.Context, now *snapshot, request *d
 	if err != nil {
 		return nil, err
 	}
-	if prefix.Kind = r.resolve(ctx, prefix.Kind); r.hostedElsewhere(prefix.Kind) {
-		return now.relay(ctx, r.node.Load().View(), prefix.Kind, request)
+	if prefix.Kind = c.resolve(ctx, prefix.Kind); c.hostedElsewhere(prefix.Kind) {
+		return c.relay(ctx, now, prefix.Kind, request)
 	}
-	list := r.searchIdentities(ctx, now, prefix, request.GetAfter(), rowLimit(request.GetLimit()))
-	if !r.isHosted(prefix.Kind) {
-		list.Findings = slices.Insert(list.Findings, 0, finding{Problem: true, Text: r.unhosted(prefix.Kind)})
+	list := c.searchIdentities(ctx, now, prefix, request.GetAfter(), rowLimit(request.GetLimit()))
+	if !c.reporter.isHosted(prefix.Kind) {
+		list.Findings = slices.Insert(list.Findings, 0, finding{Problem: true, Text: c.unhosted(prefix.Kind)})
 	}
 	return list, nil
 }
 
 // searchIdentities merges a page from each database and from each member that hosts the kind.
-func (r *Reporter) searchIdentities(ctx context.Context, now *snapshot, prefix inspect.Identity, after string, limit int) *identityList {
+func (c *commands) searchIdentities(ctx context.Context, now *snapshot, prefix inspect.Identity, after string, limit int) *identityList {
 	ctx, cancel := context.WithTimeout(ctx, readTimeout)
 	defer cancel()
 	list, rows := &identityList{Prefix: prefix.String(), Findings: []finding{}, Identities: []identityRow{}}, make(map[string]identityRow)
@@ -71,7 +69,7 @@ func (r *Reporter) searchIdentities(ctx context.Context, now *snapshot, prefix i
 			rows[name] = identityRow{field(prefix.Kind + "/" + name), rows[name].Stored || member == "", cmp.Or(member, rows[name].Member)}
 		}
 	}
-	databases, _ := r.databasesFor(prefix.Kind)
+	databases, _ := c.databasesFor(prefix.Kind)
 	for _, db := range browsers(databases) {
 		wg.Go(func() {
 			names, reached, err := db.Identities(ctx, prefix.Kind, prefix.Identity, after, limit+1)
@@ -112,33 +110,6 @@ type activeList []string
 
 func (l activeList) String() string { return "" }
 
-// active returns a page of this node's activations, and the one after it.
-func (r *Reporter) active(request *dashboardpb.AskRequest) activeList {
-	kind, prefix, _ := strings.Cut(request.GetAbout(), "/")
-	names, size := activeList{}, rowLimit(request.GetLimit())+1
-	for _, id := range r.journal.Active() {
-		name := id.Identity
-		if id.Kind != kind || !strings.HasPrefix(name, prefix) || name <= request.GetAfter() || len(names) == size && name > names[size-1] {
-			continue
-		}
-		i, _ := slices.BinarySearch(names, name)
-		names = slices.Insert(names, i, name)[:min(len(names)+1, size)]
-	}
-	return names
-}
-
-func (l *link) active(ctx context.Context, request *dashboardpb.AskRequest) (names []string, err error) {
-	if l.self != nil {
-		return l.self.active(request), nil
-	}
-	reply, err := l.ask(ctx, request)
-	if err != nil {
-		return nil, err
-	}
-	err = json.Unmarshal(reply.GetJson(), &names)
-	return names, err
-}
-
 func (l *identityList) document() *document {
 	s := section{Header: []string{"Identity", "Stored", "Active on"}, Empty: "No stored or active identity begins with " + l.Prefix}
 	for _, id := range l.Identities {
@@ -150,7 +121,10 @@ func (l *identityList) document() *document {
 	}
 	if l.Next != "" {
 		s.Empty = "None so far."
-		s.More = &more{commandLine("list", "-after", l.Next, "", l.Prefix), pageURL("list", "id", l.Prefix, "after", l.Next)}
+		s.More = &more{
+			Command: commandLine("list", "-after", l.Next, "", l.Prefix),
+			URL:     pageURL("list", "id", l.Prefix, "after", l.Next),
+		}
 	}
 	return &document{Title: l.Prefix + "…", Findings: l.Findings, Sections: []section{s}}
 }

@@ -120,7 +120,7 @@ type timingRow struct {
 }
 
 // inspect collects everything that is known about one identity. It activates nothing.
-func (r *Reporter) inspect(ctx context.Context, now *snapshot, request *dashboardpb.AskRequest) (result, error) {
+func (c *commands) inspect(ctx context.Context, now *snapshot, request *dashboardpb.AskRequest) (result, error) {
 	id, err := parseSelector(request.GetAbout())
 	if err == nil && id.Identity == "" {
 		err = status.Errorf(codes.InvalidArgument, "%.100q names no identity; use the form kind/identity, such as user/123, "+
@@ -129,16 +129,16 @@ func (r *Reporter) inspect(ctx context.Context, now *snapshot, request *dashboar
 	if err != nil {
 		return nil, err
 	}
-	if id.Kind = r.resolve(ctx, id.Kind); r.hostedElsewhere(id.Kind) {
-		return now.relay(ctx, r.node.Load().View(), id.Kind, request)
+	if id.Kind = c.resolve(ctx, id.Kind); c.hostedElsewhere(id.Kind) {
+		return c.relay(ctx, now, id.Kind, request)
 	}
 	limit := min(rowLimit(request.GetLimit()), maxInspectedRows)
-	in := r.inspectIdentity(ctx, now, id, limit)
+	in := c.inspectIdentity(ctx, now, id, limit)
 	for _, name := range []string{unescape(id.Identity), strings.TrimSpace(id.Identity)} { // it may have been copied from a list
 		if name == id.Identity || name == "" || !in.isUnknown() {
 			continue
 		}
-		if other := r.inspectIdentity(ctx, now, inspect.Identity{Kind: id.Kind, Identity: name}, limit); !other.isUnknown() {
+		if other := c.inspectIdentity(ctx, now, inspect.Identity{Kind: id.Kind, Identity: name}, limit); !other.isUnknown() {
 			in = other
 		}
 	}
@@ -146,25 +146,25 @@ func (r *Reporter) inspect(ctx context.Context, now *snapshot, request *dashboar
 }
 
 // inspectIdentity inspects id, and shows up to limit rows in each section.
-func (r *Reporter) inspectIdentity(ctx context.Context, now *snapshot, id inspect.Identity, limit int) *inspection {
-	in := &inspection{Identity: field(id.String()), hosted: r.isHosted(id.Kind), Similar: []string{}, Unread: map[string]string{}}
+func (c *commands) inspectIdentity(ctx context.Context, now *snapshot, id inspect.Identity, limit int) *inspection {
+	in := &inspection{Identity: field(id.String()), hosted: c.reporter.isHosted(id.Kind), Similar: []string{}, Unread: map[string]string{}}
 	var wg sync.WaitGroup
-	wg.Go(func() { r.readStored(ctx, in, id, limit) })
-	where, seen := r.locate(ctx, now, cluster.Identity(id))
+	wg.Go(func() { c.readStored(ctx, in, id, limit) })
+	where, seen := c.locate(ctx, now, cluster.Identity(id))
 	wg.Wait()
 	in.At, in.Placement, in.Activations, in.Failure, in.Queued = time.Now(), where.Placement, where.Stays, seen.failure, seen.queued
 	in.Calls = newestCalls(in.Activations)
-	if keeper := r.watched.kinds[id.Kind].keeper; keeper != nil && where.Where == "" && in.storeErr == nil {
+	if keeper := c.reporter.watchedKinds()[id.Kind].keeper; keeper != nil && where.Where == "" && in.storeErr == nil {
 		in.decode(ctx, keeper, id)
 	}
-	r.explainWaits(ctx, now, in.incoming.first, in.outgoing.first)
+	c.explainWaits(ctx, now, in.incoming.first, in.outgoing.first)
 	in.Incoming, in.Outgoing = in.incoming.first.firstPage(limit), in.outgoing.first.firstPage(limit)
 	if in.isUnknown() && in.hosted {
-		for _, similar := range r.searchIdentities(ctx, now, id, "", rowLimit(0)).Identities {
+		for _, similar := range c.searchIdentities(ctx, now, id, "", rowLimit(0)).Identities {
 			in.Similar = append(in.Similar, similar.Identity)
 		}
 	}
-	in.diagnose(where.searchResult, seen, r.unhosted(id.Kind))
+	in.diagnose(where.searchResult, seen, c.unhosted(id.Kind))
 	in.MoreReminders, in.Reminders = len(in.Reminders) > limit, in.Reminders[:min(len(in.Reminders), limit)]
 	return in
 }
@@ -181,10 +181,10 @@ func parseSelector(text string) (inspect.Identity, error) {
 
 // readStored fills in the parts of in that come from the databases. Each part can fail by itself, since the
 // others may well explain why.
-func (r *Reporter) readStored(ctx context.Context, in *inspection, id inspect.Identity, limit int) {
+func (c *commands) readStored(ctx context.Context, in *inspection, id inspect.Identity, limit int) {
 	ctx, cancel := context.WithTimeout(ctx, readTimeout)
 	defer cancel()
-	databases, own := r.databasesFor(id.Kind)
+	databases, own := c.databasesFor(id.Kind)
 	in.Stateless = in.hosted && !own
 	in.Stored.Events, in.Reminders = []eventRow{}, []reminderRow{}
 	var mu sync.Mutex
@@ -201,26 +201,26 @@ func (r *Reporter) readStored(ctx context.Context, in *inspection, id inspect.Id
 			}
 		})
 	}
-	read("state", func() error { return in.readState(ctx, browsers(databases), id, limit, r.config.Inspect) })
-	read("reminders", func() error { return r.readReminders(ctx, in, browsers(databases), id) })
+	read("state", func() error { return in.readState(ctx, browsers(databases), id, limit, c.reporter.settings().Inspect) })
+	read("reminders", func() error { return c.readReminders(ctx, in, browsers(databases), id) })
 	read("pauses", func() (err error) {
 		in.Pauses, err = readPauses(ctx, databases, id.Kind)
 		return err
 	})
 	read("incoming", func() error {
-		if err := in.incoming.read(ctx, databases, filter{to: id}, r.isHosted); err != nil {
+		if err := in.incoming.read(ctx, databases, filter{to: id}, c.reporter.isHosted); err != nil {
 			return err
 		}
-		return r.readWaiting(ctx, in, databases)
+		return c.readWaiting(ctx, in, databases)
 	})
-	read("outgoing", func() error { return in.outgoing.read(ctx, databases, filter{from: id}, r.isHosted) })
+	read("outgoing", func() error { return in.outgoing.read(ctx, databases, filter{from: id}, c.reporter.isHosted) })
 	wg.Wait()
 }
 
 // readWaiting sets in.Waiting from the incoming calls.
-func (r *Reporter) readWaiting(ctx context.Context, in *inspection, databases []inspect.Database) error {
-	calls, remote := in.incoming.first, r.node.Load().Remote()
-	in.Waiting = waitingCalls{Count: len(calls.Messages), More: calls.Next != "", Withheld: !r.config.Inspect}
+func (c *commands) readWaiting(ctx context.Context, in *inspection, databases []inspect.Database) error {
+	calls, remote := in.incoming.first, c.reporter.attached().Remote()
+	in.Waiting = waitingCalls{Count: len(calls.Messages), More: calls.Next != "", Withheld: !c.reporter.settings().Inspect}
 	if len(calls.Messages) == 0 || in.Waiting.Withheld || remote == nil {
 		return nil
 	}
@@ -332,13 +332,13 @@ func indent(data []byte) string {
 	return text.String()
 }
 
-func (r *Reporter) readReminders(ctx context.Context, in *inspection, databases []inspect.Browser, id inspect.Identity) error {
+func (c *commands) readReminders(ctx context.Context, in *inspection, databases []inspect.Browser, id inspect.Identity) error {
 	for _, db := range databases {
 		found, err := db.RemindersOf(ctx, id, checkedRows+1)
 		if err != nil {
 			return err
 		}
-		rr, err := r.newReminderReader(ctx, db.(inspect.Database))
+		rr, err := c.newReminderReader(ctx, db.(inspect.Database))
 		if err != nil {
 			return err
 		}

@@ -11,62 +11,33 @@ import (
 	"strings"
 	"time"
 
-	"google.golang.org/protobuf/reflect/protoreflect"
-
-	"github.com/protocluster/workshop/pkg/protocluster/cluster"
 	"github.com/protocluster/workshop/pkg/protocluster/internal/base/grains"
 	"github.com/protocluster/workshop/pkg/protocluster/internal/inspect"
 )
 
-// A watchedKind is a kind in the configuration of the reporter's node.
-type watchedKind struct {
-	keeper   inspect.Keeper   // nil unless the kind has state
-	database inspect.Database // likewise
-	service  string           // the current name of a typed grain's service
-	methods  []string         // nil unless the kind is typed
-
-	descriptor protoreflect.ServiceDescriptor // likewise
-}
-
-func watch(k cluster.Kind) (w watchedKind) {
-	if keeper, ok := k.Props.Value(grains.StateKey{}).(inspect.Keeper); ok {
-		w.keeper, w.database = keeper, keeper.Database()
-	}
-	if k.Service != nil {
-		w.service, w.descriptor = string(k.Service.FullName()), k.Service
-	}
-	w.methods, _ = k.Props.Value(grains.Methods{}).([]string)
-	return w
-}
-
 // hostedKinds returns the application's kinds in the view, in order.
-func (r *Reporter) hostedKinds() []string {
+func (c *commands) hostedKinds() []string {
 	var all []string
-	for _, m := range r.node.Load().View().Members {
+	for _, m := range c.reporter.attached().View().Members {
 		all = append(all, m.Kinds...)
 	}
 	slices.Sort(all)
 	return slices.DeleteFunc(slices.Compact(all), grains.IsDelivery)
 }
 
-// isHosted reports whether any member has kind, even one that is joining or leaving.
-func (r *Reporter) isHosted(kind string) bool {
-	return slices.ContainsFunc(r.node.Load().View().Members, func(m cluster.Member) bool { return slices.Contains(m.Kinds, kind) })
-}
-
 // hostedElsewhere reports whether only other members know which database kind uses.
-func (r *Reporter) hostedElsewhere(kind string) bool {
-	self, _ := r.node.Load().Self()
-	_, watched := r.watched.kinds[kind]
-	return !watched && !slices.Contains(self.Kinds, kind) && r.isHosted(kind)
+func (c *commands) hostedElsewhere(kind string) bool {
+	self, _ := c.reporter.attached().Self()
+	_, watched := c.reporter.watchedKinds()[kind]
+	return !watched && !slices.Contains(self.Kinds, kind) && c.reporter.isHosted(kind)
 }
 
 // unhosted explains that no member hosts kind, and suggests those that the operator may have meant.
-func (r *Reporter) unhosted(kind string) string {
+func (c *commands) unhosted(kind string) string {
 	const maxNamed = 20
-	text, hosted := "No member hosts kind "+shorten(kind)+".", r.hostedKinds()
+	text, hosted := "No member hosts kind "+shorten(kind)+".", c.hostedKinds()
 	similar := slices.DeleteFunc(slices.Clone(hosted), func(k string) bool {
-		return !strings.Contains(strings.ToLower(k+" "+r.watched.kinds[k].service), strings.ToLower(kind))
+		return !strings.Contains(strings.ToLower(k+" "+c.reporter.watchedKinds()[k].service), strings.ToLower(kind))
 	})
 	switch {
 	case len(similar) > 0:
@@ -79,46 +50,29 @@ func (r *Reporter) unhosted(kind string) string {
 
 // resolve returns the kind of the service with the given name, if they differ. The name stands for itself
 // if anything is stored under it, as happens after a release that lacked the option original_service.
-func (r *Reporter) resolve(ctx context.Context, name string) string {
+func (c *commands) resolve(ctx context.Context, name string) string {
 	var kinds []string
-	for kind, w := range r.watched.kinds {
+	for kind, w := range c.reporter.watchedKinds() {
 		if w.service == name {
 			kinds = append(kinds, kind)
 		}
 	}
-	if len(kinds) != 1 || r.isHosted(name) {
+	if len(kinds) != 1 || c.reporter.isHosted(name) {
 		return name
 	}
-	if stored, _ := r.storedKinds(ctx); stored[name] != nil { // the caller reports a failing database
+	if stored, _ := c.storedKinds(ctx); stored[name] != nil { // the caller reports a failing database
 		return name
 	}
 	return kinds[0]
 }
 
-// databasesFor returns the database of kind. If this node knows none, it returns all of its databases, and false.
-func (r *Reporter) databasesFor(kind string) (databases []inspect.Database, own bool) {
-	if db := r.watched.kinds[kind].database; db != nil {
-		return []inspect.Database{db}, true
-	}
-	return inspect.Of(r.node.Load()).Databases(), false
-}
-
-func browsers(databases []inspect.Database) (all []inspect.Browser) {
-	for _, db := range databases {
-		if b, ok := db.(inspect.Browser); ok {
-			all = append(all, b)
-		}
-	}
-	return all
-}
-
 // storedKinds returns the tables in which each kind has rows.
-func (r *Reporter) storedKinds(ctx context.Context) (map[string][]inspect.Table, error) {
+func (c *commands) storedKinds(ctx context.Context) (map[string][]inspect.Table, error) {
 	ctx, cancel := context.WithTimeout(ctx, readTimeout)
 	defer cancel()
 	stored := make(map[string][]inspect.Table)
 	var unsupported error
-	for _, db := range browsers(inspect.Of(r.node.Load()).Databases()) {
+	for _, db := range browsers(inspect.Of(c.reporter.attached()).Databases()) {
 		for _, table := range []inspect.Table{inspect.States, inspect.Outbox, inspect.Reminders} {
 			kinds, err := db.Kinds(ctx, table)
 			if errors.Is(err, inspect.ErrUnsupported) {
@@ -151,22 +105,22 @@ type kindRow struct {
 }
 
 // listKinds compares the kinds that the members host with those in this node's databases.
-func (r *Reporter) listKinds(ctx context.Context, now *snapshot) result {
+func (c *commands) listKinds(ctx context.Context, now *snapshot) result {
 	list := &kindList{Findings: []finding{}, Kinds: []kindRow{}}
 	problem := func(text string) { list.Findings = append(list.Findings, finding{Problem: true, Text: text}) }
 	if v := judge(now.Members, 0, point{}); v.Weight != good {
 		problem(v.Text + ".")
 	}
-	stored, err := r.storedKinds(ctx)
+	stored, err := c.storedKinds(ctx)
 	if errors.Is(err, inspect.ErrUnsupported) {
 		list.Findings = append(list.Findings, finding{Text: "The kinds in one store are unknown: " + err.Error() + "."})
 	} else if err != nil {
 		problem("The database is failing or too slow to read: " + field(err.Error()))
 	}
-	names := append(r.hostedKinds(), slices.Collect(maps.Keys(stored))...)
+	names := append(c.hostedKinds(), slices.Collect(maps.Keys(stored))...)
 	slices.Sort(names)
 	for _, kind := range slices.DeleteFunc(slices.Compact(names), grains.IsDelivery) {
-		k := r.describeKind(now, kind, stored[kind])
+		k := c.describeKind(now, kind, stored[kind])
 		list.Kinds = append(list.Kinds, k)
 		if k.Hosts == 0 {
 			problem(fmt.Sprintf("No member hosts kind %s, but the database has its %s. If its service was renamed, set the option "+
@@ -175,8 +129,8 @@ func (r *Reporter) listKinds(ctx context.Context, now *snapshot) result {
 		}
 	}
 	if err == nil || errors.Is(err, inspect.ErrUnsupported) {
-		list.Findings = append(list.Findings, r.checkSchedules(ctx)...)
-		pauses, _ := readPauses(ctx, inspect.Of(r.node.Load()).Databases(), "") // the other reads report a failing database
+		list.Findings = append(list.Findings, c.checkSchedules(ctx)...)
+		pauses, _ := readPauses(ctx, inspect.Of(c.reporter.attached()).Databases(), "") // the other reads report a failing database
 		for _, p := range pauses {
 			problem(p.describe(time.Now()))
 		}
@@ -185,7 +139,7 @@ func (r *Reporter) listKinds(ctx context.Context, now *snapshot) result {
 }
 
 // checkSchedules reports the methods that have stored schedules, but that this node's kinds lack.
-func (r *Reporter) checkSchedules(ctx context.Context) (findings []finding) {
+func (c *commands) checkSchedules(ctx context.Context) (findings []finding) {
 	ctx, cancel := context.WithTimeout(ctx, readTimeout)
 	defer cancel()
 	report := func(f finding) {
@@ -193,7 +147,7 @@ func (r *Reporter) checkSchedules(ctx context.Context) (findings []finding) {
 			findings = append(findings, f)
 		}
 	}
-	for _, db := range inspect.Of(r.node.Load()).Databases() {
+	for _, db := range inspect.Of(c.reporter.attached()).Databases() {
 		reminders, err := db.Reminders(ctx, checkedRows)
 		if err != nil {
 			report(finding{Text: "The schedules were not checked: " + field(err.Error())})
@@ -202,7 +156,7 @@ func (r *Reporter) checkSchedules(ctx context.Context) (findings []finding) {
 		}
 		for _, m := range reminders {
 			kind, _, _ := strings.Cut(m.Actor, "/")
-			if methods := r.watched.kinds[kind].methods; methods != nil && m.Method != "" && !slices.Contains(methods, m.Method) {
+			if methods := c.reporter.watchedKinds()[kind].methods; methods != nil && m.Method != "" && !slices.Contains(methods, m.Method) {
 				report(finding{Problem: true, Text: fmt.Sprintf("Kind %s has no method %s, but the database has schedules that call it. "+
 					"If the method was renamed, set the option (protocluster.original_method) to this name.",
 					field(kind), field(m.Method))})
@@ -212,13 +166,13 @@ func (r *Reporter) checkSchedules(ctx context.Context) (findings []finding) {
 	return findings
 }
 
-func (r *Reporter) describeKind(now *snapshot, kind string, tables []inspect.Table) kindRow {
+func (c *commands) describeKind(now *snapshot, kind string, tables []inspect.Table) kindRow {
 	k := kindRow{Kind: field(kind), State: slices.Contains(tables, inspect.States), Messages: slices.Contains(tables, inspect.Outbox),
 		Reminders: slices.Contains(tables, inspect.Reminders)}
-	if service := r.watched.kinds[kind].service; service != kind {
+	if service := c.reporter.watchedKinds()[kind].service; service != kind {
 		k.Service = service
 	}
-	for _, m := range r.node.Load().View().Members {
+	for _, m := range c.reporter.attached().View().Members {
 		if slices.Contains(m.Kinds, kind) {
 			k.Hosts++
 		}

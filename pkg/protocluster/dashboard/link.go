@@ -2,76 +2,55 @@ package dashboard
 
 import (
 	"context"
+	"encoding/json"
+	"errors"
 	"sync"
 	"time"
 
 	"google.golang.org/grpc"
 	"google.golang.org/grpc/metadata"
+	"google.golang.org/grpc/status"
 
 	"github.com/protocluster/workshop/pkg/protocluster/cluster"
 	"github.com/protocluster/workshop/pkg/protocluster/internal/gen/dashboardpb"
 )
 
 const (
-	// pollTimeout limits each call to a member.
-	pollTimeout = 700 * time.Millisecond
-	// silenceLimit is how long a member can go without responding before the dashboard
-	// reports it. A refused connection is reported immediately.
-	silenceLimit = time.Second
+	// maxReplyBytes limits the reply to a command that another member has run.
+	maxReplyBytes = 16 << 20
 	// redialAfter is how long a connection may keep failing before it is replaced. A new
 	// connection notices a healed partition sooner than TCP retransmission does.
 	redialAfter = 2 * time.Second
 )
 
-// A link polls one node's reporter and keeps the latest result.
+// A link calls one node's reporter. It is safe for concurrent use.
 type link struct {
 	address string
 	self    *Reporter // set for the local node, which is called directly
 	node    *cluster.Cluster
 	token   string
 
-	mu     sync.Mutex
-	level  int // sampling level to request
-	result pollResult
-	conn   *grpc.ClientConn // nil until dialed
-	fresh  time.Time        // time of the dial or the last successful call
+	mu    sync.Mutex
+	conn  *grpc.ClientConn // nil until dialed
+	fresh time.Time        // time of the dial or the last successful poll
 }
 
-// A pollResult is the latest report from a node.
-type pollResult struct {
-	reply    *dashboardpb.ReportReply // nil before the first response
-	asked    time.Time                // when the report was requested
-	answered time.Time                // when it arrived
-	waited   time.Time                // when the wait for the next report began; set by the composer
-	err      error                    // error from the last poll, if it failed
-	sample   *sample                  // immutable
-	level    int                      // level at which the sample was requested
-}
-
-// A sample holds the sampled identities that a node hosts.
-type sample struct {
-	version uint64
-	level   int
-	hashes  []uint64
-	names   []string             // parallel to hashes, or nil
-	since   map[uint64]time.Time // when each hash was first seen
-}
-
-// run polls until ctx is done, pausing between polls.
-func (l *link) run(ctx context.Context, pause time.Duration) {
-	defer l.close()
-	timer := time.NewTimer(0)
-	defer timer.Stop()
-	for {
-		select {
-		case <-ctx.Done():
-			return
-		case <-timer.C:
-		}
-		l.poll(ctx)
-		timer.Reset(pause)
+// newLink returns a link from node, whose reporter is local, to the reporter at address. It dials when it is first used.
+func newLink(node *cluster.Cluster, address string, local *Reporter, token string) *link {
+	l := &link{address: address, node: node, token: token}
+	if address == node.System().Address() {
+		l.self = local
 	}
+	return l
 }
+
+// clone returns a link to the same reporter that has its own connection.
+func (l *link) clone() *link {
+	return &link{address: l.address, self: l.self, node: l.node, token: l.token}
+}
+
+// isLocal reports whether l leads to the node's own reporter.
+func (l *link) isLocal() bool { return l.self != nil }
 
 func (l *link) close() {
 	l.mu.Lock()
@@ -83,25 +62,17 @@ func (l *link) close() {
 	}
 }
 
-func (l *link) poll(ctx context.Context) {
-	ctx, cancel := context.WithTimeout(ctx, pollTimeout)
-	defer cancel()
-	request, level := l.request()
-	began := time.Now()
+// poll requests one of a series of reports. After a failure, it prepares the connection for the next one.
+func (l *link) poll(ctx context.Context, request *dashboardpb.ReportRequest) (*dashboardpb.ReportReply, error) {
 	reply, err := l.report(ctx, request)
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	if err != nil {
-		l.result.err = err
 		l.revive()
-		return
+		return nil, err
 	}
-	before := l.result
 	l.fresh = time.Now()
-	l.result = pollResult{reply: reply, asked: began, answered: time.Now(), sample: before.sample, level: before.level}
-	if reply.GetSample() != nil {
-		l.result.sample, l.result.level = newSample(reply, before, time.Now()), level
-	}
+	return reply, nil
 }
 
 // revive prepares the connection for the next poll after a failure. The caller must hold
@@ -115,38 +86,6 @@ func (l *link) revive() {
 		_ = l.conn.Close()
 		l.conn = nil
 	}
-}
-
-// request returns the next request. It includes the version of the cached sample, unless
-// the level has changed.
-func (l *link) request() (request *dashboardpb.ReportRequest, level int) {
-	l.mu.Lock()
-	defer l.mu.Unlock()
-	request = &dashboardpb.ReportRequest{Level: uint32(l.level)}
-	if s := l.result.sample; s != nil && l.result.level == l.level {
-		request.System, request.Version = l.result.reply.GetSystem(), s.version
-	}
-	return request, l.level
-}
-
-// newSample converts the sample in reply, carrying over first-seen times from before.
-func newSample(reply *dashboardpb.ReportReply, before pollResult, now time.Time) *sample {
-	from := reply.GetSample()
-	s := &sample{version: from.GetVersion(), level: int(from.GetLevel()), hashes: from.GetHashes(), since: make(map[uint64]time.Time)}
-	if len(from.GetNames()) == len(s.hashes) {
-		s.names = from.GetNames()
-	}
-	sameProcess := before.sample != nil && before.reply.GetSystem() == reply.GetSystem()
-	for _, hash := range s.hashes {
-		if sameProcess {
-			if since, known := before.sample.since[hash]; known {
-				s.since[hash] = since
-				continue
-			}
-		}
-		s.since[hash] = now
-	}
-	return s
 }
 
 func (l *link) report(ctx context.Context, request *dashboardpb.ReportRequest) (*dashboardpb.ReportReply, error) {
@@ -169,6 +108,80 @@ func (l *link) find(ctx context.Context, request *dashboardpb.FindRequest) (*das
 		return nil, err
 	}
 	return client.Find(l.withToken(ctx), request)
+}
+
+func (l *link) ask(ctx context.Context, request *dashboardpb.AskRequest) (*dashboardpb.AskReply, error) {
+	client, err := l.client()
+	if err != nil {
+		return nil, err
+	}
+	return client.Ask(l.withToken(ctx), request, grpc.MaxCallRecvMsgSize(maxReplyBytes))
+}
+
+func (l *link) active(ctx context.Context, request *dashboardpb.AskRequest) (names []string, err error) {
+	if l.self != nil {
+		return l.self.active(request), nil
+	}
+	reply, err := l.ask(ctx, request)
+	if err != nil {
+		return nil, err
+	}
+	err = json.Unmarshal(reply.GetJson(), &names)
+	return names, err
+}
+
+func (l *link) hottest(ctx context.Context, limit int) (*dashboardpb.HottestReply, error) {
+	if l.self != nil {
+		return l.self.hottest(ctx, limit), nil
+	}
+	client, err := l.client()
+	if err != nil {
+		return nil, err
+	}
+	return client.Hottest(l.withToken(ctx), &dashboardpb.HottestRequest{Limit: uint32(limit)})
+}
+
+func (l *link) warnings(ctx context.Context) (*dashboardpb.TroublesReply, error) {
+	if l.self != nil {
+		return l.self.recentWarnings(), nil
+	}
+	client, err := l.client()
+	if err != nil {
+		return nil, err
+	}
+	return client.Troubles(l.withToken(ctx), new(dashboardpb.TroublesRequest))
+}
+
+// destinations asks the member where its identities would move if it left, and returns their numbers by address.
+func (l *link) destinations(ctx context.Context) (map[string]uint64, error) {
+	if l.self != nil {
+		destinations, _ := l.self.destinations(ctx)
+		return destinations, nil
+	}
+	ctx, cancel := context.WithTimeout(ctx, commandTimeout)
+	defer cancel()
+	client, err := l.client()
+	if err != nil {
+		return nil, err
+	}
+	reply, err := client.Heirs(l.withToken(ctx), new(dashboardpb.HeirsRequest))
+	if err != nil {
+		return nil, errors.New(status.Convert(err).Message())
+	}
+	return reply.GetHeirs(), nil
+}
+
+// leave tells the member to leave.
+func (l *link) leave(ctx context.Context) error {
+	if l.self != nil {
+		return l.self.leave()
+	}
+	client, err := l.client()
+	if err != nil {
+		return err
+	}
+	_, err = client.Leave(l.withToken(ctx), new(dashboardpb.LeaveRequest))
+	return err
 }
 
 // withToken adds the token to outgoing calls.
@@ -195,18 +208,4 @@ func (l *link) client() (dashboardpb.ReporterClient, error) {
 		l.conn, l.fresh = conn, time.Now()
 	}
 	return dashboardpb.NewReporterClient(l.conn), nil
-}
-
-// setLevel sets the minimum sampling level for future polls.
-func (l *link) setLevel(level int) {
-	l.mu.Lock()
-	defer l.mu.Unlock()
-	l.level = level
-}
-
-// last returns the latest result.
-func (l *link) last() pollResult {
-	l.mu.Lock()
-	defer l.mu.Unlock()
-	return l.result
 }

@@ -80,16 +80,16 @@ func (s messageStatus) asObstacle() string {
 }
 
 // messages lists the outbox messages that match a filter.
-func (r *Reporter) messages(ctx context.Context, request *dashboardpb.AskRequest, onlyParked bool) (result, error) {
+func (c *commands) messages(ctx context.Context, request *dashboardpb.AskRequest, onlyParked bool) (result, error) {
 	onlyParked = onlyParked || request.GetFilter().GetParked()
-	authorize := r.authorizeChange
+	authorize := c.reporter.authorizeChange
 	if onlyParked {
-		authorize = r.authorizeNames
+		authorize = c.reporter.authorizeNames
 	}
 	if err := authorize(ctx); err != nil {
 		return nil, err
 	}
-	f, err := r.parseFilter(ctx, request.GetFilter())
+	f, err := c.parseFilter(ctx, request.GetFilter())
 	if err != nil {
 		return nil, err
 	}
@@ -101,7 +101,7 @@ func (r *Reporter) messages(ctx context.Context, request *dashboardpb.AskRequest
 	if err != nil {
 		return nil, err
 	}
-	databases, err := r.databases()
+	databases, err := c.databases()
 	if err != nil {
 		return nil, err
 	}
@@ -110,15 +110,15 @@ func (r *Reporter) messages(ctx context.Context, request *dashboardpb.AskRequest
 		return nil, storeError(err)
 	}
 	if len(list.Messages) == 0 {
-		list.Note = strings.TrimSpace(r.unknownIn(f) + " " + list.Note)
+		list.Note = strings.TrimSpace(c.unknownIn(f) + " " + list.Note)
 	}
 	if onlyParked {
 		slices.SortStableFunc(list.Messages, func(a, b messageRow) int { return a.Due.Compare(b.Due) })
 		return list, nil
 	}
-	now, end := r.survey(ctx)
+	now, end := takeSurvey(ctx, c.reporter)
 	defer end()
-	r.explainWaits(ctx, now, list)
+	c.explainWaits(ctx, now, list)
 	return list, nil
 }
 

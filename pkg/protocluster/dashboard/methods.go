@@ -9,9 +9,39 @@ import (
 	"google.golang.org/protobuf/reflect/protoregistry"
 
 	"github.com/protocluster/workshop/internal/grainoptions"
+	"github.com/protocluster/workshop/pkg/protocluster/cluster"
+	"github.com/protocluster/workshop/pkg/protocluster/internal/base/grains"
+	"github.com/protocluster/workshop/pkg/protocluster/internal/inspect"
 )
 
-// This file matches the method names that an operator types with those of a kind.
+// A watchedKind is a kind in the configuration of the reporter's node.
+type watchedKind struct {
+	keeper   inspect.Keeper   // nil unless the kind has state
+	database inspect.Database // likewise
+	service  string           // the current name of a typed grain's service
+	methods  []string         // nil unless the kind is typed
+
+	descriptor protoreflect.ServiceDescriptor // likewise
+}
+
+func watch(k cluster.Kind) (w watchedKind) {
+	if keeper, ok := k.Props.Value(grains.StateKey{}).(inspect.Keeper); ok {
+		w.keeper, w.database = keeper, keeper.Database()
+	}
+	if k.Service != nil {
+		w.service, w.descriptor = string(k.Service.FullName()), k.Service
+	}
+	w.methods, _ = k.Props.Value(grains.Methods{}).([]string)
+	return w
+}
+
+// watchedKinds returns the kinds that Watch has seen, by name. The caller must not modify the map.
+func (r *Reporter) watchedKinds() map[string]watchedKind { return r.watched.kinds }
+
+// isHosted reports whether any member has kind, even one that is joining or leaving.
+func (r *Reporter) isHosted(kind string) bool {
+	return slices.ContainsFunc(r.node.Load().View().Members, func(m cluster.Member) bool { return slices.Contains(m.Kinds, kind) })
+}
 
 // storedName returns the name under which the calls of a method are stored, which is its original one if it has been renamed.
 func (w watchedKind) storedName(method string) string {

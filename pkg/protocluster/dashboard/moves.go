@@ -66,7 +66,7 @@ func (w *moveTracker) follow(now time.Time, all map[string]pollResult, emit func
 	seen := make(map[uint64]string)
 	for _, address := range slices.Sorted(maps.Keys(all)) {
 		s := all[address]
-		if s.sample == nil || !serving(s, now) {
+		if s.sample == nil || !s.serving(now) {
 			continue
 		}
 		for _, hash := range s.sample.hashes {
@@ -121,7 +121,7 @@ func (w *moveTracker) checkDuplicate(hash uint64, a, b pollResult, emit func(eve
 func (w *moveTracker) isDuplicate(hash uint64, now time.Time, all map[string]pollResult) bool {
 	n := 0
 	for _, s := range all {
-		if s.sample != nil && serving(s, now) {
+		if s.sample != nil && s.serving(now) {
 			if _, in := s.sample.since[hash]; in {
 				n++
 			}

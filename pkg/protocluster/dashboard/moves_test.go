@@ -30,7 +30,7 @@ func newScenario() *scenario {
 func (s *scenario) report(member string, asked time.Duration, reply *dashboardpb.ReportReply, hashes ...uint64) {
 	reply.System, reply.Sample = member, &dashboardpb.Sample{Version: 1, Hashes: hashes}
 	sample := newSample(reply, s.all[member], s.now)
-	s.all[member] = pollResult{reply: reply, asked: s.now.Add(-asked), answered: s.now, waited: s.now, sample: sample}
+	s.all[member] = pollResult{response: response{reply: reply, answered: s.now, waited: s.now}, asked: s.now.Add(-asked), sample: sample}
 }
 
 // advance moves the clock forward and runs the tracker.

@@ -39,6 +39,6 @@ func (n *nudger) nudge(changed ...*inspect.Entry) {
 		}
 	}
 	for to, look := range looks {
-		n.reporter.node.Load().RequestFuture(cluster.Identity(to), look, nudgeTimeout) //nolint:staticcheck // a nudge has no principal
+		n.reporter.attached().RequestFuture(cluster.Identity(to), look, nudgeTimeout) //nolint:staticcheck // a nudge has no principal
 	}
 }

@@ -30,10 +30,11 @@ type Config struct {
 type Page struct {
 	node        *cluster.Cluster
 	reporter    *Reporter
+	commands    *commands
 	config      Config
 	pages       *template.Template
 	routes      http.Handler
-	now         *latest.Value[*snapshot]
+	now         *latest.Value[*liveSnapshot]
 	viewers     chan struct{} // semaphore for event streams
 	searches    chan struct{} // semaphore for searches
 	searchCache searchCache
@@ -48,7 +49,8 @@ func NewPage(node *cluster.Cluster, reporter *Reporter, config Config) *Page {
 	if config.Interval <= 0 {
 		config.Interval = 250 * time.Millisecond
 	}
-	p := &Page{node: node, reporter: reporter, config: config, now: latest.New(&snapshot{Cluster: reporter.cluster}),
+	p := &Page{node: node, reporter: reporter, commands: newCommands(reporter), config: config,
+		now:     latest.New(&liveSnapshot{snapshot: snapshot{Cluster: reporter.clusterName()}}),
 		viewers: make(chan struct{}, maxViewers), searches: make(chan struct{}, maxSearches), over: make(chan struct{})}
 	p.pages, p.routes = templates(), p.router()
 	return p

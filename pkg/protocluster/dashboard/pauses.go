@@ -5,7 +5,6 @@ import (
 	"context"
 	"fmt"
 	"slices"
-	"strings"
 	"time"
 
 	"google.golang.org/grpc/codes"
@@ -61,8 +60,8 @@ func readPauses(ctx context.Context, databases []inspect.Database, kind string) 
 	return rows, nil
 }
 
-func (r *Reporter) listPauses(ctx context.Context) (result, error) {
-	databases, err := r.databases()
+func (c *commands) listPauses(ctx context.Context) (result, error) {
+	databases, err := c.databases()
 	if err != nil {
 		return nil, err
 	}
@@ -75,9 +74,9 @@ func (r *Reporter) listPauses(ctx context.Context) (result, error) {
 
 func (l *pauseList) document() *document {
 	s := section{Header: []string{"Kind", "Method", "Paused for"}, Empty: "Nothing is paused."}
-	for i, p := range l.Pauses {
+	for _, p := range l.Pauses {
 		calls := filterText{To: p.Kind, Method: p.Method}.page("").URL
-		s.Rows = append(s.Rows, row{Pause: &l.Pauses[i],
+		s.Rows = append(s.Rows, row{Pause: &pauseKey{Kind: p.Kind, Method: p.Method},
 			Cells: append([]cell{{Text: p.Kind, URL: calls}}, texts(cmp.Or(p.Method, "(all)"), span(time.Since(p.Since).Seconds()))...)})
 	}
 	return &document{Title: "Pauses", Sections: []section{s}}
@@ -95,34 +94,34 @@ type pauseResult struct {
 }
 
 // changePause pauses or resumes a kind or one of its methods.
-func (r *Reporter) changePause(ctx context.Context, request *dashboardpb.AskRequest, pause bool) (result, error) {
-	if err := r.authorizeChange(ctx); err != nil {
+func (c *commands) changePause(ctx context.Context, request *dashboardpb.AskRequest, pause bool) (result, error) {
+	if err := c.reporter.authorizeChange(ctx); err != nil {
 		return nil, err
 	}
 	kind, err := parseKind(request.GetAbout())
 	if err != nil {
 		return nil, err
 	}
-	if kind = r.resolve(ctx, kind); r.hostedElsewhere(kind) {
-		now, end := r.survey(ctx)
+	if kind = c.resolve(ctx, kind); c.hostedElsewhere(kind) {
+		now, end := takeSurvey(ctx, c.reporter)
 		defer end()
-		return now.relay(ctx, r.node.Load().View(), kind, request)
+		return c.relay(ctx, now, kind, request)
 	}
-	databases, _ := r.databasesFor(kind)
+	databases, _ := c.databasesFor(kind)
 	stored, err := readPauses(ctx, databases, kind)
 	if err != nil {
 		return nil, storeError(err)
 	}
-	p := &pauseResult{Kind: kind, Method: r.watched.kinds[kind].storedName(request.GetFilter().GetMethod()), Paused: pause}
+	p := &pauseResult{Kind: kind, Method: c.reporter.watchedKinds()[kind].storedName(request.GetFilter().GetMethod()), Paused: pause}
 	exists := p.compare(stored)
 	if pause || !exists { // a pause may have outlived its kind or method
-		if err := r.checkPausable(kind, p.Method); err != nil {
+		if err := c.checkPausable(kind, p.Method); err != nil {
 			return nil, err
 		}
 	}
 	switch p.Changed = pause != exists; {
 	case p.Changed:
-		return p, r.storePause(ctx, databases, p)
+		return p, c.storePause(ctx, databases, p)
 	case !pause && len(p.Others) > 0:
 		return nil, status.Error(codes.FailedPrecondition, "nothing was resumed, because the pause is a different one. "+
 			p.Others[0].describe(time.Now()))
@@ -144,12 +143,12 @@ func (p *pauseResult) compare(stored []pauseRow) (exists bool) {
 }
 
 // checkPausable returns an error if a pause would have no effect.
-func (r *Reporter) checkPausable(kind, method string) error {
-	w := r.watched.kinds[kind]
+func (c *commands) checkPausable(kind, method string) error {
+	w := c.reporter.watchedKinds()[kind]
 	db, _ := w.database.(inspect.Browser)
 	switch {
-	case db == nil && !r.isHosted(kind):
-		return status.Error(codes.NotFound, r.unhosted(kind))
+	case db == nil && !c.reporter.isHosted(kind):
+		return status.Error(codes.NotFound, c.unhosted(kind))
 	case db == nil:
 		return status.Errorf(codes.FailedPrecondition, "kind %s has no persistent state, so it has no background work", shorten(kind))
 	case method != "" && !slices.Contains(w.methods, method):
@@ -161,7 +160,7 @@ func (r *Reporter) checkPausable(kind, method string) error {
 	return nil
 }
 
-func (r *Reporter) storePause(ctx context.Context, databases []inspect.Database, p *pauseResult) error {
+func (c *commands) storePause(ctx context.Context, databases []inspect.Database, p *pauseResult) error {
 	pause, logged := inspect.Pause{Kind: p.Kind, Method: p.Method}, "admin: resumed background work"
 	if p.Paused {
 		pause.Since, logged = time.Now().Truncate(time.Millisecond), "admin: paused background work"
@@ -174,7 +173,7 @@ func (r *Reporter) storePause(ctx context.Context, databases []inspect.Database,
 			return storeError(err)
 		}
 	}
-	r.node.Load().System().Logger().InfoContext(ctx, logged, "kind", p.Kind, "method", p.Method)
+	c.reporter.attached().System().Logger().InfoContext(ctx, logged, "kind", p.Kind, "method", p.Method)
 	return nil
 }
 
@@ -198,11 +197,3 @@ func (p *pauseResult) document() *document {
 }
 
 func (p *pauseResult) String() string { return p.document().String() }
-
-// pauseNames returns the pauses as they appear in the verdict.
-func pauseNames(pauses inspect.Pauses) (names []string) {
-	for _, p := range pauses {
-		names = append(names, shorten(strings.TrimSuffix(p.Kind+"."+p.Method, ".")))
-	}
-	return names
-}

@@ -3,16 +3,14 @@ package dashboard
 import (
 	"fmt"
 	"html/template"
-	"maps"
 	"slices"
-	"strings"
 	"time"
 )
 
 // plainPage is the data for the page template. It is enough to render the page without
 // JavaScript.
 type plainPage struct {
-	*snapshot
+	*liveSnapshot
 
 	Query string
 	Found *searchResult
@@ -42,53 +40,6 @@ func (p plainPage) Error() string {
 		return ""
 	}
 	return p.Fault.text
-}
-
-// State describes the member's status.
-func (m memberInfo) State() string {
-	switch {
-	case !m.Heard && m.Trouble != "":
-		return m.Status + ", no response yet"
-	case !m.Heard:
-		return m.Status
-	case !m.Answers && m.Status == "out":
-		return "removed, not responding"
-	case !m.Answers:
-		return m.Status + ", not responding"
-	case m.Status == "out":
-		return "removed, still responding"
-	}
-	return m.Status
-}
-
-// LeaseText describes the time left on the member's lease.
-func (m memberInfo) LeaseText() string {
-	switch {
-	case !m.Leases:
-		return "not used"
-	case !m.Answers:
-		return "unknown"
-	case !m.Leased:
-		return "expired"
-	}
-	return fmt.Sprintf("%d ms", m.Lease)
-}
-
-// KindsText lists the number of activations of each kind.
-func (m memberInfo) KindsText() string {
-	var parts []string
-	for _, kind := range slices.Sorted(maps.Keys(m.Kinds)) {
-		parts = append(parts, fmt.Sprintf("%d %s", m.Kinds[kind], kind))
-	}
-	return strings.Join(parts, ", ")
-}
-
-// took formats a duration given in milliseconds.
-func took(ms float64) string {
-	if ms < 1 {
-		return fmt.Sprintf("%.0f µs", ms*1000)
-	}
-	return fmt.Sprintf("%.1f ms", ms)
 }
 
 // templates parses the embedded HTML templates.

@@ -10,21 +10,6 @@ import (
 // maxPoints is the number of seconds shown in the charts.
 const maxPoints = 120
 
-// A point holds one second of chart data.
-type point struct {
-	At       int64   `json:"at"`       // end of the interval, in Unix milliseconds
-	Requests float64 `json:"requests"` // completed requests per second
-	Failures uint64  `json:"failures"` // failed requests in the interval
-	Unknown  uint64  `json:"unknown"`  // failed requests with an unknown outcome
-	Handled  float64 `json:"handled"`  // messages handled by virtual actors per second
-	Median   float64 `json:"median"`   // median latency in milliseconds
-	Slow     float64 `json:"slow"`     // 99th percentile latency in milliseconds
-
-	ended       uint64        // completed requests; covers more than a second if a member had been unresponsive
-	shed        uint64        // messages rejected because of overload
-	saveLatency time.Duration // 99th percentile
-}
-
 // counters is a snapshot of a node's counters.
 type counters struct {
 	system                     string
@@ -109,5 +94,3 @@ func (r *rates) add(now time.Time, all map[string]pollResult) {
 	kept := r.points[max(0, len(r.points)+1-maxPoints):]
 	r.points = append(slices.Clip(kept), p)
 }
-
-func milliseconds(d time.Duration) float64 { return float64(d) / float64(time.Millisecond) }

@@ -90,11 +90,11 @@ func (m *messageRow) lastFailure() string {
 }
 
 // explainWaits replaces the reasons of the messages whose receivers cannot take them.
-func (r *Reporter) explainWaits(ctx context.Context, now *snapshot, lists ...*messageList) {
+func (c *commands) explainWaits(ctx context.Context, now *snapshot, lists ...*messageList) {
 	ctx, cancel := context.WithTimeout(ctx, commandTimeout)
 	defer cancel()
 	var wg sync.WaitGroup
-	for to, messages := range r.askable(lists) {
+	for to, messages := range c.askable(lists) {
 		wg.Go(func() {
 			receiver := now.find(ctx, cluster.Identity(to))
 			if why, cause := obstacle(to, receiver); why != "" {
@@ -113,18 +113,18 @@ func (r *Reporter) explainWaits(ctx context.Context, now *snapshot, lists ...*me
 		})
 	}
 	wg.Wait()
-	r.explainRunning(ctx, lists)
+	c.explainRunning(ctx, lists)
 }
 
 // explainRunning replaces the statuses of the messages that a member is running, and the reasons of those that must follow them.
-func (r *Reporter) explainRunning(ctx context.Context, lists []*messageList) {
+func (c *commands) explainRunning(ctx context.Context, lists []*messageList) {
 	kinds := make(map[string]bool)
 	for _, list := range lists {
 		for i := range list.Messages {
 			kinds[list.Messages[i].entry.To.Kind] = true
 		}
 	}
-	reports := census.Ask(ctx, r.node.Load(), slices.Collect(maps.Keys(kinds))...)
+	reports := census.Ask(ctx, c.reporter.attached(), slices.Collect(maps.Keys(kinds))...)
 	for _, list := range lists {
 		for i := range list.Messages {
 			m := &list.Messages[i]
@@ -140,7 +140,7 @@ func (r *Reporter) explainRunning(ctx context.Context, lists []*messageList) {
 
 // askable returns the messages of up to maxReceivers receivers, and prefers those for which no error is known.
 // It blocks the messages to kinds that no member hosts.
-func (r *Reporter) askable(lists []*messageList) map[inspect.Identity][]*messageRow {
+func (c *commands) askable(lists []*messageList) map[inspect.Identity][]*messageRow {
 	ready := make(map[inspect.Identity][]*messageRow)
 	add := func(m *messageRow) bool {
 		fits := len(ready) < maxReceivers || ready[m.entry.To] != nil
@@ -154,7 +154,7 @@ func (r *Reporter) askable(lists []*messageList) map[inspect.Identity][]*message
 		for i := range list.Messages {
 			switch m := &list.Messages[i]; {
 			case m.Status == parked:
-			case !r.isHosted(m.entry.To.Kind):
+			case !c.reporter.isHosted(m.entry.To.Kind):
 				m.block("no member hosts kind " + shorten(m.entry.To.Kind))
 			case m.Status == held, m.Status == delayed, m.Status == paused, m.Status == queued:
 			case m.Status == failing && !m.isDue(time.Now()):

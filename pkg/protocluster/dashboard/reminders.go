@@ -49,9 +49,9 @@ type reminderReader struct {
 }
 
 // newReminderReader returns a reader that shows requests only to a caller who may see state.
-func (r *Reporter) newReminderReader(ctx context.Context, db inspect.Database) (rr *reminderReader, err error) {
+func (c *commands) newReminderReader(ctx context.Context, db inspect.Database) (rr *reminderReader, err error) {
 	rr = &reminderReader{db: db, schedules: make(map[inspect.Identity][]inspect.Schedule)}
-	if remote := r.node.Load().Remote(); remote != nil && r.config.Inspect && r.authorizeChange(ctx) == nil {
+	if remote := c.reporter.attached().Remote(); remote != nil && c.reporter.settings().Inspect && c.reporter.authorizeChange(ctx) == nil {
 		rr.decode = remote.Types().Decode
 	}
 	if b, ok := db.(inspect.Browser); ok {
@@ -201,17 +201,17 @@ func (r *reminderRow) status() string {
 }
 
 // reminders merges the first limit reminders and schedules of every database.
-func (r *Reporter) reminders(ctx context.Context, limit int) (result, error) {
-	if err := r.authorizeNames(ctx); err != nil {
+func (c *commands) reminders(ctx context.Context, limit int) (result, error) {
+	if err := c.reporter.authorizeNames(ctx); err != nil {
 		return nil, err
 	}
-	databases, err := r.databases()
+	databases, err := c.databases()
 	if err != nil {
 		return nil, err
 	}
 	all := []reminderRow{}
 	for _, db := range databases {
-		rows, err := r.firstReminders(ctx, db, limit)
+		rows, err := c.firstReminders(ctx, db, limit)
 		if err != nil {
 			return nil, storeError(err)
 		}
@@ -221,12 +221,12 @@ func (r *Reporter) reminders(ctx context.Context, limit int) (result, error) {
 	return &reminderList{all[:min(limit, len(all))]}, nil
 }
 
-func (r *Reporter) firstReminders(ctx context.Context, db inspect.Database, limit int) ([]reminderRow, error) {
+func (c *commands) firstReminders(ctx context.Context, db inspect.Database, limit int) ([]reminderRow, error) {
 	found, err := db.Reminders(ctx, limit)
 	if err != nil {
 		return nil, err
 	}
-	rr, err := r.newReminderReader(ctx, db)
+	rr, err := c.newReminderReader(ctx, db)
 	if err != nil {
 		return nil, err
 	}

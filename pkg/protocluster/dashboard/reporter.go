@@ -1,16 +1,12 @@
 package dashboard
 
 import (
-	"context"
-	"crypto/sha256"
-	"crypto/subtle"
 	"runtime/debug"
 	"strings"
 	"sync/atomic"
 	"time"
 
 	"google.golang.org/grpc/codes"
-	"google.golang.org/grpc/metadata"
 	"google.golang.org/grpc/status"
 
 	"github.com/protocluster/workshop/pkg/protocluster/actor"
@@ -22,12 +18,12 @@ import (
 	"github.com/protocluster/workshop/pkg/protocluster/remote"
 )
 
+// maxSampled limits the sampled identities of a member, and of a dashboard.
+const maxSampled = 2048
+
 const (
-	maxSampled     = 2048 // sampled identities per member, and per dashboard
-	maxNameBytes   = 120  // bytes of a displayed name
 	maxFound       = 16   // activations reported per identity
 	maxReasonBytes = 1000 // bytes of a readiness error
-	tokenHeader    = "protocluster-dashboard-token"
 )
 
 // ReporterConfig configures a [Reporter]. The zero value is valid.
@@ -88,7 +84,7 @@ func (r *Reporter) Watch(c *cluster.Config) *cluster.Config {
 		d.Kinds = append(d.Kinds, k)
 	}
 	if c.Remote != nil {
-		d.Remote = c.Remote.With(remote.WithService(&dashboardpb.Reporter_ServiceDesc, service{r: r}))
+		d.Remote = c.Remote.With(remote.WithService(&dashboardpb.Reporter_ServiceDesc, newCommands(r).server()))
 	}
 	return d
 }
@@ -107,47 +103,25 @@ func (r *Reporter) Attach(node *cluster.Cluster) {
 // drained.
 func (r *Reporter) OnDrain(leave func()) { r.leaving.Store(&leave) }
 
-// service adapts a Reporter to gRPC.
-type service struct {
-	dashboardpb.UnimplementedReporterServer
-
-	r *Reporter
-}
-
-// Report implements dashboardpb.ReporterServer.
-func (s service) Report(ctx context.Context, request *dashboardpb.ReportRequest) (*dashboardpb.ReportReply, error) {
-	if err := s.r.authenticate(ctx); err != nil {
-		return nil, err
+// leave starts the node's shutdown and returns without waiting for it.
+func (r *Reporter) leave() error {
+	leave := r.leaving.Load()
+	if leave == nil {
+		return status.Error(codes.FailedPrecondition, "this member's program does not support draining; stop it in the "+
+			"usual way, such as with SIGTERM")
 	}
-	return s.r.report(s.r.node.Load(), request), nil
-}
-
-// Find implements dashboardpb.ReporterServer.
-func (s service) Find(ctx context.Context, request *dashboardpb.FindRequest) (*dashboardpb.FindReply, error) {
-	if err := s.r.authenticate(ctx); err != nil {
-		return nil, err
-	}
-	return s.r.find(request), nil
-}
-
-// authenticate returns an error if the caller lacks the token or r is not attached.
-func (r *Reporter) authenticate(ctx context.Context) error {
-	shown := metadata.ValueFromIncomingContext(ctx, tokenHeader)
-	switch {
-	case r.config.Token != "" && (len(shown) != 1 || !secretsEqual(shown[0], r.config.Token)):
-		return status.Error(codes.Unauthenticated, "dashboard: wrong token for this member; configure the same token "+
-			"on the dashboard and the members")
-	case r.node.Load() == nil:
-		return status.Error(codes.Unavailable, "dashboard: the member's reporter is not attached; call Attach")
-	}
+	(*leave)()
 	return nil
 }
 
-// secretsEqual compares two secrets in constant time.
-func secretsEqual(a, b string) bool {
-	x, y := sha256.Sum256([]byte(a)), sha256.Sum256([]byte(b))
-	return subtle.ConstantTimeCompare(x[:], y[:]) == 1
-}
+// attached returns the node, or nil before Attach.
+func (r *Reporter) attached() *cluster.Cluster { return r.node.Load() }
+
+// settings returns the reporter's configuration.
+func (r *Reporter) settings() ReporterConfig { return r.config }
+
+// clusterName returns the name of the cluster, or "" before Watch.
+func (r *Reporter) clusterName() string { return r.cluster }
 
 func (r *Reporter) report(node *cluster.Cluster, request *dashboardpb.ReportRequest) *dashboardpb.ReportReply {
 	system, view, stats, totals := node.System(), node.View(), node.Stats(), r.journal.Totals()
@@ -189,16 +163,6 @@ func (r *Reporter) sample(s journal.Sample) *dashboardpb.Sample {
 		}
 	}
 	return sample
-}
-
-// shorten truncates s to about maxNameBytes and makes it valid UTF-8.
-func shorten(s string) string { return clip(s, maxNameBytes) }
-
-func clip(s string, limit int) string {
-	if len(s) > limit {
-		s = s[:limit-len("…")] + "…"
-	}
-	return strings.ToValidUTF8(s, "�")
 }
 
 // version returns the main module's version, which is "(devel)" if the build did not
@@ -298,4 +262,22 @@ func (r *Reporter) reportActivation(a *journal.Activation) *dashboardpb.Activati
 		})
 	}
 	return found
+}
+
+// reportBacklog adds a node's measurements to its report.
+func reportBacklog(n *inspect.Node, reply *dashboardpb.ReportReply) {
+	reply.StateOut, reply.Saves = int64(n.Store.Outage()), counts(n.Saves.Counts())
+	reply.Databases = len(n.Databases()) > 0
+	reply.QueueWait, reply.Shed = n.QueueWait.Value(), n.Shed.Load()
+	reply.ReminderLag, reply.OutboxAge, reply.Parked = n.ReminderLag.Value(), n.OutboxAge.Value(), uint64(n.Parked.Value())
+	reply.Paused = pauseNames(n.Pauses())
+	reply.WorkProblem, reply.WorkBacklog = summarizeWork(n.Work())
+}
+
+// pauseNames returns the pauses as they appear in the verdict.
+func pauseNames(pauses inspect.Pauses) (names []string) {
+	for _, p := range pauses {
+		names = append(names, shorten(strings.TrimSuffix(p.Kind+"."+p.Method, ".")))
+	}
+	return names
 }

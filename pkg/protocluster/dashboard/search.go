@@ -1,18 +1,13 @@
 package dashboard
 
 import (
-	"context"
 	"fmt"
-	"net/http"
 	"time"
 
 	"github.com/protocluster/workshop/pkg/protocluster/cluster"
 	"github.com/protocluster/workshop/pkg/protocluster/dashboard/internal/journal"
 	"github.com/protocluster/workshop/pkg/protocluster/internal/gen/dashboardpb"
 )
-
-// staleFailure is the age from which a failed start is reported in the past tense. It exceeds the longest backoff.
-const staleFailure = 2 * time.Minute
 
 // searchResult holds everything known about one identity.
 type searchResult struct {
@@ -25,50 +20,25 @@ type searchResult struct {
 	Failure  *startFailure    `json:"failure,omitempty"`
 }
 
-// An httpError is an error response.
-type httpError struct {
-	status int
-	text   string
-}
-
-// search looks up an identity on all responding members.
-func (p *Page) search(r *http.Request, q string) (*searchResult, *httpError) {
-	id, err := cluster.ParseIdentity(q)
-	switch {
-	case len(q) > maxQueryBytes:
-		return nil, &httpError{http.StatusBadRequest, fmt.Sprintf("the query is too long; use at most %d bytes", maxQueryBytes)}
-	case err != nil:
-		return nil, &httpError{http.StatusBadRequest, fmt.Sprintf("invalid identity %q; use the form kind/identity, such as user/123", q)}
-	}
-	select {
-	case p.searches <- struct{}{}:
-		defer func() { <-p.searches }()
-	default:
-		return nil, &httpError{http.StatusTooManyRequests, "too many searches in progress; try again shortly"}
-	}
-	now, _ := p.now.Load()
-	ctx, cancel := context.WithTimeout(r.Context(), pollTimeout)
-	defer cancel()
-	seen := now.find(ctx, id)
-	if seen.failure != nil && p.authorizeConsole(r) != nil {
-		seen.failure.hideErrors() // they may quote the state
-	}
-	return p.reporter.newSearchResult(id, p.searchCache.add(id, seen.reported, now), seen), nil
-}
-
-func (r *Reporter) newSearchResult(id cluster.Identity, activations []activationInfo, seen *sighting) *searchResult {
+func newSearchResult(r *Reporter, id cluster.Identity, activations []activationInfo, seen *sighting) *searchResult {
 	f := &searchResult{
-		Identity: shorten(id.String()), Dot: journal.Hash(id) >> (64 - exactBits),
+		Identity: shorten(id.String()), Dot: dot(journal.Hash(id)),
 		Stays: append([]activationInfo{}, activations...), Unasked: seen.unasked, Failure: seen.failure,
 	}
 	f.summarize(seen.starting)
 	if seen.stay != nil && f.Where != "" {
 		f.Answer += describeStay(seen.stay)
 	}
-	if f.Where == "" && len(r.node.Load().View().Members) > 0 && !r.isHosted(id.Kind) {
+	if f.Where == "" && len(r.attached().View().Members) > 0 && !r.isHosted(id.Kind) {
 		f.Answer = fmt.Sprintf("%s can't start: no member hosts kind %s", f.Identity, shorten(id.Kind))
 	}
 	return f
+}
+
+// dot returns the ID of the dot for an identity's hash. It is truncated to fit a JavaScript number.
+func dot(hash uint64) uint64 {
+	const exactBits = 53
+	return hash >> (64 - exactBits)
 }
 
 // describeStay continues the sentence that says where a staying activation is.

@@ -17,18 +17,6 @@ import (
 // This file implements the admin commands retry and drop for one call. They use this node's own
 // databases, and wait for no other member.
 
-func (r *Reporter) databases() ([]inspect.Database, error) {
-	all := inspect.Of(r.node.Load()).Databases()
-	if len(all) == 0 {
-		return nil, status.Error(codes.FailedPrecondition,
-			"this node does not deliver reminders or outbox messages; connect to a member that does")
-	}
-	return all, nil
-}
-
-// storeError avoids the code Unavailable, which would suggest that the member is down.
-func storeError(err error) error { return status.Errorf(codes.Internal, "state store error: %v", err) }
-
 // callResult is the result of the retry and drop commands.
 type callResult struct {
 	ID      string `json:"id"`
@@ -37,20 +25,20 @@ type callResult struct {
 }
 
 // changeCall retries or drops one posted call.
-func (r *Reporter) changeCall(ctx context.Context, id string, drop bool) (result, error) {
-	if err := r.authorizeChange(ctx); err != nil {
+func (c *commands) changeCall(ctx context.Context, id string, drop bool) (result, error) {
+	if err := c.reporter.authorizeChange(ctx); err != nil {
 		return nil, err
 	}
-	databases, err := r.databases()
+	databases, err := c.databases()
 	if err != nil {
 		return nil, err
 	}
-	c, logged, gap := &callResult{ID: id, Dropped: drop}, "admin: retrying a posted call", ""
+	done, logged, gap := &callResult{ID: id, Dropped: drop}, "admin: retrying a posted call", ""
 	if drop {
 		logged = "admin: dropped a posted call"
 	}
 	for _, db := range databases {
-		found, err := c.apply(ctx, db, &nudger{reporter: r, dropped: drop})
+		found, err := done.apply(ctx, db, &nudger{reporter: c.reporter, dropped: drop})
 		switch _, refused := status.FromError(err); {
 		case errors.Is(err, inspect.ErrUnsupported):
 			gap = ". Only parked calls were considered: " + err.Error()
@@ -59,8 +47,8 @@ func (r *Reporter) changeCall(ctx context.Context, id string, drop bool) (result
 		case err != nil:
 			return nil, storeError(err)
 		case found:
-			r.node.Load().System().Logger().InfoContext(ctx, logged, "id", id)
-			return c, nil
+			c.reporter.attached().System().Logger().InfoContext(ctx, logged, "id", id)
+			return done, nil
 		}
 	}
 	return nil, status.Errorf(codes.NotFound, "no waiting call has ID %.100q; list them with the calls or parked command%s", id, gap)

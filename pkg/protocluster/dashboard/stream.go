@@ -63,7 +63,7 @@ func (p *Page) events(w http.ResponseWriter, r *http.Request) {
 }
 
 // update appends everything in the snapshot that has not been sent yet.
-func (v *viewer) update(now *snapshot) {
+func (v *viewer) update(now *liveSnapshot) {
 	if now.state == nil || now.At.Equal(v.at) {
 		return
 	}

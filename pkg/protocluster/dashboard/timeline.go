@@ -9,14 +9,6 @@ import (
 // maxEvents is the number of events to keep.
 const maxEvents = 200
 
-// Event severities.
-const (
-	plain = "plain"
-	good  = "good"
-	bad   = "bad"
-	worst = "worst" // a guarantee was violated
-)
-
 // An event is an entry in the dashboard's event log.
 type event struct {
 	ID     uint64    `json:"id"`

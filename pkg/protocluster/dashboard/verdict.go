@@ -2,8 +2,6 @@ package dashboard
 
 import (
 	"fmt"
-	"slices"
-	"strings"
 	"time"
 )
 
@@ -12,6 +10,14 @@ type verdict struct {
 	Weight string `json:"weight"`
 	Text   string `json:"text"`
 }
+
+// The weights of a verdict or an event, which give its severity.
+const (
+	plain = "plain"
+	good  = "good"
+	bad   = "bad"
+	worst = "worst" // a guarantee was violated
+)
 
 const (
 	// outageThreshold is how long a store must be unavailable before the verdict reports
@@ -84,32 +90,10 @@ func (m memberInfo) unavailable() uint64 {
 	return m.Identities
 }
 
-// failing returns the percentage of requests that failed.
-func (p point) failing() float64 {
-	return 100 * float64(p.Failures) / float64(max(p.ended, p.Failures, 1)) // the two counters are not read atomically
-}
-
-// roughly formats d in whole seconds, or in tenths below ten seconds.
-func roughly(d time.Duration) string {
-	if d < 10*time.Second {
-		return fmt.Sprintf("%.1f s", d.Seconds())
-	}
-	return span(d.Truncate(time.Second).Seconds())
-}
-
 // during returns " for " and the duration, or "" if the duration is unknown.
 func during(d time.Duration) string {
 	if d < time.Millisecond {
 		return ""
 	}
 	return " for " + roughly(d)
-}
-
-// joinFew joins the first three items and counts the rest.
-func joinFew(items []string) string {
-	const limit = 3
-	if len(items) > limit {
-		items = append(slices.Clone(items[:limit]), fmt.Sprintf("… (%d in total)", len(items)))
-	}
-	return strings.Join(items, ", ")
 }

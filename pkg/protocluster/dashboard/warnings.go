@@ -7,6 +7,8 @@ import (
 	"strings"
 	"sync"
 	"time"
+
+	"github.com/protocluster/workshop/pkg/protocluster/internal/gen/dashboardpb"
 )
 
 const (
@@ -121,4 +123,12 @@ func (t *warningLog) newest() []warning {
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	return slices.Clone(t.all)
+}
+
+func (r *Reporter) recentWarnings() *dashboardpb.TroublesReply {
+	reply := new(dashboardpb.TroublesReply)
+	for _, t := range r.warnings.newest() {
+		reply.Troubles = append(reply.Troubles, &dashboardpb.Trouble{Age: int64(time.Since(t.at)), Level: t.level.String(), Text: t.text})
+	}
+	return reply
 }

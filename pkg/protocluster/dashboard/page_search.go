@@ -1,0 +1,70 @@
+package dashboard
+
+import (
+	"context"
+	"fmt"
+	"net/http"
+	"slices"
+	"sync"
+
+	"github.com/protocluster/workshop/pkg/protocluster/cluster"
+)
+
+// maxSearchResults is the number of identities whose search results are kept.
+const maxSearchResults = 64
+
+// An httpError is an error response.
+type httpError struct {
+	status int
+	text   string
+}
+
+// search looks up an identity on all responding members.
+func (p *Page) search(r *http.Request, q string) (*searchResult, *httpError) {
+	id, err := cluster.ParseIdentity(q)
+	switch {
+	case len(q) > maxQueryBytes:
+		return nil, &httpError{http.StatusBadRequest, fmt.Sprintf("the query is too long; use at most %d bytes", maxQueryBytes)}
+	case err != nil:
+		return nil, &httpError{http.StatusBadRequest, fmt.Sprintf("invalid identity %q; use the form kind/identity, such as user/123", q)}
+	}
+	select {
+	case p.searches <- struct{}{}:
+		defer func() { <-p.searches }()
+	default:
+		return nil, &httpError{http.StatusTooManyRequests, "too many searches in progress; try again shortly"}
+	}
+	now, _ := p.now.Load()
+	ctx, cancel := context.WithTimeout(r.Context(), pollTimeout)
+	defer cancel()
+	seen := now.find(ctx, id)
+	if seen.failure != nil && p.authorizeConsole(r) != nil {
+		seen.failure.hideErrors() // they may quote the state
+	}
+	return newSearchResult(p.reporter, id, p.searchCache.add(id, seen, &now.snapshot), seen), nil
+}
+
+// searchCache keeps the results of recent searches, so that an identity's history
+// survives the members that reported it.
+type searchCache struct {
+	mu  sync.Mutex
+	all []*identityHistory // least recently used first
+}
+
+// add merges newly reported activations into the history of id and returns the whole
+// history, newest first.
+func (d *searchCache) add(id cluster.Identity, seen *sighting, now *snapshot) []activationInfo {
+	d.mu.Lock()
+	defer d.mu.Unlock()
+	i := slices.IndexFunc(d.all, func(f *identityHistory) bool { return f.id == id })
+	file := &identityHistory{id: id}
+	if i >= 0 {
+		file = d.all[i]
+		d.all = slices.Delete(d.all, i, i+1)
+	}
+	d.all = append(d.all, file)
+	if len(d.all) > maxSearchResults {
+		d.all = slices.Delete(d.all, 0, 1)
+	}
+	return file.add(seen, now)
+}

@@ -1,0 +1,95 @@
+package dashboard
+
+import (
+	"context"
+	"fmt"
+	"strings"
+	"time"
+
+	"google.golang.org/grpc/codes"
+	"google.golang.org/grpc/status"
+
+	"github.com/protocluster/workshop/pkg/protocluster/cluster"
+)
+
+// location is the result of the where command.
+type location struct {
+	*searchResult
+
+	Placement string `json:"placement,omitempty"` // where placement assigns the identity
+
+	at time.Time
+}
+
+// where locates an identity and explains why it is there.
+func (c *commands) where(ctx context.Context, now *snapshot, about string) (result, error) {
+	id, err := cluster.ParseIdentity(about)
+	if err != nil || len(about) > maxQueryBytes {
+		return nil, status.Errorf(codes.InvalidArgument, "invalid identity %.100q; use the form kind/identity, such as user/123", about)
+	}
+	id.Kind = c.resolve(ctx, id.Kind)
+	found, _ := c.locate(ctx, now, id)
+	return found, nil
+}
+
+func (c *commands) locate(ctx context.Context, now *snapshot, id cluster.Identity) (*location, *sighting) {
+	ctx, cancel := context.WithTimeout(ctx, commandTimeout)
+	defer cancel()
+	seen := now.find(ctx, id)
+	file := identityHistory{id: id}
+	found := newSearchResult(c.reporter, id, file.add(seen, now), seen)
+	return &location{searchResult: found, Placement: c.describePlacement(ctx, now, id), at: now.At}, seen
+}
+
+// describePlacement describes which member placement assigns id to.
+func (c *commands) describePlacement(ctx context.Context, now *snapshot, id cluster.Identity) string {
+	view := c.reporter.attached().View()
+	router, end, ok := c.reporter.placement(ctx, view)
+	if !ok {
+		return ""
+	}
+	defer end()
+	owner, hosted := router.Route(id)
+	switch hosts := len(view.Hosts(id.Kind)); {
+	case !hosted:
+		return fmt.Sprintf("no member that is up hosts kind %s", shorten(id.Kind))
+	case hosts == 1:
+		return fmt.Sprintf("%s is the only member that hosts kind %s", now.name(owner.Address), shorten(id.Kind))
+	default:
+		return fmt.Sprintf("%d members host kind %s, and placement assigns this identity to %s",
+			hosts, shorten(id.Kind), now.name(owner.Address))
+	}
+}
+
+func (w *location) String() string {
+	var text strings.Builder
+	fmt.Fprintln(&text, oneLine(w.Answer)+".")
+	if w.Placement != "" {
+		fmt.Fprintf(&text, "  %s\n", w.Placement)
+	}
+	for i := range w.Stays {
+		s := &w.Stays[i]
+		fmt.Fprintf(&text, "\non %s (%s), started %s ago", s.Name, s.Address, span(w.at.Sub(s.Began).Seconds()))
+		if !s.Ended.IsZero() {
+			fmt.Fprintf(&text, ", stopped %s ago", span(w.at.Sub(s.Ended).Seconds()))
+		}
+		fmt.Fprintf(&text, "\n  reason    %s\n", s.Why)
+		if s.Token != "" {
+			fmt.Fprintf(&text, "  token     %s\n", s.Token)
+		}
+		if s.End != "" {
+			fmt.Fprintf(&text, "  outcome   %s\n", s.End)
+		}
+		fmt.Fprintf(&text, "  handled   %s", number(s.Handled, "message", "messages"))
+		if len(s.Last) > 0 {
+			last := s.Last[0]
+			fmt.Fprintf(&text, ", most recently %s ago: %s (%s, %s)",
+				span(w.at.Sub(last.At).Seconds()), last.Type, last.Label(), took(last.Took))
+		}
+		fmt.Fprintln(&text)
+	}
+	if len(w.Unasked) > 0 {
+		fmt.Fprintf(&text, "\nNo response from: %s\n", strings.Join(w.Unasked, ", "))
+	}
+	return text.String()
+}
