@@ -89,6 +89,9 @@ var layers = []layer{
 	{pkg: "cluster/gateway/internal/gen/", ours: []string{"cluster", "cluster/grain/"}, modules: []string{protobuf, grpc}},
 	{pkg: "cluster/pubsub", base: "grains logs", ours: []string{"actor", "remote", "cluster", "internal/gen/", "internal/membership", "internal/wire"}, modules: []string{protobuf}},
 	{pkg: "dashboard/internal/journal", base: "background bridge grains tally", ours: []string{"actor", "cluster", "internal/gen/", "internal/inspect"}},
+	{pkg: "dashboard/internal/display"},
+	{pkg: "dashboard/internal/document", ours: []string{"dashboard/internal/display"}},
+	{pkg: "dashboard/internal/work", ours: []string{"dashboard/internal/display", "dashboard/internal/document", "internal/delivery", "internal/inspect"}},
 	{
 		pkg: "dashboard", base: "background grains latest tally",
 		ours:    []string{"actor", "remote", "cluster", "dashboard/internal/", "internal/census", "internal/delivery", "internal/inspect", "internal/gen/"},

@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"github.com/protocluster/workshop/pkg/protocluster/cluster"
+	"github.com/protocluster/workshop/pkg/protocluster/dashboard/internal/display"
 	"github.com/protocluster/workshop/pkg/protocluster/internal/gen/dashboardpb"
 )
 
@@ -125,10 +126,10 @@ func newActivationInfo(m memberInfo, system string, a *dashboardpb.Activation, n
 		case l.GetAsked():
 			outcome = "asked"
 		}
-		s.Last = append(s.Last, lastMessage{Type: shorten(l.GetType()), Method: shorten(l.GetMethod()), At: ago(l.GetAge()),
-			Waited: milliseconds(time.Duration(l.GetWaited())), Took: milliseconds(time.Duration(l.GetTook())), Outcome: outcome,
-			Paused: milliseconds(time.Duration(l.GetPaused())), Saved: milliseconds(time.Duration(l.GetSaved())),
-			Encoded: milliseconds(time.Duration(l.GetEncoded()))})
+		s.Last = append(s.Last, lastMessage{Type: display.Shorten(l.GetType()), Method: display.Shorten(l.GetMethod()), At: ago(l.GetAge()),
+			Waited: display.Milliseconds(time.Duration(l.GetWaited())), Took: display.Milliseconds(time.Duration(l.GetTook())), Outcome: outcome,
+			Paused: display.Milliseconds(time.Duration(l.GetPaused())), Saved: display.Milliseconds(time.Duration(l.GetSaved())),
+			Encoded: display.Milliseconds(time.Duration(l.GetEncoded()))})
 	}
 	return s
 }

@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"time"
 
+	"github.com/protocluster/workshop/pkg/protocluster/dashboard/internal/display"
 	"github.com/protocluster/workshop/pkg/protocluster/internal/gen/dashboardpb"
 )
 
@@ -28,7 +29,7 @@ func newBacklog(r *dashboardpb.ReportReply) backlog {
 	return backlog{
 		stateOut: time.Duration(r.GetStateOut()), queueWait: time.Duration(r.GetQueueWait()),
 		reminderLag: time.Duration(r.GetReminderLag()), outboxAge: time.Duration(r.GetOutboxAge()), parked: r.GetParked(),
-		paused: joinFew(r.GetPaused()), workProblem: r.GetWorkProblem(), workBacklog: r.GetWorkBacklog(),
+		paused: display.JoinFew(r.GetPaused()), workProblem: r.GetWorkProblem(), workBacklog: r.GetWorkBacklog(),
 	}
 }
 
@@ -57,23 +58,23 @@ func (b backlog) remarks() (text string) {
 func (b backlog) problem(last point) string {
 	switch {
 	case b.stateOut >= outageThreshold:
-		return "State store failing for " + roughly(b.stateOut) + ": actors cannot load or save their state"
+		return "State store failing for " + display.Roughly(b.stateOut) + ": actors cannot load or save their state"
 	case last.shed > 0:
-		return "Overloaded: " + number(last.shed, "message", "messages") + " rejected in the last second"
+		return "Overloaded: " + display.Number(last.shed, "message", "messages") + " rejected in the last second"
 	case last.failing() >= failureThreshold:
 		return fmt.Sprintf("%.0f%% of requests are failing", last.failing())
 	case last.saveLatency >= slowThreshold:
-		return "Saving state is slow: the 99th percentile is " + roughly(last.saveLatency)
+		return "Saving state is slow: the 99th percentile is " + display.Roughly(last.saveLatency)
 	case b.parked > 0:
 		return "Posted calls are parked; list them with the admin command parked"
 	case b.workProblem != "":
 		return b.workProblem + "; see Work, or the admin command work"
 	case b.outboxAge >= lateThreshold:
-		return "Posted calls were up to " + roughly(b.outboxAge) + " late in the last minute"
+		return "Posted calls were up to " + display.Roughly(b.outboxAge) + " late in the last minute"
 	case b.reminderLag >= lateThreshold:
-		return "Reminders were up to " + roughly(b.reminderLag) + " late in the last minute"
+		return "Reminders were up to " + display.Roughly(b.reminderLag) + " late in the last minute"
 	case b.queueWait >= slowThreshold:
-		return "Messages were queued for up to " + roughly(b.queueWait) + " in the last minute"
+		return "Messages were queued for up to " + display.Roughly(b.queueWait) + " in the last minute"
 	}
 	return ""
 }

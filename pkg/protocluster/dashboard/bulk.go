@@ -10,6 +10,8 @@ import (
 	"google.golang.org/grpc/codes"
 	"google.golang.org/grpc/status"
 
+	"github.com/protocluster/workshop/pkg/protocluster/dashboard/internal/display"
+	"github.com/protocluster/workshop/pkg/protocluster/dashboard/internal/document"
 	"github.com/protocluster/workshop/pkg/protocluster/internal/gen/dashboardpb"
 	"github.com/protocluster/workshop/pkg/protocluster/internal/inspect"
 )
@@ -150,7 +152,7 @@ func (c *commands) checkGone(kind string) error {
 	}
 	if c.reporter.isHosted(kind) {
 		return status.Errorf(codes.FailedPrecondition,
-			"a member hosts kind %s, so its calls can still be delivered; drop them by their IDs, or with drop -all", shorten(kind))
+			"a member hosts kind %s, so its calls can still be delivered; drop them by their IDs, or with drop -all", display.Shorten(kind))
 	}
 	return nil
 }
@@ -195,12 +197,12 @@ func (c *commands) finishBulk(ctx context.Context, b *bulkResult, err error, tex
 		return b, nil
 	case changed:
 		return nil, status.Errorf(status.Code(err), "stopped after %s: %s",
-			number(b.Messages, "posted call", "posted calls"), status.Convert(err).Message())
+			display.Number(b.Messages, "posted call", "posted calls"), status.Convert(err).Message())
 	}
 	return nil, err
 }
 
-func (b *bulkResult) document() *document {
+func (b *bulkResult) document() *document.Document {
 	format := "%s will be retried."
 	switch {
 	case b.Dropped && b.DryRun:
@@ -210,21 +212,21 @@ func (b *bulkResult) document() *document {
 	case b.DryRun:
 		format = "Dry run: %s would be retried."
 	}
-	d := &document{Title: "Done", Findings: []finding{{Text: fmt.Sprintf(format, number(b.Messages, "posted call", "posted calls"))}}}
+	d := &document.Document{Title: "Done", Findings: []document.Finding{{Text: fmt.Sprintf(format, display.Number(b.Messages, "posted call", "posted calls"))}}}
 	if b.Skipped > 0 {
-		d.Findings = append(d.Findings, finding{Problem: true, Text: "Skipped " + number(b.Skipped, "posted call", "posted calls") +
+		d.Findings = append(d.Findings, document.Finding{Problem: true, Text: "Skipped " + display.Number(b.Skipped, "posted call", "posted calls") +
 			" whose handler has already saved changes, which a retry would repeat. Retry or drop each of those by its ID."})
 	}
 	if b.Left > 0 {
-		d.Findings = append(d.Findings, finding{Text: "Left " + number(b.Left, "posted call", "posted calls") +
+		d.Findings = append(d.Findings, document.Finding{Text: "Left " + display.Number(b.Left, "posted call", "posted calls") +
 			" unchanged. Only those that are parked or wait for a backoff after an error are retried."})
 	}
 	if b.Note != "" {
-		d.Findings = append(d.Findings, finding{Problem: true, Text: b.Note})
+		d.Findings = append(d.Findings, document.Finding{Problem: true, Text: b.Note})
 	}
 	if !b.Complete {
 		d.Title = "Not finished"
-		d.Findings = append(d.Findings, finding{Problem: true,
+		d.Findings = append(d.Findings, document.Finding{Problem: true,
 			Text: "Time ran out before the end of the outbox. Repeat this, or use the admin command with a longer -timeout."})
 	}
 	return d

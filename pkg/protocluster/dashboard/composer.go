@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/protocluster/workshop/pkg/protocluster/cluster"
+	"github.com/protocluster/workshop/pkg/protocluster/dashboard/internal/display"
 	"github.com/protocluster/workshop/pkg/protocluster/internal/base/background"
 )
 
@@ -195,7 +196,7 @@ func (c *composer) assignColors(all map[string]pollResult, now time.Time) {
 			return
 		}
 	}
-	slices.SortFunc(matches, func(a, b string) int { return cmp.Or(compareNames(c.name(a), c.name(b)), cmp.Compare(a, b)) })
+	slices.SortFunc(matches, func(a, b string) int { return cmp.Or(display.CompareNames(c.name(a), c.name(b)), cmp.Compare(a, b)) })
 	for _, address := range matches {
 		n, inherited := c.inheritColor(address)
 		for !inherited && used[n] {
@@ -233,7 +234,7 @@ func (c *composer) client(address string) bool {
 // name returns the display name of the node at address.
 func (c *composer) name(address string) string {
 	if l := c.links[address]; l != nil {
-		if name := shorten(l.last().reply.GetName()); name != "" {
+		if name := display.Shorten(l.last().reply.GetName()); name != "" {
 			if len(c.names) >= maxNames {
 				clear(c.names)
 			}
@@ -285,7 +286,7 @@ func (c *composer) snapshot(now time.Time, all map[string]pollResult) *liveSnaps
 		s.Members = append(s.Members, m)
 	}
 	slices.SortFunc(s.Members, func(a, b memberInfo) int {
-		return cmp.Or(compareNames(a.Name, b.Name), cmp.Compare(a.Address, b.Address))
+		return cmp.Or(display.CompareNames(a.Name, b.Name), cmp.Compare(a.Address, b.Address))
 	})
 	var last point
 	if n := len(c.rates.points); n > 0 {

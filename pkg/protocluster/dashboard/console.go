@@ -14,6 +14,7 @@ import (
 	"google.golang.org/grpc/codes"
 	"google.golang.org/grpc/status"
 
+	"github.com/protocluster/workshop/pkg/protocluster/dashboard/internal/document"
 	"github.com/protocluster/workshop/pkg/protocluster/internal/gen/dashboardpb"
 )
 
@@ -29,7 +30,7 @@ const (
 
 // consolePage is the data for the inspector's template.
 type consolePage struct {
-	*document
+	*document.Document
 
 	Cluster string
 	At      time.Time
@@ -76,13 +77,13 @@ func (p *Page) console(w http.ResponseWriter, r *http.Request) {
 		Error: form.Get("error")}
 	request, err := view.request(form)
 	if err = cmp.Or(p.authorizeConsole(r), err); err == nil {
-		view.document, err = p.ask(r.Context(), request)
+		view.Document, err = p.ask(r.Context(), request)
 	}
 	w.Header().Set("Content-Type", "text/html; charset=utf-8")
 	w.Header().Set("Cache-Control", "no-store")
 	view.At = time.Now()
 	if err != nil {
-		view.document = &document{Title: "That didn't work", Findings: []finding{{Problem: true, Text: status.Convert(err).Message()}}}
+		view.Document = &document.Document{Title: "That didn't work", Findings: []document.Finding{{Problem: true, Text: status.Convert(err).Message()}}}
 		w.WriteHeader(httpStatus(err))
 	}
 	_ = p.pages.ExecuteTemplate(w, "inspect.html", view) // the client may have disconnected
@@ -174,7 +175,7 @@ func (p *Page) authorizeConsole(r *http.Request) error {
 }
 
 // ask runs a command and returns the document of its result.
-func (p *Page) ask(ctx context.Context, request *dashboardpb.AskRequest) (*document, error) {
+func (p *Page) ask(ctx context.Context, request *dashboardpb.AskRequest) (*document.Document, error) {
 	select {
 	case p.searches <- struct{}{}:
 		defer func() { <-p.searches }()

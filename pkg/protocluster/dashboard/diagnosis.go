@@ -7,6 +7,8 @@ import (
 	"strings"
 	"time"
 
+	"github.com/protocluster/workshop/pkg/protocluster/dashboard/internal/display"
+	"github.com/protocluster/workshop/pkg/protocluster/dashboard/internal/document"
 	"github.com/protocluster/workshop/pkg/protocluster/dashboard/internal/journal"
 )
 
@@ -23,8 +25,8 @@ const (
 type diagnosis struct {
 	*inspection
 
-	gaps []finding // what was not checked
-	past []finding // faults that are over
+	gaps []document.Finding // what was not checked
+	past []document.Finding // faults that are over
 }
 
 // diagnose sets the findings. The first says where the identity is. The current problems follow, with causes
@@ -42,7 +44,7 @@ func (in *inspection) diagnose(where *searchResult, seen *sighting, unhosted str
 	d.checkMessages(&in.outgoing, "from it")
 	d.checkReminders()
 	switch {
-	case slices.ContainsFunc(in.Findings, func(f finding) bool { return f.Problem }):
+	case slices.ContainsFunc(in.Findings, func(f document.Finding) bool { return f.Problem }):
 	case in.isUnknown() && seen.starting == "":
 		d.note("Nothing is stored for it, and no member remembers it. Check the spelling.")
 	case len(d.gaps) > 0:
@@ -55,13 +57,13 @@ func (in *inspection) diagnose(where *searchResult, seen *sighting, unhosted str
 	in.Findings = slices.Concat(in.Findings, d.gaps, d.past)
 }
 
-func (d *diagnosis) note(text string) { d.Findings = append(d.Findings, finding{Text: text}) }
+func (d *diagnosis) note(text string) { d.Findings = append(d.Findings, document.Finding{Text: text}) }
 
 func (d *diagnosis) problem(format string, args ...any) { d.fault(true, format, args...) }
 
 // fault adds a problem, or a note about the past unless the fault is current.
 func (d *diagnosis) fault(current bool, format string, args ...any) {
-	if f := (finding{Problem: current, Text: fmt.Sprintf(format, args...)}); current {
+	if f := (document.Finding{Problem: current, Text: fmt.Sprintf(format, args...)}); current {
 		d.Findings = append(d.Findings, f)
 	} else {
 		d.past = append(d.past, f)
@@ -69,7 +71,7 @@ func (d *diagnosis) fault(current bool, format string, args ...any) {
 }
 
 func (d *diagnosis) gap(format string, args ...any) {
-	d.gaps = append(d.gaps, finding{Text: fmt.Sprintf(format, args...)})
+	d.gaps = append(d.gaps, document.Finding{Text: fmt.Sprintf(format, args...)})
 }
 
 func (d *diagnosis) checkActivations(where *searchResult, seen *sighting, unhosted string) {
@@ -77,12 +79,12 @@ func (d *diagnosis) checkActivations(where *searchResult, seen *sighting, unhost
 	case !d.hosted:
 		d.problem("%s", unhosted)
 	case (f == nil || f.Times == 0) && d.unreadable != "":
-		d.problem("%s is not active, and can't start: %s", d.Identity, field(d.unreadable))
+		d.problem("%s is not active, and can't start: %s", d.Identity, display.Field(d.unreadable))
 	case f != nil && d.readable && seen.starting == "" && d.At.Sub(f.Last) >= staleFailure && f.isLoad():
 		d.note(d.Identity + " is not active; the next message will activate it.")
 		d.fault(false, "Its state could not be loaded, but can be read now: %s", f.describe(d.At))
 	default:
-		d.Findings = append(d.Findings, finding{Problem: d.Failure != nil, Text: where.Answer + "."})
+		d.Findings = append(d.Findings, document.Finding{Problem: d.Failure != nil, Text: where.Answer + "."})
 	}
 	if seen.kind != nil && d.Failure == nil && len(d.Activations) == 0 {
 		d.fault(false, "If it has failed to start, its record was discarded; %s", seen.kind.describe(d.At))
@@ -108,23 +110,23 @@ func (d *diagnosis) checkActivations(where *searchResult, seen *sighting, unhost
 
 func (d *diagnosis) checkDatabase(now activity) {
 	if d.storeErr != nil {
-		d.problem("The database is failing or too slow to read: %s", field(d.storeErr.Error()))
+		d.problem("The database is failing or too slow to read: %s", display.Field(d.storeErr.Error()))
 	}
 	switch saving := now.saving.Seconds(); {
 	case saving == 0:
 	case saving <= rowsTime(now.rows)+d.stateTime() && rowsTime(now.rows) > 0:
-		d.problem("A save with %s has been in progress for %s, and blocks all other messages.", describeRows(now.rows), elapsed(saving))
+		d.problem("A save with %s has been in progress for %s, and blocks all other messages.", describeRows(now.rows), display.Elapsed(saving))
 	case saving <= d.stateTime():
-		d.problem("A save of its large state has been in progress for %s, and blocks all other messages.", elapsed(saving))
+		d.problem("A save of its large state has been in progress for %s, and blocks all other messages.", display.Elapsed(saving))
 	default:
-		d.problem("The database is slow: a save has been in progress for %s, and blocks all other messages.", elapsed(saving))
+		d.problem("The database is slow: a save has been in progress for %s, and blocks all other messages.", display.Elapsed(saving))
 	}
 	d.checkFailedSave()
 	if d.checkSlowState() {
 		return
 	}
 	if d.storeErr == nil && d.read >= slowThreshold {
-		d.problem("The database is slow: reading this identity took %s.", elapsed(d.read.Seconds()))
+		d.problem("The database is slow: reading this identity took %s.", display.Elapsed(d.read.Seconds()))
 	}
 }
 
@@ -144,14 +146,14 @@ func (d *diagnosis) checkFailedSave() {
 		}
 		if age < pastFailures {
 			d.fault(!saved && age < recentFault, "A save failed on %s %s ago%s: %s",
-				a.Name, span(age.Seconds()), since, field(a.detail.GetUnsaved()))
+				a.Name, display.Span(age.Seconds()), since, display.Field(a.detail.GetUnsaved()))
 		}
 		return
 	}
 }
 
 func (d *diagnosis) checkHandlers(now activity) {
-	switch running := elapsed(now.running.Seconds()); {
+	switch running := display.Elapsed(now.running.Seconds()); {
 	case now.own > 0:
 		d.problem("The handler of %s has been running for %s, and blocks all other messages.", now.method, running)
 	case now.running > 0 && now.saving == 0:
@@ -159,8 +161,8 @@ func (d *diagnosis) checkHandlers(now activity) {
 	}
 	if len(now.waits) > 0 {
 		d.problem("A call of %s has been waiting for its continuation for %s; %s pending. "+
-			"Look at what it passes to Await, Reenter or ReenterAfter.", shorten(now.waits[0].GetMethod()),
-			elapsed(time.Duration(now.waits[0].GetAge()).Seconds()), number(now.waiting, "continuation is", "continuations are"))
+			"Look at what it passes to Await, Reenter or ReenterAfter.", display.Shorten(now.waits[0].GetMethod()),
+			display.Elapsed(time.Duration(now.waits[0].GetAge()).Seconds()), display.Number(now.waiting, "continuation is", "continuations are"))
 	}
 	if len(now.consumed) > 0 {
 		d.problem("It has handled posted calls, but has not called state.Save. Its kind is Manual and it had unsaved changes, " +
@@ -172,14 +174,14 @@ func (d *diagnosis) checkHandlers(now activity) {
 
 func (d *diagnosis) checkMailbox(now activity) {
 	m, current := d.slowest(inMailbox)
-	holds := number(d.Queued, "message", "messages")
+	holds := display.Number(d.Queued, "message", "messages")
 	due := func(m messageRow) bool { return !slices.Contains([]messageStatus{parked, delayed, paused}, m.Status) }
 	if d.Queued > 0 && slices.ContainsFunc(d.incoming.first.Messages, due) {
 		holds += ", including the library's repeated prompts to read its posted calls"
 	}
 	switch {
 	case current:
-		d.problem("Calls of %s wait %s in its mailbox, which now holds %s.", m.Method, elapsed(m.Queue.Recent), holds)
+		d.problem("Calls of %s wait %s in its mailbox, which now holds %s.", m.Method, display.Elapsed(m.Queue.Recent), holds)
 		return
 	case d.Queued == 0:
 	case now.running > 0 || now.saving > 0:
@@ -204,9 +206,9 @@ func (d *diagnosis) checkErrors() {
 		}
 		text := "."
 		if why := m.detail.GetError(); why != "" {
-			text = ": " + field(why)
+			text = ": " + display.Field(why)
 		}
-		d.fault(age < recentFault, "Most recent calls of %s return an error. The latest was %s ago%s", m.Method, span(age.Seconds()), text)
+		d.fault(age < recentFault, "Most recent calls of %s return an error. The latest was %s ago%s", m.Method, display.Span(age.Seconds()), text)
 	}
 }
 
@@ -221,7 +223,7 @@ func (d *diagnosis) checkPanics() {
 				continue
 			}
 			text := fmt.Sprintf("The handler of %s panicked %s; the log of %s has the stack.",
-				name, relative(m.At, d.At), d.Activations[i].Name)
+				name, display.Relative(m.At, d.At), d.Activations[i].Name)
 			if age < recentFault && !succeeded[name] {
 				d.problem("%s", text)
 				return
@@ -242,7 +244,7 @@ func (d *diagnosis) checkPauses() {
 		covers := func(method string) bool { return p.Method == "" || p.Method == method }
 		calls := slices.ContainsFunc(d.incoming.first.Messages, func(m messageRow) bool { return m.Status == paused && covers(m.Method) })
 		due := slices.ContainsFunc(d.Reminders, func(r reminderRow) bool { return covers(r.Method) && r.Due.Before(d.At) })
-		d.Findings = append(d.Findings, finding{Problem: calls || due, Text: p.describe(d.At)})
+		d.Findings = append(d.Findings, document.Finding{Problem: calls || due, Text: p.describe(d.At)})
 	}
 }
 
@@ -261,7 +263,7 @@ func (d *diagnosis) checkMessages(c *checkedMessages, direction string) {
 			d.reportMessages(g, direction, c == &d.incoming, list.Next != "" || stuck == blocked && list.unasked)
 		}
 	}
-	switch checked := number(len(c.first.Messages), "posted call", "posted calls"); {
+	switch checked := display.Number(len(c.first.Messages), "posted call", "posted calls"); {
 	case allParked:
 		d.gap("Only the first %s %s, and the parked ones, were checked.", checked, direction)
 	case c.first.Next != "":
@@ -271,7 +273,7 @@ func (d *diagnosis) checkMessages(c *checkedMessages, direction string) {
 	}
 	for _, g := range groupByCause(c.first, retried) {
 		d.gap("%s been retried by an operator, at an unknown time, and not handled yet. If that lasts, the receiver may be overloaded.",
-			number(g.n, "posted call "+direction+" has", "posted calls "+direction+" have"))
+			display.Number(g.n, "posted call "+direction+" has", "posted calls "+direction+" have"))
 	}
 	if c.first.unasked {
 		d.gap("Only %d receivers of the posted calls %s were checked.", maxReceivers, direction)
@@ -305,7 +307,7 @@ func groupByCause(list *messageList, stuck messageStatus) (groups []messageGroup
 }
 
 func (d *diagnosis) reportMessages(g messageGroup, direction string, incoming, partial bool) {
-	m, subject := g.first, number(g.n, "posted call "+direction+" is", "posted calls "+direction+" are")
+	m, subject := g.first, display.Number(g.n, "posted call "+direction+" is", "posted calls "+direction+" are")
 	if partial {
 		subject = "At least " + subject
 	}
@@ -321,7 +323,7 @@ func (d *diagnosis) reportMessages(g messageGroup, direction string, incoming, p
 		return
 	}
 	normal := m.Status == queued || m.Status == running && !m.slow
-	f := finding{Problem: !normal, Text: fmt.Sprintf("%s %s. %s %s %s: %s", subject, how, m.name(), preposition, peer, m.Reason)}
+	f := document.Finding{Problem: !normal, Text: fmt.Sprintf("%s %s. %s %s %s: %s", subject, how, m.name(), preposition, peer, m.Reason)}
 	if peer != d.Identity {
 		f.See = peer
 	}
@@ -335,13 +337,13 @@ func (d *diagnosis) checkReminders() {
 	if len(late) > 0 {
 		others := ""
 		if len(late) > 1 {
-			others = " " + number(len(late)-1, "other is", "others are") + " late too."
+			others = " " + display.Number(len(late)-1, "other is", "others are") + " late too."
 		}
 		d.problem("Its %s %s was due %s, and has not been handled successfully.%s",
-			late[0].noun(), late[0].title(), relative(late[0].Due, d.At), others)
+			late[0].noun(), late[0].title(), display.Relative(late[0].Due, d.At), others)
 	}
 	if len(d.Reminders) > checkedRows {
-		d.gap("Only its first %s by name were checked.", number(checkedRows, "reminder", "reminders"))
+		d.gap("Only its first %s by name were checked.", display.Number(checkedRows, "reminder", "reminders"))
 	}
 	if _, unread := d.Unread["reminders"]; unread && d.storeErr == nil && !d.Stateless {
 		d.gap("Its reminders were not checked, because its store cannot be searched.")

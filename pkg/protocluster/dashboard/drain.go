@@ -9,6 +9,8 @@ import (
 
 	"google.golang.org/grpc/codes"
 	"google.golang.org/grpc/status"
+
+	"github.com/protocluster/workshop/pkg/protocluster/dashboard/internal/display"
 )
 
 // drainResult is the result of the drain command.
@@ -109,14 +111,14 @@ func (d *drainResult) addHeirs(ctx context.Context, l *link, now *snapshot) {
 		}
 		d.Heirs = append(d.Heirs, h)
 	}
-	slices.SortFunc(d.Heirs, func(a, b destination) int { return compareNames(a.Member, b.Member) })
+	slices.SortFunc(d.Heirs, func(a, b destination) int { return display.CompareNames(a.Member, b.Member) })
 }
 
 func (d *drainResult) String() string {
 	var text strings.Builder
 	switch {
 	case d.Left:
-		fmt.Fprintf(&text, "%s left after %s.", d.Member, span(d.Took))
+		fmt.Fprintf(&text, "%s left after %s.", d.Member, display.Span(d.Took))
 	case d.Told:
 		fmt.Fprintf(&text, "%s is leaving. It ran this command, so query another member to follow its progress.", d.Member)
 	default:
@@ -127,7 +129,7 @@ func (d *drainResult) String() string {
 		fmt.Fprintf(&text, "  failed to list its identities: %s\n", d.Trouble)
 		return text.String()
 	}
-	fmt.Fprintf(&text, "  %s\n", number(d.Identities, "identity", "identities"))
+	fmt.Fprintf(&text, "  %s\n", display.Number(d.Identities, "identity", "identities"))
 	for _, h := range d.Heirs {
 		if h.Member == "" {
 			fmt.Fprintf(&text, "  %6d  to no member: no other member that is up hosts their kind\n", h.Identities)

@@ -6,6 +6,7 @@ import (
 	"strings"
 
 	"github.com/protocluster/workshop/pkg/protocluster/actor"
+	"github.com/protocluster/workshop/pkg/protocluster/dashboard/internal/display"
 	"github.com/protocluster/workshop/pkg/protocluster/internal/gen/dashboardpb"
 )
 
@@ -52,7 +53,7 @@ func why(before, s *activationInfo, now *snapshot) string {
 		if c.epoch > s.Epoch && s.Token != "" || c.at.After(s.Began) && s.Token == "" || c.at.Before(before.Began) {
 			continue
 		}
-		in := "in epoch " + short(c.epoch)
+		in := "in epoch " + display.Epoch(c.epoch)
 		switch {
 		case slices.Contains(c.left, before.Address) && !handedOver(now.changes, before.Address, c):
 			return fmt.Sprintf("moved because %s was removed %s after it stopped responding; placement now assigns the "+
@@ -101,7 +102,7 @@ func first(s *activationInfo, now *snapshot) string {
 				names = append(names, now.name(address))
 			}
 			return fmt.Sprintf("activated by a message in epoch %s, when %s left the cluster; it may have been hosted there before",
-				short(c.epoch), strings.Join(names, ", "))
+				display.Epoch(c.epoch), strings.Join(names, ", "))
 		}
 	}
 	return "activated by a message; no earlier activation is known"

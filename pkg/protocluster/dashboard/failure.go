@@ -4,6 +4,8 @@ import (
 	"fmt"
 	"strings"
 	"time"
+
+	"github.com/protocluster/workshop/pkg/protocluster/dashboard/internal/display"
 )
 
 // staleFailure is the age from which a failed start is reported in the past tense. It exceeds the longest backoff.
@@ -33,7 +35,7 @@ func (f *startFailure) verb() string {
 
 // describe returns a clause about the failure, to follow the verb and a colon.
 func (f *startFailure) describe(now time.Time) string {
-	when := f.Member + " " + relative(f.Last, now)
+	when := f.Member + " " + display.Relative(f.Last, now)
 	switch {
 	case f.Uncertain:
 		return "its own record, if it had one, was discarded; " + f.Kind.describe(now)
@@ -42,7 +44,7 @@ func (f *startFailure) describe(now time.Time) string {
 	case f.Times == 0:
 		return "it failed on " + when + "; look for the error in that member's log"
 	}
-	return withError(fmt.Sprintf("it failed %s, most recently on %s", number(f.Times, "time", "times"), when), f.Error)
+	return withError(fmt.Sprintf("it failed %s, most recently on %s", display.Number(f.Times, "time", "times"), when), f.Error)
 }
 
 // isLoad reports whether the known error comes from loading the state.
@@ -72,8 +74,8 @@ type kindFailure struct {
 
 func (k *kindFailure) describe(now time.Time) string {
 	return withError(fmt.Sprintf("%s failed on %s, the latest %s",
-		number(k.Times, "recent start of kind "+k.Kind+" has", "recent starts of kind "+k.Kind+" have"),
-		k.Member, relative(k.Last, now)), k.Error)
+		display.Number(k.Times, "recent start of kind "+k.Kind+" has", "recent starts of kind "+k.Kind+" have"),
+		k.Member, display.Relative(k.Last, now)), k.Error)
 }
 
 func withError(text, err string) string {

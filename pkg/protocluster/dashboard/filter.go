@@ -12,6 +12,8 @@ import (
 	"google.golang.org/grpc/codes"
 	"google.golang.org/grpc/status"
 
+	"github.com/protocluster/workshop/pkg/protocluster/dashboard/internal/display"
+	"github.com/protocluster/workshop/pkg/protocluster/dashboard/internal/document"
 	"github.com/protocluster/workshop/pkg/protocluster/internal/delivery"
 	"github.com/protocluster/workshop/pkg/protocluster/internal/gen/dashboardpb"
 	"github.com/protocluster/workshop/pkg/protocluster/internal/inspect"
@@ -80,7 +82,7 @@ func (c *commands) unknownIn(f *filter) string {
 		}
 	}
 	if w, known := c.reporter.watchedKinds()[f.to.Kind]; known && f.method != "" && !slices.Contains(w.methods, f.method) {
-		text = append(text, "Kind "+shorten(f.to.Kind)+" "+w.lacks(f.method)+".")
+		text = append(text, "Kind "+display.Shorten(f.to.Kind)+" "+w.lacks(f.method)+".")
 	}
 	return strings.Join(text, " ")
 }
@@ -115,14 +117,14 @@ func (f *filter) text() filterText {
 }
 
 // page returns the command and URL that list the messages of f that follow a cursor.
-func (f filterText) page(after string) *more {
+func (f filterText) page(after string) *document.More {
 	name := "calls"
 	if f.Parked {
 		name = "parked"
 	}
-	return &more{
-		Command: commandLine(name, "-to", f.To, "-from", f.From, "-method", f.Method, "-type", f.Type, "-error", f.Error, "-after", after),
-		URL:     pageURL(name, "to", f.To, "from", f.From, "method", f.Method, "type", f.Type, "error", f.Error, "after", after),
+	return &document.More{
+		Command: document.CommandLine(name, "-to", f.To, "-from", f.From, "-method", f.Method, "-type", f.Type, "-error", f.Error, "-after", after),
+		URL:     document.PageURL(name, "to", f.To, "from", f.From, "method", f.Method, "type", f.Type, "error", f.Error, "after", after),
 	}
 }
 

@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/protocluster/workshop/pkg/protocluster/cluster"
+	"github.com/protocluster/workshop/pkg/protocluster/dashboard/internal/display"
 	"github.com/protocluster/workshop/pkg/protocluster/internal/gen/dashboardpb"
 	"github.com/protocluster/workshop/pkg/protocluster/internal/inspect"
 )
@@ -41,7 +42,7 @@ func (r *Reporter) hottest(ctx context.Context, limit int) *dashboardpb.HottestR
 	slices.SortFunc(rows, hotter)
 	reply := new(dashboardpb.HottestReply)
 	for _, row := range rows[:min(limit, len(rows))] {
-		reply.Identities = append(reply.Identities, &dashboardpb.Heat{Identity: field(row.Identity), Rate: row.Rate, Queued: row.Queued})
+		reply.Identities = append(reply.Identities, &dashboardpb.Heat{Identity: display.Field(row.Identity), Rate: row.Rate, Queued: row.Queued})
 	}
 	return reply
 }

@@ -9,6 +9,9 @@ import (
 	"sync"
 
 	"google.golang.org/grpc/status"
+
+	"github.com/protocluster/workshop/pkg/protocluster/dashboard/internal/display"
+	"github.com/protocluster/workshop/pkg/protocluster/dashboard/internal/document"
 )
 
 // hotList is the result of the hot command.
@@ -51,25 +54,25 @@ func (c *commands) hot(ctx context.Context, now *snapshot, limit int) (result, e
 
 func (h *hotList) String() string {
 	var text strings.Builder
-	text.WriteString(table("No identity is busy.", "IDENTITY\tMEMBER\tMESSAGES/S\tQUEUED", h.Identities, func(r hotRow) []string {
+	text.WriteString(display.Table("No identity is busy.", "IDENTITY\tMEMBER\tMESSAGES/S\tQUEUED", h.Identities, func(r hotRow) []string {
 		return []string{r.Identity, r.Member, fmt.Sprintf("%.0f", r.Rate), fmt.Sprint(r.Queued)}
 	}))
 	for _, e := range h.Errors {
-		fmt.Fprintln(&text, "Could not measure", oneLine(e))
+		fmt.Fprintln(&text, "Could not measure", display.OneLine(e))
 	}
 	return text.String()
 }
 
-func (h *hotList) document() *document {
-	s := section{Header: []string{"Identity", "Member", "Messages/s", "Queued"}, Empty: "No identity is busy.",
+func (h *hotList) document() *document.Document {
+	s := document.Section{Header: []string{"Identity", "Member", "Messages/s", "Queued"}, Empty: "No identity is busy.",
 		Note: "Measured for one second. The longest mailboxes come first, and then the highest rates."}
 	for _, r := range h.Identities {
-		cells := texts(r.Member, fmt.Sprintf("%.0f", r.Rate), strconv.FormatUint(r.Queued, 10))
-		s.Rows = append(s.Rows, row{Cells: append([]cell{identityCell(r.Identity)}, cells...)})
+		cells := document.Texts(r.Member, fmt.Sprintf("%.0f", r.Rate), strconv.FormatUint(r.Queued, 10))
+		s.Rows = append(s.Rows, document.Row{Cells: append([]document.Cell{document.IdentityCell(r.Identity)}, cells...)})
 	}
-	d := &document{Title: "Hottest identities", Sections: []section{s}}
+	d := &document.Document{Title: "Hottest identities", Sections: []document.Section{s}}
 	for _, e := range h.Errors {
-		d.Findings = append(d.Findings, finding{Problem: true, Text: "Could not measure " + e})
+		d.Findings = append(d.Findings, document.Finding{Problem: true, Text: "Could not measure " + e})
 	}
 	return d
 }

@@ -9,16 +9,18 @@ import (
 
 	"google.golang.org/grpc/status"
 
+	"github.com/protocluster/workshop/pkg/protocluster/dashboard/internal/display"
+	"github.com/protocluster/workshop/pkg/protocluster/dashboard/internal/document"
 	"github.com/protocluster/workshop/pkg/protocluster/internal/gen/dashboardpb"
 	"github.com/protocluster/workshop/pkg/protocluster/internal/inspect"
 )
 
 // identityList is the result of the list command.
 type identityList struct {
-	Prefix     string        `json:"prefix"` // kind/prefix
-	Findings   []finding     `json:"findings"`
-	Identities []identityRow `json:"identities"`
-	Next       string        `json:"next,omitempty"` // where the next page begins, if there may be one
+	Prefix     string             `json:"prefix"` // kind/prefix
+	Findings   []document.Finding `json:"findings"`
+	Identities []identityRow      `json:"identities"`
+	Next       string             `json:"next,omitempty"` // where the next page begins, if there may be one
 }
 
 type identityRow struct {
@@ -41,7 +43,7 @@ func (c *commands) listIdentities(ctx context.Context, now *snapshot, request *d
 	}
 	list := c.searchIdentities(ctx, now, prefix, request.GetAfter(), rowLimit(request.GetLimit()))
 	if !c.reporter.isHosted(prefix.Kind) {
-		list.Findings = slices.Insert(list.Findings, 0, finding{Problem: true, Text: c.unhosted(prefix.Kind)})
+		list.Findings = slices.Insert(list.Findings, 0, document.Finding{Problem: true, Text: c.unhosted(prefix.Kind)})
 	}
 	return list, nil
 }
@@ -50,7 +52,7 @@ func (c *commands) listIdentities(ctx context.Context, now *snapshot, request *d
 func (c *commands) searchIdentities(ctx context.Context, now *snapshot, prefix inspect.Identity, after string, limit int) *identityList {
 	ctx, cancel := context.WithTimeout(ctx, readTimeout)
 	defer cancel()
-	list, rows := &identityList{Prefix: prefix.String(), Findings: []finding{}, Identities: []identityRow{}}, make(map[string]identityRow)
+	list, rows := &identityList{Prefix: prefix.String(), Findings: []document.Finding{}, Identities: []identityRow{}}, make(map[string]identityRow)
 	var horizon string // if set, a database has not been searched beyond it
 	var mu sync.Mutex
 	var wg sync.WaitGroup
@@ -62,11 +64,11 @@ func (c *commands) searchIdentities(ctx context.Context, now *snapshot, prefix i
 			if member != "" {
 				source = "identities that are active on " + member
 			}
-			list.Findings = append(list.Findings, finding{Problem: true,
+			list.Findings = append(list.Findings, document.Finding{Problem: true,
 				Text: "The " + source + " are missing: " + status.Convert(err).Message()})
 		}
 		for _, name := range names {
-			rows[name] = identityRow{field(prefix.Kind + "/" + name), rows[name].Stored || member == "", cmp.Or(member, rows[name].Member)}
+			rows[name] = identityRow{display.Field(prefix.Kind + "/" + name), rows[name].Stored || member == "", cmp.Or(member, rows[name].Member)}
 		}
 	}
 	databases, _ := c.databasesFor(prefix.Kind)
@@ -110,23 +112,23 @@ type activeList []string
 
 func (l activeList) String() string { return "" }
 
-func (l *identityList) document() *document {
-	s := section{Header: []string{"Identity", "Stored", "Active on"}, Empty: "No stored or active identity begins with " + l.Prefix}
+func (l *identityList) document() *document.Document {
+	s := document.Section{Header: []string{"Identity", "Stored", "Active on"}, Empty: "No stored or active identity begins with " + l.Prefix}
 	for _, id := range l.Identities {
 		stored := "no"
 		if id.Stored {
 			stored = "yes"
 		}
-		s.Rows = append(s.Rows, row{Cells: append([]cell{identityCell(id.Identity)}, texts(stored, cmp.Or(id.Member, "-"))...)})
+		s.Rows = append(s.Rows, document.Row{Cells: append([]document.Cell{document.IdentityCell(id.Identity)}, document.Texts(stored, cmp.Or(id.Member, "-"))...)})
 	}
 	if l.Next != "" {
 		s.Empty = "None so far."
-		s.More = &more{
-			Command: commandLine("list", "-after", l.Next, "", l.Prefix),
-			URL:     pageURL("list", "id", l.Prefix, "after", l.Next),
+		s.More = &document.More{
+			Command: document.CommandLine("list", "-after", l.Next, "", l.Prefix),
+			URL:     document.PageURL("list", "id", l.Prefix, "after", l.Next),
 		}
 	}
-	return &document{Title: l.Prefix + "…", Findings: l.Findings, Sections: []section{s}}
+	return &document.Document{Title: l.Prefix + "…", Findings: l.Findings, Sections: []document.Section{s}}
 }
 
 func (l *identityList) String() string { return l.document().String() }

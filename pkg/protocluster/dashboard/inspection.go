@@ -16,6 +16,8 @@ import (
 	"google.golang.org/grpc/status"
 
 	"github.com/protocluster/workshop/pkg/protocluster/cluster"
+	"github.com/protocluster/workshop/pkg/protocluster/dashboard/internal/display"
+	"github.com/protocluster/workshop/pkg/protocluster/dashboard/internal/document"
 	"github.com/protocluster/workshop/pkg/protocluster/dashboard/internal/journal"
 	"github.com/protocluster/workshop/pkg/protocluster/internal/delivery"
 	"github.com/protocluster/workshop/pkg/protocluster/internal/gen/dashboardpb"
@@ -36,14 +38,14 @@ const (
 
 // inspection is the result of the inspect command.
 type inspection struct {
-	Identity    string           `json:"identity"`
-	At          time.Time        `json:"at"`
-	Findings    []finding        `json:"findings"`
-	Placement   string           `json:"placement,omitempty"`
-	Activations []activationInfo `json:"activations"` // newest first
-	Failure     *startFailure    `json:"failure,omitempty"`
-	Queued      uint64           `json:"queued"`
-	Calls       []methodRow      `json:"calls"` // of the newest activation that has any
+	Identity    string             `json:"identity"`
+	At          time.Time          `json:"at"`
+	Findings    []document.Finding `json:"findings"`
+	Placement   string             `json:"placement,omitempty"`
+	Activations []activationInfo   `json:"activations"` // newest first
+	Failure     *startFailure      `json:"failure,omitempty"`
+	Queued      uint64             `json:"queued"`
+	Calls       []methodRow        `json:"calls"` // of the newest activation that has any
 
 	Stateless     bool          `json:"stateless"`
 	Stored        storedState   `json:"stored"`
@@ -134,7 +136,7 @@ func (c *commands) inspect(ctx context.Context, now *snapshot, request *dashboar
 	}
 	limit := min(rowLimit(request.GetLimit()), maxInspectedRows)
 	in := c.inspectIdentity(ctx, now, id, limit)
-	for _, name := range []string{unescape(id.Identity), strings.TrimSpace(id.Identity)} { // it may have been copied from a list
+	for _, name := range []string{document.Unescape(id.Identity), strings.TrimSpace(id.Identity)} { // it may have been copied from a list
 		if name == id.Identity || name == "" || !in.isUnknown() {
 			continue
 		}
@@ -147,7 +149,7 @@ func (c *commands) inspect(ctx context.Context, now *snapshot, request *dashboar
 
 // inspectIdentity inspects id, and shows up to limit rows in each section.
 func (c *commands) inspectIdentity(ctx context.Context, now *snapshot, id inspect.Identity, limit int) *inspection {
-	in := &inspection{Identity: field(id.String()), hosted: c.reporter.isHosted(id.Kind), Similar: []string{}, Unread: map[string]string{}}
+	in := &inspection{Identity: display.Field(id.String()), hosted: c.reporter.isHosted(id.Kind), Similar: []string{}, Unread: map[string]string{}}
 	var wg sync.WaitGroup
 	wg.Go(func() { c.readStored(ctx, in, id, limit) })
 	where, seen := c.locate(ctx, now, cluster.Identity(id))
@@ -172,9 +174,9 @@ func (c *commands) inspectIdentity(ctx context.Context, now *snapshot, id inspec
 // parseSelector parses KIND or KIND/IDENTITY.
 func parseSelector(text string) (inspect.Identity, error) {
 	kind, identity, _ := strings.Cut(text, "/")
-	if kind == "" || len(text) > maxQueryBytes || !utf8.ValidString(text) || strings.ContainsRune(text, 0) {
+	if kind == "" || len(text) > display.MaxQueryBytes || !utf8.ValidString(text) || strings.ContainsRune(text, 0) {
 		return inspect.Identity{}, status.Errorf(codes.InvalidArgument,
-			"invalid name %.100q; use a kind or kind/identity of at most %d bytes, such as user/123", text, maxQueryBytes)
+			"invalid name %.100q; use a kind or kind/identity of at most %d bytes, such as user/123", text, display.MaxQueryBytes)
 	}
 	return inspect.Identity{Kind: kind, Identity: identity}, nil
 }
@@ -194,7 +196,7 @@ func (c *commands) readStored(ctx context.Context, in *inspection, id inspect.Id
 			if err := f(); err != nil {
 				mu.Lock()
 				defer mu.Unlock()
-				in.Unread[part] = field(err.Error())
+				in.Unread[part] = display.Field(err.Error())
 				if in.storeErr == nil && !errors.Is(err, inspect.ErrUnsupported) {
 					in.storeErr = err
 				}
@@ -234,7 +236,7 @@ func (c *commands) readWaiting(ctx context.Context, in *inspection, databases []
 		return nil
 	}
 	typeName := strings.TrimPrefix(first.entry.Type, delivery.PlaceholderPrefix)
-	in.Waiting.Request = clip(requestText(remote.Types().Decode, typeName, data), maxEventBytes)
+	in.Waiting.Request = display.Clip(requestText(remote.Types().Decode, typeName, data), maxEventBytes)
 	return err
 }
 
@@ -303,10 +305,10 @@ func (in *inspection) readState(ctx context.Context, databases []inspect.Browser
 		in.Stored = storedState{Version: s.Version, Changed: s.Changed, Taken: s.Taken, Type: s.Type, Bytes: len(s.State),
 			Withheld: !show, Events: []eventRow{}}
 		if show {
-			in.Stored.State = clip(indent(s.State), maxStateBytes)
+			in.Stored.State = display.Clip(indent(s.State), maxStateBytes)
 		}
 		for _, e := range slices.Backward(s.Events) {
-			in.Stored.Events = append(in.Stored.Events, eventRow{e.Version, e.At, clip(string(e.JSON), maxEventBytes)})
+			in.Stored.Events = append(in.Stored.Events, eventRow{e.Version, e.At, display.Clip(string(e.JSON), maxEventBytes)})
 		}
 		break
 	}
@@ -364,7 +366,7 @@ func newestCalls(activations []activationInfo) []methodRow {
 	for i := 0; i < len(activations) && len(rows) == 0; i++ {
 		for _, m := range activations[i].detail.GetMethods() {
 			if m.GetCalls()+m.GetSaves() > 0 {
-				rows = append(rows, methodRow{shorten(m.GetName()), m.GetCalls(), m.GetSaves(), m.GetErrors(),
+				rows = append(rows, methodRow{display.Shorten(m.GetName()), m.GetCalls(), m.GetSaves(), m.GetErrors(),
 					seconds(m.GetQueue()), seconds(m.GetHandler()), seconds(m.GetEncoding()), seconds(m.GetSave()), m})
 			}
 		}

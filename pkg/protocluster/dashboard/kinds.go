@@ -11,6 +11,8 @@ import (
 	"strings"
 	"time"
 
+	"github.com/protocluster/workshop/pkg/protocluster/dashboard/internal/display"
+	"github.com/protocluster/workshop/pkg/protocluster/dashboard/internal/document"
 	"github.com/protocluster/workshop/pkg/protocluster/internal/base/grains"
 	"github.com/protocluster/workshop/pkg/protocluster/internal/inspect"
 )
@@ -35,7 +37,7 @@ func (c *commands) hostedElsewhere(kind string) bool {
 // unhosted explains that no member hosts kind, and suggests those that the operator may have meant.
 func (c *commands) unhosted(kind string) string {
 	const maxNamed = 20
-	text, hosted := "No member hosts kind "+shorten(kind)+".", c.hostedKinds()
+	text, hosted := "No member hosts kind "+display.Shorten(kind)+".", c.hostedKinds()
 	similar := slices.DeleteFunc(slices.Clone(hosted), func(k string) bool {
 		return !strings.Contains(strings.ToLower(k+" "+c.reporter.watchedKinds()[k].service), strings.ToLower(kind))
 	})
@@ -90,8 +92,8 @@ func (c *commands) storedKinds(ctx context.Context) (map[string][]inspect.Table,
 
 // kindList is the result of the kinds command.
 type kindList struct {
-	Findings []finding `json:"findings"`
-	Kinds    []kindRow `json:"kinds"`
+	Findings []document.Finding `json:"findings"`
+	Kinds    []kindRow          `json:"kinds"`
 }
 
 type kindRow struct {
@@ -106,16 +108,16 @@ type kindRow struct {
 
 // listKinds compares the kinds that the members host with those in this node's databases.
 func (c *commands) listKinds(ctx context.Context, now *snapshot) result {
-	list := &kindList{Findings: []finding{}, Kinds: []kindRow{}}
-	problem := func(text string) { list.Findings = append(list.Findings, finding{Problem: true, Text: text}) }
+	list := &kindList{Findings: []document.Finding{}, Kinds: []kindRow{}}
+	problem := func(text string) { list.Findings = append(list.Findings, document.Finding{Problem: true, Text: text}) }
 	if v := judge(now.Members, 0, point{}); v.Weight != good {
 		problem(v.Text + ".")
 	}
 	stored, err := c.storedKinds(ctx)
 	if errors.Is(err, inspect.ErrUnsupported) {
-		list.Findings = append(list.Findings, finding{Text: "The kinds in one store are unknown: " + err.Error() + "."})
+		list.Findings = append(list.Findings, document.Finding{Text: "The kinds in one store are unknown: " + err.Error() + "."})
 	} else if err != nil {
-		problem("The database is failing or too slow to read: " + field(err.Error()))
+		problem("The database is failing or too slow to read: " + display.Field(err.Error()))
 	}
 	names := append(c.hostedKinds(), slices.Collect(maps.Keys(stored))...)
 	slices.Sort(names)
@@ -139,10 +141,10 @@ func (c *commands) listKinds(ctx context.Context, now *snapshot) result {
 }
 
 // checkSchedules reports the methods that have stored schedules, but that this node's kinds lack.
-func (c *commands) checkSchedules(ctx context.Context) (findings []finding) {
+func (c *commands) checkSchedules(ctx context.Context) (findings []document.Finding) {
 	ctx, cancel := context.WithTimeout(ctx, readTimeout)
 	defer cancel()
-	report := func(f finding) {
+	report := func(f document.Finding) {
 		if !slices.Contains(findings, f) {
 			findings = append(findings, f)
 		}
@@ -150,16 +152,16 @@ func (c *commands) checkSchedules(ctx context.Context) (findings []finding) {
 	for _, db := range inspect.Of(c.reporter.attached()).Databases() {
 		reminders, err := db.Reminders(ctx, checkedRows)
 		if err != nil {
-			report(finding{Text: "The schedules were not checked: " + field(err.Error())})
+			report(document.Finding{Text: "The schedules were not checked: " + display.Field(err.Error())})
 		} else if len(reminders) == checkedRows {
-			report(finding{Text: "Only the next " + number(checkedRows, "reminder", "reminders") + " were checked for missing methods."})
+			report(document.Finding{Text: "Only the next " + display.Number(checkedRows, "reminder", "reminders") + " were checked for missing methods."})
 		}
 		for _, m := range reminders {
 			kind, _, _ := strings.Cut(m.Actor, "/")
 			if methods := c.reporter.watchedKinds()[kind].methods; methods != nil && m.Method != "" && !slices.Contains(methods, m.Method) {
-				report(finding{Problem: true, Text: fmt.Sprintf("Kind %s has no method %s, but the database has schedules that call it. "+
+				report(document.Finding{Problem: true, Text: fmt.Sprintf("Kind %s has no method %s, but the database has schedules that call it. "+
 					"If the method was renamed, set the option (protocluster.original_method) to this name.",
-					field(kind), field(m.Method))})
+					display.Field(kind), display.Field(m.Method))})
 			}
 		}
 	}
@@ -167,7 +169,7 @@ func (c *commands) checkSchedules(ctx context.Context) (findings []finding) {
 }
 
 func (c *commands) describeKind(now *snapshot, kind string, tables []inspect.Table) kindRow {
-	k := kindRow{Kind: field(kind), State: slices.Contains(tables, inspect.States), Messages: slices.Contains(tables, inspect.Outbox),
+	k := kindRow{Kind: display.Field(kind), State: slices.Contains(tables, inspect.States), Messages: slices.Contains(tables, inspect.Outbox),
 		Reminders: slices.Contains(tables, inspect.Reminders)}
 	if service := c.reporter.watchedKinds()[kind].service; service != kind {
 		k.Service = service
@@ -197,23 +199,23 @@ func (k *kindRow) stored() string {
 	return strings.Join(parts, "")
 }
 
-func (l *kindList) document() *document {
-	s := section{Header: []string{"Kind", "Hosts", "Active", "Stored"}, Empty: "No member hosts any kind."}
+func (l *kindList) document() *document.Document {
+	s := document.Section{Header: []string{"Kind", "Hosts", "Active", "Stored"}, Empty: "No member hosts any kind."}
 	for _, k := range l.Kinds {
-		name, stored := cell{Text: k.Kind, URL: pageURL("list", "id", k.Kind)}, cell{Text: cmp.Or(k.stored(), "-")}
+		name, stored := document.Cell{Text: k.Kind, URL: document.PageURL("list", "id", k.Kind)}, document.Cell{Text: cmp.Or(k.stored(), "-")}
 		if k.Service != "" {
 			name.Text += " (service " + k.Service + ")"
 		}
 		if k.Messages {
 			stored.URL = filterText{To: k.Kind}.page("").URL
 		}
-		r := row{Cells: []cell{name, {Text: strconv.Itoa(k.Hosts), Alert: k.Hosts == 0}, {Text: strconv.FormatUint(k.Active, 10)}, stored}}
+		r := document.Row{Cells: []document.Cell{name, {Text: strconv.Itoa(k.Hosts), Alert: k.Hosts == 0}, {Text: strconv.FormatUint(k.Active, 10)}, stored}}
 		if k.Hosts == 0 && k.Messages {
 			r.Gone = k.Kind
 		}
 		s.Rows = append(s.Rows, r)
 	}
-	return &document{Title: "Kinds", Findings: l.Findings, Sections: []section{s}}
+	return &document.Document{Title: "Kinds", Findings: l.Findings, Sections: []document.Section{s}}
 }
 
 func (l *kindList) String() string { return l.document().String() }

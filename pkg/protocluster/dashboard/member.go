@@ -10,6 +10,7 @@ import (
 	"google.golang.org/grpc/status"
 
 	"github.com/protocluster/workshop/pkg/protocluster/cluster"
+	"github.com/protocluster/workshop/pkg/protocluster/dashboard/internal/display"
 )
 
 // memberInfo describes one member.
@@ -54,7 +55,7 @@ func newMemberInfo(address string, in cluster.Member, s response, now time.Time)
 		m.Status = in.Status.String()
 	}
 	if s.err != nil {
-		m.Trouble = shorten(status.Convert(s.err).Message())
+		m.Trouble = display.Shorten(status.Convert(s.err).Message())
 	}
 	if s.reply == nil {
 		return m
@@ -62,7 +63,7 @@ func newMemberInfo(address string, in cluster.Member, s response, now time.Time)
 	r := s.reply
 	m.Answers, m.Silent = s.responding(now), now.Sub(s.answered).Milliseconds()
 	if r.GetName() != "" {
-		m.Name = shorten(r.GetName())
+		m.Name = display.Shorten(r.GetName())
 	}
 	if in.ID == "" {
 		m.ID = r.GetMember()

@@ -7,6 +7,8 @@ import (
 	"strings"
 	"text/tabwriter"
 	"time"
+
+	"github.com/protocluster/workshop/pkg/protocluster/dashboard/internal/display"
 )
 
 // memberList is the result of the members command.
@@ -76,10 +78,10 @@ func (r *memberList) String() string {
 			notes = append(notes, fmt.Sprintf("%s is not ready: %s", m.Name, m.Why))
 		}
 		fmt.Fprintf(w, "%s\t%s\t%s\t%d\t%.1f\t%s\t%s\t%s\n",
-			m.Name, m.Address, state, m.Identities, m.Pressure, lease, span(m.Age), cmp.Or(m.Version, "?"))
+			m.Name, m.Address, state, m.Identities, m.Pressure, lease, display.Span(m.Age), cmp.Or(m.Version, "?"))
 	}
 	_ = w.Flush() // writing to a strings.Builder cannot fail
-	fmt.Fprintf(&text, "\n%s in cluster %q, epoch %d.\n", number(len(r.Members), "member", "members"), r.Cluster, r.Epoch)
+	fmt.Fprintf(&text, "\n%s in cluster %q, epoch %d.\n", display.Number(len(r.Members), "member", "members"), r.Cluster, r.Epoch)
 	for _, note := range notes {
 		fmt.Fprintln(&text, note)
 	}

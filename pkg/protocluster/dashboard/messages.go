@@ -11,6 +11,8 @@ import (
 	"google.golang.org/grpc/codes"
 	"google.golang.org/grpc/status"
 
+	"github.com/protocluster/workshop/pkg/protocluster/dashboard/internal/display"
+	"github.com/protocluster/workshop/pkg/protocluster/dashboard/internal/document"
 	"github.com/protocluster/workshop/pkg/protocluster/internal/gen/dashboardpb"
 	"github.com/protocluster/workshop/pkg/protocluster/internal/inspect"
 )
@@ -162,8 +164,8 @@ func (l *messageList) add(e *inspect.Entry, at cursor) {
 	if l.statuses == nil {
 		l.statuses, l.retried = make(map[string]messageStatus), make(map[[2]inspect.Identity]string)
 	}
-	m := messageRow{ID: e.ID, From: field(e.From.String()), To: field(e.To.String()), Type: field(e.Type), Method: field(e.Method),
-		Due: e.Due, Attempts: e.Call.Failures, Error: field(e.Call.Failure.Cause), Scheduled: e.Call.Scheduled(),
+	m := messageRow{ID: e.ID, From: display.Field(e.From.String()), To: display.Field(e.To.String()), Type: display.Field(e.Type), Method: display.Field(e.Method),
+		Due: e.Due, Attempts: e.Call.Failures, Error: display.Field(e.Call.Failure.Cause), Scheduled: e.Call.Scheduled(),
 		RetriedUntil: e.Call.Failure.Until, entry: *e, at: at}
 	m.Status, m.Reason = m.storedReason(time.Now())
 	m.Retryable = whyNotRetry(e) == "" && !m.isDue(time.Now())
@@ -207,15 +209,15 @@ func (m *messageRow) typeName() string {
 	return strings.NewReplacer("*go:", "*", "go:", "").Replace(m.Type)
 }
 
-func (l *messageList) section(title string, now time.Time) section {
-	s := section{Title: title, Header: []string{"ID", "From", "To", "Call", "Due", "Status", "Reason"}, Empty: "None.", Note: l.Note}
+func (l *messageList) section(title string, now time.Time) document.Section {
+	s := document.Section{Title: title, Header: []string{"ID", "From", "To", "Call", "Due", "Status", "Reason"}, Empty: "None.", Note: l.Note}
 	if l.Next != "" {
 		s.More, s.Empty = l.Filter.page(l.Next), "None so far."
 	}
 	for i := range l.Messages {
 		m := &l.Messages[i]
 		stuck := m.Status == parked || m.Status == failing || m.Status == blocked || m.Status == overdue || m.slow
-		r := row{Cells: []cell{{Text: m.ID}, identityCell(m.From), identityCell(m.To), {Text: m.name()}, {Text: relative(m.Due, now)},
+		r := document.Row{Cells: []document.Cell{{Text: m.ID}, document.IdentityCell(m.From), document.IdentityCell(m.To), {Text: m.name()}, {Text: display.Relative(m.Due, now)},
 			{Text: string(m.Status), Alert: stuck}, {Text: m.Reason, Wide: true}}}
 		if m.Scheduled {
 			r.Cells[3].Text += " (scheduled)"
@@ -233,17 +235,17 @@ func (l *messageList) section(title string, now time.Time) section {
 	return s
 }
 
-func (l *messageList) document() *document {
+func (l *messageList) document() *document.Document {
 	s := l.section("", time.Now())
 	if !l.Filter.Parked {
-		return &document{Title: "Posted calls", Sections: []section{s}}
+		return &document.Document{Title: "Posted calls", Sections: []document.Section{s}}
 	}
 	s.Header = []string{"ID", "From", "To", "Call", "Age", "Attempts", "Last error"}
 	for i := range l.Messages {
 		m := &l.Messages[i]
 		s.Rows[i].Cells = slices.Concat(s.Rows[i].Cells[:4],
-			texts(span(time.Since(m.Due).Seconds()), strconv.Itoa(m.Attempts)),
-			[]cell{{Text: m.Error, Wide: true}})
+			document.Texts(display.Span(time.Since(m.Due).Seconds()), strconv.Itoa(m.Attempts)),
+			[]document.Cell{{Text: m.Error, Wide: true}})
 	}
 	switch {
 	case l.Next != "":
@@ -252,7 +254,7 @@ func (l *messageList) document() *document {
 	default:
 		s.Empty = "No parked call matches."
 	}
-	return &document{Title: "Parked calls", Sections: []section{s}}
+	return &document.Document{Title: "Parked calls", Sections: []document.Section{s}}
 }
 
 func (l *messageList) String() string { return l.document().String() }

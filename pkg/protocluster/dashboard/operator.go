@@ -7,6 +7,7 @@ import (
 	"google.golang.org/grpc/codes"
 	"google.golang.org/grpc/status"
 
+	"github.com/protocluster/workshop/pkg/protocluster/dashboard/internal/document"
 	"github.com/protocluster/workshop/pkg/protocluster/internal/gen/dashboardpb"
 )
 
@@ -91,8 +92,8 @@ func (c *commands) browse(ctx context.Context, request *dashboardpb.AskRequest) 
 }
 
 // layOut returns the document for the JSON result of a command, which any member may have run.
-func layOut(command string, data []byte) (*document, error) {
-	var r interface{ document() *document }
+func layOut(command string, data []byte) (*document.Document, error) {
+	var r interface{ document() *document.Document }
 	switch command {
 	case "messages", "calls":
 		r = new(messageList)

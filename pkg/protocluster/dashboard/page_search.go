@@ -8,6 +8,7 @@ import (
 	"sync"
 
 	"github.com/protocluster/workshop/pkg/protocluster/cluster"
+	"github.com/protocluster/workshop/pkg/protocluster/dashboard/internal/display"
 )
 
 // maxSearchResults is the number of identities whose search results are kept.
@@ -23,8 +24,8 @@ type httpError struct {
 func (p *Page) search(r *http.Request, q string) (*searchResult, *httpError) {
 	id, err := cluster.ParseIdentity(q)
 	switch {
-	case len(q) > maxQueryBytes:
-		return nil, &httpError{http.StatusBadRequest, fmt.Sprintf("the query is too long; use at most %d bytes", maxQueryBytes)}
+	case len(q) > display.MaxQueryBytes:
+		return nil, &httpError{http.StatusBadRequest, fmt.Sprintf("the query is too long; use at most %d bytes", display.MaxQueryBytes)}
 	case err != nil:
 		return nil, &httpError{http.StatusBadRequest, fmt.Sprintf("invalid identity %q; use the form kind/identity, such as user/123", q)}
 	}

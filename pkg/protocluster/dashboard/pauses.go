@@ -10,6 +10,8 @@ import (
 	"google.golang.org/grpc/codes"
 	"google.golang.org/grpc/status"
 
+	"github.com/protocluster/workshop/pkg/protocluster/dashboard/internal/display"
+	"github.com/protocluster/workshop/pkg/protocluster/dashboard/internal/document"
 	"github.com/protocluster/workshop/pkg/protocluster/internal/gen/dashboardpb"
 	"github.com/protocluster/workshop/pkg/protocluster/internal/inspect"
 )
@@ -28,15 +30,15 @@ type pauseRow struct {
 // subject names what p applies to.
 func (p pauseRow) subject() string {
 	if p.Method == "" {
-		return "the background work of kind " + shorten(p.Kind)
+		return "the background work of kind " + display.Shorten(p.Kind)
 	}
-	return "method " + shorten(p.Method) + " of kind " + shorten(p.Kind)
+	return "method " + display.Shorten(p.Method) + " of kind " + display.Shorten(p.Kind)
 }
 
 // describe returns the finding about p.
 func (p pauseRow) describe(now time.Time) string {
 	return fmt.Sprintf("An operator paused %s %s. To end that, run the command: %s",
-		p.subject(), relative(p.Since, now), commandLine("resume", "", p.Kind, "", p.Method))
+		p.subject(), display.Relative(p.Since, now), document.CommandLine("resume", "", p.Kind, "", p.Method))
 }
 
 // readPauses returns the pauses of a kind, or all of them if kind is empty.
@@ -72,14 +74,14 @@ func (c *commands) listPauses(ctx context.Context) (result, error) {
 	return &pauseList{rows}, nil
 }
 
-func (l *pauseList) document() *document {
-	s := section{Header: []string{"Kind", "Method", "Paused for"}, Empty: "Nothing is paused."}
+func (l *pauseList) document() *document.Document {
+	s := document.Section{Header: []string{"Kind", "Method", "Paused for"}, Empty: "Nothing is paused."}
 	for _, p := range l.Pauses {
 		calls := filterText{To: p.Kind, Method: p.Method}.page("").URL
-		s.Rows = append(s.Rows, row{Pause: &pauseKey{Kind: p.Kind, Method: p.Method},
-			Cells: append([]cell{{Text: p.Kind, URL: calls}}, texts(cmp.Or(p.Method, "(all)"), span(time.Since(p.Since).Seconds()))...)})
+		s.Rows = append(s.Rows, document.Row{Pause: &document.Pause{Kind: p.Kind, Method: p.Method},
+			Cells: append([]document.Cell{{Text: p.Kind, URL: calls}}, document.Texts(cmp.Or(p.Method, "(all)"), display.Span(time.Since(p.Since).Seconds()))...)})
 	}
-	return &document{Title: "Pauses", Sections: []section{s}}
+	return &document.Document{Title: "Pauses", Sections: []document.Section{s}}
 }
 
 func (l *pauseList) String() string { return l.document().String() }
@@ -150,12 +152,12 @@ func (c *commands) checkPausable(kind, method string) error {
 	case db == nil && !c.reporter.isHosted(kind):
 		return status.Error(codes.NotFound, c.unhosted(kind))
 	case db == nil:
-		return status.Errorf(codes.FailedPrecondition, "kind %s has no persistent state, so it has no background work", shorten(kind))
+		return status.Errorf(codes.FailedPrecondition, "kind %s has no persistent state, so it has no background work", display.Shorten(kind))
 	case method != "" && !slices.Contains(w.methods, method):
-		return status.Errorf(codes.NotFound, "kind %s %s", shorten(kind), w.lacks(method))
+		return status.Errorf(codes.NotFound, "kind %s %s", display.Shorten(kind), w.lacks(method))
 	}
 	if err := db.CheckWork(); err != nil {
-		return status.Errorf(codes.FailedPrecondition, "kind %s cannot be paused: %v", shorten(kind), err)
+		return status.Errorf(codes.FailedPrecondition, "kind %s cannot be paused: %v", display.Shorten(kind), err)
 	}
 	return nil
 }
@@ -177,7 +179,7 @@ func (c *commands) storePause(ctx context.Context, databases []inspect.Database,
 	return nil
 }
 
-func (p *pauseResult) document() *document {
+func (p *pauseResult) document() *document.Document {
 	var format string
 	switch {
 	case p.Paused && p.Changed:
@@ -189,9 +191,9 @@ func (p *pauseResult) document() *document {
 	default:
 		format = "Nothing has changed, because %s was not paused."
 	}
-	d := &document{Title: "Done", Findings: []finding{{Text: fmt.Sprintf(format, pauseRow{Kind: p.Kind, Method: p.Method}.subject())}}}
+	d := &document.Document{Title: "Done", Findings: []document.Finding{{Text: fmt.Sprintf(format, pauseRow{Kind: p.Kind, Method: p.Method}.subject())}}}
 	for _, other := range p.Others {
-		d.Findings = append(d.Findings, finding{Problem: !p.Paused, Text: "Another pause remains. " + other.describe(time.Now())})
+		d.Findings = append(d.Findings, document.Finding{Problem: !p.Paused, Text: "Another pause remains. " + other.describe(time.Now())})
 	}
 	return d
 }

@@ -5,6 +5,9 @@ import (
 	"html/template"
 	"slices"
 	"time"
+
+	"github.com/protocluster/workshop/pkg/protocluster/dashboard/internal/display"
+	"github.com/protocluster/workshop/pkg/protocluster/dashboard/internal/document"
 )
 
 // plainPage is the data for the page template. It is enough to render the page without
@@ -51,9 +54,9 @@ func templates() *template.Template {
 		return t.Format("15:04:05.0")
 	}
 	functions := template.FuncMap{
-		"clock": clock, "short": short, "inspectURL": inspectURL, "visible": visible,
+		"clock": clock, "short": display.Epoch, "inspectURL": document.InspectURL, "visible": document.Visible,
 		"whole": func(f float64) string { return fmt.Sprintf("%.0f", f) },
-		"took":  took,
+		"took":  display.Took,
 		"tenth": func(f float64) string { return fmt.Sprintf("%.1f", f) },
 	}
 	return template.Must(template.New("").Funcs(functions).ParseFS(static, "static/*.html"))

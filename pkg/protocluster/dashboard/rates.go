@@ -4,6 +4,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/protocluster/workshop/pkg/protocluster/dashboard/internal/display"
 	"github.com/protocluster/workshop/pkg/protocluster/internal/base/tally"
 )
 
@@ -89,7 +90,7 @@ func (r *rates) add(now time.Time, all map[string]pollResult) {
 	if first {
 		return
 	}
-	p.At, p.Median, p.Slow = now.UnixMilli(), milliseconds(latency.Quantile(0.5)), milliseconds(latency.Quantile(0.99))
+	p.At, p.Median, p.Slow = now.UnixMilli(), display.Milliseconds(latency.Quantile(0.5)), display.Milliseconds(latency.Quantile(0.99))
 	p.saveLatency = saves.Quantile(0.99)
 	kept := r.points[max(0, len(r.points)+1-maxPoints):]
 	r.points = append(slices.Clip(kept), p)

@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"github.com/protocluster/workshop/pkg/protocluster/cluster"
+	"github.com/protocluster/workshop/pkg/protocluster/dashboard/internal/display"
 	"github.com/protocluster/workshop/pkg/protocluster/internal/census"
 	"github.com/protocluster/workshop/pkg/protocluster/internal/delivery"
 	"github.com/protocluster/workshop/pkg/protocluster/internal/gen/dashboardpb"
@@ -35,29 +36,29 @@ func (m *messageRow) storedReason(now time.Time) (messageStatus, string) {
 	case delivery.Behind:
 		return held, "it must follow call " + e.Behind + ", which is failing, parked, queued or unfinished"
 	case delivery.Queued:
-		return queued, "it has waited " + span(now.Sub(e.Call.Row().Queued).Seconds()) +
+		return queued, "it has waited " + display.Span(now.Sub(e.Call.Row().Queued).Seconds()) +
 			" for its turn, because its method has a limit or was paused" + m.lastFailure()
 	case delivery.Running:
 		if late {
-			return overdue, "it was due " + relative(e.Due, now) + "; its handler has begun, and has not finished"
+			return overdue, "it was due " + display.Relative(e.Due, now) + "; its handler has begun, and has not finished"
 		}
 		return waiting, "its handler has begun, and has not finished"
 	case delivery.Failing:
-		return failing, fmt.Sprintf("it failed %s, and %s: %s", number(m.Attempts, "time", "times"), m.nextAttempt(now), m.Error)
+		return failing, fmt.Sprintf("it failed %s, and %s: %s", display.Number(m.Attempts, "time", "times"), m.nextAttempt(now), m.Error)
 	case delivery.Suspect:
 		if crashes := e.Call.Row().Crashes - 1; crashes > 0 { // the latest attempt is counted in advance
-			return failing, fmt.Sprintf("it met %s in a row, and %s: %s", number(crashes, "crash", "crashes"), m.nextAttempt(now), m.Error)
+			return failing, fmt.Sprintf("it met %s in a row, and %s: %s", display.Number(crashes, "crash", "crashes"), m.nextAttempt(now), m.Error)
 		}
 		return waiting, m.Error
 	case delivery.Parked:
-		return parked, fmt.Sprintf("it failed %s, and waits for an operator: %s", number(m.Attempts, "time", "times"), m.Error)
+		return parked, fmt.Sprintf("it failed %s, and waits for an operator: %s", display.Number(m.Attempts, "time", "times"), m.Error)
 	case delivery.Ready:
 	}
 	switch {
 	case e.Call.Retried:
 		return retried, "an operator has retried it, and it is ready to be delivered"
 	case late:
-		return overdue, "it was due " + relative(e.Due, now) + ", and has not been handled"
+		return overdue, "it was due " + display.Relative(e.Due, now) + ", and has not been handled"
 	}
 	return waiting, "it is ready to be delivered"
 }
@@ -75,7 +76,7 @@ func (m *messageRow) nextAttempt(now time.Time) string {
 	case m.isDue(now):
 		return "is due to be retried" + m.policyEnd(now)
 	}
-	return "is retried " + relative(m.entry.Call.Row().Wake, now) + m.policyEnd(now)
+	return "is retried " + display.Relative(m.entry.Call.Row().Wake, now) + m.policyEnd(now)
 }
 
 // lastFailure returns a remark on the error of a call that now waits for another reason, or "" if it has none.
@@ -155,7 +156,7 @@ func (c *commands) askable(lists []*messageList) map[inspect.Identity][]*message
 			switch m := &list.Messages[i]; {
 			case m.Status == parked:
 			case !c.reporter.isHosted(m.entry.To.Kind):
-				m.block("no member hosts kind " + shorten(m.entry.To.Kind))
+				m.block("no member hosts kind " + display.Shorten(m.entry.To.Kind))
 			case m.Status == held, m.Status == delayed, m.Status == paused, m.Status == queued:
 			case m.Status == failing && !m.isDue(time.Now()):
 			case m.Status == failing:
@@ -182,7 +183,7 @@ func (m *messageRow) block(why string) {
 // run records that an attempt at m has been running for d.
 func (m *messageRow) run(d time.Duration) {
 	m.slow = m.Status == blocked || d >= lateThreshold
-	m.Status, m.Reason = running, "its handler has been running for "+elapsed(d.Seconds())
+	m.Status, m.Reason = running, "its handler has been running for "+display.Elapsed(d.Seconds())
 	if m.awaits {
 		m.Reason += ", and is waiting for a continuation"
 	}
@@ -200,7 +201,7 @@ func (m *messageRow) earlierAttempts() string {
 		return m.lastFailure()
 	}
 	return fmt.Sprintf("; attempt %d was due %s%s, and the last one failed: %s",
-		m.Attempts+1, relative(call.Row().Wake, now), m.policyEnd(now), m.Error)
+		m.Attempts+1, display.Relative(call.Row().Wake, now), m.policyEnd(now), m.Error)
 }
 
 // policyEnd returns a remark on when m will be parked, or "" if it has no retry policy.
@@ -211,7 +212,7 @@ func (m *messageRow) policyEnd(now time.Time) string {
 	case m.RetriedUntil.Before(now):
 		return " (its retry policy has ended, so that attempt is the last)"
 	}
-	return " (its retry policy ends " + relative(m.RetriedUntil, now) + ")"
+	return " (its retry policy ends " + display.Relative(m.RetriedUntil, now) + ")"
 }
 
 // causeOf removes the name of the receiver from an error, so that the same error of different receivers is one cause.
@@ -224,11 +225,11 @@ func obstacle(to inspect.Identity, receiver *sighting) (why, cause string) {
 		return "the receiver " + f.verb() + ": " + f.describe(time.Now()), to.Kind + " " + f.verb()
 	case f != nil:
 		why = "the receiver can't start: " + f.Error
-		return why, causeOf(why, field(to.String()))
+		return why, causeOf(why, display.Field(to.String()))
 	case now.saving > 0:
-		return "the receiver has been waiting for the database to save for " + elapsed(now.saving.Seconds()), "saving"
+		return "the receiver has been waiting for the database to save for " + display.Elapsed(now.saving.Seconds()), "saving"
 	case now.running > 0:
-		return fmt.Sprintf("the receiver has been running %s for %s", now.method, elapsed(now.running.Seconds())), "running " + now.method
+		return fmt.Sprintf("the receiver has been running %s for %s", now.method, display.Elapsed(now.running.Seconds())), "running " + now.method
 	}
 	return "", ""
 }
@@ -244,7 +245,7 @@ func explainContinuations(messages []*messageRow, waits []*dashboardpb.Wait) {
 		})
 		switch first := unfinished[e.From]; {
 		case i >= 0:
-			m.block("its handler has been waiting for a continuation for " + elapsed(time.Duration(waits[i].GetAge()).Seconds()))
+			m.block("its handler has been waiting for a continuation for " + display.Elapsed(time.Duration(waits[i].GetAge()).Seconds()))
 			m.cause, m.awaits = "a continuation", true
 			if !e.Delayed {
 				unfinished[e.From] = e

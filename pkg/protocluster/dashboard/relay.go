@@ -7,6 +7,7 @@ import (
 	"google.golang.org/grpc/codes"
 	"google.golang.org/grpc/status"
 
+	"github.com/protocluster/workshop/pkg/protocluster/dashboard/internal/display"
 	"github.com/protocluster/workshop/pkg/protocluster/internal/gen/dashboardpb"
 )
 
@@ -29,9 +30,9 @@ func (c *commands) relay(ctx context.Context, now *snapshot, kind string, reques
 		reply, err := l.ask(ctx, request)
 		if err != nil {
 			return nil, status.Errorf(codes.FailedPrecondition, "the command failed on %s, which hosts kind %s: %s",
-				now.name(l.address), shorten(kind), status.Convert(err).Message())
+				now.name(l.address), display.Shorten(kind), status.Convert(err).Message())
 		}
 		return relayed{reply}, nil
 	}
-	return nil, status.Errorf(codes.FailedPrecondition, "no member that hosts kind %s is responding", shorten(kind))
+	return nil, status.Errorf(codes.FailedPrecondition, "no member that hosts kind %s is responding", display.Shorten(kind))
 }

@@ -12,6 +12,7 @@ import (
 	"google.golang.org/protobuf/encoding/protojson"
 	"google.golang.org/protobuf/proto"
 
+	"github.com/protocluster/workshop/pkg/protocluster/dashboard/internal/display"
 	"github.com/protocluster/workshop/pkg/protocluster/internal/base/grains"
 	"github.com/protocluster/workshop/pkg/protocluster/internal/inspect"
 )
@@ -73,7 +74,7 @@ func (rr *reminderReader) rows(ctx context.Context, reminders []inspect.Reminder
 	for _, m := range reminders {
 		kind, identity, _ := strings.Cut(m.Actor, "/")
 		call, scheduled := grains.ParseScheduledCall(m.Key)
-		r := reminderRow{Identity: field(m.Actor), Name: field(m.Name), Due: m.Due, Every: m.Every.Seconds(),
+		r := reminderRow{Identity: display.Field(m.Actor), Name: display.Field(m.Name), Due: m.Due, Every: m.Every.Seconds(),
 			Paused: rr.pauses.Include(kind, call.Method)}
 		if m.Wake.After(m.Due) {
 			r.Retry = m.Wake
@@ -107,13 +108,13 @@ func (rr *reminderReader) rowsOf(ctx context.Context, id inspect.Identity, remin
 }
 
 func (rr *reminderReader) addRequest(r *reminderRow, call grains.ScheduledCall) {
-	r.Method = field(call.Method)
+	r.Method = display.Field(call.Method)
 	switch {
 	case len(call.Data) == 0:
 	case rr.decode == nil:
 		r.Withheld = true
 	default:
-		r.Request = field(requestText(rr.decode, call.Type, call.Data))
+		r.Request = display.Field(requestText(rr.decode, call.Type, call.Data))
 	}
 }
 
@@ -153,7 +154,7 @@ func (r *reminderRow) addSchedule(m inspect.Reminder, schedules []inspect.Schedu
 	s := schedules[i]
 	r.Call = s.Call
 	if s.Serial == m.Serial && !m.Due.IsZero() { // otherwise the reminder has been replaced since
-		r.Cron, r.Zone = field(s.Cron), field(s.Zone)
+		r.Cron, r.Zone = display.Field(s.Cron), display.Field(s.Zone)
 	}
 }
 
@@ -180,7 +181,7 @@ func (r *reminderRow) repeats() string {
 	case r.Cron != "":
 		return r.Cron + " (" + cmp.Or(r.Zone, "UTC") + ")"
 	case r.Every > 0:
-		return "every " + span(r.Every)
+		return "every " + display.Span(r.Every)
 	}
 	return "-"
 }
@@ -239,8 +240,8 @@ func (l *reminderList) String() string {
 	if anyWaits {
 		header += "\tSTATUS"
 	}
-	return table("No schedules or reminders are set.", header, l.Reminders, func(r reminderRow) []string {
-		cells := []string{r.Identity, r.title(), relative(r.Due, time.Now()), r.repeats()}
+	return display.Table("No schedules or reminders are set.", header, l.Reminders, func(r reminderRow) []string {
+		cells := []string{r.Identity, r.title(), display.Relative(r.Due, time.Now()), r.repeats()}
 		if anyWaits {
 			cells = append(cells, cmp.Or(r.status(), "-"))
 		}

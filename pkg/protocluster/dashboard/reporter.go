@@ -11,7 +11,9 @@ import (
 
 	"github.com/protocluster/workshop/pkg/protocluster/actor"
 	"github.com/protocluster/workshop/pkg/protocluster/cluster"
+	"github.com/protocluster/workshop/pkg/protocluster/dashboard/internal/display"
 	"github.com/protocluster/workshop/pkg/protocluster/dashboard/internal/journal"
+	"github.com/protocluster/workshop/pkg/protocluster/dashboard/internal/work"
 	"github.com/protocluster/workshop/pkg/protocluster/internal/base/tally"
 	"github.com/protocluster/workshop/pkg/protocluster/internal/gen/dashboardpb"
 	"github.com/protocluster/workshop/pkg/protocluster/internal/inspect"
@@ -127,7 +129,7 @@ func (r *Reporter) report(node *cluster.Cluster, request *dashboardpb.ReportRequ
 	system, view, stats, totals := node.System(), node.View(), node.Stats(), r.journal.Totals()
 	self, _ := view.At(system.Address())
 	reply := &dashboardpb.ReportReply{
-		System: r.system(), Name: shorten(r.config.Name), Member: self.ID, Epoch: view.Epoch,
+		System: r.system(), Name: display.Shorten(r.config.Name), Member: self.ID, Epoch: view.Epoch,
 		Leased: stats.Lease > 0, Lease: int64(stats.Lease),
 		Activations: uint64(totals.Active), Strict: uint64(totals.Strict), Kinds: make(map[string]uint64),
 		Handled: totals.Handled, Handling: counts(totals.Took), Panics: totals.Panics,
@@ -138,7 +140,7 @@ func (r *Reporter) report(node *cluster.Cluster, request *dashboardpb.ReportRequ
 		reply.StoreOut = int64(time.Since(stats.StoreOut))
 	}
 	if why := node.Ready(); why != nil {
-		reply.Unready = clip(why.Error(), maxReasonBytes)
+		reply.Unready = display.Clip(why.Error(), maxReasonBytes)
 	}
 	reportBacklog(inspect.Of(node), reply)
 	reply.Version, reply.Age = version(), int64(time.Since(r.began))
@@ -159,7 +161,7 @@ func (r *Reporter) sample(s journal.Sample) *dashboardpb.Sample {
 	sample := &dashboardpb.Sample{Version: s.Version, Level: uint32(s.Level), Hashes: s.Hashes}
 	if r.config.Names {
 		for _, id := range s.IDs {
-			sample.Names = append(sample.Names, shorten(id.String()))
+			sample.Names = append(sample.Names, display.Shorten(id.String()))
 		}
 	}
 	return sample
@@ -169,7 +171,7 @@ func (r *Reporter) sample(s journal.Sample) *dashboardpb.Sample {
 // record one.
 func version() string {
 	if info, ok := debug.ReadBuildInfo(); ok {
-		return shorten(info.Main.Version)
+		return display.Shorten(info.Main.Version)
 	}
 	return ""
 }
@@ -207,7 +209,7 @@ func (r *Reporter) find(request *dashboardpb.FindRequest) *dashboardpb.FindReply
 		reply.DiscardedAge = int64(time.Since(status.Discarded))
 	}
 	if s := status.Stay; s.Calls > 0 {
-		reply.Stay = &dashboardpb.Stay{Calls: uint64(s.Calls), Method: field(s.Method), Id: field(s.ID),
+		reply.Stay = &dashboardpb.Stay{Calls: uint64(s.Calls), Method: display.Field(s.Method), Id: display.Field(s.ID),
 			Age: int64(time.Since(s.Began)), Left: int64(time.Until(s.Until))}
 	}
 	found := r.journal.Find(id)
@@ -221,7 +223,7 @@ func reportFailure(f inspect.StartFailure) *dashboardpb.StartFailure {
 	if f.Times == 0 {
 		return nil
 	}
-	return &dashboardpb.StartFailure{Times: uint64(f.Times), Age: int64(time.Since(f.Last)), Error: field(f.Error)}
+	return &dashboardpb.StartFailure{Times: uint64(f.Times), Age: int64(time.Since(f.Last)), Error: display.Field(f.Error)}
 }
 
 func reportRows(r inspect.Rows) *dashboardpb.Rows {
@@ -232,16 +234,16 @@ func (r *Reporter) reportActivation(a *journal.Activation) *dashboardpb.Activati
 	found := &dashboardpb.Activation{
 		Serial: a.Serial, Epoch: a.Token.Epoch, Counter: a.Token.Counter, View: a.View,
 		Age: int64(a.Age), Over: a.Over, Gone: int64(a.Gone), End: dashboardpb.End(a.End), Handled: a.Handled,
-		Running: field(a.Running), Ran: int64(a.Ran), Paused: int64(a.Paused), Waiting: uint64(a.Waiting),
-		Saving: int64(a.Saving), Saved: a.Saved, Unsaved: field(a.Unsaved), UnsavedAge: int64(a.UnsavedAge), Consumed: a.Consumed,
+		Running: display.Field(a.Running), Ran: int64(a.Ran), Paused: int64(a.Paused), Waiting: uint64(a.Waiting),
+		Saving: int64(a.Saving), Saved: a.Saved, Unsaved: display.Field(a.Unsaved), UnsavedAge: int64(a.UnsavedAge), Consumed: a.Consumed,
 		SavingRows: reportRows(a.SavingRows),
 	}
 	for _, w := range a.Waits {
-		found.Waits = append(found.Waits, &dashboardpb.Wait{Method: shorten(w.Method), Age: int64(w.Age), Message: shorten(w.Message)})
+		found.Waits = append(found.Waits, &dashboardpb.Wait{Method: display.Shorten(w.Method), Age: int64(w.Age), Message: display.Shorten(w.Message)})
 	}
 	for _, m := range a.Last {
 		found.Last = append(found.Last, &dashboardpb.Message{
-			Type: m.Type, Method: field(m.Method), Age: int64(m.Age), Waited: int64(m.Waited), Took: int64(m.Took),
+			Type: m.Type, Method: display.Field(m.Method), Age: int64(m.Age), Waited: int64(m.Waited), Took: int64(m.Took),
 			Paused: int64(m.Paused), Saved: int64(m.Saved), Encoded: int64(m.Encoded),
 			Posted: m.Posted, Asked: m.Asked, Panicked: m.Panicked,
 		})
@@ -256,9 +258,9 @@ func (r *Reporter) reportActivation(a *journal.Activation) *dashboardpb.Activati
 			m.Errors.Latest = "" // it is the content of a reply
 		}
 		found.Methods = append(found.Methods, &dashboardpb.Method{
-			Name: field(m.Name), Calls: m.Calls, Saves: m.Saves, Queue: timing(m.Queue), Handler: timing(m.Handler), Save: timing(m.Save),
+			Name: display.Field(m.Name), Calls: m.Calls, Saves: m.Saves, Queue: timing(m.Queue), Handler: timing(m.Handler), Save: timing(m.Save),
 			Encoding: timing(m.Encoding), Continuation: m.Continuation, Age: int64(m.Age), Rows: reportRows(m.Rows),
-			Errors: m.Errors.Count, ErrorShare: m.Errors.Share, ErrorAge: int64(m.Errors.Age), Error: field(m.Errors.Latest),
+			Errors: m.Errors.Count, ErrorShare: m.Errors.Share, ErrorAge: int64(m.Errors.Age), Error: display.Field(m.Errors.Latest),
 		})
 	}
 	return found
@@ -271,13 +273,13 @@ func reportBacklog(n *inspect.Node, reply *dashboardpb.ReportReply) {
 	reply.QueueWait, reply.Shed = n.QueueWait.Value(), n.Shed.Load()
 	reply.ReminderLag, reply.OutboxAge, reply.Parked = n.ReminderLag.Value(), n.OutboxAge.Value(), uint64(n.Parked.Value())
 	reply.Paused = pauseNames(n.Pauses())
-	reply.WorkProblem, reply.WorkBacklog = summarizeWork(n.Work())
+	reply.WorkProblem, reply.WorkBacklog = work.Summarize(n.Work())
 }
 
 // pauseNames returns the pauses as they appear in the verdict.
 func pauseNames(pauses inspect.Pauses) (names []string) {
 	for _, p := range pauses {
-		names = append(names, shorten(strings.TrimSuffix(p.Kind+"."+p.Method, ".")))
+		names = append(names, display.Shorten(strings.TrimSuffix(p.Kind+"."+p.Method, ".")))
 	}
 	return names
 }

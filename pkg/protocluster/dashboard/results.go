@@ -7,6 +7,8 @@ import (
 	"strings"
 	"sync"
 	"time"
+
+	"github.com/protocluster/workshop/pkg/protocluster/dashboard/internal/display"
 )
 
 // failures is the result of the failures command: recent warnings, oldest first.
@@ -47,7 +49,7 @@ func listFailures(ctx context.Context, now *snapshot) result {
 		})
 	}
 	wg.Wait()
-	slices.SortFunc(all.Unasked, compareNames)
+	slices.SortFunc(all.Unasked, display.CompareNames)
 	slices.SortStableFunc(all.Failures, func(a, b failure) int { return a.At.Compare(b.At) })
 	all.Failures = all.Failures[max(0, len(all.Failures)-maxWarnings):]
 	return all
@@ -59,7 +61,7 @@ func (f *failures) String() string {
 		fmt.Fprintln(&text, "No member has logged a warning since it started.")
 	}
 	for _, w := range f.Failures {
-		fmt.Fprintf(&text, "%s ago  %s  %s  %s\n", span(f.at.Sub(w.At).Seconds()), w.Member, w.Level, oneLine(w.Text))
+		fmt.Fprintf(&text, "%s ago  %s  %s  %s\n", display.Span(f.at.Sub(w.At).Seconds()), w.Member, w.Level, display.OneLine(w.Text))
 	}
 	if len(f.Unasked) > 0 {
 		fmt.Fprintf(&text, "No response from: %s\n", strings.Join(f.Unasked, ", "))

@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"github.com/protocluster/workshop/pkg/protocluster/cluster"
+	"github.com/protocluster/workshop/pkg/protocluster/dashboard/internal/display"
 	"github.com/protocluster/workshop/pkg/protocluster/dashboard/internal/journal"
 	"github.com/protocluster/workshop/pkg/protocluster/internal/gen/dashboardpb"
 )
@@ -22,7 +23,7 @@ type searchResult struct {
 
 func newSearchResult(r *Reporter, id cluster.Identity, activations []activationInfo, seen *sighting) *searchResult {
 	f := &searchResult{
-		Identity: shorten(id.String()), Dot: dot(journal.Hash(id)),
+		Identity: display.Shorten(id.String()), Dot: dot(journal.Hash(id)),
 		Stays: append([]activationInfo{}, activations...), Unasked: seen.unasked, Failure: seen.failure,
 	}
 	f.summarize(seen.starting)
@@ -30,7 +31,7 @@ func newSearchResult(r *Reporter, id cluster.Identity, activations []activationI
 		f.Answer += describeStay(seen.stay)
 	}
 	if f.Where == "" && len(r.attached().View().Members) > 0 && !r.isHosted(id.Kind) {
-		f.Answer = fmt.Sprintf("%s can't start: no member hosts kind %s", f.Identity, shorten(id.Kind))
+		f.Answer = fmt.Sprintf("%s can't start: no member hosts kind %s", f.Identity, display.Shorten(id.Kind))
 	}
 	return f
 }
@@ -45,12 +46,12 @@ func dot(hash uint64) uint64 {
 func describeStay(s *dashboardpb.Stay) string {
 	others := ""
 	if s.GetCalls() > 1 {
-		others = " and " + number(s.GetCalls()-1, "later call", "later calls")
+		others = " and " + display.Number(s.GetCalls()-1, "later call", "later calls")
 	}
 	left := max(time.Duration(s.GetLeft()), 0)
 	return fmt.Sprintf(". It has to move, but is staying for a call of %s (ID %s, running for %s)%s, until %s at the latest (in %s)",
-		shorten(s.GetMethod()), shorten(s.GetId()), span(time.Duration(s.GetAge()).Seconds()), others,
-		time.Now().Add(left).UTC().Format("15:04:05 UTC"), span(left.Seconds()))
+		display.Shorten(s.GetMethod()), display.Shorten(s.GetId()), display.Span(time.Duration(s.GetAge()).Seconds()), others,
+		time.Now().Add(left).UTC().Format("15:04:05 UTC"), display.Span(left.Seconds()))
 }
 
 // summarize sets Where and the one-sentence Answer. The argument names a member on which the identity is starting.

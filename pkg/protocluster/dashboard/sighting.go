@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/protocluster/workshop/pkg/protocluster/cluster"
+	"github.com/protocluster/workshop/pkg/protocluster/dashboard/internal/display"
 	"github.com/protocluster/workshop/pkg/protocluster/internal/gen/dashboardpb"
 )
 
@@ -50,7 +51,7 @@ func (s *snapshot) find(ctx context.Context, id cluster.Identity) *sighting {
 	}
 	wg.Wait()
 	seen.unasked = append(seen.unasked, silent...)
-	slices.SortFunc(seen.unasked, compareNames)
+	slices.SortFunc(seen.unasked, display.CompareNames)
 	if seen.failure != nil && slices.ContainsFunc(seen.reported, seen.supersedesFailure) {
 		seen.failure = nil
 	}
@@ -72,13 +73,13 @@ func (s *sighting) add(m memberInfo, kind string, reply *dashboardpb.FindReply, 
 	s.stay = cmp.Or(reply.GetStay(), s.stay)
 	if f := reply.GetFailure(); f != nil {
 		if last := now.Add(-time.Duration(f.GetAge())); s.failure == nil || last.After(s.failure.Last) {
-			s.failure = &startFailure{Member: m.Name, Times: f.GetTimes(), Last: last, Error: field(f.GetError())}
+			s.failure = &startFailure{Member: m.Name, Times: f.GetTimes(), Last: last, Error: display.Field(f.GetError())}
 		}
 	}
 	if f, age := reply.GetKindFailure(), time.Duration(reply.GetDiscardedAge()); f != nil && age < pastFailures {
 		if discarded := now.Add(-age); s.kind == nil || discarded.After(s.kind.discarded) {
-			s.kind = &kindFailure{Kind: shorten(kind), Member: m.Name, Times: f.GetTimes(), Last: now.Add(-time.Duration(f.GetAge())),
-				Error: field(f.GetError()), discarded: discarded}
+			s.kind = &kindFailure{Kind: display.Shorten(kind), Member: m.Name, Times: f.GetTimes(), Last: now.Add(-time.Duration(f.GetAge())),
+				Error: display.Field(f.GetError()), discarded: discarded}
 		}
 	}
 }
@@ -138,7 +139,7 @@ func (s *sighting) activity() (now activity) {
 			continue
 		}
 		if ran := long(a.GetRan()); ran > now.running {
-			now.method, now.running, now.own = shorten(a.GetRunning()), ran, long(a.GetRan()-a.GetPaused())
+			now.method, now.running, now.own = display.Shorten(a.GetRunning()), ran, long(a.GetRan()-a.GetPaused())
 		}
 		if saving := long(a.GetSaving()); saving > now.saving {
 			now.saving, now.rows = saving, a.GetSavingRows()

@@ -5,6 +5,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/protocluster/workshop/pkg/protocluster/dashboard/internal/display"
 	"github.com/protocluster/workshop/pkg/protocluster/dashboard/internal/journal"
 	"github.com/protocluster/workshop/pkg/protocluster/internal/gen/dashboardpb"
 )
@@ -76,7 +77,7 @@ func (d *diagnosis) slowest(p part) (slowest *methodRow, current bool) {
 
 // lastSlow describes the latest slow sample, to follow "was slow".
 func (t timingRow) lastSlow() string {
-	return span(time.Duration(t.detail.GetSlowAge()).Seconds()) + " ago: it took " + elapsed(time.Duration(t.detail.GetSlow()).Seconds())
+	return display.Span(time.Duration(t.detail.GetSlowAge()).Seconds()) + " ago: it took " + display.Elapsed(time.Duration(t.detail.GetSlow()).Seconds())
 }
 
 // checkSlowState reports slow encoding, reads and saves. It returns true if it has blamed the database.
@@ -86,9 +87,9 @@ func (d *diagnosis) checkSlowState() bool {
 	switch m, current := d.slowest(inEncoding); {
 	case current && !large && rowsTime(m.detail.GetRows()) > 0:
 		d.problem("Encoding after %s takes %s, with %s in one save.",
-			m.Method, elapsed(m.Encoding.Recent), describeRows(m.detail.GetRows()))
+			m.Method, display.Elapsed(m.Encoding.Recent), describeRows(m.detail.GetRows()))
 	case current:
-		costs = append(costs, m.action("encoding it after ", "decoding it")+" takes "+elapsed(m.Encoding.Recent))
+		costs = append(costs, m.action("encoding it after ", "decoding it")+" takes "+display.Elapsed(m.Encoding.Recent))
 	case m != nil:
 		d.fault(false, "%s was slow %s.", m.action("Encoding its state after ", "Decoding its state"), m.Encoding.lastSlow())
 	}
@@ -98,14 +99,14 @@ func (d *diagnosis) checkSlowState() bool {
 	switch {
 	case bulk:
 		d.problem("Its saves are large: saving after %s takes %s, with %s in one save. Spread them over several calls.",
-			m.Method, elapsed(m.Save.Recent), describeRows(m.detail.GetRows()))
+			m.Method, display.Elapsed(m.Save.Recent), describeRows(m.detail.GetRows()))
 	case blamed && m.Method == journal.Reading:
-		d.problem("The database is slow: reading its data takes %s.", elapsed(m.Save.Recent))
+		d.problem("The database is slow: reading its data takes %s.", display.Elapsed(m.Save.Recent))
 	case blamed:
 		d.problem("The database is slow: saving after %s takes %s, and its handler takes %s.",
-			m.Method, elapsed(m.Save.Recent), elapsed(m.Handler.Recent))
+			m.Method, display.Elapsed(m.Save.Recent), display.Elapsed(m.Handler.Recent))
 	case current:
-		costs = append(costs, m.action("saving after ", "reading it")+" takes "+elapsed(m.Save.Recent))
+		costs = append(costs, m.action("saving after ", "reading it")+" takes "+display.Elapsed(m.Save.Recent))
 	case m != nil:
 		d.fault(false, "%s was slow %s.", m.action("Saving after ", "Reading its data"), m.Save.lastSlow())
 	}
@@ -147,7 +148,7 @@ func describeRows(r *dashboardpb.Rows) string {
 	var counts []string
 	add := func(n uint32, noun string) {
 		if n > 0 {
-			counts = append(counts, number(uint64(n), noun, noun+"s"))
+			counts = append(counts, display.Number(uint64(n), noun, noun+"s"))
 		}
 	}
 	add(r.GetMessages(), "posted message")
@@ -170,7 +171,7 @@ func megabytes(n int) string { return fmt.Sprintf("%.1f MB", float64(n)/1e6) }
 func (d *diagnosis) checkSlowHandlers() {
 	if m, current := d.slowest(inHandler); current {
 		d.problem("The handler of %s is slow: it takes %s, not counting saves. "+
-			"The time goes to its own code, or to calls that it waits for.", m.Method, elapsed(m.Handler.Recent))
+			"The time goes to its own code, or to calls that it waits for.", m.Method, display.Elapsed(m.Handler.Recent))
 	} else if m != nil {
 		d.fault(false, "The handler of %s was slow %s.", m.Method, m.Handler.lastSlow())
 	}
@@ -180,7 +181,7 @@ func (d *diagnosis) checkSlowHandlers() {
 	}
 	if name := strings.TrimSuffix(m.Method, " (continuation)"); current {
 		d.problem("Calls of %s wait %s for their continuations. Look at what they pass to Await, Reenter or ReenterAfter.",
-			name, elapsed(m.Queue.Recent))
+			name, display.Elapsed(m.Queue.Recent))
 	} else {
 		d.fault(false, "The wait for a continuation of %s was slow %s.", name, m.Queue.lastSlow())
 	}

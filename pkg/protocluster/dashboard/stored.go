@@ -10,6 +10,8 @@ import (
 	"google.golang.org/grpc/codes"
 	"google.golang.org/grpc/status"
 
+	"github.com/protocluster/workshop/pkg/protocluster/dashboard/internal/display"
+	"github.com/protocluster/workshop/pkg/protocluster/dashboard/internal/document"
 	"github.com/protocluster/workshop/pkg/protocluster/internal/delivery"
 	"github.com/protocluster/workshop/pkg/protocluster/internal/inspect"
 )
@@ -134,18 +136,18 @@ func noteOn(e *inspect.Entry, drop bool) string {
 	case e.Paused:
 		return "Its method or kind is paused, so it waits until that is resumed."
 	case e.Delayed && e.Due.After(time.Now()):
-		return "It runs before its time, which was " + relative(e.Due, time.Now()) + "."
+		return "It runs before its time, which was " + display.Relative(e.Due, time.Now()) + "."
 	}
 	return ""
 }
 
-func (c *callResult) document() *document {
-	d := &document{Title: "Done", Findings: []finding{{Text: "Call " + c.ID + " will be retried."}}}
+func (c *callResult) document() *document.Document {
+	d := &document.Document{Title: "Done", Findings: []document.Finding{{Text: "Call " + c.ID + " will be retried."}}}
 	if c.Dropped {
 		d.Findings[0].Text = "Dropped call " + c.ID + "."
 	}
 	if c.Note != "" {
-		d.Findings = append(d.Findings, finding{Text: c.Note})
+		d.Findings = append(d.Findings, document.Finding{Text: c.Note})
 	}
 	return d
 }

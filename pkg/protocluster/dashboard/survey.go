@@ -6,6 +6,7 @@ import (
 	"sync"
 	"time"
 
+	"github.com/protocluster/workshop/pkg/protocluster/dashboard/internal/display"
 	"github.com/protocluster/workshop/pkg/protocluster/internal/gen/dashboardpb"
 )
 
@@ -53,7 +54,7 @@ func takeSurvey(ctx context.Context, r *Reporter) (now *snapshot, end func()) {
 		}
 		now.Members = append(now.Members, info)
 	}
-	slices.SortFunc(now.Members, func(a, b memberInfo) int { return compareNames(a.Name, b.Name) })
+	slices.SortFunc(now.Members, func(a, b memberInfo) int { return display.CompareNames(a.Name, b.Name) })
 	return now, func() {
 		for _, l := range links {
 			l.close()

@@ -3,6 +3,8 @@ package dashboard
 import (
 	"fmt"
 	"time"
+
+	"github.com/protocluster/workshop/pkg/protocluster/dashboard/internal/display"
 )
 
 // A verdict is a one-line summary of the cluster's health.
@@ -61,23 +63,23 @@ func judge(members []memberInfo, twice int, last point) verdict {
 		waiting += m.unavailable()
 		idle = max(idle, m.Idle)
 	}
-	where := number(identities, "identity", "identities") + " on " + number(up, "member", "members") + stuck.remarks()
+	where := display.Number(identities, "identity", "identities") + " on " + display.Number(up, "member", "members") + stuck.remarks()
 	switch {
 	case twice > 0:
-		return verdict{worst, fmt.Sprintf("%s active on two members at once", number(twice, "identity is", "identities are"))}
+		return verdict{worst, fmt.Sprintf("%s active on two members at once", display.Number(twice, "identity is", "identities are"))}
 	case waiting > 0:
-		return verdict{bad, fmt.Sprintf("%s unavailable%s: %s", number(waiting, "identity", "identities"), during(idle), joinFew(why))}
+		return verdict{bad, fmt.Sprintf("%s unavailable%s: %s", display.Number(waiting, "identity", "identities"), during(idle), display.JoinFew(why))}
 	case len(why) > 0:
-		return verdict{bad, joinFew(why)}
+		return verdict{bad, display.JoinFew(why)}
 	case up == 0:
 		return verdict{bad, "No member is up"}
 	case out >= outageThreshold:
-		return verdict{bad, "View store unreachable for " + roughly(out) +
+		return verdict{bad, "View store unreachable for " + display.Roughly(out) +
 			": members cannot join or be replaced, and strict kinds pause after 68 s"}
 	case stuck.problem(last) != "":
 		return verdict{bad, stuck.problem(last)}
 	case len(away) > 0:
-		return verdict{plain, where + "; " + joinFew(away)}
+		return verdict{plain, where + "; " + display.JoinFew(away)}
 	}
 	return verdict{good, "Healthy: " + where}
 }
@@ -95,5 +97,5 @@ func during(d time.Duration) string {
 	if d < time.Millisecond {
 		return ""
 	}
-	return " for " + roughly(d)
+	return " for " + display.Roughly(d)
 }

@@ -8,6 +8,7 @@ import (
 	"sync"
 	"time"
 
+	"github.com/protocluster/workshop/pkg/protocluster/dashboard/internal/display"
 	"github.com/protocluster/workshop/pkg/protocluster/internal/gen/dashboardpb"
 )
 
@@ -92,7 +93,7 @@ func (l *logHandler) text(record slog.Record) string {
 		appendAttr(&text, l.group, a)
 		return text.Len() < maxWarningBytes
 	})
-	return clip(text.String(), maxWarningBytes)
+	return display.Clip(text.String(), maxWarningBytes)
 }
 
 // appendAttr appends a to text, resolving any LogValuer and flattening groups.

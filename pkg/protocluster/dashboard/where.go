@@ -10,6 +10,7 @@ import (
 	"google.golang.org/grpc/status"
 
 	"github.com/protocluster/workshop/pkg/protocluster/cluster"
+	"github.com/protocluster/workshop/pkg/protocluster/dashboard/internal/display"
 )
 
 // location is the result of the where command.
@@ -24,7 +25,7 @@ type location struct {
 // where locates an identity and explains why it is there.
 func (c *commands) where(ctx context.Context, now *snapshot, about string) (result, error) {
 	id, err := cluster.ParseIdentity(about)
-	if err != nil || len(about) > maxQueryBytes {
+	if err != nil || len(about) > display.MaxQueryBytes {
 		return nil, status.Errorf(codes.InvalidArgument, "invalid identity %.100q; use the form kind/identity, such as user/123", about)
 	}
 	id.Kind = c.resolve(ctx, id.Kind)
@@ -52,26 +53,26 @@ func (c *commands) describePlacement(ctx context.Context, now *snapshot, id clus
 	owner, hosted := router.Route(id)
 	switch hosts := len(view.Hosts(id.Kind)); {
 	case !hosted:
-		return fmt.Sprintf("no member that is up hosts kind %s", shorten(id.Kind))
+		return fmt.Sprintf("no member that is up hosts kind %s", display.Shorten(id.Kind))
 	case hosts == 1:
-		return fmt.Sprintf("%s is the only member that hosts kind %s", now.name(owner.Address), shorten(id.Kind))
+		return fmt.Sprintf("%s is the only member that hosts kind %s", now.name(owner.Address), display.Shorten(id.Kind))
 	default:
 		return fmt.Sprintf("%d members host kind %s, and placement assigns this identity to %s",
-			hosts, shorten(id.Kind), now.name(owner.Address))
+			hosts, display.Shorten(id.Kind), now.name(owner.Address))
 	}
 }
 
 func (w *location) String() string {
 	var text strings.Builder
-	fmt.Fprintln(&text, oneLine(w.Answer)+".")
+	fmt.Fprintln(&text, display.OneLine(w.Answer)+".")
 	if w.Placement != "" {
 		fmt.Fprintf(&text, "  %s\n", w.Placement)
 	}
 	for i := range w.Stays {
 		s := &w.Stays[i]
-		fmt.Fprintf(&text, "\non %s (%s), started %s ago", s.Name, s.Address, span(w.at.Sub(s.Began).Seconds()))
+		fmt.Fprintf(&text, "\non %s (%s), started %s ago", s.Name, s.Address, display.Span(w.at.Sub(s.Began).Seconds()))
 		if !s.Ended.IsZero() {
-			fmt.Fprintf(&text, ", stopped %s ago", span(w.at.Sub(s.Ended).Seconds()))
+			fmt.Fprintf(&text, ", stopped %s ago", display.Span(w.at.Sub(s.Ended).Seconds()))
 		}
 		fmt.Fprintf(&text, "\n  reason    %s\n", s.Why)
 		if s.Token != "" {
@@ -80,11 +81,11 @@ func (w *location) String() string {
 		if s.End != "" {
 			fmt.Fprintf(&text, "  outcome   %s\n", s.End)
 		}
-		fmt.Fprintf(&text, "  handled   %s", number(s.Handled, "message", "messages"))
+		fmt.Fprintf(&text, "  handled   %s", display.Number(s.Handled, "message", "messages"))
 		if len(s.Last) > 0 {
 			last := s.Last[0]
 			fmt.Fprintf(&text, ", most recently %s ago: %s (%s, %s)",
-				span(w.at.Sub(last.At).Seconds()), last.Type, last.Label(), took(last.Took))
+				display.Span(w.at.Sub(last.At).Seconds()), last.Type, last.Label(), display.Took(last.Took))
 		}
 		fmt.Fprintln(&text)
 	}

@@ -1,4 +1,6 @@
-package dashboard
+// Package display formats names, numbers and durations for people, and limits the length of untrusted text.
+// Read text.go, and then duration.go.
+package display
 
 import (
 	"cmp"
@@ -9,34 +11,35 @@ import (
 	"text/tabwriter"
 )
 
-// maxQueryBytes limits a name that an operator searches for, and a field of a result.
-const maxQueryBytes = 1024
+// MaxQueryBytes limits a name that an operator searches for, and a field of a result.
+const MaxQueryBytes = 1024
 
 // maxNameBytes limits a displayed name.
 const maxNameBytes = 120
 
-// shorten truncates s to about maxNameBytes and makes it valid UTF-8.
-func shorten(s string) string { return clip(s, maxNameBytes) }
+// Shorten truncates s to about maxNameBytes and makes it valid UTF-8.
+func Shorten(s string) string { return Clip(s, maxNameBytes) }
 
-// field prepares untrusted text for a result: it limits the length and ensures valid UTF-8.
-func field(s string) string { return clip(s, maxQueryBytes) }
+// Field prepares untrusted text for a result: it limits the length and ensures valid UTF-8.
+func Field(s string) string { return Clip(s, MaxQueryBytes) }
 
-func clip(s string, limit int) string {
+// Clip truncates s to about limit bytes and makes it valid UTF-8.
+func Clip(s string, limit int) string {
 	if len(s) > limit {
 		s = s[:limit-len("…")] + "…"
 	}
 	return strings.ToValidUTF8(s, "�")
 }
 
-// oneLine escapes the line and column separators in s, so that an identity cannot forge
+// OneLine escapes the line and column separators in s, so that an identity cannot forge
 // output. Package admin escapes the other control characters.
-func oneLine(s string) string {
+func OneLine(s string) string {
 	return strings.NewReplacer("\n", `\n`, "\t", `\t`, "\v", `\v`, "\f", `\f`).Replace(s)
 }
 
-// table formats rows in columns under a tab-separated header. If there are no rows, it
+// Table formats rows in columns under a tab-separated header. If there are no rows, it
 // returns the empty message instead.
-func table[T any](empty, header string, rows []T, cells func(T) []string) string {
+func Table[T any](empty, header string, rows []T, cells func(T) []string) string {
 	if len(rows) == 0 {
 		return empty + "\n"
 	}
@@ -46,7 +49,7 @@ func table[T any](empty, header string, rows []T, cells func(T) []string) string
 	for _, row := range rows {
 		line := cells(row)
 		for i, cell := range line {
-			line[i] = oneLine(cell)
+			line[i] = OneLine(cell)
 		}
 		fmt.Fprintln(w, strings.Join(line, "\t"))
 	}
@@ -54,8 +57,8 @@ func table[T any](empty, header string, rows []T, cells func(T) []string) string
 	return text.String()
 }
 
-// number formats n with thousands separators, followed by the singular or plural noun.
-func number[N int | uint64](n N, one, many string) string {
+// Number formats n with thousands separators, followed by the singular or plural noun.
+func Number[N int | uint64](n N, one, many string) string {
 	if n == 1 {
 		return "1 " + one
 	}
@@ -66,8 +69,8 @@ func number[N int | uint64](n N, one, many string) string {
 	return digits + " " + many
 }
 
-// joinFew joins the first three items and counts the rest.
-func joinFew(items []string) string {
+// JoinFew joins the first three items and counts the rest.
+func JoinFew(items []string) string {
 	const limit = 3
 	if len(items) > limit {
 		items = append(slices.Clone(items[:limit]), fmt.Sprintf("… (%d in total)", len(items)))
@@ -75,9 +78,9 @@ func joinFew(items []string) string {
 	return strings.Join(items, ", ")
 }
 
-// short abbreviates an epoch to its last six digits. Epochs that start from a timestamp
+// Epoch abbreviates an epoch to its last six digits. Epochs that start from a timestamp
 // have 13 digits, and only the last few change.
-func short(epoch uint64) string {
+func Epoch(epoch uint64) string {
 	const limit = 6
 	s := strconv.FormatUint(epoch, 10)
 	if len(s) <= limit {
@@ -86,8 +89,8 @@ func short(epoch uint64) string {
 	return "…" + strings.TrimPrefix(s, s[:len(s)-limit])
 }
 
-// compareNames sorts m2 before m10.
-func compareNames(a, b string) int {
+// CompareNames sorts m2 before m10.
+func CompareNames(a, b string) int {
 	x, y := strings.TrimRight(a, "0123456789"), strings.TrimRight(b, "0123456789")
 	return cmp.Or(cmp.Compare(x, y), cmp.Compare(len(a), len(b)), cmp.Compare(a, b))
 }

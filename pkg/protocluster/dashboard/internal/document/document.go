@@ -1,4 +1,6 @@
-package dashboard
+// Package document holds the layout of a result. Package command builds a [Document] and formats it for the terminal, and package
+// page renders it as HTML.
+package document
 
 import (
 	"fmt"
@@ -7,68 +9,75 @@ import (
 	"strconv"
 	"strings"
 	"unicode"
+
+	"github.com/protocluster/workshop/pkg/protocluster/dashboard/internal/display"
 )
 
-// A document is a result of the inspector, laid out once for both the terminal and the browser. All of
+// A Document is a result of the inspector, laid out once for both the terminal and the browser. All of
 // its strings are plain text.
-type document struct {
+type Document struct {
 	Title    string
-	Findings []finding
-	Sections []section
+	Findings []Finding
+	Sections []Section
 }
 
-// A finding is a conclusion, which is shown above the details.
-type finding struct {
+// A Finding is a conclusion, which is shown above the details.
+type Finding struct {
 	Problem bool   `json:"problem"`
 	Text    string `json:"text"`
 	See     string `json:"see,omitempty"` // an identity that the problem leads to
 }
 
-// A section has a table, a text, or both.
-type section struct {
+// A Section has a table, a text, or both.
+type Section struct {
 	Title  string
 	Header []string
-	Rows   []row
+	Rows   []Row
 	Empty  string // replaces a table without rows
 	Code   string // may have several lines
 	Note   string
-	More   *more
+	More   *More
 }
 
-type row struct {
-	Cells []cell
-	Call  string    // the ID of a posted call, which can be dropped
-	Retry string    // the label of the button that retries it, if it has one
-	Pause *pauseKey // a pause, which can be ended
-	Gone  string    // a kind whose messages can be dropped
+// A Row is a line of a table, with the actions that the browser offers for it.
+type Row struct {
+	Cells []Cell
+	Call  string // the ID of a posted call, which can be dropped
+	Retry string // the label of the button that retries it, if it has one
+	Pause *Pause // a pause, which can be ended
+	Gone  string // a kind whose messages can be dropped
 }
 
-// A pauseKey identifies a pause. Method is empty if the whole kind is paused.
-type pauseKey struct{ Kind, Method string }
+// A Pause identifies a pause. Method is empty if the whole kind is paused.
+type Pause struct{ Kind, Method string }
 
-type cell struct {
+// A Cell is a field of a table. In the browser, it can be a link.
+type Cell struct {
 	Text  string
 	URL   string // relative
 	Alert bool
 	Wide  bool // it may be a long text
 }
 
-// more leads to the next page of a section.
-type more struct{ Command, URL string }
+// More leads to the next page of a section.
+type More struct{ Command, URL string }
 
-func texts(all ...string) (cells []cell) {
+// Texts returns a plain cell for each text.
+func Texts(all ...string) (cells []Cell) {
 	for _, text := range all {
-		cells = append(cells, cell{Text: text})
+		cells = append(cells, Cell{Text: text})
 	}
 	return cells
 }
 
-func identityCell(id string) cell { return cell{Text: id, URL: inspectURL(id)} }
+// IdentityCell returns a cell that links to the inspector's page for an identity.
+func IdentityCell(id string) Cell { return Cell{Text: id, URL: InspectURL(id)} }
 
-func inspectURL(id string) string { return pageURL("inspect", "id", id) }
+// InspectURL returns the relative URL of the inspector's page for an identity.
+func InspectURL(id string) string { return PageURL("inspect", "id", id) }
 
-// pageURL returns the URL of a page, given pairs of parameters and values. It omits the empty values.
-func pageURL(page string, pairs ...string) string {
+// PageURL returns the URL of a page, given pairs of parameters and values. It omits the empty values.
+func PageURL(page string, pairs ...string) string {
 	values := url.Values{}
 	for i := 0; i < len(pairs); i += 2 {
 		if pairs[i+1] != "" {
@@ -80,9 +89,9 @@ func pageURL(page string, pairs ...string) string {
 
 var shellSafe = regexp.MustCompile(`^[\w./@:+][\w./@:+-]*$`)
 
-// commandLine returns a command, given pairs of flags and values. It omits the empty values, and quotes the
+// CommandLine returns a command, given pairs of flags and values. It omits the empty values, and quotes the
 // others so that the line is safe to paste into a shell.
-func commandLine(command string, pairs ...string) string {
+func CommandLine(command string, pairs ...string) string {
 	var line strings.Builder
 	line.WriteString(command)
 	for i := 0; i < len(pairs); i += 2 {
@@ -121,9 +130,9 @@ func shellQuote(s string) string {
 
 func isControl(r rune) bool { return unicode.In(r, unicode.Cc, unicode.Bidi_Control) }
 
-// visible replaces the control characters in s, other than newline and tab, with \u escapes. Otherwise stored
+// Visible replaces the control characters in s, other than newline and tab, with \u escapes. Otherwise stored
 // text could hide or reorder parts of a page.
-func visible(s string) string {
+func Visible(s string) string {
 	var text strings.Builder
 	for _, r := range s {
 		if isControl(r) && r != '\n' && r != '\t' {
@@ -137,8 +146,8 @@ func visible(s string) string {
 
 var escapes = regexp.MustCompile(`\\([ntvf]|u[0-9a-f]{4})`)
 
-// unescape reverses the escapes with which control characters are shown.
-func unescape(s string) string {
+// Unescape reverses the escapes with which control characters are shown.
+func Unescape(s string) string {
 	return escapes.ReplaceAllStringFunc(s, func(escape string) string {
 		if r, _, _, err := strconv.UnquoteChar(escape, 0); err == nil && r != 0 && isControl(r) {
 			return string(r)
@@ -148,13 +157,13 @@ func unescape(s string) string {
 }
 
 // String formats d for a terminal.
-func (d *document) String() string {
+func (d *Document) String() string {
 	var text strings.Builder
 	for _, f := range d.Findings {
 		if f.Problem {
 			text.WriteString("! ")
 		}
-		text.WriteString(oneLine(f.Text) + "\n")
+		text.WriteString(display.OneLine(f.Text) + "\n")
 	}
 	for _, s := range d.Sections {
 		if text.Len() > 0 {
@@ -172,23 +181,24 @@ func (d *document) String() string {
 	return text.String()
 }
 
-func (s *section) body() string {
+func (s *Section) body() string {
 	var text strings.Builder
 	if len(s.Rows) > 0 || s.Empty != "" {
-		text.WriteString(table(oneLine(s.Empty), strings.ToUpper(strings.Join(s.Header, "\t")), s.Rows, func(r row) (line []string) {
+		header := strings.ToUpper(strings.Join(s.Header, "\t"))
+		text.WriteString(display.Table(display.OneLine(s.Empty), header, s.Rows, func(r Row) (line []string) {
 			for _, c := range r.Cells {
 				line = append(line, c.Text)
 			}
 			return line
 		}))
 	}
-	for _, part := range []string{s.Code, oneLine(s.Note)} {
+	for _, part := range []string{s.Code, display.OneLine(s.Note)} {
 		if part != "" {
 			text.WriteString(part + "\n")
 		}
 	}
 	if s.More != nil {
-		text.WriteString("For more, run the command: " + oneLine(s.More.Command) + "\n")
+		text.WriteString("For more, run the command: " + display.OneLine(s.More.Command) + "\n")
 	}
 	return text.String()
 }

@@ -1,0 +1,143 @@
+// Package work finds the problems in a census of posted and scheduled calls. The work command shows all of them, and a reporter
+// sends the first for the verdict.
+package work
+
+import (
+	"cmp"
+	"fmt"
+	"strings"
+	"time"
+
+	"github.com/protocluster/workshop/pkg/protocluster/dashboard/internal/display"
+	"github.com/protocluster/workshop/pkg/protocluster/dashboard/internal/document"
+	"github.com/protocluster/workshop/pkg/protocluster/internal/delivery"
+	"github.com/protocluster/workshop/pkg/protocluster/internal/inspect"
+)
+
+// stuckThreshold is how long a call must have been running or failing, or a queue stalled, to be pointed out.
+const stuckThreshold = 5 * time.Minute
+
+// A Row describes the posted and scheduled calls of one method.
+type Row struct {
+	Kind      string           `json:"kind"`
+	Method    string           `json:"method"`
+	Calls     map[string]Tally `json:"calls"`     // by status; it omits those without calls
+	Estimated bool             `json:"estimated"` // the larger counts come from a sample
+	Paused    bool             `json:"paused"`
+
+	Remaining float64 `json:"remainingSeconds,omitempty"` // until the calls that wait for the limit are done
+	Stalled   float64 `json:"stalledSeconds,omitempty"`   // for how much longer than usual no queued call has started
+	Failing   float64 `json:"failingSeconds,omitempty"`   // the longest time that a call has been failing
+	Error     string  `json:"error,omitempty"`            // of that call, or else of a parked one
+	Longest   string  `json:"longestRunning,omitempty"`   // the identity whose call has been running the longest
+	LongestID string  `json:"longestRunningId,omitempty"` // the ID of that call
+
+	Groups []Group `json:"groups,omitempty"` // those with the most waiting calls
+}
+
+// A Group counts the waiting calls in one group of a method's limit.
+type Group struct {
+	Name    string `json:"name"`
+	Waiting int    `json:"waiting"`
+}
+
+// A Tally counts the calls that have one status, and gives the age of the oldest.
+type Tally struct {
+	Count  int     `json:"count"`
+	Oldest float64 `json:"oldestSeconds"`
+}
+
+// NewRow converts the census of one method.
+func NewRow(w *inspect.MethodWork) Row {
+	r := Row{Kind: display.Field(w.Kind), Method: display.Field(w.Method), Calls: make(map[string]Tally),
+		Estimated: w.Estimated, Paused: w.Paused,
+		Remaining: w.Remaining.Seconds(), Stalled: w.Stalled.Seconds(), Failing: w.FailingFor.Seconds(), Error: display.Field(w.Error)}
+	if w.Receiver != "" {
+		r.Longest, r.LongestID = display.Field(w.Kind+"/"+w.Receiver), display.Field(w.Longest)
+	}
+	for _, g := range w.Groups {
+		r.Groups = append(r.Groups, Group{display.Field(g.Name), g.Waiting})
+	}
+	for status, t := range w.ByStatus {
+		if t.Count > 0 {
+			r.Calls[delivery.Status(status).String()] = Tally{t.Count, t.Oldest.Seconds()}
+		}
+	}
+	return r
+}
+
+// Name returns the kind and the method, if there is one, joined by a dot.
+func (r *Row) Name() string { return strings.TrimSuffix(r.Kind+"."+r.Method, ".") }
+
+// Tally returns the tally of the calls with status s.
+func (r *Row) Tally(s delivery.Status) Tally { return r.Calls[s.String()] }
+
+// IsStalled reports whether the method's queue has stopped for long enough to be pointed out.
+func (r *Row) IsStalled() bool { return r.Stalled >= stuckThreshold.Seconds() }
+
+// Count formats a number of calls. An estimate has two significant digits, and a small one is only what has been seen.
+func (r *Row) Count(n int) string {
+	switch exact := strings.TrimSpace(display.Number(n, "", "")); {
+	case !r.Estimated:
+		return exact
+	case n < 500:
+		return exact + "+"
+	}
+	unit := 1
+	for n/unit >= 100 {
+		unit *= 10
+	}
+	return "~" + strings.TrimSpace(display.Number((n+unit/2)/unit*unit, "", ""))
+}
+
+// Findings returns what an operator should know about r, most serious first. Unless detailed is true, they name no identity or error.
+func (r *Row) Findings(detailed bool) (all []document.Finding) {
+	detail := func(text string) string {
+		if !detailed {
+			return ""
+		}
+		return text
+	}
+	running, queued := r.Tally(delivery.Running), r.Tally(delivery.Queued)
+	long, longest := running.Oldest >= stuckThreshold.Seconds(), "; the longest is call "+r.LongestID+" to "+r.Longest
+	switch {
+	case r.IsStalled() && long:
+		all = append(all, document.Finding{Problem: true, See: detail(r.Longest), Text: fmt.Sprintf(
+			"The queue of %s has stopped for %s, behind %s for up to %s%s", r.Name(), display.Span(r.Stalled),
+			display.Number(running.Count, "call that has been running", "calls that have been running"),
+			display.Span(running.Oldest), detail(longest))})
+	case r.IsStalled():
+		all = append(all, document.Finding{Problem: true,
+			Text: fmt.Sprintf("The queue of %s has stopped for %s", r.Name(), display.Span(r.Stalled))})
+	case long && detailed:
+		all = append(all, document.Finding{See: r.Longest,
+			Text: fmt.Sprintf("A call of %s has been running for %s%s", r.Name(), display.Span(running.Oldest), longest)})
+	}
+	if r.Failing >= stuckThreshold.Seconds() {
+		all = append(all, document.Finding{Problem: true,
+			Text: fmt.Sprintf("Calls of %s have been failing for up to %s%s", r.Name(), display.Span(r.Failing), detail(": "+r.Error))})
+	}
+	if parked := r.Tally(delivery.Parked); parked.Count > 0 && detailed {
+		all = append(all, document.Finding{Problem: true, Text: fmt.Sprintf("%s has parked calls, which wait for an operator", r.Name())})
+	}
+	if r.Remaining >= stuckThreshold.Seconds() && !r.IsStalled() {
+		all = append(all, document.Finding{Text: fmt.Sprintf("%s calls of %s wait for its limit, and need about %s",
+			r.Count(queued.Count+r.Tally(delivery.Behind).Count), r.Name(), display.Span(r.Remaining))})
+	}
+	return all
+}
+
+// Summarize returns the first problem and the first backlog in a census, for the verdict. Either may be empty.
+func Summarize(work []inspect.MethodWork) (problem, backlog string) {
+	for i := range work {
+		r := NewRow(&work[i])
+		for _, f := range r.Findings(false) {
+			if f.Problem {
+				problem = cmp.Or(problem, f.Text)
+			} else {
+				backlog = cmp.Or(backlog, f.Text)
+			}
+		}
+	}
+	return problem, backlog
+}
