@@ -92,11 +92,22 @@ var layers = []layer{
 	{pkg: "dashboard/internal/display"},
 	{pkg: "dashboard/internal/document", ours: []string{"dashboard/internal/display"}},
 	{pkg: "dashboard/internal/work", ours: []string{"dashboard/internal/display", "dashboard/internal/document", "internal/delivery", "internal/inspect"}},
+	// The parts of the dashboard. None of them imports it.
 	{
-		pkg: "dashboard", base: "background grains latest tally",
-		ours:    []string{"actor", "remote", "cluster", "dashboard/internal/", "internal/census", "internal/delivery", "internal/inspect", "internal/gen/"},
-		modules: []string{grpc, protobuf, "golang.org/x/net/netutil", shared + "grainoptions"},
+		pkg: "dashboard/internal/reporter", base: "grains tally", ours: append(dashboardPart("work"), "actor", "remote", "internal/inspect"),
+		modules: []string{grpc, protobuf, shared + "grainoptions"},
 	},
+	{pkg: "dashboard/internal/survey", ours: append(dashboardPart("reporter"), "actor"), modules: []string{grpc}},
+	{
+		pkg: "dashboard/internal/command", base: "grains",
+		ours:    append(dashboardPart("document", "reporter", "survey", "work"), "internal/census", "internal/delivery", "internal/inspect"),
+		modules: []string{grpc, protobuf},
+	},
+	{
+		pkg: "dashboard/internal/page", base: "background latest tally", ours: dashboardPart("command", "document", "reporter", "survey"),
+		modules: []string{grpc, "golang.org/x/net/netutil"},
+	},
+	{pkg: "dashboard", ours: []string{"cluster", "dashboard/internal/command", "dashboard/internal/page", "dashboard/internal/reporter"}},
 	{pkg: "admin", ours: []string{"internal/gen/"}, modules: []string{grpc}},
 	{pkg: "monitor", ours: []string{"actor", "cluster", "internal/delivery", "internal/inspect"}, modules: []string{"github.com/prometheus/client_golang/"}},
 	// Providers import remote because they connect through a remote.Network.
@@ -208,6 +219,15 @@ func part(more ...string) []string {
 		"internal/inspect")
 }
 
+// dashboardPart returns the packages that every part of the dashboard may import, and the given ones in dashboard/internal.
+func dashboardPart(internal ...string) []string {
+	all := []string{"cluster", "internal/gen/", "dashboard/internal/display", "dashboard/internal/journal"}
+	for _, name := range internal {
+		all = append(all, "dashboard/internal/"+name)
+	}
+	return all
+}
+
 // subsystem returns the packages that every subsystem of package state may import, and the given ones in state/internal.
 func subsystem(internal ...string) []string {
 	all := []string{"actor", "remote", "cluster", "internal/census", "internal/delivery", "internal/gen/", "internal/inspect", "internal/wire", "state/driver", "state/internal/storecall"}
@@ -236,10 +256,15 @@ func TestLayering(t *testing.T) {
 	}
 }
 
-func TestLayering_StatePackagesStaySmall(t *testing.T) {
-	const maxFiles = 30
+func TestLayering_StatePackagesStaySmall(t *testing.T) { checkSizes(t, "state", 30) }
+
+func TestLayering_DashboardPackagesStaySmall(t *testing.T) { checkSizes(t, "dashboard", 25) }
+
+// checkSizes fails the test if a package in or below root has more than maxFiles source files.
+func checkSizes(t *testing.T, root string, maxFiles int) {
+	t.Helper()
 	sources := map[string]int{}
-	for _, file := range goFiles(t, "state") {
+	for _, file := range goFiles(t, root) {
 		if !strings.HasSuffix(file, "_test.go") {
 			sources[path.Dir(file)]++
 		}

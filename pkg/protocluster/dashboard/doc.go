@@ -61,7 +61,12 @@ package dashboard
 
 // Source layout
 //
-// Start with reporter.go and internal/journal, which collect the data. Then read page.go,
-// composer.go and link.go, which poll it and build snapshots, and handler.go and
-// stream.go, which serve them. The admin commands start in operator.go. The inspector
-// starts in inspection.go, and console.go serves its pages.
+// This package only documents the API, and delegates to the packages in internal. Each of them imports only those that are listed
+// before it. Read the first two, and then command or page. Their package comments give a reading order.
+//
+//	reporter  records what one node does, in package journal, and reports it
+//	survey    calls the reporters of all members, and interprets their replies
+//	command   runs the admin commands
+//	page      serves the live page and the inspector
+//
+// Three small packages support them: display formats values, document lays out a result, and work describes the calls of a method.

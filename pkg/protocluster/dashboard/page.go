@@ -2,19 +2,13 @@ package dashboard
 
 import (
 	"context"
-	"errors"
-	"html/template"
+	"net"
 	"net/http"
-	"sync"
 	"time"
 
 	"github.com/protocluster/workshop/pkg/protocluster/cluster"
-	"github.com/protocluster/workshop/pkg/protocluster/internal/base/background"
-	"github.com/protocluster/workshop/pkg/protocluster/internal/base/latest"
+	"github.com/protocluster/workshop/pkg/protocluster/dashboard/internal/page"
 )
-
-// linger is how long a member is still shown and polled after it leaves the view.
-const linger = time.Minute
 
 // Config configures a [Page]. The zero value is valid.
 type Config struct {
@@ -28,65 +22,34 @@ type Config struct {
 // A Page is a cluster's dashboard. It is an [http.Handler], and can be mounted under any
 // path with [http.StripPrefix]. It is updated only while [Page.Run] is running.
 type Page struct {
-	node        *cluster.Cluster
-	reporter    *Reporter
-	commands    *commands
-	config      Config
-	pages       *template.Template
-	routes      http.Handler
-	now         *latest.Value[*liveSnapshot]
-	viewers     chan struct{} // semaphore for event streams
-	searches    chan struct{} // semaphore for searches
-	searchCache searchCache
-	over        chan struct{} // closed when Run returns
-	once        sync.Once
+	_    [0]func() // keeps comparability out of the API
+	page *page.Page
 }
 
 // NewPage returns a dashboard served by node, and attaches reporter to node. The node may
 // be a member or a client, and need not have joined yet.
 func NewPage(node *cluster.Cluster, reporter *Reporter, config Config) *Page {
-	reporter.Attach(node)
-	if config.Interval <= 0 {
-		config.Interval = 250 * time.Millisecond
-	}
-	p := &Page{node: node, reporter: reporter, commands: newCommands(reporter), config: config,
-		now:     latest.New(&liveSnapshot{snapshot: snapshot{Cluster: reporter.clusterName()}}),
-		viewers: make(chan struct{}, maxViewers), searches: make(chan struct{}, maxSearches), over: make(chan struct{})}
-	p.pages, p.routes = templates(), p.router()
-	return p
+	return &Page{page: page.New(node, reporter.reporter, page.Config(config))}
 }
 
 // Run polls the members until ctx is done, then closes all event streams. It returns nil
 // once its goroutines have exited. Run may be called only once.
-func (p *Page) Run(ctx context.Context) error {
-	first := false
-	p.once.Do(func() { first = true })
-	if !first {
-		return errors.New("dashboard: Run was already called; create another page with NewPage")
-	}
-	defer close(p.over)
-	tasks := background.NewTasks(ctx)
-	views := make(chan *cluster.View)
-	tasks.Go("views", func(ctx context.Context) {
-		for view := range p.node.Views(ctx) {
-			select {
-			case views <- view:
-			case <-ctx.Done():
-				return
-			}
-		}
-	})
-	c := newComposer(p, tasks)
-	ticker := time.NewTicker(p.config.Interval)
-	defer ticker.Stop()
-	for {
-		select {
-		case view := <-views:
-			c.applyView(view, time.Now())
-		case <-ticker.C:
-			c.compose(time.Now())
-		case <-ctx.Done():
-			return tasks.Stop(context.WithoutCancel(ctx))
-		}
-	}
+func (p *Page) Run(ctx context.Context) error { return p.page.Run(ctx) }
+
+// ServeHTTP implements [http.Handler].
+func (p *Page) ServeHTTP(w http.ResponseWriter, r *http.Request) { p.page.ServeHTTP(w, r) }
+
+// Check reports every problem with serving a dashboard at address (host:port) with the
+// given token. Without a token, the address must be a loopback address. A token must be
+// at least 16 bytes long.
+func Check(address, token string) error { return page.Check(address, token) }
+
+// Listen validates address with [Check] and returns a listener for [Page.Serve]. Port 0
+// selects a free port.
+func (p *Page) Listen(ctx context.Context, address string) (net.Listener, error) {
+	return p.page.Listen(ctx, address)
 }
+
+// Serve calls [Page.Run] and serves the dashboard on l until ctx is done or l fails. It
+// then closes l and gives open requests up to five seconds to finish.
+func (p *Page) Serve(ctx context.Context, l net.Listener) error { return p.page.Serve(ctx, l) }

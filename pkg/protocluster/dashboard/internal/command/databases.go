@@ -1,0 +1,43 @@
+package command
+
+import (
+	"google.golang.org/grpc/codes"
+	"google.golang.org/grpc/status"
+
+	"github.com/protocluster/workshop/pkg/protocluster/internal/inspect"
+)
+
+func (c *Commands) databases() ([]inspect.Database, error) {
+	all := inspect.Of(c.reporter.Node()).Databases()
+	if len(all) == 0 {
+		return nil, status.Error(codes.FailedPrecondition,
+			"this node does not deliver reminders or outbox messages; connect to a member that does")
+	}
+	return all, nil
+}
+
+// databasesFor returns the database of kind. If this node knows none, it returns all of its databases, and false.
+func (c *Commands) databasesFor(kind string) (databases []inspect.Database, own bool) {
+	if db := c.reporter.Kinds()[kind].Database; db != nil {
+		return []inspect.Database{db}, true
+	}
+	return inspect.Of(c.reporter.Node()).Databases(), false
+}
+
+func browsers(databases []inspect.Database) (all []inspect.Browser) {
+	for _, db := range databases {
+		if b, ok := db.(inspect.Browser); ok {
+			all = append(all, b)
+		}
+	}
+	return all
+}
+
+// storeError avoids the code Unavailable, which would suggest that the member is down.
+func storeError(err error) error { return status.Errorf(codes.Internal, "state store error: %v", err) }
+
+// HasDatabase reports whether this node has a database, which most of the inspector's commands need.
+func (c *Commands) HasDatabase() bool {
+	_, err := c.databases()
+	return err == nil
+}
