@@ -1,3 +1,5 @@
+//go:build !quick
+
 package dispatch
 
 import (
@@ -10,8 +12,6 @@ import (
 
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
-
-	"github.com/protocluster/workshop/internal/quick"
 )
 
 // This file enumerates the short histories of two members and one stored ledger. A message stays in the network forever, so it may
@@ -242,7 +242,6 @@ func (r rules) explore() (states int, broken []string) {
 }
 
 func TestLedger_EveryShortHistoryKeepsTheLimit(t *testing.T) {
-	quick.Skip(t, "enumerates histories")
 	updates := 4
 	if testing.Short() {
 		updates = 3
@@ -261,7 +260,6 @@ func TestLedger_EveryShortHistoryKeepsTheLimit(t *testing.T) {
 }
 
 func TestLedger_TheHistoriesRevealPlantedBugs(t *testing.T) {
-	quick.Skip(t, "enumerates histories")
 	for _, b := range []bug{ignoresSerials, omitsClaims, ignoresEpochs, freesOnSilence, runsWhenUnsure, usesOldGrants, writesBlindly, refundsUsedStart} {
 		t.Run(string(b), func(t *testing.T) {
 			r := rules{limit: Limit{InProgress: 1}, keys: []string{""}, updates: 3, bug: b}
