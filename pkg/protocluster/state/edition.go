@@ -61,7 +61,9 @@ func (e Edition) Durable(store Store, t typeOrJournal) cluster.KindOption {
 		kind.Props = kind.Props.With(actor.WithValue(grains.Edition{}, int(e))) // for the packages that cannot import this one
 		WithRetries(RetryPolicy{For: editionRetries})(kind)
 		if pruner, ok := store.(driver.Pruner); ok {
-			cluster.WithBackground(func(ctx context.Context, node *cluster.Cluster) { prune.Run(ctx, node, grains.NameOfKind(ctx), pruner) })(kind)
+			cluster.WithBackground(func(ctx context.Context, node *cluster.Cluster) {
+				prune.Run(ctx, node, grains.NameOfKind(ctx), pruner)
+			})(kind)
 		}
 	}
 }

@@ -23,13 +23,14 @@ type Limit struct {
 // and retries, but not direct calls. It must follow [Edition.Durable], and every member that hosts the kind must have it.
 //
 // If the limit has room and no call is waiting, a call starts at once. Otherwise it waits for its turn in the store, which is not a
-// failure. Calls start in the order in which they began to wait, unless they have [Groups]. One that is interrupted, as by a deploy,
-// keeps its place, and one that fails joins the back. The calls of a grain that is busy or cannot start are passed over. Only the later
-// undelayed calls of the same sender to the same grain wait behind one.
+// failure. Calls get their turns in the order in which they began to wait, unless they have [Groups]. One that is interrupted,
+// as by a deploy, keeps its place, and one that fails joins the back. The calls of a grain that is busy or cannot start are passed
+// over. Only the later undelayed calls of the same sender to the same grain wait behind one.
 //
-// Each attempt claims its place in the store, so a strict kind never exceeds the limit, unless work outlasts the cancellation of its
-// context by ten seconds, or outlasts its member's lease. An eventual kind can exceed it while the members disagree on the view. A call may begin a little after its claim, and a
-// change of leader can advance the calls by the difference between two members' clocks, so leave a margin below a provider's rate.
+// Each attempt claims its place in the store, which costs a write. A strict kind therefore never exceeds the limit, unless work
+// outlasts its member's lease, or the cancellation of its context by ten seconds. An eventual kind can exceed it while the members
+// disagree on the view. A call may begin a little after its claim, and a change of leader can advance the calls by the difference
+// between two members' clocks, so leave a margin below a provider's rate.
 func WithLimit(l Limit, method string) cluster.KindOption {
 	const minRate, maxRate = 1e-6, 1e6
 	return storedOption("WithLimit", func(kind *cluster.Kind, k *stored.Kind) error {
@@ -58,7 +59,7 @@ type Groups struct {
 }
 
 // WithGroups makes the groups of a limited method take turns, so that one group's backlog doesn't hold up the others. A group's own calls
-// start in the order in which they began to wait. It must follow [WithLimit] for that method.
+// get their turns in the order in which they began to wait. It must follow [WithLimit] for that method.
 //
 // Groups are not stored, so you can add or change them while calls are waiting. The member that starts the calls finds the groups by
 // reading the queue once.

@@ -133,8 +133,8 @@ func (c *count) read(ctx context.Context, db inspect.Browser, q inspect.Query) (
 	found, err := db.Messages(ctx, q)
 	for i := range found {
 		e := &found[i]
-		if e.Call.Status == delivery.Ready && !e.Delayed && c.blocked[route{e.From.String(), e.To}] { // the store doesn't know what is running
-			e.Call.Status = delivery.Behind
+		if e.Call.Status == delivery.Ready && !e.Delayed && c.blocked[route{e.From.String(), e.To}] {
+			e.Call.Status = delivery.Behind // the store doesn't know what is running
 		}
 		c.add(e)
 	}

@@ -53,7 +53,8 @@ func Ask(ctx context.Context, node *cluster.Cluster, kinds ...string) map[string
 	}
 	reports := make(map[string]Report)
 	for kind, futures := range replies {
-		r := Report{Running: make(map[string]Attempt), paces: make(map[string][]*statepb.Attempts_Pace), grouper: make(map[string]*actor.PID)}
+		r := Report{Running: make(map[string]Attempt), paces: make(map[string][]*statepb.Attempts_Pace),
+			grouper: make(map[string]*actor.PID)}
 		for id, f := range futures {
 			reply, _ := f.Wait(ctx)
 			m, _ := reply.(*statepb.Attempts)

@@ -159,7 +159,8 @@ func (a *Activation) stay() inspect.Stay {
 	if !a.staying() || len(a.calls.running) == 0 {
 		return inspect.Stay{}
 	}
-	oldest := slices.MinFunc(slices.Collect(maps.Keys(a.calls.running)), func(c, d *grains.SlowCall) int { return c.Began.Compare(d.Began) })
+	running := slices.Collect(maps.Keys(a.calls.running))
+	oldest := slices.MinFunc(running, func(c, d *grains.SlowCall) int { return c.Began.Compare(d.Began) })
 	return inspect.Stay{Calls: len(a.calls.running), Method: oldest.Method, ID: oldest.ID, Began: oldest.Began, Until: a.calls.until}
 }
 
@@ -180,7 +181,8 @@ func (t *Table) logStays(ctx context.Context, list []*Activation) {
 		if calls > 0 {
 			t.System.Logger().Info("cluster: waiting for running calls before leaving; the oldest is shown", "calls", calls,
 				"identity", id.Text(), "method", oldest.Method, "id", oldest.ID,
-				"ran", time.Since(oldest.Began).Round(time.Millisecond).String(), "left", time.Until(oldest.Until).Round(time.Millisecond).String())
+				"ran", time.Since(oldest.Began).Round(time.Millisecond).String(),
+				"left", time.Until(oldest.Until).Round(time.Millisecond).String())
 		}
 	}
 }

@@ -225,6 +225,7 @@ func (f *Follower) AnnounceDeparture(ctx context.Context, timeout time.Duration)
 func (f *Follower) BequeathInterruptions(n uint64) {
 	members := f.Roster.View().Members
 	if i := slices.IndexFunc(members, func(m roster.Member) bool { return m.Status == roster.Up }); i >= 0 && n > 0 {
-		f.System.RequestFuture(roster.Endpoint(members[i].Address), &clusterpb.Retiring{Member: f.Roster.Self().ID, Interrupted: n}, time.Second)
+		news := &clusterpb.Retiring{Member: f.Roster.Self().ID, Interrupted: n}
+		f.System.RequestFuture(roster.Endpoint(members[i].Address), news, time.Second)
 	}
 }

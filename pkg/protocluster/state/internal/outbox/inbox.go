@@ -192,9 +192,6 @@ func (in *Inbox) readNow(waited time.Duration) {
 // Advance updates the inbox after a step of p, which has the given outcome. The argument stashed reports whether the handler stashed p.
 func (in *Inbox) Advance(p *Attempt, outcome commit.Outcome, stashed bool) {
 	if outcome != commit.Wait {
-		if outcome == commit.Done { // the next call's claim can overlap the save
-			in.vacate(p, false)
-		}
 		in.finish(p, outcome)
 		return
 	}

@@ -21,7 +21,7 @@ const (
 	inviteTimeout = 10 * time.Second
 	// refreshEvery is how often a lane checks the pause and the ledger.
 	refreshEvery = pauseLag / 2
-	// surveyEvery is how often a lane asks the members what they are running, while it depends on that. It also limits their time to answer.
+	// surveyEvery is how often a lane asks the members what they are running, while it depends on that. They must answer in that time.
 	surveyEvery = time.Second
 )
 
@@ -118,7 +118,8 @@ func (l *lane) run(ctx context.Context) {
 			l.surveyIfDue(ctx, machine, &requests)
 			paused, unknown = l.paused(ctx)
 			checked = time.Now()
-			if started, _ := l.places.pace(); unknown == nil && !l.updateRecord(ctx, &record, laterOf(started, machine.LastStart()), paused) {
+			started, _ := l.places.pace()
+			if unknown == nil && !l.updateRecord(ctx, &record, laterOf(started, machine.LastStart()), paused) {
 				return
 			}
 		}
@@ -243,7 +244,8 @@ func (l *lane) request(ctx context.Context, c dispatch.Call, look *statepb.Look,
 // turnsOf returns a message for each call of a. The last pause of the method has ended at resumed.
 func (l *lane) turnsOf(a dispatch.Invite, resumed time.Time) (turns []*statepb.Look) {
 	for i, c := range a.Calls {
-		turns = append(turns, &statepb.Look{TurnOf: c.ID, Method: l.name, WakeMs: c.Wake.UnixMilli(), ResumedMs: max(resumed.UnixMilli(), 0)})
+		turns = append(turns, &statepb.Look{TurnOf: c.ID, Method: l.name, WakeMs: c.Wake.UnixMilli(),
+			ResumedMs: max(resumed.UnixMilli(), 0)})
 		if i > 0 {
 			turns[0].FollowedBy = append(turns[0].FollowedBy, c.ID)
 		}

@@ -30,7 +30,8 @@ func (n notice) message(method string) *statepb.Census {
 }
 
 func noticeOf(m *statepb.Places) notice {
-	n := notice{Update: dispatch.Update{Member: m.GetMember(), Used: m.GetUsed()}, started: m.GetStarted(), awaits: m.GetAwaits(), flush: m.GetFlush()}
+	n := notice{Update: dispatch.Update{Member: m.GetMember(), Used: m.GetUsed()},
+		started: m.GetStarted(), awaits: m.GetAwaits(), flush: m.GetFlush()}
 	n.Holding = dispatch.Holding{Epoch: m.GetEpoch(), Serial: m.GetSerial(), Places: make(dispatch.Share),
 		Limit: dispatch.Limit{InProgress: int(m.GetInProgress()), PerSecond: m.GetPerSecond(), PerGroup: int(m.GetPerGroup())}}
 	for key, places := range m.GetHeld() {

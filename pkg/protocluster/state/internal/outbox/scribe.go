@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"math"
 	"math/rand/v2"
+	"slices"
 	"sync"
 	"time"
 
@@ -21,8 +22,9 @@ import (
 )
 
 const (
-	// freshFor is how long a scribe trusts its copy of the ledger for a decision that writes nothing. A write checks the version.
-	freshFor = refreshEvery / 2
+	// If there is nothing to write, a scribe trusts its copy of the ledger for trustFor, but only for freshFor to refuse a claim.
+	// A write checks the version.
+	trustFor, freshFor = 1500 * time.Millisecond, 250 * time.Millisecond
 	// After maxConflicts in a row, a scribe leaves its write to the leader, if that can make it.
 	maxConflicts = 3
 	// After maxRejections in a row, a store is taken to reject the library's own kind. A scribe tries it again after rejectedFor.
@@ -201,13 +203,14 @@ func (s *scribe) try(ctx context.Context, orders []order) ([][]dispatch.Grant, e
 		}
 	}
 	next, grants, changed := s.apply(orders, inMemory)
+	age, refuses := time.Since(s.checked), slices.ContainsFunc(orders, func(o order) bool { return o.reply != nil })
 	switch {
 	case inMemory:
 	case changed:
 		if err := s.save(ctx, next); err != nil {
 			return nil, err
 		}
-	case time.Since(s.checked) > freshFor:
+	case age > trustFor, refuses && age > freshFor:
 		s.checked = time.Time{}
 		return s.try(ctx, orders)
 	}

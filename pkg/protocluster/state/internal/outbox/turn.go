@@ -79,15 +79,6 @@ func (in *Inbox) free(p *Attempt) {
 	}
 }
 
-// vacate gives up the place of p, if it has one, because its handler has finished or been interrupted.
-func (in *Inbox) vacate(p *Attempt, interrupted bool) {
-	if p.place != nil {
-		p.place.end(interrupted)
-		p.place = nil
-		in.places--
-	}
-}
-
 // awaitTurn puts p in its method's queue with the row r. The messages of one page share a write.
 func (in *Inbox) awaitTurn(p *Attempt, r delivery.Row) {
 	r.Queued = p.call.Row().Queued // saveQueueing sets a new place
@@ -238,7 +229,11 @@ func (in *Inbox) endAttempt(p *Attempt) {
 		return
 	}
 	delete(in.watched, p.ID)
-	in.vacate(p, p.answer.Stays)
+	if p.place != nil { // only now, so that failing saves don't multiply the calls that must run again
+		p.place.end(p.answer.Stays)
+		p.place = nil
+		in.places--
+	}
 	if p.dispatcher != nil {
 		answerTurn(in.home.System(), p.dispatcher, p.answer)
 		p.dispatcher = nil

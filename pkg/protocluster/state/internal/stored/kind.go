@@ -78,7 +78,9 @@ func Install(kind *cluster.Kind, store driver.Store, f format.Format, manual boo
 	k.outbox = outbox.NewKind(k.backend)
 	if k.backend.Work != nil {
 		cluster.WithBackground(outbox.WatchCrashes)(kind)
-		cluster.WithBackground(func(ctx context.Context, node *cluster.Cluster) { k.outbox.Dispatch(ctx, node, grains.NameOfKind(ctx)) })(kind)
+		cluster.WithBackground(func(ctx context.Context, node *cluster.Cluster) {
+			k.outbox.Dispatch(ctx, node, grains.NameOfKind(ctx))
+		})(kind)
 	}
 	if k.backend.Effects.NoOutbox == nil {
 		tables := operator.New(store)

@@ -24,18 +24,19 @@
 //
 // # Who goes next
 //
-// If there is room and no call is waiting, the claim of a call's receiver succeeds at once. Otherwise the call joins the method's queue, and
-// stays there until its attempt has ended. The leader runs a [Lane], which reads the queue and invites receivers to claim as
-// room appears. An invitation is only a hint, so a lane that is wrong, or a second one, affects order and speed but not the limit.
+// If there is room and no call is waiting, the claim of a call's receiver succeeds at once. Otherwise the call joins the method's
+// queue, and stays there until its attempt has ended. The leader runs a [Lane], which reads the queue and invites receivers to claim
+// as room appears. An invitation is only a hint, so a lane that is wrong, or a second one, affects order and speed but not the limit.
 //
 //   - Groups take turns, and the calls of a group are invited in the order of the queue. Without groups, there is one.
 //   - The lane keeps room for an invitation for half a second, and then invites the next call as well. That time shrinks while a
 //     group's receivers stay silent.
-//   - A receiver that comes too late for the room has missed its turn, and its call stays at the front. The lane hardly
-//     waits for it again, except in a reservation, which keeps room for twice as long as it took. That is how a busy grain gets its
-//     turn. It takes two misses, or one of 30 seconds, and reservations leave at most a tenth of the limit unused.
+//   - A receiver that comes too late for the room has missed its turn. Its call stays at the front, but the lane hardly waits for it.
+//   - After two misses, the lane makes a reservation: it keeps room until the receiver answers. That is how a busy grain gets its
+//     turn. Reservations leave at most a tenth of a limit unused, whether that is the method's or a group's.
 //   - A call that is interrupted keeps its place in the queue. So does one whose receiver fails, but that receiver is passed over
 //     until it answers a probe. After eight such setbacks in a row, the call is released, and joins the back.
 //
-// Read the files in this order: limit.go, ledger.go and holder.go for the limit; action.go, lane.go, queue.go and line.go for the order.
+// Read the files in this order: limit.go, ledger.go and holder.go for the limit; then action.go, lane.go, room.go, reserve.go,
+// queue.go, reads.go and line.go for the order.
 package dispatch

@@ -7,9 +7,11 @@ import (
 )
 
 const (
-	// A lane keeps room for an invitation for minPatience, plus the time of a few store calls. It does so for up to maxPatience in a
-	// reservation, and for movePatience after an interruption, because the grain may have to move first. See keepRoom.
-	minPatience, movePatience, maxPatience = 500 * time.Millisecond, 3 * time.Second, time.Minute
+	// A lane keeps room for an invitation for minPatience, plus the time of a few store calls. It does so for movePatience after an
+	// interruption, because the grain may have to move first. See keepRoom.
+	minPatience, movePatience = 500 * time.Millisecond, 3 * time.Second
+	// A missed turn that has taken longMiss counts twice.
+	longMiss = 30 * time.Second
 	// maxCalls limits the calls in one Invite.
 	maxCalls = 32
 	// A receiver rests after a setback, for a time that doubles from minRest to maxRest and counts from the invitation.
@@ -20,7 +22,7 @@ const (
 	maxSetbacks = 8
 	// longRun is how long an attempt must have run for its interruption to end a series of setbacks.
 	longRun = 10 * time.Second
-	// maxBusy limits the receivers that have neither started nor answered. So many mean an overload, to which more invitations would only add.
+	// maxBusy limits the receivers that have neither started nor answered. So many mean an overload, which more would worsen.
 	maxBusy = 2000
 	// requeueTime is how long the calls of a departed member take to reach their new receivers, which includes the wait for a sweep.
 	requeueTime = 1500 * time.Millisecond
@@ -185,8 +187,8 @@ func (l *Lane) patience() time.Duration { return minPatience + 4*(l.readTook+l.w
 
 // keepRoom decides how long the others wait for t.
 func (l *Lane) keepRoom(t *turn, now time.Time) {
-	switch deserves := t.misses > 1 || t.misses == 1 && t.took > maxPatience/2; {
-	case deserves && l.room.reserve(t, now, min(2*t.took, maxPatience)):
+	switch {
+	case t.misses > 1 && l.room.reserve(t, now):
 	case t.misses > 0: // it is probably still busy
 		t.due = now.Add(l.patience() / 16)
 	case t.moving:
@@ -308,9 +310,10 @@ func (l *Lane) Probed(now time.Time, id string, answered bool) {
 // Answered reports the result of the invitation for a call.
 func (l *Lane) Answered(now time.Time, id string, a Answer) {
 	t := l.endTurn(id)
-	e := t.entry
-	e.took, t.refused = now.Sub(t.invited), a.NoRoom
-	if !t.refused || t.reserved {
+	e, took := t.entry, now.Sub(t.invited)
+	t.refused = a.NoRoom
+	l.room.endReservation(t, now)
+	if !t.refused {
 		l.room.drop(t, now)
 	}
 	if a.Unused && !a.NoRoom {
@@ -322,18 +325,22 @@ func (l *Lane) Answered(now time.Time, id string, a Answer) {
 	switch {
 	case !a.Stays:
 		l.queue.remove(e)
-	case a.NoRoom && e.took > l.patience():
-		e.misses++
-		l.queue.putFirst(e)
 	case a.NoRoom:
-		e.misses, e.group.lapses = 0, 0
+		if now.After(t.due) {
+			e.misses += 1 + int(min(took/longMiss, 1))
+		}
+		if took <= l.patience() {
+			e.group.lapses = 0
+		}
+		t.due = t.invited.Add(l.patience())
+		l.room.lapseAt = now
 		l.queue.putFirst(e)
 	case a.Unused || !t.started && !l.room.legacy:
 		e.failed = true
 		l.setBack(e)
 	default:
 		e.misses, e.moving = 0, true
-		if e.took >= longRun {
+		if took >= longRun {
 			e.setbacks = 0
 		}
 		l.setBack(e)

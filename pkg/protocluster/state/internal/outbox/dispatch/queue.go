@@ -36,12 +36,11 @@ type entry struct {
 	taken bool // it is not in its group's line
 	audit int  // the number of the last audit during which it was read, or left the queue
 
-	invited  time.Time     // when it last had a turn
-	setbacks int           // consecutive turns after which it was still queued, for another reason than a lack of room
-	failed   bool          // its receiver did not take the last turn
-	moving   bool          // its last attempt was interrupted
-	misses   int           // consecutive turns for which its receiver came too late
-	took     time.Duration // until its receiver answered the last turn
+	invited  time.Time // when it last had a turn
+	setbacks int       // consecutive turns after which it was still queued, for another reason than a lack of room
+	failed   bool      // its receiver did not take the last turn
+	moving   bool      // its last attempt was interrupted
+	misses   int       // the turns for which its receiver came too late; a very long one counts twice
 }
 
 // A group holds the entries of the receivers with the same group name.
@@ -51,6 +50,7 @@ type group struct {
 	size   int           // its entries, including the taken ones
 	seat   *list.Element // in queue.ring, or nil
 	lapses int           // of its invitations, since one of them was last taken up
+	budget budget
 
 	from  time.Time // if it is partial, its calls that were queued before this are known
 	reach int       // the page of its next refill

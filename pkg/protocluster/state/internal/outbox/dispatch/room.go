@@ -5,9 +5,6 @@ import (
 	"time"
 )
 
-// reservedShare is the inverse of the share of a limit that may stay unused for the sake of busy receivers.
-const reservedShare = 10
-
 // A room is a lane's estimate of the claims that could succeed: what the ledger has left, less what the lane keeps for its invitations.
 type room struct {
 	own    Limit  // the leader's
@@ -20,9 +17,9 @@ type room struct {
 	kept      map[*turn]bool // the invitations that have room
 	keptByKey Share          // by group
 	lapseAt   time.Time      // none of them lapses before this
-	reserveAt time.Time      // when the next reservation may be made
-	legacy    bool           // see Survey; such a member never says that a call has started, so no invitation lapses
-	unclaimed int            // the attempts of such members that other lanes have invited
+	budget    budget
+	legacy    bool // see Survey; such a member never says that a call has started, so no invitation lapses
+	unclaimed int  // the attempts of such members that other lanes have invited
 
 	withheld      int // the places of a departed member, which are not offered yet
 	withheldUntil time.Time
@@ -84,21 +81,24 @@ func (r *room) opens() (at time.Time, free int) {
 	return at, free - len(r.kept)
 }
 
-// reserve reports whether the lane can afford to keep room for t for the given time, and if so makes it due then.
-func (r *room) reserve(t *turn, now time.Time, patience time.Duration) bool {
-	if now.Before(r.reserveAt) {
+// reserve makes t a reservation if both its method and its group can afford one, and reports whether they can.
+func (r *room) reserve(t *turn, now time.Time) bool {
+	method, group := r.sizes()
+	if !r.budget.allows(now, method) || !t.group.budget.allows(now, group) {
 		return false
 	}
-	t.due, t.reserved, r.reserveAt = now.Add(patience), true, now.Add(r.priceOf(patience))
+	r.budget.open++
+	t.group.budget.open++
+	t.due, t.reserved = now.Add(maxReservation), true
 	return true
 }
 
-// priceOf returns the time in which the limit earns a reservation of length d.
-func (r *room) priceOf(d time.Duration) time.Duration {
+// sizes returns the number of invitations that can have room at a time, in all and for one group.
+func (r *room) sizes() (method, group int) {
 	if r.isSlow() {
-		return d * reservedShare
+		return 1, 1
 	}
-	return d * reservedShare / time.Duration(r.limit.Places())
+	return r.limit.Places(), lower(r.limit.Places(), r.limit.PerGroup)
 }
 
 // hasRoom reports whether a group is below its own limit.
@@ -125,8 +125,15 @@ func (r *room) drop(t *turn, now time.Time) {
 	}
 	delete(r.kept, t)
 	r.keptByKey.add(t.group.name, -1)
-	if t.reserved && now.Before(t.due) {
-		r.reserveAt = r.reserveAt.Add(-r.priceOf(t.due.Sub(now)))
+	r.endReservation(t, now)
+}
+
+func (r *room) endReservation(t *turn, now time.Time) {
+	if t.reserved {
+		t.reserved = false
+		method, group := r.sizes()
+		r.budget.end(now, now.Sub(t.invited), method)
+		t.group.budget.end(now, now.Sub(t.invited), group)
 	}
 }
 
