@@ -17,8 +17,9 @@ import (
 )
 
 const (
-	// inviteTimeout limits one request for a turn. The attempt may take longer, and the request is then repeated.
-	inviteTimeout = 10 * time.Second
+	// inviteTimeout limits the first request for a turn. The attempt or the receiver's mailbox may take longer, and the request is then
+	// repeated with repeatTimeout. That is longer, because a refusal that comes after the timeout is lost.
+	inviteTimeout, repeatTimeout = 10 * time.Second, time.Minute
 	// refreshEvery is how often a lane checks the pause and the ledger.
 	refreshEvery = pauseLag / 2
 	// surveyEvery is how often a lane asks the members what they are running, while it depends on that. They must answer in that time.
@@ -235,8 +236,12 @@ func (l *lane) receiverOf(c dispatch.Call) cluster.Identity {
 	return cluster.Identity{Kind: l.kind, Identity: c.Receiver}
 }
 
-func (l *lane) request(ctx context.Context, c dispatch.Call, look *statepb.Look, opts ...cluster.CallOption) (*statepb.Done, error) {
-	ctx, cancel := context.WithTimeout(ctx, inviteTimeout)
+func (l *lane) request(ctx context.Context, c dispatch.Call, look *statepb.Look, isRepeat bool) (*statepb.Done, error) {
+	timeout, opts := inviteTimeout, []cluster.CallOption(nil)
+	if isRepeat {
+		timeout, opts = repeatTimeout, append(opts, cluster.Idempotent())
+	}
+	ctx, cancel := context.WithTimeout(ctx, timeout)
 	defer cancel()
 	return cluster.Request[*statepb.Done](ctx, l.node, l.receiverOf(c), look, opts...)
 }
@@ -255,11 +260,11 @@ func (l *lane) turnsOf(a dispatch.Invite, resumed time.Time) (turns []*statepb.L
 
 // invite asks the receiver to attempt a call, and reports the result once that has ended or the receiver cannot be reached.
 func (l *lane) invite(ctx context.Context, c dispatch.Call, turn *statepb.Look) {
-	done, err := l.request(ctx, c, turn)
+	done, err := l.request(ctx, c, turn, false)
 	// Only the first answer can show that the turn was unused. A repeat gets the same answer if the attempt has ended meanwhile.
 	unused := done.GetTurnUnused() || errors.Is(err, actor.ErrNotDelivered)
 	for running := errors.Is(err, actor.ErrUnknownOutcome); running && ctx.Err() == nil; { // a repeat waits for the same attempt
-		done, err = l.request(ctx, c, turn, cluster.Idempotent())
+		done, err = l.request(ctx, c, turn, true)
 		running = errors.Is(err, context.DeadlineExceeded) && errors.Is(err, actor.ErrUnknownOutcome)
 	}
 	l.warnIfSilent(ctx, c, err)
@@ -269,7 +274,7 @@ func (l *lane) invite(ctx context.Context, c dispatch.Call, turn *statepb.Look) 
 
 // probe nudges the receiver of a call, and reports whether it has answered.
 func (l *lane) probe(ctx context.Context, c dispatch.Call) {
-	_, err := l.request(ctx, c, lookFor(l.receiverOf(c)))
+	_, err := l.request(ctx, c, lookFor(l.receiverOf(c)), false)
 	l.warnIfSilent(ctx, c, err)
 	l.tell(func(machine *dispatch.Lane, now time.Time) { machine.Probed(now, c.ID, err == nil) })
 }

@@ -326,7 +326,7 @@ func (l *Lane) Answered(now time.Time, id string, a Answer) {
 	case !a.Stays:
 		l.queue.remove(e)
 	case a.NoRoom:
-		if now.After(t.due) {
+		if !now.Before(t.due) {
 			e.misses += 1 + int(min(took/longMiss, 1))
 		}
 		if took <= l.patience() {
