@@ -19,7 +19,7 @@ import (
 const (
 	// inviteTimeout limits the first request for a turn. The attempt or the receiver's mailbox may take longer, and the request is then
 	// repeated with repeatTimeout. That is longer, because a refusal that comes after the timeout is lost.
-	inviteTimeout, repeatTimeout = 10 * time.Second, time.Minute
+	inviteTimeout, repeatTimeout = 10 * time.Second, 2 * time.Minute
 	// refreshEvery is how often a lane checks the pause and the ledger.
 	refreshEvery = pauseLag / 2
 	// surveyEvery is how often a lane asks the members what they are running, while it depends on that. They must answer in that time.

@@ -25,6 +25,8 @@ const (
 	// If there is nothing to write, a scribe trusts its copy of the ledger for trustFor, but only for freshFor to refuse a claim.
 	// A write checks the version.
 	trustFor, freshFor = 1500 * time.Millisecond, 250 * time.Millisecond
+	// maxYield limits the time that another member's scribe leaves to the leader's after each write.
+	maxYield = 100 * time.Millisecond
 	// After maxConflicts in a row, a scribe leaves its write to the leader, if that can make it.
 	maxConflicts = 3
 	// After maxRejections in a row, a store is taken to reject the library's own kind. A scribe tries it again after rejectedFor.
@@ -145,7 +147,7 @@ func (s *scribe) run(ctx context.Context) {
 			}
 		}
 		if s.version != version && !s.leads() { // a scribe that is behind must read before it writes, so it could never catch up
-			background.Sleep(ctx, 3*s.saveTook)
+			background.Sleep(ctx, min(3*s.saveTook, maxYield))
 		}
 	}
 }
