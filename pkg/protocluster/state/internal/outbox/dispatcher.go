@@ -8,6 +8,7 @@ import (
 	"slices"
 	"strings"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"github.com/protocluster/workshop/pkg/protocluster/actor"
@@ -39,6 +40,8 @@ type dispatcher struct {
 	tasks   *background.Tasks
 	stopped <-chan struct{}
 
+	moved atomic.Pointer[time.Time] // when the view last changed
+
 	mu      sync.Mutex
 	methods map[string]*method // those that have needed a place or had a queue, by name
 }
@@ -63,6 +66,7 @@ var errRollCall = fmt.Errorf("state: this release answers no roll calls: %w", ac
 func (k *Kind) Dispatch(ctx context.Context, node *cluster.Cluster, name string) {
 	d := &dispatcher{Kind: k, node: node, kind: name, created: time.Now(), tasks: background.NewTasks(ctx), stopped: ctx.Done(),
 		methods: make(map[string]*method)}
+	d.moved.Store(&d.created)
 	defer d.tasks.Stop(context.WithoutCancel(ctx)) //nolint:errcheck // it fails only if its context is done
 	pid, err := node.System().SpawnNamed(actor.PropsFromFunc(d.receive), census.ActorName(name))
 	if err != nil {
@@ -73,6 +77,7 @@ func (k *Kind) Dispatch(ctx context.Context, node *cluster.Cluster, name string)
 	defer k.dispatchers.Delete(node)
 	d.tasks.Go("views", func(ctx context.Context) {
 		for range node.Views(ctx) {
+			d.moved.Store(new(time.Now()))
 			for _, m := range d.allMethods() {
 				signal(m.places.moved)
 			}

@@ -8,7 +8,7 @@ import (
 
 const (
 	// A lane keeps room for an invitation for minPatience, plus the time of a few store calls. It does so for movePatience after an
-	// interruption, because the grain may have to move first. See keepRoom.
+	// interruption or a change of members, because the grain may have to move first. See keepRoom.
 	minPatience, movePatience = 500 * time.Millisecond, 3 * time.Second
 	// A missed turn that has taken longMiss counts twice.
 	longMiss = 30 * time.Second
@@ -46,6 +46,7 @@ type Lane struct {
 
 	awaits    bool      // the method has been seen to await, so a receiver can run several calls at a time
 	restEnds  time.Time // no rest ends before this
+	moved     time.Time // when the members last changed
 	lastEvent time.Time // when the lane last had a call
 
 	hasRead   bool          // the last action was a read; a slow store must not keep the lane from getting to an invitation
@@ -194,7 +195,7 @@ func (l *Lane) keepRoom(t *turn, now time.Time) {
 	case t.moving:
 		t.due = now.Add(max(l.patience(), movePatience))
 	default: // so that a long run of silent receivers is passed over quickly
-		t.due = now.Add(l.patience() / time.Duration(1+t.group.lapses/3))
+		t.due = later(now.Add(l.patience()/time.Duration(1+t.group.lapses/3)), l.moved.Add(movePatience))
 	}
 	l.room.keep(t, now)
 }
@@ -219,6 +220,9 @@ func (l *Lane) Queued(at time.Time) { l.queue.expect(at) }
 
 // Saw reports a stored ledger, with its LastStart by the lane's own clock.
 func (l *Lane) Saw(ledger Ledger) { l.room.saw(ledger) }
+
+// Moved reports when the members have last changed.
+func (l *Lane) Moved(at time.Time) { l.moved = at }
 
 // Wrote reports how long the last write of the ledger has taken.
 func (l *Lane) Wrote(took time.Duration) { l.writeTook = took }

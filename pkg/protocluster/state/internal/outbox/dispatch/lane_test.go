@@ -251,3 +251,14 @@ func TestLane_InvitesSeveralCallsOfOneReceiverAtOnce(t *testing.T) {
 	w.run(time.Millisecond)
 	assert.Greater(t, len(w.receiver("mailer").mailbox), 10)
 }
+
+func TestLane_WaitsForAReceiverAfterAChangeOfMembers(t *testing.T) {
+	w := newWorld(dispatch.Limit{InProgress: 1})
+	w.postMany("", 2)
+	w.lane.Moved(w.now)
+	w.setBusy("0", true)
+	w.run(2 * time.Second)
+	w.setBusy("0", false)
+	require.Len(t, w.starts, 1)
+	assert.Equal(t, "0", w.starts[0].Receiver)
+}
