@@ -15,6 +15,7 @@ import (
 )
 
 const (
+	accountKind = "protocluster.bench.account.Account"
 	concurrency = 20                    // of the credits
 	creditTakes = 20 * time.Millisecond // as if it called a provider
 )
@@ -56,17 +57,15 @@ func limitedGrains(takes time.Duration) bankOpener {
 }
 
 func (l *limitedWallets) kind(options ...cluster.KindOption) cluster.Kind {
-	k := grain.NewKind(accountpb.File_accountpb_account_proto.Services().ByName("Account"), func() *limitedWallets { return l },
+	return grain.NewKind(accountpb.File_accountpb_account_proto.Services().ByName("Account"), func() *limitedWallets { return l },
 		grain.Handlers[*limitedWallets]{
 			"Pay": grain.Unary((*limitedWallets).debit), "Credit": grain.Unary((*limitedWallets).credit), "Read": grain.Unary((*limitedWallets).read),
 		}, options...)
-	k.Name = walletKind
-	return k
 }
 
 func (*limitedWallets) debit(ctx grain.Context, p *accountpb.Payment) (*accountpb.Balance, error) {
 	state.Of[accountState](ctx).Cents -= p.GetCents()
-	to := grain.NewClient(ctx.Cluster(), walletKind, p.GetTo())
+	to := grain.NewClient(ctx.Cluster(), accountKind, p.GetTo())
 	return nil, grain.Post(ctx, to, grain.Method{Name: "Credit"}, &accountpb.Amount{Cents: p.GetCents()})
 }
 
@@ -85,7 +84,7 @@ func (*limitedWallets) read(ctx grain.Context, _ *accountpb.Amount) (*accountpb.
 
 func (l *limitedWallets) pay(ctx context.Context, from, to string) error {
 	l.pending.Add(1)
-	sender := grain.NewClient(l.nodes[l.payments.Add(1)%int64(len(l.nodes))], walletKind, from)
+	sender := grain.NewClient(l.nodes[l.payments.Add(1)%int64(len(l.nodes))], accountKind, from)
 	_, err := grain.Call[*accountpb.Balance](ctx, sender, grain.Method{Name: "Pay"}, &accountpb.Payment{To: to, Cents: 1})
 	return err
 }
@@ -99,7 +98,7 @@ func (l *limitedWallets) credited(ctx context.Context, to string) (time.Time, er
 }
 
 func (l *limitedWallets) balance(ctx context.Context, account string) (int64, error) {
-	client := grain.NewClient(l.nodes[0], walletKind, account)
+	client := grain.NewClient(l.nodes[0], accountKind, account)
 	balance, err := grain.Call[*accountpb.Balance](ctx, client, grain.Method{Name: "Read"}, &accountpb.Amount{})
 	return balance.GetCents(), err
 }
