@@ -5,6 +5,7 @@ import (
 	"crypto/rand"
 	"fmt"
 	"net/http"
+	"slices"
 	"strconv"
 	"strings"
 	"sync"
@@ -91,6 +92,18 @@ func TestWork_ShowsCallsThatUseUpTheLimit(t *testing.T) {
 		assert.ElementsMatch(t, []int64{1, 2}, s.charges())
 		assert.NotContains(t, s.inspect(orderKind+"/1"), "waiting for its continuation")
 	}, chargeLimit(state.Limit{InProgress: 2}))
+}
+
+func TestWork_EstimatesAQueueWithoutTheCallsBehindAFailure(t *testing.T) {
+	shopping(t, func(t *testing.T, s *shop) {
+		s.setDown(true)
+		s.place("dead", slices.Repeat([]int64{1}, 50)...)
+		s.setDown(false)
+		s.place("healthy", 1, 2)
+		row, counts := s.work()
+		assert.Equal(t, map[string]int{"failing": 1, "queued": 1, "behind": 50}, counts)
+		assert.InDelta(t, 120, row.RemainingSeconds, 1)
+	}, chargeLimit(state.Limit{PerSecond: 1.0 / 60}))
 }
 
 func TestWork_NamesTheLargestGroups(t *testing.T) {

@@ -37,6 +37,7 @@ type count struct {
 	seen      map[string]bool             // by the ID with which the call was posted
 	running   map[string]bool             // likewise
 	blocked   map[route]bool              // by a running call
+	failed    map[route]bool              // with a call that has failed, even if it is running or queued again
 	large     map[string]bool             // the kinds that have more than a page
 	fronts    map[*inspect.MethodWork]int // the number of calls that have been seen at the front of each queue
 	estimates map[key]*[delivery.Parked + 1]float64
@@ -47,7 +48,7 @@ type count struct {
 func Take(ctx context.Context, node *cluster.Cluster, db inspect.Browser) ([]inspect.MethodWork, error) {
 	c := &count{now: time.Now(), work: make(map[key]*inspect.MethodWork), seen: make(map[string]bool), running: make(map[string]bool),
 		large: make(map[string]bool), fronts: make(map[*inspect.MethodWork]int), estimates: make(map[key]*[delivery.Parked + 1]float64),
-		blocked: make(map[route]bool), waiters: make(map[key][]waiter)}
+		blocked: make(map[route]bool), failed: make(map[route]bool), waiters: make(map[key][]waiter)}
 	kinds, err := db.Kinds(ctx, inspect.Outbox)
 	if errors.Is(err, inspect.ErrUnsupported) {
 		err = c.readParked(ctx, db.(inspect.Database))
@@ -69,6 +70,7 @@ func Take(ctx context.Context, node *cluster.Cluster, db inspect.Browser) ([]ins
 	var all []inspect.MethodWork
 	for k, w := range c.work {
 		w.Estimated, w.Paused = c.large[k.kind], pauses.Include(k.kind, k.method)
+		w.BehindFailures = min(c.behindFailures(k), w.ByStatus[delivery.Behind].Count)
 		reports[k.kind].forecast(w)
 		w.Groups = reports[k.kind].largestGroups(ctx, node, w, c.waiters[k])
 		all = append(all, *w)
@@ -111,6 +113,9 @@ func (c *count) add(e *inspect.Entry) {
 	}
 	if failingFor > w.FailingFor || w.Error == "" && status == delivery.Parked {
 		w.FailingFor, w.Error = max(w.FailingFor, failingFor), e.Call.Failure.Cause
+	}
+	if hasFailed := failingFor > 0 || status == delivery.Failing || status == delivery.Parked; hasFailed && !e.Delayed {
+		c.failed[route{e.From.String(), e.To}] = true
 	}
 	if c.running[id] {
 		return

@@ -22,16 +22,29 @@ const (
 
 // A waiter is a waiting call, which stands for a number of them.
 type waiter struct {
-	receiver string
-	weight   float64
+	route
+
+	behind bool
+	weight float64
 }
 
 // noteWaiter lets e stand for the given number of calls, if it is waiting.
 func (c *count) noteWaiter(e *inspect.Entry, weight float64) {
 	if waits := e.Call.Status == delivery.Queued || e.Call.Status == delivery.Behind; waits && !c.running[delivery.OriginalID(e.ID)] {
 		k := key{e.To.Kind, e.Method}
-		c.waiters[k] = append(c.waiters[k], waiter{e.To.Identity, weight})
+		c.waiters[k] = append(c.waiters[k], waiter{route{e.From.String(), e.To}, e.Call.Status == delivery.Behind, weight})
 	}
+}
+
+// behindFailures returns the number of a method's calls that are behind one that has failed or is parked.
+func (c *count) behindFailures(k key) int {
+	var sum float64
+	for _, one := range c.waiters[k] {
+		if one.behind && c.failed[one.route] {
+			sum += one.weight
+		}
+	}
+	return int(math.Round(sum))
 }
 
 // largestGroups returns the groups of w with the most waiting calls. Groups are not stored, so it asks a member that knows them.
@@ -41,7 +54,7 @@ func (r Report) largestGroups(ctx context.Context, node *cluster.Cluster, w *ins
 	}
 	request := &statepb.Groups{Method: w.Method}
 	for _, one := range waiters {
-		request.Names = append(request.Names, one.receiver)
+		request.Names = append(request.Names, one.to.Identity)
 	}
 	ctx, cancel := context.WithTimeout(ctx, askTimeout)
 	defer cancel()

@@ -16,6 +16,8 @@ type MethodWork struct {
 	Estimated bool // the kind has too many calls to read them all
 	Paused    bool
 
+	BehindFailures int // those of the calls with the status Behind that follow one that has failed
+
 	FailingFor time.Duration // of the call that has been failing the longest, unless it is parked
 	Error      string        // the last error of that call, or else of a parked one
 	Longest    string        // the ID of the call that has been running the longest
@@ -39,9 +41,9 @@ type Tally struct {
 	Oldest time.Duration // how long one has been running, queued or failing, or else past its due time
 }
 
-// Waiting returns the number of calls that are queued, or behind another call.
+// Waiting returns the number of calls that wait only for the limit: those that are queued, or behind a call that has not failed.
 func (w *MethodWork) Waiting() int {
-	return w.ByStatus[delivery.Queued].Count + w.ByStatus[delivery.Behind].Count
+	return w.ByStatus[delivery.Queued].Count + w.ByStatus[delivery.Behind].Count - w.BehindFailures
 }
 
 // ObserveWork records the census of the database with the given name, or nil if another member takes it.

@@ -33,6 +33,8 @@ type Row struct {
 	LongestID string  `json:"longestRunningId,omitempty"` // the ID of that call
 
 	Groups []Group `json:"groups,omitempty"` // those with the most waiting calls
+
+	waiting int // the calls that Remaining is about
 }
 
 // A Group counts the waiting calls in one group of a method's limit.
@@ -50,7 +52,7 @@ type Tally struct {
 // NewRow converts the census of one method.
 func NewRow(w *inspect.MethodWork) Row {
 	r := Row{Kind: display.Field(w.Kind), Method: display.Field(w.Method), Calls: make(map[string]Tally),
-		Estimated: w.Estimated, Paused: w.Paused,
+		Estimated: w.Estimated, Paused: w.Paused, waiting: w.Waiting(),
 		Remaining: w.Remaining.Seconds(), Stalled: w.Stalled.Seconds(), Failing: w.FailingFor.Seconds(), Error: display.Field(w.Error)}
 	if w.Receiver != "" {
 		r.Longest, r.LongestID = display.Field(w.Kind+"/"+w.Receiver), display.Field(w.Longest)
@@ -98,7 +100,7 @@ func (r *Row) Findings(detailed bool) (all []document.Finding) {
 		}
 		return text
 	}
-	running, queued := r.Tally(delivery.Running), r.Tally(delivery.Queued)
+	running := r.Tally(delivery.Running)
 	long, longest := running.Oldest >= stuckThreshold.Seconds(), "; the longest is call "+r.LongestID+" to "+r.Longest
 	switch {
 	case r.IsStalled() && long:
@@ -122,7 +124,7 @@ func (r *Row) Findings(detailed bool) (all []document.Finding) {
 	}
 	if r.Remaining >= stuckThreshold.Seconds() && !r.IsStalled() {
 		all = append(all, document.Finding{Text: fmt.Sprintf("%s calls of %s wait for its limit, and need about %s",
-			r.Count(queued.Count+r.Tally(delivery.Behind).Count), r.Name(), display.Span(r.Remaining))})
+			r.Count(r.waiting), r.Name(), display.Span(r.Remaining))})
 	}
 	return all
 }
