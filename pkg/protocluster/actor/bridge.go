@@ -75,9 +75,15 @@ func (i internals) Suspend(pid *PID) { i.s.suspend(pid) }
 
 func (i internals) Finish(pid *PID) { i.s.finishActor(pid) }
 
-func (i internals) Interrupt(pid *PID, upTo grains.Await) { i.s.interrupt(pid, upTo) }
+func (i internals) Interrupt(pid *PID) { i.InterruptUpTo(pid, grains.Requested) }
 
-func (i internals) AllowInterrupt(c Context, class grains.Await, interrupted func()) {
+func (i internals) InterruptUpTo(pid *PID, class grains.Await) { i.s.interrupt(pid, class) }
+
+func (i internals) AllowInterrupt(c Context, interrupted func()) {
+	i.AllowInterruptAs(c, grains.Requested, interrupted)
+}
+
+func (i internals) AllowInterruptAs(c Context, class grains.Await, interrupted func()) {
 	c.cell.allowInterrupt(class, interrupted)
 }
 

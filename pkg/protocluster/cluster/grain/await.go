@@ -92,19 +92,21 @@ func workOf[V any](call grains.Awaiting, work func(context.Context) (V, error)) 
 // are what reveals a call that deploys keep interrupting.
 func allowInterrupt(ctx Context, class grains.Await) {
 	system, began := ctx.System().Internal(bridge.Key{}), time.Now()
-	if class == grains.NotRetried || class == grains.Deferred {
-		system.AllowInterrupt(ctx.Context, class, nil)
-		return
-	}
-	system.AllowInterrupt(ctx.Context, class, func() {
-		advice := "post the call, so that the move waits for it"
-		if class == grains.Durable {
-			advice = "raise -drain or cluster.WithDrainTime, and make sure that the kind is strict"
-			inspect.Of(ctx.Cluster()).Interrupted.Add(1)
-		}
+	warn := func(advice string) {
 		ctx.System().Logger().Warn("grain: interrupted a slow call, because its grain is moving; the call is retried from the start, "+
 			"so if this repeats, "+advice,
 			"identity", ctx.Identity().String(), "method", ctx.Method(), "id", ctx.Header(grains.MessageID),
 			"ran", time.Since(began).String())
-	})
+	}
+	switch class {
+	case grains.Requested:
+		system.AllowInterrupt(ctx.Context, func() { warn("post the call, so that the move waits for it") })
+	case grains.Durable:
+		system.AllowInterruptAs(ctx.Context, class, func() {
+			inspect.Of(ctx.Cluster()).Interrupted.Add(1)
+			warn("raise -drain or cluster.WithDrainTime, and make sure that the kind is strict")
+		})
+	case grains.NotRetried, grains.Deferred:
+		system.AllowInterruptAs(ctx.Context, class, nil)
+	}
 }

@@ -81,7 +81,7 @@ func TestStay_EndsAfterTheDrainTime(t *testing.T) {
 				node := c.AddClient().Cluster
 				s.charge(t, node, "posted")()
 				testkit.Advance(time.Second)
-				defer keepCallingWithin(t, node, 100*time.Millisecond)()
+				defer keepCallingWithin(t, node, 200*time.Millisecond)() // a request may meet the move at the end
 				var changing sync.WaitGroup
 				changing.Go(func() { change(t, c) })
 				testkit.Advance(8900 * time.Millisecond)

@@ -104,7 +104,7 @@ func (t *Table) interruptLater(list []*Activation) {
 	t.Tasks.Go("interrupt", func(ctx context.Context) {
 		for _, a := range runningAt(ctx, time.Now().Add(interruptAfter), list) {
 			if a.started.IsOpen() {
-				t.System.Internal(bridge.Key{}).Interrupt(a.pid, grains.Requested)
+				t.System.Internal(bridge.Key{}).Interrupt(a.pid)
 			}
 		}
 	})

@@ -136,7 +136,7 @@ func (t *Table) EndStays(list []*Activation) {
 	}
 	t.mu.Unlock()
 	for _, a := range list {
-		t.System.Internal(bridge.Key{}).Interrupt(a.pid, grains.Durable)
+		t.System.Internal(bridge.Key{}).InterruptUpTo(a.pid, grains.Durable)
 	}
 	t.beginFinish(list)
 }

@@ -96,7 +96,7 @@ func (l *lane) catchUp(machine *dispatch.Lane) {
 	for _, e := range events {
 		e(machine, time.Now())
 	}
-	machine.Moved(*l.dispatcher.moved.Load())
+	machine.Moved(*l.moved.Load())
 	if awaits {
 		machine.Awaits()
 	}
