@@ -59,7 +59,8 @@ func limitedGrains(takes time.Duration) bankOpener {
 func (l *limitedWallets) kind(options ...cluster.KindOption) cluster.Kind {
 	return grain.NewKind(accountpb.File_accountpb_account_proto.Services().ByName("Account"), func() *limitedWallets { return l },
 		grain.Handlers[*limitedWallets]{
-			"Pay": grain.Unary((*limitedWallets).debit), "Credit": grain.Unary((*limitedWallets).credit), "Read": grain.Unary((*limitedWallets).read),
+			"Pay": grain.Unary((*limitedWallets).debit), "Credit": grain.Unary((*limitedWallets).credit),
+			"Read": grain.Unary((*limitedWallets).read),
 		}, options...)
 }
 

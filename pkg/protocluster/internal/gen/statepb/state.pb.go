@@ -551,9 +551,10 @@ type Places struct {
 	InProgress    int64    `protobuf:"varint,8,opt,name=in_progress,json=inProgress,proto3" json:"in_progress,omitempty"`
 	PerSecond     float64  `protobuf:"fixed64,9,opt,name=per_second,json=perSecond,proto3" json:"per_second,omitempty"`
 	PerGroup      int64    `protobuf:"varint,10,opt,name=per_group,json=perGroup,proto3" json:"per_group,omitempty"`
-	Started       []string `protobuf:"bytes,11,rep,name=started,proto3" json:"started,omitempty"` // IDs of invited calls that held counts
-	Awaits        bool     `protobuf:"varint,12,opt,name=awaits,proto3" json:"awaits,omitempty"`  // an attempt at the method has let its receiver go on with other calls
-	Flush         bool     `protobuf:"varint,13,opt,name=flush,proto3" json:"flush,omitempty"`    // store the update even if no claim follows
+	Started       []string `protobuf:"bytes,11,rep,name=started,proto3" json:"started,omitempty"`    // IDs of invited calls that held counts
+	Awaits        bool     `protobuf:"varint,12,opt,name=awaits,proto3" json:"awaits,omitempty"`     // an attempt at the method has let its receiver go on with other calls
+	Flush         bool     `protobuf:"varint,13,opt,name=flush,proto3" json:"flush,omitempty"`       // store the update even if no claim follows
+	Unqueued      int64    `protobuf:"varint,14,opt,name=unqueued,proto3" json:"unqueued,omitempty"` // how many of the held places are for calls that have not joined the queue
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -677,6 +678,13 @@ func (x *Places) GetFlush() bool {
 		return x.Flush
 	}
 	return false
+}
+
+func (x *Places) GetUnqueued() int64 {
+	if x != nil {
+		return x.Unqueued
+	}
+	return 0
 }
 
 // Grants has the result of each claim.
@@ -1175,7 +1183,7 @@ const file_statepb_state_proto_rawDesc = "" +
 	"\x06Census\x122\n" +
 	"\x06places\x18\x01 \x01(\v2\x1a.protocluster.state.PlacesR\x06places\x122\n" +
 	"\x06queued\x18\x02 \x01(\v2\x1a.protocluster.state.QueuedR\x06queued\x125\n" +
-	"\bgroup_of\x18\x03 \x01(\v2\x1a.protocluster.state.GroupsR\agroupOf\"\x91\x04\n" +
+	"\bgroup_of\x18\x03 \x01(\v2\x1a.protocluster.state.GroupsR\agroupOf\"\xad\x04\n" +
 	"\x06Places\x12\x16\n" +
 	"\x06method\x18\x01 \x01(\tR\x06method\x12\x16\n" +
 	"\x06member\x18\x02 \x01(\tR\x06member\x12\x14\n" +
@@ -1192,7 +1200,8 @@ const file_statepb_state_proto_rawDesc = "" +
 	" \x01(\x03R\bperGroup\x12\x18\n" +
 	"\astarted\x18\v \x03(\tR\astarted\x12\x16\n" +
 	"\x06awaits\x18\f \x01(\bR\x06awaits\x12\x14\n" +
-	"\x05flush\x18\r \x01(\bR\x05flush\x1aC\n" +
+	"\x05flush\x18\r \x01(\bR\x05flush\x12\x1a\n" +
+	"\bunqueued\x18\x0e \x01(\x03R\bunqueued\x1aC\n" +
 	"\x05Claim\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\tR\x02id\x12\x10\n" +
 	"\x03key\x18\x02 \x01(\tR\x03key\x12\x18\n" +

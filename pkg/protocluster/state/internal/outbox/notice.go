@@ -19,7 +19,7 @@ type notice struct {
 func (n notice) message(method string) *statepb.Census {
 	m := &statepb.Places{Method: method, Member: n.Member, Epoch: n.Epoch, Serial: n.Serial, Used: n.Used, Held: make(map[string]int64),
 		InProgress: int64(n.Limit.InProgress), PerSecond: n.Limit.PerSecond, PerGroup: int64(n.Limit.PerGroup),
-		Started: n.started, Awaits: n.awaits, Flush: n.flush}
+		Started: n.started, Awaits: n.awaits, Flush: n.flush, Unqueued: int64(n.Unqueued)}
 	for key, places := range n.Places {
 		m.Held[key] = int64(places)
 	}
@@ -32,7 +32,7 @@ func (n notice) message(method string) *statepb.Census {
 func noticeOf(m *statepb.Places) notice {
 	n := notice{Update: dispatch.Update{Member: m.GetMember(), Used: m.GetUsed()},
 		started: m.GetStarted(), awaits: m.GetAwaits(), flush: m.GetFlush()}
-	n.Holding = dispatch.Holding{Epoch: m.GetEpoch(), Serial: m.GetSerial(), Places: make(dispatch.Share),
+	n.Holding = dispatch.Holding{Epoch: m.GetEpoch(), Serial: m.GetSerial(), Places: make(dispatch.Share), Unqueued: int(m.GetUnqueued()),
 		Limit: dispatch.Limit{InProgress: int(m.GetInProgress()), PerSecond: m.GetPerSecond(), PerGroup: int(m.GetPerGroup())}}
 	for key, places := range m.GetHeld() {
 		n.Places[key] = int(places)

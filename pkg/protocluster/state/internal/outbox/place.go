@@ -145,6 +145,9 @@ func (pl *place) freeLocked() {
 	if s.held[pl] {
 		delete(s.held, pl)
 		s.holder.Free(pl.Key)
+		if !pl.Invited {
+			s.unqueued--
+		}
 		s.report(nil)
 	}
 }

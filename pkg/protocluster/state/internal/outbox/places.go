@@ -41,15 +41,16 @@ type places struct {
 	overdue logs.Throttle
 	awaited atomic.Bool // an attempt has ended a step and been unfinished
 
-	mu      sync.Mutex // also held while sending an update, so that they arrive in order
-	holder  dispatch.Holder
-	held    map[*place]bool   // invariant: holder counts exactly these
-	claims  []*place          // for the next update
-	ahead   map[string]*place // the claims that no attempt has taken yet, by ID
-	link    link
-	refused time.Time     // when a claim was last refused
-	started time.Time     // the last start on any member, as far as this one knows
-	takes   time.Duration // the mean of about the last eight attempts that were not interrupted
+	mu       sync.Mutex // also held while sending an update, so that they arrive in order
+	holder   dispatch.Holder
+	held     map[*place]bool   // invariant: holder counts exactly these
+	claims   []*place          // for the next update
+	ahead    map[string]*place // the claims that no attempt has taken yet, by ID
+	unqueued int               // the places in held that were not invited
+	link     link
+	refused  time.Time     // when a claim was last refused
+	started  time.Time     // the last start on any member, as far as this one knows
+	takes    time.Duration // the mean of about the last eight attempts that were not interrupted
 }
 
 // A link is what a member knows of the leader.
@@ -100,7 +101,7 @@ func (s *places) pace() (started time.Time, takes time.Duration) {
 // notice completes an update. The caller must hold s.mu.
 func (s *places) notice(u dispatch.Update, started []string) notice {
 	view := s.node.View() // read before the ID, so that a member which has just been renamed is not taken to have left
-	u.Member, u.Limit = s.node.System().ID(), s.limit
+	u.Member, u.Limit, u.Unqueued = s.node.System().ID(), s.limit, s.unqueued
 	if inspect.Of(s.node).Sealed.Load() {
 		u.Epoch = view.Epoch
 	}
@@ -294,6 +295,9 @@ func (s *places) ask(ctx context.Context, pending []*place, via route) error {
 			s.holder.Free(pl.Key)
 		default:
 			s.held[pl], s.started, started = true, laterOf(s.started, pl.start), append(started, pl.ID)
+			if !pl.Invited {
+				s.unqueued++
+			}
 		}
 	}
 	if leaderKnows := viaLeader || leader == nil; !leaderKnows || len(started) < len(pending) { // a report may have counted a refused claim

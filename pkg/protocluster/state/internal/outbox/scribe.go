@@ -54,8 +54,6 @@ type scribe struct {
 	version    uint64
 	checked    time.Time // when ledger was last known to be stored; zero if it may be out of date
 	clock      dispatch.Clock
-	freed      int           // the places of the members that have last departed
-	freedAt    time.Time     // when it found that out
 	saveTook   time.Duration // the last successful write
 	exists     bool          // the store has had the ledger
 	rejections int           // see maxRejections
@@ -154,7 +152,8 @@ func (s *scribe) run(ctx context.Context) {
 
 // publish tells the lane of the ledger and of the calls that have got a place.
 func (s *scribe) publish(orders []order, grants [][]dispatch.Grant) {
-	ledger, freed, freedAt, took := s.ledger, s.freed, s.freedAt, s.saveTook
+	ledger, took := s.ledger, s.saveTook
+	ledger.Lost.At = ledger.Lost.At.Add(-s.clock.Ahead)
 	if !ledger.LastStart.IsZero() {
 		ledger.LastStart = ledger.LastStart.Add(-s.clock.Ahead)
 	}
@@ -162,7 +161,6 @@ func (s *scribe) publish(orders []order, grants [][]dispatch.Grant) {
 	s.lane.tell(func(machine *dispatch.Lane, now time.Time) {
 		machine.Saw(ledger)
 		machine.Wrote(took)
-		machine.Freed(freedAt, freed)
 		for i := range orders {
 			for j, g := range grants[i] {
 				if g.OK {
@@ -228,13 +226,10 @@ func (s *scribe) apply(orders []order, inMemory bool) (next dispatch.Ledger, gra
 	if !inspect.Of(s.node).Sealed.Load() { // the members number their views differently, and restore their places after each change
 		epoch = math.MaxUint64
 	}
-	freed, changed := next.FreeDeparted(epoch, func(id string) bool {
+	changed = next.FreeDeparted(epoch, func(id string) bool {
 		_, in := view.Member(id)
 		return in
 	})
-	if freed > 0 {
-		s.freed, s.freedAt = freed, time.Now()
-	}
 	if inMemory && !s.leads() { // only the invitations of that old leader keep the limit
 		next.Waiting = true
 	}

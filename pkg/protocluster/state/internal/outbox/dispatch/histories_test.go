@@ -155,7 +155,7 @@ func (r rules) write(h *history, u Update, epoch uint64, always bool) {
 	case freesOnSilence:
 		next.FreeDeparted(math.MaxUint64, func(name string) bool { return name == u.Member })
 	}
-	_, departed := next.FreeDeparted(epoch, inView(epoch))
+	departed := next.FreeDeparted(epoch, inView(epoch))
 	grants, changed := next.Apply(u, time.Unix(1e9, 0))
 	if changed || departed || always {
 		h.ledger = next

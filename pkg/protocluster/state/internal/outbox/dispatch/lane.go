@@ -24,8 +24,8 @@ const (
 	longRun = 10 * time.Second
 	// maxBusy limits the receivers that have neither started nor answered. So many mean an overload, which more would worsen.
 	maxBusy = 2000
-	// requeueTime is how long the calls of a departed member take to reach their new receivers, which includes the wait for a sweep.
-	requeueTime = 1500 * time.Millisecond
+	// requeueTime is how long the calls of a departed member may take to reach their new receivers, which includes the wait for a sweep.
+	requeueTime = 5 * time.Second
 	// idleFor is how long a lane outlasts its last call.
 	idleFor = time.Second
 )
@@ -41,6 +41,7 @@ type Lane struct {
 	busy     map[string]int    // the number of turns that are not known to have started, by receiver
 	resting  map[string]rest   // by receiver
 	running  map[string]bool   // see Survey; only the calls that other lanes have invited
+	ended    []string          // those that have been interrupted since the last survey, which the next may still list
 	skipped  map[string]*entry // those of them that have been taken from the queue
 	releases []*entry          // to be released
 
@@ -216,9 +217,14 @@ func (l *Lane) Found(now time.Time, r Read, calls []Call) {
 }
 
 // Queued reports that calls have joined the queue, the first of them with the given time.
-func (l *Lane) Queued(at time.Time) { l.queue.expect(at) }
+func (l *Lane) Queued(at time.Time) {
+	l.queue.expect(at)
+	if isRequeued := at.Before(l.room.lost); isRequeued {
+		l.room.withheld = max(l.room.withheld-1, 0)
+	}
+}
 
-// Saw reports a stored ledger, with its LastStart by the lane's own clock.
+// Saw reports a stored ledger, with its LastStart and Lost by the lane's own clock.
 func (l *Lane) Saw(ledger Ledger) { l.room.saw(ledger) }
 
 // Moved reports when the members have last changed.
@@ -226,14 +232,6 @@ func (l *Lane) Moved(at time.Time) { l.moved = at }
 
 // Wrote reports how long the last write of the ledger has taken.
 func (l *Lane) Wrote(took time.Duration) { l.writeTook = took }
-
-// Freed reports that a departed member has lost n places at the given time. Those of its calls that had started without joining the queue
-// are about to join its front, so the lane leaves them time for that.
-func (l *Lane) Freed(at time.Time, n int) {
-	if until := at.Add(requeueTime); n > 0 && until.After(l.room.withheldUntil) {
-		l.room.withheld, l.room.withheldUntil, l.room.lapseAt = n, until, time.Time{}
-	}
-}
 
 // Heard reports an update, which may not be stored yet.
 func (l *Lane) Heard(u Update) { l.room.heard(u.Member, u.Holding) }
@@ -263,6 +261,10 @@ func (l *Lane) Awaits() {
 // Surveyed reports what the members are running. The lane takes ownership of s.
 func (l *Lane) Surveyed(now time.Time, s Survey) {
 	l.running, l.room.legacy, l.room.lapseAt, l.room.unclaimed = s.Running, s.Legacy, now, 0
+	for _, id := range l.ended {
+		delete(l.running, id)
+	}
+	l.ended = nil
 	for id, unclaimed := range l.running {
 		if l.turns[id] != nil {
 			delete(l.running, id)
@@ -279,7 +281,10 @@ func (l *Lane) Surveyed(now time.Time, s Survey) {
 
 // Interrupted reports that an attempt at a call has ended, and that the call may still be queued.
 func (l *Lane) Interrupted(id string) {
-	delete(l.running, id)
+	if _, ran := l.running[id]; ran {
+		l.ended = append(l.ended, id)
+		delete(l.running, id)
+	}
 	if e := l.skipped[id]; e != nil {
 		delete(l.skipped, id)
 		l.queue.putFirst(e)

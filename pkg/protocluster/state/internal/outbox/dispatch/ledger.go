@@ -22,6 +22,14 @@ type Ledger struct {
 	LastStart time.Time `json:"lastStart,omitzero"`
 	Refund    Refund    `json:"refund,omitzero"`
 	Clock     time.Time `json:"clock,omitzero"` // when it was written
+
+	Lost Loss `json:"lost,omitzero"` // the last one
+}
+
+// A Loss is the departure of members with calls that had started without joining the queue.
+type Loss struct {
+	Calls int       `json:"calls"`
+	At    time.Time `json:"at"`
 }
 
 // A Holding is what one member holds.
@@ -30,6 +38,8 @@ type Holding struct {
 	Serial uint64 `json:"serial"` // of the update that this results from
 	Limit  Limit  `json:"limit"`  // the member's own, which may differ during a deploy
 	Places Share  `json:"places,omitempty"`
+	// Unqueued is the number of those places whose calls have started without joining the queue. It affects only the order.
+	Unqueued int `json:"unqueued,omitempty"`
 }
 
 // A Share is a number of places for each result of [Limit.CountAs]. It has no zeros. One that is part of a Holding is never modified.
@@ -115,6 +125,9 @@ func (l *Ledger) decide(u Update, now time.Time) (grants []Grant, granted int) {
 		used, granted, l.LastStart = used+1, granted+1, start
 		byKey.add(c.Key, 1)
 		own.add(c.Key, 1)
+		if !c.Invited {
+			u.Unqueued++
+		}
 		grants = append(grants, Grant{OK: true, Wait: max(start.Sub(now), 0)})
 	}
 	u.Places = own
@@ -151,19 +164,20 @@ func (l *Ledger) usage() (used int, byKey Share) {
 	return used, byKey
 }
 
-// FreeDeparted deletes the members that a view with the given epoch lacks. It returns the number of their places, and whether there were
-// any such members. It spares one that has reported from a later view, which may only just have joined.
-func (l *Ledger) FreeDeparted(epoch uint64, inView func(member string) bool) (freed int, changed bool) {
+// FreeDeparted deletes the members that a view with the given epoch lacks. It reports whether there were any.
+// It spares one that has reported from a later view, which may only just have joined.
+func (l *Ledger) FreeDeparted(epoch uint64, inView func(member string) bool) (changed bool) {
+	unqueued := 0
 	for member, h := range l.Members {
 		if h.Epoch < epoch && !inView(member) {
 			delete(l.Members, member)
-			for _, n := range h.Places {
-				freed += n
-			}
-			changed = true
+			unqueued, changed = unqueued+h.Unqueued, true
 		}
 	}
-	return freed, changed
+	if unqueued > 0 {
+		l.Lost = Loss{unqueued, l.Clock}
+	}
+	return changed
 }
 
 // A Clock is the time that one member uses for a ledger. If the ledger was written by a clock that is ahead, it moves forward by the
@@ -173,7 +187,7 @@ type Clock struct{ Ahead time.Duration }
 // Stamp returns the time for a change of l, given the member's own, and records it in l.
 func (c *Clock) Stamp(l *Ledger, local time.Time) time.Time {
 	if ahead := l.Clock.Sub(local); ahead > maxSkew {
-		l.LastStart, l.Refund, c.Ahead = time.Time{}, Refund{}, 0
+		l.LastStart, l.Refund, l.Lost, c.Ahead = time.Time{}, Refund{}, Loss{}, 0
 	} else {
 		c.Ahead = max(c.Ahead, ahead)
 	}

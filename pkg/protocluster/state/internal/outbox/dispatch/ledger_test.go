@@ -58,9 +58,9 @@ func TestLedger_TakesBackAStartThatItsMemberNeverLearnedOf(t *testing.T) {
 }
 
 func TestLedger_Format(t *testing.T) {
-	const stored = `{"members":{"m1":{"epoch":7,"serial":9,"limit":{"inProgress":4,"perSecond":0.5,"perGroup":2},"places":{"acme":2}}},` +
-		`"waiting":true,"lastStart":"2026-01-02T03:04:05Z","refund":{"member":"m1","serial":9,"before":"2026-01-02T03:04:03Z"},` +
-		`"clock":"2026-01-02T03:04:06Z"}`
+	const stored = `{"members":{"m1":{"epoch":7,"serial":9,"limit":{"inProgress":4,"perSecond":0.5,"perGroup":2},"places":{"acme":2},` +
+		`"unqueued":1}},"waiting":true,"lastStart":"2026-01-02T03:04:05Z","refund":{"member":"m1","serial":9,"before":"2026-01-02T03:04:03Z"},` +
+		`"clock":"2026-01-02T03:04:06Z","lost":{"calls":3,"at":"2026-01-02T03:04:00Z"}}`
 	var ledger dispatch.Ledger
 	require.NoError(t, json.Unmarshal([]byte(stored), &ledger))
 	again, err := json.Marshal(ledger)

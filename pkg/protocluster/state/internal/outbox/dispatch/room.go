@@ -21,8 +21,9 @@ type room struct {
 	legacy    bool // see Survey; such a member never says that a call has started, so no invitation lapses
 	unclaimed int  // the attempts of such members that other lanes have invited
 
-	withheld      int // the places of a departed member, which are not offered yet
-	withheldUntil time.Time
+	// The calls of a Loss are about to join the front of the queue, so the lane withholds a place for each until it has.
+	lost     time.Time
+	withheld int
 
 	paced   time.Time     // when the next invitation is due at a fast rate
 	latest  *turn         // the invitation that has last moved paced
@@ -37,6 +38,9 @@ func (r *room) saw(l Ledger) {
 		if heard := r.ledger.Members[member]; heard.Serial > h.Serial {
 			l.Members[member] = heard
 		}
+	}
+	if l.Lost.Calls > 0 && !l.Lost.At.Equal(r.lost) {
+		r.withheld, r.lost, r.lapseAt = l.Lost.Calls, l.Lost.At, time.Time{}
 	}
 	r.ledger, r.known = l, true
 	r.count()
@@ -149,8 +153,9 @@ func (r *room) lapse(now time.Time) time.Time {
 	if now.Before(r.lapseAt) {
 		return r.lapseAt
 	}
-	if r.lapseAt = now.Add(time.Hour); now.Before(r.withheldUntil) {
-		r.lapseAt = r.withheldUntil
+	r.lapseAt = now.Add(time.Hour)
+	if until := r.lost.Add(requeueTime); now.Before(until) {
+		r.lapseAt = until
 	} else {
 		r.withheld = 0
 	}
