@@ -25,7 +25,7 @@ const (
 	// maxBusy limits the receivers that have neither started nor answered. So many mean an overload, which more would worsen.
 	maxBusy = 2000
 	// requeueTime is how long the calls of a departed member may take to reach their new receivers, which includes the wait for a sweep.
-	requeueTime = 5 * time.Second
+	requeueTime = 2 * time.Second
 	// idleFor is how long a lane outlasts its last call.
 	idleFor = time.Second
 )
