@@ -271,6 +271,37 @@ func TestWithLimit_HoldsForCallsThatAreUnstashed(t *testing.T) {
 		state.Edition2026.Durable(j.store, state.Type[savings]{}), limit(2, 0)))
 }
 
+// Receivers that stop being busy at the same moment claim starts that lie ahead.
+func TestPause_StopsACallThatWaitsForItsStart(t *testing.T) {
+	var release chan struct{}
+	j := &jobs{work: taking(time.Second), place: func(ctx grain.Context, charge *bankpb.ChargeRequest) error {
+		if charge.GetCard() == "block" {
+			<-release
+			return nil
+		}
+		return bankpb.OrderGrainSelf(ctx).PostCharge(ctx, charge)
+	}}
+	j.run(t, 1, func() {
+		release = make(chan struct{}) // in the bubble
+		j.pause("", time.Now())
+		j.orderEach(3)
+		testkit.Advance(2 * time.Second)
+		for i := range 3 {
+			go j.order(strconv.Itoa(i), "block")
+		}
+		j.pause("", time.Time{})
+		testkit.Advance(3 * time.Second)
+		close(release)
+		testkit.Advance(100 * time.Millisecond)
+		require.Len(j, j.made(), 1)
+		j.pause("", time.Now())
+		assert.Len(j, j.made(), 1)
+		j.pause("", time.Time{})
+		testkit.Advance(10 * time.Second)
+		assert.Len(j, j.made(), 3)
+	}, limit(0, 1))
+}
+
 // The call's row stays queued until the grain saves.
 func TestPause_AManualKindHandlesACallOnce(t *testing.T) {
 	j := &jobs{store: memory.New(), place: func(ctx grain.Context, charge *bankpb.ChargeRequest) error {

@@ -64,6 +64,11 @@ func (in *Inbox) claim(ctx actor.Context, p *Attempt) bool {
 		place.free()
 		return false
 	}
+	if paused, err := in.Paused(in.home, p.Method); paused || err != nil { // the claim and its start may have taken a second
+		place.free()
+		p.answer.NoRoom = true
+		return false
+	}
 	p.place, p.answer.Stays = place, true
 	in.places++
 	in.watch(p)
