@@ -153,12 +153,18 @@ func (w *wallets) settle(ctx context.Context) error {
 	return errors.Join(err, timeout)
 }
 
-// credited waits for the receiver's handler, and then reads the balance. The reply is held until
-// the credit has been committed.
 func (w *wallets) credited(ctx context.Context, to string) (time.Time, error) {
-	err := w.pending.wait(ctx)
+	return grainCredited(ctx, w.pending, to, w.balance)
+}
+
+// grainCredited waits for the receiver's handler, and then reads the balance. The reply is held until
+// the credit has been committed.
+func grainCredited(
+	ctx context.Context, pending *backlog, to string, balance func(context.Context, string) (int64, error),
+) (time.Time, error) {
+	err := pending.wait(ctx)
 	if err == nil {
-		_, err = w.balance(ctx, to)
+		_, err = balance(ctx, to)
 	}
 	return time.Now(), err
 }

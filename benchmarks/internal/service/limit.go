@@ -91,11 +91,7 @@ func (l *limitedWallets) pay(ctx context.Context, from, to string) error {
 }
 
 func (l *limitedWallets) credited(ctx context.Context, to string) (time.Time, error) {
-	err := l.pending.wait(ctx)
-	if err == nil {
-		_, err = l.balance(ctx, to)
-	}
-	return time.Now(), err
+	return grainCredited(ctx, l.pending, to, l.balance)
 }
 
 func (l *limitedWallets) balance(ctx context.Context, account string) (int64, error) {
