@@ -16,7 +16,7 @@ import (
 const (
 	// maxGroups is the number of groups that a census names for each method.
 	maxGroups = 5
-	// minInSample is the number of calls that a group must have in a sample. Among many small groups, some have a few by chance.
+	// minInSample is the number of calls that a group must have in a sample. Smaller counts are mostly sampling noise.
 	minInSample = 20
 )
 

@@ -184,7 +184,7 @@ func (l *Lane) beginTurn(now time.Time, g *group) *turn {
 	return t
 }
 
-// patience returns the time within which a receiver that isn't busy takes its turn.
+// patience returns how long an idle receiver may take to answer an invitation by starting the call.
 func (l *Lane) patience() time.Duration { return minPatience + 4*(l.readTook+l.writeTook) }
 
 // keepRoom decides how long the others wait for t.
