@@ -130,31 +130,27 @@ groups:
           summary: "{{ $labels.instance }} in {{ $labels.job }} is rejecting messages because of overload."
           description: Find the busiest identities with "member admin hot".
 
-      - alert: ProtoclusterRemindersLate
-        expr: max by (job, kind) (protocluster_kind_reminder_lag_seconds) > 60
+      # The range covers the moment when another member takes over the counting.
+      - alert: ProtoclusterWorkStuck
+        expr: max by (job, kind, work) (max_over_time(protocluster_work_lag_seconds[1m])) > 60
         for: 5m
         labels: {severity: warning}
         annotations:
-          summary: Reminders of {{ $labels.kind }} in {{ $labels.job }} are up to {{ $value | humanizeDuration }} late.
-          description: List them with "member admin schedules", and check the log for failed deliveries.
+          summary: Work of {{ $labels.kind }} in {{ $labels.job }} ({{ $labels.work }}) has been waiting for up to {{ $value | humanizeDuration }}.
+          description: >-
+            It fails, hangs, cannot start or keep up, or has no host. "member admin work" shows calls, projections and indexes,
+            "member admin schedules" shows reminders, and "member admin failures" shows the errors.
 
-      - alert: ProtoclusterOutboxLate
-        expr: max by (job, kind) (protocluster_kind_outbox_age_seconds) > 60
-        for: 5m
-        labels: {severity: warning}
-        annotations:
-          summary: Posted calls to {{ $labels.kind }} in {{ $labels.job }} are up to {{ $value | humanizeDuration }} late.
-          description: A call hangs, its receiver is failing or overloaded, or no member hosts its kind. See "member admin work".
-
-      # With a custom store, the metric is set only after an attempt, so the range must exceed the retry policy's longest delay.
+      # Only a custom or wrapped store needs this rule. Its failing calls cannot be counted, and are seen only at each attempt,
+      # so the range must exceed the retry policy's longest delay.
       - alert: ProtoclusterOutboxFailing
-        expr: max by (job, kind) (max_over_time(protocluster_kind_outbox_failing_seconds[30m])) > 900
+        expr: >-
+          max by (job, kind) (max_over_time(protocluster_kind_outbox_failing_seconds[30m])) > 900
+            unless on (job, kind) max_over_time(protocluster_calls{status="failing"}[35m]) > 0
         labels: {severity: warning}
         annotations:
           summary: Posted calls to {{ $labels.kind }} in {{ $labels.job }} have been failing for up to {{ $value | humanizeDuration }}.
-          description: >-
-            They are still being retried. "member admin work" shows the method and its error. After a fix, run
-            "member admin retry -all -waiting -to {{ $labels.kind }} -method METHOD".
+          description: They are still being retried. "member admin failures" shows the error.
 
       - alert: ProtoclusterOutboxParked
         expr: max by (job, kind, method) (max_over_time(protocluster_calls{status="parked"}[1m])) > 0
@@ -162,16 +158,6 @@ groups:
         annotations:
           summary: Posted calls to {{ $labels.kind }}{{ with $labels.method }}.{{ . }}{{ end }} in {{ $labels.job }} are parked.
           description: List them with "member admin parked", fix the cause, and then retry or drop them.
-
-      # Raise the threshold if a limited method's calls can take much longer than they usually do.
-      - alert: ProtoclusterQueueStalled
-        expr: max by (job, kind, method) (max_over_time(protocluster_queue_stalled_seconds[1m])) > 300
-        labels: {severity: warning}
-        annotations:
-          summary: The queue of {{ $labels.kind }}{{ with $labels.method }}.{{ . }}{{ end }} in {{ $labels.job }} has not moved for {{ $value | humanizeDuration }}.
-          description: >-
-            Calls that hang may be using up its limit, or its receivers are stuck. "member admin work" shows the call that
-            has been running the longest, and "member admin drop ID" cancels it.
 
       - alert: ProtoclusterQueueLong
         expr: max by (job, kind, method) (max_over_time(protocluster_queue_remaining_seconds[1m])) > 3600

@@ -76,8 +76,8 @@ tests:
       - {series: 'protocluster_state_save_duration_seconds_bucket{job="bank", instance="m1", le="+Inf"}', values: 0+1001x80}
       - {series: 'protocluster_queue_wait_seconds{job="bank", instance="m1"}', values: 0x20 3x4 0x60}
       - {series: 'protocluster_messages_shed_total{job="bank", instance="m1"}', values: 0x20 500x60}
-      - {series: 'protocluster_kind_reminder_lag_seconds{job="bank", instance="m1", kind="order"}', values: 0x20 90x4 0x60}
-      - {series: 'protocluster_kind_outbox_age_seconds{job="bank", instance="m1", kind="order"}', values: 0x20 90x4 0x60}
+      - {series: 'protocluster_work_lag_seconds{job="bank", instance="m1", kind="order", work="reminders"}', values: 0x20 90x4 0x60}
+      - {series: 'protocluster_work_lag_seconds{job="bank", instance="m1", kind="order", work="calls"}', values: 0x20 90x4 0x60}
       - {series: 'protocluster_kind_outbox_failing_seconds{job="bank", instance="m1", kind="order"}', values: 0x20 240x2 0x60}
       - {series: 'protocluster_calls{job="bank", instance="m1", kind="order", method="Charge", status="parked"}', values: 0x80}
     promql_expr_test:
@@ -95,8 +95,8 @@ tests:
       - {series: 'protocluster_state_save_duration_seconds_bucket{job="bank", instance="m1", le="+Inf"}', values: 0+100x80}
       - {series: 'protocluster_queue_wait_seconds{job="bank", instance="m1"}', values: 3x80}
       - {series: 'protocluster_messages_shed_total{job="bank", instance="m1"}', values: 0+10x80}
-      - {series: 'protocluster_kind_reminder_lag_seconds{job="bank", instance="m1", kind="order"}', values: 90x80}
-      - {series: 'protocluster_kind_outbox_age_seconds{job="bank", instance="m1", kind="order"}', values: 90x80}
+      - {series: 'protocluster_work_lag_seconds{job="bank", instance="m1", kind="order", work="reminders"}', values: 90x80}
+      - {series: 'protocluster_work_lag_seconds{job="bank", instance="m1", kind="order", work="calls"}', values: 90x80}
       - {series: 'protocluster_kind_outbox_failing_seconds{job="bank", instance="m1", kind="order"}', values: 1200x2 0x78}
       - {series: 'protocluster_calls{job="bank", instance="m1", kind="order", method="Charge", status="parked"}', values: 1x80}
     promql_expr_test:
@@ -108,8 +108,7 @@ tests:
           - {labels: '{alertname="ProtoclusterSavesSlow"}', value: 1}
           - {labels: '{alertname="ProtoclusterQueueWaitHigh"}', value: 1}
           - {labels: '{alertname="ProtoclusterOverloaded"}', value: 1}
-          - {labels: '{alertname="ProtoclusterRemindersLate"}', value: 1}
-          - {labels: '{alertname="ProtoclusterOutboxLate"}', value: 1}
+          - {labels: '{alertname="ProtoclusterWorkStuck"}', value: 2}
           - {labels: '{alertname="ProtoclusterOutboxFailing"}', value: 1}
           - {labels: '{alertname="ProtoclusterOutboxParked"}', value: 1}
 
@@ -136,8 +135,8 @@ tests:
     input_series:
       - {series: 'protocluster_kind_outbox_failing_seconds{job="bank", instance="m1", kind="webhook"}', values: 86400x80}
       - {series: 'protocluster_kind_outbox_failing_seconds{job="bank", instance="m1", kind="order"}', values: 0+15x80}
-      - {series: 'protocluster_queue_stalled_seconds{job="bank", instance="m1", kind="order", method="Charge"}', values: 0+15x80}
-      - {series: 'protocluster_queue_stalled_seconds{job="bank", instance="m1", kind="mailer", method="Send"}', values: 0x80}
+      - {series: 'protocluster_work_lag_seconds{job="bank", instance="m1", kind="order", work="calls"}', values: 0+15x80}
+      - {series: 'protocluster_work_lag_seconds{job="bank", instance="m1", kind="mailer", work="calls"}', values: 0x80}
       - {series: 'protocluster_queue_remaining_seconds{job="bank", instance="m1", kind="mailer", method="Send"}', values: 39600x80}
     promql_expr_test:
       - expr: count by (alertname, kind) (ALERTS{alertstate="firing"})
@@ -145,5 +144,5 @@ tests:
         exp_samples:
           - {labels: '{alertname="ProtoclusterOutboxFailing", kind="webhook"}', value: 1}
           - {labels: '{alertname="ProtoclusterOutboxFailing", kind="order"}', value: 1}
-          - {labels: '{alertname="ProtoclusterQueueStalled", kind="order"}', value: 1}
+          - {labels: '{alertname="ProtoclusterWorkStuck", kind="order"}', value: 1}
           - {labels: '{alertname="ProtoclusterQueueLong", kind="mailer"}', value: 1}

@@ -97,7 +97,7 @@ func (c *collector) Collect(to chan<- prometheus.Metric) {
 	for kind, stats := range now.kinds {
 		to <- histogram(c.kinds, stats.Latency, kind)
 	}
-	c.work.collect(to, now.measured.Work())
+	c.work.collect(to, now.measured)
 	for _, p := range now.measured.Pauses() {
 		to <- prometheus.MustNewConstMetric(c.paused, prometheus.GaugeValue, max(time.Since(p.Since), 0).Seconds(), p.Kind, p.Method)
 	}

@@ -7,8 +7,9 @@ import (
 	"github.com/protocluster/workshop/pkg/protocluster/internal/inspect"
 )
 
-// workMetrics exports the census of posted and scheduled calls. One member takes it for each database.
-type workMetrics struct{ calls, oldest, remaining, stalled *prometheus.Desc }
+// workMetrics exports the census of posted and scheduled calls. One member takes it for each database. It also exports
+// the lag of all background work.
+type workMetrics struct{ calls, oldest, remaining, stalled, lag *prometheus.Desc }
 
 func newWorkMetrics() workMetrics {
 	return workMetrics{
@@ -20,16 +21,22 @@ func newWorkMetrics() workMetrics {
 			"kind", "method"),
 		stalled: describe("queue_stalled_seconds", "For how much longer than usual none of a method's queued calls has started.",
 			"kind", "method"),
+		lag: describe("work_lag_seconds", "How long a kind's oldest overdue work has been waiting. The work is calls, reminders, "+
+			"projection or index. Aggregate with max.", "kind", "work"),
 	}
 }
 
 func (m workMetrics) describe(to chan<- *prometheus.Desc) {
-	for _, desc := range []*prometheus.Desc{m.calls, m.oldest, m.remaining, m.stalled} {
+	for _, desc := range []*prometheus.Desc{m.calls, m.oldest, m.remaining, m.stalled, m.lag} {
 		to <- desc
 	}
 }
 
-func (m workMetrics) collect(to chan<- prometheus.Metric, work []inspect.MethodWork) {
+func (m workMetrics) collect(to chan<- prometheus.Metric, measured *inspect.Node) {
+	for b, lag := range measured.Lags() {
+		to <- prometheus.MustNewConstMetric(m.lag, prometheus.GaugeValue, lag.Seconds(), b.Kind, b.Work)
+	}
+	work := measured.Work()
 	for i := range work {
 		w := &work[i]
 		gauge := func(desc *prometheus.Desc, value float64, status ...string) {

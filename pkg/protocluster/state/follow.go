@@ -54,13 +54,13 @@ func handleEvent[E any](c *codec.Codec, e Event, handle func(e Event, event *E) 
 //
 // Delivery is at least once: after a crash, up to a second's worth of events is repeated. If
 // handle fails or panics, the event is retried with backoff, and later events wait. handle must
-// return when its context is done.
+// return when its context is done. That context has no deadline, so set one.
 //
 // The options configure the kind. Unless it is strict (see [cluster.Strict]), two members may
 // run it briefly while they disagree on the membership.
 func Projection[E any](name string, store Store, kind string, t Type[E], handle func(ctx context.Context, e Event, event *E) error,
 	opts ...cluster.KindOption) cluster.Kind {
-	name = "projection-" + name
+	name = journal.ProjectionPrefix + name
 	c, err := t.codec()
 	if handle == nil {
 		err = errors.Join(err, errors.New("the handler is nil"))
@@ -68,19 +68,17 @@ func Projection[E any](name string, store Store, kind string, t Type[E], handle 
 	apply := func(ctx context.Context, e Event) error {
 		return handleEvent(c, e, func(e Event, event *E) error { return handle(ctx, e, event) })
 	}
-	saved := func(ctx context.Context) *uint64 { return &Of[checkpoint](ctx).Position }
+	saved := func(ctx context.Context) *uint64 { return &Of[journal.Checkpoint](ctx).Position }
 	props := actor.PropsFromProducer(func() actor.Actor { return journal.NewProjection(store, kind, apply, saved) })
 	k := cluster.NewKind(name, props, append([]cluster.KindOption{
-		Keep(store, Type[checkpoint]{}),
+		Keep(store, Type[journal.Checkpoint]{}),
 		cluster.WithBackground(func(ctx context.Context, c *cluster.Cluster) {
 			reminder.KeepActive(ctx, c, name, func(context.Context) []int { return []int{0} })
 		}),
+		cluster.WithBackground(func(ctx context.Context, _ *cluster.Cluster) { journal.Register(ctx, store, name, kind) }),
 	}, opts...)...)
 	if err != nil {
 		k.Refuse(fmt.Errorf("state: kind %q: %w", name, err))
 	}
 	return k
 }
-
-// checkpoint is the stored state of a projection.
-type checkpoint struct{ Position uint64 }

@@ -2,6 +2,7 @@ package grain
 
 import (
 	"context"
+	"fmt"
 	"time"
 
 	"google.golang.org/protobuf/proto"
@@ -54,6 +55,7 @@ func Await[V any, R proto.Message](
 			return none, err
 		}
 	}
+	then = traced(ctx, call, then)
 	actor.Reenter(ctx.Context, workOf(call, work), func(value V, err error) {
 		reply, err := then(value, err)
 		if err != nil {
@@ -64,6 +66,34 @@ func Await[V any, R proto.Message](
 	})
 	allowInterrupt(ctx, call.Class)
 	return none, ErrLater
+}
+
+// traced returns a continuation that also ends the handler's span, if it has one. A continuation may never run, so the span
+// also ends when the call is abandoned or its context is done.
+func traced[V any, R proto.Message](ctx Context, call grains.Awaiting, then func(V, error) (R, error)) func(V, error) (R, error) {
+	tracer, ok := ctx.Value(grains.TracerKey{}).(grains.Tracer)
+	if !ok {
+		return then
+	}
+	end := tracer.TraceAwait()
+	var stops []func() bool
+	for _, signal := range []context.Context{ctx, call.Abandoned} {
+		if signal != nil {
+			stops = append(stops, context.AfterFunc(signal, func() { end(fmt.Errorf("%w: %w", grains.ErrInterrupted, signal.Err())) }))
+		}
+	}
+	return func(value V, err error) (R, error) {
+		for _, stop := range stops {
+			stop()
+		}
+		result := error(&actor.PanicError{Value: "the continuation panicked"})
+		defer func() { end(result) }()
+		reply, err := then(value, err)
+		if result = err; err == ErrLater { //nolint:errorlint // as in respond
+			result = nil
+		}
+		return reply, err
+	}
 }
 
 // workOf returns the work to run for call. If that can run again, its context is also canceled once

@@ -22,7 +22,7 @@
 //	server.address, server.port   the member (handler spans only)
 //	error.type                    for a call: not_delivered, unknown_outcome, or
 //	                              reply_error if the actor responded with an error;
-//	                              for a handler: the type of its error
+//	                              for a handler: the type of its error, or interrupted
 //	protocluster.identity         the identity, without its kind
 //	protocluster.tries            the number of attempts, if more than one
 //
@@ -30,7 +30,8 @@
 // they failed. Identities and errors are exported with the spans. If they are sensitive,
 // remove them in the collector.
 //
-// A handler's span ends when the handler returns, even if it responds later. Lifecycle
+// A handler's span includes the work and the continuation of grain.Await, and has their error.
+// Otherwise it ends when the handler returns, even if that responds later. Lifecycle
 // messages and the items of a stream have no spans.
 //
 // # Posted calls

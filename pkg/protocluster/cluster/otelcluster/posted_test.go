@@ -234,3 +234,47 @@ func TestPost_StoresOnlyTheTraceParent(t *testing.T) {
 		})
 	}
 }
+
+func TestAwait_IsPartOfTheSpan(t *testing.T) {
+	// await takes three seconds, and then calls then.
+	await := func(ctx grain.Context, then func() error) error {
+		_, err := grain.Await(ctx, func(ctx context.Context) (int, error) {
+			select {
+			case <-time.After(3 * time.Second):
+			case <-ctx.Done():
+			}
+			return 0, ctx.Err()
+		}, func(_ int, err error) (*emptypb.Empty, error) {
+			if err != nil {
+				return nil, err
+			}
+			return nil, then()
+		})
+		return err
+	}
+	succeed := func() error { return nil }
+	s := &shop{charge: func(ctx grain.Context, attempt int) error {
+		switch attempt {
+		case 1:
+			return await(ctx, func() error { return errors.New("declined") })
+		case 2:
+			return await(ctx, func() error { panic("out of order") })
+		case 3:
+			return await(ctx, func() error { return await(ctx, succeed) })
+		}
+		time.AfterFunc(time.Second, func() { ctx.System().Stop(ctx.Self()) })
+		return await(ctx, succeed)
+	}}
+	spans := newCollector()
+	s.run(t, spans.traced(), func(t *testing.T, place func(context.Context)) {
+		place(t.Context())
+		testkit.Advance(time.Minute)
+		place(t.Context())
+		testkit.Advance(1500 * time.Millisecond)
+		var got []string
+		for _, s := range spans.ofKind(trace.SpanKindConsumer) {
+			got = append(got, fmt.Sprint(s.EndTime.Sub(s.StartTime).Round(time.Second), " ", value(s, "error.type")))
+		}
+		assert.Equal(t, []string{"3s *errors.errorString", "3s *actor.PanicError", "6s ", "1s interrupted"}, got)
+	})
+}

@@ -7,6 +7,8 @@ import (
 	"net"
 	"strconv"
 	"strings"
+	"sync"
+	"sync/atomic"
 
 	"go.opentelemetry.io/otel"
 	"go.opentelemetry.io/otel/attribute"
@@ -103,21 +105,52 @@ func (t *tracing) outgoing(next cluster.CallFunc) cluster.CallFunc {
 // incoming is the filter that traces a handler.
 func (t *tracing) incoming(next cluster.CallFunc) cluster.CallFunc {
 	return func(ctx context.Context, call *cluster.Call) (reply any, err error) {
-		ctx, span := t.startHandler(context.WithValue(ctx, grains.TracerKey{}, t), call)
-		defer span.End() // deferred directly so that it can record a panic
+		ctx, span := t.startHandler(ctx, call)
+		h := &handling{tracing: t, span: span}
+		h.steps.Store(1)
 		returned := false
 		defer func() {
-			if !returned {
-				fail(span, semconv.ErrorType(&actor.PanicError{}), "the handler panicked")
+			if returned {
+				return
+			}
+			fail(span, semconv.ErrorType(&actor.PanicError{}), "the handler panicked")
+			defer span.End() // deferred directly so that it can record the panic
+			if v := recover(); v != nil {
+				panic(v)
 			}
 		}()
-		reply, err = next(ctx, call)
+		reply, err = next(context.WithValue(ctx, grains.TracerKey{}, h), call)
 		returned = true
-		if err != nil {
-			fail(span, semconv.ErrorType(err), err.Error())
-		}
+		h.endStep(err)
 		return reply, err
 	}
+}
+
+// A handling is the grains.Tracer of one handler. Its span ends once all of its steps have ended, or one has failed.
+type handling struct {
+	*tracing
+
+	span  trace.Span
+	steps atomic.Int32 // that have not ended: the handler, and each grain.Await
+}
+
+// TraceAwait implements grains.Tracer.
+func (h *handling) TraceAwait() (end func(error)) {
+	h.steps.Add(1)
+	var once sync.Once
+	return func(err error) { once.Do(func() { h.endStep(err) }) }
+}
+
+func (h *handling) endStep(err error) {
+	switch {
+	case errors.Is(err, grains.ErrInterrupted):
+		fail(h.span, semconv.ErrorTypeKey.String("interrupted"), err.Error())
+	case err != nil:
+		fail(h.span, semconv.ErrorType(err), err.Error())
+	case h.steps.Add(-1) > 0:
+		return
+	}
+	h.span.End()
 }
 
 func (t *tracing) startHandler(ctx context.Context, call *cluster.Call) (context.Context, trace.Span) {

@@ -2,7 +2,10 @@
 //
 // Its cost doesn't depend on the backlog. It reads up to a page of each kind's calls, which is usually all of them. If a kind
 // has more, it estimates their numbers from a sample, and reads the ends of the indexes for the calls that are rare but matter:
-// the parked ones, those that wake next, and the first of each queue. The members report the calls that are running.
+// the parked ones, the failing ones, those that wake next, and the first of each queue. The members report the calls that are running.
+//
+// It also measures the projections and indexes (derived.go), and notices when the work of a kind without a host stands still
+// (unhosted.go).
 package census
 
 import (
@@ -21,6 +24,9 @@ import (
 
 // page is the number of calls that each read returns at most.
 const page = 1000
+
+// oldestFailing is the number of a large kind's failing calls that are read.
+const oldestFailing = 100
 
 type key struct{ kind, method string }
 
@@ -69,7 +75,7 @@ func Take(ctx context.Context, node *cluster.Cluster, db inspect.Browser) ([]ins
 	pauses, err := db.Pauses(ctx)
 	var all []inspect.MethodWork
 	for k, w := range c.work {
-		w.Estimated, w.Paused = c.large[k.kind], pauses.Include(k.kind, k.method)
+		w.Estimated, w.Paused, w.Hosted = c.large[k.kind], pauses.Include(k.kind, k.method), IsHosted(node, k.kind)
 		w.BehindFailures = min(c.behindFailures(k), w.ByStatus[delivery.Behind].Count)
 		reports[k.kind].forecast(w)
 		w.Groups = reports[k.kind].largestGroups(ctx, node, w, c.waiters[k])
@@ -123,7 +129,9 @@ func (c *count) add(e *inspect.Entry) {
 	var age time.Duration
 	switch status {
 	case delivery.Queued:
-		age = c.now.Sub(e.Call.Row().Queued)
+		if age = c.now.Sub(e.Call.Row().Queued); age >= w.ByStatus[status].Oldest {
+			w.FirstQueued = e.Call.Row().Queued
+		}
 	case delivery.Failing:
 		age = failingFor
 	default:
@@ -175,6 +183,9 @@ func (c *count) readLarge(ctx context.Context, db inspect.Browser) error {
 		}
 	}
 	for _, kind := range slices.Sorted(maps.Keys(c.large)) {
+		if _, err := c.read(ctx, db, inspect.Query{Failing: kind, Limit: oldestFailing}); err != nil {
+			return err
+		}
 		if err := c.readQueues(ctx, db, kind); err != nil {
 			return err
 		}

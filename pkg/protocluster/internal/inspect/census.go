@@ -15,6 +15,7 @@ type MethodWork struct {
 	ByStatus  [delivery.Parked + 1]Tally
 	Estimated bool // the kind has too many calls to read them all
 	Paused    bool
+	Hosted    bool
 
 	BehindFailures int // those of the calls with the status Behind that follow one that has failed
 
@@ -23,8 +24,10 @@ type MethodWork struct {
 	Longest    string        // the ID of the call that has been running the longest
 	Receiver   string        // the identity that it is addressed to
 
-	Remaining time.Duration // until the calls that wait for the limit are done; zero if there are none, or it is unknown
-	Stalled   time.Duration // for how much longer than usual no queued call has started
+	FirstQueued time.Time     // when the first call of the queue joined it
+	Takes       time.Duration // how long a call usually runs; zero if it is unknown
+	Remaining   time.Duration // until the calls that wait for the limit are done; zero if there are none, or it is unknown
+	Stalled     time.Duration // for how much longer than usual no queued call has started
 
 	Groups []Group // those with the most waiting calls, largest first
 }

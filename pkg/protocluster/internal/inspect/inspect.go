@@ -59,6 +59,8 @@ type Node struct {
 	databases map[string]Database
 	pauses    map[string]Pauses       // by database
 	work      map[string][]MethodWork // likewise
+	derived   map[string]Derived      // likewise
+	indexes   map[indexName]indexState
 }
 
 // Scheduler is the key of a value in a kind's Props. The value is true if the kind delivers the

@@ -29,6 +29,11 @@ type Browser interface {
 
 	// Stored returns the state of id, and its most recent events, oldest first.
 	Stored(ctx context.Context, id Identity, events int) (Stored, error)
+	// Projections describes the registered projections, except for their field Hosted. If the store cannot list them, it looks
+	// among the given kinds.
+	Projections(ctx context.Context, kinds []string) ([]Projection, error)
+	// Unregister stops Projections from listing kind, until a member that hosts it starts. It reports whether kind was listed.
+	Unregister(ctx context.Context, kind string) (bool, error)
 	// Identities returns up to limit stored identities of a kind that begin with prefix and follow after.
 	// If it gives up among identities without data, reached is the last one that it has examined.
 	Identities(ctx context.Context, kind, prefix, after string, limit int) (found []string, reached string, err error)
@@ -50,6 +55,8 @@ type Tables interface {
 	RemindersOf(ctx context.Context, id Identity, limit int) ([]Reminder, error)
 	// Kinds returns the kinds that have rows in table, in order.
 	Kinds(ctx context.Context, table Table) ([]string, error)
+	// UnbuiltIndexes returns the Kind, Name and Scanned of the indexes whose first build has not finished.
+	UnbuiltIndexes(ctx context.Context) ([]Index, error)
 	// RetryAll treats those of the given messages that are in scope as EffectStore.RetryParked does, and returns their number.
 	// It doesn't change the order of a sender's messages.
 	RetryAll(ctx context.Context, ids []string, scope Scope) (int, error)
@@ -107,6 +114,7 @@ type Query struct {
 	// These select among all messages instead, and ignore After.
 	IDs       [2]string // from the first ID and before the second, in that order
 	Postponed bool      // those that are delayed, failing or queued, in the order in which they wake
+	Failing   string    // those to this kind that have failed and are not parked, earliest Due first; none without failing.sql
 }
 
 // A Cursor is the place of a message in the result of a query. The zero value precedes all messages.

@@ -39,6 +39,11 @@ func (t tables) Messages(ctx context.Context, q inspect.Query) (found []inspect.
 	case q.Postponed:
 		found = slices.DeleteFunc(found, func(e inspect.Entry) bool { return !e.Wake.After(scan.Immediately()) })
 		slices.SortFunc(found, func(a, b inspect.Entry) int { return a.Wake.Compare(b.Wake) })
+	case q.Failing != "":
+		found = slices.DeleteFunc(found, func(e inspect.Entry) bool {
+			return e.To.Kind != q.Failing || e.Attempts == 0 || e.Error == "" || e.Wake.IsZero()
+		})
+		slices.SortFunc(found, func(a, b inspect.Entry) int { return a.Due.Compare(b.Due) })
 	default:
 		found = byCursor(found, q)
 	}
@@ -166,6 +171,20 @@ func (t tables) Kinds(ctx context.Context, table inspect.Table) ([]string, error
 		return nil
 	}, &t.s.mu)
 	return slices.Sorted(maps.Keys(kinds))[:min(len(kinds), inspect.MaxKinds)], err
+}
+
+// UnbuiltIndexes implements inspect.Tables.
+func (t tables) UnbuiltIndexes(ctx context.Context) (found []inspect.Index, err error) {
+	err = t.s.fault.do(ctx, false, func() error {
+		for id, ix := range t.s.indexes {
+			if !ix.Built {
+				found = append(found, inspect.Index{Kind: id.Kind, Name: id.Name, Scanned: ix.Scanned})
+			}
+		}
+		return nil
+	}, &t.s.mu)
+	slices.SortFunc(found, func(a, b inspect.Index) int { return cmp.Or(cmp.Compare(a.Kind, b.Kind), cmp.Compare(a.Name, b.Name)) })
+	return found, err
 }
 
 // RetryAll implements inspect.Tables.

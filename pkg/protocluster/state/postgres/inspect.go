@@ -20,6 +20,9 @@ import (
 //go:embed schema/senders.sql
 var sendersSchema string
 
+//go:embed schema/failing.sql
+var failingSchema string
+
 const (
 	// selectEntry must be followed by a condition and an order that match one index.
 	selectEntry = `SELECT id, position, from_kind, from_identity, kind, identity, method, type, due, delayed, wake, attempts, error,
@@ -34,10 +37,11 @@ const (
 		ORDER BY from_kind || '/' || from_identity, position LIMIT $1`
 	entriesFromKind = selectEntry + `(from_kind || '/' || from_identity, position) > ($3, $2) AND from_kind || '/' || from_identity < $4
 		ORDER BY from_kind || '/' || from_identity, position LIMIT $1`
-	entriesParked = selectEntry + `wake IS NULL AND position > $2 ORDER BY position LIMIT $1`
-	entriesByID   = selectEntry + `id >= $2 AND id < $3 ORDER BY id LIMIT $1`
-	entriesByWake = selectEntry + `wake > 'epoch' ORDER BY wake LIMIT $1`
-	entryByID     = selectEntry + `id = $3 AND position + 0 > $2 LIMIT $1`
+	entriesParked  = selectEntry + `wake IS NULL AND position > $2 ORDER BY position LIMIT $1`
+	entriesByID    = selectEntry + `id >= $2 AND id < $3 ORDER BY id LIMIT $1`
+	entriesByWake  = selectEntry + `wake > 'epoch' ORDER BY wake LIMIT $1`
+	entriesFailing = selectEntry + schema.FailingTo
+	entryByID      = selectEntry + `id = $3 AND position + 0 > $2 LIMIT $1`
 
 	// listedInScope is a condition whose arguments are a list of IDs and an inspect.Scope.
 	listedInScope = `id = ANY ($1::text[]) AND ($2::boolean OR ` + isParked + `)`
@@ -50,22 +54,35 @@ const (
 		) SELECT kind FROM kinds LIMIT $1`
 )
 
-// migrateSenders creates the index of senders.sql if it is missing and that does not block saves for long.
-func migrateSenders(ctx context.Context, pool *pgxpool.Pool) {
-	err := withSchemaLock(ctx, pool, func(tx pgx.Tx) error {
-		var wanted bool
-		err := tx.QueryRow(ctx, `SELECT pg_relation_size('grain_outbox') <= $1 AND NOT EXISTS (
-				SELECT FROM pg_index i JOIN pg_class c ON c.oid = i.indexrelid
-				WHERE indrelid = 'grain_outbox'::regclass AND relname = 'grain_outbox_sender')`,
-			pgx.QueryExecModeExec, maxIndexedBytes).Scan(&wanted)
-		if err == nil && wanted {
-			_, err = tx.Exec(ctx, "SET LOCAL lock_timeout = '400ms';\n"+strings.ReplaceAll(sendersSchema, "INDEX CONCURRENTLY", "INDEX"))
+// migrateInspection creates the indexes of senders.sql and failing.sql, if create is true. It reports whether the second exists.
+func migrateInspection(ctx context.Context, pool *pgxpool.Pool, create bool) bool {
+	if create {
+		if _, err := migrateIndex(ctx, pool, create, "grain_outbox_sender", sendersSchema); err != nil {
+			slog.DebugContext(ctx, "postgres: failed to create the inspector's index of senders.sql", "error", err)
+		}
+	}
+	exists, err := migrateIndex(ctx, pool, create, "grain_outbox_failing", failingSchema)
+	if !exists {
+		slog.WarnContext(ctx, "postgres: "+schema.NoFailingIndex, "error", err)
+	}
+	return exists
+}
+
+// migrateIndex runs the file that creates an index of the outbox, if create is true, the index is missing, and that does not block
+// saves for long. It reports whether the index can be used.
+func migrateIndex(ctx context.Context, pool *pgxpool.Pool, create bool, name, file string) (valid bool, err error) {
+	err = withSchemaLock(ctx, pool, func(tx pgx.Tx) error {
+		var small, missing bool
+		err := tx.QueryRow(ctx, `SELECT pg_relation_size('grain_outbox') <= $1, count(*) = 0, bool_or(indisvalid) IS TRUE
+			FROM pg_index i JOIN pg_class c ON c.oid = i.indexrelid WHERE indrelid = 'grain_outbox'::regclass AND relname = $2`,
+			pgx.QueryExecModeExec, maxIndexedBytes, name).Scan(&small, &missing, &valid)
+		if err == nil && create && small && missing {
+			valid = true
+			_, err = tx.Exec(ctx, "SET LOCAL lock_timeout = '400ms';\n"+strings.ReplaceAll(file, "INDEX CONCURRENTLY", "INDEX"))
 		}
 		return err
 	})
-	if err != nil {
-		slog.DebugContext(ctx, "postgres: failed to create the inspector's index of senders.sql", "error", err)
-	}
+	return valid && err == nil, err
 }
 
 // Inspect gives package state access to queries that programs do not need. Its first argument can be
@@ -87,6 +104,10 @@ func (t tables) Messages(ctx context.Context, q inspect.Query) ([]inspect.Entry,
 		text, args = entriesByID, []any{q.Limit, q.IDs[0], q.IDs[1]}
 	case q.Postponed:
 		text, args = entriesByWake, []any{q.Limit}
+	case q.Failing != "" && !t.s.findsFailing:
+		return nil, nil
+	case q.Failing != "":
+		text, args = entriesFailing, []any{q.Limit, q.Failing}
 	case q.ID != "":
 		text, args = entryByID, append(args, q.ID)
 	case q.To.Identity != "":
@@ -134,6 +155,18 @@ func (t tables) RemindersOf(ctx context.Context, id inspect.Identity, limit int)
 // Kinds implements inspect.Tables.
 func (t tables) Kinds(ctx context.Context, table inspect.Table) ([]string, error) {
 	return query(ctx, t.s, pgx.RowTo[string], fmt.Sprintf(kindsIn, table), inspect.MaxKinds)
+}
+
+// UnbuiltIndexes implements inspect.Tables.
+func (t tables) UnbuiltIndexes(ctx context.Context) ([]inspect.Index, error) {
+	readable, err := query(ctx, t.s, pgx.RowTo[bool], `SELECT has_table_privilege(to_regclass('grain_index'), 'SELECT') IS TRUE`)
+	if err != nil || !readable[0] {
+		return nil, err
+	}
+	return query(ctx, t.s, func(row pgx.CollectableRow) (ix inspect.Index, err error) {
+		err = row.Scan(&ix.Kind, &ix.Name, &ix.Scanned)
+		return ix, err
+	}, schema.UnbuiltIndexes)
 }
 
 // RetryAll implements inspect.Tables.

@@ -155,8 +155,8 @@ func open(ctx context.Context, pool *pgxpool.Pool, login *pgxpool.Config, o opti
 		s.indexed = migrateIndexes(ctx, pool, !o.noMigration)
 		s.traces.Missing = migrateTraces(ctx, pool, !o.noMigration)
 	}
-	if s.indexed && !o.noMigration {
-		migrateSenders(ctx, pool)
+	if s.indexed {
+		s.findsFailing = migrateInspection(ctx, pool, !o.noMigration)
 	}
 	s.setUpBatches()
 	servicedb.Provide(s, func() *sql.DB { return connection.ServiceDB(login) })

@@ -21,6 +21,9 @@ import (
 //go:embed schema/senders.sql
 var sendersSchema string
 
+//go:embed schema/failing.sql
+var failingSchema string
+
 const (
 	selectEntry = `SELECT id, position, from_kind, from_identity, kind, identity, method, type, due, delayed, wake, attempts, error,
 		coalesce(CASE WHEN NOT delayed AND wake IS NOT NULL THEN (SELECT id FROM grain_outbox b
@@ -47,17 +50,29 @@ const (
 		) SELECT kind FROM kinds WHERE kind IS NOT NULL LIMIT ?`
 )
 
-// migrateSenders creates the index of senders.sql if it is missing and that does not block saves for long.
-func (s *Store) migrateSenders(ctx context.Context) {
-	var wanted bool
-	err := s.reader.db.QueryRowContext(ctx, `SELECT NOT EXISTS (SELECT 1 FROM sqlite_schema WHERE name = 'grain_outbox_sender')
-		AND NOT EXISTS (SELECT 1 FROM grain_outbox LIMIT 1 OFFSET 100000)`).Scan(&wanted)
-	if err == nil && wanted {
-		_, err = s.writer.db.ExecContext(ctx, sendersSchema)
-	}
-	if err != nil {
+// migrateInspection creates the indexes of senders.sql and failing.sql, if create is true. It reports whether the second exists.
+func (s *Store) migrateInspection(ctx context.Context, create bool) bool {
+	if _, err := s.migrateIndex(ctx, create, "grain_outbox_sender", sendersSchema); err != nil {
 		slog.DebugContext(ctx, "sqlite: failed to create the inspector's index of senders.sql", "error", err)
 	}
+	exists, err := s.migrateIndex(ctx, create, "grain_outbox_failing", failingSchema)
+	if !exists && code(err) != codeReadOnly {
+		slog.WarnContext(ctx, "sqlite: "+schema.NoFailingIndex, "error", err)
+	}
+	return exists
+}
+
+// migrateIndex runs the file that creates an index of the outbox, if create is true, the index is missing, and that does not block
+// saves for long. It reports whether the index exists.
+func (s *Store) migrateIndex(ctx context.Context, create bool, name, file string) (exists bool, err error) {
+	var large bool
+	err = s.reader.db.QueryRowContext(ctx, `SELECT EXISTS (SELECT 1 FROM sqlite_schema WHERE name = ?),
+		EXISTS (SELECT 1 FROM grain_outbox LIMIT 1 OFFSET 100000)`, name).Scan(&exists, &large)
+	if err != nil || exists || large || !create {
+		return exists, err
+	}
+	_, err = s.writer.db.ExecContext(ctx, file)
+	return err == nil, err
 }
 
 // Inspect gives package state access to queries that programs do not need. Its first argument can be
@@ -79,6 +94,10 @@ func (t tables) Messages(ctx context.Context, q inspect.Query) ([]inspect.Entry,
 		return t.entries(ctx, selectEntry+`WHERE id >= $2 AND id < $3 ORDER BY id LIMIT $1`, q.Limit, q.IDs[0], q.IDs[1])
 	case q.Postponed:
 		return t.entries(ctx, selectEntry+`INDEXED BY grain_outbox_wake WHERE wake > `+immediately+` ORDER BY wake LIMIT $1`, q.Limit)
+	case q.Failing != "" && !t.s.findsFailing:
+		return nil, nil
+	case q.Failing != "":
+		return t.entries(ctx, selectEntry+`WHERE `+schema.FailingTo, q.Limit, q.Failing)
 	case q.ID != "":
 		return t.entries(ctx, selectEntry+`WHERE id = $1 AND +position > $2`, q.ID, after)
 	case q.To.Identity != "":
@@ -150,6 +169,17 @@ func (t tables) RemindersOf(ctx context.Context, id inspect.Identity, limit int)
 func (t tables) Kinds(ctx context.Context, table inspect.Table) ([]string, error) {
 	found, err := collect(ctx, t.s.reader.query, func(rows *sql.Rows, kind *string) error { return rows.Scan(kind) },
 		fmt.Sprintf(kindsIn, table), inspect.MaxKinds)
+	return found, t.s.notApplied(err)
+}
+
+// UnbuiltIndexes implements inspect.Tables.
+func (t tables) UnbuiltIndexes(ctx context.Context) ([]inspect.Index, error) {
+	found, err := collect(ctx, t.s.reader.query, func(rows *sql.Rows, ix *inspect.Index) error {
+		return rows.Scan(&ix.Kind, &ix.Name, &ix.Scanned)
+	}, schema.UnbuiltIndexes)
+	if t.s.lacksStateIndexes(ctx, err) {
+		return nil, nil
+	}
 	return found, t.s.notApplied(err)
 }
 

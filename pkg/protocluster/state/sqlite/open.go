@@ -91,8 +91,8 @@ func Open(ctx context.Context, path string, opts ...Option) (*Store, error) {
 		s.indexed = s.migrateIndexes(ctx, !o.noMigration)
 		s.traces.Missing = s.migrateTraces(ctx, !o.noMigration)
 	}
-	if s.indexed && !o.noMigration {
-		s.migrateSenders(ctx)
+	if s.indexed {
+		s.findsFailing = s.migrateInspection(ctx, !o.noMigration)
 	}
 	if err == nil { // from here on, begin does the waiting
 		_, err = s.writer.db.ExecContext(ctx, "PRAGMA busy_timeout = 1")

@@ -29,6 +29,7 @@ type Store struct {
 	noEffects      error // why the tables of effects.sql cannot be used
 	noWork         error // why those of work.sql are missing
 	indexed        bool  // the indexes of indexes.sql exist
+	findsFailing   bool  // so does that of failing.sql
 	traces         schema.TraceColumn
 
 	stateIndexes atomic.Bool // the tables of state_indexes.sql are known to exist

@@ -25,7 +25,8 @@ type bulkResult struct {
 	Left     int  `json:"left"`     // calls that were not retried, because they don't wait for a backoff
 	Complete bool `json:"complete"` // false if time ran out
 
-	Note string `json:"note,omitempty"`
+	Unregistered bool   `json:"unregistered,omitempty"` // the kind is a projection, whose lag is no longer measured
+	Note         string `json:"note,omitempty"`
 }
 
 // changeCalls retries or drops the calls that match a filter. They must be parked, unless the filter has Waiting.
@@ -112,7 +113,8 @@ func (b *bulkResult) changePage(ctx context.Context, s *scan, receivers *nudger)
 	return err
 }
 
-// dropKind deletes the messages that are addressed to a kind that no member hosts.
+// dropKind deletes the messages that are addressed to a kind that no member hosts. If the kind is a projection, its lag is no
+// longer measured.
 func (c *Commands) dropKind(ctx context.Context, request *dashboardpb.AskRequest) (result, error) {
 	if err := c.reporter.AuthorizeChange(ctx); err != nil {
 		return nil, err
@@ -130,6 +132,11 @@ func (c *Commands) dropKind(ctx context.Context, request *dashboardpb.AskRequest
 	for inTime := timeLimit(ctx); err == nil && !s.done() && inTime(); {
 		if err = c.checkGone(kind); err == nil { // a host may join meanwhile
 			err = b.dropPage(ctx, &s)
+		}
+	}
+	for _, db := range browsers(databases) {
+		if err == nil && !b.DryRun && !b.Unregistered {
+			b.Unregistered, err = db.Unregister(ctx, kind)
 		}
 	}
 	b.Complete, b.Note = s.done(), s.gap
@@ -214,6 +221,9 @@ func (b *bulkResult) document() *document.Document {
 	}
 	d := &document.Document{Title: "Done",
 		Findings: []document.Finding{{Text: fmt.Sprintf(format, display.Number(b.Messages, "posted call", "posted calls"))}}}
+	if b.Unregistered {
+		d.Findings = append(d.Findings, document.Finding{Text: "The projection's lag is no longer measured. Its checkpoint remains."})
+	}
 	if b.Skipped > 0 {
 		d.Findings = append(d.Findings, document.Finding{Problem: true,
 			Text: "Skipped " + display.Number(b.Skipped, "posted call", "posted calls") +

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"context"
 	"slices"
+	"strconv"
 	"strings"
 
 	"github.com/protocluster/workshop/pkg/protocluster/dashboard/internal/display"
@@ -11,13 +12,17 @@ import (
 	"github.com/protocluster/workshop/pkg/protocluster/dashboard/internal/work"
 	"github.com/protocluster/workshop/pkg/protocluster/internal/census"
 	"github.com/protocluster/workshop/pkg/protocluster/internal/delivery"
+	"github.com/protocluster/workshop/pkg/protocluster/internal/inspect"
 )
 
-// This file shows the census of posted and scheduled calls.
+// This file shows the census of calls, projections and indexes.
 
 // workList is the result of the work command.
 type workList struct {
-	Methods []work.Row `json:"methods"`
+	Methods     []work.Row        `json:"methods"`
+	Projections []work.Projection `json:"projections,omitempty"`
+	Indexes     []work.Index      `json:"indexes,omitempty"` // only those that are stuck
+	Gap         string            `json:"gap,omitempty"`     // why some of those may be missing
 }
 
 func (c *Commands) listWork(ctx context.Context) (result, error) {
@@ -41,8 +46,29 @@ func (c *Commands) listWork(ctx context.Context) (result, error) {
 				list.Methods = append(list.Methods, next)
 			}
 		}
+		derived, err := census.TakeDerived(ctx, c.reporter.Node(), db)
+		if err != nil {
+			list.Gap = "Projections and indexes could not be read: " + display.Field(err.Error())
+		}
+		list.add(derived)
 	}
+	list.add(inspect.Derived{Indexes: inspect.Of(c.reporter.Node()).OwnIndexes()})
 	return list, nil
+}
+
+// add adds the projections and the stuck indexes that l doesn't have yet.
+func (l *workList) add(d inspect.Derived) {
+	for i := range d.Projections {
+		next := work.NewProjection(&d.Projections[i])
+		if !slices.ContainsFunc(l.Projections, func(p work.Projection) bool { return p.Kind == next.Kind }) {
+			l.Projections = append(l.Projections, next)
+		}
+	}
+	for i := range d.Indexes {
+		if next := work.NewIndex(&d.Indexes[i]); len(next.Findings(true)) > 0 && !slices.Contains(l.Indexes, next) {
+			l.Indexes = append(l.Indexes, next)
+		}
+	}
 }
 
 // outlook says when the calls that wait for a turn will be done.
@@ -52,6 +78,8 @@ func outlook(r *work.Row) document.Cell {
 		return document.Cell{Text: "paused", Alert: true}
 	case r.Tally(delivery.Queued).Count == 0:
 		return document.Cell{Text: "-"}
+	case !r.Hosted:
+		return document.Cell{Text: "no host", Alert: true}
 	case r.IsStalled():
 		return document.Cell{Text: "stopped", Alert: true}
 	case r.Remaining == 0:
@@ -61,7 +89,7 @@ func outlook(r *work.Row) document.Cell {
 }
 
 func (l *workList) document() *document.Document {
-	d := &document.Document{Title: "Background work"}
+	d := &document.Document{Title: "Background work", Findings: l.findings()}
 	s := document.Section{Header: []string{"Kind", "Method"}, Empty: "No posted or scheduled call is waiting."}
 	for status := range delivery.Parked + 1 {
 		s.Header = append(s.Header, strings.ToUpper(status.String()[:1])+status.String()[1:])
@@ -69,10 +97,6 @@ func (l *workList) document() *document.Document {
 	s.Header = append(s.Header, "Queue done in")
 	for i := range l.Methods {
 		r := &l.Methods[i]
-		for _, f := range r.Findings(true) {
-			f.Text = strings.TrimSuffix(f.Text, ".") + "."
-			d.Findings = append(d.Findings, f)
-		}
 		cells := []document.Cell{{Text: r.Kind},
 			{Text: cmp.Or(r.Method, "(untyped)"), URL: filterText{To: r.Kind, Method: r.Method}.page("").URL}}
 		for status := range delivery.Parked + 1 {
@@ -89,7 +113,42 @@ func (l *workList) document() *document.Document {
 	if groups := l.groups(); len(groups.Rows) > 0 {
 		d.Sections = append(d.Sections, groups)
 	}
+	if len(l.Projections) > 0 {
+		d.Sections = append(d.Sections, l.projections())
+	}
 	return d
+}
+
+func (l *workList) findings() (all []document.Finding) {
+	for i := range l.Methods {
+		all = append(all, l.Methods[i].Findings(true)...)
+	}
+	for i := range l.Projections {
+		all = append(all, l.Projections[i].Findings(true)...)
+	}
+	for i := range l.Indexes {
+		all = append(all, l.Indexes[i].Findings(true)...)
+	}
+	if l.Gap != "" {
+		all = append(all, document.Finding{Problem: true, Text: l.Gap})
+	}
+	for i := range all {
+		all[i].Text = strings.TrimSuffix(all[i].Text, ".") + "."
+	}
+	return all
+}
+
+func (l *workList) projections() document.Section {
+	s := document.Section{Title: "Projections", Header: []string{"Kind", "Events of", "Position", "Lag", "Next event"}}
+	for i := range l.Projections {
+		p := &l.Projections[i]
+		lag, next := document.Cell{Text: "-"}, document.Cell{Text: "-"}
+		if p.Next != nil {
+			lag, next = document.Cell{Text: display.Span(p.Lag), Alert: p.IsBehind()}, document.Cell{Text: p.Next.String(), Wide: true}
+		}
+		s.Rows = append(s.Rows, document.Row{Cells: append(document.Texts(p.Kind, p.Source, strconv.FormatUint(p.Position, 10)), lag, next)})
+	}
+	return s
 }
 
 func (l *workList) groups() document.Section {
@@ -111,7 +170,7 @@ func tallyCell(r *work.Row, status delivery.Status) document.Cell {
 	case status == delivery.Delayed:
 		return document.Cell{Text: r.Count(t.Count)}
 	default:
-		stuck := status == delivery.Failing || status == delivery.Parked || status == delivery.Running && r.IsStalled()
+		stuck := status == delivery.Failing || status == delivery.Parked || status == delivery.Running && (r.IsStalled() || r.HasOverrun())
 		count := r.Count(t.Count)
 		if status == delivery.Running { // the members report all of them
 			count = strings.TrimSpace(display.Number(t.Count, "", ""))

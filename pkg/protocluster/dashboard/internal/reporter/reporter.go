@@ -260,7 +260,7 @@ func reportBacklog(n *inspect.Node, reply *dashboardpb.ReportReply) {
 	reply.QueueWait, reply.Shed = n.QueueWait.Value(), n.Shed.Load()
 	reply.ReminderLag, reply.OutboxAge, reply.Parked = n.ReminderLag.Value(), n.OutboxAge.Value(), uint64(n.Parked.Value())
 	reply.Paused = pauseNames(n.Pauses())
-	reply.WorkProblem, reply.WorkBacklog = work.Summarize(n.Work())
+	reply.WorkProblem, reply.WorkBacklog = work.Summarize(n.Work(), n.Derived())
 }
 
 // pauseNames returns the pauses as they appear in the verdict.

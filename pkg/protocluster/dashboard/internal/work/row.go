@@ -1,12 +1,11 @@
-// Package work finds the problems in a census of posted and scheduled calls. The work command shows all of them, and a reporter
-// sends the first for the verdict.
+// Package work finds the problems in a census of calls (row.go), and of projections and indexes (derived.go). The work command shows
+// all of them, and a reporter sends the first for the verdict.
 package work
 
 import (
 	"cmp"
 	"fmt"
 	"strings"
-	"time"
 
 	"github.com/protocluster/workshop/pkg/protocluster/dashboard/internal/display"
 	"github.com/protocluster/workshop/pkg/protocluster/dashboard/internal/document"
@@ -15,7 +14,7 @@ import (
 )
 
 // stuckThreshold is how long a call must have been running or failing, or a queue stalled, to be pointed out.
-const stuckThreshold = 5 * time.Minute
+const stuckThreshold = inspect.Patience
 
 // A Row describes the posted and scheduled calls of one method.
 type Row struct {
@@ -24,6 +23,7 @@ type Row struct {
 	Calls     map[string]Tally `json:"calls"`     // by status; it omits those without calls
 	Estimated bool             `json:"estimated"` // the larger counts come from a sample
 	Paused    bool             `json:"paused"`
+	Hosted    bool             `json:"hosted"`
 
 	Remaining float64 `json:"remainingSeconds,omitempty"` // until the calls that wait for the limit are done
 	Stalled   float64 `json:"stalledSeconds,omitempty"`   // for how much longer than usual no queued call has started
@@ -34,7 +34,8 @@ type Row struct {
 
 	Groups []Group `json:"groups,omitempty"` // those with the most waiting calls
 
-	waiting int // the calls that Remaining is about
+	waiting int  // the calls that Remaining is about
+	overrun bool // a call has been running for far longer than usual
 }
 
 // A Group counts the waiting calls in one group of a method's limit.
@@ -52,7 +53,7 @@ type Tally struct {
 // NewRow converts the census of one method.
 func NewRow(w *inspect.MethodWork) Row {
 	r := Row{Kind: display.Field(w.Kind), Method: display.Field(w.Method), Calls: make(map[string]Tally),
-		Estimated: w.Estimated, Paused: w.Paused, waiting: w.Waiting(),
+		Estimated: w.Estimated, Paused: w.Paused, Hosted: w.Hosted, waiting: w.Waiting(), overrun: w.Overrun() > 0,
 		Remaining: w.Remaining.Seconds(), Stalled: w.Stalled.Seconds(), Failing: w.FailingFor.Seconds(), Error: display.Field(w.Error)}
 	if w.Receiver != "" {
 		r.Longest, r.LongestID = display.Field(w.Kind+"/"+w.Receiver), display.Field(w.Longest)
@@ -73,6 +74,9 @@ func (r *Row) Name() string { return strings.TrimSuffix(r.Kind+"."+r.Method, "."
 
 // Tally returns the tally of the calls with status s.
 func (r *Row) Tally(s delivery.Status) Tally { return r.Calls[s.String()] }
+
+// HasOverrun reports whether a call has been running for far longer than usual.
+func (r *Row) HasOverrun() bool { return r.overrun }
 
 // IsStalled reports whether the method's queue has stopped for long enough to be pointed out.
 func (r *Row) IsStalled() bool { return r.Stalled >= stuckThreshold.Seconds() }
@@ -103,6 +107,8 @@ func (r *Row) Findings(detailed bool) (all []document.Finding) {
 	running := r.Tally(delivery.Running)
 	long, longest := running.Oldest >= stuckThreshold.Seconds(), "; the longest is call "+r.LongestID+" to "+r.Longest
 	switch {
+	case !r.Hosted && (r.IsStalled() || detailed && r.Tally(delivery.Queued).Count+r.Tally(delivery.Ready).Count > 0):
+		all = append(all, document.Finding{Problem: true, Text: fmt.Sprintf("Calls of %s are waiting, and no member hosts its kind", r.Name())})
 	case r.IsStalled() && long:
 		all = append(all, document.Finding{Problem: true, See: detail(r.Longest), Text: fmt.Sprintf(
 			"The queue of %s has stopped for %s, behind %s for up to %s%s", r.Name(), display.Span(r.Stalled),
@@ -111,9 +117,9 @@ func (r *Row) Findings(detailed bool) (all []document.Finding) {
 	case r.IsStalled():
 		all = append(all, document.Finding{Problem: true,
 			Text: fmt.Sprintf("The queue of %s has stopped for %s", r.Name(), display.Span(r.Stalled))})
-	case long && detailed:
-		all = append(all, document.Finding{See: r.Longest,
-			Text: fmt.Sprintf("A call of %s has been running for %s%s", r.Name(), display.Span(running.Oldest), longest)})
+	case r.overrun, long && detailed:
+		all = append(all, document.Finding{Problem: r.overrun, See: detail(r.Longest),
+			Text: fmt.Sprintf("A call of %s has been running for %s%s", r.Name(), display.Span(running.Oldest), detail(longest))})
 	}
 	if r.Failing >= stuckThreshold.Seconds() {
 		all = append(all, document.Finding{Problem: true,
@@ -130,15 +136,25 @@ func (r *Row) Findings(detailed bool) (all []document.Finding) {
 }
 
 // Summarize returns the first problem and the first backlog in a census, for the verdict. Either may be empty.
-func Summarize(work []inspect.MethodWork) (problem, backlog string) {
-	for i := range work {
-		r := NewRow(&work[i])
-		for _, f := range r.Findings(false) {
-			if f.Problem {
-				problem = cmp.Or(problem, f.Text)
-			} else {
-				backlog = cmp.Or(backlog, f.Text)
-			}
+func Summarize(methods []inspect.MethodWork, derived inspect.Derived) (problem, backlog string) {
+	var all []document.Finding
+	for i := range methods {
+		r := NewRow(&methods[i])
+		all = append(all, r.Findings(false)...)
+	}
+	for i := range derived.Projections {
+		p := NewProjection(&derived.Projections[i])
+		all = append(all, p.Findings(false)...)
+	}
+	for i := range derived.Indexes {
+		ix := NewIndex(&derived.Indexes[i])
+		all = append(all, ix.Findings(false)...)
+	}
+	for _, f := range all {
+		if f.Problem {
+			problem = cmp.Or(problem, f.Text)
+		} else {
+			backlog = cmp.Or(backlog, f.Text)
 		}
 	}
 	return problem, backlog

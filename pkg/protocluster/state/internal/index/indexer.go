@@ -13,6 +13,7 @@ import (
 	"github.com/protocluster/workshop/pkg/protocluster/internal/base/admission"
 	"github.com/protocluster/workshop/pkg/protocluster/internal/base/background"
 	"github.com/protocluster/workshop/pkg/protocluster/internal/base/logs"
+	"github.com/protocluster/workshop/pkg/protocluster/internal/inspect"
 	"github.com/protocluster/workshop/pkg/protocluster/state/driver"
 	"github.com/protocluster/workshop/pkg/protocluster/state/internal/indexkey"
 	"github.com/protocluster/workshop/pkg/protocluster/state/internal/storecall"
@@ -84,12 +85,15 @@ func (s Set) Prepare(ctx context.Context, store driver.Store, log *slog.Logger) 
 }
 
 // Maintain keeps ix complete in store until ctx is done.
-func (ix *Index) Maintain(ctx context.Context, store driver.Store, log *slog.Logger) {
-	newIndexer(ix, store, log).run(ctx)
+func (ix *Index) Maintain(ctx context.Context, node *cluster.Cluster, store driver.Store) {
+	newIndexer(ix, store, node.System().Logger()).run(ctx, inspect.Of(node))
 }
 
-// run keeps the index complete until ctx is done.
-func (w indexer) run(ctx context.Context) {
+// run keeps the index complete until ctx is done. It records in measured when it last made progress.
+func (w indexer) run(ctx context.Context, measured *inspect.Node) {
+	progressed := time.Now()
+	measured.ObserveIndex(w.id.Kind, w.id.Name, progressed, nil)
+	defer measured.ObserveIndex(w.id.Kind, w.id.Name, time.Time{}, nil)
 	w.log.failures = new(logs.Throttle)
 	w.checkKeys(ctx)
 	for at := (indexPosition{}); ; {
@@ -110,6 +114,10 @@ func (w indexer) run(ctx context.Context) {
 		if err != nil {
 			w.warn(ctx, err)
 		}
+		if err = cmp.Or(err, at.unreadable, at.wasUnreadable); err == nil {
+			progressed = time.Now()
+		}
+		measured.ObserveIndex(w.id.Kind, w.id.Name, progressed, err)
 		if !more && !background.Sleep(ctx, reindexEvery) {
 			return
 		}
@@ -132,6 +140,9 @@ type indexPosition struct {
 
 	stale string // the last identity of an unfinished pass over the stale ones
 	limit int    // how many identities to read next, adapted to how many fit in the last transaction; 0 at first
+
+	// These name an identity that stays stale, in the current pass and in the last whole one. Progress on others doesn't make up for it.
+	unreadable, wasUnreadable error
 }
 
 // advance indexes the next batch of the build, unless that is finished, and then the next batch of the stale identities. An
@@ -153,7 +164,12 @@ func (w indexer) advance(ctx context.Context, at indexPosition) (indexPosition, 
 		}
 	}
 	batch, last, err := w.nextBatch(ctx, &at, func(limit int) ([]string, error) { return w.store.Stale(ctx, w.id, at.stale, limit) })
-	at.stale = last
+	if i := slices.IndexFunc(batch, func(r driver.Reindexed) bool { return r.Failed }); i >= 0 {
+		at.unreadable = fmt.Errorf("the keys of %q cannot be computed; see the members' warnings", w.id.Kind+"/"+batch[i].Identity)
+	}
+	if at.stale = last; last == "" {
+		at.unreadable, at.wasUnreadable = nil, at.unreadable
+	}
 	if err != nil || len(batch) == 0 {
 		return at, err
 	}

@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"log/slog"
+	"sync/atomic"
 	"time"
 
 	"github.com/protocluster/workshop/pkg/protocluster/actor"
@@ -43,10 +44,16 @@ func Follow(ctx context.Context, store driver.Store, kind string, after uint64, 
 	return nil
 }
 
-// checkpointEvery limits the time that a projection spends on events between checkpoints.
-const checkpointEvery = time.Second
+const (
+	// checkpointEvery limits the time that a projection spends on events between checkpoints.
+	checkpointEvery = time.Second
+	// slowAfter is how long an event may take before a warning.
+	slowAfter = time.Minute
+	// runner is the identity that runs a projection.
+	runner = "0"
+)
 
-// A projection is the virtual actor that runs a state.Projection. Its identity is "0".
+// A projection is the virtual actor that runs a state.Projection.
 type projection struct {
 	grains.Private
 
@@ -55,6 +62,10 @@ type projection struct {
 	kind     string
 	apply    func(ctx context.Context, e driver.Event) error
 	failures int // in a row
+
+	handled atomic.Uint64 // the position of the last event that is done; ahead of the checkpoint only during a poll
+	began   time.Time     // when the current poll began; zero if there is none
+	warned  logs.Throttle
 }
 
 // NewProjection returns an actor that calls apply for each event of kind. The function saved returns the position of the
@@ -68,11 +79,14 @@ func NewProjection(store driver.Store, kind string, apply func(context.Context, 
 // poll tells a projection to handle the next events.
 type poll struct{}
 
+// check tells a projection to look at a poll that may be stuck.
+type check struct{}
+
 // Receive implements [actor.Actor].
 func (p *projection) Receive(ctx actor.Context) {
 	switch ctx.Message().(type) {
 	case *actor.Started:
-		if id, _ := cluster.IdentityOf(ctx); id.Identity != "0" {
+		if id, _ := cluster.IdentityOf(ctx); id.Identity != runner {
 			ctx.Respond(errors.New("state: no such projection runner; this kind is internal to the library"))
 			ctx.Stop(ctx.Self())
 			return
@@ -80,15 +94,35 @@ func (p *projection) Receive(ctx actor.Context) {
 		ctx.System().Scheduler().SendOnce(0, ctx.Self(), poll{})
 	case poll:
 		p.poll(ctx)
+	case check:
+		p.check(ctx)
+	}
+}
+
+// check saves the progress of a poll that has not ended, so that the store shows the event that it is stuck at.
+func (p *projection) check(ctx actor.Context) {
+	if p.began.IsZero() {
+		return
+	}
+	position := p.handled.Load()
+	*p.saved(ctx) = position
+	if took := time.Since(p.began); took >= slowAfter && p.warned.Allow(storecall.WarnEvery) {
+		id, _ := cluster.IdentityOf(ctx)
+		ctx.System().Logger().Warn("state: projection has not finished an event, and later ones wait; give its work a deadline",
+			"kind", id.Kind, "after", position, "for", took.Round(time.Second).String())
 	}
 }
 
 // poll handles the next events, advances the checkpoint and schedules the next poll.
 func (p *projection) poll(ctx actor.Context) {
 	saved := p.saved(ctx)
-	position := *saved // written by the goroutine below, so that it survives a panic
-	actor.Reenter(ctx, func(ctx context.Context) (bool, error) { return p.advance(ctx, &position) }, func(more bool, err error) {
-		delay := followInterval
+	p.handled.Store(*saved)
+	p.began = time.Now()
+	stopChecks := ctx.System().Scheduler().SendRepeatedly(2*checkpointEvery, 2*checkpointEvery, ctx.Self(), check{})
+	actor.Reenter(ctx, p.advance, func(more bool, err error) {
+		stopChecks()
+		p.began = time.Time{}
+		position, delay := p.handled.Load(), followInterval
 		if position != *saved || err == nil {
 			*saved, p.failures = position, 0
 		}
@@ -104,11 +138,11 @@ func (p *projection) poll(ctx actor.Context) {
 	})
 }
 
-// advance handles some of the events after *position, and reports whether there may be more.
-func (p *projection) advance(ctx context.Context, position *uint64) (more bool, err error) {
+// advance handles some of the events after p.handled, and reports whether there may be more.
+func (p *projection) advance(ctx context.Context) (more bool, err error) {
 	var events []driver.Event
 	if err := storecall.Observe(cluster.FromContext(ctx), storecall.Once(ctx, storecall.Timeout, func(ctx context.Context) (err error) {
-		events, err = p.store.Feed(ctx, p.kind, *position, pageSize)
+		events, err = p.store.Feed(ctx, p.kind, p.handled.Load(), pageSize)
 		return err
 	})); err != nil {
 		return false, err
@@ -121,7 +155,7 @@ func (p *projection) advance(ctx context.Context, position *uint64) (more bool, 
 		if err := p.apply(ctx, e); err != nil {
 			return false, err
 		}
-		*position = e.Position
+		p.handled.Store(e.Position)
 	}
 	return len(events) == pageSize, nil
 }

@@ -164,7 +164,26 @@ func (d Database) Kinds(ctx context.Context, table inspect.Table) ([]string, err
 		return nil, err
 	}
 	kinds, err := t.Kinds(ctx, table)
-	return slices.DeleteFunc(kinds, func(kind string) bool { return kind == outbox.RecordKind }), err
+	return slices.DeleteFunc(kinds, func(kind string) bool { return kind == outbox.RecordKind || kind == journal.RegisterKind }), err
+}
+
+// UnbuiltIndexes implements inspect.Tables.
+func (d Database) UnbuiltIndexes(ctx context.Context) ([]inspect.Index, error) {
+	t, err := d.tables()
+	if err != nil {
+		return nil, err
+	}
+	return t.UnbuiltIndexes(ctx)
+}
+
+// Projections implements inspect.Browser.
+func (d Database) Projections(ctx context.Context, kinds []string) ([]inspect.Projection, error) {
+	return journal.Projections(ctx, d.store, kinds)
+}
+
+// Unregister implements inspect.Browser.
+func (d Database) Unregister(ctx context.Context, kind string) (bool, error) {
+	return journal.Unregister(ctx, d.store, kind)
 }
 
 // RetryAll implements inspect.Tables. In a store that cannot be searched, it retries only parked messages.

@@ -22,23 +22,39 @@ const (
 // TakeCensus records the census of db in the measurements of node, while that is the first host of the delivery kind.
 func TakeCensus(ctx context.Context, node *cluster.Cluster, kind string, db inspect.Browser) {
 	measured := inspect.Of(node)
-	defer measured.ObserveWork(kind, nil)
+	var watch census.Watch
+	forget := func() {
+		watch = census.Watch{}
+		measured.ObserveWork(kind, nil)
+		measured.ObserveDerived(kind, inspect.Derived{})
+	}
+	defer forget()
 	for background.Sleep(ctx, censusEvery) {
 		if !storecall.Leads(node, kind) {
-			measured.ObserveWork(kind, nil)
+			forget()
 			continue
 		}
-		var found []inspect.MethodWork
-		if storecall.Once(ctx, censusEvery/2, func(ctx context.Context) (err error) {
-			found, err = census.Take(ctx, node, db)
+		// After an error, the last result stays. The sweeper reports a store that is failing.
+		_ = storecall.Once(ctx, censusEvery/2, func(ctx context.Context) error {
+			found, err := census.Take(ctx, node, db)
+			if err != nil {
+				return err
+			}
+			watch.Queues(found)
+			measured.ObserveWork(kind, found)
+			for i := range found {
+				measured.OutboxFailing.Observe(found[i].Kind, found[i].FailingFor)
+			}
+			return nil
+		})
+		_ = storecall.Once(ctx, censusEvery/2, func(ctx context.Context) error {
+			found, err := census.TakeDerived(ctx, node, db)
+			if err == nil {
+				watch.Builds(found.Indexes)
+				measured.ObserveDerived(kind, found)
+			}
 			return err
-		}) != nil {
-			continue // the sweeper reports a store that is failing
-		}
-		measured.ObserveWork(kind, found)
-		for i := range found {
-			measured.OutboxFailing.Observe(found[i].Kind, found[i].FailingFor)
-		}
+		})
 	}
 }
 

@@ -14,6 +14,7 @@ import (
 	"github.com/protocluster/workshop/pkg/protocluster/internal/base/grains"
 	"github.com/protocluster/workshop/pkg/protocluster/internal/base/logs"
 	"github.com/protocluster/workshop/pkg/protocluster/internal/gen/statepb"
+	"github.com/protocluster/workshop/pkg/protocluster/internal/inspect"
 	"github.com/protocluster/workshop/pkg/protocluster/state/driver"
 	"github.com/protocluster/workshop/pkg/protocluster/state/internal/storecall"
 )
@@ -216,6 +217,9 @@ func (s *scheduler) enqueue(ctx actor.Context, due []driver.Reminder) {
 		backsOff := f.outdated && now.Before(f.retryAt) // after other failures, the backoff is in the stored Wake
 		if hosted && !backsOff {
 			return false
+		}
+		if !hosted {
+			inspect.Of(node).ReminderLag.Observe(r.ID.Kind, now.Sub(r.Wake))
 		}
 		if !hosted && now.Sub(r.Wake) > MaxRetryDelay && s.warned.Allow(storecall.WarnEvery) {
 			ctx.System().Logger().Warn("state: reminders are overdue for a kind that no member hosts", "kind", r.ID.Kind)

@@ -155,9 +155,7 @@ func (k *Kind) prunes() bool {
 
 // AddIndex makes the kind keep the entries of ix with each save. It returns the function that maintains ix in the background.
 func (k *Kind) AddIndex(ix *index.Index) (maintain func(context.Context, *cluster.Cluster), _ error) {
-	maintain = func(ctx context.Context, node *cluster.Cluster) {
-		ix.Maintain(ctx, k.backend.Store, node.System().Logger())
-	}
+	maintain = func(ctx context.Context, node *cluster.Cluster) { ix.Maintain(ctx, node, k.backend.Store) }
 	return maintain, k.indexes.Add(ix, k.backend.Store, k.Format)
 }
 

@@ -125,6 +125,19 @@ func testWaitingRows(t testing.TB, s Store) {
 	postponed, err := tables.Messages(ctx, inspect.Query{Postponed: true, Limit: 1000})
 	postponed = slices.DeleteFunc(postponed, func(e inspect.Entry) bool { return e.To != inspect.Identity(id) })
 	expect("the number of postponed messages", len(postponed), err, "1")
+	failing := inspect.Query{Failing: id.Kind}
+	expect("the failing messages beside a queued one", readAll(t, s, failing, 9), nil, "[]")
+	must(t, s.Postpone(ctx, driver.Message{ID: "z.1", Attempts: 1, Error: "no", Wake: now}))
+	expect("the failing messages", readAll(t, s, failing, 9), nil, "[z.1 parked=false attempts=1 behind=x]")
+	unbuilt, err := tables.UnbuiltIndexes(ctx)
+	expect("UnbuiltIndexes without any", len(unbuilt), err, "0")
+	for _, name := range []string{"built", "begun"} {
+		indexes, index := s.(driver.IndexStore), driver.IndexID{Kind: "indexed", Name: name}
+		must(t, second(indexes.OpenIndex(ctx, index)))
+		must(t, indexes.Reindex(ctx, index, nil, driver.IndexProgress{Scanned: "m", Built: name == "built"}))
+	}
+	unbuilt, err = tables.UnbuiltIndexes(ctx)
+	expect("UnbuiltIndexes", unbuilt, err, "[{indexed begun m false 0s }]")
 	payload, err := tables.Payload(ctx, "y")
 	expect("Payload", string(payload), err, "y")
 	holds, err := work.Holds(ctx, []string{"x", "y"})
@@ -188,6 +201,9 @@ func inspectCalls(db Database, half int) (calls []call) {
 		}},
 		call{"postponed messages", func(ctx context.Context) error {
 			return second(t.Messages(ctx, inspect.Query{Postponed: true, Limit: 20}))
+		}},
+		call{"failing messages", func(ctx context.Context) error {
+			return second(t.Messages(ctx, inspect.Query{Failing: kind.Kind, Limit: 20}))
 		}},
 		call{"Existing", func(ctx context.Context) error { return second(t.Existing(ctx, []string{"x", "m999"})) }},
 		call{"DropTo", func(ctx context.Context) error { return second(t.DropTo(ctx, "gone", 20)) }})

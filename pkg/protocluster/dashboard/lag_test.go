@@ -1,0 +1,99 @@
+package dashboard_test
+
+import (
+	"context"
+	"crypto/rand"
+	"errors"
+	"strconv"
+	"sync/atomic"
+	"testing"
+	"time"
+
+	"github.com/stretchr/testify/assert"
+	"github.com/stretchr/testify/require"
+
+	"github.com/protocluster/workshop/pkg/protocluster/cluster"
+	"github.com/protocluster/workshop/pkg/protocluster/internal/example/gen/billingpb"
+	"github.com/protocluster/workshop/pkg/protocluster/internal/gen/dashboardpb"
+	"github.com/protocluster/workshop/pkg/protocluster/state"
+	"github.com/protocluster/workshop/pkg/protocluster/state/driver"
+	"github.com/protocluster/workshop/pkg/protocluster/testkit"
+)
+
+// The alert rules are tested for every sort of work in package monitor, with promtool.
+
+// raise stores an event for each of the given accounts.
+func (s *shop) raise(accounts ...string) {
+	s.t.Helper()
+	for _, name := range accounts {
+		require.NoError(s.t, s.store.Save(s.t.Context(), &driver.Change{ID: cluster.Identity{Kind: "account", Identity: name}, Version: 1,
+			Keep: true, Events: []driver.Value{{Type: 1, JSON: []byte("1")}}}))
+	}
+}
+
+func TestWork_NamesTheEventThatAProjectionIsStuckAt(t *testing.T) {
+	for _, hangs := range []bool{false, true} {
+		shopping(t, func(t *testing.T, s *shop) {
+			var fixed atomic.Bool
+			totals := state.Projection("totals", s.store, "account", state.Type[int]{}, func(ctx context.Context, e state.Event, _ *int) error {
+				for ; e.ID.Identity == "<bad>" && !fixed.Load() && ctx.Err() == nil; time.Sleep(time.Second) {
+					if !hangs {
+						return errors.New("value too long")
+					}
+				}
+				return ctx.Err()
+			})
+			s.Add(cluster.WithKinds(totals))
+			s.raise("good", "<bad>", "later")
+			testkit.Advance(90 * time.Second)
+			assert.Regexp(t, `projection-totals +account +1 +1 min 30 s +event 1 of account/<bad>, at position 2`, s.admin("work", "", ""))
+			assert.Contains(t, s.admin("members", "", ""), "The projection projection-totals is 1 min")
+			assert.Contains(t, s.admin("failures", "", ""), "state: projection ")
+			_, page := s.visitConsole("/work", nil)
+			assert.Contains(t, page, "account/&lt;bad&gt;")
+			assert.NotContains(t, s.admin("kinds", "", ""), "protocluster.")
+
+			fixed.Store(true)
+			testkit.Advance(35 * time.Second)
+			assert.Regexp(t, `projection-totals +account +3 +- +-`, s.admin("work", "", ""))
+			assert.Contains(t, s.admin("members", "", ""), "Healthy")
+		})
+	}
+}
+
+func TestWork_ShowsAProjectionWithoutAHostUntilItIsDropped(t *testing.T) {
+	shopping(t, func(t *testing.T, s *shop) {
+		s.Add(cluster.WithKinds(state.Projection("old", s.store, "account", state.Type[int]{},
+			func(context.Context, state.Event, *int) error { return nil })))
+		s.Leave(3)
+		s.raise("1")
+		testkit.Advance(90 * time.Second)
+		assert.Contains(t, s.admin("work", "", ""), "no member hosts it. If you have removed or renamed it, run the admin command drop -kind")
+		assert.Contains(t, s.text(&dashboardpb.AskRequest{Question: "drop-kind", About: "projection-old", Do: true}), "no longer measured")
+		assert.NotContains(t, s.admin("work", "", ""), "projection-old")
+	})
+}
+
+func TestWork_FindsAFailingCallAmongDelayedOnes(t *testing.T) {
+	shopping(t, func(t *testing.T, s *shop) {
+		now, change := time.Now().Truncate(time.Millisecond), &driver.Change{ID: cluster.Identity{Kind: "importer", Identity: "1"}, Version: 1}
+		for i := range 1500 {
+			change.Posted = append(change.Posted, driver.Message{ID: rand.Text(), To: billingpb.OrderGrainID(strconv.Itoa(i)), From: change.ID,
+				Method: billingpb.OrderGrainChargeMethod, Due: now.Add(time.Minute), Delayed: true, Wake: now.Add(time.Minute)})
+		}
+		change.Posted = append(change.Posted, driver.Message{ID: "9", To: billingpb.OrderGrainID("z"), From: change.ID, // in no sample
+			Method: billingpb.OrderGrainChargeMethod, Due: now, Wake: now.Add(time.Hour)})
+		require.NoError(t, s.store.Save(t.Context(), change))
+		require.NoError(t, s.store.Postpone(t.Context(), driver.Message{ID: "9", Attempts: 1, Error: "slow down", Wake: now.Add(time.Hour)}))
+		_, counts := s.work()
+		assert.Equal(t, 1, counts["failing"])
+	})
+}
+
+func TestWork_PointsOutAHungCallWhileItsLimitHasRoom(t *testing.T) {
+	shopping(t, func(t *testing.T, s *shop) {
+		s.place("1", hungCents)
+		testkit.Advance(6 * time.Minute)
+		assert.Contains(t, s.admin("members", "", ""), "A call of billing.Order.Charge has been running for 5 min")
+	}, chargeLimit(state.Limit{InProgress: 2}))
+}

@@ -1,0 +1,130 @@
+package journal
+
+import (
+	"context"
+	"encoding/json"
+	"errors"
+	"math/rand/v2"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/protocluster/workshop/pkg/protocluster/actor"
+	"github.com/protocluster/workshop/pkg/protocluster/cluster"
+	"github.com/protocluster/workshop/pkg/protocluster/internal/base/background"
+	"github.com/protocluster/workshop/pkg/protocluster/internal/inspect"
+	"github.com/protocluster/workshop/pkg/protocluster/state/driver"
+	"github.com/protocluster/workshop/pkg/protocluster/state/internal/storecall"
+)
+
+// A checkpoint doesn't say which kind its projection follows, and doesn't exist until an event has been handled. The hosts therefore
+// register each projection in its store. Any member can then measure its lag, even if it has no host.
+
+const (
+	// ProjectionPrefix begins the name of a projection's kind.
+	ProjectionPrefix = "projection-"
+	// RegisterKind is the kind of the registrations, whose identities are the kinds of the projections. No member hosts it.
+	RegisterKind = "protocluster.projection"
+	// registerEvery is the time between attempts to register.
+	registerEvery = 20 * time.Second
+)
+
+// A Checkpoint is the stored state of a projection.
+type Checkpoint struct{ Position uint64 }
+
+type registration struct {
+	Source string `json:"source"` // the kind whose events it handles
+}
+
+func registrationID(kind string) cluster.Identity {
+	return cluster.Identity{Kind: RegisterKind, Identity: kind}
+}
+
+// load decodes the state of id into v, which it leaves unchanged if there is none.
+func load[T any](ctx context.Context, store driver.Store, id cluster.Identity, v *T) (version uint64, err error) {
+	r, err := store.Load(ctx, id, actor.Token{})
+	if err == nil && r.State.JSON != nil {
+		err = json.Unmarshal(r.State.JSON, v)
+	}
+	return r.Version, err
+}
+
+// setSource registers the projection kind, or deletes its registration if source is empty.
+func setSource(ctx context.Context, store driver.Store, kind, source string) (changed bool, err error) {
+	var was registration
+	version, err := load(ctx, store, registrationID(kind), &was)
+	if err != nil || was.Source == source {
+		return false, err
+	}
+	change := &driver.Change{ID: registrationID(kind), Writer: rand.Uint64() >> 1, From: version, Version: version + 1}
+	if source != "" {
+		change.State.Type = 1
+		if change.State.JSON, err = json.Marshal(registration{source}); err != nil {
+			return false, err
+		}
+	}
+	err = store.Save(ctx, change)
+	return err == nil, err
+}
+
+// Register records that the projection kind follows source. It retries until it succeeds or ctx is done.
+func Register(ctx context.Context, store driver.Store, kind, source string) {
+	for {
+		err := storecall.Once(ctx, storecall.Timeout, func(ctx context.Context) error {
+			_, err := setSource(ctx, store, kind, source)
+			return err
+		})
+		if err == nil || errors.Is(err, driver.ErrRefused) || !background.Sleep(ctx, registerEvery) {
+			return
+		}
+	}
+}
+
+// Unregister deletes the registration of kind, and reports whether it had one. The checkpoint stays.
+func Unregister(ctx context.Context, store driver.Store, kind string) (bool, error) {
+	if !strings.HasPrefix(kind, ProjectionPrefix) {
+		return false, nil
+	}
+	return setSource(ctx, store, kind, "")
+}
+
+// Projections describes the registered projections, in order. Unless store is a Lister, it finds only those among the given kinds.
+func Projections(ctx context.Context, store driver.Store, kinds []string) (all []inspect.Projection, err error) {
+	if lister, ok := store.(driver.Lister); ok {
+		if kinds, err = lister.Identities(ctx, RegisterKind, "", "", inspect.MaxKinds); err != nil {
+			return nil, err
+		}
+	}
+	for _, kind := range slices.Compact(slices.Sorted(slices.Values(kinds))) {
+		if !strings.HasPrefix(kind, ProjectionPrefix) {
+			continue
+		}
+		p, err := measure(ctx, store, kind)
+		if err != nil {
+			return nil, err
+		}
+		if p.Source != "" {
+			all = append(all, p)
+		}
+	}
+	return all, nil
+}
+
+// measure describes a projection. Its Source is empty if it is not registered.
+func measure(ctx context.Context, store driver.Store, kind string) (p inspect.Projection, err error) {
+	var r registration
+	if _, err := load(ctx, store, registrationID(kind), &r); err != nil || r.Source == "" {
+		return p, err
+	}
+	var done Checkpoint
+	_, err = load(ctx, store, cluster.Identity{Kind: kind, Identity: runner}, &done)
+	if _, unreadable := errors.AsType[*json.UnmarshalTypeError](err); err != nil && !unreadable { // then it has handled nothing
+		return p, err
+	}
+	p = inspect.Projection{Kind: kind, Source: r.Source, Position: done.Position}
+	next, err := store.Feed(ctx, r.Source, done.Position, 1)
+	for _, e := range next {
+		p.Next, p.NextVersion, p.NextPosition, p.Lag = inspect.Identity(e.ID), e.Version, e.Position, max(time.Since(e.At), 0)
+	}
+	return p, err
+}
