@@ -95,8 +95,8 @@ func (g *fixture) serve() {
 }
 
 // add starts one more member.
-func (g *fixture) add() *testkit.Node {
-	node := g.Add()
+func (g *fixture) add(opts ...cluster.Option) *testkit.Node {
+	node := g.Add(opts...)
 	g.reporters[len(g.reporters)-1].Attach(node.Cluster)
 	return node
 }

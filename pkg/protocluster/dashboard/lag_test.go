@@ -5,7 +5,6 @@ import (
 	"crypto/rand"
 	"errors"
 	"strconv"
-	"sync/atomic"
 	"testing"
 	"time"
 
@@ -34,16 +33,18 @@ func (s *shop) raise(accounts ...string) {
 func TestWork_NamesTheEventThatAProjectionIsStuckAt(t *testing.T) {
 	for _, hangs := range []bool{false, true} {
 		shopping(t, func(t *testing.T, s *shop) {
-			var fixed atomic.Bool
+			fixed, fix := context.WithCancel(t.Context())
 			totals := state.Projection("totals", s.store, "account", state.Type[int]{}, func(ctx context.Context, e state.Event, _ *int) error {
-				for ; e.ID.Identity == "<bad>" && !fixed.Load() && ctx.Err() == nil; time.Sleep(time.Second) {
-					if !hangs {
-						return errors.New("value too long")
-					}
+				switch {
+				case e.ID.Identity != "<bad>" || fixed.Err() != nil:
+				case hangs:
+					<-fixed.Done()
+				default:
+					return errors.New("value too long")
 				}
 				return ctx.Err()
 			})
-			s.Add(cluster.WithKinds(totals))
+			s.add(cluster.WithKinds(totals))
 			s.raise("good", "<bad>", "later")
 			testkit.Advance(90 * time.Second)
 			assert.Regexp(t, `projection-totals +account +1 +1 min 30 s +event 1 of account/<bad>, at position 2`, s.admin("work", "", ""))
@@ -53,7 +54,7 @@ func TestWork_NamesTheEventThatAProjectionIsStuckAt(t *testing.T) {
 			assert.Contains(t, page, "account/&lt;bad&gt;")
 			assert.NotContains(t, s.admin("kinds", "", ""), "protocluster.")
 
-			fixed.Store(true)
+			fix()
 			testkit.Advance(35 * time.Second)
 			assert.Regexp(t, `projection-totals +account +3 +- +-`, s.admin("work", "", ""))
 			assert.Contains(t, s.admin("members", "", ""), "Healthy")
@@ -63,7 +64,7 @@ func TestWork_NamesTheEventThatAProjectionIsStuckAt(t *testing.T) {
 
 func TestWork_ShowsAProjectionWithoutAHostUntilItIsDropped(t *testing.T) {
 	shopping(t, func(t *testing.T, s *shop) {
-		s.Add(cluster.WithKinds(state.Projection("old", s.store, "account", state.Type[int]{},
+		s.add(cluster.WithKinds(state.Projection("old", s.store, "account", state.Type[int]{},
 			func(context.Context, state.Event, *int) error { return nil })))
 		s.Leave(3)
 		s.raise("1")
