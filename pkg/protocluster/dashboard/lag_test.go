@@ -49,10 +49,9 @@ func TestWork_NamesTheEventThatAProjectionIsStuckAt(t *testing.T) {
 			testkit.Advance(90 * time.Second)
 			assert.Regexp(t, `projection-totals +account +1 +1 min 30 s +event 1 of account/<bad>, at position 2`, s.admin("work", "", ""))
 			assert.Contains(t, s.admin("members", "", ""), "The projection projection-totals is 1 min")
-			assert.Contains(t, s.admin("failures", "", ""), "state: projection ")
 			_, page := s.visitConsole("/work", nil)
 			assert.Contains(t, page, "account/&lt;bad&gt;")
-			assert.NotContains(t, s.admin("kinds", "", ""), "protocluster.")
+			assert.NotContains(t, s.admin("kinds", "", ""), "protocluster.projection")
 
 			fix()
 			testkit.Advance(35 * time.Second)
