@@ -9,6 +9,8 @@ import (
 )
 
 // pathWorkloads returns the workloads that need state.Edition2026.
-func pathWorkloads(quick bool) []bench.Workload { return path.Workloads(quick) }
+func pathWorkloads(quick bool) []bench.Workload {
+	return append(path.Workloads(quick), path.StreamWorkloads(quick)...)
+}
 
 func pathServers() map[string]process.Server { return path.Servers() }

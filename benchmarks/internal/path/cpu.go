@@ -43,6 +43,7 @@ func cpuTime(pid int) (time.Duration, error) {
 type stat struct {
 	parent      int
 	own, reaped time.Duration // used by the process, and by the children that it has waited for
+	resident    int64         // bytes
 }
 
 func readStat(pid string) (stat, error) {
@@ -51,14 +52,15 @@ func readStat(pid string) (stat, error) {
 		return stat{}, err
 	}
 	fields := strings.Fields(string(text[bytes.LastIndexByte(text, ')')+1:])) // the second field may contain spaces
-	const first, parent, user, system, childUser, childSystem = 3, 4, 14, 15, 16, 17
-	if len(fields) <= childSystem-first {
+	const first, parent, user, system, childUser, childSystem, rss = 3, 4, 14, 15, 16, 17, 24
+	if len(fields) <= rss-first {
 		return stat{}, fmt.Errorf("path: /proc/%s/stat has too few fields", pid)
 	}
 	number := func(field int) int64 { return leadingNumber([]byte(fields[field-first])) }
 	return stat{
-		parent: int(number(parent)),
-		own:    time.Duration(number(user)+number(system)) * tick,
-		reaped: time.Duration(number(childUser)+number(childSystem)) * tick,
+		parent:   int(number(parent)),
+		own:      time.Duration(number(user)+number(system)) * tick,
+		reaped:   time.Duration(number(childUser)+number(childSystem)) * tick,
+		resident: number(rss) * int64(os.Getpagesize()),
 	}, nil
 }

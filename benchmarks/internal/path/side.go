@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/protocluster/workshop/benchmarks/internal/bench"
+	"github.com/protocluster/workshop/benchmarks/internal/path/internal/gen/shoppb"
 	"github.com/protocluster/workshop/benchmarks/internal/path/internal/plain"
 	"github.com/protocluster/workshop/benchmarks/internal/path/internal/shop"
 	"github.com/protocluster/workshop/benchmarks/internal/process"
@@ -47,6 +48,9 @@ func sides() []side {
 	}, {
 		name: baseline, carts: "cart_item", cartColumn: "cart", keys: "idempotency_key",
 		serve: func(ctx context.Context, s settings, ready func(string)) error {
+			if s.Kind == shoppb.RoomGrainKind {
+				return plain.ServeRooms(ctx, ready)
+			}
 			c := plain.Config{Place: s.Place, Connections: s.Connections, Anonymous: s.Anonymous, Retention: s.Retention}
 			return plain.Serve(ctx, c, ready)
 		},

@@ -1,4 +1,4 @@
-// Package shop is the service that cmd/newservice creates, with the users and accounts of the guides and two more kinds.
+// Package shop is the service that cmd/newservice creates, with the users and accounts of the guides and three more kinds.
 // cart.go is a copy of the template's, and template_test.go checks that it stays one.
 package shop
 
@@ -22,6 +22,7 @@ var defaults = []string{"-provider=database", "-api-hosts=localhost", "-dashboar
 // moreKinds are the kinds that a workload can add to the template's.
 var moreKinds = map[string]func(state.Store) cluster.Kind{
 	shoppb.AccountGrainKind: accountKind, shoppb.ParcelGrainKind: parcelKind, shoppb.WarehouseGrainKind: warehouseKind,
+	shoppb.RoomGrainKind: roomKind,
 }
 
 // Config describes a member.
