@@ -33,7 +33,26 @@ func one[N uint64 | float64](value N) map[string]float64 {
 }
 
 func metrics() []metric {
-	return slices.Concat(memberMetrics(), messageMetrics(), leaseMetrics(), viewStoreMetrics(), backlogMetrics())
+	return slices.Concat(memberMetrics(), messageMetrics(), leaseMetrics(), viewStoreMetrics(), backlogMetrics(), gatewayMetrics())
+}
+
+func gatewayMetrics() []metric {
+	return []metric{
+		{name: "gateway_connections", help: "Open connections to -api and -gateway.",
+			values: func(now *scrapeState) map[string]float64 {
+				return one(float64(now.measured.Gateways.Connections.Load()))
+			}},
+		{name: "gateway_streams", help: "Open streams of the node's gateways.",
+			values: func(now *scrapeState) map[string]float64 { return one(float64(now.measured.Gateways.Streams.Load())) }},
+		{name: "gateway_refusals_total", help: "Callers that the node's gateways refused, by the limit that they were past.", counter: true,
+			label: "limit", values: func(now *scrapeState) map[string]float64 {
+				refused := make(map[string]float64)
+				for l := range inspect.ConnectionLimit + 1 {
+					refused[l.String()] = float64(now.measured.Gateways.Refused(l))
+				}
+				return refused
+			}},
+	}
 }
 
 func memberMetrics() []metric {

@@ -1,6 +1,7 @@
 package service
 
 import (
+	"cmp"
 	"context"
 	"encoding/json"
 	"errors"
@@ -107,13 +108,13 @@ func isIP(host string) bool {
 // listen opens the port. If the default port is in use, typically by another copy of the
 // service, it takes the first free one of the next nine.
 func (c *apiConfig) listen(ctx context.Context, logger *slog.Logger) (net.Listener, error) {
-	listener, err := program.Listen(ctx, c.address)
+	listener, err := listenTCP(ctx, c.address)
 	if err == nil {
 		return listener, nil
 	}
 	host, port, _ := splitAddress(c.address)
 	for next := port + 1; c.nextFree && next < port+10; next++ {
-		if listener, err := program.Listen(ctx, net.JoinHostPort(host, strconv.Itoa(next))); err == nil {
+		if listener, err := listenTCP(ctx, net.JoinHostPort(host, strconv.Itoa(next))); err == nil {
 			logger.Warn("the default -api port is in use, so using another", "default", port, "port", next)
 			return listener, nil
 		}
@@ -124,7 +125,9 @@ func (c *apiConfig) listen(ctx context.Context, logger *slog.Logger) (net.Listen
 // apiHandler returns the handler for the typed grains among kinds and for the program's own
 // routes. The routes have their own mux, so that their patterns cannot conflict with the
 // grains' paths.
-func (c *config) apiHandler(leaving context.Context, node *cluster.Cluster, kinds []cluster.Kind) (http.Handler, error) {
+func (c *config) apiHandler(leaving context.Context, node *cluster.Cluster, kinds []cluster.Kind, limits gateway.Limits) (
+	http.Handler, error,
+) {
 	mux, routes := http.NewServeMux(), http.NewServeMux()
 	for _, add := range c.program.Routes {
 		add(routes, node)
@@ -136,7 +139,7 @@ func (c *config) apiHandler(leaving context.Context, node *cluster.Cluster, kind
 	opts := append([]gateway.Option{
 		gateway.WithInterceptors(nil, untilLeaving(leaving)), gateway.WithOrigins(program.List(c.api.origins)...),
 	}, c.gateway.options...)
-	grains, err := gateway.NewHandler(node, typed, c.gateway.limits(), opts...)
+	grains, err := gateway.NewHandler(node, typed, limits, opts...)
 	if err != nil {
 		return nil, err
 	}
@@ -169,14 +172,17 @@ func (c *config) serveAPI(unready, leaving context.Context, node *cluster.Cluste
 	if c.api.address == "" {
 		return func() {}, nil
 	}
-	handler, err := c.apiHandler(leaving, node, config.Kinds)
+	secure := config.Remote.TLS != nil && !c.api.plaintext
+	limits := c.gateway.files.fit(c.gateway.limits(), secure)
+	handler, err := c.apiHandler(leaving, node, config.Kinds, limits)
 	if err != nil {
 		return nil, fmt.Errorf("member: -api: %w", err)
 	}
-	server, scheme := c.gateway.limits().HTTPServer(closeConnections(unready, handler)), "http"
+	server, scheme := limits.HTTPServer(closeConnections(unready, refuseExcess(handler))), "http"
 	server.ErrorLog = slog.NewLogLogger(logger.Handler(), slog.LevelWarn)
+	server.ConnContext, server.ConnState = markExcess, trackIdle
 	serve := server.Serve
-	if config.Remote.TLS != nil && !c.api.plaintext {
+	if secure {
 		if server.TLSConfig, err = c.gateway.forCallers(config.Remote.TLS); err != nil {
 			return nil, err
 		}
@@ -188,11 +194,11 @@ func (c *config) serveAPI(unready, leaving context.Context, node *cluster.Cluste
 	}
 	var serving sync.WaitGroup
 	serving.Go(func() {
-		if err := serve(listener); !errors.Is(err, http.ErrServerClosed) {
+		if err := serve(c.gateway.newPort(listener, node, true)); !errors.Is(err, http.ErrServerClosed) {
 			logger.Error("API server failed", "error", err)
 		}
 	})
-	logger.Info("api", "url", scheme+"://"+listener.Addr().String()+"/")
+	logger.Info("api", "url", scheme+"://"+listener.Addr().String()+"/", "streams", cmp.Or(limits.MaxStreams, limits.MaxCalls))
 	return func() {
 		ctx, cancel := context.WithTimeout(context.WithoutCancel(leaving), gracePeriod)
 		defer cancel()

@@ -52,7 +52,7 @@ func TestAPI_Hosts(t *testing.T) {
 			require.NoError(t, err)
 			require.NoError(t, c.api.check(""))
 			WithRoutes(page)(c.program) // the deprecated name must keep working
-			handler, err := c.apiHandler(t.Context(), cluster.New(actor.NewSystem(), nil), kinds)
+			handler, err := c.apiHandler(t.Context(), cluster.New(actor.NewSystem(), nil), kinds, c.gateway.limits())
 			require.NoError(t, err)
 			for _, path := range []string{"/page", "/grain.js", "/grpc.health.v1.Health/Check"} {
 				r, w := httptest.NewRequestWithContext(t.Context(), http.MethodGet, path, nil), httptest.NewRecorder()

@@ -17,7 +17,6 @@ import (
 	"google.golang.org/grpc/reflection"
 	"google.golang.org/grpc/status"
 
-	"github.com/protocluster/workshop/internal/program"
 	"github.com/protocluster/workshop/internal/textfile"
 	"github.com/protocluster/workshop/pkg/protocluster/cluster"
 	"github.com/protocluster/workshop/pkg/protocluster/cluster/gateway"
@@ -27,13 +26,18 @@ import (
 // request timeout.
 const gracePeriod = 5 * time.Second
 
+const maxCallsFlag, maxStreamsFlag = "gateway-max-calls", "gateway-max-streams"
+
 // gatewayConfig holds the flags of the gRPC gateway, and those that it shares with the API port.
 type gatewayConfig struct {
-	address     string // "" means disabled
-	authorities string // CA file for callers; "" means -tls-ca
-	maxCalls    uint
-	maxBytes    uint
-	options     []gateway.Option // from WithGateway
+	address      string // "" means disabled
+	authorities  string // CA file for callers; "" means -tls-ca
+	maxCalls     uint
+	maxStreams   uint // zero if streams count as calls
+	maxBytes     uint
+	writeTimeout time.Duration
+	files        *fileBudget      // set when the ports open
+	options      []gateway.Option // from WithGateway
 }
 
 func (c *gatewayConfig) flags(flags *flag.FlagSet, maxBytes uint) {
@@ -41,15 +45,25 @@ func (c *gatewayConfig) flags(flags *flag.FlagSet, maxBytes uint) {
 		"with -tls-cert, callers need a client certificate (default: disabled)")
 	flags.StringVar(&c.authorities, "gateway-ca", "", "PEM `file` of the CAs that issue certificates to callers "+
 		"of -gateway and -api (default: -tls-ca)")
-	flags.UintVar(&c.maxCalls, "gateway-max-calls", 2048, "maximum `number` of concurrent calls on each of -gateway and -api")
+	flags.UintVar(&c.maxCalls, maxCallsFlag, 2048, "maximum `number` of concurrent calls on each of -gateway and -api; "+
+		"if you set it without -gateway-max-streams, open streams count toward it")
+	flags.UintVar(&c.maxStreams, maxStreamsFlag, 12_000, "maximum `number` of open streams on each of -gateway and -api; "+
+		"0 counts them as calls")
+	flags.DurationVar(&c.writeTimeout, "gateway-write-timeout", time.Minute, "`duration` after which a stream ends "+
+		"if its caller has stopped reading")
 	flags.UintVar(&c.maxBytes, "gateway-max-bytes", maxBytes, "maximum size of a request to -gateway or -api, in `bytes`")
 }
 
 func (c *gatewayConfig) limits() gateway.Limits {
-	return gateway.Limits{MaxCalls: uint32(min(c.maxCalls, math.MaxUint32)), MaxRequestBytes: uint32(min(c.maxBytes, math.MaxInt32))}
+	return gateway.Limits{MaxCalls: uint32(min(c.maxCalls, math.MaxUint32)), MaxRequestBytes: uint32(min(c.maxBytes, math.MaxInt32)),
+		MaxStreams: uint32(min(c.maxStreams, math.MaxUint32)), WriteTimeout: c.writeTimeout}
 }
 
 func (c *gatewayConfig) check(clientFlag string, secure, api bool) error {
+	if c.writeTimeout <= 0 {
+		return fmt.Errorf("member: -gateway-write-timeout %v must be positive; use a long one, such as 24h, for callers that pause",
+			c.writeTimeout)
+	}
 	if c.authorities != "" && (c.address == "" && !api || !secure) {
 		return errors.New("member: -gateway-ca requires -tls-cert, and -gateway or -api")
 	}
@@ -88,14 +102,14 @@ func (c *gatewayConfig) serve(unready, leaving context.Context, node *cluster.Cl
 	}
 	gateway.RegisterHealth(healthRegistrar{server, unready}, node)
 	reflection.Register(server)
-	listener, err := program.Listen(leaving, c.address)
+	listener, err := listenTCP(leaving, c.address)
 	if err != nil {
 		return nil, fmt.Errorf("member: -gateway %s: %w; choose another port", c.address, err)
 	}
 	ended := make(chan struct{})
 	go func() {
 		defer close(ended)
-		if err := server.Serve(listener); err != nil {
+		if err := server.Serve(c.newPort(listener, node, false)); err != nil {
 			logger.Error("gateway server failed", "error", err)
 		}
 	}()

@@ -43,6 +43,9 @@ var hints = [...]hint{
 	{"no identity lookup is configured; use one such as ", "disthash.New()", "", "-lookup " + lookupDisthash},
 	{"admin: no address to connect to; ", "set Config.Address to host:port of any node", "",
 		"add -at host:port of any member, or set MEMBER_ADDRESS to the address of the local member"},
+	{"add members, or raise ", "Limits.MaxCalls", "", "-gateway-max-calls"},
+	{"add members, or raise ", "Limits.MaxStreams", "",
+		"-gateway-max-streams, and the limit on open files if that flag is higher already"},
 	{"cluster: ", "not joined; call Join or Connect first", "", "the node has not started joining yet"},
 }
 

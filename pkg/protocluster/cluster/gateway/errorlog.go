@@ -3,6 +3,7 @@ package gateway
 import (
 	"context"
 	"crypto/rand"
+	"errors"
 	"log/slog"
 	"sync"
 	"time"
@@ -41,13 +42,14 @@ func (e *errorIDs) next() (id string, log bool) {
 }
 
 // conceal logs cause under an ID, and returns a status error that reveals only the summary and that ID.
+// Once the caller has gone away, any failure but a panic may be due to that, so it is no error.
 func (g *gateway) conceal(ctx context.Context, code codes.Code, summary string, cause error) error {
-	id, log := g.errorIDs[min(code, lastCode)].next()
+	level, budget := slog.LevelError, min(code, lastCode)
+	if hungUp := errors.Is(context.Cause(ctx), context.Canceled); code == codes.Canceled || hungUp && code != codes.Internal {
+		level, budget = slog.LevelDebug, codes.Canceled
+	}
+	id, log := g.errorIDs[budget].next()
 	if log {
-		level := slog.LevelError
-		if code == codes.Canceled { // the caller has gone away
-			level = slog.LevelDebug
-		}
 		method, _ := grpc.Method(ctx)
 		g.node.System().Logger().Log(ctx, level, "gateway: "+summary,
 			"error_id", id, "method", method, "code", code.String(), "error", cause)

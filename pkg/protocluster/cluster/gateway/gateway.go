@@ -75,7 +75,7 @@ func Register(server reflection.GRPCServer, node *cluster.Cluster, kinds []clust
 		return err
 	}
 	for _, service := range g.services {
-		server.RegisterService(service, nil)
+		server.RegisterService(service, g) // the interceptors of Limits look for it
 	}
 	return nil
 }
@@ -132,7 +132,7 @@ func (g *gateway) service(k cluster.Kind, name string) (*grpc.ServiceDesc, error
 	if err := k.ID("any").Validate(); err != nil {
 		return nil, err
 	}
-	service := &grpc.ServiceDesc{ServiceName: name, Metadata: k.Service.ParentFile().Path()}
+	service := &grpc.ServiceDesc{ServiceName: name, HandlerType: (*any)(nil), Metadata: k.Service.ParentFile().Path()}
 	for i := range k.Service.Methods().Len() {
 		desc := k.Service.Methods().Get(i)
 		if grainoptions.Internal(desc) {

@@ -4,6 +4,9 @@ const home = new URL(".", import.meta.url).href;
 // The gateway sends a blank line every 5 seconds, so a longer silence means that it is gone.
 const silenceTimeout = 15000;
 
+// The longest pause that a response can ask for, in milliseconds.
+const maxPause = 30000;
+
 // The codes for an HTTP error that a proxy sent, from the Connect protocol. Unlike that protocol,
 // this module treats 413 as resource_exhausted, and every status from 500 up as unavailable.
 const proxyCodes = {
@@ -53,8 +56,9 @@ export async function* watch(method, identity, request = {}, { servers = [home],
     const signal = init.signal ? AbortSignal.any([init.signal, stop.signal]) : stop.signal;
     const message = prepare(servers[attempt % servers.length], method, identity, hasCursor ? request(last) : request, { ...init, signal });
     if (!hasCursor) message.headers.set("Grain-Resume", "true");
+    const pause = { atLeast: 0, within: 0 }; // what the server asks for before the next attempt, in milliseconds
     try {
-      for await (const line of lines(message, init.headers, stop)) {
+      for await (const line of lines(message, init.headers, stop, pause)) {
         if (line.error) throw new GrainError(line.error, line.metadata?.["Grain-Outcome"]?.[0]);
         if (!("result" in line)) return;
         failures = 0;
@@ -71,8 +75,30 @@ export async function* watch(method, identity, request = {}, { servers = [home],
     } finally {
       stop.abort();
     }
-    await new Promise((done) => setTimeout(done, Math.min(100 * 2 ** failures++, 3000) * (0.5 + Math.random() / 2)));
+    const backoff = Math.min(100 * 2 ** failures++, 3000) * (0.5 + Math.random() / 2);
+    await sleep(Math.max(backoff, pause.atLeast + Math.random() * pause.within), init.signal);
   }
+}
+
+// sleep returns early if signal is aborted.
+function sleep(ms, signal) {
+  return new Promise((resolve) => {
+    const done = () => {
+      clearTimeout(timer);
+      signal?.removeEventListener("abort", done);
+      resolve();
+    };
+    const timer = setTimeout(done, signal?.aborted ? 0 : ms);
+    signal?.addEventListener("abort", done);
+  });
+}
+
+// readPause fills in pause from the response to a stream. When a member stops, all of its viewers
+// reconnect, so it asks each to choose a random time in a period that grows with their number.
+function readPause({ ok, headers }, pause) {
+  const bounded = (ms) => Math.min(Math.max(ms, 0), maxPause) || 0;
+  pause.atLeast = ok ? 0 : bounded(1000 * headers.get("Retry-After"));
+  pause.within = ok ? bounded(headers.get("Grain-Reconnect-Within-Ms") ?? 1000) : pause.atLeast;
 }
 
 function prepare(server, method, identity, request, init) {
@@ -114,9 +140,10 @@ async function addDeferred(message, headers) {
   }
 }
 
-async function send(message, headers) {
+async function send(message, headers, pause) {
   if (isDeferred(headers)) await addDeferred(message, headers);
   const response = await fetch(message);
+  if (pause) readPause(response, pause);
   if (response.ok) return response;
   const body = await response.json().catch(() => null); // a proxy's error is not in our format
   const code = proxyCodes[response.status] ?? (response.status >= 500 ? "unavailable" : "unknown");
@@ -127,12 +154,12 @@ async function send(message, headers) {
 }
 
 // lines yields the JSON lines of a response, and throws when the response ends or goes silent.
-async function* lines(message, headers, stop) {
+async function* lines(message, headers, stop, pause) {
   const timed = (promise) => {
     const timer = setTimeout(() => stop.abort(new Error("the gateway stopped responding")), silenceTimeout);
     return promise.finally(() => clearTimeout(timer));
   };
-  const reader = (await timed(send(message, headers))).body.pipeThrough(new TextDecoderStream()).getReader();
+  const reader = (await timed(send(message, headers, pause))).body.pipeThrough(new TextDecoderStream()).getReader();
   for (let rest = ""; ; ) {
     const { done, value } = await timed(reader.read());
     if (done) throw new Error("the connection closed before the stream ended");

@@ -15,7 +15,6 @@ import (
 	"os"
 	"slices"
 	"strings"
-	"sync/atomic"
 	"time"
 
 	"connectrpc.com/connect"
@@ -37,7 +36,9 @@ type handler struct {
 	origins origins
 	routes  map[string]route // by path
 	own     http.ServeMux    // the routes of WithRoute
-	calls   atomic.Int64
+
+	gateway        *gateway
+	calls, streams *places
 }
 
 type route struct {
@@ -61,7 +62,8 @@ func NewHandler(node *cluster.Cluster, kinds []cluster.Kind, limits Limits, opts
 	if err := errors.Join(err, originErr); err != nil {
 		return nil, err
 	}
-	h := &handler{limits: limits.withDefaults(), origins: allowed, routes: map[string]route{}}
+	h := &handler{limits: limits.withDefaults(), origins: allowed, routes: map[string]route{}, gateway: g}
+	h.calls, h.streams = h.limits.places()
 	for path, m := range g.methods {
 		h.routes[path] = route{m, m.connect(h.limits)}
 	}
@@ -103,39 +105,40 @@ func (h *handler) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 			_, _ = io.WriteString(w, "\n") // for terminals
 		}
 	}()
-	body, err := h.read(w, r)
+	room := h.calls
+	if target.streams {
+		room = h.streams
+	}
+	body, err := h.read(w, r, room)
 	if err != nil {
 		reject(w, r, err)
 		return
 	}
-	defer h.calls.Add(-1)
+	defer room.release()
 	_ = control.SetReadDeadline(time.Time{})
 	if r.Method == http.MethodGet && len(body) > 0 { // in HTTP/2, even an empty body may have an unknown length
 		refuseFields(w)
 		return
 	}
 	if target.streams {
-		w.Header().Set("X-Accel-Buffering", "no") // by default, nginx holds messages until its buffer is full
-	}
-	if target.streams && r.Header.Get("Content-Type") == jsonType {
-		h.serveLines(w, r, body, target)
+		h.serveStream(w, r, body, target)
 		return
 	}
 	r.Body = io.NopCloser(bytes.NewReader(body))
 	target.ServeHTTP(w, r)
 }
 
-// read admits a call and returns its body. Unless read fails, the call counts toward MaxCalls.
-func (h *handler) read(w http.ResponseWriter, r *http.Request) ([]byte, error) {
-	if limit := int64(h.limits.MaxCalls); h.calls.Add(1) > limit {
-		h.calls.Add(-1)
-		return nil, tooManyCalls(limit)
+// read admits a call and returns its body. Unless read fails, the caller must release a place in room.
+func (h *handler) read(w http.ResponseWriter, r *http.Request, room *places) ([]byte, error) {
+	if !room.take() {
+		w.Header().Set("Retry-After", "1")
+		return nil, room.refuse(h.gateway)
 	}
 	body, err := io.ReadAll(http.MaxBytesReader(w, r.Body, int64(h.limits.MaxRequestBytes)+envelopeBytes))
 	if err == nil {
 		return body, nil
 	}
-	h.calls.Add(-1)
+	room.release()
 	if _, ok := errors.AsType[*http.MaxBytesError](err); ok {
 		return nil, status.Errorf(codes.ResourceExhausted, "gateway: the request exceeds the limit of %d bytes", h.limits.MaxRequestBytes)
 	}

@@ -22,6 +22,7 @@ import (
 	"github.com/protocluster/workshop/internal/grainoptions"
 	"github.com/protocluster/workshop/pkg/protocluster/cluster"
 	"github.com/protocluster/workshop/pkg/protocluster/cluster/grain"
+	"github.com/protocluster/workshop/pkg/protocluster/internal/inspect"
 )
 
 // Metadata keys that name the grain to call.
@@ -147,6 +148,9 @@ func (m *method) relay(_ any, caller grpc.ServerStream) error {
 	if err != nil {
 		return rejected(ctx, err)
 	}
+	open := &inspect.Of(m.node).Gateways.Streams
+	open.Add(1)
+	defer open.Add(-1)
 	if asked(ctx, heartbeatKey) {
 		var stop func()
 		caller, stop = withHeartbeats(caller, m.reply.New().Interface())

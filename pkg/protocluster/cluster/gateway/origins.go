@@ -19,7 +19,8 @@ func WithOrigins(origins ...string) Option {
 }
 
 // exposedHeaders lists the response headers that a page from another origin may read.
-const exposedHeaders = outcomeKey + ", " + pushbackKey + ", " + trailerPrefix + outcomeKey + ", " + trailerPrefix + pushbackKey
+const exposedHeaders = outcomeKey + ", " + pushbackKey + ", " + trailerPrefix + outcomeKey + ", " + trailerPrefix + pushbackKey +
+	", Retry-After, " + spreadHeader
 
 // origins lists the origins that may make cross-origin requests, as browsers spell them.
 type origins []string

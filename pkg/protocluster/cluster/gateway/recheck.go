@@ -47,19 +47,19 @@ func (m *method) whileAllowed(ctx context.Context, relay func(ctx context.Contex
 	if m.recheckEvery == 0 || len(m.authenticators)+len(m.authorizers) == 0 {
 		return relay(ctx)
 	}
-	ctx, cancel := context.WithCancel(ctx)
-	defer cancel()
+	ctx, cancel := context.WithCancelCause(ctx)
+	defer cancel(nil)
 	var denied error
 	var checking sync.WaitGroup
 	checking.Go(func() {
-		defer cancel()
+		defer cancel(nil)
 		for denied == nil {
 			select {
 			case <-time.After(backoff.Half(m.recheckEvery)): // streams that opened together are checked apart
 			case <-ctx.Done():
 				return
 			}
-			overdue := time.AfterFunc(recheckTimeout, cancel) // ends the stream even if the check ignores its context
+			overdue := time.AfterFunc(recheckTimeout, func() { cancel(context.DeadlineExceeded) }) // even if the check ignores its context
 			if err := m.recheck(ctx); !overdue.Stop() {
 				denied = status.Error(codes.Unavailable, "gateway: the stream's credentials could not be checked in time; open it again")
 			} else if ctx.Err() == nil {
@@ -68,7 +68,7 @@ func (m *method) whileAllowed(ctx context.Context, relay func(ctx context.Contex
 		}
 	})
 	err := relay(ctx)
-	cancel()
+	cancel(nil)
 	if checking.Wait(); denied != nil {
 		return denied
 	}

@@ -78,12 +78,12 @@ func (h *handler) HasRoute(r *http.Request) bool {
 }
 
 func (h *handler) serveRoute(g *gateway, route ownRoute, w http.ResponseWriter, r *http.Request) {
-	body, err := h.read(w, r)
+	body, err := h.read(w, r, h.calls)
 	if err != nil {
 		reject(w, r, err)
 		return
 	}
-	defer h.calls.Add(-1)
+	defer h.calls.release()
 	_ = http.NewResponseController(w).SetReadDeadline(time.Time{}) // not every writer supports deadlines
 	ctx, err := incoming(r)
 	if err == nil && len(g.authenticators) > 0 {

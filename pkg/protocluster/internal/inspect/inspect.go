@@ -45,6 +45,8 @@ type Node struct {
 	Crashes    crashes.Watch
 	LostNudges Nudges // for a sweeper to repeat
 
+	Gateways Gateways
+
 	QueueWait Peak          // nanoseconds that messages have waited in the mailboxes of virtual actors
 	Shed      atomic.Uint64 // messages that this node rejected because of overload
 	// Interrupted counts the posted and scheduled calls that moves have interrupted, including those of members that have left.

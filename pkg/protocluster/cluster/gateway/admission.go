@@ -1,0 +1,109 @@
+package gateway
+
+import (
+	"context"
+	"sync"
+	"sync/atomic"
+	"time"
+
+	"google.golang.org/grpc"
+	"google.golang.org/grpc/stats"
+	"google.golang.org/grpc/tap"
+)
+
+// This file enforces the limits on a gRPC server.
+
+// overloadTimeout replaces the request timeout for a call beyond MaxCalls. It
+// gives the request time to arrive, so that an interceptor can reject the call
+// with a trailer. An error from the tap handle could not carry one.
+const overloadTimeout = 100 * time.Millisecond
+
+// admission counts a server's calls, and cancels those that send no request or stop reading.
+type admission struct {
+	limits         Limits
+	calls, streams *places
+	excess         atomic.Int64 // calls waiting to be rejected
+}
+
+// A ticket is the admission state of one call.
+type ticket struct {
+	timer      *time.Timer // cancels the call unless its request arrives first, and later unless a write ends first
+	overloaded bool
+	release    func() // gives up its place among the calls or the excess; only the first call counts
+}
+
+type ticketKey struct{}
+
+// tap runs when the headers of a call arrive. It cannot tell a stream from another call.
+func (a *admission) tap(ctx context.Context, _ *tap.Info) (context.Context, error) {
+	ctx, cancel := context.WithCancel(ctx)
+	t, timeout, release := &ticket{overloaded: !a.calls.take()}, a.limits.RequestTimeout, a.calls.release
+	if t.overloaded {
+		timeout, release = overloadTimeout, func() { a.excess.Add(-1) }
+		if a.excess.Add(1) > a.calls.max { // a flood: do not let these calls accumulate either
+			timeout = time.Millisecond
+		}
+	}
+	t.timer, t.release = time.AfterFunc(timeout, cancel), sync.OnceFunc(release)
+	context.AfterFunc(ctx, func() {
+		t.timer.Stop()
+		t.release()
+	})
+	return context.WithValue(ctx, ticketKey{}, t), nil
+}
+
+func (a *admission) unary(ctx context.Context, request any, info *grpc.UnaryServerInfo, next grpc.UnaryHandler) (any, error) {
+	if t, ok := ctx.Value(ticketKey{}).(*ticket); ok && t.overloaded {
+		g, _ := info.Server.(*gateway)
+		return nil, rejected(ctx, a.calls.refuse(g))
+	}
+	return next(ctx, request)
+}
+
+func (a *admission) stream(server any, stream grpc.ServerStream, _ *grpc.StreamServerInfo, next grpc.StreamHandler) error {
+	t, ok := stream.Context().Value(ticketKey{}).(*ticket)
+	if !ok {
+		return next(server, stream)
+	}
+	g, _ := server.(*gateway)
+	switch shared := a.streams == a.calls; {
+	case shared && t.overloaded, !shared && !a.streams.take():
+		return rejected(stream.Context(), a.streams.refuse(g))
+	case !shared:
+		t.release()
+		defer a.streams.release()
+	}
+	if g != nil { // another service's stream may be meant to wait
+		stream = timedStream{stream, t.timer, a.limits.WriteTimeout}
+	}
+	return next(server, stream)
+}
+
+// A timedStream is canceled by timer if a message waits for its reader for too long.
+type timedStream struct {
+	grpc.ServerStream
+
+	timer   *time.Timer
+	timeout time.Duration
+}
+
+func (s timedStream) SendMsg(message any) error {
+	s.timer.Reset(s.timeout)
+	defer s.timer.Stop()
+	return s.ServerStream.SendMsg(message)
+}
+
+// HandleRPC stops the request timer when a request arrives. Together with the
+// three methods below, it implements [stats.Handler].
+func (*admission) HandleRPC(ctx context.Context, event stats.RPCStats) {
+	if _, ok := event.(*stats.InPayload); !ok {
+		return
+	}
+	if t, ok := ctx.Value(ticketKey{}).(*ticket); ok {
+		t.timer.Stop()
+	}
+}
+
+func (*admission) TagRPC(ctx context.Context, _ *stats.RPCTagInfo) context.Context   { return ctx }
+func (*admission) TagConn(ctx context.Context, _ *stats.ConnTagInfo) context.Context { return ctx }
+func (*admission) HandleConn(context.Context, stats.ConnStats)                       {}
