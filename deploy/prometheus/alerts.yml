@@ -130,7 +130,8 @@ groups:
           summary: "{{ $labels.instance }} in {{ $labels.job }} is rejecting messages because of overload."
           description: Find the busiest identities with "member admin hot".
 
-      # The range covers the moment when another member takes over the counting.
+      # The range covers the moment when another member takes over the counting. If a kind's calls are meant to take over
+      # a quarter of an hour, give it a copy of this rule with a higher threshold.
       - alert: ProtoclusterWorkStuck
         expr: max by (job, kind, work) (max_over_time(protocluster_work_lag_seconds[1m])) > 60
         for: 5m
@@ -139,14 +140,14 @@ groups:
           summary: Work of {{ $labels.kind }} in {{ $labels.job }} ({{ $labels.work }}) has been waiting for up to {{ $value | humanizeDuration }}.
           description: >-
             It fails, hangs, cannot start or keep up, or has no host. "member admin work" shows calls, projections and indexes,
-            "member admin schedules" shows reminders, and "member admin failures" shows the errors.
+            "member admin schedules" shows reminders, "member admin kinds" shows missing hosts, and "member admin failures" shows the errors.
 
-      # Only a custom or wrapped store needs this rule. Its failing calls cannot be counted, and are seen only at each attempt,
+      # This covers a custom or wrapped store, and one without failing.sql. Its failing calls may be seen only at each attempt,
       # so the range must exceed the retry policy's longest delay.
       - alert: ProtoclusterOutboxFailing
         expr: >-
           max by (job, kind) (max_over_time(protocluster_kind_outbox_failing_seconds[30m])) > 900
-            unless on (job, kind) max_over_time(protocluster_calls{status="failing"}[35m]) > 0
+            unless on (job, kind) max_over_time(ALERTS{alertname="ProtoclusterWorkStuck", alertstate="firing", work="calls"}[35m])
         labels: {severity: warning}
         annotations:
           summary: Posted calls to {{ $labels.kind }} in {{ $labels.job }} have been failing for up to {{ $value | humanizeDuration }}.

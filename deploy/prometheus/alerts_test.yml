@@ -109,7 +109,6 @@ tests:
           - {labels: '{alertname="ProtoclusterQueueWaitHigh"}', value: 1}
           - {labels: '{alertname="ProtoclusterOverloaded"}', value: 1}
           - {labels: '{alertname="ProtoclusterWorkStuck"}', value: 2}
-          - {labels: '{alertname="ProtoclusterOutboxFailing"}', value: 1}
           - {labels: '{alertname="ProtoclusterOutboxParked"}', value: 1}
 
   - name: a pause that outlasts a restart, and a brief one
@@ -143,6 +142,5 @@ tests:
         eval_time: 16m
         exp_samples:
           - {labels: '{alertname="ProtoclusterOutboxFailing", kind="webhook"}', value: 1}
-          - {labels: '{alertname="ProtoclusterOutboxFailing", kind="order"}', value: 1}
           - {labels: '{alertname="ProtoclusterWorkStuck", kind="order"}', value: 1}
           - {labels: '{alertname="ProtoclusterQueueLong", kind="mailer"}', value: 1}

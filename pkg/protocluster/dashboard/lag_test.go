@@ -4,6 +4,7 @@ import (
 	"context"
 	"crypto/rand"
 	"errors"
+	"slices"
 	"strconv"
 	"testing"
 	"time"
@@ -12,6 +13,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/protocluster/workshop/pkg/protocluster/cluster"
+	"github.com/protocluster/workshop/pkg/protocluster/internal/delivery"
 	"github.com/protocluster/workshop/pkg/protocluster/internal/example/gen/billingpb"
 	"github.com/protocluster/workshop/pkg/protocluster/internal/gen/dashboardpb"
 	"github.com/protocluster/workshop/pkg/protocluster/state"
@@ -48,7 +50,7 @@ func TestWork_NamesTheEventThatAProjectionIsStuckAt(t *testing.T) {
 			s.raise("good", "<bad>", "later")
 			testkit.Advance(90 * time.Second)
 			assert.Regexp(t, `projection-totals +account +1 +1 min 30 s +event 1 of account/<bad>, at position 2`, s.admin("work", "", ""))
-			assert.Contains(t, s.admin("members", "", ""), "The projection projection-totals is 1 min")
+			assert.Contains(t, s.admin("members", "", ""), "projection-totals is 1 min")
 			_, page := s.visitConsole("/work", nil)
 			assert.Contains(t, page, "account/&lt;bad&gt;")
 			assert.NotContains(t, s.admin("kinds", "", ""), "protocluster.projection")
@@ -93,7 +95,45 @@ func TestWork_FindsAFailingCallAmongDelayedOnes(t *testing.T) {
 func TestWork_PointsOutAHungCallWhileItsLimitHasRoom(t *testing.T) {
 	shopping(t, func(t *testing.T, s *shop) {
 		s.place("1", hungCents)
-		testkit.Advance(6 * time.Minute)
-		assert.Contains(t, s.admin("members", "", ""), "A call of billing.Order.Charge has been running for 5 min")
+		testkit.Advance(12 * time.Minute)
+		assert.Contains(t, s.admin("members", "", ""), "Healthy")
+		testkit.Advance(2 * time.Minute)
+		assert.Contains(t, s.admin("members", "", ""), "A call of billing.Order.Charge has been running for 13 min")
 	}, chargeLimit(state.Limit{InProgress: 2}))
+}
+
+func TestWork_ARetryInAMovingQueueIsNotFailing(t *testing.T) {
+	shopping(t, func(t *testing.T, s *shop) {
+		id, now := billingpb.OrderGrainID("unlucky"), time.Now().Truncate(time.Millisecond)
+		s.place("1", slices.Repeat([]int64{1}, 20)...)
+		m := driver.Message{ID: "retry", From: id, To: id, Method: billingpb.OrderGrainChargeMethod, Due: now, Wake: now.Add(24 * time.Hour),
+			Attempts: 1, Error: delivery.Failure{Cause: "once", Since: now.Add(-time.Hour)}.String()}
+		require.NoError(t, s.store.Save(t.Context(), &driver.Change{ID: id, Version: 1, Posted: []driver.Message{m}}))
+		require.NoError(t, s.store.Hold(t.Context(), []driver.Hold{{Message: m, Queued: time.Now()}}))
+		_, page := s.visitConsole("/work", nil)
+		assert.NotContains(t, page, "have been failing")
+		assert.Contains(t, page, "20 calls of billing.Order.Charge wait for its limit")
+	}, chargeLimit(state.Limit{PerSecond: 1.0 / 60}))
+}
+
+func TestWork_AReplayThatAdvancesIsHealthy(t *testing.T) {
+	shopping(t, func(t *testing.T, s *shop) {
+		for i := range 200 {
+			s.raise(strconv.Itoa(i))
+		}
+		testkit.Advance(time.Second)
+		attempts := 0
+		s.add(cluster.WithKinds(state.Projection("new", s.store, "account", state.Type[int]{}, func(ctx context.Context, _ state.Event, _ *int) error {
+			if attempts++; attempts%3 == 0 { // progress between slow failures must reset the backoff
+				ctx, cancel := context.WithTimeout(ctx, 3*time.Second)
+				defer cancel()
+				<-ctx.Done()
+				return ctx.Err()
+			}
+			return nil
+		})))
+		testkit.Advance(3 * time.Minute)
+		assert.Regexp(t, `Healthy: .*; projection-new is \d min`, s.admin("members", "", ""))
+		assert.Regexp(t, `projection-new +account +1\d\d `, s.admin("work", "", ""))
+	})
 }

@@ -67,6 +67,24 @@ func TestStuckWork_RaisesOneAlert(t *testing.T) {
 	}
 }
 
+func TestStuckWork_IncludesAQueuedCallWhoseReceiverHangs(t *testing.T) {
+	t.Parallel()
+	scrapes := newScrapes(t)
+	s := &service{work: limited, way: hanging, limit: state.Limit{InProgress: 2}, takes: 10 * time.Second}
+	s.run(t, func(t *testing.T, c *testkit.Cluster) {
+		c.Add(s.workers())
+		s.place(t, c, "a", 40)
+		s.place(t, c, victim, 1)
+		testkit.Advance(70 * time.Second)
+		s.place(t, c, "b", 400)
+		s.broken.Store(true)
+		_, err := billingpb.NewOrderGrainClient(c.Node(0).Cluster, victim).Get(t.Context(), nil)
+		require.ErrorIs(t, err, context.DeadlineExceeded)
+		scrapes.collect(t, c, 12*time.Minute)
+	})
+	scrapes.wantAlerts(t, `ALERTS{alertstate="firing"}`, `{alertname="ProtoclusterWorkStuck", kind="billing.Order", work="calls"}`)
+}
+
 func TestHealthyWork_RaisesOnlyTheAlertForALongQueue(t *testing.T) {
 	t.Parallel()
 	scrapes := newScrapes(t)
@@ -300,6 +318,11 @@ func (s *service) Charge(ctx grain.Context, _ *billingpb.Money) (*emptypb.Empty,
 			return false, ctx.Err()
 		}
 	}, func(_ bool, err error) (*emptypb.Empty, error) { return nil, err })
+}
+
+// Get ignores its deadline.
+func (s *service) Get(ctx grain.Context, _ *emptypb.Empty) (*billingpb.OrderStatus, error) {
+	return nil, s.do(context.WithoutCancel(ctx), ctx.Identity().Identity)
 }
 
 func (s *service) OnMessage(ctx grain.Context) {

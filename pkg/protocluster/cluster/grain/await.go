@@ -2,7 +2,7 @@ package grain
 
 import (
 	"context"
-	"fmt"
+	"errors"
 	"time"
 
 	"google.golang.org/protobuf/proto"
@@ -69,7 +69,7 @@ func Await[V any, R proto.Message](
 }
 
 // traced returns a continuation that also ends the handler's span, if it has one. A continuation may never run, so the span
-// also ends when the call is abandoned or its context is done.
+// also ends when the call is abandoned or its context is canceled.
 func traced[V any, R proto.Message](ctx Context, call grains.Awaiting, then func(V, error) (R, error)) func(V, error) (R, error) {
 	tracer, ok := ctx.Value(grains.TracerKey{}).(grains.Tracer)
 	if !ok {
@@ -79,7 +79,11 @@ func traced[V any, R proto.Message](ctx Context, call grains.Awaiting, then func
 	var stops []func() bool
 	for _, signal := range []context.Context{ctx, call.Abandoned} {
 		if signal != nil {
-			stops = append(stops, context.AfterFunc(signal, func() { end(fmt.Errorf("%w: %w", grains.ErrInterrupted, signal.Err())) }))
+			stops = append(stops, context.AfterFunc(signal, func() {
+				if errors.Is(signal.Err(), context.Canceled) { // after a deadline, the continuation still runs
+					end(grains.ErrInterrupted)
+				}
+			}))
 		}
 	}
 	return func(value V, err error) (R, error) {

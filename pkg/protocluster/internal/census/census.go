@@ -4,8 +4,8 @@
 // has more, it estimates their numbers from a sample, and reads the ends of the indexes for the calls that are rare but matter:
 // the parked ones, the failing ones, those that wake next, and the first of each queue. The members report the calls that are running.
 //
-// It also measures the projections and indexes (derived.go), and notices when the work of a kind without a host stands still
-// (unhosted.go).
+// It also measures the projections and indexes (derived.go), and compares successive censuses to see what stands still
+// (watch.go).
 package census
 
 import (
@@ -48,13 +48,20 @@ type count struct {
 	fronts    map[*inspect.MethodWork]int // the number of calls that have been seen at the front of each queue
 	estimates map[key]*[delivery.Parked + 1]float64
 	waiters   map[key][]waiter // all of them, or a sample if the kind is large
+	mishaps   map[key]mishap   // the oldest
+}
+
+// A mishap is the only failure of a call that has since joined the back of its queue. If other calls succeed, it is just waiting.
+type mishap struct {
+	failingFor time.Duration
+	cause      string
 }
 
 // Take returns the census of db, ordered by kind and method. Of a store that cannot be searched, it counts only the parked calls.
 func Take(ctx context.Context, node *cluster.Cluster, db inspect.Browser) ([]inspect.MethodWork, error) {
 	c := &count{now: time.Now(), work: make(map[key]*inspect.MethodWork), seen: make(map[string]bool), running: make(map[string]bool),
 		large: make(map[string]bool), fronts: make(map[*inspect.MethodWork]int), estimates: make(map[key]*[delivery.Parked + 1]float64),
-		blocked: make(map[route]bool), failed: make(map[route]bool), waiters: make(map[key][]waiter)}
+		blocked: make(map[route]bool), failed: make(map[route]bool), waiters: make(map[key][]waiter), mishaps: make(map[key]mishap)}
 	kinds, err := db.Kinds(ctx, inspect.Outbox)
 	if errors.Is(err, inspect.ErrUnsupported) {
 		err = c.readParked(ctx, db.(inspect.Database))
@@ -77,6 +84,9 @@ func Take(ctx context.Context, node *cluster.Cluster, db inspect.Browser) ([]ins
 	for k, w := range c.work {
 		w.Estimated, w.Paused, w.Hosted = c.large[k.kind], pauses.Include(k.kind, k.method), IsHosted(node, k.kind)
 		w.BehindFailures = min(c.behindFailures(k), w.ByStatus[delivery.Behind].Count)
+		if succeeds, m := reports[k.kind].assess(w), c.mishaps[k]; !succeeds && m.failingFor > w.FailingFor {
+			w.FailingFor, w.Error = m.failingFor, m.cause
+		}
 		reports[k.kind].forecast(w)
 		w.Groups = reports[k.kind].largestGroups(ctx, node, w, c.waiters[k])
 		all = append(all, *w)
@@ -117,7 +127,12 @@ func (c *count) add(e *inspect.Entry) {
 	if status == delivery.Failing && failingFor == 0 { // it has no retry period
 		failingFor = c.now.Sub(e.Due)
 	}
-	if failingFor > w.FailingFor || w.Error == "" && status == delivery.Parked {
+	switch k := (key{w.Kind, w.Method}); {
+	case status == delivery.Queued && e.Call.Failures == 1:
+		if failingFor > c.mishaps[k].failingFor {
+			c.mishaps[k] = mishap{failingFor, e.Call.Failure.Cause}
+		}
+	case failingFor > w.FailingFor, w.Error == "" && status == delivery.Parked:
 		w.FailingFor, w.Error = max(w.FailingFor, failingFor), e.Call.Failure.Cause
 	}
 	if hasFailed := failingFor > 0 || status == delivery.Failing || status == delivery.Parked; hasFailed && !e.Delayed {

@@ -74,19 +74,33 @@ func Ask(ctx context.Context, node *cluster.Cluster, kinds ...string) map[string
 	return reports
 }
 
-// forecast sets w.Takes, w.Remaining and w.Stalled.
+// assess sets w.Usual and w.Ignored, and reports whether the method's calls succeed.
+func (r Report) assess(w *inspect.MethodWork) (succeeds bool) {
+	for _, p := range r.paces[w.Method] {
+		usual := time.Duration(p.GetUsual())
+		w.Usual = max(w.Usual, usual)
+		recently := inspect.Patience + 2*max(usual, time.Duration(p.GetInterval()))
+		succeeds = succeeds || p.SinceSuccess != nil && time.Duration(p.GetSinceSuccess()) < recently
+		for _, turn := range p.GetTurns() {
+			if _, runs := r.Running[delivery.OriginalID(turn.GetId())]; !runs && time.Duration(turn.GetAge()) > w.Ignored {
+				w.Ignored, w.IgnoredBy = time.Duration(turn.GetAge()), turn.GetReceiver()
+			}
+		}
+	}
+	return succeeds
+}
+
+// forecast sets w.Remaining and w.Stalled.
 func (r Report) forecast(w *inspect.MethodWork) {
 	queued, paces := w.ByStatus[delivery.Queued], r.paces[w.Method]
-	for _, p := range paces {
-		w.Takes = max(w.Takes, time.Duration(p.GetTakes()))
-	}
 	if queued.Count == 0 || w.Paused || len(paces) == 0 {
 		return
 	}
-	var interval time.Duration
+	var interval, takes time.Duration
 	idle, places := time.Duration(-1), int64(1)
 	for _, p := range paces {
 		interval, places = max(interval, time.Duration(p.GetInterval())), max(places, p.GetPlaces())
+		takes = max(takes, time.Duration(p.GetTakes()))
 		if since := time.Duration(p.GetSinceStart()); p.SinceStart != nil && (idle < 0 || since < idle) {
 			idle = since
 		}
@@ -95,7 +109,7 @@ func (r Report) forecast(w *inspect.MethodWork) {
 		idle = r.uptime
 	}
 	const maxRemaining = 100 * 365 * 24 * time.Hour
-	gap := max(interval, max(w.Takes, min(idle, queued.Oldest))/time.Duration(places)) // the running calls have already taken that long
+	gap := max(interval, max(takes, min(idle, queued.Oldest))/time.Duration(places)) // the running calls have already taken that long
 	w.Remaining = time.Duration(min(float64(w.Waiting())*float64(gap), float64(maxRemaining)))
-	w.Stalled = max(min(idle-max(interval, w.Takes), queued.Oldest), 0)
+	w.Stalled = max(min(idle-max(interval, takes), queued.Oldest), 0)
 }

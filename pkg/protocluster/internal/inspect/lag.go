@@ -12,8 +12,13 @@ import (
 // This file answers one question for every sort of background work: how long has the oldest thing that should have happened
 // been waiting?
 
-// Patience is how long a call may run or be retried before it counts as overdue.
-const Patience = 5 * time.Minute
+const (
+	// Patience is how long a call may be retried before it counts as overdue.
+	Patience = 5 * time.Minute
+	// maxRun is the same for a running call of a limited method, unless those usually take long. A member that has just started
+	// doesn't know that, so this is as long as an alert within 20 minutes allows.
+	maxRun = 13 * time.Minute
+)
 
 // A Backlog identifies one sort of work of one kind.
 type Backlog struct {
@@ -31,7 +36,11 @@ type Projection struct {
 	Next         Identity
 	NextVersion  uint64
 	NextPosition uint64
-	Lag          time.Duration
+	Lag          time.Duration // its age
+	Replays      bool          // it was saved before the projection was first registered
+
+	// Overdue is the Lag or, while the projection replays or catches up, the time at its Position. Only a census.Watch sets it.
+	Overdue time.Duration
 }
 
 // An Index describes a state.Index that may be incomplete.
@@ -109,7 +118,7 @@ func (n *Node) Derived() Derived {
 
 // Overrun returns the age of the oldest running call if that is far more than usual, and otherwise zero.
 func (w *MethodWork) Overrun() time.Duration {
-	if oldest := w.ByStatus[delivery.Running].Oldest; oldest >= Patience+2*w.Takes {
+	if oldest := w.ByStatus[delivery.Running].Oldest; oldest >= max(maxRun, 2*w.Usual) {
 		return oldest
 	}
 	return 0
@@ -118,7 +127,7 @@ func (w *MethodWork) Overrun() time.Duration {
 // lag returns the part of the answer that the census knows. A call that only waits for its receiver is left to the sweeper, which
 // sees all of them. A pause or a queue that moves is no lag.
 func (w *MethodWork) lag() time.Duration {
-	lag := max(w.Stalled, w.Overrun())
+	lag := max(w.Stalled, w.Ignored, w.Overrun())
 	if w.FailingFor >= Patience && !w.Paused {
 		lag = max(lag, w.FailingFor)
 	}
@@ -143,7 +152,7 @@ func (n *Node) Lags() map[Backlog]time.Duration {
 	}
 	derived := n.Derived()
 	for _, p := range derived.Projections {
-		note(p.Kind, "projection", p.Lag)
+		note(p.Kind, "projection", p.Overdue)
 	}
 	for _, ix := range derived.Indexes {
 		note(ix.Kind, "index", ix.Lag)

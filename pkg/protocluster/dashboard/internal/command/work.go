@@ -78,7 +78,7 @@ func outlook(r *work.Row) document.Cell {
 		return document.Cell{Text: "paused", Alert: true}
 	case r.Tally(delivery.Queued).Count == 0:
 		return document.Cell{Text: "-"}
-	case !r.Hosted:
+	case r.NoHost:
 		return document.Cell{Text: "no host", Alert: true}
 	case r.IsStalled():
 		return document.Cell{Text: "stopped", Alert: true}
@@ -170,7 +170,7 @@ func tallyCell(r *work.Row, status delivery.Status) document.Cell {
 	case status == delivery.Delayed:
 		return document.Cell{Text: r.Count(t.Count)}
 	default:
-		stuck := status == delivery.Failing || status == delivery.Parked || status == delivery.Running && (r.IsStalled() || r.HasOverrun())
+		stuck := status == delivery.Failing || status == delivery.Parked || status == delivery.Running && (r.IsStalled() || r.Overrun)
 		count := r.Count(t.Count)
 		if status == delivery.Running { // the members report all of them
 			count = strings.TrimSpace(display.Number(t.Count, "", ""))

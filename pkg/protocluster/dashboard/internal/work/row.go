@@ -16,14 +16,14 @@ import (
 // stuckThreshold is how long a call must have been running or failing, or a queue stalled, to be pointed out.
 const stuckThreshold = inspect.Patience
 
-// A Row describes the posted and scheduled calls of one method.
+// A Row describes the posted and scheduled calls of one method. The page gets it as JSON, possibly from an earlier release.
 type Row struct {
 	Kind      string           `json:"kind"`
 	Method    string           `json:"method"`
 	Calls     map[string]Tally `json:"calls"`     // by status; it omits those without calls
 	Estimated bool             `json:"estimated"` // the larger counts come from a sample
 	Paused    bool             `json:"paused"`
-	Hosted    bool             `json:"hosted"`
+	NoHost    bool             `json:"noHost,omitempty"`
 
 	Remaining float64 `json:"remainingSeconds,omitempty"` // until the calls that wait for the limit are done
 	Stalled   float64 `json:"stalledSeconds,omitempty"`   // for how much longer than usual no queued call has started
@@ -34,8 +34,10 @@ type Row struct {
 
 	Groups []Group `json:"groups,omitempty"` // those with the most waiting calls
 
-	waiting int  // the calls that Remaining is about
-	overrun bool // a call has been running for far longer than usual
+	BehindFailures int     `json:"behindFailures,omitempty"` // those of the calls that are behind which follow one that has failed
+	Overrun        bool    `json:"overrun,omitempty"`        // a call has been running for far longer than usual
+	Ignored        float64 `json:"ignoredSeconds,omitempty"` // the longest time that a call has had its turn without starting
+	IgnoredBy      string  `json:"ignoredBy,omitempty"`      // its receiver
 }
 
 // A Group counts the waiting calls in one group of a method's limit.
@@ -53,10 +55,13 @@ type Tally struct {
 // NewRow converts the census of one method.
 func NewRow(w *inspect.MethodWork) Row {
 	r := Row{Kind: display.Field(w.Kind), Method: display.Field(w.Method), Calls: make(map[string]Tally),
-		Estimated: w.Estimated, Paused: w.Paused, Hosted: w.Hosted, waiting: w.Waiting(), overrun: w.Overrun() > 0,
+		Estimated: w.Estimated, Paused: w.Paused, NoHost: !w.Hosted, BehindFailures: w.BehindFailures, Overrun: w.Overrun() > 0,
 		Remaining: w.Remaining.Seconds(), Stalled: w.Stalled.Seconds(), Failing: w.FailingFor.Seconds(), Error: display.Field(w.Error)}
 	if w.Receiver != "" {
 		r.Longest, r.LongestID = display.Field(w.Kind+"/"+w.Receiver), display.Field(w.Longest)
+	}
+	if w.Ignored > 0 {
+		r.Ignored, r.IgnoredBy = w.Ignored.Seconds(), display.Field(w.Kind+"/"+w.IgnoredBy)
 	}
 	for _, g := range w.Groups {
 		r.Groups = append(r.Groups, Group{display.Field(g.Name), g.Waiting})
@@ -75,8 +80,10 @@ func (r *Row) Name() string { return strings.TrimSuffix(r.Kind+"."+r.Method, "."
 // Tally returns the tally of the calls with status s.
 func (r *Row) Tally(s delivery.Status) Tally { return r.Calls[s.String()] }
 
-// HasOverrun reports whether a call has been running for far longer than usual.
-func (r *Row) HasOverrun() bool { return r.overrun }
+// waiting returns the number of calls that Remaining is about.
+func (r *Row) waiting() int {
+	return r.Tally(delivery.Queued).Count + r.Tally(delivery.Behind).Count - r.BehindFailures
+}
 
 // IsStalled reports whether the method's queue has stopped for long enough to be pointed out.
 func (r *Row) IsStalled() bool { return r.Stalled >= stuckThreshold.Seconds() }
@@ -107,7 +114,7 @@ func (r *Row) Findings(detailed bool) (all []document.Finding) {
 	running := r.Tally(delivery.Running)
 	long, longest := running.Oldest >= stuckThreshold.Seconds(), "; the longest is call "+r.LongestID+" to "+r.Longest
 	switch {
-	case !r.Hosted && (r.IsStalled() || detailed && r.Tally(delivery.Queued).Count+r.Tally(delivery.Ready).Count > 0):
+	case r.NoHost && (r.IsStalled() || detailed && r.Tally(delivery.Queued).Count+r.Tally(delivery.Ready).Count > 0):
 		all = append(all, document.Finding{Problem: true, Text: fmt.Sprintf("Calls of %s are waiting, and no member hosts its kind", r.Name())})
 	case r.IsStalled() && long:
 		all = append(all, document.Finding{Problem: true, See: detail(r.Longest), Text: fmt.Sprintf(
@@ -117,9 +124,13 @@ func (r *Row) Findings(detailed bool) (all []document.Finding) {
 	case r.IsStalled():
 		all = append(all, document.Finding{Problem: true,
 			Text: fmt.Sprintf("The queue of %s has stopped for %s", r.Name(), display.Span(r.Stalled))})
-	case r.overrun, long && detailed:
-		all = append(all, document.Finding{Problem: r.overrun, See: detail(r.Longest),
+	case r.Overrun, long && detailed:
+		all = append(all, document.Finding{Problem: r.Overrun, See: detail(r.Longest),
 			Text: fmt.Sprintf("A call of %s has been running for %s%s", r.Name(), display.Span(running.Oldest), detail(longest))})
+	}
+	if r.Ignored > 0 {
+		all = append(all, document.Finding{Problem: true, See: detail(r.IgnoredBy), Text: fmt.Sprintf(
+			"A call of %s has had its turn for %s, but its receiver%s is busy", r.Name(), display.Span(r.Ignored), detail(" "+r.IgnoredBy))})
 	}
 	if r.Failing >= stuckThreshold.Seconds() {
 		all = append(all, document.Finding{Problem: true,
@@ -130,7 +141,7 @@ func (r *Row) Findings(detailed bool) (all []document.Finding) {
 	}
 	if r.Remaining >= stuckThreshold.Seconds() && !r.IsStalled() {
 		all = append(all, document.Finding{Text: fmt.Sprintf("%s calls of %s wait for its limit, and need about %s",
-			r.Count(r.waiting), r.Name(), display.Span(r.Remaining))})
+			r.Count(r.waiting()), r.Name(), display.Span(r.Remaining))})
 	}
 	return all
 }
@@ -144,6 +155,7 @@ func Summarize(methods []inspect.MethodWork, derived inspect.Derived) (problem, 
 	}
 	for i := range derived.Projections {
 		p := NewProjection(&derived.Projections[i])
+		p.CatchingUp = derived.Projections[i].Overdue < lagThreshold
 		all = append(all, p.Findings(false)...)
 	}
 	for i := range derived.Indexes {

@@ -1055,11 +1055,14 @@ func (x *Attempts_Running) GetBlocks() string {
 type Attempts_Pace struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Method        string                 `protobuf:"bytes,1,opt,name=method,proto3" json:"method,omitempty"`
-	Places        int64                  `protobuf:"varint,2,opt,name=places,proto3" json:"places,omitempty"`                                 // the limit on its calls in progress
-	Interval      int64                  `protobuf:"varint,3,opt,name=interval,proto3" json:"interval,omitempty"`                             // between two starts, according to its limit
-	Takes         int64                  `protobuf:"varint,4,opt,name=takes,proto3" json:"takes,omitempty"`                                   // the recent mean duration of an attempt; 0 if it is unknown
-	SinceStart    *int64                 `protobuf:"varint,5,opt,name=since_start,json=sinceStart,proto3,oneof" json:"since_start,omitempty"` // since the last attempt that the member knows of began
-	Grouped       bool                   `protobuf:"varint,6,opt,name=grouped,proto3" json:"grouped,omitempty"`                               // its calls have groups
+	Places        int64                  `protobuf:"varint,2,opt,name=places,proto3" json:"places,omitempty"`                                       // the limit on its calls in progress
+	Interval      int64                  `protobuf:"varint,3,opt,name=interval,proto3" json:"interval,omitempty"`                                   // between two starts, according to its limit
+	Takes         int64                  `protobuf:"varint,4,opt,name=takes,proto3" json:"takes,omitempty"`                                         // the recent mean duration of an attempt; 0 if it is unknown
+	SinceStart    *int64                 `protobuf:"varint,5,opt,name=since_start,json=sinceStart,proto3,oneof" json:"since_start,omitempty"`       // since the last attempt that the member knows of began
+	Grouped       bool                   `protobuf:"varint,6,opt,name=grouped,proto3" json:"grouped,omitempty"`                                     // its calls have groups
+	Usual         int64                  `protobuf:"varint,7,opt,name=usual,proto3" json:"usual,omitempty"`                                         // about the longest of the recent attempts that have succeeded; 0 if it is unknown
+	SinceSuccess  *int64                 `protobuf:"varint,8,opt,name=since_success,json=sinceSuccess,proto3,oneof" json:"since_success,omitempty"` // since the last of those ended
+	Turns         []*Attempts_Running    `protobuf:"bytes,9,rep,name=turns,proto3" json:"turns,omitempty"`                                          // the slow invitations of the member's lane, which include those of running calls
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1134,6 +1137,27 @@ func (x *Attempts_Pace) GetGrouped() bool {
 		return x.Grouped
 	}
 	return false
+}
+
+func (x *Attempts_Pace) GetUsual() int64 {
+	if x != nil {
+		return x.Usual
+	}
+	return 0
+}
+
+func (x *Attempts_Pace) GetSinceSuccess() int64 {
+	if x != nil && x.SinceSuccess != nil {
+		return *x.SinceSuccess
+	}
+	return 0
+}
+
+func (x *Attempts_Pace) GetTurns() []*Attempts_Running {
+	if x != nil {
+		return x.Turns
+	}
+	return nil
 }
 
 var File_statepb_state_proto protoreflect.FileDescriptor
@@ -1217,7 +1241,7 @@ const file_statepb_state_proto_rawDesc = "" +
 	"\vinterrupted\x18\x03 \x03(\tR\vinterrupted\"6\n" +
 	"\x06Groups\x12\x16\n" +
 	"\x06method\x18\x01 \x01(\tR\x06method\x12\x14\n" +
-	"\x05names\x18\x02 \x03(\tR\x05names\"\xe7\x03\n" +
+	"\x05names\x18\x02 \x03(\tR\x05names\"\xf5\x04\n" +
 	"\bAttempts\x12>\n" +
 	"\arunning\x18\x01 \x03(\v2$.protocluster.state.Attempts.RunningR\arunning\x127\n" +
 	"\x05paces\x18\x02 \x03(\v2!.protocluster.state.Attempts.PaceR\x05paces\x12\x16\n" +
@@ -1228,7 +1252,7 @@ const file_statepb_state_proto_rawDesc = "" +
 	"\x06method\x18\x02 \x01(\tR\x06method\x12\x1a\n" +
 	"\breceiver\x18\x03 \x01(\tR\breceiver\x12\x10\n" +
 	"\x03age\x18\x04 \x01(\x03R\x03age\x12\x16\n" +
-	"\x06blocks\x18\x05 \x01(\tR\x06blocks\x1a\xb8\x01\n" +
+	"\x06blocks\x18\x05 \x01(\tR\x06blocks\x1a\xc6\x02\n" +
 	"\x04Pace\x12\x16\n" +
 	"\x06method\x18\x01 \x01(\tR\x06method\x12\x16\n" +
 	"\x06places\x18\x02 \x01(\x03R\x06places\x12\x1a\n" +
@@ -1236,8 +1260,12 @@ const file_statepb_state_proto_rawDesc = "" +
 	"\x05takes\x18\x04 \x01(\x03R\x05takes\x12$\n" +
 	"\vsince_start\x18\x05 \x01(\x03H\x00R\n" +
 	"sinceStart\x88\x01\x01\x12\x18\n" +
-	"\agrouped\x18\x06 \x01(\bR\agroupedB\x0e\n" +
-	"\f_since_startBHZFgithub.com/protocluster/workshop/pkg/protocluster/internal/gen/statepbb\x06proto3"
+	"\agrouped\x18\x06 \x01(\bR\agrouped\x12\x14\n" +
+	"\x05usual\x18\a \x01(\x03R\x05usual\x12(\n" +
+	"\rsince_success\x18\b \x01(\x03H\x01R\fsinceSuccess\x88\x01\x01\x12:\n" +
+	"\x05turns\x18\t \x03(\v2$.protocluster.state.Attempts.RunningR\x05turnsB\x0e\n" +
+	"\f_since_startB\x10\n" +
+	"\x0e_since_successBHZFgithub.com/protocluster/workshop/pkg/protocluster/internal/gen/statepbb\x06proto3"
 
 var (
 	file_statepb_state_proto_rawDescOnce sync.Once
@@ -1280,11 +1308,12 @@ var file_statepb_state_proto_depIdxs = []int32{
 	12, // 6: protocluster.state.Places.claims:type_name -> protocluster.state.Places.Claim
 	14, // 7: protocluster.state.Attempts.running:type_name -> protocluster.state.Attempts.Running
 	15, // 8: protocluster.state.Attempts.paces:type_name -> protocluster.state.Attempts.Pace
-	9,  // [9:9] is the sub-list for method output_type
-	9,  // [9:9] is the sub-list for method input_type
-	9,  // [9:9] is the sub-list for extension type_name
-	9,  // [9:9] is the sub-list for extension extendee
-	0,  // [0:9] is the sub-list for field type_name
+	14, // 9: protocluster.state.Attempts.Pace.turns:type_name -> protocluster.state.Attempts.Running
+	10, // [10:10] is the sub-list for method output_type
+	10, // [10:10] is the sub-list for method input_type
+	10, // [10:10] is the sub-list for extension type_name
+	10, // [10:10] is the sub-list for extension extendee
+	0,  // [0:10] is the sub-list for field type_name
 }
 
 func init() { file_statepb_state_proto_init() }

@@ -116,14 +116,15 @@ func (p *projection) check(ctx actor.Context) {
 // poll handles the next events, advances the checkpoint and schedules the next poll.
 func (p *projection) poll(ctx actor.Context) {
 	saved := p.saved(ctx)
-	p.handled.Store(*saved)
+	from := *saved
+	p.handled.Store(from)
 	p.began = time.Now()
 	stopChecks := ctx.System().Scheduler().SendRepeatedly(2*checkpointEvery, 2*checkpointEvery, ctx.Self(), check{})
 	actor.Reenter(ctx, p.advance, func(more bool, err error) {
 		stopChecks()
 		p.began = time.Time{}
 		position, delay := p.handled.Load(), followInterval
-		if position != *saved || err == nil {
+		if position != from || err == nil {
 			*saved, p.failures = position, 0
 		}
 		if err != nil && ctx.Err() == nil {

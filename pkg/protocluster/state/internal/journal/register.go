@@ -41,22 +41,22 @@ func registrationID(kind string) cluster.Identity {
 }
 
 // load decodes the state of id into v, which it leaves unchanged if there is none.
-func load[T any](ctx context.Context, store driver.Store, id cluster.Identity, v *T) (version uint64, err error) {
+func load[T any](ctx context.Context, store driver.Store, id cluster.Identity, v *T) (driver.Record, error) {
 	r, err := store.Load(ctx, id, actor.Token{})
 	if err == nil && r.State.JSON != nil {
 		err = json.Unmarshal(r.State.JSON, v)
 	}
-	return r.Version, err
+	return r, err
 }
 
 // setSource registers the projection kind, or deletes its registration if source is empty.
 func setSource(ctx context.Context, store driver.Store, kind, source string) (changed bool, err error) {
 	var was registration
-	version, err := load(ctx, store, registrationID(kind), &was)
+	stored, err := load(ctx, store, registrationID(kind), &was)
 	if err != nil || was.Source == source {
 		return false, err
 	}
-	change := &driver.Change{ID: registrationID(kind), Writer: rand.Uint64() >> 1, From: version, Version: version + 1}
+	change := &driver.Change{ID: registrationID(kind), Writer: rand.Uint64() >> 1, From: stored.Version, Version: stored.Version + 1}
 	if source != "" {
 		change.State.Type = 1
 		if change.State.JSON, err = json.Marshal(registration{source}); err != nil {
@@ -113,7 +113,8 @@ func Projections(ctx context.Context, store driver.Store, kinds []string) (all [
 // measure describes a projection. Its Source is empty if it is not registered.
 func measure(ctx context.Context, store driver.Store, kind string) (p inspect.Projection, err error) {
 	var r registration
-	if _, err := load(ctx, store, registrationID(kind), &r); err != nil || r.Source == "" {
+	registered, err := load(ctx, store, registrationID(kind), &r)
+	if err != nil || r.Source == "" {
 		return p, err
 	}
 	var done Checkpoint
@@ -125,6 +126,7 @@ func measure(ctx context.Context, store driver.Store, kind string) (p inspect.Pr
 	next, err := store.Feed(ctx, r.Source, done.Position, 1)
 	for _, e := range next {
 		p.Next, p.NextVersion, p.NextPosition, p.Lag = inspect.Identity(e.ID), e.Version, e.Position, max(time.Since(e.At), 0)
+		p.Replays = e.At.Before(registered.Changed)
 	}
 	return p, err
 }

@@ -9,6 +9,7 @@ import (
 	"github.com/protocluster/workshop/pkg/protocluster/internal/census"
 	"github.com/protocluster/workshop/pkg/protocluster/internal/gen/statepb"
 	"github.com/protocluster/workshop/pkg/protocluster/internal/inspect"
+	"github.com/protocluster/workshop/pkg/protocluster/state/internal/outbox/dispatch"
 	"github.com/protocluster/workshop/pkg/protocluster/state/internal/storecall"
 )
 
@@ -50,7 +51,7 @@ func TakeCensus(ctx context.Context, node *cluster.Cluster, kind string, db insp
 		_ = storecall.Once(ctx, censusEvery/2, func(ctx context.Context) error {
 			found, err := census.TakeDerived(ctx, node, db)
 			if err == nil {
-				watch.Builds(found.Indexes)
+				watch.Derived(found)
 				measured.ObserveDerived(kind, found)
 			}
 			return err
@@ -78,9 +79,24 @@ func (d *dispatcher) report() *statepb.Attempts {
 		if !started.IsZero() {
 			pace.SinceStart = new(int64(max(now.Sub(started), 0)))
 		}
+		succeeded, usual := m.places.successes()
+		if pace.Usual, pace.Turns = int64(usual), m.lane.slowTurns(); !succeeded.IsZero() {
+			pace.SinceSuccess = new(int64(now.Sub(succeeded)))
+		}
 		reply.Paces = append(reply.Paces, pace)
 	}
 	return reply
+}
+
+// slowTurns returns the invitations that have been open for overdueAfter.
+func (l *lane) slowTurns() (slow []*statepb.Attempts_Running) {
+	l.invited.Range(func(call, at any) bool {
+		if c, age := call.(*dispatch.Call), time.Since(at.(time.Time)); age >= overdueAfter {
+			slow = append(slow, &statepb.Attempts_Running{Id: c.ID, Receiver: c.Receiver, Age: int64(age)})
+		}
+		return len(slow) < maxReported
+	})
+	return slow
 }
 
 // reportGroups returns the groups of the receivers in request.

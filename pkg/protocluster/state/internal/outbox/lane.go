@@ -37,6 +37,8 @@ type lane struct {
 	events []event // for run; empty unless active
 	awaits bool    // see dispatch.Lane.Awaits
 
+	invited sync.Map // the time of each open invitation, by its *dispatch.Call
+
 	// Only run uses these.
 	surveyed   uint64 // the epoch of the last survey, unless that has found a member that doesn't claim
 	surveyedAt time.Time
@@ -261,6 +263,8 @@ func (l *lane) turnsOf(a dispatch.Invite, resumed time.Time) (turns []*statepb.L
 
 // invite asks the receiver to attempt a call, and reports the result once that has ended or the receiver cannot be reached.
 func (l *lane) invite(ctx context.Context, c dispatch.Call, turn *statepb.Look) {
+	l.invited.Store(&c, time.Now())
+	defer l.invited.Delete(&c)
 	done, err := l.request(ctx, c, turn, false)
 	// Only the first answer can show that the turn was unused. A repeat gets the same answer if the attempt has ended meanwhile.
 	unused := done.GetTurnUnused() || errors.Is(err, actor.ErrNotDelivered)

@@ -51,6 +51,9 @@ type places struct {
 	refused  time.Time     // when a claim was last refused
 	started  time.Time     // the last start on any member, as far as this one knows
 	takes    time.Duration // the mean of about the last eight attempts that were not interrupted
+
+	succeeded time.Time     // when the last successful attempt ended
+	usual     time.Duration // about the longest of the last eight such attempts
 }
 
 // A link is what a member knows of the leader.
@@ -96,6 +99,20 @@ func (s *places) pace() (started time.Time, takes time.Duration) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	return s.started, s.takes
+}
+
+// noteSuccess records that the attempt in pl has succeeded.
+func (s *places) noteSuccess(pl *place) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	s.succeeded, s.usual = time.Now(), max(time.Since(pl.start), s.usual-s.usual/8)
+}
+
+// successes returns when the last successful attempt ended, and how long one usually takes. Either is zero if it is unknown.
+func (s *places) successes() (last time.Time, usual time.Duration) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	return s.succeeded, s.usual
 }
 
 // notice completes an update. The caller must hold s.mu.

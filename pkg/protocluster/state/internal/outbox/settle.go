@@ -56,6 +56,9 @@ func (in *Inbox) settleOne(r Result) bool {
 	ctx, p := in.home, r.Attempt
 	switch {
 	case r.Outcome == commit.Done:
+		if p.place != nil {
+			p.place.of.noteSuccess(p.place)
+		}
 		if budget := in.kind.retries.budget(p.Method); budget != nil {
 			budget.succeeded(p.failingFor > 0)
 		}

@@ -10,16 +10,17 @@ import (
 	"github.com/protocluster/workshop/pkg/protocluster/internal/inspect"
 )
 
-// No member can say whether the work of a kind without a host moves. It still may, because another service can share the database.
-// A series of censuses tells the two apart.
-
 // IsHosted reports whether a member hosts kind, even one that is leaving.
 func IsHosted(node *cluster.Cluster, kind string) bool {
 	return slices.ContainsFunc(node.View().Members, func(m cluster.Member) bool { return m.Hosts(kind) })
 }
 
-// A Watch remembers since when each piece of unhosted work has been at its position. The zero value is ready to use.
-type Watch struct{ queues, builds positions }
+// A Watch compares successive censuses, because one cannot show whether work moves. Even that of a kind without a host may, if
+// another service shares the database. The zero value is ready to use.
+type Watch struct {
+	queues, derived positions
+	lags            map[string]time.Duration // of the projections
+}
 
 // positions holds the times at which the positions of the last census were first seen.
 type positions map[position]time.Time
@@ -45,12 +46,21 @@ func (w *Watch) Queues(methods []inspect.MethodWork) {
 	w.queues = next
 }
 
-// Builds sets the Lag of each index to the time for which its build has been at the same identity.
-func (w *Watch) Builds(indexes []inspect.Index) {
-	next := make(positions)
-	for i := range indexes {
-		ix := &indexes[i]
-		ix.Lag = w.builds.keep(position{ix.Kind, ix.Name, ix.Scanned}, next)
+// Derived sets the Lag of each index to the time for which its build has been at the same identity, and the Overdue of each projection.
+func (w *Watch) Derived(d inspect.Derived) {
+	next, lags := make(positions), make(map[string]time.Duration)
+	for i := range d.Indexes {
+		ix := &d.Indexes[i]
+		ix.Lag = w.derived.keep(position{ix.Kind, ix.Name, ix.Scanned}, next)
 	}
-	w.builds = next
+	for i := range d.Projections {
+		p := &d.Projections[i]
+		stoodFor := w.derived.keep(position{kind: p.Kind, at: strconv.FormatUint(p.Position, 10)}, next)
+		last, known := w.lags[p.Kind]
+		p.Overdue, lags[p.Kind] = p.Lag, p.Lag
+		if catchesUp := !known || p.Lag < last; catchesUp || p.Replays {
+			p.Overdue = min(p.Lag, stoodFor)
+		}
+	}
+	w.derived, w.lags = next, lags
 }
