@@ -15,6 +15,7 @@ import (
 	"google.golang.org/grpc/metadata"
 	"google.golang.org/grpc/peer"
 	"google.golang.org/grpc/status"
+	"google.golang.org/protobuf/proto"
 )
 
 // connect returns a Connect handler that runs the method's gRPC handler, so that both
@@ -26,9 +27,11 @@ func (m *method) connect(limits Limits) http.Handler {
 	}
 	var next http.Handler
 	if unary, stream := m.unary(), m.stream(); m.streams {
+		cache := newJSONCache()
 		next = connect.NewServerStreamHandlerSimple(m.path, func(ctx context.Context, in *encoded, out *replies) error {
 			t := streamTransport{transport{m.path, out.ResponseHeader(), out.ResponseTrailer()}, out}
-			return connectError(stream(nil, &serverStream{t, grpc.NewContextWithServerTransportStream(ctx, t), in}))
+			lines, _ := ctx.Value(linesKey{}).(*lineWriter)
+			return connectError(stream(nil, &serverStream{t, grpc.NewContextWithServerTransportStream(ctx, t), in, lines, cache}))
 		}, opts...)
 	} else {
 		next = connect.NewUnaryHandlerSimple(m.path, func(ctx context.Context, in *encoded) (*decoded, error) {
@@ -141,11 +144,22 @@ func (t streamTransport) SendHeader(md metadata.MD) error {
 type serverStream struct {
 	streamTransport
 
-	ctx context.Context //nolint:containedctx // gRPC streams carry their context
-	in  *encoded
+	ctx   context.Context //nolint:containedctx // gRPC streams carry their context
+	in    *encoded
+	lines *lineWriter // nil unless the caller reads lines
+	cache *jsonCache
 }
 
 func (s *serverStream) Context() context.Context  { return s.ctx }
 func (s *serverStream) SetTrailer(md metadata.MD) { _ = s.transport.SetTrailer(md) }
 func (s *serverStream) RecvMsg(request any) error { return s.in.decode(s.ctx, request) }
-func (s *serverStream) SendMsg(reply any) error   { return s.out.Send(&decoded{reply}) }
+
+// SendMsg spares a line the way through Connect, unless that has an error to report.
+func (s *serverStream) SendMsg(reply any) error {
+	if message, ok := reply.(proto.Message); ok && s.lines != nil {
+		if json, err := s.cache.marshal(message); err == nil {
+			return s.lines.send(beforeResult, json, afterResult)
+		}
+	}
+	return s.out.Send(&decoded{reply})
+}

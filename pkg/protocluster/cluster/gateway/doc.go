@@ -49,8 +49,7 @@
 // logs the cause with that ID as error_id. The same holds if a grain, the authenticator or an
 // interceptor of [WithInterceptors] returns or wraps such an error.
 //
-// The package starts one goroutine for the heartbeats of each open JSON stream, one for each
-// stream whose caller sets the metadata "grain-heartbeat: true", and one for the checks of [WithStreamRechecks].
-// They end with their streams.
+// The package starts a goroutine for each heartbeat, and one for each stream's checks of
+// [WithStreamRechecks]. They end with their streams.
 // Importing the package registers gRPC's gzip compressor.
 package gateway

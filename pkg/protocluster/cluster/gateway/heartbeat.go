@@ -15,42 +15,46 @@ const heartbeatKey = "grain-heartbeat"
 // heartbeatInterval is the time between two heartbeats. grain.js depends on it.
 const heartbeatInterval = 5 * time.Second
 
-// beat calls f whenever timer fires, and then sets timer to heartbeatInterval. The returned
-// function stops the calls and waits for the last one.
-func beat(timer *time.Timer, f func()) (stop func()) {
-	done := make(chan struct{})
-	var beating sync.WaitGroup
-	beating.Go(func() {
-		for {
-			select {
-			case <-timer.C:
-				f()
-				timer.Reset(heartbeatInterval)
-			case <-done:
-				return
-			}
+// A pulse calls a function every heartbeatInterval. It has no goroutine in between.
+type pulse struct {
+	mu      sync.Mutex // held during each call; its owner holds it for a message, so that the two don't overlap
+	timer   *time.Timer
+	stopped bool
+}
+
+func (p *pulse) start(f func()) {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	p.timer = time.AfterFunc(heartbeatInterval, func() {
+		p.mu.Lock()
+		defer p.mu.Unlock()
+		if !p.stopped {
+			f()
+			p.timer.Reset(heartbeatInterval)
 		}
 	})
-	return func() {
-		close(done)
-		beating.Wait()
-		timer.Stop()
-	}
+}
+
+// stop ends the calls, and waits for the last one.
+func (p *pulse) stop() {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	p.stopped = true
+	p.timer.Stop()
 }
 
 // beatingStream is a server stream that fills each silence with an empty message.
 type beatingStream struct {
 	grpc.ServerStream
-
-	timer *time.Timer
-	mu    sync.Mutex // serializes messages and heartbeats
+	pulse
 }
 
 // withHeartbeats returns a stream that sends empty to caller after each heartbeatInterval without
 // a message, until stop is called.
 func withHeartbeats(caller grpc.ServerStream, empty any) (_ grpc.ServerStream, stop func()) {
-	s := &beatingStream{ServerStream: caller, timer: time.NewTimer(heartbeatInterval)}
-	return s, beat(s.timer, func() { _ = s.SendMsg(empty) }) // the stream's context ends if the caller is gone
+	s := &beatingStream{ServerStream: caller}
+	s.start(func() { _ = caller.SendMsg(empty) }) // the stream's context ends if the caller is gone
+	return s, s.stop
 }
 
 func (s *beatingStream) SendMsg(message any) error {

@@ -39,11 +39,27 @@ type timedWriter struct {
 
 	control     http.ResponseController
 	timeout     time.Duration
-	multiplexed bool // HTTP/2, where a deadline ends the stream even if nothing is being written
+	deadline    time.Time // zero if there is none
+	multiplexed bool      // HTTP/2, where a deadline ends the stream even if nothing is being written
 }
 
+// extend moves the deadline to at least the timeout from now. That is costly, so it adds a tenth to last for later writes.
 func (w *timedWriter) extend() {
-	_ = w.control.SetWriteDeadline(time.Now().Add(w.timeout)) // not every writer supports deadlines
+	if time.Until(w.deadline) < w.timeout {
+		w.deadline = time.Now().Add(w.timeout).Add(w.timeout / 10)
+		_ = w.control.SetWriteDeadline(w.deadline) // not every writer supports deadlines
+	}
+}
+
+// send writes its arguments in order, and flushes them.
+func (w *timedWriter) send(before string, data []byte, after string) error {
+	w.extend()
+	_, _ = io.WriteString(w.ResponseWriter, before) // an error recurs
+	_, _ = w.ResponseWriter.Write(data)
+	if _, err := io.WriteString(w.ResponseWriter, after); err != nil {
+		return err
+	}
+	return w.flush()
 }
 
 func (w *timedWriter) Write(p []byte) (int, error) {
@@ -51,15 +67,18 @@ func (w *timedWriter) Write(p []byte) (int, error) {
 	return w.ResponseWriter.Write(p)
 }
 
-// FlushError is for [http.ResponseController]. Every message ends with a flush.
-func (w *timedWriter) FlushError() error {
-	w.extend()
+// flush ends every message.
+func (w *timedWriter) flush() error {
 	err := w.control.Flush()
 	if w.multiplexed && err == nil {
-		_ = w.control.SetWriteDeadline(time.Time{})
+		w.deadline = time.Time{}
+		_ = w.control.SetWriteDeadline(w.deadline)
 	}
 	return err
 }
 
 // Flush is for Connect, which learns of an error from the next write or the context.
-func (w *timedWriter) Flush() { _ = w.FlushError() }
+func (w *timedWriter) Flush() {
+	w.extend()
+	_ = w.flush()
+}

@@ -3,14 +3,12 @@ package gateway
 import (
 	"bytes"
 	"compress/gzip"
+	"context"
 	"encoding/binary"
-	"fmt"
 	"io"
 	"net/http"
 	"slices"
 	"strings"
-	"sync"
-	"time"
 
 	"google.golang.org/grpc/codes"
 	"google.golang.org/grpc/status"
@@ -26,12 +24,18 @@ type lineWriter struct {
 	header  http.Header // discarded, because a heartbeat may already have sent the headers
 	pending []byte      // an incomplete envelope
 
-	mu  sync.Mutex // serializes messages and heartbeats
-	out http.ResponseWriter
+	out *timedWriter
+	pulse
 }
 
+// These surround a message.
+const beforeResult, afterResult = `{"result":`, "}\n"
+
+// linesKey is the context key for the lineWriter of a stream.
+type linesKey struct{}
+
 // serveLines calls the streaming handler next with the JSON request in body.
-func (h *handler) serveLines(w http.ResponseWriter, r *http.Request, body []byte, next http.Handler) {
+func (h *handler) serveLines(w *timedWriter, r *http.Request, body []byte, next http.Handler) {
 	body, err := decompress(body, r.Header.Get("Content-Encoding"), int64(h.limits.MaxRequestBytes))
 	if err != nil {
 		reject(w, r, err)
@@ -43,11 +47,9 @@ func (h *handler) serveLines(w http.ResponseWriter, r *http.Request, body []byte
 	r.Body = io.NopCloser(bytes.NewReader(slices.Concat(binary.BigEndian.AppendUint32([]byte{0}, uint32(len(body))), body)))
 	w.Header().Set("Content-Type", "application/x-ndjson")
 	lines := &lineWriter{header: http.Header{}, out: w}
-	stop := beat(time.NewTimer(heartbeatInterval), func() {
-		_ = lines.send("%s\n", nil) // the request's context ends if the caller is gone
-	})
-	defer stop()
-	next.ServeHTTP(lines, r)
+	lines.start(func() { _ = w.send("", nil, "\n") }) // the request's context ends if the caller is gone
+	defer lines.stop()
+	next.ServeHTTP(lines, r.WithContext(context.WithValue(r.Context(), linesKey{}, lines)))
 }
 
 // decompress returns the content of a request's body, or a status error. It expands the body to at most limit bytes.
@@ -77,14 +79,15 @@ func (*lineWriter) Flush()                {}
 
 func (l *lineWriter) Write(p []byte) (int, error) {
 	for l.pending = append(l.pending, p...); len(l.pending) >= envelopeBytes; {
-		end, format := envelopeBytes+int(binary.BigEndian.Uint32(l.pending[1:])), "%s\n"
+		end := envelopeBytes + int(binary.BigEndian.Uint32(l.pending[1:]))
 		if len(l.pending) < end {
 			break
 		}
+		before, after := "", "\n"
 		if l.pending[0] == 0 {
-			format = `{"result":%s}` + "\n"
+			before, after = beforeResult, afterResult
 		}
-		if err := l.send(format, l.pending[envelopeBytes:end]); err != nil {
+		if err := l.send(before, l.pending[envelopeBytes:end], after); err != nil {
 			return 0, err
 		}
 		l.pending = l.pending[end:]
@@ -92,11 +95,9 @@ func (l *lineWriter) Write(p []byte) (int, error) {
 	return len(p), nil
 }
 
-func (l *lineWriter) send(format string, message []byte) error {
+// send writes a line.
+func (l *lineWriter) send(before string, json []byte, after string) error {
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	if _, err := fmt.Fprintf(l.out, format, message); err != nil {
-		return err
-	}
-	return http.NewResponseController(l.out).Flush()
+	return l.out.send(before, json, after)
 }
