@@ -26,8 +26,8 @@ import (
 	"github.com/protocluster/workshop/pkg/protocluster/testkit"
 )
 
-// hungCents is the amount of a charge that never ends.
-const hungCents = 13
+// hungCents is the amount of a charge that never ends, and slowCents that of one that takes a minute.
+const hungCents, slowCents = 13, 60
 
 func hang(ctx grain.Context) (*emptypb.Empty, error) {
 	return grain.Await(ctx, func(ctx context.Context) (bool, error) {

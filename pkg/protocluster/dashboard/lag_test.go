@@ -102,7 +102,7 @@ func TestWork_PointsOutAHungCallWhileItsLimitHasRoom(t *testing.T) {
 	}, chargeLimit(state.Limit{InProgress: 2}))
 }
 
-func TestWork_ARetryInAMovingQueueIsNotFailing(t *testing.T) {
+func TestWork_AQueuedRetryIsFailingOnlyWhileAttemptsFail(t *testing.T) {
 	shopping(t, func(t *testing.T, s *shop) {
 		id, now := billingpb.OrderGrainID("unlucky"), time.Now().Truncate(time.Millisecond)
 		s.place("1", slices.Repeat([]int64{1}, 20)...)
@@ -113,7 +113,23 @@ func TestWork_ARetryInAMovingQueueIsNotFailing(t *testing.T) {
 		_, page := s.visitConsole("/work", nil)
 		assert.NotContains(t, page, "have been failing")
 		assert.Contains(t, page, "20 calls of billing.Order.Charge wait for its limit")
+
+		s.setDown(true)
+		testkit.Advance(time.Minute)
+		assert.Contains(t, s.admin("work", "", ""), "have been failing for up to 1 h")
 	}, chargeLimit(state.Limit{PerSecond: 1.0 / 60}))
+}
+
+func TestWork_EstimatesTheLargestGroup(t *testing.T) {
+	tenant := state.Groups{Of: func(string) string { return "all" }, InProgress: 1}
+	shopping(t, func(t *testing.T, s *shop) {
+		for i := range 12 {
+			s.place(strconv.Itoa(i), slowCents)
+		}
+		testkit.Advance(time.Minute)
+		row, _ := s.work()
+		assert.InDelta(t, 600, row.RemainingSeconds, 61)
+	}, chargeLimit(state.Limit{InProgress: 100}), state.WithGroups(tenant, billingpb.OrderGrainChargeMethod))
 }
 
 func TestWork_AReplayThatAdvancesIsHealthy(t *testing.T) {

@@ -57,6 +57,13 @@ func (s *shop) Charge(ctx grain.Context, m *billingpb.Money) (*emptypb.Empty, er
 	if m.GetCents() == hungCents {
 		return hang(ctx)
 	}
+	if m.GetCents() == slowCents {
+		select {
+		case <-time.After(time.Minute):
+		case <-ctx.Done():
+		}
+		return nil, ctx.Err()
+	}
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	if s.down {

@@ -51,7 +51,7 @@ type count struct {
 	mishaps   map[key]mishap   // the oldest
 }
 
-// A mishap is the only failure of a call that has since joined the back of its queue. If other calls succeed, it is just waiting.
+// A mishap is the failure of a call that has since joined the back of its queue. Unless attempts still fail, that call is just waiting.
 type mishap struct {
 	failingFor time.Duration
 	cause      string
@@ -84,11 +84,11 @@ func Take(ctx context.Context, node *cluster.Cluster, db inspect.Browser) ([]ins
 	for k, w := range c.work {
 		w.Estimated, w.Paused, w.Hosted = c.large[k.kind], pauses.Include(k.kind, k.method), IsHosted(node, k.kind)
 		w.BehindFailures = min(c.behindFailures(k), w.ByStatus[delivery.Behind].Count)
-		if succeeds, m := reports[k.kind].assess(w), c.mishaps[k]; !succeeds && m.failingFor > w.FailingFor {
+		if fails, m := reports[k.kind].assess(w), c.mishaps[k]; fails && m.failingFor > w.FailingFor {
 			w.FailingFor, w.Error = m.failingFor, m.cause
 		}
-		reports[k.kind].forecast(w)
 		w.Groups = reports[k.kind].largestGroups(ctx, node, w, c.waiters[k])
+		reports[k.kind].forecast(w)
 		all = append(all, *w)
 	}
 	slices.SortFunc(all, func(a, b inspect.MethodWork) int {
@@ -128,7 +128,7 @@ func (c *count) add(e *inspect.Entry) {
 		failingFor = c.now.Sub(e.Due)
 	}
 	switch k := (key{w.Kind, w.Method}); {
-	case status == delivery.Queued && e.Call.Failures == 1:
+	case status == delivery.Queued:
 		if failingFor > c.mishaps[k].failingFor {
 			c.mishaps[k] = mishap{failingFor, e.Call.Failure.Cause}
 		}

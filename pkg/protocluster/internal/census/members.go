@@ -74,23 +74,21 @@ func Ask(ctx context.Context, node *cluster.Cluster, kinds ...string) map[string
 	return reports
 }
 
-// assess sets w.Usual and w.Ignored, and reports whether the method's calls succeed.
-func (r Report) assess(w *inspect.MethodWork) (succeeds bool) {
+// assess sets w.Usual and w.Ignored, and reports whether an attempt has failed lately.
+func (r Report) assess(w *inspect.MethodWork) (fails bool) {
 	for _, p := range r.paces[w.Method] {
-		usual := time.Duration(p.GetUsual())
-		w.Usual = max(w.Usual, usual)
-		recently := inspect.Patience + 2*max(usual, time.Duration(p.GetInterval()))
-		succeeds = succeeds || p.SinceSuccess != nil && time.Duration(p.GetSinceSuccess()) < recently
+		w.Usual = max(w.Usual, time.Duration(p.GetUsual()))
+		fails = fails || p.SinceFailure != nil && time.Duration(p.GetSinceFailure()) < inspect.Patience
 		for _, turn := range p.GetTurns() {
 			if _, runs := r.Running[delivery.OriginalID(turn.GetId())]; !runs && time.Duration(turn.GetAge()) > w.Ignored {
 				w.Ignored, w.IgnoredBy = time.Duration(turn.GetAge()), turn.GetReceiver()
 			}
 		}
 	}
-	return succeeds
+	return fails
 }
 
-// forecast sets w.Remaining and w.Stalled.
+// forecast sets w.Remaining and w.Stalled. It needs w.Groups.
 func (r Report) forecast(w *inspect.MethodWork) {
 	queued, paces := w.ByStatus[delivery.Queued], r.paces[w.Method]
 	if queued.Count == 0 || w.Paused || len(paces) == 0 {
@@ -110,6 +108,10 @@ func (r Report) forecast(w *inspect.MethodWork) {
 	}
 	const maxRemaining = 100 * 365 * 24 * time.Hour
 	gap := max(interval, max(takes, min(idle, queued.Oldest))/time.Duration(places)) // the running calls have already taken that long
-	w.Remaining = time.Duration(min(float64(w.Waiting())*float64(gap), float64(maxRemaining)))
+	remaining := float64(w.Waiting()) * float64(gap)
+	if groupPlaces := paces[0].GetGroupPlaces(); groupPlaces > 0 && len(w.Groups) > 0 { // the largest group may need longer
+		remaining = max(remaining, float64(w.Groups[0].Waiting)*float64(takes)/float64(groupPlaces))
+	}
+	w.Remaining = time.Duration(min(remaining, float64(maxRemaining)))
 	w.Stalled = max(min(idle-max(interval, takes), queued.Oldest), 0)
 }

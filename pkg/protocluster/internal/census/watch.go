@@ -17,10 +17,7 @@ func IsHosted(node *cluster.Cluster, kind string) bool {
 
 // A Watch compares successive censuses, because one cannot show whether work moves. Even that of a kind without a host may, if
 // another service shares the database. The zero value is ready to use.
-type Watch struct {
-	queues, derived positions
-	lags            map[string]time.Duration // of the projections
-}
+type Watch struct{ queues, derived positions }
 
 // positions holds the times at which the positions of the last census were first seen.
 type positions map[position]time.Time
@@ -46,21 +43,22 @@ func (w *Watch) Queues(methods []inspect.MethodWork) {
 	w.queues = next
 }
 
+// farBehind is the lag at which a projection is overdue although it moves.
+const farBehind = time.Hour
+
 // Derived sets the Lag of each index to the time for which its build has been at the same identity, and the Overdue of each projection.
 func (w *Watch) Derived(d inspect.Derived) {
-	next, lags := make(positions), make(map[string]time.Duration)
+	next := make(positions)
 	for i := range d.Indexes {
 		ix := &d.Indexes[i]
 		ix.Lag = w.derived.keep(position{ix.Kind, ix.Name, ix.Scanned}, next)
 	}
 	for i := range d.Projections {
 		p := &d.Projections[i]
-		stoodFor := w.derived.keep(position{kind: p.Kind, at: strconv.FormatUint(p.Position, 10)}, next)
-		last, known := w.lags[p.Kind]
-		p.Overdue, lags[p.Kind] = p.Lag, p.Lag
-		if catchesUp := !known || p.Lag < last; catchesUp || p.Replays {
-			p.Overdue = min(p.Lag, stoodFor)
+		p.Overdue = min(p.Lag, w.derived.keep(position{kind: p.Kind, at: strconv.FormatUint(p.Position, 10)}, next))
+		if p.Lag >= farBehind && !p.Replays {
+			p.Overdue = p.Lag
 		}
 	}
-	w.derived, w.lags = next, lags
+	w.derived = next
 }

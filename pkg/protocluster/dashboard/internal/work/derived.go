@@ -20,9 +20,6 @@ type Projection struct {
 	Position uint64  `json:"position"` // of the last event that it has handled
 	Lag      float64 `json:"lagSeconds"`
 	Next     *Event  `json:"next,omitempty"` // the first event that it has not handled
-
-	// CatchingUp is true if its lag is expected, as when it replays the events from before it was added.
-	CatchingUp bool `json:"catchingUp,omitempty"`
 }
 
 // An Event identifies a stored event.
@@ -40,7 +37,6 @@ func (e *Event) String() string {
 func NewProjection(p *inspect.Projection) Projection {
 	r := Projection{Kind: display.Field(p.Kind), Source: display.Field(p.Source), Hosted: p.Hosted, Position: p.Position, Lag: p.Lag.Seconds()}
 	if p.NextPosition != 0 {
-		r.CatchingUp = p.Replays && p.Hosted
 		r.Next = &Event{display.Field(p.Next.String()), p.NextVersion, p.NextPosition}
 	}
 	return r
@@ -54,7 +50,7 @@ func (p *Projection) Findings(detailed bool) []document.Finding {
 	if !p.IsBehind() {
 		return nil
 	}
-	f := document.Finding{Problem: !p.CatchingUp, Text: fmt.Sprintf("%s is %s behind", p.Kind, display.Span(p.Lag))}
+	f := document.Finding{Problem: true, Text: fmt.Sprintf("%s is %s behind", p.Kind, display.Span(p.Lag))}
 	switch {
 	case !p.Hosted && detailed:
 		f.Text += ", and no member hosts it. If you have removed or renamed it, run the admin command drop -kind " + p.Kind

@@ -155,8 +155,10 @@ func Summarize(methods []inspect.MethodWork, derived inspect.Derived) (problem, 
 	}
 	for i := range derived.Projections {
 		p := NewProjection(&derived.Projections[i])
-		p.CatchingUp = derived.Projections[i].Overdue < lagThreshold
-		all = append(all, p.Findings(false)...)
+		for _, f := range p.Findings(false) {
+			f.Problem = derived.Projections[i].Overdue >= lagThreshold // otherwise it is a backlog that moves
+			all = append(all, f)
+		}
 	}
 	for i := range derived.Indexes {
 		ix := NewIndex(&derived.Indexes[i])

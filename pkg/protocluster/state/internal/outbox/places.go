@@ -52,8 +52,8 @@ type places struct {
 	started  time.Time     // the last start on any member, as far as this one knows
 	takes    time.Duration // the mean of about the last eight attempts that were not interrupted
 
-	succeeded time.Time     // when the last successful attempt ended
-	usual     time.Duration // about the longest of the last eight such attempts
+	failed time.Time     // when the last attempt that has failed ended
+	usual  time.Duration // about the longest of the last eight attempts that have succeeded
 }
 
 // A link is what a member knows of the leader.
@@ -101,18 +101,22 @@ func (s *places) pace() (started time.Time, takes time.Duration) {
 	return s.started, s.takes
 }
 
-// noteSuccess records that the attempt in pl has succeeded.
-func (s *places) noteSuccess(pl *place) {
+// noteOutcome records whether the attempt in pl has succeeded or failed.
+func (s *places) noteOutcome(pl *place, succeeded bool) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	s.succeeded, s.usual = time.Now(), max(time.Since(pl.start), s.usual-s.usual/8)
+	if succeeded {
+		s.usual = max(time.Since(pl.start), s.usual-s.usual/8)
+	} else {
+		s.failed = time.Now()
+	}
 }
 
-// successes returns when the last successful attempt ended, and how long one usually takes. Either is zero if it is unknown.
-func (s *places) successes() (last time.Time, usual time.Duration) {
+// outcomes returns when the last failure was, and how long a success usually takes. Either is zero if it is unknown.
+func (s *places) outcomes() (failed time.Time, usual time.Duration) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	return s.succeeded, s.usual
+	return s.failed, s.usual
 }
 
 // notice completes an update. The caller must hold s.mu.
