@@ -20,6 +20,12 @@ func testScript(t *testing.T) {
 	mux.HandleFunc("/echo/{header}", func(w http.ResponseWriter, r *http.Request) {
 		_, _ = fmt.Fprintf(w, `{"result":%q}`+"\n", r.Header.Values(r.PathValue("header")))
 	})
+	mux.HandleFunc("/pause/{status}/{header}/{value}", func(w http.ResponseWriter, r *http.Request) {
+		w.Header().Set(r.PathValue("header"), r.PathValue("value"))
+		if r.PathValue("status") == "503" {
+			w.WriteHeader(http.StatusServiceUnavailable)
+		}
+	})
 	site := httptest.NewServer(mux)
 	defer site.Close()
 	b := openTab(t, browser.Screen{Width: 800, Height: 600})
@@ -29,6 +35,14 @@ func testScript(t *testing.T) {
 		const stream = (options) => watch("echo/Authorization", "1", {}, options);
 		const next = async (s) => (await s.next()).value.join();
 		const onRetry = () => { throw new RangeError() };
+		const firstPause = (path) => new Promise((resolve) => {
+			const { random } = Math, timer = setTimeout;
+			const onRetry = () => {
+				Math.random = () => 0.5;
+				globalThis.setTimeout = (_, ms) => { Math.random = random; globalThis.setTimeout = timer; resolve(String(ms)) };
+			};
+			watch("pause/" + path, "1", {}, { onRetry }).next();
+		});
 		let n = 0;`
 	for _, row := range []struct{ name, script, want string }{
 		{"a function", `return echo("Authorization", { headers: () => ({ Authorization: "a" }) })`, "a"},
@@ -43,6 +57,9 @@ func testScript(t *testing.T) {
 		{"an abort while waiting", `const stop = new AbortController();
 			await next(stream({ signal: stop.signal, headers: () => new Promise(() => stop.abort(new EvalError())) }))`, "EvalError"},
 		{"a proxy's 413 for a stream", `await watch("proxy/413/html", "1", {}, { onRetry }).next()`, "resource_exhausted"},
+		{"a crowd's pause", `return firstPause("200/Grain-Reconnect-Within-Ms/5000")`, "2500"},
+		{"a lone viewer's pause", `return firstPause("200/Grain-Reconnect-Within-Ms/0")`, "75"},
+		{"the pause after a refusal", `return firstPause("503/Retry-After/1")`, "1500"},
 	} {
 		script := fmt.Sprintf(`(async () => { %s %s })().catch((e) => e.code ?? e.name)`, prelude, row.script)
 		if got := value[string](b, script); got != row.want {

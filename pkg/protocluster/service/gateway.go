@@ -54,6 +54,14 @@ func (c *gatewayConfig) flags(flags *flag.FlagSet, maxBytes uint) {
 	flags.UintVar(&c.maxBytes, "gateway-max-bytes", maxBytes, "maximum size of a request to -gateway or -api, in `bytes`")
 }
 
+// completeLimits sets the limits that depend on other flags, or on the number of files that the process may open.
+func (c *config) completeLimits(openFiles int64) {
+	if c.isChosen(maxCallsFlag) && !c.isChosen(maxStreamsFlag) {
+		c.gateway.maxStreams = 0
+	}
+	c.gateway.files = newFileBudget(openFiles)
+}
+
 func (c *gatewayConfig) limits() gateway.Limits {
 	return gateway.Limits{MaxCalls: uint32(min(c.maxCalls, math.MaxUint32)), MaxRequestBytes: uint32(min(c.maxBytes, math.MaxInt32)),
 		MaxStreams: uint32(min(c.maxStreams, math.MaxUint32)), WriteTimeout: c.writeTimeout}

@@ -77,10 +77,7 @@ func (c *config) serveGateways(unready context.Context, node *cluster.Cluster, c
 	for _, options := range c.program.GatewayFuncs {
 		c.gateway.options = slices.Concat(c.gateway.options, options(node, c.openedStore))
 	}
-	if c.isChosen(maxCallsFlag) && !c.isChosen(maxStreamsFlag) {
-		c.gateway.maxStreams = 0
-	}
-	c.gateway.files = newFileBudget(openFileLimit())
+	c.completeLimits(openFileLimit())
 	c.warnExposed(logger, config.Kinds)
 	leaving, endStreams := context.WithCancel(context.WithoutCancel(unready))
 	stopGRPC, err := c.gateway.serve(unready, leaving, node, config, logger)
