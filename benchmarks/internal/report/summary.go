@@ -13,9 +13,7 @@ import (
 // summary is the generated part of the project's README. Each figure names a workload of [leads] and a contender.
 const summary = `
 {{- define "path"}}{{median . "protocluster" | rate}} | {{median . "net/http + pgx" | rate}}{{end}}
-{{- define "actors"}}{{median . "protocluster" | rate}} | {{median . "protoactor-go" | rate}}{{end}}
-{{- $transfer := "effects/transfer/postgres"}}
-{{- $idle := "grains/1000000"}}
+{{- $remote := "cluster/request/remote/64"}}
 The project template on PostgreSQL, called over HTTP with JSON, a token and an idempotency key, compared with a
 ` + "`net/http`" + ` and pgx handler that has the same duties:
 
@@ -23,26 +21,11 @@ The project template on PostgreSQL, called over HTTP with JSON, a token and an i
 |---|--:|--:|
 | Change one of 1,000 active grains | {{template "path" "path/change"}} |
 | Read an active grain | {{template "path" "path/read"}} |
-| Change a state with two indexes | {{template "path" "path/indexes"}} |
-| Transfer between two grains | {{template "path" "path/transfer"}} |
-| Change one of a million grains | {{template "path" "path/million"}} |
-| Change the grains of 25,000 users, some much busier than others | {{template "path" "path/users"}} |
-| The same, with three members on the same cores | {{template "path" "path/users-3"}} |
-| Change an active grain, with 16 callers | {{template "path" "path/16-callers"}} |
-| Change an active grain, with 4 callers | {{template "path" "path/4-callers"}} |
 | Change an active grain, with 1 caller | {{template "path" "path/1-caller"}} |
 | Make a small change to a state of 50 kB | {{template "path" "path/large"}} |
 
-Without HTTP, tokens or keys, one member with batched commits makes {{median $transfer "protocluster" | rate}} transfers per second.
-River makes {{median $transfer "River" | rate}}, DBOS {{median $transfer "DBOS" | rate}}, plain SQL {{median $transfer "pgx" | rate}},
-and SQL that is batched by hand {{median $transfer "batched pgx" | rate}}.
-Each request [costs more](docs/choosing.md#a-plain-sql-transaction) on several members.
-
-| Benchmark | This library | protoactor-go |
-|---|---|---|
-| Messages per second between two actors in one process | {{template "actors" "local/tell/1to1"}} |
-| Requests per second to virtual actors in another process, 64 callers | {{template "actors" "cluster/request/remote/64"}} |
-| Memory per idle virtual actor, without stored state | {{median $idle "protocluster" | size}} | {{median $idle "protoactor-go" | size}} |
+Each request [costs more](docs/choosing.md#a-plain-sql-transaction) on several members. Without a database, 64 callers make
+{{median $remote "protocluster" | rate}} requests per second to virtual actors in another process, and {{median $remote "protoactor-go" | rate}} with protoactor-go.
 
 `
 
@@ -58,7 +41,7 @@ func Summary(results []bench.Result) (string, error) {
 		}
 		return 0, fmt.Errorf("report: %s has no result for %s; measure it with make bench", workload, contender)
 	}
-	t, err := template.New("summary").Funcs(template.FuncMap{"median": median, "rate": roundedRate, "size": kibibytes}).Parse(summary)
+	t, err := template.New("summary").Funcs(template.FuncMap{"median": median, "rate": roundedRate}).Parse(summary)
 	if err != nil {
 		return "", err
 	}
@@ -78,5 +61,3 @@ func roundedRate(v float64) string {
 	rounded, _ := strconv.ParseFloat(fmt.Sprintf("%.3g", v), 64) // parses any formatted number
 	return grouped(strconv.FormatFloat(rounded, 'f', -1, 64))
 }
-
-func kibibytes(bytes float64) string { return fmt.Sprintf("%.1f KiB", bytes/1024) }
