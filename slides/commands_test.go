@@ -34,7 +34,7 @@ var demonstrations = map[string][]demonstration{
 		{"solutions", `(?s)is paused.*resumes.*ok 1.*serves at the same time as n2`},
 	},
 	"go tool workshop replay -run Audit 1 4.17": {
-		{"solutions", `(?s)without the lease: +stale reads +[1-9].*with the lease: +stale reads +0, rejected writes +1\n`},
+		{"solutions", `(?s)no lease: +stale reads +[1-9].*your lease: +stale reads +0, writes rejected by Accept 1, by the token 0\n`},
 	},
 	"go tool workshop replay 1 6.7 -run Crowd": {
 		{"6.7 crashes-are-rare", `paid \$100\.00, but has \$50\.00`},

@@ -12,6 +12,7 @@ import (
 
 // recordPass notes that the code with the given fingerprint passes the current tests of e.
 func recordPass(record *progress.Record, e *course.Exercise, fingerprint string, raceUnchecked bool) {
+	record.Recent = !record.PassedInEarlierCourse()
 	record.Passed, record.RaceUnchecked = fingerprint, raceUnchecked
 	record.Revision, record.Failing = 1+len(e.Changes), nil
 }

@@ -31,6 +31,9 @@ func (a *app) testChapter(ctx context.Context, c *course.Chapter, o suite.Option
 	a.term.printf("%s\nCompiling and testing. The first run can take a few minutes.\n\n", a.term.paint(bold, c.Heading()))
 	run := &chapterRun{at: at}
 	for _, e := range exercises {
+		if part := opensSection(e, exercises); part != nil {
+			a.term.println(part.Heading())
+		}
 		optional := at.optional(e) || at.skipped(e, exercises) || !slices.Contains(route, e)
 		if err := a.testInChapter(ctx, run, e, o, optional); err != nil {
 			return err

@@ -11,6 +11,7 @@ import (
 
 	"github.com/protocluster/workshop/cmd/workshop/internal/lab"
 	"github.com/protocluster/workshop/cmd/workshop/internal/progress"
+	"github.com/protocluster/workshop/cmd/workshop/internal/suite"
 )
 
 // labCommands lists the lab's subcommands in the order the help shows them.
@@ -107,7 +108,12 @@ func labUp(ctx context.Context, a *app, l *lab.Lab, o labOptions) error {
 		return &usageError{fmt.Sprintf("-users must be more than %d, because the scenarios follow user/%[1]d", watched)}
 	}
 	began := time.Now()
-	if err := l.Up(ctx, lab.Options{Code: lab.Code(o.code), Port: o.port, Users: o.users, Lookup: o.lookup, Forget: o.forget}); err != nil {
+	up := lab.Options{Code: lab.Code(o.code), Port: o.port, Users: o.users, Lookup: o.lookup, Forget: o.forget}
+	if e, err := a.course.Exercise(lab.Exercise); err == nil && up.Code == lab.Mine {
+		up.StandIns = slices.DeleteFunc(e.PartExercises(), a.tracker.HasPassed)
+		printParts(a.term, &suite.Result{Exercise: e, StandIns: up.StandIns})
+	}
+	if err := l.Up(ctx, up); err != nil {
 		return err
 	}
 	a.term.printf("The lab started in %.1f s. Dashboard: http://127.0.0.1:%d\n", time.Since(began).Seconds(), o.port)

@@ -7,11 +7,9 @@ import (
 	"path"
 	"slices"
 	"strings"
-	"unicode/utf8"
 
 	"github.com/protocluster/workshop/cmd/workshop/internal/agenda"
 	"github.com/protocluster/workshop/cmd/workshop/internal/course"
-	"github.com/protocluster/workshop/cmd/workshop/internal/progress"
 )
 
 // start shows what the learner will build, checks the workshop's prerequisites and shows where to begin.
@@ -88,7 +86,7 @@ func printAgenda(term *terminal, c *course.Course, followed agenda.Agenda) {
 func (a *app) proceed(at *position) {
 	e := at.current()
 	switch {
-	case at.states.complete():
+	case at.finishedCourse():
 		printCompletion(a.term)
 		if at.open(e) {
 			a.term.println("\nWhat remains is optional.")
@@ -105,7 +103,7 @@ func (a *app) proceed(at *position) {
 // printCompletion suggests what to do after the last exercise.
 func printCompletion(term *terminal) {
 	term.printf("You've finished the workshop! %s\n", term.paint(green, "You built a cluster and learned how to test it."))
-	fmt.Fprint(term.out, "  run      go run -tags=chapter4 ./cmd/member -lookup chapter4\n           go run "+
+	fmt.Fprint(term.out, "  run      go tool workshop lab up -code mine\n           go run "+
 		"./chapters/chapter3/07_processes/pingpong\n  compare  go tool workshop diff 1.3 (or any other exercise)\n  "+
 		"break    chapters/chapter5/README.md#several-members\n  read     "+
 		"chapters/chapter4/README.md#what-is-not-guaranteed\n  build    pkg/protocluster/README.md (use the library "+
@@ -118,6 +116,10 @@ func (a *app) announce(e *course.Exercise, at *position) {
 	if opens && c.Piece != "" {
 		a.term.printf("%s\n%s\n\n", a.term.paint(bold, c.Heading()), a.term.wrap(c.Piece, ""))
 	}
+	part := opensSection(e, at.route)
+	if part != nil {
+		a.term.printf("%s\n%s\n\n", a.term.paint(bold, part.Heading()), a.term.wrap(part.Goal, ""))
+	}
 	where := a.term.wrap(fmt.Sprintf("You are on %s: %s About %d minutes.", title(e), e.Objective, e.Minutes), "")
 	a.term.println(strings.Replace(where, title(e)+":", a.term.paint(bold, title(e)+":"), 1))
 	if notice := a.runner.changeNotice(e, "  "); notice != "" {
@@ -129,6 +131,8 @@ func (a *app) announce(e *course.Exercise, at *position) {
 	}
 	if opens && at.Agenda.IsZero() { // an agenda has no time for the introductions
 		a.term.printf("  about  %s/README.md (%s)\n", path.Dir(e.TextDir()), c.Heading())
+	} else if part != nil && at.Agenda.IsZero() {
+		a.term.printf("  about  %s/README.md (%s)\n", path.Dir(e.TextDir()), part.Heading())
 	}
 	if e.Try != "" {
 		a.term.printf("  first  %s\n", e.Try)
@@ -141,9 +145,17 @@ func (a *app) announce(e *course.Exercise, at *position) {
 	if e.HasCode() {
 		a.term.printf("  hint   go tool workshop hint %s\n", e.ID)
 	}
-	if further := nextRequired(at.route, e); further != nil && at.optional(e) {
+	if further := at.nextRequired(e); further != nil {
 		a.term.printf("  skip   go tool workshop watch %s (this exercise is optional)\n", further.ID)
 	}
+}
+
+// opensSection returns the section that e is the first of on the route, or nil.
+func opensSection(e *course.Exercise, route []*course.Exercise) *course.Section {
+	if i := slices.Index(route, e); i < 0 || i > 0 && route[i-1].Section() == e.Section() {
+		return nil
+	}
+	return e.Section()
 }
 
 // mainFile returns the file in dir that holds e's code, or dir itself for a project.
@@ -156,92 +168,14 @@ func mainFile(e *course.Exercise, dir string) string {
 
 // nextRequired returns the exercise to continue with if the learner skips e. It returns nil if
 // e is not optional or no required exercise follows it.
-func nextRequired(route []*course.Exercise, e *course.Exercise) *course.Exercise {
-	if e.Level != course.Stretch || !slices.Contains(route, e) {
+func (at *position) nextRequired(e *course.Exercise) *course.Exercise {
+	if !at.optional(e) || !slices.Contains(at.route, e) {
 		return nil
 	}
-	for _, further := range route[slices.Index(route, e)+1:] {
-		if further.Level != course.Stretch {
+	for _, further := range at.route[slices.Index(at.route, e)+1:] {
+		if !at.extra(further) {
 			return further
 		}
 	}
 	return nil
-}
-
-// list prints the exercises and their status.
-func list(_ context.Context, a *app, args []string) error {
-	names, err := flags("list", args, func(*flag.FlagSet) {})
-	if err != nil {
-		return err
-	}
-	only := a.course.Chapter(strings.Join(names, " "))
-	if len(names) > 0 && only == nil {
-		return &usageError{fmt.Sprintf("unknown chapter %q; use a chapter number, such as %s",
-			strings.Join(names, " "), a.course.Chapters[0].ID)}
-	}
-	p, err := a.tracker.progress()
-	if err != nil {
-		return err
-	}
-	here, err := a.tracker.current()
-	if err != nil {
-		return err
-	}
-	for _, chapter := range a.course.Chapters {
-		if only != nil && only != chapter {
-			continue
-		}
-		a.term.println(chapter.Heading())
-		for _, e := range chapter.Exercises {
-			if e.Draft {
-				continue
-			}
-			if err := a.row(e, p, e == here); err != nil {
-				return err
-			}
-		}
-	}
-	return nil
-}
-
-func (a *app) row(e *course.Exercise, p progress.Progress, here bool) error {
-	s, err := a.tracker.state(e, p)
-	if err != nil {
-		return err
-	}
-	mark, color := map[state]string{passed: "done", changed: "changed", started: "started"}[s], faint
-	if s == passed {
-		color = green
-	}
-	arrow := "  "
-	if here {
-		arrow = "> "
-	}
-	level := map[course.Level]string{course.Stretch: "optional", course.Lab: "lab"}[e.Level]
-	mark = a.term.paint(color, fmt.Sprintf("%-7s", mark))
-	beside, below := placeObjective(a.term, e.Objective)
-	line := fmt.Sprintf("%-5s %-15s %3d min  %-8s %s", e.ID, e.Title, e.Minutes, level, beside)
-	a.term.printf("%s%s  %s\n%s", arrow, mark, strings.TrimRight(line, " "), below)
-	if s != passed {
-		a.term.printf("%s", a.runner.changeNotice(e, "           "))
-	}
-	return nil
-}
-
-// placeObjective lays out an objective for list. It returns the text for the last column and any
-// continuation lines. If that column is too narrow, the whole objective goes below the
-// title.
-func placeObjective(term *terminal, objective string) (beside, below string) {
-	const title, last, minimum = 17, 51, 20 // start of the title and last columns, and the last column's minimum width
-	switch {
-	case term.width == 0 || utf8.RuneCountInString(objective) < term.width-last:
-		return objective, ""
-	case term.width-last < minimum:
-		return "", term.wrap(objective, strings.Repeat(" ", title)) + "\n"
-	}
-	first, rest, _ := strings.Cut(wrap(objective, strings.Repeat(" ", last), term.width-1), "\n")
-	if rest != "" {
-		rest += "\n"
-	}
-	return strings.TrimSpace(first), rest
 }

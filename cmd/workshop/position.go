@@ -130,14 +130,32 @@ func (at *position) firstOpen(exercises []*course.Exercise, from int) *course.Ex
 	return exercises[len(exercises)-1]
 }
 
-// optional reports whether the learner may leave e out. An agenda requires all of its exercises.
-func (at *position) optional(e *course.Exercise) bool {
-	return e.Level == course.Stretch && (at.Agenda.IsZero() || !slices.Contains(at.route, e))
+// extra reports whether the whole course is complete without e. A learner who had finished a chapter before e became required
+// need not go back to it.
+func (at *position) extra(e *course.Exercise) bool {
+	waiver := at.Exercises[e.WaivedBy]
+	return e.Level == course.Stretch || waiver.PassedInEarlierCourse()
 }
 
-// skipped reports whether the learner has chosen to leave e out.
+// optional reports whether the learner may leave e out. An agenda requires all of its exercises.
+func (at *position) optional(e *course.Exercise) bool {
+	return at.extra(e) && (at.Agenda.IsZero() || !slices.Contains(at.route, e))
+}
+
+// skipped reports whether the learner has moved past e, by starting one of the later exercises. Only an optional exercise or an
+// untouched introduction can be skipped. An optional exercise that ends the list counts as skipped until it is started.
 func (at *position) skipped(e *course.Exercise, exercises []*course.Exercise) bool {
-	return (e.Level != course.Stretch || at.optional(e)) && at.states.skipped(e, exercises)
+	later, isUntouched := exercises[slices.Index(exercises, e)+1:], at.states[e] == untouched
+	if len(later) == 0 {
+		return at.optional(e) && isUntouched
+	}
+	return (at.optional(e) || e.IsIntroduction() && isUntouched) &&
+		slices.ContainsFunc(later, func(e *course.Exercise) bool { return at.states[e] != untouched })
+}
+
+// finishedCourse reports whether every required exercise has passed.
+func (at *position) finishedCourse() bool {
+	return !slices.ContainsFunc(at.all, func(e *course.Exercise) bool { return at.open(e) && !at.extra(e) })
 }
 
 // finishedAgenda reports whether the learner follows an agenda and has passed all of its exercises.

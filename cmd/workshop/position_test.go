@@ -3,6 +3,7 @@ package main
 import (
 	"fmt"
 	"path/filepath"
+	"strings"
 	"testing"
 
 	"github.com/stretchr/testify/require"
@@ -103,4 +104,30 @@ func TestPosition_AgendaRequiresOptionalExercise(t *testing.T) {
 	if got := at.current(); got != last {
 		t.Errorf("after %s, the current exercise is %s, want %s", at.tested.ID, got.ID, last.ID)
 	}
+}
+
+func TestList_ShowsTheAgendaAndTheParts(t *testing.T) {
+	variation(t)
+	l := class(t)
+	const manifest = "chapters/chapter9/exercises.json"
+	l.replace(manifest, `"id": "9",`, `"id": "9", "sections": [{"first": "9.1", "title": "Early"}, {"first": "9.2", "title": "Late"}],`)
+	fixture.Write(t, l.root, manifest, strings.ReplaceAll(fixture.Read(t, l.root, manifest), `"core"`, `"stretch"`))
+	l.run(0, "", "list").has("Part 1: Early", "Part 2: Late", "9.2", "optional")
+	l.run(0, "", "test", "chapter9").has("Part 1: Early", "Part 2: Late")
+	l.run(0, "", "start", "-agenda=short").has("Part 1: Early")
+	l.run(0, "", "list").has("Your agenda is short", "Part 2: Late", "9.3", "list -all").excludes("9.2", "optional")
+	l.run(0, "", "list", "-all").has("9.2", "optional")
+}
+
+func TestPosition_AFinishedChapterStaysFinished(t *testing.T) {
+	variation(t)
+	l := workshop(t)
+	l.replace("chapters/chapter9/exercises.json", `"id": "9.1",`, `"id": "9.1", "waivedBy": "9.2",`)
+	l.pass("9.2").has("You are on 9.1").excludes("optional")
+	l.run(1, "", "test", "chapter9")
+
+	require.NoError(t, progress.Open(l.root).Update("9.2", func(r *progress.Record) { r.Recent = false })) // as v0.7.0 wrote it
+	l.run(0, "", "test", "9.2")
+	l.run(0, "", "next").has("You've finished the workshop")
+	l.run(0, "", "test", "chapter9").has("All required exercises pass")
 }

@@ -5,7 +5,6 @@ import (
 	"fmt"
 	"io"
 	"os"
-	"slices"
 	"strings"
 	"time"
 
@@ -141,28 +140,6 @@ func (tr *tracker) states(p progress.Progress) (states, error) {
 		}
 	}
 	return all, nil
-}
-
-// skipped reports whether the learner has moved past e, by starting one of the later
-// exercises. Only an optional exercise or an untouched introduction can be skipped. An optional
-// exercise that ends the list counts as skipped until it is started.
-func (s states) skipped(e *course.Exercise, exercises []*course.Exercise) bool {
-	later := exercises[slices.Index(exercises, e)+1:]
-	if len(later) == 0 {
-		return e.Level == course.Stretch && s[e] == untouched
-	}
-	return (e.Level == course.Stretch || e.IsIntroduction() && s[e] == untouched) &&
-		slices.ContainsFunc(later, func(e *course.Exercise) bool { return s[e] != untouched })
-}
-
-// complete reports whether every exercise that is not optional has passed.
-func (s states) complete() bool {
-	for e, state := range s {
-		if state != passed && e.Level != course.Stretch {
-			return false
-		}
-	}
-	return true
 }
 
 // stillPasses reports whether e has passed and nothing that its tests run has changed since, so that

@@ -10,23 +10,18 @@ import (
 
 	"github.com/protocluster/workshop/exercises_test/internal/sim"
 	"github.com/protocluster/workshop/exercises_test/internal/story"
-	"github.com/protocluster/workshop/internal/trace"
 	"github.com/protocluster/workshop/pkg/protocluster/cluster"
 )
 
 const (
 	term           = 2 * time.Second        // lease duration
 	beat           = term / 8               // interval between lease renewals
-	failureTimeout = 600 * time.Millisecond // the lease service's failure-detection timeout
+	failureTimeout = 600 * time.Millisecond // the registry's failure-detection timeout
 	tick           = 100 * time.Millisecond // interval between checks for silent members
 	startup        = term + beat            // time by which a new cluster is serving
 )
 
-// shown returns the names of processes as reports and traces show them. The registry's process can't
-// be renamed, because the names seed the delays of messages.
-func shown(names string) string { return strings.ReplaceAll(names, "registry", "lease service") }
-
-// world simulates three member processes, a lease service (the registry), a database, and
+// world simulates three member processes, the registry, a database, and
 // clients that make deposits.
 type world struct {
 	*sim.Sim
@@ -54,10 +49,7 @@ type ack struct {
 // newWorld returns a newly started cluster of n1, n2 and n3.
 func newWorld(s *story.Story, r *rand.Rand, accounts int) *world {
 	w := &world{Sim: sim.New(r), s: s, database: make(map[cluster.Identity][]int)}
-	w.Draw = func(e trace.Event) {
-		e.Lane, e.To = shown(e.Lane), shown(e.To)
-		s.Draw(e)
-	}
+	w.Draw = s.Draw
 	w.client = w.Process("client")
 	w.registry = newRegistry(w)
 	for i, name := range []string{"n1", "n2", "n3"} {
@@ -120,7 +112,7 @@ func (w *world) kill(name string, away time.Duration) {
 
 // cut temporarily partitions a process from the given others.
 func (w *world) cut(name string, lasting time.Duration, from ...string) {
-	w.s.Note(name, "cut off from %s", shown(strings.Join(from, ", ")))
+	w.s.Note(name, "cut off from %s", strings.Join(from, ", "))
 	for _, other := range from {
 		w.Cut(name, other)
 	}
@@ -156,7 +148,7 @@ func (w *world) nemesis(r *rand.Rand) (over time.Duration) {
 	return over
 }
 
-// registry is the lease service. It removes members that don't renew in time, so it may
+// registry grants the leases. It removes members that don't renew in time, so it may
 // remove one that is still alive.
 type registry struct {
 	w        *world

@@ -83,7 +83,7 @@ func (g *gated) change(at time.Duration, v *cluster.View) string {
 	}
 	slices.Sort(names)
 	g.epoch.Store(max(g.epoch.Load(), v.Epoch))
-	g.s.NoteAs(story.Message("lease service", "gate", ""), "", "at %v: Change(epoch %d: %s), gone: %v", at, v.Epoch, list(v), names)
+	g.s.NoteAs(story.Message("registry", "gate", ""), "", "at %v: Change(epoch %d: %s), gone: %v", at, v.Epoch, list(v), names)
 	return fmt.Sprint(names)
 }
 

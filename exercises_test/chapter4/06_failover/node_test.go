@@ -72,7 +72,7 @@ func (n *node) ask() {
 	})
 }
 
-// handleView handles the lease service's response.
+// handleView handles the registry's response.
 func (n *node) handleView(view *cluster.View, sent time.Time) {
 	if n.over || n.view != nil && view.Epoch < n.view.Epoch {
 		return

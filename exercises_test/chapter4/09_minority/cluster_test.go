@@ -22,7 +22,7 @@ const (
 	maxTimeout = 1200 * time.Millisecond // longest failure-detection timeout
 )
 
-// world simulates a cluster with no lease service. Each member builds its own view from
+// world simulates a cluster with no registry. Each member builds its own view from
 // heartbeats and, while it holds a lease, hosts the identities that its view assigns to
 // it.
 type world struct {

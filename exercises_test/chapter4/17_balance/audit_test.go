@@ -37,11 +37,11 @@ func TestProcesses_PassTheAudit(t *testing.T) {
 	s.Note("", "n2 takes over; n1 resumes, and some clients keep asking it")
 	s.Note("", "n2 is killed, and n3 takes over")
 	without, with := audit(t, view, true), audit(t, view, false)
-	s.Note("", "without the lease:  %s", without.counts())
+	s.Note("", "no lease:    %s", without.counts())
 	if slices.ContainsFunc(with.nodes, func(n *node) bool { return n.askedIn != "" }) {
-		s.Note("", "with the lease:     %s", with.counts())
+		s.Note("", "your lease:  %s", with.counts())
 	} else {
-		s.Note("", "lease never asked:  %s", with.counts())
+		s.Note("", "never asked: %s", with.counts())
 	}
 	if with.failure != nil {
 		with.failure.Read, with.failure.Misconception = "the-audit", "" // the simulations name a mistake more precisely
@@ -51,7 +51,9 @@ func TestProcesses_PassTheAudit(t *testing.T) {
 }
 
 func (w *World) counts() (text string) {
-	w.locked(func() { text = fmt.Sprintf("stale reads %3d, rejected writes %3d", w.staleReads, w.store.rejected) })
+	w.locked(func() {
+		text = fmt.Sprintf("stale reads %2d, writes rejected by Accept %d, by the token %d", w.staleReads, w.store.byAccept, w.store.byToken)
+	})
 	return text
 }
 

@@ -32,7 +32,8 @@ type store struct {
 	data     []byte
 	epoch    int // the highest in any call to Fence
 	calls    int
-	rejected int
+	byAccept int // the saves that Accept has rejected
+	byToken  int // those that it has allowed, and the fencing token has rejected
 	failNext bool
 	reading  bool   // a member is handling a request for the balance
 	hold     func() // if not nil, the next write waits for it
@@ -58,8 +59,10 @@ func (w *World) Call(r Request, response *Response) (err error) {
 	}
 	if err = w.store.serve(r, response); err != nil {
 		e.Text, e.Failed = e.Text+", which fails", true
-	} else if response.Rejected || response.Fenced {
-		e.Text, e.Failed = e.Text+", which is rejected", true
+	} else if response.Rejected {
+		e.Text, e.Failed = e.Text+", which Accept rejects", true
+	} else if response.Fenced {
+		e.Text, e.Failed = e.Text+", which the fencing token rejects", true
 	}
 	if e.Failed || w.store.reading {
 		row = fmt.Sprintf("%s calls %s", r.Member, e.Text)
@@ -73,29 +76,34 @@ func (st *store) serve(r Request, response *Response) error {
 		st.failNext = false
 		return errStore
 	}
-	switch response.Fenced = r.Epoch < st.epoch; {
-	case response.Fenced && r.Method == load:
-	case response.Fenced:
-		st.rejected++
+	switch {
+	case r.Method == save:
+		return st.save(r, response)
+	case r.Epoch < st.epoch:
+		response.Fenced = true
 	case r.Method == fence:
 		st.epoch = r.Epoch
-	case r.Method == load:
-		response.Data = st.data
 	default:
-		return st.save(r, response)
+		response.Data = st.data
 	}
 	return nil
 }
 
+// save lets the learner's Accept judge first. The fencing token is a backstop.
 func (st *store) save(r Request, response *Response) error {
 	stored, storedErr := decode(st.data)
 	next, nextErr := decode(r.Data)
 	if err := errors.Join(storedErr, nextErr); err != nil {
 		return err
 	}
-	if response.Rejected = !wallet.Accept(stored, next); response.Rejected {
-		st.rejected++
-	} else {
+	switch {
+	case !wallet.Accept(stored, next):
+		response.Rejected = true
+		st.byAccept++
+	case r.Epoch < st.epoch:
+		response.Fenced = true
+		st.byToken++
+	default:
 		st.data = r.Data
 	}
 	return nil

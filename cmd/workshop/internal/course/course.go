@@ -34,8 +34,9 @@ type Chapter struct {
 	ID        string // "4"
 	Dir       string `json:"-"` // "chapter4", under chapters, solutions and exercises_test
 	Title     string
-	Piece     string // one sentence: which piece of the opening run the learner builds
-	Project   string // if set, the one package that all exercises build, as its stages
+	Piece     string     // one sentence: which piece of the opening run the learner builds
+	Project   string     // if set, the one package that all exercises build, as its stages
+	Sections  []*Section // optional
 	Exercises []*Exercise
 }
 
@@ -87,6 +88,7 @@ func Load(root string) (*Course, error) {
 	var faults []error
 	known := map[string]bool{}
 	for _, chapter := range c.Chapters {
+		faults = append(faults, chapter.divide())
 		for _, e := range chapter.Exercises {
 			e.chapter, e.root = chapter, root
 			faults = append(faults, e.validate(known)...)

@@ -23,6 +23,7 @@ type Exercise struct {
 	Level     Level
 	Needs     []string // IDs of prerequisite exercises
 	Parts     []string // IDs of exercises whose code its tests run; the reference solution stands in for one that has not passed
+	WaivedBy  string   // it stays optional for a learner who passed the exercise with this ID before it became required
 	Try       string   // optional command to run before starting
 	Draft     bool     // hidden from learners
 	Puzzle    bool     // a run of the reference solution gives the answer away, so a trace omits it by default
@@ -33,6 +34,7 @@ type Exercise struct {
 	Changes   []Change // changes to the released tests, oldest first
 
 	chapter *Chapter
+	section *Section
 	root    string
 }
 
@@ -243,6 +245,9 @@ func (e *Exercise) validate(known map[string]bool) []error {
 		if !known[id] {
 			fault("needs %q, which is not an earlier exercise", id)
 		}
+	}
+	if e.WaivedBy != "" && !slices.ContainsFunc(e.chapter.Exercises, func(other *Exercise) bool { return other.ID == e.WaivedBy }) {
+		fault("is waived by %q, which is not an exercise of its chapter", e.WaivedBy)
 	}
 	if !e.Draft && len(e.Tests) == 0 {
 		fault("no tests listed; list them or mark the exercise as a draft")

@@ -12,6 +12,7 @@ import (
 	"strings"
 	"sync/atomic"
 
+	"github.com/protocluster/workshop/cmd/workshop/internal/course"
 	"github.com/protocluster/workshop/cmd/workshop/internal/variant"
 )
 
@@ -24,6 +25,9 @@ const (
 	Solutions Code = "solutions" // the reference solutions to chapter 4
 	Mine      Code = "mine"      // the learner's solutions to chapter 4
 )
+
+// Exercise is the ID of the exercise that assembles [Mine].
+const Exercise = "4.11"
 
 // Codes lists every valid [Code].
 var Codes = []Code{Library, Solutions, Mine}
@@ -51,27 +55,30 @@ func (c Code) lookup() string {
 
 // memberImage builds the member image for c. The image is based on scratch, so no
 // registry is needed.
-func (b *builder) memberImage(ctx context.Context, c Code, arch string) error {
+func (b *builder) memberImage(ctx context.Context, c Code, standIns []*course.Exercise, arch string) error {
 	dir := b.files.path("image-" + string(c))
 	if err := os.MkdirAll(dir, 0o755); err != nil {
 		return err
 	}
-	if err := b.compile(ctx, c, arch, filepath.Join(dir, "member")); err != nil {
+	if err := b.compile(ctx, c, standIns, arch, filepath.Join(dir, "member")); err != nil {
 		return err
 	}
 	return b.imageOf(ctx, dir, c.image(), "FROM scratch\nCOPY member /member\nUSER 65532:65532\nENTRYPOINT [\"/member\"]\n")
 }
 
 // compile compiles the member program for the Docker host's architecture.
-func (b *builder) compile(ctx context.Context, c Code, arch, program string) error {
+func (b *builder) compile(ctx context.Context, c Code, standIns []*course.Exercise, arch, program string) error {
 	// Omit -trimpath, which would force the standard library to be recompiled.
 	args := []string{"build", "-v", "-ldflags=-s -w", "-o", program}
 	if c != Library {
 		args = append(args, "-tags=chapter4")
 	}
 	if c == Solutions {
+		standIns = b.course.Exercises()
+	}
+	if len(standIns) > 0 {
 		plan := new(variant.Plan)
-		for _, e := range b.course.Exercises() {
+		for _, e := range standIns {
 			if !e.HasCode() {
 				continue
 			}

@@ -64,7 +64,7 @@ func (l *Lab) Images(ctx context.Context) error {
 	}
 	for _, c := range []Code{Library, Solutions} {
 		l.Log.Printf("building %s", c.image())
-		if err := l.images.memberImage(ctx, c, arch); err != nil {
+		if err := l.images.memberImage(ctx, c, nil, arch); err != nil {
 			return err
 		}
 	}

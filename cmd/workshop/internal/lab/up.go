@@ -12,6 +12,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/protocluster/workshop/cmd/workshop/internal/course"
 	"github.com/protocluster/workshop/internal/ports"
 )
 
@@ -22,6 +23,8 @@ type Options struct {
 	Users  int    // number of users; 0 means $LAB_USERS, or else 1,000
 	Lookup string // overrides the lookup implied by Code; for testing the check itself
 	Forget bool   // run without PostgreSQL, so users lose their visit counts on deactivation
+
+	StandIns []*course.Exercise // with Mine, the exercises for which the reference solution stands in
 }
 
 // Up builds the members and starts the lab, first removing any lab that is already
@@ -56,7 +59,7 @@ func (l *Lab) Up(ctx context.Context, o Options) error {
 		return err
 	}
 	l.Log.Printf("building the members with %s", o.Code.title())
-	if err := l.images.memberImage(ctx, o.Code, arch); err != nil {
+	if err := l.images.memberImage(ctx, o.Code, o.StandIns, arch); err != nil {
 		return err
 	}
 	free, err := ports.Free(ctx, 2) // chosen after the slow build, so that it is likely to stay free

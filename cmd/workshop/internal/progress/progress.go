@@ -41,6 +41,7 @@ type Record struct {
 	Inputs        string        `json:"inputs,omitempty"`   // [InputsFingerprint] of the last full run, if no run has failed since
 	RaceUnchecked bool          `json:"unraced,omitempty"`  // passed without the race detector
 	Revision      int           `json:"revision,omitempty"` // 1 plus the number of changes to the tests that last passed
+	Recent        bool          `json:"recent,omitempty"`   // it first passed after release v0.7.0; see course.Exercise.WaivedBy
 	Failing       []string      `json:"failing,omitempty"`  // tests that failed in the latest failure since then
 	Hints         int           `json:"hints,omitempty"`    // highest hint level shown
 	Runs          int           `json:"runs,omitempty"`
@@ -56,6 +57,9 @@ type Prediction struct {
 	Tests int       `json:"tests"`
 	Score float64   `json:"score"`
 }
+
+// PassedInEarlierCourse reports whether the exercise first passed in release v0.7.0 or before.
+func (r *Record) PassedInEarlierCourse() bool { return r.Passed != "" && !r.Recent }
 
 // activeAt adds the time since the last activity to Active, unless it was a break.
 func (r *Record) activeAt(now time.Time) {

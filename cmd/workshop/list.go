@@ -1,0 +1,103 @@
+package main
+
+import (
+	"context"
+	"flag"
+	"fmt"
+	"strings"
+	"unicode/utf8"
+
+	"github.com/protocluster/workshop/cmd/workshop/internal/course"
+)
+
+// list prints the exercises of the learner's agenda, or of the whole course, and their status.
+func list(_ context.Context, a *app, args []string) error {
+	var all bool
+	names, err := flags("list", args, func(f *flag.FlagSet) {
+		f.BoolVar(&all, "all", false, "list the whole course, even if you follow an agenda")
+	})
+	if err != nil {
+		return err
+	}
+	only := a.course.Chapter(strings.Join(names, " "))
+	if len(names) > 0 && only == nil {
+		return &usageError{fmt.Sprintf("unknown chapter %q; use a chapter number, such as %s",
+			strings.Join(names, " "), a.course.Chapters[0].ID)}
+	}
+	at, err := a.tracker.position()
+	if err != nil {
+		return err
+	}
+	whole, planned := at.all, at.route
+	if only != nil {
+		whole, planned = inChapter(only, whole), inChapter(only, planned)
+	}
+	if all || at.Agenda.IsZero() || len(planned) == 0 {
+		a.printRows(at, whole)
+		return nil
+	}
+	a.term.printf("Your agenda is %v.\n\n", at.Agenda)
+	a.printRows(at, planned)
+	if len(planned) < len(whole) {
+		a.term.println("\nTo see the other exercises too, run: go tool workshop list -all")
+	}
+	return nil
+}
+
+// printRows prints a row for each exercise, below the headings of its chapter and section.
+func (a *app) printRows(at *position, exercises []*course.Exercise) {
+	here := at.current()
+	for i, e := range exercises {
+		if i == 0 || exercises[i-1].Chapter() != e.Chapter() {
+			a.term.println(e.Chapter().Heading())
+		}
+		if part := opensSection(e, exercises); part != nil {
+			a.term.println("  " + a.term.paint(bold, part.Heading()))
+		}
+		a.printRow(at, e, e == here)
+	}
+}
+
+func (a *app) printRow(at *position, e *course.Exercise, here bool) {
+	s := at.states[e]
+	mark, color := map[state]string{passed: "done", changed: "changed", started: "started"}[s], faint
+	if s == passed {
+		color = green
+	}
+	arrow := "  "
+	if here {
+		arrow = "> "
+	}
+	var level string
+	switch {
+	case at.optional(e):
+		level = "optional"
+	case e.Level == course.Lab:
+		level = "lab"
+	}
+	mark = a.term.paint(color, fmt.Sprintf("%-7s", mark))
+	beside, below := placeObjective(a.term, e.Objective)
+	line := fmt.Sprintf("%-5s %-15s %3d min  %-8s %s", e.ID, e.Title, e.Minutes, level, beside)
+	a.term.printf("%s%s  %s\n%s", arrow, mark, strings.TrimRight(line, " "), below)
+	if s != passed {
+		a.term.printf("%s", a.runner.changeNotice(e, "           "))
+	}
+}
+
+// placeObjective lays out an objective for list. It returns the text for the last column and any
+// continuation lines. If that column is too narrow, the whole objective goes below the
+// title.
+func placeObjective(term *terminal, objective string) (beside, below string) {
+	const title, last, minimum = 17, 51, 20 // start of the title and last columns, and the last column's minimum width
+	switch {
+	case term.width == 0 || utf8.RuneCountInString(objective) < term.width-last:
+		return objective, ""
+	case term.width-last < minimum:
+		return "", term.wrap(objective, strings.Repeat(" ", title)) + "\n"
+	}
+	first, rest, _ := strings.Cut(wrap(objective, strings.Repeat(" ", last), term.width-1), "\n")
+	if rest != "" {
+		rest += "\n"
+	}
+	return strings.TrimSpace(first), rest
+}
