@@ -172,17 +172,16 @@ func (c *config) serveAPI(unready, leaving context.Context, node *cluster.Cluste
 	if c.api.address == "" {
 		return func() {}, nil
 	}
-	secure := config.Remote.TLS != nil && !c.api.plaintext
-	limits := c.gateway.files.fit(c.gateway.limits(), secure)
+	limits := c.gateway.pool.fit(c.gateway.limits())
 	handler, err := c.apiHandler(leaving, node, config.Kinds, limits)
 	if err != nil {
 		return nil, fmt.Errorf("member: -api: %w", err)
 	}
 	server, scheme := limits.HTTPServer(closeConnections(unready, refuseExcess(handler))), "http"
 	server.ErrorLog = slog.NewLogLogger(logger.Handler(), slog.LevelWarn)
-	server.ConnContext, server.ConnState = markExcess, trackIdle
+	watchConnections(server)
 	serve := server.Serve
-	if secure {
+	if config.Remote.TLS != nil && !c.api.plaintext {
 		if server.TLSConfig, err = c.gateway.forCallers(config.Remote.TLS); err != nil {
 			return nil, err
 		}
@@ -194,7 +193,7 @@ func (c *config) serveAPI(unready, leaving context.Context, node *cluster.Cluste
 	}
 	var serving sync.WaitGroup
 	serving.Go(func() {
-		if err := serve(c.gateway.newPort(listener, node, true)); !errors.Is(err, http.ErrServerClosed) {
+		if err := serve(&port{Listener: listener, node: node, pool: c.gateway.pool, answers: true}); !errors.Is(err, http.ErrServerClosed) {
 			logger.Error("API server failed", "error", err)
 		}
 	})

@@ -1,6 +1,7 @@
 package service
 
 import (
+	"cmp"
 	"context"
 	"crypto/tls"
 	"errors"
@@ -14,6 +15,7 @@ import (
 	"google.golang.org/grpc"
 	"google.golang.org/grpc/codes"
 	"google.golang.org/grpc/credentials"
+	"google.golang.org/grpc/metadata"
 	"google.golang.org/grpc/reflection"
 	"google.golang.org/grpc/status"
 
@@ -36,7 +38,7 @@ type gatewayConfig struct {
 	maxStreams   uint // zero if streams count as calls
 	maxBytes     uint
 	writeTimeout time.Duration
-	files        *fileBudget      // set when the ports open
+	pool         *pool            // set when the ports open
 	options      []gateway.Option // from WithGateway
 }
 
@@ -59,7 +61,12 @@ func (c *config) completeLimits(openFiles int64) {
 	if c.isChosen(maxCallsFlag) && !c.isChosen(maxStreamsFlag) {
 		c.gateway.maxStreams = 0
 	}
-	c.gateway.files = newFileBudget(openFiles)
+	c.gateway.maxCalls = cmp.Or(c.gateway.maxCalls, 4096) // as in gateway.Limits
+	ports := 1
+	if c.api.address != "" && c.gateway.address != "" {
+		ports = 2
+	}
+	c.gateway.pool = newPool(c.gateway.limits(), ports, openFiles)
 }
 
 func (c *gatewayConfig) limits() gateway.Limits {
@@ -117,7 +124,7 @@ func (c *gatewayConfig) serve(unready, leaving context.Context, node *cluster.Cl
 	ended := make(chan struct{})
 	go func() {
 		defer close(ended)
-		if err := server.Serve(c.newPort(listener, node, false)); err != nil {
+		if err := server.Serve(&port{Listener: listener, node: node, pool: c.pool}); err != nil {
 			logger.Error("gateway server failed", "error", err)
 		}
 	}()
@@ -153,6 +160,7 @@ func untilLeaving(leaving context.Context) grpc.StreamServerInterceptor {
 		defer context.AfterFunc(leaving, cancel)()
 		err := next(server, contextStream{stream, ctx})
 		if err != nil && leaving.Err() != nil && stream.Context().Err() == nil {
+			stream.SetTrailer(metadata.Pairs("grain-leaving", "true")) // for grain.js
 			return status.Error(codes.Unavailable, "member: this member is leaving the cluster; reconnect to another one")
 		}
 		return err

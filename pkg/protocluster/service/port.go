@@ -8,49 +8,32 @@ import (
 	"io"
 	"net"
 	"net/http"
-	"sync"
+	"syscall"
 	"time"
 
 	"github.com/protocluster/workshop/pkg/protocluster/cluster"
 	"github.com/protocluster/workshop/pkg/protocluster/internal/inspect"
 )
 
+// An HTTP port keeps up to maxExcess connections open to refuse their requests. Each gets maxExcessTime, or minExcessTime in a flood.
 const (
-	// spareConnections is how many a port admits beyond one for each call and two for each stream, whose page also makes calls.
-	spareConnections = 1024
-	// An HTTP port answers up to maxExcess connections at a time that are past its limit, and closes each within excessTimeout.
-	maxExcess, excessTimeout = 64, 2 * time.Second
-	// minIdle is how long a connection must have been idle to be closed for a new one. A busier one may have a request on its way.
-	minIdle = time.Second
+	maxExcess                    = 64
+	minExcessTime, maxExcessTime = 50 * time.Millisecond, 2 * time.Second
 )
 
 func listenTCP(ctx context.Context, address string) (net.Listener, error) {
 	return new(net.ListenConfig).Listen(ctx, "tcp", address)
 }
 
-// A port is the listener of -api or -gateway. It keeps accepting when it is full, so that no caller hangs. A new connection then
-// replaces the one that has been idle the longest, or else is refused.
+// A port is the listener of -api or -gateway. It keeps accepting when the pool is full, so that no caller hangs.
 type port struct {
 	net.Listener
 
-	node   *cluster.Cluster
-	max    int64
-	files  *fileBudget
-	excess chan struct{} // has an element for each connection that is being refused; nil if they are just closed
+	node    *cluster.Cluster
+	pool    *pool
+	answers bool // its server uses watchConnections and refuseExcess; otherwise a connection without a place is just closed
 
-	mu   sync.Mutex
-	open int64     // without the excess
-	idle list.List // of *connection, longest idle first
-}
-
-// newPort limits the connections of listener. If answers is true, its server must use markExcess, refuseExcess and trackIdle.
-func (c *gatewayConfig) newPort(listener net.Listener, node *cluster.Cluster, answers bool) *port {
-	l := c.limits()
-	p := &port{Listener: listener, node: node, files: c.files, max: int64(l.MaxCalls) + 2*int64(l.MaxStreams) + spareConnections}
-	if answers {
-		p.excess = make(chan struct{}, maxExcess)
-	}
-	return p
+	excess []*connection // the latest ones without a place, oldest first; only Accept uses it
 }
 
 // A connection belongs to a port.
@@ -58,85 +41,66 @@ type connection struct {
 	net.Conn
 
 	port     *port
-	isExcess bool
+	isExcess bool // it has no place in the pool
+	accepted time.Time
+	done     chan struct{} // of an excess connection; closed with it
 
-	// port.mu guards these.
+	// The pool's mutex guards these.
 	closed    bool
-	place     *list.Element // in port.idle, or nil
+	place     *list.Element // among the idle ones, or nil
 	idleSince time.Time
 }
 
 func (p *port) Accept() (net.Conn, error) {
-	for {
+	for counts := &inspect.Of(p.node).Gateways; ; {
 		conn, err := p.Listener.Accept()
 		if err != nil {
 			return nil, err
 		}
-		c := &connection{Conn: conn, port: p}
-		if p.admit() || p.closeIdle() && p.admit() {
-			return c, nil
+		if p.pool.take() {
+			counts.Connections.Add(1)
+			return &connection{Conn: conn, port: p}, nil
 		}
-		if inspect.Of(p.node).Gateways.Refuse(inspect.ConnectionLimit) {
-			p.warn()
+		if counts.Refuse(inspect.ConnectionLimit) {
+			p.node.System().Logger().Warn("refusing connections past the limit; add members, or raise "+p.pool.advice,
+				"address", p.Addr().String(), "limit", p.pool.max)
 		}
-		if p.excess == nil { // a gRPC client reports this as Unavailable
-			_ = conn.Close()
-			continue
+		if p.answers {
+			return p.addExcess(conn), nil
 		}
-		p.excess <- struct{}{}
-		c.isExcess = true
-		time.AfterFunc(excessTimeout, func() { _ = c.Close() })
-		return c, nil
+		_ = conn.Close() // a gRPC client reports this as Unavailable
 	}
 }
 
-// admit counts a new connection if there is room for it.
-func (p *port) admit() bool {
-	p.mu.Lock()
-	defer p.mu.Unlock()
-	if p.files.used.Add(1) > p.files.max || p.open >= p.max {
-		p.files.used.Add(-1)
-		return false
+// addExcess returns a connection whose requests are refused. If there are too many, it first closes the oldest.
+func (p *port) addExcess(conn net.Conn) *connection {
+	if len(p.excess) == maxExcess {
+		select {
+		case <-p.excess[0].done:
+		case <-time.After(minExcessTime - time.Since(p.excess[0].accepted)):
+			_ = p.excess[0].Close()
+		}
+		p.excess = p.excess[1:]
 	}
-	p.open++
-	inspect.Of(p.node).Gateways.Connections.Add(1)
-	return true
-}
-
-// closeIdle closes the connection that has been idle the longest, and reports whether there was one.
-func (p *port) closeIdle() bool {
-	var oldest *connection
-	p.mu.Lock()
-	if e := p.idle.Front(); e != nil && time.Since(e.Value.(*connection).idleSince) >= minIdle {
-		oldest = e.Value.(*connection)
-	}
-	p.mu.Unlock()
-	return oldest != nil && oldest.Close() == nil
-}
-
-func (p *port) warn() {
-	raise := "-gateway-max-streams or -gateway-max-calls"
-	if p.files.used.Load() >= p.files.max {
-		raise = "the limit on open files (ulimit -n, or LimitNOFILE with systemd)"
-	}
-	p.node.System().Logger().Warn("refusing connections past the limit; add members, or raise "+raise,
-		"address", p.Addr().String(), "open", p.files.used.Load())
+	c := &connection{Conn: conn, port: p, isExcess: true, accepted: time.Now(), done: make(chan struct{})}
+	p.excess = append(p.excess, c)
+	time.AfterFunc(maxExcessTime, func() { _ = c.Close() })
+	return c
 }
 
 // Close frees the connection's place. It may be called more than once.
 func (c *connection) Close() error {
-	err, p := c.Conn.Close(), c.port
-	p.mu.Lock()
-	defer p.mu.Unlock()
-	c.setIdle(false)
+	err, pool := c.Conn.Close(), c.port.pool
+	pool.mu.Lock()
+	defer pool.mu.Unlock()
+	pool.setIdle(c, false)
 	switch {
 	case c.closed:
 	case c.isExcess:
-		<-p.excess
+		close(c.done)
 	default:
-		p.open--
-		p.files.used.Add(-1)
-		inspect.Of(p.node).Gateways.Connections.Add(-1)
+		pool.open--
+		inspect.Of(c.port.node).Gateways.Connections.Add(-1)
 	}
 	c.closed = true
 	return err
@@ -150,15 +114,12 @@ func (c *connection) CloseWrite() error {
 	return errors.ErrUnsupported
 }
 
-// setIdle must be called with c.port.mu held.
-func (c *connection) setIdle(idle bool) {
-	if c.place != nil {
-		c.port.idle.Remove(c.place)
-		c.place = nil
+// SyscallConn lets the gateway set options of the socket.
+func (c *connection) SyscallConn() (syscall.RawConn, error) {
+	if tcp, ok := c.Conn.(*net.TCPConn); ok {
+		return tcp.SyscallConn()
 	}
-	if idle && !c.closed && !c.isExcess {
-		c.place, c.idleSince = c.port.idle.PushBack(c), time.Now()
-	}
+	return nil, errors.ErrUnsupported
 }
 
 func connectionOf(conn net.Conn) *connection {
@@ -168,22 +129,24 @@ func connectionOf(conn net.Conn) *connection {
 	return conn.(*connection)
 }
 
-// trackIdle is the ConnState of a port's server.
-func trackIdle(conn net.Conn, state http.ConnState) {
-	c := connectionOf(conn)
-	c.port.mu.Lock()
-	defer c.port.mu.Unlock()
-	c.setIdle(state == http.StateIdle)
-}
-
 type excessKey struct{}
 
-// markExcess is the ConnContext of a port's server.
-func markExcess(ctx context.Context, conn net.Conn) context.Context {
-	if connectionOf(conn).isExcess {
-		return context.WithValue(ctx, excessKey{}, true)
+// watchConnections makes the server of a port report its idle connections, and mark the requests of those without a place.
+func watchConnections(server *http.Server) {
+	server.ConnContext = func(ctx context.Context, conn net.Conn) context.Context {
+		if connectionOf(conn).isExcess {
+			return context.WithValue(ctx, excessKey{}, true)
+		}
+		return ctx
 	}
-	return ctx
+	next := server.ConnState
+	server.ConnState = func(conn net.Conn, state http.ConnState) {
+		next(conn, state)
+		c := connectionOf(conn)
+		c.port.pool.mu.Lock()
+		defer c.port.pool.mu.Unlock()
+		c.port.pool.setIdle(c, state == http.StateIdle)
+	}
 }
 
 // refuseExcess wraps next so that it refuses the requests of connections that are past the limit.

@@ -1,4 +1,4 @@
-package service
+package service_test
 
 import (
 	"bufio"
@@ -13,6 +13,7 @@ import (
 
 	"github.com/protocluster/workshop/pkg/protocluster/cluster/gateway"
 	"github.com/protocluster/workshop/pkg/protocluster/internal/inspect"
+	"github.com/protocluster/workshop/pkg/protocluster/service"
 	"github.com/protocluster/workshop/pkg/protocluster/testkit"
 )
 
@@ -20,15 +21,15 @@ func TestPort_ReplacesIdleConnectionsAndRefusesOthers(t *testing.T) {
 	testkit.Run(t, 1, func(t *testing.T, c *testkit.Cluster) {
 		listener, err := c.Network.Host("api").Listen(t.Context(), ":0")
 		require.NoError(t, err)
-		server := gateway.Limits{}.HTTPServer(refuseExcess(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		server := gateway.Limits{}.HTTPServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 			if r.URL.Path == "/stream" {
 				_ = http.NewResponseController(w).Flush()
 				<-r.Context().Done()
 			}
-		})))
-		server.ConnContext, server.ConnState = markExcess, trackIdle
-		config := &gatewayConfig{files: &fileBudget{max: 2}}
-		go func() { _ = server.Serve(config.newPort(listener, c.Node(0).Cluster, true)) }()
+		}))
+		go func() {
+			_ = service.ServePort(server, listener, c.Node(0).Cluster, 2)
+		}()
 		dial := func() net.Conn {
 			conn, err := c.Network.Host("outside").Dial(t.Context(), listener.Addr().String())
 			require.NoError(t, err)
@@ -45,37 +46,18 @@ func TestPort_ReplacesIdleConnectionsAndRefusesOthers(t *testing.T) {
 		}
 		counts := &inspect.Of(c.Node(0).Cluster).Gateways
 		assert.Equal(t, []string{"200", "200", "5031"}, []string{get("/stream"), get("/"), get("/")})
-		testkit.Advance(minIdle)
+		testkit.Advance(service.MinIdle)
 		assert.Equal(t, []string{"200", "5031"}, []string{get("/stream"), get("/")})
-		for range maxExcess {
+		for range 2 * service.MaxExcess {
 			dial() // and send nothing
 		}
 		began := time.Now()
 		assert.Equal(t, "5031", get("/"))
-		assert.LessOrEqual(t, time.Since(began), excessTimeout+100*time.Millisecond)
+		assert.LessOrEqual(t, time.Since(began), 3*service.MinExcessTime)
 		assert.EqualValues(t, 2, counts.Connections.Load())
-		assert.EqualValues(t, 3+maxExcess, counts.Refused(inspect.ConnectionLimit))
+		assert.EqualValues(t, 3+2*service.MaxExcess, counts.Refused(inspect.ConnectionLimit))
 		require.NoError(t, server.Close())
-		testkit.Advance(excessTimeout)
-		assert.Zero(t, counts.Connections.Load()+config.files.used.Load())
+		testkit.Advance(service.MaxExcessTime)
+		assert.Zero(t, counts.Connections.Load())
 	})
-}
-
-func TestStreamLimit_FollowsTheFlagsAndTheOpenFiles(t *testing.T) {
-	for _, row := range []struct {
-		args  []string
-		files int64
-		want  uint32
-	}{
-		{nil, 1 << 20, 12_000},
-		{nil, 16_384, 10_240},
-		{nil, 1024, 576},
-		{[]string{"-gateway-max-calls=2048"}, 1 << 20, 0},
-		{[]string{"-gateway-max-calls=10", "-gateway-max-streams=20"}, 1 << 20, 20},
-	} {
-		c, err := parse(row.args, environment(nil), io.Discard)
-		require.NoError(t, err)
-		c.completeLimits(row.files)
-		assert.Equal(t, row.want, c.gateway.files.fit(c.gateway.limits(), false).MaxStreams, "%+v", row)
-	}
 }

@@ -7,7 +7,9 @@ import (
 	"time"
 
 	"google.golang.org/grpc"
+	"google.golang.org/grpc/codes"
 	"google.golang.org/grpc/stats"
+	"google.golang.org/grpc/status"
 	"google.golang.org/grpc/tap"
 )
 
@@ -89,8 +91,11 @@ type timedStream struct {
 
 func (s timedStream) SendMsg(message any) error {
 	s.timer.Reset(s.timeout)
-	defer s.timer.Stop()
-	return s.ServerStream.SendMsg(message)
+	err := s.ServerStream.SendMsg(message)
+	if inTime := s.timer.Stop(); !inTime && err != nil {
+		return status.Errorf(codes.Unavailable, "gateway: the stream was not read for %v; open it again", s.timeout)
+	}
+	return err
 }
 
 // HandleRPC stops the request timer when a request arrives. Together with the

@@ -45,7 +45,7 @@ func (e *errorIDs) next() (id string, log bool) {
 // Once the caller has gone away, any failure but a panic may be due to that, so it is no error.
 func (g *gateway) conceal(ctx context.Context, code codes.Code, summary string, cause error) error {
 	level, budget := slog.LevelError, min(code, lastCode)
-	if hungUp := errors.Is(context.Cause(ctx), context.Canceled); code == codes.Canceled || hungUp && code != codes.Internal {
+	if code == codes.Canceled || hungUp(ctx) && code != codes.Internal {
 		level, budget = slog.LevelDebug, codes.Canceled
 	}
 	id, log := g.errorIDs[budget].next()
@@ -55,6 +55,13 @@ func (g *gateway) conceal(ctx context.Context, code codes.Code, summary string, 
 			"error_id", id, "method", method, "code", code.String(), "error", cause)
 	}
 	return status.Errorf(code, "gateway: %s (error ID %s)", summary, id)
+}
+
+// hungUp reports whether the caller has gone away before its deadline. A gRPC client also cancels a call that has timed out.
+func hungUp(ctx context.Context) bool {
+	const transit = 100 * time.Millisecond
+	deadline, limited := ctx.Deadline()
+	return errors.Is(context.Cause(ctx), context.Canceled) && (!limited || time.Until(deadline) > transit)
 }
 
 // lastCode is the highest code that gRPC defines.

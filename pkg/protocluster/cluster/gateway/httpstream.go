@@ -30,7 +30,10 @@ func (h *handler) serveStream(w http.ResponseWriter, r *http.Request, body []byt
 		return
 	}
 	r.Body = io.NopCloser(bytes.NewReader(body))
-	next.ServeHTTP(timed, r)
+	if _, flushes := w.(http.Flusher); flushes { // otherwise Connect explains what is missing
+		w = timed
+	}
+	next.ServeHTTP(w, r)
 }
 
 // A timedWriter gives each write of a stream a deadline. Missing it ends the request's context.
@@ -55,16 +58,24 @@ func (w *timedWriter) extend() {
 func (w *timedWriter) send(before string, data []byte, after string) error {
 	w.extend()
 	_, _ = io.WriteString(w.ResponseWriter, before) // an error recurs
-	_, _ = w.ResponseWriter.Write(data)
+	_, _ = w.Write(data)
 	if _, err := io.WriteString(w.ResponseWriter, after); err != nil {
 		return err
 	}
 	return w.flush()
 }
 
-func (w *timedWriter) Write(p []byte) (int, error) {
-	w.extend()
-	return w.ResponseWriter.Write(p)
+// writeChunk is how much a caller must read within the timeout, apart from the effect of its own buffers.
+const writeChunk = 32 << 10
+
+func (w *timedWriter) Write(p []byte) (written int, err error) {
+	for err == nil && written < len(p) {
+		var n int
+		w.extend()
+		n, err = w.ResponseWriter.Write(p[written:min(written+writeChunk, len(p))])
+		written += n
+	}
+	return written, err
 }
 
 // flush ends every message.

@@ -2,6 +2,7 @@ package gateway
 
 import (
 	"cmp"
+	"net"
 	"net/http"
 	"time"
 
@@ -36,7 +37,7 @@ type Limits struct {
 	// that. If only MaxCalls is set, they do. The default is otherwise 12,000.
 	MaxStreams uint32
 	// WriteTimeout ends a grain's stream whose caller has stopped reading, once the
-	// buffers are full and a message has waited this long. The default is 1 minute.
+	// buffers are full and have not drained for this long. The default is 1 minute.
 	WriteTimeout time.Duration
 }
 
@@ -64,6 +65,11 @@ func (l Limits) HTTPServer(handler http.Handler) *http.Server {
 	return &http.Server{
 		Handler: handler, MaxHeaderBytes: int(l.MaxHeaderBytes), ReadHeaderTimeout: l.RequestTimeout, IdleTimeout: l.IdleTimeout,
 		HTTP2: &http.HTTP2Config{MaxConcurrentStreams: int(l.MaxCallsPerConn), SendPingTimeout: l.IdleTimeout, WriteByteTimeout: l.WriteTimeout},
+		ConnState: func(conn net.Conn, state http.ConnState) {
+			if state == http.StateNew {
+				limitUnsent(conn, writeChunk)
+			}
+		},
 	}
 }
 
