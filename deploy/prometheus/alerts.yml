@@ -142,8 +142,8 @@ groups:
             It fails, hangs, cannot start or keep up, or has no host. "member admin work" shows calls, projections and indexes,
             "member admin schedules" shows reminders, "member admin kinds" shows missing hosts, and "member admin failures" shows the errors.
 
-      # This covers a custom or wrapped store, and one without failing.sql. Its failing calls may be seen only at each attempt,
-      # so the range must exceed the retry policy's longest delay.
+      # This covers the failing calls that the last rule cannot see: those whose retries wait in a long queue, and those in a
+      # custom or wrapped store. The latter are seen only at each attempt, so the range must exceed the longest delay of a retry.
       - alert: ProtoclusterOutboxFailing
         expr: >-
           max by (job, kind) (max_over_time(protocluster_kind_outbox_failing_seconds[30m])) > 900
@@ -151,7 +151,9 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: Posted calls to {{ $labels.kind }} in {{ $labels.job }} have been failing for up to {{ $value | humanizeDuration }}.
-          description: They are still being retried. "member admin failures" shows the error.
+          description: >-
+            They are still being retried. "member admin work" shows the method and its error. After a fix, run
+            "member admin retry -all -waiting -to {{ $labels.kind }} -method METHOD".
 
       - alert: ProtoclusterOutboxParked
         expr: max by (job, kind, method) (max_over_time(protocluster_calls{status="parked"}[1m])) > 0

@@ -16,6 +16,7 @@ import (
 	"github.com/protocluster/workshop/pkg/protocluster/internal/delivery"
 	"github.com/protocluster/workshop/pkg/protocluster/internal/example/gen/billingpb"
 	"github.com/protocluster/workshop/pkg/protocluster/internal/gen/dashboardpb"
+	"github.com/protocluster/workshop/pkg/protocluster/internal/inspect"
 	"github.com/protocluster/workshop/pkg/protocluster/state"
 	"github.com/protocluster/workshop/pkg/protocluster/state/driver"
 	"github.com/protocluster/workshop/pkg/protocluster/testkit"
@@ -102,7 +103,7 @@ func TestWork_PointsOutAHungCallWhileItsLimitHasRoom(t *testing.T) {
 	}, chargeLimit(state.Limit{InProgress: 2}))
 }
 
-func TestWork_AQueuedRetryIsFailingOnlyWhileAttemptsFail(t *testing.T) {
+func TestWork_ARetryInAMovingQueueIsNoLag(t *testing.T) {
 	shopping(t, func(t *testing.T, s *shop) {
 		id, now := billingpb.OrderGrainID("unlucky"), time.Now().Truncate(time.Millisecond)
 		s.place("1", slices.Repeat([]int64{1}, 20)...)
@@ -111,12 +112,14 @@ func TestWork_AQueuedRetryIsFailingOnlyWhileAttemptsFail(t *testing.T) {
 		require.NoError(t, s.store.Save(t.Context(), &driver.Change{ID: id, Version: 1, Posted: []driver.Message{m}}))
 		require.NoError(t, s.store.Hold(t.Context(), []driver.Hold{{Message: m, Queued: time.Now()}}))
 		_, page := s.visitConsole("/work", nil)
-		assert.NotContains(t, page, "have been failing")
+		assert.Contains(t, page, "have been failing for up to 1 h")
 		assert.Contains(t, page, "20 calls of billing.Order.Charge wait for its limit")
 
-		s.setDown(true)
-		testkit.Advance(time.Minute)
-		assert.Contains(t, s.admin("work", "", ""), "have been failing for up to 1 h")
+		testkit.Advance(30 * time.Second)
+		lag := func(i int) time.Duration {
+			return inspect.Of(s.Node(i).Cluster).Lags()[inspect.Backlog{Kind: orderKind, Work: "calls"}]
+		}
+		assert.Less(t, max(lag(0), lag(1)), time.Minute)
 	}, chargeLimit(state.Limit{PerSecond: 1.0 / 60}))
 }
 

@@ -48,20 +48,13 @@ type count struct {
 	fronts    map[*inspect.MethodWork]int // the number of calls that have been seen at the front of each queue
 	estimates map[key]*[delivery.Parked + 1]float64
 	waiters   map[key][]waiter // all of them, or a sample if the kind is large
-	mishaps   map[key]mishap   // the oldest
-}
-
-// A mishap is the failure of a call that has since joined the back of its queue. Unless attempts still fail, that call is just waiting.
-type mishap struct {
-	failingFor time.Duration
-	cause      string
 }
 
 // Take returns the census of db, ordered by kind and method. Of a store that cannot be searched, it counts only the parked calls.
 func Take(ctx context.Context, node *cluster.Cluster, db inspect.Browser) ([]inspect.MethodWork, error) {
 	c := &count{now: time.Now(), work: make(map[key]*inspect.MethodWork), seen: make(map[string]bool), running: make(map[string]bool),
 		large: make(map[string]bool), fronts: make(map[*inspect.MethodWork]int), estimates: make(map[key]*[delivery.Parked + 1]float64),
-		blocked: make(map[route]bool), failed: make(map[route]bool), waiters: make(map[key][]waiter), mishaps: make(map[key]mishap)}
+		blocked: make(map[route]bool), failed: make(map[route]bool), waiters: make(map[key][]waiter)}
 	kinds, err := db.Kinds(ctx, inspect.Outbox)
 	if errors.Is(err, inspect.ErrUnsupported) {
 		err = c.readParked(ctx, db.(inspect.Database))
@@ -84,9 +77,7 @@ func Take(ctx context.Context, node *cluster.Cluster, db inspect.Browser) ([]ins
 	for k, w := range c.work {
 		w.Estimated, w.Paused, w.Hosted = c.large[k.kind], pauses.Include(k.kind, k.method), IsHosted(node, k.kind)
 		w.BehindFailures = min(c.behindFailures(k), w.ByStatus[delivery.Behind].Count)
-		if fails, m := reports[k.kind].assess(w), c.mishaps[k]; fails && m.failingFor > w.FailingFor {
-			w.FailingFor, w.Error = m.failingFor, m.cause
-		}
+		reports[k.kind].assess(w)
 		w.Groups = reports[k.kind].largestGroups(ctx, node, w, c.waiters[k])
 		reports[k.kind].forecast(w)
 		all = append(all, *w)
@@ -127,12 +118,7 @@ func (c *count) add(e *inspect.Entry) {
 	if status == delivery.Failing && failingFor == 0 { // it has no retry period
 		failingFor = c.now.Sub(e.Due)
 	}
-	switch k := (key{w.Kind, w.Method}); {
-	case status == delivery.Queued:
-		if failingFor > c.mishaps[k].failingFor {
-			c.mishaps[k] = mishap{failingFor, e.Call.Failure.Cause}
-		}
-	case failingFor > w.FailingFor, w.Error == "" && status == delivery.Parked:
+	if failingFor > w.FailingFor || w.Error == "" && status == delivery.Parked {
 		w.FailingFor, w.Error = max(w.FailingFor, failingFor), e.Call.Failure.Cause
 	}
 	if hasFailed := failingFor > 0 || status == delivery.Failing || status == delivery.Parked; hasFailed && !e.Delayed {

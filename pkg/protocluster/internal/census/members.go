@@ -74,18 +74,16 @@ func Ask(ctx context.Context, node *cluster.Cluster, kinds ...string) map[string
 	return reports
 }
 
-// assess sets w.Usual and w.Ignored, and reports whether an attempt has failed lately.
-func (r Report) assess(w *inspect.MethodWork) (fails bool) {
+// assess sets w.Usual and w.Ignored.
+func (r Report) assess(w *inspect.MethodWork) {
 	for _, p := range r.paces[w.Method] {
 		w.Usual = max(w.Usual, time.Duration(p.GetUsual()))
-		fails = fails || p.SinceFailure != nil && time.Duration(p.GetSinceFailure()) < inspect.Patience
 		for _, turn := range p.GetTurns() {
 			if _, runs := r.Running[delivery.OriginalID(turn.GetId())]; !runs && time.Duration(turn.GetAge()) > w.Ignored {
 				w.Ignored, w.IgnoredBy = time.Duration(turn.GetAge()), turn.GetReceiver()
 			}
 		}
 	}
-	return fails
 }
 
 // forecast sets w.Remaining and w.Stalled. It needs w.Groups.

@@ -19,13 +19,13 @@ type MethodWork struct {
 
 	BehindFailures int // those of the calls with the status Behind that follow one that has failed
 
-	FailingFor time.Duration // of the call that has been failing the longest, unless it is parked, or is queued and attempts no longer fail
+	FailingFor time.Duration // of the call that has been failing the longest, unless it is parked
 	Error      string        // the last error of that call, or else of a parked one
 	Longest    string        // the ID of the call that has been running the longest
 	Receiver   string        // the identity that it is addressed to
 
 	FirstQueued time.Time     // when the first call of the queue joined it
-	Usual       time.Duration // how long a successful call may run; zero if it is unknown
+	Usual       time.Duration // how long a successful call runs on average; zero if it is unknown
 	Ignored     time.Duration // the longest time for which a queued call has had its turn without starting, if that is over a minute
 	IgnoredBy   string        // its receiver
 	Remaining   time.Duration // until the calls that wait for the limit are done; zero if there are none, or it is unknown

@@ -125,11 +125,11 @@ func (w *MethodWork) Overrun() time.Duration {
 }
 
 // lag returns the part of the answer that the census knows. A call that only waits for its receiver is left to the sweeper, which
-// sees all of them. A pause or a queue that moves is no lag.
+// sees all of them. A pause or a queue that moves is no lag, even for a retry that waits in it.
 func (w *MethodWork) lag() time.Duration {
 	lag := max(w.Stalled, w.Ignored, w.Overrun())
-	if w.FailingFor >= Patience && !w.Paused {
-		lag = max(lag, w.FailingFor)
+	if failing := w.ByStatus[delivery.Failing].Oldest; failing >= Patience && !w.Paused {
+		lag = max(lag, failing)
 	}
 	return lag
 }

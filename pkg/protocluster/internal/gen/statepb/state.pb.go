@@ -1055,15 +1055,14 @@ func (x *Attempts_Running) GetBlocks() string {
 type Attempts_Pace struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Method        string                 `protobuf:"bytes,1,opt,name=method,proto3" json:"method,omitempty"`
-	Places        int64                  `protobuf:"varint,2,opt,name=places,proto3" json:"places,omitempty"`                                       // the limit on its calls in progress
-	Interval      int64                  `protobuf:"varint,3,opt,name=interval,proto3" json:"interval,omitempty"`                                   // between two starts, according to its limit
-	Takes         int64                  `protobuf:"varint,4,opt,name=takes,proto3" json:"takes,omitempty"`                                         // the recent mean duration of an attempt; 0 if it is unknown
-	SinceStart    *int64                 `protobuf:"varint,5,opt,name=since_start,json=sinceStart,proto3,oneof" json:"since_start,omitempty"`       // since the last attempt that the member knows of began
-	Grouped       bool                   `protobuf:"varint,6,opt,name=grouped,proto3" json:"grouped,omitempty"`                                     // its calls have groups
-	Usual         int64                  `protobuf:"varint,7,opt,name=usual,proto3" json:"usual,omitempty"`                                         // about the longest of the recent attempts that have succeeded; 0 if it is unknown
-	SinceFailure  *int64                 `protobuf:"varint,8,opt,name=since_failure,json=sinceFailure,proto3,oneof" json:"since_failure,omitempty"` // since the last attempt that has failed ended
-	Turns         []*Attempts_Running    `protobuf:"bytes,9,rep,name=turns,proto3" json:"turns,omitempty"`                                          // the slow invitations of the member's lane, which include those of running calls
-	GroupPlaces   int64                  `protobuf:"varint,10,opt,name=group_places,json=groupPlaces,proto3" json:"group_places,omitempty"`         // the limit on the calls in progress of each group; 0 if there is none
+	Places        int64                  `protobuf:"varint,2,opt,name=places,proto3" json:"places,omitempty"`                                 // the limit on its calls in progress
+	Interval      int64                  `protobuf:"varint,3,opt,name=interval,proto3" json:"interval,omitempty"`                             // between two starts, according to its limit
+	Takes         int64                  `protobuf:"varint,4,opt,name=takes,proto3" json:"takes,omitempty"`                                   // the recent mean duration of an attempt; 0 if it is unknown
+	SinceStart    *int64                 `protobuf:"varint,5,opt,name=since_start,json=sinceStart,proto3,oneof" json:"since_start,omitempty"` // since the last attempt that the member knows of began
+	Grouped       bool                   `protobuf:"varint,6,opt,name=grouped,proto3" json:"grouped,omitempty"`                               // its calls have groups
+	Usual         int64                  `protobuf:"varint,7,opt,name=usual,proto3" json:"usual,omitempty"`                                   // like takes, for the attempts that have succeeded
+	Turns         []*Attempts_Running    `protobuf:"bytes,8,rep,name=turns,proto3" json:"turns,omitempty"`                                    // the slow invitations of the member's lane, which include those of running calls
+	GroupPlaces   int64                  `protobuf:"varint,9,opt,name=group_places,json=groupPlaces,proto3" json:"group_places,omitempty"`    // the limit on the calls in progress of each group; 0 if there is none
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1143,13 +1142,6 @@ func (x *Attempts_Pace) GetGrouped() bool {
 func (x *Attempts_Pace) GetUsual() int64 {
 	if x != nil {
 		return x.Usual
-	}
-	return 0
-}
-
-func (x *Attempts_Pace) GetSinceFailure() int64 {
-	if x != nil && x.SinceFailure != nil {
-		return *x.SinceFailure
 	}
 	return 0
 }
@@ -1249,7 +1241,7 @@ const file_statepb_state_proto_rawDesc = "" +
 	"\vinterrupted\x18\x03 \x03(\tR\vinterrupted\"6\n" +
 	"\x06Groups\x12\x16\n" +
 	"\x06method\x18\x01 \x01(\tR\x06method\x12\x14\n" +
-	"\x05names\x18\x02 \x03(\tR\x05names\"\x98\x05\n" +
+	"\x05names\x18\x02 \x03(\tR\x05names\"\xdc\x04\n" +
 	"\bAttempts\x12>\n" +
 	"\arunning\x18\x01 \x03(\v2$.protocluster.state.Attempts.RunningR\arunning\x127\n" +
 	"\x05paces\x18\x02 \x03(\v2!.protocluster.state.Attempts.PaceR\x05paces\x12\x16\n" +
@@ -1260,7 +1252,7 @@ const file_statepb_state_proto_rawDesc = "" +
 	"\x06method\x18\x02 \x01(\tR\x06method\x12\x1a\n" +
 	"\breceiver\x18\x03 \x01(\tR\breceiver\x12\x10\n" +
 	"\x03age\x18\x04 \x01(\x03R\x03age\x12\x16\n" +
-	"\x06blocks\x18\x05 \x01(\tR\x06blocks\x1a\xe9\x02\n" +
+	"\x06blocks\x18\x05 \x01(\tR\x06blocks\x1a\xad\x02\n" +
 	"\x04Pace\x12\x16\n" +
 	"\x06method\x18\x01 \x01(\tR\x06method\x12\x16\n" +
 	"\x06places\x18\x02 \x01(\x03R\x06places\x12\x1a\n" +
@@ -1269,13 +1261,10 @@ const file_statepb_state_proto_rawDesc = "" +
 	"\vsince_start\x18\x05 \x01(\x03H\x00R\n" +
 	"sinceStart\x88\x01\x01\x12\x18\n" +
 	"\agrouped\x18\x06 \x01(\bR\agrouped\x12\x14\n" +
-	"\x05usual\x18\a \x01(\x03R\x05usual\x12(\n" +
-	"\rsince_failure\x18\b \x01(\x03H\x01R\fsinceFailure\x88\x01\x01\x12:\n" +
-	"\x05turns\x18\t \x03(\v2$.protocluster.state.Attempts.RunningR\x05turns\x12!\n" +
-	"\fgroup_places\x18\n" +
-	" \x01(\x03R\vgroupPlacesB\x0e\n" +
-	"\f_since_startB\x10\n" +
-	"\x0e_since_failureBHZFgithub.com/protocluster/workshop/pkg/protocluster/internal/gen/statepbb\x06proto3"
+	"\x05usual\x18\a \x01(\x03R\x05usual\x12:\n" +
+	"\x05turns\x18\b \x03(\v2$.protocluster.state.Attempts.RunningR\x05turns\x12!\n" +
+	"\fgroup_places\x18\t \x01(\x03R\vgroupPlacesB\x0e\n" +
+	"\f_since_startBHZFgithub.com/protocluster/workshop/pkg/protocluster/internal/gen/statepbb\x06proto3"
 
 var (
 	file_statepb_state_proto_rawDescOnce sync.Once

@@ -73,15 +73,12 @@ func (d *dispatcher) report() *statepb.Attempts {
 		}
 	})
 	for _, m := range d.allMethods() {
-		started, takes := m.places.pace()
+		started, takes, usual := m.places.pace()
 		pace := &statepb.Attempts_Pace{Method: m.name, Places: int64(m.limit.Places()), Interval: int64(m.limit.Interval()),
-			Takes: int64(takes), Grouped: m.groupOf != nil, GroupPlaces: int64(m.limit.PerGroup)}
+			Takes: int64(takes), Grouped: m.groupOf != nil, GroupPlaces: int64(m.limit.PerGroup),
+			Usual: int64(usual), Turns: m.lane.slowTurns()}
 		if !started.IsZero() {
 			pace.SinceStart = new(int64(max(now.Sub(started), 0)))
-		}
-		failed, usual := m.places.outcomes()
-		if pace.Usual, pace.Turns = int64(usual), m.lane.slowTurns(); !failed.IsZero() {
-			pace.SinceFailure = new(int64(now.Sub(failed)))
 		}
 		reply.Paces = append(reply.Paces, pace)
 	}

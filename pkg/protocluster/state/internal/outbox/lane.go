@@ -122,7 +122,7 @@ func (l *lane) run(ctx context.Context) {
 			l.surveyIfDue(ctx, machine, &requests)
 			paused, unknown = l.paused(ctx)
 			checked = time.Now()
-			started, _ := l.places.pace()
+			started, _, _ := l.places.pace()
 			if unknown == nil && !l.updateRecord(ctx, &record, laterOf(started, machine.LastStart()), paused) {
 				return
 			}

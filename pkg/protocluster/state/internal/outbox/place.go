@@ -162,10 +162,7 @@ func (pl *place) end(interrupted bool) {
 	s, took := pl.of, time.Since(pl.start)
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	if s.takes == 0 {
-		s.takes = took
-	}
-	s.takes += (took - s.takes) / 8
+	s.takes = runningMean(s.takes, took)
 	pl.freeLocked()
 }
 

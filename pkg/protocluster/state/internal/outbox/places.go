@@ -51,9 +51,7 @@ type places struct {
 	refused  time.Time     // when a claim was last refused
 	started  time.Time     // the last start on any member, as far as this one knows
 	takes    time.Duration // the mean of about the last eight attempts that were not interrupted
-
-	failed time.Time     // when the last attempt that has failed ended
-	usual  time.Duration // about the longest of the last eight attempts that have succeeded
+	usual    time.Duration // likewise, of those that have succeeded
 }
 
 // A link is what a member knows of the leader.
@@ -94,29 +92,26 @@ func (s *places) noteStart(at time.Time) {
 	s.started = laterOf(s.started, at)
 }
 
-// pace returns when the last attempt began, and how long one takes. Either is zero if it is unknown.
-func (s *places) pace() (started time.Time, takes time.Duration) {
+// pace returns when the last attempt began, and how long one and a successful one take. Each is zero if it is unknown.
+func (s *places) pace() (started time.Time, takes, usual time.Duration) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	return s.started, s.takes
+	return s.started, s.takes, s.usual
 }
 
-// noteOutcome records whether the attempt in pl has succeeded or failed.
-func (s *places) noteOutcome(pl *place, succeeded bool) {
+// noteSuccess records that the attempt in pl has succeeded.
+func (s *places) noteSuccess(pl *place) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	if succeeded {
-		s.usual = max(time.Since(pl.start), s.usual-s.usual/8)
-	} else {
-		s.failed = time.Now()
+	s.usual = runningMean(s.usual, time.Since(pl.start))
+}
+
+// runningMean adds a sample to a mean of about the last eight, which is zero if there has been none.
+func runningMean(mean, sample time.Duration) time.Duration {
+	if mean == 0 {
+		return sample
 	}
-}
-
-// outcomes returns when the last failure was, and how long a success usually takes. Either is zero if it is unknown.
-func (s *places) outcomes() (failed time.Time, usual time.Duration) {
-	s.mu.Lock()
-	defer s.mu.Unlock()
-	return s.failed, s.usual
+	return mean + (sample-mean)/8
 }
 
 // notice completes an update. The caller must hold s.mu.

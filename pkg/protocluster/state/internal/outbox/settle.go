@@ -54,11 +54,11 @@ func (in *Inbox) Settle(handled []Result, ending bool) {
 // settleOne acts on the outcome of one attempt. It returns false if the store has failed to record that the message must wait.
 func (in *Inbox) settleOne(r Result) bool {
 	ctx, p := in.home, r.Attempt
-	if p.place != nil && r.Outcome != commit.Drop {
-		p.place.of.noteOutcome(p.place, r.Outcome == commit.Done)
-	}
 	switch {
 	case r.Outcome == commit.Done:
+		if p.place != nil {
+			p.place.of.noteSuccess(p.place)
+		}
 		if budget := in.kind.retries.budget(p.Method); budget != nil {
 			budget.succeeded(p.failingFor > 0)
 		}
