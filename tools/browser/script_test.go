@@ -57,6 +57,10 @@ func testScript(t *testing.T) {
 		{"an abort while waiting", `const stop = new AbortController();
 			await next(stream({ signal: stop.signal, headers: () => new Promise(() => stop.abort(new EvalError())) }))`, "EvalError"},
 		{"a proxy's 413 for a stream", `await watch("proxy/413/html", "1", {}, { onRetry }).next()`, "resource_exhausted"},
+		{"a lost reply after other failures", `return next(stream({ headers() {
+				if (++n <= 4) throw new GrainError({ code: n < 4 ? "unavailable" : "unknown" });
+				return { Authorization: "a" };
+			} }))`, "a"},
 		{"a crowd's pause", `return firstPause("200/Grain-Reconnect-Within-Ms/5000")`, "2500"},
 		{"a lone viewer's pause", `return firstPause("200/Grain-Reconnect-Within-Ms/0")`, "75"},
 		{"the pause after a refusal", `return firstPause("503/Retry-After/1")`, "1500"},

@@ -51,7 +51,7 @@ export async function call(method, identity, request = {}, { server = home, auto
 // function, it is called for each attempt, so that it can renew credentials.
 export async function* watch(method, identity, request = {}, { servers = [home], onRetry, ...init } = {}) {
   const hasCursor = typeof request === "function";
-  for (let attempt = 0, failures = 0, last; ; attempt++) {
+  for (let attempt = 0, failures = 0, unknowns = 0, last; ; attempt++) {
     const stop = new AbortController();
     const signal = init.signal ? AbortSignal.any([init.signal, stop.signal]) : stop.signal;
     const message = prepare(servers[attempt % servers.length], method, identity, hasCursor ? request(last) : request, { ...init, signal });
@@ -62,7 +62,7 @@ export async function* watch(method, identity, request = {}, { servers = [home],
         if (line.error && !line.metadata?.["Grain-Leaving"]) pause.within /= 10; // only some grains have moved
         if (line.error) throw new GrainError(line.error, line.metadata?.["Grain-Outcome"]?.[0]);
         if (!("result" in line)) return;
-        failures = 0;
+        failures = unknowns = 0;
         yield (last = line.result);
       }
     } catch (cause) {
@@ -71,7 +71,7 @@ export async function* watch(method, identity, request = {}, { servers = [home],
       if (tooLarge.has(error)) throw error;
       // "unknown" is either a reply that was lost in a failover or the grain's own error.
       const temporary = ["unavailable", "canceled", "deadline_exceeded", "resource_exhausted"].includes(error.code);
-      if (!temporary && (error.code !== "unknown" || failures >= 3)) throw error;
+      if (!temporary && (error.code !== "unknown" || unknowns++ >= 3)) throw error;
       onRetry?.(error);
     } finally {
       stop.abort();
