@@ -144,6 +144,7 @@ func (w *world) whyTorn() (story.Failure, bool) {
 }
 
 func (o overwrite) explain() story.Failure {
+	const allowed = "Accept returned true for these two states, although the second doesn't build on the first."
 	f := story.Failure{Happened: fmt.Sprintf("%s replaced %s, which it had never loaded, with %s.", o.by, show(o.stored), show(o.next))}
 	switch {
 	case o.by > o.over && o.isFenced():
@@ -152,12 +153,13 @@ func (o overwrite) explain() story.Failure {
 		f.Lesson = "Accept lets a newer owner overwrite a state that it has not seen. A token or a timestamp stops the old owner only " +
 			"once it is in the store, so Accept must also check which state the new owner's first Save builds on."
 	case !accepts(o.stored, nil):
-		const allowed = "Accept returned true for these two states, although the second doesn't build on the first. "
 		f.Misconception = "larger-is-newer"
-		f.Lesson = allowed + "Accept needs proof that the member has seen the stored state, and a larger or later value is no proof."
+		f.Lesson = allowed + " Accept needs proof that the member has seen the stored state, and a larger or later value is no proof."
 		if accepts(o.next, o.stored) {
-			f.Misconception, f.Lesson = "equal-is-new-enough", allowed+"It returns true for them in the opposite order too."
+			f.Misconception, f.Lesson = "equal-is-new-enough", allowed+" It returns true for them in the opposite order too."
 		}
+	case !o.isUnchecked():
+		f.Lesson = allowed // Accept checks something, but the run doesn't show what
 	case o.reloaded:
 		f.Misconception = "looks-before-saving"
 		f.Lesson = "Deposit did call Load, but the member was paused after that. A pause can follow any check that a member makes."
@@ -167,6 +169,17 @@ func (o overwrite) explain() story.Failure {
 			"It can't tell that it was paused."
 	}
 	return f
+}
+
+// isUnchecked reports whether Accept allows every pair that can be formed from the two states and the zero State.
+func (o overwrite) isUnchecked() bool {
+	states := [][]byte{nil, o.stored, o.next}
+	for _, stored := range states {
+		if slices.ContainsFunc(states, func(next []byte) bool { return !accepts(stored, next) }) {
+			return false
+		}
+	}
+	return true
 }
 
 // isFenced reports whether Accept ranks the two writes by their owners: it would have rejected them in the opposite order,

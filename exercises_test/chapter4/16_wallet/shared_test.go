@@ -28,12 +28,13 @@ var shared struct {
 func sharedState(t *testing.T) *world {
 	t.Helper()
 	shared.once.Do(func() {
-		x, y := wallet.Deposit{ID: "x", Amount: 1}, wallet.Deposit{ID: "y", Amount: 2}
-		if simulate(t, func(w *world) { w.deposit(x); w.deposit(y) }).failure != nil {
+		// Every wallet below gets these deposits in this order, so only the presence of another can change its results.
+		x, y, z := wallet.Deposit{ID: "x", Amount: 1}, wallet.Deposit{ID: "y", Amount: 2}, wallet.Deposit{ID: "z", Amount: 4}
+		if simulate(t, func(w *world) { w.deposit(x); w.deposit(y); w.deposit(z) }).failure != nil {
 			return // round 1 explains this
 		}
 		if sharesLock() {
-			shared.world = blame("a-lock-stops-other-members", "While one member was paused, another could not finish a deposit.",
+			shared.world = blame(new(world), "a-lock-stops-other-members", "While one member was paused, another could not finish a deposit.",
 				"Only the store can stop a member's write.")
 			return
 		}
@@ -41,27 +42,36 @@ func sharedState(t *testing.T) *world {
 		first := simulate(t, func(w *world) {
 			second = newWorld()
 			defer second.end()
+			w.deposit(x)
 			w.deposit(y)
 			second.deposit(x)
-			second.deposit(wallet.Deposit{ID: "z", Amount: 4})
-			w.deposit(x)
+			w.deposit(z)
+			second.deposit(y)
+			second.deposit(z)
 		})
-		if first.failure != nil || second.failure != nil {
-			shared.world = blame("members-share-variables", "Two wallets with separate stores affected each other.",
-				"Keep what one activation needs in Wallet, and what the next one needs in State.")
+		for _, w := range []*world{first, second} {
+			if w.failure != nil {
+				shared.world = blame(w, "members-share-variables",
+					w.failure.Happened+" The same deposits had succeeded in another wallet, with a separate store.",
+					"Keep what one activation needs in Wallet, and what the next one needs in State.")
+				return
+			}
 		}
 	})
 	return shared.world
 }
 
-// blame returns a world that has failed because of package-level state.
-func blame(misconception, observed, advice string) *world {
-	culprit := "Your code has package-level state."
+// blame makes w fail with the rule about package-level state. It claims that there is such state only if the source shows it.
+func blame(w *world, misconception, observed, advice string) *world {
+	culprit := "Check whether your code has package-level state."
 	if names := packageVariables(); names != "" {
 		culprit = fmt.Sprintf("Your code has package-level state: %s.", names)
 	}
-	w := new(world)
-	w.fail(story.Failure{Misconception: misconception, Happened: observed + " " + culprit, Lesson: notShared + " " + advice})
+	f := story.Failure{Misconception: misconception, Happened: observed + " " + culprit, Lesson: notShared + " " + advice}
+	if w.failure != nil {
+		f.Got, f.Want = w.failure.Got, w.failure.Want
+	}
+	w.fail(f)
 	return w
 }
 

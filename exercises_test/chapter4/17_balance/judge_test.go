@@ -108,18 +108,18 @@ func (w *World) whyNotRefused(x exchange) (f story.Failure) {
 	return f
 }
 
-// whyNotAsked explains a request that was served without a call to Serves.
+// whyNotAsked explains a request that was served without a call to Serves. The same method may call it in other runs.
 func whyNotAsked(x exchange) story.Failure {
 	n := x.node
 	switch {
 	case n.askedIn == "" && n.untold == nil:
-		return story.Failure{Lesson: fmt.Sprintf("Your member renews its lease, but %s never called Serves. "+
-			"It must require both ownership and a lease, because an old view still names %s as the owner.", x.Method, n.Name)}
-	case n.askedIn == "" && x.Method == read:
+		return story.Failure{Lesson: fmt.Sprintf("%s didn't call Serves for this request. "+
+			"Every request needs both ownership and a lease, because an old view still names %s as the owner.", x.Method, n.Name)}
+	case n.askedIn == "" && x.Method == read && x.storeCalls == 0:
 		return story.Failure{Lesson: fmt.Sprintf("In the view that %s has, it is still the owner. A read from memory never reaches the store, "+
-			"so the version check can't stop it. The lease could, but Balance doesn't ask it.", n.Name)}
+			"so the version check can't stop it. The lease could, but Balance didn't ask it.", n.Name)}
 	case n.askedIn == "":
-		return story.Failure{Lesson: fmt.Sprintf("In the view that %s has, it is still the owner, and Deposit doesn't ask the lease.", n.Name)}
+		return story.Failure{Lesson: fmt.Sprintf("In the view that %s has, it is still the owner, and %s didn't ask the lease.", n.Name, x.Method)}
 	case n.askedIn == sent || n.askedIn == answered:
 		return story.Failure{
 			Misconception: "a-heartbeat-notices-expiry",
@@ -137,7 +137,8 @@ func whyNotAsked(x exchange) story.Failure {
 		Misconception: "a-read-is-harmless",
 		Lesson: fmt.Sprintf("Balance didn't call Serves this time. The latest call was in %s, at %v. A read from memory never reaches "+
 			"the store, so only the lease can stop it, and every request must ask.", n.askedIn, n.asked),
-	}
+		Otherwise: "Balance didn't call Serves for this request. Every request needs both ownership and a lease.",
+	}.If(x.storeCalls == 0)
 }
 
 // whyRefused explains an error from an owner that had to serve.
