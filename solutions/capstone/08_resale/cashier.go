@@ -1,7 +1,9 @@
 package resale
 
 import (
+	"context"
 	"errors"
+	"time"
 
 	"github.com/protocluster/workshop/chapters/capstone/payments"
 	"github.com/protocluster/workshop/chapters/capstone/theater"
@@ -26,7 +28,10 @@ type collect struct {
 // cashiers returns the kind of the cashiers. They have nothing to store, but only a kind with state can use the outbox.
 func cashiers(env theater.Env) cluster.Kind {
 	props := actor.PropsFromFunc(cashier{env.Payments}.receive)
-	return cluster.NewKind(cashierKind, props, state.Durable(env.Store, state.Type[struct{}]{}))
+	return cluster.NewKind(cashierKind, props,
+		state.Edition2026.Durable(env.Store, state.Type[struct{}]{}),
+		state.WithRetries(state.RetryPolicy{For: 7 * 24 * time.Hour, MaxDelay: time.Minute}), // resumes soon after an outage
+	)
 }
 
 func cashierOf(customer string) cluster.Identity {
@@ -39,10 +44,17 @@ func (c cashier) receive(ctx actor.Context) {
 		return
 	}
 	self, _ := cluster.IdentityOf(ctx)
-	err := c.cards.Charge(ctx, payments.Charge{Key: state.MessageID(ctx), Customer: self.Identity, Card: m.Card, Cents: m.Cents})
-	if err != nil && !errors.Is(err, payments.ErrDeclined) {
-		ctx.Respond(err) // the outcome is unknown, so the ticket stays locked and the outbox retries
-		return
-	}
-	state.Post(ctx, m.Ledger, &settle{Seat: m.Seat, Paid: err == nil})
+	charge := payments.Charge{Key: state.MessageID(ctx), Customer: self.Identity, Card: m.Card, Cents: m.Cents}
+	// A cashier is a raw actor, so it uses Reenter where a typed grain would use grain.Await.
+	actor.Reenter(ctx, func(ctx context.Context) (struct{}, error) {
+		ctx, cancel := context.WithTimeout(ctx, 10*time.Second) // a posted message has no deadline
+		defer cancel()
+		return struct{}{}, c.cards.Charge(ctx, charge)
+	}, func(_ struct{}, err error) {
+		if err != nil && !errors.Is(err, payments.ErrDeclined) {
+			ctx.Respond(err) // the outcome is unknown, so the ticket stays locked and the outbox retries
+			return
+		}
+		state.Post(ctx, m.Ledger, &settle{Seat: m.Seat, Paid: err == nil})
+	})
 }
