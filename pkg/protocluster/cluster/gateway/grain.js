@@ -59,7 +59,7 @@ export async function* watch(method, identity, request = {}, { servers = [home],
     const pause = { atLeast: 0, within: 0 }; // what the server asks for before the next attempt, in milliseconds
     try {
       for await (const line of lines(message, init.headers, stop, pause)) {
-        if (line.error && !line.metadata?.["Grain-Leaving"]) pause.within /= 10; // only some grains have moved
+        if (line.error && !line.metadata?.["Grain-Leaving"]) pause.within /= 4; // only some grains have moved
         if (line.error) throw new GrainError(line.error, line.metadata?.["Grain-Outcome"]?.[0]);
         if (!("result" in line)) return;
         failures = unknowns = 0;

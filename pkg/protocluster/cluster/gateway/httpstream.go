@@ -14,7 +14,7 @@ import (
 // time within spreadPerStream for each stream that is open, so that the other members see about the same rate whatever their number.
 const (
 	spreadHeader    = "Grain-Reconnect-Within-Ms"
-	spreadPerStream = 2 * time.Millisecond
+	spreadPerStream = time.Millisecond
 )
 
 // serveStream serves a streaming method, whose request is body.
