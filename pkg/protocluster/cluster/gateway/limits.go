@@ -64,7 +64,8 @@ func (l Limits) HTTPServer(handler http.Handler) *http.Server {
 	l = l.withDefaults()
 	return &http.Server{
 		Handler: handler, MaxHeaderBytes: int(l.MaxHeaderBytes), ReadHeaderTimeout: l.RequestTimeout, IdleTimeout: l.IdleTimeout,
-		HTTP2: &http.HTTP2Config{MaxConcurrentStreams: int(l.MaxCallsPerConn), SendPingTimeout: l.IdleTimeout, WriteByteTimeout: l.WriteTimeout},
+		HTTP2: &http.HTTP2Config{MaxConcurrentStreams: int(l.MaxCallsPerConn), SendPingTimeout: l.IdleTimeout,
+			WriteByteTimeout: l.WriteTimeout},
 		ConnState: func(conn net.Conn, state http.ConnState) {
 			if state == http.StateNew {
 				limitUnsent(conn, writeChunk)

@@ -116,7 +116,7 @@ func (t *tracing) incoming(next cluster.CallFunc) cluster.CallFunc {
 			fail(span, semconv.ErrorType(&actor.PanicError{}), "the handler panicked")
 			defer span.End() // deferred directly so that it can record the panic
 			if v := recover(); v != nil {
-				panic(v)
+				panic(v) //nolint:forbidigo // it is the handler's
 			}
 		}()
 		reply, err = next(context.WithValue(ctx, grains.TracerKey{}, h), call)

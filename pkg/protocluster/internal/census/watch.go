@@ -24,9 +24,9 @@ type positions map[position]time.Time
 
 type position struct{ kind, name, at string }
 
-// keep adds p to next, and returns for how long it has been seen.
-func (last positions) keep(p position, next positions) time.Duration {
-	if next[p] = last[p]; next[p].IsZero() {
+// keep adds p to next, and returns for how long it has been in ps.
+func (ps positions) keep(p position, next positions) time.Duration {
+	if next[p] = ps[p]; next[p].IsZero() {
 		next[p] = time.Now()
 	}
 	return time.Since(next[p])

@@ -146,7 +146,8 @@ func (l *workList) projections() document.Section {
 		if p.Next != nil {
 			lag, next = document.Cell{Text: display.Span(p.Lag), Alert: p.IsBehind()}, document.Cell{Text: p.Next.String(), Wide: true}
 		}
-		s.Rows = append(s.Rows, document.Row{Cells: append(document.Texts(p.Kind, p.Source, strconv.FormatUint(p.Position, 10)), lag, next)})
+		cells := document.Texts(p.Kind, p.Source, strconv.FormatUint(p.Position, 10))
+		s.Rows = append(s.Rows, document.Row{Cells: append(cells, lag, next)})
 	}
 	return s
 }

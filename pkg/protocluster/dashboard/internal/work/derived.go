@@ -35,7 +35,8 @@ func (e *Event) String() string {
 
 // NewProjection converts the measurement of a projection.
 func NewProjection(p *inspect.Projection) Projection {
-	r := Projection{Kind: display.Field(p.Kind), Source: display.Field(p.Source), Hosted: p.Hosted, Position: p.Position, Lag: p.Lag.Seconds()}
+	r := Projection{Kind: display.Field(p.Kind), Source: display.Field(p.Source), Hosted: p.Hosted,
+		Position: p.Position, Lag: p.Lag.Seconds()}
 	if p.NextPosition != 0 {
 		r.Next = &Event{display.Field(p.Next.String()), p.NextVersion, p.NextPosition}
 	}

@@ -115,7 +115,8 @@ func (r *Row) Findings(detailed bool) (all []document.Finding) {
 	long, longest := running.Oldest >= stuckThreshold.Seconds(), "; the longest is call "+r.LongestID+" to "+r.Longest
 	switch {
 	case r.NoHost && (r.IsStalled() || detailed && r.Tally(delivery.Queued).Count+r.Tally(delivery.Ready).Count > 0):
-		all = append(all, document.Finding{Problem: true, Text: fmt.Sprintf("Calls of %s are waiting, and no member hosts its kind", r.Name())})
+		all = append(all, document.Finding{Problem: true,
+			Text: fmt.Sprintf("Calls of %s are waiting, and no member hosts its kind", r.Name())})
 	case r.IsStalled() && long:
 		all = append(all, document.Finding{Problem: true, See: detail(r.Longest), Text: fmt.Sprintf(
 			"The queue of %s has stopped for %s, behind %s for up to %s%s", r.Name(), display.Span(r.Stalled),
@@ -130,7 +131,8 @@ func (r *Row) Findings(detailed bool) (all []document.Finding) {
 	}
 	if r.Ignored > 0 {
 		all = append(all, document.Finding{Problem: true, See: detail(r.IgnoredBy), Text: fmt.Sprintf(
-			"A call of %s has had its turn for %s, but its receiver%s is busy", r.Name(), display.Span(r.Ignored), detail(" "+r.IgnoredBy))})
+			"A call of %s has had its turn for %s, but its receiver%s is busy",
+			r.Name(), display.Span(r.Ignored), detail(" "+r.IgnoredBy))})
 	}
 	if r.Failing >= stuckThreshold.Seconds() {
 		all = append(all, document.Finding{Problem: true,

@@ -28,6 +28,7 @@ func TestInspect(t testing.TB, s Store) {
 	t.Helper()
 	testKnownRows(t, s)
 	testWaitingRows(t, s)
+	testUnbuiltIndexes(t, s)
 	const receivers = 12
 	now, random, model := time.Now().Truncate(time.Second), soak.Rand(t), memory.New()
 	kind := inspect.Identity{Kind: "account"}
@@ -125,19 +126,9 @@ func testWaitingRows(t testing.TB, s Store) {
 	postponed, err := tables.Messages(ctx, inspect.Query{Postponed: true, Limit: 1000})
 	postponed = slices.DeleteFunc(postponed, func(e inspect.Entry) bool { return e.To != inspect.Identity(id) })
 	expect("the number of postponed messages", len(postponed), err, "1")
-	failing := inspect.Query{Failing: id.Kind}
-	expect("the failing messages beside a queued one", readAll(t, s, failing, 9), nil, "[]")
+	expect("the failing messages beside a queued one", readAll(t, s, inspect.Query{Failing: id.Kind}, 9), nil, "[]")
 	must(t, s.Postpone(ctx, driver.Message{ID: "z.1", Attempts: 1, Error: "no", Wake: now}))
-	expect("the failing messages", readAll(t, s, failing, 9), nil, "[z.1 parked=false attempts=1 behind=x]")
-	unbuilt, err := tables.UnbuiltIndexes(ctx)
-	expect("UnbuiltIndexes without any", len(unbuilt), err, "0")
-	for _, name := range []string{"built", "begun"} {
-		indexes, index := s.(driver.IndexStore), driver.IndexID{Kind: "indexed", Name: name}
-		must(t, second(indexes.OpenIndex(ctx, index)))
-		must(t, indexes.Reindex(ctx, index, nil, driver.IndexProgress{Scanned: "m", Built: name == "built"}))
-	}
-	unbuilt, err = tables.UnbuiltIndexes(ctx)
-	expect("UnbuiltIndexes", unbuilt, err, "[{indexed begun m false 0s }]")
+	expect("the failing messages", readAll(t, s, inspect.Query{Failing: id.Kind}, 9), nil, "[z.1 parked=false attempts=1 behind=x]")
 	payload, err := tables.Payload(ctx, "y")
 	expect("Payload", string(payload), err, "y")
 	holds, err := work.Holds(ctx, []string{"x", "y"})
@@ -155,6 +146,25 @@ func testWaitingRows(t testing.TB, s Store) {
 	expect("Inbox after RetryAll", ids(inbox), err, "[x y z.1]")
 	n, err = tables.DropAll(ctx, []string{"x", "y", "z.1", "unknown"}, inspect.AnyWaiting)
 	expect("DropAll of any message", n, err, "3")
+}
+
+func testUnbuiltIndexes(t testing.TB, s Store) {
+	t.Helper()
+	ctx, indexes := t.Context(), s.(driver.IndexStore)
+	expect := func(want string) {
+		t.Helper()
+		got, err := tablesOf(s).UnbuiltIndexes(ctx)
+		if must(t, err); fmt.Sprint(got) != want {
+			t.Errorf("UnbuiltIndexes = %v, want %s", got, want)
+		}
+	}
+	expect("[]")
+	for _, name := range []string{"built", "begun"} {
+		index := driver.IndexID{Kind: "indexed", Name: name}
+		must(t, second(indexes.OpenIndex(ctx, index)))
+		must(t, indexes.Reindex(ctx, index, nil, driver.IndexProgress{Scanned: "m", Built: name == "built"}))
+	}
+	expect("[{indexed begun m false 0s }]")
 }
 
 // readAll describes the messages of q, which it reads in pages of the given size.
