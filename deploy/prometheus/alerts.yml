@@ -153,7 +153,7 @@ groups:
           summary: Posted calls to {{ $labels.kind }} in {{ $labels.job }} have been failing for up to {{ $value | humanizeDuration }}.
           description: >-
             They are still being retried. "member admin work" shows the method and its error. After a fix, run
-            "member admin retry -all -waiting -to {{ $labels.kind }} -method METHOD".
+            "member admin retry -all -waiting -to {{ $labels.kind }} -method METHOD". Retries that are queued wait for their turn.
 
       - alert: ProtoclusterOutboxParked
         expr: max by (job, kind, method) (max_over_time(protocluster_calls{status="parked"}[1m])) > 0

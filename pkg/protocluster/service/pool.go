@@ -20,20 +20,22 @@ const (
 
 // A pool holds the places for the connections of -api and -gateway. It is safe for concurrent use.
 type pool struct {
-	max    int64
-	advice string // what raises max
+	max     int64
+	grpcMax int64  // of those, for -gateway, whose idle connections cannot be told from the others
+	advice  string // what raises max
 
-	mu   sync.Mutex
-	open int64
-	idle list.List // of *connection, longest idle first
+	mu             sync.Mutex
+	open, grpcOpen int64
+	idle           list.List // of *connection, longest idle first
 }
 
 func newPool(l gateway.Limits, ports int, openFiles int64) *pool {
 	wanted := int64(ports) * (int64(l.MaxCalls) + 2*int64(l.MaxStreams) + spareConnections)
 	if files := openFiles - min(openFiles/4, maxReserved); files < wanted {
-		return &pool{max: files, advice: "the limit on open files (ulimit -n, or LimitNOFILE with systemd)"}
+		return &pool{max: files, grpcMax: files / int64(ports),
+			advice: "the limit on open files (ulimit -n, or LimitNOFILE with systemd)"}
 	}
-	return &pool{max: wanted, advice: "-gateway-max-streams or -gateway-max-calls"}
+	return &pool{max: wanted, grpcMax: wanted / int64(ports), advice: "-gateway-max-streams or -gateway-max-calls"}
 }
 
 // fit returns the limits of an HTTP port. In HTTP/1.1 each stream has a connection, so fit leaves some for ordinary calls.
@@ -44,21 +46,30 @@ func (p *pool) fit(l gateway.Limits) gateway.Limits {
 }
 
 // take takes a place, for which it closes an idle connection if necessary. It reports whether it could.
-func (p *pool) take() bool {
+func (p *pool) take(grpc bool) bool {
 	for {
 		p.mu.Lock()
-		if p.open < p.max {
-			p.open++
+		allowed := !grpc || p.grpcOpen < p.grpcMax
+		if allowed && p.open < p.max {
+			p.count(grpc, 1)
 			p.mu.Unlock()
 			return true
 		}
 		oldest := p.idle.Front()
-		spare := oldest != nil && time.Since(oldest.Value.(*connection).idleSince) >= minIdle
+		spare := allowed && oldest != nil && time.Since(oldest.Value.(*connection).idleSince) >= minIdle
 		p.mu.Unlock()
 		if !spare {
 			return false
 		}
 		_ = oldest.Value.(*connection).Close() // this frees its place in any case
+	}
+}
+
+// count adds n to the open connections. The caller must hold p.mu.
+func (p *pool) count(grpc bool, n int64) {
+	p.open += n
+	if grpc {
+		p.grpcOpen += n
 	}
 }
 

@@ -6,6 +6,8 @@ import (
 
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
+
+	"github.com/protocluster/workshop/pkg/protocluster/cluster/gateway"
 )
 
 func TestStreamLimit_FollowsTheFlagsAndTheOpenFiles(t *testing.T) {
@@ -26,4 +28,13 @@ func TestStreamLimit_FollowsTheFlagsAndTheOpenFiles(t *testing.T) {
 		c.completeLimits(row.files)
 		assert.Equal(t, row.want, c.gateway.pool.fit(c.gateway.limits()).MaxStreams, "%+v", row)
 	}
+}
+
+func TestPool_KeepsHalfForTheAPI(t *testing.T) {
+	p := newPool(gateway.Limits{}, 2, 8) // six places
+	var taken []bool
+	for _, grpc := range []bool{true, true, true, true, false, false, false, false} {
+		taken = append(taken, p.take(grpc))
+	}
+	assert.Equal(t, []bool{true, true, true, false, true, true, true, false}, taken)
 }

@@ -57,7 +57,7 @@ func (p *port) Accept() (net.Conn, error) {
 		if err != nil {
 			return nil, err
 		}
-		if p.pool.take() {
+		if p.pool.take(!p.answers) {
 			counts.Connections.Add(1)
 			return &connection{Conn: conn, port: p}, nil
 		}
@@ -99,7 +99,7 @@ func (c *connection) Close() error {
 	case c.isExcess:
 		close(c.done)
 	default:
-		pool.open--
+		pool.count(!c.port.answers, -1)
 		inspect.Of(c.port.node).Gateways.Connections.Add(-1)
 	}
 	c.closed = true

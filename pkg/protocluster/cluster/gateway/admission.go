@@ -7,10 +7,9 @@ import (
 	"time"
 
 	"google.golang.org/grpc"
-	"google.golang.org/grpc/codes"
 	"google.golang.org/grpc/stats"
-	"google.golang.org/grpc/status"
 	"google.golang.org/grpc/tap"
+	"google.golang.org/protobuf/proto"
 )
 
 // This file enforces the limits on a gRPC server.
@@ -76,7 +75,7 @@ func (a *admission) stream(server any, stream grpc.ServerStream, _ *grpc.StreamS
 		defer a.streams.release()
 	}
 	if g != nil { // another service's stream may be meant to wait
-		stream = timedStream{stream, t.timer, a.limits.WriteTimeout}
+		stream = &timedStream{ServerStream: stream, timer: t.timer, timeout: a.limits.WriteTimeout}
 	}
 	return next(server, stream)
 }
@@ -85,17 +84,19 @@ func (a *admission) stream(server any, stream grpc.ServerStream, _ *grpc.StreamS
 type timedStream struct {
 	grpc.ServerStream
 
-	timer   *time.Timer
-	timeout time.Duration
+	timer    *time.Timer
+	timeout  time.Duration
+	lastSize int
 }
 
-func (s timedStream) SendMsg(message any) error {
-	s.timer.Reset(s.timeout)
-	err := s.ServerStream.SendMsg(message)
-	if inTime := s.timer.Stop(); !inTime && err != nil {
-		return status.Errorf(codes.Unavailable, "gateway: the stream was not read for %v; open it again", s.timeout)
-	}
-	return err
+// SendMsg waits until the message before has been read. gRPC doesn't report the progress of that, so a large one gets more time.
+func (s *timedStream) SendMsg(message any) error {
+	const bytesPerTimeout = 128 << 10
+	s.timer.Reset(s.timeout * time.Duration(1+s.lastSize/bytesPerTimeout))
+	defer s.timer.Stop()
+	m, _ := message.(proto.Message)
+	s.lastSize = proto.Size(m)
+	return s.ServerStream.SendMsg(message)
 }
 
 // HandleRPC stops the request timer when a request arrives. Together with the

@@ -128,8 +128,8 @@ func TestLimits_WriteTimeoutEndsAStreamThatIsNotRead(t *testing.T) {
 		require.True(t, s.watch())
 		testkit.Advance(time.Minute)
 		require.False(t, s.watch(), "a quiet stream must stay open")
-		for range 40 {
-			_, err := counterpb.NewCounterGrainClient(s.node, "1").Add(t.Context(), &counterpb.AddRequest{Note: strings.Repeat("x", 1<<19)})
+		for range 60 {
+			_, err := counterpb.NewCounterGrainClient(s.node, "1").Add(t.Context(), &counterpb.AddRequest{Note: strings.Repeat("x", 100<<10)})
 			require.NoError(t, err)
 		}
 		testkit.Advance(2 * time.Second)
