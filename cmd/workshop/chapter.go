@@ -50,6 +50,11 @@ func (a *app) testChapter(ctx context.Context, c *course.Chapter, o suite.Option
 	for _, e := range run.unfinished {
 		a.term.printf("\nTo see why the optional %s fails, run: go tool workshop test %s\n", title(e), e.ID)
 	}
+	for _, e := range route {
+		if at.open(e) { // it has only just passed
+			printRestOfLab(a.term, e)
+		}
+	}
 	a.chapterPassed(route[0], at)
 	return nil
 }
@@ -130,6 +135,9 @@ func printVerdict(term *terminal, r *suite.Result, s state, optional, modified b
 		remark = "the tests were modified"
 	case r.Solved():
 		color, mark, solved = green, "ok", true
+		if r.Count() < len(e.Tests) {
+			remark = passSummary(r)
+		}
 	case v != nil:
 		remark = v.Kind.Title()
 	case r.First() != nil && r.First().Awaits != "" && r.First().Awaits != e.ID && !e.IsStage():

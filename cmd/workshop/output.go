@@ -63,6 +63,7 @@ func printResult(term *terminal, r *suite.Result, raceSkipReason string) error {
 		if raceSkipReason != "" {
 			term.println(term.wrap("Not checked for data races: "+raceSkipReason, ""))
 		}
+		printRestOfLab(term, e)
 		return nil
 	}
 	term.printf("%s %d of %d tests pass\n\n", term.paint(bold, title(e)+":"), r.Count(), len(e.Tests))
@@ -85,6 +86,13 @@ func printParts(term *terminal, r *suite.Result) {
 	}
 	if len(parts) > 0 {
 		term.println()
+	}
+}
+
+// printRestOfLab says that there is more to do, if e is a lab. Its tests pass as soon as the exercises before it do.
+func printRestOfLab(term *terminal, e *course.Exercise) {
+	if e.Level == course.Lab {
+		term.printf("\nThe tests are only the start of %s. Run the lab as described in:\n  %s/README.md\n", title(e), e.TextDir())
 	}
 }
 
