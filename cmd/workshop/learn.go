@@ -118,7 +118,11 @@ func (a *app) announce(e *course.Exercise, at *position) {
 	}
 	part := opensSection(e, at.route)
 	if part != nil {
-		a.term.printf("%s\n%s\n\n", a.term.paint(bold, part.Heading()), a.term.wrap(part.Goal, ""))
+		a.term.println(a.term.paint(bold, part.Heading()))
+		if at.Agenda.IsZero() { // an agenda may stop short of the goal
+			a.term.println(a.term.wrap(part.Goal, ""))
+		}
+		a.term.println()
 	}
 	where := a.term.wrap(fmt.Sprintf("You are on %s: %s About %d minutes.", title(e), e.Objective, e.Minutes), "")
 	a.term.println(strings.Replace(where, title(e)+":", a.term.paint(bold, title(e)+":"), 1))
