@@ -63,7 +63,7 @@ func (p *port) Accept() (net.Conn, error) {
 		}
 		if counts.Refuse(inspect.ConnectionLimit) {
 			p.node.System().Logger().Warn("refusing connections past the limit; add members, or raise "+p.pool.advice,
-				"address", p.Addr().String(), "limit", p.pool.max)
+				"address", p.Addr().String(), "open", counts.Connections.Load())
 		}
 		if p.answers {
 			return p.addExcess(conn), nil

@@ -92,7 +92,7 @@ type timedStream struct {
 // SendMsg waits until the message before has been read. gRPC doesn't report the progress of that, so a large one gets more time.
 func (s *timedStream) SendMsg(message any) error {
 	const bytesPerTimeout = 128 << 10
-	s.timer.Reset(s.timeout * time.Duration(1+s.lastSize/bytesPerTimeout))
+	s.timer.Reset(max(s.timeout, min(s.timeout, 24*time.Hour)*time.Duration(1+s.lastSize/bytesPerTimeout))) // without an overflow
 	defer s.timer.Stop()
 	m, _ := message.(proto.Message)
 	s.lastSize = proto.Size(m)
