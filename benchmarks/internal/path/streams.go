@@ -37,8 +37,9 @@ func StreamWorkloads(quick bool) (all []bench.Workload) {
 	for _, members := range []int{1, 3} {
 		c := crowd{members: members, viewers: bench.Pick(quick, 200, 10_000), rooms: bench.Pick(quick, 10, 100),
 			lines: bench.Pick(quick, 2, 40), idle: time.Duration(bench.Pick(quick, 0, 10)) * time.Second}
+		where := map[int]string{1: "one member", 3: "three members"}[members]
 		w := bench.Workload{Name: "streams/" + strconv.Itoa(members), MaxRounds: 8,
-			Title: fmt.Sprintf("%d streams of %d grains, %s", c.viewers, c.rooms, map[int]string{1: "one member", 3: "three members"}[members]),
+			Title: fmt.Sprintf("%d streams of %d grains, %s", c.viewers, c.rooms, where),
 			Metrics: []bench.Metric{{Name: "CPU per message", Unit: "ns", LessBetter: true},
 				{Name: "resident memory per stream", Unit: "B", LessBetter: true}, {Name: "idle CPU usage", Unit: "%", LessBetter: true}}}
 		for _, s := range sides() {
@@ -110,8 +111,11 @@ func (a *audience) measure(ctx context.Context) (bench.Sample, error) {
 		used = append(used, now)
 	}
 	empty, opened, rested, done := used[0], used[1], used[2], used[3]
-	return bench.Sample{float64(done.cpu-rested.cpu) / float64(a.viewers*a.lines), float64(done.resident-empty.resident) / float64(a.viewers),
-		100 * float64(rested.cpu-opened.cpu) / float64(max(a.idle, time.Second))}, nil
+	return bench.Sample{
+		float64(done.cpu-rested.cpu) / float64(a.viewers*a.lines),
+		float64(done.resident-empty.resident) / float64(a.viewers),
+		100 * float64(rested.cpu-opened.cpu) / float64(max(a.idle, time.Second)),
+	}, nil
 }
 
 func pause(ctx context.Context, d time.Duration) error {

@@ -25,7 +25,8 @@ The project template on PostgreSQL, called over HTTP with JSON, a token and an i
 | Make a small change to a state of 50 kB | {{template "path" "path/large"}} |
 
 Each request [costs more](docs/choosing.md#a-plain-sql-transaction) on several members. Without a database, 64 callers make
-{{median $remote "protocluster" | rate}} requests per second to virtual actors in another process, and {{median $remote "protoactor-go" | rate}} with protoactor-go.
+{{median $remote "protocluster" | rate}} requests per second to virtual actors in another process, and
+{{median $remote "protoactor-go" | rate}} with protoactor-go.
 
 `
 
