@@ -1,4 +1,4 @@
-// Package kinds is exercise 4.1: a table of the kinds that a member can host.
+// Package kinds is exercise 4.1: a registry of the kinds that a member can host.
 package kinds
 
 import (
@@ -18,12 +18,12 @@ type Registry struct {
 	kinds map[string]cluster.Kind // by name; guarded by mu
 }
 
-// New returns an empty Registry.
+// New returns an empty registry.
 func New() *Registry {
 	return &Registry{kinds: make(map[string]cluster.Kind)}
 }
 
-// Register adds k to r. It returns an error if the name is empty, contains a
+// Register adds k to the registry. It returns an error if the name is empty, contains a
 // slash (the separator between kind and identity), or is already registered. A duplicate
 // does not replace the first registration.
 func (r *Registry) Register(k cluster.Kind) error {
