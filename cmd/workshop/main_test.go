@@ -150,7 +150,7 @@ func TestLearner_FromStartToFinish(t *testing.T) {
 	l.run(0, "", "test", "-race=false", "-seeds=3").has("all 1 tests pass", "Compare with the reference solution: go tool workshop diff 9.1")
 	fixture.Write(t, l.root, two, fixture.Read(t, l.root, "solutions/chapter9/02_two/two.go"))
 	l.run(0, "", "test").has("all 1 tests pass")
-	l.run(0, "", "next").has("You've finished the workshop!", "go run -tags=chapter4 ./cmd/member -lookup chapter4",
+	l.run(0, "", "next").has("You've finished the workshop!", "go tool workshop lab up -code mine",
 		"go run ./chapters/chapter3/07_processes/pingpong", "chapters/chapter5/README.md#several-members", "pkg/protocluster/README.md")
 	l.run(0, "", "test", "9.1").has("You've finished the workshop!").excludes("You are on")
 }
