@@ -9,11 +9,11 @@ import (
 	"google.golang.org/protobuf/reflect/protoreflect"
 )
 
-// maxCachedBytes limits the size of a cached message in both of its encodings, and so a cache's to 8 MiB.
+// maxCachedBytes limits the combined size of a cached message's two encodings, so a cache holds at most 8 MiB.
 const cacheSlots, maxCachedBytes = 256, 32 << 10
 
 // A jsonCache holds the JSON of the messages that one method has streamed lately. A grain usually sends each to many viewers, and
-// JSON takes far longer to produce as the binary encoding, by which the cache recognizes a copy. It is safe for concurrent use.
+// JSON takes far longer to produce than the binary encoding, by which the cache recognizes a copy. It is safe for concurrent use.
 type jsonCache struct {
 	seed  maphash.Seed
 	slots [cacheSlots]atomic.Pointer[cachedJSON]
