@@ -55,8 +55,7 @@ func (a *app) testChapter(ctx context.Context, c *course.Chapter, o suite.Option
 			printRestOfLab(a.term, e)
 		}
 	}
-	a.chapterPassed(route[0], at)
-	return nil
+	return a.chapterPassed(route, at)
 }
 
 // chapterRun holds the results of a chapter's exercises so far.
@@ -183,20 +182,35 @@ func (a *app) chapterFailed(r *suite.Result) error {
 	return errFailed
 }
 
-// chapterPassed points to the reference solutions of the chapter that begins with first, and to the next
-// chapter on the route.
-func (a *app) chapterPassed(first *course.Exercise, at *position) {
+// chapterPassed points to the reference solutions of a chapter, to its last lab unless that has run, and to the next
+// chapter. The route is the part that lies in the chapter.
+func (a *app) chapterPassed(route []*course.Exercise, before *position) error {
+	at, err := a.tracker.position()
+	if err != nil {
+		return err
+	}
+	first := route[0]
 	a.term.printf("\n%s\n\nCompare with a reference solution: go tool workshop diff %s\nRead the reference solutions:      %s/\n",
 		a.term.paint(green, "All required exercises pass."), first.ID, path.Dir(first.SolutionDir()))
+	when := "Next"
+	if e := lastWithLab(route); at.awaitsLab(e) {
+		if before.open(e) {
+			a.tracker.moveTo(e) // so that "next" leads to the lab too
+		}
+		a.term.println()
+		printLabStep(a.term, e)
+		when = "After the lab"
+	}
 	for _, later := range a.course.Chapters[slices.Index(a.course.Chapters, first.Chapter())+1:] {
 		if len(inChapter(later, at.route)) == 0 {
 			continue
 		}
 		if at.Agenda.IsZero() {
-			a.term.printf("\nNext, read chapters/%s/README.md and run:\n  go tool workshop watch %[1]s\n", later.Dir)
+			a.term.printf("\n%s, read chapters/%s/README.md and run:\n  go tool workshop watch %[2]s\n", when, later.Dir)
 		} else {
-			a.term.printf("\nNext, run:\n  go tool workshop watch %s\n", later.Dir)
+			a.term.printf("\n%s, run:\n  go tool workshop watch %s\n", when, later.Dir)
 		}
-		return
+		break
 	}
+	return nil
 }

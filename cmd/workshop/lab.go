@@ -116,6 +116,7 @@ func labUp(ctx context.Context, a *app, l *lab.Lab, o labOptions) error {
 	if err := l.Up(ctx, up); err != nil {
 		return err
 	}
+	a.tracker.ranLab("up -code " + o.code)
 	a.term.printf("The lab started in %.1f s. Dashboard: http://127.0.0.1:%d\n", time.Since(began).Seconds(), o.port)
 	fmt.Fprint(a.term.out, "Next, run \"go tool workshop lab predict kill\" or inject a fault yourself.\nWhen you're done, run "+
 		"\"go tool workshop lab down\".\n")

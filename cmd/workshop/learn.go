@@ -82,9 +82,17 @@ func printAgenda(term *terminal, c *course.Course, followed agenda.Agenda) {
 	term.println(term.wrap(fmt.Sprintf("Your agenda is %v: %s.", followed, strings.Join(ids, ", ")), ""))
 }
 
-// proceed introduces the current exercise. The course is complete without the optional exercises.
+// proceed introduces the current exercise, or the lab that comes first. The course is complete without the optional exercises.
 func (a *app) proceed(at *position) {
 	e := at.current()
+	if at.awaitsLab(at.tested) {
+		printLabStep(a.term, at.tested)
+		if !at.finishedCourse() && !at.finishedAgenda() {
+			a.term.printf("  then   go tool workshop next\n  skip   go tool workshop watch %s (to go on without the lab)\n", e.ID)
+			return
+		}
+		a.term.println()
+	}
 	switch {
 	case at.finishedCourse():
 		printCompletion(a.term)

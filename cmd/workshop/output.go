@@ -89,13 +89,6 @@ func printParts(term *terminal, r *suite.Result) {
 	}
 }
 
-// printRestOfLab says that there is more to do, if e is a lab. Its tests pass as soon as the exercises before it do.
-func printRestOfLab(term *terminal, e *course.Exercise) {
-	if e.Level == course.Lab {
-		term.printf("\nThe tests are only the start of %s. Run the lab as described in:\n  %s/README.md\n", title(e), e.TextDir())
-	}
-}
-
 // passSummary counts the tests of a solved exercise.
 func passSummary(r *suite.Result) string {
 	skipped := 0

@@ -91,6 +91,10 @@ func (a *app) runAndShow(ctx context.Context, e *course.Exercise) error {
 			return err
 		}
 		printLimitations(a.term, e)
+		if at, err := a.tracker.position(); err == nil && at.awaitsLab(e) {
+			a.term.println()
+			printLabStep(a.term, e)
+		}
 		moves = "n next, " + moves
 	}
 	if a.room.Begin(ctx) {

@@ -25,6 +25,7 @@ type Exercise struct {
 	Parts     []string // IDs of exercises whose code its tests run; the reference solution stands in for one that has not passed
 	WaivedBy  string   // it stays optional for a learner who passed the exercise with this ID before it became required
 	Try       string   // optional command to run before starting
+	Lab       *LabStep // the lab to run once the tests pass, or nil
 	Draft     bool     // hidden from learners
 	Puzzle    bool     // a run of the reference solution gives the answer away, so a trace omits it by default
 	Tests     []string // the exact set of tests that must run
@@ -47,6 +48,13 @@ const (
 	Stretch Level = "stretch"
 	Lab     Level = "lab"
 )
+
+// LabStep describes the lab that follows an exercise.
+type LabStep struct {
+	Command string // the arguments of "go tool workshop lab"
+	Page    string // its walkthrough, relative to the course root
+	Why     string // what the learner will see
+}
 
 // Wrong describes an incorrect solution that results from one misconception.
 type Wrong struct {
@@ -248,6 +256,9 @@ func (e *Exercise) validate(known map[string]bool) []error {
 	}
 	if e.WaivedBy != "" && !slices.ContainsFunc(e.chapter.Exercises, func(other *Exercise) bool { return other.ID == e.WaivedBy }) {
 		fault("is waived by %q, which is not an exercise of its chapter", e.WaivedBy)
+	}
+	if e.Lab != nil && (e.Lab.Command == "" || e.Lab.Page == "" || e.Lab.Why == "") {
+		fault(`its lab needs "command", "page" and "why"`)
 	}
 	if !e.Draft && len(e.Tests) == 0 {
 		fault("no tests listed; list them or mark the exercise as a draft")

@@ -1,0 +1,56 @@
+package main
+
+import (
+	"fmt"
+	"slices"
+
+	"github.com/protocluster/workshop/cmd/workshop/internal/course"
+	"github.com/protocluster/workshop/cmd/workshop/internal/progress"
+)
+
+// awaitsLab reports whether e has passed and leads to a lab that the learner has not run since.
+// Such a lab is the next step, but no exercise depends on it.
+func (at *position) awaitsLab(e *course.Exercise) bool {
+	return e != nil && e.Lab != nil && !at.open(e) && !at.Exercises[e.ID].RanLab
+}
+
+// lastWithLab returns the last of exercises that leads to a lab, or nil.
+func lastWithLab(exercises []*course.Exercise) *course.Exercise {
+	for _, e := range slices.Backward(exercises) {
+		if e.Lab != nil {
+			return e
+		}
+	}
+	return nil
+}
+
+// ranLab notes that the learner has run the lab with the given [course.LabStep] command, so that the
+// exercises that have passed no longer lead to it. A failure to save is only a warning.
+func (tr *tracker) ranLab(command string) {
+	err := tr.store.Change(func(p *progress.Progress) {
+		for _, e := range tr.course.Exercises() {
+			if r := p.Exercises[e.ID]; r.Passed != "" && e.Lab != nil && e.Lab.Command == command {
+				r.RanLab = true
+				p.Exercises[e.ID] = r
+			}
+		}
+	})
+	if err != nil {
+		fmt.Fprintln(tr.stderr, err)
+	}
+}
+
+// printLabStep introduces the lab that follows e.
+func printLabStep(term *terminal, e *course.Exercise) {
+	term.println(term.paint(bold, "The tests of "+title(e)+" pass. Next, run the lab."))
+	term.println(term.wrap(e.Lab.Why, ""))
+	term.printf("  read   %s\n  run    go tool workshop lab %s\n", e.Lab.Page, e.Lab.Command)
+}
+
+// printRestOfLab says that there is more to do, if e is a lab without a [course.LabStep]. Its tests pass as soon as
+// the exercises before it do.
+func printRestOfLab(term *terminal, e *course.Exercise) {
+	if e.Level == course.Lab && e.Lab == nil {
+		term.printf("\nThe tests are only the start of %s. Run the lab as described in:\n  %s/README.md\n", title(e), e.TextDir())
+	}
+}

@@ -1,0 +1,39 @@
+package main
+
+import (
+	"testing"
+
+	"github.com/stretchr/testify/require"
+
+	"github.com/protocluster/workshop/cmd/workshop/internal/course"
+	"github.com/protocluster/workshop/cmd/workshop/internal/progress"
+)
+
+func TestLabStep_FollowsAPassUntilTheLabHasRun(t *testing.T) {
+	variation(t)
+	const step = "run    go tool workshop lab wallet"
+	l := class(t)
+	for _, id := range []string{`"id": "9.1",`, `"id": "9.2",`, `"id": "9.5",`} {
+		l.replace("chapters/chapter9/exercises.json", id, id+`"lab": {"command": "wallet", "page": "lab.md", "why": "See it fail."},`)
+	}
+	c, err := course.Load(l.root)
+	require.NoError(t, err)
+	tr := &tracker{course: c, store: progress.Open(l.root), stderr: t.Output()}
+
+	l.run(1, "", "test", "9.1").excludes(step)
+	l.pass("9.1").has(step, "See it fail.", "lab.md", "workshop watch 9.2").excludes("You are on")
+	l.run(0, "q\n", "watch", "9.1").has(step)
+	tr.ranLab("another")
+	l.run(0, "", "next").has(step, "1 of 5 exercises")
+	tr.ranLab("wallet")
+	l.run(0, "", "next").has("You are on 9.2").excludes(step)
+
+	l.pass("9.2").has(step)
+	l.run(1, "", "test", "9.3") // skips the lab
+	l.run(0, "", "next").has("You are on 9.3").excludes(step)
+
+	l.pass("9.5")
+	l.pass("9.3")
+	l.pass("9.4")
+	l.run(0, "", "test", "9").has("The tests of 9.5 five pass", step)
+}
