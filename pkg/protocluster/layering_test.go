@@ -210,6 +210,11 @@ var layers = []layer{
 		pkg: "testkit/", base: "bridge grains servicedb", ours: []string{"actor", "remote", "cluster/", "internal/", "state", "state/driver", "state/memory", "testkit/internal/"},
 		modules: []string{protobuf, grpc, shared + "trace", shared + "grainoptions"},
 	},
+	{pkg: "internal/banktest/gen/", ours: []string{"cluster", "cluster/grain/"}, modules: []string{protobuf}},
+	{
+		pkg: "internal/banktest", ours: []string{"actor", "cluster/", "internal/banktest/gen/", "state", "state/driver", "state/memory", "testkit"},
+		modules: []string{protobuf, grpc, "github.com/stretchr/testify/"},
+	},
 	{pkg: "state/internal/statefixture", ours: []string{"actor", "remote", "cluster", "state", "state/driver", "testkit"}},
 }
 

@@ -7,8 +7,9 @@ import (
 	"github.com/stretchr/testify/assert"
 
 	"github.com/protocluster/workshop/pkg/protocluster/cluster"
-	"github.com/protocluster/workshop/pkg/protocluster/cluster/grain/internal/gen/bankpb"
 	"github.com/protocluster/workshop/pkg/protocluster/cluster/identitylookup/partition"
+	"github.com/protocluster/workshop/pkg/protocluster/internal/banktest"
+	"github.com/protocluster/workshop/pkg/protocluster/internal/banktest/gen/bankpb"
 	"github.com/protocluster/workshop/pkg/protocluster/testkit"
 )
 
@@ -17,19 +18,19 @@ func TestAwait_IsNotEvicted(t *testing.T) {
 	for name, limit := range limits {
 		for _, how := range []string{"posted", "scheduled", "direct", "one-way"} {
 			t.Run(name+"/"+how, func(t *testing.T) {
-				s := &slowShop{takes: 45 * time.Second}
+				s := &banktest.SlowShop{Takes: 45 * time.Second}
 				testkit.Run(t, 1, func(t *testing.T, c *testkit.Cluster) {
-					defer s.charge(t, c.Node(0).Cluster, how)()
+					defer s.Charge(t, c.Node(0).Cluster, how)()
 					testkit.Advance(10 * time.Second)
 					stop := keepCalling(t, c.Node(0).Cluster)
 					testkit.Advance(time.Second)
 					stop()
 					testkit.Advance(time.Minute)
-					assert.EqualValues(t, slowOrders, s.started.Load())
-					assert.EqualValues(t, slowOrders, s.paid.Load())
+					assert.EqualValues(t, banktest.SlowOrders, s.Started.Load())
+					assert.EqualValues(t, banktest.SlowOrders, s.Paid.Load())
 					load := c.Node(0).Loads()[c.Node(0).View().Members[0].ID]
 					assert.LessOrEqual(t, load.Activations[bankpb.OrderGrainID("0").Kind], 3, "activations after the calls")
-				}, s.options(partition.New(), durablePurchase(), limit)...)
+				}, s.Options(partition.New(), banktest.DurablePurchase(), limit)...)
 			})
 		}
 	}

@@ -12,6 +12,7 @@ import (
 	"github.com/protocluster/workshop/pkg/protocluster/cluster"
 	"github.com/protocluster/workshop/pkg/protocluster/cluster/identitylookup/disthash"
 	"github.com/protocluster/workshop/pkg/protocluster/cluster/identitylookup/partition"
+	"github.com/protocluster/workshop/pkg/protocluster/internal/banktest"
 	"github.com/protocluster/workshop/pkg/protocluster/state"
 	"github.com/protocluster/workshop/pkg/protocluster/state/memory"
 	"github.com/protocluster/workshop/pkg/protocluster/testkit"
@@ -34,22 +35,22 @@ func TestAwait_RunsAgainRatherThanDelayAMove(t *testing.T) {
 		for _, how := range []string{"posted", "scheduled", "direct"} {
 			for name, change := range changes {
 				t.Run(fmt.Sprintf("%T/%s/%s", lookup, how, name), func(t *testing.T) {
-					s := &slowShop{takes: 40 * time.Second}
+					s := &banktest.SlowShop{Takes: 40 * time.Second}
 					testkit.Run(t, 2, func(t *testing.T, c *testkit.Cluster) {
 						node := c.AddClient().Cluster
-						defer s.charge(t, node, how)()
+						defer s.Charge(t, node, how)()
 						testkit.Advance(5 * time.Second)
-						require.EqualValues(t, slowOrders, s.started.Load())
+						require.EqualValues(t, banktest.SlowOrders, s.Started.Load())
 						stop := keepCalling(t, node)
 						change(t, c)
 						testkit.Advance(5 * time.Second)
 						stop()
 						testkit.Advance(time.Minute)
-						assert.EqualValues(t, slowOrders, s.paid.Load())
-						assert.Zero(t, s.failed.Load(), "failed attempts")
-						assert.Positive(t, s.warned.Load(), "warnings")
-						assert.Equal(t, s.started.Load()-slowOrders, s.warned.Load(), "each repeated call has a warning")
-					}, s.options(lookup, durablePurchase())...)
+						assert.EqualValues(t, banktest.SlowOrders, s.Paid.Load())
+						assert.Zero(t, s.Failed.Load(), "failed attempts")
+						assert.Positive(t, s.Warned.Load(), "warnings")
+						assert.Equal(t, s.Started.Load()-banktest.SlowOrders, s.Warned.Load(), "each repeated call has a warning")
+					}, s.Options(lookup, banktest.DurablePurchase())...)
 				})
 			}
 		}
@@ -62,21 +63,21 @@ func TestAwait_FinishesBeforeAMove(t *testing.T) {
 		takes     time.Duration
 		opts      []cluster.KindOption
 	}{
-		{"almost done", "direct", 2 * time.Second, []cluster.KindOption{durablePurchase()}},
-		{"one-way", "one-way", 8 * time.Second, []cluster.KindOption{durablePurchase()}},
-		{"without a key", "direct", 8 * time.Second, []cluster.KindOption{state.Keep(memory.New(), state.Type[purchase]{})}},
+		{"almost done", "direct", 2 * time.Second, []cluster.KindOption{banktest.DurablePurchase()}},
+		{"one-way", "one-way", 8 * time.Second, []cluster.KindOption{banktest.DurablePurchase()}},
+		{"without a key", "direct", 8 * time.Second, []cluster.KindOption{state.Keep(memory.New(), state.Type[banktest.Purchase]{})}},
 		{"without state", "direct", 8 * time.Second, nil},
 	} {
 		t.Run(row.name, func(t *testing.T) {
-			s := &slowShop{takes: row.takes}
+			s := &banktest.SlowShop{Takes: row.takes}
 			testkit.Run(t, 2, func(t *testing.T, c *testkit.Cluster) {
-				defer s.charge(t, c.AddClient().Cluster, row.how)()
+				defer s.Charge(t, c.AddClient().Cluster, row.how)()
 				testkit.Advance(time.Second)
 				leaveInTime(t, c, 0)
 				testkit.Advance(time.Minute)
-				assert.EqualValues(t, slowOrders, s.started.Load())
-				assert.EqualValues(t, slowOrders, s.paid.Load())
-			}, s.options(partition.New(), row.opts...)...)
+				assert.EqualValues(t, banktest.SlowOrders, s.Started.Load())
+				assert.EqualValues(t, banktest.SlowOrders, s.Paid.Load())
+			}, s.Options(partition.New(), row.opts...)...)
 		})
 	}
 }
@@ -84,16 +85,16 @@ func TestAwait_FinishesBeforeAMove(t *testing.T) {
 func TestAwait_LetsTheOnlyMemberLeave(t *testing.T) {
 	for _, how := range []string{"posted", "scheduled"} {
 		t.Run(how, func(t *testing.T) {
-			s := &slowShop{takes: 40 * time.Second}
+			s := &banktest.SlowShop{Takes: 40 * time.Second}
 			testkit.Run(t, 1, func(t *testing.T, c *testkit.Cluster) {
-				s.charge(t, c.Node(0).Cluster, how)()
+				s.Charge(t, c.Node(0).Cluster, how)()
 				testkit.Advance(5 * time.Second)
 				leaveInTime(t, c, 0)
 				c.Add()
 				testkit.Advance(2 * time.Minute)
-				assert.EqualValues(t, slowOrders, s.paid.Load())
-				assert.Zero(t, s.failed.Load(), "failed attempts")
-			}, s.options(partition.New(), durablePurchase())...)
+				assert.EqualValues(t, banktest.SlowOrders, s.Paid.Load())
+				assert.Zero(t, s.Failed.Load(), "failed attempts")
+			}, s.Options(partition.New(), banktest.DurablePurchase())...)
 		})
 	}
 }

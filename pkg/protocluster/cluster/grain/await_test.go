@@ -18,15 +18,14 @@ import (
 	"github.com/protocluster/workshop/pkg/protocluster/actor"
 	"github.com/protocluster/workshop/pkg/protocluster/cluster"
 	"github.com/protocluster/workshop/pkg/protocluster/cluster/grain"
-	"github.com/protocluster/workshop/pkg/protocluster/cluster/grain/internal/gen/bankpb"
 	"github.com/protocluster/workshop/pkg/protocluster/cluster/grain/internal/gen/shoppb"
+	"github.com/protocluster/workshop/pkg/protocluster/internal/banktest"
+	"github.com/protocluster/workshop/pkg/protocluster/internal/banktest/gen/bankpb"
 	"github.com/protocluster/workshop/pkg/protocluster/state"
 	"github.com/protocluster/workshop/pkg/protocluster/state/driver"
 	"github.com/protocluster/workshop/pkg/protocluster/state/memory"
 	"github.com/protocluster/workshop/pkg/protocluster/testkit"
 )
-
-var errProviderDown = errors.New("the provider is down")
 
 // A provider is a payment provider that is down until a given time.
 type provider struct {
@@ -62,8 +61,6 @@ func (p *provider) callsIn(from time.Time, d time.Duration) int {
 	return end - first
 }
 
-type purchase struct{ Status string }
-
 // An order charges a card and credits "seller", or gives up and credits "buyer".
 type order struct {
 	bankpb.OrderGrain
@@ -81,7 +78,7 @@ func (order) Place(ctx grain.Context, r *bankpb.PlaceRequest) (*emptypb.Empty, e
 }
 
 func (o order) Charge(ctx grain.Context, r *bankpb.ChargeRequest) (*emptypb.Empty, error) {
-	p := state.Of[purchase](ctx)
+	p := state.Of[banktest.Purchase](ctx)
 	switch r.GetCard() {
 	case "change before":
 		p.Status = "paying"
@@ -113,13 +110,13 @@ type shop struct {
 // runShop runs f during an outage of the given length.
 func runShop(t *testing.T, members int, outage, patience time.Duration, f func(s shop), opts ...cluster.KindOption) {
 	t.Helper()
-	store, cards := memory.New(), &provider{down: errProviderDown, charged: map[string]bool{}}
+	store, cards := memory.New(), &provider{down: banktest.ErrProviderDown, charged: map[string]bool{}}
 	orders := bankpb.NewOrderKind(func() bankpb.OrderGrain { return order{cards: cards, patience: patience} },
-		append([]cluster.KindOption{state.Durable(store, state.Type[purchase]{})}, opts...)...)
+		append([]cluster.KindOption{state.Durable(store, state.Type[banktest.Purchase]{})}, opts...)...)
 	testkit.Run(t, members, func(t *testing.T, c *testkit.Cluster) {
 		cards.back = time.Now().Add(outage)
 		f(shop{t, c, c.Node(0).Cluster, store, cards})
-	}, testkit.WithKinds(append(accounts(account{})(store), orders)...), testkit.WithClusterLogger(slog.New(slog.DiscardHandler)))
+	}, testkit.WithKinds(append(banktest.Accounts(banktest.Account{})(store), orders)...), testkit.WithClusterLogger(slog.New(slog.DiscardHandler)))
 }
 
 // place places the orders from 0 to n-1.
@@ -138,9 +135,7 @@ func (s shop) parked() []driver.Message {
 	return parked
 }
 
-func (s shop) credits(name string) int { return int(savingsOf(s.T, s.store, name).Cents) }
-
-const week = 7 * 24 * time.Hour
+func (s shop) credits(name string) int { return int(banktest.SavingsOf(s.T, s.store, name).Cents) }
 
 func TestRetries_OutlastAnOutage(t *testing.T) {
 	payments, outage, maxDelay := 1000, 72*time.Hour, time.Hour
@@ -161,11 +156,11 @@ func TestRetries_OutlastAnOutage(t *testing.T) {
 		assert.Equal(s, payments, s.credits("seller"))
 		assert.LessOrEqual(s, s.cards.callsIn(began, 20*time.Second), payments+20+5*20, "calls when the outage begins")
 		assert.Less(s, s.cards.callsIn(s.cards.back, maxDelay/20), payments/4, "calls when it ends")
-	}, state.WithRetries(state.RetryPolicy{For: week, MaxDelay: maxDelay}))
+	}, state.WithRetries(state.RetryPolicy{For: banktest.Week, MaxDelay: maxDelay}))
 }
 
 func TestRetries_HandlerGivesUpAndRefunds(t *testing.T) {
-	runShop(t, 1, week, time.Hour, func(s shop) {
+	runShop(t, 1, banktest.Week, time.Hour, func(s shop) {
 		s.place(3, "")
 		testkit.Advance(30 * time.Minute)
 		s.nodes.Crash(0)
@@ -180,11 +175,11 @@ func TestRetries_HandlerGivesUpAndRefunds(t *testing.T) {
 
 // A call's time begins with its own first failure, not while it waits behind another, and again after an operator's retry.
 func TestRetries_EndWithThePolicyOfTheMethod(t *testing.T) {
-	byStatus := state.Index[purchase, string]{Kind: bankpb.OrderGrainKind, Name: "status", Unique: true,
-		Keys: func(p *purchase) []string { return []string{p.Status} }}
+	byStatus := state.Index[banktest.Purchase, string]{Kind: bankpb.OrderGrainKind, Name: "status", Unique: true,
+		Keys: func(p *banktest.Purchase) []string { return []string{p.Status} }}
 	for name, option := range map[string]cluster.KindOption{
 		"batched": state.BatchCommits(), "indexed": state.WithIndex(byStatus), "safe to repeat": state.SafeToRepeat(),
-		"evicted": cluster.WithIdleTimeout(time.Second), "kind's policy": state.WithRetries(state.RetryPolicy{For: week}),
+		"evicted": cluster.WithIdleTimeout(time.Second), "kind's policy": state.WithRetries(state.RetryPolicy{For: banktest.Week}),
 	} {
 		t.Run(name, func(t *testing.T) {
 			runShop(t, 1, 80*time.Second, 0, func(s shop) {
@@ -195,7 +190,7 @@ func TestRetries_EndWithThePolicyOfTheMethod(t *testing.T) {
 					require.Empty(s, s.parked())
 					testkit.Advance(6 * time.Second)
 					require.Len(s, s.parked(), 1)
-					assert.Equal(s, errProviderDown.Error(), s.parked()[0].Error)
+					assert.Equal(s, banktest.ErrProviderDown.Error(), s.parked()[0].Error)
 					_, err := release(s.Context(), s.parked()[0].ID)
 					require.NoError(s, err)
 				}
@@ -208,11 +203,11 @@ func TestRetries_EndWithThePolicyOfTheMethod(t *testing.T) {
 
 func TestRetryAfter(t *testing.T) {
 	for name, opts := range map[string][]cluster.KindOption{
-		"default": nil, "policy": {state.WithRetries(state.RetryPolicy{For: week, MaxDelay: time.Second})},
+		"default": nil, "policy": {state.WithRetries(state.RetryPolicy{For: banktest.Week, MaxDelay: time.Second})},
 	} {
 		t.Run(name, func(t *testing.T) {
 			runShop(t, 1, time.Second, 0, func(s shop) {
-				s.cards.down = fmt.Errorf("charge: %w", state.RetryAfter(errProviderDown, 2*time.Minute))
+				s.cards.down = fmt.Errorf("charge: %w", state.RetryAfter(banktest.ErrProviderDown, 2*time.Minute))
 				s.place(1, "")
 				testkit.Advance(2 * time.Minute)
 				assert.Zero(s, s.credits("seller"))
@@ -226,10 +221,10 @@ func TestRetryAfter(t *testing.T) {
 func TestWithRetries_NamesTheFix(t *testing.T) {
 	for want, option := range map[string]cluster.KindOption{
 		"For must be positive":   state.WithRetries(state.RetryPolicy{}),
-		"use at least a second":  state.WithRetries(state.RetryPolicy{For: week, MaxDelay: 10}),
-		`has no method "Charge"`: state.WithRetries(state.RetryPolicy{For: week}, bankpb.AccountFeesGrainChargeFeeMethod, bankpb.OrderGrainChargeMethod),
+		"use at least a second":  state.WithRetries(state.RetryPolicy{For: banktest.Week, MaxDelay: 10}),
+		`has no method "Charge"`: state.WithRetries(state.RetryPolicy{For: banktest.Week}, bankpb.AccountFeesGrainChargeFeeMethod, bankpb.OrderGrainChargeMethod),
 	} {
-		assert.ErrorContains(t, accounts(account{}, option)(memory.New())[0].Validate(), want)
+		assert.ErrorContains(t, banktest.Accounts(banktest.Account{}, option)(memory.New())[0].Validate(), want)
 	}
 }
 
@@ -239,7 +234,7 @@ func TestAwait_RefusesChangesOutsideItsContinuation(t *testing.T) {
 			_, err := bankpb.NewOrderGrainClient(s.client, "0").Charge(s.Context(), &bankpb.ChargeRequest{Card: card})
 			require.ErrorContains(s, err, "make the change in the continuation")
 			testkit.Advance(time.Second)
-			assert.Equal(s, calls, s.cards.callsIn(s.cards.back, week))
+			assert.Equal(s, calls, s.cards.callsIn(s.cards.back, banktest.Week))
 			s.place(1, card)
 			testkit.Advance(5 * time.Second)
 			stored, err := s.store.Load(s.Context(), bankpb.OrderGrainID("0"), actor.Token{})
@@ -256,7 +251,7 @@ func TestAwait_DoesNotBlockOrOutliveAnErasure(t *testing.T) {
 		testkit.Advance(100 * time.Millisecond)
 		s.place(1, "erase")
 		testkit.Advance(time.Second)
-		assert.Equal(s, 2, s.cards.callsIn(s.cards.back, week))
+		assert.Equal(s, 2, s.cards.callsIn(s.cards.back, banktest.Week))
 		assert.Equal(s, 1, s.credits("seller"))
 	})
 }
@@ -279,7 +274,7 @@ func (patientBell) Ring(ctx grain.Context, _ *emptypb.Empty) (*emptypb.Empty, er
 }
 
 func TestAwait_Chains(t *testing.T) {
-	for _, opts := range [][]cluster.KindOption{nil, {state.Keep(memory.New(), state.Type[purchase]{Manual: true})}, {state.Durable(memory.New(), state.Type[purchase]{})}} {
+	for _, opts := range [][]cluster.KindOption{nil, {state.Keep(memory.New(), state.Type[banktest.Purchase]{Manual: true})}, {state.Durable(memory.New(), state.Type[banktest.Purchase]{})}} {
 		testkit.Run(t, 1, func(t *testing.T, c *testkit.Cluster) {
 			reply, err := shoppb.NewBellGrainClient(c.Node(0).Cluster, "1").Ring(t.Context(), nil)
 			require.NoError(t, err)

@@ -4,7 +4,6 @@ import (
 	"bytes"
 	"cmp"
 	"context"
-	"encoding/json"
 	"errors"
 	"fmt"
 	"log/slog"
@@ -24,79 +23,20 @@ import (
 	"github.com/protocluster/workshop/pkg/protocluster/actor"
 	"github.com/protocluster/workshop/pkg/protocluster/cluster"
 	"github.com/protocluster/workshop/pkg/protocluster/cluster/grain"
-	"github.com/protocluster/workshop/pkg/protocluster/cluster/grain/internal/gen/bankpb"
 	"github.com/protocluster/workshop/pkg/protocluster/cluster/identitylookup/partition"
+	"github.com/protocluster/workshop/pkg/protocluster/internal/banktest"
+	"github.com/protocluster/workshop/pkg/protocluster/internal/banktest/gen/bankpb"
 	"github.com/protocluster/workshop/pkg/protocluster/state"
 	"github.com/protocluster/workshop/pkg/protocluster/state/memory"
 	"github.com/protocluster/workshop/pkg/protocluster/testkit"
 )
-
-type savings struct {
-	Cents int64
-	Steps []string // the principal and message ID of each internal call
-}
-
-// account implements bankpb.AccountFeesGrain. If before is set, Transfer calls it instead of transferring.
-type account struct {
-	before func(ctx grain.Context, r *bankpb.TransferRequest) error
-}
-
-func (a account) Transfer(ctx grain.Context, r *bankpb.TransferRequest) (*bankpb.Money, error) {
-	if a.before != nil {
-		return nil, a.before(ctx, r)
-	}
-	s := state.Of[savings](ctx)
-	s.Cents -= r.GetCents()
-	err := bankpb.NewAccountGrainClient(ctx.Cluster(), r.GetTo()).PostCredit(ctx, &bankpb.Money{Cents: r.GetCents()})
-	if s.Cents < 0 {
-		return nil, status.Error(codes.FailedPrecondition, "insufficient funds")
-	}
-	return &bankpb.Money{Cents: s.Cents}, err
-}
-
-func (account) Balance(ctx grain.Context, _ *emptypb.Empty) (*bankpb.Money, error) {
-	return &bankpb.Money{Cents: state.Of[savings](ctx).Cents}, nil
-}
-
-func (account) Credit(ctx grain.Context, m *bankpb.Money) (*emptypb.Empty, error) {
-	s := state.Of[savings](ctx)
-	s.Cents += m.GetCents()
-	s.Steps = append(s.Steps, cluster.PrincipalOf(ctx)+"|"+state.MessageID(ctx))
-	return nil, nil
-}
-
-func (a account) ChargeFee(ctx grain.Context, m *bankpb.Money) (*emptypb.Empty, error) {
-	return a.Credit(ctx, &bankpb.Money{Cents: -m.GetCents()})
-}
-
-func accounts(a account, opts ...cluster.KindOption) func(state.Store) []cluster.Kind {
-	return func(store state.Store) []cluster.Kind {
-		opts := append([]cluster.KindOption{state.Durable(store, state.Type[savings]{})}, opts...)
-		return []cluster.Kind{bankpb.NewAccountFeesKind(func() bankpb.AccountFeesGrain { return a }, opts...)}
-	}
-}
-
-func savingsOf(t *testing.T, store state.Store, name string) savings {
-	t.Helper()
-	return storedSavings(t, store, bankpb.AccountGrainID(name))
-}
-
-func storedSavings(t *testing.T, store state.Store, id cluster.Identity) (s savings) {
-	t.Helper()
-	r, err := store.Load(t.Context(), id, actor.Token{})
-	require.NoError(t, err)
-	if r.State.JSON != nil {
-		require.NoError(t, json.Unmarshal(r.State.JSON, &s))
-	}
-	return s
-}
 
 // One option makes a transfer safe under every fault.
 func TestDurable_TransfersOnceUnderFaults(t *testing.T) {
 	var store state.Store
 	testkit.Explore(t, testkit.Scenario{
 		Runs:  exploredRuns(),
-		Kinds: func(s state.Store) []cluster.Kind { store = s; return accounts(account{})(s) },
+		Kinds: func(s state.Store) []cluster.Kind { store = s; return banktest.Accounts(banktest.Account{})(s) },
 		Run: func(ctx context.Context, client *cluster.Cluster) error {
 			retry := func(call func() error) error {
 				for call() != nil && ctx.Err() == nil {
@@ -114,7 +54,7 @@ func TestDurable_TransfersOnceUnderFaults(t *testing.T) {
 			}))
 		},
 		Check: func(context.Context, *cluster.Cluster) error {
-			if ada, bob := savingsOf(t, store, "ada"), savingsOf(t, store, "bob"); ada.Cents != 7 || bob.Cents != 3 || bob.Steps[0][0] != '|' {
+			if ada, bob := banktest.SavingsOf(t, store, "ada"), banktest.SavingsOf(t, store, "bob"); ada.Cents != 7 || bob.Cents != 3 || bob.Steps[0][0] != '|' {
 				return fmt.Errorf("ada has %v and bob has %v, want 7, and 3 without a principal", ada, bob)
 			}
 			return nil
@@ -123,10 +63,10 @@ func TestDurable_TransfersOnceUnderFaults(t *testing.T) {
 }
 
 func TestRunGrain(t *testing.T) {
-	testkit.RunGrain(t, accounts(account{}), bankpb.AccountGrainID("ada"), func(t *testing.T, g *testkit.Grain[savings]) {
+	testkit.RunGrain(t, banktest.Accounts(banktest.Account{}), bankpb.AccountGrainID("ada"), func(t *testing.T, g *testkit.Grain[banktest.Savings]) {
 		ada := bankpb.NewAccountGrainClient(g.Node, "ada")
-		assert.Equal(t, &savings{}, g.State())
-		g.SetState(&savings{Cents: 10, Steps: []string{"first"}})
+		assert.Equal(t, &banktest.Savings{}, g.State())
+		g.SetState(&banktest.Savings{Cents: 10, Steps: []string{"first"}})
 		before := g.State()
 		before.Steps[0] = "changed by the test"
 
@@ -137,7 +77,7 @@ func TestRunGrain(t *testing.T) {
 		_, err = ada.Transfer(t.Context(), &bankpb.TransferRequest{To: "ada", Cents: 3})
 		require.NoError(t, err)
 		testkit.Advance(time.Minute)
-		assert.Equal(t, &savings{Cents: 7, Steps: []string{"first"}}, g.State(), "the message is held")
+		assert.Equal(t, &banktest.Savings{Cents: 7, Steps: []string{"first"}}, g.State(), "the message is held")
 		posted := g.Posted()
 		require.Len(t, posted, 1)
 		assert.Equal(t, testkit.Post{To: bankpb.AccountGrainID("ada"), Method: "Credit", Message: posted[0].Message}, posted[0])
@@ -148,7 +88,7 @@ func TestRunGrain(t *testing.T) {
 		assert.Regexp(t, `^\|.+`, g.State().Steps[1], "it has a message ID and no principal")
 
 		g.SetState(nil)
-		assert.Equal(t, &savings{}, g.State())
+		assert.Equal(t, &banktest.Savings{}, g.State())
 	})
 }
 
@@ -159,12 +99,12 @@ func TestRunGrain_SetsTheStateOfAJournal(t *testing.T) {
 				state.Raise(ctx, &n)
 				ctx.Respond(true)
 			}
-		}), state.Durable(store, state.Journal[savings, int64]{Apply: func(s *savings, n *int64) { s.Cents += *n }}))}
+		}), state.Durable(store, state.Journal[banktest.Savings, int64]{Apply: func(s *banktest.Savings, n *int64) { s.Cents += *n }}))}
 	}
 	id := cluster.Identity{Kind: "log", Identity: "1"}
-	testkit.RunGrain(t, kinds, id, func(t *testing.T, g *testkit.Grain[savings]) {
+	testkit.RunGrain(t, kinds, id, func(t *testing.T, g *testkit.Grain[banktest.Savings]) {
 		for _, start := range []int64{10, 0, 20} {
-			g.SetState(&savings{Cents: start})
+			g.SetState(&banktest.Savings{Cents: start})
 			_, err := cluster.Request[bool](t.Context(), g.Node, id, int64(5))
 			require.NoError(t, err)
 			assert.Equal(t, start+5, g.State().Cents)
@@ -211,22 +151,22 @@ func TestSchedule(t *testing.T) {
 				assert.ErrorContains(t, call("two fields", 1), "the request sets cents")
 				assert.ErrorContains(t, call("large", 0), "too large")
 				testkit.Advance(time.Minute + time.Second)
-				assert.EqualValues(t, -101, savingsOf(t, store, "ada").Cents, "an equal request replaces the schedule")
+				assert.EqualValues(t, -101, banktest.SavingsOf(t, store, "ada").Cents, "an equal request replaces the schedule")
 
 				require.NoError(t, call("stop", 100))
 				c.Kill(c.NodeOf(client, bankpb.AccountGrainID("ada")))
 				testkit.Advance(2 * time.Minute)
-				got := savingsOf(t, store, "ada")
+				got := banktest.SavingsOf(t, store, "ada")
 				assert.EqualValues(t, -103, got.Cents)
 				assert.Len(t, slices.Compact(slices.Sorted(slices.Values(got.Steps))), 4, "each call has its own ID")
 				assert.NotContains(t, strings.Join(got.Steps, " "), "ada|")
-			}, testkit.WithKinds(accounts(account{fees}, opts...)(store)...), testkit.WithLookup(partition.New()))
+			}, testkit.WithKinds(banktest.Accounts(banktest.Account{Before: fees}, opts...)(store)...), testkit.WithLookup(partition.New()))
 		})
 	}
 }
 
 func TestRunGrain_ListsScheduledCalls(t *testing.T) {
-	testkit.RunGrain(t, accounts(account{fees}), bankpb.AccountGrainID("ada"), func(t *testing.T, g *testkit.Grain[savings]) {
+	testkit.RunGrain(t, banktest.Accounts(banktest.Account{Before: fees}), bankpb.AccountGrainID("ada"), func(t *testing.T, g *testkit.Grain[banktest.Savings]) {
 		for _, r := range []*bankpb.TransferRequest{{Cents: 1}, {Cents: 2}, {Cents: 2}, {To: "stop", Cents: 1}} {
 			_, err := bankpb.NewAccountGrainClient(g.Node, "ada").Transfer(t.Context(), r)
 			require.NoError(t, err)
@@ -248,7 +188,7 @@ func TestRunGrain_ForgetsErasedCalls(t *testing.T) {
 		}
 		return cmp.Or(fees(ctx, r), bankpb.AccountGrainSelf(ctx).PostCredit(ctx, nil))
 	}
-	testkit.RunGrain(t, accounts(account{erase}), bankpb.AccountGrainID("ada"), func(t *testing.T, g *testkit.Grain[savings]) {
+	testkit.RunGrain(t, banktest.Accounts(banktest.Account{Before: erase}), bankpb.AccountGrainID("ada"), func(t *testing.T, g *testkit.Grain[banktest.Savings]) {
 		for to, want := range []int{2, 0} {
 			_, err := bankpb.NewAccountGrainClient(g.Node, "ada").Transfer(t.Context(), &bankpb.TransferRequest{To: []string{"", "erase"}[to]})
 			require.NoError(t, err)
@@ -269,7 +209,7 @@ func TestSchedule_LogsNoRequests(t *testing.T) {
 		_, err := bankpb.NewAccountGrainClient(c.Node(0).Cluster, "ada").Transfer(t.Context(), &bankpb.TransferRequest{To: "secret"})
 		require.NoError(t, err)
 		testkit.Advance(2 * time.Second)
-	}, testkit.WithKinds(accounts(account{fail})(memory.New())...), testkit.WithClusterLogger(slog.New(slog.NewTextHandler(&log, nil))))
+	}, testkit.WithKinds(banktest.Accounts(banktest.Account{Before: fail})(memory.New())...), testkit.WithClusterLogger(slog.New(slog.NewTextHandler(&log, nil))))
 	assert.Contains(t, log.String(), " name=Transfer() ")
 }
 
@@ -301,7 +241,7 @@ func TestFilter_SeesTheMessageIDOfPostedAndScheduledCalls(t *testing.T) {
 		testkit.Advance(5 * time.Second)
 		assert.EqualValues(t, 1, without.Load())
 		assert.EqualValues(t, 2, withID.Load())
-	}, testkit.WithKinds(accounts(account{later})(memory.New())...), filter)
+	}, testkit.WithKinds(banktest.Accounts(banktest.Account{Before: later})(memory.New())...), filter)
 }
 
 // A step that has failed runs again with the same ID, as it would if it had been posted.
@@ -317,9 +257,9 @@ func TestRunGrain_RepeatsTheIDOfAFailedStep(t *testing.T) {
 				return
 			}
 			ctx.Respond(new(emptypb.Empty))
-		}), state.Durable(store, state.Type[savings]{}))}
+		}), state.Durable(store, state.Type[banktest.Savings]{}))}
 	}
-	testkit.RunGrain(t, kinds, cluster.Identity{Kind: "card", Identity: "1"}, func(t *testing.T, g *testkit.Grain[savings]) {
+	testkit.RunGrain(t, kinds, cluster.Identity{Kind: "card", Identity: "1"}, func(t *testing.T, g *testkit.Grain[banktest.Savings]) {
 		for i := range 3 {
 			_, err := bankpb.NewAccountGrainClient(g.Node, "1", grain.OfKind("card")).Credit(t.Context(), nil)
 			assert.Equal(t, i == 0, err != nil)
@@ -341,7 +281,7 @@ func TestPost_FromTheGoroutinesOfAHandler(t *testing.T) {
 		posting.Wait()
 		return nil
 	}
-	testkit.RunGrain(t, accounts(account{fanOut}), bankpb.AccountGrainID("ada"), func(t *testing.T, g *testkit.Grain[savings]) {
+	testkit.RunGrain(t, banktest.Accounts(banktest.Account{Before: fanOut}), bankpb.AccountGrainID("ada"), func(t *testing.T, g *testkit.Grain[banktest.Savings]) {
 		_, err := bankpb.NewAccountGrainClient(g.Node, "ada").Transfer(t.Context(), nil)
 		require.NoError(t, err)
 		assert.Len(t, g.Posted(), 400)
@@ -355,7 +295,7 @@ func TestSchedule_TakesEffectOnceUnderFaults(t *testing.T) {
 	}
 	testkit.Explore(t, testkit.Scenario{
 		Runs:  exploredRuns(),
-		Kinds: func(s state.Store) []cluster.Kind { store = s; return accounts(account{once})(s) },
+		Kinds: func(s state.Store) []cluster.Kind { store = s; return banktest.Accounts(banktest.Account{Before: once})(s) },
 		Run: func(ctx context.Context, client *cluster.Cluster) error {
 			for ctx.Err() == nil {
 				if _, err := bankpb.NewAccountGrainClient(client, "ada").Transfer(ctx, nil, cluster.WithIdempotencyKey("k")); err == nil {
@@ -368,7 +308,7 @@ func TestSchedule_TakesEffectOnceUnderFaults(t *testing.T) {
 		},
 		Check: func(context.Context, *cluster.Cluster) error {
 			testkit.Advance(20 * time.Second)
-			if got := savingsOf(t, store, "ada").Cents; got != 1 {
+			if got := banktest.SavingsOf(t, store, "ada").Cents; got != 1 {
 				return fmt.Errorf("the call took effect %d times", got)
 			}
 			return nil
@@ -377,7 +317,7 @@ func TestSchedule_TakesEffectOnceUnderFaults(t *testing.T) {
 }
 
 // A meter renews two schedules whenever it starts.
-type meter struct{ account }
+type meter struct{ banktest.Account }
 
 func (meter) OnStart(ctx grain.Context) error {
 	return cmp.Or(fees(ctx, &bankpb.TransferRequest{Cents: 1}), fees(ctx, &bankpb.TransferRequest{Cents: 100}))
@@ -386,12 +326,12 @@ func (meter) OnStart(ctx grain.Context) error {
 func TestSchedule_OnStartSkipsNoOccurrence(t *testing.T) {
 	store := memory.New()
 	kind := bankpb.NewAccountFeesKind(func() bankpb.AccountFeesGrain { return meter{} },
-		state.Durable(store, state.Type[savings]{}), cluster.WithIdleTimeout(10*time.Second))
+		state.Durable(store, state.Type[banktest.Savings]{}), cluster.WithIdleTimeout(10*time.Second))
 	testkit.Run(t, 1, func(t *testing.T, c *testkit.Cluster) {
 		_, err := bankpb.NewAccountGrainClient(c.Node(0).Cluster, "ada").Balance(t.Context(), nil)
 		require.NoError(t, err)
 		testkit.Advance(5*time.Minute + 5*time.Second)
-		assert.EqualValues(t, -505, savingsOf(t, store, "ada").Cents)
+		assert.EqualValues(t, -505, banktest.SavingsOf(t, store, "ada").Cents)
 	}, testkit.WithKinds(kind))
 }
 
@@ -428,8 +368,8 @@ func TestSchedule_IsOutOfReachOfReminderNames(t *testing.T) {
 		require.NoError(t, err)
 		assert.NotZero(t, stored)
 		testkit.Advance(time.Minute + time.Second)
-		assert.EqualValues(t, -1, savingsOf(t, store, "ada").Cents)
-	}, testkit.WithKinds(accounts(account{handle})(store)...))
+		assert.EqualValues(t, -1, banktest.SavingsOf(t, store, "ada").Cents)
+	}, testkit.WithKinds(banktest.Accounts(banktest.Account{Before: handle})(store)...))
 }
 
 // Filters trust a call that has a message ID, and an application may copy headers from an outside request.
@@ -441,6 +381,6 @@ func TestMessageID_CannotBeSetByAHeader(t *testing.T) {
 			_, err := bankpb.NewAccountGrainClient(node.Cluster, "ada").Credit(t.Context(), &bankpb.Money{Cents: 1}, forged)
 			require.NoError(t, err)
 		}
-		assert.Equal(t, []string{"|", "|"}, savingsOf(t, store, "ada").Steps)
-	}, testkit.WithKinds(accounts(account{})(store)...))
+		assert.Equal(t, []string{"|", "|"}, banktest.SavingsOf(t, store, "ada").Steps)
+	}, testkit.WithKinds(banktest.Accounts(banktest.Account{})(store)...))
 }

@@ -12,14 +12,15 @@ import (
 
 	"github.com/protocluster/workshop/pkg/protocluster/cluster"
 	"github.com/protocluster/workshop/pkg/protocluster/cluster/grain"
-	"github.com/protocluster/workshop/pkg/protocluster/cluster/grain/internal/gen/bankpb"
+	"github.com/protocluster/workshop/pkg/protocluster/internal/banktest"
+	"github.com/protocluster/workshop/pkg/protocluster/internal/banktest/gen/bankpb"
 	"github.com/protocluster/workshop/pkg/protocluster/state"
 	"github.com/protocluster/workshop/pkg/protocluster/state/memory"
 	"github.com/protocluster/workshop/pkg/protocluster/testkit"
 )
 
 // A keeper is a grain that shares its messages with its state.
-type keeper struct{ account }
+type keeper struct{ banktest.Account }
 
 func (keeper) Transfer(ctx grain.Context, r *bankpb.TransferRequest) (*bankpb.Money, error) {
 	r.Cents -= 3 // a fee

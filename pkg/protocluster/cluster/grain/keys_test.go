@@ -12,15 +12,16 @@ import (
 	"github.com/protocluster/workshop/pkg/protocluster/actor"
 	"github.com/protocluster/workshop/pkg/protocluster/cluster"
 	"github.com/protocluster/workshop/pkg/protocluster/cluster/grain"
-	"github.com/protocluster/workshop/pkg/protocluster/cluster/grain/internal/gen/bankpb"
 	"github.com/protocluster/workshop/pkg/protocluster/cluster/grain/internal/gen/shoppb"
+	"github.com/protocluster/workshop/pkg/protocluster/internal/banktest"
+	"github.com/protocluster/workshop/pkg/protocluster/internal/banktest/gen/bankpb"
 	"github.com/protocluster/workshop/pkg/protocluster/state"
 	"github.com/protocluster/workshop/pkg/protocluster/state/memory"
 	"github.com/protocluster/workshop/pkg/protocluster/testkit"
 )
 
 func TestKey_OpensOneStream(t *testing.T) {
-	kind := newShelf().kind(state.Durable(memory.New(), state.Type[savings]{}))
+	kind := newShelf().kind(state.Durable(memory.New(), state.Type[banktest.Savings]{}))
 	testkit.Run(t, 1, func(t *testing.T, c *testkit.Cluster) {
 		cart := shoppb.NewCartGrainClient(c.AddClient().Cluster, "1")
 		watch := func(key string, after int64) func() (*shoppb.Change, error, bool) {
@@ -46,7 +47,7 @@ func TestKey_OpensOneStream(t *testing.T) {
 
 func TestKey_DoesNotStoreAMissingMethod(t *testing.T) {
 	store := memory.New()
-	older := bankpb.NewAccountKind(func() bankpb.AccountGrain { return account{} }, state.Durable(store, state.Type[savings]{}))
+	older := bankpb.NewAccountKind(func() bankpb.AccountGrain { return banktest.Account{} }, state.Durable(store, state.Type[banktest.Savings]{}))
 	testkit.Run(t, 0, func(t *testing.T, c *testkit.Cluster) {
 		charge := func(kinds ...cluster.Kind) error {
 			ada := bankpb.NewAccountFeesGrainClient(c.Add(cluster.WithKinds(kinds...)).Cluster, "ada")
@@ -55,7 +56,7 @@ func TestKey_DoesNotStoreAMissingMethod(t *testing.T) {
 		}
 		require.ErrorIs(t, charge(older), grain.ErrNoMethod)
 		c.Leave(0)
-		require.NoError(t, charge(accounts(account{})(store)...))
+		require.NoError(t, charge(banktest.Accounts(banktest.Account{})(store)...))
 	})
 }
 
@@ -74,7 +75,7 @@ func TestSchedule_WithAContinuation(t *testing.T) {
 			<-time.After(8 * time.Second)
 			return 1, nil
 		}, func(fee int64, _ error) {
-			state.Of[savings](ctx).Cents -= fee
+			state.Of[banktest.Savings](ctx).Cents -= fee
 			store.LoseAnswers(1000) // the save is applied, but the activation ends without learning that
 			time.AfterFunc(5*time.Second, func() { store.LoseAnswers(0) })
 		})
@@ -85,13 +86,13 @@ func TestSchedule_WithAContinuation(t *testing.T) {
 			_, err := bankpb.NewAccountGrainClient(c.Node(0).Cluster, "ada").Transfer(t.Context(), &bankpb.TransferRequest{To: command})
 			require.NoError(t, err)
 			testkit.Advance(65 * time.Second)
-			assert.EqualValues(t, -min(i+1, 2), savingsOf(t, store, "ada").Cents)
+			assert.EqualValues(t, -min(i+1, 2), banktest.SavingsOf(t, store, "ada").Cents)
 		}
-	}, testkit.WithKinds(accounts(account{slowFee})(store)...))
+	}, testkit.WithKinds(banktest.Accounts(banktest.Account{Before: slowFee})(store)...))
 }
 
 // A clock renews its schedule, for each full minute, whenever it starts.
-type clock struct{ account }
+type clock struct{ banktest.Account }
 
 func (clock) OnStart(ctx grain.Context) error {
 	next := time.Now().Truncate(time.Minute).Add(time.Minute)
@@ -101,13 +102,13 @@ func (clock) OnStart(ctx grain.Context) error {
 func TestSchedule_OnStartRepeatsNoOccurrence(t *testing.T) {
 	store := memory.New()
 	kind := bankpb.NewAccountFeesKind(func() bankpb.AccountFeesGrain { return clock{} },
-		state.Durable(store, state.Type[savings]{}), cluster.WithIdleTimeout(10*time.Second))
+		state.Durable(store, state.Type[banktest.Savings]{}), cluster.WithIdleTimeout(10*time.Second))
 	testkit.Run(t, 1, func(t *testing.T, c *testkit.Cluster) {
 		for _, wait := range []time.Duration{time.Until(time.Now().Truncate(time.Minute).Add(59 * time.Second)), 90 * time.Second} {
 			_, err := bankpb.NewAccountGrainClient(c.Node(0).Cluster, "ada").Balance(t.Context(), nil)
 			require.NoError(t, err)
 			testkit.Advance(wait)
 		}
-		assert.EqualValues(t, -2, savingsOf(t, store, "ada").Cents)
+		assert.EqualValues(t, -2, banktest.SavingsOf(t, store, "ada").Cents)
 	}, testkit.WithKinds(kind))
 }

@@ -16,7 +16,8 @@ import (
 	"github.com/protocluster/workshop/pkg/protocluster/actor"
 	"github.com/protocluster/workshop/pkg/protocluster/cluster"
 	"github.com/protocluster/workshop/pkg/protocluster/cluster/grain"
-	"github.com/protocluster/workshop/pkg/protocluster/cluster/grain/internal/gen/bankpb"
+	"github.com/protocluster/workshop/pkg/protocluster/internal/banktest"
+	"github.com/protocluster/workshop/pkg/protocluster/internal/banktest/gen/bankpb"
 	"github.com/protocluster/workshop/pkg/protocluster/remote"
 	"github.com/protocluster/workshop/pkg/protocluster/state"
 	"github.com/protocluster/workshop/pkg/protocluster/state/memory"
@@ -26,12 +27,12 @@ import (
 type vault struct{}
 
 func (vault) Store(ctx grain.Context, c *bankpb.Coins) (*bankpb.Coins, error) {
-	state.Of[savings](ctx).Cents += c.GetCount()
+	state.Of[banktest.Savings](ctx).Cents += c.GetCount()
 	return vault{}.Count(ctx, nil)
 }
 
 func (vault) Count(ctx grain.Context, _ *emptypb.Empty) (*bankpb.Coins, error) {
-	return &bankpb.Coins{Count: state.Of[savings](ctx).Cents}, nil
+	return &bankpb.Coins{Count: state.Of[banktest.Savings](ctx).Cents}, nil
 }
 
 // gold returns a message of the type that is now bankpb.Coins, as the program had it before the renaming.
@@ -54,13 +55,13 @@ func TestRename_KeepsWhatIsStored(t *testing.T) {
 	old := cluster.NewKind("oldbank.Safe", actor.PropsFromFunc(func(ctx actor.Context) {
 		if ctx.Method() == put.Name {
 			self := grain.NewClient(cluster.FromContext(ctx), "oldbank.Safe", "1")
-			state.Of[savings](ctx).Cents++
+			state.Of[banktest.Savings](ctx).Cents++
 			assert.NoError(t, grain.Post(ctx, self, put, gold(t, 10), state.After(time.Minute)))
 			assert.NoError(t, grain.Schedule(ctx, self, put, gold(t, 100), time.Now().Add(time.Minute), 0))
 			ctx.Respond(gold(t, 1))
 		}
-	}), state.Durable(store, state.Type[savings]{}))
-	renamed := bankpb.NewVaultKind(func() bankpb.VaultGrain { return vault{} }, state.Durable(store, state.Type[savings]{}))
+	}), state.Durable(store, state.Type[banktest.Savings]{}))
+	renamed := bankpb.NewVaultKind(func() bankpb.VaultGrain { return vault{} }, state.Durable(store, state.Type[banktest.Savings]{}))
 	assert.Equal(t, bankpb.VaultGrainKind, renamed.Name)
 
 	testkit.Run(t, 0, func(t *testing.T, c *testkit.Cluster) {
@@ -92,7 +93,7 @@ func TestRename_SendsTheOriginalName(t *testing.T) {
 
 // A release that lacked the option has stored calls under the new name.
 func TestRename_AcceptsTheCurrentName(t *testing.T) {
-	kind := bankpb.NewVaultKind(func() bankpb.VaultGrain { return vault{} }, state.Durable(memory.New(), state.Type[savings]{}))
+	kind := bankpb.NewVaultKind(func() bankpb.VaultGrain { return vault{} }, state.Durable(memory.New(), state.Type[banktest.Savings]{}))
 	testkit.Run(t, 1, func(t *testing.T, c *testkit.Cluster) {
 		client := grain.NewClient(c.Node(0).Cluster, kind.Name, "1")
 		_, err := grain.Call[*bankpb.Coins](t.Context(), client, grain.Method{Name: "Store"}, &bankpb.Coins{Count: 1})

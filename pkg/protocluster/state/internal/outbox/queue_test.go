@@ -1,4 +1,4 @@
-package grain_test
+package outbox_test
 
 import (
 	"cmp"
@@ -20,129 +20,105 @@ import (
 	"github.com/protocluster/workshop/pkg/protocluster/actor"
 	"github.com/protocluster/workshop/pkg/protocluster/cluster"
 	"github.com/protocluster/workshop/pkg/protocluster/cluster/grain"
-	"github.com/protocluster/workshop/pkg/protocluster/cluster/grain/internal/gen/bankpb"
 	"github.com/protocluster/workshop/pkg/protocluster/cluster/identitylookup/partition"
+	"github.com/protocluster/workshop/pkg/protocluster/internal/banktest"
+	"github.com/protocluster/workshop/pkg/protocluster/internal/banktest/gen/bankpb"
 	"github.com/protocluster/workshop/pkg/protocluster/state"
 	"github.com/protocluster/workshop/pkg/protocluster/state/driver"
 	"github.com/protocluster/workshop/pkg/protocluster/state/memory"
 	"github.com/protocluster/workshop/pkg/protocluster/testkit"
 )
 
-// orderEach gives each of n grains one call, in order.
-func (j *jobs) orderEach(n int) {
-	j.Helper()
-	for i := range n {
-		j.order(strconv.Itoa(i), "a")
-		testkit.Advance(2 * time.Millisecond)
-	}
-}
-
-// deploy replaces each of the members, oldest first, and lets gap pass after each.
-func (j *jobs) deploy(gap time.Duration) {
-	old := j.nodes.Nodes()
-	for _, n := range old {
-		j.nodes.Add()
-		require.NoError(j, n.Leave(j.Context()))
-		testkit.Advance(gap)
-	}
-}
-
-func (j *jobs) inProgress() int {
-	j.mu.Lock()
-	defer j.mu.Unlock()
-	return j.running
-}
-
 func TestWithLimit_HoldsThroughADeployAndKeepsThePlaces(t *testing.T) {
-	j := &jobs{work: taking(time.Hour)}
-	j.run(t, 3, func() {
-		j.orderEach(30)
+	j := &banktest.Jobs{Work: banktest.Taking(time.Hour)}
+	j.Run(t, 3, func() {
+		j.OrderEach(30)
 		testkit.Advance(20 * time.Second)
-		j.deploy(20 * time.Second)
-		assert.Equal(j, 10, j.inProgress())
-		assert.Equal(j, 10, j.mostRunning)
-		for _, a := range j.made() {
-			assert.Len(j, a.identity, 1, "only the first ten calls have begun")
+		j.Deploy(20 * time.Second)
+		assert.Equal(j, 10, j.InProgress())
+		assert.Equal(j, 10, j.MostRunning)
+		for _, a := range j.Made() {
+			assert.Len(j, a.Identity, 1, "only the first ten calls have begun")
 		}
-	}, limit(10, 0))
+	}, banktest.Limit(10, 0))
 }
 
 func TestWithLimit_CallsKeepTheirPlacesThroughACrash(t *testing.T) {
 	for lost := range 3 {
-		j := &jobs{work: taking(time.Hour)}
-		j.run(t, 3, func() {
-			j.orderEach(30)
+		j := &banktest.Jobs{Work: banktest.Taking(time.Hour)}
+		j.Run(t, 3, func() {
+			j.OrderEach(30)
 			testkit.Advance(20 * time.Second)
-			j.nodes.Crash(lost)
+			j.Nodes.Crash(lost)
 			testkit.Advance(20 * time.Second)
-			assert.Equal(j, 10, j.inProgress())
-			assert.Greater(j, len(j.made()), 10)
-			for _, a := range j.made() {
-				assert.Len(j, a.identity, 1, "only the first ten calls have begun")
+			assert.Equal(j, 10, j.InProgress())
+			assert.Greater(j, len(j.Made()), 10)
+			for _, a := range j.Made() {
+				assert.Len(j, a.Identity, 1, "only the first ten calls have begun")
 			}
-		}, limit(10, 0))
+		}, banktest.Limit(10, 0))
 	}
 }
 
 func TestWithLimit_ALowerLimitAppliesAfterADeploy(t *testing.T) {
-	j, most := &jobs{work: taking(10 * time.Minute), store: memory.New()}, 30
+	j, most := &banktest.Jobs{Work: banktest.Taking(10 * time.Minute), Store: memory.New()}, 30
 	kinds := testkit.WithConfig(func(_ int, c *cluster.Config) *cluster.Config {
-		return c.With(cluster.WithKinds(j.kind(state.Edition2026.Durable(j.store, state.Type[savings]{}), limit(most, 0))))
+		return c.With(cluster.WithKinds(j.Kind(state.Edition2026.Durable(j.Store, state.Type[banktest.Savings]{}), banktest.Limit(most, 0))))
 	})
 	testkit.Run(t, 1, func(t *testing.T, c *testkit.Cluster) {
-		j.T, j.nodes, most = t, c, 2
-		j.orderEach(30)
+		j.T, j.Nodes, most = t, c, 2
+		j.OrderEach(30)
 		testkit.Advance(5 * time.Second)
-		require.Equal(t, 30, j.inProgress())
+		require.Equal(t, 30, j.InProgress())
 		c.Add()
 		testkit.Advance(5 * time.Second)
 		c.Leave(0)
 		testkit.Advance(30 * time.Second)
-		assert.Equal(t, 2, j.inProgress())
-		for _, a := range j.made() {
-			assert.Zero(t, a.failingFor)
+		assert.Equal(t, 2, j.InProgress())
+		for _, a := range j.Made() {
+			assert.Zero(t, a.FailingFor)
 		}
 	}, kinds, testkit.WithLookup(partition.New()), testkit.WithClusterLogger(slog.New(slog.DiscardHandler)))
 }
 
 func TestWithLimit_ASlowRateHoldsThroughRestarts(t *testing.T) {
-	j := &jobs{work: taking(time.Second)}
-	j.run(t, 2, func() {
-		j.orderEach(5)
+	j := &banktest.Jobs{Work: banktest.Taking(time.Second)}
+	j.Run(t, 2, func() {
+		j.OrderEach(5)
 		for range 8 {
 			testkit.Advance(5 * time.Second)
-			j.nodes.Skip(14 * time.Minute)
+			j.Nodes.Skip(14 * time.Minute)
 		}
-		made := j.made()
+		made := j.Made()
 		require.Len(j, made, 2)
-		assert.GreaterOrEqual(j, made[1].began.Sub(made[0].began), time.Hour)
-	}, limit(0, 1.0/3600))
+		assert.GreaterOrEqual(j, made[1].Began.Sub(made[0].Began), time.Hour)
+	}, banktest.Limit(0, 1.0/3600))
 }
 
 func TestWithLimit_ABusyGrainStopsNoOther(t *testing.T) {
-	j := &jobs{work: taking(time.Second), place: func(ctx grain.Context, charge *bankpb.ChargeRequest) error {
+	j := &banktest.Jobs{Work: banktest.Taking(time.Second), OnPlace: func(ctx grain.Context, charge *bankpb.ChargeRequest) error {
 		if charge.GetCard() == "block" {
 			<-time.After(time.Minute)
 			return nil
 		}
 		return bankpb.NewOrderGrainClient(ctx.Cluster(), charge.GetCard()).PostCharge(ctx, charge)
 	}}
-	j.run(t, 2, func() {
-		j.pause("", time.Now())
+	j.Run(t, 2, func() {
+		j.Pause("", time.Now())
 		for i := range 20 {
-			j.order(strconv.Itoa(i), "busy")
+			j.Order(strconv.Itoa(i), "busy")
 		}
 		testkit.Advance(time.Second)
-		j.order("0", "other")
-		_, err := bankpb.NewOrderGrainClient(j.nodes.Node(0).Cluster, "busy").Place(j.Context(), &bankpb.PlaceRequest{Card: "block"})
+		j.Order("0", "other")
+		_, err := bankpb.NewOrderGrainClient(j.Nodes.Node(0).Cluster, "busy").Place(j.Context(), &bankpb.PlaceRequest{Card: "block"})
 		require.ErrorIs(j, err, context.DeadlineExceeded)
-		j.pause("", time.Time{})
+		j.Pause("", time.Time{})
 		testkit.Advance(2 * time.Second)
-		require.Len(j, j.made(), 1)
+		require.Len(j, j.Made(), 1)
 		testkit.Advance(70 * time.Second)
-		assert.Len(j, j.saved("busy").Steps, 20)
-		assert.Equal(j, 3, j.mostRunning)
-	}, limit(3, 0))
+		assert.Len(j, j.Saved("busy").Steps, 20)
+		assert.Equal(j, 3, j.MostRunning)
+	}, banktest.Limit(3, 0))
 }
 
 func TestWithLimit_AGrainThatCannotStartUsesNoTurn(t *testing.T) {
@@ -159,35 +135,35 @@ func TestWithLimit_AGrainThatCannotStartUsesNoTurn(t *testing.T) {
 			}
 		}))
 	}
-	j := &jobs{work: taking(time.Second)}
-	j.run(t, 1, func() {
-		j.orderEach(4)
+	j := &banktest.Jobs{Work: banktest.Taking(time.Second)}
+	j.Run(t, 1, func() {
+		j.OrderEach(4)
 		testkit.Advance(50 * time.Second)
 		down.Store(true)
 		testkit.Advance(15 * time.Second)
 		down.Store(false)
 		testkit.Advance(130 * time.Second)
-		require.Len(j, j.made(), 4)
-		for i, a := range j.made() {
-			assert.Equal(j, strconv.Itoa(i), a.identity)
+		require.Len(j, j.Made(), 4)
+		for i, a := range j.Made() {
+			assert.Equal(j, strconv.Itoa(i), a.Identity)
 		}
-	}, limit(0, 1.0/60), cluster.WithIdleTimeout(5*time.Second), refuse)
+	}, banktest.Limit(0, 1.0/60), cluster.WithIdleTimeout(5*time.Second), refuse)
 }
 
 func TestWithLimit_AWaitingCallIsNotTouched(t *testing.T) {
-	j, held := &jobs{work: taking(time.Second), store: memory.New()}, new(atomic.Int32)
-	j.runKind(t, 1, func() {
-		j.pause("", time.Now())
-		j.orderEach(10)
+	j, held := &banktest.Jobs{Work: banktest.Taking(time.Second), Store: memory.New()}, new(atomic.Int32)
+	j.RunKind(t, 1, func() {
+		j.Pause("", time.Now())
+		j.OrderEach(10)
 		for range 3 {
 			testkit.Advance(30 * time.Second)
-			j.nodes.Skip(week)
+			j.Nodes.Skip(banktest.Week)
 		}
 		assert.EqualValues(j, 10, held.Load())
-		j.pause("", time.Time{})
+		j.Pause("", time.Time{})
 		testkit.Advance(3 * time.Second)
-		assert.Len(j, j.made(), 10)
-	}, j.kind(state.Edition2026.Durable(holdCounter{j.store, held}, state.Type[savings]{})))
+		assert.Len(j, j.Made(), 10)
+	}, j.Kind(state.Edition2026.Durable(holdCounter{j.Store, held}, state.Type[banktest.Savings]{})))
 }
 
 // ownKinds is a store that rejects the kinds of the library.
@@ -201,111 +177,111 @@ func (s ownKinds) Load(ctx context.Context, id cluster.Identity, token actor.Tok
 }
 
 func TestWithLimit_NeedsNoRecordOfItsOwn(t *testing.T) {
-	j := &jobs{work: taking(0), store: memory.New()}
-	j.runKind(t, 1, func() {
-		j.orderEach(3)
+	j := &banktest.Jobs{Work: banktest.Taking(0), Store: memory.New()}
+	j.RunKind(t, 1, func() {
+		j.OrderEach(3)
 		testkit.Advance(5 * time.Second)
-		assert.Len(j, j.made(), 3)
-	}, j.kind(state.Edition2026.Durable(ownKinds{j.store}, state.Type[savings]{}), limit(0, 1)))
+		assert.Len(j, j.Made(), 3)
+	}, j.Kind(state.Edition2026.Durable(ownKinds{j.Store}, state.Type[banktest.Savings]{}), banktest.Limit(0, 1)))
 }
 
 // Without sealed views, each member counts its epochs from when it has joined.
 func TestWithLimit_AMemberThatHasJustJoinedCanLead(t *testing.T) {
-	j := &jobs{work: taking(time.Second), store: memory.New()}
+	j := &banktest.Jobs{Work: banktest.Taking(time.Second), Store: memory.New()}
 	testkit.Run(t, 2, func(t *testing.T, c *testkit.Cluster) {
-		j.T, j.nodes = t, c
+		j.T, j.Nodes = t, c
 		for round := range 4 {
-			j.orderEach(10)
+			j.OrderEach(10)
 			testkit.Advance(10 * time.Second)
-			require.GreaterOrEqual(t, len(j.made()), 10*(round+1))
+			require.GreaterOrEqual(t, len(j.Made()), 10*(round+1))
 			c.Add()
 		}
-	}, testkit.WithKinds(j.kind(state.Edition2026.Durable(j.store, state.Type[savings]{}), limit(3, 0))),
+	}, testkit.WithKinds(j.Kind(state.Edition2026.Durable(j.Store, state.Type[banktest.Savings]{}), banktest.Limit(3, 0))),
 		testkit.WithClusterLogger(slog.New(slog.DiscardHandler)))
 }
 
 func TestWithLimit_AStashedCallThatIsDroppedGivesUpItsPlace(t *testing.T) {
-	j := &jobs{work: taking(0)}
-	j.run(t, 1, func() {
-		j.order("1", "stash")
+	j := &banktest.Jobs{Work: banktest.Taking(0)}
+	j.Run(t, 1, func() {
+		j.Order("1", "stash")
 		testkit.Advance(time.Second)
-		j.order("2", "a")
+		j.Order("2", "a")
 		testkit.Advance(30 * time.Second)
-		require.Empty(j, j.made())
-		stashed, err := j.store.Inbox(j.Context(), bankpb.OrderGrainID("1"), time.Now(), 1)
+		require.Empty(j, j.Made())
+		stashed, err := j.Store.Inbox(j.Context(), bankpb.OrderGrainID("1"), time.Now(), 1)
 		require.NoError(j, err)
-		j.drop(attempt{id: stashed[0].ID})
+		drop(j, banktest.Attempt{ID: stashed[0].ID})
 		testkit.Advance(15 * time.Second)
-		assert.Len(j, j.made(), 1)
-	}, limit(1, 0))
+		assert.Len(j, j.Made(), 1)
+	}, banktest.Limit(1, 0))
 }
 
 // stashingJob stashes its calls until it is reminded.
-type stashingJob struct{ job }
+type stashingJob struct{ banktest.Job }
 
 func (j stashingJob) Charge(ctx grain.Context, r *bankpb.ChargeRequest) (*emptypb.Empty, error) {
-	if !*j.warm {
+	if !*j.Warm {
 		ctx.Stash()
 		return nil, grain.ErrLater
 	}
-	return j.job.Charge(ctx, r)
+	return j.Job.Charge(ctx, r)
 }
 
 func (j stashingJob) Remind(ctx grain.Context, _ *emptypb.Empty) (*emptypb.Empty, error) {
-	*j.warm = true
+	*j.Warm = true
 	ctx.UnstashAll()
 	return nil, nil
 }
 
 func TestWithLimit_HoldsForCallsThatAreUnstashed(t *testing.T) {
-	j := &jobs{work: taking(5 * time.Second), store: memory.New(), place: func(ctx grain.Context, charge *bankpb.ChargeRequest) error {
+	j := &banktest.Jobs{Work: banktest.Taking(5 * time.Second), Store: memory.New(), OnPlace: func(ctx grain.Context, charge *bankpb.ChargeRequest) error {
 		self := bankpb.OrderGrainSelf(ctx)
 		return cmp.Or(self.PostCharge(ctx, charge), self.PostRemind(ctx, nil, state.After(time.Minute)))
 	}}
-	j.runKind(t, 1, func() {
-		j.orderEach(6)
+	j.RunKind(t, 1, func() {
+		j.OrderEach(6)
 		testkit.Advance(90 * time.Second)
-		assert.Len(j, j.made(), 6)
-		assert.Equal(j, 2, j.mostRunning)
-	}, bankpb.NewOrderKind(func() bankpb.OrderGrain { return stashingJob{job{jobs: j, warm: new(bool)}} },
-		state.Edition2026.Durable(j.store, state.Type[savings]{}), limit(2, 0)))
+		assert.Len(j, j.Made(), 6)
+		assert.Equal(j, 2, j.MostRunning)
+	}, bankpb.NewOrderKind(func() bankpb.OrderGrain { return stashingJob{banktest.Job{Jobs: j, Warm: new(bool)}} },
+		state.Edition2026.Durable(j.Store, state.Type[banktest.Savings]{}), banktest.Limit(2, 0)))
 }
 
 // Receivers that stop being busy at the same moment claim starts that lie ahead.
 func TestPause_StopsACallThatWaitsForItsStart(t *testing.T) {
 	var release chan struct{}
-	j := &jobs{work: taking(time.Second), place: func(ctx grain.Context, charge *bankpb.ChargeRequest) error {
+	j := &banktest.Jobs{Work: banktest.Taking(time.Second), OnPlace: func(ctx grain.Context, charge *bankpb.ChargeRequest) error {
 		if charge.GetCard() == "block" {
 			<-release
 			return nil
 		}
 		return bankpb.OrderGrainSelf(ctx).PostCharge(ctx, charge)
 	}}
-	j.run(t, 1, func() {
+	j.Run(t, 1, func() {
 		release = make(chan struct{}) // in the bubble
-		j.pause("", time.Now())
-		j.orderEach(3)
+		j.Pause("", time.Now())
+		j.OrderEach(3)
 		testkit.Advance(2 * time.Second)
 		for i := range 3 {
-			go j.order(strconv.Itoa(i), "block")
+			go j.Order(strconv.Itoa(i), "block")
 		}
-		j.pause("", time.Time{})
+		j.Pause("", time.Time{})
 		testkit.Advance(3 * time.Second)
 		close(release)
 		testkit.Advance(100 * time.Millisecond)
-		require.Len(j, j.made(), 1)
-		j.pause("", time.Now())
-		assert.Len(j, j.made(), 1)
-		j.pause("", time.Time{})
+		require.Len(j, j.Made(), 1)
+		j.Pause("", time.Now())
+		assert.Len(j, j.Made(), 1)
+		j.Pause("", time.Time{})
 		testkit.Advance(10 * time.Second)
-		assert.Len(j, j.made(), 3)
-	}, limit(0, 1))
+		assert.Len(j, j.Made(), 3)
+	}, banktest.Limit(0, 1))
 }
 
 // The call's row stays queued until the grain saves.
 func TestPause_AManualKindHandlesACallOnce(t *testing.T) {
-	j := &jobs{store: memory.New(), place: func(ctx grain.Context, charge *bankpb.ChargeRequest) error {
-		switch s := state.Of[savings](ctx); charge.GetCard() {
+	j := &banktest.Jobs{Store: memory.New(), OnPlace: func(ctx grain.Context, charge *bankpb.ChargeRequest) error {
+		switch s := state.Of[banktest.Savings](ctx); charge.GetCard() {
 		case "change":
 			s.Steps = append(s.Steps, "unsaved")
 			return nil
@@ -314,42 +290,42 @@ func TestPause_AManualKindHandlesACallOnce(t *testing.T) {
 		}
 		return state.Save(ctx)
 	}}
-	j.runKind(t, 1, func() {
-		j.pause("", time.Now())
-		j.order("1", "post")
+	j.RunKind(t, 1, func() {
+		j.Pause("", time.Now())
+		j.Order("1", "post")
 		testkit.Advance(2 * time.Second)
-		j.order("1", "change")
-		j.pause("", time.Time{})
+		j.Order("1", "change")
+		j.Pause("", time.Time{})
 		testkit.Advance(30 * time.Second)
-		j.order("1", "save")
-		assert.EqualValues(j, 1, j.saved("1").Cents)
-	}, j.kind(state.Keep(j.store, state.Type[savings]{Manual: true})))
+		j.Order("1", "save")
+		assert.EqualValues(j, 1, j.Saved("1").Cents)
+	}, j.Kind(state.Keep(j.Store, state.Type[banktest.Savings]{Manual: true})))
 }
 
 func TestWithLimit_WarnsOfACallThatHangs(t *testing.T) {
-	j, log := &jobs{work: taking(time.Hour), store: memory.New()}, new(strings.Builder)
+	j, log := &banktest.Jobs{Work: banktest.Taking(time.Hour), Store: memory.New()}, new(strings.Builder)
 	testkit.Run(t, 2, func(t *testing.T, c *testkit.Cluster) {
-		j.T, j.nodes = t, c
-		j.order("1", "a")
+		j.T, j.Nodes = t, c
+		j.Order("1", "a")
 		testkit.Advance(90 * time.Second)
-	}, testkit.WithKinds(j.kind(state.Edition2026.Durable(j.store, state.Type[savings]{}), limit(1, 0))), testkit.WithLookup(partition.New()),
+	}, testkit.WithKinds(j.Kind(state.Edition2026.Durable(j.Store, state.Type[banktest.Savings]{}), banktest.Limit(1, 0))), testkit.WithLookup(partition.New()),
 		testkit.WithClusterLogger(slog.New(slog.NewTextHandler(log, &slog.HandlerOptions{Level: slog.LevelWarn}))))
 	assert.Equal(t, 1, strings.Count(log.String(), "a posted message is overdue"), log.String())
 }
 
 func TestPause_RestartsTheRetryPeriodOfAQueuedCall(t *testing.T) {
-	j := &jobs{work: func(context.Context, attempt) error { return errProviderDown }}
-	j.run(t, 1, func() {
-		j.order("1", "a")
+	j := &banktest.Jobs{Work: func(context.Context, banktest.Attempt) error { return banktest.ErrProviderDown }}
+	j.Run(t, 1, func() {
+		j.Order("1", "a")
 		testkit.Advance(30 * time.Second) // it has failed, and waits for its second turn
-		j.pause("", time.Now())
+		j.Pause("", time.Now())
 		testkit.Advance(5 * time.Second)
-		j.nodes.Skip(2 * week)
-		j.pause("", time.Time{})
+		j.Nodes.Skip(2 * banktest.Week)
+		j.Pause("", time.Time{})
 		testkit.Advance(10 * time.Second)
-		require.Len(j, j.made(), 2)
-		assert.Empty(j, j.parked())
-	}, limit(0, 1.0/60), state.WithRetries(state.RetryPolicy{For: time.Hour}))
+		require.Len(j, j.Made(), 2)
+		assert.Empty(j, j.Parked())
+	}, banktest.Limit(0, 1.0/60), state.WithRetries(state.RetryPolicy{For: time.Hour}))
 }
 
 // Each run begins at the end of a pause, with a fifth of the calls canceled, and includes a deploy.
@@ -371,31 +347,31 @@ func TestWithLimit_UsesItsAllowance(t *testing.T) {
 			}
 			perSecond := cmp.Or(tc.limit.PerSecond, float64(tc.limit.InProgress)/tc.takes.Seconds())
 			allowance := int(perSecond * tc.lasts.Seconds())
-			j := &jobs{work: taking(tc.takes), place: func(ctx grain.Context, charge *bankpb.ChargeRequest) error {
+			j := &banktest.Jobs{Work: banktest.Taking(tc.takes), OnPlace: func(ctx grain.Context, charge *bankpb.ChargeRequest) error {
 				if charge.GetCard() == "cancel" {
 					return bankpb.OrderGrainSelf(ctx).UnscheduleCharge(ctx, &bankpb.ChargeRequest{Card: "a"})
 				}
 				return bankpb.OrderGrainSelf(ctx).ScheduleCharge(ctx, charge, time.Time{}, 0)
 			}}
-			j.run(t, 2, func() {
-				j.pause("", time.Now())
+			j.Run(t, 2, func() {
+				j.Pause("", time.Now())
 				for i := range 3*allowance/2 + 2 {
-					j.order(strconv.Itoa(i), "a")
+					j.Order(strconv.Itoa(i), "a")
 				}
 				testkit.Advance(10 * time.Second)
 				for i := 0; i < allowance; i += 5 {
-					j.order(strconv.Itoa(i), "cancel")
+					j.Order(strconv.Itoa(i), "cancel")
 				}
-				j.pause("", time.Time{})
-				began, before := time.Now(), len(j.made())
+				j.Pause("", time.Time{})
+				began, before := time.Now(), len(j.Made())
 				testkit.Advance(tc.lasts / 4)
-				j.deploy(tc.lasts / 4)
+				j.Deploy(tc.lasts / 4)
 				testkit.Advance(time.Until(began.Add(tc.lasts)))
 				allowed := perSecond * time.Since(began).Seconds()
-				used := float64(len(j.made())-before) / allowed
+				used := float64(len(j.Made())-before) / allowed
 				j.Logf("used %.0f%%", 100*used)
 				assert.GreaterOrEqual(j, used, 0.9)
-			}, limit(tc.limit.InProgress, tc.limit.PerSecond))
+			}, banktest.Limit(tc.limit.InProgress, tc.limit.PerSecond))
 		})
 	}
 }

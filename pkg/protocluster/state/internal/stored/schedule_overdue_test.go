@@ -1,4 +1,4 @@
-package grain_test
+package stored_test
 
 import (
 	"context"
@@ -11,7 +11,8 @@ import (
 
 	"github.com/protocluster/workshop/pkg/protocluster/cluster"
 	"github.com/protocluster/workshop/pkg/protocluster/cluster/grain"
-	"github.com/protocluster/workshop/pkg/protocluster/cluster/grain/internal/gen/bankpb"
+	"github.com/protocluster/workshop/pkg/protocluster/internal/banktest"
+	"github.com/protocluster/workshop/pkg/protocluster/internal/banktest/gen/bankpb"
 	"github.com/protocluster/workshop/pkg/protocluster/state"
 	"github.com/protocluster/workshop/pkg/protocluster/state/driver"
 	"github.com/protocluster/workshop/pkg/protocluster/state/memory"
@@ -19,7 +20,7 @@ import (
 )
 
 // A starter is an account that runs the command "start" when it is activated.
-type starter struct{ account }
+type starter struct{ banktest.Account }
 
 func (s starter) OnStart(ctx grain.Context) error {
 	_, err := s.Transfer(ctx, &bankpb.TransferRequest{To: "start"})
@@ -41,8 +42,8 @@ func runBilling(t *testing.T, handle func(b *billing, ctx grain.Context, command
 	t.Helper()
 	b := &billing{store: memory.New()}
 	kind := bankpb.NewAccountFeesKind(func() bankpb.AccountFeesGrain {
-		return starter{account{func(ctx grain.Context, r *bankpb.TransferRequest) error { return handle(b, ctx, r.GetTo()) }}}
-	}, append([]cluster.KindOption{state.Durable(b.store, state.Type[savings]{}), cluster.WithIdleTimeout(20 * time.Second)}, opts...)...)
+		return starter{banktest.Account{Before: func(ctx grain.Context, r *bankpb.TransferRequest) error { return handle(b, ctx, r.GetTo()) }}}
+	}, append([]cluster.KindOption{state.Durable(b.store, state.Type[banktest.Savings]{}), cluster.WithIdleTimeout(20 * time.Second)}, opts...)...)
 	testkit.Run(t, 1, func(t *testing.T, c *testkit.Cluster) {
 		b.t, b.cluster, b.began = t, c, time.Now()
 		f(t, b)
@@ -65,12 +66,7 @@ func (b *billing) outage(d time.Duration) {
 	b.member++
 }
 
-func (b *billing) charges() int { return int(savingsOf(b.t, b.store, "ada").Cents) }
-
-func addCharge(ctx grain.Context) error {
-	state.Of[savings](ctx).Cents++
-	return nil
-}
+func (b *billing) charges() int { return int(banktest.SavingsOf(b.t, b.store, "ada").Cents) }
 
 func TestSchedule_SingleCallRenewedByOnStart(t *testing.T) {
 	t.Run("default", func(t *testing.T) { testSingleCallRenewedByOnStart(t) })
@@ -83,9 +79,9 @@ func testSingleCallRenewedByOnStart(t *testing.T, opts ...cluster.KindOption) {
 		runBilling(t, func(b *billing, ctx grain.Context, command string) error {
 			switch {
 			case command == "bill":
-				return addCharge(ctx)
-			case command == "start" && state.Of[savings](ctx).Cents == 0:
-				return bill(ctx, b.began.Add(time.Minute))
+				return banktest.AddCharge(ctx)
+			case command == "start" && state.Of[banktest.Savings](ctx).Cents == 0:
+				return banktest.Bill(ctx, b.began.Add(time.Minute))
 			}
 			return nil
 		}, func(t *testing.T, b *billing) {
@@ -118,13 +114,13 @@ func TestSchedule_RenewedAfterAnOutage(t *testing.T) {
 					if command != tc.by && command != "set" {
 						return nil
 					}
-					return billEvery(ctx, tc.from(b, state.Of[savings](ctx).Cents), time.Hour)
+					return banktest.BillEvery(ctx, tc.from(b, state.Of[banktest.Savings](ctx).Cents), time.Hour)
 				}
 				if command != "bill" {
 					return renew()
 				}
-				return slowly(ctx, 8*time.Second, func() error {
-					state.Of[savings](ctx).Cents++
+				return banktest.Slowly(ctx, 8*time.Second, func() error {
+					state.Of[banktest.Savings](ctx).Cents++
 					return renew()
 				})
 			}, func(t *testing.T, b *billing) {
@@ -147,7 +143,7 @@ func TestSchedule_RenewedByACallThatErases(t *testing.T) {
 			runs.Add(1)
 			state.Erase(ctx)
 		}
-		return billEveryMinute(ctx, b.began)
+		return banktest.BillEveryMinute(ctx, b.began)
 	}, func(t *testing.T, b *billing) {
 		b.call("", 90*time.Second)
 		assert.EqualValues(t, 2, runs.Load())
@@ -163,14 +159,14 @@ func TestSchedule_MovedWhileFailingKeepsTheCall(t *testing.T) {
 			return nil
 		case command == "first":
 			declined.Store(false)
-			return billEvery(ctx, b.began, 30*day)
+			return banktest.BillEvery(ctx, b.began, 30*day)
 		case command == "second":
 			declined.Store(true)
-			return billEvery(ctx, b.began.Add(day), 30*day)
+			return banktest.BillEvery(ctx, b.began.Add(day), 30*day)
 		case declined.Load():
-			return errProviderDown
+			return banktest.ErrProviderDown
 		}
-		return addCharge(ctx)
+		return banktest.AddCharge(ctx)
 	}, func(t *testing.T, b *billing) {
 		b.call("first", 10*time.Second)
 		b.call("second", 0)
@@ -197,21 +193,21 @@ func (s slowFinder) FindSchedule(ctx context.Context, id cluster.Identity, name 
 func TestSchedule_RunsAgainNow(t *testing.T) {
 	for latency, now := range map[time.Duration]func() time.Time{0: func() time.Time { return time.Time{} }, time.Microsecond: time.Now} {
 		store := slowFinder{memory.New(), latency}
-		kinds := accounts(account{func(ctx grain.Context, r *bankpb.TransferRequest) error {
+		kinds := banktest.Accounts(banktest.Account{Before: func(ctx grain.Context, r *bankpb.TransferRequest) error {
 			if r.GetTo() == "set" {
-				return billEvery(ctx, time.Now().Add(time.Minute), 24*time.Hour)
+				return banktest.BillEvery(ctx, time.Now().Add(time.Minute), 24*time.Hour)
 			}
-			s := state.Of[savings](ctx)
+			s := state.Of[banktest.Savings](ctx)
 			if s.Cents++; s.Cents == 3 {
 				return nil
 			}
-			return billEvery(ctx, now(), 24*time.Hour)
+			return banktest.BillEvery(ctx, now(), 24*time.Hour)
 		}}, state.ContinueSchedules())(store)
 		testkit.Run(t, 1, func(t *testing.T, c *testkit.Cluster) {
 			_, err := bankpb.NewAccountGrainClient(c.Node(0).Cluster, "ada").Transfer(t.Context(), &bankpb.TransferRequest{To: "set"})
 			require.NoError(t, err)
 			testkit.Advance(2 * time.Minute)
-			assert.EqualValues(t, 3, savingsOf(t, store, "ada").Cents, "with a latency of %v", latency)
+			assert.EqualValues(t, 3, banktest.SavingsOf(t, store, "ada").Cents, "with a latency of %v", latency)
 		}, testkit.WithKinds(kinds...))
 	}
 }
@@ -220,7 +216,7 @@ func TestSchedule_RunsAgainNow(t *testing.T) {
 func TestSchedule_ResetJustBeforeItsTime(t *testing.T) {
 	runBilling(t, func(b *billing, ctx grain.Context, command string) error {
 		if command == "bill" {
-			return addCharge(ctx)
+			return banktest.AddCharge(ctx)
 		}
 		if command == "reset" {
 			own := grain.NewClient(ctx.Cluster(), bankpb.AccountGrainKind, "ada")
@@ -229,7 +225,7 @@ func TestSchedule_ResetJustBeforeItsTime(t *testing.T) {
 				return err
 			}
 		}
-		return billEvery(ctx, b.began.Add(time.Minute), time.Hour)
+		return banktest.BillEvery(ctx, b.began.Add(time.Minute), time.Hour)
 	}, func(t *testing.T, b *billing) {
 		b.call("", 59*time.Second)
 		b.call("reset", 10*time.Second)
@@ -243,9 +239,9 @@ func TestSchedule_MovedByOnStartJustBeforeItsTime(t *testing.T) {
 		runBilling(t, func(_ *billing, ctx grain.Context, command string) error {
 			switch command {
 			case "bill":
-				return addCharge(ctx)
+				return banktest.AddCharge(ctx)
 			case "start":
-				return billEvery(ctx, time.Now().Add(time.Minute), every)
+				return banktest.BillEvery(ctx, time.Now().Add(time.Minute), every)
 			}
 			return nil
 		}, func(t *testing.T, b *billing) {

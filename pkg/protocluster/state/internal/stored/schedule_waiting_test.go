@@ -1,4 +1,4 @@
-package grain_test
+package stored_test
 
 import (
 	"context"
@@ -14,8 +14,9 @@ import (
 	"github.com/protocluster/workshop/pkg/protocluster/actor"
 	"github.com/protocluster/workshop/pkg/protocluster/cluster"
 	"github.com/protocluster/workshop/pkg/protocluster/cluster/grain"
-	"github.com/protocluster/workshop/pkg/protocluster/cluster/grain/internal/gen/bankpb"
 	"github.com/protocluster/workshop/pkg/protocluster/cluster/identitylookup/partition"
+	"github.com/protocluster/workshop/pkg/protocluster/internal/banktest"
+	"github.com/protocluster/workshop/pkg/protocluster/internal/banktest/gen/bankpb"
 	"github.com/protocluster/workshop/pkg/protocluster/internal/inspect"
 	"github.com/protocluster/workshop/pkg/protocluster/state"
 	"github.com/protocluster/workshop/pkg/protocluster/state/driver"
@@ -46,7 +47,7 @@ func (s *meteredStore) Settle(ctx context.Context, reminders []driver.Reminder) 
 
 // A stuckSchedule is a schedule for every minute, whose first call fails until outcome is replaced.
 type stuckSchedule struct {
-	jobs
+	banktest.Jobs
 
 	outcome atomic.Pointer[error]
 	edition atomic.Bool // of the next member that starts
@@ -54,21 +55,21 @@ type stuckSchedule struct {
 
 func runStuck(t *testing.T, base *memory.Store, store state.Store, retryFor time.Duration, f func(s *stuckSchedule)) {
 	t.Helper()
-	s := &stuckSchedule{jobs: jobs{store: base, place: everyMinute()}}
-	s.work = func(context.Context, attempt) error { return *s.outcome.Load() }
-	s.failWith(errProviderDown)
+	s := &stuckSchedule{Jobs: banktest.Jobs{Store: base, OnPlace: banktest.EveryMinute()}}
+	s.Work = func(context.Context, banktest.Attempt) error { return *s.outcome.Load() }
+	s.failWith(banktest.ErrProviderDown)
 	s.edition.Store(true)
 	kinds := func(_ int, c *cluster.Config) *cluster.Config {
-		durable := state.Durable(store, state.Type[savings]{})
+		durable := state.Durable(store, state.Type[banktest.Savings]{})
 		if s.edition.Load() {
-			durable = state.Edition2026.Durable(store, state.Type[savings]{})
+			durable = state.Edition2026.Durable(store, state.Type[banktest.Savings]{})
 		}
 		retries := state.WithRetries(state.RetryPolicy{For: retryFor, MaxDelay: 5 * time.Second})
-		return c.With(cluster.WithKinds(s.kind(durable, retries, cluster.WithIdleTimeout(time.Second))))
+		return c.With(cluster.WithKinds(s.Kind(durable, retries, cluster.WithIdleTimeout(time.Second))))
 	}
 	testkit.Run(t, 1, func(t *testing.T, c *testkit.Cluster) {
-		s.T, s.nodes = t, c
-		s.order("1", "set")
+		s.T, s.Nodes = t, c
+		s.Order("1", "set")
 		f(s)
 	}, testkit.WithConfig(kinds), testkit.WithLookup(partition.New()), testkit.WithClusterLogger(slog.New(slog.DiscardHandler)))
 }
@@ -78,15 +79,15 @@ func (s *stuckSchedule) failWith(err error) { s.outcome.Store(&err) }
 // leaveEdition restarts the member without the edition.
 func (s *stuckSchedule) leaveEdition() {
 	s.edition.Store(false)
-	s.nodes.Leave(0)
-	s.nodes.Restart(0)
+	s.Nodes.Leave(0)
+	s.Nodes.Restart(0)
 }
 
 // calls returns the number of different calls that have been attempted.
 func (s *stuckSchedule) calls() int {
 	ids := map[string]bool{}
-	for _, a := range s.made() {
-		ids[a.id] = true
+	for _, a := range s.Made() {
+		ids[a.ID] = true
 	}
 	return len(ids)
 }
@@ -94,10 +95,10 @@ func (s *stuckSchedule) calls() int {
 // waitLong returns once the scheduler has put off its next look at the schedule by at least five minutes.
 func (s *stuckSchedule) waitLong() {
 	testkit.Advance(2 * time.Minute)
-	s.nodes.Skip(time.Hour)
+	s.Nodes.Skip(time.Hour)
 	testkit.Advance(time.Minute + 5*time.Second)
 	for slot := range 32 {
-		due, err := s.store.Due(s.Context(), slot, time.Now().Add(5*time.Minute), 1)
+		due, err := s.Store.Due(s.Context(), slot, time.Now().Add(5*time.Minute), 1)
 		require.NoError(s, err)
 		require.Empty(s, due)
 	}
@@ -105,14 +106,14 @@ func (s *stuckSchedule) waitLong() {
 }
 
 func (s *stuckSchedule) operator() inspect.Browser {
-	return inspect.Of(s.nodes.Node(0).Cluster).Databases()[0].(inspect.Browser)
+	return inspect.Of(s.Nodes.Node(0).Cluster).Databases()[0].(inspect.Browser)
 }
 
 func TestSchedule_WaitsWithoutActivations(t *testing.T) {
 	store := &meteredStore{Store: memory.New()}
 	runStuck(t, store.Store, store, time.Second, func(s *stuckSchedule) {
 		testkit.Advance(2 * time.Minute)
-		require.Len(s, s.parked(), 1)
+		require.Len(s, s.Parked(), 1)
 		store.loads.Store(0)
 		testkit.Advance(28 * time.Minute)
 		store.rewritten.Store(0)
@@ -125,7 +126,7 @@ func TestSchedule_WaitsWithoutActivations(t *testing.T) {
 func TestSchedule_ContinuesPromptlyAfterALongWait(t *testing.T) {
 	const parks, keepsFailing = time.Second, 24 * time.Hour
 	dropAll := func(s *stuckSchedule) {
-		n, err := s.operator().DropAll(s.Context(), []string{s.made()[0].id}, inspect.AnyWaiting)
+		n, err := s.operator().DropAll(s.Context(), []string{s.Made()[0].ID}, inspect.AnyWaiting)
 		require.NoError(s, err)
 		require.Equal(s, 1, n)
 	}
@@ -135,7 +136,7 @@ func TestSchedule_ContinuesPromptlyAfterALongWait(t *testing.T) {
 		end      func(s *stuckSchedule)
 	}{
 		"the call succeeds":             {keepsFailing, false, func(s *stuckSchedule) { s.failWith(nil) }},
-		"its error is final":            {keepsFailing, false, func(s *stuckSchedule) { s.failWith(state.Final(errProviderDown)) }},
+		"its error is final":            {keepsFailing, false, func(s *stuckSchedule) { s.failWith(state.Final(banktest.ErrProviderDown)) }},
 		"it is dropped while it fails":  {keepsFailing, false, dropAll},
 		"it is dropped while parked":    {parks, false, dropAll},
 		"it is dropped from any store":  {parks, true, dropAll},
@@ -162,7 +163,7 @@ func TestSchedule_NoticesADeletedCallInAThirdOfItsWait(t *testing.T) {
 	store := memory.New()
 	runStuck(t, store, store, time.Second, func(s *stuckSchedule) {
 		s.waitLong()
-		_, err := store.DropParked(s.Context(), s.made()[0].id)
+		_, err := store.DropParked(s.Context(), s.Made()[0].ID)
 		require.NoError(s, err)
 		testkit.Advance(21 * time.Minute)
 		assert.Equal(s, 2, s.calls())
@@ -176,7 +177,7 @@ func TestSchedule_CallIsDroppedWhileItsSchedulerPostponesIt(t *testing.T) {
 		var dropped atomic.Bool
 		drop := func([]driver.Reminder) {
 			if dropped.CompareAndSwap(false, true) {
-				_, err := s.operator().DropAll(s.Context(), []string{s.made()[0].id}, inspect.OnlyParked)
+				_, err := s.operator().DropAll(s.Context(), []string{s.Made()[0].ID}, inspect.OnlyParked)
 				assert.NoError(s, err)
 			}
 		}
@@ -195,10 +196,10 @@ func TestUnschedule_StopsACallThatAnEditionHasPosted(t *testing.T) {
 		testkit.Advance(10 * time.Second)
 		s.leaveEdition()
 		testkit.Advance(10 * time.Second)
-		s.order("1", "cancel")
-		attempts := len(s.made())
+		s.Order("1", "cancel")
+		attempts := len(s.Made())
 		testkit.Advance(3 * time.Minute)
-		assert.Len(s, s.made(), attempts)
+		assert.Len(s, s.Made(), attempts)
 	})
 }
 
@@ -207,7 +208,7 @@ func TestSchedule_IsNewAfterItsCallWasErased(t *testing.T) {
 	for _, every := range []time.Duration{0, time.Hour} {
 		for _, commands := range [][]string{{"erase and set"}, {"erase", "set"}} {
 			first := sync.OnceValue(time.Now)
-			j := &jobs{work: taking(10 * time.Second), place: func(ctx grain.Context, command *bankpb.ChargeRequest) error {
+			j := &banktest.Jobs{Work: banktest.Taking(10 * time.Second), OnPlace: func(ctx grain.Context, command *bankpb.ChargeRequest) error {
 				if command.GetCard() != "set" {
 					state.Erase(ctx)
 				}
@@ -216,15 +217,15 @@ func TestSchedule_IsNewAfterItsCallWasErased(t *testing.T) {
 				}
 				return bankpb.OrderGrainSelf(ctx).ScheduleCharge(ctx, nil, first(), every)
 			}}
-			j.run(t, 1, func() {
-				j.order("1", "set")
+			j.Run(t, 1, func() {
+				j.Order("1", "set")
 				testkit.Advance(5 * time.Second)
-				j.pause(bankpb.OrderGrainChargeMethod, time.Now())
-				j.order("1", commands...)
+				j.Pause(bankpb.OrderGrainChargeMethod, time.Now())
+				j.Order("1", commands...)
 				testkit.Advance(time.Minute)
-				j.pause(bankpb.OrderGrainChargeMethod, time.Time{})
+				j.Pause(bankpb.OrderGrainChargeMethod, time.Time{})
 				testkit.Advance(time.Minute)
-				assert.Len(j, j.saved("1").Steps, 1, "calls of the new schedule, every %v, after %q", every, commands)
+				assert.Len(j, j.Saved("1").Steps, 1, "calls of the new schedule, every %v, after %q", every, commands)
 			})
 		}
 	}

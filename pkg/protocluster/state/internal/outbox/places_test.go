@@ -1,4 +1,4 @@
-package grain_test
+package outbox_test
 
 import (
 	"context"
@@ -16,7 +16,8 @@ import (
 	"github.com/protocluster/workshop/pkg/protocluster/actor"
 	"github.com/protocluster/workshop/pkg/protocluster/cluster"
 	"github.com/protocluster/workshop/pkg/protocluster/cluster/grain"
-	"github.com/protocluster/workshop/pkg/protocluster/cluster/grain/internal/gen/bankpb"
+	"github.com/protocluster/workshop/pkg/protocluster/internal/banktest"
+	"github.com/protocluster/workshop/pkg/protocluster/internal/banktest/gen/bankpb"
 	"github.com/protocluster/workshop/pkg/protocluster/state"
 	"github.com/protocluster/workshop/pkg/protocluster/state/driver"
 	"github.com/protocluster/workshop/pkg/protocluster/state/memory"
@@ -33,36 +34,36 @@ func tenantOf(identity string) string {
 	return tenant
 }
 
-func (j *jobs) orderFor(tenant string, n int) {
+func orderFor(j *banktest.Jobs, tenant string, n int) {
 	j.Helper()
 	for i := range n {
-		j.order(tenant+"/"+strconv.Itoa(i), "a")
+		j.Order(tenant+"/"+strconv.Itoa(i), "a")
 	}
 }
 
-func (j *jobs) madeByTenant() map[string]int {
+func madeByTenant(j *banktest.Jobs) map[string]int {
 	counts := make(map[string]int)
-	for _, a := range j.made() {
-		counts[tenantOf(a.identity)]++
+	for _, a := range j.Made() {
+		counts[tenantOf(a.Identity)]++
 	}
 	return counts
 }
 
 func TestWithLimit_ALoneCallStartsAtOnce(t *testing.T) {
-	j := &jobs{work: taking(time.Second)}
-	j.run(t, 3, func() {
+	j := &banktest.Jobs{Work: banktest.Taking(time.Second)}
+	j.Run(t, 3, func() {
 		for _, burst := range []int{0, 10} { // the second time, there has been a queue
-			j.orderFor(fmt.Sprint("burst", burst), burst)
+			orderFor(j, fmt.Sprint("burst", burst), burst)
 			testkit.Advance(6 * time.Second)
 			for i := range 6 {
-				before := len(j.made())
-				j.order(strconv.Itoa(i), "a")
+				before := len(j.Made())
+				j.Order(strconv.Itoa(i), "a")
 				testkit.Advance(10 * time.Millisecond)
-				assert.Len(j, j.made(), before+1)
+				assert.Len(j, j.Made(), before+1)
 				testkit.Advance(2 * time.Second)
 			}
 		}
-	}, limit(2, 10))
+	}, banktest.Limit(2, 10))
 }
 
 func TestWithLimit_HoldsWhateverTheNetworkDoes(t *testing.T) {
@@ -82,68 +83,68 @@ func TestWithLimit_HoldsWhateverTheNetworkDoes(t *testing.T) {
 		},
 	} {
 		t.Run(name, func(t *testing.T) {
-			j := &jobs{work: taking(5 * time.Second)}
-			j.run(t, 3, func() {
-				j.orderEach(80)
-				fault(j.nodes)
+			j := &banktest.Jobs{Work: banktest.Taking(5 * time.Second)}
+			j.Run(t, 3, func() {
+				j.OrderEach(80)
+				fault(j.Nodes)
 				testkit.Advance(3 * time.Minute)
-				assert.Len(j, j.allSaved(), 80)
-				assert.Equal(j, 4, j.mostRunning)
-			}, limit(4, 0))
+				assert.Len(j, j.AllSaved(), 80)
+				assert.Equal(j, 4, j.MostRunning)
+			}, banktest.Limit(4, 0))
 		})
 	}
 }
 
 // Each member gets its share, although the leader and a distant member compete for the ledger.
 func TestWithLimit_ADistantMemberStarvesNoOne(t *testing.T) {
-	j := &jobs{work: taking(0)}
-	j.run(t, 2, func() {
-		j.pause("", time.Now())
-		j.orderEach(900)
-		j.store.Slow(30 * time.Millisecond)
-		j.nodes.Network.Shape(testkit.Link{Latency: 300 * time.Millisecond})
-		j.pause("", time.Time{})
+	j := &banktest.Jobs{Work: banktest.Taking(0)}
+	j.Run(t, 2, func() {
+		j.Pause("", time.Now())
+		j.OrderEach(900)
+		j.Store.Slow(30 * time.Millisecond)
+		j.Nodes.Network.Shape(testkit.Link{Latency: 300 * time.Millisecond})
+		j.Pause("", time.Time{})
 		for range 3 {
-			before, members := len(j.made()), make(map[string]int)
+			before, members := len(j.Made()), make(map[string]int)
 			testkit.Advance(3 * time.Second)
-			for _, a := range j.made()[before:] {
-				members[a.member]++
+			for _, a := range j.Made()[before:] {
+				members[a.Member]++
 			}
 			assert.Len(j, members, 2)
 		}
-	}, limit(0, 80))
+	}, banktest.Limit(0, 80))
 }
 
 func TestWithLimit_CountsWorkThatIsCleaningUp(t *testing.T) {
-	j := &jobs{work: func(ctx context.Context, a attempt) error {
+	j := &banktest.Jobs{Work: func(ctx context.Context, a banktest.Attempt) error {
 		defer func() { <-time.After(2 * time.Second) }()
-		return taking(time.Hour)(ctx, a)
+		return banktest.Taking(time.Hour)(ctx, a)
 	}}
-	j.run(t, 2, func() {
-		j.orderEach(20)
-		j.nodes.Add()
+	j.Run(t, 2, func() {
+		j.OrderEach(20)
+		j.Nodes.Add()
 		testkit.Advance(time.Minute)
-		assert.Greater(j, len(j.made()), 8, "some calls have been interrupted")
-		assert.Equal(j, 8, j.mostRunning)
-		assert.Equal(j, 8, j.inProgress())
-		j.nodes.Close()
+		assert.Greater(j, len(j.Made()), 8, "some calls have been interrupted")
+		assert.Equal(j, 8, j.MostRunning)
+		assert.Equal(j, 8, j.InProgress())
+		j.Nodes.Close()
 		testkit.Advance(3 * time.Second)
-	}, limit(8, 0))
+	}, banktest.Limit(8, 0))
 }
 
 func TestWithLimit_CallsToOneGrainShareTheirClaims(t *testing.T) {
-	j := &jobs{work: taking(time.Minute), place: func(ctx grain.Context, r *bankpb.ChargeRequest) (err error) {
+	j := &banktest.Jobs{Work: banktest.Taking(time.Minute), OnPlace: func(ctx grain.Context, r *bankpb.ChargeRequest) (err error) {
 		for range 300 {
 			err = errors.Join(err, bankpb.OrderGrainSelf(ctx).PostCharge(ctx, r, state.After(time.Second)))
 		}
 		return err
 	}}
-	j.run(t, 2, func() {
-		j.store.Slow(10 * time.Millisecond)
-		j.order("1", "a")
+	j.Run(t, 2, func() {
+		j.Store.Slow(10 * time.Millisecond)
+		j.Order("1", "a")
 		testkit.Advance(3 * time.Second) // a write for each would take three seconds, after the delay
-		assert.Equal(j, 300, j.inProgress())
-	}, limit(300, 0))
+		assert.Equal(j, 300, j.InProgress())
+	}, banktest.Limit(300, 0))
 }
 
 // ownKindsOnly is a store that rejects the kinds of the library in writes too.
@@ -157,95 +158,95 @@ func (s ownKindsOnly) Save(ctx context.Context, c *driver.Change) error {
 }
 
 func TestWithLimit_HoldsWithAStoreThatRejectsTheLedger(t *testing.T) {
-	j := &jobs{work: taking(time.Second), store: memory.New()}
-	j.runKind(t, 3, func() {
-		j.orderEach(60)
+	j := &banktest.Jobs{Work: banktest.Taking(time.Second), Store: memory.New()}
+	j.RunKind(t, 3, func() {
+		j.OrderEach(60)
 		testkit.Advance(10 * time.Second)
-		j.deploy(time.Second)
+		j.Deploy(time.Second)
 		testkit.Advance(30 * time.Second)
-		assert.Len(j, j.allSaved(), 60)
-		assert.LessOrEqual(j, j.mostRunning, 4)
-	}, j.kind(state.Edition2026.Durable(ownKindsOnly{ownKinds{j.store}}, state.Type[savings]{}), limit(2, 0)))
+		assert.Len(j, j.AllSaved(), 60)
+		assert.LessOrEqual(j, j.MostRunning, 4)
+	}, j.Kind(state.Edition2026.Durable(ownKindsOnly{ownKinds{j.Store}}, state.Type[banktest.Savings]{}), banktest.Limit(2, 0)))
 }
 
 func TestWithLimit_WorksForARenamedKind(t *testing.T) {
-	j := &jobs{work: taking(time.Second), store: memory.New(), place: func(ctx grain.Context, r *bankpb.ChargeRequest) error {
+	j := &banktest.Jobs{Work: banktest.Taking(time.Second), Store: memory.New(), OnPlace: func(ctx grain.Context, r *bankpb.ChargeRequest) error {
 		return grain.Post(ctx, grain.NewClient(ctx.Cluster(), "renamed", r.GetCard()), grain.Method{Name: bankpb.OrderGrainChargeMethod}, r)
 	}}
-	kind := j.kind(state.Edition2026.Durable(j.store, state.Type[savings]{}), limit(1, 0))
+	kind := j.Kind(state.Edition2026.Durable(j.Store, state.Type[banktest.Savings]{}), banktest.Limit(1, 0))
 	kind.Name = "renamed"
-	j.runKind(t, 2, func() {
+	j.RunKind(t, 2, func() {
 		for i := range 3 {
-			_, err := grain.Call[*emptypb.Empty](j.Context(), grain.NewClient(j.nodes.Node(0).Cluster, kind.Name, "sender"),
+			_, err := grain.Call[*emptypb.Empty](j.Context(), grain.NewClient(j.Nodes.Node(0).Cluster, kind.Name, "sender"),
 				grain.Method{Name: bankpb.OrderGrainPlaceMethod}, &bankpb.PlaceRequest{Card: strconv.Itoa(i)})
 			require.NoError(j, err)
 		}
 		testkit.Advance(5 * time.Second)
-		assert.Len(j, j.made(), 3)
+		assert.Len(j, j.Made(), 3)
 	}, kind)
 }
 
 func TestWithGroups_TakeTurns(t *testing.T) {
-	j := &jobs{work: taking(time.Second)}
-	j.run(t, 3, func() {
-		j.orderFor("large", 100)
+	j := &banktest.Jobs{Work: banktest.Taking(time.Second)}
+	j.Run(t, 3, func() {
+		orderFor(j, "large", 100)
 		testkit.Advance(2500 * time.Millisecond)
-		assert.Equal(j, 3, j.inProgress(), "one group alone uses the whole limit")
-		j.orderFor("small", 2)
-		j.orderFor("tiny", 1)
+		assert.Equal(j, 3, j.InProgress(), "one group alone uses the whole limit")
+		orderFor(j, "small", 2)
+		orderFor(j, "tiny", 1)
 		testkit.Advance(2 * time.Second)
-		assert.Equal(j, map[string]int{"large": 12, "small": 2, "tiny": 1}, j.madeByTenant())
-	}, limit(3, 0), groups(0))
+		assert.Equal(j, map[string]int{"large": 12, "small": 2, "tiny": 1}, madeByTenant(j))
+	}, banktest.Limit(3, 0), groups(0))
 }
 
 func TestWithGroups_TheirLimitHoldsThroughADeploy(t *testing.T) {
 	running, most := make(map[string]int), 0
-	j := new(jobs)
-	j.work = func(ctx context.Context, a attempt) error {
+	j := new(banktest.Jobs)
+	j.Work = func(ctx context.Context, a banktest.Attempt) error {
 		count := func(n int) {
-			j.mu.Lock()
-			defer j.mu.Unlock()
-			running[tenantOf(a.identity)] += n
-			most = max(most, running[tenantOf(a.identity)])
+			j.Mu.Lock()
+			defer j.Mu.Unlock()
+			running[tenantOf(a.Identity)] += n
+			most = max(most, running[tenantOf(a.Identity)])
 		}
 		count(1)
 		defer count(-1)
-		return taking(2*time.Second)(ctx, a)
+		return banktest.Taking(2*time.Second)(ctx, a)
 	}
-	j.run(t, 3, func() {
-		j.orderFor("a", 30)
-		j.orderFor("b", 30)
+	j.Run(t, 3, func() {
+		orderFor(j, "a", 30)
+		orderFor(j, "b", 30)
 		testkit.Advance(time.Second)
-		assert.Equal(j, map[string]int{"a": 2, "b": 2}, j.madeByTenant())
-		j.deploy(time.Second)
+		assert.Equal(j, map[string]int{"a": 2, "b": 2}, madeByTenant(j))
+		j.Deploy(time.Second)
 		testkit.Advance(35 * time.Second)
-		assert.Len(j, j.allSaved(), 60)
+		assert.Len(j, j.AllSaved(), 60)
 		assert.Equal(j, 2, most)
-	}, limit(10, 0), groups(2))
+	}, banktest.Limit(10, 0), groups(2))
 }
 
 func TestWithGroups_SurvivesAnyResultOfItsFunction(t *testing.T) {
 	of := func(identity string) string {
 		return []string{"", "\x00\xff", strings.Repeat("é", 5000)}[len(identity)-1] // panics for a longer one
 	}
-	j := &jobs{work: taking(time.Second)}
-	j.run(t, 2, func() {
+	j := &banktest.Jobs{Work: banktest.Taking(time.Second)}
+	j.Run(t, 2, func() {
 		for _, identity := range []string{"a", "bb", "ccc", "dddd", "e", "ff", "ggg", "hhhh"} {
-			j.order(identity, "a")
+			j.Order(identity, "a")
 		}
 		testkit.Advance(10 * time.Second)
-		assert.Len(j, j.allSaved(), 8)
-	}, limit(2, 0), state.WithGroups(state.Groups{Of: of, InProgress: 1}, bankpb.OrderGrainChargeMethod))
+		assert.Len(j, j.AllSaved(), 8)
+	}, banktest.Limit(2, 0), state.WithGroups(state.Groups{Of: of, InProgress: 1}, bankpb.OrderGrainChargeMethod))
 }
 
 func TestWithGroups_Mistakes(t *testing.T) {
 	for want, opts := range map[string][]cluster.KindOption{
-		"it must follow state.WithLimit": {groups(0), limit(1, 0)},
-		"Groups.Of is nil":               {limit(1, 0), state.WithGroups(state.Groups{}, bankpb.OrderGrainChargeMethod)},
-		"Groups.InProgress is -1":        {limit(1, 0), groups(-1)},
-		`it has no method "Nothing"`:     {limit(1, 0), state.WithGroups(state.Groups{Of: tenantOf}, "Nothing")},
+		"it must follow state.WithLimit": {groups(0), banktest.Limit(1, 0)},
+		"Groups.Of is nil":               {banktest.Limit(1, 0), state.WithGroups(state.Groups{}, bankpb.OrderGrainChargeMethod)},
+		"Groups.InProgress is -1":        {banktest.Limit(1, 0), groups(-1)},
+		`it has no method "Nothing"`:     {banktest.Limit(1, 0), state.WithGroups(state.Groups{Of: tenantOf}, "Nothing")},
 	} {
-		opts = append([]cluster.KindOption{state.Edition2026.Durable(memory.New(), state.Type[savings]{})}, opts...)
-		assert.ErrorContains(t, new(jobs).kind(opts...).Validate(), want)
+		opts = append([]cluster.KindOption{state.Edition2026.Durable(memory.New(), state.Type[banktest.Savings]{})}, opts...)
+		assert.ErrorContains(t, new(banktest.Jobs).Kind(opts...).Validate(), want)
 	}
 }

@@ -1,4 +1,4 @@
-package grain_test
+package stored_test
 
 import (
 	"errors"
@@ -9,6 +9,7 @@ import (
 	"github.com/stretchr/testify/assert"
 
 	"github.com/protocluster/workshop/pkg/protocluster/cluster/grain"
+	"github.com/protocluster/workshop/pkg/protocluster/internal/banktest"
 	"github.com/protocluster/workshop/pkg/protocluster/state"
 	"github.com/protocluster/workshop/pkg/protocluster/testkit"
 )
@@ -30,15 +31,15 @@ func TestSchedule_CatchesUpFromACursor(t *testing.T) {
 				case command == "start":
 					return nil
 				case command == "now":
-					return billEvery(ctx, time.Time{}, period)
+					return banktest.BillEvery(ctx, time.Time{}, period)
 				case command == "pause":
-					return bill(ctx, time.Time{})
+					return banktest.Bill(ctx, time.Time{})
 				case declined.Swap(false):
-					return state.Final(errProviderDown)
+					return state.Final(banktest.ErrProviderDown)
 				}
-				s := state.Of[savings](ctx)
+				s := state.Of[banktest.Savings](ctx)
 				s.Cents++
-				return billEvery(ctx, b.began.Add(time.Duration(s.Cents)*period), period)
+				return banktest.BillEvery(ctx, b.began.Add(time.Duration(s.Cents)*period), period)
 			}, func(t *testing.T, b *billing) {
 				b.call("now", 15*time.Second)
 				interrupt(b)
@@ -54,10 +55,10 @@ func TestSchedule_StartsAgainFromTheSameTime(t *testing.T) {
 		for _, every := range []time.Duration{0, time.Hour} {
 			runBilling(t, func(b *billing, ctx grain.Context, command string) (err error) {
 				if command == "bill" {
-					err = addCharge(ctx)
+					err = banktest.AddCharge(ctx)
 				}
-				if again := command == by && state.Of[savings](ctx).Cents < 3; again || command == "set" {
-					return errors.Join(err, billEvery(ctx, b.began, every))
+				if again := command == by && state.Of[banktest.Savings](ctx).Cents < 3; again || command == "set" {
+					return errors.Join(err, banktest.BillEvery(ctx, b.began, every))
 				}
 				return err
 			}, func(t *testing.T, b *billing) {
@@ -74,9 +75,9 @@ func TestSchedule_ReplacementOutlivesTheRunningCall(t *testing.T) {
 	runBilling(t, func(b *billing, ctx grain.Context, command string) error {
 		switch command {
 		case "bill":
-			return slowly(ctx, 5*time.Second, func() error { return addCharge(ctx) })
+			return banktest.Slowly(ctx, 5*time.Second, func() error { return banktest.AddCharge(ctx) })
 		case "set":
-			return billEvery(ctx, b.began, time.Hour)
+			return banktest.BillEvery(ctx, b.began, time.Hour)
 		}
 		return nil
 	}, func(t *testing.T, b *billing) {
@@ -91,9 +92,9 @@ func TestSchedule_CatchesUpFromOnStart(t *testing.T) {
 	runBilling(t, func(b *billing, ctx grain.Context, command string) error {
 		switch command {
 		case "bill":
-			return addCharge(ctx)
+			return banktest.AddCharge(ctx)
 		case "start":
-			return billEvery(ctx, b.began.Add(time.Duration(state.Of[savings](ctx).Cents)*time.Hour), time.Hour)
+			return banktest.BillEvery(ctx, b.began.Add(time.Duration(state.Of[banktest.Savings](ctx).Cents)*time.Hour), time.Hour)
 		}
 		return nil
 	}, func(t *testing.T, b *billing) {

@@ -416,7 +416,7 @@ const file_bankpb_bank_proto_rawDesc = "" +
 	"\x06Forget\x12\x16.google.protobuf.Empty\x1a\x16.google.protobuf.Empty\"\x05\xa8\xda\xf7\x01\x012\x82\x01\n" +
 	"\x05Vault\x12+\n" +
 	"\x05Store\x12\v.bank.Coins\x1a\v.bank.Coins\"\b\xb2\xda\xf7\x01\x03Put\x129\n" +
-	"\x05Count\x12\x16.google.protobuf.Empty\x1a\v.bank.Coins\"\v\xb2\xda\xf7\x01\x03Get\x90\x02\x01\x1a\x11\xba\xda\xf7\x01\foldbank.SafeBUZSgithub.com/protocluster/workshop/pkg/protocluster/cluster/grain/internal/gen/bankpbb\x06proto3"
+	"\x05Count\x12\x16.google.protobuf.Empty\x1a\v.bank.Coins\"\v\xb2\xda\xf7\x01\x03Get\x90\x02\x01\x1a\x11\xba\xda\xf7\x01\foldbank.SafeBPZNgithub.com/protocluster/workshop/pkg/protocluster/internal/banktest/gen/bankpbb\x06proto3"
 
 var (
 	file_bankpb_bank_proto_rawDescOnce sync.Once

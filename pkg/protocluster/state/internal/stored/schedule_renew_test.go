@@ -1,4 +1,4 @@
-package grain_test
+package stored_test
 
 import (
 	"context"
@@ -13,22 +13,13 @@ import (
 
 	"github.com/protocluster/workshop/pkg/protocluster/cluster"
 	"github.com/protocluster/workshop/pkg/protocluster/cluster/grain"
-	"github.com/protocluster/workshop/pkg/protocluster/cluster/grain/internal/gen/bankpb"
+	"github.com/protocluster/workshop/pkg/protocluster/internal/banktest"
+	"github.com/protocluster/workshop/pkg/protocluster/internal/banktest/gen/bankpb"
 	"github.com/protocluster/workshop/pkg/protocluster/state"
 	"github.com/protocluster/workshop/pkg/protocluster/state/driver"
 	"github.com/protocluster/workshop/pkg/protocluster/state/memory"
 	"github.com/protocluster/workshop/pkg/protocluster/testkit"
 )
-
-// billEvery schedules the command "bill" from the given time.
-func billEvery(ctx grain.Context, from time.Time, every time.Duration) error {
-	return grain.Schedule(ctx, grain.NewClient(ctx.Cluster(), bankpb.AccountGrainKind, "ada"),
-		grain.Method{Name: bankpb.AccountGrainTransferMethod}, &bankpb.TransferRequest{To: "bill"}, from, every)
-}
-
-func billEveryMinute(ctx grain.Context, from time.Time) error {
-	return billEvery(ctx, from, time.Minute)
-}
 
 // Any mix of renewals from the first time and from the next leaves one occurrence per minute.
 func TestSchedule_RenewalsKeepTheSeries(t *testing.T) {
@@ -49,16 +40,16 @@ func testRenewals(t *testing.T, during, own, after string) {
 	renew := func(ctx grain.Context, renewals string) (err error) {
 		times := map[string]time.Time{"first": start, "next": start.Add(time.Since(start).Truncate(time.Minute) + time.Minute)}
 		for from := range strings.FieldsSeq(renewals) {
-			err = errors.Join(err, billEveryMinute(ctx, times[from]))
+			err = errors.Join(err, banktest.BillEveryMinute(ctx, times[from]))
 		}
 		return err
 	}
-	runCommands(t, func(ctx grain.Context, command string) error {
+	banktest.RunCommands(t, func(ctx grain.Context, command string) error {
 		if command != "bill" {
 			return renew(ctx, command)
 		}
-		return slowly(ctx, 5*time.Second, func() error {
-			state.Of[savings](ctx).Cents++
+		return banktest.Slowly(ctx, 5*time.Second, func() error {
+			state.Of[banktest.Savings](ctx).Cents++
 			return renew(ctx, own)
 		})
 	}, func(t *testing.T, store *memory.Store, call func(string, ...cluster.CallOption) error) {
@@ -70,7 +61,7 @@ func testRenewals(t *testing.T, during, own, after string) {
 			testkit.Advance(7 * time.Second)
 			require.NoError(t, call(after))
 			testkit.Advance(50 * time.Second)
-			require.EqualValues(t, minute+1, savingsOf(t, store, "ada").Cents)
+			require.EqualValues(t, minute+1, banktest.SavingsOf(t, store, "ada").Cents)
 		}
 	})
 }
@@ -105,14 +96,14 @@ func TestSchedule_RenewalSeesTheFinishedOccurrence(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			var start time.Time
 			store := editingStore{memory.New(), tc.edit}
-			kinds := accounts(account{func(ctx grain.Context, r *bankpb.TransferRequest) error {
+			kinds := banktest.Accounts(banktest.Account{Before: func(ctx grain.Context, r *bankpb.TransferRequest) error {
 				if r.GetTo() == "bill" {
 					<-time.After(2 * time.Second)
-					state.Of[savings](ctx).Cents++
+					state.Of[banktest.Savings](ctx).Cents++
 					return nil
 				}
 				<-time.After(tc.renewal)
-				return billEveryMinute(ctx, start)
+				return banktest.BillEveryMinute(ctx, start)
 			}}, append(tc.opts, state.ContinueSchedules())...)(store)
 			testkit.Run(t, 0, func(t *testing.T, c *testkit.Cluster) {
 				ada := bankpb.NewAccountGrainClient(c.Add(cluster.WithKinds(kinds...)).Cluster, "ada")
@@ -123,7 +114,7 @@ func TestSchedule_RenewalSeesTheFinishedOccurrence(t *testing.T) {
 					testkit.Advance(time.Second)
 				}
 				testkit.Advance(10 * time.Second)
-				assert.EqualValues(t, 1, savingsOf(t, store, "ada").Cents)
+				assert.EqualValues(t, 1, banktest.SavingsOf(t, store, "ada").Cents)
 			})
 		})
 	}
@@ -135,12 +126,12 @@ func dropRecords(c *driver.Change) { c.Schedules = nil }
 func TestSchedule_OfAnEarlierReleaseMovesEarlier(t *testing.T) {
 	var from time.Time
 	store := editingStore{memory.New(), dropRecords}
-	kinds := accounts(account{func(ctx grain.Context, r *bankpb.TransferRequest) error {
+	kinds := banktest.Accounts(banktest.Account{Before: func(ctx grain.Context, r *bankpb.TransferRequest) error {
 		if r.GetTo() == "bill" {
-			state.Of[savings](ctx).Cents++
+			state.Of[banktest.Savings](ctx).Cents++
 			return nil
 		}
-		return billEveryMinute(ctx, from)
+		return banktest.BillEveryMinute(ctx, from)
 	}}, state.ContinueSchedules())(store)
 	testkit.Run(t, 0, func(t *testing.T, c *testkit.Cluster) {
 		ada := bankpb.NewAccountGrainClient(c.Add(cluster.WithKinds(kinds...)).Cluster, "ada")
@@ -149,7 +140,7 @@ func TestSchedule_OfAnEarlierReleaseMovesEarlier(t *testing.T) {
 			require.NoError(t, err)
 		}
 		testkit.Advance(10 * time.Second)
-		assert.EqualValues(t, 1, savingsOf(t, store, "ada").Cents)
+		assert.EqualValues(t, 1, banktest.SavingsOf(t, store, "ada").Cents)
 	})
 }
 
@@ -162,16 +153,16 @@ func TestSchedule_RenewedAroundALateOccurrence(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			var start time.Time
 			var runs atomic.Int32
-			runCommands(t, func(ctx grain.Context, command string) error {
+			banktest.RunCommands(t, func(ctx grain.Context, command string) error {
 				switch {
 				case command == "first":
-					return billEveryMinute(ctx, start)
+					return banktest.BillEveryMinute(ctx, start)
 				case command == "second":
-					return billEveryMinute(ctx, start.Add(time.Minute))
+					return banktest.BillEveryMinute(ctx, start.Add(time.Minute))
 				case runs.Add(1) == 1:
-					return slowly(ctx, 70*time.Second, func() error { return billEveryMinute(ctx, start.Add(time.Minute)) })
+					return banktest.Slowly(ctx, 70*time.Second, func() error { return banktest.BillEveryMinute(ctx, start.Add(time.Minute)) })
 				}
-				return slowly(ctx, 5*time.Second, func() error { return nil })
+				return banktest.Slowly(ctx, 5*time.Second, func() error { return nil })
 			}, func(t *testing.T, _ *memory.Store, call func(string, ...cluster.CallOption) error) {
 				start = time.Now()
 				for second := range 100 {
@@ -191,7 +182,7 @@ func TestContinueSchedules_WithOtherOptions(t *testing.T) {
 		state.WithRetries(state.RetryPolicy{For: time.Hour})}
 	for subset := range 1 << len(others) {
 		store := memory.New()
-		opts := []cluster.KindOption{state.Keep(store, state.Type[savings]{}), state.ContinueSchedules(), cluster.WithIdleTimeout(time.Second)}
+		opts := []cluster.KindOption{state.Keep(store, state.Type[banktest.Savings]{}), state.ContinueSchedules(), cluster.WithIdleTimeout(time.Second)}
 		for i, opt := range others {
 			if subset&(1<<i) != 0 {
 				opts = append(opts, opt)
@@ -199,14 +190,14 @@ func TestContinueSchedules_WithOtherOptions(t *testing.T) {
 		}
 		var start time.Time
 		kind := bankpb.NewAccountFeesKind(func() bankpb.AccountFeesGrain {
-			return starter{account{func(ctx grain.Context, r *bankpb.TransferRequest) error {
+			return starter{banktest.Account{Before: func(ctx grain.Context, r *bankpb.TransferRequest) error {
 				switch r.GetTo() {
 				case "bill":
-					return addCharge(ctx)
+					return banktest.AddCharge(ctx)
 				case "postpone":
-					return billEveryMinute(ctx, start.Add(time.Hour))
+					return banktest.BillEveryMinute(ctx, start.Add(time.Hour))
 				}
-				return billEveryMinute(ctx, start)
+				return banktest.BillEveryMinute(ctx, start)
 			}}}
 		}, opts...)
 		testkit.Run(t, 1, func(t *testing.T, c *testkit.Cluster) {

@@ -1,4 +1,4 @@
-package grain_test
+package stored_test
 
 import (
 	"fmt"
@@ -12,6 +12,7 @@ import (
 	"github.com/protocluster/workshop/internal/soak"
 	"github.com/protocluster/workshop/pkg/protocluster/cluster"
 	"github.com/protocluster/workshop/pkg/protocluster/cluster/grain"
+	"github.com/protocluster/workshop/pkg/protocluster/internal/banktest"
 	"github.com/protocluster/workshop/pkg/protocluster/state/memory"
 	"github.com/protocluster/workshop/pkg/protocluster/testkit"
 )
@@ -39,17 +40,17 @@ func testMoves(t *testing.T, random *rand.Rand) {
 	var start time.Time
 	var current series
 	awaits, reactivates := random.IntN(2) == 0, random.IntN(2) == 0
-	runCommands(t, func(ctx grain.Context, command string) error {
+	banktest.RunCommands(t, func(ctx grain.Context, command string) error {
 		switch {
 		case command == "bill" && awaits:
-			return slowly(ctx, 5*time.Second, func() error { return addCharge(ctx) })
+			return banktest.Slowly(ctx, 5*time.Second, func() error { return banktest.AddCharge(ctx) })
 		case command == "bill":
-			return addCharge(ctx)
+			return banktest.AddCharge(ctx)
 		case command == "stop":
 			ctx.Stop(ctx.Self())
 			return nil
 		}
-		return billEvery(ctx, start.Add(time.Duration(current.from)*time.Minute), time.Duration(current.every)*time.Minute)
+		return banktest.BillEvery(ctx, start.Add(time.Duration(current.from)*time.Minute), time.Duration(current.every)*time.Minute)
 	}, func(t *testing.T, store *memory.Store, call func(string, ...cluster.CallOption) error) {
 		start = time.Now()
 		bills := 0
@@ -65,7 +66,7 @@ func testMoves(t *testing.T, random *rand.Rand) {
 					bills++
 				}
 				testkit.Advance(15 * time.Second)
-				require.EqualValues(t, bills, savingsOf(t, store, "ada").Cents, history)
+				require.EqualValues(t, bills, banktest.SavingsOf(t, store, "ada").Cents, history)
 				if reactivates {
 					require.NoError(t, call("stop"))
 				}
