@@ -150,7 +150,8 @@ var layers = []layer{
 	// What package state builds on. None of these calls a store.
 	{pkg: "state/internal/commit"},
 	{pkg: "state/internal/schedule", modules: []string{"github.com/netresearch/go-cron"}},
-	{pkg: "state/internal/outbox/dispatch", base: "backoff"},
+	{pkg: "state/internal/outbox/ledger"},
+	{pkg: "state/internal/outbox/dispatch", base: "backoff", ours: []string{"state/internal/outbox/ledger"}},
 	{pkg: "state/internal/undo"},
 	{pkg: "state/internal/codec", ours: []string{"internal/stablejson", "state/driver"}, modules: []string{protobuf}},
 	{pkg: "state/internal/detach", modules: []string{protobuf}},
@@ -172,7 +173,7 @@ var layers = []layer{
 		pkg: "state/internal/dedupe", base: "background bridge grains",
 		ours: subsystem("commit", "dedupe/keyset", "digest", "prefetch"), modules: []string{grpc + "codes/", grpc + "status/"},
 	},
-	{pkg: "state/internal/outbox", base: "background backoff bridge crashes grains logs", ours: subsystem("commit", "outbox/dispatch", "piggyback", "scan")},
+	{pkg: "state/internal/outbox", base: "background backoff bridge crashes grains logs", ours: subsystem("commit", "outbox/dispatch", "outbox/ledger", "piggyback", "scan")},
 	{pkg: "state/internal/reminder", base: "background backoff grains logs", ours: subsystem("outbox")},
 	{pkg: "state/internal/operator", base: "bridge grains", ours: subsystem("journal", "outbox", "reminder", "scan")},
 	{pkg: "state/internal/prune", base: "background", ours: subsystem()},

@@ -18,7 +18,7 @@ import (
 	"github.com/protocluster/workshop/pkg/protocluster/internal/census"
 	"github.com/protocluster/workshop/pkg/protocluster/internal/gen/statepb"
 	"github.com/protocluster/workshop/pkg/protocluster/state/driver"
-	"github.com/protocluster/workshop/pkg/protocluster/state/internal/outbox/dispatch"
+	"github.com/protocluster/workshop/pkg/protocluster/state/internal/outbox/ledger"
 	"github.com/protocluster/workshop/pkg/protocluster/state/internal/storecall"
 )
 
@@ -51,7 +51,7 @@ type method struct {
 	*dispatcher
 
 	name    string
-	limit   dispatch.Limit
+	limit   ledger.Limit
 	groupOf func(receiver string) string // nil if it has no groups
 
 	places *places // of this member

@@ -4,7 +4,7 @@ import (
 	"sync"
 
 	"github.com/protocluster/workshop/pkg/protocluster/internal/base/logs"
-	"github.com/protocluster/workshop/pkg/protocluster/state/internal/outbox/dispatch"
+	"github.com/protocluster/workshop/pkg/protocluster/state/internal/outbox/ledger"
 	"github.com/protocluster/workshop/pkg/protocluster/state/internal/storecall"
 )
 
@@ -14,7 +14,7 @@ type Kind struct {
 	backend *storecall.Backend
 
 	retries retries
-	limits  map[string]dispatch.Limit               // by method
+	limits  map[string]ledger.Limit                 // by method
 	groups  map[string]func(identity string) string // by method
 	// schedulesArePosts is set if the retry policies apply to scheduled calls too, as they do in an edition.
 	schedulesArePosts bool
@@ -28,7 +28,7 @@ type Kind struct {
 
 // NewKind returns a kind without limits, that retries each call up to ten times.
 func NewKind(backend *storecall.Backend) *Kind {
-	return &Kind{backend: backend, limits: make(map[string]dispatch.Limit), groups: make(map[string]func(string) string),
+	return &Kind{backend: backend, limits: make(map[string]ledger.Limit), groups: make(map[string]func(string) string),
 		retries: retries{byMethod: make(map[string]RetryPolicy)}}
 }
 
@@ -47,7 +47,7 @@ func (k *Kind) RetrySchedulesAsPosts() { k.schedulesArePosts = true }
 
 // SetLimit sets the limit of a method.
 func (k *Kind) SetLimit(method string, inProgress int, perSecond float64) {
-	k.limits[method] = dispatch.Limit{InProgress: inProgress, PerSecond: perSecond, PerGroup: k.limits[method].PerGroup}
+	k.limits[method] = ledger.Limit{InProgress: inProgress, PerSecond: perSecond, PerGroup: k.limits[method].PerGroup}
 }
 
 // SetGroups sets the groups of a method, and their limit. It returns false if the method has no limit.

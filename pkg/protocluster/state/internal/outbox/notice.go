@@ -5,12 +5,12 @@ import (
 	"time"
 
 	"github.com/protocluster/workshop/pkg/protocluster/internal/gen/statepb"
-	"github.com/protocluster/workshop/pkg/protocluster/state/internal/outbox/dispatch"
+	"github.com/protocluster/workshop/pkg/protocluster/state/internal/outbox/ledger"
 )
 
 // A notice is an update, with what else the member tells the leader. See statepb.Places for its fields.
 type notice struct {
-	dispatch.Update
+	ledger.Update
 
 	started       []string
 	awaits, flush bool
@@ -30,20 +30,20 @@ func (n notice) message(method string) *statepb.Census {
 }
 
 func noticeOf(m *statepb.Places) notice {
-	n := notice{Update: dispatch.Update{Member: m.GetMember(), Used: m.GetUsed()},
+	n := notice{Update: ledger.Update{Member: m.GetMember(), Used: m.GetUsed()},
 		started: m.GetStarted(), awaits: m.GetAwaits(), flush: m.GetFlush()}
-	n.Holding = dispatch.Holding{Epoch: m.GetEpoch(), Serial: m.GetSerial(), Places: make(dispatch.Share), Unqueued: int(m.GetUnqueued()),
-		Limit: dispatch.Limit{InProgress: int(m.GetInProgress()), PerSecond: m.GetPerSecond(), PerGroup: int(m.GetPerGroup())}}
+	n.Holding = ledger.Holding{Epoch: m.GetEpoch(), Serial: m.GetSerial(), Places: make(ledger.Share), Unqueued: int(m.GetUnqueued()),
+		Limit: ledger.Limit{InProgress: int(m.GetInProgress()), PerSecond: m.GetPerSecond(), PerGroup: int(m.GetPerGroup())}}
 	for key, places := range m.GetHeld() {
 		n.Places[key] = int(places)
 	}
 	for _, c := range m.GetClaims() {
-		n.Claims = append(n.Claims, dispatch.Claim{ID: c.GetId(), Key: c.GetKey(), Invited: c.GetInvited()})
+		n.Claims = append(n.Claims, ledger.Claim{ID: c.GetId(), Key: c.GetKey(), Invited: c.GetInvited()})
 	}
 	return n
 }
 
-func grantsMessage(grants []dispatch.Grant) *statepb.Grants {
+func grantsMessage(grants []ledger.Grant) *statepb.Grants {
 	m := &statepb.Grants{Waits: slices.Repeat([]int64{-1}, len(grants))}
 	for i, g := range grants {
 		if g.OK {
@@ -53,9 +53,9 @@ func grantsMessage(grants []dispatch.Grant) *statepb.Grants {
 	return m
 }
 
-func grantsOf(m *statepb.Grants) (grants []dispatch.Grant) {
+func grantsOf(m *statepb.Grants) (grants []ledger.Grant) {
 	for _, wait := range m.GetWaits() {
-		grants = append(grants, dispatch.Grant{OK: wait >= 0, Wait: time.Duration(max(wait, 0))})
+		grants = append(grants, ledger.Grant{OK: wait >= 0, Wait: time.Duration(max(wait, 0))})
 	}
 	return grants
 }

@@ -7,7 +7,7 @@ import (
 
 	"github.com/protocluster/workshop/pkg/protocluster/actor"
 	"github.com/protocluster/workshop/pkg/protocluster/internal/base/background"
-	"github.com/protocluster/workshop/pkg/protocluster/state/internal/outbox/dispatch"
+	"github.com/protocluster/workshop/pkg/protocluster/state/internal/outbox/ledger"
 )
 
 const (
@@ -23,7 +23,7 @@ var errNoRoom = errors.New("state: the limit has no room")
 
 // A place is the claim of an attempt, and then its place in the limit.
 type place struct {
-	dispatch.Claim
+	ledger.Claim
 
 	of      *places
 	decided chan struct{} // closed once the next two fields are set
@@ -44,7 +44,7 @@ func (s *places) claimAhead(receiver string, invited bool, ids ...string) {
 	defer s.mu.Unlock()
 	for _, id := range ids {
 		if s.ahead[id] == nil && (invited || time.Since(s.refused) >= refusedFor) {
-			s.ahead[id] = s.begin(dispatch.Claim{ID: id, Key: key, Invited: invited})
+			s.ahead[id] = s.begin(ledger.Claim{ID: id, Key: key, Invited: invited})
 		}
 	}
 }
@@ -78,7 +78,7 @@ func (s *places) claim(p *Attempt) (*place, error) {
 		pl.freeLocked()
 	}
 	if pl == nil || pl.freed {
-		pl = s.begin(dispatch.Claim{ID: p.ID, Key: key, Invited: p.invited})
+		pl = s.begin(ledger.Claim{ID: p.ID, Key: key, Invited: p.invited})
 	}
 	delete(s.ahead, p.ID)
 	pl.attempt = p
@@ -99,7 +99,7 @@ func (s *places) keyOf(receiver string) string {
 }
 
 // begin adds a claim to the next update. The caller must hold s.mu.
-func (s *places) begin(c dispatch.Claim) *place {
+func (s *places) begin(c ledger.Claim) *place {
 	pl := &place{Claim: c, of: s, decided: make(chan struct{})}
 	if !c.Invited && time.Since(s.refused) < refusedFor {
 		pl.err = errNoRoom

@@ -14,7 +14,7 @@ import (
 	"github.com/protocluster/workshop/pkg/protocluster/internal/base/logs"
 	"github.com/protocluster/workshop/pkg/protocluster/internal/gen/statepb"
 	"github.com/protocluster/workshop/pkg/protocluster/internal/inspect"
-	"github.com/protocluster/workshop/pkg/protocluster/state/internal/outbox/dispatch"
+	"github.com/protocluster/workshop/pkg/protocluster/state/internal/outbox/ledger"
 	"github.com/protocluster/workshop/pkg/protocluster/state/internal/storecall"
 )
 
@@ -42,7 +42,7 @@ type places struct {
 	awaited atomic.Bool // an attempt has ended a step and been unfinished
 
 	mu       sync.Mutex // also held while sending an update, so that they arrive in order
-	holder   dispatch.Holder
+	holder   ledger.Holder
 	held     map[*place]bool   // invariant: holder counts exactly these
 	claims   []*place          // for the next update
 	ahead    map[string]*place // the claims that no attempt has taken yet, by ID
@@ -115,7 +115,7 @@ func runningMean(mean, sample time.Duration) time.Duration {
 }
 
 // notice completes an update. The caller must hold s.mu.
-func (s *places) notice(u dispatch.Update, started []string) notice {
+func (s *places) notice(u ledger.Update, started []string) notice {
 	view := s.node.View() // read before the ID, so that a member which has just been renamed is not taken to have left
 	u.Member, u.Limit, u.Unqueued = s.node.System().ID(), s.limit, s.unqueued
 	if inspect.Of(s.node).Sealed.Load() {
@@ -272,7 +272,7 @@ func (s *places) decide(ctx context.Context) {
 
 // ask sends one update with the given claims. Unless it fails, it sets the result of each.
 func (s *places) ask(ctx context.Context, pending []*place, via route) error {
-	claims := make([]dispatch.Claim, len(pending))
+	claims := make([]ledger.Claim, len(pending))
 	for i, pl := range pending {
 		claims[i] = pl.Claim
 	}
@@ -287,7 +287,7 @@ func (s *places) ask(ctx context.Context, pending []*place, via route) error {
 		reply = s.node.System().RequestFuture(leader, n.message(s.name), 2*storecall.Timeout)
 	default:
 		reply = s.node.System().NewFuture(0)
-		s.scribe.submit(n, func(grants []dispatch.Grant, err error) {
+		s.scribe.submit(n, func(grants []ledger.Grant, err error) {
 			if err != nil {
 				reply.Fail(err)
 			} else {
@@ -324,7 +324,7 @@ func (s *places) ask(ctx context.Context, pending []*place, via route) error {
 
 // awaitGrants waits for the reply to an update. If impatient is set, it gives up on a leader that stops acknowledging other
 // updates, but not on a slow store.
-func (s *places) awaitGrants(ctx context.Context, reply *actor.Future, impatient bool) ([]dispatch.Grant, error) {
+func (s *places) awaitGrants(ctx context.Context, reply *actor.Future, impatient bool) ([]ledger.Grant, error) {
 	for impatient && !awaitFor(ctx, reply, leaderTimeout) && ctx.Err() == nil {
 		if acknowledged := s.sync(); acknowledged == nil {
 			return nil, errSlowLeader

@@ -18,6 +18,7 @@ import (
 	"github.com/protocluster/workshop/pkg/protocluster/internal/inspect"
 	"github.com/protocluster/workshop/pkg/protocluster/state/driver"
 	"github.com/protocluster/workshop/pkg/protocluster/state/internal/outbox/dispatch"
+	"github.com/protocluster/workshop/pkg/protocluster/state/internal/outbox/ledger"
 	"github.com/protocluster/workshop/pkg/protocluster/state/internal/storecall"
 )
 
@@ -50,10 +51,10 @@ type scribe struct {
 	waiting bool    // the lane's last word
 
 	// Only run uses these.
-	ledger     dispatch.Ledger
+	ledger     ledger.Ledger
 	version    uint64
 	checked    time.Time // when ledger was last known to be stored; zero if it may be out of date
-	clock      dispatch.Clock
+	clock      ledger.Clock
 	saveTook   time.Duration // the last successful write
 	exists     bool          // the store has had the ledger
 	rejections int           // see maxRejections
@@ -62,8 +63,8 @@ type scribe struct {
 
 // An order is an update, or else the lane's word on whether calls are waiting.
 type order struct {
-	update  dispatch.Update
-	reply   func([]dispatch.Grant, error) // nil unless the update has claims
+	update  ledger.Update
+	reply   func([]ledger.Grant, error) // nil unless the update has claims
 	waiting *bool
 }
 
@@ -71,9 +72,9 @@ func newScribe(m *method) *scribe { return &scribe{method: m, wake: make(chan st
 
 // receive handles another member's update. It answers one without claims at once, which shows that the link works.
 func (s *scribe) receive(ctx actor.Context, m *statepb.Places) {
-	var reply func([]dispatch.Grant, error)
+	var reply func([]ledger.Grant, error)
 	if len(m.GetClaims()) > 0 {
-		reply = func(grants []dispatch.Grant, err error) {
+		reply = func(grants []ledger.Grant, err error) {
 			if err != nil {
 				ctx.Respond(err)
 			} else {
@@ -88,7 +89,7 @@ func (s *scribe) receive(ctx actor.Context, m *statepb.Places) {
 
 // submit passes n to the lane, and adds its update to the next write. One without claims waits for a write that has a reason of its own,
 // unless n.flush is set.
-func (s *scribe) submit(n notice, reply func([]dispatch.Grant, error)) {
+func (s *scribe) submit(n notice, reply func([]ledger.Grant, error)) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	if s.orders = append(s.orders, order{update: n.Update, reply: reply}); reply != nil || n.flush {
@@ -151,15 +152,15 @@ func (s *scribe) run(ctx context.Context) {
 }
 
 // publish tells the lane of the ledger and of the calls that have got a place.
-func (s *scribe) publish(orders []order, grants [][]dispatch.Grant) {
-	ledger, took := s.ledger, s.saveTook
-	ledger.Lost.At = ledger.Lost.At.Add(-s.clock.Ahead)
-	if !ledger.LastStart.IsZero() {
-		ledger.LastStart = ledger.LastStart.Add(-s.clock.Ahead)
+func (s *scribe) publish(orders []order, grants [][]ledger.Grant) {
+	l, took := s.ledger, s.saveTook
+	l.Lost.At = l.Lost.At.Add(-s.clock.Ahead)
+	if !l.LastStart.IsZero() {
+		l.LastStart = l.LastStart.Add(-s.clock.Ahead)
 	}
-	s.places.noteStart(ledger.LastStart)
+	s.places.noteStart(l.LastStart)
 	s.lane.tell(func(machine *dispatch.Lane, now time.Time) {
-		machine.Saw(ledger)
+		machine.Saw(l)
 		machine.Wrote(took)
 		for i := range orders {
 			for j, g := range grants[i] {
@@ -172,7 +173,7 @@ func (s *scribe) publish(orders []order, grants [][]dispatch.Grant) {
 }
 
 // write applies orders to the stored ledger, and returns the grants for each. It starts over if another scribe has come first.
-func (s *scribe) write(ctx context.Context, orders []order) (grants [][]dispatch.Grant, err error) {
+func (s *scribe) write(ctx context.Context, orders []order) (grants [][]ledger.Grant, err error) {
 	deadline := time.Now().Add(storecall.Timeout)
 	for conflicts := 0; ; {
 		began := time.Now()
@@ -195,7 +196,7 @@ func (s *scribe) write(ctx context.Context, orders []order) (grants [][]dispatch
 	}
 }
 
-func (s *scribe) try(ctx context.Context, orders []order) ([][]dispatch.Grant, error) {
+func (s *scribe) try(ctx context.Context, orders []order) ([][]ledger.Grant, error) {
 	inMemory := time.Now().Before(s.unstored)
 	if s.checked.IsZero() && !inMemory {
 		if err := s.load(ctx); err != nil {
@@ -219,8 +220,8 @@ func (s *scribe) try(ctx context.Context, orders []order) ([][]dispatch.Grant, e
 }
 
 // apply returns the ledger that results from orders and the view.
-func (s *scribe) apply(orders []order, inMemory bool) (next dispatch.Ledger, grants [][]dispatch.Grant, changed bool) {
-	next, grants = s.ledger.Clone(), make([][]dispatch.Grant, len(orders))
+func (s *scribe) apply(orders []order, inMemory bool) (next ledger.Ledger, grants [][]ledger.Grant, changed bool) {
+	next, grants = s.ledger.Clone(), make([][]ledger.Grant, len(orders))
 	now, view := s.clock.Stamp(&next, time.Now().Round(0)), s.node.View()
 	epoch := view.Epoch
 	if !inspect.Of(s.node).Sealed.Load() { // the members number their views differently, and restore their places after each change
@@ -260,22 +261,22 @@ func (s *scribe) load(ctx context.Context) error {
 	}); err != nil {
 		return err
 	}
-	var ledger dispatch.Ledger
+	var l ledger.Ledger
 	if stored.Version == 0 {
-		ledger = s.ledger // it has only been in memory, if at all
-	} else if err := json.Unmarshal(stored.State.JSON, &ledger); err != nil {
-		ledger = dispatch.Ledger{} // it has been edited or erased, and the members will restore their places
+		l = s.ledger // it has only been in memory, if at all
+	} else if err := json.Unmarshal(stored.State.JSON, &l); err != nil {
+		l = ledger.Ledger{} // it has been edited or erased, and the members will restore their places
 	}
 	if !s.exists && s.limit.Interval() >= slowRate {
-		if started := s.loadRecord(ctx).LastStart; started.Sub(ledger.LastStart) > s.limit.Interval()/2 {
-			ledger.LastStart = started
+		if started := s.loadRecord(ctx).LastStart; started.Sub(l.LastStart) > s.limit.Interval()/2 {
+			l.LastStart = started
 		}
 	}
-	s.ledger, s.version, s.checked, s.exists = ledger, stored.Version, time.Now(), s.exists || stored.Version > 0
+	s.ledger, s.version, s.checked, s.exists = l, stored.Version, time.Now(), s.exists || stored.Version > 0
 	return nil
 }
 
-func (s *scribe) save(ctx context.Context, next dispatch.Ledger) error {
+func (s *scribe) save(ctx context.Context, next ledger.Ledger) error {
 	data, err := json.Marshal(next)
 	if err != nil {
 		return fmt.Errorf("state: encode the limit's ledger: %w", err)

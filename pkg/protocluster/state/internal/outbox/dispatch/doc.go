@@ -1,26 +1,6 @@
-// Package dispatch decides when the calls of a limited method start. It has no I/O, clocks or goroutines; package outbox
+// Package dispatch decides which call of a limited method goes next. It has no I/O, clocks or goroutines; package outbox
 // carries out its decisions. Package delivery decides when a call joins the queue, and what becomes of it afterward.
-//
-// # Why the limit holds
-//
-// A call needs a place to run. The method's [Ledger] says how many places each member holds. It is a single stored record,
-// and every change is a compare-and-swap, so the changes happen one after another. Three rules do the rest:
-//
-//  1. The ledger grants a [Claim] only if all members together hold fewer places than the limit.
-//  2. A member runs a call only after it has learned that a ledger with the grant was stored. If it can't tell, it doesn't run
-//     the call.
-//  3. A member's count falls in only two ways. Either the member reports a lower one, which still includes every attempt that has
-//     not ended and every claim that it may yet use. An interrupted attempt ends once its canceled work has returned, or
-//     after ten seconds. Or a view (the agreed list of members) that is newer than the member's last report lacks the member. It has
-//     then exited, or its lease has expired, which has canceled its attempts.
-//
-// So a member's count is never below what it is running, and rule 1 keeps the sum within the limit. Silence frees nothing. The
-// same goes for each group's count. Each grant moves the ledger's last start on by one interval, and its call doesn't begin before that
-// time, so the calls cannot get ahead of the rate.
-//
-// A report is an [Update], which a member's [Holder] creates. It has the whole count rather than a difference, and a serial number,
-// and the ledger ignores one that is older than the last. Updates may therefore be lost, late or repeated, and any member may write
-// them. They normally go through the kind's leader, because one writer can serve all members with each write, and meets no conflicts.
+// Package ledger enforces the limit: a call needs a place to run, which its receiver claims there.
 //
 // # Who goes next
 //
@@ -37,6 +17,13 @@
 //   - A call that is interrupted keeps its place in the queue. So does one whose receiver fails, but that receiver is passed over
 //     until it answers a probe. After eight such setbacks in a row, the call is released, and joins the back.
 //
-// Read the files in this order: limit.go, ledger.go and holder.go for the limit; then action.go, lane.go, room.go, reserve.go,
-// queue.go, reads.go and line.go for the order.
+// # Files
+//
+//   - action.go has the actions that a lane asks for, and their results. Read it first.
+//   - lane.go chooses the next action, and follows each invitation until it is answered.
+//   - room.go estimates how many claims could succeed, and decides how long the other calls wait for an invited one.
+//   - reserve.go limits the cost of reservations.
+//   - queue.go has the calls that the lane has read, and the order in which their groups take turns.
+//   - line.go orders the calls of one group, and passes over the receivers that are unavailable.
+//   - reads.go decides which part of the stored queue to read, and when.
 package dispatch

@@ -11,12 +11,12 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/protocluster/workshop/internal/quick"
-	"github.com/protocluster/workshop/pkg/protocluster/state/internal/outbox/dispatch"
+	"github.com/protocluster/workshop/pkg/protocluster/state/internal/outbox/ledger"
 )
 
 func TestGroups_ACallWaitsForOneRoundBehindAnyBacklog(t *testing.T) {
 	quick.Skip(t, "has a large backlog")
-	w := newGroupedWorld(dispatch.Limit{InProgress: 4}, tenantOf)
+	w := newGroupedWorld(ledger.Limit{InProgress: 4}, tenantOf)
 	w.takes = time.Second
 	w.postMany("large/", 100_000)
 	w.postMany("other/", 1000)
@@ -34,7 +34,7 @@ func TestGroups_ACallWaitsForOneRoundBehindAnyBacklog(t *testing.T) {
 
 func TestGroups_OneAloneUsesTheWholeLimitUnlessItHasItsOwn(t *testing.T) {
 	for perGroup, want := range map[int]int{0: 10, 3: 3} {
-		w := newGroupedWorld(dispatch.Limit{InProgress: 10, PerGroup: perGroup}, tenantOf)
+		w := newGroupedWorld(ledger.Limit{InProgress: 10, PerGroup: perGroup}, tenantOf)
 		w.postMany("a/", 100)
 		w.run(time.Minute)
 		assert.Len(t, w.running, want)
@@ -50,7 +50,7 @@ func TestGroups_CostDependsOnNeitherTheBacklogNorTheirNumber(t *testing.T) {
 	for _, groups := range []int{1, 100, 10_000} {
 		for _, backlog := range []int{10_000, 100_000} {
 			for _, mixed := range []bool{true, false} {
-				w := newGroupedWorld(dispatch.Limit{InProgress: 20}, tenantOf)
+				w := newGroupedWorld(ledger.Limit{InProgress: 20}, tenantOf)
 				w.takes = 50 * time.Millisecond
 				for i := range backlog {
 					group := i * groups / backlog
@@ -73,7 +73,7 @@ func TestGroups_TakeTurnsInRandomQueues(t *testing.T) {
 	for seed := range uint64(10) {
 		t.Run(fmt.Sprint(seed), func(t *testing.T) {
 			rng := rand.New(rand.NewPCG(seed, 0))
-			w := newGroupedWorld(dispatch.Limit{InProgress: 1 + rng.IntN(8)}, tenantOf)
+			w := newGroupedWorld(ledger.Limit{InProgress: 1 + rng.IntN(8)}, tenantOf)
 			w.takes = 10 * time.Millisecond
 			groups := 2 + rng.IntN(20)
 			for range 30 {
@@ -101,7 +101,7 @@ func TestGroups_TakeTurnsInRandomQueues(t *testing.T) {
 }
 
 func TestGroups_ASilentOneCostsTheOthersLittle(t *testing.T) {
-	w := newGroupedWorld(dispatch.Limit{InProgress: 4}, tenantOf)
+	w := newGroupedWorld(ledger.Limit{InProgress: 4}, tenantOf)
 	w.takes = 100 * time.Millisecond
 	w.postMany("silent/", 1000)
 	for _, c := range w.queue {
@@ -113,7 +113,7 @@ func TestGroups_ASilentOneCostsTheOthersLittle(t *testing.T) {
 }
 
 func TestGroups_WaitingIsFree(t *testing.T) {
-	w := newGroupedWorld(dispatch.Limit{InProgress: 10, PerGroup: 1}, tenantOf)
+	w := newGroupedWorld(ledger.Limit{InProgress: 10, PerGroup: 1}, tenantOf)
 	w.takes = 10 * time.Second
 	w.postMany("a/", 3000)
 	w.run(10 * time.Second)
@@ -124,8 +124,8 @@ func TestGroups_WaitingIsFree(t *testing.T) {
 
 // The leader has no groups yet, and a new member has a limit for each.
 func TestGroups_TheLimitOfANewMemberDoesNotApplyToAll(t *testing.T) {
-	w := newWorld(dispatch.Limit{InProgress: 20})
-	w.ledger.Apply(dispatch.Update{Member: "new", Holding: dispatch.Holding{Serial: 1, Limit: dispatch.Limit{InProgress: 20, PerGroup: 1}}}, w.now)
+	w := newWorld(ledger.Limit{InProgress: 20})
+	w.ledger.Apply(ledger.Update{Member: "new", Holding: ledger.Holding{Serial: 1, Limit: ledger.Limit{InProgress: 20, PerGroup: 1}}}, w.now)
 	w.lead()
 	w.postMany("", 40)
 	w.run(time.Second)

@@ -4,6 +4,7 @@ import (
 	"time"
 
 	"github.com/protocluster/workshop/pkg/protocluster/internal/base/backoff"
+	"github.com/protocluster/workshop/pkg/protocluster/state/internal/outbox/ledger"
 )
 
 const (
@@ -73,8 +74,8 @@ type rest struct {
 
 // NewLane returns a lane. The function groupOf returns the group of a receiver, and is nil if the method has none. The method's last
 // start was at the given time, which may be zero.
-func NewLane(limit Limit, groupOf func(receiver string) string, lastStart, now time.Time) *Lane {
-	return &Lane{room: room{own: limit, limit: limit, kept: make(map[*turn]bool), keptByKey: make(Share), started: lastStart},
+func NewLane(limit ledger.Limit, groupOf func(receiver string) string, lastStart, now time.Time) *Lane {
+	return &Lane{room: room{own: limit, limit: limit, kept: make(map[*turn]bool), keptByKey: make(ledger.Share), started: lastStart},
 		queue: newQueue(groupOf, now), turns: make(map[string]*turn), engaged: make(map[string]int), busy: make(map[string]int),
 		resting: make(map[string]rest), skipped: make(map[string]*entry), lastEvent: now}
 }
@@ -225,7 +226,7 @@ func (l *Lane) Queued(at time.Time) {
 }
 
 // Saw reports a stored ledger, with its LastStart and Lost by the lane's own clock.
-func (l *Lane) Saw(ledger Ledger) { l.room.saw(ledger) }
+func (l *Lane) Saw(stored ledger.Ledger) { l.room.saw(stored) }
 
 // Moved reports when the members have last changed.
 func (l *Lane) Moved(at time.Time) { l.moved = at }
@@ -234,7 +235,7 @@ func (l *Lane) Moved(at time.Time) { l.moved = at }
 func (l *Lane) Wrote(took time.Duration) { l.writeTook = took }
 
 // Heard reports an update, which may not be stored yet.
-func (l *Lane) Heard(u Update) { l.room.heard(u.Member, u.Holding) }
+func (l *Lane) Heard(u ledger.Update) { l.room.heard(u.Member, u.Holding) }
 
 // Started reports that the last ledger or update counts the call with the given ID.
 func (l *Lane) Started(now time.Time, id string) {

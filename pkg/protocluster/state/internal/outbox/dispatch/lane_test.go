@@ -11,11 +11,11 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/protocluster/workshop/internal/quick"
-	"github.com/protocluster/workshop/pkg/protocluster/state/internal/outbox/dispatch"
+	"github.com/protocluster/workshop/pkg/protocluster/state/internal/outbox/ledger"
 )
 
 func TestLane_UsesItsAllowance(t *testing.T) {
-	for _, limit := range []dispatch.Limit{{PerSecond: 1.0 / 3600}, {PerSecond: 1.0 / 60}, {PerSecond: 25}, {PerSecond: 500},
+	for _, limit := range []ledger.Limit{{PerSecond: 1.0 / 3600}, {PerSecond: 1.0 / 60}, {PerSecond: 25}, {PerSecond: 500},
 		{InProgress: 1}, {InProgress: 20}, {InProgress: 20, PerSecond: 25}} {
 		for _, takes := range []time.Duration{time.Millisecond, 1100 * time.Millisecond, time.Hour} {
 			t.Run(fmt.Sprint(limit, takes), func(t *testing.T) {
@@ -48,7 +48,7 @@ func TestLane_UsesItsAllowance(t *testing.T) {
 
 func TestLane_ReadsAFewRowsPerCall(t *testing.T) {
 	for _, backlog := range []int{2000, 20_000} {
-		for _, limit := range []dispatch.Limit{{PerSecond: 1}, {PerSecond: 500}, {InProgress: 20}} {
+		for _, limit := range []ledger.Limit{{PerSecond: 1}, {PerSecond: 500}, {InProgress: 20}} {
 			w := newWorld(limit)
 			w.takes = 100 * time.Millisecond
 			w.postMany("", backlog)
@@ -61,7 +61,7 @@ func TestLane_ReadsAFewRowsPerCall(t *testing.T) {
 }
 
 func TestLane_PassesOverTheBacklogOfABusyReceiver(t *testing.T) {
-	w := newWorld(dispatch.Limit{InProgress: 5})
+	w := newWorld(ledger.Limit{InProgress: 5})
 	w.takes, w.receiver("mailer").busy = time.Millisecond, true
 	w.postMany("mailer", 20_000)
 	w.post("other")
@@ -83,7 +83,7 @@ func TestLane_PassesOverTheBacklogOfABusyReceiver(t *testing.T) {
 
 // The receiver handles its mailbox only every three seconds, while others always have a call waiting.
 func TestLane_WaitsForAReceiverWithALongMailbox(t *testing.T) {
-	w := newWorld(dispatch.Limit{InProgress: 2})
+	w := newWorld(ledger.Limit{InProgress: 2})
 	w.takes = 100 * time.Millisecond
 	w.post("slow")
 	w.postMany("", 1000)
@@ -96,7 +96,7 @@ func TestLane_WaitsForAReceiverWithALongMailbox(t *testing.T) {
 }
 
 func TestLane_AnOutageKeepsTheOrderAndUsesNoTurn(t *testing.T) {
-	w := newWorld(dispatch.Limit{PerSecond: 1.0 / 60})
+	w := newWorld(ledger.Limit{PerSecond: 1.0 / 60})
 	w.takes = time.Second
 	w.postMany("", 50)
 	for outage := range 2 {
@@ -113,7 +113,7 @@ func TestLane_AnOutageKeepsTheOrderAndUsesNoTurn(t *testing.T) {
 }
 
 func TestLane_ReleasesACallThatNeverGetsThrough(t *testing.T) {
-	w := newWorld(dispatch.Limit{InProgress: 1})
+	w := newWorld(ledger.Limit{InProgress: 1})
 	w.takes, w.receiver("dead").down = time.Second, true
 	w.post("dead")
 	w.postMany("", 100)
@@ -125,7 +125,7 @@ func TestLane_ReleasesACallThatNeverGetsThrough(t *testing.T) {
 
 func TestLane_PassesOverManyReceiversQuickly(t *testing.T) {
 	for within, fault := range map[time.Duration]receiver{time.Second: {down: true}, 12 * time.Second: {busy: true}} {
-		w := newWorld(dispatch.Limit{InProgress: 1})
+		w := newWorld(ledger.Limit{InProgress: 1})
 		w.postMany("", 501)
 		for i := range 500 {
 			*w.receiver(strconv.Itoa(i)) = fault
@@ -136,7 +136,7 @@ func TestLane_PassesOverManyReceiversQuickly(t *testing.T) {
 }
 
 func TestLane_GivesABlockingReceiverOnePlace(t *testing.T) {
-	w := newWorld(dispatch.Limit{InProgress: 5})
+	w := newWorld(ledger.Limit{InProgress: 5})
 	w.takes, w.blocking = 50*time.Millisecond, true
 	w.postMany("mailer", 5000)
 	w.postMany("", 2000)
@@ -146,7 +146,7 @@ func TestLane_GivesABlockingReceiverOnePlace(t *testing.T) {
 }
 
 func TestLane_StartsCallsHoweverSlowEachStepIs(t *testing.T) {
-	w := newWorld(dispatch.Limit{InProgress: 3})
+	w := newWorld(ledger.Limit{InProgress: 3})
 	w.takes, w.latency = time.Hour, 3*time.Second
 	w.postMany("", 5)
 	w.run(time.Minute)
@@ -154,7 +154,7 @@ func TestLane_StartsCallsHoweverSlowEachStepIs(t *testing.T) {
 }
 
 func TestLane_SlowReceiversKeepTheRate(t *testing.T) {
-	w := newWorld(dispatch.Limit{PerSecond: 5})
+	w := newWorld(ledger.Limit{PerSecond: 5})
 	w.takes = time.Millisecond
 	w.postMany("", 400)
 	for i := range 400 {
@@ -182,7 +182,7 @@ func TestLane_SlowReceiversKeepTheRate(t *testing.T) {
 }
 
 func TestLane_ALongCallKeepsItsPlaceThroughEveryInterruption(t *testing.T) {
-	w := newWorld(dispatch.Limit{InProgress: 1})
+	w := newWorld(ledger.Limit{InProgress: 1})
 	w.postMany("", 2)
 	for range 20 {
 		w.run(20 * time.Second)
@@ -192,7 +192,7 @@ func TestLane_ALongCallKeepsItsPlaceThroughEveryInterruption(t *testing.T) {
 }
 
 func TestLane_WaitsForAnInterruptedReceiverToMove(t *testing.T) {
-	w := newWorld(dispatch.Limit{InProgress: 1})
+	w := newWorld(ledger.Limit{InProgress: 1})
 	w.postMany("", 2)
 	w.run(20 * time.Second)
 	w.setBusy("0", true)
@@ -204,7 +204,7 @@ func TestLane_WaitsForAnInterruptedReceiverToMove(t *testing.T) {
 
 // The lane believes in a limit of 100, because the member's last update had that.
 func TestLane_ALoweredLimitCausesFewRefusals(t *testing.T) {
-	w := newWorld(dispatch.Limit{InProgress: 100})
+	w := newWorld(ledger.Limit{InProgress: 100})
 	w.takes = time.Second
 	w.postMany("", 5000)
 	w.run(3 * time.Second)
@@ -218,7 +218,7 @@ func TestLane_ALoweredLimitCausesFewRefusals(t *testing.T) {
 func TestLane_BusyReceiversCostLittleAndGetTheirTurns(t *testing.T) {
 	for _, every := range []time.Duration{3 * time.Second, 40 * time.Second} {
 		for _, places := range []int{1, 4} {
-			w := newWorld(dispatch.Limit{InProgress: places})
+			w := newWorld(ledger.Limit{InProgress: places})
 			w.takes = 100 * time.Millisecond
 			for i := range 40 {
 				w.receiver(fmt.Sprint("busy", i)).busy = true
@@ -244,7 +244,7 @@ func TestLane_BusyReceiversCostLittleAndGetTheirTurns(t *testing.T) {
 }
 
 func TestLane_InvitesSeveralCallsOfOneReceiverAtOnce(t *testing.T) {
-	w := newWorld(dispatch.Limit{InProgress: 100})
+	w := newWorld(ledger.Limit{InProgress: 100})
 	w.postMany("mailer", 50)
 	w.lane.Awaits()
 	w.receiver("mailer").busy = true
@@ -253,7 +253,7 @@ func TestLane_InvitesSeveralCallsOfOneReceiverAtOnce(t *testing.T) {
 }
 
 func TestLane_WaitsForAReceiverAfterAChangeOfMembers(t *testing.T) {
-	w := newWorld(dispatch.Limit{InProgress: 1})
+	w := newWorld(ledger.Limit{InProgress: 1})
 	w.postMany("", 2)
 	w.lane.Moved(w.now)
 	w.setBusy("0", true)

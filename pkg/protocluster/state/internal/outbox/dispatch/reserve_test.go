@@ -9,7 +9,7 @@ import (
 	"github.com/stretchr/testify/assert"
 
 	"github.com/protocluster/workshop/internal/quick"
-	"github.com/protocluster/workshop/pkg/protocluster/state/internal/outbox/dispatch"
+	"github.com/protocluster/workshop/pkg/protocluster/state/internal/outbox/ledger"
 )
 
 // Five receivers handle their mailboxes only between long handlers, while healthy calls always wait. This tries every sort of limit with
@@ -18,7 +18,7 @@ func TestReservations_ServeEveryBusyReceiverCheaply(t *testing.T) {
 	quick.Skip(t, "simulates days")
 	const lasts, takes, tick = 100 * time.Minute, 4 * time.Second, 250 * time.Millisecond
 	handlers := []time.Duration{tick, 3 * tick, 3 * time.Second, 40 * time.Second, 110 * time.Second}
-	for limit, allowance := range map[dispatch.Limit]time.Duration{
+	for limit, allowance := range map[ledger.Limit]time.Duration{
 		{InProgress: 1}: lasts / takes, {InProgress: 4}: 4 * lasts / takes, {InProgress: 100, PerGroup: 1}: lasts / takes,
 		{PerSecond: 0.2}: lasts / (5 * time.Second),
 	} {

@@ -3,19 +3,21 @@ package dispatch
 import (
 	"maps"
 	"time"
+
+	"github.com/protocluster/workshop/pkg/protocluster/state/internal/outbox/ledger"
 )
 
 // A room is a lane's estimate of the claims that could succeed: what the ledger has left, less what the lane keeps for its invitations.
 type room struct {
-	own    Limit  // the leader's
-	limit  Limit  // the strictest of the members
-	ledger Ledger // the last one seen, with the updates since; its times are by the leader's clock
-	known  bool   // a ledger has been seen
-	used   int    // in ledger
-	byKey  Share  // likewise
+	own    ledger.Limit  // the leader's
+	limit  ledger.Limit  // the strictest of the members
+	ledger ledger.Ledger // the last one seen, with the updates since; its times are by the leader's clock
+	known  bool          // a ledger has been seen
+	used   int           // in ledger
+	byKey  ledger.Share  // likewise
 
 	kept      map[*turn]bool // the invitations that have room
-	keptByKey Share          // by group
+	keptByKey ledger.Share   // by group
 	lapseAt   time.Time      // none of them lapses before this
 	budget    budget
 	legacy    bool // see Survey; such a member never says that a call has started, so no invitation lapses
@@ -32,7 +34,7 @@ type room struct {
 }
 
 // saw replaces the ledger, but keeps what it knows from later updates.
-func (r *room) saw(l Ledger) {
+func (r *room) saw(l ledger.Ledger) {
 	l = l.Clone()
 	for member, h := range l.Members {
 		if heard := r.ledger.Members[member]; heard.Serial > h.Serial {
@@ -46,9 +48,9 @@ func (r *room) saw(l Ledger) {
 	r.count()
 }
 
-func (r *room) heard(member string, h Holding) {
+func (r *room) heard(member string, h ledger.Holding) {
 	if r.ledger.Members == nil {
-		r.ledger.Members = make(map[string]Holding)
+		r.ledger.Members = make(map[string]ledger.Holding)
 	}
 	if h.Serial > r.ledger.Members[member].Serial {
 		r.ledger.Members[member] = h
@@ -57,10 +59,10 @@ func (r *room) heard(member string, h Holding) {
 }
 
 func (r *room) count() {
-	r.used, r.byKey = r.ledger.usage()
+	r.used, r.byKey = r.ledger.Usage()
 	r.limit = r.own
 	for h := range maps.Values(r.ledger.Members) {
-		r.limit = r.limit.and(h.Limit)
+		r.limit = r.limit.And(h.Limit)
 	}
 	if r.own.PerGroup == 0 { // the leader may not even know the groups
 		r.limit.PerGroup = 0
@@ -68,7 +70,7 @@ func (r *room) count() {
 }
 
 // isSlow reports whether a call could not wait for the start after the next. A lane then keeps room for one at a time.
-func (r *room) isSlow() bool { return r.limit.Interval() > maxWait }
+func (r *room) isSlow() bool { return r.limit.Interval() > ledger.MaxWait }
 
 // opens returns when the next call may be invited, and the number of places that are neither held nor kept.
 func (r *room) opens() (at time.Time, free int) {
@@ -102,7 +104,7 @@ func (r *room) sizes() (method, group int) {
 	if r.isSlow() {
 		return 1, 1
 	}
-	return r.limit.Places(), lower(r.limit.Places(), r.limit.PerGroup)
+	return r.limit.Places(), r.limit.GroupPlaces()
 }
 
 // hasRoom reports whether a group is below its own limit.
@@ -113,9 +115,9 @@ func (r *room) hasRoom(group string) bool {
 // keep keeps room for t until it is due.
 func (r *room) keep(t *turn, now time.Time) {
 	r.kept[t], r.lapseAt = true, earlier(r.lapseAt, t.due)
-	r.keptByKey.add(t.group.name, 1)
+	r.keptByKey.Add(t.group.name, 1)
 	if !r.isSlow() {
-		if now.Sub(r.paced) > catchUp { // a lane that has been held up must not make a burst
+		if now.Sub(r.paced) > ledger.CatchUp { // a lane that has been held up must not make a burst
 			r.paced = now
 		}
 		r.paced, r.latest = r.paced.Add(r.limit.Interval()), t
@@ -128,7 +130,7 @@ func (r *room) drop(t *turn, now time.Time) {
 		return
 	}
 	delete(r.kept, t)
-	r.keptByKey.add(t.group.name, -1)
+	r.keptByKey.Add(t.group.name, -1)
 	r.endReservation(t, now)
 }
 

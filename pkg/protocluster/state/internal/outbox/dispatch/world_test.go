@@ -7,18 +7,19 @@ import (
 	"time"
 
 	"github.com/protocluster/workshop/pkg/protocluster/state/internal/outbox/dispatch"
+	"github.com/protocluster/workshop/pkg/protocluster/state/internal/outbox/ledger"
 )
 
 // A world is a store, one member and its receivers around a real lane, ledger and holder. Messages take no time.
 type world struct {
-	limit   dispatch.Limit
+	limit   ledger.Limit
 	groupOf func(receiver string) string
 	takes   time.Duration // each attempt; zero if it lasts until end is called
 
 	now      time.Time
 	lane     *dispatch.Lane
-	ledger   dispatch.Ledger
-	holder   dispatch.Holder
+	ledger   ledger.Ledger
+	holder   ledger.Holder
 	blocking bool          // an attempt blocks its receiver
 	latency  time.Duration // before each action
 
@@ -54,9 +55,9 @@ type attempt struct {
 	began time.Time
 }
 
-func newWorld(limit dispatch.Limit) *world { return newGroupedWorld(limit, nil) }
+func newWorld(limit ledger.Limit) *world { return newGroupedWorld(limit, nil) }
 
-func newGroupedWorld(limit dispatch.Limit, groupOf func(string) string) *world {
+func newGroupedWorld(limit ledger.Limit, groupOf func(string) string) *world {
 	w := &world{limit: limit, groupOf: groupOf, now: time.Unix(1e9, 0), left: make(map[string]bool), receivers: make(map[string]*receiver)}
 	w.lead()
 	return w
@@ -112,7 +113,7 @@ func (w *world) key(receiver string) string {
 	return w.limit.CountAs(w.groupOf(receiver))
 }
 
-func (w *world) write(u dispatch.Update) []dispatch.Grant {
+func (w *world) write(u ledger.Update) []ledger.Grant {
 	u.Member, u.Limit = "member", w.limit
 	grants, _ := w.ledger.Apply(u, w.now)
 	w.lane.Saw(w.ledger)
@@ -156,7 +157,7 @@ func (w *world) handle(name string) {
 }
 
 func (w *world) claim(l letter) {
-	u := w.holder.Ask([]dispatch.Claim{{ID: l.ID, Key: w.key(l.Receiver), Invited: true}})
+	u := w.holder.Ask([]ledger.Claim{{ID: l.ID, Key: w.key(l.Receiver), Invited: true}})
 	grants := w.write(u)
 	if w.holder.Settle(u.Serial, grants); !grants[0].OK {
 		w.refusals++

@@ -1,4 +1,4 @@
-package dispatch
+package ledger
 
 import (
 	"maps"
@@ -6,10 +6,10 @@ import (
 )
 
 const (
-	// maxWait is how far ahead an invited call may claim its start, which spreads out the receivers that claim at the same moment.
-	maxWait = time.Second
-	// catchUp is how far the starts may fall behind their rate, because of a late timer or a slow write, and still make up for it.
-	catchUp = 50 * time.Millisecond
+	// MaxWait is how far ahead an invited call may claim its start, which spreads out the receivers that claim at the same moment.
+	MaxWait = time.Second
+	// CatchUp is how far the starts may fall behind their rate, because of a late timer or a slow write, and still make up for it.
+	CatchUp = 50 * time.Millisecond
 	// maxSkew is how far ahead of a member's clock a ledger's may be. Beyond that, one of them is wrong.
 	maxSkew = time.Minute
 )
@@ -45,7 +45,8 @@ type Holding struct {
 // A Share is a number of places for each result of [Limit.CountAs]. It has no zeros. One that is part of a Holding is never modified.
 type Share map[string]int
 
-func (s Share) add(key string, n int) {
+// Add adds n places, which may be negative.
+func (s Share) Add(key string, n int) {
 	if s[key] += n; s[key] == 0 {
 		delete(s, key)
 	}
@@ -112,7 +113,7 @@ func (l *Ledger) Apply(u Update, now time.Time) (grants []Grant, changed bool) {
 
 // decide grants as many of the claims of u as its limit allows.
 func (l *Ledger) decide(u Update, now time.Time) (grants []Grant, granted int) {
-	used, byKey := l.usage()
+	used, byKey := l.Usage()
 	own, before := make(Share), l.LastStart
 	maps.Copy(own, u.Places)
 	for _, c := range u.Claims {
@@ -123,8 +124,8 @@ func (l *Ledger) decide(u Update, now time.Time) (grants []Grant, granted int) {
 			continue
 		}
 		used, granted, l.LastStart = used+1, granted+1, start
-		byKey.add(c.Key, 1)
-		own.add(c.Key, 1)
+		byKey.Add(c.Key, 1)
+		own.Add(c.Key, 1)
 		if !c.Invited {
 			u.Unqueued++
 		}
@@ -145,15 +146,15 @@ func (l *Ledger) decide(u Update, now time.Time) (grants []Grant, granted int) {
 func (l *Ledger) start(limit Limit, invited bool, now time.Time) (_ time.Time, ok bool) {
 	next := l.LastStart.Add(limit.Interval())
 	switch wait := next.Sub(now); {
-	case limit.Interval() == 0, wait < -catchUp, wait <= 0 && !invited:
+	case limit.Interval() == 0, wait < -CatchUp, wait <= 0 && !invited:
 		return now, true
 	default:
-		return next, invited && wait <= maxWait
+		return next, invited && wait <= MaxWait
 	}
 }
 
-// usage returns the number of places that are held, in all and by key.
-func (l *Ledger) usage() (used int, byKey Share) {
+// Usage returns the number of places that are held, in all and by key.
+func (l *Ledger) Usage() (used int, byKey Share) {
 	byKey = make(Share)
 	for _, h := range l.Members {
 		for key, n := range h.Places {

@@ -1,4 +1,4 @@
-package dispatch_test
+package ledger_test
 
 import (
 	"encoding/json"
@@ -8,22 +8,22 @@ import (
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
 
-	"github.com/protocluster/workshop/pkg/protocluster/state/internal/outbox/dispatch"
+	"github.com/protocluster/workshop/pkg/protocluster/state/internal/outbox/ledger"
 )
 
 // Two members write the ledger in turns, and each claims a start every ten milliseconds.
 func TestLedger_KeepsTheRateWithASecondOfSkew(t *testing.T) {
 	for _, rate := range []float64{0.5, 10, 100} {
-		var ledger dispatch.Ledger
-		var holders [2]dispatch.Holder
-		var clocks [2]dispatch.Clock
+		var l ledger.Ledger
+		var holders [2]ledger.Holder
+		var clocks [2]ledger.Clock
 		starts := 0
 		for tick := range 12_000 {
 			i := tick % 2
 			local := time.Unix(1e9+int64(i), 0).Add(time.Duration(tick) * 5 * time.Millisecond)
-			u := holders[i].Ask([]dispatch.Claim{{Invited: true}})
-			u.Member, u.Limit = string(rune('a'+i)), dispatch.Limit{PerSecond: rate}
-			grants, _ := ledger.Apply(u, clocks[i].Stamp(&ledger, local))
+			u := holders[i].Ask([]ledger.Claim{{Invited: true}})
+			u.Member, u.Limit = string(rune('a'+i)), ledger.Limit{PerSecond: rate}
+			grants, _ := l.Apply(u, clocks[i].Stamp(&l, local))
 			if holders[i].Settle(u.Serial, grants); grants[0].OK {
 				starts++
 				holders[i].Free("")
@@ -36,20 +36,20 @@ func TestLedger_KeepsTheRateWithASecondOfSkew(t *testing.T) {
 
 func TestLedger_ForgetsAStartFromAWrongClock(t *testing.T) {
 	now := time.Unix(1e9, 0)
-	ledger := dispatch.Ledger{LastStart: now.Add(24 * time.Hour), Clock: now.Add(24 * time.Hour)}
-	u := new(dispatch.Holder).Ask([]dispatch.Claim{{}})
+	l := ledger.Ledger{LastStart: now.Add(24 * time.Hour), Clock: now.Add(24 * time.Hour)}
+	u := new(ledger.Holder).Ask([]ledger.Claim{{}})
 	u.Limit.PerSecond = 1
-	grants, _ := ledger.Apply(u, new(dispatch.Clock).Stamp(&ledger, now))
-	assert.Equal(t, []dispatch.Grant{{OK: true}}, grants)
+	grants, _ := l.Apply(u, new(ledger.Clock).Stamp(&l, now))
+	assert.Equal(t, []ledger.Grant{{OK: true}}, grants)
 }
 
 func TestLedger_TakesBackAStartThatItsMemberNeverLearnedOf(t *testing.T) {
-	var ledger dispatch.Ledger
-	var holder dispatch.Holder
+	var l ledger.Ledger
+	var holder ledger.Holder
 	for _, want := range []bool{true, true, false} {
-		u := holder.Ask([]dispatch.Claim{{Invited: true}})
+		u := holder.Ask([]ledger.Claim{{Invited: true}})
 		u.Limit.PerSecond = 1.0 / 3600
-		grants, _ := ledger.Apply(u, time.Unix(1e9, 0))
+		grants, _ := l.Apply(u, time.Unix(1e9, 0))
 		require.Equal(t, want, grants[0].OK)
 		if isLost := u.Serial == 1; !isLost {
 			holder.Settle(u.Serial, grants)
@@ -61,9 +61,9 @@ func TestLedger_Format(t *testing.T) {
 	const stored = `{"members":{"m1":{"epoch":7,"serial":9,"limit":{"inProgress":4,"perSecond":0.5,"perGroup":2},"places":{"acme":2},` +
 		`"unqueued":1}},"waiting":true,"lastStart":"2026-01-02T03:04:05Z","refund":{"member":"m1","serial":9,"before":"2026-01-02T03:04:03Z"},` +
 		`"clock":"2026-01-02T03:04:06Z","lost":{"calls":3,"at":"2026-01-02T03:04:00Z"}}`
-	var ledger dispatch.Ledger
-	require.NoError(t, json.Unmarshal([]byte(stored), &ledger))
-	again, err := json.Marshal(ledger)
+	var l ledger.Ledger
+	require.NoError(t, json.Unmarshal([]byte(stored), &l))
+	again, err := json.Marshal(l)
 	require.NoError(t, err)
 	assert.JSONEq(t, stored, string(again))
 }

@@ -1,4 +1,4 @@
-package dispatch
+package ledger
 
 import "maps"
 
@@ -26,7 +26,7 @@ func (h *Holder) Report() Update {
 	places := make(Share, len(h.held))
 	maps.Copy(places, h.held)
 	for _, c := range h.asked {
-		places.add(c.Key, 1)
+		places.Add(c.Key, 1)
 	}
 	return Update{Holding: Holding{Serial: h.serial, Places: places}, Used: max(h.used, h.asking)}
 }
@@ -49,7 +49,7 @@ func (h *Holder) Settle(serial uint64, grants []Grant) bool {
 	}
 	for i, g := range grants {
 		if g.OK {
-			h.held.add(claims[i].Key, 1)
+			h.held.Add(claims[i].Key, 1)
 			h.used = serial
 		}
 	}
@@ -57,4 +57,4 @@ func (h *Holder) Settle(serial uint64, grants []Grant) bool {
 }
 
 // Free gives up a place.
-func (h *Holder) Free(key string) { h.held.add(key, -1) }
+func (h *Holder) Free(key string) { h.held.Add(key, -1) }

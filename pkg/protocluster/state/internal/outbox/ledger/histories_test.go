@@ -1,6 +1,6 @@
 //go:build !quick
 
-package dispatch
+package ledger
 
 import (
 	"fmt"
@@ -103,7 +103,7 @@ func (r rules) send(h *history, i int, u Update) {
 func (r rules) settle(h *history, i int, serial uint64, grants []Grant) {
 	m := &h.members[i]
 	if claims := m.holder.Asked(); m.holder.Settle(serial, grants) && grants[0].OK {
-		m.running.add(claims[0].Key, 1)
+		m.running.Add(claims[0].Key, 1)
 		h.starts++
 	}
 }
@@ -119,7 +119,7 @@ func (r rules) memberSteps(h *history, i int) (next []*history) {
 	}
 	for key := range m.running {
 		add("ends "+key, func(h *history) {
-			h.members[i].running.add(key, -1)
+			h.members[i].running.Add(key, -1)
 			h.members[i].holder.Free(key)
 		})
 	}
@@ -198,7 +198,7 @@ func (r rules) violation(h *history) string {
 	for _, m := range h.members {
 		for key, n := range m.running {
 			running += n
-			if byKey.add(key, n); r.limit.PerGroup > 0 && byKey[key] > r.limit.PerGroup {
+			if byKey.Add(key, n); r.limit.PerGroup > 0 && byKey[key] > r.limit.PerGroup {
 				return "a group's limit is exceeded"
 			}
 		}
@@ -217,7 +217,7 @@ func (r rules) violation(h *history) string {
 			}
 		}
 	})
-	if held, _ := settled.ledger.usage(); r.bug == "" && held != running {
+	if held, _ := settled.ledger.Usage(); r.bug == "" && held != running {
 		return "one report of each member leaves the ledger wrong"
 	}
 	return ""

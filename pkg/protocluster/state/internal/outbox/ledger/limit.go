@@ -1,4 +1,4 @@
-package dispatch
+package ledger
 
 import (
 	"cmp"
@@ -18,6 +18,9 @@ const defaultInProgress = 2000
 // Places returns the number of calls that may be in progress.
 func (l Limit) Places() int { return cmp.Or(l.InProgress, defaultInProgress) }
 
+// GroupPlaces returns the number of calls of one group that may be in progress.
+func (l Limit) GroupPlaces() int { return lower(l.Places(), l.PerGroup) }
+
 // Interval returns the time between two starts.
 func (l Limit) Interval() time.Duration {
 	if l.PerSecond == 0 {
@@ -34,8 +37,8 @@ func (l Limit) CountAs(group string) string {
 	return group
 }
 
-// and returns the strictest of two limits in each respect.
-func (l Limit) and(other Limit) Limit {
+// And returns the strictest of two limits in each respect.
+func (l Limit) And(other Limit) Limit {
 	return Limit{min(l.Places(), other.Places()), lower(l.PerSecond, other.PerSecond), lower(l.PerGroup, other.PerGroup)}
 }
 
