@@ -156,7 +156,9 @@ func (d *dispatcher) method(name string) *method {
 	m := d.methods[name]
 	if m == nil {
 		m = &method{dispatcher: d, name: name, limit: d.limits[name], groupOf: d.guarded(d.groups[name])}
-		m.places, m.scribe, m.lane = newPlaces(m), newScribe(m), newLane(m)
+		m.places = newPlaces(m)
+		m.scribe = newScribe(m)
+		m.lane = newLane(m)
 		d.methods[name] = m
 		d.tasks.Go("places", m.places.run)
 		d.tasks.Go("scribe", m.scribe.run)

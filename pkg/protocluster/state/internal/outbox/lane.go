@@ -156,7 +156,8 @@ func (l *lane) run(ctx context.Context) {
 func (l *lane) end() {
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	l.active, l.events = false, nil
+	l.active = false
+	l.events = nil
 }
 
 // wait waits up to d for an event.
@@ -178,7 +179,8 @@ func (l *lane) surveyIfDue(ctx context.Context, machine *dispatch.Lane, requests
 		return
 	}
 	first := l.surveyed == 0
-	l.surveyed, l.surveyedAt = epoch, time.Now()
+	l.surveyed = epoch
+	l.surveyedAt = time.Now()
 	replies := census.Send(l.node, l.kind, &statepb.Census{}, surveyEvery)
 	patience, done := context.WithTimeout(ctx, refreshEvery/2)
 	requests.Go(func() {
@@ -242,7 +244,8 @@ func (l *lane) receiverOf(c dispatch.Call) cluster.Identity {
 func (l *lane) request(ctx context.Context, c dispatch.Call, look *statepb.Look, isRepeat bool) (*statepb.Done, error) {
 	timeout, opts := inviteTimeout, []cluster.CallOption(nil)
 	if isRepeat {
-		timeout, opts = repeatTimeout, append(opts, cluster.Idempotent())
+		timeout = repeatTimeout
+		opts = append(opts, cluster.Idempotent())
 	}
 	ctx, cancel := context.WithTimeout(ctx, timeout)
 	defer cancel()

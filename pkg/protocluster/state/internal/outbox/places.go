@@ -117,7 +117,9 @@ func runningMean(mean, sample time.Duration) time.Duration {
 // notice completes an update. The caller must hold s.mu.
 func (s *places) notice(u ledger.Update, started []string) notice {
 	view := s.node.View() // read before the ID, so that a member which has just been renamed is not taken to have left
-	u.Member, u.Limit, u.Unqueued = s.node.System().ID(), s.limit, s.unqueued
+	u.Member = s.node.System().ID()
+	u.Limit = s.limit
+	u.Unqueued = s.unqueued
 	if inspect.Of(s.node).Sealed.Load() {
 		u.Epoch = view.Epoch
 	}
@@ -306,11 +308,14 @@ func (s *places) ask(ctx context.Context, pending []*place, via route) error {
 	for i, pl := range pending {
 		switch pl.start = time.Now().Add(grants[i].Wait); {
 		case !grants[i].OK:
-			s.refused, pl.err = time.Now(), errNoRoom
+			s.refused = time.Now()
+			pl.err = errNoRoom
 		case pl.freed:
 			s.holder.Free(pl.Key)
 		default:
-			s.held[pl], s.started, started = true, laterOf(s.started, pl.start), append(started, pl.ID)
+			s.held[pl] = true
+			s.started = laterOf(s.started, pl.start)
+			started = append(started, pl.ID)
 			if !pl.Invited {
 				s.unqueued++
 			}

@@ -111,7 +111,8 @@ func (s *scribe) setWaiting(waiting bool) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	if waiting != s.waiting {
-		s.waiting, s.orders = waiting, append(s.orders, order{waiting: &waiting})
+		s.waiting = waiting
+		s.orders = append(s.orders, order{waiting: &waiting})
 	}
 }
 
@@ -221,7 +222,8 @@ func (s *scribe) try(ctx context.Context, orders []order) ([][]ledger.Grant, err
 
 // apply returns the ledger that results from orders and the view.
 func (s *scribe) apply(orders []order, inMemory bool) (next ledger.Ledger, grants [][]ledger.Grant, changed bool) {
-	next, grants = s.ledger.Clone(), make([][]ledger.Grant, len(orders))
+	next = s.ledger.Clone()
+	grants = make([][]ledger.Grant, len(orders))
 	now, view := s.clock.Stamp(&next, time.Now().Round(0)), s.node.View()
 	epoch := view.Epoch
 	if !inspect.Of(s.node).Sealed.Load() { // the members number their views differently, and restore their places after each change
@@ -272,7 +274,10 @@ func (s *scribe) load(ctx context.Context) error {
 			l.LastStart = started
 		}
 	}
-	s.ledger, s.version, s.checked, s.exists = l, stored.Version, time.Now(), s.exists || stored.Version > 0
+	s.ledger = l
+	s.version = stored.Version
+	s.checked = time.Now()
+	s.exists = s.exists || stored.Version > 0
 	return nil
 }
 
@@ -288,7 +293,10 @@ func (s *scribe) save(ctx context.Context, next ledger.Ledger) error {
 	}); err != nil {
 		return err
 	}
-	s.version, s.checked, s.exists, s.saveTook = s.version+1, time.Now(), true, time.Since(began)
+	s.version++
+	s.checked = time.Now()
+	s.exists = true
+	s.saveTook = time.Since(began)
 	return nil
 }
 

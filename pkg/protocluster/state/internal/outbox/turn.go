@@ -69,7 +69,8 @@ func (in *Inbox) claim(ctx actor.Context, p *Attempt) bool {
 		p.answer.NoRoom = true
 		return false
 	}
-	p.place, p.answer.Stays = place, true
+	p.place = place
+	p.answer.Stays = true
 	in.places++
 	in.watch(p)
 	return true
@@ -170,9 +171,13 @@ func (in *Inbox) takeTurn(ctx actor.Context, turn *statepb.Look) {
 	}
 	p, envelope := newAttempt(ctx, h.Message)
 	r := rowOf(&h.Message)
-	r.Queued, r.Crashes = h.Queued, h.Crashes
+	r.Queued = h.Queued
+	r.Crashes = h.Crashes
 	p.call = decode(decode(r).AfterPause(time.UnixMilli(turn.GetResumedMs())))
-	p.invited, p.dispatcher, p.answer, p.blocks = true, ctx.Sender(), dispatch.Answer{Unused: true, Stays: true}, !p.Delayed
+	p.invited = true
+	p.dispatcher = ctx.Sender()
+	p.answer = dispatch.Answer{Unused: true, Stays: true}
+	p.blocks = !p.Delayed
 	in.watch(p)
 	if ctx.HandleNext([]actor.Envelope{envelope}); p.reply.Completed() { // the mailbox is full
 		in.endAttempt(p)

@@ -8,9 +8,6 @@ import (
 )
 
 const (
-	// A lane keeps room for an invitation for minPatience, plus the time of a few store calls. It does so for movePatience after an
-	// interruption or a change of members, because the grain may have to move first. See keepRoom.
-	minPatience, movePatience = 500 * time.Millisecond, 3 * time.Second
 	// A missed turn that has taken longMiss counts twice.
 	longMiss = 30 * time.Second
 	// maxCalls limits the calls in one Invite.
@@ -25,8 +22,6 @@ const (
 	longRun = 10 * time.Second
 	// maxBusy limits the receivers that have neither started nor answered. So many mean an overload, which more would worsen.
 	maxBusy = 2000
-	// requeueTime is how long the calls of a departed member may take to reach their new receivers, which includes the wait for a sweep.
-	requeueTime = 2 * time.Second
 	// idleFor is how long a lane outlasts its last call.
 	idleFor = time.Second
 )
@@ -48,13 +43,10 @@ type Lane struct {
 
 	awaits    bool      // the method has been seen to await, so a receiver can run several calls at a time
 	restEnds  time.Time // no rest ends before this
-	moved     time.Time // when the members last changed
 	lastEvent time.Time // when the lane last had a call
 
-	hasRead   bool          // the last action was a read; a slow store must not keep the lane from getting to an invitation
-	readBegan time.Time     // of the last read
-	readTook  time.Duration // likewise
-	writeTook time.Duration // the last write of the ledger
+	hasRead   bool      // the last action was a read; a slow store must not keep the lane from getting to an invitation
+	readBegan time.Time // of the last read
 }
 
 // A turn is an invitation or a probe.
@@ -75,9 +67,16 @@ type rest struct {
 // NewLane returns a lane. The function groupOf returns the group of a receiver, and is nil if the method has none. The method's last
 // start was at the given time, which may be zero.
 func NewLane(limit ledger.Limit, groupOf func(receiver string) string, lastStart, now time.Time) *Lane {
-	return &Lane{room: room{own: limit, limit: limit, kept: make(map[*turn]bool), keptByKey: make(ledger.Share), started: lastStart},
-		queue: newQueue(groupOf, now), turns: make(map[string]*turn), engaged: make(map[string]int), busy: make(map[string]int),
-		resting: make(map[string]rest), skipped: make(map[string]*entry), lastEvent: now}
+	return &Lane{
+		room:      newRoom(limit, lastStart),
+		queue:     newQueue(groupOf, now),
+		turns:     make(map[string]*turn),
+		engaged:   make(map[string]int),
+		busy:      make(map[string]int),
+		resting:   make(map[string]rest),
+		skipped:   make(map[string]*entry),
+		lastEvent: now,
+	}
 }
 
 // LastStart returns when the last call that a lane has invited began.
@@ -109,14 +108,15 @@ func (l *Lane) decide(now time.Time, paused bool) Action {
 	opens, free := l.room.opens()
 	open := free > 0 && !paused && len(l.busy) < maxBusy
 	if open && now.Before(opens) {
-		open, until = false, earlier(until, opens)
+		open = false
+		until = earlier(until, opens)
 	}
 	var next *group
 	if open {
 		next = l.firstGroup()
 	}
 	mayInvite := next != nil && !next.line.empty()
-	rested := !now.Before(l.readBegan.Add(2 * l.readTook)) // reads take at most half of the time
+	rested := !now.Before(l.readBegan.Add(2 * l.room.readTook)) // reads take at most half of the time
 	if !mayInvite || !l.hasRead && (rested || l.queue.hasMissed()) {
 		read, at := l.queue.plan(now, open, next)
 		if !at.After(now) {
@@ -176,30 +176,14 @@ func (l *Lane) invite(now time.Time, g *group, most int) Action {
 // beginTurn takes the first call of g.
 func (l *Lane) beginTurn(now time.Time, g *group) *turn {
 	t := &turn{entry: l.queue.take(g)}
-	t.invited, l.turns[t.ID] = now, t
+	t.invited = now
+	l.turns[t.ID] = t
 	l.engaged[t.Receiver]++
 	if !t.failed {
-		l.keepRoom(t, now)
+		l.room.keep(t, now)
 		l.queue.sendBack(g)
 	}
 	return t
-}
-
-// patience returns how long an idle receiver may take to answer an invitation by starting the call.
-func (l *Lane) patience() time.Duration { return minPatience + 4*(l.readTook+l.writeTook) }
-
-// keepRoom decides how long the others wait for t.
-func (l *Lane) keepRoom(t *turn, now time.Time) {
-	switch {
-	case t.misses > 1 && l.room.reserve(t, now):
-	case t.misses > 0: // it is probably still busy
-		t.due = now.Add(l.patience() / 16)
-	case t.moving:
-		t.due = now.Add(max(l.patience(), movePatience))
-	default: // so that a long run of silent receivers is passed over quickly
-		t.due = later(now.Add(l.patience()/time.Duration(1+t.group.lapses/3)), l.moved.Add(movePatience))
-	}
-	l.room.keep(t, now)
 }
 
 // unbusy records that one turn of a receiver has started or ended.
@@ -211,7 +195,7 @@ func (l *Lane) unbusy(receiver string) {
 
 // Found reports the result of a Read. It has fewer than half of r.Limit calls only if the queue has no more.
 func (l *Lane) Found(now time.Time, r Read, calls []Call) {
-	l.readTook = now.Sub(l.readBegan)
+	l.room.noteRead(now.Sub(l.readBegan))
 	// A call that is still queued although its answer did not say so must not be attempted again. Its receiver may be of a Manual kind
 	// that has handled it and not saved yet, which only an inbox knows.
 	l.releases = append(l.releases, l.queue.found(now, r, calls)...)
@@ -220,19 +204,17 @@ func (l *Lane) Found(now time.Time, r Read, calls []Call) {
 // Queued reports that calls have joined the queue, the first of them with the given time.
 func (l *Lane) Queued(at time.Time) {
 	l.queue.expect(at)
-	if isRequeued := at.Before(l.room.lost); isRequeued {
-		l.room.withheld = max(l.room.withheld-1, 0)
-	}
+	l.room.queued(at)
 }
 
 // Saw reports a stored ledger, with its LastStart and Lost by the lane's own clock.
 func (l *Lane) Saw(stored ledger.Ledger) { l.room.saw(stored) }
 
 // Moved reports when the members have last changed.
-func (l *Lane) Moved(at time.Time) { l.moved = at }
+func (l *Lane) Moved(at time.Time) { l.room.membersChanged(at) }
 
 // Wrote reports how long the last write of the ledger has taken.
-func (l *Lane) Wrote(took time.Duration) { l.writeTook = took }
+func (l *Lane) Wrote(took time.Duration) { l.room.noteWrite(took) }
 
 // Heard reports an update, which may not be stored yet.
 func (l *Lane) Heard(u ledger.Update) { l.room.heard(u.Member, u.Holding) }
@@ -243,8 +225,8 @@ func (l *Lane) Started(now time.Time, id string) {
 	if t == nil || t.started {
 		return
 	}
-	l.room.drop(t, now)
-	t.started, t.group.lapses, l.room.lag = true, 0, now.Sub(t.invited)
+	t.started = true
+	l.room.start(t, now)
 	l.unbusy(t.Receiver)
 	l.queue.recall(t.group.name, t.Receiver)
 }
@@ -261,7 +243,8 @@ func (l *Lane) Awaits() {
 
 // Surveyed reports what the members are running. The lane takes ownership of s.
 func (l *Lane) Surveyed(now time.Time, s Survey) {
-	l.running, l.room.legacy, l.room.lapseAt, l.room.unclaimed = s.Running, s.Legacy, now, 0
+	l.running = s.Running
+	l.room.beginSurvey(now, s.Legacy)
 	for _, id := range l.ended {
 		delete(l.running, id)
 	}
@@ -270,7 +253,7 @@ func (l *Lane) Surveyed(now time.Time, s Survey) {
 		if l.turns[id] != nil {
 			delete(l.running, id)
 		} else if unclaimed {
-			l.room.unclaimed++
+			l.room.addUnclaimed()
 		}
 	}
 	for id := range l.skipped {
@@ -320,36 +303,28 @@ func (l *Lane) Probed(now time.Time, id string, answered bool) {
 // Answered reports the result of the invitation for a call.
 func (l *Lane) Answered(now time.Time, id string, a Answer) {
 	t := l.endTurn(id)
-	e, took := t.entry, now.Sub(t.invited)
-	t.refused = a.NoRoom
-	l.room.endReservation(t, now)
-	if !t.refused {
-		l.room.drop(t, now)
-	}
-	if a.Unused && !a.NoRoom {
-		l.room.refund(t)
-	} else if !a.Unused && !t.started && l.room.legacy { // the ledger knows nothing of it
-		l.room.started = later(l.room.started, t.invited)
+	e := t.entry
+	took := now.Sub(t.invited)
+	isLate := !now.Before(t.due)
+	l.room.answered(t, a, now)
+	if !a.Unused && !t.started && l.room.legacy { // the ledger knows nothing of it
+		l.room.startUnclaimed(t)
 		l.queue.poll(now) // nor does its member report the calls that it queues
 	}
 	switch {
 	case !a.Stays:
 		l.queue.remove(e)
 	case a.NoRoom:
-		if !now.Before(t.due) {
+		if isLate {
 			e.misses += 1 + int(min(took/longMiss, 1))
 		}
-		if took <= l.patience() {
-			e.group.lapses = 0
-		}
-		t.due = t.invited.Add(l.patience())
-		l.room.lapseAt = now
 		l.queue.putFirst(e)
 	case a.Unused || !t.started && !l.room.legacy:
 		e.failed = true
 		l.setBack(e)
 	default:
-		e.misses, e.moving = 0, true
+		e.misses = 0
+		e.moving = true
 		if took >= longRun {
 			e.setbacks = 0
 		}
@@ -369,7 +344,8 @@ func (l *Lane) setBack(e *entry) {
 }
 
 func (l *Lane) rest(e *entry, until time.Time) {
-	l.resting[e.Receiver], l.restEnds = rest{until, e.group.name}, earlier(l.restEnds, until)
+	l.resting[e.Receiver] = rest{until, e.group.name}
+	l.restEnds = earlier(l.restEnds, until)
 }
 
 // endRests makes the receivers available whose rest is over. It returns when the next may be.

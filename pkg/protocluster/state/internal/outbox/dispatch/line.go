@@ -91,16 +91,19 @@ func (h *receiverHeap) Less(i, j int) bool { return inOrder((*h)[i].calls[0], (*
 func (h *receiverHeap) Swap(i, j int) {
 	s := *h
 	s[i], s[j] = s[j], s[i]
-	s[i].index, s[j].index = i, j
+	s[i].index = i
+	s[j].index = j
 }
 
 func (h *receiverHeap) Push(x any) {
 	r := x.(*receiver)
-	r.index, *h = len(*h), append(*h, r)
+	r.index = len(*h)
+	*h = append(*h, r)
 }
 
 func (h *receiverHeap) Pop() any {
 	r := (*h)[len(*h)-1]
-	r.index, *h = -1, (*h)[:len(*h)-1]
+	r.index = -1
+	*h = (*h)[:len(*h)-1]
 	return r
 }

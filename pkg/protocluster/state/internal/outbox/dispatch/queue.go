@@ -162,7 +162,8 @@ func (q *queue) add(g *group, c Call) *entry {
 // remove records that a call which has been taken has left the queue.
 func (q *queue) remove(e *entry) {
 	q.forget(e)
-	e.audit, q.left[e.ID] = q.audits, e
+	e.audit = q.audits
+	q.left[e.ID] = e
 	q.departures++
 }
 

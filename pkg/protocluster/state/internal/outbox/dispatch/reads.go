@@ -74,7 +74,9 @@ func (r *reads) expect(at time.Time) {
 // poll makes the next extension find the calls that have been queued since the last poll.
 func (r *reads) poll(now time.Time) {
 	if r.whole {
-		r.end, r.polled, r.whole = r.polled.Add(-lateBy), now, false
+		r.end = r.polled.Add(-lateBy)
+		r.polled = now
+		r.whole = false
 	}
 }
 
@@ -107,8 +109,13 @@ func (q *queue) plan(now time.Time, open bool, next *group) (_ Read, at time.Tim
 		return Read{}, earlier(at, due)
 	}
 	if !q.auditing {
-		q.audits, q.auditing, q.auditFrom, q.audited, q.length = q.audits+1, true, time.Time{}, now, 0
-		q.departures, q.overflowed = 0, false
+		q.audits++
+		q.auditing = true
+		q.auditFrom = time.Time{}
+		q.audited = now
+		q.length = 0
+		q.departures = 0
+		q.overflowed = false
 	}
 	if q.groupOf != nil {
 		return read(audit, q.auditFrom, scanPage), now
@@ -143,7 +150,8 @@ func (q *queue) extendAt(now time.Time, idle bool) time.Time {
 // found adds the result of r. It returns the calls that were believed to have left the queue, but still have their places.
 // Those are taken.
 func (q *queue) found(now time.Time, r Read, calls []Call) (stayed []*entry) {
-	whole, last := len(calls) < r.Limit/2, r.From
+	whole := len(calls) < r.Limit/2
+	last := r.From
 	if len(calls) > 0 {
 		last = later(last, calls[len(calls)-1].Queued)
 	}
@@ -151,12 +159,17 @@ func (q *queue) found(now time.Time, r Read, calls []Call) (stayed []*entry) {
 		q.repeats = len(calls)
 	}
 	if r.purpose == extend {
-		q.horizon, q.end, q.whole, q.passed, q.extended = later(q.horizon, last), last, whole, 0, now
+		q.horizon = later(q.horizon, last)
+		q.end = last
+		q.whole = whole
+		q.passed = 0
+		q.extended = now
 		if !q.scanned && q.groupOf != nil {
 			q.length += len(calls) // the first scan is as good as an audit
 		}
 		if whole {
-			q.tailed, q.scanned = now, true
+			q.tailed = now
+			q.scanned = true
 		}
 	}
 	stayed = q.absorb(r, calls, last, whole)
@@ -192,10 +205,13 @@ func (q *queue) absorb(r Read, calls []Call, last time.Time, whole bool) (stayed
 		switch gone, behindKnown := q.left[c.ID], q.partial[g] && !c.Queued.Before(g.from); {
 		case gone != nil && gone.Wake.Equal(c.Wake):
 			e := q.add(g, c)
-			e.taken, stayed = true, append(stayed, e)
+			e.taken = true
+			stayed = append(stayed, e)
 		case behindKnown && (overflowed[g] || r.From.After(g.from)):
 		case g.line.available >= q.kept() && (behindKnown || !q.partial[g]):
-			q.partial[g], overflowed[g], g.from = true, true, c.Queued
+			q.partial[g] = true
+			overflowed[g] = true
+			g.from = c.Queued
 		default:
 			g.line.add(q.add(g, c))
 			q.seat(g)
@@ -216,7 +232,8 @@ func (q *queue) absorb(r Read, calls []Call, last time.Time, whole bool) (stayed
 
 // advanceAudit records that the audit has read n more calls. Once it is complete, the calls that it has not found are forgotten.
 func (q *queue) advanceAudit(n int, last time.Time, whole bool) {
-	q.length, q.auditFrom = q.length+n, last
+	q.length += n
+	q.auditFrom = last
 	if q.auditing = !whole && !last.After(q.horizon); q.auditing {
 		return
 	}

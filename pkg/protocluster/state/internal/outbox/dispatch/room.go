@@ -7,7 +7,16 @@ import (
 	"github.com/protocluster/workshop/pkg/protocluster/state/internal/outbox/ledger"
 )
 
+const (
+	// A lane keeps room for an invitation for minPatience, plus the time of a few store calls. It does so for movePatience after an
+	// interruption or a change of members, because the grain may have to move first. See room.keep.
+	minPatience, movePatience = 500 * time.Millisecond, 3 * time.Second
+	// requeueTime is how long the calls of a departed member may take to reach their new receivers, which includes the wait for a sweep.
+	requeueTime = 2 * time.Second
+)
+
 // A room is a lane's estimate of the claims that could succeed: what the ledger has left, less what the lane keeps for its invitations.
+// Only its own methods change its fields.
 type room struct {
 	own    ledger.Limit  // the leader's
 	limit  ledger.Limit  // the strictest of the members
@@ -31,6 +40,34 @@ type room struct {
 	latest  *turn         // the invitation that has last moved paced
 	started time.Time     // see Lane.LastStart
 	lag     time.Duration // from the last invitation to its start
+
+	moved     time.Time     // when the members last changed
+	readTook  time.Duration // the last read of the queue
+	writeTook time.Duration // the last write of the ledger
+}
+
+func newRoom(limit ledger.Limit, lastStart time.Time) room {
+	return room{own: limit, limit: limit, kept: make(map[*turn]bool), keptByKey: make(ledger.Share), started: lastStart}
+}
+
+func (r *room) membersChanged(at time.Time)  { r.moved = at }
+func (r *room) noteRead(took time.Duration)  { r.readTook = took }
+func (r *room) noteWrite(took time.Duration) { r.writeTook = took }
+
+// beginSurvey forgets the last survey. Call addUnclaimed for each attempt that the new one has found running without a claim.
+func (r *room) beginSurvey(now time.Time, legacy bool) {
+	r.legacy = legacy
+	r.unclaimed = 0
+	r.lapseAt = now
+}
+
+func (r *room) addUnclaimed() { r.unclaimed++ }
+
+// queued records that a call has joined the queue with the given time.
+func (r *room) queued(at time.Time) {
+	if isRequeued := at.Before(r.lost); isRequeued {
+		r.withheld = max(r.withheld-1, 0)
+	}
 }
 
 // saw replaces the ledger, but keeps what it knows from later updates.
@@ -42,9 +79,12 @@ func (r *room) saw(l ledger.Ledger) {
 		}
 	}
 	if l.Lost.Calls > 0 && !l.Lost.At.Equal(r.lost) {
-		r.withheld, r.lost, r.lapseAt = l.Lost.Calls, l.Lost.At, time.Time{}
+		r.withheld = l.Lost.Calls
+		r.lost = l.Lost.At
+		r.lapseAt = time.Time{}
 	}
-	r.ledger, r.known = l, true
+	r.ledger = l
+	r.known = true
 	r.count()
 }
 
@@ -77,12 +117,14 @@ func (r *room) opens() (at time.Time, free int) {
 	if !r.known {
 		return at, 0
 	}
-	free, interval := r.limit.Places()-r.used-r.unclaimed-r.withheld, r.limit.Interval()
+	free = r.limit.Places() - r.used - r.unclaimed - r.withheld
+	interval := r.limit.Interval()
 	if interval > 0 {
 		at = later(r.paced, r.ledger.LastStart.Add(interval-r.lag))
 	}
 	if r.isSlow() {
-		free, at = min(free, 1), later(r.ledger.LastStart, r.started).Add(interval-min(r.lag, minPatience))
+		free = min(free, 1)
+		at = later(r.ledger.LastStart, r.started).Add(interval - min(r.lag, minPatience))
 	}
 	return at, free - len(r.kept)
 }
@@ -95,7 +137,8 @@ func (r *room) reserve(t *turn, now time.Time) bool {
 	}
 	r.budget.open++
 	t.group.budget.open++
-	t.due, t.reserved = now.Add(maxReservation), true
+	t.due = now.Add(maxReservation)
+	t.reserved = true
 	return true
 }
 
@@ -112,16 +155,58 @@ func (r *room) hasRoom(group string) bool {
 	return r.limit.PerGroup == 0 || r.byKey[group]+r.keptByKey[group] < r.limit.PerGroup
 }
 
-// keep keeps room for t until it is due.
+// patience returns how long an idle receiver may take to answer an invitation by starting the call.
+func (r *room) patience() time.Duration { return minPatience + 4*(r.readTook+r.writeTook) }
+
+// keep decides how long the other calls wait for t, and keeps room for it until then.
 func (r *room) keep(t *turn, now time.Time) {
-	r.kept[t], r.lapseAt = true, earlier(r.lapseAt, t.due)
+	switch {
+	case t.misses > 1 && r.reserve(t, now):
+	case t.misses > 0: // it is probably still busy
+		t.due = now.Add(r.patience() / 16)
+	case t.moving:
+		t.due = now.Add(max(r.patience(), movePatience))
+	default: // so that a long run of silent receivers is passed over quickly
+		t.due = later(now.Add(r.patience()/time.Duration(1+t.group.lapses/3)), r.moved.Add(movePatience))
+	}
+	r.kept[t] = true
+	r.lapseAt = earlier(r.lapseAt, t.due)
 	r.keptByKey.Add(t.group.name, 1)
 	if !r.isSlow() {
 		if now.Sub(r.paced) > ledger.CatchUp { // a lane that has been held up must not make a burst
 			r.paced = now
 		}
-		r.paced, r.latest = r.paced.Add(r.limit.Interval()), t
+		r.paced = r.paced.Add(r.limit.Interval())
+		r.latest = t
 	}
+}
+
+// start records that the ledger counts the call of t.
+func (r *room) start(t *turn, now time.Time) {
+	r.drop(t, now)
+	t.group.lapses = 0
+	r.lag = now.Sub(t.invited)
+}
+
+// startUnclaimed records that the call of t has run without a claim.
+func (r *room) startUnclaimed(t *turn) { r.started = later(r.started, t.invited) }
+
+// answered records the answer to the invitation t.
+func (r *room) answered(t *turn, a Answer, now time.Time) {
+	if !a.NoRoom {
+		r.drop(t, now)
+		if a.Unused {
+			r.refund(t)
+		}
+		return
+	}
+	r.endReservation(t, now)
+	t.refused = true
+	t.due = t.invited.Add(r.patience())
+	if !now.After(t.due) {
+		t.group.lapses = 0
+	}
+	r.lapseAt = now
 }
 
 // drop stops keeping room for t, if it has any.
@@ -146,7 +231,8 @@ func (r *room) endReservation(t *turn, now time.Time) {
 // refund gives back the start that t has not used. That of an earlier invitation has passed, and making up for it would bunch the calls.
 func (r *room) refund(t *turn) {
 	if t == r.latest {
-		r.paced, r.latest = r.paced.Add(-r.limit.Interval()), nil
+		r.paced = r.paced.Add(-r.limit.Interval())
+		r.latest = nil
 	}
 }
 

@@ -14,9 +14,12 @@ type Holder struct {
 
 // Ask returns an update with the given claims. Any earlier claims that are not settled can no longer be used.
 func (h *Holder) Ask(claims []Claim) Update {
-	h.asked, h.asking = nil, 0
+	h.asked = nil
+	h.asking = 0
 	u := h.Report()
-	h.asked, h.asking, u.Claims = claims, u.Serial, claims
+	h.asked = claims
+	h.asking = u.Serial
+	u.Claims = claims
 	return u
 }
 
@@ -41,7 +44,9 @@ func (h *Holder) Settle(serial uint64, grants []Grant) bool {
 		return false
 	}
 	claims := h.asked
-	if h.asked, h.asking = nil, 0; len(grants) != len(claims) {
+	h.asked = nil
+	h.asking = 0
+	if len(grants) != len(claims) {
 		return false
 	}
 	if h.held == nil {

@@ -96,7 +96,9 @@ func (l *Ledger) Apply(u Update, now time.Time) (grants []Grant, changed bool) {
 	}
 	// If the member has been deleted, its serial is zero, and u may be older than the grant.
 	if r := l.Refund; r.Member == u.Member && u.Used < r.Serial && r.Serial <= was.Serial {
-		l.LastStart, l.Refund, changed = r.Before, Refund{}, true
+		l.LastStart = r.Before
+		l.Refund = Refund{}
+		changed = true
 	}
 	if l.Members == nil {
 		l.Members = make(map[string]Holding)
@@ -114,16 +116,20 @@ func (l *Ledger) Apply(u Update, now time.Time) (grants []Grant, changed bool) {
 // decide grants as many of the claims of u as its limit allows.
 func (l *Ledger) decide(u Update, now time.Time) (grants []Grant, granted int) {
 	used, byKey := l.Usage()
-	own, before := make(Share), l.LastStart
+	own := make(Share)
+	before := l.LastStart
 	maps.Copy(own, u.Places)
 	for _, c := range u.Claims {
 		start, onTime := l.start(u.Limit, c.Invited, now)
 		hasRoom := used < u.Limit.Places() && (u.Limit.PerGroup == 0 || byKey[c.Key] < u.Limit.PerGroup)
 		if overtakes := l.Waiting && !c.Invited; overtakes || !hasRoom || !onTime {
-			l.Waiting, grants = true, append(grants, Grant{})
+			l.Waiting = true
+			grants = append(grants, Grant{})
 			continue
 		}
-		used, granted, l.LastStart = used+1, granted+1, start
+		used++
+		granted++
+		l.LastStart = start
 		byKey.Add(c.Key, 1)
 		own.Add(c.Key, 1)
 		if !c.Invited {
@@ -172,7 +178,8 @@ func (l *Ledger) FreeDeparted(epoch uint64, inView func(member string) bool) (ch
 	for member, h := range l.Members {
 		if h.Epoch < epoch && !inView(member) {
 			delete(l.Members, member)
-			unqueued, changed = unqueued+h.Unqueued, true
+			unqueued += h.Unqueued
+			changed = true
 		}
 	}
 	if unqueued > 0 {
@@ -188,7 +195,10 @@ type Clock struct{ Ahead time.Duration }
 // Stamp returns the time for a change of l, given the member's own, and records it in l.
 func (c *Clock) Stamp(l *Ledger, local time.Time) time.Time {
 	if ahead := l.Clock.Sub(local); ahead > maxSkew {
-		l.LastStart, l.Refund, l.Lost, c.Ahead = time.Time{}, Refund{}, Loss{}, 0
+		l.LastStart = time.Time{}
+		l.Refund = Refund{}
+		l.Lost = Loss{}
+		c.Ahead = 0
 	} else {
 		c.Ahead = max(c.Ahead, ahead)
 	}
