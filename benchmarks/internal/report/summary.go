@@ -21,11 +21,13 @@ The project template on PostgreSQL, called over HTTP with JSON, a token and an i
 |---|--:|--:|
 | Change one of 1,000 active grains | {{template "path" "path/change"}} |
 | Read an active grain | {{template "path" "path/read"}} |
+| Change the grains of 25,000 users, some much busier than others | {{template "path" "path/users"}} |
+| The same, with three members on the same cores | {{template "path" "path/users-3"}} |
 | Change an active grain, with 1 caller | {{template "path" "path/1-caller"}} |
 | Make a small change to a state of 50 kB | {{template "path" "path/large"}} |
 
-Each request [costs more](docs/choosing.md#a-plain-sql-transaction) on several members. Without a database, 64 callers make
-{{median $remote "protocluster" | rate}} requests per second to virtual actors in another process, and
+Each request [costs more](docs/choosing.md#a-plain-sql-transaction) on several members, so plain SQL is then faster on the same cores.
+Without a database, 64 callers make {{median $remote "protocluster" | rate}} requests per second to virtual actors in another process, and
 {{median $remote "protoactor-go" | rate}} with protoactor-go.
 
 `
