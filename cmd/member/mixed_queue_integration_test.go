@@ -27,11 +27,15 @@ func TestService_QueueSurvivesAnUpdateAndARollback(t *testing.T) {
 		if _, err := os.Stat(filepath.Join(release, "pkg", "protocluster", "state", "sqlite", "work.go")); err != nil {
 			continue // the release has no queues
 		}
-		t.Run(filepath.Base(release), func(t *testing.T) { testQueue(t, buildProgram(t, release, source), current) })
+		allowed := 2 // the program's limit
+		if name := filepath.Base(release); name == "released-v0.6.0" || name == "released-v0.7.0" {
+			allowed *= 2 // the release has no ledger, so it counts its calls separately
+		}
+		t.Run(filepath.Base(release), func(t *testing.T) { testQueue(t, buildProgram(t, release, source), current, allowed) })
 	}
 }
 
-func testQueue(t *testing.T, released, current string) {
+func testQueue(t *testing.T, released, current string, allowed int) {
 	ctx, cancel := context.WithTimeout(t.Context(), 3*time.Minute)
 	defer cancel()
 	marks := filepath.Join(t.TempDir(), "marks")
@@ -63,7 +67,7 @@ func testQueue(t *testing.T, released, current string) {
 	for wallet := range wallets {
 		await(wallet)
 	}
-	assert.LessOrEqual(t, mostInProgress(t, marks), 4, "two releases together may run twice the limit")
+	assert.LessOrEqual(t, mostInProgress(t, marks), allowed, "calls in progress")
 }
 
 // mostInProgress returns the greatest number of calls that have run at a time, given the file with their marks.

@@ -182,6 +182,9 @@ func eachDump(t *testing.T, pattern string, f func(t *testing.T, dump string)) {
 // checkDump verifies the data that the release behind dump was able to store.
 func checkDump(t *testing.T, store state.Store, dump string) {
 	t.Helper()
+	if strings.Contains(dump, "'protocluster.projection'") {
+		checkProjectionRecord(t, store)
+	}
 	if strings.Contains(dump, "grain_index") {
 		checkDurable(t, store)
 	}
@@ -224,6 +227,9 @@ func checkCopies(t *testing.T, dump string, restore func(t *testing.T) opener) {
 	}
 	if strings.Contains(dump, "traceparent") {
 		t.Run("slow queue", func(t *testing.T) { checkSlowQueue(t, restore(t)) })
+	}
+	if strings.Contains(dump, "/places'") {
+		t.Run("places", func(t *testing.T) { checkPlaces(t, restore(t)) })
 	}
 }
 
@@ -294,6 +300,7 @@ func TestWrite(t *testing.T) {
 	}
 	store := openSQLite(t, filepath.Join(t.TempDir(), "state.db"))
 	writeAll(store)
+	checkProjectionRecord(t, store)
 	checkDurable(t, store)
 	t.Run("state", func(t *testing.T) { check(t, store) })
 	checkEffects(t, store)
@@ -302,6 +309,9 @@ func TestWrite(t *testing.T) {
 	slow := sqliteAt(filepath.Join(t.TempDir(), "state.db"))
 	synctest.Test(t, func(t *testing.T) { writeSlowQueue(t, slow(t)) })
 	checkSlowQueue(t, slow)
+	held := sqliteAt(filepath.Join(t.TempDir(), "state.db"))
+	synctest.Test(t, func(t *testing.T) { writePlaces(t, held(t)) })
+	checkPlaces(t, held)
 	checkWork(t, func(t *testing.T) opener {
 		open := sqliteAt(filepath.Join(t.TempDir(), "state.db"))
 		writeWork(t, open)

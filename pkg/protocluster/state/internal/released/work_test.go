@@ -37,6 +37,7 @@ func writeWork(t *testing.T, open opener) {
 		writeCalendars(t, store)
 		writePauses(t, store)
 		writeQueue(t, store)
+		writePlaces(t, store)
 		writeSlowQueue(t, store)
 	})
 }
