@@ -22,14 +22,12 @@ SEQUENTIAL = $(shell $(GO) list $(SEALEDVIEW)/... ./pkg/protocluster/cluster/int
 # These spend their time in SQLite, which the race detector slows down as much. make test-sqlite runs them with it.
 SQLITE = $(shell $(GO) list $(addprefix ./pkg/protocluster/state/,sqlite internal/viewstore internal/released))
 
-# make test-race also runs these packages and tests without the detector, and make test-race-rest runs them with it. The packages are
-# state machines without goroutines, or run the go command. The tests simulate hours of a cluster, an overload or a large backlog.
+# make test-race also runs these packages, and the tests whose names end in _Slow, without the detector. make test-race-rest runs them with
+# it. The packages are state machines without goroutines, or run the go command. The tests simulate hours of a cluster, an overload or a
+# large backlog.
 SLOW_PACKAGES = $(shell $(GO) list $(addprefix ./pkg/protocluster/state/internal/,commit outbox/dispatch) ./tools/docs ./tools/protogen)
-SLOW_NAMES := WithLimit_KeepsTheOrderForHours WithLimit_OnlyAnAttemptUsesATurn WithLimit_UsesItsAllowance ScheduleOn_BillsAYear \
-	Pause_HoldsCallsUntilResumed Work_EstimatesALargeBacklog Sweep_StuckReceiversDelayNoOther Nudge_BrokenReceiversCostLittle \
-	Nudge_RepeatsEnd Overload_MemberKeepsAnswering Overload_StoreRejectsNothingThatCanSucceed Queue_KeepsAnswering Cost
-SLOW_TESTS = ^Test($(shell printf '%s\n' $(SLOW_NAMES) | paste -sd '|' -))$$
-SLOW_TESTED = $(shell $(GO) list $(sort $(dir $(shell grep -rlE --include='*_test.go' '^func $(patsubst ^%$$,%,$(SLOW_TESTS))\W' ./pkg))))
+SLOW_TESTS := _Slow$$
+SLOW_TESTED = $(shell $(GO) list $(sort $(dir $(shell grep -rlE --include='*_test.go' '^func Test\w*_Slow\W' ./pkg ./cmd ./internal))))
 
 # The compiler, the linters and the tests all run faster with fewer garbage collections.
 lint vet test-race test-solutions: export GOGC ?= 300

@@ -25,7 +25,7 @@ const (
 	memberCapacity = 2500
 )
 
-func TestOverload_MemberKeepsAnswering(t *testing.T) {
+func TestOverload_MemberKeepsAnswering_Slow(t *testing.T) {
 	defer runtime.GOMAXPROCS(runtime.GOMAXPROCS(1))
 	rows := []struct {
 		factor int

@@ -133,7 +133,7 @@ func TestWork_ShowsACallThatAsksForALongDelay(t *testing.T) {
 	})
 }
 
-func TestWork_EstimatesALargeBacklog(t *testing.T) {
+func TestWork_EstimatesALargeBacklog_Slow(t *testing.T) {
 	shopping(t, func(t *testing.T, s *shop) {
 		s.setDown(true)
 		s.place("failing", 1)

@@ -193,7 +193,7 @@ func TestBulk_SelectsWaitingCallsOnlyOnRequest(t *testing.T) {
 	})
 }
 
-func TestPause_HoldsCallsUntilResumed(t *testing.T) {
+func TestPause_HoldsCallsUntilResumed_Slow(t *testing.T) {
 	quick.Skip(t, "simulates hours of a cluster")
 	shopping(t, func(t *testing.T, s *shop) {
 		assert.Contains(t, s.admin("pause", orderKind, "Charge"), "Paused method Charge of kind billing.Order.")

@@ -137,7 +137,7 @@ func (s shop) parked() []driver.Message {
 
 func (s shop) credits(name string) int { return int(banktest.SavingsOf(s.T, s.store, name).Cents) }
 
-func TestRetries_OutlastAnOutage(t *testing.T) {
+func TestRetries_OutlastAnOutage_Soak(t *testing.T) {
 	payments, outage, maxDelay := 1000, 72*time.Hour, time.Hour
 	if testing.Short() {
 		payments, outage, maxDelay = 100, 12*time.Minute, time.Minute

@@ -63,7 +63,7 @@ func TestStore_Outage(t *testing.T) {
 }
 
 // A slow store is logged once, and so is its recovery.
-func TestStore_Slow(t *testing.T) {
+func TestStore_SlowResponses(t *testing.T) {
 	inWorld(t, func(w *world) {
 		nodes := w.three()
 		said := func(text string) int { return len(w.logs.lines(text)) }

@@ -11,7 +11,7 @@ import (
 	"github.com/protocluster/workshop/pkg/protocluster/state/internal/storetest"
 )
 
-func TestCost(t *testing.T) {
+func TestCost_Slow(t *testing.T) {
 	storetest.TestCost(t, func(t *testing.T) storetest.Database {
 		s, err := Open(t.Context(), filepath.Join(t.TempDir(), "cost.db"))
 		require.NoError(t, err)

@@ -140,7 +140,7 @@ func (d *database) next() {
 	})
 }
 
-func TestQueue_KeepsAnswering(t *testing.T) {
+func TestQueue_KeepsAnswering_Slow(t *testing.T) {
 	for name, d := range map[string]database{
 		"single saves": {batch: 1},
 		"batches":      {batch: 30, commit: 3 * ms},

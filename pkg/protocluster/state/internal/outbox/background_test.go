@@ -123,7 +123,7 @@ func TestWithLimit_FailingCallsTakeTurnsWithOthers(t *testing.T) {
 	}, banktest.Limit(0, 2), state.WithRetries(state.RetryPolicy{For: 2 * time.Second}))
 }
 
-func TestWithLimit_KeepsTheOrderForHours(t *testing.T) {
+func TestWithLimit_KeepsTheOrderForHours_Slow(t *testing.T) {
 	quick.Skip(t, "simulates hours of a cluster")
 	j := &banktest.Jobs{Work: banktest.Taking(50 * time.Minute)}
 	j.Run(t, 1, func() {
@@ -138,7 +138,7 @@ func TestWithLimit_KeepsTheOrderForHours(t *testing.T) {
 }
 
 // Half of the calls are canceled while they wait, and must not use a turn.
-func TestWithLimit_OnlyAnAttemptUsesATurn(t *testing.T) {
+func TestWithLimit_OnlyAnAttemptUsesATurn_Slow(t *testing.T) {
 	quick.Skip(t, "simulates hours of a cluster")
 	for interval, calls := range map[time.Duration]int{time.Minute: 70, time.Hour: 3} {
 		t.Run(interval.String(), func(t *testing.T) {

@@ -156,7 +156,7 @@ func TestNudge_LostBehindBlockedSenders(t *testing.T) {
 	}
 }
 
-func TestNudge_BrokenReceiversCostLittle(t *testing.T) {
+func TestNudge_BrokenReceiversCostLittle_Slow(t *testing.T) {
 	quick.Skip(t, "sweeps a backlog for minutes")
 	runBacklog(t, func(b *backlog) {
 		const period = 2 * time.Minute
@@ -169,7 +169,7 @@ func TestNudge_BrokenReceiversCostLittle(t *testing.T) {
 	})
 }
 
-func TestNudge_RepeatsEnd(t *testing.T) {
+func TestNudge_RepeatsEnd_Slow(t *testing.T) {
 	quick.Skip(t, "sweeps a backlog for minutes")
 	runBacklog(t, func(b *backlog) {
 		b.onStart.Store(new(func(ctx actor.Context) { ctx.Send(ctx.Self(), "panic") }))

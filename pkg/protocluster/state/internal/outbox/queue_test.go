@@ -329,7 +329,7 @@ func TestPause_RestartsTheRetryPeriodOfAQueuedCall(t *testing.T) {
 }
 
 // Each run begins at the end of a pause, with a fifth of the calls canceled, and includes a deploy.
-func TestWithLimit_UsesItsAllowance(t *testing.T) {
+func TestWithLimit_UsesItsAllowance_Slow(t *testing.T) {
 	quick.Skip(t, "simulates hours of a cluster")
 	for _, tc := range []struct {
 		limit        state.Limit

@@ -44,7 +44,7 @@ func sweepTest(t *testing.T, store state.Store, receive func(ctx actor.Context, 
 
 func box(name string) cluster.Identity { return cluster.Identity{Kind: "box", Identity: name} }
 
-func TestSweep_StuckReceiversDelayNoOther(t *testing.T) {
+func TestSweep_StuckReceiversDelayNoOther_Slow(t *testing.T) {
 	receivers := scaled(1100, 10_000) // a page has 1,000
 	for _, stuck := range []string{"in the handler", "while starting", "briefly"} {
 		t.Run(stuck, func(t *testing.T) {

@@ -143,7 +143,7 @@ func (p *strictProvider) charge(ctx context.Context, a banktest.Attempt) error {
 	return banktest.Taking(300*time.Millisecond)(ctx, a)
 }
 
-func TestScheduleOn_BillsAYear(t *testing.T) {
+func TestScheduleOn_BillsAYear_Soak_Slow(t *testing.T) {
 	quick.Skip(t, "simulates hours of a cluster")
 	customers, months := 2000, 12
 	if testing.Short() {

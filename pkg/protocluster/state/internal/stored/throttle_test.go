@@ -204,7 +204,7 @@ func TestOverload_StoreKeepsSaving(t *testing.T) {
 	}
 }
 
-func TestOverload_StoreRejectsNothingThatCanSucceed(t *testing.T) {
+func TestOverload_StoreRejectsNothingThatCanSucceed_Slow(t *testing.T) {
 	rows := []struct {
 		name string
 		run  func(l *load, store *limitedStore, o *outcomes)
