@@ -108,6 +108,9 @@ func (i internals) Relay(c Context, then func(reply any)) Context { return c.rel
 // Reply responds to the message of c without passing through the sender middleware.
 func (i internals) Reply(c Context, message any) { sendFrom(c, c.sender, Envelope{Message: message}) }
 
+// TrackReplies makes the actor of c report its replies to its replyTracker from now on.
+func (i internals) TrackReplies(c Context) { c.cell.owes.Store(true) }
+
 // Owns reports whether pid is a future of this system.
 func (i internals) Owns(pid *PID) bool { return pid.future != nil && pid.future.system == i.s }
 

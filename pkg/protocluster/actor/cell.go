@@ -81,6 +81,7 @@ type cell struct {
 	batched   atomic.Int32          // run.Len() of a virtual actor with a backlog; any goroutine may read
 	countdown int16                 // messages until the next clock reading; 0 if there is no backlog
 	current   uint8                 // index in lifecycleMessages of the message being handled; 0 for any other
+	owes      atomic.Bool           // its replies are reported to its replyTracker; any goroutine may read
 	meter     atomic.Pointer[meter] // nil until there has been a backlog; any goroutine may set it
 	awaits    latestAwaited         // handlers waiting for this actor to start or stop; any goroutine may use it
 

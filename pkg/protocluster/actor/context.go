@@ -115,11 +115,17 @@ func (c Context) Respond(message any) {
 	if c.sender == nil && c.cell.props.unasked != nil && c.cell.props.unasked(c, message) {
 		return
 	}
+	if c.cell.owes.Load() {
+		c.noteAnswered()
+	}
 	c.send(c.sender, Envelope{Message: message})
 }
 
 // Forward sends the current message to another actor, keeping its sender and metadata.
-func (c Context) Forward(to *PID) { c.send(to, c.Envelope()) }
+func (c Context) Forward(to *PID) {
+	c.notePassedOn()
+	c.send(to, c.Envelope())
+}
 
 func (c Context) send(to *PID, e Envelope) {
 	if c.cell.wraps {
@@ -270,6 +276,7 @@ func (c Context) Stash() {
 	if s, ok := c.cell.props.value.get(grains.StateKey{}).(grains.Stasher); ok {
 		message = s.Stash(c)
 	}
+	c.notePassedOn()
 	c.cell.ensureExtras().stash.Add(message, attached{c.sender, c.meta})
 }
 

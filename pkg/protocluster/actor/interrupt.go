@@ -21,9 +21,9 @@ func (s *System) interrupt(pid *PID, upTo grains.Await) {
 	}
 }
 
-// givesUp reports whether a graceful stop no longer waits for k. It never waits for deferred work.
+// givesUp reports whether a graceful stop no longer waits for k.
 func (c *cell) givesUp(k *continuation) bool {
-	return k.class != grains.NotRetried && k.class <= max(c.extras.interrupted, grains.Deferred)
+	return k.class != grains.NotRetried && k.class <= c.extras.interrupted
 }
 
 // mayInterrupt reports whether a finishing actor waits only for continuations that it has given up on.

@@ -9,6 +9,7 @@ import (
 
 	"github.com/protocluster/workshop/pkg/protocluster/actor"
 	"github.com/protocluster/workshop/pkg/protocluster/internal/base/backoff"
+	"github.com/protocluster/workshop/pkg/protocluster/internal/base/grains"
 	"github.com/protocluster/workshop/pkg/protocluster/internal/base/timers"
 )
 
@@ -110,7 +111,8 @@ func (e *RequestError) transient(idempotent bool) bool {
 	_, failed := errors.AsType[*ActivationError](e.Err)
 	_, cycle := errors.AsType[*actor.CycleError](e.Err)
 	nobody, nowhere := errors.AsType[*NoHostError](e.Err)
-	if failed || cycle || nowhere && nobody.swapped() || errors.Is(e.Err, actor.ErrPermanent) {
+	final := errors.Is(e.Err, actor.ErrPermanent) || errors.Is(e.Err, grains.ErrNoStoredReply)
+	if final || failed || cycle || nowhere && nobody.swapped() {
 		return false
 	}
 	return errors.Is(e.Err, actor.ErrNotDelivered) || idempotent && errors.Is(e.Err, actor.ErrUnknownOutcome)

@@ -12,6 +12,7 @@ import (
 	"github.com/protocluster/workshop/pkg/protocluster/cluster/internal/roster"
 	"github.com/protocluster/workshop/pkg/protocluster/internal/base/background"
 	"github.com/protocluster/workshop/pkg/protocluster/internal/base/bridge"
+	"github.com/protocluster/workshop/pkg/protocluster/internal/base/grains"
 	"github.com/protocluster/workshop/pkg/protocluster/internal/base/latest"
 	"github.com/protocluster/workshop/pkg/protocluster/internal/base/logs"
 	"github.com/protocluster/workshop/pkg/protocluster/internal/inspect"
@@ -131,6 +132,7 @@ func (c *Cluster) start(ctx context.Context, client bool) error {
 // hands off its identities, lets its virtual actors handle or forward their queued messages, waits
 // for its own calls in flight, withdraws from the provider and shuts down the actor
 // system. Grains with posted or scheduled calls in grain.Await move once those have ended; see [WithDrainTime].
+// If no other member hosts their kind, Leave waits for those calls first, and the member keeps serving meanwhile.
 //
 // Just before ctx's deadline, Leave cancels the handlers and continuations that it is still
 // waiting for. If ctx is done first, Leave stops waiting and returns within a few seconds.
@@ -141,7 +143,8 @@ func (c *Cluster) start(ctx context.Context, client bool) error {
 // Leave starts the shutdown in the background and returns nil. In a message handler it
 // first waits 100ms for the news to spread, and the handler can still respond. The node
 // leaves after the handler has returned, within ctx's deadline or, if there is none, the longer of
-// 30 seconds and the drain time. Errors are logged, and are also returned by a later call to Leave or Close.
+// 30 seconds and the drain time plus 5 seconds. Errors are logged, and are also returned by a later call
+// to Leave or Close.
 func (c *Cluster) Leave(ctx context.Context) error {
 	if c.calledFromHandler() {
 		c.leaveLater(ctx, true)
@@ -174,7 +177,7 @@ func (c *Cluster) calledFromHandler() bool {
 func (c *Cluster) leaveLater(ctx context.Context, drain bool) {
 	deadline, ok := ctx.Deadline()
 	if !ok {
-		deadline = time.Now().Add(max(leaveTimeout, c.config.drainTime()))
+		deadline = time.Now().Add(max(leaveTimeout, c.config.drainTime()+grains.AfterStay))
 	}
 	ctx, cancel := context.WithDeadline(context.WithoutCancel(ctx), deadline) // the shutdown outlives the handler
 	go func() {

@@ -92,7 +92,8 @@ func WithRequestTimeout(d time.Duration) Option { return func(c *Config) { c.Req
 
 // WithDrainTime sets how long a strict grain that has to move stays on this member for its posted and scheduled calls
 // in grain.Await. Calls that take longer are interrupted and run again. It applies when members join as well as when
-// this one leaves, but a stay also ends a second before the deadline of [Cluster.Leave]. Zero means 10 seconds.
+// this one leaves. Give [Cluster.Leave] 5 seconds more, because it keeps a third of its time, and at most those 5 seconds, for
+// stopping the grains. Zero means 10 seconds.
 func WithDrainTime(d time.Duration) Option { return func(c *Config) { c.DrainTime = d } }
 
 // WithGossipInterval sets how often a member gossips its load. Zero means 1 second.

@@ -88,6 +88,7 @@ func (n *node) start(ctx context.Context) error {
 	n.cluster.node.Store(n)
 	inspect.Of(n.cluster).Hottest.Store(new(n.table.Hottest))
 	inspect.Of(n.cluster).Status.Store(new(n.table.Status))
+	inspect.Of(n.cluster).Drainer.Store(new(inspect.Drainer(n.table)))
 	n.tasks.Go("view", n.follower.Run)
 	n.tasks.Go("gossip", n.loads.Run)
 	n.tasks.Go("deactivation", n.table.Sweep)
@@ -155,6 +156,7 @@ func (n *node) handOff(ctx context.Context) error {
 	if !n.roster.Client {
 		interrupted := &inspect.Of(n.cluster).Interrupted
 		before := interrupted.Load()
+		n.table.AwaitLastCalls(ctx, n.table.StaysEnd(ctx))
 		errs = append(errs, n.announceLeave(ctx), n.table.Drain(ctx))
 		n.follower.BequeathInterruptions(interrupted.Load() - before)
 		background.Sleep(ctx, forwardFor)

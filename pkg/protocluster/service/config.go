@@ -147,7 +147,8 @@ func (c *config) flags() *flag.FlagSet {
 		"one machine, or a PostgreSQL URL or connection string; if empty, state is kept in memory")
 	flags.TextVar(&c.logLevel, "log-level", slog.LevelInfo, "minimum log `level`: debug, info, warn or error")
 	flags.DurationVar(&c.drain, "drain", c.drain,
-		"maximum `duration` of the handoff at shutdown, and of a moving grain's wait for its running calls")
+		"maximum `duration` of the handoff at shutdown, and of a moving grain's wait for its running calls; "+
+			"after that wait, the grain has up to 5s to stop")
 	flags.BoolVar(&c.parent, "parent", false, "run the member as a child process and report its exit to the other "+
 		"members, which then fail over immediately instead of after a second")
 	flags.StringVar(&c.probe, "probe", "", "check a `target` and exit: for a member's host:port, exit with status 0 if "+

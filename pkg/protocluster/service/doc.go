@@ -25,7 +25,8 @@
 // A member that is shutting down reports that it is not ready, and keeps serving for
 // -shutdown-delay so that load balancers can notice. It then ends its callers' streams, waits
 // up to 5 seconds for other calls, hands off its virtual actors within -drain, and leaves the
-// cluster. [Run] waits for the goroutines of its servers before it returns.
+// cluster. A lone member first waits for its running posted and scheduled calls, and remains ready
+// meanwhile. [Run] waits for the goroutines of its servers before it returns.
 package service
 
 // To read the code, start with service.go and run.go. Each group of flags has its own file.

@@ -45,12 +45,15 @@ func run(ctx context.Context, c *config, signals <-chan os.Signal, out io.Writer
 		return err
 	}
 	defer dashboardServer.serve(ctx, logger)()
-	stop, err := c.monitor.serve(ctx, node, config.Remote.TLS, logger)
+	drain := &drain{node: node, limit: c.drain}
+	ready, stopWatching := drain.whileReady(ctx)
+	defer stopWatching()
+	stop, err := c.monitor.serve(ready, node, config.Remote.TLS, logger)
 	if err != nil {
 		return err
 	}
 	defer stop()
-	closeGateways, err := c.serveGateways(ctx, node, config, logger)
+	closeGateways, err := c.serveGateways(ready, node, config, logger)
 	if err != nil {
 		return err
 	}
@@ -63,10 +66,11 @@ func run(ctx context.Context, c *config, signals <-chan os.Signal, out io.Writer
 	if err := startNode(ctx, node.Join, c.explainLoopback(node.Ready), logger); err != nil {
 		return err
 	}
-	c.up(ctx, node, health, logger)
+	c.up(ready, node, health, logger)
 	c.delayShutdown(signals, logger)
+	drain.awaitLastCalls(context.WithoutCancel(ctx)) // those that have begun during the delay
 	closeGateways()
-	return c.leave(ctx, node, logger)
+	return drain.leave(ctx, logger)
 }
 
 // serveGateways starts the gRPC gateway and the API port. The returned function ends their
@@ -120,18 +124,6 @@ func (c *config) up(ctx context.Context, node *cluster.Cluster, health *readines
 		"kinds", strings.Join(slices.DeleteFunc(slices.Clone(me.Kinds), grains.IsDelivery), ","), "version", version())
 	health.track(ctx, node.Ready, logger)
 	health.Shutdown()
-}
-
-// leave hands off the member's activations and leaves the cluster.
-func (c *config) leave(ctx context.Context, node *cluster.Cluster, logger *slog.Logger) error {
-	logger.Info("draining", "timeout", c.drain.String())
-	drain, cancel := context.WithTimeout(context.WithoutCancel(ctx), c.drain)
-	defer cancel()
-	if err := node.Leave(drain); err != nil {
-		return err
-	}
-	logger.Info("left")
-	return nil
 }
 
 func logEvent(logger *slog.Logger, event any) {

@@ -30,8 +30,8 @@ import (
 // does not start. The method can therefore run again after an error or a crash, and still takes effect once.
 //
 // When members join or leave, a strict grain stays on its member until its posted and scheduled calls in Await have ended, for
-// up to the drain time; see cluster.WithDrainTime. If another such call reaches Await meanwhile, neither its work nor its
-// continuation runs, and its method runs again after the move. A method must therefore leave nothing for its continuation to undo.
+// up to the drain time; see cluster.WithDrainTime. Further such calls of a method that uses Await wait for the move, before
+// the method runs. The work of an Await that returns [ErrLater] always runs, so it can release what the method has taken.
 //
 // The call of a grain with state.Durable is interrupted when its member's lease lapses, or when it outlasts the stay. A direct
 // call, or one of an eventual kind, gets 1.5 seconds once the grain moves. The context of work is canceled, the continuation is
@@ -65,6 +65,9 @@ func Await[V any, R proto.Message](
 		respond(ctx.Context, copyOf(orEmpty(reply)), nil)
 	})
 	allowInterrupt(ctx, call.Class)
+	if a := ctx.activation(); a != nil {
+		a.PassedOn(ctx.Sender())
+	}
 	return none, ErrLater
 }
 
@@ -101,16 +104,12 @@ func traced[V any, R proto.Message](ctx Context, call grains.Awaiting, then func
 }
 
 // workOf returns the work to run for call. If that can run again, its context is also canceled once
-// it is abandoned, so that it doesn't run beside its own retry. A deferred call only waits for that.
+// it is abandoned, so that it doesn't run beside its own retry.
 func workOf[V any](call grains.Awaiting, work func(context.Context) (V, error)) func(context.Context) (V, error) {
 	if call.Class == grains.NotRetried {
 		return work
 	}
-	return func(ctx context.Context) (none V, _ error) {
-		if call.Class == grains.Deferred {
-			<-call.Abandoned.Done()
-			return none, call.Abandoned.Err()
-		}
+	return func(ctx context.Context) (V, error) {
 		if call.Working != nil {
 			call.Working(1)
 			defer call.Working(-1)
@@ -140,7 +139,6 @@ func allowInterrupt(ctx Context, class grains.Await) {
 			inspect.Of(ctx.Cluster()).Interrupted.Add(1)
 			warn("raise -drain or cluster.WithDrainTime, and make sure that the kind is strict")
 		})
-	case grains.NotRetried, grains.Deferred:
-		system.AllowInterruptAs(ctx.Context, class, nil)
+	case grains.NotRetried:
 	}
 }

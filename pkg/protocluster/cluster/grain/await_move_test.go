@@ -18,7 +18,7 @@ import (
 	"github.com/protocluster/workshop/pkg/protocluster/testkit"
 )
 
-// leaveInTime makes a member leave within the time that a service allows by default.
+// leaveInTime makes a member leave within the default drain time.
 func leaveInTime(t *testing.T, c *testkit.Cluster, i int) {
 	t.Helper()
 	ctx, cancel := context.WithTimeout(t.Context(), 10*time.Second)

@@ -294,8 +294,11 @@ func TestSchedule_TakesEffectOnceUnderFaults(t *testing.T) {
 		return bankpb.AccountGrainSelf(ctx).ScheduleCredit(ctx, &bankpb.Money{Cents: 1}, time.Now().Add(time.Second), 0)
 	}
 	testkit.Explore(t, testkit.Scenario{
-		Runs:  exploredRuns(),
-		Kinds: func(s state.Store) []cluster.Kind { store = s; return banktest.Accounts(banktest.Account{Before: once})(s) },
+		Runs: exploredRuns(),
+		Kinds: func(s state.Store) []cluster.Kind {
+			store = s
+			return banktest.Accounts(banktest.Account{Before: once})(s)
+		},
 		Run: func(ctx context.Context, client *cluster.Cluster) error {
 			for ctx.Err() == nil {
 				if _, err := bankpb.NewAccountGrainClient(client, "ada").Transfer(ctx, nil, cluster.WithIdempotencyKey("k")); err == nil {

@@ -100,7 +100,11 @@ func respond(ctx actor.Context, reply any, err error) {
 	switch {
 	case err == nil && ctx.Sender() != nil:
 		ctx.Respond(reply)
-	case err != nil && err != ErrLater: //nolint:errorlint // only the sentinel itself defers the reply
+	case err == ErrLater: //nolint:errorlint // only the sentinel itself defers the reply
+		if a := (Context{ctx}).activation(); a != nil {
+			a.Owe(ctx)
+		}
+	case err != nil:
 		ctx.Respond(err)
 	}
 }

@@ -73,8 +73,11 @@ func TestStay_RepeatsNoCall(t *testing.T) {
 
 func TestStay_EndsAfterTheDrainTime(t *testing.T) {
 	for name, change := range map[string]func(t *testing.T, c *testkit.Cluster){
-		"join":  func(_ *testing.T, c *testkit.Cluster) { c.Add() },
-		"leave": func(t *testing.T, c *testkit.Cluster) { t.Helper(); leaveInTime(t, c, 0) },
+		"join": func(_ *testing.T, c *testkit.Cluster) { c.Add() },
+		"leave": func(t *testing.T, c *testkit.Cluster) {
+			t.Helper()
+			assert.NoError(t, c.Node(0).Leave(within(t, 15*time.Second)))
+		},
 	} {
 		t.Run(name, func(t *testing.T) {
 			s := &banktest.SlowShop{Takes: time.Hour}
@@ -85,9 +88,9 @@ func TestStay_EndsAfterTheDrainTime(t *testing.T) {
 				defer keepCallingWithin(t, node, 200*time.Millisecond)() // a request may meet the move at the end
 				var changing sync.WaitGroup
 				changing.Go(func() { change(t, c) })
-				testkit.Advance(8900 * time.Millisecond)
+				testkit.Advance(9900 * time.Millisecond)
 				assert.EqualValues(t, banktest.SlowOrders, s.Started.Load())
-				testkit.Advance(1400 * time.Millisecond)
+				testkit.Advance(400 * time.Millisecond)
 				changing.Wait()
 				repeats := s.Started.Load() - banktest.SlowOrders
 				assert.Positive(t, repeats)

@@ -1,6 +1,7 @@
 package inspect
 
 import (
+	"context"
 	"time"
 
 	"github.com/protocluster/workshop/pkg/protocluster/actor"
@@ -85,3 +86,12 @@ type Rows struct{ Messages, Events, Reminders uint32 }
 
 // Total returns the sum of the counts.
 func (r Rows) Total() int { return int(r.Messages) + int(r.Events) + int(r.Reminders) }
+
+// A Drainer lets a service, which has steps of its own before Leave, divide up the time for its shutdown.
+type Drainer interface {
+	// AwaitLastCalls waits for the slow calls of the kinds that no other member hosts, at most until the given time. If there are
+	// any, it admits no further ones, so Leave must follow.
+	AwaitLastCalls(ctx context.Context, until time.Time)
+	// LimitStays reports whether the member has slow calls or has waited for some. If so, Leave ends its stays at the given time.
+	LimitStays(until time.Time) bool
+}

@@ -54,6 +54,8 @@ type Node struct {
 	// Hottest returns up to limit of the node's activations that have queued messages,
 	// longest queue first. It is nil until the node has started.
 	Hottest atomic.Pointer[func(ctx context.Context, limit int) []Heat]
+	// Drainer is nil until the node has started.
+	Drainer atomic.Pointer[Drainer]
 	// Status describes an identity on this node. It is nil until the node has started.
 	Status atomic.Pointer[func(id Identity) Status]
 

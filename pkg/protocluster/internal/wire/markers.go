@@ -44,6 +44,7 @@ var markers = [...]struct {
 	{grains.ErrInvalidPaging, remotepb.Markers_INVALID_PAGING},
 	{grains.ErrKeyReused, remotepb.Markers_KEY_REUSED},
 	{context.Canceled, remotepb.Markers_CANCELED},
+	{grains.ErrNoStoredReply, remotepb.Markers_NO_STORED_REPLY},
 }
 
 // markersOf returns the markers that err matches. The result is never nil.

@@ -32,7 +32,7 @@ type Activation struct {
 	ending       bool             // accepts no more messages; this and the fields below are guarded by Table.mu
 	endRequested bool             // the cluster ended it; it did not stop itself
 	idle         bool             // it was ended for being idle or least recently used
-	moving       bool             // it has to move, so no further slow call may begin
+	moving       bool             // it has to move, so it admits no further slow call
 	how          end              // how it is being ended
 	slow         bool             // it is slow to start, so further direct requests are bounced
 	waiting      []actor.Envelope // direct requests that are waiting for it to start
@@ -41,6 +41,9 @@ type Activation struct {
 
 	eviction *background.Latch // opens once an evicted activation has stopped or been spared; guarded by Table.mu
 	calls    *slowCalls        // nil unless it has slow calls or has stayed; guarded by Table.mu
+
+	owed     atomic.Pointer[owedReplies] // nil until a method has left its caller waiting
+	passedOn atomic.Pointer[actor.PID]   // the latest argument of PassedOn, which may precede Owe
 
 	pins    atomic.Int32 // number of KeepActive calls not yet released
 	stashed atomic.Int32 // number of stashed messages, if the kind is limited
@@ -199,6 +202,7 @@ func (a *Activation) joined(pid *actor.PID) (waiting []actor.Envelope, idle []*A
 // panic here as with any other, but until an instance has started successfully there is
 // no state to save.
 func (a *Activation) restart(ctx actor.Context, next actor.ReceiveFunc) {
+	a.failOwed()
 	a.unloaded = true
 	a.refused.Store(false)
 	next(ctx)

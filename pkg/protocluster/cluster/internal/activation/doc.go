@@ -14,6 +14,7 @@
 //   - waiters.go, failures.go: callers that wait for a start.
 //   - intercept.go: how incoming filters wrap a handler.
 //   - ending.go, idle.go: deactivation.
-//   - stay.go: how running calls delay a move.
+//   - stay.go, lasthost.go: how running calls delay a move or a shutdown.
+//   - owed.go: callers that are still waiting when an activation ends.
 //   - parking.go, queues.go: messages that arrive between two activations.
 package activation

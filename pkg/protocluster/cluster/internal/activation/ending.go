@@ -37,7 +37,6 @@ const interruptAfter = 1500 * time.Millisecond
 const keepBacklogFor = 2 * time.Second
 
 // maxStopTime is how long before the deadline of Drain the remaining work is canceled, so that the actors can stop in time.
-// Stays end as long before that.
 const maxStopTime = 500 * time.Millisecond
 
 // End returns the reason why the activation is ending.
@@ -158,28 +157,16 @@ func (t *Table) Drain(ctx context.Context) error {
 	staying, others := t.Stay(all)
 	t.end(others, drained)
 	t.interruptLater(others)
-	linger := ctx
 	if deadline, ok := ctx.Deadline(); ok {
 		left := time.Until(deadline)
-		stopTime := min(left/10, maxStopTime)
-		stayUntil := deadline.Add(-2 * stopTime)
-		var cancel context.CancelFunc
-		linger, cancel = context.WithDeadline(ctx, stayUntil)
-		defer cancel()
-		t.noteLimit(staying, stayUntil)
 		if stop := t.Tasks.Go("hand over", func(ctx context.Context) {
 			t.handOver(ctx, others, left)
-			late := runningAt(ctx, stayUntil, staying)
-			t.EndStays(late)
-			t.end(t.movable(late), finished)
-			t.cutShort(runningAt(ctx, deadline.Add(-stopTime), all))
+			t.cutShort(runningAt(ctx, deadline.Add(-min(left/10, maxStopTime)), all))
 		}); stop != nil {
 			defer stop()
 		}
 	}
-	if t.logStays(ctx, staying); len(staying) > 0 {
-		background.Sleep(linger, lingerFor)
-	}
+	t.awaitStays(ctx, staying)
 	select {
 	case <-t.none:
 		return nil

@@ -86,8 +86,8 @@ func (t *Table) deactivateIdle(now time.Duration) (pause time.Duration) {
 			idle, oldest := k.used.Until(now-k.IdleTimeout, now)
 			pause = min(pause, oldest+k.IdleTimeout-now)
 			for _, a := range idle {
-				// pinned, holding stashed messages, handling a message or waiting for a continuation
-				if a.pins.Load() > 0 || a.stashed.Load() > 0 || t.System.Internal(bridge.Key{}).Busy(a.pid) {
+				hasCallers := a.pins.Load() > 0 || a.stashed.Load() > 0 || len(a.owed.Load().waiting()) > 0
+				if hasCallers || t.System.Internal(bridge.Key{}).Busy(a.pid) {
 					a.use.Use(now)
 					k.used.Push(&a.use, a)
 					continue

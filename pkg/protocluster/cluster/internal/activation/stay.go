@@ -7,13 +7,14 @@ import (
 	"time"
 
 	"github.com/protocluster/workshop/pkg/protocluster/actor"
+	"github.com/protocluster/workshop/pkg/protocluster/internal/base/background"
 	"github.com/protocluster/workshop/pkg/protocluster/internal/base/bridge"
 	"github.com/protocluster/workshop/pkg/protocluster/internal/base/grains"
 	"github.com/protocluster/workshop/pkg/protocluster/internal/inspect"
 )
 
 // A strict activation that has to move first stays on this member while it has slow calls, for at most Config.DrainTime.
-// It handles messages as usual, but begins no further slow call. It remains in the table, so this member doesn't release its
+// It handles messages as usual, but admits no further slow call. It remains in the table, so this member doesn't release its
 // identity. It then moves like any other activation, so a stay only postpones what a move does to requests and one-way messages.
 //
 // A stay is never called off: if a later view assigns the identity to this member again, the next activation is here.
@@ -27,27 +28,41 @@ const (
 
 // slowCalls are the slow calls of an activation, and its stay for them. They are guarded by Table.mu.
 type slowCalls struct {
-	running map[*grains.SlowCall]struct{} // Invariant: it doesn't grow once the activation is moving.
-	until   time.Time                     // when the stay ends at the latest; zero unless one has begun
-	limited bool                          // the member's exit has brought until forward
-	over    bool                          // EndStays has ended the stay
+	running map[*grains.SlowCall]struct{}
+	until   time.Time // when the stay ends, unless Table.staysEnd is earlier; zero unless one has begun
+	over    bool      // EndStays has ended the stay
 }
 
-// BeginCall implements grains.Stayer.
-func (a *Activation) BeginCall(c *grains.SlowCall) bool {
+// AdmitCall implements grains.Stayer.
+func (a *Activation) AdmitCall(c *grains.SlowCall) bool {
 	if a.Eventual() {
 		return true
 	}
+	isLastHost := a.table.windsDown.Load() && !a.table.Roster.HostedElsewhere(a.ID.Kind)
 	a.table.mu.Lock()
 	defer a.table.mu.Unlock()
-	if a.moving {
+	if a.moving || isLastHost {
 		return false
 	}
+	a.addCall(c)
+	return true
+}
+
+// BeginCall implements grains.Stayer.
+func (a *Activation) BeginCall(c *grains.SlowCall) {
+	if a.Strict() {
+		a.table.mu.Lock()
+		defer a.table.mu.Unlock()
+		a.addCall(c)
+	}
+}
+
+// addCall requires Table.mu to be held.
+func (a *Activation) addCall(c *grains.SlowCall) {
 	if a.calls == nil {
 		a.calls = &slowCalls{running: make(map[*grains.SlowCall]struct{})}
 	}
 	a.calls.running[c] = struct{}{}
-	return true
 }
 
 // EndCall implements grains.Stayer.
@@ -59,8 +74,7 @@ func (a *Activation) EndCall(c *grains.SlowCall) {
 func (a *Activation) EndCalls() (stayed bool) {
 	a.endCalls(func(calls *slowCalls) {
 		clear(calls.running)
-		exits := calls.limited && !time.Now().Before(calls.until)
-		stayed = !calls.until.IsZero() && !exits
+		stayed = !calls.until.IsZero()
 	})
 	return stayed
 }
@@ -93,7 +107,7 @@ func (a *Activation) staying() bool { return a.mayStay() && !a.calls.until.IsZer
 // Stay is called for activations that have to move. It begins a stay for each that needs one, and returns those that are staying.
 // They later move by themselves. The caller must end the others.
 func (t *Table) Stay(list []*Activation) (staying, others []*Activation) {
-	until := time.Now().Add(max(t.DrainTime, interruptAfter))
+	until := time.Now().Add(t.stayTime())
 	var fresh []*Activation
 	t.mu.Lock()
 	for _, a := range list {
@@ -116,15 +130,33 @@ func (t *Table) Stay(list []*Activation) (staying, others []*Activation) {
 	return staying, others
 }
 
-// noteLimit records that the caller will end the stays of the given activations at limit.
-func (t *Table) noteLimit(list []*Activation, limit time.Time) {
+func (t *Table) stayTime() time.Duration { return max(t.DrainTime, interruptAfter) }
+
+// LimitStays implements inspect.Drainer.
+func (t *Table) LimitStays(until time.Time) bool {
+	if !t.windsDown.Load() && len(t.withCalls()) == 0 {
+		return false
+	}
 	t.mu.Lock()
 	defer t.mu.Unlock()
-	for _, a := range list {
-		if limit.Before(a.calls.until) {
-			a.calls.until, a.calls.limited = limit, true
+	t.staysEnd = until
+	return true
+}
+
+// StaysEnd returns when the stays of a member end that must have left by the deadline of ctx. The first call decides that, unless
+// LimitStays has. The rest of the time is for the requests that are then running, and for the actors to stop.
+func (t *Table) StaysEnd(ctx context.Context) time.Time {
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	if t.staysEnd.IsZero() {
+		stay := t.stayTime()
+		if deadline, ok := ctx.Deadline(); ok {
+			left := time.Until(deadline)
+			stay = min(stay, left-min(left/3, grains.AfterStay))
 		}
+		t.staysEnd = time.Now().Add(stay)
 	}
+	return t.staysEnd
 }
 
 // EndStays makes the staying activations in list move now, and interrupts their slow calls. It does not block.
@@ -154,35 +186,61 @@ func (t *Table) Staying(id Identity) *actor.PID {
 	return nil
 }
 
-// stay describes the stay of a, or returns the zero value. It requires Table.mu to be held.
+// stay describes the stay of a, or returns the zero value. Like describeCalls, it requires Table.mu to be held.
 func (a *Activation) stay() inspect.Stay {
-	if !a.staying() || len(a.calls.running) == 0 {
+	if !a.staying() {
 		return inspect.Stay{}
+	}
+	return a.describeCalls(a.table.staysEnd)
+}
+
+// describeCalls describes the slow calls of a, or returns the zero value. They end by limit, unless that is zero.
+func (a *Activation) describeCalls(limit time.Time) inspect.Stay {
+	if !a.mayStay() || len(a.calls.running) == 0 {
+		return inspect.Stay{}
+	}
+	if limit.IsZero() || a.staying() && a.calls.until.Before(limit) {
+		limit = a.calls.until
 	}
 	running := slices.Collect(maps.Keys(a.calls.running))
 	oldest := slices.MinFunc(running, func(c, d *grains.SlowCall) int { return c.Began.Compare(d.Began) })
-	return inspect.Stay{Calls: len(a.calls.running), Method: oldest.Method, ID: oldest.ID, Began: oldest.Began, Until: a.calls.until}
+	return inspect.Stay{Calls: len(running), Method: oldest.Method, ID: oldest.ID, Began: oldest.Began, Until: limit}
 }
 
-// logStays logs what a leaving member is waiting for, until the given activations have stopped.
-func (t *Table) logStays(ctx context.Context, list []*Activation) {
-	for ; len(list) > 0; list = runningAt(ctx, time.Now().Add(logStaysEvery), list) {
-		var calls int
-		var oldest inspect.Stay
-		var id Identity
-		t.mu.Lock()
-		for _, a := range list {
-			s := a.stay()
-			if calls += s.Calls; s.Calls > 0 && (oldest.Calls == 0 || s.Began.Before(oldest.Began)) {
-				oldest, id = s, a.ID
-			}
+// awaitStays waits for the stays of a leaving member, and ends those that outlast StaysEnd.
+func (t *Table) awaitStays(ctx context.Context, list []*Activation) {
+	if len(list) == 0 {
+		return
+	}
+	limit := t.StaysEnd(ctx)
+	ctx, cancel := context.WithDeadline(ctx, limit)
+	defer cancel()
+	for left := list; len(left) > 0; left = runningAt(ctx, time.Now().Add(logStaysEvery), left) {
+		t.logCalls(left, limit)
+	}
+	background.Sleep(ctx, lingerFor)
+	late := slices.DeleteFunc(list, func(a *Activation) bool { return a.ended.IsOpen() })
+	t.EndStays(late)
+	t.end(t.movable(late), finished)
+}
+
+// logCalls logs the slow calls of the given activations, which end by limit.
+func (t *Table) logCalls(list []*Activation, limit time.Time) {
+	var calls int
+	var oldest inspect.Stay
+	var id Identity
+	t.mu.Lock()
+	for _, a := range list {
+		s := a.describeCalls(limit)
+		if calls += s.Calls; s.Calls > 0 && (oldest.Calls == 0 || s.Began.Before(oldest.Began)) {
+			oldest, id = s, a.ID
 		}
-		t.mu.Unlock()
-		if calls > 0 {
-			t.System.Logger().Info("cluster: waiting for running calls before leaving; the oldest is shown", "calls", calls,
-				"identity", id.Text(), "method", oldest.Method, "id", oldest.ID,
-				"ran", time.Since(oldest.Began).Round(time.Millisecond).String(),
-				"left", time.Until(oldest.Until).Round(time.Millisecond).String())
-		}
+	}
+	t.mu.Unlock()
+	if calls > 0 && time.Now().Before(limit) {
+		t.System.Logger().Info("cluster: waiting for running calls before leaving; the oldest is shown", "calls", calls,
+			"identity", id.Text(), "method", oldest.Method, "id", oldest.ID,
+			"ran", time.Since(oldest.Began).Round(time.Millisecond).String(),
+			"left", time.Until(oldest.Until).Round(time.Millisecond).String())
 	}
 }

@@ -67,11 +67,13 @@ type Table struct {
 	began      time.Time
 	slowStarts *slowDetector[*Activation] // watches the activations that have direct requests waiting
 	stays      atomic.Int32               // positive while any activation may be staying, which lets Staying skip the lock
+	windsDown  atomic.Bool                // AwaitLastCalls has begun to wait
 
-	mu     sync.Mutex
-	active map[Identity]*Activation
-	closed bool
-	none   chan struct{} // closed once the table is closed and empty
+	mu       sync.Mutex
+	active   map[Identity]*Activation
+	staysEnd time.Time // no stay outlasts it; zero until the member is about to leave
+	closed   bool
+	none     chan struct{} // closed once the table is closed and empty
 }
 
 // NewTable returns an empty table that hosts kinds, which it takes ownership of.
@@ -178,6 +180,7 @@ func (t *Table) afterStop(self *actor.PID, reason error, progress bool, waiting 
 		}
 		t.Parking.requeue(id, waiting, int(a.stashed.Load()), progress)
 	}
+	a.failOwed()
 	a.remove()
 }
 

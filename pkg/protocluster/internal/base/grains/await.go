@@ -2,6 +2,7 @@ package grains
 
 import (
 	"context"
+	"sync/atomic"
 	"time"
 )
 
@@ -11,7 +12,6 @@ type Await uint8
 // The classes.
 const (
 	NotRetried Await = iota // nothing would run the call again, so a move waits for it like for any other continuation
-	Deferred                // its work has not begun, because the activation is about to move
 	Durable                 // a posted or scheduled call, which has had the time of a stay
 	Requested               // a request that its caller retries
 )
@@ -25,18 +25,25 @@ type Awaiting struct {
 	Working func(delta int)
 }
 
-// A SlowCall is a posted or scheduled call that has called grain.Await and has not ended.
+// A SlowCall is a posted or scheduled call of a method that uses grain.Await. It has begun, and has not ended.
 type SlowCall struct {
 	Method, ID string
 	Began      time.Time
+	Stranded   atomic.Bool // it has needed a grain while that grain's hosts were all leaving, so its failure is an interruption
 }
+
+// AfterStay is the time that a leaving member needs after its stays, for the requests that are then running and for its actors to
+// stop. It equals the default request timeout.
+const AfterStay = 5 * time.Second
 
 // A Stayer is the value of [ActivationKey]. If it has to move, it first stays on its member for its slow calls.
 type Stayer interface {
-	// BeginCall reports whether c may begin its work. If so, EndCall or EndCalls must follow.
-	BeginCall(c *SlowCall) bool
+	// AdmitCall reports whether the method of c may run. If so, EndCall or EndCalls must follow.
+	AdmitCall(c *SlowCall) bool
+	// BeginCall is like AdmitCall for a call whose method has already run, and which therefore cannot be refused.
+	BeginCall(c *SlowCall)
 	EndCall(c *SlowCall)
 	// EndCalls ends all slow calls, because the actor is stopping or restarting. It reports whether the activation
-	// has stayed, and no change of members is about to follow.
+	// has stayed.
 	EndCalls() (stayed bool)
 }

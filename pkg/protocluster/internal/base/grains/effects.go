@@ -45,6 +45,9 @@ const (
 	LaterAttempt = "later"
 )
 
+// ErrNoStoredReply is part of the reply to a repeat whose key is stored without an answer. No retry can find one.
+var ErrNoStoredReply = errors.New("an earlier request with this idempotency key was interrupted, forwarded or erased")
+
 // ErrKeyReused is the reply to a request whose idempotency key belongs to another request.
 var ErrKeyReused = errors.New("cluster: the idempotency key was already used for a different request")
 

@@ -184,6 +184,7 @@ const (
 	Markers_INVALID_PAGING  Markers_Code = 8
 	Markers_KEY_REUSED      Markers_Code = 9
 	Markers_CANCELED        Markers_Code = 10
+	Markers_NO_STORED_REPLY Markers_Code = 11
 )
 
 // Enum value maps for Markers_Code.
@@ -200,6 +201,7 @@ var (
 		8:  "INVALID_PAGING",
 		9:  "KEY_REUSED",
 		10: "CANCELED",
+		11: "NO_STORED_REPLY",
 	}
 	Markers_Code_value = map[string]int32{
 		"UNSPECIFIED":     0,
@@ -213,6 +215,7 @@ var (
 		"INVALID_PAGING":  8,
 		"KEY_REUSED":      9,
 		"CANCELED":        10,
+		"NO_STORED_REPLY": 11,
 	}
 )
 
@@ -1233,10 +1236,10 @@ const file_remotepb_remote_proto_rawDesc = "" +
 	"\x05PANIC\x10\v\x12\x0f\n" +
 	"\vAPPLICATION\x10\f\x12\x0e\n" +
 	"\n" +
-	"REPLY_LOST\x10\r\"\x9c\x02\n" +
+	"REPLY_LOST\x10\r\"\xb1\x02\n" +
 	"\aMarkers\x127\n" +
 	"\x05codes\x18\x01 \x03(\x0e2!.protocluster.remote.Markers.CodeR\x05codes\x12#\n" +
-	"\runmarked_text\x18\x02 \x01(\tR\funmarkedText\"\xb2\x01\n" +
+	"\runmarked_text\x18\x02 \x01(\tR\funmarkedText\"\xc7\x01\n" +
 	"\x04Code\x12\x0f\n" +
 	"\vUNSPECIFIED\x10\x00\x12\t\n" +
 	"\x05STORE\x10\x01\x12\v\n" +
@@ -1252,7 +1255,8 @@ const file_remotepb_remote_proto_rawDesc = "" +
 	"\n" +
 	"KEY_REUSED\x10\t\x12\f\n" +
 	"\bCANCELED\x10\n" +
-	"\"5\n" +
+	"\x12\x13\n" +
+	"\x0fNO_STORED_REPLY\x10\v\"5\n" +
 	"\x05Cause\x12\x12\n" +
 	"\x04type\x18\x01 \x01(\tR\x04type\x12\x18\n" +
 	"\acontent\x18\x02 \x01(\fR\acontent\"6\n" +

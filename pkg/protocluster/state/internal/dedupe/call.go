@@ -139,11 +139,10 @@ func (c *Call) ErrReused() error {
 // nilType is the Payload.Type of a nil reply, which has no encoding.
 const nilType = "nil"
 
-// NoReply returns the response to a duplicate whose original may have had an effect but left
-// no reply.
-func NoReply(retryAfter time.Duration) error {
-	return &actor.RejectedError{RetryAfter: retryAfter, Reason: fmt.Errorf(
-		"%w: an earlier request with this idempotency key was interrupted, forwarded or erased", actor.ErrUnknownOutcome)}
+// NoReply returns the response to a duplicate whose original may have had an effect, and is no longer in progress. A retry
+// finds out what the original has stored.
+func NoReply() error {
+	return &actor.RejectedError{Reason: fmt.Errorf("%w: %s", actor.ErrUnknownOutcome, grains.ErrNoStoredReply.Error())}
 }
 
 // Encode returns the row to store under the key of c. record selects what the row contains, such as the encoded answer.
@@ -178,7 +177,7 @@ func (c *Call) Encode(record commit.Record, answer any, types *remote.Types) (dr
 func decodeReply(types *remote.Types, p driver.Payload) any {
 	switch p.Type {
 	case "":
-		return NoReply(time.Second)
+		return &actor.RejectedError{RetryAfter: time.Second, Reason: fmt.Errorf("%w: %w", actor.ErrUnknownOutcome, grains.ErrNoStoredReply)}
 	case nilType:
 		return nil
 	}

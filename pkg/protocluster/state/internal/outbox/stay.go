@@ -1,16 +1,40 @@
 package outbox
 
-import "slices"
+import (
+	"slices"
+	"time"
 
-// An activation that has to move stays on its member while posted calls are in grain.Await. A further call that reaches Await
-// is deferred: its work never begins, and it remains unfinished until the activation ends.
+	"github.com/protocluster/workshop/pkg/protocluster/internal/delivery"
+	"github.com/protocluster/workshop/pkg/protocluster/state/internal/commit"
+)
 
-// Defer records that p is deferred, which frees its place for others. The dispatcher gets its answer when the activation ends.
-func (in *Inbox) Defer(p *Attempt) {
-	if p.place != nil {
-		p.place.awaits()
-		in.free(p)
+// An activation that has to move stays on its member while posted calls are in grain.Await. Further calls of such methods are held
+// back: they claim no place, their method doesn't run, and they remain in the store for the next activation.
+
+// HoldBack is called instead of Begin for a call that must wait for the move.
+func (in *Inbox) HoldBack(p *Attempt) {
+	if !in.take(p) {
+		in.endAttempt(p)
+		return
 	}
+	if p.invited { // the dispatcher gets its answer when the activation ends, and passes over a silent receiver until then
+		if m := in.kind.methodOn(in.client.Node(), p.Method); m != nil {
+			m.places.withdraw(p.ID)
+		}
+		return
+	}
+	facts, err := in.facts(p)
+	if err != nil {
+		in.finish(p, commit.Retry)
+		return
+	}
+	facts.Budget = nil // no retry is made
+	if decision, row := p.call.Begin(facts, time.Now()); decision == delivery.Enqueue {
+		in.awaitTurn(p, row)
+		in.finish(p, commit.Retry)
+		return
+	}
+	in.Advance(p, commit.Wait, false)
 }
 
 // HandOver tells the next activation about the messages that this one has read and not finished. After other moves, the sweeper

@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"context"
 	"errors"
-	"time"
 
 	"github.com/protocluster/workshop/pkg/protocluster/actor"
 	"github.com/protocluster/workshop/pkg/protocluster/internal/base/grains"
@@ -36,45 +35,24 @@ func (k *Kind) Await(ctx context.Context) (grains.Awaiting, error) {
 	if saved := !s.Traceless(); saved || err != nil || w.changedSince(&s.start, w.ignoringOrder(e)) {
 		s.invalid = cmp.Or(s.invalid, errChangedBeforeAwait)
 	}
-	idempotent := s.arrival == commit.Request && k.readOnlyMethods[s.ctx.Method()] != nil
-	if s.retried = s.arrival.Durable() || s.arrival.HasKey() || idempotent; !s.retried || s.invalid != nil {
+	if s.retried = s.arrival.Durable() || s.arrival.HasKey() || k.isIdempotent(s.request); !s.retried || s.invalid != nil {
 		return grains.Awaiting{}, s.invalid
 	}
 	if a.ended == nil {
 		a.ended, a.signalEnd = context.WithCancel(context.WithoutCancel(a.home))
 	}
-	call := grains.Awaiting{Class: grains.Deferred, Abandoned: a.ended}
-	switch {
-	case !s.arrival.Durable():
-		call.Class = grains.Requested
-	case a.beginSlowCall(s):
-		call.Class, call.Working = grains.Durable, s.posted.WorkCounter()
-	case s.posted != nil:
-		a.inbox.Defer(s.posted)
+	if !s.arrival.Durable() {
+		return grains.Awaiting{Class: grains.Requested, Abandoned: a.ended}, nil
 	}
-	return call, nil
+	a.noteSlow(s.request)
+	return grains.Awaiting{Class: grains.Durable, Abandoned: a.ended, Working: s.posted.WorkCounter()}, nil
 }
 
-func (i *instance) stayer() grains.Stayer { return hostOf(i.home).(grains.Stayer) }
-
-// beginSlowCall makes a move wait for the posted or scheduled call of s. It returns false if the activation is already
-// moving, unless the call began before that.
-func (i *instance) beginSlowCall(s *step) bool {
-	if s.slow == nil {
-		call := &grains.SlowCall{Method: s.ctx.Method(), ID: s.ctx.Header(grains.MessageID), Began: time.Now()}
-		if i.stayer().BeginCall(call) {
-			s.slow = call
-		}
-	}
-	return s.slow != nil
-}
-
-// endSlowCall lets a move go ahead if the step was the last of a slow call.
-func (x *sealing) endSlowCall() {
-	if s := x.step; s.slow != nil && !x.facts.Pending && x.facts.End != commit.Saving {
-		x.stayer().EndCall(s.slow)
-		s.slow = nil
-	}
+// isIdempotent reports whether the caller of r retries it without a key. In a kind that deduplicates, that is the only
+// reason for a call of a method to have none.
+func (k *Kind) isIdempotent(r *request) bool {
+	method := r.ctx.Method()
+	return r.arrival == commit.Request && method != "" && (k.retention > 0 || k.readOnlyMethods[method] != nil)
 }
 
 // checkAwait makes a step invalid if it has called Await and then done what only the continuation may.
@@ -117,7 +95,7 @@ func (rn *runner) afterWork(then actor.Continuation) actor.Continuation {
 		succeeded := ok && !work.Failed()
 		switch s := rn.current(); {
 		case s.erased, s.posted != nil && s.posted.Erased():
-		case s.interrupted(), !succeeded && s.retried && errors.Is(s.ctx.Err(), context.Canceled):
+		case s.interrupted(), !succeeded && s.retried && errors.Is(s.ctx.Err(), context.Canceled), !succeeded && s.stranded():
 			s.skipped = true
 		default:
 			then(value, err)

@@ -1,7 +1,9 @@
 package stored
 
 import (
+	"cmp"
 	"context"
+	"errors"
 	"fmt"
 
 	"github.com/protocluster/workshop/pkg/protocluster/actor"
@@ -16,15 +18,25 @@ import (
 //   - The work of grain.Await returns an error after the cancellation. Its continuation is skipped; see runner.afterWork.
 //   - The attempt at a posted call was interrupted. Its handler is skipped, or its step is discarded whatever it returns.
 //   - A posted call, a reminder or the continuation of grain.Await answers with an error after the cancellation; see sealing.excuseError.
+//
+// A call that is stranded by a shutdown of all hosts is treated as if its context had been canceled.
+
+var errStranded = errors.New("state: the call needs a grain whose hosts are all leaving")
 
 // interrupted reports whether the library has given up on the message of s, so that nothing more of it may be saved.
 func (s *step) interrupted() bool { return s.skipped || s.posted != nil && s.posted.Interrupted() }
+
+// interruption returns why s has been interrupted.
+func (s *step) interruption() error { return cmp.Or(context.Cause(s.ctx), errStranded) }
 
 // excuseError makes a call run again if it answers with an error after the library has canceled its context. If the call has
 // changes that are kept, a final error or that of a request stands, because another run would repeat them.
 func (x *sealing) excuseError() {
 	s := x.step
-	if retried := s.arrival.Durable() || s.retried; !retried || !x.facts.Answer.Failure() || !dedupe.Interrupted(s.ctx) {
+	if retried := s.arrival.Durable() || s.retried; !retried || !x.facts.Answer.Failure() {
+		return
+	}
+	if !dedupe.Interrupted(s.ctx) && !s.stranded() {
 		return
 	}
 	keepsChanges := !s.Traceless() || x.facts.Changed && !s.Undoable()
@@ -47,5 +59,5 @@ func errInterrupted() error {
 // interrupted.
 func (i *instance) logInterruption(s *step) {
 	s.ctx.Logger().Warn("state: interrupted a call, which does not count as a failure", "identity", i.client.ID().String(),
-		"method", s.ctx.Method(), "id", s.ctx.Header(grains.MessageID), "cause", context.Cause(s.ctx))
+		"method", s.ctx.Method(), "id", s.ctx.Header(grains.MessageID), "cause", s.interruption())
 }

@@ -46,8 +46,9 @@ type Kind struct {
 	retention         time.Duration // of replies; zero unless the kind uses Deduplicate
 	readOnlyMethods   map[string]*readOnlyMethod
 
-	refusals sync.Map // by place, the time.Time until which steps are not batched; see stopBatching
-	writers  sync.Map // keys are the operations that have saved while the store was behind; see throttle.competes
+	slowMethods sync.Map // the keys are methodKeys; see admitCall
+	refusals    sync.Map // by place, the time.Time until which steps are not batched; see stopBatching
+	writers     sync.Map // keys are the operations that have saved while the store was behind; see throttle.competes
 
 	stepPool, entryPool sync.Pool // allocating them takes a tenth of a batched request's time
 

@@ -61,7 +61,7 @@ func (rp *replier) expectAnswer(r *result) {
 	}
 	if deadline, ok := q.ctx.Deadline(); ok && q.expiry == nil {
 		standIn := actor.FutureOf(r.Sender)
-		q.expiry = time.AfterFunc(time.Until(deadline)+dedupe.GeneratedGrace, func() { standIn.Complete(dedupe.NoReply(0)) })
+		q.expiry = time.AfterFunc(time.Until(deadline)+dedupe.GeneratedGrace, func() { standIn.Complete(dedupe.NoReply()) })
 	}
 }
 

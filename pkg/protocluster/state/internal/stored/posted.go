@@ -33,14 +33,19 @@ func Post(ctx context.Context, p grains.Post) {
 
 // consume passes a posted message to the handler. r is nil, unless the message is returning from the stash.
 func (a *activation) consume(ctx actor.Context, p *outbox.Attempt, r *request, next actor.ReceiveFunc) {
-	switch {
-	case r != nil:
+	if r != nil {
 		a.inbox.Resume(p)
-	case !a.inbox.Begin(ctx, p):
-		return
-	default:
+	} else {
 		r = a.newRequest(ctx, commit.Posted)
 		r.posted = p
+		if !a.admitCall(r) {
+			a.inbox.HoldBack(p)
+			return
+		}
+		if !a.inbox.Begin(ctx, p) {
+			a.endCall(r)
+			return
+		}
 		if a.inbox.RetriesLikeReminder(p) {
 			r.RetryLikeReminder()
 		}

@@ -133,6 +133,9 @@ func (a *activation) remind(ctx actor.Context, m *statepb.Reminder, r *request, 
 	case r == nil:
 		r = a.newRequest(ctx, commit.Reminder)
 		ctx = a.replies.register(r, key)
+		if callsMethod := scheduled && !a.continueSchedules; callsMethod && !a.admitCall(r) {
+			return // the scheduler waits until the activation ends, and then retries
+		}
 	case err != nil:
 		next = func(ctx actor.Context) { ctx.Respond(err) }
 	}

@@ -236,7 +236,7 @@ func (rp *replier) abandon() {
 	}
 	for _, ctx := range waiting {
 		if ctx.Sender().IsFuture() {
-			_ = ctx.System().TrySend(ctx.Sender(), dedupe.NoReply(0)) // fails if the caller is gone
+			_ = ctx.System().TrySend(ctx.Sender(), dedupe.NoReply()) // fails if the caller is gone
 		}
 	}
 }

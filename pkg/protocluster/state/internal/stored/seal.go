@@ -270,7 +270,7 @@ func (x *sealing) cause() error {
 	case x.facts.End == commit.Panicked:
 		err = errPanicked
 	case x.facts.Interrupted:
-		err = context.Cause(s.ctx)
+		err = s.interruption()
 	case s.invalid != nil:
 		err = s.invalid
 	case x.facts.Answer.Failure():

@@ -1,0 +1,159 @@
+package grain_test
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"sync/atomic"
+	"testing"
+	"time"
+
+	"github.com/stretchr/testify/assert"
+	"google.golang.org/protobuf/types/known/durationpb"
+	"google.golang.org/protobuf/types/known/emptypb"
+
+	"github.com/protocluster/workshop/pkg/protocluster/actor"
+	"github.com/protocluster/workshop/pkg/protocluster/cluster"
+	"github.com/protocluster/workshop/pkg/protocluster/cluster/grain"
+	"github.com/protocluster/workshop/pkg/protocluster/internal/base/background"
+	"github.com/protocluster/workshop/pkg/protocluster/state"
+	"github.com/protocluster/workshop/pkg/protocluster/state/memory"
+	"github.com/protocluster/workshop/pkg/protocluster/testkit"
+)
+
+func TestErrLater_FailsOnlyCallsThatNothingElseAnswers(t *testing.T) {
+	answerAfter := func(ctx actor.Context, d time.Duration) { time.AfterFunc(d, func() { ctx.Respond(&emptypb.Empty{}) }) }
+	slowActor := actor.PropsFromFunc(func(ctx actor.Context) {
+		if ctx.Sender() != nil {
+			answerAfter(ctx, callTime)
+		}
+	})
+	restart := func(p *trip) {
+		p.script.Store(new(func(*traveler, grain.Context) error { panic("test panic") }))
+		_, err := grain.Call[*emptypb.Empty](p.Context(), travelerOn(p.client.Cluster), grain.Method{Name: "Do"}, &emptypb.Empty{})
+		assert.ErrorAs(p, err, new(*actor.PanicError))
+	}
+	for _, row := range []struct {
+		name  string
+		first func(actor.Context) // the first run of the method; if nil, it waits for another call, as later runs do
+		event func(*trip)
+		want  fate
+	}{
+		{"moved", nil, (*trip).join, fails},
+		{"restarted", nil, restart, fails},
+		{"past the idle timeout", nil, func(*trip) {}, finishes},
+		{"goroutine", func(ctx actor.Context) { answerAfter(ctx, time.Second) }, (*trip).join, finishes},
+		{"forwarded", func(ctx actor.Context) { ctx.Forward(ctx.System().Spawn(slowActor)) }, (*trip).join, finishes},
+		{"stashed", actor.Context.Stash, (*trip).join, repeats},
+	} {
+		for name, option := range map[string]cluster.KindOption{
+			"stateless": func(*cluster.Kind) {}, "durable": state.Edition2026.Durable(memory.New(), state.Type[struct{ N int }]{}),
+		} {
+			t.Run(row.name+"/"+name, func(t *testing.T) {
+				travel(t, 1, func(g *traveler, ctx grain.Context, d *durationpb.Duration) (*emptypb.Empty, error) {
+					if row.first == nil || !g.runs.CompareAndSwap(0, 1) {
+						return g.later(ctx, d)
+					}
+					row.first(ctx.Context)
+					return nil, grain.ErrLater
+				}, func(p *trip) {
+					requesting(plainMethod)(p)
+					testkit.Advance(headStart)
+					row.event(p)
+					assert.Equal(p, row.want, p.outcome().fate)
+				}, option, cluster.WithIdleTimeout(time.Second))
+			})
+		}
+	}
+}
+
+func TestStay_LeavesTimeToStop(t *testing.T) {
+	travel(t, 3, (*traveler).block, func(p *trip) {
+		p.post("Linger", time.Hour)
+		p.awaitStart(&p.lingers)
+		p.stopTime.Store(int64(time.Second))
+		p.callers.Go(func() {
+			for range 6 {
+				_, err := grain.Call[*emptypb.Empty](p.Context(), travelerOn(p.client.Cluster), plainMethod, durationpb.New(2*time.Second))
+				assert.NoError(p, err)
+			}
+		})
+		assert.NoError(p, p.nodes.Node(p.host).Leave(within(p.T, 10*time.Second)))
+		p.callers.Wait()
+		assert.EqualValues(p, 6, p.runs.Load())
+	})
+}
+
+func TestStay_WaitsForAMethodThatHasNotAwaitedBefore(t *testing.T) {
+	travel(t, 3, (*traveler).await, func(p *trip) {
+		p.stay(2*time.Second, 2*time.Second)
+		p.post("Run", callTime)
+		assert.Equal(p, finishes, p.outcome().fate)
+		assert.Zero(p, p.borrowed.Load())
+	})
+}
+
+func TestStay_HoldsBackAScheduledCallWithoutAnEdition(t *testing.T) {
+	travel(t, 3, (*traveler).await, func(p *trip) {
+		p.schedule()
+		p.outcome()
+		p.stay(5*time.Second, time.Second)
+		p.schedule()
+		testkit.Advance(4 * time.Second)
+		assert.Zero(p, p.runs.Load())
+		got := p.outcome()
+		assert.Equal(p, finishes, got.fate)
+		assert.Less(p, got.at.Sub(p.began), 5*time.Second+callTime)
+	}, state.Durable(memory.New(), state.Type[struct{ N int }]{}))
+}
+
+func TestLeave_FailsNoCallThatNeedsAnotherGrain(t *testing.T) {
+	needsAnother := func(g *traveler, ctx grain.Context, d *durationpb.Duration) (*emptypb.Empty, error) {
+		other := grain.NewClient(ctx.Cluster(), travelerID.Kind, "bob")
+		return g.awaitWork(ctx, func(ctx context.Context) error {
+			background.Sleep(ctx, d.AsDuration())
+			if _, err := grain.Call[*emptypb.Empty](ctx, other, grain.Method{Name: "Linger"}, durationpb.New(0)); err != nil {
+				return errors.New("an error that hides its cause")
+			}
+			return nil
+		})
+	}
+	for members, want := range map[int]fate{1: finishes, 3: repeats} {
+		t.Run(fmt.Sprint(members), func(t *testing.T) {
+			travel(t, members, needsAnother, func(p *trip) {
+				p.post("Run", callTime)
+				p.awaitStart(&p.runs)
+				p.callers.Go(p.leave)
+				testkit.Advance(time.Second)
+				for i := range members {
+					p.callers.Go(func() { assert.NoError(p, p.nodes.Node(i).Leave(p.Context())) })
+				}
+				p.callers.Wait()
+				assert.Less(p, time.Since(p.began), callTime+2*time.Second)
+				p.nodes.Add()
+				assert.Equal(p, want, p.outcome().fate)
+			})
+		})
+	}
+}
+
+func TestLeave_LastHostServesButBeginsNoSlowCall(t *testing.T) {
+	travel(t, 1, (*traveler).await, func(p *trip) {
+		p.post("Linger", 5*time.Second)
+		p.awaitStart(&p.lingers)
+		var left atomic.Bool
+		p.callers.Go(func() { p.leave(); left.Store(true) })
+		testkit.Advance(time.Second)
+		p.enqueue(func(ctx grain.Context) error {
+			return grain.Post(ctx, grain.NewClient(ctx.Cluster(), travelerID.Kind, "bob"), grain.Method{Name: "Linger"}, durationpb.New(0))
+		})
+		testkit.Advance(3 * time.Second)
+		assert.NoError(p, p.nodes.Node(0).Ready())
+		testkit.Advance(3 * time.Second)
+		assert.True(p, left.Load())
+		assert.EqualValues(p, 1, p.lingers.Load())
+		p.nodes.Add()
+		testkit.Advance(3 * time.Second)
+		assert.EqualValues(p, 2, p.lingers.Load())
+	})
+}

@@ -1,0 +1,94 @@
+package activation
+
+import (
+	"fmt"
+	"maps"
+	"slices"
+	"sync"
+	"time"
+
+	"github.com/protocluster/workshop/pkg/protocluster/actor"
+	"github.com/protocluster/workshop/pkg/protocluster/internal/base/bridge"
+)
+
+// owedReplies are the callers whose methods have returned grain.ErrLater. The next activation knows nothing of them, so they get
+// an error when this one ends, as they would if its member crashed.
+type owedReplies struct {
+	mu        sync.Mutex
+	deadlines map[*actor.PID]time.Time // by caller
+	pruneAt   int                      // the number of callers at which they are next pruned
+}
+
+// Owe records that the handler of ctx is returning without a reply. Only the actor may call it.
+func (a *Activation) Owe(ctx actor.Context) {
+	caller := ctx.Sender()
+	passedOn := a.passedOn.Swap(nil) == caller
+	deadline, waits := ctx.Deadline() // a posted call has none
+	if passedOn || !waits || !caller.IsFuture() {
+		return
+	}
+	o := a.owed.Load()
+	if o == nil {
+		o = &owedReplies{deadlines: make(map[*actor.PID]time.Time)}
+		a.owed.Store(o)
+		ctx.System().Internal(bridge.Key{}).TrackReplies(ctx)
+	}
+	o.mu.Lock()
+	defer o.mu.Unlock()
+	if len(o.deadlines) >= o.pruneAt {
+		o.prune()
+	}
+	o.deadlines[caller] = deadline
+}
+
+// Answered records that caller has been sent its reply.
+func (a *Activation) Answered(caller *actor.PID) {
+	if o := a.owed.Load(); o != nil {
+		o.mu.Lock()
+		defer o.mu.Unlock()
+		delete(o.deadlines, caller)
+	}
+}
+
+// PassedOn records that another actor, the stash or a continuation has taken over the request of caller.
+func (a *Activation) PassedOn(caller *actor.PID) {
+	a.passedOn.Store(caller)
+	a.Answered(caller)
+}
+
+// waiting returns the callers that may still be waiting. The receiver may be nil.
+func (o *owedReplies) waiting() []*actor.PID {
+	if o == nil {
+		return nil
+	}
+	o.mu.Lock()
+	defer o.mu.Unlock()
+	o.prune()
+	return slices.Collect(maps.Keys(o.deadlines))
+}
+
+// prune removes the callers that have stopped waiting. It requires o.mu to be held.
+func (o *owedReplies) prune() {
+	now := time.Now()
+	maps.DeleteFunc(o.deadlines, func(caller *actor.PID, deadline time.Time) bool {
+		local := actor.FutureOf(caller)
+		return deadline.Before(now) || local != nil && local.Completed()
+	})
+	o.pruneAt = 2*len(o.deadlines) + 16
+}
+
+// failOwed fails the requests that are waiting for an instance that has ended. One of its goroutines may be about to
+// reply, so they first get as much time as a request in grain.Await.
+func (a *Activation) failOwed() {
+	callers := a.owed.Load().waiting()
+	if len(callers) == 0 {
+		return
+	}
+	why := fmt.Errorf("%w: %s moved, stopped or restarted before it replied", actor.ErrUnknownOutcome, a.ID.Text())
+	time.AfterFunc(interruptAfter, func() {
+		for _, caller := range callers {
+			a.Answered(caller)
+			_ = a.table.System.TrySend(caller, &actor.RejectedError{Reason: why}) // a caller keeps its first reply
+		}
+	})
+}
