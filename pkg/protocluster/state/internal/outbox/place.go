@@ -17,6 +17,9 @@ const (
 	refusedFor = 100 * time.Millisecond
 	// aheadFor is how long the result of a claim waits for its attempt to begin.
 	aheadFor = 500 * time.Millisecond
+	// A claim blocks its receiver, so that waits only for claimTimeout, plus twice the time that the last grant took. Without the
+	// second part, no call could start while the store is slow.
+	claimTimeout = 750 * time.Millisecond
 )
 
 var errNoRoom = errors.New("state: the limit has no room")
@@ -25,10 +28,11 @@ var errNoRoom = errors.New("state: the limit has no room")
 type place struct {
 	ledger.Claim
 
-	of      *places
-	decided chan struct{} // closed once the next two fields are set
-	start   time.Time
-	err     error
+	of       *places
+	deadline time.Time     // see claimTimeout
+	decided  chan struct{} // closed once the next two fields are set
+	start    time.Time
+	err      error
 
 	// These are guarded by places.mu.
 	attempt *Attempt // nil until it has taken the claim
@@ -43,7 +47,7 @@ func (s *places) claimAhead(receiver string, invited bool, ids ...string) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	for _, id := range ids {
-		if s.ahead[id] == nil && (invited || time.Since(s.refused) >= refusedFor) {
+		if s.ahead[id] == nil && (invited || !s.queuesAtOnce()) {
 			s.ahead[id] = s.begin(ledger.Claim{ID: id, Key: key, Invited: invited})
 		}
 	}
@@ -88,8 +92,20 @@ func (s *places) claim(p *Attempt) (*place, error) {
 		return pl, pl.err
 	case <-s.stopped:
 		return nil, actor.ErrStopped
+	case <-time.After(time.Until(pl.deadline)):
 	}
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	if pl.isDecided() {
+		return pl, pl.err
+	}
+	s.stalled = true
+	pl.freeLocked()
+	return nil, errNoRoom
 }
+
+// queuesAtOnce reports whether a call without an invitation joins the queue instead of claiming. The caller must hold s.mu.
+func (s *places) queuesAtOnce() bool { return s.stalled || time.Since(s.refused) < refusedFor }
 
 func (s *places) keyOf(receiver string) string {
 	if s.groupOf == nil {
@@ -100,8 +116,8 @@ func (s *places) keyOf(receiver string) string {
 
 // begin adds a claim to the next update. The caller must hold s.mu.
 func (s *places) begin(c ledger.Claim) *place {
-	pl := &place{Claim: c, of: s, decided: make(chan struct{})}
-	if !c.Invited && time.Since(s.refused) < refusedFor {
+	pl := &place{Claim: c, of: s, deadline: time.Now().Add(claimTimeout + 2*s.grantTook), decided: make(chan struct{})}
+	if !c.Invited && s.queuesAtOnce() {
 		pl.err = errNoRoom
 		close(pl.decided)
 		return pl
@@ -112,10 +128,12 @@ func (s *places) begin(c ledger.Claim) *place {
 }
 
 // isStale reports whether pl should have expired. If the process has been frozen, the view may have dropped its member meanwhile.
-func (pl *place) isStale() bool {
+func (pl *place) isStale() bool { return pl.isDecided() && time.Since(pl.start) > aheadFor }
+
+func (pl *place) isDecided() bool {
 	select {
 	case <-pl.decided:
-		return time.Since(pl.start) > aheadFor
+		return true
 	default:
 		return false
 	}

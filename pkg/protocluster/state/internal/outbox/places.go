@@ -15,22 +15,20 @@ import (
 	"github.com/protocluster/workshop/pkg/protocluster/internal/gen/statepb"
 	"github.com/protocluster/workshop/pkg/protocluster/internal/inspect"
 	"github.com/protocluster/workshop/pkg/protocluster/state/internal/outbox/ledger"
-	"github.com/protocluster/workshop/pkg/protocluster/state/internal/storecall"
 )
 
 const (
-	// leaderTimeout is how long the leader has to acknowledge an update. If it takes longer, the member writes the ledger itself.
+	// leaderTimeout is how long the leader has to acknowledge an update. For a claim it also has the time of leaderWrites of the
+	// member's own writes. If it takes longer, because of its link or its access to the store, the member writes the ledger itself.
 	leaderTimeout = 250 * time.Millisecond
+	leaderWrites  = 4
 	// A member repeats its count every minSync, which repairs any lost update. While it holds nothing, that interval doubles up to maxSync.
 	minSync, maxSync = time.Second, 30 * time.Second
 	// slowLeaderTimeout is how long a member waits for a slow leader, once it has failed to write the ledger itself.
 	slowLeaderTimeout = 3 * time.Second
 )
 
-var (
-	errUnsettled  = errors.New("state: the claim for a place has no result")
-	errSlowLeader = errors.New("state: the leader has not answered in time")
-)
+var errUnsettled = errors.New("state: the claim for a place has no result")
 
 // places holds the places of one method on one member. It is safe for concurrent use.
 type places struct {
@@ -41,17 +39,19 @@ type places struct {
 	overdue logs.Throttle
 	awaited atomic.Bool // an attempt has ended a step and been unfinished
 
-	mu       sync.Mutex // also held while sending an update, so that they arrive in order
-	holder   ledger.Holder
-	held     map[*place]bool   // invariant: holder counts exactly these
-	claims   []*place          // for the next update
-	ahead    map[string]*place // the claims that no attempt has taken yet, by ID
-	unqueued int               // the places in held that were not invited
-	link     link
-	refused  time.Time     // when a claim was last refused
-	started  time.Time     // the last start on any member, as far as this one knows
-	takes    time.Duration // the mean of about the last eight attempts that were not interrupted
-	usual    time.Duration // likewise, of those that have succeeded
+	mu        sync.Mutex // also held while sending an update, so that they arrive in order
+	holder    ledger.Holder
+	held      map[*place]bool   // invariant: holder counts exactly these
+	claims    []*place          // for the next update
+	ahead     map[string]*place // the claims that no attempt has taken yet, by ID
+	unqueued  int               // the places in held that were not invited
+	link      link
+	refused   time.Time     // when a claim was last refused
+	stalled   bool          // a receiver has stopped waiting for the claims that are being decided
+	grantTook time.Duration // how long the last decision that granted a claim took
+	started   time.Time     // the last start on any member, as far as this one knows
+	takes     time.Duration // the mean of about the last eight attempts that were not interrupted
+	usual     time.Duration // likewise, of those that have succeeded
 }
 
 // A link is what a member knows of the leader.
@@ -178,8 +178,8 @@ func (s *places) run(ctx context.Context) {
 	}
 }
 
-// sync has the member's count stored, and finds out whether the leader is prompt. The result completes once that is known.
-func (s *places) sync() *actor.Future {
+// sync has the member's count stored, and finds out whether the leader is prompt.
+func (s *places) sync() {
 	s.mu.Lock()
 	n, leader := s.notice(s.holder.Report(), nil), s.remoteLeader()
 	if n.flush = true; leader == nil || s.link != prompt {
@@ -188,12 +188,11 @@ func (s *places) sync() *actor.Future {
 	if leader == nil {
 		s.link = prompt
 		s.mu.Unlock()
-		return nil
+		return
 	}
 	reply := s.node.System().RequestFuture(leader, n.message(s.name), leaderTimeout)
 	s.mu.Unlock()
 	s.node.System().Internal(bridge.Key{}).OnDone(reply, func(reply any, _ error) { s.noteReply(reply) })
-	return reply
 }
 
 // noteReply records how the leader has answered. The reply is nil if it has not.
@@ -247,8 +246,10 @@ const (
 // decide decides the claims that have been made. It tries the routes in order.
 func (s *places) decide(ctx context.Context) {
 	s.mu.Lock()
-	pending, first := s.claims, viaOwnScribe
+	pending := slices.DeleteFunc(s.claims, func(pl *place) bool { return pl.freed })
+	first := viaOwnScribe
 	s.claims = nil
+	s.stalled = false
 	if s.link == prompt {
 		first = viaPromptLeader
 	}
@@ -256,6 +257,7 @@ func (s *places) decide(ctx context.Context) {
 	if len(pending) == 0 {
 		return
 	}
+	began := time.Now()
 	err := s.ask(ctx, pending, first)
 	for tries := 1; tries < 3 && err != nil && !errors.Is(err, errLeaveToLeader) && (tries == 1 || errors.Is(err, errOutdated)); tries++ {
 		err = s.ask(ctx, pending, viaOwnScribe)
@@ -263,9 +265,14 @@ func (s *places) decide(ctx context.Context) {
 	if errors.Is(err, errLeaveToLeader) {
 		err = s.ask(ctx, pending, viaSlowLeader)
 	}
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	s.stalled = false
 	for _, pl := range pending {
 		if err != nil {
 			pl.err = err
+		} else if pl.err == nil {
+			s.grantTook = time.Since(began)
 		}
 		close(pl.decided)
 	}
@@ -286,7 +293,7 @@ func (s *places) ask(ctx context.Context, pending []*place, via route) error {
 	case viaLeader && via == viaSlowLeader:
 		reply = s.node.System().RequestFuture(leader, n.message(s.name), slowLeaderTimeout)
 	case viaLeader:
-		reply = s.node.System().RequestFuture(leader, n.message(s.name), 2*storecall.Timeout)
+		reply = s.node.System().RequestFuture(leader, n.message(s.name), leaderTimeout+leaderWrites*s.scribe.saveTime())
 	default:
 		reply = s.node.System().NewFuture(0)
 		s.scribe.submit(n, func(grants []ledger.Grant, err error) {
@@ -298,21 +305,40 @@ func (s *places) ask(ctx context.Context, pending []*place, via route) error {
 		})
 	}
 	s.mu.Unlock()
-	grants, err := s.awaitGrants(ctx, reply, viaLeader && via == viaPromptLeader)
+	grants, err := s.awaitGrants(ctx, reply)
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	if !s.holder.Settle(n.Serial, grants) {
+	if viaLeader && err != nil {
+		s.link = slow
+	}
+	if !s.holder.Settle(n.Serial, stillWanted(grants, pending)) {
 		return errors.Join(err, errUnsettled)
 	}
-	var started []string
+	started := s.accept(pending, grants)
+	if leaderKnows := viaLeader || leader == nil; !leaderKnows || len(started) < len(pending) { // a report may have counted a refused claim
+		s.report(started)
+	}
+	return nil
+}
+
+// stillWanted returns grants without those of the claims that have been given up, so that the ledger can take back their start.
+// The caller must hold places.mu.
+func stillWanted(grants []ledger.Grant, pending []*place) []ledger.Grant {
+	wanted := slices.Clone(grants)
+	for i := range min(len(wanted), len(pending)) {
+		wanted[i].OK = wanted[i].OK && !pending[i].freed
+	}
+	return wanted
+}
+
+// accept sets the result of each claim, and returns the IDs of the calls that now hold a place. The caller must hold s.mu.
+func (s *places) accept(pending []*place, grants []ledger.Grant) (started []string) {
 	for i, pl := range pending {
 		switch pl.start = time.Now().Add(grants[i].Wait); {
 		case !grants[i].OK:
 			s.refused = time.Now()
 			pl.err = errNoRoom
-		case pl.freed:
-			s.holder.Free(pl.Key)
-		default:
+		case !pl.freed:
 			s.held[pl] = true
 			s.started = laterOf(s.started, pl.start)
 			started = append(started, pl.ID)
@@ -321,36 +347,15 @@ func (s *places) ask(ctx context.Context, pending []*place, via route) error {
 			}
 		}
 	}
-	if leaderKnows := viaLeader || leader == nil; !leaderKnows || len(started) < len(pending) { // a report may have counted a refused claim
-		s.report(started)
-	}
-	return nil
+	return started
 }
 
-// awaitGrants waits for the reply to an update. If impatient is set, it gives up on a leader that stops acknowledging other
-// updates, but not on a slow store.
-func (s *places) awaitGrants(ctx context.Context, reply *actor.Future, impatient bool) ([]ledger.Grant, error) {
-	for impatient && !awaitFor(ctx, reply, leaderTimeout) && ctx.Err() == nil {
-		if acknowledged := s.sync(); acknowledged == nil {
-			return nil, errSlowLeader
-		} else if _, err := acknowledged.Wait(ctx); err != nil && !reply.Completed() {
-			return nil, errSlowLeader
-		}
-	}
+// awaitGrants waits for the reply to an update.
+func (s *places) awaitGrants(ctx context.Context, reply *actor.Future) ([]ledger.Grant, error) {
 	result, err := reply.Wait(ctx)
 	if _, old := result.(*statepb.Attempts); old {
 		s.noteReply(result)
 	}
 	m, _ := result.(*statepb.Grants)
 	return grantsOf(m), err
-}
-
-// awaitFor waits up to d for f to complete, and reports whether it has.
-func awaitFor(ctx context.Context, f *actor.Future, d time.Duration) bool {
-	select {
-	case <-f.Done():
-	case <-time.After(d):
-	case <-ctx.Done():
-	}
-	return f.Completed()
 }

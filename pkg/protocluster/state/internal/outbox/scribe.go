@@ -9,6 +9,7 @@ import (
 	"math/rand/v2"
 	"slices"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"github.com/protocluster/workshop/pkg/protocluster/actor"
@@ -44,7 +45,8 @@ var (
 type scribe struct {
 	*method
 
-	wake chan struct{}
+	wake     chan struct{}
+	saveTook atomic.Int64 // see saveTime
 
 	mu      sync.Mutex
 	orders  []order // for the next write, in the order of their arrival
@@ -55,10 +57,9 @@ type scribe struct {
 	version    uint64
 	checked    time.Time // when ledger was last known to be stored; zero if it may be out of date
 	clock      ledger.Clock
-	saveTook   time.Duration // the last successful write
-	exists     bool          // the store has had the ledger
-	rejections int           // see maxRejections
-	unstored   time.Time     // until then, the ledger is only in memory
+	exists     bool      // the store has had the ledger
+	rejections int       // see maxRejections
+	unstored   time.Time // until then, the ledger is only in memory
 }
 
 // An order is an update, or else the lane's word on whether calls are waiting.
@@ -116,6 +117,9 @@ func (s *scribe) setWaiting(waiting bool) {
 	}
 }
 
+// saveTime returns how long the store took to accept the last write or to report its conflict.
+func (s *scribe) saveTime() time.Duration { return time.Duration(s.saveTook.Load()) }
+
 // refresh has the ledger brought up to date and passed to the lane.
 func (s *scribe) refresh() { signal(s.wake) }
 
@@ -147,14 +151,14 @@ func (s *scribe) run(ctx context.Context) {
 			}
 		}
 		if s.version != version && !s.leads() { // a scribe that is behind must read before it writes, so it could never catch up
-			background.Sleep(ctx, min(3*s.saveTook, maxYield))
+			background.Sleep(ctx, min(3*s.saveTime(), maxYield))
 		}
 	}
 }
 
 // publish tells the lane of the ledger and of the calls that have got a place.
 func (s *scribe) publish(orders []order, grants [][]ledger.Grant) {
-	l, took := s.ledger, s.saveTook
+	l, took := s.ledger, s.saveTime()
 	l.Lost.At = l.Lost.At.Add(-s.clock.Ahead)
 	if !l.LastStart.IsZero() {
 		l.LastStart = l.LastStart.Add(-s.clock.Ahead)
@@ -287,16 +291,19 @@ func (s *scribe) save(ctx context.Context, next ledger.Ledger) error {
 		return fmt.Errorf("state: encode the limit's ledger: %w", err)
 	}
 	began := time.Now()
-	if err := s.call(ctx, func(ctx context.Context) error {
+	err = s.call(ctx, func(ctx context.Context) error {
 		return s.backend.Store.Save(ctx, &driver.Change{ID: s.ledgerID(), Writer: rand.Uint64() >> 1,
 			From: s.version, Version: s.version + 1, State: driver.Value{Type: 1, JSON: data}})
-	}); err != nil {
+	})
+	if err == nil || errors.Is(err, driver.ErrStale) {
+		s.saveTook.Store(int64(time.Since(began)))
+	}
+	if err != nil {
 		return err
 	}
 	s.version++
 	s.checked = time.Now()
 	s.exists = true
-	s.saveTook = time.Since(began)
 	return nil
 }
 
