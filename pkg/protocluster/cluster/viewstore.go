@@ -7,6 +7,7 @@ import (
 
 	"github.com/protocluster/workshop/pkg/protocluster/cluster/internal/ownership"
 	"github.com/protocluster/workshop/pkg/protocluster/cluster/internal/roster"
+	"github.com/protocluster/workshop/pkg/protocluster/internal/inspect"
 	"github.com/protocluster/workshop/pkg/protocluster/internal/membership"
 )
 
@@ -71,6 +72,7 @@ func Keep(ctx context.Context, self Node, store Store) error {
 		return errors.New("cluster: Keep must be called with the Node that was passed to Run")
 	}
 	n := p.n
+	inspect.Of(n.cluster).Sealed.Store(&inspect.Sealed{Serves: n.owners.Sealed.ServesKind})
 	err := n.owners.Sealed.Keep(ctx, ownership.Transport{
 		Store: store, Service: n.service, Remote: n.remote, Network: p.Network(),
 		Show: func(ctx context.Context, m roster.Member) error { return store.Show(ctx, exportMember(m)) },

@@ -32,7 +32,6 @@ import (
 func (n *node) open(ctx context.Context) (err error) {
 	c := n.config
 	_, stores := c.Provider.(ViewStore)
-	inspect.Of(n.cluster).Sealed.Store(stores)
 	errs := []error{c.Validate()}
 	if c.Remote != nil {
 		options := []remote.Option{remote.WithClusterName(c.Name), remote.WithMembership(n.roster.IsMember),

@@ -41,7 +41,7 @@ type Node struct {
 	Parked        Peak            // number of parked outbox messages
 
 	// These are shared by the kinds with state.
-	Sealed     atomic.Bool // the provider has a view store, so all members number their views alike
+	Sealed     atomic.Pointer[Sealed] // nil unless the provider has called cluster.Keep
 	Crashes    crashes.Watch
 	LostNudges Nudges // for a sweeper to repeat
 
@@ -142,4 +142,9 @@ func (n *Node) Databases() []Database {
 		all = append(all, n.databases[name])
 	}
 	return all
+}
+
+// Sealed describes a node that uses sealed views, which all members number alike.
+type Sealed struct {
+	Serves func(kind string) bool // reports whether the node holds a lease or does not need one for the kind
 }

@@ -164,6 +164,12 @@ func (s *Sealed) Active() bool { return s.membership.Load() != nil }
 // Membership returns the running protocol, or nil if Active is false.
 func (s *Sealed) Membership() *membership.Membership { return s.membership.Load() }
 
+// ServesKind reports whether this member holds a lease or does not need one for the given kind.
+func (s *Sealed) ServesKind(name string) bool {
+	kind, hosted := s.Table.Kinds[name]
+	return !hosted || !kind.Strict || s.Leased()
+}
+
 // Leased reports whether this member holds a lease or does not need one.
 func (s *Sealed) Leased() bool {
 	m := s.membership.Load()

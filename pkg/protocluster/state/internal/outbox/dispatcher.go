@@ -17,6 +17,7 @@ import (
 	"github.com/protocluster/workshop/pkg/protocluster/internal/base/bridge"
 	"github.com/protocluster/workshop/pkg/protocluster/internal/census"
 	"github.com/protocluster/workshop/pkg/protocluster/internal/gen/statepb"
+	"github.com/protocluster/workshop/pkg/protocluster/internal/inspect"
 	"github.com/protocluster/workshop/pkg/protocluster/state/driver"
 	"github.com/protocluster/workshop/pkg/protocluster/state/internal/outbox/ledger"
 	"github.com/protocluster/workshop/pkg/protocluster/state/internal/storecall"
@@ -113,6 +114,12 @@ func (d *dispatcher) awaitLook(ctx context.Context, wait time.Duration) bool {
 }
 
 func (d *dispatcher) leads() bool { return storecall.Leads(d.node, d.kind) }
+
+// serves reports whether this member holds a lease or does not need one for the kind.
+func (d *dispatcher) serves() bool {
+	sealed := inspect.Of(d.node).Sealed.Load()
+	return sealed == nil || sealed.Serves(d.kind)
+}
 
 // leader returns the PID of the leader's dispatcher, or nil if no host is up.
 func (d *dispatcher) leader() *actor.PID {

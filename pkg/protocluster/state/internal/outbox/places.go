@@ -120,7 +120,7 @@ func (s *places) notice(u ledger.Update, started []string) notice {
 	u.Member = s.node.System().ID()
 	u.Limit = s.limit
 	u.Unqueued = s.unqueued
-	if inspect.Of(s.node).Sealed.Load() {
+	if inspect.Of(s.node).Sealed.Load() != nil {
 		u.Epoch = view.Epoch
 	}
 	if len(u.Claims) == 0 {

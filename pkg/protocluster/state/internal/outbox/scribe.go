@@ -57,6 +57,7 @@ type scribe struct {
 	version    uint64
 	checked    time.Time // when ledger was last known to be stored; zero if it may be out of date
 	clock      ledger.Clock
+	strangers  ledger.Strangers
 	exists     bool      // the store has had the ledger
 	rejections int       // see maxRejections
 	unstored   time.Time // until then, the ledger is only in memory
@@ -228,15 +229,8 @@ func (s *scribe) try(ctx context.Context, orders []order) ([][]ledger.Grant, err
 func (s *scribe) apply(orders []order, inMemory bool) (next ledger.Ledger, grants [][]ledger.Grant, changed bool) {
 	next = s.ledger.Clone()
 	grants = make([][]ledger.Grant, len(orders))
-	now, view := s.clock.Stamp(&next, time.Now().Round(0)), s.node.View()
-	epoch := view.Epoch
-	if !inspect.Of(s.node).Sealed.Load() { // the members number their views differently, and restore their places after each change
-		epoch = math.MaxUint64
-	}
-	changed = next.FreeDeparted(epoch, func(id string) bool {
-		_, in := view.Member(id)
-		return in
-	})
+	now := s.clock.Stamp(&next, time.Now().Round(0))
+	changed = s.freeDeparted(&next)
 	if inMemory && !s.leads() { // only the invitations of that old leader keep the limit
 		next.Waiting = true
 	}
@@ -250,6 +244,26 @@ func (s *scribe) apply(orders []order, inMemory bool) (next ledger.Ledger, grant
 		changed = changed || differs
 	}
 	return next, grants, changed || next.Waiting != s.ledger.Waiting
+}
+
+// freeDeparted deletes the members of l that have left the cluster, and reports whether there were any.
+func (s *scribe) freeDeparted(l *ledger.Ledger) bool {
+	now := time.Now()
+	serves := s.serves() // read before the view, which the lease vouches for
+	view := s.node.View()
+	inView := func(id string) bool {
+		_, in := view.Member(id)
+		return in
+	}
+	if inspect.Of(s.node).Sealed.Load() == nil { // the members number their views differently, and restore their places after each change
+		return l.FreeDeparted(math.MaxUint64, inView)
+	}
+	changed := l.FreeDeparted(view.Epoch, inView)
+	if !serves {
+		s.strangers = ledger.Strangers{}
+		return changed
+	}
+	return s.strangers.Free(l, inView, now) || changed
 }
 
 func (s *scribe) ledgerID() cluster.Identity {

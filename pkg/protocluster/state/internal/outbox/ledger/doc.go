@@ -12,7 +12,8 @@
 //  3. A member's count falls in only two ways. Either the member reports a lower one, which still includes every attempt that has
 //     not ended and every claim that it may yet use. An interrupted attempt ends once its canceled work has returned, or
 //     after ten seconds. Or a view (the agreed list of members) that is newer than the member's last report lacks the member. It has
-//     then exited, or its lease has expired, which has canceled its attempts.
+//     then exited, or its lease has expired, which has canceled its attempts. A view counts as newer if its epoch is higher, or if
+//     the writer holds a lease in it half a minute after it has read the report.
 //
 // So a member's count is never below what it is running, and rule 1 keeps the sum within the limit. Silence frees nothing. The
 // same goes for each group's count. Each grant moves the ledger's last start on by one interval, and its call doesn't begin before that
@@ -27,4 +28,5 @@
 //   - limit.go has the limit of a method and of its groups.
 //   - ledger.go has the stored record, and decides the claims.
 //   - holder.go has a member's own count of its places.
+//   - strangers.go frees the places of members whose epochs come from a lost view.
 package ledger
