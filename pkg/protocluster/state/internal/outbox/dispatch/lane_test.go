@@ -124,14 +124,40 @@ func TestLane_ReleasesACallThatNeverGetsThrough(t *testing.T) {
 }
 
 func TestLane_PassesOverManyReceiversQuickly(t *testing.T) {
-	for within, fault := range map[time.Duration]receiver{time.Second: {down: true}, 12 * time.Second: {busy: true}} {
+	for _, tc := range []struct {
+		fault     receiver
+		receivers int
+		within    time.Duration
+	}{
+		{receiver{down: true}, 500, time.Second},
+		{receiver{busy: true}, 50, 6 * time.Second},
+		{receiver{busy: true}, 500, 4 * time.Minute}, // they could be starting; see the next test
+	} {
 		w := newWorld(ledger.Limit{InProgress: 1})
-		w.postMany("", 501)
-		for i := range 500 {
-			*w.receiver(strconv.Itoa(i)) = fault
+		w.postMany("", tc.receivers+1)
+		for i := range tc.receivers {
+			*w.receiver(strconv.Itoa(i)) = tc.fault
 		}
-		w.run(within)
-		assert.Len(t, w.starts, 1, "%+v", fault)
+		w.run(tc.within)
+		assert.Len(t, w.starts, 1, "%+v", tc)
+	}
+}
+
+func TestLane_WakesFewReceiversThatAreSlowToStart(t *testing.T) {
+	for _, limit := range []ledger.Limit{{InProgress: 10}, {PerSecond: 20}} {
+		for _, groups := range []int{1, 5} {
+			w := newGroupedWorld(limit, tenantOf)
+			for i := range 1000 {
+				w.postMany(strconv.Itoa(i%groups)+"/", 1)
+				w.receiver(w.queue[i].Receiver).busy = true
+			}
+			w.run(10 * time.Second)
+			woken := 0
+			for _, r := range w.receivers {
+				woken += len(r.mailbox)
+			}
+			assert.LessOrEqual(t, woken, 260, "%+v with %d groups: 20 each second, and 50 in a hurry", limit, groups)
+		}
 	}
 }
 

@@ -11,6 +11,9 @@ const (
 	// A lane keeps room for an invitation for minPatience, plus the time of a few store calls. It does so for movePatience after an
 	// interruption or a change of members, because the grain may have to move first. See room.keep.
 	minPatience, movePatience = 500 * time.Millisecond, 3 * time.Second
+	// maxHurried limits the invitations to silent receivers that get less time than that. Each start allows one more. The receivers
+	// may be slow to start rather than busy, and the lane must not activate the whole queue.
+	maxHurried = 50
 	// requeueTime is how long the calls of a departed member may take to reach their new receivers, which includes the wait for a sweep.
 	requeueTime = 2 * time.Second
 )
@@ -28,6 +31,7 @@ type room struct {
 	kept      map[*turn]bool // the invitations that have room
 	keptByKey ledger.Share   // by group
 	lapseAt   time.Time      // none of them lapses before this
+	hurried   int            // see maxHurried
 	budget    budget
 	legacy    bool // see Survey; such a member never says that a call has started, so no invitation lapses
 	unclaimed int  // the attempts of such members that other lanes have invited
@@ -166,8 +170,13 @@ func (r *room) keep(t *turn, now time.Time) {
 		t.due = now.Add(r.patience() / 16)
 	case t.moving:
 		t.due = now.Add(max(r.patience(), movePatience))
-	default: // so that a long run of silent receivers is passed over quickly
-		t.due = later(now.Add(r.patience()/time.Duration(1+t.group.lapses/3)), r.moved.Add(movePatience))
+	default:
+		wait := r.patience()
+		if haste := t.group.lapses / 3; haste > 0 && r.hurried < maxHurried { // pass over a run of silent receivers quickly
+			wait /= time.Duration(1 + haste)
+			r.hurried++
+		}
+		t.due = later(now.Add(wait), r.moved.Add(movePatience))
 	}
 	r.kept[t] = true
 	r.lapseAt = earlier(r.lapseAt, t.due)
@@ -185,6 +194,7 @@ func (r *room) keep(t *turn, now time.Time) {
 func (r *room) start(t *turn, now time.Time) {
 	r.drop(t, now)
 	t.group.lapses = 0
+	r.hurried = max(r.hurried-1, 0)
 	r.lag = now.Sub(t.invited)
 }
 
