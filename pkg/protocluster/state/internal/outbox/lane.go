@@ -22,6 +22,8 @@ const (
 	inviteTimeout, repeatTimeout = 10 * time.Second, 2 * time.Minute
 	// refreshEvery is how often a lane checks the pause and the ledger.
 	refreshEvery = pauseLag / 2
+	// leasePoll is how often a lane checks whether its member has got a lease.
+	leasePoll = 20 * time.Millisecond
 	// surveyEvery is how often a lane asks the members what they are running, while it depends on that. They must answer in that time.
 	surveyEvery = time.Second
 )
@@ -128,6 +130,11 @@ func (l *lane) run(ctx context.Context) {
 			}
 		}
 		l.catchUp(machine)
+		// While a cluster starts, no member has a lease. Invitations would pile up, and their receivers would then claim in any order.
+		if !l.serves() {
+			background.Sleep(ctx, leasePoll)
+			continue
+		}
 		action := machine.Next(time.Now(), paused || unknown != nil)
 		l.scribe.setWaiting(paused || machine.Waiting())
 		switch a := action.(type) {
