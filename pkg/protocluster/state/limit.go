@@ -27,10 +27,14 @@ type Limit struct {
 // as by a deploy, keeps its place, and one that fails joins the back. The calls of a grain that is busy or cannot start are passed
 // over. Only the later undelayed calls of the same sender to the same grain wait behind one.
 //
-// Each attempt claims its place in the store, which costs a write. A strict kind therefore never exceeds the limit, unless work
-// outlasts its member's lease, or the cancellation of its context by ten seconds. An eventual kind can exceed it while the members
-// disagree on the view. A call may begin a little after its claim, and a change of leader can advance the calls by the difference
-// between two members' clocks, so leave a margin below a provider's rate.
+// Each attempt claims its place in the store, which costs a write. The limit is therefore exact for a strict kind's handlers and
+// their work in grain.Await, unless that work outlasts its member's lease, or the cancellation of its context by ten seconds.
+// Goroutines that outlive their call are not counted. An eventual kind can exceed the limit while the members disagree on the view.
+// A call may begin a little after its claim, and a change of leader can advance the calls by the difference between two members'
+// clocks, so leave a margin below a provider's rate.
+//
+// Order and promptness are best effort. Around a crash, a move or a failure of the store, calls may start late or overtake those
+// of other senders or grains.
 func WithLimit(l Limit, method string) cluster.KindOption {
 	const minRate, maxRate = 1e-6, 1e6
 	return storedOption("WithLimit", func(kind *cluster.Kind, k *stored.Kind) error {
