@@ -67,7 +67,7 @@ var layers = []layer{
 	{pkg: "cluster/internal/ownership", base: "background backoff bridge latest mpsc", ours: part("cluster/internal/activation", "remote", "internal/membership/family", "cluster/internal/gossip",
 		"internal/membership", "cluster/internal/memo", "internal/sealedview")},
 	{pkg: "cluster/internal/directory", base: "background bridge grains latest logs timers", ours: part("cluster/internal/activation", "remote")},
-	{pkg: "cluster/internal/peers", base: "background bridge latest logs", ours: part("cluster/internal/activation", "remote", "cluster/internal/gossip"), modules: []string{protobuf, shared + "grainoptions"}},
+	{pkg: "cluster/internal/peers", base: "background bridge grains latest logs", ours: part("cluster/internal/activation", "remote", "cluster/internal/gossip"), modules: []string{protobuf, shared + "grainoptions"}},
 	{
 		pkg: "cluster", base: "admission background backoff bridge grains latest logs tally timers",
 		ours: part("cluster/internal/activation", "cluster/internal/ownership", "cluster/internal/directory", "cluster/internal/peers",

@@ -18,6 +18,17 @@ func withCompanions(kinds []Kind) []Kind {
 	return kinds
 }
 
+// storedKinds returns the kinds with persistent state, by name.
+func storedKinds(kinds []Kind) map[string]grains.Stored {
+	byName := make(map[string]grains.Stored)
+	for _, k := range kinds {
+		if stored, ok := k.Props.Value(grains.StateKey{}).(grains.Stored); ok {
+			byName[k.Name] = stored
+		}
+	}
+	return byName
+}
+
 // prepareStores lets the kinds with persistent state create what they need in their stores.
 func prepareStores(ctx context.Context, kinds []Kind, log *slog.Logger) error {
 	for _, k := range kinds {

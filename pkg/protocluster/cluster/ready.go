@@ -72,6 +72,7 @@ func (c *Cluster) AwaitReady(ctx context.Context) error {
 func (n *node) unready() error {
 	view, sealed := n.cluster.View(), n.owners.Sealed
 	me, in := view.Member(n.roster.Self().ID)
+	lostStore := n.reach.Access.Lost()
 	switch cause := n.providerErr.Load(); {
 	case cause != nil:
 		return strandedError{fmt.Errorf("%w; restart this node", *cause)}
@@ -79,6 +80,8 @@ func (n *node) unready() error {
 		return sealed.Explain(n.remote, errors.New("no member is up"))
 	case n.roster.Client:
 		return nil
+	case lostStore != nil:
+		return lostStore
 	case !in && sealed.Active() && view.Epoch > 0:
 		return sealed.Explain(n.remote, fmt.Errorf("this member was removed in epoch %d and is rejoining", view.Epoch))
 	case !in:

@@ -66,7 +66,7 @@ func (n *node) open(ctx context.Context) (err error) {
 	if err := n.bind(n.kinds, stores); err != nil {
 		return err
 	}
-	endpoint := &peers.Endpoint{Config: n.follower.Config, Follower: n.follower, Contracts: n.contracts,
+	endpoint := &peers.Endpoint{Config: n.follower.Config, Follower: n.follower, Contracts: n.contracts, Access: n.reach.Access,
 		Interrupted: &inspect.Of(n.cluster).Interrupted, Locate: n.directory.Answer, Release: n.owners.Release}
 	n.endpoint, err = n.system.SpawnNamed(actor.PropsFromFunc(endpoint.Receive), roster.EndpointName)
 	n.system.Internal(bridge.Key{}).HandleMissing(grains.Prefix, n.table.Parking.Park)
@@ -161,7 +161,8 @@ func (n *node) sizeOf(message any) int { return wire.SizeOf(n.remote.Types(), me
 func (n *node) wirePeers(kinds []Kind) {
 	config, events := peers.Config{System: n.system, Remote: n.remote, Roster: n.roster, Tasks: n.tasks}, n.system.Events()
 	n.loads = &peers.Loads{Config: config, Interval: n.config.gossipInterval(), Activations: n.table.Counts}
-	n.reach = &peers.Reach{Config: config, Sealed: n.owners.Sealed}
+	access := peers.NewAccess(config, storedKinds(kinds), inspect.Of(n.cluster).Store.Errors)
+	n.reach = &peers.Reach{Config: config, Sealed: n.owners.Sealed, Access: access}
 	n.follower = &peers.Follower{
 		Config: config, Ownership: n.owners, Loads: n.loads, Absences: n.owners.Absences,
 		Update: func(v *roster.View) { n.locator.Update(v.Public.(*View)) },

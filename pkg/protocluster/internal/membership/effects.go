@@ -14,6 +14,9 @@ func (m *Membership) do(todo followUp) {
 	for _, effect := range todo.effects {
 		switch effect := effect.(type) {
 		case sealedview.Send:
+			if _, renews := effect.Message.(sealedview.Renew); renews && m.peers.withholding.Load() {
+				continue
+			}
 			frame, err := m.encoder.frame(effect.Message)
 			if err != nil {
 				m.config.Logger.Error("membership: failed to encode a message", "member", todo.self, "error", err)

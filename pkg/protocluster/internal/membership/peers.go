@@ -42,6 +42,7 @@ type peers struct {
 	work         sync.WaitGroup           // counts running peers
 	ending       chan struct{}            // closed when no more messages will be queued
 	aside        atomic.Bool              // ignore Knocks, so that this node is not admitted
+	withholding  atomic.Bool              // send no renewals, so that this node is removed
 	obstacle     atomic.Pointer[obstacle] // why this node is not being admitted, if known
 
 	mu            sync.Mutex

@@ -20,6 +20,13 @@ func (m *Membership) StepAside() {
 // StepBack allows the node to rejoin after StepAside.
 func (m *Membership) StepBack() { m.peers.aside.Store(false) }
 
+// WithholdRenewals lets the node's lease expire until resume is called, so that the other members remove it. That is the only way out
+// of the view for a node that cannot write to the store. The node keeps voting. To the protocol, its renewals are merely lost.
+func (m *Membership) WithholdRenewals() (resume func()) {
+	m.peers.withholding.Store(true)
+	return func() { m.peers.withholding.Store(false) }
+}
+
 // Obstacle returns the reason why this node cannot reach the members or is not being
 // admitted. It returns nil if no reason is known or the node is a member.
 func (m *Membership) Obstacle() error {

@@ -213,6 +213,17 @@ func (s *Sealed) StepAside(ctx context.Context) {
 	m.Drained()
 }
 
+// Forfeit gives up this member's lease until the view no longer has it as up, or ctx is done.
+func (s *Sealed) Forfeit(ctx context.Context) {
+	m, up := s.membership.Load(), s.Roster.Seen(roster.Up)
+	if m == nil || !up(s.Roster.View()) {
+		return
+	}
+	resume := m.WithholdRenewals()
+	defer resume()
+	s.Roster.Await(ctx, func(v *roster.View) bool { return !up(v) })
+}
+
 // StepBack lets a member that has stepped aside rejoin.
 func (s *Sealed) StepBack() {
 	if m := s.membership.Load(); m != nil {

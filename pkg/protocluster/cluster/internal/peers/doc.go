@@ -10,6 +10,7 @@
 //   - follow.go: from reports to views.
 //   - endpoint.go: the messages that nodes send each other.
 //   - reach.go: members that others cannot dial.
+//   - access.go and store.go: a member that cannot reach a state store.
 //   - loads.go: gossip about each member's load, and the connections of a client.
 //   - contract.go: warnings about incompatible versions of a service.
 package peers

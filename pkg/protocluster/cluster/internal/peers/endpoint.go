@@ -20,6 +20,7 @@ type Endpoint struct {
 	Config
 	Follower    *Follower
 	Contracts   *Contracts
+	Access      *Access
 	Interrupted *atomic.Uint64 // see Follower.BequeathInterruptions
 	Locate      func(ctx context.Context, m *clusterpb.LocateRequest) *clusterpb.LocateReply
 	Release     func(ctx context.Context, m *clusterpb.ReleaseRequest, from string) *clusterpb.ReleaseReply
@@ -49,6 +50,10 @@ func (e *Endpoint) Receive(ctx actor.Context) {
 	case *clusterpb.Missed:
 		e.answer(ctx, func(ctx context.Context) any { return e.Follower.Absences.Missed(ctx, m) })
 	case *clusterpb.ContractRequest:
+		if m.GetCheckStores() && e.Roster.IsMember(from) {
+			e.answer(ctx, func(ctx context.Context) any { return &clusterpb.ContractReply{Servable: e.Access.servable(ctx)} })
+			return
+		}
 		ctx.Respond(e.Contracts.Of(m.GetKinds()))
 	case *clusterpb.GossipRequest:
 		e.Follower.Absences.Hear()

@@ -1,6 +1,7 @@
 package peers
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -23,6 +24,9 @@ const (
 	// healthy for that long.
 	minStepAside = 5 * time.Second
 	maxStepAside = 2 * time.Minute
+	// A member that has lost its state store waits for leaveTime to leave the view, and then for removalTime to be removed.
+	leaveTime   = time.Second
+	removalTime = 10 * time.Second
 	// dialTimeout is the time allowed for connecting to a departing member.
 	dialTimeout = time.Second
 	// fallbackTimeout is the time allowed for finding that a member cannot be dialed, and
@@ -32,11 +36,11 @@ const (
 	dialProbes = 3
 )
 
-// Reach monitors whether other members can dial this one, and reacts when they
-// cannot.
+// Reach makes this member step aside while the others cannot dial it, or it alone cannot reach a state store.
 type Reach struct {
 	Config
 	Sealed Sealed
+	Access *Access
 }
 
 // Sealed is the part of the membership protocol that lets a member step aside. Its methods
@@ -44,25 +48,33 @@ type Reach struct {
 type Sealed interface {
 	Active() bool
 	StepAside(ctx context.Context)
+	Forfeit(ctx context.Context)
 	StepBack()
 }
 
 // Watch makes this member step aside while the others cannot dial it, so that its
 // identities move to reachable members. Such a member may still work over outgoing and
 // established connections, but a node that needs a new connection, such as a new client,
-// could not reach its actors.
+// could not reach its actors. Watch does the same while [Access.Lost] returns an error.
 func (r *Reach) Watch(ctx context.Context) {
 	r.Tasks.Go("redirect", r.redirect)
 	if r.Roster.Client {
 		return
 	}
+	r.Tasks.Go("access", r.Access.watch)
 	rest, back := minStepAside, time.Now()
 	for cause := r.verdict(ctx, true); cause != nil; cause = r.verdict(ctx, true) {
 		if time.Since(back) > maxStepAside {
 			rest = minStepAside
 		}
-		r.System.Logger().Warn("cluster: other members cannot reach this member; moving its actors elsewhere until they can",
-			"address", r.Roster.Self().Address, "cause", cause)
+		leaving := "cluster: other members cannot reach this member; moving its actors elsewhere until they can"
+		returning := "cluster: this member is reachable again and has resumed hosting actors"
+		if errors.Is(cause, errNoAccess) {
+			leaving = "cluster: this member cannot reach its state store; moving its actors to members that can"
+			returning = "cluster: this member has resumed hosting actors"
+			r.Tasks.Go("forfeit", r.forfeit)
+		}
+		r.System.Logger().Warn(leaving, "address", r.Roster.Self().Address, "cause", cause)
 		r.Roster.Become(roster.Joining)
 		r.Sealed.StepAside(ctx)
 		if !background.Sleep(ctx, rest) {
@@ -75,7 +87,17 @@ func (r *Reach) Watch(ctx context.Context) {
 		r.Sealed.StepBack()
 		r.Roster.Become(roster.Up)
 		back, rest = time.Now(), min(2*rest, maxStepAside)
-		r.System.Logger().Info("cluster: this member is reachable again and has resumed hosting actors", "address", r.Roster.Self().Address)
+		r.System.Logger().Info(returning, "address", r.Roster.Self().Address)
+	}
+}
+
+// forfeit gets this member removed from the view if it cannot leave, as when the database that it has lost also holds the view. It
+// renews its lease between the attempts, because that is how a member learns of a removal whose announcement it has missed.
+func (r *Reach) forfeit(ctx context.Context) {
+	for background.Sleep(ctx, leaveTime) && r.Access.Lost() != nil {
+		attempt, cancel := context.WithTimeout(ctx, removalTime)
+		r.Sealed.Forfeit(attempt)
+		cancel()
 	}
 }
 
@@ -114,21 +136,23 @@ func (r *Reach) redirectLater(id string, status roster.Status, delay time.Durati
 	})
 }
 
-// verdict waits until the other members report that they cannot dial this node and
-// returns the reason. If against is false, it waits until they can. It returns nil when
-// ctx is done.
+// verdict waits until this member has a reason to step aside, and returns it. If against
+// is false, it waits until there is none. It returns nil when ctx is done.
 func (r *Reach) verdict(ctx context.Context, against bool) error {
 	for ctx.Err() == nil {
-		look, cause := r.Remote.Unreached()
-		if (cause != nil) == against {
+		look, unreached := r.Remote.Unreached()
+		lost, accessChanged := r.Access.lost.Load()
+		if (cmp.Or(unreached, lost) != nil) == against {
 			background.Sleep(ctx, settling)
-			if _, cause = r.Remote.Unreached(); (cause != nil) == against {
+			_, unreached = r.Remote.Unreached()
+			if cause := cmp.Or(unreached, r.Access.Lost()); (cause != nil) == against {
 				return cause
 			}
 			continue
 		}
 		select {
 		case <-look:
+		case <-accessChanged:
 		case <-ctx.Done():
 		}
 	}
@@ -158,19 +182,17 @@ func (r *Reach) Prove(ctx context.Context) error {
 // proven asks a few members to dial this one. It succeeds if any of them does, or if none
 // answers, since older versions do not support the request.
 func (r *Reach) proven(ctx context.Context) error {
-	self, members := r.Roster.Self().ID, slices.Clone(r.Roster.View().Members)
-	others := slices.DeleteFunc(members, func(m roster.Member) bool { return m.ID == self || m.Status != roster.Up })
-	if len(others) == 0 {
+	members := others(r.Roster)
+	if len(members) == 0 {
 		return nil
 	}
-	rand.Shuffle(len(others), func(i, j int) { others[i], others[j] = others[j], others[i] })
-	others = others[:min(len(others), dialProbes)]
+	members = members[:min(len(members), dialProbes)]
 	ctx, cancel := context.WithTimeout(ctx, minStepAside)
 	defer cancel()
-	errs := make([]error, len(others))
+	errs := make([]error, len(members))
 	var asked sync.WaitGroup
 	var reached atomic.Bool
-	for i, m := range others {
+	for i, m := range members {
 		asked.Go(func() {
 			proven, err := r.Remote.Prove(ctx, m.Address)
 			if errs[i] = err; proven {
@@ -184,4 +206,12 @@ func (r *Reach) proven(ctx context.Context) error {
 		return nil
 	}
 	return errors.Join(errs...)
+}
+
+// others returns the other members that are up, in random order.
+func others(r *roster.Roster) []roster.Member {
+	self := r.Self().ID
+	up := slices.DeleteFunc(slices.Clone(r.View().Members), func(m roster.Member) bool { return m.ID == self || m.Status != roster.Up })
+	rand.Shuffle(len(up), func(i, j int) { up[i], up[j] = up[j], up[i] })
+	return up
 }

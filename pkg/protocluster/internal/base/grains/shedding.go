@@ -1,6 +1,7 @@
 package grains
 
 import (
+	"context"
 	"time"
 
 	"github.com/protocluster/workshop/pkg/protocluster/internal/base/admission"
@@ -34,4 +35,8 @@ type Stored interface {
 	// Store returns a comparable value that is the same for all kinds that use the same store, and the
 	// timeout of its calls.
 	Store() (key any, timeout time.Duration)
+	// StoreCalls returns how many calls of the kind's activations the store has answered, and when one last failed.
+	StoreCalls() (answered uint64, lastFailure time.Time)
+	// PingStore returns nil if the store answers a read within a few seconds. The argument kind is the kind's name.
+	PingStore(ctx context.Context, kind string) error
 }

@@ -479,9 +479,13 @@ func (x *ReleaseReply) GetDeduplicates() bool {
 }
 
 // ContractRequest asks a member for the service contracts of the given kinds.
+//
+// With check_stores, it asks which kinds the member could take over instead. A member of release v0.8.0 or earlier
+// replies with none, whereas it would log a message of a new type.
 type ContractRequest struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Kinds         []string               `protobuf:"bytes,1,rep,name=kinds,proto3" json:"kinds,omitempty"`
+	CheckStores   bool                   `protobuf:"varint,2,opt,name=check_stores,json=checkStores,proto3" json:"check_stores,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -523,9 +527,17 @@ func (x *ContractRequest) GetKinds() []string {
 	return nil
 }
 
+func (x *ContractRequest) GetCheckStores() bool {
+	if x != nil {
+		return x.CheckStores
+	}
+	return false
+}
+
 type ContractReply struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Kinds         map[string]*Contract   `protobuf:"bytes,1,rep,name=kinds,proto3" json:"kinds,omitempty" protobuf_key:"bytes,1,opt,name=key" protobuf_val:"bytes,2,opt,name=value"` // only the kinds that the member hosts with a service
+	Servable      []string               `protobuf:"bytes,2,rep,name=servable,proto3" json:"servable,omitempty"`                                                                     // for check_stores: its kinds that have no state store, or one that works
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -563,6 +575,13 @@ func (*ContractReply) Descriptor() ([]byte, []int) {
 func (x *ContractReply) GetKinds() map[string]*Contract {
 	if x != nil {
 		return x.Kinds
+	}
+	return nil
+}
+
+func (x *ContractReply) GetServable() []string {
+	if x != nil {
+		return x.Servable
 	}
 	return nil
 }
@@ -1167,11 +1186,13 @@ const file_clusterpb_cluster_proto_rawDesc = "" +
 	"\x04busy\x18\x02 \x01(\bR\x04busy\x12\x12\n" +
 	"\x04also\x18\x03 \x03(\tR\x04also\x12\x18\n" +
 	"\astaying\x18\x04 \x01(\bR\astaying\x12\"\n" +
-	"\fdeduplicates\x18\x05 \x01(\bR\fdeduplicates\"'\n" +
+	"\fdeduplicates\x18\x05 \x01(\bR\fdeduplicates\"J\n" +
 	"\x0fContractRequest\x12\x14\n" +
-	"\x05kinds\x18\x01 \x03(\tR\x05kinds\"\xaf\x01\n" +
+	"\x05kinds\x18\x01 \x03(\tR\x05kinds\x12!\n" +
+	"\fcheck_stores\x18\x02 \x01(\bR\vcheckStores\"\xcb\x01\n" +
 	"\rContractReply\x12D\n" +
-	"\x05kinds\x18\x01 \x03(\v2..protocluster.cluster.ContractReply.KindsEntryR\x05kinds\x1aX\n" +
+	"\x05kinds\x18\x01 \x03(\v2..protocluster.cluster.ContractReply.KindsEntryR\x05kinds\x12\x1a\n" +
+	"\bservable\x18\x02 \x03(\tR\bservable\x1aX\n" +
 	"\n" +
 	"KindsEntry\x12\x10\n" +
 	"\x03key\x18\x01 \x01(\tR\x03key\x124\n" +

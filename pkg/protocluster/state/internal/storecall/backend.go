@@ -14,13 +14,14 @@ import (
 	"github.com/protocluster/workshop/pkg/protocluster/state/driver"
 )
 
-// A Backend is the store of one kind. All activations of the kind share it, and its fields never change.
+// A Backend is the store of one kind. All activations of the kind share it, and its exported fields never change.
 type Backend struct {
 	Store   driver.Store
 	Effects Effects
 	Work    driver.WorkStore // nil unless the store can be used as one
 
 	warned logs.Throttle
+	health health
 }
 
 // NewBackend finds out which optional interfaces store supports.

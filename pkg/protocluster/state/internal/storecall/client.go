@@ -94,6 +94,7 @@ func (c *Client) call(ctx context.Context, q *admission.Calls, retries bool, f f
 	defer c.node.System().Internal(bridge.Key{}).Yield(ctx)()
 	observed := func(ctx context.Context) error {
 		err := Observe(c.node, f(ctx))
+		c.health.observe(err)
 		if err != nil && !errors.Is(err, driver.ErrStale) && !errors.Is(err, driver.ErrDuplicate) {
 			c.Warn("state: store call failed; requests that need the store are delayed or failing", "error", err)
 		}

@@ -120,7 +120,7 @@ func Once(ctx context.Context, timeout time.Duration, f func(ctx context.Context
 func Observe(node *cluster.Cluster, err error) error {
 	switch {
 	case errors.Is(err, context.Canceled): // the store is not at fault
-	case errors.Is(err, driver.ErrStale), errors.Is(err, wire.ErrRefused): // the store responded
+	case isAnswer(err):
 		inspect.Of(node).Store.Observe(nil)
 	default:
 		inspect.Of(node).Store.Observe(err)

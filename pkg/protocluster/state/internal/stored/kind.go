@@ -181,6 +181,12 @@ func (k *Kind) Store() (key any, timeout time.Duration) {
 	return k, storecall.Timeout
 }
 
+// StoreCalls implements grains.Stored.
+func (k *Kind) StoreCalls() (answered uint64, lastFailure time.Time) { return k.backend.Calls() }
+
+// PingStore implements grains.Stored.
+func (k *Kind) PingStore(ctx context.Context, kind string) error { return k.backend.Ping(ctx, kind) }
+
 // A host is the cluster's record of an activation, which the handler's context provides. It stays the
 // same when the actor restarts.
 type host any

@@ -1,0 +1,288 @@
+package cluster_test
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"log/slog"
+	"slices"
+	"sync"
+	"sync/atomic"
+	"testing"
+	"time"
+
+	"github.com/stretchr/testify/assert"
+	"github.com/stretchr/testify/require"
+
+	"github.com/protocluster/workshop/pkg/protocluster/actor"
+	"github.com/protocluster/workshop/pkg/protocluster/cluster"
+	"github.com/protocluster/workshop/pkg/protocluster/cluster/identitylookup/disthash"
+	"github.com/protocluster/workshop/pkg/protocluster/cluster/identitylookup/partition"
+	"github.com/protocluster/workshop/pkg/protocluster/state"
+	"github.com/protocluster/workshop/pkg/protocluster/state/driver"
+	"github.com/protocluster/workshop/pkg/protocluster/state/memory"
+	"github.com/protocluster/workshop/pkg/protocluster/testkit"
+)
+
+// A storeLink is one member's connection to a shared store. Each call first suffers the faults of reads or writes, which hold no data.
+type storeLink struct {
+	state.Store
+
+	reads, writes *memory.Store
+}
+
+func (l *storeLink) Load(ctx context.Context, id cluster.Identity, token actor.Token) (driver.Record, error) {
+	if _, err := l.reads.Load(ctx, id, actor.Token{}); err != nil {
+		return driver.Record{}, err
+	}
+	return l.Store.Load(ctx, id, token)
+}
+
+func (l *storeLink) Save(ctx context.Context, c *driver.Change) error {
+	if _, err := l.writes.Load(ctx, c.ID, actor.Token{}); err != nil {
+		return err
+	}
+	return l.Store.Save(ctx, c)
+}
+
+func (l *storeLink) refuse() {
+	l.reads.Down(errors.New("login refused"))
+	l.writes.Down(errors.New("login refused"))
+}
+
+func (l *storeLink) delay(d time.Duration) {
+	l.reads.Slow(d)
+	l.writes.Slow(d)
+}
+
+func (l *storeLink) hang() { l.delay(time.Hour) }
+
+func (l *storeLink) repair() {
+	l.delay(0)
+	l.reads.Up()
+	l.writes.Up()
+}
+
+// linked is a cluster whose kinds are counters. Each kind is named by a letter, and has a store of its own.
+type linked struct {
+	*testkit.Cluster
+
+	t      *testing.T
+	client *testkit.Node
+	links  []map[rune]*storeLink // by member and kind
+	busy   []cluster.Identity    // at first, one for each member and kind, in that order
+}
+
+// runLinked starts a member for each element of members, which lists its kinds.
+func runLinked(t *testing.T, lookup cluster.IdentityLookup, members []string, f func(t *testing.T, c *linked)) {
+	t.Helper()
+	count := actor.PropsFromFunc(func(ctx actor.Context) {
+		if n, ok := ctx.Message().(int); ok {
+			*state.Of[int](ctx) += n
+			ctx.Respond(*state.Of[int](ctx))
+		}
+	})
+	testkit.Run(t, 0, func(t *testing.T, nodes *testkit.Cluster) {
+		c := &linked{Cluster: nodes, t: t}
+		stores := map[rune]state.Store{'a': memory.New(), 'b': memory.New()}
+		for _, names := range members {
+			links := make(map[rune]*storeLink)
+			var kinds []cluster.Kind
+			for _, name := range names {
+				links[name] = &storeLink{stores[name], memory.New(), memory.New()}
+				defer links[name].repair()
+				kinds = append(kinds, cluster.NewKind(string(name), count, state.Keep(links[name], state.Type[int]{})))
+			}
+			c.links = append(c.links, links)
+			c.Add(cluster.WithKinds(kinds...))
+		}
+		c.client = c.AddClient()
+		for member, names := range members {
+			for _, name := range names {
+				c.busy = append(c.busy, c.identityOn(member, name))
+			}
+		}
+		require.Zero(t, c.change())
+		f(t, c)
+	}, testkit.WithLookup(lookup), testkit.WithClusterLogger(slog.New(slog.DiscardHandler)))
+}
+
+func (c *linked) identityOn(member int, kind rune) cluster.Identity {
+	for i := 0; ; i++ {
+		if id := (cluster.Identity{Kind: string(kind), Identity: fmt.Sprint(i)}); c.NodeOf(c.client, id) == member {
+			return id
+		}
+	}
+}
+
+// change increments each busy counter, and returns the number of failures. It takes a second.
+func (c *linked) change() int64 {
+	ctx, cancel := context.WithTimeout(c.t.Context(), time.Second)
+	defer cancel()
+	var failures atomic.Int64
+	var all sync.WaitGroup
+	for _, id := range c.busy {
+		all.Go(func() {
+			if _, err := cluster.Request[int](ctx, c.client.Cluster, id, 1); err != nil {
+				failures.Add(1)
+			}
+		})
+	}
+	all.Wait()
+	<-ctx.Done()
+	return failures.Load()
+}
+
+func (c *linked) changeFor(d time.Duration) {
+	for range d / time.Second {
+		c.change()
+	}
+}
+
+func TestAccess_MemberWithoutItsStoreStepsAside(t *testing.T) {
+	three := []string{"a", "a", "a"}
+	for _, row := range []struct {
+		name      string
+		lookup    cluster.IdentityLookup
+		members   []string
+		fault     func(*storeLink)
+		idlePeers bool
+	}{
+		{"refused", partition.New(), three, (*storeLink).refuse, false},
+		{"hung", partition.New(), three, (*storeLink).hang, false},
+		{"eventual", disthash.New(), three, (*storeLink).hang, false},
+		{"an idle peer", partition.New(), []string{"a", "a"}, (*storeLink).refuse, true},
+		{"one of two stores", partition.New(), []string{"ab", "a", "b"}, (*storeLink).hang, false},
+	} {
+		t.Run(row.name, func(t *testing.T) {
+			runLinked(t, row.lookup, row.members, func(t *testing.T, c *linked) {
+				if row.idlePeers {
+					c.busy = c.busy[:1]
+				}
+				row.fault(c.links[0]['a'])
+				c.changeFor(29 * time.Second)
+				for second := range 30 {
+					require.Zero(t, c.change(), "failures after %d s", 30+second)
+				}
+				require.ErrorContains(t, c.Node(0).Ready(), `cannot reach a state store that other members can: kind "a"`)
+				require.NotErrorIs(t, c.Node(0).Ready(), cluster.ErrStranded)
+
+				c.links[0]['a'].repair()
+				testkit.Advance(10 * time.Second)
+				require.NoError(t, c.Node(0).Ready())
+				assert.Len(t, c.client.View().Members, len(row.members))
+				assert.Zero(t, c.change())
+			})
+		})
+	}
+}
+
+// Such a member cannot write the view in which it leaves.
+func TestAccess_MemberWithoutTheViewStoreIsRemoved(t *testing.T) {
+	for _, row := range []struct {
+		members int
+		lost    []int
+	}{{2, []int{0}}, {3, []int{0}}, {3, []int{0, 2}}, {6, []int{5}}} {
+		t.Run(fmt.Sprint(row.lost, " of ", row.members), func(t *testing.T) {
+			runLinked(t, partition.New(), slices.Repeat([]string{"a"}, row.members), func(t *testing.T, c *linked) {
+				var ids []string
+				for _, i := range row.lost {
+					ids = append(ids, c.Node(i).System().ID())
+					c.links[i]['a'].hang()
+				}
+				c.Agent.Store().Stall(ids...)
+				c.changeFor(29 * time.Second)
+				require.Zero(t, c.change())
+				require.Len(t, c.client.View().Members, row.members-len(row.lost))
+
+				c.Agent.Store().Heal(ids...)
+				for _, i := range row.lost {
+					c.links[i]['a'].repair()
+				}
+				testkit.Advance(15 * time.Second)
+				assert.Len(t, c.client.View().Members, row.members)
+				assert.Zero(t, c.change())
+			})
+		})
+	}
+}
+
+func TestAccess_MovesNothing(t *testing.T) {
+	two := []string{"a", "a"}
+	for _, row := range []struct {
+		name    string
+		members []string
+		fault   func(c *linked, first, last *storeLink) // gets those members' links for kind a
+	}{
+		{"an outage", two, func(_ *linked, first, last *storeLink) {
+			first.refuse()
+			last.hang()
+		}},
+		{"an outage with an idle peer", two, func(c *linked, first, last *storeLink) {
+			c.busy = c.busy[:1]
+			first.refuse()
+			last.refuse()
+		}},
+		{"a late recovery from an outage", two, func(c *linked, first, last *storeLink) {
+			c.busy = c.busy[:1]
+			first.refuse()
+			last.refuse()
+			c.changeFor(20 * time.Second)
+			last.repair()
+			c.changeFor(10 * time.Second)
+			first.repair()
+		}},
+		{"an overload that starves one member", two, func(_ *linked, first, last *storeLink) {
+			first.hang()
+			last.delay(700 * time.Millisecond)
+		}},
+		{"an overload that lets only saves through", two, func(c *linked, first, _ *storeLink) {
+			c.busy = c.busy[:1]
+			for i := range 10 {
+				c.busy = append(c.busy, cluster.Identity{Kind: "a", Identity: fmt.Sprint("inactive", i)})
+			}
+			first.reads.Slow(time.Hour)
+		}},
+		{"a peer that can only read", two, func(_ *linked, first, last *storeLink) {
+			first.hang()
+			last.writes.Slow(time.Hour)
+		}},
+		{"a lone member", []string{"a"}, func(_ *linked, first, _ *storeLink) { first.refuse() }},
+		{"a peer with a different store", []string{"a", "b"}, func(_ *linked, first, _ *storeLink) { first.refuse() }},
+		{"the only host of another kind", []string{"ab", "a"}, func(_ *linked, first, _ *storeLink) { first.refuse() }},
+		{"each loses a different store", []string{"ab", "ab"}, func(c *linked, first, _ *storeLink) {
+			first.refuse()
+			c.links[1]['b'].refuse()
+		}},
+	} {
+		t.Run(row.name, func(t *testing.T) {
+			runLinked(t, partition.New(), row.members, func(t *testing.T, c *linked) {
+				epoch := c.client.View().Epoch
+				row.fault(c, c.links[0]['a'], c.links[len(c.links)-1]['a'])
+				c.changeFor(45 * time.Second)
+				assert.Equal(t, epoch, c.client.View().Epoch)
+				assert.NoError(t, c.Node(0).Ready())
+			})
+		})
+	}
+}
+
+func TestAccess_MemberReturnsWithoutItsStoreOnlyAsTheLastHost(t *testing.T) {
+	runLinked(t, partition.New(), []string{"ab", "ab"}, func(t *testing.T, c *linked) {
+		c.links[0]['a'].refuse()
+		c.changeFor(30 * time.Second)
+		require.Error(t, c.Node(0).Ready())
+
+		epoch := c.client.View().Epoch
+		c.links[1]['a'].refuse()
+		testkit.Advance(3 * time.Minute) // longer than a node waits before it replaces members that don't admit it
+		require.Equal(t, epoch, c.client.View().Epoch, "the epoch during an outage")
+		require.NoError(t, c.Node(1).Ready())
+
+		c.Leave(1)
+		testkit.Advance(30 * time.Second)
+		require.NoError(t, c.Node(0).Ready())
+		c.busy = []cluster.Identity{{Kind: "b", Identity: "1"}}
+		assert.Zero(t, c.change())
+	})
+}

@@ -1,0 +1,54 @@
+package storecall
+
+import (
+	"context"
+	"errors"
+	"sync/atomic"
+	"time"
+
+	"github.com/protocluster/workshop/pkg/protocluster/actor"
+	"github.com/protocluster/workshop/pkg/protocluster/cluster"
+	"github.com/protocluster/workshop/pkg/protocluster/internal/wire"
+	"github.com/protocluster/workshop/pkg/protocluster/state/driver"
+)
+
+// pingTimeout exceeds AttemptTimeout, so that a store that is only slow still answers.
+const pingTimeout = 3 * time.Second
+
+// health records how a store responds to the calls of one kind's activations.
+type health struct {
+	answered    atomic.Uint64
+	lastFailure atomic.Pointer[time.Time]
+}
+
+func (h *health) observe(err error) {
+	if isAnswer(err) || errors.Is(err, driver.ErrDuplicate) {
+		h.answered.Add(1)
+	} else {
+		h.lastFailure.Store(new(time.Now()))
+	}
+}
+
+// isAnswer reports whether the store has responded to a call with the given result, even if it rejected the call.
+func isAnswer(err error) bool {
+	return err == nil || errors.Is(err, driver.ErrStale) || errors.Is(err, wire.ErrRefused)
+}
+
+// Calls returns how many calls of b's clients the store has answered, and when one last failed.
+func (b *Backend) Calls() (answered uint64, lastFailure time.Time) {
+	if at := b.health.lastFailure.Load(); at != nil {
+		lastFailure = *at
+	}
+	return b.health.answered.Load(), lastFailure
+}
+
+// Ping returns nil if the store answers a read within pingTimeout. It reads an identity of the given kind, because a wrapped store may
+// know only the program's own kinds. Without a token, that changes nothing.
+func (b *Backend) Ping(ctx context.Context, kind string) error {
+	return Once(ctx, pingTimeout, func(ctx context.Context) error {
+		if _, err := b.Store.Load(ctx, cluster.Identity{Kind: kind, Identity: "protocluster.ping"}, actor.Token{}); !isAnswer(err) {
+			return err
+		}
+		return nil
+	})
+}
