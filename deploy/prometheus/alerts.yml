@@ -11,8 +11,18 @@ groups:
             The other members took over its actors automatically. Check that it has restarted with
             "member admin members". The other members' warnings show why it was removed.
 
+      # This doesn't use the series "up", because service discovery drops the targets that are gone. It ends after a day, so silence
+      # it for that long when you retire a cluster.
+      - alert: ProtoclusterDown
+        expr: count by (job) (count_over_time(protocluster_ready[1d])) unless count by (job) (protocluster_ready)
+        for: 2m
+        labels: {severity: critical}
+        annotations:
+          summary: No node in {{ $labels.job }} is reporting metrics.
+          description: All of its members are down, or Prometheus cannot reach them.
+
       - alert: ProtoclusterNobodyReady
-        expr: count by (job) (protocluster_ready) > 0 unless count by (job) (protocluster_ready == 1) > 0
+        expr: count by (job) (protocluster_ready unless protocluster_draining == 1) unless count by (job) (protocluster_ready == 1)
         for: 1m
         labels: {severity: critical}
         annotations:
@@ -20,7 +30,7 @@ groups:
           description: See /readyz on each node for the reason.
 
       - alert: ProtoclusterNotReady
-        expr: protocluster_ready == 0
+        expr: protocluster_ready == 0 unless protocluster_draining == 1
         for: 2m
         labels: {severity: warning}
         annotations:
@@ -94,7 +104,9 @@ groups:
         labels: {severity: critical}
         annotations:
           summary: "{{ $labels.instance }} in {{ $labels.job }} has been unable to use the state store for {{ $value | humanizeDuration }}."
-          description: Actors cannot load or save state, and reminders and outbox messages are delayed.
+          description: >-
+            Its actors cannot load or save state, and reminders and outbox messages are delayed, unless it has moved its
+            actors to members that can reach the store.
 
       - alert: ProtoclusterStateStoreErrors
         expr: rate(protocluster_state_errors_total[2m]) > 0.1
@@ -133,8 +145,8 @@ groups:
       # The range covers the moment when another member takes over the counting. If a kind's calls are meant to take over
       # a quarter of an hour, give it a copy of this rule with a higher threshold.
       - alert: ProtoclusterWorkStuck
-        expr: max by (job, kind, work) (max_over_time(protocluster_work_lag_seconds[1m])) > 60
-        for: 5m
+        expr: max by (job, kind, work) (max_over_time(protocluster_work_lag_seconds[1m])) > 900
+        for: 3m
         labels: {severity: warning}
         annotations:
           summary: Work of {{ $labels.kind }} in {{ $labels.job }} ({{ $labels.work }}) has been waiting for up to {{ $value | humanizeDuration }}.
@@ -144,10 +156,17 @@ groups:
 
       # This covers the failing calls that the last rule cannot see: those whose retries wait in a long queue, and those in a
       # custom or wrapped store. The latter are seen only at each attempt, so the range must exceed the longest delay of a retry.
+      # In a long queue, a single failure lasts until the call's next turn, so that is no fault while most attempts succeed.
       - alert: ProtoclusterOutboxFailing
         expr: >-
           max by (job, kind) (max_over_time(protocluster_kind_outbox_failing_seconds[30m])) > 900
             unless on (job, kind) max_over_time(ALERTS{alertname="ProtoclusterWorkStuck", alertstate="firing", work="calls"}[35m])
+            unless on (job, kind) min by (job, kind) (
+              sum by (job, kind, method) (rate(protocluster_limited_attempts_total{outcome="succeeded"}[35m]))
+                / sum by (job, kind, method) (rate(protocluster_limited_attempts_total[35m]))
+                and on (job, kind, method) max_over_time(protocluster_calls{status="queued"}[35m]) > 0
+            ) > 0.5
+        for: 4m
         labels: {severity: warning}
         annotations:
           summary: Posted calls to {{ $labels.kind }} in {{ $labels.job }} have been failing for up to {{ $value | humanizeDuration }}.

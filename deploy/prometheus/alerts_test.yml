@@ -76,8 +76,8 @@ tests:
       - {series: 'protocluster_state_save_duration_seconds_bucket{job="bank", instance="m1", le="+Inf"}', values: 0+1001x80}
       - {series: 'protocluster_queue_wait_seconds{job="bank", instance="m1"}', values: 0x20 3x4 0x60}
       - {series: 'protocluster_messages_shed_total{job="bank", instance="m1"}', values: 0x20 500x60}
-      - {series: 'protocluster_work_lag_seconds{job="bank", instance="m1", kind="order", work="reminders"}', values: 0x20 90x4 0x60}
-      - {series: 'protocluster_work_lag_seconds{job="bank", instance="m1", kind="order", work="calls"}', values: 0x20 90x4 0x60}
+      - {series: 'protocluster_work_lag_seconds{job="bank", instance="m1", kind="order", work="reminders"}', values: 0x20 1200x4 0x60}
+      - {series: 'protocluster_work_lag_seconds{job="bank", instance="m1", kind="order", work="calls"}', values: 0x20 1200x4 0x60}
       - {series: 'protocluster_kind_outbox_failing_seconds{job="bank", instance="m1", kind="order"}', values: 0x20 240x2 0x60}
       - {series: 'protocluster_calls{job="bank", instance="m1", kind="order", method="Charge", status="parked"}', values: 0x80}
     promql_expr_test:
@@ -95,8 +95,8 @@ tests:
       - {series: 'protocluster_state_save_duration_seconds_bucket{job="bank", instance="m1", le="+Inf"}', values: 0+100x80}
       - {series: 'protocluster_queue_wait_seconds{job="bank", instance="m1"}', values: 3x80}
       - {series: 'protocluster_messages_shed_total{job="bank", instance="m1"}', values: 0+10x80}
-      - {series: 'protocluster_work_lag_seconds{job="bank", instance="m1", kind="order", work="reminders"}', values: 90x80}
-      - {series: 'protocluster_work_lag_seconds{job="bank", instance="m1", kind="order", work="calls"}', values: 90x80}
+      - {series: 'protocluster_work_lag_seconds{job="bank", instance="m1", kind="order", work="reminders"}', values: 1200x80}
+      - {series: 'protocluster_work_lag_seconds{job="bank", instance="m1", kind="order", work="calls"}', values: 1200x80}
       - {series: 'protocluster_kind_outbox_failing_seconds{job="bank", instance="m1", kind="order"}', values: 1200x2 0x78}
       - {series: 'protocluster_calls{job="bank", instance="m1", kind="order", method="Charge", status="parked"}', values: 1x80}
     promql_expr_test:
@@ -139,8 +139,31 @@ tests:
       - {series: 'protocluster_queue_remaining_seconds{job="bank", instance="m1", kind="mailer", method="Send"}', values: 39600x80}
     promql_expr_test:
       - expr: count by (alertname, kind) (ALERTS{alertstate="firing"})
-        eval_time: 16m
+        eval_time: 20m
         exp_samples:
           - {labels: '{alertname="ProtoclusterOutboxFailing", kind="webhook"}', value: 1}
           - {labels: '{alertname="ProtoclusterWorkStuck", kind="order"}', value: 1}
           - {labels: '{alertname="ProtoclusterQueueLong", kind="mailer"}', value: 1}
+
+  - name: slow calls and long drains are healthy
+    interval: 1m
+    input_series:
+      - {series: 'protocluster_work_lag_seconds{job="bank", instance="m1", kind="order", work="calls"}', values: 840x30}
+      - {series: 'protocluster_ready{job="bank", instance="m1"}', values: 1x9 0x9 1x10}
+      - {series: 'protocluster_draining{job="bank", instance="m1"}', values: 0x9 1x9 0x10}
+    promql_expr_test:
+      - expr: count_over_time(ALERTS{alertstate="firing"}[30m])
+        eval_time: 30m
+        exp_samples: []
+
+  - name: one cluster loses all of its members, and another loses one
+    interval: 1m
+    input_series:
+      - {series: 'protocluster_ready{job="bank", instance="m1"}', values: 1x4 stale}
+      - {series: 'protocluster_ready{job="shop", instance="m1"}', values: 1x4 stale}
+      - {series: 'protocluster_ready{job="shop", instance="m2"}', values: 1x60}
+    promql_expr_test:
+      - expr: count by (alertname, job) (ALERTS{alertstate="firing"} and ALERTS offset 52m)
+        eval_time: 60m
+        exp_samples:
+          - {labels: '{alertname="ProtoclusterDown", job="bank"}', value: 1}

@@ -89,6 +89,7 @@ func (n *node) start(ctx context.Context) error {
 	inspect.Of(n.cluster).Hottest.Store(new(n.table.Hottest))
 	inspect.Of(n.cluster).Status.Store(new(n.table.Status))
 	inspect.Of(n.cluster).Drainer.Store(new(inspect.Drainer(n.table)))
+	inspect.Of(n.cluster).DrainTime.Store(int64(n.config.drainTime()))
 	n.tasks.Go("view", n.follower.Run)
 	n.tasks.Go("gossip", n.loads.Run)
 	n.tasks.Go("deactivation", n.table.Sweep)
@@ -170,6 +171,7 @@ func (n *node) handOff(ctx context.Context) error {
 func (n *node) announceLeave(ctx context.Context) error {
 	ctx, cancel := context.WithTimeout(ctx, leaveNotice)
 	defer cancel()
+	inspect.Of(n.cluster).DrainBegan.Store(new(time.Now()))
 	n.roster.Become(roster.Leaving)
 	if m := n.owners.Sealed.Membership(); m != nil {
 		m.Leave()

@@ -64,6 +64,13 @@ func memberMetrics() []metric {
 				}
 				return one(1.0)
 			}},
+		{name: "draining", help: "1 if the member is leaving and within its drain time, otherwise 0.",
+			values: func(now *scrapeState) map[string]float64 {
+				if now.measured.Draining() {
+					return one(1.0)
+				}
+				return one(0.0)
+			}},
 		{name: "members",
 			help: "Members in the node's view, by status.", label: "status", values: func(now *scrapeState) map[string]float64 {
 				members := make(map[string]float64)

@@ -100,6 +100,18 @@ func TestHandler_ProbesFollowTheNode(t *testing.T) {
 	}, testkit.WithKinds(users()), testkit.WithLookup(partition.New()))
 }
 
+func TestMetrics_ShowDrainingOnlyForTheDrainTime(t *testing.T) {
+	testkit.Run(t, 1, func(t *testing.T, c *testkit.Cluster) {
+		h := monitor.Handler(c.Add(cluster.WithDrainTime(30*time.Second)).Cluster, monitor.Config{})
+		assert.Subset(t, scrape(t, h), map[string]float64{"ready": 1, "draining": 0})
+		c.Leave(1)
+		testkit.Advance(20 * time.Second)
+		assert.Subset(t, scrape(t, h), map[string]float64{"ready": 0, "draining": 1})
+		testkit.Advance(20 * time.Second)
+		assert.Subset(t, scrape(t, h), map[string]float64{"ready": 0, "draining": 0})
+	})
+}
+
 func TestHandler_LivezFailsWhenStranded(t *testing.T) {
 	testkit.Run(t, 1, func(t *testing.T, c *testkit.Cluster) {
 		n := c.New(func(c *cluster.Config) { c.Provider = failingProvider{c.Provider} })

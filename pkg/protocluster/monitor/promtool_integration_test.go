@@ -81,11 +81,14 @@ func (s *scrapes) scrape(t *testing.T, n *testkit.Node) {
 	}
 }
 
-// wantAlerts checks that query selects only the alert with the given labels at the last scrape.
-func (s *scrapes) wantAlerts(t *testing.T, query, labels string) {
+// wantAlerts checks that query selects only the alerts with the given labels at the last scrape.
+func (s *scrapes) wantAlerts(t *testing.T, query string, labels ...string) {
 	t.Helper()
 	type object = map[string]any
-	var input []object
+	var input, want []object
+	for _, l := range labels {
+		want = append(want, object{"labels": l, "value": 1})
+	}
 	for name, values := range s.series {
 		input = append(input, object{"series": name, "values": strings.Join(values, " ")})
 	}
@@ -94,7 +97,7 @@ func (s *scrapes) wantAlerts(t *testing.T, query, labels string) {
 	text, err := json.Marshal(object{"rule_files": []string{rules}, "evaluation_interval": scrapeEvery.String(), "tests": []object{{
 		"interval": scrapeEvery.String(), "input_series": input,
 		"promql_expr_test": []object{{"expr": "count by (alertname, kind, work) (" + query + ")",
-			"eval_time": (time.Duration(s.count-1) * scrapeEvery).String(), "exp_samples": []object{{"labels": labels, "value": 1}}}},
+			"eval_time": (time.Duration(s.count-1) * scrapeEvery).String(), "exp_samples": want}},
 	}}})
 	require.NoError(t, err)
 	file := filepath.Join(t.TempDir(), "test.yml")

@@ -80,7 +80,7 @@ func TestStuckWork_IncludesAQueuedCallWhoseReceiverHangs(t *testing.T) {
 		s.broken.Store(true)
 		_, err := billingpb.NewOrderGrainClient(c.Node(0).Cluster, victim).Get(t.Context(), nil)
 		require.ErrorIs(t, err, context.DeadlineExceeded)
-		scrapes.collect(t, c, 12*time.Minute)
+		scrapes.collect(t, c, 22*time.Minute) // its turn comes after about two
 	})
 	scrapes.wantAlerts(t, `ALERTS{alertstate="firing"}`, `{alertname="ProtoclusterWorkStuck", kind="billing.Order", work="calls"}`)
 }
@@ -116,6 +116,25 @@ func TestHealthyWork_RaisesOnlyTheAlertForALongQueue(t *testing.T) {
 	scrapes.wantAlerts(t, `max_over_time(ALERTS{alertstate="firing"}[1h])`, `{alertname="ProtoclusterQueueLong", kind="billing.Order"}`)
 }
 
+// A retry waits in such a queue for longer than any threshold, so only the share of the failures shows whether something is wrong.
+func TestLongQueue_IsFailingOnlyIfMostAttemptsAre(t *testing.T) {
+	for failEvery, want := range map[int64][]string{20: nil, 1: {`{alertname="ProtoclusterOutboxFailing", kind="billing.Order"}`}} {
+		t.Run(fmt.Sprint("one in ", failEvery), func(t *testing.T) {
+			t.Parallel()
+			scrapes := newScrapes(t)
+			s := &service{work: limited, limit: state.Limit{InProgress: 2}, takes: 20 * time.Second, failEvery: failEvery}
+			s.run(t, func(t *testing.T, c *testkit.Cluster) {
+				c.Add(s.workers())
+				for i := range 200 {
+					s.place(t, c, strconv.Itoa(i), 1)
+				}
+				scrapes.collect(t, c, 25*time.Minute)
+			})
+			scrapes.wantAlerts(t, `max_over_time(ALERTS{alertstate="firing", alertname!="ProtoclusterQueueLong"}[1h])`, want...)
+		})
+	}
+}
+
 // A service has two web members, which only share the store, and workers that host orders.
 type service struct {
 	billingpb.OrderGrain
@@ -123,10 +142,12 @@ type service struct {
 	work, way string
 	limit     state.Limit
 	takes     time.Duration // how long a healthy call runs
+	failEvery int64         // if not zero, one in this many attempts fails
 
-	store  *memory.Store
-	broken atomic.Bool
-	ending chan struct{}
+	attempts atomic.Int64
+	store    *memory.Store
+	broken   atomic.Bool
+	ending   chan struct{}
 }
 
 type order struct{ Placed string }
@@ -251,6 +272,8 @@ func (s *service) place(t *testing.T, c *testkit.Cluster, order string, calls in
 // do is the work for an order.
 func (s *service) do(ctx context.Context, order string) error {
 	switch {
+	case s.failEvery > 0 && s.attempts.Add(1)%s.failEvery == 0:
+		return errors.New("too many requests")
 	case order != victim || !s.broken.Load():
 	case s.way == hanging, s.way == noHost:
 		select {

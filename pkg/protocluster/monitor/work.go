@@ -8,8 +8,8 @@ import (
 )
 
 // workMetrics exports the census of posted and scheduled calls. One member takes it for each database. It also exports
-// the lag of all background work.
-type workMetrics struct{ calls, oldest, remaining, stalled, lag *prometheus.Desc }
+// the lag of all background work, and the outcomes of the node's own attempts.
+type workMetrics struct{ calls, oldest, remaining, stalled, lag, attempts *prometheus.Desc }
 
 func newWorkMetrics() workMetrics {
 	return workMetrics{
@@ -23,11 +23,13 @@ func newWorkMetrics() workMetrics {
 			"kind", "method"),
 		lag: describe("work_lag_seconds", "How long a kind's oldest overdue work has been waiting. The work is calls, reminders, "+
 			"projection or index. Aggregate with max.", "kind", "work"),
+		attempts: describe("limited_attempts_total", "Attempts at the calls of a limited method on this node. The outcome is "+
+			"succeeded or failed. Final errors and interruptions are not counted.", "kind", "method", "outcome"),
 	}
 }
 
 func (m workMetrics) describe(to chan<- *prometheus.Desc) {
-	for _, desc := range []*prometheus.Desc{m.calls, m.oldest, m.remaining, m.stalled, m.lag} {
+	for _, desc := range []*prometheus.Desc{m.calls, m.oldest, m.remaining, m.stalled, m.lag, m.attempts} {
 		to <- desc
 	}
 }
@@ -35,6 +37,10 @@ func (m workMetrics) describe(to chan<- *prometheus.Desc) {
 func (m workMetrics) collect(to chan<- prometheus.Metric, measured *inspect.Node) {
 	for b, lag := range measured.Lags() {
 		to <- prometheus.MustNewConstMetric(m.lag, prometheus.GaugeValue, lag.Seconds(), b.Kind, b.Work)
+	}
+	for of, n := range measured.Attempts.ByMethod() {
+		to <- prometheus.MustNewConstMetric(m.attempts, prometheus.CounterValue, float64(n.Succeeded), of.Kind, of.Method, "succeeded")
+		to <- prometheus.MustNewConstMetric(m.attempts, prometheus.CounterValue, float64(n.Failed), of.Kind, of.Method, "failed")
 	}
 	work := measured.Work()
 	for i := range work {

@@ -39,6 +39,7 @@ type Node struct {
 	OutboxFailing Delays          // for which outbox messages have been failing
 	OutboxAge     Delays          // for which due, unparked outbox messages have waited
 	Parked        Peak            // number of parked outbox messages
+	Attempts      Attempts        // at the calls of limited methods
 
 	// These are shared by the kinds with state.
 	Sealed     atomic.Pointer[Sealed] // nil unless the provider has called cluster.Keep
@@ -51,6 +52,9 @@ type Node struct {
 	Shed      atomic.Uint64 // messages that this node rejected because of overload
 	// Interrupted counts the posted and scheduled calls that moves have interrupted, including those of members that have left.
 	Interrupted atomic.Uint64
+	// DrainTime is the member's drain time in nanoseconds, and DrainBegan is when it began to leave, or nil.
+	DrainTime  atomic.Int64
+	DrainBegan atomic.Pointer[time.Time]
 	// Hottest returns up to limit of the node's activations that have queued messages,
 	// longest queue first. It is nil until the node has started.
 	Hottest atomic.Pointer[func(ctx context.Context, limit int) []Heat]
@@ -65,6 +69,12 @@ type Node struct {
 	work      map[string][]MethodWork // likewise
 	derived   map[string]Derived      // likewise
 	indexes   map[indexName]indexState
+}
+
+// Draining reports whether the member has begun to leave, and is still within its drain time.
+func (n *Node) Draining() bool {
+	began := n.DrainBegan.Load()
+	return began != nil && time.Since(*began) <= time.Duration(n.DrainTime.Load())
 }
 
 // Scheduler is the key of a value in a kind's Props. The value is true if the kind delivers the

@@ -13,6 +13,8 @@ import (
 // been waiting?
 
 const (
+	// StuckAfter is the lag from which work is logged as overdue. The alert rules have the same threshold.
+	StuckAfter = 15 * time.Minute
 	// Patience is how long a call may be retried before it counts as overdue.
 	Patience = 5 * time.Minute
 	// maxRun is the same for a running call of a limited method, unless those usually take long. A member that has just started

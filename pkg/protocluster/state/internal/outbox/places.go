@@ -218,7 +218,7 @@ func (s *places) inspect() bool {
 	for _, pl := range held {
 		if p, ran := pl.attempt, time.Since(pl.start); p.Interrupted() && p.stashed.Load() {
 			pl.free()
-		} else if ran > overdueAfter && s.overdue.Allow(overdueAfter) {
+		} else if ran > inspect.StuckAfter && s.overdue.Allow(overdueAfter) {
 			s.node.System().Logger().Warn("state: a posted message is overdue; "+
 				"it takes up a place in its method's limit until its handler has finished",
 				"id", pl.ID, "to", p.To.String(), "method", s.name, "ran", ran.Round(time.Second).String())

@@ -302,15 +302,27 @@ func TestPause_AManualKindHandlesACallOnce(t *testing.T) {
 	}, j.Kind(state.Keep(j.Store, state.Type[banktest.Savings]{Manual: true})))
 }
 
-func TestWithLimit_WarnsOfACallThatHangs(t *testing.T) {
-	j, log := &banktest.Jobs{Work: banktest.Taking(time.Hour), Store: memory.New()}, new(strings.Builder)
-	testkit.Run(t, 2, func(t *testing.T, c *testkit.Cluster) {
-		j.T, j.Nodes = t, c
-		j.Order("1", "a")
-		testkit.Advance(90 * time.Second)
-	}, testkit.WithKinds(j.Kind(state.Edition2026.Durable(j.Store, state.Type[banktest.Savings]{}), banktest.Limit(1, 0))), testkit.WithLookup(partition.New()),
-		testkit.WithClusterLogger(slog.New(slog.NewTextHandler(log, &slog.HandlerOptions{Level: slog.LevelWarn}))))
-	assert.Equal(t, 1, strings.Count(log.String(), "a posted message is overdue"), log.String())
+func TestOverdue_WarnsOfACallThatHangsButNotOfASlowOne(t *testing.T) {
+	for name, limit := range map[string][]cluster.KindOption{"limited": {banktest.Limit(1, 0)}, "unlimited": nil} {
+		t.Run(name, func(t *testing.T) {
+			warnings := func(after time.Duration) int {
+				j, log := &banktest.Jobs{Work: banktest.Taking(time.Hour), Store: memory.New()}, new(strings.Builder)
+				opts := append([]cluster.KindOption{state.Edition2026.Durable(j.Store, state.Type[banktest.Savings]{})}, limit...)
+				testkit.Run(t, 1, func(t *testing.T, c *testkit.Cluster) {
+					j.T, j.Nodes = t, c
+					j.Order("1", "a")
+					testkit.Advance(after)
+				}, testkit.WithKinds(j.Kind(opts...)), testkit.WithClusterLogger(slog.New(slog.NewTextHandler(log, nil))))
+				return strings.Count(log.String(), "a posted message is overdue")
+			}
+			assert.Zero(t, warnings(2*time.Minute))
+			if n := warnings(15*time.Minute + 30*time.Second); limit != nil {
+				assert.Equal(t, 1, n)
+			} else {
+				assert.Positive(t, n)
+			}
+		})
+	}
 }
 
 func TestPause_RestartsTheRetryPeriodOfAQueuedCall(t *testing.T) {

@@ -56,6 +56,7 @@ func (in *Inbox) settleOne(r Result) bool {
 	ctx, p := in.home, r.Attempt
 	switch {
 	case r.Outcome == commit.Done:
+		in.observeOutcome(p, inspect.Outcomes{Succeeded: 1})
 		if p.place != nil {
 			p.place.of.noteSuccess(p.place)
 		}
@@ -75,10 +76,18 @@ func (in *Inbox) settleOne(r Result) bool {
 			"id", p.ID, "from", p.From.String(), "to", p.To.String(), "error", r.Cause)
 		return in.postpone(ctx, withRow(p.Message, p.call.AwaitIndex(storableText(r.Cause), time.Now())).Message) == nil
 	default:
+		in.observeOutcome(p, inspect.Outcomes{Failed: 1})
 		inspect.Of(in.client.Node()).OutboxFailing.Observe(p.To.Kind, p.failingFor)
 		return in.postpone(ctx, failAttempt(ctx.Logger(), p, in.policy(p), r.Cause)) == nil
 	}
 	return true
+}
+
+// observeOutcome records the outcome of p for monitoring, if its method has a limit.
+func (in *Inbox) observeOutcome(p *Attempt, outcome inspect.Outcomes) {
+	if p.place != nil {
+		inspect.Of(in.client.Node()).Attempts.Add(inspect.KindMethod{Kind: p.To.Kind, Method: p.Method}, outcome)
+	}
 }
 
 // failAttempt logs a failed attempt at p, and returns its message scheduled for another attempt, or parked.

@@ -29,7 +29,7 @@ const (
 	tidyEvery = 20 * time.Second
 	// Messages that became due within the last recentlyDue get a pass of their own, so that an old backlog doesn't delay them.
 	recentlyDue = 10 * time.Second
-	// A message that has had no attempt after overdueAfter is logged.
+	// A message is overdue if it cannot have begun after overdueAfter. One that may be running has until inspect.StuckAfter.
 	overdueAfter = time.Minute
 	// sweepPage is the number of rows that one call reads or deletes.
 	sweepPage = 1000
@@ -240,7 +240,8 @@ func (s *sweeper) isHosted(ctx context.Context, h scan.Head) bool {
 		age = s.withoutQueueing(ctx, h, age)
 	}
 	inspect.Of(s.node).OutboxAge.Observe(h.To.Kind, age)
-	if age > overdueAfter && h.Attempts == 0 {
+	overdue := age > inspect.StuckAfter || !hosted && age > overdueAfter
+	if overdue && h.Attempts == 0 {
 		s.warn("state: a posted message is overdue; its receiver must be hosted, keep its state in the sender's database"+
 			" and finish handling it",
 			"id", h.ID, "to", h.To.String(), "hosted", hosted)
