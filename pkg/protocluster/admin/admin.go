@@ -38,8 +38,8 @@ const tokenHeader = "protocluster-dashboard-token"
 // as JSON. If args is empty or requests help, Run writes the usage to out and returns
 // [flag.ErrHelp].
 //
-// Run waits up to 15 seconds for the result, one minute for a drain, and ten minutes to retry
-// or drop calls in bulk. The -timeout flag overrides these.
+// Run waits up to 15 seconds for the result, the member's drain time plus one minute for a drain,
+// and ten minutes to retry or drop calls in bulk. The -timeout flag overrides these.
 func Run(ctx context.Context, c Config, args []string, out io.Writer) error {
 	q, err := c.parse(args, out)
 	if err != nil {
@@ -48,8 +48,6 @@ func Run(ctx context.Context, c Config, args []string, out io.Writer) error {
 	if c.Address == "" {
 		return errors.New("admin: no address to connect to; set Config.Address to host:port of any node")
 	}
-	ctx, cancel := context.WithTimeout(ctx, q.timeout)
-	defer cancel()
 	secure := insecure.NewCredentials()
 	if c.TLS != nil {
 		secure = credentials.NewTLS(c.TLS)
@@ -63,7 +61,10 @@ func Run(ctx context.Context, c Config, args []string, out io.Writer) error {
 	if c.Token != "" {
 		ctx = metadata.AppendToOutgoingContext(ctx, tokenHeader, c.Token)
 	}
-	reply, err := dashboardpb.NewReporterClient(conn).Ask(ctx, &q.AskRequest)
+	node := dashboardpb.NewReporterClient(conn)
+	ctx, cancel := context.WithTimeout(ctx, q.chooseTimeout(ctx, node))
+	defer cancel()
+	reply, err := node.Ask(ctx, &q.AskRequest)
 	if err != nil {
 		return c.explain(err, q.drains())
 	}

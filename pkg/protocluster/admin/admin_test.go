@@ -8,6 +8,7 @@ import (
 	"net"
 	"strings"
 	"testing"
+	"time"
 
 	"google.golang.org/grpc"
 
@@ -34,6 +35,35 @@ func TestRun_Timeout(t *testing.T) {
 		err := admin.Run(t.Context(), config, args, io.Discard)
 		if !errors.Is(err, context.DeadlineExceeded) || strings.Contains(err.Error(), hint) != warns {
 			t.Errorf("%s: got %v, want a timeout (containing %q: %t)", command, err, hint, warns)
+		}
+	}
+}
+
+// planner is a reporter that answers a dry run with plan, and a drain with the time until its deadline.
+type planner struct {
+	dashboardpb.UnimplementedReporterServer
+
+	plan string
+}
+
+func (p planner) Ask(ctx context.Context, r *dashboardpb.AskRequest) (*dashboardpb.AskReply, error) {
+	if !r.GetDo() {
+		return &dashboardpb.AskReply{Json: []byte(p.plan)}, nil
+	}
+	deadline, _ := ctx.Deadline()
+	return &dashboardpb.AskReply{Text: time.Until(deadline).Round(time.Minute).String()}, nil
+}
+
+func TestRun_WaitsForTheDrainTime(t *testing.T) {
+	for _, row := range []struct{ command, plan, want string }{
+		{"drain m2", `{"drainSeconds": 300}`, "6m0s"},
+		{"drain m2 -timeout 2m", `{"drainSeconds": 300}`, "2m0s"},
+		{"drain m2", `{}`, "1m0s"}, // as from an earlier release
+	} {
+		var got strings.Builder
+		err := admin.Run(t.Context(), serve(t, planner{plan: row.plan}), strings.Fields(row.command), &got)
+		if err != nil || got.String() != row.want {
+			t.Errorf("%q with %s waits for %s and returns %v, want %s", row.command, row.plan, got.String(), err, row.want)
 		}
 	}
 }

@@ -14,13 +14,6 @@ import (
 	"github.com/protocluster/workshop/pkg/protocluster/internal/gen/dashboardpb"
 )
 
-// The defaults for -timeout.
-const (
-	queryTimeout = 15 * time.Second
-	drainTimeout = time.Minute
-	bulkTimeout  = 10 * time.Minute
-)
-
 const usage = `%[1]s inspects and controls a running cluster.
 
   %[1]s members                list the members and their status
@@ -97,9 +90,6 @@ func (c Config) parse(args []string, out io.Writer) (*invocation, error) {
 		return nil, err
 	}
 	q.Limit = uint32(min(*limit, math.MaxUint32))
-	if q.timeout <= 0 {
-		q.timeout = q.defaultTimeout()
-	}
 	return q, nil
 }
 
@@ -107,7 +97,7 @@ func (q *invocation) define(flags *flag.FlagSet) (limit *uint) {
 	q.Filter = new(dashboardpb.Filter)
 	flags.BoolVar(&q.json, "json", false, "print the result as JSON")
 	flags.DurationVar(&q.timeout, "timeout", 0, "maximum `time` to wait for the result "+
-		"(default 15s, 1m for drain, 10m for -all and -kind)")
+		"(default 15s, the drain time plus 1m for drain, 10m for -all and -kind)")
 	flags.BoolVar(&q.dryRun, "dry-run", false, "with drain, -all and -kind, show the effect without changing anything")
 	flags.BoolVar(&q.all, "all", false, "with retry and drop, select all parked calls that match the filter")
 	flags.BoolVar(&q.Filter.Waiting, "waiting", false, "with -all and either -to or -from, also retry the failing calls, "+
@@ -219,13 +209,3 @@ func (q *invocation) protectFilter(narrowed bool) {
 }
 
 func (q *invocation) drains() bool { return q.GetQuestion() == "drain" && q.GetDo() }
-
-func (q *invocation) defaultTimeout() time.Duration {
-	switch {
-	case q.drains():
-		return drainTimeout
-	case q.all, q.kind != "":
-		return bulkTimeout
-	}
-	return queryTimeout
-}

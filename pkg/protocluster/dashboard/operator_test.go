@@ -16,6 +16,7 @@ import (
 	"google.golang.org/grpc/status"
 
 	"github.com/protocluster/workshop/pkg/protocluster/internal/gen/dashboardpb"
+	"github.com/protocluster/workshop/pkg/protocluster/internal/inspect"
 	"github.com/protocluster/workshop/pkg/protocluster/testkit"
 )
 
@@ -120,11 +121,13 @@ func TestAsk_Drain(t *testing.T) {
 	open(t, 3, func(g *fixture) {
 		at := g.visit(100)
 		g.reporters[1].OnDrain(func() { leaving.Go(func() { g.Leave(1) }) })
+		inspect.Of(g.Node(1).Cluster).DrainTime.Store(int64(5 * time.Minute))
 		type departure struct {
-			Member     string
-			Told, Left bool
-			Identities int
-			Heirs      []struct {
+			Member       string
+			Told, Left   bool
+			DrainSeconds int
+			Identities   int
+			Heirs        []struct {
 				Address    string
 				Identities int
 			}
@@ -134,6 +137,7 @@ func TestAsk_Drain(t *testing.T) {
 		require.NoError(t, err)
 		assert.Contains(t, text, "Dry run: draining m2 would move these identities.")
 		require.False(t, plan.Told)
+		assert.Equal(t, 300, plan.DrainSeconds)
 		require.Len(t, g.client.View().Members, 3, "a dry run must not drain the member")
 
 		_, err = g.command(0, &dashboardpb.AskRequest{Question: "drain", About: "m4", Do: true}, &done)

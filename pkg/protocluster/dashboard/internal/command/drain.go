@@ -21,6 +21,7 @@ type drainResult struct {
 	Address    string        `json:"address"`
 	Identities uint64        `json:"identities"` // hosted by the member
 	Heirs      []destination `json:"heirs"`      // where those identities go
+	DrainTime  float64       `json:"drainSeconds"`
 	Trouble    string        `json:"trouble,omitempty"`
 	Itself     bool          `json:"itself"` // the drained member is the one that ran the command
 	Told       bool          `json:"told"`
@@ -47,6 +48,7 @@ func (c *Commands) drain(ctx context.Context, now *survey.Snapshot, name string,
 		}
 	}
 	d := &drainResult{Member: m.Name, Address: m.Address, ID: m.ID, Heirs: []destination{}, Itself: l.IsLocal()}
+	d.DrainTime = c.reporter.DrainTime().Seconds() // unless the member reports its own
 	d.addHeirs(ctx, l, now)
 	if !do {
 		return d, nil
@@ -99,12 +101,15 @@ func lookupMember(now *survey.Snapshot, name string) (survey.Member, *survey.Lin
 // addHeirs asks a member where its identities would move if it left, and adds the
 // result to d. If that fails, it sets d.Trouble.
 func (d *drainResult) addHeirs(ctx context.Context, l *survey.Link, now *survey.Snapshot) {
-	destinations, err := l.Destinations(ctx)
+	reply, err := l.Destinations(ctx)
 	if err != nil {
 		d.Trouble = err.Error()
 		return
 	}
-	for address, n := range destinations {
+	if own := time.Duration(reply.GetDrainTime()); own > 0 {
+		d.DrainTime = own.Seconds()
+	}
+	for address, n := range reply.GetHeirs() {
 		d.Identities += n
 		h := destination{Address: address, Identities: n}
 		if address != "" {

@@ -99,6 +99,11 @@ func (r *Reporter) Leave() error {
 	return nil
 }
 
+// DrainTime returns the drain time of the attached node.
+func (r *Reporter) DrainTime() time.Duration {
+	return time.Duration(inspect.Of(r.Node()).DrainTime.Load())
+}
+
 // Node returns the node, or nil before Attach.
 func (r *Reporter) Node() *cluster.Cluster { return r.node.Load() }
 

@@ -44,7 +44,7 @@ func (s service) Heirs(ctx context.Context, _ *dashboardpb.HeirsRequest) (*dashb
 	if !ok {
 		return nil, status.Error(codes.Unimplemented, "the member's identity lookup cannot predict placement")
 	}
-	return &dashboardpb.HeirsReply{Heirs: destinations}, nil
+	return &dashboardpb.HeirsReply{Heirs: destinations, DrainTime: int64(s.r.DrainTime())}, nil
 }
 
 // Leave implements dashboardpb.ReporterServer.

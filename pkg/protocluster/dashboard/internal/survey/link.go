@@ -158,11 +158,11 @@ func (l *Link) Warnings(ctx context.Context) (*dashboardpb.TroublesReply, error)
 	return client.Troubles(l.withToken(ctx), new(dashboardpb.TroublesRequest))
 }
 
-// Destinations asks the member where its identities would move if it left, and returns their numbers by address.
-func (l *Link) Destinations(ctx context.Context) (map[string]uint64, error) {
+// Destinations asks the member where its identities would move if it left, and how long that may take.
+func (l *Link) Destinations(ctx context.Context) (*dashboardpb.HeirsReply, error) {
 	if l.self != nil {
 		destinations, _ := l.self.Destinations(ctx)
-		return destinations, nil
+		return &dashboardpb.HeirsReply{Heirs: destinations, DrainTime: int64(l.self.DrainTime())}, nil
 	}
 	ctx, cancel := context.WithTimeout(ctx, Timeout)
 	defer cancel()
@@ -174,7 +174,7 @@ func (l *Link) Destinations(ctx context.Context) (map[string]uint64, error) {
 	if err != nil {
 		return nil, errors.New(status.Convert(err).Message())
 	}
-	return reply.GetHeirs(), nil
+	return reply, nil
 }
 
 // Leave tells the member to leave.

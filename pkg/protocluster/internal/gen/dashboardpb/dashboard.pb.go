@@ -1794,6 +1794,7 @@ func (*HeirsRequest) Descriptor() ([]byte, []int) {
 type HeirsReply struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Heirs         map[string]uint64      `protobuf:"bytes,1,rep,name=heirs,proto3" json:"heirs,omitempty" protobuf_key:"bytes,1,opt,name=key" protobuf_val:"varint,2,opt,name=value"` // identities by destination address; "" if their kind has no other host
+	DrainTime     int64                  `protobuf:"varint,2,opt,name=drain_time,json=drainTime,proto3" json:"drain_time,omitempty"`                                                  // in nanoseconds; zero from release v0.8.0 or earlier
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1833,6 +1834,13 @@ func (x *HeirsReply) GetHeirs() map[string]uint64 {
 		return x.Heirs
 	}
 	return nil
+}
+
+func (x *HeirsReply) GetDrainTime() int64 {
+	if x != nil {
+		return x.DrainTime
+	}
+	return 0
 }
 
 type TroublesRequest struct {
@@ -2371,10 +2379,12 @@ const file_dashboardpb_dashboard_proto_rawDesc = "" +
 	"\bAskReply\x12\x12\n" +
 	"\x04text\x18\x01 \x01(\tR\x04text\x12\x12\n" +
 	"\x04json\x18\x02 \x01(\fR\x04json\"\x0e\n" +
-	"\fHeirsRequest\"\x8b\x01\n" +
+	"\fHeirsRequest\"\xaa\x01\n" +
 	"\n" +
 	"HeirsReply\x12C\n" +
-	"\x05heirs\x18\x01 \x03(\v2-.protocluster.dashboard.HeirsReply.HeirsEntryR\x05heirs\x1a8\n" +
+	"\x05heirs\x18\x01 \x03(\v2-.protocluster.dashboard.HeirsReply.HeirsEntryR\x05heirs\x12\x1d\n" +
+	"\n" +
+	"drain_time\x18\x02 \x01(\x03R\tdrainTime\x1a8\n" +
 	"\n" +
 	"HeirsEntry\x12\x10\n" +
 	"\x03key\x18\x01 \x01(\tR\x03key\x12\x14\n" +
