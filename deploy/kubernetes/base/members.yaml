@@ -9,7 +9,8 @@ spec:
   selector:
     matchLabels:
       app.kubernetes.io/name: member
-  # Replace one member at a time, starting the new one first, so that requests never wait.
+  # Start each new member before stopping an old one, so that requests never wait. Terminating
+  # pods don't count, so several old members may be draining at once.
   strategy:
     type: RollingUpdate
     rollingUpdate:
@@ -25,7 +26,8 @@ spec:
     spec:
       serviceAccountName: member
       # On SIGTERM, a member may keep serving for MEMBER_SHUTDOWN_DELAY (5s), wait 5s for calls
-      # in flight, and hand off its actors for MEMBER_DRAIN (30s).
+      # in flight, and hand off its actors for MEMBER_DRAIN (30s). Draining members still vote on
+      # leases, so killing most of them at once pauses strict kinds for 82 seconds.
       terminationGracePeriodSeconds: 45
       # Spread the members out, so that one machine failure takes down as few as possible.
       topologySpreadConstraints:
