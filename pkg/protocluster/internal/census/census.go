@@ -115,7 +115,7 @@ func (c *count) add(e *inspect.Entry) {
 	}
 	c.seen[id] = true
 	w, status, failingFor := c.of(e.To.Kind, e.Method), e.Call.Status, e.Call.FailingFor(c.now)
-	if status == delivery.Failing && failingFor == 0 { // it has no retry period
+	if status == delivery.Failing && e.Call.Failure.Since.IsZero() { // it has no retry period
 		failingFor = c.now.Sub(e.Due)
 	}
 	if failingFor > w.FailingFor || w.Error == "" && status == delivery.Parked {
