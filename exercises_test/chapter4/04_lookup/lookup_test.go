@@ -114,7 +114,7 @@ func TestServe_RedirectsToOwner(t *testing.T) {
 		if times, _ := w.started(user1); !ok || moved.ID != user1 || moved.Owner.ID != "n1" || times != 1 {
 			s.Fatal(story.Failure{
 				Misconception: "trusts-whoever-asks",
-				Happened:      fmt.Sprintf("n2 was asked to serve user/1, which belongs to n1. user/1 was started %d times.", times),
+				Happened:      fmt.Sprintf("n2 was asked to serve user/1, which belongs to n1. user/1 was started %s.", howOften(times)),
 				Got:           fmt.Sprintf("%v, error %v", got, err), Want: "a *cluster.MovedError for user/1 that names n1",
 				Lesson: "The caller's view may be stale. If n2 trusts it, user/1 is activated twice. If n2 forwards " +
 					"the request, stale views can create a loop.",
@@ -139,7 +139,7 @@ func TestLocate_ReturnsOwnerError(t *testing.T) {
 			if times, _ := w.started(cart1); !ok || noHost.ID != cart1 || pid != nil || times != 0 {
 				s.Fatal(story.Failure{
 					Happened: "Node.Owner reported that no member hosts cart/1, but its error was not returned.",
-					Got:      fmt.Sprintf("%v, error %v; started %d times", pid, err, times), Want: "the error from Node.Owner",
+					Got:      fmt.Sprintf("%v, error %v; started %s", pid, err, howOften(times)), Want: "the error from Node.Owner",
 					Lesson: "That error tells the caller how to react. Return it instead of replacing it.", Read: "local-and-remote-lookups",
 				})
 			}
@@ -198,7 +198,7 @@ func TestLocate_DoesNotCacheFailedStart(t *testing.T) {
 			pid, err := w.answer(c)
 			if times, _ := w.started(user1); !s.Is(err, full) || pid != nil || times != 1 {
 				s.Fatal(story.Failure{
-					Happened: fmt.Sprintf("Two callers waited for a start that failed. user/1 was started %d times.", times),
+					Happened: fmt.Sprintf("Two callers waited for a start that failed. user/1 was started %s.", howOften(times)),
 					Got:      fmt.Sprintf("%v, error %v", pid, err), Want: "nil, error out of memory for both; started once",
 					Lesson: "Callers that wait for the same start must get the same result.", Read: "failed-starts",
 				})

@@ -271,3 +271,11 @@ func (w *world) once(id cluster.Identity, times int, f story.Failure) {
 		w.s.Fatal(f)
 	}
 }
+
+// howOften returns a phrase such as "once" or "3 times".
+func howOften(times int) string {
+	if times == 1 {
+		return "once"
+	}
+	return fmt.Sprint(times, " times")
+}

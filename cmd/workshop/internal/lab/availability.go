@@ -26,8 +26,8 @@ func availability(r *checker.Report, actions []Action, overload string) Finding 
 	if s.Users == 0 {
 		return Finding{OK: true, Text: "no user was unavailable"}
 	}
-	text := fmt.Sprintf("%d of %d users were unavailable; the longest outage lasted %s and the median %s\n",
-		s.Users, r.Users, seconds(s.Longest), seconds(s.Median))
+	text := fmt.Sprintf("%d of %d users %s unavailable; the longest outage lasted %s and the median %s\n",
+		s.Users, r.Users, were(s.Users), seconds(s.Longest), seconds(s.Median))
 	warn := func(why string) Finding { return Finding{OK: true, Warn: true, Text: text + why + overload} }
 	switch {
 	case s.Longest > maxOutage:
@@ -40,13 +40,13 @@ func availability(r *checker.Report, actions []Action, overload string) Finding 
 	case s.Users <= most:
 		return Finding{OK: true, Text: text + "as expected: " + promise}
 	case timedOut <= most:
-		return warn(fmt.Sprintf("%s, but slow replies count as outages too\n%d users waited for a second or more after the fault\n"+
-			"the rest waited for more than %v, or were delayed before the fault", promise, timedOut, checker.Slow))
+		return warn(fmt.Sprintf("%s, but slow replies count as outages too\n%s waited for a second or more after the fault\n"+
+			"the rest waited for more than %v, or were delayed before the fault", promise, countUsers(timedOut), checker.Slow))
 	case overload != "":
 		return warn(promise)
 	default:
-		return Finding{Late: true, Text: fmt.Sprintf("%s%s, but %d users waited for a second or more; see the timeline",
-			text, promise, timedOut)}
+		return Finding{Late: true, Text: fmt.Sprintf("%s%s, but %s waited for a second or more; see the timeline",
+			text, promise, countUsers(timedOut))}
 	}
 }
 

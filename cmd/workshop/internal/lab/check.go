@@ -140,25 +140,33 @@ func evaluate(code Code, r *checker.Report, actions []Action, overload string) *
 	if gaps := r.Gaps(); len(actions) > 0 && len(gaps) > 0 && !gaps[len(gaps)-1].Open {
 		f.Back = gaps[len(gaps)-1].To.Sub(actions[0].At)
 	}
-	c := &Checked{Facts: f, Timeline: timeline(r, actions)}
-	find := func(ok bool, format string, args ...any) {
-		c.Findings = append(c.Findings, Finding{OK: ok, Text: fmt.Sprintf(format, args...)})
-	}
-	find(f.Total.Answered > 0, "%d requests succeeded; %d were not executed, %d had an unknown outcome, and %d were rejected",
-		f.Total.Answered, f.Total.NotExecuted, f.Total.Unknown, f.Total.Failed)
-	find(f.Overlaps == 0, "%d users were active in two places at once (%d activations started)", f.Overlaps, f.Begun)
-	find(f.Stale == 0, "%d replies came from stale activations", f.Stale)
-	find(f.Lost == 0, "%d of %d acknowledged writes were lost", f.Lost, f.Total.Recorded)
-	if f.Total.Visited > 0 {
-		find(f.Forgotten == 0, "%d of %d acknowledged visits, stored in PostgreSQL, were lost",
-			f.Forgotten, f.Total.Visited)
-	}
-	find(true, "%d late writes from stale activations were rejected by the ledger", f.Total.Refused)
-	c.Findings = append(c.Findings, availability(r, actions, overload))
+	c := &Checked{Facts: f, Timeline: timeline(r, actions), Findings: append(safety(f), availability(r, actions, overload))}
 	if f.Back > 0 {
-		find(true, "all users were available again %s after the first action", seconds(f.Back))
+		text := fmt.Sprintf("all users were available again %s after the first action", seconds(f.Back))
+		c.Findings = append(c.Findings, Finding{OK: true, Text: text})
 	}
 	return c
+}
+
+// safety returns the findings about requests, activations and writes.
+func safety(f *Facts) (findings []Finding) {
+	find := func(ok bool, format string, args ...any) {
+		findings = append(findings, Finding{OK: ok, Text: fmt.Sprintf(format, args...)})
+	}
+	total := f.Total
+	find(total.Answered > 0, "%s succeeded; %s not executed, %d had an unknown outcome, and %s rejected",
+		count(total.Answered, "request", "requests"), count(total.NotExecuted, "was", "were"),
+		total.Unknown, count(total.Failed, "was", "were"))
+	find(f.Overlaps == 0, "%s active in two places at once (%s started)",
+		count(f.Overlaps, "user was", "users were"), count(f.Begun, "activation", "activations"))
+	find(f.Stale == 0, "%s", count(f.Stale, "reply came from a stale activation", "replies came from stale activations"))
+	find(f.Lost == 0, "%d of %d acknowledged writes %s lost", f.Lost, total.Recorded, were(f.Lost))
+	if total.Visited > 0 {
+		find(f.Forgotten == 0, "%d of %d acknowledged visits, stored in PostgreSQL, %s lost", f.Forgotten, total.Visited, were(f.Forgotten))
+	}
+	find(true, "%s rejected by the ledger",
+		count(total.Refused, "late write from a stale activation was", "late writes from stale activations were"))
+	return findings
 }
 
 // share estimates how many of the users were hosted on victims, from the number of
@@ -176,8 +184,6 @@ func share(answers map[string]int, victims map[string]bool, users int) int {
 	}
 	return users * of / all
 }
-
-func seconds(d time.Duration) string { return fmt.Sprintf("%.2f s", d.Seconds()) }
 
 // saveCheck writes the full result of a check to a file.
 func (st store) saveCheck(c *Checked, r *checker.Report, actions []Action) error {

@@ -68,9 +68,9 @@ func TestCheck_ReportsFailover(t *testing.T) {
                       ^             each column is 250ms
 
      +0.00 s  you       kill member-2 (Docker took 0.20 s)
-     +0.10 s  client    outage begins, affecting 1 users
+     +0.10 s  client    outage begins, affecting 1 user
      +1.00 s  view      epoch 8: without member-2
-     +1.10 s  member-1  activates 1 users within 0.05 s
+     +1.10 s  member-1  activates 1 user within 0.05 s
      +1.20 s  client    all users are available again after 1.10 s`
 	var got []string
 	for line := range strings.Lines(c.Timeline) {
@@ -88,7 +88,7 @@ func TestCheck_ReportsFailover(t *testing.T) {
 	}
 	for _, text := range []string{
 		"48 requests succeeded; 0 were not executed, 5 had an unknown outcome", "0 of 20 acknowledged writes were lost",
-		"1 of 3 users were unavailable; the longest outage lasted 1.10 s", "available again 1.20 s after the first action",
+		"1 of 3 users was unavailable; the longest outage lasted 1.10 s", "available again 1.20 s after the first action",
 	} {
 		if !strings.Contains(strings.Join(findings, "\n"), text) {
 			t.Errorf("findings do not contain %q:\n%s", text, strings.Join(findings, "\n"))
@@ -149,7 +149,7 @@ func TestCheck_DetectsViolations(t *testing.T) {
 		edit func(r *checker.Report)
 		want string
 	}{
-		{"double activation", func(r *checker.Report) { r.Violations = violation(checker.Overlap) }, "1 users were active in two places at once"},
+		{"double activation", func(r *checker.Report) { r.Violations = violation(checker.Overlap) }, "1 user was active in two places at once"},
 		{"stale reply", func(r *checker.Report) { r.Violations = violation(checker.Stale) }, "2 replies came from stale activations"},
 		{"lost write", func(r *checker.Report) { r.Violations = violation(checker.Lost) }, "2 of 20 acknowledged writes were lost"},
 		{"lost visit", func(r *checker.Report) {
@@ -219,7 +219,7 @@ func TestCheck_ComparesOutagesWithFaults(t *testing.T) {
 			f.sees(r)
 			f.did(row.actions...)
 			all := f.checks().Findings
-			got := all[slices.IndexFunc(all, func(f lab.Finding) bool { return strings.Contains(f.Text, "were unavailable") })]
+			got := all[slices.IndexFunc(all, func(f lab.Finding) bool { return strings.Contains(f.Text, "unavailable; the longest") })]
 			if got.OK == (row.verdict == "FAIL") || got.Warn != (row.verdict == "warn") || !strings.Contains(got.Text, row.want) {
 				t.Errorf("finding = %+v, want %s with %q", got, row.verdict, row.want)
 			}

@@ -138,7 +138,8 @@ func waves(r *checker.Report) []event {
 		var w checker.Wave
 		end := func() {
 			if w.N > 0 {
-				all = append(all, event{w.First, name, fmt.Sprintf("activates %d users within %s", w.N, seconds(w.Last.Sub(w.First)))})
+				text := fmt.Sprintf("activates %s within %s", countUsers(w.N), seconds(w.Last.Sub(w.First)))
+				all = append(all, event{w.First, name, text})
 			}
 		}
 		for _, c := range r.Cells {
@@ -161,7 +162,7 @@ func waves(r *checker.Report) []event {
 func outages(r *checker.Report) []event {
 	var all []event
 	for _, g := range r.Gaps() {
-		all = append(all, event{g.From, "client", fmt.Sprintf("outage begins, affecting %d users", g.Users)})
+		all = append(all, event{g.From, "client", "outage begins, affecting " + countUsers(g.Users)})
 		if !g.Open {
 			all = append(all, event{g.To, "client", fmt.Sprintf("all users are available again after %s", seconds(g.To.Sub(g.From)))})
 		}
