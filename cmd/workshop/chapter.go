@@ -137,6 +137,8 @@ func printVerdict(term *terminal, r *suite.Result, s state, optional, modified b
 		if r.Count() < len(e.Tests) {
 			remark = passSummary(r)
 		}
+	case len(r.Unsolved) > 0:
+		color, mark, remark = faint, "-", "builds on "+r.Unsolved[0].ID
 	case v != nil:
 		remark = v.Kind.Title()
 	case r.First() != nil && r.First().Awaits != "" && r.First().Awaits != e.ID && !e.IsStage():

@@ -110,8 +110,14 @@ func labUp(ctx context.Context, a *app, l *lab.Lab, o labOptions) error {
 	began := time.Now()
 	up := lab.Options{Code: lab.Code(o.code), Port: o.port, Users: o.users, Lookup: o.lookup, Forget: o.forget}
 	if e, err := a.course.Exercise(lab.Exercise); err == nil && up.Code == lab.Mine {
-		up.StandIns = slices.DeleteFunc(e.PartExercises(), a.tracker.HasPassed)
+		up.StandIns = a.tracker.notPassed(e.PartExercises())
 		printParts(a.term, &suite.Result{Exercise: e, StandIns: up.StandIns})
+		if unsolved := a.tracker.notPassed(e.RequiredParts()); len(unsolved) > 0 {
+			a.term.printf("%s the lab will run code that has not passed its tests. The library\n"+
+				"hides many mistakes, so \"lab check\" may not notice them.\n", a.term.paint(red, "Warning:"))
+			printUnsolved(a.term, unsolved)
+			a.term.println()
+		}
 	}
 	if err := l.Up(ctx, up); err != nil {
 		return err

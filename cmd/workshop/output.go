@@ -51,6 +51,11 @@ func splitCamelCase(s string) string {
 func printResult(term *terminal, r *suite.Result, raceSkipReason string) error {
 	e := r.Exercise
 	printParts(term, r)
+	if len(r.Unsolved) > 0 { // their own tests explain a failure better
+		term.printf("%s %s\n\n", term.paint(bold, title(e)+":"), term.paint(red, "it runs code that has not passed its own tests"))
+		printUnsolved(term, r.Unsolved)
+		return nil
+	}
 	if v := diagnose.Of(r); v != nil {
 		printInterrupted(term, r, v)
 		if v.Kind != diagnose.Untested && !e.IsStage() {

@@ -25,3 +25,33 @@ func TestParts_ReferenceStandsInUntilPartPasses(t *testing.T) {
 	l.run(0, "", "test", "9.1")
 	l.run(0, "", "test", "9.2").has("9.1 One:        your solution").excludes("stands in")
 }
+
+func TestParts_RequiredPartMustPass(t *testing.T) {
+	variation(t)
+	l := workshop(t)
+	l.replace("chapters/chapter9/exercises.json", `"id": "9.2",`, `"id": "9.2", "runs": ["9.1"],`)
+	fixture.Write(t, l.root, two, fixture.Read(t, l.root, "solutions/chapter9/02_two/two.go"))
+	l.solve()
+	l.replace(one, "n < 0", "n < -5")
+	l.run(1, "", "test", "9.2").has("has not passed its own tests", "go tool workshop test 9.1")
+	l.run(1, "", "test", "9.2", "-run", "Do")
+	l.run(0, "", "report").has("It runs 9.1 One, which has not passed", "0 of 2 solved")
+
+	l.solve() // correct, but never tested
+	l.run(0, "", "test", "9.2")
+	l.run(0, "", "next").has("2 of 2 exercises")
+}
+
+func TestLabUp_WarnsOfCodeThatHasNotPassed(t *testing.T) {
+	l := workshop(t)
+	tests := []string{"TestDo_RejectsNegative"}
+	fixture.Manifest(t, l.root, []fixture.Exercise{
+		{ID: "4.1", Dir: "01_one", Title: "One", Objective: "o", Minutes: 1, Level: "core", Tests: tests},
+		{ID: "4.11", Dir: "11_lab", Title: "Lab", Objective: "o", Minutes: 1, Level: "lab", Tests: tests},
+	})
+	l.replace("chapters/chapter9/exercises.json", `"id": "9",`, `"id": "4",`)
+	l.replace("chapters/chapter9/exercises.json", `"id": "4.11",`, `"id": "4.11", "runs": ["4.1"],`)
+	t.Setenv("PATH", "") // without Docker, the lab doesn't start
+	l.run(1, "", "lab", "up", "-code", "mine").has("Warning:", "go tool workshop test 4.1\n")
+	l.run(1, "", "lab", "up", "-code", "solutions").excludes("Warning:")
+}

@@ -68,8 +68,8 @@ func report(ctx context.Context, a *app, args []string) error {
 }
 
 func (rn *runner) grade(ctx context.Context, exercises []*course.Exercise) ([]graded, error) {
-	prints, broken := map[*course.Exercise]string{}, map[*course.Exercise]*suite.Result{}
-	inputs := map[*course.Exercise]string{}
+	before := map[*course.Exercise]fingerprints{}
+	broken := map[*course.Exercise]*suite.Result{}
 	unknown := map[*course.Exercise]bool{} // exercises whose generated code may be stale
 	for _, e := range exercises {
 		var err error
@@ -81,10 +81,11 @@ func (rn *runner) grade(ctx context.Context, exercises []*course.Exercise) ([]gr
 		if err != nil {
 			return nil, err
 		}
-		prints[e] = mark
-		if inputs[e], err = progress.InputsFingerprint(e); err != nil {
+		inputs, err := progress.InputsFingerprint(e)
+		if err != nil {
 			return nil, err
 		}
+		before[e] = fingerprints{code: mark, inputs: inputs}
 	}
 	results, err := suite.Run(ctx, rn.course.Root, exercises, suite.Options{Passed: rn.tracker})
 	for i, r := range results {
@@ -102,6 +103,11 @@ func (rn *runner) grade(ctx context.Context, exercises []*course.Exercise) ([]gr
 	}
 	var all []graded
 	for _, r := range results {
+		if r.Solved() {
+			if err := rn.checkRequiredParts(ctx, r); err != nil {
+				return nil, err
+			}
+		}
 		g, err := grade(r, p.Exercises[r.Exercise.ID])
 		if err != nil {
 			return nil, err
@@ -109,24 +115,35 @@ func (rn *runner) grade(ctx context.Context, exercises []*course.Exercise) ([]gr
 		if unknown[r.Exercise] {
 			g.Solved, g.Problem = false, "Failed to generate Go code from the .proto file."
 		}
-		tests, err := progress.TestsFingerprint(r.Exercise)
-		if err != nil {
-			return nil, err
-		}
 		if g.Solved || !g.Unjudged && p.Exercises[g.ID].Passed != "" {
-			rn.tracker.update(r.Exercise, func(record *progress.Record) {
-				record.Tests = tests
-				if g.Solved {
-					recordPass(record, r.Exercise, prints[r.Exercise], rn.raceSkipReason != "")
-					record.Inputs = inputs[r.Exercise]
-				} else {
-					recordFailure(record, r)
-				}
-			})
+			if err := rn.recordGrade(r, g.Solved, before[r.Exercise]); err != nil {
+				return nil, err
+			}
 		}
 		all = append(all, g)
 	}
 	return all, nil
+}
+
+// fingerprints identifies what a run tested.
+type fingerprints struct{ code, inputs string }
+
+// recordGrade saves the outcome of r in the learner's progress.
+func (rn *runner) recordGrade(r *suite.Result, solved bool, tested fingerprints) error {
+	tests, err := progress.TestsFingerprint(r.Exercise)
+	if err != nil {
+		return err
+	}
+	rn.tracker.update(r.Exercise, func(record *progress.Record) {
+		record.Tests = tests
+		if solved {
+			recordPass(record, r.Exercise, tested.code, rn.raceSkipReason != "")
+			record.Inputs = tested.inputs
+		} else {
+			recordFailure(record, r)
+		}
+	})
+	return nil
 }
 
 func grade(r *suite.Result, record progress.Record) (graded, error) {
@@ -149,6 +166,8 @@ func grade(r *suite.Result, record progress.Record) (graded, error) {
 		g.Unjudged, g.Problem = true, err.Error()
 	} else if v := diagnose.Of(r); v != nil {
 		g.Problem = v.Message
+	} else if len(r.Unsolved) > 0 {
+		g.Problem = fmt.Sprintf("It runs %s, which has not passed.", title(r.Unsolved[0]))
 	}
 	b, err := misconception.Match(r)
 	if b != nil {

@@ -73,6 +73,11 @@ func (rn *runner) attempt(ctx context.Context, e *course.Exercise, o suite.Optio
 	if err := rn.steps(ctx, r, o); err != nil {
 		return nil, err
 	}
+	if r.Solved() || o.Run == "" && o.Seed == 0 {
+		if err := rn.checkRequiredParts(ctx, r); err != nil {
+			return nil, err
+		}
+	}
 	if !counts(r) {
 		return r, nil
 	}

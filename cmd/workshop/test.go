@@ -45,7 +45,7 @@ func test(ctx context.Context, a *app, args []string) error {
 		return err
 	}
 	a.notifyRoom(ctx, r)
-	if o.Run != "" && r.Ended == suite.Passed && !r.Solved() {
+	if o.Run != "" && r.Ended == suite.Passed && !r.Solved() && len(r.Unsolved) == 0 {
 		a.term.printf("%s %d of %d selected tests pass\n", a.term.paint(bold, title(e)+":"), r.Count(), len(r.Tests))
 		a.term.printf("To finish the exercise, run them all: go tool workshop test %s\n", e.ID)
 		return nil

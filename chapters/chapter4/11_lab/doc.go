@@ -1,7 +1,8 @@
 // Package assembled combines the learner's solutions to exercises 4.1 through 4.9 into a
 // [cluster.IdentityLookup].
 //
-// It guarantees what those exercises test. Members with the same view agree on the owner
+// The library supplies the views, hosts the actors and retries requests. The exercises
+// decide where and when an actor may run. Members with the same view agree on the owner
 // of every identity. The owner starts one activation, however many callers request it.
 // When a member fails, its identities are reactivated elsewhere after its lease expires.
 // A member that can't reach a majority of the voters loses its lease and stops its

@@ -6,16 +6,45 @@ import (
 	"github.com/protocluster/workshop/pkg/protocluster/cluster"
 )
 
-// Kind returns a copy of k whose actors are evicted by exercise 4.7 according to
-// Config.Eviction. Any node that uses l as its lookup may host the result.
+// Kind returns a copy of k whose actors handle requests only under a lease that exercise 4.6
+// accepts, and are evicted by exercise 4.7 according to Config.Eviction. Any node that uses
+// l as its lookup may host the result.
 func (l *Lookup) Kind(k cluster.Kind) cluster.Kind {
 	if k.Props != nil {
-		k.Props = k.Props.With(actor.WithReceiverMiddleware(l.watch))
+		k.Props = k.Props.With(actor.WithReceiverMiddleware(l.guard, l.watch))
 	}
 	return k
 }
 
-// watch is middleware that reports an actor's messages to its node's Passivator.
+// guard is middleware that rejects a request unless the node's lease is valid. The caller
+// then retries. A one-way message passes, because it has no caller to retry it.
+func (l *Lookup) guard(next actor.ReceiveFunc) actor.ReceiveFunc {
+	return func(ctx actor.Context) {
+		if node, known := l.nodes.Load(ctx.Self().Address); known && isRequest(ctx) {
+			if err := node.(*locator).checkLease(); err != nil {
+				ctx.Respond(err)
+				return
+			}
+		}
+		next(ctx)
+	}
+}
+
+// isRequest reports whether a caller is waiting for a reply to the current message.
+func isRequest(ctx actor.Context) bool {
+	switch ctx.Message().(type) {
+	case *actor.Started, *actor.Restarting, *actor.Stopping, *actor.Stopped:
+		return false
+	}
+	return ctx.Sender() != nil
+}
+
+// watch is middleware that reports an actor's messages to its node's Passivator, which
+// decides when to evict it.
+//
+// The Passivator's buffer goes unused. Middleware sees a message only as it leaves the
+// mailbox, ahead of any poison pill, so the actor can still handle it. The library keeps
+// the later messages for the next activation.
 func (l *Lookup) watch(next actor.ReceiveFunc) actor.ReceiveFunc {
 	return func(ctx actor.Context) {
 		id, virtual := cluster.IdentityOf(ctx)
@@ -29,7 +58,7 @@ func (l *Lookup) watch(next actor.ReceiveFunc) actor.ReceiveFunc {
 		case *actor.Started:
 			_ = idle.Started(id) // fails harmlessly after a restart
 		case *actor.Stopped:
-			defer idle.Ended(id) // buffered messages also reached the handler, or the host returns them
+			defer idle.Ended(id)
 		}
 		idle.Deliver(id, ctx.Message())
 		defer idle.Handled(id, ctx.Message())

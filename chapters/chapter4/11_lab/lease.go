@@ -48,6 +48,14 @@ func (n *locator) lease() failover.Lease {
 	return l
 }
 
+// checkLease returns a retryable error unless exercise 4.6 accepts the current lease.
+func (n *locator) checkLease() error {
+	if lease := n.lease(); failover.MayActivate(time.Now(), lease, lease.Epoch) {
+		return nil
+	}
+	return &actor.RejectedError{Reason: fmt.Errorf("assembled: this member's lease has expired: %w", actor.ErrNotDelivered)}
+}
+
 // keepLease renews the lease four times per lease duration and on every view change. If
 // the lease expires, it stops all activations.
 func (n *locator) keepLease() {

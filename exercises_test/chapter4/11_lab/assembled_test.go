@@ -6,6 +6,7 @@ import (
 	"maps"
 	"slices"
 	"sync"
+	"sync/atomic"
 	"testing"
 	"time"
 
@@ -173,10 +174,20 @@ func TestAssembled_FailsOverAfterKill(t *testing.T) {
 		s.Note("n3", "is killed")
 		c.Kill(2)
 		r.killed(victim)
-		if hosts := ask(t, s, c.Node(0), ttl+4*term); hosts[victim] > 0 {
+		c.AwaitMembers(2)
+		removed := time.Now()
+		s.Note("n3", "is removed from the view")
+		if hosts := ask(t, s, c.Node(0), 4*term); hosts[victim] > 0 {
 			s.Fatal(story.Failure{Happened: "A killed member replied.", Got: hosts, Want: "two hosts", Lesson: "Check that the killed member's PIDs are invalidated.", Read: "what-to-expect"})
 		}
 		s.Note("n1", "reaches all users")
+		if waited := time.Since(removed); waited < term {
+			s.Fatal(story.Failure{
+				Happened: "n3's users were reactivated while it could still have held a lease.",
+				Got:      fmt.Sprint("a wait of ", waited), Want: fmt.Sprint("at least ", term),
+				Lesson: "A silent member may still be running, so Admit in 4.6 must wait until its lease has expired.", Read: "what-to-expect",
+			})
+		}
 		r.once(s)
 	})
 }
@@ -255,6 +266,50 @@ func TestAssembled_MinorityStopsServing(t *testing.T) {
 		c.AwaitMembers(3)
 		ask(t, s, c.Node(2), 10*time.Second)
 		s.Note("n3", "rejoins and reaches all users")
+	})
+}
+
+func TestAssembled_ChecksLeaseBeforeEachRequest(t *testing.T) {
+	if assembled.Ready() == nil && assembled.Ready("4.9") != nil {
+		t.Skip("requires the optional exercise 4.9")
+	}
+	story.Bubble(t, "A request that is still in a mailbox when the lease expires is not handled.", func(t *testing.T, s *story.Story) {
+		s.Untimed()
+		ready(s, "4.9")
+		lookup := assembled.New()
+		kind := cluster.NewKind("user", actor.PropsFromFunc(func(ctx actor.Context) {
+			if _, request := ctx.Message().(string); request {
+				<-time.After(2 * term)
+				ctx.Respond("done")
+			}
+		}))
+		c := testkit.NewCluster(t, 3, testkit.WithClusterLogger(s.Logger()),
+			testkit.WithLookup(lookup), testkit.WithKinds(lookup.Kind(kind)), testkit.WithTTL(time.Minute))
+		defer c.Close()
+		settle()
+		home := c.NodeOf(c.Node(0), user(1))
+		s.Note(fmt.Sprint("n", home+1), "is cut off, with two slow requests for user/1")
+		c.Pause(home)
+		defer c.Resume(home)
+		ctx, cancel := context.WithTimeout(t.Context(), 5*term)
+		defer cancel()
+		var callers sync.WaitGroup
+		var handled atomic.Int32
+		for range 2 {
+			callers.Go(func() {
+				if _, err := cluster.Request[string](ctx, c.Node(home).Cluster, user(1), "work"); err == nil {
+					handled.Add(1)
+				}
+			})
+		}
+		callers.Wait()
+		if n := handled.Load(); n != 1 {
+			s.Fatal(story.Failure{
+				Happened: "A member's lease expired during the first of two requests.",
+				Got:      fmt.Sprint(n, " replies"), Want: "a reply to the first request only",
+				Lesson: "MayActivate in 4.6 must accept a lease only until it expires, at the time that 4.9 computes.", Read: "what-to-expect",
+			})
+		}
 	})
 }
 

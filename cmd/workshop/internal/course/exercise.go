@@ -23,6 +23,7 @@ type Exercise struct {
 	Level     Level
 	Needs     []string // IDs of prerequisite exercises
 	Parts     []string // IDs of exercises whose code its tests run; the reference solution stands in for one that has not passed
+	Runs      []string // like Parts, but without stand-ins: it is not solved until they have passed
 	WaivedBy  string   // it stays optional for a learner who passed the exercise with this ID before it became required
 	Try       string   // optional command to run before starting
 	Lab       *LabStep // the lab to run once the tests pass, or nil
@@ -101,8 +102,13 @@ func (e *Exercise) Stages() (earlier, later []*Exercise) {
 }
 
 // PartExercises returns the exercises that e.Parts names, which must be in e's chapter.
-func (e *Exercise) PartExercises() []*Exercise {
-	return slices.DeleteFunc(slices.Clone(e.chapter.Exercises), func(other *Exercise) bool { return !slices.Contains(e.Parts, other.ID) })
+func (e *Exercise) PartExercises() []*Exercise { return e.inChapter(e.Parts) }
+
+// RequiredParts returns the exercises that e.Runs names, which must be in e's chapter.
+func (e *Exercise) RequiredParts() []*Exercise { return e.inChapter(e.Runs) }
+
+func (e *Exercise) inChapter(ids []string) []*Exercise {
+	return slices.DeleteFunc(slices.Clone(e.chapter.Exercises), func(other *Exercise) bool { return !slices.Contains(ids, other.ID) })
 }
 
 // IsIntroduction reports whether e is the introduction to its chapter, such as 4.0.
@@ -249,7 +255,7 @@ func (e *Exercise) validate(known map[string]bool) []error {
 	if e.Title == "" || e.Objective == "" || e.Minutes <= 0 {
 		fault("title, objective and minutes are required")
 	}
-	for _, id := range slices.Concat(e.Needs, e.Parts) {
+	for _, id := range slices.Concat(e.Needs, e.Parts, e.Runs) {
 		if !known[id] {
 			fault("needs %q, which is not an earlier exercise", id)
 		}

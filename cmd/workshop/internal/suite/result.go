@@ -21,6 +21,7 @@ type Result struct {
 	Causes   []string      // mistakes found in the source of a failing exercise; [Run] leaves it to the caller
 
 	StandIns []*course.Exercise // the parts for which the reference solution stood in
+	Unsolved []*course.Exercise // the required parts that have not passed; [Run] leaves it to the caller
 }
 
 // Test is the result of one test function, including its subtests.
@@ -81,10 +82,10 @@ const (
 	Unfinished Outcome = "unfinished"
 )
 
-// Solved reports whether exactly the tests in the manifest ran and none of them failed.
+// Solved reports whether exactly the tests in the manifest ran, none of them failed, and no required part is unsolved.
 // Skipped tests are allowed, because a lab skips the tests of optional exercises.
 func (r *Result) Solved() bool {
-	if r.Ended != Passed || len(r.Missing()) > 0 || len(r.Extra()) > 0 {
+	if r.Ended != Passed || len(r.Missing()) > 0 || len(r.Extra()) > 0 || len(r.Unsolved) > 0 {
 		return false
 	}
 	return !slices.ContainsFunc(r.Tests, func(t *Test) bool { return t.Ended != Passed && t.Ended != Skipped })

@@ -1,0 +1,47 @@
+package main
+
+import (
+	"context"
+	"fmt"
+	"slices"
+
+	"github.com/protocluster/workshop/cmd/workshop/internal/course"
+	"github.com/protocluster/workshop/cmd/workshop/internal/suite"
+)
+
+// checkRequiredParts sets r.Unsolved. It first tests the required parts that are started but have not passed, since
+// they may be correct.
+func (rn *runner) checkRequiredParts(ctx context.Context, r *suite.Result) error {
+	var unknown []*course.Exercise
+	for _, part := range r.Exercise.RequiredParts() {
+		s, err := rn.tracker.loadState(part)
+		if err != nil {
+			return err
+		}
+		if s == started || s == changed {
+			unknown = append(unknown, part)
+		}
+	}
+	if len(unknown) > 0 {
+		rn.term.note(fmt.Sprintf("Testing the exercises that %s runs…", r.Exercise.ID))
+		defer rn.term.erase()
+		separate := *rn // so that rn.raceSkipReason still describes r
+		if _, err := separate.grade(ctx, unknown); err != nil {
+			return err
+		}
+	}
+	r.Unsolved = rn.tracker.notPassed(r.Exercise.RequiredParts())
+	return nil
+}
+
+// notPassed returns the exercises whose current code has not passed.
+func (tr *tracker) notPassed(exercises []*course.Exercise) []*course.Exercise {
+	return slices.DeleteFunc(slices.Clone(exercises), tr.HasPassed)
+}
+
+// printUnsolved lists exercises with the commands that test them.
+func printUnsolved(term *terminal, unsolved []*course.Exercise) {
+	for _, e := range unsolved {
+		term.printf("  %-15s go tool workshop test %s\n", title(e), e.ID)
+	}
+}
