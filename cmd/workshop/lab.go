@@ -281,7 +281,7 @@ func labCheck(ctx context.Context, a *app, l *lab.Lab) error {
 		}
 		a.term.printf("  %s  %s\n", mark, strings.ReplaceAll(f.Text, "\n", "\n        "))
 	}
-	a.term.printf("\nFull report: %s\n", c.File)
+	a.term.printf("\n%s\n\nFull report: %s\n", c.Credit, c.File)
 	if c.Prediction != nil {
 		a.printScore(c)
 	}

@@ -18,6 +18,7 @@ type Checked struct {
 	Facts    *Facts
 	Findings []Finding
 	Timeline string // text chart of what happened
+	Credit   string // whose code the findings depend on
 	File     string // path of the full report
 
 	Scenario   *Scenario // the scenario that Prediction is about, or nil
@@ -140,7 +141,8 @@ func evaluate(code Code, r *checker.Report, actions []Action, overload string) *
 	if gaps := r.Gaps(); len(actions) > 0 && len(gaps) > 0 && !gaps[len(gaps)-1].Open {
 		f.Back = gaps[len(gaps)-1].To.Sub(actions[0].At)
 	}
-	c := &Checked{Facts: f, Timeline: timeline(r, actions), Findings: append(safety(f), availability(r, actions, overload))}
+	c := &Checked{Facts: f, Timeline: timeline(r, actions), Credit: code.credit()}
+	c.Findings = append(safety(f), availability(r, actions, overload))
 	if f.Back > 0 {
 		text := fmt.Sprintf("all users were available again %s after the first action", seconds(f.Back))
 		c.Findings = append(c.Findings, Finding{OK: true, Text: text})

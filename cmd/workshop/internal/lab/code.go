@@ -45,6 +45,25 @@ func (c Code) title() string {
 	return "the library's lookup"
 }
 
+// credit says which of a check's results come from c, and which from the library.
+func (c Code) credit() string {
+	if c == Library {
+		return "These results come from the library. None of your code ran."
+	}
+	whose := c.title()
+	if c == Mine {
+		whose += " and its stand-ins"
+	}
+	return "From " + whose + `:
+  which member hosts each user, and how many users move (4.2 to 4.4)
+  the wait before a takeover, and rejecting requests without a lease (4.6, 4.9)
+From the library and the lab's ledger:
+  detecting failures, rerouting requests, saving, and rejecting late writes
+The lines on double activations, stale replies and lost writes can therefore be
+ok even if the lease is wrong. For a lab that only your code protects, run:
+  go tool workshop lab wallet`
+}
+
 // lookup returns the value of the member's -lookup flag.
 func (c Code) lookup() string {
 	if c == Library {

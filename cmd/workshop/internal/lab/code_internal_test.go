@@ -1,0 +1,19 @@
+package lab
+
+import (
+	"testing"
+
+	"github.com/stretchr/testify/assert"
+
+	"github.com/protocluster/workshop/cmd/internal/checker"
+)
+
+func TestEvaluate_CreditsTheCodeThatRan(t *testing.T) {
+	for code, want := range map[Code]string{
+		Library:   "None of your code ran",
+		Solutions: "From the chapter 4 reference solutions:",
+		Mine:      "From your chapter 4 code and its stand-ins:",
+	} {
+		assert.Contains(t, evaluate(code, new(checker.Report), nil, "").Credit, want)
+	}
+}
