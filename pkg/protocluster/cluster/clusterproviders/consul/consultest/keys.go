@@ -113,14 +113,16 @@ func (s *Server) list(w http.ResponseWriter, r *http.Request, key string) {
 			return
 		}
 		if index > since || over {
-			w.Header().Set("X-Consul-Index", fmt.Sprint(index))
-			w.Header().Set("X-Consul-KnownLeader", "true")
-			w.Header().Set("X-Consul-LastContact", "0")
-			if len(found) == 0 {
+			setIndex(w, index)
+			switch {
+			case len(found) == 0:
 				w.WriteHeader(http.StatusNotFound)
-				return
+			case query.Has("raw") && !query.Has("recurse"):
+				w.Header().Set("Content-Type", "text/plain")
+				_, _ = w.Write(found[0].Value)
+			default:
+				reply(w, http.StatusOK, found)
 			}
-			reply(w, http.StatusOK, found)
 			return
 		}
 		select {
@@ -154,7 +156,7 @@ func (s *Server) find(key string, recurse bool) (found []pair, index uint64) {
 	return found, index
 }
 
-// putKey handles PUT kv, with or without acquire.
+// putKey handles PUT kv, with or without cas or acquire.
 func (s *Server) putKey(r *http.Request, key string) (any, error) {
 	if err := s.may(r, "key:write", key); err != nil {
 		return nil, err
@@ -163,12 +165,29 @@ func (s *Server) putKey(r *http.Request, key string) (any, error) {
 	if err != nil || len(body) > maxBody {
 		return nil, refuse(http.StatusRequestEntityTooLarge, "Request body(%d bytes) too large, max size: %d bytes.", len(body), maxBody)
 	}
+	if r.URL.Query().Has("cas") {
+		index, err := strconv.ParseUint(r.URL.Query().Get("cas"), 10, 64)
+		if err != nil {
+			return nil, refuse(http.StatusBadRequest, "%v", err)
+		}
+		if index != s.version(key) {
+			return false, nil
+		}
+	}
 	id := r.URL.Query().Get("acquire")
 	if id == "" {
 		s.write(key, body)
 		return true, nil
 	}
 	return s.acquire(key, body, id)
+}
+
+// version returns the index that a compare-and-swap of key must name.
+func (s *Server) version(key string) uint64 {
+	if p := s.keys[key]; p != nil {
+		return p.ModifyIndex
+	}
+	return 0
 }
 
 // acquire locks and writes a key, unless another session holds it.
@@ -243,11 +262,7 @@ func (s *Server) transact(r *http.Request) (any, error) {
 		}
 		return done(*s.keys[op.Key]), nil
 	}
-	var version uint64
-	if p := s.keys[op.Key]; p != nil {
-		version = p.ModifyIndex
-	}
-	if op.Index != version {
+	if op.Index != s.version(op.Key) {
 		return conflict(fmt.Sprintf("failed to set key %q, index is stale", op.Key)), nil
 	}
 	return done(*s.write(op.Key, op.Value)), nil

@@ -12,8 +12,8 @@ import (
 )
 
 // A Server is a fake Consul agent that implements [http.Handler]. It supports the
-// requests that package consul makes, responds as Consul 1.19 does, and can inject
-// faults.
+// requests that package consul and the workshop's wallet lab make, responds as Consul 1.19
+// does, and can inject faults.
 //
 // A Server keeps its data in memory and starts no goroutines. Create it inside the
 // synctest bubble that uses it. Its methods are safe for concurrent use and take effect
@@ -119,6 +119,8 @@ func (s *Server) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 		http.NotFound(w, r)
 	case strings.HasPrefix(path, "kv/") && r.Method == http.MethodGet:
 		s.list(w, r, strings.TrimPrefix(path, "kv/"))
+	case path == "session/list" && r.Method == http.MethodGet:
+		s.listSessions(w, r)
 	case r.Method == http.MethodPut:
 		s.put(w, r, path)
 	default:
@@ -184,6 +186,13 @@ func split(path string) (head, id string) {
 		}
 	}
 	return path, ""
+}
+
+// setIndex sets the headers of a query's response.
+func setIndex(w http.ResponseWriter, index uint64) {
+	w.Header().Set("X-Consul-Index", fmt.Sprint(index))
+	w.Header().Set("X-Consul-KnownLeader", "true")
+	w.Header().Set("X-Consul-LastContact", "0")
 }
 
 func reply(w http.ResponseWriter, status int, answer any) {

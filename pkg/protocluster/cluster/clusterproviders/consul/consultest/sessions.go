@@ -3,7 +3,9 @@ package consultest
 import (
 	"encoding/json"
 	"fmt"
+	"maps"
 	"net/http"
+	"slices"
 	"time"
 )
 
@@ -17,6 +19,13 @@ type session struct {
 	ID, Name, Behavior string
 	TTL, LockDelay     time.Duration
 	expiry             *time.Timer
+}
+
+// A sessionEntry is a session in Consul's JSON format.
+type sessionEntry struct{ ID, Name, Behavior, TTL string }
+
+func (x *session) entry() sessionEntry {
+	return sessionEntry{ID: x.ID, Name: x.Name, Behavior: x.Behavior, TTL: x.TTL.String()}
 }
 
 // DropSessions invalidates all sessions and their locks, as Consul does when it declares
@@ -83,7 +92,21 @@ func (s *Server) renewSession(r *http.Request, id string) (any, error) {
 		return nil, refuse(http.StatusNotFound, "Session id '%s' not found", id)
 	}
 	x.expiry.Reset(ttlFactor * x.TTL)
-	return []any{map[string]any{"ID": x.ID, "Name": x.Name, "TTL": x.TTL.String()}}, nil
+	return []sessionEntry{x.entry()}, nil
+}
+
+// listSessions handles GET session/list. It never blocks.
+func (s *Server) listSessions(w http.ResponseWriter, r *http.Request) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	entries := []sessionEntry{}
+	if s.may(r, "session:read", nodeName) == nil { // Consul filters a listing instead of rejecting it
+		for _, id := range slices.Sorted(maps.Keys(s.sessions)) {
+			entries = append(entries, s.sessions[id].entry())
+		}
+	}
+	setIndex(w, s.index)
+	reply(w, http.StatusOK, entries)
 }
 
 func (s *Server) destroySession(r *http.Request, id string) (any, error) {
