@@ -28,6 +28,7 @@ var labCommands = []struct{ name, args, brief string }{
 	{"restart", "[MEMBER|all]", "restart a member gracefully, or all members one at a time"},
 	{"check", "", "check the cluster's guarantees and score your prediction"},
 	{"down", "", "remove the lab's containers, networks and volumes"},
+	{"wallet", "[SCENARIO]", "a separate lab that needs no Docker: score your 4.15 to 4.17 on Consul"},
 }
 
 // labOptions holds the flags shared by all lab subcommands.
@@ -42,6 +43,9 @@ type labOptions struct {
 
 // runLab runs a lab subcommand.
 func runLab(ctx context.Context, a *app, args []string) error {
+	if len(args) > 0 && args[0] == "wallet" { // it has flags of its own
+		return labWallet(ctx, a, args[1:])
+	}
 	o := labOptions{}
 	rest, err := flags("lab", args, func(f *flag.FlagSet) {
 		f.StringVar(&o.code, "code", string(lab.Library), "identity lookup that the members run: library, solutions or mine")

@@ -1,0 +1,176 @@
+package main
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"net"
+	"net/http"
+	"os"
+	"os/exec"
+	"regexp"
+	"strings"
+	"time"
+
+	"github.com/hashicorp/consul/api"
+
+	"github.com/protocluster/workshop/cmd/workshop/internal/wallet"
+	"github.com/protocluster/workshop/internal/ports"
+	"github.com/protocluster/workshop/internal/process"
+	"github.com/protocluster/workshop/internal/servers"
+	"github.com/protocluster/workshop/pkg/protocluster/cluster/clusterproviders/consul/consultest"
+)
+
+const (
+	loopback       = "127.0.0.1"
+	startTimeout   = time.Minute
+	inspectTimeout = 10 * time.Second // Docker Desktop may not answer at all
+)
+
+// devMode makes an agent a single server that keeps its data in memory.
+var devMode = []string{"-dev", "-node=wallet-lab", "-log-level=error", "-hcl=connect { enabled = false }"}
+
+// clientSetting matches the environment variables that configure Consul's client for some other server.
+var clientSetting = regexp.MustCompile(`^CONSUL_(HTTP_\w+|NAMESPACE|PARTITION)\b`)
+
+// A consul is a running server.
+type consul struct {
+	wallet.Server
+
+	client *api.Client
+	stop   func()
+}
+
+// startConsul starts the server that o asks for, or else the best one that is available.
+func startConsul(ctx context.Context, o wallet.Options) (*consul, error) {
+	for _, variable := range os.Environ() {
+		if name := clientSetting.FindString(variable); name != "" {
+			_ = os.Unsetenv(name) // the name is valid
+		}
+	}
+	server, err := choose(ctx, o)
+	if err != nil {
+		return nil, err
+	}
+	ctx, cancel := context.WithTimeout(ctx, startTimeout)
+	defer cancel()
+	c := &consul{Server: server, stop: func() {}}
+	switch c.Source {
+	case wallet.Installed:
+		err = c.startProgram(ctx)
+	case wallet.Docker:
+		err = c.startContainer(ctx)
+	default:
+		return c, c.startFake(ctx)
+	}
+	if err != nil {
+		c.stop()
+		return nil, fmt.Errorf("could not start %s; to run the lab without it, add -consul fake\n%w", c.Name, err)
+	}
+	return c, nil
+}
+
+func choose(ctx context.Context, o wallet.Options) (wallet.Server, error) {
+	allows := func(s wallet.Source) bool { return o.Consul == "" || o.Consul == s }
+	if program, err := servers.Find("consul"); err == nil && allows(wallet.Installed) {
+		return wallet.Server{Source: wallet.Installed, Name: program}, nil
+	}
+	ctx, cancel := context.WithTimeout(ctx, inspectTimeout)
+	defer cancel()
+	for _, image := range o.Images {
+		if allows(wallet.Docker) && exec.CommandContext(ctx, "docker", "image", "inspect", image).Run() == nil {
+			return wallet.Server{Source: wallet.Docker, Name: image}, nil
+		}
+	}
+	switch o.Consul {
+	case wallet.Installed:
+		return wallet.Server{}, errors.New("consul was not found in PATH; install it from " + wallet.InstallPage + ", or omit -consul")
+	case wallet.Docker:
+		return wallet.Server{}, fmt.Errorf("found no Consul image; start Docker and run \"docker pull %s\", or omit -consul", o.Images[0])
+	}
+	return wallet.Server{Source: wallet.Fake}, nil
+}
+
+func (c *consul) startFake(ctx context.Context) error {
+	listener, err := new(net.ListenConfig).Listen(ctx, "tcp", loopback+":0")
+	if err != nil {
+		return err
+	}
+	server := &http.Server{Handler: consultest.NewServer()}
+	go func() { _ = server.Serve(listener) }() // ends with stop
+	c.stop = func() { _ = server.Close() }
+	return c.connect(listener.Addr().String())
+}
+
+func (c *consul) startProgram(ctx context.Context) error {
+	free, err := ports.Free(ctx, 3)
+	if err != nil {
+		return err
+	}
+	args := append(servers.ConsulArgs(loopback, free[0], free[1], free[2]), devMode...)
+	agent, err := process.Start(exec.CommandContext(context.WithoutCancel(ctx), c.Name, args...))
+	if err != nil {
+		return err
+	}
+	c.stop = agent.Kill
+	return c.await(ctx, agent, free[0])
+}
+
+func (c *consul) startContainer(ctx context.Context) error {
+	free, err := ports.Free(ctx, 1)
+	if err != nil {
+		return err
+	}
+	// These commands must not be interrupted, or the container could appear after its removal.
+	docker := func(args ...string) *exec.Cmd {
+		return exec.CommandContext(context.WithoutCancel(ctx), "docker", args...)
+	}
+	name := fmt.Sprint("protocluster-wallet-lab-", free[0])
+	create := []string{
+		"create", "--name", name, "--publish", fmt.Sprint(loopback, ":", free[0], ":8500"), "--cap-drop=ALL", "--entrypoint=consul", c.Name,
+		"agent", "-bind=" + loopback, "-client=0.0.0.0", "-dns-port=-1", "-grpc-port=-1", "-grpc-tls-port=-1",
+		"-hcl=disable_update_check = true",
+	}
+	if output, err := docker(append(create, devMode...)...).CombinedOutput(); err != nil {
+		return fmt.Errorf("docker create: %w: %s", err, strings.TrimSpace(string(output)))
+	}
+	attached, err := process.Start(docker("start", "--attach", name))
+	c.stop = func() {
+		_ = docker("rm", "--force", "--volumes", name).Run() // fails if Docker has stopped, along with the container
+		if attached != nil {
+			attached.Kill()
+		}
+	}
+	if err != nil {
+		return err
+	}
+	return c.await(ctx, attached, free[0])
+}
+
+func (c *consul) connect(address string) (err error) {
+	c.Address = address
+	c.client, err = api.NewClient(&api.Config{Address: address, HttpClient: new(http.Client)})
+	return err
+}
+
+// await waits until the agent can create sessions, which is shortly after it has elected itself.
+func (c *consul) await(ctx context.Context, agent *process.Process, port int) error {
+	if err := c.connect(fmt.Sprint(loopback, ":", port)); err != nil {
+		return err
+	}
+	return agent.Await(ctx, func(ctx context.Context) bool {
+		session, _, err := c.client.Session().CreateNoChecks(nil, new(api.WriteOptions).WithContext(ctx))
+		return err == nil && c.endSession(ctx, session) == nil
+	})
+}
+
+func (c *consul) endSession(ctx context.Context, session string) error {
+	_, err := c.client.Session().Destroy(session, new(api.WriteOptions).WithContext(ctx))
+	return err
+}
+
+// has reports whether a key exists.
+func (c *consul) has(ctx context.Context, key string) (bool, error) {
+	pair, _, err := c.client.KV().Get(key, new(api.QueryOptions).WithContext(ctx))
+	return pair != nil, err
+}

@@ -1,0 +1,62 @@
+package wallet
+
+// A Server is the Consul that the lab has started.
+type Server struct {
+	Source  Source
+	Name    string // the program's path or the image's name
+	Address string // of the HTTP API
+}
+
+// A Result is the outcome of a scenario.
+type Result struct {
+	Scenario Scenario
+	Findings []Finding // at most one for each Harm
+	Unjudged string    // why the scenario has no verdict; if set, there are no findings
+	Success  string    // what happened to the money, if the scenario passed
+	Trace    string    // the path of the trace; empty if traces are disabled
+}
+
+// Failed reports whether the learner's code did any harm.
+func (r Result) Failed() bool { return len(r.Findings) > 0 }
+
+// Passed reports whether the scenario ran to its end without harm.
+func (r Result) Passed() bool { return !r.Failed() && r.Unjudged == "" }
+
+// A Finding is something that correct code never does, however slow the machine is.
+type Finding struct {
+	Harm    Harm
+	Summary string // a few words for the scoreboard
+	Detail  string // whole sentences
+	Tasks   []Task // where to repair it
+}
+
+// A Harm is a kind of [Finding].
+type Harm string
+
+// The harms. The last three end a scenario.
+const (
+	Lost    Harm = "lost"
+	Doubled Harm = "doubled"
+	Stale   Harm = "stale"
+	Wrong   Harm = "wrong" // no combination of the deposits gives the balance
+	Crashes Harm = "crashes"
+	Hangs   Harm = "hangs"
+	Refuses Harm = "refuses"
+)
+
+// A Task is an exercise, or one of its rounds.
+type Task struct {
+	Exercise string
+	Round    int // 0 means the whole exercise
+}
+
+// The exercises that the lab runs.
+const (
+	PlacementExercise = "4.3"
+	LeaseExercise     = "4.15"
+	WalletExercise    = "4.16"
+	MemberExercise    = "4.17"
+)
+
+// Exercises lists those exercises.
+var Exercises = []string{PlacementExercise, LeaseExercise, WalletExercise, MemberExercise}

@@ -1,0 +1,211 @@
+package main
+
+import (
+	"context"
+	"fmt"
+	"maps"
+	"slices"
+	"strconv"
+	"strings"
+
+	"github.com/protocluster/workshop/cmd/workshop/internal/course"
+	"github.com/protocluster/workshop/cmd/workshop/internal/lab"
+	"github.com/protocluster/workshop/cmd/workshop/internal/wallet"
+)
+
+const walletPage = "chapters/chapter4/walletlab/README.md"
+
+// A scoreboard prints a run of the wallet lab.
+type scoreboard struct {
+	term      *terminal
+	course    *course.Course
+	options   walletOptions
+	standIn   bool              // the learner's placement has not passed
+	predicted []wallet.Scenario // to fail; empty if the learner made no prediction
+}
+
+// askPrediction asks a learner at a terminal what taking a repair away will break.
+func (b *scoreboard) askPrediction(ctx context.Context) error {
+	if b.options.Without == "" || !b.term.screen || len(b.options.Scenarios) == 1 {
+		return nil
+	}
+	b.say("In this run, %s. Which of %s will fail?", b.options.Without.Removal(), series(b.options.Scenarios, "and"))
+	for {
+		b.term.printf("Type their names, or press Enter to skip: ")
+		answer, _ := b.term.readLine(ctx) // the end of the input skips the question too
+		if ctx.Err() != nil {
+			return ctx.Err()
+		}
+		var err error
+		if b.predicted, err = walletScenarios(strings.Fields(strings.NewReplacer(",", " ", " and ", " ").Replace(answer))); err == nil {
+			b.term.println()
+			return nil
+		}
+		b.say("%v", err)
+	}
+}
+
+// printSetup says whose code runs, and on which Consul.
+func (b *scoreboard) printSetup(server wallet.Server) {
+	b.term.println(b.term.paint(bold, "Ada deposits $1, $10 and $100 while her wallet's owner fails."))
+	switch {
+	case b.options.code == lab.Solutions:
+		b.field("code", "the reference solutions, as three processes")
+	case b.standIn:
+		b.field("code", "your lease, wallet and member, as three processes; the reference placement stands in until your 4.3 passes")
+	default:
+		b.field("code", "your placement, lease, wallet and member, as three processes")
+	}
+	if b.options.Without != "" {
+		b.field("except", b.options.Without.Removal())
+	}
+	switch server.Source {
+	case wallet.Installed:
+		b.field("consul", "the real one, from "+server.Name)
+	case wallet.Docker:
+		b.field("consul", "the real one, from the Docker image "+server.Name)
+	case wallet.Fake:
+		b.field("consul", "a fake; for the real one, run \"docker pull "+b.options.Images[0]+"\" or see "+wallet.InstallPage)
+	}
+	if b.options.Expire {
+		b.field("expiry", "Consul ends the owner's session after 20 s of silence")
+	} else {
+		b.field("expiry", "the lab ends the owner's session; -expire waits 20 s for Consul")
+	}
+	b.term.println()
+}
+
+// print prints a line for each result, and explains the first one that didn't pass.
+func (b *scoreboard) print(results []wallet.Result) {
+	var failed []wallet.Scenario
+	passed := 0
+	for _, r := range results {
+		b.printLine(r)
+		if r.Failed() {
+			failed = append(failed, r.Scenario)
+		} else if r.Passed() {
+			passed++
+		}
+	}
+	if len(results) > 1 {
+		b.term.printf("\n%d of %d scenarios pass.", passed, len(results))
+		if passed == len(results) {
+			b.term.printf(" %s", b.term.paint(green, "Every dollar is there, exactly once."))
+		}
+		b.term.println()
+	}
+	switch allJudged := passed+len(failed) == len(results); {
+	case len(b.predicted) == 0 || !allJudged:
+	case slices.Equal(b.predicted, failed):
+		b.term.println(b.term.paint(green, "That is just what you predicted."))
+	default:
+		b.say("That differs from your prediction, which was %s.", series(b.predicted, "and"))
+	}
+
+	if r := featured(results); !r.Passed() {
+		b.explain(r)
+	} else if passed == len(wallet.Scenarios) && b.options.Without == "" {
+		b.term.println("\nNow take one repair away, and predict which lines turn red:")
+		b.term.printf("  run      %s -without version\n  read     %s\n", b.options.Command, walletPage)
+	}
+}
+
+func (b *scoreboard) printLine(r wallet.Result) {
+	mark, outcome := b.term.paint(green, "ok  "), r.Success
+	switch {
+	case r.Failed():
+		var harms []string
+		for _, f := range r.Findings {
+			harms = append(harms, f.Summary)
+		}
+		mark = b.term.paint(red, "FAIL")
+		outcome = strings.Join(harms, ", ")
+		if rounds := roundsToRepair(r); len(rounds) > 0 {
+			outcome = fmt.Sprintf("%-24s  %s", outcome, b.term.paint(faint, "see "+repairText(rounds)))
+		}
+	case !r.Passed():
+		mark = b.term.paint(bold, "?   ")
+		outcome = "not judged"
+	}
+	b.term.printf("  %s  %-11s  %s\n", mark, r.Scenario, outcome)
+}
+
+// explain describes a result that didn't pass, and what to do about it.
+func (b *scoreboard) explain(r wallet.Result) {
+	b.term.println()
+	if !r.Failed() {
+		b.say("%s was not judged: %s. That says nothing about your code. Run the lab again.", r.Scenario, r.Unjudged)
+		return
+	}
+	name := string(r.Scenario) + ":"
+	b.term.println(strings.Replace(b.term.wrap(name+" "+r.Scenario.Story(), ""), name, b.term.paint(bold, name), 1))
+	for _, f := range r.Findings {
+		b.field(string(f.Harm), f.Detail)
+	}
+	for _, id := range slices.Sorted(maps.Keys(roundsToRepair(r))) {
+		if e, err := b.course.Exercise(id); err == nil && b.options.Without == "" {
+			b.field("repair", mainFile(e, e.LearnerDir()))
+		}
+	}
+	if !b.options.trace {
+		b.term.printf("  watch    %s\n", b.options.Replay(r.Scenario))
+	}
+}
+
+// printAddresses shows where to look at a Consul that is kept running.
+func (b *scoreboard) printAddresses(server wallet.Server) {
+	b.term.println("\nConsul and the surviving members keep running until you press Ctrl-C.")
+	base := "http://" + server.Address
+	if server.Source != wallet.Fake {
+		b.field("browse", base+"/ui/dc1/kv/wallet-lab/")
+	}
+	b.field("sessions", base+"/v1/session/list")
+	b.field("keys", base+"/v1/kv/wallet-lab/?recurse")
+	b.field("wallet", base+"/v1/kv/wallet-lab/"+string(b.options.Scenarios[0])+"/wallets/ada?raw")
+}
+
+func (b *scoreboard) say(format string, args ...any) {
+	b.term.println(b.term.wrap(fmt.Sprintf(format, args...), ""))
+}
+
+// field prints text beside a label.
+func (b *scoreboard) field(label, text string) {
+	const indent = "           "
+	b.term.printf("  %-8s %s\n", label, strings.TrimPrefix(b.term.wrap(text, indent), indent))
+}
+
+// featured returns the first result that failed, or else the first that wasn't judged, or else the first.
+func featured(results []wallet.Result) wallet.Result {
+	if i := slices.IndexFunc(results, wallet.Result.Failed); i >= 0 {
+		return results[i]
+	}
+	return results[max(0, slices.IndexFunc(results, func(r wallet.Result) bool { return !r.Passed() }))]
+}
+
+// roundsToRepair returns the IDs of the exercises that repair r, each with its rounds if they are known.
+func roundsToRepair(r wallet.Result) map[string][]string {
+	all := map[string][]string{}
+	for _, f := range r.Findings {
+		for _, task := range f.Tasks {
+			rounds := all[task.Exercise]
+			if task.Round > 0 {
+				rounds = append(rounds, strconv.Itoa(task.Round))
+			}
+			all[task.Exercise] = rounds
+		}
+	}
+	return all
+}
+
+// repairText names the exercises in rounds. It has room for the rounds of only a single exercise.
+func repairText(rounds map[string][]string) string {
+	ids := slices.Sorted(maps.Keys(rounds))
+	switch first := slices.Sorted(slices.Values(rounds[ids[0]])); {
+	case len(ids) > 1 || len(first) == 0:
+		return series(ids, "and")
+	case len(first) == 1:
+		return ids[0] + ", round " + first[0]
+	default:
+		return ids[0] + ", rounds " + series(first, "and")
+	}
+}

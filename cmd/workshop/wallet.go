@@ -1,0 +1,178 @@
+package main
+
+import (
+	"context"
+	"flag"
+	"fmt"
+	"path/filepath"
+	"slices"
+	"strings"
+
+	"github.com/protocluster/workshop/cmd/workshop/internal/lab"
+	"github.com/protocluster/workshop/cmd/workshop/internal/variant"
+	"github.com/protocluster/workshop/cmd/workshop/internal/wallet"
+)
+
+// walletOptions holds the command line of "lab wallet".
+type walletOptions struct {
+	wallet.Options
+
+	code        lab.Code
+	keep, trace bool
+}
+
+// labWallet runs the wallet lab, and prints its scoreboard.
+func labWallet(ctx context.Context, a *app, args []string) error {
+	o, err := parseWalletOptions(args)
+	if err != nil {
+		return err
+	}
+	o.Images = lab.ConsulImages()
+	o.TraceDir = filepath.Join(a.course.Root, ".workshop", "traces")
+	board := &scoreboard{term: a.term, course: a.course, options: o}
+	programs, err := a.buildWallet(ctx, board)
+	if err != nil {
+		return err
+	}
+	if err := board.askPrediction(ctx); err != nil {
+		return err
+	}
+	a.term.note("Starting Consul…")
+	running, err := programs.Start(ctx, o.Options)
+	a.term.erase()
+	if err != nil {
+		return err
+	}
+	defer running.Close()
+	board.printSetup(running.Server)
+
+	a.term.note("Injecting the faults, and waiting for the takeovers…")
+	results, err := running.Results(ctx)
+	a.term.erase()
+	if err != nil {
+		return err
+	}
+	board.print(results)
+	if o.code == lab.Mine {
+		a.tracker.ranLab("wallet")
+	}
+	if file := featured(results).Trace; o.trace && file != "" {
+		a.term.printf("\n%s\n", file)
+		if browse(ctx, file) != nil {
+			a.term.println("Open this file in a browser.")
+		}
+	}
+	if o.keep {
+		board.printAddresses(running.Server)
+		<-ctx.Done()
+	}
+	if slices.ContainsFunc(results, func(r wallet.Result) bool { return !r.Passed() }) {
+		return errFailed
+	}
+	return nil
+}
+
+func parseWalletOptions(args []string) (walletOptions, error) {
+	o := walletOptions{code: lab.Mine}
+	names, err := flags("lab wallet", args, func(f *flag.FlagSet) {
+		f.Func("without", "take away one `repair`: "+series(wallet.Repairs, "or"), oneOf(&o.Without, wallet.Repairs))
+		f.Func("consul", "use this `source` of Consul: "+series(wallet.Sources, "or")+"; the default is the first that is available",
+			oneOf(&o.Consul, wallet.Sources))
+		f.Func("code", "`whose` code to run: mine (the default) or solutions", oneOf(&o.code, []lab.Code{lab.Mine, lab.Solutions}))
+		f.BoolVar(&o.Expire, "expire", false, "wait 20 s for Consul to end a silent member's session, instead of ending it")
+		f.BoolVar(&o.keep, "keep", false, "keep Consul and the members running until Ctrl-C, so that you can look at the sessions and keys")
+		f.BoolVar(&o.trace, "trace", false, "open the trace of the first failure, or of the scenario that you name: "+
+			series(wallet.Scenarios, "or"))
+	})
+	if err != nil {
+		return o, err
+	}
+	if o.Scenarios, err = walletScenarios(names); err != nil {
+		return o, &usageError{err.Error()}
+	}
+	if len(names) == 0 {
+		o.Scenarios = wallet.Scenarios
+	}
+	o.Command = o.command()
+	return o, nil
+}
+
+// command returns the value of [wallet.Options.Command].
+func (o walletOptions) command() string {
+	command := "go tool workshop lab wallet"
+	if o.code != lab.Mine {
+		command += " -code " + string(o.code)
+	}
+	if o.Consul != "" {
+		command += " -consul " + string(o.Consul)
+	}
+	if o.Expire {
+		command += " -expire"
+	}
+	return command
+}
+
+// walletScenarios returns the named scenarios, in the order of the scoreboard.
+func walletScenarios(names []string) ([]wallet.Scenario, error) {
+	for _, name := range names {
+		if !slices.Contains(wallet.Scenarios, wallet.Scenario(name)) {
+			return nil, fmt.Errorf("unknown scenario %q; use %s", name, series(wallet.Scenarios, "or"))
+		}
+	}
+	return slices.DeleteFunc(slices.Clone(wallet.Scenarios), func(s wallet.Scenario) bool { return !slices.Contains(names, string(s)) }), nil
+}
+
+// oneOf returns the parser of a flag that has a fixed set of values.
+func oneOf[T ~string](value *T, allowed []T) func(string) error {
+	return func(text string) error {
+		if !slices.Contains(allowed, T(text)) {
+			return fmt.Errorf("use %s", series(allowed, "or"))
+		}
+		*value = T(text)
+		return nil
+	}
+}
+
+// buildWallet compiles the lab, and tells board whether the reference placement stands in. Nothing else
+// ever does, because the lab exists to show what unsolved code does.
+func (a *app) buildWallet(ctx context.Context, board *scoreboard) (wallet.Programs, error) {
+	var plan variant.Plan
+	for _, id := range wallet.Exercises {
+		e, err := a.course.Exercise(id)
+		if err != nil {
+			return "", err
+		}
+		standsIn := id == wallet.PlacementExercise && !a.tracker.HasPassed(e)
+		if standsIn {
+			board.standIn = true
+		}
+		if standsIn || board.options.code == lab.Solutions {
+			if err := plan.Solution(e); err != nil {
+				return "", err
+			}
+		}
+	}
+	overlay, err := plan.Write(a.course.Root)
+	if err != nil {
+		return "", err
+	}
+	a.term.note("Compiling the lab, which can take a minute the first time…")
+	defer a.term.erase()
+	programs := wallet.Programs(filepath.Join(a.course.Root, variant.Cache, "wallet-"+string(board.options.code)))
+	return programs, programs.Build(ctx, a.course.Root, overlay)
+}
+
+// series joins words as in "a, b or c".
+func series[T ~string](words []T, conjunction string) string {
+	var text strings.Builder
+	for i, word := range words {
+		switch {
+		case i > 0 && i == len(words)-1:
+			text.WriteString(" " + conjunction + " ")
+		case i > 0:
+			text.WriteString(", ")
+		}
+		text.WriteString(string(word))
+	}
+	return text.String()
+}
