@@ -102,6 +102,7 @@ func (l *lane) message(name string, e wire.Event) trace.Event {
 		step = trace.Event{Lane: name, To: consulLane, Text: fmt.Sprint("heartbeat ", e.Number), Routine: true}
 	case wire.Answered:
 		step = trace.Event{Lane: consulLane, To: name, Text: fmt.Sprint("ok ", e.Number), Routine: !l.paused}
+		l.steps[len(l.steps)-1].Routine = step.Routine // the heartbeat that it answers
 	case wire.Loaded:
 		step = trace.Event{Lane: consulLane, To: name, Text: "load " + e.Text}
 	case wire.Saved:

@@ -82,7 +82,7 @@ func lateAnswer(ctx context.Context, c *client) string {
 	c.replace(ctx, old)
 	c.deposit(ctx, 100)
 
-	// The paused call holds the member's lock, so the ok comes before the read.
+	// Only a pass depends on time: a read that comes long after the ok proves nothing.
 	resumed := time.Now()
 	c.resume(ctx, old)
 	c.read(ctx, old)

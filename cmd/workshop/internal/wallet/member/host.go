@@ -99,6 +99,7 @@ func (h *host) execute(ctx context.Context, c wire.Command) (reply wire.Event) {
 		h.pause.arm(c.Op)
 	case wire.Resume:
 		h.pause.resume()
+		h.node.Do(func(walletlab.Member) {}) // waits for the paused call
 	case wire.Replay:
 		h.node.Do(func(walletlab.Member) {
 			defer h.watchdog.watch("The lease")()
