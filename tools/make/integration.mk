@@ -40,8 +40,9 @@ test-capstone-lab: images ## Kill members of the sample application in Docker, a
 	$(GO) run ./chapters/capstone/lab -code solutions
 test-lab: images ## Test the lab with real containers (4 min)
 	$(GO) test -C exercises_test/lab -v -count=1 -tags=integration -timeout=20m -skip='^TestSmoke$$' .
-test-lab-smoke: images ## Start the lab, kill one member, check the guarantees and stop (1 min)
+test-lab-smoke: images ## Start the lab, kill one member, check the guarantees and stop; then run the wallet lab on its Consul image (1 min)
 	$(GO) test -C exercises_test/lab -v -count=1 -tags=integration -run='^TestSmoke$$' .
+	$(WORKSHOP) lab wallet -code solutions -consul docker
 test-compose: export DOCKER_CONFIG := $(CURDIR)/$(BIN)/docker
 test-compose: images $(COMPOSE) ## Run the lab and a generated project with the Docker Compose in tools/compose (5 min)
 	docker compose version | grep -F '$(COMPOSE_VERSION)'

@@ -51,7 +51,15 @@ expect 0 copy cmd /c restore.bat
 expect 0 'No differences' go tool workshop diff -yes 1.1
 
 expect 0 'You are on 1.1' go tool workshop next
+set -- 0 3 5 # the wallet lab's scores
 while exercise=$(printf '%s\n' "$output" | sed -n 's|^  read   chapters/\(.*\)/README.md$|\1|p') && [ -n "$exercise" ]; do
+	if [ "$exercise" = chapter4/walletlab ]; then
+		# The agenda leads here after 4.14, 4.16 and 4.17.
+		expect $(($1 < 5)) "$1 of 5 scenarios pass" go tool workshop lab wallet
+		shift
+		expect 0 'exercises done' go tool workshop next
+		continue
+	fi
 	echo "Solving $exercise"
 	solve "$exercise"
 	expect 0 'tests pass' go tool workshop test
