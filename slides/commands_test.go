@@ -54,6 +54,9 @@ var testedElsewhere = map[string][]string{
 	"make test-lab and verify-lab": {
 		"go tool workshop lab up", "go tool workshop lab up -code mine", "go tool workshop lab up -code solutions",
 	},
+	"the tests of cmd/workshop/internal/wallet": {
+		"go tool workshop lab wallet", "go tool workshop lab wallet -code solutions -without version -trace",
+	},
 	"the tests of cmd/workshop": {
 		"go tool workshop demo", "go tool workshop diff", "go tool workshop generate 4.12", "go tool workshop hand",
 		"go tool workshop hint", "go tool workshop join cedar47 192.168.1.5", "go tool workshop leave", "go tool workshop price",
