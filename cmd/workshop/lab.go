@@ -65,6 +65,8 @@ func runLab(ctx context.Context, a *app, args []string) error {
 	switch verb, rest := rest[0], rest[1:]; verb {
 	case "up":
 		return labUp(ctx, a, l, o)
+	case "wallet":
+		return &usageError{`the flags of the wallet lab go after "lab wallet"`}
 	case "images":
 		return l.Images(ctx)
 	case "serve":
