@@ -119,7 +119,8 @@ func walletScenarios(names []string) ([]wallet.Scenario, error) {
 			return nil, fmt.Errorf("unknown scenario %q; use %s", name, series(wallet.Scenarios, "or"))
 		}
 	}
-	return slices.DeleteFunc(slices.Clone(wallet.Scenarios), func(s wallet.Scenario) bool { return !slices.Contains(names, string(s)) }), nil
+	unnamed := func(s wallet.Scenario) bool { return !slices.Contains(names, string(s)) }
+	return slices.DeleteFunc(slices.Clone(wallet.Scenarios), unnamed), nil
 }
 
 // oneOf returns the parser of a flag that has a fixed set of values.

@@ -126,7 +126,8 @@ func (c *client) giveUp(round []*request) {
 		c.refusal = r
 		f.Detail = fmt.Sprintf("Ada's request %q gets only ErrNotServing, although the heartbeats are answered in time.", r.sent.Text)
 	} else {
-		f.Detail = fmt.Sprintf("Ada's request %q keeps failing, although Consul works. %s returns %q.", r.sent.Text, r.to.name, r.reply.Error)
+		f.Detail = fmt.Sprintf("Ada's request %q keeps failing, although Consul works. %s returns %q.",
+			r.sent.Text, r.to.name, r.reply.Error)
 		f.Tasks = []wallet.Task{{Exercise: wallet.WalletExercise}}
 	}
 	c.fail(f)

@@ -34,7 +34,8 @@ func (l *ledger) acknowledge(amount int64) {
 func (l *ledger) audit(name string, balance int64) (harmed bool) {
 	mismatch := fmt.Sprintf("Ada has deposited $%d, but %s reports $%d.", l.total, name, balance)
 	if l.lateWriter != "" {
-		mismatch = fmt.Sprintf("Ada has deposited $%d, but once %s has resumed, a new activation finds $%d.", l.total, l.lateWriter, balance)
+		mismatch = fmt.Sprintf("Ada has deposited $%d, but once %s has resumed, a new activation finds $%d.",
+			l.total, l.lateWriter, balance)
 	}
 	if balance < 0 || balance >= 10*l.latest {
 		l.report(wallet.Wrong, "wrong balance", mismatch, 0)
@@ -84,7 +85,8 @@ func (l *ledger) auditFreshness(name string, balance int64) (stale bool) {
 
 // report adds a finding that a round of exercise 4.16 repairs.
 func (l *ledger) report(harm wallet.Harm, summary, detail string, round int) {
-	l.add(wallet.Finding{Harm: harm, Summary: summary, Detail: detail, Tasks: []wallet.Task{{Exercise: wallet.WalletExercise, Round: round}}})
+	task := wallet.Task{Exercise: wallet.WalletExercise, Round: round}
+	l.add(wallet.Finding{Harm: harm, Summary: summary, Detail: detail, Tasks: []wallet.Task{task}})
 }
 
 // add adds f, in place of an earlier finding of the same harm.
@@ -97,7 +99,8 @@ func (l *ledger) add(f wallet.Finding) {
 
 // list returns the findings in the order of the scoreboard.
 func (l *ledger) list() (all []wallet.Finding) {
-	for _, harm := range []wallet.Harm{wallet.Lost, wallet.Doubled, wallet.Stale, wallet.Wrong, wallet.Crashes, wallet.Hangs, wallet.Refuses} {
+	order := []wallet.Harm{wallet.Lost, wallet.Doubled, wallet.Stale, wallet.Wrong, wallet.Crashes, wallet.Hangs, wallet.Refuses}
+	for _, harm := range order {
 		if f, ok := l.findings[harm]; ok {
 			all = append(all, f)
 		}
