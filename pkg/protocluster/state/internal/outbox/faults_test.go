@@ -4,6 +4,9 @@ import (
 	"context"
 	"fmt"
 	"log/slog"
+	"slices"
+	"strconv"
+	"sync"
 	"sync/atomic"
 	"testing"
 	"time"
@@ -12,6 +15,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/protocluster/workshop/pkg/protocluster/cluster"
+	"github.com/protocluster/workshop/pkg/protocluster/cluster/grain"
 	"github.com/protocluster/workshop/pkg/protocluster/cluster/identitylookup/partition"
 	"github.com/protocluster/workshop/pkg/protocluster/internal/banktest"
 	"github.com/protocluster/workshop/pkg/protocluster/internal/banktest/gen/bankpb"
@@ -155,5 +159,54 @@ func TestWithLimit_KeepsTheOrderThroughAFullRestart(t *testing.T) {
 				}, banktest.Limit(0, perSecond))
 			})
 		}
+	}
+}
+
+// A turnCounter counts the invitations that receivers look up. That takes a moment, in which an early claim is granted.
+type turnCounter struct {
+	*memory.Store
+
+	turns atomic.Int64
+}
+
+func (s *turnCounter) FindHold(ctx context.Context, id string) (driver.Hold, error) {
+	s.turns.Add(1)
+	<-time.After(5 * time.Millisecond)
+	return s.Store.FindHold(ctx, id)
+}
+
+func TestWithLimit_AStayingGrainIsNotInvitedToItsBacklog(t *testing.T) {
+	for name, limit := range map[string]cluster.KindOption{"places": banktest.Limit(10, 0), "rate": banktest.Limit(0, 10)} {
+		t.Run(name, func(t *testing.T) {
+			j := &banktest.Jobs{Store: memory.New()}
+			j.OnPlace = func(ctx grain.Context, r *bankpb.ChargeRequest) error {
+				return bankpb.OrderGrainSelf(ctx).PostCharge(ctx, r, state.After(time.Millisecond))
+			}
+			j.Work = func(ctx context.Context, a banktest.Attempt) error {
+				if a.Card == "slow" {
+					return banktest.Taking(9*time.Second)(ctx, a)
+				}
+				return banktest.Taking(time.Second)(ctx, a)
+			}
+			store := &turnCounter{Store: j.Store}
+			j.RunKind(t, 2, func() {
+				j.Order("mailer", "slow")
+				testkit.Advance(time.Second)
+				j.Order("mailer", slices.Repeat([]string{"mail"}, 100)...)
+				testkit.Advance(time.Second)
+				j.OrderEach(10)
+				before := store.turns.Load()
+				var left sync.WaitGroup
+				left.Go(func() { j.Nodes.Leave(j.Nodes.NodeOf(j.Nodes.Node(0), bankpb.OrderGrainID("mailer"))) })
+				testkit.Advance(6 * time.Second)
+				assert.Less(j, store.turns.Load()-before, int64(40))
+				for i := range 10 {
+					assert.Len(j, j.Saved(strconv.Itoa(i)).Steps, 1, "the calls behind the backlog have run")
+				}
+				left.Wait()
+				testkit.Advance(15 * time.Second)
+				assert.Len(j, j.Saved("mailer").Steps, 101)
+			}, j.Kind(state.Edition2026.Durable(store, state.Type[banktest.Savings]{}), limit))
+		})
 	}
 }

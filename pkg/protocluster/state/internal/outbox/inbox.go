@@ -67,6 +67,8 @@ type Inbox struct {
 	watched  map[string]*Attempt // the attempts in progress that are invited, have a place or are counted as a crash, by ID
 	places   int                 // how many of those have a place
 	attempts int                 // number of attempts that have ended in this activation
+
+	holdsBack bool // an invited call is waiting for the move; see HoldBack
 }
 
 // NewInbox returns the inbox of an activation, which has started with the context home.

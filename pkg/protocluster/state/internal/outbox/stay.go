@@ -18,6 +18,7 @@ func (in *Inbox) HoldBack(p *Attempt) {
 		return
 	}
 	if p.invited { // the dispatcher gets its answer when the activation ends, and passes over a silent receiver until then
+		in.holdsBack = true
 		if m := in.kind.methodOn(in.client.Node(), p.Method); m != nil {
 			m.places.withdraw(p.ID)
 		}

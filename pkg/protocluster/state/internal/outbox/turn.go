@@ -187,9 +187,10 @@ func (in *Inbox) takeTurn(ctx actor.Context, turn *statepb.Look) {
 }
 
 // claimEarly begins the claims for a turn and for those that follow it, and returns their method, or nil. It doesn't for a single turn
-// under a rate, because a call that turns out to be gone would use up a start.
+// under a rate, because a call that turns out to be gone would use up a start. Nor does it while calls are held back, because the
+// dispatcher would take each grant for a start, and invite the next call.
 func (in *Inbox) claimEarly(turn *statepb.Look) *method {
-	if turn.GetMethod() == "" {
+	if turn.GetMethod() == "" || in.holdsBack {
 		return nil
 	}
 	m := in.kind.methodOn(in.client.Node(), turn.GetMethod())
