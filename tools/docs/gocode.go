@@ -195,7 +195,7 @@ func (c *checker) listPackages(ctx context.Context) error {
 	c.packages = map[string]string{
 		"rand":      "math/rand/v2",
 		"shoppb":    shoppb,
-		"bankpb":    strings.TrimSuffix(shoppb, "shoppb") + "bankpb",
+		"bankpb":    "github.com/protocluster/workshop/pkg/protocluster/internal/banktest/gen/bankpb",
 		"billingpb": "github.com/protocluster/workshop/pkg/protocluster/internal/example/gen/billingpb",
 		"emptypb":   "google.golang.org/protobuf/types/known/emptypb",
 	}

@@ -25,7 +25,8 @@ SQLITE = $(shell $(GO) list $(addprefix ./pkg/protocluster/state/,sqlite interna
 # make test-race also runs these packages, and the tests whose names end in _Slow, without the detector. make test-race-rest runs them with
 # it. The packages are state machines without goroutines, or run the go command. The tests simulate hours of a cluster, an overload or a
 # large backlog.
-SLOW_PACKAGES = $(shell $(GO) list $(addprefix ./pkg/protocluster/state/internal/,commit outbox/dispatch) ./tools/docs ./tools/protogen)
+SLOW_PACKAGES = $(shell $(GO) list $(addprefix ./pkg/protocluster/state/internal/,commit outbox/dispatch outbox/ledger) \
+	./tools/docs ./tools/protogen)
 SLOW_TESTS := _Slow$$
 SLOW_TESTED = $(shell $(GO) list $(sort $(dir $(shell grep -rlE --include='*_test.go' '^func Test\w*_Slow\W' ./pkg ./cmd ./internal))))
 

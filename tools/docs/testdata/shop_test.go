@@ -21,7 +21,7 @@ import (
 
 	"github.com/protocluster/workshop/pkg/protocluster/cluster"
 	"github.com/protocluster/workshop/pkg/protocluster/cluster/gateway"
-	"github.com/protocluster/workshop/pkg/protocluster/cluster/grain/internal/gen/bankpb"
+	"github.com/protocluster/workshop/pkg/protocluster/internal/banktest/gen/bankpb"
 	"github.com/protocluster/workshop/pkg/protocluster/internal/testserver/postgrestest"
 	"github.com/protocluster/workshop/pkg/protocluster/service"
 	"github.com/protocluster/workshop/pkg/protocluster/state"
