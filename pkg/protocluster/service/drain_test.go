@@ -12,15 +12,14 @@ import (
 
 	"github.com/protocluster/workshop/pkg/protocluster/actor"
 	"github.com/protocluster/workshop/pkg/protocluster/cluster"
-	"github.com/protocluster/workshop/pkg/protocluster/internal/base/background"
 	"github.com/protocluster/workshop/pkg/protocluster/internal/inspect"
 )
 
 // A loneMember has running calls until callsEnd.
 type loneMember struct{ callsEnd, staysEnd time.Time }
 
-func (m *loneMember) AwaitLastCalls(ctx context.Context, until time.Time) {
-	background.Sleep(ctx, min(time.Until(m.callsEnd), time.Until(until)))
+func (m *loneMember) AwaitLastCalls(_ context.Context, until time.Time) {
+	<-time.After(min(time.Until(m.callsEnd), time.Until(until)))
 }
 
 func (m *loneMember) LimitStays(until time.Time) bool {

@@ -74,7 +74,8 @@ func (a *Activation) EndCall(c *grains.SlowCall) {
 func (a *Activation) EndCalls() (stayed bool) {
 	a.endCalls(func(calls *slowCalls) {
 		clear(calls.running)
-		stayed = !calls.until.IsZero()
+		exits := !a.table.staysEnd.IsZero() && !time.Now().Before(a.table.staysEnd)
+		stayed = !calls.until.IsZero() && !exits
 	})
 	return stayed
 }

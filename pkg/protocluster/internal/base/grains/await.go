@@ -44,6 +44,6 @@ type Stayer interface {
 	BeginCall(c *SlowCall)
 	EndCall(c *SlowCall)
 	// EndCalls ends all slow calls, because the actor is stopping or restarting. It reports whether the activation
-	// has stayed.
+	// has stayed, and no change of members is about to follow.
 	EndCalls() (stayed bool)
 }
