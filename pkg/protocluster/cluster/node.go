@@ -88,6 +88,7 @@ func (n *node) start(ctx context.Context) error {
 	n.cluster.node.Store(n)
 	inspect.Of(n.cluster).Hottest.Store(new(n.table.Hottest))
 	inspect.Of(n.cluster).Status.Store(new(n.table.Status))
+	inspect.Of(n.cluster).Uncache.Store(new(n.uncache))
 	inspect.Of(n.cluster).Drainer.Store(new(inspect.Drainer(n.table)))
 	inspect.Of(n.cluster).DrainTime.Store(int64(n.config.drainTime()))
 	n.tasks.Go("view", n.follower.Run)

@@ -12,6 +12,7 @@ import (
 	"github.com/protocluster/workshop/pkg/protocluster/internal/base/bridge"
 	"github.com/protocluster/workshop/pkg/protocluster/internal/base/grains"
 	"github.com/protocluster/workshop/pkg/protocluster/internal/base/timers"
+	"github.com/protocluster/workshop/pkg/protocluster/internal/inspect"
 )
 
 // Request sends message to the virtual actor id and returns its reply, which must be of
@@ -193,4 +194,11 @@ func (n *node) locate(ctx context.Context, id activation.Identity, found func(pi
 		return nil, nil
 	})
 	return err
+}
+
+// uncache removes the address of id from the cache.
+func (n *node) uncache(id inspect.Identity) {
+	if pid := n.directory.Cached(activation.Identity(id)); pid != nil {
+		n.directory.Forget(activation.Identity(id), pid)
+	}
 }

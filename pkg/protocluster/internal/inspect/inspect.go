@@ -58,6 +58,8 @@ type Node struct {
 	// Hottest returns up to limit of the node's activations that have queued messages,
 	// longest queue first. It is nil until the node has started.
 	Hottest atomic.Pointer[func(ctx context.Context, limit int) []Heat]
+	// Uncache makes the next lookup of an identity ask its owner. It is nil until the node has started.
+	Uncache atomic.Pointer[func(id Identity)]
 	// Drainer is nil until the node has started.
 	Drainer atomic.Pointer[Drainer]
 	// Status describes an identity on this node. It is nil until the node has started.

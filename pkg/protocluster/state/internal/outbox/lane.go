@@ -11,6 +11,7 @@ import (
 	"github.com/protocluster/workshop/pkg/protocluster/internal/base/background"
 	"github.com/protocluster/workshop/pkg/protocluster/internal/census"
 	"github.com/protocluster/workshop/pkg/protocluster/internal/gen/statepb"
+	"github.com/protocluster/workshop/pkg/protocluster/internal/inspect"
 	"github.com/protocluster/workshop/pkg/protocluster/state/driver"
 	"github.com/protocluster/workshop/pkg/protocluster/state/internal/outbox/dispatch"
 	"github.com/protocluster/workshop/pkg/protocluster/state/internal/scan"
@@ -143,6 +144,9 @@ func (l *lane) run(ctx context.Context) {
 		case dispatch.Invite:
 			for i, turn := range l.turnsOf(a, record.Resumed) {
 				requests.Go(func() { l.invite(ctx, a.Calls[i], turn) })
+			}
+			if a.Hurried {
+				requests.Go(func() { l.awaitActive(ctx, a.Calls[0]) })
 			}
 		case dispatch.Probe:
 			requests.Go(func() { l.probe(ctx, a.Call) })
@@ -285,6 +289,14 @@ func (l *lane) invite(ctx context.Context, c dispatch.Call, turn *statepb.Look) 
 	l.warnIfSilent(ctx, c, err)
 	a := dispatch.Answer{Unused: unused || done.GetNoRoom(), Stays: err != nil || done.GetStaysQueued(), NoRoom: done.GetNoRoom()}
 	l.tell(func(machine *dispatch.Lane, now time.Time) { machine.Answered(now, c.ID, a) })
+}
+
+// awaitActive reports when the receiver of an invitation is active. Unlike a message, a lookup doesn't wait in a busy mailbox.
+func (l *lane) awaitActive(ctx context.Context, c dispatch.Call) {
+	(*inspect.Of(l.node).Uncache.Load())(inspect.Identity(l.receiverOf(c))) // a cached address outlives its activation
+	if _, err := l.node.Locate(ctx, l.receiverOf(c)); err == nil {
+		l.tell(func(machine *dispatch.Lane, _ time.Time) { machine.Active() })
+	}
 }
 
 // probe nudges the receiver of a call, and reports whether it has answered.

@@ -25,7 +25,11 @@ type Read struct {
 
 // An Invite asks one receiver to attempt each call, or to wait for the attempt that is running. The lane continues meanwhile, and
 // each result goes to [Lane.Answered].
-type Invite struct{ Calls []Call }
+type Invite struct {
+	Calls []Call
+	// Hurried asks for a call of [Lane.Active] once the receiver is known to have been activated.
+	Hurried bool
+}
 
 // A Probe asks whether the receiver of the call answers at all. The result goes to [Lane.Probed].
 type Probe struct{ Call }

@@ -10,7 +10,7 @@
 //
 //   - Groups take turns, and the calls of a group are invited in the order of the queue. Without groups, there is one.
 //   - The lane keeps room for an invitation for half a second, and then invites the next call as well. That time shrinks while a
-//     group's receivers stay silent, but only for 50 invitations more than there have been starts.
+//     group's receivers stay silent, unless 50 of them are still being activated.
 //   - A receiver that comes too late for the room has missed its turn. Its call stays at the front, but the lane hardly waits for it.
 //   - After two misses, the lane makes a reservation: it keeps room until the receiver answers. That is how a busy grain gets its
 //     turn. Reservations leave at most a tenth of a limit unused, whether that is the method's or a group's.

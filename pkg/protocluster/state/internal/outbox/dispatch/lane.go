@@ -55,6 +55,7 @@ type turn struct {
 
 	due      time.Time // until then, the lane keeps room for it
 	started  bool
+	hurried  bool // it is due earlier than usual, because the receivers before it were silent
 	reserved bool // it is due later than usual, at the others' expense
 	refused  bool // it has been answered, but the room that it found missing stays unused until it is due
 }
@@ -170,7 +171,7 @@ func (l *Lane) invite(now time.Time, g *group, most int) Action {
 		calls = append(calls, l.beginTurn(now, g).Call)
 	}
 	l.busy[first.Receiver] = len(calls)
-	return Invite{calls}
+	return Invite{Calls: calls, Hurried: first.hurried}
 }
 
 // beginTurn takes the first call of g.
@@ -230,6 +231,9 @@ func (l *Lane) Started(now time.Time, id string) {
 	l.unbusy(t.Receiver)
 	l.queue.recall(t.group.name, t.Receiver)
 }
+
+// Active reports that the receiver of a hurried invitation is not starting, or no longer.
+func (l *Lane) Active() { l.room.allowHurry() }
 
 // Awaits reports that an attempt has freed its receiver for other calls before ending.
 func (l *Lane) Awaits() {

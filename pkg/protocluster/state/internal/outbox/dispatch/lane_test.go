@@ -131,7 +131,7 @@ func TestLane_PassesOverManyReceiversQuickly(t *testing.T) {
 	}{
 		{receiver{down: true}, 500, time.Second},
 		{receiver{busy: true}, 50, 6 * time.Second},
-		{receiver{busy: true}, 500, 4 * time.Minute}, // they could be starting; see the next test
+		{receiver{busy: true}, 500, 12 * time.Second},
 	} {
 		w := newWorld(ledger.Limit{InProgress: 1})
 		w.postMany("", tc.receivers+1)
@@ -149,7 +149,7 @@ func TestLane_WakesFewReceiversThatAreSlowToStart(t *testing.T) {
 			w := newGroupedWorld(limit, tenantOf)
 			for i := range 1000 {
 				w.postMany(strconv.Itoa(i%groups)+"/", 1)
-				w.receiver(w.queue[i].Receiver).busy = true
+				*w.receiver(w.queue[i].Receiver) = receiver{busy: true, starting: true}
 			}
 			w.run(10 * time.Second)
 			woken := 0

@@ -11,8 +11,8 @@ const (
 	// A lane keeps room for an invitation for minPatience, plus the time of a few store calls. It does so for movePatience after an
 	// interruption or a change of members, because the grain may have to move first. See room.keep.
 	minPatience, movePatience = 500 * time.Millisecond, 3 * time.Second
-	// maxHurried limits the invitations to silent receivers that get less time than that. Each start allows one more. The receivers
-	// may be slow to start rather than busy, and the lane must not activate the whole queue.
+	// maxHurried limits the invitations to silent receivers that get less time than that. They may be slow to activate rather
+	// than busy, and the lane must not activate the whole queue. Each that proves to be active allows one more, as does each start.
 	maxHurried = 50
 	// requeueTime is how long the calls of a departed member may take to reach their new receivers, which includes the wait for a sweep.
 	requeueTime = 2 * time.Second
@@ -175,6 +175,7 @@ func (r *room) keep(t *turn, now time.Time) {
 		if haste := t.group.lapses / 3; haste > 0 && r.hurried < maxHurried { // pass over a run of silent receivers quickly
 			wait /= time.Duration(1 + haste)
 			r.hurried++
+			t.hurried = true
 		}
 		t.due = later(now.Add(wait), r.moved.Add(movePatience))
 	}
@@ -194,9 +195,11 @@ func (r *room) keep(t *turn, now time.Time) {
 func (r *room) start(t *turn, now time.Time) {
 	r.drop(t, now)
 	t.group.lapses = 0
-	r.hurried = max(r.hurried-1, 0)
+	r.allowHurry()
 	r.lag = now.Sub(t.invited)
 }
+
+func (r *room) allowHurry() { r.hurried = max(r.hurried-1, 0) }
 
 // startUnclaimed records that the call of t has run without a claim.
 func (r *room) startUnclaimed(t *turn) { r.started = later(r.started, t.invited) }

@@ -37,6 +37,7 @@ type world struct {
 
 type receiver struct {
 	busy, down bool
+	starting   bool // it is busy with its activation
 	running    int
 	mailbox    []letter
 }
@@ -212,6 +213,9 @@ func (w *world) act(action dispatch.Action) (until time.Time) {
 	case dispatch.Read:
 		w.lane.Found(w.now, a, w.read(a))
 	case dispatch.Invite:
+		if r := w.receiver(a.Calls[0].Receiver); a.Hurried && !r.starting && !r.down {
+			w.lane.Active()
+		}
 		for _, c := range a.Calls {
 			w.send(letter{Call: c, from: w.lane})
 		}
