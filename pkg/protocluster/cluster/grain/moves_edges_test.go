@@ -67,6 +67,52 @@ func TestErrLater_FailsOnlyCallsThatNothingElseAnswers(t *testing.T) {
 	}
 }
 
+func TestErrLater_GrainIsIdleOnceNoCallerWaits(t *testing.T) {
+	for name, call := range map[string]func(*trip){
+		"answered": func(p *trip) {
+			requesting(plainMethod)(p)
+			p.callers.Wait()
+		},
+		"timed out": func(p *trip) {
+			_, err := grain.Call[*emptypb.Empty](within(p.T, callTime), travelerOn(p.client.Cluster), plainMethod, durationpb.New(0))
+			assert.ErrorIs(p, err, context.DeadlineExceeded)
+		},
+	} {
+		t.Run(name, func(t *testing.T) {
+			travel(t, 1, (*traveler).later, func(p *trip) {
+				var first atomic.Pointer[traveler]
+				p.do(func(g *traveler, _ grain.Context) error {
+					first.Store(g)
+					return nil
+				})
+				call(p)
+				testkit.Advance(5 * time.Second)
+				p.do(func(g *traveler, _ grain.Context) error {
+					assert.NotSame(p, first.Load(), g, "the grain has remained active")
+					return nil
+				})
+			}, cluster.WithIdleTimeout(time.Second))
+		})
+	}
+}
+
+func TestStay_DoesNotWaitForACallThatWasOnceQueued(t *testing.T) {
+	const calls = 3 // one more than the limit
+	travel(t, 2, (*traveler).await, func(p *trip) {
+		for range calls {
+			p.enqueue(func(ctx grain.Context) error {
+				limited := grain.Method{Name: "Limited"}
+				return grain.Post(ctx, travelerOn(ctx.Cluster()), limited, durationpb.New(callTime), state.After(time.Millisecond))
+			})
+		}
+		testkit.Advance(3 * callTime)
+		assert.Len(p, p.ended, calls)
+		began := time.Now()
+		p.leave()
+		assert.Less(p, time.Since(began), time.Second)
+	})
+}
+
 func TestStay_LeavesTimeToStop(t *testing.T) {
 	travel(t, 3, (*traveler).block, func(p *trip) {
 		p.post("Linger", time.Hour)
