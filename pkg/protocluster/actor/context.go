@@ -116,7 +116,7 @@ func (c Context) Respond(message any) {
 		return
 	}
 	if c.cell.owes.Load() {
-		c.noteAnswered()
+		c.cell.tracker().Answered(c.sender)
 	}
 	c.send(c.sender, Envelope{Message: message})
 }

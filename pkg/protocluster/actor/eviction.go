@@ -1,11 +1,23 @@
 package actor
 
-// An eviction is a [PoisonPill] that an actor with pending continuations declines. Only the actor can
+import "time"
+
+// evictAgainAfter is how often an eviction checks whether callers are still waiting. They may also time out, which the actor doesn't notice.
+const evictAgainAfter = time.Second
+
+// An eviction is a [PoisonPill] that an actor with pending continuations or waiting callers declines. Only the actor can
 // decide that, because any message that is ahead in its mailbox may add a continuation.
 type eviction struct {
 	declined func() // called if the actor keeps running
-	settled  func() // called after that, once it has no pending continuations
+	settled  func() // called after that, once it has neither
 	waits    bool   // declined has been called
+}
+
+func (e *eviction) decline() {
+	if !e.waits {
+		e.waits = true
+		e.declined()
+	}
 }
 
 // evict queues e for a local actor. The actor calls the functions of e, unless it stops first.
@@ -20,10 +32,10 @@ func (c *cell) evicted(e *eviction) {
 	switch {
 	case c.pending.Load() > 0:
 		c.extras.eviction = e
-		if !e.waits {
-			e.waits = true
-			e.declined()
-		}
+		e.decline()
+	case c.owesReplies():
+		e.decline()
+		time.AfterFunc(evictAgainAfter, func() { _ = c.post(Envelope{Message: e}) }) // an error means that the actor has stopped
 	case e.waits:
 		e.settled()
 	default:

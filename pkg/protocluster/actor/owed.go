@@ -7,18 +7,20 @@ import "github.com/protocluster/workshop/pkg/protocluster/internal/base/grains"
 type replyTracker interface {
 	Answered(caller *PID)
 	PassedOn(caller *PID)
+	OwesReplies() bool
 }
 
-// noteAnswered reports that the request of c has its reply.
-func (c Context) noteAnswered() {
-	if t, ok := c.cell.props.value.get(grains.ActivationKey{}).(replyTracker); ok {
-		t.Answered(c.sender)
-	}
+// tracker returns the replyTracker of c, or nil.
+func (c *cell) tracker() replyTracker {
+	t, _ := c.props.value.get(grains.ActivationKey{}).(replyTracker)
+	return t
 }
+
+func (c *cell) owesReplies() bool { return c.owes.Load() && c.tracker().OwesReplies() }
 
 // notePassedOn reports that the request of c has been forwarded or stashed, and so outlasts the actor.
 func (c Context) notePassedOn() {
-	if t, ok := c.cell.props.value.get(grains.ActivationKey{}).(replyTracker); ok {
+	if t := c.cell.tracker(); t != nil {
 		t.PassedOn(c.sender)
 	}
 }

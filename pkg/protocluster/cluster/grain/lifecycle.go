@@ -52,7 +52,7 @@ var (
 	// Respond on its [Context] with the reply or an error, for example from the handler of
 	// another message. To wait for a slow call, use [Await] instead.
 	//
-	// A grain is not idle while such a caller waits. If it moves, is evicted or restarts, a call that has
+	// A grain is not evicted while such a caller waits. If it moves, stops or restarts, a call that has
 	// no reply 1.5 seconds later is retried if it is idempotent, and otherwise fails with [actor.ErrUnknownOutcome].
 	ErrLater = errors.New("grain: the method will reply later")
 )

@@ -39,7 +39,7 @@ func endingAll(list []*Activation) []*Activation {
 	return list
 }
 
-// spare takes back the eviction of a, which has pending continuations, unless it is also ending for another reason.
+// spare takes back the eviction of a, which has pending continuations or waiting callers, unless it is also ending for another reason.
 // It stays out of the heap until it settles, so it does not count toward the limit.
 func (a *Activation) spare() {
 	a.table.mu.Lock()
@@ -86,8 +86,8 @@ func (t *Table) deactivateIdle(now time.Duration) (pause time.Duration) {
 			idle, oldest := k.used.Until(now-k.IdleTimeout, now)
 			pause = min(pause, oldest+k.IdleTimeout-now)
 			for _, a := range idle {
-				hasCallers := a.pins.Load() > 0 || a.stashed.Load() > 0 || len(a.owed.Load().waiting()) > 0
-				if hasCallers || t.System.Internal(bridge.Key{}).Busy(a.pid) {
+				// pinned, holding stashed messages, handling a message or waiting for a continuation
+				if a.pins.Load() > 0 || a.stashed.Load() > 0 || t.System.Internal(bridge.Key{}).Busy(a.pid) {
 					a.use.Use(now)
 					k.used.Push(&a.use, a)
 					continue

@@ -11,7 +11,7 @@ import (
 )
 
 // The last host of a kind has nowhere to move its grains, and their slow calls may need any other grain. It therefore waits for
-// those calls before it begins to leave, and serves as usual meanwhile, except that it admits no further slow call of that kind.
+// those calls before it begins to leave, and serves as usual meanwhile, except that it admits no further slow call.
 
 // lastCallsEvery is how often the last host checks whether the calls have ended or another host is up.
 const lastCallsEvery = 100 * time.Millisecond

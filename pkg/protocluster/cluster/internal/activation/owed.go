@@ -56,6 +56,9 @@ func (a *Activation) PassedOn(caller *actor.PID) {
 	a.Answered(caller)
 }
 
+// OwesReplies reports whether any caller may still be waiting.
+func (a *Activation) OwesReplies() bool { return len(a.owed.Load().waiting()) > 0 }
+
 // waiting returns the callers that may still be waiting. The receiver may be nil.
 func (o *owedReplies) waiting() []*actor.PID {
 	if o == nil {

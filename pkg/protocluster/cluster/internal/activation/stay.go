@@ -28,9 +28,9 @@ const (
 
 // slowCalls are the slow calls of an activation, and its stay for them. They are guarded by Table.mu.
 type slowCalls struct {
-	running map[*grains.SlowCall]struct{}
-	until   time.Time // when the stay ends, unless Table.staysEnd is earlier; zero unless one has begun
-	over    bool      // EndStays has ended the stay
+	running map[*grains.SlowCall]struct{} // Invariant: it doesn't grow once the activation is moving.
+	until   time.Time                     // when the stay ends, unless Table.staysEnd is earlier; zero unless one has begun
+	over    bool                          // EndStays has ended the stay
 }
 
 // AdmitCall implements grains.Stayer.
@@ -38,31 +38,16 @@ func (a *Activation) AdmitCall(c *grains.SlowCall) bool {
 	if a.Eventual() {
 		return true
 	}
-	isLastHost := a.table.windsDown.Load() && !a.table.Roster.HostedElsewhere(a.ID.Kind)
 	a.table.mu.Lock()
 	defer a.table.mu.Unlock()
-	if a.moving || isLastHost {
+	if a.moving || a.table.windsDown.Load() {
 		return false
 	}
-	a.addCall(c)
-	return true
-}
-
-// BeginCall implements grains.Stayer.
-func (a *Activation) BeginCall(c *grains.SlowCall) {
-	if a.Strict() {
-		a.table.mu.Lock()
-		defer a.table.mu.Unlock()
-		a.addCall(c)
-	}
-}
-
-// addCall requires Table.mu to be held.
-func (a *Activation) addCall(c *grains.SlowCall) {
 	if a.calls == nil {
 		a.calls = &slowCalls{running: make(map[*grains.SlowCall]struct{})}
 	}
 	a.calls.running[c] = struct{}{}
+	return true
 }
 
 // EndCall implements grains.Stayer.

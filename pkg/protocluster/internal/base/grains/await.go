@@ -38,10 +38,8 @@ const AfterStay = 5 * time.Second
 
 // A Stayer is the value of [ActivationKey]. If it has to move, it first stays on its member for its slow calls.
 type Stayer interface {
-	// AdmitCall reports whether the method of c may run. If so, EndCall or EndCalls must follow.
+	// AdmitCall reports whether c may run. If so, EndCall or EndCalls must follow.
 	AdmitCall(c *SlowCall) bool
-	// BeginCall is like AdmitCall for a call whose method has already run, and which therefore cannot be refused.
-	BeginCall(c *SlowCall)
 	EndCall(c *SlowCall)
 	// EndCalls ends all slow calls, because the actor is stopping or restarting. It reports whether the activation
 	// has stayed, and no change of members is about to follow.

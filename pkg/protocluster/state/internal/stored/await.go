@@ -45,8 +45,7 @@ func (k *Kind) Await(ctx context.Context) (grains.Awaiting, error) {
 	if !s.arrival.Durable() {
 		return grains.Awaiting{Class: grains.Requested, Abandoned: a.ended}, nil
 	}
-	a.noteSlow(s.request)
-	return grains.Awaiting{Class: grains.Durable, Abandoned: a.ended, Working: s.posted.WorkCounter()}, nil
+	return a.awaitDurably(s.request), nil
 }
 
 // isIdempotent reports whether the caller of r retries it without a key. In a kind that deduplicates, that is the only
@@ -94,9 +93,11 @@ func (rn *runner) afterWork(then actor.Continuation) actor.Continuation {
 	return func(value any, err error) {
 		work, ok := value.(interface{ Failed() bool }) // actor.Reenter passes the work's error in the value
 		succeeded := ok && !work.Failed()
-		switch s := rn.current(); {
+		s := rn.current()
+		cutShort := s.retried && errors.Is(s.ctx.Err(), context.Canceled) || s.stranded()
+		switch {
 		case s.erased, s.posted != nil && s.posted.Erased():
-		case s.interrupted(), !succeeded && s.retried && errors.Is(s.ctx.Err(), context.Canceled), !succeeded && s.stranded():
+		case s.interrupted(), s.tooLate, cutShort && !succeeded:
 			s.skipped = true
 		default:
 			then(value, err)
@@ -113,10 +114,6 @@ type methodKey struct{ name, messageType string }
 
 func (i *instance) stayer() grains.Stayer { return hostOf(i.home).(grains.Stayer) }
 
-func newSlowCall(ctx actor.Context) *grains.SlowCall {
-	return &grains.SlowCall{Method: ctx.Method(), ID: ctx.Header(grains.MessageID), Began: time.Now()}
-}
-
 // method returns the method of r, which is a posted or scheduled call.
 func (r *request) method() methodKey {
 	key := methodKey{name: r.ctx.Method()}
@@ -132,19 +129,27 @@ func (i *instance) admitCall(r *request) bool {
 	if _, slow := i.slowMethods.Load(r.method()); !slow {
 		return true
 	}
-	if call := newSlowCall(r.ctx); i.stayer().AdmitCall(call) {
+	call := &grains.SlowCall{Method: r.ctx.Method(), ID: r.ctx.Header(grains.MessageID), Began: time.Now()}
+	if i.stayer().AdmitCall(call) {
 		r.slow = call
 	}
 	return r.slow != nil
 }
 
-// noteSlow records that a posted or scheduled call has reached grain.Await.
-func (i *instance) noteSlow(r *request) {
+// awaitDurably returns the Await of a posted or scheduled call. If this is the first sign that its method is slow, and too late to
+// hold the call back, its work is interrupted from the start. The next attempt is then held back.
+func (a *activation) awaitDurably(r *request) grains.Awaiting {
+	call := grains.Awaiting{Class: grains.Durable, Abandoned: a.ended, Working: r.posted.WorkCounter()}
 	if r.slow == nil {
-		i.slowMethods.Store(r.method(), true)
-		r.slow = newSlowCall(r.ctx)
-		i.stayer().BeginCall(r.slow)
+		a.slowMethods.Store(r.method(), true)
+		r.tooLate = !a.admitCall(r)
 	}
+	if r.tooLate {
+		abandoned, cancel := context.WithCancel(a.ended)
+		cancel()
+		call.Abandoned = abandoned
+	}
+	return call
 }
 
 // endCall keeps a move from waiting any longer for r.
