@@ -90,7 +90,7 @@ func TestStay_EndsAfterTheDrainTime(t *testing.T) {
 				changing.Go(func() { change(t, c) })
 				testkit.Advance(9900 * time.Millisecond)
 				assert.EqualValues(t, banktest.SlowOrders, s.Started.Load())
-				testkit.Advance(1400 * time.Millisecond)
+				testkit.Advance(400 * time.Millisecond)
 				changing.Wait()
 				repeats := s.Started.Load() - banktest.SlowOrders
 				assert.Positive(t, repeats)

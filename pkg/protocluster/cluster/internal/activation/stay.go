@@ -59,8 +59,7 @@ func (a *Activation) EndCall(c *grains.SlowCall) {
 func (a *Activation) EndCalls() (stayed bool) {
 	a.endCalls(func(calls *slowCalls) {
 		clear(calls.running)
-		exits := !a.table.staysEnd.IsZero() && !time.Now().Before(a.table.staysEnd)
-		stayed = !calls.until.IsZero() && !exits
+		stayed = !calls.until.IsZero()
 	})
 	return stayed
 }

@@ -42,6 +42,6 @@ type Stayer interface {
 	AdmitCall(c *SlowCall) bool
 	EndCall(c *SlowCall)
 	// EndCalls ends all slow calls, because the actor is stopping or restarting. It reports whether the activation
-	// has stayed, and no change of members is about to follow.
+	// has stayed.
 	EndCalls() (stayed bool)
 }

@@ -4,6 +4,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/protocluster/workshop/pkg/protocluster/cluster"
 	"github.com/protocluster/workshop/pkg/protocluster/internal/delivery"
 	"github.com/protocluster/workshop/pkg/protocluster/state/internal/commit"
 )
@@ -49,7 +50,14 @@ func (in *Inbox) HandOver() {
 	for _, p := range left {
 		senders.add(p.From)
 	}
-	if len(left) > 0 {
-		deliver(in.client.Node(), in.client.ID(), lookFor(senders.order...))
+	node, id := in.client.Node(), in.client.ID()
+	switch self, _ := node.Self(); {
+	case len(left) == 0, len(node.View().Hosts(id.Kind)) == 0:
+	case self.Status == cluster.Leaving:
+		// Waiting for the answer of a busy grain could make this member miss its deadline. This nudge is forwarded with the
+		// rest of the mailbox, and if it is lost, the member's exit causes a sweep.
+		in.home.System().Send(in.home.Self(), lookFor(senders.order...))
+	default:
+		deliver(node, id, lookFor(senders.order...))
 	}
 }
