@@ -151,7 +151,7 @@ func TestAccess_MemberWithoutItsStoreStepsAside(t *testing.T) {
 		{"refused", partition.New(), three, (*storeLink).refuse, false},
 		{"hung", partition.New(), three, (*storeLink).hang, false},
 		{"eventual", disthash.New(), three, (*storeLink).hang, false},
-		{"an idle peer", partition.New(), []string{"a", "a"}, (*storeLink).refuse, true},
+		{"idle peers", partition.New(), three, (*storeLink).refuse, true},
 		{"one of two stores", partition.New(), []string{"ab", "a", "b"}, (*storeLink).hang, false},
 	} {
 		t.Run(row.name, func(t *testing.T) {
@@ -182,7 +182,7 @@ func TestAccess_MemberWithoutTheViewStoreIsRemoved(t *testing.T) {
 	for _, row := range []struct {
 		members int
 		lost    []int
-	}{{2, []int{0}}, {3, []int{0}}, {3, []int{0, 2}}, {6, []int{5}}} {
+	}{{3, []int{0}}, {5, []int{0, 1}}, {7, []int{6}}} {
 		t.Run(fmt.Sprint(row.lost, " of ", row.members), func(t *testing.T) {
 			runLinked(t, partition.New(), slices.Repeat([]string{"a"}, row.members), func(t *testing.T, c *linked) {
 				var ids []string
@@ -207,23 +207,24 @@ func TestAccess_MemberWithoutTheViewStoreIsRemoved(t *testing.T) {
 	}
 }
 
+// Of three members, the second stays healthy, so the last one decides whether the first has a working majority.
 func TestAccess_MovesNothing(t *testing.T) {
-	two := []string{"a", "a"}
+	three := []string{"a", "a", "a"}
 	for _, row := range []struct {
 		name    string
 		members []string
 		fault   func(c *linked, first, last *storeLink) // gets those members' links for kind a
 	}{
-		{"an outage", two, func(_ *linked, first, last *storeLink) {
+		{"an outage", three, func(_ *linked, first, last *storeLink) {
 			first.refuse()
 			last.hang()
 		}},
-		{"an outage with an idle peer", two, func(c *linked, first, last *storeLink) {
+		{"an outage with an idle peer", three, func(c *linked, first, last *storeLink) {
 			c.busy = c.busy[:1]
 			first.refuse()
 			last.refuse()
 		}},
-		{"a late recovery from an outage", two, func(c *linked, first, last *storeLink) {
+		{"a late recovery from an outage", three, func(c *linked, first, last *storeLink) {
 			c.busy = c.busy[:1]
 			first.refuse()
 			last.refuse()
@@ -232,25 +233,48 @@ func TestAccess_MovesNothing(t *testing.T) {
 			c.changeFor(10 * time.Second)
 			first.repair()
 		}},
-		{"an overload that starves one member", two, func(_ *linked, first, last *storeLink) {
+		{"an overload that starves one member", three, func(_ *linked, first, last *storeLink) {
 			first.hang()
 			last.delay(700 * time.Millisecond)
 		}},
-		{"an overload that lets only saves through", two, func(c *linked, first, _ *storeLink) {
+		{"an overload that lets only saves through", three, func(c *linked, first, _ *storeLink) {
 			c.busy = c.busy[:1]
 			for i := range 10 {
 				c.busy = append(c.busy, cluster.Identity{Kind: "a", Identity: fmt.Sprint("inactive", i)})
 			}
 			first.reads.Slow(time.Hour)
 		}},
-		{"a peer that can only read", two, func(_ *linked, first, last *storeLink) {
+		{"a peer that can only read", three, func(_ *linked, first, last *storeLink) {
 			first.hang()
 			last.writes.Slow(time.Hour)
 		}},
+		{"a peer whose saves are rejected", three, func(_ *linked, first, last *storeLink) {
+			first.refuse()
+			last.writes.Down(driver.ErrRefused)
+		}},
+		{"an idle peer whose reads are rejected", three, func(c *linked, first, last *storeLink) {
+			c.busy = c.busy[:1]
+			first.refuse()
+			last.reads.Down(driver.ErrRefused)
+		}},
+		{"an outage of the view store", three, func(c *linked, first, _ *storeLink) {
+			first.refuse()
+			c.Agent.Store().Stall()
+		}},
+		{"half of the members", []string{"a", "a", "a", "a"}, func(_ *linked, first, last *storeLink) {
+			first.refuse()
+			last.refuse()
+		}},
+		{"most of the voters", slices.Repeat([]string{"a"}, 7), func(c *linked, _, _ *storeLink) {
+			for _, links := range c.links[:3] {
+				links['a'].refuse()
+			}
+		}},
+		{"one of two members", []string{"a", "a"}, func(_ *linked, first, _ *storeLink) { first.refuse() }},
 		{"a lone member", []string{"a"}, func(_ *linked, first, _ *storeLink) { first.refuse() }},
-		{"a peer with a different store", []string{"a", "b"}, func(_ *linked, first, _ *storeLink) { first.refuse() }},
-		{"the only host of another kind", []string{"ab", "a"}, func(_ *linked, first, _ *storeLink) { first.refuse() }},
-		{"each loses a different store", []string{"ab", "ab"}, func(c *linked, first, _ *storeLink) {
+		{"peers with a different store", []string{"a", "b", "b"}, func(_ *linked, first, _ *storeLink) { first.refuse() }},
+		{"the only host of another kind", []string{"ab", "a", "a"}, func(_ *linked, first, _ *storeLink) { first.refuse() }},
+		{"each loses a different store", []string{"ab", "ab", "ab"}, func(c *linked, first, _ *storeLink) {
 			first.refuse()
 			c.links[1]['b'].refuse()
 		}},
@@ -262,27 +286,53 @@ func TestAccess_MovesNothing(t *testing.T) {
 				c.changeFor(45 * time.Second)
 				assert.Equal(t, epoch, c.client.View().Epoch)
 				assert.NoError(t, c.Node(0).Ready())
+				c.Agent.Store().Heal()
 			})
 		})
 	}
 }
 
-func TestAccess_MemberReturnsWithoutItsStoreOnlyAsTheLastHost(t *testing.T) {
-	runLinked(t, partition.New(), []string{"ab", "ab"}, func(t *testing.T, c *linked) {
+func TestAccess_MemberStaysOutUntilItsStoreAnswers(t *testing.T) {
+	const longWait = 90 * time.Second // by then, a joining node has replaced members that are down
+	for name, stop := range map[string]func(c *linked, i int){
+		"its peers crash": func(c *linked, i int) { c.Crash(i) },
+		"its peers leave": func(c *linked, i int) { c.Leave(i) },
+	} {
+		t.Run(name, func(t *testing.T) {
+			runLinked(t, partition.New(), []string{"a", "a", "a"}, func(t *testing.T, c *linked) {
+				c.links[0]['a'].refuse()
+				c.changeFor(25 * time.Second)
+				stop(c, 1)
+				stop(c, 2)
+				testkit.Advance(longWait)
+				for _, m := range c.client.View().Members {
+					require.NotEqual(t, testkit.NodeAddress(0), m.Address)
+				}
+
+				c.links[0]['a'].repair()
+				c.links[0]['a'].delay(600 * time.Millisecond)
+				testkit.Advance(longWait)
+				assert.NoError(t, c.Node(0).Ready())
+			})
+		})
+	}
+}
+
+func TestAccess_MemberThatIsNotRemovedResumesItsOtherKinds(t *testing.T) {
+	runLinked(t, partition.New(), []string{"ab", "ab", "ab"}, func(t *testing.T, c *linked) {
 		c.links[0]['a'].refuse()
-		c.changeFor(30 * time.Second)
-		require.Error(t, c.Node(0).Ready())
-
-		epoch := c.client.View().Epoch
-		c.links[1]['a'].refuse()
-		testkit.Advance(3 * time.Minute) // longer than a node waits before it replaces members that don't admit it
-		require.Equal(t, epoch, c.client.View().Epoch, "the epoch during an outage")
-		require.NoError(t, c.Node(1).Ready())
-
-		c.Leave(1)
-		testkit.Advance(30 * time.Second)
-		require.NoError(t, c.Node(0).Ready())
-		c.busy = []cluster.Identity{{Kind: "b", Identity: "1"}}
-		assert.Zero(t, c.change())
+		c.Agent.Store().Stall(c.Node(0).System().ID())
+		for i := 0; c.Node(0).Ready() == nil; i++ {
+			require.Less(t, i, 30)
+			c.change()
+		}
+		c.Agent.Store().Stall()
+		defer c.Agent.Store().Heal()
+		testkit.Advance(10 * time.Second)
+		c.busy = c.busy[1:]
+		for range 15 {
+			require.Zero(t, c.change())
+		}
+		assert.Len(t, c.client.View().Members, 3)
 	})
 }

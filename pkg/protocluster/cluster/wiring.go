@@ -161,7 +161,7 @@ func (n *node) sizeOf(message any) int { return wire.SizeOf(n.remote.Types(), me
 func (n *node) wirePeers(kinds []Kind) {
 	config, events := peers.Config{System: n.system, Remote: n.remote, Roster: n.roster, Tasks: n.tasks}, n.system.Events()
 	n.loads = &peers.Loads{Config: config, Interval: n.config.gossipInterval(), Activations: n.table.Counts}
-	access := peers.NewAccess(config, storedKinds(kinds), inspect.Of(n.cluster).Store.Errors)
+	access := peers.NewAccess(config, n.owners.Sealed, storedKinds(kinds), inspect.Of(n.cluster).Store.Errors)
 	n.reach = &peers.Reach{Config: config, Sealed: n.owners.Sealed, Access: access}
 	n.follower = &peers.Follower{
 		Config: config, Ownership: n.owners, Loads: n.loads, Absences: n.owners.Absences,

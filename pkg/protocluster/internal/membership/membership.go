@@ -12,7 +12,7 @@ import (
 
 // Membership joins a cluster, renews the node's lease, and rejoins under a new ID if the
 // node is removed. Create one with New and call Run. The other methods are safe for
-// concurrent use and do not block.
+// concurrent use and, except for PingStore, do not block.
 type Membership struct {
 	lease // first, so that the fields read for every message share a cache line
 
@@ -51,6 +51,8 @@ type departure struct {
 	closing bool // do not wait for the host to drain
 	drained bool
 	left    bool // the host has been notified of the removal
+
+	staysOut bool // see StayOut
 }
 
 // place is an immutable snapshot of the node's ID and view.

@@ -166,20 +166,22 @@ func (m *Membership) rejoin(ctx context.Context, pause time.Duration) {
 	m.step(sealedview.Tick{})
 }
 
-// awaitRejoin waits until pause has passed, Leave is called or ctx is done.
+// awaitRejoin waits until pause has passed and the node no longer stays out, Leave is called or ctx is done.
 func (m *Membership) awaitRejoin(ctx context.Context, pause time.Duration) {
 	over := time.NewTimer(pause)
 	defer over.Stop()
+	paused := true
 	for {
 		m.mu.Lock()
-		leaving, changed := m.leaving, m.mu.changed
+		done := m.leaving || !paused && !m.staysOut
+		changed := m.mu.changed
 		m.mu.Unlock()
-		if leaving {
+		if done {
 			return
 		}
 		select {
 		case <-over.C:
-			return
+			paused = false
 		case <-changed:
 		case <-ctx.Done():
 			return

@@ -1,6 +1,7 @@
 package membership
 
 import (
+	"context"
 	"errors"
 
 	"github.com/protocluster/workshop/pkg/protocluster/internal/gen/seatpb"
@@ -19,6 +20,23 @@ func (m *Membership) StepAside() {
 
 // StepBack allows the node to rejoin after StepAside.
 func (m *Membership) StepBack() { m.peers.aside.Store(false) }
+
+// StayOut sets whether the node's next incarnation has to wait. After StepAside alone, the node still asks to join, so that the
+// members keep dialing it, and it replaces them if they are down.
+func (m *Membership) StayOut(out bool) {
+	m.mu.Lock()
+	defer m.mu.Unlock()
+	m.staysOut = out
+	m.mu.broadcast()
+}
+
+// PingStore reads the view store and returns the error. It blocks for up to two leases. The protocol doesn't see the result.
+func (m *Membership) PingStore(ctx context.Context) error {
+	ctx, cancel := context.WithTimeout(ctx, m.store.bound())
+	defer cancel()
+	_, err := m.config.Store.Read(ctx)
+	return err
+}
 
 // WithholdRenewals lets the node's lease expire until resume is called, so that the other members remove it. That is the only way out
 // of the view for a node that cannot write to the store. The node keeps voting. To the protocol, its renewals are merely lost.

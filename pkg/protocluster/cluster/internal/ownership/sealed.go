@@ -191,6 +191,29 @@ func (s *Sealed) Explain(r *remote.Remote, err error) error {
 	return err
 }
 
+// Voters returns the IDs of the installed view's voters, or nil if this node is not in a sealed view.
+func (s *Sealed) Voters() []string {
+	if m := s.membership.Load(); m != nil {
+		if _, v := m.View(); v != nil {
+			return v.Voters()
+		}
+	}
+	return nil
+}
+
+// ReadsStore reports whether this member can read the view store now.
+func (s *Sealed) ReadsStore(ctx context.Context) bool {
+	m := s.membership.Load()
+	return m != nil && m.PingStore(ctx) == nil
+}
+
+// StayOut sets whether this member makes no attempt to rejoin once it is out of the view.
+func (s *Sealed) StayOut(out bool) {
+	if m := s.membership.Load(); m != nil {
+		m.StayOut(out)
+	}
+}
+
 // StepAside hands this member's identities to other members. The member stays in the view
 // until all of its activations have stopped, so that the new owners wait for them. A strict
 // handler that never returns therefore blocks StepAside.

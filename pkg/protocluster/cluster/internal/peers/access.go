@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"slices"
+	"sync"
 	"time"
 
 	"github.com/protocluster/workshop/pkg/protocluster/actor"
@@ -23,29 +24,32 @@ const (
 	checkEvery = time.Second
 	// askTimeout is the time allowed for another member's answer.
 	askTimeout = 2 * time.Second
-	// maxRefusals ends a search for substitutes, so that an outage doesn't make every member ask all the others.
-	maxRefusals = 3
+	// askAtOnce is how many members are asked together. If none of them works, the search for substitutes ends, so that an outage
+	// doesn't make every member ask all the others.
+	askAtOnce = 5
 )
 
 // errNoAccess is wrapped by the cause that Access reports.
 var errNoAccess = errors.New("this member cannot reach a state store that other members can")
 
-// Access finds out whether this member alone has lost a state store. That is so if the store has answered none of its calls for
-// accessPatience, while each of its kinds had another host whose store worked throughout. Those hosts are its substitutes.
+// Access finds out whether this member has lost a state store that most members have. That is so if the store has answered none of
+// its calls for accessPatience, while it had substitutes that worked throughout: a majority of the members and of the voters, which
+// includes a host of each of its kinds. They can remove it from the view, and at least two members remain.
 //
 // All of its kinds count, because a member can only step aside as a whole. Members identify a store by a kind that uses it.
 // Access makes no calls of its own until one of the member's has failed.
 type Access struct {
 	Config
 
+	sealed Sealed
 	stores []store
 	failed func() uint64        // the number of the member's failed calls to any store
 	lost   *latest.Value[error] // why the member should step aside, or nil
 }
 
 // NewAccess returns an Access for the member's kinds with state, by name. The function failed counts the failed calls to their stores.
-func NewAccess(c Config, kinds map[string]grains.Stored, failed func() uint64) *Access {
-	return &Access{Config: c, stores: storesOf(kinds), failed: failed, lost: latest.New[error](nil)}
+func NewAccess(c Config, sealed Sealed, kinds map[string]grains.Stored, failed func() uint64) *Access {
+	return &Access{Config: c, sealed: sealed, stores: storesOf(kinds), failed: failed, lost: latest.New[error](nil)}
 }
 
 // Lost returns why this member has to step aside, or nil.
@@ -65,7 +69,7 @@ func (a *Access) watch(ctx context.Context) {
 		for _, s := range a.stores {
 			if err := a.confirmLoss(ctx, s); err != nil {
 				a.lost.Store(fmt.Errorf("%w: kind %q: %w", errNoAccess, s.kinds[0], err))
-				a.awaitReturn(ctx, s)
+				s.awaitAnswer(ctx)
 				a.lost.Store(nil)
 			}
 		}
@@ -82,7 +86,7 @@ func (a *Access) confirmLoss(ctx context.Context, s store) error {
 		if err == nil || s.answers() != answers {
 			return nil
 		}
-		substitutes = a.cover(ctx, substitutes, a.servedBy)
+		substitutes = a.substitutesAmong(ctx, substitutes)
 		switch {
 		case len(substitutes) == 0, a.Roster.Self().Status != roster.Up:
 			return nil
@@ -95,69 +99,80 @@ func (a *Access) confirmLoss(ctx context.Context, s store) error {
 	return nil
 }
 
-// awaitReturn waits until s works, or one of this member's kinds has had no other host for accessPatience. If the other hosts only lose
-// the store too, it keeps waiting, because moving the identities back would not help.
-func (a *Access) awaitReturn(ctx context.Context, s store) {
-	var hosts []roster.Member
-	covered := time.Now()
-	for time.Since(covered) < accessPatience && background.Sleep(ctx, checkEvery) && !s.works(ctx) {
-		if len(hosts) == 0 {
-			hosts = others(a.Roster)
-		}
-		if hosts = a.cover(ctx, hosts, a.hostedBy); len(hosts) > 0 {
-			covered = time.Now()
+// awaitReturn waits until Lost returns nil or ctx is done.
+func (a *Access) awaitReturn(ctx context.Context) {
+	for cause, changed := a.lost.Load(); cause != nil; cause, changed = a.lost.Load() {
+		select {
+		case <-changed:
+		case <-ctx.Done():
+			return
 		}
 	}
 }
 
-// cover returns some candidates that together have all of this member's kinds, according to kindsOf, or nil if it finds none.
-func (a *Access) cover(ctx context.Context, candidates []roster.Member, kindsOf func(context.Context, roster.Member) []string,
-) (chosen []roster.Member) {
-	needed := slices.DeleteFunc(slices.Clone(a.Roster.Self().Kinds), grains.IsDelivery)
-	isNeeded := func(kind string) bool { return slices.Contains(needed, kind) }
-	refusals := 0
-	for _, m := range candidates {
-		if refusals == maxRefusals || !slices.ContainsFunc(m.Kinds, isNeeded) {
-			continue
-		}
-		kinds := kindsOf(ctx, m)
-		if !slices.ContainsFunc(kinds, isNeeded) {
-			refusals++
-			continue
-		}
-		chosen = append(chosen, m)
-		needed = slices.DeleteFunc(needed, func(kind string) bool { return slices.Contains(kinds, kind) })
-	}
-	if len(needed) > 0 {
+// substitutesAmong returns enough working candidates to replace this member, or nil if it finds too few.
+func (a *Access) substitutesAmong(ctx context.Context, candidates []roster.Member) (found []roster.Member) {
+	if !a.canReplace(candidates) {
 		return nil
 	}
-	return chosen
-}
-
-// servedBy returns the result of servable on m, or nil if m doesn't answer.
-func (a *Access) servedBy(ctx context.Context, m roster.Member) []string {
-	reply, _ := a.ask(ctx, m, &clusterpb.ContractRequest{CheckStores: true})
-	return reply.GetServable()
-}
-
-// hostedBy returns the kinds of m if it answers. The view of a member that has stepped aside may be out of date.
-func (a *Access) hostedBy(ctx context.Context, m roster.Member) []string {
-	if _, err := a.ask(ctx, m, new(clusterpb.ContractRequest)); err != nil {
-		return nil
+	for batch := range slices.Chunk(candidates, askAtOnce) {
+		working := a.working(ctx, batch)
+		if len(working) == 0 {
+			return nil
+		}
+		if found = append(found, working...); a.canReplace(found) {
+			return found
+		}
 	}
-	return m.Kinds
+	return nil
 }
 
-func (a *Access) ask(ctx context.Context, m roster.Member, request *clusterpb.ContractRequest) (*clusterpb.ContractReply, error) {
+// canReplace reports whether members are a majority of the view and of its voters, and together host all of this member's kinds.
+func (a *Access) canReplace(members []roster.Member) bool {
+	voters, votes := a.sealed.Voters(), 0
+	unhosted := slices.DeleteFunc(slices.Clone(a.Roster.Self().Kinds), grains.IsDelivery)
+	for _, m := range members {
+		if slices.Contains(voters, m.ID) {
+			votes++
+		}
+		unhosted = slices.DeleteFunc(unhosted, func(kind string) bool { return slices.Contains(m.Kinds, kind) })
+	}
+	mostMembers := 2*len(members) > len(a.Roster.View().Members)
+	mostVoters := !a.sealed.Active() || 2*votes > len(voters)
+	return mostMembers && mostVoters && len(unhosted) == 0
+}
+
+// working returns the members that work. It asks them concurrently.
+func (a *Access) working(ctx context.Context, members []roster.Member) (working []roster.Member) {
+	works := make([]bool, len(members))
+	var asked sync.WaitGroup
+	for i, m := range members {
+		asked.Go(func() { works[i] = a.works(ctx, m) })
+	}
+	asked.Wait()
+	for i, m := range members {
+		if works[i] {
+			working = append(working, m)
+		}
+	}
+	return working
+}
+
+// works reports whether m answers that all of its kinds are servable.
+func (a *Access) works(ctx context.Context, m roster.Member) bool {
 	ctx, cancel := context.WithTimeout(ctx, askTimeout)
 	defer cancel()
-	return actor.Ask[*clusterpb.ContractReply](ctx, a.System, roster.Endpoint(m.Address), request)
+	reply, _ := actor.Ask[*clusterpb.ContractReply](ctx, a.System, roster.Endpoint(m.Address), &clusterpb.ContractRequest{CheckStores: true})
+	servable := reply.GetServable()
+	return len(servable) > 0 && !slices.ContainsFunc(m.Kinds, func(kind string) bool { return !slices.Contains(servable, kind) })
 }
 
-// servable returns the kinds that this member could take over: those that have no store, or one that works.
+// servable returns the kinds that this member could take over: those that have no store, or one that works. A voter that cannot read
+// the view store returns none, because it could not remove the member that asks.
 func (a *Access) servable(ctx context.Context) []string {
 	self := a.Roster.Self()
-	if self.Status != roster.Up {
+	isVoter := slices.Contains(a.sealed.Voters(), self.ID)
+	if self.Status != roster.Up || isVoter && !a.sealed.ReadsStore(ctx) {
 		return nil
 	}
 	kinds := slices.Clone(self.Kinds)

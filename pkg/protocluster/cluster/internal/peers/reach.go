@@ -26,7 +26,7 @@ const (
 	maxStepAside = 2 * time.Minute
 	// A member that has lost its state store waits for leaveTime to leave the view, and then for removalTime to be removed.
 	leaveTime   = time.Second
-	removalTime = 10 * time.Second
+	removalTime = 7 * time.Second
 	// dialTimeout is the time allowed for connecting to a departing member.
 	dialTimeout = time.Second
 	// fallbackTimeout is the time allowed for finding that a member cannot be dialed, and
@@ -47,6 +47,9 @@ type Reach struct {
 // do nothing unless Active returns true.
 type Sealed interface {
 	Active() bool
+	Voters() []string
+	ReadsStore(ctx context.Context) bool
+	StayOut(out bool)
 	StepAside(ctx context.Context)
 	Forfeit(ctx context.Context)
 	StepBack()
@@ -72,6 +75,7 @@ func (r *Reach) Watch(ctx context.Context) {
 		if errors.Is(cause, errNoAccess) {
 			leaving = "cluster: this member cannot reach its state store; moving its actors to members that can"
 			returning = "cluster: this member has resumed hosting actors"
+			r.Sealed.StayOut(true)
 			r.Tasks.Go("forfeit", r.forfeit)
 		}
 		r.System.Logger().Warn(leaving, "address", r.Roster.Self().Address, "cause", cause)
@@ -80,6 +84,8 @@ func (r *Reach) Watch(ctx context.Context) {
 		if !background.Sleep(ctx, rest) {
 			return
 		}
+		r.Access.awaitReturn(ctx)
+		r.Sealed.StayOut(false)
 		_ = r.verdict(ctx, false) // always nil when waiting for recovery
 		if r.Prove(ctx) != nil {
 			return // ctx is done
@@ -92,9 +98,9 @@ func (r *Reach) Watch(ctx context.Context) {
 }
 
 // forfeit gets this member removed from the view if it cannot leave, as when the database that it has lost also holds the view. It
-// renews its lease between the attempts, because that is how a member learns of a removal whose announcement it has missed.
+// tries only once, because the strict kinds that need no store stop too while the member has no lease.
 func (r *Reach) forfeit(ctx context.Context) {
-	for background.Sleep(ctx, leaveTime) && r.Access.Lost() != nil {
+	if background.Sleep(ctx, leaveTime) && r.Access.Lost() != nil {
 		attempt, cancel := context.WithTimeout(ctx, removalTime)
 		r.Sealed.Forfeit(attempt)
 		cancel()

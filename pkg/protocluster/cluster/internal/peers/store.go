@@ -6,6 +6,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/protocluster/workshop/pkg/protocluster/internal/base/background"
 	"github.com/protocluster/workshop/pkg/protocluster/internal/base/grains"
 )
 
@@ -45,6 +46,15 @@ func (s store) answers() (sum uint64) {
 }
 
 func (s store) ping(ctx context.Context) error { return s.users[0].PingStore(ctx, s.kinds[0]) }
+
+// awaitAnswer waits until the store answers a read, even slowly, or ctx is done.
+func (s store) awaitAnswer(ctx context.Context) {
+	for background.Sleep(ctx, checkEvery) {
+		if s.ping(ctx) == nil {
+			return
+		}
+	}
+}
 
 func (s store) works(ctx context.Context) bool {
 	for _, u := range s.users {
