@@ -96,6 +96,32 @@ func TestWithLimit_RequestsDoNotWaitLongForAClaim(t *testing.T) {
 	}
 }
 
+// A member that wrote the ledger itself would conflict with the leader, and delay everyone's claims.
+func TestWithLimit_OnlyTheLeaderWritesTheLedgerOfASlowStore(t *testing.T) {
+	j := &banktest.Jobs{Work: banktest.Taking(10 * time.Millisecond), Store: memory.New()}
+	var writes [2]atomic.Int64
+	kinds := testkit.WithConfig(func(i int, c *cluster.Config) *cluster.Config {
+		store := link{j.Store, func(id cluster.Identity) time.Duration {
+			if id.Kind == outbox.RecordKind {
+				writes[i].Add(1)
+			}
+			return 0
+		}}
+		return c.With(cluster.WithKinds(j.Kind(state.Edition2026.Durable(store, state.Type[banktest.Savings]{}), banktest.Limit(50, 0))))
+	})
+	testkit.Run(t, 2, func(t *testing.T, c *testkit.Cluster) {
+		j.T, j.Nodes = t, c
+		testkit.Advance(3 * time.Second)
+		writes[0].Store(0)
+		writes[1].Store(0)
+		j.Store.Slow(400 * time.Millisecond)
+		j.OrderEach(10)
+		testkit.Advance(5 * time.Second)
+		assert.Len(t, j.Made(), 10)
+		assert.Zero(t, min(writes[0].Load(), writes[1].Load()))
+	}, kinds, testkit.WithLookup(partition.New()), testkit.WithClusterLogger(slog.New(slog.DiscardHandler)))
+}
+
 // The receiver stops waiting for its first claim. That must not use up the hour's only start, or happen to every claim.
 func TestWithLimit_ACallStartsAlthoughEveryClaimTakesLong(t *testing.T) {
 	j := &banktest.Jobs{Work: banktest.Taking(0)}

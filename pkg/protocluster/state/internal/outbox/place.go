@@ -17,8 +17,8 @@ const (
 	refusedFor = 100 * time.Millisecond
 	// aheadFor is how long the result of a claim waits for its attempt to begin.
 	aheadFor = 500 * time.Millisecond
-	// A claim blocks its receiver, so that waits only for claimTimeout, plus twice the time that the last grant took. Without the
-	// second part, no call could start while the store is slow.
+	// A claim blocks its receiver, so that waits only for claimTimeout, plus the longer of storeTime and twice the time that the last
+	// grant took. Without the second part, no call could start while the store is slow.
 	claimTimeout = 750 * time.Millisecond
 )
 
@@ -116,7 +116,8 @@ func (s *places) keyOf(receiver string) string {
 
 // begin adds a claim to the next update. The caller must hold s.mu.
 func (s *places) begin(c ledger.Claim) *place {
-	pl := &place{Claim: c, of: s, deadline: time.Now().Add(claimTimeout + 2*s.grantTook), decided: make(chan struct{})}
+	patience := claimTimeout + max(s.storeTime(), 2*s.grantTook)
+	pl := &place{Claim: c, of: s, deadline: time.Now().Add(patience), decided: make(chan struct{})}
 	if !c.Invited && s.queuesAtOnce() {
 		pl.err = errNoRoom
 		close(pl.decided)

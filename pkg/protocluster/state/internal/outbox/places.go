@@ -19,7 +19,7 @@ import (
 
 const (
 	// leaderTimeout is how long the leader has to acknowledge an update. For a claim it also has the time of leaderWrites of the
-	// member's own writes. If it takes longer, because of its link or its access to the store, the member writes the ledger itself.
+	// member's store calls. If it takes longer, because of its link or its access to the store, the member writes the ledger itself.
 	leaderTimeout = 250 * time.Millisecond
 	leaderWrites  = 4
 	// A member repeats its count every minSync, which repairs any lost update. While it holds nothing, that interval doubles up to maxSync.
@@ -293,7 +293,7 @@ func (s *places) ask(ctx context.Context, pending []*place, via route) error {
 	case viaLeader && via == viaSlowLeader:
 		reply = s.node.System().RequestFuture(leader, n.message(s.name), slowLeaderTimeout)
 	case viaLeader:
-		reply = s.node.System().RequestFuture(leader, n.message(s.name), leaderTimeout+leaderWrites*s.scribe.saveTime())
+		reply = s.node.System().RequestFuture(leader, n.message(s.name), leaderTimeout+max(s.storeTime(), leaderWrites*s.scribe.saveTime()))
 	default:
 		reply = s.node.System().NewFuture(0)
 		s.scribe.submit(n, func(grants []ledger.Grant, err error) {
@@ -319,6 +319,11 @@ func (s *places) ask(ctx context.Context, pending []*place, via route) error {
 		s.report(started)
 	}
 	return nil
+}
+
+// storeTime returns how long a healthy leader may need the store for a claim, judging by the calls of this member's activations.
+func (s *places) storeTime() time.Duration {
+	return min(leaderWrites*s.backend.Latency(), slowLeaderTimeout)
 }
 
 // stillWanted returns grants without those of the claims that have been given up, so that the ledger can take back their start.

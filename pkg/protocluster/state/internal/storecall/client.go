@@ -92,8 +92,16 @@ func (c *Client) WriteOnce(ctx context.Context, f func(ctx context.Context) erro
 // call calls f as one of the calls q, with or without retries. Another worker runs the other actors meanwhile.
 func (c *Client) call(ctx context.Context, q *admission.Calls, retries bool, f func(ctx context.Context) error) error {
 	defer c.node.System().Internal(bridge.Key{}).Yield(ctx)()
+	took := &c.health.readTook
+	if q == &c.queues.Writes {
+		took = &c.health.writeTook
+	}
 	observed := func(ctx context.Context) error {
+		began := time.Now()
 		err := Observe(c.node, f(ctx))
+		if err == nil {
+			took.Store(int64(time.Since(began)))
+		}
 		c.health.observe(err)
 		if err != nil && !errors.Is(err, driver.ErrStale) && !errors.Is(err, driver.ErrDuplicate) {
 			c.Warn("state: store call failed; requests that need the store are delayed or failing", "error", err)

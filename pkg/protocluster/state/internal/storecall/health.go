@@ -19,12 +19,18 @@ const pingTimeout = 3 * time.Second
 type health struct {
 	answered    atomic.Uint64
 	lastFailure atomic.Pointer[time.Time]
+
+	readTook, writeTook atomic.Int64 // the duration of the last successful attempt
 }
 
+// observe records the result of a call. A refusal is both an answer and a failure: it shows neither that the member has lost the
+// store, nor that it could do another member's work.
 func (h *health) observe(err error) {
-	if isAnswer(err) || errors.Is(err, driver.ErrDuplicate) {
+	conflict := errors.Is(err, driver.ErrStale) || errors.Is(err, driver.ErrDuplicate)
+	if conflict || isAnswer(err) {
 		h.answered.Add(1)
-	} else {
+	}
+	if err != nil && !conflict {
 		h.lastFailure.Store(new(time.Now()))
 	}
 }
@@ -42,13 +48,16 @@ func (b *Backend) Calls() (answered uint64, lastFailure time.Time) {
 	return b.health.answered.Load(), lastFailure
 }
 
-// Ping returns nil if the store answers a read within pingTimeout. It reads an identity of the given kind, because a wrapped store may
+// Latency returns how long the last successful read or write of b's clients took, whichever is longer.
+func (b *Backend) Latency() time.Duration {
+	return time.Duration(max(b.health.readTook.Load(), b.health.writeTook.Load()))
+}
+
+// Ping returns nil if a read of the store succeeds within pingTimeout. It reads an identity of the given kind, because a wrapped store may
 // know only the program's own kinds. Without a token, that changes nothing.
 func (b *Backend) Ping(ctx context.Context, kind string) error {
 	return Once(ctx, pingTimeout, func(ctx context.Context) error {
-		if _, err := b.Store.Load(ctx, cluster.Identity{Kind: kind, Identity: "protocluster.ping"}, actor.Token{}); !isAnswer(err) {
-			return err
-		}
-		return nil
+		_, err := b.Store.Load(ctx, cluster.Identity{Kind: kind, Identity: "protocluster.ping"}, actor.Token{})
+		return err
 	})
 }
