@@ -45,7 +45,7 @@ func (a *app) testChapter(ctx context.Context, c *course.Chapter, o suite.Option
 	if run.failure != nil {
 		a.tracker.moveTo(run.failure.Exercise)
 		a.notifyRoom(ctx, run.failure)
-		return a.chapterFailed(run.failure)
+		return a.chapterFailed(run.failure, lastWithLab(run.solved))
 	}
 	for _, e := range run.unfinished {
 		a.term.printf("\nTo see why the optional %s fails, run: go tool workshop test %s\n", title(e), e.ID)
@@ -62,6 +62,7 @@ func (a *app) testChapter(ctx context.Context, c *course.Chapter, o suite.Option
 type chapterRun struct {
 	at         *position          // before the run
 	failure    *suite.Result      // of the first required exercise that fails
+	solved     []*course.Exercise // those that have only just passed
 	unsolved   []*course.Exercise // required exercises that fail
 	unfinished []*course.Exercise // optional exercises that are started and fail
 	unraced    string             // why an exercise was not checked for data races, or ""
@@ -108,6 +109,7 @@ func (a *app) testInChapter(ctx context.Context, run *chapterRun, e *course.Exer
 		run.unfinished = append(run.unfinished, e)
 	}
 	if r.Solved() && before != passed {
+		run.solved = append(run.solved, e)
 		a.tracker.moveTo(e)
 		a.notifyRoom(ctx, r)
 	}
@@ -164,8 +166,11 @@ func printVerdictLine(term *terminal, e *course.Exercise, color, mark, remark st
 	term.printf("  %s %-5s %-20s %s\n", term.paint(color, fmt.Sprintf("%-5s", mark)), e.ID, e.Title, remark)
 }
 
-// chapterFailed explains the first failure of a chapter and returns errFailed.
-func (a *app) chapterFailed(r *suite.Result) error {
+const afterLab = "After the lab, or to skip it"
+
+// chapterFailed explains the first failure of a chapter and returns errFailed. It also points to the lab of
+// justPassed, unless that is nil.
+func (a *app) chapterFailed(r *suite.Result, justPassed *course.Exercise) error {
 	e := r.Exercise
 	a.term.println()
 	if _, err := a.runner.testsIntact(e); err != nil {
@@ -180,7 +185,13 @@ func (a *app) chapterFailed(r *suite.Result) error {
 		}
 	}
 	a.runner.printChanges(r)
-	a.term.printf("\nNext, read %s/README.md and run:\n  go tool workshop watch %s\n", e.TextDir(), e.ID)
+	when := "Next"
+	if justPassed != nil {
+		a.term.println()
+		printLabStep(a.term, justPassed)
+		when = afterLab
+	}
+	a.term.printf("\n%s, read %s/README.md and run:\n  go tool workshop watch %s\n", when, e.TextDir(), e.ID)
 	return errFailed
 }
 
@@ -201,7 +212,7 @@ func (a *app) chapterPassed(route []*course.Exercise, before *position) error {
 		}
 		a.term.println()
 		printLabStep(a.term, e)
-		when = "After the lab"
+		when = afterLab
 	}
 	for _, later := range a.course.Chapters[slices.Index(a.course.Chapters, first.Chapter())+1:] {
 		if len(inChapter(later, at.route)) == 0 {

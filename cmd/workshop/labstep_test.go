@@ -37,3 +37,14 @@ func TestLabStep_FollowsAPassUntilTheLabHasRun(t *testing.T) {
 	l.pass("9.4")
 	l.run(0, "", "test", "9").has("The tests of 9.5 five pass", step)
 }
+
+func TestLabStep_FollowsAPassInAnUnfinishedChapter(t *testing.T) {
+	variation(t)
+	const step = "run    go tool workshop lab wallet"
+	l := class(t)
+	l.replace("chapters/chapter9/exercises.json", `"id": "9.1",`, `"id": "9.1", "lab": {"command": "wallet", "page": "lab.md", "why": "See."},`)
+	l.pass("9.1")
+	require.NoError(t, progress.Open(l.root).Change(func(p *progress.Progress) { clear(p.Exercises) }))
+	l.run(1, "", "test", "9").has(step, "workshop watch 9.2")
+	l.run(1, "", "test", "9").excludes(step)
+}
