@@ -13,21 +13,13 @@ groups:
 
       # This doesn't use the series "up", because service discovery drops the targets that are gone. It ends after a day, so silence
       # it for that long when you retire a cluster.
-      - alert: ProtoclusterDown
-        expr: count by (job) (count_over_time(protocluster_ready[1d])) unless count by (job) (protocluster_ready)
+      - alert: ProtoclusterNobodyReady
+        expr: count by (job) (count_over_time(protocluster_ready[1d])) unless count by (job) (protocluster_ready == 1)
         for: 2m
         labels: {severity: critical}
         annotations:
-          summary: No node in {{ $labels.job }} is reporting metrics.
-          description: All of its members are down, or Prometheus cannot reach them.
-
-      - alert: ProtoclusterNobodyReady
-        expr: count by (job) (protocluster_ready unless protocluster_draining == 1) unless count by (job) (protocluster_ready == 1)
-        for: 1m
-        labels: {severity: critical}
-        annotations:
           summary: No node in {{ $labels.job }} is ready.
-          description: See /readyz on each node for the reason.
+          description: See /readyz on each node for the reason. The nodes may also be down, or Prometheus may be unable to reach them.
 
       - alert: ProtoclusterNotReady
         expr: protocluster_ready == 0 unless protocluster_draining == 1
@@ -156,7 +148,7 @@ groups:
 
       # This covers the failing calls that the last rule cannot see: those whose retries wait in a long queue, and those in a
       # custom or wrapped store. The latter are seen only at each attempt, so the range must exceed the longest delay of a retry.
-      # In a long queue, a single failure lasts until the call's next turn, so that is no fault while most attempts succeed.
+      # In a long queue, a single failure lasts until the call's next turn, so that is no fault while over 90% of the attempts succeed.
       - alert: ProtoclusterOutboxFailing
         expr: >-
           max by (job, kind) (max_over_time(protocluster_kind_outbox_failing_seconds[30m])) > 900
@@ -165,7 +157,7 @@ groups:
               sum by (job, kind, method) (rate(protocluster_limited_attempts_total{outcome="succeeded"}[35m]))
                 / sum by (job, kind, method) (rate(protocluster_limited_attempts_total[35m]))
                 and on (job, kind, method) max_over_time(protocluster_calls{status="queued"}[35m]) > 0
-            ) > 0.5
+            ) > 0.9
         for: 4m
         labels: {severity: warning}
         annotations:

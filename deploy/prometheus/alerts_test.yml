@@ -151,6 +151,7 @@ tests:
       - {series: 'protocluster_work_lag_seconds{job="bank", instance="m1", kind="order", work="calls"}', values: 840x30}
       - {series: 'protocluster_ready{job="bank", instance="m1"}', values: 1x9 0x9 1x10}
       - {series: 'protocluster_draining{job="bank", instance="m1"}', values: 0x9 1x9 0x10}
+      - {series: 'protocluster_ready{job="bank", instance="m2"}', values: 1x30}
     promql_expr_test:
       - expr: count_over_time(ALERTS{alertstate="firing"}[30m])
         eval_time: 30m
@@ -166,4 +167,35 @@ tests:
       - expr: count by (alertname, job) (ALERTS{alertstate="firing"} and ALERTS offset 52m)
         eval_time: 60m
         exp_samples:
-          - {labels: '{alertname="ProtoclusterDown", job="bank"}', value: 1}
+          - {labels: '{alertname="ProtoclusterNobodyReady", job="bank"}', value: 1}
+
+  - name: all members drain or keep crashing, and a lone member restarts
+    interval: 30s
+    input_series:
+      - {series: 'protocluster_ready{job="drains", instance="m1"}', values: 1 0x9}
+      - {series: 'protocluster_draining{job="drains", instance="m1"}', values: 0 1x9}
+      - {series: 'protocluster_ready{job="crashes", instance="m1"}', values: 1 0 stale _ 0 stale _ 0 stale _}
+      - {series: 'protocluster_ready{job="restarts", instance="m1"}', values: 1 0 stale 0 1x6}
+    promql_expr_test:
+      - expr: count by (alertname, job) (count_over_time(ALERTS{alertstate="firing"}[5m]))
+        eval_time: 4m
+        exp_samples:
+          - {labels: '{alertname="ProtoclusterNobodyReady", job="drains"}', value: 1}
+          - {labels: '{alertname="ProtoclusterNobodyReady", job="crashes"}', value: 1}
+
+  - name: 15% of the attempts fail in one long queue, and 5% in another
+    interval: 1m
+    input_series:
+      - {series: 'protocluster_kind_outbox_failing_seconds{job="bank", kind="webhook"}', values: 1200x10}
+      - {series: 'protocluster_calls{job="bank", kind="webhook", method="Send", status="queued"}', values: 2000x10}
+      - {series: 'protocluster_limited_attempts_total{job="bank", kind="webhook", method="Send", outcome="succeeded"}', values: 0+85x10}
+      - {series: 'protocluster_limited_attempts_total{job="bank", kind="webhook", method="Send", outcome="failed"}', values: 0+15x10}
+      - {series: 'protocluster_kind_outbox_failing_seconds{job="bank", kind="mailer"}', values: 1200x10}
+      - {series: 'protocluster_calls{job="bank", kind="mailer", method="Send", status="queued"}', values: 2000x10}
+      - {series: 'protocluster_limited_attempts_total{job="bank", kind="mailer", method="Send", outcome="succeeded"}', values: 0+95x10}
+      - {series: 'protocluster_limited_attempts_total{job="bank", kind="mailer", method="Send", outcome="failed"}', values: 0+5x10}
+    promql_expr_test:
+      - expr: count by (alertname, kind) (ALERTS{alertstate="firing"})
+        eval_time: 10m
+        exp_samples:
+          - {labels: '{alertname="ProtoclusterOutboxFailing", kind="webhook"}', value: 1}

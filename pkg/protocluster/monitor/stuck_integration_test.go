@@ -117,7 +117,7 @@ func TestHealthyWork_RaisesOnlyTheAlertForALongQueue(t *testing.T) {
 }
 
 // A retry waits in such a queue for longer than any threshold, so only the share of the failures shows whether something is wrong.
-func TestLongQueue_IsFailingOnlyIfMostAttemptsAre(t *testing.T) {
+func TestLongQueue_IsFailingOnlyIfManyAttemptsAre(t *testing.T) {
 	for failEvery, want := range map[int64][]string{20: nil, 1: {`{alertname="ProtoclusterOutboxFailing", kind="billing.Order"}`}} {
 		t.Run(fmt.Sprint("one in ", failEvery), func(t *testing.T) {
 			t.Parallel()
