@@ -2,17 +2,27 @@ package service
 
 import (
 	"context"
+	"io"
 	"log/slog"
+	"net"
+	"net/http"
+	"os"
+	"sync"
 	"testing"
 	"testing/synctest"
 	"time"
 
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
+	"google.golang.org/grpc/credentials/insecure"
 
 	"github.com/protocluster/workshop/pkg/protocluster/actor"
 	"github.com/protocluster/workshop/pkg/protocluster/cluster"
+	"github.com/protocluster/workshop/pkg/protocluster/cluster/grain"
+	"github.com/protocluster/workshop/pkg/protocluster/internal/banktest"
+	"github.com/protocluster/workshop/pkg/protocluster/internal/banktest/gen/bankpb"
 	"github.com/protocluster/workshop/pkg/protocluster/internal/inspect"
+	"github.com/protocluster/workshop/pkg/protocluster/testkit"
 )
 
 // A loneMember has running calls until callsEnd.
@@ -50,4 +60,67 @@ func TestDrain_LoneMemberIsReadyUntilItsCallsEnd(t *testing.T) {
 			})
 		})
 	}
+}
+
+func TestDrain_RequestFinishesAfterAStayHasRunOut(t *testing.T) {
+	j := &banktest.Jobs{Work: banktest.Taking(time.Hour)}
+	j.OnPlace = func(ctx grain.Context, r *bankpb.ChargeRequest) error {
+		if r.GetCard() == "posted" {
+			return bankpb.OrderGrainSelf(ctx).PostCharge(ctx, r)
+		}
+		return banktest.Taking(3*time.Second)(ctx, banktest.Attempt{})
+	}
+	j.Run(t, 2, func() {
+		j.Order("1", "posted")
+		testkit.Advance(time.Second)
+		client := j.Nodes.AddClient()
+		d := &drain{node: j.Nodes.Node(j.Nodes.NodeOf(client, bankpb.OrderGrainID("1"))).Cluster, limit: 10 * time.Second}
+		var left sync.WaitGroup
+		defer left.Wait()
+		left.Go(func() { assert.NoError(j, d.leave(j.Context(), slog.New(slog.DiscardHandler))) })
+		testkit.Advance(8 * time.Second)
+		began := time.Now()
+		_, err := bankpb.NewOrderGrainClient(client.Cluster, "1").Place(j.Context(), &bankpb.PlaceRequest{})
+		require.NoError(j, err)
+		assert.Less(j, time.Since(began), 4*time.Second, "the request must not start over")
+	})
+}
+
+// A waitHook is a member that calls the function instead of waiting for its calls.
+type waitHook func()
+
+func (h waitHook) AwaitLastCalls(context.Context, time.Time) { h() }
+
+func (waitHook) LimitStays(time.Time) bool { return false }
+
+func TestDrain_APIStaysOpenForCallsThatBeginDuringTheDelay(t *testing.T) {
+	member, api := unusedAddress(t), unusedAddress(t)
+	p := testProgram([]string{"-store=", "-bind", "127.0.0.1:0", "-address", member, "-api", api, "-shutdown-delay", "1h"},
+		environment(nil), io.Discard)
+	nodes := make(chan *cluster.Cluster, 1)
+	p.Routes = append(p.Routes, func(_ *http.ServeMux, node *cluster.Cluster) { nodes <- node })
+	running, terminate := context.WithCancel(t.Context())
+	signals := make(chan os.Signal, 1)
+	var done sync.WaitGroup
+	done.Go(func() { assert.NoError(t, command(running, p, signals)) })
+	exit := sync.OnceFunc(func() {
+		terminate()
+		signals <- os.Interrupt
+		done.Wait()
+	})
+	defer exit()
+	ready := func() bool { return probe(t.Context(), member, insecure.NewCredentials(), io.Discard) == nil }
+	require.Eventually(t, ready, time.Minute, 20*time.Millisecond)
+	terminate()
+	require.Eventually(t, func() bool { return !ready() }, time.Minute, 20*time.Millisecond)
+
+	var open bool
+	inspect.Of(<-nodes).Drainer.Store(new(inspect.Drainer(waitHook(func() {
+		if conn, err := new(net.Dialer).DialContext(t.Context(), "tcp", api); err == nil {
+			open = true
+			assert.NoError(t, conn.Close())
+		}
+	}))))
+	exit()
+	assert.True(t, open, "the member must wait for its calls after the delay, and before it closes -api")
 }

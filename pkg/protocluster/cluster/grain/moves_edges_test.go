@@ -9,12 +9,14 @@ import (
 	"time"
 
 	"github.com/stretchr/testify/assert"
+	"github.com/stretchr/testify/require"
 	"google.golang.org/protobuf/types/known/durationpb"
 	"google.golang.org/protobuf/types/known/emptypb"
 
 	"github.com/protocluster/workshop/pkg/protocluster/actor"
 	"github.com/protocluster/workshop/pkg/protocluster/cluster"
 	"github.com/protocluster/workshop/pkg/protocluster/cluster/grain"
+	"github.com/protocluster/workshop/pkg/protocluster/cluster/internal/activation"
 	"github.com/protocluster/workshop/pkg/protocluster/internal/base/background"
 	"github.com/protocluster/workshop/pkg/protocluster/state"
 	"github.com/protocluster/workshop/pkg/protocluster/state/memory"
@@ -94,6 +96,18 @@ func TestErrLater_GrainIsIdleOnceNoCallerWaits(t *testing.T) {
 			}, cluster.WithIdleTimeout(time.Second))
 		})
 	}
+}
+
+// Await returns ErrLater too, but its continuation or its interruption answers the caller.
+func TestAwait_OwesNoReply(t *testing.T) {
+	travel(t, 1, (*traveler).await, func(p *trip) {
+		requesting(plainMethod)(p)
+		p.awaitStart(&p.runs)
+		p.do(func(_ *traveler, ctx grain.Context) error {
+			assert.False(p, activation.Of(ctx).OwesReplies())
+			return nil
+		})
+	})
 }
 
 func TestStay_DoesNotWaitForACallThatWasOnceQueued(t *testing.T) {
@@ -190,18 +204,56 @@ func TestLeave_FailsNoCallThatNeedsAnotherGrain(t *testing.T) {
 			travel(t, members, needsAnother, func(p *trip) {
 				p.post("Run", callTime)
 				p.awaitStart(&p.runs)
-				p.callers.Go(p.leave)
-				testkit.Advance(time.Second)
-				for i := range members {
-					p.callers.Go(func() { assert.NoError(p, p.nodes.Node(i).Leave(p.Context())) })
-				}
-				p.callers.Wait()
+				p.leaveAll(members)
 				assert.Less(p, time.Since(p.began), callTime+2*time.Second)
 				p.nodes.Add()
 				assert.Equal(p, want, p.outcome().fate)
 			})
 		})
 	}
+}
+
+// leaveAll makes the grain's host leave, and the other members a second later.
+func (p *trip) leaveAll(members int) {
+	p.callers.Go(p.leave)
+	testkit.Advance(time.Second)
+	for i := range members {
+		p.callers.Go(func() { assert.NoError(p, p.nodes.Node(i).Leave(p.Context())) })
+	}
+	p.callers.Wait()
+}
+
+func TestLeave_RepeatsOnlyTheCallThatFoundNoHost(t *testing.T) {
+	const failsAfter = callTime + time.Second
+	travel(t, 2, func(g *traveler, ctx grain.Context, d *durationpb.Duration) (*emptypb.Empty, error) {
+		if d.AsDuration() == failsAfter {
+			return g.awaitWork(ctx, func(ctx context.Context) error {
+				background.Sleep(ctx, failsAfter)
+				return errors.New("an error of its own")
+			})
+		}
+		return grain.Await(ctx, func(ctx context.Context) (bool, error) {
+			return background.Sleep(ctx, callTime), nil
+		}, func(bool, error) (*emptypb.Empty, error) {
+			other := grain.NewClient(ctx.Cluster(), travelerID.Kind, "bob")
+			if _, err := grain.Call[*emptypb.Empty](ctx, other, grain.Method{Name: "Linger"}, durationpb.New(0)); err != nil {
+				return nil, state.Final(errors.New("an error that hides its cause"))
+			}
+			g.end(nil)
+			return nil, nil
+		})
+	}, func(p *trip) {
+		for _, takes := range []time.Duration{callTime, failsAfter} {
+			p.enqueue(func(ctx grain.Context) error {
+				return grain.Post(ctx, travelerOn(ctx.Cluster()), plainMethod, durationpb.New(takes), state.After(time.Millisecond))
+			})
+		}
+		p.awaitStart(&p.runs)
+		p.leaveAll(2)
+		require.Equal(p, fails, p.outcome().fate, "the call that needs no other grain")
+		p.nodes.Add()
+		assert.Equal(p, finishes, p.outcome().fate, "the call that found no host")
+	})
 }
 
 func TestLeave_LastHostServesButBeginsNoSlowCall(t *testing.T) {
@@ -216,7 +268,9 @@ func TestLeave_LastHostServesButBeginsNoSlowCall(t *testing.T) {
 		})
 		testkit.Advance(3 * time.Second)
 		assert.NoError(p, p.nodes.Node(0).Ready())
-		testkit.Advance(3 * time.Second)
+		testkit.Advance(1800 * time.Millisecond)
+		assert.NoError(p, p.nodes.Node(0).Ready(), "readers get a second to fetch what the call has last sent")
+		testkit.Advance(1200 * time.Millisecond)
 		assert.True(p, left.Load())
 		assert.EqualValues(p, 1, p.lingers.Load())
 		p.nodes.Add()

@@ -109,6 +109,35 @@ func TestMoves(t *testing.T) {
 	}
 }
 
+// In the table, these calls arrive during another call's stay, and are held back. Here the grain stays for the call itself.
+func TestMoves_CallOutlastsItsStay(t *testing.T) {
+	const stayTime = 10 * time.Second
+	hangsOnce := func(g *traveler, ctx grain.Context, d *durationpb.Duration) (*emptypb.Empty, error) {
+		if g.runs.Load() == 0 {
+			d = durationpb.New(time.Hour)
+		}
+		return g.await(ctx, d)
+	}
+	for name, begin := range map[string]func(*trip){
+		"posted":    func(p *trip) { p.post("Run", callTime) },
+		"scheduled": (*trip).schedule,
+		"limited":   func(p *trip) { p.post("Limited", callTime) },
+	} {
+		t.Run(name, func(t *testing.T) {
+			travel(t, 3, hangsOnce, func(p *trip) {
+				begin(p)
+				p.awaitStart(&p.runs)
+				p.leave()
+				got := p.outcome()
+				assert.Equal(p, repeats, got.fate)
+				earliest := p.began.Add(stayTime + callTime)
+				assert.WithinRange(p, got.at, earliest, earliest.Add(1500*time.Millisecond))
+				assert.Zero(p, p.borrowed.Load(), "work that has not returned")
+			})
+		})
+	}
+}
+
 var (
 	plainMethod      = grain.Method{Name: "Run"}
 	idempotentMethod = grain.Method{Name: "Run", Idempotent: true}

@@ -18,8 +18,10 @@ import (
 	"github.com/protocluster/workshop/pkg/protocluster/cluster/grain"
 	"github.com/protocluster/workshop/pkg/protocluster/internal/banktest"
 	"github.com/protocluster/workshop/pkg/protocluster/internal/banktest/gen/bankpb"
+	"github.com/protocluster/workshop/pkg/protocluster/internal/inspect"
 	"github.com/protocluster/workshop/pkg/protocluster/state"
 	"github.com/protocluster/workshop/pkg/protocluster/state/driver"
+	"github.com/protocluster/workshop/pkg/protocluster/state/internal/outbox"
 	"github.com/protocluster/workshop/pkg/protocluster/state/memory"
 	"github.com/protocluster/workshop/pkg/protocluster/testkit"
 )
@@ -145,6 +147,64 @@ func TestWithLimit_CallsToOneGrainShareTheirClaims(t *testing.T) {
 		testkit.Advance(3 * time.Second) // a write for each would take three seconds, after the delay
 		assert.Equal(j, 300, j.InProgress())
 	}, banktest.Limit(300, 0))
+}
+
+var chargeLedger = cluster.Identity{
+	Kind: outbox.RecordKind, Identity: bankpb.OrderGrainKind + "/" + bankpb.OrderGrainChargeMethod + "/places",
+}
+
+// Without a lease, a member's view may be too old to have a member that has joined since.
+func TestWithLimit_AMemberWithoutALeaseFreesNoPlacesOfANewerOne(t *testing.T) {
+	const stored = `{"members":{"newer":{"epoch":9000000000000,"serial":1,"limit":{"inProgress":1},"places":{"":1}}}}`
+	j := &banktest.Jobs{Work: banktest.Taking(0)}
+	j.Run(t, 1, func() {
+		change := &driver.Change{ID: chargeLedger, Writer: 1, Version: 1, State: driver.Value{Type: 1, JSON: []byte(stored)}}
+		require.NoError(j, j.Store.Save(j.Context(), change))
+		j.Order("1", "a")
+		testkit.Advance(time.Second)
+		sealed := &inspect.Of(j.Nodes.Node(0).Cluster).Sealed
+		withLease := sealed.Swap(&inspect.Sealed{Serves: func(string) bool { return false }})
+		testkit.Advance(40 * time.Second)
+		j.Order("2", "a") // its claim updates the ledger
+		testkit.Advance(time.Second)
+		sealed.Store(withLease)
+		testkit.Advance(20 * time.Second)
+		assert.Empty(j, j.Made(), "the time without a lease must not count")
+		testkit.Advance(15 * time.Second)
+		assert.Len(j, j.Made(), 2)
+	}, banktest.Limit(1, 0))
+}
+
+// timedJobs returns jobs whose calls can run side by side. Each card is the duration of its call.
+func timedJobs() *banktest.Jobs {
+	return &banktest.Jobs{
+		OnPlace: func(ctx grain.Context, r *bankpb.ChargeRequest) error {
+			return bankpb.OrderGrainSelf(ctx).PostCharge(ctx, r, state.After(time.Millisecond))
+		},
+		Work: func(ctx context.Context, a banktest.Attempt) error {
+			d, err := time.ParseDuration(a.Card)
+			return errors.Join(err, banktest.Taking(d)(ctx, a))
+		},
+	}
+}
+
+func TestWithLimit_AHeldBackCallKeepsItsPositionInTheQueue(t *testing.T) {
+	j := timedJobs()
+	j.Run(t, 1, func() {
+		j.Order("stays", "9s")
+		testkit.Advance(time.Second)
+		j.Nodes.Add(cluster.WithWeight(1e6))
+		for _, identity := range []string{"stays", "later"} {
+			j.Order(identity, "1s")
+			testkit.Advance(2 * time.Second)
+		}
+		j.Pause("", time.Now()) // until the grain has moved
+		testkit.Advance(7 * time.Second)
+		j.Pause("", time.Time{})
+		testkit.Advance(5 * time.Second)
+		require.Len(j, j.Made(), 3)
+		assert.Equal(j, "stays", j.Made()[1].Identity)
+	}, banktest.Limit(1, 0))
 }
 
 // ownKindsOnly is a store that rejects the kinds of the library in writes too.

@@ -325,6 +325,25 @@ func TestOverdue_WarnsOfACallThatHangsButNotOfASlowOne(t *testing.T) {
 	}
 }
 
+func TestOverdue_WarnsAfterAMinuteIfNoMemberHostsTheReceiver(t *testing.T) {
+	logAfter := func(d time.Duration) string {
+		j := &banktest.Jobs{OnPlace: func(ctx grain.Context, r *bankpb.ChargeRequest) error {
+			return grain.Post(ctx, grain.NewClient(ctx.Cluster(), "unhosted", "1"), grain.Method{Name: "Charge"}, r)
+		}}
+		kind := j.Kind(state.Edition2026.Durable(memory.New(), state.Type[banktest.Savings]{}))
+		log := new(strings.Builder)
+		testkit.Run(t, 1, func(t *testing.T, c *testkit.Cluster) {
+			j.T = t
+			j.Nodes = c
+			j.Order("1", "a")
+			testkit.Advance(d)
+		}, testkit.WithKinds(kind), testkit.WithClusterLogger(slog.New(slog.NewTextHandler(log, nil))))
+		return log.String()
+	}
+	assert.NotContains(t, logAfter(50*time.Second), "a posted message is overdue")
+	assert.Contains(t, logAfter(2*time.Minute), "a posted message is overdue")
+}
+
 func TestPause_RestartsTheRetryPeriodOfAQueuedCall(t *testing.T) {
 	j := &banktest.Jobs{Work: func(context.Context, banktest.Attempt) error { return banktest.ErrProviderDown }}
 	j.Run(t, 1, func() {
