@@ -135,6 +135,7 @@ func (c *count) add(e *inspect.Entry) {
 		}
 	case delivery.Failing:
 		age = failingFor
+		w.Failures = max(w.Failures, e.Call.Failures)
 	default:
 		age = c.now.Sub(e.Due)
 	}

@@ -20,6 +20,7 @@ type MethodWork struct {
 	BehindFailures int // those of the calls with the status Behind that follow one that has failed
 
 	FailingFor time.Duration // of the call that has been failing the longest, unless it is parked
+	Failures   int           // the most failed attempts of any call with the status Failing
 	Error      string        // the last error of that call, or else of a parked one
 	Longest    string        // the ID of the call that has been running the longest
 	Receiver   string        // the identity that it is addressed to

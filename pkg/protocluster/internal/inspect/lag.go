@@ -126,11 +126,16 @@ func (w *MethodWork) Overrun() time.Duration {
 	return 0
 }
 
+// chanceFailures is how often a call of a limited method may fail by chance, while others succeed. Each retry waits for the whole
+// queue, so the age of such a call says nothing.
+const chanceFailures = 3
+
 // lag returns the part of the answer that the census knows. A call that only waits for its receiver is left to the sweeper, which
 // sees all of them. A pause or a queue that moves is no lag, even for a retry that waits in it.
 func (w *MethodWork) lag() time.Duration {
 	lag := max(w.Stalled, w.Ignored, w.Overrun())
-	if failing := w.ByStatus[delivery.Failing].Oldest; failing >= Patience && !w.Paused {
+	unlucky := w.Usual > 0 && w.Failures <= chanceFailures
+	if failing := w.ByStatus[delivery.Failing].Oldest; failing >= Patience && !w.Paused && !unlucky {
 		lag = max(lag, failing)
 	}
 	return lag
