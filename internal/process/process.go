@@ -18,13 +18,15 @@ import (
 
 const (
 	pollInterval = 50 * time.Millisecond
-	outputLimit  = 4000 // bytes of output that a Process retains
+	outputLimit  = 4000        // bytes of output that a Process retains
+	waitDelay    = time.Second // how long the descendants in a tree may keep its output open
 )
 
 // A Process is a child process that has been started. Its methods are safe for concurrent
 // use, except for Pause and Resume.
 type Process struct {
 	cmd    *exec.Cmd
+	kill   func() // does nothing after its first call
 	done   chan struct{}
 	err    error // the exit status, once done is closed
 	output tail
@@ -32,18 +34,37 @@ type Process struct {
 
 // Start starts cmd. Its standard output and standard error both go to cmd.Stdout, if that
 // is set.
-func Start(cmd *exec.Cmd) (*Process, error) {
+func Start(cmd *exec.Cmd) (*Process, error) { return start(cmd, startAlone) }
+
+// StartTree is like [Start], for a program that may be a wrapper around another. When the
+// process is killed or exits, its descendants are killed too. Ctrl-C in the terminal
+// reaches none of them, so the caller must handle it. StartTree replaces cmd.SysProcAttr
+// and cmd.WaitDelay.
+func StartTree(cmd *exec.Cmd) (*Process, error) {
+	cmd.WaitDelay = waitDelay
+	return start(cmd, startTree)
+}
+
+func startAlone(cmd *exec.Cmd) (kill func(), err error) {
+	kill = func() { _ = cmd.Process.Kill() } // it may have exited already
+	return kill, cmd.Start()
+}
+
+func start(cmd *exec.Cmd, launch func(*exec.Cmd) (kill func(), err error)) (*Process, error) {
 	p := &Process{cmd: cmd, done: make(chan struct{})}
 	var out io.Writer = &p.output
 	if cmd.Stdout != nil {
 		out = io.MultiWriter(out, cmd.Stdout)
 	}
 	cmd.Stdout, cmd.Stderr = out, out
-	if err := cmd.Start(); err != nil {
+	kill, err := launch(cmd)
+	if err != nil {
 		return nil, err
 	}
+	p.kill = sync.OnceFunc(kill)
 	go func() {
 		p.err = cmd.Wait()
+		p.kill() // the rest of a tree
 		close(p.done)
 	}()
 	return p, nil
@@ -110,7 +131,7 @@ func (p *Process) Signal(s os.Signal) error {
 
 // Kill kills the process, even if it is paused, and waits for it to exit.
 func (p *Process) Kill() {
-	_ = p.cmd.Process.Kill() // it may have exited already
+	p.kill()
 	<-p.done
 }
 
