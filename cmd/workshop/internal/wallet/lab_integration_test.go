@@ -7,6 +7,10 @@ import (
 	"encoding/json"
 	"net"
 	"net/http"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"runtime"
 	"strings"
 	"testing"
 
@@ -17,6 +21,7 @@ import (
 	"github.com/protocluster/workshop/cmd/workshop/internal/course"
 	"github.com/protocluster/workshop/cmd/workshop/internal/variant"
 	"github.com/protocluster/workshop/cmd/workshop/internal/wallet"
+	"github.com/protocluster/workshop/internal/servers"
 )
 
 func TestTable_OnConsul(t *testing.T) { checkRows(t, wallet.Installed, table...) }
@@ -75,7 +80,9 @@ func TestLab_ExplainsBrokenCode(t *testing.T) {
 		{"panics", code{"4.16": edit(inDeposit, `print("no newline"); panic("\x1b[2Joops")`)}, "crashes 4.16", `"panic: \x1b[2Joops"`},
 		{"panics at startup", code{"4.15": edit("// Term is", "func init() { panic(1) }\n// Term is")}, "crashes 4.15", "panic: 1"},
 		{"recurses", code{"4.17": edit("return m.owns()", "return m.serves()")}, "crashes 4.17", "stack overflow"},
-		{"exits", code{"4.16": edit(inDeposit, `log.Fatal("bye")`, `"slices"`, `"slices"; "log"`)}, "crashes", "bye"},
+		{"exits", code{"4.16": edit(inDeposit, `log.Fatal("bye")`, `"slices"`, `"slices"; "log"`)}, "crashes 4.16", "bye"},
+		{"returns the old balance", code{"4.16": edit("Balance, w.store", "Balance - d.Amount, w.store")}, "wrong 4.16", "after the deposit"},
+		{"member has its own error", code{"4.17": edit("0, ErrNotServing", "0, context.Canceled", "return m.owns()", "return false")}, "refuses 4.17", "never activated"},
 		{"lease never serves", code{"4.15": edit(serves, "return false")}, "refuses 4.15", "ErrNotServing"},
 		{"member never renews", code{"4.17": edit("m.Lease.Answered(number, m.Now())", "")}, "refuses 4.17", "ErrNotServing"},
 		{"store rejects everything", code{"4.16": edit(versionCheck, "return false")}, "refuses 4.16", "rejected the write"},
@@ -87,6 +94,31 @@ func TestLab_ExplainsBrokenCode(t *testing.T) {
 			assert.Contains(t, results[0].Findings[0].Detail, tt.detail)
 		})
 	}
+}
+
+func TestLab_CutsOffARenewedLease(t *testing.T) {
+	parallel(t)
+	programs := build(t, code{"4.15": edit("l.asked + Term", "time.Hour")})
+	check(t, programs, wallet.Options{Consul: wallet.Fake, Scenarios: []wallet.Scenario{wallet.CutOff}}, "stale 4.15")
+}
+
+func TestLab_ReportsThatConsulStopped(t *testing.T) {
+	if runtime.GOOS == "windows" {
+		t.Skip("needs a shell")
+	}
+	consul, err := servers.Find("consul")
+	require.NoError(t, err)
+	wrapper := filepath.Join(t.TempDir(), "consul")
+	require.NoError(t, os.WriteFile(wrapper, []byte("#!/bin/sh\n"+`echo $$ >"$0.pid"; exec "$WRAPPED" "$@"`), 0o700))
+	t.Setenv("WRAPPED", consul)
+	t.Setenv("CONSUL_BIN", wrapper)
+	lab, err := build(t, code{}).Start(t.Context(), wallet.Options{Consul: wallet.Installed, Scenarios: wallet.Scenarios, Expire: true, TraceDir: t.TempDir()})
+	require.NoError(t, err)
+	defer lab.Close()
+	require.NoError(t, exec.Command("sh", "-c", `kill -9 $(cat "$0.pid")`, wrapper).Run())
+	results, err := lab.Results(t.Context())
+	require.ErrorContains(t, err, "Consul stopped", "%+v", results)
+	assert.NotContains(t, err.Error(), "Starting Consul")
 }
 
 func TestLab_KeepsConsulUntilItIsClosed(t *testing.T) {

@@ -33,12 +33,12 @@ type Finding struct {
 // A Harm is a kind of [Finding].
 type Harm string
 
-// The harms. The last three end a scenario.
+// The harms. The last three always end a scenario.
 const (
 	Lost    Harm = "lost"
 	Doubled Harm = "doubled"
 	Stale   Harm = "stale"
-	Wrong   Harm = "wrong" // no combination of the deposits gives the balance
+	Wrong   Harm = "wrong" // no fault explains the balance
 	Crashes Harm = "crashes"
 	Hangs   Harm = "hangs"
 	Refuses Harm = "refuses"

@@ -41,6 +41,13 @@ func depositOf(amount int64) wire.Command {
 func (c *client) deposit(ctx context.Context, amount int64) {
 	r := c.insist(ctx, depositOf(amount), c.live...)
 	c.owner = r.to
+	if beforeAnyFault := c.ledger.total == 0; c.err == nil && beforeAnyFault && r.reply.Balance == 0 {
+		r.received.Key = "Wrong balance"
+		c.fail(&fatal{
+			Harm: wallet.Wrong, Summary: "wrong balance", Tasks: []wallet.Task{{Exercise: wallet.WalletExercise}},
+			Detail: fmt.Sprintf("%s answers Ada's first deposit with $0. Deposit must return the balance after the deposit.", r.to.name),
+		})
+	}
 	c.ledger.acknowledge(amount)
 	c.audit(r)
 	reads := []*request{c.insist(ctx, wire.Command{Op: wire.Balance}, c.owner)}
@@ -129,6 +136,10 @@ func (c *client) giveUp(round []*request) {
 		f.Detail = fmt.Sprintf("Ada's request %q keeps failing, although Consul works. %s returns %q.",
 			r.sent.Text, r.to.name, r.reply.Error)
 		f.Tasks = []wallet.Task{{Exercise: wallet.WalletExercise}}
+		if !c.record.lanes[r.to.name].active { // the error can't be the wallet's
+			f.Detail += " It never activated the wallet. A member that may not serve must return ErrNotServing."
+			f.Tasks = []wallet.Task{{Exercise: wallet.MemberExercise}}
+		}
 	}
 	c.fail(f)
 }

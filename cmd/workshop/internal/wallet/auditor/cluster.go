@@ -129,6 +129,8 @@ func (c *cluster) handle(m *member, e wire.Event) {
 		if len(e.View) < len(c.live) {
 			c.fail(errors.New("a healthy member lost its session, so the machine may be overloaded"))
 		}
+	case wire.Answered:
+		m.renewed = true
 	case wire.Paused:
 		m.paused = true
 	case wire.Reply:

@@ -1,6 +1,7 @@
 package main
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -24,6 +25,7 @@ import (
 const (
 	loopback       = "127.0.0.1"
 	startTimeout   = time.Minute
+	exitTimeout    = 2 * time.Second
 	inspectTimeout = 10 * time.Second // Docker Desktop may not answer at all
 )
 
@@ -33,11 +35,15 @@ var devMode = []string{"-dev", "-node=wallet-lab", "-log-level=error", "-hcl=con
 // clientSetting matches the environment variables that configure Consul's client for some other server.
 var clientSetting = regexp.MustCompile(`^CONSUL_(HTTP_\w+|NAMESPACE|PARTITION)\b`)
 
+// agentBanner matches the settings that an agent prints before its log.
+var agentBanner = regexp.MustCompile(`(?s)==> Starting Consul.*as it occurs:\s*`)
+
 // A consul is a running server.
 type consul struct {
 	wallet.Server
 
 	client *api.Client
+	agent  *process.Process // nil for the fake
 	stop   func()
 }
 
@@ -108,7 +114,7 @@ func (c *consul) startProgram(ctx context.Context) error {
 		return err
 	}
 	args := append(servers.ConsulArgs(loopback, free[0], free[1], free[2]), devMode...)
-	agent, err := process.Start(exec.CommandContext(context.WithoutCancel(ctx), c.Name, args...))
+	agent, err := process.StartTree(exec.CommandContext(context.WithoutCancel(ctx), c.Name, args...))
 	if err != nil {
 		return err
 	}
@@ -134,7 +140,7 @@ func (c *consul) startContainer(ctx context.Context) error {
 	if output, err := docker(append(create, devMode...)...).CombinedOutput(); err != nil {
 		return fmt.Errorf("docker create: %w: %s", err, strings.TrimSpace(string(output)))
 	}
-	attached, err := process.Start(docker("start", "--attach", name))
+	attached, err := process.StartTree(docker("start", "--attach", name))
 	c.stop = func() {
 		_ = docker("rm", "--force", "--volumes", name).Run() // fails if Docker has stopped, along with the container
 		if attached != nil {
@@ -158,10 +164,27 @@ func (c *consul) await(ctx context.Context, agent *process.Process, port int) er
 	if err := c.connect(fmt.Sprint(loopback, ":", port)); err != nil {
 		return err
 	}
+	c.agent = agent
 	return agent.Await(ctx, func(ctx context.Context) bool {
 		session, _, err := c.client.Session().CreateNoChecks(nil, new(api.WriteOptions).WithContext(ctx))
 		return err == nil && c.endSession(ctx, session) == nil
 	})
+}
+
+// watch waits until the server exits or ctx is done, and returns the reason.
+func (c *consul) watch(ctx context.Context) error {
+	var exited <-chan struct{}
+	if c.agent != nil {
+		exited = c.agent.Done()
+	}
+	select {
+	case <-ctx.Done():
+		return context.Cause(ctx)
+	case <-exited:
+		output := agentBanner.ReplaceAllString(c.agent.Output(), "")
+		status := cmp.Or(c.agent.Wait(), errors.New("exit status 0"))
+		return fmt.Errorf("nothing was judged, because Consul stopped (%w); run the lab again, or add -consul fake\n%s", status, output)
+	}
 }
 
 func (c *consul) endSession(ctx context.Context, session string) error {

@@ -6,6 +6,7 @@ import (
 	"os/exec"
 	"path"
 	"regexp"
+	"strings"
 
 	"github.com/protocluster/workshop/cmd/workshop/internal/wallet"
 )
@@ -66,9 +67,20 @@ func (e *ending) explain(name string, status error) error {
 		return fmt.Errorf("something other than the lab ended %s (%w)", name, status)
 	}
 	return &fatal{
-		Harm: wallet.Crashes, Summary: "exits",
+		Harm: wallet.Crashes, Summary: "exits", Tasks: loggedBy(e.lastLine),
 		Detail: fmt.Sprintf("%s exited, and its last output was %.200q. Look for os.Exit or log.Fatal in your code.", name, e.lastLine),
 	}
+}
+
+// loggedBy returns the exercise that wrote a line with package log, or nil if that is unknown.
+func loggedBy(line string) []wallet.Task {
+	file, _, _ := strings.Cut(line, ":")
+	return map[string][]wallet.Task{
+		"placement.go": {{Exercise: wallet.PlacementExercise}},
+		"lease.go":     {{Exercise: wallet.LeaseExercise}},
+		"wallet.go":    {{Exercise: wallet.WalletExercise}},
+		"balance.go":   {{Exercise: wallet.MemberExercise}},
+	}[file]
 }
 
 // A fatal is a finding that ends a scenario.

@@ -10,8 +10,10 @@ import (
 	"io"
 	"os"
 	"os/signal"
+	"slices"
 	"sync"
 	"syscall"
+	"time"
 
 	"github.com/protocluster/workshop/cmd/workshop/internal/wallet"
 )
@@ -31,11 +33,11 @@ func run() error {
 	}
 	signaled, stop := signal.NotifyContext(context.Background(), os.Interrupt, syscall.SIGTERM, syscall.SIGHUP)
 	defer stop()
-	ctx, cancel := context.WithCancel(signaled)
-	defer cancel()
+	ctx, cancel := context.WithCancelCause(signaled)
+	defer cancel(nil)
 	go func() { // ends with the process
 		_, _ = io.Copy(io.Discard, os.Stdin)
-		cancel()
+		cancel(nil)
 	}()
 
 	server, err := startConsul(ctx, o)
@@ -43,6 +45,7 @@ func run() error {
 		return err
 	}
 	defer server.stop()
+	go func() { cancel(server.watch(ctx)) }() // ends with the server
 	output := json.NewEncoder(os.Stdout)
 	if err := output.Encode(server.Server); err != nil {
 		return err
@@ -58,6 +61,12 @@ func run() error {
 		playing.Go(func() { results[i], errs[i] = play(ctx, c) })
 	}
 	playing.Wait()
+	if slices.ContainsFunc(results, func(r wallet.Result) bool { return r.Unjudged != "" }) {
+		select { // if Consul is exiting, its requests fail before watch can report that
+		case <-ctx.Done():
+		case <-time.After(exitTimeout):
+		}
+	}
 	if err := errors.Join(append(errs, context.Cause(ctx))...); err != nil {
 		return err
 	}

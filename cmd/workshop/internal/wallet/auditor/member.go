@@ -22,6 +22,7 @@ type member struct {
 	session string
 	view    []string
 	paused  bool // it has reached its pause, and may have resumed since
+	renewed bool // one of its heartbeats has been answered
 	killed  bool
 	replies map[int]wire.Event // by call
 	ending  ending

@@ -65,6 +65,7 @@ func cutOff(ctx context.Context, c *client) string {
 	c.deposit(ctx, 1)
 	c.deposit(ctx, 10)
 	old := c.owner
+	c.await(ctx, func() bool { return old.renewed }) // or only the lease from New would be tested
 	c.call(ctx, old, wire.Command{Op: wire.Cut})
 	c.note(trace.Event{Lane: old.name, Kind: trace.Fault, Text: "cut off from Consul"})
 	c.replace(ctx, old)

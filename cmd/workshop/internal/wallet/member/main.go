@@ -6,6 +6,7 @@ import (
 	"context"
 	"encoding/json"
 	"fmt"
+	"log"
 	"os"
 	"runtime/debug"
 	"sync/atomic"
@@ -18,7 +19,8 @@ import (
 var start = time.Now()
 
 func main() {
-	debug.SetMaxStack(16 << 20) // by default, endless recursion would take a gigabyte in each process
+	debug.SetMaxStack(16 << 20)  // by default, endless recursion would take a gigabyte in each process
+	log.SetFlags(log.Lshortfile) // tells the auditor which exercise called log.Fatal
 	input := json.NewDecoder(os.Stdin)
 	var config wire.Config
 	if err := input.Decode(&config); err != nil {
