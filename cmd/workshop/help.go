@@ -7,6 +7,8 @@ import (
 	"fmt"
 	"slices"
 	"strings"
+
+	"github.com/protocluster/workshop/cmd/workshop/internal/wallet"
 )
 
 // helpError is returned by flags when the arguments ask for help.
@@ -39,6 +41,10 @@ func help(term *terminal) {
 
 // explain prints a command's usage and flags.
 func (a *app) explain(ctx context.Context, c command, args []string) error {
+	if c.name == "lab" && slices.Index(args, "wallet") == 0 {
+		c.args = "wallet [SCENARIO...]"
+		c.brief = "score your 4.15 to 4.17 on Consul; the scenarios are " + series(wallet.Scenarios, "and") + ", and all run by default"
+	}
 	a.term.printf("%s\n%s\n", strings.TrimSpace("go tool workshop "+c.name+" "+c.args), a.term.wrap(c.brief, "  "))
 	if c.args == "" {
 		return nil

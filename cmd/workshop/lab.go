@@ -55,6 +55,10 @@ func runLab(ctx context.Context, a *app, args []string) error {
 		f.StringVar(&o.lookup, "lookup", "", "pass this `lookup` to cmd/member instead of the one implied by -code")
 		f.BoolVar(&o.forget, "forget", false, "run without PostgreSQL, so users lose their visit counts on deactivation")
 	})
+	flagsPrecedeWallet := len(rest) > 0 && rest[0] == "wallet" || err != nil && slices.Contains(args, "wallet")
+	if flagsPrecedeWallet {
+		return &usageError{`the flags of the wallet lab go after "lab wallet"`}
+	}
 	if err != nil {
 		return err
 	}
@@ -65,8 +69,6 @@ func runLab(ctx context.Context, a *app, args []string) error {
 	switch verb, rest := rest[0], rest[1:]; verb {
 	case "up":
 		return labUp(ctx, a, l, o)
-	case "wallet":
-		return &usageError{`the flags of the wallet lab go after "lab wallet"`}
 	case "images":
 		return l.Images(ctx)
 	case "serve":

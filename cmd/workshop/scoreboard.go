@@ -20,8 +20,9 @@ type scoreboard struct {
 	term      *terminal
 	course    *course.Course
 	options   walletOptions
-	standIn   bool              // the learner's placement has not passed
-	predicted []wallet.Scenario // to fail; empty if the learner made no prediction
+	standIn   bool               // the learner's placement has not passed
+	unsolved  []*course.Exercise // the exercises that run although they have not passed
+	predicted []wallet.Scenario  // to fail; empty if the learner made no prediction
 }
 
 // askPrediction asks a learner at a terminal what taking a repair away will break.
@@ -65,6 +66,10 @@ func (b *scoreboard) printSetup(server wallet.Server) {
 	case wallet.Docker:
 		b.field("consul", "the real one, from the Docker image "+server.Name)
 	case wallet.Fake:
+		if b.options.Consul == wallet.Fake {
+			b.field("consul", "a fake")
+			break
+		}
 		b.field("consul", "a fake; for the real one, run \"docker pull "+b.options.Images[0]+"\" or see "+wallet.InstallPage)
 	}
 	if b.options.Expire {
@@ -89,7 +94,7 @@ func (b *scoreboard) print(results []wallet.Result) {
 	}
 	if len(results) > 1 {
 		b.term.printf("\n%d of %d scenarios pass.", passed, len(results))
-		if passed == len(results) {
+		if passed == len(results) && len(b.unsolved) == 0 {
 			b.term.printf(" %s", b.term.paint(green, "Every dollar is there, exactly once."))
 		}
 		b.term.println()
@@ -104,6 +109,10 @@ func (b *scoreboard) print(results []wallet.Result) {
 
 	if r := featured(results); !r.Passed() {
 		b.explain(r)
+	} else if len(b.unsolved) > 0 {
+		b.term.println()
+		b.say("Each scenario is only one order of events, and the tests try many more. Next, pass these:")
+		printUnsolved(b.term, b.unsolved)
 	} else if passed == len(wallet.Scenarios) && b.options.Without == "" {
 		b.term.println("\nNow take one repair away, and predict which lines turn red:")
 		b.term.printf("  run      %s -without version\n  read     %s\n", b.options.Command, walletPage)

@@ -2,6 +2,7 @@ package main
 
 import (
 	"io"
+	"slices"
 	"strings"
 	"testing"
 
@@ -57,6 +58,39 @@ func TestScoreboard_ComparesThePrediction(t *testing.T) {
 	assert.Contains(t, showScoreboard(t, "late-write, kill\n", "-without version", greenLine, redLine), "which was kill and late-write.")
 	assert.NotContains(t, showScoreboard(t, "", "-without version", greenLine, redLine), "predict")
 	assert.NotContains(t, showScoreboard(t, "kill\n", "-without version", unjudgedLine, redLine), "predict")
+}
+
+func TestScoreboard_SendsUnsolvedCodeToItsTests(t *testing.T) {
+	c, err := course.Load("../..")
+	require.NoError(t, err)
+	e, err := c.Exercise(wallet.WalletExercise)
+	require.NoError(t, err)
+	allGreen := slices.Repeat([]wallet.Result{greenLine}, len(wallet.Scenarios))
+	var out strings.Builder
+	b := &scoreboard{term: newTerminal(strings.NewReader(""), &out, io.Discard), unsolved: []*course.Exercise{e}}
+	b.print(allGreen)
+	assert.Contains(t, out.String(), "go tool workshop test 4.16")
+	for _, finished := range []string{"Every dollar", "-without"} {
+		assert.NotContains(t, out.String(), finished)
+		assert.Contains(t, showScoreboard(t, "", "", allGreen...), finished)
+	}
+}
+
+func TestScoreboard_OffersRealConsulUnlessTheFakeWasChosen(t *testing.T) {
+	for chosen, want := range map[wallet.Source]bool{"": true, wallet.Fake: false} {
+		var out strings.Builder
+		b := &scoreboard{term: newTerminal(strings.NewReader(""), &out, io.Discard)}
+		b.options.Options = wallet.Options{Consul: chosen, Images: []string{"consul"}}
+		b.printSetup(wallet.Server{Source: wallet.Fake})
+		assert.Equal(t, want, strings.Contains(out.String(), "docker pull"), out.String())
+	}
+}
+
+func TestWalletOptions_Usage(t *testing.T) {
+	l := workshop(t)
+	l.run(2, "", "lab", "-keep", "wallet").has(`go after "lab wallet"`)
+	l.run(2, "", "lab", "-code", "mine", "wallet").has(`go after "lab wallet"`)
+	l.run(0, "", "lab", "wallet", "-h").has("lab wallet [SCENARIO...]", "-keep")
 }
 
 func TestWalletOptions_NameTheValidValues(t *testing.T) {

@@ -134,8 +134,8 @@ func oneOf[T ~string](value *T, allowed []T) func(string) error {
 	}
 }
 
-// buildWallet compiles the lab, and tells board whether the reference placement stands in. Nothing else
-// ever does, because the lab exists to show what unsolved code does.
+// buildWallet compiles the lab, and tells board which exercises haven't passed. The reference stands in
+// only for placement, because the lab exists to show what unsolved code does.
 func (a *app) buildWallet(ctx context.Context, board *scoreboard) (wallet.Programs, error) {
 	var plan variant.Plan
 	for _, id := range wallet.Exercises {
@@ -146,6 +146,9 @@ func (a *app) buildWallet(ctx context.Context, board *scoreboard) (wallet.Progra
 		standsIn := id == wallet.PlacementExercise && !a.tracker.HasPassed(e)
 		if standsIn {
 			board.standIn = true
+		}
+		if id != wallet.PlacementExercise && board.options.code == lab.Mine && !a.tracker.HasPassed(e) {
+			board.unsolved = append(board.unsolved, e)
 		}
 		if standsIn || board.options.code == lab.Solutions {
 			if err := plan.Solution(e); err != nil {
