@@ -89,7 +89,8 @@ func (n *Node) followViews(ctx context.Context, size int) {
 
 		switch {
 		case !slices.Contains(listed, n.name):
-			// As in exercise 4.17, a removed member never finds out. Only its lease can stop it.
+			// The node deliberately withholds this view. A member that is cut off would never receive it, so
+			// as in exercise 4.17, the lease alone must stop a removed member.
 			return
 		case view == nil && len(listed) == size:
 			view = listed
