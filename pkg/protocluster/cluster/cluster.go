@@ -132,7 +132,7 @@ func (c *Cluster) start(ctx context.Context, client bool) error {
 // hands off its identities, lets its virtual actors handle or forward their queued messages, waits
 // for its own calls in flight, withdraws from the provider and shuts down the actor
 // system. Grains with posted or scheduled calls in grain.Await move once those have ended; see [WithDrainTime].
-// If no other member hosts their kind, Leave waits for those calls first, and the member keeps serving meanwhile.
+// A lone member waits for those calls first, and keeps serving meanwhile.
 //
 // Just before ctx's deadline, Leave cancels the handlers and continuations that it is still
 // waiting for. If ctx is done first, Leave stops waiting and returns within a few seconds.

@@ -9,7 +9,6 @@ import (
 	"time"
 
 	"github.com/protocluster/workshop/pkg/protocluster/actor"
-	"github.com/protocluster/workshop/pkg/protocluster/cluster/internal/activation"
 	"github.com/protocluster/workshop/pkg/protocluster/cluster/internal/directory"
 	"github.com/protocluster/workshop/pkg/protocluster/cluster/internal/roster"
 	"github.com/protocluster/workshop/pkg/protocluster/internal/base/bridge"
@@ -190,7 +189,6 @@ func (d *delivery) pause(ctx context.Context, err error) error {
 		case hosted(view):
 			return nil
 		case d.node.roster.Self().Status == roster.Leaving && !slices.ContainsFunc(view.Members, joins):
-			activation.Strand(ctx)
 			return err // members leaving together would otherwise wait for each other
 		}
 	}

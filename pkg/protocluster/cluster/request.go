@@ -164,6 +164,7 @@ func (n *node) deliver(ctx context.Context, call *Call, began time.Time, tried *
 		call.Tries++
 		return reply, nil
 	}
+	activation.NoteFailure(ctx)
 	return reply, grpcstatus.Expose(err)
 }
 

@@ -32,6 +32,8 @@ func (m *loneMember) AwaitLastCalls(_ context.Context, until time.Time) {
 	<-time.After(min(time.Until(m.callsEnd), time.Until(until)))
 }
 
+func (*loneMember) WindsDown() bool { return false }
+
 func (m *loneMember) LimitStays(until time.Time) bool {
 	m.staysEnd = until
 	return true
@@ -90,6 +92,8 @@ func TestDrain_RequestFinishesAfterAStayHasRunOut(t *testing.T) {
 type waitHook func()
 
 func (h waitHook) AwaitLastCalls(context.Context, time.Time) { h() }
+
+func (waitHook) WindsDown() bool { return false }
 
 func (waitHook) LimitStays(time.Time) bool { return false }
 

@@ -159,7 +159,7 @@ func TestStay_CancelsTheWorkOfAMethodThatHasNotAwaitedBefore(t *testing.T) {
 					if ctx.Err() == nil {
 						works.Add(1)
 					}
-					return nil // which must not pass for a result
+					return ctx.Err()
 				})
 			}, func(p *trip) {
 				p.stay(5*time.Second, time.Second)
@@ -172,6 +172,19 @@ func TestStay_CancelsTheWorkOfAMethodThatHasNotAwaitedBefore(t *testing.T) {
 			}, opts...)
 		})
 	}
+}
+
+func TestStay_KeepsTheResultOfWorkThatIgnoresItsContext(t *testing.T) {
+	travel(t, 3, func(g *traveler, ctx grain.Context, d *durationpb.Duration) (*emptypb.Empty, error) {
+		return g.awaitWork(ctx, func(context.Context) error {
+			<-time.After(d.AsDuration())
+			return nil
+		})
+	}, func(p *trip) {
+		p.stay(2*time.Second, 2*time.Second)
+		p.post("Run", callTime)
+		assert.Equal(p, finishes, p.outcome().fate)
+	})
 }
 
 func TestStay_HoldsBackAScheduledCallWithoutAnEdition(t *testing.T) {
@@ -277,4 +290,64 @@ func TestLeave_LastHostServesButBeginsNoSlowCall(t *testing.T) {
 		testkit.Advance(3 * time.Second)
 		assert.EqualValues(p, 2, p.lingers.Load())
 	})
+}
+
+func TestLeave_InterruptsACallWhoseOtherTierHasLeft(t *testing.T) {
+	tier := cluster.WithKinds(cluster.NewKind("tier", actor.PropsFromFunc(func(actor.Context) {})))
+	addTier := func(p *trip) *testkit.Node { return p.nodes.Add(func(c *cluster.Config) { c.Kinds = nil }, tier) }
+	travel(t, 1, func(g *traveler, ctx grain.Context, d *durationpb.Duration) (*emptypb.Empty, error) {
+		node := ctx.Cluster()
+		return g.awaitWork(ctx, func(ctx context.Context) error {
+			background.Sleep(ctx, d.AsDuration())
+			return cluster.Send(ctx, node, cluster.Identity{Kind: "tier", Identity: "1"}, d)
+		})
+	}, func(p *trip) {
+		other := addTier(p)
+		p.post("Run", callTime)
+		p.awaitStart(&p.runs)
+		require.NoError(p, other.Leave(p.Context()))
+		p.leave()
+		addTier(p)
+		p.nodes.Add()
+		assert.Equal(p, repeats, p.outcome().fate)
+	})
+}
+
+func TestLeave_DoesNotWaitFirstIfAKindHasAnotherHost(t *testing.T) {
+	shared := cluster.WithKinds(cluster.NewKind("shared", actor.PropsFromFunc(func(actor.Context) {}),
+		state.Durable(memory.New(), state.Type[struct{ N int }]{})))
+	travel(t, 1, (*traveler).await, func(p *trip) {
+		host := p.nodes.Add(shared)
+		p.nodes.Add(func(c *cluster.Config) { c.Kinds = nil }, shared)
+		p.leave()
+		p.post("Run", callTime)
+		p.awaitStart(&p.runs)
+		p.callers.Go(func() { assert.NoError(p, host.Leave(p.Context())) })
+		testkit.Advance(time.Second)
+		assert.Len(p, p.client.View().Hosts("shared"), 1)
+		assert.Equal(p, finishes, p.outcome().fate)
+	})
+}
+
+func TestLeave_LastHostInvitesNoQueuedCall(t *testing.T) {
+	var starts atomic.Int32
+	countStarts := func(k *cluster.Kind) {
+		k.Props = k.Props.With(actor.WithReceiverMiddleware(func(next actor.ReceiveFunc) actor.ReceiveFunc {
+			starts.Add(1)
+			return next
+		}))
+	}
+	travel(t, 1, (*traveler).linger, func(p *trip) {
+		p.post("Linger", time.Hour)
+		for i := range 40 {
+			p.enqueue(func(ctx grain.Context) error {
+				return grain.Post(ctx, grain.NewClient(ctx.Cluster(), travelerID.Kind, fmt.Sprint(i)), plainMethod, durationpb.New(callTime))
+			})
+		}
+		testkit.Advance(5 * time.Second)
+		before := starts.Load()
+		p.leave()
+		assert.Equal(p, before, starts.Load())
+	}, state.Edition2026.Durable(memory.New(), state.Type[struct{ N int }]{}), state.WithLimit(state.Limit{InProgress: 1}, "Run"),
+		cluster.WithIdleTimeout(time.Second), countStarts)
 }

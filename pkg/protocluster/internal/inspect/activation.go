@@ -89,9 +89,17 @@ func (r Rows) Total() int { return int(r.Messages) + int(r.Events) + int(r.Remin
 
 // A Drainer lets a service, which has steps of its own before Leave, divide up the time for its shutdown.
 type Drainer interface {
-	// AwaitLastCalls waits for the slow calls of the kinds that no other member hosts, at most until the given time. If there are
+	// AwaitLastCalls waits for the slow calls of a member that has nowhere to move them, at most until the given time. If there are
 	// any, it admits no further ones, so Leave must follow.
 	AwaitLastCalls(ctx context.Context, until time.Time)
+	// WindsDown reports whether AwaitLastCalls has stopped admitting slow calls.
+	WindsDown() bool
 	// LimitStays reports whether the member has slow calls or has waited for some. If so, Leave ends its stays at the given time.
 	LimitStays(until time.Time) bool
+}
+
+// WindsDown is like [Drainer.WindsDown], and false until the node has started.
+func (n *Node) WindsDown() bool {
+	d := n.Drainer.Load()
+	return d != nil && (*d).WindsDown()
 }

@@ -6,12 +6,13 @@ import (
 	"time"
 
 	"github.com/protocluster/workshop/pkg/protocluster/actor"
+	"github.com/protocluster/workshop/pkg/protocluster/cluster/internal/roster"
 	"github.com/protocluster/workshop/pkg/protocluster/internal/base/background"
 	"github.com/protocluster/workshop/pkg/protocluster/internal/base/grains"
 )
 
-// The last host of a kind has nowhere to move its grains, and their slow calls may need any other grain. It therefore waits for
-// those calls before it begins to leave, and serves as usual meanwhile, except that it admits no further slow call.
+// A member is alone if no other hosts any of its kinds with state. It has nowhere to move those grains, and their slow calls may need any
+// other grain. It therefore waits for the calls before it begins to leave, and serves as usual meanwhile, except that it admits no more.
 
 // lastCallsEvery is how often the last host checks whether the calls have ended or another host is up.
 const lastCallsEvery = 100 * time.Millisecond
@@ -37,9 +38,17 @@ func (t *Table) AwaitLastCalls(ctx context.Context, until time.Time) {
 	background.Sleep(ctx, lingerFor)
 }
 
-// withLastCalls returns the activations that have slow calls, and whose kind no other member hosts.
+// WindsDown implements inspect.Drainer.
+func (t *Table) WindsDown() bool { return t.windsDown.Load() }
+
+// withLastCalls returns the activations that have slow calls, provided that this member is alone.
 func (t *Table) withLastCalls() []*Activation {
-	return slices.DeleteFunc(t.withCalls(), func(a *Activation) bool { return t.Roster.HostedElsewhere(a.ID.Kind) })
+	for name, k := range t.Kinds {
+		if k.Props.Value(grains.StateKey{}) != nil && t.Roster.HostedElsewhere(name) {
+			return nil
+		}
+	}
+	return t.withCalls()
 }
 
 // withCalls returns the activations that have slow calls.
@@ -54,12 +63,11 @@ func (t *Table) withCalls() (list []*Activation) {
 	return list
 }
 
-// Strand records that the handler or work that ctx belongs to has found no host for a call, because all of them are leaving
-// together with this member. It does nothing unless ctx is that of a slow call.
-func Strand(ctx context.Context) {
+// NoteFailure reports that a call to a virtual actor has failed. If a slow call has made it, that may strand the slow call.
+func NoteFailure(ctx context.Context) {
 	a := Of(ctx)
 	handler, ok := actor.FromContext(ctx)
-	if a == nil || !ok {
+	if a == nil || !ok || !a.table.shutsDown() {
 		return
 	}
 	a.table.mu.Lock()
@@ -67,9 +75,23 @@ func Strand(ctx context.Context) {
 	if a.calls == nil {
 		return
 	}
-	for c := range a.calls.running {
-		if c.ID == handler.Header(grains.MessageID) {
+	hosted := hostedKinds(a.table.Roster.View())
+	isGone := func(kind string) bool { return !slices.Contains(hosted, kind) }
+	for c, began := range a.calls.running {
+		if c.ID == handler.Header(grains.MessageID) && slices.ContainsFunc(hostedKinds(began), isGone) {
 			c.Stranded.Store(true)
 		}
 	}
+}
+
+func (t *Table) shutsDown() bool { return t.WindsDown() || t.Roster.Self().Status == roster.Leaving }
+
+// hostedKinds returns the kinds of the members that are up, with duplicates.
+func hostedKinds(view *roster.View) (kinds []string) {
+	for _, m := range view.Members {
+		if m.Status == roster.Up {
+			kinds = append(kinds, m.Kinds...)
+		}
+	}
+	return kinds
 }

@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/protocluster/workshop/pkg/protocluster/actor"
+	"github.com/protocluster/workshop/pkg/protocluster/cluster/internal/roster"
 	"github.com/protocluster/workshop/pkg/protocluster/internal/base/background"
 	"github.com/protocluster/workshop/pkg/protocluster/internal/base/bridge"
 	"github.com/protocluster/workshop/pkg/protocluster/internal/base/grains"
@@ -28,26 +29,23 @@ const (
 
 // slowCalls are the slow calls of an activation, and its stay for them. They are guarded by Table.mu.
 type slowCalls struct {
-	running map[*grains.SlowCall]struct{} // Invariant: it doesn't grow once the activation is moving.
-	until   time.Time                     // when the stay ends, unless Table.staysEnd is earlier; zero unless one has begun
-	over    bool                          // EndStays has ended the stay
+	running map[*grains.SlowCall]*roster.View // each with the view in which it began
+	until   time.Time                         // when the stay ends, unless Table.staysEnd is earlier; zero unless one has begun
+	over    bool                              // EndStays has ended the stay
 }
 
-// AdmitCall implements grains.Stayer.
-func (a *Activation) AdmitCall(c *grains.SlowCall) bool {
+// BeginCall implements grains.Stayer.
+func (a *Activation) BeginCall(c *grains.SlowCall) (admitted bool) {
 	if a.Eventual() {
 		return true
 	}
 	a.table.mu.Lock()
 	defer a.table.mu.Unlock()
-	if a.moving || a.table.windsDown.Load() {
-		return false
-	}
 	if a.calls == nil {
-		a.calls = &slowCalls{running: make(map[*grains.SlowCall]struct{})}
+		a.calls = &slowCalls{running: make(map[*grains.SlowCall]*roster.View)}
 	}
-	a.calls.running[c] = struct{}{}
-	return true
+	a.calls.running[c] = a.table.Roster.View()
+	return !a.moving && !a.table.WindsDown()
 }
 
 // EndCall implements grains.Stayer.

@@ -29,7 +29,8 @@ type Awaiting struct {
 type SlowCall struct {
 	Method, ID string
 	Began      time.Time
-	Stranded   atomic.Bool // it has needed a grain while that grain's hosts were all leaving, so its failure is an interruption
+	// Stranded is set if one of its own calls has failed during its member's shutdown, and a kind has lost its last host since it began.
+	Stranded atomic.Bool
 }
 
 // AfterStay is the time that a leaving member needs after its stays, for the requests that are then running and for its actors to
@@ -38,8 +39,8 @@ const AfterStay = 5 * time.Second
 
 // A Stayer is the value of [ActivationKey]. If it has to move, it first stays on its member for its slow calls.
 type Stayer interface {
-	// AdmitCall reports whether c may run. If so, EndCall or EndCalls must follow.
-	AdmitCall(c *SlowCall) bool
+	// BeginCall makes a move wait for c until EndCall or EndCalls. If c is not admitted, the caller must end it as soon as it can.
+	BeginCall(c *SlowCall) (admitted bool)
 	EndCall(c *SlowCall)
 	// EndCalls ends all slow calls, because the actor is stopping or restarting. It reports whether the activation
 	// has stayed.

@@ -136,7 +136,8 @@ func (l *lane) run(ctx context.Context) {
 			background.Sleep(ctx, leasePoll)
 			continue
 		}
-		action := machine.Next(time.Now(), paused || unknown != nil)
+		heldBack := l.places.awaited.Load() && inspect.Of(l.node).WindsDown() // by every receiver, since this member is alone
+		action := machine.Next(time.Now(), paused || heldBack || unknown != nil)
 		l.scribe.setWaiting(paused || machine.Waiting())
 		switch a := action.(type) {
 		case dispatch.Read:

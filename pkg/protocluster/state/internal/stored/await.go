@@ -94,10 +94,10 @@ func (rn *runner) afterWork(then actor.Continuation) actor.Continuation {
 		work, ok := value.(interface{ Failed() bool }) // actor.Reenter passes the work's error in the value
 		succeeded := ok && !work.Failed()
 		s := rn.current()
-		cutShort := s.retried && errors.Is(s.ctx.Err(), context.Canceled) || s.stranded()
+		cutShort := s.retried && errors.Is(s.ctx.Err(), context.Canceled) || s.tooLate || s.stranded()
 		switch {
 		case s.erased, s.posted != nil && s.posted.Erased():
-		case s.interrupted(), s.tooLate, cutShort && !succeeded:
+		case s.interrupted(), cutShort && !succeeded:
 			s.skipped = true
 		default:
 			then(value, err)
@@ -126,24 +126,24 @@ func (r *request) method() methodKey {
 // admitCall reports whether the method of a posted or scheduled call may run on this activation. If it is slow, a move waits
 // for it until endCall.
 func (i *instance) admitCall(r *request) bool {
-	if _, slow := i.slowMethods.Load(r.method()); !slow {
+	if _, slow := i.slowMethods.Load(r.method()); !slow || i.beginCall(r) {
 		return true
 	}
-	call := &grains.SlowCall{Method: r.ctx.Method(), ID: r.ctx.Header(grains.MessageID), Began: time.Now()}
-	if i.stayer().AdmitCall(call) {
-		r.slow = call
-	}
-	return r.slow != nil
+	i.endCall(r)
+	return false
+}
+
+func (i *instance) beginCall(r *request) (admitted bool) {
+	r.slow = &grains.SlowCall{Method: r.ctx.Method(), ID: r.ctx.Header(grains.MessageID), Began: time.Now()}
+	return i.stayer().BeginCall(r.slow)
 }
 
 // awaitDurably returns the Await of a posted or scheduled call. If this is the first sign that its method is slow, and too late to
-// hold the call back, its work is interrupted from the start. The next attempt is then held back.
+// hold the call back, its work is canceled from the start. If that makes it fail, the next attempt is held back.
 func (a *activation) awaitDurably(r *request) grains.Awaiting {
 	call := grains.Awaiting{Class: grains.Durable, Abandoned: a.ended, Working: r.posted.WorkCounter()}
-	if r.slow == nil {
-		a.slowMethods.Store(r.method(), true)
-		r.tooLate = !a.admitCall(r)
-	}
+	a.slowMethods.LoadOrStore(r.method(), true)
+	r.tooLate = r.slow == nil && !a.beginCall(r)
 	if r.tooLate {
 		abandoned, cancel := context.WithCancel(a.ended)
 		cancel()
@@ -167,5 +167,5 @@ func (x *sealing) endSlowCall() {
 	}
 }
 
-// stranded reports whether r is a slow call that has needed a grain while all of that grain's hosts were leaving.
+// stranded reports whether r is a slow call that a shutdown may have deprived of a grain that it needs.
 func (r *request) stranded() bool { return r.slow != nil && r.slow.Stranded.Load() }
