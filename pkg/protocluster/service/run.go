@@ -45,6 +45,12 @@ func run(ctx context.Context, c *config, signals <-chan os.Signal, out io.Writer
 		return err
 	}
 	defer dashboardServer.serve(ctx, logger)()
+	return c.runNode(ctx, node, config, health, signals)
+}
+
+// runNode opens the ports of node, and takes it from joining to leaving.
+func (c *config) runNode(ctx context.Context, node *cluster.Cluster, config *cluster.Config, health *readiness, signals <-chan os.Signal) error {
+	logger := node.System().Logger()
 	drain := &drain{node: node, limit: c.drain}
 	ready, stopWatching := drain.whileReady(ctx)
 	defer stopWatching()
@@ -58,7 +64,7 @@ func run(ctx context.Context, c *config, signals <-chan os.Signal, out io.Writer
 		return err
 	}
 	defer closeGateways()
-	unsubscribe := system.Events().Subscribe(func(event any) { logEvent(logger, event) })
+	unsubscribe := node.System().Events().Subscribe(func(event any) { logEvent(logger, event) })
 	defer unsubscribe()
 	if c.clientFlag() != "" {
 		return c.program.Client.Run(ctx, node, func() error { return startNode(ctx, node.Connect, node.Ready, logger) }, logger)

@@ -70,7 +70,7 @@ func (s *SlowShop) Charge(t *testing.T, node *cluster.Cluster, how string) (wait
 			case "direct":
 				_, err = order.Charge(ctx, nil)
 			case "one-way":
-				err = node.Send(ctx, bankpb.OrderGrainID(strconv.Itoa(i)), &bankpb.ChargeRequest{})
+				err = cluster.Send(ctx, node, bankpb.OrderGrainID(strconv.Itoa(i)), &bankpb.ChargeRequest{})
 			default:
 				_, err = order.Place(ctx, &bankpb.PlaceRequest{Card: how})
 			}

@@ -136,19 +136,13 @@ func (l *lane) run(ctx context.Context) {
 			background.Sleep(ctx, leasePoll)
 			continue
 		}
-		heldBack := l.places.awaited.Load() && inspect.Of(l.node).WindsDown() // by every receiver, since this member is alone
-		action := machine.Next(time.Now(), paused || heldBack || unknown != nil)
+		action := machine.Next(time.Now(), paused || l.heldBack() || unknown != nil)
 		l.scribe.setWaiting(paused || machine.Waiting())
 		switch a := action.(type) {
 		case dispatch.Read:
 			l.read(ctx, machine, a)
 		case dispatch.Invite:
-			for i, turn := range l.turnsOf(a, record.Resumed) {
-				requests.Go(func() { l.invite(ctx, a.Calls[i], turn) })
-			}
-			if a.Hurried {
-				requests.Go(func() { l.awaitActive(ctx, a.Calls[0]) })
-			}
+			l.inviteAll(ctx, a, record.Resumed, &requests)
 		case dispatch.Probe:
 			requests.Go(func() { l.probe(ctx, a.Call) })
 		case dispatch.Release:
@@ -275,6 +269,19 @@ func (l *lane) turnsOf(a dispatch.Invite, resumed time.Time) (turns []*statepb.L
 	}
 	return turns
 }
+
+// inviteAll carries out a in the background.
+func (l *lane) inviteAll(ctx context.Context, a dispatch.Invite, resumed time.Time, requests *sync.WaitGroup) {
+	for i, turn := range l.turnsOf(a, resumed) {
+		requests.Go(func() { l.invite(ctx, a.Calls[i], turn) })
+	}
+	if a.Hurried {
+		requests.Go(func() { l.awaitActive(ctx, a.Calls[0]) })
+	}
+}
+
+// heldBack reports whether every receiver would hold its call back, because this member is alone and about to leave.
+func (l *lane) heldBack() bool { return l.places.awaited.Load() && inspect.Of(l.node).WindsDown() }
 
 // invite asks the receiver to attempt a call, and reports the result once that has ended or the receiver cannot be reached.
 func (l *lane) invite(ctx context.Context, c dispatch.Call, turn *statepb.Look) {
