@@ -164,7 +164,7 @@ func (n *node) deliver(ctx context.Context, call *Call, began time.Time, tried *
 		call.Tries++
 		return reply, nil
 	}
-	activation.NoteFailure(ctx)
+	activation.NoteFailure(ctx, call.ID.Kind)
 	return reply, grpcstatus.Expose(err)
 }
 
@@ -185,6 +185,9 @@ func (c *Cluster) Locate(ctx context.Context, id Identity) (*actor.PID, error) {
 	defer n.calls.Leave()
 	var found *actor.PID
 	err = n.locate(ctx, id.internal(), func(pid *actor.PID) { found = pid })
+	if err != nil {
+		activation.NoteFailure(ctx, id.Kind)
+	}
 	return found, err
 }
 

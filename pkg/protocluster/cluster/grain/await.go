@@ -31,8 +31,7 @@ import (
 //
 // When members join or leave, a strict grain stays on its member until its posted and scheduled calls in Await have ended, for
 // up to the drain time; see cluster.WithDrainTime. Further such calls of a method that uses Await wait for the move, before
-// the method runs. The work of an Await that returns [ErrLater] always runs, if only with a canceled context, so it can
-// release what the method has taken.
+// the method runs. The work of an Await that returns [ErrLater] always runs, so it can release what the method has taken.
 //
 // The call of a grain with state.Durable is interrupted when its member's lease lapses, or when it outlasts the stay. A direct
 // call, or one of an eventual kind, gets 1.5 seconds once the grain moves. The context of work is canceled, the continuation is
@@ -118,9 +117,6 @@ func workOf[V any](call grains.Awaiting, work func(context.Context) (V, error)) 
 		ctx, cancel := context.WithCancel(ctx)
 		defer cancel()
 		defer context.AfterFunc(call.Abandoned, cancel)()
-		if call.Abandoned.Err() != nil {
-			cancel() // AfterFunc would race with the work
-		}
 		return work(ctx)
 	}
 }

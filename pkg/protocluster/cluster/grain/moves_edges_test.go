@@ -144,47 +144,17 @@ func TestStay_LeavesTimeToStop(t *testing.T) {
 	})
 }
 
-func TestStay_CancelsTheWorkOfAMethodThatHasNotAwaitedBefore(t *testing.T) {
-	for name, begin := range map[string]func(*trip){
-		"posted": func(p *trip) { p.post("Run", 0) }, "limited": func(p *trip) { p.post("Limited", 0) }, "scheduled": (*trip).schedule,
-	} {
-		t.Run(name, func(t *testing.T) {
-			var works atomic.Int32
-			var opts []cluster.KindOption
-			if name == "scheduled" { // with an edition, it would be a posted call
-				opts = append(opts, state.Durable(memory.New(), state.Type[struct{ N int }]{}))
-			}
-			travel(t, 3, func(g *traveler, ctx grain.Context, _ *durationpb.Duration) (*emptypb.Empty, error) {
-				return g.awaitWork(ctx, func(ctx context.Context) error {
-					if ctx.Err() == nil {
-						works.Add(1)
-					}
-					return ctx.Err()
-				})
-			}, func(p *trip) {
-				p.stay(5*time.Second, time.Second)
-				begin(p)
-				got := p.outcome()
-				assert.Equal(p, repeats, got.fate)
-				assert.Less(p, got.at.Sub(p.began), 6*time.Second)
-				assert.EqualValues(p, 1, works.Load())
+func TestStay_WaitsForAMethodThatHasNotAwaitedBefore(t *testing.T) {
+	for _, method := range []string{"Run", "Limited"} {
+		t.Run(method, func(t *testing.T) {
+			travel(t, 3, (*traveler).await, func(p *trip) {
+				p.stay(2*time.Second, 2*time.Second)
+				p.post(method, callTime)
+				assert.Equal(p, finishes, p.outcome().fate)
 				assert.Zero(p, p.borrowed.Load())
-			}, opts...)
+			})
 		})
 	}
-}
-
-func TestStay_KeepsTheResultOfWorkThatIgnoresItsContext(t *testing.T) {
-	travel(t, 3, func(g *traveler, ctx grain.Context, d *durationpb.Duration) (*emptypb.Empty, error) {
-		return g.awaitWork(ctx, func(context.Context) error {
-			<-time.After(d.AsDuration())
-			return nil
-		})
-	}, func(p *trip) {
-		p.stay(2*time.Second, 2*time.Second)
-		p.post("Run", callTime)
-		assert.Equal(p, finishes, p.outcome().fate)
-	})
 }
 
 func TestStay_HoldsBackAScheduledCallWithoutAnEdition(t *testing.T) {

@@ -2,7 +2,6 @@ package activation
 
 import (
 	"context"
-	"slices"
 	"time"
 
 	"github.com/protocluster/workshop/pkg/protocluster/actor"
@@ -63,11 +62,12 @@ func (t *Table) withCalls() (list []*Activation) {
 	return list
 }
 
-// NoteFailure reports that a call to a virtual actor has failed. If a slow call has made it, that may strand the slow call.
-func NoteFailure(ctx context.Context) {
+// NoteFailure reports that a call to the given kind has failed. If ctx is that of a slow call, that may strand it; see
+// [grains.SlowCall].
+func NoteFailure(ctx context.Context, kind string) {
 	a := Of(ctx)
 	handler, ok := actor.FromContext(ctx)
-	if a == nil || !ok || !a.table.shutsDown() {
+	if a == nil || !ok || !a.table.shutsDownWithout(kind) {
 		return
 	}
 	a.table.mu.Lock()
@@ -75,23 +75,16 @@ func NoteFailure(ctx context.Context) {
 	if a.calls == nil {
 		return
 	}
-	hosted := hostedKinds(a.table.Roster.View())
-	isGone := func(kind string) bool { return !slices.Contains(hosted, kind) }
-	for c, began := range a.calls.running {
-		if c.ID == handler.Header(grains.MessageID) && slices.ContainsFunc(hostedKinds(began), isGone) {
+	for c := range a.calls.running {
+		if c.ID == handler.Header(grains.MessageID) {
 			c.Stranded.Store(true)
 		}
 	}
 }
 
-func (t *Table) shutsDown() bool { return t.WindsDown() || t.Roster.Self().Status == roster.Leaving }
-
-// hostedKinds returns the kinds of the members that are up, with duplicates.
-func hostedKinds(view *roster.View) (kinds []string) {
-	for _, m := range view.Members {
-		if m.Status == roster.Up {
-			kinds = append(kinds, m.Kinds...)
-		}
-	}
-	return kinds
+// shutsDownWithout reports whether this member is shutting down, and no host of kind is up.
+func (t *Table) shutsDownWithout(kind string) bool {
+	leaving := t.Roster.Self().Status == roster.Leaving
+	hostedHere := !leaving && t.Kinds[kind] != nil
+	return (leaving || t.WindsDown()) && !hostedHere && !t.Roster.HostedElsewhere(kind)
 }

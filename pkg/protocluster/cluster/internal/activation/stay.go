@@ -7,7 +7,6 @@ import (
 	"time"
 
 	"github.com/protocluster/workshop/pkg/protocluster/actor"
-	"github.com/protocluster/workshop/pkg/protocluster/cluster/internal/roster"
 	"github.com/protocluster/workshop/pkg/protocluster/internal/base/background"
 	"github.com/protocluster/workshop/pkg/protocluster/internal/base/bridge"
 	"github.com/protocluster/workshop/pkg/protocluster/internal/base/grains"
@@ -29,9 +28,9 @@ const (
 
 // slowCalls are the slow calls of an activation, and its stay for them. They are guarded by Table.mu.
 type slowCalls struct {
-	running map[*grains.SlowCall]*roster.View // each with the view in which it began
-	until   time.Time                         // when the stay ends, unless Table.staysEnd is earlier; zero unless one has begun
-	over    bool                              // EndStays has ended the stay
+	running map[*grains.SlowCall]struct{}
+	until   time.Time // when the stay ends, unless Table.staysEnd is earlier; zero unless one has begun
+	over    bool      // EndStays has ended the stay
 }
 
 // BeginCall implements grains.Stayer.
@@ -42,9 +41,9 @@ func (a *Activation) BeginCall(c *grains.SlowCall) (admitted bool) {
 	a.table.mu.Lock()
 	defer a.table.mu.Unlock()
 	if a.calls == nil {
-		a.calls = &slowCalls{running: make(map[*grains.SlowCall]*roster.View)}
+		a.calls = &slowCalls{running: make(map[*grains.SlowCall]struct{})}
 	}
-	a.calls.running[c] = a.table.Roster.View()
+	a.calls.running[c] = struct{}{}
 	return !a.moving && !a.table.WindsDown()
 }
 

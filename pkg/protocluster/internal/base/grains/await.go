@@ -29,7 +29,7 @@ type Awaiting struct {
 type SlowCall struct {
 	Method, ID string
 	Began      time.Time
-	// Stranded is set if one of its own calls has failed during its member's shutdown, and a kind has lost its last host since it began.
+	// Stranded is set if its member is shutting down, and it has failed to call a kind of which no host is up.
 	Stranded atomic.Bool
 }
 
@@ -39,7 +39,7 @@ const AfterStay = 5 * time.Second
 
 // A Stayer is the value of [ActivationKey]. If it has to move, it first stays on its member for its slow calls.
 type Stayer interface {
-	// BeginCall makes a move wait for c until EndCall or EndCalls. If c is not admitted, the caller must end it as soon as it can.
+	// BeginCall makes a move wait for c until EndCall or EndCalls. If c is not admitted, its method should not run.
 	BeginCall(c *SlowCall) (admitted bool)
 	EndCall(c *SlowCall)
 	// EndCalls ends all slow calls, because the actor is stopping or restarting. It reports whether the activation

@@ -45,7 +45,11 @@ func (k *Kind) Await(ctx context.Context) (grains.Awaiting, error) {
 	if !s.arrival.Durable() {
 		return grains.Awaiting{Class: grains.Requested, Abandoned: a.ended}, nil
 	}
-	return a.awaitDurably(s.request), nil
+	if s.slow == nil { // the first sign that the method is slow; it is too late to hold this call back, so it joins any stay
+		k.slowMethods.Store(s.method(), true)
+		a.beginCall(s.request)
+	}
+	return grains.Awaiting{Class: grains.Durable, Abandoned: a.ended, Working: s.posted.WorkCounter()}, nil
 }
 
 // isIdempotent reports whether the caller of r retries it without a key. In a kind that deduplicates, that is the only
@@ -94,7 +98,7 @@ func (rn *runner) afterWork(then actor.Continuation) actor.Continuation {
 		work, ok := value.(interface{ Failed() bool }) // actor.Reenter passes the work's error in the value
 		succeeded := ok && !work.Failed()
 		s := rn.current()
-		cutShort := s.retried && errors.Is(s.ctx.Err(), context.Canceled) || s.tooLate || s.stranded()
+		cutShort := s.retried && errors.Is(s.ctx.Err(), context.Canceled) || s.stranded()
 		switch {
 		case s.erased, s.posted != nil && s.posted.Erased():
 		case s.interrupted(), cutShort && !succeeded:
@@ -136,20 +140,6 @@ func (i *instance) admitCall(r *request) bool {
 func (i *instance) beginCall(r *request) (admitted bool) {
 	r.slow = &grains.SlowCall{Method: r.ctx.Method(), ID: r.ctx.Header(grains.MessageID), Began: time.Now()}
 	return i.stayer().BeginCall(r.slow)
-}
-
-// awaitDurably returns the Await of a posted or scheduled call. If this is the first sign that its method is slow, and too late to
-// hold the call back, its work is canceled from the start. If that makes it fail, the next attempt is held back.
-func (a *activation) awaitDurably(r *request) grains.Awaiting {
-	call := grains.Awaiting{Class: grains.Durable, Abandoned: a.ended, Working: r.posted.WorkCounter()}
-	a.slowMethods.LoadOrStore(r.method(), true)
-	r.tooLate = r.slow == nil && !a.beginCall(r)
-	if r.tooLate {
-		abandoned, cancel := context.WithCancel(a.ended)
-		cancel()
-		call.Abandoned = abandoned
-	}
-	return call
 }
 
 // endCall keeps a move from waiting any longer for r.

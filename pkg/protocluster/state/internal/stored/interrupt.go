@@ -21,13 +21,13 @@ import (
 //
 // A call that is stranded by a shutdown of all hosts is treated as if its context had been canceled.
 
-var errMoving = errors.New("state: the grain is about to move, or its member is leaving")
+var errStranded = errors.New("state: the call needs a grain whose hosts are all leaving")
 
 // interrupted reports whether the library has given up on the message of s, so that nothing more of it may be saved.
 func (s *step) interrupted() bool { return s.skipped || s.posted != nil && s.posted.Interrupted() }
 
 // interruption returns why s has been interrupted.
-func (s *step) interruption() error { return cmp.Or(context.Cause(s.ctx), errMoving) }
+func (s *step) interruption() error { return cmp.Or(context.Cause(s.ctx), errStranded) }
 
 // excuseError makes a call run again if it answers with an error after the library has canceled its context. If the call has
 // changes that are kept, a final error or that of a request stands, because another run would repeat them.

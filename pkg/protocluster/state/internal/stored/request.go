@@ -30,7 +30,6 @@ type request struct {
 	erased  bool  // Erase has deleted its schedule while it was in progress
 	awaited bool  // it has called grain.Await, so only its last step may change anything
 	retried bool  // it has called grain.Await, and runs again if the continuation doesn't
-	tooLate bool  // the work of its latest grain.Await was canceled from the start; see awaitDurably
 	audited bool  // its read-only steps are checked for changes
 	cause   error // its first failure
 
