@@ -14,7 +14,8 @@ import (
 )
 
 // A strict activation that has to move first stays on this member while it has slow calls, for at most Config.DrainTime.
-// It handles messages as usual, but admits no further slow call. It remains in the table, so this member doesn't release its
+// It handles messages as usual, but holds back further calls of the methods that are known to be slow.
+// It remains in the table, so this member doesn't release its
 // identity. It then moves like any other activation, so a stay only postpones what a move does to requests and one-way messages.
 //
 // A stay is never called off: if a later view assigns the identity to this member again, the next activation is here.

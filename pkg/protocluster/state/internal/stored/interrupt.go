@@ -21,7 +21,7 @@ import (
 //
 // A call that is stranded by a shutdown of all hosts is treated as if its context had been canceled.
 
-var errStranded = errors.New("state: the call needs a grain whose hosts are all leaving")
+var errStranded = errors.New("state: the call needs a kind that has no host")
 
 // interrupted reports whether the library has given up on the message of s, so that nothing more of it may be saved.
 func (s *step) interrupted() bool { return s.skipped || s.posted != nil && s.posted.Interrupted() }
