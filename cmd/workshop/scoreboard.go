@@ -171,6 +171,7 @@ func (b *scoreboard) printAddresses(server wallet.Server) {
 	b.field("sessions", base+"/v1/session/list")
 	b.field("keys", base+"/v1/kv/wallet-lab/?recurse")
 	b.field("wallet", base+"/v1/kv/wallet-lab/"+string(b.options.Scenarios[0])+"/wallets/ada?raw")
+	b.field("", "(not found until your wallet saves)")
 }
 
 func (b *scoreboard) say(format string, args ...any) {
