@@ -2,7 +2,8 @@ package actor
 
 import "time"
 
-// evictAgainAfter is how often an eviction checks whether callers are still waiting. They may also time out, which the actor doesn't notice.
+// evictAgainAfter is how often an eviction checks whether callers are still waiting. They may also time out,
+// which the actor doesn't notice.
 const evictAgainAfter = time.Second
 
 // An eviction is a [PoisonPill] that an actor with pending continuations or waiting callers declines. Only the actor can

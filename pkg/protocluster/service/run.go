@@ -49,7 +49,9 @@ func run(ctx context.Context, c *config, signals <-chan os.Signal, out io.Writer
 }
 
 // runNode opens the ports of node, and takes it from joining to leaving.
-func (c *config) runNode(ctx context.Context, node *cluster.Cluster, config *cluster.Config, health *readiness, signals <-chan os.Signal) error {
+func (c *config) runNode(
+	ctx context.Context, node *cluster.Cluster, config *cluster.Config, health *readiness, signals <-chan os.Signal,
+) error {
 	logger := node.System().Logger()
 	drain := &drain{node: node, limit: c.drain}
 	ready, stopWatching := drain.whileReady(ctx)

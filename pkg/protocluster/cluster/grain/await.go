@@ -30,9 +30,10 @@ import (
 // does not start. The method can therefore run again after an error or a crash, and still takes effect once.
 //
 // When members join or leave, a strict grain stays on its member until its posted and scheduled calls in Await have ended, for
-// up to the drain time; see cluster.WithDrainTime. Further such calls of a method that has already used Await on this member
-// wait for the move, before the method runs. The work of an Await that returns [ErrLater] always runs, so it can release
-// what the method has taken.
+// up to the drain time; see cluster.WithDrainTime. Further posted and scheduled calls wait for the move before their
+// method runs, unless that method has succeeded on this member and has never used Await there.
+//
+// The work of an Await that returns [ErrLater] always runs, so it can release what the method has taken.
 //
 // The call of a grain with state.Durable is interrupted when its member's lease lapses, or when it outlasts the stay. A direct
 // call, or one of an eventual kind, gets 1.5 seconds once the grain moves. The context of work is canceled, the continuation is

@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"slices"
 	"sync/atomic"
 	"testing"
 	"time"
@@ -144,17 +145,59 @@ func TestStay_LeavesTimeToStop(t *testing.T) {
 	})
 }
 
-func TestStay_WaitsForAMethodThatHasNotAwaitedBefore(t *testing.T) {
-	for _, method := range []string{"Run", "Limited"} {
-		t.Run(method, func(t *testing.T) {
-			travel(t, 3, (*traveler).await, func(p *trip) {
-				p.stay(2*time.Second, 2*time.Second)
-				p.post(method, callTime)
-				assert.Equal(p, finishes, p.outcome().fate)
-				assert.Zero(p, p.borrowed.Load())
-			})
-		})
+// This enumerates what a member can know about a method, with up to two earlier calls, and both ways in which the next can go.
+func TestStay_HoldsBackAllButQuickMethods(t *testing.T) {
+	const quick, slow, failing = 0, callTime, -1
+	method := func(g *traveler, ctx grain.Context, d *durationpb.Duration) (*emptypb.Empty, error) {
+		if d.AsDuration() == slow {
+			return g.await(ctx, d)
+		}
+		g.runs.Add(1)
+		if g.end(nil); d.AsDuration() == failing {
+			return nil, state.Final(errors.New("declined"))
+		}
+		return nil, nil
 	}
+	histories := [][]time.Duration{nil}
+	for _, first := range []time.Duration{quick, slow, failing} {
+		histories = append(histories, []time.Duration{first, quick}, []time.Duration{first, slow}, []time.Duration{first, failing})
+	}
+	for _, history := range histories {
+		for _, next := range []time.Duration{quick, slow} {
+			t.Run(fmt.Sprint(history, next), func(t *testing.T) {
+				travel(t, 2, method, func(p *trip) {
+					for _, call := range history {
+						p.post("Run", call)
+						p.outcome()
+					}
+					p.stay(2*time.Second, 2*time.Second)
+					p.post("Run", next)
+					testkit.Advance(headStart / 2)
+					assert.Equal(p, slices.Contains(history, quick) && !slices.Contains(history, slow), p.runs.Load() > 0)
+					assert.Equal(p, finishes, p.outcome().fate)
+					assert.Zero(p, p.borrowed.Load())
+				})
+			})
+		}
+	}
+}
+
+func TestLeave_KeepsAPlaceUntilCanceledWorkHasReturned(t *testing.T) {
+	travel(t, 2, func(g *traveler, ctx grain.Context, _ *durationpb.Duration) (*emptypb.Empty, error) {
+		return g.awaitWork(ctx, func(ctx context.Context) error {
+			if g.runs.Load() == 1 {
+				<-ctx.Done()
+				<-time.After(4 * time.Second)
+			}
+			assert.EqualValues(g, 1, g.borrowed.Load(), "running calls")
+			return ctx.Err()
+		})
+	}, func(p *trip) {
+		p.post("Limited", 0)
+		p.awaitStart(&p.runs)
+		p.leave()
+		assert.Equal(p, repeats, p.outcome().fate)
+	}, state.Edition2026.Durable(memory.New(), state.Type[struct{ N int }]{}), state.WithLimit(state.Limit{InProgress: 1}, "Limited"))
 }
 
 func TestStay_HoldsBackAScheduledCallWithoutAnEdition(t *testing.T) {

@@ -169,6 +169,7 @@ func (t *Table) Drain(ctx context.Context) error {
 	t.awaitStays(ctx, staying)
 	select {
 	case <-t.none:
+		t.awaitLimitedWork(ctx)
 		return nil
 	case <-ctx.Done():
 	}

@@ -14,7 +14,7 @@ import (
 )
 
 // A strict activation that has to move first stays on this member while it has slow calls, for at most Config.DrainTime.
-// It handles messages as usual, but holds back further calls of the methods that are known to be slow.
+// It handles messages as usual, but holds back further calls of the methods that may be slow.
 // It remains in the table, so this member doesn't release its
 // identity. It then moves like any other activation, so a stay only postpones what a move does to requests and one-way messages.
 //
@@ -205,6 +205,21 @@ func (t *Table) awaitStays(ctx context.Context, list []*Activation) {
 	late := slices.DeleteFunc(list, func(a *Activation) bool { return a.ended.IsOpen() })
 	t.EndStays(late)
 	t.end(t.movable(late), finished)
+}
+
+// CountLimitedWork implements grains.Stayer.
+func (a *Activation) CountLimitedWork(delta int) { a.table.limitedWork.Add(int64(delta)) }
+
+// awaitLimitedWork gives the canceled work of limited calls time to return, because leaving the view frees their places.
+func (t *Table) awaitLimitedWork(ctx context.Context) {
+	wait := grains.AfterStay
+	if deadline, ok := ctx.Deadline(); ok {
+		wait = min(wait, time.Until(deadline)-maxStopTime)
+	}
+	ctx, cancel := context.WithTimeout(ctx, wait)
+	defer cancel()
+	for t.limitedWork.Load() > 0 && background.Sleep(ctx, lastCallsEvery) {
+	}
 }
 
 // logCalls logs the slow calls of the given activations, which end by limit.

@@ -64,10 +64,11 @@ type Table struct {
 	Failures Failures
 	Parking  *Parking
 
-	began      time.Time
-	slowStarts *slowDetector[*Activation] // watches the activations that have direct requests waiting
-	stays      atomic.Int32               // positive while any activation may be staying, which lets Staying skip the lock
-	windsDown  atomic.Bool                // AwaitLastCalls has begun to wait
+	began       time.Time
+	slowStarts  *slowDetector[*Activation] // watches the activations that have direct requests waiting
+	stays       atomic.Int32               // positive while any activation may be staying, which lets Staying skip the lock
+	limitedWork atomic.Int64               // see CountLimitedWork
+	windsDown   atomic.Bool                // AwaitLastCalls has begun to wait
 
 	mu       sync.Mutex
 	active   map[Identity]*Activation

@@ -162,7 +162,8 @@ func (a *Access) working(ctx context.Context, members []roster.Member) (working 
 func (a *Access) works(ctx context.Context, m roster.Member) bool {
 	ctx, cancel := context.WithTimeout(ctx, askTimeout)
 	defer cancel()
-	reply, _ := actor.Ask[*clusterpb.ContractReply](ctx, a.System, roster.Endpoint(m.Address), &clusterpb.ContractRequest{CheckStores: true})
+	request := &clusterpb.ContractRequest{CheckStores: true}
+	reply, _ := actor.Ask[*clusterpb.ContractReply](ctx, a.System, roster.Endpoint(m.Address), request)
 	servable := reply.GetServable()
 	return len(servable) > 0 && !slices.ContainsFunc(m.Kinds, func(kind string) bool { return !slices.Contains(servable, kind) })
 }

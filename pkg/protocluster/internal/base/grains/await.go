@@ -25,7 +25,7 @@ type Awaiting struct {
 	Working func(delta int)
 }
 
-// A SlowCall is a posted or scheduled call of a method that uses grain.Await. It has begun, and has not ended.
+// A SlowCall is a posted or scheduled call of a method that may use grain.Await. It has begun, and has not ended.
 type SlowCall struct {
 	Method, ID string
 	Began      time.Time
@@ -42,6 +42,8 @@ type Stayer interface {
 	// BeginCall makes a move wait for c until EndCall or EndCalls. If c is not admitted, its method should not run.
 	BeginCall(c *SlowCall) (admitted bool)
 	EndCall(c *SlowCall)
+	// CountLimitedWork is like Awaiting.Working, for work that holds a place in a limit.
+	CountLimitedWork(delta int)
 	// EndCalls ends all slow calls, because the actor is stopping or restarting. It reports whether the activation
 	// has stayed.
 	EndCalls() (stayed bool)

@@ -150,8 +150,7 @@ func (l *lane) run(ctx context.Context) {
 		case dispatch.Wait:
 			l.wait(ctx, min(time.Until(a.Until), refreshEvery-time.Since(checked)))
 		case dispatch.Stop:
-			l.scribe.setWaiting(false)
-			l.scribe.refresh()
+			l.reportEmpty()
 			return
 		}
 	}
@@ -268,6 +267,12 @@ func (l *lane) turnsOf(a dispatch.Invite, resumed time.Time) (turns []*statepb.L
 		}
 	}
 	return turns
+}
+
+// reportEmpty lets new calls start without joining the queue.
+func (l *lane) reportEmpty() {
+	l.scribe.setWaiting(false)
+	l.scribe.refresh()
 }
 
 // inviteAll carries out a in the background.

@@ -45,11 +45,23 @@ func (k *Kind) Await(ctx context.Context) (grains.Awaiting, error) {
 	if !s.arrival.Durable() {
 		return grains.Awaiting{Class: grains.Requested, Abandoned: a.ended}, nil
 	}
-	if s.slow == nil { // the first sign that the method is slow; it is too late to hold this call back, so it joins any stay
-		k.slowMethods.Store(s.method(), true)
+	k.slowMethods.Store(s.method(), true)
+	if s.slow == nil { // the method passed for quick, and it is too late to hold this call back, so it joins any stay
 		a.beginCall(s.request)
 	}
-	return grains.Awaiting{Class: grains.Durable, Abandoned: a.ended, Working: s.posted.WorkCounter()}, nil
+	return grains.Awaiting{Class: grains.Durable, Abandoned: a.ended, Working: a.workCounter(s.request)}, nil
+}
+
+// workCounter returns the value of grains.Awaiting.Working for r.
+func (i *instance) workCounter(r *request) func(delta int) {
+	place, member := r.posted.WorkCounter(), i.stayer()
+	if place == nil {
+		return nil
+	}
+	return func(delta int) {
+		place(delta)
+		member.CountLimitedWork(delta)
+	}
 }
 
 // isIdempotent reports whether the caller of r retries it without a key. In a kind that deduplicates, that is the only
@@ -111,7 +123,7 @@ func (rn *runner) afterWork(then actor.Continuation) actor.Continuation {
 
 // An activation that has to move first stays for its slow calls: the posted and scheduled calls in grain.Await. So that the stay
 // ends, further ones are held back until the move. That must happen before their method runs, because a method may take something
-// that its work releases. A method therefore counts as slow once this process has seen it await.
+// that its work releases. A method therefore counts as slow, unless this process has seen it succeed and has never seen it await.
 
 // A methodKey identifies a method. The name is empty for a call that selects its method by the type of its message.
 type methodKey struct{ name, messageType string }
@@ -127,10 +139,17 @@ func (r *request) method() methodKey {
 	return key
 }
 
+func (k *Kind) isSlow(m methodKey) bool {
+	if slow, known := k.slowMethods.Load(m); known {
+		return slow.(bool)
+	}
+	return k.typed && !k.manual
+}
+
 // admitCall reports whether the method of a posted or scheduled call may run on this activation. If it is slow, a move waits
 // for it until endCall.
 func (i *instance) admitCall(r *request) bool {
-	if _, slow := i.slowMethods.Load(r.method()); !slow || i.beginCall(r) {
+	if !i.isSlow(r.method()) || i.beginCall(r) {
 		return true
 	}
 	i.endCall(r)
@@ -152,9 +171,14 @@ func (i *instance) endCall(r *request) {
 
 // endSlowCall lets a move go ahead if the step was the last of a slow call.
 func (x *sealing) endSlowCall() {
-	if !x.facts.Pending && x.facts.End != commit.Saving {
-		x.endCall(x.step.request)
+	s := x.step
+	if continues := s.awaited && x.facts.Pending || x.facts.End == commit.Saving; s.slow == nil || continues {
+		return
 	}
+	if succeeded := x.facts.End == commit.Returned && !x.facts.Answer.Failure() && !x.facts.Interrupted; succeeded {
+		x.slowMethods.LoadOrStore(s.method(), false)
+	}
+	x.endCall(s.request)
 }
 
 // stranded reports whether r is a slow call that a shutdown may have deprived of a grain that it needs.

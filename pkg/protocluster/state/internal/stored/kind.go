@@ -38,6 +38,7 @@ type Kind struct {
 
 	reminderMessage func(*statepb.Reminder) any // returns a *state.Reminder
 
+	typed             bool // it implements a service
 	manual            bool
 	batches           bool
 	rollback          bool
@@ -46,7 +47,7 @@ type Kind struct {
 	retention         time.Duration // of replies; zero unless the kind uses Deduplicate
 	readOnlyMethods   map[string]*readOnlyMethod
 
-	slowMethods sync.Map // the keys are methodKeys; see admitCall
+	slowMethods sync.Map // by methodKey, whether the method has awaited; see isSlow
 	refusals    sync.Map // by place, the time.Time until which steps are not batched; see stopBatching
 	writers     sync.Map // keys are the operations that have saved while the store was behind; see throttle.competes
 
@@ -75,7 +76,7 @@ var (
 // Install gives kind persistent state. The function reminderMessage returns what the handler receives for a reminder.
 func Install(kind *cluster.Kind, store driver.Store, f format.Format, manual bool, reminderMessage func(*statepb.Reminder) any) {
 	k := &Kind{Format: f, backend: storecall.NewBackend(store), manual: manual, reminderMessage: reminderMessage,
-		active: make(map[host]*activation), readOnlyMethods: readOnlyMethods(kind.Service)}
+		active: make(map[host]*activation), typed: kind.Service != nil, readOnlyMethods: readOnlyMethods(kind.Service)}
 	k.outbox = outbox.NewKind(k.backend)
 	if k.backend.Work != nil {
 		cluster.WithBackground(outbox.WatchCrashes)(kind)
