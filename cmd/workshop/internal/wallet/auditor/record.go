@@ -162,7 +162,8 @@ func (r *record) trace(result wallet.Result, o wallet.Options) *trace.Trace {
 		for _, f := range result.Findings {
 			details = append(details, f.Detail)
 		}
-		t.Failure = &trace.Failure{At: end, Happened: strings.Join(details, " At another point in the run: "), Lesson: result.Scenario.Story()}
+		happened := strings.Join(details, " At another point in the run: ")
+		t.Failure = &trace.Failure{At: end, Happened: happened, Lesson: result.Scenario.Story()}
 	}
 	return t
 }

@@ -218,7 +218,8 @@ func (t *Table) awaitLimitedWork(ctx context.Context) {
 	}
 	ctx, cancel := context.WithTimeout(ctx, wait)
 	defer cancel()
-	for t.limitedWork.Load() > 0 && background.Sleep(ctx, lastCallsEvery) {
+	for t.limitedWork.Load() > 0 && ctx.Err() == nil {
+		background.Sleep(ctx, lastCallsEvery)
 	}
 }
 
