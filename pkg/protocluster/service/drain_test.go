@@ -18,11 +18,7 @@ import (
 
 	"github.com/protocluster/workshop/pkg/protocluster/actor"
 	"github.com/protocluster/workshop/pkg/protocluster/cluster"
-	"github.com/protocluster/workshop/pkg/protocluster/cluster/grain"
-	"github.com/protocluster/workshop/pkg/protocluster/internal/banktest"
-	"github.com/protocluster/workshop/pkg/protocluster/internal/banktest/gen/bankpb"
 	"github.com/protocluster/workshop/pkg/protocluster/internal/inspect"
-	"github.com/protocluster/workshop/pkg/protocluster/testkit"
 )
 
 // A loneMember has running calls until callsEnd.
@@ -64,30 +60,6 @@ func TestDrain_LoneMemberIsReadyUntilItsCallsEnd(t *testing.T) {
 	}
 }
 
-func TestDrain_RequestFinishesAfterAStayHasRunOut(t *testing.T) {
-	j := &banktest.Jobs{Work: banktest.Taking(time.Hour)}
-	j.OnPlace = func(ctx grain.Context, r *bankpb.ChargeRequest) error {
-		if r.GetCard() == "posted" {
-			return bankpb.OrderGrainSelf(ctx).PostCharge(ctx, r)
-		}
-		return banktest.Taking(3*time.Second)(ctx, banktest.Attempt{})
-	}
-	j.Run(t, 2, func() {
-		j.Order("1", "posted")
-		testkit.Advance(time.Second)
-		client := j.Nodes.AddClient()
-		d := &drain{node: j.Nodes.Node(j.Nodes.NodeOf(client, bankpb.OrderGrainID("1"))).Cluster, limit: 10 * time.Second}
-		var left sync.WaitGroup
-		defer left.Wait()
-		left.Go(func() { assert.NoError(j, d.leave(j.Context(), slog.New(slog.DiscardHandler))) })
-		testkit.Advance(8 * time.Second)
-		began := time.Now()
-		_, err := bankpb.NewOrderGrainClient(client.Cluster, "1").Place(j.Context(), &bankpb.PlaceRequest{})
-		require.NoError(j, err)
-		assert.Less(j, time.Since(began), 4*time.Second, "the request must not start over")
-	})
-}
-
 // A waitHook is a member that calls the function instead of waiting for its calls.
 type waitHook func()
 
@@ -127,4 +99,9 @@ func TestDrain_APIStaysOpenForCallsThatBeginDuringTheDelay(t *testing.T) {
 	}))))
 	exit()
 	assert.True(t, open, "the member must wait for its calls after the delay, and before it closes -api")
+}
+
+// LeaveWithin makes node leave as a service with the given -drain does. It is for the external tests.
+func LeaveWithin(ctx context.Context, node *cluster.Cluster, limit time.Duration) error {
+	return (&drain{node: node, limit: limit}).leave(ctx, slog.New(slog.DiscardHandler))
 }
