@@ -49,7 +49,11 @@ func start(ctx context.Context, a *app, args []string) error {
 		}
 	}
 	a.term.println()
-	return next(ctx, a, nil)
+	if err := next(ctx, a, nil); err != nil {
+		return err
+	}
+	a.term.printf("\n%s\n  go tool workshop book\n", a.term.wrap("To read the lessons in your browser, run this in a second terminal:", ""))
+	return nil
 }
 
 // next prints the learner's progress and current exercise.

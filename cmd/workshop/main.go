@@ -38,6 +38,7 @@ type command struct {
 func commands() []command {
 	return []command{
 		{"start", "[-agenda name]", "check your setup and show where to begin", start},
+		{"book", "[exercise]", "read the lessons in your browser, beside your test results", book},
 		{"watch", "[exercise]", "run the tests on every save", watch},
 		{"next", "", "show what to do next", next},
 		{"list", "[chapter]", "list the exercises and your progress", list},

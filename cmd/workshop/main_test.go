@@ -13,6 +13,8 @@ import (
 	"testing"
 	"time"
 
+	"github.com/stretchr/testify/assert"
+
 	"github.com/protocluster/workshop/cmd/workshop/internal/course"
 	"github.com/protocluster/workshop/cmd/workshop/internal/fixture"
 	"github.com/protocluster/workshop/cmd/workshop/internal/progress"
@@ -123,7 +125,7 @@ func TestLearner_FromStartToFinish(t *testing.T) {
 	quick.Skip(t, "compiles and runs exercises")
 	l := workshop(t)
 	l.run(0, "").has("0 of 2 exercises done", "You are on 9.1 One: The first. About 10 minutes.", "about  chapters/chapter9/README.md (Chapter 9: Nine)", "write  "+one)
-	l.run(0, "", "start").has("Welcome", "go1.", "is installed", "takes a minute", "Your progress is saved", "Local ports are available")
+	l.run(0, "", "start").has("Welcome", "go1.", "is installed", "takes a minute", "Your progress is saved", "Local ports are available", "workshop book")
 	l.run(1, "", "test").has("9.1 One: 0 of 1 tests pass", "FAIL  Do: rejects negative", "Not implemented yet", "read:").excludes("Ask yourself")
 	l.run(0, "", "hint").has("hint 1 of 3", "Describe the first step")
 	fixture.Write(t, l.root, one, "\ufeff"+fixture.Read(t, l.root, one)+"\n// Mine.\n")
@@ -135,10 +137,13 @@ func TestLearner_FromStartToFinish(t *testing.T) {
 	fixture.Write(t, l.root, one, fixture.Read(t, l.root, "exercises_test/testdata/wrong/chapter9/01_one/example-misconception/one.go"))
 	fixture.Write(t, l.root, "exercises_test/testdata/wrong/chapter9/01_one/example-misconception/fails.txt", "TestDo_RejectsNegative\n")
 	l.run(1, "", "test", "9.1").has("0 of 1 tests pass", "Do accepted a negative number.", "Ask yourself: What happens if").excludes("that callers never")
+	assert.Contains(t, l.verdict().Output, "Do accepted a negative number.")
+	assert.FileExists(t, ".workshop/verdicts/9.1.html")
 	l.run(0, "", "list").has("> started  9.1   One", "9.2   Two              20 min  optional")
 	l.solve()
 	l.run(0, "", "test").has("9.1 One: all 1 tests pass", "What this does not guarantee", "Describe the limitation", "You are on 9.2 Two").excludes("about  ")
 	l.run(0, "", "list").has("done     9.1", ">          9.2")
+	assert.True(t, l.verdict().Passed)
 	l.run(0, "", "list", "chapter9").has("Chapter 9", "done     9.1")
 	l.run(2, "", "list", "7").has(`unknown chapter "7"`, "such as 9")
 	l.run(0, "", "next").has("1 of 2 exercises done (10 of 30 minutes)")

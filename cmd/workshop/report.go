@@ -77,15 +77,9 @@ func (rn *runner) grade(ctx context.Context, exercises []*course.Exercise) ([]gr
 			fmt.Fprintln(rn.term.stderr, err)
 			unknown[e] = true
 		}
-		mark, err := progress.Fingerprint(e)
-		if err != nil {
+		if before[e], err = takeFingerprints(e); err != nil {
 			return nil, err
 		}
-		inputs, err := progress.InputsFingerprint(e)
-		if err != nil {
-			return nil, err
-		}
-		before[e] = fingerprints{code: mark, inputs: inputs}
 	}
 	results, err := suite.Run(ctx, rn.course.Root, exercises, suite.Options{Passed: rn.tracker})
 	for i, r := range results {
@@ -116,9 +110,8 @@ func (rn *runner) grade(ctx context.Context, exercises []*course.Exercise) ([]gr
 			g.Solved, g.Problem = false, "Failed to generate Go code from the .proto file."
 		}
 		if g.Solved || !g.Unjudged && p.Exercises[g.ID].Passed != "" {
-			if err := rn.recordGrade(r, g.Solved, before[r.Exercise]); err != nil {
-				return nil, err
-			}
+			rn.recordGrade(r, g.Solved, before[r.Exercise])
+			rn.saveVerdict(r, len(g.Tampered) == 0)
 		}
 		all = append(all, g)
 	}
@@ -126,16 +119,19 @@ func (rn *runner) grade(ctx context.Context, exercises []*course.Exercise) ([]gr
 }
 
 // fingerprints identifies what a run tested.
-type fingerprints struct{ code, inputs string }
+type fingerprints struct{ code, tests, inputs string }
+
+func takeFingerprints(e *course.Exercise) (fingerprints, error) {
+	code, codeErr := progress.Fingerprint(e)
+	tests, testsErr := progress.TestsFingerprint(e)
+	inputs, inputsErr := progress.InputsFingerprint(e)
+	return fingerprints{code: code, tests: tests, inputs: inputs}, cmp.Or(codeErr, testsErr, inputsErr)
+}
 
 // recordGrade saves the outcome of r in the learner's progress.
-func (rn *runner) recordGrade(r *suite.Result, solved bool, tested fingerprints) error {
-	tests, err := progress.TestsFingerprint(r.Exercise)
-	if err != nil {
-		return err
-	}
+func (rn *runner) recordGrade(r *suite.Result, solved bool, tested fingerprints) {
 	rn.tracker.update(r.Exercise, func(record *progress.Record) {
-		record.Tests = tests
+		record.Tests = tested.tests
 		if solved {
 			recordPass(record, r.Exercise, tested.code, rn.raceSkipReason != "")
 			record.Inputs = tested.inputs
@@ -143,7 +139,6 @@ func (rn *runner) recordGrade(r *suite.Result, solved bool, tested fingerprints)
 			recordFailure(record, r)
 		}
 	})
-	return nil
 }
 
 func grade(r *suite.Result, record progress.Record) (graded, error) {

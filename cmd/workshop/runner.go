@@ -41,17 +41,12 @@ func (rn *runner) attempt(ctx context.Context, e *course.Exercise, o suite.Optio
 	counts func(*suite.Result) bool,
 ) (*suite.Result, error) {
 	if broken, err := rn.regenerate(ctx, e); broken != nil || err != nil {
+		if broken != nil {
+			rn.saveVerdict(broken, intact)
+		}
 		return broken, err
 	}
-	before, err := progress.Fingerprint(e)
-	if err != nil {
-		return nil, err
-	}
-	tests, err := progress.TestsFingerprint(e)
-	if err != nil {
-		return nil, err
-	}
-	inputs, err := progress.InputsFingerprint(e)
+	tested, err := takeFingerprints(e)
 	if err != nil {
 		return nil, err
 	}
@@ -78,25 +73,32 @@ func (rn *runner) attempt(ctx context.Context, e *course.Exercise, o suite.Optio
 			return nil, err
 		}
 	}
-	if !counts(r) {
-		return r, nil
+	if counts(r) {
+		rn.term.note("Looking for the cause in your code…")
+		r.Causes = diagnose.Pointers(ctx, r)
+		rn.term.erase()
+		rn.recordAttempt(r, o, intact, tested)
 	}
-	rn.term.note("Looking for the cause in your code…")
-	r.Causes = diagnose.Pointers(ctx, r)
-	rn.term.erase()
-	rn.tracker.update(e, func(record *progress.Record) {
+	if o.Seed == 0 && (o.Run == "" || r.Solved()) {
+		rn.saveVerdict(r, intact)
+	}
+	return r, nil
+}
+
+// recordAttempt saves the outcome of r, a run with options o, in the learner's progress.
+func (rn *runner) recordAttempt(r *suite.Result, o suite.Options, intact bool, tested fingerprints) {
+	rn.tracker.update(r.Exercise, func(record *progress.Record) {
 		record.Runs++
-		record.Tests = tests
+		record.Tests = tested.tests
 		if r.Solved() && intact && o.Seed == 0 {
-			recordPass(record, e, before, rn.raceSkipReason != "")
+			recordPass(record, r.Exercise, tested.code, rn.raceSkipReason != "")
 			if o.Seeds == 0 {
-				record.Inputs = inputs
+				record.Inputs = tested.inputs
 			}
 		} else if r.Ended != suite.Passed {
 			recordFailure(record, r)
 		}
 	})
-	return r, nil
 }
 
 // testsIntact reports whether e's tests are unmodified, and prints a warning if they are

@@ -64,11 +64,7 @@ func (a *app) runAndShow(ctx context.Context, e *course.Exercise) error {
 		return err
 	}
 	a.notifyRoom(ctx, r)
-	report, err := a.term.capture(func() error {
-		err := printResult(a.term, r, a.runner.raceSkipReason)
-		a.runner.printChanges(r)
-		return err
-	})
+	report, err := a.term.capture(func() error { return a.runner.printReport(r) })
 	if err != nil {
 		return err
 	}

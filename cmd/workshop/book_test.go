@@ -1,0 +1,72 @@
+package main
+
+import (
+	"encoding/json"
+	"io"
+	"path/filepath"
+	"strings"
+	"testing"
+	"unicode/utf8"
+
+	"github.com/stretchr/testify/assert"
+	"github.com/stretchr/testify/require"
+
+	"github.com/protocluster/workshop/cmd/workshop/internal/fixture"
+	"github.com/protocluster/workshop/cmd/workshop/internal/suite"
+)
+
+// app returns the parts of a command that has no input and discards its output.
+func (l *learner) app() *app {
+	l.t.Helper()
+	a, err := newApp(l.t.Context(), newTerminal(strings.NewReader(""), io.Discard, io.Discard))
+	require.NoError(l.t, err)
+	return a
+}
+
+// verdict returns the saved verdict of 9.1.
+func (l *learner) verdict() (v verdict) {
+	l.t.Helper()
+	require.NoError(l.t, json.Unmarshal([]byte(fixture.Read(l.t, l.root, ".workshop/verdicts/9.1.json")), &v))
+	return v
+}
+
+func TestBook_TranslatesArguments(t *testing.T) {
+	l := workshop(t)
+	t.Chdir("chapters")
+	a := l.app()
+	for args, want := range map[string][]string{
+		"":                               {"-page", "chapters/chapter9/01_one/README.md"},
+		"two -no-open -addr 127.0.0.1:0": {"-addr", "127.0.0.1:0", "-open=false", "-page", "chapters/chapter9/02_two/README.md"},
+		"-o site":                        {"-o", filepath.Join(a.dir, "site")},
+	} {
+		got, _, err := a.bookArguments(strings.Fields(args))
+		require.NoError(t, err)
+		assert.Equal(t, append([]string{"-root", a.course.Root}, want...), got)
+	}
+	l.run(2, "", "book", "three").has("unknown exercise").excludes("Building")
+}
+
+func TestVerdict_FollowsTheLatestRun(t *testing.T) {
+	l := workshop(t)
+	a := l.app()
+	fixture.Write(t, l.root, "trace.html", "the trace")
+	test := &suite.Test{Name: "TestDo_RejectsNegative", Ended: suite.Failed, TraceFile: "trace.html",
+		Output: []string{"\x1b[2Jfirst", strings.Repeat("é", maxVerdict), "last"}}
+	r := &suite.Result{Exercise: a.course.Exercises()[0], Ended: suite.Failed, Tests: []*suite.Test{test}}
+	require.NoError(t, a.runner.writeVerdict(r, true))
+	v := l.verdict()
+	assert.False(t, v.Passed)
+	assert.Equal(t, "0 of 1 tests pass", v.Summary)
+	assert.Regexp(t, `(?s)\nfirst\n.*\nlast\n`, v.Output)
+	assert.NotContains(t, v.Output, string(utf8.RuneError))
+	assert.LessOrEqual(t, len(v.Output), maxVerdict)
+	assert.Equal(t, "the trace", fixture.Read(t, l.root, ".workshop/verdicts/9.1.html"))
+
+	r.Ended = suite.Passed
+	test.Ended = suite.Passed
+	for _, intact := range []bool{false, true} {
+		require.NoError(t, a.runner.writeVerdict(r, intact))
+		assert.Equal(t, intact, l.verdict().Passed)
+		assert.NoFileExists(t, ".workshop/verdicts/9.1.html")
+	}
+}
