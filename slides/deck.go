@@ -111,7 +111,7 @@ func Read(file string) (*Deck, error) {
 	if err != nil {
 		return nil, fmt.Errorf("slides: %w", err)
 	}
-	doc, err := present.Parse(bytes.NewReader(source), file, 0)
+	doc, err := (&present.Context{ReadFile: readIncluded}).Parse(bytes.NewReader(source), file, 0)
 	if err != nil {
 		return nil, fmt.Errorf("slides: %w", err)
 	}

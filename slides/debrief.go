@@ -1,0 +1,33 @@
+package slides
+
+import (
+	"bytes"
+	"fmt"
+	"os"
+	"regexp"
+	"strings"
+
+	"github.com/yuin/goldmark"
+)
+
+// listItem matches an item of a Markdown list, with its continuation lines.
+var listItem = regexp.MustCompile(`(?m)^- .*\n(  .*\n)*`)
+
+// readIncluded reads a file that a deck includes. A lesson's file name followed by #debrief stands for
+// the cards of that lesson's debrief, so that the class and a learner at home read the same text.
+func readIncluded(name string) ([]byte, error) {
+	file, isDebrief := strings.CutSuffix(name, "#debrief")
+	text, err := os.ReadFile(file)
+	if err != nil || !isDebrief {
+		return text, err
+	}
+	_, debrief, _ := strings.Cut(strings.ReplaceAll(string(text), "\r\n", "\n"), "\n## Debrief\n")
+	debrief, _, _ = strings.Cut(debrief, "\n## ")
+	list := strings.Join(listItem.FindAllString(debrief, -1), "")
+	if list == "" {
+		return nil, fmt.Errorf("%s has no list under the heading Debrief", file)
+	}
+	var cards bytes.Buffer
+	err = goldmark.Convert([]byte(strings.ReplaceAll(list, ":** ", "** ")), &cards) // a card's title has a line of its own
+	return cards.Bytes(), err
+}
