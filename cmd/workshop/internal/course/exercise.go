@@ -31,7 +31,7 @@ type Exercise struct {
 	Puzzle    bool     // a run of the reference solution gives the answer away, so a trace omits it by default
 	Tests     []string // the exact set of tests that must run
 	Wrong     []Wrong  // incorrect solutions, which must fail
-	Before    string   // for a stage, the incorrect solution that is the project after the previous stage
+	Before    string   // for a stage, the misconception whose incorrect solution is the previous stage's reference solution
 	Separate  bool     // for a stage, its code is a package of its own that builds on the project
 	Changes   []Change // changes to the released tests, oldest first
 
@@ -125,8 +125,17 @@ func (e *Exercise) TextDir() string { return path.Join("chapters", e.chapter.Dir
 // LearnerDir returns the directory that the learner edits.
 func (e *Exercise) LearnerDir() string { return e.codeDir("chapters") }
 
-// SolutionDir returns the directory of the reference solution.
+// SolutionDir returns the directory of the reference solution. For a stage, that is the finished project.
 func (e *Exercise) SolutionDir() string { return e.codeDir("solutions") }
+
+// ReferenceDir returns the directory of the solution to show a learner. It differs from [Exercise.SolutionDir]
+// for a stage that the next one builds on, whose solution must give away nothing later.
+func (e *Exercise) ReferenceDir() string {
+	if _, later := e.Stages(); len(later) > 0 && later[0].Before != "" {
+		return path.Join("solutions", e.chapter.Dir, e.Dir)
+	}
+	return e.SolutionDir()
+}
 
 // StubDir returns the directory of the unmodified copies of the stubs.
 func (e *Exercise) StubDir() string {
@@ -213,8 +222,15 @@ func (e *Exercise) files(dir string, wanted func(name string) bool) ([]string, e
 	return names, err
 }
 
-// Misconceptions returns the directory names of the exercise's incorrect solutions.
-func (e *Exercise) Misconceptions() ([]string, error) { return e.folders(e.IncorrectDir("")) }
+// Misconceptions returns the sorted names of the exercise's incorrect solutions. Each has a directory, except for e.Before.
+func (e *Exercise) Misconceptions() ([]string, error) {
+	names, err := e.folders(e.IncorrectDir(""))
+	if e.Before != "" && !slices.Contains(names, e.Before) {
+		names = append(names, e.Before)
+		slices.Sort(names)
+	}
+	return names, err
+}
 
 // Alternatives returns the directory names of the exercise's alternative solutions.
 func (e *Exercise) Alternatives() ([]string, error) { return e.folders(e.AlternativeDir("")) }

@@ -10,11 +10,7 @@ import (
 	"github.com/protocluster/workshop/cmd/workshop/internal/suite"
 )
 
-const wrong = "exercises_test/testdata/wrong/chapter9/01_one/"
-
-func text(assumption, question string) string {
-	return "# Title\n\n**You probably believe** that " + assumption + "\n\n**One question:** " + question + "\n"
-}
+const page = "exercises_test/testdata/wrong/chapter9/01_one/misconceptions.md"
 
 func exercise(t *testing.T, files map[string]string) *course.Exercise {
 	t.Helper()
@@ -28,8 +24,8 @@ func exercise(t *testing.T, files map[string]string) *course.Exercise {
 
 func TestLoad(t *testing.T) {
 	e := exercise(t, map[string]string{
-		wrong + "a/misconception.md": text("it is\nfine.", "is it?"), wrong + "a/fails.txt": "TestB\n",
-		wrong + "b/misconception.md": strings.ReplaceAll(text("all is well.", "what if\nnot?"), "\n", "\r\n"),
+		page: "\ufeff" + strings.ReplaceAll(fixture.Misconception("b", "all is well.", "what if\nnot?")[1:], "\n", "\r\n") +
+			fixture.Misconception("a", "it is\nfine.", "is it?", "TestB"),
 	})
 	all, err := misconception.Load(e)
 	if err != nil || len(all) != 2 {
@@ -38,7 +34,7 @@ func TestLoad(t *testing.T) {
 	if a, b := all[0], all[1]; a.Text != "that it is fine." || a.Question != "is it?" || a.FailedTests[0] != "TestB" || b.Question != "what if not?" || b.FailedTests != nil {
 		t.Errorf("misconceptions = %+v", all)
 	}
-	if _, err := misconception.Load(exercise(t, map[string]string{wrong + "a/misconception.md": "# Title\n"})); err == nil || !strings.Contains(err.Error(), "One question") {
+	if _, err := misconception.Load(exercise(t, map[string]string{page: "## Title\n"})); err == nil || !strings.Contains(err.Error(), "One question") {
 		t.Errorf("error = %v, want it to name the missing paragraphs", err)
 	}
 	if all, err := misconception.Load(exercise(t, nil)); err != nil || all != nil {
@@ -46,10 +42,29 @@ func TestLoad(t *testing.T) {
 	}
 }
 
+func TestWriteFailedTests_ReplacesOnlyOneList(t *testing.T) {
+	text := func(fails ...string) string {
+		return "# Mistakes\n" + fixture.Misconception("a", "a.", "a?", fails...) + "\nA remark.\n" + fixture.Misconception("b", "b.", "b?", "TestB")
+	}
+	e := exercise(t, map[string]string{page: text()})
+	for _, fails := range [][]string{{"TestA", "TestB"}, {"TestB"}, nil} {
+		r := &suite.Result{Exercise: e}
+		for _, name := range fails {
+			r.Tests = append(r.Tests, &suite.Test{Name: name, Ended: suite.Failed})
+		}
+		err := misconception.WriteFailedTests(r, "a")
+		if got, want := fixture.Read(t, e.Path(), page), text(fails...); err != nil || got != want {
+			t.Errorf("page = %q, %v, want %q", got, err, want)
+		}
+	}
+	if err := misconception.WriteFailedTests(&suite.Result{Exercise: e}, "c"); err == nil || !strings.Contains(err.Error(), "[c](c/) fails:") {
+		t.Errorf("error = %v, want it to show the missing line", err)
+	}
+}
+
 func TestMatch_ComparesAllFailures(t *testing.T) {
 	e := exercise(t, map[string]string{
-		wrong + "early/misconception.md": text("a.", "a?"), wrong + "early/fails.txt": "TestA\n",
-		wrong + "both/misconception.md": text("b.", "b?"), wrong + "both/fails.txt": "TestA\nTestB\n",
+		page: fixture.Misconception("early", "a.", "a?", "TestA") + fixture.Misconception("both", "b.", "b?", "TestA", "TestB"),
 	})
 	result := func(a, b string) *suite.Result {
 		r := &suite.Result{Exercise: e, Ended: suite.Failed}

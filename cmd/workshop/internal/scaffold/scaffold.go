@@ -14,6 +14,7 @@ import (
 
 	"github.com/protocluster/workshop/cmd/workshop/internal/atomicfile"
 	"github.com/protocluster/workshop/cmd/workshop/internal/course"
+	"github.com/protocluster/workshop/cmd/workshop/internal/misconception"
 )
 
 //go:embed files/*.tmpl
@@ -33,11 +34,11 @@ func Write(e *course.Exercise) ([]string, error) {
 		{"solution.tmpl", path.Join(e.SolutionDir(), e.Package()+".go")},
 		{"test.tmpl", path.Join(e.TestDir(), e.Package()+"_test.go")},
 		{"wrong.tmpl", path.Join(e.IncorrectDir(example), e.Package()+".go")},
-		{"misconception.tmpl", path.Join(e.IncorrectDir(example), "misconception.md")},
+		{"misconceptions.tmpl", misconception.Page(e)},
 	}
 	data := map[string]any{
 		"ID": e.ID, "Title": e.Title, "Objective": e.Objective, "Minutes": e.Minutes, "Package": e.Package(),
-		"Learner": e.LearnerDir(), "Solution": e.SolutionDir(), "Tests": e.TestDir(), "Example": example,
+		"Text": e.TextDir(), "Learner": e.LearnerDir(), "Solution": e.SolutionDir(), "Tests": e.TestDir(), "Example": example,
 	}
 	var written []string
 	for _, target := range targets {

@@ -32,8 +32,8 @@ func (p *Checker) wrong(ctx context.Context) (Result, error) {
 		diagnosed, err := misconception.Match(r)
 		if err == nil && diagnosed != nil && diagnosed.Misconception != w.Misconception {
 			f.problem("%s: incorrect solution %s is diagnosed as a different misconception; run \"go tool workshop author "+
-				"check\" to update its %s",
-				r.Exercise.ID, w.Misconception, misconception.FailsFile)
+				"check\" to update %s",
+				r.Exercise.ID, w.Misconception, misconception.Page(r.Exercise))
 		}
 		return err
 	})
@@ -130,7 +130,7 @@ func (p *Checker) eachIncorrect(ctx context.Context, group []*course.Exercise, f
 const minIncorrect = 3
 
 // listed checks that the incorrect solutions in the manifest match the directories on
-// disk.
+// disk and the sections of misconceptions.md.
 func listed(e *course.Exercise) []string {
 	var problems []string
 	folders, err := e.Misconceptions()
@@ -149,8 +149,17 @@ func listed(e *course.Exercise) []string {
 	if e.HasCode() && len(names) < minIncorrect {
 		problems = append(problems, fmt.Sprintf("found %s, want at least %d", plural(len(names), "incorrect solution"), minIncorrect))
 	}
-	if _, err := misconception.Load(e); err != nil {
-		problems = append(problems, err.Error())
+	all, err := misconception.Load(e)
+	if err != nil {
+		return append(problems, err.Error())
+	}
+	var described []string
+	for _, m := range all {
+		described = append(described, m.Misconception)
+	}
+	if !slices.Equal(names, described) {
+		problems = append(problems, fmt.Sprintf("the manifest lists the incorrect solutions %s, but %s describes %s",
+			strings.Join(names, ", "), misconception.Page(e), strings.Join(described, ", ")))
 	}
 	return problems
 }

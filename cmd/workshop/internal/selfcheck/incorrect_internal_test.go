@@ -12,12 +12,11 @@ import (
 )
 
 func TestIncorrect_EarlierFailureMustNotMislead(t *testing.T) {
-	const dir = "exercises_test/testdata/wrong/chapter9/01_one/mine/"
+	const page = "exercises_test/testdata/wrong/chapter9/01_one/misconceptions.md"
 	c, err := course.Load(fixture.Workshop(t, []fixture.Exercise{
 		{ID: "9.1", Dir: "01_one", Title: "One", Objective: "o", Minutes: 1, Level: "core", Tests: []string{"TestA", "TestB"}},
 	}, map[string]string{
-		dir + misconception.TextFile:  "**You probably believe** that.\n\n**One question:** why?\n",
-		dir + misconception.FailsFile: "TestA\nTestB\n",
+		page: fixture.Misconception("mine", "it works.", "why?", "TestA", "TestB"),
 	}))
 	if err != nil {
 		t.Fatal(err)

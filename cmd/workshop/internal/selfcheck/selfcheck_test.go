@@ -70,8 +70,7 @@ func workshop(t *testing.T, files map[string]string) *selfcheck.Checker {
 		all["exercises_test/testdata/stubs/chapter9/"+dir+"/"+name+".go.txt"] = fmt.Sprintf(stub, name, id)
 		all["exercises_test/chapter9/"+dir+"/"+name+"_test.go"] = fmt.Sprintf(tests, name, dir)
 		all["exercises_test/testdata/wrong/chapter9/"+dir+"/takes-all/"+name+".go"] = fmt.Sprintf(wrong, name)
-		all["exercises_test/testdata/wrong/chapter9/"+dir+"/takes-all/misconception.md"] = "# T\n\n**You probably believe** that.\n\n**One question:** why?\n"
-		all["exercises_test/testdata/wrong/chapter9/"+dir+"/takes-all/fails.txt"] = "TestDo\n"
+		all["exercises_test/testdata/wrong/chapter9/"+dir+"/misconceptions.md"] = fixture.Misconception("takes-all", "it works.", "why?", "TestDo")
 		exercises = append(exercises, fixture.Exercise{ID: id, Dir: dir, Title: name, Objective: "o", Minutes: 1, Level: "core",
 			Tests: []string{"TestDo"}, Wrong: []course.Wrong{{Misconception: "takes-all", Test: "TestDo"}}})
 	}

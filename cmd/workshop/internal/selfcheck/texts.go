@@ -75,8 +75,9 @@ func readme(e *course.Exercise) []string {
 // code for the same idea.
 func links(e *course.Exercise, file, text string) []string {
 	var problems []string
-	if e.HasCode() && !strings.Contains(text, "](../../../"+e.SolutionDir()) {
-		problems = append(problems, fmt.Sprintf("%s does not link to its solution in %s", file, e.SolutionDir()))
+	linksTo := func(dir string) bool { return strings.Contains(text, "](../../../"+dir) }
+	if e.HasCode() && !linksTo(e.ReferenceDir()) && !linksTo(e.SolutionDir()) {
+		problems = append(problems, fmt.Sprintf("%s does not link to its solution in %s", file, e.ReferenceDir()))
 	}
 	if command := "go tool workshop diff " + e.ID; e.HasCode() && !strings.Contains(strings.Join(strings.Fields(text), " "), command) {
 		problems = append(problems, fmt.Sprintf("%s does not mention %q", file, command))

@@ -21,8 +21,11 @@ const patchExt = ".patch"
 
 // Wrong selects the incorrect solution with the given misconception for e. That is the
 // reference solution, with each file patched or replaced if the misconception's directory
-// has a patch or a file for it.
+// has a patch or a file for it. For e.Before, it is the solution to the previous stage.
 func (p *Plan) Wrong(e *course.Exercise, misconception string) error {
+	if earlier, _ := e.Stages(); misconception == e.Before && len(earlier) > 0 {
+		return p.use(e, earlier[len(earlier)-1].ReferenceDir())
+	}
 	dir := e.IncorrectDir(misconception)
 	patched, err := Patched(e, misconception)
 	if err != nil {
@@ -54,20 +57,8 @@ func (p *Plan) Wrong(e *course.Exercise, misconception string) error {
 // Reference returns the sources of e's reference solution, keyed by file name, without its tests.
 // For a stage, that is the project as it stands before the next stage, which gives away nothing later.
 func Reference(e *course.Exercise) (map[string][]byte, error) {
-	files, err := e.Read(e.SolutionDir())
+	files, err := e.Read(e.ReferenceDir())
 	maps.DeleteFunc(files, func(name string, _ []byte) bool { return strings.HasSuffix(name, "_test.go") })
-	_, later := e.Stages()
-	if err != nil || len(later) == 0 || later[0].Before == "" {
-		return files, err
-	}
-	next := later[0]
-	whole, err := next.Read(next.IncorrectDir(next.Before))
-	if err != nil {
-		return nil, err
-	}
-	patched, err := Patched(next, next.Before)
-	maps.Copy(files, whole)
-	maps.Copy(files, patched)
 	return files, err
 }
 

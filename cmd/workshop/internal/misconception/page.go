@@ -1,0 +1,87 @@
+package misconception
+
+import (
+	"errors"
+	"fmt"
+	"io/fs"
+	"os"
+	"path"
+	"regexp"
+	"slices"
+	"strings"
+
+	"github.com/protocluster/workshop/cmd/workshop/internal/atomicfile"
+	"github.com/protocluster/workshop/cmd/workshop/internal/course"
+	"github.com/protocluster/workshop/cmd/workshop/internal/suite"
+)
+
+// Page returns the path of the page that describes e's misconceptions, relative to the course root.
+func Page(e *course.Exercise) string { return path.Join(e.IncorrectDir(""), "misconceptions.md") }
+
+const sectionStart = "\n## "
+
+var (
+	assumptionPattern = regexp.MustCompile(`(?s)\*\*You probably believe\*\*\s+(.+?)\n\n`)
+	questionPattern   = regexp.MustCompile(`(?s)\*\*One question:\*\*\s+(.+?)\n\n`)
+	// failsPattern matches the link that names an incorrect solution, and the list of tests below it.
+	failsPattern = regexp.MustCompile(`(?m)^\[([^\]]+)\]\(\S+\) fails:((?:\s*\n- .+)*)`)
+	testPattern  = regexp.MustCompile(`\bTest\w*`)
+)
+
+// Load reads the misconceptions of an exercise, sorted by name. An exercise without a page has none.
+func Load(e *course.Exercise) ([]Misconception, error) {
+	page, err := readPage(e)
+	if err != nil {
+		return nil, err
+	}
+	var all []Misconception
+	for _, section := range strings.Split("\n"+page, sectionStart)[1:] {
+		assumption := assumptionPattern.FindStringSubmatch(section)
+		question := questionPattern.FindStringSubmatch(section)
+		fails := failsPattern.FindStringSubmatch(section)
+		if assumption == nil || question == nil || fails == nil {
+			title, _, _ := strings.Cut(section, "\n")
+			return nil, fmt.Errorf(`%s: section %q needs three paragraphs: "**You probably believe** that …", `+
+				`"**One question:** …" and "[the-directory](the-directory/) fails:"`, Page(e), title)
+		}
+		all = append(all, Misconception{
+			Misconception: fails[1],
+			Text:          words(assumption[1]),
+			Question:      words(question[1]),
+			FailedTests:   testPattern.FindAllString(fails[2], -1),
+		})
+	}
+	slices.SortFunc(all, func(a, b Misconception) int { return strings.Compare(a.Misconception, b.Misconception) })
+	return all, nil
+}
+
+// WriteFailedTests records which tests an incorrect solution fails, and keeps the rest of the page.
+func WriteFailedTests(r *suite.Result, misconception string) error {
+	e := r.Exercise
+	page, err := readPage(e)
+	if err != nil {
+		return err
+	}
+	list := ""
+	if failed := FailedTests(r); len(failed) > 0 {
+		list = "\n\n- `" + strings.Join(failed, "`\n- `") + "`"
+	}
+	for _, fails := range failsPattern.FindAllStringSubmatch(page, -1) {
+		if fails[1] == misconception {
+			link := strings.TrimSuffix(fails[0], fails[2])
+			return atomicfile.Write(e.Path(Page(e)), []byte(strings.Replace(page, fails[0], link+list, 1)))
+		}
+	}
+	return fmt.Errorf(`%s does not describe %s; add a section that ends with "[%[2]s](%[2]s/) fails:"`, Page(e), misconception)
+}
+
+// readPage returns e's page with LF line endings and no byte order mark, or "" if there is none.
+func readPage(e *course.Exercise) (string, error) {
+	text, err := os.ReadFile(e.Path(Page(e)))
+	if errors.Is(err, fs.ErrNotExist) {
+		return "", nil
+	}
+	return strings.ReplaceAll(strings.TrimPrefix(string(text), "\ufeff"), "\r\n", "\n"), err
+}
+
+func words(text string) string { return strings.Join(strings.Fields(text), " ") }
