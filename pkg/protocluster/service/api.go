@@ -164,7 +164,7 @@ func (c *config) apiHandler(leaving context.Context, node *cluster.Cluster, kind
 }
 
 // serveAPI starts the public HTTP server. It stops keeping connections alive when unready is
-// done, and ends the grains' streams when leaving is done. The returned function stops the
+// done, and ends the grains' streams and the WebSocket requests when leaving is done. The returned function stops the
 // server after waiting briefly for requests in flight.
 func (c *config) serveAPI(unready, leaving context.Context, node *cluster.Cluster, config *cluster.Config, logger *slog.Logger) (
 	stop func(), err error,
@@ -177,7 +177,8 @@ func (c *config) serveAPI(unready, leaving context.Context, node *cluster.Cluste
 	if err != nil {
 		return nil, fmt.Errorf("member: -api: %w", err)
 	}
-	server, scheme := limits.HTTPServer(closeConnections(unready, refuseExcess(handler))), "http"
+	var open sockets
+	server, scheme := limits.HTTPServer(closeConnections(unready, open.track(leaving, refuseExcess(handler)))), "http"
 	server.ErrorLog = slog.NewLogLogger(logger.Handler(), slog.LevelWarn)
 	watchConnections(server)
 	serve := server.Serve
@@ -198,12 +199,13 @@ func (c *config) serveAPI(unready, leaving context.Context, node *cluster.Cluste
 		}
 	})
 	logger.Info("api", "url", scheme+"://"+listener.Addr().String()+"/", "streams", cmp.Or(limits.MaxStreams, limits.MaxCalls))
-	return func() {
+	return sync.OnceFunc(func() {
 		ctx, cancel := context.WithTimeout(context.WithoutCancel(leaving), gracePeriod)
 		defer cancel()
 		if server.Shutdown(ctx) != nil {
 			_ = server.Close() // the listener is already closed
 		}
+		open.wait(ctx)
 		serving.Wait()
-	}, nil
+	}), nil
 }

@@ -18,6 +18,9 @@ type Option func(*program.Program)
 // WithPublicRoutes adds HTTP handlers that anyone can call, such as a web page, to the -api port. The
 // function is called once, before node joins the cluster. For a route that is authenticated, use
 // [gateway.WithRoute]. By default, the port serves only the typed grains.
+//
+// At shutdown, the context of a WebSocket request is canceled. Its handler then has five seconds to close
+// the socket and return, during which it can still call grains.
 func WithPublicRoutes(add func(mux *http.ServeMux, node *cluster.Cluster)) Option {
 	return func(p *program.Program) { p.Routes = append(p.Routes, add) }
 }
