@@ -19,7 +19,7 @@ func catchUp(ctx context.Context, a *app, args []string) error {
 		return err
 	}
 	if len(names) != 1 {
-		return &usageError{"catchup needs the stage that you want to work on: go tool workshop catchup 6.8"}
+		return &usageError{"catchup needs the stage that you want to work on: go tool workshop catchup resale"}
 	}
 	e, err := a.one("catchup", names)
 	if err != nil {
@@ -32,7 +32,7 @@ func catchUp(ctx context.Context, a *app, args []string) error {
 	if !caughtUp(e) {
 		if !yes {
 			question := fmt.Sprintf("Replace %s with the solution to %s?\nYour files will be backed up first.",
-				previous.LearnerDir(), previous.ID)
+				previous.LearnerDir(), title(previous))
 			if yes, err = a.term.ask(ctx, question); err != nil || !yes {
 				return err
 			}
@@ -48,7 +48,7 @@ func catchUp(ctx context.Context, a *app, args []string) error {
 		}
 	}
 	a.tracker.moveTo(e)
-	a.term.printf("%s has the solution to %s. Continue with:\n  go tool workshop watch %s\n", previous.LearnerDir(), previous.ID, e.ID)
+	a.term.printf("%s has the solution to %s. Continue with:\n  go tool workshop watch %s\n", previous.LearnerDir(), title(previous), e.Name())
 	return nil
 }
 
@@ -56,7 +56,7 @@ func catchUp(ctx context.Context, a *app, args []string) error {
 func startingPoint(e *course.Exercise) (previous *course.Exercise, files map[string][]byte, err error) {
 	earlier, _ := e.Stages()
 	if len(earlier) == 0 {
-		return nil, nil, &usageError{title(e) + " has no earlier stages; name a later stage of the capstone, such as 6.8"}
+		return nil, nil, &usageError{title(e) + " has no earlier stages; name a later stage of the capstone, such as resale"}
 	}
 	previous = earlier[len(earlier)-1]
 	files, err = variant.Reference(previous)

@@ -17,7 +17,7 @@ import (
 // first failure of a required exercise. Unless o has options, it runs no tests whose result is known.
 func (a *app) testChapter(ctx context.Context, c *course.Chapter, o suite.Options) error {
 	if o.Run != "" {
-		return &usageError{fmt.Sprintf("-run needs one exercise, such as %s.1", c.ID)}
+		return &usageError{fmt.Sprintf("-run needs one exercise; to see their names, run: go tool workshop list %s", c.Dir)}
 	}
 	at, err := a.tracker.position()
 	if err != nil {
@@ -42,13 +42,14 @@ func (a *app) testChapter(ctx context.Context, c *course.Chapter, o suite.Option
 	if run.unraced != "" {
 		a.term.printf("\n%s\n", a.term.wrap("Not checked for data races: "+run.unraced, ""))
 	}
+	printDebriefs(a.term, run.solved...)
 	if run.failure != nil {
 		a.tracker.moveTo(run.failure.Exercise)
 		a.notifyRoom(ctx, run.failure)
 		return a.chapterFailed(run.failure, lastWithLab(run.solved))
 	}
 	for _, e := range run.unfinished {
-		a.term.printf("\nTo see why the optional %s fails, run: go tool workshop test %s\n", title(e), e.ID)
+		a.term.printf("\nTo see why the optional %s fails, run: go tool workshop test %s\n", title(e), e.Name())
 	}
 	for _, e := range route {
 		if at.open(e) { // it has only just passed
@@ -72,7 +73,7 @@ type chapterRun struct {
 func (a *app) testInChapter(ctx context.Context, run *chapterRun, e *course.Exercise, o suite.Options, optional bool) error {
 	before := run.at.states[e]
 	if base := buildsOn(e, run.unsolved); base != nil {
-		printVerdictLine(a.term, e, faint, "-", "builds on "+base.ID)
+		printVerdictLine(a.term, e, faint, "-", "builds on "+base.Name())
 		return nil
 	}
 	explained := !optional && run.failure == nil // a failure of e would be the one to explain
@@ -102,7 +103,7 @@ func (a *app) testInChapter(ctx context.Context, run *chapterRun, e *course.Exer
 	if err != nil {
 		return err
 	}
-	switch solved := printVerdict(a.term, r, before, optional, len(modified) > 0); {
+	switch solved := a.printVerdict(r, before, optional, len(modified) > 0); {
 	case !solved && !optional:
 		run.failure, run.unsolved = cmp.Or(run.failure, r), append(run.unsolved, e)
 	case !solved && before != untouched:
@@ -128,7 +129,7 @@ func buildsOn(e *course.Exercise, unsolved []*course.Exercise) *course.Exercise 
 }
 
 // printVerdict prints the line for r and reports whether its exercise counts as solved.
-func printVerdict(term *terminal, r *suite.Result, s state, optional, modified bool) (solved bool) {
+func (a *app) printVerdict(r *suite.Result, s state, optional, modified bool) (solved bool) {
 	e := r.Exercise
 	color, mark, remark := red, "FAIL", fmt.Sprintf("%d of %d tests pass", r.Count(), len(e.Tests))
 	switch v := diagnose.Of(r); {
@@ -140,18 +141,18 @@ func printVerdict(term *terminal, r *suite.Result, s state, optional, modified b
 			remark = passSummary(r)
 		}
 	case len(r.Unsolved) > 0:
-		color, mark, remark = faint, "-", "builds on "+r.Unsolved[0].ID
+		color, mark, remark = faint, "-", "builds on "+r.Unsolved[0].Name()
 	case v != nil:
 		remark = v.Kind.Title()
 	case r.First() != nil && r.First().Awaits != "" && r.First().Awaits != e.ID && !e.IsStage():
-		color, mark, remark = faint, "-", "builds on "+r.First().Awaits
+		color, mark, remark = faint, "-", "builds on "+nameOf(a.course, r.First().Awaits)
 	case s == untouched && e.HasCode() && r.Count() == 0:
 		color, mark, remark = faint, "todo", "not started"
 	}
 	if n := len(r.StandIns); n > 0 {
 		remark += fmt.Sprintf(", with stand-ins for %d of its parts", n)
 	}
-	printVerdictLine(term, e, color, mark, markOptional(remark, optional))
+	printVerdictLine(a.term, e, color, mark, markOptional(remark, optional))
 	return solved
 }
 
@@ -163,7 +164,7 @@ func markOptional(remark string, optional bool) string {
 }
 
 func printVerdictLine(term *terminal, e *course.Exercise, color, mark, remark string) {
-	term.printf("  %s %-5s %-20s %s\n", term.paint(color, fmt.Sprintf("%-5s", mark)), e.ID, e.Title, remark)
+	term.printf("  %s %-15s %-5s %s\n", term.paint(color, fmt.Sprintf("%-5s", mark)), e.Name(), e.ID, remark)
 }
 
 const afterLab = "After the lab, or to skip it"
@@ -191,7 +192,7 @@ func (a *app) chapterFailed(r *suite.Result, justPassed *course.Exercise) error 
 		printLabStep(a.term, justPassed)
 		when = afterLab
 	}
-	a.term.printf("\n%s, read %s/README.md and run:\n  go tool workshop watch %s\n", when, e.TextDir(), e.ID)
+	a.term.printf("\n%s, read %s/README.md and run:\n  go tool workshop watch %s\n", when, e.TextDir(), e.Name())
 	return errFailed
 }
 
@@ -204,7 +205,7 @@ func (a *app) chapterPassed(route []*course.Exercise, before *position) error {
 	}
 	first := route[0]
 	a.term.printf("\n%s\n\nCompare with a reference solution: go tool workshop diff %s\nRead the reference solutions:      %s/\n",
-		a.term.paint(green, "All required exercises pass."), first.ID, path.Dir(first.SolutionDir()))
+		a.term.paint(green, "All required exercises pass."), first.Name(), path.Dir(first.SolutionDir()))
 	when := "Next"
 	if e := lastWithLab(route); at.awaitsLab(e) {
 		if before.open(e) {

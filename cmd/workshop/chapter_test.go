@@ -14,15 +14,15 @@ import (
 func TestChapter_NeedsOnlyRequiredExercises(t *testing.T) {
 	variation(t)
 	l := workshop(t)
-	l.run(1, "", "test", "chapter9").has("Compiling", "todo  9.1", "not started (optional)", "The first failure is in 9.1 One",
-		"Not implemented yet", "go tool workshop watch 9.1")
+	l.run(1, "", "test", "chapter9").has("Compiling", "todo  one", "not started (optional)", "The first failure is in One (9.1)",
+		"Not implemented yet", "go tool workshop watch one")
 	l.run(2, "", "test", "9", "-run", "Do").has("-run needs one exercise")
 	l.solve()
-	l.run(0, "", "test", "9").has("ok    9.1", "todo  9.2", "All required exercises pass", "workshop diff 9.1", "solutions/chapter9/")
-	l.run(0, "", "list").has("done     9.1")
+	l.run(0, "", "test", "9").has("ok    one", "todo  two", "All required exercises pass", "workshop diff one", "solutions/chapter9/")
+	l.run(0, "", "list").has("done     one")
 
 	fixture.Write(t, l.root, two, "package two\n")
-	l.run(0, "", "test", "9").has("FAIL  9.2", "build failed (optional)", "go tool workshop test 9.2")
+	l.run(0, "", "test", "9").has("FAIL  two", "build failed (optional)", "go tool workshop test two")
 	fixture.Write(t, l.root, "exercises_test/chapter9/01_one/more_test.go", "package one_test\n")
 	l.run(1, "", "test", "9").has("the tests were modified", "Move more_test.go elsewhere")
 }
@@ -40,7 +40,7 @@ func TestChapter_RerunsOnlyWhatChanged(t *testing.T) {
 	l.run(0, "", "test", "9").has(skipped)
 	l.run(0, "", "test", "-seeds=1", "9").excludes(skipped)
 	l.replace(imported, "0", "-5")
-	l.run(1, "", "test", "9").has("FAIL  9.1")
+	l.run(1, "", "test", "9").has("FAIL  one")
 }
 
 func TestChapter_LabWaitsForItsExercises(t *testing.T) {
@@ -65,11 +65,11 @@ func TestIntroduction_CanBeSkippedOnlyIfUntouched(t *testing.T) {
 	const zero = "chapters/chapter9/00_zero/zero.go"
 	fixture.Write(t, l.root, zero, "package zero\n")
 	fixture.Write(t, l.root, "exercises_test/testdata/stubs/chapter9/00_zero/zero.go.txt", "package zero\n")
-	l.run(0, "", "next").has("You are on 9.0")
+	l.run(0, "", "next").isOn("9.0")
 	l.solve()
-	l.run(0, "", "next").has("You are on 9.1")
+	l.run(0, "", "next").isOn("9.1")
 	fixture.Write(t, l.root, zero, "package zero\n\nvar more int\n")
-	l.run(0, "", "next").has("You are on 9.0")
+	l.run(0, "", "next").isOn("9.0")
 }
 
 // The two stages build package one. The first requires Do to reject -1, and the second 100.
@@ -99,21 +99,21 @@ func TestProject_StagesShareOnePackage(t *testing.T) {
 	l.run(0, "", "author", "stubs", "-compatible")
 	l.run(0, "", "verify", "-wrong", "-solutions").has("2 incorrect solutions")
 	l.run(0, "", "diff", "-yes", "9.1").has("n < 0 {").excludes("n > 99")
-	l.run(1, "", "test", "9").has("builds on 9.1")
+	l.run(1, "", "test", "9").has("builds on one")
 
 	fixture.Write(t, l.root, project, first)
-	l.run(0, "", "test").has("9.1 One: all", "solutions/chapter9/one/", "You are on 9.2", "write  chapters/chapter9/one/")
+	l.run(0, "", "test").has("One (9.1): all", "solutions/chapter9/one/", "write  chapters/chapter9/one/").isOn("9.2")
 	fixture.Write(t, l.root, project, strings.Replace(first, "n < 0", "n > 99", 1))
-	l.run(0, "", "list").has("done     9.1").excludes("started")
-	l.run(1, "", "test").has("9.2 Two: all", "The earlier stage 9.1 One fails")
-	l.run(0, "", "next").has("You are on 9.1")
+	l.run(0, "", "list").has("done     one").excludes("started")
+	l.run(1, "", "test").has("Two (9.2): all", "The earlier stage One (9.1) fails")
+	l.run(0, "", "next").isOn("9.1")
 
 	l.run(2, "", "catchup", "9.1").has("has no earlier stages")
 	l.run(0, "n\n", "catchup", "9.2").has("Canceled.")
-	l.run(0, "y\n", "catchup", "9.2").has("Your code was saved in", "has the solution to 9.1")
+	l.run(0, "y\n", "catchup", "9.2").has("Your code was saved in", "has the solution to One (9.1)")
 	require.Equal(t, first, fixture.Read(t, l.root, project))
 	l.run(0, "", "catchup", "9.2").excludes("[y/N]")
-	l.run(0, "", "next").has("You are on 9.2")
+	l.run(0, "", "next").isOn("9.2")
 	l.run(0, "", "test", "9.1")
 
 	l.run(0, "y\n", "reset", "9.1").has("the project of all stages")

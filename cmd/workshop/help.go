@@ -35,7 +35,7 @@ func help(term *terminal) {
 		what := fmt.Sprintf("  %-*s", len(indent)-2, strings.TrimSpace(c.name+" "+c.args))
 		term.println(what + strings.TrimPrefix(term.wrap(c.brief, indent), indent))
 	}
-	term.println("\n" + term.wrap("You can name an exercise as 4.1, 01_kinds or kinds. The default is the exercise "+
+	term.println("\n" + term.wrap("You can name an exercise as kinds, chapter4/kinds or 4.1. The default is the exercise "+
 		"whose directory you are in, or else your current one. Run a command with -h to list its flags.", ""))
 }
 
@@ -43,7 +43,8 @@ func help(term *terminal) {
 func (a *app) explain(ctx context.Context, c command, args []string) error {
 	if c.name == "lab" && slices.Index(args, "wallet") == 0 {
 		c.args = "wallet [SCENARIO...]"
-		c.brief = "score your 4.15 to 4.17 on Consul; the scenarios are " + series(wallet.Scenarios, "and") + ", and all run by default"
+		c.brief = "score your lease, wallet and balance on Consul; the scenarios are " +
+			series(wallet.Scenarios, "and") + ", and all run by default"
 	}
 	a.term.printf("%s\n%s\n", strings.TrimSpace("go tool workshop "+c.name+" "+c.args), a.term.wrap(c.brief, "  "))
 	if c.args == "" {

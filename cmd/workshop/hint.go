@@ -46,10 +46,10 @@ func hint(_ context.Context, a *app, args []string) error {
 	heading := a.term.paint(bold, fmt.Sprintf("%s, hint %d of %d", title(e), level, levels))
 	a.term.printf("%s\n\n%s\n\n", heading, a.term.wrap(section(string(text), fmt.Sprintf("## %d. ", level)), ""))
 	if level < levels {
-		a.term.printf("Give it some thought. If you're still stuck, get the next hint:\n  go tool workshop hint %s\n", e.ID)
+		a.term.printf("Give it some thought. If you're still stuck, get the next hint:\n  go tool workshop hint %s\n", e.Name())
 	} else {
 		a.term.printf("That was the last hint. If you're still stuck, compare with the solution:\n  go tool "+
-			"workshop diff %s\n", e.ID)
+			"workshop diff %s\n", e.Name())
 	}
 	a.tracker.update(e, func(r *progress.Record) { r.Hints = max(r.Hints, level) })
 	return nil

@@ -28,7 +28,7 @@ var labCommands = []struct{ name, args, brief string }{
 	{"restart", "[MEMBER|all]", "restart a member gracefully, or all members one at a time"},
 	{"check", "", "check the cluster's guarantees and score your prediction"},
 	{"down", "", "remove the lab's containers, networks and volumes"},
-	{"wallet", "[SCENARIO]", "a separate lab that needs no Docker: score your 4.15 to 4.17 on Consul"},
+	{"wallet", "[SCENARIO]", "a separate lab that needs no Docker: score your wallet on Consul"},
 }
 
 // labOptions holds the flags shared by all lab subcommands.
@@ -315,7 +315,7 @@ func (a *app) printScore(c *lab.Checked) {
 	}
 	score := c.Prediction.Score(*c.Scenario, c.Facts)
 	a.term.printf("Your score: %.2f (0 is perfect; always answering 50 scores 0.25).\n", score)
-	e, err := a.course.Exercise("lab")
+	e, err := a.course.Exercise(lab.Exercise)
 	if err != nil {
 		return // without a lab exercise, there is no record to save the score in
 	}

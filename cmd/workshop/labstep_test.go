@@ -21,21 +21,21 @@ func TestLabStep_FollowsAPassUntilTheLabHasRun(t *testing.T) {
 	tr := &tracker{course: c, store: progress.Open(l.root), stderr: t.Output()}
 
 	l.run(1, "", "test", "9.1").excludes(step)
-	l.pass("9.1").has(step, "See it fail.", "lab.md", "workshop watch 9.2").excludes("You are on")
+	l.pass("9.1").has(step, "See it fail.", "lab.md", "workshop watch two").excludes("You are on")
 	l.run(0, "q\n", "watch", "9.1").has(step)
 	tr.ranLab("another")
-	l.run(0, "", "next").has(step, "1 of 5 exercises")
+	l.run(0, "", "next").has(step, "1 of 5 required steps")
 	tr.ranLab("wallet")
-	l.run(0, "", "next").has("You are on 9.2").excludes(step)
+	l.run(0, "", "next").isOn("9.2").excludes(step)
 
 	l.pass("9.2").has(step)
 	l.run(1, "", "test", "9.3") // skips the lab
-	l.run(0, "", "next").has("You are on 9.3").excludes(step)
+	l.run(0, "", "next").isOn("9.3").excludes(step)
 
 	l.pass("9.5")
 	l.pass("9.3")
 	l.pass("9.4")
-	l.run(0, "", "test", "9").has("The tests of 9.5 five pass", step)
+	l.run(0, "", "test", "9").has("The tests of five (9.5) pass", step)
 }
 
 func TestLabStep_FollowsAPassInAnUnfinishedChapter(t *testing.T) {
@@ -45,6 +45,6 @@ func TestLabStep_FollowsAPassInAnUnfinishedChapter(t *testing.T) {
 	l.replace("chapters/chapter9/exercises.json", `"id": "9.1",`, `"id": "9.1", "lab": {"command": "wallet", "page": "lab.md", "why": "See."},`)
 	l.pass("9.1")
 	require.NoError(t, progress.Open(l.root).Change(func(p *progress.Progress) { clear(p.Exercises) }))
-	l.run(1, "", "test", "9").has(step, "workshop watch 9.2")
+	l.run(1, "", "test", "9").has(step, "workshop watch two")
 	l.run(1, "", "test", "9").excludes(step)
 }

@@ -62,28 +62,47 @@ func next(_ context.Context, a *app, _ []string) error {
 	if err != nil {
 		return err
 	}
-	done, minutes, whole := 0, 0, 0
-	for _, e := range at.route {
-		whole += e.Minutes
-		if !at.open(e) {
-			done, minutes = done+1, minutes+e.Minutes
-		}
-	}
 	if !at.Agenda.IsZero() {
 		printAgenda(a.term, a.course, at.Agenda)
 	}
-	far := fmt.Sprintf("%s %d of %d exercises done (%d of %d minutes).", bar(minutes, whole), done, len(at.route), minutes, whole)
-	a.term.println(a.term.wrap(far, "") + "\n")
+	a.term.println(a.term.wrap(at.summary(), "") + "\n")
 	a.proceed(at)
 	return nil
 }
 
-func printAgenda(term *terminal, c *course.Course, followed agenda.Agenda) {
-	var ids []string
-	for _, e := range followed.Exercises(c) {
-		ids = append(ids, e.ID)
+// summary describes how much of the route is done. Optional exercises are counted separately.
+func (at *position) summary() string {
+	var required, done, optionalDone, minutes, minutesLeft int
+	for _, e := range at.route {
+		if at.optional(e) {
+			if !at.open(e) {
+				optionalDone++
+			}
+			continue
+		}
+		required++
+		minutes += e.Minutes
+		if at.open(e) {
+			minutesLeft += e.Minutes
+		} else {
+			done++
+		}
 	}
-	term.println(term.wrap(fmt.Sprintf("Your agenda is %v: %s.", followed, strings.Join(ids, ", ")), ""))
+	text := fmt.Sprintf("%s %d of %d required steps done", bar(minutes-minutesLeft, minutes), done, required)
+	if optionalDone > 0 {
+		text += fmt.Sprintf(", plus %d optional", optionalDone)
+	}
+	if hours := float64(minutesLeft) / 60; hours >= 2 {
+		text += fmt.Sprintf(" (about %.0f hours left)", hours)
+	} else if minutesLeft > 0 {
+		text += fmt.Sprintf(" (about %d minutes left)", minutesLeft)
+	}
+	return text + "."
+}
+
+func printAgenda(term *terminal, c *course.Course, followed agenda.Agenda) {
+	names := course.Names(followed.Exercises(c))
+	term.println(term.wrap(fmt.Sprintf("Your agenda is %v: %s.", followed, strings.Join(names, ", ")), ""))
 }
 
 // proceed introduces the current exercise, or the lab that comes first. The course is complete without the optional exercises.
@@ -92,7 +111,7 @@ func (a *app) proceed(at *position) {
 	if at.awaitsLab(at.tested) {
 		printLabStep(a.term, at.tested)
 		if !at.finishedCourse() && !at.finishedAgenda() {
-			a.term.printf("  then   go tool workshop next\n  skip   go tool workshop watch %s (to go on without the lab)\n", e.ID)
+			a.term.printf("  then   go tool workshop next\n  skip   go tool workshop watch %s (to go on without the lab)\n", e.Name())
 			return
 		}
 		a.term.println()
@@ -116,7 +135,7 @@ func (a *app) proceed(at *position) {
 func printCompletion(term *terminal) {
 	term.printf("You've finished the workshop! %s\n", term.paint(green, "You built a cluster and learned how to test it."))
 	fmt.Fprint(term.out, "  run      go tool workshop lab up -code mine\n           go run "+
-		"./chapters/chapter3/07_processes/pingpong\n  compare  go tool workshop diff 1.3 (or any other exercise)\n  "+
+		"./chapters/chapter3/07_processes/pingpong\n  compare  go tool workshop diff mailbox (or any other exercise)\n  "+
 		"break    chapters/chapter5/README.md#several-members\n  read     "+
 		"chapters/chapter4/README.md#what-is-not-guaranteed\n  build    pkg/protocluster/README.md (use the library "+
 		"in your own programs)\n")
@@ -136,13 +155,14 @@ func (a *app) announce(e *course.Exercise, at *position) {
 		}
 		a.term.println()
 	}
-	where := a.term.wrap(fmt.Sprintf("You are on %s: %s About %d minutes.", title(e), e.Objective, e.Minutes), "")
-	a.term.println(strings.Replace(where, title(e)+":", a.term.paint(bold, title(e)+":"), 1))
+	where := a.term.wrap(fmt.Sprintf("You are on %s.", e.Label()), "")
+	a.term.println(strings.Replace(where, e.Label(), a.term.paint(bold, e.Label()), 1))
+	a.term.println(a.term.wrap(fmt.Sprintf("%s About %d minutes.", e.Objective, e.Minutes), ""))
 	if notice := a.runner.changeNotice(e, "  "); notice != "" {
 		a.term.printf("%s", notice)
 	} else if s, err := a.tracker.loadState(e); err == nil && s == changed {
 		a.term.println(a.term.wrap("This exercise passed before, but its code or tests have changed. Run \"go tool "+
-			"workshop test "+e.ID+
+			"workshop test "+e.Name()+
 			"\" to recheck it, or \"go tool workshop report\" to recheck everything.", "  "))
 	}
 	if opens && at.Agenda.IsZero() { // an agenda has no time for the introductions
@@ -157,12 +177,33 @@ func (a *app) announce(e *course.Exercise, at *position) {
 	if e.HasCode() {
 		a.term.printf("  write  %s\n", mainFile(e, e.LearnerDir()))
 	}
-	a.term.printf("  test   go tool workshop watch %s (on every save)\n         go tool workshop test %[1]s (once)\n", e.ID)
+	a.term.printf("  test   go tool workshop watch %s (on every save)\n         go tool workshop test %[1]s (once)\n", e.Name())
 	if e.HasCode() {
-		a.term.printf("  hint   go tool workshop hint %s\n", e.ID)
+		a.term.printf("  hint   go tool workshop hint %s\n", e.Name())
 	}
 	if further := at.nextRequired(e); further != nil {
-		a.term.printf("  skip   go tool workshop watch %s (this exercise is optional)\n", further.ID)
+		a.term.printf("  skip   go tool workshop watch %s (the next required step)\n", further.Name())
+	}
+	printDetours(a.term, at)
+}
+
+// printDetours offers the optional exercises that the route passes over just before the current one.
+func printDetours(term *terminal, at *position) {
+	e := at.current()
+	end := slices.Index(at.route, e)
+	if end < 0 || at.optional(e) || at.states[e] != untouched {
+		return
+	}
+	begin := end
+	for begin > 0 && at.optional(at.route[begin-1]) {
+		begin--
+	}
+	heading := "\nOptional, now or later:\n"
+	for _, detour := range at.route[begin:end] {
+		if at.open(detour) {
+			term.printf("%s  %-18s go tool workshop watch %s\n", heading, title(detour), detour.Name())
+			heading = ""
+		}
 	}
 }
 
@@ -189,7 +230,7 @@ func (at *position) nextRequired(e *course.Exercise) *course.Exercise {
 		return nil
 	}
 	for _, further := range at.route[slices.Index(at.route, e)+1:] {
-		if !at.extra(further) {
+		if !at.extra(further) && at.open(further) {
 			return further
 		}
 	}

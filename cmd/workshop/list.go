@@ -74,10 +74,12 @@ func (a *app) printRow(at *position, e *course.Exercise, here bool) {
 		level = "optional"
 	case e.Level == course.Lab:
 		level = "lab"
+	case e.Step() > 0:
+		level = fmt.Sprint("step ", e.Step())
 	}
 	mark = a.term.paint(color, fmt.Sprintf("%-7s", mark))
 	beside, below := placeObjective(a.term, e.Objective)
-	line := fmt.Sprintf("%-5s %-15s %3d min  %-8s %s", e.ID, e.Title, e.Minutes, level, beside)
+	line := fmt.Sprintf("%-15s %-5s %3d min  %-8s %s", e.Name(), e.ID, e.Minutes, level, beside)
 	a.term.printf("%s%s  %s\n%s", arrow, mark, strings.TrimRight(line, " "), below)
 	if s != passed {
 		a.term.printf("%s", a.runner.changeNotice(e, "           "))

@@ -211,7 +211,7 @@ func flags(name string, args []string, define func(f *flag.FlagSet)) ([]string, 
 			case errors.Is(err, flag.ErrHelp):
 				return nil, &helpError{f}
 			case !has:
-				return nil, &usageError{fmt.Sprintf("%s takes no flags, only an optional argument such as 4.1", name)}
+				return nil, &usageError{fmt.Sprintf("%s takes no flags, only an optional argument such as kinds", name)}
 			}
 			return nil, &usageError{fmt.Sprintf("%s: %v; run \"go tool workshop %s -h\" to list its flags", name, err, name)}
 		}
@@ -257,9 +257,10 @@ func (a *app) one(command string, names []string) (*course.Exercise, error) {
 		if err != nil {
 			return nil, &usageError{err.Error()}
 		}
+		a.mentionNamesakes(names[0], e)
 		return e, nil
 	}
-	return nil, &usageError{fmt.Sprintf("%s takes one exercise, such as 4.1", command)}
+	return nil, &usageError{fmt.Sprintf("%s takes one exercise, such as kinds", command)}
 }
 
 // here returns the exercise that the working directory belongs to, or else the current one.

@@ -100,6 +100,13 @@ func (s output) has(parts ...string) output {
 	return s
 }
 
+// isOn checks which exercise the output introduces.
+func (s output) isOn(id string) output {
+	s.t.Helper()
+	assert.Regexp(s.t, `You are on .* \(`+id+`\)\.`, s.text, s.what)
+	return s
+}
+
 func (s output) excludes(parts ...string) output {
 	s.t.Helper()
 	for _, part := range parts {
@@ -124,9 +131,9 @@ func (l *learner) solve() {
 func TestLearner_FromStartToFinish(t *testing.T) {
 	quick.Skip(t, "compiles and runs exercises")
 	l := workshop(t)
-	l.run(0, "").has("0 of 2 exercises done", "You are on 9.1 One: The first. About 10 minutes.", "about  chapters/chapter9/README.md (Chapter 9: Nine)", "write  "+one)
+	l.run(0, "").has("0 of 1 required steps done (about 10 minutes left)", "You are on Chapter 9, step 1: One (9.1).\nThe first. About 10 minutes.", "about  chapters/chapter9/README.md (Chapter 9: Nine)", "write  "+one)
 	l.run(0, "", "start").has("Welcome", "go1.", "is installed", "takes a minute", "Your progress is saved", "Local ports are available", "workshop book")
-	l.run(1, "", "test").has("9.1 One: 0 of 1 tests pass", "FAIL  Do: rejects negative", "Not implemented yet", "read:").excludes("Ask yourself")
+	l.run(1, "", "test").has("One (9.1): 0 of 1 tests pass", "FAIL  Do: rejects negative", "Not implemented yet", "read:", "workshop hint one").excludes("Ask yourself")
 	l.run(0, "", "hint").has("hint 1 of 3", "Describe the first step")
 	fixture.Write(t, l.root, one, "\ufeff"+fixture.Read(t, l.root, one)+"\n// Mine.\n")
 	fixture.Write(t, l.root, "chapters/chapter9/01_one/.#one.go", "editor lock file")
@@ -139,20 +146,22 @@ func TestLearner_FromStartToFinish(t *testing.T) {
 	l.run(1, "", "test", "9.1").has("0 of 1 tests pass", "Do accepted a negative number.", "Ask yourself: What happens if").excludes("that callers never")
 	assert.Contains(t, l.verdict().Output, "Do accepted a negative number.")
 	assert.FileExists(t, ".workshop/verdicts/9.1.html")
-	l.run(0, "", "list").has("> started  9.1   One", "9.2   Two              20 min  optional")
+	l.run(0, "", "list").has("> started  one             9.1    10 min  step 1", "two             9.2    20 min  optional")
 	l.solve()
-	l.run(0, "", "test").has("9.1 One: all 1 tests pass", "What this does not guarantee", "Describe the limitation", "You are on 9.2 Two").excludes("about  ")
-	l.run(0, "", "list").has("done     9.1", ">          9.2")
+	l.replace("chapters/chapter9/01_one/README.md", "## What this does not", "## Debrief\n\nIt works.\n\n## What this does not")
+	l.run(0, "", "test").has("One (9.1): all 1 tests pass", "01_one/README.md#debrief", "workshop book one",
+		"What this does not guarantee", "Describe the limitation").isOn("9.2").excludes("about  ")
+	l.run(0, "", "list").has("done     one", ">          two")
 	assert.True(t, l.verdict().Passed)
-	l.run(0, "", "list", "chapter9").has("Chapter 9", "done     9.1")
+	l.run(0, "", "list", "chapter9").has("Chapter 9", "done     one")
 	l.run(2, "", "list", "7").has(`unknown chapter "7"`, "such as 9")
-	l.run(0, "", "next").has("1 of 2 exercises done (10 of 30 minutes)")
+	l.run(0, "", "next").has("1 of 1 required steps done.")
 	fixture.Write(t, l.root, one, "\ufeff"+fixture.Read(t, l.root, one)+"\n// More.\n")
-	l.run(0, "", "list").has("done     9.1")
+	l.run(0, "", "list").has("done     one")
 	fixture.Write(t, l.root, one, fixture.Read(t, l.root, one)+"\nvar more int\n")
-	l.run(0, "", "list").has("> changed  9.1")
+	l.run(0, "", "list").has("> changed  one")
 	l.run(0, "", "next").has("This exercise passed before,", "go tool workshop report")
-	l.run(0, "", "test", "-race=false", "-seeds=3").has("all 1 tests pass", "Compare with the reference solution: go tool workshop diff 9.1")
+	l.run(0, "", "test", "-race=false", "-seeds=3").has("all 1 tests pass", "Compare with the reference solution: go tool workshop diff one")
 	fixture.Write(t, l.root, two, fixture.Read(t, l.root, "solutions/chapter9/02_two/two.go"))
 	l.run(0, "", "test").has("all 1 tests pass")
 	l.run(0, "", "next").has("You've finished the workshop!", "go tool workshop lab up -code mine",
@@ -166,7 +175,7 @@ func TestLearner_UsageErrors(t *testing.T) {
 	l.run(2, "", "explain").has("to list the commands")
 	l.run(2, "", "next", "9.2").has("next takes no arguments")
 	l.run(2, "", "watch", "-once").has("watch takes no flags")
-	l.run(2, "", "test", "-run=Nope").has(`no test in 9.1 matches "Nope"`, "TestDo_RejectsNegative")
+	l.run(2, "", "test", "-run=Nope").has(`no test in One (9.1) matches "Nope"`, "TestDo_RejectsNegative")
 	l.run(2, "", "test", "-run=[").has("-run: error parsing")
 	l.run(2, "", "test", "-seeds=-3").has("must not be negative")
 	l.run(0, "", "test", "-h").has("go tool workshop test [exercise|chapter]", "-race")
@@ -174,7 +183,7 @@ func TestLearner_UsageErrors(t *testing.T) {
 	l.run(0, "", "help", "watch").has("go tool workshop watch [exercise]", "run the tests on every save")
 	l.run(0, "", "start", "-h").has("go tool workshop start").excludes("Welcome")
 	l.run(0, "", "author", "-h").has(`"author check" verifies`)
-	l.run(2, "", "test", "9.7").has(`unknown exercise "9.7"`, "9.1, 9.2")
+	l.run(2, "", "test", "9.7").has(`unknown exercise "9.7"`, "one, two")
 	l.run(2, "", "test", "9.1", "9.2").has("test takes one exercise")
 	l.run(2, "", "test", "-sedes=3").has("sedes", "test -h\" to list its flags")
 	l.run(2, "", "hint", "-level=9").has("from 1 to 3")
@@ -201,13 +210,13 @@ func TestLearner_AbnormalResults(t *testing.T) {
 	variation(t)
 	l := workshop(t)
 	fixture.Write(t, l.root, one, "package one\n\nfunc Do(n int) error {\n\treturn nothing\n}\n")
-	l.run(1, "", "test").has("9.1 One: build failed", "one.go does not compile. See line 4", "undefined: nothing", "Other exercises are not affected.")
+	l.run(1, "", "test").has("One (9.1): build failed", "one.go does not compile. See line 4", "undefined: nothing", "Other exercises are not affected.")
 	fixture.Write(t, l.root, one, "package one\n\nfunc Do(n int) error {\n\tif n < 0 {\n\t\tdone := make(chan int)\n\t\tgo func() { panic(n) }()\n\t\t<-done\n\t}\n\treturn nil\n}\n")
 	l.run(1, "", "test").has("Your code panicked: -1", "one.go:6 in Do.func1", `This happened in "Do: rejects negative", after:`+"\n    Do(1)\n")
 	if err := os.Remove(filepath.Join(l.root, filepath.FromSlash(one))); err != nil {
 		t.Fatal(err)
 	}
-	l.run(1, "", "test").has("has no Go files. Run \"go tool workshop reset 9.1")
+	l.run(1, "", "test").has("has no Go files. Run \"go tool workshop reset one")
 	l.run(0, "", "reset", "-yes", "9.1").has("is in its original state").excludes("Your code was saved")
 	l.run(1, "", "test").has("Not implemented yet")
 }
@@ -400,7 +409,7 @@ func TestReport_TableAndJSON(t *testing.T) {
 	quick.Skip(t, "compiles and runs exercises")
 	l := workshop(t)
 	l.solve()
-	l.run(0, "", "report").has("One             solved     1/1", "Two             failing    0/1", "1 of 2 solved.")
+	l.run(0, "", "report").has("one             9.1   solved     1/1", "two             9.2   failing    0/1", "1 of 2 solved.")
 	var got struct {
 		Version   int
 		Exercises []graded
@@ -411,7 +420,7 @@ func TestReport_TableAndJSON(t *testing.T) {
 	if got.Version != 1 || len(got.Exercises) != 2 || !got.Exercises[0].Solved || got.Exercises[1].Solved || got.Exercises[0].Tests[0].Outcome != "pass" {
 		t.Errorf("report = %+v", got)
 	}
-	l.run(0, "", "list").has("done     9.1")
+	l.run(0, "", "list").has("done     one")
 }
 
 func TestProgress_ReportRebuildsCorruptFile(t *testing.T) {
@@ -422,7 +431,7 @@ func TestProgress_ReportRebuildsCorruptFile(t *testing.T) {
 	fixture.Write(t, l.root, progress.Dir+"/progress.json", "{")
 	l.run(0, "", "list").has("could not be read", "go tool workshop report").excludes("done")
 	l.run(0, "", "report")
-	l.run(0, "", "list").has("done     9.1")
+	l.run(0, "", "list").has("done     one")
 }
 
 func TestProgress_ReadErrorNamesFile(t *testing.T) {
@@ -470,16 +479,16 @@ func TestWatch_RunsAtEachSave(t *testing.T) {
 	w.await("all 1 tests pass")
 	w.await("n next")
 	fmt.Fprintln(readLine, "n")
-	w.await("9.2 Two: 0 of 1 tests pass")
+	w.await("Two (9.2): 0 of 1 tests pass")
 	w.await("q quit")
 	fmt.Fprintln(readLine, "h")
 	w.await("hint 1 of 3")
 	fixture.Write(t, l.root, one, "package one\n\nfunc Do(int) error { return nil }\n")
-	w.await("9.1 One: 0 of 1 tests pass") // watch switches to the exercise that was saved
+	w.await("One (9.1): 0 of 1 tests pass") // watch switches to the exercise that was saved
 	w.await("q quit")
 	fixture.Write(t, l.root, two, "package two\n\nfunc Do(int) error { return nil }\n")
-	w.await("9.2 Two: 0 of 1 tests pass")
-	w.await("9.1 One no longer passes")
+	w.await("Two (9.2): 0 of 1 tests pass")
+	w.await("One (9.1) no longer passes")
 	w.await("q quit")
 	fmt.Fprintln(readLine, "x")
 	w.await(`Unknown key "x"`)

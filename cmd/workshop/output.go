@@ -13,8 +13,8 @@ import (
 	"github.com/protocluster/workshop/cmd/workshop/internal/suite"
 )
 
-// title returns the display name of an exercise.
-func title(e *course.Exercise) string { return e.ID + " " + e.Title }
+// title returns how a sentence refers to an exercise, such as "Lease (4.15)". Commands use [course.Exercise.Name].
+func title(e *course.Exercise) string { return e.Title + " (" + e.ID + ")" }
 
 // words turns a test name into a phrase. For example, TestRegister_RejectsDuplicates
 // becomes "Register: rejects duplicates".
@@ -87,7 +87,7 @@ func printParts(term *terminal, r *suite.Result) {
 		if slices.Contains(r.StandIns, part) {
 			whose = "the reference solution stands in until yours passes"
 		}
-		term.printf("%-15s %s\n", title(part)+":", whose)
+		term.printf("%-18s %s\n", title(part)+":", whose)
 	}
 	if len(parts) > 0 {
 		term.println()
@@ -157,7 +157,7 @@ func printFirstFailure(term *terminal, r *suite.Result) error {
 	}
 	printCauses(term, r)
 	if first.TraceFile != "" {
-		term.printf("\nStep through this failure: go tool workshop trace %s\n", r.Exercise.ID)
+		term.printf("\nStep through this failure: go tool workshop trace %s\n", r.Exercise.Name())
 		printSimulation(term, r, first)
 	}
 	b, err := misconception.Match(r)

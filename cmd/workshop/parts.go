@@ -23,7 +23,7 @@ func (rn *runner) checkRequiredParts(ctx context.Context, r *suite.Result) error
 		}
 	}
 	if len(unknown) > 0 {
-		rn.term.note(fmt.Sprintf("Testing the exercises that %s runs…", r.Exercise.ID))
+		rn.term.note(fmt.Sprintf("Testing the exercises that %s runs…", title(r.Exercise)))
 		defer rn.term.erase()
 		separate := *rn // so that rn.raceSkipReason still describes r
 		if _, err := separate.grade(ctx, unknown); err != nil {
@@ -42,6 +42,6 @@ func (tr *tracker) notPassed(exercises []*course.Exercise) []*course.Exercise {
 // printUnsolved lists exercises with the commands that test them.
 func printUnsolved(term *terminal, unsolved []*course.Exercise) {
 	for _, e := range unsolved {
-		term.printf("  %-15s go tool workshop test %s\n", title(e), e.ID)
+		term.printf("  %-18s go tool workshop test %s\n", title(e), e.Name())
 	}
 }

@@ -143,11 +143,11 @@ func (at *position) optional(e *course.Exercise) bool {
 }
 
 // skipped reports whether the learner has moved past e, by starting one of the later exercises. Only an optional exercise or an
-// untouched introduction can be skipped. An optional exercise that ends the list counts as skipped until it is started.
+// untouched introduction can be skipped. An optional exercise also counts as skipped until it is started.
 func (at *position) skipped(e *course.Exercise, exercises []*course.Exercise) bool {
 	later, isUntouched := exercises[slices.Index(exercises, e)+1:], at.states[e] == untouched
-	if len(later) == 0 {
-		return at.optional(e) && isUntouched
+	if at.optional(e) && isUntouched {
+		return true
 	}
 	return (at.optional(e) || e.IsIntroduction() && isUntouched) &&
 		slices.ContainsFunc(later, func(e *course.Exercise) bool { return at.states[e] != untouched })

@@ -52,27 +52,27 @@ func TestPosition_FollowsAgenda(t *testing.T) {
 	variation(t)
 	l := class(t)
 	l.run(2, "", "start", "-agenda=long").has("the agendas are short, all")
-	l.run(0, "", "start", "-agenda=short").has("Your agenda is short: 9.1, 9.3, 9.5.", "0 of 3 exercises", "You are on 9.1")
+	l.run(0, "", "start", "-agenda=short").has("Your agenda is short: one, three, five.", "0 of 3 required steps").isOn("9.1")
 	l.run(1, "", "test")
 	l.run(1, "", "test", "9.3") // the class moves on
-	l.run(0, "", "hint").has("9.3 three, hint 1")
-	l.pass("9.3").has("You are on 9.5")
+	l.run(0, "", "hint").has("three (9.3), hint 1")
+	l.pass("9.3").isOn("9.5")
 	l.run(1, "", "test", "9.2") // an extra
-	l.run(0, "", "next").has("You are on 9.2")
-	l.pass("9.2").has("You are on 9.5")
-	l.pass("9.5").has("You are on 9.1")
+	l.run(0, "", "next").isOn("9.2")
+	l.pass("9.2").isOn("9.5")
+	l.pass("9.5").isOn("9.1")
 	l.pass("9.1").has("finished the agenda").excludes("You are on")
 	l.run(0, "", "test", "9").has("not started (optional)", "All required exercises pass")
-	l.run(0, "", "start", "-agenda=all").has("4 of 5 exercises", "You are on 9.4")
+	l.run(0, "", "start", "-agenda=all").has("4 of 5 required steps").isOn("9.4")
 }
 
 func TestPosition_ContinuesFromLastPass(t *testing.T) {
 	quick.Skip(t, "compiles and runs exercises")
 	l := class(t)
-	l.pass("9.3").has("You are on 9.4", "workshop test 9.4")
+	l.pass("9.3").isOn("9.4").has("workshop test four")
 	t.Chdir(filepath.Dir(two))
-	l.run(0, "", "hint").has("9.2 two, hint 1")
-	l.run(1, "", "test").has("9.2 two: 0 of 1")
+	l.run(0, "", "hint").has("two (9.2), hint 1")
+	l.run(1, "", "test").has("two (9.2): 0 of 1")
 }
 
 func TestJoin_ReceivesAgenda(t *testing.T) {
@@ -80,8 +80,8 @@ func TestJoin_ReceivesAgenda(t *testing.T) {
 	fixture.Write(t, l.root, progress.Dir+"/progress.json", `{"exercises": {"9.4": {"hints": 2}}}`) // as released
 	i := instruct(t, l.root)
 	i.room.SetAgenda(agenda.Agenda{Name: "own", IDs: []string{"9.4", "9.2", "9.9"}})
-	l.run(0, "", "join", i.word, i.address()).has("Your agenda is own: 9.4, 9.2.", `"exercise":"9.4"`)
-	l.run(0, "", "hint").has("9.4 four, hint 3")
+	l.run(0, "", "join", i.word, i.address()).has("Your agenda is own: four, two.", `"exercise":"9.4"`)
+	l.run(0, "", "hint").has("four (9.4), hint 3")
 	i.room.SetAgenda(agenda.Agenda{})
 	l.run(0, "", "join", i.word, i.address())
 	l.run(0, "", "next").has("Your agenda is own")
@@ -123,7 +123,7 @@ func TestPosition_AFinishedChapterStaysFinished(t *testing.T) {
 	variation(t)
 	l := workshop(t)
 	l.replace("chapters/chapter9/exercises.json", `"id": "9.1",`, `"id": "9.1", "waivedBy": "9.2",`)
-	l.pass("9.2").has("You are on 9.1").excludes("optional")
+	l.pass("9.2").isOn("9.1").excludes("optional")
 	l.run(1, "", "test", "chapter9")
 
 	require.NoError(t, progress.Open(l.root).Update("9.2", func(r *progress.Record) { r.Recent = false })) // as v0.7.0 wrote it

@@ -34,14 +34,14 @@ func showPrice(ctx context.Context, a *app, args []string) error {
 	}
 	if !e.HasCostMetrics() {
 		a.term.printf("%s has no cost metrics.\nThese exercises do: %s.\n",
-			title(e), strings.Join(pricedIDs(a.course), ", "))
+			title(e), strings.Join(pricedNames(a.course), ", "))
 		return nil
 	}
 	if s, err := a.tracker.loadState(e); err != nil {
 		return err
 	} else if s != passed {
 		a.term.printf("%s must pass its tests before its cost can be measured.\nRun: go tool workshop test %s\n",
-			title(e), e.ID)
+			title(e), e.Name())
 		return errFailed
 	}
 	yours, err := a.runner.price(ctx, e, new(variant.Plan))
@@ -60,14 +60,14 @@ func showPrice(ctx context.Context, a *app, args []string) error {
 	return nil
 }
 
-// pricedIDs returns the IDs of the exercises that have cost metrics.
-func pricedIDs(c *course.Course) (ids []string) {
+// pricedNames returns the names of the exercises that have cost metrics.
+func pricedNames(c *course.Course) (names []string) {
 	for _, e := range c.Exercises() {
 		if e.HasCostMetrics() {
-			ids = append(ids, e.ID)
+			names = append(names, e.Name())
 		}
 	}
-	return ids
+	return names
 }
 
 // price measures the cost metrics of the code that plan selects for e.

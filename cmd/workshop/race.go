@@ -34,7 +34,11 @@ func (rn *runner) races(ctx context.Context, results []*suite.Result) error {
 		rn.raceSkipReason = noCompiler
 		return ctx.Err()
 	}
-	rn.term.note("Checking for data races, which takes a minute the first time…")
+	note := "Checking for data races (slow the first time in a chapter)…"
+	if len(results) == 1 && results[0].Solved() {
+		note = "The tests pass. " + note
+	}
+	rn.term.note(note)
 	defer rn.term.erase()
 	o := suite.Options{Race: true, Short: true, Passed: rn.tracker, Timeout: raceOverhead * suite.Timeout(suspects...)}
 	raced, err := suite.Run(ctx, rn.course.Root, suspects, o)

@@ -4,7 +4,6 @@ import (
 	"context"
 	"fmt"
 	"slices"
-	"strings"
 
 	"github.com/protocluster/workshop/cmd/workshop/internal/course"
 	"github.com/protocluster/workshop/cmd/workshop/internal/suite"
@@ -40,7 +39,7 @@ func (rn *runner) recheck(ctx context.Context) error {
 		done += len(batch)
 		if ctx.Err() == nil {
 			last := batch[len(batch)-1]
-			fmt.Fprintf(rn.term.stderr, "%s %d of %d rechecked, up to %s\n", bar(done, len(stale)), done, len(stale), last.ID)
+			fmt.Fprintf(rn.term.stderr, "%s %d of %d rechecked, up to %s\n", bar(done, len(stale)), done, len(stale), title(last))
 		}
 	}
 	return ctx.Err()
@@ -60,7 +59,8 @@ func (rn *runner) recheckSome(ctx context.Context, exercises []*course.Exercise)
 		if g.Unjudged {
 			fmt.Fprintln(rn.term.stderr, g.Problem)
 		} else if !g.Solved {
-			fmt.Fprintf(rn.term.stderr, "%s %s no longer passes with the updated tests. Run: go tool workshop test %[1]s\n", g.ID, g.Title)
+			fmt.Fprintf(rn.term.stderr, "%s no longer passes with the updated tests. Run: go tool workshop test %s\n",
+				title(g.exercise), g.exercise.Name())
 		}
 	}
 }
@@ -83,7 +83,8 @@ func (rn *runner) recheckStages(ctx context.Context, e *course.Exercise) error {
 			rn.term.println(rn.term.wrap(g.Problem, ""))
 			err = errFailed
 		} else if !g.Solved {
-			rn.term.printf("The earlier stage %s fails. Run: go tool workshop test %s\n", rn.term.paint(red, g.ID+" "+g.Title), g.ID)
+			rn.term.printf("The earlier stage %s fails. Run: go tool workshop test %s\n",
+				rn.term.paint(red, title(g.exercise)), g.exercise.Name())
 			err = errFailed
 		}
 	}
@@ -122,7 +123,7 @@ func (rn *runner) recheckChanged(ctx context.Context, exercises []*course.Exerci
 		}
 	}
 	if len(failing) > 0 {
-		rn.term.printf("%s Run: go tool workshop test %s\n", rn.term.paint(red, noLongerPass(failing)), failing[0].ID)
+		rn.term.printf("%s Run: go tool workshop test %s\n", rn.term.paint(red, noLongerPass(failing)), failing[0].Name())
 	}
 	return nil
 }
@@ -132,14 +133,5 @@ func noLongerPass(failing []*course.Exercise) string {
 	if len(failing) == 1 {
 		return title(failing[0]) + " no longer passes."
 	}
-	var names []string
-	for _, e := range failing {
-		names = append(names, e.ID)
-	}
-	const named = 3 // leaves room for a command in 80 columns
-	if len(names) > named+1 {
-		names = append(names[:named], fmt.Sprint(len(names)-named, " more"))
-	}
-	last := len(names) - 1
-	return strings.Join(names[:last], ", ") + " and " + names[last] + " no longer pass."
+	return fmt.Sprintf("%s and %d more no longer pass.", title(failing[0]), len(failing)-1)
 }

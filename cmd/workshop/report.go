@@ -31,6 +31,8 @@ type graded struct {
 	Hints         int          `json:"hints"`
 	Runs          int          `json:"runs"`
 	ActiveMinutes int          `json:"activeMinutes"`
+
+	exercise *course.Exercise
 }
 
 type gradedTest struct {
@@ -143,7 +145,7 @@ func (rn *runner) recordGrade(r *suite.Result, solved bool, tested fingerprints)
 
 func grade(r *suite.Result, record progress.Record) (graded, error) {
 	e := r.Exercise
-	g := graded{ID: e.ID, Title: e.Title, Level: string(e.Level), Passed: r.Count(),
+	g := graded{exercise: e, ID: e.ID, Title: e.Title, Level: string(e.Level), Passed: r.Count(),
 		Hints: record.Hints, Runs: record.Runs, ActiveMinutes: int(record.Active.Minutes())}
 	var err error
 	if g.Tampered, err = checksum.Changes(e); err != nil {
@@ -173,7 +175,7 @@ func grade(r *suite.Result, record progress.Record) (graded, error) {
 
 func printGrades(term *terminal, all []graded, raceSkipReason string) {
 	solved := 0
-	term.printf("%-5s %-15s %-8s %-7s %5s %5s  %s\n", "", "exercise", "state", "tests", "hints", "min", "note")
+	term.printf("%-15s %-5s %-8s %-7s %5s %5s  %s\n", "exercise", "", "state", "tests", "hints", "min", "note")
 	for _, g := range all {
 		state, remark := "failing", g.Misconception
 		if g.Solved {
@@ -188,8 +190,8 @@ func printGrades(term *terminal, all []graded, raceSkipReason string) {
 		if len(g.Tampered) > 0 {
 			remark = "tests were modified"
 		}
-		term.printf("%-5s %-15s %-8s %3d/%-3d %5d %5d  %s\n",
-			g.ID, g.Title, state, g.Passed, len(g.Tests), g.Hints, g.ActiveMinutes, remark)
+		term.printf("%-15s %-5s %-8s %3d/%-3d %5d %5d  %s\n",
+			g.exercise.Name(), g.ID, state, g.Passed, len(g.Tests), g.Hints, g.ActiveMinutes, remark)
 	}
 	term.printf("%d of %d solved.\n", solved, len(all))
 	if raceSkipReason != "" {

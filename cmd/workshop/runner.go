@@ -52,7 +52,7 @@ func (rn *runner) attempt(ctx context.Context, e *course.Exercise, o suite.Optio
 	}
 	o.Width, o.Passed = rn.term.width, rn.tracker
 	rn.room.Begin(ctx)
-	rn.term.note(fmt.Sprintf("Compiling and testing %s (a test that hangs is stopped after %.0f s)…", title(e), suite.Timeout(e).Seconds()))
+	rn.term.note(fmt.Sprintf("Compiling and testing %s; a hung test is stopped after %.0f s…", title(e), suite.Timeout(e).Seconds()))
 	results, err := suite.Run(ctx, rn.course.Root, []*course.Exercise{e}, o)
 	rn.term.erase()
 	if rn.raceSkipReason = ""; err == nil && o.Seed == 0 && !o.Race {
@@ -62,6 +62,7 @@ func (rn *runner) attempt(ctx context.Context, e *course.Exercise, o suite.Optio
 		return nil, err
 	}
 	r := results[0]
+	nameCommands(rn.course, r)
 	if err := r.Unjudged(); err != nil {
 		return nil, err
 	}

@@ -53,7 +53,7 @@ func (b *scoreboard) printSetup(server wallet.Server) {
 	case b.options.code == lab.Solutions:
 		b.field("code", "the reference solutions, as three processes")
 	case b.standIn:
-		b.field("code", "your lease, wallet and member, as three processes; the reference placement stands in until your 4.3 passes")
+		b.field("code", "your lease, wallet and member, as three processes; the reference placement stands in until yours passes")
 	default:
 		b.field("code", "your placement, lease, wallet and member, as three processes")
 	}
@@ -130,7 +130,7 @@ func (b *scoreboard) printLine(r wallet.Result) {
 		mark = b.term.paint(red, "FAIL")
 		outcome = strings.Join(harms, ", ")
 		if rounds := roundsToRepair(r); len(rounds) > 0 {
-			outcome = fmt.Sprintf("%-24s  %s", outcome, b.term.paint(faint, "see "+repairText(rounds)))
+			outcome = fmt.Sprintf("%-24s  %s", outcome, b.term.paint(faint, "see "+b.repairText(rounds)))
 		}
 	case !r.Passed():
 		mark = b.term.paint(bold, "?   ")
@@ -208,14 +208,18 @@ func roundsToRepair(r wallet.Result) map[string][]string {
 }
 
 // repairText names the exercises in rounds. It has room for the rounds of only a single exercise.
-func repairText(rounds map[string][]string) string {
+func (b *scoreboard) repairText(rounds map[string][]string) string {
 	ids := slices.Sorted(maps.Keys(rounds))
+	var names []string
+	for _, id := range ids {
+		names = append(names, nameOf(b.course, id))
+	}
 	switch first := slices.Sorted(slices.Values(rounds[ids[0]])); {
 	case len(ids) > 1 || len(first) == 0:
-		return series(ids, "and")
+		return series(names, "and")
 	case len(first) == 1:
-		return ids[0] + ", round " + first[0]
+		return names[0] + ", round " + first[0]
 	default:
-		return ids[0] + ", rounds " + series(first, "and")
+		return names[0] + ", rounds " + series(first, "and")
 	}
 }

@@ -39,7 +39,7 @@ var (
 func TestScoreboard_ExplainsTheFirstFailure(t *testing.T) {
 	assert.Equal(t, `  ok    kill         all is there
   ?     lost-reply   not judged
-  FAIL  late-write   lost $100                 see 4.16, round 3
+  FAIL  late-write   lost $100                 see wallet, round 3
 
 1 of 3 scenarios pass.
 
@@ -69,7 +69,7 @@ func TestScoreboard_SendsUnsolvedCodeToItsTests(t *testing.T) {
 	var out strings.Builder
 	b := &scoreboard{term: newTerminal(strings.NewReader(""), &out, io.Discard), unsolved: []*course.Exercise{e}}
 	b.print(allGreen)
-	assert.Contains(t, out.String(), "go tool workshop test 4.16")
+	assert.Contains(t, out.String(), "go tool workshop test wallet")
 	for _, finished := range []string{"Every dollar", "-without"} {
 		assert.NotContains(t, out.String(), finished)
 		assert.Contains(t, showScoreboard(t, "", "", allGreen...), finished)

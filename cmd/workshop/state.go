@@ -206,7 +206,7 @@ func (tr *tracker) newestPriced() (newest *course.Exercise, err error) {
 		}
 	}
 	if newest == nil {
-		return nil, fmt.Errorf("first solve an exercise that has cost metrics: %s", strings.Join(pricedIDs(tr.course), ", "))
+		return nil, fmt.Errorf("first solve an exercise that has cost metrics: %s", strings.Join(pricedNames(tr.course), ", "))
 	}
 	return newest, nil
 }

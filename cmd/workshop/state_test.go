@@ -21,12 +21,12 @@ func TestLearner_WithoutRaceDetector(t *testing.T) {
 	l.run(0, "", "start").has("No C compiler was found")
 	l.solve()
 	l.run(0, "", "test").has("all 1 tests pass", "Not checked for data races", "Install gcc")
-	l.run(0, "", "list").has("done     9.1")
+	l.run(0, "", "list").has("done     one")
 	if there {
 		t.Setenv("CGO_ENABLED", "1")
-		l.run(0, "", "list").has("> changed  9.1")
+		l.run(0, "", "list").has("> changed  one")
 		l.run(0, "", "test", "9.1").has("all 1 tests pass").excludes("Not checked")
-		l.run(0, "", "list").has("done     9.1")
+		l.run(0, "", "list").has("done     one")
 	}
 }
 
@@ -37,9 +37,11 @@ func TestCurrent_SkipsOptionalExercise(t *testing.T) {
 		{ID: "9.2", Dir: "02_two", Title: "Two", Objective: "The second.", Minutes: 20, Level: "core", Tests: []string{"TestDo_RejectsNegative"}},
 	}
 	fixture.Manifest(t, l.root, exercises)
-	l.run(0, "", "next").has("You are on 9.1 One", "go tool workshop watch 9.2 (this exercise is optional)")
+	l.run(0, "", "next").has("step 1: Two", "Optional, now or later:", "go tool workshop watch one")
+	l.solve()
+	l.run(0, "", "next").has("optional: One", "go tool workshop watch two (the next required step)")
 	fixture.Write(t, l.root, two, fixture.Read(t, l.root, two)+"\nvar begun int\n")
-	l.run(0, "", "next").has("You are on 9.2 Two").excludes("is optional")
+	l.run(0, "", "next").has("step 1: Two").excludes("skip  ", "Optional")
 }
 
 // A lab's status depends only on the exercises that it imports, not on its whole chapter.
@@ -66,13 +68,13 @@ func TestCurrent_LabDependsOnImports(t *testing.T) {
 	require.NoError(t, err)
 
 	fixture.Write(t, l.root, two, fixture.Read(t, l.root, two)+"\nvar begun int\n")
-	l.run(0, "", "next").has("You are on 9.2 Two")
+	l.run(0, "", "next").isOn("9.2")
 	now, err := takeSnapshot(a.course.Exercises())
 	require.NoError(t, err)
 	assert.Same(t, other, saved(lab, before, now), "watch should switch to the saved exercise")
 
 	fixture.Write(t, l.root, piece, "package piece\n\nvar more int\n")
-	l.run(0, "", "list").has("changed  9.1")
+	l.run(0, "", "list").has("changed  one")
 	later, err := takeSnapshot(a.course.Exercises())
 	require.NoError(t, err)
 	assert.Same(t, lab, saved(lab, now, later), "watch should stay on the lab that imports the saved exercise")
@@ -85,8 +87,8 @@ func TestCourse_IsCompleteWithoutOptionalExercise(t *testing.T) {
 		{ID: "9.1", Dir: "01_one", Title: "One", Objective: "The first.", Minutes: 10, Level: "core", Tests: []string{"TestDo_RejectsNegative"}},
 		{ID: "9.2", Dir: "02_two", Title: "Two", Objective: "The second.", Minutes: 20, Level: "stretch", Tests: []string{"TestDo_RejectsNegative"}},
 	})
-	l.run(0, "", "next").has("You are on 9.1 One").excludes("finished")
+	l.run(0, "", "next").isOn("9.1").excludes("finished")
 	l.solve()
-	l.run(0, "", "test", "9.1").has("You've finished the workshop!", "What remains is optional.", "You are on 9.2 Two")
-	l.run(0, "", "next").has("You've finished the workshop!", "You are on 9.2 Two")
+	l.run(0, "", "test", "9.1").has("You've finished the workshop!", "What remains is optional.").isOn("9.2")
+	l.run(0, "", "next").has("You've finished the workshop!").isOn("9.2")
 }

@@ -47,7 +47,7 @@ func test(ctx context.Context, a *app, args []string) error {
 	a.notifyRoom(ctx, r)
 	if o.Run != "" && r.Ended == suite.Passed && !r.Solved() && len(r.Unsolved) == 0 {
 		a.term.printf("%s %d of %d selected tests pass\n", a.term.paint(bold, title(e)+":"), r.Count(), len(r.Tests))
-		a.term.printf("To finish the exercise, run them all: go tool workshop test %s\n", e.ID)
+		a.term.printf("To finish the exercise, run them all: go tool workshop test %s\n", e.Name())
 		return nil
 	}
 	if err := printResult(a.term, r, a.runner.raceSkipReason); err != nil {
@@ -70,7 +70,7 @@ func matches(e *course.Exercise, pattern string) error {
 		return &usageError{fmt.Sprintf("-run: %v", err)}
 	}
 	if !slices.ContainsFunc(e.Tests, match.MatchString) {
-		return &usageError{fmt.Sprintf("no test in %s matches %q; the tests are %s", e.ID, pattern, strings.Join(e.Tests, ", "))}
+		return &usageError{fmt.Sprintf("no test in %s matches %q; the tests are %s", title(e), pattern, strings.Join(e.Tests, ", "))}
 	}
 	return nil
 }
@@ -87,8 +87,8 @@ func (a *app) solved(e *course.Exercise) error {
 	return nil
 }
 
-// printLimitations prints what an exercise does not guarantee, and the commands for comparing
-// solutions.
+// printLimitations prints what an exercise does not guarantee, and points to its debrief and to the commands for
+// comparing solutions.
 func printLimitations(term *terminal, e *course.Exercise) {
 	text, err := os.ReadFile(e.Path(e.TextDir(), "README.md"))
 	if err == nil {
@@ -96,13 +96,30 @@ func printLimitations(term *terminal, e *course.Exercise) {
 			term.printf("\nWhat this does not guarantee:\n%s\n", term.wrap(not, "  "))
 		}
 	}
+	printDebriefs(term, e)
 	if e.HasCode() {
-		term.printf("\nCompare with the reference solution: go tool workshop diff %s\n", e.ID)
+		term.printf("\nCompare with the reference solution: go tool workshop diff %s\n", e.Name())
 		term.printf("Read the reference solution:         %s\n", mainFile(e, e.SolutionDir()))
 	}
 	if e.HasCostMetrics() {
-		term.printf("See your solution's cost metrics:    go tool workshop price %s\n", e.ID)
+		term.printf("See your solution's cost metrics:    go tool workshop price %s\n", e.Name())
 	}
+}
+
+// printDebriefs points to the debriefs of the solved exercises that have one.
+func printDebriefs(term *terminal, solved ...*course.Exercise) {
+	solved = slices.DeleteFunc(slices.Clone(solved), func(e *course.Exercise) bool {
+		text, err := os.ReadFile(e.Path(e.TextDir(), "README.md"))
+		return err != nil || section(string(text), "## Debrief") == ""
+	})
+	if len(solved) == 0 {
+		return
+	}
+	term.println("\nThe debrief explains what you built and why it works:")
+	for _, e := range solved {
+		term.printf("  read   %s/README.md#debrief\n", e.TextDir())
+	}
+	term.printf("  or     go tool workshop book %s\n", solved[0].Name())
 }
 
 // replay runs one seed and prints the full traces of the tests that -run selects or, by
@@ -112,17 +129,17 @@ func replay(ctx context.Context, a *app, args []string) error {
 	rest, err := flags("replay", args, func(f *flag.FlagSet) {
 		f.StringVar(&o.Run, "run", "", "show the tests that match this `pattern`; the default is the first failure, "+
 			"or else the exercise's limitation")
-		f.StringVar(&o.Faults, "schedule", "", "schedule of `faults` for 5.4 to replay (default $SCHEDULE)")
+		f.StringVar(&o.Faults, "schedule", "", "schedule of `faults` for the nemesis exercise to replay (default $SCHEDULE)")
 	})
 	if err != nil {
 		return err
 	}
 	if len(rest) == 0 {
-		return &usageError{"replay needs a seed from a test failure and, optionally, an exercise: go tool workshop replay 42 4.6"}
+		return &usageError{"replay needs a seed from a test failure and, optionally, an exercise: go tool workshop replay 42 failover"}
 	}
 	if o.Seed, err = strconv.ParseUint(rest[0], 10, 32); err != nil || o.Seed == 0 {
 		return &usageError{fmt.Sprintf("invalid seed %q; the seed is a positive integer and comes first: go tool "+
-			"workshop replay 1 4.1", rest[0])}
+			"workshop replay 1 kinds", rest[0])}
 	}
 	e, err := a.one("replay", rest[1:])
 	if err != nil {

@@ -27,7 +27,7 @@ func showTrace(ctx context.Context, a *app, args []string) error {
 		parsed = f
 		f.StringVar(&o.Run, "run", "", "run only the tests that match this `pattern`, and show one even if it passes")
 		f.Uint64Var(&o.Seed, "seed", 0, "run only this `seed`; 0 means each test's default seeds")
-		f.BoolVar(&compare, "compare", compare, "include a run of the reference solution with the same seed; off for 4.14 to 4.17")
+		f.BoolVar(&compare, "compare", compare, "include a run of the reference solution with the same seed; off in part 2 of chapter 4")
 		f.BoolVar(&open, "open", open, "open the trace in a browser")
 	})
 	if err != nil {
@@ -48,7 +48,7 @@ func showTrace(ctx context.Context, a *app, args []string) error {
 	t := tracedTest(r)
 	switch {
 	case t == nil && r.Ended == suite.Passed:
-		return fmt.Errorf("no test of %s failed; to see a passing test that has a timeline, name it with -run", e.ID)
+		return fmt.Errorf("no test of %s failed; to see a passing test that has a timeline, name it with -run", title(e))
 	case t == nil:
 		return errors.Join(printResult(a.term, r, a.runner.raceSkipReason),
 			errors.New("there is no trace, because the tests stopped before they recorded a step"))
@@ -82,7 +82,7 @@ func printSimulation(term *terminal, r *suite.Result, shown *suite.Test) {
 	for _, name := range slices.Backward(r.Exercise.Tests) { // later tests cover more
 		// A TestLimitation demonstrates what even a correct solution can't prevent.
 		if !strings.HasPrefix(name, "TestLimitation") && failedSimulation(r.Test(name)) {
-			term.printf("Step through a simulation that fails too:\n  go tool workshop trace -run %s %s\n", name, r.Exercise.ID)
+			term.printf("Step through a simulation that fails too:\n  go tool workshop trace -run %s %s\n", name, r.Exercise.Name())
 			return
 		}
 	}

@@ -10,7 +10,6 @@ import (
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
 
-	"github.com/protocluster/workshop/cmd/workshop/internal/course"
 	"github.com/protocluster/workshop/cmd/workshop/internal/suite"
 	"github.com/protocluster/workshop/internal/quick"
 	"github.com/protocluster/workshop/internal/trace"
@@ -21,7 +20,7 @@ func TestTrace_ComparesWithReference(t *testing.T) {
 	l := workshop(t)
 	t.Setenv("BROWSER", filepath.Join(l.root, "no-such-browser"))
 	name := filepath.Join(".workshop", "traces", "9.1-TestDo_RejectsNegative.html")
-	l.run(1, "", "test").has("trace:   "+name, "go tool workshop trace 9.1")
+	l.run(1, "", "test").has("trace:   "+name, "go tool workshop trace one")
 	l.run(0, "", "trace").has(name, "Open this file in a browser.")
 	page, err := trace.ReadFile(name)
 	require.NoError(t, err)
@@ -42,12 +41,13 @@ func TestTrace_ComparesWithReference(t *testing.T) {
 	}
 
 	l.solve()
-	l.run(1, "", "trace", "9.1").has("no test of 9.1 failed", "-run")
+	l.run(1, "", "trace", "9.1").has("no test of One (9.1) failed", "-run")
 	l.run(0, "", "trace", "-run", "Negative", "-compare=false", "9.1").has(name)
 }
 
 func TestPrintSimulation(t *testing.T) {
-	r := &suite.Result{Exercise: &course.Exercise{ID: "9.1"}}
+	r := &suite.Result{Exercise: workshop(t).app().course.Exercises()[0]}
+	r.Exercise.Tests = nil
 	add := func(name string, run trace.Trace) *suite.Test {
 		test := &suite.Test{Name: name, TraceFile: filepath.Join(t.TempDir(), "trace.html")}
 		require.NoError(t, run.WriteFile(test.TraceFile))
@@ -65,6 +65,6 @@ func TestPrintSimulation(t *testing.T) {
 	simulation := add("TestCluster", failed)
 	add("TestPasses", trace.Trace{Seed: 1})
 	add("TestLimitation_Late", failed)
-	assert.Contains(t, printed(unit), "go tool workshop trace -run TestCluster 9.1")
+	assert.Contains(t, printed(unit), "go tool workshop trace -run TestCluster one")
 	assert.Empty(t, printed(simulation))
 }

@@ -70,7 +70,7 @@ func summarize(r *suite.Result, intact bool) string {
 	case r.Solved():
 		return passSummary(r)
 	case len(r.Unsolved) > 0:
-		return "builds on " + r.Unsolved[0].ID
+		return "builds on " + title(r.Unsolved[0])
 	case v != nil:
 		return v.Kind.Title()
 	}

@@ -77,7 +77,7 @@ func (a *app) runAndShow(ctx context.Context, e *course.Exercise) error {
 		rowsBelow++ // for those that no longer pass
 	}
 	a.term.printf("%s", shorten(report, a.term.width, a.term.height-rowsBelow,
-		a.term.paint(faint, "See the full report: go tool workshop test "+e.ID)))
+		a.term.paint(faint, "See the full report: go tool workshop test "+e.Name())))
 	if err := a.runner.recheckChanged(ctx, others); err != nil {
 		return err
 	}
@@ -90,6 +90,8 @@ func (a *app) runAndShow(ctx context.Context, e *course.Exercise) error {
 		if at, err := a.tracker.position(); err == nil && at.awaitsLab(e) {
 			a.term.println()
 			printLabStep(a.term, e)
+		} else if err == nil {
+			printDetours(a.term, at)
 		}
 		moves = "n next, " + moves
 	}

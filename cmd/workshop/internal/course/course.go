@@ -38,6 +38,8 @@ type Chapter struct {
 	Project   string     // if set, the one package that all exercises build, as its stages
 	Sections  []*Section // optional
 	Exercises []*Exercise
+
+	course *Course
 }
 
 // Heading returns the chapter's title, preceded by its number unless it is a project.
@@ -79,7 +81,7 @@ func Load(root string) (*Course, error) {
 		return nil, err
 	}
 	for _, dir := range manifest.Chapters {
-		chapter := &Chapter{Dir: dir}
+		chapter := &Chapter{Dir: dir, course: c}
 		if err := read(root, chapter.contents(), chapter); err != nil {
 			return nil, err
 		}
@@ -139,30 +141,6 @@ func (c *Course) Chapter(name string) *Chapter {
 		}
 	}
 	return nil
-}
-
-// Exercise looks up an exercise by ID ("4.6"), directory or package name.
-func (c *Course) Exercise(name string) (*Exercise, error) {
-	name = strings.ToLower(strings.TrimSuffix(filepath.ToSlash(name), "/"))
-	if i := strings.LastIndex(name, "/"); i >= 0 {
-		name = name[i+1:]
-	}
-	var ids []string
-	for _, chapter := range c.Chapters {
-		for _, e := range chapter.Exercises {
-			switch {
-			case name != e.ID && name != e.Dir && name != e.Package():
-			case e.Draft:
-				return nil, fmt.Errorf("exercise %s (%s) is still a draft", e.ID, e.Title)
-			default:
-				return e, nil
-			}
-			if !e.Draft {
-				ids = append(ids, e.ID)
-			}
-		}
-	}
-	return nil, fmt.Errorf("unknown exercise %q; the exercises are %s", name, strings.Join(ids, ", "))
 }
 
 // Draft looks up a draft exercise by ID.

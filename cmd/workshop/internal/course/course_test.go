@@ -88,7 +88,7 @@ func TestExercise_AcceptsAnyName(t *testing.T) {
 			t.Errorf("Exercise(%q) = %v, %v, want 4.1", name, e, err)
 		}
 	}
-	if _, err := c.Exercise("4.7"); err == nil || !strings.Contains(err.Error(), "4.1, 4.11") {
+	if _, err := c.Exercise("4.7"); err == nil || !strings.Contains(err.Error(), "kinds, lab") {
 		t.Errorf("error = %v, want it to list the exercises", err)
 	}
 	if _, err := c.Exercise("4.2"); err == nil || !strings.Contains(err.Error(), "still a draft") {

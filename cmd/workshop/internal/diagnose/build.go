@@ -46,7 +46,7 @@ func build(r *suite.Result) *Diagnosis {
 	}
 	if names, err := e.GoFiles(e.LearnerDir()); err == nil && len(names) == 0 && len(mine) == 0 {
 		return &Diagnosis{Kind: Deleted, Message: fmt.Sprintf(
-			"%s has no Go files. Run \"go tool workshop reset %s\" to restore the stub.", e.LearnerDir(), e.ID)}
+			"%s has no Go files. Run \"go tool workshop reset %s\" to restore the stub.", e.LearnerDir(), e.Name())}
 	}
 	if v := stray(e); v != nil {
 		return v
@@ -135,11 +135,11 @@ func signature(e *course.Exercise, m message) *Diagnosis {
 		what := strings.TrimSuffix(strings.Join(found[1:3], ""), " undefined")
 		return &Diagnosis{Kind: Signature, Where: []string{m.text}, Message: fmt.Sprintf(
 			"The tests use %s, which your code no longer declares. Keep the names from the stub. Run \"go tool workshop "+
-				"diff -stub %s\" to compare.", what, e.ID)}
+				"diff -stub %s\" to compare.", what, e.Name())}
 	}
 	return &Diagnosis{Kind: Signature, Where: []string{m.text}, Message: fmt.Sprintf(
 		"Your code no longer matches the tests. Keep the parameters and results from the stub. Run \"go tool workshop "+
-			"diff -stub %s\" to compare.", e.ID)}
+			"diff -stub %s\" to compare.", e.Name())}
 }
 
 // stray looks for a file with the wrong package clause in the learner's directory. It

@@ -9,12 +9,13 @@ import (
 // UnjudgedError reports a run that shows neither that an exercise is solved nor that it isn't.
 type UnjudgedError struct {
 	ID     string // of the exercise
+	Title  string
 	Reason string // a clause
 }
 
 func (e *UnjudgedError) Error() string {
-	return fmt.Sprintf("no verdict on %s, because %s; nothing was recorded, so close other programs and run the tests again",
-		e.ID, e.Reason)
+	return fmt.Sprintf("no verdict on %s (%s), because %s; nothing was recorded, so close other programs and run the tests again",
+		e.Title, e.ID, e.Reason)
 }
 
 // Unjudged returns an [*UnjudgedError] if the machine, rather than the code, may have made the run fail.
@@ -40,5 +41,5 @@ func (r *Result) Unjudged() error {
 	if reason == "" {
 		return nil
 	}
-	return &UnjudgedError{r.Exercise.ID, reason}
+	return &UnjudgedError{ID: r.Exercise.ID, Title: r.Exercise.Title, Reason: reason}
 }
