@@ -152,7 +152,7 @@ func printFirstFailure(term *terminal, r *suite.Result) error {
 		return nil
 	}
 	term.printf("\n%s\n", term.paint(bold, words(first.Name)))
-	for _, line := range condense(term, first.Output, first.TraceFile) {
+	for _, line := range lastLines(condense(term, first.Output, first.TraceFile)) {
 		term.println(strings.TrimRight(line, " "))
 	}
 	printCauses(term, r)
@@ -166,6 +166,16 @@ func printFirstFailure(term *terminal, r *suite.Result) error {
 	}
 	term.printf("\n%s\n", term.wrap("Ask yourself: "+b.Question, "")) // a run can't show what the learner believes, so b.Text is omitted
 	return nil
+}
+
+// lastLines returns the end of a test's output, where its report is, so that a loop that prints can't bury the verdict.
+func lastLines(output []string) []string {
+	const most = 300
+	omitted := len(output) - most
+	if omitted <= 0 {
+		return output
+	}
+	return append([]string{fmt.Sprintf("… (lines omitted: %d; the replay command shows more)", omitted)}, output[omitted:]...)
 }
 
 // printCauses prints the mistakes that were found in the learner's source.
@@ -193,7 +203,7 @@ func printInterrupted(term *terminal, r *suite.Result, v *diagnose.Diagnosis) {
 	}
 	term.printf("%s %s\n\n", term.paint(bold, title(r.Exercise)+":"), term.paint(red, "a test failed, and the rest could not run"))
 	term.println(term.paint(bold, words(last.Name)))
-	for _, line := range condense(term, story, last.TraceFile) {
+	for _, line := range lastLines(condense(term, story, last.TraceFile)) {
 		term.println(strings.TrimRight(line, " "))
 	}
 	term.printf("\nAfter that failure: %s\n", term.paint(red, v.Kind.Title()))

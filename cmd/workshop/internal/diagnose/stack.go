@@ -30,7 +30,8 @@ func (f frame) sending() bool { return f.innermost && strings.HasPrefix(f.state,
 
 func (f frame) locked() bool { return strings.Contains(f.state, "Mutex") }
 
-func (f frame) running() bool { return strings.HasPrefix(f.state, "runn") }
+// running includes system calls, where a loop that prints spends most of its time.
+func (f frame) running() bool { return strings.HasPrefix(f.state, "runn") || f.state == "syscall" }
 
 var (
 	goroutine = regexp.MustCompile(`^goroutine \d+ .*?\[([^\]]*)\]`)

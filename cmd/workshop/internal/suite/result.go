@@ -53,15 +53,17 @@ func (t *Test) Story() []string {
 	return nil
 }
 
+// raceRule begins and ends a report of the race detector.
+const raceRule = "=================="
+
 // withoutRaces returns the lines that are not part of a report of the race detector.
 func withoutRaces(lines []string) (rest []string) {
-	const rule = "==================" // begins and ends a report
 	inReport := false
 	for i, line := range lines {
 		switch {
 		case inReport:
-			inReport = line != rule
-		case line == rule && i+1 < len(lines) && lines[i+1] == "WARNING: DATA RACE":
+			inReport = line != raceRule
+		case line == raceRule && i+1 < len(lines) && lines[i+1] == "WARNING: DATA RACE":
 			inReport = true
 		default:
 			rest = append(rest, line)

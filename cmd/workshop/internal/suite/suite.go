@@ -145,28 +145,25 @@ func goTest(ctx context.Context, root string, exercises []*course.Exercise, o Op
 	if len(exercises) == 0 {
 		return nil, nil
 	}
-	cmd := exec.CommandContext(ctx, "go", o.arguments(exercises)...)
-	cmd.Dir = root
-	cmd.Env = append(os.Environ(), o.environment()...)
-	console.Group(cmd) // interrupt the test binaries too, or go would wait for them
-	cmd.Cancel = func() error {
-		if err := console.Interrupt(cmd); err != nil {
-			return cmd.Process.Kill() // no console, as in some Windows editors
-		}
-		return nil
-	}
-	cmd.WaitDelay = 5 * time.Second
+	running, stop := context.WithCancelCause(ctx)
+	defer stop(nil)
+	stdout := limitedBuffer{limit: o.floodLimit(len(exercises)), exceeded: func() { stop(errFlood) }}
 	var stderr bytes.Buffer
+	cmd := o.command(running, root, "go", o.arguments(exercises)...)
+	cmd.Stdout = &stdout
 	cmd.Stderr = &stderr
-	out, err := cmd.Output()
+	err := cmd.Run()
 	if ctx.Err() != nil {
 		return nil, ctx.Err()
+	}
+	if errors.Is(context.Cause(running), errFlood) {
+		return rerunFlooded(ctx, root, exercises, o)
 	}
 	if _, failed := errors.AsType[*exec.ExitError](err); err != nil && !failed {
 		return nil, fmt.Errorf("suite: go test: %w; check that Go is installed and in PATH", err)
 	}
-	results, err := collect(exercises, bytes.NewReader(out))
-	if full(ctx, results, out, stderr.Bytes()) {
+	results, err := collect(exercises, bytes.NewReader(stdout.text))
+	if full(ctx, results, stdout.text, stderr.Bytes()) {
 		return nil, ErrFull
 	}
 	if err != nil {
@@ -180,21 +177,52 @@ func goTest(ctx context.Context, root string, exercises []*course.Exercise, o Op
 	return results, nil
 }
 
-func (o Options) arguments(exercises []*course.Exercise) []string {
-	args := []string{"test", "-json", "-timeout=" + (o.Timeout + grace).String()}
-	add := func(condition bool, arg string) {
-		if condition {
-			args = append(args, arg)
+// command returns a command that runs in dir with o's environment, and is interrupted when ctx is done.
+func (o Options) command(ctx context.Context, dir, name string, args ...string) *exec.Cmd {
+	cmd := exec.CommandContext(ctx, name, args...)
+	cmd.Dir = dir
+	cmd.Env = append(os.Environ(), o.environment()...)
+	console.Group(cmd) // interrupt the test binaries too, or go would wait for them
+	cmd.Cancel = func() error {
+		if err := console.Interrupt(cmd); err != nil {
+			return cmd.Process.Kill() // no console, as in some Windows editors
 		}
+		return nil
 	}
-	add(o.Overlay != "", "-overlay="+o.Overlay)
-	add(o.Race, "-race")
-	add(o.Short, "-short")
-	add(o.Shuffle, "-shuffle=on")
-	add(o.First, "-vet=off")
-	add(o.Count > 0, "-count="+strconv.Itoa(o.Count))
-	add(o.Fresh && o.Count == 0, "-count=1")
-	add(o.Run != "", "-run="+o.Run)
+	cmd.WaitDelay = 5 * time.Second
+	return cmd
+}
+
+type flagList []string
+
+func (l *flagList) addIf(condition bool, flag string) {
+	if condition {
+		*l = append(*l, flag)
+	}
+}
+
+// buildFlags returns the flags of go test that affect the build.
+func (o Options) buildFlags() []string {
+	var flags flagList
+	flags.addIf(o.Overlay != "", "-overlay="+o.Overlay)
+	flags.addIf(o.Race, "-race")
+	flags.addIf(o.First, "-vet=off")
+	return flags
+}
+
+// testFlags returns the flags that go test passes on to a test binary.
+func (o Options) testFlags() []string {
+	flags := flagList{"-timeout=" + (o.Timeout + grace).String()}
+	flags.addIf(o.Short, "-short")
+	flags.addIf(o.Shuffle, "-shuffle=on")
+	flags.addIf(o.Count > 0, "-count="+strconv.Itoa(o.Count))
+	flags.addIf(o.Fresh && o.Count == 0, "-count=1")
+	flags.addIf(o.Run != "", "-run="+o.Run)
+	return flags
+}
+
+func (o Options) arguments(exercises []*course.Exercise) []string {
+	args := slices.Concat([]string{"test", "-json"}, o.buildFlags(), o.testFlags())
 	for _, e := range exercises {
 		args = append(args, "./"+e.TestDir())
 	}
