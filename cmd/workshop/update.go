@@ -33,7 +33,12 @@ func update(ctx context.Context, a *app, args []string) error {
 	if err := c.ready(ctx); err != nil {
 		return err
 	}
-	latest, err := c.fetch(ctx, from)
+	s := c.courseSource(ctx)
+	if len(from) > 0 {
+		s = source{remote: from[0], ref: "HEAD"}
+	}
+	a.term.printf("Checking %s.\n", c.describe(ctx, s))
+	latest, err := c.fetch(ctx, s)
 	if err != nil {
 		return err
 	}
@@ -42,7 +47,10 @@ func update(ctx context.Context, a *app, args []string) error {
 		return fmt.Errorf("your clone shares no history with the update; %s", startOver)
 	}
 	if base == latest {
-		a.term.println("The workshop is up to date.")
+		a.term.println("The workshop is up to date with that repository.")
+		if len(from) == 0 && !courseAddress.MatchString(c.address(ctx, s.remote)) {
+			a.term.printf("If that is your own copy, add the course's repository and update again:\n  git remote add course %s\n", courseURL)
+		}
 		return nil
 	}
 	edited, incoming := c.changed(ctx, base), c.changed(ctx, base, latest)
@@ -102,18 +110,13 @@ func (c clone) ready(ctx context.Context) error {
 	return nil
 }
 
-// fetch downloads the latest commit of the repository in from and returns its hash. The
-// default is the current branch's upstream, or else origin.
-func (c clone) fetch(ctx context.Context, from []string) (string, error) {
-	args, ref := []string{"fetch", "--quiet"}, "@{upstream}"
-	if _, err := c.git(ctx, "rev-parse", ref); err != nil || len(from) > 0 {
-		args, ref = append(args, "--", append(from, "origin")[0], "HEAD"), "FETCH_HEAD"
-	}
-	if _, err := c.git(ctx, args...); err != nil {
+// fetch downloads the latest commit of s and returns its hash.
+func (c clone) fetch(ctx context.Context, s source) (string, error) {
+	if _, err := c.git(ctx, "fetch", "--quiet", "--", s.remote, s.ref); err != nil {
 		return "", cmp.Or(ctx.Err(), fmt.Errorf("the update could not be downloaded; check your connection, or name the repository, as in "+
 			"\"go tool workshop update URL\": %w", err))
 	}
-	return c.git(ctx, "rev-parse", ref)
+	return c.git(ctx, "rev-parse", "FETCH_HEAD")
 }
 
 // merge merges commit, whose common ancestor with c is base, and keeps uncommitted changes in

@@ -105,3 +105,28 @@ func TestUpdate_ChangesNothingOnFailure(t *testing.T) {
 	l.run(0, "", "update")
 	l.assertUpdated()
 }
+
+func TestUpdate_FindsTheCourseAfterAPush(t *testing.T) {
+	for name, commands := range map[string][]string{
+		"second remote":   {"remote add mine OWN", "push -u mine HEAD"},
+		"renamed origin":  {"remote rename origin old", "remote add origin OWN", "push -u origin HEAD"},
+		"replaced origin": {"remote set-url origin OWN", "push -u origin HEAD"},
+		"own branch":      {"switch -c solutions", "push -u origin HEAD"},
+	} {
+		t.Run(name, func(t *testing.T) {
+			l, own := oldClone(t), t.TempDir()
+			published := git(t, l.root, "remote", "get-url", "origin")
+			git(t, own, "init", "--bare")
+			for _, command := range commands {
+				args := strings.Fields(command)
+				if last := len(args) - 1; args[last] == "OWN" {
+					args[last] = own
+				}
+				git(t, l.root, args...)
+			}
+			l.run(0, "", "update").has("has been updated", published)
+			l.assertUpdated()
+			l.run(0, "", "update").has("up to date", published)
+		})
+	}
+}
