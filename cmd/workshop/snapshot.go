@@ -53,6 +53,8 @@ const poll = 300 * time.Millisecond
 func (s snapshot) await(ctx context.Context, keys <-chan string) (string, error) {
 	ticker := time.NewTicker(poll)
 	defer ticker.Stop()
+	exercises := slices.Collect(maps.Keys(s))
+	var files *progress.Monitor // of files that are known to match s, or nil
 	for {
 		select {
 		case <-ctx.Done():
@@ -63,11 +65,13 @@ func (s snapshot) await(ctx context.Context, keys <-chan string) (string, error)
 			}
 			keys = nil // input is closed; keep watching files
 		case <-ticker.C:
-			now, err := takeSnapshot(slices.Collect(maps.Keys(s)))
-			if err != nil {
-				continue // an editor may be replacing a file
+			if files != nil && !files.Changed() {
+				continue
 			}
-			if !maps.Equal(now, s) {
+			files, _ = progress.NewMonitor(exercises) // before the snapshot, so that no save falls between the two
+			if now, err := takeSnapshot(exercises); err != nil {
+				files = nil // an editor may be replacing a file
+			} else if !maps.Equal(now, s) {
 				return "", nil
 			}
 		}

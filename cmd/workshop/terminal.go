@@ -164,6 +164,7 @@ func (t *terminal) percent(ctx context.Context, question string) (float64, error
 
 // keys returns a channel of input lines, trimmed and lowercased. A read from a terminal
 // cannot be interrupted, so the goroutine runs until the input ends or the program exits.
+// It also ends after editKey, because it would take input away from the editor.
 func (t *terminal) keys(ctx context.Context) <-chan string {
 	keys := make(chan string)
 	go func() {
@@ -173,8 +174,12 @@ func (t *terminal) keys(ctx context.Context) <-chan string {
 			if err != nil {
 				return
 			}
+			key := strings.ToLower(strings.TrimSpace(line))
 			select {
-			case keys <- strings.ToLower(strings.TrimSpace(line)):
+			case keys <- key:
+				if key == editKey {
+					return
+				}
 			case <-ctx.Done():
 				return
 			}

@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"flag"
+	"fmt"
 	"strings"
 
 	"github.com/protocluster/workshop/cmd/workshop/internal/course"
@@ -49,6 +50,9 @@ func watch(ctx context.Context, a *app, args []string) error {
 			if e, again, err = a.press(ctx, e, key); err != nil {
 				return err
 			}
+			if key == editKey {
+				keys = a.term.keys(ctx)
+			}
 		}
 	}
 }
@@ -81,7 +85,7 @@ func (a *app) runAndShow(ctx context.Context, e *course.Exercise) error {
 	if err := a.runner.recheckChanged(ctx, others); err != nil {
 		return err
 	}
-	moves := "h hint, r run, l list, q quit"
+	moves := "e edit, h hint, r run, l list, q quit"
 	if r.Solved() {
 		if err := a.runner.recheckStages(ctx, e); err != nil && !errors.Is(err, errFailed) {
 			return err
@@ -98,7 +102,7 @@ func (a *app) runAndShow(ctx context.Context, e *course.Exercise) error {
 	if a.room.Begin(ctx) {
 		moves += ", ? raise your hand"
 	}
-	a.term.printf("\n%s\n", a.term.paint(faint, "Save, or type a key and Enter: "+moves))
+	a.term.printf("\n%s\n", a.term.paint(faint, "Save, or enter a key: "+moves))
 	return nil
 }
 
@@ -116,6 +120,13 @@ func (a *app) press(ctx context.Context, e *course.Exercise, key string) (_ *cou
 		}
 		a.proceed(at) // nothing is left
 		return e, false, nil
+	case editKey:
+		file := fileToEdit(e)
+		a.term.printf("Opening %s…\n", file)
+		if err := a.term.edit(ctx, e.Path(file)); err != nil {
+			a.term.println(a.term.wrap(fmt.Sprintf("Could not edit the file: %v.", err), "")) // keep watching
+		}
+		return e, false, nil
 	case "h":
 		return e, false, hint(ctx, a, []string{e.ID})
 	case "l":
@@ -129,6 +140,6 @@ func (a *app) press(ctx context.Context, e *course.Exercise, key string) (_ *cou
 	case "", "r": // "" is also returned for a save
 		return e, true, nil
 	}
-	a.term.printf("Unknown key %q. The keys are: n next, h hint, r run, l list, q quit.\n", key)
+	a.term.printf("Unknown key %q. The keys are: n next, e edit, h hint, r run, l list, q quit.\n", key)
 	return e, false, nil
 }

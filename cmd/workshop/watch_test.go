@@ -1,15 +1,82 @@
 package main
 
 import (
+	"context"
+	"os"
+	"path/filepath"
+	"strings"
 	"testing"
+	"testing/synctest"
+	"time"
 
 	"github.com/stretchr/testify/assert"
+	"github.com/stretchr/testify/require"
 
 	"github.com/protocluster/workshop/cmd/workshop/internal/course"
+	"github.com/protocluster/workshop/cmd/workshop/internal/fixture"
 )
 
 func TestWatch_NamesFailingExercisesInOneLine(t *testing.T) {
 	failing := []*course.Exercise{{ID: "1.3", Title: "Mailbox"}, {ID: "1.4"}, {ID: "2.0"}}
 	assert.Equal(t, "Mailbox (1.3) no longer passes.", noLongerPass(failing[:1]))
 	assert.Equal(t, "Mailbox (1.3) and 2 more no longer pass.", noLongerPass(failing))
+}
+
+func TestWatch_NoticesEveryEditWhileIdle(t *testing.T) {
+	l := workshop(t)
+	exercises := l.app().course.Exercises()
+	notices := func(within time.Duration, edit func()) (noticed bool) {
+		seen, err := takeSnapshot(exercises)
+		require.NoError(t, err)
+		synctest.Test(t, func(t *testing.T) {
+			ctx, cancel := context.WithTimeout(t.Context(), time.Second+within)
+			defer cancel()
+			time.AfterFunc(time.Second, edit)
+			_, err := seen.await(ctx, nil)
+			noticed = err == nil
+		})
+		return noticed
+	}
+	const added = "chapters/chapter9/02_two/sub/more.go"
+	write := func(text string) func() {
+		return func() {
+			fixture.Write(t, l.root, added, text)
+			assert.NoError(t, os.Chtimes(added, time.Time{}, time.Unix(1e9, 0)))
+		}
+	}
+	assert.True(t, notices(poll, write("package a\n")), "a new file")
+	assert.True(t, notices(poll, write("package ab\n")), "an edit")
+	assert.True(t, notices(5*time.Second, write("package ac\n")), "the same size and time")
+	assert.False(t, notices(5*time.Second, write("// Comment.\npackage ac\n")), "a comment")
+	assert.True(t, notices(poll, func() { assert.NoError(t, os.Remove(added)) }), "a removal")
+}
+
+func TestFindEditor(t *testing.T) {
+	program := filepath.Join(t.TempDir(), "my editor.exe")
+	require.NoError(t, os.WriteFile(program, nil, 0o700)) //nolint:gosec // it must be executable
+	t.Setenv("VISUAL", "")
+	t.Setenv("EDITOR", " ")
+	_, err := findEditor()
+	require.ErrorContains(t, err, "no editor is set")
+	t.Setenv("EDITOR", "no-such-editor")
+	_, err = findEditor()
+	require.ErrorContains(t, err, `"no-such-editor" was not found`)
+	for _, written := range []string{program, `"` + program + `"`, strings.ReplaceAll(program, " ", `\ `)} {
+		t.Setenv("VISUAL", written+` -c 'set number' -a ""`)
+		got, err := findEditor()
+		require.NoError(t, err)
+		assert.Equal(t, editor{program, "-c", "set number", "-a", ""}, got)
+		assert.False(t, got.hasWindow())
+	}
+	assert.True(t, editor{"bin/Code.cmd", "-w"}.hasWindow())
+}
+
+func TestKeys_LeavesInputToTheEditor(t *testing.T) {
+	term := newTerminal(strings.NewReader("h\nE\nq\n"), t.Output(), t.Output())
+	var got []string
+	for key := range term.keys(t.Context()) {
+		got = append(got, key)
+	}
+	assert.Equal(t, []string{"h", "e"}, got)
+	assert.Equal(t, "q", <-term.keys(t.Context()))
 }

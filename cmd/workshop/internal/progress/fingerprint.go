@@ -31,15 +31,21 @@ const support = "exercises_test/internal"
 // metrics, generated files (the .proto source counts instead), or files that the go
 // command ignores.
 func Fingerprint(e *course.Exercise) (string, error) {
-	dirs := append([]string{e.LearnerDir()}, testDirs(e)...)
-	if !e.HasCode() {
-		others, err := imported(e)
-		if err != nil {
-			return "", err
-		}
-		dirs = append(dirs, others...)
+	dirs, err := sourceDirs(e)
+	if err != nil {
+		return "", err
 	}
 	return fingerprint(e, chapters, dirs...)
+}
+
+// sourceDirs returns the directories that e's [Fingerprint] covers.
+func sourceDirs(e *course.Exercise) ([]string, error) {
+	dirs := append([]string{e.LearnerDir()}, testDirs(e)...)
+	if e.HasCode() {
+		return dirs, nil
+	}
+	others, err := imported(e)
+	return append(dirs, others...), err
 }
 
 // TestsFingerprint is like [Fingerprint], but covers only the tests of e.
