@@ -2,6 +2,7 @@ package actor
 
 import (
 	"context"
+	"slices"
 	"time"
 
 	"github.com/protocluster/workshop/pkg/protocluster/internal/base/admission"
@@ -119,6 +120,19 @@ func (i internals) InTurn(c Context) bool { return c.cell.InTurn() }
 
 // Interject makes the actor of c call f before its next message, unless the actor stops first.
 func (i internals) Interject(c Context, f func()) { c.cell.postSystem(inTurn(f)) }
+
+// SendTick queues t for the actor of c after delay, unless the actor stops or restarts first. Only the actor may call it.
+func (i internals) SendTick(c Context, delay time.Duration, t *grains.Tick) (cancel func()) {
+	to := c.cell
+	return i.s.scheduler.timers.Start(&to.ensureExtras().timers, delay, 0, func() {
+		_ = to.post(Envelope{Message: t}) // an error means that the actor has stopped
+	})
+}
+
+// HasContinuation reports whether the message of c has a continuation that has yet to run. Only the actor may call it.
+func (i internals) HasContinuation(c Context) bool {
+	return slices.ContainsFunc(c.cell.ensureExtras().pending, func(k *continuation) bool { return k.number == c.number })
+}
 
 // SameMessage reports whether c and d belong to one delivery of a message.
 func (i internals) SameMessage(c, d Context) bool { return c.cell == d.cell && c.number == d.number }

@@ -170,7 +170,7 @@ func (c *cell) post(e Envelope) error {
 // private reports whether message is meaningful only to the actor it was sent to.
 func private(message any) bool {
 	switch message.(type) {
-	case *PoisonPill, *eviction, *continuation, *Terminated:
+	case *PoisonPill, *eviction, *continuation, *Terminated, *grains.Tick:
 		return true
 	}
 	return false

@@ -289,7 +289,7 @@ func (c Context) UnstashAll() { c.cell.unstash() }
 func (c Context) HandleNext(es []Envelope) {
 	var first messages
 	for _, e := range es {
-		if limit := int(c.cell.limit); limit > 0 && int(c.cell.waiting.Load())+first.Len() >= limit {
+		if limit := int(c.cell.limit); limit > 0 && int(c.cell.waiting.Load())+first.Len() >= limit && !private(e.Message) {
 			c.System().refuse(c.Self(), e, &RejectedError{Reason: ErrMailboxFull})
 		} else if FutureOf(e.Sender).MarkSent() {
 			item := e.Message

@@ -61,6 +61,10 @@ func (h *host[G]) message(ctx actor.Context) {
 		h.deliver(ctx)
 	case *actor.Terminated, *actor.ReceiveTimeout:
 		h.deliver(ctx)
+	case *grains.Tick:
+		h.consistent = false
+		m.Timer.(*timer).handle(ctx)
+		h.consistent = true
 	default:
 		if name, ok := h.kind.byRequest[reflect.TypeOf(m)]; name != "" {
 			handle := h.kind.method(name)
@@ -105,6 +109,7 @@ func respond(ctx actor.Context, reply any, err error) {
 			a.Owe(ctx)
 		}
 	case err != nil:
+		logFailedTick(ctx, err)
 		ctx.Respond(err)
 	}
 }

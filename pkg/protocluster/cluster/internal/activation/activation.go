@@ -47,6 +47,7 @@ type Activation struct {
 
 	pins    atomic.Int32 // number of KeepActive calls not yet released
 	stashed atomic.Int32 // number of stashed messages, if the kind is limited
+	ticking atomic.Bool  // the latest message was a grains.Tick, if the kind is limited
 
 	unloaded bool        // a restart has not loaded the state, so nothing may be saved; used only by the actor itself
 	refused  atomic.Bool // after a restart, the *Started handler responded with an error

@@ -9,6 +9,7 @@ import (
 	"github.com/protocluster/workshop/pkg/protocluster/actor"
 	"github.com/protocluster/workshop/pkg/protocluster/internal/base/background"
 	"github.com/protocluster/workshop/pkg/protocluster/internal/base/bridge"
+	"github.com/protocluster/workshop/pkg/protocluster/internal/base/grains"
 )
 
 // A kind with an idle timeout or an activation limit keeps its activations in a heap,
@@ -53,10 +54,15 @@ func (a *Activation) spare() {
 
 // settle makes a spared activation eligible for deactivation again.
 func (a *Activation) settle() {
+	now := time.Since(a.table.began)
+	if a.ticking.Load() {
+		defer a.table.deactivateIdle(now) // by the next sweep, another tick may be waiting for a continuation
+	} else {
+		a.use.Use(now)
+	}
 	var list []*Activation
 	a.table.mu.Lock()
 	if !a.ending {
-		a.use.Use(time.Since(a.table.began))
 		list = a.kind.push(a)
 	}
 	a.table.mu.Unlock()
@@ -87,7 +93,7 @@ func (t *Table) deactivateIdle(now time.Duration) (pause time.Duration) {
 			pause = min(pause, oldest+k.IdleTimeout-now)
 			for _, a := range idle {
 				// pinned, holding stashed messages, handling a message or waiting for a continuation
-				if a.pins.Load() > 0 || a.stashed.Load() > 0 || t.System.Internal(bridge.Key{}).Busy(a.pid) {
+				if a.pins.Load() > 0 || a.stashed.Load() > 0 || a.busy() {
 					a.use.Use(now)
 					k.used.Push(&a.use, a)
 					continue
@@ -104,6 +110,11 @@ func (t *Table) deactivateIdle(now time.Duration) (pause time.Duration) {
 	return pause
 }
 
+// busy reports whether a is at work, other than on a tick. After a tick, it is left to the actor to decline an eviction.
+func (a *Activation) busy() bool {
+	return !a.ticking.Load() && a.table.System.Internal(bridge.Key{}).Busy(a.pid)
+}
+
 // KeepActive exempts the activation from the idle timeout until release is called.
 // Package grain uses it for open streams.
 func (a *Activation) KeepActive() (release func()) {
@@ -118,7 +129,11 @@ func (a *Activation) KeepActive() (release func()) {
 // or an activation limit have it.
 func (a *Activation) stamp(next actor.ReceiveFunc) actor.ReceiveFunc {
 	return func(ctx actor.Context) {
-		if !IsLifecycle(ctx.Message()) {
+		_, isTick := ctx.Message().(*grains.Tick)
+		if isTick != a.ticking.Load() {
+			a.ticking.Store(isTick)
+		}
+		if !isTick && !IsLifecycle(ctx.Message()) {
 			a.use.Use(time.Since(a.table.began))
 		}
 		next(ctx)

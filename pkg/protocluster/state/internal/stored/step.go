@@ -6,6 +6,7 @@ import (
 	"fmt"
 
 	"github.com/protocluster/workshop/pkg/protocluster/actor"
+	"github.com/protocluster/workshop/pkg/protocluster/internal/base/grains"
 	"github.com/protocluster/workshop/pkg/protocluster/state/driver"
 	"github.com/protocluster/workshop/pkg/protocluster/state/internal/commit"
 	"github.com/protocluster/workshop/pkg/protocluster/state/internal/dedupe"
@@ -267,6 +268,8 @@ func (rn *runner) mayWait(e *entry) bool {
 	}
 	switch e.ctx.Message().(type) {
 	case *actor.Started, *actor.Stopping:
+		return false
+	case *grains.Tick: // a scheduled flush prevents eviction, and a fast timer would always have one
 		return false
 	}
 	if e.empty() && !rn.flushScheduled {

@@ -1,0 +1,12 @@
+package grains
+
+// A Tick is the message of a timer from grain.Every. A timer has at most one in the mailbox, so a tick is exempt from
+// the mailbox limit. It doesn't count as a use of its activation, and is not passed on to the next one.
+type Tick struct {
+	Private
+
+	Timer any // only package grain can name its type
+}
+
+// NotInfluenceReceiveTimeout implements actor.NotInfluenceReceiveTimeout.
+func (*Tick) NotInfluenceReceiveTimeout() {}
