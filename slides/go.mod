@@ -2,7 +2,10 @@ module github.com/protocluster/workshop/slides
 
 go 1.26.0
 
-require golang.org/x/tools v0.52.0
+require (
+	golang.org/x/text v0.45.0
+	golang.org/x/tools v0.53.0
+)
 
 require github.com/dlclark/regexp2/v2 v2.2.1 // indirect
 
@@ -12,7 +15,7 @@ require (
 	github.com/chromedp/chromedp v0.23.0 // indirect
 	github.com/go-json-experiment/json v0.0.0-20260213210345-44df1a37e875 // indirect
 	github.com/protocluster/workshop/tools/browser v0.0.0
-	github.com/yuin/goldmark v1.8.8 // indirect
+	github.com/yuin/goldmark v1.8.8
 	golang.org/x/image v0.49.0
 )
 
