@@ -126,10 +126,10 @@ verify-workshop: $(WORKSHOP) ## Check that each exercise rejects its stub and th
 verify-mutants: $(WORKSHOP) ## Check that the exercise tests catch 90% of the solutions' mutants
 	$(WORKSHOP) verify -mutants -sample=$(SAMPLE) -turn=$(TURN) $(MUTATED)
 # The results are not cached, because go test does not track files outside the module.
-slides-test: ## Check the slides' code excerpts and the agendas' times
+slides-test: ## Check the slides' code excerpts, the agendas' times and the book's links
 	$(GO) test -C slides -count=1 $(SHORT) ./...
-slides-browser-test: ## Render every slide in Chromium and check its layout
-	$(GO) test -C slides -count=1 -tags=integration -run='^TestBrowser$$' .
+slides-browser-test: ## Test the slides and the book in Chromium
+	$(GO) test -C slides -count=1 -p=1 -tags=integration -run='^TestBrowser' . ./book
 
 .PHONY: windows-toolchain test-windows
 windows-toolchain: ## Build a Windows toolchain that runs under Wine (needs wine, wine64, binutils-mingw-w64-x86-64)

@@ -56,10 +56,13 @@ test-page: $(CONSUL) ## Test the dashboard, the classroom page, the box office a
 	$(BROWSER) -tags=integration -run='^Test(Page|Inspector|BoxOffice|Room|Viewer|Connect)$$' .
 test-lab-page: ## Test the dashboard of a running lab in Chromium
 	$(BROWSER) -tags=integration,containers -run='^TestLabPage$$' .
-pictures: $(CONSUL) ## Regenerate the screenshots in the docs
+pictures: $(CONSUL) book-picture ## Regenerate the screenshots in the docs
 	$(BROWSER) -tags=pictures -run='^Test(Pictures.*|Terminal)$$' .
 	$(BROWSER) -tags=integration -run='^TestInspector$$' .
 	cp $(BIN)/artifacts/inspector-order-1.png docs/inspector.png
+.PHONY: book-picture
+book-picture: ## Regenerate the README's screenshot of the book (needs Chromium)
+	$(GO) test -C slides -count=1 -tags=integration -run='^TestBrowser_FollowsLesson$$' ./book -picture=../../docs/book.png
 .PHONY: traces
 traces: ## Record the traces in the slides and the README's animation (needs Chromium)
 	$(BROWSER) -tags=pictures -run='^TestTraces$$' .

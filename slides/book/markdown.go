@@ -1,0 +1,275 @@
+package book
+
+import (
+	"fmt"
+	"html"
+	"html/template"
+	"net/url"
+	"path"
+	"regexp"
+	"slices"
+	"strings"
+
+	"github.com/yuin/goldmark"
+	"github.com/yuin/goldmark/ast"
+	"github.com/yuin/goldmark/extension"
+	"github.com/yuin/goldmark/text"
+)
+
+var (
+	markdown    = goldmark.New(goldmark.WithExtensions(extension.GFM))
+	comments    = regexp.MustCompile(`(?s)<!--.*?-->`)
+	allowedTags = regexp.MustCompile(`&lt;(/?(?:details|details open|summary|b|i|em|strong|code|kbd|sub|sup|br ?/?))&gt;`)
+	punctuation = regexp.MustCompile(`[^\pL\pN _-]`)
+)
+
+// A document is a parsed Markdown file, whose links are relative to the page that shows it.
+type document struct {
+	page    *page
+	source  []byte
+	root    ast.Node
+	anchors map[string]int // how many headings have asked for each anchor
+}
+
+// parse reads a Markdown file in the page's directory.
+func (p *page) parse(name string) (*document, error) {
+	source, err := p.site.files.text(name)
+	if err != nil {
+		return nil, err
+	}
+	d := &document{page: p, source: []byte(source), anchors: map[string]int{}}
+	d.root = markdown.Parser().Parse(text.NewReader(d.source))
+	for _, n := range descendants(d.root) {
+		switch n := n.(type) {
+		case *ast.Heading:
+			d.anchor(n)
+		case *ast.Link:
+			d.link(n)
+		case *ast.Image:
+			d.image(n)
+		}
+	}
+	return d, nil
+}
+
+// anchor gives a heading the ID that it has on GitHub.
+func (d *document) anchor(h *ast.Heading) {
+	id := strings.ReplaceAll(punctuation.ReplaceAllString(strings.ToLower(d.plain(h)), ""), " ", "-")
+	d.anchors[id]++
+	if earlier := d.anchors[id] - 1; earlier > 0 {
+		id = fmt.Sprintf("%s-%d", id, earlier)
+	}
+	h.SetAttributeString("id", id)
+}
+
+func fragment(h *ast.Heading) string {
+	id, _ := h.AttributeString("id")
+	return fmt.Sprintf("#%s", id)
+}
+
+// target returns the name of the file that a link refers to, or "" if it refers to something else.
+func (d *document) target(destination []byte) string {
+	u, err := url.Parse(string(destination))
+	switch {
+	case err != nil, u.Scheme != "", u.Host != "", u.Path == "":
+		return ""
+	case path.IsAbs(u.Path):
+		return path.Join(".", u.Path)
+	}
+	return path.Join(path.Dir(d.page.Name), u.Path)
+}
+
+// link points n at its target's page. An interactive figure also appears below the link's paragraph.
+func (d *document) link(n *ast.Link) {
+	name := d.target(n.Destination)
+	if name == "" {
+		return
+	}
+	_, anchor, _ := strings.Cut(string(n.Destination), "#")
+	n.Destination = []byte(strings.TrimSuffix(d.page.URL(name)+"#"+anchor, "#"))
+	if d.page.site.isInteractive(name) {
+		var block ast.Node = n
+		for block.Parent() != d.root {
+			block = block.Parent()
+		}
+		d.root.InsertAfter(d.root, block, verbatim(d.page.frame(name)))
+	}
+}
+
+// image points n at its file, and links it to the full-size figure for readers with small screens.
+func (d *document) image(n *ast.Image) {
+	name := d.target(n.Destination)
+	if name == "" {
+		return
+	}
+	n.Destination = []byte(d.page.refer(name))
+	if parent := n.Parent(); parent.Kind() != ast.KindLink {
+		enlarge := ast.NewLink()
+		enlarge.Destination = n.Destination
+		parent.ReplaceChild(parent, n, enlarge)
+		enlarge.AppendChild(enlarge, n)
+	}
+}
+
+// takeHeadings sets the page's title and outline. It removes the title from the document.
+func (d *document) takeHeadings() {
+	if h, ok := d.root.FirstChild().(*ast.Heading); ok && h.Level == 1 {
+		d.page.Title = d.plain(h)
+		d.page.Anchor = fragment(h)[1:]
+		d.root.RemoveChild(d.root, h)
+	}
+	for _, h := range d.sections() {
+		d.page.Outline = append(d.page.Outline, link{d.plain(h), fragment(h)})
+	}
+}
+
+// takePager turns a last line of the form "Previous: … · Next: …" into the page's buttons.
+// A line that has other links too stays in the text.
+func (d *document) takePager() {
+	last, ok := d.root.LastChild().(*ast.Paragraph)
+	if !ok {
+		return
+	}
+	links, taken, label := 0, 0, ""
+	buttons := map[string]**link{"Previous:": &d.page.Previous, "Next:": &d.page.Next}
+	for n := last.FirstChild(); n != nil; n = n.NextSibling() {
+		l, ok := n.(*ast.Link)
+		if !ok {
+			label += d.plain(n)
+			continue
+		}
+		links++
+		if button := buttons[strings.Trim(label, " ·")]; button != nil {
+			*button = &link{d.plain(l), string(l.Destination)}
+			taken++
+		}
+		label = ""
+	}
+	if taken > 0 && taken == links {
+		d.root.RemoveChild(d.root, last)
+	}
+}
+
+// fold folds each section inside the one before it, so that hints unfold one at a time.
+func (d *document) fold() {
+	for _, h := range d.sections() {
+		start := fmt.Sprintf(`<details class="hint" id="%s"><summary>Hint %s</summary>`, fragment(h)[1:], html.EscapeString(d.plain(h)))
+		d.root.ReplaceChild(d.root, h, verbatim(start))
+		d.root.AppendChild(d.root, verbatim("</details>"))
+	}
+}
+
+// addHints inserts the named file of hints before the debrief, or else at the end.
+func (d *document) addHints(name string) error {
+	folded, err := d.page.parse(name)
+	if err != nil {
+		return err
+	}
+	folded.fold()
+	if title, ok := folded.root.FirstChild().(*ast.Heading); ok {
+		folded.root.RemoveChild(folded.root, title)
+	}
+	body, err := folded.html()
+	heading := ast.NewHeading(2)
+	heading.AppendChild(heading, ast.NewString([]byte("Hints")))
+	d.anchor(heading)
+	sections := d.sections()
+	if i := slices.IndexFunc(sections, func(h *ast.Heading) bool { return d.plain(h) == "Debrief" }); i >= 0 {
+		d.root.InsertBefore(d.root, sections[i], heading)
+	} else {
+		d.root.AppendChild(d.root, heading)
+	}
+	d.root.InsertAfter(d.root, heading, verbatim(string(body)))
+	return err
+}
+
+func (d *document) html() (template.HTML, error) {
+	for _, n := range descendants(d.root) {
+		var replacement string
+		switch n := n.(type) {
+		case *ast.FencedCodeBlock:
+			replacement = d.code(n)
+		case *ast.RawHTML:
+			replacement = sanitize(string(n.Segments.Value(d.source)))
+		case *ast.HTMLBlock:
+			raw := string(n.Lines().Value(d.source))
+			if n.HasClosure() {
+				raw += string(n.ClosureLine.Value(d.source))
+			}
+			replacement = sanitize(raw)
+		default:
+			continue
+		}
+		n.Parent().ReplaceChild(n.Parent(), n, verbatim(replacement))
+	}
+	var out strings.Builder
+	err := markdown.Renderer().Render(&out, d.source, d.root)
+	return trusted(out.String()), err
+}
+
+func (d *document) code(n *ast.FencedCodeBlock) string {
+	language := string(n.Language(d.source))
+	block := `<div class="code"><pre><code>` + strings.Join(highlight(language, string(n.Lines().Value(d.source))), "") + "</code></pre></div>"
+	if language == "mermaid" {
+		return fmt.Sprintf(`<figure class="mermaid">%s<figcaption>This diagram is shown as text. <a href="%s">GitHub draws it.</a>`+
+			"</figcaption></figure>", block, html.EscapeString(repository+escape(d.page.Name)))
+	}
+	return block
+}
+
+// sanitize drops the comments in raw HTML, and turns all but a few tags without attributes into text.
+func sanitize(raw string) string {
+	escaped := strings.NewReplacer("<", "&lt;", ">", "&gt;", `"`, "&quot;").Replace(comments.ReplaceAllString(raw, ""))
+	return allowedTags.ReplaceAllString(escaped, "<$1>")
+}
+
+// sections returns the second-level headings.
+func (d *document) sections() []*ast.Heading {
+	var all []*ast.Heading
+	for n := d.root.FirstChild(); n != nil; n = n.NextSibling() {
+		if h, ok := n.(*ast.Heading); ok && h.Level == 2 {
+			all = append(all, h)
+		}
+	}
+	return all
+}
+
+// plain returns the text of a node without markup.
+func (d *document) plain(node ast.Node) string {
+	var out strings.Builder
+	for _, n := range descendants(node) {
+		if n.Type() == ast.TypeBlock {
+			out.WriteByte(' ')
+		}
+		switch n := n.(type) {
+		case *ast.Text:
+			out.Write(n.Value(d.source))
+			if n.SoftLineBreak() || n.HardLineBreak() {
+				out.WriteByte(' ')
+			}
+		case *ast.String:
+			if !n.IsCode() {
+				out.Write(n.Value)
+			}
+		case *ast.FencedCodeBlock:
+			out.Write(n.Lines().Value(d.source))
+		}
+	}
+	return strings.Join(strings.Fields(out.String()), " ")
+}
+
+// descendants returns n and the nodes below it in a slice, so that the caller can change the tree.
+func descendants(n ast.Node) []ast.Node {
+	all := []ast.Node{n}
+	for child := n.FirstChild(); child != nil; child = child.NextSibling() {
+		all = append(all, descendants(child)...)
+	}
+	return all
+}
+
+// verbatim returns a node that is rendered without escaping.
+func verbatim(markup string) ast.Node {
+	n := ast.NewString([]byte(markup))
+	n.SetCode(true)
+	return n
+}

@@ -1,0 +1,138 @@
+package book
+
+import (
+	"encoding/json"
+	"errors"
+	"io/fs"
+	"net"
+	"net/http"
+	"net/url"
+	"os"
+	"path"
+	"strings"
+)
+
+// Content security policies. The book's own pages state the rest of theirs in a meta element, which an export keeps.
+const (
+	pagePolicy  = "frame-ancestors 'none'"
+	imagePolicy = "sandbox; default-src 'none'; style-src 'unsafe-inline'; img-src data:; font-src data:"
+	framePolicy = "sandbox allow-scripts; default-src 'none'; script-src 'unsafe-inline'; style-src 'unsafe-inline'; img-src data:"
+)
+
+// besideStyle fits the trace viewer into the panel beside a lesson, which already shows the verdict.
+const besideStyle = `<style>:root { font-size: 13px } :root body { display: block !important } main { height: 100vh }
+header, aside, footer, nav label, nav select { display: none !important } #timeline { max-height: 55vh }</style>`
+
+// contentTypes replaces package mime, whose answers depend on the registry on Windows.
+var contentTypes = map[string]string{
+	".html": "text/html; charset=utf-8", ".css": "text/css", ".js": "text/javascript; charset=utf-8", ".json": "application/json",
+	".svg": "image/svg+xml", ".png": "image/png", ".jpg": "image/jpeg", ".gif": "image/gif",
+}
+
+// Handler returns a handler that serves the book for a clone of the workshop, to requests that are
+// addressed to a loopback host. It rereads the files for every request, so edits appear on reload.
+func Handler(clone *os.Root) (http.Handler, error) {
+	files := tree{fsys: clone.FS()}
+	if _, err := readCourse(files); err != nil {
+		return nil, err
+	}
+	mux := http.NewServeMux()
+	mux.HandleFunc("GET /", func(w http.ResponseWriter, r *http.Request) {
+		// Another site can point its own name at this machine, and then read the responses.
+		if !IsLoopback((&url.URL{Host: r.Host}).Hostname()) {
+			http.Error(w, "The book answers only at localhost or a loopback address.", http.StatusForbidden)
+			return
+		}
+		w.Header().Set("Cache-Control", "no-cache")
+		w.Header().Set("X-Content-Type-Options", "nosniff")
+		w.Header().Set("Cross-Origin-Resource-Policy", "same-origin")
+		s, err := newSite(files, true)
+		if err == nil {
+			err = s.serve(w, r)
+		}
+		if err != nil {
+			http.Error(w, err.Error(), http.StatusInternalServerError)
+		}
+	})
+	return mux, nil
+}
+
+// IsLoopback reports whether host, which has no port, is localhost or a loopback address.
+func IsLoopback(host string) bool {
+	return strings.EqualFold(host, "localhost") || net.ParseIP(host).IsLoopback()
+}
+
+// serve answers a request. If it returns an error, it has written nothing.
+func (s *site) serve(w http.ResponseWriter, r *http.Request) error {
+	address := path.Join(".", r.URL.Path)
+	policy := pagePolicy
+	switch {
+	case isImage(address):
+		policy = imagePolicy
+	case s.isInteractive(address), address == "_book/trace.html":
+		policy = framePolicy
+	}
+	w.Header().Set("Content-Security-Policy", policy)
+	body, err := s.renderLive(address, r.URL.Query())
+	switch {
+	case err == nil:
+		w.Header().Set("Content-Type", contentTypes[path.Ext(address)])
+	case !errors.Is(err, fs.ErrNotExist):
+		return err
+	case s.files.stat(address) != nil:
+		http.Redirect(w, r, "/"+escape(s.address(address)), http.StatusFound)
+		return nil
+	default:
+		p := s.newPage("Page not found")
+		p.Root = "/"
+		p.Body = "<p>The book has no such page. Choose one from the contents, or search for it.</p>"
+		if body, err = execute("page", p); err != nil {
+			return err
+		}
+		w.Header().Set("Content-Type", contentTypes[".html"])
+		w.WriteHeader(http.StatusNotFound)
+	}
+	_, _ = w.Write(body) // A failed write means that the browser has disconnected.
+	return nil
+}
+
+// renderLive is like render, but adds the addresses that show the learner's progress.
+func (s *site) renderLive(address string, query url.Values) ([]byte, error) {
+	current := s.find(func(l *lesson) bool { return l.ID == query.Get("lesson") })
+	switch {
+	case address == "_book/status.json":
+		return s.status(current, query.Get("version"))
+	case address == "_book/trace.html" && current != nil:
+		trace, err := readProgress(s.files.fsys).files.read(traceFile(current.ID))
+		if query.Has("beside") {
+			trace = append(trace, besideStyle...)
+		}
+		return trace, err
+	}
+	return s.render(address)
+}
+
+// status reports the state of every lesson. It adds the result of the current one, if there is one and
+// the page doesn't show that version yet.
+func (s *site) status(current *lesson, shown string) ([]byte, error) {
+	p := readProgress(s.files.fsys)
+	status := struct {
+		States  map[string]string `json:"states"`
+		Version string            `json:"version"`
+		Result  string            `json:"result,omitempty"`
+	}{States: map[string]string{}}
+	for _, l := range s.lessons {
+		status.States[l.ID] = p.state(l.ID)
+	}
+	if current != nil {
+		status.Version = p.version(current.ID)
+	}
+	if current != nil && status.Version != shown {
+		html, err := execute("result", s.result(current, p))
+		if err != nil {
+			return nil, err
+		}
+		status.Result = string(html)
+	}
+	return json.Marshal(status)
+}

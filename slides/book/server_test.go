@@ -1,0 +1,162 @@
+package book_test
+
+import (
+	"encoding/json"
+	"net/http"
+	"net/http/httptest"
+	"os"
+	"path/filepath"
+	"strings"
+	"testing"
+
+	"github.com/protocluster/workshop/slides/book"
+)
+
+const lesson = "chapters/chapter1/01_ask/"
+
+// newCourse returns a small course, with one exercise and a project of two stages.
+func newCourse(t *testing.T) *os.Root {
+	t.Helper()
+	clone := openRoot(t, t.TempDir())
+	for name, text := range map[string]string{
+		"README.md":                        "# Welcome",
+		"chapters/workshop.json":           `{"chapters": ["chapter1", "capstone"]}`,
+		"chapters/chapter1/exercises.json": `{"id": "1", "title": "Actors", "exercises": [{"id": "1.1", "dir": "01_ask", "title": "Ask"}]}`,
+		"chapters/capstone/exercises.json": `{"project": "shop", "exercises": [{"id": "6.1", "dir": "01_a"}, {"id": "6.2", "dir": "02_b"}]}`,
+		lesson + "README.md":               "# Ask\n\nEdit [it](ask.go).\n\n<details>\n\nspoiler\n\n</details>\n\nSee the [hints](HINTS.md) later.",
+		lesson + "HINTS.md":                "# Hints\n\n## 1. Start\n\nspoiler",
+		lesson + "ask.go":                  "// my answer <script>",
+		"exercises_test/testdata/stubs/chapter1/01_ask/ask.go.txt": "// the stub",
+		"solutions/chapter1/01_ask/ask.go":                         "// the solution",
+		"solutions/capstone/01_a/shop.go":                          "// first stage",
+		"solutions/capstone/shop/shop.go":                          "// last stage",
+	} {
+		put(t, clone, name, text)
+	}
+	return clone
+}
+
+func TestHandler_RendersFiles(t *testing.T) {
+	clone := newCourse(t)
+	for _, tt := range []struct{ name, file, text, want, unwanted string }{
+		{"HTML block", "a.md", "<script>x()</script>", "&lt;script&gt;x()", "<script>"},
+		{"attribute", "a.md", "a <b onclick=x()>", "&lt;b onclick", "<b onclick"},
+		{"HTML in alt text", "a.md", `![<b c="d">](a.svg)`, "&quot;d&quot;", `c="d"`},
+		{"script link", "a.md", "[a](javascript:x())", ">a</a>", "javascript:"},
+		{"comment", "a.md", "<!-- go\nsecret\n-->\n\n<details><summary>Why</summary>", "<summary>Why</summary>", "secret"},
+		{"repeated heading", "a.md", "## It's `a`\n## It's a", `id="its-a-1"`, `id="its-a-2"`},
+		{"Mermaid", "a.md", "```mermaid\na --> b\n```", "shown as text", "a --> b"},
+		{"pager", "a.md", "Previous: [A](x.md) · Next: [B](y.md)", `rel="next" href="y.html"`, "Next:"},
+		{"BOM and CRLF", "a.md", "\ufeff# Hi\r\n", ">Hi</h1>", "\ufeff"},
+		{"UTF-16", "a.go", "\xff\xfei\x00f\x00", `<i class="k">if</i>`, "\x00"},
+		{"HTML file", "web/index.html", "<script>x()</script>", "&lt;", "<script>"},
+		{"binary file", "a.db", "secret\x00", "not a text file", "secret"},
+	} {
+		t.Run(tt.name, func(t *testing.T) {
+			put(t, clone, tt.file, tt.text)
+			check(t, get(t, clone, book.Address(tt.file)).Body.String(), tt.want, tt.unwanted)
+		})
+	}
+	check(t, get(t, clone, "web/index.html").Body.String(), "index.html.html", "<script>")
+	put(t, clone, "a.svg", "<svg/>")
+	check(t, get(t, clone, "a.svg").Header().Get("Content-Security-Policy"), "sandbox;", "script")
+	check(t, get(t, clone, "_book/index.js").Body.String(), "See the hints later", "spoiler")
+}
+
+func TestHandler_HidesFiles(t *testing.T) {
+	clone := newCourse(t)
+	outside := openRoot(t, t.TempDir())
+	put(t, outside, "a.svg", "secret")
+	put(t, clone, ".private/a.svg", "secret")
+	put(t, clone, "chapters/.env", "secret")
+	for name, target := range map[string]string{"private-dir": ".private", "private.svg": ".private/a.svg", "private-out": outside.Name()} {
+		if err := clone.Symlink(target, name); err != nil {
+			t.Logf("symbolic links are not tested: %v", err)
+		}
+	}
+	for _, address := range []string{
+		".private/a.svg", "%2eprivate/a.svg", ".private/index.html", "chapters/.env.html", "private-dir/a.svg", "private.svg",
+		"private-out/a.svg", "..%2f" + filepath.Base(outside.Name()) + "/a.svg", "_book/trace.html?lesson=../a", "missing.html",
+	} {
+		if got := get(t, clone, address).Code; got != http.StatusNotFound {
+			t.Errorf("GET %s = %d, want 404", address, got)
+		}
+	}
+	check(t, get(t, clone, "index.html").Body.String(), "solutions/", "private")
+}
+
+func TestHandler_ChecksHostAndMethod(t *testing.T) {
+	handler, err := book.Handler(newCourse(t))
+	must(t, err)
+	for request, want := range map[string]int{
+		"GET localhost:1": 200, "GET [::1]:1": 200, "GET 127.0.0.1": 200,
+		"GET book.example": 403, "GET localhost.example:1": 403, "POST localhost": 405,
+	} {
+		method, host, _ := strings.Cut(request, " ")
+		w := httptest.NewRecorder()
+		handler.ServeHTTP(w, httptest.NewRequestWithContext(t.Context(), method, "http://"+host+"/index.html", http.NoBody))
+		if w.Code != want {
+			t.Errorf("%s = %d, want %d", request, w.Code, want)
+		}
+	}
+}
+
+func TestHandler_ShowsResult(t *testing.T) {
+	const passed = `{"exercises": {"1.1": {"passed": "x"}, "6.1": {"passed": "x"}, "6.2": {"passed": "x"}}}`
+	clone := newCourse(t)
+	for _, tt := range []struct{ name, id, progress, verdict, want, unwanted string }{
+		{"damaged files", "1.1", "{", "{", "workshop test ask", "the solution"},
+		{"output is text", "1.1", "{}", `{"output": "<script>"}`, "&lt;script&gt;", "<script>"},
+		{"code is text", "1.1", passed, `{"passed": true}`, "my answer &lt;script&gt;", "<script>"},
+		{"passed without a verdict", "1.1", passed, "", "the solution", "Not passing"},
+		{"fails again", "1.1", passed, "{}", "Not passing", "the solution"},
+		{"reset", "1.1", "{}", `{"passed": true}`, "workshop test ask", "Passed"},
+		{"first stage", "6.1", passed, "", "first stage", "last stage"},
+		{"last stage", "6.2", passed, "", "last stage", "first stage"},
+	} {
+		t.Run(tt.name, func(t *testing.T) {
+			put(t, clone, ".workshop/progress.json", tt.progress)
+			put(t, clone, ".workshop/verdicts/"+tt.id+".json", tt.verdict)
+			var status struct{ Result string }
+			must(t, json.Unmarshal(get(t, clone, "_book/status.json?lesson="+tt.id).Body.Bytes(), &status))
+			check(t, status.Result, tt.want, tt.unwanted)
+		})
+	}
+}
+
+func get(t *testing.T, clone *os.Root, address string) *httptest.ResponseRecorder {
+	t.Helper()
+	handler, err := book.Handler(clone)
+	must(t, err)
+	w := httptest.NewRecorder()
+	handler.ServeHTTP(w, httptest.NewRequestWithContext(t.Context(), http.MethodGet, "http://localhost/"+address, http.NoBody))
+	return w
+}
+
+func check(t *testing.T, got, want, unwanted string) {
+	t.Helper()
+	if !strings.Contains(got, want) || strings.Contains(got, unwanted) {
+		t.Errorf("got:\n%s\nwant it to contain %q, and not %q", got, want, unwanted)
+	}
+}
+
+func openRoot(t *testing.T, dir string) *os.Root {
+	t.Helper()
+	root, err := os.OpenRoot(dir)
+	must(t, err)
+	t.Cleanup(func() { _ = root.Close() })
+	return root
+}
+
+func put(t *testing.T, root *os.Root, name, text string) {
+	t.Helper()
+	must(t, root.MkdirAll(filepath.Dir(name), 0o750))
+	must(t, root.WriteFile(name, []byte(text), 0o600))
+}
+
+func must(t *testing.T, err error) {
+	t.Helper()
+	if err != nil {
+		t.Fatal(err)
+	}
+}

@@ -1,0 +1,122 @@
+"use strict";
+const page = document.documentElement;
+const { root, live } = page.dataset; // live is the lesson's ID, "" on other pages, and undefined in an export.
+const $ = (selector) => document.querySelector(selector);
+const all = (selector, parent = document) => [...parent.querySelectorAll(selector)];
+const element = (name, properties) => Object.assign(document.createElement(name), properties);
+
+// setTheme applies and remembers a theme. Without an argument, it applies the remembered one.
+function setTheme(theme) {
+  try {
+    if (theme) localStorage.bookTheme = theme;
+    theme = localStorage.bookTheme;
+  } catch { /* Storage is disabled, so the choice lasts for this page. */ }
+  if (theme) page.style.colorScheme = theme;
+}
+
+function switchTheme() {
+  const current = page.style.colorScheme || (matchMedia("(prefers-color-scheme: dark)").matches ? "dark" : "light");
+  setTheme(current === "dark" ? "light" : "dark");
+}
+
+function openSearch() {
+  $("#Search").showModal();
+  $("#Query").select();
+  if ($("#Index")) return;
+  const onerror = () => {
+    $("#Index").remove();
+    $("#Count").textContent = "The search index could not be loaded.";
+  };
+  document.head.append(element("script", { id: "Index", src: root + "_book/index.js", onload: search, onerror }));
+}
+
+// score returns 0 unless a passage has all the words. Titles count more than text, and the course more than the manual.
+function score(passage, words) {
+  const [title, text, context] = [passage.heading || passage.page, passage.text, passage.page].map((s) => s.toLowerCase());
+  const titleWeight = passage.heading ? 8 : 16;
+  const points = (word) => titleWeight * title.includes(word) + context.includes(word) + Math.min(4, text.split(word).length - 1);
+  if (!words.length || !words.every(points)) return 0;
+  const sum = words.reduce((total, word) => total + points(word), 2 * points(words.join(" ")));
+  return passage.url.startsWith("chapters/") ? 3 * sum : sum;
+}
+
+function search() {
+  $("#Count").textContent = "Loading…";
+  if (!Array.isArray(window.passages)) return;
+  const words = $("#Query").value.toLowerCase().split(/\s+/).filter(Boolean);
+  const found = window.passages.map((p) => ({ ...p, score: score(p, words) })).filter((p) => p.score).sort((a, b) => b.score - a.score);
+  const best = found.slice(0, 40);
+  const pattern = new RegExp(`(${words.map((word) => word.replace(/\W/g, "\\$&")).join("|")})`, "i");
+  $("#Count").textContent = found.length ? `Showing ${best.length} of ${found.length}` : words.length ? "No matches" : "";
+  $("#Matches").replaceChildren(...best.map((p) => {
+    const start = p.text.lastIndexOf(" ", p.text.search(pattern) - 50) + 1;
+    const excerpt = (start ? "…" : "") + p.text.slice(start, start + 170) + (start + 170 < p.text.length ? "…" : "");
+    const link = element("a", { href: root + p.url });
+    link.append(element("b", { textContent: p.heading ? `${p.page} › ${p.heading}` : p.page }));
+    link.append(...excerpt.split(pattern).map((part, i) => i % 2 ? element("mark", { textContent: part }) : part));
+    return link;
+  }));
+}
+
+function onKey(event) {
+  if (event.altKey || event.ctrlKey || event.metaKey || event.isComposing || (event.shiftKey && event.key !== "/")) return;
+  const stops = all("#Query, #Matches a"), at = stops.indexOf(event.target);
+  const turn = (rel) => event.target.closest("pre, table") ? null : () => $(`a[rel=${rel}]`)?.click(); // Wide blocks scroll instead.
+  const action = ($("#Search").open
+    ? { ArrowDown: () => stops[at + 1]?.focus(), ArrowUp: () => stops[at - 1]?.focus(), Enter: () => stops[Math.max(at, 1)]?.click() }
+    : { "/": openSearch, ArrowLeft: turn("prev"), ArrowRight: turn("next") })[event.key];
+  if (!action) return;
+  event.preventDefault();
+  action();
+}
+
+function showProgress(states) {
+  for (const link of all("#Contents [data-id]")) link.title = link.dataset.state = states[link.dataset.id] ?? "";
+  for (const chapter of all("#Contents details")) {
+    const required = all("b:not(:empty)", chapter), passed = all("[data-state=passed] b:not(:empty)", chapter);
+    chapter.querySelector("small").textContent = `${passed.length}/${required.length}`;
+  }
+}
+
+// follow keeps the progress and the result up to date. It polls, because a browser allows only six open
+// connections to a server, and a learner may have more tabs than that.
+async function follow(version) {
+  let state = $("#Badge").textContent;
+  try {
+    if (!document.hidden) {
+      const status = await (await fetch(`${root}_book/status.json?${new URLSearchParams({ lesson: live, version })}`)).json();
+      showProgress(status.states);
+      const parts = element("template", { innerHTML: status.result ?? "" }).content.children;
+      for (const part of [...parts]) $("#" + part.id).replaceWith(part);
+      version = status.version;
+      state = status.states[live] ?? "";
+    }
+  } catch {
+    state = "disconnected";
+  }
+  if ($("#Badge").textContent !== state) $("#Badge").textContent = $("#Badge").dataset.state = state;
+  setTimeout(follow, 1000, version);
+}
+
+function addCopyButton(block) {
+  const button = element("button", { textContent: "Copy", onblur: () => button.textContent = "Copy" });
+  button.onclick = async () => {
+    await navigator.clipboard.writeText(block.querySelector("pre").textContent.trimEnd());
+    button.textContent = "Copied";
+  };
+  block.append(button);
+}
+
+setTheme(); // before the first paint
+addEventListener("DOMContentLoaded", () => {
+  addEventListener("keydown", onKey);
+  $("#Theme").onclick = switchTheme;
+  $("#Find").onclick = openSearch;
+  $("#Query").oninput = search;
+  $("#Search").onclick = (event) => { if (event.target !== $("#Query")) $("#Search").close(); };
+  $("#Contents").scrollTop = ($("#Contents [aria-current]")?.offsetTop ?? 0) - innerHeight * 0.7;
+  if (navigator.clipboard) all(".code").forEach(addCopyButton);
+  for (const h of all("article :is(h2, h3)[id]")) h.append(element("a", { href: "#" + h.id, className: "anchor", ariaLabel: "Link to this section" }));
+  for (const box of all(".interactive")) new ResizeObserver(() => box.firstChild.style.scale = box.clientWidth / 1160).observe(box);
+  if (live !== undefined) follow("");
+});
