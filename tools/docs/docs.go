@@ -10,6 +10,8 @@
 // need to see goes in an HTML comment that starts with "<!-- go". Code may import the
 // modules that the library requires, and those in testdata/extra.mod.
 //
+// If a file name follows the language, the block is compared with that file instead of being compiled.
+//
 // TestShop also runs the service that the guides of the manual's path build.
 //
 // The package is used only by its own test.
@@ -55,6 +57,7 @@ func Check(ctx context.Context, root string) ([]Fault, error) {
 		faults = append(faults, languageFaults(d)...)
 		faults = append(faults, runs.faults(d)...)
 		faults = append(faults, linkFaults(os.DirFS(root), d)...)
+		faults = append(faults, excerptFaults(os.DirFS(root), d)...)
 		faults = append(faults, nameFaults(os.DirFS(root), d)...)
 		faults = append(faults, logFaults(library, d)...)
 	}

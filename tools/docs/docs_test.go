@@ -66,6 +66,13 @@ func TestGoFences(t *testing.T) {
 	}
 }
 
+func TestExcerpts(t *testing.T) {
+	root := fstest.MapFS{"a.go": {Data: []byte("var a int\n\nvar b int\n\nvar c int\n")}}
+	expect(t, excerptFaults(root, markdown("'''go a.go\nvar a int\n\nvar c int\n'''")), "")
+	expect(t, excerptFaults(root, markdown("'''go a.go\nvar a int\n\nvar d int\n'''")), "x.md:4: this code is not in a.go")
+	expect(t, excerptFaults(root, markdown("'''go b.go\nvar a int\n'''")), "x.md:1: open b.go")
+}
+
 func TestCommands(t *testing.T) {
 	const makefile = "demo: member ## Show it.\n\t@$(GO) run ./cmd/demo -fast\nmember:\n\t@$(MAKE) deep\ndeep:\nbench:\nGO := go\n"
 	c := parseCommands(makefile, "set -e\nstep make demo # not make bench\nstep go vet ./...\n")

@@ -90,7 +90,7 @@ func (c *checker) programs(d document) ([]program, []Fault) {
 	var statements strings.Builder
 	depth := 0
 	for _, f := range d.fences {
-		if f.language != "go" {
+		if f.language != "go" || f.source != "" {
 			continue
 		}
 		at := fmt.Sprintf("//line %s:%d\n", d.file, f.line)

@@ -18,6 +18,7 @@ type document struct {
 type fence struct {
 	line     int // line number at which text starts
 	language string
+	source   string // the file that it quotes, relative to the document; usually empty
 	text     string
 	hidden   bool // it is an HTML comment
 }
@@ -38,8 +39,8 @@ func parse(file, text string) document {
 		case open == nil && opensFence(trimmed):
 			indent = line[:len(line)-len(trimmed)]
 			closing = trimmed[:len(trimmed)-len(strings.TrimLeft(trimmed, trimmed[:1]))]
-			language, _, _ := strings.Cut(trimmed[len(closing):], " ")
-			open = &fence{line: i + 2, language: language}
+			language, source, _ := strings.Cut(trimmed[len(closing):], " ")
+			open = &fence{line: i + 2, language: language, source: source}
 		case open != nil && strings.HasPrefix(trimmed, closing):
 			d.fences = append(d.fences, *open)
 			open = nil

@@ -46,7 +46,7 @@ REPEATED ?= ./pkg/...
 # Package state and the subsystems that hold its tests. .ci/run names this list in REPEATED.
 STATE_TESTED := ./pkg/protocluster/state $(addprefix ./pkg/protocluster/state/internal/,stored outbox reminder index journal dedupe)
 
-.PHONY: check soak weekly test-race test-race-rest test-long test-sqlite test-repeat
+.PHONY: check soak weekly test-race test-race-rest test-long test-sqlite test-repeat test-chargers
 check: ## Run the checks that CI runs on every change (installs missing Debian packages)
 	@.ci/run $(STEPS)
 soak: ## Run the long and randomized checks that CI runs nightly (also needs Docker)
@@ -68,6 +68,8 @@ test-long: ## Run the tests that -short shortens or skips
 	$(TEST) $(filter $(SEQUENTIAL),$(LONG))
 test-sqlite: ## Run the short SQLite tests with the race detector
 	$(TEST) -short $(RACE) $(SQLITE)
+test-chargers: ## Test the program of the guide to devices and rooms
+	$(GO) test -C docs/guides/chargers ./...
 test-repeat: ## Run the tests of the packages REPEATED in random order, REPEATS times, to find flaky ones
 	$(GO) test -vet=off -count=$(REPEATS) -short -shuffle=$(TURN) -timeout=$(or $(TEST_TIMEOUT),20m) \
 		$(call sample,$(filter-out $(SEQUENTIAL),$(shell $(GO) list $(REPEATED))))
@@ -138,7 +140,7 @@ test-windows: windows-toolchain ## Follow the one-day agenda with that toolchain
 	GO=$(GO) tools/scripts/test-windows.sh $(BIN)/wine
 
 # The nested modules that contain code, and the build tags that their checks need.
-MODULES := tools/api tools/browser tools/conformance slides benchmarks exercises_test/lab
+MODULES := tools/api tools/browser tools/conformance slides benchmarks exercises_test/lab docs/guides/chargers
 TAGS := integration,pictures,containers
 
 .PHONY: api vet vet-others lint fmt tidy tidy-check
@@ -159,9 +161,9 @@ fmt: $(BIN)/golangci-lint ## Format the code
 	$(BIN)/golangci-lint fmt $(PACKAGES) ./exercises_test/...
 	cd exercises_test/lab && $(ABS_BIN)/golangci-lint fmt
 tidy: ## Run go mod tidy in every module
-	for dir in . $(dir $(wildcard tools/*/go.mod)) slides benchmarks exercises_test/lab; do $(GO) mod tidy -C $$dir || exit 1; done
+	for dir in . $(dir $(wildcard tools/*/go.mod)) slides benchmarks exercises_test/lab docs/guides/chargers; do $(GO) mod tidy -C $$dir || exit 1; done
 tidy-check: ## Check that this module and the modules that import it are tidy
-	for dir in . benchmarks slides tools/browser tools/conformance exercises_test/lab; do $(GO) mod tidy -C $$dir -diff || exit 1; done
+	for dir in . benchmarks slides tools/browser tools/conformance exercises_test/lab docs/guides/chargers; do $(GO) mod tidy -C $$dir -diff || exit 1; done
 
 .PHONY: generate generate-check
 generate: $(BIN)/protogen ## Generate Go code from the .proto files, and the options reference

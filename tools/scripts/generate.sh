@@ -22,6 +22,7 @@ exercises=$(for file in solutions/*/*/*.proto exercises_test/testdata/*/*/*/*/*.
 { sed 's/^/-I=/' <<<"$exercises" && echo "$exercises"; } | xargs "$@" -plugins $grain,protoc-gen-go-grpc
 
 (cd tools/conformance && "$@" -module $module/tools/conformance -plugins $grain internal/proto)
+(cd docs/guides/chargers && "$@" -plugins $grain chargerpb)
 
 cd benchmarks
 "$@" -module $module/benchmarks internal/proto

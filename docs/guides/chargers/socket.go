@@ -1,0 +1,95 @@
+package main
+
+import (
+	"context"
+	"errors"
+	"net/http"
+	"sync"
+	"time"
+
+	"example.com/chargers/chargerpb"
+	"github.com/coder/websocket"
+	"github.com/coder/websocket/wsjson"
+
+	"github.com/protocluster/workshop/pkg/protocluster/cluster"
+	"github.com/protocluster/workshop/pkg/protocluster/cluster/grain"
+)
+
+// socketTimeout bounds each read and write. A device must send its readings more often than that.
+const socketTimeout = time.Minute
+
+func routes(mux *http.ServeMux, node *cluster.Cluster) {
+	mux.HandleFunc("GET /socket", func(w http.ResponseWriter, r *http.Request) {
+		name, ok := authenticate(r)
+		if !ok {
+			http.Error(w, "log in with the device's name and $DEVICE_PASSWORD", http.StatusUnauthorized)
+			return
+		}
+		conn, err := websocket.Accept(w, r, nil)
+		if err != nil {
+			return // Accept has replied
+		}
+		s := socket{conn: conn, charger: chargerpb.NewChargerGrainClient(node, name)}
+		node.System().Logger().Info("socket closed", "device", name, "reason", s.serve(r.Context()))
+	})
+}
+
+// A socket relays between a device and its grain, which may be on any member.
+type socket struct {
+	conn    *websocket.Conn
+	charger chargerpb.ChargerGrainClient
+}
+
+// serve relays until either direction fails or ctx is done, and then tells the device to reconnect.
+func (s socket) serve(ctx context.Context) error {
+	var relays sync.WaitGroup
+	defer relays.Wait()
+	defer s.conn.Close(websocket.StatusGoingAway, "reconnect")
+	connection, err := s.charger.Connect(ctx, nil)
+	if err != nil {
+		return err
+	}
+	ctx, end := context.WithCancelCause(ctx)
+	relays.Go(func() { end(s.relayCommands(ctx, connection)) })
+	relays.Go(func() { end(s.relayReadings(ctx, connection)) })
+	<-ctx.Done()
+	return context.Cause(ctx)
+}
+
+func (s socket) relayCommands(ctx context.Context, connection *chargerpb.Connection) error {
+	for {
+		var ended error
+		for command, err := range s.charger.Attach(ctx, connection) {
+			if ended = err; err != nil {
+				break
+			}
+			if err := s.transfer(ctx, wsjson.Write, command); err != nil {
+				return err
+			}
+		}
+		if _, resumable := errors.AsType[*grain.InterruptedError](ended); !resumable {
+			return ended
+		}
+	}
+}
+
+func (s socket) relayReadings(ctx context.Context, connection *chargerpb.Connection) error {
+	for {
+		var reading chargerpb.Reading
+		if err := s.transfer(ctx, wsjson.Read, &reading); err != nil {
+			return err
+		}
+		reading.Connection = connection.GetNumber()
+		if _, err := s.charger.Report(ctx, &reading); err != nil {
+			return err
+		}
+	}
+}
+
+// transfer reads or writes one message. Canceling that would break the socket before serve could say goodbye, so only
+// a timeout or Close ends it.
+func (s socket) transfer(ctx context.Context, op func(context.Context, *websocket.Conn, any) error, message any) error {
+	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), socketTimeout)
+	defer cancel()
+	return op(ctx, s.conn, message)
+}
