@@ -136,7 +136,7 @@ func TestChecks_DetectProblems(t *testing.T) {
 		{"stub does not build", "stubs", stubTwo, strings.Replace(goodStub, "todo.Error(\"9.2\")", "todo.Error(9)", 1), "go vet failed on the stubs"},
 		{"provided code differs", "texts", sourceTwo, strings.Replace(good, "n < 7", "n < 8", 1), "provided differs between the stub and the solution"},
 		{"no link to the solution", "texts", sourceTwo, good, "does not link to its solution"},
-		{"no diff command", "texts", sourceTwo, good, `does not mention "go tool workshop diff 9.2"`},
+		{"no diff command", "texts", sourceTwo, good, `does not mention "go tool workshop diff two"`},
 		{"library section is not last", "texts", "chapters/chapter9/02_two/README.md",
 			"# T\n\n## In the library\n\n[x](../../../pkg/x.go)\n\n## Why\n", `does not end with a section "## In the library"`},
 		{"solution fails", "solutions", sourceTwo, strings.Replace(good, "n < 0", "n < -1", 1), "9.2: the solution fails: TestDo: Do refuses"},

@@ -57,7 +57,7 @@ func readme(e *course.Exercise) []string {
 		return []string{err.Error()}
 	}
 	var problems []string
-	if title := fmt.Sprintf("# %s %s\n", e.ID, e.Title); !bytes.HasPrefix(text, []byte(title)) {
+	if title := "# " + e.Label() + "\n"; !bytes.HasPrefix(text, []byte(title)) {
 		problems = append(problems, fmt.Sprintf("%s does not start with %q", file, strings.TrimSpace(title)))
 	}
 	for _, s := range sections {
@@ -79,7 +79,7 @@ func links(e *course.Exercise, file, text string) []string {
 	if e.HasCode() && !linksTo(e.ReferenceDir()) && !linksTo(e.SolutionDir()) {
 		problems = append(problems, fmt.Sprintf("%s does not link to its solution in %s", file, e.ReferenceDir()))
 	}
-	if command := "go tool workshop diff " + e.ID; e.HasCode() && !strings.Contains(strings.Join(strings.Fields(text), " "), command) {
+	if command := "go tool workshop diff " + e.Name(); e.HasCode() && !strings.Contains(strings.Join(strings.Fields(text), " "), command) {
 		problems = append(problems, fmt.Sprintf("%s does not mention %q", file, command))
 	}
 	last := text[strings.LastIndex(text, "\n## ")+1:]
