@@ -48,7 +48,8 @@ func catchUp(ctx context.Context, a *app, args []string) error {
 		}
 	}
 	a.tracker.moveTo(e)
-	a.term.printf("%s has the solution to %s. Continue with:\n  go tool workshop watch %s\n", previous.LearnerDir(), title(previous), e.Name())
+	a.term.printf("%s has the solution to %s. Continue with:\n  go tool workshop watch %s\n",
+		previous.LearnerDir(), title(previous), e.Name())
 	return nil
 }
 
