@@ -66,16 +66,17 @@ func (r *rig) startDatabase(ctx context.Context) (err error) {
 }
 
 func (r *rig) startServers(ctx context.Context) error {
+	count := 1
+	if r.side.clustered || r.row.scaled {
+		count = r.row.members
+	}
+	connections := (r.row.database.Connections() + count - 1) / count
 	config, err := json.Marshal(settings{
-		Place: r.database.Place, Connections: r.row.database.Connections(),
+		Place: r.database.Place, Connections: connections,
 		Kind: r.row.task.kind, Anonymous: r.row.anonymous, Retention: r.row.retention,
 	})
 	if err != nil {
 		return err
-	}
-	count := 1
-	if r.side.clustered {
-		count = r.row.members
 	}
 	for range count {
 		p, err := process.Start(ctx, r.side.serverName(), string(config))
@@ -183,8 +184,7 @@ func (r *rig) run(ctx context.Context) (bench.Sample, error) {
 	if err != nil {
 		return nil, err
 	}
-	return r.row.sample(times, usage{after.cpu - before.cpu, after.allocations - before.allocations}),
-		errors.Join(r.checkStored(ctx, unstored), r.audit())
+	return r.row.sample(times, after.since(before)), errors.Join(r.checkStored(ctx, unstored), r.audit())
 }
 
 // checkStored returns an error if the result of unstored has changed, unless keys expire.
@@ -221,29 +221,31 @@ func (r *rig) audit() error {
 
 // usage is an amount of resources.
 type usage struct {
-	cpu         time.Duration // of the servers and PostgreSQL; zero unless measuresCPU
-	allocations uint64        // in the servers
+	serverCPU, databaseCPU time.Duration // zero unless measuresCPU
+	allocations            uint64        // in the servers
+}
+
+func (u usage) since(before usage) usage {
+	return usage{u.serverCPU - before.serverCPU, u.databaseCPU - before.databaseCPU, u.allocations - before.allocations}
 }
 
 // usage returns the resources that have been used so far.
 func (r *rig) usage(ctx context.Context) (u usage, err error) {
-	pids := []int{r.postmaster}
 	for _, s := range r.servers {
 		n, err := allocations(ctx, s.counter)
 		if err != nil {
 			return u, err
 		}
-		u.allocations, pids = u.allocations+n, append(pids, s.Pid())
+		u.allocations += n
 	}
 	if !measuresCPU {
 		return u, nil
 	}
-	for _, pid := range pids {
-		used, err := cpuTime(pid)
-		if err != nil {
-			return u, err
-		}
-		u.cpu += used
+	servers, err := footprintOf(r.servers)
+	if err != nil {
+		return u, err
 	}
-	return u, nil
+	u.serverCPU = servers.cpu
+	u.databaseCPU, err = cpuTime(r.postmaster)
+	return u, err
 }

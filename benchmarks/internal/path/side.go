@@ -20,7 +20,7 @@ type side struct {
 	name  string
 	serve func(ctx context.Context, s settings, ready func(address string)) error
 
-	clustered         bool   // it runs a server for each of a row's members; otherwise one server takes all requests
+	clustered         bool   // it runs a server for each of a row's members, even if the row is not scaled
 	carts, cartColumn string // the table of carts, and its column of identities
 	keys              string // the table of idempotency keys
 	outbox            string // the table of credits that are yet to be committed, or "" if there is none

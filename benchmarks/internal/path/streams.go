@@ -26,6 +26,7 @@ import (
 type crowd struct {
 	members, viewers, rooms int
 	lines                   int           // that are said in each room
+	bytes                   int           // of each line
 	idle                    time.Duration // a multiple of the interval of the heartbeats, unless the run is quick
 }
 
@@ -34,12 +35,18 @@ func StreamWorkloads(quick bool) (all []bench.Workload) {
 	if !measuresCPU {
 		return nil
 	}
-	for _, members := range []int{1, 3} {
-		c := crowd{members: members, viewers: bench.Pick(quick, 200, 10_000), rooms: bench.Pick(quick, 10, 100),
-			lines: bench.Pick(quick, 2, 40), idle: time.Duration(bench.Pick(quick, 0, 10)) * time.Second}
-		where := map[int]string{1: "one member", 3: "three members"}[members]
-		w := bench.Workload{Name: "streams/" + strconv.Itoa(members), MaxRounds: 8,
-			Title: fmt.Sprintf("%d streams of %d grains, %s", c.viewers, c.rooms, where),
+	for _, row := range []struct {
+		name, title           string
+		members, lines, bytes int
+	}{
+		{"1", "one member", 1, 40, 100},
+		{"3", "three members", 3, 40, 100},
+		{"3-large", "three members, messages of 10 kB", 3, 10, 10_000},
+	} {
+		c := crowd{members: row.members, viewers: bench.Pick(quick, 200, 10_000), rooms: bench.Pick(quick, 10, 100),
+			lines: bench.Pick(quick, 2, row.lines), bytes: row.bytes, idle: time.Duration(bench.Pick(quick, 0, 10)) * time.Second}
+		w := bench.Workload{Name: "streams/" + row.name, MaxRounds: 8,
+			Title: fmt.Sprintf("%d streams of %d grains, %s", c.viewers, c.rooms, row.title),
 			Metrics: []bench.Metric{{Name: "CPU per message", Unit: "ns", LessBetter: true},
 				{Name: "resident memory per stream", Unit: "B", LessBetter: true}, {Name: "idle CPU usage", Unit: "%", LessBetter: true}}}
 		for _, s := range sides() {
@@ -154,10 +161,10 @@ func inParallel(n int, f func(i int) error) error {
 	return g.Wait()
 }
 
-// say says a line of 100 bytes in every room.
+// say says a line in every room.
 func (a *audience) say(ctx context.Context) error {
 	return inParallel(a.rooms, func(room int) error {
-		body, err := a.post(ctx, room, "Say", `{"text":"`+strings.Repeat("x", 100)+`"}`)
+		body, err := a.post(ctx, room, "Say", `{"text":"`+strings.Repeat("x", a.bytes)+`"}`)
 		if err != nil {
 			return err
 		}
@@ -174,7 +181,7 @@ func (a *audience) open(ctx context.Context) error {
 		if err != nil {
 			return err
 		}
-		a.streams[i] = bufio.NewReaderSize(body, 512)
+		a.streams[i] = bufio.NewReaderSize(body, a.bytes+512)
 		return expectLine(a.streams[i], 1)
 	})
 }

@@ -27,6 +27,8 @@ func leads() []lead {
 		{"path/1-caller", "", "HTTP: change a cart, 1 caller"},
 		{"path/users", "", "HTTP: 25,000 users"},
 		{"path/users-3", "", "HTTP: 25,000 users, three members"},
+		{"path/scale-3", "", "HTTP: three members, 64 callers each"},
+		{"path/scale-6", "", "HTTP: six members, 64 callers each"},
 		{"path/2ms", "", "HTTP: change a cart, database 2 ms away"},
 		{"path/sustained", "", "HTTP: change a cart, with expiry and vacuum"},
 		{"effects/key/postgres", "", "Payments with an idempotency key"},
