@@ -27,7 +27,7 @@ func TestBrowser_FollowsLesson(t *testing.T) {
 	clone, workshop := newClone(t)
 	handler, err := book.Handler(clone)
 	must(t, err)
-	tab, url := openTab(t, handler, browser.Screen{Width: 1520, Height: 900})
+	tab, url := openTab(t, handler, browser.Screen{Width: 1600, Height: 920})
 	must(t, tab.Load(url+"/"+lease))
 	await(t, tab, `$("#Result").innerText.includes("workshop test lease")`)
 
@@ -79,7 +79,7 @@ func TestBrowser_ReadsExportOnPhone(t *testing.T) {
 		await(t, tab, `all("img").every((image) => image.naturalWidth) && page.scrollWidth <= page.clientWidth`)
 	}
 	must(t, tab.Click("#Theme"))
-	must(t, tab.Keys("/lease"))
+	must(t, tab.Keys("/\blease")) // Unlike a keyboard, chromedp types the slash even though the page has consumed it.
 	await(t, tab, `$("#Query").value === "lease" && $("#Matches a")?.href.includes("/prefix/`+lease+`")`)
 	must(t, tab.Keys("\r"))
 	await(t, tab, `$("h1").innerText.includes("Lease") && page.style.colorScheme === "light"`)
@@ -106,7 +106,8 @@ func newClone(t *testing.T) (clone *os.Root, workshop func(args ...string)) {
 		put(t, clone, to, string(data))
 	}
 	program := filepath.Join(t.TempDir(), "workshop.exe")
-	if out, err := exec.CommandContext(t.Context(), "go", "build", "-C", "../..", "-o", program, "./cmd/workshop").CombinedOutput(); err != nil {
+	build := exec.CommandContext(t.Context(), "go", "build", "-C", "../..", "-o", program, "./cmd/workshop")
+	if out, err := build.CombinedOutput(); err != nil {
 		t.Fatalf("%v\n%s", err, out)
 	}
 	return clone, func(args ...string) {

@@ -73,7 +73,7 @@ func renderAll(fsys fs.FS) (map[string][]byte, error) {
 	return pages, errors.Join(append(faults, err)...)
 }
 
-//nolint:gosec // A web server has to be able to read the site.
+// write replaces the earlier export in dir, if any, with pages.
 func write(dir string, pages map[string][]byte) error {
 	if err := os.MkdirAll(dir, 0o755); err != nil {
 		return err

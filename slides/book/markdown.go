@@ -17,7 +17,7 @@ import (
 )
 
 var (
-	markdown    = goldmark.New(goldmark.WithExtensions(extension.GFM))
+	markdown    = goldmark.New(goldmark.WithExtensions(extension.GFM)) //nolint:gochecknoglobals // It never changes.
 	comments    = regexp.MustCompile(`(?s)<!--.*?-->`)
 	allowedTags = regexp.MustCompile(`&lt;(/?(?:details|details open|summary|b|i|em|strong|code|kbd|sub|sup|br ?/?))&gt;`)
 	punctuation = regexp.MustCompile(`[^\pL\pN _-]`)
@@ -130,20 +130,21 @@ func (d *document) takePager() {
 	if !ok {
 		return
 	}
-	links, taken, label := 0, 0, ""
+	var links, taken int
+	var label strings.Builder // the text since the previous link
 	buttons := map[string]**link{"Previous:": &d.page.Previous, "Next:": &d.page.Next}
 	for n := last.FirstChild(); n != nil; n = n.NextSibling() {
 		l, ok := n.(*ast.Link)
 		if !ok {
-			label += d.plain(n)
+			label.WriteString(d.plain(n))
 			continue
 		}
 		links++
-		if button := buttons[strings.Trim(label, " ·")]; button != nil {
+		if button := buttons[strings.Trim(label.String(), " ·")]; button != nil {
 			*button = &link{d.plain(l), string(l.Destination)}
 			taken++
 		}
-		label = ""
+		label.Reset()
 	}
 	if taken > 0 && taken == links {
 		d.root.RemoveChild(d.root, last)
@@ -209,7 +210,8 @@ func (d *document) html() (template.HTML, error) {
 
 func (d *document) code(n *ast.FencedCodeBlock) string {
 	language := string(n.Language(d.source))
-	block := `<div class="code"><pre><code>` + strings.Join(highlight(language, string(n.Lines().Value(d.source))), "") + "</code></pre></div>"
+	lines := highlight(language, string(n.Lines().Value(d.source)))
+	block := `<div class="code"><pre><code>` + strings.Join(lines, "") + "</code></pre></div>"
 	if language == "mermaid" {
 		return fmt.Sprintf(`<figure class="mermaid">%s<figcaption>This diagram is shown as text. <a href="%s">GitHub draws it.</a>`+
 			"</figcaption></figure>", block, html.EscapeString(repository+escape(d.page.Name)))

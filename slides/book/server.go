@@ -24,7 +24,7 @@ const besideStyle = `<style>:root { font-size: 13px } :root body { display: bloc
 header, aside, footer, nav label, nav select { display: none !important } #timeline { max-height: 55vh }</style>`
 
 // contentTypes replaces package mime, whose answers depend on the registry on Windows.
-var contentTypes = map[string]string{
+var contentTypes = map[string]string{ //nolint:gochecknoglobals // It never changes.
 	".html": "text/html; charset=utf-8", ".css": "text/css", ".js": "text/javascript; charset=utf-8", ".json": "application/json",
 	".svg": "image/svg+xml", ".png": "image/png", ".jpg": "image/jpeg", ".gif": "image/gif",
 }

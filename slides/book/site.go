@@ -26,7 +26,7 @@ const (
 var theme embed.FS
 
 var (
-	templates = template.Must(template.ParseFS(theme, "theme/*.html"))
+	templates = template.Must(template.ParseFS(theme, "theme/*.html")) //nolint:gochecknoglobals // It never changes.
 	fontFaces = regexp.MustCompile(`@font-face \{.*?\}`)
 )
 
@@ -123,7 +123,7 @@ func execute(name string, data any) ([]byte, error) {
 	return out.Bytes(), err
 }
 
-// trusted marks the output of one of the book's renderers as HTML.
+// trusted marks the output of one of the book's renderers, which escape all text, as HTML.
 func trusted(html string) template.HTML {
-	return template.HTML(html) //nolint:gosec // The renderers escape all text.
+	return template.HTML(html)
 }
