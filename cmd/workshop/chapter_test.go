@@ -90,7 +90,6 @@ func TestProject_StagesShareOnePackage(t *testing.T) {
 		"chapters/chapter9/" + course.Contents:       manifest,
 		project:                                      fixture.Read(t, l.root, one),
 		"solutions/chapter9/one/one.go":              final,
-		before + "one.go":                            first,
 		"exercises_test/chapter9/01_one/one_test.go": test,
 		"exercises_test/chapter9/02_two/two_test.go": strings.ReplaceAll(test, "Do(-1)", "Do(100)"),
 	} {
@@ -118,6 +117,7 @@ func TestProject_StagesShareOnePackage(t *testing.T) {
 
 	l.run(0, "y\n", "reset", "9.1").has("the project of all stages")
 	l.run(0, "", "list").excludes("done")
-	fixture.Write(t, l.root, before+"one.go", fixture.Read(t, l.root, "exercises_test/testdata/wrong/chapter9/01_one/example-misconception/one.go"))
+	fixture.Write(t, l.root, "solutions/chapter9/01_one/one.go",
+		fixture.Read(t, l.root, "exercises_test/testdata/wrong/chapter9/01_one/example-misconception/one.go"))
 	l.run(1, "", "verify", "-wrong", "9.2").has("must pass the earlier stages")
 }
