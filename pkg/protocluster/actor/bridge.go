@@ -97,9 +97,9 @@ func (i internals) NewScope(c Context) (context.Context, context.CancelCauseFunc
 func (i internals) WithScope(c Context, scope context.Context) Context { return c.withScope(scope) } //nolint:revive // c is the context
 
 // Evict is like [System.Poison], but an actor that has pending continuations by then keeps running. It calls declined
-// instead, and settled once it has none.
-func (i internals) Evict(pid *PID, declined, settled func()) {
-	i.s.evict(pid, &eviction{declined: declined, settled: settled})
+// instead, and settled once it has none. If exempt returns true by then, it keeps running too, and calls both at once.
+func (i internals) Evict(pid *PID, exempt func() bool, declined, settled func()) {
+	i.s.evict(pid, &eviction{exempt: exempt, declined: declined, settled: settled})
 }
 
 func (i internals) Kill(pid *PID) { i.s.kill(pid) }
@@ -108,6 +108,10 @@ func (i internals) Relay(c Context, then func(reply any)) Context { return c.rel
 
 // Reply responds to the message of c without passing through the sender middleware.
 func (i internals) Reply(c Context, message any) { sendFrom(c, c.sender, Envelope{Message: message}) }
+
+func (i internals) RespondThrough(c Context, f *grains.Feed, message any) {
+	c.respondThrough(f, message)
+}
 
 // TrackReplies makes the actor of c report its replies to its replyTracker from now on.
 func (i internals) TrackReplies(c Context) { c.cell.owes.Store(true) }

@@ -9,9 +9,10 @@ const evictAgainAfter = time.Second
 // An eviction is a [PoisonPill] that an actor with pending continuations or waiting callers declines. Only the actor can
 // decide that, because any message that is ahead in its mailbox may add a continuation.
 type eviction struct {
-	declined func() // called if the actor keeps running
-	settled  func() // called after that, once it has neither
-	waits    bool   // declined has been called
+	exempt   func() bool // reports whether the actor must keep running for another reason
+	declined func()      // called if the actor keeps running
+	settled  func()      // called after that, once it has neither
+	waits    bool        // declined has been called
 }
 
 func (e *eviction) decline() {
@@ -37,7 +38,8 @@ func (c *cell) evicted(e *eviction) {
 	case c.owesReplies():
 		e.decline()
 		time.AfterFunc(evictAgainAfter, func() { _ = c.post(Envelope{Message: e}) }) // an error means that the actor has stopped
-	case e.waits:
+	case e.waits || e.exempt():
+		e.decline()
 		e.settled()
 	default:
 		c.poisoned()

@@ -26,7 +26,7 @@ type Kind struct {
 	// no timeout.
 	IdleTimeout time.Duration
 	// MaxActive limits the number of activations on each member. When another one has
-	// started, the least recently used one without pending continuations is deactivated.
+	// started, the least recently used one without pending continuations or open streams is deactivated.
 	// Zero means no limit.
 	MaxActive int
 	// MaxQueuedBytes limits the estimated size of the one-way messages that are waiting for
@@ -96,6 +96,9 @@ func WithIdleTimeout(d time.Duration) KindOption { return func(k *Kind) { k.Idle
 // WithMaxActive limits each member to n activations of the kind by deactivating the least
 // recently used. Activations that are starting, stopping or waiting for a continuation
 // may exceed the limit. Zero, the default, means no limit.
+//
+// A grain with an open stream is not deactivated. Once n grains have one, a stream of any other
+// is rejected with [actor.ErrOverloaded]. Grains without streams always have room for a tenth of n.
 func WithMaxActive(n int) KindOption { return func(k *Kind) { k.MaxActive = n } }
 
 // WithMaxQueuedBytes limits the estimated size of the one-way messages that are waiting

@@ -1,10 +1,12 @@
 package remote
 
 import (
+	"errors"
 	"time"
 
 	"github.com/protocluster/workshop/pkg/protocluster/actor"
 	"github.com/protocluster/workshop/pkg/protocluster/internal/base/bridge"
+	"github.com/protocluster/workshop/pkg/protocluster/internal/base/grains"
 	"github.com/protocluster/workshop/pkg/protocluster/internal/wire"
 )
 
@@ -46,11 +48,30 @@ func (r *Remote) own(sender *actor.PID, meta *actor.Meta) *actor.PID {
 	return r.system.Internal(bridge.Key{}).StandIn(sender, wait).PID()
 }
 
-// reportLostReply tells a waiting caller why its reply could not be sent.
+// reportLostReply tells a waiting caller why its reply could not be sent. If there is no room even for that, it ends the
+// connection, which fails the request too.
 func (r *Remote) reportLostReply(to *actor.PID, reply any, why error) {
-	if l, err := r.endpoint.Link(to.Address, true); err == nil {
-		_ = l.Push(&wire.Parcel{Target: to.ID, Reply: true}, wire.ReplyFailure(reply, why)) // best effort
+	l, err := r.endpoint.Link(to.Address, true)
+	if err != nil {
+		return // the request has failed with its connection
 	}
+	err = l.Push(&wire.Parcel{Target: to.ID, Reply: true}, wire.ReplyFailure(reply, why))
+	if errors.Is(err, actor.ErrMailboxFull) {
+		l.Reset(wire.Fault(ErrUnreachable, "%s is not reading its replies", to.Address))
+	}
+}
+
+// transport adds to a Remote the methods that only package actor calls.
+type transport struct{ *Remote }
+
+// Feed sends the replies in f as their connection has room.
+func (r transport) Feed(f *grains.Feed) {
+	l, err := r.endpoint.Link(f.Address, true)
+	if err != nil {
+		f.Discard()
+		return
+	}
+	l.Feed(f)
 }
 
 // Undelivered publishes a dead letter for a message that was rejected after it was

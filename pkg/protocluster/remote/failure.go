@@ -19,9 +19,10 @@ var (
 )
 
 // ErrReplyLost reports that a request was executed, but its reply could not be delivered
-// because it has an unknown type, is too large, or could not be encoded. A retry would
-// execute the request again and fail in the same way. The error is wrapped in an
-// [*actor.ReplyError] and does not match [actor.ErrNotDelivered].
+// because it has an unknown type, is too large, could not be encoded, or did not fit in the
+// send queue. A retry would execute the request again and, except in the last case, fail in
+// the same way. The error is wrapped in an [*actor.ReplyError] and does not match
+// [actor.ErrNotDelivered].
 var ErrReplyLost = wire.ErrReplyLost
 
 type (

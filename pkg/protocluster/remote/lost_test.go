@@ -115,3 +115,39 @@ func TestWarnsAboutUnsendableTypes(t *testing.T) {
 		assert.Contains(t, log.String(), "remote.WithTypes(&remote_test.wanted{})")
 	})
 }
+
+// The first callers that overflow the queue get ErrReplyLost. If those errors overflow too, the connection ends.
+func TestFullQueueFailsEveryLostReply(t *testing.T) {
+	for callers, want := range map[int]error{100: remote.ErrReplyLost, 3000: actor.ErrUnknownOutcome} {
+		bubble(t, func(t *testing.T, n *testkit.Network) {
+			a, b := start(t, on(n, "a")), start(t, on(n, "b", remote.WithMaxMessageBytes(64<<10), remote.WithQueueBytes(64<<10)))
+			n.Shape(testkit.Link{Latency: time.Millisecond, Window: 16 << 10})
+			var waiting []actor.Context
+			reply := make([]byte, 16_000)
+			b.spawn(t, "burst", func(ctx actor.Context) {
+				if ctx.Sender() == nil {
+					return
+				}
+				if waiting = append(waiting, ctx); len(waiting) == callers {
+					for _, caller := range waiting {
+						caller.Respond(reply)
+					}
+				}
+			})
+			var futures []*actor.Future
+			for range callers {
+				futures = append(futures, a.system.RequestFuture(b.at("burst"), "ask", 0))
+			}
+			testkit.Advance(time.Second)
+			var last error
+			for _, f := range futures {
+				require.True(t, f.Completed(), "one of %d callers is still waiting", callers)
+				if _, err := f.Result(); err != nil {
+					require.NotErrorIs(t, err, actor.ErrNotDelivered)
+					last = err
+				}
+			}
+			assert.ErrorIs(t, last, want)
+		})
+	}
+}

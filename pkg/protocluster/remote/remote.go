@@ -85,7 +85,7 @@ func (r *Remote) Start(ctx context.Context) error {
 	r.warnings.begin()
 	r.endpoint.Open(ctx)
 	r.mu.Unlock()
-	r.system.Attach(address, r)
+	r.system.Attach(address, transport{r})
 	if listener != nil {
 		r.endpoint.Serve(listener)
 		if tcp, ok := listener.Addr().(*net.TCPAddr); ok && r.config.TLS == nil && !tcp.IP.IsLoopback() {

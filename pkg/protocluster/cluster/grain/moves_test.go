@@ -81,7 +81,7 @@ func TestMoves(t *testing.T) {
 		{"read-only ErrLater", (*traveler).later, requesting(readOnlyMethod),
 			[...]cell{resumes, resumes, resumes, resumes, resumes, done, resumes}},
 		{"one-way", (*traveler).await, (*trip).send, [...]cell{done, done, done, done, done, done, {fate: vanishes}}},
-		{"stream", nil, (*trip).watch, [...]cell{ends, ends, ends, ends, ends, ends, ends}},
+		{"stream", nil, (*trip).watch, [...]cell{ends, ends, ends, ends, ends, done, ends}},
 		{"posted", (*traveler).await, func(p *trip) { p.post("Run", callTime) }, durable},
 		{"scheduled", (*traveler).await, (*trip).schedule, durable},
 		{"limited", (*traveler).await, func(p *trip) { p.post("Limited", callTime) }, durable},

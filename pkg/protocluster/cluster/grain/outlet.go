@@ -6,6 +6,7 @@ import (
 
 	"github.com/protocluster/workshop/pkg/protocluster/actor"
 	"github.com/protocluster/workshop/pkg/protocluster/internal/base/bridge"
+	"github.com/protocluster/workshop/pkg/protocluster/internal/base/grains"
 	"github.com/protocluster/workshop/pkg/protocluster/internal/gen/grainpb"
 )
 
@@ -33,6 +34,7 @@ type outlet struct {
 	streams *streams
 	unpin   func()        // lets the grain go idle again
 	done    chan struct{} // closed when last is set
+	feed    grains.Feed   // replies that wait for room on the connection to the reader
 
 	mu      sync.Mutex
 	queue   []any           // messages not yet delivered
@@ -61,6 +63,7 @@ func (o *outlet) Receive(ctx actor.Context) {
 		if m.Reason != nil {
 			why = grainpb.End_ITSELF
 		}
+		o.feed.Replace(&grainpb.End{Why: grainpb.End_ITSELF}) // frees the messages, and the connection for other readers
 		o.abandon(why, m.Reason != nil)
 		ctx.Stop(ctx.Self())
 	case *actor.Stopping:
@@ -204,11 +207,11 @@ func (o *outlet) flushAndUnlock() {
 		o.streams.remove(o)
 	}
 	for i, ctx := range requests {
+		reply := last
 		if i < len(messages) {
-			ctx.Respond(messages[i])
-		} else {
-			ctx.Respond(last)
+			reply = messages[i]
 		}
+		o.system.Internal(bridge.Key{}).RespondThrough(ctx, &o.feed, reply)
 	}
 	clear(messages)
 }

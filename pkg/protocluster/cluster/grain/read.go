@@ -14,6 +14,7 @@ import (
 	"github.com/protocluster/workshop/pkg/protocluster/cluster/internal/grpcstatus"
 	"github.com/protocluster/workshop/pkg/protocluster/internal/base/grains"
 	"github.com/protocluster/workshop/pkg/protocluster/internal/gen/grainpb"
+	"github.com/protocluster/workshop/pkg/protocluster/internal/wire"
 )
 
 // window is the number of messages that a reader requests in advance.
@@ -39,7 +40,10 @@ func (e *InterruptedError) Error() string {
 // Unwrap returns e.Err.
 func (e *InterruptedError) Unwrap() error { return e.Err }
 
-var errStopped = errors.New("grain: the grain stopped")
+var (
+	errStopped   = errors.New("grain: the grain stopped")
+	errCongested = errors.New("grain: a message was lost because the send queue of the grain's member was full")
+)
 
 // Read returns an iterator over the messages of a streaming method. It is called by
 // generated code. The method is called when the loop starts, and the stream is closed
@@ -49,28 +53,33 @@ var errStopped = errors.New("grain: the grain stopped")
 // [*InterruptedError] if the stream can be resumed, or the error of the call itself.
 func Read[T proto.Message](ctx context.Context, c Client, m Method, request any, opts ...cluster.CallOption) iter.Seq2[T, error] {
 	return func(yield func(T, error) bool) {
-		var none T
 		r, err := c.read(ctx, m, request, opts)
 		if err != nil {
+			var none T
 			yield(none, grpcstatus.Attach(err))
 			return
 		}
-		defer r.close()
-		for {
-			reply, err := r.next(ctx)
-			if reply == nil && err == nil {
-				return
-			}
-			message, ok := reply.(T)
-			if err == nil && !ok {
-				err = c.wrongReply(m, reply, reflect.TypeFor[T]())
-			}
-			if !yield(message, err) || err != nil {
-				return
-			}
-			r.received++
-			r.last = message
+		yieldAll(ctx, r, yield)
+	}
+}
+
+// yieldAll yields the messages of r, and closes it. It is separate from the iterator, which would keep the request in memory.
+func yieldAll[T proto.Message](ctx context.Context, r *reader, yield func(T, error) bool) {
+	defer r.close()
+	for {
+		reply, err := r.next(ctx)
+		if reply == nil && err == nil {
+			return
 		}
+		message, ok := reply.(T)
+		if err == nil && !ok {
+			err = r.wrongReply(r.method, reply, reflect.TypeFor[T]())
+		}
+		if !yield(message, err) || err != nil {
+			return
+		}
+		r.received++
+		r.last = message
 	}
 }
 
@@ -121,6 +130,8 @@ func (r *reader) next(ctx context.Context) (any, error) {
 	switch {
 	case !f.Completed():
 		return nil, context.Cause(ctx)
+	case wire.LostToFullQueue(err): // up to v0.8.0, a member doesn't wait for room
+		return nil, r.interrupted(errCongested)
 	case err != nil:
 		if own, ok := errors.AsType[*actor.ReplyError](err); ok {
 			return nil, grpcstatus.Attach(own)

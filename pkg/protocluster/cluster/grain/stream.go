@@ -32,7 +32,7 @@ var (
 //
 // The method may keep the Stream and return. The stream stays open until it is
 // closed, the reader stops reading, or the grain stops. While it is open, the
-// grain's idle timeout does not apply.
+// grain is neither idle nor evicted; see [cluster.WithMaxActive].
 //
 // A Stream is safe for concurrent use.
 type Stream[T proto.Message] struct{ *outlet }
@@ -100,9 +100,13 @@ func (s *streams) open(ctx Context) (*outlet, error) {
 	if !ok {
 		return nil, errBadReader
 	}
+	if err := ctx.activation().Connect(); err != nil {
+		return nil, err
+	}
 	o := &outlet{
 		system: ctx.System(), grain: ctx.Self(), reader: actor.NewPID(address, id), streams: s,
-		unpin: sync.OnceFunc(ctx.activation().KeepActive()), done: make(chan struct{}), holding: true,
+		unpin: sync.OnceFunc(ctx.activation().Disconnect), done: make(chan struct{}), holding: true,
+		feed: grains.Feed{Address: address, Reader: id},
 	}
 	s.mu.Lock()
 	if s.all == nil {

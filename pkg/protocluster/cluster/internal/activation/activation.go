@@ -45,7 +45,6 @@ type Activation struct {
 	owed     atomic.Pointer[owedReplies] // nil until a method has left its caller waiting
 	passedOn atomic.Pointer[actor.PID]   // the latest argument of PassedOn, which may precede Owe
 
-	pins    atomic.Int32 // number of KeepActive calls not yet released
 	stashed atomic.Int32 // number of stashed messages, if the kind is limited
 	ticking atomic.Bool  // the latest message was a grains.Tick, if the kind is limited
 
@@ -231,6 +230,7 @@ func (a *Activation) remove() {
 	a.waiting, a.ending = nil, true
 	a.kind.drop(a)
 	a.kind.active--
+	delete(a.kind.connected, a)
 	delete(t.active, a.ID)
 	if a.err != nil {
 		a.started.Open()

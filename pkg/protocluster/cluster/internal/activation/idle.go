@@ -19,15 +19,15 @@ import (
 // limited reports whether the kind has an idle timeout or an activation limit.
 func (k *Kind) limited() bool { return k.IdleTimeout > 0 || k.MaxActive > 0 }
 
-// push makes a eligible for deactivation, and returns the activations that must be
+// push makes a eligible for deactivation unless it is connected, and returns the activations that must be
 // evicted to stay within the limit. Like the other methods of Kind in this file, it
 // requires Table.mu to be held.
 func (k *Kind) push(a *Activation) (list []*Activation) {
-	if k.limited() {
+	if k.limited() && k.connected[a] == 0 {
 		k.used.Push(&a.use, a)
 	}
 	if k.MaxActive > 0 {
-		list = k.used.Beyond(k.MaxActive)
+		list = k.used.Beyond(k.room())
 	}
 	return endingAll(list)
 }
@@ -40,8 +40,8 @@ func endingAll(list []*Activation) []*Activation {
 	return list
 }
 
-// spare takes back the eviction of a, which has pending continuations or waiting callers, unless it is also ending for another reason.
-// It stays out of the heap until it settles, so it does not count toward the limit.
+// spare takes back the eviction of a, which has pending continuations, waiting callers or a stream, unless it is also ending for
+// another reason. It stays out of the heap until it settles, so it does not count toward the limit.
 func (a *Activation) spare() {
 	a.table.mu.Lock()
 	defer a.table.mu.Unlock()
@@ -52,7 +52,7 @@ func (a *Activation) spare() {
 	}
 }
 
-// settle makes a spared activation eligible for deactivation again.
+// settle makes a spared or disconnected activation eligible for deactivation again.
 func (a *Activation) settle() {
 	now := time.Since(a.table.began)
 	if a.ticking.Load() {
@@ -92,8 +92,8 @@ func (t *Table) deactivateIdle(now time.Duration) (pause time.Duration) {
 			idle, oldest := k.used.Until(now-k.IdleTimeout, now)
 			pause = min(pause, oldest+k.IdleTimeout-now)
 			for _, a := range idle {
-				// pinned, holding stashed messages, handling a message or waiting for a continuation
-				if a.pins.Load() > 0 || a.stashed.Load() > 0 || a.busy() {
+				// holding stashed messages, handling a message or waiting for a continuation
+				if a.stashed.Load() > 0 || a.busy() {
 					a.use.Use(now)
 					k.used.Push(&a.use, a)
 					continue
@@ -113,16 +113,6 @@ func (t *Table) deactivateIdle(now time.Duration) (pause time.Duration) {
 // busy reports whether a is at work, other than on a tick. After a tick, it is left to the actor to decline an eviction.
 func (a *Activation) busy() bool {
 	return !a.ticking.Load() && a.table.System.Internal(bridge.Key{}).Busy(a.pid)
-}
-
-// KeepActive exempts the activation from the idle timeout until release is called.
-// Package grain uses it for open streams.
-func (a *Activation) KeepActive() (release func()) {
-	a.pins.Add(1)
-	return func() {
-		a.use.Use(time.Since(a.table.began))
-		a.pins.Add(-1)
-	}
 }
 
 // stamp is middleware that records the time of each use, and the size of the stash. Only kinds with an idle timeout
@@ -161,8 +151,9 @@ type lruHeap[V any] struct{ items lruItems[V] }
 // Len returns the number of items.
 func (h *lruHeap[V]) Len() int { return len(h.items) }
 
-// Push adds the item i with the value v.
+// Push adds the item i with the value v, or moves it if it is in the heap.
 func (h *lruHeap[V]) Push(i *lruItem[V], v V) {
+	h.Remove(i)
 	i.value, i.seen = v, i.used.Load()
 	heap.Push(&h.items, i)
 }

@@ -9,6 +9,7 @@ import (
 
 	"github.com/protocluster/workshop/pkg/protocluster/actor"
 	"github.com/protocluster/workshop/pkg/protocluster/internal/base/grains"
+	"github.com/protocluster/workshop/pkg/protocluster/internal/base/logs"
 )
 
 // A Kind is a type of virtual actor, together with its state on this node. Its exported
@@ -21,11 +22,13 @@ type Kind struct {
 	Deduplicates bool          // stores replies under their idempotency keys
 	Strict       bool          // has the single-activation guarantee
 
-	inspected atomic.Bool // warnUnusedMethods has checked an actor of this kind
-	private   atomic.Bool // that actor belongs to the library
+	inspected atomic.Bool   // warnUnusedMethods has checked an actor of this kind
+	private   atomic.Bool   // that actor belongs to the library
+	refusals  logs.Throttle // of streams
 
-	active int                  // active and used are guarded by Table.mu
-	used   lruHeap[*Activation] // candidates for deactivation, if the kind has a limit or an idle timeout
+	active    int                  // this and the fields below are guarded by Table.mu
+	used      lruHeap[*Activation] // candidates for deactivation, if the kind has a limit or an idle timeout
+	connected map[*Activation]int  // the number of open streams, where it is positive
 }
 
 // warnUnusedMethods warns, once per kind, if the actor has protoactor-go's

@@ -5,21 +5,26 @@ import (
 	"slices"
 	"sync"
 
-	"github.com/protocluster/workshop/pkg/protocluster/actor"
+	"github.com/protocluster/workshop/pkg/protocluster/internal/base/grains"
 	"github.com/protocluster/workshop/pkg/protocluster/internal/gen/remotepb"
 	"github.com/protocluster/workshop/pkg/protocluster/internal/wire"
 )
+
+// tinyReply is the size, in bytes, up to which a reply may use a reserve as large as the queue. The error that replaces a
+// lost reply is that small, so it gets through when the queue is full.
+const tinyReply = 1 << 10
 
 // A lane is an ordered queue for the actors on one node whose IDs hash to it. The queue
 // survives reconnects.
 type lane struct {
 	link *Link
-	wake chan struct{} // signals that the queue is no longer empty
+	wake chan struct{} // signals that there is something to send
 	turn chan struct{} // semaphore held by the current writer
 
 	mu     sync.Mutex
-	queue  []*wire.Batch // all batches but the last are full
-	outlet *outlet       // the current session's outlet, or nil
+	queue  []*wire.Batch  // all batches but the last are full
+	feeds  []*grains.Feed // those with replies, in the order of their turns
+	outlet *outlet        // the current session's outlet, or nil
 	closed error
 }
 
@@ -27,10 +32,13 @@ type lane struct {
 // which avoids waking a writer goroutine on either side.
 func (l *lane) push(p *wire.Parcel) error {
 	limit, size := int64(l.link.e.config.QueueBytes), int64(p.Size())
-	if l.link.queued.Add(size) > limit {
+	var reserve int64
+	if p.Reply && size <= tinyReply {
+		reserve = limit
+	}
+	if l.link.queued.Add(size)-reserve > limit {
 		l.link.queued.Add(-size)
-		return wire.Fault(actor.ErrMailboxFull, "the %d-byte send queue for %s is full; send less, or raise "+
-			"WithQueueBytes", limit, l.link.address)
+		return wire.QueueFull(limit, l.link.address)
 	}
 	l.mu.Lock()
 	idle, err := len(l.queue) == 0, l.closed
@@ -73,6 +81,10 @@ func (l *lane) close(reason error) []*wire.Batch {
 	defer l.mu.Unlock()
 	queue := l.queue
 	l.queue, l.closed = nil, reason
+	for _, f := range l.feeds {
+		f.Discard()
+	}
+	l.feeds = nil
 	return queue
 }
 
@@ -82,8 +94,8 @@ func (l *lane) setOutlet(o *outlet) {
 	l.outlet = o
 }
 
-// write sends queued batches until the session ends, or until the node is leaving and the
-// queue is empty.
+// write sends from the queue and the feeds until the session ends, or until the node is leaving and
+// nothing is left to send.
 func (l *lane) write(s *session, st stream) error {
 	select {
 	case l.turn <- struct{}{}: // the previous session's writer has exited
@@ -98,9 +110,15 @@ func (l *lane) write(s *session, st stream) error {
 	for !s.over() {
 		runtime.Gosched() // let other senders add to the batch
 		o.sending.Lock()
-		if sent, _, err := o.send(); err != nil {
+		sent, _, err := o.send()
+		if err != nil {
 			return err
-		} else if sent {
+		}
+		fed, err := o.sendFeeds()
+		if err != nil {
+			return err
+		}
+		if sent || fed {
 			continue
 		}
 		if last {

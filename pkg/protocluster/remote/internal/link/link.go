@@ -44,6 +44,7 @@ type Link struct {
 	passive bool // the peer is a client, so this node never dials
 	lanes   []*lane
 	queued  atomic.Int64  // total bytes in all lanes
+	parting atomic.Int64  // bytes taken from feeds since the node began to leave
 	kick    chan struct{} // cuts the backoff short
 	gone    chan struct{} // closed when the link closes
 
@@ -289,6 +290,13 @@ func (l *Link) unwatch(w Watch) bool {
 func (l *Link) GiveUp(requester string) {
 	if s, _ := l.peer(); s != nil {
 		s.control.push(&remotepb.Signal{Kind: remotepb.Signal_GAVE_UP, From: requester})
+	}
+}
+
+// Reset ends the link's session, if it has one, which fails all of the requests in flight on both nodes.
+func (l *Link) Reset(why error) {
+	if s, _ := l.peer(); s != nil {
+		s.fail(why)
 	}
 }
 

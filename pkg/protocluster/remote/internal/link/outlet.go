@@ -21,6 +21,7 @@ type outlet struct {
 	inFlight atomic.Int32 // buffers that gRPC has not written yet
 	sending  sync.Mutex   // held by the goroutine that is sending
 	singles  int          // consecutive single-message frames; guarded by sending
+	gathered *wire.Batch  // unsent replies from the feeds, or nil; used only by the lane's writer
 }
 
 // trySendDirect reports whether the caller should send directly. If so, it has locked o.sending
@@ -59,9 +60,13 @@ func (o *outlet) send() (sent, more bool, err error) {
 	}
 	err = o.write(b)
 	o.lane.link.queued.Add(-int64(b.Size()))
+	o.recycle(b)
+	return true, more, err
+}
+
+func (o *outlet) recycle(b *wire.Batch) {
 	b.Reset()
 	o.e.batches.Put(b)
-	return true, more, err
 }
 
 // close detaches o from its lane and waits for any send in progress.
