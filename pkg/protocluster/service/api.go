@@ -134,7 +134,7 @@ func (c *config) apiHandler(leaving context.Context, node *cluster.Cluster, kind
 	}
 	typed := slices.DeleteFunc(slices.Clone(kinds), func(k cluster.Kind) bool { return k.Service == nil })
 	if len(typed) == 0 {
-		return c.api.checkHost(routes), nil
+		return refuseExcess(c.api.checkHost(routes), nil), nil
 	}
 	opts := append([]gateway.Option{
 		gateway.WithInterceptors(nil, untilLeaving(leaving)), gateway.WithOrigins(program.List(c.api.origins)...),
@@ -144,7 +144,7 @@ func (c *config) apiHandler(leaving context.Context, node *cluster.Cluster, kind
 		return nil, err
 	}
 	if len(c.program.Routes) == 0 {
-		return c.api.checkHost(grains), nil
+		return refuseExcess(c.api.checkHost(grains), grains.(originPolicy)), nil
 	}
 	for _, k := range typed {
 		for _, name := range grainoptions.ServiceNames(k.Service) {
@@ -160,7 +160,7 @@ func (c *config) apiHandler(leaving context.Context, node *cluster.Cluster, kind
 			routes.ServeHTTP(w, r)
 		}
 	})
-	return c.api.checkHost(mux), nil
+	return refuseExcess(c.api.checkHost(mux), grains.(originPolicy)), nil
 }
 
 // serveAPI starts the public HTTP server. It stops keeping connections alive when unready is
@@ -178,7 +178,7 @@ func (c *config) serveAPI(unready, leaving context.Context, node *cluster.Cluste
 		return nil, fmt.Errorf("member: -api: %w", err)
 	}
 	var open sockets
-	server, scheme := limits.HTTPServer(closeConnections(unready, open.track(leaving, refuseExcess(handler)))), "http"
+	server, scheme := limits.HTTPServer(closeConnections(unready, open.track(leaving, handler))), "http"
 	server.ErrorLog = slog.NewLogLogger(logger.Handler(), slog.LevelWarn)
 	watchConnections(server)
 	serve := server.Serve
@@ -194,7 +194,8 @@ func (c *config) serveAPI(unready, leaving context.Context, node *cluster.Cluste
 	}
 	var serving sync.WaitGroup
 	serving.Go(func() {
-		if err := serve(&port{Listener: listener, node: node, pool: c.gateway.pool, answers: true}); !errors.Is(err, http.ErrServerClosed) {
+		p := &port{Listener: listener, node: node, pool: c.gateway.pool, answers: true, writeTimeout: limits.WriteTimeout}
+		if err := serve(p); !errors.Is(err, http.ErrServerClosed) {
 			logger.Error("API server failed", "error", err)
 		}
 	})

@@ -115,3 +115,28 @@ func TestWithGatewayFunc(t *testing.T) {
 	require.NoError(t, fetch(ctx, "http://"+api+"/me", &got))
 	assert.Equal(t, "page [\"ada\",true,true]\n", got.String())
 }
+
+func TestAPI_ListedOriginCanReadARefusal(t *testing.T) {
+	const shop = "https://shop.example"
+	kinds := []cluster.Kind{{Name: "health", Service: healthpb.File_grpc_health_v1_health_proto.Services().ByName("Health")}}
+	c, err := parse([]string{"-api-origins", shop}, environment(nil), io.Discard)
+	require.NoError(t, err)
+	handler, err := c.apiHandler(t.Context(), cluster.New(actor.NewSystem(), nil), kinds, c.gateway.limits())
+	require.NoError(t, err)
+	for _, row := range []struct {
+		method, origin, allowed string
+		status                  int
+	}{
+		{http.MethodOptions, shop, shop, http.StatusNoContent},
+		{http.MethodPost, shop, shop, http.StatusServiceUnavailable},
+		{http.MethodPost, "https://other.example", "", http.StatusServiceUnavailable},
+	} {
+		r := httptest.NewRequestWithContext(context.WithValue(t.Context(), excessKey{}, true), row.method, "/grpc.health.v1.Health/Check", nil)
+		r.Header.Set("Origin", row.origin)
+		w := httptest.NewRecorder()
+		handler.ServeHTTP(w, r)
+		assert.Equal(t, row.status, w.Code, row)
+		assert.Equal(t, row.allowed, w.Header().Get("Access-Control-Allow-Origin"), row)
+		assert.Equal(t, "close", w.Header().Get("Connection"), row)
+	}
+}

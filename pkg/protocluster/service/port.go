@@ -8,6 +8,7 @@ import (
 	"io"
 	"net"
 	"net/http"
+	"sync"
 	"syscall"
 	"time"
 
@@ -29,9 +30,10 @@ func listenTCP(ctx context.Context, address string) (net.Listener, error) {
 type port struct {
 	net.Listener
 
-	node    *cluster.Cluster
-	pool    *pool
-	answers bool // its server uses watchConnections and refuseExcess; otherwise a connection without a place is just closed
+	node         *cluster.Cluster
+	pool         *pool
+	answers      bool          // its server uses watchConnections and refuseExcess; otherwise a connection without a place is just closed
+	writeTimeout time.Duration // zero means none
 
 	excess []*connection // the latest ones without a place, oldest first; only Accept uses it
 }
@@ -44,6 +46,9 @@ type connection struct {
 	isExcess bool // it has no place in the pool
 	accepted time.Time
 	done     chan struct{} // of an excess connection; closed with it
+
+	writing sync.Mutex  // keeps the chunks of one Write together
+	stalled *time.Timer // runs during a Write; guarded by writing
 
 	// The pool's mutex guards these.
 	closed    bool
@@ -86,6 +91,31 @@ func (p *port) addExcess(conn net.Conn) *connection {
 	p.excess = append(p.excess, c)
 	time.AfterFunc(maxExcessTime, func() { _ = c.Close() })
 	return c
+}
+
+// writeChunk is how much a caller must read within the write timeout.
+const writeChunk = 32 << 10
+
+// Write closes the connection if its caller stops reading. That covers the program's own routes, which the gateway's handler
+// doesn't see. It uses a timer, because the deadlines belong to the handlers.
+func (c *connection) Write(p []byte) (written int, err error) {
+	timeout := c.port.writeTimeout
+	if timeout == 0 {
+		return c.Conn.Write(p)
+	}
+	c.writing.Lock()
+	defer c.writing.Unlock()
+	if c.stalled == nil {
+		c.stalled = time.AfterFunc(timeout, func() { _ = c.Close() })
+	}
+	defer c.stalled.Stop()
+	for err == nil && written < len(p) {
+		var n int
+		c.stalled.Reset(timeout)
+		n, err = c.Conn.Write(p[written:min(written+writeChunk, len(p))])
+		written += n
+	}
+	return written, err
 }
 
 // Close frees the connection's place. It may be called more than once.
@@ -149,14 +179,23 @@ func watchConnections(server *http.Server) {
 	}
 }
 
-// refuseExcess wraps next so that it refuses the requests of connections that are past the limit.
-func refuseExcess(next http.Handler) http.Handler {
+// An originPolicy is the handler of package gateway, which knows the origins that may call the port.
+type originPolicy interface {
+	AllowOrigin(w http.ResponseWriter, r *http.Request) (answered bool)
+}
+
+// refuseExcess wraps next so that it refuses the requests of connections that are past the limit. The policy may be nil.
+func refuseExcess(next http.Handler, policy originPolicy) http.Handler {
 	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		if r.Context().Value(excessKey{}) == nil {
 			next.ServeHTTP(w, r)
 			return
 		}
-		for name, value := range map[string]string{"Content-Type": "application/json", "Connection": "close", "Retry-After": "1",
+		w.Header().Set("Connection", "close")
+		if policy != nil && policy.AllowOrigin(w, r) { // a browser hides the status of a failed preflight request
+			return
+		}
+		for name, value := range map[string]string{"Content-Type": "application/json", "Retry-After": "1",
 			"Grain-Outcome": "not-executed", "Cache-Control": "no-store"} {
 			w.Header().Set(name, value)
 		}

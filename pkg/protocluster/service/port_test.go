@@ -61,3 +61,31 @@ func TestPort_ReplacesIdleConnectionsAndRefusesOthers(t *testing.T) {
 		assert.Zero(t, counts.Connections.Load())
 	})
 }
+
+func TestPort_ClosesOnlyAConnectionThatIsNotRead(t *testing.T) {
+	testkit.Run(t, 1, func(t *testing.T, c *testkit.Cluster) {
+		listener, err := c.Network.Host("api").Listen(t.Context(), ":0")
+		require.NoError(t, err)
+		server := gateway.Limits{}.HTTPServer(http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) {
+			_ = http.NewResponseController(w).Flush()
+			<-time.After(2 * time.Minute) // a slow handler
+			_, _ = w.Write(make([]byte, 1<<20))
+		}))
+		go func() { _ = service.ServePort(server, listener, c.Node(0).Cluster, 1) }()
+		defer server.Close()
+		conn, err := c.Network.Host("outside").Dial(t.Context(), listener.Addr().String())
+		require.NoError(t, err)
+		defer conn.Close()
+		_, err = io.WriteString(conn, "GET / HTTP/1.1\r\nHost: api\r\n\r\n")
+		require.NoError(t, err)
+		open := &inspect.Of(c.Node(0).Cluster).Gateways.Connections
+		for range 4 { // a slow reader
+			_, err = io.CopyN(io.Discard, conn, 64<<10)
+			require.NoError(t, err)
+			testkit.Advance(50 * time.Second)
+		}
+		assert.EqualValues(t, 1, open.Load())
+		testkit.Advance(20 * time.Second)
+		assert.Zero(t, open.Load())
+	})
+}

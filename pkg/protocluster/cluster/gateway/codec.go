@@ -6,6 +6,7 @@ import (
 	"context"
 	"encoding/json"
 	"fmt"
+	"io"
 	"strings"
 
 	"google.golang.org/grpc/codes"
@@ -22,8 +23,16 @@ type codec string
 
 // encoded is a request as it arrived. The zero value is an empty request.
 type encoded struct {
-	codec codec
-	data  []byte
+	codec    codec
+	data     []byte
+	released bool // data is gone
+}
+
+// release frees a large request, which can then no longer be decoded.
+func (e *encoded) release() {
+	if len(e.data) > smallRequest {
+		*e = encoded{released: true}
+	}
 }
 
 // decoded holds a reply of any type.
@@ -36,7 +45,7 @@ func (c codec) Unmarshal(data []byte, target any) error {
 	if !ok {
 		return fmt.Errorf("gateway: cannot decode into %T", target)
 	}
-	*request = encoded{c, bytes.Clone(data)}
+	*request = encoded{codec: c, data: bytes.Clone(data)}
 	return nil
 }
 
@@ -66,6 +75,9 @@ func (e *encoded) decode(ctx context.Context, request any) error {
 	message, ok := request.(proto.Message)
 	if !ok {
 		return status.Errorf(codes.Internal, "gateway: cannot decode into %T, which is not a protobuf message", request)
+	}
+	if e.released {
+		return io.EOF // as gRPC does after the only request
 	}
 	data, unmarshal, format := e.data, proto.Unmarshal, "a binary message"
 	if e.codec == "json" {

@@ -29,9 +29,9 @@ func (m *method) connect(limits Limits) http.Handler {
 	if unary, stream := m.unary(), m.stream(); m.streams {
 		cache := newJSONCache()
 		next = connect.NewServerStreamHandlerSimple(m.path, func(ctx context.Context, in *encoded, out *replies) error {
-			t := streamTransport{transport{m.path, out.ResponseHeader(), out.ResponseTrailer()}, out}
+			t := streamTransport{transport{m.path, out.ResponseHeader(), out.ResponseTrailer()}, in, out}
 			lines, _ := ctx.Value(linesKey{}).(*lineWriter)
-			return connectError(stream(nil, &serverStream{t, grpc.NewContextWithServerTransportStream(ctx, t), in, lines, cache}))
+			return connectError(stream(nil, &serverStream{t, grpc.NewContextWithServerTransportStream(ctx, t), lines, cache}))
 		}, opts...)
 	} else {
 		next = connect.NewUnaryHandlerSimple(m.path, func(ctx context.Context, in *encoded) (*decoded, error) {
@@ -133,6 +133,7 @@ type replies = connect.ServerStream[decoded]
 type streamTransport struct {
 	transport
 
+	in  *encoded
 	out *replies
 }
 
@@ -145,8 +146,7 @@ type serverStream struct {
 	streamTransport
 
 	ctx   context.Context //nolint:containedctx // gRPC streams carry their context
-	in    *encoded
-	lines *lineWriter // nil unless the caller reads lines
+	lines *lineWriter     // nil unless the caller reads lines
 	cache *jsonCache
 }
 

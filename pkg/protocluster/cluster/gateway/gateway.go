@@ -53,6 +53,7 @@ type gateway struct {
 	streamInterceptors []grpc.StreamServerInterceptor
 
 	errorIDs [lastCode + 1]errorIDs // by code
+	kept     keptRequests
 	services []*grpc.ServiceDesc
 	methods  map[string]*method // by path, including those with original names
 }

@@ -36,7 +36,7 @@ type Limits struct {
 	// MaxStreams is like MaxCalls for open streams, which then don't count toward
 	// that. If only MaxCalls is set, they do. The default is otherwise 12,000.
 	MaxStreams uint32
-	// WriteTimeout ends a grain's stream whose caller has stopped reading, once the
+	// WriteTimeout ends an HTTP reply or a grain's stream whose caller has stopped reading, once the
 	// buffers are full and have not drained for this long. Over gRPC, each 128 KiB of a
 	// message adds that time again. The default is 1 minute.
 	WriteTimeout time.Duration

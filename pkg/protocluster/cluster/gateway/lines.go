@@ -44,7 +44,7 @@ func (h *handler) serveLines(w *timedWriter, r *http.Request, body []byte, next 
 	r.Header.Set("Content-Type", "application/connect+json")
 	r.Header.Del("Connect-Accept-Encoding")
 	r.Header.Del("Connect-Content-Encoding") // Connect would compress the replies in the same way
-	r.Body = io.NopCloser(bytes.NewReader(slices.Concat(binary.BigEndian.AppendUint32([]byte{0}, uint32(len(body))), body)))
+	r.Body = &consumedBody{slices.Concat(binary.BigEndian.AppendUint32([]byte{0}, uint32(len(body))), body)}
 	w.Header().Set("Content-Type", "application/x-ndjson")
 	lines := &lineWriter{header: http.Header{}, out: w}
 	lines.start(func() { _ = w.send("", nil, "\n") }) // the request's context ends if the caller is gone

@@ -144,6 +144,9 @@ func (m *method) relay(_ any, caller grpc.ServerStream) error {
 		return err
 	}
 	ctx := caller.Context()
+	if t, overHTTP := grpc.ServerTransportStreamFromContext(ctx).(streamTransport); overHTTP {
+		t.in.release()
+	}
 	client, headers, err := m.client(ctx)
 	if err != nil {
 		return rejected(ctx, err)
@@ -167,6 +170,11 @@ func (m *method) copyStream(
 	resume := asked(ctx, resumeKey)
 	called := m.Method
 	called.Idempotent = called.Idempotent || resume
+	var kept []byte
+	if resume {
+		kept, resume = m.kept.keep(request) // without room, the caller gets the interruption
+		defer m.kept.release(kept)
+	}
 	for reopened := false; ; reopened = true {
 		var ended error
 		for message, err := range grain.Read[proto.Message](ctx, client, called, request, headers...) {
@@ -184,16 +192,26 @@ func (m *method) copyStream(
 		case ended == nil:
 			return nil
 		case resume && resumable(ended):
-			select {
-			case <-time.After(resumeDelay):
-			case <-ctx.Done():
-				return status.FromContextError(ctx.Err()).Err()
+			var err error
+			if request, err = m.requestAgain(ctx, kept); err != nil {
+				return err
 			}
 		case reopened: // the method has run, whatever happened to this attempt
 			return m.statusOf(ctx, ended)
 		default:
 			return m.failed(ctx, ended)
 		}
+	}
+}
+
+// requestAgain waits until a stream may be reopened, and decodes the request that was kept for that.
+func (m *method) requestAgain(ctx context.Context, kept []byte) (proto.Message, error) {
+	select {
+	case <-time.After(resumeDelay):
+		request := m.request.New().Interface()
+		return request, proto.Unmarshal(kept, request)
+	case <-ctx.Done():
+		return nil, status.FromContextError(ctx.Err()).Err()
 	}
 }
 

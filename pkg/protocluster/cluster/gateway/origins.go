@@ -38,6 +38,12 @@ func newOrigins(given []string) (origins, error) {
 	return o, nil
 }
 
+// AllowOrigin lets a page from a listed origin read the response to r, and reports whether r was a preflight request that
+// it has answered. Package service calls it before it refuses a request.
+func (h *handler) AllowOrigin(w http.ResponseWriter, r *http.Request) (answered bool) {
+	return slices.Contains(h.origins, r.Header.Get("Origin")) && !h.origins.admit(w, r)
+}
+
 // admit applies the cross-origin policy. If it returns false, it has responded to r.
 func (o origins) admit(w http.ResponseWriter, r *http.Request) bool {
 	origin := r.Header.Get("Origin")

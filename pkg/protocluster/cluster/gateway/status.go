@@ -5,8 +5,10 @@ import (
 	"errors"
 	"strings"
 
+	"google.golang.org/grpc"
 	"google.golang.org/grpc/codes"
 	"google.golang.org/grpc/status"
+	"google.golang.org/protobuf/types/descriptorpb"
 
 	"github.com/protocluster/workshop/pkg/protocluster/actor"
 	"github.com/protocluster/workshop/pkg/protocluster/cluster"
@@ -28,6 +30,8 @@ func (g *gateway) statusOf(ctx context.Context, err error) error {
 	switch {
 	case interrupted && lost:
 		return g.conceal(ctx, code, "the stream was interrupted; call the method again to resume", err)
+	case unknown && g.isReadOnly(ctx):
+		return g.conceal(ctx, code, "the read-only call got no reply", err)
 	case unknown:
 		return g.conceal(ctx, code, "the call may have taken effect", err)
 	case private(cause):
@@ -36,6 +40,13 @@ func (g *gateway) statusOf(ctx context.Context, err error) error {
 		return status.Error(code, "gateway: this server is starting or shutting down; retry the call")
 	}
 	return status.Error(code, cause.Error())
+}
+
+// isReadOnly reports whether ctx belongs to a call of a method that is marked NO_SIDE_EFFECTS.
+func (g *gateway) isReadOnly(ctx context.Context) bool {
+	path, _ := grpc.Method(ctx)
+	m := g.methods[path]
+	return m != nil && m.level == descriptorpb.MethodOptions_NO_SIDE_EFFECTS
 }
 
 // ownStatus returns the status with which the grain failed, if it has one that the caller may see.

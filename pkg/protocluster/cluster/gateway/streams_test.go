@@ -33,6 +33,8 @@ type stage struct {
 	// watch opens a stream that nobody reads, and reports whether it was admitted.
 	watch func() bool
 	add   func() bool
+	// fetch makes a call with a reply of 5 MiB, and doesn't read it.
+	fetch func()
 }
 
 func (s *stage) counts() *inspect.Gateways { return &inspect.Of(s.node).Gateways }
@@ -49,7 +51,7 @@ func inEveryProtocol(t *testing.T, limits gateway.Limits, f func(t *testing.T, s
 					defer s.serveHTTP(t, c, limits, protocol)()
 				}
 				f(t, s)
-			}, testkit.WithKinds(counters()), testkit.WithClusterLogger(slog.New(slog.NewTextHandler(s.log, nil))))
+			}, testkit.WithKinds(counters()), testkit.WithSharedMessages(), testkit.WithClusterLogger(slog.New(slog.NewTextHandler(s.log, nil))))
 		})
 	}
 }
@@ -58,12 +60,18 @@ func (s *stage) serveGRPC(t *testing.T, c *testkit.Cluster, limits gateway.Limit
 	t.Helper()
 	server := grpc.NewServer(limits.ServerOptions()...)
 	require.NoError(t, gateway.Register(server, s.node, []cluster.Kind{counters()}))
-	client, ctx := counterpb.NewCounterClient(dial(t, c, server)), metadata.AppendToOutgoingContext(t.Context(), "grain-identity", "1")
+	conn := dial(t, c, server)
+	client, ctx := counterpb.NewCounterClient(conn), metadata.AppendToOutgoingContext(t.Context(), "grain-identity", "1")
 	s.watch = func() bool {
 		stream, err := client.Watch(ctx, &counterpb.WatchRequest{})
 		require.NoError(t, err)
 		_, err = stream.Recv()
 		return status.Code(err) != codes.Unavailable
+	}
+	s.fetch = func() {
+		stream, err := conn.NewStream(ctx, new(grpc.StreamDesc), "/counter.Counter/Add")
+		require.NoError(t, err)
+		require.NoError(t, stream.SendMsg(&counterpb.AddRequest{Note: "long reply"}))
 	}
 	s.add = func() bool {
 		_, err := client.Add(ctx, &counterpb.AddRequest{})
@@ -101,6 +109,7 @@ func (s *stage) serveHTTP(t *testing.T, c *testkit.Cluster, limits gateway.Limit
 		response, _ := w.do("POST Add {}")
 		return response.StatusCode == http.StatusOK
 	}
+	s.fetch = func() { w.do(`POST Add {"note":"long reply"}`, "Accept-Encoding: identity") }
 	return func() {
 		require.NoError(t, server.Close())
 		testkit.Advance(time.Second) // net/http lingers before it closes a connection
@@ -138,6 +147,37 @@ func TestLimits_WriteTimeoutEndsAStreamThatIsNotRead(t *testing.T) {
 		assert.EqualValues(t, 0, s.counts().Streams.Load())
 		assert.True(t, s.watch())
 		assert.NotContains(t, s.log.String(), "ERROR")
+	})
+}
+
+func TestLimits_UnreadReplyLosesItsPlace_Slow(t *testing.T) {
+	inEveryProtocol(t, gateway.Limits{MaxCalls: 1, WriteTimeout: 3 * time.Second}, func(t *testing.T, s *stage) {
+		s.fetch()
+		testkit.Advance(4 * time.Second)
+		assert.True(t, s.add())
+	})
+}
+
+func TestLimits_WriteTimeoutSparesSlowHandlersAndReaders(t *testing.T) {
+	serveHTTP(t, gateway.Limits{WriteTimeout: time.Second}, func(t *testing.T, _ *testkit.Cluster, w web) {
+		_, body := w.do(`POST Add {"note":"`+strings.Repeat("x", 640<<10)+`"}`, "Accept-Encoding: identity")
+		for range 10 {
+			testkit.Advance(900 * time.Millisecond)
+			_, err := body.Discard(64 << 10)
+			require.NoError(t, err)
+		}
+		w.expect(body, `"}`)
+		_, body = w.do(`POST Add {"note":"hang"}`)
+		w.expect(body, "may have taken effect")
+	})
+}
+
+func TestReadOnlyCall_TimesOutWithoutEffect(t *testing.T) {
+	serveHTTP(t, gateway.Limits{}, func(_ *testing.T, c *testkit.Cluster, w web) {
+		w.do("POST Total {}")
+		c.Network.Shape(testkit.Link{Latency: 100 * time.Millisecond})
+		_, body := w.do("POST Total {}", "Connect-Timeout-Ms: 150")
+		w.expect(body, "the read-only call got no reply")
 	})
 }
 
