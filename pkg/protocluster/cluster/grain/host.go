@@ -164,7 +164,7 @@ func (h *host[G]) EndStep(keep bool) { h.streams.endStep(keep) }
 
 // ReleaseKept delivers the stream output of the steps that have ended, and keeps delaying the rest.
 func (h *host[G]) ReleaseKept() {
-	for _, o := range h.streams.list() {
+	for _, o := range h.streams.listHeld() {
 		o.releaseKept()
 	}
 }

@@ -55,7 +55,7 @@ func Streaming[G any, Q, R proto.Message](method func(grain G, ctx Context, requ
 		if err != nil {
 			return nil, err
 		}
-		defer o.streams.opened(o)
+		defer o.streams.opened()
 		if err := method(grain, ctx, orEmpty(q), &Stream[R]{o}); err != nil {
 			o.end(err)
 			// The reader gets the messages first, and then err, unless they may reveal changes that are undone.

@@ -43,7 +43,7 @@ type outlet struct {
 	extra   int             // temporary buffer capacity for a released batch
 	pending []actor.Context // pending requests from the reader
 	last    any             // final reply, an *End or an error; nil while the stream is open
-	holding bool            // new output is held
+	holding bool            // new output is held; see joinHold
 	endHeld bool            // last is held
 	endKept bool            // last is held, and belongs to an earlier step
 	room    chan struct{}   // closed to wake callers of wait; nil if there are none
@@ -97,6 +97,7 @@ func (o *outlet) send(m any) error {
 		}
 		return ErrStreamEnded
 	}
+	o.joinHold()
 	if len(o.queue)-o.held >= streamBuffer+o.extra || o.held == maxBatch {
 		o.setLast(&grainpb.End{Why: grainpb.End_BEHIND})
 		return ErrBehind
@@ -115,6 +116,7 @@ func (o *outlet) send(m any) error {
 // after the messages that were sent.
 func (o *outlet) end(last any) {
 	o.mu.Lock()
+	o.joinHold()
 	o.setLast(last)
 	o.flushAndUnlock()
 }
@@ -126,10 +128,11 @@ func (o *outlet) hasOutput() bool {
 	return len(o.queue) > 0
 }
 
-func (o *outlet) hold() {
-	o.mu.Lock()
-	defer o.mu.Unlock()
-	o.holding = true
+// joinHold brings o.holding up to date before an open stream is used. The caller must hold o.mu.
+func (o *outlet) joinHold() {
+	if !o.holding && o.last == nil {
+		o.holding = o.streams.joinHold(o)
+	}
 }
 
 // endStep ends one step's share of the held output. Unless keep is true, it drops that share and,
@@ -223,6 +226,7 @@ func (o *outlet) wait(ctx context.Context) error {
 			o.mu.Unlock()
 			return ErrStreamEnded
 		}
+		o.joinHold()
 		// A handler must not wait for the reader to consume held messages,
 		// because they are released only when the handler returns.
 		if len(o.queue) < streamBuffer || o.holding && o.system.Internal(bridge.Key{}).Caller() == o.grain {

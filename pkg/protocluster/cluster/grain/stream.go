@@ -83,10 +83,11 @@ func (s *Stream[T]) Done() <-chan struct{} { return s.done }
 // streams is the set of a grain's open streams.
 type streams struct {
 	isolated bool // messages are copied, because they may point into the state; set before any stream opens
-	holding  bool // between hold and release; accessed only by the grain's handlers
 
-	mu  sync.Mutex
-	all map[*outlet]struct{}
+	mu      sync.Mutex
+	all     map[*outlet]struct{}
+	holding bool      // between hold and release; only the grain's handlers change it, so they can read it without mu
+	held    []*outlet // those opened or used since the last release; a handler's cost must not grow with the others
 }
 
 // open starts a stream for the caller of ctx. The stream's output is held until
@@ -113,6 +114,7 @@ func (s *streams) open(ctx Context) (*outlet, error) {
 		s.all = map[*outlet]struct{}{}
 	}
 	s.all[o] = struct{}{}
+	s.held = append(s.held, o)
 	s.mu.Unlock()
 	if o.pid = ctx.System().Spawn(actor.PropsFromProducer(func() actor.Actor { return o })); o.pid == nil {
 		s.remove(o)
@@ -121,33 +123,53 @@ func (s *streams) open(ctx Context) (*outlet, error) {
 	return o, nil
 }
 
-// opened releases the messages that the streaming method sent to o, unless they
+// opened releases the messages that the streaming method sent, unless they
 // must also wait for the state to be saved.
-func (s *streams) opened(o *outlet) {
+func (s *streams) opened() {
 	if !s.holding {
-		o.release(true)
+		s.release(true)
 	}
 }
 
 // hold delays the output of every stream until release is called.
 func (s *streams) hold() {
+	s.mu.Lock()
+	defer s.mu.Unlock()
 	s.holding = true
-	for _, o := range s.list() {
-		o.hold()
+}
+
+// joinHold reports whether output is being held, and if so adds o to the streams that will be released.
+func (s *streams) joinHold(o *outlet) bool {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	if s.holding {
+		s.held = append(s.held, o)
 	}
+	return s.holding
+}
+
+// listHeld returns the streams that may have held output. The caller must not modify the result.
+func (s *streams) listHeld() []*outlet {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	return s.held
 }
 
 // endStep keeps or discards the output that has been held since the previous call.
 func (s *streams) endStep(keep bool) {
-	for _, o := range s.list() {
+	for _, o := range s.listHeld() {
 		o.endStep(keep)
 	}
 }
 
 // release delivers the held output if saved is true, and discards it otherwise.
 func (s *streams) release(saved bool) {
+	s.mu.Lock()
+	held := s.held
+	s.held = nil
 	s.holding = false
-	for _, o := range s.list() {
+	s.mu.Unlock()
+	for _, o := range held {
 		o.release(saved)
 	}
 }

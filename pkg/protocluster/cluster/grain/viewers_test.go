@@ -142,6 +142,8 @@ func TestStream_FullMemberRefusesOnlyStreamsOfFurtherGrains(t *testing.T) {
 			add(fmt.Sprint(i))
 		}
 		testkit.Advance(time.Minute)
-		s.note(func(s *shelf) { assert.Equal(t, limit, s.starts-len(s.ends), "activations once the streams have ended") })
+		s.note(func(s *shelf) {
+			assert.Equal(t, limit, s.starts-len(s.ends), "activations once the streams have ended")
+		})
 	}, testkit.WithKinds(s.kind(state.Edition2026.Durable(memory.New(), state.Type[int]{}), cluster.WithMaxActive(limit))))
 }
