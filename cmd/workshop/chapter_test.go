@@ -101,7 +101,7 @@ func TestProject_StagesShareOnePackage(t *testing.T) {
 	l.run(1, "", "test", "9").has("builds on one")
 
 	fixture.Write(t, l.root, project, first)
-	l.run(0, "", "test").has("One (9.1): all", "solutions/chapter9/one/", "write  chapters/chapter9/one/").isOn("9.2")
+	l.run(0, "", "test").has("One (9.1): all", "solutions/chapter9/01_one/", "write  chapters/chapter9/one/").isOn("9.2")
 	fixture.Write(t, l.root, project, strings.Replace(first, "n < 0", "n > 99", 1))
 	l.run(0, "", "list").has("done     one").excludes("started")
 	l.run(1, "", "test").has("Two (9.2): all", "The earlier stage One (9.1) fails")

@@ -99,7 +99,7 @@ func printLimitations(term *terminal, e *course.Exercise) {
 	printDebriefs(term, e)
 	if e.HasCode() {
 		term.printf("\nCompare with the reference solution: go tool workshop diff %s\n", e.Name())
-		term.printf("Read the reference solution:         %s\n", mainFile(e, e.SolutionDir()))
+		term.printf("Read the reference solution:         %s\n", mainFile(e, e.ReferenceDir()))
 	}
 	if e.HasCostMetrics() {
 		term.printf("See your solution's cost metrics:    go tool workshop price %s\n", e.Name())
