@@ -96,8 +96,11 @@ func try(ctx context.Context, name string) Outcome {
 	cmd := exec.CommandContext(ctx, os.Args[0], "-test.timeout="+timeout.String())
 	cmd.Env = append(os.Environ(), variable+"="+name, hang.LimitVariable+"="+most.String(), "GORACE=atexit_sleep_ms=10")
 	cmd.WaitDelay = time.Minute
-	out, err := cmd.CombinedOutput()
-	o := outcomeOf(string(out), err, cmd.ProcessState.ExitCode() < 0)
+	var out ends
+	cmd.Stdout = &out
+	cmd.Stderr = &out
+	err := cmd.Run()
+	o := outcomeOf(string(out.kept), err, cmd.ProcessState.ExitCode() < 0)
 	if o.Ending == Hung {
 		hung.Store(true)
 	}
