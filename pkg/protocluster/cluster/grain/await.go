@@ -142,5 +142,8 @@ func allowInterrupt(ctx Context, class grains.Await) {
 			warn("raise -drain or cluster.WithDrainTime, and make sure that the kind is strict")
 		})
 	case grains.NotRetried:
+		if _, isTick := ctx.Message().(*grains.Tick); isTick { // its timer is ending anyway
+			system.AllowInterrupt(ctx.Context, nil)
+		}
 	}
 }

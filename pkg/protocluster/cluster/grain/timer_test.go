@@ -209,6 +209,18 @@ func TestEvery_DoesNotKeepAnIdleGrainActive(t *testing.T) {
 	}
 }
 
+func TestEvery_DoesNotHoldUpAMove(t *testing.T) {
+	runTicker(t, func(k *ticker) {
+		k.everySecond(awaiting(time.Minute, banktest.AddCharge))
+		require.Equal(k, 1, k.ticksIn(2*time.Second))
+		began := time.Now()
+		k.cluster.Add()
+		k.cluster.Leave(0)
+		assert.Less(k, time.Since(began), 3*time.Second)
+		assert.Zero(k, k.ticksIn(2*time.Minute))
+	})
+}
+
 func TestEvery_RejectsMisuse(t *testing.T) {
 	runTicker(t, func(k *ticker) {
 		var kept grain.Context
