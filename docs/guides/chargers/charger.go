@@ -22,6 +22,7 @@ var errReplaced = status.Error(codes.FailedPrecondition, "the device has a newer
 // Device is the stored state of a charger.
 type Device struct {
 	Connection int64 // the number of the newest connection
+	Version    int64 // of the newest limit that a finished command has sent
 	Online     bool
 	Meter      Meter // as of the last tick
 }
@@ -36,6 +37,7 @@ type Meter struct {
 type charger struct {
 	meter   Meter                             // the latest reading
 	stream  *grain.Stream[*chargerpb.Command] // nil until a socket attaches
+	version int64                             // of the newest limit that this activation has sent
 	pending *command                          // the latest command, or nil
 }
 

@@ -11,11 +11,17 @@ import (
 	"google.golang.org/protobuf/types/known/emptypb"
 
 	"github.com/protocluster/workshop/pkg/protocluster/cluster/grain"
+	"github.com/protocluster/workshop/pkg/protocluster/state"
 )
 
 const ackTimeout = 3 * time.Second
 
-var errNoAck = status.Error(codes.FailedPrecondition, "the device has not acknowledged the command")
+var (
+	errNoAck    = status.Error(codes.FailedPrecondition, "the device has not acknowledged the limit, or has been sent a newer one")
+	errBadLimit = status.Error(codes.InvalidArgument, "give the limit positive amps and a positive version")
+)
+
+func isValid(l *chargerpb.Limit) bool { return l.GetAmps() > 0 && l.GetVersion() > 0 }
 
 // A command is a message to the device that waits for its acknowledgment.
 type command struct {
@@ -25,23 +31,36 @@ type command struct {
 }
 
 func (c *charger) SetLimit(ctx grain.Context, r *chargerpb.Limit) (*emptypb.Empty, error) {
-	return grain.Await(ctx, c.send(r.GetAmps()).wait, func(acked bool, err error) (*emptypb.Empty, error) {
-		if err == nil && !acked {
-			err = errNoAck
+	if !isValid(r) {
+		return nil, errBadLimit
+	}
+	return c.send(ctx, r, func(acked bool) error {
+		if !acked {
+			return errNoAck
 		}
-		return nil, err
+		return nil
 	})
 }
 
-// send sends a command, now or when a socket attaches. It replaces one that is still pending, whose caller gets no acknowledgment.
-func (c *charger) send(amps int32) *command {
+// send sends the device a limit, now or when a socket attaches, and calls done with the outcome.
+func (c *charger) send(ctx grain.Context, l *chargerpb.Limit, done func(acked bool) error) (*emptypb.Empty, error) {
+	if l.GetVersion() < max(c.version, state.Of[Device](ctx).Version) {
+		return nil, done(false)
+	}
+	c.version = l.GetVersion()
 	c.pending = &command{
-		message: &chargerpb.Command{Id: rand.Text(), Amps: amps},
+		message: &chargerpb.Command{Id: rand.Text(), Amps: l.GetAmps()},
 		expires: time.Now().Add(ackTimeout),
 		acked:   make(chan struct{}),
 	}
 	c.sendPending()
-	return c.pending
+	return grain.Await(ctx, c.pending.wait, func(acked bool, err error) (*emptypb.Empty, error) {
+		if err != nil {
+			return nil, err
+		}
+		state.Of[Device](ctx).Version = c.version
+		return nil, done(acked)
+	})
 }
 
 func (c *charger) sendPending() {

@@ -89,6 +89,21 @@ func TestCommand_WaitsForTheDevice(t *testing.T) {
 	})
 }
 
+func TestCommand_RetryDoesNotUndoANewerOne(t *testing.T) {
+	run(t, func(s *site) {
+		device := s.connect("a")
+		older := make(chan error)
+		go func() { older <- s.setLimit("a", 32) }()
+		testkit.Advance(100 * time.Millisecond)
+		require.NoError(s, s.setLimit("a", 6))
+		s.killOwner("a")
+		assert.ErrorContains(s, <-older, "newer one")
+		assert.ErrorContains(s, s.setLimit("a", -5), "positive")
+		testkit.Advance(10 * time.Second)
+		assert.EqualValues(s, 6, device.amps.Load())
+	})
+}
+
 func TestCheck_NoticesSilenceAfterADeploy(t *testing.T) {
 	run(t, func(s *site) {
 		silent, healthy := s.connect("silent"), s.connect("healthy")
@@ -112,7 +127,7 @@ func TestRollout(t *testing.T) {
 				s.connect(name)
 			}
 			rollout := chargerpb.NewRolloutGrainClient(s.front, "winter")
-			_, err := rollout.Start(s.Context(), &chargerpb.Plan{Chargers: names, Amps: 10})
+			_, err := rollout.Start(s.Context(), &chargerpb.Plan{Chargers: names, Limit: &chargerpb.Limit{Amps: 10, Version: 1}})
 			require.NoError(s, err)
 			if cancel {
 				_, err = rollout.Cancel(s.Context(), nil)

@@ -17,7 +17,8 @@ const atOnce = 3
 
 // Progress is the stored state of a rollout.
 type Progress struct {
-	Amps         int32    // zero until it starts
+	Amps         int32 // zero until it starts
+	Version      int64
 	Waiting      []string // the chargers to which nothing has been posted yet
 	Acknowledged int32
 	Unconfirmed  []string
@@ -28,18 +29,19 @@ type rollout struct{}
 func (rollout) Start(ctx grain.Context, r *chargerpb.Plan) (*emptypb.Empty, error) {
 	p := state.Of[Progress](ctx)
 	hasBadName := slices.ContainsFunc(r.GetChargers(), func(name string) bool { return !validName.MatchString(name) })
-	if p.Amps != 0 || r.GetAmps() < 1 || hasBadName {
-		return nil, status.Error(codes.InvalidArgument, "give a new rollout a positive limit and valid names of chargers")
+	if p.Amps != 0 || !isValid(r.GetLimit()) || hasBadName {
+		return nil, status.Error(codes.InvalidArgument, "give a new rollout positive amps, a positive version and valid names of chargers")
 	}
-	*p = Progress{Amps: r.GetAmps(), Waiting: r.GetChargers()}
+	*p = Progress{Amps: r.GetLimit().GetAmps(), Version: r.GetLimit().GetVersion(), Waiting: r.GetChargers()}
 	return nil, postNext(ctx, atOnce)
 }
 
 func postNext(ctx grain.Context, n int) error {
 	p := state.Of[Progress](ctx)
+	step := &chargerpb.Step{Rollout: ctx.Identity().Identity, Limit: &chargerpb.Limit{Amps: p.Amps, Version: p.Version}}
 	for range min(n, len(p.Waiting)) {
 		next := chargerpb.NewChargerGrainClient(ctx.Cluster(), p.Waiting[0])
-		if err := next.PostApply(ctx, &chargerpb.Step{Rollout: ctx.Identity().Identity, Amps: p.Amps}); err != nil {
+		if err := next.PostApply(ctx, step); err != nil {
 			return err
 		}
 		p.Waiting = p.Waiting[1:]
@@ -48,12 +50,9 @@ func postNext(ctx grain.Context, n int) error {
 }
 
 func (c *charger) Apply(ctx grain.Context, r *chargerpb.Step) (*emptypb.Empty, error) {
-	return grain.Await(ctx, c.send(r.GetAmps()).wait, func(acked bool, err error) (*emptypb.Empty, error) {
-		if err != nil {
-			return nil, err // the call is retried
-		}
+	return c.send(ctx, r.GetLimit(), func(acked bool) error {
 		result := &chargerpb.Result{Charger: ctx.Identity().Identity, Acknowledged: acked}
-		return nil, chargerpb.NewRolloutGrainClient(ctx.Cluster(), r.GetRollout()).PostApplied(ctx, result)
+		return chargerpb.NewRolloutGrainClient(ctx.Cluster(), r.GetRollout()).PostApplied(ctx, result)
 	})
 }
 

@@ -39,7 +39,7 @@ func run(t *testing.T, f func(s *site)) {
 		defer shutDown()
 		front := c.AddClient().Cluster
 		f(&site{T: t, Cluster: c, store: store, front: front, client: listen(ctx, t, c.Network, front), shutDown: shutDown})
-	}, testkit.WithKinds(kinds(store)...), testkit.WithLookup(partition.New()))
+	}, testkit.WithKinds(kinds(store)...), testkit.WithLookup(partition.New())) // the lookup that a service uses
 }
 
 // listen serves the routes of node at front:80, and returns a client that can reach them.
@@ -71,7 +71,7 @@ func (s *site) killOwner(name string) { s.Kill(s.NodeOf(s.Node(3), chargerpb.Cha
 func (s *site) setLimit(name string, amps int32) error {
 	ctx, cancel := context.WithTimeout(s.Context(), 30*time.Second)
 	defer cancel()
-	_, err := chargerpb.NewChargerGrainClient(s.front, name).SetLimit(ctx, &chargerpb.Limit{Amps: amps})
+	_, err := chargerpb.NewChargerGrainClient(s.front, name).SetLimit(ctx, &chargerpb.Limit{Amps: amps, Version: time.Now().UnixMilli()})
 	return err
 }
 

@@ -9,14 +9,12 @@ import (
 
 	"example.com/chargers/chargerpb"
 	"github.com/coder/websocket"
-	"github.com/coder/websocket/wsjson"
+	"google.golang.org/protobuf/encoding/protojson"
+	"google.golang.org/protobuf/proto"
 
 	"github.com/protocluster/workshop/pkg/protocluster/cluster"
 	"github.com/protocluster/workshop/pkg/protocluster/cluster/grain"
 )
-
-// socketTimeout bounds each read and write. A device must send its readings more often than that.
-const socketTimeout = time.Minute
 
 func routes(mux *http.ServeMux, node *cluster.Cluster) {
 	mux.HandleFunc("GET /socket", func(w http.ResponseWriter, r *http.Request) {
@@ -63,7 +61,7 @@ func (s socket) relayCommands(ctx context.Context, connection *chargerpb.Connect
 			if ended = err; err != nil {
 				break
 			}
-			if err := s.transfer(ctx, wsjson.Write, command); err != nil {
+			if err := write(ctx, s.conn, command); err != nil {
 				return err
 			}
 		}
@@ -76,7 +74,7 @@ func (s socket) relayCommands(ctx context.Context, connection *chargerpb.Connect
 func (s socket) relayReadings(ctx context.Context, connection *chargerpb.Connection) error {
 	for {
 		var reading chargerpb.Reading
-		if err := s.transfer(ctx, wsjson.Read, &reading); err != nil {
+		if err := read(ctx, s.conn, &reading); err != nil {
 			return err
 		}
 		reading.Connection = connection.GetNumber()
@@ -86,10 +84,24 @@ func (s socket) relayReadings(ctx context.Context, connection *chargerpb.Connect
 	}
 }
 
-// transfer reads or writes one message. Canceling that would break the socket before serve could say goodbye, so only
+// read reads one message. Canceling a read or write would break the socket before serve could say goodbye, so only
 // a timeout or Close ends it.
-func (s socket) transfer(ctx context.Context, op func(context.Context, *websocket.Conn, any) error, message any) error {
-	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), socketTimeout)
+func read(ctx context.Context, conn *websocket.Conn, m proto.Message) error {
+	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), time.Minute)
 	defer cancel()
-	return op(ctx, s.conn, message)
+	_, data, err := conn.Read(ctx)
+	if err != nil {
+		return err
+	}
+	return protojson.UnmarshalOptions{DiscardUnknown: true}.Unmarshal(data, m)
+}
+
+func write(ctx context.Context, conn *websocket.Conn, m proto.Message) error {
+	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), 10*time.Second)
+	defer cancel()
+	data, err := protojson.Marshal(m)
+	if err != nil {
+		return err
+	}
+	return conn.Write(ctx, websocket.MessageText, data)
 }

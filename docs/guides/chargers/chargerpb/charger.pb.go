@@ -70,6 +70,7 @@ func (x *Connection) GetNumber() int64 {
 type Limit struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Amps          int32                  `protobuf:"varint,1,opt,name=amps,proto3" json:"amps,omitempty"`
+	Version       int64                  `protobuf:"varint,2,opt,name=version,proto3" json:"version,omitempty"` // higher for each later decision, such as its time
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -107,6 +108,13 @@ func (*Limit) Descriptor() ([]byte, []int) {
 func (x *Limit) GetAmps() int32 {
 	if x != nil {
 		return x.Amps
+	}
+	return 0
+}
+
+func (x *Limit) GetVersion() int64 {
+	if x != nil {
+		return x.Version
 	}
 	return 0
 }
@@ -278,7 +286,7 @@ func (x *ChargerStatus) GetWh() int64 {
 type Plan struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Chargers      []string               `protobuf:"bytes,1,rep,name=chargers,proto3" json:"chargers,omitempty"`
-	Amps          int32                  `protobuf:"varint,2,opt,name=amps,proto3" json:"amps,omitempty"`
+	Limit         *Limit                 `protobuf:"bytes,2,opt,name=limit,proto3" json:"limit,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -320,17 +328,17 @@ func (x *Plan) GetChargers() []string {
 	return nil
 }
 
-func (x *Plan) GetAmps() int32 {
+func (x *Plan) GetLimit() *Limit {
 	if x != nil {
-		return x.Amps
+		return x.Limit
 	}
-	return 0
+	return nil
 }
 
 type Step struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Rollout       string                 `protobuf:"bytes,1,opt,name=rollout,proto3" json:"rollout,omitempty"`
-	Amps          int32                  `protobuf:"varint,2,opt,name=amps,proto3" json:"amps,omitempty"`
+	Limit         *Limit                 `protobuf:"bytes,2,opt,name=limit,proto3" json:"limit,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -372,11 +380,11 @@ func (x *Step) GetRollout() string {
 	return ""
 }
 
-func (x *Step) GetAmps() int32 {
+func (x *Step) GetLimit() *Limit {
 	if x != nil {
-		return x.Amps
+		return x.Limit
 	}
-	return 0
+	return nil
 }
 
 type Result struct {
@@ -490,9 +498,10 @@ const file_chargerpb_charger_proto_rawDesc = "" +
 	"\x17chargerpb/charger.proto\x12\bchargers\x1a\x1bgoogle/protobuf/empty.proto\x1a\x18protocluster/grain.proto\"$\n" +
 	"\n" +
 	"Connection\x12\x16\n" +
-	"\x06number\x18\x01 \x01(\x03R\x06number\"\x1b\n" +
+	"\x06number\x18\x01 \x01(\x03R\x06number\"5\n" +
 	"\x05Limit\x12\x12\n" +
-	"\x04amps\x18\x01 \x01(\x05R\x04amps\"-\n" +
+	"\x04amps\x18\x01 \x01(\x05R\x04amps\x12\x18\n" +
+	"\aversion\x18\x02 \x01(\x03R\aversion\"-\n" +
 	"\aCommand\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\tR\x02id\x12\x12\n" +
 	"\x04amps\x18\x02 \x01(\x05R\x04amps\"K\n" +
@@ -504,13 +513,13 @@ const file_chargerpb_charger_proto_rawDesc = "" +
 	"\x03ack\x18\x03 \x01(\tR\x03ack\"7\n" +
 	"\rChargerStatus\x12\x16\n" +
 	"\x06online\x18\x01 \x01(\bR\x06online\x12\x0e\n" +
-	"\x02wh\x18\x02 \x01(\x03R\x02wh\"6\n" +
+	"\x02wh\x18\x02 \x01(\x03R\x02wh\"I\n" +
 	"\x04Plan\x12\x1a\n" +
-	"\bchargers\x18\x01 \x03(\tR\bchargers\x12\x12\n" +
-	"\x04amps\x18\x02 \x01(\x05R\x04amps\"4\n" +
+	"\bchargers\x18\x01 \x03(\tR\bchargers\x12%\n" +
+	"\x05limit\x18\x02 \x01(\v2\x0f.chargers.LimitR\x05limit\"G\n" +
 	"\x04Step\x12\x18\n" +
-	"\arollout\x18\x01 \x01(\tR\arollout\x12\x12\n" +
-	"\x04amps\x18\x02 \x01(\x05R\x04amps\"F\n" +
+	"\arollout\x18\x01 \x01(\tR\arollout\x12%\n" +
+	"\x05limit\x18\x02 \x01(\v2\x0f.chargers.LimitR\x05limit\"F\n" +
 	"\x06Result\x12\x18\n" +
 	"\acharger\x18\x01 \x01(\tR\acharger\x12\"\n" +
 	"\facknowledged\x18\x02 \x01(\bR\facknowledged\"U\n" +
@@ -557,33 +566,35 @@ var file_chargerpb_charger_proto_goTypes = []any{
 	(*emptypb.Empty)(nil), // 9: google.protobuf.Empty
 }
 var file_chargerpb_charger_proto_depIdxs = []int32{
-	1,  // 0: chargers.Charger.SetLimit:input_type -> chargers.Limit
-	9,  // 1: chargers.Charger.Status:input_type -> google.protobuf.Empty
-	9,  // 2: chargers.Charger.Connect:input_type -> google.protobuf.Empty
-	0,  // 3: chargers.Charger.Attach:input_type -> chargers.Connection
-	3,  // 4: chargers.Charger.Report:input_type -> chargers.Reading
-	9,  // 5: chargers.Charger.Check:input_type -> google.protobuf.Empty
-	6,  // 6: chargers.Charger.Apply:input_type -> chargers.Step
-	5,  // 7: chargers.Rollout.Start:input_type -> chargers.Plan
-	9,  // 8: chargers.Rollout.Cancel:input_type -> google.protobuf.Empty
-	9,  // 9: chargers.Rollout.Status:input_type -> google.protobuf.Empty
-	7,  // 10: chargers.Rollout.Applied:input_type -> chargers.Result
-	9,  // 11: chargers.Charger.SetLimit:output_type -> google.protobuf.Empty
-	4,  // 12: chargers.Charger.Status:output_type -> chargers.ChargerStatus
-	0,  // 13: chargers.Charger.Connect:output_type -> chargers.Connection
-	2,  // 14: chargers.Charger.Attach:output_type -> chargers.Command
-	9,  // 15: chargers.Charger.Report:output_type -> google.protobuf.Empty
-	9,  // 16: chargers.Charger.Check:output_type -> google.protobuf.Empty
-	9,  // 17: chargers.Charger.Apply:output_type -> google.protobuf.Empty
-	9,  // 18: chargers.Rollout.Start:output_type -> google.protobuf.Empty
-	9,  // 19: chargers.Rollout.Cancel:output_type -> google.protobuf.Empty
-	8,  // 20: chargers.Rollout.Status:output_type -> chargers.RolloutStatus
-	9,  // 21: chargers.Rollout.Applied:output_type -> google.protobuf.Empty
-	11, // [11:22] is the sub-list for method output_type
-	0,  // [0:11] is the sub-list for method input_type
-	0,  // [0:0] is the sub-list for extension type_name
-	0,  // [0:0] is the sub-list for extension extendee
-	0,  // [0:0] is the sub-list for field type_name
+	1,  // 0: chargers.Plan.limit:type_name -> chargers.Limit
+	1,  // 1: chargers.Step.limit:type_name -> chargers.Limit
+	1,  // 2: chargers.Charger.SetLimit:input_type -> chargers.Limit
+	9,  // 3: chargers.Charger.Status:input_type -> google.protobuf.Empty
+	9,  // 4: chargers.Charger.Connect:input_type -> google.protobuf.Empty
+	0,  // 5: chargers.Charger.Attach:input_type -> chargers.Connection
+	3,  // 6: chargers.Charger.Report:input_type -> chargers.Reading
+	9,  // 7: chargers.Charger.Check:input_type -> google.protobuf.Empty
+	6,  // 8: chargers.Charger.Apply:input_type -> chargers.Step
+	5,  // 9: chargers.Rollout.Start:input_type -> chargers.Plan
+	9,  // 10: chargers.Rollout.Cancel:input_type -> google.protobuf.Empty
+	9,  // 11: chargers.Rollout.Status:input_type -> google.protobuf.Empty
+	7,  // 12: chargers.Rollout.Applied:input_type -> chargers.Result
+	9,  // 13: chargers.Charger.SetLimit:output_type -> google.protobuf.Empty
+	4,  // 14: chargers.Charger.Status:output_type -> chargers.ChargerStatus
+	0,  // 15: chargers.Charger.Connect:output_type -> chargers.Connection
+	2,  // 16: chargers.Charger.Attach:output_type -> chargers.Command
+	9,  // 17: chargers.Charger.Report:output_type -> google.protobuf.Empty
+	9,  // 18: chargers.Charger.Check:output_type -> google.protobuf.Empty
+	9,  // 19: chargers.Charger.Apply:output_type -> google.protobuf.Empty
+	9,  // 20: chargers.Rollout.Start:output_type -> google.protobuf.Empty
+	9,  // 21: chargers.Rollout.Cancel:output_type -> google.protobuf.Empty
+	8,  // 22: chargers.Rollout.Status:output_type -> chargers.RolloutStatus
+	9,  // 23: chargers.Rollout.Applied:output_type -> google.protobuf.Empty
+	13, // [13:24] is the sub-list for method output_type
+	2,  // [2:13] is the sub-list for method input_type
+	2,  // [2:2] is the sub-list for extension type_name
+	2,  // [2:2] is the sub-list for extension extendee
+	0,  // [0:2] is the sub-list for field type_name
 }
 
 func init() { file_chargerpb_charger_proto_init() }
