@@ -6,8 +6,8 @@ import (
 
 	"github.com/protocluster/workshop/pkg/protocluster/actor"
 	"github.com/protocluster/workshop/pkg/protocluster/internal/base/bridge"
-	"github.com/protocluster/workshop/pkg/protocluster/internal/base/grains"
 	"github.com/protocluster/workshop/pkg/protocluster/internal/wire"
+	"github.com/protocluster/workshop/pkg/protocluster/remote/internal/link"
 )
 
 const localAddress = "local" // the address in PIDs created before Start
@@ -65,7 +65,7 @@ func (r *Remote) reportLostReply(to *actor.PID, reply any, why error) {
 type transport struct{ *Remote }
 
 // Feed sends the replies in f as their connection has room.
-func (r transport) Feed(f *grains.Feed) {
+func (r transport) Feed(f *link.Feed) {
 	l, err := r.endpoint.Link(f.Address, true)
 	if err != nil {
 		f.Discard()

@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"iter"
 	"reflect"
+	"strings"
 
 	"google.golang.org/protobuf/proto"
 
@@ -14,7 +15,6 @@ import (
 	"github.com/protocluster/workshop/pkg/protocluster/cluster/internal/grpcstatus"
 	"github.com/protocluster/workshop/pkg/protocluster/internal/base/grains"
 	"github.com/protocluster/workshop/pkg/protocluster/internal/gen/grainpb"
-	"github.com/protocluster/workshop/pkg/protocluster/internal/wire"
 )
 
 // window is the number of messages that a reader requests in advance.
@@ -130,7 +130,7 @@ func (r *reader) next(ctx context.Context) (any, error) {
 	switch {
 	case !f.Completed():
 		return nil, context.Cause(ctx)
-	case wire.LostToFullQueue(err): // up to v0.8.0, a member doesn't wait for room
+	case lostToFullQueue(err):
 		return nil, r.interrupted(errCongested)
 	case err != nil:
 		if own, ok := errors.AsType[*actor.ReplyError](err); ok {
@@ -151,6 +151,14 @@ func (r *reader) next(ctx context.Context) (any, error) {
 		why = errStopped
 	}
 	return nil, r.interrupted(why)
+}
+
+// lostToFullQueue reports whether err replaces a message for which a member of v0.8.0 or earlier had no room. Only its text
+// distinguishes that from a message that can never be sent.
+func lostToFullQueue(err error) bool {
+	reply, ok := errors.AsType[*actor.ReplyError](err)
+	return ok && strings.HasPrefix(reply.Error(), "remote: the request was executed") &&
+		strings.HasSuffix(reply.Error(), "raise WithQueueBytes")
 }
 
 func (r *reader) interrupted(why error) error {

@@ -29,19 +29,6 @@ func ReplyFailure(reply any, why error) error {
 		strings.TrimPrefix(why.Error(), "remote: "))
 }
 
-// queueFullText ends the text of QueueFull in every release. Nothing else about a lost reply shows that its cause will pass.
-const queueFullText = "is full; send less, or raise WithQueueBytes"
-
-// QueueFull returns the error for a message that does not fit in the send queue for address.
-func QueueFull(limit int64, address string) error {
-	return Fault(actor.ErrMailboxFull, "the %d-byte send queue for %s %s", limit, address, queueFullText)
-}
-
-// LostToFullQueue reports whether err is the ReplyFailure for a QueueFull.
-func LostToFullQueue(err error) bool {
-	return errors.Is(err, ErrReplyLost) && strings.HasSuffix(err.Error(), queueFullText)
-}
-
 // shorten returns err with its text truncated.
 func shorten(err error) error {
 	if r, ok := err.(*actor.RejectedError); ok { //nolint:errorlint // see PackFailure

@@ -7,11 +7,12 @@ import (
 	"github.com/protocluster/workshop/pkg/protocluster/internal/wire"
 )
 
-// The replies of grains' streams never enter the send queue, which one update to many readers would fill. A lane's writer
-// takes them from their feeds instead, one from each in turn, and alternates between a batch of them and a queued batch.
+// A Feed holds the replies of a grain's stream. They never enter the send queue, which one update to many readers would fill.
+// A lane's writer takes one from each feed in turn, and alternates between a batch of them and a queued batch.
+type Feed = grains.Feed
 
 // Feed sends the replies in f as fast as the connection takes them. It does not block.
-func (l *Link) Feed(f *grains.Feed) {
+func (l *Link) Feed(f *Feed) {
 	lane := l.lanes[0]
 	if others := l.lanes[1:]; len(others) > 0 { // the first lane carries the small replies of other calls
 		lane = others[maphash.String(l.e.seed, f.Reader)%uint64(len(others))]
@@ -20,7 +21,7 @@ func (l *Link) Feed(f *grains.Feed) {
 	wakeUp(lane.wake)
 }
 
-func (l *lane) addFeed(f *grains.Feed) {
+func (l *lane) addFeed(f *Feed) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	if l.closed != nil {

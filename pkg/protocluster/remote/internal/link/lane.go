@@ -5,7 +5,7 @@ import (
 	"slices"
 	"sync"
 
-	"github.com/protocluster/workshop/pkg/protocluster/internal/base/grains"
+	"github.com/protocluster/workshop/pkg/protocluster/actor"
 	"github.com/protocluster/workshop/pkg/protocluster/internal/gen/remotepb"
 	"github.com/protocluster/workshop/pkg/protocluster/internal/wire"
 )
@@ -22,9 +22,9 @@ type lane struct {
 	turn chan struct{} // semaphore held by the current writer
 
 	mu     sync.Mutex
-	queue  []*wire.Batch  // all batches but the last are full
-	feeds  []*grains.Feed // those with replies, in the order of their turns
-	outlet *outlet        // the current session's outlet, or nil
+	queue  []*wire.Batch // all batches but the last are full
+	feeds  []*Feed       // those with replies, in the order of their turns
+	outlet *outlet       // the current session's outlet, or nil
 	closed error
 }
 
@@ -38,7 +38,8 @@ func (l *lane) push(p *wire.Parcel) error {
 	}
 	if l.link.queued.Add(size)-reserve > limit {
 		l.link.queued.Add(-size)
-		return wire.QueueFull(limit, l.link.address)
+		return wire.Fault(actor.ErrMailboxFull, "the %d-byte send queue for %s is full; send less, or raise "+
+			"WithQueueBytes", limit, l.link.address)
 	}
 	l.mu.Lock()
 	idle, err := len(l.queue) == 0, l.closed
