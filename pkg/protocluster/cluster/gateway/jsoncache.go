@@ -9,8 +9,12 @@ import (
 	"google.golang.org/protobuf/reflect/protoreflect"
 )
 
-// maxCachedBytes limits the combined size of a cached message's two encodings, so a cache holds at most 8 MiB.
-const cacheSlots, maxCachedBytes = 256, 32 << 10
+// The sizes limit a cached message's two encodings together. Only the first largeSlots hold large messages, so a cache
+// holds less than 16 MiB.
+const (
+	cacheSlots, maxCachedBytes = 256, 32 << 10
+	largeSlots, maxLargeBytes  = 16, 512 << 10
+)
 
 // A jsonCache holds the JSON of the messages that one method has streamed lately. A grain usually sends each to many viewers, and
 // JSON takes far longer to produce than the binary encoding, by which the cache recognizes a copy. It is safe for concurrent use.
@@ -33,13 +37,21 @@ func (c *jsonCache) marshal(m proto.Message) ([]byte, error) {
 		return nil, err
 	}
 	of := m.ProtoReflect().Descriptor()
-	slot := &c.slots[maphash.Bytes(c.seed, binary)%cacheSlots]
-	if cached := slot.Load(); cached != nil && cached.of == of && bytes.Equal(cached.binary, binary) {
-		return cached.json, nil
+	hash := maphash.Bytes(c.seed, binary)
+	small, large := &c.slots[hash%cacheSlots], &c.slots[hash%largeSlots]
+	for _, cached := range [...]*cachedJSON{small.Load(), large.Load()} {
+		if cached != nil && cached.of == of && bytes.Equal(cached.binary, binary) {
+			return cached.json, nil
+		}
 	}
 	json, err := codec("json").Marshal(m)
-	if err == nil && len(binary)+len(json) <= maxCachedBytes {
-		slot.Store(&cachedJSON{of, binary, json})
+	if err != nil {
+		return nil, err
 	}
-	return json, err
+	if size := len(binary) + len(json); size <= maxCachedBytes {
+		small.Store(&cachedJSON{of, binary, json})
+	} else if size <= maxLargeBytes {
+		large.Store(&cachedJSON{of, binary, json})
+	}
+	return json, nil
 }
