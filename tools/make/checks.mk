@@ -133,6 +133,10 @@ slides-test: ## Check the slides' code excerpts, the agendas' times and the book
 slides-browser-test: ## Test the slides and the book in Chromium
 	$(GO) test -C slides -count=1 -p=1 -tags=integration -run='^TestBrowser' . ./book
 
+.PHONY: test-viewers
+test-viewers: $(RELEASED) ## Send large updates to 10,000 viewers on three members, also during a deploy
+	VERSIONS='$(VERSIONS)' $(GO) test -v -count=1 -tags=integration,heavy -timeout=13m -run='^TestViewers_' ./cmd/member
+
 .PHONY: windows-toolchain test-windows
 windows-toolchain: ## Build a Windows toolchain that runs under Wine (needs wine, wine64, binutils-mingw-w64-x86-64)
 	GO=$(GO) tools/scripts/wine-go.sh $(BIN)/wine
