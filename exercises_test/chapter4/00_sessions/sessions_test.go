@@ -18,6 +18,20 @@ import (
 	"github.com/protocluster/workshop/pkg/protocluster/testkit"
 )
 
+// Start reading here. Ann visits the shop through n1 and then through n2. Then Bob visits.
+func TestCall_CountsEachUsersVisits(t *testing.T) {
+	run(t, "Ann's second visit counts as 2, and Bob's first as 1.", func(c *shop, _ *story.Story) {
+		reply := c.call(1, "ann")
+		c.want(reply, 1, story.Failure{Happened: "Ann visited for the first time.", Read: "the-session-grain"})
+
+		reply = c.call(2, "ann")
+		c.want(reply, 2, story.Failure{Happened: "Ann visited again, through the other member.", Read: "calling-a-grain"})
+
+		reply = c.call(1, "bob")
+		c.want(reply, 1, story.Failure{Happened: "Bob visited for the first time.", Read: "the-session-grain"})
+	})
+}
+
 // shop is a cluster of two members, started by the learner's Join on a simulated network.
 type shop struct {
 	t     *testing.T

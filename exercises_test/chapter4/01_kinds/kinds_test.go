@@ -15,6 +15,28 @@ import (
 	"github.com/protocluster/workshop/pkg/protocluster/cluster"
 )
 
+// Start reading here. Two kinds are both named "user", and the registry must keep the first.
+func TestRegister_RejectsDuplicate(t *testing.T) {
+	s := story.Begin(t, "Registering a kind twice returns an error and keeps the first registration.")
+	r := kinds.New()
+	first, second := kind("user"), kind("user")
+	register(s, r, first)
+	err := s.Did(`Register("user") with different props`, r.Register(second))
+	got, _ := r.Lookup("user")
+	if err == nil || got.Props != first.Props {
+		which := map[*actor.Props]string{first.Props: "the first", second.Props: "the second"}[got.Props]
+		s.Fatal(story.Failure{
+			Misconception: "last-one-wins",
+			Happened:      `The kind "user" was registered a second time, with different props.`,
+			Got:           fmt.Sprintf("error %v, and Lookup returns %s", err, which), Want: "an error, and Lookup returns the first",
+			Lesson: "Actors created from the first kind may still be running. Replacing it would silently leave some " +
+				"users on the old code and some on the new.",
+			Otherwise: "Register must return an error for a name that is taken, and keep the first kind.",
+			Read:      "duplicate-names",
+		}.If(got.Props == second.Props))
+	}
+}
+
 // kind returns a kind with its own props, which distinguish it from other kinds.
 func kind(name string) cluster.Kind {
 	return cluster.NewKind(name, actor.PropsFromFunc(func(actor.Context) {}))
@@ -62,27 +84,6 @@ func TestLookup_FindsRegisteredKind(t *testing.T) {
 			Lesson: "A member that claims a kind it never registered will be asked to host it.",
 			Read:   "what-to-write",
 		})
-	}
-}
-
-func TestRegister_RejectsDuplicate(t *testing.T) {
-	s := story.Begin(t, "Registering a kind twice returns an error and keeps the first registration.")
-	r := kinds.New()
-	first, second := kind("user"), kind("user")
-	register(s, r, first)
-	err := s.Did(`Register("user") with different props`, r.Register(second))
-	got, _ := r.Lookup("user")
-	if err == nil || got.Props != first.Props {
-		which := map[*actor.Props]string{first.Props: "the first", second.Props: "the second"}[got.Props]
-		s.Fatal(story.Failure{
-			Misconception: "last-one-wins",
-			Happened:      `The kind "user" was registered a second time, with different props.`,
-			Got:           fmt.Sprintf("error %v, and Lookup returns %s", err, which), Want: "an error, and Lookup returns the first",
-			Lesson: "Actors created from the first kind may still be running. Replacing it would silently leave some " +
-				"users on the old code and some on the new.",
-			Otherwise: "Register must return an error for a name that is taken, and keep the first kind.",
-			Read:      "duplicate-names",
-		}.If(got.Props == second.Props))
 	}
 }
 

@@ -14,6 +14,26 @@ import (
 	"github.com/protocluster/workshop/pkg/protocluster/cluster"
 )
 
+// Start reading here. n1 goes down and restarts. An event has a node, an incarnation, a status and an address.
+func TestApply_RestartedNodeRejoins(t *testing.T) {
+	s := story.Begin(t, "A restarted node rejoins, and events for its previous incarnation are ignored.")
+	w := &watched{s: s}
+	w.apply(event("n1", 1, cluster.Up, "a"), event("n1", 1, cluster.Down, "a"), event("n1", 2, cluster.Joining, "a"), event("n1", 2, cluster.Up, "a"))
+	w.expect("[n1 up at a]", story.Failure{
+		Misconception: "down-is-for-ever",
+		Happened:      "n1 went down and restarted, but it is missing from the view.",
+		Lesson: "An event with a higher incarnation means that the node has restarted, so it must replace the old one, even if " +
+			"that one is down.",
+		Read: "ordering-events",
+	})
+	w.apply(event("n1", 1, cluster.Down, "a"), event("n1", 1, cluster.Leaving, "a"))
+	w.expect("[n1 up at a]", story.Failure{
+		Misconception: "down-is-for-ever",
+		Happened:      "Late events for n1's first incarnation removed its second one.",
+		Lesson:        "An event for an old incarnation must not affect the current one.", Read: "ordering-events",
+	})
+}
+
 // event returns an event for the given node, incarnation, status and address.
 func event(id string, incarnation uint64, status cluster.Status, address string) members.Event {
 	return members.Event{Member: cluster.Member{ID: id, Address: address, Kinds: []string{"user"}, Status: status}, Incarnation: incarnation}
@@ -147,25 +167,6 @@ func TestApply_IgnoresLateEventAfterDown(t *testing.T) {
 	w.expect("[n2 up at b]", story.Failure{
 		Happened: fmt.Sprintf("n1 and %d other nodes were down. Then a late event for n1 arrived.", many),
 		Lesson:   "An event can be arbitrarily late, so the view must keep every tombstone.", Read: "members-that-are-down",
-	})
-}
-
-func TestApply_RestartedNodeRejoins(t *testing.T) {
-	s := story.Begin(t, "A restarted node rejoins, and events for its previous incarnation are ignored.")
-	w := &watched{s: s}
-	w.apply(event("n1", 1, cluster.Up, "a"), event("n1", 1, cluster.Down, "a"), event("n1", 2, cluster.Joining, "a"), event("n1", 2, cluster.Up, "a"))
-	w.expect("[n1 up at a]", story.Failure{
-		Misconception: "down-is-for-ever",
-		Happened:      "n1 went down and restarted, but it is missing from the view.",
-		Lesson: "An event with a higher incarnation means that the node has restarted, so it must replace the old one, even if " +
-			"that one is down.",
-		Read: "ordering-events",
-	})
-	w.apply(event("n1", 1, cluster.Down, "a"), event("n1", 1, cluster.Leaving, "a"))
-	w.expect("[n1 up at a]", story.Failure{
-		Misconception: "down-is-for-ever",
-		Happened:      "Late events for n1's first incarnation removed its second one.",
-		Lesson:        "An event for an old incarnation must not affect the current one.", Read: "ordering-events",
 	})
 }
 

@@ -16,6 +16,22 @@ import (
 	"github.com/protocluster/workshop/pkg/protocluster/cluster"
 )
 
+// Start reading here. Of three members, only n2 is up and hosts users.
+func TestOwner_PicksTheOnlyEligibleMember(t *testing.T) {
+	s := story.Begin(t, "user/ada belongs to n2, the only member that can host it.")
+	ada := cluster.Identity{Kind: "user", Identity: "ada"}
+	n1 := cluster.Member{ID: "n1", Address: "127.0.0.1:8081", Kinds: []string{"user"}, Status: cluster.Down}
+	n2 := cluster.Member{ID: "n2", Address: "127.0.0.1:8082", Kinds: []string{"user"}, Status: cluster.Up}
+	n3 := cluster.Member{ID: "n3", Address: "127.0.0.1:8083", Kinds: []string{"order"}, Status: cluster.Up}
+
+	got, err := placement.Owner(ada, []cluster.Member{n1, n2, n3})
+
+	s.Need(s.Did("Owner(user/ada)", err), story.Failure{Happened: "Owner failed, although n2 can host user/ada.", Read: "eligible-members"})
+	if got.ID != "n2" {
+		s.Fatal(story.Failure{Happened: "n1 is down, and n3 hosts only orders.", Got: got.ID, Want: "n2", Read: "eligible-members"})
+	}
+}
+
 // local returns n members on one machine. Their addresses differ in only one digit, which
 // is the hardest case for a hash function.
 func local(n int) []cluster.Member {
@@ -356,6 +372,7 @@ func TestOwner_HashesKindAndIdentity(t *testing.T) {
 		}
 		if same > total/2 {
 			row.f.Got, row.f.Want, row.f.Read = fmt.Sprintf("%d of %d pairs", same, total), fmt.Sprint("about ", total/3), "restarts-and-similar-names"
+			rejectWeakHash(s, members, row.prefix, "users", row.f)
 			s.Fatal(row.f)
 		}
 	}
@@ -376,14 +393,34 @@ func TestOwner_UsesUnambiguousSeparator(t *testing.T) {
 			}
 		}
 		if same > total*3/4 {
-			s.Fatal(story.Failure{
+			f := story.Failure{
 				Misconception: "a-sign-between",
 				Happened:      fmt.Sprintf("Pairs like user/eu%s1 and user%seu/1 are always placed on the same member.", sep, sep),
 				Got:           fmt.Sprintf("%d of %d pairs", same, total), Want: fmt.Sprint("about ", total/3),
 				Lesson: "A character that can appear in a kind or an identity is ambiguous as a separator. Use a " +
 					"slash, which can't appear in a kind, or the byte 0xff, which can't appear in UTF-8 text.",
 				Read: "restarts-and-similar-names",
-			})
+			}
+			rejectWeakHash(s, members, "eu"+sep, "user"+sep+"eu", f)
+			s.Fatal(f)
+		}
+	}
+}
+
+// rejectWeakHash is called when user/<prefix>N and <kind>/N share an owner too often, which f blames on equal
+// inputs to the hash. Equal inputs would share an owner for every N, so if any pair doesn't, it reports that instead.
+func rejectWeakHash(s *story.Story, members []cluster.Member, prefix, kind string, f story.Failure) {
+	r := rand.New(rand.NewPCG(1, 1))
+	for range 100 {
+		n := fmt.Sprint(r.Uint64()) // long enough for even a weak hash to scatter
+		one := owner(s, cluster.Identity{Kind: "user", Identity: prefix + n}, members)
+		other := owner(s, cluster.Identity{Kind: kind, Identity: n}, members)
+		if one.ID != other.ID {
+			f.Misconception = "different-hashes-are-enough"
+			f.Happened = fmt.Sprintf("Pairs like user/%s1 and %s/1 share an owner too often. With longer numbers, some of them don't.", prefix, kind)
+			f.Lesson = "Your scores tell these identities apart, but don't scatter similar ones. Check that the whole hash goes through Mix."
+			f.Read = "what-to-write"
+			s.Fatal(f)
 		}
 	}
 }

@@ -8,11 +8,27 @@ import (
 	"testing"
 	"time"
 
+	lookup "github.com/protocluster/workshop/chapters/chapter4/04_lookup"
 	"github.com/protocluster/workshop/exercises_test/internal/story"
 	"github.com/protocluster/workshop/pkg/protocluster/actor"
 	"github.com/protocluster/workshop/pkg/protocluster/cluster"
 	"github.com/protocluster/workshop/pkg/protocluster/testkit"
 )
+
+// Start reading here. n1 owns user/1, and callers look it up on n1 and on n2.
+func TestLocate_TwoMembersFindOneActor(t *testing.T) {
+	story.Bubble(t, "Lookups of user/1 on n1 and n2 return the same actor.", func(t *testing.T, s *story.Story) {
+		w := newWorld(t, s)
+		n1, n2 := w.nodes[0], w.nodes[1]
+
+		first := w.locate(n1, user1)  // n1 starts the actor
+		second := w.locate(n2, user1) // n2 asks n1, which already has it
+
+		if !second.Equal(first) {
+			s.Fatal(story.Failure{Happened: "n1 and n2 found different actors.", Got: second, Want: first, Read: "local-and-remote-lookups"})
+		}
+	})
+}
 
 var (
 	user1 = cluster.NewClusterIdentity("user", "1")
@@ -122,6 +138,35 @@ func TestServe_RedirectsToOwner(t *testing.T) {
 					"identity and its owner.",
 				Read: "local-and-remote-lookups",
 			}.If(err == nil))
+		}
+	})
+}
+
+func TestLocate_ComparesMembersByID(t *testing.T) {
+	story.Bubble(t, "A member that has the owner's address but another ID is not the owner.", func(t *testing.T, s *story.Story) {
+		w := newWorld(t, s)
+		n1, n2 := w.nodes[0], w.nodes[1]
+		n0 := &node{world: w, self: cluster.Member{ID: "n0", Address: n1.self.Address, Status: cluster.Up}}
+		n0.Locator = lookup.New(n0)
+		s.Note("n1", "has replaced n0 at %s", n1.self.Address)
+		w.locate(n1, user1)
+		for _, n := range []*node{n2, n0} { // if n2 passes, only the address can explain a failure on n0
+			f := story.Failure{
+				Misconception: "an-address-names-a-member",
+				Happened:      fmt.Sprintf("user/1 belongs to n1 at %s. Locate and Serve on %s at %s must defer to n1.", n1.self.Address, n.self.ID, n.self.Address),
+				Lesson: "Your code defers to an owner at another address, but not to one at its own. A member and its replacement " +
+					"can share an address, so only the ID shows which of them is the owner.",
+				Otherwise: "On a member that isn't the owner, Locate must ask the owner, and Serve must return a *cluster.MovedError.",
+				Read:      "local-and-remote-lookups",
+			}.If(n == n0)
+			w.locate(n, user1)
+			w.once(user1, 1, f)
+			pid, err := n.Serve(t.Context(), user1)
+			if _, moved := errors.AsType[*cluster.MovedError](s.Did("Serve(user/1) on "+n.self.ID, err)); !moved {
+				f.Got = fmt.Sprintf("%v, error %v", pid, err)
+				f.Want = "a *cluster.MovedError"
+				s.Fatal(f)
+			}
 		}
 	})
 }

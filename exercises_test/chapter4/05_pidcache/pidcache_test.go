@@ -17,6 +17,23 @@ import (
 	"github.com/protocluster/workshop/pkg/protocluster/testkit"
 )
 
+// Start reading here. Three requests to user/1 must take 1 lookup and 3 deliveries.
+func TestRequest_CacheHitSkipsLookup(t *testing.T) {
+	story.Bubble(t, "Once the PID of user/1 is cached, a request needs no lookup.", func(t *testing.T, s *story.Story) {
+		w := newWorld(t, s)
+		w.works("The first request failed, although the router returned no errors.")  // a cache miss
+		w.works("The second request failed, although the router returned no errors.") // a hit
+		w.works("The third request failed, although the router returned no errors.")  // a hit
+		w.counts(1, 3, story.Failure{
+			Misconception: "asks-each-time",
+			Happened:      "Three requests were sent to user/1, which did not move.",
+			Lesson: "Request must look up an identity once, and reuse the PID until a delivery fails. Check that it calls both " +
+				"Get and Put.",
+			Read: "cache-hits",
+		})
+	})
+}
+
 func TestCache_ReturnsLatestEntry(t *testing.T) {
 	story.Bubble(t, "Get returns the latest PID stored for each identity.", func(t *testing.T, s *story.Story) {
 		w := newWorld(t, s)
@@ -46,22 +63,6 @@ func TestCache_ReturnsLatestEntry(t *testing.T) {
 		has(user1, at(2, "user/1"))
 		has(user2, at(2, "user/2"))
 		has(cart1, at(3, "cart/1"))
-	})
-}
-
-func TestRequest_CacheHitSkipsLookup(t *testing.T) {
-	story.Bubble(t, "Once the PID of user/1 is cached, a request needs no lookup.", func(t *testing.T, s *story.Story) {
-		w := newWorld(t, s)
-		for range 3 {
-			w.works("Request failed, although the router returned no errors.")
-		}
-		w.counts(1, 3, story.Failure{
-			Misconception: "asks-each-time",
-			Happened:      "Three requests were sent to user/1, which did not move.",
-			Lesson: "Request must look up an identity once, and reuse the PID until a delivery fails. Check that it calls both " +
-				"Get and Put.",
-			Read: "cache-hits",
-		})
 	})
 }
 

@@ -14,6 +14,27 @@ import (
 	"github.com/protocluster/workshop/pkg/protocluster/cluster"
 )
 
+// Start reading here. An actor may be idle for 10s, and there is a sweep every second.
+func TestRun_StopsActorAfterTenIdleSeconds(t *testing.T) {
+	story.Bubble(t, "An actor that has been idle for 11s is stopped, and one that has been idle for 6s is not.", func(t *testing.T, s *story.Story) {
+		w := newWorld(t, s, eviction.Policy{Idle: 10 * time.Second, Sweep: time.Second})
+
+		w.start(user(1))
+		w.pass(5 * time.Second)
+		w.start(user(2))
+		w.pass(6 * time.Second)
+
+		if got := w.stoppedNames(); got != "[user/1]" {
+			s.Fatal(story.Failure{
+				Happened: "user/1 has been idle for 11s, and user/2 for 6s.",
+				Got:      "stopped " + got, Want: "stopped [user/1]",
+				Lesson: "A sweep must stop exactly the actors that have been idle for Policy.Idle, even if they never received a message.",
+				Read:   "when-an-actor-is-idle",
+			})
+		}
+	})
+}
+
 // byIdle evicts idle actors and sets no limit on their number.
 var byIdle = eviction.Policy{Idle: idle, Sweep: sweep}
 
@@ -128,6 +149,7 @@ func TestRun_KeepsBusyActors(t *testing.T) {
 	story.Bubble(t, "An actor is not idle while a message is queued or being handled, however long that takes.", func(t *testing.T, s *story.Story) {
 		w := newWorld(t, s, byIdle)
 		w.start(user(1))
+		w.start(user(3)) // stays idle, to expose an early eviction that has nothing to do with messages
 		w.queue(user(1), "m1")
 		w.queue(user(1), "m2")
 		_ = w.Started(user(1)) // rejected, and must have no effect
@@ -284,20 +306,25 @@ func TestRun_LimitEvictsLeastRecentlyUsed(t *testing.T) {
 			Lesson:    "The oldest actor may also be the busiest. The least recently used one is the best guess at which won't be needed.",
 			Otherwise: "Over the limit, a sweep must stop just enough actors, least recently used first, and never a busy one.",
 			Read:      "limiting-the-number-of-actors",
-		}.If(slices.Contains(w.order(), user(1)))
+		}.If(w.stoppedNames() == "[user/1 user/3]")
 		if names(w.order()[:min(2, w.stops())]) != "[user/3 user/4]" {
 			s.Fatal(least)
 		}
 		w.pass(5 * sweep)
 		if w.stops() > 2 {
+			stopped := w.stoppedNames()
+			before := w.stops()
+			w.start(user(6)) // within the limit, unless the stopping actors count
+			w.pass(sweep)
 			s.Fatal(story.Failure{
 				Misconception: "counts-the-dying",
 				Happened:      "The limit is three, and five actors were active. Two are stopping, which takes five sweeps.",
-				Got:           w.stoppedNames(), Want: "[user/3 user/4]",
+				Got:           stopped, Want: "[user/3 user/4]",
 				Lesson: "The sweeps must stop only enough actors to reach the limit. Check whether you count the ones that are " +
 					"already stopping.",
-				Read: "limiting-the-number-of-actors",
-			})
+				Otherwise: least.Otherwise,
+				Read:      "limiting-the-number-of-actors",
+			}.If(w.stops() > before))
 		}
 		w.start(user(6))
 		w.pass(sweep)

@@ -112,11 +112,11 @@ func TestPassivator_ConcurrentUse(t *testing.T) {
 		var callers sync.WaitGroup
 		for n := 1; n <= 20; n++ {
 			callers.Go(func() { // each step runs at the same instant as a sweep, and as different steps of other actors
-				<-time.After(time.Duration(n%4+1)*sweep - tick)
+				w.sleep(time.Duration(n%4+1)*sweep - tick)
 				for _, step := range []func(){func() { _ = w.Started(user(n)) }, func() { w.Deliver(user(n), "m") },
 					func() { w.Handled(user(n), "m") }, func() { w.Ended(user(n)) }} {
 					step()
-					<-time.After(sweep)
+					w.sleep(sweep)
 				}
 			})
 		}

@@ -28,6 +28,7 @@ type world struct {
 	*eviction.Passivator
 	t      *testing.T
 	s      *story.Story
+	policy eviction.Policy
 	began  time.Time
 	cancel context.CancelFunc // stops Run
 	ran    chan struct{}      // closed when Run returns
@@ -38,7 +39,9 @@ type world struct {
 	mu       sync.Mutex
 	stopped  []stop
 	stopping map[cluster.Identity]bool
-	twice    string // the first actor that was stopped while already stopping
+	twice    string                       // the first actor that was stopped while already stopping
+	used     map[cluster.Identity]lastUse // the actors that start has started, until they end
+	early    string                       // describes the first stop that the policy cannot justify
 }
 
 type stop struct {
@@ -47,8 +50,8 @@ type stop struct {
 }
 
 func newWorld(t *testing.T, s *story.Story, policy eviction.Policy) *world {
-	w := &world{t: t, s: s, began: time.Now(), ran: make(chan struct{}), over: make(chan struct{}),
-		stopping: make(map[cluster.Identity]bool)}
+	w := &world{t: t, s: s, policy: policy, began: time.Now(), ran: make(chan struct{}), over: make(chan struct{}),
+		stopping: make(map[cluster.Identity]bool), used: make(map[cluster.Identity]lastUse)}
 	w.Passivator = eviction.New(policy, w.stop)
 	ctx, cancel := context.WithCancel(t.Context())
 	w.cancel = cancel
@@ -70,6 +73,9 @@ func (w *world) stop(id cluster.Identity) {
 	if w.stopping[id] && w.twice == "" {
 		w.twice = id.String()
 	}
+	if w.early == "" {
+		w.early = w.describeEarly(id)
+	}
 	w.stopping[id] = true
 	w.mu.Unlock()
 	if w.lingers {
@@ -90,6 +96,7 @@ func (w *world) stop(id cluster.Identity) {
 func (w *world) end(id cluster.Identity) []any {
 	w.mu.Lock()
 	delete(w.stopping, id)
+	delete(w.used, id)
 	w.mu.Unlock()
 	held := w.Ended(id)
 	w.s.Note(id.String(), "has ended, %d buffered", len(held))
@@ -109,7 +116,11 @@ func (w *world) pass(d time.Duration) {
 		})
 		w.mu.Lock()
 		twice := w.twice
+		early := w.early
 		w.mu.Unlock()
+		if early != "" {
+			w.reportEarly(early)
+		}
 		if twice != "" {
 			w.s.Fatal(story.Failure{
 				Misconception: "stops-each-sweep",
@@ -118,6 +129,14 @@ func (w *world) pass(d time.Duration) {
 				Read:          "when-an-actor-is-idle",
 			})
 		}
+	}
+}
+
+// sleep blocks for d, or until the test ends.
+func (w *world) sleep(d time.Duration) {
+	select {
+	case <-time.After(d):
+	case <-w.over:
 	}
 }
 
@@ -130,12 +149,22 @@ func (w *world) start(id cluster.Identity) {
 		})
 	}
 	w.s.Note(id.String(), "starts")
+	w.recordUse(id, "started")
 }
 
 // queue delivers a message, and fails the test if it is buffered.
 func (w *world) queue(id cluster.Identity, message any) {
 	w.t.Helper()
 	w.s.NoteAs(story.Message("callers", id.String(), fmt.Sprint(message)), id.String(), "gets %v", message)
+	w.mu.Lock()
+	stopping := w.stopping[id]
+	w.mu.Unlock()
+	if stopping {
+		w.s.Fatal(story.Failure{Happened: fmt.Sprintf("%s was stopped, but should still be active.", id), Lesson: evictionRule, Read: "what-to-write"})
+	}
+	if _, work := message.(string); work { // the tests' other messages are quiet
+		w.recordUse(id, "received a message")
+	}
 	if w.Deliver(id, message) {
 		w.s.Fatal(story.Failure{
 			Happened: fmt.Sprintf("A message for %s was buffered, although its actor is active and not stopping.", id), Lesson: "Buffer messages only while an actor is stopping.", Read: "messages-that-arrive-while-an-actor-is-stopping",

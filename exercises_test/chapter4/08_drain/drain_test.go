@@ -15,6 +15,21 @@ import (
 	"github.com/protocluster/workshop/pkg/protocluster/testkit"
 )
 
+// Start reading here. A member hosts user/1. Cordoning the member takes 1s, and stopping user/1 takes 2s.
+func TestDrain_WithdrawsAfterItsActorStops(t *testing.T) {
+	story.Bubble(t, "The member withdraws once it is cordoned and user/1 has stopped.", func(t *testing.T, s *story.Story) {
+		m := newMember(s, user(1))
+		m.takes["Cordon"] = time.Second
+		m.takes["Stop user/1"] = 2 * time.Second
+
+		drained(t.Context(), m) // calls your Drain
+
+		if began := m.one("Withdraw", "").from; began < 3*time.Second {
+			s.Fatal(story.Failure{Happened: "Withdraw began too early.", Got: began, Want: "not before 3s", Read: "the-steps"})
+		}
+	})
+}
+
 func TestAdmit_RejectsDuringDrain(t *testing.T) {
 	story.Bubble(t, "As soon as Drain is called, Admit rejects new activations with a retryable error.", func(t *testing.T, s *story.Story) {
 		m := newMember(s, user(1))

@@ -20,6 +20,24 @@ import (
 	"github.com/protocluster/workshop/pkg/protocluster/testkit"
 )
 
+// Start reading here. A deployment replaces n1, which hosts user/1, with n2.
+func TestDrain_ReplacedMemberExitsEmpty(t *testing.T) {
+	story.Bubble(t, "n1 has stopped user/1 by the time it exits.", func(_ *testing.T, s *story.Story) {
+		f := &fleet{s: s}
+		n1 := f.join("n1")
+
+		err := n1.serve(user(1), 10*time.Millisecond, 20*time.Millisecond) // 10ms to start, and 20ms to reply
+		s.Need(s.Did("n1 serves user/1", err), story.Failure{Happened: "n1 rejected user/1 before the drain.", Read: "rejecting-new-activations"})
+
+		err = f.restart(n1, "n2") // starts n2, and calls your Drain on n1
+		s.Need(err, story.Failure{Happened: "Drain failed, although user/1 was idle.", Read: "the-steps"})
+
+		if left := n1.Activations(); len(left) > 0 {
+			s.Fatal(story.Failure{Happened: "n1 exited with an actor still running.", Got: left, Want: "none", Read: "the-steps"})
+		}
+	})
+}
+
 const (
 	lag            = 30 * time.Millisecond  // maximum view staleness plus message latency
 	retryDelay     = 20 * time.Millisecond  // a client's retry delay

@@ -13,6 +13,27 @@ import (
 	"github.com/protocluster/workshop/pkg/protocluster/cluster"
 )
 
+// Start reading here. Leases last 1s, and n3 is cut off from n1 and n2 for 2s.
+func TestPartition_TwoOfThreeKeepServing(t *testing.T) {
+	story.Seeds(t, 3, "n1 and n2 keep their leases, and n3 loses its own.", func(_ *testing.T, s *story.Story, r *rand.Rand) {
+		w := newWorld(s, r, 3)
+		w.begin()
+		n1, n2, n3 := w.nodes[0], w.nodes[1], w.nodes[2]
+
+		s.Note("", "partition: n1 n2 | n3")
+		w.Cut("n1", "n3")
+		w.Cut("n2", "n3")
+		w.Run(w.Since() + 2*time.Second)
+
+		if !n1.leased() || !n2.leased() {
+			s.Fatal(story.Failure{Happened: "n1 and n2 are a majority, but don't both have a lease.", Read: "computing-the-lease"})
+		}
+		if n3.leased() {
+			s.Fatal(story.Failure{Happened: "n3 has been alone for 2s, but still has a lease.", Read: "the-voting-set"})
+		}
+	})
+}
+
 // split is a network partition with two sides.
 type split struct {
 	w     *world

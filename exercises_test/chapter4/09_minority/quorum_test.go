@@ -14,6 +14,36 @@ import (
 	"github.com/protocluster/workshop/pkg/protocluster/cluster"
 )
 
+// Start reading here. n1 is one of five voters, so it needs two votes besides its own.
+// q.until(at, since, …) checks that n1's lease, at the time at, runs from the time since.
+func TestUntil_OneVoteDoesNotExtendLease(t *testing.T) {
+	s := story.Begin(t, "One recent vote does not extend the lease beyond what the majority has granted.")
+	q := quorum(s, "n1, n2, n3, n4, n5")
+	q.granted(100*time.Millisecond, "n2, n3")
+	q.granted(200*time.Millisecond, "n4")
+	q.until(250*time.Millisecond, 100*time.Millisecond, story.Failure{
+		Misconception: "one-answer-is-enough",
+		Happened:      "Only n4 has granted the request sent at 200ms. n2 and n3 granted the one sent at 100ms.",
+		Lesson:        "Sort the voters' latest send times. How far back do you have to go to include a majority?",
+		Otherwise: "The lease must end one lease duration after the latest request that a majority of the current voters have " +
+			"granted. Without such a request, there is no lease.",
+		Read: "computing-the-lease",
+	})
+	q.granted(200*time.Millisecond, "n3")
+	q.granted(50*time.Millisecond, "n3, n4")
+	q.until(250*time.Millisecond, 200*time.Millisecond, story.Failure{
+		Misconception: "trusts-arrival-order",
+		Happened:      "n3 and n4 granted the request sent at 200ms. Then their votes for an older request arrived.",
+		Lesson:        "A late vote for an old request must not replace a newer vote.",
+		Otherwise: "The lease must end one lease duration after the latest request that a majority of the current voters have " +
+			"granted. Without such a request, there is no lease.",
+		Read: "computing-the-lease",
+	})
+	q.until(450*time.Millisecond, 200*time.Millisecond, story.Failure{
+		Happened: "Time has passed, with no new votes.", Lesson: "Only new votes can extend a lease.", Read: "computing-the-lease",
+	})
+}
+
 const term = time.Second
 
 // noon returns the start time for tests that don't simulate a cluster.
@@ -135,34 +165,6 @@ func TestUntil_CountsFromTheMajority(t *testing.T) {
 			Read: "computing-the-lease",
 		})
 	}
-}
-
-func TestUntil_OneVoteDoesNotExtendLease(t *testing.T) {
-	s := story.Begin(t, "One recent vote does not extend the lease beyond what the majority has granted.")
-	q := quorum(s, "n1, n2, n3, n4, n5")
-	q.granted(100*time.Millisecond, "n2, n3")
-	q.granted(200*time.Millisecond, "n4")
-	q.until(250*time.Millisecond, 100*time.Millisecond, story.Failure{
-		Misconception: "one-answer-is-enough",
-		Happened:      "Only n4 has granted the request sent at 200ms. n2 and n3 granted the one sent at 100ms.",
-		Lesson:        "Sort the voters' latest send times. How far back do you have to go to include a majority?",
-		Otherwise: "The lease must end one lease duration after the latest request that a majority of the current voters have " +
-			"granted. Without such a request, there is no lease.",
-		Read: "computing-the-lease",
-	})
-	q.granted(200*time.Millisecond, "n3")
-	q.granted(50*time.Millisecond, "n3, n4")
-	q.until(250*time.Millisecond, 200*time.Millisecond, story.Failure{
-		Misconception: "trusts-arrival-order",
-		Happened:      "n3 and n4 granted the request sent at 200ms. Then their votes for an older request arrived.",
-		Lesson:        "A late vote for an old request must not replace a newer vote.",
-		Otherwise: "The lease must end one lease duration after the latest request that a majority of the current voters have " +
-			"granted. Without such a request, there is no lease.",
-		Read: "computing-the-lease",
-	})
-	q.until(450*time.Millisecond, 200*time.Millisecond, story.Failure{
-		Happened: "Time has passed, with no new votes.", Lesson: "Only new votes can extend a lease.", Read: "computing-the-lease",
-	})
 }
 
 func TestUntil_HalfIsNotEnough(t *testing.T) {

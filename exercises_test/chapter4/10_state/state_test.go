@@ -14,6 +14,7 @@ import (
 	"github.com/protocluster/workshop/pkg/protocluster/actor"
 )
 
+// Start reading here. One activation applies 10, 5 and -3. The next one applies 8, which makes 20.
 func TestApply_AddsDeposits(t *testing.T) {
 	story.Bubble(t, "Deposits add up, within an activation and across activations.", func(t *testing.T, s *story.Story) {
 		b := newBank(t, s)

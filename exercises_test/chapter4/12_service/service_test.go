@@ -18,8 +18,7 @@ import (
 	"github.com/protocluster/workshop/pkg/protocluster/cluster"
 )
 
-const house = int32(service.House)
-
+// Start reading here. Customers book 3 seats for Hamlet and then 1, which leaves all but 4 free.
 func TestShow_SellsSeats(t *testing.T) {
 	story.Bubble(t, "Any client with the .proto file and the gateway's address can book seats.", func(t *testing.T, s *story.Story) {
 		o := open(t, s)
@@ -29,6 +28,8 @@ func TestShow_SellsSeats(t *testing.T) {
 		o.frees("hamlet", house-4, sells)
 	})
 }
+
+const house = int32(service.House)
 
 func TestShow_HasItsOwnSeats(t *testing.T) {
 	story.Bubble(t, "Each show has its own seats.", func(t *testing.T, s *story.Story) {

@@ -13,6 +13,21 @@ import (
 	"github.com/protocluster/workshop/exercises_test/internal/takeover"
 )
 
+// Start reading here. In design 1, n1 serves until it is told to stop. The later designs are tested in the same way.
+func TestDesign1_Breaks(t *testing.T) {
+	story.Bubble(t, "In design 1, Break1 makes both members serve at once.", func(_ *testing.T, s *story.Story) {
+		faults := round1.schedule(s)     // calls your Break1
+		run := simulate(design1, faults) // runs n1, n2 and the registry with those faults
+		run.Tell(s)                      // records the trace
+
+		if !run.Broken() { // n1 and n2 never served at the same time
+			s.Verdict("Attack fails")
+			s.Fatal(round1.explain(run))
+		}
+		s.Verdict("Design broken")
+	})
+}
+
 // A round is one of the learner's schedules, with the design that it must break and the one that it must not.
 type round struct {
 	function       string
@@ -105,7 +120,6 @@ func (r round) isRepaired(t *testing.T) {
 	})
 }
 
-func TestDesign1_Breaks(t *testing.T)   { round1.breaks(t) }
 func TestDesign2_Repairs1(t *testing.T) { round1.isRepaired(t) }
 func TestDesign2_Breaks(t *testing.T)   { round2.breaks(t) }
 func TestDesign3_Repairs2(t *testing.T) { round2.isRepaired(t) }

@@ -15,6 +15,26 @@ import (
 	"github.com/protocluster/workshop/pkg/protocluster/testkit"
 )
 
+// Start reading here. n1 is paused just after its second heartbeat. The registry gives up on it after 5s of silence.
+func TestLease_EndsBeforeTheTakeover(t *testing.T) {
+	s := story.Begin(t, "n1 serves after a prompt ok, but not after one that it handles 6s late.")
+	l := lease.New()
+
+	l.Sent(1, 1*time.Second)
+	l.Answered(1, 1200*time.Millisecond)
+	s.Note("n1", "sends heartbeat 1 at 1s, and handles its ok at 1.2s")
+	if !l.Serves(1500 * time.Millisecond) {
+		s.Fatal(story.Failure{Happened: "Serves returned false at 1.5s, just after a prompt ok.", Read: "what-to-write"})
+	}
+
+	l.Sent(2, 2*time.Second)
+	l.Answered(2, 8*time.Second)
+	s.Note("n1", "sends heartbeat 2 at 2s, is paused, and handles its ok at 8s")
+	if l.Serves(8 * time.Second) {
+		s.Fatal(story.Failure{Happened: "Serves returned true at 8s, after n2 had taken over.", Read: "what-to-write"})
+	}
+}
+
 const n1, registry = adversary.N1, adversary.Registry
 
 var (

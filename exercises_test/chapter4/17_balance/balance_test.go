@@ -10,6 +10,21 @@ import (
 	"github.com/protocluster/workshop/pkg/protocluster/testkit"
 )
 
+// Start reading here. Every deposit is 10, and w checks each reply.
+func TestBalance_ReplacedOwnerDoesNotAnswer(t *testing.T) {
+	play(t, "Once n2 has raised the balance to 20, n1 no longer answers 10.", func(w *World, n1, n2 *node) {
+		w.deposit(n1)
+		w.read(n1) // must answer 10
+
+		w.disconnect(n1)  // n1's heartbeats no longer reach the registry
+		w.awaitTakeover() // after 5s of silence, n2 becomes the owner
+		w.deposit(n2)
+
+		w.read(n1) // still has 10 in memory, and must return ErrNotServing
+		w.read(n2) // must answer 20
+	})
+}
+
 // opening is when the first scenario pauses the owner.
 const opening = 1500 * time.Millisecond
 

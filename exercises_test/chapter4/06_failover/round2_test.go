@@ -1,0 +1,227 @@
+package failover_test
+
+import (
+	"errors"
+	"fmt"
+	"testing"
+	"time"
+
+	"github.com/protocluster/workshop/exercises_test/internal/story"
+	"github.com/protocluster/workshop/pkg/protocluster/actor"
+	"github.com/protocluster/workshop/pkg/protocluster/cluster"
+)
+
+// Start reading here. This is the README's worked example, in which leases last 2s.
+func TestRound2_WorkedExample(t *testing.T) {
+	round(t, 2)
+	s := story.Begin(t, "user/1 waits until 12s for n1, which failed at 10s. user/2 doesn't wait for it.")
+	owners := &places{lists: map[cluster.Identity]string{user1: "n1 n2 n3", user2: "n3"}} // the first that is up
+	g := gate(s, owners.owner)
+
+	g.change(0, view(1, "n1", "n2", "n3"))
+	g.waits(1500*time.Millisecond, user2, 500*time.Millisecond) // for members that this gate never saw
+
+	g.change(10*time.Second, view(2, "n2", "n3")) // n1 fails
+	g.change(10500*time.Millisecond, view(3, "n2 leaving", "n3"))
+	g.admits(10600*time.Millisecond, user2, story.Failure{Happened: "n1 never owned user/2.", Read: "a-worked-example"})
+	g.waits(10600*time.Millisecond, user1, 1400*time.Millisecond)
+
+	g.change(11*time.Second, view(4, "n3")) // n2 has left gracefully
+	g.waits(11500*time.Millisecond, user1, 500*time.Millisecond)
+	g.admits(12*time.Second, user1, story.Failure{Happened: "n1's lease has expired.", Read: "a-worked-example"})
+}
+
+func TestRound2_WaitsForFailedOwner(t *testing.T) {
+	round(t, 2)
+	s := story.Begin(t, "A failed member's identities wait for its lease to expire. All others are admitted immediately.")
+	p := &places{lists: map[cluster.Identity]string{user1: "n1 n2", user2: "n2"}}
+	g := gate(s, p.owner)
+	g.change(0, view(1, "n1", "n2", "n3"))
+	g.change(10*time.Second, view(2, "n2", "n3"))
+	g.admits(10*time.Second, user2, story.Failure{
+		Misconception: "stops-the-world",
+		Happened:      "n1 failed. user/2 has always belonged to n2, but Admit rejected it.",
+		Lesson:        "Only identities that n1 owned can still be active on it. The others don't need to wait.", Read: "waiting-for-previous-owners",
+	})
+	g.opens(10*time.Second+term, user1, story.Failure{
+		Misconception: "timeout-is-death",
+		Happened:      "n1, the owner of user/1, was removed from the view at 10s. It may have received a 2s lease just before that.",
+		Lesson:        "Removal from the view doesn't prove that n1 has stopped. It is safe to take over only when its lease has expired.", Read: "leases",
+	}, story.Failure{
+		Misconception: "waits-for-ever",
+		Happened:      "n1 failed one lease duration ago, so its lease has expired, but user/1 is still rejected.",
+		Lesson: "The wait must end exactly one lease duration after the view change. Check where you measure it from, and how you " +
+			"compare the times.",
+		Read: "waiting-for-previous-owners",
+	})
+	g.change(20*time.Second, view(3, "n2 down", "n3"))
+	early := story.Failure{
+		Misconception: "only-the-last-owner",
+		Happened:      "n2, the owner of user/2, was marked as down at 20s and is missing from the next view.",
+		Lesson: "The wait must last one lease duration from 20s. Check that a member marked as down counts as failed, and that " +
+			"the wait survives the view change at 20.5s.",
+		Read: "waiting-for-previous-owners",
+	}
+	if g.admit(20*time.Second, user2) == nil {
+		early.Misconception, early.Read = "", "leases"
+		early.Lesson = "A member that is marked as down may still be running, just like one that is missing from the view."
+	}
+	g.change(20500*time.Millisecond, view(4, "n3"))
+	g.opens(20*time.Second+term, user2, early, story.Failure{
+		Happened: "n2 was marked as down at 20s and removed at 20.5s. No member has owned user/2 since 20s.",
+		Lesson:   "The last lease under which user/2 could be active expires at 22s. The view change at 20.5s must not extend the wait.",
+		Read:     "waiting-for-previous-owners",
+	})
+}
+
+func TestRound2_WaitsForEarlierOwners(t *testing.T) {
+	round(t, 2)
+	s := story.Begin(t, "An identity waits for every owner it had within the last lease duration, not just the latest.")
+	p := &places{lists: map[cluster.Identity]string{user1: "n1 n4 n2 n3"}}
+	g := gate(s, p.owner)
+	g.change(0, view(1, "n1", "n2", "n3"))
+	g.change(10*time.Second, view(2, "n2", "n3"))
+	g.change(10500*time.Millisecond, view(3, "n2", "n3", "n4"))
+	g.change(11*time.Second, view(4, "n2 leaving", "n3", "n4 leaving"))
+	g.opens(10*time.Second+term, user1, story.Failure{
+		Misconception: "only-the-last-owner",
+		Happened:      "user/1 moved from n1 to n2, n4 and then n3. n1 failed at 10s. n2 and n4 are still members, and never activated it.",
+		Lesson:        "The previous owner may itself have been waiting for an earlier one. Views can change faster than leases expire.",
+		Read:          "waiting-for-previous-owners",
+	}, story.Failure{
+		Misconception: "the-wait-begins-anew",
+		Happened:      "n1 failed at 10s, and the view has changed twice since. One lease duration after the failure, user/1 is still rejected.",
+		Lesson:        "Each wait must end one lease duration after its own view was replaced. Check whether later changes extend it.",
+		Read:          "waiting-for-previous-owners",
+	})
+}
+
+func TestRound2_WaitsDespiteChurn(t *testing.T) {
+	round(t, 2)
+	s := story.Begin(t, "An identity waits a full lease duration for its failed owner, however often the view changes.")
+	p := &places{lists: map[cluster.Identity]string{user1: "n1 n2"}}
+	g := gate(s, p.owner)
+	g.change(0, view(1, "n1", "n2"))
+	for i := range 40 {
+		g.change(10*time.Second+time.Duration(i)*term/100, view(uint64(i+2), "n2", fmt.Sprintf("x%d", i)))
+	}
+	g.opens(10*time.Second+term, user1, story.Failure{
+		Misconception: "a-few-views-are-enough",
+		Happened:      "n1, the owner of user/1, failed at 10s. Then the view changed 39 more times as other members came and went.",
+		Lesson: "n1's lease may still be valid, so Admit must reject user/1. Check that you discard old views by age, not by " +
+			"count.",
+		Read: "waiting-for-previous-owners",
+	}, story.Failure{
+		Misconception: "the-wait-begins-anew",
+		Happened:      "n1 failed one lease duration ago. None of the members that failed later ever owned user/1.",
+		Lesson:        "Each wait must end one lease duration after its own view was replaced. Check whether later changes extend it.",
+		Read:          "waiting-for-previous-owners",
+	})
+}
+
+// A member may still hold a lease for an earlier view, because it can fail without ever
+// seeing the next one.
+func TestRound2_ViewsExpireIndependently(t *testing.T) {
+	round(t, 2)
+	s := story.Begin(t, "The wait starts when an identity moves away from its owner, not when that owner fails.")
+	p := &places{lists: map[cluster.Identity]string{user1: "n4 n1 n2", user2: "n1 n2"}}
+	g := gate(s, p.owner)
+	g.change(0, view(1, "n1", "n2"))
+	g.change(10*time.Second, view(2, "n1", "n2", "n4"))
+	g.change(11*time.Second, view(3, "n2", "n4"))
+	early := story.Failure{
+		Misconception: "timeout-is-death",
+		Happened:      "user/2 belonged to n1 until n1 failed at 11s.", Lesson: "n1 could have renewed its lease on user/2 until then.", Read: "waiting-for-previous-owners",
+	}
+	if r, ok := errors.AsType[*actor.RejectedError](g.admit(11*time.Second, user2)); ok && r.RetryAfter == term-time.Second {
+		early.Misconception = "the-first-lease-decides"
+		early.Happened = "n1 owned user/2 in epochs 1 and 2, whose leases expire at 12s and 13s. Admit waited only for the first of them."
+		early.Lesson = "Several earlier views can have a failed owner. The lease that expires last decides, so don't stop at the first match."
+	}
+	g.opens(10*time.Second+term, user1, story.Failure{
+		Misconception: "only-the-last-owner",
+		Happened:      "user/1 moved from n1 to n4 at 10s. n1 failed at 11s, possibly without seeing that change.",
+		Lesson:        "If n1 is only paused, it still holds its lease for the first view.", Read: "waiting-for-previous-owners",
+	}, story.Failure{
+		Misconception: "the-wait-begins-anew",
+		Happened:      "user/1 moved away from n1 at 10s, so n1's lease on it expired by 12s. n4 may now activate it.",
+		Lesson:        "A lease is for one view. Leases for the first view expire one lease duration after the second view replaces it.", Read: "waiting-for-previous-owners",
+	})
+	g.opens(11*time.Second+term, user2, early, story.Failure{Misconception: "waits-for-ever", Happened: "n1 failed one lease duration ago.", Lesson: "Its lease has expired.", Read: "waiting-for-previous-owners"})
+}
+
+func TestRound2_WaitsForLastLease(t *testing.T) {
+	round(t, 2)
+	s := story.Begin(t, "After two owners have failed, RetryAfter covers the lease that expires last.")
+	g := gate(s, (&places{lists: map[cluster.Identity]string{user1: "n1 n2 n3"}}).owner)
+	g.change(0, view(1, "n1", "n2", "n3"))
+	g.change(10*time.Second, view(2, "n2", "n3"))
+	g.change(11*time.Second, view(3, "n3"))
+	err := g.admit(11*time.Second, user1)
+	if r, ok := errors.AsType[*actor.RejectedError](err); ok && r.RetryAfter == term-time.Second {
+		s.Fatal(story.Failure{Misconception: "the-first-lease-decides", Happened: "user/1 belonged to n1, which failed at 10s, and then to n2, which failed at 11s.",
+			Got: r.RetryAfter, Want: term, Lesson: "A retry succeeds only after every one of those leases has expired.", Read: "retryable-errors"})
+	}
+	g.waits(11*time.Second, user1, term)
+}
+
+func TestRound2_NoWaitWithoutPreviousOwner(t *testing.T) {
+	round(t, 2)
+	s := story.Begin(t, "An identity that had no owner is admitted immediately.")
+	g := gate(s, (&places{lists: map[cluster.Identity]string{user1: "n2"}}).owner)
+	g.change(0, view(1, "n1"))
+	g.change(10*time.Second, view(2, "n1", "n2"))
+	f := story.Failure{Misconception: "no-owner-is-a-failed-owner",
+		Happened: "No member could host user/1 until n2 joined at 10s, so Owner returned an error for the first view.",
+		Lesson:   "If an identity had no owner, no member holds a lease on it.", Read: "waiting-for-previous-owners"}
+	g.admits(10*time.Second, user1, f)
+	g.admits(10*time.Second+term, user1, f)
+}
+
+func TestRound2_NoWaitAfterGracefulLeave(t *testing.T) {
+	round(t, 2)
+	s := story.Begin(t, "The identities of a member that left gracefully are admitted immediately.")
+	p := &places{lists: map[cluster.Identity]string{user1: "n1 n2", user2: "n2 n1"}}
+	g := gate(s, p.owner)
+	g.change(0, view(1, "n1", "n2", "n3"))
+	for _, step := range []struct {
+		at   time.Duration
+		view *cluster.View
+		what string
+	}{
+		{10 * time.Second, view(2, "n1 leaving", "n2", "n3"), "n1 is leaving, and can be asked to stop its actors"},
+		{10050 * time.Millisecond, view(3, "n1 down", "n2", "n3"), "n1 was seen leaving and is now down"},
+		{10100 * time.Millisecond, view(4, "n2", "n3"), "n1 was seen leaving and is now gone"},
+		{10200 * time.Millisecond, view(5, "n2", "n3", "n4"), "n1 was seen leaving and was gone before n4 joined"},
+	} {
+		g.change(step.at, step.view)
+		g.admits(step.at, user1, story.Failure{
+			Misconception: "gone-is-gone",
+			Happened:      "user/1 moved from n1 to n2: " + step.what + ".",
+			Lesson: "A member that leaves gracefully stops its actors before it exits. Waiting for its lease " +
+				"would defeat the purpose of a graceful shutdown.",
+			Read: "graceful-departures",
+		})
+	}
+	g.change(20*time.Second, view(6, "n1", "n3 leaving"))
+	g.opens(20*time.Second+term, user2, story.Failure{
+		Misconception: "timeout-is-death", Happened: "n2, the owner of user/2, failed at 20s. The member that is leaving is n3.",
+		Lesson: "Check whether the previous owner itself was leaving. The status of other members is irrelevant.", Read: "graceful-departures",
+	}, story.Failure{Misconception: "waits-for-ever", Happened: "n2 failed one lease duration ago.", Lesson: "Its lease has expired.", Read: "waiting-for-previous-owners"})
+}
+
+func TestRound2_NewMemberWaits(t *testing.T) {
+	round(t, 2)
+	s := story.Begin(t, "A new member waits one lease duration, because it can't know which members failed before it joined.")
+	g := gate(s, (&places{lists: map[cluster.Identity]string{user1: "n4"}}).owner)
+	g.change(10*time.Second, view(9, "n2", "n3", "n4"))
+	g.change(11*time.Second, view(10, "n2", "n3", "n4", "n5")) // neither ends nor restarts the wait
+	g.opens(10*time.Second+term, user1, story.Failure{
+		Misconception: "the-newcomer-knows-all",
+		Happened:      "n4 joined at 10s. It can't see that n1, the owner of user/1, failed just before that.",
+		Lesson:        "The first view that a member sees is not necessarily the cluster's first view.", Read: "new-members",
+	}, story.Failure{
+		Misconception: "waits-for-ever",
+		Happened:      "n4 has been a member for one lease duration.", Lesson: "Any member that failed before n4 joined has lost its lease by now.", Read: "new-members",
+	})
+}
