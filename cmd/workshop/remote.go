@@ -1,6 +1,7 @@
 package main
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"regexp"
@@ -10,6 +11,9 @@ import (
 
 // courseURL is where the course is published.
 const courseURL = "https://github.com/protocluster/workshop"
+
+// courseRemote is the name that marks a remote as the source of updates.
+const courseRemote = "course"
 
 var (
 	courseAddress = regexp.MustCompile(`(?i)\bgithub\.com[:/]protocluster/workshop(\.git)?/?$`)
@@ -22,51 +26,61 @@ type source struct {
 	ref    string // "HEAD", or a branch such as "refs/heads/main"
 }
 
-// courseSource returns the source of the course. That need not be the branch's upstream, which "git push -u"
-// changes to the learner's own copy.
+// courseSource returns the first of these that exists: the remote named course, the branch that the learner
+// follows, and the repository that the course came from. Git can't always tell a class's repository from the
+// learner's own copy, so nothing may outrank the name: [source.correction] relies on it.
 func (c clone) courseSource(ctx context.Context) source {
-	branch, _ := c.git(ctx, "symbolic-ref", "--short", "HEAD")
-	var tracked source // stays empty without an upstream, or if it is the learner's own
-	if !c.pushedTo(ctx, "@{upstream}") {
-		tracked.remote, _ = c.git(ctx, "config", "branch."+branch+".remote")
-		tracked.ref, _ = c.git(ctx, "config", "branch."+branch+".merge")
+	list, _ := c.git(ctx, "remote")
+	remotes := strings.Fields(list)
+	followed, ok := c.followed(ctx)
+	switch {
+	case slices.Contains(remotes, courseRemote) && followed.remote != courseRemote:
+		return source{remote: courseRemote, ref: "HEAD"}
+	case ok:
+		return followed
 	}
-	remote := c.courseRemote(ctx, tracked.remote)
-	if remote == tracked.remote && tracked.ref != "" {
-		return tracked
-	}
-	return source{remote: remote, ref: "HEAD"}
+	return source{remote: c.original(ctx, remotes), ref: "HEAD"}
 }
 
-// courseRemote returns the remote or URL that most likely has the course. The branch follows the remote tracked, which may be "".
-func (c clone) courseRemote(ctx context.Context, tracked string) string {
-	list, _ := c.git(ctx, "remote")
-	remotes, cloned := strings.Fields(list), c.clonedFrom(ctx)
-	for _, hasCourse := range []func(remote string) bool{
-		func(remote string) bool { return remote == tracked && remote != "origin" }, // chosen on purpose, as for a class
-		func(remote string) bool { return courseAddress.MatchString(c.address(ctx, remote)) },
-		func(remote string) bool { return remote == "upstream" }, // the usual name in a fork
-		func(remote string) bool { return c.address(ctx, remote) == cloned },
-		func(remote string) bool { return remote == "origin" && !c.pushedTo(ctx, "--remotes=origin") },
-	} {
-		if i := slices.IndexFunc(remotes, hasCourse); i >= 0 {
-			return remotes[i]
+// correction returns the commands that update from the published course, for a clone in which courseSource chose s.
+func (s source) correction() []string {
+	if s.remote == courseRemote {
+		return []string{"go tool workshop update " + courseURL}
+	}
+	return []string{"git remote add " + courseRemote + " " + courseURL, "go tool workshop update"}
+}
+
+// followed returns the current branch's upstream, unless Git remembers that the learner has pushed to it.
+func (c clone) followed(ctx context.Context) (s source, ok bool) {
+	upstream, err := c.git(ctx, "rev-parse", "--symbolic-full-name", "@{upstream}")
+	if err != nil {
+		return source{}, false
+	}
+	if log, _ := c.git(ctx, "log", "--walk-reflogs", "--format=%gs", upstream, "--"); strings.Contains(log, "update by push") {
+		return source{}, false
+	}
+	branch, _ := c.git(ctx, "symbolic-ref", "--short", "HEAD")
+	s.remote, _ = c.git(ctx, "config", "branch."+branch+".remote")
+	s.ref, _ = c.git(ctx, "config", "branch."+branch+".merge")
+	return s, true
+}
+
+// original returns the remote that has the published course, or else the remote or URL that c was cloned from.
+func (c clone) original(ctx context.Context, remotes []string) string {
+	cloned := c.clonedFrom(ctx)
+	found := cmp.Or(cloned, "origin")
+	if courseAddress.MatchString(cloned) {
+		found = courseURL // Git's record of an SSH address lacks the user name
+	}
+	for _, remote := range remotes {
+		switch address := c.address(ctx, remote); {
+		case courseAddress.MatchString(address):
+			return remote
+		case address == cloned:
+			found = remote
 		}
 	}
-	switch {
-	case courseAddress.MatchString(cloned):
-		return courseURL
-	case cloned != "":
-		return cloned
-	}
-	return "origin"
-}
-
-// pushedTo reports whether the learner has pushed to one of the remote branches that revisions selects.
-func (c clone) pushedTo(ctx context.Context, revisions string) bool {
-	refs, _ := c.git(ctx, "rev-parse", "--symbolic-full-name", revisions)
-	log, _ := c.git(ctx, append([]string{"log", "--walk-reflogs", "--format=%gs"}, strings.Fields(refs)...)...)
-	return strings.Contains(log, "update by push")
+	return found
 }
 
 // clonedFrom returns the address that c was cloned from, or "" if Git no longer has that record.

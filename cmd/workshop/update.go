@@ -49,8 +49,7 @@ func update(ctx context.Context, a *app, args []string) error {
 	if base == latest {
 		a.term.println("The workshop is up to date with that repository.")
 		if len(from) == 0 && !courseAddress.MatchString(c.address(ctx, s.remote)) {
-			a.term.printf("If that is your own copy, add the course's repository and update again:\n  git remote add course %s\n",
-				courseURL)
+			a.term.printf("If that is your own copy, update from the course's repository:\n  %s\n", strings.Join(s.correction(), "\n  "))
 		}
 		return nil
 	}

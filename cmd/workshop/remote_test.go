@@ -1,0 +1,75 @@
+package main
+
+import (
+	"os"
+	"strings"
+	"testing"
+
+	"github.com/stretchr/testify/assert"
+	"github.com/stretchr/testify/require"
+)
+
+// Each step changes the same clone, so it also shows which rule takes precedence.
+func TestCourseSource(t *testing.T) {
+	t.Setenv("GIT_CONFIG_GLOBAL", os.DevNull)
+	dir := t.TempDir()
+	git(t, dir, "init", "-b", "main")
+	git(t, dir, "commit", "--allow-empty", "-m", "Publish")
+	check := func(remote, ref string, commands ...string) {
+		t.Helper()
+		for _, command := range commands {
+			git(t, dir, strings.Fields(command)...)
+		}
+		assert.Equal(t, source{remote, ref}, clone(dir).courseSource(t.Context()), commands)
+	}
+	record := func(ref, event string) {
+		git(t, dir, "update-ref", "-m", event, ref, git(t, dir, "commit-tree", "-m", event, "HEAD^{tree}"))
+	}
+	check("origin", "HEAD")
+	record("HEAD", "clone: from github.com:protocluster/workshop.git")
+	check(courseURL, "HEAD")
+	record("HEAD", "clone: from https://example.com/fork")
+	check("https://example.com/fork", "HEAD")
+	check("fork", "HEAD", "remote add fork https://ada:secret@example.com/fork")
+	check("upstream", "HEAD", "remote add upstream git@github.com:protocluster/workshop.git")
+	record("refs/remotes/class/spring", "fetch")
+	check("class", "refs/heads/spring", "remote add class https://example.com/class", "branch -u class/spring")
+	check("course", "HEAD", "remote rename fork course")
+	check("course", "refs/heads/spring", "remote remove course", "remote rename class course")
+	record("refs/remotes/course/spring", "update by push")
+	check("course", "HEAD")
+	check("upstream", "HEAD", "remote rename course mine")
+}
+
+func TestDescribe_OmitsPassword(t *testing.T) {
+	const url = "https://ada:secret@example.com/class" //nolint:gosec // not a real password
+	dir := t.TempDir()
+	git(t, dir, "init")
+	git(t, dir, "remote", "add", "class", url)
+	assert.Equal(t, "https://example.com/class", clone(dir).describe(t.Context(), source{url, "HEAD"}))
+	assert.Equal(t, "class (https://example.com/class), branch a", clone(dir).describe(t.Context(), source{"class", "refs/heads/a"}))
+}
+
+// A push that sends nothing leaves no record, so the learner's copy looks like a class's repository.
+func TestUpdate_AdviceLeadsToTheCourse(t *testing.T) {
+	t.Setenv("GIT_ALLOW_PROTOCOL", "file")
+	for _, remote := range []string{"mine", "course"} {
+		t.Run(remote, func(t *testing.T) {
+			l, own := oldClone(t), t.TempDir()
+			git(t, l.root, "config", "url."+git(t, l.root, "remote", "get-url", "origin")+".insteadOf", courseURL)
+			git(t, l.root, "clone", "--bare", ".", own)
+			git(t, l.root, "remote", "add", "-f", remote, own)
+			git(t, l.root, "push", "-u", remote, "HEAD")
+			_, advice, found := strings.Cut(l.run(0, "", "update").has(own).text, "course's repository:\n")
+			require.True(t, found)
+			for line := range strings.Lines(advice) {
+				if args, ok := strings.CutPrefix(line, "  go tool workshop "); ok {
+					l.run(0, "", strings.Fields(args)...).has("has been updated")
+				} else {
+					git(t, l.root, strings.Fields(line)[1:]...)
+				}
+			}
+			l.assertUpdated()
+		})
+	}
+}
