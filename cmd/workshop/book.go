@@ -16,7 +16,7 @@ func book(ctx context.Context, a *app, args []string) error {
 	}
 	bin := filepath.Join(a.course.Root, ".bin")
 	a.term.println("Building the book, which can take a minute the first time…")
-	if err := a.program(ctx, "slides", "go", "build", "-o", bin+string(filepath.Separator), "./cmd/book"); err != nil {
+	if err := a.buildInSlides(ctx, "book"); err != nil {
 		return err
 	}
 	err = a.program(ctx, "", filepath.Join(bin, "book"), args...)

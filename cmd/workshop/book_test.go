@@ -70,3 +70,11 @@ func TestVerdict_FollowsTheLatestRun(t *testing.T) {
 		assert.NoFileExists(t, ".workshop/verdicts/9.1.html")
 	}
 }
+
+func TestBook_NamesTheFixForAFailedBuild(t *testing.T) {
+	l := workshop(t)
+	t.Setenv("GOPROXY", "off")
+	fixture.Write(t, l.root, "slides/go.mod", "module slides\n")
+	fixture.Write(t, l.root, "slides/cmd/book/main.go", "package main\n\nimport _ \"example.com/missing\"\n")
+	l.run(1, "", "book").has("example.com/missing", "go -C slides mod download")
+}

@@ -54,7 +54,7 @@ func (a *app) builds(ctx context.Context) check {
 		return check{"The workshop failed to build: " + last,
 			"Run \"go mod download\" while you are online, then run \"go tool workshop start\" again."}
 	}
-	return check{what: `The workshop builds. Run "go mod download" now if you'll be offline in chapter 4 or the capstone.`}
+	return check{what: `The workshop builds. To work offline, first run "go mod download" and "` + downloadSlides + `".`}
 }
 
 func (a *app) findsRaces(context.Context) check {

@@ -34,11 +34,24 @@ func slides(ctx context.Context, a *app, args []string) error {
 		return &usageError{fmt.Sprintf("slides takes no arguments, got %q", rest[0])}
 	}
 	bin := filepath.Join(a.course.Root, ".bin")
-	if err := a.program(ctx, "slides", "go", "build", "-o", bin+string(filepath.Separator), "./cmd/slides"); err != nil {
+	if err := a.buildInSlides(ctx, "slides"); err != nil {
 		return err
 	}
 	a.term.printf("Serving the slides at http://%s. Press Ctrl-C to stop.\n", address)
 	return a.program(ctx, "", filepath.Join(bin, "slides"), "-http="+address)
+}
+
+// downloadSlides is the command that downloads the dependencies of the book and the slides.
+const downloadSlides = "go -C slides mod download"
+
+// buildInSlides builds the named program of the slides module into .bin.
+func (a *app) buildInSlides(ctx context.Context, name string) error {
+	err := a.program(ctx, "slides", "go", "build", "-o", filepath.Join(a.course.Root, ".bin")+string(filepath.Separator), "./cmd/"+name)
+	if errors.Is(err, errFailed) {
+		return fmt.Errorf("the %s could not be built; if a download failed, run %q in %s while you are online, then try again",
+			name, downloadSlides, a.course.Root)
+	}
+	return err
 }
 
 // program runs a program in dir, relative to the workshop's root, and waits for it. If
