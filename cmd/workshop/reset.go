@@ -37,6 +37,7 @@ func reset(ctx context.Context, a *app, args []string) error {
 		what = e.LearnerDir() + " (the project of all stages)"
 	}
 	if same {
+		a.runner.removeVerdict(e)
 		a.term.printf("%s is in its original state.\n", what)
 		return nil
 	}
@@ -54,7 +55,11 @@ func reset(ctx context.Context, a *app, args []string) error {
 		return err
 	}
 	for _, one := range dependents(e) {
-		a.tracker.update(one, func(r *progress.Record) { r.Passed = "" })
+		a.tracker.update(one, func(r *progress.Record) {
+			r.Passed = ""
+			r.Failing = nil
+		})
+		a.runner.removeVerdict(one)
 	}
 	a.term.printf("%s is in its original state.\n", what)
 	return nil

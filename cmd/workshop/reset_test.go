@@ -8,6 +8,7 @@ import (
 
 	"github.com/protocluster/workshop/cmd/workshop/internal/course"
 	"github.com/protocluster/workshop/cmd/workshop/internal/fixture"
+	"github.com/protocluster/workshop/cmd/workshop/internal/progress"
 )
 
 // An editor may create a file while the others are being backed up.
@@ -41,5 +42,23 @@ func TestReset_RestoresDeletedReadme(t *testing.T) {
 		afterDeleting()
 		l.run(0, "", "reset", "9.1").has("Restored " + readme)
 		require.FileExists(t, readme)
+	}
+}
+
+func TestReset_RemovesVerdict(t *testing.T) {
+	const dir = ".workshop/verdicts/"
+	l := workshop(t)
+	l.solve()
+	a := l.app()
+	a.tracker.update(a.course.Exercises()[0], func(r *progress.Record) { r.Failing = []string{"TestOld"} })
+	for _, code := range []string{"edited", "original"} {
+		for _, name := range []string{"9.1.json", "9.1.html", "9.2.json"} {
+			fixture.Write(t, l.root, dir+name, "{}")
+		}
+		l.run(0, "", "reset", "-yes", "9.1")
+		require.NoFileExists(t, dir+"9.1.json", code)
+		require.NoFileExists(t, dir+"9.1.html", code)
+		require.FileExists(t, dir+"9.2.json", code)
+		require.NotContains(t, fixture.Read(t, l.root, ".workshop/progress.json"), "TestOld")
 	}
 }

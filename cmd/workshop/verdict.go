@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"github.com/protocluster/workshop/cmd/workshop/internal/atomicfile"
+	"github.com/protocluster/workshop/cmd/workshop/internal/course"
 	"github.com/protocluster/workshop/cmd/workshop/internal/diagnose"
 	"github.com/protocluster/workshop/cmd/workshop/internal/progress"
 	"github.com/protocluster/workshop/cmd/workshop/internal/suite"
@@ -48,11 +49,24 @@ func (rn *runner) writeVerdict(r *suite.Result, intact bool) error {
 	if err != nil {
 		return err
 	}
-	base := r.Exercise.Path(progress.Dir, "verdicts", r.Exercise.ID)
+	base := verdictBase(r.Exercise)
 	if err := copyTrace(r, base+".html"); err != nil { // first, because a new verdict makes the book load it
 		return err
 	}
 	return atomicfile.Write(base+".json", text)
+}
+
+// removeVerdict removes e's verdict and its trace. A failure is only a warning.
+func (rn *runner) removeVerdict(e *course.Exercise) {
+	base := verdictBase(e)
+	if err := errors.Join(removeIfPresent(base+".json"), removeIfPresent(base+".html")); err != nil {
+		fmt.Fprintf(rn.term.stderr, "The book may still show an earlier result: %v\n", err)
+	}
+}
+
+// verdictBase returns the path of e's verdict files, without an extension.
+func verdictBase(e *course.Exercise) string {
+	return e.Path(progress.Dir, "verdicts", e.ID)
 }
 
 // printReport prints r, and any changes to the tests that may explain it.
@@ -97,6 +111,10 @@ func copyTrace(r *suite.Result, file string) error {
 			return atomicfile.Write(file, page)
 		}
 	}
+	return removeIfPresent(file)
+}
+
+func removeIfPresent(file string) error {
 	if err := os.Remove(file); !errors.Is(err, fs.ErrNotExist) {
 		return err
 	}
