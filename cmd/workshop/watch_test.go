@@ -48,7 +48,21 @@ func TestWatch_NoticesEveryEditWhileIdle(t *testing.T) {
 	assert.True(t, notices(poll, write("package ab\n")), "an edit")
 	assert.True(t, notices(5*time.Second, write("package ac\n")), "the same size and time")
 	assert.False(t, notices(5*time.Second, write("// Comment.\npackage ac\n")), "a comment")
+	assert.False(t, notices(poll, write("// Comment.\npackage ad\n")), "an idle poll must not read the files")
+	assert.True(t, notices(poll, func() { fixture.Write(t, l.root, added, "// Comment.\npackage ae\n") }), "the same size")
 	assert.True(t, notices(poll, func() { assert.NoError(t, os.Remove(added)) }), "a removal")
+}
+
+func TestWatch_OpensEditorAndReadsKeysAgain(t *testing.T) {
+	l := workshop(t)
+	fixture.Write(t, l.root, one, "not Go\n") // fails before anything is compiled
+	t.Setenv("VISUAL", "git hash-object")     // shows which file it was given, on every system
+	ctx, cancel := context.WithTimeout(t.Context(), time.Minute)
+	defer cancel()
+	var out strings.Builder
+	assert.Zero(t, run(ctx, []string{"watch", "9.1"}, strings.NewReader("e\nq\n"), &out, &out))
+	require.NoError(t, ctx.Err(), "q was not read")
+	assert.Contains(t, out.String(), git(t, l.root, "hash-object", one))
 }
 
 func TestFindEditor(t *testing.T) {
