@@ -63,9 +63,9 @@ func (p *progress) state(id string) string {
 }
 
 // version returns a string that changes whenever a lesson's result does.
-func (p *progress) version(id string) string {
-	parts := []any{p.state(id)}
-	for _, name := range []string{verdictFile(id), traceFile(id)} {
+func (s *site) version(l *lesson, p *progress) string {
+	parts := []any{p.state(l.ID), s.editedSince(l, p.verdict(l.ID))}
+	for _, name := range []string{verdictFile(l.ID), traceFile(l.ID)} {
 		if info := p.files.stat(name); info != nil {
 			parts = append(parts, info.ModTime().UnixNano(), info.Size())
 		}
@@ -73,11 +73,25 @@ func (p *progress) version(id string) string {
 	return fmt.Sprint(parts)
 }
 
+// editedSince reports whether one of the learner's files for a lesson was saved after v, which may be nil.
+func (s *site) editedSince(l *lesson, v *verdict) bool {
+	if v == nil || l.code == "" {
+		return false
+	}
+	for _, name := range s.files.list(path.Join("chapters", l.code)) {
+		if info := s.files.stat(name); info != nil && isSource(name) && info.ModTime().After(v.Time) {
+			return true
+		}
+	}
+	return false
+}
+
 // A result is what appears beside a lesson.
 type result struct {
 	Lesson   *lesson
 	State    string
 	Verdict  *verdict
+	Edited   bool // the code was saved after the verdict
 	HasTrace bool
 	Pairs    []pair // empty until the lesson has passed
 }
@@ -90,6 +104,7 @@ type pair struct {
 
 func (s *site) result(l *lesson, p *progress) result {
 	r := result{Lesson: l, State: p.state(l.ID), Verdict: p.verdict(l.ID), HasTrace: p.files.isFile(traceFile(l.ID))}
+	r.Edited = s.editedSince(l, r.Verdict)
 	if r.State != "passed" || l.code == "" {
 		return r
 	}
@@ -122,10 +137,14 @@ func (s *site) reference(l *lesson) map[string]string {
 func (s *site) sources(dir string) map[string]string {
 	names := map[string]string{}
 	for _, name := range s.files.list(dir) {
-		isSource := path.Ext(name) == ".go" || path.Ext(name) == ".proto"
-		if isSource && !strings.HasSuffix(name, ".pb.go") && !strings.HasSuffix(name, "_test.go") {
+		if isSource(name) && !strings.HasSuffix(name, "_test.go") {
 			names[path.Base(name)] = name
 		}
 	}
 	return names
+}
+
+// isSource reports whether name is a handwritten source file or test.
+func isSource(name string) bool {
+	return path.Ext(name) == ".proto" || path.Ext(name) == ".go" && !strings.HasSuffix(name, ".pb.go")
 }

@@ -125,7 +125,7 @@ func (s *site) status(current *lesson, shown string) ([]byte, error) {
 		status.States[l.ID] = p.state(l.ID)
 	}
 	if current != nil {
-		status.Version = p.version(current.ID)
+		status.Version = s.version(current, p)
 	}
 	if current != nil && status.Version != shown {
 		html, err := execute("result", s.result(current, p))

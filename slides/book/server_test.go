@@ -4,10 +4,12 @@ import (
 	"encoding/json"
 	"net/http"
 	"net/http/httptest"
+	"net/url"
 	"os"
 	"path/filepath"
 	"strings"
 	"testing"
+	"time"
 
 	"github.com/protocluster/workshop/slides/book"
 )
@@ -50,6 +52,7 @@ func TestHandler_RendersFiles(t *testing.T) {
 		{"BOM and CRLF", "a.md", "\ufeff# Hi\r\n", ">Hi</h1>", "\ufeff"},
 		{"UTF-16", "a.go", "\xff\xfei\x00f\x00", `<i class="k">if</i>`, "\x00"},
 		{"HTML file", "web/index.html", "<script>x()</script>", "&lt;", "<script>"},
+		{"large file", "a.txt", strings.Repeat("filler", 100_000), "too large to show", "filler"},
 		{"binary file", "a.db", "secret\x00", "not a text file", "secret"},
 	} {
 		t.Run(tt.name, func(t *testing.T) {
@@ -68,6 +71,7 @@ func TestHandler_HidesFiles(t *testing.T) {
 	outside := openRoot(t, t.TempDir())
 	put(t, outside, "a.svg", "secret")
 	put(t, clone, ".private/a.svg", "secret")
+	put(t, clone, "GIT~1/a.svg", "secret")
 	put(t, clone, "chapters/.env", "secret")
 	for name, target := range map[string]string{"private-dir": ".private", "private.svg": ".private/a.svg", "private-out": outside.Name()} {
 		if err := clone.Symlink(target, name); err != nil {
@@ -77,6 +81,7 @@ func TestHandler_HidesFiles(t *testing.T) {
 	for _, address := range []string{
 		".private/a.svg", "%2eprivate/a.svg", ".private/index.html", "chapters/.env.html", "private-dir/a.svg", "private.svg",
 		"private-out/a.svg", "..%2f" + filepath.Base(outside.Name()) + "/a.svg", "_book/trace.html?lesson=../a", "missing.html",
+		"GIT~1/a.svg",
 	} {
 		if got := get(t, clone, address).Code; got != http.StatusNotFound {
 			t.Errorf("GET %s = %d, want 404", address, got)
@@ -122,6 +127,41 @@ func TestHandler_ShowsResult(t *testing.T) {
 			check(t, status.Result, tt.want, tt.unwanted)
 		})
 	}
+}
+
+func TestHandler_SendsResultWhenItChanges(t *testing.T) {
+	clone := newCourse(t)
+	now := time.Now().Add(time.Hour)
+	var version string
+	// save writes a file, advances the time, and returns what an open page receives.
+	save := func(name, text string) string {
+		put(t, clone, name, text)
+		must(t, clone.Chtimes(name, now, now))
+		now = now.Add(time.Minute)
+		var status struct{ Version, Result string }
+		must(t, json.Unmarshal(get(t, clone, "_book/status.json?lesson=1.1&version="+url.QueryEscape(version)).Body.Bytes(), &status))
+		version = status.Version
+		return status.Result
+	}
+	fail := func(summary string) string {
+		return save(".workshop/verdicts/1.1.json", `{"time": "`+now.Format(time.RFC3339)+`", "summary": "`+summary+`"}`)
+	}
+	check(t, fail("failure 1"), "failure 1", "edited")
+	check(t, fail("failure 2"), "failure 2", "edited")
+	if got := save(lesson+"notes.txt", "notes"); got != "" {
+		t.Errorf("result after saving notes = %q, want none", got)
+	}
+	check(t, save(lesson+"ask.go", "// another answer"), "edited the code since", "failure 1")
+	check(t, fail("failure 3"), "failure 3", "edited")
+}
+
+func TestHandler_InlinesStyleOfInteractiveFigure(t *testing.T) {
+	clone := newCourse(t)
+	put(t, clone, "slides/theme/theme.css", "@font-face { src: url(a.woff2) }p { color: red }")
+	put(t, clone, "slides/figures/a.html", `<link rel="stylesheet" href="../theme/theme.css"><script>draw()</script>`)
+	w := get(t, clone, "slides/figures/a.html")
+	check(t, w.Body.String(), "<style>p { color: red }</style><script>draw()</script>", "<link")
+	check(t, w.Header().Get("Content-Security-Policy"), "sandbox allow-scripts", "allow-same-origin")
 }
 
 func get(t *testing.T, clone *os.Root, address string) *httptest.ResponseRecorder {
