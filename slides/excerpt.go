@@ -8,7 +8,6 @@ import (
 	"html/template"
 	"regexp"
 	"slices"
-	"strconv"
 	"strings"
 	"unicode/utf8"
 
@@ -32,10 +31,7 @@ var (
 	// testedPath matches the directories whose code is run by tests. The rest of the
 	// chapters directory belongs to the learner.
 	testedPath = regexp.MustCompile(`^\.\./(solutions|pkg|chapters/.+/(programs|hello)|chapters/capstone/theater)/`)
-	// stagePath matches an incorrect solution to a stage of the capstone. A deck may quote the one
-	// that is the reference solution to the previous stage.
-	stagePath = regexp.MustCompile(`^\.\./exercises_test/testdata/wrong/capstone/(\d+)_\w+/([\w-]+)/(\w+\.go)$`)
-	emphasis  = regexp.MustCompile(`\sHL(\w+)$`)
+	emphasis   = regexp.MustCompile(`\sHL(\w+)$`)
 )
 
 // An excerpt is code that has been prepared for display.
@@ -50,10 +46,6 @@ type excerpt struct {
 func newExcerpt(code present.Code) excerpt {
 	e := excerpt{Path: strings.TrimPrefix(strings.Fields(code.Cmd)[1], "../")}
 	e.Caption = e.Path
-	if m := stagePath.FindStringSubmatch("../" + e.Path); m != nil {
-		stage, _ := strconv.Atoi(m[1])
-		e.Caption = fmt.Sprintf("%s in the solution to stage 6.%d", m[3], stage-1)
-	}
 	if m := emphasis.FindStringSubmatch(code.Cmd); m != nil {
 		e.words = strings.Split(m[1], "_")
 	}
@@ -105,7 +97,7 @@ func checkExcerpt(code present.Code) error {
 	switch path := strings.Fields(code.Cmd)[1]; {
 	case strings.HasPrefix(code.Cmd, ".play"):
 		return errors.New(".play is not supported; use .code")
-	case !testedPath.MatchString(path) && !stagePath.MatchString(path):
+	case !testedPath.MatchString(path):
 		return fmt.Errorf("code must come from ../solutions, ../pkg or a chapter's provided code, not from %s", path)
 	case strings.HasSuffix(path, ".go") && !complete(string(code.Raw)):
 		return fmt.Errorf("the excerpt of %s is neither whole declarations nor whole statements", code.FileName)

@@ -77,7 +77,7 @@ func TestProject_StagesShareOnePackage(t *testing.T) {
 	variation(t)
 	const (
 		project = "chapters/chapter9/one/one.go"
-		before  = "exercises_test/testdata/wrong/chapter9/02_two/example-misconception/"
+		before  = "solutions/chapter9/01_one/"
 	)
 	l := workshop(t)
 	first := fixture.Read(t, l.root, "solutions/chapter9/01_one/one.go")
@@ -85,7 +85,7 @@ func TestProject_StagesShareOnePackage(t *testing.T) {
 	test := strings.Replace(fixture.Read(t, l.root, "exercises_test/chapter9/01_one/one_test.go"), "01_one", "one", 1)
 	manifest := strings.NewReplacer(`"title": "Nine"`, `"title": "Nine", "project": "one"`, `"stretch"`,
 		`"core", "before": "example-misconception"`).Replace(fixture.Read(t, l.root, "chapters/chapter9/"+course.Contents))
-	require.NoError(t, os.Remove(before+"two.go"))
+	require.NoError(t, os.RemoveAll("exercises_test/testdata/wrong/chapter9/02_two/example-misconception"))
 	for name, text := range map[string]string{
 		"chapters/chapter9/" + course.Contents:       manifest,
 		project:                                      fixture.Read(t, l.root, one),

@@ -142,7 +142,6 @@ func TestLearner_FromStartToFinish(t *testing.T) {
 	l.run(0, "", "hint", "-level=1").has("hint 1 of 3")
 	l.run(0, "", "hint", "9.1").has("hint 3 of 3", "That was the last")
 	fixture.Write(t, l.root, one, fixture.Read(t, l.root, "exercises_test/testdata/wrong/chapter9/01_one/example-misconception/one.go"))
-	fixture.Write(t, l.root, "exercises_test/testdata/wrong/chapter9/01_one/example-misconception/fails.txt", "TestDo_RejectsNegative\n")
 	l.run(1, "", "test", "9.1").has("0 of 1 tests pass", "Do accepted a negative number.", "Ask yourself: What happens if").excludes("that callers never")
 	assert.Contains(t, l.verdict().Output, "Do accepted a negative number.")
 	assert.FileExists(t, ".workshop/verdicts/9.1.html")

@@ -58,7 +58,6 @@ func TestRoom_LearnerSession(t *testing.T) {
 	l.run(0, "", "join", "-seat=12", i.word, i.address()).has("anonymously as seat 12", `"exercise":"9.1","state":"working","mistake":"","hand":0}`, "go tool workshop leave")
 	i.sees("1</b> in the room", `id="at-9.1"`, "working")
 	fixture.Write(t, l.root, one, fixture.Read(t, l.root, "exercises_test/testdata/wrong/chapter9/01_one/example-misconception/one.go"))
-	fixture.Write(t, l.root, "exercises_test/testdata/wrong/chapter9/01_one/example-misconception/fails.txt", "TestDo_RejectsNegative\n")
 	l.run(1, "", "test").has("Ask yourself: What happens if").excludes("room")
 	i.sees("assuming that callers never")
 	l.run(0, "", "hand").has("Your hand is raised, seat 12, and you're next")

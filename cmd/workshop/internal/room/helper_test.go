@@ -30,11 +30,11 @@ func workshop(t *testing.T) *course.Course {
 		{ID: "9.1", Dir: "01_one", Title: "One", Objective: "The first.", Minutes: 10, Level: "core", Tests: []string{"TestOne"}},
 		{ID: "9.2", Dir: "02_two", Title: "Two", Objective: "The second.", Minutes: 20, Level: "core", Tests: []string{"TestTwo"}},
 	}
-	const wrong, text = "exercises_test/testdata/wrong/chapter9/", "**You probably believe** that `%s` will do.\n\n**One question:** will it?\n"
+	const wrong = "exercises_test/testdata/wrong/chapter9/"
 	root := fixture.Workshop(t, exercises, map[string]string{
-		wrong + "01_one/any-list/misconception.md": fmt.Sprintf(text, "[]any"),
-		wrong + "01_one/no-lock/misconception.md":  fmt.Sprintf(text, "i++"),
-		wrong + "02_two/no-end/misconception.md":   fmt.Sprintf(text, "for {}"),
+		wrong + "01_one/misconceptions.md": fixture.Misconception("any-list", "`[]any` will do.", "will it?") +
+			fixture.Misconception("no-lock", "`i++` will do.", "will it?"),
+		wrong + "02_two/misconceptions.md": fixture.Misconception("no-end", "`for {}` will do.", "will it?"),
 	})
 	c, err := course.Load(root)
 	require.NoError(t, err)
