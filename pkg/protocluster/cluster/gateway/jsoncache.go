@@ -3,6 +3,7 @@ package gateway
 import (
 	"bytes"
 	"hash/maphash"
+	"sync"
 	"sync/atomic"
 
 	"google.golang.org/protobuf/proto"
@@ -20,6 +21,7 @@ const (
 // JSON takes far longer to produce than the binary encoding, by which the cache recognizes a copy. It is safe for concurrent use.
 type jsonCache struct {
 	seed  maphash.Seed
+	spare sync.Pool // of *[]byte, for the binary encoding during a lookup
 	slots [cacheSlots]atomic.Pointer[cachedJSON]
 }
 
@@ -28,13 +30,20 @@ type cachedJSON struct {
 	binary, json []byte
 }
 
-func newJSONCache() *jsonCache { return &jsonCache{seed: maphash.MakeSeed()} }
+func newJSONCache() *jsonCache {
+	return &jsonCache{seed: maphash.MakeSeed(), spare: sync.Pool{New: func() any { return new([]byte) }}}
+}
 
 // marshal returns the JSON of m, which the caller must not modify.
 func (c *jsonCache) marshal(m proto.Message) ([]byte, error) {
-	binary, err := proto.MarshalOptions{Deterministic: true}.Marshal(m)
+	scratch := c.spare.Get().(*[]byte)
+	defer c.spare.Put(scratch)
+	binary, err := proto.MarshalOptions{Deterministic: true}.MarshalAppend(*scratch, m)
 	if err != nil {
 		return nil, err
+	}
+	if len(binary) <= maxLargeBytes {
+		*scratch = binary[:0]
 	}
 	of := m.ProtoReflect().Descriptor()
 	hash := maphash.Bytes(c.seed, binary)
@@ -49,9 +58,9 @@ func (c *jsonCache) marshal(m proto.Message) ([]byte, error) {
 		return nil, err
 	}
 	if size := len(binary) + len(json); size <= maxCachedBytes {
-		small.Store(&cachedJSON{of, binary, json})
+		small.Store(&cachedJSON{of, bytes.Clone(binary), json})
 	} else if size <= maxLargeBytes {
-		large.Store(&cachedJSON{of, binary, json})
+		large.Store(&cachedJSON{of, bytes.Clone(binary), json})
 	}
 	return json, nil
 }

@@ -47,6 +47,7 @@ type outlet struct {
 	endHeld bool            // last is held
 	endKept bool            // last is held, and belongs to an earlier step
 	room    chan struct{}   // closed to wake callers of wait; nil if there are none
+	ready   chan struct{}   // wakes a local reader, which makes no requests; nil for any other
 }
 
 // Receive handles the reader's requests and its termination.
@@ -54,6 +55,8 @@ func (o *outlet) Receive(ctx actor.Context) {
 	switch m := ctx.Message().(type) {
 	case *actor.Started:
 		ctx.Watch(o.reader)
+	case attachLocal:
+		ctx.Respond(o.attachLocal())
 	case *grainpb.Next:
 		o.mu.Lock()
 		o.pending = append(o.pending, ctx)
@@ -98,7 +101,7 @@ func (o *outlet) send(m any) error {
 		return ErrStreamEnded
 	}
 	o.joinHold()
-	if len(o.queue)-o.held >= streamBuffer+o.extra || o.held == maxBatch {
+	if len(o.queue)-o.held >= o.capacity() || o.held == maxBatch {
 		o.setLast(&grainpb.End{Why: grainpb.End_BEHIND})
 		return ErrBehind
 	}
@@ -201,9 +204,9 @@ func (o *outlet) flushAndUnlock() {
 	}
 	requests := o.pending[:n]
 	o.pending = o.pending[n:]
-	if o.room != nil && len(o.queue) < streamBuffer {
-		close(o.room)
-		o.room = nil
+	o.wakeSenders()
+	if ended || len(o.queue) > o.held {
+		o.wakeLocal()
 	}
 	o.mu.Unlock()
 	if ended {
@@ -217,6 +220,14 @@ func (o *outlet) flushAndUnlock() {
 		o.system.Internal(bridge.Key{}).RespondThrough(ctx, &o.feed, reply)
 	}
 	clear(messages)
+}
+
+// wakeSenders wakes the callers of wait if there is room. The caller must hold o.mu.
+func (o *outlet) wakeSenders() {
+	if o.room != nil && len(o.queue) < streamBuffer {
+		close(o.room)
+		o.room = nil
+	}
 }
 
 func (o *outlet) wait(ctx context.Context) error {

@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"iter"
 	"reflect"
+	"slices"
 	"strings"
 
 	"google.golang.org/protobuf/proto"
@@ -92,6 +93,7 @@ type reader struct {
 	proxy    *actor.PID // an actor that stops when the reader does; the outlet watches it
 	stream   *actor.PID
 	pending  []*actor.Future // pending requests for messages, in order
+	local    *outlet         // if set, it takes the place of requests
 	received int
 	last     proto.Message
 }
@@ -117,15 +119,42 @@ func (c Client) read(ctx context.Context, m Method, request any, opts []cluster.
 		system.Stop(proxy)
 		return nil, err
 	}
-	return &reader{Client: c, method: m, system: system, proxy: proxy, stream: stream}, nil
+	r := &reader{Client: c, method: m, system: system, proxy: proxy, stream: stream}
+	_, inHandler := actor.FromContext(ctx) // a handler must wait for futures, which frees its worker
+	if stream.Address == proxy.Address && !inHandler {
+		r.local, _ = actor.Ask[*outlet](ctx, system, stream, attachLocal{}) // after an error, the first request fails too
+	}
+	return r, nil
 }
 
 // next returns the next message, or nil and no error at the end of the stream.
 func (r *reader) next(ctx context.Context) (any, error) {
+	if r.local != nil {
+		return r.nextLocal(ctx)
+	}
 	for len(r.pending) < window {
 		r.pending = append(r.pending, r.system.RequestFuture(r.stream, &grainpb.Next{}, 0))
 	}
 	f := r.pending[0]
+	r.pending = slices.Delete(r.pending, 0, 1)
+	return r.await(ctx, f)
+}
+
+func (r *reader) nextLocal(ctx context.Context) (any, error) {
+	reply, ok := r.local.take(ctx)
+	if !ok {
+		return nil, context.Cause(ctx)
+	}
+	if _, failed := reply.(error); failed { // a future wraps the error as it would for any other reader
+		f := r.system.NewFuture(0)
+		f.Complete(reply)
+		return r.await(ctx, f)
+	}
+	return r.interpret(reply)
+}
+
+// await returns the results of next for the request f.
+func (r *reader) await(ctx context.Context, f *actor.Future) (any, error) {
 	reply, err := f.Wait(ctx)
 	switch {
 	case !f.Completed():
@@ -138,7 +167,11 @@ func (r *reader) next(ctx context.Context) (any, error) {
 		}
 		return nil, r.interrupted(err)
 	}
-	r.pending = r.pending[1:]
+	return r.interpret(reply)
+}
+
+// interpret returns the results of next for a reply that is not an error.
+func (r *reader) interpret(reply any) (any, error) {
 	end, ended := reply.(*grainpb.End)
 	switch {
 	case !ended:
