@@ -124,7 +124,7 @@ func (d *document) takeHeadings() {
 }
 
 // takePager turns a last line of the form "Previous: … · Next: …" into the page's buttons.
-// A line that has other links too stays in the text.
+// If it offers several ways on, it stays in the text, and the button takes the last, which is the next required lesson.
 func (d *document) takePager() {
 	last, ok := d.root.LastChild().(*ast.Paragraph)
 	if !ok {
@@ -143,6 +143,8 @@ func (d *document) takePager() {
 		if button := buttons[strings.Trim(label.String(), " ·")]; button != nil {
 			*button = &link{d.plain(l), string(l.Destination)}
 			taken++
+		} else if taken == len(buttons) {
+			d.page.Next = &link{d.plain(l), string(l.Destination)}
 		}
 		label.Reset()
 	}

@@ -48,6 +48,7 @@ func TestHandler_RendersFiles(t *testing.T) {
 		{"comment", "a.md", "<!-- go\nsecret\n-->\n\n<details><summary>Why</summary>", "<summary>Why</summary>", "secret"},
 		{"repeated heading", "a.md", "## It's `a`\n## It's a", `id="its-a-1"`, `id="its-a-2"`},
 		{"Mermaid", "a.md", "```mermaid\na --> b\n```", "shown as text", "a --> b"},
+		{"pager with a choice", "a.md", "Previous: [A](x.md) · Next: [B](y.md), or skip to [C](z.md)", `rel="next" href="z.html"`, `rel="next" href="y`},
 		{"pager", "a.md", "Previous: [A](x.md) · Next: [B](y.md)", `rel="next" href="y.html"`, "Next:"},
 		{"BOM and CRLF", "a.md", "\ufeff# Hi\r\n", ">Hi</h1>", "\ufeff"},
 		{"UTF-16", "a.go", "\xff\xfei\x00f\x00", `<i class="k">if</i>`, "\x00"},

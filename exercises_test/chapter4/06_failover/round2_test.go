@@ -46,7 +46,7 @@ func TestRound2_WaitsForFailedOwner(t *testing.T) {
 	g.opens(10*time.Second+term, user1, story.Failure{
 		Misconception: "timeout-is-death",
 		Happened:      "n1, the owner of user/1, was removed from the view at 10s. It may have received a 2s lease just before that.",
-		Lesson:        "Removal from the view doesn't prove that n1 has stopped. It is safe to take over only when its lease has expired.", Read: "leases",
+		Lesson:        "Removal from the view doesn't prove that n1 has stopped. It is safe to take over only when its lease has expired.", Read: "waiting-for-previous-owners",
 	}, story.Failure{
 		Misconception: "waits-for-ever",
 		Happened:      "n1 failed one lease duration ago, so its lease has expired, but user/1 is still rejected.",
@@ -63,7 +63,7 @@ func TestRound2_WaitsForFailedOwner(t *testing.T) {
 		Read: "waiting-for-previous-owners",
 	}
 	if g.admit(20*time.Second, user2) == nil {
-		early.Misconception, early.Read = "", "leases"
+		early.Misconception = ""
 		early.Lesson = "A member that is marked as down may still be running, just like one that is missing from the view."
 	}
 	g.change(20500*time.Millisecond, view(4, "n3"))
@@ -160,7 +160,7 @@ func TestRound2_WaitsForLastLease(t *testing.T) {
 	err := g.admit(11*time.Second, user1)
 	if r, ok := errors.AsType[*actor.RejectedError](err); ok && r.RetryAfter == term-time.Second {
 		s.Fatal(story.Failure{Misconception: "the-first-lease-decides", Happened: "user/1 belonged to n1, which failed at 10s, and then to n2, which failed at 11s.",
-			Got: r.RetryAfter, Want: term, Lesson: "A retry succeeds only after every one of those leases has expired.", Read: "retryable-errors"})
+			Got: r.RetryAfter, Want: term, Lesson: "A retry succeeds only after every one of those leases has expired.", Read: "waiting-for-previous-owners"})
 	}
 	g.waits(11*time.Second, user1, term)
 }
