@@ -6,7 +6,6 @@ import (
 	"fmt"
 
 	"github.com/protocluster/workshop/cmd/workshop/internal/course"
-	"github.com/protocluster/workshop/cmd/workshop/internal/progress"
 	"github.com/protocluster/workshop/cmd/workshop/internal/variant"
 )
 
@@ -43,7 +42,7 @@ func catchUp(ctx context.Context, a *app, args []string) error {
 		_, undone := previous.Stages()
 		for _, stage := range undone {
 			if !stage.Separate {
-				a.tracker.update(stage, func(r *progress.Record) { r.Passed = "" })
+				a.forgetVerdict(stage)
 			}
 		}
 	}

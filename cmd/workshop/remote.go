@@ -26,20 +26,50 @@ type source struct {
 	ref    string // "HEAD", or a branch such as "refs/heads/main"
 }
 
-// courseSource returns the first of these that exists: the remote named course, the branch that the learner
-// follows, and the repository that the course came from. Git can't always tell a class's repository from the
-// learner's own copy, so nothing may outrank the name: [source.correction] relies on it.
+// A setup is what Git records about the remotes of a clone.
+type setup struct {
+	followed  source // the current branch's upstream, or else the default branch of origin
+	own       bool   // the learner has pushed to followed, or it doesn't exist
+	hasCourse bool   // there is a remote named course
+	original  string // see [clone.original]
+}
+
+// source chooses the remote, and keeps the branch, which may be that of a class. Git can't always tell a class's repository
+// from the learner's own copy, so nothing may outrank the name course: [source.correction] relies on it.
+func (s setup) source() source {
+	switch {
+	case s.hasCourse:
+		return source{courseRemote, s.followed.ref}
+	case s.own:
+		return source{s.original, s.followed.ref}
+	}
+	return s.followed
+}
+
+// courseSource returns the source of updates. Its branch may not exist; see [clone.orDefaultBranch].
 func (c clone) courseSource(ctx context.Context) source {
 	list, _ := c.git(ctx, "remote")
 	remotes := strings.Fields(list)
-	followed, ok := c.followed(ctx)
-	switch {
-	case slices.Contains(remotes, courseRemote) && followed.remote != courseRemote:
-		return source{remote: courseRemote, ref: "HEAD"}
-	case ok:
-		return followed
+	s := setup{followed: source{"origin", "HEAD"}, hasCourse: slices.Contains(remotes, courseRemote), original: c.original(ctx, remotes)}
+	refs, err := c.git(ctx, "rev-parse", "--symbolic-full-name", "@{upstream}")
+	if err == nil {
+		branch, _ := c.git(ctx, "symbolic-ref", "--short", "HEAD")
+		s.followed.remote, _ = c.git(ctx, "config", "branch."+branch+".remote")
+		s.followed.ref, _ = c.git(ctx, "config", "branch."+branch+".merge")
+	} else {
+		refs, _ = c.git(ctx, "for-each-ref", "--format=%(refname)", "refs/remotes/origin")
 	}
-	return source{remote: c.original(ctx, remotes), ref: "HEAD"}
+	log, _ := c.git(ctx, append([]string{"log", "--walk-reflogs", "--format=%gs"}, strings.Fields(refs)...)...)
+	s.own = strings.Contains(log, "update by push") || !slices.Contains(remotes, s.followed.remote)
+	return s.source()
+}
+
+// orDefaultBranch returns s, or its repository's default branch if the repository lacks the branch of s.
+func (c clone) orDefaultBranch(ctx context.Context, s source) source {
+	if found, err := c.git(ctx, "ls-remote", "--", s.remote, s.ref); err == nil && found == "" {
+		s.ref = "HEAD"
+	}
+	return s
 }
 
 // correction returns the commands that update from the published course, for a clone in which courseSource chose s.
@@ -48,21 +78,6 @@ func (s source) correction() []string {
 		return []string{"go tool workshop update " + courseURL}
 	}
 	return []string{"git remote add " + courseRemote + " " + courseURL, "go tool workshop update"}
-}
-
-// followed returns the current branch's upstream, unless Git remembers that the learner has pushed to it.
-func (c clone) followed(ctx context.Context) (s source, ok bool) {
-	upstream, err := c.git(ctx, "rev-parse", "--symbolic-full-name", "@{upstream}")
-	if err != nil {
-		return source{}, false
-	}
-	if log, _ := c.git(ctx, "log", "--walk-reflogs", "--format=%gs", upstream, "--"); strings.Contains(log, "update by push") {
-		return source{}, false
-	}
-	branch, _ := c.git(ctx, "symbolic-ref", "--short", "HEAD")
-	s.remote, _ = c.git(ctx, "config", "branch."+branch+".remote")
-	s.ref, _ = c.git(ctx, "config", "branch."+branch+".merge")
-	return s, true
 }
 
 // original returns the remote that has the published course, or else the remote or URL that c was cloned from.

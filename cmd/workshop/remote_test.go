@@ -34,11 +34,27 @@ func TestCourseSource(t *testing.T) {
 	check("upstream", "HEAD", "remote add upstream git@github.com:protocluster/workshop.git")
 	record("refs/remotes/class/spring", "fetch")
 	check("class", "refs/heads/spring", "remote add class https://example.com/class", "branch -u class/spring")
-	check("course", "HEAD", "remote rename fork course")
+	check("course", "refs/heads/spring", "remote rename fork course")
 	check("course", "refs/heads/spring", "remote remove course", "remote rename class course")
 	record("refs/remotes/course/spring", "update by push")
-	check("course", "HEAD")
-	check("upstream", "HEAD", "remote rename course mine")
+	check("course", "refs/heads/spring")
+	check("upstream", "refs/heads/spring", "remote rename course mine")
+	check("origin", "HEAD", "branch --unset-upstream", "remote add origin https://example.com/mirror")
+	record("refs/remotes/origin/main", "update by push")
+	check("upstream", "HEAD")
+	for ref, want := range map[string]string{"refs/heads/main": "refs/heads/main", "refs/heads/mine": "HEAD"} {
+		assert.Equal(t, source{dir, want}, clone(dir).orDefaultBranch(t.Context(), source{dir, ref}))
+	}
+}
+
+func TestSetup_EveryCase(t *testing.T) {
+	for s, want := range map[setup]string{
+		{}: "class", {own: true}: "published", {hasCourse: true}: "course", {hasCourse: true, own: true}: "course",
+	} {
+		s.followed = source{"class", "refs/heads/spring"}
+		s.original = "published"
+		assert.Equal(t, source{want, "refs/heads/spring"}, s.source(), "%+v", s)
+	}
 }
 
 func TestDescribe_OmitsPassword(t *testing.T) {

@@ -55,14 +55,19 @@ func reset(ctx context.Context, a *app, args []string) error {
 		return err
 	}
 	for _, one := range dependents(e) {
-		a.tracker.update(one, func(r *progress.Record) {
-			r.Passed = ""
-			r.Failing = nil
-		})
-		a.runner.removeVerdict(one)
+		a.forgetVerdict(one)
 	}
 	a.term.printf("%s is in its original state.\n", what)
 	return nil
+}
+
+// forgetVerdict removes the result of e's tests, whose code has been replaced.
+func (a *app) forgetVerdict(e *course.Exercise) {
+	a.tracker.update(e, func(r *progress.Record) {
+		r.Passed = ""
+		r.Failing = nil
+	})
+	a.runner.removeVerdict(e)
 }
 
 // dependents returns e and the other exercises whose tests run its code.

@@ -33,9 +33,11 @@ func update(ctx context.Context, a *app, args []string) error {
 	if err := c.ready(ctx); err != nil {
 		return err
 	}
-	s := c.courseSource(ctx)
+	var s source
 	if len(from) > 0 {
 		s = source{remote: from[0], ref: "HEAD"}
+	} else {
+		s = c.orDefaultBranch(ctx, c.courseSource(ctx))
 	}
 	a.term.printf("Checking %s.\n", c.describe(ctx, s))
 	latest, err := c.fetch(ctx, s)
@@ -112,11 +114,12 @@ func (c clone) ready(ctx context.Context) error {
 
 // fetch downloads the latest commit of s and returns its hash.
 func (c clone) fetch(ctx context.Context, s source) (string, error) {
-	if _, err := c.git(ctx, "fetch", "--quiet", "--", s.remote, s.ref); err != nil {
+	const latest = "refs/workshop/latest" // without a destination, Git would fetch no tags
+	if _, err := c.git(ctx, "fetch", "--quiet", "--", s.remote, "+"+s.ref+":"+latest); err != nil {
 		return "", cmp.Or(ctx.Err(), fmt.Errorf("the update could not be downloaded; check your connection, or name the repository, as in "+
 			"\"go tool workshop update URL\": %w", err))
 	}
-	return c.git(ctx, "rev-parse", "FETCH_HEAD")
+	return c.git(ctx, "rev-parse", latest)
 }
 
 // merge merges commit, whose common ancestor with c is base, and keeps uncommitted changes in
