@@ -30,6 +30,7 @@ type source struct {
 type setup struct {
 	followed  source // the current branch's upstream, or else the default branch of origin
 	own       bool   // the learner has pushed to followed, or it doesn't exist
+	ownBranch bool   // the learner has started the current branch, rather than checked it out
 	hasCourse bool   // there is a remote named course
 	original  string // see [clone.original]
 }
@@ -37,6 +38,9 @@ type setup struct {
 // source chooses the remote, and keeps the branch, which may be that of a class. Git can't always tell a class's repository
 // from the learner's own copy, so nothing may outrank the name course: [source.correction] relies on it.
 func (s setup) source() source {
+	if s.own && s.ownBranch {
+		s.followed.ref = "HEAD"
+	}
 	switch {
 	case s.hasCourse:
 		return source{courseRemote, s.followed.ref}
@@ -56,6 +60,8 @@ func (c clone) courseSource(ctx context.Context) source {
 		branch, _ := c.git(ctx, "symbolic-ref", "--short", "HEAD")
 		s.followed.remote, _ = c.git(ctx, "config", "branch."+branch+".remote")
 		s.followed.ref, _ = c.git(ctx, "config", "branch."+branch+".merge")
+		history, _ := c.git(ctx, "log", "--walk-reflogs", "--format=%gs", "refs/heads/"+branch, "--")
+		s.ownBranch = strings.HasSuffix(history, "Created from HEAD")
 	} else {
 		refs, _ = c.git(ctx, "for-each-ref", "--format=%(refname)", "refs/remotes/origin")
 	}

@@ -54,6 +54,8 @@ func TestSetup_EveryCase(t *testing.T) {
 		s.followed = source{"class", "refs/heads/spring"}
 		s.original = "published"
 		assert.Equal(t, source{want, "refs/heads/spring"}, s.source(), "%+v", s)
+		s.ownBranch = true
+		assert.Equal(t, source{want, map[bool]string{false: "refs/heads/spring", true: "HEAD"}[s.own]}, s.source(), "%+v", s)
 	}
 }
 
