@@ -1,6 +1,11 @@
 package actor
 
-import "time"
+import (
+	"slices"
+	"time"
+
+	"github.com/protocluster/workshop/pkg/protocluster/internal/base/grains"
+)
 
 // evictAgainAfter is how often an eviction checks whether callers are still waiting. They may also time out,
 // which the actor doesn't notice.
@@ -32,7 +37,7 @@ func (s *System) evict(pid *PID, e *eviction) {
 // evicted handles e, which has arrived or has been queued again.
 func (c *cell) evicted(e *eviction) {
 	switch {
-	case c.pending.Load() > 0:
+	case c.hasWork():
 		c.extras.eviction = e
 		e.decline()
 	case c.owesReplies():
@@ -42,14 +47,22 @@ func (c *cell) evicted(e *eviction) {
 		e.decline()
 		e.settled()
 	default:
+		if c.pending.Load() > 0 {
+			c.extras.interrupted = max(c.extras.interrupted, grains.Requested) // the next call must not wait for ticks
+		}
 		c.poisoned()
 	}
 }
 
-// setPending records the number of continuations that remain. After the last one, it queues a declined eviction again.
+// hasWork reports whether a continuation is pending, other than those of ticks, which might never all be finished at once.
+func (c *cell) hasWork() bool {
+	return c.pending.Load() > 0 && slices.ContainsFunc(c.extras.pending, func(k *continuation) bool { return !k.ofTick })
+}
+
+// setPending records the number of continuations that remain. Once the actor has no work, it queues a declined eviction again.
 func (c *cell) setPending(n int32) {
 	c.pending.Store(n)
-	if e := c.extras.eviction; e != nil && n == 0 {
+	if e := c.extras.eviction; e != nil && !c.hasWork() {
 		c.extras.eviction = nil
 		_ = c.post(Envelope{Message: e}) // an error means that the actor has stopped
 	}

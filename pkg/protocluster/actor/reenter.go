@@ -39,6 +39,7 @@ type continuation struct {
 	incarnation uint64       // the instance that registered the continuation
 	place       int          // index in its continuations set
 	class       grains.Await // see cell.allowInterrupt
+	ofTick      bool         // the original message is a grains.Tick
 	interrupted func()       // called if the actor gives up on the continuation; may be nil
 }
 
@@ -75,6 +76,7 @@ func (c Context) ReenterAfter(f *Future, then func(value any, err error)) {
 		then = wrap(c, then)
 	}
 	k := &continuation{then: then, sender: c.sender, number: c.number, incarnation: c.cell.incarnation}
+	_, k.ofTick = c.Message().(*grains.Tick)
 	c.cell.pending.Store(c.cell.ensureExtras().pending.add(k))
 	f.onDone(func(value any, err error) {
 		k.value, k.err = value, err

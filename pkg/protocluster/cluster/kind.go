@@ -98,7 +98,7 @@ func WithIdleTimeout(d time.Duration) KindOption { return func(k *Kind) { k.Idle
 // may exceed the limit. Zero, the default, means no limit.
 //
 // A grain with an open stream is not deactivated. Once n grains have one, a stream of any other
-// is rejected with [actor.ErrOverloaded]. Grains without streams always have room for a tenth of n.
+// is rejected with [actor.ErrOverloaded]. Grains without streams have a separate limit of n.
 func WithMaxActive(n int) KindOption { return func(k *Kind) { k.MaxActive = n } }
 
 // WithMaxQueuedBytes limits the estimated size of the one-way messages that are waiting

@@ -63,6 +63,7 @@ func Streaming[G any, Q, R proto.Message](method func(grain G, ctx Context, requ
 				return nil, err
 			}
 		}
+		o.connect(ctx)
 		return o.pid, nil
 	}}
 }

@@ -32,7 +32,7 @@ type outlet struct {
 	grain   *actor.PID
 	reader  *actor.PID
 	streams *streams
-	unpin   func()        // lets the grain go idle again
+	unpin   func()        // lets the grain go idle again; may be nil, and never changes once last is set
 	done    chan struct{} // closed when last is set
 	feed    grains.Feed   // replies that wait for room on the connection to the reader
 

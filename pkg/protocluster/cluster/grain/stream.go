@@ -7,6 +7,7 @@ import (
 	"slices"
 	"strings"
 	"sync"
+	"sync/atomic"
 
 	"google.golang.org/protobuf/proto"
 
@@ -48,10 +49,13 @@ type Stream[T proto.Message] struct{ *outlet }
 // If the grain has persistent state, messages sent while a handler is running
 // are delivered after the state is saved, and discarded if the save fails.
 func (s *Stream[T]) Send(m T) error {
-	if s.streams.isolated {
+	switch {
+	case !s.streams.isolated:
+		return s.send(m)
+	case s.reader.Address == s.grain.Address: // it may modify what it receives
 		return s.send(proto.Clone(m))
 	}
-	return s.send(m)
+	return s.send(s.streams.sharedCopy(m))
 }
 
 // Wait blocks until there is room to send a message. It returns an error if the
@@ -82,12 +86,23 @@ func (s *Stream[T]) Done() <-chan struct{} { return s.done }
 
 // streams is the set of a grain's open streams.
 type streams struct {
-	isolated bool // messages are copied, because they may point into the state; set before any stream opens
+	isolated bool                          // messages are copied, because they may point into the state; set before any stream opens
+	copied   atomic.Pointer[proto.Message] // the latest result of sharedCopy
 
 	mu      sync.Mutex
 	all     map[*outlet]struct{}
 	holding bool      // between hold and release; only the grain's handlers change it, so they can read it without mu
 	held    []*outlet // those opened or used since the last release; a handler's cost must not grow with the others
+}
+
+// sharedCopy returns a copy of m that must not be modified. An update that waits for many readers is then in memory only once.
+func (s *streams) sharedCopy(m proto.Message) proto.Message {
+	if latest := s.copied.Load(); latest != nil && proto.Equal(*latest, m) {
+		return *latest
+	}
+	clone := proto.Clone(m)
+	s.copied.Store(&clone)
+	return clone
 }
 
 // open starts a stream for the caller of ctx. The stream's output is held until
@@ -101,12 +116,12 @@ func (s *streams) open(ctx Context) (*outlet, error) {
 	if !ok {
 		return nil, errBadReader
 	}
-	if err := ctx.activation().Connect(); err != nil {
+	if err := ctx.activation().AdmitStream(); err != nil {
 		return nil, err
 	}
 	o := &outlet{
 		system: ctx.System(), grain: ctx.Self(), reader: actor.NewPID(address, id), streams: s,
-		unpin: sync.OnceFunc(ctx.activation().Disconnect), done: make(chan struct{}), holding: true,
+		done: make(chan struct{}), holding: true,
 		feed: grains.Feed{Address: address, Reader: id},
 	}
 	s.mu.Lock()
@@ -121,6 +136,19 @@ func (s *streams) open(ctx Context) (*outlet, error) {
 		return nil, actor.ErrStopped
 	}
 	return o, nil
+}
+
+// connect keeps the grain active for o, if its method has left it open. Another grain may have taken the last place
+// since open. The stream is then interrupted, and refused when its reader resumes.
+func (o *outlet) connect(ctx Context) {
+	a := ctx.activation()
+	o.mu.Lock()
+	defer o.mu.Unlock()
+	if o.last == nil && a.Connect() {
+		o.unpin = sync.OnceFunc(a.Disconnect)
+		return
+	}
+	o.setLast(&grainpb.End{Why: grainpb.End_IDLE})
 }
 
 // opened releases the messages that the streaming method sent, unless they
@@ -195,5 +223,7 @@ func (s *streams) remove(o *outlet) {
 	s.mu.Lock()
 	delete(s.all, o)
 	s.mu.Unlock()
-	o.unpin()
+	if o.unpin != nil {
+		o.unpin()
+	}
 }

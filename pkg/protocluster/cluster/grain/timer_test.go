@@ -209,6 +209,20 @@ func TestEvery_DoesNotKeepAnIdleGrainActive(t *testing.T) {
 	}
 }
 
+func TestEvery_OverlappingTimersDoNotDelayEviction(t *testing.T) {
+	runTicker(t, func(k *ticker) {
+		for range 2 {
+			k.everySecond(awaiting(19500*time.Millisecond, banktest.AddCharge))
+			testkit.Advance(7 * time.Second)
+		}
+		testkit.Advance(4 * time.Second)
+		began := time.Now()
+		require.NoError(k, k.call(func(grain.Context) {}))
+		assert.Less(k, time.Since(began), time.Second)
+		assert.Zero(k, k.ticksIn(time.Minute))
+	}, cluster.WithIdleTimeout(10*time.Second))
+}
+
 func TestEvery_DoesNotHoldUpAMove(t *testing.T) {
 	runTicker(t, func(k *ticker) {
 		k.everySecond(awaiting(time.Minute, banktest.AddCharge))

@@ -2,7 +2,9 @@ package grain_test
 
 import (
 	"context"
+	"errors"
 	"fmt"
+	"runtime"
 	"strings"
 	"sync"
 	"sync/atomic"
@@ -114,7 +116,13 @@ func TestStream_FullMemberRefusesOnlyStreamsOfFurtherGrains(t *testing.T) {
 			require.NoError(t, err)
 		}
 		ended := make(chan error, devices)
-		watch := func(id string) { ended <- firstChange(t.Context(), node, id) }
+		watch := func(id string) {
+			err := firstChange(t.Context(), node, id)
+			if errors.Is(err, grain.ErrIdle) { // it has lost a race for the last place
+				err = firstChange(t.Context(), node, id)
+			}
+			ended <- err
+		}
 		go watch("first")
 		testkit.Advance(time.Second)
 		for i := range devices - 1 {
@@ -134,7 +142,7 @@ func TestStream_FullMemberRefusesOnlyStreamsOfFurtherGrains(t *testing.T) {
 		}
 		testkit.Advance(time.Minute)
 		require.Empty(t, ended)
-		s.note(func(s *shelf) { assert.Equal(t, limit+limit/10, s.starts-len(s.ends), "activations") })
+		s.note(func(s *shelf) { assert.Equal(t, 2*limit, s.starts-len(s.ends), "activations") })
 
 		add("first") // ends both of its streams
 		require.NoError(t, firstChange(t.Context(), node, "other 0"))
@@ -146,4 +154,97 @@ func TestStream_FullMemberRefusesOnlyStreamsOfFurtherGrains(t *testing.T) {
 			assert.Equal(t, limit, s.starts-len(s.ends), "activations once the streams have ended")
 		})
 	}, testkit.WithKinds(s.kind(state.Edition2026.Durable(memory.New(), state.Type[int]{}), cluster.WithMaxActive(limit))))
+}
+
+// A feed is a durable cart whose Watch method is a test's function.
+type feed struct {
+	shoppb.CartGrain
+
+	watch func(grain.Context, *grain.Stream[*shoppb.Change]) error
+}
+
+func (f feed) Watch(ctx grain.Context, _ *shoppb.WatchRequest, s *grain.Stream[*shoppb.Change]) error {
+	return f.watch(ctx, s)
+}
+
+func withFeed(watch func(grain.Context, *grain.Stream[*shoppb.Change]) error, opts ...cluster.KindOption) testkit.ClusterOption {
+	opts = append([]cluster.KindOption{state.Edition2026.Durable(memory.New(), state.Type[int]{})}, opts...)
+	return testkit.WithKinds(shoppb.NewCartKind(func() shoppb.CartGrain { return feed{watch: watch} }, opts...))
+}
+
+func TestStream_TakesAPlaceOnlyIfItStaysOpen(t *testing.T) {
+	for closes, want := range map[bool]int{true: 0, false: 8} {
+		testkit.Run(t, 1, func(t *testing.T, c *testkit.Cluster) {
+			failed := make(chan error, 10)
+			for i := range 10 {
+				go func() {
+					if err := firstChange(t.Context(), c.Node(0).Cluster, fmt.Sprint(i)); err != nil {
+						failed <- err
+					}
+				}()
+			}
+			testkit.Advance(time.Minute)
+			assert.Len(t, failed, want)
+		}, withFeed(func(_ grain.Context, s *grain.Stream[*shoppb.Change]) error {
+			<-time.After(time.Second)
+			if closes {
+				s.Close(nil)
+			}
+			return nil
+		}, cluster.WithMaxActive(2)))
+	}
+}
+
+func TestStream_RemoteReadersShareOneCopy(t *testing.T) {
+	const viewers, size = 50, 1 << 20
+	streams := make(chan *grain.Stream[*shoppb.Change], viewers)
+	testkit.Run(t, 1, func(t *testing.T, c *testkit.Cluster) {
+		node := c.AddClient().Cluster
+		for range viewers {
+			go func() { _ = firstChange(t.Context(), node, "ada") }()
+		}
+		testkit.Advance(time.Second)
+		c.Partition(0, 1)
+		update := &shoppb.Change{}
+		update.ProtoReflect().SetUnknown(make([]byte, size)) // unlike a string, Clone copies this
+		var before, after runtime.MemStats
+		runtime.ReadMemStats(&before)
+		for range viewers {
+			require.NoError(t, (<-streams).Send(update))
+		}
+		runtime.ReadMemStats(&after)
+		assert.Less(t, after.TotalAlloc-before.TotalAlloc, uint64(viewers*size))
+		c.Kill(1)
+	}, withFeed(func(_ grain.Context, s *grain.Stream[*shoppb.Change]) error {
+		streams <- s
+		return nil
+	}))
+}
+
+func TestStream_CloseInAFailedStepInterrupts(t *testing.T) {
+	testkit.Run(t, 1, func(t *testing.T, c *testkit.Cluster) {
+		assert.ErrorAs(t, firstChange(within(t, time.Minute), c.Node(0).Cluster, "ada"), new(*grain.InterruptedError))
+	}, withFeed(func(ctx grain.Context, s *grain.Stream[*shoppb.Change]) error {
+		_, err := grain.Every(ctx, time.Second, func(ctx grain.Context) error {
+			*state.Of[int](ctx)++
+			s.Close(nil)
+			return errNegative
+		})
+		return err
+	}))
+}
+
+func TestStream_IdleTimeOfATickingGrainBeginsAtItsEnd(t *testing.T) {
+	var ticks atomic.Int32
+	testkit.Run(t, 1, func(t *testing.T, c *testkit.Cluster) {
+		require.ErrorIs(t, firstChange(within(t, 30500*time.Millisecond), c.Node(0).Cluster, "ada"), context.DeadlineExceeded)
+		testkit.Advance(time.Minute)
+		assert.EqualValues(t, 40, ticks.Load())
+	}, withFeed(func(ctx grain.Context, _ *grain.Stream[*shoppb.Change]) error {
+		_, err := grain.Every(ctx, time.Second, func(grain.Context) error {
+			ticks.Add(1)
+			return nil
+		})
+		return err
+	}, cluster.WithIdleTimeout(10*time.Second)))
 }

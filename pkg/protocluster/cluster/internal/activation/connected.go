@@ -9,22 +9,25 @@ import (
 
 // An activation is connected while it has an open stream. It then stays out of the heap, so it is neither idle nor evicted:
 // its reader would only activate it again, and so evict another. To bound their memory, a kind has at most MaxActive connected
-// activations.
+// activations, besides as many others.
 
 // connectAgainAfter is how long the caller of a refused stream should wait before it retries.
 const connectAgainAfter = time.Second
 
-// room returns how many activations a kind with a limit may have besides the connected ones. They always get a tenth of
-// the limit, so that streams cannot keep other calls out. It requires Table.mu to be held.
-func (k *Kind) room() int { return max(k.MaxActive-len(k.connected), k.MaxActive/10, 1) }
+// mayConnect reports whether a has room for a stream. It requires Table.mu to be held.
+func (k *Kind) mayConnect(a *Activation) bool {
+	return k.MaxActive <= 0 || len(k.connected) < k.MaxActive || k.connected[a] > 0
+}
 
-// Connect counts a new stream, or returns the rejection for its caller. Unless it fails, the caller must call
-// Disconnect once. Only the actor may call it.
-func (a *Activation) Connect() error {
-	if a.addStream() {
+// AdmitStream returns the rejection for the caller of a streaming method if Connect would fail now.
+func (a *Activation) AdmitStream() error {
+	k := a.kind
+	a.table.mu.Lock()
+	ok := k.mayConnect(a)
+	a.table.mu.Unlock()
+	if ok {
 		return nil
 	}
-	k := a.kind
 	why := fmt.Errorf("%w: %d grains of kind %q have open streams on one member, which is the limit; add members, or raise "+
 		"cluster.WithMaxActive or -max-active", actor.ErrOverloaded, k.MaxActive, k.Name)
 	if k.refusals.Allow(time.Minute) {
@@ -33,11 +36,13 @@ func (a *Activation) Connect() error {
 	return &actor.RejectedError{Reason: why, RetryAfter: connectAgainAfter}
 }
 
-func (a *Activation) addStream() (ok bool) {
+// Connect counts a stream that has outlasted its method, if there is room. The caller must then call Disconnect once.
+// Only the actor may call it.
+func (a *Activation) Connect() (ok bool) {
 	a.table.mu.Lock()
 	defer a.table.mu.Unlock()
 	k := a.kind
-	if full := k.MaxActive > 0 && len(k.connected) >= k.MaxActive; full && k.connected[a] == 0 {
+	if !k.mayConnect(a) {
 		return false
 	}
 	if k.connected == nil {

@@ -27,7 +27,7 @@ func (k *Kind) push(a *Activation) (list []*Activation) {
 		k.used.Push(&a.use, a)
 	}
 	if k.MaxActive > 0 {
-		list = k.used.Beyond(k.room())
+		list = k.used.Beyond(k.MaxActive)
 	}
 	return endingAll(list)
 }
@@ -54,12 +54,7 @@ func (a *Activation) spare() {
 
 // settle makes a spared or disconnected activation eligible for deactivation again.
 func (a *Activation) settle() {
-	now := time.Since(a.table.began)
-	if a.ticking.Load() {
-		defer a.table.deactivateIdle(now) // by the next sweep, another tick may be waiting for a continuation
-	} else {
-		a.use.Use(now)
-	}
+	a.use.Use(time.Since(a.table.began))
 	var list []*Activation
 	a.table.mu.Lock()
 	if !a.ending {
