@@ -21,6 +21,7 @@ import (
 	"github.com/protocluster/workshop/internal/program"
 	"github.com/protocluster/workshop/pkg/protocluster/cluster"
 	"github.com/protocluster/workshop/pkg/protocluster/cluster/gateway"
+	"github.com/protocluster/workshop/pkg/protocluster/internal/base/timed"
 )
 
 // apiConfig holds the flags of the public HTTP port.
@@ -30,6 +31,8 @@ type apiConfig struct {
 	hosts     string // "" means any
 	plaintext bool
 	nextFree  bool // whether address is the default, and so may be replaced if it is in use
+
+	listener net.Listener // if set, it replaces the address; tests use a simulated network
 }
 
 func (c *apiConfig) flags(flags *flag.FlagSet, address string) {
@@ -108,6 +111,9 @@ func isIP(host string) bool {
 // listen opens the port. If the default port is in use, typically by another copy of the
 // service, it takes the first free one of the next nine.
 func (c *apiConfig) listen(ctx context.Context, logger *slog.Logger) (net.Listener, error) {
+	if c.listener != nil {
+		return c.listener, nil
+	}
 	listener, err := listenTCP(ctx, c.address)
 	if err == nil {
 		return listener, nil
@@ -132,9 +138,10 @@ func (c *config) apiHandler(leaving context.Context, node *cluster.Cluster, kind
 	for _, add := range c.program.Routes {
 		add(routes, node)
 	}
+	public := timed.Handler(routes, limits.WriteTimeout)
 	typed := slices.DeleteFunc(slices.Clone(kinds), func(k cluster.Kind) bool { return k.Service == nil })
 	if len(typed) == 0 {
-		return refuseExcess(c.api.checkHost(routes), nil), nil
+		return refuseExcess(c.api.checkHost(public), nil), nil
 	}
 	opts := append([]gateway.Option{
 		gateway.WithInterceptors(nil, untilLeaving(leaving)), gateway.WithOrigins(program.List(c.api.origins)...),
@@ -157,7 +164,7 @@ func (c *config) apiHandler(leaving context.Context, node *cluster.Cluster, kind
 		if withRoute.HasRoute(r) {
 			grains.ServeHTTP(w, r)
 		} else {
-			routes.ServeHTTP(w, r)
+			public.ServeHTTP(w, r)
 		}
 	})
 	return refuseExcess(c.api.checkHost(mux), grains.(originPolicy)), nil
@@ -194,7 +201,7 @@ func (c *config) serveAPI(unready, leaving context.Context, node *cluster.Cluste
 	}
 	var serving sync.WaitGroup
 	serving.Go(func() {
-		p := &port{Listener: listener, node: node, pool: c.gateway.pool, answers: true, writeTimeout: limits.WriteTimeout}
+		p := &port{Listener: listener, node: node, pool: c.gateway.pool, answers: true}
 		if err := serve(p); !errors.Is(err, http.ErrServerClosed) {
 			logger.Error("API server failed", "error", err)
 		}

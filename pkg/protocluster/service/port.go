@@ -8,7 +8,6 @@ import (
 	"io"
 	"net"
 	"net/http"
-	"sync"
 	"syscall"
 	"time"
 
@@ -30,10 +29,9 @@ func listenTCP(ctx context.Context, address string) (net.Listener, error) {
 type port struct {
 	net.Listener
 
-	node         *cluster.Cluster
-	pool         *pool
-	answers      bool          // its server uses watchConnections and refuseExcess; otherwise a connection without a place is just closed
-	writeTimeout time.Duration // zero means none
+	node    *cluster.Cluster
+	pool    *pool
+	answers bool // its server uses watchConnections and refuseExcess; otherwise a connection without a place is just closed
 
 	excess []*connection // the latest ones without a place, oldest first; only Accept uses it
 }
@@ -46,9 +44,6 @@ type connection struct {
 	isExcess bool // it has no place in the pool
 	accepted time.Time
 	done     chan struct{} // of an excess connection; closed with it
-
-	writing sync.Mutex  // keeps the chunks of one Write together
-	stalled *time.Timer // runs during a Write; guarded by writing
 
 	// The pool's mutex guards these.
 	closed    bool
@@ -91,31 +86,6 @@ func (p *port) addExcess(conn net.Conn) *connection {
 	p.excess = append(p.excess, c)
 	time.AfterFunc(maxExcessTime, func() { _ = c.Close() })
 	return c
-}
-
-// writeChunk is how much a caller must read within the write timeout.
-const writeChunk = 32 << 10
-
-// Write closes the connection if its caller stops reading. That covers the program's own routes, which the gateway's handler
-// doesn't see. It uses a timer, because the deadlines belong to the handlers.
-func (c *connection) Write(p []byte) (written int, err error) {
-	timeout := c.port.writeTimeout
-	if timeout == 0 {
-		return c.Conn.Write(p)
-	}
-	c.writing.Lock()
-	defer c.writing.Unlock()
-	if c.stalled == nil {
-		c.stalled = time.AfterFunc(timeout, func() { _ = c.Close() })
-	}
-	defer c.stalled.Stop()
-	for err == nil && written < len(p) {
-		var n int
-		c.stalled.Reset(timeout)
-		n, err = c.Conn.Write(p[written:min(written+writeChunk, len(p))])
-		written += n
-	}
-	return written, err
 }
 
 // Close frees the connection's place. It may be called more than once.

@@ -23,6 +23,7 @@ import (
 	"google.golang.org/protobuf/types/descriptorpb"
 
 	"github.com/protocluster/workshop/pkg/protocluster/cluster"
+	"github.com/protocluster/workshop/pkg/protocluster/internal/base/timed"
 )
 
 //go:embed grain.js
@@ -76,15 +77,14 @@ func NewHandler(node *cluster.Cluster, kinds []cluster.Kind, limits Limits, opts
 }
 
 func (h *handler) ServeHTTP(w http.ResponseWriter, r *http.Request) {
-	control := http.NewResponseController(w)
-	timed := &timedWriter{ResponseWriter: w, control: *control, timeout: h.limits.WriteTimeout, multiplexed: r.ProtoMajor > 1}
-	defer timed.extend() // for the end of the response, which the server writes later
-	h.serve(timed, r)
+	out := timed.NewWriter(w, r, h.limits.WriteTimeout)
+	defer out.Extend() // for the end of the response, which the server writes later
+	h.serve(out, r)
 }
 
-func (h *handler) serve(w *timedWriter, r *http.Request) {
-	_ = w.control.SetReadDeadline(time.Now().Add(h.limits.RequestTimeout)) // not every writer supports deadlines
-	w.Header().Set("Cache-Control", "no-store")                            // the identity is not part of the URL
+func (h *handler) serve(w *timed.Writer, r *http.Request) {
+	_ = w.SetReadDeadline(time.Now().Add(h.limits.RequestTimeout)) // not every writer supports deadlines
+	w.Header().Set("Cache-Control", "no-store")                    // the identity is not part of the URL
 	w.Header().Set("X-Content-Type-Options", "nosniff")
 	if !h.origins.admit(w, r) {
 		return
@@ -121,7 +121,7 @@ func (h *handler) serve(w *timedWriter, r *http.Request) {
 		return
 	}
 	defer room.release()
-	_ = w.control.SetReadDeadline(time.Time{})
+	_ = w.SetReadDeadline(time.Time{})
 	if r.Method == http.MethodGet && len(body) > 0 { // in HTTP/2, even an empty body may have an unknown length
 		refuseFields(w)
 		return
@@ -140,8 +140,8 @@ func (h *handler) read(w http.ResponseWriter, r *http.Request, room *places) ([]
 		w.Header().Set("Retry-After", "1")
 		return nil, room.refuse(h.gateway)
 	}
-	if timed, ok := w.(*timedWriter); ok {
-		w = timed.ResponseWriter // lets MaxBytesReader close the connection
+	if out, ok := w.(*timed.Writer); ok {
+		w = out.ResponseWriter // lets MaxBytesReader close the connection
 	}
 	body, err := io.ReadAll(http.MaxBytesReader(w, r.Body, int64(h.limits.MaxRequestBytes)+envelopeBytes))
 	if err == nil {

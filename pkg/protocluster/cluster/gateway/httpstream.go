@@ -5,6 +5,7 @@ import (
 	"strconv"
 	"time"
 
+	"github.com/protocluster/workshop/pkg/protocluster/internal/base/timed"
 	"github.com/protocluster/workshop/pkg/protocluster/internal/inspect"
 )
 
@@ -16,7 +17,7 @@ const (
 )
 
 // serveStream serves a streaming method, whose request is body.
-func (h *handler) serveStream(w *timedWriter, r *http.Request, body []byte, next http.Handler) {
+func (h *handler) serveStream(w *timed.Writer, r *http.Request, body []byte, next http.Handler) {
 	spread := time.Duration(inspect.Of(h.gateway.node).Gateways.Streams.Load()) * spreadPerStream
 	w.Header().Set(spreadHeader, strconv.FormatInt(spread.Milliseconds(), 10))
 	w.Header().Set("X-Accel-Buffering", "no") // by default, nginx holds messages until its buffer is full

@@ -8,6 +8,8 @@ import (
 
 	"google.golang.org/grpc"
 	"google.golang.org/grpc/keepalive"
+
+	"github.com/protocluster/workshop/pkg/protocluster/internal/base/timed"
 )
 
 // Limits bounds the resources that callers can consume on a gRPC or HTTP server.
@@ -69,7 +71,7 @@ func (l Limits) HTTPServer(handler http.Handler) *http.Server {
 			WriteByteTimeout: l.WriteTimeout},
 		ConnState: func(conn net.Conn, state http.ConnState) {
 			if state == http.StateNew {
-				limitUnsent(conn, writeChunk)
+				limitUnsent(conn, timed.Chunk)
 			}
 		},
 	}

@@ -12,6 +12,8 @@ import (
 
 	"google.golang.org/grpc/codes"
 	"google.golang.org/grpc/status"
+
+	"github.com/protocluster/workshop/pkg/protocluster/internal/base/timed"
 )
 
 // envelopeBytes is the size of the flags and length that precede a message in a Connect stream.
@@ -24,7 +26,7 @@ type lineWriter struct {
 	header  http.Header // discarded, because a heartbeat may already have sent the headers
 	pending []byte      // an incomplete envelope
 
-	out *timedWriter
+	out *timed.Writer
 	pulse
 }
 
@@ -35,7 +37,7 @@ const beforeResult, afterResult = `{"result":`, "}\n"
 type linesKey struct{}
 
 // serveLines calls the streaming handler next with the JSON request in body.
-func (h *handler) serveLines(w *timedWriter, r *http.Request, body []byte, next http.Handler) {
+func (h *handler) serveLines(w *timed.Writer, r *http.Request, body []byte, next http.Handler) {
 	body, err := decompress(body, r.Header.Get("Content-Encoding"), int64(h.limits.MaxRequestBytes))
 	if err != nil {
 		reject(w, r, err)
@@ -47,7 +49,7 @@ func (h *handler) serveLines(w *timedWriter, r *http.Request, body []byte, next 
 	r.Body = &consumedBody{slices.Concat(binary.BigEndian.AppendUint32([]byte{0}, uint32(len(body))), body)}
 	w.Header().Set("Content-Type", "application/x-ndjson")
 	lines := &lineWriter{header: http.Header{}, out: w}
-	lines.start(func() { _ = w.send("", nil, "\n") }) // the request's context ends if the caller is gone
+	lines.start(func() { _ = w.Send("", nil, "\n") }) // the request's context ends if the caller is gone
 	defer lines.stop()
 	next.ServeHTTP(lines, r.WithContext(context.WithValue(r.Context(), linesKey{}, lines)))
 }
@@ -99,5 +101,5 @@ func (l *lineWriter) Write(p []byte) (int, error) {
 func (l *lineWriter) send(before string, json []byte, after string) error {
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	return l.out.send(before, json, after)
+	return l.out.Send(before, json, after)
 }

@@ -33,7 +33,7 @@ type stage struct {
 	// watch opens a stream that nobody reads, and reports whether it was admitted.
 	watch func() bool
 	add   func() bool
-	// fetch makes a call with a reply of 5 MiB, and doesn't read it.
+	// fetch makes a call with a reply of 5 MiB, and doesn't read it. It is nil for gRPC.
 	fetch func()
 }
 
@@ -41,7 +41,12 @@ func (s *stage) counts() *inspect.Gateways { return &inspect.Of(s.node).Gateways
 
 func inEveryProtocol(t *testing.T, limits gateway.Limits, f func(t *testing.T, s *stage)) {
 	t.Helper()
-	for _, protocol := range []string{"gRPC", "lines", "lines in HTTP/2", "Connect", "Connect in HTTP/2"} {
+	inProtocols(t, []string{"gRPC", "lines", "lines in HTTP/2", "Connect", "Connect in HTTP/2"}, limits, f)
+}
+
+func inProtocols(t *testing.T, protocols []string, limits gateway.Limits, f func(t *testing.T, s *stage)) {
+	t.Helper()
+	for _, protocol := range protocols {
 		t.Run(protocol, func(t *testing.T) {
 			s := &stage{log: new(logBuffer)}
 			testkit.Run(t, 1, func(t *testing.T, c *testkit.Cluster) {
@@ -67,11 +72,6 @@ func (s *stage) serveGRPC(t *testing.T, c *testkit.Cluster, limits gateway.Limit
 		require.NoError(t, err)
 		_, err = stream.Recv()
 		return status.Code(err) != codes.Unavailable
-	}
-	s.fetch = func() {
-		stream, err := conn.NewStream(ctx, new(grpc.StreamDesc), "/counter.Counter/Add")
-		require.NoError(t, err)
-		require.NoError(t, stream.SendMsg(&counterpb.AddRequest{Note: "long reply"}))
 	}
 	s.add = func() bool {
 		_, err := client.Add(ctx, &counterpb.AddRequest{})
@@ -150,10 +150,13 @@ func TestLimits_WriteTimeoutEndsAStreamThatIsNotRead(t *testing.T) {
 	})
 }
 
-func TestLimits_UnreadReplyLosesItsPlace_Slow(t *testing.T) {
-	inEveryProtocol(t, gateway.Limits{MaxCalls: 1, WriteTimeout: 3 * time.Second}, func(t *testing.T, s *stage) {
+func TestLimits_UnreadHTTPReplyLosesItsPlace_Slow(t *testing.T) {
+	limits := gateway.Limits{MaxCalls: 1, WriteTimeout: 3 * time.Second}
+	inProtocols(t, []string{"Connect", "Connect in HTTP/2"}, limits, func(t *testing.T, s *stage) {
 		s.fetch()
-		testkit.Advance(4 * time.Second)
+		testkit.Advance(2 * time.Second)
+		assert.False(t, s.add())
+		testkit.Advance(2 * time.Second)
 		assert.True(t, s.add())
 	})
 }
