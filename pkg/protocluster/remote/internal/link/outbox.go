@@ -15,33 +15,53 @@ const maxText = 1 << 10 // maximum length of a signal's error text, in bytes
 
 // outbox queues the signals for a session's control stream.
 type outbox struct {
-	limit int           // in bytes
+	limit int           // in bytes, for bounces; other signals have a reserve of the same size
 	beat  atomic.Bool   // a heartbeat is due
 	wake  chan struct{} // wakes the writer
 
 	mu      sync.Mutex
 	signals []*remotepb.Signal
 	bytes   int
+	room    chan struct{} // closed by the next take; nil unless a bounce has been refused since the last
 }
 
 func sizeOf(s *remotepb.Signal) int {
 	return wire.Overhead + len(s.To) + len(s.From) + len(s.Type) + len(s.Address) + len(s.Failure.GetText())
 }
 
-// push queues s. It returns false if the outbox is full.
+// push queues s. It returns false if the outbox and its reserve are full.
 func (o *outbox) push(s *remotepb.Signal) bool {
+	defer wakeUp(o.wake)
+	o.mu.Lock()
+	defer o.mu.Unlock()
+	return o.add(s, o.limit)
+}
+
+// pushBounce queues s without using the reserve. If s does not fit, room is closed once the writer has made progress.
+func (o *outbox) pushBounce(s *remotepb.Signal) (room <-chan struct{}, ok bool) {
+	defer wakeUp(o.wake)
+	o.mu.Lock()
+	defer o.mu.Unlock()
+	if o.add(s, 0) {
+		return nil, true
+	}
+	if o.room == nil {
+		o.room = make(chan struct{})
+	}
+	return o.room, false
+}
+
+// add queues s if the outbox is below its limit plus reserve, so any signal fits in an empty one. The caller must hold o.mu.
+func (o *outbox) add(s *remotepb.Signal, reserve int) bool {
+	if o.bytes-reserve >= o.limit {
+		return false
+	}
 	if f := s.Failure; f != nil && len(f.Text) > maxText {
 		f.Text = strings.ToValidUTF8(f.Text[:maxText], "") + "…"
 	}
-	size := sizeOf(s)
-	o.mu.Lock()
-	ok := o.bytes+size <= o.limit
-	if ok {
-		o.signals, o.bytes = append(o.signals, s), o.bytes+size
-	}
-	o.mu.Unlock()
-	wakeUp(o.wake)
-	return ok
+	o.signals = append(o.signals, s)
+	o.bytes += sizeOf(s)
+	return true
 }
 
 // take removes and returns the signals for one frame.
@@ -58,6 +78,10 @@ func (o *outbox) take() []*remotepb.Signal {
 		o.signals = nil
 	}
 	o.bytes -= bytes
+	if o.room != nil {
+		close(o.room)
+		o.room = nil
+	}
 	return taken
 }
 

@@ -164,12 +164,8 @@ func (s *session) laneReader() func(*inbound) error {
 			return s.e.violation("malformed batch", codes.InvalidArgument, "malformed batch: %v", err)
 		}
 		for _, bounce := range s.e.node.Receive(s.Peer, batch) {
-			if s.control.push(bounce) {
-				continue
-			}
-			s.e.Reject("bounce dropped")
-			if actor.NewPID(s.Address, bounce.To).IsFuture() { // only the end of the session can fail the request now
-				return wire.Fault(wire.ErrUnreachable, "%s is not reading its control stream", s.Address)
+			if err := s.sendBounce(bounce); err != nil {
+				return err
 			}
 		}
 		return nil

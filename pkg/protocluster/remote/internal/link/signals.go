@@ -2,6 +2,7 @@ package link
 
 import (
 	"strings"
+	"time"
 
 	"google.golang.org/grpc/codes"
 
@@ -16,7 +17,38 @@ const maxWatches = 10_000 // per client
 // session, and the next session resynchronizes the state.
 func (s *session) signal(kind remotepb.Signal_Kind, to, from string, err error) {
 	if !s.control.push(&remotepb.Signal{Kind: kind, To: to, From: from, Failure: wire.PackFailure(err)}) {
-		s.fail(wire.Fault(wire.ErrUnreachable, "%s is not reading its control stream", s.Address))
+		s.fail(s.stalled())
+	}
+}
+
+func (s *session) stalled() error {
+	return wire.Fault(wire.ErrUnreachable, "%s is not reading its control stream", s.Address)
+}
+
+// sendBounce queues a bounce. If the outbox is full, it waits for room if a caller is waiting for the bounce, and otherwise
+// drops it. An error must end the session, which fails the request instead.
+//
+// Only a lane's reader may call it. The control stream never waits for a lane, so two nodes cannot block each other.
+func (s *session) sendBounce(bounce *remotepb.Signal) error {
+	for {
+		room, ok := s.control.pushBounce(bounce)
+		if ok {
+			return nil
+		}
+		var err error
+		if actor.NewPID(s.Address, bounce.To).IsFuture() {
+			select {
+			case <-room:
+				continue
+			case <-time.After(s.e.config.DeadAfter):
+				err = s.stalled()
+			case <-s.done:
+				err = s.err
+			case <-s.e.leaving: // the outbox may have no writer, and the session is about to end
+			}
+		}
+		s.e.Reject("bounce dropped")
+		return err
 	}
 }
 
