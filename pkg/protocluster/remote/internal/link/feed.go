@@ -1,55 +1,78 @@
 package link
 
 import (
-	"hash/maphash"
+	"sync"
 
 	"github.com/protocluster/workshop/pkg/protocluster/internal/base/grains"
 	"github.com/protocluster/workshop/pkg/protocluster/internal/wire"
 )
 
 // A Feed holds the replies of a grain's stream. They never enter the send queue, which one update to many readers would fill.
-// A lane's writer takes one from each feed in turn, and alternates between a batch of them and a queued batch.
+// A lane's writer alternates between a batch of them and a queued batch.
 type Feed = grains.Feed
+
+// A feedQueue gives a link's feeds turns of one reply each. Every reply has its own future, so whichever lane has room may
+// take the next one, and a stream is not limited to the flow-control window of one lane.
+type feedQueue struct {
+	wake chan struct{} // wakes one idle writer
+
+	mu      sync.Mutex
+	waiting []*Feed // those with replies, in the order of their turns
+	closed  bool
+}
 
 // Feed sends the replies in f as fast as the connection takes them. It does not block.
 func (l *Link) Feed(f *Feed) {
-	lane := l.lanes[0]
-	if others := l.lanes[1:]; len(others) > 0 { // the first lane carries the small replies of other calls
-		lane = others[maphash.String(l.e.seed, f.Reader)%uint64(len(others))]
-	}
-	lane.addFeed(f)
-	wakeUp(lane.wake)
+	l.feeds.add(f)
+	wakeUp(l.feeds.wake)
 }
 
-func (l *lane) addFeed(f *Feed) {
-	l.mu.Lock()
-	defer l.mu.Unlock()
-	if l.closed != nil {
+func (q *feedQueue) add(f *Feed) {
+	q.mu.Lock()
+	defer q.mu.Unlock()
+	if q.closed {
 		f.Discard()
 		return
 	}
-	l.feeds = append(l.feeds, f)
+	q.waiting = append(q.waiting, f)
 }
 
-// nextReply takes a reply from the feed whose turn it is.
-func (l *lane) nextReply() (r grains.FeedReply, ok bool) {
-	l.mu.Lock()
-	defer l.mu.Unlock()
-	if len(l.feeds) == 0 {
+// next takes a reply from the feed whose turn it is.
+func (q *feedQueue) next() (r grains.FeedReply, ok bool) {
+	q.mu.Lock()
+	defer q.mu.Unlock()
+	if len(q.waiting) == 0 {
 		return r, false
 	}
-	f := l.feeds[0]
-	l.feeds[0] = nil
-	l.feeds = l.feeds[1:]
+	f := q.waiting[0]
+	q.waiting[0] = nil
+	q.waiting = q.waiting[1:]
 	r, more := f.Take()
 	if more {
-		l.feeds = append(l.feeds, f)
+		q.waiting = append(q.waiting, f)
 	}
 	return r, true
 }
 
-// sendFeeds sends a batch from the lane's feeds, and reports whether there was one. Only the lane's writer may call it.
+// close discards the replies that are waiting, and all later ones.
+func (q *feedQueue) close() {
+	q.mu.Lock()
+	defer q.mu.Unlock()
+	for _, f := range q.waiting {
+		f.Discard()
+	}
+	q.waiting = nil
+	q.closed = true
+}
+
+// carriesFeeds reports whether l sends from the feeds. The first of several lanes is kept for the small replies of other calls.
+func (l *lane) carriesFeeds() bool { return len(l.link.lanes) == 1 || l != l.link.lanes[0] }
+
+// sendFeeds sends a batch from the link's feeds, and reports whether there was one. Only the lane's writer may call it.
 func (o *outlet) sendFeeds() (sent bool, err error) {
+	if !o.lane.carriesFeeds() {
+		return false, nil
+	}
 	b := o.gather()
 	if b == nil {
 		return false, nil
@@ -57,6 +80,9 @@ func (o *outlet) sendFeeds() (sent bool, err error) {
 	defer o.recycle(b)
 	if o.delaysLeaving(b) {
 		return false, nil // the end of the session interrupts the streams
+	}
+	if o.gathered != nil { // b is full, so there may be work for another lane
+		wakeUp(o.lane.link.feeds.wake)
 	}
 	o.sending.Lock()
 	defer o.sending.Unlock()
@@ -73,10 +99,10 @@ func (o *outlet) delaysLeaving(b *wire.Batch) bool {
 	}
 }
 
-// gather returns the next batch from the lane's feeds, or nil.
+// gather returns the next batch from the link's feeds, or nil.
 func (o *outlet) gather() (b *wire.Batch) {
 	for b == nil {
-		r, ok := o.lane.nextReply()
+		r, ok := o.lane.link.feeds.next()
 		if !ok {
 			b = o.gathered
 			o.gathered = nil

@@ -81,6 +81,7 @@ func (l *Link) moveTo(other *Link, reason error) {
 	_, now := other.peer()
 	restarted := before != "" && now != "" && before != now // if so, the watched actors are gone
 	close(l.gone)
+	l.feeds.close()
 	for i, lane := range l.lanes {
 		other.lanes[i].append(lane.close(reason))
 	}

@@ -23,7 +23,6 @@ type lane struct {
 
 	mu     sync.Mutex
 	queue  []*wire.Batch // all batches but the last are full
-	feeds  []*Feed       // those with replies, in the order of their turns
 	outlet *outlet       // the current session's outlet, or nil
 	closed error
 }
@@ -82,10 +81,6 @@ func (l *lane) close(reason error) []*wire.Batch {
 	defer l.mu.Unlock()
 	queue := l.queue
 	l.queue, l.closed = nil, reason
-	for _, f := range l.feeds {
-		f.Discard()
-	}
-	l.feeds = nil
 	return queue
 }
 
@@ -107,6 +102,10 @@ func (l *lane) write(s *session, st stream) error {
 	o := &outlet{session: s, stream: st, lane: l}
 	l.setOutlet(o)
 	defer o.close()
+	var feedAdded <-chan struct{}
+	if l.carriesFeeds() {
+		feedAdded = l.link.feeds.wake
+	}
 	leaving, last := s.e.leaving, false
 	for !s.over() {
 		runtime.Gosched() // let other senders add to the batch
@@ -128,6 +127,7 @@ func (l *lane) write(s *session, st stream) error {
 		}
 		select {
 		case <-l.wake:
+		case <-feedAdded:
 		case <-leaving:
 			leaving, last = nil, true
 		case <-s.done:

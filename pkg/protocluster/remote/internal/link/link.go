@@ -43,6 +43,7 @@ type Link struct {
 	address string
 	passive bool // the peer is a client, so this node never dials
 	lanes   []*lane
+	feeds   feedQueue
 	queued  atomic.Int64  // total bytes in all lanes
 	parting atomic.Int64  // bytes taken from feeds since the node began to leave
 	kick    chan struct{} // cuts the backoff short
@@ -61,7 +62,7 @@ type Link struct {
 
 func newLink(e *Endpoint, address string, passive bool, lanes int) *Link {
 	l := &Link{e: e, address: address, passive: passive, heard: e.read(), watches: map[Watch]bool{},
-		kick: make(chan struct{}, 1), gone: make(chan struct{})}
+		kick: make(chan struct{}, 1), gone: make(chan struct{}), feeds: feedQueue{wake: make(chan struct{}, 1)}}
 	for range lanes {
 		l.lanes = append(l.lanes, &lane{link: l, wake: make(chan struct{}, 1), turn: make(chan struct{}, 1)})
 	}
@@ -207,6 +208,7 @@ func (l *Link) close(err error, hold time.Duration) {
 	l.state, l.session, l.watches, l.err, l.retry = closed, nil, nil, err, l.e.read()+hold
 	l.mu.Unlock()
 	close(l.gone)
+	l.feeds.close()
 	for _, lane := range l.lanes {
 		for _, b := range lane.close(err) {
 			l.refuse(b, err)
