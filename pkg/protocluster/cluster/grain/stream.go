@@ -122,7 +122,7 @@ func (s *streams) open(ctx Context) (*outlet, error) {
 	o := &outlet{
 		system: ctx.System(), grain: ctx.Self(), reader: actor.NewPID(address, id), streams: s,
 		done: make(chan struct{}), holding: true,
-		feed: grains.Feed{Address: address, Reader: id},
+		feed: grains.Feed{Address: address},
 	}
 	s.mu.Lock()
 	if s.all == nil {

@@ -6,7 +6,7 @@ import "sync"
 // before then, so the streams of a grain can share one message. A Feed has no limit of its own, because a reader makes
 // only a few requests at a time. It is safe for concurrent use.
 type Feed struct {
-	Address, Reader string // the reader's node and its ID there; they never change
+	Address string // the reader's node; it never changes
 
 	mu      sync.Mutex
 	replies []FeedReply // the transport holds the Feed exactly while there are any
