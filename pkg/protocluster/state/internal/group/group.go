@@ -57,6 +57,8 @@ type Group[K comparable, In, Out any] struct {
 	// Gap is the pause between back-to-back batches. It gives other processes a chance to
 	// acquire the resource that the batches use.
 	Gap time.Duration
+	// Gathers lets more calls join a small batch before it starts. That takes time only while the store is congested.
+	Gathers bool
 
 	mu      sync.Mutex
 	waiting []*Call[K, In, Out]
@@ -68,6 +70,8 @@ type Group[K comparable, In, Out any] struct {
 	nearAt  time.Time     // when a batch last took less than nearby
 	closed  bool
 	runners sync.WaitGroup
+
+	congestion congestion // guarded by mu
 }
 
 // A Call holds the input and result of one call in a batch.
@@ -151,15 +155,13 @@ func (g *Group[K, In, Out]) serve(ctx context.Context) {
 }
 
 // start waits until a batch may start, and returns it and the time. Without a batch, the calling goroutine must exit.
-//
-// It waits only while another goroutine has a batch in flight, and that one takes the queue as soon as it has finished.
 func (g *Group[K, In, Out]) start(ctx context.Context) (batch []*Call[K, In, Out], now time.Time) {
 	g.mu.Lock()
 	defer g.mu.Unlock()
-	for wait := g.patienceLeft(); wait > 0; wait = g.patienceLeft() {
-		g.mu.Unlock()
-		background.Sleep(ctx, wait)
-		g.mu.Lock()
+	g.awaitTurn(ctx)
+	if g.Gathers {
+		g.gather(ctx)
+		g.awaitTurn(ctx) // another goroutine may have started a batch
 	}
 	if batch, now = g.next(), time.Now(); len(batch) == 0 {
 		g.running--
@@ -167,6 +169,16 @@ func (g *Group[K, In, Out]) start(ctx context.Context) (batch []*Call[K, In, Out
 		g.flying = append(g.flying, now)
 	}
 	return batch, now
+}
+
+// awaitTurn waits until a batch may start. It waits only while another goroutine has a batch in flight, and that one takes
+// the queue when it has finished. The caller holds g.mu, which awaitTurn releases meanwhile.
+func (g *Group[K, In, Out]) awaitTurn(ctx context.Context) {
+	for wait := g.patienceLeft(); wait > 0; wait = g.patienceLeft() {
+		g.mu.Unlock()
+		background.Sleep(ctx, wait)
+		g.mu.Lock()
+	}
 }
 
 // patienceLeft returns how much longer the queue must wait for the batches in flight. The caller holds g.mu.
@@ -220,6 +232,7 @@ func (g *Group[K, In, Out]) adapt(n int, took time.Duration, err error) {
 		g.nearAt = time.Now()
 	}
 	g.fastest = min(cmp.Or(g.fastest, took), took)
+	g.congestion.observe(n+len(g.waiting), took, g.fastest)
 	if n >= minBatch { // a smaller batch says little about the pace
 		work := max(took-g.fastest, time.Millisecond)
 		g.fits = max(minBatch, int(time.Duration(n)*2*slowBatch/work))

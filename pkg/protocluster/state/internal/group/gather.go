@@ -1,0 +1,53 @@
+package group
+
+import (
+	"context"
+	"runtime"
+	"time"
+
+	"github.com/protocluster/workshop/pkg/protocluster/internal/base/background"
+)
+
+// A transaction costs a database as much as several calls, and each member has only its share of the calls. A small batch
+// therefore lets others join before it starts.
+const (
+	ampleBatch = 32               // a batch of this size has little to gain
+	gatherFor  = time.Millisecond // how long a smaller one waits while the store is congested
+)
+
+// congestion estimates whether batches have to queue at the store. Its fields are moving averages over about 16 batches.
+type congestion struct {
+	delayed float64 // the share of batches that took much longer than the fastest
+	callers float64 // the calls in a batch and behind it
+}
+
+func (c *congestion) observe(callers int, took, fastest time.Duration) {
+	const weight = 1.0 / 16
+	c.delayed -= c.delayed * weight
+	if took > fastest+max(fastest, gatherFor) {
+		c.delayed += weight
+	}
+	c.callers += (float64(min(callers, ampleBatch)) - c.callers) * weight
+}
+
+// worthWaiting reports whether a batch of n calls should wait for more. With few callers, none would come.
+func (c *congestion) worthWaiting(n int) bool {
+	congested := c.delayed > 0.3
+	return congested && c.callers > 4 && n < min(int(2*c.callers), ampleBatch)
+}
+
+// gather lets more calls join the next batch. The caller holds g.mu, which gather releases meanwhile.
+func (g *Group[K, In, Out]) gather(ctx context.Context) {
+	// A new goroutine runs before the callers that are ready, so without yielding, its batch would have only one call.
+	for seen := 0; seen < len(g.waiting) && len(g.waiting) < ampleBatch; {
+		seen = len(g.waiting)
+		g.mu.Unlock()
+		runtime.Gosched()
+		g.mu.Lock()
+	}
+	if len(g.waiting) > 0 && g.congestion.worthWaiting(len(g.waiting)) {
+		g.mu.Unlock()
+		background.Sleep(ctx, gatherFor)
+		g.mu.Lock()
+	}
+}
