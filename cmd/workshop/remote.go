@@ -30,22 +30,19 @@ type source struct {
 type setup struct {
 	followed  source // the current branch's upstream, or else the default branch of origin
 	own       bool   // the learner has pushed to followed, or it doesn't exist
-	ownBranch bool   // the learner has started the current branch, rather than checked it out
 	hasCourse bool   // there is a remote named course
 	original  string // see [clone.original]
+	clonedRef string // see [clone.clonedRef]
 }
 
-// source chooses the remote, and keeps the branch, which may be that of a class. Git can't always tell a class's repository
+// source returns what the learner follows, or else what they cloned. Git can't always tell a class's repository
 // from the learner's own copy, so nothing may outrank the name course: [source.correction] relies on it.
 func (s setup) source() source {
-	if s.own && s.ownBranch {
-		s.followed.ref = "HEAD"
-	}
 	switch {
-	case s.hasCourse:
-		return source{courseRemote, s.followed.ref}
+	case s.hasCourse && (s.own || s.followed.remote != courseRemote):
+		return source{courseRemote, s.clonedRef}
 	case s.own:
-		return source{s.original, s.followed.ref}
+		return source{s.original, s.clonedRef}
 	}
 	return s.followed
 }
@@ -60,13 +57,12 @@ func (c clone) courseSource(ctx context.Context) source {
 		branch, _ := c.git(ctx, "symbolic-ref", "--short", "HEAD")
 		s.followed.remote, _ = c.git(ctx, "config", "branch."+branch+".remote")
 		s.followed.ref, _ = c.git(ctx, "config", "branch."+branch+".merge")
-		history, _ := c.git(ctx, "log", "--walk-reflogs", "--format=%gs", "refs/heads/"+branch, "--")
-		s.ownBranch = strings.HasSuffix(history, "Created from HEAD")
 	} else {
 		refs, _ = c.git(ctx, "for-each-ref", "--format=%(refname)", "refs/remotes/origin")
 	}
 	log, _ := c.git(ctx, append([]string{"log", "--walk-reflogs", "--format=%gs"}, strings.Fields(refs)...)...)
 	s.own = strings.Contains(log, "update by push") || !slices.Contains(remotes, s.followed.remote)
+	s.clonedRef = c.clonedRef(ctx)
 	return s.source()
 }
 
@@ -109,6 +105,15 @@ func (c clone) clonedFrom(ctx context.Context) string {
 	const prefix = "clone: from "
 	entry, _ := c.git(ctx, "log", "--walk-reflogs", "-1", "--format=%gs", "--grep-reflog=^"+prefix, "HEAD", "--")
 	return strings.TrimPrefix(entry, prefix)
+}
+
+// clonedRef returns the branch that c was cloned with, such as that of a class, or "HEAD" if it is the usual one or unknown.
+func (c clone) clonedRef(ctx context.Context) string {
+	entry, _ := c.git(ctx, "log", "--walk-reflogs", "-1", "--format=%gd", "--grep-reflog=^clone: from ", "--branches", "--")
+	if branch, _, found := strings.Cut(entry, "@{"); found && branch != "main" {
+		return "refs/heads/" + branch
+	}
+	return "HEAD"
 }
 
 // address returns the URL of a remote without any user name or password, as Git records it for a clone.

@@ -34,28 +34,33 @@ func TestCourseSource(t *testing.T) {
 	check("upstream", "HEAD", "remote add upstream git@github.com:protocluster/workshop.git")
 	record("refs/remotes/class/spring", "fetch")
 	check("class", "refs/heads/spring", "remote add class https://example.com/class", "branch -u class/spring")
-	check("course", "refs/heads/spring", "remote rename fork course")
+	check("course", "HEAD", "remote rename fork course")
 	check("course", "refs/heads/spring", "remote remove course", "remote rename class course")
 	record("refs/remotes/course/spring", "update by push")
-	check("course", "refs/heads/spring")
-	check("upstream", "refs/heads/spring", "remote rename course mine")
+	check("course", "HEAD")
+	check("upstream", "HEAD", "remote rename course mine")
 	check("origin", "HEAD", "branch --unset-upstream", "remote add origin https://example.com/mirror")
 	record("refs/remotes/origin/main", "update by push")
 	check("upstream", "HEAD")
+	check("upstream", "refs/heads/fall", "branch -m fall", "switch -c main")
 	for ref, want := range map[string]string{"refs/heads/main": "refs/heads/main", "refs/heads/mine": "HEAD"} {
 		assert.Equal(t, source{dir, want}, clone(dir).orDefaultBranch(t.Context(), source{dir, ref}))
 	}
 }
 
 func TestSetup_EveryCase(t *testing.T) {
-	for s, want := range map[setup]string{
-		{}: "class", {own: true}: "published", {hasCourse: true}: "course", {hasCourse: true, own: true}: "course",
+	class, named := source{"class", "followed"}, source{"course", "followed"}
+	for s, want := range map[setup]source{
+		{followed: class}:                             class,
+		{followed: class, own: true}:                  {"published", "cloned"},
+		{followed: class, hasCourse: true}:            {"course", "cloned"},
+		{followed: class, hasCourse: true, own: true}: {"course", "cloned"},
+		{followed: named, hasCourse: true}:            named,
+		{followed: named, hasCourse: true, own: true}: {"course", "cloned"},
 	} {
-		s.followed = source{"class", "refs/heads/spring"}
 		s.original = "published"
-		assert.Equal(t, source{want, "refs/heads/spring"}, s.source(), "%+v", s)
-		s.ownBranch = true
-		assert.Equal(t, source{want, map[bool]string{false: "refs/heads/spring", true: "HEAD"}[s.own]}, s.source(), "%+v", s)
+		s.clonedRef = "cloned"
+		assert.Equal(t, want, s.source(), "%+v", s)
 	}
 }
 
