@@ -124,7 +124,7 @@ func (d *document) takeHeadings() {
 }
 
 // takePager turns a last line of the form "Previous: … · Next: …" into the page's buttons.
-// If it offers several ways on, it stays in the text, and the button takes the last, which is the next required lesson.
+// If it offers several ways on, it stays in the text, and the button follows the required route.
 func (d *document) takePager() {
 	last, ok := d.root.LastChild().(*ast.Paragraph)
 	if !ok {
@@ -132,7 +132,6 @@ func (d *document) takePager() {
 	}
 	var links, taken int
 	var label strings.Builder // the text since the previous link
-	buttons := map[string]**link{"Previous:": &d.page.Previous, "Next:": &d.page.Next}
 	for n := last.FirstChild(); n != nil; n = n.NextSibling() {
 		l, ok := n.(*ast.Link)
 		if !ok {
@@ -140,11 +139,18 @@ func (d *document) takePager() {
 			continue
 		}
 		links++
-		if button := buttons[strings.Trim(label.String(), " ·")]; button != nil {
-			*button = &link{d.plain(l), string(l.Destination)}
+		button := &link{d.plain(l), string(l.Destination)}
+		switch before := strings.TrimSpace(label.String()); {
+		case before == "Previous:":
+			d.page.Previous = button
 			taken++
-		} else if taken == len(buttons) {
-			d.page.Next = &link{d.plain(l), string(l.Destination)}
+		case before == "Next:", strings.HasSuffix(before, "· Next:"):
+			d.page.Next = button
+			taken++
+		case taken < 2 || d.page.Next == nil: // an ordinary paragraph
+		case strings.HasSuffix(before, "or skip to"),
+			strings.Contains(d.page.Next.URL, "#"): // a chapter's page leads only to its first part
+			d.page.Next = button
 		}
 		label.Reset()
 	}

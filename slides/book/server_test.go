@@ -49,6 +49,8 @@ func TestHandler_RendersFiles(t *testing.T) {
 		{"repeated heading", "a.md", "## It's `a`\n## It's a", `id="its-a-1"`, `id="its-a-2"`},
 		{"Mermaid", "a.md", "```mermaid\na --> b\n```", "shown as text", "a --> b"},
 		{"pager with a choice", "a.md", "Previous: [A](x.md) · Next: [B](y.md), or skip to [C](z.md)", `rel="next" href="z.html"`, `rel="next" href="y`},
+		{"pager before a chapter", "a.md", "Previous: [A](x.md) (optional) · Next: [B](y.md), then [C](z.md)", `rel="next" href="y.html"`, `rel="next" href="z`},
+		{"pager before a part", "a.md", "Previous: [A](x.md) · Next: [B](y.md#two), then [C](z.md)", `rel="next" href="z.html"`, `rel="next" href="y`},
 		{"pager", "a.md", "Previous: [A](x.md) · Next: [B](y.md)", `rel="next" href="y.html"`, "Next:"},
 		{"BOM and CRLF", "a.md", "\ufeff# Hi\r\n", ">Hi</h1>", "\ufeff"},
 		{"UTF-16", "a.go", "\xff\xfei\x00f\x00", `<i class="k">if</i>`, "\x00"},
