@@ -161,10 +161,10 @@ func inParallel(n int, f func(i int) error) error {
 	return g.Wait()
 }
 
-// say says a line in every room.
+// say says a different line in every room.
 func (a *audience) say(ctx context.Context) error {
 	return inParallel(a.rooms, func(room int) error {
-		body, err := a.post(ctx, room, "Say", `{"text":"`+strings.Repeat("x", a.bytes)+`"}`)
+		body, err := a.post(ctx, room, "Say", fmt.Sprintf(`{"text":"%0*d"}`, a.bytes, room))
 		if err != nil {
 			return err
 		}
