@@ -179,9 +179,12 @@ func (s *Store) setUpBatches() {
 	batched(&s.holds, s.hold)
 	batched(&s.holdFinds, s.findHolds)
 	s.lookups.Parallel = max(parallel, int(s.pool.Stat().MaxConns())/2) // every request may need one, but saves need the rest
-	s.saves.Gathers = true // these three serve ordinary requests
+
+	// These three serve ordinary requests.
+	s.saves.Gathers = true
 	s.loads.Gathers = true
 	s.lookups.Gathers = true
+
 	s.saves.Size, s.claims.Size = save.size, save.size
 	s.postponements.Split = func(err error) bool {
 		return connection.MayConcernOne(err) || connection.SQLState(err) == connection.CodeLockTimeout

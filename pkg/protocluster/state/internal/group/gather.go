@@ -13,6 +13,7 @@ import (
 const (
 	ampleBatch = 32               // a batch of this size has little to gain
 	gatherFor  = time.Millisecond // how long a smaller one waits while the store is congested
+	slowYield  = 5 * time.Millisecond
 )
 
 // congestion estimates whether batches have to queue at the store. Its fields are moving averages over about 16 batches.
@@ -38,16 +39,29 @@ func (c *congestion) worthWaiting(n int) bool {
 
 // gather lets more calls join the next batch. The caller holds g.mu, which gather releases meanwhile.
 func (g *Group[K, In, Out]) gather(ctx context.Context) {
-	// A new goroutine runs before the callers that are ready, so without yielding, its batch would have only one call.
+	g.yield()
+	if len(g.waiting) > 0 && g.congestion.worthWaiting(len(g.waiting)) {
+		g.mu.Unlock()
+		background.Sleep(ctx, gatherFor)
+		g.mu.Lock()
+	}
+}
+
+// yield lets the callers that are ready join the queue. A new goroutine runs before them, so its batch would have only one call.
+// The caller holds g.mu, which yield releases meanwhile.
+func (g *Group[K, In, Out]) yield() {
+	began := time.Now()
+	if isAlone := g.congestion.callers < 1.5; isAlone || began.Before(g.yieldFrom) {
+		return
+	}
 	for seen := 0; seen < len(g.waiting) && len(g.waiting) < ampleBatch; {
 		seen = len(g.waiting)
 		g.mu.Unlock()
 		runtime.Gosched()
 		g.mu.Lock()
-	}
-	if len(g.waiting) > 0 && g.congestion.worthWaiting(len(g.waiting)) {
-		g.mu.Unlock()
-		background.Sleep(ctx, gatherFor)
-		g.mu.Lock()
+		if took := time.Since(began); took > slowYield { // behind CPU-bound goroutines, spend only a twentieth of the time on this
+			g.yieldFrom = began.Add(20 * took)
+			return
+		}
 	}
 }

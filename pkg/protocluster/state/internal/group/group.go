@@ -57,7 +57,7 @@ type Group[K comparable, In, Out any] struct {
 	// Gap is the pause between back-to-back batches. It gives other processes a chance to
 	// acquire the resource that the batches use.
 	Gap time.Duration
-	// Gathers lets more calls join a small batch before it starts. That takes time only while the store is congested.
+	// Gathers lets more calls join a small batch before it starts; see gather.go.
 	Gathers bool
 
 	mu      sync.Mutex
@@ -71,7 +71,8 @@ type Group[K comparable, In, Out any] struct {
 	closed  bool
 	runners sync.WaitGroup
 
-	congestion congestion // guarded by mu
+	congestion congestion // guarded by mu, as is yieldFrom
+	yieldFrom  time.Time  // no batch yields before then
 }
 
 // A Call holds the input and result of one call in a batch.
