@@ -26,8 +26,29 @@ func Handler(next http.Handler, timeout time.Duration) http.Handler {
 type response struct{ *Writer }
 
 func (w response) Write(p []byte) (int, error) {
+	if w.multiplexed && len(p) <= Chunk {
+		return w.writeWithTimer(p)
+	}
 	defer w.suspend()
 	return w.Writer.Write(p)
+}
+
+// writeWithTimer sets a deadline only once it has passed. On HTTP/2, setting one costs far more than a small write.
+func (w response) writeWithTimer(p []byte) (int, error) {
+	fired := make(chan struct{})
+	timer := time.AfterFunc(w.timeout, func() {
+		defer close(fired)
+		w.mu.Lock()
+		defer w.mu.Unlock()
+		if !w.yielded {
+			_ = w.control.SetWriteDeadline(time.Unix(1, 0))
+		}
+	})
+	n, err := w.ResponseWriter.Write(p)
+	if !timer.Stop() {
+		<-fired // the writer must not be used after the handler has returned
+	}
+	return n, err
 }
 
 func (w response) WriteString(s string) (int, error) { return w.Write([]byte(s)) }
