@@ -21,8 +21,10 @@ func main() {
 
 func kinds(store state.Store) []cluster.Kind {
 	return []cluster.Kind{
-		chargerpb.NewChargerKind(func() chargerpb.ChargerGrain { return &charger{} }, state.Edition2026.Durable(store, state.Type[Device]{})),
-		chargerpb.NewRolloutKind(func() chargerpb.RolloutGrain { return rollout{} }, state.Edition2026.Durable(store, state.Type[Progress]{})),
+		chargerpb.NewChargerKind(func() chargerpb.ChargerGrain { return &charger{} },
+			state.Edition2026.Durable(store, state.Type[Device]{})),
+		chargerpb.NewRolloutKind(func() chargerpb.RolloutGrain { return rollout{} },
+			state.Edition2026.Durable(store, state.Type[Progress]{})),
 	}
 }
 

@@ -54,9 +54,11 @@ func (c *cell) evicted(e *eviction) {
 	}
 }
 
-// hasWork reports whether a continuation is pending, other than those of ticks, which might never all be finished at once.
+// hasWork reports whether a continuation is pending. A tick's grain.Await doesn't count, because those of several timers
+// might never all be finished at once.
 func (c *cell) hasWork() bool {
-	return c.pending.Load() > 0 && slices.ContainsFunc(c.extras.pending, func(k *continuation) bool { return !k.ofTick })
+	needed := func(k *continuation) bool { return !k.ofTick || k.class == grains.NotRetried }
+	return c.pending.Load() > 0 && slices.ContainsFunc(c.extras.pending, needed)
 }
 
 // setPending records the number of continuations that remain. Once the actor has no work, it queues a declined eviction again.

@@ -129,6 +129,9 @@ func (c Client) read(ctx context.Context, m Method, request any, opts []cluster.
 
 // next returns the next message, or nil and no error at the end of the stream.
 func (r *reader) next(ctx context.Context) (any, error) {
+	if ctx.Err() != nil { // a slow reader would otherwise always find a message ready
+		return nil, context.Cause(ctx)
+	}
 	if r.local != nil {
 		return r.nextLocal(ctx)
 	}

@@ -20,8 +20,8 @@ import (
 // changes are saved unless it fails, and a tick that changes nothing writes nothing.
 //
 // The timer ends when stop is called, which any goroutine may do, and more than once. Like the grain's fields, it is also lost when the
-// grain is deactivated, moves, or restarts after a panic. It doesn't keep an idle grain active, and a move waits only
-// 1.5 seconds for a tick in Await. For work that must happen anyway, use [Schedule].
+// grain is deactivated, moves, or restarts after a panic. It doesn't keep an idle grain active. A tick in Await
+// is abandoned when the grain is evicted, or 1.5 seconds into a move. For work that must happen anyway, use [Schedule].
 func Every(ctx Context, interval time.Duration, tick func(ctx Context) error) (stop func(), err error) {
 	switch {
 	case interval < time.Millisecond:
