@@ -12,6 +12,7 @@ import (
 // therefore lets others join before it starts.
 const (
 	ampleBatch = 32               // a batch of this size has little to gain
+	fewCallers = 4                // with no more than these, hardly any would join
 	gatherFor  = time.Millisecond // how long a smaller one waits while the store is congested
 	slowYield  = 5 * time.Millisecond
 )
@@ -31,14 +32,17 @@ func (c *congestion) observe(callers int, took, fastest time.Duration) {
 	c.callers += (float64(min(callers, ampleBatch)) - c.callers) * weight
 }
 
-// worthWaiting reports whether a batch of n calls should wait for more. With few callers, none would come.
+// worthWaiting reports whether a batch of n calls should wait for more.
 func (c *congestion) worthWaiting(n int) bool {
 	congested := c.delayed > 0.3
-	return congested && c.callers > 4 && n < min(int(2*c.callers), ampleBatch)
+	return congested && n < min(int(2*c.callers), ampleBatch)
 }
 
 // gather lets more calls join the next batch. The caller holds g.mu, which gather releases meanwhile.
 func (g *Group[K, In, Out]) gather(ctx context.Context) {
+	if g.congestion.callers <= fewCallers {
+		return
+	}
 	g.yield()
 	if len(g.waiting) > 0 && g.congestion.worthWaiting(len(g.waiting)) {
 		g.mu.Unlock()
@@ -51,7 +55,7 @@ func (g *Group[K, In, Out]) gather(ctx context.Context) {
 // The caller holds g.mu, which yield releases meanwhile.
 func (g *Group[K, In, Out]) yield() {
 	began := time.Now()
-	if isAlone := g.congestion.callers < 1.5; isAlone || began.Before(g.yieldFrom) {
+	if began.Before(g.yieldFrom) {
 		return
 	}
 	for seen := 0; seen < len(g.waiting) && len(g.waiting) < ampleBatch; {
