@@ -16,8 +16,9 @@ const courseURL = "https://github.com/protocluster/workshop"
 const courseRemote = "course"
 
 var (
-	courseAddress = regexp.MustCompile(`(?i)\bgithub\.com[:/]protocluster/workshop(\.git)?/?$`)
-	userInURL     = regexp.MustCompile(`^(\w+://)?[^/]*@`)
+	courseAddress     = regexp.MustCompile(`(?i)\bgithub\.com[:/]protocluster/workshop(\.git)?/?$`)
+	createdFromRemote = regexp.MustCompile(`branch: Created from (?:refs/remotes/)?[^/\s]+/(\S+)$`)
+	userInURL         = regexp.MustCompile(`^(\w+://)?[^/]*@`)
 )
 
 // A source is where an update comes from.
@@ -107,13 +108,19 @@ func (c clone) clonedFrom(ctx context.Context) string {
 	return strings.TrimPrefix(entry, prefix)
 }
 
-// clonedRef returns the branch that c was cloned with, such as that of a class, or "HEAD" if it is the usual one or unknown.
+// clonedRef returns the remote branch that the current one was created from, or else the branch that c was cloned with.
+// It returns "HEAD" if that is the usual one, rather than that of a class, or is unknown.
 func (c clone) clonedRef(ctx context.Context) string {
 	entry, _ := c.git(ctx, "log", "--walk-reflogs", "-1", "--format=%gd", "--grep-reflog=^clone: from ", "--branches", "--")
-	if branch, _, found := strings.Cut(entry, "@{"); found && branch != "main" {
-		return "refs/heads/" + branch
+	branch, _, _ := strings.Cut(entry, "@{")
+	history, _ := c.git(ctx, "log", "--walk-reflogs", "--format=%gs", "@{0}", "--")
+	if m := createdFromRemote.FindStringSubmatch(history); m != nil {
+		branch = m[1]
 	}
-	return "HEAD"
+	if branch == "" || branch == "main" {
+		return "HEAD"
+	}
+	return "refs/heads/" + branch
 }
 
 // address returns the URL of a remote without any user name or password, as Git records it for a clone.

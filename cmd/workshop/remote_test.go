@@ -43,6 +43,7 @@ func TestCourseSource(t *testing.T) {
 	record("refs/remotes/origin/main", "update by push")
 	check("upstream", "HEAD")
 	check("upstream", "refs/heads/fall", "branch -m fall", "switch -c main")
+	check("upstream", "refs/heads/spring", "switch spring")
 	for ref, want := range map[string]string{"refs/heads/main": "refs/heads/main", "refs/heads/mine": "HEAD"} {
 		assert.Equal(t, source{dir, want}, clone(dir).orDefaultBranch(t.Context(), source{dir, ref}))
 	}
