@@ -35,6 +35,7 @@ type driverConn interface {
 	NewBackup(uri string) (*sqlite.Backup, error)
 	NewRestore(uri string) (*sqlite.Backup, error)
 	Query(query string, args []driver.Value) (driver.Rows, error)
+	RegisterAuthorizer(authorize sqlite.AuthorizerFn) error
 	Serialize() ([]byte, error)
 }
 
