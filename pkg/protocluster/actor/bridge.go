@@ -96,9 +96,13 @@ func (i internals) NewScope(c Context) (context.Context, context.CancelCauseFunc
 // WithScope returns a copy of c that is done when scope is. The message of c must have no deadline.
 func (i internals) WithScope(c Context, scope context.Context) Context { return c.withScope(scope) } //nolint:revive // c is the context
 
-// Evict is like [System.Poison], but an actor that has pending continuations by then keeps running. It calls declined
+func (i internals) Evict(pid *PID, declined, settled func()) {
+	i.EvictUnless(pid, func() bool { return false }, declined, settled)
+}
+
+// EvictUnless is like [System.Poison], but an actor that has pending continuations by then keeps running. It calls declined
 // instead, and settled once it has none. If exempt returns true by then, it keeps running too, and calls both at once.
-func (i internals) Evict(pid *PID, exempt func() bool, declined, settled func()) {
+func (i internals) EvictUnless(pid *PID, exempt func() bool, declined, settled func()) {
 	i.s.evict(pid, &eviction{exempt: exempt, declined: declined, settled: settled})
 }
 

@@ -250,7 +250,7 @@ func (t *Table) end(list []*Activation, how end) {
 func (a *Activation) finish(how end) {
 	switch how {
 	case evicted:
-		a.table.System.Internal(bridge.Key{}).Evict(a.pid, a.isConnected, a.spare, a.settle)
+		a.table.System.Internal(bridge.Key{}).EvictUnless(a.pid, a.isConnected, a.spare, a.settle)
 	case drained:
 		a.table.System.Poison(a.pid)
 	case finished:
