@@ -16,7 +16,7 @@ import (
 //
 // A tick runs like a method, but has no caller and no deadline, and doesn't pass through call filters. It must use its own
 // Context rather than ctx. Ticks never overlap or pile up: while one is waiting, running or in [Await], the timer skips
-// the times that pass. If tick returns an error, that is logged and the timer goes on. In a durable grain, a tick's
+// the times that pass. If tick returns an error, that is logged and the timer continues. In a durable grain, a tick's
 // changes are saved unless it fails, and a tick that changes nothing writes nothing.
 //
 // The timer ends when stop is called, which any goroutine may do, and more than once. Like the grain's fields, it is also lost when the
