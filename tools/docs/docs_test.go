@@ -73,6 +73,29 @@ func TestExcerpts(t *testing.T) {
 	expect(t, excerptFaults(root, markdown("'''go b.go\nvar a int\n'''")), "x.md:1: open b.go")
 }
 
+func TestExcerpts_Abridged(t *testing.T) {
+	const source = "package a\n\nfunc A() error {\n\tone()\n\t// Why.\n\ttwo()\n\tthree()\n}\n\n" +
+		"func Example() {\n\tA()\n\t// Output:\n\t// 1\n\t// 2\n}\n"
+	const drifted = "x.md:2: this code is not in a.go"
+	rows := []struct{ name, text, want string }{
+		{"signatures", "func A() error\nfunc Example()", ""},
+		{"no comment or indentation", "one()\ntwo()", ""},
+		{"an example", "A()\n// Output:\n// 1\n// 2", ""},
+		{"a signature without its result", "func A()", drifted},
+		{"a missing statement", "one()\nthree()", drifted},
+		{"another comment", "one()\n// How.\ntwo()", drifted},
+		{"other output", "A()\n// Output:\n// 1\n// 3", drifted},
+		{"output without its start", "A()\n// Output:\n// 2", drifted},
+		{"output without its end", "A()\n// Output:\n// 1", drifted},
+	}
+	root := fstest.MapFS{"a.go": {Data: []byte(source)}}
+	for _, row := range rows {
+		t.Run(row.name, func(t *testing.T) {
+			expect(t, excerptFaults(root, markdown("'''go a.go\n"+row.text+"\n'''")), row.want)
+		})
+	}
+}
+
 func TestCommands(t *testing.T) {
 	const makefile = "demo: member ## Show it.\n\t@$(GO) run ./cmd/demo -fast\nmember:\n\t@$(MAKE) deep\ndeep:\nbench:\nGO := go\n"
 	c := parseCommands(makefile, "set -e\nstep make demo # not make bench\nstep go vet ./...\n")
@@ -98,6 +121,7 @@ func TestLinks(t *testing.T) {
 		"x.md":       {Data: []byte("# Where to go: next\n")},
 		"d/y.md":     {Data: []byte("## A\n")},
 		"d/file.txt": {},
+		"d/z.go":     {Data: []byte("package d\n\nfunc (*T) Do() {}\n")},
 	}
 	rows := []struct{ name, text, want string }{
 		{"a file", "[a](d/file.txt)", ""},
@@ -107,6 +131,8 @@ func TestLinks(t *testing.T) {
 		{"external URLs", "[a](https://example.com/x) [b](mailto:a@example.com)", ""},
 		{"code", "'[a](nowhere)' and\n'''text\n[a](nowhere)\n'''", ""},
 		{"a missing file", "\n[a](nowhere.md)", "x.md:2: the link nowhere.md points to nowhere.md, which does not exist"},
+		{"a declaration", "[a](d/z.go#T.Do)", ""},
+		{"a missing declaration", "[a](d/z.go#Do)", "x.md:1: the link d/z.go#Do points to a declaration"},
 		{"a missing heading", "[a](d/y.md#b)", "x.md:1: the link d/y.md#b points to a heading that d/y.md does not have"},
 	}
 	for _, row := range rows {

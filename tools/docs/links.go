@@ -21,7 +21,7 @@ var (
 	notInSlugs = regexp.MustCompile(`[^\p{L}\p{N}\s_-]`)
 )
 
-// linkFaults reports links to files or headings that do not exist.
+// linkFaults reports links to files, headings or Go declarations that do not exist.
 func linkFaults(root fs.FS, d document) []Fault {
 	var faults []Fault
 	for i, line := range d.prose {
@@ -36,6 +36,10 @@ func linkFaults(root fs.FS, d document) []Fault {
 			}
 			if _, err := fs.Stat(root, target); err != nil {
 				faults = append(faults, d.fault(i+1, "the link %s points to %s, which does not exist", match[1], target))
+			} else if heading != "" && path.Ext(target) == ".go" {
+				if source, err := fs.ReadFile(root, target); err != nil || !declares(source, heading) {
+					faults = append(faults, d.fault(i+1, "the link %s points to a declaration that %s does not have", match[1], target))
+				}
 			} else if heading != "" && !hasHeading(root, target, heading) {
 				faults = append(faults, d.fault(i+1, "the link %s points to a heading that %s does not have", match[1], target))
 			}
