@@ -1,4 +1,4 @@
-// Package mailbox is exercise 1.3: the queue that makes an actor handle one message at a
+// Package mailbox is the exercise Mailbox: the queue that makes an actor handle one message at a
 // time.
 package mailbox
 

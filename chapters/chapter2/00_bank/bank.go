@@ -1,4 +1,4 @@
-// Package bank is exercise 2.0: spawning, supervising and watching actors with the library.
+// Package bank is the exercise Bank: spawning, supervising and watching actors with the library.
 package bank
 
 import (

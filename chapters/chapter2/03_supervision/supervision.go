@@ -1,4 +1,4 @@
-// Package supervision is exercise 2.3: recovering from an actor's failure.
+// Package supervision is the exercise Supervision: recovering from an actor's failure.
 package supervision
 
 import (

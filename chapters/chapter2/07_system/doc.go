@@ -5,8 +5,8 @@
 //
 //	import actor "github.com/protocluster/workshop/chapters/chapter2/07_system"
 //
-// Each actor has a mailbox (1.3), a name (2.1), a lifecycle (2.2), a supervisor (2.3),
-// watchers (2.4) and an optional receive timeout (2.5). Ask is built on 1.4.
+// Each actor has a mailbox, a name, a lifecycle, a supervisor,
+// watchers and an optional receive timeout. Ask is built on the learner's own.
 //
 // The package guarantees what those exercises test. An actor handles one message at a
 // time, in the order sent. Started comes first and Stopped comes last. Children stop

@@ -1,4 +1,4 @@
-// Package codec is exercise 3.1: serializing messages for other programs to read.
+// Package codec is the exercise Codec: serializing messages for other programs to read.
 package codec
 
 import (

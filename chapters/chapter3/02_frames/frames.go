@@ -1,4 +1,4 @@
-// Package frames is exercise 3.2: length-prefixed framing of messages on a byte stream.
+// Package frames is the exercise Frames: length-prefixed framing of messages on a byte stream.
 package frames
 
 import (

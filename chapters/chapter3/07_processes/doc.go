@@ -6,9 +6,9 @@
 //	import remote "github.com/protocluster/workshop/chapters/chapter3/07_processes"
 //
 // A [Remote] gives an actor.System a network address and delivers messages to PIDs on
-// other nodes. Messages are encoded (3.1), framed (3.2), and sent through one endpoint
-// per node (3.3). Replies are matched to requests as in 3.4. [Remote.Spawn] retries until
-// it gets a reply (3.5) and starts only one actor (3.6). [Remote.Do] provides the same
+// other nodes. Messages are encoded, framed, and sent through one endpoint
+// per node. Replies are matched to requests as in Remote ask. [Remote.Spawn] retries until
+// it gets a reply and starts only one actor. [Remote.Do] provides the same
 // deduplicated retries for any request to an actor created with [PropsOnce].
 //
 // The package guarantees what those exercises test. It also notifies a watcher when the

@@ -1,4 +1,4 @@
-// Command hello runs your solution to exercise 3.0. Without a name, it hosts the greeter.
+// Command hello runs your solution to the Remote greeter exercise. Without a name, it hosts the greeter.
 // With a name, it greets that process once a second.
 package main
 
@@ -16,7 +16,7 @@ import (
 	"github.com/protocluster/workshop/pkg/protocluster/remote"
 )
 
-// counter is the greeter from exercise 1.1.
+// counter is the greeter from the First actor exercise.
 type counter struct{ greetings int }
 
 func (c *counter) Receive(ctx actor.Context) {

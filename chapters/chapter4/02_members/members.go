@@ -1,4 +1,4 @@
-// Package members is exercise 4.2: a membership view built from events that may arrive in
+// Package members is the exercise Members: a membership view built from events that may arrive in
 // any order.
 package members
 

@@ -1,4 +1,4 @@
-// Package placement is exercise 4.3: choosing an identity's owner with rendezvous
+// Package placement is the exercise Placement: choosing an identity's owner with rendezvous
 // hashing.
 package placement
 

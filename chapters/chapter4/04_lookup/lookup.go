@@ -1,4 +1,4 @@
-// Package lookup is exercise 4.4: finding an identity's actor, or activating it exactly
+// Package lookup is the exercise Lookup: finding an identity's actor, or activating it exactly
 // once.
 package lookup
 

@@ -1,4 +1,4 @@
-// Package failover is exercise 4.6: using leases to take over safely from a failed
+// Package failover is the exercise Failover: using leases to take over safely from a failed
 // member.
 package failover
 

@@ -1,4 +1,4 @@
-// Package assembled combines the learner's solutions to exercises 4.1 through 4.9 into a
+// Package assembled combines the learner's solutions to parts 1 and 3 into a
 // [cluster.IdentityLookup].
 //
 // The library supplies the views, hosts the actors and retries requests. The exercises

@@ -6,8 +6,8 @@ import (
 	"github.com/protocluster/workshop/pkg/protocluster/cluster"
 )
 
-// Kind returns a copy of k whose actors handle requests only under a lease that exercise 4.6
-// accepts, and are evicted by exercise 4.7 according to Config.Eviction. Any node that uses
+// Kind returns a copy of k whose actors handle requests only under a lease that the Failover exercise
+// accepts, and are evicted by the Eviction exercise according to Config.Eviction. Any node that uses
 // l as its lookup may host the result.
 func (l *Lookup) Kind(k cluster.Kind) cluster.Kind {
 	if k.Props != nil {
@@ -66,7 +66,7 @@ func (l *Lookup) watch(next actor.ReceiveFunc) actor.ReceiveFunc {
 	}
 }
 
-// Account returns the kind for the accounts of exercise 4.10, which persist their state
+// Account returns the kind for the accounts of the State exercise, which persist their state
 // in store. It requires remote.WithTypes(&state.Deposit{}, &state.Balance{}).
 func Account(store state.Store) cluster.Kind {
 	return cluster.NewKind("account", actor.PropsFromProducer(func() actor.Actor { return &account{store: store} }))

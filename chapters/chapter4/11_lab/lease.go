@@ -37,7 +37,7 @@ func (n *locator) vote(now time.Time, view *cluster.View) {
 	n.ballot.Store(b)
 }
 
-// lease returns this member's current lease. Without exercise 4.9, the member grants its
+// lease returns this member's current lease. Without the Minority exercise, the member grants its
 // own.
 func (n *locator) lease() failover.Lease {
 	now := time.Now()
@@ -48,7 +48,7 @@ func (n *locator) lease() failover.Lease {
 	return l
 }
 
-// checkLease returns a retryable error unless exercise 4.6 accepts the current lease.
+// checkLease returns a retryable error unless the Failover exercise accepts the current lease.
 func (n *locator) checkLease() error {
 	if lease := n.lease(); failover.MayActivate(time.Now(), lease, lease.Epoch) {
 		return nil

@@ -25,8 +25,8 @@ import (
 // for the last lease they granted to expire.
 const holdTerms = 2
 
-// locator is the lookup's state on one node. It implements lookup.Node from exercise 4.4
-// and drain.Member from exercise 4.8.
+// locator is the lookup's state on one node. It implements lookup.Node from the Lookup exercise
+// and drain.Member from the Drain exercise.
 type locator struct {
 	lookup *Lookup
 	host   cluster.Host
@@ -42,10 +42,10 @@ type locator struct {
 	gate    *failover.Gate
 	idle    *eviction.Passivator
 	drainer *drain.Drainer
-	votes   bool // whether 4.9 is implemented
+	votes   bool // whether Minority is implemented
 	ballot  atomic.Pointer[ballot]
 
-	view         atomic.Pointer[cluster.View] // the view computed by exercise 4.2; immutable
+	view         atomic.Pointer[cluster.View] // the view computed by the Members exercise; immutable
 	known        members.View                 // used only by Update, as is incarnations
 	incarnations map[string]uint64            // the incarnation of each member in the view
 	leaving      sync.Once
@@ -77,7 +77,7 @@ func (n *locator) Update(view *cluster.View) {
 	}
 }
 
-// events converts view to events for exercise 4.2. A member's incarnation is the epoch in
+// events converts view to events for the Members exercise. A member's incarnation is the epoch in
 // which it first appeared.
 func (n *locator) events(view *cluster.View) []members.Event {
 	var events []members.Event

@@ -1,4 +1,4 @@
-// Command hello runs one member of the cluster from exercise 4.0. It visits the session of
+// Command hello runs one member of the cluster from the First cluster exercise. It visits the session of
 // each user whose name it reads from standard input, and leaves at the end of the input.
 package main
 

@@ -14,12 +14,12 @@ const (
 	heartbeatTimeout  = 5 * time.Second
 	retryInterval     = time.Second
 
-	// takeoverDelay is the five seconds of exercise 4.15. A correct lease ends no later than this after
+	// takeoverDelay is the five seconds of the Lease exercise. A correct lease ends no later than this after
 	// its heartbeat reached the registry.
 	takeoverDelay = 5 * time.Second
 )
 
-// A Member is the member of exercise 4.17. Its methods must not be called concurrently.
+// A Member is the member of the Balance exercise. Its methods must not be called concurrently.
 type Member interface {
 	Sent(number int)
 	Answered(number int)
@@ -90,7 +90,7 @@ func (n *Node) followViews(ctx context.Context, size int) {
 		switch {
 		case !slices.Contains(listed, n.name):
 			// The node deliberately withholds this view. A member that is cut off would never receive it, so
-			// as in exercise 4.17, the lease alone must stop a removed member.
+			// as in the Balance exercise, the lease alone must stop a removed member.
 			return
 		case view == nil && len(listed) == size:
 			view = listed

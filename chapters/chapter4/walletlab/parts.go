@@ -24,7 +24,7 @@ func Parts(store wallet.Store, start time.Time) balance.Parts {
 	}
 }
 
-// Activate activates the wallet of exercise 4.16 for a member of exercise 4.17.
+// Activate activates the learner's wallet for the learner's member.
 func Activate(ctx context.Context, store wallet.Store) (balance.Wallet, error) {
 	w, err := wallet.Activate(ctx, store)
 	if err != nil {

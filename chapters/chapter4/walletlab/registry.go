@@ -50,7 +50,7 @@ func (r Registry) Join(ctx context.Context, name string) (Session, error) {
 }
 
 // Renew sends one heartbeat, which restarts the session's TTL. A nil error is the "ok" of exercise
-// 4.15. If the member has been removed, Renew returns [ErrSessionEnded].
+// Lease. If the member has been removed, Renew returns [ErrSessionEnded].
 func (r Registry) Renew(ctx context.Context, s Session) error {
 	entry, _, err := r.Consul.Session().Renew(string(s), new(api.WriteOptions).WithContext(ctx))
 	if err != nil {

@@ -10,7 +10,7 @@ import (
 	wallet "github.com/protocluster/workshop/chapters/chapter4/16_wallet"
 )
 
-// A Store is the [wallet.Store] of exercise 4.16. It keeps one wallet in one key, as JSON.
+// A Store is the [wallet.Store] of the Wallet exercise. It keeps one wallet in one key, as JSON.
 type Store struct {
 	Consul *api.Client
 	Key    string
@@ -26,7 +26,7 @@ func (s Store) Load(ctx context.Context) (wallet.State, error) {
 // Save replaces the stored state if Accept allows it, and otherwise returns [wallet.ErrRejected].
 // After any other error, the write may or may not have been applied.
 //
-// Exercise 4.16 promises that no other write comes between Accept and the write that it allows. Consul
+// The Wallet exercise promises that no other write comes between Accept and the write that it allows. Consul
 // can't run Accept, so Save runs it here, and uses compare-and-swap to write only if the key is unchanged.
 func (s Store) Save(ctx context.Context, state wallet.State) error {
 	value, err := json.Marshal(state)
@@ -61,7 +61,7 @@ func (s Store) Save(ctx context.Context, state wallet.State) error {
 // which makes a compare-and-swap succeed only if the key is still missing.
 func (s Store) read(ctx context.Context) (state wallet.State, index uint64, err error) {
 	// By default, a Consul leader that has just been replaced may still answer from memory, like the stale
-	// owner of exercise 4.17. A consistent read makes it check with a majority first.
+	// owner of the Balance exercise. A consistent read makes it check with a majority first.
 	options := &api.QueryOptions{RequireConsistent: true}
 	pair, _, err := s.Consul.KV().Get(s.Key, options.WithContext(ctx))
 	if err != nil {

@@ -1,4 +1,4 @@
-// Package nemesis is exercise 5.4: finding bugs with randomized fault injection and
+// Package nemesis is the exercise Nemesis: finding bugs with randomized fault injection and
 // shrinking.
 package nemesis
 

@@ -110,7 +110,7 @@ func TestSystem_PassesConformanceSuite(t *testing.T) {
 			s.Note(c.Part, "%s", got)
 			if got != c.Want {
 				s.Fatal(story.Failure{
-					Happened: c.Claim + " Your system breaks this guarantee.", Got: got, Want: c.Want, Lesson: "Exercise " + c.Part + " implements it. Run that exercise's tests to narrow down the bug.", Read: "how-the-parts-fit-together",
+					Happened: c.Claim + " Your system breaks this guarantee.", Got: got, Want: c.Want, Lesson: titles[c.Part] + " implements it. Run that exercise's tests to narrow down the bug.", Read: "how-the-parts-fit-together",
 				})
 			}
 		}
@@ -169,4 +169,15 @@ func exercise(ctx context.Context, system *small.System, name string) (fault str
 		}
 	}
 	return ""
+}
+
+// titles has the title of each exercise that a case names as its Part.
+var titles = map[string]string{
+	"1.3": "Mailbox",
+	"1.4": "Ask",
+	"2.1": "Spawn",
+	"2.2": "Lifecycle",
+	"2.3": "Supervision",
+	"2.4": "Watch",
+	"2.5": "Receive timeout",
 }

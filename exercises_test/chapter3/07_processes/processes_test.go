@@ -116,7 +116,7 @@ func TestProcesses_PassConformanceSuite(t *testing.T) {
 			if got != c.Want {
 				s.Fatal(story.Failure{
 					Happened: c.Claim + " Your transport breaks this guarantee.", Got: got, Want: c.Want,
-					Lesson: "Exercise " + c.Part + " implements it. Run that exercise's tests to narrow down the bug.", Read: "how-the-parts-fit-together",
+					Lesson: titles[c.Part] + " implements it. Run that exercise's tests to narrow down the bug.", Read: "how-the-parts-fit-together",
 				})
 			}
 		}
@@ -186,16 +186,16 @@ func TestProcesses_TolerateUnreliableNetwork(t *testing.T) {
 		ctx, cancel := context.WithTimeout(t.Context(), time.Hour)
 		defer cancel()
 		pid, err := here.Spawn(ctx, remote.Instance{Address: p.there.Address(), Kind: "account"})
-		s.Need(err, story.Failure{Happened: "Spawn failed over an unreliable network, despite a one-hour deadline.", Lesson: "Exercises 3.4 and 3.5 implement this. Run their tests to narrow down the bug.", Read: "how-the-parts-fit-together"})
+		s.Need(err, story.Failure{Happened: "Spawn failed over an unreliable network, despite a one-hour deadline.", Lesson: "Remote ask and Exactly once implement this. Run their tests to narrow down the bug.", Read: "how-the-parts-fit-together"})
 		const payments = 10
 		var left any
 		for range payments {
 			left, err = here.Do(ctx, pid, 10)
-			s.Need(err, story.Failure{Happened: "A payment failed over an unreliable network, despite a one-hour deadline.", Lesson: "Exercises 3.4 and 3.5 implement this. Run their tests to narrow down the bug.", Read: "how-the-parts-fit-together"})
+			s.Need(err, story.Failure{Happened: "A payment failed over an unreliable network, despite a one-hour deadline.", Lesson: "Remote ask and Exactly once implement this. Run their tests to narrow down the bug.", Read: "how-the-parts-fit-together"})
 		}
 		s.Note("n1", "makes %d payments of 10 from a balance of 1000; left: %v", payments, left)
 		if left != 1000-10*payments {
-			s.Fatal(story.Failure{Happened: fmt.Sprintf("%d payments of 10 were made from a balance of 1000.", payments), Got: left, Want: 1000 - 10*payments, Lesson: "Exercise 3.5 implements deduplication. Run its tests to narrow down the bug.", Read: "how-the-parts-fit-together"})
+			s.Fatal(story.Failure{Happened: fmt.Sprintf("%d payments of 10 were made from a balance of 1000.", payments), Got: left, Want: 1000 - 10*payments, Lesson: "Exactly once implements deduplication. Run its tests to narrow down the bug.", Read: "how-the-parts-fit-together"})
 		}
 		notified := make(chan string, 1)
 		p.here.System.Spawn(actor.PropsFromFunc(func(ctx actor.Context) {
@@ -227,4 +227,14 @@ func account() func(message any) any {
 		left -= amount
 		return left
 	}
+}
+
+// titles has the title of each exercise that a case names as its Part.
+var titles = map[string]string{
+	"3.1": "Codec",
+	"3.2": "Frames",
+	"3.3": "Endpoint",
+	"3.4": "Remote ask",
+	"3.6": "Remote spawn",
+	"3.7": "Two processes",
 }

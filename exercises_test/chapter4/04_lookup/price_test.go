@@ -60,7 +60,7 @@ func TestPrice(t *testing.T) {
 			}
 			again := price.Cost{What: "remote lookups after the start", Is: all(), Why: "Nothing has changed since the first lookups."}
 			if again.Is > 0 {
-				again.Source = "Only the owner remembers the PID. Exercise 4.5 adds a cache."
+				again.Source = "Only the owner remembers the PID. The optional exercise PID cache saves these requests."
 			}
 			owner := w.nodes[0]
 			each := testing.AllocsPerRun(1000, func() { _, _ = owner.Locate(t.Context(), id) })

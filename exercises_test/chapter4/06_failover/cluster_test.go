@@ -198,7 +198,7 @@ func (r *registry) asked(id string) *cluster.View {
 	return r.view
 }
 
-// owner implements rendezvous hashing, as in 4.3.
+// owner implements rendezvous hashing, as in Placement.
 func owner(id cluster.Identity, members []cluster.Member) (best cluster.Member, err error) {
 	var most uint64
 	for _, m := range members {

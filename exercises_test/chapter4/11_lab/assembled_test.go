@@ -127,12 +127,12 @@ func (r *checker) once(s *story.Story) {
 	if r.most > 1 {
 		s.Fatal(story.Failure{
 			Happened: "An identity was active on two members at the same time.", Got: r.duplicate, Want: "one member",
-			Lesson: "Exercises 4.6 and 4.9 prevent two owners from overlapping. Check which of them admitted the second activation.", Read: "what-to-expect",
+			Lesson: "Failover and Minority prevent two owners from overlapping. Check which of them admitted the second activation.", Read: "what-to-expect",
 		})
 	}
 }
 
-// settle waits for the voting set of exercise 4.9 to grow to the whole cluster. Until
+// settle waits for the voting set of the Minority exercise to grow to the whole cluster. Until
 // then, a member's voters are the members it saw when it joined, and a set of two
 // tolerates no failures.
 func settle() { testkit.Advance(2 * term) }
@@ -185,7 +185,7 @@ func TestAssembled_FailsOverAfterKill(t *testing.T) {
 			s.Fatal(story.Failure{
 				Happened: "n3's users were reactivated while it could still have held a lease.",
 				Got:      fmt.Sprint("a wait of ", waited), Want: fmt.Sprint("at least ", term),
-				Lesson: "A silent member may still be running, so Admit in 4.6 must wait until its lease has expired.", Read: "what-to-expect",
+				Lesson: "A silent member may still be running, so Admit in Failover must wait until its lease has expired.", Read: "what-to-expect",
 			})
 		}
 		r.once(s)
@@ -241,7 +241,7 @@ func TestAssembled_EvictsIdleActors(t *testing.T) {
 
 func TestAssembled_MinorityStopsServing(t *testing.T) {
 	if assembled.Ready() == nil && assembled.Ready("4.9") != nil {
-		t.Skip("requires the optional exercise 4.9")
+		t.Skip("requires the optional exercise Minority")
 	}
 	story.Bubble(t, "A partitioned member stops its actors before the other members reactivate them.", func(t *testing.T, s *story.Story) {
 		s.Untimed()
@@ -271,7 +271,7 @@ func TestAssembled_MinorityStopsServing(t *testing.T) {
 
 func TestAssembled_ChecksLeaseBeforeEachRequest(t *testing.T) {
 	if assembled.Ready() == nil && assembled.Ready("4.9") != nil {
-		t.Skip("requires the optional exercise 4.9")
+		t.Skip("requires the optional exercise Minority")
 	}
 	story.Bubble(t, "A request that is still in a mailbox when the lease expires is not handled.", func(t *testing.T, s *story.Story) {
 		s.Untimed()
@@ -307,7 +307,7 @@ func TestAssembled_ChecksLeaseBeforeEachRequest(t *testing.T) {
 			s.Fatal(story.Failure{
 				Happened: "A member's lease expired during the first of two requests.",
 				Got:      fmt.Sprint(n, " replies"), Want: "a reply to the first request only",
-				Lesson: "MayActivate in 4.6 must accept a lease only until it expires, at the time that 4.9 computes.", Read: "what-to-expect",
+				Lesson: "MayActivate in Failover must accept a lease only until it expires, at the time that Minority computes.", Read: "what-to-expect",
 			})
 		}
 	})
@@ -315,7 +315,7 @@ func TestAssembled_ChecksLeaseBeforeEachRequest(t *testing.T) {
 
 func TestAssembled_RejoinedMemberVotesUnderNewID(t *testing.T) {
 	if assembled.Ready() == nil && assembled.Ready("4.9") != nil {
-		t.Skip("requires the optional exercise 4.9")
+		t.Skip("requires the optional exercise Minority")
 	}
 	story.Bubble(t, "A member that rejoins under a new ID can keep its lease with a vote from one of the other two.", func(t *testing.T, s *story.Story) {
 		s.Untimed()
@@ -374,7 +374,7 @@ func (v *vault) Save(_ context.Context, id cluster.Identity, s state.Snapshot) e
 
 func TestAssembled_NoAcknowledgedDepositIsLost(t *testing.T) {
 	if assembled.Ready() == nil && assembled.Ready("4.10") != nil {
-		t.Skip("requires the optional exercise 4.10")
+		t.Skip("requires the optional exercise State")
 	}
 	story.Bubble(t, "An acknowledged deposit survives when the account's host is killed.", func(t *testing.T, s *story.Story) {
 		s.Untimed()

@@ -87,7 +87,7 @@ var design4 = design{
 	lapse:  "past its deadline",
 }
 
-// lease is the answer to exercise 4.15.
+// lease is the answer to the Lease exercise.
 var lease = design{
 	name: "the lease",
 	renew: func(m *memory, ok answer, _ time.Duration) bool {

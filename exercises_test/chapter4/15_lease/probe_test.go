@@ -62,7 +62,7 @@ func whyRefused() story.Failure {
 	case newProbe().beats(1, 4).ok(4, 4.2).serves(6.4) && !newProbe().sent(1, 4).ok(1, 4.2).serves(6.4):
 		return story.Failure{
 			Misconception: "heartbeats-are-on-time",
-			Lesson: "A prompt ok for a heartbeat sent at 4s renews your lease if its number is 4, but not if it is 1. " +
+			Lesson: "In your code, a prompt ok for a heartbeat sent at 4s renews the lease if its number is 4, but not if it is 1. " +
 				"A paused member skips heartbeats, so a number doesn't show when a heartbeat was sent.",
 		}
 	}
@@ -84,17 +84,19 @@ func whyOverlapped(last exchange, at time.Duration) story.Failure {
 	case unanswered:
 		return story.Failure{
 			Misconception: "a-heartbeat-renews",
-			Lesson:        "Sending a heartbeat extends your lease, even if no ok follows. A heartbeat that is lost doesn't reach the registry.",
+			Lesson: "In your code, sending a heartbeat extends the lease, even if no ok follows. " +
+				"A heartbeat that is lost doesn't reach the registry.",
 		}
 	case confusedAt == 2:
 		return story.Failure{
 			Misconception: "any-ok-answers-the-latest",
-			Lesson:        "A late ok renews your lease only if later heartbeats were sent. It proves nothing about those heartbeats.",
+			Lesson: "In your code, a late ok renews the lease if later heartbeats were sent. " +
+				"That ok proves nothing about those heartbeats.",
 		}
 	case confusedAt > 2:
 		return story.Failure{
 			Misconception: "answers-are-never-that-late",
-			Lesson: fmt.Sprintf("A very late ok 1 doesn't renew your lease after heartbeat %d, but it does after heartbeat %d. "+
+			Lesson: fmt.Sprintf("In your code, a very late ok 1 doesn't renew the lease after heartbeat %d, but it does after heartbeat %d. "+
 				"Any number of heartbeats can be sent before an ok arrives.", confusedAt-1, confusedAt),
 		}
 	}

@@ -160,7 +160,7 @@ func (o observedWallet) Deposit(_ context.Context, id string, amount int64) (res
 	return result, err
 }
 
-// An observedLease withholds the calls that 4.15 rules out, because a correct lease may panic on them.
+// An observedLease withholds the calls that Lease rules out, because a correct lease may panic on them.
 type observedLease struct {
 	host    *Host
 	lease   *lease.Lease

@@ -17,7 +17,7 @@ const (
 	roundTrip = 2 * tick
 	timeout   = 5 * time.Second // after which the registry removes a silent member
 
-	// As in 4.15, an ok that takes at most prompt obliges a member to serve until minTerm after its heartbeat.
+	// As in Lease, an ok that takes at most prompt obliges a member to serve until minTerm after its heartbeat.
 	prompt  = 500 * time.Millisecond
 	minTerm = 2500 * time.Millisecond
 )

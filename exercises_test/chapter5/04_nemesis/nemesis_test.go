@@ -268,7 +268,7 @@ func TestBreak_ReplaysFromOneLine(t *testing.T) {
 	if err != nil {
 		outcome = err.Error()
 	}
-	s.Note("", "go tool workshop replay -schedule %q -run OneLine 1 5.4: %s", line, outcome)
+	s.Note("", "go tool workshop replay -schedule %q -run OneLine 1 nemesis: %s", line, outcome)
 	if err == nil && os.Getenv("SCHEDULE") == "" {
 		t.Errorf("schedule %s no longer breaks the cluster", line)
 	}

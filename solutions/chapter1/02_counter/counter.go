@@ -1,4 +1,4 @@
-// Package counter is exercise 1.2: a bank of counters that needs no lock.
+// Package counter is the exercise Counter: a bank of counters that needs no lock.
 package counter
 
 import (

@@ -1,4 +1,4 @@
-// Package identity is exercise 1.5: an unambiguous address for a virtual actor.
+// Package identity is the exercise Identity: an unambiguous address for a virtual actor.
 package identity
 
 import (

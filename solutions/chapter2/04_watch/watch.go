@@ -1,4 +1,4 @@
-// Package watch is exercise 2.4: notifying watchers exactly once when an actor stops.
+// Package watch is the exercise Watch: notifying watchers exactly once when an actor stops.
 package watch
 
 import (

@@ -1,4 +1,4 @@
-// Package silence is exercise 2.5: the receive timeout, which notifies an actor that it
+// Package silence is the exercise Receive timeout: the receive timeout, which notifies an actor that it
 // has been idle for a while.
 package silence
 

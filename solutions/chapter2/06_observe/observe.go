@@ -1,4 +1,4 @@
-// Package observe is exercise 2.6: middleware that collects metrics.
+// Package observe is the exercise Observe: middleware that collects metrics.
 package observe
 
 import (

@@ -1,4 +1,4 @@
-// Package greeter is exercise 3.0: calling an actor in another process with the library.
+// Package greeter is the exercise Remote greeter: calling an actor in another process with the library.
 package greeter
 
 import (

@@ -1,4 +1,4 @@
-// Package endpoint is exercise 3.3: an ordered, reconnecting send queue for one remote
+// Package endpoint is the exercise Endpoint: an ordered, reconnecting send queue for one remote
 // node.
 package endpoint
 

@@ -1,4 +1,4 @@
-// Package remoteask is exercise 3.4: request-response over a network, where a request
+// Package remoteask is the exercise Remote ask: request-response over a network, where a request
 // that gets no reply has an unknown outcome.
 package remoteask
 

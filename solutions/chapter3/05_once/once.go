@@ -1,4 +1,4 @@
-// Package once is exercise 3.5: combining retries with deduplication, so that a request
+// Package once is the exercise Exactly once: combining retries with deduplication, so that a request
 // takes effect exactly once.
 package once
 

@@ -1,4 +1,4 @@
-// Package remotespawn is exercise 3.6: spawning actors on behalf of other nodes.
+// Package remotespawn is the exercise Remote spawn: spawning actors on behalf of other nodes.
 package remotespawn
 
 import (

@@ -1,4 +1,4 @@
-// Package sessions is exercise 4.0: a first cluster, built with the library.
+// Package sessions is the exercise First cluster: a first cluster, built with the library.
 package sessions
 
 import (

@@ -1,4 +1,4 @@
-// Package kinds is exercise 4.1: a registry of the kinds that a member can host.
+// Package kinds is the exercise Kinds: a registry of the kinds that a member can host.
 package kinds
 
 import (

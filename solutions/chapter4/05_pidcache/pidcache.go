@@ -1,4 +1,4 @@
-// Package pidcache is exercise 4.5: a PID cache with invalidation, and retries with
+// Package pidcache is the exercise PID cache: a PID cache with invalidation, and retries with
 // backoff and jitter.
 package pidcache
 

@@ -1,4 +1,4 @@
-// Package eviction is exercise 4.7: stopping idle actors without losing messages.
+// Package eviction is the exercise Eviction: stopping idle actors without losing messages.
 package eviction
 
 import (

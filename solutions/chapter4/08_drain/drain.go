@@ -1,4 +1,4 @@
-// Package drain is exercise 4.8: shutting down a member gracefully.
+// Package drain is the exercise Drain: shutting down a member gracefully.
 package drain
 
 import (

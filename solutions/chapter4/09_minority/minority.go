@@ -1,4 +1,4 @@
-// Package minority is exercise 4.9: preventing split brain with a majority quorum.
+// Package minority is the exercise Minority: preventing split brain with a majority quorum.
 package minority
 
 import (

@@ -1,4 +1,4 @@
-// Package state is exercise 4.10: persisting state so that it survives a failover.
+// Package state is the exercise State: persisting state so that it survives a failover.
 package state
 
 import (

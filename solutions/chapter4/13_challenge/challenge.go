@@ -1,4 +1,4 @@
-// Package challenge is exercise 4.13: a failover protocol of your own design.
+// Package challenge is the exercise Challenge: a failover protocol of your own design.
 package challenge
 
 import "time"

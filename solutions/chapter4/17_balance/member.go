@@ -17,21 +17,21 @@ var ErrNotServing = errors.New("balance: this member may not serve the wallet")
 // Before Activate calls your code, it writes the number of the member's view to the store as a fencing token. From then on,
 // the store rejects members with older views, so no deposit can be saved behind the new owner's back.
 type Parts struct {
-	Owner    func(cluster.Identity, []cluster.Member) (cluster.Member, error) // from 4.3
-	Lease    Lease                                                            // from 4.15
-	Activate func(context.Context) (Wallet, error)                            // from 4.16
+	Owner    func(cluster.Identity, []cluster.Member) (cluster.Member, error) // from Placement
+	Lease    Lease                                                            // from Lease
+	Activate func(context.Context) (Wallet, error)                            // from Wallet
 
 	Now func() time.Duration // the time since the start of the run
 }
 
-// A Lease is the lease of exercise 4.15. It knows only what it is told.
+// A Lease is the lease that you wrote. It knows only what it is told.
 type Lease interface {
 	Sent(number int, now time.Duration)
 	Answered(number int, now time.Duration)
 	Serves(now time.Duration) bool
 }
 
-// A Wallet is an activation of the wallet of exercise 4.16.
+// A Wallet is an activation of the wallet that you wrote.
 type Wallet interface {
 	Deposit(ctx context.Context, id string, amount int64) (balance int64, err error)
 }

@@ -1,4 +1,4 @@
-// Package probe is exercise 5.1: testing an actor with a test probe.
+// Package probe is the exercise Probe: testing an actor with a test probe.
 package probe
 
 import (

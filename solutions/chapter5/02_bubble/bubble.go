@@ -1,4 +1,4 @@
-// Package bubble is exercise 5.2: testing timeouts in virtual time.
+// Package bubble is the exercise Virtual time: testing timeouts in virtual time.
 package bubble
 
 import (

@@ -1,4 +1,4 @@
-// Package history is exercise 5.5: checking a history for linearizability.
+// Package history is the exercise History: checking a history for linearizability.
 package history
 
 import (

@@ -1,4 +1,4 @@
-// Package durable is the wallet of exercise 4.16, built with the library. To build a service like it,
+// Package durable is the wallet that you wrote, built with the library. To build a service like it,
 // follow docs/tutorial.md.
 package durable
 

@@ -1,4 +1,4 @@
-// Package first is exercise 1.1: an actor that greets callers and counts its greetings.
+// Package first is the exercise First actor: an actor that greets callers and counts its greetings.
 package first
 
 import (

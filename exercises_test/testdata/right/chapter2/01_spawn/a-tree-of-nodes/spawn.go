@@ -1,4 +1,4 @@
-// Package spawn is exercise 2.1: actor names and the parent-child hierarchy.
+// Package spawn is the exercise Spawn: actor names and the parent-child hierarchy.
 package spawn
 
 import (

@@ -1,4 +1,4 @@
-// Package lifecycle is exercise 2.2: the lifecycle messages of an actor, and their order.
+// Package lifecycle is the exercise Lifecycle: the lifecycle messages of an actor, and their order.
 package lifecycle
 
 import (

@@ -1,4 +1,4 @@
-// Package supervision is exercise 2.3.
+// Package supervision is the exercise Supervision.
 package supervision
 
 import (

@@ -1,4 +1,4 @@
-// Package watch is exercise 2.4.
+// Package watch is the exercise Watch.
 package watch
 
 import (

@@ -1,4 +1,4 @@
-// Package silence is exercise 2.5.
+// Package silence is the exercise Receive timeout.
 package silence
 
 import (

@@ -1,4 +1,4 @@
-// Package observe is exercise 2.6.
+// Package observe is the exercise Observe.
 package observe
 
 import (

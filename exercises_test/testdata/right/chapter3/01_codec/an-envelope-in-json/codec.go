@@ -1,4 +1,4 @@
-// Package codec is exercise 3.1.
+// Package codec is the exercise Codec.
 package codec
 
 import (

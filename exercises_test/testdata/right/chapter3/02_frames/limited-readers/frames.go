@@ -1,4 +1,4 @@
-// Package frames is exercise 3.2.
+// Package frames is the exercise Frames.
 package frames
 
 import (

@@ -1,4 +1,4 @@
-// Package endpoint is exercise 3.3.
+// Package endpoint is the exercise Endpoint.
 package endpoint
 
 import (

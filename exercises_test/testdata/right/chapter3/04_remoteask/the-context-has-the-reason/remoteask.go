@@ -1,4 +1,4 @@
-// Package remoteask is exercise 3.4.
+// Package remoteask is the exercise Remote ask.
 package remoteask
 
 import (

@@ -1,4 +1,4 @@
-// Package once is exercise 3.5.
+// Package once is the exercise Exactly once.
 package once
 
 import (

@@ -1,4 +1,4 @@
-// Package remotespawn is exercise 3.6.
+// Package remotespawn is the exercise Remote spawn.
 package remotespawn
 
 import (

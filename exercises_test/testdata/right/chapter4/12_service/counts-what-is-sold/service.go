@@ -1,4 +1,4 @@
-// Package service is exercise 4.12: exposing a virtual actor as a gRPC service.
+// Package service is the exercise Service: exposing a virtual actor as a gRPC service.
 package service
 
 import (

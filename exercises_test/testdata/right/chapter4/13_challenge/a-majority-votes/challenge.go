@@ -1,4 +1,4 @@
-// Package challenge is exercise 4.13. A majority of the members grants a lease, and the register
+// Package challenge is the exercise Challenge. A majority of the members grants a lease, and the register
 // is unused.
 package challenge
 

@@ -1,4 +1,4 @@
-// Package challenge is exercise 4.13. The register holds a table of owners and a counter for each
+// Package challenge is the exercise Challenge. The register holds a table of owners and a counter for each
 // member, and the members share the identities evenly.
 package challenge
 

@@ -1,4 +1,4 @@
-// Package challenge is exercise 4.13. A member that misses the holder's heartbeats replaces it in
+// Package challenge is the exercise Challenge. A member that misses the holder's heartbeats replaces it in
 // the register at once, and then waits. The holder renews its lease by reading the register.
 package challenge
 

@@ -1,4 +1,4 @@
-// Package adversary is exercise 4.14: finding the faults that break four failover designs.
+// Package adversary is the exercise Adversary: finding the faults that break four failover designs.
 package adversary
 
 // Break1 returns faults that break design 1 but not design 2. In design 1, n1 serves until it

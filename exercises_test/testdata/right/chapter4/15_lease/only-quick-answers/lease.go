@@ -1,4 +1,4 @@
-// Package lease is exercise 4.15: deciding when a member may serve.
+// Package lease is the exercise Lease: deciding when a member may serve.
 package lease
 
 import "time"

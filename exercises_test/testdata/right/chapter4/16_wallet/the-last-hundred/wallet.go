@@ -1,4 +1,4 @@
-// Package wallet is exercise 4.16: a wallet that survives crashes, retries and pauses.
+// Package wallet is the exercise Wallet: a wallet that survives crashes, retries and pauses.
 package wallet
 
 import (

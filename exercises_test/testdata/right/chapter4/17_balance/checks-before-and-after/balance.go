@@ -1,4 +1,4 @@
-// Package balance is exercise 4.17: a member that answers from memory, and is never stale.
+// Package balance is the exercise Balance: a member that answers from memory, and is never stale.
 package balance
 
 import (

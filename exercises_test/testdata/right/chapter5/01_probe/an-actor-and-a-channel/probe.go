@@ -1,4 +1,4 @@
-// Package probe is exercise 5.1.
+// Package probe is the exercise Probe.
 package probe
 
 import (

@@ -1,4 +1,4 @@
-// Package bubble is exercise 5.2.
+// Package bubble is the exercise Virtual time.
 package bubble
 
 import (

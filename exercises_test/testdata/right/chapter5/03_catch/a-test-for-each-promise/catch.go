@@ -1,4 +1,4 @@
-// Package catch is exercise 5.3.
+// Package catch is the exercise Catch them.
 package catch
 
 import (
@@ -9,7 +9,7 @@ import (
 )
 
 // Passivator decides which of a member's actors have been idle long enough to stop, like
-// the one in exercise 4.7. The caller supplies the current time. A Passivator is not safe
+// the one in the Eviction exercise. The caller supplies the current time. A Passivator is not safe
 // for concurrent use.
 type Passivator interface {
 	// Started records that an actor has started.

@@ -1,4 +1,4 @@
-// Package nemesis is exercise 5.4.
+// Package nemesis is the exercise Nemesis.
 package nemesis
 
 import (

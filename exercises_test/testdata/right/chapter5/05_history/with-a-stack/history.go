@@ -1,4 +1,4 @@
-// Package history is exercise 5.5.
+// Package history is the exercise History.
 package history
 
 import (

@@ -1,4 +1,4 @@
-// Package flake is exercise 5.6.
+// Package flake is the exercise Flake hunt.
 package flake
 
 import (

@@ -1,4 +1,4 @@
-// Package ask is exercise 1.4: request-response messaging with a timeout.
+// Package ask is the exercise Ask: request-response messaging with a timeout.
 package ask
 
 import "context"

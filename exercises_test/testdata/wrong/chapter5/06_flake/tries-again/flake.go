@@ -1,4 +1,4 @@
-// Package flake is exercise 5.6: fixing a flaky test that fails in 3 of 500 runs.
+// Package flake is the exercise Flake hunt: fixing a flaky test that fails in 3 of 500 runs.
 package flake
 
 import (
