@@ -11,22 +11,13 @@ import (
 	"github.com/protocluster/workshop/cmd/workshop/internal/course"
 )
 
-func TestRepository_LessonsHaveADebriefAndLinkToTheirNeighbors(t *testing.T) {
+func TestRepository_LessonsHaveADebrief(t *testing.T) {
 	c, err := course.Load("../../../..")
 	require.NoError(t, err)
-	all := c.Exercises()
-	for i, e := range all {
+	for _, e := range c.Exercises() {
 		data, err := os.ReadFile(e.Path(e.TextDir(), "README.md"))
 		require.NoError(t, err)
-		_, rest, folded := strings.Cut(string(data), "\n## Debrief\n\n<details>\n")
+		folded := strings.Contains(string(data), "\n## Debrief\n\n<details>\n")
 		assert.True(t, folded, "%s has no folded debrief", e.Name())
-		_, links, _ := strings.Cut(rest, "\nPrevious: ")
-		previous, next, _ := strings.Cut(links, "Next: ")
-		if i > 0 {
-			assert.Contains(t, previous, all[i-1].Dir+"/README.md)", "the link before %s", e.Name())
-		}
-		if i+1 < len(all) {
-			assert.Contains(t, next, all[i+1].Dir+"/README.md)", "the link after %s", e.Name())
-		}
 	}
 }

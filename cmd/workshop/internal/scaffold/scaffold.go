@@ -37,7 +37,7 @@ func Write(e *course.Exercise) ([]string, error) {
 		{"misconceptions.tmpl", misconception.Page(e)},
 	}
 	data := map[string]any{
-		"ID": e.ID, "Title": e.Title, "Name": e.Name(), "Label": e.Label(),
+		"ID": e.ID, "Title": e.Title, "Name": e.Name(),
 		"Objective": e.Objective, "Minutes": e.Minutes, "Package": e.Package(),
 		"Text": e.TextDir(), "Learner": e.LearnerDir(), "Solution": e.SolutionDir(), "Tests": e.TestDir(), "Example": example,
 	}

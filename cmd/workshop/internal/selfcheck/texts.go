@@ -57,7 +57,7 @@ func readme(e *course.Exercise) []string {
 		return []string{err.Error()}
 	}
 	var problems []string
-	if title := "# " + e.Label() + "\n"; !bytes.HasPrefix(text, []byte(title)) {
+	if title := "# " + e.Title + "\n"; !bytes.HasPrefix(text, []byte(title)) {
 		problems = append(problems, fmt.Sprintf("%s does not start with %q", file, strings.TrimSpace(title)))
 	}
 	for _, s := range sections {
