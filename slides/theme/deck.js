@@ -71,11 +71,18 @@ function onKey(event) {
   action();
 }
 
+// controlUses reports whether a key belongs to the control that has the focus. A presenter's clicker sends Page Up and Page Down.
+function controlUses({ key, target }) {
+  return !key.startsWith("Page") && target.matches(key === " " ? "button, summary, select" : "input, select, [role=slider]");
+}
+
 addEventListener("keydown", onKey);
 addEventListener("load", () => {
   figures.forEach((frame, figure) => {
     // A click on a trace moves the focus into its frame, where the keys must keep working.
     if (frame.matches("[src^='traces/']")) frame.contentWindow.addEventListener("keydown", onKey);
+    // The same goes for other figures, except for the keys that their controls use.
+    else frame.contentWindow.addEventListener("keydown", (event) => { if (!controlUses(event)) onKey(event); });
     frame.contentWindow.addEventListener("playing", ({ detail: playing }) => channel.postMessage({ figure, playing }));
     frame.contentWindow.addEventListener("moved", ({ detail: position }) => {
       positions.set(figure, position);
