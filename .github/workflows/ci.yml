@@ -28,7 +28,7 @@ jobs:
           go-version: ${{ matrix.go }} # tools/compose needs a later patch release than go.mod does
           check-latest: true
           cache-dependency-path: "**/go.sum"
-      - uses: actions/cache@v4
+      - uses: actions/cache@v6
         with: # the test servers take about 20 minutes to build
           path: |
             .bin/consul
