@@ -4,26 +4,86 @@ import (
 	"context"
 	"flag"
 	"fmt"
+	"slices"
+	"strings"
 
 	"github.com/protocluster/workshop/cmd/workshop/internal/course"
 	"github.com/protocluster/workshop/cmd/workshop/internal/variant"
+	"github.com/protocluster/workshop/cmd/workshop/internal/wallet"
 )
 
-// catchUp backs up the learner's project, and replaces it with the reference solution to the stages
-// before the named one. It marks none of them as passed.
+// walletLab is the name under which catchup accepts the wallet lab.
+const walletLab = "wallet-lab"
+
+const catchUpTargets = "name wallet, balance, " + walletLab + ", or a later stage of the capstone, such as resale"
+
+// catchUp installs the reference solutions that come before a stage of the capstone, a part of the wallet lab or that lab
+// itself. It backs up the learner's code first, and marks nothing as passed.
 func catchUp(ctx context.Context, a *app, args []string) error {
 	var yes bool
 	names, err := flags("catchup", args, func(f *flag.FlagSet) { f.BoolVar(&yes, "yes", false, "install without asking for confirmation") })
 	if err != nil {
 		return err
 	}
-	if len(names) != 1 {
-		return &usageError{"catchup needs the stage that you want to work on: go tool workshop catchup resale"}
+	parts := walletParts(a.course)
+	if course.Slug(strings.Join(names, " ")) == walletLab {
+		return a.catchUpParts(ctx, parts, nil, yes)
+	}
+	if len(names) == 0 {
+		return &usageError{"catchup needs the stage or exercise that you want to work on; " + catchUpTargets}
 	}
 	e, err := a.one("catchup", names)
 	if err != nil {
 		return err
 	}
+	if i := slices.Index(parts, e); i > 0 {
+		return a.catchUpParts(ctx, parts[:i], e, yes)
+	}
+	return a.catchUpStage(ctx, e, yes)
+}
+
+// walletParts returns the exercises for which the wallet lab has no stand-in, in order.
+func walletParts(c *course.Course) []*course.Exercise {
+	return slices.DeleteFunc(c.Exercises(), func(e *course.Exercise) bool {
+		return !slices.Contains(wallet.Exercises, e.ID) || e.ID == wallet.PlacementExercise
+	})
+}
+
+// catchUpParts installs the solutions to those of parts that have not passed. The learner continues with next or, if that
+// is nil, with the wallet lab.
+func (a *app) catchUpParts(ctx context.Context, parts []*course.Exercise, next *course.Exercise, yes bool) error {
+	missing := slices.DeleteFunc(a.tracker.notPassed(parts), hasSolution)
+	titles := series(course.Titles(missing), "and")
+	if len(missing) > 0 && !yes {
+		question := fmt.Sprintf("Replace your code for %s with the solution?\nYour files will be backed up first.", titles)
+		if yes, err := a.term.ask(ctx, question); err != nil || !yes {
+			return err
+		}
+	}
+	for _, part := range missing {
+		files, err := variant.Reference(part)
+		if err != nil {
+			return err
+		}
+		if err := a.replaceCode(part, files); err != nil {
+			return err
+		}
+		a.forgetVerdict(part)
+	}
+	outcome, command := "There is nothing to install", "lab wallet"
+	if len(missing) > 0 {
+		outcome = "Installed the solution to " + titles
+	}
+	if next != nil {
+		a.tracker.moveTo(next)
+		command = "watch " + next.Name()
+	}
+	a.term.printf("%s. Continue with:\n  go tool workshop %s\n", outcome, command)
+	return nil
+}
+
+// catchUpStage replaces the learner's project with the solution to the stages before e.
+func (a *app) catchUpStage(ctx context.Context, e *course.Exercise, yes bool) error {
 	previous, files, err := startingPoint(e)
 	if err != nil {
 		return err
@@ -56,7 +116,7 @@ func catchUp(ctx context.Context, a *app, args []string) error {
 func startingPoint(e *course.Exercise) (previous *course.Exercise, files map[string][]byte, err error) {
 	earlier, _ := e.Stages()
 	if len(earlier) == 0 {
-		return nil, nil, &usageError{title(e) + " has no earlier stages; name a later stage of the capstone, such as resale"}
+		return nil, nil, &usageError{title(e) + " has no earlier stages; " + catchUpTargets}
 	}
 	previous = earlier[len(earlier)-1]
 	files, err = variant.Reference(previous)
@@ -65,10 +125,16 @@ func startingPoint(e *course.Exercise) (previous *course.Exercise, files map[str
 
 // caughtUp reports whether the learner's project is the reference solution to the stages before e.
 func caughtUp(e *course.Exercise) bool {
-	previous, files, err := startingPoint(e)
+	earlier, _ := e.Stages()
+	return len(earlier) > 0 && hasSolution(earlier[len(earlier)-1])
+}
+
+// hasSolution reports whether the learner's code for e is the reference solution.
+func hasSolution(e *course.Exercise) bool {
+	files, err := variant.Reference(e)
 	if err != nil {
 		return false
 	}
-	same, err := hasFiles(previous, files, identical)
+	same, err := hasFiles(e, files, identical)
 	return err == nil && same
 }

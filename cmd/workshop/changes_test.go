@@ -12,7 +12,7 @@ import (
 )
 
 const (
-	testsChanged = "The tests of One (9.1) have changed since your solution passed"
+	testsChanged = "The tests of One have changed since your solution passed"
 	oneTests     = "exercises_test/chapter9/01_one/one_test.go"
 	manifest     = "chapters/chapter9/" + course.Contents
 )
@@ -39,7 +39,7 @@ func TestChanges_ExplainFailureUntilItPasses(t *testing.T) {
 			l.run(1, "", "test", "9.1").excludes(testsChanged) // it never passed
 
 			fixture.Write(t, l.root, progress.Dir+"/progress.json", `{"exercises": {"9.1": {"passed": "old"}}}`)
-			l.run(0, "", "next").has(updated, "One (9.1) no longer passes", testsChanged, why)
+			l.run(0, "", "next").has(updated, "One no longer passes", testsChanged, why)
 			l.run(0, "", "list").has(testsChanged, why).excludes(updated)
 			l.run(1, "", "test", "9.1").has(testsChanged, why)
 			l.run(1, "", "test", "9").has(testsChanged, why)

@@ -31,10 +31,10 @@ func (a *app) testChapter(ctx context.Context, c *course.Chapter, o suite.Option
 	a.term.printf("%s\nCompiling and testing. The first run can take a few minutes.\n\n", a.term.paint(bold, c.Heading()))
 	run := &chapterRun{at: at}
 	for _, e := range exercises {
-		if part := opensSection(e, exercises); part != nil {
-			a.term.println(part.Heading())
+		if opensSection(e, exercises) != nil {
+			a.term.println(at.caption(e))
 		}
-		optional := at.optional(e) || at.skipped(e, exercises) || !slices.Contains(route, e)
+		optional := at.optional(e) && !at.leadsTo(e) || at.skipped(e, exercises) || !slices.Contains(route, e)
 		if err := a.testInChapter(ctx, run, e, o, optional); err != nil {
 			return err
 		}
@@ -52,7 +52,7 @@ func (a *app) testChapter(ctx context.Context, c *course.Chapter, o suite.Option
 		a.term.printf("\nTo see why the optional %s fails, run: go tool workshop test %s\n", title(e), e.Name())
 	}
 	for _, e := range route {
-		if at.open(e) { // it has only just passed
+		if slices.Contains(run.solved, e) {
 			printRestOfLab(a.term, e)
 		}
 	}
@@ -64,7 +64,7 @@ type chapterRun struct {
 	at         *position          // before the run
 	failure    *suite.Result      // of the first required exercise that fails
 	solved     []*course.Exercise // those that have only just passed
-	unsolved   []*course.Exercise // required exercises that fail
+	unsolved   []*course.Exercise // required exercises that fail, and those of a track that are not started
 	unfinished []*course.Exercise // optional exercises that are started and fail
 	unraced    string             // why an exercise was not checked for data races, or ""
 }
@@ -73,7 +73,7 @@ type chapterRun struct {
 func (a *app) testInChapter(ctx context.Context, run *chapterRun, e *course.Exercise, o suite.Options, optional bool) error {
 	before := run.at.states[e]
 	if base := buildsOn(e, run.unsolved); base != nil {
-		printVerdictLine(a.term, e, faint, "-", "builds on "+base.Name())
+		printVerdictLine(a.term, e, faint, "-", markOptional("builds on "+base.Title, optional))
 		return nil
 	}
 	explained := !optional && run.failure == nil // a failure of e would be the one to explain
@@ -92,7 +92,7 @@ func (a *app) testInChapter(ctx context.Context, run *chapterRun, e *course.Exer
 		return nil
 	case plain && isStub && !explained:
 		printVerdictLine(a.term, e, faint, "todo", markOptional("not started", optional))
-		if !optional {
+		if !optional || e.InTrack() {
 			run.unsolved = append(run.unsolved, e)
 		}
 		return nil
@@ -141,11 +141,11 @@ func (a *app) printVerdict(r *suite.Result, s state, optional, modified bool) (s
 			remark = passSummary(r)
 		}
 	case len(r.Unsolved) > 0:
-		color, mark, remark = faint, "-", "builds on "+r.Unsolved[0].Name()
+		color, mark, remark = faint, "-", "builds on "+r.Unsolved[0].Title
 	case v != nil:
 		remark = v.Kind.Title()
 	case r.First() != nil && r.First().Awaits != "" && r.First().Awaits != e.ID && !e.IsStage():
-		color, mark, remark = faint, "-", "builds on "+nameOf(a.course, r.First().Awaits)
+		color, mark, remark = faint, "-", "builds on "+titleOf(a.course, r.First().Awaits)
 	case s == untouched && e.HasCode() && r.Count() == 0:
 		color, mark, remark = faint, "todo", "not started"
 	}
@@ -164,7 +164,7 @@ func markOptional(remark string, optional bool) string {
 }
 
 func printVerdictLine(term *terminal, e *course.Exercise, color, mark, remark string) {
-	term.printf("  %s %-15s %-5s %s\n", term.paint(color, fmt.Sprintf("%-5s", mark)), e.Name(), e.ID, remark)
+	term.printf("  %s %-15s %s\n", term.paint(color, fmt.Sprintf("%-5s", mark)), e.Title, remark)
 }
 
 const afterLab = "After the lab, or to skip it"
@@ -215,6 +215,10 @@ func (a *app) chapterPassed(route []*course.Exercise, before *position) error {
 		printLabStep(a.term, e)
 		when = afterLab
 	}
+	if e := at.current(); e.Chapter() == first.Chapter() && e.InTrack() && at.leadsTo(e) && at.open(e) {
+		a.term.printf("\nTo continue the track, read %s and run:\n  go tool workshop watch %s\n", e.Page(), e.Name())
+		when = "After the track, or to skip it"
+	}
 	for _, later := range a.course.Chapters[slices.Index(a.course.Chapters, first.Chapter())+1:] {
 		if len(inChapter(later, at.route)) == 0 {
 			continue
@@ -224,6 +228,7 @@ func (a *app) chapterPassed(route []*course.Exercise, before *position) error {
 		} else {
 			a.term.printf("\n%s, run:\n  go tool workshop watch %s\n", when, later.Dir)
 		}
+		printOffers(a.term, at, inChapter(later, at.route)[0])
 		break
 	}
 	return nil

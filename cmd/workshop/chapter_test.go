@@ -14,15 +14,15 @@ import (
 func TestChapter_NeedsOnlyRequiredExercises(t *testing.T) {
 	variation(t)
 	l := workshop(t)
-	l.run(1, "", "test", "chapter9").has("Compiling", "todo  one", "not started (optional)", "The first failure is in One (9.1)",
+	l.run(1, "", "test", "chapter9").has("Compiling", "todo  One", "not started (optional)", "The first failure is in One",
 		"Not implemented yet", "go tool workshop watch one")
 	l.run(2, "", "test", "9", "-run", "Do").has("-run needs one exercise")
 	l.solve()
-	l.run(0, "", "test", "9").has("ok    one", "todo  two", "All required exercises pass", "workshop diff one", "solutions/chapter9/")
+	l.run(0, "", "test", "9").has("ok    One", "todo  Two", "All required exercises pass", "workshop diff one", "solutions/chapter9/")
 	l.run(0, "", "list").has("done     one")
 
 	fixture.Write(t, l.root, two, "package two\n")
-	l.run(0, "", "test", "9").has("FAIL  two", "build failed (optional)", "go tool workshop test two")
+	l.run(0, "", "test", "9").has("FAIL  Two", "build failed (optional)", "go tool workshop test two")
 	fixture.Write(t, l.root, "exercises_test/chapter9/01_one/more_test.go", "package one_test\n")
 	l.run(1, "", "test", "9").has("the tests were modified", "Move more_test.go elsewhere")
 }
@@ -40,7 +40,7 @@ func TestChapter_RerunsOnlyWhatChanged(t *testing.T) {
 	l.run(0, "", "test", "9").has(skipped)
 	l.run(0, "", "test", "-seeds=1", "9").excludes(skipped)
 	l.replace(imported, "0", "-5")
-	l.run(1, "", "test", "9").has("FAIL  one")
+	l.run(1, "", "test", "9").has("FAIL  One")
 }
 
 func TestChapter_LabWaitsForItsExercises(t *testing.T) {
@@ -98,18 +98,18 @@ func TestProject_StagesShareOnePackage(t *testing.T) {
 	l.run(0, "", "author", "stubs", "-compatible")
 	l.run(0, "", "verify", "-wrong", "-solutions").has("2 incorrect solutions")
 	l.run(0, "", "diff", "-yes", "9.1").has("n < 0 {").excludes("n > 99")
-	l.run(1, "", "test", "9").has("builds on one")
+	l.run(1, "", "test", "9").has("builds on One")
 
 	fixture.Write(t, l.root, project, first)
-	l.run(0, "", "test").has("One (9.1): all", "solutions/chapter9/01_one/", "write  chapters/chapter9/one/").isOn("9.2")
+	l.run(0, "", "test").has("One: all", "solutions/chapter9/01_one/", "write  chapters/chapter9/one/").isOn("9.2")
 	fixture.Write(t, l.root, project, strings.Replace(first, "n < 0", "n > 99", 1))
 	l.run(0, "", "list").has("done     one").excludes("started")
-	l.run(1, "", "test").has("Two (9.2): all", "The earlier stage One (9.1) fails")
+	l.run(1, "", "test").has("Two: all", "The earlier stage One fails")
 	l.run(0, "", "next").isOn("9.1")
 
 	l.run(2, "", "catchup", "9.1").has("has no earlier stages")
 	l.run(0, "n\n", "catchup", "9.2").has("Canceled.")
-	l.run(0, "y\n", "catchup", "9.2").has("Your code was saved in", "has the solution to One (9.1)")
+	l.run(0, "y\n", "catchup", "9.2").has("Your code was saved in", "has the solution to One")
 	require.Equal(t, first, fixture.Read(t, l.root, project))
 	l.run(0, "", "catchup", "9.2").excludes("[y/N]")
 	l.run(0, "", "next").isOn("9.2")

@@ -42,7 +42,11 @@ func (tr *tracker) ranLab(command string) {
 
 // printLabStep introduces the lab that follows e.
 func printLabStep(term *terminal, e *course.Exercise) {
-	term.println(term.paint(bold, "The tests of "+title(e)+" pass. Next, run the lab."))
+	lab := "the lab"
+	if e.LeadsToLab() {
+		lab = "the " + e.Lab.Command + " lab"
+	}
+	term.println(term.paint(bold, "The tests of "+title(e)+" pass. Next, run "+lab+"."))
 	term.println(term.wrap(e.Lab.Why, ""))
 	term.printf("  read   %s\n  run    go tool workshop lab %s\n", e.Lab.Page, e.Lab.Command)
 }

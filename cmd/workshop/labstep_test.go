@@ -35,7 +35,7 @@ func TestLabStep_FollowsAPassUntilTheLabHasRun(t *testing.T) {
 	l.pass("9.5")
 	l.pass("9.3")
 	l.pass("9.4")
-	l.run(0, "", "test", "9").has("The tests of five (9.5) pass", step)
+	l.run(0, "", "test", "9").has("The tests of five pass", step)
 }
 
 func TestLabStep_FollowsAPassInAnUnfinishedChapter(t *testing.T) {

@@ -1,14 +1,18 @@
 package main
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"path"
+	"path/filepath"
 	"slices"
 	"strings"
 
 	"github.com/protocluster/workshop/cmd/workshop/internal/agenda"
 	"github.com/protocluster/workshop/cmd/workshop/internal/course"
+	"github.com/protocluster/workshop/cmd/workshop/route"
+	"github.com/protocluster/workshop/internal/textfile"
 )
 
 // next prints the learner's progress and current exercise.
@@ -17,12 +21,36 @@ func next(_ context.Context, a *app, _ []string) error {
 	if err != nil {
 		return err
 	}
+	a.printProgress(at)
+	a.proceed(at)
+	return nil
+}
+
+// orient is like next, but returns the current exercise and the page to read instead of listing the steps. It returns nil if the
+// learner has finished, or a lab comes first.
+func (a *app) orient() (e *course.Exercise, page string, err error) {
+	at, err := a.tracker.position()
+	if err != nil {
+		return nil, "", err
+	}
+	a.printProgress(at)
+	if at.awaitsLab(at.tested) || at.finishedAgenda() || at.finishedCourse() {
+		a.proceed(at)
+		return nil, "", nil
+	}
+	a.introduce(at.current(), at)
+	return at.current(), at.page(), nil
+}
+
+func (a *app) printProgress(at *position) {
 	if !at.Agenda.IsZero() {
 		printAgenda(a.term, a.course, at.Agenda)
 	}
-	a.term.println(a.term.wrap(at.summary(), "") + "\n")
-	a.proceed(at)
-	return nil
+	a.term.println(a.term.wrap(at.summary(), ""))
+	if goal, left := at.milestone(); left > 0 {
+		a.term.println(a.term.wrap(fmt.Sprintf("About %s of exercises until %s.", hoursAndMinutes(left), goal), ""))
+	}
+	a.term.println()
 }
 
 // summary describes how much of the route is done. Optional exercises are counted separately.
@@ -47,16 +75,11 @@ func (at *position) summary() string {
 	if optionalDone > 0 {
 		text += fmt.Sprintf(", plus %d optional", optionalDone)
 	}
-	if hours := float64(minutesLeft) / 60; hours >= 2 {
-		text += fmt.Sprintf(" (about %.0f hours left)", hours)
-	} else if minutesLeft > 0 {
-		text += fmt.Sprintf(" (about %d minutes left)", minutesLeft)
-	}
 	return text + "."
 }
 
 func printAgenda(term *terminal, c *course.Course, followed agenda.Agenda) {
-	names := course.Names(followed.Exercises(c))
+	names := course.Titles(followed.Exercises(c))
 	term.println(term.wrap(fmt.Sprintf("Your agenda is %v: %s.", followed, strings.Join(names, ", ")), ""))
 }
 
@@ -96,8 +119,8 @@ func printCompletion(term *terminal) {
 		"in your own programs)\n")
 }
 
-// announce introduces an exercise and lists the steps to start it.
-func (a *app) announce(e *course.Exercise, at *position) {
+// introduce prints the goal of an exercise, and that of the chapter or section that it opens.
+func (a *app) introduce(e *course.Exercise, at *position) {
 	c, opens := e.Chapter(), opensChapter(e, at.route)
 	if opens && c.Piece != "" {
 		a.term.printf("%s\n%s\n\n", a.term.paint(bold, c.Heading()), a.term.wrap(c.Piece, ""))
@@ -110,8 +133,8 @@ func (a *app) announce(e *course.Exercise, at *position) {
 		}
 		a.term.println()
 	}
-	where := a.term.wrap(fmt.Sprintf("You are on %s.", e.Label()), "")
-	a.term.println(strings.Replace(where, e.Label(), a.term.paint(bold, e.Label()), 1))
+	where := a.term.wrap(fmt.Sprintf("You are on %s.", e.Title), "")
+	a.term.println(strings.Replace(where, e.Title, a.term.paint(bold, e.Title), 1))
 	a.term.println(a.term.wrap(fmt.Sprintf("%s About %d minutes.", e.Objective, e.Minutes), ""))
 	if notice := a.runner.changeNotice(e, "  "); notice != "" {
 		a.term.printf("%s", notice)
@@ -120,10 +143,14 @@ func (a *app) announce(e *course.Exercise, at *position) {
 			"workshop test "+e.Name()+
 			"\" to recheck it, or \"go tool workshop report\" to recheck everything.", "  "))
 	}
-	if opens && at.Agenda.IsZero() { // an agenda has no time for the introductions
-		a.term.printf("  about  %s/README.md (%s)\n", path.Dir(e.TextDir()), c.Heading())
-	} else if part != nil && at.Agenda.IsZero() {
-		a.term.printf("  about  %s/README.md (%s)\n", path.Dir(e.TextDir()), part.Heading())
+}
+
+// announce introduces an exercise and lists the steps to start it.
+func (a *app) announce(e *course.Exercise, at *position) {
+	a.introduce(e, at)
+	introductions, _ := at.way.Approach(e)
+	for _, s := range introductions {
+		a.term.printf("  about  %s (%d min to read)\n", s.Page, readingMinutes(a.course, s))
 	}
 	if e.Try != "" {
 		a.term.printf("  first  %s\n", e.Try)
@@ -142,29 +169,52 @@ func (a *app) announce(e *course.Exercise, at *position) {
 	printDetours(a.term, at)
 }
 
-// printDetours offers the optional exercises that the route passes over just before the current one.
+// readingMinutes returns the time that it takes to read s, or 0 if its page is missing.
+func readingMinutes(c *course.Course, s *route.Stop) int {
+	text, _ := textfile.Read(filepath.Join(c.Root, filepath.FromSlash(s.Page)))
+	return route.ReadingMinutes(string(text))
+}
+
+// printDetours offers the optional exercises and tracks that branch off just before the current exercise.
 func printDetours(term *terminal, at *position) {
-	e := at.current()
-	end := slices.Index(at.route, e)
-	if end < 0 || at.optional(e) || at.states[e] != untouched {
-		return
+	if e := at.current(); at.leadsTo(e) && at.states[e] == untouched {
+		printOffers(term, at, e)
 	}
-	begin := end
-	for begin > 0 && at.optional(at.route[begin-1]) {
-		begin--
-	}
+}
+
+// printOffers lists what is open of the optional exercises and tracks that branch off just before e.
+func printOffers(term *terminal, at *position, e *course.Exercise) {
+	_, offers := at.way.Approach(e)
 	heading := "\nOptional, now or later:\n"
-	for _, detour := range at.route[begin:end] {
-		if at.open(detour) {
-			term.printf("%s  %-18s go tool workshop watch %s\n", heading, title(detour), detour.Name())
+	for _, s := range offers {
+		if s.Kind != route.Lesson {
+			printTrack(term, at, s)
+		} else if at.open(s.Exercise) {
+			term.printf("%s  %-18s go tool workshop watch %s\n", heading, s.Title, s.Exercise.Name())
 			heading = ""
 		}
 	}
 }
 
-// opensSection returns the section that e is the first of on the route, or nil.
-func opensSection(e *course.Exercise, route []*course.Exercise) *course.Section {
-	if i := slices.Index(route, e); i < 0 || i > 0 && route[i-1].Section() == e.Section() {
+// printTrack offers the rest of the track that has the given introduction, if any is left.
+func printTrack(term *terminal, at *position, introduction *route.Stop) {
+	var first *course.Exercise
+	minutes := 0
+	for s := at.way.Next(introduction); s != nil && s.Section == introduction.Section; s = at.way.Next(s) {
+		if s.Kind == route.Lesson && at.open(s.Exercise) {
+			first = cmp.Or(first, s.Exercise)
+			minutes += s.Exercise.Minutes
+		}
+	}
+	if first != nil {
+		term.printf("\n%s (about %s)\n  about  %s\n  test   go tool workshop watch %s\n",
+			introduction.Section.Caption(), hoursAndMinutes(minutes), introduction.Page, first.Name())
+	}
+}
+
+// opensSection returns the section that e is the first of in exercises, or nil.
+func opensSection(e *course.Exercise, exercises []*course.Exercise) *course.Section {
+	if i := slices.Index(exercises, e); i < 0 || i > 0 && exercises[i-1].Section() == e.Section() {
 		return nil
 	}
 	return e.Section()

@@ -8,6 +8,7 @@ import (
 	"unicode/utf8"
 
 	"github.com/protocluster/workshop/cmd/workshop/internal/course"
+	"github.com/protocluster/workshop/cmd/workshop/route"
 )
 
 // list prints the exercises of the learner's agenda, or of the whole course, and their status.
@@ -48,13 +49,38 @@ func list(_ context.Context, a *app, args []string) error {
 func (a *app) printRows(at *position, exercises []*course.Exercise) {
 	here := at.current()
 	for i, e := range exercises {
+		introductions, _ := at.way.Approach(e)
 		if i == 0 || exercises[i-1].Chapter() != e.Chapter() {
 			a.term.println(e.Chapter().Heading())
+			a.printReading(introductions, nil)
 		}
 		if part := opensSection(e, exercises); part != nil {
-			a.term.println("  " + a.term.paint(bold, part.Heading()))
+			a.term.println("  " + a.term.paint(bold, at.caption(e)))
+			a.printReading(introductions, part)
 		}
 		a.printRow(at, e, e == here)
+	}
+}
+
+// caption returns the heading of e's section in a list. A track is not optional on an agenda.
+func (at *position) caption(e *course.Exercise) string {
+	if at.optional(e) {
+		return e.Section().Caption()
+	}
+	return e.Section().Heading()
+}
+
+// listRow formats a title, its minutes, its level and its objective.
+const listRow = "%-15s %3d min  %-8s %s"
+
+// printReading prints a row for the one of introductions that opens section or, if that is nil, the chapter.
+func (a *app) printReading(introductions []*route.Stop, section *course.Section) {
+	for _, s := range introductions {
+		if s.Section == section {
+			beside, below := placeObjective(a.term, s.Page)
+			line := fmt.Sprintf(listRow, "Introduction", readingMinutes(a.course, s), "reading", beside)
+			a.term.printf("%11s%s\n%s", "", strings.TrimRight(line, " "), below)
+		}
 	}
 }
 
@@ -74,12 +100,10 @@ func (a *app) printRow(at *position, e *course.Exercise, here bool) {
 		level = "optional"
 	case e.Level == course.Lab:
 		level = "lab"
-	case e.Step() > 0:
-		level = fmt.Sprint("step ", e.Step())
 	}
 	mark = a.term.paint(color, fmt.Sprintf("%-7s", mark))
 	beside, below := placeObjective(a.term, e.Objective)
-	line := fmt.Sprintf("%-15s %-5s %3d min  %-8s %s", e.Name(), e.ID, e.Minutes, level, beside)
+	line := fmt.Sprintf(listRow, e.Title, e.Minutes, level, beside)
 	a.term.printf("%s%s  %s\n%s", arrow, mark, strings.TrimRight(line, " "), below)
 	if s != passed {
 		a.term.printf("%s", a.runner.changeNotice(e, "           "))
@@ -90,7 +114,7 @@ func (a *app) printRow(at *position, e *course.Exercise, here bool) {
 // continuation lines. If that column is too narrow, the whole objective goes below the
 // title.
 func placeObjective(term *terminal, objective string) (beside, below string) {
-	const title, last, minimum = 17, 51, 20 // start of the title and last columns, and the last column's minimum width
+	const title, last, minimum = 17, 45, 20 // start of the title and last columns, and the last column's minimum width
 	switch {
 	case term.width == 0 || utf8.RuneCountInString(objective) < term.width-last:
 		return objective, ""

@@ -37,7 +37,7 @@ type command struct {
 // output has a heading for the first command of each group.
 func commands() []command {
 	return []command{
-		{"start", "[-agenda name]", "check your setup and show where to begin", start},
+		{"start", "[-agenda name]", "check your setup and begin", start},
 		{"book", "[exercise]", "read the lessons in your browser, beside your test results", book},
 		{"watch", "[exercise]", "run the tests on every save", watch},
 		{"next", "", "show what to do next", next},
@@ -47,7 +47,7 @@ func commands() []command {
 		{"diff", "[exercise]", "compare your code with the solution", diff},
 		{"price", "[exercise]", "show cost metrics for your passing solution", showPrice},
 		{"reset", "[exercise]", "restore the stub, keeping a copy of your code", reset},
-		{"catchup", "STAGE", "install the solution to the capstone's earlier stages, keeping a copy of your code", catchUp},
+		{"catchup", "EXERCISE", "install what a capstone stage, wallet, balance or wallet-lab builds on, keeping a copy of your code", catchUp},
 		{"generate", "[exercise]", "generate Go code from an exercise's .proto file", generate},
 		{"replay", "SEED [exercise]", "show every step of a failure or a limitation", replay},
 		{"trace", "[exercise]", "step through a failing test in your browser", showTrace},
@@ -229,7 +229,7 @@ func selectExercises(c *course.Course, names []string) ([]*course.Exercise, erro
 		return c.Exercises(), nil
 	}
 	var all []*course.Exercise
-	for _, name := range names {
+	for _, name := range joinTitles(c, names) {
 		if chapter := c.Chapter(name); chapter != nil {
 			all = append(all, inChapter(chapter, c.Exercises())...)
 			continue
@@ -246,7 +246,7 @@ func selectExercises(c *course.Course, names []string) ([]*course.Exercise, erro
 // one returns the named exercise, the current one of the named chapter, or by default the one that
 // the learner is in.
 func (a *app) one(command string, names []string) (*course.Exercise, error) {
-	switch len(names) {
+	switch names = joinTitles(a.course, names); len(names) {
 	case 0:
 		return a.here()
 	case 1:

@@ -14,6 +14,7 @@ import (
 	"time"
 
 	"github.com/stretchr/testify/assert"
+	"github.com/stretchr/testify/require"
 
 	"github.com/protocluster/workshop/cmd/workshop/internal/course"
 	"github.com/protocluster/workshop/cmd/workshop/internal/fixture"
@@ -103,8 +104,11 @@ func (s output) has(parts ...string) output {
 // isOn checks which exercise the output introduces.
 func (s output) isOn(id string) output {
 	s.t.Helper()
-	assert.Regexp(s.t, `You are on .* \(`+id+`\)\.`, s.text, s.what)
-	return s
+	root, err := course.Find(".")
+	require.NoError(s.t, err)
+	c, err := course.Load(root)
+	require.NoError(s.t, err)
+	return s.has("You are on " + titleOf(c, id) + ".")
 }
 
 func (s output) excludes(parts ...string) output {
@@ -131,9 +135,9 @@ func (l *learner) solve() {
 func TestLearner_FromStartToFinish(t *testing.T) {
 	quick.Skip(t, "compiles and runs exercises")
 	l := workshop(t)
-	l.run(0, "").has("0 of 1 required steps done (about 10 minutes left)", "You are on Chapter 9, step 1: One (9.1).\nThe first. About 10 minutes.", "about  chapters/chapter9/README.md (Chapter 9: Nine)", "write  "+one)
-	l.run(0, "", "start").has("Welcome", "go1.", "is installed", "takes a minute", "Your progress is saved", "Local ports are available", "workshop book")
-	l.run(1, "", "test").has("One (9.1): 0 of 1 tests pass", "FAIL  Do: rejects negative", "Not implemented yet", "read:", "workshop hint one").excludes("Ask yourself")
+	l.run(0, "").has("0 of 1 required steps done.\nAbout 10 minutes of exercises until", "You are on One.\nThe first. About 10 minutes.", "about  chapters/chapter9/README.md (Chapter 9: Nine)", "write  "+one)
+	l.run(0, "", "start").has("Welcome", "go1.", "is installed", "One builds", "Your progress is saved", "Local ports are available", "workshop watch one")
+	l.run(1, "", "test").has("One: 0 of 1 tests pass", "FAIL  Do: rejects negative", "Not implemented yet", "read:", "workshop hint one").excludes("Ask yourself")
 	l.run(0, "", "hint").has("hint 1 of 3", "Describe the first step")
 	fixture.Write(t, l.root, one, "\ufeff"+fixture.Read(t, l.root, one)+"\n// Mine.\n")
 	fixture.Write(t, l.root, "chapters/chapter9/01_one/.#one.go", "editor lock file")
@@ -145,18 +149,18 @@ func TestLearner_FromStartToFinish(t *testing.T) {
 	l.run(1, "", "test", "9.1").has("0 of 1 tests pass", "Do accepted a negative number.", "Ask yourself: What happens if").excludes("that callers never")
 	assert.Contains(t, l.verdict().Output, "Do accepted a negative number.")
 	assert.FileExists(t, ".workshop/verdicts/9.1.html")
-	l.run(0, "", "list").has("> started  one             9.1    10 min  step 1", "two             9.2    20 min  optional")
+	l.run(0, "", "list").has("> started  One              10 min", "Two              20 min  optional")
 	l.solve()
 	l.replace("chapters/chapter9/01_one/README.md", "## What this does not", "## Debrief\n\nIt works.\n\n## What this does not")
-	l.run(0, "", "test").has("One (9.1): all 1 tests pass", "01_one/README.md#debrief", "workshop book one",
+	l.run(0, "", "test").has("One: all 1 tests pass", "01_one/README.md#debrief", "workshop book one",
 		"What this does not guarantee", "Describe the limitation").isOn("9.2").excludes("about  ")
-	l.run(0, "", "list").has("done     one", ">          two")
+	l.run(0, "", "list").has("done     One", ">          Two")
 	assert.True(t, l.verdict().Passed)
-	l.run(0, "", "list", "chapter9").has("Chapter 9", "done     one")
+	l.run(0, "", "list", "chapter9").has("Chapter 9", "done     One")
 	l.run(2, "", "list", "7").has(`unknown chapter "7"`, "such as 9")
 	l.run(0, "", "next").has("1 of 1 required steps done.")
 	fixture.Write(t, l.root, one, "\ufeff"+fixture.Read(t, l.root, one)+"\n// More.\n")
-	l.run(0, "", "list").has("done     one")
+	l.run(0, "", "list").has("done     One")
 	fixture.Write(t, l.root, one, fixture.Read(t, l.root, one)+"\nvar more int\n")
 	l.run(0, "", "list").has("> changed  one")
 	l.run(0, "", "next").has("This exercise passed before,", "go tool workshop report")
@@ -174,7 +178,7 @@ func TestLearner_UsageErrors(t *testing.T) {
 	l.run(2, "", "explain").has("to list the commands")
 	l.run(2, "", "next", "9.2").has("next takes no arguments")
 	l.run(2, "", "watch", "-once").has("watch takes no flags")
-	l.run(2, "", "test", "-run=Nope").has(`no test in One (9.1) matches "Nope"`, "TestDo_RejectsNegative")
+	l.run(2, "", "test", "-run=Nope").has(`no test in One matches "Nope"`, "TestDo_RejectsNegative")
 	l.run(2, "", "test", "-run=[").has("-run: error parsing")
 	l.run(2, "", "test", "-seeds=-3").has("must not be negative")
 	l.run(0, "", "test", "-h").has("go tool workshop test [exercise|chapter]", "-race")
@@ -209,7 +213,7 @@ func TestLearner_AbnormalResults(t *testing.T) {
 	variation(t)
 	l := workshop(t)
 	fixture.Write(t, l.root, one, "package one\n\nfunc Do(n int) error {\n\treturn nothing\n}\n")
-	l.run(1, "", "test").has("One (9.1): build failed", "one.go does not compile. See line 4", "undefined: nothing", "Other exercises are not affected.")
+	l.run(1, "", "test").has("One: build failed", "one.go does not compile. See line 4", "undefined: nothing", "Other exercises are not affected.")
 	fixture.Write(t, l.root, one, "package one\n\nfunc Do(n int) error {\n\tif n < 0 {\n\t\tdone := make(chan int)\n\t\tgo func() { panic(n) }()\n\t\t<-done\n\t}\n\treturn nil\n}\n")
 	l.run(1, "", "test").has("Your code panicked: -1", "one.go:6 in Do.func1", `This happened in "Do: rejects negative", after:`+"\n    Do(1)\n")
 	if err := os.Remove(filepath.Join(l.root, filepath.FromSlash(one))); err != nil {
@@ -419,7 +423,7 @@ func TestReport_TableAndJSON(t *testing.T) {
 	if got.Version != 1 || len(got.Exercises) != 2 || !got.Exercises[0].Solved || got.Exercises[1].Solved || got.Exercises[0].Tests[0].Outcome != "pass" {
 		t.Errorf("report = %+v", got)
 	}
-	l.run(0, "", "list").has("done     one")
+	l.run(0, "", "list").has("done     One")
 }
 
 func TestProgress_ReportRebuildsCorruptFile(t *testing.T) {
@@ -430,7 +434,7 @@ func TestProgress_ReportRebuildsCorruptFile(t *testing.T) {
 	fixture.Write(t, l.root, progress.Dir+"/progress.json", "{")
 	l.run(0, "", "list").has("could not be read", "go tool workshop report").excludes("done")
 	l.run(0, "", "report")
-	l.run(0, "", "list").has("done     one")
+	l.run(0, "", "list").has("done     One")
 }
 
 func TestProgress_ReadErrorNamesFile(t *testing.T) {
@@ -478,16 +482,16 @@ func TestWatch_RunsAtEachSave(t *testing.T) {
 	w.await("all 1 tests pass")
 	w.await("n next")
 	fmt.Fprintln(readLine, "n")
-	w.await("Two (9.2): 0 of 1 tests pass")
+	w.await("Two: 0 of 1 tests pass")
 	w.await("q quit")
 	fmt.Fprintln(readLine, "h")
 	w.await("hint 1 of 3")
 	fixture.Write(t, l.root, one, "package one\n\nfunc Do(int) error { return nil }\n")
-	w.await("One (9.1): 0 of 1 tests pass") // watch switches to the exercise that was saved
+	w.await("One: 0 of 1 tests pass") // watch switches to the exercise that was saved
 	w.await("q quit")
 	fixture.Write(t, l.root, two, "package two\n\nfunc Do(int) error { return nil }\n")
-	w.await("Two (9.2): 0 of 1 tests pass")
-	w.await("One (9.1) no longer passes")
+	w.await("Two: 0 of 1 tests pass")
+	w.await("One no longer passes")
 	w.await("q quit")
 	fmt.Fprintln(readLine, "x")
 	w.await(`Unknown key "x"`)

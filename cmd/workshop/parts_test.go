@@ -16,14 +16,14 @@ func TestParts_ReferenceStandsInUntilPartPasses(t *testing.T) {
 	})
 	fixture.Write(t, l.root, two, "package two\n\nimport one \"github.com/protocluster/workshop/chapters/chapter9/01_one\"\n\nvar Do = one.Do\n")
 	fixture.Write(t, l.root, one, "package one\n\nunfinished")
-	l.run(0, "", "test", "9.2").has("One (9.1):         the reference solution stands in")
+	l.run(0, "", "test", "9.2").has("One:               the reference solution stands in")
 	l.run(0, "", "report").has("1 of 2 solved")
 
 	l.solve()
 	fixture.Write(t, l.root, one, fixture.Read(t, l.root, one)+"\nconst Mine = true\n")
 	l.replace(two, "var Do", "var _ = one.Mine\n\nvar Do")
 	l.run(0, "", "test", "9.1")
-	l.run(0, "", "test", "9.2").has("One (9.1):         your solution").excludes("stands in")
+	l.run(0, "", "test", "9.2").has("One:               your solution").excludes("stands in")
 }
 
 func TestParts_RequiredPartMustPass(t *testing.T) {
@@ -35,7 +35,7 @@ func TestParts_RequiredPartMustPass(t *testing.T) {
 	l.replace(one, "n < 0", "n < -5")
 	l.run(1, "", "test", "9.2").has("has not passed its own tests", "go tool workshop test one")
 	l.run(1, "", "test", "9.2", "-run", "Do")
-	l.run(0, "", "report").has("It runs One (9.1), which has not passed", "0 of 2 solved")
+	l.run(0, "", "report").has("It runs One, which has not passed", "0 of 2 solved")
 
 	l.solve() // correct, but never tested
 	l.run(0, "", "test", "9.2")

@@ -8,6 +8,7 @@ import (
 	"github.com/protocluster/workshop/cmd/workshop/internal/agenda"
 	"github.com/protocluster/workshop/cmd/workshop/internal/course"
 	"github.com/protocluster/workshop/cmd/workshop/internal/progress"
+	"github.com/protocluster/workshop/cmd/workshop/route"
 )
 
 // position is where the learner stands in the course at one moment. It decides what to do next.
@@ -15,9 +16,23 @@ type position struct {
 	progress.Progress
 
 	states states
+	way    *route.Route
 	all    []*course.Exercise // the whole course
 	route  []*course.Exercise // the exercises of the agenda, or the whole course; never empty
 	tested *course.Exercise   // the exercise that the learner last chose to test, or nil
+}
+
+// newPosition returns a position whose states are yet to be set.
+func newPosition(c *course.Course, p progress.Progress) *position {
+	l := route.Learner{Agenda: p.Agenda.IDs, Tested: p.Tested, Passes: map[string]route.Pass{}}
+	for id, r := range p.Exercises {
+		if r.Passed != "" {
+			l.Passes[id] = route.Pass{Recent: !r.PassedInEarlierCourse(), RanLab: r.RanLab}
+		}
+	}
+	way := route.New(c, l)
+	tested, _ := c.Exercise(p.Tested) // nil before the first test
+	return &position{Progress: p, way: way, all: c.Exercises(), route: way.Exercises(), tested: tested}
 }
 
 func (tr *tracker) position() (*position, error) {
@@ -25,11 +40,10 @@ func (tr *tracker) position() (*position, error) {
 	if err != nil {
 		return nil, err
 	}
-	at := &position{Progress: p, all: tr.course.Exercises(), route: p.Agenda.Exercises(tr.course)}
+	at := newPosition(tr.course, p)
 	if len(at.route) == 0 {
 		return nil, errors.New("the course has no exercises yet")
 	}
-	at.tested, _ = tr.course.Exercise(p.Tested) // nil before the first test
 	at.states, err = tr.states(p)
 	return at, err
 }
@@ -84,6 +98,19 @@ func (at *position) current() *course.Exercise {
 	return at.firstOpen(at.route, at.origin())
 }
 
+// page returns what the learner should read now: the lab that is due, the introduction to an exercise that they have not begun,
+// or the current lesson.
+func (at *position) page() string {
+	if at.awaitsLab(at.tested) {
+		return at.tested.Lab.Page
+	}
+	e := at.current()
+	if introductions, _ := at.way.Approach(e); len(introductions) > 0 && at.states[e] == untouched && e != at.tested {
+		return introductions[0].Page
+	}
+	return e.Page()
+}
+
 func (at *position) open(e *course.Exercise) bool { return at.states[e] != passed }
 
 // origin returns the index in the route from which the learner continues.
@@ -121,7 +148,7 @@ func (at *position) firstOpen(exercises []*course.Exercise, from int) *course.Ex
 	order := slices.Concat(exercises[from:], exercises[:from])
 	for _, e := range order {
 		if at.open(e) && !at.skipped(e, exercises) {
-			return e
+			return at.firstNeed(e, exercises)
 		}
 	}
 	if i := slices.IndexFunc(order, at.open); i >= 0 {
@@ -130,12 +157,24 @@ func (at *position) firstOpen(exercises []*course.Exercise, from int) *course.Ex
 	return exercises[len(exercises)-1]
 }
 
-// extra reports whether the whole course is complete without e. A learner who had finished a chapter before e became required
-// need not go back to it.
-func (at *position) extra(e *course.Exercise) bool {
-	waiver := at.Exercises[e.WaivedBy]
-	return e.Level == course.Stretch || waiver.PassedInEarlierCourse()
+// firstNeed returns e, unless e is the lab that ends a track and runs the code of one of exercises that is still open.
+// Then it returns that exercise.
+func (at *position) firstNeed(e *course.Exercise, exercises []*course.Exercise) *course.Exercise {
+	if e.InTrack() && !e.HasCode() && at.Agenda.IsZero() {
+		for _, need := range exercises {
+			if at.open(need) && slices.Contains(e.Needs, need.ID) {
+				return need
+			}
+		}
+	}
+	return e
 }
+
+// extra reports whether the whole course is complete without e.
+func (at *position) extra(e *course.Exercise) bool { return !at.way.Requires(e) }
+
+// leadsTo reports whether e is on the learner's agenda or, without one, is required or in a track that the learner follows.
+func (at *position) leadsTo(e *course.Exercise) bool { return at.way.LeadsTo(at.way.At(e.Page())) }
 
 // optional reports whether the learner may leave e out. An agenda requires all of its exercises.
 func (at *position) optional(e *course.Exercise) bool {
@@ -143,8 +182,12 @@ func (at *position) optional(e *course.Exercise) bool {
 }
 
 // skipped reports whether the learner has moved past e, by starting one of the later exercises. Only an optional exercise or an
-// untouched introduction can be skipped. An optional exercise also counts as skipped until it is started.
+// untouched introduction can be skipped. An optional exercise also counts as skipped until it is started, unless
+// the learner follows its track.
 func (at *position) skipped(e *course.Exercise, exercises []*course.Exercise) bool {
+	if e.InTrack() && at.leadsTo(e) {
+		return false
+	}
 	later, isUntouched := exercises[slices.Index(exercises, e)+1:], at.states[e] == untouched
 	if at.optional(e) && isUntouched {
 		return true

@@ -55,7 +55,7 @@ func TestPosition_FollowsAgenda(t *testing.T) {
 	l.run(0, "", "start", "-agenda=short").has("Your agenda is short: one, three, five.", "0 of 3 required steps").isOn("9.1")
 	l.run(1, "", "test")
 	l.run(1, "", "test", "9.3") // the class moves on
-	l.run(0, "", "hint").has("three (9.3), hint 1")
+	l.run(0, "", "hint").has("three, hint 1")
 	l.pass("9.3").isOn("9.5")
 	l.run(1, "", "test", "9.2") // an extra
 	l.run(0, "", "next").isOn("9.2")
@@ -71,8 +71,8 @@ func TestPosition_ContinuesFromLastPass(t *testing.T) {
 	l := class(t)
 	l.pass("9.3").isOn("9.4").has("workshop test four")
 	t.Chdir(filepath.Dir(two))
-	l.run(0, "", "hint").has("two (9.2), hint 1")
-	l.run(1, "", "test").has("two (9.2): 0 of 1")
+	l.run(0, "", "hint").has("two, hint 1")
+	l.run(1, "", "test").has("two: 0 of 1")
 }
 
 func TestJoin_ReceivesAgenda(t *testing.T) {
@@ -81,7 +81,7 @@ func TestJoin_ReceivesAgenda(t *testing.T) {
 	i := instruct(t, l.root)
 	i.room.SetAgenda(agenda.Agenda{Name: "own", IDs: []string{"9.4", "9.2", "9.9"}})
 	l.run(0, "", "join", i.word, i.address()).has("Your agenda is own: four, two.", `"exercise":"9.4"`)
-	l.run(0, "", "hint").has("four (9.4), hint 3")
+	l.run(0, "", "hint").has("four, hint 3")
 	i.room.SetAgenda(agenda.Agenda{})
 	l.run(0, "", "join", i.word, i.address())
 	l.run(0, "", "next").has("Your agenda is own")
@@ -92,8 +92,8 @@ func TestPosition_AgendaRequiresOptionalExercise(t *testing.T) {
 	require.NoError(t, err)
 	day, err := agenda.Load(c, "one-day")
 	require.NoError(t, err)
-	at := &position{all: c.Exercises(), route: day.Exercises(c), states: states{}}
-	at.Agenda = day
+	at := newPosition(c, progress.Progress{Agenda: day})
+	at.states = states{}
 	for _, e := range at.route {
 		at.states[e] = untouched
 	}
@@ -112,11 +112,11 @@ func TestList_ShowsTheAgendaAndTheParts(t *testing.T) {
 	const manifest = "chapters/chapter9/exercises.json"
 	l.replace(manifest, `"id": "9",`, `"id": "9", "sections": [{"first": "9.1", "title": "Early"}, {"first": "9.2", "title": "Late"}],`)
 	fixture.Write(t, l.root, manifest, strings.ReplaceAll(fixture.Read(t, l.root, manifest), `"core"`, `"stretch"`))
-	l.run(0, "", "list").has("Part 1: Early", "Part 2: Late", "9.2", "optional")
+	l.run(0, "", "list").has("Part 1: Early", "Part 2: Late", "two  ", "optional")
 	l.run(0, "", "test", "chapter9").has("Part 1: Early", "Part 2: Late")
 	l.run(0, "", "start", "-agenda=short").has("Part 1: Early")
-	l.run(0, "", "list").has("Your agenda is short", "Part 2: Late", "9.3", "list -all").excludes("9.2", "optional")
-	l.run(0, "", "list", "-all").has("9.2", "optional")
+	l.run(0, "", "list").has("Your agenda is short", "Part 2: Late", "three  ", "list -all").excludes("two  ", "optional")
+	l.run(0, "", "list", "-all").has("two  ", "optional")
 }
 
 func TestPosition_AFinishedChapterStaysFinished(t *testing.T) {

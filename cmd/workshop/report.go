@@ -175,7 +175,7 @@ func grade(r *suite.Result, record progress.Record) (graded, error) {
 
 func printGrades(term *terminal, all []graded, raceSkipReason string) {
 	solved := 0
-	term.printf("%-15s %-5s %-8s %-7s %5s %5s  %s\n", "exercise", "", "state", "tests", "hints", "min", "note")
+	term.printf("%-15s %-8s %-7s %5s %5s  %s\n", "exercise", "state", "tests", "hints", "min", "note")
 	for _, g := range all {
 		state, remark := "failing", g.Misconception
 		if g.Solved {
@@ -190,8 +190,8 @@ func printGrades(term *terminal, all []graded, raceSkipReason string) {
 		if len(g.Tampered) > 0 {
 			remark = "tests were modified"
 		}
-		term.printf("%-15s %-5s %-8s %3d/%-3d %5d %5d  %s\n",
-			g.exercise.Name(), g.ID, state, g.Passed, len(g.Tests), g.Hints, g.ActiveMinutes, remark)
+		term.printf("%-15s %-8s %3d/%-3d %5d %5d  %s\n",
+			g.Title, state, g.Passed, len(g.Tests), g.Hints, g.ActiveMinutes, remark)
 	}
 	term.printf("%d of %d solved.\n", solved, len(all))
 	if raceSkipReason != "" {

@@ -13,7 +13,7 @@ import (
 	"github.com/protocluster/workshop/cmd/workshop/internal/wallet"
 )
 
-const walletPage = "chapters/chapter4/walletlab/README.md"
+const walletPage = "chapters/chapter4/walletlab/THIRD.md"
 
 // A scoreboard prints a run of the wallet lab.
 type scoreboard struct {

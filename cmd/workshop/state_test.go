@@ -37,11 +37,11 @@ func TestCurrent_SkipsOptionalExercise(t *testing.T) {
 		{ID: "9.2", Dir: "02_two", Title: "Two", Objective: "The second.", Minutes: 20, Level: "core", Tests: []string{"TestDo_RejectsNegative"}},
 	}
 	fixture.Manifest(t, l.root, exercises)
-	l.run(0, "", "next").has("step 1: Two", "Optional, now or later:", "go tool workshop watch one")
+	l.run(0, "", "next").has("You are on Two", "Optional, now or later:", "go tool workshop watch one")
 	l.solve()
 	l.run(0, "", "next").has("optional: One", "go tool workshop watch two (the next required step)")
 	fixture.Write(t, l.root, two, fixture.Read(t, l.root, two)+"\nvar begun int\n")
-	l.run(0, "", "next").has("step 1: Two").excludes("skip  ", "Optional")
+	l.run(0, "", "next").has("You are on Two").excludes("skip  ", "Optional")
 }
 
 // A lab's status depends only on the exercises that it imports, not on its whole chapter.

@@ -147,7 +147,7 @@ func (a *app) buildWallet(ctx context.Context, board *scoreboard) (wallet.Progra
 		if standsIn {
 			board.standIn = true
 		}
-		if id != wallet.PlacementExercise && board.options.code == lab.Mine && !a.tracker.HasPassed(e) {
+		if id != wallet.PlacementExercise && board.options.code == lab.Mine && !a.tracker.HasPassed(e) && !hasSolution(e) {
 			board.unsolved = append(board.unsolved, e)
 		}
 		if standsIn || board.options.code == lab.Solutions {

@@ -1,20 +1,21 @@
-// Package agenda reads which exercises a class does from the tables in the instructor's guide.
+// Package agenda defines an agenda in the form that a learner saves and a room sends.
 package agenda
 
 import (
+	"errors"
 	"fmt"
 	"maps"
-	"os"
 	"path/filepath"
-	"regexp"
 	"slices"
 	"strings"
 
 	"github.com/protocluster/workshop/cmd/workshop/internal/course"
+	"github.com/protocluster/workshop/cmd/workshop/route"
+	"github.com/protocluster/workshop/internal/textfile"
 )
 
 // Guide is the file that holds the agendas, relative to the course root.
-const Guide = "slides/INSTRUCTOR.md"
+const Guide = route.Guide
 
 // All is the name of the zero [Agenda].
 const All = "all"
@@ -25,63 +26,44 @@ type Agenda struct {
 	IDs  []string `json:"exercises"` // in the order of the class
 }
 
-var (
-	heading     = regexp.MustCompile(`^#+ ([^:(]+)`) // "Two days: day 1" and "Two days: day 2" are one agenda
-	exerciseRow = regexp.MustCompile(`^\|[^|]*\|[^|]*\| *Exercise (\S+) *\|`)
-	word        = regexp.MustCompile(`[\pL\pN]+`)
-)
-
 // Load returns the named agenda of c.
 func Load(c *course.Course, name string) (Agenda, error) {
-	if name = normalize(name); name == All {
+	if name = course.Slug(name); name == All {
 		return Agenda{}, nil
 	}
-	text, err := os.ReadFile(filepath.Join(c.Root, filepath.FromSlash(Guide)))
+	text, err := textfile.Read(filepath.Join(c.Root, filepath.FromSlash(Guide)))
 	if err != nil {
 		return Agenda{}, fmt.Errorf("cannot read the agendas: %w", err)
 	}
-	ids, section := map[string][]string{}, ""
-	for line := range strings.Lines(string(text)) {
-		if m := heading.FindStringSubmatch(line); m != nil {
-			section = normalize(m[1])
-		} else if m := exerciseRow.FindStringSubmatch(line); m != nil {
-			ids[section] = append(ids[section], m[1])
+	ids := map[string][]string{}
+	var faults []error
+	for _, day := range route.ParseAgendas(c, string(text)) {
+		for _, row := range day.Rows {
+			if row.Exercise != nil {
+				ids[day.Agenda] = append(ids[day.Agenda], row.Exercise.ID)
+			} else if row.Err != nil && day.Agenda == name {
+				faults = append(faults, row.Wrap(row.Err))
+			}
 		}
+	}
+	if len(faults) > 0 {
+		return Agenda{}, errors.Join(faults...)
 	}
 	if ids[name] == nil {
 		names := append(slices.Sorted(maps.Keys(ids)), All)
 		return Agenda{}, fmt.Errorf("unknown agenda %q; the agendas are %s", name, strings.Join(names, ", "))
 	}
-	for _, id := range ids[name] {
-		if _, err := c.Exercise(id); err != nil {
-			return Agenda{}, fmt.Errorf("%s: agenda %s: %w", Guide, name, err)
-		}
-	}
 	return Agenda{Name: name, IDs: ids[name]}, nil
-}
-
-// normalize turns "One day" into "one-day".
-func normalize(name string) string {
-	return strings.Join(word.FindAllString(strings.ToLower(name), -1), "-")
 }
 
 // IsZero reports whether a is the whole course.
 func (a Agenda) IsZero() bool { return len(a.IDs) == 0 }
 
 // String returns the name of a. It is safe to print even if a came over the network.
-func (a Agenda) String() string { return normalize(a.Name) }
+func (a Agenda) String() string { return course.Slug(a.Name) }
 
 // Exercises returns the exercises of a, in order. It omits those that c lacks, because an instructor may
 // have another version of the course. If none is left, it returns the whole course.
 func (a Agenda) Exercises(c *course.Course) []*course.Exercise {
-	var exercises []*course.Exercise
-	for _, id := range a.IDs {
-		if e, err := c.Exercise(id); err == nil {
-			exercises = append(exercises, e)
-		}
-	}
-	if len(exercises) == 0 {
-		return c.Exercises()
-	}
-	return exercises
+	return route.New(c, route.Learner{Agenda: a.IDs}).Exercises()
 }

@@ -13,6 +13,8 @@ import (
 	"path"
 	"path/filepath"
 	"strings"
+
+	"github.com/protocluster/workshop/internal/textfile"
 )
 
 // Manifest is the file that lists the chapter directories in reading order. The path is
@@ -36,6 +38,7 @@ type Chapter struct {
 	Title     string
 	Piece     string     // one sentence: which piece of the opening run the learner builds
 	Project   string     // if set, the one package that all exercises build, as its stages
+	Main      bool       // the earlier chapters lead up to it, and their tracks are offered again after it
 	Sections  []*Section // optional
 	Exercises []*Exercise
 
@@ -75,35 +78,47 @@ func Load(root string) (*Course, error) {
 	if err != nil {
 		return nil, err
 	}
-	c := &Course{Root: root}
-	var manifest struct{ Chapters []string }
-	if err := read(root, Manifest, &manifest); err != nil {
+	c, err := Read(func(name string) ([]byte, error) { return textfile.Read(filepath.Join(root, filepath.FromSlash(name))) })
+	if c == nil {
 		return nil, err
 	}
-	for _, dir := range manifest.Chapters {
-		chapter := &Chapter{Dir: dir, course: c}
-		if err := read(root, chapter.contents(), chapter); err != nil {
-			return nil, err
-		}
-		c.Chapters = append(c.Chapters, chapter)
-	}
-	var faults []error
+	c.Root = root
+	faults := []error{err}
 	known := map[string]bool{}
-	for _, chapter := range c.Chapters {
-		faults = append(faults, chapter.divide())
-		for _, e := range chapter.Exercises {
-			e.chapter, e.root = chapter, root
-			faults = append(faults, e.validate(known)...)
-			known[e.ID] = true
-		}
+	for _, e := range c.All() {
+		e.root = root
+		faults = append(faults, e.validate(known)...)
+		known[e.ID] = true
 	}
 	return c, errors.Join(faults...)
 }
 
-// read decodes the JSON file with the given slash-separated name under root. It rejects
-// unknown fields.
-func read(root, name string, to any) error {
-	text, err := os.ReadFile(filepath.Join(root, filepath.FromSlash(name)))
+// Read is like [Load], but gets each file from readFile, by its slash-separated name. It leaves Root empty, and doesn't
+// validate the exercises.
+func Read(readFile func(name string) ([]byte, error)) (*Course, error) {
+	var manifest struct{ Chapters []string }
+	if err := decode(readFile, Manifest, &manifest); err != nil {
+		return nil, err
+	}
+	c := &Course{}
+	var faults []error
+	for _, dir := range manifest.Chapters {
+		chapter := &Chapter{Dir: dir, course: c}
+		if err := decode(readFile, chapter.contents(), chapter); err != nil {
+			return nil, err
+		}
+		for _, e := range chapter.Exercises {
+			e.chapter = chapter
+		}
+		faults = append(faults, chapter.divide())
+		c.Chapters = append(c.Chapters, chapter)
+	}
+	return c, errors.Join(faults...)
+}
+
+// decode decodes the named JSON file. It rejects unknown fields.
+func decode(readFile func(name string) ([]byte, error), name string, to any) error {
+	text, err := readFile(name)
 	if err != nil {
 		return fmt.Errorf("course: %w", err)
 	}

@@ -54,6 +54,7 @@ const (
 type LabStep struct {
 	Command string // the arguments of "go tool workshop lab"
 	Page    string // its walkthrough, relative to the course root
+	Title   string // of Page, unless that is the exercise's own lesson
 	Why     string // what the learner will see
 }
 
@@ -121,6 +122,12 @@ func (e *Exercise) codeDir(root string) string {
 
 // TextDir returns the directory of the README and the hints.
 func (e *Exercise) TextDir() string { return path.Join("chapters", e.chapter.Dir, e.Dir) }
+
+// Page returns the file of the lesson.
+func (e *Exercise) Page() string { return path.Join(e.TextDir(), "README.md") }
+
+// LeadsToLab reports whether e is followed by a lab that is not part of its own lesson.
+func (e *Exercise) LeadsToLab() bool { return e.Lab != nil && e.Lab.Page != e.Page() }
 
 // LearnerDir returns the directory that the learner edits.
 func (e *Exercise) LearnerDir() string { return e.codeDir("chapters") }

@@ -6,20 +6,23 @@ import (
 	"path/filepath"
 	"slices"
 	"strings"
+	"unicode"
 )
 
-// Name returns the shortest name that identifies e in any command: its directory without the number, such as "lease".
-// If another exercise or a chapter has that name too, the chapter's directory comes first, as in "chapter4/state".
+// Name returns the title of e as it is typed in a command, such as "receive-timeout". If that would select a chapter or another
+// exercise, it returns e's directory instead, as in "chapter4/10_state".
 func (e *Exercise) Name() string {
-	name, c := e.baseName(), e.chapter.course
-	isNamesake := func(other *Exercise) bool { return other != e && other.baseName() == name }
-	switch {
-	case c.Chapter(name) != nil, slices.ContainsFunc(e.chapter.Exercises, isNamesake): // only the number tells them apart
+	name, c := Slug(e.Title), e.chapter.course
+	if found := c.Matches(name); c.Chapter(name) != nil || len(found) == 0 || found[0] != e {
 		return path.Join(e.chapter.Dir, e.Dir)
-	case slices.ContainsFunc(c.All(), isNamesake):
-		return path.Join(e.chapter.Dir, name)
 	}
 	return name
+}
+
+// Slug returns the words of a title in lower case, joined by hyphens.
+func Slug(title string) string {
+	separates := func(r rune) bool { return !unicode.IsLetter(r) && !unicode.IsNumber(r) }
+	return strings.Join(strings.FieldsFunc(strings.ToLower(title), separates), "-")
 }
 
 func (e *Exercise) baseName() string {
@@ -28,39 +31,10 @@ func (e *Exercise) baseName() string {
 }
 
 func (e *Exercise) isCalled(name string) bool {
-	return name == e.ID || name == e.Dir || name == e.baseName() || name == e.Package()
+	return name == e.ID || name == e.Dir || name == e.baseName() || name == e.Package() || e.hasTitle(name)
 }
 
-// Label returns the heading of e's lesson, such as "Part 2, step 2: Lease (4.15)", "Chapter 1, optional: Identity (1.5)"
-// or "Capstone, step 3: Holds (6.3)".
-func (e *Exercise) Label() string {
-	where := "Chapter " + e.chapter.ID
-	if e.section != nil {
-		where = fmt.Sprint("Part ", e.section.number)
-	} else if e.IsStage() {
-		where, _, _ = strings.Cut(e.chapter.Title, ":")
-	}
-	step := "optional"
-	if n := e.Step(); n > 0 {
-		step = fmt.Sprint("step ", n)
-	}
-	return fmt.Sprintf("%s, %s: %s (%s)", where, step, e.Title, e.ID)
-}
-
-// Step returns the position of e, from 1, among the required exercises and labs of its section, or of its chapter if that has no
-// sections. It returns 0 if e is optional.
-func (e *Exercise) Step() int {
-	if e.Level == Stretch {
-		return 0
-	}
-	step := 1
-	for _, earlier := range e.chapter.Exercises[:slices.Index(e.chapter.Exercises, e)] {
-		if earlier.section == e.section && earlier.Level != Stretch && !earlier.Draft {
-			step++
-		}
-	}
-	return step
-}
+func (e *Exercise) hasTitle(name string) bool { return name != "" && Slug(name) == Slug(e.Title) }
 
 // Names returns the [Exercise.Name] of each exercise.
 func Names(exercises []*Exercise) []string {
@@ -71,7 +45,16 @@ func Names(exercises []*Exercise) []string {
 	return names
 }
 
-// Exercise looks up an exercise by name ("failover" or "chapter4/failover"), ID ("4.6"), directory or package name.
+// Titles returns the title of each exercise.
+func Titles(exercises []*Exercise) []string {
+	var titles []string
+	for _, e := range exercises {
+		titles = append(titles, e.Title)
+	}
+	return titles
+}
+
+// Exercise looks up an exercise by title ("PID cache" or "pid-cache"), ID ("4.5"), directory ("chapter4/pidcache") or package name.
 // A name that several chapters have means the first one's exercise, so that a later chapter never changes what a command does.
 func (c *Course) Exercise(name string) (*Exercise, error) {
 	switch found := c.Matches(name); {
@@ -91,6 +74,9 @@ func (c *Course) Matches(name string) []*Exercise {
 	chapter := c.Chapter(dir)
 	if i := slices.IndexFunc(found, func(e *Exercise) bool { return e.chapter == chapter }); i >= 0 {
 		return found[i : i+1]
+	}
+	if len(found) > 1 && found[0].hasTitle(base) && !found[1].hasTitle(base) { // a title is not ambiguous because of a directory
+		return found[:1]
 	}
 	return found
 }

@@ -5,19 +5,37 @@ import (
 	"slices"
 )
 
-// A Section is a run of a chapter's exercises. Learners know it as a part of the chapter; it is unrelated to [Exercise.Parts].
+// A Section is a run of a chapter's exercises. Learners know it as a part or a track; it is unrelated to [Exercise.Parts].
 type Section struct {
 	First string // the ID of its first exercise
 	Title string
 	Goal  string // one sentence: what it ends with
+	Page  string // its introduction, relative to the chapter's directory; empty if the chapter's README introduces it
+	Track bool   // it is optional as a whole, and ends the chapter
 
 	number int // from 1
 }
 
-// Heading returns the section's number and title. The chapter's README has the same heading.
-func (s *Section) Heading() string { return fmt.Sprintf("Part %d: %s", s.number, s.Title) }
+// Heading returns the section's title, preceded by its number unless it is a track.
+func (s *Section) Heading() string {
+	if s.Track {
+		return s.Title
+	}
+	return fmt.Sprintf("Part %d: %s", s.number, s.Title)
+}
 
-// Section returns the section that e belongs to, or nil if its chapter has none.
+// Caption is like [Section.Heading], but marks a track as optional. It precedes the section's exercises in a list.
+func (s *Section) Caption() string {
+	if s.Track {
+		return "Optional track: " + s.Title
+	}
+	return s.Heading()
+}
+
+// InTrack reports whether e belongs to a track.
+func (e *Exercise) InTrack() bool { return e.section != nil && e.section.Track }
+
+// Section returns the section that e belongs to, or nil.
 func (e *Exercise) Section() *Section { return e.section }
 
 // divide assigns the exercises of c to its sections.

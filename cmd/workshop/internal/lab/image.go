@@ -38,12 +38,15 @@ func postgresImage() image {
 	return image{"POSTGRES_IMAGE", "postgres:17.5", "protocluster-lab/postgres:latest", withoutPostgres, buildPostgres}
 }
 
-// consulProgram returns the Linux build of Consul that "make images" creates.
-func consulProgram() string {
-	if runtime.GOOS != "linux" {
-		return ".bin/linux/consul"
+// consulProgram returns the static Linux build of Consul that "make images" has found installed, or else the one that it creates.
+func consulProgram(root string) string {
+	if installed := os.Getenv("STATIC_CONSUL"); installed != "" {
+		return installed
 	}
-	return ".bin/consul"
+	if runtime.GOOS != "linux" {
+		return filepath.Join(root, ".bin", "linux", "consul")
+	}
+	return filepath.Join(root, ".bin", "consul")
 }
 
 // Images builds all of the lab's images from files on this machine.
@@ -140,8 +143,8 @@ func (b *builder) substitute(ctx context.Context, i image) error {
 }
 
 func withoutConsul(root string) error {
-	if _, err := os.Stat(filepath.Join(root, consulProgram())); err != nil {
-		return fmt.Errorf("cannot build the Consul image without %s; run \"make images\", which builds it first", consulProgram())
+	if _, err := os.Stat(consulProgram(root)); err != nil {
+		return fmt.Errorf("cannot build the Consul image without %s; run \"make images\", which builds it first", consulProgram(root))
 	}
 	return nil
 }
@@ -151,7 +154,7 @@ func buildConsul(ctx context.Context, b *builder) error {
 	if err := os.MkdirAll(filepath.Join(dir, "data"), 0o755); err != nil {
 		return err
 	}
-	if err := copyFile(filepath.Join(b.course.Root, consulProgram()), filepath.Join(dir, "consul")); err != nil {
+	if err := copyFile(consulProgram(b.course.Root), filepath.Join(dir, "consul")); err != nil {
 		return err
 	}
 	defer os.Remove(filepath.Join(dir, "consul")) // large, and no longer needed once it is in the image

@@ -48,7 +48,7 @@ func TestReporter_FlushesOnClose(t *testing.T) {
 		reporter.Report(t.Context(), atOne)
 		reporter.Report(t.Context(), atTwo)
 		require.NoError(t, reporter.Close())
-		assert.Contains(t, page(t, r), "9.2 Two 1 working")
+		assert.Contains(t, page(t, r), "Two 1 working")
 	})
 }
 
@@ -79,10 +79,10 @@ func TestReporter_RetriesFailedUpdate(t *testing.T) {
 		n.goAway()
 		reporter.Report(t.Context(), atTwo)
 		testkit.Advance(time.Hour)
-		assert.Contains(t, page(t, r), "9.1 One 1 working")
+		assert.Contains(t, page(t, r), "One 1 working")
 		n.away.Store(false)
 		testkit.Advance(15 * time.Second)
-		assert.Contains(t, page(t, r), "9.2 Two 1 working")
+		assert.Contains(t, page(t, r), "Two 1 working")
 		require.NoError(t, reporter.Close())
 	})
 }
@@ -154,7 +154,7 @@ func TestJoin_RejoinKeepsIdentity(t *testing.T) {
 		require.NoError(t, err)
 		assert.Equal(t, "seat 7", again.Sign)
 		assert.Contains(t, page(t, r), "1 in the room")
-		assert.Contains(t, page(t, r), "Raised hands seat 7 Helped on 9.2")
+		assert.Contains(t, page(t, r), "Raised hands seat 7 Helped on Two")
 	})
 }
 
@@ -179,7 +179,7 @@ func TestRehearse_ThirtyLearners(t *testing.T) {
 		assert.Contains(t, page(t, r), "31 in the room")
 		assert.Contains(t, page(t, r), "Most common mistake")
 		testkit.Advance(5 * time.Minute)
-		assert.Contains(t, page(t, r), "Most learners are on 9.2 Two. Finished: 30 of 31.")
+		assert.Contains(t, page(t, r), "Most learners are on Two. Finished: 30 of 31.")
 		cancel()
 		require.NoError(t, <-ended)
 	})

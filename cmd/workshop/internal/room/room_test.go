@@ -46,18 +46,18 @@ func TestPage_ShowsProgressAndOverruns(t *testing.T) {
 		for n := 1; n <= 5; n++ {
 			send(t, r, n, nil)
 		}
-		assert.Contains(t, page(t, r), "Most learners are on 9.1 One. Finished: 0 of 5.")
-		assert.Contains(t, page(t, r), "9.1 One 5 working 7 of 10")
+		assert.Contains(t, page(t, r), "Most learners are on One. Finished: 0 of 5.")
+		assert.Contains(t, page(t, r), "One 5 working 7 of 10")
 		testkit.Advance(7 * time.Minute)
 		send(t, r, 1, solved)
 		send(t, r, 2, solved)
 		send(t, r, 3, func(r *room.Record) { r.Exercise = "9.2" })
 		got := page(t, r)
-		assert.Contains(t, got, "Most learners are on 9.1 One. Finished: 2 of 5.", "moving on is not finishing")
-		assert.Contains(t, got, "9.1 One 2 done 2 working 14 of 10 ▲ over time")
-		assert.Contains(t, got, "9.2 Two 1 working 7 of 20")
+		assert.Contains(t, got, "Most learners are on One. Finished: 2 of 5.", "moving on is not finishing")
+		assert.Contains(t, got, "One 2 done 2 working 14 of 10 ▲ over time")
+		assert.Contains(t, got, "Two 1 working 7 of 20")
 		send(t, r, 2, func(r *room.Record) { r.Exercise = "9.2" })
-		assert.Contains(t, page(t, r), "Most learners are on 9.1 One. Finished: 2 of 5.", "a pass still counts after moving on")
+		assert.Contains(t, page(t, r), "Most learners are on One. Finished: 2 of 5.", "a pass still counts after moving on")
 	})
 }
 
@@ -69,14 +69,14 @@ func TestPage_CountsTimeBeforeFirstRun(t *testing.T) {
 		send(t, r, 1, solved)
 		testkit.Advance(5 * time.Minute)
 		send(t, r, 1, solved) // runs the passing tests again
-		assert.Contains(t, page(t, r), "9.1 One 1 done 0 of 10")
+		assert.Contains(t, page(t, r), "One 1 done 0 of 10")
 		testkit.Advance(8 * time.Minute)
 		send(t, r, 1, func(r *room.Record) { r.Exercise = "9.2" })
 		testkit.Advance(3 * time.Minute)
-		assert.Contains(t, page(t, r), "9.2 Two 1 working 11 of 20")
+		assert.Contains(t, page(t, r), "Two 1 working 11 of 20")
 		send(t, r, 1, func(r *room.Record) { r.Exercise, r.State = "9.2", room.Solved })
 		testkit.Advance(3 * time.Minute)
-		assert.Contains(t, page(t, r), "9.2 Two 1 done 11 of 20")
+		assert.Contains(t, page(t, r), "Two 1 done 11 of 20")
 	})
 }
 
@@ -92,8 +92,8 @@ func TestPage_CapsLongBreaks(t *testing.T) {
 		send(t, r, 2, func(r *room.Record) { r.Exercise = "9.2" })
 		got := page(t, r)
 		assert.NotContains(t, got, "inactive")
-		assert.Contains(t, got, "9.1 One 1 working 10 of 10")
-		assert.Contains(t, got, "9.2 Two 1 working 10 of 20")
+		assert.Contains(t, got, "One 1 working 10 of 10")
+		assert.Contains(t, got, "Two 1 working 10 of 20")
 	})
 }
 
@@ -102,19 +102,20 @@ func TestPage_MostCommonMistake(t *testing.T) {
 	for n, mistake := range []string{"any-list", "no-lock", "no-lock", "deadlock", ""} {
 		send(t, r, n+1, mistaken("9.1", mistake))
 	}
-	assert.Contains(t, page(t, r), "Most common mistake 2 on 9.1: assuming that i++ will do. Ask: will it? 1 on 9.1")
+	assert.Contains(t, page(t, r), "Most common mistake 2 on One: assuming that i++ will do. Ask: will it? 1 on One")
 	send(t, r, 2, nil)
 	send(t, r, 3, solved)
 	send(t, r, 1, mistaken("9.1", "deadlock"))
-	assert.Contains(t, page(t, r), "2 on 9.1: a deadlock.")
+	assert.Contains(t, page(t, r), "2 on One: a deadlock.")
 }
 
 // Equally common mistakes are listed in course order.
 func TestPage_MistakesInCourseOrder(t *testing.T) {
 	var exercises []fixture.Exercise
 	for n := range 10 {
-		exercises = append(exercises, fixture.Exercise{ID: fmt.Sprint("9.", n+1), Dir: fmt.Sprintf("%02d_x", n+1), Title: "X", Objective: "X.",
-			Minutes: 10, Level: "core", Tests: []string{"TestX"}})
+		exercises = append(exercises, fixture.Exercise{ID: fmt.Sprint("9.", n+1), Dir: fmt.Sprintf("%02d_x", n+1), Title: fmt.Sprint("X", n+1),
+			Objective: "X.",
+			Minutes:   10, Level: "core", Tests: []string{"TestX"}})
 	}
 	c, err := course.Load(fixture.Workshop(t, exercises, nil))
 	require.NoError(t, err)
@@ -122,7 +123,7 @@ func TestPage_MistakesInCourseOrder(t *testing.T) {
 	send(t, r, 1, mistaken("9.10", "deadlock"))
 	send(t, r, 2, mistaken("9.2", "panic"))
 	send(t, r, 3, mistaken("9.2", "deadlock"))
-	assert.Contains(t, page(t, r), "1 on 9.2: a deadlock. Ask: Which goroutine is waiting for which? 1 on 9.2: a panic.")
+	assert.Contains(t, page(t, r), "1 on X2: a deadlock. Ask: Which goroutine is waiting for which? 1 on X2: a panic.")
 }
 
 func TestHand_QueuesUntilHelped(t *testing.T) {
@@ -134,7 +135,7 @@ func TestHand_QueuesUntilHelped(t *testing.T) {
 		assert.Equal(t, 0, send(t, r, 3, raised(1)).Ahead)
 		testkit.Advance(2 * time.Minute)
 		assert.Equal(t, 1, send(t, r, 1, raised(1)).Ahead)
-		assert.Contains(t, page(t, r), "Raised hands seat 3 Helped on 9.1, waiting 2 min seat 1 Helped on 9.1, waiting 0 min")
+		assert.Contains(t, page(t, r), "Raised hands seat 3 Helped on One, waiting 2 min seat 1 Helped on One, waiting 0 min")
 		helped := func(from string) int {
 			q := httptest.NewRequestWithContext(t.Context(), http.MethodPost, "http://127.0.0.1:7777/helped", strings.NewReader("sign=seat+3"))
 			q.Header.Set("Content-Type", "application/x-www-form-urlencoded")
@@ -148,7 +149,7 @@ func TestHand_QueuesUntilHelped(t *testing.T) {
 		send(t, r, 3, raised(1)) // the learner's machine still thinks the hand is raised
 		assert.NotContains(t, page(t, r), "seat 3")
 		send(t, r, 3, raised(2))
-		assert.Contains(t, page(t, r), "Raised hands seat 1 Helped on 9.1, waiting 0 min seat 3")
+		assert.Contains(t, page(t, r), "Raised hands seat 1 Helped on One, waiting 0 min seat 3")
 		send(t, r, 1, nil)
 		send(t, r, 3, nil)
 		assert.Contains(t, page(t, r), "No raised hands")

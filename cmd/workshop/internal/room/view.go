@@ -49,13 +49,13 @@ type mark struct{ Kind, Says string }
 
 type hand struct {
 	Sign, Color string
-	Exercise    string
+	Exercise    string // its title
 	Minutes     int
 }
 
 type mistake struct {
 	Count           int
-	Exercise, Title string
+	Title           string
 	Claim, Question string
 
 	id string
@@ -69,7 +69,9 @@ func (ls learners) buildView(exercises []*course.Exercise, said mistakes, now ti
 			v.Quiet++
 		}
 	}
+	titles := map[string]string{}
 	for _, e := range exercises {
+		titles[e.ID] = e.Title
 		if r := ls.row(e, now); len(r.Marks) > 0 {
 			v.Rows = append(v.Rows, r)
 		}
@@ -83,7 +85,7 @@ func (ls learners) buildView(exercises []*course.Exercise, said mistakes, now ti
 	}
 	up := ls.hands()
 	for _, l := range up[:min(len(up), maxHandsShown)] {
-		v.Hands = append(v.Hands, hand{Sign: l.Sign, Color: colorOf(l.Sign), Exercise: l.Exercise, Minutes: minutes(now.Sub(l.Raised))})
+		v.Hands = append(v.Hands, hand{Sign: l.Sign, Color: colorOf(l.Sign), Exercise: titles[l.Exercise], Minutes: minutes(now.Sub(l.Raised))})
 	}
 	v.MoreHands = len(up) - len(v.Hands)
 	v.Mistakes = ls.mistakes(exercises, said, now)
@@ -147,7 +149,7 @@ func (ls learners) mistakes(exercises []*course.Exercise, said mistakes, now tim
 		}
 		for _, id := range slices.Sorted(maps.Keys(counts)) {
 			m := said.of(e, id)
-			m.Count, m.Exercise, m.Title = counts[id], e.ID, e.Title
+			m.Count, m.Title = counts[id], e.Title
 			found = append(found, m)
 		}
 	}
@@ -167,7 +169,7 @@ func (ls learners) summary(v view) string {
 			solved++
 		}
 	}
-	return fmt.Sprintf("Most learners are on %s %s. Finished: %d of %d.", most.ID, most.Title, solved, v.Everyone)
+	return fmt.Sprintf("Most learners are on %s. Finished: %d of %d.", most.Title, solved, v.Everyone)
 }
 
 func minutes(d time.Duration) int { return int(d.Round(time.Minute) / time.Minute) }

@@ -1,0 +1,49 @@
+package main
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+
+	"github.com/protocluster/workshop/cmd/workshop/internal/course"
+)
+
+// milestone returns the learner's next goal, and the minutes of exercises until then. The goal is the end of the current part or
+// track, or else the main chapter if that lies ahead, or else the end of the chapter.
+func (at *position) milestone() (goal string, minutes int) {
+	ahead := at.route[slices.Index(at.route, at.firstOpen(at.route, at.origin())):]
+	chapter, section := ahead[0].Chapter(), ahead[0].Section()
+	inMain := func(e *course.Exercise) bool { return e.Chapter().Main }
+	var reached func(e *course.Exercise) bool
+	switch main := slices.IndexFunc(ahead, inMain); {
+	case section != nil && (!section.Track || at.Agenda.IsZero()):
+		goal, reached = fmt.Sprintf("the end of %q", section.Title), func(e *course.Exercise) bool { return e.Section() != section }
+	case main > 0:
+		goal, reached = "chapter "+ahead[main].Chapter().ID, inMain
+	default:
+		goal, reached = fmt.Sprintf("the end of %q", chapter.Title), func(e *course.Exercise) bool { return e.Chapter() != chapter }
+	}
+	if end := slices.IndexFunc(ahead, reached); end >= 0 {
+		ahead = ahead[:end]
+	}
+	for _, e := range ahead {
+		if at.open(e) && at.leadsTo(e) {
+			minutes += e.Minutes
+		}
+	}
+	return goal, minutes
+}
+
+// hoursAndMinutes formats a positive number of minutes, as in "2 hours 25 minutes".
+func hoursAndMinutes(minutes int) string {
+	count := func(n int, unit string) string {
+		switch n {
+		case 0:
+			return ""
+		case 1:
+			return "1 " + unit
+		}
+		return fmt.Sprintf("%d %ss", n, unit)
+	}
+	return strings.TrimSpace(count(minutes/60, "hour") + " " + count(minutes%60, "minute"))
+}

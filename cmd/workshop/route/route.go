@@ -1,0 +1,192 @@
+package route
+
+import (
+	"slices"
+
+	"github.com/protocluster/workshop/cmd/workshop/internal/course"
+)
+
+// A Learner is the part of a learner's progress that determines the route. It names exercises by their IDs.
+// The zero Learner is a newcomer without an agenda.
+type Learner struct {
+	Agenda []string
+	Tested string          // the exercise that the learner last chose to test
+	Passes map[string]Pass // the exercises that have passed
+}
+
+// A Pass records that an exercise has passed.
+type Pass struct {
+	Recent bool // it first passed after release v0.7.0; see Exercise.WaivedBy
+	RanLab bool // the lab that follows it has run since
+}
+
+func (l Learner) hasWorkedOn(e *Exercise) bool {
+	_, passed := l.Passes[e.ID]
+	return passed || l.Tested == e.ID
+}
+
+// A Route is one learner's way through the course. It is immutable.
+//
+// On an agenda, it leads to the agenda's exercises and their labs; the slides replace the introductions. Otherwise it leads to
+// the introductions, the required exercises, their labs and any track that the learner follows, and offers the rest on the way.
+type Route struct {
+	course   *Course
+	learner  Learner
+	onAgenda bool
+	all      []*Stop // in the order of the course
+	led      []*Stop // those that the learner is led to, in order
+}
+
+// New returns the route of a learner.
+func New(c *Course, l Learner) *Route {
+	agenda := lookUp(c, l.Agenda)
+	r := &Route{course: c, learner: l, onAgenda: len(agenda) > 0, all: stops(c)}
+	r.led = filter(r.all, func(s *Stop) bool {
+		switch {
+		case r.onAgenda:
+			return s.Kind == Welcome
+		case s.track() != nil:
+			return !s.isStretch() && r.followsTrackOf(s.Chapter)
+		}
+		return s.Exercise == nil || r.Requires(s.Exercise)
+	})
+	for _, e := range agenda {
+		r.led = append(r.led, filter(r.all, func(s *Stop) bool { return s.Exercise == e })...)
+	}
+	return r
+}
+
+// lookUp returns the exercises with the given IDs, each once. It omits those that c lacks, because an instructor may have
+// another version of the course.
+func lookUp(c *Course, ids []string) []*Exercise {
+	var exercises []*Exercise
+	for _, id := range ids {
+		if e, err := c.Exercise(id); err == nil && !slices.Contains(exercises, e) {
+			exercises = append(exercises, e)
+		}
+	}
+	return exercises
+}
+
+// followsTrackOf reports whether the learner has begun the track of c, and has not left it for a later chapter.
+func (r *Route) followsTrackOf(c *Chapter) bool {
+	begun := slices.ContainsFunc(c.Exercises, func(e *Exercise) bool {
+		return e.InTrack() && e.Level != course.Stretch && r.learner.hasWorkedOn(e)
+	})
+	isHere := slices.ContainsFunc(c.Exercises, func(e *Exercise) bool { return e.ID == r.learner.Tested })
+	later := r.course.Chapters[slices.Index(r.course.Chapters, c)+1:]
+	wentOn := slices.ContainsFunc(later, func(c *Chapter) bool { return slices.ContainsFunc(c.Exercises, r.learner.hasWorkedOn) })
+	return begun && (isHere || !wentOn)
+}
+
+// Requires reports whether the whole course is incomplete without e. A learner who had finished a chapter before e became required
+// need not go back to it.
+func (r *Route) Requires(e *Exercise) bool {
+	waiver, passed := r.learner.Passes[e.WaivedBy]
+	waived := passed && !waiver.Recent
+	return e.Level != course.Stretch && !e.InTrack() && !waived
+}
+
+// OnAgenda reports whether r follows an agenda.
+func (r *Route) OnAgenda() bool { return r.onAgenda }
+
+// Exercises returns the exercises of the agenda, or else all exercises, in order.
+func (r *Route) Exercises() []*Exercise {
+	if r.onAgenda {
+		return lookUp(r.course, r.learner.Agenda)
+	}
+	return r.course.Exercises()
+}
+
+// All returns every stop of the course, in the order of the course.
+func (r *Route) All() []*Stop { return slices.Clone(r.all) }
+
+// Stops returns the stops that r leads to, in order.
+func (r *Route) Stops() []*Stop { return slices.Clone(r.led) }
+
+// At returns the stop that has the given page, or nil.
+func (r *Route) At(page string) *Stop {
+	if i := slices.IndexFunc(r.all, func(s *Stop) bool { return s.Page == page }); i >= 0 {
+		return r.all[i]
+	}
+	return nil
+}
+
+// LeadsTo reports whether s is one of [Route.Stops].
+func (r *Route) LeadsTo(s *Stop) bool { return slices.Contains(r.led, s) }
+
+// Next returns the stop after s, or nil at the end. From a stop that r doesn't lead to, it continues along that stop's track, if any,
+// and then returns to the route.
+func (r *Route) Next(s *Stop) *Stop { return r.neighbor(s, +1) }
+
+// Previous is like [Route.Next], in the other direction.
+func (r *Route) Previous(s *Stop) *Stop { return r.neighbor(s, -1) }
+
+func (r *Route) neighbor(from *Stop, step int) *Stop {
+	order := r.all
+	if r.LeadsTo(from) {
+		order = r.led
+	}
+	for i := slices.Index(order, from) + step; i >= 0 && i < len(order); i += step {
+		if s := order[i]; r.LeadsTo(s) || s.track() != nil && s.track() == from.track() && !s.isStretch() {
+			return s
+		}
+	}
+	return nil
+}
+
+// Offers returns the optional lessons and the introductions of the tracks that [Route.Next] passes over after from. At the end
+// of the main chapter, it adds the earlier tracks. An agenda offers nothing.
+func (r *Route) Offers(from *Stop) []*Stop {
+	if r.onAgenda {
+		return nil
+	}
+	next, begin, end := r.Next(from), slices.Index(r.all, from)+1, len(r.all)
+	if next != nil {
+		end = slices.Index(r.all, next)
+	}
+	offers := filter(r.all[begin:end], func(s *Stop) bool { return s.opensTrack() || s.Kind == Lesson && s.track() == from.track() })
+	if from.Chapter != nil && from.Chapter.Main && (next == nil || next.Chapter != from.Chapter) {
+		offers = append(offers, filter(r.all[:begin], (*Stop).opensTrack)...)
+	}
+	return offers
+}
+
+// Approach returns the introductions to read just before e, and what the stop before those offers.
+func (r *Route) Approach(e *Exercise) (introductions, offers []*Stop) {
+	if r.onAgenda {
+		return nil, nil
+	}
+	s := r.Previous(r.At(e.Page()))
+	for ; s.Kind == Introduction; s = r.Previous(s) { // the welcome page precedes them all
+		introductions = slices.Insert(introductions, 0, s)
+	}
+	return introductions, r.Offers(s)
+}
+
+// Resume returns the stop at which the learner continues, going by the saved progress alone. It returns nil before the first test,
+// and once every exercise that r leads to has passed.
+func (r *Route) Resume() *Stop {
+	tested, err := r.course.Exercise(r.learner.Tested)
+	if err != nil {
+		return nil
+	}
+	switch pass, passed := r.learner.Passes[tested.ID]; {
+	case !passed:
+		return r.At(tested.Page())
+	case tested.Lab != nil && !pass.RanLab:
+		return r.At(tested.Lab.Page)
+	}
+	from := max(0, slices.Index(r.led, r.Next(r.At(tested.Page()))))
+	for _, s := range slices.Concat(r.led[from:], r.led[:from]) {
+		if s.Kind == Lesson && !r.learner.hasWorkedOn(s.Exercise) {
+			introductions, _ := r.Approach(s.Exercise)
+			return append(introductions, s)[0]
+		}
+	}
+	return nil
+}
+
+func filter(stops []*Stop, keep func(*Stop) bool) []*Stop {
+	return slices.DeleteFunc(slices.Clone(stops), func(s *Stop) bool { return !keep(s) })
+}

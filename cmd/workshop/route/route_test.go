@@ -1,0 +1,104 @@
+package route_test
+
+import (
+	"path/filepath"
+	"strings"
+	"testing"
+
+	"github.com/stretchr/testify/assert"
+	"github.com/stretchr/testify/require"
+
+	"github.com/protocluster/workshop/cmd/workshop/route"
+	"github.com/protocluster/workshop/internal/textfile"
+)
+
+const root = "../../.."
+
+func readFile(name string) ([]byte, error) { return textfile.Read(filepath.Join(root, name)) }
+
+func readCourse(t *testing.T) *route.Course {
+	t.Helper()
+	c, err := route.ReadCourse(readFile)
+	require.NoError(t, err)
+	return c
+}
+
+func titles(stops ...*route.Stop) string {
+	var all []string
+	for _, s := range stops {
+		all = append(all, s.Title)
+	}
+	return strings.Join(all, "; ")
+}
+
+func TestRoute_ReachesTheClusterWithin150Minutes(t *testing.T) {
+	r := route.New(readCourse(t), route.Learner{})
+	var ids []string
+	minutes := 0
+	for s := r.Next(r.At("README.md")); s.Chapter.ID != "4"; s = r.Next(s) {
+		if s.Kind == route.Lesson {
+			ids = append(ids, s.Exercise.ID)
+			minutes += s.Exercise.Minutes
+		}
+	}
+	assert.Equal(t, "1.1 1.2 1.3 1.4 2.0 3.0 3.4 3.5", strings.Join(ids, " "))
+	assert.LessOrEqual(t, minutes, 150)
+}
+
+func TestRoute_IncludesIntroductionsAndLabs(t *testing.T) {
+	r := route.New(readCourse(t), route.Learner{})
+	assert.Contains(t, titles(r.Stops()...), "Welcome; Chapter 1: The actor model; First actor")
+	assert.Contains(t, titles(r.Stops()...), "Lookup; Part 2: Survive a failure; Adversary; The wallet lab; Lease; Wallet; "+
+		"The wallet lab, second run; Balance; The wallet lab, third run; Part 3: Run a real cluster; Failover")
+	for _, s := range r.All() {
+		assert.Same(t, s, r.At(s.Page), "two stops share a page")
+		assert.NotEmpty(t, s.Title, s.Page)
+	}
+}
+
+func TestRoute_RequiredExercisesNeedNoOptionalOnes(t *testing.T) {
+	c := readCourse(t)
+	r := route.New(c, route.Learner{})
+	for _, e := range c.Exercises() {
+		for _, id := range e.Needs {
+			need, err := c.Exercise(id)
+			require.NoError(t, err)
+			assert.False(t, r.Requires(e) && !r.Requires(need), "%s needs %s", e.Title, need.Title)
+		}
+	}
+}
+
+func TestRoute_NextAndOffers(t *testing.T) {
+	const chapter3 = "Chapter 3: Remote"
+	c := readCourse(t)
+	passes := map[string]route.Pass{"2.1": {}, "3.0": {}}
+	for _, tt := range []struct {
+		name               string
+		learner            route.Learner
+		from, next, offers string
+	}{
+		{"first branch", route.Learner{}, "bank", chapter3, "Build an actor system"},
+		{"second branch", route.Learner{}, "exactly-once", "Chapter 4: The virtual-actor cluster", "Build remoting"},
+		{"after chapter 4", route.Learner{}, "docker-lab", "Chapter 5: Testing", "Service; Challenge; Build an actor system; Build remoting"},
+		{"reading a track", route.Learner{}, "receive-timeout", "Actor system", "Observe"},
+		{"end of a track", route.Learner{}, "actor-system", chapter3, ""},
+		{"track begun", route.Learner{Tested: "2.1"}, "bank", "Build an actor system", ""},
+		{"track left", route.Learner{Tested: "3.0", Passes: passes}, "bank", chapter3, "Build an actor system"},
+		{"track resumed", route.Learner{Tested: "2.2", Passes: passes}, "bank", "Build an actor system", ""},
+		{"agenda in its own order", route.Learner{Agenda: []string{"4.3", "9.9", "4.3", "1.5"}}, "placement", "Identity", ""},
+		{"back to the agenda", route.Learner{Agenda: []string{"1.1", "3.4"}}, "counter", "Remote ask", ""},
+	} {
+		t.Run(tt.name, func(t *testing.T) {
+			e, err := c.Exercise(tt.from)
+			require.NoError(t, err)
+			r := route.New(c, tt.learner)
+			assert.Equal(t, tt.next, titles(r.Next(r.At(e.Page()))))
+			assert.Equal(t, tt.offers, titles(r.Offers(r.At(e.Page()))...))
+		})
+	}
+}
+
+func TestReadingMinutes(t *testing.T) {
+	assert.Equal(t, 1, route.ReadingMinutes(strings.Repeat("word ", 200)))
+	assert.Equal(t, 2, route.ReadingMinutes(strings.Repeat("word\n", 201)))
+}

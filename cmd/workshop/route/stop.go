@@ -1,0 +1,70 @@
+package route
+
+import (
+	"path"
+	"strings"
+
+	"github.com/protocluster/workshop/cmd/workshop/internal/course"
+)
+
+// A Stop is a page of the course. No two stops share a page.
+type Stop struct {
+	Kind     Kind
+	Title    string
+	Page     string    // a Markdown file, relative to the course root
+	Chapter  *Chapter  // nil for the welcome page
+	Section  *Section  // nil outside parts and tracks
+	Exercise *Exercise // that of a lesson, or the one that a lab follows; otherwise nil
+}
+
+// Kind is what a learner does at a [Stop].
+type Kind int
+
+// The kinds of stop.
+const (
+	Welcome      Kind = iota
+	Introduction      // to a chapter, a part or a track
+	Lesson
+	Lab
+)
+
+// stops returns every stop of c, in order.
+func stops(c *Course) []*Stop {
+	all := []*Stop{{Kind: Welcome, Title: "Welcome", Page: "README.md"}}
+	for _, e := range c.Exercises() {
+		chapter, section, previous := e.Chapter(), e.Section(), all[len(all)-1]
+		dir := path.Dir(e.TextDir())
+		if previous.Chapter != chapter {
+			all = append(all, &Stop{Kind: Introduction, Title: chapter.Heading(), Page: path.Join(dir, "README.md"), Chapter: chapter})
+		}
+		add := func(kind Kind, title, page string, e *Exercise) {
+			all = append(all, &Stop{Kind: kind, Title: title, Page: page, Chapter: chapter, Section: section, Exercise: e})
+		}
+		if section != nil && previous.Section != section && section.Page != "" {
+			add(Introduction, section.Heading(), path.Join(dir, section.Page), nil)
+		}
+		add(Lesson, e.Title, e.Page(), e)
+		if e.LeadsToLab() {
+			add(Lab, e.Lab.Title, e.Lab.Page, e)
+		}
+	}
+	return all
+}
+
+// track returns the track that s belongs to, or nil.
+func (s *Stop) track() *Section {
+	if s.Section == nil || !s.Section.Track {
+		return nil
+	}
+	return s.Section
+}
+
+func (s *Stop) opensTrack() bool { return s.Kind == Introduction && s.track() != nil }
+
+func (s *Stop) isStretch() bool { return s.Exercise != nil && s.Exercise.Level == course.Stretch }
+
+// ReadingMinutes estimates how long it takes to read a page, at 200 words a minute and rounded up.
+func ReadingMinutes(text string) int {
+	const wordsPerMinute = 200
+	return (len(strings.Fields(text)) + wordsPerMinute - 1) / wordsPerMinute
+}
