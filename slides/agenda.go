@@ -1,9 +1,10 @@
 package slides
 
 import (
+	"cmp"
+	"errors"
 	"fmt"
 	"html/template"
-	"os"
 	"path/filepath"
 	"regexp"
 	"slices"
@@ -11,37 +12,30 @@ import (
 	"strings"
 
 	"golang.org/x/tools/present"
+
+	"github.com/protocluster/workshop/cmd/workshop/route"
+	"github.com/protocluster/workshop/internal/textfile"
 )
 
-var (
-	agendaHeading = regexp.MustCompile(`^#+ (.+) \((\d+) minutes\)$`)
-	notInName     = regexp.MustCompile(`[^a-z0-9]+`)
-)
+var agendaHeading = regexp.MustCompile(`^(.+) \((\d+) minutes\)$`)
 
-// readAgendas returns a deck for each section of file that has a table with the columns Start,
-// Minutes and Activity. The deck consists of the slides of chapters that the rows name.
+// readAgendas returns a deck for each day of the agendas in file. The deck consists of the slides of chapters that the rows name.
 //
-// Every row must start when the previous one ends, the total must match the section's heading,
-// and slides must get the time that their notes specify. Violations are the deck's Problems.
-func readAgendas(file string, chapters []*Deck) ([]*Deck, error) {
-	text, err := os.ReadFile(file)
+// Every row must start when the previous one ends, the total must match the section's heading, slides must get the time that
+// their notes specify, and each lab needs a row. Violations are the deck's Problems.
+func readAgendas(file string, c *route.Course, chapters []*Deck) ([]*Deck, error) {
+	text, err := textfile.Read(file)
 	if err != nil {
 		return nil, fmt.Errorf("slides: %w", err)
 	}
 	var decks []*Deck
-	a := &agenda{file: file, chapters: chapters}
-	for i, line := range strings.Split(string(text)+"\n#", "\n") { // The extra heading ends the last section.
-		switch cells := strings.Split(line, " | "); {
-		case strings.HasPrefix(line, "#"):
-			if a.inTable {
-				decks = append(decks, a.finish())
-			}
-			a = &agenda{file: file, chapters: chapters, heading: line, headingLine: i + 1}
-		case len(cells) == 3:
-			a.row(i+1, strings.TrimPrefix(cells[0], "| "), cells[1], strings.TrimSuffix(cells[2], " |"))
-		case !a.inTable:
-			a.introduction += line + " "
+	for _, day := range route.ParseAgendas(c, string(text)) {
+		a := &agenda{file: file, chapters: chapters}
+		for i := range day.Rows {
+			a.add(&day.Rows[i])
+			a.checkLab(&day.Rows[i], day.Rows[i+1:])
 		}
+		decks = append(decks, a.finish(day))
 	}
 	if len(decks) == 0 {
 		return nil, fmt.Errorf("slides: no agendas in %s", file)
@@ -49,58 +43,59 @@ func readAgendas(file string, chapters []*Deck) ([]*Deck, error) {
 	return decks, nil
 }
 
-// An agenda is a section of a file, as far as readAgendas has read it.
+// An agenda is a day's deck while it is being assembled.
 type agenda struct {
 	file     string
 	chapters []*Deck
 
-	heading      string
-	headingLine  int
-	introduction string // the text before the table
-	inTable      bool
-	minutes      int // total of the rows
-	slides       []Slide
-	problems     []Problem
+	minutes  int // total of the rows
+	slides   []Slide
+	problems []Problem
+	err      error
 }
 
 func (a *agenda) report(line int, format string, args ...any) {
 	a.problems = append(a.problems, Problem{a.file, line, fmt.Sprintf(format, args...)})
 }
 
-// finish checks the total of the rows, and returns the agenda's deck.
-func (a *agenda) finish() *Deck {
-	title, minutes := strings.TrimLeft(a.heading, "# "), ""
-	if m := agendaHeading.FindStringSubmatch(a.heading); m != nil {
+// reject reports a row whose slides are missing from the deck.
+func (a *agenda) reject(row *route.Row, err error) {
+	a.report(row.Line, "%v", err)
+	a.err = errors.Join(a.err, row.Wrap(err))
+}
+
+// finish checks the total of the rows, and returns the day's deck.
+func (a *agenda) finish(day *route.Day) *Deck {
+	title, minutes := day.Heading, ""
+	if m := agendaHeading.FindStringSubmatch(day.Heading); m != nil {
 		title, minutes = m[1], m[2]
 	}
 	if minutes != strconv.Itoa(a.minutes) {
-		a.report(a.headingLine, "the rows add up to %d minutes, but the heading is %q", a.minutes, a.heading)
+		a.report(day.Line, "the rows add up to %d minutes, but the heading is %q", a.minutes, day.Heading)
 	}
-	subtitle, _, _ := strings.Cut(a.introduction, ". ")
+	subtitle, _, _ := strings.Cut(day.Introduction, ". ")
 	return &Deck{
-		File:     filepath.Join(filepath.Dir(a.file), notInName.ReplaceAllString(strings.ToLower(title), "-")+".slide"),
+		File:     filepath.Join(filepath.Dir(a.file), route.Slug(title)+".slide"),
 		Title:    title,
 		Subtitle: strings.TrimSpace(subtitle),
 		Slides:   a.slides,
 		Problems: a.problems,
+		Err:      a.err,
 		agenda:   true,
 	}
 }
 
-// row checks one table row and appends its slides. It ignores tables that are not agendas.
-func (a *agenda) row(line int, start, minutes, activity string) {
-	if start == "Start" && minutes == "Minutes" {
-		a.inTable = true
+// add checks a row and appends its slides.
+func (a *agenda) add(row *route.Row) {
+	n, err := strconv.Atoi(row.Minutes)
+	if err != nil {
+		a.reject(row, cmp.Or(row.Err, fmt.Errorf("the minutes must be a number, not %q", row.Minutes)))
 		return
 	}
-	n, err := strconv.Atoi(minutes)
-	if !a.inTable || err != nil {
-		return
+	if want := clock(a.minutes); row.Start != want {
+		a.report(row.Line, "the row should start at %s, not %s", want, row.Start)
 	}
-	if want := clock(a.minutes); start != want {
-		a.report(line, "the row should start at %s, not %s", want, start)
-	}
-	slides, err := a.slidesOf(activity, n)
+	slides, err := a.slidesOf(row, n)
 	total := 0
 	for _, s := range slides {
 		due := a.minutes + total
@@ -109,34 +104,49 @@ func (a *agenda) row(line int, start, minutes, activity string) {
 		total += s.Minutes
 	}
 	if err != nil {
-		a.report(line, "%v", err)
+		a.reject(row, err)
 	} else if total != n {
-		a.report(line, "%s should take %d minutes, not %d", activity, total, n)
+		a.report(row.Line, "%s should take %d minutes, not %d", row.Activity, total, n)
 	}
 	a.minutes += n
+}
+
+// checkLab reports an exercise that leads to a lab, unless one of the later rows gives the lab time before the next exercise.
+func (a *agenda) checkLab(row *route.Row, later []route.Row) {
+	if row.Exercise == nil || !row.Exercise.LeadsToLab() {
+		return
+	}
+	if i := slices.IndexFunc(later, func(r route.Row) bool { return r.Lab || r.Exercise != nil }); i < 0 || !later[i].Lab {
+		a.report(row.Line, `%s leads to a lab; add a row "Lab *Title of its slide*" before the next exercise`, row.Exercise.Title)
+	}
 }
 
 // clock formats the time since the start of an agenda.
 func clock(minutes int) string { return fmt.Sprintf("%d:%02d", minutes/60, minutes%60) }
 
 // slidesOf returns the slides for an exercise, a range of slides, or any other activity.
-func (a *agenda) slidesOf(activity string, minutes int) ([]Slide, error) {
-	if strings.HasPrefix(activity, "Exercise ") {
-		for _, d := range a.chapters {
-			if i := slices.IndexFunc(d.Slides, func(s Slide) bool { return strings.HasPrefix(s.Title, activity+": ") }); i >= 0 {
-				return d.Slides[i : i+1], nil
-			}
+func (a *agenda) slidesOf(row *route.Row, minutes int) ([]Slide, error) {
+	switch {
+	case row.Err != nil:
+		return nil, row.Err
+	case row.Exercise != nil:
+		return a.exerciseSlide(row.Exercise)
+	case row.First != "":
+		return a.slideRange(row.First, row.Last)
+	}
+	return []Slide{interlude(row.Activity, minutes)}, nil
+}
+
+func (a *agenda) exerciseSlide(e *route.Exercise) ([]Slide, error) {
+	for _, d := range a.chapters {
+		if i := slices.IndexFunc(d.Slides, func(s Slide) bool { return strings.HasPrefix(s.Title, "Exercise "+e.ID+": ") }); i >= 0 {
+			return d.Slides[i : i+1], nil
 		}
-		return nil, fmt.Errorf("unknown exercise %s", strings.TrimPrefix(activity, "Exercise "))
 	}
-	names, ok := strings.CutPrefix(activity, "Slides *")
-	if !ok {
-		return []Slide{interlude(activity, minutes)}, nil
-	}
-	first, last, several := strings.Cut(strings.TrimSuffix(names, "*"), "* to *")
-	if !several {
-		last = first
-	}
+	return nil, fmt.Errorf("no deck has a slide for %s", e.Title)
+}
+
+func (a *agenda) slideRange(first, last string) ([]Slide, error) {
 	for _, d := range a.chapters {
 		if from, to := d.slide(first), d.slide(last); from >= 0 && to >= from {
 			// An exercise needs a row of its own.

@@ -11,6 +11,7 @@ func TestReadAgendas_AssemblesDeck(t *testing.T) {
 		{Slides: []Slide{{Title: "Exercise 1.10: Other", Minutes: 5}, {Title: "Exercise 1.1: First", Minutes: 50}}},
 		{Slides: []Slide{{Title: "A", Minutes: 3, Notes: []string{"3 min. Ask."}}, {Title: "Exercise 2.1: Skipped"}, {Title: "B", Minutes: 4}}},
 	}
+	c := course(t)
 	t.Chdir(t.TempDir())
 	write(t, "x.md", `### Two days: day 1 (67 minutes)
 
@@ -23,7 +24,7 @@ half. Skip nothing.
 | 0:07 | 10 | Demonstration: Run it. |
 | 0:17 | 50 | Exercise 1.1 |
 `)
-	agendas, err := readAgendas("x.md", chapters)
+	agendas, err := readAgendas("x.md", c, chapters)
 	if err != nil || len(agendas) != 1 {
 		t.Fatalf("readAgendas = %d decks, %v; want 1", len(agendas), err)
 	}
@@ -49,6 +50,7 @@ half. Skip nothing.
 
 func TestReadAgendas_Problems(t *testing.T) {
 	d := &Deck{Slides: []Slide{{Title: "A", Minutes: 3}, {Title: "Exercise 4.1: Kinds", Minutes: 20}, {Title: "B", Minutes: 4}}}
+	d.Slides = append(d.Slides, Slide{Title: "Exercise 4.16: Wallet", Minutes: 27})
 	const head = "### Short (30 minutes)\n\n| Start | Minutes | Activity |\n|---|---|---|\n"
 	rows := []struct{ name, text, want string }{
 		{"valid agenda", head + "| 0:00 | 3 | Slides *A* |\n| 0:03 | 20 | Exercise 4.1 |\n| 0:23 | 7 | questions |\n", ""},
@@ -60,14 +62,21 @@ func TestReadAgendas_Problems(t *testing.T) {
 		{"unknown slide", head + "| 0:00 | 30 | Slides *C* |\n", `x.md:5: no deck has slides "C" to "C"`},
 		{"reversed range", head + "| 0:00 | 30 | Slides *B* to *A* |\n", `x.md:5: no deck has slides "B" to "A"`},
 		{"wrong time for exercise", head + "| 0:00 | 30 | Exercise 4.1 |\n", "x.md:5: Exercise 4.1 should take 20 minutes, not 30"},
-		{"unknown exercise", head + "| 0:00 | 30 | Exercise 9.9 |\n", "x.md:5: unknown exercise 9.9"},
+		{"unknown exercise", head + "| 0:00 | 30 | Exercise 9.9 |\n", `x.md:5: unknown exercise "9.9"`},
+		{"exercise by title", head + "| 0:00 | 20 | exercise kinds |\n| 0:20 | 10 | break |\n", ""},
+		{"minutes in words", head + "| 0:00 | 30 | lunch |\n| 0:30 | ten | break |\n", `x.md:6: the minutes must be a number, not "ten"`},
+		{"missing cell", head + "| 0:00 | 30 | lunch |\n| 0:30 | Slides *A* |\n", "x.md:6: a row needs three cells"},
+		{"missing asterisk", head + "| 0:00 | 30 | Slides *A |\n", "x.md:5: name the slides as *Title*"},
+		{"lab", head + "| 0:00 | 27 | Exercise Wallet |\n| 0:27 | 3 | Lab *A* |\n", ""},
+		{"no time for the lab", head + "| 0:00 | 27 | Exercise Wallet |\n| 0:27 | 3 | Slides *A* |\n", "x.md:5: Wallet leads to a lab"},
 		{"no agenda", "# Title\n", "no agendas in x.md"},
 	}
+	c := course(t)
 	t.Chdir(t.TempDir())
 	for _, row := range rows {
 		t.Run(row.name, func(t *testing.T) {
 			write(t, "x.md", row.text)
-			agendas, err := readAgendas("x.md", []*Deck{d})
+			agendas, err := readAgendas("x.md", c, []*Deck{d})
 			var got []string
 			if err != nil {
 				got = append(got, err.Error())

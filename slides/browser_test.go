@@ -187,10 +187,3 @@ func evaluate[T any](t *testing.T, tab *browser.Tab, expression string) T {
 	must(t, err)
 	return v
 }
-
-func must(t *testing.T, err error) {
-	t.Helper()
-	if err != nil {
-		t.Fatal(err)
-	}
-}

@@ -12,6 +12,8 @@ import (
 	"slices"
 	"strings"
 	"testing"
+
+	"github.com/protocluster/workshop/cmd/workshop/route"
 )
 
 // A demonstration is one run of a command, and the point that it must make.
@@ -22,21 +24,21 @@ type demonstration struct {
 
 // demonstrations lists the commands that a slide or the guide recommends to show something.
 var demonstrations = map[string][]demonstration{
-	"go tool workshop diff 1.3":     {{"1.3 looks-and-then-sends", `defer m\.mu\.Unlock`}},
-	"go tool workshop test 2.7":     {{"stubs", `needs exercise 1\.3`}},
-	"go tool workshop test 3.7":     {{"stubs", `needs exercise 3\.1`}},
-	"go tool workshop replay 1 2.1": {{"solutions", `\d different actors have had the name`}},
-	"go tool workshop trace -run OneActivationAtATime -seed 9 4.6": {
+	"go tool workshop diff mailbox":       {{"1.3 looks-and-then-sends", `defer m\.mu\.Unlock`}},
+	"go tool workshop test actor-system":  {{"stubs", `needs Mailbox`}},
+	"go tool workshop test two-processes": {{"stubs", `needs Codec`}},
+	"go tool workshop replay 1 spawn":     {{"solutions", `\d different actors have had the name`}},
+	"go tool workshop trace -run OneActivationAtATime -seed 9 failover": {
 		{"4.6 same-epoch-is-enough", `(?s)n2 would let \S+ act at.*"lane":"n2"[^}]*"text":"paused"`},
 		{"4.6 timeout-is-death", `(?s)was active on n2 and on n1.*"lane":"n2"[^}]*"text":"paused"`},
 	},
-	"go tool workshop trace -run Design4_Breaks 4.14": {
+	"go tool workshop trace -run Design4_Breaks adversary": {
 		{"solutions", `(?s)is paused.*resumes.*ok 1.*serves at the same time as n2`},
 	},
-	"go tool workshop replay -run Audit 1 4.17": {
+	"go tool workshop replay -run Audit 1 balance": {
 		{"solutions", `(?s)no lease: +stale reads +[1-9].*your lease: +stale reads +0, writes rejected by Accept 1, by the token 0\n`},
 	},
-	"go tool workshop replay 1 6.7 -run Crowd": {
+	"go tool workshop replay 1 live -run Crowd": {
 		{"6.7 crashes-are-rare", `paid \$100\.00, but has \$50\.00`},
 	},
 }
@@ -45,10 +47,9 @@ var demonstrations = map[string][]demonstration{
 var testedElsewhere = map[string][]string{
 	".ci/run": {
 		"go run ./chapters/chapter1/hello", "go run ./chapters/capstone/lab -code solutions", "make demo", "make images",
-		"make slides-pdf", "make slides-test", "go mod download",
+		"make slides-pdf", "make slides-test",
 	},
 	"TestHandler":              {"make slides"},
-	"make verify-workshop":     {"make test-chapter1"},
 	"the tests of 2.7 and 3.7": {"go run ./chapters/chapter2/07_system/compare", "go run ./chapters/chapter3/07_processes/pingpong"},
 	"make test-capstone-lab":   {"go run ./solutions/capstone"},
 	"make test-lab and verify-lab": {
@@ -58,10 +59,12 @@ var testedElsewhere = map[string][]string{
 		"go tool workshop lab wallet", "go tool workshop lab wallet -code solutions -without version -trace",
 	},
 	"the tests of cmd/workshop": {
-		"go tool workshop demo", "go tool workshop diff", "go tool workshop generate 4.12", "go tool workshop hand",
+		"go tool workshop demo", "go tool workshop diff", "go tool workshop hand",
 		"go tool workshop hint", "go tool workshop join cedar47 192.168.1.5", "go tool workshop leave", "go tool workshop price",
 		"go tool workshop room -agenda one-day", "go tool workshop room -new", "go tool workshop room -rehearse 30",
-		"go tool workshop start", "go tool workshop start -agenda one-day", "go tool workshop watch", "go tool workshop list",
+		"go tool workshop start", "go tool workshop start -agenda one-day", "go tool workshop watch", "go tool workshop list -all",
+		"go tool workshop start -all", "go tool workshop book", "go tool workshop update",
+		"go tool workshop catchup balance", "go tool workshop catchup wallet-lab",
 	},
 }
 
@@ -143,12 +146,12 @@ func (c clone) use(t *testing.T, code string) {
 	if code == "stubs" {
 		from, pattern = filepath.Join(c.root, "exercises_test", "testdata", "stubs"), "*.go.txt"
 	}
-	for _, chapter := range chapters(t) {
+	for _, chapter := range course(t).Chapters {
 		for _, e := range chapter.Exercises {
 			dir := filepath.Join(chapter.Dir, cmp.Or(chapter.Project, e.Dir))
 			copyFiles(t, filepath.Join(from, dir), pattern, filepath.Join(c.root, "chapters", dir))
 		}
-		if i := slices.IndexFunc(chapter.Exercises, func(e exercise) bool { return e.ID == id }); i >= 0 {
+		if i := slices.IndexFunc(chapter.Exercises, func(e *route.Exercise) bool { return e.ID == id }); i >= 0 {
 			dir := chapter.Exercises[i].Dir
 			copyFiles(t, filepath.Join(c.root, "exercises_test", "testdata", "wrong", chapter.Dir, dir, misconception), pattern,
 				filepath.Join(c.root, "chapters", chapter.Dir, cmp.Or(chapter.Project, dir)))

@@ -8,9 +8,7 @@ package slides
 
 import (
 	"bytes"
-	"encoding/json"
 	"fmt"
-	"os"
 	"path/filepath"
 	"regexp"
 	"slices"
@@ -18,6 +16,9 @@ import (
 	"strings"
 
 	"golang.org/x/tools/present"
+
+	"github.com/protocluster/workshop/cmd/workshop/route"
+	"github.com/protocluster/workshop/internal/textfile"
 )
 
 // A Problem is a mistake at a line of a deck or an agenda.
@@ -37,6 +38,7 @@ type Deck struct {
 	Subtitle string
 	Slides   []Slide
 	Problems []Problem
+	Err      error // names the rows of an agenda whose slides are missing; such a deck is not shown
 
 	agenda bool
 }
@@ -64,6 +66,9 @@ type Heading struct {
 	Text     string
 }
 
+// Name returns the title of an exercise as it is typed in a command.
+func (h Heading) Name() string { return route.Slug(h.Text) }
+
 // Heading splits a title such as "Exercise 4.1: Kinds".
 func (s Slide) Heading() Heading {
 	if m := exerciseTitle.FindStringSubmatch(s.Title); m != nil {
@@ -83,31 +88,32 @@ func (s Slide) ShowsMistake() bool {
 // ReadAll reads the chapters' decks in dir, in the order of the course. They are followed by
 // a deck for each agenda in the instructor's guide.
 func ReadAll(dir string) ([]*Deck, error) {
-	var course struct{ Chapters []string }
-	manifest, err := os.ReadFile(filepath.Join(dir, "..", "chapters", "workshop.json"))
-	if err == nil {
-		err = json.Unmarshal(manifest, &course)
-	}
+	course, err := readCourse(dir)
 	if err != nil {
 		return nil, fmt.Errorf("slides: read the list of chapters: %w", err)
 	}
 	chapters := make([]*Deck, len(course.Chapters))
-	for i, name := range course.Chapters {
-		if chapters[i], err = Read(filepath.Join(dir, name+".slide")); err != nil {
+	for i, c := range course.Chapters {
+		if chapters[i], err = Read(filepath.Join(dir, c.Dir+".slide")); err != nil {
 			return nil, err
 		}
 	}
-	agendas, err := readAgendas(filepath.Join(dir, "INSTRUCTOR.md"), chapters)
+	agendas, err := readAgendas(filepath.Join(dir, "INSTRUCTOR.md"), course, chapters)
 	if err != nil {
 		return nil, err
 	}
 	return append(chapters, agendas...), nil
 }
 
+// readCourse reads the course that the slides in dir belong to.
+func readCourse(dir string) (*route.Course, error) {
+	return route.ReadCourse(func(name string) ([]byte, error) { return textfile.Read(filepath.Join(dir, "..", name)) })
+}
+
 // Read parses a deck and loads its code excerpts. It returns an error if the deck can't be
 // parsed or an excerpt can't be found. Other mistakes are reported in [Deck.Problems].
 func Read(file string) (*Deck, error) {
-	source, err := os.ReadFile(file)
+	source, err := textfile.Read(file)
 	if err != nil {
 		return nil, fmt.Errorf("slides: %w", err)
 	}

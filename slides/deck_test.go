@@ -1,7 +1,6 @@
 package slides
 
 import (
-	"encoding/json"
 	"fmt"
 	"os"
 	"path/filepath"
@@ -10,45 +9,17 @@ import (
 	"testing"
 
 	"golang.org/x/tools/present"
+
+	"github.com/protocluster/workshop/cmd/workshop/route"
 )
 
-// A chapter is the part of a chapter's manifest that the tests need.
-type chapter struct {
-	ID, Dir, Title string
-	Project        string
-	Exercises      []exercise
-}
-
-type exercise struct {
-	ID, Dir, Title string
-	Minutes        int
-}
-
-func chapters(t testing.TB) []chapter {
+func course(t testing.TB) *route.Course {
 	t.Helper()
-	var manifest struct{ Chapters []string }
-	read(t, "workshop.json", &manifest)
-	if len(manifest.Chapters) == 0 {
-		t.Fatal("the manifest has no chapters")
-	}
-	all := make([]chapter, len(manifest.Chapters))
-	for i, dir := range manifest.Chapters {
-		read(t, dir+"/exercises.json", &all[i])
-		all[i].Dir = dir
-	}
-	return all
-}
-
-// read decodes a JSON file in the chapters directory.
-func read(t testing.TB, name string, to any) {
-	t.Helper()
-	data, err := os.ReadFile("../chapters/" + name)
-	if err == nil {
-		err = json.Unmarshal(data, to)
-	}
+	c, err := readCourse(".")
 	if err != nil {
 		t.Fatal(err)
 	}
+	return c
 }
 
 func TestDecks(t *testing.T) {
@@ -62,7 +33,7 @@ func TestDecks(t *testing.T) {
 			t.Error(p)
 		}
 	}
-	for i, c := range chapters(t) {
+	for i, c := range course(t).Chapters {
 		d := decks[i]
 		for _, s := range d.Slides {
 			if other, taken := titles[s.Title]; taken {
@@ -72,7 +43,7 @@ func TestDecks(t *testing.T) {
 		}
 		for _, e := range c.Exercises {
 			checkExercise(t, d, e)
-			if entry := fmt.Sprintf("\n- **%s %s.**", e.ID, e.Title); !strings.Contains(string(guide), entry) {
+			if entry := fmt.Sprintf("\n- **%s.**", e.Title); !strings.Contains(string(guide), entry) {
 				t.Errorf("INSTRUCTOR.md has no exercise note that begins with %q", strings.TrimSpace(entry))
 			}
 		}
@@ -108,7 +79,7 @@ func readAll(t testing.TB) []*Deck {
 }
 
 // checkExercise checks that d has an exercise slide for e, followed by a debrief.
-func checkExercise(t *testing.T, d *Deck, e exercise) {
+func checkExercise(t *testing.T, d *Deck, e *route.Exercise) {
 	t.Helper()
 	title := fmt.Sprintf("Exercise %s: %s", e.ID, e.Title)
 	i := d.slide(title)

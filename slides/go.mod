@@ -3,6 +3,7 @@ module github.com/protocluster/workshop/slides
 go 1.26.0
 
 require (
+	github.com/protocluster/workshop v0.0.0
 	golang.org/x/text v0.45.0
 	golang.org/x/tools v0.53.0
 )
@@ -18,5 +19,7 @@ require (
 	github.com/yuin/goldmark v1.8.8
 	golang.org/x/image v0.49.0
 )
+
+replace github.com/protocluster/workshop => ../
 
 replace github.com/protocluster/workshop/tools/browser => ../tools/browser

@@ -68,7 +68,7 @@ func readNamed(dir, name string) (*Deck, error) {
 		return nil, err
 	}
 	if i := slices.IndexFunc(decks, func(d *Deck) bool { return filepath.Base(d.File) == name }); i >= 0 {
-		return decks[i], nil
+		return decks[i], decks[i].Err
 	}
 	return nil, fmt.Errorf("slides: %s: %w", name, fs.ErrNotExist)
 }

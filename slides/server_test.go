@@ -18,7 +18,7 @@ func TestHandler(t *testing.T) {
 		"half-day": "Half day", "one-day": "One day", "two-days-day-1": "Two days: day 1", "two-days-day-2": "Two days: day 2",
 		"capstone-day": "Capstone day",
 	}
-	for _, c := range chapters(t) {
+	for _, c := range course(t).Chapters {
 		titles[c.Dir] = c.Title
 	}
 	for name, title := range titles {
@@ -45,7 +45,7 @@ func TestHandler_NumbersChaptersLikeTheirExercises(t *testing.T) {
 	for i, link := range regexp.MustCompile(`href="(\w+)\.slide"`).FindAllStringSubmatch(list, -1) {
 		got = append(got, fmt.Sprint(i+1, " ", link[1]))
 	}
-	for _, c := range chapters(t) {
+	for _, c := range course(t).Chapters {
 		number, _, _ := strings.Cut(c.Exercises[0].ID, ".")
 		want = append(want, number+" "+c.Dir)
 	}

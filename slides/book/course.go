@@ -5,6 +5,8 @@ import (
 	"path"
 	"slices"
 	"strings"
+
+	"github.com/protocluster/workshop/cmd/workshop/route"
 )
 
 // The files of a lesson's text.
@@ -13,106 +15,38 @@ const (
 	hints  = "HINTS.md"
 )
 
-// A course is what the book needs from the manifests, which the workshop command validates.
+// A course is the lessons, and a reader's route through them.
 type course struct {
+	manifest *route.Course
 	lessons  []*lesson
-	contents []group
-}
-
-type chapter struct {
-	ID, Title, Project string
-	Sections           []struct{ First, Title string }
-	Exercises          []*lesson
+	reader   *reader // nil until [site.reading] is called
 }
 
 type lesson struct {
-	ID, Dir, Title, Level string
-	Draft, Separate       bool
-
-	Name string `json:"-"` // as the workshop command accepts it from any chapter
-	text string // the directory of its README, relative to chapters
-	code string // the directory of its code, relative to chapters, or "" if there is none to write
+	ID, Title string
+	Name      string // as the workshop command accepts it
+	text      string // the directory of its README, relative to chapters
+	code      string // the directory of its code, relative to chapters, or "" if there is none to write
 }
 
-// A group is a chapter in the table of contents. Its first entry is the chapter's own page.
-type group struct {
-	Title   string
-	Entries []entry
-}
-
-// An entry is a page in the table of contents.
-type entry struct {
-	Title, Name string
-	Part        string // the heading of the part that starts here, if any
-	ID          string // empty unless it is a lesson
-	Step        int    // 0 unless it is a required lesson
-}
-
+// readCourse returns the course that the manifests describe.
 func readCourse(files tree) (*course, error) {
-	var manifest struct{ Chapters []string }
-	if err := files.decode("chapters/workshop.json", &manifest); err != nil {
+	manifest, err := route.ReadCourse(func(name string) ([]byte, error) {
+		text, err := files.text(name)
+		return []byte(text), err
+	})
+	if err != nil {
 		return nil, fmt.Errorf("book: expected a clone of the workshop: %w", err)
 	}
-	c := &course{contents: []group{{Entries: []entry{{Title: "Welcome", Name: readme}}}}}
-	for _, dir := range manifest.Chapters {
-		var ch chapter
-		if err := files.decode(path.Join("chapters", dir, "exercises.json"), &ch); err != nil {
-			return nil, fmt.Errorf("book: %w", err)
-		}
-		c.add(dir, ch)
-	}
-	c.contents = append(c.contents, group{Entries: []entry{
-		{Title: "Glossary", Name: "chapters/GLOSSARY.md"},
-		{Title: "The library's manual", Name: "docs/README.md"},
-	}})
-	for i, g := range c.contents {
-		c.contents[i].Entries = slices.DeleteFunc(g.Entries, func(e entry) bool { return !files.isFile(e.Name) })
-	}
-	uses := map[string]int{}
-	for _, l := range c.lessons {
-		uses[l.Name]++
-	}
-	for _, l := range c.lessons {
-		if uses[l.Name] > 1 {
-			l.Name = path.Join(path.Dir(l.text), l.Name)
-		}
-	}
-	return c, nil
-}
-
-// add appends the chapter in the directory chapters/dir.
-func (c *course) add(dir string, ch chapter) {
-	g := group{Title: ch.Title, Entries: []entry{{Title: "Introduction", Name: path.Join("chapters", dir, readme)}}}
-	if ch.Project == "" {
-		g.Title = ch.ID + ". " + ch.Title
-	}
-	steps := 0
-	for _, l := range slices.DeleteFunc(ch.Exercises, func(l *lesson) bool { return l.Draft }) {
-		_, l.Name, _ = strings.Cut(l.Dir, "_")
-		l.text = path.Join(dir, l.Dir)
-		if ch.Project != "" && !l.Separate {
-			l.code = path.Join(dir, ch.Project)
-		} else if l.Level != "lab" {
-			l.code = l.text
-		}
-		e := entry{Title: l.Title, Name: l.readme(), ID: l.ID}
-		for i, section := range ch.Sections {
-			if section.First == l.ID {
-				e.Part = fmt.Sprintf("Part %d: %s", i+1, section.Title)
-				steps = 0
-			}
-		}
-		if l.Level != "stretch" {
-			steps++
-			e.Step = steps
+	c := &course{manifest: manifest}
+	for _, e := range manifest.Exercises() {
+		l := &lesson{ID: e.ID, Title: e.Title, Name: e.Name(), text: strings.TrimPrefix(e.TextDir(), "chapters/")}
+		if e.HasCode() {
+			l.code = strings.TrimPrefix(e.LearnerDir(), "chapters/")
 		}
 		c.lessons = append(c.lessons, l)
-		g.Entries = append(g.Entries, e)
 	}
-	g.Entries = append(g.Entries,
-		entry{Title: "The wallet lab", Name: path.Join("chapters", dir, "walletlab", readme), Part: "See also"},
-		entry{Title: "Reference", Name: path.Join("chapters", dir, "REFERENCE.md")})
-	c.contents = append(c.contents, g)
+	return c, nil
 }
 
 // find returns the first lesson that matches, or nil.
@@ -123,23 +57,4 @@ func (c *course) find(match func(*lesson) bool) *lesson {
 	return nil
 }
 
-// order returns the table of contents as one list, in which a chapter's page has the chapter's title.
-func (c *course) order() []entry {
-	var all []entry
-	for _, g := range c.contents {
-		for i, e := range g.Entries {
-			if i == 0 && g.Title != "" {
-				e.Title = g.Title
-			}
-			all = append(all, e)
-		}
-	}
-	return all
-}
-
 func (l *lesson) readme() string { return path.Join("chapters", l.text, readme) }
-
-// Contains reports whether the named file belongs to the chapter.
-func (g group) Contains(name string) bool {
-	return len(g.Entries) > 0 && strings.HasPrefix(name, path.Dir(g.Entries[0].Name)+"/")
-}

@@ -6,6 +6,8 @@ import (
 	"path"
 	"slices"
 	"strings"
+
+	"github.com/protocluster/workshop/cmd/workshop/route"
 )
 
 // A page shows one file or directory. Its exported fields and methods are for the templates.
@@ -22,6 +24,7 @@ type page struct {
 	Parents        []link // the directories that contain it, unless it is Markdown
 	Files          []link
 	Previous, Next *link
+	Offers         []link // the optional lessons and tracks that Next passes over
 
 	site *site
 }
@@ -33,7 +36,7 @@ func (s *site) newPage(name string) *page {
 		Name:     name,
 		Title:    path.Base(name),
 		Root:     strings.Repeat("../", strings.Count(s.address(name), "/")),
-		Contents: s.contents,
+		Contents: s.reading().contents,
 		Live:     s.live,
 		Lesson:   s.find(func(l *lesson) bool { return l.readme() == name }),
 		site:     s,
@@ -79,14 +82,6 @@ func (p *page) fill() (err error) {
 }
 
 func (p *page) fillText() error {
-	order := p.site.order()
-	i := slices.IndexFunc(order, func(e entry) bool { return e.Name == p.Name })
-	if i > 0 {
-		p.Previous = &link{order[i-1].Title, p.URL(order[i-1].Name)}
-	}
-	if i >= 0 && i+1 < len(order) {
-		p.Next = &link{order[i+1].Title, p.URL(order[i+1].Name)}
-	}
 	if path.Base(p.Name) == readme {
 		p.list(path.Dir(p.Name))
 	}
@@ -94,7 +89,12 @@ func (p *page) fillText() error {
 	if err != nil {
 		return err
 	}
-	d.takePager()
+	if stop := p.site.stopAt(p.Name); stop != nil {
+		d.dropPager()
+		p.follow(stop)
+	} else {
+		d.takePager()
+	}
 	if path.Base(p.Name) == hints {
 		d.fold()
 	}
@@ -106,6 +106,36 @@ func (p *page) fillText() error {
 	d.takeHeadings()
 	p.Body, err = d.html()
 	return err
+}
+
+// dropPager removes the last line of a page of the course, which knows only a newcomer's route.
+func (d *document) dropPager() {
+	if last := d.root.LastChild(); last != nil && strings.HasPrefix(d.plain(last), "Previous: ") {
+		d.root.RemoveChild(d.root, last)
+	}
+}
+
+// follow links the page to its neighbors on the reader's route.
+func (p *page) follow(stop *route.Stop) {
+	r := p.site.reading().route
+	to := func(s *route.Stop) *link {
+		if s == nil || !p.site.files.isFile(p.site.pageOf(s)) {
+			return nil
+		}
+		return &link{s.Title, p.URL(p.site.pageOf(s))}
+	}
+	p.Previous, p.Next = to(r.Previous(stop)), to(r.Next(stop))
+	for _, offer := range r.Offers(stop) {
+		if l := to(offer); l != nil {
+			p.Offers = append(p.Offers, *l)
+		}
+	}
+}
+
+// Unfolds reports whether g is the first group of the contents that p belongs to.
+func (p *page) Unfolds(g group) bool {
+	i := slices.IndexFunc(p.Contents, func(g group) bool { return g.contains(p.Name) })
+	return i >= 0 && p.Contents[i].Title == g.Title
 }
 
 func (p *page) list(dir string) {

@@ -76,6 +76,9 @@ func export(ctx context.Context, content, out string) error {
 	server := httptest.NewServer(slides.Handler(content))
 	defer server.Close()
 	for _, deck := range decks {
+		if deck.Err != nil {
+			return deck.Err
+		}
 		name := filepath.Base(deck.File)
 		file := filepath.Join(out, strings.TrimSuffix(name, ".slide")+".pdf")
 		// The sandbox works neither as root nor under Ubuntu's AppArmor policy, and the browser loads only the slides.
