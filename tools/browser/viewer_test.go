@@ -70,7 +70,7 @@ func TestViewer(t *testing.T) {
 		"steps": checkSteps, "hostile text": checkHostileText, "long run": checkLongRun, "difference": checkDifference, "crowd": checkCrowd,
 		"double charge": checkDoubleCharge, "lost refund": checkLostRefund, "double activation": checkDoubleActivation, "labels": checkLabels,
 		"many activations": checkManyActivations, "refund lost in a kill": checkRefundLostInKill, "unknown receiver": checkUnknownReceiver,
-		"attack": checkAttack,
+		"attack": checkAttack, "dark phone": checkDarkPhone,
 	} {
 		t.Run(name, func(t *testing.T) { check(&tab{b.Tab, t}) })
 	}
@@ -143,6 +143,23 @@ func checkHostileText(b *tab) {
 	}
 	must(b.t, b.Keys("r"))
 	b.sees(selected, "No events")
+}
+
+func checkDarkPhone(b *tab) {
+	phone, closePhone, err := b.Another(browser.Screen{Width: 390, Height: 800, Dark: true})
+	must(b.t, err)
+	defer closePhone()
+	b = &tab{phone, b.t}
+	recorded, err := os.ReadFile(filepath.Join(root, "slides", "traces", "pause.json"))
+	must(b.t, err)
+	b.load(tracePage(b.t, json.RawMessage(recorded)))
+	const colors = `getComputedStyle($("timeline").firstChild).fill + " on " + getComputedStyle(document.body).backgroundColor`
+	if got, want := value[string](b, colors), "rgb(219, 228, 238) on rgb(17, 26, 36)"; got != want {
+		b.t.Errorf("the timeline is %s, want %s", got, want)
+	}
+	if value[bool](b, `[$("sequence"), $("caption"), ...$("lanes").children].some((e) => e.scrollWidth > e.clientWidth)`) {
+		b.t.Error("the lanes or the caption are cut off")
+	}
 }
 
 func checkLongRun(b *tab) {

@@ -17,7 +17,8 @@ function drawRows(parent, view, first, last, current, stepping) {
     const n = search(rows, (e) => e.i >= i);
     return rows[n]?.i === i ? n + 0.5 : n;
   };
-  const em = rem(), laneWidth = (parent.clientWidth - 6.6 * em) / column.size, measure = measurer();
+  const em = rem(), gutter = parseFloat(getComputedStyle(parent).getPropertyValue("--gutter")) * em;
+  const laneWidth = (parent.clientWidth - gutter) / column.size, measure = measurer();
   parent.replaceChildren();
   for (const [lane, x] of column) element(parent, "i", run.external.has(lane) ? "lifeline external" : "lifeline", "", { x });
   const visible = view.spans.filter((s) => s.from <= rows[last].i && s.to >= rows[first].i).slice(-500);

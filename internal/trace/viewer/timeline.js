@@ -1,10 +1,16 @@
 // The timeline shows the whole run from left to right, with a row for each lane. It is an SVG image
 // that needs no style sheet, so that it can be exported.
-const color = {
+const lightColors = {
   ink: "#12263a", gray: "#62748a", line: "#d5dde6", blue: "#007d9c", red: "#c62852", paleRed: "#fdecf0",
   green: "#17794f", paleGreen: "#c9ecd9", yellow: "#fddd00", amber: "#946800", purple: "#6f42c1",
-  orange: "#b84a00", paleOrange: "#ffeedd", paleSlate: "#eef1f6",
+  orange: "#b84a00", paleOrange: "#ffeedd", paleSlate: "#eef1f6", paper: "#fff",
 };
+const darkColors = {
+  ink: "#dbe4ee", gray: "#98a9bc", line: "#304153", blue: "#62cdec", red: "#ff8fa8", paleRed: "#3a1f2b",
+  green: "#70d6a3", paleGreen: "#1b4635", yellow: "#c9ad1c", amber: "#f0cb6a", purple: "#c7abff",
+  orange: "#ffab70", paleOrange: "#3d2a1a", paleSlate: "#1e2b39", paper: "#111a24",
+};
+let color = lightColors;
 
 const lookAhead = 1.12; // the timeline extends past the last step, to show what holds there
 
@@ -65,7 +71,7 @@ function drawTimeline(view, { width, em, laneHeight, brief }) {
   const [axes, bars, arrows, labels] = [0, 1, 2, 3].map(() => shape(svg, "g", {}));
   // Labels are written in order of importance. Each one records in data-x where its step is.
   const write = newLabels(labels, width), axis = [height - em * 0.65];
-  const halo = { stroke: "#fff", "stroke-width": em / 4, "paint-order": "stroke", "stroke-linejoin": "round" };
+  const halo = { stroke: color.paper, "stroke-width": em / 4, "paint-order": "stroke", "stroke-linejoin": "round" };
 
   lanes.forEach((lane, n) => {
     const outside = external.has(lane), band = { x: 0, y: y(lane) - laneHeight / 2, width, height: laneHeight + (n === lanes.length - 1 ? margin : 0) };
@@ -78,7 +84,7 @@ function drawTimeline(view, { width, em, laneHeight, brief }) {
     if (e) shape(labels, "path", { d: `M${x(e)} 0V${bottom}`, stroke, "stroke-width": 2, "stroke-dasharray": "5 3" });
   }
   for (const e of view.steps.filter((e) => e.number)) {
-    const fill = e.step ? color.orange : color.ink, number = write([` ${e.number} `], x(e), axis, width, { "text-anchor": "middle", ...bold, fill: "#fff" });
+    const fill = e.step ? color.orange : color.ink, number = write([` ${e.number} `], x(e), axis, width, { "text-anchor": "middle", ...bold, fill: color.paper });
     shape(axes, "path", { d: `M${x(e)} ${top}V${bottom}`, stroke: fill, "stroke-dasharray": "1 3" });
     number?.before(shape(null, "circle", { cx: x(e), cy: axis[0], r: em * 0.6, fill }));
   }
@@ -116,7 +122,7 @@ function drawTimeline(view, { width, em, laneHeight, brief }) {
       box(y(s.lane) + thick / 2 + 1, em / 4, { fill: color.yellow, stroke: color.amber, "stroke-width": 0.6 });
     } else if (row.has(s.lane)) {
       const h = thick / view.tracks(s.lane), py = y(s.lane) - thick / 2 + s.track * h, twice = s.type === "overlap";
-      const fill = twice ? color.red : s.unleased || s.killed ? "#fff" : color.paleGreen;
+      const fill = twice ? color.red : s.unleased || s.killed ? color.paper : color.paleGreen;
       box(py, h, twice ? { fill } : {
         fill, stroke: s.unleased ? color.gray : color.green,
         "stroke-dasharray": s.unleased || s.killed ? "4 3" : "none",
@@ -124,7 +130,7 @@ function drawTimeline(view, { width, em, laneHeight, brief }) {
       const text = twice ? "active twice" : s.unleased ? "lease expired" : s.first || covered.has(s) && !s.identity ? "" : s.text;
       const fault = twice ? undefined : outages.find((o) => o.lane === s.lane && o.to > s.from && o.from < s.to), faultX = fault && x(steps[fault.from]);
       const start = faultX <= from ? Math.max(from, faultX + measure(fault.text, em * 0.85, "bold") + em * 0.6) : from, end = faultX > from ? faultX : to;
-      const style = { "data-x": start, "font-size": em * 0.8, fill: twice ? "#fff" : color.ink, ...halo, stroke: fill };
+      const style = { "data-x": start, "font-size": em * 0.8, fill: twice ? color.paper : color.ink, ...halo, stroke: fill };
       if (text && h > em * 0.8) captions[twice ? "unshift" : "push"]([twice ? [text, "twice"] : [text], start + em * 0.3, [py + h / 2], end, style]);
     }
   }

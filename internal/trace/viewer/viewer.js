@@ -6,6 +6,7 @@ if (slide) { // Lanes that only renew their leases would take room from the othe
   const busy = new Set(trace.events.flatMap((e) => (e.kind === "lease" ? [] : [e.lane, e.to])));
   trace.events = trace.events.filter((e) => busy.has(e.lane));
 }
+const dark = matchMedia("(prefers-color-scheme: dark)");
 const runs = [trace, trace.reference].filter(Boolean).map(newRun);
 let view, timeline, cursor, veil, current = 0, player;
 let stepping = false; // whether the steps after the current one are dimmed
@@ -40,16 +41,17 @@ function show(run, position) {
   go(search(view.rows, position), true);
 }
 
-// layOut draws everything that depends on the size of the window.
+// layOut draws everything that depends on the size of the window or on the theme.
 function layOut() {
-  const { lanes } = view.run, box = $("timeline"), em = rem() * (slide ? 1.3 : 1);
+  color = dark.matches && !slide ? darkColors : lightColors;
+  const { lanes } = view.run, box = $("timeline"), em = slide ? rem() * 1.3 : Math.max(15, rem());
   const width = `${$("sequence").clientWidth - 1}px`; // excludes the scrollbar, and may have been rounded up
   Object.entries({ width, row: `${rowHeight()}px`, count: Math.max(1, lanes.length), total: view.rows.length })
     .forEach(([name, value]) => $("sequence").style.setProperty(`--${name}`, value));
   box.hidden = !slide && !view.spans.length && !view.run.external.size && view.rows.length < 30 || !lanes.length;
   const laneHeight = slide ? (box.clientHeight - em * 3) / lanes.length : em * Math.max(1.4, Math.min(3.2, 9.5 / lanes.length));
   timeline = drawTimeline(view, { width: box.clientWidth, em, laneHeight, brief: slide });
-  veil = shape(timeline.svg, "rect", { width: "100%", height: timeline.bottom, fill: "#fff", opacity: slide ? 0.88 : 0.55, class: "moving" });
+  veil = shape(timeline.svg, "rect", { width: "100%", height: timeline.bottom, fill: color.paper, opacity: slide ? 0.88 : 0.55, class: "moving" });
   timeline.labels.before(veil);
   cursor = shape(timeline.svg, "rect", { width: 2, height: timeline.bottom, fill: color.ink, class: "moving" });
   box.replaceChildren(timeline.svg);
@@ -147,6 +149,7 @@ addEventListener("keydown", (event) => {
 });
 const redraw = () => { layOut(); go(current); };
 addEventListener("resize", redraw);
+dark.addEventListener("change", redraw);
 document.fonts.addEventListener("loadingdone", redraw); // labels were measured in another font
 // A deck uses the events "moved" and "follow" to keep its windows at the same step, and
 // "playing" and "pause" to let one window pause another.
