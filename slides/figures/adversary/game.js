@@ -111,7 +111,7 @@ $("copy").onclick = () => copy($("copy"), $("go").textContent);
 $("share").onclick = () => copy($("share"), new URL(`#${encode(game)}`, location.href).href);
 addEventListener("hashchange", () => load(location.hash.slice(1)));
 addEventListener("follow", (event) => load(event.detail));
-addEventListener("resize", draw);
+new ResizeObserver(draw).observe($("run"));
 new ResizeObserver(() => parent.postMessage({ height: Math.ceil(document.body.getBoundingClientRect().height) }, "*")).observe(document.body);
 document.documentElement.classList.toggle("slide", location.search === "?slide");
 load(location.hash.slice(1));
