@@ -29,7 +29,7 @@ type source struct {
 
 // A setup is what Git records about the remotes of a clone.
 type setup struct {
-	followed  source // the current branch's upstream, or else the default branch of origin
+	followed  source // the current branch's upstream, or else clonedRef at origin
 	own       bool   // the learner has pushed to followed, or it doesn't exist
 	hasCourse bool   // there is a remote named course
 	original  string // see [clone.original]
@@ -37,7 +37,7 @@ type setup struct {
 }
 
 // source returns what the learner follows, or else what they cloned. Git can't always tell a class's repository
-// from the learner's own copy, so nothing may outrank the name course: [source.correction] relies on it.
+// from the learner's own copy, so the learner can decide by naming a remote course.
 func (s setup) source() source {
 	switch {
 	case s.hasCourse && (s.own || s.followed.remote != courseRemote):
@@ -52,18 +52,18 @@ func (s setup) source() source {
 func (c clone) courseSource(ctx context.Context) source {
 	list, _ := c.git(ctx, "remote")
 	remotes := strings.Fields(list)
-	s := setup{followed: source{"origin", "HEAD"}, hasCourse: slices.Contains(remotes, courseRemote), original: c.original(ctx, remotes)}
+	s := setup{clonedRef: c.clonedRef(ctx), hasCourse: slices.Contains(remotes, courseRemote), original: c.original(ctx, remotes)}
 	refs, err := c.git(ctx, "rev-parse", "--symbolic-full-name", "@{upstream}")
 	if err == nil {
 		branch, _ := c.git(ctx, "symbolic-ref", "--short", "HEAD")
 		s.followed.remote, _ = c.git(ctx, "config", "branch."+branch+".remote")
 		s.followed.ref, _ = c.git(ctx, "config", "branch."+branch+".merge")
 	} else {
+		s.followed = source{"origin", s.clonedRef}
 		refs, _ = c.git(ctx, "for-each-ref", "--format=%(refname)", "refs/remotes/origin")
 	}
 	log, _ := c.git(ctx, append([]string{"log", "--walk-reflogs", "--format=%gs"}, strings.Fields(refs)...)...)
 	s.own = strings.Contains(log, "update by push") || !slices.Contains(remotes, s.followed.remote)
-	s.clonedRef = c.clonedRef(ctx)
 	return s.source()
 }
 
@@ -73,14 +73,6 @@ func (c clone) orDefaultBranch(ctx context.Context, s source) source {
 		s.ref = "HEAD"
 	}
 	return s
-}
-
-// correction returns the commands that update from the published course, for a clone in which courseSource chose s.
-func (s source) correction() []string {
-	if s.remote == courseRemote {
-		return []string{"go tool workshop update " + courseURL}
-	}
-	return []string{"git remote add " + courseRemote + " " + courseURL, "go tool workshop update"}
 }
 
 // original returns the remote that has the published course, or else the remote or URL that c was cloned from.

@@ -49,6 +49,17 @@ func TestCourseSource(t *testing.T) {
 	}
 }
 
+func TestCourseSource_KeepsTheClonedBranch(t *testing.T) {
+	t.Setenv("GIT_CONFIG_GLOBAL", os.DevNull)
+	class, dir := t.TempDir(), t.TempDir()
+	git(t, class, "init", "-b", "main")
+	git(t, class, "commit", "--allow-empty", "-m", "Publish")
+	git(t, class, "branch", "spring")
+	git(t, class, "clone", "-b", "spring", ".", dir)
+	git(t, dir, "switch", "-c", "mine")
+	assert.Equal(t, source{"origin", "refs/heads/spring"}, clone(dir).courseSource(t.Context()))
+}
+
 func TestSetup_EveryCase(t *testing.T) {
 	class, named := source{"class", "followed"}, source{"course", "followed"}
 	for s, want := range map[setup]source{
@@ -86,13 +97,8 @@ func TestUpdate_AdviceLeadsToTheCourse(t *testing.T) {
 			git(t, l.root, "push", "-u", remote, "HEAD")
 			_, advice, found := strings.Cut(l.run(0, "", "update").has(own).text, "course's repository:\n")
 			require.True(t, found)
-			for line := range strings.Lines(advice) {
-				if args, ok := strings.CutPrefix(line, "  go tool workshop "); ok {
-					l.run(0, "", strings.Fields(args)...).has("has been updated")
-				} else {
-					git(t, l.root, strings.Fields(line)[1:]...)
-				}
-			}
+			require.Equal(t, "  go tool workshop update "+courseURL+"\n", advice, "adding a remote would cut a class off from its instructor")
+			l.run(0, "", "update", courseURL).has("has been updated")
 			l.assertUpdated()
 		})
 	}

@@ -51,7 +51,7 @@ func update(ctx context.Context, a *app, args []string) error {
 	if base == latest {
 		a.term.println("The workshop is up to date with that repository.")
 		if len(from) == 0 && !courseAddress.MatchString(c.address(ctx, s.remote)) {
-			a.term.printf("If that is your own copy, update from the course's repository:\n  %s\n", strings.Join(s.correction(), "\n  "))
+			a.term.printf("If that is your own copy, update from the course's repository:\n  go tool workshop update %s\n", courseURL)
 		}
 		return nil
 	}
