@@ -13,8 +13,8 @@ import (
 	"github.com/protocluster/workshop/cmd/workshop/internal/suite"
 )
 
-// title returns how a sentence refers to an exercise, such as "Lease (4.15)". Commands use [course.Exercise.Name].
-func title(e *course.Exercise) string { return e.Title + " (" + e.ID + ")" }
+// title returns how a sentence refers to an exercise. Commands use [course.Exercise.Name].
+func title(e *course.Exercise) string { return e.Title }
 
 // words turns a test name into a phrase. For example, TestRegister_RejectsDuplicates
 // becomes "Register: rejects duplicates".
@@ -64,12 +64,16 @@ func printResult(term *terminal, r *suite.Result, raceSkipReason string) error {
 		return nil
 	}
 	if r.Solved() {
+		showPrinted(term, r, nil)
 		term.printf("%s %s\n", term.paint(bold, title(e)+":"), term.paint(green, passSummary(r)))
 		if raceSkipReason != "" {
 			term.println(term.wrap("Not checked for data races: "+raceSkipReason, ""))
 		}
 		printRestOfLab(term, e)
 		return nil
+	}
+	if first := misconception.Evidence(r); first == nil || len(first.Printed()) == 0 { // otherwise its report includes them
+		showPrinted(term, r, nil)
 	}
 	term.printf("%s %d of %d tests pass\n\n", term.paint(bold, title(e)+":"), r.Count(), len(e.Tests))
 	report, err := term.capture(func() error { return printFirstFailure(term, r) })
@@ -197,8 +201,12 @@ func printInterrupted(term *terminal, r *suite.Result, v *diagnose.Diagnosis) {
 		story = last.Story()
 	}
 	if len(story) == 0 {
+		showPrinted(term, r, last)
 		term.printf("%s %s\n\n", term.paint(bold, title(r.Exercise)+":"), term.paint(red, v.Kind.Title()))
 		printDiagnosis(term, v, last)
+		if last != nil {
+			term.printf("\n%sreplay:  %s\n", reportIndent, replayCommand(r.Exercise, v))
+		}
 		return
 	}
 	term.printf("%s %s\n\n", term.paint(bold, title(r.Exercise)+":"), term.paint(red, "a test failed, and the rest could not run"))
@@ -208,6 +216,14 @@ func printInterrupted(term *terminal, r *suite.Result, v *diagnose.Diagnosis) {
 	}
 	term.printf("\nAfter that failure: %s\n", term.paint(red, v.Kind.Title()))
 	printDiagnosis(term, v, nil)
+}
+
+// replayCommand returns the command that reruns the test in which v happened.
+func replayCommand(e *course.Exercise, v *diagnose.Diagnosis) string {
+	if v.Kind == diagnose.Race {
+		return fmt.Sprintf("go tool workshop test -race -run %s %s", v.In.Name, e.Name())
+	}
+	return fmt.Sprintf("go tool workshop replay -run %s %d %s", v.In.Name, max(v.In.Seed, 1), e.Name())
 }
 
 // status returns the label of t in a list of tests, and its color.

@@ -32,7 +32,7 @@ func TestDo_RejectsNegative(*testing.T) {
 `)
 	l.run(0, "", "author", "stubs", "-compatible", "9.1") // updates the test checksums
 	fixture.Write(t, l.root, one, "package one\n\nvar calls int\n\nfunc Do(int) error {\n\tcalls++\n\treturn nil\n}\n")
-	l.run(1, "", "test").has("One (9.1): data race", "Two goroutines accessed the same memory", "one.go:6 in Do")
+	l.run(1, "", "test").has("One: data race", "Two goroutines accessed the same memory", "one.go:6 in Do")
 	l.run(0, "", "report").has("0 of 2 solved", "Two goroutines accessed the same memory")
 	l.run(0, "", "list").excludes("done")
 }
@@ -78,7 +78,7 @@ func TestIt(*testing.T) {
 	callers.Wait()
 }
 `)
-	l.run(1, "", "test").has("One (9.1): data race", "Two goroutines accessed the same memory", "one.go:12 in TestIt.func1")
+	l.run(1, "", "test").has("One: data race", "Two goroutines accessed the same memory", "one.go:12 in TestIt.func1")
 	l.run(0, "", "list").excludes("done")
 }
 

@@ -13,7 +13,7 @@ import (
 func TestRunner_RecordsNothingWithoutVerdict(t *testing.T) {
 	variation(t)
 	const (
-		noVerdict = "no verdict on One (9.1), because this machine stalled"
+		noVerdict = "no verdict on One, because this machine stalled"
 		before    = `{"exercises": {"9.1": {"passed": "old"}}}`
 	)
 	l := workshop(t)

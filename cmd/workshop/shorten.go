@@ -16,7 +16,7 @@ const (
 	spacing
 	pointer // where to read on
 	lateStep
-	essential // the test's name, what happened, got and want, and the advice
+	essential // the test's name, what happened, got and want, the advice, and what the code printed last
 )
 
 // lateSteps is the number of steps at the end of a table that rank as lateStep.
@@ -54,7 +54,7 @@ func shorten(report string, columns, rows int, notice string) string {
 // rank returns the importance of each line of a report.
 func rank(lines []string) []importance {
 	ranks := make([]importance, len(lines))
-	var steps []int
+	var steps, printed []int
 	inValues, inCrash := false, false // whether the paragraph has got and want, or the steps before a crash
 	for i, line := range lines {
 		line = escapeSequence.ReplaceAllString(line, "")
@@ -68,6 +68,8 @@ func rank(lines []string) []importance {
 			}
 		case listedLine.MatchString(line):
 			ranks[i] = listedTest
+		case strings.HasPrefix(line, printedMargin):
+			ranks[i], printed = earlyStep, append(printed, i)
 		case pointerLine.MatchString(line):
 			ranks[i] = pointer
 		case tableHeader.MatchString(line):
@@ -80,6 +82,9 @@ func rank(lines []string) []importance {
 	}
 	for _, i := range steps[max(0, len(steps)-lateSteps):] {
 		ranks[i] = lateStep
+	}
+	for _, i := range printed[max(0, len(printed)-lateSteps):] {
+		ranks[i] = essential
 	}
 	return ranks
 }

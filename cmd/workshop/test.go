@@ -46,6 +46,7 @@ func test(ctx context.Context, a *app, args []string) error {
 	}
 	a.notifyRoom(ctx, r)
 	if o.Run != "" && r.Ended == suite.Passed && !r.Solved() && len(r.Unsolved) == 0 {
+		showPrinted(a.term, r, nil)
 		a.term.printf("%s %d of %d selected tests pass\n", a.term.paint(bold, title(e)+":"), r.Count(), len(r.Tests))
 		a.term.printf("To finish the exercise, run them all: go tool workshop test %s\n", e.Name())
 		return nil
@@ -65,7 +66,8 @@ func test(ctx context.Context, a *app, args []string) error {
 
 // matches returns a usage error if pattern matches none of e's tests.
 func matches(e *course.Exercise, pattern string) error {
-	match, err := regexp.Compile(pattern)
+	top, _, _ := strings.Cut(pattern, "/") // the rest selects subtests
+	match, err := regexp.Compile(top)
 	if err != nil {
 		return &usageError{fmt.Sprintf("-run: %v", err)}
 	}

@@ -18,8 +18,8 @@ import (
 
 func TestWatch_NamesFailingExercisesInOneLine(t *testing.T) {
 	failing := []*course.Exercise{{ID: "1.3", Title: "Mailbox"}, {ID: "1.4"}, {ID: "2.0"}}
-	assert.Equal(t, "Mailbox (1.3) no longer passes.", noLongerPass(failing[:1]))
-	assert.Equal(t, "Mailbox (1.3) and 2 more no longer pass.", noLongerPass(failing))
+	assert.Equal(t, "Mailbox no longer passes.", noLongerPass(failing[:1]))
+	assert.Equal(t, "Mailbox and 2 more no longer pass.", noLongerPass(failing))
 }
 
 func TestWatch_NoticesEveryEditWhileIdle(t *testing.T) {

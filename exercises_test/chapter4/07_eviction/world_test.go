@@ -152,10 +152,18 @@ func (w *world) start(id cluster.Identity) {
 	w.recordUse(id, "started")
 }
 
+// nameOf returns how a trace shows a message. The quiet ones have no fields, so it uses their type.
+func nameOf(message any) string {
+	if text, ok := message.(string); ok {
+		return text
+	}
+	return strings.TrimPrefix(fmt.Sprintf("%T", message), "eviction_test.")
+}
+
 // queue delivers a message, and fails the test if it is buffered.
 func (w *world) queue(id cluster.Identity, message any) {
 	w.t.Helper()
-	w.s.NoteAs(story.Message("callers", id.String(), fmt.Sprint(message)), id.String(), "gets %v", message)
+	w.s.NoteAs(story.Message("callers", id.String(), nameOf(message)), id.String(), "gets %s", nameOf(message))
 	w.mu.Lock()
 	stopping := w.stopping[id]
 	w.mu.Unlock()
@@ -179,7 +187,7 @@ func (w *world) wasStopped(id cluster.Identity) bool {
 }
 
 func (w *world) handle(id cluster.Identity, message any) {
-	w.s.Note(id.String(), "has handled %v", message)
+	w.s.Note(id.String(), "has handled %s", nameOf(message))
 	w.Handled(id, message)
 }
 

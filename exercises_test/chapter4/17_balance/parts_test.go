@@ -15,16 +15,15 @@ import (
 // needParts returns the view of three members, named in the order in which the learner's placement picks them.
 // It ends the test if a part is still a stub. That happens only under plain go test, which has no stand-ins.
 func needParts(s *story.Story) []Listing {
-	s.NeedsTool()
 	view, err := rank()
 	for _, part := range []struct {
 		exercise string
 		isStub   bool
-	}{{"4.3", err != nil}, {"4.15", trustsLateAnswer()}, {"4.16", savesNothing()}} {
+	}{{"Placement", err != nil}, {"Lease", trustsLateAnswer()}, {"Wallet", savesNothing()}} {
 		if part.isStub {
 			s.Fatal(story.Failure{
-				Happened: fmt.Sprintf("This test needs exercise %s, which is not solved yet.", part.exercise),
-				Lesson:   `Run "go tool workshop test 4.17", which lets the reference solution stand in for it.`,
+				Happened: fmt.Sprintf("This test needs %s, which is not solved yet.", part.exercise),
+				Lesson:   `Run "go tool workshop test balance", which lets the reference solution stand in for it.`,
 				Read:     "what-to-write",
 			})
 		}

@@ -2,6 +2,7 @@ package judge
 
 import (
 	"fmt"
+	"os"
 	"strings"
 	"testing"
 
@@ -21,9 +22,13 @@ type Bench struct {
 
 // try is like Try, but a data race also fails the calling test. It forwards the race
 // detector's output so that the race is diagnosed as such, not as an ordinary failure.
+// It also forwards what the learner's test printed.
 func (b Bench) try(subject string) Outcome {
 	b.T.Helper()
 	o := Try(b.T, subject)
+	for _, line := range o.printed {
+		fmt.Fprintf(os.Stdout, "%s: %s\n", subject, line)
+	}
 	if o.Ending == Raced {
 		fmt.Fprintln(b.T.Output(), strings.Join(o.Said, "\n"))
 		b.T.FailNow()

@@ -14,6 +14,8 @@ type Outcome struct {
 	Ending Ending
 	Said   []string      // the test's output, without the lines added by go test
 	Waited time.Duration // real time in which the test was blocked; 0 if it did not finish
+
+	printed []string // the lines that it printed rather than logged, before any crash
 }
 
 // Ending describes how a run ended.
@@ -46,9 +48,13 @@ const waitedMark = "=== WAITED "
 // stubMark is part of the error message that every stub returns.
 const stubMark = "is not implemented yet; run "
 
+// crashStart matches the first line of the report of a crash or a data race.
+var crashStart = regexp.MustCompile(`panic: |fatal error: |^runtime: |^={18}$`)
+
 func outcomeOf(output string, err error, killed bool) Outcome {
 	var o Outcome
 	var block []string
+	crashed := false
 	for line := range strings.Lines(output) {
 		line = strings.TrimRight(line, "\r\n")
 		if strings.Contains(line, "\tError Trace:") || len(block) > 0 && isTestifyLine(line) {
@@ -65,6 +71,10 @@ func outcomeOf(output string, err error, killed bool) Outcome {
 		text := strings.TrimSpace(line)
 		if text != "" && text != "PASS" && text != "FAIL" && !strings.HasPrefix(text, "--- ") && !strings.HasPrefix(text, "exit status") {
 			o.Said = append(o.Said, text)
+			crashed = crashed || crashStart.MatchString(line)
+			if !crashed && !strings.HasPrefix(line, "    ") {
+				o.printed = append(o.printed, line)
+			}
 		}
 	}
 	o.Said = append(o.Said, condense(block)...)

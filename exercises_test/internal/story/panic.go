@@ -21,6 +21,7 @@ func (s *Story) reportPanic() {
 	if len(table) == 0 {
 		return
 	}
+	s.publish(Failure{Happened: "The code panicked."})
 	fmt.Fprintf(s.t.Output(), "%s\nThe code panicked after:\n  %s\n", s.headline(), strings.Join(table, "\n  "))
 	if page := s.savePage(&Failure{Happened: "The code panicked."}); page != "" {
 		fmt.Fprintln(s.t.Output(), "trace:   "+page)

@@ -63,13 +63,9 @@ func (s *Story) report(f Failure, page string) string {
 	return strings.Join(append(lines, tail...), "\n") + "\n"
 }
 
-// replay returns a command that reruns the test. It avoids the VAR=value prefix, which
-// some shells lack.
+// replay returns a command that reruns the test from any directory of the module. A test without a seed ignores the one that it is given.
 func (s *Story) replay() string {
-	if s.seed != 0 || s.tool {
-		return fmt.Sprintf("go tool workshop replay -run %s %d %s", s.t.Name(), max(s.seed, 1), s.place.exercise)
-	}
-	return fmt.Sprintf("go test -run %s %s", s.t.Name(), s.place.tests)
+	return fmt.Sprintf("go tool workshop replay -run %s %d %s", s.t.Name(), max(s.seed, 1), s.place.exercise)
 }
 
 // field formats a labeled value, truncating it to a few lines.

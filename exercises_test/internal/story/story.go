@@ -7,6 +7,7 @@ import (
 	"path/filepath"
 	"reflect"
 	"regexp"
+	"strconv"
 	"strings"
 	"sync"
 	"sync/atomic"
@@ -26,7 +27,6 @@ type Story struct {
 	seed    uint64 // 0 if the test has no seed
 	timed   bool   // runs in a bubble, so timestamps are meaningful
 	untimed bool   // the digest ignores times and order
-	tool    bool   // set by NeedsTool
 	begin   time.Time
 	before  string            // set by Begin: a snapshot of the goroutines that existed then
 	usage   func() hang.Usage // set by RealTime
@@ -73,7 +73,7 @@ func start(t *testing.T, claim string, seed uint64) *Story {
 	t.Helper()
 	hang.Progress()
 	s := &Story{t: t, place: here(t), claim: claim, seed: seed, begin: time.Now()}
-	t.Attr("exercise", s.place.exercise)
+	t.Attr("seed", strconv.FormatUint(seed, 10))
 	t.Cleanup(s.reportPanic)
 	return s
 }
@@ -184,9 +184,6 @@ func panicked(err error) string {
 // cluster, where random backoff changes when events happen but not which ones.
 func (s *Story) Untimed() { s.untimed = true }
 
-// NeedsTool makes the report replay the test with the workshop command, for a test that plain go test doesn't run in the same way.
-func (s *Story) NeedsTool() { s.tool = true }
-
 // Fatal prints a report for f, or for a panic that [Story.Logger] has seen, and ends the test.
 func (s *Story) Fatal(f Failure) {
 	s.t.Helper()
@@ -202,6 +199,7 @@ func (s *Story) Fatal(f Failure) {
 	if f.Lesson != "" && f.Lesson != noLesson && f.Lesson != f.Otherwise {
 		s.t.Attr("lesson", "true")
 	}
+	s.publish(f)
 	fmt.Fprint(s.t.Output(), s.report(f, s.savePage(&f)))
 	s.t.FailNow()
 }
@@ -210,7 +208,6 @@ func (s *Story) Fatal(f Failure) {
 type place struct {
 	exercise string // "4.6"
 	chapter  string // the learner's directory
-	tests    string // the test directory
 	hintless bool   // the exercise is a lab, which has no hints
 }
 
@@ -236,7 +233,6 @@ func placeOf(dir string) place {
 	return place{
 		exercise: strings.NewReplacer("chapter", "", "capstone", "6").Replace(chapter) + "." + strings.TrimPrefix(number, "0"),
 		chapter:  "chapters/" + chapter + "/" + exercise,
-		tests:    "./exercises_test/" + chapter + "/" + exercise,
 	}
 }
 

@@ -173,7 +173,7 @@ func TestReport_HasAtMost25Lines(t *testing.T) {
 	if lines := strings.Count(report, "\n"); lines > 25 {
 		t.Errorf("report has %d lines, want at most 25:\n%s", lines, report)
 	}
-	for _, want := range []string{"got:  a; b\n", "want: 2\n", "does something 99", " earlier", "./exercises_test/chapter4/06_failover\n", "read:    chapters/chapter4/06_failover/README.md\nhint:    go tool workshop hint 4.6\n"} {
+	for _, want := range []string{"got:  a; b\n", "want: 2\n", "does something 99", " earlier", "replay -run TestReport_HasAtMost25Lines 1 4.6\n", "read:    chapters/chapter4/06_failover/README.md\nhint:    go tool workshop hint 4.6\n"} {
 		if !strings.Contains(report, want) {
 			t.Errorf("report does not contain %q:\n%s", want, report)
 		}
@@ -253,7 +253,7 @@ func TestPanicked_ReportsLocation(t *testing.T) {
 
 func TestPlaceOf(t *testing.T) {
 	got := placeOf("/home/x/exercises_test/chapter4/10_state")
-	want := place{exercise: "4.10", chapter: "chapters/chapter4/10_state", tests: "./exercises_test/chapter4/10_state"}
+	want := place{exercise: "4.10", chapter: "chapters/chapter4/10_state"}
 	if got != want {
 		t.Errorf("placeOf = %+v, want %+v", got, want)
 	}

@@ -5,6 +5,7 @@ import (
 	"encoding/json"
 	"fmt"
 	"io"
+	"strconv"
 	"strings"
 	"time"
 
@@ -120,7 +121,9 @@ func (r *Result) addTest(e event) {
 		if step, ok := strings.CutPrefix(line, "=== STEP  "); ok {
 			t.Steps = append(t.Steps[max(0, len(t.Steps)+1-maxSteps):], step)
 		} else if isTestOutput(line) {
-			t.Output = append(t.Output, line)
+			t.addOutput(line)
+		} else {
+			t.printing = false
 		}
 	case "run":
 		if !sub && t.Ended == Passed { // a repeated run, with -count
@@ -139,6 +142,10 @@ func (r *Result) addTest(e event) {
 
 func (t *Test) attribute(key, value string) {
 	switch key {
+	case "seed":
+		t.Seed, _ = strconv.ParseUint(value, 10, 64)
+	case "claim": // begins a report
+		t.reports++
 	case "misconception":
 		t.Misconception = value
 	case "lesson":
@@ -155,6 +162,19 @@ func (t *Test) attribute(key, value string) {
 		t.Nondeterministic = t.Nondeterministic || t.Trace != "" && t.Trace != value
 		t.Trace = value
 	}
+	if t.reports == 1 {
+		t.Report.set(key, value)
+	}
+}
+
+// set sets the part that an attribute names, if there is one.
+func (r *Report) set(key, value string) {
+	parts := map[string]*string{
+		"claim": &r.Claim, "happened": &r.Happened, "got": &r.Got, "want": &r.Want, "advice": &r.Advice, "section": &r.Section,
+	}
+	if part := parts[key]; part != nil {
+		*part = value
+	}
 }
 
 // worse returns latest, unless an earlier run failed.
@@ -167,7 +187,7 @@ func worse(old, latest Outcome) Outcome {
 
 // isTestOutput reports whether line was printed by the test rather than by the testing framework.
 func isTestOutput(line string) bool {
-	for _, frame := range []string{"=== RUN", "=== ATTR", "=== PAUSE", "=== CONT", "=== NAME", "--- "} {
+	for _, frame := range []string{"=== RUN", "=== ATTR", "=== PAUSE", "=== CONT", "=== NAME", "--- PASS: ", "--- FAIL: ", "--- SKIP: "} {
 		if strings.HasPrefix(strings.TrimSpace(line), frame) {
 			return false
 		}

@@ -1,0 +1,26 @@
+package suite
+
+import (
+	"strings"
+	"testing"
+
+	"github.com/stretchr/testify/assert"
+)
+
+func TestPrinted_IsOnlyWhatTheCodeWrote(t *testing.T) {
+	for name, output := range map[string]string{
+		"log":      "mine\n    a_test.go:1: logged\n        and more",
+		"report":   "mine\n=== ATTR  TestA claim It holds.\n    It holds.",
+		"panic":    "mine\n--- FAIL: TestA (0.00s)\npanic: 1\n\ngoroutine 1",
+		"deadlock": "mine\nfatal error: all goroutines are asleep\ngoroutine 1",
+		"hang":     "minepanic: test hung: blocked\ngoroutine 1",
+		"race":     raceRule + "\nWARNING: DATA RACE\n  f()\n      a.go:1\n" + raceRule + "\nmine",
+		"exit":     "mine\nexit status 1\nFAIL\tpackage\t0.1s",
+	} {
+		var r Result
+		for line := range strings.Lines(output) {
+			r.addTest(event{Action: "output", Test: "TestA", Output: line})
+		}
+		assert.Equal(t, []string{"mine"}, r.Test("TestA").Printed(), name)
+	}
+}

@@ -1,0 +1,36 @@
+package main
+
+import (
+	"strings"
+	"testing"
+
+	"github.com/stretchr/testify/assert"
+
+	"github.com/protocluster/workshop/cmd/workshop/internal/fixture"
+	"github.com/protocluster/workshop/internal/quick"
+)
+
+func TestLearner_SeesWhatTheyPrint(t *testing.T) {
+	quick.Skip(t, "compiles and runs exercises")
+	l := workshop(t)
+	t.Chdir("chapters/chapter9/02_two")
+	solution := fixture.Read(t, l.root, "solutions/chapter9/01_one/one.go")
+	test := func(status int, then string) output {
+		fixture.Write(t, l.root, one, strings.Replace(solution, ") error {", `) error { println("--- mine\n    indented"); `+then, 1))
+		return l.run(status, "", "test", "one")
+	}
+	const shown = "  | --- mine\n  |     indented\n\nOne: "
+	test(0, "").has(shown + "all 1 tests pass")
+	for _, out := range []output{test(1, "panic(1)").has(shown + "panic"), test(1, "return nil").has("--- mine")} {
+		_, command, _ := strings.Cut(out.text, "replay:  go tool workshop ")
+		command, _, _ = strings.Cut(command, "\n")
+		l.run(1, "", strings.Fields(command)...).has("--- mine")
+	}
+}
+
+func TestShorten_KeepsWhatWasPrintedLast(t *testing.T) {
+	report := printedHeading + "\n" + strings.Repeat(printedMargin+"early\n", 100) + printedMargin + "last\n\nOne: panic\n"
+	got := shorten(report, 80, 10, "more")
+	assert.Equal(t, 10, strings.Count(got, "\n"))
+	assert.Contains(t, got, "last\n\nOne: panic")
+}
