@@ -13,17 +13,17 @@ const textWidth = 78
 const minWidth = 20
 
 var (
-	item = regexp.MustCompile(`^ *(?:-|\d+\.) `)
-	link = regexp.MustCompile("`[^`]*`|" + `\[([^\]]+)\]\([^)]+\)`) // also matches code spans, to skip their brackets
+	item   = regexp.MustCompile(`^ *(?:-|\d+\.) `)
+	markup = regexp.MustCompile("`[^`]*`|" + `\[([^\]]+)\]\([^)]+\)|\*\*`) // also matches code spans, to skip them
 )
 
-// unlink replaces each Markdown link in line with the link's text.
-func unlink(line string) string {
-	return link.ReplaceAllStringFunc(line, func(found string) string {
+// unmark replaces each Markdown link in line with the link's text, and removes the marks of bold text.
+func unmark(line string) string {
+	return markup.ReplaceAllStringFunc(line, func(found string) string {
 		if strings.HasPrefix(found, "`") {
 			return found
 		}
-		return link.ReplaceAllString(found, "$1")
+		return markup.ReplaceAllString(found, "$1")
 	})
 }
 
@@ -52,7 +52,7 @@ func wrap(text, indent string, width int) string {
 				flush()
 				hang = strings.Repeat(" ", len(mark))
 			}
-			words = append(words, strings.Fields(unlink(line))...)
+			words = append(words, strings.Fields(unmark(line))...)
 		}
 	}
 	flush()

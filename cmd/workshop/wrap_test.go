@@ -12,6 +12,7 @@ func TestWrap(t *testing.T) {
 		{"code keeps its line breaks", "Look:\n\n```text\na:  b\n    c\n```\nSo.", "  Look:\n\n  a:  b\n      c\n  So."},
 		{"link becomes its text", "See [disthash](../doc.go).", "  See disthash."},
 		{"brackets in code are not a link", "Use `errors.AsType[*actor.RejectedError](err)`, see [doc](x).", "  Use `errors.AsType[*actor.RejectedError](err)`, see doc."},
+		{"bold", "**Round\n1.** Use `**T`.", "  Round 1. Use `**T`."},
 		{"nothing", "", ""},
 	} {
 		if got := wrap(row.text, "  ", textWidth); got != row.want {
