@@ -89,6 +89,7 @@ func (s *site) editedSince(l *lesson, v *verdict) bool {
 // A result is what appears beside a lesson.
 type result struct {
 	Lesson   *lesson
+	Root     string // the URL of the site, relative to the lesson
 	State    string
 	Verdict  *verdict
 	Edited   bool // the code was saved after the verdict
@@ -104,6 +105,7 @@ type pair struct {
 
 func (s *site) result(l *lesson, p *progress) result {
 	r := result{Lesson: l, State: p.state(l.ID), Verdict: p.verdict(l.ID), HasTrace: p.files.isFile(traceFile(l.ID))}
+	r.Root = strings.Repeat("../", strings.Count(l.readme(), "/"))
 	r.Edited = s.editedSince(l, r.Verdict)
 	if r.State != "passed" || l.code == "" {
 		return r

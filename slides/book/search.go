@@ -63,6 +63,7 @@ func (s *site) crawl(visit func(address string) error) error {
 // passages splits the document at its headings. It leaves out folded text, which gives answers away.
 func (d *document) passages(url string) []passage {
 	d.takeHeadings()
+	d.dropPager()
 	d.takePager()
 	all := []passage{{URL: url, Page: d.page.Title}}
 	folds := 0

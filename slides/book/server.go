@@ -9,6 +9,7 @@ import (
 	"net/url"
 	"os"
 	"path"
+	"slices"
 	"strings"
 )
 
@@ -18,6 +19,9 @@ const (
 	imagePolicy = "sandbox; default-src 'none'; style-src 'unsafe-inline'; img-src data:; font-src data:"
 	framePolicy = "sandbox allow-scripts; default-src 'none'; script-src 'unsafe-inline'; style-src 'unsafe-inline'; img-src data:"
 )
+
+const refusal = `The book answers only at localhost or a loopback address.
+If this is your own proxy or hosted editor, start the book with its host name: go tool workshop book -allow-host NAME`
 
 // besideStyle fits the trace viewer into the panel beside a lesson, which already shows the verdict.
 const besideStyle = `<style>:root { font-size: 13px } :root body { display: block !important } main { height: 100vh }
@@ -30,8 +34,9 @@ var contentTypes = map[string]string{ //nolint:gochecknoglobals // It never chan
 }
 
 // Handler returns a handler that serves the book for a clone of the workshop, to requests that are
-// addressed to a loopback host. It rereads the files for every request, so edits appear on reload.
-func Handler(clone *os.Root) (http.Handler, error) {
+// addressed to a loopback host or to one of the allowed host names. It rereads the files for every request,
+// so edits appear on reload. All its links are relative, so a proxy may serve it under any path.
+func Handler(clone *os.Root, allowed ...string) (http.Handler, error) {
 	files := tree{fsys: clone.FS()}
 	if _, err := readCourse(files); err != nil {
 		return nil, err
@@ -39,8 +44,9 @@ func Handler(clone *os.Root) (http.Handler, error) {
 	mux := http.NewServeMux()
 	mux.HandleFunc("GET /", func(w http.ResponseWriter, r *http.Request) {
 		// Another site can point its own name at this machine, and then read the responses.
-		if !IsLoopback((&url.URL{Host: r.Host}).Hostname()) {
-			http.Error(w, "The book answers only at localhost or a loopback address.", http.StatusForbidden)
+		host := (&url.URL{Host: r.Host}).Hostname()
+		if !IsLoopback(host) && !slices.ContainsFunc(allowed, func(name string) bool { return strings.EqualFold(name, host) }) {
+			http.Error(w, refusal, http.StatusForbidden)
 			return
 		}
 		w.Header().Set("Cache-Control", "no-cache")
@@ -65,6 +71,7 @@ func IsLoopback(host string) bool {
 // serve answers a request. If it returns an error, it has written nothing.
 func (s *site) serve(w http.ResponseWriter, r *http.Request) error {
 	address := path.Join(".", r.URL.Path)
+	root := "./" + strings.Repeat("../", strings.Count(r.URL.EscapedPath(), "/")-1)
 	policy := pagePolicy
 	switch {
 	case isImage(address):
@@ -80,11 +87,12 @@ func (s *site) serve(w http.ResponseWriter, r *http.Request) error {
 	case !errors.Is(err, fs.ErrNotExist):
 		return err
 	case s.files.stat(address) != nil:
-		http.Redirect(w, r, "/"+escape(s.address(address)), http.StatusFound)
+		w.Header().Set("Location", root+escape(s.address(address))) // http.Redirect would make it absolute.
+		w.WriteHeader(http.StatusFound)
 		return nil
 	default:
 		p := s.newPage("Page not found")
-		p.Root = "/"
+		p.Root = root
 		p.Body = "<p>The book has no such page. Choose one from the contents, or search for it.</p>"
 		if body, err = execute("page", p); err != nil {
 			return err

@@ -48,9 +48,6 @@ func TestHandler_RendersFiles(t *testing.T) {
 		{"comment", "a.md", "<!-- go\nsecret\n-->\n\n<details><summary>Why</summary>", "<summary>Why</summary>", "secret"},
 		{"repeated heading", "a.md", "## It's `a`\n## It's a", `id="its-a-1"`, `id="its-a-2"`},
 		{"Mermaid", "a.md", "```mermaid\na --> b\n```", "shown as text", "a --> b"},
-		{"pager with a choice", "a.md", "Previous: [A](x.md) · Next: [B](y.md), or skip to [C](z.md)", `rel="next" href="z.html"`, `rel="next" href="y`},
-		{"pager before a chapter", "a.md", "Previous: [A](x.md) (optional) · Next: [B](y.md), then [C](z.md)", `rel="next" href="y.html"`, `rel="next" href="z`},
-		{"pager before a part", "a.md", "Previous: [A](x.md) · Next: [B](y.md#two), then [C](z.md)", `rel="next" href="z.html"`, `rel="next" href="y`},
 		{"pager", "a.md", "Previous: [A](x.md) · Next: [B](y.md)", `rel="next" href="y.html"`, "Next:"},
 		{"BOM and CRLF", "a.md", "\ufeff# Hi\r\n", ">Hi</h1>", "\ufeff"},
 		{"UTF-16", "a.go", "\xff\xfei\x00f\x00", `<i class="k">if</i>`, "\x00"},
@@ -94,11 +91,12 @@ func TestHandler_HidesFiles(t *testing.T) {
 }
 
 func TestHandler_ChecksHostAndMethod(t *testing.T) {
-	handler, err := book.Handler(newCourse(t))
+	handler, err := book.Handler(newCourse(t), "ide.example")
 	must(t, err)
 	for request, want := range map[string]int{
 		"GET localhost:1": 200, "GET [::1]:1": 200, "GET 127.0.0.1": 200,
 		"GET book.example": 403, "GET localhost.example:1": 403, "POST localhost": 405,
+		"GET IDE.example:8443": 200, "GET other.ide.example": 403,
 	} {
 		method, host, _ := strings.Cut(request, " ")
 		w := httptest.NewRecorder()
@@ -107,6 +105,22 @@ func TestHandler_ChecksHostAndMethod(t *testing.T) {
 			t.Errorf("%s = %d, want %d", request, w.Code, want)
 		}
 	}
+}
+
+func TestHandler_StaysUnderPathOfProxy(t *testing.T) {
+	clone := newCourse(t)
+	for _, address := range []string{"", lesson, strings.TrimSuffix(lesson, "/"), lesson + "README.md"} {
+		from := url.URL{Path: "/proxy/" + address}
+		to, err := from.Parse(get(t, clone, address).Header().Get("Location"))
+		must(t, err)
+		if page, ok := strings.CutPrefix(to.Path, "/proxy/"); !ok || get(t, clone, page).Code != http.StatusOK {
+			t.Errorf("%s redirects to %s, want a page under /proxy/", &from, to)
+		}
+	}
+	check(t, get(t, clone, "no/such/page").Body.String(), `"./../../_book/book.css"`, `="/`)
+	put(t, clone, ".workshop/verdicts/1.1.json", "{}")
+	put(t, clone, ".workshop/verdicts/1.1.html", "a trace")
+	check(t, get(t, clone, "_book/status.json?lesson=1.1").Body.String(), `"../../../_book/trace.html`, `"/_book`)
 }
 
 func TestHandler_ShowsResult(t *testing.T) {

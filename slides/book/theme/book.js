@@ -73,8 +73,8 @@ function onKey(event) {
 function showProgress(states) {
   for (const link of all("#Contents [data-id]")) link.title = link.dataset.state = states[link.dataset.id] ?? "";
   for (const chapter of all("#Contents details")) {
-    const required = all("b:not(:empty)", chapter), passed = all("[data-state=passed] b:not(:empty)", chapter);
-    chapter.querySelector("small").textContent = `${passed.length}/${required.length}`;
+    const required = all("b:not(.optional)", chapter), passed = all("[data-state=passed] b:not(.optional)", chapter);
+    chapter.querySelector("small").textContent = required.length ? `${passed.length}/${required.length}` : "";
   }
 }
 

@@ -3,7 +3,7 @@
 //
 // Usage:
 //
-//	book [-root dir] [-addr host:port] [-open=false] [-page file]
+//	book [-root dir] [-addr host:port] [-allow-host name] [-open=false] [-page file]
 //	book [-root dir] -o dir
 package main
 
@@ -21,6 +21,7 @@ import (
 	"path/filepath"
 	"runtime"
 	"strconv"
+	"strings"
 	"time"
 
 	"github.com/protocluster/workshop/slides/book"
@@ -28,6 +29,7 @@ import (
 
 type options struct {
 	root, out, address, page string
+	allowed                  []string // at most one host name
 	open                     bool
 }
 
@@ -36,6 +38,11 @@ func main() {
 	flag.StringVar(&o.root, "root", ".", "`directory` of the workshop's clone")
 	flag.StringVar(&o.out, "o", "", "write a static site to this `directory` instead of serving the book")
 	flag.StringVar(&o.address, "addr", "127.0.0.1:3998", "loopback `address` to listen on")
+	flag.Func("allow-host", "also answer requests for this host `name`", func(text string) error {
+		name, err := hostName(text)
+		o.allowed = []string{name}
+		return err
+	})
 	flag.StringVar(&o.page, "page", "README.md", "`file` to open first, relative to the clone")
 	flag.BoolVar(&o.open, "open", true, "open the book in a browser")
 	flag.Parse()
@@ -66,7 +73,7 @@ func run(ctx context.Context, o options) error {
 func serve(ctx context.Context, clone *os.Root, o options) error {
 	ctx, stop := signal.NotifyContext(ctx, os.Interrupt)
 	defer stop()
-	handler, err := book.Handler(clone)
+	handler, err := book.Handler(clone, o.allowed...)
 	if err != nil {
 		return err
 	}
@@ -85,6 +92,18 @@ func serve(ctx context.Context, clone *os.Root, o options) error {
 		return fmt.Errorf("book: %w", err)
 	}
 	return nil
+}
+
+// hostName returns the host name in text, which may be a whole URL.
+func hostName(text string) (string, error) {
+	if !strings.Contains(text, "://") {
+		text = "//" + text
+	}
+	u, err := url.Parse(text)
+	if err != nil || u.Hostname() == "" || strings.ContainsAny(u.Host, "*,") {
+		return "", errors.New("use the one host name in your browser's address bar, such as 3998-editor.example.com")
+	}
+	return u.Hostname(), nil
 }
 
 // listen listens on a loopback address, or on another port of its host if that fails.

@@ -28,3 +28,14 @@ func TestListen_RejectsBadAddress(t *testing.T) {
 		}
 	}
 }
+
+func TestHostName(t *testing.T) {
+	for text, want := range map[string]string{
+		"ide.example": "ide.example", "ide.example:8443": "ide.example", "https://ide.example/proxy/3998/": "ide.example",
+		"": "", "*": "", "a.example,b.example": "",
+	} {
+		if got, err := hostName(text); got != want || (err != nil) != (want == "") {
+			t.Errorf("hostName(%q) = %q, %v, want %q", text, got, err, want)
+		}
+	}
+}
