@@ -4,7 +4,11 @@ import (
 	"context"
 	"errors"
 	"flag"
+	"os/exec"
 	"path/filepath"
+	"regexp"
+
+	"github.com/protocluster/workshop/internal/process"
 )
 
 // book serves the course until it is interrupted, or exports it. The book is a program of the slides
@@ -14,25 +18,50 @@ func book(ctx context.Context, a *app, args []string) error {
 	if err != nil {
 		return err
 	}
-	bin := filepath.Join(a.course.Root, ".bin")
-	a.term.println("Building the book, which can take a minute the first time…")
-	if err := a.buildInSlides(ctx, "book"); err != nil {
+	program, err := a.buildBook(ctx)
+	if err != nil {
 		return err
 	}
-	err = a.program(ctx, "", filepath.Join(bin, "book"), args...)
+	err = a.program(ctx, "", program, args...)
 	if errors.Is(err, context.Canceled) && !exports {
 		return nil // Ctrl-C is the normal way to stop the server
 	}
 	return err
 }
 
+// buildBook builds the book's program, and returns its path.
+func (a *app) buildBook(ctx context.Context) (string, error) {
+	a.term.println("Building the book, which can take a minute the first time…")
+	return filepath.Join(a.course.Root, ".bin", "book"), a.buildInSlides(ctx, "book")
+}
+
+var bookAddress = regexp.MustCompile(`http://[^/\s]+/`)
+
+// openBook serves the book in the background until stop is called, and opens the named file's page in a browser.
+func (a *app) openBook(ctx context.Context, page string) (address string, stop func(), err error) {
+	program, err := a.buildBook(ctx)
+	if err != nil {
+		return "", nil, err
+	}
+	server, err := process.Start(exec.CommandContext(ctx, program, "-root", a.course.Root, "-page", page))
+	if err != nil {
+		return "", nil, err
+	}
+	err = server.Await(ctx, func(context.Context) bool {
+		address = bookAddress.FindString(server.Output())
+		return address != ""
+	})
+	return address, server.Kill, err
+}
+
 // bookArguments translates the arguments of the book command into those of slides/cmd/book.
 func (a *app) bookArguments(args []string) (translated []string, exports bool, err error) {
-	var dir, address string
+	var dir, address, host string
 	var noOpen bool
 	names, err := flags("book", args, func(f *flag.FlagSet) {
 		f.StringVar(&dir, "o", "", "write a static site without your progress to this `directory`, instead of serving")
 		f.StringVar(&address, "addr", "", "listen on this loopback `host:port`")
+		f.StringVar(&host, "allow-host", "", "also answer requests for this host `name`, such as that of a hosted editor's proxy")
 		f.BoolVar(&noOpen, "no-open", false, "don't open a browser")
 	})
 	if err != nil {
@@ -48,6 +77,9 @@ func (a *app) bookArguments(args []string) (translated []string, exports bool, e
 	if address != "" {
 		translated = append(translated, "-addr", address)
 	}
+	if host != "" {
+		translated = append(translated, "-allow-host", host)
+	}
 	if noOpen {
 		translated = append(translated, "-open=false")
 	}
@@ -58,5 +90,9 @@ func (a *app) bookArguments(args []string) (translated []string, exports bool, e
 	if err != nil {
 		return nil, false, err
 	}
-	return append(translated, "-page", e.TextDir()+"/README.md"), exports, nil
+	page := e.Page()
+	if at, err := a.tracker.position(); err == nil && len(names) == 0 && e == at.current() {
+		page = at.page()
+	}
+	return append(translated, "-page", page), exports, nil
 }

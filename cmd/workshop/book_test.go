@@ -35,8 +35,9 @@ func TestBook_TranslatesArguments(t *testing.T) {
 	t.Chdir("chapters")
 	a := l.app()
 	for args, want := range map[string][]string{
-		"":                               {"-page", "chapters/chapter9/01_one/README.md"},
+		"":                               {"-page", "chapters/chapter9/README.md"},
 		"two -no-open -addr 127.0.0.1:0": {"-addr", "127.0.0.1:0", "-open=false", "-page", "chapters/chapter9/02_two/README.md"},
+		"two -allow-host ide.example":    {"-allow-host", "ide.example", "-page", "chapters/chapter9/02_two/README.md"},
 		"-o site":                        {"-o", filepath.Join(a.dir, "site")},
 	} {
 		got, _, err := a.bookArguments(strings.Fields(args))
@@ -77,4 +78,16 @@ func TestBook_NamesTheFixForAFailedBuild(t *testing.T) {
 	fixture.Write(t, l.root, "slides/go.mod", "module slides\n")
 	fixture.Write(t, l.root, "slides/cmd/book/main.go", "package main\n\nimport _ \"example.com/missing\"\n")
 	l.run(1, "", "book").has("example.com/missing", "go -C slides mod download")
+}
+
+func TestNestedModulesBuildInAWorkspace(t *testing.T) {
+	l := workshop(t)
+	t.Setenv("GOWORK", "")
+	fixture.Write(t, l.root, "go.work", "go 1.26\n\nuse .\n")
+	fixture.Write(t, l.root, "slides/go.mod", "module slides\n")
+	fixture.Write(t, l.root, "slides/cmd/book/main.go", "package main\n\nfunc main() { println(`served`) }\n")
+	l.run(0, "", "book").has("served")
+	failure, err := runQuietly(t.Context(), "slides", "go", "list", "./cmd/book")
+	require.NoError(t, err)
+	assert.Empty(t, failure)
 }

@@ -1,15 +1,17 @@
 package main
 
 import (
-	"bufio"
+	"cmp"
 	"context"
 	"fmt"
 	"net"
 	"os"
 	"os/exec"
 	"path/filepath"
+	"slices"
 	"strings"
 
+	"github.com/protocluster/workshop/cmd/workshop/internal/lab"
 	"github.com/protocluster/workshop/cmd/workshop/internal/progress"
 )
 
@@ -17,9 +19,13 @@ import (
 // explains how to get it.
 type check struct{ what, fix string }
 
-// checks returns the prerequisite checks in the order they run.
-func (a *app) checks() []func(ctx context.Context) check {
-	return []func(ctx context.Context) check{hasGo, a.builds, a.findsRaces, a.canSaveProgress, opensPorts, hasDocker}
+// checks returns the prerequisite checks in the order they run. They build the current exercise, or everything if all is set.
+func (a *app) checks(all bool) []func(ctx context.Context) check {
+	builds := a.buildsExercise
+	if all {
+		builds = a.buildsEverything
+	}
+	return []func(ctx context.Context) check{hasGo, builds, a.findsRaces, a.canSaveProgress, opensPorts, hasDocker}
 }
 
 func hasGo(ctx context.Context) check {
@@ -30,31 +36,46 @@ func hasGo(ctx context.Context) check {
 	return check{what: strings.TrimSpace(string(out)) + " is installed"}
 }
 
-// builds compiles the packages that all exercises depend on, showing its progress.
-func (a *app) builds(ctx context.Context) check {
-	a.term.println("      Compiling dependencies. This takes a minute or two the first time…")
-	build := exec.CommandContext(ctx, "go", "build", "-v", "./chapters/todo", "./exercises_test/internal/...", "./pkg/protocluster/actor",
-		"github.com/stretchr/testify/require") // used by a test in chapter 5
-	build.Dir = a.course.Root
-	output, err := build.StderrPipe()
-	if err == nil {
-		err = build.Start()
-	}
-	last := ""
-	if err == nil {
-		lines := bufio.NewScanner(output)
-		for count := 1; lines.Scan(); count++ {
-			last = lines.Text()
-			a.term.note(fmt.Sprintf("      %d packages, compiling %s", count, last))
-		}
-		err = build.Wait()
-		a.term.erase()
-	}
+// buildsExercise compiles the code of the current exercise. Its tests are compiled while the learner reads.
+func (a *app) buildsExercise(ctx context.Context) check {
+	e, err := a.tracker.current()
 	if err != nil {
-		return check{"The workshop failed to build: " + last,
-			"Run \"go mod download\" while you are online, then run \"go tool workshop start\" again."}
+		return check{"Your exercise could not be found", err.Error()}
 	}
-	return check{what: `The workshop builds. To work offline, first run "go mod download" and "` + downloadSlides + `".`}
+	a.term.printf("      Compiling %s…\n", title(e))
+	if failure, err := runQuietly(ctx, a.course.Root, "go", "build", "./"+e.LearnerDir()); err != nil || failure != "" {
+		return check{title(e) + " failed to build", fmt.Sprintf(`To see why, run "go tool workshop test %s".`, e.Name())}
+	}
+	return check{what: title(e) + " builds"}
+}
+
+// buildsEverything downloads and compiles all that a class needs. One failure doesn't stop the other builds.
+func (a *app) buildsEverything(ctx context.Context) check {
+	a.term.println("      Compiling everything. This takes several minutes the first time…")
+	defer a.term.erase()
+	var failed []string
+	var first error
+	try := func(name string, build func() error) {
+		a.term.note("      Preparing " + name)
+		if err := build(); err != nil {
+			failed, first = append(failed, name), cmp.Or(first, err)
+		}
+	}
+	try("the dependencies", func() error { return a.program(ctx, "", "go", "mod", "download") })
+	try("the book", func() error { return a.buildInSlides(ctx, "book") })
+	try("the code generator", func() error { return buildGenerator(ctx, a.course.Root) })
+	for _, b := range a.runner.buildsOf(a.course.Exercises()) {
+		try(title(b.exercise), func() error { return compileTests(ctx, b) })
+	}
+	try("the wallet lab", func() error {
+		_, err := a.buildWallet(ctx, &scoreboard{options: walletOptions{code: lab.Mine}})
+		return err
+	})
+	if first != nil {
+		return check{"Failed to prepare " + series(slices.Compact(failed), "and"),
+			fmt.Sprintf("If a download failed, run this command again while you are online. The first error was: %v", first)}
+	}
+	return check{what: "Everything is downloaded and compiled, so you can work offline"}
 }
 
 func (a *app) findsRaces(context.Context) check {
@@ -93,7 +114,7 @@ func opensPorts(ctx context.Context) check {
 
 func hasDocker(context.Context) check {
 	if _, err := exec.LookPath("docker"); err != nil {
-		return check{"Docker was not found", "Only the lab in chapter 4 needs Docker. All exercises work without it."}
+		return check{"Docker was not found", "Only the Docker lab in chapter 4 needs Docker. All exercises work without it."}
 	}
-	return check{what: "Docker is installed, so you can run the lab in chapter 4"}
+	return check{what: "Docker is installed, so you can run the Docker lab in chapter 4"}
 }

@@ -140,27 +140,35 @@ func generatedOf(e *course.Exercise) (files []string, err error) {
 	return files, err
 }
 
-// protogen runs the generator and returns the errors it found in the .proto files.
-func protogen(ctx context.Context, root string, e *course.Exercise) (problems []string, err error) {
+// buildGenerator builds the generator and its plugins into .bin.
+func buildGenerator(ctx context.Context, root string) error {
 	bin := filepath.Join(root, ".bin") + string(filepath.Separator)
 	for _, build := range [][]string{
 		{"-C", "tools/protoplugins", "-o", bin, "tool"}, {"-o", bin, "./tools/protogen", "./cmd/protoc-gen-go-grain"},
 	} {
 		failure, err := runQuietly(ctx, root, "go", append([]string{"build"}, build...)...)
 		if err != nil {
-			return nil, err
+			return err
 		}
 		if failure != "" {
-			return nil, fmt.Errorf("%w: %s", errNoGenerator, failure)
+			return fmt.Errorf("%w: %s", errNoGenerator, failure)
 		}
+	}
+	return nil
+}
+
+// protogen runs the generator and returns the errors it found in the .proto files.
+func protogen(ctx context.Context, root string, e *course.Exercise) (problems []string, err error) {
+	if err := buildGenerator(ctx, root); err != nil {
+		return nil, err
 	}
 	names, err := services(e)
 	if err != nil {
 		return nil, err
 	}
 	written := newest(names) // the generator may miss anything saved after this point
-	failure, err := runQuietly(ctx, root, bin+"protogen", "-plugins=protoc-gen-go,protoc-gen-go-grpc,protoc-gen-go-grain",
-		"-I", e.LearnerDir(), e.LearnerDir())
+	failure, err := runQuietly(ctx, root, filepath.Join(root, ".bin", "protogen"),
+		"-plugins=protoc-gen-go,protoc-gen-go-grpc,protoc-gen-go-grain", "-I", e.LearnerDir(), e.LearnerDir())
 	if err != nil || failure != "" {
 		return strings.Split(strings.TrimPrefix(failure, "protogen: "), "\n"), err
 	}
@@ -175,6 +183,7 @@ func protogen(ctx context.Context, root string, e *course.Exercise) (problems []
 func runQuietly(ctx context.Context, dir, name string, args ...string) (failure string, err error) {
 	cmd := exec.CommandContext(ctx, name, args...)
 	cmd.Dir = dir
+	cmd.Env = append(cmd.Environ(), noWorkspace)
 	out, err := cmd.CombinedOutput()
 	if ctx.Err() != nil {
 		return "", ctx.Err()

@@ -41,12 +41,16 @@ func slides(ctx context.Context, a *app, args []string) error {
 	return a.program(ctx, "", filepath.Join(bin, "slides"), "-http="+address)
 }
 
+// noWorkspace makes the go command ignore a go.work file, which may list the clone but not the modules inside it.
+const noWorkspace = "GOWORK=off"
+
 // downloadSlides is the command that downloads the dependencies of the book and the slides.
 const downloadSlides = "go -C slides mod download"
 
 // buildInSlides builds the named program of the slides module into .bin.
 func (a *app) buildInSlides(ctx context.Context, name string) error {
-	err := a.program(ctx, "slides", "go", "build", "-o", filepath.Join(a.course.Root, ".bin")+string(filepath.Separator), "./cmd/"+name)
+	bin := filepath.Join(a.course.Root, ".bin") + string(filepath.Separator)
+	err := a.program(ctx, "slides", "go", "build", "-ldflags=-s -w", "-o", bin, "./cmd/"+name)
 	if errors.Is(err, errFailed) {
 		return fmt.Errorf("the %s could not be built; if a download failed, run %q in %s while you are online, then try again",
 			name, downloadSlides, a.course.Root)
@@ -59,6 +63,7 @@ func (a *app) buildInSlides(ctx context.Context, name string) error {
 func (a *app) program(ctx context.Context, dir, name string, args ...string) error {
 	cmd := exec.CommandContext(ctx, name, args...)
 	cmd.Dir = filepath.Join(a.course.Root, dir)
+	cmd.Env = append(cmd.Environ(), noWorkspace)
 	cmd.Stdout, cmd.Stderr = a.term.out, a.term.stderr
 	const grace = 10 * time.Second // time for the demo to stop its members
 	cmd.Cancel = func() error {

@@ -9,11 +9,13 @@ import (
 	"github.com/protocluster/workshop/cmd/workshop/internal/agenda"
 )
 
-// start shows what the learner will build, checks the workshop's prerequisites and shows where to begin.
+// start shows what the learner will build, checks the workshop's prerequisites and leads to the first lesson.
 func start(ctx context.Context, a *app, args []string) error {
 	var name string
+	var all bool
 	rest, err := flags("start", args, func(f *flag.FlagSet) {
 		f.StringVar(&name, "agenda", "", "follow the agenda with this `name`, such as one-day; all means the whole course")
+		f.BoolVar(&all, "all", false, "download and compile everything now, for example before a class, and then exit")
 	})
 	if err != nil {
 		return err
@@ -31,8 +33,8 @@ func start(ctx context.Context, a *app, args []string) error {
 		}
 	}
 	printOpening(a.term)
-	for _, runAndShow := range a.checks() {
-		c := runAndShow(ctx)
+	for _, run := range a.checks(all) {
+		c := run(ctx)
 		if ctx.Err() != nil {
 			return ctx.Err()
 		}
@@ -46,9 +48,35 @@ func start(ctx context.Context, a *app, args []string) error {
 		}
 	}
 	a.term.println()
-	if err := next(ctx, a, nil); err != nil {
+	if all {
+		a.term.println("When you are ready to begin, run:\n  go tool workshop start")
+		return nil
+	}
+	return a.begin(ctx)
+}
+
+// begin introduces the current exercise, and ends with one thing to do. In a terminal, it offers to do that itself.
+func (a *app) begin(ctx context.Context) error {
+	e, page, err := a.orient()
+	if e == nil || err != nil {
 		return err
 	}
-	a.term.printf("\n%s\n  go tool workshop book\n", a.term.wrap("To read the lessons in your browser, run this in a second terminal:", ""))
+	a.term.println()
+	accepted, err := a.term.offer(ctx, "Open the book in your browser, and run the tests whenever you save?")
+	if err != nil {
+		return err
+	}
+	if accepted {
+		address, stop, err := a.openBook(ctx, page)
+		if err == nil {
+			defer stop()
+			return a.watchFrom(ctx, e, address)
+		}
+		if ctx.Err() != nil {
+			return ctx.Err()
+		}
+		a.term.printf("%s\n\n", a.term.wrap(fmt.Sprintf("You can begin without the book, which failed to start: %v.", err), ""))
+	}
+	a.term.printf("%s\n  go tool workshop watch %s\n", a.term.wrap("Leave this running while you read "+page+":", ""), e.Name())
 	return nil
 }

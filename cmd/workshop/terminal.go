@@ -19,6 +19,7 @@ type terminal struct {
 	out    io.Writer
 	stderr io.Writer // for diagnostics, because a program may be parsing out
 	screen bool      // out is a terminal that supports escape sequences
+	typed  bool      // in is a terminal too, so that a learner can answer questions
 	color  bool
 	width  int // terminal width in columns; 0 if unknown
 	height int // in rows; 0 if unknown
@@ -28,6 +29,10 @@ func newTerminal(in io.Reader, out, stderr io.Writer) *terminal {
 	t := &terminal{in: bufio.NewReader(in), out: out, stderr: stderr}
 	if f, ok := out.(*os.File); ok && console.Screen(f) {
 		t.screen, t.color = true, os.Getenv("NO_COLOR") == ""
+	}
+	if f, ok := in.(*os.File); ok && t.screen {
+		info, err := f.Stat()
+		t.typed = err == nil && info.Mode()&os.ModeCharDevice != 0
 	}
 	t.measure()
 	return t
@@ -137,6 +142,18 @@ func (t *terminal) ask(ctx context.Context, question string) (bool, error) {
 		t.println("Canceled.")
 	}
 	return yes, nil
+}
+
+// offer asks a question whose default answer is yes. Without a terminal, it asks nothing and returns false.
+func (t *terminal) offer(ctx context.Context, question string) (bool, error) {
+	if !t.typed {
+		return false, nil
+	}
+	t.printf("%s ", t.paint(bold, t.wrap(question+" [Y/n]", "")))
+	answer, err := t.readLine(ctx)
+	t.println()
+	answer = strings.ToLower(strings.TrimSpace(answer))
+	return err == nil && (answer == "" || answer[0] == 'y'), ctx.Err()
 }
 
 // percent prompts until it reads a percentage, and returns it as a probability from 0 to

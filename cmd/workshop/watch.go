@@ -5,14 +5,16 @@ import (
 	"errors"
 	"flag"
 	"fmt"
+	"os/signal"
 	"strings"
+	"syscall"
 
 	"github.com/protocluster/workshop/cmd/workshop/internal/course"
 	"github.com/protocluster/workshop/cmd/workshop/internal/suite"
 )
 
 // watch runs an exercise's tests on every save, until ctx is done or the learner quits.
-// It switches to whichever exercise was saved.
+// It switches to whichever exercise was saved. In between, it compiles what the learner will need next.
 func watch(ctx context.Context, a *app, args []string) error {
 	names, err := flags("watch", args, func(*flag.FlagSet) {})
 	if err != nil {
@@ -22,17 +24,23 @@ func watch(ctx context.Context, a *app, args []string) error {
 	if err != nil {
 		return err
 	}
-	ctx, cancel := context.WithCancel(ctx)
+	return a.watchFrom(ctx, e, "")
+}
+
+// watchFrom implements watch, starting with e. The address is that of the book, or "" if this process doesn't serve it.
+func (a *app) watchFrom(ctx context.Context, e *course.Exercise, address string) error {
+	ctx, cancel := signal.NotifyContext(ctx, syscall.SIGHUP) // closing the terminal doesn't reach the go command's process group
 	defer cancel()
 	keys := a.term.keys(ctx)
 	var seen snapshot
+	ahead := precompiler{compile: compileTests}
 	for {
 		now, err := takeSnapshot(a.course.Exercises()) // taken before the tests run, so that no save is missed
 		if err != nil {
 			return err
 		}
 		e, seen = saved(e, seen, now), now
-		err = seen.untilSaved(ctx, func(ctx context.Context) error { return a.runAndShow(ctx, e) })
+		err = seen.untilSaved(ctx, func(ctx context.Context) error { return a.runAndShow(ctx, e, address) })
 		if errors.Is(err, errSaved) {
 			continue
 		}
@@ -41,25 +49,35 @@ func watch(ctx context.Context, a *app, args []string) error {
 		} else if err != nil {
 			return err
 		}
-		again := false
-		for !again {
-			key, err := seen.await(ctx, keys)
-			if err != nil || key == "q" {
-				return err
-			}
-			if e, again, err = a.press(ctx, e, key); err != nil {
-				return err
-			}
-			if key == editKey {
-				keys = a.term.keys(ctx)
-			}
+		stop := ahead.start(ctx, a.runner.buildsOf(a.tracker.upcoming(e)))
+		e, err = a.idle(ctx, e, seen, &keys)
+		stop()
+		if e == nil || err != nil {
+			return err
+		}
+	}
+}
+
+// idle handles keys until there are tests to run, and returns their exercise. It returns nil if the learner quits.
+// It replaces keys after an editor has had the input.
+func (a *app) idle(ctx context.Context, e *course.Exercise, seen snapshot, keys *<-chan string) (*course.Exercise, error) {
+	for {
+		key, err := seen.await(ctx, *keys)
+		if err != nil || key == "q" {
+			return nil, err
+		}
+		if following, run, err := a.press(ctx, e, key); run || err != nil {
+			return following, err
+		}
+		if key == editKey {
+			*keys = a.term.keys(ctx)
 		}
 	}
 }
 
 // runAndShow runs e's tests and prints the result, then rechecks any previously passing
 // exercises that have changed.
-func (a *app) runAndShow(ctx context.Context, e *course.Exercise) error {
+func (a *app) runAndShow(ctx context.Context, e *course.Exercise, address string) error {
 	a.term.clearScreen()
 	a.term.measure()
 	a.tracker.moveTo(e)
@@ -77,6 +95,9 @@ func (a *app) runAndShow(ctx context.Context, e *course.Exercise) error {
 		return err
 	}
 	rowsBelow := 3 // a blank line, the keys and the cursor
+	if address != "" {
+		rowsBelow++
+	}
 	if len(others) > 0 {
 		rowsBelow++ // for those that no longer pass
 	}
@@ -102,7 +123,11 @@ func (a *app) runAndShow(ctx context.Context, e *course.Exercise) error {
 	if a.room.Begin(ctx) {
 		moves += ", ? raise your hand"
 	}
-	a.term.printf("\n%s\n", a.term.paint(faint, "Save, or enter a key: "+moves))
+	a.term.println()
+	if address != "" {
+		a.term.println(a.term.paint(faint, "The book is at "+address))
+	}
+	a.term.println(a.term.paint(faint, "Save, or enter a key: "+moves))
 	return nil
 }
 

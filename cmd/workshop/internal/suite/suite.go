@@ -31,6 +31,7 @@ type Options struct {
 	Short    bool          // pass -short, which omits the longest searches
 	Shuffle  bool          // run the tests in random order
 	First    bool          // stop each exercise at its first failure, and skip go vet
+	NoVet    bool          // skip go vet
 	Fresh    bool          // bypass the test cache
 	Count    int           // number of runs; 0 means 1
 	Run      string        // pattern of test names; "" means all
@@ -206,7 +207,7 @@ func (o Options) buildFlags() []string {
 	var flags flagList
 	flags.addIf(o.Overlay != "", "-overlay="+o.Overlay)
 	flags.addIf(o.Race, "-race")
-	flags.addIf(o.First, "-vet=off")
+	flags.addIf(o.First || o.NoVet, "-vet=off")
 	return flags
 }
 

@@ -1,0 +1,78 @@
+package main
+
+import (
+	"context"
+	"slices"
+	"sync"
+
+	"github.com/protocluster/workshop/cmd/workshop/internal/course"
+	"github.com/protocluster/workshop/cmd/workshop/internal/suite"
+)
+
+// lookahead is the number of later exercises that watch compiles. It keeps ahead of the learner without keeping the machine busy.
+const lookahead = 2
+
+// A testBuild is one way in which the tests of an exercise are compiled.
+type testBuild struct {
+	exercise *course.Exercise
+	race     bool
+}
+
+func compileTests(ctx context.Context, b testBuild) error {
+	return suite.Compile(ctx, b.exercise, suite.Options{Race: b.race, NoVet: b.race})
+}
+
+// buildsOf returns the builds that it takes to pass exercises, in the order in which they are needed.
+func (rn *runner) buildsOf(exercises []*course.Exercise) (builds []testBuild) {
+	for _, e := range exercises {
+		builds = append(builds, testBuild{exercise: e})
+		if rn.detector() {
+			builds = append(builds, testBuild{exercise: e, race: true})
+		}
+	}
+	return builds
+}
+
+// upcoming returns e and the next few exercises that the learner is likely to work on.
+func (tr *tracker) upcoming(e *course.Exercise) []*course.Exercise {
+	exercises := []*course.Exercise{e}
+	at, err := tr.position()
+	if err != nil {
+		return exercises
+	}
+	for _, later := range at.route[slices.Index(at.route, e)+1:] {
+		if len(exercises) <= lookahead && at.open(later) && !at.optional(later) {
+			exercises = append(exercises, later)
+		}
+	}
+	return exercises
+}
+
+// A precompiler fills Go's build cache while the learner reads.
+type precompiler struct {
+	compile func(context.Context, testBuild) error
+	tried   []testBuild
+}
+
+// start compiles in the background those builds that p hasn't tried yet. The function stop interrupts that work and
+// waits for it to end. It must be called before the next start.
+func (p *precompiler) start(ctx context.Context, builds []testBuild) (stop func()) {
+	ctx, cancel := context.WithCancel(ctx)
+	var worker sync.WaitGroup
+	worker.Go(func() {
+		for _, b := range builds {
+			if slices.Contains(p.tried, b) {
+				continue
+			}
+			_ = p.compile(ctx, b) // the exercise's own run reports any error
+			if ctx.Err() != nil {
+				return
+			}
+			p.tried = append(p.tried, b)
+		}
+	})
+	return func() {
+		cancel()
+		worker.Wait()
+	}
+}

@@ -1,0 +1,29 @@
+package suite
+
+import (
+	"bytes"
+	"cmp"
+	"context"
+	"fmt"
+	"os"
+	"path/filepath"
+
+	"github.com/protocluster/workshop/cmd/workshop/internal/course"
+)
+
+// Compile fills Go's build cache for a later [Run] of e with the same options. It runs no test. If ctx is done first,
+// Compile stops the go command and waits for it, and the packages that were finished stay in the cache.
+func Compile(ctx context.Context, e *course.Exercise, o Options) error {
+	dir, err := os.MkdirTemp(os.Getenv("GOTMPDIR"), "workshop-compile-")
+	if err != nil {
+		return err
+	}
+	defer os.RemoveAll(dir)
+	args := []string{"test", "-c", "-ldflags=-s -w", "-o", filepath.Join(dir, "test.exe"), "./" + e.TestDir()}
+	cmd := o.command(ctx, e.Path(), "go", append(args, o.buildFlags()...)...)
+	cmd.Env = append(cmd.Env, "GOTMPDIR="+dir) // an interrupted go command leaves its files behind
+	if out, err := cmd.CombinedOutput(); err != nil {
+		return cmp.Or(ctx.Err(), fmt.Errorf("%w\n%s", err, bytes.TrimSpace(out)))
+	}
+	return nil
+}

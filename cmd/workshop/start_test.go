@@ -1,0 +1,59 @@
+package main
+
+import (
+	"net"
+	"strings"
+	"testing"
+
+	"github.com/stretchr/testify/assert"
+	"github.com/stretchr/testify/require"
+
+	"github.com/protocluster/workshop/cmd/workshop/internal/fixture"
+	"github.com/protocluster/workshop/internal/quick"
+)
+
+// startInTerminal runs the start command for a learner who types input.
+func (l *learner) startInTerminal(input string) output {
+	l.t.Helper()
+	var out strings.Builder
+	term := newTerminal(strings.NewReader(input), &out, &out)
+	term.typed = true
+	require.NoError(l.t, dispatch(l.t.Context(), []string{"start"}, term))
+	return output{l.t, "workshop start", out.String()}
+}
+
+func TestStart_EndsWithOneCommand(t *testing.T) {
+	l := workshop(t)
+	for _, out := range []output{
+		l.run(0, "y\n", "start").excludes("[Y/n]"),
+		l.startInTerminal("n\n").has("[Y/n]").excludes("Building the book"),
+		l.startInTerminal("\n").has("begin without the book"),
+	} {
+		_, commands, _ := strings.Cut(out.text, "go tool workshop ")
+		assert.Equal(t, "watch one\n", commands)
+	}
+}
+
+func TestStart_ServesTheBookWhileItWatches(t *testing.T) {
+	quick.Skip(t, "compiles and runs exercises")
+	l := workshop(t)
+	fixture.Write(t, l.root, "slides/go.mod", "module slides\n")
+	fixture.Write(t, l.root, "slides/cmd/book/main.go", `package main
+import "net"
+func main() {
+	l, _ := net.Listen("tcp", "127.0.0.1:0")
+	println("http://" + l.Addr().String() + "/index.html")
+	l.Accept()
+}`)
+	out := l.startInTerminal("\nq\n").has("0 of 1 tests pass", "The book is at http://127.0.0.1:")
+	address := strings.Trim(strings.TrimPrefix(bookAddress.FindString(out.text), "http:"), "/")
+	_, err := new(net.Dialer).DialContext(t.Context(), "tcp", address)
+	assert.Error(t, err, "the book is still running")
+}
+
+func TestStart_AllNamesWhatFailed(t *testing.T) {
+	variation(t)
+	l := workshop(t)
+	fixture.Write(t, l.root, two, "not Go\n")
+	l.run(0, "", "start", "-all").has("the code generator, Two and the wallet lab").excludes("work offline")
+}
