@@ -13,8 +13,8 @@ import (
 	"unicode/utf8"
 
 	"github.com/protocluster/workshop/cmd/workshop/internal/course"
-	"github.com/protocluster/workshop/cmd/workshop/internal/linediff"
 	"github.com/protocluster/workshop/cmd/workshop/internal/variant"
+	"github.com/protocluster/workshop/internal/linediff"
 	"github.com/protocluster/workshop/internal/textfile"
 )
 

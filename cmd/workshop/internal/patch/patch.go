@@ -11,7 +11,7 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/protocluster/workshop/cmd/workshop/internal/linediff"
+	"github.com/protocluster/workshop/internal/linediff"
 )
 
 const (

@@ -5,7 +5,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/protocluster/workshop/cmd/workshop/internal/linediff"
+	"github.com/protocluster/workshop/internal/linediff"
 	"github.com/protocluster/workshop/internal/soak"
 )
 
