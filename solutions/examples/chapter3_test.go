@@ -17,7 +17,7 @@ func Example_remoteGreeter() {
 	other, shutdownOther := newSystem()
 	defer shutdownOther()
 	server := must(greeter.Start(ctx, other, remote.Configure("127.0.0.1", 0)))
-	defer server.Stop(ctx)
+	defer func() { _ = server.Stop(ctx) }()
 	address := must(other.SpawnNamed(actor.PropsFromFunc(func(ctx actor.Context) {
 		if hello, ok := ctx.Message().(greeter.Hello); ok {
 			ctx.Respond(greeter.Greeting{Text: "Hello, " + hello.Name + "!", Number: 1})
@@ -25,7 +25,7 @@ func Example_remoteGreeter() {
 	}), "greeter")).Address
 
 	node, _ := greeter.Start(ctx, system, remote.Configure("127.0.0.1", 0))
-	defer node.Stop(ctx)
+	defer func() { _ = node.Stop(ctx) }()
 	fmt.Println(greeter.Greet(ctx, system, address, "Ann"))
 	// Output: {Hello, Ann! 1} <nil>
 }
