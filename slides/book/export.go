@@ -59,7 +59,7 @@ func renderAll(fsys fs.FS) (map[string][]byte, error) {
 			s.files.stubs[path.Join("chapters", l.code)] = path.Join("exercises_test/testdata/stubs", l.code)
 		}
 	}
-	s.linked = map[string]bool{stylesheet: true, script: true, searchIndex: true}
+	s.linked = map[string]bool{Address(welcome): true, stylesheet: true, script: true, searchIndex: true}
 	pages := map[string][]byte{".nojekyll": nil} // Without it, GitHub Pages omits _book.
 	var faults []error
 	err = s.crawl(func(address string) (err error) {

@@ -86,13 +86,18 @@ func (d *document) link(n *ast.Link) {
 		return
 	}
 	_, anchor, _ := strings.Cut(string(n.Destination), "#")
-	n.Destination = []byte(strings.TrimSuffix(d.page.URL(name)+"#"+anchor, "#"))
+	n.Destination = []byte(strings.TrimSuffix(d.page.URL(name)+"#"+d.page.site.anchor(name, anchor), "#"))
 	if d.page.site.isInteractive(name) {
 		var block ast.Node = n
 		for block.Parent() != d.root {
 			block = block.Parent()
 		}
-		d.root.InsertAfter(d.root, block, verbatim(d.page.frame(name)))
+		frame := d.page.frame(name)
+		if name == game {
+			frame = d.page.gameFrame()
+			n.Destination = []byte(d.page.refer(game)) // the game at full size
+		}
+		d.root.InsertAfter(d.root, block, verbatim(frame))
 	}
 }
 
@@ -124,7 +129,7 @@ func (d *document) takeHeadings() {
 }
 
 // takePager turns a last line of the form "Previous: … · Next: …" into the page's buttons.
-// If it offers several ways on, it stays in the text, and the button follows the required route.
+// If it offers several ways on, it also stays in the text.
 func (d *document) takePager() {
 	last, ok := d.root.LastChild().(*ast.Paragraph)
 	if !ok {
@@ -147,10 +152,6 @@ func (d *document) takePager() {
 		case before == "Next:", strings.HasSuffix(before, "· Next:"):
 			d.page.Next = button
 			taken++
-		case taken < 2 || d.page.Next == nil: // an ordinary paragraph
-		case strings.HasSuffix(before, "or skip to"),
-			strings.Contains(d.page.Next.URL, "#"): // a chapter's page leads only to its first part
-			d.page.Next = button
 		}
 		label.Reset()
 	}
@@ -193,6 +194,9 @@ func (d *document) addHints(name string) error {
 }
 
 func (d *document) html() (template.HTML, error) {
+	if d.page.Name == welcome {
+		d.addResumeButton()
+	}
 	for _, n := range descendants(d.root) {
 		var replacement string
 		switch n := n.(type) {

@@ -3,6 +3,7 @@ package book
 import (
 	"bytes"
 	"embed"
+	"errors"
 	"fmt"
 	"html/template"
 	"io/fs"
@@ -19,6 +20,7 @@ const repository = "https://github.com/protocluster/workshop/blob/main/"
 const (
 	stylesheet  = "_book/book.css"
 	script      = "_book/book.js"
+	gameScript  = "_book/game.js"
 	searchIndex = "_book/index.js"
 )
 
@@ -28,6 +30,7 @@ var theme embed.FS
 var (
 	templates = template.Must(template.ParseFS(theme, "theme/*.html")) //nolint:gochecknoglobals // It never changes.
 	fontFaces = regexp.MustCompile(`@font-face \{.*?\}`)
+	includes  = regexp.MustCompile(`<(?:link rel="stylesheet" href|script src)="([^"]+)">(?:</script>)?`)
 )
 
 // A site renders the pages of a tree. It is not safe for concurrent use.
@@ -48,6 +51,9 @@ func newSite(files tree, live bool) (*site, error) {
 
 // address returns the address of the page that shows the named file or directory.
 func (s *site) address(name string) string {
+	if name == readme && s.files.isFile(welcome) {
+		return "README.html"
+	}
 	if s.files.isDir(name) {
 		name = path.Join(name, readme)
 	}
@@ -56,6 +62,9 @@ func (s *site) address(name string) string {
 
 // Address returns the path of the page that shows the named file, relative to the root of the site.
 func Address(name string) string {
+	if name == welcome {
+		return "index.html"
+	}
 	if path.Base(name) == readme {
 		return path.Join(path.Dir(name), "index.html")
 	}
@@ -66,7 +75,7 @@ func Address(name string) string {
 func (s *site) name(address string) (name string, ok bool) {
 	dir := path.Dir(address)
 	stem := strings.TrimSuffix(address, ".html")
-	for _, name := range []string{path.Join(dir, readme), dir, stem + ".md", stem} {
+	for _, name := range []string{welcome, path.Join(dir, readme), dir, stem + ".md", stem} {
 		if s.files.stat(name) != nil && s.address(name) == address {
 			return name, true
 		}
@@ -77,7 +86,7 @@ func (s *site) name(address string) (name string, ok bool) {
 // render returns the contents of an address, or [fs.ErrNotExist].
 func (s *site) render(address string) ([]byte, error) {
 	switch {
-	case address == stylesheet, address == script:
+	case address == stylesheet, address == script, address == gameScript:
 		return theme.ReadFile("theme/" + path.Base(address))
 	case address == searchIndex:
 		return s.index()
@@ -112,9 +121,16 @@ func (s *site) interactive(name string) ([]byte, error) {
 	if err != nil {
 		return nil, err
 	}
-	style, err := s.files.text("slides/theme/theme.css")
-	style = "<style>" + fontFaces.ReplaceAllString(style, "") + "</style>"
-	return []byte(strings.Replace(figure, `<link rel="stylesheet" href="../theme/theme.css">`, style, 1)), err
+	figure = includes.ReplaceAllStringFunc(figure, func(tag string) string {
+		file := includes.FindStringSubmatch(tag)[1]
+		text, missing := s.files.text(path.Join(path.Dir(name), file))
+		err = errors.Join(err, missing)
+		if path.Ext(file) == ".js" {
+			return "<script>" + text + "</script>"
+		}
+		return "<style>" + fontFaces.ReplaceAllString(text, "") + "</style>"
+	})
+	return []byte(figure), err
 }
 
 func execute(name string, data any) ([]byte, error) {
