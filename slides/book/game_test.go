@@ -174,7 +174,9 @@ func TestBrowser_GameFollowsReaderThroughExport(t *testing.T) {
 	p.press("h1")
 	check(t, p.clipboard(), "func Break2", "Break1")
 	must(t, p.tab.Load(fileURL(t, filepath.Join(out, "chapters/chapter4/14_adversary/index.html"))))
-	await(t, p.tab, `$(".game iframe").style.height && $(".game iframe").src.endsWith("#level=2")`)
+	await(t, p.tab, `$(".game iframe").src.endsWith("#level=2")`)
+	p.find(".game") // The browser doesn't lay out a sandboxed frame until it is in view.
+	await(t, p.tab, `$(".game iframe").style.height`)
 }
 
 // testExercise runs the exercise's tests with some files replaced or added, and returns their output.
