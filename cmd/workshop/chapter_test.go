@@ -19,7 +19,7 @@ func TestChapter_NeedsOnlyRequiredExercises(t *testing.T) {
 	l.run(2, "", "test", "9", "-run", "Do").has("-run needs one exercise")
 	l.solve()
 	l.run(0, "", "test", "9").has("ok    One", "todo  Two", "All required exercises pass", "workshop diff one", "solutions/chapter9/")
-	l.run(0, "", "list").has("done     one")
+	l.run(0, "", "list").has("done     One")
 
 	fixture.Write(t, l.root, two, "package two\n")
 	l.run(0, "", "test", "9").has("FAIL  Two", "build failed (optional)", "go tool workshop test two")
@@ -103,7 +103,7 @@ func TestProject_StagesShareOnePackage(t *testing.T) {
 	fixture.Write(t, l.root, project, first)
 	l.run(0, "", "test").has("One: all", "solutions/chapter9/01_one/", "write  chapters/chapter9/one/").isOn("9.2")
 	fixture.Write(t, l.root, project, strings.Replace(first, "n < 0", "n > 99", 1))
-	l.run(0, "", "list").has("done     one").excludes("started")
+	l.run(0, "", "list").has("done     One").excludes("started")
 	l.run(1, "", "test").has("Two: all", "The earlier stage One fails")
 	l.run(0, "", "next").isOn("9.1")
 

@@ -75,16 +75,16 @@ func TestGenerate_FollowsProtoChanges(t *testing.T) {
 	fixture.Write(t, l.root, service, "0\n")
 	fixture.Write(t, l.root, one, user)
 	l.run(0, "", "test", "9.1").has("all 1 tests pass")
-	l.run(0, "", "list").has("done     one")
+	l.run(0, "", "list").has("done     One")
 
 	fixture.Write(t, l.root, service, "! 0\n")
 	l.run(0, "", "report", "9.1").has("0 of 1 solved", "one.proto does not compile")
-	l.run(0, "", "list").excludes("done     one")
+	l.run(0, "", "list").excludes("done     One")
 
 	fixture.Write(t, l.root, service, "2\n")
 	later := time.Now().Add(time.Second) // allows for coarse file system timestamps
 	require.NoError(t, os.Chtimes(service, later, later))
-	l.run(0, "", "list").has("changed  one")
+	l.run(0, "", "list").has("changed  One")
 	l.run(1, "", "test", "9.1").has("Do rejected 1")
 	l.run(0, "", "diff", "-yes", "9.1").has("-2", "+0")
 
@@ -150,5 +150,5 @@ func TestGenerate_OfflineUsesCommittedCode(t *testing.T) {
 	require.NoError(t, os.Chtimes(service, later, later))
 	l.run(1, "", "test", "9.1").has("failed to build the code generator").excludes("pass")
 	l.run(0, "", "report", "9.1").has("0 of 1 solved", "Failed to generate")
-	l.run(0, "", "list").excludes("done     one")
+	l.run(0, "", "list").excludes("done     One")
 }

@@ -9,16 +9,16 @@ import (
 
 func TestPlace_KeepsWholeObjective(t *testing.T) {
 	const objective = "One thing at a time, in order."
-	title, last := strings.Repeat(" ", 17), strings.Repeat(" ", 51)
+	title, last := strings.Repeat(" ", 17), strings.Repeat(" ", 45)
 	for _, row := range []struct {
 		width         int
 		beside, below string
 	}{
 		{0, objective, ""},
-		{82, objective, ""},
-		{80, "One thing at a time, in", last + "order.\n"},
-		{71, "One thing at a", last + "time, in order.\n"},
-		{70, "", title + objective + "\n"},
+		{76, objective, ""},
+		{74, "One thing at a time, in", last + "order.\n"},
+		{65, "One thing at a", last + "time, in order.\n"},
+		{64, "", title + objective + "\n"},
 		{40, "", title + "One thing at a time,\n" + title + "in order.\n"},
 	} {
 		beside, below := placeObjective(&terminal{width: row.width}, objective)

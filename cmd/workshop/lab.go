@@ -16,7 +16,7 @@ import (
 
 // labCommands lists the lab's subcommands in the order the help shows them.
 var labCommands = []struct{ name, args, brief string }{
-	{"up", "[-code mine] [-users N]", "start the lab; -code is library, solutions or mine"},
+	{"up", "[-code mine] [-users N]", "start the Docker lab; -code is library, solutions or mine"},
 	{"status", "", "show the containers and the users on each member"},
 	{"predict", "SCENARIO", "predict the outcome of a scenario"},
 	{"play", "SCENARIO", "run a scenario: kill, zombie, consul, split, rolling or database"},
@@ -96,7 +96,7 @@ func runLab(ctx context.Context, a *app, args []string) error {
 }
 
 func labHelp(ctx context.Context, a *app, l *lab.Lab) error {
-	fmt.Fprint(a.term.out, "The lab runs a cluster in containers: Consul, PostgreSQL, three members, and a\nclient that "+
+	fmt.Fprint(a.term.out, "The Docker lab runs a cluster in containers: Consul, PostgreSQL, three members,\nand a client that "+
 		"sends requests to 1,000 users and serves a dashboard.\n\n")
 	for _, c := range labCommands {
 		a.term.printf("  lab %-28s %s\n", strings.TrimSpace(c.name+" "+c.args), c.brief)

@@ -135,7 +135,8 @@ func (l *learner) solve() {
 func TestLearner_FromStartToFinish(t *testing.T) {
 	quick.Skip(t, "compiles and runs exercises")
 	l := workshop(t)
-	l.run(0, "").has("0 of 1 required steps done.\nAbout 10 minutes of exercises until", "You are on One.\nThe first. About 10 minutes.", "about  chapters/chapter9/README.md (Chapter 9: Nine)", "write  "+one)
+	fixture.Write(t, l.root, "chapters/chapter9/README.md", strings.Repeat("word ", 300))
+	l.run(0, "").has("0 of 1 required steps done.\nAbout 10 minutes of exercises until", "You are on One.\nThe first. About 10 minutes.", "about  chapters/chapter9/README.md (2 min to read)", "write  "+one)
 	l.run(0, "", "start").has("Welcome", "go1.", "is installed", "One builds", "Your progress is saved", "Local ports are available", "workshop watch one")
 	l.run(1, "", "test").has("One: 0 of 1 tests pass", "FAIL  Do: rejects negative", "Not implemented yet", "read:", "workshop hint one").excludes("Ask yourself")
 	l.run(0, "", "hint").has("hint 1 of 3", "Describe the first step")
@@ -149,7 +150,7 @@ func TestLearner_FromStartToFinish(t *testing.T) {
 	l.run(1, "", "test", "9.1").has("0 of 1 tests pass", "Do accepted a negative number.", "Ask yourself: What happens if").excludes("that callers never")
 	assert.Contains(t, l.verdict().Output, "Do accepted a negative number.")
 	assert.FileExists(t, ".workshop/verdicts/9.1.html")
-	l.run(0, "", "list").has("> started  One              10 min", "Two              20 min  optional")
+	l.run(0, "", "list").has("Introduction      2 min", "> started  One              10 min", "Two              20 min  optional")
 	l.solve()
 	l.replace("chapters/chapter9/01_one/README.md", "## What this does not", "## Debrief\n\nIt works.\n\n## What this does not")
 	l.run(0, "", "test").has("One: all 1 tests pass", "01_one/README.md#debrief", "workshop book one",
@@ -162,7 +163,7 @@ func TestLearner_FromStartToFinish(t *testing.T) {
 	fixture.Write(t, l.root, one, "\ufeff"+fixture.Read(t, l.root, one)+"\n// More.\n")
 	l.run(0, "", "list").has("done     One")
 	fixture.Write(t, l.root, one, fixture.Read(t, l.root, one)+"\nvar more int\n")
-	l.run(0, "", "list").has("> changed  one")
+	l.run(0, "", "list").has("> changed  One")
 	l.run(0, "", "next").has("This exercise passed before,", "go tool workshop report")
 	l.run(0, "", "test", "-race=false", "-seeds=3").has("all 1 tests pass", "Compare with the reference solution: go tool workshop diff one")
 	fixture.Write(t, l.root, two, fixture.Read(t, l.root, "solutions/chapter9/02_two/two.go"))
@@ -412,7 +413,7 @@ func TestReport_TableAndJSON(t *testing.T) {
 	quick.Skip(t, "compiles and runs exercises")
 	l := workshop(t)
 	l.solve()
-	l.run(0, "", "report").has("one             9.1   solved     1/1", "two             9.2   failing    0/1", "1 of 2 solved.")
+	l.run(0, "", "report").has("One             solved     1/1", "Two             failing    0/1", "1 of 2 solved.")
 	var got struct {
 		Version   int
 		Exercises []graded

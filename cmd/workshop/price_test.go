@@ -39,6 +39,6 @@ func TestPrice_RequiresPassingCode(t *testing.T) {
 	l.run(0, "", "price").has("One: cost metrics", "The test calls Do.",
 		"yours  solution  minimum\n  calls  12,345    12,345        1\n", "minimum   one is enough.", "both      the others are for safety.")
 	fixture.Write(t, l.root, "exercises_test/chapter9/01_one/price_test.go", tag+"\nvar broken int = \"\"\n")
-	l.run(0, "", "list").has("done     one") // cost metrics do not affect progress
+	l.run(0, "", "list").has("done     One") // cost metrics do not affect progress
 	l.run(1, "", "price", "9.1").has("cannot measure costs", "price_test.go:19")
 }

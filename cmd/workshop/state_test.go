@@ -21,12 +21,12 @@ func TestLearner_WithoutRaceDetector(t *testing.T) {
 	l.run(0, "", "start").has("No C compiler was found")
 	l.solve()
 	l.run(0, "", "test").has("all 1 tests pass", "Not checked for data races", "Install gcc")
-	l.run(0, "", "list").has("done     one")
+	l.run(0, "", "list").has("done     One")
 	if there {
 		t.Setenv("CGO_ENABLED", "1")
-		l.run(0, "", "list").has("> changed  one")
+		l.run(0, "", "list").has("> changed  One")
 		l.run(0, "", "test", "9.1").has("all 1 tests pass").excludes("Not checked")
-		l.run(0, "", "list").has("done     one")
+		l.run(0, "", "list").has("done     One")
 	}
 }
 
@@ -39,7 +39,7 @@ func TestCurrent_SkipsOptionalExercise(t *testing.T) {
 	fixture.Manifest(t, l.root, exercises)
 	l.run(0, "", "next").has("You are on Two", "Optional, now or later:", "go tool workshop watch one")
 	l.solve()
-	l.run(0, "", "next").has("optional: One", "go tool workshop watch two (the next required step)")
+	l.run(0, "", "next").has("You are on One", "go tool workshop watch two (the next required step)")
 	fixture.Write(t, l.root, two, fixture.Read(t, l.root, two)+"\nvar begun int\n")
 	l.run(0, "", "next").has("You are on Two").excludes("skip  ", "Optional")
 }
@@ -74,7 +74,7 @@ func TestCurrent_LabDependsOnImports(t *testing.T) {
 	assert.Same(t, other, saved(lab, before, now), "watch should switch to the saved exercise")
 
 	fixture.Write(t, l.root, piece, "package piece\n\nvar more int\n")
-	l.run(0, "", "list").has("changed  one")
+	l.run(0, "", "list").has("changed  One")
 	later, err := takeSnapshot(a.course.Exercises())
 	require.NoError(t, err)
 	assert.Same(t, lab, saved(lab, now, later), "watch should stay on the lab that imports the saved exercise")

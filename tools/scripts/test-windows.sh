@@ -40,9 +40,9 @@ solve() {
 	done
 }
 
-expect 0 'You are on Chapter 1, step 1' go tool workshop start -agenda one-day
+expect 0 'You are on First actor' go tool workshop start -agenda one-day
 expect 1 'Not implemented yet' go tool workshop test
-(cd chapters/chapter1/04_ask && expect 0 'Ask (1.4), hint 1' go tool workshop hint)
+(cd chapters/chapter1/04_ask && expect 0 'Ask, hint 1' go tool workshop hint)
 
 solve chapter1/01_first
 expect 0 'To restore it' go tool workshop reset -yes 1.1
@@ -50,9 +50,9 @@ printf '%s\n' "$output" | sed -n 's/^  copy /copy /p' >restore.bat
 expect 0 copy cmd /c restore.bat
 expect 0 'No differences' go tool workshop diff -yes 1.1
 
-expect 0 'You are on Chapter 1, step 1' go tool workshop next
+expect 0 'You are on First actor' go tool workshop next
 set -- 0 3 5 # the wallet lab's scores
-while exercise=$(printf '%s\n' "$output" | sed -n 's|^  read   chapters/\(.*\)/README.md$|\1|p') && [ -n "$exercise" ]; do
+while exercise=$(printf '%s\n' "$output" | sed -n 's|^  read   chapters/\(.*\)/[A-Z]*\.md$|\1|p') && [ -n "$exercise" ]; do
 	if [ "$exercise" = chapter4/walletlab ]; then
 		# The agenda leads here after 4.14, 4.16 and 4.17.
 		expect $(($1 < 5)) "$1 of 5 scenarios pass" go tool workshop lab wallet

@@ -152,7 +152,7 @@ func (r *Route) Offers(from *Stop) []*Stop {
 	return offers
 }
 
-// Approach returns the introductions to read just before e, and what the stop before those offers.
+// Approach returns the introductions to read just before e, and what has been offered since the previous lesson or lab.
 func (r *Route) Approach(e *Exercise) (introductions, offers []*Stop) {
 	if r.onAgenda {
 		return nil, nil
@@ -160,8 +160,9 @@ func (r *Route) Approach(e *Exercise) (introductions, offers []*Stop) {
 	s := r.Previous(r.At(e.Page()))
 	for ; s.Kind == Introduction; s = r.Previous(s) { // the welcome page precedes them all
 		introductions = slices.Insert(introductions, 0, s)
+		offers = append(r.Offers(s), offers...)
 	}
-	return introductions, r.Offers(s)
+	return introductions, append(r.Offers(s), offers...)
 }
 
 // Resume returns the stop at which the learner continues, going by the saved progress alone. It returns nil before the first test,
