@@ -9,12 +9,12 @@ import (
 
 // Kinds returns the kinds that every member hosts.
 func Kinds(env theater.Env) []cluster.Kind {
-	// Add your kinds here, starting in stage 6.1.
+	// Add your kinds here, starting in the Start stage.
 	return nil
 }
 
 // Messages returns a value of each Go type that the grains post or send to one another.
 func Messages() []any {
-	// Add your message types here, starting in stage 6.3.
+	// Replace this only if you define message types of your own. The generated ones need no entry.
 	return nil
 }

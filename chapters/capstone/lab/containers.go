@@ -65,7 +65,7 @@ func member(i int) string { return fmt.Sprint("member-", i+1) }
 func (c *containers) build(ctx context.Context, program string) error {
 	arch, err := docker(ctx, "version --format {{.Server.Arch}}")
 	if err != nil {
-		return fmt.Errorf("%w; install and start Docker, or run \"go tool workshop test 6.7\" to simulate the lab", err)
+		return fmt.Errorf("%w; install and start Docker, or run \"go tool workshop test live\" to simulate the lab", err)
 	}
 	dir, err := os.MkdirTemp("", c.name)
 	if err != nil {

@@ -123,7 +123,7 @@ func play(ctx context.Context, client *crowd.Client, c *containers) error {
 }
 
 // audit repeats the audit for up to 30 seconds while it fails, because payments may still be
-// in progress. An unfinished purchase gets the five minutes that stage 6.5 allows.
+// in progress. An unfinished purchase gets the five minutes that the Payments stage allows.
 func audit(ctx context.Context, client *crowd.Client, c *containers) (crowd.Report, error) {
 	for began := time.Now(); sleep(ctx, 4*time.Second) == nil; {
 		var charged map[string]int64

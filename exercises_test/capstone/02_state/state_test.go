@@ -18,7 +18,7 @@ import (
 
 // beforeRestart describes a seat map that was wrong before anything was restarted.
 func beforeRestart() story.Failure {
-	return story.Failure{Happened: "The seat map is wrong even before the restart.", Lesson: "The rules of stage 6.1 still apply. Run its tests for the details."}
+	return story.Failure{Happened: "The seat map is wrong even before the restart.", Lesson: "The rules of the Start stage still apply. Run its tests for the details."}
 }
 
 func TestSeats_SurviveRestart(t *testing.T) {
@@ -82,7 +82,7 @@ func TestBook_SurvivesAnyFault(t *testing.T) {
 		},
 		Check: func(r stage.Result) *story.Failure {
 			if len(confirmed) == 0 && r.Seats != stage.Empty || len(confirmed) == 1 && r.Seats == "7 HELD "+confirmed[0] {
-				return nil // with none, the confirmation was lost, which stage 6.4 deals with
+				return nil // with none, the confirmation was lost, which the Retries stage deals with
 			}
 			lost := len(confirmed) > 1 || len(confirmed) == 1 && r.Seats == stage.Empty
 			return new(story.Failure{Misconception: "members-stop-gracefully",

@@ -86,7 +86,7 @@ func TestHold_DoesNotExpireAfterPurchase(t *testing.T) {
 	stage.Run(t, 30*time.Second, "A seat that was paid for stays sold.", func(_ context.Context, o *stage.Office) {
 		o.OK(o.Book("ann", 7), o.Buy("ann", 7, "4242"))
 		o.Wait(25 * time.Second)
-		o.Expect("7 SOLD ann", story.Failure{Happened: "Ann paid, but the seat is not hers.", Lesson: "The rules of stage 6.1 still apply. Run its tests for the details."})
+		o.Expect("7 SOLD ann", story.Failure{Happened: "Ann paid, but the seat is not hers.", Lesson: "The rules of the Start stage still apply. Run its tests for the details."})
 		o.Wait(35 * time.Second)
 		o.Expect("7 SOLD ann", story.Failure{Misconception: "an-expiry-always-applies", Happened: "Ann paid in time, but lost her seat when the hold would have ended.",
 			Lesson: "A delayed message describes the past. Does it still apply when it arrives?", Read: "stale-messages"})
@@ -100,7 +100,7 @@ func rebook(o *stage.Office, first string, meanwhile func()) bool {
 	o.OK(o.Book(first, 7))
 	o.Buy(first, 7, payments.Declined) // the reply is unspecified
 	o.Wait(5 * time.Second)
-	o.Expect(stage.Empty, story.Failure{Happened: "The declined card didn't free the seat.", Lesson: "The rules of stage 6.1 still apply. Run its tests for the details."})
+	o.Expect(stage.Empty, story.Failure{Happened: "The declined card didn't free the seat.", Lesson: "The rules of the Start stage still apply. Run its tests for the details."})
 	meanwhile()
 	o.Wait(time.Until(began.Add(20 * time.Second)).Round(time.Second))
 	o.OK(o.Book("ann", 7))

@@ -77,7 +77,7 @@ func TestRetry_IgnoresLaterChanges(t *testing.T) {
 	stage.Run(t, 30*time.Second, "A retry gets the original reply and changes nothing, even if the seat has changed since.", func(_ context.Context, o *stage.Office) {
 		booking, rejected := o.Book("ann", 7), o.Book("bob", 7)
 		o.OK(booking)
-		o.Rejected(rejected, codes.FailedPrecondition, story.Failure{Happened: "Bob booked the seat that Ann holds.", Lesson: "The rules of stage 6.1 still apply. Run its tests for the details."})
+		o.Rejected(rejected, codes.FailedPrecondition, story.Failure{Happened: "Bob booked the seat that Ann holds.", Lesson: "The rules of the Start stage still apply. Run its tests for the details."})
 		declined := o.Buy("ann", 7, payments.Declined) // the reply is unspecified
 		o.Wait(5 * time.Second)
 		f := story.Failure{Happened: "A request was repeated with its key, and the show treated it as a new one.",
@@ -96,7 +96,7 @@ func TestRetry_OutlastsHold(t *testing.T) {
 		repeat := func() {
 			f := story.Failure{Happened: "Ann's phone repeated her order after the hold had ended, and didn't get the original reply.",
 				Lesson: "The show must recognize a key for 24 hours, whatever has become of the seat.", Read: "recognizing-a-retry"}
-			o.Expect(stage.Empty, story.Failure{Happened: "Ann's hold didn't end.", Lesson: "The rules of stage 6.3 still apply. Run its tests for the details."})
+			o.Expect(stage.Empty, story.Failure{Happened: "Ann's hold didn't end.", Lesson: "The rules of the Holds stage still apply. Run its tests for the details."})
 			if o.Erased(theater.ShowGrainID("hamlet")) {
 				f.Misconception = stage.Erasure
 			}

@@ -26,7 +26,7 @@ import (
 func TestBook_SurvivesOpeningNight(t *testing.T) {
 	stage.Run(t, 10*time.Minute, "1,000 customers arrive within two seconds, and each gets an answer within a second.", func(ctx context.Context, o *stage.Office) {
 		o.OK(o.At("tosca").Book("ann", 0))
-		o.Expect(stage.Empty, story.Failure{Happened: "A new show has seats that are taken.", Lesson: "The rules of stage 6.1 still apply. Run its tests for the details."})
+		o.Expect(stage.Empty, story.Failure{Happened: "A new show has seats that are taken.", Lesson: "The rules of the Start stage still apply. Run its tests for the details."})
 		o.Store.Slow(10 * time.Millisecond)
 		o.Note("", "a commit takes 10 ms")
 		var booked, soldOut, shed, late atomic.Int32
@@ -66,7 +66,7 @@ func TestBook_SurvivesOpeningNight(t *testing.T) {
 		o.Note("", "the show answered %d requests with %d commits", booked.Load()+soldOut.Load(), commits)
 		switch answered := int(booked.Load() + soldOut.Load()); {
 		case answered == 1000:
-			f.Happened, f.Lesson = "The show kept up, but didn't hand out each of its seats once.", "The rules of stage 6.1 still apply. Run its tests for the details."
+			f.Happened, f.Lesson = "The show kept up, but didn't hand out each of its seats once.", "The rules of the Start stage still apply. Run its tests for the details."
 		case commits < min(answered, theater.House)/2:
 			f.Lesson = "The show does share its commits. What else does it wait for while it handles a booking?"
 		case shed.Load() == 0:

@@ -101,7 +101,7 @@ func TestWatch_KeepsUpWithRush(t *testing.T) {
 		client := o.Client()
 		var customers sync.WaitGroup
 		for n := range theater.House {
-			customers.Go(func() { _, _ = client.Book(ctx, "hamlet", fmt.Sprint("customer-", n), 0) }) // stage 6.6 checks the replies
+			customers.Go(func() { _, _ = client.Book(ctx, "hamlet", fmt.Sprint("customer-", n), 0) }) // the Opening night stage checks the replies
 		}
 		customers.Wait()
 		o.Note("", "200 customers book at the same moment")
@@ -186,7 +186,7 @@ func auditFailure(o *stage.Office, findings []string) story.Failure {
 			f.Happened = fmt.Sprintf("%s The card was charged at %.3fs with the key %q, and again at %.3fs with the key %q.", happened,
 				charges[0].At.Sub(began).Seconds(), charges[0].Key, charges[1].At.Sub(began).Seconds(), charges[1].Key)
 			f.Got, f.Misconception = finding, "crashes-are-rare"
-			f.Lesson = "One purchase was charged twice, and the provider could not recognize the second charge as a repeat. Stage 6.5 shows a shorter trace."
+			f.Lesson = "One purchase was charged twice, and the provider could not recognize the second charge as a repeat. The Payments stage shows a shorter trace."
 			break
 		}
 		if i == 0 {

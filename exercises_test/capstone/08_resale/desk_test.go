@@ -90,7 +90,7 @@ func (d desk) sell(show string, seat int32) desk {
 			return err
 		})
 	}
-	d.Need(err, story.Failure{Happened: "Your box office could not sell a seat.", Lesson: "This stage needs a box office that passes 6.5."})
+	d.Need(err, story.Failure{Happened: "Your box office could not sell a seat.", Lesson: "This stage needs a box office that passes Payments."})
 	d.start.paid[0] += theater.Price
 	d.closePeriod()
 	return d

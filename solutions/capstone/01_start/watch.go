@@ -9,7 +9,7 @@ import (
 
 // Watch sends the seat map, and sends it again whenever it has changed.
 func (s *show) Watch(ctx grain.Context, _ *emptypb.Empty, stream *grain.Stream[*theater.SeatMap]) error {
-	// Replace this in stage 6.7. It sends only one seat map.
+	// Replace this in the Live stage. It sends only one seat map.
 	seats, err := s.Seats(ctx, nil)
 	if err == nil {
 		err = stream.Send(seats)

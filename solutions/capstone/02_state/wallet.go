@@ -1,3 +1,3 @@
 package boxoffice
 
-// Stage 6.5 adds a type here that implements theater.WalletGrain.
+// The Payments stage adds a type here that implements theater.WalletGrain.

@@ -83,12 +83,12 @@ func (s *show) Expire(ctx grain.Context, hold *theater.Hold) (*emptypb.Empty, er
 	return &emptypb.Empty{}, nil
 }
 
-// Settle is not needed before stage 6.5.
+// Settle is not needed before the Payments stage.
 func (s *show) Settle(grain.Context, *theater.Outcome) (*emptypb.Empty, error) {
 	return nil, status.Error(codes.Unimplemented, "Settle is not implemented yet")
 }
 
-// Publish is not needed before stage 6.7.
+// Publish is not needed before the Live stage.
 func (s *show) Publish(grain.Context, *theater.Tick) (*emptypb.Empty, error) {
 	return nil, status.Error(codes.Unimplemented, "Publish is not implemented yet")
 }

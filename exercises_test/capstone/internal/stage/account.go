@@ -18,7 +18,7 @@ func itemize(f *story.Failure, r crowd.Report) {
 		a.Customer, crowd.Dollars(a.Deposited), crowd.Dollars(a.Charged), crowd.Dollars(a.Credit), crowd.Dollars(a.Seats))
 }
 
-// Imbalance returns what the amounts of an audit imply, and the section of 6.5 that has the rule. It returns
+// Imbalance returns what the amounts of an audit imply, and the section of Payments that has the rule. It returns
 // empty strings if they are ambiguous. It assumes that all deposits came before the purchases.
 func Imbalance(r crowd.Report) (lesson, read string) {
 	if len(r.Unbalanced) == 0 || r.Unfinished > 0 || r.SoldTwice > 0 {

@@ -30,7 +30,7 @@ const (
 type Workload struct {
 	Claim string
 	Seeds int
-	// Payments adds what stage 6.5 must handle: wallets, slow and flaky cards, repeated keys, and
+	// Payments adds what the Payments stage must handle: wallets, slow and flaky cards, repeated keys, and
 	// faults while requests are in progress.
 	Payments bool
 	// Alike gives the customers and the shows similar names, and adds purchases that begin at the same instant.
