@@ -6,6 +6,7 @@ import (
 	"path/filepath"
 	"strings"
 	"testing"
+	"testing/synctest"
 	"unicode/utf8"
 
 	"github.com/stretchr/testify/assert"
@@ -13,6 +14,7 @@ import (
 
 	"github.com/protocluster/workshop/cmd/workshop/internal/fixture"
 	"github.com/protocluster/workshop/cmd/workshop/internal/suite"
+	"github.com/protocluster/workshop/internal/verdict"
 )
 
 // app returns the parts of a command that has no input and discards its output.
@@ -24,7 +26,7 @@ func (l *learner) app() *app {
 }
 
 // verdict returns the saved verdict of 9.1.
-func (l *learner) verdict() (v verdict) {
+func (l *learner) verdict() (v verdict.Verdict) {
 	l.t.Helper()
 	require.NoError(l.t, json.Unmarshal([]byte(fixture.Read(l.t, l.root, ".workshop/verdicts/9.1.json")), &v))
 	return v
@@ -70,6 +72,36 @@ func TestVerdict_FollowsTheLatestRun(t *testing.T) {
 		assert.Equal(t, intact, l.verdict().Passed)
 		assert.NoFileExists(t, ".workshop/verdicts/9.1.html")
 	}
+}
+
+func TestVerdict_HoldsThePartsOfTheFailure(t *testing.T) {
+	l := workshop(t)
+	l.run(1, "", "test", "chapter9")
+	assert.True(t, l.verdict().Untouched)
+
+	fixture.Write(t, l.root, one, "package one\n\nfunc Do(int) error { println(`mine`); return nil }\n")
+	out := l.run(1, "", "test", "one")
+	v := l.verdict()
+	assert.False(t, v.Untouched)
+	require.NotNil(t, v.Report)
+	out.has("got:  "+v.Report.Got+"\n", "want: "+v.Report.Want+"\n", "README.md#"+v.Report.Section+"\n")
+	assert.Contains(t, v.Printed, "mine")
+	assert.Equal(t, []verdict.Test{{Name: "Do: rejects negative", State: verdict.Failing}}, v.Tests)
+
+	fixture.Write(t, l.root, one, "package one\n\nfunc Do(int) error { return missing }\n")
+	l.run(1, "", "test", "one")
+	assert.Contains(t, l.verdict().Crash.Where[0], "undefined: missing")
+}
+
+func TestMarkRunning_LastsUntilDone(t *testing.T) {
+	rn := workshop(t).app().runner
+	synctest.Test(t, func(t *testing.T) {
+		done := rn.markRunning(t.Context(), "9.1")
+		synctest.Wait()
+		assert.FileExists(t, ".workshop/verdicts/9.1.running")
+		done()
+		assert.NoFileExists(t, ".workshop/verdicts/9.1.running")
+	})
 }
 
 func TestBook_NamesTheFixForAFailedBuild(t *testing.T) {

@@ -40,6 +40,7 @@ func (rn *runner) try(ctx context.Context, e *course.Exercise, o suite.Options) 
 func (rn *runner) attempt(ctx context.Context, e *course.Exercise, o suite.Options, intact bool,
 	counts func(*suite.Result) bool,
 ) (*suite.Result, error) {
+	defer rn.markRunning(ctx, e.ID)()
 	if broken, err := rn.regenerate(ctx, e); broken != nil || err != nil {
 		if broken != nil {
 			rn.saveVerdict(broken, intact)

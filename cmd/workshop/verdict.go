@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"io/fs"
 	"os"
+	"path/filepath"
 	"regexp"
 	"strings"
 	"time"
@@ -13,60 +14,112 @@ import (
 	"github.com/protocluster/workshop/cmd/workshop/internal/atomicfile"
 	"github.com/protocluster/workshop/cmd/workshop/internal/course"
 	"github.com/protocluster/workshop/cmd/workshop/internal/diagnose"
+	"github.com/protocluster/workshop/cmd/workshop/internal/misconception"
 	"github.com/protocluster/workshop/cmd/workshop/internal/progress"
 	"github.com/protocluster/workshop/cmd/workshop/internal/suite"
+	"github.com/protocluster/workshop/internal/verdict"
 )
 
-// verdict is the latest result of an exercise's tests. The book reads it from .workshop/verdicts/ID.json,
-// and its trace, if it has one, from ID.html.
-type verdict struct {
-	Passed  bool      `json:"passed"`
-	Time    time.Time `json:"time"`
-	Summary string    `json:"summary"` // one line
-	Output  string    `json:"output"`  // the report as plain text, in at most maxVerdict bytes
-}
-
-const maxVerdict = 64_000
+const maxVerdict = 64_000 // bytes of output
 
 // saveVerdict saves r for the book. A pass counts only if the tests are intact. A failure to save is only a warning.
 func (rn *runner) saveVerdict(r *suite.Result, intact bool) {
-	if err := rn.writeVerdict(r, intact); err != nil {
+	rn.warnUnsaved(rn.writeVerdict(r, intact))
+}
+
+func (rn *runner) warnUnsaved(err error) {
+	if err != nil {
 		fmt.Fprintf(rn.term.stderr, "The book won't show this result: %v\n", err)
 	}
 }
 
 func (rn *runner) writeVerdict(r *suite.Result, intact bool) error {
-	report, err := rn.term.capture(func() error { return rn.printReport(r) })
+	e := r.Exercise
+	v := explanation(r)
+	v.Passed, v.Summary, v.Notes = r.Solved() && intact, summarize(r, intact), rn.notes(r)
+	if s, err := rn.tracker.loadState(e); err == nil && intact && !v.Passed {
+		v.Untouched = s == untouched && (e.HasCode() || r.Count() == 0)
+	}
+	var trace string
+	if t := tracedTest(r); t != nil && t.Ended != suite.Passed {
+		trace = t.TraceFile
+	}
+	if err := rn.copyTrace(e.ID, trace); err != nil { // first, because a new verdict makes the book load it
+		return err
+	}
+	return rn.storeVerdict(e.ID, v, func() error { return rn.printReport(r) })
+}
+
+// explanation returns a verdict with the tests of r, and with the failure that [printResult] explains.
+func explanation(r *suite.Result) *verdict.Verdict {
+	var v verdict.Verdict
+	states := map[suite.Outcome]verdict.State{suite.Passed: verdict.Passed, suite.Failed: verdict.Failing, suite.Unfinished: verdict.Failing}
+	for _, name := range r.Exercise.Tests {
+		test := verdict.Test{Name: words(name)}
+		if t := r.Test(name); t != nil {
+			test.State = states[t.Ended]
+		}
+		v.Tests = append(v.Tests, test)
+	}
+	if len(r.Unsolved) > 0 {
+		return &v
+	}
+	about := misconception.Evidence(r)
+	if d := diagnose.Of(r); d != nil {
+		about, v.Crash = d.In, &verdict.Crash{Message: d.Message, Where: d.Where}
+	}
+	if about != nil && about.Story() != nil && about.Report != (verdict.Report{}) {
+		v.Report = &about.Report
+	}
+	v.Printed = plainReport(strings.Join(printedLines(r, about), "\n"))
+	return &v
+}
+
+// notes returns what the learner should know about r besides its first failure.
+func (rn *runner) notes(r *suite.Result) (notes []string) {
+	for _, e := range r.Unsolved {
+		notes = append(notes, "This exercise runs your code from "+title(e)+", which has not passed its own tests.")
+	}
+	for _, cause := range r.Causes {
+		notes = append(notes, "In your code: "+cause)
+	}
+	if m, _ := misconception.Match(r); m != nil && len(r.Unsolved) == 0 && diagnose.Of(r) == nil { // printing the report returns the error
+		notes = append(notes, "Ask yourself: "+strings.ReplaceAll(m.Question, "`", ""))
+	}
+	if notice := rn.changeNotice(r.Exercise, ""); notice != "" && r.First() != nil {
+		notes = append(notes, notice)
+	}
+	if r.Solved() && rn.raceSkipReason != "" {
+		notes = append(notes, "Not checked for data races: "+rn.raceSkipReason)
+	}
+	return notes
+}
+
+// storeVerdict completes v with the time and with what report prints, and writes it.
+func (rn *runner) storeVerdict(id string, v *verdict.Verdict, report func() error) error {
+	output, err := rn.term.capture(report)
 	if err != nil {
 		return err
 	}
-	text, err := json.Marshal(verdict{
-		Passed:  r.Solved() && intact,
-		Time:    time.Now().UTC(),
-		Summary: summarize(r, intact),
-		Output:  plainReport(report),
-	})
+	v.Time, v.Output = time.Now().UTC(), plainReport(output)
+	text, err := json.Marshal(v)
 	if err != nil {
 		return err
 	}
-	base := verdictBase(r.Exercise)
-	if err := copyTrace(r, base+".html"); err != nil { // first, because a new verdict makes the book load it
-		return err
-	}
-	return atomicfile.Write(base+".json", text)
+	return atomicfile.Write(rn.savedFile(verdict.File(id)), text)
 }
 
 // removeVerdict removes e's verdict and its trace. A failure is only a warning.
 func (rn *runner) removeVerdict(e *course.Exercise) {
-	base := verdictBase(e)
-	if err := errors.Join(removeIfPresent(base+".json"), removeIfPresent(base+".html")); err != nil {
+	err := errors.Join(removeIfPresent(rn.savedFile(verdict.File(e.ID))), removeIfPresent(rn.savedFile(verdict.TraceFile(e.ID))))
+	if err != nil {
 		fmt.Fprintf(rn.term.stderr, "The book may still show an earlier result: %v\n", err)
 	}
 }
 
-// verdictBase returns the path of e's verdict files, without an extension.
-func verdictBase(e *course.Exercise) string {
-	return e.Path(progress.Dir, "verdicts", e.ID)
+// savedFile returns the path of a file that package verdict names.
+func (rn *runner) savedFile(name string) string {
+	return filepath.Join(rn.course.Root, progress.Dir, name)
 }
 
 // printReport prints r, and any changes to the tests that may explain it.
@@ -104,12 +157,11 @@ func plainReport(report string) string {
 	return strings.ToValidUTF8(report, "")
 }
 
-// copyTrace copies the trace of r's failure to file. If there is no such trace, it removes file.
-func copyTrace(r *suite.Result, file string) error {
-	if t := tracedTest(r); t != nil && t.Ended != suite.Passed {
-		if page, err := os.ReadFile(t.TraceFile); err == nil {
-			return atomicfile.Write(file, page)
-		}
+// copyTrace saves the trace in the file from under id. If there is no such file, it removes the trace that was saved before.
+func (rn *runner) copyTrace(id, from string) error {
+	file := rn.savedFile(verdict.TraceFile(id))
+	if page, err := os.ReadFile(from); err == nil {
+		return atomicfile.Write(file, page)
 	}
 	return removeIfPresent(file)
 }

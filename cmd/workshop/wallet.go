@@ -11,6 +11,7 @@ import (
 	"github.com/protocluster/workshop/cmd/workshop/internal/lab"
 	"github.com/protocluster/workshop/cmd/workshop/internal/variant"
 	"github.com/protocluster/workshop/cmd/workshop/internal/wallet"
+	"github.com/protocluster/workshop/internal/verdict"
 )
 
 // walletOptions holds the command line of "lab wallet".
@@ -30,6 +31,11 @@ func labWallet(ctx context.Context, a *app, args []string) error {
 	o.Images = lab.ConsulImages()
 	o.TraceDir = filepath.Join(a.course.Root, ".workshop", "traces")
 	board := &scoreboard{term: a.term, course: a.course, options: o}
+	done := func() {}
+	if o.scores() {
+		done = a.runner.markRunning(ctx, verdict.WalletLab)
+	}
+	defer done()
 	programs, err := a.buildWallet(ctx, board)
 	if err != nil {
 		return err
@@ -53,6 +59,8 @@ func labWallet(ctx context.Context, a *app, args []string) error {
 		return err
 	}
 	board.print(results)
+	a.runner.saveScore(board, results)
+	done() // the lab may be kept running
 	if o.code == lab.Mine {
 		a.tracker.ranLab("wallet")
 	}

@@ -11,6 +11,7 @@ import (
 
 	"github.com/protocluster/workshop/cmd/workshop/internal/course"
 	"github.com/protocluster/workshop/internal/trace"
+	"github.com/protocluster/workshop/internal/verdict"
 )
 
 // event is one line of go test -json output. See cmd/test2json and cmd/go/internal/test.
@@ -163,12 +164,12 @@ func (t *Test) attribute(key, value string) {
 		t.Trace = value
 	}
 	if t.reports == 1 {
-		t.Report.set(key, value)
+		setPart(&t.Report, key, value)
 	}
 }
 
-// set sets the part that an attribute names, if there is one.
-func (r *Report) set(key, value string) {
+// setPart sets the part of r that an attribute names, if there is one.
+func setPart(r *verdict.Report, key, value string) {
 	parts := map[string]*string{
 		"claim": &r.Claim, "happened": &r.Happened, "got": &r.Got, "want": &r.Want, "advice": &r.Advice, "section": &r.Section,
 	}

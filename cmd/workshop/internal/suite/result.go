@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"github.com/protocluster/workshop/cmd/workshop/internal/course"
+	"github.com/protocluster/workshop/internal/verdict"
 )
 
 // Result is the outcome of running one exercise's tests.
@@ -29,15 +30,15 @@ type Test struct {
 	Name             string
 	Ended            Outcome // Unfinished if the test binary crashed first
 	Output           []string
-	Steps            []string // its last steps, if Options.Steps was set
-	Seed             uint64   // the last seed that it started; 0 if it has none
-	Report           Report   // of its first failure; zero if it has none
-	Misconception    string   // the misconception named by its failure, or ""
-	Lesson           bool     // its failure report has a lesson, rather than only evidence
-	Awaits           string   // the exercise whose stub made it fail, or ""
-	Trace            string   // digest of its trace
-	TraceFile        string   // page that shows its trace, preferably of a failure, or ""
-	Nondeterministic bool     // the digest differed between runs
+	Steps            []string       // its last steps, if Options.Steps was set
+	Seed             uint64         // the last seed that it started; 0 if it has none
+	Report           verdict.Report // of its first failure; zero if it has none
+	Misconception    string         // the misconception named by its failure, or ""
+	Lesson           bool           // its failure report has a lesson, rather than only evidence
+	Awaits           string         // the exercise whose stub made it fail, or ""
+	Trace            string         // digest of its trace
+	TraceFile        string         // page that shows its trace, preferably of a failure, or ""
+	Nondeterministic bool           // the digest differed between runs
 	Elapsed          time.Duration
 
 	subtestFailed bool     // TraceFile is final
@@ -45,16 +46,6 @@ type Test struct {
 	unlogged      []string // the lines of Output that are not the test's own
 	printing      bool     // the latest line was added to unlogged
 	reports       int      // how many reports it has begun
-}
-
-// Report holds the parts of a failure report. Each is a line of plain text, and may be empty.
-type Report struct {
-	Claim    string `json:"claim,omitempty"` // what should hold
-	Happened string `json:"happened,omitempty"`
-	Got      string `json:"got,omitempty"`
-	Want     string `json:"want,omitempty"`
-	Advice   string `json:"advice,omitempty"`
-	Section  string `json:"section,omitempty"` // the anchor of a heading in the lesson
 }
 
 // Story returns the test's failure report without the race detector's reports or any crash

@@ -1,0 +1,33 @@
+package main
+
+import (
+	"context"
+	"os"
+	"sync"
+	"time"
+
+	"github.com/protocluster/workshop/cmd/workshop/internal/atomicfile"
+	"github.com/protocluster/workshop/internal/verdict"
+)
+
+// markRunning makes the book show that the tests with the given ID are running, until done is called.
+// It ignores errors, because saving the verdict reports the same ones.
+func (rn *runner) markRunning(ctx context.Context, id string) (done func()) {
+	file := rn.savedFile(verdict.RunningFile(id))
+	ctx, cancel := context.WithCancel(ctx)
+	var heartbeat sync.WaitGroup
+	heartbeat.Go(func() {
+		defer os.Remove(file)
+		for ctx.Err() == nil {
+			_ = atomicfile.Write(file, nil)
+			select {
+			case <-ctx.Done():
+			case <-time.After(verdict.Heartbeat):
+			}
+		}
+	})
+	return func() {
+		cancel()
+		heartbeat.Wait()
+	}
+}

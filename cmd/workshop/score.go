@@ -1,0 +1,64 @@
+package main
+
+import (
+	"fmt"
+	"strings"
+
+	"github.com/protocluster/workshop/cmd/workshop/internal/lab"
+	"github.com/protocluster/workshop/cmd/workshop/internal/wallet"
+	"github.com/protocluster/workshop/internal/verdict"
+)
+
+// scores reports whether a run with o is the learner's score: their own code, with nothing taken away, in every scenario.
+func (o walletOptions) scores() bool {
+	return o.code == lab.Mine && o.Without == "" && len(o.Scenarios) == len(wallet.Scenarios)
+}
+
+// saveScore saves a run of the wallet lab for the book, if it is the learner's score. A failure to save is only a warning.
+func (rn *runner) saveScore(b *scoreboard, results []wallet.Result) {
+	if b.options.scores() {
+		rn.warnUnsaved(rn.writeScore(b, results))
+	}
+}
+
+func (rn *runner) writeScore(b *scoreboard, results []wallet.Result) error {
+	var v verdict.Verdict
+	passed := 0
+	for _, r := range results {
+		s := b.scenario(r)
+		if err := rn.copyTrace(s.ID(), r.Trace); err != nil {
+			return err
+		}
+		v.Scenarios = append(v.Scenarios, s)
+		if r.Passed() {
+			passed++
+		}
+	}
+	v.Passed = passed == len(results)
+	v.Summary = fmt.Sprintf("%d of %d scenarios pass", passed, len(results))
+	return rn.storeVerdict(verdict.WalletLab, &v, func() error {
+		b.print(results)
+		return nil
+	})
+}
+
+// scenario describes r for the book.
+func (b *scoreboard) scenario(r wallet.Result) verdict.Scenario {
+	s := verdict.Scenario{Name: string(r.Scenario), Details: []string{r.Scenario.Story()}}
+	switch {
+	case r.Passed():
+		s.State, s.Summary = verdict.Passed, r.Success
+	case r.Failed():
+		var harms []string
+		for _, f := range r.Findings {
+			harms, s.Details = append(harms, f.Summary), append(s.Details, f.Detail)
+		}
+		s.State, s.Summary = verdict.Failing, strings.Join(harms, ", ")
+		if rounds := roundsToRepair(r); len(rounds) > 0 {
+			s.Details = append(s.Details, "To repair it, see "+b.repairText(rounds)+".")
+		}
+	default:
+		s.Summary = "not judged: " + r.Unjudged
+	}
+	return s
+}

@@ -1,0 +1,30 @@
+package main
+
+import (
+	"strings"
+	"testing"
+
+	"github.com/stretchr/testify/assert"
+	"github.com/stretchr/testify/require"
+
+	"github.com/protocluster/workshop/cmd/workshop/internal/fixture"
+	"github.com/protocluster/workshop/cmd/workshop/internal/wallet"
+)
+
+func TestSaveScore_KeepsOnlyTheLearnersOwnFullRun(t *testing.T) {
+	l := workshop(t)
+	a := l.app()
+	fixture.Write(t, l.root, "trace.html", "the trace")
+	const file = ".workshop/verdicts/wallet-lab.json"
+	for _, args := range []string{"-code solutions", "-without version", "kill", ""} {
+		assert.NoFileExists(t, file)
+		o, err := parseWalletOptions(strings.Fields(args))
+		require.NoError(t, err)
+		a.runner.saveScore(&scoreboard{term: a.term, course: a.course, options: o}, []wallet.Result{
+			{Scenario: "kill", Trace: "trace.html", Findings: []wallet.Finding{{Summary: "$1 lost"}}},
+			{Scenario: "pause", Success: "$111"},
+		})
+	}
+	assert.Regexp(t, `"passed":false.*"1 of 2 scenarios pass".*"kill","state":"failing","summary":"\$1 lost"`, fixture.Read(t, l.root, file))
+	assert.Equal(t, "the trace", fixture.Read(t, l.root, ".workshop/verdicts/wallet-lab-kill.html"))
+}

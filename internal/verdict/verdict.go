@@ -1,0 +1,80 @@
+// Package verdict defines the files in which the workshop command leaves its latest results for the book.
+//
+// All names are relative to the learner's .workshop directory. The files outlive an update in either direction,
+// so a field may be added but never changed, and a reader can rely only on the first four fields of a [Verdict].
+package verdict
+
+import "time"
+
+// WalletLab stands in for an exercise's ID in the names of the wallet lab's files.
+const WalletLab = "wallet-lab"
+
+// Heartbeat is the interval at which a run rewrites its [RunningFile]. A file that is much older belongs to a run that was killed.
+const Heartbeat = 2 * time.Second
+
+// File returns the name of the file that holds an exercise's [Verdict].
+func File(id string) string { return "verdicts/" + id + ".json" }
+
+// TraceFile returns the name of the trace of an exercise's failure, or that of a [Scenario].
+func TraceFile(id string) string { return "verdicts/" + id + ".html" }
+
+// RunningFile returns the name of an empty file that exists while an exercise's tests run.
+func RunningFile(id string) string { return "verdicts/" + id + ".running" }
+
+// A Verdict is the latest result of an exercise's tests, or of the wallet lab. All its text is plain.
+type Verdict struct {
+	Passed  bool      `json:"passed"`
+	Time    time.Time `json:"time"`
+	Summary string    `json:"summary"` // one line
+	Output  string    `json:"output"`  // the report that the terminal showed
+
+	Untouched bool       `json:"untouched,omitempty"` // the learner has not started the exercise
+	Report    *Report    `json:"report,omitempty"`    // of the failure to look at first
+	Crash     *Crash     `json:"crash,omitempty"`     // it happened after any Report
+	Notes     []string   `json:"notes,omitempty"`     // further paragraphs
+	Printed   string     `json:"printed,omitempty"`   // by the learner's code
+	Tests     []Test     `json:"tests,omitempty"`
+	Scenarios []Scenario `json:"scenarios,omitempty"`
+}
+
+// A Report explains why a test failed. Any of its parts may be empty.
+type Report struct {
+	Claim    string `json:"claim,omitempty"` // what should hold
+	Happened string `json:"happened,omitempty"`
+	Got      string `json:"got,omitempty"`
+	Want     string `json:"want,omitempty"`
+	Advice   string `json:"advice,omitempty"`
+	Section  string `json:"section,omitempty"` // the anchor of a heading in the lesson
+}
+
+// A Crash explains why the tests could not run to completion.
+type Crash struct {
+	Message string   `json:"message"`
+	Where   []string `json:"where,omitempty"` // places in the code, or the compiler's errors
+}
+
+// A State is how a test or a scenario ended. It is empty for one that was skipped, not run or not judged.
+type State string
+
+// The states.
+const (
+	Passed  State = "passed"
+	Failing State = "failing"
+)
+
+// A Test is the outcome of one test.
+type Test struct {
+	Name  string `json:"name"` // as a phrase
+	State State  `json:"state"`
+}
+
+// A Scenario is one line of the wallet lab's scoreboard.
+type Scenario struct {
+	Name    string   `json:"name"`
+	State   State    `json:"state"`
+	Summary string   `json:"summary"`
+	Details []string `json:"details"` // paragraphs
+}
+
+// ID returns the argument of [TraceFile] for s.
+func (s Scenario) ID() string { return WalletLab + "-" + s.Name }
