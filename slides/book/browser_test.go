@@ -27,12 +27,15 @@ func TestBrowser_FollowsLesson(t *testing.T) {
 	clone, workshop := newClone(t)
 	handler, err := book.Handler(clone)
 	must(t, err)
-	tab, url := openTab(t, handler, browser.Screen{Width: 1600, Height: 920})
+	tab, url := openTab(t, handler, browser.Screen{Width: 1440, Height: 900})
 	must(t, tab.Load(url+"/"+lease))
-	await(t, tab, `$("#Result").innerText.includes("workshop test lease")`)
+	await(t, tab, `$("#Result").innerText.includes("workshop watch lease")`)
 
 	workshop("test", "lease")
-	await(t, tab, `$("#Result[data-state=failing] pre")?.innerText.includes("n1")`)
+	await(t, tab, `$("#Result[data-state=failing] #Explanation")?.innerText.includes("n1")`)
+	checkSizes(t, tab, url, clone)
+	must(t, tab.Load(url+"/"+lease))
+	await(t, tab, `$("#Section")?.innerText.includes($($("#Section").hash).innerText) && $("#Result iframe").src`)
 	await(t, tab, `$("[aria-current]").dataset.state === "failing" && $("#Compare").innerText === ""`)
 	checkTrace(t, tab)
 	if *picture != "" {
@@ -43,7 +46,7 @@ func TestBrowser_FollowsLesson(t *testing.T) {
 
 	const visibleHints = `all(".hint > summary").filter((s) => s.checkVisibility()).length`
 	await(t, tab, visibleHints+" === 1")
-	must(t, tab.Click(".hint > summary"))
+	must(t, tab.Click(`#Result [href="#hints"]`))
 	await(t, tab, visibleHints+" === 2")
 
 	solution, err := clone.ReadFile("solutions/chapter4/15_lease/lease.go")
@@ -51,7 +54,9 @@ func TestBrowser_FollowsLesson(t *testing.T) {
 	put(t, clone, lease+"lease.go", string(solution)+"\n// <b>mine</b>\n")
 	workshop("test", "lease")
 	await(t, tab, `$("#Result[data-state=passed]") && !$("#Result iframe") && $("[aria-current]").dataset.state === "passed"`)
-	await(t, tab, `all(".pair pre").map((code) => code.innerText.includes("<b>mine</b>")).join() === "true,false"`)
+	await(t, tab, `all(".differs pre").map((code) => code.innerText.trim()).join() === "// <b>mine</b>,"`)
+	must(t, tab.Click(`#Result [href="#debrief"]`))
+	await(t, tab, `$("#debrief ~ details").open && $("#Onward").href === $("a[rel=next]").href`)
 	await(t, tab, visibleHints+" === 2") // The page was not reloaded.
 }
 
@@ -81,6 +86,7 @@ func TestBrowser_ReadsExportOnPhone(t *testing.T) {
 	must(t, tab.Click("#Theme"))
 	must(t, tab.Keys("/\blease")) // Unlike a keyboard, chromedp types the slash even though the page has consumed it.
 	await(t, tab, `$("#Query").value === "lease" && $("#Matches a")?.href.includes("/prefix/`+lease+`")`)
+	await(t, tab, `["released", "Leases", "ErrLease"].map((text) => wordStart("lease").test(text)).join() === "false,true,true"`)
 	must(t, tab.Keys("\r"))
 	await(t, tab, `$("h1").innerText.includes("Lease") && page.style.colorScheme === "light"`)
 	must(t, tab.Keys(arrowRight))
@@ -99,7 +105,7 @@ func newClone(t *testing.T) (clone *os.Root, workshop func(args ...string)) {
 	}
 	for to, from := range map[string]string{
 		"go.mod": "go.mod", "go.sum": "go.sum", "README.md": "README.md",
-		lease + "lease.go": "exercises_test/testdata/stubs/chapter4/15_lease/lease.go.txt",
+		lease + "lease.go": "exercises_test/testdata/wrong/chapter4/15_lease/answers-arrive-in-order/lease.go",
 	} {
 		data, err := os.ReadFile("../../" + from)
 		must(t, err)

@@ -2,13 +2,13 @@ package book
 
 import (
 	"fmt"
-	"html/template"
 	"io/fs"
-	"maps"
+	"net/url"
 	"path"
-	"slices"
 	"strings"
 	"time"
+
+	"github.com/protocluster/workshop/internal/verdict"
 )
 
 const progressDir = ".workshop"
@@ -22,13 +22,6 @@ type progress struct {
 	files tree // rooted at progressDir
 }
 
-// A verdict is the result of the latest run of a lesson's tests.
-type verdict struct {
-	Passed          bool
-	Time            time.Time
-	Summary, Output string
-}
-
 // readProgress treats a missing or damaged file as empty. The workshop command reports and repairs it.
 func readProgress(clone fs.FS) *progress {
 	dir, _ := fs.Sub(clone, progressDir) // It fails only for an invalid name.
@@ -37,27 +30,47 @@ func readProgress(clone fs.FS) *progress {
 	return p
 }
 
-func verdictFile(id string) string { return "verdicts/" + id + ".json" }
-func traceFile(id string) string   { return "verdicts/" + id + ".html" }
-
 // verdict returns the latest verdict on a lesson, or nil.
-func (p *progress) verdict(id string) *verdict {
-	var v verdict
-	err := p.files.decode(verdictFile(id), &v)
-	if wasReset := v.Passed && p.Exercises[id].Passed == ""; err != nil || wasReset {
+func (p *progress) verdict(id string) *verdict.Verdict {
+	var v verdict.Verdict
+	err := p.files.decode(verdict.File(id), &v)
+	if wasReset := v.Passed && p.Exercises[id].Passed == "" && id != verdict.WalletLab; err != nil || wasReset {
 		return nil
 	}
 	return &v
 }
 
-// state returns "passed" or "failing" according to a lesson's latest run, or "" if there is none.
-func (p *progress) state(id string) string {
+// state returns the state of a lesson's latest run. It is empty if the learner has not started the lesson.
+func (p *progress) state(id string) verdict.State {
 	record := p.Exercises[id]
 	switch v := p.verdict(id); {
+	case v != nil && v.Untouched:
+		return ""
 	case v != nil && !v.Passed, v == nil && len(record.Failing) > 0:
-		return "failing"
-	case record.Passed != "":
-		return "passed"
+		return verdict.Failing
+	case v != nil, record.Passed != "":
+		return verdict.Passed
+	}
+	return ""
+}
+
+// running reports whether a lesson's tests are running now.
+func (p *progress) running(id string) bool {
+	info := p.files.stat(verdict.RunningFile(id))
+	return info != nil && time.Since(info.ModTime()) < 5*verdict.Heartbeat
+}
+
+// walletLab returns a lesson that stands for all the pages of the wallet lab.
+func walletLab() *lesson { return &lesson{ID: verdict.WalletLab, text: "chapter4/walletlab"} }
+
+// Panel returns the ID of the result that appears beside p, or "".
+func (p *page) Panel() string {
+	switch lab := walletLab(); {
+	case !p.Live:
+	case p.Lesson != nil:
+		return p.Lesson.ID
+	case path.Dir(p.Name) == path.Dir(lab.readme()) && path.Ext(p.Name) == ".md":
+		return lab.ID
 	}
 	return ""
 }
@@ -65,7 +78,7 @@ func (p *progress) state(id string) string {
 // version returns a string that changes whenever a lesson's result does.
 func (s *site) version(l *lesson, p *progress) string {
 	parts := []any{p.state(l.ID), s.editedSince(l, p.verdict(l.ID))}
-	for _, name := range []string{verdictFile(l.ID), traceFile(l.ID)} {
+	for _, name := range []string{verdict.File(l.ID), verdict.TraceFile(l.ID)} {
 		if info := p.files.stat(name); info != nil {
 			parts = append(parts, info.ModTime().UnixNano(), info.Size())
 		}
@@ -74,7 +87,7 @@ func (s *site) version(l *lesson, p *progress) string {
 }
 
 // editedSince reports whether one of the learner's files for a lesson was saved after v, which may be nil.
-func (s *site) editedSince(l *lesson, v *verdict) bool {
+func (s *site) editedSince(l *lesson, v *verdict.Verdict) bool {
 	if v == nil || l.code == "" {
 		return false
 	}
@@ -86,67 +99,51 @@ func (s *site) editedSince(l *lesson, v *verdict) bool {
 	return false
 }
 
-// A result is what appears beside a lesson.
+// A result is what appears beside a lesson. Its exported fields and methods are for the templates.
 type result struct {
-	Lesson   *lesson
-	Root     string // the URL of the site, relative to the lesson
-	State    string
-	Verdict  *verdict
-	Edited   bool // the code was saved after the verdict
-	HasTrace bool
-	Pairs    []pair // empty until the lesson has passed
-}
+	Lesson      *lesson
+	State       verdict.State
+	Verdict     *verdict.Verdict
+	Edited      bool         // the code was saved after the verdict
+	Comparisons []comparison // empty until the lesson has passed
 
-// A pair is the learner's and the reference's version of a file. One of them may be empty.
-type pair struct {
-	Name             string
-	Yours, Reference template.HTML
+	progress *progress
 }
 
 func (s *site) result(l *lesson, p *progress) result {
-	r := result{Lesson: l, State: p.state(l.ID), Verdict: p.verdict(l.ID), HasTrace: p.files.isFile(traceFile(l.ID))}
-	r.Root = strings.Repeat("../", strings.Count(l.readme(), "/"))
+	r := result{Lesson: l, State: p.state(l.ID), Verdict: p.verdict(l.ID), progress: p}
 	r.Edited = s.editedSince(l, r.Verdict)
-	if r.State != "passed" || l.code == "" {
-		return r
-	}
-	yours := s.sources(path.Join("chapters", l.code))
-	reference := s.reference(l)
-	both := maps.Clone(yours)
-	maps.Copy(both, reference)
-	for i, base := range slices.Sorted(maps.Keys(both)) {
-		side := func(name, prefix string) template.HTML {
-			if code, err := listing(s.files, name, fmt.Sprintf("%s%d-", prefix, i)); err == nil {
-				return code
-			}
-			return ""
-		}
-		r.Pairs = append(r.Pairs, pair{Name: base, Yours: side(yours[base], "yours"), Reference: side(reference[base], "reference")})
+	if r.State == verdict.Passed && l.code != "" {
+		r.Comparisons = s.comparisons(l)
 	}
 	return r
 }
 
-// reference returns the sources of a lesson's reference solution. A stage of a project has its own,
-// which gives away no later stage, unless it is the last.
-func (s *site) reference(l *lesson) map[string]string {
-	if own := path.Join("solutions", l.text); s.files.isDir(own) {
-		return s.sources(own)
+// Heading names the state.
+func (r result) Heading() string {
+	switch {
+	case r.State == verdict.Passed:
+		return "✓ Passed"
+	case r.State == verdict.Failing:
+		return "✗ Not passing yet"
+	case r.Verdict != nil:
+		return "Not started"
 	}
-	return s.sources(path.Join("solutions", l.code))
+	return "Not run yet"
 }
 
-// sources returns the names of the handwritten source files in dir, without tests, keyed by base name.
-func (s *site) sources(dir string) map[string]string {
-	names := map[string]string{}
-	for _, name := range s.files.list(dir) {
-		if isSource(name) && !strings.HasSuffix(name, "_test.go") {
-			names[path.Base(name)] = name
-		}
+// Command returns the command that produces a verdict.
+func (r result) Command() string {
+	if r.Lesson.ID == verdict.WalletLab {
+		return "go tool workshop lab wallet"
 	}
-	return names
+	return "go tool workshop watch " + r.Lesson.Name
 }
 
-// isSource reports whether name is a handwritten source file or test.
-func isSource(name string) bool {
-	return path.Ext(name) == ".proto" || path.Ext(name) == ".go" && !strings.HasSuffix(name, ".pb.go")
+// Trace returns the URL of a saved trace, relative to the lesson's page, or "" if there is no such trace.
+func (r result) Trace(id string) string {
+	if !r.progress.files.isFile(verdict.TraceFile(id)) {
+		return ""
+	}
+	return strings.Repeat("../", strings.Count(r.Lesson.readme(), "/")) + "_book/trace.html?lesson=" + url.QueryEscape(id)
 }

@@ -11,6 +11,8 @@ import (
 	"path"
 	"slices"
 	"strings"
+
+	"github.com/protocluster/workshop/internal/verdict"
 )
 
 // Content security policies. The book's own pages state the rest of theirs in a meta element, which an export keeps.
@@ -23,9 +25,11 @@ const (
 const refusal = `The book answers only at localhost or a loopback address.
 If this is your own proxy or hosted editor, start the book with its host name: go tool workshop book -allow-host NAME`
 
-// besideStyle fits the trace viewer into the panel beside a lesson, which already shows the verdict.
-const besideStyle = `<style>:root { font-size: 13px } :root body { display: block !important } main { height: 100vh }
-header, aside, footer, nav label, nav select { display: none !important } #timeline { max-height: 55vh }</style>`
+// beside fits the trace viewer into the panel beside a lesson, which already shows the verdict.
+// It also accepts the arrow keys that are pressed in the lesson.
+const beside = `<style>:root { font-size: 13px } :root body { display: block !important } main { height: 100vh }
+header, aside, footer, nav label, nav select { display: none !important } #timeline { max-height: 55vh }</style>
+<script>onmessage = ({ source, data }) => source === parent && dispatchEvent(new KeyboardEvent("keydown", { key: data }))</script>`
 
 // contentTypes replaces package mime, whose answers depend on the registry on Windows.
 var contentTypes = map[string]string{ //nolint:gochecknoglobals // It never changes.
@@ -106,14 +110,17 @@ func (s *site) serve(w http.ResponseWriter, r *http.Request) error {
 
 // renderLive is like render, but adds the addresses that show the learner's progress.
 func (s *site) renderLive(address string, query url.Values) ([]byte, error) {
-	current := s.find(func(l *lesson) bool { return l.ID == query.Get("lesson") })
-	switch {
-	case address == "_book/status.json":
+	switch id := query.Get("lesson"); address {
+	case "_book/status.json":
+		current := s.find(func(l *lesson) bool { return l.ID == id })
+		if id == verdict.WalletLab {
+			current = walletLab()
+		}
 		return s.status(current, query.Get("version"))
-	case address == "_book/trace.html" && current != nil:
-		trace, err := readProgress(s.files.fsys).files.read(traceFile(current.ID))
+	case "_book/trace.html":
+		trace, err := readProgress(s.files.fsys).files.read(verdict.TraceFile(id)) // A tree rejects a name with "..".
 		if query.Has("beside") {
-			trace = append(trace, besideStyle...)
+			trace = append(trace, beside...)
 		}
 		return trace, err
 	}
@@ -125,14 +132,17 @@ func (s *site) renderLive(address string, query url.Values) ([]byte, error) {
 func (s *site) status(current *lesson, shown string) ([]byte, error) {
 	p := readProgress(s.files.fsys)
 	status := struct {
-		States  map[string]string `json:"states"`
-		Version string            `json:"version"`
-		Result  string            `json:"result,omitempty"`
-	}{States: map[string]string{}}
+		States  map[string]verdict.State `json:"states"`
+		Running bool                     `json:"running"`
+		Version string                   `json:"version"`
+		Result  string                   `json:"result,omitempty"`
+	}{States: map[string]verdict.State{}}
 	for _, l := range s.lessons {
 		status.States[l.ID] = p.state(l.ID)
 	}
 	if current != nil {
+		status.States[current.ID] = p.state(current.ID)
+		status.Running = p.running(current.ID)
 		status.Version = s.version(current, p)
 	}
 	if current != nil && status.Version != shown {

@@ -127,12 +127,17 @@ func TestHandler_ShowsResult(t *testing.T) {
 	const passed = `{"exercises": {"1.1": {"passed": "x"}, "6.1": {"passed": "x"}, "6.2": {"passed": "x"}}}`
 	clone := newCourse(t)
 	for _, tt := range []struct{ name, id, progress, verdict, want, unwanted string }{
-		{"damaged files", "1.1", "{", "{", "workshop test ask", "the solution"},
+		{"damaged files", "1.1", "{", "{", "workshop watch ask", "the solution"},
 		{"output is text", "1.1", "{}", `{"output": "<script>"}`, "&lt;script&gt;", "<script>"},
 		{"code is text", "1.1", passed, `{"passed": true}`, "my answer &lt;script&gt;", "<script>"},
 		{"passed without a verdict", "1.1", passed, "", "the solution", "Not passing"},
 		{"fails again", "1.1", passed, "{}", "Not passing", "the solution"},
-		{"reset", "1.1", "{}", `{"passed": true}`, "workshop test ask", "Passed"},
+		{"reset", "1.1", "{}", `{"passed": true}`, "workshop watch ask", "Passed"},
+		{"not started", "1.1", "{}", `{"untouched": true}`, "Not started", "failing"},
+		{"report is text", "1.1", "{}", `{"report": {"got": "<script>"}}`, "<dd>&lt;script&gt;", "<script>"},
+		{"crash", "1.1", "{}", `{"crash": {"where": ["ask.go:3"]}}`, "ask.go:3", "Passed"},
+		{"lab has not run", "wallet-lab", "{}", "", "workshop lab wallet", "watch"},
+		{"lab passes", "wallet-lab", "{}", `{"passed": true, "scenarios": [{"name": "kill"}]}`, "Passed", "iframe"},
 		{"first stage", "6.1", passed, "", "first stage", "last stage"},
 		{"last stage", "6.2", passed, "", "last stage", "first stage"},
 	} {
@@ -170,6 +175,25 @@ func TestHandler_SendsResultWhenItChanges(t *testing.T) {
 	}
 	check(t, save(lesson+"ask.go", "// another answer"), "edited the code since", "failure 1")
 	check(t, fail("failure 3"), "failure 3", "edited")
+}
+
+func TestHandler_ForgetsRunThatWasKilled(t *testing.T) {
+	clone := newCourse(t)
+	const marker = ".workshop/verdicts/1.1.running"
+	put(t, clone, marker, "")
+	for age, want := range map[time.Duration]string{-time.Minute: `"running":true`, time.Minute: `"running":false`} {
+		must(t, clone.Chtimes(marker, time.Time{}, time.Now().Add(-age)))
+		check(t, get(t, clone, "_book/status.json?lesson=1.1").Body.String(), want, "failing")
+	}
+}
+
+func TestHandler_LinksToDeclaration(t *testing.T) {
+	clone := newCourse(t)
+	put(t, clone, "a.go", "package a\ntype T[K any] int\nfunc (t *T[K]) Get() {}\nfunc Get() { var T int }\nconst (\na, b = 1, 2\n)\nfunc (")
+	for fragment, want := range map[string]string{"T": "L2", "T.Get": "L3", "Get": "L4", "b": "L6", "L5": "L5"} {
+		put(t, clone, "a.md", "[a](a.go#"+fragment+") [b](missing.go#T)")
+		check(t, get(t, clone, "a.html").Body.String(), `"a.go.html#`+want+`"`, "missing.go.html#L")
+	}
 }
 
 func TestHandler_InlinesStyleOfInteractiveFigure(t *testing.T) {

@@ -11,7 +11,7 @@ function setTheme(theme) {
     if (theme) localStorage.bookTheme = theme;
     theme = localStorage.bookTheme;
   } catch { /* Storage is disabled, so the choice lasts for this page. */ }
-  if (theme) page.style.colorScheme = theme;
+  if (theme) page.style.colorScheme = page.dataset.theme = theme;
 }
 
 function switchTheme() {
@@ -30,23 +30,30 @@ function openSearch() {
   document.head.append(element("script", { id: "Index", src: root + "_book/index.js", onload: search, onerror }));
 }
 
+// wordStart returns a pattern for text in either case, at the start of a word or of a part of a CamelCase name.
+function wordStart(text) {
+  const letter = (c) => /\p{L}/u.test(c) ? `[${c}${c.toUpperCase()}]` : `\\u{${c.codePointAt(0).toString(16)}}`;
+  return new RegExp(`(?!(?<=\\p{L})\\p{Ll})${[...text].map(letter).join("")}`, "u");
+}
+
 // score returns 0 unless a passage has all the words. Titles count more than text, and the course more than the manual.
-function score(passage, words) {
-  const [title, text, context] = [passage.heading || passage.page, passage.text, passage.page].map((s) => s.toLowerCase());
+function score(passage, words, phrase) {
+  const [title, text, context] = [passage.heading || passage.page, passage.text, passage.page];
   const titleWeight = passage.heading ? 8 : 16;
-  const points = (word) => titleWeight * title.includes(word) + context.includes(word) + Math.min(4, text.split(word).length - 1);
+  const points = (word) => titleWeight * word.test(title) + word.test(context) + Math.min(4, text.split(word).length - 1);
   if (!words.length || !words.every(points)) return 0;
-  const sum = words.reduce((total, word) => total + points(word), 2 * points(words.join(" ")));
+  const sum = words.reduce((total, word) => total + points(word), 2 * points(phrase));
   return passage.url.startsWith("chapters/") ? 3 * sum : sum;
 }
 
 function search() {
   $("#Count").textContent = "Loading…";
   if (!Array.isArray(window.passages)) return;
-  const words = $("#Query").value.toLowerCase().split(/\s+/).filter(Boolean);
-  const found = window.passages.map((p) => ({ ...p, score: score(p, words) })).filter((p) => p.score).sort((a, b) => b.score - a.score);
+  const typed = $("#Query").value.toLowerCase().split(/\s+/).filter(Boolean);
+  const words = typed.map(wordStart), phrase = wordStart(typed.join(" "));
+  const found = window.passages.map((p) => ({ ...p, score: score(p, words, phrase) })).filter((p) => p.score).sort((a, b) => b.score - a.score);
   const best = found.slice(0, 40);
-  const pattern = new RegExp(`(${words.map((word) => word.replace(/\W/g, "\\$&")).join("|")})`, "i");
+  const pattern = new RegExp(`(${words.map((word) => word.source).join("|")})`, "u");
   $("#Count").textContent = found.length ? `Showing ${best.length} of ${found.length}` : words.length ? "No matches" : "";
   $("#Matches").replaceChildren(...best.map((p) => {
     const start = p.text.lastIndexOf(" ", p.text.search(pattern) - 50) + 1;
@@ -58,10 +65,19 @@ function search() {
   }));
 }
 
+// stepOrTurn steps through the trace beside the lesson, which it first brings into view. Without a trace, it turns the page.
+function stepOrTurn(key, rel) {
+  const trace = $("#Result [open] iframe") ?? $("#Result iframe");
+  if (!trace) return $(`a[rel=${rel}]`)?.click();
+  $("#Result").open = trace.parentElement.open = true;
+  trace.scrollIntoView({ block: "nearest" });
+  trace.contentWindow.postMessage(key, "*");
+}
+
 function onKey(event) {
   if (event.altKey || event.ctrlKey || event.metaKey || event.isComposing || (event.shiftKey && event.key !== "/")) return;
   const stops = all("#Query, #Matches a"), at = stops.indexOf(event.target);
-  const turn = (rel) => event.target.closest("pre, table") ? null : () => $(`a[rel=${rel}]`)?.click(); // Wide blocks scroll instead.
+  const turn = (rel) => event.target.closest("pre, table") ? null : () => stepOrTurn(event.key, rel); // Wide blocks scroll instead.
   const action = ($("#Search").open
     ? { ArrowDown: () => stops[at + 1]?.focus(), ArrowUp: () => stops[at - 1]?.focus(), Enter: () => stops[Math.max(at, 1)]?.click() }
     : { "/": openSearch, ArrowLeft: turn("prev"), ArrowRight: turn("next") })[event.key];
@@ -78,6 +94,34 @@ function showProgress(states) {
   }
 }
 
+const unfolded = {}; // for the ID of each part of the result that the learner has folded or unfolded, whether it is open
+
+// showResult replaces the result and the comparison. In a narrow window, where the result covers the text, less of it is unfolded.
+function showResult(html) {
+  for (const part of [...element("template", { innerHTML: html }).content.children]) $("#" + part.id).replaceWith(part);
+  const result = $("#Result"), wide = getComputedStyle(result).position !== "fixed";
+  result.open = wide || result.dataset.state !== "";
+  result.parentElement.scrollTop = 0;
+  for (const fold of all("details", result)) {
+    const trace = fold.querySelector("iframe"); // It measures its labels, so it must not load while it is hidden.
+    fold.ontoggle = () => { if (trace && fold.open) trace.src ||= trace.dataset.src; };
+    fold.firstElementChild.onclick = () => { unfolded[fold.id] = !fold.open; };
+    fold.open = unfolded[fold.id] ?? (wide && "wide" in fold.dataset);
+  }
+  for (const link of all("nav a[href]", result)) linkToSection(link);
+  const next = $("a[rel=next]"), onward = $("#Onward");
+  if (next && onward) Object.assign(onward, { href: next.href, textContent: `Next: ${next.lastChild.textContent}` });
+  else onward?.remove();
+}
+
+// linkToSection completes a link from the result to the text, or removes it if the page has no such section.
+function linkToSection(link) {
+  const heading = document.getElementById(decodeURIComponent(link.hash.slice(1)));
+  if (!heading) return link.remove();
+  link.textContent ||= `Read “${heading.textContent}”`;
+  if ("unfolds" in link.dataset) link.onclick = () => { $(`${link.hash} ~ details`)?.setAttribute("open", ""); };
+}
+
 // follow keeps the progress and the result up to date. It polls, because a browser allows only six open
 // connections to a server, and a learner may have more tabs than that.
 async function follow(version) {
@@ -86,16 +130,15 @@ async function follow(version) {
     if (!document.hidden) {
       const status = await (await fetch(`${root}_book/status.json?${new URLSearchParams({ lesson: live, version })}`)).json();
       showProgress(status.states);
-      const parts = element("template", { innerHTML: status.result ?? "" }).content.children;
-      for (const part of [...parts]) $("#" + part.id).replaceWith(part);
+      if (status.result) showResult(status.result);
       version = status.version;
-      state = status.states[live] ?? "";
+      state = status.running ? "running" : status.states[live] ?? "";
     }
   } catch {
     state = "disconnected";
   }
   if ($("#Badge").textContent !== state) $("#Badge").textContent = $("#Badge").dataset.state = state;
-  setTimeout(follow, 1000, version);
+  setTimeout(follow, live ? 500 : 1000, version);
 }
 
 function addCopyButton(block) {
@@ -114,9 +157,11 @@ addEventListener("DOMContentLoaded", () => {
   $("#Find").onclick = openSearch;
   $("#Query").oninput = search;
   $("#Search").onclick = (event) => { if (event.target !== $("#Query")) $("#Search").close(); };
-  $("#Contents").scrollTop = ($("#Contents [aria-current]")?.offsetTop ?? 0) - innerHeight * 0.7;
+  const revealCurrent = () => { $("#Contents").scrollTop = ($("#Contents [aria-current]")?.offsetTop ?? 0) - innerHeight * 0.7; };
+  $("#Contents").ontoggle = revealCurrent;
+  revealCurrent();
   if (navigator.clipboard) all(".code").forEach(addCopyButton);
   for (const h of all("article :is(h2, h3)[id]")) h.append(element("a", { href: "#" + h.id, className: "anchor", ariaLabel: "Link to this section" }));
-  for (const box of all(".interactive")) new ResizeObserver(() => box.firstChild.style.scale = box.clientWidth / 1160).observe(box);
+  for (const box of all(".interactive")) new ResizeObserver(() => box.firstChild.style.scale = box.clientHeight / 480).observe(box);
   if (live !== undefined) follow("");
 });
