@@ -136,9 +136,9 @@ func (e *Exercise) LearnerDir() string { return e.codeDir("chapters") }
 func (e *Exercise) SolutionDir() string { return e.codeDir("solutions") }
 
 // ReferenceDir returns the directory of the solution to show a learner. It differs from [Exercise.SolutionDir]
-// for a stage that the next one builds on, whose solution must give away nothing later.
+// for a stage that a later one builds on, whose solution must give away nothing later.
 func (e *Exercise) ReferenceDir() string {
-	if _, later := e.Stages(); len(later) > 0 && later[0].Before != "" {
+	if _, later := e.Stages(); slices.ContainsFunc(later, func(stage *Exercise) bool { return stage.Before != "" }) {
 		return path.Join("solutions", e.chapter.Dir, e.Dir)
 	}
 	return e.SolutionDir()
