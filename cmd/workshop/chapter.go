@@ -31,8 +31,8 @@ func (a *app) testChapter(ctx context.Context, c *course.Chapter, o suite.Option
 	a.term.printf("%s\nCompiling and testing. The first run can take a few minutes.\n\n", a.term.paint(bold, c.Heading()))
 	run := &chapterRun{at: at}
 	for _, e := range exercises {
-		if opensSection(e, exercises) != nil {
-			a.term.println(at.caption(e))
+		if part := at.opensSection(e, exercises); part != nil {
+			a.term.println(part.Caption())
 		}
 		optional := at.optional(e) && !at.leadsTo(e) || at.skipped(e, exercises) || !slices.Contains(route, e)
 		if err := a.testInChapter(ctx, run, e, o, optional); err != nil {

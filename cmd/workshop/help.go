@@ -35,8 +35,8 @@ func help(term *terminal) {
 		what := fmt.Sprintf("  %-*s", len(indent)-2, strings.TrimSpace(c.name+" "+c.args))
 		term.println(what + strings.TrimPrefix(term.wrap(c.brief, indent), indent))
 	}
-	term.println("\n" + term.wrap("Name an exercise by its title, as in first-actor. Its directory or number works too. The default is the exercise "+
-		"whose directory you are in, or else your current one. Run a command with -h to list its flags.", ""))
+	term.println("\n" + term.wrap("Name an exercise by its title, as in first-actor. Its directory or number works too. "+
+		"The default is the exercise whose directory you are in, or else your current one. Run a command with -h to list its flags.", ""))
 }
 
 // explain prints a command's usage and flags.

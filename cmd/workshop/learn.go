@@ -125,7 +125,7 @@ func (a *app) introduce(e *course.Exercise, at *position) {
 	if opens && c.Piece != "" {
 		a.term.printf("%s\n%s\n\n", a.term.paint(bold, c.Heading()), a.term.wrap(c.Piece, ""))
 	}
-	part := opensSection(e, at.route)
+	part := at.opensSection(e, at.route)
 	if part != nil {
 		a.term.println(a.term.paint(bold, part.Heading()))
 		if at.Agenda.IsZero() { // an agenda may stop short of the goal
@@ -212,8 +212,11 @@ func printTrack(term *terminal, at *position, introduction *route.Stop) {
 	}
 }
 
-// opensSection returns the section that e is the first of in exercises, or nil.
-func opensSection(e *course.Exercise, exercises []*course.Exercise) *course.Section {
+// opensSection returns the section that e is the first of in exercises, or nil. An agenda has no tracks.
+func (at *position) opensSection(e *course.Exercise, exercises []*course.Exercise) *course.Section {
+	if e.InTrack() && !at.optional(e) {
+		return nil
+	}
 	if i := slices.Index(exercises, e); i < 0 || i > 0 && exercises[i-1].Section() == e.Section() {
 		return nil
 	}

@@ -54,20 +54,12 @@ func (a *app) printRows(at *position, exercises []*course.Exercise) {
 			a.term.println(e.Chapter().Heading())
 			a.printReading(introductions, nil)
 		}
-		if part := opensSection(e, exercises); part != nil {
-			a.term.println("  " + a.term.paint(bold, at.caption(e)))
+		if part := at.opensSection(e, exercises); part != nil {
+			a.term.println("  " + a.term.paint(bold, part.Caption()))
 			a.printReading(introductions, part)
 		}
 		a.printRow(at, e, e == here)
 	}
-}
-
-// caption returns the heading of e's section in a list. A track is not optional on an agenda.
-func (at *position) caption(e *course.Exercise) string {
-	if at.optional(e) {
-		return e.Section().Caption()
-	}
-	return e.Section().Heading()
 }
 
 // listRow formats a title, its minutes, its level and its objective.

@@ -47,7 +47,7 @@ func commands() []command {
 		{"diff", "[exercise]", "compare your code with the solution", diff},
 		{"price", "[exercise]", "show cost metrics for your passing solution", showPrice},
 		{"reset", "[exercise]", "restore the stub, keeping a copy of your code", reset},
-		{"catchup", "EXERCISE", "install what a capstone stage, wallet, balance or wallet-lab builds on, keeping a copy of your code", catchUp},
+		{"catchup", "EXERCISE", "install what a capstone stage, wallet, balance or wallet-lab builds on, after saving your code", catchUp},
 		{"generate", "[exercise]", "generate Go code from an exercise's .proto file", generate},
 		{"replay", "SEED [exercise]", "show every step of a failure or a limitation", replay},
 		{"trace", "[exercise]", "step through a failing test in your browser", showTrace},

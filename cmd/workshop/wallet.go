@@ -65,10 +65,7 @@ func labWallet(ctx context.Context, a *app, args []string) error {
 		a.tracker.ranLab("wallet")
 	}
 	if file := featured(results).Trace; o.trace && file != "" {
-		a.term.printf("\n%s\n", file)
-		if browse(ctx, file) != nil {
-			a.term.println("Open this file in a browser.")
-		}
+		a.openWalletTrace(ctx, file)
 	}
 	if o.keep {
 		board.printAddresses(running.Server)
@@ -78,6 +75,13 @@ func labWallet(ctx context.Context, a *app, args []string) error {
 		return errFailed
 	}
 	return nil
+}
+
+func (a *app) openWalletTrace(ctx context.Context, file string) {
+	a.term.printf("\n%s\n", file)
+	if browse(ctx, file) != nil {
+		a.term.println("Open this file in a browser.")
+	}
 }
 
 func parseWalletOptions(args []string) (walletOptions, error) {

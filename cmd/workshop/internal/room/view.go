@@ -85,7 +85,8 @@ func (ls learners) buildView(exercises []*course.Exercise, said mistakes, now ti
 	}
 	up := ls.hands()
 	for _, l := range up[:min(len(up), maxHandsShown)] {
-		v.Hands = append(v.Hands, hand{Sign: l.Sign, Color: colorOf(l.Sign), Exercise: titles[l.Exercise], Minutes: minutes(now.Sub(l.Raised))})
+		waited := minutes(now.Sub(l.Raised))
+		v.Hands = append(v.Hands, hand{Sign: l.Sign, Color: colorOf(l.Sign), Exercise: titles[l.Exercise], Minutes: waited})
 	}
 	v.MoreHands = len(up) - len(v.Hands)
 	v.Mistakes = ls.mistakes(exercises, said, now)
