@@ -53,7 +53,9 @@ func (rn *runner) writeVerdict(r *suite.Result, intact bool) error {
 // explanation returns a verdict with the tests of r, and with the failure that [printResult] explains.
 func explanation(r *suite.Result) *verdict.Verdict {
 	var v verdict.Verdict
-	states := map[suite.Outcome]verdict.State{suite.Passed: verdict.Passed, suite.Failed: verdict.Failing, suite.Unfinished: verdict.Failing}
+	states := map[suite.Outcome]verdict.State{
+		suite.Passed: verdict.Passed, suite.Failed: verdict.Failing, suite.Unfinished: verdict.Failing,
+	}
 	for _, name := range r.Exercise.Tests {
 		test := verdict.Test{Name: words(name)}
 		if t := r.Test(name); t != nil {

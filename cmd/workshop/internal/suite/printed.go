@@ -10,7 +10,7 @@ const logIndent = "    "
 
 var (
 	logEntry   = regexp.MustCompile(`^ +\S+\.go:\d+: `)
-	crashStart = regexp.MustCompile(`(^panic: |panic: test hung: |^fatal error: |^runtime: goroutine stack exceeds|^SIGSEGV: ).*`)
+	crashStart = regexp.MustCompile(`^(panic: |fatal error: |runtime: goroutine stack exceeds|SIGSEGV: )`)
 	goSummary  = regexp.MustCompile(`^((PASS|FAIL|exit status \d+)$|(ok  |FAIL)\t|signal: |-test\.shuffle )`)
 )
 
@@ -23,6 +23,10 @@ func (r *Result) Printed() []string { return printed(r.Output) }
 
 // addOutput records a line. An indented one is the test's own, unless it continues what the code was printing.
 func (t *Test) addOutput(line string) {
+	if i := strings.Index(line, "panic: test hung: "); i > 0 && !strings.HasPrefix(line, logIndent) { // after a print without a newline
+		t.addOutput(line[:i])
+		line = line[i:]
+	}
 	t.Output = append(t.Output, line)
 	t.printing = !strings.HasPrefix(line, logIndent) || t.printing && !logEntry.MatchString(line)
 	if t.printing {
@@ -32,10 +36,7 @@ func (t *Test) addOutput(line string) {
 
 func printed(output []string) (lines []string) {
 	for _, line := range withoutRaces(output) {
-		if at := crashStart.FindStringIndex(line); at != nil {
-			if unfinished := line[:at[0]]; unfinished != "" {
-				lines = append(lines, unfinished)
-			}
+		if crashStart.MatchString(line) {
 			break
 		}
 		if !goSummary.MatchString(line) {
