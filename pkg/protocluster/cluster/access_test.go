@@ -4,7 +4,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"log/slog"
 	"slices"
 	"sync"
 	"sync/atomic"
@@ -68,6 +67,7 @@ type linked struct {
 	*testkit.Cluster
 
 	t      *testing.T
+	log    *logs
 	client *testkit.Node
 	links  []map[rune]*storeLink // by member and kind
 	busy   []cluster.Identity    // at first, one for each member and kind, in that order
@@ -76,6 +76,7 @@ type linked struct {
 // runLinked starts a member for each element of members, which lists its kinds.
 func runLinked(t *testing.T, lookup cluster.IdentityLookup, members []string, f func(t *testing.T, c *linked)) {
 	t.Helper()
+	log := new(logs)
 	count := actor.PropsFromFunc(func(ctx actor.Context) {
 		if n, ok := ctx.Message().(int); ok {
 			*state.Of[int](ctx) += n
@@ -83,7 +84,7 @@ func runLinked(t *testing.T, lookup cluster.IdentityLookup, members []string, f 
 		}
 	})
 	testkit.Run(t, 0, func(t *testing.T, nodes *testkit.Cluster) {
-		c := &linked{Cluster: nodes, t: t}
+		c := &linked{Cluster: nodes, t: t, log: log}
 		stores := map[rune]state.Store{'a': memory.New(), 'b': memory.New()}
 		for _, names := range members {
 			links := make(map[rune]*storeLink)
@@ -104,7 +105,7 @@ func runLinked(t *testing.T, lookup cluster.IdentityLookup, members []string, f 
 		}
 		require.Zero(t, c.change())
 		f(t, c)
-	}, testkit.WithLookup(lookup), testkit.WithClusterLogger(slog.New(slog.DiscardHandler)))
+	}, testkit.WithLookup(lookup), testkit.WithClusterLogger(log.logger()))
 }
 
 func (c *linked) identityOn(member int, kind rune) cluster.Identity {
@@ -334,5 +335,23 @@ func TestAccess_MemberThatIsNotRemovedResumesItsOtherKinds(t *testing.T) {
 			require.Zero(t, c.change())
 		}
 		assert.Len(t, c.client.View().Members, 3)
+	})
+}
+
+func TestAccess_RepeatedLossDoesNotBlameTheCPU(t *testing.T) {
+	runLinked(t, partition.New(), []string{"a", "a", "a"}, func(t *testing.T, c *linked) {
+		for range 3 {
+			c.busy[0] = c.identityOn(0, 'a')
+			c.links[0]['a'].refuse()
+			for range 20 {
+				c.change()
+			}
+			require.Error(t, c.Node(0).Ready())
+			c.links[0]['a'].repair()
+			require.NoError(t, c.Node(0).AwaitReady(within(t, time.Minute)))
+			testkit.Advance(time.Second)
+		}
+		assert.Len(t, c.log.lines("cannot reach its state store"), 3)
+		assert.Empty(t, c.log.lines("CPU"))
 	})
 }

@@ -52,7 +52,6 @@ type departure struct {
 	drained bool
 	left    bool // the host has been notified of the removal
 
-	staysOut bool // see StayOut
 }
 
 // place is an immutable snapshot of the node's ID and view.

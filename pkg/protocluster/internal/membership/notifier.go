@@ -21,6 +21,8 @@ type notifier struct {
 	seen   *sealedview.View // the latest view that the host has seen
 	lapses uint64           // see Stats.Lapses
 	barred time.Time        // see Stats.Barred
+
+	staysOut bool // see Membership.StayOut
 }
 
 // call is a pending call to the host.
@@ -91,12 +93,13 @@ func (n *notifier) call(ctx context.Context, c call) {
 func (n *notifier) backOff() time.Duration {
 	now := time.Now()
 	pause := n.rejoins.evicted(now)
+	n.mu.Lock()
 	if pause > 0 {
-		n.mu.Lock()
 		n.barred = now.Add(pause)
-		n.mu.Unlock()
 	}
-	if n.rejoins.row >= removalsBeforeError {
+	intended := n.staysOut // the host has logged its reason
+	n.mu.Unlock()
+	if n.rejoins.row >= removalsBeforeError && !intended {
 		n.config.Logger.Error("membership: this member is being removed repeatedly because it is too slow to renew its "+
 			"lease or cannot connect; check its CPU, memory, file descriptors and network", "times", n.rejoins.row,
 			"within", now.Sub(n.rejoins.startTime).Round(time.Second).String(), "joins in", pause.Round(time.Millisecond).String())

@@ -173,7 +173,7 @@ func (m *Membership) awaitRejoin(ctx context.Context, pause time.Duration) {
 	paused := true
 	for {
 		m.mu.Lock()
-		done := m.leaving || !paused && !m.staysOut
+		done := m.leaving || !paused && !m.notifier.staysOut
 		changed := m.mu.changed
 		m.mu.Unlock()
 		if done {

@@ -26,7 +26,7 @@ func (m *Membership) StepBack() { m.peers.aside.Store(false) }
 func (m *Membership) StayOut(out bool) {
 	m.mu.Lock()
 	defer m.mu.Unlock()
-	m.staysOut = out
+	m.notifier.staysOut = out
 	m.mu.broadcast()
 }
 
