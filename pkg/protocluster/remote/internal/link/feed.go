@@ -11,13 +11,17 @@ import (
 // A lane's writer alternates between a batch of them and a queued batch.
 type Feed = grains.Feed
 
-// A feedQueue gives a link's feeds turns of one reply each. Every reply has its own future, so whichever lane has room may
+// turnBytes is how much a feed may send in one turn. With turns of one reply, large messages would starve a stream of small ones.
+const turnBytes = 16 << 10
+
+// A feedQueue gives a link's feeds turns. Every reply has its own future, so whichever lane has room may
 // take the next one, and a stream is not limited to the flow-control window of one lane.
 type feedQueue struct {
 	wake chan struct{} // wakes one idle writer
 
 	mu      sync.Mutex
 	waiting []*Feed // those with replies, in the order of their turns
+	spent   int     // bytes that the first of them has sent in its turn
 	closed  bool
 }
 
@@ -37,21 +41,37 @@ func (q *feedQueue) add(f *Feed) {
 	q.waiting = append(q.waiting, f)
 }
 
-// next takes a reply from the feed whose turn it is.
-func (q *feedQueue) next() (r grains.FeedReply, ok bool) {
+// next takes a reply from the feed whose turn it is. It returns a nil feed if there is none.
+func (q *feedQueue) next() (r grains.FeedReply, f *Feed) {
 	q.mu.Lock()
 	defer q.mu.Unlock()
 	if len(q.waiting) == 0 {
-		return r, false
+		return r, nil
 	}
-	f := q.waiting[0]
-	q.waiting[0] = nil
-	q.waiting = q.waiting[1:]
+	f = q.waiting[0]
 	r, more := f.Take()
-	if more {
+	if !more {
+		q.endTurn()
+	}
+	return r, f
+}
+
+// charge counts the size of an encoded reply toward the turn of f, unless that has ended.
+func (q *feedQueue) charge(f *Feed, size int) {
+	q.mu.Lock()
+	defer q.mu.Unlock()
+	if len(q.waiting) == 0 || q.waiting[0] != f {
+		return
+	}
+	if q.spent += size; q.spent >= turnBytes {
+		q.endTurn()
 		q.waiting = append(q.waiting, f)
 	}
-	return r, true
+}
+
+func (q *feedQueue) endTurn() {
+	q.waiting[0] = nil
+	q.waiting, q.spent = q.waiting[1:], 0
 }
 
 // close discards the replies that are waiting, and all later ones.
@@ -102,19 +122,19 @@ func (o *outlet) delaysLeaving(b *wire.Batch) bool {
 // gather returns the next batch from the link's feeds, or nil.
 func (o *outlet) gather() (b *wire.Batch) {
 	for b == nil {
-		r, ok := o.lane.link.feeds.next()
-		if !ok {
+		r, f := o.lane.link.feeds.next()
+		if f == nil {
 			b = o.gathered
 			o.gathered = nil
 			break
 		}
-		b = o.addReply(r)
+		b = o.addReply(f, r)
 	}
 	return b
 }
 
-// addReply encodes r into o.gathered. If that takes a new batch, it returns the previous one.
-func (o *outlet) addReply(r grains.FeedReply) (full *wire.Batch) {
+// addReply encodes r, a reply of f, into o.gathered. If that takes a new batch, it returns the previous one.
+func (o *outlet) addReply(f *Feed, r grains.FeedReply) (full *wire.Batch) {
 	e := o.e
 	buf := e.parcels.Get().(*[]byte)
 	defer e.parcels.Put(buf)
@@ -125,6 +145,7 @@ func (o *outlet) addReply(r grains.FeedReply) (full *wire.Batch) {
 		e.node.Undelivered(o.lane.link.address, m, err)
 		return nil
 	}
+	o.lane.link.feeds.charge(f, p.Size())
 	if o.gathered == nil || !o.gathered.Fits(&p) {
 		full = o.gathered
 		o.gathered = e.batches.Get().(*wire.Batch)

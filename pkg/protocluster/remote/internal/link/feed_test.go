@@ -10,15 +10,18 @@ import (
 
 func TestFeedsTakeTurns(t *testing.T) {
 	var q feedQueue
-	for _, reader := range []string{"a", "b"} {
+	sizes := map[string]int{"a": turnBytes, "b": turnBytes / 2, "c": 1}
+	for _, reader := range []string{"a", "b", "c"} {
 		f := new(Feed)
-		f.Add(grains.FeedReply{To: reader + "1"})
-		f.Add(grains.FeedReply{To: reader + "2"})
+		for _, n := range []string{"1", "2", "3"} {
+			f.Add(grains.FeedReply{To: reader + n})
+		}
 		q.add(f)
 	}
 	var got []string
-	for r, ok := q.next(); ok; r, ok = q.next() {
+	for r, f := q.next(); f != nil; r, f = q.next() {
 		got = append(got, r.To)
+		q.charge(f, sizes[r.To[:1]])
 	}
-	assert.Equal(t, []string{"a1", "b1", "a2", "b2"}, got)
+	assert.Equal(t, []string{"a1", "b1", "b2", "c1", "c2", "c3", "a2", "b3", "a3"}, got)
 }
