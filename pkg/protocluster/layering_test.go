@@ -43,7 +43,7 @@ var layers = []layer{
 	{pkg: "internal/gen/", ours: []string{"internal/gen/"}, modules: []string{protobuf, grpc}},
 	{pkg: "internal/testserver/daemon", modules: []string{shared + "process", shared + "servers"}},
 	{pkg: "actor/internal/", base: "admission"},
-	{pkg: "actor", base: "admission backoff bridge grains logs mpsc timers", ours: []string{"actor/internal/"}},
+	{pkg: "actor", base: "admission background backoff bridge grains logs mpsc timers", ours: []string{"actor/internal/"}},
 	{pkg: "router", base: "bridge", ours: []string{"actor"}},
 	{pkg: "internal/delivery", base: "backoff crashes"},
 	{pkg: "internal/inspect", base: "crashes tally", ours: []string{"actor", "internal/delivery"}},

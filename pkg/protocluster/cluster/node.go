@@ -94,6 +94,7 @@ func (n *node) start(ctx context.Context) error {
 	n.tasks.Go("view", n.follower.Run)
 	n.tasks.Go("gossip", n.loads.Run)
 	n.tasks.Go("deactivation", n.table.Sweep)
+	n.tasks.Go("stuck handlers", n.cluster.system.Internal(bridge.Key{}).ReportStuck)
 	n.tasks.Go("reach", n.reach.Watch)
 	ctx, fail := context.WithCancelCause(ctx)
 	defer fail(nil)

@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"log/slog"
+	"strconv"
 	"strings"
 	"sync/atomic"
 	"testing"
@@ -18,6 +19,7 @@ import (
 	"github.com/protocluster/workshop/pkg/protocluster/internal/banktest"
 	"github.com/protocluster/workshop/pkg/protocluster/internal/banktest/gen/bankpb"
 	"github.com/protocluster/workshop/pkg/protocluster/state"
+	"github.com/protocluster/workshop/pkg/protocluster/state/driver"
 	"github.com/protocluster/workshop/pkg/protocluster/state/memory"
 	"github.com/protocluster/workshop/pkg/protocluster/testkit"
 )
@@ -26,10 +28,10 @@ import (
 type ticker struct {
 	*testing.T
 
-	cluster       *testkit.Cluster
-	store         *memory.Store
-	method        atomic.Pointer[func(grain.Context)]
-	ticks, logged atomic.Int32
+	cluster              *testkit.Cluster
+	store                *memory.Store
+	method               atomic.Pointer[func(grain.Context)]
+	ticks, logged, stuck atomic.Int32
 }
 
 func runTicker(t *testing.T, f func(k *ticker), opts ...cluster.KindOption) {
@@ -58,6 +60,9 @@ func runTicker(t *testing.T, f func(k *ticker), opts ...cluster.KindOption) {
 func (k *ticker) Write(line []byte) (int, error) {
 	if strings.Contains(string(line), "a tick failed") && strings.Contains(string(line), banktest.ErrProviderDown.Error()) {
 		k.logged.Add(1)
+	}
+	if strings.Contains(string(line), "for over a minute") && strings.Contains(string(line), "/ada") {
+		k.stuck.Add(1)
 	}
 	return len(line), nil
 }
@@ -250,4 +255,69 @@ func TestEvery_RejectsMisuse(t *testing.T) {
 		_, err := grain.Every(kept, time.Second, banktest.AddCharge)
 		assert.ErrorContains(k, err, "another goroutine")
 	})
+}
+
+func TestEvery_ReportsAStuckTickOnce(t *testing.T) {
+	for takes, want := range map[time.Duration]int32{50 * time.Second: 0, 200 * time.Second: 1} {
+		for _, tick := range []func(grain.Context) error{blocking(takes), awaiting(takes, blocking(0))} {
+			runTicker(t, func(k *ticker) {
+				stop := k.everySecond(tick)
+				testkit.Advance(190 * time.Second)
+				stop()
+				testkit.Advance(time.Minute)
+				assert.Equal(k, want, k.stuck.Load(), "warnings about a tick of %v", takes)
+			})
+		}
+	}
+}
+
+// A busyStore completes 50 saves a second.
+type busyStore struct {
+	*memory.Store
+
+	turn chan struct{}
+}
+
+func (s *busyStore) Save(ctx context.Context, c *driver.Change) error {
+	select {
+	case s.turn <- struct{}{}:
+		<-time.After(20 * time.Millisecond)
+		<-s.turn
+		return s.Store.Save(ctx, c)
+	case <-ctx.Done():
+		return ctx.Err()
+	}
+}
+
+func TestEvery_IsNotThrottledForAnotherTimersSaves(t *testing.T) {
+	var ticks atomic.Int32
+	save := func(ctx grain.Context) error { state.Of[banktest.Savings](ctx).Cents++; return nil }
+	store := &busyStore{Store: memory.New()}
+	kinds := banktest.Accounts(banktest.Account{Before: func(ctx grain.Context, _ *bankpb.TransferRequest) (err error) {
+		switch ctx.Identity().Identity {
+		case "0":
+			_, err = grain.Every(ctx, 50*time.Millisecond, func(grain.Context) error { ticks.Add(1); return nil })
+		case "1":
+			_, err = grain.Every(ctx, time.Second, save)
+		}
+		return errors.Join(err, save(ctx))
+	}})(store)
+	testkit.Run(t, 1, func(t *testing.T, c *testkit.Cluster) {
+		store.turn = make(chan struct{}, 1)
+		ctx := within(t, 25*time.Second)
+		for i := range 95 {
+			go func() {
+				for again := true; again; again = i > 1 && ctx.Err() == nil { // these keep the store busy
+					_, _ = bankpb.NewAccountGrainClient(c.Node(0).Cluster, strconv.Itoa(i)).Transfer(ctx, nil)
+					<-time.After(10 * time.Millisecond)
+				}
+			}()
+			testkit.Advance(30 * time.Millisecond)
+		}
+		testkit.Advance(12 * time.Second)
+		ticks.Store(0)
+		testkit.Advance(5 * time.Second)
+		assert.InDelta(t, 100, ticks.Load(), 5)
+		testkit.Advance(15 * time.Second)
+	}, testkit.WithKinds(kinds...), testkit.WithClusterLogger(slog.New(slog.DiscardHandler)))
 }

@@ -20,6 +20,21 @@ func (j *Job) InTurn() bool {
 	return w != nil && w.self == self()
 }
 
+// Running reports whether a worker is running j's turn.
+func (j *Job) Running() bool { return j.worker.Load() != nil }
+
+// HasLongTurn reports whether any turn has been running since the previous call.
+func (p *Pool) HasLongTurn() (found bool) {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	for _, w := range p.workers {
+		turn := w.turns.Load()
+		found = found || turn%2 == 1 && turn == w.polled
+		w.polled = turn
+	}
+	return found
+}
+
 // Self returns a value that distinguishes the calling goroutine from all other running
 // goroutines.
 func Self() uintptr { return self() }

@@ -17,6 +17,7 @@ type worker struct {
 	place    int    // index in pool.workers
 	released int    // outstanding calls to Yield in this turn
 	seen     uint64 // the value of turns at the last check
+	polled   uint64 // the value of turns at the last call to HasLongTurn
 	stuck    bool   // a check found it blocked and replaced it
 }
 

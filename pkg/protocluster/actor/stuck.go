@@ -1,0 +1,46 @@
+package actor
+
+import (
+	"context"
+	"sync"
+	"time"
+
+	"github.com/protocluster/workshop/pkg/protocluster/internal/base/background"
+	"github.com/protocluster/workshop/pkg/protocluster/internal/base/grains"
+)
+
+// reportStuck logs one warning for each handler of a virtual actor that doesn't return, until ctx is done.
+// A long turn may also consist of many messages, so its actor is sent a probe, which it handles between two of them.
+func (s *System) reportStuck(ctx context.Context) {
+	var probed sync.Map // the keys are the cells that have yet to handle their probe
+	for background.Sleep(ctx, grains.StuckAfter/4) {
+		if !s.workers.HasLongTurn() {
+			probed.Clear() // an actor that has stopped never handles its probe
+			continue
+		}
+		for pid := range s.registry.All() {
+			if c := cellOf(pid); c != nil && c.Running() {
+				c.probe(&probed)
+			}
+		}
+	}
+}
+
+func (c *cell) probe(probed *sync.Map) {
+	if _, _, virtual := grains.Parse(c.pid.ID); !virtual {
+		return
+	}
+	if _, pending := probed.LoadOrStore(c, nil); pending {
+		return
+	}
+	warning := time.AfterFunc(grains.StuckAfter, func() {
+		if c.Running() {
+			c.system.logger.Warn("actor: a handler has not returned for over a minute, so its grain handles no other messages; "+
+				"give its blocking calls a timeout", "identity", displayName(&c.pid))
+		}
+	})
+	c.postSystem(inTurn(func() {
+		warning.Stop()
+		probed.Delete(c)
+	}))
+}
