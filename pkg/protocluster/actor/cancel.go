@@ -42,12 +42,11 @@ func WhileAwaited(ctx context.Context) (awaited context.Context, cancel context.
 // It is intended for [Transport] implementations.
 func (s *System) gaveUp(requester *PID) { s.cancellations.tell(requester) }
 
-// standIn returns a future that relays its result to requester, whose request this node is
-// forwarding to a third node. The future fails after timeout, and is canceled if requester
-// cancels. A timeout is relayed only if requester is itself a future. StandIn is intended for
-// [Transport] implementations.
-func (s *System) standIn(requester *PID, timeout time.Duration) *Future {
-	f := s.NewFuture(timeout)
+// standIn returns a future with the given address that relays its result to requester, whose request this node is
+// forwarding. The future fails after timeout, and is canceled if requester
+// cancels. A timeout is relayed only if requester is itself a future.
+func (s *System) standIn(requester *PID, address string, timeout time.Duration) *Future {
+	f := s.newFuture(address, timeout)
 	l := &listener{func(why error) { f.expire(0, why) }}
 	s.cancellations.listen(requester, l)
 	f.onDone(func(value any, err error) {

@@ -37,8 +37,8 @@ type CycleError struct {
 }
 
 func (e *CycleError) Error() string {
-	return fmt.Sprintf("actor: deadlock: request cycle %s; to break the cycle, use Send, respond before making the "+
-		"request, or wait without blocking, with grain.Await or actor.Reenter", strings.Join(e.Actors, " → "))
+	return fmt.Sprintf("actor: deadlock: request cycle %s; to break the cycle, use Send, "+
+		"or wait without blocking, with grain.Await or actor.Reenter", strings.Join(e.Actors, " → "))
 }
 
 // Is reports whether target describes the outcome of the request.
@@ -195,7 +195,7 @@ func (f *Future) drop(to *PID, cyclePath []*PID) {
 	}
 	e.Actors = append(e.Actors, displayName(to))
 	f.end(nil, func() error {
-		f.state.Or(expired)
+		f.state.Or(late | expired)
 		return e
 	})
 }
@@ -261,6 +261,13 @@ func (m *Meta) callers() []string {
 		return nil
 	}
 	return strings.Split(m.Header[grains.Callers], "\n\n")
+}
+
+// releaseCallers records that the reply to the message has been sent, so the handlers in its header no longer wait.
+func (m *Meta) releaseCallers() {
+	if m != nil && m.Header != nil {
+		atomic.StoreUint32(&m.answered, 1)
+	}
 }
 
 // withCallers returns e with a header that lists the handlers waiting for its reply, for

@@ -48,7 +48,7 @@ func (s *System) GaveUp(requester *PID) { s.gaveUp(requester) }
 //
 // Deprecated: Only the library needs this method.
 func (s *System) StandIn(requester *PID, timeout time.Duration) *Future {
-	return s.standIn(requester, timeout)
+	return s.standIn(requester, s.Address(), timeout)
 }
 
 // HandleMissing registers take for messages to nonexistent actors whose IDs start with prefix.

@@ -35,7 +35,8 @@ type continuation struct {
 	value       any
 	err         error
 	sender      *PID         // the original message's sender, which may be waiting for a reply
-	number      uint64       // belongs to that message
+	meta        *Meta        // belongs to that message
+	number      uint64       // so does this
 	incarnation uint64       // the instance that registered the continuation
 	place       int          // index in its continuations set
 	class       grains.Await // see cell.allowInterrupt
@@ -75,7 +76,7 @@ func (c Context) ReenterAfter(f *Future, then func(value any, err error)) {
 	if wrap := c.cell.props.reentry; wrap != nil {
 		then = wrap(c, then)
 	}
-	k := &continuation{then: then, sender: c.sender, number: c.number, incarnation: c.cell.incarnation}
+	k := &continuation{then: then, sender: c.sender, meta: c.meta, number: c.number, incarnation: c.cell.incarnation}
 	_, k.ofTick = c.Message().(*grains.Tick)
 	c.cell.pending.Store(c.cell.ensureExtras().pending.add(k))
 	f.onDone(func(value any, err error) {
@@ -95,6 +96,9 @@ func (s *System) busy(pid *PID) bool {
 func (c *cell) reenter(k *continuation) {
 	if c.guarded != nil {
 		c.guarded.replies.Reopen(k.number)
+		if k.sender.answered() { // the guard has released that reply by now
+			k.meta.releaseCallers()
+		}
 	}
 	if k.incarnation != c.incarnation {
 		return

@@ -31,7 +31,8 @@ func (s *System) trySendEnvelope(to *PID, e Envelope) error { return s.send(to, 
 // Ask sends message to an actor and waits for the reply until ctx is done. If the actor
 // replies with an error, Ask returns it in a [*ReplyError]. If there is no reply, the
 // error matches [ErrNotDelivered] or [ErrUnknownOutcome]. A request that is still queued
-// when ctx is done is skipped. Do not modify message afterward.
+// at its deadline is skipped. So is a canceled one on this node, but on another node it may still run.
+// Do not modify message afterward.
 //
 // A handler should pass its [Context] or one derived from it. Its actor handles no other
 // messages while it waits. If the request would deadlock, Ask returns a [*CycleError]
@@ -136,8 +137,9 @@ func (s *System) send(to *PID, e Envelope) error {
 		}
 		if to.IsFuture() {
 			e.Message = asReply(e.Message)
+			to.noteReply(e.Message)
 		}
-		return o.transport.Deliver(to, s.withCallers(e))
+		return o.transport.Deliver(to, s.withCallers(e.onward()))
 	}
 	pid := s.registry.Get(to.ID)
 	if c := cellOf(pid); c != nil && to != pid {
@@ -193,15 +195,15 @@ func (c *cell) accept(e Envelope) error {
 	return c.post(e)
 }
 
-// refuse reports that e could not be delivered to an actor. If e is a request, it fails
+// refuse reports that e could not be delivered to an actor. If e is an unanswered request, it fails
 // with err, on whichever node the caller runs. Otherwise, Refuse publishes a
 // [DeadLetter]. It is intended for code that accepted a message and cannot pass it on.
 // err should match [ErrNotDelivered].
 func (s *System) refuse(to *PID, e Envelope, err error) {
+	e = e.onward()
 	switch f := FutureOf(e.Sender); {
-	case f != nil:
-		f.Fail(err)
-	case e.Sender.IsFuture():
+	case f != nil && (f.Fail(err) || !f.MarkSent()): // the caller has an error
+	case f == nil && e.Sender.IsFuture():
 		rejected := &RejectedError{Reason: err}
 		if r, ok := err.(*RejectedError); ok { //nolint:errorlint // a second wrapper would hide the retry delay
 			rejected.Reason, rejected.RetryAfter = r.Reason, r.RetryAfter

@@ -282,6 +282,7 @@ func TestReceive_FromTheWire(t *testing.T) {
 		s.ReceiveSystem("it", &actor.Watch{Watcher: actor.NewPID("there:1", "watcher")})
 		w.check(t, "*actor.Terminated to there:1/watcher")
 		// A remote caller is told that its queued message was not handled.
+		requester = actor.NewPID("there:1", "$future-2")
 		gate := make(chan struct{})
 		s.Send(it, do(func(actor.Context) { <-gate }))
 		if err := s.Receive("it", actor.Envelope{Message: "hello", Sender: requester}); err != nil {
@@ -290,7 +291,7 @@ func TestReceive_FromTheWire(t *testing.T) {
 		synctest.Wait()
 		s.ReceiveSystem("it", &actor.Stop{})
 		close(gate)
-		w.check(t, "actor: not delivered: stopped to there:1/$future-1, *actor.Terminated to there:1/watcher")
+		w.check(t, "actor: not delivered: stopped to there:1/$future-2, *actor.Terminated to there:1/watcher")
 	})
 }
 

@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"strings"
 	"sync"
+	"sync/atomic"
 	"testing"
 	"time"
 
@@ -230,4 +231,50 @@ func TestRequest_DetectsCycleThroughWaitingCaller(t *testing.T) {
 			}, testkit.WithKinds(carts, users), testkit.WithLookup(lookup))
 		})
 	}
+}
+
+func TestRequest_NoCycleAfterAHeldReplyIsSent(t *testing.T) {
+	var callbacks atomic.Int32
+	props := actor.PropsFromFunc(func(ctx actor.Context) {
+		plan, _ := ctx.Message().(string)
+		caller, callsBack := strings.CutPrefix(plan, "<")
+		if !callsBack {
+			relay(ctx)
+			return
+		}
+		ctx.Respond("soon")
+		ctx.ReenterAfter(ctx.System().NewFuture(time.Second), func(any, error) {
+			if _, err := cluster.FromContext(ctx).Request(ctx, user(caller), ""); err == nil {
+				callbacks.Add(1)
+			}
+		})
+	})
+	testkit.Run(t, 3, func(t *testing.T, c *testkit.Cluster) {
+		for i := range 8 {
+			ask(t, c.Node(0), user(fmt.Sprint("x", i)), fmt.Sprintf("y%d <x%d", i, i))
+		}
+		testkit.Advance(2 * time.Second)
+		assert.EqualValues(t, 8, callbacks.Load())
+	}, testkit.WithKinds(cluster.NewKind("user", props)), testkit.WithLookup(partition.New()))
+}
+
+func TestStuckHandler_IsReportedOnce(t *testing.T) {
+	out := new(logs)
+	props := actor.PropsFromFunc(func(ctx actor.Context) {
+		if seconds, ok := ctx.Message().(int); ok {
+			<-time.After(time.Duration(seconds) * time.Second)
+		}
+	})
+	testkit.Run(t, 1, func(t *testing.T, c *testkit.Cluster) {
+		for range 6 { // one long turn of slow handlers
+			assert.NoError(t, cluster.Send(t.Context(), c.Node(0).Cluster, user("busy"), 50))
+		}
+		c.Node(0).System().Send(c.Node(0).System().Spawn(props), 200)
+		for times := 1; times <= 2; times++ {
+			assert.NoError(t, cluster.Send(t.Context(), c.Node(0).Cluster, user("stuck"), 200))
+			testkit.Advance(201 * time.Second)
+			assert.Len(t, out.lines("has not returned"), times)
+			assert.Len(t, out.lines("has not returned", "user/stuck"), times)
+		}
+	}, testkit.WithKinds(cluster.NewKind("user", props)), testkit.WithClusterLogger(out.logger()))
 }

@@ -288,8 +288,9 @@ func BatchOf(frame []byte) (batch []byte, ok bool) {
 func (b *Batch) Refuse(types *Types, err error) []Message {
 	c := &b.content
 	for _, a := range b.Asks {
-		a.Future.Fail(err)
-		c.typ[a.message] = 0
+		if FailRequest(a.Future, err) {
+			c.typ[a.message] = 0
+		}
 	}
 	var refused []Message
 	payload := c.payload
@@ -305,6 +306,9 @@ func (b *Batch) Refuse(types *Types, err error) []Message {
 	}
 	return refused
 }
+
+// FailRequest fails f with err, and reports whether its caller now has an error. Otherwise the message is a dead letter.
+func FailRequest(f *actor.Future, err error) bool { return f.Fail(err) || !f.MarkSent() }
 
 // names interns the strings in one column of a batch.
 type names struct {

@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/protocluster/workshop/pkg/protocluster/actor"
+	"github.com/protocluster/workshop/pkg/protocluster/internal/base/bridge"
 	"github.com/protocluster/workshop/pkg/protocluster/internal/base/grains"
 )
 
@@ -94,8 +95,23 @@ func KeepReplies(next actor.SendFunc) actor.SendFunc {
 			if h, ok := from.Value(handlingKey{}).(*handling); ok && h.keep(e.Message) {
 				return
 			}
+		} else if e.Sender.IsFuture() && e.Sender == from.Sender() {
+			noteKeptReply(from)
 		}
 		next(from, to, e)
+	}
+}
+
+// noteKeptReply makes the request of ctx, which is being forwarded, count as answered if the filters have yet to release its reply.
+func noteKeptReply(ctx actor.Context) {
+	h, ok := ctx.Value(handlingKey{}).(*handling)
+	if _, waits := ctx.Deadline(); !ok || !waits { // a reminder has no deadline, and needs the recipient's answer
+		return
+	}
+	h.mu.Lock()
+	defer h.mu.Unlock()
+	if len(h.replies) > 0 {
+		ctx.System().Internal(bridge.Key{}).NoteReply(ctx.Sender(), h.replies[0])
 	}
 }
 

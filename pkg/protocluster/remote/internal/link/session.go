@@ -242,11 +242,9 @@ func (s *session) track(b *wire.Batch) {
 	}
 }
 
-// asked removes and returns the future of a bounced request, or nil.
+// asked returns the future of a bounced request, or nil. Each copy of a broadcast may bounce.
 func (s *session) asked(id string) *actor.Future {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	f := s.asks[id]
-	delete(s.asks, id)
-	return f
+	return s.asks[id]
 }

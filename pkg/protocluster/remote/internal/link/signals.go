@@ -135,8 +135,7 @@ func (s *session) bounced(signal *remotepb.Signal) {
 	}
 	to := actor.NewPID(s.Address, signal.From)
 	switch f := s.asked(signal.To); {
-	case f != nil:
-		f.Fail(err)
+	case f != nil && wire.FailRequest(f, err):
 	case s.link == nil && !to.IsFuture() && !s.e.table.route(s.Address).both: // this session carried only replies
 		s.e.Reject("bounce of nothing")
 	default:

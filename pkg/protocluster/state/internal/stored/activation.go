@@ -141,6 +141,9 @@ func (a *activation) dispatch(ctx actor.Context, next actor.ReceiveFunc) {
 // admit returns the request for a caller's message and the context for its handler, or nil if the handler must not
 // run now. If the message was stashed or forwarded and has returned, resumed is its request.
 func (a *activation) admit(ctx actor.Context, resumed *request) (*request, actor.Context) {
+	if resumed == nil { // an answered request, which an earlier instance may have stashed, is not a repeat of its key
+		ctx = ctx.System().Internal(bridge.Key{}).Onward(ctx)
+	}
 	switch {
 	case resumed != nil && resumed.call != nil:
 		return resumed, resumed.call.In(ctx)
