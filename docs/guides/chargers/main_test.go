@@ -1,6 +1,7 @@
 package main
 
 import (
+	"context"
 	"errors"
 	"testing"
 	"time"
@@ -45,6 +46,35 @@ func TestSocket_ReplacesALingeringOne(t *testing.T) {
 		require.ErrorContains(s, err, "newer connection")
 		require.NoError(s, s.setLimit("a", 16))
 		assert.EqualValues(s, 16, current.amps.Load())
+	})
+}
+
+func TestSocket_OutlastsSilenceAndAFailedCall(t *testing.T) {
+	run(t, func(s *site) {
+		device := s.connect("a")
+		testkit.Advance(3 * silentAfter)
+		s.store.Down(errors.New("down")) // the next reading brings the device online, which needs a save
+		s.report(device, 100)
+		testkit.Advance(10 * time.Second)
+		s.store.Up()
+		testkit.Advance(10 * time.Second)
+		require.Empty(s, device.closed)
+		s.report(device, 200)
+		assert.EqualValues(s, 200, s.status("a").GetWh())
+		require.NoError(s, s.setLimit("a", 16))
+	})
+}
+
+func TestSocket_ClosesWhenPingsGoUnanswered(t *testing.T) {
+	run(t, func(s *site) {
+		conn, _, err := websocket.Dial(s.Context(), "ws://a:secret@front/socket", &websocket.DialOptions{HTTPClient: s.client})
+		require.NoError(s, err)
+		defer func() { _ = conn.CloseNow() }()
+		testkit.Advance(62 * time.Second)
+		ctx, cancel := context.WithTimeout(s.Context(), time.Second)
+		defer cancel()
+		_, _, err = conn.Read(ctx)
+		assert.Equal(s, websocket.StatusGoingAway, websocket.CloseStatus(err))
 	})
 }
 

@@ -3,6 +3,7 @@ package main
 import (
 	"context"
 	"errors"
+	"math/rand/v2"
 	"net/http"
 	"sync"
 	"time"
@@ -12,6 +13,7 @@ import (
 	"google.golang.org/protobuf/encoding/protojson"
 	"google.golang.org/protobuf/proto"
 
+	"github.com/protocluster/workshop/pkg/protocluster/actor"
 	"github.com/protocluster/workshop/pkg/protocluster/cluster"
 	"github.com/protocluster/workshop/pkg/protocluster/cluster/grain"
 )
@@ -50,6 +52,7 @@ func (s socket) serve(ctx context.Context) error {
 	ctx, end := context.WithCancelCause(ctx)
 	relays.Go(func() { end(s.relayCommands(ctx, connection)) })
 	relays.Go(func() { end(s.relayReadings(ctx, connection)) })
+	relays.Go(func() { end(keepAlive(ctx, s.conn)) })
 	<-ctx.Done()
 	return context.Cause(ctx)
 }
@@ -65,8 +68,13 @@ func (s socket) relayCommands(ctx context.Context, connection *chargerpb.Connect
 				return err
 			}
 		}
-		if _, resumable := errors.AsType[*grain.InterruptedError](ended); !resumable {
+		if !isTemporary(ended) {
 			return ended
+		}
+		select {
+		case <-ctx.Done():
+			return ctx.Err()
+		case <-time.After(rand.N(time.Second)): // so that the sockets don't all return at once
 		}
 	}
 }
@@ -78,18 +86,23 @@ func (s socket) relayReadings(ctx context.Context, connection *chargerpb.Connect
 			return err
 		}
 		reading.Connection = connection.GetNumber()
-		if _, err := s.charger.Report(ctx, &reading); err != nil {
+		if _, err := s.charger.Report(ctx, &reading); err != nil && !isTemporary(err) {
 			return err
 		}
 	}
 }
 
-// read reads one message. Canceling a read or write would break the socket before serve could say goodbye, so only
-// a timeout or Close ends it.
+// isTemporary reports whether err comes from a move, an outage or an overload, rather than from the grain's own code.
+func isTemporary(err error) bool {
+	_, interrupted := errors.AsType[*grain.InterruptedError](err)
+	unanswered := errors.Is(err, actor.ErrNotDelivered) || errors.Is(err, actor.ErrUnknownOutcome)
+	return interrupted || unanswered && !errors.Is(err, actor.ErrPermanent)
+}
+
+// read reads one message. Canceling a read or write would break the socket before serve could say goodbye, so neither
+// ends with ctx.
 func read(ctx context.Context, conn *websocket.Conn, m proto.Message) error {
-	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), time.Minute)
-	defer cancel()
-	_, data, err := conn.Read(ctx)
+	_, data, err := conn.Read(context.WithoutCancel(ctx))
 	if err != nil {
 		return err
 	}
@@ -104,4 +117,20 @@ func write(ctx context.Context, conn *websocket.Conn, m proto.Message) error {
 		return err
 	}
 	return conn.Write(ctx, websocket.MessageText, data)
+}
+
+func keepAlive(ctx context.Context, conn *websocket.Conn) error {
+	for {
+		select {
+		case <-ctx.Done():
+			return ctx.Err()
+		case <-time.After(30 * time.Second):
+		}
+		answered, cancel := context.WithTimeout(context.WithoutCancel(ctx), 30*time.Second)
+		err := conn.Ping(answered)
+		cancel()
+		if err != nil {
+			return err
+		}
+	}
 }
