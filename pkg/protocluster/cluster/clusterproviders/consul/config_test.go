@@ -122,6 +122,20 @@ func TestEnvironment(t *testing.T) {
 	})
 }
 
+func TestWithNamespace_OverridesTheEnvironment(t *testing.T) {
+	t.Setenv("CONSUL_NAMESPACE", "team")
+	inBubble(t, func(t *testing.T, b *fixture) {
+		store := open(t, b.node, consul.WithNamespace("shop"))
+		defer store.Close(t.Context())
+		if _, err := store.Read(b.within(time.Second)); err != nil || len(b.Requests("ns=shop", "GET")) == 0 {
+			t.Errorf("Read = %v, requests = %q, want the namespace shop", err, b.Requests())
+		}
+		if _, err := store.Write(b.within(time.Second), []byte("x"), 0); err != nil || len(b.Requests("transaction", "namespace=shop,")) != 1 {
+			t.Errorf("Write = %v, requests = %q, want the namespace shop", err, b.Requests())
+		}
+	})
+}
+
 func TestTLS(t *testing.T) {
 	server := httptest.NewTLSServer(consultest.NewServer())
 	defer server.Close()

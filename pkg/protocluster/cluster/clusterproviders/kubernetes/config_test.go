@@ -2,9 +2,11 @@ package kubernetes_test
 
 import (
 	"encoding/pem"
+	"net/http"
 	"net/http/httptest"
 	"os"
 	"path/filepath"
+	"sync/atomic"
 	"testing"
 
 	"github.com/stretchr/testify/assert"
@@ -62,4 +64,20 @@ func TestCheck(t *testing.T) {
 			}
 		})
 	}
+}
+
+func TestWithNamespace(t *testing.T) {
+	var path atomic.Value
+	server := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		path.Store(r.URL.Path)
+		w.WriteHeader(http.StatusForbidden)
+	}))
+	defer server.Close()
+	provider := kubernetes.New(kubernetes.WithConfig(kubernetes.Config{Server: server.URL}), kubernetes.WithNamespace("team"))
+	store, err := provider.OpenStore(storetest.Node{Name: "shop", Over: remote.TCP{}, Log: new(storetest.Journal)})
+	require.NoError(t, err)
+	defer store.Close(t.Context())
+	_, err = store.Read(t.Context())
+	require.Error(t, err)
+	assert.Contains(t, path.Load(), "/api/v1/namespaces/team/configmaps")
 }
