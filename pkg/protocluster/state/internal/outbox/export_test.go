@@ -1,3 +1,5 @@
+//go:build !quick
+
 package outbox
 
 // Interrupt interrupts p as if it had been dropped, although its row remains.
