@@ -150,7 +150,7 @@ func (c *Config) Validate() error {
 }
 
 func (c *Config) requestTimeout() time.Duration { return cmp.Or(c.RequestTimeout, 5*time.Second) }
-func (c *Config) drainTime() time.Duration      { return cmp.Or(c.DrainTime, 10*time.Second) }
+func (c *Config) drainTime() time.Duration      { return cmp.Or(c.DrainTime, grains.DefaultDrainTime) }
 func (c *Config) gossipInterval() time.Duration { return cmp.Or(c.GossipInterval, time.Second) }
 
 const (

@@ -44,8 +44,9 @@
 //
 // An actor with a pending continuation is neither idle nor evicted. It has 10 seconds to
 // finish when it moves, or up to 30 if its kind is eventual and its member leaves. After
-// that, its handler's context is canceled. A call of grain.Await that can run again has
-// only 1.5 seconds.
+// that, its handler's context is canceled. A request in grain.Await that can run again has
+// only 1.5 seconds. Before any of that, a strict grain stays on its member, and keeps serving,
+// until its posted and scheduled calls in grain.Await have ended; see [WithDrainTime].
 //
 // An actor that cannot start should respond to [actor.Started] with an error and stop, or
 // panic. It saves nothing, and its callers receive an [*ActivationError]. Further

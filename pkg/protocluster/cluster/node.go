@@ -22,18 +22,6 @@ import (
 	"github.com/protocluster/workshop/pkg/protocluster/remote"
 )
 
-const (
-	// leaveNotice is how long a departing member waits for the others to acknowledge its
-	// departure.
-	leaveNotice = 2 * time.Second
-	// forwardFor is how long it then keeps forwarding messages that were already in
-	// flight.
-	forwardFor = 100 * time.Millisecond
-	// refuseFor is how long it keeps rejecting late messages after it has left the view.
-	// Once it has disconnected, their outcome would be unknown to their senders.
-	refuseFor = 50 * time.Millisecond
-)
-
 // node is the running state of a Cluster, from Join or Connect until it leaves. It starts
 // and stops the parts, and routes calls through them. They see only what wiring.go gives them.
 type node struct {
@@ -162,7 +150,7 @@ func (n *node) handOff(ctx context.Context) error {
 		n.table.AwaitLastCalls(ctx, n.table.StaysEnd(ctx))
 		errs = append(errs, n.announceLeave(ctx), n.table.Drain(ctx))
 		n.follower.BequeathInterruptions(interrupted.Load() - before)
-		background.Sleep(ctx, forwardFor)
+		background.Sleep(ctx, grains.ForwardFor)
 		n.handedOff = true
 	}
 	return errors.Join(append(errs, n.forwarding.Finish(ctx), n.calls.Finish(ctx))...)
@@ -171,7 +159,7 @@ func (n *node) handOff(ctx context.Context) error {
 // announceLeave announces this member's departure and waits until the other members have
 // stopped routing messages to it.
 func (n *node) announceLeave(ctx context.Context) error {
-	ctx, cancel := context.WithTimeout(ctx, leaveNotice)
+	ctx, cancel := context.WithTimeout(ctx, grains.LeaveNotice)
 	defer cancel()
 	inspect.Of(n.cluster).DrainBegan.Store(new(time.Now()))
 	n.roster.Become(roster.Leaving)
@@ -180,20 +168,20 @@ func (n *node) announceLeave(ctx context.Context) error {
 	}
 	up := n.roster.Seen(roster.Up, roster.Joining)
 	err := n.awaitView(ctx, "the provider has not reported this member as leaving", func(v *roster.View) bool { return !up(v) })
-	n.follower.AnnounceDeparture(ctx, leaveNotice)
+	n.follower.AnnounceDeparture(ctx, grains.LeaveNotice)
 	return err
 }
 
 // stop undoes start. It performs every step even if an earlier one fails.
 func (n *node) stop(ctx context.Context) error {
 	errs := n.endWork(context.WithoutCancel(ctx))
-	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), closeTimeout)
+	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), grains.CloseTimeout)
 	defer cancel()
 	if n.locator != nil {
 		errs = append(errs, n.locator.Close(ctx))
 	}
 	if n.handedOff {
-		background.Sleep(ctx, refuseFor)
+		background.Sleep(ctx, grains.RefuseFor)
 	}
 	if n.remote != nil {
 		errs = append(errs, n.remote.Stop(ctx)) // flush first, because peers disconnect from a member once it has withdrawn
@@ -210,7 +198,7 @@ func (n *node) stop(ctx context.Context) error {
 // endWork stops the node's tasks. With sealed views it also leaves the view, while leases
 // can still be renewed.
 func (n *node) endWork(ctx context.Context) []error {
-	ctx, cancel := context.WithTimeout(ctx, closeTimeout)
+	ctx, cancel := context.WithTimeout(ctx, grains.CloseTimeout)
 	defer cancel()
 	errs := []error{n.forwarding.Stop(ctx), n.tasks.Stop(ctx)}
 	if n.owners == nil || !n.owners.Sealed.Active() {

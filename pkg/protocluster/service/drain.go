@@ -21,7 +21,7 @@ type drain struct {
 // callsEnd returns when the running calls are interrupted. That leaves time for the member to exit within the limit, unless a
 // grain is then slow to stop.
 func (d *drain) callsEnd() time.Time {
-	return time.Now().Add(d.limit - min(d.limit/5, time.Second) - d.spent)
+	return time.Now().Add(d.limit - grains.TimeToExit(d.limit) - d.spent)
 }
 
 // awaitLastCalls waits for the running calls that no other member could take over.

@@ -22,11 +22,11 @@ import (
 	"github.com/protocluster/workshop/internal/textfile"
 	"github.com/protocluster/workshop/pkg/protocluster/cluster"
 	"github.com/protocluster/workshop/pkg/protocluster/cluster/gateway"
+	"github.com/protocluster/workshop/pkg/protocluster/internal/base/grains"
 )
 
-// gracePeriod is how long a leaving member waits for its callers' calls. It equals the default
-// request timeout.
-const gracePeriod = 5 * time.Second
+// gracePeriod is how long a leaving member waits for its callers' calls.
+const gracePeriod = grains.GatewayGrace
 
 const maxCallsFlag, maxStreamsFlag = "gateway-max-calls", "gateway-max-streams"
 

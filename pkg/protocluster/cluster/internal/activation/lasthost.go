@@ -34,7 +34,7 @@ func (t *Table) AwaitLastCalls(ctx context.Context, until time.Time) {
 			return
 		}
 	}
-	background.Sleep(ctx, lingerFor)
+	background.Sleep(ctx, grains.LingerFor)
 }
 
 // WindsDown implements inspect.Drainer.

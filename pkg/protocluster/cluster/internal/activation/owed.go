@@ -9,6 +9,7 @@ import (
 
 	"github.com/protocluster/workshop/pkg/protocluster/actor"
 	"github.com/protocluster/workshop/pkg/protocluster/internal/base/bridge"
+	"github.com/protocluster/workshop/pkg/protocluster/internal/base/grains"
 )
 
 // owedReplies are the callers whose methods have returned grain.ErrLater. The next activation knows nothing of them, so they get
@@ -88,7 +89,7 @@ func (a *Activation) failOwed() {
 		return
 	}
 	why := fmt.Errorf("%w: %s moved, stopped or restarted before it replied", actor.ErrUnknownOutcome, a.ID.Text())
-	time.AfterFunc(interruptAfter, func() {
+	time.AfterFunc(grains.InterruptAfter, func() {
 		for _, caller := range callers {
 			a.Answered(caller)
 			_ = a.table.System.TrySend(caller, &actor.RejectedError{Reason: why}) // a caller keeps its first reply
