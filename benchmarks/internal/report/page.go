@@ -1,9 +1,7 @@
 package report
 
 import (
-	"cmp"
 	"fmt"
-	"maps"
 	"os"
 	"slices"
 	"strings"
@@ -64,7 +62,7 @@ func (m Measured) markdown() string {
 	if len(rows) > 0 {
 		writeTable(&page, leadColumns, rows)
 	}
-	fmt.Fprintf(&page, "\nMeasured on %s, in %d rounds, on %s.\nVersions: %s.\n",
+	fmt.Fprintf(&page, "\nMeasured %s, in %d rounds, on %s.\nVersions: %s.\n",
 		days(m.Results), m.Rounds, m.Machine, strings.Join(m.Versions, ", "))
 	for _, t := range tablesWithout(m.Results, isLead) {
 		fmt.Fprintf(&page, "\n### %s\n", t.Title)
@@ -80,31 +78,23 @@ func (m Measured) markdown() string {
 	return page.String()
 }
 
-// days formats the measurement dates. The most common date comes first, and each other
-// date is followed by its workloads, or by their number if there are many.
+// days formats the period of the measurements, as in "on 4 May 2026" or "between 4 and 6 May 2026".
 func days(results []bench.Result) string {
-	titles := make(map[string][]string)
+	const layout = "2 January 2006"
+	var dates []time.Time
 	for _, r := range results {
-		titles[r.Date] = append(titles[r.Date], r.Workload.Title)
-	}
-	dates := slices.SortedFunc(maps.Keys(titles), func(a, b string) int {
-		return cmp.Or(len(titles[b])-len(titles[a]), strings.Compare(a, b))
-	})
-	texts := make([]string, len(dates))
-	for i, date := range dates {
-		texts[i] = date
-		if day, err := time.Parse(time.DateOnly, date); err == nil {
-			texts[i] = day.Format("2 January 2006")
-		}
-		switch n := len(titles[date]); {
-		case i == 0:
-		case n > 3:
-			texts[i] += fmt.Sprintf(" (%d workloads)", n)
-		default:
-			texts[i] += " (" + strings.Join(titles[date], "; ") + ")"
+		if day, err := time.Parse(time.DateOnly, r.Date); err == nil {
+			dates = append(dates, day)
 		}
 	}
-	return strings.Join(texts, " and ")
+	if len(dates) == 0 {
+		return "on an unknown date"
+	}
+	first, last := slices.MinFunc(dates, time.Time.Compare), slices.MaxFunc(dates, time.Time.Compare)
+	if first.Equal(last) {
+		return "on " + last.Format(layout)
+	}
+	return "between " + strings.TrimSuffix(first.Format(layout), last.Format(" January 2006")) + " and " + last.Format(layout)
 }
 
 func writeTable(page *strings.Builder, columns Row, rows []Row) {

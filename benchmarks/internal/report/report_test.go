@@ -87,7 +87,7 @@ func TestMeasured_Write(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	for _, want := range []string{"# Mine\n", "## Mine too\n", "Measured on 4 May 2026 and 1 June 2026 (ask), in 3 rounds, on a machine.\nVersions: go1, peer v2.",
+	for _, want := range []string{"# Mine\n", "## Mine too\n", "Measured between 4 May 2026 and 1 June 2026, in 3 rounds, on a machine.\nVersions: go1, peer v2.",
 		"| ask | 200 /s | no result | – |  |", "](page.svg)"} {
 		if strings.Count(string(got), want) != 1 {
 			t.Errorf("found %d occurrences of %q, want 1:\n%s", strings.Count(string(got), want), want, got)

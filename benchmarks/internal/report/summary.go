@@ -43,7 +43,7 @@ func Summary(results []bench.Result) (string, error) {
 				return s.Median(found[i].metric), nil
 			}
 		}
-		return 0, fmt.Errorf("report: %s has no result for %s; measure it with make bench", workload, contender)
+		return 0, missing(workload, contender)
 	}
 	t, err := template.New("summary").Funcs(template.FuncMap{"median": median, "rate": roundedRate}).Parse(summary)
 	if err != nil {
@@ -54,6 +54,10 @@ func Summary(results []bench.Result) (string, error) {
 	return text.String(), err
 }
 
+func missing(workload, contender string) error {
+	return fmt.Errorf("report: %s has no result for %s; measure it with make bench", workload, contender)
+}
+
 // roundedRate formats v for prose, as in "895", "12,700", "6.0 million" or "21 million".
 func roundedRate(v float64) string {
 	switch millions := v / 1e6; {
@@ -62,6 +66,11 @@ func roundedRate(v float64) string {
 	case millions >= 1:
 		return fmt.Sprintf("%.1f million", millions)
 	}
-	rounded, _ := strconv.ParseFloat(fmt.Sprintf("%.3g", v), 64) // parses any formatted number
+	return significant(v, 3)
+}
+
+// significant formats v with the given number of significant digits.
+func significant(v float64, digits int) string {
+	rounded, _ := strconv.ParseFloat(fmt.Sprintf("%.*g", digits, v), 64) // parses any formatted number
 	return grouped(strconv.FormatFloat(rounded, 'f', -1, 64))
 }

@@ -12,25 +12,31 @@ import (
 	"github.com/protocluster/workshop/benchmarks/internal/report"
 )
 
-var update = flag.Bool("update", false, "rewrite the figures in the project's README")
+var update = flag.Bool("update", false, "rewrite the figures in the project's README and docs/choosing.md")
 
 // Run this test with -count=1. The test cache doesn't notice changes to files outside this module.
 func TestSummary_IsCurrent(t *testing.T) {
-	const readme = "../../../README.md"
+	checkCurrent(t, "README.md", report.Summary)
+	checkCurrent(t, "docs/choosing.md", report.Capacity)
+}
+
+func checkCurrent(t *testing.T, name string, generate func([]bench.Result) (string, error)) {
+	t.Helper()
+	page := "../../../" + name
 	results, err := bench.Archived("../../../docs/benchmarks.json")
 	require.NoError(t, err)
-	summary, err := report.Summary(results)
+	summary, err := generate(results)
 	require.NoError(t, err)
-	before, after, err := report.Around(readme)
+	before, after, err := report.Around(page)
 	require.NoError(t, err)
 	want := before + summary + after
 	if *update {
-		require.NoError(t, os.WriteFile(readme, []byte(want), 0o600))
+		require.NoError(t, os.WriteFile(page, []byte(want), 0o600))
 	}
-	got, err := os.ReadFile(readme)
+	got, err := os.ReadFile(page)
 	require.NoError(t, err)
 	if string(got) != want {
-		t.Error("the figures in README.md are out of date; run go test -C benchmarks ./internal/report -update")
+		t.Errorf("the figures in %s are out of date; run go test -C benchmarks ./internal/report -update", name)
 	}
 }
 
