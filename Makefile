@@ -7,6 +7,9 @@ MODULE := github.com/protocluster/workshop
 PACKAGES := $(patsubst %,./%/...,$(wildcard pkg cmd internal tools chapters solutions)) \
 	./exercises_test/internal/... ./exercises_test/capstone/internal/...
 
+# A go.work file above the clone would hide its nested modules.
+export GOWORK := off
+
 # Build output goes to BIN. ABS_BIN is its absolute path, quoted because it may contain spaces.
 BIN := .bin
 ABS_BIN := "$(CURDIR)/$(BIN)"

@@ -32,8 +32,8 @@ chaos-state: $(CONSUL) ## Inject faults into members and their database for CHAO
 	STATE_CHAOS=$(CHAOS) $(GO) test $(RACE) -v -count=1 -tags=integration -timeout=0 -run='^TestStateChaos$$' $(PROCESSES)
 
 .PHONY: images verify-lab test-lab test-lab-smoke test-capstone-lab test-compose
-images: $(WORKSHOP) $(LINUX_CONSUL) ## Build the lab's images from local programs, without a registry
-	@$(WORKSHOP) lab images
+images: $(WORKSHOP) $(if $(STATIC_CONSUL),,$(LINUX_CONSUL)) ## Build the lab's images from local programs, without a registry
+	@STATIC_CONSUL='$(STATIC_CONSUL)' $(WORKSHOP) lab images
 verify-lab: images ## Run the reference solutions through every lab scenario (3 min)
 	$(WORKSHOP) verify -lab
 test-capstone-lab: images ## Kill members of the sample application in Docker, and audit the result (2 min)
@@ -61,8 +61,12 @@ pictures: $(CONSUL) book-picture ## Regenerate the screenshots in the docs
 	$(BROWSER) -tags=integration -run='^TestInspector$$' .
 	cp $(BIN)/artifacts/inspector-order-1.png docs/inspector.png
 .PHONY: book-picture
-book-picture: ## Regenerate the README's screenshot of the book (needs Chromium)
+book-picture: ## Regenerate the README's screenshots of the book and the game (needs Chromium)
 	$(GO) test -C slides -count=1 -tags=integration -run='^TestBrowser_FollowsLesson$$' ./book -picture=../../docs/book.png
+	$(GO) test -C slides -count=1 -tags=integration -run='^TestBrowser_GameLoadsLinks$$' ./book -game-picture=../../docs/adversary.png
+.PHONY: diagrams
+diagrams: ## Draw the diagrams of docs/architecture.md (needs Graphviz)
+	for source in docs/diagrams/*.dot; do dot -Tsvg -o "$${source%.dot}.svg" "$$source" || exit 1; done
 .PHONY: traces
 traces: ## Record the traces in the slides and the README's animation (needs Chromium)
 	$(BROWSER) -tags=pictures -run='^TestTraces$$' .

@@ -40,6 +40,8 @@ ETCD := $(if $(or $(ETCD_BIN),$(shell command -v etcd)),,$(BIN)/etcd)
 KUBERNETES := $(ETCD) $(if $(or $(KUBE_APISERVER_BIN),$(shell command -v kube-apiserver)),,$(BIN)/kube-apiserver)
 PROMETHEUS := $(if $(shell command -v promtool),,$(if $(shell command -v apt-get),$(BIN)/promtool))
 LINUX_CONSUL := $(BIN)/$(if $(filter linux,$(shell $(GO) env GOOS)),,linux/)consul
+# The lab's image has no C library, so it can use an installed Consul only if that is a static Linux program.
+STATIC_CONSUL := $(shell c=$$(command -v "$(or $(CONSUL_BIN),consul)") && head -c4 "$$c" | grep -q ELF && ! ldd "$$c" >/dev/null 2>&1 && echo "$$c")
 SERVERS_consul := $(CONSUL)
 SERVERS_etcd := $(ETCD)
 SERVERS_kubernetes := $(KUBERNETES)
