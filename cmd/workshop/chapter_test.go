@@ -97,6 +97,9 @@ func TestProject_StagesShareOnePackage(t *testing.T) {
 	}
 	l.run(0, "", "author", "stubs", "-compatible")
 	l.run(0, "", "verify", "-wrong", "-solutions").has("2 incorrect solutions")
+	fixture.Write(t, l.root, "exercises_test/testdata/right/chapter9/01_one/enough/one.go", first)
+	fixture.Write(t, l.root, "exercises_test/testdata/right/chapter9/02_two/behind/one.go", first)
+	l.run(1, "", "verify", "-right").has("behind fails 9.2").excludes("enough")
 	l.run(0, "", "diff", "-yes", "9.1").has("n < 0 {").excludes("n > 99")
 	l.run(1, "", "test", "9").has("builds on One")
 

@@ -24,7 +24,7 @@ const patchExt = ".patch"
 // has a patch or a file for it. For e.Before, it is the solution to the previous stage.
 func (p *Plan) Wrong(e *course.Exercise, misconception string) error {
 	if earlier, _ := e.Stages(); misconception == e.Before && len(earlier) > 0 {
-		return p.use(e, earlier[len(earlier)-1].ReferenceDir())
+		return p.Use(e, earlier[len(earlier)-1].ReferenceDir())
 	}
 	dir := e.IncorrectDir(misconception)
 	patched, err := Patched(e, misconception)

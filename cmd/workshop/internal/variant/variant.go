@@ -50,10 +50,10 @@ func Read(file string) (*Plan, error) {
 }
 
 // Solution selects the reference solution for e.
-func (p *Plan) Solution(e *course.Exercise) error { return p.use(e, e.SolutionDir()) }
+func (p *Plan) Solution(e *course.Exercise) error { return p.Use(e, e.SolutionDir()) }
 
 // Right selects the named alternative solution for e.
-func (p *Plan) Right(e *course.Exercise, name string) error { return p.use(e, e.AlternativeDir(name)) }
+func (p *Plan) Right(e *course.Exercise, name string) error { return p.Use(e, e.AlternativeDir(name)) }
 
 // stubExt is appended to the names of the stubs' copies, so that tools do not treat them as
 // source code.
@@ -110,8 +110,8 @@ func (p *Plan) File(e *course.Exercise, name, replacement string) {
 	p.set(e.Path(e.LearnerDir(), name), replacement)
 }
 
-// use selects the code in dir for e. A separate stage also gets the reference solution of the project that it builds on.
-func (p *Plan) use(e *course.Exercise, dir string) error {
+// Use selects the code in dir for e. A separate stage also gets the reference solution of the project that it builds on.
+func (p *Plan) Use(e *course.Exercise, dir string) error {
 	if earlier, _ := e.Stages(); e.Separate && len(earlier) > 0 {
 		if err := p.Solution(earlier[0]); err != nil {
 			return err
