@@ -92,11 +92,11 @@ func TestBuy_ChargesCard(t *testing.T) {
 			})
 			expectReply(o, again, "2 SOLD ann", story.Failure{Happened: "Ann called Buy again, and got the wrong reply.", Lesson: "Return the seat as it is.", Read: "buying-a-seat"})
 		}
-		declined := o.Buy("bob", 1, payments.Declined) // the reply is unspecified
+		declined := o.Buy("bob", 1, payments.Declined) // the reply may be a seat or an error
 		o.ExpectOutcome("bob", stage.Outcome{Seats: "2 SOLD ann"}, func(got stage.Outcome) story.Failure {
 			f := story.Failure{Happened: "Bob tried to buy seat 1 with a card that is declined.", Lesson: "The provider's answer decides what happens to the seat.", Read: "buying-a-seat"}
 			if o.Store.Commits(theater.ShowGrainID("hamlet")) > 0 && declined.Err != nil && strings.HasPrefix(got.Seats, "1 HELD") {
-				f.Lesson = "A decline must free the seat. If Buy does free it, note that state.Durable undoes the changes of a method that returns an error."
+				f.Lesson = stage.RollbackLesson
 			}
 			return f
 		})

@@ -10,7 +10,6 @@ import (
 	"google.golang.org/grpc/status"
 
 	"github.com/protocluster/workshop/chapters/capstone/crowd"
-	"github.com/protocluster/workshop/chapters/capstone/payments"
 	"github.com/protocluster/workshop/chapters/capstone/theater"
 	"github.com/protocluster/workshop/exercises_test/capstone/internal/stage"
 	"github.com/protocluster/workshop/exercises_test/internal/story"
@@ -52,14 +51,14 @@ func TestBuy_SurvivesKill(t *testing.T) {
 	stage.Run(t, 10*time.Minute, "A sale and a decline both survive a kill of every member.", func(_ context.Context, o *stage.Office) {
 		o.OK(o.Book("ann", 7), o.Book("bob", 8))
 		kill := func(want string) {
-			o.Wait(5 * time.Second)
 			o.Expect(want, beforeRestart())
 			o.Crash(time.Second)
 			o.Expect(want, story.Failure{Happened: "The seat map had shown a change, and the kill undid it.", Lesson: "Every change must be in the store before a customer can see it.", Read: "keeping-state"})
 		}
 		o.OK(o.Buy("ann", 7, "4242"))
+		o.Wait(5 * time.Second)
 		kill("7 SOLD ann, 8 HELD bob")
-		o.Buy("bob", 8, payments.Declined) // the reply is unspecified
+		o.Decline("bob", 8, story.Failure{Misconception: "an-error-keeps-changes", Read: "errors-undo-changes"})
 		kill("7 SOLD ann")
 	})
 }

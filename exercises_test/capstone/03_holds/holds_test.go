@@ -10,7 +10,6 @@ import (
 	"google.golang.org/grpc/status"
 
 	"github.com/protocluster/workshop/chapters/capstone/crowd"
-	"github.com/protocluster/workshop/chapters/capstone/payments"
 	"github.com/protocluster/workshop/chapters/capstone/theater"
 	"github.com/protocluster/workshop/exercises_test/capstone/internal/stage"
 	"github.com/protocluster/workshop/exercises_test/internal/story"
@@ -98,8 +97,7 @@ func TestHold_DoesNotExpireAfterPurchase(t *testing.T) {
 func rebook(o *stage.Office, first string, meanwhile func()) bool {
 	began := time.Now()
 	o.OK(o.Book(first, 7))
-	o.Buy(first, 7, payments.Declined) // the reply is unspecified
-	o.Wait(5 * time.Second)
+	o.Decline(first, 7, story.Failure{})
 	o.Expect(stage.Empty, story.Failure{Happened: "The declined card didn't free the seat.", Lesson: "The rules of the Start stage still apply. Run its tests for the details."})
 	meanwhile()
 	o.Wait(time.Until(began.Add(20 * time.Second)).Round(time.Second))

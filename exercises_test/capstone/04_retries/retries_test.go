@@ -10,7 +10,6 @@ import (
 	"google.golang.org/grpc/codes"
 
 	"github.com/protocluster/workshop/chapters/capstone/crowd"
-	"github.com/protocluster/workshop/chapters/capstone/payments"
 	"github.com/protocluster/workshop/chapters/capstone/theater"
 	"github.com/protocluster/workshop/exercises_test/capstone/internal/history"
 	"github.com/protocluster/workshop/exercises_test/capstone/internal/stage"
@@ -78,8 +77,7 @@ func TestRetry_IgnoresLaterChanges(t *testing.T) {
 		booking, rejected := o.Book("ann", 7), o.Book("bob", 7)
 		o.OK(booking)
 		o.Rejected(rejected, codes.FailedPrecondition, story.Failure{Happened: "Bob booked the seat that Ann holds.", Lesson: "The rules of the Start stage still apply. Run its tests for the details."})
-		declined := o.Buy("ann", 7, payments.Declined) // the reply is unspecified
-		o.Wait(5 * time.Second)
+		declined := o.Decline("ann", 7, story.Failure{})
 		f := story.Failure{Happened: "A request was repeated with its key, and the show treated it as a new one.",
 			Lesson: "The show must recognize the key of every Book and Buy, whatever the first reply was.", Read: "recognizing-a-retry"}
 		expectRepeat(o, booking, f)

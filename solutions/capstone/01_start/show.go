@@ -1,6 +1,8 @@
 package boxoffice
 
 import (
+	"errors"
+
 	"google.golang.org/grpc/codes"
 	"google.golang.org/grpc/status"
 	"google.golang.org/protobuf/types/known/emptypb"
@@ -55,9 +57,11 @@ func (s *show) Buy(ctx grain.Context, order *theater.Order) (*theater.Seat, erro
 		return held.describe(number), nil // the customer has already bought it
 	}
 	err := s.env.Payments.Charge(ctx, payments.Charge{Customer: held.Customer, Card: order.GetCard(), Cents: theater.Price})
-	if err != nil {
-		s.put(ctx, number, seat{})
-		return nil, status.Errorf(codes.FailedPrecondition, "the payment failed: %v", err)
+	switch {
+	case errors.Is(err, payments.ErrDeclined):
+		return s.put(ctx, number, seat{}), nil
+	case err != nil:
+		return nil, status.Errorf(codes.FailedPrecondition, "the provider did not answer: %v", err)
 	}
 	held.Status = theater.Status_SOLD
 	return s.put(ctx, number, held), nil

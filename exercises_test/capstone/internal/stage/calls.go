@@ -3,6 +3,7 @@ package stage
 import (
 	"context"
 	"fmt"
+	"slices"
 	"strings"
 	"time"
 
@@ -12,6 +13,7 @@ import (
 	"google.golang.org/protobuf/types/known/emptypb"
 
 	"github.com/protocluster/workshop/chapters/capstone/crowd"
+	"github.com/protocluster/workshop/chapters/capstone/payments"
 	"github.com/protocluster/workshop/chapters/capstone/theater"
 	"github.com/protocluster/workshop/exercises_test/capstone/internal/history"
 	"github.com/protocluster/workshop/exercises_test/internal/story"
@@ -101,6 +103,24 @@ func (o *Office) Book(customer string, seat int32) history.Call {
 func (o *Office) Buy(customer string, seat int32, card string) history.Call {
 	return o.Do(o.order(history.Buy, customer, seat, card))
 }
+
+// Decline tries to buy a held seat with a card that is declined, and gives the purchase time to finish. The reply
+// may be a seat or an error, but if it is an error and the seat is still held, Decline ends the test. The
+// report takes its misconception and its section from f.
+func (o *Office) Decline(customer string, seat int32, f story.Failure) history.Call {
+	c := o.Buy(customer, seat, payments.Declined)
+	o.Wait(5 * time.Second)
+	if held := fmt.Sprint(seat, " HELD ", customer); c.Err != nil && slices.Contains(strings.Split(o.Seats(), ", "), held) {
+		f.Happened, f.Lesson = "Buy returned an error for a declined card, and the seat is still held.", RollbackLesson
+		f.Got, f.Want = held, fmt.Sprintf("seat %d is free", seat)
+		o.Fatal(f)
+	}
+	return c
+}
+
+// RollbackLesson explains a seat that is still held after Buy has returned an error for a declined card.
+const RollbackLesson = "A decline must free the seat. If your Buy does free it, return the free seat instead of an error, " +
+	"because Durable undoes the changes of a method that returns an error."
 
 // Click starts to buy a seat, and returns 20 ms later whether or not there is a reply. A design may
 // reply before or after the payment, so this is how a test acts while a payment is in progress.

@@ -26,7 +26,8 @@ import (
 	"github.com/protocluster/workshop/pkg/protocluster/testkit"
 )
 
-// Recovery is how long the contract lets a purchase take after the last fault.
+// Recovery is how long the contract lets a purchase take after the last fault. The library's backoff doesn't
+// count, so a test with a long outage skips it with [Office.RetryFailed].
 const Recovery = 5 * time.Minute
 
 // An Office is a box office that runs on two members, numbered 0 and 1. Its methods record each
