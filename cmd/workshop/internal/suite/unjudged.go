@@ -14,8 +14,8 @@ type UnjudgedError struct {
 }
 
 func (e *UnjudgedError) Error() string {
-	return fmt.Sprintf("no verdict on %s (%s), because %s; nothing was recorded, so close other programs and run the tests again",
-		e.Title, e.ID, e.Reason)
+	return fmt.Sprintf("no verdict on %s, because %s; nothing was recorded, so close other programs and run the tests again",
+		e.Title, e.Reason)
 }
 
 // Unjudged returns an [*UnjudgedError] if the machine, rather than the code, may have made the run fail.
