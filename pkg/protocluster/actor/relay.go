@@ -13,6 +13,7 @@ func (c Context) relay(then func(reply any)) Context {
 	}{Future{system: c.cell.system}, requester{sender: c.sender}}
 	f := &both.future
 	f.pid.Address, f.pid.future = c.sender.Address, f
+	f.state.Store(relayed)
 	f.requester.Store(&both.requester)
 	f.then = func(value any, err error) {
 		if err != nil {

@@ -200,7 +200,9 @@ func (c *cell) accept(e Envelope) error {
 // [DeadLetter]. It is intended for code that accepted a message and cannot pass it on.
 // err should match [ErrNotDelivered].
 func (s *System) refuse(to *PID, e Envelope, err error) {
-	e = e.onward()
+	if e.Sender.answered() {
+		e.Sender = nil
+	}
 	switch f := FutureOf(e.Sender); {
 	case f != nil && (f.Fail(err) || !f.MarkSent()): // the caller has an error
 	case f == nil && e.Sender.IsFuture():
@@ -250,7 +252,8 @@ func (s *System) ReceiveSystem(id string, m SystemMessage) {
 }
 
 // Publish returns the ID that other nodes can use to send to pid. It assigns an ID to a
-// future on first use, and returns "" for a future that completed without one.
+// future on first use, and returns "" for a future that completed without one, unless
+// its request has been answered and may still be forwarded.
 func (s *System) Publish(pid *PID) string {
 	if pid.future != nil {
 		return pid.future.publish()

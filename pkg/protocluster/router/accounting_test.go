@@ -249,6 +249,11 @@ func (p *trip) run(t *testing.T, nodes []*testkit.Node, home int, frontProps *ac
 	}
 }
 
+func knowJobs(_ int, c *cluster.Config) *cluster.Config {
+	c.Remote = c.Remote.With(remote.WithTypes(Job{}))
+	return c
+}
+
 func runAll(t *testing.T, trips []*trip, random *rand.Rand) {
 	front := onJob(func(ctx actor.Context, j Job) { trips[j.Trip].atFront(ctx) })
 	number := regexp.MustCompile(`trip(\d+)-`)
@@ -283,7 +288,7 @@ func runAll(t *testing.T, trips []*trip, random *rand.Rand) {
 		testkit.WithKinds(pubsub.Kind(), cluster.NewKind("strict", front), cluster.NewKind("eventual", front, cluster.Eventual()),
 			cluster.NewKind("filtered", front), cluster.NewKind("durable", front, state.Durable(memory.New(), state.Type[int]{}))),
 		testkit.WithConfig(func(_ int, c *cluster.Config) *cluster.Config {
-			c.Remote = c.Remote.With(remote.WithTypes(Job{}))
+			c = knowJobs(0, c)
 			if strings.HasSuffix(trips[0].way, "filtered") {
 				return c.With(cluster.WithIncomingFilters(func(next cluster.CallFunc) cluster.CallFunc { return next }))
 			}

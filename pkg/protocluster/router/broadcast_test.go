@@ -62,3 +62,18 @@ func TestBroadcast_ReportsWhatTheRouteesDid(t *testing.T) {
 		}
 	})
 }
+
+func TestBroadcast_KeepsTheDeadlineAfterTheFirstReply(t *testing.T) {
+	testkit.Run(t, 2, func(t *testing.T, c *testkit.Cluster) {
+		var ended atomic.Int32
+		s := c.Node(0).System()
+		hanging := s.Spawn(onJob(func(ctx actor.Context, _ Job) { <-ctx.Done(); ended.Add(1) }))
+		group := s.Spawn(router.NewBroadcastGroup(s.Spawn(onJob(func(ctx actor.Context, _ Job) { reply(ctx) })), hanging))
+		for i := range 4 {
+			_, err := c.Node(i%2).System().RequestFuture(group, Job{}, time.Second).Result()
+			require.NoError(t, err)
+		}
+		testkit.Advance(2 * time.Second)
+		assert.EqualValues(t, 4, ended.Load())
+	}, testkit.WithConfig(knowJobs))
+}
