@@ -54,8 +54,9 @@ func TestSocket_OutlastsSilenceAndAFailedCall(t *testing.T) {
 		device := s.connect("a")
 		testkit.Advance(3 * silentAfter)
 		s.store.Down(errors.New("down")) // the next reading brings the device online, which needs a save
-		s.report(device, 100)
-		testkit.Advance(10 * time.Second)
+		for range 90 {
+			s.report(device, 100)
+		}
 		s.store.Up()
 		testkit.Advance(10 * time.Second)
 		require.Empty(s, device.closed)

@@ -6,6 +6,7 @@ import (
 	"math/rand/v2"
 	"net/http"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"example.com/chargers/chargerpb"
@@ -29,7 +30,7 @@ func routes(mux *http.ServeMux, node *cluster.Cluster) {
 		if err != nil {
 			return // Accept has replied
 		}
-		s := socket{conn: conn, charger: chargerpb.NewChargerGrainClient(node, name)}
+		s := &socket{conn: conn, charger: chargerpb.NewChargerGrainClient(node, name)}
 		node.System().Logger().Info("socket closed", "device", name, "reason", s.serve(r.Context()))
 	})
 }
@@ -38,10 +39,11 @@ func routes(mux *http.ServeMux, node *cluster.Cluster) {
 type socket struct {
 	conn    *websocket.Conn
 	charger chargerpb.ChargerGrainClient
+	heard   atomic.Bool // a message has arrived since the last ping
 }
 
 // serve relays until either direction fails or ctx is done, and then tells the device to reconnect.
-func (s socket) serve(ctx context.Context) error {
+func (s *socket) serve(ctx context.Context) error {
 	var relays sync.WaitGroup
 	defer relays.Wait()
 	defer s.conn.Close(websocket.StatusGoingAway, "reconnect")
@@ -52,12 +54,12 @@ func (s socket) serve(ctx context.Context) error {
 	ctx, end := context.WithCancelCause(ctx)
 	relays.Go(func() { end(s.relayCommands(ctx, connection)) })
 	relays.Go(func() { end(s.relayReadings(ctx, connection)) })
-	relays.Go(func() { end(keepAlive(ctx, s.conn)) })
+	relays.Go(func() { end(s.keepAlive(ctx)) })
 	<-ctx.Done()
 	return context.Cause(ctx)
 }
 
-func (s socket) relayCommands(ctx context.Context, connection *chargerpb.Connection) error {
+func (s *socket) relayCommands(ctx context.Context, connection *chargerpb.Connection) error {
 	for {
 		var ended error
 		for command, err := range s.charger.Attach(ctx, connection) {
@@ -79,12 +81,13 @@ func (s socket) relayCommands(ctx context.Context, connection *chargerpb.Connect
 	}
 }
 
-func (s socket) relayReadings(ctx context.Context, connection *chargerpb.Connection) error {
+func (s *socket) relayReadings(ctx context.Context, connection *chargerpb.Connection) error {
 	for {
 		var reading chargerpb.Reading
 		if err := read(ctx, s.conn, &reading); err != nil {
 			return err
 		}
+		s.heard.Store(true)
 		reading.Connection = connection.GetNumber()
 		if _, err := s.charger.Report(ctx, &reading); err != nil && !isTemporary(err) {
 			return err
@@ -119,7 +122,7 @@ func write(ctx context.Context, conn *websocket.Conn, m proto.Message) error {
 	return conn.Write(ctx, websocket.MessageText, data)
 }
 
-func keepAlive(ctx context.Context, conn *websocket.Conn) error {
+func (s *socket) keepAlive(ctx context.Context) error {
 	for {
 		select {
 		case <-ctx.Done():
@@ -127,9 +130,10 @@ func keepAlive(ctx context.Context, conn *websocket.Conn) error {
 		case <-time.After(30 * time.Second):
 		}
 		answered, cancel := context.WithTimeout(context.WithoutCancel(ctx), 30*time.Second)
-		err := conn.Ping(answered)
+		s.heard.Store(false)
+		err := s.conn.Ping(answered)
 		cancel()
-		if err != nil {
+		if err != nil && !s.heard.Load() { // the answer may be waiting behind readings
 			return err
 		}
 	}
