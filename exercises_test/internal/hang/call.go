@@ -28,9 +28,10 @@ type frame struct {
 func (f frame) place() string { return fmt.Sprintf("%s:%d", path.Base(f.file), f.line) }
 
 var (
-	header          = regexp.MustCompile(`^goroutine \d+ .*?\[([^,\]]*)([^\]]*)\]`)
-	stackFrame      = regexp.MustCompile(`(?m)^(\S+)\(.*\)\n\t(.+):(\d+)`)
-	learnerFunction = regexp.MustCompile(`/chapters/(?:chapter\d+|capstone)/[\w/]+\.(.+)`)
+	header     = regexp.MustCompile(`^goroutine \d+ .*?\[([^,\]]*)([^\]]*)\]`)
+	stackFrame = regexp.MustCompile(`(?m)^(\S+)\(.*\)\n\t(.+):(\d+)`)
+	// Only its file shows whose code a frame is, because an inlined closure is named after its caller.
+	learnerFile = regexp.MustCompile(`/chapters/(?:chapter\d+|capstone)/`)
 )
 
 // parseCall parses one goroutine of a snapshot, and reports whether it is running the learner's code.
@@ -43,8 +44,7 @@ func parseCall(goroutine string) (call, bool) {
 	c.test = strings.Contains(goroutine, "\ntesting.tRunner(")
 	foreign := false
 	for _, m := range stackFrame.FindAllStringSubmatch(goroutine, -1) {
-		name := learnerFunction.FindStringSubmatch(m[1])
-		if name == nil {
+		if !learnerFile.MatchString(m[2]) {
 			host, _, nested := strings.Cut(m[1], "/")
 			foreign = foreign || nested && strings.Contains(host, ".")
 			continue
@@ -52,8 +52,9 @@ func parseCall(goroutine string) (call, bool) {
 		if c.foreign = foreign; c.frames == nil {
 			c.callback = foreign
 		}
+		_, name, _ := strings.Cut(path.Base(m[1]), ".")
 		line, _ := strconv.Atoi(m[3]) // matched as digits
-		c.frames = append(c.frames, frame{name[1], m[2], line})
+		c.frames = append(c.frames, frame{name, m[2], line})
 	}
 	return c, c.frames != nil
 }

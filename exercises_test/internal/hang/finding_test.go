@@ -35,7 +35,10 @@ func Close() {
 `
 
 func TestExamine(t *testing.T) {
-	file := filepath.Join(t.TempDir(), "p.go")
+	file := filepath.Join(t.TempDir(), "chapters", "chapter9", "01_p", "p.go")
+	if err := os.MkdirAll(filepath.Dir(file), 0o700); err != nil {
+		t.Fatal(err)
+	}
 	if err := os.WriteFile(file, []byte(learnerSource), 0o600); err != nil {
 		t.Fatal(err)
 	}
@@ -70,6 +73,8 @@ func TestExamine(t *testing.T) {
 		{"called back", g(lock, at("Close", 21), fake, at("Post", 9)), Held, "Post holds a mutex", false},
 		{"locked twice", g(lock, at("Close", 21), at("Post", 9)), Relocked, "Post already holds", false},
 		{"running", waiter + g("runnable", at("Run", 13)), Contended, "Run is still running", false},
+		{"inlined iterator", g("runnable", "\nexample.com/w/chapters/chapter9/01_p.Run.Keys[...].func1()\n\t/go/maps/iter.go:27", at("Run", 13)),
+			NoMutex, "Run is still running at p.go:13.", false},
 		{"another source", g(lock, at("Close", 22)) + g("select", at("Run", 16)), Held, "Either a call in progress", false},
 	} {
 		got := Examine(test.snapshot, everything)

@@ -1,6 +1,7 @@
 package judge
 
 import (
+	"cmp"
 	"fmt"
 	"os"
 	"strings"
@@ -49,11 +50,16 @@ func (b Bench) Accepts(subject string, f story.Failure) {
 		return
 	}
 	if o.Ending != Failed { // f explains a check that fails, not a panic or a hang
-		f = story.Failure{Read: f.Read}
+		f = story.Failure{Happened: o.stuck, Read: f.Read}
+	}
+	if o.RealTime {
+		f.Lesson = "Your test was not in a synctest bubble, so any sleep or timer takes real time. Check whether it is waiting for one."
 	}
 	if o.leaked() {
-		f.Misconception, f.Happened = b.Leaves, "A goroutine in its bubble was still blocked when the test returned."
-		f.Lesson = "A bubble can't end until all of its goroutines have exited."
+		f.Misconception, f.Happened = b.Leaves, "A goroutine in its bubble was still blocked when the test returned. "+
+			cmp.Or(o.stuck, "It is not in your code.")
+		f.Lesson = "A bubble can't end until all of its goroutines have exited. " +
+			"Check that your test stops or closes everything that it starts."
 	}
 	if o.bubbleInBubble() {
 		f.Misconception, f.Happened = "", "It calls synctest.Test inside a bubble, but bubbles can't be nested."
@@ -76,10 +82,10 @@ func (b Bench) Catches(subject Subject, f story.Failure) {
 	case Passed:
 		f.Happened = "Your test passes on " + b.What + " that " + subject.Does + ". " + f.Happened
 	case Hung:
-		f.Happened = "Your test of " + b.What + " that " + subject.Does + " never finishes."
+		f.Happened = "Your test of " + b.What + " that " + subject.Does + " never finishes. " + o.stuck
 		f.Misconception, f.Lesson = "", "A test must end and report a failure, even if what it expects never happens."
 	default:
-		f.Happened = "Your test of " + b.What + " that " + subject.Does + " ends without reporting a failure."
+		f.Happened = "Your test of " + b.What + " that " + subject.Does + " ends without reporting a failure. " + o.stuck
 		f.Otherwise = "A panic or a deadlock doesn't count as catching the bug. The test must fail and then return."
 		f.Lesson = f.Otherwise
 		if !o.Mentions("deadlock") { // the known mistakes only block, so another panic has another cause

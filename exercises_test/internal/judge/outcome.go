@@ -15,7 +15,11 @@ type Outcome struct {
 	Said   []string      // the test's output, without the lines added by go test
 	Waited time.Duration // real time in which the test was blocked; 0 if it did not finish
 
+	// RealTime reports that the test hung outside a bubble, in a wait that a timer might have ended.
+	RealTime bool
+
 	printed []string // the lines that it printed rather than logged, before any crash
+	stuck   string   // what the learner's goroutines were doing after a hang, a deadlock or a leak, in sentences
 }
 
 // Ending describes how a run ended.
@@ -36,6 +40,9 @@ const (
 func (o Outcome) leaked() bool {
 	return strings.Contains(strings.Join(o.Said, " "), "main bubble goroutine has exited but blocked goroutines remain")
 }
+
+// inBubble matches the header of a goroutine in a bubble.
+var inBubble = regexp.MustCompile(`(?m)^goroutine .*synctest bubble`)
 
 // bubbleInBubble reports whether the test called synctest.Test inside a bubble.
 func (o Outcome) bubbleInBubble() bool {
@@ -78,21 +85,13 @@ func outcomeOf(output string, err error, killed bool) Outcome {
 		}
 	}
 	o.Said = append(o.Said, condense(block)...)
-	switch {
-	case strings.Contains(output, "panic: "+hang.Message):
-		o.Ending = Hung
-	case killed, strings.Contains(output, "panic: test timed out"):
-		o.Ending = aborted
-	case err == nil:
-		o.Ending = Passed
-	case strings.Contains(output, stubMark):
-		o.Ending = Unwritten
-	case strings.Contains(output, "WARNING: DATA RACE"):
-		o.Ending = Raced
-	case strings.Contains(output, "\npanic: "), strings.HasPrefix(output, "panic: "), strings.Contains(output, "fatal error: "):
-		o.Ending = Panicked
-	default:
-		o.Ending = Failed
+	o.Ending = endingOf(output, err, killed)
+	if o.Ending == Hung || o.Ending == Panicked && strings.Contains(output, "panic: deadlock: ") {
+		found := hang.Examine(output, func(goroutine string) bool {
+			return !strings.Contains(goroutine, "\ninternal/synctest.Run(") // which only waits for the bubble
+		})
+		o.stuck = found.Evidence
+		o.RealTime = strings.Contains(output, hang.Message+"blocked") && found.Cause == hang.NoMutex && !inBubble.MatchString(output)
 	}
 	switch o.Ending {
 	case Panicked:
@@ -101,6 +100,25 @@ func outcomeOf(output string, err error, killed bool) Outcome {
 		o.Said = []string{hangOf(o.Said)}
 	}
 	return o
+}
+
+func endingOf(output string, err error, killed bool) Ending {
+	switch {
+	case strings.Contains(output, "panic: "+hang.Message):
+		return Hung
+	case killed, strings.Contains(output, "panic: test timed out"):
+		return aborted
+	case err == nil:
+		return Passed
+	case strings.Contains(output, stubMark):
+		return Unwritten
+	case strings.Contains(output, "WARNING: DATA RACE"):
+		return Raced
+	case strings.Contains(output, "\npanic: "), strings.HasPrefix(output, "panic: "), strings.Contains(output, "fatal error: "):
+		return Panicked
+	default:
+		return Failed
+	}
 }
 
 // panicOf returns the message of a panic. It drops the stack trace and the "panic: "

@@ -85,3 +85,31 @@ github.com/protocluster/workshop/chapters/chapter5/02_bubble.TestCache.func1(0x3
 		}
 	}
 }
+
+func TestOutcome_DescribesStuckGoroutines(t *testing.T) {
+	const (
+		hung    = "panic: test hung: blocked for 10s"
+		leaked  = "panic: deadlock: main bubble goroutine has exited but blocked goroutines remain"
+		learner = "\nw/chapters/chapter5/02_bubble.TestCache()\n\t/w/chapters/chapter5/02_bubble/bubble.go:44 +0x1"
+		subject = "\nw/exercises_test/chapter5/02_bubble_test.sweep()\n\t/w/caches_test.go:9 +0x1"
+		bubble  = "\n\ngoroutine 7 [running]:\ninternal/synctest.Run(0x1)\n\t/go/synctest.go:1" + learner +
+			"\n\ngoroutine 8 [chan send (durable), synctest bubble 1]:"
+		sending = "TestCache is waiting to send on a channel at bubble.go:44."
+	)
+	for _, test := range []struct {
+		name, output, want string
+		realTime           bool
+	}{
+		{"real sleep", hung + "\n\ngoroutine 7 [sleep]:" + learner, "TestCache is sleeping at bubble.go:44.", true},
+		{"loop", "panic: test hung: busy for 10s\n\ngoroutine 7 [runnable]:" + learner, "TestCache is still running at bubble.go:44.", false},
+		{"hang in a bubble", hung + bubble + learner, sending, false},
+		{"learner's leak", leaked + bubble + learner, sending, false},
+		{"subject's leak", leaked + bubble + subject, "", false},
+		{"panic", "panic: oops" + bubble + learner, "", false},
+	} {
+		o := outcomeOf(test.output, errors.New("exit status 2"), false)
+		if o.stuck != test.want || o.RealTime != test.realTime {
+			t.Errorf("%s: got %q, in real time: %v; want %q, %v", test.name, o.stuck, o.RealTime, test.want, test.realTime)
+		}
+	}
+}

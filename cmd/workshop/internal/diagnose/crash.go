@@ -94,11 +94,25 @@ func panicked(text string, stack stack, dump []string) *Diagnosis {
 // leak describes the goroutines that were left in a test's bubble.
 func leak(stack stack, dump []string) *Diagnosis {
 	stack = slices.DeleteFunc(stack, func(f frame) bool { return !f.bubbled })
-	if len(stack) == 0 {
-		return &Diagnosis{Kind: Leak, Where: providedPlaces(bubbled(dump)),
-			Message: "Goroutines were still blocked when the test ended:"}
+	if len(stack) > 0 {
+		return &Diagnosis{Kind: Leak, Where: stack.where(), Message: "A goroutine was still blocked when the test ended:"}
 	}
-	return &Diagnosis{Kind: Leak, Where: stack.where(), Message: "A goroutine was still blocked when the test ended:"}
+	const advice = " None of the remaining goroutines is in your code. " +
+		"Check that you stop or close everything that you start, including when you return an error."
+	left := bubbled(dump)
+	for _, owner := range owners {
+		if strings.Contains(strings.Join(left, "\n"), "/pkg/protocluster/"+owner.pkg) {
+			return &Diagnosis{Kind: Leak, Message: owner.name + " was still running when the test ended." + advice}
+		}
+	}
+	return &Diagnosis{Kind: Leak, Where: providedPlaces(left), Message: "Goroutines were still blocked when the test ended." + advice}
+}
+
+// owners names what the goroutines of the library's packages belong to. Each one uses those after it.
+var owners = []struct{ pkg, name string }{
+	{"cluster", "A cluster node"},
+	{"remote", "A node"},
+	{"actor", "An actor system"},
 }
 
 // hang diagnoses a timeout from the state of the learner's goroutines, and from whether the process

@@ -22,8 +22,8 @@ type row struct {
 	contains []string // expected substrings of the explanation and the locations
 }
 
-// anID is a placeholder for the exercise's ID in row.says.
-const anID = "9.*"
+// aName is a placeholder for the exercise's name in row.contains.
+const aName = "NAME"
 
 const good = "func F() int { return 1 }\n"
 
@@ -36,7 +36,7 @@ func rows() []row {
 		{name: "missing import", code: "import _ \"github.com/protocluster/workshop/nowhere\"\n\n" + good, want: diagnose.Compile, contains: []string{"imports github.com/protocluster/workshop/nowhere, which was not found"}},
 		{name: "renamed", code: "func G() int { return 1 }\n", want: diagnose.Signature, contains: []string{"The tests use p.F, which your code no longer declares", "go tool workshop diff"}},
 		{name: "changed parameters", code: "func F(n int) int { return n }\n", want: diagnose.Signature, contains: []string{"Keep the parameters and results", "not enough arguments"}},
-		{name: "deleted", want: diagnose.Deleted, contains: []string{"has no Go files. Run \"go tool workshop reset " + anID + "\" to restore"}},
+		{name: "deleted", want: diagnose.Deleted, contains: []string{"has no Go files. Run \"go tool workshop reset " + aName + "\" to restore"}},
 		{name: "file from another package", code: good, extra: "package main\n", want: diagnose.Stray, contains: []string{"extra.go declares package main, but files in that directory must be in package p"}},
 		{name: "backup copy", code: good, extra: "package p\n\n" + good, want: diagnose.Compile, contains: []string{"p.go and extra.go declare the same name."}},
 		{name: "a panic", code: "func F() int {\n\tvar m map[int]int\n\tm[1] = 1\n\treturn 1\n}\n", want: diagnose.Panic, contains: []string{"assignment to entry in nil map.", "p.go:5 in F"}},
@@ -131,7 +131,7 @@ func TestOf_DiagnosesAbnormalResults(t *testing.T) {
 			}
 			text := v.Message + "\n" + strings.Join(v.Where, "\n")
 			for _, want := range r.contains {
-				want = strings.ReplaceAll(want, anID, results[i].Exercise.ID)
+				want = strings.ReplaceAll(want, aName, results[i].Exercise.Name())
 				if !strings.Contains(text, want) {
 					t.Errorf("diagnosis does not contain %q:\n%s", want, text)
 				}
@@ -264,12 +264,12 @@ func TestOf_ManyWaitersAreNotRecursion(t *testing.T) {
 	}
 }
 
-// Each of these dumps has several possible causes, so the whole diagnosis is what happened and where.
+// Each of these dumps has several possible causes, so the diagnosis states only what happened and where.
 func TestOf_DoesNotGuess(t *testing.T) {
 	e := workshop(t, []row{{name: "p", code: good}}).Exercises()[0]
 	const (
 		running = "\ngoroutine 7 [running]:"
-		mine    = "\ngithub.com/protocluster/workshop/chapters/chapter9/01_p.F.func1()\n\t/w/p.go:3 +0xf"
+		mine    = "\ngithub.com/protocluster/workshop/chapters/chapter9/01_p.F.func1()\n\t/w/chapters/chapter9/01_p/p.go:3 +0xf"
 		library = "\ngithub.com/protocluster/workshop/pkg/protocluster/actor.(*System).run(0x1)\n\t/w/system.go:9 +0xf"
 		idle    = "\ngoroutine 8 [chan receive]:" + mine
 	)
@@ -282,16 +282,66 @@ func TestOf_DoesNotGuess(t *testing.T) {
 		{"panic: oops" + running + library + "\ngoroutine 8 [chan receive] {job: a}:" + mine,
 			"The test panicked: oops. None of your functions was on the stack. [system.go:9 in actor.(*System).run]"},
 		{"panic: deadlock: main bubble goroutine has exited\ngoroutine 9 [select (durable), synctest bubble 1]:" + library + idle,
-			"Goroutines were still blocked when the test ended: " +
-				"[system.go:9 in actor.(*System).run]"},
+			"An actor system was still running when the test ended. None of the remaining goroutines is in your code. " +
+				"Check that you stop or close everything that you start, including when you return an error. []"},
 		{"WARNING: DATA RACE\nRead at 0x1 by goroutine 1:" + mine + "\nPrevious write at 0x1 by goroutine 2:" + mine,
 			"Two goroutines accessed the same memory, and nothing ordered one access before the other. " +
 				"[read at p.go:3 in F.func1 write at p.go:3 in F.func1]"},
 	} {
-		failed := &suite.Test{Name: "TestF", Ended: suite.Failed, Output: strings.Split(test.dump, "\n")}
-		v := diagnose.Of(&suite.Result{Exercise: e, Ended: suite.Failed, Tests: []*suite.Test{failed}})
+		v := diagnoseDump(e, test.dump)
 		if got := fmt.Sprint(v.Message, " ", v.Where); got != test.want {
 			t.Errorf("diagnosis = %s\nwant        %s", got, test.want)
+		}
+	}
+}
+
+// call formats a stack frame. The function is relative to the module.
+func call(function, place string) string {
+	return "\ngithub.com/protocluster/workshop/" + function + "()\n\t" + place + " +0xf"
+}
+
+func diagnoseDump(e *course.Exercise, dump string) *diagnose.Diagnosis {
+	failed := &suite.Test{Name: "TestF", Ended: suite.Failed, Output: strings.Split(dump, "\n")}
+	return diagnose.Of(&suite.Result{Exercise: e, Ended: suite.Failed, Tests: []*suite.Test{failed}})
+}
+
+const leaked = "panic: deadlock: main bubble goroutine has exited\ngoroutine 9 [select (durable), synctest bubble 1]:"
+
+// The compiler names a closure after the function into which it was inlined.
+func TestOf_LocatesInlinedCodeByItsFile(t *testing.T) {
+	e := workshop(t, []row{{name: "p", code: good}}).Exercises()[0]
+	const dir, own = "chapters/chapter9/01_p", "/my work/chapters/chapter9/01_p/p.go:3"
+	const types = "[go.shape.map[string]example.com/a/b.Kind,go.shape.string]"
+	for stack, want := range map[string]string{
+		call(dir+".F.Keys"+types+".func1", "/go/src/maps/iter.go:27") + call(dir+".F", own): "p.go:3 in F",
+		call("exercises_test/chapter9/01_p_test.TestF.New.func1", own):                      "p.go:3 in TestF.New.func1",
+		call(dir+".(*set"+types+").add", own):                                               "p.go:3 in (*set).add",
+	} {
+		for _, crash := range []string{
+			"WARNING: DATA RACE\nRead at 0x1 by goroutine 1:",
+			"fatal error: concurrent map writes\ngoroutine 7 [running]:",
+			"panic: test hung: busy for 20s\ngoroutine 7 [runnable]:",
+			leaked,
+		} {
+			if got := diagnoseDump(e, crash+stack).Where; len(got) != 1 || !strings.HasSuffix(got[0], want) {
+				t.Errorf("locations = %q, want only %q, for\n%s", got, want, crash+stack)
+			}
+		}
+	}
+}
+
+func TestOf_NamesWhatWasLeftRunning(t *testing.T) {
+	e := workshop(t, []row{{name: "p", code: good}}).Exercises()[0]
+	worker := call("pkg/protocluster/actor/internal/dispatch.(*worker).serve", "/w/worker.go:1")
+	link := call("pkg/protocluster/remote/internal/link.run", "/w/link.go:1")
+	for stack, want := range map[string]string{
+		worker:        "An actor system was",
+		worker + link: "A node was",
+		worker + link + call("pkg/protocluster/cluster.run", "/w/node.go:1"): "A cluster node was",
+		call("exercises_test/chapter9/01_p_test.wait", "/w/p_test.go:1"):     "Goroutines were still blocked",
+	} {
+		if got := diagnoseDump(e, leaked+stack).Message; !strings.HasPrefix(got, want) {
+			t.Errorf("message = %q, want it to start with %q", got, want)
 		}
 	}
 }

@@ -38,11 +38,10 @@ var (
 	file      = regexp.MustCompile(`([^/\\\s]+\.go:\d+)`)
 )
 
-// frames extracts the learner's frames from a crash dump. It matches on function names
-// rather than file paths, because an overlay may substitute a file from another
-// directory.
+// frames extracts the learner's frames from a crash dump. It matches on files rather than functions, because
+// an inlined closure, such as the iterator of maps.Keys, is named after its caller.
 func frames(e *course.Exercise, lines []string) stack {
-	own := regexp.MustCompile(`/(?:` + strings.Join(learnerDirs(e), "|") + `)\.(.*)`)
+	own := regexp.MustCompile(`/(?:` + strings.Join(learnerDirs(e), "|") + `)/([^/]+\.go:\d+)(?: \+0x.*)?\s*$`)
 	var s stack
 	inBubble := false
 	state, count, top := "", 0, 0 // top is the line of the goroutine's first frame outside the runtime
@@ -56,22 +55,24 @@ func frames(e *course.Exercise, lines []string) stack {
 		if i == top && strings.HasPrefix(text, "runtime.") {
 			top += 2
 		}
-		function := own.FindStringSubmatch(text)
-		if function == nil || i+1 >= len(lines) {
-			continue
+		if i+1 == len(lines) {
+			break
 		}
-		where := file.FindString(lines[i+1])
-		if where == "" {
-			continue
+		if where := own.FindStringSubmatch(lines[i+1]); where != nil {
+			s = append(s, frame{goroutine: count, state: state, bubbled: inBubble,
+				place: where[1] + " in " + functionName(text), innermost: i == top})
 		}
-		name, _, created := strings.Cut(function[1], " in goroutine")
-		if arguments := strings.LastIndex(name, "("); !created && arguments > 0 {
-			name = name[:arguments]
-		}
-		s = append(s, frame{goroutine: count, state: state, bubbled: inBubble,
-			place: path.Base(where) + " in " + name, innermost: i == top})
 	}
 	return s
+}
+
+// decoration matches what a dump adds to a function's name: the types, the arguments, and the goroutine that called it.
+var decoration = regexp.MustCompile(`\[.*\]|\([^()]*\)$| in goroutine \d+$`)
+
+// functionName returns the function in the first line of a frame, without its package.
+func functionName(line string) string {
+	_, name, _ := strings.Cut(path.Base(decoration.ReplaceAllString(line, "")), ".")
+	return name
 }
 
 // learnerDirs returns patterns for the directories whose code is the learner's. A lab or a stage also runs
