@@ -115,7 +115,7 @@ func TestGreeter_CountsGreetings(t *testing.T) {
 		case "[1 1 1]":
 			f.Misconception, f.Lesson = "a-copy-counts", "The count was reset between Ann's message and Bob's. Where is the count stored, and how long does that variable live?"
 		case "[2 3 4]":
-			f.Misconception, f.Lesson = "every-message-counts", "The actor received another message before Ann's Hello. Count greetings, not messages."
+			f.Misconception, f.Lesson = "every-message-counts", "The actor received another message before Ann's Hello. Check that you count only greetings."
 		case "[1 1 2]":
 			f.Misconception, f.Lesson = "a-count-for-each-guest", "The count belongs to the greeter. It is the total number of greetings so far, across all guests."
 		case "[1 2 2]":

@@ -1,9 +1,12 @@
 package counter_test
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"maps"
+	"slices"
+	"strings"
 	"sync"
 	"testing"
 	"time"
@@ -206,11 +209,48 @@ func TestBank_DoesNotShareCounters(t *testing.T) {
 	})
 }
 
+// inbox records the messages that a bank receives, other than Counts.
+type inbox struct {
+	mu       sync.Mutex
+	messages []string // guarded by mu
+}
+
+func (in *inbox) record(next actor.ReceiveFunc) actor.ReceiveFunc {
+	return func(ctx actor.Context) {
+		if _, ok := ctx.Message().(counter.Counts); !ok {
+			in.mu.Lock()
+			in.messages = append(in.messages, describe(ctx.Message()))
+			in.mu.Unlock()
+		}
+		next(ctx)
+	}
+}
+
+// describe returns the type of a message, or all of an Add. Another message may refer to memory that its sender still uses.
+func describe(message any) string {
+	if add, ok := message.(counter.Add); ok {
+		return fmt.Sprintf("%#v", add)
+	}
+	return fmt.Sprintf("a %T", message)
+}
+
+// take lists the messages since the previous call. It sorts them, because a bank pours in any order.
+func (in *inbox) take() string {
+	in.mu.Lock()
+	defer in.mu.Unlock()
+	messages := in.messages
+	in.messages = nil
+	slices.Sort(messages)
+	return strings.Join(messages, " and ")
+}
+
 func TestPour_MovesAllCounters(t *testing.T) {
 	story.Bubble(t, "Pour moves every counter to the other bank and leaves the source empty.", func(t *testing.T, s *story.Story) {
 		w := open(t, s)
-		from, into := w.bank(), w.bank()
+		var received inbox
+		from, into := w.bank(), w.bank(actor.WithReceiverMiddleware(received.record))
 		tea, more, milk := w.add(from, "tea", 3), w.add(into, "tea", 5), w.add(from, "milk", -2)
+		received.take()
 		w.system.Send(from, counter.Pour{Into: into})
 		left := w.counts(from, story.Failure{})
 		got := w.counts(into, story.Failure{})
@@ -228,17 +268,21 @@ func TestPour_MovesAllCounters(t *testing.T) {
 			}
 			return
 		}
+		poured := received.take()
 		f := story.Failure{
-			Happened: "A bank with tea and milk was poured into a bank with tea.", Got: fmt.Sprintf("%v and %v", left, got), Want: fmt.Sprintf("map[] and %v", want),
-			Lesson: "Send the other bank an Add for each counter, then clear your own.", Read: "pour",
+			Happened: fmt.Sprintf("A bank with tea and milk was poured into a bank with tea, which received %s.", cmp.Or(poured, "nothing")),
+			Got:      fmt.Sprintf("%v and %v", left, got), Want: fmt.Sprintf("map[] and %v", want),
+			Lesson: "The other bank must get an Add for each counter, and yours must end up empty. " +
+				"Compare the types and values of what it received with the cases in Receive.",
+			Read: "pour",
 		}
 		switch {
 		case len(left) == 2 && left["tea"] == tea && maps.Equal(got, want):
 			f.Misconception, f.Lesson = "keeps-what-it-poured", "The same tea is now counted in both banks."
 		case len(left) == 0 && maps.Equal(got, map[string]int{"tea": tea + more}):
 			f.Misconception, f.Lesson = "pours-only-the-positive", "The milk counter was negative, and it disappeared. Move every counter, whatever its value."
-		case len(left) == 0 && maps.Equal(got, map[string]int{"tea": more}):
-			f.Misconception, f.Lesson = "an-assignment-copies", "The counters left one bank but never reached the other. What was in your map when you looped over it?"
+		case len(left) == 0 && poured == "":
+			f.Misconception, f.Lesson = "an-assignment-copies", "The counters left one bank but never reached the other. Check where you send them, and what is in your map when you loop over it."
 		}
 		s.Fatal(f)
 	})

@@ -295,7 +295,7 @@ func TestPost_LimitExcludesCurrentMessage(t *testing.T) {
 			Misconception: "an-emptied-slice-is-another",
 			Happened:      "Messages 4 and 5 were posted while Run was handling earlier messages.",
 			Got:           handled, Want: want,
-			Lesson:    "A message was overwritten before it was handled. Do two of your slices share a backing array?",
+			Lesson:    "A message may have been overwritten before it was handled. Do two of your slices share a backing array?",
 			Otherwise: "Run must handle every accepted message once, in the order in which they were posted.",
 			Read:      "handling-messages",
 		}.If(len(handled) == len(want) && !slices.Contains(handled, any(2))))

@@ -2,6 +2,7 @@ package sessions_test
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"slices"
 	"strings"
@@ -51,6 +52,14 @@ func run(t *testing.T, claim string, f func(c *shop, s *story.Story)) {
 			s.Need(s.DidAs(trace.Event{Lane: host}, "Join on "+host, err), story.Failure{Happened: "Join failed.", Lesson: "The error explains what to change.", Read: "joining-a-cluster"})
 			if node != nil {
 				t.Cleanup(func() { _ = node.Close() })
+				if err := node.Ready(); errors.Is(err, cluster.ErrClosed) {
+					s.Fatal(story.Failure{
+						Happened: "Join returned a node that has already stopped.",
+						Got:      err, Want: "a running node",
+						Lesson: "The node must keep running until Join's caller closes it. Check whether Join stops it, for example in a deferred call.",
+						Read:   "joining-a-cluster",
+					})
+				}
 			}
 			if node == nil || !slices.ContainsFunc(node.View().Hosts("session"), func(m cluster.Member) bool { return m.Address == host+":8090" }) {
 				s.Fatal(story.Failure{

@@ -128,11 +128,25 @@ func (g *gated) admit(at time.Duration, id cluster.Identity) error {
 func (g *gated) admits(at time.Duration, id cluster.Identity, f story.Failure) {
 	err := g.admit(at, id)
 	g.rejectOwnerError(err, id)
-	if _, rejected := errors.AsType[*actor.RejectedError](err); !rejected {
+	switch rejected, ok := errors.AsType[*actor.RejectedError](err); {
+	case !ok:
 		f.Otherwise = "Admit must return nil here. Its error is not an *actor.RejectedError, so check where that error comes from."
 		f = f.If(false)
+	case rejected.RetryAfter > longestRun:
+		f = beyondRun(f)
 	}
 	g.s.Need(err, f)
+}
+
+// longestRun exceeds the difference between any two times that a test passes to a gate.
+const longestRun = 24 * time.Hour
+
+// beyondRun replaces the lesson of f, for a wait so long that the choice of a lease can't explain it.
+func beyondRun(f story.Failure) story.Failure {
+	f.Otherwise = "RetryAfter is far longer than the whole test. Check that you compute it from the argument now, " +
+		"because time.Now, time.Since and time.Until read a different clock. Also check its unit."
+	f.Read = "what-to-write"
+	return f.If(false)
 }
 
 // rejectOwnerError fails the test if err, a result of Admit, came from Owner.
@@ -193,6 +207,9 @@ func (g *gated) retryable(err error, d time.Duration, id cluster.Identity) {
 	}.If(!ok || !errors.Is(err, actor.ErrNotDelivered) || rejected.RetryAfter == 0)
 	if !ok {
 		g.s.Need(err, f)
+	}
+	if rejected.RetryAfter > longestRun {
+		f = beyondRun(f)
 	}
 	g.s.Fatal(f)
 }

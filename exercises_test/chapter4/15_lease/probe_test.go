@@ -44,14 +44,14 @@ func whyRefused() story.Failure {
 	case !newProbe().serves(0) && !newProbe().beats(1, 1).ok(1, 1.2).serves(1.2):
 		return story.Failure{
 			Misconception: "never-serving-is-safe",
-			Lesson:        "Serves is false at the start, and also right after an ok. A member that never serves is safe, but useless. " + rule,
+			Lesson:        "In your code, Serves is false at the start, and also right after an ok. A member that never serves is safe, but useless. " + rule,
 		}
 	case !newProbe().serves(0):
 		return story.Failure{Lesson: "A run starts as if a heartbeat had been sent and answered at 0s, so a new lease must serve."}
 	case overtaken().serves(4.5) && !overtaken().ok(1, 4.4).serves(4.5):
 		return story.Failure{
 			Misconception: "answers-arrive-in-order",
-			Lesson:        "Your lease ends earlier if an old ok arrives after a newer one. An old ok takes nothing back.",
+			Lesson:        "In your code, the lease ends earlier if an old ok arrives after a newer one. An old ok must not shorten the lease.",
 		}
 	case newProbe().beats(1, 1).ok(1, 1.2).beats(2, 2).ok(2, 2.2).beats(3, 4).serves(4.4) && !inOrder().serves(4.4):
 		return story.Failure{
@@ -79,7 +79,7 @@ func whyOverlapped(last exchange, at time.Duration) story.Failure {
 	case idle:
 		return story.Failure{
 			Misconception: "the-count-is-a-clock",
-			Lesson:        "Your lease expires only if n1 sends heartbeats. Without them it still serves at 15s, and a paused member sends none.",
+			Lesson:        "In your code, the lease expires only if n1 sends heartbeats. Without them it still serves at 15s, and a paused member sends none.",
 		}
 	case unanswered:
 		return story.Failure{
@@ -104,7 +104,7 @@ func whyOverlapped(last exchange, at time.Duration) story.Failure {
 		at-last.sent)
 	return story.Failure{
 		Misconception: "a-recent-answer-is-new",
-		Lesson:        "Your lease ignores a very late ok, but the later an ok that counts, the later the lease ends. " + rule,
+		Lesson:        "In your code, a delayed ok makes the lease end later than a prompt one, unless it is very late. " + rule,
 		Otherwise:     rule,
 	}.If(!newProbe().beats(1, 1).ok(1, 9.2).serves(9.2) && lasts(last) > lasts(exchange{last.number, last.sent, last.sent}))
 }
