@@ -50,6 +50,11 @@ func (w *world) observe(ctx actor.Context) {
 
 // open opens the bank and deposits 5. Its teller replies with its own ID and its total.
 func open(t *testing.T, s *story.Story) *world {
+	return openWith(t, s, func(vault *actor.PID) *actor.PID { return vault })
+}
+
+// openWith is like open, but gives the bank the PID that refer returns for the vault.
+func openWith(t *testing.T, s *story.Story, refer func(vault *actor.PID) *actor.PID) *world {
 	w := &world{System: actor.NewSystem(actor.WithLogger(s.Logger())), s: s}
 	t.Cleanup(func() { _ = w.Shutdown(context.WithoutCancel(t.Context())) })
 	w.vault = w.Spawn(actor.PropsFromFunc(func(actor.Context) {}))
@@ -69,7 +74,7 @@ func open(t *testing.T, s *story.Story) *world {
 		})
 	})
 	var err error
-	w.bank, err = bank.Open(w.System, w.teller, w.vault)
+	w.bank, err = bank.Open(w.System, w.teller, refer(w.vault))
 	s.Need(s.Did("Open", err), story.Failure{
 		Happened: "Open failed on a new system.",
 		Lesson:   "No other actor is named bank, so Open must succeed.",
@@ -258,7 +263,7 @@ func TestBank_ClosesWhenTellerStops(t *testing.T) {
 			f.Misconception, f.Lesson = "every-terminated-is-the-vault", "The bank stopped too. A parent also receives "+
 				"Terminated for its children. Check how you tell those from the vault's."
 		case f.Got == "not delivered":
-			f.Misconception, f.Lesson = "forwards-to-the-dead", "The bank forwarded the deposit to a teller that had stopped. Which message reported that?"
+			f.Misconception, f.Lesson = "forwards-to-the-dead", "The bank is running, but the deposit was not delivered. Check whether it goes to the teller that has stopped. Which message reported that?"
 		}
 		s.Fatal(f)
 	})
@@ -278,6 +283,21 @@ func TestBank_StopsWithVault(t *testing.T) {
 			Otherwise: "When the vault stops, the bank must stop too, so that the deposit is not delivered.",
 			Read:      "watching",
 		})
+
+		s.Note("", "starts over, and passes Open a copy of the vault's PID")
+		w = openWith(t, s, func(vault *actor.PID) *actor.PID { return actor.NewPID(vault.Address, vault.ID) })
+		s.Note("", "stops the vault")
+		w.Stop(w.vault)
+		synctest.Wait()
+		if got := w.deposit(2); got != "not delivered" {
+			s.Fatal(story.Failure{
+				Misconception: "one-pointer-per-actor",
+				Happened:      "The bank stops with the vault, but not if Open got a copy of the vault's PID.",
+				Got:           got, Want: "not delivered",
+				Lesson: "Two different pointers can name the same actor. Check that you compare PIDs with Equal rather than ==.",
+				Read:   "watching",
+			})
+		}
 	})
 }
 

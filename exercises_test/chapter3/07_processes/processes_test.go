@@ -94,6 +94,20 @@ func (p *pair) close() {
 	}
 }
 
+// watch starts an actor on n1 that watches pid. The channel receives its notification.
+func (p *pair) watch(pid *actor.PID) <-chan *actor.Terminated {
+	notified := make(chan *actor.Terminated, 1)
+	p.here.System.Spawn(actor.PropsFromFunc(func(ctx actor.Context) {
+		switch m := ctx.Message().(type) {
+		case *actor.Started:
+			ctx.Watch(pid)
+		case *actor.Terminated:
+			notified <- m
+		}
+	}))
+	return notified
+}
+
 func plain(n remote.Network) remote.Network { return n }
 
 func TestProcesses_PassConformanceSuite(t *testing.T) {
@@ -197,15 +211,7 @@ func TestProcesses_TolerateUnreliableNetwork(t *testing.T) {
 		if left != 1000-10*payments {
 			s.Fatal(story.Failure{Happened: fmt.Sprintf("%d payments of 10 were made from a balance of 1000.", payments), Got: left, Want: 1000 - 10*payments, Lesson: "Exactly once implements deduplication. Run its tests to narrow down the bug.", Read: "how-the-parts-fit-together"})
 		}
-		notified := make(chan string, 1)
-		p.here.System.Spawn(actor.PropsFromFunc(func(ctx actor.Context) {
-			switch m := ctx.Message().(type) {
-			case *actor.Started:
-				ctx.Watch(pid)
-			case *actor.Terminated:
-				notified <- m.Who.ID
-			}
-		}))
+		notified := p.watch(pid)
 		testkit.Advance(time.Second)
 		p.network.Kill("n2")
 		testkit.Advance(time.Minute)
@@ -213,8 +219,41 @@ func TestProcesses_TolerateUnreliableNetwork(t *testing.T) {
 		case <-notified:
 			s.Note("n1", "receives Terminated for the account after n2 is killed")
 		default:
-			s.Fatal(story.Failure{Happened: "n2 was killed a minute ago, but the watcher on n1 has not been notified.", Got: "nothing", Want: "Terminated", Lesson: "Watchers are notified when the endpoint from exercise 3.3 calls Ended.", Read: "how-the-parts-fit-together"})
+			s.Fatal(story.Failure{Happened: "n2 was killed a minute ago, but the watcher on n1 has not been notified.", Got: "nothing", Want: "Terminated", Lesson: "Watchers are notified when your endpoint calls Ended.", Read: "how-the-parts-fit-together"})
 		}
+	})
+}
+
+// The connections to a paused node stay open, so only its missing heartbeats show that something is wrong.
+func TestProcesses_DetectSilentPeer(t *testing.T) {
+	story.Bubble(t, "A watcher is notified when a node stops sending heartbeats, and not before.", func(t *testing.T, s *story.Story) {
+		s.Untimed()
+		ready(s)
+		p := open(t, s, play.Yours, plain)
+		defer p.close()
+		if _, err := p.there.System.SpawnNamed(processes.PropsOnce(account), "account"); err != nil {
+			t.Fatal(err)
+		}
+		notified := p.watch(actor.NewPID(p.there.Address(), "account"))
+		s.Note("n1", "watches the account on n2")
+		testkit.Advance(3 * time.Second)
+		if len(notified) > 0 {
+			s.Fatal(story.Failure{
+				Happened: "The watcher on n1 was notified while n2 was running.", Got: (<-notified).Reason, Want: "no notification",
+				Lesson: "Heartbeats pass through Codec, Endpoint and Frames. Run their tests to narrow down the bug.", Read: "how-the-parts-fit-together",
+			})
+		}
+		p.network.Pause("n2")
+		defer p.network.Resume("n2")
+		s.Note("n2", "paused")
+		testkit.Advance(3 * time.Second)
+		if len(notified) == 0 {
+			s.Fatal(story.Failure{
+				Happened: "n2 has been silent for 3s, but the watcher on n1 has not been notified.", Got: "nothing", Want: "Terminated",
+				Lesson: "After a second of silence, the transport cancels the endpoint's context. Check that Run then calls Ended.", Read: "how-the-parts-fit-together",
+			})
+		}
+		s.Note("n1", "receives Terminated for the account")
 	})
 }
 

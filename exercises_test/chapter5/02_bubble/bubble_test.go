@@ -13,10 +13,8 @@ import (
 // Drop.
 func sweeps(b judge.Bench, f story.Failure) {
 	b.T.Helper()
-	if judge.Try(b.T, "sweeper").Ending == judge.Hung {
-		f.Misconception, f.Read = "", "the-caches-contract"
-		f.Lesson = "Check what that line is blocked on. If it is a mutex, look for a path that doesn't unlock it. " +
-			"Don't make forgotten wait for the caller of Drop, because Drop may call it before it returns."
+	if o := judge.Try(b.T, "sweeper"); o.Ending == judge.Hung && !o.RealTime {
+		f.Read = "the-caches-contract"
 	}
 	b.Accepts("sweeper", f)
 }

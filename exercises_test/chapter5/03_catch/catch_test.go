@@ -128,7 +128,7 @@ func TestPassivator_CatchesDeliveryAfterEnd(t *testing.T) {
 func TestPassivator_CatchesEarlyEviction(t *testing.T) {
 	accepted(t, "Your test catches a Passivator that stops actors early.").Catches(stopsEarly, story.Failure{
 		Happened: "With an idle timeout of 10s, an actor is stopped after 9s.",
-		Lesson:   "Test the boundary: sweep just before the timeout, and exactly at it.",
+		Lesson:   "Test the boundary: sweep just before the timeout.",
 		Read:     "idle-actors",
 	})
 }
