@@ -119,17 +119,32 @@ func TestBrowser_GameIsPlayedWithKeyboard(t *testing.T) {
 	await(t, p.tab, `location.hash === "#level=1&1=partition,n1,registry,2.5,7.5"`)
 }
 
+func TestBrowser_GameDragsFaultOnTimeline(t *testing.T) {
+	p := newPlayer(t, browser.Screen{Width: 1280, Height: 800})
+	p.press("#add .partition")
+	p.drag("partition", "until", 12)
+	ask[bool](p, `addEventListener("pointerup", () => window.beforeRelease = $("reason").textContent, { capture: true }), true`)
+	from, second := p.find("#run .fault"), ask[float64](p, `$("run").getBoundingClientRect().width / 20`)
+	must(t, p.point(from, browser.Point{X: from.X + 3*second, Y: from.Y}))
+	await(t, p.tab, `location.hash === "#level=1&1=partition,n1,registry,5.5,15"`)
+	check(t, ask[string](p, "beforeRelease"), "Both serve at 10.2s", "7.2s")
+}
+
 func TestBrowser_GameKeepsAttackOnLaterFlaw(t *testing.T) {
 	p := newPlayer(t, browser.Screen{Width: 1280, Height: 800})
 	p.press("#add .pause")
 	p.drag("pause", "until", 9)
 	p.expect("told to stop")
+	await(t, p.tab, `$("run").textContent.includes("stop waits")`)
 	p.press("#add .partition")
 	p.drag("partition", "until", 12)
 	p.expect("kept for level 2")
+	p.drag("pause", "until", 10)
+	p.expect("level 2, which you have already won")
 	p.press(".pause .remove")
 	p.press("#next")
 	p.expect("a paused server doesn't")
+	p.expect("Both serve at 9s") // The second attack has not replaced the first.
 }
 
 func TestBrowser_GameLoadsLinks(t *testing.T) {

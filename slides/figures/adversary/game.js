@@ -15,7 +15,7 @@ function judge(run) {
   const { level, schedules } = game, won = levelWonBy(level, run.faults);
   if (level === lease) {
     const outcome = schedules.every((faults, n) => wins(n, faults)) ? "You broke all four designs" : "This one can't be broken";
-    return { state: "lease", outcome, reason: "Can you work out the rule? Write it in the next lesson, Lease, where it faces your four attacks." };
+    return { state: "lease", outcome, reason: "Can you work out the rule? Write it in the workshop's Lease lesson, where it faces your four attacks." };
   }
   if (won < 0) return { state: "holds", outcome: "The design holds", reason: whyItHolds(level, run) };
   const both = `Both serve at ${seconds(run.overlaps[0].from)}`;

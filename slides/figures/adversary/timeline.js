@@ -109,7 +109,9 @@ function labelMessages(c, run) {
   for (const [verb, y] of [["stop", c.lanes.registry - 1.8], ["start", c.lanes.registry + 2.2]]) {
     const sent = run.messages.filter((m) => m.verb === verb), delivered = sent.find((m) => !m.lost);
     if (sent[0]?.lost) label(sent[0], sent[0].sent, y, `${verb} is lost`);
-    if (delivered) label(delivered, delivered.sent + latency, y, verb);
+    if (!delivered) continue;
+    const waits = delivered.arrives < (delivered.handled ?? runLength); // for a paused node
+    label(delivered, delivered.sent + latency, y, waits ? `${verb} waits` : verb);
   }
   const late = run.messages.findLast((m) => m.verb === "ok" && m.handled > m.sent + latency);
   if (late) label(late, late.handled, c.lanes.n1 + 1.7, late.ignored ? "ok ignored" : "late ok");
