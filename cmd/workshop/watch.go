@@ -94,10 +94,8 @@ func (a *app) runAndShow(ctx context.Context, e *course.Exercise, address string
 	if err != nil {
 		return err
 	}
-	rowsBelow := 3 // a blank line, the keys and the cursor
-	if address != "" {
-		rowsBelow++
-	}
+	reading := a.whatToRead(e, address)
+	rowsBelow := len(reading) + 3 // a blank line, the keys and the cursor
 	if len(others) > 0 {
 		rowsBelow++ // for those that no longer pass
 	}
@@ -124,11 +122,25 @@ func (a *app) runAndShow(ctx context.Context, e *course.Exercise, address string
 		moves += ", ? raise your hand"
 	}
 	a.term.println()
-	if address != "" {
-		a.term.println(a.term.paint(faint, "The book is at "+address))
+	for _, line := range reading {
+		a.term.println(line)
 	}
 	a.term.println(a.term.paint(faint, "Save, or enter a key: "+moves))
 	return nil
+}
+
+// whatToRead returns lines that point to the introductions before e, until the learner begins e, and to the book's address, if any.
+func (a *app) whatToRead(e *course.Exercise, address string) (lines []string) {
+	if at, err := a.tracker.position(); err == nil && at.states[e] == untouched {
+		introductions, _ := at.way.Approach(e)
+		for _, s := range introductions {
+			lines = append(lines, "Read first: "+s.Page)
+		}
+	}
+	if address != "" {
+		lines = append(lines, a.term.paint(faint, "The book is at "+address))
+	}
+	return lines
 }
 
 // press handles a key. It returns the exercise to continue with and whether to run its

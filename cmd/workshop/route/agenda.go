@@ -39,6 +39,8 @@ var (
 	// firstRow recognizes an agenda whose table has other column headings.
 	firstRow   = regexp.MustCompile(`^\|? ?\d+:\d\d ?\||^\|[^|]*\|[^|]*\| ?Exercise \S+ ?\|`)
 	slideRange = regexp.MustCompile(`^\*([^*]+)\*(?: to \*([^*]+)\*)?$`)
+	// nearExercise matches slips such as "exercise:" and "exercises".
+	nearExercise = regexp.MustCompile(`^ex[cers]+i[csz]es?:?$`)
 )
 
 // ParseAgendas returns the days in the text of the [Guide]. The amount of white space makes no difference.
@@ -83,6 +85,10 @@ func (r *Row) parse(c *Course, line string) (err error) {
 	switch {
 	case kind == "exercise":
 		r.Exercise, err = c.Exercise(rest)
+	case nearExercise.MatchString(kind):
+		if e, unknown := c.Exercise(rest); unknown == nil {
+			return fmt.Errorf("write it as %q", "Exercise "+e.Title)
+		}
 	case kind == "slides", kind == "slide", r.Lab:
 		m := slideRange.FindStringSubmatch(rest)
 		if m == nil {
