@@ -2,6 +2,7 @@ package suite
 
 import (
 	"regexp"
+	"slices"
 	"strings"
 )
 
@@ -12,6 +13,9 @@ var (
 	logEntry   = regexp.MustCompile(`^ +\S+\.go:\d+: `)
 	crashStart = regexp.MustCompile(`^(panic: |fatal error: |runtime: goroutine stack exceeds|SIGSEGV: )`)
 	goSummary  = regexp.MustCompile(`^((PASS|FAIL|exit status \d+)$|(ok  |FAIL)\t|signal: |-test\.shuffle )`)
+
+	crashInLine  = regexp.MustCompile(`panic: |fatal error: `)
+	runningStack = regexp.MustCompile(`^goroutine \d+ .*\[running`)
 )
 
 // Printed returns the lines that the code wrote to standard output or standard error during t. It leaves out
@@ -27,11 +31,29 @@ func (t *Test) addOutput(line string) {
 		t.addOutput(line[:i])
 		line = line[i:]
 	}
+	if runningStack.MatchString(line) {
+		t.Output, t.unlogged = separateCrash(t.Output), separateCrash(t.unlogged)
+	}
 	t.Output = append(t.Output, line)
 	t.printing = !strings.HasPrefix(line, logIndent) || t.printing && !logEntry.MatchString(line)
 	if t.printing {
 		t.unlogged = append(t.unlogged, line)
 	}
+}
+
+// separateCrash gives a crash a line of its own if it follows a print without a newline. The lines are those before a stack, where
+// Go writes the crash, perhaps a signal, and a blank line.
+func separateCrash(lines []string) []string {
+	n := len(lines)
+	if n < 2 || lines[n-1] != "" || slices.ContainsFunc(lines, crashStart.MatchString) {
+		return lines
+	}
+	for i := n - 2; i >= max(0, n-3); i-- {
+		if at := crashInLine.FindStringIndex(lines[i]); at != nil {
+			return slices.Replace(lines, i, i+1, lines[i][:at[0]], lines[i][at[0]:])
+		}
+	}
+	return lines
 }
 
 func printed(output []string) (lines []string) {

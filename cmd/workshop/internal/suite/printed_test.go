@@ -24,3 +24,20 @@ func TestPrinted_IsOnlyWhatTheCodeWrote(t *testing.T) {
 		assert.Equal(t, []string{"mine"}, r.Test("TestA").Printed(), name)
 	}
 }
+
+func TestOutput_SeparatesACrashFromAPrintWithoutANewline(t *testing.T) {
+	const stack = "\n\ngoroutine 6 [running, synctest bubble 1]:"
+	for output, want := range map[string]string{
+		"minepanic: nil\n[signal SIGSEGV]" + stack:       "mine",
+		"minefatal error: concurrent map writes" + stack: "mine",
+		"no panic: yet\npanic: a panic: 1" + stack:       "no panic: yet",
+		"recovered panic: 1\ngoroutine 6 [running]:":     "recovered panic: 1\ngoroutine 6 [running]:",
+	} {
+		var test Test
+		for line := range strings.SplitSeq(output, "\n") {
+			test.addOutput(line)
+		}
+		assert.Equal(t, want, strings.Join(test.Printed(), "\n"))
+		assert.Equal(t, test.Printed()[0], test.Output[0])
+	}
+}
