@@ -55,8 +55,10 @@ func (c Code) credit() string {
 		whose += " and its stand-ins"
 	}
 	return "From " + whose + `:
-  which member hosts each user, and how many users move (4.2 to 4.4)
-  the wait before a takeover, and rejecting requests without a lease (4.6, 4.9)
+  which member hosts each user, and how many users move
+    (Members, Placement and Lookup)
+  the wait before a takeover, and rejecting requests without a lease
+    (Failover and Minority)
 From the library and the lab's ledger:
   detecting failures, rerouting requests, saving, and rejecting late writes
 The lines on double activations, stale replies and lost writes can therefore be

@@ -17,3 +17,7 @@ func TestEvaluate_CreditsTheCodeThatRan(t *testing.T) {
 		assert.Contains(t, evaluate(code, new(checker.Report), nil, "").Credit, want)
 	}
 }
+
+func TestCredit_ShowsNoExerciseNumbers(t *testing.T) {
+	assert.NotRegexp(t, `\d\.\d`, Mine.credit())
+}
