@@ -29,7 +29,7 @@ func TestExport_HasNoBrokenLinks(t *testing.T) {
 	size := 0
 	for name, text := range files {
 		size += len(text)
-		if strings.HasPrefix(name, "chapters/") && strings.Contains(text, `class="mermaid"`) {
+		if strings.Contains(text, `class="mermaid"`) {
 			t.Errorf("%s has a Mermaid diagram, which the book can't draw; use a figure", name)
 		}
 		if path.Ext(name) == ".svg" && xml.Unmarshal([]byte(text), new(struct{})) != nil {
