@@ -134,6 +134,11 @@ func (a *agenda) slidesOf(row *route.Row, minutes int) ([]Slide, error) {
 	case row.First != "":
 		return a.slideRange(row.First, row.Last)
 	}
+	for _, d := range a.chapters {
+		if slices.ContainsFunc(d.Slides, func(s Slide) bool { return strings.HasPrefix(row.Activity+" ", "Slides "+s.Title+" ") }) {
+			return nil, errors.New("put the title of each slide between asterisks")
+		}
+	}
 	return []Slide{interlude(row.Activity, minutes)}, nil
 }
 

@@ -67,6 +67,8 @@ func TestReadAgendas_Problems(t *testing.T) {
 		{"minutes in words", head + "| 0:00 | 30 | lunch |\n| 0:30 | ten | break |\n", `x.md:6: the minutes must be a number, not "ten"`},
 		{"missing cell", head + "| 0:00 | 30 | lunch |\n| 0:30 | Slides *A* |\n", "x.md:6: a row needs three cells"},
 		{"missing asterisk", head + "| 0:00 | 30 | Slides *A |\n", "x.md:5: name the slides as *Title*"},
+		{"no asterisks", head + "| 0:00 | 30 | Slides A to B |\n", "x.md:5: put the title of each slide between asterisks"},
+		{"other slides", head + "| 0:00 | 20 | Slides from our sponsor |\n| 0:20 | 10 | Slide review |\n", ""},
 		{"lab", head + "| 0:00 | 27 | Exercise Wallet |\n| 0:27 | 3 | Lab *A* |\n", ""},
 		{"no time for the lab", head + "| 0:00 | 27 | Exercise Wallet |\n| 0:27 | 3 | Slides *A* |\n", "x.md:5: Wallet leads to a lab"},
 		{"no agenda", "# Title\n", "no agendas in x.md"},

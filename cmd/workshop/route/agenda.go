@@ -89,7 +89,7 @@ func (r *Row) parse(c *Course, line string) (err error) {
 		if e, unknown := c.Exercise(rest); unknown == nil {
 			return fmt.Errorf("write it as %q", "Exercise "+e.Title)
 		}
-	case kind == "slides", kind == "slide", r.Lab:
+	case r.Lab, (kind == "slides" || kind == "slide") && strings.ContainsAny(rest, "*_`\""): // "Slide review" names no slides
 		m := slideRange.FindStringSubmatch(rest)
 		if m == nil {
 			return errors.New("name the slides as *Title*, or as *First title* to *Last title*")
