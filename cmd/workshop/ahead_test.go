@@ -3,12 +3,18 @@ package main
 import (
 	"context"
 	"errors"
+	"io"
 	"testing"
 	"testing/synctest"
+	"time"
 
 	"github.com/stretchr/testify/assert"
+	"github.com/stretchr/testify/require"
 
 	"github.com/protocluster/workshop/cmd/workshop/internal/course"
+	"github.com/protocluster/workshop/cmd/workshop/internal/fixture"
+	"github.com/protocluster/workshop/cmd/workshop/internal/progress"
+	"github.com/protocluster/workshop/internal/quick"
 )
 
 func TestPrecompiler_ResumesWhereItWasStopped(t *testing.T) {
@@ -32,4 +38,35 @@ func TestPrecompiler_ResumesWhereItWasStopped(t *testing.T) {
 			ended, slow = nil, testBuild{}
 		}
 	})
+}
+
+func TestUpcoming_PassesOverTracks(t *testing.T) {
+	tr := &tracker{course: newWalker(t).course, store: progress.Open(t.TempDir())}
+	bank, err := tr.course.Exercise("bank")
+	require.NoError(t, err)
+	assert.Equal(t, []string{"Bank", "Remote greeter", "Remote ask"}, course.Titles(tr.upcoming(bank)))
+}
+
+func TestWatch_CompilesOnlyWhileIdle(t *testing.T) {
+	quick.Skip(t, "runs the go command")
+	l := workshop(t)
+	fixture.Write(t, l.root, one, "not Go\n") // fails before anything is compiled
+	ctx, cancel := context.WithTimeout(t.Context(), time.Minute)
+	defer cancel()
+	input, keyboard := io.Pipe()
+	defer keyboard.Close()
+	a, err := newApp(ctx, newTerminal(input, io.Discard, io.Discard))
+	require.NoError(t, err)
+	var events []string
+	key := "r\n"
+	a.runner.compile = func(ctx context.Context, _ testBuild) error {
+		events = append(events, "start")
+		_, err := io.WriteString(keyboard, key)
+		key = "q\n"
+		<-ctx.Done()
+		events = append(events, "end")
+		return err
+	}
+	require.NoError(t, watch(ctx, a, []string{"one"}))
+	assert.Equal(t, []string{"start", "end", "start", "end"}, events)
 }

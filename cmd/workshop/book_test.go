@@ -3,10 +3,12 @@ package main
 import (
 	"encoding/json"
 	"io"
+	"os"
 	"path/filepath"
 	"strings"
 	"testing"
 	"testing/synctest"
+	"time"
 	"unicode/utf8"
 
 	"github.com/stretchr/testify/assert"
@@ -14,6 +16,7 @@ import (
 
 	"github.com/protocluster/workshop/cmd/workshop/internal/fixture"
 	"github.com/protocluster/workshop/cmd/workshop/internal/suite"
+	"github.com/protocluster/workshop/internal/quick"
 	"github.com/protocluster/workshop/internal/verdict"
 )
 
@@ -56,8 +59,10 @@ func TestVerdict_FollowsTheLatestRun(t *testing.T) {
 	test := &suite.Test{Name: "TestDo_RejectsNegative", Ended: suite.Failed, TraceFile: "trace.html",
 		Output: []string{"\x1b[2Jfirst", strings.Repeat("é", maxVerdict), "last"}}
 	r := &suite.Result{Exercise: a.course.Exercises()[0], Ended: suite.Failed, Tests: []*suite.Test{test}}
+	r.Causes = []string{"a cause"}
 	require.NoError(t, a.runner.writeVerdict(r, true))
 	v := l.verdict()
+	assert.Contains(t, v.Notes, "In your code: a cause")
 	assert.False(t, v.Passed)
 	assert.Equal(t, "0 of 1 tests pass", v.Summary)
 	assert.Regexp(t, `(?s)\nfirst\n.*\nlast\n`, v.Output)
@@ -98,10 +103,26 @@ func TestMarkRunning_LastsUntilDone(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		done := rn.markRunning(t.Context(), "9.1")
 		synctest.Wait()
+		require.NoError(t, os.Remove(".workshop/verdicts/9.1.running"))
+		time.Sleep(verdict.Heartbeat)
+		synctest.Wait()
 		assert.FileExists(t, ".workshop/verdicts/9.1.running")
 		done()
 		assert.NoFileExists(t, ".workshop/verdicts/9.1.running")
 	})
+}
+
+func TestAttempt_IsMarkedAsRunning(t *testing.T) {
+	quick.Skip(t, "runs the go command")
+	const marker = ".workshop/verdicts/9.1.running"
+	l := workshop(t)
+	fixture.Write(t, l.root, one, "not Go\n") // fails before anything is compiled
+	a := l.app()
+	_, err := a.runner.attempt(t.Context(), a.course.Exercises()[0], suite.Options{}, true, func(*suite.Result) bool {
+		return assert.EventuallyWithT(t, func(t *assert.CollectT) { assert.FileExists(t, marker) }, 10*time.Second, time.Millisecond)
+	})
+	require.NoError(t, err)
+	assert.NoFileExists(t, marker)
 }
 
 func TestBook_NamesTheFixForAFailedBuild(t *testing.T) {

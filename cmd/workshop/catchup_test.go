@@ -38,7 +38,9 @@ func TestCatchUp_InstallsThePartsOfTheWalletLab(t *testing.T) {
 	pass.Tests, err = progress.TestsFingerprint(parts[0])
 	require.NoError(t, err)
 	require.NoError(t, progress.Open(l.root).Update(parts[0].ID, func(r *progress.Record) { *r = pass }))
+	fixture.Write(t, l.root, ".workshop/verdicts/4.16.json", "{}")
 	l.run(0, "y\n", "catchup", "balance").has("Installed the solution to Wallet.", "watch balance")
+	assert.NoFileExists(t, ".workshop/verdicts/4.16.json")
 	assert.Equal(t, []bool{false, true, false}, installed())
 	l.run(0, "", "next").isOn("4.17")
 

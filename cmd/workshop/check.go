@@ -65,7 +65,7 @@ func (a *app) buildsEverything(ctx context.Context) check {
 	try("the book", func() error { return a.buildInSlides(ctx, "book") })
 	try("the code generator", func() error { return buildGenerator(ctx, a.course.Root) })
 	for _, b := range a.runner.buildsOf(a.course.Exercises()) {
-		try(title(b.exercise), func() error { return compileTests(ctx, b) })
+		try(title(b.exercise), func() error { return a.runner.compile(ctx, b) })
 	}
 	try("the wallet lab", func() error {
 		_, err := a.buildWallet(ctx, &scoreboard{options: walletOptions{code: lab.Mine}})

@@ -191,7 +191,7 @@ func newApp(ctx context.Context, term *terminal) (*app, error) {
 	detector := sync.OnceValue(func() bool { return detects(ctx) })
 	a := &app{dir: dir, course: c, term: term, room: room.NewReporter(root, room.NewClient(nil))}
 	a.tracker = &tracker{course: c, store: progress.Open(root), stderr: term.stderr, detector: detector}
-	a.runner = &runner{course: c, tracker: a.tracker, term: term, room: a.room, detector: detector}
+	a.runner = &runner{course: c, tracker: a.tracker, term: term, room: a.room, detector: detector, compile: compileTests}
 	return a, nil
 }
 

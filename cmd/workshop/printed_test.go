@@ -1,12 +1,14 @@
 package main
 
 import (
+	"slices"
 	"strings"
 	"testing"
 
 	"github.com/stretchr/testify/assert"
 
 	"github.com/protocluster/workshop/cmd/workshop/internal/fixture"
+	"github.com/protocluster/workshop/cmd/workshop/internal/suite"
 	"github.com/protocluster/workshop/internal/quick"
 )
 
@@ -26,6 +28,14 @@ func TestLearner_SeesWhatTheyPrint(t *testing.T) {
 		command, _, _ = strings.Cut(command, "\n")
 		l.run(1, "", strings.Fields(command)...).has("--- mine")
 	}
+}
+
+func TestShowPrinted_IsBoundedPlainText(t *testing.T) {
+	var out strings.Builder
+	r := &suite.Result{Output: append(slices.Repeat([]string{"early"}, 1000), "\x1b[2Jlast")}
+	showPrinted(newTerminal(strings.NewReader(""), &out, &out), r, nil)
+	assert.Contains(t, out.String(), "lines omitted: 701")
+	assert.Contains(t, out.String(), printedMargin+"last\n")
 }
 
 func TestShorten_KeepsWhatWasPrintedLast(t *testing.T) {

@@ -21,6 +21,7 @@ type runner struct {
 	term     *terminal
 	room     *room.Reporter
 	detector func() bool // reports whether the race detector is available
+	compile  func(context.Context, testBuild) error
 
 	raceSkipReason string // why the last run's passing code was not checked for data races, or ""
 }

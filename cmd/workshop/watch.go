@@ -33,7 +33,7 @@ func (a *app) watchFrom(ctx context.Context, e *course.Exercise, address string)
 	defer cancel()
 	keys := a.term.keys(ctx)
 	var seen snapshot
-	ahead := precompiler{compile: compileTests}
+	ahead := precompiler{compile: a.runner.compile}
 	for {
 		now, err := takeSnapshot(a.course.Exercises()) // taken before the tests run, so that no save is missed
 		if err != nil {
