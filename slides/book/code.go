@@ -14,8 +14,8 @@ import (
 
 const maxListing = 512 << 10 // bytes
 
-// listing returns the named file with line numbers. The ID of a line is its number after prefix.
-func listing(files tree, name, prefix string) (template.HTML, error) {
+// listing returns the named file with line numbers. The ID of a line is its number after "L".
+func listing(files tree, name string) (template.HTML, error) {
 	if info := files.stat(name); info != nil && info.Size() > maxListing {
 		return "<p>This file is too large to show.</p>", nil
 	}
@@ -25,7 +25,7 @@ func listing(files tree, name, prefix string) (template.HTML, error) {
 	}
 	var out strings.Builder
 	for i, line := range highlight(strings.TrimPrefix(path.Ext(name), "."), code) {
-		fmt.Fprintf(&out, `<span id="%s%d">%s</span>`, prefix, i+1, line)
+		fmt.Fprintf(&out, `<span id="L%d">%s</span>`, i+1, line)
 	}
 	return trusted(`<div class="code"><pre class="listing"><code>` + out.String() + "</code></pre></div>"), err
 }

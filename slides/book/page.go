@@ -76,7 +76,7 @@ func (p *page) fill() (err error) {
 		p.Body = trusted(p.frame(p.Name))
 	default:
 		p.Source = true
-		p.Body, err = listing(p.site.files, p.Name, "L")
+		p.Body, err = listing(p.site.files, p.Name)
 	}
 	return err
 }

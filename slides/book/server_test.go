@@ -123,6 +123,19 @@ func TestHandler_StaysUnderPathOfProxy(t *testing.T) {
 	check(t, get(t, clone, "_book/status.json?lesson=1.1").Body.String(), `"../../../_book/trace.html`, `"/_book`)
 }
 
+func TestHandler_OffersTrackUntilItIsBegun(t *testing.T) {
+	clone := newCourse(t)
+	put(t, clone, "chapters/chapter1/TRACK.md", "# Build it")
+	put(t, clone, "chapters/chapter1/exercises.json", `{"id": "1",
+		"sections": [{"first": "1.2", "title": "Build it", "page": "TRACK.md", "track": true}],
+		"exercises": [{"id": "1.1", "dir": "01_ask"}, {"id": "1.2", "dir": "02_build"}]}`)
+	const link = `href="../../../chapters/chapter1/TRACK.html"`
+	const offered, next = "Optional, now or later: <a " + link, `rel="next" ` + link
+	check(t, get(t, clone, lesson+"index.html").Body.String(), offered, next)
+	put(t, clone, ".workshop/progress.json", `{"exercises": {"1.2": {"passed": "x"}}}`)
+	check(t, get(t, clone, lesson+"index.html").Body.String(), next, offered)
+}
+
 func TestHandler_ShowsResult(t *testing.T) {
 	const passed = `{"exercises": {"1.1": {"passed": "x"}, "6.1": {"passed": "x"}, "6.2": {"passed": "x"}}}`
 	clone := newCourse(t)
@@ -131,6 +144,7 @@ func TestHandler_ShowsResult(t *testing.T) {
 		{"output is text", "1.1", "{}", `{"output": "<script>"}`, "&lt;script&gt;", "<script>"},
 		{"code is text", "1.1", passed, `{"passed": true}`, "my answer &lt;script&gt;", "<script>"},
 		{"passed without a verdict", "1.1", passed, "", "the solution", "Not passing"},
+		{"differences", "1.1", passed, "", `<div class="differs"><pre>`, "<div><pre>"},
 		{"fails again", "1.1", passed, "{}", "Not passing", "the solution"},
 		{"reset", "1.1", "{}", `{"passed": true}`, "workshop watch ask", "Passed"},
 		{"not started", "1.1", "{}", `{"untouched": true}`, "Not started", "failing"},
