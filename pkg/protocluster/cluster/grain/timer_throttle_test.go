@@ -1,0 +1,51 @@
+package grain_test
+
+import (
+	"log/slog"
+	"strconv"
+	"sync/atomic"
+	"testing"
+	"time"
+
+	"github.com/stretchr/testify/assert"
+	"github.com/stretchr/testify/require"
+
+	"github.com/protocluster/workshop/pkg/protocluster/cluster/grain"
+	"github.com/protocluster/workshop/pkg/protocluster/internal/banktest"
+	"github.com/protocluster/workshop/pkg/protocluster/internal/banktest/gen/bankpb"
+	"github.com/protocluster/workshop/pkg/protocluster/state"
+	"github.com/protocluster/workshop/pkg/protocluster/state/memory"
+	"github.com/protocluster/workshop/pkg/protocluster/testkit"
+)
+
+// Without throttling, the saves would time out, and the grains would restart without their timers.
+func TestEvery_IsThrottledForItsOwnSaves(t *testing.T) {
+	const timers = 200
+	var saving atomic.Bool
+	var ticks atomic.Int32
+	store := &busyStore{Store: memory.New()}
+	kinds := banktest.Accounts(banktest.Account{Before: func(ctx grain.Context, _ *bankpb.TransferRequest) error {
+		_, err := grain.Every(ctx, time.Second, func(ctx grain.Context) error {
+			ticks.Add(1)
+			if saving.Load() {
+				state.Of[banktest.Savings](ctx).Cents++
+			}
+			return nil
+		})
+		return err
+	}})(store)
+	testkit.Run(t, 1, func(t *testing.T, c *testkit.Cluster) {
+		store.turn = make(chan struct{}, 1)
+		for i := range timers {
+			_, err := bankpb.NewAccountGrainClient(c.Node(0).Cluster, strconv.Itoa(i)).Transfer(t.Context(), nil)
+			require.NoError(t, err)
+		}
+		saving.Store(true)
+		testkit.Advance(15 * time.Second)
+		saving.Store(false)
+		testkit.Advance(15 * time.Second)
+		ticks.Store(0)
+		testkit.Advance(time.Second)
+		assert.EqualValues(t, timers, ticks.Load())
+	}, testkit.WithKinds(kinds...), testkit.WithClusterLogger(slog.New(slog.DiscardHandler)))
+}
