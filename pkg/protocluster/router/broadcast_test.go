@@ -68,8 +68,10 @@ func TestBroadcast_KeepsTheDeadlineAfterTheFirstReply(t *testing.T) {
 		var ended atomic.Int32
 		s := c.Node(0).System()
 		hanging := s.Spawn(onJob(func(ctx actor.Context, _ Job) { <-ctx.Done(); ended.Add(1) }))
-		group := s.Spawn(router.NewBroadcastGroup(s.Spawn(onJob(func(ctx actor.Context, _ Job) { reply(ctx) })), hanging))
+		props := router.NewBroadcastGroup(s.Spawn(onJob(func(ctx actor.Context, _ Job) { reply(ctx) })), hanging)
 		for i := range 4 {
+			group := c.Node(i / 2).System().Spawn(props)
+			testkit.Advance(100 * time.Millisecond)
 			_, err := c.Node(i%2).System().RequestFuture(group, Job{}, time.Second).Result()
 			require.NoError(t, err)
 		}
