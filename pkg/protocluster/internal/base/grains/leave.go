@@ -3,7 +3,7 @@ package grains
 import "time"
 
 // These are the durations of a member's shutdown, in the order in which they apply. Those of an activation also apply when it moves
-// for another reason. docs/guides/service.md has the timeline.
+// for another reason. docs/operating.md has the timeline.
 const (
 	// LeaveTimeout limits a leave whose caller has set no deadline, unless the drain time needs more.
 	LeaveTimeout = 30 * time.Second
