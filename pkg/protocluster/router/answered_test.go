@@ -170,3 +170,32 @@ func TestAnsweredRequest_ReachesTheNextActivationOneWay(t *testing.T) {
 		assert.True(t, oneWay.Load())
 	}, testkit.WithKinds(kind), testkit.WithConfig(knowJobs))
 }
+
+func TestAnswer_RemovesTheDeadlineInAStashButNotInAMailbox(t *testing.T) {
+	testkit.Run(t, 2, func(t *testing.T, c *testkit.Cluster) {
+		s := c.Node(0).System()
+		for caller := range 2 {
+			stashed, resumed := false, make(chan error, 1)
+			worker, got := spawnRecorder(s)
+			s.Send(worker, func(actor.Context) { <-time.After(2 * time.Second) })
+			front := s.Spawn(onJob(func(ctx actor.Context, _ Job) {
+				if stashed {
+					resumed <- ctx.Err()
+					return
+				}
+				stashed = true
+				ctx.Stash()
+				ctx.Forward(worker)
+				reply(ctx)
+			}))
+			c.Node(caller).System().RequestFuture(front, Job{}, time.Second)
+			testkit.Advance(3 * time.Second)
+			s.Send(front, actor.Context.UnstashAll)
+			testkit.Advance(time.Second)
+			require.Len(t, resumed, 1)
+			require.NoError(t, <-resumed)
+			require.Len(t, got, 1)
+			assert.NotZero(t, (<-got).Meta.Deadline)
+		}
+	}, testkit.WithConfig(knowJobs))
+}
