@@ -125,7 +125,7 @@ func TestEnvironment(t *testing.T) {
 func TestWithNamespace_OverridesTheEnvironment(t *testing.T) {
 	t.Setenv("CONSUL_NAMESPACE", "team")
 	inBubble(t, func(t *testing.T, b *fixture) {
-		store := open(t, b.node, consul.WithNamespace("shop"))
+		store := open(t, b.node, consul.WithAddress("consul:8500"), consul.WithNamespace("shop"))
 		defer store.Close(t.Context())
 		if _, err := store.Read(b.within(time.Second)); err != nil || len(b.Requests("ns=shop", "GET")) == 0 {
 			t.Errorf("Read = %v, requests = %q, want the namespace shop", err, b.Requests())
