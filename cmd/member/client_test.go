@@ -48,6 +48,7 @@ func startMember(t *testing.T, args ...string) {
 
 // With -provider database, a load client also finds the members in -store.
 func TestRun_DatabaseProvider(t *testing.T) {
+	quick.Skip(t, "runs members in real time")
 	observe, store := free(t, 1)[0], filepath.Join(t.TempDir(), "shop.db")
 	startMember(t, "-name", "m1", "-provider", "database", "-store", store, "-ledger", "http://"+observe+"/ledger")
 	startMember(t, "-load", "20", "-observe", observe, "-provider", "database", "-store", store)

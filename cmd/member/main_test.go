@@ -16,6 +16,7 @@ import (
 	"google.golang.org/grpc/credentials/insecure"
 
 	"github.com/protocluster/workshop/internal/program"
+	"github.com/protocluster/workshop/internal/quick"
 	"github.com/protocluster/workshop/pkg/protocluster/service"
 )
 
@@ -216,6 +217,7 @@ func TestRun_BlockedLog(t *testing.T) {
 
 // With a store, visit counts survive a restart of the member.
 func TestRun_VisitsArePersisted(t *testing.T) {
+	quick.Skip(t, "runs members in real time")
 	path, want := filepath.Join(t.TempDir(), "shop.db"), int64(0)
 	for _, name := range []string{"first", "restarted"} {
 		t.Run(name, func(t *testing.T) {

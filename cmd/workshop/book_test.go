@@ -80,6 +80,7 @@ func TestVerdict_FollowsTheLatestRun(t *testing.T) {
 }
 
 func TestVerdict_HoldsThePartsOfTheFailure(t *testing.T) {
+	quick.Skip(t, "runs the go command")
 	l := workshop(t)
 	l.run(1, "", "test", "chapter9")
 	assert.True(t, l.verdict().Untouched)
@@ -104,7 +105,7 @@ func TestMarkRunning_LastsUntilDone(t *testing.T) {
 		done := rn.markRunning(t.Context(), "9.1")
 		synctest.Wait()
 		require.NoError(t, os.Remove(".workshop/verdicts/9.1.running"))
-		time.Sleep(verdict.Heartbeat)
+		<-time.After(verdict.Heartbeat)
 		synctest.Wait()
 		assert.FileExists(t, ".workshop/verdicts/9.1.running")
 		done()

@@ -7,6 +7,8 @@ import (
 
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
+
+	"github.com/protocluster/workshop/internal/quick"
 )
 
 // Each step changes the same clone, so it also shows which rule takes precedence.
@@ -87,6 +89,7 @@ func TestDescribe_OmitsPassword(t *testing.T) {
 
 // A push that sends nothing leaves no record, so the learner's copy looks like a class's repository.
 func TestUpdate_AdviceLeadsToTheCourse(t *testing.T) {
+	quick.Skip(t, "clones several repositories")
 	t.Setenv("GIT_ALLOW_PROTOCOL", "file")
 	for _, remote := range []string{"mine", "course"} {
 		t.Run(remote, func(t *testing.T) {

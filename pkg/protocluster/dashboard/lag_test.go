@@ -12,6 +12,7 @@ import (
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
 
+	"github.com/protocluster/workshop/internal/quick"
 	"github.com/protocluster/workshop/pkg/protocluster/cluster"
 	"github.com/protocluster/workshop/pkg/protocluster/internal/delivery"
 	"github.com/protocluster/workshop/pkg/protocluster/internal/example/gen/billingpb"
@@ -94,6 +95,7 @@ func TestWork_FindsAFailingCallAmongDelayedOnes(t *testing.T) {
 }
 
 func TestWork_PointsOutAHungCallWhileItsLimitHasRoom(t *testing.T) {
+	quick.Skip(t, "takes seconds")
 	shopping(t, func(t *testing.T, s *shop) {
 		s.place("1", hungCents)
 		testkit.Advance(12 * time.Minute)

@@ -12,6 +12,7 @@ import (
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
 
+	"github.com/protocluster/workshop/internal/quick"
 	"github.com/protocluster/workshop/pkg/protocluster/cluster"
 	"github.com/protocluster/workshop/pkg/protocluster/cluster/grain"
 	"github.com/protocluster/workshop/pkg/protocluster/cluster/grain/internal/gen/shoppb"
@@ -37,6 +38,7 @@ func interruptions(c *testkit.Cluster) (n uint64) {
 }
 
 func TestStay_RepeatsNoCall(t *testing.T) {
+	quick.Skip(t, "takes seconds")
 	edition := func(more ...cluster.KindOption) []cluster.KindOption {
 		return slices.Insert(more, 0, state.Edition2026.Durable(memory.New(), state.Type[banktest.Purchase]{}))
 	}

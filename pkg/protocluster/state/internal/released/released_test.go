@@ -281,6 +281,7 @@ func TestPostgres(t *testing.T) {
 // TestWrite creates the databases for new dumps if the flags name them. Otherwise it checks
 // that this version reads its own data in the same way.
 func TestWrite(t *testing.T) {
+	quick.Skip(t, "fills a database in real time")
 	t.Parallel()
 	writeAll := func(store state.Store) {
 		t.Run("write", func(t *testing.T) {
