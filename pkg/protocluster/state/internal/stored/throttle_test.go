@@ -387,6 +387,7 @@ func TestOverload_HeldMessageDoesNotRunWithoutALease(t *testing.T) {
 		testkit.Advance(15 * time.Second)
 		assert.Zero(t, suspended.Load())
 		c.Resume(0)
+		testkit.Advance(time.Minute) // the store's goroutines must finish the backlog before the bubble ends
 	}, testkit.WithKinds(kind), testkit.WithLookup(partition.New()))
 }
 
