@@ -209,7 +209,7 @@ func TestAccess_MemberWithoutTheViewStoreIsRemoved(t *testing.T) {
 }
 
 // Of three members, the second stays healthy, so the last one decides whether the first has a working majority.
-func TestAccess_MovesNothing(t *testing.T) {
+func TestAccess_MovesNothing_Slow(t *testing.T) {
 	three := []string{"a", "a", "a"}
 	for _, row := range []struct {
 		name    string

@@ -64,7 +64,7 @@ func chargeLimit(l state.Limit) cluster.KindOption {
 	return state.WithLimit(l, billingpb.OrderGrainChargeMethod)
 }
 
-func TestWork_ShowsCallsThatUseUpTheLimit(t *testing.T) {
+func TestWork_ShowsCallsThatUseUpTheLimit_Slow(t *testing.T) {
 	shopping(t, func(t *testing.T, s *shop) {
 		s.place("1", hungCents, 1)
 		s.place("2", hungCents, 100)

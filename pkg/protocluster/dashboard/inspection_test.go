@@ -108,7 +108,7 @@ func save(t *testing.T, store state.Store, c *driver.Change) {
 
 func value(json string) driver.Value { return driver.Value{Type: 1, JSON: []byte(json)} }
 
-func TestInspect_ExplainsEachWait(t *testing.T) {
+func TestInspect_ExplainsEachWait_Slow(t *testing.T) {
 	inspecting(t, func(t *testing.T, g *fixture, _ *memory.Store) {
 		for _, message := range []string{"post user/2", "post user/2", "delay user/3", "post mailer/1"} {
 			g.ask(user(1), message)

@@ -94,7 +94,7 @@ func TestWork_FindsAFailingCallAmongDelayedOnes(t *testing.T) {
 	})
 }
 
-func TestWork_PointsOutAHungCallWhileItsLimitHasRoom(t *testing.T) {
+func TestWork_PointsOutAHungCallWhileItsLimitHasRoom_Slow(t *testing.T) {
 	quick.Skip(t, "takes seconds")
 	shopping(t, func(t *testing.T, s *shop) {
 		s.place("1", hungCents)

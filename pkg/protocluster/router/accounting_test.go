@@ -340,7 +340,7 @@ func tripsOf(way string) (trips []*trip) {
 	return trips
 }
 
-func TestEveryMessageIsAccountedFor(t *testing.T) {
+func TestEveryMessageIsAccountedFor_Slow(t *testing.T) {
 	quick.Skip(t, "crosses thousands of combinations")
 	for i, way := range ways {
 		t.Run(way, func(t *testing.T) {

@@ -10,7 +10,6 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/protocluster/workshop/cmd/workshop/internal/fixture"
-	"github.com/protocluster/workshop/internal/quick"
 )
 
 func TestAbridger_KeepsWhatExplainsTheResult(t *testing.T) {
@@ -29,8 +28,10 @@ func TestAbridger_KeepsWhatExplainsTheResult(t *testing.T) {
 	assert.Less(t, a.kept.Len(), 5000)
 }
 
-func TestRun_JudgesCodeThatPrintsTooMuch_Slow(t *testing.T) {
-	quick.Skip(t, "compiles and runs exercises")
+func TestRun_JudgesCodeThatPrintsTooMuch(t *testing.T) {
+	if testing.Short() {
+		t.Skip("runs exercises that flood their output")
+	}
 	all := exercises(t)
 	const source = `package x
 import ("fmt"; "testing"; _ "github.com/protocluster/workshop/exercises_test/internal/hang")

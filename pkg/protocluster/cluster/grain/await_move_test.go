@@ -26,7 +26,7 @@ func leaveInTime(t *testing.T, c *testkit.Cluster, i int) {
 	assert.NoError(t, c.Node(i).Leave(ctx))
 }
 
-func TestAwait_RunsAgainRatherThanDelayAMove(t *testing.T) {
+func TestAwait_RunsAgainRatherThanDelayAMove_Slow(t *testing.T) {
 	changes := map[string]func(t *testing.T, c *testkit.Cluster){
 		"join":  func(_ *testing.T, c *testkit.Cluster) { c.Add() },
 		"leave": func(t *testing.T, c *testkit.Cluster) { t.Helper(); leaveInTime(t, c, 0) },

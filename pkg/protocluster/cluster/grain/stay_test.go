@@ -265,7 +265,7 @@ func TestStay_AsksAgainAfterALostRequest(t *testing.T) {
 	})
 }
 
-func TestStay_SurvivesABrokenLinkToANewOwner(t *testing.T) {
+func TestStay_SurvivesABrokenLinkToANewOwner_Slow(t *testing.T) {
 	for name, cutAfter := range map[string]time.Duration{"before the stay": 0, "during the stay": 3 * time.Second} {
 		t.Run(name, func(t *testing.T) {
 			s := &banktest.SlowShop{Takes: 30 * time.Second}

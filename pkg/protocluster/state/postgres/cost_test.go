@@ -12,7 +12,10 @@ import (
 )
 
 // The plans must be good whenever the tables were last analyzed.
-func TestCost_Slow(t *testing.T) {
+func TestCost(t *testing.T) {
+	if testing.Short() {
+		t.Skip("fills eight large databases")
+	}
 	server := postgrestest.Start(t, "fsync = off", "autovacuum = off", "shared_preload_libraries = 'pg_stat_statements'")
 	const analyze = "ANALYZE grain_state, grain_event, grain_reminder, grain_outbox, grain_reply, grain_hold"
 	for _, analyzed := range []string{"never", "when empty", "when small", "when large"} {

@@ -68,7 +68,7 @@ func TestWithLimit_ALoneCallStartsAtOnce(t *testing.T) {
 	}, banktest.Limit(2, 10))
 }
 
-func TestWithLimit_HoldsWhateverTheNetworkDoes(t *testing.T) {
+func TestWithLimit_HoldsWhateverTheNetworkDoes_Slow(t *testing.T) {
 	for name, fault := range map[string]func(c *testkit.Cluster){
 		"slow links": func(c *testkit.Cluster) { c.Network.Shape(testkit.Link{Latency: 300 * time.Millisecond}) },
 		"healed partition": func(c *testkit.Cluster) {

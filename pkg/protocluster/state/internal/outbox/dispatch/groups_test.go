@@ -46,7 +46,9 @@ func TestGroups_OneAloneUsesTheWholeLimitUnlessItHasItsOwn(t *testing.T) {
 }
 
 func TestGroups_CostDependsOnNeitherTheBacklogNorTheirNumber(t *testing.T) {
-	quick.Skip(t, "has large backlogs")
+	if testing.Short() {
+		t.Skip("has large backlogs")
+	}
 	for _, groups := range []int{1, 100, 10_000} {
 		for _, backlog := range []int{10_000, 100_000} {
 			for _, mixed := range []bool{true, false} {

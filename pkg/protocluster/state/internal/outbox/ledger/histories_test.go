@@ -260,6 +260,9 @@ func TestLedger_EveryShortHistoryKeepsTheLimit(t *testing.T) {
 }
 
 func TestLedger_TheHistoriesRevealPlantedBugs(t *testing.T) {
+	if testing.Short() {
+		t.Skip("repeats the search for each bug")
+	}
 	for _, b := range []bug{ignoresSerials, omitsClaims, ignoresEpochs, freesOnSilence, runsWhenUnsure, usesOldGrants, writesBlindly, refundsUsedStart} {
 		t.Run(string(b), func(t *testing.T) {
 			r := rules{limit: Limit{InProgress: 1}, keys: []string{""}, updates: 3, bug: b}
