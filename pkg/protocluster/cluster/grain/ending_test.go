@@ -53,6 +53,7 @@ func TestStay_BeginsDespiteAQueuedEviction(t *testing.T) {
 		p.post("Run", 2*callTime)
 		p.awaitStart(&p.runs)
 		p.occupy(callTime)
+		testkit.Advance(time.Millisecond) // makes it the least recently used
 		p.evict()
 		p.join()
 		assert.Equal(p, finishes, p.outcome().fate)
