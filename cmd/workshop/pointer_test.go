@@ -4,11 +4,10 @@ import (
 	"testing"
 
 	"github.com/protocluster/workshop/cmd/workshop/internal/fixture"
-	"github.com/protocluster/workshop/internal/quick"
 )
 
 func TestTest_NamesMisplacedPointer(t *testing.T) {
-	quick.Skip(t, "compiles and runs exercises")
+	variation(t)
 	l := workshop(t)
 	const solution = "solutions/chapter9/01_one/receive.go"
 	const receive = "package one\n\ntype Deposit struct{}\n\nfunc Receive(m any) {\n\tswitch m.(type) {\n\tcase "

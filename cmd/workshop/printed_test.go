@@ -9,11 +9,10 @@ import (
 
 	"github.com/protocluster/workshop/cmd/workshop/internal/fixture"
 	"github.com/protocluster/workshop/cmd/workshop/internal/suite"
-	"github.com/protocluster/workshop/internal/quick"
 )
 
 func TestLearner_SeesWhatTheyPrint(t *testing.T) {
-	quick.Skip(t, "compiles and runs exercises")
+	variation(t)
 	l := workshop(t)
 	t.Chdir("chapters/chapter9/02_two")
 	solution := fixture.Read(t, l.root, "solutions/chapter9/01_one/one.go")

@@ -10,7 +10,6 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/protocluster/workshop/cmd/workshop/internal/fixture"
-	"github.com/protocluster/workshop/internal/quick"
 )
 
 const (
@@ -108,7 +107,9 @@ func TestUpdate_ChangesNothingOnFailure(t *testing.T) {
 }
 
 func TestUpdate_FindsTheCourseAfterAPush(t *testing.T) {
-	quick.Skip(t, "clones several repositories")
+	if testing.Short() {
+		t.Skip("clones several repositories")
+	}
 	for name, commands := range map[string][]string{
 		"second remote":   {"remote add mine OWN", "push -u mine HEAD"},
 		"renamed origin":  {"remote rename origin old", "remote add origin OWN", "push -u origin HEAD"},

@@ -88,7 +88,9 @@ func start(t *testing.T, command string) []string {
 const etcdAuth = "go.etcd.io/etcd/api/v3/authpb"
 
 func TestRun_ProgramStarts(t *testing.T) {
-	quick.Skip(t, "runs the go command")
+	if testing.Short() {
+		t.Skip("builds and runs generated programs")
+	}
 	for i, tt := range []struct {
 		name    string
 		files   files

@@ -42,7 +42,7 @@ func TestPage_ShowsStateStoreOutage(t *testing.T) {
 }
 
 // An operator finds two parked messages, drops one, and retries the other.
-func TestAsk_ManagesParkedMessages(t *testing.T) {
+func TestAsk_ManagesParkedMessages_Slow(t *testing.T) {
 	store := memory.New()
 	var repaired atomic.Bool
 	kind := cluster.NewKind("user", actor.PropsFromFunc(func(ctx actor.Context) {

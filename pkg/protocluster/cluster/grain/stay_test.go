@@ -37,7 +37,7 @@ func interruptions(c *testkit.Cluster) (n uint64) {
 	return n
 }
 
-func TestStay_RepeatsNoCall(t *testing.T) {
+func TestStay_RepeatsNoCall_Slow(t *testing.T) {
 	quick.Skip(t, "takes seconds")
 	edition := func(more ...cluster.KindOption) []cluster.KindOption {
 		return slices.Insert(more, 0, state.Edition2026.Durable(memory.New(), state.Type[banktest.Purchase]{}))

@@ -399,7 +399,7 @@ func TestErrors(t *testing.T) {
 }
 
 // No published message is lost during a rolling restart.
-func TestTopic_RollingRestart(t *testing.T) {
+func TestTopic_RollingRestart_Slow(t *testing.T) {
 	testkit.Run(t, 3, func(t *testing.T, c *testkit.Cluster) {
 		client := c.AddClient()
 		c.Network.Shape(testkit.Link{Latency: time.Millisecond})

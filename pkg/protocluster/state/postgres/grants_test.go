@@ -19,6 +19,9 @@ import (
 )
 
 func TestGrants(t *testing.T) {
+	if testing.Short() {
+		t.Skip("takes seconds of real time")
+	}
 	server := postgrestest.Start(t, "fsync = off")
 	for name, test := range map[string]func(*testing.T, *postgrestest.Server){
 		"one is missing": missingGrants, "all are missing": noGrants,

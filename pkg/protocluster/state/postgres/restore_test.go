@@ -79,6 +79,9 @@ func administer(t *testing.T) (*postgrestest.Server, string) {
 }
 
 func TestDocumentedRestore(t *testing.T) {
+	if testing.Short() {
+		t.Skip("takes seconds of real time")
+	}
 	const member = " dbname=shop user=app"
 	for _, scope := range []string{"ROLE app", "ROLE app IN DATABASE shop", "DATABASE shop"} {
 		t.Run("a search path for "+scope, func(t *testing.T) {

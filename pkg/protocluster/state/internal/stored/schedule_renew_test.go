@@ -22,7 +22,7 @@ import (
 )
 
 // Any mix of renewals from the first time and from the next leaves one occurrence per minute.
-func TestSchedule_RenewalsKeepTheSeries(t *testing.T) {
+func TestSchedule_RenewalsKeepTheSeries_Slow(t *testing.T) {
 	choices := []string{"", "first", "next", "first next", "next first", "next next"}
 	for _, during := range choices {
 		for _, own := range choices {

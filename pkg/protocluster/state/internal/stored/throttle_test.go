@@ -134,7 +134,7 @@ func (l *load) request(o *outcomes) {
 	})
 }
 
-func TestOverload_StoreKeepsSaving(t *testing.T) {
+func TestOverload_StoreKeepsSaving_Slow(t *testing.T) {
 	const perCall, never = 10 * time.Millisecond, 1 << 30
 	rows := []struct {
 		factor, identities int
