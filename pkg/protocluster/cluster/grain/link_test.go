@@ -15,11 +15,13 @@ import (
 	"github.com/protocluster/workshop/pkg/protocluster/testkit"
 )
 
-// The rejections are larger than the requests, so they pile up on the member.
+// The route to the client is slow, so the rejections pile up on the member. The route to the member must stay fast, or
+// requests that happen to travel in small batches would overflow the client's queue.
 func TestStream_SurvivesABurstOfRejectedRequests(t *testing.T) {
 	testkit.Run(t, 1, func(t *testing.T, c *testkit.Cluster) {
 		node := c.AddClient().Cluster
-		c.Network.Shape(testkit.Link{Latency: time.Millisecond, Rate: 1e6, Window: 16 << 10})
+		toClient := testkit.Route{From: "10.0.0.1", To: "10.0.0.2"}
+		c.Network.Shape(testkit.Link{Latency: time.Millisecond, Rate: 1e6, Window: 16 << 10}, toClient)
 		watched := make(chan error, 1)
 		go func() { watched <- firstChange(t.Context(), node, "ada") }()
 		testkit.Advance(time.Second)
