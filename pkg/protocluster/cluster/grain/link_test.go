@@ -34,6 +34,7 @@ func TestStream_SurvivesABurstOfRejectedRequests(t *testing.T) {
 			}
 			testkit.Advance(10 * time.Millisecond)
 		}
+		require.False(t, requests[len(requests)/2].Completed(), "most rejections should still be waiting")
 		for _, f := range requests {
 			_, err := f.Result()
 			require.ErrorContains(t, err, "no such actor")
