@@ -1,7 +1,6 @@
 package slides
 
 import (
-	"cmp"
 	"errors"
 	"fmt"
 	"html/template"
@@ -21,8 +20,8 @@ var agendaHeading = regexp.MustCompile(`^(.+) \((\d+) minutes\)$`)
 
 // readAgendas returns a deck for each day of the agendas in file. The deck consists of the slides of chapters that the rows name.
 //
-// Every row must start when the previous one ends, the total must match the section's heading, slides must get the time that
-// their notes specify, and each lab needs a row. Violations are the deck's Problems.
+// Every row must start when the previous one ends, the total must match the section's heading, and each lab needs a row.
+// Violations are the deck's Problems.
 func readAgendas(file string, c *route.Course, chapters []*Deck) ([]*Deck, error) {
 	text, err := textfile.Read(file)
 	if err != nil {
@@ -30,7 +29,7 @@ func readAgendas(file string, c *route.Course, chapters []*Deck) ([]*Deck, error
 	}
 	var decks []*Deck
 	for _, day := range route.ParseAgendas(c, string(text)) {
-		a := &agenda{file: file, chapters: chapters}
+		a := &agenda{name: day.Agenda, file: file, chapters: chapters}
 		for i := range day.Rows {
 			a.add(&day.Rows[i])
 			a.checkLab(&day.Rows[i], day.Rows[i+1:])
@@ -45,6 +44,7 @@ func readAgendas(file string, c *route.Course, chapters []*Deck) ([]*Deck, error
 
 // An agenda is a day's deck while it is being assembled.
 type agenda struct {
+	name     string
 	file     string
 	chapters []*Deck
 
@@ -87,28 +87,40 @@ func (a *agenda) finish(day *route.Day) *Deck {
 
 // add checks a row and appends its slides.
 func (a *agenda) add(row *route.Row) {
-	n, err := strconv.Atoi(row.Minutes)
-	if err != nil {
-		a.reject(row, cmp.Or(row.Err, fmt.Errorf("the minutes must be a number, not %q", row.Minutes)))
-		return
-	}
-	if want := clock(a.minutes); row.Start != want {
-		a.report(row.Line, "the row should start at %s, not %s", want, row.Start)
-	}
-	slides, err := a.slidesOf(row, n)
-	total := 0
-	for _, s := range slides {
-		due := a.minutes + total
-		s.Notes = append(slices.Clip(s.Notes), fmt.Sprintf("On the agenda: %s to %s.", clock(due), clock(due+s.Minutes)))
-		a.slides = append(a.slides, s)
-		total += s.Minutes
-	}
+	slides, err := a.slidesOf(row)
 	if err != nil {
 		a.reject(row, err)
-	} else if total != n {
-		a.report(row.Line, "%s should take %d minutes, not %d", row.Activity, total, n)
+	} else if want := clock(a.minutes); row.Start != want {
+		a.report(row.Line, "the row should start at %s, not %s", want, row.Start)
 	}
-	a.minutes += n
+	estimated, done := 0, 0
+	for _, s := range slides {
+		estimated += max(s.Minutes, 1)
+	}
+	// The slides share the row's minutes, in proportion to the estimates in their notes.
+	due := func() int { return a.minutes + (row.Minutes*done+estimated/2)/estimated }
+	for _, s := range slides {
+		from := due()
+		done += max(s.Minutes, 1)
+		a.slides = append(a.slides, a.schedule(s, from, due()))
+	}
+	a.minutes += row.Minutes
+}
+
+// schedule returns a copy of s for a time on the agenda. It also fills in the agenda's name where s shows how to choose it.
+func (a *agenda) schedule(s Slide, from, until int) Slide {
+	s.Notes = append(slices.Clone(s.Notes), fmt.Sprintf("On the agenda: %s to %s.", clock(from), clock(until)))
+	if rest, ok := strings.CutPrefix(s.Notes[0], fmt.Sprintf("%d min.", s.Minutes)); ok {
+		s.Notes[0] = fmt.Sprintf("%d min.%s", until-from, rest)
+	}
+	s.Minutes, s.Elems = until-from, slices.Clone(s.Elems)
+	for i, e := range s.Elems {
+		if text, ok := e.(present.HTML); ok {
+			named := strings.ReplaceAll(string(text.HTML), "-agenda NAME", "-agenda "+a.name)
+			s.Elems[i] = present.HTML{HTML: template.HTML(named)} //nolint:gosec // A slug needs no escaping.
+		}
+	}
+	return s
 }
 
 // checkLab reports an exercise that leads to a lab, unless one of the later rows gives the lab time before the next exercise.
@@ -125,7 +137,7 @@ func (a *agenda) checkLab(row *route.Row, later []route.Row) {
 func clock(minutes int) string { return fmt.Sprintf("%d:%02d", minutes/60, minutes%60) }
 
 // slidesOf returns the slides for an exercise, a range of slides, or any other activity.
-func (a *agenda) slidesOf(row *route.Row, minutes int) ([]Slide, error) {
+func (a *agenda) slidesOf(row *route.Row) ([]Slide, error) {
 	switch {
 	case row.Err != nil:
 		return nil, row.Err
@@ -135,11 +147,20 @@ func (a *agenda) slidesOf(row *route.Row, minutes int) ([]Slide, error) {
 		return a.slideRange(row.First, row.Last)
 	}
 	for _, d := range a.chapters {
-		if slices.ContainsFunc(d.Slides, func(s Slide) bool { return strings.HasPrefix(row.Activity+" ", "Slides "+s.Title+" ") }) {
-			return nil, errors.New("put the title of each slide between asterisks")
+		if slices.ContainsFunc(d.Slides, func(s Slide) bool { return nearlyNames(row.Activity, s) }) {
+			return nil, errors.New(`begin with "Slides" or "Lab", and put the title of each slide between asterisks`)
 		}
 	}
-	return []Slide{interlude(row.Activity, minutes)}, nil
+	return []Slide{interlude(row.Activity, row.Minutes)}, nil
+}
+
+// nearlyNames reports whether an activity would name s, but for its first word or its asterisks.
+func nearlyNames(activity string, s Slide) bool {
+	if strings.HasPrefix(activity, "*") {
+		activity = "Slides " + activity
+	}
+	kind, rest, _ := strings.Cut(route.Slug(activity), "-")
+	return slices.Contains([]string{"slides", "slide", "lab"}, kind) && strings.HasPrefix(rest+"-", route.Slug(s.Title)+"-")
 }
 
 func (a *agenda) exerciseSlide(e *route.Exercise) ([]Slide, error) {
@@ -175,7 +196,7 @@ func interlude(activity string, minutes int) Slide {
 	}
 }
 
-// slide returns the index of the slide with the given title, or -1 if there is none.
+// slide returns the index of the slide with the given title, or -1 if there is none. It ignores case and punctuation.
 func (d *Deck) slide(title string) int {
-	return slices.IndexFunc(d.Slides, func(s Slide) bool { return s.Title == title })
+	return slices.IndexFunc(d.Slides, func(s Slide) bool { return route.Slug(s.Title) == route.Slug(title) })
 }

@@ -1,6 +1,7 @@
 package slides
 
 import (
+	"fmt"
 	"slices"
 	"strings"
 	"testing"
@@ -48,6 +49,31 @@ half. Skip nothing.
 	}
 }
 
+func TestReadAgendas_TableSetsTheMinutes(t *testing.T) {
+	chapter := &Deck{Slides: []Slide{
+		{Title: "A", Minutes: 2, Notes: []string{"2 min. Ask."}},
+		{Title: "B", Minutes: 4, Notes: []string{"4 min. Show."}},
+		{Title: "Exercise 1.1: First", Minutes: 35, Notes: []string{"35 min. Help."}},
+	}}
+	c := course(t)
+	t.Chdir(t.TempDir())
+	write(t, "x.md", "# Meetup (30 minutes)\n| 0:00 | 20 | Exercise 1.1 |\n| 0:20 | 10 | Slides *A* to *B* |\n")
+	decks, err := readAgendas("x.md", c, []*Deck{chapter})
+	must(t, err)
+	var got []string
+	for _, s := range decks[0].Slides {
+		got = append(got, fmt.Sprint(s.Minutes, s.Notes))
+	}
+	same(t, "the table", got, []string{
+		"20 [20 min. Help. On the agenda: 0:00 to 0:20.]",
+		"3 [3 min. Ask. On the agenda: 0:20 to 0:23.]",
+		"7 [7 min. Show. On the agenda: 0:23 to 0:30.]",
+	})
+	if problems, note := decks[0].Problems, chapter.Slides[0].Notes[0]; len(problems) > 0 || note != "2 min. Ask." {
+		t.Errorf("problems = %v, and the chapter's own note is %q; want none, and no change", problems, note)
+	}
+}
+
 func TestReadAgendas_Problems(t *testing.T) {
 	d := &Deck{Slides: []Slide{{Title: "A", Minutes: 3}, {Title: "Exercise 4.1: Kinds", Minutes: 20}, {Title: "B", Minutes: 4}}}
 	d.Slides = append(d.Slides, Slide{Title: "Exercise 4.16: Wallet", Minutes: 27})
@@ -58,16 +84,16 @@ func TestReadAgendas_Problems(t *testing.T) {
 		{"other tables", head + "| 0:00 | 30 | lunch |\n\n# Other\n\n| cut | gains | say |\n|---|---|---|\n| a | 5 | b |\n", ""},
 		{"wrong total", head + "| 0:00 | 31 | lunch |\n", "x.md:1: the rows add up to 31 minutes"},
 		{"wrong start", head + "| 0:00 | 10 | lunch |\n| 0:11 | 20 | break |\n", "x.md:6: the row should start at 0:10, not 0:11"},
-		{"wrong time for slides", head + "| 0:00 | 30 | Slides *A* |\n", "x.md:5: Slides *A* should take 3 minutes, not 30"},
 		{"unknown slide", head + "| 0:00 | 30 | Slides *C* |\n", `x.md:5: no deck has slides "C" to "C"`},
 		{"reversed range", head + "| 0:00 | 30 | Slides *B* to *A* |\n", `x.md:5: no deck has slides "B" to "A"`},
-		{"wrong time for exercise", head + "| 0:00 | 30 | Exercise 4.1 |\n", "x.md:5: Exercise 4.1 should take 20 minutes, not 30"},
 		{"unknown exercise", head + "| 0:00 | 30 | Exercise 9.9 |\n", `x.md:5: unknown exercise "9.9"`},
 		{"exercise by title", head + "| 0:00 | 20 | exercise kinds |\n| 0:20 | 10 | break |\n", ""},
 		{"minutes in words", head + "| 0:00 | 30 | lunch |\n| 0:30 | ten | break |\n", `x.md:6: the minutes must be a number, not "ten"`},
 		{"missing cell", head + "| 0:00 | 30 | lunch |\n| 0:30 | Slides *A* |\n", "x.md:6: a row needs three cells"},
 		{"missing asterisk", head + "| 0:00 | 30 | Slides *A |\n", "x.md:5: name the slides as *Title*"},
-		{"no asterisks", head + "| 0:00 | 30 | Slides A to B |\n", "x.md:5: put the title of each slide between asterisks"},
+		{"no asterisks", head + "| 0:00 | 30 | Slides A to B |\n", "put the title of each slide between asterisks"},
+		{"lab without asterisks", head + "| 0:00 | 30 | Lab A |\n", "put the title of each slide between asterisks"},
+		{"only a title", head + "| 0:00 | 30 | *A* to *B* |\n", `x.md:5: begin with "Slides"`},
 		{"other slides", head + "| 0:00 | 20 | Slides from our sponsor |\n| 0:20 | 10 | Slide review |\n", ""},
 		{"lab", head + "| 0:00 | 27 | Exercise Wallet |\n| 0:27 | 3 | Lab *A* |\n", ""},
 		{"no time for the lab", head + "| 0:00 | 27 | Exercise Wallet |\n| 0:27 | 3 | Slides *A* |\n", "x.md:5: Wallet leads to a lab"},

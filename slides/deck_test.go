@@ -36,10 +36,10 @@ func TestDecks(t *testing.T) {
 	for i, c := range course(t).Chapters {
 		d := decks[i]
 		for _, s := range d.Slides {
-			if other, taken := titles[s.Title]; taken {
+			if other, taken := titles[route.Slug(s.Title)]; taken {
 				t.Errorf("%s:%d: %s also has a slide %q; titles must be unique because agendas refer to them", d.File, s.Line, other, s.Title)
 			}
-			titles[s.Title] = d.File
+			titles[route.Slug(s.Title)] = d.File
 		}
 		for _, e := range c.Exercises {
 			checkExercise(t, d, e)

@@ -91,6 +91,9 @@ func TestReadAgendas_EditedGuide(t *testing.T) {
 		"no outer bars":   strings.NewReplacer("\n| ", "\n", " |\n| ", "\n"),
 		"trailing space":  strings.NewReplacer("\n", " \n"),
 		"CRLF":            strings.NewReplacer("\n", "\r\n"),
+		"underscores":     strings.NewReplacer("Slides *", "Slides _", "Lab *", "Lab _", "* to *", "_ to _", "* |", "_ |"),
+		"curly quotes":    strings.NewReplacer("n't guarantee*", "n’t guarantee*"),
+		"subheadings":     strings.NewReplacer("| 60 | Lunch |\n", "| 60 | Lunch |\n\n#### Afternoon\n\n"),
 		"other names":     strings.NewReplacer("Exercise Lease", "Exercise 4.15", "Exercise First cluster", "Exercise sessions"),
 	} {
 		same(t, name, assemble(edit.Replace(guide)), assemble(guide))
