@@ -64,9 +64,9 @@ func (at *position) summary() string {
 			continue
 		}
 		required++
-		minutes += e.Minutes
+		minutes += at.Agenda.MinutesOf(e)
 		if at.open(e) {
-			minutesLeft += e.Minutes
+			minutesLeft += at.Agenda.MinutesOf(e)
 		} else {
 			done++
 		}
@@ -135,7 +135,7 @@ func (a *app) introduce(e *course.Exercise, at *position) {
 	}
 	where := a.term.wrap(fmt.Sprintf("You are on %s.", e.Title), "")
 	a.term.println(strings.Replace(where, e.Title, a.term.paint(bold, e.Title), 1))
-	a.term.println(a.term.wrap(fmt.Sprintf("%s About %d minutes.", e.Objective, e.Minutes), ""))
+	a.term.println(a.term.wrap(fmt.Sprintf("%s About %d minutes.", e.Objective, at.Agenda.MinutesOf(e)), ""))
 	if notice := a.runner.changeNotice(e, "  "); notice != "" {
 		a.term.printf("%s", notice)
 	} else if s, err := a.tracker.loadState(e); err == nil && s == changed {

@@ -95,7 +95,7 @@ func (a *app) printRow(at *position, e *course.Exercise, here bool) {
 	}
 	mark = a.term.paint(color, fmt.Sprintf("%-7s", mark))
 	beside, below := placeObjective(a.term, e.Objective)
-	line := fmt.Sprintf(listRow, e.Title, e.Minutes, level, beside)
+	line := fmt.Sprintf(listRow, e.Title, at.Agenda.MinutesOf(e), level, beside)
 	a.term.printf("%s%s  %s\n%s", arrow, mark, strings.TrimRight(line, " "), below)
 	if s != passed {
 		a.term.printf("%s", a.runner.changeNotice(e, "           "))

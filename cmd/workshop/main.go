@@ -130,6 +130,7 @@ func dispatch(ctx context.Context, args []string, term *terminal) error {
 			if len(args) > 0 && c.args == "" {
 				return &usageError{fmt.Sprintf("%s takes no arguments, got %q", c.name, args[0])}
 			}
+			a.refreshAgenda(a.course)
 			if usesProgress(c.name) {
 				if err := a.runner.recheck(ctx); err != nil {
 					return err

@@ -28,7 +28,7 @@ func (at *position) milestone() (goal string, minutes int) {
 	}
 	for _, e := range ahead {
 		if at.open(e) && at.leadsTo(e) {
-			minutes += e.Minutes
+			minutes += at.Agenda.MinutesOf(e)
 		}
 	}
 	return goal, minutes

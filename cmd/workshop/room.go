@@ -158,7 +158,7 @@ func join(ctx context.Context, a *app, args []string) error {
 
 // followRoom makes the learner follow the room's agenda, and reports the resulting position to the room.
 func (a *app) followRoom(ctx context.Context, received agenda.Agenda) (room.Where, error) {
-	if err := a.tracker.follow(received); err != nil {
+	if err := a.tracker.follow(received.Adopt(a.course)); err != nil {
 		return room.Where{}, err
 	}
 	printAgenda(a.term, a.course, received)
@@ -184,7 +184,7 @@ func joinError(err error, word, address string) error {
 	case errors.Is(err, room.ErrFull):
 		return fmt.Errorf("the room at %s is full", address)
 	case errors.Is(err, room.ErrUnknownExercise):
-		return errors.New("the room does not recognize your current exercise; you or the instructor may need to run \"git pull\"")
+		return errors.New(`the room does not recognize your current exercise; you or the instructor may need to run "go tool workshop update"`)
 	}
 	return err
 }

@@ -10,6 +10,8 @@ import (
 	"os/exec"
 	"slices"
 	"strings"
+
+	"github.com/protocluster/workshop/cmd/workshop/internal/course"
 )
 
 // The merge driver named learner, which .gitattributes assigns to the files that learners
@@ -67,7 +69,11 @@ func update(ctx context.Context, a *app, args []string) error {
 		a.term.printf("\nYou edited these files, so they were not updated:\n  %s\nTo see an exercise's new stub, run: "+
 			"go tool workshop diff -stub EXERCISE\n", strings.Join(kept, "\n  "))
 	}
-	a.term.println("\nTo recheck your solutions and continue, run: go tool workshop")
+	a.term.println()
+	if updated, err := course.Load(a.course.Root); err == nil { // otherwise the next command does it, with the new tool
+		a.refreshAgenda(updated)
+	}
+	a.term.println("To recheck your solutions and continue, run: go tool workshop")
 	return nil
 }
 

@@ -47,15 +47,18 @@ func (s *site) reading() *reader {
 // readLearner reads the progress file in dir. Like readProgress, it treats a missing or damaged file as empty.
 func readLearner(dir tree) route.Learner {
 	var saved struct {
-		Tested    string
-		Agenda    struct{ Exercises []string }
+		Tested string
+		Agenda struct {
+			Exercises []string
+			Minutes   map[string]int
+		}
 		Exercises map[string]struct {
 			Passed         string
 			Recent, RanLab bool
 		}
 	}
 	_ = dir.decode("progress.json", &saved)
-	l := route.Learner{Agenda: saved.Agenda.Exercises, Tested: saved.Tested, Passes: map[string]route.Pass{}}
+	l := route.Learner{Agenda: saved.Agenda.Exercises, Minutes: saved.Agenda.Minutes, Tested: saved.Tested, Passes: map[string]route.Pass{}}
 	for id, record := range saved.Exercises {
 		if record.Passed != "" {
 			l.Passes[id] = route.Pass{Recent: record.Recent, RanLab: record.RanLab}
@@ -116,7 +119,7 @@ func (s *site) entry(r *route.Route, stop *route.Stop) entry {
 		e.Title, e.Note = "Introduction", fmt.Sprintf("%d min read", route.ReadingMinutes(text))
 	}
 	if stop.Kind == route.Lesson {
-		e.ID, e.Note = stop.Exercise.ID, fmt.Sprintf("%d min", stop.Exercise.Minutes)
+		e.ID, e.Note = stop.Exercise.ID, fmt.Sprintf("%d min", r.Minutes(stop.Exercise))
 		if e.Optional = !r.LeadsTo(stop); e.Optional {
 			e.Note = "optional"
 		}

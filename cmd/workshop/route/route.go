@@ -9,9 +9,10 @@ import (
 // A Learner is the part of a learner's progress that determines the route. It names exercises by their IDs.
 // The zero Learner is a newcomer without an agenda.
 type Learner struct {
-	Agenda []string
-	Tested string          // the exercise that the learner last chose to test
-	Passes map[string]Pass // the exercises that have passed
+	Agenda  []string
+	Minutes map[string]int  // that the agenda gives to its exercises
+	Tested  string          // the exercise that the learner last chose to test
+	Passes  map[string]Pass // the exercises that have passed
 }
 
 // A Pass records that an exercise has passed.

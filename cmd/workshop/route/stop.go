@@ -1,6 +1,7 @@
 package route
 
 import (
+	"cmp"
 	"path"
 	"strings"
 
@@ -62,6 +63,9 @@ func (s *Stop) track() *Section {
 func (s *Stop) opensTrack() bool { return s.Kind == Introduction && s.track() != nil }
 
 func (s *Stop) isStretch() bool { return s.Exercise != nil && s.Exercise.Level == course.Stretch }
+
+// Minutes returns the time that the learner's agenda gives to e, or else the estimate in the manifest.
+func (r *Route) Minutes(e *Exercise) int { return cmp.Or(r.learner.Minutes[e.ID], e.Minutes) }
 
 // ReadingMinutes estimates how long it takes to read a page, at 200 words a minute and rounded up.
 func ReadingMinutes(text string) int {

@@ -2,6 +2,7 @@
 package agenda
 
 import (
+	"crypto/sha256"
 	"errors"
 	"fmt"
 	"maps"
@@ -21,9 +22,15 @@ const Guide = route.Guide
 const All = "all"
 
 // Agenda is the part of the course that a class does. The zero Agenda is the whole course.
+//
+// It is a copy of a table in the [Guide], which [Agenda.Refresh] keeps up to date.
 type Agenda struct {
-	Name string   `json:"name"`      // "one-day"
-	IDs  []string `json:"exercises"` // in the order of the class
+	Name    string         `json:"name"`              // "one-day"
+	IDs     []string       `json:"exercises"`         // in the order of the class
+	Minutes map[string]int `json:"minutes,omitempty"` // keyed by ID
+	// Table is a checksum of this clone's table of that name, as it was when the copy was made. It is empty if there was
+	// no valid table. The copy itself differs from that table if it came from a room.
+	Table string `json:"table,omitempty"`
 }
 
 // Load returns the named agenda of c.
@@ -35,25 +42,64 @@ func Load(c *course.Course, name string) (Agenda, error) {
 	if err != nil {
 		return Agenda{}, fmt.Errorf("cannot read the agendas: %w", err)
 	}
-	ids := map[string][]string{}
+	a, names := Agenda{Name: name, Minutes: map[string]int{}}, map[string]bool{}
 	var faults []error
 	for _, day := range route.ParseAgendas(c, string(text)) {
 		for _, row := range day.Rows {
 			if row.Exercise != nil {
-				ids[day.Agenda] = append(ids[day.Agenda], row.Exercise.ID)
-			} else if row.Err != nil && day.Agenda == name {
+				names[day.Agenda] = true
+			}
+			switch {
+			case day.Agenda != name:
+			case row.Err != nil:
 				faults = append(faults, row.Wrap(row.Err))
+			case row.Exercise != nil:
+				a.IDs = append(a.IDs, row.Exercise.ID)
+				a.Minutes[row.Exercise.ID] += row.Minutes // an exercise may continue after a break
 			}
 		}
 	}
 	if len(faults) > 0 {
 		return Agenda{}, errors.Join(faults...)
 	}
-	if ids[name] == nil {
-		names := append(slices.Sorted(maps.Keys(ids)), All)
-		return Agenda{}, fmt.Errorf("unknown agenda %q; the agendas are %s", name, strings.Join(names, ", "))
+	if a.IsZero() {
+		return Agenda{}, fmt.Errorf("unknown agenda %q; the agendas are %s", name, strings.Join(append(slices.Sorted(maps.Keys(names)), All), ", "))
 	}
-	return Agenda{Name: name, IDs: ids[name]}, nil
+	a.Table = fmt.Sprintf("%.8x", sha256.Sum256(fmt.Append(nil, a.IDs, a.Minutes)))
+	return a, nil
+}
+
+// Adopt returns the copy to save of an agenda that came from a room. The instructor's table may be newer than that of c,
+// so the copy stands until the table of c changes.
+func (a Agenda) Adopt(c *course.Course) Agenda {
+	own, _ := Load(c, a.Name) // c need not have this agenda
+	a.Table = own.Table
+	return a
+}
+
+// Refresh returns the agenda in the table of c if that has changed since a was copied, and otherwise a. If the table has
+// become invalid, it returns the exercises of a along with the reason. A call on that result doesn't repeat the error.
+func (a Agenda) Refresh(c *course.Course) (Agenda, error) {
+	if a.IsZero() {
+		return a, nil
+	}
+	latest, err := Load(c, a.Name)
+	switch {
+	case latest.Table == a.Table:
+		return a, nil
+	case err != nil:
+		a.Table = ""
+		return a, err
+	}
+	return latest, nil
+}
+
+// MinutesOf returns the time that a gives to e, or else the estimate in the manifest.
+func (a Agenda) MinutesOf(e *course.Exercise) int {
+	if minutes := a.Minutes[e.ID]; minutes > 0 {
+		return minutes
+	}
+	return e.Minutes
 }
 
 // IsZero reports whether a is the whole course.

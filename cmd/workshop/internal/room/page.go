@@ -77,7 +77,7 @@ func (r *Room) buildView() view {
 	line, now := r.Line(), r.now()
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	v := r.learners.buildView(r.exercises, r.mistakes, now)
+	v := r.learners.buildView(r.exercises, r.agenda, r.mistakes, now)
 	v.Line = line
 	return v
 }

@@ -19,6 +19,7 @@ import (
 // Room is an open room. It is an [http.Handler] for both learners and the instructor's
 // page.
 type Room struct {
+	course    *course.Course
 	exercises []*course.Exercise
 	mistakes  mistakes
 	file      string // state file; "" means state is not saved
@@ -46,11 +47,12 @@ func Open(c *course.Course) (*Room, error) {
 	if err := r.load(); err != nil {
 		return nil, err
 	}
+	r.refreshAgenda()
 	return r, nil
 }
 
 func newRoom(c *course.Course, clock func() time.Time) (*Room, error) {
-	r := &Room{exercises: c.Exercises(), clock: clock, word: newJoinCode(), learners: learners{}, changed: true}
+	r := &Room{course: c, exercises: c.Exercises(), clock: clock, word: newJoinCode(), learners: learners{}, changed: true}
 	var err error
 	if r.mistakes, err = loadMistakes(r.exercises); err != nil {
 		return nil, err
@@ -64,6 +66,16 @@ func (r *Room) SetAgenda(a agenda.Agenda) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	r.agenda, r.changed = a, true
+}
+
+// refreshAgenda follows an edit of the agenda's table.
+func (r *Room) refreshAgenda() {
+	r.mu.Lock()
+	current := r.agenda
+	r.mu.Unlock()
+	if latest, err := current.Refresh(r.course); err == nil && latest.Table != current.Table { // the deck reports an invalid table
+		r.SetAgenda(latest)
+	}
 }
 
 // now returns the time without a monotonic reading, because the monotonic clock stops
@@ -125,6 +137,7 @@ func (r *Room) Serve(ctx context.Context, l net.Listener) error {
 	for {
 		select {
 		case <-tick.C:
+			r.refreshAgenda()
 			r.updateAddress(l) // a laptop may switch networks
 			_ = r.save()       // retried on the next tick
 			continue

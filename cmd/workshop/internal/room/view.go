@@ -7,6 +7,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/protocluster/workshop/cmd/workshop/internal/agenda"
 	"github.com/protocluster/workshop/cmd/workshop/internal/course"
 )
 
@@ -62,7 +63,7 @@ type mistake struct {
 }
 
 // buildView builds the page's data as of now.
-func (ls learners) buildView(exercises []*course.Exercise, said mistakes, now time.Time) view {
+func (ls learners) buildView(exercises []*course.Exercise, plan agenda.Agenda, said mistakes, now time.Time) view {
 	v := view{Everyone: len(ls)}
 	for _, l := range ls {
 		if l.quiet(now) {
@@ -72,7 +73,7 @@ func (ls learners) buildView(exercises []*course.Exercise, said mistakes, now ti
 	titles := map[string]string{}
 	for _, e := range exercises {
 		titles[e.ID] = e.Title
-		if r := ls.row(e, now); len(r.Marks) > 0 {
+		if r := ls.row(e, plan.MinutesOf(e), now); len(r.Marks) > 0 {
 			v.Rows = append(v.Rows, r)
 		}
 	}
@@ -104,8 +105,8 @@ func size(rows int) string {
 	return "many"
 }
 
-func (ls learners) row(e *course.Exercise, now time.Time) row {
-	r := row{ID: e.ID, Title: e.Title, Plan: e.Minutes}
+func (ls learners) row(e *course.Exercise, plan int, now time.Time) row {
+	r := row{ID: e.ID, Title: e.Title, Plan: plan}
 	var spent []time.Duration
 	for _, l := range ls {
 		if t := l.spent(e.ID, now); t > 0 {

@@ -1,0 +1,35 @@
+package main
+
+import (
+	"fmt"
+	"slices"
+
+	"github.com/protocluster/workshop/cmd/workshop/internal/course"
+	"github.com/protocluster/workshop/cmd/workshop/internal/progress"
+)
+
+// refreshAgenda brings the saved agenda, which the book reads too, up to date with its table in c. Any failure is only a warning.
+func (a *app) refreshAgenda(c *course.Course) {
+	p, err := a.tracker.progress()
+	if err != nil {
+		return // the command itself reports an unreadable file
+	}
+	latest, err := p.Agenda.Refresh(c)
+	switch {
+	case latest.Table == p.Agenda.Table:
+		return
+	case err != nil:
+		fmt.Fprintf(a.term.stderr, "Your agenda stays as it was, because its table can't be used. Tell your instructor:\n%v\n\n", err)
+	case !slices.Equal(latest.IDs, p.Agenda.IDs):
+		fmt.Fprint(a.term.stderr, "The exercises of your agenda have changed. To see them, run: go tool workshop list\n\n")
+	}
+	err = a.tracker.store.Change(func(p *progress.Progress) {
+		if wasDropped := slices.Contains(p.Agenda.IDs, p.Tested) && !slices.Contains(latest.IDs, p.Tested); wasDropped {
+			p.Tested = ""
+		}
+		p.Agenda = latest
+	})
+	if err != nil {
+		fmt.Fprintln(a.term.stderr, err)
+	}
+}
