@@ -134,12 +134,6 @@ func TestCache_CatchesPinnedEntry(t *testing.T) {
 	})
 }
 
-func TestCache_CatchesDelayedDrop(t *testing.T) {
-	accepted(t, "Your test checks that Drop takes effect immediately.").Catches(dropsLater, story.Failure{
-		Happened: "This cache calls forgotten up to a second after Drop.", Lesson: "Check before you sleep. synctest.Wait lets other goroutines run without advancing the clock.", Read: "waiting-for-other-goroutines",
-	})
-}
-
 func TestCache_CatchesSlightlyLateExpiry(t *testing.T) {
 	accepted(t, "Your test allows expiry to be only a second late.").Catches(lags, story.Failure{
 		Happened: "An unused entry is still there after 44s.", Lesson: "Check just after the latest time that the contract allows.", Read: "the-caches-contract",

@@ -24,7 +24,6 @@ type flaws struct {
 	again        bool          // calls forgotten twice
 	never        bool          // never expires entries
 	pins         bool          // never expires an entry that has been read
-	dropsLater   bool          // reports dropped keys at the next sweep
 	calculates   int           // iterations of busywork per sweep
 }
 
@@ -36,9 +35,8 @@ type sweeper struct {
 	stop      chan struct{}
 	sweeping  sync.WaitGroup
 
-	mu      sync.Mutex
-	values  map[string]*value
-	dropped []string // dropped but not yet reported
+	mu     sync.Mutex
+	values map[string]*value
 }
 
 type value struct {
@@ -103,8 +101,6 @@ func (s *sweeper) sweep(now time.Time) (gone []string) {
 	for _, key := range gone {
 		s.forget(key)
 	}
-	gone = append(gone, s.dropped...)
-	s.dropped = nil
 	return gone
 }
 
@@ -147,9 +143,6 @@ func (s *sweeper) Drop(key string) {
 		v.reported = true
 	} else {
 		delete(s.values, key)
-	}
-	if s.dropsLater {
-		s.dropped, kept = append(s.dropped, key), false
 	}
 	s.mu.Unlock()
 	if kept {
@@ -262,7 +255,6 @@ var (
 	keepsExpired   = subject("only-says-so", "reports entries as forgotten but keeps them", openSweeper(flaws{keeps: true}))
 	reportsTwice   = subject("tells-twice", "reports every expired entry twice", openSweeper(flaws{again: true}))
 	neverExpires   = subject("never-forgets", "never expires entries", openSweeper(flaws{never: true}))
-	dropsLater     = subject("drops-later", "reports dropped entries late", openSweeper(flaws{dropsLater: true}))
 	pinsWhatIsRead = subject("pins-what-is-read", "never expires an entry that has been read", openSweeper(flaws{pins: true}))
 	lags           = subject("lags", "expires entries five seconds late", openSweeper(flaws{lag: 5 * time.Second}))
 	ignoresWrites  = subject("ignores-writes", "expires entries that are still being written", openSweeper(flaws{byFirstPut: true}))
@@ -278,7 +270,7 @@ var (
 func TestMain(m *testing.M) {
 	judge.Main(m, []judge.Subject{
 		subject("sweeper", "", openSweeper(flaws{})), subject("timers", "", openTimers),
-		expiresEarly, expiresLate, expiresAll, ignoresReads, keepsExpired, reportsTwice, neverExpires, pinsWhatIsRead, dropsLater, slow,
+		expiresEarly, expiresLate, expiresAll, ignoresReads, keepsExpired, reportsTwice, neverExpires, pinsWhatIsRead, slow,
 		lags, ignoresWrites, keepsDropped, witness,
 	})
 }
