@@ -18,14 +18,32 @@ func (s *Story) Logger(planned ...error) *slog.Logger {
 	return slog.New(panicHandler{s, planned, slog.DiscardHandler})
 }
 
-// WatchDefaultLogger is like [Story.Logger], for systems that the learner creates. Records that
-// are not about the learner's panics are still printed.
+// WatchDefaultLogger is like [Story.Logger], for systems that the learner creates. What the learner's
+// own code logs is still printed.
 func (s *Story) WatchDefaultLogger() {
 	previous, output, flags := slog.Default(), log.Writer(), log.Flags()
-	slog.SetDefault(slog.New(panicHandler{story: s, next: previous.Handler()}))
+	slog.SetDefault(slog.New(panicHandler{story: s, next: learnerHandler{previous.Handler()}}))
 	log.SetOutput(output) // SetDefault redirects package log, which the previous handler writes to
 	log.SetFlags(flags)
 	s.t.Cleanup(func() { slog.SetDefault(previous) })
+}
+
+// A learnerHandler is a [slog.Handler] that drops the records of any code but the learner's.
+type learnerHandler struct{ slog.Handler }
+
+func (h learnerHandler) WithAttrs(attrs []slog.Attr) slog.Handler {
+	return learnerHandler{h.Handler.WithAttrs(attrs)}
+}
+
+func (h learnerHandler) WithGroup(name string) slog.Handler {
+	return learnerHandler{h.Handler.WithGroup(name)}
+}
+
+func (h learnerHandler) Handle(ctx context.Context, record slog.Record) error {
+	if at := record.Source(); at == nil || !learnerFrame.MatchString(fmt.Sprintf("%s:%d", at.File, at.Line)) {
+		return nil
+	}
+	return h.Handler.Handle(ctx, record)
 }
 
 // A panicHandler is a [slog.Handler] that tells a story about panics in the learner's code.

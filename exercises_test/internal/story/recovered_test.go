@@ -2,7 +2,9 @@ package story
 
 import (
 	"errors"
+	"log/slog"
 	"os"
+	"strings"
 	"testing"
 
 	"github.com/stretchr/testify/assert"
@@ -31,3 +33,15 @@ func TestStory_ReportsFirstUnplannedPanicInsteadOfSymptom(t *testing.T) {
 	assert.Contains(t, got, "Your code panicked at bank.go:37: by zero.")
 	assert.NotContains(t, got, "Call Respond.")
 }
+
+func TestLearnerHandler_DropsWhatOtherCodeLogs(t *testing.T) {
+	var out strings.Builder
+	logger := slog.New(learnerHandler{slog.NewTextHandler(&out, nil)}).With("actor", "ann")
+	logger.Warn("the library's")
+	logAsLearner(logger, "the learner's")
+	assert.NotContains(t, out.String(), "the library's")
+	assert.Contains(t, out.String(), "the learner's")
+}
+
+//line /w/chapters/chapter4/00_sessions/sessions.go:1
+func logAsLearner(logger *slog.Logger, message string) { logger.Warn(message) }

@@ -123,6 +123,9 @@ func (p *Checker) solutions(ctx context.Context) (Result, error) {
 			if t.Ended == suite.Skipped && !p.Short {
 				f.problem("%s: %s was skipped even though every exercise is solved", r.Exercise.ID, t.Name)
 			}
+			if printed := t.Printed(); r.Solved() && len(printed) > 0 {
+				f.problem("%s: %s prints a line that a learner would be shown as their own: %s", r.Exercise.ID, t.Name, printed[0])
+			}
 		}
 	}
 	if failure, err := p.member(ctx, plan); err != nil || failure != "" {
