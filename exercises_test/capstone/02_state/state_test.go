@@ -27,7 +27,10 @@ func TestSeats_SurviveRestart(t *testing.T) {
 		o.Expect("7 SOLD ann, 8 HELD bob", beforeRestart())
 		o.Restart(time.Second)
 		hamlet := theater.ShowGrainID("hamlet")
-		if stored := o.Stored(hamlet); stored != "" {
+		const shown = 160 // characters; a seat map that lists its free seats takes thousands
+		if stored := o.Stored(hamlet); len(stored) > shown {
+			o.Note("", "the store has %d bytes: %.*s…", len(stored), shown, stored)
+		} else if stored != "" {
 			o.Note("", "the store has %s", stored)
 		}
 		f := story.Failure{Happened: "The restart changed the seat map.", Lesson: "Compare what was stored with what the new activation made of it.", Read: "keeping-state"}

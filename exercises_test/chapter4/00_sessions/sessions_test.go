@@ -151,8 +151,8 @@ func TestCall_ReachesOneGrainFromBothNodes(t *testing.T) {
 			c.want(c.call(1, user), 1, story.Failure{
 				Misconception: "one-actor-for-all",
 				Happened:      "This was the first visit of " + user + ".",
-				Lesson: "Each session must count its own visits, starting at 1. Check that the producer returns a new actor each " +
-					"time.",
+				Lesson: "Each session must count its own visits, starting at 1. Check whether sessions share the count, as they " +
+					"do if a producer returns the same actor each time, or if it is a variable outside the function that PropsFromFunc gets.",
 				Otherwise: "A new session must count the first visit as 1.",
 				Read:      "the-session-grain",
 			}.If(i > 0))

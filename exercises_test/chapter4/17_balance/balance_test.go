@@ -126,6 +126,11 @@ func (w *World) poll(d time.Duration, nodes ...*node) {
 	}
 }
 
+// The manifest lists this test first, because a mistake in the opening scenario can break any of the rules.
+func TestMember_HandlesATakeover(t *testing.T) {
+	play(t, "Before and after a takeover, the owner serves each request and any other member refuses it.", pauseOwner(opening))
+}
+
 func TestBalance_IsNeverStale(t *testing.T) {
 	var scenarios []scenario
 	for at := opening; at < opening+time.Second; at += tick {
