@@ -56,7 +56,7 @@ func diff(ctx context.Context, a *app, args []string) error {
 	others = alignFiles(mine, others)
 	same := true
 	for _, name := range slices.Sorted(maps.Keys(others)) {
-		lines := linediff.Lines(string(textfile.Decode(mine[name])), string(others[name]))
+		lines := linediff.IgnoreInstructions(linediff.Lines(string(textfile.Decode(mine[name])), string(others[name])))
 		hunks := linediff.Hunks(lines, around)
 		if len(hunks) == 0 {
 			continue
@@ -130,6 +130,9 @@ func printUnified(term *terminal, mine, other string, hunks []linediff.Hunk) {
 	for _, h := range hunks {
 		term.println(term.paint(faint, fmt.Sprintf("@@ yours: line %d, %s: line %d @@", h.Before, other, h.After)))
 		for _, l := range h.Lines {
+			if l.Kind == linediff.Ignored {
+				l.Kind = linediff.Both
+			}
 			term.println(term.paint(colors[l.Kind], string(l.Kind)+l.Text))
 		}
 	}

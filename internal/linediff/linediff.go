@@ -5,6 +5,7 @@
 package linediff
 
 import (
+	"regexp"
 	"slices"
 	"strings"
 )
@@ -18,6 +19,9 @@ const (
 	Before Kind = '-'
 	After  Kind = '+'
 )
+
+// Ignored marks a line that only the first text has, but that doesn't count as a change.
+const Ignored Kind = '~'
 
 // Line is one line of a diff.
 type Line struct {
@@ -43,6 +47,20 @@ func Lines(before, after string) []Line {
 		default:
 			lines = append(lines, Line{After, b[j]})
 			j++
+		}
+	}
+	return lines
+}
+
+var instruction = regexp.MustCompile(`^\s*// (Add your|Define your|Replace) `)
+
+// IgnoreInstructions returns a diff in which the comments that a learner has left over from a stub, such as "Add your code here",
+// are [Ignored].
+func IgnoreInstructions(lines []Line) []Line {
+	lines = slices.Clone(lines)
+	for i, line := range lines {
+		if line.Kind == Before && instruction.MatchString(line.Text) {
+			lines[i].Kind = Ignored
 		}
 	}
 	return lines
@@ -99,7 +117,7 @@ func Hunks(lines []Line, around int) []Hunk {
 		if line.Kind != After {
 			before++
 		}
-		if line.Kind != Before {
+		if line.Kind == After || line.Kind == Both {
 			after++
 		}
 	}
@@ -110,7 +128,7 @@ func Hunks(lines []Line, around int) []Hunk {
 func closeTo(lines []Line, around int) []bool {
 	near := make([]bool, len(lines))
 	for i, line := range lines {
-		if line.Kind == Both {
+		if line.Kind == Both || line.Kind == Ignored {
 			continue
 		}
 		for k := max(i-around, 0); k <= min(i+around, len(lines)-1); k++ {
@@ -141,8 +159,14 @@ func Pairs(lines []Line) []Pair {
 			i++
 			continue
 		}
+		if lines[i].Kind == Ignored {
+			left++
+			pairs = append(pairs, Pair{Left: lines[i].Text, InLeft: true, LeftAt: left})
+			i++
+			continue
+		}
 		var removed, added []string
-		for ; i < len(lines) && lines[i].Kind != Both; i++ {
+		for ; i < len(lines) && (lines[i].Kind == Before || lines[i].Kind == After); i++ {
 			if lines[i].Kind == Before {
 				removed = append(removed, lines[i].Text)
 			} else {

@@ -49,7 +49,7 @@ func compare(name, yours, reference string) comparison {
 	}
 	language := strings.TrimPrefix(path.Ext(name), ".")
 	left, right := highlight(language, yours), highlight(language, reference)
-	for _, pair := range linediff.Pairs(linediff.Lines(yours, reference)) {
+	for _, pair := range linediff.Pairs(linediff.IgnoreInstructions(linediff.Lines(yours, reference))) {
 		if len(c.Blocks) == 0 || c.Blocks[len(c.Blocks)-1].Differs != pair.Changed {
 			c.Blocks = append(c.Blocks, block{Differs: pair.Changed})
 		}
