@@ -14,7 +14,7 @@ import (
 func recordPass(record *progress.Record, e *course.Exercise, fingerprint string, raceUnchecked bool) {
 	record.Recent = !record.PassedInEarlierCourse()
 	record.Passed, record.RaceUnchecked = fingerprint, raceUnchecked
-	record.Revision, record.Failing = 1+len(e.Changes), nil
+	record.Revision, record.Failing, record.Failed = 1+len(e.Changes), nil, ""
 }
 
 // recordFailure notes which tests of an exercise fail, if it has passed before. A stage is no

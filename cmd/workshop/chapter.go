@@ -34,7 +34,7 @@ func (a *app) testChapter(ctx context.Context, c *course.Chapter, o suite.Option
 		if part := at.opensSection(e, exercises); part != nil {
 			a.term.println(part.Caption())
 		}
-		optional := at.optional(e) && !at.leadsTo(e) || at.skipped(e, exercises) || !slices.Contains(route, e)
+		optional := at.optional(e) && !at.leadsTo(e) || at.way.Skipped(e, exercises) || !slices.Contains(route, e)
 		if err := a.testInChapter(ctx, run, e, o, optional); err != nil {
 			return err
 		}
@@ -167,8 +167,6 @@ func printVerdictLine(term *terminal, e *course.Exercise, color, mark, remark st
 	term.printf("  %s %-15s %s\n", term.paint(color, fmt.Sprintf("%-5s", mark)), e.Title, remark)
 }
 
-const afterLab = "After the lab, or to skip it"
-
 // chapterFailed explains the first failure of a chapter and returns errFailed. It also points to the lab of
 // justPassed, unless that is nil.
 func (a *app) chapterFailed(r *suite.Result, justPassed *course.Exercise) error {
@@ -190,45 +188,43 @@ func (a *app) chapterFailed(r *suite.Result, justPassed *course.Exercise) error 
 	if justPassed != nil {
 		a.term.println()
 		printLabStep(a.term, justPassed)
-		when = afterLab
+		when = "After the lab, or to skip it"
 	}
 	a.term.printf("\n%s, read %s/README.md and run:\n  go tool workshop watch %s\n", when, e.TextDir(), e.Name())
 	return errFailed
 }
 
-// chapterPassed points to the reference solutions of a chapter, to its last lab unless that has run, and to the next
-// chapter. The route is the part that lies in the chapter.
+// chapterPassed points to the reference solutions of a chapter, and ends with one thing to do: its last lab, the rest of
+// its track, or the next chapter. The route is the part that lies in the chapter.
 func (a *app) chapterPassed(route []*course.Exercise, before *position) error {
 	at, err := a.tracker.position()
 	if err != nil {
 		return err
 	}
 	first := route[0]
-	a.term.printf("\n%s\n\nCompare with a reference solution: go tool workshop diff %s\nRead the reference solutions:      %s/\n",
-		a.term.paint(green, "All required exercises pass."), first.Name(), path.Dir(first.SolutionDir()))
-	when := "Next"
-	if e := lastWithLab(route); at.awaitsLab(e) {
+	a.term.printf("\n%s\nCompare with the solutions in %s/, as in: go tool workshop diff %s\n",
+		a.term.paint(green, "All required exercises pass."), path.Dir(first.SolutionDir()), first.Name())
+	if e := lastWithLab(route); at.way.AwaitsLab(e) {
 		if before.open(e) {
 			a.tracker.moveTo(e) // so that "next" leads to the lab too
 		}
 		a.term.println()
 		printLabStep(a.term, e)
-		when = afterLab
+		return nil
 	}
 	if e := at.current(); e.Chapter() == first.Chapter() && e.InTrack() && at.leadsTo(e) && at.open(e) {
 		a.term.printf("\nTo continue the track, read %s and run:\n  go tool workshop watch %s\n", e.Page(), e.Name())
-		when = "After the track, or to skip it"
+		return nil
 	}
 	for _, later := range a.course.Chapters[slices.Index(a.course.Chapters, first.Chapter())+1:] {
 		if len(inChapter(later, at.route)) == 0 {
 			continue
 		}
 		if at.Agenda.IsZero() {
-			a.term.printf("\n%s, read chapters/%s/README.md and run:\n  go tool workshop watch %[2]s\n", when, later.Dir)
+			a.term.printf("\nNext, read chapters/%s/README.md and run:\n  go tool workshop watch %[1]s\n", later.Dir)
 		} else {
-			a.term.printf("\n%s, run:\n  go tool workshop watch %s\n", when, later.Dir)
+			a.term.printf("\nNext, run:\n  go tool workshop watch %s\n", later.Dir)
 		}
-		printOffers(a.term, at, inChapter(later, at.route)[0])
 		break
 	}
 	return nil

@@ -55,7 +55,7 @@ func TestChapter_LabWaitsForItsExercises(t *testing.T) {
 	l.run(1, "", "test", "9").has("builds on 8.1").excludes("FAIL")
 }
 
-func TestIntroduction_CanBeSkippedOnlyIfUntouched(t *testing.T) {
+func TestNext_LeadsToAnIntroductionThatWasPassedOver(t *testing.T) {
 	l := workshop(t)
 	tests := []string{"TestDo_RejectsNegative"}
 	fixture.Manifest(t, l.root, []fixture.Exercise{
@@ -67,8 +67,6 @@ func TestIntroduction_CanBeSkippedOnlyIfUntouched(t *testing.T) {
 	fixture.Write(t, l.root, "exercises_test/testdata/stubs/chapter9/00_zero/zero.go.txt", "package zero\n")
 	l.run(0, "", "next").isOn("9.0")
 	l.solve()
-	l.run(0, "", "next").isOn("9.1")
-	fixture.Write(t, l.root, zero, "package zero\n\nvar more int\n")
 	l.run(0, "", "next").isOn("9.0")
 }
 

@@ -8,12 +8,6 @@ import (
 	"github.com/protocluster/workshop/cmd/workshop/internal/progress"
 )
 
-// awaitsLab reports whether e has passed and leads to a lab that the learner has not run since.
-// Such a lab is the next step, but no exercise depends on it.
-func (at *position) awaitsLab(e *course.Exercise) bool {
-	return e != nil && e.Lab != nil && !at.open(e) && !at.Exercises[e.ID].RanLab
-}
-
 // lastWithLab returns the last of exercises that leads to a lab, or nil.
 func lastWithLab(exercises []*course.Exercise) *course.Exercise {
 	for _, e := range slices.Backward(exercises) {

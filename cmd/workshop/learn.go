@@ -34,7 +34,7 @@ func (a *app) orient() (e *course.Exercise, page string, err error) {
 		return nil, "", err
 	}
 	a.printProgress(at)
-	if at.awaitsLab(at.tested) || at.finishedAgenda() || at.finishedCourse() {
+	if at.way.AwaitsLab(at.tested) || at.finishedAgenda() || at.finishedCourse() {
 		a.proceed(at)
 		return nil, "", nil
 	}
@@ -86,7 +86,7 @@ func printAgenda(term *terminal, c *course.Course, followed agenda.Agenda) {
 // proceed introduces the current exercise, or the lab that comes first. The course is complete without the optional exercises.
 func (a *app) proceed(at *position) {
 	e := at.current()
-	if at.awaitsLab(at.tested) {
+	if at.way.AwaitsLab(at.tested) {
 		printLabStep(a.term, at.tested)
 		if !at.finishedCourse() && !at.finishedAgenda() {
 			a.term.printf("  then   go tool workshop next\n  skip   go tool workshop watch %s (to go on without the lab)\n", e.Name())
@@ -177,13 +177,10 @@ func readingMinutes(c *course.Course, s *route.Stop) int {
 
 // printDetours offers the optional exercises and tracks that branch off just before the current exercise.
 func printDetours(term *terminal, at *position) {
-	if e := at.current(); at.leadsTo(e) && at.states[e] == untouched {
-		printOffers(term, at, e)
+	e := at.current()
+	if !at.leadsTo(e) || at.states[e] != untouched {
+		return
 	}
-}
-
-// printOffers lists what is open of the optional exercises and tracks that branch off just before e.
-func printOffers(term *terminal, at *position, e *course.Exercise) {
 	_, offers := at.way.Approach(e)
 	heading := "\nOptional, now or later:\n"
 	for _, s := range offers {

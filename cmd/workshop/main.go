@@ -79,7 +79,11 @@ func (e *usageError) Error() string { return e.text }
 
 func main() {
 	signal.Ignore(syscall.SIGPIPE) // the reader of a pipe may exit early
-	ctx, stop := signal.NotifyContext(context.Background(), os.Interrupt, syscall.SIGTERM)
+	interrupts := []os.Signal{os.Interrupt, syscall.SIGTERM}
+	if !signal.Ignored(syscall.SIGHUP) { // as it is under nohup
+		interrupts = append(interrupts, syscall.SIGHUP) // from a closed terminal; it doesn't reach the go command's process group
+	}
+	ctx, stop := signal.NotifyContext(context.Background(), interrupts...)
 	code := run(ctx, os.Args[1:], os.Stdin, os.Stdout, os.Stderr)
 	stop()
 	os.Exit(code)

@@ -138,7 +138,7 @@ func TestLearner_FromStartToFinish(t *testing.T) {
 	fixture.Write(t, l.root, "chapters/chapter9/README.md", strings.Repeat("word ", 300))
 	l.run(0, "").has("0 of 1 required steps done.\nAbout 10 minutes of exercises until", "You are on One.\nThe first. About 10 minutes.", "about  chapters/chapter9/README.md (2 min to read)", "write  "+one)
 	l.run(0, "", "start").has("Welcome", "go1.", "is installed", "One builds", "Your progress is saved", "Local ports are available", "workshop watch one")
-	l.run(1, "", "test").has("One: 0 of 1 tests pass", "FAIL  Do: rejects negative", "Not implemented yet", "read:", "workshop hint one").excludes("Ask yourself")
+	l.run(1, "", "test").has("One: 0 of 1 tests pass", "Not implemented yet", "read:", "workshop hint one").excludes("Ask yourself", "FAIL", "replay")
 	l.run(0, "", "hint").has("hint 1 of 3", "Describe the first step")
 	fixture.Write(t, l.root, one, "\ufeff"+fixture.Read(t, l.root, one)+"\n// Mine.\n")
 	fixture.Write(t, l.root, "chapters/chapter9/01_one/.#one.go", "editor lock file")
@@ -147,14 +147,14 @@ func TestLearner_FromStartToFinish(t *testing.T) {
 	l.run(0, "", "hint", "-level=1").has("hint 1 of 3")
 	l.run(0, "", "hint", "9.1").has("hint 3 of 3", "That was the last")
 	fixture.Write(t, l.root, one, fixture.Read(t, l.root, "exercises_test/testdata/wrong/chapter9/01_one/example-misconception/one.go"))
-	l.run(1, "", "test", "9.1").has("0 of 1 tests pass", "Do accepted a negative number.", "Ask yourself: What happens if").excludes("that callers never")
+	l.run(1, "", "test", "9.1").has("0 of 1 tests pass", "FAIL  Do: rejects negative", "replay:", "Do accepted a negative number.", "Ask yourself: What happens if").excludes("that callers never")
 	assert.Contains(t, l.verdict().Output, "Do accepted a negative number.")
 	assert.FileExists(t, ".workshop/verdicts/9.1.html")
 	l.run(0, "", "list").has("Introduction      2 min", "> started  One              10 min", "Two              20 min  optional")
 	l.solve()
 	l.replace("chapters/chapter9/01_one/README.md", "## What this does not", "## Debrief\n\nIt works.\n\n## What this does not")
-	l.run(0, "", "test").has("One: all 1 tests pass", "01_one/README.md#debrief", "workshop book one",
-		"What this does not guarantee", "Describe the limitation").isOn("9.2").excludes("about  ")
+	l.run(0, "", "test").has("One: all 1 tests pass", "01_one/README.md#debrief", "workshop book one").
+		isOn("9.2").excludes("about  ", "Describe the limitation")
 	l.run(0, "", "list").has("done     One", ">          Two")
 	assert.True(t, l.verdict().Passed)
 	l.run(0, "", "list", "chapter9").has("Chapter 9", "done     One")
@@ -276,6 +276,15 @@ func TestDiff_AsksBeforeItShowsTheSolution(t *testing.T) {
 	l.run(0, "", "diff", "9.1").has("No differences.").excludes("[y/N]")
 }
 
+func TestDiff_IgnoresLeftoverInstructions(t *testing.T) {
+	l := workshop(t)
+	l.solve()
+	l.replace(one, "\tif n < 0", "\t// Replace this line if your design needs it.\n\tif n < 0")
+	l.run(0, "", "diff", "-yes").has("No differences.")
+	l.replace(one, "n < 0", "n <= -1")
+	l.run(0, "", "diff", "-yes").has("-\tif n <= -1").excludes("-\t// Replace")
+}
+
 func TestDiff_SeesThroughRenameAndByteOrderMark(t *testing.T) {
 	l := workshop(t)
 	fixture.Write(t, l.root, "chapters/chapter9/01_one/mine.go", "\ufeff"+fixture.Read(t, l.root, one))
@@ -293,7 +302,7 @@ func TestTest_SucceedsIfSelectedTestsPass(t *testing.T) {
 	fixture.Manifest(t, l.root, []fixture.Exercise{
 		{ID: "9.1", Dir: "01_one", Title: "One", Objective: "o", Minutes: 1, Level: "core", Tests: []string{"TestDo_RejectsNegative", "TestOther"}},
 	})
-	l.run(1, "", "test", "-run=Negative")
+	l.run(1, "", "test", "-run=Negative").has("0 of 1 selected tests pass").excludes("other")
 	l.solve()
 	l.run(0, "", "test", "-run=Negative").has("1 of 1 selected tests pass")
 	l.run(0, "", "list").excludes("done")
@@ -503,6 +512,28 @@ func TestWatch_RunsAtEachSave(t *testing.T) {
 	}
 }
 
+// The code of One is saved while nothing watches, and the learner goes on to Two.
+func TestWatch_CatchesUpOnOtherExercises(t *testing.T) {
+	quick.Skip(t, "compiles and runs exercises")
+	l := workshop(t)
+	l.solve()
+	ctx, cancel := context.WithTimeout(t.Context(), 2*time.Minute)
+	defer cancel()
+	out, printed := io.Pipe()
+	go func() {
+		run(ctx, []string{"watch", "two"}, strings.NewReader(""), printed, printed)
+		_ = printed.Close()
+	}()
+	w := &lines{t: t, in: out}
+	w.await("Two: 0 of 1 tests pass")
+	w.await("One: all 1 tests pass")
+	assert.FileExists(t, ".workshop/verdicts/watch.running")
+	cancel()
+	_, _ = io.Copy(io.Discard, out)
+	assert.NoFileExists(t, ".workshop/verdicts/watch.running")
+	l.run(0, "", "list").has("done     One", ">          Two")
+}
+
 func TestWatch_SaveCancelsRun(t *testing.T) {
 	l := workshop(t)
 	a, err := newApp(t.Context(), newTerminal(strings.NewReader(""), io.Discard, io.Discard))
@@ -513,17 +544,16 @@ func TestWatch_SaveCancelsRun(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	err = seen.untilSaved(t.Context(), func(ctx context.Context) error {
+	key, err := seen.during(t.Context(), nil, func(ctx context.Context) error {
 		l.solve()
 		<-ctx.Done() // simulates an infinite loop
 		return ctx.Err()
 	})
-	if !errors.Is(err, errSaved) {
-		t.Errorf("error = %v, want errSaved", err)
-	}
+	require.NoError(t, err)
+	assert.Empty(t, key)
 	stopped, stop := context.WithCancel(t.Context())
 	stop()
-	if err := seen.untilSaved(stopped, func(ctx context.Context) error { return ctx.Err() }); !errors.Is(err, context.Canceled) {
+	if _, err := seen.during(stopped, nil, func(ctx context.Context) error { return ctx.Err() }); !errors.Is(err, context.Canceled) {
 		t.Errorf("error = %v, want context.Canceled", err)
 	}
 }

@@ -11,7 +11,7 @@ import (
 // milestone returns the learner's next goal, and the minutes of exercises until then. The goal is the end of the current part or
 // track, or else the main chapter if that lies ahead, or else the end of the chapter.
 func (at *position) milestone() (goal string, minutes int) {
-	ahead := at.route[slices.Index(at.route, at.firstOpen(at.route, at.origin())):]
+	ahead := at.route[slices.Index(at.route, at.way.Ahead()):]
 	chapter, section := ahead[0].Chapter(), ahead[0].Section()
 	inMain := func(e *course.Exercise) bool { return e.Chapter().Main }
 	var reached func(e *course.Exercise) bool

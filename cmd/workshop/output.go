@@ -3,6 +3,7 @@ package main
 import (
 	"bufio"
 	"fmt"
+	"regexp"
 	"slices"
 	"strings"
 	"unicode"
@@ -75,12 +76,32 @@ func printResult(term *terminal, r *suite.Result, raceSkipReason string) error {
 	if first := misconception.Evidence(r); first == nil || len(first.Printed()) == 0 { // otherwise its report includes them
 		showPrinted(term, r, nil)
 	}
-	term.printf("%s %d of %d tests pass\n\n", term.paint(bold, title(e)+":"), r.Count(), len(e.Tests))
+	term.printf("%s %s\n", term.paint(bold, title(e)+":"), countSummary(r))
 	report, err := term.capture(func() error { return printFirstFailure(term, r) })
+	if isUnwritten(r) {
+		term.printf("%s", report)
+		return err
+	}
+	term.println()
 	const heading = 2 // lines
 	printTests(term, r, misconception.Evidence(r), firstScreen-heading-strings.Count(report, "\n"))
 	term.printf("%s", report)
 	return err
+}
+
+// isUnwritten reports whether every test stopped at the stub. Such a run has nothing to list or to replay.
+func isUnwritten(r *suite.Result) bool {
+	return len(r.Tests) > 0 && !slices.ContainsFunc(r.Tests, func(t *suite.Test) bool {
+		return t.Ended != suite.Skipped && t.Awaits != r.Exercise.ID
+	})
+}
+
+// countSummary counts the tests of a run that didn't solve its exercise.
+func countSummary(r *suite.Result) string {
+	if r.Partial {
+		return fmt.Sprintf("%d of %d selected tests pass", r.Count(), len(r.Selected()))
+	}
+	return fmt.Sprintf("%d of %d tests pass", r.Count(), len(r.Exercise.Tests))
 }
 
 // printParts prints whose code ran for each part of r's exercise, if it has any.
@@ -120,7 +141,7 @@ const (
 // printTests lists the tests of r. If they need more than room lines and one has failed, it lists
 // the failures that fit, including the one that is explained, and counts the other tests.
 func printTests(term *terminal, r *suite.Result, explained *suite.Test, room int) {
-	names := r.Exercise.Tests
+	names := r.Selected()
 	if explained == nil || len(names) <= max(room, minFailures+1) {
 		for _, name := range names {
 			printTestStatus(term, r.Test(name), name)
@@ -149,6 +170,8 @@ func printTests(term *terminal, r *suite.Result, explained *suite.Test, room int
 	term.printf("  %s\n", term.paint(faint, "…     "+strings.Join(counts, ", ")))
 }
 
+var rerunLine = regexp.MustCompile(`^    (trace|replay):  `)
+
 // printFirstFailure prints the report of the test that best explains r's failures, and a question to think about.
 func printFirstFailure(term *terminal, r *suite.Result) error {
 	first := misconception.Evidence(r)
@@ -156,11 +179,14 @@ func printFirstFailure(term *terminal, r *suite.Result) error {
 		return nil
 	}
 	term.printf("\n%s\n", term.paint(bold, words(first.Name)))
+	unwritten := isUnwritten(r)
 	for _, line := range lastLines(condense(term, first.Output, first.TraceFile)) {
-		term.println(strings.TrimRight(line, " "))
+		if !unwritten || !rerunLine.MatchString(line) {
+			term.println(strings.TrimRight(line, " "))
+		}
 	}
 	printCauses(term, r)
-	if first.TraceFile != "" {
+	if first.TraceFile != "" && !unwritten {
 		term.printf("\nStep through this failure: go tool workshop trace %s\n", r.Exercise.Name())
 		printSimulation(term, r, first)
 	}

@@ -4,6 +4,7 @@ import (
 	"errors"
 	"fmt"
 	"slices"
+	"time"
 
 	"github.com/protocluster/workshop/cmd/workshop/internal/agenda"
 	"github.com/protocluster/workshop/cmd/workshop/internal/course"
@@ -11,7 +12,7 @@ import (
 	"github.com/protocluster/workshop/cmd/workshop/route"
 )
 
-// position is where the learner stands in the course at one moment. It decides what to do next.
+// position is where the learner stands in the course at one moment. Package route decides what comes next, as it does for the book.
 type position struct {
 	progress.Progress
 
@@ -22,17 +23,26 @@ type position struct {
 	tested *course.Exercise   // the exercise that the learner last chose to test, or nil
 }
 
-// newPosition returns a position whose states are yet to be set.
-func newPosition(c *course.Course, p progress.Progress) *position {
-	l := route.Learner{Agenda: p.Agenda.IDs, Tested: p.Tested, Passes: map[string]route.Pass{}}
-	for id, r := range p.Exercises {
-		if r.Passed != "" {
-			l.Passes[id] = route.Pass{Recent: !r.PassedInEarlierCourse(), RanLab: r.RanLab}
-		}
+func newPosition(c *course.Course, p progress.Progress, s states) *position {
+	l := route.Learner{
+		Agenda: p.Agenda.IDs, Minutes: p.Agenda.Minutes, Tested: p.Tested,
+		Passes: map[string]route.Pass{}, Unfinished: map[string]bool{}, Ran: map[string]time.Time{},
 	}
-	way := route.New(c, l)
-	tested, _ := c.Exercise(p.Tested) // nil before the first test
-	return &position{Progress: p, way: way, all: c.Exercises(), route: way.Exercises(), tested: tested}
+	at := &position{Progress: p, states: s, all: c.Exercises()}
+	for _, e := range at.all {
+		r := p.Exercises[e.ID]
+		if r.Passed != "" {
+			l.Passes[e.ID] = route.Pass{Recent: !r.PassedInEarlierCourse(), RanLab: r.RanLab}
+		}
+		if r.Runs > 0 {
+			l.Ran[e.ID] = r.Last
+		}
+		l.Unfinished[e.ID] = at.unfinished(e)
+	}
+	at.way = route.New(c, l)
+	at.route = at.way.Exercises()
+	at.tested, _ = c.Exercise(p.Tested) // nil before the first test
+	return at
 }
 
 func (tr *tracker) position() (*position, error) {
@@ -40,12 +50,15 @@ func (tr *tracker) position() (*position, error) {
 	if err != nil {
 		return nil, err
 	}
-	at := newPosition(tr.course, p)
+	s, err := tr.states(p)
+	if err != nil {
+		return nil, err
+	}
+	at := newPosition(tr.course, p, s)
 	if len(at.route) == 0 {
 		return nil, errors.New("the course has no exercises yet")
 	}
-	at.states, err = tr.states(p)
-	return at, err
+	return at, nil
 }
 
 // moveTo notes that the learner is working on e. A failure to save is only a warning.
@@ -87,87 +100,33 @@ func (tr *tracker) currentIn(c *course.Chapter) (*course.Exercise, error) {
 	if err != nil {
 		return nil, err
 	}
-	return at.firstOpen(exercises, 0), nil
+	return at.way.FirstOpen(exercises, 0), nil
 }
 
-// current returns the exercise that was tested last, until it passes, and then the next open one.
-func (at *position) current() *course.Exercise {
-	if at.tested != nil && at.open(at.tested) {
-		return at.tested
-	}
-	return at.firstOpen(at.route, at.origin())
-}
+func (at *position) current() *course.Exercise { return at.way.Current() }
 
-// page returns what the learner should read now: the lab that is due, the introduction to an exercise that they have not begun,
-// or the current lesson.
+// page returns what the learner should read now.
 func (at *position) page() string {
-	if at.awaitsLab(at.tested) {
-		return at.tested.Lab.Page
+	if s := at.way.Resume(); s != nil {
+		return s.Page
 	}
-	e := at.current()
-	if introductions, _ := at.way.Approach(e); len(introductions) > 0 && at.states[e] == untouched && e != at.tested {
-		return introductions[0].Page
-	}
-	return e.Page()
+	return at.current().Page()
 }
 
 func (at *position) open(e *course.Exercise) bool { return at.states[e] != passed }
 
-// origin returns the index in the route from which the learner continues.
-func (at *position) origin() int {
-	if i := slices.Index(at.route, at.tested); i >= 0 {
-		if at.tested.IsStage() { // it may have broken an earlier stage
-			return at.chapterStart(at.tested)
-		}
-		return i
-	}
-	latest := at.route[0]
-	for _, e := range at.route {
-		if r := at.Exercises[e.ID]; r.Runs > 0 && r.Last.After(at.Exercises[latest.ID].Last) {
-			latest = e
-		}
-	}
-	if !at.Agenda.IsZero() { // return to the class after an exercise that it skips
-		return slices.Index(at.route, latest)
-	}
-	for _, e := range at.route { // without a record of the last test, go by the files
-		if at.states[e] != untouched {
-			latest = e
-		}
-	}
-	return at.chapterStart(latest)
+// unfinished reports whether the learner has written code for e that has not passed.
+func (at *position) unfinished(e *course.Exercise) bool {
+	return at.states[e] == started || at.states[e] == changed
 }
 
-func (at *position) chapterStart(of *course.Exercise) int {
-	return slices.IndexFunc(at.route, func(e *course.Exercise) bool { return e.Chapter() == of.Chapter() })
-}
-
-// firstOpen returns the first of exercises that has not passed, searching from an index and wrapping
-// around. Skipped exercises come last. If all have passed, firstOpen returns the last exercise.
-func (at *position) firstOpen(exercises []*course.Exercise, from int) *course.Exercise {
-	order := slices.Concat(exercises[from:], exercises[:from])
-	for _, e := range order {
-		if at.open(e) && !at.skipped(e, exercises) {
-			return at.firstNeed(e, exercises)
-		}
+// stageAfter returns the first open stage after e that shares its code, or nil.
+func (at *position) stageAfter(e *course.Exercise) *course.Exercise {
+	_, later := e.Stages()
+	if i := slices.IndexFunc(later, func(s *course.Exercise) bool { return s.SharesCode() && at.open(s) }); i >= 0 {
+		return later[i]
 	}
-	if i := slices.IndexFunc(order, at.open); i >= 0 {
-		return order[i]
-	}
-	return exercises[len(exercises)-1]
-}
-
-// firstNeed returns e, unless e is the lab that ends a track and runs the code of one of exercises that is still open.
-// Then it returns that exercise.
-func (at *position) firstNeed(e *course.Exercise, exercises []*course.Exercise) *course.Exercise {
-	if e.InTrack() && !e.HasCode() && at.Agenda.IsZero() {
-		for _, need := range exercises {
-			if at.open(need) && slices.Contains(e.Needs, need.ID) {
-				return need
-			}
-		}
-	}
-	return e
+	return nil
 }
 
 // extra reports whether the whole course is complete without e.
@@ -176,25 +135,7 @@ func (at *position) extra(e *course.Exercise) bool { return !at.way.Requires(e) 
 // leadsTo reports whether e is on the learner's agenda or, without one, is required or in a track that the learner follows.
 func (at *position) leadsTo(e *course.Exercise) bool { return at.way.LeadsTo(at.way.At(e.Page())) }
 
-// optional reports whether the learner may leave e out. An agenda requires all of its exercises.
-func (at *position) optional(e *course.Exercise) bool {
-	return at.extra(e) && (at.Agenda.IsZero() || !slices.Contains(at.route, e))
-}
-
-// skipped reports whether the learner has moved past e, by starting one of the later exercises. Only an optional exercise or an
-// untouched introduction can be skipped. An optional exercise also counts as skipped until it is started, unless
-// the learner follows its track.
-func (at *position) skipped(e *course.Exercise, exercises []*course.Exercise) bool {
-	if e.InTrack() && at.leadsTo(e) {
-		return false
-	}
-	later, isUntouched := exercises[slices.Index(exercises, e)+1:], at.states[e] == untouched
-	if at.optional(e) && isUntouched {
-		return true
-	}
-	return (at.optional(e) || e.IsIntroduction() && isUntouched) &&
-		slices.ContainsFunc(later, func(e *course.Exercise) bool { return at.states[e] != untouched })
-}
+func (at *position) optional(e *course.Exercise) bool { return at.way.Optional(e) }
 
 // finishedCourse reports whether every required exercise has passed.
 func (at *position) finishedCourse() bool {

@@ -92,15 +92,14 @@ func TestPosition_AgendaRequiresOptionalExercise(t *testing.T) {
 	require.NoError(t, err)
 	day, err := agenda.Load(c, "one-day")
 	require.NoError(t, err)
-	at := newPosition(c, progress.Progress{Agenda: day})
-	at.states = states{}
-	for _, e := range at.route {
-		at.states[e] = untouched
+	planned, all := day.Exercises(c), states{}
+	for _, e := range planned {
+		all[e] = untouched
 	}
-	last := at.route[len(at.route)-1]
+	last, tested := planned[len(planned)-1], planned[len(planned)-2]
 	last.Level = course.Stretch
-	at.tested = at.route[len(at.route)-2]
-	at.states[at.route[0]], at.states[at.tested] = started, passed // the class moved on from the first exercise
+	all[planned[0]], all[tested] = started, passed // the class moved on from the first exercise
+	at := newPosition(c, progress.Progress{Agenda: day, Tested: tested.ID, Exercises: map[string]progress.Record{tested.ID: {Passed: "x"}}}, all)
 	if got := at.current(); got != last {
 		t.Errorf("after %s, the current exercise is %s, want %s", at.tested.ID, got.ID, last.ID)
 	}

@@ -6,7 +6,6 @@ import (
 	"slices"
 
 	"github.com/protocluster/workshop/cmd/workshop/internal/course"
-	"github.com/protocluster/workshop/cmd/workshop/internal/suite"
 )
 
 // usesProgress reports whether a command depends on which exercises are solved.
@@ -65,14 +64,19 @@ func (rn *runner) recheckSome(ctx context.Context, exercises []*course.Exercise)
 	}
 }
 
-// recheckStages reruns the stages before e, unless their code is known to pass. It reports those
-// that fail and returns errFailed if there are any.
-func (rn *runner) recheckStages(ctx context.Context, e *course.Exercise) error {
-	earlier, _ := e.Stages()
+// uncheckedStages returns the stages before e, except for those whose code is known to pass.
+func (tr *tracker) uncheckedStages(e *course.Exercise) []*course.Exercise {
 	if e.Separate && caughtUp(e) {
 		return nil
 	}
-	if earlier = slices.DeleteFunc(earlier, rn.tracker.stillPasses); len(earlier) == 0 {
+	earlier, _ := e.Stages()
+	return slices.DeleteFunc(earlier, tr.stillPasses)
+}
+
+// recheckStages reruns the unchecked stages before e. It reports those that fail and returns errFailed if there are any.
+func (rn *runner) recheckStages(ctx context.Context, e *course.Exercise) error {
+	earlier := rn.tracker.uncheckedStages(e)
+	if len(earlier) == 0 {
 		return nil
 	}
 	rn.term.note("Rechecking the earlier stages…")
@@ -89,49 +93,4 @@ func (rn *runner) recheckStages(ctx context.Context, e *course.Exercise) error {
 		}
 	}
 	return err
-}
-
-// changedExercises returns the exercises, other than but, that have changed since they passed.
-func (rn *runner) changedExercises(but *course.Exercise) ([]*course.Exercise, error) {
-	p, err := rn.tracker.progress()
-	if err != nil {
-		return nil, err
-	}
-	var found []*course.Exercise
-	for _, e := range rn.course.Exercises() {
-		s, err := rn.tracker.state(e, p)
-		if err != nil {
-			return nil, err
-		}
-		if e != but && s == changed {
-			found = append(found, e)
-		}
-	}
-	return found, nil
-}
-
-// recheckChanged reruns exercises that used to pass, and reports those that fail in one line.
-func (rn *runner) recheckChanged(ctx context.Context, exercises []*course.Exercise) error {
-	var failing []*course.Exercise
-	for _, e := range exercises {
-		r, err := rn.try(ctx, e, suite.Options{})
-		if err != nil {
-			return err
-		}
-		if !r.Solved() {
-			failing = append(failing, e)
-		}
-	}
-	if len(failing) > 0 {
-		rn.term.printf("%s Run: go tool workshop test %s\n", rn.term.paint(red, noLongerPass(failing)), failing[0].Name())
-	}
-	return nil
-}
-
-// noLongerPass returns a short sentence about one or more exercises that used to pass.
-func noLongerPass(failing []*course.Exercise) string {
-	if len(failing) == 1 {
-		return title(failing[0]) + " no longer passes."
-	}
-	return fmt.Sprintf("%s and %d more no longer pass.", title(failing[0]), len(failing)-1)
 }

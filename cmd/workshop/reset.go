@@ -33,7 +33,7 @@ func reset(ctx context.Context, a *app, args []string) error {
 		return err
 	}
 	what := title(e)
-	if e.IsStage() && e.HasCode() && !e.Separate {
+	if e.SharesCode() && e.HasCode() {
 		what = e.LearnerDir() + " (the project of all stages)"
 	}
 	if same {

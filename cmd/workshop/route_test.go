@@ -39,13 +39,13 @@ func (w *walker) pass(id string, ranLab bool) {
 
 // next returns the walker's position, and what the next command prints there.
 func (w *walker) next() (*position, output) {
-	at := newPosition(w.course, w.progress)
-	at.states = states{}
-	for _, e := range at.all {
-		if at.states[e] = untouched; at.Exercises[e.ID].Passed != "" {
-			at.states[e] = passed
+	all := states{}
+	for _, e := range w.course.Exercises() {
+		if all[e] = untouched; w.progress.Exercises[e.ID].Passed != "" {
+			all[e] = passed
 		}
 	}
+	at := newPosition(w.course, w.progress, all)
 	var out bytes.Buffer
 	a := &app{course: w.course, term: newTerminal(strings.NewReader(""), &out, io.Discard)}
 	a.tracker = &tracker{course: w.course, store: progress.Open(w.t.TempDir())}
@@ -103,6 +103,8 @@ func TestNext_TracksAndMilestones(t *testing.T) {
 		{"newcomer", "", "First actor", "About 2 hours 25 minutes of exercises until chapter 4."},
 		{"first branch", toBank, "Remote greeter", "Optional track: Build an actor system (about 2 hours 15 minutes)"},
 		{"second branch", toCluster, "First cluster", "Optional track: Build remoting"},
+		{"after the game", "4.14 1.1 1.2 1.3 1.4", "Bank", "until chapter 4"},
+		{"back from chapter 4", "4.0 4.1 " + toBank, "Remote greeter", "until chapter 4"},
 		{"in a part", toCluster + "4.0 4.1 4.3", "Lookup", `About 35 minutes of exercises until the end of "Find the actor".`},
 		{"in a track", toBank + "2.1 2.2", "Supervision", `1 hour 35 minutes of exercises until the end of "Build an actor system"`},
 		{"optional in a track", toBank + "2.1 2.2 2.3 2.4 2.5", "Actor system", "watch observe"},

@@ -64,6 +64,7 @@ func (rn *runner) attempt(ctx context.Context, e *course.Exercise, o suite.Optio
 		return nil, err
 	}
 	r := results[0]
+	r.Partial = o.Run != ""
 	nameCommands(rn.course, r)
 	if err := r.Unjudged(); err != nil {
 		return nil, err
@@ -100,6 +101,9 @@ func (rn *runner) recordAttempt(r *suite.Result, o suite.Options, intact bool, t
 			}
 		} else if r.Ended != suite.Passed {
 			recordFailure(record, r)
+			if o.Run == "" && o.Seed == 0 {
+				record.Failed = tested.code
+			}
 		}
 	})
 }

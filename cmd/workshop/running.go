@@ -10,7 +10,7 @@ import (
 	"github.com/protocluster/workshop/internal/verdict"
 )
 
-// markRunning makes the book show that the tests with the given ID are running, until done is called.
+// markRunning makes the book show that the tests with the given ID are running, or that [verdict.Watch] is, until done is called.
 // It ignores errors, because saving the verdict reports the same ones.
 func (rn *runner) markRunning(ctx context.Context, id string) (done func()) {
 	file := rn.savedFile(verdict.RunningFile(id))

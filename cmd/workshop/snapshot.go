@@ -1,6 +1,7 @@
 package main
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"maps"
@@ -28,20 +29,9 @@ func takeSnapshot(exercises []*course.Exercise) (snapshot, error) {
 	return prints, nil
 }
 
-// saved returns the exercise whose code changed between before and now. It returns e if
-// no exercise or several exercises changed, or if e is a lab that imports the changed
-// code.
-func saved(e *course.Exercise, before, now snapshot) *course.Exercise {
-	var changed []*course.Exercise
-	for one, mark := range now {
-		if old, known := before[one]; known && old != mark && one.HasCode() {
-			changed = append(changed, one)
-		}
-	}
-	if len(changed) != 1 || !e.HasCode() && before[e] != now[e] {
-		return e
-	}
-	return changed[0]
+// changedSince returns those of exercises whose fingerprints differ from the ones in before.
+func (s snapshot) changedSince(before snapshot, exercises []*course.Exercise) []*course.Exercise {
+	return slices.DeleteFunc(slices.Clone(exercises), func(e *course.Exercise) bool { return s[e] == before[e] })
 }
 
 // poll is the interval at which watch checks for changes. Polling works on every file
@@ -61,7 +51,7 @@ func (s snapshot) await(ctx context.Context, keys <-chan string) (string, error)
 			return "", ctx.Err()
 		case key, open := <-keys:
 			if open {
-				return key, nil
+				return cmp.Or(key, runKey), nil
 			}
 			keys = nil // input is closed; keep watching files
 		case <-ticker.C:
@@ -78,24 +68,20 @@ func (s snapshot) await(ctx context.Context, keys <-chan string) (string, error)
 	}
 }
 
-// errSaved reports that the code changed while it was being tested.
-var errSaved = errors.New("a file was saved")
-
-// untilSaved runs work, canceling it and returning errSaved if a file changes. That way
-// the learner does not have to wait for an infinite loop that has already been fixed.
-func (s snapshot) untilSaved(ctx context.Context, work func(context.Context) error) error {
-	working, giveUp := context.WithCancelCause(ctx)
+// during runs work, and cancels it as soon as a key arrives or a file differs from s. That way the learner does not have to wait
+// for an infinite loop that has already been fixed. It returns the key, if there was one. To be canceled so is not an error.
+func (s snapshot) during(ctx context.Context, keys <-chan string, work func(context.Context) error) (key string, err error) {
+	working, cancel := context.WithCancel(ctx)
 	var poller sync.WaitGroup
 	poller.Go(func() {
-		if _, err := s.await(working, nil); err == nil {
-			giveUp(errSaved)
-		}
+		defer cancel()
+		key, _ = s.await(working, keys)
 	})
-	err := work(working)
-	giveUp(nil)
+	err = work(working)
+	cancel()
 	poller.Wait()
 	if errors.Is(err, context.Canceled) {
-		return context.Cause(working)
+		err = nil
 	}
-	return err
+	return key, cmp.Or(ctx.Err(), err)
 }

@@ -59,22 +59,29 @@ func (tr *tracker) state(e *course.Exercise, p progress.Progress) (state, error)
 		return untouched, err
 	}
 	r := p.Exercises[e.ID]
-	switch earlier, _ := e.Stages(); {
-	case r.Passed == mark, r.Passed != "" && e.IsStage(): // later stages change the code, so a stage stays passed until it fails
-		if r.RaceUnchecked && tr.detector() {
+	if s, known := recordedState(e, r, mark); known {
+		if s == passed && r.RaceUnchecked && tr.detector() {
 			return changed, nil // the race detector has become available, so recheck
 		}
-		return passed, nil
-	case r.Passed != "":
-		return changed, nil
-	case len(earlier) > 0 && r.Runs == 0:
-		return untouched, nil
+		return s, nil
 	}
 	same, err := isStub(e, progress.Unmodified)
 	if same || err != nil {
 		return untouched, err
 	}
 	return started, nil
+}
+
+// recordedState returns the status of e, whose code has the given fingerprint, unless that depends on whether the code is the stub.
+func recordedState(e *course.Exercise, r progress.Record, fingerprint string) (s state, known bool) {
+	earlier, _ := e.Stages()
+	switch {
+	case r.Passed == fingerprint, r.Passed != "" && e.SharesCode(): // later stages change the code, so a stage stays passed until it fails
+		return passed, true
+	case r.Passed != "":
+		return changed, true
+	}
+	return untouched, e.SharesCode() && len(earlier) > 0 && r.Runs == 0
 }
 
 // loadState is like state, but loads the learner's progress first.

@@ -8,6 +8,7 @@ import (
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
 
+	"github.com/protocluster/workshop/cmd/workshop/internal/course"
 	"github.com/protocluster/workshop/cmd/workshop/internal/fixture"
 	"github.com/protocluster/workshop/internal/quick"
 )
@@ -71,13 +72,13 @@ func TestCurrent_LabDependsOnImports(t *testing.T) {
 	l.run(0, "", "next").isOn("9.2")
 	now, err := takeSnapshot(a.course.Exercises())
 	require.NoError(t, err)
-	assert.Same(t, other, saved(lab, before, now), "watch should switch to the saved exercise")
+	assert.Equal(t, []*course.Exercise{other}, now.changedSince(before, a.course.Exercises()))
 
 	fixture.Write(t, l.root, piece, "package piece\n\nvar more int\n")
 	l.run(0, "", "list").has("changed  One")
 	later, err := takeSnapshot(a.course.Exercises())
 	require.NoError(t, err)
-	assert.Same(t, lab, saved(lab, now, later), "watch should stay on the lab that imports the saved exercise")
+	assert.Contains(t, later.changedSince(now, a.course.Exercises()), lab)
 }
 
 func TestCourse_IsCompleteWithoutOptionalExercise(t *testing.T) {

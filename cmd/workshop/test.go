@@ -47,7 +47,7 @@ func test(ctx context.Context, a *app, args []string) error {
 	a.notifyRoom(ctx, r)
 	if o.Run != "" && r.Ended == suite.Passed && !r.Solved() && len(r.Unsolved) == 0 {
 		showPrinted(a.term, r, nil)
-		a.term.printf("%s %d of %d selected tests pass\n", a.term.paint(bold, title(e)+":"), r.Count(), len(r.Tests))
+		a.term.printf("%s %s\n", a.term.paint(bold, title(e)+":"), countSummary(r))
 		a.term.printf("To finish the exercise, run them all: go tool workshop test %s\n", e.Name())
 		return nil
 	}
@@ -77,9 +77,9 @@ func matches(e *course.Exercise, pattern string) error {
 	return nil
 }
 
-// solved prints the limitations of a solved exercise and introduces the next one.
+// solved follows a pass with what there is to read about it, and introduces the next exercise.
 func (a *app) solved(e *course.Exercise) error {
-	printLimitations(a.term, e)
+	printAfterword(a.term, e)
 	at, err := a.tracker.position()
 	if err != nil || at.open(e) { // a pass doesn't count if the tests were modified
 		return err
@@ -89,15 +89,8 @@ func (a *app) solved(e *course.Exercise) error {
 	return nil
 }
 
-// printLimitations prints what an exercise does not guarantee, and points to its debrief and to the commands for
-// comparing solutions.
-func printLimitations(term *terminal, e *course.Exercise) {
-	text, err := os.ReadFile(e.Path(e.TextDir(), "README.md"))
-	if err == nil {
-		if not := section(string(text), "## What this does not guarantee"); not != "" {
-			term.printf("\nWhat this does not guarantee:\n%s\n", term.wrap(not, "  "))
-		}
-	}
+// printAfterword points to the debrief of a solved exercise, and to the commands for comparing solutions.
+func printAfterword(term *terminal, e *course.Exercise) {
 	printDebriefs(term, e)
 	if e.HasCode() {
 		term.printf("\nCompare with the reference solution: go tool workshop diff %s\n", e.Name())
@@ -117,11 +110,12 @@ func printDebriefs(term *terminal, solved ...*course.Exercise) {
 	if len(solved) == 0 {
 		return
 	}
-	term.println("\nThe debrief explains what you built and why it works:")
-	for _, e := range solved {
-		term.printf("  read   %s/README.md#debrief\n", e.TextDir())
+	if len(solved) > 1 {
+		term.println("\nEach lesson ends with a debrief, which explains what you built and why it works.")
+		return
 	}
-	term.printf("  or     go tool workshop book %s\n", solved[0].Name())
+	term.println("\nThe debrief explains what you built and why it works:")
+	term.printf("  read   %s#debrief\n  or     go tool workshop book %s\n", solved[0].Page(), solved[0].Name())
 }
 
 // replay runs one seed and prints the full traces of the tests that -run selects or, by

@@ -143,7 +143,7 @@ func summarize(r *suite.Result, intact bool) string {
 	case v != nil:
 		return v.Kind.Title()
 	}
-	return fmt.Sprintf("%d of %d tests pass", r.Count(), len(r.Exercise.Tests))
+	return countSummary(r)
 }
 
 var terminalControl = regexp.MustCompile(`\x1b\[[0-?]*[ -/]*[@-~]|[\x00-\x08\x0b-\x1f\x7f]`)

@@ -5,16 +5,15 @@ import (
 	"errors"
 	"flag"
 	"fmt"
-	"os/signal"
-	"strings"
-	"syscall"
+	"slices"
 
 	"github.com/protocluster/workshop/cmd/workshop/internal/course"
 	"github.com/protocluster/workshop/cmd/workshop/internal/suite"
+	"github.com/protocluster/workshop/internal/verdict"
 )
 
 // watch runs an exercise's tests on every save, until ctx is done or the learner quits.
-// It switches to whichever exercise was saved. In between, it compiles what the learner will need next.
+// A [worklist] decides which tests to run.
 func watch(ctx context.Context, a *app, args []string) error {
 	names, err := flags("watch", args, func(*flag.FlagSet) {})
 	if err != nil {
@@ -29,154 +28,233 @@ func watch(ctx context.Context, a *app, args []string) error {
 
 // watchFrom implements watch, starting with e. The address is that of the book, or "" if this process doesn't serve it.
 func (a *app) watchFrom(ctx context.Context, e *course.Exercise, address string) error {
-	ctx, cancel := signal.NotifyContext(ctx, syscall.SIGHUP) // closing the terminal doesn't reach the go command's process group
-	defer cancel()
-	keys := a.term.keys(ctx)
+	defer a.runner.markRunning(ctx, verdict.Watch)()
+	w := &watcher{app: a, address: address, keys: a.term.keys(ctx), ahead: precompiler{compile: a.runner.compile}}
 	var seen snapshot
-	ahead := precompiler{compile: a.runner.compile}
 	for {
 		now, err := takeSnapshot(a.course.Exercises()) // taken before the tests run, so that no save is missed
 		if err != nil {
 			return err
 		}
-		e, seen = saved(e, seen, now), now
-		err = seen.untilSaved(ctx, func(ctx context.Context) error { return a.runAndShow(ctx, e, address) })
-		if errors.Is(err, errSaved) {
-			continue
-		}
-		if _, unjudged := errors.AsType[*suite.UnjudgedError](err); unjudged {
-			a.term.println(a.term.wrap("There is "+err.Error()+" by pressing Enter.", ""))
-		} else if err != nil {
+		at, err := a.tracker.position()
+		if err != nil {
 			return err
 		}
-		stop := ahead.start(ctx, a.runner.buildsOf(a.tracker.upcoming(e)))
-		e, err = a.idle(ctx, e, seen, &keys)
-		stop()
-		if e == nil || err != nil {
+		if seen == nil {
+			w.work = newWorklist(at, now, e)
+		} else {
+			w.work = w.work.saved(at, now.changedSince(seen, at.all))
+		}
+		seen = now
+		keys := w.keys
+		if w.work.next() == w.work.shown {
+			keys = nil // a key refers to the verdict on the screen, so it waits for that
+		}
+		key, err := seen.during(ctx, keys, func(ctx context.Context) error { return w.step(ctx, at) })
+		if err == nil && key != "" && key != quitKey {
+			err = w.press(ctx, key)
+		}
+		if err != nil || key == quitKey {
 			return err
 		}
 	}
 }
 
-// idle handles keys until there are tests to run, and returns their exercise. It returns nil if the learner quits.
-// It replaces keys after an editor has had the input.
-func (a *app) idle(ctx context.Context, e *course.Exercise, seen snapshot, keys *<-chan string) (*course.Exercise, error) {
-	for {
-		key, err := seen.await(ctx, *keys)
-		if err != nil || key == "q" {
-			return nil, err
+const (
+	runKey  = "r" // also stands for an empty line
+	quitKey = "q"
+)
+
+// A watcher carries out a [worklist], and prints the results.
+type watcher struct {
+	*app
+
+	address string
+	work    worklist
+	keys    <-chan string
+	ahead   precompiler
+	heading []string // lines about other stages, to print above the next report
+}
+
+// step runs the tests that are next. If there are none, it compiles what the learner will need, until ctx is done.
+func (w *watcher) step(ctx context.Context, at *position) error {
+	e := w.work.next()
+	if e == nil {
+		defer w.ahead.start(ctx, w.runner.buildsOf(w.tracker.upcoming(w.work.shown)))()
+		<-ctx.Done()
+		return nil
+	}
+	wasShown := e == w.work.shown
+	if wasShown {
+		w.takeScreen(e)
+	}
+	r, err := w.runner.try(ctx, e, suite.Options{})
+	if _, unjudged := errors.AsType[*suite.UnjudgedError](err); unjudged {
+		w.work = w.work.judged(at, e, testsNotRun, nil)
+		retry := " by pressing Enter."
+		if e != w.work.shown {
+			retry = ": go tool workshop test " + e.Name()
 		}
-		if following, run, err := a.press(ctx, e, key); run || err != nil {
-			return following, err
+		w.term.println(w.term.wrap("There is "+err.Error()+retry, ""))
+		return nil
+	}
+	if err != nil {
+		return err
+	}
+	w.work = w.work.judged(at, e, outcomeOf(r), w.tracker.uncheckedStages(e))
+	switch isShown := e == w.work.shown; {
+	case !isShown && wasShown:
+		w.notifyRoom(ctx, r)
+		w.heading = append(w.heading, w.brief(r))
+		return nil
+	case !isShown:
+		if at.open(e) || !r.Solved() { // a stage that still passes is no news
+			w.term.println(w.brief(r))
 		}
-		if key == editKey {
-			*keys = a.term.keys(ctx)
-		}
+		return nil
+	case !wasShown:
+		w.heading = append(w.heading, w.term.paint(red, "The earlier stage "+title(e)+" fails."))
+		w.takeScreen(e)
+	}
+	w.notifyRoom(ctx, r)
+	return w.printScreen(ctx, r)
+}
+
+func outcomeOf(r *suite.Result) outcome {
+	switch {
+	case r.Solved():
+		return testsPassed
+	case r.Ended == suite.Broken:
+		return testsNotRun
+	}
+	return testsFailed
+}
+
+// takeScreen makes e the exercise that the learner is working on, and clears the screen for its report.
+func (w *watcher) takeScreen(e *course.Exercise) {
+	w.tracker.moveTo(e)
+	w.term.clearScreen()
+	w.term.measure()
+	for _, line := range w.heading {
+		w.term.println(line)
 	}
 }
 
-// runAndShow runs e's tests and prints the result, then rechecks any previously passing
-// exercises that have changed.
-func (a *app) runAndShow(ctx context.Context, e *course.Exercise, address string) error {
-	a.term.clearScreen()
-	a.term.measure()
-	a.tracker.moveTo(e)
-	r, err := a.runner.try(ctx, e, suite.Options{})
+// brief returns one line about r, whose exercise doesn't have the screen.
+func (w *watcher) brief(r *suite.Result) string {
+	name, summary := w.term.paint(bold, title(r.Exercise)+":"), summarize(r, true)
+	if r.Solved() {
+		return name + " " + w.term.paint(green, summary)
+	}
+	return fmt.Sprintf("%s %s. Run: go tool workshop test %s", name, w.term.paint(red, summary), r.Exercise.Name())
+}
+
+// printScreen prints the report of r, shortened to fit, and what the learner can do next.
+func (w *watcher) printScreen(ctx context.Context, r *suite.Result) error {
+	e := r.Exercise
+	at, err := w.tracker.position()
 	if err != nil {
 		return err
 	}
-	a.notifyRoom(ctx, r)
-	report, err := a.term.capture(func() error { return a.runner.printReport(r) })
+	report, err := w.term.capture(func() error { return w.runner.printReport(r) })
 	if err != nil {
 		return err
 	}
-	others, err := a.runner.changedExercises(e)
-	if err != nil {
-		return err
-	}
-	reading := a.whatToRead(e, address)
-	rowsBelow := len(reading) + 3 // a blank line, the keys and the cursor
-	if len(others) > 0 {
-		rowsBelow++ // for those that no longer pass
-	}
-	a.term.printf("%s", shorten(report, a.term.width, a.term.height-rowsBelow,
-		a.term.paint(faint, "See the full report: go tool workshop test "+e.Name())))
-	if err := a.runner.recheckChanged(ctx, others); err != nil {
-		return err
+	reading := w.whatToRead(at, e)
+	broken := slices.DeleteFunc(slices.Clone(at.all), func(other *course.Exercise) bool {
+		return other == e || at.states[other] != changed || w.work.owes(other)
+	})
+	const fixedRows, rowsForOthers = 3, 3 // a blank line, the keys and the cursor; the results that are yet to come
+	rows := w.term.height - fixedRows - len(w.heading) - len(reading) - min(len(broken), 1) - min(len(w.work.queue), rowsForOthers)
+	w.heading = nil
+	w.term.printf("%s", shorten(report, w.term.width, rows, w.term.paint(faint, "See the full report: go tool workshop test "+e.Name())))
+	if len(broken) > 0 {
+		w.term.printf("%s Run: go tool workshop test %s\n", w.term.paint(red, noLongerPass(broken)), broken[0].Name())
 	}
 	moves := "e edit, h hint, r run, l list, q quit"
 	if r.Solved() {
-		if err := a.runner.recheckStages(ctx, e); err != nil && !errors.Is(err, errFailed) {
-			return err
-		}
-		printLimitations(a.term, e)
-		if at, err := a.tracker.position(); err == nil && at.awaitsLab(e) {
-			a.term.println()
-			printLabStep(a.term, e)
-		} else if err == nil {
-			printDetours(a.term, at)
-		}
+		w.printAfterPass(at, e)
 		moves = "n next, " + moves
 	}
-	if a.room.Begin(ctx) {
+	if w.room.Begin(ctx) {
 		moves += ", ? raise your hand"
 	}
-	a.term.println()
+	w.term.println()
 	for _, line := range reading {
-		a.term.println(line)
+		w.term.println(line)
 	}
-	a.term.println(a.term.paint(faint, "Save, or enter a key: "+moves))
+	w.term.println(w.term.paint(faint, "Save, or enter a key: "+moves))
 	return nil
 }
 
+// printAfterPass prints what there is to read about e, and what follows it.
+func (w *watcher) printAfterPass(at *position, e *course.Exercise) {
+	printAfterword(w.term, e)
+	switch following := at.stageAfter(e); {
+	case at.way.AwaitsLab(e):
+		w.term.println()
+		printLabStep(w.term, e)
+	case following != nil && !at.open(e):
+		w.term.printf("\nYour next save goes on to %s. Read %s\n", w.term.paint(bold, title(following)), following.Page())
+	default:
+		printDetours(w.term, at)
+	}
+}
+
+// noLongerPass returns a short sentence about one or more exercises that used to pass.
+func noLongerPass(failing []*course.Exercise) string {
+	if len(failing) == 1 {
+		return title(failing[0]) + " no longer passes."
+	}
+	return fmt.Sprintf("%s and %d more no longer pass.", title(failing[0]), len(failing)-1)
+}
+
 // whatToRead returns lines that point to the introductions before e, until the learner begins e, and to the book's address, if any.
-func (a *app) whatToRead(e *course.Exercise, address string) (lines []string) {
-	if at, err := a.tracker.position(); err == nil && at.states[e] == untouched {
+func (w *watcher) whatToRead(at *position, e *course.Exercise) (lines []string) {
+	if at.states[e] == untouched {
 		introductions, _ := at.way.Approach(e)
 		for _, s := range introductions {
 			lines = append(lines, "Read first: "+s.Page)
 		}
 	}
-	if address != "" {
-		lines = append(lines, a.term.paint(faint, "The book is at "+address))
+	if w.address != "" {
+		lines = append(lines, w.term.paint(faint, "The book is at "+w.address))
 	}
 	return lines
 }
 
-// press handles a key. It returns the exercise to continue with and whether to run its
-// tests now. Keys that only print something leave their output on the screen.
-func (a *app) press(ctx context.Context, e *course.Exercise, key string) (_ *course.Exercise, run bool, err error) {
-	switch key {
+// press handles a key. Keys that only print something leave their output on the screen.
+func (w *watcher) press(ctx context.Context, key string) error {
+	switch e := w.work.shown; key {
 	case "n":
-		at, err := a.tracker.position()
+		at, err := w.tracker.position()
 		if err != nil {
-			return e, false, err
+			return err
 		}
 		if following := at.current(); at.open(following) {
-			return following, true, nil
+			w.work = w.work.show(following)
+		} else {
+			w.proceed(at) // nothing is left
 		}
-		a.proceed(at) // nothing is left
-		return e, false, nil
+	case runKey:
+		w.work = w.work.show(e)
 	case editKey:
 		file := fileToEdit(e)
-		a.term.printf("Opening %s…\n", file)
-		if err := a.term.edit(ctx, e.Path(file)); err != nil {
-			a.term.println(a.term.wrap(fmt.Sprintf("Could not edit the file: %v.", err), "")) // keep watching
+		w.term.printf("Opening %s…\n", file)
+		if err := w.term.edit(ctx, e.Path(file)); err != nil {
+			w.term.println(w.term.wrap(fmt.Sprintf("Could not edit the file: %v.", err), "")) // keep watching
 		}
-		return e, false, nil
+		w.keys = w.term.keys(ctx) // the editor has had the input
 	case "h":
-		return e, false, hint(ctx, a, []string{e.ID})
+		return hint(ctx, w.app, []string{e.ID})
 	case "l":
-		chapter, _, _ := strings.Cut(e.ID, ".") // the full list would not fit on one screen
-		return e, false, list(ctx, a, []string{chapter})
+		return list(ctx, w.app, []string{e.Chapter().ID}) // the full list would not fit on one screen
 	case "?":
-		if err := hand(ctx, a, nil); err != nil {
-			a.term.println(err) // keep watching
+		if err := hand(ctx, w.app, nil); err != nil {
+			w.term.println(err) // keep watching
 		}
-		return e, false, nil
-	case "", "r": // "" is also returned for a save
-		return e, true, nil
+	default:
+		w.term.printf("Unknown key %q. The keys are: n next, e edit, h hint, r run, l list, q quit.\n", key)
 	}
-	a.term.printf("Unknown key %q. The keys are: n next, e edit, h hint, r run, l list, q quit.\n", key)
-	return e, false, nil
+	return nil
 }

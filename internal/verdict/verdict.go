@@ -9,6 +9,9 @@ import "time"
 // WalletLab stands in for an exercise's ID in the names of the wallet lab's files.
 const WalletLab = "wallet-lab"
 
+// Watch stands in for an exercise's ID in the name of the [RunningFile] that exists while every save runs the tests.
+const Watch = "watch"
+
 // Heartbeat is the interval at which a run rewrites its [RunningFile]. A file that is much older belongs to a run that was killed.
 const Heartbeat = 2 * time.Second
 

@@ -11,6 +11,7 @@ import (
 
 // A reader is a route, and the table of contents that goes with it.
 type reader struct {
+	learner  route.Learner
 	route    *route.Route
 	contents []group
 }
@@ -36,35 +37,12 @@ func (s *site) reading() *reader {
 	if s.reader == nil {
 		var learner route.Learner
 		if s.live {
-			learner = readLearner(readProgress(s.files.fsys).files)
+			learner = route.ReadLearner(readProgress(s.files.fsys).files.decode)
 		}
 		r := route.New(s.manifest, learner)
-		s.reader = &reader{route: r, contents: s.contents(r)}
+		s.reader = &reader{learner: learner, route: r, contents: s.contents(r)}
 	}
 	return s.reader
-}
-
-// readLearner reads the progress file in dir. Like readProgress, it treats a missing or damaged file as empty.
-func readLearner(dir tree) route.Learner {
-	var saved struct {
-		Tested string
-		Agenda struct {
-			Exercises []string
-			Minutes   map[string]int
-		}
-		Exercises map[string]struct {
-			Passed         string
-			Recent, RanLab bool
-		}
-	}
-	_ = dir.decode("progress.json", &saved)
-	l := route.Learner{Agenda: saved.Agenda.Exercises, Minutes: saved.Agenda.Minutes, Tested: saved.Tested, Passes: map[string]route.Pass{}}
-	for id, record := range saved.Exercises {
-		if record.Passed != "" {
-			l.Passes[id] = route.Pass{Recent: record.Recent, RanLab: record.RanLab}
-		}
-	}
-	return l
 }
 
 // contents lists the agenda, if there is one, and then the whole course.
@@ -145,8 +123,9 @@ func (s *site) stopAt(name string) *route.Stop {
 
 // resume returns the page at which the learner continues, unless they have not begun or have finished.
 func (s *site) resume() (e entry, ok bool) {
-	stop := s.reading().route.Resume()
-	if stop == nil {
+	r := s.reading()
+	stop := r.route.Resume()
+	if isNewcomer := r.learner.Tested == "" && len(r.learner.Passes) == 0; stop == nil || isNewcomer {
 		return entry{}, false
 	}
 	return entry{Title: stop.Title, Name: stop.Page}, true

@@ -6,26 +6,6 @@ import (
 	"github.com/protocluster/workshop/cmd/workshop/internal/course"
 )
 
-// A Learner is the part of a learner's progress that determines the route. It names exercises by their IDs.
-// The zero Learner is a newcomer without an agenda.
-type Learner struct {
-	Agenda  []string
-	Minutes map[string]int  // that the agenda gives to its exercises
-	Tested  string          // the exercise that the learner last chose to test
-	Passes  map[string]Pass // the exercises that have passed
-}
-
-// A Pass records that an exercise has passed.
-type Pass struct {
-	Recent bool // it first passed after release v0.7.0; see Exercise.WaivedBy
-	RanLab bool // the lab that follows it has run since
-}
-
-func (l Learner) hasWorkedOn(e *Exercise) bool {
-	_, passed := l.Passes[e.ID]
-	return passed || l.Tested == e.ID
-}
-
 // A Route is one learner's way through the course. It is immutable.
 //
 // On an agenda, it leads to the agenda's exercises and their labs; the slides replace the introductions. Otherwise it leads to
@@ -164,29 +144,6 @@ func (r *Route) Approach(e *Exercise) (introductions, offers []*Stop) {
 		offers = append(r.Offers(s), offers...)
 	}
 	return introductions, append(r.Offers(s), offers...)
-}
-
-// Resume returns the stop at which the learner continues, going by the saved progress alone. It returns nil before the first test,
-// and once every exercise that r leads to has passed.
-func (r *Route) Resume() *Stop {
-	tested, err := r.course.Exercise(r.learner.Tested)
-	if err != nil {
-		return nil
-	}
-	switch pass, passed := r.learner.Passes[tested.ID]; {
-	case !passed:
-		return r.At(tested.Page())
-	case tested.Lab != nil && !pass.RanLab:
-		return r.At(tested.Lab.Page)
-	}
-	from := max(0, slices.Index(r.led, r.Next(r.At(tested.Page()))))
-	for _, s := range slices.Concat(r.led[from:], r.led[:from]) {
-		if s.Kind == Lesson && !r.learner.hasWorkedOn(s.Exercise) {
-			introductions, _ := r.Approach(s.Exercise)
-			return append(introductions, s)[0]
-		}
-	}
-	return nil
 }
 
 func filter(stops []*Stop, keep func(*Stop) bool) []*Stop {

@@ -37,6 +37,7 @@ type Progress struct {
 // Record is a learner's progress on one exercise.
 type Record struct {
 	Passed        string        `json:"passed,omitempty"`   // fingerprint of the code and tests that last passed
+	Failed        string        `json:"failed,omitempty"`   // like Passed, if the latest full run failed
 	Tests         string        `json:"tests,omitempty"`    // fingerprint of the tests that last ran
 	Inputs        string        `json:"inputs,omitempty"`   // [InputsFingerprint] of the last full run, if no run has failed since
 	RaceUnchecked bool          `json:"unraced,omitempty"`  // passed without the race detector

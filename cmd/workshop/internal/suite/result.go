@@ -19,6 +19,7 @@ type Result struct {
 	Output   []string      // output of the test binary outside any test
 	Elapsed  time.Duration // running time of the test binary
 	Cached   bool          // the result came from the go test cache
+	Partial  bool          // only the tests that match a pattern were run; [Run] leaves it to the caller
 	Causes   []string      // mistakes found in the source of a failing exercise; [Run] leaves it to the caller
 
 	StandIns []*course.Exercise // the parts for which the reference solution stood in
@@ -97,6 +98,11 @@ func (r *Result) Solved() bool {
 		return false
 	}
 	return !slices.ContainsFunc(r.Tests, func(t *Test) bool { return t.Ended != Passed && t.Ended != Skipped })
+}
+
+// Selected returns the tests in the manifest that were to run.
+func (r *Result) Selected() []string {
+	return slices.DeleteFunc(slices.Clone(r.Exercise.Tests), func(name string) bool { return r.Partial && r.Test(name) == nil })
 }
 
 // Missing returns the tests in the manifest that did not run.

@@ -1,0 +1,96 @@
+package route
+
+import "slices"
+
+// Resume returns the stop at which the learner continues: the lab that is due, the introduction to an exercise that they have not
+// begun, or the lesson of [Route.Current]. It returns nil if nothing is left.
+func (r *Route) Resume() *Stop {
+	tested, e := r.tested(), r.Current()
+	switch {
+	case r.AwaitsLab(tested):
+		return r.At(tested.Lab.Page)
+	case e == nil || !r.learner.isOpen(e):
+		return nil
+	}
+	if introductions, _ := r.Approach(e); len(introductions) > 0 && !r.learner.hasBegun(e) && e != tested {
+		return introductions[0]
+	}
+	return r.At(e.Page())
+}
+
+// AwaitsLab reports whether e, which may be nil, has passed and leads to a lab that the learner has not run since.
+// Such a lab is the next step, but no exercise depends on it.
+func (r *Route) AwaitsLab(e *Exercise) bool {
+	return e != nil && e.Lab != nil && !r.learner.isOpen(e) && !r.learner.Passes[e.ID].RanLab
+}
+
+// Current returns the exercise that was tested last, until it passes, and then [Route.Ahead].
+func (r *Route) Current() *Exercise {
+	if tested := r.tested(); tested != nil && r.learner.isOpen(tested) {
+		return tested
+	}
+	return r.Ahead()
+}
+
+// Ahead returns the first open exercise from the learner's place in [Route.Exercises] on, as [Route.FirstOpen] finds it.
+func (r *Route) Ahead() *Exercise {
+	exercises := r.Exercises()
+	if len(exercises) == 0 {
+		return nil
+	}
+	from := r.tested()
+	if !slices.Contains(exercises, from) { // such as an exercise that the class skips
+		from = slices.MaxFunc(exercises, func(a, b *Exercise) int { return r.learner.Ran[a.ID].Compare(r.learner.Ran[b.ID]) })
+	}
+	return r.FirstOpen(exercises, slices.IndexFunc(exercises, func(e *Exercise) bool {
+		return e == from || from.IsStage() && e.Chapter() == from.Chapter() // a stage may have broken an earlier one
+	}))
+}
+
+// tested returns the exercise that the learner last chose to test, or nil.
+func (r *Route) tested() *Exercise {
+	e, _ := r.course.Exercise(r.learner.Tested)
+	return e
+}
+
+// FirstOpen returns the first of exercises that has not passed, searching from an index and wrapping
+// around. Skipped exercises come last. If all have passed, FirstOpen returns the last exercise.
+func (r *Route) FirstOpen(exercises []*Exercise, from int) *Exercise {
+	order := slices.Concat(exercises[from:], exercises[:from])
+	for _, e := range order {
+		if r.learner.isOpen(e) && !r.Skipped(e, exercises) {
+			return r.firstNeed(e, exercises)
+		}
+	}
+	if i := slices.IndexFunc(order, r.learner.isOpen); i >= 0 {
+		return order[i]
+	}
+	return exercises[len(exercises)-1]
+}
+
+// firstNeed returns e, unless e is the lab that ends a track and runs the code of one of exercises that is still open.
+// Then it returns that exercise.
+func (r *Route) firstNeed(e *Exercise, exercises []*Exercise) *Exercise {
+	if e.InTrack() && !e.HasCode() && !r.onAgenda {
+		for _, need := range exercises {
+			if r.learner.isOpen(need) && slices.Contains(e.Needs, need.ID) {
+				return need
+			}
+		}
+	}
+	return e
+}
+
+// Optional reports whether the learner may leave e out. An agenda requires all of its exercises.
+func (r *Route) Optional(e *Exercise) bool {
+	return !r.Requires(e) && (!r.onAgenda || !r.LeadsTo(r.At(e.Page())))
+}
+
+// Skipped reports whether e is an optional exercise that the learner has not begun, or has left for a later one of exercises.
+// The exercises of a track that the learner follows are never skipped.
+func (r *Route) Skipped(e *Exercise, exercises []*Exercise) bool {
+	if !r.Optional(e) || r.LeadsTo(r.At(e.Page())) {
+		return false
+	}
+	return !r.learner.hasBegun(e) || slices.ContainsFunc(exercises[slices.Index(exercises, e)+1:], r.learner.hasBegun)
+}

@@ -1,0 +1,169 @@
+package main
+
+import (
+	"cmp"
+	"slices"
+
+	"github.com/protocluster/workshop/cmd/workshop/internal/course"
+)
+
+// A worklist decides what watch tests next. Its methods are pure: each takes a save, a key or a result, and returns a new worklist.
+//
+// An exercise stays in the queue until it gets a verdict, so a run can be canceled at any time without losing a pass.
+type worklist struct {
+	shown *course.Exercise   // the exercise whose verdict fills the screen; never nil
+	queue []*course.Exercise // the exercises that are owed a verdict on their current code, each once
+
+	// The stages of a project share their code, so a save doesn't tell which stage it is for.
+	stage *course.Exercise // the one that was being worked on, or nil
+	saves int              // the saves of that code since its latest verdict; each may have been for one stage further
+}
+
+// newWorklist returns a worklist that shows first, and then catches up on the code that was saved while nothing was watching.
+func newWorklist(at *position, now snapshot, first *course.Exercise) worklist {
+	var w worklist
+	for _, e := range at.all {
+		if at.unfinished(e) && at.Exercises[e.ID].Failed != now[e] && !e.SharesCode() {
+			w.queue = append(w.queue, e)
+		}
+	}
+	return w.show(first)
+}
+
+// next returns the exercise to test, or nil if every verdict is up to date.
+func (w worklist) next() *course.Exercise {
+	switch {
+	case w.owes(w.shown):
+		return w.shown
+	case len(w.queue) > 0:
+		return w.queue[0]
+	}
+	return nil
+}
+
+// show makes e the next exercise to test, and gives it the screen.
+func (w worklist) show(e *course.Exercise) worklist {
+	if w.shown = e; e.SharesCode() {
+		w.stage = e
+	}
+	return w.owe(e)
+}
+
+// saved handles a save that has changed the fingerprints of some exercises, which are in the order of the course.
+func (w worklist) saved(at *position, changed []*course.Exercise) worklist {
+	var edited, stages []*course.Exercise
+	for _, e := range changed {
+		if e.SharesCode() {
+			stages = append(stages, e)
+			continue
+		}
+		if e.HasCode() {
+			edited = append(edited, e)
+		}
+		if at.states[e] != untouched || e == w.shown {
+			w = w.owe(e)
+		}
+	}
+	if len(stages) > 0 {
+		w.stage = w.savedStage(at, stages)
+		w = w.withoutStages().owe(w.stage)
+		w.saves++
+		edited = append(edited, w.stage)
+	}
+	// A lab has no code of its own, so it is repaired by editing exercises that have passed.
+	repairsLab := !w.shown.HasCode() && slices.Contains(changed, w.shown) &&
+		!slices.ContainsFunc(edited, func(e *course.Exercise) bool { return at.Exercises[e.ID].Passed == "" })
+	switch {
+	case len(edited) == 0 || repairsLab:
+		return w
+	case slices.Contains(edited, w.shown):
+		return w.show(w.shown)
+	case w.shown.SharesCode() && slices.Contains(edited, w.stage):
+		return w.show(w.stage)
+	}
+	return w.show(edited[len(edited)-1])
+}
+
+// savedStage returns the stage to test after a save of a project's stages. That is the one being worked on or, if it has passed,
+// the next that hasn't, or else the last. An experiment is tested again, because its lesson is to break code that passes.
+func (w worklist) savedStage(at *position, stages []*course.Exercise) *course.Exercise {
+	from := cmp.Or(w.stage, stages[0])
+	if at.tested != w.shown && slices.Contains(stages, at.tested) { // another command has chosen it, such as catchup
+		from = at.tested
+	}
+	if at.open(from) || from.IsExperiment() {
+		return from
+	}
+	return cmp.Or(at.stageAfter(from), stages[len(stages)-1])
+}
+
+// An outcome is how a run ended.
+type outcome int
+
+const (
+	testsPassed outcome = iota
+	testsFailed
+	testsNotRun // the code doesn't build, or the run has no verdict
+)
+
+// judged handles the end of a run of e, which began at the position at. If a stage has passed, recheck lists the earlier ones
+// that have not passed with the same code.
+func (w worklist) judged(at *position, e *course.Exercise, o outcome, recheck []*course.Exercise) worklist {
+	w.queue = slices.DeleteFunc(slices.Clone(w.queue), func(other *course.Exercise) bool { return other == e })
+	if o == testsPassed {
+		for _, earlier := range recheck {
+			w = w.owe(earlier)
+		}
+	}
+	switch {
+	case !e.SharesCode():
+		return w
+	case o == testsPassed && e != w.stage:
+		return w
+	case o == testsPassed:
+		return w.stagePassed(at)
+	case o == testsFailed:
+		w.saves = 0
+	case !e.IsExperiment():
+		w.saves = max(w.saves-1, 0)
+	}
+	w = w.withoutStages() // they build on e
+	w.stage = e
+	if w.shown.IsStage() && !at.open(w.shown) { // a stage isn't finished while it breaks an earlier one
+		w.shown = e
+	}
+	return w
+}
+
+// stagePassed handles a pass of w.stage. It goes on to the next stage if the learner may already have saved code for it.
+func (w worklist) stagePassed(at *position) worklist {
+	neededNoSave := w.stage.IsExperiment() && !at.unfinished(w.stage)
+	if !neededNoSave {
+		w.saves--
+	}
+	following := at.stageAfter(w.stage)
+	if w.saves <= 0 || following == nil {
+		w.saves = 0
+		return w
+	}
+	if w.shown == w.stage {
+		w.shown = following
+	}
+	w.stage = following
+	return w.owe(following)
+}
+
+func (w worklist) owes(e *course.Exercise) bool { return slices.Contains(w.queue, e) }
+
+func (w worklist) owe(e *course.Exercise) worklist {
+	if !w.owes(e) {
+		w.queue = append(slices.Clone(w.queue), e)
+	}
+	return w
+}
+
+// withoutStages gives up the runs of stages that share their code. The next pass of a stage rechecks the earlier ones anyway.
+func (w worklist) withoutStages() worklist {
+	w.queue = slices.DeleteFunc(slices.Clone(w.queue), (*course.Exercise).SharesCode)
+	return w
+}

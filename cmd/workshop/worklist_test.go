@@ -1,0 +1,331 @@
+package main
+
+import (
+	"encoding/json"
+	"fmt"
+	"io/fs"
+	"math/rand/v2"
+	"slices"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/stretchr/testify/require"
+
+	"github.com/protocluster/workshop/cmd/workshop/internal/agenda"
+	"github.com/protocluster/workshop/cmd/workshop/internal/course"
+	"github.com/protocluster/workshop/cmd/workshop/internal/progress"
+	"github.com/protocluster/workshop/cmd/workshop/internal/suite"
+	"github.com/protocluster/workshop/cmd/workshop/route"
+	"github.com/protocluster/workshop/internal/verdict"
+)
+
+// A draft is the code of an exercise, or of the project. The zero draft is the stub.
+type draft struct {
+	version int
+	passes  int // the number of stages that it passes; for an exercise, 1 if it is right
+	broken  bool
+}
+
+// A session is a learner at watch in the real course, without files or tests. It drives a worklist as a [watcher] does.
+type session struct {
+	t        *testing.T
+	course   *course.Course
+	stages   []*course.Exercise // those that share their code
+	work     worklist
+	progress progress.Progress
+	code     map[string]draft           // by directory
+	verdicts map[string]verdict.Verdict // by file
+	judged   map[*course.Exercise]draft // the code of the latest verdict
+	saves    int
+	history  []string
+
+	latest   *course.Exercise // what the latest save was for; nil after a key or a restart
+	intended *course.Exercise // the stage that the latest save of the project was for, or nil
+}
+
+func newSession(t *testing.T, c *course.Course, first *course.Exercise) *session {
+	t.Helper()
+	s := &session{
+		t: t, course: c, progress: progress.Progress{Exercises: map[string]progress.Record{}},
+		code: map[string]draft{}, verdicts: map[string]verdict.Verdict{}, judged: map[*course.Exercise]draft{},
+		stages: slices.DeleteFunc(c.Exercises(), func(e *course.Exercise) bool { return !e.SharesCode() }),
+	}
+	s.watch(first)
+	return s
+}
+
+// watch starts the watch command anew.
+func (s *session) watch(first *course.Exercise) {
+	now := snapshot{}
+	for _, e := range s.course.Exercises() {
+		now[e] = s.fingerprint(e)
+	}
+	s.latest = nil
+	s.update(newWorklist(s.position(), now, first), "watch %s", first.Name())
+}
+
+func (s *session) update(w worklist, format string, args ...any) {
+	s.work, s.progress.Tested = w, w.shown.ID
+	s.history = append(s.history, fmt.Sprintf(format, args...))
+}
+
+func (s *session) draft(e *course.Exercise) draft { return s.code[e.LearnerDir()] }
+
+func (s *session) fingerprint(e *course.Exercise) string { return fmt.Sprint(s.draft(e).version) }
+
+func (s *session) isRight(e *course.Exercise) bool {
+	return !s.draft(e).broken && s.draft(e).passes > max(slices.Index(s.stages, e), 0)
+}
+
+func (s *session) state(e *course.Exercise) state {
+	if st, known := recordedState(e, s.progress.Exercises[e.ID], s.fingerprint(e)); known {
+		return st
+	}
+	if s.draft(e).version == 0 {
+		return untouched
+	}
+	return started
+}
+
+func (s *session) position() *position {
+	all := states{}
+	for _, e := range s.course.Exercises() {
+		all[e] = s.state(e)
+	}
+	return newPosition(s.course, s.progress, all)
+}
+
+// save saves code that is meant for the last of exercises, and the same for the others.
+func (s *session) save(d draft, exercises ...*course.Exercise) {
+	s.saves++
+	d.version = s.saves
+	for _, e := range exercises {
+		if s.code[e.LearnerDir()], s.latest = d, e; e.SharesCode() {
+			s.intended = e
+		}
+	}
+	if len(exercises) > 1 {
+		s.latest = nil
+	}
+	changed := slices.DeleteFunc(s.course.Exercises(), func(e *course.Exercise) bool { return s.draft(e) != d })
+	s.update(s.work.saved(s.position(), changed), "save %v %+v", course.Names(exercises), d)
+}
+
+// finishRun ends the run that is in progress. It returns false if there is none.
+func (s *session) finishRun() bool {
+	e := s.work.next()
+	if e == nil {
+		return false
+	}
+	at, record, o := s.position(), s.progress.Exercises[e.ID], testsFailed
+	record.Runs, record.Last = record.Runs+1, time.Unix(int64(len(s.history)), 0)
+	if s.isRight(e) {
+		recordPass(&record, e, s.fingerprint(e), false)
+		o = testsPassed
+	} else {
+		recordFailure(&record, &suite.Result{Exercise: e})
+		if record.Failed = s.fingerprint(e); s.draft(e).broken {
+			o = testsNotRun
+		}
+	}
+	s.progress.Exercises[e.ID], s.judged[e] = record, s.draft(e)
+	s.verdicts[verdict.File(e.ID)] = verdict.Verdict{Passed: o == testsPassed, Untouched: s.state(e) == untouched}
+	earlier, _ := e.Stages()
+	recheck := slices.DeleteFunc(earlier, func(e *course.Exercise) bool { return s.progress.Exercises[e.ID].Passed == s.fingerprint(e) })
+	s.update(s.work.judged(at, e, o, recheck), "  %s passes: %v", e.Name(), o == testsPassed)
+	return true
+}
+
+// settle lets watch finish, and checks what the learner is left with.
+func (s *session) settle() {
+	s.t.Helper()
+	for runs := 0; s.finishRun(); runs++ {
+		s.require(runs < 100, "watch never stops testing")
+	}
+	at := s.position()
+	for _, e := range at.all {
+		if !e.SharesCode() && s.draft(e).version > 0 {
+			s.require(s.judged[e] == s.draft(e), "%s has no verdict on its code", e.Name())
+			s.require(!s.isRight(e) || !at.open(e), "%s is right, but has not passed", e.Name())
+		}
+	}
+	if e := s.intended; e != nil {
+		reached := slices.IndexFunc(s.stages, func(stage *course.Exercise) bool {
+			return s.judged[stage] == s.draft(e) && (stage == e || !s.isRight(stage) || slices.Index(s.stages, stage) > slices.Index(s.stages, e))
+		})
+		s.require(reached >= 0, "the save for %s got only the pass of an earlier stage", e.Name())
+		for _, stage := range s.stages[:slices.Index(s.stages, e)+1] {
+			s.require(!s.isRight(e) || !at.open(stage), "%s is right, but has not passed", stage.Name())
+		}
+	}
+	if e, shown := s.latest, s.work.shown; e != nil {
+		explainsStage := e.IsStage() && shown.SharesCode() && (e.SharesCode() || !s.isRight(shown))
+		s.require(shown == e || explainsStage, "the latest save was for %s, but the screen shows %s", e.Name(), shown.Name())
+		s.require(s.judged[shown] == s.draft(shown), "the screen shows an old verdict")
+	}
+	s.checkBook(at)
+}
+
+// checkBook checks that the saved files lead the book to the page that the tool leads to.
+func (s *session) checkBook(at *position) {
+	s.t.Helper()
+	book := route.New(s.course, route.ReadLearner(func(name string, v any) error {
+		var saved any = s.progress
+		if name != "progress.json" {
+			var found bool
+			if saved, found = s.verdicts[name]; !found {
+				return fs.ErrNotExist
+			}
+		}
+		text, err := json.Marshal(saved)
+		require.NoError(s.t, err)
+		return json.Unmarshal(text, v)
+	}))
+	s.require(book.Resume().Page == at.page(), "the book continues at %s, but the tool at %s", book.Resume().Page, at.page())
+	if e := at.current(); e != at.tested && at.states[e] == untouched && !at.finishedAgenda() && !at.finishedCourse() {
+		s.require(at.leadsTo(e), "next leads off the route, to %s", e.Name())
+	}
+}
+
+func (s *session) require(ok bool, format string, args ...any) {
+	s.t.Helper()
+	if !ok {
+		s.t.Fatalf("%s, after:\n%s", fmt.Sprintf(format, args...), strings.Join(s.history, "\n"))
+	}
+}
+
+// stageDraft returns code that passes the stages up to e, or only those before it.
+func (s *session) stageDraft(e *course.Exercise, right bool) draft {
+	passes := slices.Index(s.stages, e)
+	if right {
+		passes++
+		if passes < len(s.stages) && s.stages[passes].IsExperiment() {
+			passes++
+		}
+	}
+	return draft{passes: passes}
+}
+
+func (s *session) isSeenFailing(e *course.Exercise) bool {
+	return s.state(e) == started && s.judged[e] == s.draft(e)
+}
+
+// saveProject saves an attempt at a stage. The learner moves on as soon as their code is right, without waiting for the verdict.
+func (s *session) saveProject(r *rand.Rand, stage int) (next int) {
+	if failed := slices.IndexFunc(s.stages[:stage], s.isSeenFailing); failed >= 0 {
+		stage = failed
+	}
+	e := s.stages[stage]
+	d := s.stageDraft(e, r.IntN(2) == 0)
+	switch r.IntN(8) {
+	case 0:
+		d.broken = true
+	case 1:
+		d.passes = r.IntN(stage + 1) // it may break an earlier stage
+	}
+	s.save(d, e)
+	if !s.isRight(e) {
+		return stage
+	}
+	if stage++; stage < len(s.stages) && s.stages[stage].IsExperiment() && r.IntN(2) == 0 {
+		stage++
+	}
+	return min(stage, len(s.stages)-1)
+}
+
+func TestWorklist_RandomWalks(t *testing.T) {
+	c := newWalker(t).course
+	class, err := agenda.Load(c, "one-day")
+	require.NoError(t, err)
+	ordinary := slices.DeleteFunc(c.Exercises(), func(e *course.Exercise) bool { return !e.HasCode() || e.SharesCode() })
+	walks := 300
+	if testing.Short() {
+		walks = 30
+	}
+	for seed := range walks {
+		r := rand.New(rand.NewPCG(uint64(seed), 1))
+		place, stage := r.IntN(len(ordinary)), 0
+		s := newSession(t, c, ordinary[place])
+		s.history = append(s.history, fmt.Sprint("(seed ", seed, ")"))
+		if seed%4 == 0 {
+			s.progress.Agenda = class
+		}
+		inProject := r.IntN(10) // tenths of the saves
+		attempt := func() draft { return draft{passes: min(r.IntN(3), 1), broken: r.IntN(8) == 0} }
+		for range 60 {
+			switch n := r.IntN(20); {
+			case n < 8 && r.IntN(10) < inProject:
+				stage = s.saveProject(r, stage)
+			case n < 7:
+				place = (place + []int{0, 1, 1, r.IntN(len(ordinary))}[r.IntN(4)]) % len(ordinary)
+				s.save(attempt(), ordinary[place])
+			case n < 8:
+				s.save(attempt(), ordinary[place], ordinary[r.IntN(len(ordinary))])
+			case n < 14:
+				s.finishRun()
+			case n < 16:
+				s.settle()
+			case n < 19 && s.work.next() != s.work.shown:
+				e := s.work.shown
+				if n < 18 {
+					e = s.position().current()
+				}
+				if s.latest = nil; e.HasCode() { // a session has no model of a lab's code
+					s.update(s.work.show(e), "key for %s", e.Name())
+				}
+			case n == 19 && !slices.ContainsFunc(s.work.queue, (*course.Exercise).SharesCode) && s.position().current().HasCode():
+				s.watch(s.position().current())
+			}
+		}
+		s.settle()
+	}
+}
+
+func TestWorklist_Stages(t *testing.T) {
+	c := newWalker(t).course
+	for _, tt := range []struct{ name, steps, shown string }{
+		{"a pass stays on the screen", "+start .", "start"},
+		{"a compile error on the way changes nothing", "!start . +start .", "start"},
+		{"the next save goes on", "+start . -restarts .", "restarts"},
+		{"a save during the run goes on", "+start +restarts .", "restarts"},
+		{"the experiment is made", "+start +restarts +holds . n . -retries .", "retries"},
+		{"the experiment is undone", "+start +restarts +holds . n . -retries . +retries .", "retries"},
+		{"the experiment is left out", "+start +restarts +holds . !payments . -payments .", "payments"},
+	} {
+		t.Run(tt.name, func(t *testing.T) {
+			first, err := c.Exercise("start")
+			require.NoError(t, err)
+			s := newSession(t, c, first)
+			s.settle()
+			for step := range strings.FieldsSeq(tt.steps) {
+				switch step {
+				case ".":
+					s.settle()
+				case "n":
+					s.latest = nil
+					s.update(s.work.show(s.position().current()), "n")
+				default:
+					e, err := c.Exercise(step[1:])
+					require.NoError(t, err)
+					d := s.stageDraft(e, step[0] == '+')
+					d.broken = step[0] == '!'
+					s.save(d, e)
+				}
+			}
+			s.require(s.work.shown.Name() == tt.shown, "the screen shows %s, want %s", s.work.shown.Name(), tt.shown)
+		})
+	}
+}
+
+func TestWorklist_LabKeepsTheScreenOnlyForARepair(t *testing.T) {
+	c := newWalker(t).course
+	exercises, err := selectExercises(c, []string{"lookup", "drain", "docker-lab"})
+	require.NoError(t, err)
+	lookup, drain, lab := exercises[0], exercises[1], exercises[2]
+	at := newPosition(c, progress.Progress{Exercises: map[string]progress.Record{lookup.ID: {Passed: "old"}}},
+		states{lookup: changed, drain: started, lab: untouched})
+	w := worklist{shown: lab}
+	require.Equal(t, worklist{shown: lab, queue: []*course.Exercise{lookup, lab}}, w.saved(at, []*course.Exercise{lookup, lab}))
+	require.Equal(t, worklist{shown: drain, queue: []*course.Exercise{drain, lab}}, w.saved(at, []*course.Exercise{drain, lab}))
+}
