@@ -92,11 +92,20 @@ func TestVerdict_HoldsThePartsOfTheFailure(t *testing.T) {
 	require.NotNil(t, v.Report)
 	out.has("got:  "+v.Report.Got+"\n", "want: "+v.Report.Want+"\n", "README.md#"+v.Report.Section+"\n")
 	assert.Contains(t, v.Printed, "mine")
+	assert.Equal(t, []string{"Do(1)", "Do(-1)"}, v.Steps)
 	assert.Equal(t, []verdict.Test{{Name: "Do: rejects negative", State: verdict.Failing}}, v.Tests)
 
 	fixture.Write(t, l.root, one, "package one\n\nfunc Do(int) error { return missing }\n")
 	l.run(1, "", "test", "one")
 	assert.Contains(t, l.verdict().Crash.Where[0], "undefined: missing")
+
+	fixture.Write(t, l.root, one, "package one\n\nfunc Do(n int) error {\n\tif n < 0 {\n\t\tgo panic(n)\n\t\t<-make(chan int)\n\t}\n\treturn nil\n}\n")
+	fixture.Write(t, l.root, "exercises_test/chapter9/01_one/more_test.go", "package one_test\n")
+	l.run(1, "", "test", "one")
+	v = l.verdict()
+	assert.Equal(t, "Do: rejects negative", v.Crash.Test)
+	assert.Equal(t, []string{"Do(1)"}, v.Steps)
+	assert.Contains(t, v.Notes[0], "Move more_test.go elsewhere")
 }
 
 func TestMarkRunning_LastsUntilDone(t *testing.T) {

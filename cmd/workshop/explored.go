@@ -19,46 +19,94 @@ var (
 	phase   = regexp.MustCompile(`^(Run|Check): `)
 )
 
-// condense shortens the output of a test in which testkit.Explore logged a failure that the test then
-// reported in its own words. The log's faults move into that report, and the rest of the log is
-// left to the trace in file. Any other output is returned unchanged.
-func condense(term *terminal, output []string, file string) []string {
-	before, log, report := cutExploreLog(output)
-	lesson := -1 // the blank line that precedes it
-	for i, line := range report {
+// An explored is a failure that testkit.Explore logged, and that the test then reported in its own words.
+type explored struct {
+	before, log, report []string // the parts of the test's output
+	lesson              int      // the index of the blank line that precedes it in report
+	run                 *trace.Trace
+}
+
+// exploredIn returns the failure in the output of a test whose trace is in file, or nil.
+func exploredIn(output []string, file string) *explored {
+	x := &explored{lesson: -1}
+	x.before, x.log, x.report = cutExploreLog(output)
+	for i, line := range x.report {
 		if strings.TrimSpace(line) == "" {
-			lesson = i
+			x.lesson = i
 		}
 	}
-	run, err := trace.ReadFile(file)
-	if lesson < 0 || err != nil || run.Schedule == "" || run.Failure == nil {
+	var err error
+	if x.run, err = trace.ReadFile(file); x.lesson < 0 || err != nil || x.run.Schedule == "" || x.run.Failure == nil {
+		return nil
+	}
+	return x
+}
+
+// unreported returns the mistakes that Explore found and the test doesn't look for.
+func (x *explored) unreported() (mistakes []string) {
+	said := singleSpaced(strings.Join(x.report, " "))
+	for line := range strings.Lines(x.run.Failure.Happened) {
+		if !strings.Contains(said, singleSpaced(phase.ReplaceAllString(line, ""))) {
+			mistakes = append(mistakes, strings.TrimSpace(line))
+		}
+	}
+	return mistakes
+}
+
+// faults describes the faults of the run.
+func (x *explored) faults() []string {
+	return []string{"Schedule: " + x.run.Schedule, x.run.Failure.Lesson}
+}
+
+// remarks returns what else Explore noticed. Each remark is a line, which may head a list.
+func (x *explored) remarks() (remarks []string) {
+	add := func(heading string, items []string) {
+		if len(items) > 0 {
+			remarks = append(remarks, heading+"\n- "+strings.Join(items, "\n- "))
+		}
+	}
+	add("During the run:", x.run.Failure.Problems)
+	add("These steps happen without faults, but not in this run:", x.run.Failure.Missing)
+	if i := slices.IndexFunc(x.log, containing("The replay differed")); i >= 0 {
+		remarks = append(remarks, strings.TrimSpace(x.log[i]))
+	}
+	return remarks
+}
+
+// steps returns the steps around the faults, without their alignment.
+func (x *explored) steps() (steps []string) {
+	for _, row := range nearFaults(&terminal{}, x.log) {
+		steps = append(steps, singleSpaced(row))
+	}
+	return steps
+}
+
+func singleSpaced(text string) string { return strings.Join(strings.Fields(text), " ") }
+
+// condense shortens the output of a test that has an [explored] failure. The log's faults move into the test's report, and
+// the rest of the log is left to the trace in file. Any other output is returned unchanged.
+func condense(term *terminal, output []string, file string) []string {
+	x := exploredIn(output, file)
+	if x == nil {
 		return output
 	}
-	lines := slices.Concat(before, report[:lesson])
-	add := func(text, indent string) { lines = append(lines, strings.Split(term.wrap(text, indent), "\n")...) }
-	said := strings.Join(strings.Fields(strings.Join(report, " ")), " ")
-	for line := range strings.Lines(run.Failure.Happened) { // Explore also finds mistakes that the test doesn't look for
-		if !strings.Contains(said, strings.Join(strings.Fields(phase.ReplaceAllString(line, "")), " ")) {
-			add(line, reportIndent)
+	lines := slices.Concat(x.before, x.report[:x.lesson])
+	add := func(indent string, paragraphs ...string) {
+		for _, text := range paragraphs {
+			lines = append(lines, strings.Split(term.wrap(text, indent), "\n")...)
 		}
 	}
+	add(reportIndent, x.unreported()...)
 	lines = append(lines, "")
-	add("Schedule: "+run.Schedule, reportIndent)
-	add(run.Failure.Lesson, reportIndent)
-	lines = append(append(lines, ""), nearFaults(term, log)...)
-	for _, list := range []struct {
-		heading string
-		items   []string
-	}{{"During the run:", run.Failure.Problems}, {"These steps happen without faults, but not in this run:", run.Failure.Missing}} {
-		if len(list.items) > 0 {
-			lines = append(lines, "", reportIndent+list.heading)
-			add("- "+strings.Join(list.items, "\n- "), reportIndent+"  ")
+	add(reportIndent, x.faults()...)
+	lines = append(append(lines, ""), nearFaults(term, x.log)...)
+	for _, remark := range x.remarks() {
+		heading, list, hasList := strings.Cut(remark, "\n")
+		if add(reportIndent, "\n"+heading); hasList {
+			add(reportIndent+"  ", list)
 		}
 	}
-	if i := slices.IndexFunc(log, containing("The replay differed")); i >= 0 {
-		add("\n"+log[i], reportIndent)
-	}
-	return append(lines, report[lesson:]...)
+	return append(lines, x.report[x.lesson:]...)
 }
 
 func containing(text string) func(line string) bool {

@@ -6,6 +6,9 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/stretchr/testify/assert"
+
+	"github.com/protocluster/workshop/cmd/workshop/internal/suite"
 	"github.com/protocluster/workshop/internal/trace"
 )
 
@@ -43,6 +46,14 @@ func TestCondense(t *testing.T) {
 			t.Errorf("%q appears %d times, want once:\n%s", want, n, text)
 		}
 	}
+	failed := &suite.Test{Name: "TestDo_RejectsNegative", Ended: suite.Failed, Output: slices.Concat(log, report), TraceFile: file}
+	failed.Report.Happened = "Credit is missing."
+	e := workshop(t).app().course.Exercises()[0]
+	v := explanation(&suite.Result{Exercise: e, Ended: suite.Failed, Tests: []*suite.Test{failed}})
+	for _, want := range []string{"A goroutine leaked.", "kill@saved", "A member was killed.", "receives Refund", "only 2 of 5"} {
+		assert.Contains(t, strings.Join(v.Notes, "\n"), want, "the book explains less than the terminal")
+	}
+	assert.Contains(t, v.Steps, "0.010s member 1 FAULT Wallet/ann killed")
 	for _, output := range [][]string{log, report} {
 		if got := condense(term, output, file); !slices.Equal(got, output) {
 			t.Errorf("condense = %q, want it unchanged: %q", got, output)

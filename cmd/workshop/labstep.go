@@ -45,10 +45,12 @@ func printLabStep(term *terminal, e *course.Exercise) {
 	term.printf("  read   %s\n  run    go tool workshop lab %s\n", e.Lab.Page, e.Lab.Command)
 }
 
-// printRestOfLab says that there is more to do, if e is a lab without a [course.LabStep]. Its tests pass as soon as
-// the exercises before it do.
+// hasUntrackedLab reports whether e is a lab without a [course.LabStep]. Its tests pass as soon as the exercises before it do.
+func hasUntrackedLab(e *course.Exercise) bool { return e.Level == course.Lab && e.Lab == nil }
+
+// printRestOfLab says that there is more to do, if e has an untracked lab.
 func printRestOfLab(term *terminal, e *course.Exercise) {
-	if e.Level == course.Lab && e.Lab == nil {
+	if hasUntrackedLab(e) {
 		term.printf("\nThe tests are only the start of %s. Run the lab as described in:\n  %s/README.md\n", title(e), e.TextDir())
 	}
 }

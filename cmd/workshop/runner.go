@@ -111,9 +111,18 @@ func (rn *runner) recordAttempt(r *suite.Result, o suite.Options, intact bool, t
 // testsIntact reports whether e's tests are unmodified, and prints a warning if they are
 // not.
 func (rn *runner) testsIntact(e *course.Exercise) (bool, error) {
+	warning, err := modifiedTests(e)
+	if warning != "" {
+		rn.term.printf("%s\n\n", rn.term.wrap(warning, ""))
+	}
+	return warning == "" && err == nil, err
+}
+
+// modifiedTests returns a paragraph on how e's tests were modified and how to restore them, or "" if they are intact.
+func modifiedTests(e *course.Exercise) (string, error) {
 	broken, err := checksum.Changes(e)
 	if err != nil || len(broken) == 0 {
-		return err == nil, err
+		return "", err
 	}
 	var added []string // git checkout does not remove added files
 	for _, fault := range broken {
@@ -128,8 +137,7 @@ func (rn *runner) testsIntact(e *course.Exercise) (bool, error) {
 	if len(added) < len(broken) {
 		text += fmt.Sprintf(" Run \"git checkout %s\" to restore them.", e.TestDir())
 	}
-	rn.term.printf("%s\n\n", rn.term.wrap(text, ""))
-	return false, nil
+	return text, nil
 }
 
 // steps finds the steps that led to a crash by rerunning the crashed test with the same

@@ -2,6 +2,7 @@ package main
 
 import (
 	"fmt"
+	"slices"
 	"strings"
 
 	"github.com/protocluster/workshop/cmd/workshop/internal/lab"
@@ -26,7 +27,7 @@ func (rn *runner) writeScore(b *scoreboard, results []wallet.Result) error {
 	passed := 0
 	for _, r := range results {
 		s := b.scenario(r)
-		if err := rn.copyTrace(s.ID(), r.Trace); err != nil {
+		if err := rn.copyTrace(s.ID(verdict.WalletLab), r.Trace); err != nil {
 			return err
 		}
 		v.Scenarios = append(v.Scenarios, s)
@@ -34,12 +35,34 @@ func (rn *runner) writeScore(b *scoreboard, results []wallet.Result) error {
 			passed++
 		}
 	}
-	v.Passed = passed == len(results)
+	v.Passed, v.Awaits = passed == len(results), b.awaited(results)
 	v.Summary = fmt.Sprintf("%d of %d scenarios pass", passed, len(results))
 	return rn.storeVerdict(verdict.WalletLab, &v, func() error {
 		b.print(results)
 		return nil
 	})
+}
+
+// awaited returns the value of [verdict.Verdict.Awaits]: the unsolved exercises that repair the failures in results, or nil if
+// some failure has another cause.
+func (b *scoreboard) awaited(results []wallet.Result) (ids []string) {
+	var findings []wallet.Finding
+	for _, r := range results {
+		findings = append(findings, r.Findings...)
+	}
+	unexplained := slices.Clone(findings)
+	for _, e := range b.unsolved {
+		repairs := func(f wallet.Finding) bool {
+			return slices.ContainsFunc(f.Tasks, func(t wallet.Task) bool { return t.Exercise == e.ID })
+		}
+		if slices.ContainsFunc(findings, repairs) {
+			ids, unexplained = append(ids, e.ID), slices.DeleteFunc(unexplained, repairs)
+		}
+	}
+	if len(unexplained) > 0 {
+		return nil
+	}
+	return ids
 }
 
 // scenario describes r for the book.

@@ -7,6 +7,7 @@ import (
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
 
+	"github.com/protocluster/workshop/cmd/workshop/internal/course"
 	"github.com/protocluster/workshop/cmd/workshop/internal/fixture"
 	"github.com/protocluster/workshop/cmd/workshop/internal/wallet"
 )
@@ -27,4 +28,14 @@ func TestSaveScore_KeepsOnlyTheLearnersOwnFullRun(t *testing.T) {
 	}
 	assert.Regexp(t, `"passed":false.*"1 of 2 scenarios pass".*"kill","state":"failing","summary":"\$1 lost"`, fixture.Read(t, l.root, file))
 	assert.Equal(t, "the trace", fixture.Read(t, l.root, ".workshop/verdicts/wallet-lab-kill.html"))
+}
+
+func TestScore_AwaitsOnlyUnsolvedRepairs(t *testing.T) {
+	lease, balance := &course.Exercise{ID: wallet.LeaseExercise}, &course.Exercise{ID: wallet.MemberExercise}
+	stale := wallet.Result{Findings: []wallet.Finding{{Tasks: []wallet.Task{{Exercise: balance.ID}, {Exercise: lease.ID}}}}}
+	lost := wallet.Result{Findings: []wallet.Finding{{Tasks: []wallet.Task{{Exercise: wallet.WalletExercise}}}}}
+	b := &scoreboard{unsolved: []*course.Exercise{lease, balance}}
+	assert.Equal(t, []string{lease.ID, balance.ID}, b.awaited([]wallet.Result{{}, stale}))
+	assert.Empty(t, b.awaited([]wallet.Result{stale, lost}), "Wallet has passed, so it should lose nothing")
+	assert.Empty(t, b.awaited([]wallet.Result{{}}))
 }

@@ -20,7 +20,7 @@ func TestTrace_ComparesWithReference(t *testing.T) {
 	l := workshop(t)
 	t.Setenv("BROWSER", filepath.Join(l.root, "no-such-browser"))
 	name := filepath.Join(".workshop", "traces", "9.1-TestDo_RejectsNegative.html")
-	l.run(1, "", "test").has("trace:   "+name, "go tool workshop trace one")
+	l.run(1, "", "test").excludes("trace")
 	l.run(0, "", "trace").has(name, "Open this file in a browser.")
 	page, err := trace.ReadFile(name)
 	require.NoError(t, err)
@@ -39,6 +39,10 @@ func TestTrace_ComparesWithReference(t *testing.T) {
 		require.NoError(t, err)
 		assert.Equal(t, compares, page.Reference != nil, "a puzzle's trace with %s", flag)
 	}
+
+	l.solve()
+	l.replace(one, "n < 0", "n < -5")
+	l.run(1, "", "test").has("trace:   "+name, "go tool workshop trace one")
 
 	l.solve()
 	l.run(1, "", "trace", "9.1").has("no test of One failed", "-run")

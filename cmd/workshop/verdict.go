@@ -8,6 +8,7 @@ import (
 	"os"
 	"path/filepath"
 	"regexp"
+	"slices"
 	"strings"
 	"time"
 
@@ -36,12 +37,15 @@ func (rn *runner) warnUnsaved(err error) {
 func (rn *runner) writeVerdict(r *suite.Result, intact bool) error {
 	e := r.Exercise
 	v := explanation(r)
-	v.Passed, v.Summary, v.Notes = r.Solved() && intact, summarize(r, intact), rn.notes(r)
+	v.Passed, v.Summary, v.Notes = r.Solved() && intact, summarize(r, intact), append(v.Notes, rn.notes(r)...)
+	if warning, _ := modifiedTests(e); warning != "" { // the caller has reported any error
+		v.Notes = slices.Insert(v.Notes, 0, warning)
+	}
 	if s, err := rn.tracker.loadState(e); err == nil && intact && !v.Passed {
 		v.Untouched = s == untouched && (e.HasCode() || r.Count() == 0)
 	}
 	var trace string
-	if t := tracedTest(r); t != nil && t.Ended != suite.Passed {
+	if t := tracedTest(r); t != nil && t.Ended != suite.Passed && !isUnwritten(r) {
 		trace = t.TraceFile
 	}
 	if err := rn.copyTrace(e.ID, trace); err != nil { // first, because a new verdict makes the book load it
@@ -70,8 +74,17 @@ func explanation(r *suite.Result) *verdict.Verdict {
 	if d := diagnose.Of(r); d != nil {
 		about, v.Crash = d.In, &verdict.Crash{Message: d.Message, Where: d.Where}
 	}
-	if about != nil && about.Story() != nil && about.Report != (verdict.Report{}) {
-		v.Report = &about.Report
+	switch {
+	case about == nil:
+	case about.Story() != nil && about.Report != (verdict.Report{}):
+		v.Report, v.Steps = &about.Report, about.ReportSteps
+		if x := exploredIn(about.Output, about.TraceFile); x != nil {
+			v.Notes, v.Steps = slices.Concat(x.unreported(), x.faults(), x.remarks()), slices.Concat(v.Steps, x.steps())
+		}
+	case v.Crash != nil:
+		v.Crash.Test, v.Steps = words(about.Name), about.Steps
+	default: // the test failed without a story
+		v.Report = &verdict.Report{Claim: words(about.Name), Happened: plainReport(strings.Join(lastLines(about.Output), "\n"))}
 	}
 	v.Printed = plainReport(strings.Join(printedLines(r, about), "\n"))
 	return &v
@@ -89,7 +102,13 @@ func (rn *runner) notes(r *suite.Result) (notes []string) {
 		notes = append(notes, "Ask yourself: "+strings.ReplaceAll(m.Question, "`", ""))
 	}
 	if notice := rn.changeNotice(r.Exercise, ""); notice != "" && r.First() != nil {
-		notes = append(notes, notice)
+		notes = append(notes, singleSpaced(notice))
+	}
+	if len(r.StandIns) > 0 {
+		notes = append(notes, "The reference solution stands in for "+series(course.Titles(r.StandIns), "and")+" until yours passes.")
+	}
+	if r.Solved() && hasUntrackedLab(r.Exercise) {
+		notes = append(notes, "The tests are only the start of "+title(r.Exercise)+". Run the lab as the lesson describes.")
 	}
 	if r.Solved() && rn.raceSkipReason != "" {
 		notes = append(notes, "Not checked for data races: "+rn.raceSkipReason)

@@ -6,7 +6,7 @@ package verdict
 
 import "time"
 
-// WalletLab stands in for an exercise's ID in the names of the wallet lab's files.
+// WalletLab is the ID of the wallet lab. A lab's ID stands in for an exercise's in the names of its files.
 const WalletLab = "wallet-lab"
 
 // Watch stands in for an exercise's ID in the name of the [RunningFile] that exists while every save runs the tests.
@@ -24,7 +24,7 @@ func TraceFile(id string) string { return "verdicts/" + id + ".html" }
 // RunningFile returns the name of an empty file that exists while an exercise's tests run.
 func RunningFile(id string) string { return "verdicts/" + id + ".running" }
 
-// A Verdict is the latest result of an exercise's tests, or of the wallet lab. All its text is plain.
+// A Verdict is the latest result of an exercise's tests, or the score of a lab. All its text is plain.
 type Verdict struct {
 	Passed  bool      `json:"passed"`
 	Time    time.Time `json:"time"`
@@ -35,9 +35,14 @@ type Verdict struct {
 	Report    *Report    `json:"report,omitempty"`    // of the failure to look at first
 	Crash     *Crash     `json:"crash,omitempty"`     // it happened after any Report
 	Notes     []string   `json:"notes,omitempty"`     // further paragraphs
+	Steps     []string   `json:"steps,omitempty"`     // that led to the Report, or else to the Crash
 	Printed   string     `json:"printed,omitempty"`   // by the learner's code
 	Tests     []Test     `json:"tests,omitempty"`
 	Scenarios []Scenario `json:"scenarios,omitempty"`
+
+	// Awaits is set if a lab's score is as good as it can be so far. It has the IDs of the exercises that had yet to pass
+	// and that repair its failures, in the order of the course.
+	Awaits []string `json:"awaits,omitempty"`
 }
 
 // A Report explains why a test failed. Any of its parts may be empty.
@@ -54,6 +59,7 @@ type Report struct {
 type Crash struct {
 	Message string   `json:"message"`
 	Where   []string `json:"where,omitempty"` // places in the code, or the compiler's errors
+	Test    string   `json:"test,omitempty"`  // in which it happened, as a phrase
 }
 
 // A State is how a test or a scenario ended. It is empty for one that was skipped, not run or not judged.
@@ -71,7 +77,7 @@ type Test struct {
 	State State  `json:"state"`
 }
 
-// A Scenario is one line of the wallet lab's scoreboard.
+// A Scenario is one line of a lab's scoreboard.
 type Scenario struct {
 	Name    string   `json:"name"`
 	State   State    `json:"state"`
@@ -79,5 +85,5 @@ type Scenario struct {
 	Details []string `json:"details"` // paragraphs
 }
 
-// ID returns the argument of [TraceFile] for s.
-func (s Scenario) ID() string { return WalletLab + "-" + s.Name }
+// ID returns the argument of [TraceFile] for s, which belongs to the lab with the given ID.
+func (s Scenario) ID(lab string) string { return lab + "-" + s.Name }

@@ -35,7 +35,7 @@ func TestBrowser_FollowsLesson(t *testing.T) {
 	await(t, tab, `$("#Result[data-state=failing] #Explanation")?.innerText.includes("n1")`)
 	checkSizes(t, tab, url, clone)
 	must(t, tab.Load(url+"/"+lease))
-	await(t, tab, `$("#Section")?.innerText.includes($($("#Section").hash).innerText) && $("#Result iframe").src`)
+	await(t, tab, `$("#Section")?.innerText.includes($($("#Section").hash).innerText) && $("#Trace") && $("#Steps li")`)
 	await(t, tab, `$("[aria-current]").dataset.state === "failing" && $("#Compare").innerText === ""`)
 	checkTrace(t, tab)
 	if *picture != "" {
@@ -53,19 +53,19 @@ func TestBrowser_FollowsLesson(t *testing.T) {
 	must(t, err)
 	put(t, clone, lease+"lease.go", string(solution)+"\n// <b>mine</b>\n")
 	workshop("test", "lease")
-	await(t, tab, `$("#Result[data-state=passed]") && !$("#Result iframe") && $("[aria-current]").dataset.state === "passed"`)
+	await(t, tab, `$("#Result[data-state=passed]") && !$("#Trace") && $("[aria-current]").dataset.state === "passed"`)
 	await(t, tab, `all(".differs pre").map((code) => code.innerText.trim()).join() === "// <b>mine</b>,"`)
 	must(t, tab.Click(`#Result [href="#debrief"]`))
 	await(t, tab, `$("#debrief ~ details").open && $("#Onward").href === $("a[rel=next]").href`)
 	await(t, tab, visibleHints+" === 2") // The page was not reloaded.
 }
 
-// checkTrace opens the trace in a tab of its own, because the page can't see into its sandbox.
+// checkTrace follows the link to the trace.
 func checkTrace(t *testing.T, tab *browser.Tab) {
 	t.Helper()
-	url, err := browser.Value[string](tab, `$("#Result iframe").src`)
+	url, err := browser.Value[string](tab, `$("#Trace").href`)
 	must(t, err)
-	trace, closeTrace, err := tab.Another(browser.Screen{Width: 550, Height: 400})
+	trace, closeTrace, err := tab.Another(browser.Screen{Width: 1366, Height: 650})
 	must(t, err)
 	defer closeTrace()
 	must(t, trace.Load(url))

@@ -1,11 +1,8 @@
 package book
 
 import (
-	"fmt"
 	"io/fs"
-	"net/url"
 	"path"
-	"strings"
 	"time"
 
 	"github.com/protocluster/workshop/internal/verdict"
@@ -18,6 +15,7 @@ type progress struct {
 	Exercises map[string]struct {
 		Passed  string
 		Failing []string
+		RanLab  bool
 	}
 	files tree // rooted at progressDir
 }
@@ -31,59 +29,54 @@ func readProgress(clone fs.FS) *progress {
 }
 
 // verdict returns the latest verdict on a lesson, or nil.
-func (p *progress) verdict(id string) *verdict.Verdict {
+func (p *progress) verdict(l *lesson) *verdict.Verdict {
 	var v verdict.Verdict
-	err := p.files.decode(verdict.File(id), &v)
-	if wasReset := v.Passed && p.Exercises[id].Passed == "" && id != verdict.WalletLab; err != nil || wasReset {
+	err := p.files.decode(verdict.File(l.ID), &v)
+	if wasReset := v.Passed && l.exercise != nil && p.Exercises[l.ID].Passed == ""; err != nil || wasReset {
 		return nil
 	}
 	return &v
 }
 
+// underway is the state of a lesson in which nothing is wrong, but something is left to do.
+const underway verdict.State = "in progress"
+
 // state returns the state of a lesson's latest run. It is empty if the learner has not started the lesson.
-func (p *progress) state(id string) verdict.State {
-	record := p.Exercises[id]
-	switch v := p.verdict(id); {
-	case v != nil && v.Untouched:
+func (p *progress) state(l *lesson) verdict.State {
+	record := p.Exercises[l.ID]
+	switch v := p.verdict(l); {
+	case v != nil && v.Untouched, v == nil && record.Passed == "" && len(record.Failing) == 0:
 		return ""
+	case v != nil && len(v.Awaits) > 0:
+		return underway
 	case v != nil && !v.Passed, v == nil && len(record.Failing) > 0:
 		return verdict.Failing
-	case v != nil, record.Passed != "":
-		return verdict.Passed
+	case l.endsInLab() && !record.RanLab:
+		return underway
 	}
-	return ""
+	return verdict.Passed
 }
 
-// running reports whether a lesson's tests are running now.
+// running reports whether the tests with the given ID are running now, or [verdict.Watch] is.
 func (p *progress) running(id string) bool {
 	info := p.files.stat(verdict.RunningFile(id))
 	return info != nil && time.Since(info.ModTime()) < 5*verdict.Heartbeat
 }
 
-// walletLab returns a lesson that stands for all the pages of the wallet lab.
-func walletLab() *lesson { return &lesson{ID: verdict.WalletLab, text: "chapter4/walletlab"} }
-
 // Panel returns the ID of the result that appears beside p, or "".
 func (p *page) Panel() string {
-	switch lab := walletLab(); {
+	switch {
 	case !p.Live:
+		return ""
 	case p.Lesson != nil:
 		return p.Lesson.ID
-	case path.Dir(p.Name) == path.Dir(lab.readme()) && path.Ext(p.Name) == ".md":
-		return lab.ID
 	}
-	return ""
-}
-
-// version returns a string that changes whenever a lesson's result does.
-func (s *site) version(l *lesson, p *progress) string {
-	parts := []any{p.state(l.ID), s.editedSince(l, p.verdict(l.ID))}
-	for _, name := range []string{verdict.File(l.ID), verdict.TraceFile(l.ID)} {
-		if info := p.files.stat(name); info != nil {
-			parts = append(parts, info.ModTime().UnixNano(), info.Size())
+	for _, lab := range labs() {
+		if path.Dir(p.Name) == path.Dir(lab.readme()) && path.Ext(p.Name) == ".md" {
+			return lab.ID
 		}
 	}
-	return fmt.Sprint(parts)
+	return ""
 }
 
 // editedSince reports whether one of the learner's files for a lesson was saved after v, which may be nil.
@@ -97,53 +90,4 @@ func (s *site) editedSince(l *lesson, v *verdict.Verdict) bool {
 		}
 	}
 	return false
-}
-
-// A result is what appears beside a lesson. Its exported fields and methods are for the templates.
-type result struct {
-	Lesson      *lesson
-	State       verdict.State
-	Verdict     *verdict.Verdict
-	Edited      bool         // the code was saved after the verdict
-	Comparisons []comparison // empty until the lesson has passed
-
-	progress *progress
-}
-
-func (s *site) result(l *lesson, p *progress) result {
-	r := result{Lesson: l, State: p.state(l.ID), Verdict: p.verdict(l.ID), progress: p}
-	r.Edited = s.editedSince(l, r.Verdict)
-	if r.State == verdict.Passed && l.code != "" {
-		r.Comparisons = s.comparisons(l)
-	}
-	return r
-}
-
-// Heading names the state.
-func (r result) Heading() string {
-	switch {
-	case r.State == verdict.Passed:
-		return "✓ Passed"
-	case r.State == verdict.Failing:
-		return "✗ Not passing yet"
-	case r.Verdict != nil:
-		return "Not started"
-	}
-	return "Not run yet"
-}
-
-// Command returns the command that produces a verdict.
-func (r result) Command() string {
-	if r.Lesson.ID == verdict.WalletLab {
-		return "go tool workshop lab wallet"
-	}
-	return "go tool workshop watch " + r.Lesson.Name
-}
-
-// Trace returns the URL of a saved trace, relative to the lesson's page, or "" if there is no such trace.
-func (r result) Trace(id string) string {
-	if !r.progress.files.isFile(verdict.TraceFile(id)) {
-		return ""
-	}
-	return strings.Repeat("../", strings.Count(r.Lesson.readme(), "/")) + "_book/trace.html?lesson=" + url.QueryEscape(id)
 }

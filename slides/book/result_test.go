@@ -60,13 +60,26 @@ func TestBrowser_ShowsSavedResults(t *testing.T) {
 	await(t, tab, `$("#Result h2").innerText === "Running the tests…"`)
 
 	put(t, clone, "chapters/chapter4/walletlab/SECOND.md", "# The lab")
-	put(t, clone, ".workshop/verdicts/wallet-lab-kill.html", `<script>onkeydown = (event) => parent.postMessage(event.key, "*");
-		onload = () => parent.postMessage("loaded", "*")</script>`)
+	put(t, clone, ".workshop/verdicts/wallet-lab-kill.html", "the trace")
 	put(t, clone, ".workshop/verdicts/wallet-lab.json", `{"scenarios": [{"name": "kill", "state": "failing", "summary": "$1 lost"}]}`)
 	must(t, tab.Load(url+"/chapters/chapter4/walletlab/SECOND.html"))
-	await(t, tab, `(onmessage = (event) => window.received = event.data) && $("#Result").innerText.includes("$1 lost")`)
+	await(t, tab, `$("#Result").innerText.includes("$1 lost")`)
 	must(t, tab.Click(".scenario summary"))
-	await(t, tab, `window.received === "loaded"`)
+	await(t, tab, inView(`.scenario [href$="lesson=wallet-lab-kill"]`))
+}
+
+func TestBrowser_ArrowsScrollCodeThatWasClicked(t *testing.T) {
+	clone := newCourse(t)
+	put(t, clone, lesson+"README.md", "# Ask\n\n```text\n"+strings.Repeat("wide", 100)+"\n```")
+	put(t, clone, "chapters/capstone/README.md", "# Capstone")
+	handler, err := book.Handler(clone)
+	must(t, err)
+	tab, url := openTab(t, handler, browser.Screen{Width: 600, Height: 650})
+	must(t, tab.Load(url+"/"+lesson))
+	must(t, tab.Click("article pre"))
 	must(t, tab.Keys(arrowRight))
-	await(t, tab, `window.received === "ArrowRight"`)
+	await(t, tab, `$("article pre")?.scrollLeft > 0`)
+	must(t, tab.Click("h1"))
+	must(t, tab.Keys(arrowRight))
+	await(t, tab, `$("h1").innerText === "Capstone"`)
 }

@@ -25,12 +25,6 @@ const (
 const refusal = `The book answers only at localhost or a loopback address.
 If this is your own proxy or hosted editor, start the book with its host name: go tool workshop book -allow-host NAME`
 
-// beside fits the trace viewer into the panel beside a lesson, which already shows the verdict.
-// It also accepts the arrow keys that are pressed in the lesson.
-const beside = `<style>:root { font-size: 13px } :root body { display: block !important } main { height: 100vh }
-header, aside, footer, nav label, nav select { display: none !important } #timeline { max-height: 55vh }</style>
-<script>onmessage = ({ source, data }) => source === parent && dispatchEvent(new KeyboardEvent("keydown", { key: data }))</script>`
-
 // contentTypes replaces package mime, whose answers depend on the registry on Windows.
 var contentTypes = map[string]string{ //nolint:gochecknoglobals // It never changes.
 	".html": "text/html; charset=utf-8", ".css": "text/css", ".js": "text/javascript; charset=utf-8", ".json": "application/json",
@@ -112,17 +106,9 @@ func (s *site) serve(w http.ResponseWriter, r *http.Request) error {
 func (s *site) renderLive(address string, query url.Values) ([]byte, error) {
 	switch id := query.Get("lesson"); address {
 	case "_book/status.json":
-		current := s.find(func(l *lesson) bool { return l.ID == id })
-		if id == verdict.WalletLab {
-			current = walletLab()
-		}
-		return s.status(current, query.Get("version"))
+		return s.status(s.withID(id), query.Get("version"))
 	case "_book/trace.html":
-		trace, err := readProgress(s.files.fsys).files.read(verdict.TraceFile(id)) // A tree rejects a name with "..".
-		if query.Has("beside") {
-			trace = append(trace, beside...)
-		}
-		return trace, err
+		return readProgress(s.files.fsys).files.read(verdict.TraceFile(id)) // A tree rejects a name with "..".
 	}
 	return s.render(address)
 }
@@ -138,15 +124,18 @@ func (s *site) status(current *lesson, shown string) ([]byte, error) {
 		Result  string                   `json:"result,omitempty"`
 	}{States: map[string]verdict.State{}}
 	for _, l := range s.lessons {
-		status.States[l.ID] = p.state(l.ID)
+		status.States[l.ID] = p.state(l)
 	}
-	if current != nil {
-		status.States[current.ID] = p.state(current.ID)
-		status.Running = p.running(current.ID)
-		status.Version = s.version(current, p)
+	if current == nil {
+		return json.Marshal(status)
 	}
-	if current != nil && status.Version != shown {
-		html, err := execute("result", s.result(current, p))
+	r := s.result(current, p)
+	status.States[current.ID], status.Running, status.Version = r.State, p.running(current.ID), r.version()
+	if status.Version != shown {
+		if r.State == verdict.Passed && current.code != "" {
+			r.Comparisons = s.comparisons(current)
+		}
+		html, err := execute("result", r)
 		if err != nil {
 			return nil, err
 		}

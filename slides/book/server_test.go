@@ -151,18 +151,52 @@ func TestHandler_ShowsResult(t *testing.T) {
 		{"report is text", "1.1", "{}", `{"report": {"got": "<script>"}}`, "<dd>&lt;script&gt;", "<script>"},
 		{"crash", "1.1", "{}", `{"crash": {"where": ["ask.go:3"]}}`, "ask.go:3", "Passed"},
 		{"lab has not run", "wallet-lab", "{}", "", "workshop lab wallet", "watch"},
-		{"lab passes", "wallet-lab", "{}", `{"passed": true, "scenarios": [{"name": "kill"}]}`, "Passed", "iframe"},
+		{"lab passes", "wallet-lab", "{}", `{"passed": true, "scenarios": [{"name": "kill"}]}`, "Passed", "On track"},
+		{"lab is on track", "wallet-lab", "{}", `{"awaits": ["1.1"]}`, lesson + `index.html">Next: Ask`, "Not passing"},
+		{"lab's score is old", "wallet-lab", passed, `{"awaits": ["6.1"]}`, "Run the lab again", "Next:"},
+		{"lab fails", "wallet-lab", "{}", `{"scenarios": [{"name": "kill"}]}`, "Not passing", "Next:"},
+		{"scenario of a crash", "1.1", "{}", `{"crash": {"test": "Post: blocks"}, "steps": ["<Close>"]}`, "<li>&lt;Close&gt;", "<Close>"},
+		{"test of a crash", "1.1", "{}", `{"crash": {"test": "Post: blocks"}}`, "happened in “Post: blocks”", "After that"},
+		{"leads where next does", "1.1", `{"tested": "1.1", "exercises": {"1.1": {"passed": "x"}, "6.1": {"passed": "x"}}}`, "", "02_b/index.html", "01_a"},
 		{"first stage", "6.1", passed, "", "first stage", "last stage"},
 		{"last stage", "6.2", passed, "", "last stage", "first stage"},
 	} {
 		t.Run(tt.name, func(t *testing.T) {
 			put(t, clone, ".workshop/progress.json", tt.progress)
 			put(t, clone, ".workshop/verdicts/"+tt.id+".json", tt.verdict)
-			var status struct{ Result string }
-			must(t, json.Unmarshal(get(t, clone, "_book/status.json?lesson="+tt.id).Body.Bytes(), &status))
-			check(t, status.Result, tt.want, tt.unwanted)
+			check(t, panel(t, clone, tt.id), tt.want, tt.unwanted)
 		})
 	}
+}
+
+// panel returns the HTML of a lesson's result.
+func panel(t *testing.T, clone *os.Root, id string) string {
+	t.Helper()
+	var status struct{ Result string }
+	must(t, json.Unmarshal(get(t, clone, "_book/status.json?lesson="+id).Body.Bytes(), &status))
+	return status.Result
+}
+
+func TestHandler_NamesNoCommandWhileWatching(t *testing.T) {
+	clone := newCourse(t)
+	const marker = ".workshop/verdicts/watch.running"
+	put(t, clone, marker, "")
+	check(t, panel(t, clone, "1.1"), "save the file", "go tool")
+	check(t, panel(t, clone, "6.2"), "once the earlier stages pass", "go tool")
+	check(t, panel(t, clone, "wallet-lab"), "workshop lab wallet", "save the file")
+	must(t, clone.Chtimes(marker, time.Time{}, time.Now().Add(-time.Minute)))
+	check(t, panel(t, clone, "1.1"), "workshop watch ask", "save the file")
+}
+
+func TestHandler_PassesALabOnlyOnceItHasRun(t *testing.T) {
+	clone := newCourse(t)
+	put(t, clone, "chapters/chapter1/exercises.json", `{"id": "1", "exercises": [
+		{"id": "1.1", "dir": "01_ask", "level": "lab", "lab": {"command": "up", "page": "`+lesson+`README.md"}}]}`)
+	put(t, clone, ".workshop/verdicts/1.1.json", `{"passed": true}`)
+	put(t, clone, ".workshop/progress.json", `{"exercises": {"1.1": {"passed": "x"}}}`)
+	check(t, panel(t, clone, "1.1"), "workshop lab up", "Passed")
+	put(t, clone, ".workshop/progress.json", `{"exercises": {"1.1": {"passed": "x", "ranLab": true}}}`)
+	check(t, panel(t, clone, "1.1"), "Passed", "workshop lab up")
 }
 
 func TestHandler_SendsResultWhenItChanges(t *testing.T) {

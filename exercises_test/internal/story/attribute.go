@@ -22,6 +22,9 @@ func (s *Story) publish(f Failure) {
 		s.attribute("got", fmt.Sprint(f.Got))
 		s.attribute("want", fmt.Sprint(f.Want))
 	}
+	for _, step := range s.stepsAbout(f.Happened) {
+		s.attribute("step", step)
+	}
 	s.attribute("advice", f.Lesson)
 	s.attribute("section", f.Read)
 }

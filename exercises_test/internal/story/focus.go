@@ -1,6 +1,7 @@
 package story
 
 import (
+	"fmt"
 	"regexp"
 	"slices"
 	"strings"
@@ -13,7 +14,7 @@ var identity = regexp.MustCompile(`\b[a-z]+/\w+`)
 // it omits the events about other identities and, if that isn't enough, those about no identity.
 func (s *Story) focused(happened string, limit int) []string {
 	latest, subject := s.timeline(limit), identity.FindString(happened)
-	mentions := func(text string) bool { return slices.Contains(identity.FindAllString(text, -1), subject) }
+	mentions := mentioning(subject)
 	if subject == "" || slices.ContainsFunc(latest, mentions) {
 		return latest
 	}
@@ -27,4 +28,29 @@ func (s *Story) focused(happened string, limit int) []string {
 		}
 	}
 	return latest
+}
+
+func mentioning(subject string) func(text string) bool {
+	return func(text string) bool { return slices.Contains(identity.FindAllString(text, -1), subject) }
+}
+
+// stepsAbout is like [Story.focused], but returns a sentence for each event, for a page that is too narrow for a table.
+func (s *Story) stepsAbout(happened string) []string {
+	const most = 12
+	var steps []string
+	for _, e := range s.all() {
+		step := strings.TrimPrefix(e.who+": "+e.what, ": ")
+		if s.timed && !e.recalled && e.at > 0 {
+			step = fmt.Sprintf("%.3fs %s", e.at.Seconds(), step)
+		}
+		steps = append(steps, step)
+	}
+	mentions := mentioning(identity.FindString(happened))
+	if i := max(len(steps)-most, 0); !slices.ContainsFunc(steps[i:], mentions) && slices.ContainsFunc(steps, mentions) {
+		steps = slices.DeleteFunc(steps, func(step string) bool { return !mentions(step) })
+	}
+	if earlier := len(steps) - most; earlier > 0 {
+		return slices.Replace(steps, 0, earlier, fmt.Sprintf("… %d earlier", earlier))
+	}
+	return steps
 }

@@ -65,19 +65,13 @@ function search() {
   }));
 }
 
-// stepOrTurn steps through the trace beside the lesson, which it first brings into view. Without a trace, it turns the page.
-function stepOrTurn(key, rel) {
-  const trace = $("#Result [open] iframe") ?? $("#Result iframe");
-  if (!trace) return $(`a[rel=${rel}]`)?.click();
-  $("#Result").open = trace.parentElement.open = true;
-  trace.scrollIntoView({ block: "nearest" });
-  trace.contentWindow.postMessage(key, "*");
-}
+let clicked; // A click in a block makes the arrow keys scroll it, but may leave the focus on the body.
 
 function onKey(event) {
   if (event.altKey || event.ctrlKey || event.metaKey || event.isComposing || (event.shiftKey && event.key !== "/")) return;
   const stops = all("#Query, #Matches a"), at = stops.indexOf(event.target);
-  const turn = (rel) => event.target.closest("pre, table") ? null : () => stepOrTurn(event.key, rel); // Wide blocks scroll instead.
+  const inBlock = [event.target, clicked].some((e) => e?.closest("pre, table"));
+  const turn = (rel) => inBlock ? null : () => $(`a[rel=${rel}]`)?.click(); // Wide blocks scroll instead.
   const action = ($("#Search").open
     ? { ArrowDown: () => stops[at + 1]?.focus(), ArrowUp: () => stops[at - 1]?.focus(), Enter: () => stops[Math.max(at, 1)]?.click() }
     : { "/": openSearch, ArrowLeft: turn("prev"), ArrowRight: turn("next") })[event.key];
@@ -103,13 +97,11 @@ function showResult(html) {
   result.open = wide || result.dataset.state !== "";
   result.parentElement.scrollTop = 0;
   for (const fold of all("details", result)) {
-    const trace = fold.querySelector("iframe"); // It measures its labels, so it must not load while it is hidden.
-    fold.ontoggle = () => { if (trace && fold.open) trace.src ||= trace.dataset.src; };
     fold.firstElementChild.onclick = () => { unfolded[fold.id] = !fold.open; };
     fold.open = unfolded[fold.id] ?? (wide && "wide" in fold.dataset);
   }
-  for (const link of all("nav a[href]", result)) linkToSection(link);
-  const next = $("a[rel=next]"), onward = $("#Onward");
+  for (const link of all('nav a[href^="#"]', result)) linkToSection(link);
+  const next = $("a[rel=next]"), onward = $("#Onward:not([href])");
   if (next && onward) Object.assign(onward, { href: next.href, textContent: `Next: ${next.lastChild.textContent}` });
   else onward?.remove();
 }
@@ -153,6 +145,7 @@ function addCopyButton(block) {
 setTheme(); // before the first paint
 addEventListener("DOMContentLoaded", () => {
   addEventListener("keydown", onKey);
+  addEventListener("pointerdown", (event) => { clicked = event.target; });
   $("#Theme").onclick = switchTheme;
   $("#Find").onclick = openSearch;
   $("#Query").oninput = search;

@@ -165,6 +165,9 @@ func (t *Test) attribute(key, value string) {
 	}
 	if t.reports == 1 {
 		setPart(&t.Report, key, value)
+		if key == "step" {
+			t.ReportSteps = append(t.ReportSteps, value)
+		}
 	}
 }
 

@@ -34,6 +34,7 @@ type Test struct {
 	Steps            []string       // its last steps, if Options.Steps was set
 	Seed             uint64         // the last seed that it started; 0 if it has none
 	Report           verdict.Report // of its first failure; zero if it has none
+	ReportSteps      []string       // the steps that Report refers to
 	Misconception    string         // the misconception named by its failure, or ""
 	Lesson           bool           // its failure report has a lesson, rather than only evidence
 	Awaits           string         // the exercise whose stub made it fail, or ""
