@@ -10,6 +10,11 @@ PACKAGES := $(patsubst %,./%/...,$(wildcard pkg cmd internal tools chapters solu
 # A go.work file above the clone would hide its nested modules.
 export GOWORK := off
 
+# Go runs Git to stamp a program, and fails if Git distrusts the clone because it belongs to another user, as in a container.
+ifeq ($(shell git rev-parse --git-dir 2>/dev/null),)
+export GOFLAGS := $(shell $(GO) env GOFLAGS) -buildvcs=false
+endif
+
 # Build output goes to BIN. ABS_BIN is its absolute path, quoted because it may contain spaces.
 BIN := .bin
 ABS_BIN := "$(CURDIR)/$(BIN)"

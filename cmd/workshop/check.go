@@ -11,6 +11,8 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/protocluster/workshop/cmd/workshop/internal/course"
+	"github.com/protocluster/workshop/cmd/workshop/internal/gobuild"
 	"github.com/protocluster/workshop/cmd/workshop/internal/lab"
 	"github.com/protocluster/workshop/cmd/workshop/internal/progress"
 )
@@ -43,15 +45,25 @@ func (a *app) buildsExercise(ctx context.Context) check {
 		return check{"Your exercise could not be found", err.Error()}
 	}
 	a.term.printf("      Compiling %s…\n", title(e))
-	if failure, err := runQuietly(ctx, a.course.Root, "go", "build", "./"+e.LearnerDir()); err != nil || failure != "" {
+	build := gobuild.Command{Dir: a.course.Root, Args: []string{"-o", os.DevNull, "./" + e.LearnerDir()}}
+	if build.Run(ctx) != nil {
 		return check{title(e) + " failed to build", fmt.Sprintf(`To see why, run "go tool workshop test %s".`, e.Name())}
 	}
 	return check{what: title(e) + " builds"}
 }
 
-// buildsEverything downloads and compiles all that a class needs. One failure doesn't stop the other builds.
+// buildsEverything downloads and compiles all that the learner's agenda needs, or else the whole course.
+// One failure doesn't stop the other builds.
 func (a *app) buildsEverything(ctx context.Context) check {
-	a.term.println("      Compiling everything. This takes several minutes the first time…")
+	at, err := a.tracker.position()
+	if err != nil {
+		return check{"Your exercises could not be found", err.Error()}
+	}
+	scope := ""
+	if !at.Agenda.IsZero() {
+		scope = fmt.Sprintf(" for the agenda %v", at.Agenda)
+	}
+	a.term.printf("      Compiling everything%s. This takes several minutes the first time…\n", scope)
 	defer a.term.erase()
 	var failed []string
 	var first error
@@ -63,19 +75,28 @@ func (a *app) buildsEverything(ctx context.Context) check {
 	}
 	try("the dependencies", func() error { return a.program(ctx, "", "go", "mod", "download") })
 	try("the book", func() error { return a.buildInSlides(ctx, "book") })
-	try("the code generator", func() error { return buildGenerator(ctx, a.course.Root) })
-	for _, b := range a.runner.buildsOf(a.course.Exercises()) {
+	if slices.ContainsFunc(at.route, needsGenerator) {
+		try("the code generator", func() error { return buildGenerator(ctx, a.course.Root) })
+	}
+	for _, b := range a.runner.buildsOf(at.route) {
 		try(title(b.exercise), func() error { return a.runner.compile(ctx, b) })
 	}
-	try("the wallet lab", func() error {
-		_, err := a.buildWallet(ctx, &scoreboard{options: walletOptions{code: lab.Mine}})
-		return err
-	})
+	if slices.ContainsFunc(at.route, (*course.Exercise).LeadsToLab) {
+		try("the wallet lab", func() error {
+			_, err := a.buildWallet(ctx, &scoreboard{options: walletOptions{code: lab.Mine}})
+			return err
+		})
+	}
 	if first != nil {
 		return check{"Failed to prepare " + series(slices.Compact(failed), "and"),
 			fmt.Sprintf("If a download failed, run this command again while you are online. The first error was: %v", first)}
 	}
-	return check{what: "Everything is downloaded and compiled, so you can work offline"}
+	return check{what: "Everything" + scope + " is downloaded and compiled, so you can work offline"}
+}
+
+func needsGenerator(e *course.Exercise) bool {
+	files, _ := services(e) // compiling the exercise reports an unreadable directory
+	return len(files) > 0
 }
 
 func (a *app) findsRaces(context.Context) check {

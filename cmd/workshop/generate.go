@@ -2,6 +2,7 @@ package main
 
 import (
 	"bytes"
+	"cmp"
 	"context"
 	"errors"
 	"flag"
@@ -14,6 +15,7 @@ import (
 	"time"
 
 	"github.com/protocluster/workshop/cmd/workshop/internal/course"
+	"github.com/protocluster/workshop/cmd/workshop/internal/gobuild"
 	"github.com/protocluster/workshop/cmd/workshop/internal/suite"
 	"github.com/protocluster/workshop/cmd/workshop/internal/variant"
 )
@@ -143,15 +145,14 @@ func generatedOf(e *course.Exercise) (files []string, err error) {
 // buildGenerator builds the generator and its plugins into .bin.
 func buildGenerator(ctx context.Context, root string) error {
 	bin := filepath.Join(root, ".bin") + string(filepath.Separator)
-	for _, build := range [][]string{
-		{"-C", "tools/protoplugins", "-o", bin, "tool"}, {"-o", bin, "./tools/protogen", "./cmd/protoc-gen-go-grain"},
+	for _, build := range []gobuild.Command{
+		{Dir: filepath.Join(root, "tools", "protoplugins"), Args: []string{"-o", bin, "tool"}},
+		{Dir: root, Args: []string{"-o", bin, "./tools/protogen", "./cmd/protoc-gen-go-grain"}},
 	} {
-		failure, err := runQuietly(ctx, root, "go", append([]string{"build"}, build...)...)
-		if err != nil {
-			return err
-		}
-		if failure != "" {
-			return fmt.Errorf("%w: %s", errNoGenerator, failure)
+		var output bytes.Buffer
+		build.Output = &output
+		if err := build.Run(ctx); err != nil {
+			return cmp.Or(ctx.Err(), fmt.Errorf("%w: %w\n%s", errNoGenerator, err, bytes.TrimSpace(output.Bytes())))
 		}
 	}
 	return nil
@@ -183,7 +184,7 @@ func protogen(ctx context.Context, root string, e *course.Exercise) (problems []
 func runQuietly(ctx context.Context, dir, name string, args ...string) (failure string, err error) {
 	cmd := exec.CommandContext(ctx, name, args...)
 	cmd.Dir = dir
-	cmd.Env = append(cmd.Environ(), noWorkspace)
+	cmd.Env = append(cmd.Environ(), gobuild.NoWorkspace)
 	out, err := cmd.CombinedOutput()
 	if ctx.Err() != nil {
 		return "", ctx.Err()

@@ -9,13 +9,15 @@ import (
 	"os/exec"
 	"path/filepath"
 	"time"
+
+	"github.com/protocluster/workshop/cmd/workshop/internal/gobuild"
 )
 
 // demo builds and runs cmd/demo, passing args through. It is the equivalent of "make
 // demo" for machines without make.
 func demo(ctx context.Context, a *app, args []string) error {
 	bin := filepath.Join(a.course.Root, ".bin")
-	if err := a.program(ctx, "", "go", "build", "-o", bin+string(filepath.Separator), "./cmd/member", "./cmd/demo"); err != nil {
+	if err := a.build(ctx, "", "-o", bin+string(filepath.Separator), "./cmd/member", "./cmd/demo"); err != nil {
 		return err
 	}
 	return a.program(ctx, "", filepath.Join(bin, "demo"), append([]string{"-member", filepath.Join(bin, "member")}, args...)...)
@@ -41,19 +43,25 @@ func slides(ctx context.Context, a *app, args []string) error {
 	return a.program(ctx, "", filepath.Join(bin, "slides"), "-http="+address)
 }
 
-// noWorkspace makes the go command ignore a go.work file, which may list the clone but not the modules inside it.
-const noWorkspace = "GOWORK=off"
-
 // downloadSlides is the command that downloads the dependencies of the book and the slides.
 const downloadSlides = "go -C slides mod download"
 
 // buildInSlides builds the named program of the slides module into .bin.
 func (a *app) buildInSlides(ctx context.Context, name string) error {
 	bin := filepath.Join(a.course.Root, ".bin") + string(filepath.Separator)
-	err := a.program(ctx, "slides", "go", "build", "-ldflags=-s -w", "-o", bin, "./cmd/"+name)
+	err := a.build(ctx, "slides", "-ldflags=-s -w", "-o", bin, "./cmd/"+name)
 	if errors.Is(err, errFailed) {
 		return fmt.Errorf("the %s could not be built; if a download failed, run %q in %s while you are online, then try again",
 			name, downloadSlides, a.course.Root)
+	}
+	return err
+}
+
+// build runs go build in dir, relative to the workshop's root.
+func (a *app) build(ctx context.Context, dir string, args ...string) error {
+	err := gobuild.Command{Dir: filepath.Join(a.course.Root, dir), Args: args, Output: a.term.stderr}.Run(ctx)
+	if _, failed := errors.AsType[*exec.ExitError](err); failed {
+		return errFailed // the go command has printed its own error
 	}
 	return err
 }
@@ -63,7 +71,7 @@ func (a *app) buildInSlides(ctx context.Context, name string) error {
 func (a *app) program(ctx context.Context, dir, name string, args ...string) error {
 	cmd := exec.CommandContext(ctx, name, args...)
 	cmd.Dir = filepath.Join(a.course.Root, dir)
-	cmd.Env = append(cmd.Environ(), noWorkspace)
+	cmd.Env = append(cmd.Environ(), gobuild.NoWorkspace)
 	cmd.Stdout, cmd.Stderr = a.term.out, a.term.stderr
 	const grace = 10 * time.Second // time for the demo to stop its members
 	cmd.Cancel = func() error {

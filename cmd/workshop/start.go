@@ -15,7 +15,7 @@ func start(ctx context.Context, a *app, args []string) error {
 	var all bool
 	rest, err := flags("start", args, func(f *flag.FlagSet) {
 		f.StringVar(&name, "agenda", "", "follow the agenda with this `name`, such as one-day; all means the whole course")
-		f.BoolVar(&all, "all", false, "download and compile everything now, for example before a class, and then exit")
+		f.BoolVar(&all, "all", false, "download and compile all that your agenda or the whole course needs, and then exit")
 	})
 	if err != nil {
 		return err

@@ -55,5 +55,12 @@ func TestStart_AllNamesWhatFailed(t *testing.T) {
 	variation(t)
 	l := workshop(t)
 	fixture.Write(t, l.root, two, "not Go\n")
+	fixture.Write(t, l.root, "chapters/chapter9/02_two/two.proto", "")
+	l.replace("chapters/chapter9/exercises.json", `"id": "9.2",`, `"id": "9.2", "lab": {"command": "wallet", "page": "lab.md", "why": "w"},`)
 	l.run(0, "", "start", "-all").has("the code generator, Two and the wallet lab").excludes("work offline")
+
+	l.writePrograms()
+	fixture.Write(t, l.root, "tools/protogen/main.go", "not Go\n")
+	plan(t, l.root, "5 | Exercise One")
+	l.run(0, "", "start", "-all", "-agenda=short").has("Everything for the agenda short is downloaded").excludes("Failed")
 }

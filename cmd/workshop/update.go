@@ -105,7 +105,11 @@ func (c clone) ready(ctx context.Context) error {
 	if _, err := exec.LookPath("git"); err != nil {
 		return fmt.Errorf("update needs Git; install it from https://git-scm.com: %w", err)
 	}
-	if up, err := c.git(ctx, "rev-parse", "--show-cdup"); err != nil || up != "" {
+	up, err := c.git(ctx, "rev-parse", "--show-cdup")
+	if err != nil && strings.Contains(err.Error(), "safe.directory") {
+		return fmt.Errorf("this clone belongs to another user; run the command that Git suggests, then update again: %w", err)
+	}
+	if err != nil || up != "" {
 		return fmt.Errorf("%s is not a Git clone; %s", c, startOver)
 	}
 	_, notMerging := c.git(ctx, "rev-parse", "--verify", "MERGE_HEAD")

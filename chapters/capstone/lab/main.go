@@ -29,7 +29,7 @@ func main() {
 	keep := flag.Bool("keep", false, "keep running after the audit, until interrupted")
 	provider := flag.String("provider", "", "only serve the payment provider at this `address`, as the lab does in a container")
 	flag.Parse()
-	ctx, stop := signal.NotifyContext(context.Background(), os.Interrupt, syscall.SIGTERM)
+	ctx, stop := signal.NotifyContext(context.Background(), os.Interrupt, syscall.SIGTERM, syscall.SIGHUP)
 	program, known := map[string]string{"mine": "./chapters/capstone", "solutions": "./solutions/capstone"}[*code]
 	var err error
 	switch {

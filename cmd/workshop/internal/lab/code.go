@@ -13,6 +13,7 @@ import (
 	"sync/atomic"
 
 	"github.com/protocluster/workshop/cmd/workshop/internal/course"
+	"github.com/protocluster/workshop/cmd/workshop/internal/gobuild"
 	"github.com/protocluster/workshop/cmd/workshop/internal/variant"
 )
 
@@ -90,7 +91,7 @@ func (b *builder) memberImage(ctx context.Context, c Code, standIns []*course.Ex
 // compile compiles the member program for the Docker host's architecture.
 func (b *builder) compile(ctx context.Context, c Code, standIns []*course.Exercise, arch, program string) error {
 	// Omit -trimpath, which would force the standard library to be recompiled.
-	args := []string{"build", "-v", "-ldflags=-s -w", "-o", program}
+	args := []string{"-v", "-ldflags=-s -w", "-o", program}
 	if c != Library {
 		args = append(args, "-tags=chapter4")
 	}
@@ -113,13 +114,12 @@ func (b *builder) compile(ctx context.Context, c Code, standIns []*course.Exerci
 		}
 		args = append(args, "-overlay="+overlay)
 	}
-	command := exec.CommandContext(ctx, "go", append(args, "./cmd/member")...)
-	command.Dir = b.course.Root
-	command.Env = append(os.Environ(), "CGO_ENABLED=0", "GOOS=linux", "GOARCH="+arch)
 	var log buildLog
-	command.Stdout, command.Stderr = &log, &log
+	build := gobuild.Command{
+		Dir: b.course.Root, Args: append(args, "./cmd/member"), Env: []string{"CGO_ENABLED=0", "GOOS=linux", "GOARCH=" + arch}, Output: &log,
+	}
 	defer b.log.progress(func() string { return fmt.Sprintf("%d packages compiled", log.lines.Load()) })()
-	if err := command.Run(); err != nil {
+	if err := build.Run(ctx); err != nil {
 		return compileError(c, packageLine.ReplaceAllString(log.text.String(), ""), err)
 	}
 	return nil

@@ -10,6 +10,7 @@ import (
 	"path/filepath"
 	"strings"
 
+	"github.com/protocluster/workshop/cmd/workshop/internal/gobuild"
 	"github.com/protocluster/workshop/internal/console"
 )
 
@@ -19,15 +20,11 @@ type Programs string
 // Build compiles the programs from the workshop at root. The overlay file may be "".
 func (p Programs) Build(ctx context.Context, root, overlay string) error {
 	const source = "./cmd/workshop/internal/wallet/"
-	cmd := exec.CommandContext(ctx, "go", "build", "-buildvcs=false", "-ldflags=-s -w", "-overlay="+overlay,
-		"-o", string(p)+string(filepath.Separator), source+"auditor", source+"member")
-	cmd.Dir = root
-	output, err := cmd.CombinedOutput()
-	if ctx.Err() != nil {
-		return ctx.Err()
-	}
+	args := []string{"-ldflags=-s -w", "-overlay=" + overlay, "-o", string(p) + string(filepath.Separator), source + "auditor", source + "member"}
+	var output strings.Builder
+	err := gobuild.Command{Dir: root, Args: args, Output: &output}.Run(ctx)
 	if _, failed := errors.AsType[*exec.ExitError](err); failed {
-		return fmt.Errorf("the lab could not be compiled with your code; fix this and retry:\n%s", strings.TrimSpace(string(output)))
+		return fmt.Errorf("the lab could not be compiled with your code; fix this and retry:\n%s", strings.TrimSpace(output.String()))
 	}
 	return err
 }

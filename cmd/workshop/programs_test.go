@@ -1,0 +1,51 @@
+package main
+
+import (
+	"os"
+	"testing"
+
+	"github.com/protocluster/workshop/cmd/workshop/internal/fixture"
+	"github.com/protocluster/workshop/internal/quick"
+)
+
+func TestMain(m *testing.M) {
+	// Restore the default, because -buildvcs=false in the environment would hide failures that learners get.
+	if err := os.Setenv("GOFLAGS", os.Getenv("GOFLAGS")+" -buildvcs=auto"); err != nil {
+		panic(err)
+	}
+	m.Run()
+}
+
+// distrust makes Git treat every clone as that of another user.
+func distrust(t *testing.T) {
+	t.Helper()
+	t.Setenv("GIT_CONFIG_GLOBAL", os.DevNull)
+	t.Setenv("GIT_CONFIG_NOSYSTEM", "1")
+	t.Setenv("GIT_TEST_ASSUME_DIFFERENT_OWNER", "1")
+}
+
+// writePrograms gives the workshop stand-ins for the programs that the tool builds, except those of the wallet lab.
+func (l *learner) writePrograms() {
+	l.t.Helper()
+	fixture.Write(l.t, l.root, "slides/go.mod", "module slides\n")
+	fixture.Write(l.t, l.root, "tools/protoplugins/go.mod", "module plugins\n\ngo 1.26\n\ntool plugins/plugin\n")
+	for _, dir := range []string{
+		"slides/cmd/book", "slides/cmd/slides", "cmd/demo", "cmd/member", "cmd/protoc-gen-go-grain", "tools/protogen", "tools/protoplugins/plugin",
+	} {
+		fixture.Write(l.t, l.root, dir+"/main.go", "package main\n\nfunc main() { println(`ran "+dir+"`) }\n")
+	}
+}
+
+func TestPrograms_BuildInAnotherUsersClone(t *testing.T) {
+	quick.Skip(t, "builds programs")
+	l := workshop(t)
+	l.writePrograms()
+	fixture.Write(t, l.root, "chapters/chapter9/01_one/one.proto", "")
+	git(t, l.root, "init")
+	distrust(t)
+	l.run(0, "", "book").has("ran slides/cmd/book")
+	l.run(0, "", "slides").has("ran slides/cmd/slides")
+	l.run(0, "", "demo").has("ran cmd/demo")
+	l.run(0, "", "generate", "one")
+	l.run(1, "", "update").has("safe.directory").excludes("not a Git clone")
+}
