@@ -1,3 +1,4 @@
+# Most copies of the repository belong to learners, so a copy runs these checks only if its variable RUN_CI is true.
 name: ci
 
 on:
@@ -13,6 +14,7 @@ permissions:
 
 jobs:
   run:
+    if: github.repository == 'protocluster/workshop' || vars.RUN_CI == 'true'
     strategy:
       fail-fast: false
       matrix:
@@ -28,16 +30,34 @@ jobs:
           go-version: ${{ matrix.go }} # tools/compose needs a later patch release than go.mod does
           check-latest: true
           cache-dependency-path: "**/go.sum"
+      # The test servers take about 20 minutes to build. A cache is saved only once, so each has what one kind of run builds.
       - uses: actions/cache@v6
-        with: # the test servers take about 20 minutes to build
+        with:
+          path: .bin/consul
+          key: consul-${{ hashFiles('tools/consul/go.*') }}
+      - uses: actions/cache@v6
+        if: github.event_name == 'schedule'
+        with:
           path: |
-            .bin/consul
             .bin/etcd
             .bin/kube-apiserver
-          key: servers-${{ hashFiles('tools/consul/go.*', 'tools/etcd/go.*', 'tools/kubernetes/go.*') }}
+          key: kubernetes-${{ hashFiles('tools/etcd/go.*', 'tools/kubernetes/go.*') }}
       - run: .ci/run
       # Consecutive turns cover all of the samples, so TURN counts days or weeks.
       - run: make soak TURN=$(($(date +%s) / 86400))
         if: ${{ !cancelled() && github.event.schedule == '0 3 * * *' }}
       - run: make weekly TURN=$(($(date +%s) / 604800))
         if: ${{ !cancelled() && github.event.schedule == '0 5 * * 0' }}
+
+  vulnerabilities:
+    if: github.event.schedule == '0 3 * * *' && (github.repository == 'protocluster/workshop' || vars.RUN_CI == 'true')
+    runs-on: ubuntu-latest
+    timeout-minutes: 30
+    steps:
+      - uses: actions/checkout@v5
+      - uses: actions/setup-go@v6
+        with:
+          go-version: stable
+          check-latest: true
+          cache-dependency-path: "**/go.sum"
+      - run: make vulncheck

@@ -147,7 +147,7 @@ test-windows: windows-toolchain ## Follow the one-day agenda with that toolchain
 MODULES := tools/api tools/browser tools/conformance slides benchmarks exercises_test/lab docs/guides/chargers
 TAGS := integration,pictures,containers
 
-.PHONY: api vet vet-others lint fmt tidy tidy-check
+.PHONY: api vet vet-others vulncheck lint fmt tidy tidy-check
 api: $(RELEASED) ## Check that the exported API is compatible with the released versions
 	$(GO) test -C tools/api ./...
 	for old in $(RELEASED); do $(GO) run -C tools/api . "$(CURDIR)/$$old" "$(CURDIR)" ./pkg/protocluster/... || exit 1; done
@@ -158,6 +158,9 @@ vet: ## Run go vet
 vet-others: ## Run go vet for Windows and macOS
 	CGO_ENABLED=0 GOOS=windows $(GO) vet $(PACKAGES) ./exercises_test/...
 	CGO_ENABLED=0 GOOS=darwin $(GO) vet $(PACKAGES) ./exercises_test/...
+vulncheck: $(BIN)/govulncheck ## Look for known vulnerabilities in the code that the library and the programs call (needs the network)
+	$(BIN)/govulncheck $(PACKAGES)
+	$(BIN)/govulncheck -C slides ./...
 lint: $(BIN)/golangci-lint ## Run the linters in .golangci.yml
 	$(BIN)/golangci-lint run $(PACKAGES) ./exercises_test/...
 	for dir in $(MODULES); do (cd $$dir && $(ABS_BIN)/golangci-lint run --build-tags=$(TAGS)) || exit 1; done

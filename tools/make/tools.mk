@@ -15,6 +15,10 @@ $(BIN)/golangci-lint: tools/lint/go.mod tools/lint/go.sum
 	@$(PROGRESS) 'Building the linters' $(GO) build -C tools/lint -v -o $(ABS_BIN)/ tool
 	@touch $@
 
+$(BIN)/govulncheck: tools/govulncheck/go.mod tools/govulncheck/go.sum
+	$(GO) build -C tools/govulncheck -o $(ABS_BIN)/ tool
+	@touch $@
+
 $(BIN)/kustomize: tools/kustomize/go.mod tools/kustomize/go.sum
 	$(GO) build -C tools/kustomize -o $(ABS_BIN)/ tool
 	@touch $@
