@@ -88,7 +88,6 @@ func winAll(p player) {
 	advance()
 
 	p.expect("passed its deadline")
-	p.press(".pause .remove")
 	p.press("#add .delay")
 	p.drag("delay", "from", 0.5)
 	for range 6 {
@@ -111,9 +110,86 @@ func winAll(p player) {
 	check(p.t, out, "--- PASS: TestLease_Repairs4", "--- SKIP")
 }
 
+// pressInTurn plays each level with the next button, and raises one number until the design breaks. It does so for many
+// lengths of the partition and the pause. It returns the number of games, or the first one that wins the wrong level.
+const pressInTurn = `(() => {
+	const [first, second, third] = $("add").children, state = () => document.body.dataset.state;
+	function play(button, field, from) {
+		button.click();
+		const input = $("faults").lastChild.querySelector("[name=" + field + "]");
+		for (let value = from; value <= 19 && state() === "holds"; value += 0.5) {
+			input.value = value;
+			input.onchange();
+		}
+		if (state() !== "won" || game.schedules.slice(game.level + 1).some((faults) => faults.length)) throw new Error(encode(game));
+		$("next").click();
+	}
+	let games = 0;
+	for (const partition of [7.5, 9, 12, 19]) for (const pause of [5, 9, 12, 18]) {
+		load("");
+		try {
+			play(first, "until", partition);
+			play(second, "until", pause);
+			play(third, "by", 1);
+			play(second, "until", pause);
+		} catch (error) {
+			return error.message;
+		}
+		games++;
+	}
+	return games + " games";
+})()`
+
+func TestBrowser_GameIsWonByPressingEachButtonInTurn(t *testing.T) {
+	p := newPlayer(t, browser.Screen{Width: 1280, Height: 800})
+	if got := ask[string](p, pressInTurn); got != "16 games" {
+		t.Fatalf("a level was not won, or a later one was, at #%s", got)
+	}
+	p.expect("You broke all four")
+	if link := p.copied("#share"); !strings.HasSuffix(link, "#level=1") {
+		t.Errorf("the link from the last level is %s, want a new game", link)
+	}
+}
+
+func TestBrowser_GameLeadsToCourse(t *testing.T) {
+	p := newPlayer(t, browser.Screen{Width: 1280, Height: 800})
+	p.press("#levels > :last-child")
+	links := ask[[]string](p, `[...$("verdict").querySelectorAll("a")].filter((a) => a.checkVisibility()).map((a) => a.href)`)
+	if len(links) == 0 {
+		t.Error("the last level has no link")
+	}
+	for _, link := range links {
+		_, err := os.Stat("../../" + strings.TrimPrefix(link, "https://github.com/protocluster/workshop/blob/main/"))
+		must(t, err)
+	}
+
+	handler, err := book.Handler(openRoot(t, "../.."))
+	must(t, err)
+	tab, live := openTab(t, handler, browser.Screen{Width: 1280, Height: 800})
+	p = player{t, tab, tab.Mouse}
+	out := t.TempDir()
+	must(t, book.Export(t.Context(), openRoot(t, "../.."), out))
+	for _, root := range []string{live, fileURL(t, out)} {
+		must(t, tab.Load(root+"/"+gamePage+"#level=5"))
+		must(t, p.point(p.find("#course")))
+		p.arrive(root + "/index.html")
+
+		await(t, tab, `$(".game iframe")`)
+		p.find(".game")
+		await(t, tab, `$(".game iframe").style.height`)
+		ask[bool](p, `$('a[href*="adversary.html"]').focus(), true`)
+		must(t, tab.Keys("\t"))
+		await(t, tab, `document.activeElement === $(".game iframe")`)
+		must(t, tab.Keys("\t\t\t\t\r")) // the last level
+		await(t, tab, `$('a[href$="#level=5"]')`)
+		must(t, tab.Keys("\t\r"))
+		p.arrive(root + "/chapters/chapter4/15_lease/index.html")
+	}
+}
+
 func TestBrowser_GameIsPlayedWithKeyboard(t *testing.T) {
 	p := newPlayer(t, browser.Screen{Width: 1280, Height: 800})
-	must(t, p.tab.Keys(strings.Repeat("\t", 7)+"\r")) // past the five levels and Pause, to Partition
+	must(t, p.tab.Keys(strings.Repeat("\t", 6)+"\r")) // past the five levels, to Partition
 	must(t, p.tab.Keys(strings.Repeat(arrowRight, 30)))
 	p.expect("You broke it")
 	await(t, p.tab, `location.hash === "#level=1&1=partition,n1,registry,2.5,7.5"`)
@@ -165,7 +241,10 @@ func TestBrowser_GameLoadsLinks(t *testing.T) {
 	must(t, p.tab.Load("about:blank"))
 	must(t, p.tab.Load(link))
 	p.expect("Both serve at 10s")
+	await(t, p.tab, `location.hash === "#level=2&2=pause,n1,2.5,10;partition,n1,registry,6.5,15.5"`) // without the answer to level 1
 	if *gamePicture != "" {
+		open(shared)
+		await(t, p.tab, `game.schedules[0].length`)
 		p.press("#levels button") // The picture gives away only the first level.
 		ask[string](p, `document.querySelector("footer").style.display = "none"`)
 		png, err := p.tab.Picture()
@@ -185,7 +264,7 @@ func TestBrowser_GameFollowsReaderThroughExport(t *testing.T) {
 	await(t, p.tab, `document.activeElement === $(".game iframe")`)
 	must(t, p.tab.Keys("\t\r")) // the second level
 	await(t, p.tab, `$('a[href$="#level=2"]')`)
-	must(t, p.tab.Keys(strings.Repeat("\t", 8)+"\r")) // Copy Go
+	must(t, p.tab.Keys(strings.Repeat("\t", 9)+"\r")) // Copy Go
 	p.press("h1")
 	check(t, p.clipboard(), "func Break2", "Break1")
 	must(t, p.tab.Load(fileURL(t, filepath.Join(out, "chapters/chapter4/14_adversary/index.html"))))
@@ -266,6 +345,12 @@ func (p player) drag(kind, end string, to float64) {
 	from, distance := p.find(handle), ask[float64](p, `%s / 20 * $("run").getBoundingClientRect().width`, remaining)
 	must(p.t, p.point(from, browser.Point{X: from.X + distance/2, Y: from.Y}, browser.Point{X: from.X + distance, Y: from.Y}))
 	await(p.t, p.tab, remaining+" === 0")
+}
+
+// arrive waits until the tab has loaded url.
+func (p player) arrive(url string) {
+	p.t.Helper()
+	await(p.t, p.tab, fmt.Sprintf(`location.href === %q && document.readyState === "complete"`, url))
 }
 
 func (p player) expect(verdict string) {

@@ -92,12 +92,10 @@ func (d *document) link(n *ast.Link) {
 		for block.Parent() != d.root {
 			block = block.Parent()
 		}
-		frame := d.page.frame(name)
 		if name == game {
-			frame = d.page.gameFrame()
 			n.Destination = []byte(d.page.refer(game)) // the game at full size
 		}
-		d.root.InsertAfter(d.root, block, verbatim(frame))
+		d.root.InsertAfter(d.root, block, verbatim(d.page.frame(name)))
 	}
 }
 

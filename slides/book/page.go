@@ -163,6 +163,9 @@ func (p *page) browse(name string) link {
 
 // frame returns the HTML that embeds the named interactive figure.
 func (p *page) frame(name string) string {
+	if name == game {
+		return p.gameFrame()
+	}
 	return `<div class="interactive"><iframe title="Interactive figure" sandbox="allow-scripts" src="` +
 		template.HTMLEscapeString(p.refer(name)) + `"></iframe></div>`
 }

@@ -130,7 +130,7 @@ func (s *site) interactive(name string) ([]byte, error) {
 		}
 		return "<style>" + fontFaces.ReplaceAllString(text, "") + "</style>"
 	})
-	return []byte(figure), err
+	return []byte(s.keepLinksInBook(name, figure)), err
 }
 
 func execute(name string, data any) ([]byte, error) {

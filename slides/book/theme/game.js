@@ -1,4 +1,4 @@
-// Does for the game what its sandbox prevents: fits the frame to it, and remembers the schedules from page to page.
+// Does for the game what its sandbox prevents: fits the frame to it, follows its links, and remembers the schedules from page to page.
 "use strict";
 {
   const frame = document.currentScript.previousElementSibling, address = frame.dataset.src;
@@ -19,6 +19,7 @@
     if (source !== frame.contentWindow) return;
     if (data.height) frame.style.height = `${data.height}px`;
     if (data.fragment) remember(data.fragment);
+    if (data.link?.startsWith(`${location.protocol}//${location.host}/`)) location.href = data.link;
   });
   frame.src = remember();
 }

@@ -82,6 +82,12 @@ function load(fragment) {
   show(game.level);
 }
 
+// shared returns the game for a link, which gives away no level but the one on show. From the lease, it is a new game.
+function shared() {
+  const { level, schedules } = game;
+  return level === lease ? newGame() : { level, schedules: schedules.map((faults, n) => n === level ? faults : []) };
+}
+
 // copy uses execCommand, because the book's sandbox and plain HTTP both rule out navigator.clipboard.
 function copy(button, text) {
   const area = Object.assign(document.createElement("textarea"), { value: text, readOnly: true });
@@ -102,13 +108,22 @@ levels.forEach(({ title }, n) => {
 });
 $("next").onclick = () => {
   const next = game.level + 1;
-  if (game.schedules[next]?.length === 0) game.schedules[next] = structuredClone(attack());
+  // The attack carries over without its pauses, which would turn the delay that wins level 3 into an attack on level 4.
+  if (game.schedules[next]?.length === 0) game.schedules[next] = structuredClone(attack().filter((f) => f.kind !== "pause"));
   show(next);
   save();
   $("title").focus();
 };
 $("copy").onclick = () => copy($("copy"), $("go").textContent);
-$("share").onclick = () => copy($("share"), new URL(`#${encode(game)}`, location.href).href);
+$("share").onclick = () => copy($("share"), new URL(`#${encode(shared())}`, location.href).href);
+if (parent !== window) for (const link of document.links) {
+  link.target = "_blank";
+  const sandboxed = window.origin === "null"; // In the book, a link can't leave the frame, so the book follows it instead.
+  if (sandboxed) link.onclick = (event) => {
+    event.preventDefault();
+    parent.postMessage({ link: link.href }, "*");
+  };
+}
 addEventListener("hashchange", () => load(location.hash.slice(1)));
 addEventListener("follow", (event) => load(event.detail));
 new ResizeObserver(draw).observe($("run"));
