@@ -44,6 +44,7 @@ func TestRoute_BookAndDecksAgree(t *testing.T) {
 			}
 			if ids != nil {
 				same(t, "the deck", commandsOf(shown[name]), commands)
+				checkAdvice(t, name, shown[name], commands)
 			}
 			pages = slices.Insert(pages, 0, "index.html")
 			handler := bookOn(t, c, ids)
@@ -119,6 +120,22 @@ func commandsOf(slides []Slide) []string {
 		}
 	}
 	return commands
+}
+
+// checkAdvice checks that the slides of an agenda show how to follow it, and don't lead away from its commands.
+func checkAdvice(t *testing.T, agenda string, slides []Slide, commands []string) {
+	t.Helper()
+	text := fmt.Sprint(slides)
+	for _, want := range []string{"workshop start -agenda " + agenda, "workshop join"} {
+		if !strings.Contains(text, want) {
+			t.Errorf("no slide shows %q", want)
+		}
+	}
+	for _, m := range regexp.MustCompile(`workshop catchup ([\w-]+)`).FindAllStringSubmatch(text, -1) {
+		if m[1] != "wallet-lab" && !slices.Contains(commands, "test "+m[1]) {
+			t.Errorf("a slide offers %q, which leads to an exercise that is not on the agenda", m[0])
+		}
+	}
 }
 
 // bookOn serves a copy of the course's pages to a learner who follows an agenda.
