@@ -74,7 +74,7 @@ func (c *containers) build(ctx context.Context, program string) error {
 	defer os.RemoveAll(dir)
 	// Without -buildvcs=false, the build would fail in a clone that belongs to another user.
 	compile := exec.CommandContext(ctx, "go", "build", "-buildvcs=false", "-ldflags=-s -w", "-o", dir, program, "./chapters/capstone/lab")
-	compile.Env, compile.Stderr = append(os.Environ(), "CGO_ENABLED=0", "GOOS=linux", "GOARCH="+arch), os.Stderr
+	compile.Env, compile.Stderr = append(os.Environ(), "CGO_ENABLED=0", "GOOS=linux", "GOARCH="+arch, "GOTMPDIR="+dir), os.Stderr
 	if err := compile.Run(); err != nil {
 		return fmt.Errorf("building %s: %w; run the lab from the root of the repository", program, err)
 	}
