@@ -184,7 +184,8 @@ func joinError(err error, word, address string) error {
 	case errors.Is(err, room.ErrFull):
 		return fmt.Errorf("the room at %s is full", address)
 	case errors.Is(err, room.ErrUnknownExercise):
-		return errors.New(`the room does not recognize your current exercise; you or the instructor may need to run "go tool workshop update"`)
+		return errors.New("the room does not recognize your current exercise; " +
+			`you or the instructor may need to run "go tool workshop update"`)
 	}
 	return err
 }

@@ -63,7 +63,8 @@ func Load(c *course.Course, name string) (Agenda, error) {
 		return Agenda{}, errors.Join(faults...)
 	}
 	if a.IsZero() {
-		return Agenda{}, fmt.Errorf("unknown agenda %q; the agendas are %s", name, strings.Join(append(slices.Sorted(maps.Keys(names)), All), ", "))
+		known := append(slices.Sorted(maps.Keys(names)), All)
+		return Agenda{}, fmt.Errorf("unknown agenda %q; the agendas are %s", name, strings.Join(known, ", "))
 	}
 	a.Table = fmt.Sprintf("%.8x", sha256.Sum256(fmt.Append(nil, a.IDs, a.Minutes)))
 	return a, nil

@@ -116,7 +116,8 @@ func (b *builder) compile(ctx context.Context, c Code, standIns []*course.Exerci
 	}
 	var log buildLog
 	build := gobuild.Command{
-		Dir: b.course.Root, Args: append(args, "./cmd/member"), Env: []string{"CGO_ENABLED=0", "GOOS=linux", "GOARCH=" + arch}, Output: &log,
+		Dir: b.course.Root, Args: append(args, "./cmd/member"), Output: &log,
+		Env: []string{"CGO_ENABLED=0", "GOOS=linux", "GOARCH=" + arch},
 	}
 	defer b.log.progress(func() string { return fmt.Sprintf("%d packages compiled", log.lines.Load()) })()
 	if err := build.Run(ctx); err != nil {

@@ -20,7 +20,8 @@ type Programs string
 // Build compiles the programs from the workshop at root. The overlay file may be "".
 func (p Programs) Build(ctx context.Context, root, overlay string) error {
 	const source = "./cmd/workshop/internal/wallet/"
-	args := []string{"-ldflags=-s -w", "-overlay=" + overlay, "-o", string(p) + string(filepath.Separator), source + "auditor", source + "member"}
+	dir := string(p) + string(filepath.Separator)
+	args := []string{"-ldflags=-s -w", "-overlay=" + overlay, "-o", dir, source + "auditor", source + "member"}
 	var output strings.Builder
 	err := gobuild.Command{Dir: root, Args: args, Output: &output}.Run(ctx)
 	if _, failed := errors.AsType[*exec.ExitError](err); failed {
