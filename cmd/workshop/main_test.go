@@ -512,7 +512,7 @@ func TestWatch_RunsAtEachSave(t *testing.T) {
 	}
 }
 
-// The code of One is saved while nothing watches, and the learner goes on to Two.
+// The code of One is saved while nothing watches, and the learner continues with Two.
 func TestWatch_CatchesUpOnOtherExercises(t *testing.T) {
 	quick.Skip(t, "compiles and runs exercises")
 	l := workshop(t)

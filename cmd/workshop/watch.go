@@ -195,7 +195,7 @@ func (w *watcher) printAfterPass(at *position, e *course.Exercise) {
 		w.term.println()
 		printLabStep(w.term, e)
 	case following != nil && !at.open(e):
-		w.term.printf("\nYour next save goes on to %s. Read %s\n", w.term.paint(bold, title(following)), following.Page())
+		w.term.printf("\nYour next save continues with %s. Read %s\n", w.term.paint(bold, title(following)), following.Page())
 	default:
 		printDetours(w.term, at)
 	}

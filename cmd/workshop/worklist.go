@@ -66,8 +66,11 @@ func (w worklist) saved(at *position, changed []*course.Exercise) worklist {
 	}
 	if len(stages) > 0 {
 		w.stage = w.savedStage(at, stages)
-		w = w.withoutStages().owe(w.stage)
+		if w.owes(w.stage) { // the code that was being tested counts too, even if a key started that run
+			w.saves = max(w.saves, 1)
+		}
 		w.saves++
+		w = w.withoutStages().owe(w.stage)
 		edited = append(edited, w.stage)
 	}
 	// A lab has no code of its own, so it is repaired by editing exercises that have passed.
@@ -135,7 +138,7 @@ func (w worklist) judged(at *position, e *course.Exercise, o outcome, recheck []
 	return w
 }
 
-// stagePassed handles a pass of w.stage. It goes on to the next stage if the learner may already have saved code for it.
+// stagePassed handles a pass of w.stage. It continues with the next stage if the learner may already have saved code for it.
 func (w worklist) stagePassed(at *position) worklist {
 	neededNoSave := w.stage.IsExperiment() && !at.unfinished(w.stage)
 	if !neededNoSave {

@@ -55,7 +55,7 @@ func newSession(t *testing.T, c *course.Course, first *course.Exercise) *session
 	return s
 }
 
-// watch starts the watch command anew.
+// watch starts the watch command again.
 func (s *session) watch(first *course.Exercise) {
 	now := snapshot{}
 	for _, e := range s.course.Exercises() {
@@ -94,6 +94,13 @@ func (s *session) position() *position {
 		all[e] = s.state(e)
 	}
 	return newPosition(s.course, s.progress, all)
+}
+
+// canRestart reports whether a new watch would start with the stage that the learner has saved for, if that has no verdict yet.
+func (s *session) canRestart() bool {
+	e := s.position().current()
+	resumesStage := e == s.intended && s.work.next() == e
+	return e.HasCode() && (resumesStage || !slices.ContainsFunc(s.work.queue, (*course.Exercise).SharesCode))
 }
 
 // save saves code that is meant for the last of exercises, and the same for the others.
@@ -274,7 +281,7 @@ func TestWorklist_RandomWalks(t *testing.T) {
 				if s.latest = nil; e.HasCode() { // a session has no model of a lab's code
 					s.update(s.work.show(e), "key for %s", e.Name())
 				}
-			case n == 19 && !slices.ContainsFunc(s.work.queue, (*course.Exercise).SharesCode) && s.position().current().HasCode():
+			case n == 19 && s.canRestart():
 				s.watch(s.position().current())
 			}
 		}
@@ -287,8 +294,9 @@ func TestWorklist_Stages(t *testing.T) {
 	for _, tt := range []struct{ name, steps, shown string }{
 		{"a pass stays on the screen", "+start .", "start"},
 		{"a compile error on the way changes nothing", "!start . +start .", "start"},
-		{"the next save goes on", "+start . -restarts .", "restarts"},
-		{"a save during the run goes on", "+start +restarts .", "restarts"},
+		{"the next save tests the next stage", "+start . -restarts .", "restarts"},
+		{"so does a save during the run", "+start +restarts .", "restarts"},
+		{"so does a save during the first run", "+start watch +restarts .", "restarts"},
 		{"the experiment is made", "+start +restarts +holds . n . -retries .", "retries"},
 		{"the experiment is undone", "+start +restarts +holds . n . -retries . +retries .", "retries"},
 		{"the experiment is left out", "+start +restarts +holds . !payments . -payments .", "payments"},
@@ -302,6 +310,8 @@ func TestWorklist_Stages(t *testing.T) {
 				switch step {
 				case ".":
 					s.settle()
+				case "watch":
+					s.watch(s.work.shown)
 				case "n":
 					s.latest = nil
 					s.update(s.work.show(s.position().current()), "n")

@@ -77,7 +77,7 @@ func (c *course) withID(id string) *lesson {
 	return nil
 }
 
-// endsInLab reports whether the lesson itself goes on to a lab once its tests pass.
+// endsInLab reports whether the lesson itself continues with a lab once its tests pass.
 func (l *lesson) endsInLab() bool {
 	return l.exercise != nil && l.exercise.Lab != nil && !l.exercise.LeadsToLab()
 }
