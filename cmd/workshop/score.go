@@ -43,26 +43,20 @@ func (rn *runner) writeScore(b *scoreboard, results []wallet.Result) error {
 	})
 }
 
-// awaited returns the value of [verdict.Verdict.Awaits]: the unsolved exercises that repair the failures in results, or nil if
-// some failure has another cause.
-func (b *scoreboard) awaited(results []wallet.Result) (ids []string) {
-	var findings []wallet.Finding
-	for _, r := range results {
-		findings = append(findings, r.Findings...)
-	}
-	unexplained := slices.Clone(findings)
+// awaited returns the value of [verdict.Verdict.Awaits]: the unsolved exercises, if they repair every failure in results.
+func (b *scoreboard) awaited(results []wallet.Result) []string {
+	var unsolved []string
 	for _, e := range b.unsolved {
-		repairs := func(f wallet.Finding) bool {
-			return slices.ContainsFunc(f.Tasks, func(t wallet.Task) bool { return t.Exercise == e.ID })
-		}
-		if slices.ContainsFunc(findings, repairs) {
-			ids, unexplained = append(ids, e.ID), slices.DeleteFunc(unexplained, repairs)
-		}
+		unsolved = append(unsolved, e.ID)
 	}
-	if len(unexplained) > 0 {
+	isUnexpected := func(f wallet.Finding) bool {
+		return !slices.ContainsFunc(f.Tasks, func(t wallet.Task) bool { return slices.Contains(unsolved, t.Exercise) })
+	}
+	hasUnexpected := func(r wallet.Result) bool { return slices.ContainsFunc(r.Findings, isUnexpected) }
+	if !slices.ContainsFunc(results, wallet.Result.Failed) || slices.ContainsFunc(results, hasUnexpected) {
 		return nil
 	}
-	return ids
+	return unsolved
 }
 
 // scenario describes r for the book.

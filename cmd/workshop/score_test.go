@@ -32,7 +32,7 @@ func TestSaveScore_KeepsOnlyTheLearnersOwnFullRun(t *testing.T) {
 
 func TestScore_AwaitsOnlyUnsolvedRepairs(t *testing.T) {
 	lease, balance := &course.Exercise{ID: wallet.LeaseExercise}, &course.Exercise{ID: wallet.MemberExercise}
-	stale := wallet.Result{Findings: []wallet.Finding{{Tasks: []wallet.Task{{Exercise: balance.ID}, {Exercise: lease.ID}}}}}
+	stale := wallet.Result{Findings: []wallet.Finding{{Tasks: []wallet.Task{{Exercise: balance.ID}}}}}
 	lost := wallet.Result{Findings: []wallet.Finding{{Tasks: []wallet.Task{{Exercise: wallet.WalletExercise}}}}}
 	b := &scoreboard{unsolved: []*course.Exercise{lease, balance}}
 	assert.Equal(t, []string{lease.ID, balance.ID}, b.awaited([]wallet.Result{{}, stale}))

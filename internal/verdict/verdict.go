@@ -40,8 +40,8 @@ type Verdict struct {
 	Tests     []Test     `json:"tests,omitempty"`
 	Scenarios []Scenario `json:"scenarios,omitempty"`
 
-	// Awaits is set if a lab's score is as good as it can be so far. It has the IDs of the exercises that had yet to pass
-	// and that repair its failures, in the order of the course.
+	// Awaits is set if a lab's score is as good as it can be so far. It has the IDs of the lab's exercises that had yet
+	// to pass, in the order of the course. Together they repair every failure.
 	Awaits []string `json:"awaits,omitempty"`
 }
 

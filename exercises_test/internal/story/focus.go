@@ -38,9 +38,10 @@ func mentioning(subject string) func(text string) bool {
 func (s *Story) stepsAbout(happened string) []string {
 	const most = 12
 	var steps []string
-	for _, e := range s.all() {
+	events := s.all()
+	for _, e := range events {
 		step := strings.TrimPrefix(e.who+": "+e.what, ": ")
-		if s.timed && !e.recalled && e.at > 0 {
+		if timeHasPassed := s.at(events[len(events)-1]) > 0; timeHasPassed && !e.recalled {
 			step = fmt.Sprintf("%.3fs %s", e.at.Seconds(), step)
 		}
 		steps = append(steps, step)

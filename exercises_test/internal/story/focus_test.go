@@ -3,6 +3,8 @@ package story
 import (
 	"strings"
 	"testing"
+
+	"github.com/stretchr/testify/assert"
 )
 
 func TestFocused_ShowsStepsAboutTheIdentity(t *testing.T) {
@@ -23,4 +25,8 @@ func TestFocused_ShowsStepsAboutTheIdentity(t *testing.T) {
 			}
 		}
 	}
+	assert.Equal(t, []string{"member: stops user/7"}, s.stepsAbout("user/7 is still active."))
+	latest := s.stepsAbout("cart/1 is still active.")
+	assert.Equal(t, []string{"… 89 earlier", "member: stops user/89"}, latest[:2])
+	assert.Equal(t, "member: withdraws", latest[len(latest)-1])
 }
