@@ -65,7 +65,7 @@ func TestBrowser_ShowsSavedResults(t *testing.T) {
 	must(t, tab.Load(url+"/chapters/chapter4/walletlab/SECOND.html"))
 	await(t, tab, `$("#Result").innerText.includes("$1 lost")`)
 	must(t, tab.Click(".scenario summary"))
-	await(t, tab, inView(`.scenario [href$="lesson=wallet-lab-kill"]`))
+	await(t, tab, `$('.scenario [href$="lesson=wallet-lab-kill"]').checkVisibility()`)
 }
 
 func TestBrowser_ArrowsScrollCodeThatWasClicked(t *testing.T) {
@@ -76,10 +76,15 @@ func TestBrowser_ArrowsScrollCodeThatWasClicked(t *testing.T) {
 	must(t, err)
 	tab, url := openTab(t, handler, browser.Screen{Width: 600, Height: 650})
 	must(t, tab.Load(url+"/"+lesson))
-	must(t, tab.Click("article pre"))
+	click := func(selector string) {
+		corner, err := browser.Value[browser.Point](tab, fmt.Sprintf(`(({ x, y }) => ({ X: x, Y: y }))($(%q).getBoundingClientRect())`, selector))
+		must(t, err)
+		must(t, tab.Mouse(browser.Point{X: corner.X + 30, Y: corner.Y + 20}))
+	}
+	click("article pre")
 	must(t, tab.Keys(arrowRight))
 	await(t, tab, `$("article pre")?.scrollLeft > 0`)
-	must(t, tab.Click("h1"))
+	click("h1")
 	must(t, tab.Keys(arrowRight))
 	await(t, tab, `$("h1").innerText === "Capstone"`)
 }

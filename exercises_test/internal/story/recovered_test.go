@@ -43,5 +43,6 @@ func TestLearnerHandler_DropsWhatOtherCodeLogs(t *testing.T) {
 	assert.Contains(t, out.String(), "the learner's")
 }
 
-//line /w/chapters/chapter4/00_sessions/sessions.go:1
-func logAsLearner(logger *slog.Logger, message string) { logger.Warn(message) }
+func logAsLearner(logger *slog.Logger, message string) {
+	/*line /w/chapters/chapter4/00_sessions/sessions.go:1*/ logger.Warn(message)
+}
