@@ -96,7 +96,7 @@ func (s *System) busy(pid *PID) bool {
 func (c *cell) reenter(k *continuation) {
 	if c.guarded != nil {
 		c.guarded.replies.Reopen(k.number)
-		if k.sender.answered() { // the guard has released that reply by now
+		if k.sender.requestState().hasAnswer() { // the guard has released that reply by now
 			k.meta.releaseCallers()
 		}
 	}

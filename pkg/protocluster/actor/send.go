@@ -200,11 +200,11 @@ func (c *cell) accept(e Envelope) error {
 // [DeadLetter]. It is intended for code that accepted a message and cannot pass it on.
 // err should match [ErrNotDelivered].
 func (s *System) refuse(to *PID, e Envelope, err error) {
-	if e.Sender.answered() {
+	if e.Sender.requestState().hasAnswer() {
 		e.Sender = nil
 	}
 	switch f := FutureOf(e.Sender); {
-	case f != nil && (f.Fail(err) || !f.MarkSent()): // the caller has an error
+	case f != nil && f.Fail(err), e.Sender.requestState() == requestFailed: // the caller has an error
 	case f == nil && e.Sender.IsFuture():
 		rejected := &RejectedError{Reason: err}
 		if r, ok := err.(*RejectedError); ok { //nolint:errorlint // a second wrapper would hide the retry delay

@@ -1,0 +1,119 @@
+package router_test
+
+import (
+	"context"
+	"fmt"
+	"sync/atomic"
+	"testing"
+	"time"
+
+	"github.com/stretchr/testify/assert"
+	"github.com/stretchr/testify/require"
+
+	"github.com/protocluster/workshop/pkg/protocluster/actor"
+	"github.com/protocluster/workshop/pkg/protocluster/cluster"
+	"github.com/protocluster/workshop/pkg/protocluster/cluster/identitylookup/partition"
+	"github.com/protocluster/workshop/pkg/protocluster/state"
+	"github.com/protocluster/workshop/pkg/protocluster/state/memory"
+	"github.com/protocluster/workshop/pkg/protocluster/testkit"
+)
+
+// A waitingList stashes a job and refuses it a second later. Only that instance knows not to run it.
+type waitingList struct {
+	stashed *atomic.Bool
+	runs    *atomic.Int32
+	refused bool
+}
+
+type refusal struct{ caller *actor.PID }
+
+func (w *waitingList) Receive(ctx actor.Context) {
+	switch m := ctx.Message().(type) {
+	case refusal:
+		w.refused = true
+		ctx.Send(m.caller, errSoldOut)
+	case string:
+		switch m {
+		case "unstash":
+			ctx.UnstashAll()
+		case "stop":
+			ctx.Stop(ctx.Self())
+		case "panic":
+			panic("restart")
+		}
+	case Job:
+		if !w.stashed.Swap(true) {
+			ctx.Stash()
+			ctx.System().Scheduler().SendOnce(time.Second, ctx.Self(), refusal{ctx.Sender()})
+		} else if !w.refused {
+			w.runs.Add(1)
+		}
+	}
+}
+
+func TestRefusedRequest_EndsWithItsInstance(t *testing.T) {
+	for _, sort := range []string{"plain", "durable", "keyed"} {
+		for caller := range 2 {
+			for _, event := range []string{"stop", "panic", "leave"} {
+				t.Run(fmt.Sprintf("%s/caller %d/%s", sort, caller, event), func(t *testing.T) {
+					var stashed atomic.Bool
+					var runs atomic.Int32
+					var kindOpts []cluster.KindOption
+					var callOpts []cluster.CallOption
+					if sort != "plain" {
+						kindOpts = append(kindOpts, state.Edition2026.Durable(memory.New(), state.Type[int]{}))
+					}
+					if sort == "keyed" {
+						callOpts = append(callOpts, cluster.WithIdempotencyKey("key"))
+					}
+					kind := cluster.NewKind("list", actor.PropsFromProducer(func() actor.Actor {
+						return &waitingList{stashed: &stashed, runs: &runs}
+					}), kindOpts...)
+					testkit.Run(t, 2, func(t *testing.T, c *testkit.Cluster) {
+						ctx, cancel := context.WithTimeout(t.Context(), time.Hour) // the deadline must not be what ends it
+						defer cancel()
+						id := kind.ID("ada")
+						home := c.NodeOf(c.Node(0), id)
+						other := c.Node(1 - home).Cluster
+						_, err := c.Node((home+caller)%2).Request(ctx, id, Job{}, callOpts...)
+						require.ErrorContains(t, err, errSoldOut.Error())
+						if event == "leave" {
+							c.Leave(home)
+						} else {
+							require.NoError(t, cluster.Send(ctx, other, id, event))
+						}
+						testkit.Advance(time.Second)
+						require.NoError(t, cluster.Send(ctx, other, id, "unstash"))
+						testkit.Advance(timeout)
+						assert.Zero(t, runs.Load())
+					}, testkit.WithKinds(kind), testkit.WithLookup(partition.New()), testkit.WithSharedMessages(), testkit.WithConfig(knowJobs))
+				})
+			}
+		}
+	}
+}
+
+func TestRefusedRequest_KeepsItsDeadlineInAStash(t *testing.T) {
+	testkit.Run(t, 2, func(t *testing.T, c *testkit.Cluster) {
+		s := c.Node(0).System()
+		for caller := range 2 {
+			stashed, deadlines := false, make(chan time.Time, 1)
+			front := s.Spawn(onJob(func(ctx actor.Context, _ Job) {
+				if stashed {
+					deadline, _ := ctx.Deadline()
+					deadlines <- deadline
+					return
+				}
+				stashed = true
+				ctx.Stash()
+				ctx.Respond(errSoldOut)
+			}))
+			c.Node(caller).System().RequestFuture(front, Job{}, timeout)
+			testkit.Advance(time.Second)
+			s.Send(front, actor.Context.UnstashAll)
+			testkit.Advance(time.Second)
+			require.Len(t, deadlines, 1)
+			assert.NotZero(t, <-deadlines, "caller %d", caller)
+		}
+	}, testkit.WithConfig(knowJobs))
+}
