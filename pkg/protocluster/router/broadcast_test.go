@@ -79,3 +79,28 @@ func TestBroadcast_KeepsTheDeadlineAfterTheFirstReply(t *testing.T) {
 		assert.EqualValues(t, 4, ended.Load())
 	}, testkit.WithConfig(knowJobs))
 }
+
+func TestBroadcast_SkipsTheExpiredCopiesOfARemoteCaller(t *testing.T) {
+	testkit.Run(t, 3, func(t *testing.T, c *testkit.Cluster) {
+		for _, node := range []int{0, 2} {
+			var runs atomic.Int32
+			s := c.Node(node).System()
+			healthy := s.Spawn(actor.PropsFromFunc(reply))
+			group := c.Node(0).System().Spawn(router.NewBroadcastGroup(healthy, spawnBusy(s, false, &runs)))
+			_, err := c.Node(1).System().RequestFuture(group, "request", time.Second).Result()
+			require.NoError(t, err)
+			testkit.Advance(3 * time.Second)
+			assert.Zero(t, runs.Load(), "routees on node %d", node)
+		}
+	})
+}
+
+func TestBroadcast_RouteeCanPassOnARemoteSender(t *testing.T) {
+	testkit.Run(t, 2, func(t *testing.T, c *testkit.Cluster) {
+		pool := c.Node(0).System().Spawn(router.NewBroadcastPool(2, onJob(func(ctx actor.Context, _ Job) {
+			ctx.Send(actor.NewPID(ctx.Sender().Address, ctx.Sender().ID), "ok") // as if it had traveled in a message
+		})))
+		_, err := c.Node(1).System().RequestFuture(pool, Job{}, time.Second).Result()
+		assert.NoError(t, err)
+	}, testkit.WithConfig(knowJobs))
+}
