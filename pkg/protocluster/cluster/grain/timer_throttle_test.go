@@ -49,3 +49,37 @@ func TestEvery_IsThrottledForItsOwnSaves(t *testing.T) {
 		assert.EqualValues(t, timers, ticks.Load())
 	}, testkit.WithKinds(kinds...), testkit.WithClusterLogger(slog.New(slog.DiscardHandler)))
 }
+
+// The tick before a saving one has saved nothing, so it doesn't predict the next.
+func TestEvery_IsThrottledIfOnlySomeTicksSave(t *testing.T) {
+	const timers = 400
+	var saving atomic.Bool
+	var running atomic.Int32
+	store := &busyStore{Store: memory.New()}
+	kinds := banktest.Accounts(banktest.Account{Before: func(ctx grain.Context, _ *bankpb.TransferRequest) error {
+		ticks := 0
+		_, err := grain.Every(ctx, time.Second, func(ctx grain.Context) error {
+			running.Add(1)
+			if ticks++; saving.Load() && ticks%3 == 0 {
+				state.Of[banktest.Savings](ctx).Cents++
+			}
+			return nil
+		})
+		return err
+	}})(store)
+	testkit.Run(t, 1, func(t *testing.T, c *testkit.Cluster) {
+		store.turn = make(chan struct{}, 1)
+		for i := range timers {
+			_, err := bankpb.NewAccountGrainClient(c.Node(0).Cluster, strconv.Itoa(i)).Transfer(t.Context(), nil)
+			require.NoError(t, err)
+			testkit.Advance(7 * time.Millisecond)
+		}
+		saving.Store(true)
+		testkit.Advance(20 * time.Second)
+		saving.Store(false)
+		testkit.Advance(15 * time.Second)
+		running.Store(0)
+		testkit.Advance(time.Second)
+		assert.EqualValues(t, timers, running.Load())
+	}, testkit.WithKinds(kinds...), testkit.WithClusterLogger(slog.New(slog.DiscardHandler)))
+}
