@@ -12,7 +12,7 @@ import (
 const maxWarned = 1000 // maximum number of distinct warnings
 
 // warnings logs each type of unsendable message once. Such a message is a programming
-// error, and few programs watch dead letters.
+// error, and few programs watch dead letters or check every request.
 type warnings struct {
 	system *actor.System
 	end    func()
@@ -26,16 +26,22 @@ func (w *warnings) begin() {
 }
 
 func (w *warnings) observe(event any) {
-	letter, ok := event.(*actor.DeadLetter)
-	if !ok || !wire.Unsendable(letter.Reason) && !errors.Is(letter.Reason, ErrReplyLost) {
+	if letter, ok := event.(*actor.DeadLetter); ok {
+		w.note(letter.To, letter.Message, letter.Reason)
+	}
+}
+
+// note logs that message was not delivered, if the reason shows that its type is unsendable and the type is new.
+func (w *warnings) note(to *actor.PID, message any, reason error) {
+	if !wire.Unsendable(reason) && !errors.Is(reason, ErrReplyLost) {
 		return
 	}
-	typ := fmt.Sprintf("%T", letter.Message)
-	if b, ok := letter.Message.(Bounced); ok {
+	typ := fmt.Sprintf("%T", message)
+	if b, ok := message.(Bounced); ok {
 		typ = b.Type
 	}
 	if w.first(typ) {
-		w.system.Logger().Warn("remote: cannot send a message to another node", "type", typ, "to", letter.To, "cause", letter.Reason)
+		w.system.Logger().Warn("remote: cannot send a message to another node", "type", typ, "to", to, "cause", reason)
 	}
 }
 

@@ -282,6 +282,13 @@ func BatchOf(frame []byte) (batch []byte, ok bool) {
 	return batch, m >= 0 && n+m == len(frame)
 }
 
+// Describe returns the request a, with a [Bounced] as its message.
+func (b *Batch) Describe(a Ask) Message {
+	m := b.content.message(a.message)
+	m.Message = Bounced{m.Type}
+	return m
+}
+
 // Refuse fails the requests in the unsent batch b with err, and returns the other
 // messages without their metadata. A message that cannot be decoded is returned as a
 // [Bounced].

@@ -19,6 +19,7 @@ func (emptyNode) Logger() *slog.Logger { return slog.New(slog.DiscardHandler) }
 func (emptyNode) Receive(_ Peer, b *wire.Reader) []*remotepb.Signal {
 	return slices.Repeat([]*remotepb.Signal{{Kind: remotepb.Signal_BOUNCE}}, b.Len())
 }
+func (emptyNode) Failed(string, wire.Message, error)      {}
 func (emptyNode) Undelivered(string, wire.Message, error) {}
 func (emptyNode) Watched(string, Watch)                   {}
 func (emptyNode) Unwatched(string, Watch)                 {}

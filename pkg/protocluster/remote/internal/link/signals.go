@@ -134,13 +134,14 @@ func (s *session) bounced(signal *remotepb.Signal) {
 		err = actor.ErrNotDelivered
 	}
 	to := actor.NewPID(s.Address, signal.From)
+	m := wire.Message{From: signal.To, To: to.ID, Type: signal.Type}
+	m.Message = wire.Bounced{Type: signal.Type}
 	switch f := s.asked(signal.To); {
 	case f != nil && wire.FailRequest(f, err):
+		s.e.node.Failed(s.Address, m, err)
 	case s.link == nil && !to.IsFuture() && !s.e.table.route(s.Address).both: // this session carried only replies
 		s.e.Reject("bounce of nothing")
 	default:
-		m := wire.Message{From: signal.To, To: to.ID, Type: signal.Type}
-		m.Message = wire.Bounced{Type: signal.Type}
 		s.e.node.Undelivered(s.Address, m, err)
 	}
 }
