@@ -20,9 +20,10 @@
 // once. If a reply cannot be sent, the caller promptly gets [ErrReplyLost].
 //
 // A watcher receives [actor.Terminated] when the actor stops, or when its node leaves,
-// restarts, or has been unreachable for [Config.DeadAfter]. A client's actors can be
-// reached and watched only from nodes that the client has connected to. Watchers on other
-// nodes receive Terminated immediately.
+// restarts, or has been unreachable for [Config.DeadAfter]. If a node ends its watches of
+// an unreachable peer, the peer's watches of that node end too, as soon as the two are
+// connected. A client's actors can be reached and watched only from nodes that the client
+// has connected to. Watchers on other nodes receive Terminated immediately.
 //
 // One-way messages can be lost. Messages to different actors are not ordered, nor are
 // messages and Terminated. A request forwarded to a third node has a relay future as its

@@ -213,6 +213,36 @@ func TestStream_DoesNotHangAfterPartition(t *testing.T) {
 	}, testkit.WithKinds(newShelf().kind()))
 }
 
+// A member that hears nothing from a client ends its stream. The client must learn that, and be able to open another.
+func TestStream_InterruptedWhenItsReaderIsDropped(t *testing.T) {
+	testkit.Run(t, 1, func(t *testing.T, c *testkit.Cluster) {
+		reader := shoppb.NewCartGrainClient(c.AddClient().Cluster, "ada")
+		add := func() {
+			_, err := shoppb.NewCartGrainClient(c.Node(0).Cluster, "ada").Add(within(t, time.Minute), &shoppb.AddRequest{Item: "tea", Count: 1})
+			require.NoError(t, err)
+		}
+		add()
+		var ended error
+		for _, err := range reader.Watch(within(t, time.Minute), &shoppb.WatchRequest{}) {
+			if ended = err; err == nil {
+				c.Network.Cut(testkit.Route{From: "10.0.0.2", To: "10.0.0.1"})
+				testkit.Advance(10 * time.Second)
+				c.Network.HealAll()
+			}
+		}
+		require.ErrorAs(t, ended, new(*grain.InterruptedError))
+		add()
+		var revision int64
+		for change, err := range reader.Watch(within(t, time.Minute), &shoppb.WatchRequest{}) {
+			require.NoError(t, err)
+			if revision = change.GetRevision(); revision == 2 {
+				break
+			}
+		}
+		assert.EqualValues(t, 2, revision)
+	}, testkit.WithKinds(newShelf().kind()))
+}
+
 // A slow reader gets ErrBehind and does not block the grain.
 func TestStream_SlowReader(t *testing.T) {
 	testkit.Run(t, 2, func(t *testing.T, c *testkit.Cluster) {

@@ -10,6 +10,7 @@ import (
 	"github.com/protocluster/workshop/pkg/protocluster/actor"
 	"github.com/protocluster/workshop/pkg/protocluster/cluster"
 	"github.com/protocluster/workshop/pkg/protocluster/internal/gen/clusterpb"
+	"github.com/protocluster/workshop/pkg/protocluster/internal/wire"
 	"github.com/protocluster/workshop/pkg/protocluster/remote"
 )
 
@@ -86,6 +87,10 @@ func (h *hub) Receive(ctx actor.Context) {
 		h.change(ctx, m)
 	case *actor.Terminated:
 		to := toActor(h.c, m.Who)
+		if errors.Is(m.Reason, wire.ErrDropped) && len(h.follows[to]) > 0 { // the subscriber wouldn't know that it must subscribe again
+			ctx.Watch(m.Who)
+			return
+		}
 		for topic, s := range h.follows[to] {
 			s.lost = m.Reason
 			h.change(ctx, &subscription{topic: topic, to: to})

@@ -151,6 +151,32 @@ func TestSubscribe_OnAnotherNode(t *testing.T) {
 	}, hosting)
 }
 
+// A member that has given up on a client ends the client's watches. That must not end a subscription, whichever node made it.
+func TestSubscribe_SurvivesBeingDropped(t *testing.T) {
+	testkit.Run(t, 1, func(t *testing.T, c *testkit.Cluster) {
+		member, client := c.Node(0), c.AddClient()
+		onClient, pid := subscribe(t, client, "news")
+		member.System().Spawn(actor.PropsFromFunc(func(ctx actor.Context) {
+			if _, ok := ctx.Message().(*actor.Started); ok {
+				ctx.Watch(actor.NewPID(client.System().Address(), pid.ID))
+			}
+		}))
+		onMember := new(inbox)
+		other := actor.NewPID(member.System().Address(), member.System().Spawn(actor.PropsFromFunc(onMember.receive)).ID)
+		if err := pubsub.Subscribe(t.Context(), client.Cluster, "news", other); err != nil {
+			t.Fatal(err)
+		}
+		testkit.Advance(time.Second)
+		c.Network.Cut(testkit.Route{From: "10.0.0.2", To: "10.0.0.1"})
+		testkit.Advance(10 * time.Second)
+		c.Network.HealAll()
+		testkit.Advance(30 * time.Second)
+		publish(t, member, "news", "1")
+		onClient.expect(t, "1")
+		onMember.expect(t, "1")
+	}, hosting)
+}
+
 // When Publish returns, subscribers on the topic's own node already have the message, so
 // it is ahead of a later poison pill.
 func TestPublish_ThenStop(t *testing.T) {

@@ -21,6 +21,9 @@ var (
 	ErrReplyLost = errors.New("remote: reply lost")
 )
 
+// ErrDropped is the reason that a watch ends when the watched actor's node has given up on this one. The actor may still be running.
+var ErrDropped = fmt.Errorf("%w: dropped", ErrUnreachable)
+
 // An Error is a delivery failure on either node, or an error reply from another node.
 //
 // For an error reply, errors.Is and errors.AsType find the same causes as on the other

@@ -13,6 +13,8 @@
 // directions. The same applies to a listening node that turns out to be undialable, for
 // as long as its session lasts.
 //
+// A node that gives up on a peer ends its watches of that peer, and then the peer's watches must end too; see drops.go.
+//
 // An Endpoint probes a suspect address by dialing it, even if a connection exists,
 // because other nodes will need new connections. It logs a failure and reports it to the
 // unreachable node (see [Endpoint.Unreached]) and to the other nodes, which then probe

@@ -41,7 +41,7 @@ func (e *Endpoint) wait(s *session) {
 	dialed := l != nil && !l.over()
 	if !dialed {
 		l = newLink(e, s.Address, false, len(s.replies.lanes))
-		l.system = s.System
+		l.known = s.acquaintance()
 	}
 	s.replies.mu.Lock()
 	s.replies.session = nil
@@ -75,19 +75,20 @@ func (l *Link) moveTo(other *Link, reason error) {
 		l.close(reason, 0)
 		return
 	}
-	watches, before := l.watches, l.system
+	watches, before := l.watches, l.known
 	l.state, l.watches, l.err, l.retry = closed, nil, reason, 0
 	l.mu.Unlock()
-	_, now := other.peer()
-	restarted := before != "" && now != "" && before != now // if so, the watched actors are gone
+	other.mu.Lock()
+	ended := before.endedBy(other.known, l.address)
+	other.mu.Unlock()
 	close(l.gone)
 	l.feeds.close()
 	for i, lane := range l.lanes {
 		other.lanes[i].append(lane.close(reason))
 	}
 	for w := range watches {
-		var err error = wire.Fault(actor.ErrStopped, "%s was restarted", l.address)
-		if !restarted {
+		err := ended
+		if err == nil {
 			err = other.Watch(w)
 		}
 		if err != nil {

@@ -84,6 +84,8 @@ func (s *session) readControl(f *inbound) error {
 			s.e.prober.observe(s, signal)
 		case remotepb.Signal_GAVE_UP:
 			s.e.node.GaveUp(s.Address, signal.From)
+		case remotepb.Signal_DROPPED:
+			s.dropped(signal.LastDrop)
 		default:
 			s.e.Reject("unknown signal")
 		}

@@ -1,0 +1,140 @@
+package remote_test
+
+import (
+	"errors"
+	"fmt"
+	"testing"
+	"time"
+
+	"github.com/stretchr/testify/assert"
+	"github.com/stretchr/testify/require"
+
+	"github.com/protocluster/workshop/pkg/protocluster/actor"
+	"github.com/protocluster/workshop/pkg/protocluster/remote"
+	"github.com/protocluster/workshop/pkg/protocluster/testkit"
+)
+
+// watchFrom makes a new actor on n watch pid, and returns the reasons that it receives.
+func watchFrom(t *testing.T, n *node, pid *actor.PID) <-chan error {
+	t.Helper()
+	ended := make(chan error, 8)
+	n.spawn(t, "", func(ctx actor.Context) {
+		switch m := ctx.Message().(type) {
+		case *actor.Started:
+			ctx.Watch(pid)
+		case *actor.Terminated:
+			ended <- m.Reason
+		}
+	})
+	return ended
+}
+
+// connectPair starts the nodes a and b, each with an actor x. Node b listens, is a client or is undialable, and keeps
+// sending to a. The patient node gives up after a minute instead of 5 seconds.
+func connectPair(t *testing.T, n *testkit.Network, role, patient string) (a, b *node) {
+	t.Helper()
+	options := func(host string) []remote.Option {
+		all := []remote.Option{remote.WithNetwork(n.Host(host))}
+		if host == patient {
+			all = append(all, func(c *remote.Config) { c.DeadAfter = time.Minute })
+		}
+		return all
+	}
+	config := remote.Configure("b", 4000, options("b")...)
+	switch role {
+	case "client":
+		config.Client = true
+	case "undialable":
+		config = config.With(remote.WithAdvertised("b:4001"))
+	}
+	a, b = start(t, remote.Configure("a", 4000, options("a")...)), start(t, config)
+	a.echo(t, "x")
+	b.echo(t, "x")
+	b.spawn(t, "chatty", func(ctx actor.Context) {
+		ctx.System().Send(a.at("x"), 1)
+		ctx.SetReceiveTimeout(500 * time.Millisecond)
+	})
+	testkit.Advance(time.Second)
+	return a, b
+}
+
+func TestDrop_EndsTheWatchesInBothDirections(t *testing.T) {
+	faults := map[string][]testkit.Route{
+		"a to b": {{From: "a", To: "b"}}, "b to a": {{From: "b", To: "a"}}, "both ways": {{From: "a", To: "b"}, {From: "b", To: "a"}}}
+	for _, role := range []string{"listener", "client", "undialable"} {
+		for _, patient := range []string{"neither", "a", "b"} {
+			for fault, routes := range faults {
+				for _, outage := range []time.Duration{2 * time.Second, 6 * time.Second, 12 * time.Second} {
+					t.Run(fmt.Sprintf("%s/%s is patient/%s/%v", role, patient, fault, outage), func(t *testing.T) {
+						bubble(t, func(t *testing.T, n *testkit.Network) {
+							a, b := connectPair(t, n, role, patient)
+							onA, onB := watchFrom(t, a, b.at("x")), watchFrom(t, b, a.at("x"))
+							testkit.Advance(2 * time.Second)
+							n.Cut(routes...)
+							testkit.Advance(outage)
+							n.HealAll()
+							testkit.Advance(30 * time.Second)
+							require.Equal(t, len(onA), len(onB), "the watches that ended on a and on b")
+							if outage < 5*time.Second {
+								require.Empty(t, onA)
+							}
+
+							onA, onB = watchFrom(t, a, b.at("x")), watchFrom(t, b, a.at("x"))
+							testkit.Advance(2 * time.Second)
+							n.Reset("a", "b")
+							testkit.Advance(10 * time.Second)
+							assert.Zero(t, len(onA)+len(onB), "an earlier drop has ended a new watch")
+						})
+					})
+				}
+			}
+		}
+	}
+}
+
+func TestDrop_SparesAPeerThatNobodyWatched(t *testing.T) {
+	for _, role := range []string{"listener", "client", "undialable"} {
+		bubble(t, func(t *testing.T, n *testkit.Network) {
+			a, b := connectPair(t, n, role, "b")
+			onB := watchFrom(t, b, a.at("x"))
+			testkit.Advance(2 * time.Second)
+			a.system.Send(b.at("x"), 1)
+			n.Partition("a", "b")
+			testkit.Advance(12 * time.Second)
+			n.HealAll()
+			testkit.Advance(30 * time.Second)
+			require.Empty(t, onB, role)
+			a.system.Stop(a.at("x"))
+			testkit.Advance(time.Second)
+			require.Len(t, onB, 1, role)
+			assert.NoError(t, <-onB, role)
+		})
+	}
+}
+
+// The node at b's advertised address rejects a, so a gives up on b without ever having connected, while b's own connection works.
+func TestDrop_ReachesAConnectedPeerOnce(t *testing.T) {
+	bubble(t, func(t *testing.T, n *testkit.Network) {
+		a, other := start(t, on(n, "a")), start(t, on(n, "other"))
+		b := start(t, on(n, "b", remote.WithAdvertised(other.Address())))
+		other.Disconnect(a.Address(), a.system.ID(), errors.New("banned"))
+		a.echo(t, "x")
+		onB := watchFrom(t, b, a.at("x"))
+		testkit.Advance(time.Second)
+		onA := watchFrom(t, a, b.at("x"))
+		testkit.Advance(time.Second)
+		require.Len(t, onA, 1)
+		require.Len(t, onB, 1)
+		require.ErrorIs(t, <-onB, remote.ErrUnreachable)
+
+		onB = watchFrom(t, b, a.at("x"))
+		testkit.Advance(time.Second)
+		n.Reset("a", "b")
+		testkit.Advance(10 * time.Second)
+		require.Empty(t, onB)
+		a.system.Stop(a.at("x"))
+		testkit.Advance(time.Second)
+		assert.Len(t, onB, 1)
+		assert.Empty(t, b.Rejected(), "a must have forgotten the first watch")
+	})
+}
