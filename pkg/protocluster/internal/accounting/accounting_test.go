@@ -1,0 +1,170 @@
+// Package accounting_test sends jobs to every sort of kind in every way, while activations are evicted, panic or stop, and while
+// members join, leave or crash. It checks that:
+//
+//   - each job is handled, fails its request or becomes a dead letter, unless it was a one-way message on a member that crashed;
+//   - no job is saved twice, and a handler runs twice only for a posted or deduplicated call that a fault has interrupted;
+//   - a job whose caller was told that it was not delivered has no effect, and one that was handled without a crash is saved.
+//
+// Package router has the same count for plain actors.
+package accounting_test
+
+import (
+	"errors"
+	"fmt"
+	"math/rand/v2"
+	"slices"
+	"strings"
+	"sync/atomic"
+	"testing"
+	"time"
+
+	"github.com/protocluster/workshop/internal/quick"
+	"github.com/protocluster/workshop/internal/soak"
+	"github.com/protocluster/workshop/pkg/protocluster/actor"
+	"github.com/protocluster/workshop/pkg/protocluster/cluster"
+)
+
+const (
+	identities = 4  // for each kind and way
+	jobsEach   = 12 // for each identity
+	victim     = 2  // the member that leaves or fails
+
+	quickJob, slowJob = 20 * time.Millisecond, 700 * time.Millisecond
+)
+
+var (
+	statelessKinds     = []string{"eventual", "strict", "typed"}
+	deduplicatingKinds = []string{"durable", "durable-eventual", "typed-durable", "batched", "journaled"}
+	kinds              = slices.Concat(statelessKinds, []string{"keep"}, deduplicatingKinds)
+
+	// A way with "by" passes through a front: a plain actor, or a virtual actor of that kind. With "ack", the caller's reply comes first.
+	ways = []string{
+		"send", "request", "keyed", "post", "publish",
+		"ack-stash", "keyed-ack-stash", "stash", "send-stash", "post-stash", "post-ack-stash",
+		"send-await", "await", "post-await",
+		"send-forward by actor", "forward by actor", "ack-forward by actor",
+		"send-forward by strict", "forward by strict", "ack-forward by strict",
+		"send-forward by durable", "forward by durable", "ack-forward by durable", "keyed-ack-forward by durable", "post-forward by durable",
+	}
+	events = []string{"nothing", "evict", "panic", "stop", "join", "leave", "replace", "kill", "crash", "pause"}
+)
+
+// A target is a virtual actor that receives jobs in one way.
+type target struct {
+	kind, way, name string
+
+	pid     *actor.PID
+	exposed bool         // it, its front or its topic began on the victim
+	bounced atomic.Int32 // dead letters that name the target but not the job
+}
+
+func (g *target) id() cluster.Identity { return cluster.Identity{Kind: g.kind, Identity: g.name} }
+func (g *target) stateful() bool       { return !slices.Contains(statelessKinds, g.kind) }
+func (g *target) deduplicates() bool   { return slices.Contains(deduplicatingKinds, g.kind) }
+func (g *target) posted() bool         { return strings.HasPrefix(g.way, "post") && g.front() == "" }
+
+// front returns the sort of actor that forwards the target's jobs, or "".
+func (g *target) front() string {
+	_, by, _ := strings.Cut(g.way, " by ")
+	return by
+}
+
+// awaited reports whether the caller waits for the handler's own reply.
+func (g *target) awaited() bool {
+	return slices.Contains([]string{"request", "keyed", "stash", "await"}, g.way) || strings.HasPrefix(g.way, "forward")
+}
+
+// A job is the record of one message.
+type job struct {
+	*target
+
+	runs, done, dead, saved atomic.Int32
+	stashed                 atomic.Bool
+	err                     error // what its caller received
+}
+
+// targetsFor returns every valid combination of a kind and a way. With -short, it returns one identity of two kinds for each way.
+func targetsFor(random *rand.Rand) (all []*target) {
+	for _, way := range ways {
+		valid := slices.DeleteFunc(slices.Clone(kinds), func(kind string) bool {
+			g := target{kind: kind, way: way}
+			return g.posted() && !g.stateful() || way == "keyed" && !g.deduplicates()
+		})
+		chosen := slices.Repeat(valid, identities)
+		if testing.Short() {
+			random.Shuffle(len(valid), func(i, j int) { valid[i], valid[j] = valid[j], valid[i] })
+			chosen = valid[:2]
+		}
+		for _, kind := range chosen {
+			all = append(all, &target{kind: kind, way: way, name: fmt.Sprintf("n%d-%d", len(all), random.IntN(1000))})
+		}
+	}
+	return all
+}
+
+// isFatal reports whether the event makes the victim lose its activations.
+func isFatal(event string) bool { return event == "kill" || event == "crash" || event == "pause" }
+
+// fault returns what went wrong with j, or "".
+func (w *world) fault(j *job) string {
+	runs, saved, dead := j.runs.Load(), j.saved.Load(), j.dead.Load()
+	crashed := isFatal(w.event) && j.exposed
+	interrupted := crashed || strings.HasSuffix(j.way, "await") && w.event != "nothing" && w.event != "evict"
+	repeatable := j.posted() || j.awaited() && j.deduplicates()
+	effect := j.done.Load() > 0
+	if j.stateful() {
+		effect = saved > 0
+	}
+	switch {
+	case saved > 1:
+		return "saved twice"
+	case runs > 1 && (!repeatable || !interrupted):
+		return "ran twice"
+	case errors.Is(j.err, actor.ErrNotDelivered) && !errors.Is(j.err, actor.ErrUnknownOutcome) && effect:
+		return "ran although not delivered"
+	case j.err != nil:
+		return ""
+	case effect && dead > 0:
+		return "ran and is a dead letter"
+	case effect:
+		return ""
+	case j.awaited() || j.posted():
+		return "confirmed without effect"
+	case dead > 0, runs == 0 && j.bounced.Add(-1) >= 0, crashed:
+		return ""
+	case runs > 0 && j.way == "send-await" && (w.event == "panic" || w.event == "stop"):
+		return "" // its continuation was dropped; see ReenterAfter
+	case runs == 0 && j.way == "publish" && strings.HasSuffix(j.kind, "eventual") && w.work == slowJob && w.event != "nothing":
+		return "" // the new owner has waited over five seconds for the backlog; see package pubsub
+	case runs > 0:
+		return "ran but was not saved"
+	}
+	return "vanished"
+}
+
+func TestEveryMessageIsAccountedFor_Slow(t *testing.T) {
+	quick.Skip(t, "sends thousands of messages")
+	turn := soak.Turn(t)
+	for e, event := range events {
+		for i, work := range []time.Duration{quickJob, slowJob} {
+			t.Run(fmt.Sprint(event, "/work=", work), func(t *testing.T) {
+				t.Parallel()
+				w := newWorld(event, work, rand.New(rand.NewPCG(turn, uint64(2*e+i))))
+				w.run(t, (int(turn)+e+i)%2 == 1)
+				faults, handled := map[string][]*job{}, 0
+				for _, j := range w.jobs {
+					if fault := w.fault(j); fault != "" {
+						faults[fault+": "+j.way] = append(faults[fault+": "+j.way], j)
+					}
+					handled += int(min(j.done.Load(), 1))
+				}
+				for fault, jobs := range faults {
+					t.Errorf("%s: %d jobs, such as one for %v at %v, whose caller got %v", fault, len(jobs), jobs[0].id(), jobs[0].pid, jobs[0].err)
+				}
+				if handled < len(w.jobs)/2 { // a cluster that fails every request would account for them too
+					t.Errorf("only %d of %d jobs were handled", handled, len(w.jobs))
+				}
+			})
+		}
+	}
+}
