@@ -3,6 +3,7 @@ package router_test
 import (
 	"context"
 	"fmt"
+	"strings"
 	"sync/atomic"
 	"testing"
 	"time"
@@ -33,13 +34,15 @@ func (w *waitingList) Receive(ctx actor.Context) {
 		w.refused = true
 		ctx.Send(m.caller, errSoldOut)
 	case string:
-		switch m {
-		case "unstash":
-			ctx.UnstashAll()
-		case "stop":
-			ctx.Stop(ctx.Self())
-		case "panic":
-			panic("restart")
+		for step := range strings.FieldsSeq(m) {
+			switch step {
+			case "unstash":
+				ctx.UnstashAll()
+			case "stop":
+				ctx.Stop(ctx.Self())
+			case "panic":
+				panic("restart")
+			}
 		}
 	case Job:
 		if !w.stashed.Swap(true) {
@@ -54,7 +57,7 @@ func (w *waitingList) Receive(ctx actor.Context) {
 func TestRefusedRequest_EndsWithItsInstance(t *testing.T) {
 	for _, sort := range []string{"plain", "durable", "keyed"} {
 		for caller := range 2 {
-			for _, event := range []string{"stop", "panic", "leave"} {
+			for _, event := range []string{"stop", "panic", "leave", "unstash stop", "unstash panic"} {
 				t.Run(fmt.Sprintf("%s/caller %d/%s", sort, caller, event), func(t *testing.T) {
 					var stashed atomic.Bool
 					var runs atomic.Int32
@@ -116,4 +119,25 @@ func TestRefusedRequest_KeepsItsDeadlineInAStash(t *testing.T) {
 			assert.NotZero(t, <-deadlines, "caller %d", caller)
 		}
 	}, testkit.WithConfig(knowJobs))
+}
+
+// Only a stash makes an error final. A copy that is queued at another actor moves to that actor's next activation.
+func TestRefusedRequest_SurvivesInAnotherMailbox(t *testing.T) {
+	var runs atomic.Int32
+	kind := cluster.NewKind("worker", onJob(func(actor.Context, Job) { runs.Add(1) }))
+	testkit.Run(t, 1, func(t *testing.T, c *testkit.Cluster) {
+		s := c.Node(0).System()
+		worker, err := c.Node(0).Locate(t.Context(), kind.ID("ada"))
+		require.NoError(t, err)
+		s.Send(worker, func(ctx actor.Context) {
+			<-time.After(time.Second)
+			ctx.Stop(ctx.Self())
+		})
+		s.RequestFuture(s.Spawn(onJob(func(ctx actor.Context, _ Job) {
+			ctx.Forward(worker)
+			ctx.Respond(errSoldOut)
+		})), Job{}, timeout)
+		testkit.Advance(timeout)
+		assert.EqualValues(t, 1, runs.Load())
+	}, testkit.WithKinds(kind), testkit.WithSharedMessages(), testkit.WithConfig(knowJobs))
 }
