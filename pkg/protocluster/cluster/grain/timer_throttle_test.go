@@ -50,17 +50,19 @@ func TestEvery_IsThrottledForItsOwnSaves(t *testing.T) {
 	}, testkit.WithKinds(kinds...), testkit.WithClusterLogger(slog.New(slog.DiscardHandler)))
 }
 
-// The tick before a saving one has saved nothing, so it doesn't predict the next.
+// Neither a timer's last tick nor its function predicts whether the next tick saves.
 func TestEvery_IsThrottledIfOnlySomeTicksSave(t *testing.T) {
 	const timers = 400
 	var saving atomic.Bool
-	var running atomic.Int32
+	var running, idleTicks atomic.Int32
 	store := &busyStore{Store: memory.New()}
 	kinds := banktest.Accounts(banktest.Account{Before: func(ctx grain.Context, _ *bankpb.TransferRequest) error {
-		ticks := 0
+		ticks, idle := 0, ctx.Identity().Identity == "0"
 		_, err := grain.Every(ctx, time.Second, func(ctx grain.Context) error {
 			running.Add(1)
-			if ticks++; saving.Load() && ticks%3 == 0 {
+			if ticks++; idle {
+				idleTicks.Add(1)
+			} else if saving.Load() && ticks%3 == 0 {
 				state.Of[banktest.Savings](ctx).Cents++
 			}
 			return nil
@@ -75,7 +77,9 @@ func TestEvery_IsThrottledIfOnlySomeTicksSave(t *testing.T) {
 			testkit.Advance(7 * time.Millisecond)
 		}
 		saving.Store(true)
+		idleTicks.Store(0)
 		testkit.Advance(20 * time.Second)
+		assert.EqualValues(t, 20, idleTicks.Load(), "a timer that saves nothing must not wait")
 		saving.Store(false)
 		testkit.Advance(15 * time.Second)
 		running.Store(0)
