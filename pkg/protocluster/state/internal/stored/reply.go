@@ -85,6 +85,15 @@ func (rp *replier) route(o output) bool {
 	}
 	r := o.answers
 	own := s != nil && r == s.request
+	if posted := r != nil && r.posted != nil || r == nil && o.from.Header(grains.MessageID) != ""; posted && !own && o.forwards() {
+		o.Sender, o.answers = nil, nil // nobody waits for a posted message; see sealing.report
+		if s == nil || !rp.inTurn() {
+			rp.mu.Unlock()
+			o.send()
+			return true
+		}
+		r = nil
+	}
 	switch {
 	case !own && rp.deferRejection(o): // for a step's answer to its own request, endStep calls deferRejection
 	case own, s != nil && rp.inTurn(): // the answer may reveal the running step's changes, so it waits for their save
