@@ -35,11 +35,7 @@ func (r *Remote) watch(address string, w link.Watch) error {
 	if !utf8.ValidString(w.Watched+w.Watcher) || len(w.Watched)+len(w.Watcher) > maxWatchIDs {
 		return wire.Fault(ErrMalformed, "the IDs in a watch must be valid UTF-8 and at most %d bytes long", maxWatchIDs)
 	}
-	l, err := r.endpoint.Link(address, false)
-	if err != nil {
-		return err
-	}
-	return l.Watch(w)
+	return r.endpoint.Watch(address, w)
 }
 
 // Watched registers an actor at address as a watcher of a local actor.

@@ -12,7 +12,6 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/protocluster/workshop/pkg/protocluster/actor"
-	"github.com/protocluster/workshop/pkg/protocluster/cluster"
 	"github.com/protocluster/workshop/pkg/protocluster/remote"
 	"github.com/protocluster/workshop/pkg/protocluster/router"
 	"github.com/protocluster/workshop/pkg/protocluster/testkit"
@@ -58,34 +57,65 @@ func TestRouter_LosesItsLastRoutee(t *testing.T) {
 	}
 }
 
-// The worker registers itself as NewGroup recommends.
-func TestGroup_WorkerRejoinsOnce(t *testing.T) {
+// rejoinAfter returns how often a group lists a worker that registers itself as NewGroup recommends, a minute after a fault.
+func rejoinAfter(t *testing.T, client bool, fault func(*testkit.Network)) (times int) {
 	type register struct{}
-	routes := []testkit.Route{{From: "10.0.0.1", To: "10.0.0.2"}, {From: "10.0.0.2", To: "10.0.0.1"}}
-	for _, cut := range [][]testkit.Route{routes[:1], routes[1:], routes} {
-		testkit.Run(t, 1, func(t *testing.T, c *testkit.Cluster) {
-			s := c.Node(0).System()
-			group := actor.NewPID(s.Address(), s.Spawn(router.NewRoundRobinGroup()).ID)
-			c.AddClient().System().Spawn(actor.PropsFromFunc(func(ctx actor.Context) {
-				switch ctx.Message().(type) {
-				case *actor.Started, register:
-					ctx.Watch(group)
-					ctx.Send(group, &router.AddRoutee{PID: ctx.Self()})
-				case *actor.Terminated:
-					ctx.System().Scheduler().SendOnce(time.Second, ctx.Self(), register{})
-				}
-			}))
-			testkit.Advance(time.Second)
-			c.Network.Cut(cut...)
-			testkit.Advance(10 * time.Second)
-			c.Network.HealAll()
-			testkit.Advance(time.Minute)
-			routees, err := actor.Ask[*router.Routees](t.Context(), s, group, &router.GetRoutees{})
-			require.NoError(t, err)
-			assert.Len(t, routees.PIDs, 1, "cut %v", cut)
-		}, testkit.WithSharedMessages(), testkit.WithConfig(func(_ int, c *cluster.Config) *cluster.Config {
-			c.Remote = c.Remote.With(remote.WithTypes(&router.AddRoutee{}))
-			return c
+	synctest.Test(t, func(t *testing.T) {
+		n := testkit.NewNetwork()
+		n.Shape(testkit.Link{Latency: time.Millisecond})
+		start := func(host string, client bool) *actor.System {
+			s := actor.NewSystem(actor.WithLogger(slog.New(slog.DiscardHandler)))
+			config := remote.Configure(host, 4000, remote.WithNetwork(n.Host(host)), remote.WithTypes(&router.AddRoutee{}))
+			config.Client = client
+			r := remote.New(s, config)
+			require.NoError(t, r.Start(t.Context()))
+			t.Cleanup(func() { _, _ = r.Stop(context.Background()), s.Shutdown(context.Background()) })
+			return s
+		}
+		s := start("router", false)
+		group := actor.NewPID(s.Address(), s.Spawn(router.NewRoundRobinGroup()).ID)
+		start("worker", client).Spawn(actor.PropsFromFunc(func(ctx actor.Context) {
+			switch ctx.Message().(type) {
+			case *actor.Started, register:
+				ctx.Watch(group)
+				ctx.Send(group, &router.AddRoutee{PID: ctx.Self()})
+			case *actor.Terminated:
+				ctx.System().Scheduler().SendOnce(time.Second, ctx.Self(), register{})
+			}
 		}))
+		testkit.Advance(time.Second)
+		fault(n)
+		testkit.Advance(time.Minute)
+		routees, err := actor.Ask[*router.Routees](t.Context(), s, group, &router.GetRoutees{})
+		require.NoError(t, err)
+		times = len(routees.PIDs)
+	})
+	return times
+}
+
+func TestGroup_WorkerRejoinsOnce(t *testing.T) {
+	faults := map[string]func(*testkit.Network){
+		"cut from the router": func(n *testkit.Network) { n.Cut(testkit.Route{From: "router", To: "worker"}) },
+		"cut from the worker": func(n *testkit.Network) { n.Cut(testkit.Route{From: "worker", To: "router"}) },
+		"partition":           func(n *testkit.Network) { n.Partition("router", "worker") },
+		"router pauses":       func(n *testkit.Network) { n.Pause("router") },
+		"worker pauses":       func(n *testkit.Network) { n.Pause("worker") },
+	}
+	step := 250 * time.Millisecond
+	if testing.Short() {
+		step = 1750 * time.Millisecond
+	}
+	for _, client := range []bool{false, true} {
+		for name, begin := range faults {
+			for outage := 3500 * time.Millisecond; outage <= 12*time.Second; outage += step {
+				assert.Equal(t, 1, rejoinAfter(t, client, func(n *testkit.Network) {
+					begin(n)
+					testkit.Advance(outage)
+					n.HealAll()
+					n.Resume("router")
+					n.Resume("worker")
+				}), "%s for %v, client: %v", name, outage, client)
+			}
+		}
 	}
 }

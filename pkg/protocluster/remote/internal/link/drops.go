@@ -1,6 +1,7 @@
 package link
 
 import (
+	"cmp"
 	"maps"
 	"sync"
 
@@ -9,7 +10,7 @@ import (
 	"github.com/protocluster/workshop/pkg/protocluster/internal/wire"
 )
 
-// A node drops a peer when it ends its watches of that peer as unreachable. The peer may have noticed nothing, for example
+// A node drops a peer when it ends a watch of that peer as unreachable. The peer may have noticed nothing, for example
 // because it was paused, so its actors would wait forever for messages from actors that have forgotten them. The node therefore
 // numbers its drops, and reports the latest in every handshake, or in a signal if the peer is connected. A peer that sees
 // the number increase ends its own watches of the node. That doesn't count as a drop, so the exchange ends there.
@@ -56,33 +57,9 @@ func (e *Endpoint) drop(address, system string) {
 	}
 }
 
-// dropped ends this node's watches of the peer, unless it already knows of the drop with the given number.
-func (s *session) dropped(number uint64) {
-	l := s.outbound()
-	l.mu.Lock()
-	if number <= l.known.lastDrop {
-		l.mu.Unlock()
-		return
-	}
-	l.known.lastDrop = number
-	watches := maps.Clone(l.watches)
-	clear(l.watches)
-	for w := range watches { // under the lock, so that it cannot cancel a new watch of the same actor
-		s.signal(remotepb.Signal_UNWATCH, w.Watched, w.Watcher, nil)
-	}
-	l.mu.Unlock()
-	for w := range watches {
-		s.e.node.Terminated(l.address, w, errDropped(l.address))
-	}
-}
-
-func errDropped(address string) error {
-	return wire.Fault(wire.ErrDropped, "%s gave up on this node because it was unreachable", address)
-}
-
 // An acquaintance is what a link has learned of its peer. The link's watches are valid until it changes.
 type acquaintance struct {
-	system   string // empty if the link has never been up
+	system   string // empty until the link has met its peer
 	lastDrop uint64
 }
 
@@ -97,7 +74,31 @@ func (a acquaintance) endedBy(next acquaintance, address string) error {
 	case a.system != next.system:
 		return wire.Fault(actor.ErrStopped, "%s was restarted", address)
 	case a.lastDrop < next.lastDrop:
-		return errDropped(address)
+		return wire.Fault(wire.ErrDropped, "%s gave up on this node because it was unreachable", address)
 	}
 	return nil
+}
+
+// meet ends the link's watches if the peer has restarted or dropped this node. It must be called for a session in either direction,
+// before that session delivers a message. An actor may respond to the message with a new watch, which old news must not end.
+func (l *Link) meet(peer acquaintance) {
+	l.mu.Lock()
+	ended := l.known.endedBy(peer, l.address)
+	if ended == nil {
+		l.known = cmp.Or(l.known, peer)
+		l.mu.Unlock()
+		return
+	}
+	watches := maps.Clone(l.watches)
+	clear(l.watches)
+	l.known = peer
+	if s := l.session; s != nil {
+		for w := range watches { // under the lock, so that it cannot cancel a new watch of the same actor
+			s.signal(remotepb.Signal_UNWATCH, w.Watched, w.Watcher, nil)
+		}
+	}
+	l.mu.Unlock()
+	for w := range watches {
+		l.e.node.Terminated(l.address, w, ended)
+	}
 }

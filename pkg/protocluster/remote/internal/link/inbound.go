@@ -41,7 +41,7 @@ func (e *Endpoint) wait(s *session) {
 	dialed := l != nil && !l.over()
 	if !dialed {
 		l = newLink(e, s.Address, false, len(s.replies.lanes))
-		l.known = s.acquaintance()
+		l.system, l.known = s.System, s.acquaintance()
 	}
 	s.replies.mu.Lock()
 	s.replies.session = nil
@@ -89,7 +89,7 @@ func (l *Link) moveTo(other *Link, reason error) {
 	for w := range watches {
 		err := ended
 		if err == nil {
-			err = other.Watch(w)
+			err = other.watch(w)
 		}
 		if err != nil {
 			l.e.node.Terminated(l.address, w, err)

@@ -85,7 +85,7 @@ func (s *session) readControl(f *inbound) error {
 		case remotepb.Signal_GAVE_UP:
 			s.e.node.GaveUp(s.Address, signal.From)
 		case remotepb.Signal_DROPPED:
-			s.dropped(signal.LastDrop)
+			s.outbound().meet(acquaintance{s.System, signal.LastDrop})
 		default:
 			s.e.Reject("unknown signal")
 		}
