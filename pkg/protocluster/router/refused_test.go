@@ -23,16 +23,22 @@ import (
 type waitingList struct {
 	stashed *atomic.Bool
 	runs    *atomic.Int32
+	then    string // the steps that follow the refusal in the same handler
 	refused bool
 }
 
-type refusal struct{ caller *actor.PID }
+// A refusal refuses a caller, and then runs some steps.
+type refusal struct {
+	caller *actor.PID
+	then   string
+}
 
 func (w *waitingList) Receive(ctx actor.Context) {
 	switch m := ctx.Message().(type) {
 	case refusal:
 		w.refused = true
 		ctx.Send(m.caller, errSoldOut)
+		w.Receive(ctx.WithMessage(m.then))
 	case string:
 		for step := range strings.FieldsSeq(m) {
 			switch step {
@@ -47,7 +53,7 @@ func (w *waitingList) Receive(ctx actor.Context) {
 	case Job:
 		if !w.stashed.Swap(true) {
 			ctx.Stash()
-			ctx.System().Scheduler().SendOnce(time.Second, ctx.Self(), refusal{ctx.Sender()})
+			ctx.System().Scheduler().SendOnce(time.Second, ctx.Self(), refusal{ctx.Sender(), w.then})
 		} else if !w.refused {
 			w.runs.Add(1)
 		}
@@ -57,7 +63,7 @@ func (w *waitingList) Receive(ctx actor.Context) {
 func TestRefusedRequest_EndsWithItsInstance(t *testing.T) {
 	for _, sort := range []string{"plain", "durable", "keyed"} {
 		for caller := range 2 {
-			for _, event := range []string{"stop", "panic", "leave", "unstash stop", "unstash panic"} {
+			for _, event := range []string{"stop", "panic", "leave", "unstash stop", "unstash panic", "at once unstash stop"} {
 				t.Run(fmt.Sprintf("%s/caller %d/%s", sort, caller, event), func(t *testing.T) {
 					var stashed atomic.Bool
 					var runs atomic.Int32
@@ -70,7 +76,11 @@ func TestRefusedRequest_EndsWithItsInstance(t *testing.T) {
 						callOpts = append(callOpts, cluster.WithIdempotencyKey("key"))
 					}
 					kind := cluster.NewKind("list", actor.PropsFromProducer(func() actor.Actor {
-						return &waitingList{stashed: &stashed, runs: &runs}
+						w := &waitingList{stashed: &stashed, runs: &runs}
+						if strings.HasPrefix(event, "at once") {
+							w.then = event
+						}
+						return w
 					}), kindOpts...)
 					testkit.Run(t, 2, func(t *testing.T, c *testkit.Cluster) {
 						ctx, cancel := context.WithTimeout(t.Context(), time.Hour) // the deadline must not be what ends it
@@ -117,6 +127,13 @@ func TestRefusedRequest_KeepsItsDeadlineInAStash(t *testing.T) {
 			testkit.Advance(time.Second)
 			require.Len(t, deadlines, 1)
 			assert.NotZero(t, <-deadlines, "caller %d", caller)
+
+			stashed = false
+			c.Node(caller).System().RequestFuture(front, Job{}, timeout)
+			testkit.Advance(2 * timeout)
+			s.Send(front, actor.Context.UnstashAll)
+			testkit.Advance(time.Second)
+			assert.Len(t, deadlines, 1-caller, "as for any request, only a remote caller's is skipped after its deadline")
 		}
 	}, testkit.WithConfig(knowJobs))
 }
