@@ -1,8 +1,10 @@
 package remote_test
 
 import (
+	"context"
 	"errors"
 	"fmt"
+	"net"
 	"testing"
 	"time"
 
@@ -127,14 +129,77 @@ func TestDrop_ReachesAConnectedPeerOnce(t *testing.T) {
 		require.Len(t, onB, 1)
 		require.ErrorIs(t, <-onB, remote.ErrUnreachable)
 
-		onB = watchFrom(t, b, a.at("x"))
+		a.system.Stop(a.at("x"))
+		testkit.Advance(time.Second)
+		require.Empty(t, b.Rejected(), "a must have forgotten the watch")
+
+		a.echo(t, "y")
+		again := watchFrom(t, b, a.at("y"))
 		testkit.Advance(time.Second)
 		n.Reset("a", "b")
 		testkit.Advance(10 * time.Second)
-		require.Empty(t, onB)
-		a.system.Stop(a.at("x"))
+		assert.Empty(t, again, "the next handshake has repeated the drop")
+		assert.Empty(t, onB, "the next session has renewed the first watch")
+	})
+}
+
+// slowDialer delays every connection that its host opens.
+type slowDialer struct{ *testkit.Host }
+
+func (h slowDialer) Dial(ctx context.Context, address string) (net.Conn, error) {
+	<-time.After(300 * time.Millisecond)
+	return h.Host.Dial(ctx, address)
+}
+
+// Node b comes back and dials first, so its message arrives before a has reconnected.
+func TestDrop_DoesNotEndALaterWatch(t *testing.T) {
+	for _, restarts := range []bool{false, true} {
+		bubble(t, func(t *testing.T, n *testkit.Network) {
+			a := start(t, remote.Configure("a", 4000, remote.WithNetwork(slowDialer{n.Host("a")})))
+			config := remote.Configure("b", 4000, remote.WithNetwork(n.Host("b")))
+			b := start(t, config)
+			b.echo(t, "x")
+			var events []string
+			registry := a.spawn(t, "registry", func(ctx actor.Context) {
+				switch ctx.Message().(type) {
+				case string:
+					ctx.Watch(actor.NewPID("b:4000", "x"))
+					events = append(events, "registered")
+				case *actor.Terminated:
+					events = append(events, "terminated")
+				}
+			})
+			b.system.Send(a.at(registry.ID), "register")
+			watchFrom(t, b, a.at(registry.ID))
+			testkit.Advance(2 * time.Second)
+			if restarts {
+				n.Kill("b")
+				n.Restart("b")
+				b = start(t, remote.Configure("b", 4000, remote.WithNetwork(n.Host("b"))))
+				b.echo(t, "x")
+			} else {
+				b.Disconnect(a.Address(), "", errors.New("suspected"))
+			}
+			b.system.Send(a.at(registry.ID), "register")
+			testkit.Advance(4 * time.Second)
+			assert.Equal(t, []string{"registered", "terminated", "registered"}, events, "restarts: %v", restarts)
+		})
+	}
+}
+
+// A watch of a client that is not connected ends at once, which the client must learn too.
+func TestDrop_IncludesAWatchThatCannotBegin(t *testing.T) {
+	bubble(t, func(t *testing.T, n *testkit.Network) {
+		a, b := connectPair(t, n, "client", "b")
+		onB := watchFrom(t, b, a.at("x"))
 		testkit.Advance(time.Second)
+		n.Partition("a", "b")
+		testkit.Advance(12 * time.Second)
+		onA := watchFrom(t, a, b.at("x"))
+		testkit.Advance(time.Second)
+		require.Len(t, onA, 1)
+		n.HealAll()
+		testkit.Advance(30 * time.Second)
 		assert.Len(t, onB, 1)
-		assert.Empty(t, b.Rejected(), "a must have forgotten the first watch")
 	})
 }

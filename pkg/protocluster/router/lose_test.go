@@ -119,3 +119,18 @@ func TestGroup_WorkerRejoinsOnce(t *testing.T) {
 		}
 	}
 }
+
+func TestPool_IgnoresAChildThatWasRemoved(t *testing.T) {
+	bubble(t, func(t *testing.T, s *testSystem) {
+		pool := s.Spawn(router.NewRoundRobinPool(1, onJob(func(actor.Context, Job) { panic("routee") })))
+		routees, err := actor.Ask[*router.Routees](t.Context(), s.System, pool, &router.GetRoutees{})
+		require.NoError(t, err)
+		s.Send(pool, &router.RemoveRoutee{PID: routees.PIDs[0]})
+		for range 60 { // more than the restart limit
+			testkit.Advance(10 * time.Millisecond)
+			s.Send(routees.PIDs[0], Job{})
+		}
+		_, err = actor.Ask[*router.Routees](t.Context(), s.System, pool, &router.GetRoutees{})
+		assert.NoError(t, err)
+	})
+}

@@ -87,7 +87,7 @@ func (h *hub) Receive(ctx actor.Context) {
 		h.change(ctx, m)
 	case *actor.Terminated:
 		to := toActor(h.c, m.Who)
-		if errors.Is(m.Reason, wire.ErrDropped) && len(h.follows[to]) > 0 { // the subscriber wouldn't know that it must subscribe again
+		if errors.Is(m.Reason, wire.ErrDropped) { // the subscriber wouldn't know that it must subscribe again
 			ctx.Watch(m.Who)
 			return
 		}

@@ -6,6 +6,7 @@ import (
 	"slices"
 	"strings"
 	"sync"
+	"sync/atomic"
 	"testing"
 	"time"
 
@@ -174,6 +175,19 @@ func TestSubscribe_SurvivesBeingDropped(t *testing.T) {
 		publish(t, member, "news", "1")
 		onClient.expect(t, "1")
 		onMember.expect(t, "1")
+
+		var letters atomic.Int32
+		member.System().Events().Subscribe(func(event any) {
+			if _, ok := event.(*actor.DeadLetter); ok {
+				letters.Add(1)
+			}
+		})
+		member.System().Stop(other)
+		testkit.Advance(time.Second)
+		publish(t, member, "news", "2")
+		if onClient.expect(t, "2"); letters.Load() > 0 {
+			t.Error("the subscription has outlived its actor")
+		}
 	}, hosting)
 }
 

@@ -92,7 +92,6 @@ func (rp *replier) route(o output) bool {
 			o.send()
 			return true
 		}
-		r = nil
 	}
 	switch {
 	case !own && rp.deferRejection(o): // for a step's answer to its own request, endStep calls deferRejection
