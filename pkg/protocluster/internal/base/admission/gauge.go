@@ -10,7 +10,10 @@ const (
 	window = 200 * time.Millisecond
 	// The pace is the median of the last three spans in which entries have left, so that neither a pause nor
 	// two batches that end together affect it.
-	span = 300 * time.Millisecond
+	span        = 300 * time.Millisecond
+	medianSpans = 3
+	// meanSpans is the number of spans in the mean pace of a queue that yields. Several in a row may hold only a small batch.
+	meanSpans = 6
 	// A span with surge times as many entries replaces the others, because large batches are faster per entry.
 	surge = 3
 	// fullSpan is the number of entries in a span from which the pace is that of full batches.
@@ -33,7 +36,7 @@ type gauge struct {
 	stuck int // entries that the last one to leave has overtaken, such as saves of a locked row; never negative
 
 	spanBegan time.Time
-	outflows  [3]outflow // latest first; only spans before the first entry are empty
+	outflows  [meanSpans]outflow // latest first; only spans before the first entry are empty
 
 	windowBegan time.Time
 	stays       [2]time.Duration // the longest in the current and the previous window
@@ -47,6 +50,9 @@ type outflow struct {
 	entries int
 	took    time.Duration
 }
+
+// pace returns the time per entry, or zero if that is unknown.
+func (o outflow) pace() time.Duration { return o.took / time.Duration(max(o.entries, 1)) }
 
 // resume records that the queue has been idle until now. After a long rest, earlier stays no longer count.
 func (g *gauge) resume(now time.Time) {
@@ -104,22 +110,30 @@ func (g *gauge) observed(now time.Time) time.Duration { return max(g.longest(), 
 // settled reports whether the pace is unlikely to improve with larger batches.
 func (g *gauge) settled() bool { return g.outflows[1].entries >= fullSpan }
 
+// steady reports whether the last spans agree on the pace, which they don't after a stall or while the batches grow.
+func (g *gauge) steady() bool {
+	a, b, c := g.outflows[0].pace(), g.outflows[1].pace(), g.outflows[2].pace()
+	return min(a, b, c) > usable(max(a, b, c))
+}
+
 // pace returns the recent time per entry.
 func (g *gauge) pace() time.Duration {
-	var paces [len(g.outflows)]time.Duration // one that is unknown counts as zero
-	var all outflow
-	for i, o := range g.outflows {
-		all = outflow{all.entries + o.entries, all.took + o.took}
-		paces[i] = o.took / time.Duration(max(o.entries, 1))
+	var paces [medianSpans]time.Duration
+	for i := range paces {
+		paces[i] = g.outflows[i].pace()
 	}
 	if earlier := max(g.outflows[1].entries, g.outflows[2].entries); g.outflows[0].entries >= surge*earlier {
 		return paces[0]
 	}
 	slices.Sort(paces[:])
-	if g.yields {
-		return min(paces[1], all.took/time.Duration(max(all.entries, 1)))
+	if !g.yields {
+		return paces[1]
 	}
-	return paces[1]
+	var all outflow
+	for _, o := range g.outflows {
+		all = outflow{all.entries + o.entries, all.took + o.took}
+	}
+	return min(paces[1], all.pace())
 }
 
 // estimate returns the stay of an entry that finds length others in the queue.

@@ -13,6 +13,10 @@ const (
 	// descent is the number of seconds in which a descending limit loses one. Meanwhile, the queue admits all but
 	// that fraction of what it can serve.
 	descent = 8
+	// maxQuiet is the longest time that a limit lasts without a rejection. A high one would otherwise never end.
+	maxQuiet = 3 * time.Second
+	// maxSudden is the longest wait from which a limit falls at once.
+	maxSudden = 2 * time.Second
 )
 
 // A limit is the longest wait that an overloaded queue accepts. Like TCP's congestion window, it falls when
@@ -20,11 +24,12 @@ const (
 //
 // At first it falls to three quarters of the current wait, which is undone within a few seconds, because the
 // cause may have been a burst or a pause. A relapse shows that the overload is sustained, and takes it to the
-// floor. It ends after a period without a rejection. While it descends, that takes as long as the wait that it accepts,
+// floor. It ends once it has rejected nothing for as long as the wait that it accepts, between a period and maxQuiet,
 // because a large batch that ends makes room for a second or two, and a limit that ended then would let in the next surge.
 //
-// A sudden fall rejects every request until the queue has drained to the new limit, which can take seconds. It is
-// therefore reserved for work that is being wasted. Otherwise the limit descends gradually to the same level.
+// A sudden fall rejects every request until the queue has drained to the new limit. From a long wait, the limit
+// therefore descends gradually to the same level, and each miss takes the time that it has wasted off the limit. A few
+// late requests then cost a few rejections, and if all are late, the limit descends as fast as the queue can drain.
 type limit struct {
 	wait     time.Duration // meaningful only while the limit is active
 	target   time.Duration // the wait that it is descending to; zero while it rises
@@ -38,11 +43,7 @@ type limit struct {
 
 // active reports whether there is a limit.
 func (l *limit) active(now time.Time) bool {
-	quiet := period
-	if l.descending() {
-		quiet = max(period, l.wait)
-	}
-	needed := now.Sub(l.rejected) <= quiet || now.Before(l.settles)
+	needed := now.Sub(l.rejected) <= min(max(period, l.wait), maxQuiet) || now.Before(l.settles)
 	return l.wait > 0 && needed
 }
 
@@ -84,7 +85,14 @@ func (l *limit) count(now time.Time) {
 	l.judged++
 }
 
-// miss records that a request has missed its deadline, and reports whether the limit should fall.
+// hasten lowers a descending limit by the time that was wasted on a request.
+func (l *limit) hasten(wasted time.Duration) {
+	if l.descending() {
+		l.wait = max(l.wait-wasted, l.target)
+	}
+}
+
+// miss records that a request has missed its deadline or come too near the timeout, and reports whether the limit should fall.
 func (l *limit) miss(now time.Time) bool {
 	l.count(now)
 	l.missed++
@@ -92,25 +100,20 @@ func (l *limit) miss(now time.Time) bool {
 	return widespread && !now.Before(l.settles)
 }
 
-// fall lowers the limit at once, given how long entries are waiting now.
+// fall lowers the limit, given how long entries are waiting now.
 func (l *limit) fall(now time.Time, wait, floor time.Duration) {
-	if relapse := now.Sub(l.rejected) < recovery; relapse {
-		l.wait = min(floor, wait/2) // the latency in the floor may be that of a large batch
-	} else {
-		l.wait = usable(wait)
-	}
-	l.target = 0
-	l.changed, l.rejected = now, now
-	l.settles = now.Add(wait)
-	l.judged, l.missed = 0, 0
-}
-
-// descend is like fall, but lowers the limit gradually.
-func (l *limit) descend(now time.Time, wait, floor time.Duration) {
-	from := wait
+	from, to := wait, usable(wait)
 	if l.active(now) {
 		from = min(wait, l.wait)
 	}
-	l.fall(now, wait, floor)
-	l.wait, l.target = max(from, l.wait), l.wait
+	if relapse := now.Sub(l.rejected) < recovery; relapse {
+		to = min(floor, wait/2) // the latency in the floor may be that of a large batch
+	}
+	l.wait, l.target = to, 0
+	if wait > maxSudden {
+		l.wait, l.target = max(from, to), to
+	}
+	l.changed, l.rejected = now, now
+	l.settles = now.Add(wait)
+	l.judged, l.missed = 0, 0
 }

@@ -104,6 +104,7 @@ func (q *Queue) Missed() {
 
 // miss records that work has been wasted, and lowers the limit if that is common. The caller must hold q.mu.
 func (q *Queue) miss(now time.Time) {
+	q.limit.hasten(q.gauge.pace())
 	if !q.limit.miss(now) {
 		return
 	}
@@ -114,11 +115,11 @@ func (q *Queue) miss(now time.Time) {
 	q.limit.fall(now, wait, q.gauge.latency+q.Floor)
 }
 
-// warn records that a request was rejected because the wait nears q.Timeout, and lowers the limit gradually if
-// that is common. The caller must hold q.mu.
+// warn records that a request was rejected because the wait nears q.Timeout, and lowers the limit if that is
+// common. The caller must hold q.mu.
 func (q *Queue) warn(now time.Time) {
 	if q.limit.miss(now) {
-		q.limit.descend(now, usable(q.Timeout), q.gauge.latency+q.Floor)
+		q.limit.fall(now, usable(q.Timeout), q.gauge.latency+q.Floor)
 	}
 }
 
@@ -210,7 +211,7 @@ func (q *Queue) Admit(r Request) (wait time.Duration, ok bool) {
 		return wait, false
 	case !invested && q.lacksMargin(r, wait):
 		return wait, false
-	case invested && q.nearsTimeout(now, queued), !invested && q.nearsTimeout(now, load):
+	case invested && q.nearsTimeout(now, queued, 0), !invested && q.nearsTimeout(now, load, delay):
 		q.warn(now)
 		return wait, false
 	case wasted:
@@ -238,11 +239,15 @@ func (q *Queue) lacksMargin(r Request, wait time.Duration) bool {
 }
 
 // nearsTimeout reports whether an entry behind length others is likely to run into q.Timeout. As in overLimit, the
-// estimate counts in full while there is a limit.
-func (q *Queue) nearsTimeout(now time.Time, length int) bool {
+// estimate counts in full while there is a limit. Otherwise it needs evidence, which includes the delay of the
+// entries that are still on their way, unless a stall may have caused both.
+func (q *Queue) nearsTimeout(now time.Time, length int, delay time.Duration) bool {
+	if !q.gauge.steady() {
+		delay = 0
+	}
 	wait := q.gauge.estimate(length)
 	if !q.limit.active(now) {
-		wait = q.gauge.expected(length, q.gauge.observed(now), q.Lead)
+		wait = q.gauge.expected(length, q.gauge.observed(now)+delay, q.Lead)
 	}
 	return q.Timeout > 0 && max(wait, q.gauge.stalled(now)) > usable(q.Timeout)
 }

@@ -172,12 +172,88 @@ func TestQueue_KeepsAdmitting(t *testing.T) {
 		})
 		var useful [length / (2 * sec)]time.Duration // by the time of arrival
 		for _, r := range s.requests {
-			if i := int((r.deadline - 5*sec) / (2 * sec)); i < len(useful) && r.answered() {
+			if i := int(r.sent / (2 * sec)); i < len(useful) && r.answered() {
 				useful[i] += r.cost
 			}
 		}
 		assert.Greater(t, slices.Min(useful[3:len(useful)-1]), sec, "load %v: %v", load, useful)
 	}
+}
+
+// The wait is longest when the limit begins to descend, so batches that are late then make some requests fail.
+func TestQueue_KeepsAdmittingAfterLateBatches(t *testing.T) {
+	rows := []struct {
+		name           string
+		retries        stream // they have spent part of their time
+		lasting, delay time.Duration
+	}{
+		{"retries miss their deadlines", stream{n: 50, from: 4 * sec, gap: 20 * ms, cost: 5 * ms, timeout: 3200 * ms}, 1500 * ms, 600 * ms},
+		{"saves time out", stream{}, 300 * ms, 1500 * ms},
+	}
+	for _, row := range rows {
+		t.Run(row.name, func(t *testing.T) {
+			for seed := range seeds() {
+				s := simulate(t, seed, func(s *simulation) {
+					d := &database{simulation: s, batch: 55, commit: 3 * ms, queues: admission.NewStore(storeTimeout)}
+					s.offer(d.arrive, steady(2, 16*sec, 5*ms, 5*sec))
+					if row.retries.n > 0 {
+						s.offer(d.arrive, row.retries)
+					}
+					s.after(6500*ms, func() { d.distance = row.delay })
+					s.after(6500*ms+row.lasting, func() { d.distance = 0 })
+				})
+				assert.GreaterOrEqual(t, s.total().late, 4, "seed %d", seed)
+				for from := 4 * sec; from <= 11*sec; from += sec {
+					assert.Greater(t, s.admitted(from, from+4*sec), 0.5, "seed %d, from %v", seed, from)
+				}
+			}
+		})
+	}
+}
+
+// While starts are rejected, the batches of loads are small, but each still waits behind a large batch of saves.
+func TestQueue_AdmitsLoadsAfterSmallBatches(t *testing.T) {
+	admitsAfter := func(batches ...int) (ok bool) {
+		simulate(t, 0, func(s *simulation) {
+			reads := &admission.NewStore(storeTimeout).Reads
+			for range 250 {
+				reads.Enter(time.Now())
+			}
+			for i, n := range batches {
+				s.after(time.Duration(i+1)*700*ms, func() {
+					reads.Served(time.Now(), n, 250, 1400*ms)
+					_, ok = reads.Admit(admission.Request{Left: 5 * sec})
+				})
+			}
+		})
+		return ok
+	}
+	assert.True(t, admitsAfter(200, 130, 130, 16, 9, 19))
+	assert.False(t, admitsAfter(200, 130, 130, 16, 9, 19, 16, 16), "loads that stay slow must be rejected")
+}
+
+// A start waits twice, so the delay of the saves alone reveals an overload too late. A stall delays both, but only once.
+func TestQueue_AddsTheDelayOfLoadsUnlessItStalled(t *testing.T) {
+	admitsAfter := func(batches ...int) (ok bool) {
+		simulate(t, 0, func(s *simulation) {
+			store := admission.NewStore(storeTimeout)
+			for range 350 {
+				store.Started(true)
+				store.Reads.Enter(time.Now())
+				store.Writes.Enter(time.Now())
+			}
+			for i, n := range batches {
+				s.after(time.Duration(i+1)*500*ms, func() {
+					store.Reads.Served(time.Now(), n, 350, 800*ms)
+					store.Writes.Served(time.Now(), n, 350, 900*ms)
+					_, ok = store.Writes.Admit(admission.Request{Left: 5 * sec, Ahead: store.Coming()})
+				})
+			}
+		})
+		return ok
+	}
+	assert.False(t, admitsAfter(100, 105, 95), "3.5 seconds of work have been admitted")
+	assert.True(t, admitsAfter(200, 5, 95), "the pace is uncertain")
 }
 
 // A save that times out has an unknown outcome, so a sudden overload must be noticed before the first one does.

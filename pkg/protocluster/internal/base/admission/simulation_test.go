@@ -51,9 +51,9 @@ func (a *agenda) Pop() any {
 
 // A request is one call. Its times count from the start of the simulation.
 type request struct {
-	cost, deadline, ended time.Duration
-	rejected, failed      bool
-	then                  func() // runs when it has ended; may be nil
+	cost, sent, deadline, ended time.Duration
+	rejected, failed            bool
+	then                        func() // runs when it has ended; may be nil
 }
 
 func (r *request) answered() bool { return !r.rejected && !r.failed && r.ended < r.deadline }
@@ -117,7 +117,7 @@ func (s *simulation) offer(to server, streams ...stream) {
 		random := rand.New(rand.NewPCG(s.random.Uint64(), 0)) // the server's decisions must not change the load
 		var arrive func()
 		arrive = func() {
-			r := &request{cost: time.Duration(float64(st.cost) * (0.75 + random.Float64()/2)), deadline: s.now() + st.timeout}
+			r := &request{cost: time.Duration(float64(st.cost) * (0.75 + random.Float64()/2)), sent: s.now(), deadline: s.now() + st.timeout}
 			s.requests = append(s.requests, r)
 			to(r)
 			st.n--
@@ -135,7 +135,7 @@ func (s *simulation) loop(to server, n int, until, cost, timeout time.Duration) 
 	again = func() {
 		s.after(time.Duration(s.random.Int64N(int64(200*ms))), func() {
 			if s.now() < until {
-				r := &request{cost: cost, deadline: s.now() + timeout, then: again}
+				r := &request{cost: cost, sent: s.now(), deadline: s.now() + timeout, then: again}
 				s.requests = append(s.requests, r)
 				to(r)
 			}
@@ -171,6 +171,16 @@ func (s *simulation) between(from, to time.Duration) (c tally) {
 		}
 	}
 	return c
+}
+
+// admitted returns the share of the capacity that went to answered requests that were sent in the given period.
+func (s *simulation) admitted(from, to time.Duration) (share float64) {
+	for _, r := range s.requests {
+		if r.answered() && from <= r.sent && r.sent < to {
+			share += float64(r.cost) / float64(to-from)
+		}
+	}
+	return share
 }
 
 func (s *simulation) total() tally { return s.between(0, time.Hour) }
