@@ -1,12 +1,29 @@
 package consul_test
 
 import (
+	"net/http"
+	"net/http/httptest"
 	"slices"
+	"strings"
 	"testing"
 	"time"
 
 	"github.com/protocluster/workshop/pkg/protocluster/testkit"
 )
+
+// With the default health check, a hiccup of the agent would end the session.
+func TestAnnounce_HasNoHealthCheck(t *testing.T) {
+	inBubble(t, func(t *testing.T, b *fixture) {
+		if err := b.store.Announce(b.within(time.Second), "a", []byte("a joins")); err != nil {
+			t.Fatal(err)
+		}
+		sessions := httptest.NewRecorder()
+		b.Server.ServeHTTP(sessions, httptest.NewRequest(http.MethodGet, "/v1/session/list", nil))
+		if got := sessions.Body.String(); !strings.Contains(got, `"NodeChecks":[]`) {
+			t.Errorf("sessions = %s, want one without checks", got)
+		}
+	})
+}
 
 func TestAnnounce_LockDelay(t *testing.T) {
 	inBubble(t, func(t *testing.T, b *fixture) {
