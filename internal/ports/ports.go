@@ -2,8 +2,8 @@
 // advance. Prefer port 0 for a process that can report the port it was given.
 //
 // The ports lie outside the ephemeral range, so the system will not assign them to another
-// listener or an outgoing connection before the process starts. Programs call [Free].
-// Tests call [Reserve], which also keeps concurrent tests apart.
+// listener or an outgoing connection before the process starts. Programs call [Free], or
+// [Hold] if they start many processes at once. Tests call [Reserve], which also keeps concurrent tests apart.
 package ports
 
 import (

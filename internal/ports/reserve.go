@@ -1,6 +1,8 @@
 package ports
 
 import (
+	"context"
+	"fmt"
 	"net"
 	"testing"
 )
@@ -8,28 +10,37 @@ import (
 // Ports are reserved in blocks. Listening on a block's first port locks the block.
 const blockSize = 8
 
-// Reserve returns n ports that are unused for both TCP and UDP. n must be at most 7. The
-// ports stay reserved until the test ends, so successive processes can reuse them.
-func Reserve(t testing.TB, n int) []int {
-	t.Helper()
+// Hold returns n ports that are unused for both TCP and UDP. n must be at most 7. No other
+// call, in any process, returns them until release is called, so successive processes can reuse them.
+func Hold(ctx context.Context, n int) (ports []int, release func(), err error) {
 	if n >= blockSize {
-		t.Fatalf("ports: requested %d ports, but the limit is %d", n, blockSize-1)
+		return nil, nil, fmt.Errorf("ports: requested %d ports, but the limit is %d", n, blockSize-1)
 	}
 	for block := firstReserved; block < firstFree; block += blockSize {
-		lock, err := new(net.ListenConfig).Listen(t.Context(), "tcp", address(block))
+		lock, err := new(net.ListenConfig).Listen(ctx, "tcp", address(block))
 		if err != nil {
 			continue
 		}
-		t.Cleanup(func() { _ = lock.Close() })
-		var ports []int
+		ports = nil
 		// Other programs do not respect the lock.
-		for port := block + 1; port <= block+n && unused(t.Context(), port); port++ {
+		for port := block + 1; port <= block+n && unused(ctx, port); port++ {
 			ports = append(ports, port)
 		}
 		if len(ports) == n {
-			return ports
+			return ports, func() { _ = lock.Close() }, nil
 		}
+		_ = lock.Close()
 	}
-	t.Fatalf("ports: no free block between %d and %d", firstReserved, firstFree)
-	return nil
+	return nil, nil, fmt.Errorf("ports: no free block between %d and %d", firstReserved, firstFree)
+}
+
+// Reserve is like [Hold], and releases the ports when the test ends.
+func Reserve(t testing.TB, n int) []int {
+	t.Helper()
+	ports, release, err := Hold(t.Context(), n)
+	if err != nil {
+		t.Fatal(err)
+	}
+	t.Cleanup(release)
+	return ports
 }
