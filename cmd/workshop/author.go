@@ -84,6 +84,9 @@ func authorStubs(a *app, args []string) ([]string, error) {
 				return nil, err
 			}
 		}
+		if e.Judged {
+			continue
+		}
 		if err := checksum.Write(e); err != nil {
 			return nil, err
 		}
@@ -141,10 +144,12 @@ func authorCheck(ctx context.Context, a *app, args []string) error {
 	if err != nil {
 		return err
 	}
-	p := &selfcheck.Checker{Course: a.course}
-	if p.Exercises, err = selectExercises(a.course, args); err != nil {
+	exercises, err := selectExercises(a.course, args)
+	if err != nil {
 		return err
 	}
+	p := &selfcheck.Checker{Course: a.course}
+	p.Select(exercises)
 	err = p.EachIncorrect(ctx, func(r *suite.Result, w course.Wrong) error { return misconception.WriteFailedTests(r, w.Misconception) })
 	if err != nil {
 		return err

@@ -131,7 +131,7 @@ func buildsOn(e *course.Exercise, unsolved []*course.Exercise) *course.Exercise 
 // printVerdict prints the line for r and reports whether its exercise counts as solved.
 func (a *app) printVerdict(r *suite.Result, s state, optional, modified bool) (solved bool) {
 	e := r.Exercise
-	color, mark, remark := red, "FAIL", fmt.Sprintf("%d of %d tests pass", r.Count(), len(e.Tests))
+	color, mark, remark := red, "FAIL", countSummary(r)
 	switch v := diagnose.Of(r); {
 	case modified:
 		remark = "the tests were modified"

@@ -29,6 +29,7 @@ var labCommands = []struct{ name, args, brief string }{
 	{"check", "", "check the cluster's guarantees and score your prediction"},
 	{"down", "", "remove the lab's containers, networks and volumes"},
 	{"wallet", "[SCENARIO]", "a separate lab that needs no Docker: score your wallet on Consul"},
+	{"scratch", "[SCENARIO]", "another that needs no Docker: judge a whole member of your own"},
 }
 
 // labOptions holds the flags shared by all lab subcommands.
@@ -43,8 +44,9 @@ type labOptions struct {
 
 // runLab runs a lab subcommand.
 func runLab(ctx context.Context, a *app, args []string) error {
-	if len(args) > 0 && args[0] == "wallet" { // it has flags of its own
-		return labWallet(ctx, a, args[1:])
+	separate := map[string]func(context.Context, *app, []string) error{"wallet": labWallet, "scratch": labScratch} // they have flags of their own
+	if len(args) > 0 && separate[args[0]] != nil {
+		return separate[args[0]](ctx, a, args[1:])
 	}
 	o := labOptions{}
 	rest, err := flags("lab", args, func(f *flag.FlagSet) {
@@ -55,9 +57,10 @@ func runLab(ctx context.Context, a *app, args []string) error {
 		f.StringVar(&o.lookup, "lookup", "", "pass this `lookup` to cmd/member instead of the one implied by -code")
 		f.BoolVar(&o.forget, "forget", false, "run without PostgreSQL, so users lose their visit counts on deactivation")
 	})
-	flagsPrecedeWallet := len(rest) > 0 && rest[0] == "wallet" || err != nil && slices.Contains(args, "wallet")
-	if flagsPrecedeWallet {
-		return &usageError{`the flags of the wallet lab go after "lab wallet"`}
+	for name := range separate {
+		if flagsPrecede := len(rest) > 0 && rest[0] == name || err != nil && slices.Contains(args, name); flagsPrecede {
+			return &usageError{fmt.Sprintf(`the flags of the %s lab go after "lab %[1]s"`, name)}
+		}
 	}
 	if err != nil {
 		return err

@@ -56,7 +56,7 @@ func commands() []command {
 		{"update", "[remote]", "update the workshop, keeping your solutions and progress", update},
 
 		{"demo", "[flags]", "watch a cluster recover from losing a member", demo},
-		{"lab", "wallet|up|…|down", "run your code as a cluster and inject faults", runLab},
+		{"lab", "wallet|scratch|up|…", "run your code as a cluster and inject faults", runLab},
 
 		{"join", "CODE ADDRESS", "share your progress anonymously with the instructor", join},
 		{"hand", "[down]", "raise or lower your hand", hand},

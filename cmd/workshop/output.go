@@ -51,6 +51,10 @@ func splitCamelCase(s string) string {
 // failure.
 func printResult(term *terminal, r *suite.Result, raceSkipReason string) error {
 	e := r.Exercise
+	if r.Lab != nil {
+		printStages(term, r)
+		return nil
+	}
 	printParts(term, r)
 	if len(r.Unsolved) > 0 { // their own tests explain a failure better
 		term.printf("%s %s\n\n", term.paint(bold, title(e)+":"), term.paint(red, "it runs code that has not passed its own tests"))
@@ -98,6 +102,9 @@ func isUnwritten(r *suite.Result) bool {
 
 // countSummary counts the tests of a run that didn't solve its exercise.
 func countSummary(r *suite.Result) string {
+	if r.Lab != nil {
+		return stagesSummary(r)
+	}
 	if r.Partial {
 		return fmt.Sprintf("%d of %d selected tests pass", r.Count(), len(r.Selected()))
 	}
@@ -121,6 +128,9 @@ func printParts(term *terminal, r *suite.Result) {
 
 // passSummary counts the tests of a solved exercise.
 func passSummary(r *suite.Result) string {
+	if r.Lab != nil {
+		return stagesSummary(r)
+	}
 	skipped := 0
 	for _, t := range r.Tests {
 		if t.Ended == suite.Skipped {

@@ -22,7 +22,7 @@ const noCompiler = "no C compiler was found. Install gcc or clang, then run the 
 func (rn *runner) races(ctx context.Context, results []*suite.Result) error {
 	var suspects []*course.Exercise
 	for _, r := range results {
-		if v := diagnose.Of(r); r.Solved() || v != nil && v.Kind == diagnose.Race {
+		if v := diagnose.Of(r); r.Solved() && !r.Exercise.Judged || v != nil && v.Kind == diagnose.Race {
 			suspects = append(suspects, r.Exercise)
 		}
 	}

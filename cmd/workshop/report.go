@@ -83,7 +83,7 @@ func (rn *runner) grade(ctx context.Context, exercises []*course.Exercise) ([]gr
 			return nil, err
 		}
 	}
-	results, err := suite.Run(ctx, rn.course.Root, exercises, suite.Options{Passed: rn.tracker})
+	results, err := suite.Run(ctx, rn.course.Root, exercises, suite.Options{Passed: rn.tracker, Lab: rn.labOptions()})
 	for i, r := range results {
 		results[i] = cmp.Or(broken[r.Exercise], r) // r ran against stale generated code
 	}

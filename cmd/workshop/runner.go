@@ -1,6 +1,7 @@
 package main
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"strings"
@@ -54,19 +55,8 @@ func (rn *runner) attempt(ctx context.Context, e *course.Exercise, o suite.Optio
 	}
 	o.Width, o.Passed = rn.term.width, rn.tracker
 	rn.room.Begin(ctx)
-	rn.term.note(fmt.Sprintf("Compiling and testing %s; a hung test is stopped after %.0f s…", title(e), suite.Timeout(e).Seconds()))
-	results, err := suite.Run(ctx, rn.course.Root, []*course.Exercise{e}, o)
-	rn.term.erase()
-	if rn.raceSkipReason = ""; err == nil && o.Seed == 0 && !o.Race {
-		err = rn.races(ctx, results)
-	}
+	r, err := rn.run(ctx, e, o)
 	if err != nil {
-		return nil, err
-	}
-	r := results[0]
-	r.Partial = o.Run != ""
-	nameCommands(rn.course, r)
-	if err := r.Unjudged(); err != nil {
 		return nil, err
 	}
 	if err := rn.steps(ctx, r, o); err != nil {
@@ -85,6 +75,30 @@ func (rn *runner) attempt(ctx context.Context, e *course.Exercise, o suite.Optio
 	}
 	if o.Seed == 0 && (o.Run == "" || r.Solved()) {
 		rn.saveVerdict(r, intact)
+	}
+	return r, nil
+}
+
+// run runs e's tests, and checks a pass for data races. It records nothing.
+func (rn *runner) run(ctx context.Context, e *course.Exercise, o suite.Options) (*suite.Result, error) {
+	note := fmt.Sprintf("Compiling and testing %s; a hung test is stopped after %.0f s…", title(e), suite.Timeout(e).Seconds())
+	if e.Judged {
+		note, o.Lab = "Compiling the member and the lab, and playing the scenarios…", cmp.Or(o.Lab, rn.labOptions())
+	}
+	rn.term.note(note)
+	results, err := suite.Run(ctx, rn.course.Root, []*course.Exercise{e}, o)
+	rn.term.erase()
+	if rn.raceSkipReason = ""; err == nil && o.Seed == 0 && !o.Race {
+		err = rn.races(ctx, results)
+	}
+	if err != nil {
+		return nil, err
+	}
+	r := results[0]
+	r.Partial = r.Partial || o.Run != ""
+	nameCommands(rn.course, r)
+	if err := r.Unjudged(); err != nil {
+		return nil, err
 	}
 	return r, nil
 }

@@ -10,6 +10,8 @@ import (
 
 	"github.com/protocluster/workshop/cmd/workshop/internal/course"
 	"github.com/protocluster/workshop/cmd/workshop/internal/lab"
+	"github.com/protocluster/workshop/cmd/workshop/internal/labproc"
+	"github.com/protocluster/workshop/cmd/workshop/internal/scratch"
 	"github.com/protocluster/workshop/cmd/workshop/internal/wallet"
 )
 
@@ -47,37 +49,46 @@ func (b *scoreboard) askPrediction(ctx context.Context) error {
 }
 
 // printSetup says whose code runs, and on which Consul.
-func (b *scoreboard) printSetup(server wallet.Server) {
+func (b *scoreboard) printSetup(server labproc.Server) {
 	b.term.println(b.term.paint(bold, "Ada deposits $1, $10 and $100 while her wallet's owner fails."))
 	switch {
 	case b.options.code == lab.Solutions:
-		b.field("code", "the reference solutions, as three processes")
+		b.term.field("code", "the reference solutions, as three processes")
 	case b.standIn:
-		b.field("code", "your lease, wallet and member, as three processes; the reference placement stands in until yours passes")
+		b.term.field("code", "your lease, wallet and member, as three processes; the reference placement stands in until yours passes")
 	default:
-		b.field("code", "your placement, lease, wallet and member, as three processes")
+		b.term.field("code", "your placement, lease, wallet and member, as three processes")
 	}
 	if b.options.Without != "" {
-		b.field("except", b.options.Without.Removal())
+		b.term.field("except", b.options.Without.Removal())
 	}
-	switch server.Source {
-	case wallet.Installed:
-		b.field("consul", "the real one, from "+server.Name)
-	case wallet.Docker:
-		b.field("consul", "the real one, from the Docker image "+server.Name)
-	case wallet.Fake:
-		if b.options.Consul == wallet.Fake {
-			b.field("consul", "a fake")
-			break
-		}
-		b.field("consul", "a fake; for the real one, run \"docker pull "+b.options.Images[0]+"\" or see "+wallet.InstallPage)
-	}
+	printConsul(b.term, server, b.options.Consul, b.options.Images)
 	if b.options.Expire {
-		b.field("expiry", "Consul ends the owner's session after 20 s of silence")
+		b.term.field("expiry", "Consul ends the owner's session after 20 s of silence")
 	} else {
-		b.field("expiry", "the lab ends the owner's session; -expire waits 20 s for Consul")
+		b.term.field("expiry", "the lab ends the owner's session; -expire waits 20 s for Consul")
 	}
 	b.term.println()
+}
+
+// printConsul says which Consul a lab runs on. The learner has asked for the given source, which may be "".
+func printConsul(term *terminal, server labproc.Server, asked labproc.Source, images []string) {
+	switch {
+	case server.Source == labproc.Installed:
+		term.field("consul", "the real one, from "+server.Name)
+	case server.Source == labproc.Docker:
+		term.field("consul", "the real one, from the Docker image "+server.Name)
+	case asked == labproc.Fake:
+		term.field("consul", "a fake")
+	default:
+		term.field("consul", "a fake; for the real one, run \"docker pull "+images[0]+"\" or see "+labproc.InstallPage)
+	}
+}
+
+// printStory prints the name of a scenario, and what happens in it.
+func printStory(term *terminal, name, story string) {
+	name += ":"
+	term.println(strings.Replace(term.wrap(name+" "+story, ""), name, term.paint(bold, name), 1))
 }
 
 // print prints a line for each result, and explains the first one that didn't pass.
@@ -116,6 +127,9 @@ func (b *scoreboard) print(results []wallet.Result) {
 	} else if passed == len(wallet.Scenarios) && b.options.Without == "" {
 		b.term.println("\nNow take one repair away, and predict which lines turn red:")
 		b.term.printf("  run      %s -without version\n  read     %s\n", b.options.Command, walletPage)
+		if e, err := b.course.Exercise(scratch.Exercise); err == nil {
+			b.term.printf("\nOr write the whole member yourself, in the optional %s:\n  read     %s\n", title(e), e.Page())
+		}
 	}
 }
 
@@ -146,14 +160,13 @@ func (b *scoreboard) explain(r wallet.Result) {
 		b.say("%s was not judged: %s. That says nothing about your code. Run the lab again.", r.Scenario, r.Unjudged)
 		return
 	}
-	name := string(r.Scenario) + ":"
-	b.term.println(strings.Replace(b.term.wrap(name+" "+r.Scenario.Story(), ""), name, b.term.paint(bold, name), 1))
+	printStory(b.term, string(r.Scenario), r.Scenario.Story())
 	for _, f := range r.Findings {
-		b.field(string(f.Harm), f.Detail)
+		b.term.field(string(f.Harm), f.Detail)
 	}
 	for _, id := range slices.Sorted(maps.Keys(roundsToRepair(r))) {
 		if e, err := b.course.Exercise(id); err == nil && b.options.Without == "" {
-			b.field("repair", mainFile(e, e.LearnerDir()))
+			b.term.field("repair", mainFile(e, e.LearnerDir()))
 		}
 	}
 	if !b.options.trace {
@@ -162,16 +175,16 @@ func (b *scoreboard) explain(r wallet.Result) {
 }
 
 // printAddresses shows where to look at a Consul that is kept running.
-func (b *scoreboard) printAddresses(server wallet.Server) {
+func (b *scoreboard) printAddresses(server labproc.Server) {
 	b.term.println("\nConsul and the surviving members keep running until you press Ctrl-C.")
 	base := "http://" + server.Address
-	if server.Source != wallet.Fake {
-		b.field("browse", base+"/ui/dc1/kv/wallet-lab/")
+	if server.Source != labproc.Fake {
+		b.term.field("browse", base+"/ui/dc1/kv/wallet-lab/")
 	}
-	b.field("sessions", base+"/v1/session/list")
-	b.field("keys", base+"/v1/kv/wallet-lab/?recurse")
-	b.field("wallet", base+"/v1/kv/wallet-lab/"+string(b.options.Scenarios[0])+"/wallets/ada?raw")
-	b.field("", "(not found until your wallet saves)")
+	b.term.field("sessions", base+"/v1/session/list")
+	b.term.field("keys", base+"/v1/kv/wallet-lab/?recurse")
+	b.term.field("wallet", base+"/v1/kv/wallet-lab/"+string(b.options.Scenarios[0])+"/wallets/ada?raw")
+	b.term.field("", "(not found until your wallet saves)")
 }
 
 func (b *scoreboard) say(format string, args ...any) {
@@ -179,9 +192,9 @@ func (b *scoreboard) say(format string, args ...any) {
 }
 
 // field prints text beside a label.
-func (b *scoreboard) field(label, text string) {
+func (t *terminal) field(label, text string) {
 	const indent = "           "
-	b.term.printf("  %-8s %s\n", label, strings.TrimPrefix(b.term.wrap(text, indent), indent))
+	t.printf("  %-8s %s\n", label, strings.TrimPrefix(t.wrap(text, indent), indent))
 }
 
 // featured returns the first result that failed, or else the first that wasn't judged, or else the first.

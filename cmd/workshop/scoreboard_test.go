@@ -10,6 +10,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/protocluster/workshop/cmd/workshop/internal/course"
+	"github.com/protocluster/workshop/cmd/workshop/internal/labproc"
 	"github.com/protocluster/workshop/cmd/workshop/internal/wallet"
 )
 
@@ -77,11 +78,11 @@ func TestScoreboard_SendsUnsolvedCodeToItsTests(t *testing.T) {
 }
 
 func TestScoreboard_OffersRealConsulUnlessTheFakeWasChosen(t *testing.T) {
-	for chosen, want := range map[wallet.Source]bool{"": true, wallet.Fake: false} {
+	for chosen, want := range map[labproc.Source]bool{"": true, labproc.Fake: false} {
 		var out strings.Builder
 		b := &scoreboard{term: newTerminal(strings.NewReader(""), &out, io.Discard)}
 		b.options.Options = wallet.Options{Consul: chosen, Images: []string{"consul"}}
-		b.printSetup(wallet.Server{Source: wallet.Fake})
+		b.printSetup(labproc.Server{Source: labproc.Fake})
 		assert.Equal(t, want, strings.Contains(out.String(), "docker pull"), out.String())
 	}
 }

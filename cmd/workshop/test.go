@@ -1,6 +1,7 @@
 package main
 
 import (
+	"cmp"
 	"context"
 	"flag"
 	"fmt"
@@ -66,6 +67,12 @@ func test(ctx context.Context, a *app, args []string) error {
 
 // matches returns a usage error if pattern matches none of e's tests.
 func matches(e *course.Exercise, pattern string) error {
+	if pattern == "" {
+		return nil
+	}
+	if err := needsTests(e); err != nil {
+		return err
+	}
 	top, _, _ := strings.Cut(pattern, "/") // the rest selects subtests
 	match, err := regexp.Compile(top)
 	if err != nil {
@@ -141,7 +148,7 @@ func replay(ctx context.Context, a *app, args []string) error {
 	if err != nil {
 		return err
 	}
-	if err := matches(e, o.Run); err != nil {
+	if err := cmp.Or(needsTests(e), matches(e, o.Run)); err != nil {
 		return err
 	}
 	r, err := a.runner.try(ctx, e, o)

@@ -1,6 +1,7 @@
 package main
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"flag"
@@ -37,7 +38,7 @@ func showTrace(ctx context.Context, a *app, args []string) error {
 	if err != nil {
 		return err
 	}
-	if err := matches(e, o.Run); err != nil {
+	if err := cmp.Or(needsTests(e), matches(e, o.Run)); err != nil {
 		return err
 	}
 	o.Trace = o.Run != ""

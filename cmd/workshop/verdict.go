@@ -48,6 +48,14 @@ func (rn *runner) writeVerdict(r *suite.Result, intact bool) error {
 	if t := tracedTest(r); t != nil && t.Ended != suite.Passed && !isUnwritten(r) {
 		trace = t.TraceFile
 	}
+	if r.Lab != nil {
+		if err := rn.explainStages(v, r); err != nil {
+			return err
+		}
+		if !r.Solved() {
+			trace = r.Lab.Featured().Trace
+		}
+	}
 	if err := rn.copyTrace(e.ID, trace); err != nil { // first, because a new verdict makes the book load it
 		return err
 	}

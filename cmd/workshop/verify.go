@@ -32,9 +32,11 @@ func verify(ctx context.Context, a *app, args []string) error {
 	if err != nil {
 		return err
 	}
-	if p.Exercises, err = selectExercises(a.course, names); err != nil {
+	exercises, err := selectExercises(a.course, names)
+	if err != nil {
 		return err
 	}
+	p.Select(exercises)
 	some := false
 	for _, yes := range chosen {
 		some = some || *yes

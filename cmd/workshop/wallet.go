@@ -53,7 +53,7 @@ func labWallet(ctx context.Context, a *app, args []string) error {
 	board.printSetup(running.Server)
 
 	a.term.note("Injecting the faults, and waiting for the takeovers…")
-	results, err := running.Results(ctx)
+	results, err := running.Next(ctx)
 	a.term.erase()
 	if err != nil {
 		return err
@@ -65,7 +65,7 @@ func labWallet(ctx context.Context, a *app, args []string) error {
 		a.tracker.ranLab("wallet")
 	}
 	if file := featured(results).Trace; o.trace && file != "" {
-		a.openWalletTrace(ctx, file)
+		a.openLabTrace(ctx, file)
 	}
 	if o.keep {
 		board.printAddresses(running.Server)
@@ -77,7 +77,7 @@ func labWallet(ctx context.Context, a *app, args []string) error {
 	return nil
 }
 
-func (a *app) openWalletTrace(ctx context.Context, file string) {
+func (a *app) openLabTrace(ctx context.Context, file string) {
 	a.term.printf("\n%s\n", file)
 	if browse(ctx, file) != nil {
 		a.term.println("Open this file in a browser.")
@@ -88,8 +88,7 @@ func parseWalletOptions(args []string) (walletOptions, error) {
 	o := walletOptions{code: lab.Mine}
 	names, err := flags("lab wallet", args, func(f *flag.FlagSet) {
 		f.Func("without", "take away one `repair`: "+series(wallet.Repairs, "or"), oneOf(&o.Without, wallet.Repairs))
-		f.Func("consul", "use this `source` of Consul: "+series(wallet.Sources, "or")+"; the default is the first that is available",
-			oneOf(&o.Consul, wallet.Sources))
+		consulFlag(f, &o.Consul)
 		f.Func("code", "`whose` code to run: mine (the default) or solutions", oneOf(&o.code, []lab.Code{lab.Mine, lab.Solutions}))
 		f.BoolVar(&o.Expire, "expire", false, "wait 20 s for Consul to end a silent member's session, instead of ending it")
 		f.BoolVar(&o.keep, "keep", false, "keep Consul and the members running until Ctrl-C, so that you can look at the sessions and keys")

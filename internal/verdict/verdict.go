@@ -83,6 +83,8 @@ type Scenario struct {
 	State   State    `json:"state"`
 	Summary string   `json:"summary"`
 	Details []string `json:"details"` // paragraphs
+
+	Heading string `json:"heading,omitempty"` // of the group of scenarios that this one begins
 }
 
 // ID returns the argument of [TraceFile] for s, which belongs to the lab with the given ID.

@@ -153,7 +153,7 @@ api: $(RELEASED) ## Check that the exported API is compatible with the released 
 	for old in $(RELEASED); do $(GO) run -C tools/api . "$(CURDIR)/$$old" "$(CURDIR)" ./pkg/protocluster/... || exit 1; done
 vet: ## Run go vet
 	$(GO) vet $(PACKAGES) ./exercises_test/...
-	$(GO) vet -tags=integration,containers,measure,heavy $(PACKAGES)
+	$(GO) vet -tags=integration,containers,measure,heavy,members $(PACKAGES)
 	for dir in $(MODULES); do $(GO) vet -C $$dir -tags=$(TAGS) ./... || exit 1; done
 vet-others: ## Run go vet for Windows and macOS
 	CGO_ENABLED=0 GOOS=windows $(GO) vet $(PACKAGES) ./exercises_test/...

@@ -15,7 +15,7 @@ SERVERS = $(sort $(dir $(SERVER_FILES)))
 tests_in = ^($(shell sed -n 's/^func \(Test[A-Za-z0-9_]*\).*/\1/p' $(1) | sort -u | paste -sd '|' -))$$
 INTEGRATION = GO=$(GO) VERSIONS='$(VERSIONS)' tools/scripts/test-integration.sh $(BIN)/$@.log $(RACE)
 
-.PHONY: test-integration test-servers test-releases test-processes test-promotion chaos chaos-state
+.PHONY: test-integration test-servers test-releases test-processes test-scratch test-promotion chaos chaos-state
 test-integration: test-servers test-processes ## Run both of the next two targets, and the faults of make chaos-state once
 	@$(MAKE) chaos-state CHAOS=0
 test-servers: $(CONSUL) $(KUBERNETES) $(BIN)/kustomize $(RELEASED) $(PROMETHEUS) ## Test against real servers and the latest release
@@ -24,6 +24,8 @@ test-processes: $(CONSUL) $(KUBERNETES) ## Inject faults into real processes, fo
 	@CHAOS=$(CHAOS) $(INTEGRATION) -timeout=0 -skip='^Test(Promotion|StateChaos)$$' $(PROCESSES)
 test-releases: $(CONSUL) $(RELEASED) ## Test clusters that mix this version with RELEASES
 	@$(INTEGRATION) -parallel=8 -timeout=20m -run='$(call tests_in,$(wildcard cmd/member/mixed_*_test.go))' ./cmd/member
+test-scratch: $(CONSUL) ## Judge the correct and incorrect members of From scratch RUNS times, on the fake and on Consul (7 min)
+	$(GO) test -count=1 -tags=members -parallel=2 -timeout=0 -run='^TestMembers$$' ./cmd/workshop/internal/scratch -runs=$(or $(RUNS),1)
 test-promotion: ## Promote a PostgreSQL standby under load, and print the time until saves resume (2 min)
 	$(GO) test $(RACE) -v -count=1 -tags=integration -timeout=10m -run='^TestPromotion$$' $(PROCESSES)
 chaos: $(if $(filter postgres pgbouncer sqlite,$(STORE)),,$(CONSUL) $(KUBERNETES)) ## Inject faults into a cluster on STORE for CHAOS

@@ -33,6 +33,9 @@ func Write(e *course.Exercise) error {
 
 // Changes describes each difference between e's tests and their recorded checksums.
 func Changes(e *course.Exercise) ([]string, error) {
+	if e.Judged {
+		return nil, nil
+	}
 	recorded, err := os.ReadFile(e.Path(e.TestDir(), Name))
 	if errors.Is(err, os.ErrNotExist) {
 		return []string{Name + " was deleted"}, nil

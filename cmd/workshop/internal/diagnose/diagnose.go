@@ -86,7 +86,7 @@ func classify(r *suite.Result) *Diagnosis {
 	if r.Ended == suite.Broken {
 		return build(r)
 	}
-	if r.Ended == suite.Passed {
+	if r.Ended == suite.Passed || r.Lab != nil {
 		return nil
 	}
 	lines := slices.Clone(r.Output)

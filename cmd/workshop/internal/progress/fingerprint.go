@@ -61,6 +61,9 @@ func RulesFingerprint(e *course.Exercise) (string, error) {
 
 // testDirs returns the directories of e's tests and of the packages that they share.
 func testDirs(e *course.Exercise) []string {
+	if e.Judged {
+		return []string{"cmd/workshop/internal/scratch/judge"}
+	}
 	return []string{e.TestDir(), support, path.Join(path.Dir(e.TestDir()), "internal")}
 }
 

@@ -70,7 +70,7 @@ func (p *Checker) prices(ctx context.Context) (Result, error) {
 			}
 		}
 	}
-	if all := p.Sample.OneIn <= 1 && len(p.Exercises) == len(p.Course.Exercises()); all && 2*len(costlier) < len(tags) {
+	if all := p.Sample.OneIn <= 1 && len(p.Exercises)+len(p.judged) == len(p.Course.Exercises()); all && 2*len(costlier) < len(tags) {
 		f.problem("an alternative solution costs more than the reference in %d of %s, want at least half",
 			len(costlier), plural(len(tags), "exercise"))
 	}

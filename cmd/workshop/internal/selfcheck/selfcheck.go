@@ -35,10 +35,23 @@ type Checker struct {
 	Load      bool // compare traces under full CPU load
 	Sample    Sample
 
+	judged  []*course.Exercise     // those that their lab judges; its own tests cover everything but their texts
 	counted map[build]*suite.Price // costs already measured by earlier checks
 
 	// Logf prints progress messages during long checks.
 	Logf func(format string, args ...any)
+}
+
+// Select chooses the exercises to check.
+func (p *Checker) Select(exercises []*course.Exercise) {
+	p.Exercises, p.judged = nil, nil
+	for _, e := range exercises {
+		if e.Judged {
+			p.judged = append(p.judged, e)
+		} else {
+			p.Exercises = append(p.Exercises, e)
+		}
+	}
 }
 
 // Check is one check.

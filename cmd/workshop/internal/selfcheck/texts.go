@@ -21,6 +21,11 @@ import (
 // texts checks that each exercise has all the required files and sections.
 func (p *Checker) texts(context.Context) (Result, error) {
 	var f Result
+	for _, e := range p.judged {
+		for _, problem := range slices.Concat(readme(e), hints(e), committed(e)) {
+			f.problem("%s: %s", e.ID, problem)
+		}
+	}
 	for _, e := range p.Exercises {
 		problems := append(listed(e), readme(e)...)
 		if e.HasCode() {

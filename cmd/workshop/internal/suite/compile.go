@@ -9,11 +9,16 @@ import (
 	"path/filepath"
 
 	"github.com/protocluster/workshop/cmd/workshop/internal/course"
+	"github.com/protocluster/workshop/cmd/workshop/internal/scratch"
 )
 
 // Compile fills Go's build cache for a later [Run] of e with the same options. It runs no test. If ctx is done first,
 // Compile stops the go command and waits for it, and the packages that were finished stay in the cache.
 func Compile(ctx context.Context, e *course.Exercise, o Options) error {
+	if e.Judged { // the judge imports Consul's client, as the learner's program will
+		_, err := scratch.BuildJudge(ctx, e.Path(), judgeDir(e.Path()))
+		return err
+	}
 	dir, err := os.MkdirTemp(os.Getenv("GOTMPDIR"), "workshop-compile-")
 	if err != nil {
 		return err

@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"github.com/protocluster/workshop/cmd/workshop/internal/course"
+	"github.com/protocluster/workshop/cmd/workshop/internal/scratch"
 	"github.com/protocluster/workshop/internal/verdict"
 )
 
@@ -21,6 +22,8 @@ type Result struct {
 	Cached   bool          // the result came from the go test cache
 	Partial  bool          // only the tests that match a pattern were run; [Run] leaves it to the caller
 	Causes   []string      // mistakes found in the source of a failing exercise; [Run] leaves it to the caller
+
+	Lab *scratch.Run // instead of Tests, if the exercise's lab judges it and the build succeeded
 
 	StandIns []*course.Exercise // the parts for which the reference solution stood in
 	Unsolved []*course.Exercise // the required parts that have not passed; [Run] leaves it to the caller

@@ -19,6 +19,7 @@ import (
 	"time"
 
 	"github.com/protocluster/workshop/cmd/workshop/internal/course"
+	"github.com/protocluster/workshop/cmd/workshop/internal/scratch"
 	"github.com/protocluster/workshop/cmd/workshop/internal/variant"
 	"github.com/protocluster/workshop/internal/console"
 	"github.com/protocluster/workshop/internal/trace"
@@ -48,6 +49,8 @@ type Options struct {
 	Timeout  time.Duration // for a test that hangs; 0 means [Timeout]
 	Offline  bool          // disable module and toolchain downloads
 	Passed   Progress      // selects the stand-ins for an exercise's parts; nil means that no part has passed
+
+	Lab *scratch.Options // for an exercise that its lab judges, which ignores the options of go test; nil means the defaults
 }
 
 // Progress reports which exercises have passed. The reference solution stands in for any other part of an exercise.
@@ -98,19 +101,24 @@ func run(ctx context.Context, root string, exercises []*course.Exercise, o Optio
 			o.TraceDir = trace.Off // don't overwrite the traces of the learner's own code
 		}
 	}
-	hasParts := func(e *course.Exercise) bool { return len(e.Parts) > 0 }
-	results, err := goTest(ctx, root, slices.DeleteFunc(slices.Clone(exercises), hasParts), o)
+	runsAlone := func(e *course.Exercise) bool { return len(e.Parts) > 0 || e.Judged }
+	results, err := goTest(ctx, root, slices.DeleteFunc(slices.Clone(exercises), runsAlone), o)
 	if err != nil {
 		return nil, err
 	}
 	for i, e := range exercises {
-		if hasParts(e) {
-			r, err := runWithStandIns(ctx, root, e, o)
-			if err != nil {
-				return nil, err
-			}
-			results = slices.Insert(results, i, r)
+		if !runsAlone(e) {
+			continue
 		}
+		runOne := runWithStandIns
+		if e.Judged {
+			runOne = judge
+		}
+		r, err := runOne(ctx, root, e, o)
+		if err != nil {
+			return nil, err
+		}
+		results = slices.Insert(results, i, r)
 	}
 	return results, nil
 }

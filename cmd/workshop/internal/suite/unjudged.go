@@ -4,6 +4,8 @@ import (
 	"fmt"
 	"slices"
 	"strings"
+
+	"github.com/protocluster/workshop/cmd/workshop/internal/scratch"
 )
 
 // UnjudgedError reports a run that shows neither that an exercise is solved nor that it isn't.
@@ -24,6 +26,9 @@ func (r *Result) Unjudged() error {
 		return nil
 	}
 	lines, reason := slices.Clone(r.Output), ""
+	if r.Lab != nil && r.Lab.Featured().Outcome == scratch.Unjudged {
+		reason = r.Lab.Featured().Detail
+	}
 	for _, t := range r.Tests {
 		lines = append(lines, t.Output...)
 		if t.unjudged != "" && r.First() == nil {

@@ -5,7 +5,7 @@
 // starts three members, which add faults to package chapters/chapter4/walletlab. Package wire has the
 // messages between the two.
 //
-// Each program exits when its standard input is closed, so nothing outlives the workshop command.
+// Each program exits when its standard input is closed, so nothing outlives the workshop command; see package labproc.
 //
 // Start reading at result.go and lab.go, then auditor/scenario.go and auditor/ledger.go.
 package wallet

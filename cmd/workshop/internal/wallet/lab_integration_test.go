@@ -19,12 +19,13 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/protocluster/workshop/cmd/workshop/internal/course"
+	"github.com/protocluster/workshop/cmd/workshop/internal/labproc"
 	"github.com/protocluster/workshop/cmd/workshop/internal/variant"
 	"github.com/protocluster/workshop/cmd/workshop/internal/wallet"
 	"github.com/protocluster/workshop/internal/servers"
 )
 
-func TestTable_OnConsul(t *testing.T) { checkRows(t, wallet.Installed, table...) }
+func TestTable_OnConsul(t *testing.T) { checkRows(t, labproc.Installed, table...) }
 
 // Each row combines one alternative solution of every exercise.
 func TestLab_PassesEveryCorrectSolution(t *testing.T) {
@@ -41,7 +42,7 @@ func TestLab_PassesEveryCorrectSolution(t *testing.T) {
 			rows[i].code[id] = func(_ *testing.T, p *variant.Plan, e *course.Exercise) error { return p.Right(e, name) }
 		}
 	}
-	checkRows(t, wallet.Installed, rows...)
+	checkRows(t, labproc.Installed, rows...)
 }
 
 func TestLab_TakesARepairAway(t *testing.T) {
@@ -56,14 +57,14 @@ func TestLab_TakesARepairAway(t *testing.T) {
 	for _, repair := range wallet.Repairs {
 		t.Run(string(repair), func(t *testing.T) {
 			parallel(t)
-			check(t, programs, wallet.Options{Consul: wallet.Installed, Scenarios: wallet.Scenarios, Without: repair}, want[repair]...)
+			check(t, programs, wallet.Options{Consul: labproc.Installed, Scenarios: wallet.Scenarios, Without: repair}, want[repair]...)
 		})
 	}
 }
 
 func TestLab_WaitsForExpiry(t *testing.T) {
 	parallel(t)
-	check(t, build(t, code{}), wallet.Options{Consul: wallet.Installed, Scenarios: wallet.Scenarios, Expire: true}, allOK...)
+	check(t, build(t, code{}), wallet.Options{Consul: labproc.Installed, Scenarios: wallet.Scenarios, Expire: true}, allOK...)
 }
 
 func TestLab_ExplainsBrokenCode(t *testing.T) {
@@ -90,7 +91,7 @@ func TestLab_ExplainsBrokenCode(t *testing.T) {
 	} {
 		t.Run(tt.name, func(t *testing.T) {
 			parallel(t)
-			results := check(t, build(t, tt.code), wallet.Options{Consul: wallet.Fake, Scenarios: []wallet.Scenario{wallet.Kill}}, tt.want)
+			results := check(t, build(t, tt.code), wallet.Options{Consul: labproc.Fake, Scenarios: []wallet.Scenario{wallet.Kill}}, tt.want)
 			assert.Contains(t, results[0].Findings[0].Detail, tt.detail)
 		})
 	}
@@ -99,7 +100,7 @@ func TestLab_ExplainsBrokenCode(t *testing.T) {
 func TestLab_CutsOffARenewedLease(t *testing.T) {
 	parallel(t)
 	programs := build(t, code{"4.15": edit("l.asked + Term", "time.Hour")})
-	check(t, programs, wallet.Options{Consul: wallet.Fake, Scenarios: []wallet.Scenario{wallet.CutOff}}, "stale 4.15")
+	check(t, programs, wallet.Options{Consul: labproc.Fake, Scenarios: []wallet.Scenario{wallet.CutOff}}, "stale 4.15")
 }
 
 func TestLab_ReportsThatConsulStopped(t *testing.T) {
@@ -112,24 +113,24 @@ func TestLab_ReportsThatConsulStopped(t *testing.T) {
 	require.NoError(t, os.WriteFile(wrapper, []byte("#!/bin/sh\n"+`echo $$ >"$0.pid"; exec "$WRAPPED" "$@"`), 0o700))
 	t.Setenv("WRAPPED", consul)
 	t.Setenv("CONSUL_BIN", wrapper)
-	lab, err := build(t, code{}).Start(t.Context(), wallet.Options{Consul: wallet.Installed, Scenarios: wallet.Scenarios, Expire: true, TraceDir: t.TempDir()})
+	lab, err := build(t, code{}).Start(t.Context(), wallet.Options{Consul: labproc.Installed, Scenarios: wallet.Scenarios, Expire: true, TraceDir: t.TempDir()})
 	require.NoError(t, err)
 	defer lab.Close()
 	require.NoError(t, exec.Command("sh", "-c", `kill -9 $(cat "$0.pid")`, wrapper).Run())
-	results, err := lab.Results(t.Context())
+	results, err := lab.Next(t.Context())
 	require.ErrorContains(t, err, "Consul stopped", "%+v", results)
 	assert.NotContains(t, err.Error(), "Starting Consul")
 }
 
 func TestLab_KeepsConsulUntilItIsClosed(t *testing.T) {
 	programs := build(t, code{})
-	for _, source := range []wallet.Source{wallet.Installed, wallet.Fake} {
+	for _, source := range []labproc.Source{labproc.Installed, labproc.Fake} {
 		t.Run(string(source), func(t *testing.T) {
 			parallel(t)
 			lab, err := programs.Start(t.Context(), wallet.Options{Consul: source, Scenarios: []wallet.Scenario{wallet.Kill}, TraceDir: t.TempDir()})
 			require.NoError(t, err)
 			defer lab.Close()
-			_, err = lab.Results(t.Context())
+			_, err = lab.Next(t.Context())
 			require.NoError(t, err)
 
 			client, err := api.NewClient(&api.Config{Address: lab.Server.Address})
@@ -153,11 +154,11 @@ func TestLab_StopsConsulWhenInterrupted(t *testing.T) {
 	parallel(t)
 	ctx, cancel := context.WithCancel(t.Context())
 	defer cancel()
-	lab, err := build(t, code{}).Start(ctx, wallet.Options{Consul: wallet.Installed, Scenarios: wallet.Scenarios, TraceDir: t.TempDir()})
+	lab, err := build(t, code{}).Start(ctx, wallet.Options{Consul: labproc.Installed, Scenarios: wallet.Scenarios, TraceDir: t.TempDir()})
 	require.NoError(t, err)
 	defer lab.Close()
 	cancel()
-	_, err = lab.Results(ctx)
+	_, err = lab.Next(ctx)
 	require.ErrorIs(t, err, context.Canceled)
 	_, err = net.Dial("tcp", lab.Server.Address)
 	require.Error(t, err)

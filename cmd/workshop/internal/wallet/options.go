@@ -1,12 +1,14 @@
 package wallet
 
+import "github.com/protocluster/workshop/cmd/workshop/internal/labproc"
+
 // Options describe one run of the lab.
 type Options struct {
 	Scenarios []Scenario
-	Without   Repair   // the repair to take away, or ""
-	Consul    Source   // "" means the first of [Sources] that is available
-	Images    []string // Consul's Docker images, in order of preference
-	Expire    bool     // wait for a silent member's session to expire, instead of ending it
+	Without   Repair         // the repair to take away, or ""
+	Consul    labproc.Source // "" means the first of [labproc.Sources] that is available
+	Images    []string       // Consul's Docker images, in order of preference
+	Expire    bool           // wait for a silent member's session to expire, instead of ending it
 	TraceDir  string
 	Command   string // runs the same code on the same Consul, with every repair and scenario
 }
@@ -19,22 +21,6 @@ func (o Options) Replay(s Scenario) string {
 	}
 	return command + " -trace " + string(s)
 }
-
-// A Source is a way to get a Consul server.
-type Source string
-
-// The sources.
-const (
-	Installed Source = "installed"
-	Docker    Source = "docker"
-	Fake      Source = "fake"
-)
-
-// Sources lists the sources in order of preference.
-var Sources = []Source{Installed, Docker, Fake}
-
-// InstallPage explains how to install Consul.
-const InstallPage = "https://developer.hashicorp.com/consul/install"
 
 // A Scenario is one line of the scoreboard.
 type Scenario string

@@ -1,12 +1,5 @@
 package wallet
 
-// A Server is the Consul that the lab has started.
-type Server struct {
-	Source  Source
-	Name    string // the program's path or the image's name
-	Address string // of the HTTP API
-}
-
 // A Result is the outcome of a scenario.
 type Result struct {
 	Scenario Scenario

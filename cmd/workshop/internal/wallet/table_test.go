@@ -12,6 +12,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/protocluster/workshop/cmd/workshop/internal/course"
+	"github.com/protocluster/workshop/cmd/workshop/internal/labproc"
 	"github.com/protocluster/workshop/cmd/workshop/internal/variant"
 	"github.com/protocluster/workshop/cmd/workshop/internal/wallet"
 	"github.com/protocluster/workshop/internal/quick"
@@ -50,7 +51,7 @@ const versionCheck = "return next.Version == stored.Version+1"
 
 func TestTable_FirstAndLastRowsOnTheFake(t *testing.T) {
 	quick.Skip(t, "runs the go command")
-	checkRows(t, wallet.Fake, table[0], table[len(table)-1])
+	checkRows(t, labproc.Fake, table[0], table[len(table)-1])
 }
 
 // labs limits the labs that run at once, because each has 17 processes.
@@ -62,7 +63,7 @@ func parallel(t *testing.T) {
 	t.Cleanup(func() { <-labs })
 }
 
-func checkRows(t *testing.T, source wallet.Source, rows ...row) {
+func checkRows(t *testing.T, source labproc.Source, rows ...row) {
 	t.Helper()
 	for _, r := range rows {
 		t.Run(r.name, func(t *testing.T) {
@@ -103,7 +104,7 @@ func run(t *testing.T, programs wallet.Programs, o wallet.Options) []wallet.Resu
 	require.NoError(t, err)
 	defer lab.Close()
 	require.Equal(t, o.Consul, lab.Server.Source)
-	results, err := lab.Results(t.Context())
+	results, err := lab.Next(t.Context())
 	require.NoError(t, err)
 	return results
 }

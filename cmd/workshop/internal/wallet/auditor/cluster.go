@@ -9,6 +9,7 @@ import (
 	"sync"
 	"time"
 
+	"github.com/protocluster/workshop/cmd/workshop/internal/labconsul"
 	"github.com/protocluster/workshop/cmd/workshop/internal/wallet"
 	"github.com/protocluster/workshop/cmd/workshop/internal/wallet/wire"
 	"github.com/protocluster/workshop/internal/trace"
@@ -21,7 +22,7 @@ var names = []string{"n1", "n2", "n3"}
 // A cluster is the three members of one scenario. One goroutine uses it, and handles the members' events
 // whenever it waits. Once err is set, nothing waits anymore, so a scenario needn't check for errors.
 type cluster struct {
-	consul   *consul
+	consul   *labconsul.Consul
 	scenario wallet.Scenario
 	options  wallet.Options
 	record   *record
@@ -41,7 +42,7 @@ type delivery struct {
 	event wire.Event
 }
 
-func newCluster(server *consul, scenario wallet.Scenario, o wallet.Options) *cluster {
+func newCluster(server *labconsul.Consul, scenario wallet.Scenario, o wallet.Options) *cluster {
 	return &cluster{
 		consul: server, scenario: scenario, options: o, record: newRecord(),
 		inbox: make(chan delivery), finished: make(chan struct{}),
@@ -178,10 +179,10 @@ func (c *cluster) replace(ctx context.Context, old *member) {
 	how := "the session of " + old.name + " expires"
 	if !c.options.Expire { // this is safe at any time, because the survivors wait out the lease
 		how = "the lab ends the session of " + old.name
-		c.fail(c.consul.endSession(ctx, old.session))
+		c.fail(c.consul.EndSession(ctx, old.session))
 	}
 	for ; c.err == nil; c.idle(ctx) {
-		listed, err := c.consul.has(ctx, c.prefix()+"members/"+old.name)
+		listed, err := c.consul.Has(ctx, c.prefix()+"members/"+old.name)
 		if c.fail(err); err == nil && !listed {
 			c.note(trace.Event{Lane: consulLane, Text: how})
 			break

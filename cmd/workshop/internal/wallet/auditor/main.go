@@ -1,52 +1,34 @@
 // Command auditor starts Consul, and plays and judges the scenarios of the wallet lab. It contains none of
-// the learner's code. [wallet.Lab] describes its input and output.
+// the learner's code. Package labproc describes its input and output.
 package main
 
 import (
 	"context"
 	"encoding/json"
 	"errors"
-	"fmt"
-	"io"
-	"os"
-	"os/signal"
 	"slices"
 	"sync"
-	"syscall"
 	"time"
 
+	"github.com/protocluster/workshop/cmd/workshop/internal/labconsul"
+	"github.com/protocluster/workshop/cmd/workshop/internal/labproc"
 	"github.com/protocluster/workshop/cmd/workshop/internal/wallet"
 )
 
-func main() {
-	signal.Ignore(syscall.SIGPIPE) // clean up even if the workshop command was killed
-	if err := run(); err != nil {
-		fmt.Fprintln(os.Stderr, err)
-		os.Exit(1)
-	}
-}
+// exitTimeout is how long Consul may take to exit after its requests have begun to fail.
+const exitTimeout = 2 * time.Second
 
-func run() error {
-	var o wallet.Options
-	if err := json.NewDecoder(os.Stdin).Decode(&o); err != nil {
-		return fmt.Errorf("invalid options: %w; start the lab with \"go tool workshop lab wallet\"", err)
-	}
-	signaled, stop := signal.NotifyContext(context.Background(), os.Interrupt, syscall.SIGTERM, syscall.SIGHUP)
-	defer stop()
-	ctx, cancel := context.WithCancelCause(signaled)
+func main() { labproc.Main(run) }
+
+func run(ctx context.Context, o wallet.Options, output *json.Encoder) error {
+	ctx, cancel := context.WithCancelCause(ctx)
 	defer cancel(nil)
-	go func() { // ends with the process
-		_, _ = io.Copy(io.Discard, os.Stdin)
-		cancel(nil)
-	}()
-
-	server, err := startConsul(ctx, o)
+	server, err := labconsul.Start(ctx, o.Consul, o.Images)
 	if err != nil {
 		return err
 	}
-	defer server.stop()
-	go func() { cancel(server.watch(ctx)) }() // ends with the server
-	output := json.NewEncoder(os.Stdout)
+	defer server.Stop()
+	go func() { cancel(server.Watch(ctx)) }() // ends with the server
 	if err := output.Encode(server.Server); err != nil {
 		return err
 	}
@@ -62,7 +44,7 @@ func run() error {
 	}
 	playing.Wait()
 	if slices.ContainsFunc(results, func(r wallet.Result) bool { return r.Unjudged != "" }) {
-		select { // if Consul is exiting, its requests fail before watch can report that
+		select { // if Consul is exiting, its requests fail before Watch can report that
 		case <-ctx.Done():
 		case <-time.After(exitTimeout):
 		}

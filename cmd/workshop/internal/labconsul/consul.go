@@ -1,4 +1,5 @@
-package main
+// Package labconsul gives the judge of a lab a Consul server of its own.
+package labconsul
 
 import (
 	"cmp"
@@ -15,7 +16,7 @@ import (
 
 	"github.com/hashicorp/consul/api"
 
-	"github.com/protocluster/workshop/cmd/workshop/internal/wallet"
+	"github.com/protocluster/workshop/cmd/workshop/internal/labproc"
 	"github.com/protocluster/workshop/internal/ports"
 	"github.com/protocluster/workshop/internal/process"
 	"github.com/protocluster/workshop/internal/servers"
@@ -25,12 +26,13 @@ import (
 const (
 	loopback       = "127.0.0.1"
 	startTimeout   = time.Minute
-	exitTimeout    = 2 * time.Second
 	inspectTimeout = 10 * time.Second // Docker Desktop may not answer at all
 )
 
 // devMode makes an agent a single server that keeps its data in memory.
-var devMode = []string{"-dev", "-node=wallet-lab", "-log-level=error", "-hcl=connect { enabled = false }"}
+var devMode = []string{
+	"-dev", "-node=wallet-lab", "-log-level=error", "-hcl=connect { enabled = false }", "-hcl=limits { http_max_conns_per_client = 0 }",
+}
 
 // clientSetting matches the environment variables that configure Consul's client for some other server.
 var clientSetting = regexp.MustCompile(`^CONSUL_(HTTP_\w+|NAMESPACE|PARTITION)\b`)
@@ -38,33 +40,34 @@ var clientSetting = regexp.MustCompile(`^CONSUL_(HTTP_\w+|NAMESPACE|PARTITION)\b
 // agentBanner matches the settings that an agent prints before its log.
 var agentBanner = regexp.MustCompile(`(?s)==> Starting Consul.*as it occurs:\s*`)
 
-// A consul is a running server.
-type consul struct {
-	wallet.Server
+// A Consul is a running server.
+type Consul struct {
+	labproc.Server
 
 	client *api.Client
 	agent  *process.Process // nil for the fake
 	stop   func()
 }
 
-// startConsul starts the server that o asks for, or else the best one that is available.
-func startConsul(ctx context.Context, o wallet.Options) (*consul, error) {
+// Start starts a server from the given source, or if that is "", from the best one that is available. The images are
+// Consul's Docker images, in order of preference.
+func Start(ctx context.Context, source labproc.Source, images []string) (*Consul, error) {
 	for _, variable := range os.Environ() {
 		if name := clientSetting.FindString(variable); name != "" {
 			_ = os.Unsetenv(name) // the name is valid
 		}
 	}
-	server, err := choose(ctx, o)
+	server, err := choose(ctx, source, images)
 	if err != nil {
 		return nil, err
 	}
 	ctx, cancel := context.WithTimeout(ctx, startTimeout)
 	defer cancel()
-	c := &consul{Server: server, stop: func() {}}
+	c := &Consul{Server: server, stop: func() {}}
 	switch c.Source {
-	case wallet.Installed:
+	case labproc.Installed:
 		err = c.startProgram(ctx)
-	case wallet.Docker:
+	case labproc.Docker:
 		err = c.startContainer(ctx)
 	default:
 		return c, c.startFake(ctx)
@@ -76,28 +79,28 @@ func startConsul(ctx context.Context, o wallet.Options) (*consul, error) {
 	return c, nil
 }
 
-func choose(ctx context.Context, o wallet.Options) (wallet.Server, error) {
-	allows := func(s wallet.Source) bool { return o.Consul == "" || o.Consul == s }
-	if program, err := servers.Find("consul"); err == nil && allows(wallet.Installed) {
-		return wallet.Server{Source: wallet.Installed, Name: program}, nil
+func choose(ctx context.Context, source labproc.Source, images []string) (labproc.Server, error) {
+	allows := func(s labproc.Source) bool { return source == "" || source == s }
+	if program, err := servers.Find("consul"); err == nil && allows(labproc.Installed) {
+		return labproc.Server{Source: labproc.Installed, Name: program}, nil
 	}
 	ctx, cancel := context.WithTimeout(ctx, inspectTimeout)
 	defer cancel()
-	for _, image := range o.Images {
-		if allows(wallet.Docker) && exec.CommandContext(ctx, "docker", "image", "inspect", image).Run() == nil {
-			return wallet.Server{Source: wallet.Docker, Name: image}, nil
+	for _, image := range images {
+		if allows(labproc.Docker) && exec.CommandContext(ctx, "docker", "image", "inspect", image).Run() == nil {
+			return labproc.Server{Source: labproc.Docker, Name: image}, nil
 		}
 	}
-	switch o.Consul {
-	case wallet.Installed:
-		return wallet.Server{}, errors.New("consul was not found in PATH; install it from " + wallet.InstallPage + ", or omit -consul")
-	case wallet.Docker:
-		return wallet.Server{}, fmt.Errorf("found no Consul image; start Docker and run \"docker pull %s\", or omit -consul", o.Images[0])
+	switch source {
+	case labproc.Installed:
+		return labproc.Server{}, errors.New("consul was not found in PATH; install it from " + labproc.InstallPage + ", or omit -consul")
+	case labproc.Docker:
+		return labproc.Server{}, fmt.Errorf("found no Consul image; start Docker and run \"docker pull %s\", or omit -consul", images[0])
 	}
-	return wallet.Server{Source: wallet.Fake}, nil
+	return labproc.Server{Source: labproc.Fake}, nil
 }
 
-func (c *consul) startFake(ctx context.Context) error {
+func (c *Consul) startFake(ctx context.Context) error {
 	listener, err := new(net.ListenConfig).Listen(ctx, "tcp", loopback+":0")
 	if err != nil {
 		return err
@@ -108,7 +111,7 @@ func (c *consul) startFake(ctx context.Context) error {
 	return c.connect(listener.Addr().String())
 }
 
-func (c *consul) startProgram(ctx context.Context) error {
+func (c *Consul) startProgram(ctx context.Context) error {
 	free, err := ports.Free(ctx, 3)
 	if err != nil {
 		return err
@@ -122,7 +125,7 @@ func (c *consul) startProgram(ctx context.Context) error {
 	return c.await(ctx, agent, free[0])
 }
 
-func (c *consul) startContainer(ctx context.Context) error {
+func (c *Consul) startContainer(ctx context.Context) error {
 	free, err := ports.Free(ctx, 1)
 	if err != nil {
 		return err
@@ -153,26 +156,29 @@ func (c *consul) startContainer(ctx context.Context) error {
 	return c.await(ctx, attached, free[0])
 }
 
-func (c *consul) connect(address string) (err error) {
+func (c *Consul) connect(address string) (err error) {
 	c.Address = address
 	c.client, err = api.NewClient(&api.Config{Address: address, HttpClient: new(http.Client)})
 	return err
 }
 
-// await waits until the agent can create sessions, which is shortly after it has elected itself.
-func (c *consul) await(ctx context.Context, agent *process.Process, port int) error {
+// await waits until the agent can create sessions, which is shortly after it has elected itself and registered its health check.
+func (c *Consul) await(ctx context.Context, agent *process.Process, port int) error {
 	if err := c.connect(fmt.Sprint(loopback, ":", port)); err != nil {
 		return err
 	}
 	c.agent = agent
 	return agent.Await(ctx, func(ctx context.Context) bool {
-		session, _, err := c.client.Session().CreateNoChecks(nil, new(api.WriteOptions).WithContext(ctx))
-		return err == nil && c.endSession(ctx, session) == nil
+		session, _, err := c.client.Session().Create(nil, new(api.WriteOptions).WithContext(ctx))
+		return err == nil && c.EndSession(ctx, session) == nil
 	})
 }
 
-// watch waits until the server exits or ctx is done, and returns the reason.
-func (c *consul) watch(ctx context.Context) error {
+// Stop stops the server, and waits until it is gone.
+func (c *Consul) Stop() { c.stop() }
+
+// Watch waits until the server exits or ctx is done, and returns the reason.
+func (c *Consul) Watch(ctx context.Context) error {
 	var exited <-chan struct{}
 	if c.agent != nil {
 		exited = c.agent.Done()
@@ -187,13 +193,14 @@ func (c *consul) watch(ctx context.Context) error {
 	}
 }
 
-func (c *consul) endSession(ctx context.Context, session string) error {
+// EndSession destroys a session, if it exists.
+func (c *Consul) EndSession(ctx context.Context, session string) error {
 	_, err := c.client.Session().Destroy(session, new(api.WriteOptions).WithContext(ctx))
 	return err
 }
 
-// has reports whether a key exists.
-func (c *consul) has(ctx context.Context, key string) (bool, error) {
+// Has reports whether a key exists.
+func (c *Consul) Has(ctx context.Context, key string) (bool, error) {
 	pair, _, err := c.client.KV().Get(key, new(api.QueryOptions).WithContext(ctx))
 	return pair != nil, err
 }

@@ -1,0 +1,179 @@
+package main
+
+import (
+	"bytes"
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"io"
+	"net"
+	"net/http"
+	"slices"
+	"strings"
+	"sync/atomic"
+	"time"
+
+	"github.com/protocluster/workshop/internal/trace"
+)
+
+const (
+	serveWithin = 30 * time.Second // rule 4
+	longWait    = 8 * time.Second  // after this, the learner is told what the lab is waiting for
+	retryDelay  = 100 * time.Millisecond
+	maxHangUps  = 10      // one or two can be a connection that was closed for being idle
+	maxBody     = 8 << 20 // bytes
+)
+
+// client ignores HTTP_PROXY and redirects, so that its requests reach only the members and Consul.
+var client = &http.Client{
+	Transport:     &http.Transport{MaxIdleConnsPerHost: 100, DisableCompression: true},
+	CheckRedirect: func(*http.Request, []*http.Request) error { return http.ErrUseLastResponse },
+}
+
+// A response is an HTTP response that has been read.
+type response struct {
+	status int
+	header http.Header
+	body   []byte
+}
+
+func send(ctx context.Context, method, url string, body []byte) (response, error) {
+	request, err := http.NewRequestWithContext(ctx, method, "http://"+url, bytes.NewReader(body))
+	if err != nil {
+		return response{}, err
+	}
+	r, err := client.Do(request)
+	if err != nil {
+		return response{}, err
+	}
+	body, err = io.ReadAll(io.LimitReader(r.Body, maxBody))
+	return response{r.StatusCode, r.Header, body}, cmp.Or(err, r.Body.Close())
+}
+
+// ask sends m one deposit, or a read if amount is 0. It audits the reply, and reports whether it was a 200.
+func (m *member) ask(ctx context.Context, amount int) bool {
+	method, path := http.MethodGet, "/balance"
+	if amount > 0 {
+		method, path = http.MethodPost, fmt.Sprintf("/deposit?id=d%d&amount=%[1]d", amount)
+	}
+	required, began := m.ledger.begin(amount), time.Now()
+	r, err := send(ctx, method, m.address+path, nil)
+	dial, _ := errors.AsType[*net.OpError](err)
+	switch {
+	case ctx.Err() != nil, m.killed.Load(), dial != nil && dial.Op == "dial": // it may be starting
+		return false
+	case err != nil:
+		if m.hangUps.Add(1) == maxHangUps {
+			m.fail(&failure{
+				summary: "no reply", question: "Does the handler panic?",
+				detail: fmt.Sprintf("%s keeps closing the connection without an HTTP reply: %s.", m.name, printable(err.Error())),
+			})
+		}
+		return false
+	}
+	m.hangUps.Store(0)
+	m.noteReply(amount, r, time.Since(began))
+	switch r.status {
+	case http.StatusOK:
+		if f := m.ledger.audit(m.name, amount, required, string(r.body)); f != nil {
+			m.fail(f)
+		}
+	case http.StatusServiceUnavailable:
+	default:
+		m.fail(&failure{
+			summary: "malformed reply", question: "Does the member have this route, and reply 503 whenever it can't serve?",
+			detail: fmt.Sprintf("%s answers %s %s with the status %d and %.60q. The only statuses are 200 and 503.",
+				m.name, method, path, r.status, r.body),
+		})
+	}
+	return r.status == http.StatusOK
+}
+
+func (m *member) noteReply(amount int, r response, took time.Duration) {
+	e, text := entry{Event: trace.Event{Lane: m.name, To: clientLane, Kind: trace.Message, Took: took}}, fmt.Sprint(r.status)
+	switch r.status {
+	case http.StatusOK:
+		text = "$" + printable(fmt.Sprintf("%.20s", bytes.TrimSpace(r.body)))
+	case http.StatusServiceUnavailable:
+		e.Routine, e.of, text = true, m.name, strings.TrimSpace(fmt.Sprintf("503 %.100s", shorten(string(r.body))))
+	}
+	e.Text, e.line = text+" for "+describeRequest(amount), fmt.Sprintf("%s answers %s with %s", m.name, describeRequest(amount), text)
+	m.add(e)
+}
+
+// deposit and read repeat a request until a member serves it, and return that member.
+func (w *world) deposit(amount int) *member { return w.insist(amount) }
+func (w *world) read() *member              { return w.insist(0) }
+
+// insist asks the members that have not been removed, one shortly after the other. It waits for all of them at once and without a timeout,
+// so that a member that makes the client wait does no harm.
+func (w *world) insist(amount int) *member {
+	live := slices.DeleteFunc(slices.Clone(w.members), func(m *member) bool { return m.removed.Load() })
+	var server atomic.Pointer[member]
+	w.turn++
+	for i, m := range live {
+		delay := time.Duration((i+w.turn)%len(live)) * retryDelay
+		w.tasks.Go(func() {
+			for ; sleep(w.ctx, delay) && server.Load() == nil; delay = retryDelay {
+				if m.ask(w.ctx, amount) {
+					server.CompareAndSwap(nil, m)
+				}
+			}
+		})
+	}
+	served := func() bool { return server.Load() != nil }
+	if !await(w.ctx, longWait, served) {
+		w.check(nil)
+		select {
+		case w.waiting <- w.record.lastTrouble():
+		default:
+		}
+	}
+	if !await(w.ctx, serveWithin-longWait, served) {
+		live[0].fail(&failure{
+			summary: "never serves", timed: true,
+			detail:   fmt.Sprintf("No member has served %s for %v, although %s can reach Consul.", describeRequest(amount), serveWithin, live[0].name),
+			question: "What is the member waiting for, and does it start over after a failed call or an ended session?",
+		})
+	}
+	w.check(nil)
+	return server.Load()
+}
+
+// probe sends one request to a member that may refuse it, or not reply at all.
+func (w *world) probe(m *member, amount int) (served bool) {
+	ctx, cancel := context.WithTimeout(w.ctx, time.Second)
+	defer cancel()
+	served = m.ask(ctx, amount)
+	w.check(nil)
+	return served
+}
+
+// catch sets a trap and sends m a deposit, unless amount is 0. It waits a while for the trap to spring, and returns it.
+func (w *world) catch(m *member, amount int, t *trap) *trap {
+	m.proxy.trap.Store(t)
+	var refused atomic.Bool
+	if amount > 0 {
+		w.note(trace.Event{Lane: clientLane, To: m.name, Kind: trace.Message, Text: fmt.Sprint("deposit $", amount)},
+			"the client sends $%d to %s", amount, m.name)
+		w.tasks.Go(func() {
+			refused.Store(!m.ask(w.ctx, amount))
+			t.replied.Store(true)
+		})
+	}
+	await(w.ctx, longWait, func() bool { return t.caught.Load() || refused.Load() })
+	if m.proxy.trap.Swap(nil) != nil && !t.optional {
+		w.missed = true
+	}
+	w.check(nil)
+	return t
+}
+
+// release lets a trapped call go on, and gives the member a moment to handle the response.
+func (w *world) release(t *trap) {
+	if t.released.Store(true); t.caught.Load() {
+		await(w.ctx, 5*time.Second, t.done.Load)
+		sleep(w.ctx, 200*time.Millisecond)
+	}
+}

@@ -1,0 +1,159 @@
+package main
+
+import (
+	"fmt"
+	"regexp"
+	"slices"
+	"strings"
+	"sync"
+	"time"
+	"unicode"
+
+	"github.com/protocluster/workshop/cmd/workshop/internal/scratch"
+	"github.com/protocluster/workshop/internal/trace"
+)
+
+const (
+	clientLane, consulLane = "client", "Consul"
+
+	timelineLines, outputLines = 18, 6
+	maxPrints                  = 100      // lines of a member's output in a trace
+	maxOutput                  = 10 << 20 // bytes
+)
+
+// An entry is a line of a timeline, and an event of a trace.
+type entry struct {
+	trace.Event
+
+	line    string // "" if it is only for the trace
+	of      string // the member whose background activity it is; "" for a step of the story
+	notable bool   // it may explain another member's failure, because it changes the store or is an error
+}
+
+// A record collects what happens in a world. It is safe for concurrent use.
+type record struct {
+	start time.Time
+
+	mu      sync.Mutex
+	entries []entry
+}
+
+func (r *record) add(e entry) {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	e.At = time.Since(r.start)
+	r.entries = append(r.entries, e)
+}
+
+func (r *record) snapshot() []entry {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	return slices.Clone(r.entries)
+}
+
+// numbers matches what differs between the repetitions of a call, such as an index or a session.
+var numbers = regexp.MustCompile(`\b[0-9a-f]{4}\b|[0-9]+`)
+
+// timeline returns the end of the story, with the calls of the member that failed and the notable ones of the others. It omits
+// repetitions, and refusals unless they are the failure.
+func (r *record) timeline(f *failure) []string {
+	var lines []string
+	seen := map[string]bool{}
+	for _, e := range r.snapshot() {
+		gist, indent := e.of+numbers.ReplaceAllString(e.line, ""), "  "
+		switch {
+		case e.line == "", e.To == clientLane && e.Routine && !f.timed, e.of != "" && (seen[gist] || e.of != f.member.name && !e.notable):
+			continue
+		case e.of == "":
+			clear(seen)
+			indent = ""
+		}
+		seen[gist] = true
+		lines = append(lines, fmt.Sprintf("%4.1fs %s%s", e.At.Seconds(), indent, e.line))
+	}
+	return lines[max(0, len(lines)-timelineLines):]
+}
+
+// lastTrouble returns the latest call that Consul has rejected, or else the latest of any kind.
+func (r *record) lastTrouble() (line string) {
+	for _, e := range slices.Backward(r.snapshot()) {
+		if e.Failed {
+			return e.line
+		} else if line == "" && e.To == consulLane {
+			line = e.line
+		}
+	}
+	return line
+}
+
+func (r *record) trace(result scratch.Result, replay string) *trace.Trace {
+	t := &trace.Trace{
+		Title: "From scratch: " + result.Scenario.Name, Claim: "Every balance has each acknowledged deposit exactly once.", Replay: replay,
+		Lanes: slices.Concat([]string{clientLane}, names, []string{consulLane}),
+	}
+	var end time.Duration
+	for _, e := range r.snapshot() {
+		t.Events, end = append(t.Events, e.Event), e.At
+	}
+	switch result.Outcome {
+	case scratch.Failed:
+		t.Failure = &trace.Failure{At: end, Happened: result.Detail, Lesson: result.Question}
+	case scratch.Unjudged:
+		t.Verdict = "Not judged"
+	}
+	return t
+}
+
+// A printer receives a member's output. Only one goroutine writes to it.
+type printer struct {
+	member       *member
+	bytes, lines int
+}
+
+func (p *printer) Write(data []byte) (int, error) {
+	m := p.member
+	if p.bytes += len(data); p.bytes > maxOutput {
+		m.fail(&failure{
+			summary: "floods its output", detail: fmt.Sprintf("%s has printed over %d MB.", m.name, maxOutput>>20),
+			question: "Does a loop repeat without a pause?",
+		})
+	}
+	for line := range strings.Lines(string(data)) {
+		if p.lines++; p.lines > maxPrints {
+			break
+		}
+		m.add(entry{Event: trace.Event{Lane: m.name, Text: fmt.Sprintf("prints: %.200s", printable(strings.TrimSpace(line)))}})
+	}
+	return len(data), nil
+}
+
+// excerpt returns the most useful lines of a member's output: the start of its last panic, or else the end.
+func excerpt(output string) []string {
+	var lines []string
+	panicked := -1
+	for line := range strings.Lines(output) {
+		if strings.Contains(line, "panic: ") || strings.Contains(line, "panic serving") || strings.HasPrefix(line, "fatal error: ") {
+			panicked = len(lines)
+		}
+		if line = strings.TrimRight(line, " \r\n"); line != "" {
+			lines = append(lines, fmt.Sprintf("%.200s", printable(line)))
+		}
+	}
+	if panicked >= 0 {
+		return lines[panicked:min(len(lines), panicked+2*outputLines)]
+	}
+	return lines[max(0, len(lines)-outputLines):]
+}
+
+// printable replaces control characters, so that a member's text can't change the terminal.
+func printable(text string) string {
+	return strings.Map(func(r rune) rune {
+		switch {
+		case unicode.IsSpace(r):
+			return ' '
+		case !unicode.IsPrint(r):
+			return unicode.ReplacementChar
+		}
+		return r
+	}, text)
+}

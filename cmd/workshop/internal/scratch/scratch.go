@@ -1,0 +1,126 @@
+// Package scratch describes the lab of the exercise From scratch, which judges a whole wallet member by its replies alone.
+//
+// The judge is a separate program; see package labproc. It starts three copies of the member for each scenario, and gives each copy a proxy
+// as its only way to Consul. Start reading at scenario.go, then judge/scripts.go and judge/ledger.go.
+package scratch
+
+import (
+	"context"
+	"path/filepath"
+	"slices"
+
+	"github.com/protocluster/workshop/cmd/workshop/internal/labproc"
+)
+
+// Exercise is the ID of From scratch.
+const Exercise = "4.18"
+
+// Options describe one run of the lab.
+type Options struct {
+	Program   string   // the member's executable
+	Scenarios []string // the names of those to play; empty means all
+	Consul    labproc.Source
+	Images    []string // Consul's Docker images, in order of preference
+	TraceDir  string
+	Command   string // runs the same program on the same Consul
+
+	// Waiting, unless it is nil, is called when no member has served for a while. Its argument describes a call to Consul, or is empty.
+	Waiting func(call string) `json:"-"`
+}
+
+// Replay returns the command that plays one scenario, and opens its trace.
+func (o Options) Replay(scenario string) string { return o.Command + " -trace " + scenario }
+
+// An Outcome is how a scenario has ended.
+type Outcome string
+
+// The outcomes.
+const (
+	Passed   Outcome = "passed"
+	Untested Outcome = "untested" // it passes, but its trap never sprang
+	Failed   Outcome = "failed"
+	Unjudged Outcome = "unjudged"
+	Skipped  Outcome = "skipped" // another scenario failed first
+)
+
+// Passes reports whether o counts as a pass.
+func (o Outcome) Passes() bool { return o == Passed || o == Untested }
+
+// A Result is the outcome of a scenario. It has no control characters, although it quotes the member.
+type Result struct {
+	Scenario Scenario
+	Outcome  Outcome
+	Summary  string // a few words for the scoreboard
+	Detail   string // whole sentences, if it failed or was not judged
+	Trace    string // the path of the trace, if there is one
+
+	// These fields explain a failure.
+	Question string
+	Calls    []string // the last steps, with the Consul calls that led there
+	Member   string   // whose output follows
+	Output   []string
+}
+
+// A Report is what the judge writes while it runs. The last one has the results, in the order of [Scenarios].
+type Report struct {
+	Waiting string // see [Options]
+	Results []Result
+}
+
+// BuildJudge compiles the judge from the workshop at root into dir, and returns its path.
+func BuildJudge(ctx context.Context, root, dir string) (string, error) {
+	return filepath.Join(dir, "judge"), labproc.Build(ctx, root, "", dir, "./cmd/workshop/internal/scratch/judge")
+}
+
+// A Run is a finished run of the lab.
+type Run struct {
+	Options Options
+	Server  labproc.Server
+	Results []Result
+}
+
+// Judge runs the judge at the given path. When it returns, the members and Consul are gone.
+func Judge(ctx context.Context, program string, o Options) (*Run, error) {
+	judge, err := labproc.Start[Report](ctx, program, o)
+	if err != nil {
+		return nil, err
+	}
+	defer judge.Close()
+	for {
+		switch report, err := judge.Next(ctx); {
+		case err != nil:
+			return nil, err
+		case report.Results != nil:
+			return &Run{o, judge.Server, report.Results}, nil
+		case o.Waiting != nil:
+			o.Waiting(report.Waiting)
+		}
+	}
+}
+
+// Stage returns the results of a stage.
+func (r *Run) Stage(stage int) []Result {
+	return slices.DeleteFunc(slices.Clone(r.Results), func(s Result) bool { return s.Scenario.Stage != stage })
+}
+
+// PassedStages returns the number of stages before the first that doesn't pass.
+func (r *Run) PassedStages() int {
+	if i := slices.IndexFunc(r.Results, func(s Result) bool { return !s.Outcome.Passes() }); i >= 0 {
+		return r.Results[i].Scenario.Stage - 1
+	}
+	return len(Stages)
+}
+
+// Featured returns the result to explain. If all have passed, that is the last.
+func (r *Run) Featured() Result {
+	if worst := Worst(r.Results); !worst.Outcome.Passes() {
+		return worst
+	}
+	return r.Results[len(r.Results)-1]
+}
+
+// Worst returns the first result that failed, or else the first that was not judged, was skipped or passed, in that order.
+func Worst(results []Result) Result {
+	order := []Outcome{Failed, Unjudged, Skipped, Passed, Untested}
+	return slices.MinFunc(results, func(a, b Result) int { return slices.Index(order, a.Outcome) - slices.Index(order, b.Outcome) })
+}

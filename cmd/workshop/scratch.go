@@ -1,0 +1,124 @@
+package main
+
+import (
+	"context"
+	"errors"
+	"flag"
+	"fmt"
+	"os/exec"
+	"path/filepath"
+	"slices"
+	"strconv"
+
+	"github.com/protocluster/workshop/cmd/workshop/internal/course"
+	"github.com/protocluster/workshop/cmd/workshop/internal/lab"
+	"github.com/protocluster/workshop/cmd/workshop/internal/labproc"
+	"github.com/protocluster/workshop/cmd/workshop/internal/scratch"
+	"github.com/protocluster/workshop/cmd/workshop/internal/suite"
+)
+
+const scratchCommand = "go tool workshop lab scratch"
+
+// labScratch judges a member for From scratch. A run of the learner's own code in every scenario is that exercise's test.
+func labScratch(ctx context.Context, a *app, args []string) error {
+	o := a.runner.labOptions()
+	showTrace, err := parseScratchOptions(o, args)
+	if err != nil {
+		return err
+	}
+	e, err := a.course.Exercise(scratch.Exercise)
+	if err != nil {
+		return err
+	}
+	counts := o.Program == "" && len(o.Scenarios) == 0
+	var r *suite.Result
+	if counts {
+		a.tracker.moveTo(e)
+		r, err = a.runner.try(ctx, e, suite.Options{Lab: o})
+	} else {
+		r, err = a.runner.run(ctx, e, suite.Options{Lab: o})
+	}
+	if err != nil {
+		return err
+	}
+	if err := printResult(a.term, r, ""); err != nil {
+		return err
+	}
+	if showTrace && r.Lab != nil && r.Lab.Featured().Trace != "" {
+		a.openLabTrace(ctx, r.Lab.Featured().Trace)
+	}
+	if counts {
+		a.notifyRoom(ctx, r)
+	}
+	switch {
+	case !r.Solved():
+		return errFailed
+	case counts:
+		return a.solved(e)
+	}
+	return nil
+}
+
+// labOptions returns the default options for judging an exercise.
+func (rn *runner) labOptions() *scratch.Options {
+	return &scratch.Options{Images: lab.ConsulImages(), Command: scratchCommand, Waiting: func(call string) {
+		rn.term.note("Waiting up to 30 s for a member to serve. " + call)
+	}}
+}
+
+func parseScratchOptions(o *scratch.Options, args []string) (showTrace bool, err error) {
+	var names []string
+	for _, s := range scratch.Scenarios {
+		names = append(names, s.Name)
+	}
+	o.Scenarios, err = flags("lab scratch", args, func(f *flag.FlagSet) {
+		f.Func("program", "judge the executable at this `path` instead of your code, and record nothing", func(path string) (err error) {
+			o.Program, err = executable(path)
+			return err
+		})
+		consulFlag(f, &o.Consul)
+		f.BoolVar(&showTrace, "trace", false, "open the trace of the first failure, or of the scenario that you name: "+series(names, "or"))
+	})
+	if err != nil {
+		return false, err
+	}
+	for _, name := range o.Scenarios {
+		if !slices.Contains(names, name) {
+			return false, &usageError{fmt.Sprintf("unknown scenario %q; use %s", name, series(names, "or"))}
+		}
+	}
+	if o.Program != "" {
+		o.Command += " -program " + strconv.Quote(o.Program)
+	}
+	if o.Consul != "" {
+		o.Command += " -consul " + string(o.Consul)
+	}
+	return showTrace, nil
+}
+
+// consulFlag defines the flag that chooses a lab's Consul.
+func consulFlag(f *flag.FlagSet, source *labproc.Source) {
+	f.Func("consul", "use this `source` of Consul: "+series(labproc.Sources, "or")+"; the default is the first that is available",
+		oneOf(source, labproc.Sources))
+}
+
+// executable returns the absolute path of a program.
+func executable(path string) (string, error) {
+	path, err := filepath.Abs(path)
+	if err != nil {
+		return "", err
+	}
+	if _, err := exec.LookPath(path); err != nil {
+		return "", fmt.Errorf("%w; name a compiled program, or a script that begins with #! and may be executed", errors.Unwrap(err))
+	}
+	return path, nil
+}
+
+// needsTests returns a usage error if e has a lab instead of tests.
+func needsTests(e *course.Exercise) error {
+	if e.Judged {
+		return &usageError{fmt.Sprintf("%s has scenarios instead of tests; to play one and open its trace, run: %s -trace kill",
+			title(e), scratchCommand)}
+	}
+	return nil
+}

@@ -1,0 +1,115 @@
+package main
+
+import (
+	"encoding/json"
+	"os"
+	"path/filepath"
+	"strings"
+	"testing"
+
+	"github.com/stretchr/testify/assert"
+	"github.com/stretchr/testify/require"
+
+	"github.com/protocluster/workshop/cmd/workshop/internal/course"
+	"github.com/protocluster/workshop/cmd/workshop/internal/fixture"
+	"github.com/protocluster/workshop/cmd/workshop/internal/labproc"
+	"github.com/protocluster/workshop/cmd/workshop/internal/scratch"
+	"github.com/protocluster/workshop/cmd/workshop/internal/suite"
+	"github.com/protocluster/workshop/internal/verdict"
+)
+
+// stagesWith returns a result in which the named scenarios have the given outcomes. The stages after a failure are skipped.
+func stagesWith(outcomes map[string]scratch.Outcome) *suite.Result {
+	r := &suite.Result{Exercise: &course.Exercise{Title: "From scratch"}, Ended: suite.Passed, Lab: &scratch.Run{
+		Options: scratch.Options{Command: scratchCommand, Consul: labproc.Fake}, Server: labproc.Server{Source: labproc.Fake},
+	}}
+	failedStage := len(scratch.Stages)
+	for _, s := range scratch.Scenarios {
+		result := scratch.Result{Scenario: s, Outcome: scratch.Passed, Summary: s.Success}
+		if outcome, ok := outcomes[s.Name]; ok {
+			result = scratch.Result{
+				Scenario: s, Outcome: outcome, Summary: "summary of " + s.Name, Detail: "Detail of " + s.Name + ".", Question: s.Question,
+				Calls: []string{"0.1s a call"}, Member: "n2", Output: []string{"a log line"},
+			}
+		} else if s.Stage > failedStage {
+			result.Outcome = scratch.Skipped
+		}
+		if result.Outcome == scratch.Failed {
+			failedStage = s.Stage
+		}
+		if !result.Outcome.Passes() {
+			r.Ended = suite.Failed
+		}
+		r.Lab.Results = append(r.Lab.Results, result)
+	}
+	return r
+}
+
+func showStages(t *testing.T, r *suite.Result) output {
+	t.Helper()
+	var text strings.Builder
+	require.NoError(t, printResult(&terminal{out: &text, width: 200}, r, ""))
+	return output{t, "the scoreboard", text.String()}
+}
+
+func TestStages_ListOnlyTheStageThatFails(t *testing.T) {
+	showStages(t, stagesWith(map[string]scratch.Outcome{"kill": scratch.Untested, "ended": scratch.Failed, "comeback": scratch.Failed})).
+		has("2 of 4 stages pass", "ok    Stage 2", "FAIL  Stage 3", "-     Stage 4", "ok    cut-off", "summary of kill", "summary of comeback",
+			"Detail of ended.", "What does a renewal return", "lab scratch -trace ended", "a call", "n2 printed:\n  a log line").
+		excludes("one-owner", "late-load", "Detail of comeback")
+	showStages(t, stagesWith(nil)).has("all 4 stages pass", "ok    one-owner", "ok    late-load").excludes("What led to it")
+}
+
+func TestStages_AFailureStandsOnABusyMachine(t *testing.T) {
+	require.ErrorContains(t, stagesWith(map[string]scratch.Outcome{"fence": scratch.Unjudged}).Unjudged(), "Detail of fence")
+	assert.NoError(t, stagesWith(map[string]scratch.Outcome{"memory": scratch.Unjudged, "fence": scratch.Failed}).Unjudged())
+}
+
+func TestScratchOptions_NameTheFix(t *testing.T) {
+	text := filepath.Join(t.TempDir(), "member.txt")
+	require.NoError(t, os.WriteFile(text, nil, 0o600))
+	for want, args := range map[string][]string{
+		"late-load": {"fense"}, "name a compiled program": {"-program", text}, "installed, docker or fake": {"-consul", "real"},
+	} {
+		_, err := parseScratchOptions(new(scratch.Options), args)
+		assert.ErrorContains(t, err, want)
+	}
+}
+
+func TestScratch_FromTheStubToAPass(t *testing.T) {
+	if testing.Short() {
+		t.Skip("skipping in short mode: compiles a copy of the workshop, and runs the lab several times")
+	}
+	l := &learner{t: t, root: t.TempDir()}
+	for _, dir := range []string{"chapters", "cmd", "exercises_test", "internal", "pkg", "solutions"} {
+		require.NoError(t, os.CopyFS(filepath.Join(l.root, dir), os.DirFS("../../"+dir)))
+	}
+	for _, file := range []string{"go.mod", "go.sum", "slides/INSTRUCTOR.md"} {
+		fixture.Write(t, l.root, file, fixture.Read(t, "../..", file))
+	}
+	t.Chdir(l.root)
+	const mine, ours = "chapters/chapter4/18_scratch/", "solutions/chapter4/18_scratch/"
+	install := func(from, to string) { fixture.Write(t, l.root, mine+to, fixture.Read(t, l.root, ours+from)) }
+	score := func() (v verdict.Verdict) {
+		require.NoError(t, json.Unmarshal([]byte(fixture.Read(t, l.root, ".workshop/"+verdict.File(scratch.Exercise))), &v))
+		return v
+	}
+
+	l.run(1, "", "lab", "scratch", "-consul", "fake").has("0 of 4 stages pass", "never calls Consul")
+	fixture.Write(t, l.root, mine+"main.go", "package main\n\nfunc main() { serve() }\n")
+	l.run(1, "", "lab", "scratch").has("undefined: serve")
+	l.run(2, "", "trace", "from-scratch").has("lab scratch -trace")
+
+	install("stage2/main.go", "main.go")
+	l.run(1, "", "lab", "scratch", "-consul", "fake").has("FAIL  Stage 3", "stale by $10")
+	assert.NotEmpty(t, score().Steps)
+	l.run(0, "", "lab", "scratch", "-consul", "fake", "kill").has("all 2 selected scenarios pass")
+	assert.False(t, score().Passed, "a selection must not count")
+
+	for _, file := range []string{"main.go", "lease.go", "store.go", "wallet.go"} {
+		install(file, file)
+	}
+	l.run(0, "", "lab", "scratch", "-consul", "fake").has("all 4 stages pass", "#debrief")
+	assert.True(t, score().Passed)
+	assert.Len(t, score().Scenarios, len(scratch.Scenarios))
+}
