@@ -12,8 +12,9 @@ import (
 
 // The files of a lesson's text.
 const (
-	readme = "README.md"
-	hints  = "HINTS.md"
+	readme   = "README.md"
+	hints    = "HINTS.md"
+	contract = "CONTRACT.md"
 )
 
 // A course is the lessons, and a reader's route through them.

@@ -24,7 +24,7 @@ type tree struct {
 // locate returns the file that stands for name.
 func (t tree) locate(name string) string {
 	for dir, stubs := range t.stubs {
-		if rest, ok := strings.CutPrefix(name, dir+"/"); ok && rest != readme && rest != hints {
+		if rest, ok := strings.CutPrefix(name, dir+"/"); ok && !slices.Contains([]string{readme, hints, contract}, rest) {
 			return path.Join(stubs, rest+stubExt)
 		}
 	}

@@ -69,7 +69,7 @@ func build(r *suite.Result) *Diagnosis {
 // package that does not compile.
 func providedCode(r *suite.Result, mine []message) *Diagnosis {
 	e := r.Exercise
-	if names, err := e.GoFiles(e.TestDir()); err == nil && len(names) == 0 {
+	if names, err := e.GoFiles(e.TestDir()); err == nil && len(names) == 0 && !e.Judged {
 		return &Diagnosis{Kind: Untested, Message: fmt.Sprintf(
 			"The tests in %[1]s are missing. Run \"git checkout %[1]s\" to restore them.", e.TestDir())}
 	}
