@@ -4,7 +4,6 @@ import (
 	"errors"
 	"fmt"
 	"slices"
-	"time"
 
 	"github.com/protocluster/workshop/cmd/workshop/internal/agenda"
 	"github.com/protocluster/workshop/cmd/workshop/internal/course"
@@ -25,17 +24,14 @@ type position struct {
 
 func newPosition(c *course.Course, p progress.Progress, s states) *position {
 	l := route.Learner{
-		Agenda: p.Agenda.IDs, Minutes: p.Agenda.Minutes, Tested: p.Tested,
-		Passes: map[string]route.Pass{}, Unfinished: map[string]bool{}, Ran: map[string]time.Time{},
+		Agenda: p.Agenda.IDs, Minutes: p.Agenda.Minutes, Tested: p.Tested, Place: p.Place,
+		Passes: map[string]route.Pass{}, Unfinished: map[string]bool{},
 	}
 	at := &position{Progress: p, states: s, all: c.Exercises()}
 	for _, e := range at.all {
 		r := p.Exercises[e.ID]
 		if r.Passed != "" {
 			l.Passes[e.ID] = route.Pass{Recent: !r.PassedInEarlierCourse(), RanLab: r.RanLab}
-		}
-		if r.Runs > 0 {
-			l.Ran[e.ID] = r.Last
 		}
 		l.Unfinished[e.ID] = at.unfinished(e)
 	}
@@ -63,7 +59,7 @@ func (tr *tracker) position() (*position, error) {
 
 // moveTo notes that the learner is working on e. A failure to save is only a warning.
 func (tr *tracker) moveTo(e *course.Exercise) {
-	if err := tr.store.Change(func(p *progress.Progress) { p.Tested = e.ID }); err != nil {
+	if err := tr.store.Change(func(p *progress.Progress) { p.MoveTo(e.ID) }); err != nil {
 		fmt.Fprintln(tr.stderr, err)
 	}
 }

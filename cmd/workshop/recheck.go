@@ -73,6 +73,14 @@ func (tr *tracker) uncheckedStages(e *course.Exercise) []*course.Exercise {
 	return slices.DeleteFunc(earlier, tr.stillPasses)
 }
 
+// stagesToRecheck is like uncheckedStages, but adds the later stages that count as passed, which the code for e may have broken.
+func (tr *tracker) stagesToRecheck(at *position, e *course.Exercise) []*course.Exercise {
+	_, later := e.Stages()
+	return append(tr.uncheckedStages(e), slices.DeleteFunc(later, func(s *course.Exercise) bool {
+		return !e.SharesCode() || !s.SharesCode() || at.open(s) || tr.stillPasses(s)
+	})...)
+}
+
 // recheckStages reruns the unchecked stages before e. It reports those that fail and returns errFailed if there are any.
 func (rn *runner) recheckStages(ctx context.Context, e *course.Exercise) error {
 	earlier := rn.tracker.uncheckedStages(e)

@@ -86,7 +86,7 @@ func (w *watcher) step(ctx context.Context, at *position) error {
 	}
 	wasShown := e == w.work.shown
 	if wasShown {
-		w.takeScreen(e)
+		w.takeScreen()
 	}
 	r, err := w.runner.try(ctx, e, suite.Options{})
 	if _, unjudged := errors.AsType[*suite.UnjudgedError](err); unjudged {
@@ -101,7 +101,7 @@ func (w *watcher) step(ctx context.Context, at *position) error {
 	if err != nil {
 		return err
 	}
-	w.work = w.work.judged(at, e, outcomeOf(r), w.tracker.uncheckedStages(e))
+	w.work = w.work.judged(at, e, outcomeOf(r), w.tracker.stagesToRecheck(at, e))
 	switch isShown := e == w.work.shown; {
 	case !isShown && wasShown:
 		w.notifyRoom(ctx, r)
@@ -111,11 +111,15 @@ func (w *watcher) step(ctx context.Context, at *position) error {
 		if at.open(e) || !r.Solved() { // a stage that still passes is no news
 			w.term.println(w.brief(r))
 		}
+		if at.open(e) && r.Solved() {
+			w.notifyRoom(ctx, r) // the next verdict on the screen tells it where the learner is
+		}
 		return nil
 	case !wasShown:
-		w.heading = append(w.heading, w.term.paint(red, "The earlier stage "+title(e)+" fails."))
-		w.takeScreen(e)
+		w.heading = append(w.heading, w.term.paint(red, "The stage "+title(e)+" no longer passes."))
+		w.takeScreen()
 	}
+	w.notePlace()
 	w.notifyRoom(ctx, r)
 	return w.printScreen(ctx, r)
 }
@@ -130,9 +134,16 @@ func outcomeOf(r *suite.Result) outcome {
 	return testsFailed
 }
 
-// takeScreen makes e the exercise that the learner is working on, and clears the screen for its report.
-func (w *watcher) takeScreen(e *course.Exercise) {
-	w.tracker.moveTo(e)
+// notePlace records that the learner is working on the exercise on the screen, unless they are only visiting it.
+func (w *watcher) notePlace() {
+	if !w.work.visiting {
+		w.tracker.moveTo(w.work.shown)
+	}
+}
+
+// takeScreen clears the screen for the report of the exercise that is shown.
+func (w *watcher) takeScreen() {
+	w.notePlace()
 	w.term.clearScreen()
 	w.term.measure()
 	for _, line := range w.heading {

@@ -14,6 +14,10 @@ type worklist struct {
 	shown *course.Exercise   // the exercise whose verdict fills the screen; never nil
 	queue []*course.Exercise // the exercises that are owed a verdict on their current code, each once
 
+	// visiting is set if only a save has led to shown, out of order. That exercise becomes the learner's place if it fails,
+	// but not if it passes at once, as a pasted answer does.
+	visiting bool
+
 	// The stages of a project share their code, so a save doesn't tell which stage it is for.
 	stage *course.Exercise // the one that was being worked on, or nil
 	saves int              // the saves of that code since its latest verdict; each may have been for one stage further
@@ -35,6 +39,8 @@ func (w worklist) next() *course.Exercise {
 	switch {
 	case w.owes(w.shown):
 		return w.shown
+	case w.owes(w.stage): // before the other stages, which are not tested if the code doesn't build
+		return w.stage
 	case len(w.queue) > 0:
 		return w.queue[0]
 	}
@@ -43,7 +49,7 @@ func (w worklist) next() *course.Exercise {
 
 // show makes e the next exercise to test, and gives it the screen.
 func (w worklist) show(e *course.Exercise) worklist {
-	if w.shown = e; e.SharesCode() {
+	if w.shown, w.visiting = e, false; e.SharesCode() {
 		w.stage = e
 	}
 	return w.owe(e)
@@ -57,34 +63,35 @@ func (w worklist) saved(at *position, changed []*course.Exercise) worklist {
 			stages = append(stages, e)
 			continue
 		}
-		if e.HasCode() {
-			edited = append(edited, e)
-		}
-		if at.states[e] != untouched || e == w.shown {
-			w = w.owe(e)
+		if at.states[e] != untouched || e == w.shown { // otherwise update or reset has written its stub
+			if w = w.owe(e); e.HasCode() {
+				edited = append(edited, e)
+			}
 		}
 	}
-	if len(stages) > 0 {
+	if len(stages) > 0 && (at.states[stages[0]] != untouched || w.shown.SharesCode()) {
 		w.stage = w.savedStage(at, stages)
 		if w.owes(w.stage) { // the code that was being tested counts too, even if a key started that run
 			w.saves = max(w.saves, 1)
 		}
 		w.saves++
-		w = w.withoutStages().owe(w.stage)
+		w = w.withoutStagesAfter(w.stage).owe(w.stage)
 		edited = append(edited, w.stage)
+		for _, e := range stages[:max(0, slices.Index(stages, w.stage))] {
+			if at.open(e) && at.Exercises[e.ID].Failed != "" { // the save may have repaired it
+				w = w.owe(e)
+			}
+		}
 	}
 	// A lab has no code of its own, so it is repaired by editing exercises that have passed.
 	repairsLab := !w.shown.HasCode() && slices.Contains(changed, w.shown) &&
 		!slices.ContainsFunc(edited, func(e *course.Exercise) bool { return at.Exercises[e.ID].Passed == "" })
-	switch {
-	case len(edited) == 0 || repairsLab:
+	if len(edited) == 0 || repairsLab || slices.Contains(edited, w.shown) {
 		return w
-	case slices.Contains(edited, w.shown):
-		return w.show(w.shown)
-	case w.shown.SharesCode() && slices.Contains(edited, w.stage):
-		return w.show(w.stage)
 	}
-	return w.show(edited[len(edited)-1])
+	w = w.show(edited[len(edited)-1])
+	w.visiting = !w.shown.SharesCode() && w.shown != at.current()
+	return w
 }
 
 // savedStage returns the stage to test after a save of a project's stages. That is the one being worked on or, if it has passed,
@@ -109,14 +116,16 @@ const (
 	testsNotRun // the code doesn't build, or the run has no verdict
 )
 
-// judged handles the end of a run of e, which began at the position at. If a stage has passed, recheck lists the earlier ones
-// that have not passed with the same code.
+// judged handles the end of a run of e, which began at the position at. If a stage has passed, recheck lists the earlier
+// stages, and the later ones that count as passed, unless they have passed with the same code.
 func (w worklist) judged(at *position, e *course.Exercise, o outcome, recheck []*course.Exercise) worklist {
 	w.queue = slices.DeleteFunc(slices.Clone(w.queue), func(other *course.Exercise) bool { return other == e })
 	if o == testsPassed {
-		for _, earlier := range recheck {
-			w = w.owe(earlier)
+		for _, other := range recheck {
+			w = w.owe(other)
 		}
+	} else if e == w.shown {
+		w.visiting = false
 	}
 	switch {
 	case !e.SharesCode():
@@ -127,13 +136,15 @@ func (w worklist) judged(at *position, e *course.Exercise, o outcome, recheck []
 		return w.stagePassed(at)
 	case o == testsFailed:
 		w.saves = 0
-	case !e.IsExperiment():
-		w.saves = max(w.saves-1, 0)
+	default:
+		if w.queue = slices.DeleteFunc(w.queue, (*course.Exercise).SharesCode); !e.IsExperiment() {
+			w.saves = max(w.saves-1, 0)
+		}
 	}
-	w = w.withoutStages() // they build on e
+	w = w.withoutStagesAfter(e)
 	w.stage = e
-	if w.shown.IsStage() && !at.open(w.shown) { // a stage isn't finished while it breaks an earlier one
-		w.shown = e
+	if w.shown.IsStage() && !at.open(w.shown) { // a stage isn't finished while it breaks another
+		w.shown, w.visiting = e, false
 	}
 	return w
 }
@@ -165,8 +176,9 @@ func (w worklist) owe(e *course.Exercise) worklist {
 	return w
 }
 
-// withoutStages gives up the runs of stages that share their code. The next pass of a stage rechecks the earlier ones anyway.
-func (w worklist) withoutStages() worklist {
-	w.queue = slices.DeleteFunc(slices.Clone(w.queue), (*course.Exercise).SharesCode)
+// withoutStagesAfter gives up the runs of the stages that build on e. Its next pass rechecks them.
+func (w worklist) withoutStagesAfter(e *course.Exercise) worklist {
+	_, later := e.Stages()
+	w.queue = slices.DeleteFunc(slices.Clone(w.queue), func(s *course.Exercise) bool { return s.SharesCode() && slices.Contains(later, s) })
 	return w
 }

@@ -8,7 +8,6 @@ import (
 	"slices"
 	"strings"
 	"testing"
-	"time"
 
 	"github.com/stretchr/testify/require"
 
@@ -25,6 +24,7 @@ type draft struct {
 	version int
 	passes  int // the number of stages that it passes; for an exercise, 1 if it is right
 	broken  bool
+	breaks  *course.Exercise // a stage that it fails all the same, or nil
 }
 
 // A session is a learner at watch in the real course, without files or tests. It drives a worklist as a [watcher] does.
@@ -66,7 +66,9 @@ func (s *session) watch(first *course.Exercise) {
 }
 
 func (s *session) update(w worklist, format string, args ...any) {
-	s.work, s.progress.Tested = w, w.shown.ID
+	if s.work = w; !w.visiting {
+		s.progress.MoveTo(w.shown.ID)
+	}
 	s.history = append(s.history, fmt.Sprintf(format, args...))
 }
 
@@ -75,7 +77,7 @@ func (s *session) draft(e *course.Exercise) draft { return s.code[e.LearnerDir()
 func (s *session) fingerprint(e *course.Exercise) string { return fmt.Sprint(s.draft(e).version) }
 
 func (s *session) isRight(e *course.Exercise) bool {
-	return !s.draft(e).broken && s.draft(e).passes > max(slices.Index(s.stages, e), 0)
+	return !s.draft(e).broken && s.draft(e).breaks != e && s.draft(e).passes > max(slices.Index(s.stages, e), 0)
 }
 
 func (s *session) state(e *course.Exercise) state {
@@ -126,7 +128,7 @@ func (s *session) finishRun() bool {
 		return false
 	}
 	at, record, o := s.position(), s.progress.Exercises[e.ID], testsFailed
-	record.Runs, record.Last = record.Runs+1, time.Unix(int64(len(s.history)), 0)
+	record.Runs++
 	if s.isRight(e) {
 		recordPass(&record, e, s.fingerprint(e), false)
 		o = testsPassed
@@ -138,8 +140,9 @@ func (s *session) finishRun() bool {
 	}
 	s.progress.Exercises[e.ID], s.judged[e] = record, s.draft(e)
 	s.verdicts[verdict.File(e.ID)] = verdict.Verdict{Passed: o == testsPassed, Untouched: s.state(e) == untouched}
-	earlier, _ := e.Stages()
-	recheck := slices.DeleteFunc(earlier, func(e *course.Exercise) bool { return s.progress.Exercises[e.ID].Passed == s.fingerprint(e) })
+	earlier, later := e.Stages()
+	later = slices.DeleteFunc(later, func(other *course.Exercise) bool { return !e.SharesCode() || !other.SharesCode() || at.open(other) })
+	recheck := slices.DeleteFunc(slices.Concat(earlier, later), func(e *course.Exercise) bool { return s.progress.Exercises[e.ID].Passed == s.fingerprint(e) })
 	s.update(s.work.judged(at, e, o, recheck), "  %s passes: %v", e.Name(), o == testsPassed)
 	return true
 }
@@ -166,12 +169,22 @@ func (s *session) settle() {
 			s.require(!s.isRight(e) || !at.open(stage), "%s is right, but has not passed", stage.Name())
 		}
 	}
+	s.checkPassedStages(at)
 	if e, shown := s.latest, s.work.shown; e != nil {
 		explainsStage := e.IsStage() && shown.SharesCode() && (e.SharesCode() || !s.isRight(shown))
 		s.require(shown == e || explainsStage, "the latest save was for %s, but the screen shows %s", e.Name(), shown.Name())
 		s.require(s.judged[shown] == s.draft(shown), "the screen shows an old verdict")
 	}
 	s.checkBook(at)
+}
+
+// checkPassedStages checks that, once a stage has passed with the current code, the first stage that it breaks doesn't count as passed.
+func (s *session) checkPassedStages(at *position) {
+	s.t.Helper()
+	passesNow := func(e *course.Exercise) bool { return s.progress.Exercises[e.ID].Passed == s.fingerprint(e) }
+	if i := slices.IndexFunc(s.stages, func(e *course.Exercise) bool { return !s.isRight(e) }); i >= 0 && slices.ContainsFunc(s.stages, passesNow) {
+		s.require(at.open(s.stages[i]), "%s is broken, but counts as passed", s.stages[i].Name())
+	}
 }
 
 // checkBook checks that the saved files lead the book to the page that the tool leads to.
@@ -289,6 +302,8 @@ func TestWorklist_RandomWalks(t *testing.T) {
 	}
 }
 
+// In the steps, +, - and ! save code for a stage that is right, is wrong or doesn't build, and ~ saves code that breaks the first stage.
+// A semicolon finishes one run, and a period finishes all.
 func TestWorklist_Stages(t *testing.T) {
 	c := newWalker(t).course
 	for _, tt := range []struct{ name, steps, shown string }{
@@ -297,6 +312,8 @@ func TestWorklist_Stages(t *testing.T) {
 		{"the next save tests the next stage", "+start . -restarts .", "restarts"},
 		{"so does a save during the run", "+start +restarts .", "restarts"},
 		{"so does a save during the first run", "+start watch +restarts .", "restarts"},
+		{"a stage that the code breaks takes the screen", "+start . ~restarts .", "start"},
+		{"code that doesn't build is tested once", "+start . +restarts ; !holds .", "holds"},
 		{"the experiment is made", "+start +restarts +holds . n . -retries .", "retries"},
 		{"the experiment is undone", "+start +restarts +holds . n . -retries . +retries .", "retries"},
 		{"the experiment is left out", "+start +restarts +holds . !payments . -payments .", "payments"},
@@ -310,6 +327,8 @@ func TestWorklist_Stages(t *testing.T) {
 				switch step {
 				case ".":
 					s.settle()
+				case ";":
+					s.finishRun()
 				case "watch":
 					s.watch(s.work.shown)
 				case "n":
@@ -318,14 +337,66 @@ func TestWorklist_Stages(t *testing.T) {
 				default:
 					e, err := c.Exercise(step[1:])
 					require.NoError(t, err)
-					d := s.stageDraft(e, step[0] == '+')
-					d.broken = step[0] == '!'
-					s.save(d, e)
+					d := s.stageDraft(e, step[0] == '+' || step[0] == '~')
+					if d.broken = step[0] == '!'; step[0] == '~' {
+						d.breaks = first
+					}
+					if s.save(d, e); d.breaks != nil {
+						s.intended = nil
+					}
 				}
 			}
 			s.require(s.work.shown.Name() == tt.shown, "the screen shows %s, want %s", s.work.shown.Name(), tt.shown)
 		})
 	}
+}
+
+func TestWorklist_RechecksEveryStageThatHasPassed(t *testing.T) {
+	c := newWalker(t).course
+	stages, err := selectExercises(c, []string{"start", "restarts", "holds"})
+	require.NoError(t, err)
+	start, holds := stages[0], stages[2]
+	s := newSession(t, c, start)
+	for _, e := range stages {
+		s.save(s.stageDraft(e, true), e)
+		s.settle()
+	}
+	for _, broken := range []*course.Exercise{start, holds} { // the second save repairs the first stage
+		d := s.stageDraft(holds, true)
+		d.breaks = broken
+		s.save(d, holds)
+		s.intended = nil
+		s.settle()
+		s.require(s.position().open(broken), "%s counts as passed", broken.Name())
+	}
+}
+
+func TestWorklist_KeepsThePlace(t *testing.T) {
+	c := newWalker(t).course
+	exercises, err := selectExercises(c, []string{"counter", "mailbox", "adversary", "start"})
+	require.NoError(t, err)
+	counter, mailbox, adversary, start := exercises[0], exercises[1], exercises[2], exercises[3]
+	class, err := agenda.Load(c, "one-day")
+	require.NoError(t, err)
+	s := newSession(t, c, mailbox)
+	s.progress.Agenda = class
+	s.settle()
+
+	s.update(s.work.saved(s.position(), []*course.Exercise{counter, start}), "update changes two stubs")
+	require.Equal(t, mailbox, s.work.shown)
+
+	s.save(draft{passes: 1}, adversary)
+	s.settle()
+	require.Equal(t, mailbox, s.position().current(), "after a pasted answer")
+
+	s.watch(counter)
+	s.save(draft{passes: 1}, counter)
+	s.settle()
+	require.Equal(t, mailbox, s.position().current(), "after an exercise that the class skips")
+
+	s.save(draft{}, adversary)
+	s.settle()
+	require.Equal(t, adversary, s.position().current(), "after work on another exercise")
 }
 
 func TestWorklist_LabKeepsTheScreenOnlyForARepair(t *testing.T) {
@@ -337,5 +408,5 @@ func TestWorklist_LabKeepsTheScreenOnlyForARepair(t *testing.T) {
 		states{lookup: changed, drain: started, lab: untouched})
 	w := worklist{shown: lab}
 	require.Equal(t, worklist{shown: lab, queue: []*course.Exercise{lookup, lab}}, w.saved(at, []*course.Exercise{lookup, lab}))
-	require.Equal(t, worklist{shown: drain, queue: []*course.Exercise{drain, lab}}, w.saved(at, []*course.Exercise{drain, lab}))
+	require.Equal(t, worklist{shown: drain, queue: []*course.Exercise{drain, lab}, visiting: true}, w.saved(at, []*course.Exercise{drain, lab}))
 }

@@ -1,20 +1,16 @@
 package route
 
-import (
-	"time"
-
-	"github.com/protocluster/workshop/internal/verdict"
-)
+import "github.com/protocluster/workshop/internal/verdict"
 
 // A Learner is the part of a learner's progress that determines the route. It names exercises by their IDs.
 // The zero Learner is a newcomer without an agenda.
 type Learner struct {
 	Agenda     []string
-	Minutes    map[string]int       // that the agenda gives to its exercises
-	Tested     string               // the exercise that the learner last chose to test
-	Passes     map[string]Pass      // the exercises that have passed, even if they have changed since
-	Unfinished map[string]bool      // the exercises whose code is neither the stub nor known to pass
-	Ran        map[string]time.Time // when the learner last worked on each exercise whose tests have run
+	Minutes    map[string]int  // that the agenda gives to its exercises
+	Tested     string          // the exercise that the learner last chose to test
+	Place      string          // like Tested, but only among the exercises of the agenda
+	Passes     map[string]Pass // the exercises that have passed, even if they have changed since
+	Unfinished map[string]bool // the exercises whose code is neither the stub nor known to pass
 }
 
 // A Pass records that an exercise has passed.
@@ -28,8 +24,8 @@ type Pass struct {
 // A missing or damaged file counts as empty, and is left to the workshop command to repair.
 func ReadLearner(decode func(name string, v any) error) Learner {
 	var saved struct {
-		Tested string
-		Agenda struct {
+		Tested, Place string
+		Agenda        struct {
 			Exercises []string
 			Minutes   map[string]int
 		}
@@ -37,21 +33,16 @@ func ReadLearner(decode func(name string, v any) error) Learner {
 			Passed         string
 			Failing        []string
 			Recent, RanLab bool
-			Runs           int
-			Last           time.Time
 		}
 	}
 	_ = decode("progress.json", &saved)
 	l := Learner{
-		Agenda: saved.Agenda.Exercises, Minutes: saved.Agenda.Minutes, Tested: saved.Tested,
-		Passes: map[string]Pass{}, Unfinished: map[string]bool{}, Ran: map[string]time.Time{},
+		Agenda: saved.Agenda.Exercises, Minutes: saved.Agenda.Minutes, Tested: saved.Tested, Place: saved.Place,
+		Passes: map[string]Pass{}, Unfinished: map[string]bool{},
 	}
 	for id, record := range saved.Exercises {
 		if record.Passed != "" {
 			l.Passes[id] = Pass{Recent: record.Recent, RanLab: record.RanLab}
-		}
-		if record.Runs > 0 {
-			l.Ran[id] = record.Last
 		}
 		var latest struct{ Passed, Untouched bool }
 		if decode(verdict.File(id), &latest) == nil {

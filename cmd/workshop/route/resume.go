@@ -40,7 +40,7 @@ func (r *Route) Ahead() *Exercise {
 	}
 	from := r.tested()
 	if !slices.Contains(exercises, from) { // such as an exercise that the class skips
-		from = slices.MaxFunc(exercises, func(a, b *Exercise) int { return r.learner.Ran[a.ID].Compare(r.learner.Ran[b.ID]) })
+		from = exercises[max(0, slices.IndexFunc(exercises, func(e *Exercise) bool { return e.ID == r.learner.Place }))]
 	}
 	return r.FirstOpen(exercises, slices.IndexFunc(exercises, func(e *Exercise) bool {
 		return e == from || from.IsStage() && e.Chapter() == from.Chapter() // a stage may have broken an earlier one

@@ -14,6 +14,7 @@ import (
 	"fmt"
 	"os"
 	"path/filepath"
+	"slices"
 	"time"
 
 	"github.com/protocluster/workshop/cmd/workshop/internal/agenda"
@@ -31,7 +32,18 @@ const breakThreshold = 5 * time.Minute
 type Progress struct {
 	Exercises map[string]Record `json:"exercises"`        // keyed by ID
 	Tested    string            `json:"tested,omitempty"` // ID of the exercise that the learner last chose to test
+	Place     string            `json:"place,omitempty"`  // like Tested, but only among the exercises of the agenda
 	Agenda    agenda.Agenda     `json:"agenda,omitzero"`
+}
+
+// MoveTo notes that the learner has chosen to test the exercise with the given ID.
+func (p *Progress) MoveTo(id string) {
+	for _, tested := range []string{p.Tested, id} { // an earlier release has recorded only Tested
+		if slices.Contains(p.Agenda.IDs, tested) {
+			p.Place = tested
+		}
+	}
+	p.Tested = id
 }
 
 // Record is a learner's progress on one exercise.
