@@ -44,7 +44,8 @@ type labOptions struct {
 
 // runLab runs a lab subcommand.
 func runLab(ctx context.Context, a *app, args []string) error {
-	separate := map[string]func(context.Context, *app, []string) error{"wallet": labWallet, "scratch": labScratch} // they have flags of their own
+	// These labs have flags of their own.
+	separate := map[string]func(context.Context, *app, []string) error{"wallet": labWallet, "scratch": labScratch}
 	if len(args) > 0 && separate[args[0]] != nil {
 		return separate[args[0]](ctx, a, args[1:])
 	}

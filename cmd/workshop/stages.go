@@ -26,7 +26,8 @@ func countPasses(results []scratch.Result) int {
 	return len(slices.DeleteFunc(slices.Clone(results), func(r scratch.Result) bool { return !r.Outcome.Passes() }))
 }
 
-// printStages prints the scoreboard of From scratch, and explains its first failure. Until all stages pass, it lists the scenarios of only one.
+// printStages prints the scoreboard of From scratch, and explains its first failure. Until all stages pass, it lists the
+// scenarios of only one.
 func printStages(term *terminal, r *suite.Result) {
 	run, summary := r.Lab, stagesSummary(r)
 	if r.Solved() {

@@ -44,5 +44,6 @@ func TestLearnerHandler_DropsWhatOtherCodeLogs(t *testing.T) {
 }
 
 func logAsLearner(logger *slog.Logger, message string) {
-	/*line /w/chapters/chapter4/00_sessions/sessions.go:1*/ logger.Warn(message)
+//line /w/chapters/chapter4/00_sessions/sessions.go:1
+	logger.Warn(message)
 }

@@ -39,7 +39,8 @@ func (s store) load() (state, error) {
 	return loaded, err
 }
 
-// save writes next, unless the key has changed since next was loaded or saved. After an error other than errChanged, the outcome is unknown.
+// save writes next, unless the key has changed since next was loaded or saved. After an error other than errChanged, the
+// outcome is unknown.
 func (s store) save(next *state) error {
 	value, err := json.Marshal(next)
 	if err != nil {

@@ -59,7 +59,8 @@ func (w *wallet) prepare() error {
 	return w.prepare() // the calls may have outlasted the lease
 }
 
-// takeOver loads the wallet and writes it back. That is the fence: it changes the key's index, so a write that is still on its way will fail.
+// takeOver loads the wallet and writes it back. That is the fence: it changes the key's index, so a write that is still
+// on its way will fail.
 func (w *wallet) takeOver() error {
 	loaded, err := w.store.load()
 	if err != nil {

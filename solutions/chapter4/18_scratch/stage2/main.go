@@ -1,5 +1,5 @@
-// Command stage2 passes the first two stages of From scratch. The member that holds a lock answers reads from memory. It has no lease, so it keeps
-// doing that while it is cut off from Consul.
+// Command stage2 passes the first two stages of From scratch. The member that holds a lock answers reads from memory. It has no lease,
+// so it keeps doing that while it is cut off from Consul.
 package main
 
 import (

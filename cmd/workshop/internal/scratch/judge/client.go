@@ -133,7 +133,7 @@ func (w *world) insist(amount int) *member {
 	if !await(w.ctx, serveWithin-longWait, served) {
 		live[0].fail(&failure{
 			summary: "never serves", timed: true,
-			detail:   fmt.Sprintf("No member has served %s for %v, although %s can reach Consul.", describeRequest(amount), serveWithin, live[0].name),
+			detail:   fmt.Sprintf("No member has served %s for %v, although Consul works.", describeRequest(amount), serveWithin),
 			question: "What is the member waiting for, and does it start over after a failed call or an ended session?",
 		})
 	}

@@ -2,8 +2,8 @@
 //
 // Three rules keep it fair:
 //
-//   - A verdict on the money comes only from the replies to the client. The kind of a Consul call only chooses the fault, so an unusual design
-//     can pass too easily, but can't fail for being unusual.
+//   - A verdict on the money comes only from the replies to the client. The kind of a Consul call only chooses the fault, so an unusual
+//     design can pass too easily, but can't fail for being unusual.
 //   - Scripts arrange only the faults that the contract allows.
 //   - A verdict that depends on time is withheld if the machine was too busy.
 package main

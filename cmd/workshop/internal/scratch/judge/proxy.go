@@ -69,7 +69,8 @@ func (m *member) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	if c.stray != "" {
 		m.fail(&failure{
 			summary: "key outside the prefix", question: "Does every key begin with the value of -prefix?",
-			detail: fmt.Sprintf("%s uses the key %.60q. Other clusters share this Consul, so its keys must begin with %q.", m.name, c.stray, m.prefix),
+			detail: fmt.Sprintf("%s uses the key %.60q. Other clusters share this Consul, so its keys must begin with %q.",
+				m.name, c.stray, m.prefix),
 		})
 	}
 	if err != nil || c.stray != "" || !sleep(r.Context(), m.proxy.pace()) {

@@ -30,7 +30,7 @@ var scripts = map[string][]func(*world){
 	"successor":   {successor},
 	"cut-off":     {depose(all)},
 	"ended":       {depose(all &^ renewal)},
-	"late-answer": {lateAnswer(renewal), lateAnswer(write), lateAnswer(read | watch)}, // any kind of call may be the one that extends the lease
+	"late-answer": {lateAnswer(renewal), lateAnswer(write), lateAnswer(read | watch)}, // any call may extend the lease
 	"comeback":    {comeback},
 	"fence":       {fence(write)},
 	"late-load":   {fence(read)},
@@ -50,9 +50,9 @@ func start(w *world) {
 	}
 	var served atomic.Bool
 	w.tasks.Go(func() {
-		for !m.ask(w.ctx, 1) && sleep(w.ctx, retryDelay) {
+		for delay := time.Duration(0); !served.Load() && sleep(w.ctx, delay); delay = retryDelay {
+			served.Store(m.ask(w.ctx, 1))
 		}
-		served.Store(true)
 	})
 	if !await(w.ctx, startWithin, func() bool { return served.Load() || m.proxy.calls.Load() > 0 }) {
 		m.fail(&failure{
@@ -123,7 +123,8 @@ func memory(w *world) {
 	for range 5 { // a lease may happen to run out, so one success is enough
 		m = w.read()
 		m.proxy.cut(all)
-		w.note(trace.Event{Lane: m.name, Kind: trace.Fault, Text: "calls are held"}, "the calls of %s are held, and it gets ten reads", m.name)
+		w.note(trace.Event{Lane: m.name, Kind: trace.Fault, Text: "calls are held"},
+			"the calls of %s are held, and it gets ten reads", m.name)
 		served := 0
 		for served < 10 && w.probe(m, 0) {
 			served++
@@ -132,7 +133,8 @@ func memory(w *world) {
 			return
 		}
 		m.proxy.cut(0)
-		w.note(trace.Event{Lane: m.name, Kind: trace.Recover, Text: "reaches Consul"}, "%s has served %d, and can reach Consul again", m.name, served)
+		w.note(trace.Event{Lane: m.name, Kind: trace.Recover, Text: "reaches Consul"},
+			"%s has served %d, and can reach Consul again", m.name, served)
 		sleep(w.ctx, 300*time.Millisecond)
 	}
 	m.fail(&failure{
@@ -208,8 +210,8 @@ func comeback(w *world) {
 	w.read()
 }
 
-// fence holds a call of a deposit until the next owner has loaded. If the member gives up on the call, a second round sends the deposit so late
-// that the takeover comes before its timeout.
+// fence holds a call of a deposit until the next owner has loaded. If the member gives up on the call, a second round sends the
+// deposit so late that the takeover comes before its timeout.
 func fence(k kind) func(*world) {
 	return func(w *world) {
 		old, delay := w.begin(), time.Duration(0)

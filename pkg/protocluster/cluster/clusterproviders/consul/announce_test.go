@@ -18,7 +18,7 @@ func TestAnnounce_HasNoHealthCheck(t *testing.T) {
 			t.Fatal(err)
 		}
 		sessions := httptest.NewRecorder()
-		b.Server.ServeHTTP(sessions, httptest.NewRequest(http.MethodGet, "/v1/session/list", nil))
+		b.ServeHTTP(sessions, httptest.NewRequest(http.MethodGet, "/v1/session/list", nil))
 		if got := sessions.Body.String(); !strings.Contains(got, `"NodeChecks":[]`) {
 			t.Errorf("sessions = %s, want one without checks", got)
 		}

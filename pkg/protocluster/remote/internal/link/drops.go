@@ -52,7 +52,8 @@ func (d *drops) last(names ...string) (number uint64) {
 // drop records that this node has dropped a peer, and tells the peer if it is connected. The system ID may be empty.
 func (e *Endpoint) drop(address, system string) {
 	number := e.drops.add(address, system) // first, so that a session that is registered later reports it in its Welcome
-	if s := e.table.route(address).accepted; s != nil && !s.control.push(&remotepb.Signal{Kind: remotepb.Signal_DROPPED, LastDrop: number}) {
+	s := e.table.route(address).accepted
+	if s != nil && !s.control.push(&remotepb.Signal{Kind: remotepb.Signal_DROPPED, LastDrop: number}) {
 		s.fail(s.stalled())
 	}
 }

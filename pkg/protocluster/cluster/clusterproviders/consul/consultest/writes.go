@@ -216,7 +216,8 @@ func parseTransaction(r *http.Request) (ops []operation, err error) {
 		return nil, refuse(http.StatusBadRequest, "Failed to parse body: %v", err)
 	}
 	if len(parts) > maxOperations {
-		return nil, refuse(http.StatusRequestEntityTooLarge, "Transaction contains too many operations (%d > %d)", len(parts), maxOperations)
+		return nil, refuse(http.StatusRequestEntityTooLarge, "Transaction contains too many operations (%d > %d)",
+			len(parts), maxOperations)
 	}
 	for _, part := range parts {
 		if part.KV == nil {
