@@ -57,7 +57,7 @@ func TestWriteFailedTests_ReplacesOnlyOneList(t *testing.T) {
 			t.Errorf("page = %q, %v, want %q", got, err, want)
 		}
 	}
-	if err := misconception.WriteFailedTests(&suite.Result{Exercise: e}, "c"); err == nil || !strings.Contains(err.Error(), "[c](c/) fails:") {
+	if err := misconception.WriteFailedTests(&suite.Result{Exercise: e}, "c"); err == nil || !strings.Contains(err.Error(), "`c` fails:") {
 		t.Errorf("error = %v, want it to show the missing line", err)
 	}
 }

@@ -14,7 +14,6 @@ import (
 
 	"github.com/protocluster/workshop/cmd/workshop/internal/atomicfile"
 	"github.com/protocluster/workshop/cmd/workshop/internal/course"
-	"github.com/protocluster/workshop/cmd/workshop/internal/misconception"
 )
 
 //go:embed files/*.tmpl
@@ -34,7 +33,7 @@ func Write(e *course.Exercise) ([]string, error) {
 		{"solution.tmpl", path.Join(e.SolutionDir(), e.Package()+".go")},
 		{"test.tmpl", path.Join(e.TestDir(), e.Package()+"_test.go")},
 		{"wrong.tmpl", path.Join(e.IncorrectDir(example), e.Package()+".go")},
-		{"misconceptions.tmpl", misconception.Page(e)},
+		{"misconceptions.tmpl", e.MisconceptionsPage()},
 	}
 	data := map[string]any{
 		"ID": e.ID, "Title": e.Title, "Name": e.Name(),

@@ -33,7 +33,7 @@ func (p *Checker) wrong(ctx context.Context) (Result, error) {
 		if err == nil && diagnosed != nil && diagnosed.Misconception != w.Misconception {
 			f.problem("%s: incorrect solution %s is diagnosed as a different misconception; run \"go tool workshop author "+
 				"check\" to update %s",
-				r.Exercise.ID, w.Misconception, misconception.Page(r.Exercise))
+				r.Exercise.ID, w.Misconception, r.Exercise.MisconceptionsPage())
 		}
 		return err
 	})
@@ -129,8 +129,8 @@ func (p *Checker) eachIncorrect(ctx context.Context, group []*course.Exercise, f
 // minIncorrect is the minimum number of incorrect solutions per exercise.
 const minIncorrect = 3
 
-// listed checks that the incorrect solutions in the manifest match the directories on
-// disk and the sections of misconceptions.md.
+// listed checks that the incorrect solutions in the manifest match the patches, the directories
+// and the sections of misconceptions.md.
 func listed(e *course.Exercise) []string {
 	var problems []string
 	folders, err := e.Misconceptions()
@@ -143,7 +143,7 @@ func listed(e *course.Exercise) []string {
 	}
 	slices.Sort(names)
 	if !slices.Equal(names, folders) {
-		problems = append(problems, fmt.Sprintf("the manifest lists the incorrect solutions %s, but the directories are %s",
+		problems = append(problems, fmt.Sprintf("the manifest lists the incorrect solutions %s, but the patches and directories are %s",
 			strings.Join(names, ", "), strings.Join(folders, ", ")))
 	}
 	if e.HasCode() && len(names) < minIncorrect {
@@ -159,7 +159,7 @@ func listed(e *course.Exercise) []string {
 	}
 	if !slices.Equal(names, described) {
 		problems = append(problems, fmt.Sprintf("the manifest lists the incorrect solutions %s, but %s describes %s",
-			strings.Join(names, ", "), misconception.Page(e), strings.Join(described, ", ")))
+			strings.Join(names, ", "), e.MisconceptionsPage(), strings.Join(described, ", ")))
 	}
 	return problems
 }

@@ -146,3 +146,29 @@ func TestPlan_SeparateStageBuildsOnProject(t *testing.T) {
 		t.Errorf("Reference(9.1) = %q, %v; want only shop.go", files, err)
 	}
 }
+
+func TestPatched_ReadsEachPlaceForAPatch(t *testing.T) {
+	const (
+		dir  = "exercises_test/testdata/wrong/chapter9/01_one/"
+		hunk = "@@ -2,4 +2,4 @@\n\n func F() int {\n-\treturn 1\n+\treturn 3\n }\n" // an editor has trimmed the empty line
+		page = "## P\n\n`p` fails:\n\n- `TestF`\n\n```diff p/one.go\n" + hunk + "```\n"
+	)
+	for name, file := range map[string][2]string{
+		"page":             {"misconceptions.md", page},
+		"no final newline": {"misconceptions.md", strings.TrimSpace(page)},
+		"Windows":          {"misconceptions.md", "\ufeff" + strings.ReplaceAll(page, "\n", "\r\n")},
+		"separate file":    {"p/one.go.patch", "--- a/one.go\n+++ b/one.go\n" + hunk},
+	} {
+		e := exercise(t)
+		fixture.Write(t, e.Path(), dir+file[0], file[1])
+		if files, err := variant.Patched(e, "p"); err != nil || !strings.Contains(string(files["one.go"]), "return 3") {
+			t.Errorf("%s: Patched = %q, %v; want the patched file", name, files, err)
+		}
+		if _, err := variant.Expand(e, "p"); err != nil {
+			t.Errorf("%s: Expand: %v", name, err)
+		}
+		if patches, err := e.Patches(); err != nil || len(patches) > 0 {
+			t.Errorf("%s: after Expand, Patches = %q, %v; want none", name, patches, err)
+		}
+	}
+}
