@@ -6,6 +6,7 @@ import (
 	"io/fs"
 	"os"
 	"slices"
+	"strings"
 )
 
 // archived is the stored form of a Result.
@@ -43,11 +44,20 @@ func Archive(file string, results []Result, names []string, retired ...string) (
 		return len(names)
 	}
 	slices.SortStableFunc(kept, func(a, b archived) int { return place(a) - place(b) })
-	text, err := json.MarshalIndent(kept, "", " ")
-	if err == nil {
-		err = os.WriteFile(file, text, 0o644)
+	return resultsOf(kept), store(file, kept)
+}
+
+// store writes a JSON array with one workload on each line.
+func store(file string, kept []archived) error {
+	lines := make([]string, len(kept))
+	for i, a := range kept {
+		line, err := json.Marshal(a)
+		if err != nil {
+			return err
+		}
+		lines[i] = string(line)
 	}
-	return resultsOf(kept), err
+	return os.WriteFile(file, []byte("[\n"+strings.Join(lines, ",\n")+"\n]\n"), 0o644)
 }
 
 // Archived returns the results that [Archive] has written to file, or none if it doesn't exist.
