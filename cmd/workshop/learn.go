@@ -115,7 +115,7 @@ func printCompletion(term *terminal) {
 	fmt.Fprint(term.out, "  run      go tool workshop lab up -code mine\n           go run "+
 		"./chapters/chapter3/07_processes/pingpong\n  compare  go tool workshop diff mailbox (or any other exercise)\n  "+
 		"break    chapters/chapter5/README.md#several-members\n  read     "+
-		"chapters/chapter4/README.md#what-is-not-guaranteed\n  build    pkg/protocluster/README.md (use the library "+
+		"chapters/chapter4/PART3.md#what-is-not-guaranteed\n  build    pkg/protocluster/README.md (use the library "+
 		"in your own programs)\n")
 }
 

@@ -62,15 +62,12 @@ func view(epoch uint64, members ...string) *cluster.View {
 	return v
 }
 
-// places assigns each identity to the first member in its preference list that is up. It
-// counts the calls to owner, which may be concurrent.
+// places assigns each identity to the first member in its preference list that is up.
 type places struct {
 	lists map[cluster.Identity]string
-	asked atomic.Int64
 }
 
 func (p *places) owner(id cluster.Identity, members []cluster.Member) (cluster.Member, error) {
-	p.asked.Add(1)
 	for name := range strings.FieldsSeq(p.lists[id]) {
 		for _, m := range members {
 			if m.ID == name && m.Status == cluster.Up {

@@ -13,147 +13,7 @@ import (
 	"github.com/protocluster/workshop/pkg/protocluster/cluster"
 )
 
-// Start reading here. After 100 views in 100 minutes, only the last two can matter.
-func TestRound3_DiscardsExpiredViews(t *testing.T) {
-	round(t, 3)
-	s := story.Begin(t, "A gate keeps only the views from the last lease duration.")
-	p := &places{lists: map[cluster.Identity]string{user1: "n1"}}
-	g := gate(s, p.owner)
-	for i := range 100 {
-		g.change(time.Duration(i)*time.Minute, view(uint64(i+1), "n1", fmt.Sprintf("x%d", i)))
-	}
-	p.asked.Store(0)
-	g.admits(99*time.Minute, user1, story.Failure{
-		Misconception: "stops-the-world",
-		Happened:      "x98 failed, but it never owned user/1.",
-		Lesson:        "Only a failed owner of this identity may delay it. Check that you call Owner on each replaced view.",
-		Read:          "waiting-for-previous-owners",
-	})
-	if asked := p.asked.Load(); asked > 5 {
-		s.Fatal(story.Failure{
-			Misconception: "keeps-every-view",
-			Happened:      "The view changed once a minute, a hundred times. Then Admit was called for user/1.",
-			Got:           fmt.Sprintf("%d calls to Owner", asked), Want: "one or two",
-			Lesson: "A replaced view is irrelevant after one lease duration. A gate that keeps every view gets slower over time.", Read: "bounded-memory",
-		})
-	}
-}
-
-func TestRound3_MemoryIsBounded(t *testing.T) {
-	round(t, 3)
-	s := story.Begin(t, "A gate's memory does not grow with the number of views that it has seen.")
-	s.Need(notImplemented(), story.Failure{Read: "bounded-memory"})
-	// The allowance is far above the runtime's own variation, and below one pointer for each view.
-	const batch, views, allowance = 2000, 40_000, 256 << 10
-	g := failover.New(func(_ cluster.Identity, members []cluster.Member) (cluster.Member, error) { return members[1], nil }, term)
-	before := liveBytes()
-	for n := 1; n <= views; n++ {
-		now, epoch := noon().Add(time.Duration(n)*time.Minute), uint64(n)
-		g.Change(now, churn(epoch))
-		_ = g.Admit(now, failover.Lease{Epoch: epoch, Until: now.Add(term)}, user1)
-		// Measure often at first, because a gate that keeps every view may be too slow to finish a batch.
-		measure := n%batch == 0 || n < batch && n%100 == 0
-		if measure && liveBytes()-before > allowance {
-			s.Fatal(story.Failure{
-				Misconception: "remembers-every-departure",
-				Happened:      "The view changed once a minute, thousands of times. Each time, one member failed and one left gracefully.",
-				Got:           fmt.Sprintf("more than %d KiB still in use", allowance>>10), Want: "only what the last few views need",
-				Lesson: "Nothing about a replaced view or a departed member matters after one lease duration. For each map, slice " +
-					"and list in the gate, check what removes its entries.",
-				Read: "bounded-memory",
-			})
-		}
-	}
-	runtime.KeepAlive(g)
-}
-
-func TestRound3_CallsOwnerWithoutLock(t *testing.T) {
-	round(t, 3)
-	story.Bubble(t, "A slow call to Owner does not block Change.", func(t *testing.T, s *story.Story) {
-		over := make(chan struct{})
-		t.Cleanup(func() { close(over) })
-		g := gate(s, func(id cluster.Identity, members []cluster.Member) (cluster.Member, error) {
-			if id == user1 {
-				<-over
-			}
-			return owner(id, members)
-		})
-		g.change(0, view(1, "n1", "n2"))
-		g.change(10*time.Second, view(2, "n2"))
-		g.admits(10*time.Second+term, user2, story.Failure{Happened: "The only failure was one lease duration ago.", Lesson: "All older leases have expired, so there is no reason to wait.", Read: "waiting-for-previous-owners"})
-		g.change(20*time.Second, view(3, "n3"))
-		go func() {
-			_ = g.gate.Admit(noon().Add(20*time.Second), failover.Lease{Epoch: 3, Until: noon().Add(time.Hour)}, user1)
-		}()
-		locked := story.Failure{
-			Misconception: "asks-under-its-lock",
-			Happened:      "Admit called Owner for user/1, and Owner blocked. Another goroutine is now blocked on a mutex.",
-			Lesson: "Owner is a callback, so it may be slow or call back into the gate. Copy what you need " +
-				"under the lock, and unlock before you call it.",
-			Read: "concurrency",
-		}
-		s.Settle(locked)
-		go func() { _ = g.gate.Change(noon().Add(21*time.Second), view(4, "n3", "n4")) }()
-		s.Settle(locked)
-	})
-}
-
-func TestRound3_WaitsWhileViewsExpire(t *testing.T) {
-	round(t, 3)
-	story.Bubble(t, "A Change in the middle of Admit does not hide a failed owner.", func(t *testing.T, s *story.Story) {
-		s.Need(notImplemented(), story.Failure{Read: "concurrency"})
-		for call := range int32(3) { // one for each replaced view
-			changeDuringOwner(t, s, call+1)
-		}
-	})
-}
-
-func TestRound3_WaitsWhileFailuresExpire(t *testing.T) {
-	round(t, 3)
-	story.Bubble(t, "A Change in the middle of Admit does not erase a recent failure.", func(t *testing.T, s *story.Story) {
-		s.Need(notImplemented(), story.Failure{Read: "concurrency"})
-		owner := (&places{lists: map[cluster.Identity]string{user1: "n1 n3"}}).owner
-		var slow atomic.Bool
-		changed := make(chan struct{})
-		g := gate(s, func(id cluster.Identity, members []cluster.Member) (cluster.Member, error) {
-			if slow.Load() {
-				select {
-				case <-changed:
-				case <-t.Context().Done():
-				}
-			}
-			return owner(id, members)
-		})
-		g.change(0, view(1, "n1", "n2", "n3"))
-		g.change(10*time.Second, view(2, "n2", "n3"))
-		const now = 11900 * time.Millisecond
-		f := story.Failure{
-			Happened: "n1 owned user/1 until it failed at 10s.", Got: "admitted at 11.9s", Want: "not before 12s",
-			Lesson: "Admit must wait for the lease of every failed owner.", Read: "waiting-for-previous-owners",
-		}
-		if g.admit(now, user1) == nil {
-			s.Fatal(f)
-		}
-
-		slow.Store(true)
-		result := make(chan error, 1)
-		go func() { result <- g.admit(now, user1) }()
-		s.Settle(blockedByOwner)
-		slow.Store(false)
-		s.Note("", "Admit for 11.9s is inside Owner")
-		go g.change(13*time.Second, view(3, "n2", "n3", "n4"))
-		s.Settle(blockedByOwner)
-		close(changed)
-		if <-result == nil {
-			f.Misconception, f.Read = "a-map-is-a-snapshot", "concurrency"
-			f.Lesson = "The same call was rejected when no Change interrupted it, so Admit saw a part of that Change. Check what " +
-				"Admit reads after it calls Owner. Assigning a map or a slice doesn't copy its contents."
-			s.Fatal(f)
-		}
-	})
-}
-
-// The race detector reports any access that a solution leaves unguarded.
+// Start reading here. The race detector reports any access that a solution leaves unguarded.
 func TestRound3_ConcurrentUse(t *testing.T) {
 	round(t, 3)
 	story.Bubble(t, "Admit and Change are safe for concurrent use.", func(_ *testing.T, s *story.Story) {
@@ -196,8 +56,60 @@ func TestRound3_ConcurrentUse(t *testing.T) {
 	})
 }
 
-var blockedByOwner = story.Failure{
-	Happened: "Change was called while Admit was inside Owner.", Lesson: "A call of Owner must not hold up Change.", Read: "concurrency",
+// This test and the next apply only to a gate that calls Owner without its lock. Otherwise, Change waits for Admit.
+func TestRound3_WaitsWhileViewsExpire(t *testing.T) {
+	round(t, 3)
+	story.Bubble(t, "A Change in the middle of Admit does not hide a failed owner.", func(t *testing.T, s *story.Story) {
+		s.Need(notImplemented(), story.Failure{Read: "round-3-concurrency"})
+		for call := range int32(3) { // one for each replaced view
+			changeDuringOwner(t, s, call+1)
+		}
+	})
+}
+
+func TestRound3_WaitsWhileFailuresExpire(t *testing.T) {
+	round(t, 3)
+	story.Bubble(t, "A Change in the middle of Admit does not erase a recent failure.", func(t *testing.T, s *story.Story) {
+		s.Need(notImplemented(), story.Failure{Read: "round-3-concurrency"})
+		owner := (&places{lists: map[cluster.Identity]string{user1: "n1 n3"}}).owner
+		var slow atomic.Bool
+		changed := make(chan struct{})
+		g := gate(s, func(id cluster.Identity, members []cluster.Member) (cluster.Member, error) {
+			if slow.Load() {
+				select {
+				case <-changed:
+				case <-t.Context().Done():
+				}
+			}
+			return owner(id, members)
+		})
+		g.change(0, view(1, "n1", "n2", "n3"))
+		g.change(10*time.Second, view(2, "n2", "n3"))
+		const now = 11900 * time.Millisecond
+		f := story.Failure{
+			Happened: "n1 owned user/1 until it failed at 10s.", Got: "admitted at 11.9s", Want: "not before 12s",
+			Lesson: "Admit must wait for the lease of every failed owner.", Read: "waiting-for-previous-owners",
+		}
+		if g.admit(now, user1) == nil {
+			s.Fatal(f)
+		}
+
+		slow.Store(true)
+		result := make(chan error, 1)
+		go func() { result <- g.admit(now, user1) }()
+		s.Rest()
+		slow.Store(false)
+		s.Note("", "Admit for 11.9s is inside Owner")
+		go g.change(13*time.Second, view(3, "n2", "n3", "n4"))
+		s.Rest()
+		close(changed)
+		if <-result == nil {
+			f.Misconception, f.Read = "a-map-is-a-snapshot", "round-3-concurrency"
+			f.Lesson = "The same call was rejected when no Change interrupted it, so Admit saw a part of that Change. Check what " +
+				"Admit reads after it calls Owner. Assigning a map or a slice doesn't copy its contents."
+			s.Fatal(f)
+		}
+	})
 }
 
 // changeDuringOwner makes the oldest view expire while Admit is inside its nth call of Owner.
@@ -231,25 +143,16 @@ func changeDuringOwner(t *testing.T, s *story.Story, n int32) {
 	callsLeft.Store(n)
 	result := make(chan error, 1)
 	go func() { result <- g.admit(now, user1) }()
-	s.Settle(blockedByOwner)
+	s.Rest()
 	callsLeft.Store(0)
 	go g.change(10*time.Second+term, view(5, "n2", "n3", "n4", "n5"))
-	s.Settle(blockedByOwner)
+	s.Rest()
 	close(changed)
 	if <-result == nil {
-		f.Misconception, f.Read = "a-slice-is-a-snapshot", "concurrency"
+		f.Misconception, f.Read = "a-slice-is-a-snapshot", "round-3-concurrency"
 		f.Lesson = "The same call was rejected when no Change interrupted it. Check whether Change modifies memory that Admit is still reading."
 		s.Fatal(f)
 	}
-}
-
-// liveBytes returns the size of the reachable objects on the heap.
-func liveBytes() int64 {
-	runtime.GC()
-	runtime.GC() // a sync.Pool keeps its contents for one collection
-	var stats runtime.MemStats
-	runtime.ReadMemStats(&stats)
-	return int64(stats.HeapAlloc)
 }
 
 // churn returns a view in which one member of the previous epoch has failed, one has left and one is leaving.

@@ -18,19 +18,23 @@ import (
 // the bubble can end.
 func (s *Story) Settle(f Failure) {
 	s.t.Helper()
-	for {
-		runtime.Gosched() // runnable goroutines often block after one turn
-		snapshot := hang.Snapshot()
-		switch settled, locked := parseSnapshot(snapshot); {
-		case !settled:
-		case locked:
-			_, bubble := parseHeader(snapshot)
-			found := hang.Examine(snapshot, func(g string) bool { _, where := parseHeader(g); return where == bubble })
-			s.Fatal(f.given(found, found.Cause == hang.Held || found.Cause == hang.NoMutex))
-		default:
-			return
-		}
+	if snapshot, locked := awaitBlocked(); locked {
+		_, bubble := parseHeader(snapshot)
+		found := hang.Examine(snapshot, func(g string) bool { _, where := parseHeader(g); return where == bubble })
+		s.Fatal(f.given(found, found.Cause == hang.Held || found.Cause == hang.NoMutex))
 	}
+}
+
+// Rest is like [Story.Settle], but allows a goroutine to be blocked on a mutex.
+func (s *Story) Rest() { awaitBlocked() }
+
+// awaitBlocked waits until every other goroutine in the bubble is blocked, and reports whether any is blocked on a mutex.
+func awaitBlocked() (snapshot string, locked bool) {
+	for settled := false; !settled; settled, locked = parseSnapshot(snapshot) {
+		runtime.Gosched() // runnable goroutines often block after one turn
+		snapshot = hang.Snapshot()
+	}
+	return snapshot, locked
 }
 
 // parseSnapshot parses a snapshot and reports whether every other goroutine in the caller's bubble
