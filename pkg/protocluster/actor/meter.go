@@ -46,6 +46,8 @@ func unwrapped(item any) any {
 		return m.message
 	case *tick:
 		return m.message
+	case *unstashed:
+		return m.message
 	}
 	return item
 }
