@@ -23,13 +23,7 @@ func (a *app) refreshAgenda(c *course.Course) {
 	case !slices.Equal(latest.IDs, p.Agenda.IDs):
 		fmt.Fprint(a.term.stderr, "The exercises of your agenda have changed. To see them, run: go tool workshop list\n\n")
 	}
-	err = a.tracker.store.Change(func(p *progress.Progress) {
-		if wasDropped := slices.Contains(p.Agenda.IDs, p.Tested) && !slices.Contains(latest.IDs, p.Tested); wasDropped {
-			p.Tested = ""
-		}
-		p.Agenda = latest
-	})
-	if err != nil {
+	if err := a.tracker.store.Change(func(p *progress.Progress) { p.EditAgenda(latest) }); err != nil {
 		fmt.Fprintln(a.term.stderr, err)
 	}
 }

@@ -120,17 +120,18 @@ const (
 // stages, and the later ones that count as passed, unless they have passed with the same code.
 func (w worklist) judged(at *position, e *course.Exercise, o outcome, recheck []*course.Exercise) worklist {
 	w.queue = slices.DeleteFunc(slices.Clone(w.queue), func(other *course.Exercise) bool { return other == e })
-	if o == testsPassed {
+	isRecheck := e.SharesCode() && e != w.stage // it asks for no others, so the runs end even if no pass can be recorded
+	if o == testsPassed && !isRecheck {
 		for _, other := range recheck {
 			w = w.owe(other)
 		}
-	} else if e == w.shown {
+	} else if o != testsPassed && e == w.shown {
 		w.visiting = false
 	}
 	switch {
 	case !e.SharesCode():
 		return w
-	case o == testsPassed && e != w.stage:
+	case o == testsPassed && isRecheck:
 		return w
 	case o == testsPassed:
 		return w.stagePassed(at)

@@ -178,11 +178,11 @@ func (s *session) settle() {
 	s.checkBook(at)
 }
 
-// checkPassedStages checks that, once a stage has passed with the current code, the first stage that it breaks doesn't count as passed.
+// checkPassedStages checks that, once the stage being worked on passes, the first stage that the code breaks doesn't count as passed.
 func (s *session) checkPassedStages(at *position) {
 	s.t.Helper()
-	passesNow := func(e *course.Exercise) bool { return s.progress.Exercises[e.ID].Passed == s.fingerprint(e) }
-	if i := slices.IndexFunc(s.stages, func(e *course.Exercise) bool { return !s.isRight(e) }); i >= 0 && slices.ContainsFunc(s.stages, passesNow) {
+	passesNow := s.work.stage != nil && s.progress.Exercises[s.work.stage.ID].Passed == s.fingerprint(s.work.stage)
+	if i := slices.IndexFunc(s.stages, func(e *course.Exercise) bool { return !s.isRight(e) }); i >= 0 && passesNow {
 		s.require(at.open(s.stages[i]), "%s is broken, but counts as passed", s.stages[i].Name())
 	}
 }
@@ -368,6 +368,21 @@ func TestWorklist_RechecksEveryStageThatHasPassed(t *testing.T) {
 		s.intended = nil
 		s.settle()
 		s.require(s.position().open(broken), "%s counts as passed", broken.Name())
+	}
+}
+
+// A pass isn't recorded if the learner has edited the tests, so every other stage stays unchecked.
+func TestWorklist_EndsIfNoPassIsRecorded(t *testing.T) {
+	c := newWalker(t).course
+	s := newSession(t, c, c.Exercises()[0])
+	for _, first := range s.stages {
+		w, runs := worklist{}.show(first), 0
+		for e := first; e != nil; e = w.next() {
+			others := slices.DeleteFunc(slices.Clone(s.stages), func(other *course.Exercise) bool { return other == e })
+			w = w.judged(s.position(), e, testsPassed, others)
+			runs++
+			require.LessOrEqual(t, runs, len(s.stages), "from %s", first.Name())
+		}
 	}
 }
 

@@ -46,6 +46,20 @@ func (p *Progress) MoveTo(id string) {
 	p.Tested = id
 }
 
+// EditAgenda replaces the agenda with a later version. If that drops the learner's exercise, their place is the next one that remains.
+func (p *Progress) EditAgenda(latest agenda.Agenda) {
+	remains := func(id string) bool { return slices.Contains(latest.IDs, id) }
+	p.MoveTo(p.Tested)
+	ahead := p.Agenda.IDs[max(0, slices.Index(p.Agenda.IDs, p.Place)):]
+	if i := slices.IndexFunc(ahead, remains); i > 0 {
+		p.Place = ahead[i]
+	}
+	if slices.Contains(p.Agenda.IDs, p.Tested) && !remains(p.Tested) {
+		p.Tested = ""
+	}
+	p.Agenda = latest
+}
+
 // Record is a learner's progress on one exercise.
 type Record struct {
 	Passed        string        `json:"passed,omitempty"`   // fingerprint of the code and tests that last passed

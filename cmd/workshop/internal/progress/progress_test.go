@@ -9,6 +9,7 @@ import (
 	"testing/synctest"
 	"time"
 
+	"github.com/protocluster/workshop/cmd/workshop/internal/agenda"
 	"github.com/protocluster/workshop/cmd/workshop/internal/progress"
 )
 
@@ -97,4 +98,14 @@ func TestUpdate_KeepsFileOnError(t *testing.T) {
 			t.Errorf("file contains %s, want it unchanged", after)
 		}
 	})
+}
+
+func TestEditAgenda_KeepsThePlace(t *testing.T) {
+	for tested, want := range map[string][2]string{"a": {"a", "a"}, "b": {"", "d"}, "d": {"d", "d"}, "x": {"x", ""}} {
+		p := progress.Progress{Tested: tested, Agenda: agenda.Agenda{IDs: []string{"a", "b", "c", "d"}}}
+		p.EditAgenda(agenda.Agenda{IDs: []string{"a", "d"}})
+		if got := [2]string{p.Tested, p.Place}; got != want {
+			t.Errorf("from %s: Tested and Place are %q, want %q", tested, got, want)
+		}
+	}
 }
