@@ -45,6 +45,12 @@ var mistakes = []member{
 	{name: "unconditional transaction", edits: []string{"api.KVCAS", "api.KVSet"}, stage: 1, summary: "lost"},
 	{name: "everyone answers from memory", program: "noowner", edits: []string{"time.Sleep(maxAge)", ""}, stage: 2, summary: "stale"},
 	{name: "always loads", edits: []string{"if w.session == session {", "if false {", "return w.prepare() //", "return nil //"}, stage: 2, summary: "needs Consul"},
+	{name: "a retry leaves the cache behind", stage: 2, summary: "stale", scenario: "unsure", edits: []string{
+		"state   state", "state state; cached int; cachedIn string",
+		"return w.state.Balance, err", "return w.cached, err",
+		saveDeposit, "if err := w.store.save(&w.state); err == nil { w.cached = w.state.Balance } else {",
+		"w.session = session\n", "if w.session = session; w.cachedIn != session { w.cachedIn, w.cached = session, w.state.Balance }\n",
+	}},
 	{name: "no lease", edits: []string{extend, "sent.Add(time.Hour)"}, stage: 3, summary: "stale", scenario: "cut-off"},
 	{name: "no wait", edits: []string{wait, "true"}, stage: 3, summary: "stale", scenario: "cut-off"},
 	{name: "short wait", edits: []string{wait, wait + "/2"}, stage: 3, summary: "stale", scenario: "cut-off"},

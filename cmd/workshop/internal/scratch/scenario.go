@@ -58,6 +58,11 @@ var Scenarios = []Scenario{
 		Question: "Which member may answer from memory, and what do the other two reply?",
 	},
 	{
+		Name: "unsure", Stage: 2, Success: "the balance had the retried deposit",
+		Story:    "Consul applies the owner's write, but the connection breaks. The client retries the deposit, and then reads.",
+		Question: "If a retry finds its deposit in Consul, does the balance in memory have it too?",
+	},
+	{
 		Name: "successor", Stage: 2, Success: "the next owner had all the money",
 		Story:    "The owner is killed, and the client reads from the next one.",
 		Question: "When does a new owner load the wallet?",
@@ -85,7 +90,7 @@ var Scenarios = []Scenario{
 	{
 		Name: "fence", Stage: 4, Success: "the new owner missed no deposit",
 		Story:    "The old owner's write reaches Consul after the new owner has loaded the wallet.",
-		Question: "What must the new owner change in Consul, so that the old owner's write fails?",
+		Question: "What does a takeover change in Consul, so that the old owner can't write, even after it has read the wallet again?",
 	},
 	{
 		Name: "late-load", Stage: 4, Success: "the new owner missed no deposit",

@@ -61,7 +61,7 @@ func parseCall(r *http.Request, body []byte, prefix string) call {
 		for _, op := range ops {
 			if kv := op.KV; kv.Verb != "" {
 				index := map[bool]string{true: fmt.Sprint("@", kv.Index)}[kv.Index > 0 || kv.Verb == "cas"]
-				parts = append(parts, strings.TrimSpace(fmt.Sprintf("%s %s%s %.50s", kv.Verb, relative(kv.Key), index, kv.Value)))
+				parts = append(parts, strings.TrimSpace(fmt.Sprintf("%s %s%s %s", kv.Verb, relative(kv.Key), index, clip(kv.Value, 50))))
 				if !strings.HasPrefix(kv.Verb, "get") && !strings.HasPrefix(kv.Verb, "check") {
 					c.kind = write
 				}
@@ -77,7 +77,7 @@ func parseCall(r *http.Request, body []byte, prefix string) call {
 	if query := strings.TrimSuffix(r.URL.RawQuery, "="); query != "" {
 		path += "?" + query
 	}
-	c.text = shorten(fmt.Sprintf("%s %s %.90s", r.Method, path, value))
+	c.text = shorten(fmt.Sprintf("%s %s %s", r.Method, path, clip([]byte(value), 90)))
 	return c
 }
 
@@ -102,11 +102,18 @@ func (c call) describeAnswer(r response) (gist string, failed bool) {
 	case text == "true", text == "false":
 		return text, false
 	case len(pairs) == 1 && strings.Contains(c.text, " kv/"):
-		return shorten(fmt.Sprintf("index %d %.50s", pairs[0].ModifyIndex, pairs[0].Value)), false
+		return shorten(fmt.Sprintf("index %d %s", pairs[0].ModifyIndex, clip(pairs[0].Value, 70))), false
 	}
 	return cmp.Or(shorten(txn.ID), "ok"), false
 }
 
 func shorten(text string) string {
 	return printable(strings.TrimSpace(sessionID.ReplaceAllString(text, "$1")))
+}
+
+func clip(value []byte, limit int) string {
+	if len(value) > limit {
+		return strings.ToValidUTF8(string(value[:limit]), "") + "…"
+	}
+	return string(value)
 }

@@ -20,7 +20,8 @@ func (l *lag) measure(ctx context.Context, probe func()) {
 	}
 }
 
-// watch returns a function that reports whether the machine has been too busy since: stalled for over a second, and for a tenth of the time.
+// watch returns a function that reports whether the machine has been too busy since then. That means stalled for over a second,
+// and for a tenth of the time.
 func (l *lag) watch() (wasBusy func() bool) {
 	began, before := time.Now(), l.total.Load()
 	return func() bool { return time.Duration(l.total.Load()-before) > max(time.Second, time.Since(began)/10) }

@@ -102,8 +102,9 @@ func (m *member) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	outcome, failed := c.describeAnswer(answer)
 	text := c.text + " -> " + outcome
 	m.hold(ctx, w, t, c, true, text)
-	e := entry{Event: m.toConsul(text), line: m.name + ": " + text, of: m.name, notable: failed || c.kind == write && outcome != "false"}
-	if e.Failed, e.Routine = failed, !e.notable && c.kind != read; t != nil {
+	changed := c.kind == write && outcome != "false"
+	e := entry{Event: m.toConsul(text), line: m.name + ": " + text, of: m.name, notable: failed || c.kind == read || changed}
+	if e.Failed, e.Routine = failed, !e.notable; t != nil {
 		e.Key, e.Routine, e.of, e.line = "Delayed call", false, "", e.line+" (released)"
 	}
 	if m.add(e); t == nil || !t.hangUp {

@@ -16,7 +16,7 @@ import (
 const (
 	clientLane, consulLane = "client", "Consul"
 
-	timelineLines, outputLines = 18, 6
+	timelineLines, outputLines = 22, 6
 	maxPrints                  = 100      // lines of a member's output in a trace
 	maxOutput                  = 10 << 20 // bytes
 )
@@ -27,7 +27,7 @@ type entry struct {
 
 	line    string // "" if it is only for the trace
 	of      string // the member whose background activity it is; "" for a step of the story
-	notable bool   // it may explain another member's failure, because it changes the store or is an error
+	notable bool   // it may explain another member's failure, because it reads or changes the store, or is an error
 }
 
 // A record collects what happens in a world. It is safe for concurrent use.

@@ -27,6 +27,7 @@ var scripts = map[string][]func(*world){
 	"late-write":  {lateWrite},
 	"memory":      {memory},
 	"one-owner":   {oneOwner},
+	"unsure":      {unsure},
 	"successor":   {successor},
 	"cut-off":     {depose(all)},
 	"ended":       {depose(all &^ renewal)},
@@ -134,7 +135,7 @@ func memory(w *world) {
 		}
 		m.proxy.cut(0)
 		w.note(trace.Event{Lane: m.name, Kind: trace.Recover, Text: "reaches Consul"},
-			"%s has served %d, and can reach Consul again", m.name, served)
+			"%s has served %d of the ten, and can reach Consul again", m.name, served)
 		sleep(w.ctx, 300*time.Millisecond)
 	}
 	m.fail(&failure{
@@ -154,6 +155,12 @@ func oneOwner(w *world) {
 	for _, m := range w.members {
 		w.probe(m, 0)
 	}
+}
+
+func unsure(w *world) {
+	w.catch(w.begin(), 10, &trap{kind: write, response: true, hangUp: true})
+	w.deposit(10)
+	w.read()
 }
 
 func successor(w *world) {
@@ -224,6 +231,7 @@ func fence(k kind) func(*world) {
 				w.isolate(old, all)
 				sleep(w.ctx, delay)
 				old.proxy.cut(all &^ read)
+				w.note(trace.Event{Lane: old.name, Text: "can read from Consul"}, "%s can read from Consul again", old.name)
 			}
 			t := w.catch(old, amount, &trap{kind: k, optional: round > 0})
 			w.isolate(old, all)

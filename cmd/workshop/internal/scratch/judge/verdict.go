@@ -26,7 +26,7 @@ func (f *failure) Error() string { return f.detail }
 // The causes of a world's end, other than a failure and a fault of the lab.
 var (
 	errFinished = errors.New("the script has finished")
-	errBusy     = errors.New("the machine was too busy, or the member has a loop that never waits")
+	errBusy     = errors.New("the machine was too busy, or the member is slow to start or has a loop that never waits")
 )
 
 // play plays the scripts of a scenario, and returns the result of the one that says most.
