@@ -176,7 +176,7 @@ func (s *Server) transact(r *http.Request) (any, error) {
 		return nil, err
 	}
 	keys, tombstones, index := maps.Clone(s.keys), maps.Clone(s.tombstones), s.step() // apply replaces pairs, and never modifies them
-	response := txnResponse{Results: []struct{ KV pair }{}} // Consul sends an empty list, not null
+	response := txnResponse{Results: []struct{ KV pair }{}}                           // Consul sends an empty list, not null
 	for i, op := range ops {
 		if i == 0 {
 			s.requests = append(s.requests,
