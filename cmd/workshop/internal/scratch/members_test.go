@@ -43,7 +43,7 @@ var mistakes = []member{
 	{name: "replies before it saves", edits: []string{saveDeposit, "go func(s state) { _ = w.store.save(&s); w.mu.Lock(); w.state.index = s.index; w.mu.Unlock() }(w.state)\nif err := error(nil); false {"}, stage: 1, summary: "lost"},
 	{name: "keeps a failed write", edits: []string{`w.session = "" //`, "//"}, stage: 1},
 	{name: "unconditional transaction", edits: []string{"api.KVCAS", "api.KVSet"}, stage: 1, summary: "lost"},
-	{name: "everyone answers from memory", program: "noowner", edits: []string{"time.Sleep(maxAge)", ""}, stage: 2, summary: "stale"},
+	{name: "everyone answers from memory", program: "noowner", edits: []string{"Sleep(maxAge)", "Sleep(0)"}, stage: 2, summary: "stale"},
 	{name: "always loads", edits: []string{"if w.session == session {", "if false {", "return w.prepare() //", "return nil //"}, stage: 2, summary: "needs Consul"},
 	{name: "a retry leaves the cache behind", stage: 2, summary: "stale", scenario: "unsure", edits: []string{
 		"state   state", "state state; cached int; cachedIn string",
