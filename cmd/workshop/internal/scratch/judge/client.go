@@ -170,7 +170,7 @@ func (w *world) catch(m *member, amount int, t *trap) *trap {
 	return t
 }
 
-// release lets a trapped call go on, and gives the member a moment to handle the response.
+// release lets a trapped call continue, and gives the member a moment to handle the response.
 func (w *world) release(t *trap) {
 	if t.released.Store(true); t.caught.Load() {
 		await(w.ctx, 5*time.Second, t.done.Load)

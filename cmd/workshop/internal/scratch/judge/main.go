@@ -53,7 +53,7 @@ func run(ctx context.Context, o scratch.Options, output *json.Encoder) error {
 	for {
 		select {
 		case note := <-l.waiting:
-			_ = output.Encode(scratch.Report{Waiting: note}) // if nobody reads it, ctx is done too
+			_ = output.Encode(scratch.Report{Waiting: note}) // if the tool has stopped reading, ctx is done too
 		case results := <-finished:
 			if ctx.Err() != nil {
 				return context.Cause(ctx)

@@ -118,7 +118,7 @@ func (m *member) toConsul(text string) trace.Event {
 	return trace.Event{Lane: m.name, To: consulLane, Kind: trace.Message, Text: text}
 }
 
-// hold waits until a request or its response may go on, and aborts the call if ctx is done first. The trap may be nil.
+// hold waits until a request or its response may continue, and aborts the call if ctx is done first. The trap may be nil.
 func (m *member) hold(ctx context.Context, w http.ResponseWriter, t *trap, c call, isResponse bool, text string) {
 	free := func() bool { return t != nil || kind(m.proxy.held.Load())&c.kind == 0 }
 	if t != nil && t.response == isResponse {

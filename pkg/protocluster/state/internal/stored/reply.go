@@ -86,7 +86,7 @@ func (rp *replier) route(o output) bool {
 	r := o.answers
 	own := s != nil && r == s.request
 	if posted := r != nil && r.posted != nil || r == nil && o.from.Header(grains.MessageID) != ""; posted && !own && o.forwards() {
-		o.Sender, o.answers = nil, nil // nobody waits for a posted message; see sealing.report
+		o.Sender, o.answers = nil, nil // no caller waits for a posted message; see sealing.report
 		if s == nil || !rp.inTurn() {
 			rp.mu.Unlock()
 			o.send()

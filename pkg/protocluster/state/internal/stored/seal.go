@@ -235,7 +235,7 @@ func (x *sealing) report(e *entry, plan commit.Plan) {
 		case answered && i == x.answer, void, x.facts.End == commit.Saving, o.next == nil:
 		case s.arrival != commit.Reminder || o.forwards():
 			if s.posted != nil {
-				o.Sender = nil // nobody waits for a posted message, so the rejection of a forwarded copy would go unnoticed
+				o.Sender = nil // no caller waits for a posted message, so the rejection of a forwarded copy would go unnoticed
 			}
 			e.results = append(e.results, result{output: o})
 		}
