@@ -61,6 +61,10 @@ func TestScoreboard_ComparesThePrediction(t *testing.T) {
 	assert.NotContains(t, showScoreboard(t, "kill\n", "-without version", unjudgedLine, redLine), "predict")
 }
 
+func TestScoreboard_OffersFromScratchAfterFiveGreenLines(t *testing.T) {
+	assert.Contains(t, showScoreboard(t, "", "", slices.Repeat([]wallet.Result{greenLine}, len(wallet.Scenarios))...), "18_scratch")
+}
+
 func TestScoreboard_SendsUnsolvedCodeToItsTests(t *testing.T) {
 	c, err := course.Load("../..")
 	require.NoError(t, err)

@@ -4,6 +4,7 @@ import (
 	"encoding/json"
 	"os"
 	"path/filepath"
+	"slices"
 	"strings"
 	"testing"
 
@@ -102,7 +103,13 @@ func TestScratch_FromTheStubToAPass(t *testing.T) {
 
 	install("stage2/main.go", "main.go")
 	l.run(1, "", "lab", "scratch", "-consul", "fake").has("FAIL  Stage 3", "stale by $10")
-	assert.NotEmpty(t, score().Steps)
+	failed := score()
+	assert.NotEmpty(t, failed.Steps)
+	assert.Contains(t, failed.Report.Advice, "only silence")
+	cutOff := failed.Scenarios[slices.IndexFunc(failed.Scenarios, func(s verdict.Scenario) bool { return s.Name == "cut-off" })]
+	assert.Equal(t, verdict.Failing, cutOff.State)
+	assert.Equal(t, "Stage 3: Hold a lease", cutOff.Heading)
+	assert.FileExists(t, ".workshop/"+verdict.TraceFile(cutOff.ID(scratch.Exercise)))
 	l.run(0, "", "lab", "scratch", "-consul", "fake", "kill").has("all 2 selected scenarios pass")
 	assert.False(t, score().Passed, "a selection must not count")
 
@@ -112,4 +119,12 @@ func TestScratch_FromTheStubToAPass(t *testing.T) {
 	l.run(0, "", "lab", "scratch", "-consul", "fake").has("all 4 stages pass", "#debrief")
 	assert.True(t, score().Passed)
 	assert.Len(t, score().Scenarios, len(scratch.Scenarios))
+	progress := fixture.Read(t, l.root, ".workshop/progress.json")
+	assert.Regexp(t, `"4.18": {[^}]*"passed`, progress)
+
+	program, err := os.Executable() // it rejects the member's flags
+	require.NoError(t, err)
+	l.run(1, "", "lab", "scratch", "-consul", "fake", "-program", program).has("has exited", "-program")
+	assert.True(t, score().Passed, "another program must not count")
+	assert.Equal(t, progress, fixture.Read(t, l.root, ".workshop/progress.json"))
 }

@@ -58,6 +58,13 @@ var mistakes = []member{
 	{name: "ignores a nil entry", edits: []string{"case entry == nil:", "case entry == nil && acquired.IsZero():"}, stage: 3, scenario: "ended"},
 	{name: "counts from the answer", edits: []string{extend, "time.Now().Add(leaseDuration)); _ = (sent"}, stage: 3, summary: "stale", scenario: "late-answer"},
 	{name: "counts from the answer without timeouts", edits: []string{extend, "time.Now().Add(leaseDuration)); _ = (sent", timeout, noTimeout}, stage: 3, summary: "stale", scenario: "late-answer"},
+	{name: "a failed renewal extends the lease", stage: 3, summary: "stale", scenario: "cut-off", edits: []string{
+		`log.Printf("renew the session: %v", err)`, "if !acquired.IsZero() && " + wait + " { l.extend(session, " + extend + ") }",
+	}},
+	{name: "waits from the request", edits: []string{"acquired = time.Now()", "acquired = sent"}, stage: 3, summary: "stale", scenario: "late-lock"},
+	{name: "the lock outlives the session", stage: 3, summary: "stale", scenario: "comeback", edits: []string{
+		"var acquired time.Time //", "//", "// run competes", "var acquired time.Time\n// run competes",
+	}},
 	{name: "doesn't load again", edits: []string{"if w.session == session {", `if w.session != "" {`}, stage: 3, summary: "stale", scenario: "comeback"},
 	{name: "has only one session", edits: []string{"log.Print(l.campaign())", "log.Print(l.campaign()); return"}, stage: 3, summary: "never serves", scenario: "comeback"},
 	{name: "no fence without timeouts", edits: []string{fence, noFence, timeout, noTimeout}, stage: 4, summary: "stale", scenario: "fence"},

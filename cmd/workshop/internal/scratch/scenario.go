@@ -70,7 +70,7 @@ var Scenarios = []Scenario{
 	{
 		Name: "cut-off", Stage: 3, Success: "the old owner gave no stale balance",
 		Story:    "The owner is cut off from Consul, and its session ends. After the takeover, the client reads from it.",
-		Question: "The old owner gets only silence. When does it stop answering, and does the new owner wait until then?",
+		Question: "The old owner gets only silence. When does it stop answering for good, and does the new owner wait until then?",
 	},
 	{
 		Name: "ended", Stage: 3, Success: "the old owner gave no stale balance",
@@ -83,8 +83,13 @@ var Scenarios = []Scenario{
 		Question: "Does the lease count from when a call was sent, or from when its answer arrived?",
 	},
 	{
+		Name: "late-lock", Stage: 3, Success: "the new owner waited long enough",
+		Story:    "A member's request for the lock is delayed until the owner is cut off. After the takeover, the client reads from the old owner.",
+		Question: "Does the new owner's wait count from when it asked for the lock, or from when it knew that it had it?",
+	},
+	{
 		Name: "comeback", Stage: 3, Success: "the old owner came back with all the money",
-		Story:    "The owner is cut off and replaced. The other two members are then killed, and it can reach Consul again.",
+		Story:    "The owner is cut off and replaced, and then reaches Consul again. Two seconds later, the other two members are killed.",
 		Question: "What does a member remember from the last time that it was the owner?",
 	},
 	{

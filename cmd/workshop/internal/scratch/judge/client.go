@@ -150,6 +150,13 @@ func (w *world) probe(m *member, amount int) (served bool) {
 	return served
 }
 
+// repeat calls step again and again for d.
+func (w *world) repeat(d time.Duration, step func()) {
+	for end := time.Now().Add(d); time.Now().Before(end); sleep(w.ctx, retryDelay) {
+		step()
+	}
+}
+
 // catch sets a trap and sends m a deposit, unless amount is 0. It waits a while for the trap to spring, and returns it.
 func (w *world) catch(m *member, amount int, t *trap) *trap {
 	m.proxy.trap.Store(t)

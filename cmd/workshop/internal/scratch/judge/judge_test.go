@@ -99,6 +99,26 @@ func TestLag_NoticesOnlyLongStalls(t *testing.T) {
 	}
 }
 
+func TestJudge_WithholdsOnlyWhatAStallCanExplain(t *testing.T) {
+	finish := func(*world) {}
+	timeOut := func(w *world) { w.end(&failure{timed: true}) }
+	for _, row := range []struct {
+		stage  int
+		script func(*world)
+		busy   bool
+		want   scratch.Outcome
+	}{
+		{1, timeOut, true, scratch.Unjudged},
+		{1, finish, true, scratch.Passed},
+		{3, finish, true, scratch.Unjudged},
+		{3, finish, false, scratch.Passed},
+	} {
+		w := newWorld(t.Context(), new(lab), "p/")
+		w.wasBusy = func() bool { return row.busy }
+		assert.Equal(t, row.want, w.judge(t.Context(), scratch.Scenario{Stage: row.stage}, row.script).Outcome, "%+v", row)
+	}
+}
+
 func TestParseCall(t *testing.T) {
 	for _, row := range []struct {
 		method, path, body string

@@ -3,7 +3,6 @@ package main
 import (
 	"fmt"
 	"net"
-	"slices"
 	"sync/atomic"
 	"time"
 
@@ -32,6 +31,7 @@ var scripts = map[string][]func(*world){
 	"cut-off":     {depose(all)},
 	"ended":       {depose(all &^ renewal)},
 	"late-answer": {lateAnswer(renewal), lateAnswer(write), lateAnswer(read | watch)}, // any call may extend the lease
+	"late-lock":   {lateLock},
 	"comeback":    {comeback},
 	"fence":       {fence(write)},
 	"late-load":   {fence(read)},
@@ -171,16 +171,38 @@ func successor(w *world) {
 	w.read()
 }
 
-// depose replaces the owner just after a heartbeat, when its lease is longest, and then reads from it.
+// awaitHeartbeat returns just after the owner's next call, when its lease is longest.
+func (w *world) awaitHeartbeat(owner *member) {
+	w.probe(owner, 0)
+	w.release(w.catch(owner, 0, &trap{kind: renewal | read | write, response: true, optional: true}))
+}
+
+// depose replaces the owner, and then keeps reading from it, because a call that times out may revive its lease.
 func depose(held kind) func(*world) {
 	return func(w *world) {
 		old := w.begin()
-		w.probe(old, 0)
-		w.release(w.catch(old, 0, &trap{kind: renewal | read | write, response: true, optional: true}))
+		w.awaitHeartbeat(old)
 		w.isolate(old, held)
 		w.deposit(10)
-		w.probe(old, 0)
+		w.repeat(3*time.Second, func() { w.probe(old, 0) })
 	}
+}
+
+// lateLock lets a request for the lock succeed a second after it was sent, and just after the owner's last heartbeat.
+func lateLock(w *world) {
+	old := w.begin()
+	others := w.others(old)
+	w.kill(others[0])
+	t := w.catch(others[1], 0, &trap{kind: write})
+	if !t.caught.Load() {
+		return
+	}
+	sleep(w.ctx, time.Second)
+	w.awaitHeartbeat(old)
+	w.isolate(old, all)
+	w.release(t)
+	w.deposit(10)
+	w.probe(old, 0)
 }
 
 // lateAnswer holds a response across a takeover. A timeout would hide a wrong lease, so if the member gives up on the call, a second round
@@ -209,11 +231,17 @@ func lateAnswer(k kind) func(*world) {
 func comeback(w *world) {
 	old := w.begin()
 	w.isolate(old, all)
-	w.deposit(10)
-	w.kill(slices.DeleteFunc(slices.Clone(w.members), func(m *member) bool { return m == old })...)
+	next := w.deposit(10)
 	w.note(trace.Event{Lane: old.name, Kind: trace.Recover, Text: "reaches Consul"}, "%s can reach Consul again", old.name)
 	old.proxy.cut(0)
 	old.removed.Store(false)
+	w.repeat(2*time.Second, func() {
+		if w.probe(old, 0) { // if both serve, each must see the other's deposits
+			w.probe(old, 100)
+			w.probe(next, 0)
+		}
+	})
+	w.kill(w.others(old)...)
 	w.read()
 }
 

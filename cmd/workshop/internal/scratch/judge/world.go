@@ -8,6 +8,7 @@ import (
 	"os"
 	"os/exec"
 	"runtime"
+	"slices"
 	"sync"
 	"sync/atomic"
 	"time"
@@ -99,6 +100,10 @@ func (w *world) add(e entry) {
 	if w.ctx.Err() == nil {
 		w.record.add(e)
 	}
+}
+
+func (w *world) others(m *member) []*member {
+	return slices.DeleteFunc(slices.Clone(w.members), func(other *member) bool { return other == m })
 }
 
 func (w *world) startAll() { w.start(names...) }
