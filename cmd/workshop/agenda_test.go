@@ -41,7 +41,16 @@ func TestAgenda_FollowsItsTable(t *testing.T) {
 	l.run(0, "", "next").isOn("9.3").excludes("stays as it was")
 
 	plan(t, l.root, "7 | Exercise one", "20 | Exercise four")
-	l.run(0, "", "next").has("have changed", "Your agenda is short: one, four.").isOn("9.1")
+	l.run(0, "", "next").has("have changed", "Your agenda is short: one, four.").isOn("9.4")
+}
+
+func TestAgenda_JoiningAgainKeepsThePlace(t *testing.T) {
+	l := class(t)
+	l.followShort()
+	i := instruct(t, l.root)
+	i.room.SetAgenda(agenda.Agenda{Name: "short", IDs: []string{"9.1", "9.5"}, Table: "other"})
+	l.run(0, "", "join", i.word, i.address())
+	l.run(0, "", "next").isOn("9.5")
 }
 
 func TestAgenda_OfARoomStandsUntilTheTableChanges(t *testing.T) {

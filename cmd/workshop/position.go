@@ -67,6 +67,9 @@ func (tr *tracker) moveTo(e *course.Exercise) {
 // follow makes the learner follow a.
 func (tr *tracker) follow(a agenda.Agenda) error {
 	return tr.store.Change(func(p *progress.Progress) {
+		if a.Name == p.Agenda.Name {
+			p.EditAgenda(a)
+		}
 		p.Agenda = a
 		if !a.IsZero() && !slices.Contains(a.IDs, p.Tested) {
 			p.Tested = ""

@@ -46,13 +46,18 @@ func (p *Progress) MoveTo(id string) {
 	p.Tested = id
 }
 
-// EditAgenda replaces the agenda with a later version. If that drops the learner's exercise, their place is the next one that remains.
+// EditAgenda replaces the agenda with a later version. If that drops the learner's exercise, their place is just after
+// those that came before it.
 func (p *Progress) EditAgenda(latest agenda.Agenda) {
 	remains := func(id string) bool { return slices.Contains(latest.IDs, id) }
 	p.MoveTo(p.Tested)
-	ahead := p.Agenda.IDs[max(0, slices.Index(p.Agenda.IDs, p.Place)):]
-	if i := slices.IndexFunc(ahead, remains); i > 0 {
-		p.Place = ahead[i]
+	if at := slices.Index(p.Agenda.IDs, p.Place); at >= 0 && !remains(p.Place) {
+		for _, id := range slices.Backward(latest.IDs) {
+			if slices.Contains(p.Agenda.IDs[:at], id) {
+				break
+			}
+			p.Place = id
+		}
 	}
 	if slices.Contains(p.Agenda.IDs, p.Tested) && !remains(p.Tested) {
 		p.Tested = ""

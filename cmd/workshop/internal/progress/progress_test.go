@@ -4,6 +4,7 @@ import (
 	"errors"
 	"os"
 	"path/filepath"
+	"slices"
 	"sync"
 	"testing"
 	"testing/synctest"
@@ -106,6 +107,38 @@ func TestEditAgenda_KeepsThePlace(t *testing.T) {
 		p.EditAgenda(agenda.Agenda{IDs: []string{"a", "d"}})
 		if got := [2]string{p.Tested, p.Place}; got != want {
 			t.Errorf("from %s: Tested and Place are %q, want %q", tested, got, want)
+		}
+	}
+}
+
+// agendasOf returns every order of every subset of ids.
+func agendasOf(ids []string) [][]string {
+	all := [][]string{nil}
+	for i, id := range ids {
+		for _, rest := range agendasOf(slices.Delete(slices.Clone(ids), i, i+1)) {
+			all = append(all, append([]string{id}, rest...))
+		}
+	}
+	return all
+}
+
+func TestEditAgenda_EveryEdit(t *testing.T) {
+	old := []string{"a", "b", "c", "d"}
+	for _, latest := range agendasOf(append([]string{"new"}, old...)) {
+		for at, place := range old {
+			p := progress.Progress{Tested: place, Agenda: agenda.Agenda{IDs: old}}
+			p.EditAgenda(agenda.Agenda{IDs: latest})
+			next := 0 // the index after the last exercise that the learner has left behind
+			for _, id := range old[:at] {
+				next = max(next, slices.Index(latest, id)+1)
+			}
+			want := place // if nothing is ahead, the route starts over from the first open exercise
+			if !slices.Contains(latest, place) && next < len(latest) {
+				want = latest[next]
+			}
+			if p.Place != want {
+				t.Errorf("from %s to %v: Place is %q, want %q", place, latest, p.Place, want)
+			}
 		}
 	}
 }
