@@ -267,3 +267,18 @@ func TestServer_SaysWhatItDoesNotSupport(t *testing.T) {
 		assert.Contains(t, response.Body.String(), "the fake Consul does not support", request)
 	}
 }
+
+func TestServer_KeepsItsIndexIfNothingIsWritten(t *testing.T) {
+	server := consultest.NewServer()
+	index := func(method, path, body string) string {
+		server.ServeHTTP(httptest.NewRecorder(), httptest.NewRequest(method, "/v1/"+path, strings.NewReader(body)))
+		response := httptest.NewRecorder()
+		server.ServeHTTP(response, httptest.NewRequest(http.MethodGet, "/v1/kv/missing", nil))
+		return response.Header().Get("X-Consul-Index")
+	}
+	written := index(http.MethodPut, "kv/a", "1")
+	assert.Equal(t, written, index(http.MethodPut, "kv/a?cas=0", "2"))
+	assert.Equal(t, written, index(http.MethodPut, "txn", `[{"KV": {"Verb": "get", "Key": "a"}}]`))
+	assert.Equal(t, written, index(http.MethodPut, "txn", `[{"KV": {"Verb": "cas", "Key": "a"}}]`))
+	assert.NotEqual(t, written, index(http.MethodPut, "txn", `[{"KV": {"Verb": "set", "Key": "a"}}]`))
+}

@@ -48,8 +48,11 @@ func (s *Server) changeKey(r *http.Request, key string) (any, error) {
 	if err := s.checkSession(op); err != nil {
 		return nil, refuse(http.StatusInternalServerError, "rpc error making call: %v", err)
 	}
-	_, err = s.apply(op, s.step())
-	return err == nil, nil
+	if _, err := s.apply(op, s.index+1); err != nil {
+		return false, nil //nolint:nilerr // that is how Consul reports a condition that doesn't hold
+	}
+	s.step()
+	return true, nil
 }
 
 // parseChange returns the operation that a PUT kv or DELETE kv stands for.
@@ -175,8 +178,8 @@ func (s *Server) transact(r *http.Request) (any, error) {
 	if err != nil {
 		return nil, err
 	}
-	keys, tombstones, index := maps.Clone(s.keys), maps.Clone(s.tombstones), s.step() // apply replaces pairs, and never modifies them
-	response := txnResponse{Results: []struct{ KV pair }{}}                           // Consul sends an empty list, not null
+	keys, tombstones := maps.Clone(s.keys), maps.Clone(s.tombstones) // apply replaces pairs, and never modifies them
+	response := txnResponse{Results: []struct{ KV pair }{}}          // Consul sends an empty list, not null
 	for i, op := range ops {
 		if i == 0 {
 			s.requests = append(s.requests,
@@ -189,7 +192,7 @@ func (s *Server) transact(r *http.Request) (any, error) {
 		var pairs []pair
 		err := s.may(r, right, op.Key)
 		if err == nil {
-			pairs, err = s.apply(op, index)
+			pairs, err = s.apply(op, s.index+1)
 		} else if strings.Contains(err.Error(), "ACL not found") {
 			return nil, err
 		}
@@ -202,6 +205,8 @@ func (s *Server) transact(r *http.Request) (any, error) {
 	}
 	if response.Errors != nil {
 		s.keys, s.tombstones, response.Results = keys, tombstones, nil
+	} else if slices.ContainsFunc(ops, func(op operation) bool { return !op.reads() }) {
+		s.step()
 	}
 	return response, nil
 }
