@@ -23,6 +23,9 @@ func predict(ctx context.Context, a *app, args []string) error {
 	if err != nil {
 		return err
 	}
+	if err := needsTests(e); err != nil {
+		return err
+	}
 	a.term.printf("%s\n%s\n\n", a.term.paint(bold, title(e)), a.term.wrap("How likely is each test to pass with your "+
 		"current code? Enter a percentage from 0 to 100 (default 50).", ""))
 	sure := make([]float64, len(e.Tests))

@@ -159,6 +159,9 @@ func grade(r *suite.Result, record progress.Record) (graded, error) {
 		}
 		g.Tests = append(g.Tests, gradedTest{name, outcome})
 	}
+	if e.Judged {
+		g.Tests, g.Passed = gradeStages(r.Lab)
+	}
 	if err := r.Unjudged(); err != nil {
 		g.Unjudged, g.Problem = true, err.Error()
 	} else if v := diagnose.Of(r); v != nil {

@@ -4,6 +4,7 @@ import (
 	"encoding/json"
 	"os"
 	"path/filepath"
+	"runtime"
 	"slices"
 	"strings"
 	"testing"
@@ -66,6 +67,14 @@ func TestStages_AFailureStandsOnABusyMachine(t *testing.T) {
 	assert.NoError(t, stagesWith(map[string]scratch.Outcome{"memory": scratch.Unjudged, "fence": scratch.Failed}).Unjudged())
 }
 
+func TestStages_AreTheTestsOfAReport(t *testing.T) {
+	stages, passed := gradeStages(stagesWith(map[string]scratch.Outcome{"ended": scratch.Failed}).Lab)
+	assert.Equal(t, 2, passed)
+	assert.Equal(t, []gradedTest{
+		{stageHeading(1), "pass"}, {stageHeading(2), "pass"}, {stageHeading(3), "fail"}, {stageHeading(4), ""},
+	}, stages)
+}
+
 func TestScratchOptions_NameTheFix(t *testing.T) {
 	text := filepath.Join(t.TempDir(), "member.txt")
 	require.NoError(t, os.WriteFile(text, nil, 0o600))
@@ -100,6 +109,7 @@ func TestScratch_FromTheStubToAPass(t *testing.T) {
 	fixture.Write(t, l.root, mine+"main.go", "package main\n\nfunc main() { serve() }\n")
 	l.run(1, "", "lab", "scratch").has("undefined: serve")
 	l.run(2, "", "trace", "from-scratch").has("lab scratch -trace")
+	l.run(2, "", "predict", "from-scratch").has("lab scratch -trace")
 
 	install("stage2/main.go", "main.go")
 	l.run(1, "", "lab", "scratch", "-consul", "fake").has("FAIL  Stage 3", "stale by $10")
@@ -122,9 +132,27 @@ func TestScratch_FromTheStubToAPass(t *testing.T) {
 	progress := fixture.Read(t, l.root, ".workshop/progress.json")
 	assert.Regexp(t, `"4.18": {[^}]*"passed`, progress)
 
+	e, err := l.app().course.Exercise(scratch.Exercise)
+	require.NoError(t, err)
+	fixture.Write(t, l.root, mine+"more.go", "package main\n\nimport _ \"github.com/protocluster/workshop/chapters/chapter4/15_lease\"\n")
+	before, err := takeFingerprints(e)
+	require.NoError(t, err)
+	fixture.Write(t, l.root, "chapters/chapter4/15_lease/more.go", "package lease\n")
+	after, err := takeFingerprints(e)
+	require.NoError(t, err)
+	assert.NotEqual(t, before.inputs, after.inputs, "a pass must depend on the packages that the member imports")
+
 	program, err := os.Executable() // it rejects the member's flags
 	require.NoError(t, err)
 	l.run(1, "", "lab", "scratch", "-consul", "fake", "-program", program).has("has exited", "-program")
 	assert.True(t, score().Passed, "another program must not count")
 	assert.Equal(t, progress, fixture.Read(t, l.root, ".workshop/progress.json"))
+
+	if runtime.GOOS != "windows" {
+		broken := t.TempDir()
+		require.NoError(t, os.WriteFile(filepath.Join(broken, "consul"), []byte("#!/bin/sh\nexit 126\n"), 0o700))
+		t.Setenv("PATH", broken+":"+os.Getenv("PATH"))
+		l.run(0, "", "report", "from-scratch").has("unjudged", "0/4", "could not start")
+		l.run(1, "", "lab", "scratch").has("add -consul fake")
+	}
 }

@@ -56,6 +56,22 @@ func printStages(term *terminal, r *suite.Result) {
 	}
 }
 
+// gradeStages lists the stages as the tests of a report. The run is nil if the lab didn't start.
+func gradeStages(run *scratch.Run) (stages []gradedTest, passed int) {
+	for i := range scratch.Stages {
+		stage := gradedTest{Name: stageHeading(i + 1)}
+		if run != nil && passed == i {
+			if outcome := scratch.Worst(run.Stage(i + 1)).Outcome; outcome.Passes() {
+				stage.Outcome, passed = string(suite.Passed), passed+1
+			} else if outcome == scratch.Failed {
+				stage.Outcome = string(suite.Failed)
+			}
+		}
+		stages = append(stages, stage)
+	}
+	return stages, passed
+}
+
 func stageHeading(stage int) string {
 	return fmt.Sprintf("Stage %d: %s", stage, scratch.Stages[stage-1])
 }

@@ -18,6 +18,7 @@ const modulePrefix = "github.com/protocluster/workshop/"
 
 // InputsFingerprint returns a hash of all the code that e's tests are built from: the tests, the
 // workshop's packages that they import directly or indirectly, go.mod and the version of Go.
+// If a lab judges e, the learner's program takes the place of the tests.
 func InputsFingerprint(e *course.Exercise) (string, error) {
 	requirements, err := os.ReadFile(e.Path("go.mod"))
 	if err != nil {
@@ -26,6 +27,9 @@ func InputsFingerprint(e *course.Exercise) (string, error) {
 	sum := sha256.New()
 	fmt.Fprintf(sum, "%s %x\n", runtime.Version(), sha256.Sum256(requirements))
 	dirs := []string{e.TestDir()}
+	if e.Judged {
+		dirs = []string{e.LearnerDir()}
+	}
 	for i := 0; i < len(dirs); i++ {
 		names, err := e.GoFiles(dirs[i])
 		if err != nil {

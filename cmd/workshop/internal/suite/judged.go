@@ -44,8 +44,8 @@ func judge(ctx context.Context, root string, e *course.Exercise, o Options) (*Re
 	if err != nil {
 		return nil, err
 	}
-	if r.Lab, err = scratch.Judge(ctx, program, lab); err != nil {
-		return nil, err
+	if r.Lab, r.labError = scratch.Judge(ctx, program, lab); r.labError != nil {
+		return r, ctx.Err() // the results of other exercises still count
 	}
 	if !slices.ContainsFunc(r.Lab.Results, func(s scratch.Result) bool { return !s.Outcome.Passes() }) {
 		r.Ended = Passed

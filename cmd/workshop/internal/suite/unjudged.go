@@ -21,9 +21,10 @@ func (e *UnjudgedError) Error() string {
 }
 
 // Unjudged returns an [*UnjudgedError] if the machine, rather than the code, may have made the run fail.
+// If the exercise's lab could not run, it returns the lab's error.
 func (r *Result) Unjudged() error {
-	if r.Ended != Failed {
-		return nil
+	if r.Ended != Failed || r.labError != nil {
+		return r.labError
 	}
 	lines, reason := slices.Clone(r.Output), ""
 	if r.Lab != nil && r.Lab.Featured().Outcome == scratch.Unjudged {
