@@ -75,9 +75,9 @@ func Apply(text, patch string) (string, error) {
 		}
 		switch {
 		case len(places) != 1:
-			return "", fmt.Errorf("the hunk on line %d matches %d places, want 1", h.at, len(places))
+			return "", fmt.Errorf("the hunk on line %d of the patch matches %d places, want 1", h.at, len(places))
 		case places[0] < next:
-			return "", fmt.Errorf("the hunk on line %d does not come after the previous hunk", h.at)
+			return "", fmt.Errorf("the hunk on line %d of the patch does not come after the previous hunk", h.at)
 		}
 		out, next = append(out, old[next:places[0]]...), places[0]
 		for _, line := range lines {
@@ -114,7 +114,7 @@ func parse(patch string) ([]hunk, error) {
 			last := &hunks[len(hunks)-1]
 			last.lines = append(last.lines, linediff.Line{Kind: kind, Text: line[1:]})
 		default:
-			return nil, fmt.Errorf("line %d must start with a space, +, - or @@", i+1)
+			return nil, fmt.Errorf("line %d of the patch must start with a space, +, - or @@", i+1)
 		}
 	}
 	if len(hunks) == 0 {

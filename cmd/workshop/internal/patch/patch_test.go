@@ -51,11 +51,11 @@ func TestApply_ToEditedText(t *testing.T) {
 		{name: "outer context changed", text: "a x c d e y g", patch: diff, want: "a x c D e y g"},
 		{name: "spacing changed", text: "a b \tc \td e f g", patch: diff, want: "a b \tc D e f g"},
 		{name: "CRLF", text: "a b c d e f g", patch: strings.ReplaceAll(diff, "\n", "\r\n"), want: "a b c D e f g"},
-		{name: "adjacent line changed", text: "a b x d e f g", patch: diff, err: "line 3 matches 0 places"},
-		{name: "removed line changed", text: "a b c x e f g", patch: diff, err: "line 3 matches 0 places"},
-		{name: "ambiguous", text: "c d e c d e", patch: diff, err: "line 3 matches 2 places"},
-		{name: "out of order", text: "a b", patch: "@@\n-b\n@@\n-a\n", err: "line 3 does not come after"},
-		{name: "missing prefix", text: "a", patch: "@@\na\n", err: "line 2 must start with"},
+		{name: "adjacent line changed", text: "a b x d e f g", patch: diff, err: "line 3 of the patch matches 0 places"},
+		{name: "removed line changed", text: "a b c x e f g", patch: diff, err: "line 3 of the patch matches 0 places"},
+		{name: "ambiguous", text: "c d e c d e", patch: diff, err: "line 3 of the patch matches 2 places"},
+		{name: "out of order", text: "a b", patch: "@@\n-b\n@@\n-a\n", err: "line 3 of the patch does not come after"},
+		{name: "missing prefix", text: "a", patch: "@@\na\n", err: "line 2 of the patch must start with"},
 		{name: "empty patch", text: "a", err: "no hunks"},
 	} {
 		t.Run(row.name, func(t *testing.T) {
