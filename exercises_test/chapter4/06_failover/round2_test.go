@@ -55,16 +55,18 @@ func TestRound2_WaitsForFailedOwner(t *testing.T) {
 		Read: "waiting-for-previous-owners",
 	})
 	g.change(20*time.Second, view(3, "n2 down", "n3"))
+	if g.admit(20*time.Second, user2) == nil {
+		s.Fatal(story.Failure{
+			Happened: "n2, the owner of user/2, was marked as down at 20s, but Admit accepted user/2 at once.",
+			Lesson:   "A member that is marked as down may still be running, just like one that is missing from the view.",
+			Read:     "waiting-for-previous-owners",
+		})
+	}
 	early := story.Failure{
 		Misconception: "only-the-last-owner",
 		Happened:      "n2, the owner of user/2, was marked as down at 20s and is missing from the next view.",
-		Lesson: "The wait must last one lease duration from 20s. Check that a member marked as down counts as failed, and that " +
-			"the wait survives the view change at 20.5s.",
-		Read: "waiting-for-previous-owners",
-	}
-	if g.admit(20*time.Second, user2) == nil {
-		early.Misconception = ""
-		early.Lesson = "A member that is marked as down may still be running, just like one that is missing from the view."
+		Lesson:        "The wait must last one lease duration from 20s. Check that it survives the view change at 20.5s.",
+		Read:          "waiting-for-previous-owners",
 	}
 	g.change(20500*time.Millisecond, view(4, "n3"))
 	g.opens(20*time.Second+term, user2, early, story.Failure{
@@ -167,8 +169,8 @@ func TestRound2_WaitsForLastLease(t *testing.T) {
 
 func TestRound2_NoWaitWithoutPreviousOwner(t *testing.T) {
 	round(t, 2)
-	s := story.Begin(t, "An identity that had no owner is admitted immediately.")
-	g := gate(s, (&places{lists: map[cluster.Identity]string{user1: "n2"}}).owner)
+	s := story.Begin(t, "A view in which an identity had no owner neither adds a wait nor ends one.")
+	g := gate(s, (&places{lists: map[cluster.Identity]string{user1: "n2 n3 n4"}}).owner)
 	g.change(0, view(1, "n1"))
 	g.change(10*time.Second, view(2, "n1", "n2"))
 	f := story.Failure{Misconception: "no-owner-is-a-failed-owner",
@@ -176,6 +178,17 @@ func TestRound2_NoWaitWithoutPreviousOwner(t *testing.T) {
 		Lesson:   "If an identity had no owner, no member holds a lease on it.", Read: "waiting-for-previous-owners"}
 	g.admits(10*time.Second, user1, f)
 	g.admits(10*time.Second+term, user1, f)
+
+	g.change(20*time.Second, view(3, "n1"))
+	g.change(30*time.Second, view(4, "n1", "n3"))
+	g.change(30500*time.Millisecond, view(5, "n1"))
+	g.change(31*time.Second, view(6, "n1", "n4"))
+	if g.admit(31*time.Second, user1) == nil {
+		s.Fatal(story.Failure{
+			Happened: "user/1 had no owner until 30s, and none from 30.5s to 31s. In between, n3 owned it and failed, but Admit accepted it at 31s.",
+			Lesson:   "An error from Owner concerns only that view. Check the other views too.", Read: "waiting-for-previous-owners",
+		})
+	}
 }
 
 func TestRound2_NoWaitAfterGracefulLeave(t *testing.T) {
