@@ -115,6 +115,9 @@ func (rn *runner) explainStages(v *verdict.Verdict, r *suite.Result) error {
 		if i == 0 || r.Lab.Results[i-1].Scenario.Stage != s.Scenario.Stage {
 			line.Heading = stageHeading(s.Scenario.Stage)
 		}
+		if s.Outcome == scratch.Skipped {
+			line.Summary = "skipped after the failure"
+		}
 		if s.Detail != "" {
 			line.Details = append(line.Details, strings.TrimSpace(s.Detail+" "+s.Question))
 		}

@@ -59,7 +59,8 @@ func (l *lease) campaign() error {
 	}
 	var acquired time.Time // zero until this session has the lock
 	for ; ; time.Sleep(heartbeatInterval) {
-		sent := time.Now() // the answer may be late, and proves only that the session was alive after this moment
+		// The answer may be late, and proves only that the session was alive after this moment.
+		sent := time.Now()
 		entry, _, err := l.consul.Session().Renew(session, nil)
 		switch {
 		case err != nil: // this needs no handling, because the lease expires by itself
@@ -70,7 +71,8 @@ func (l *lease) campaign() error {
 			if l.acquire(session) {
 				acquired = time.Now()
 			}
-		case time.Since(acquired) > leaseDuration: // the previous owner sent its last good renewal before the lock was free
+		case time.Since(acquired) > leaseDuration:
+			// The previous owner sent its last good renewal before the lock was free.
 			l.extend(session, sent.Add(leaseDuration))
 		}
 	}

@@ -96,7 +96,8 @@ func (w *wallet) deposit(id string, amount int) (int, error) {
 	}
 	balance, err := w.add(s, id, amount)
 	if err == nil {
-		time.Sleep(maxAge) // also for a repeated deposit, whose first attempt may have been saved only just now
+		// A repeated deposit waits too. It may have been saved only just now.
+		time.Sleep(maxAge)
 	}
 	return balance, err
 }
