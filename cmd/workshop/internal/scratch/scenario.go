@@ -84,7 +84,7 @@ var Scenarios = []Scenario{
 	},
 	{
 		Name: "late-lock", Stage: 3, Success: "the new owner waited long enough",
-		Story:    "A member's request for the lock is delayed until the owner is cut off. After the takeover, the client reads from the old owner.",
+		Story:    "A request for the lock is delayed until the owner is cut off. After the takeover, the client reads from the old owner.",
 		Question: "Does the new owner's wait count from when it asked for the lock, or from when it knew that it had it?",
 	},
 	{
