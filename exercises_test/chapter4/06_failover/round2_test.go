@@ -185,7 +185,7 @@ func TestRound2_NoWaitWithoutPreviousOwner(t *testing.T) {
 	g.change(31*time.Second, view(6, "n1", "n4"))
 	if g.admit(31*time.Second, user1) == nil {
 		s.Fatal(story.Failure{
-			Happened: "user/1 had no owner until 30s, and none from 30.5s to 31s. In between, n3 owned it and failed, but Admit accepted it at 31s.",
+			Happened: "user/1 had no owner from 20s to 30s, or from 30.5s to 31s. In between, n3 owned it and failed, but Admit accepted it at 31s.",
 			Lesson:   "An error from Owner concerns only that view. Check the other views too.", Read: "waiting-for-previous-owners",
 		})
 	}
