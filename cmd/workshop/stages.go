@@ -58,14 +58,16 @@ func printStages(term *terminal, r *suite.Result) {
 
 // gradeStages lists the stages as the tests of a report. The run is nil if the lab didn't start.
 func gradeStages(run *scratch.Run) (stages []gradedTest, passed int) {
+	if run != nil {
+		passed = run.PassedStages()
+	}
 	for i := range scratch.Stages {
 		stage := gradedTest{Name: stageHeading(i + 1)}
-		if run != nil && passed == i {
-			if outcome := scratch.Worst(run.Stage(i + 1)).Outcome; outcome.Passes() {
-				stage.Outcome, passed = string(suite.Passed), passed+1
-			} else if outcome == scratch.Failed {
-				stage.Outcome = string(suite.Failed)
-			}
+		switch {
+		case i < passed:
+			stage.Outcome = string(suite.Passed)
+		case i == passed && run != nil && scratch.Worst(run.Stage(i+1)).Outcome == scratch.Failed:
+			stage.Outcome = string(suite.Failed)
 		}
 		stages = append(stages, stage)
 	}
