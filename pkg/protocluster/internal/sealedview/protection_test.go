@@ -27,7 +27,7 @@ func TestProtections_AreNecessary(t *testing.T) {
 		{rule: "barriers", profile: sim.Churn, first: 1},
 		{rule: "all barriers", profile: sim.Churn, first: 1},
 		{rule: "old leases", profile: sim.Churn, first: 1},
-		{rule: "sealing", profile: sim.Faults, first: 36},
+		{rule: "sealing", profile: sim.Faults, first: 1894},
 		{rule: "override wait", profile: sim.Majority, first: 1},
 		{rule: "freshness", profile: sim.Majority, first: 45},
 		{rule: "override hides", profile: sim.Majority, first: 63},

@@ -72,6 +72,14 @@ func (rn *renewer) mayGrantItself() bool {
 	return len(rn.lease.voters) > 1 || rn.lease.leased() || unbroken && rn.lease.confirmed > rn.now-rn.p.Term()
 }
 
+// viewConfirmed handles the first confirmation of the installed view. A sole voter could not
+// grant itself a lease without one, so it renews immediately.
+func (rn *renewer) viewConfirmed() {
+	if len(rn.lease.voters) == 1 {
+		rn.renewAt = rn.now
+	}
+}
+
 // needsStore reports whether this renewal must read the store. It must if the store is a
 // voter, if there are at most two members (since one may have to detect a rollback
 // alone), if the node has no lease, or if the view confirmation is getting old. In the
