@@ -39,3 +39,16 @@ func TestExercise_NamesAndTitles(t *testing.T) {
 		assert.Equal(t, want.title, e.Title)
 	}
 }
+
+func TestMatches_AFileStandsForItsExercise(t *testing.T) {
+	t.Chdir("../../../..")
+	c, err := course.Load(".")
+	require.NoError(t, err)
+	assert.Equal(t, []string{"lease"}, course.Names(c.Matches("chapters/chapter4/15_lease/lease.go")))
+	assert.Empty(t, c.Matches("cmd/workshop/main.go"))
+
+	t.Chdir("chapters/chapter4/18_scratch")
+	for name, want := range map[string]string{".": "from-scratch", "lease.go": "from-scratch", "../15_lease/lease.go": "lease"} {
+		assert.Equal(t, []string{want}, course.Names(c.Matches(name)), name)
+	}
+}
