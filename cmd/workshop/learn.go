@@ -229,12 +229,12 @@ func mainFile(e *course.Exercise, dir string) string {
 }
 
 // nextRequired returns the exercise to continue with if the learner skips e. It returns nil if
-// e is not optional or no required exercise follows it.
+// e is not optional or no required exercise is open in its chapter or a later one.
 func (at *position) nextRequired(e *course.Exercise) *course.Exercise {
 	if !at.optional(e) || !slices.Contains(at.route, e) {
 		return nil
 	}
-	for _, further := range at.route[slices.Index(at.route, e)+1:] {
+	for _, further := range slices.Concat(inChapter(e.Chapter(), at.route), at.route[slices.Index(at.route, e)+1:]) {
 		if !at.extra(further) && at.open(further) {
 			return further
 		}

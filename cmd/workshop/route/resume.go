@@ -12,7 +12,13 @@ func (r *Route) Resume() *Stop {
 	case e == nil || !r.learner.isOpen(e):
 		return nil
 	}
-	if introductions, _ := r.Approach(e); len(introductions) > 0 && !r.learner.hasBegun(e) && e != tested {
+	return r.entrance(e)
+}
+
+// entrance returns the first introduction to e, or e's lesson if it has none or the learner has already turned to it.
+func (r *Route) entrance(e *Exercise) *Stop {
+	isNew := !r.learner.hasBegun(e) && e != r.tested()
+	if introductions, _ := r.Approach(e); len(introductions) > 0 && isNew {
 		return introductions[0]
 	}
 	return r.At(e.Page())
@@ -33,7 +39,41 @@ func (r *Route) Current() *Exercise {
 }
 
 // Ahead returns the first open exercise from the learner's place in [Route.Exercises] on, as [Route.FirstOpen] finds it.
+// After an optional exercise or track, the required exercises of its chapter come first.
 func (r *Route) Ahead() *Exercise {
+	tested, ahead := r.tested(), r.fromPlace()
+	required := r.afterDetour(tested)
+	if required == nil {
+		return ahead
+	}
+	if staysOnTrack := tested.InTrack() && ahead.Section() == tested.Section(); staysOnTrack {
+		return ahead
+	}
+	return required
+}
+
+// afterDetour returns the first open required exercise in the chapter of detour or, on an agenda, the one at which the learner left
+// that chapter's exercises. It returns nil if there is none, if detour is nil or not optional, or if the learner has only read the chapter.
+func (r *Route) afterDetour(detour *Exercise) *Exercise {
+	if detour == nil || !r.Optional(detour) {
+		return nil
+	}
+	candidates := r.Exercises()
+	if r.onAgenda { // the class may have left earlier exercises unfinished
+		candidates = []*Exercise{r.fromPlace()}
+	}
+	isDue := func(e *Exercise) bool {
+		return e.Chapter() == detour.Chapter() && !r.Optional(e) && r.learner.isOpen(e)
+	}
+	hasStarted := slices.ContainsFunc(detour.Chapter().Exercises, r.learner.hasWorkedOn)
+	if i := slices.IndexFunc(candidates, isDue); i >= 0 && hasStarted {
+		return candidates[i]
+	}
+	return nil
+}
+
+// fromPlace is like [Route.Ahead], but ignores detours.
+func (r *Route) fromPlace() *Exercise {
 	exercises := r.Exercises()
 	if len(exercises) == 0 {
 		return nil

@@ -97,10 +97,18 @@ func (r *Route) At(page string) *Stop {
 func (r *Route) LeadsTo(s *Stop) bool { return slices.Contains(r.led, s) }
 
 // Next returns the stop after s, or nil at the end. From a stop that r doesn't lead to, it continues along that stop's track, if any,
-// and then returns to the route.
-func (r *Route) Next(s *Stop) *Stop { return r.neighbor(s, +1) }
+// and then returns to the route. A detour skips nothing: it ends at the first open required exercise of its chapter, or at
+// that exercise's introduction.
+func (r *Route) Next(s *Stop) *Stop {
+	next := r.neighbor(s, +1)
+	staysOnTrack := next != nil && next.track() != nil && next.track() == s.track()
+	if e := r.afterDetour(s.Exercise); e != nil && !staysOnTrack {
+		return r.entrance(e)
+	}
+	return next
+}
 
-// Previous is like [Route.Next], in the other direction.
+// Previous returns the stop before s on the route, or on the track of s. It returns nil at the start.
 func (r *Route) Previous(s *Stop) *Stop { return r.neighbor(s, -1) }
 
 func (r *Route) neighbor(from *Stop, step int) *Stop {
@@ -116,18 +124,20 @@ func (r *Route) neighbor(from *Stop, step int) *Stop {
 	return nil
 }
 
-// Offers returns the optional lessons and the introductions of the tracks that [Route.Next] passes over after from. At the end
+// Offers returns the optional lessons and the introductions of the tracks that lie between from and the following stop. At the end
 // of the main chapter, it adds the earlier tracks. An agenda offers nothing.
 func (r *Route) Offers(from *Stop) []*Stop {
 	if r.onAgenda {
 		return nil
 	}
-	next, begin, end := r.Next(from), slices.Index(r.all, from)+1, len(r.all)
+	next, begin, end := r.neighbor(from, +1), slices.Index(r.all, from)+1, len(r.all)
 	if next != nil {
 		end = slices.Index(r.all, next)
 	}
 	offers := filter(r.all[begin:end], func(s *Stop) bool { return s.opensTrack() || s.Kind == Lesson && s.track() == from.track() })
-	if from.Chapter != nil && from.Chapter.Main && (next == nil || next.Chapter != from.Chapter) {
+	onward := r.Next(from)
+	leavesChapter := onward == nil || onward.Chapter != from.Chapter
+	if from.Chapter != nil && from.Chapter.Main && leavesChapter {
 		offers = append(offers, filter(r.all[:begin], (*Stop).opensTrack)...)
 	}
 	return offers
