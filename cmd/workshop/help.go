@@ -35,7 +35,7 @@ func help(term *terminal) {
 		what := fmt.Sprintf("  %-*s", len(indent)-2, strings.TrimSpace(c.name+" "+c.args))
 		term.println(what + strings.TrimPrefix(term.wrap(c.brief, indent), indent))
 	}
-	term.println("\n" + term.wrap("Name an exercise by its title, as in first-actor. Its directory or number works too. "+
+	term.println("\n" + term.wrap("Name an exercise by its title, as in first-actor. Its file, directory or number works too. "+
 		"The default is the exercise whose directory you are in, or else your current one. Run a command with -h to list its flags.", ""))
 }
 
@@ -45,6 +45,10 @@ func (a *app) explain(ctx context.Context, c command, args []string) error {
 		c.args = "wallet [SCENARIO...]"
 		c.brief = "score your lease, wallet and balance on Consul; the scenarios are " +
 			series(wallet.Scenarios, "and") + ", and all run by default"
+	}
+	if c.name == "lab" && slices.Index(args, "scratch") == 0 {
+		c.args = "scratch [SCENARIO...]"
+		c.brief = "judge your member of From scratch on Consul; all scenarios run by default"
 	}
 	a.term.printf("%s\n%s\n", strings.TrimSpace("go tool workshop "+c.name+" "+c.args), a.term.wrap(c.brief, "  "))
 	if c.args == "" {

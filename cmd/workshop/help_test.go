@@ -25,3 +25,7 @@ func TestPlace_KeepsWholeObjective(t *testing.T) {
 		assert.Equal(t, [2]string{row.beside, row.below}, [2]string{beside, below}, "with %d columns", row.width)
 	}
 }
+
+func TestHelp_LabScratchHasItsOwnHeading(t *testing.T) {
+	workshop(t).run(0, "", "lab", "scratch", "-h").has("go tool workshop lab scratch [SCENARIO...]", "-program").excludes("wallet|")
+}

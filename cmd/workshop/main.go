@@ -5,6 +5,15 @@
 // of which depends only on earlier ones: terminal.go handles input and output, state.go tracks
 // the learner's progress, and runner.go runs tests. Then read test.go, a typical command, and
 // output.go, which prints its results.
+//
+// The larger commands have several files each:
+//
+//   - watch is in watch.go, and worklist.go decides what it tests next.
+//   - The Docker lab is in lab.go and internal/lab.
+//   - The wallet lab is in wallet.go and internal/wallet. scoreboard.go prints its results, and
+//     score.go saves them for the book.
+//   - The lab of From scratch is in the files named scratch*.go and in internal/scratch. Its
+//     stages are groups of scenarios. Elsewhere, a stage is an exercise of the capstone.
 package main
 
 import (
