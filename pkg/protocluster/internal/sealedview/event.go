@@ -38,7 +38,7 @@ type (
 		Nonce   string
 		Applied bool
 		Version uint64 // the record's new version, if Applied
-		Err     error  // non-nil if the outcome is unknown
+		Err     error  // non-nil if the outcome is unknown, or the record was rejected with ErrTooLarge
 	}
 	// Released reports that the host holds nothing that View assigns to the member To (or
 	// to any other member, if To is ""), and that it will not activate anything under an

@@ -8,12 +8,17 @@ import (
 
 // joinQueue tracks the nodes that have requested to join, and which of them can be
 // admitted. Only monitors add to it.
+//
+// Joiners are normally admitted in batches, and along with removals. Once the store has rejected
+// a view as too large, they are admitted one at a time, in view changes of their own, until
+// none of the rejected joiners is left.
 type joinQueue struct {
 	*env
 	peers *peerTable
 	lease *leaseKeeper
 
-	byID map[string]*joiner
+	byID  map[string]*joiner
+	retry time.Duration // while the view is full, the earliest time for the next admission
 }
 
 // joiner is a node that has requested to join.
@@ -22,12 +27,21 @@ type joiner struct {
 	since    time.Duration
 	knocked  time.Duration
 	answered time.Duration // when it last answered a Knock
+	rejected time.Duration // when a view that included it was last too large for the store
 	clashes  bool          // it disagrees with a member about a kind; the joiner detects and reports that itself
+}
+
+// admitted returns j's entry in a view.
+func (j *joiner) admitted() Member {
+	m := j.Member
+	m.State, m.Was, m.Ended = Active, Past{}, nil
+	return m
 }
 
 // install drops the joiners that a newly installed view has admitted, and checks the
 // others against its members.
 func (q *joinQueue) install() {
+	q.retry = q.now + q.p.Batch // the new view may have room
 	maps.DeleteFunc(q.byID, func(id string, _ *joiner) bool { return q.view.Has(id) })
 	for _, j := range q.byID {
 		j.clashes = clashes(&j.Member, q.view.Members)
@@ -47,7 +61,9 @@ func (q *joinQueue) update(announced []Member) {
 			q.lease.hasMoved(w.ID) // the check above rules out a move to a fork
 		}
 		if q.byID[m.ID] == nil && !q.view.Has(m.ID) {
-			q.byID[m.ID] = &joiner{Member: m, since: q.now, knocked: never, answered: never, clashes: clashes(&m, q.view.Members)}
+			q.byID[m.ID] = &joiner{
+				Member: m, since: q.now, knocked: never, answered: never, rejected: never, clashes: clashes(&m, q.view.Members),
+			}
 		}
 	}
 	maps.DeleteFunc(q.byID, func(id string, _ *joiner) bool { return !present[id] })
@@ -84,16 +100,56 @@ func clashes(m *Member, members []Member) bool {
 }
 
 // appendTo returns members followed by the reachable joiners, up to maxMembers. It
-// skips joiners that disagree about a kind's consistency.
+// skips joiners that disagree about a kind's consistency, and adds none if the view is full.
 func (q *joinQueue) appendTo(members []Member) []Member {
 	members = slices.Clone(members)
+	if q.full() {
+		return members
+	}
 	old := len(members)
 	for _, id := range slices.Sorted(maps.Keys(q.byID)) {
 		if j := q.byID[id]; q.fits(j, len(members)) && !clashes(&j.Member, members[old:]) {
-			m := j.Member
-			m.State, m.Was, m.Ended = Active, Past{}, nil
-			members = append(members, m)
+			members = append(members, j.admitted())
 		}
 	}
 	return members
+}
+
+// recordTooLarge records that the store has rejected v because of its size.
+func (q *joinQueue) recordTooLarge(v *View) {
+	if q.full() { // otherwise v added a batch, part of which may fit
+		q.retry = q.now + q.p.Lease
+	}
+	for i := range v.Members {
+		if j := q.byID[v.Members[i].ID]; j != nil {
+			j.rejected = q.now
+		}
+	}
+}
+
+// full reports whether a joiner for which the store had no room is still waiting.
+func (q *joinQueue) full() bool {
+	for _, j := range q.byID {
+		if j.rejected != never {
+			return true
+		}
+	}
+	return false
+}
+
+// nextInTurn returns the joiner to add to a full view, or nil if none is due. The joiners take
+// turns, so that a large one cannot keep out a smaller one.
+func (q *joinQueue) nextInTurn() *joiner {
+	if q.now < q.retry+q.peers.staggerDelay() {
+		return nil
+	}
+	var next *joiner
+	for _, id := range slices.Sorted(maps.Keys(q.byID)) {
+		j := q.byID[id]
+		waitedLonger := next == nil || j.rejected < next.rejected
+		if waitedLonger && q.fits(j, len(q.view.Members)) {
+			next = j
+		}
+	}
+	return next
 }

@@ -1,6 +1,9 @@
 package sealedview
 
-import "time"
+import (
+	"slices"
+	"time"
+)
 
 // proposer writes the ordinary view changes: removals, joins, this node's own graceful
 // leave, and a new view with the same members when no lease can be obtained.
@@ -46,13 +49,22 @@ func whyEach(ids []string, reason string) map[string]string {
 
 // admit adds a batch of joiners that are reachable in both directions. It defers to a
 // pending removal, which admits them in the same view change. The oldest monitor acts
-// first.
+// first. If the view is full, admit tries a single joiner instead.
 func (pr *proposer) admit() {
 	if !pr.peers.isMonitor || len(pr.joiners.byID) == 0 || pr.leave == drained && !pr.lease.leasing {
 		return
 	}
-	if pr.joiners.probe() && pr.lease.leasing && !pr.remover.inProgress() && pr.store.mayWrite() {
+	ready := pr.joiners.probe() && pr.lease.leasing && !pr.remover.inProgress() && pr.store.mayWrite()
+	if !ready {
+		return
+	}
+	if !pr.joiners.full() {
 		pr.change(pr.joiners.appendTo(pr.view.Members), nil)
+		return
+	}
+	pr.depart() // an admission that will probably fail must not delay a leave
+	if j := pr.joiners.nextInTurn(); j != nil && !pr.store.busy() {
+		pr.change(append(slices.Clip(pr.view.Members), j.admitted()), nil)
 	}
 }
 

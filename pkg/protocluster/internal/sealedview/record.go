@@ -13,15 +13,19 @@ const (
 	// maxMembers is more than fit in a Consul value (512 KiB). The limit is needed
 	// because a node keeps state for every member and sends to each.
 	maxMembers = 4096
-	// maxRecord is the maximum record size in bytes, twice Consul's limit.
-	maxRecord = 1 << 20
+	// MaxRecord is the size in bytes of the largest record that Parse accepts, in every release.
+	MaxRecord = 1 << 20
 )
+
+// ErrTooLarge reports that a write was rejected because of its size. The error that wraps it
+// names the limit.
+var ErrTooLarge = errors.New("request too large")
 
 // Parse decodes a record and validates everything that the protocol relies on. An invalid
 // record is rejected as a whole.
 func Parse(data []byte) (*View, error) {
-	if len(data) > maxRecord {
-		return nil, fmt.Errorf("sealedview: view record is %d bytes long; the limit is %d", len(data), maxRecord)
+	if len(data) > MaxRecord {
+		return nil, fmt.Errorf("sealedview: view record is %d bytes long; the limit is %d", len(data), MaxRecord)
 	}
 	v := new(View)
 	if err := json.Unmarshal(data, v); err != nil {

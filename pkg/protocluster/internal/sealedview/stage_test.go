@@ -36,6 +36,9 @@ type stage struct {
 	reads   map[string]int      // successful reads per node, if non-nil
 	applied func(author string) // called after a write, before any node learns of it
 
+	limit    int // the size in bytes of the largest record that the store accepts; 0 means any
+	rejected int // writes that exceeded the limit
+
 	sent    func(from string, e sealedview.Send)        // if non-nil, called before a message is sent
 	altered func(sealedview.Message) sealedview.Message // if non-nil, rewrites each message
 
@@ -330,6 +333,11 @@ func (s *stage) read(p *player) sealedview.Event {
 func (s *stage) write(p *player, w sealedview.WriteStore) sealedview.Event {
 	result := sealedview.Wrote{Sent: s.now, Nonce: w.View.Nonce}
 	cut := [2]string{p.self.ID, "store"}
+	if !s.cuts[cut] && s.limit > 0 && s.size(w.View) > s.limit {
+		s.rejected++
+		result.Err = sealedview.ErrTooLarge
+		return result
+	}
 	if !s.cuts[cut] && w.Version == s.version {
 		if err := w.View.Check(); err != nil {
 			s.Errorf("%s wrote an invalid record: %v", p.self.ID, err)
@@ -348,6 +356,15 @@ func (s *stage) write(p *player, w sealedview.WriteStore) sealedview.Event {
 		result = sealedview.Wrote{Sent: s.now, Nonce: w.View.Nonce, Err: errCut}
 	}
 	return result
+}
+
+// size returns the size of v's record in bytes.
+func (s *stage) size(v *sealedview.View) int {
+	data, err := v.Encode()
+	if err != nil {
+		s.Errorf("invalid record: %v", err)
+	}
+	return len(data)
 }
 
 // known returns v without the fields that its author's release does not support.

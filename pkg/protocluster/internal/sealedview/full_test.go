@@ -1,0 +1,110 @@
+package sealedview_test
+
+import (
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/protocluster/workshop/pkg/protocluster/internal/sealedview"
+)
+
+// kindSize is the length of the kind that makes up most of a member's record on a full stage.
+const kindSize = 1000
+
+// newFullStage returns a cluster whose store has no room for another member.
+func newFullStage(t testing.TB, members ...string) *stage {
+	t.Helper()
+	s := newStage(t)
+	s.kinds = make(map[string]sealedview.Member)
+	for _, id := range append([]string{"x", "y", "z"}, members...) {
+		s.kinds[id] = sealedview.Member{Kinds: []string{strings.Repeat("k", kindSize)}}
+	}
+	s.enter(members...)
+	s.limit = s.size(s.view) + kindSize/2
+	return s
+}
+
+// queue starts nodes that request to join at the same time.
+func (s *stage) queue(ids ...string) {
+	s.Helper()
+	for _, id := range ids {
+		s.announce(id)
+	}
+	s.tell()
+}
+
+func TestFullView_ReplacesMembers(t *testing.T) {
+	crash := func(s *stage) { s.crash("a") }
+	exit := func(s *stage) { s.crash("a"); s.dead = map[string]bool{"a": true} }
+	leave := func(s *stage) { s.event(s.player("a"), sealedview.Leave{}) }
+	for _, row := range []struct {
+		name    string
+		members string
+		event   func(*stage)
+		within  time.Duration
+	}{
+		{"crash", "a b c", crash, 1500 * time.Millisecond},
+		{"crash in a pair", "a b", crash, 2500 * time.Millisecond},
+		{"exit", "a b c", exit, time.Second},
+		{"leave", "a b c", leave, 500 * time.Millisecond},
+		{"leave of the only member", "a", leave, 500 * time.Millisecond},
+		{"override", "a b c", func(s *stage) { s.crash("a", "b") }, 90 * time.Second},
+	} {
+		for _, waited := range []time.Duration{0, 3 * time.Second} {
+			t.Run(row.name+" after "+waited.String(), func(t *testing.T) {
+				members := strings.Fields(row.members)
+				s := newFullStage(t, members...)
+				s.queue("x", "y", "z")
+				s.advance(waited)
+				row.event(s)
+				if took := s.until("a is gone", func() bool { return !s.view.Has("a") }); took > row.within {
+					t.Errorf("a was removed after %v, want at most %v", took, row.within)
+				}
+				s.advance(2 * time.Second)
+				for _, id := range members[1:] {
+					if s.player(id).evicted {
+						t.Errorf("%s was removed although it is healthy", id)
+					}
+				}
+				if len(s.view.Members) != len(members) || !s.onOneView(s.view.Monitors()...) {
+					t.Errorf("members = %s, want %d that serve", s.members(), len(members))
+				}
+			})
+		}
+	}
+}
+
+func TestFullView_AdmitsPartOfBatch(t *testing.T) {
+	s := newFullStage(t, "a")
+	s.limit += 2 * kindSize
+	s.queue("x", "y", "z")
+	s.advance(s.params.Lease)
+	s.wantMembers("a, x, y")
+}
+
+func TestFullView_LargeJoinerDoesNotBlockSmallOne(t *testing.T) {
+	s := newFullStage(t, "a", "b", "c")
+	delete(s.kinds, "z")
+	s.queue("x", "y", "z")
+	s.advance(5 * time.Second)
+	s.wantMembers("a, b, c, z")
+}
+
+// The wait is long enough for a joiner to take over, if the members failed to cancel its intents.
+func TestFullView_RetriesUntilLimitIsRaised(t *testing.T) {
+	const seconds = 100
+	s := newFullStage(t, "a", "b", "c")
+	before := s.view.Stamp
+	s.queue("x", "y")
+	s.advance(seconds * time.Second)
+	if s.view.Stamp != before || !s.onOneView("a", "b", "c") {
+		t.Errorf("the waiting nodes disturbed the cluster; members = %s", s.members())
+	}
+	if most := 3 * seconds; s.rejected > most {
+		t.Errorf("the store rejected %d writes, want at most %d", s.rejected, most)
+	}
+	s.limit = 0
+	if took := s.until("all have joined", func() bool { return s.onOneView("x", "y") }); took > 2*time.Second {
+		t.Errorf("joining took %v after the limit was raised, want at most 2s", took)
+	}
+}
