@@ -105,10 +105,11 @@ explore-plain: ## Check the model checker's state reductions against a full sear
 	$(GO) test -tags=heavy -count=1 -v -timeout=$(or $(TEST_TIMEOUT),60m) -run='^TestHeavy$$' -skip='$(SKIP)' $(SEALEDVIEW)/model
 explore-state: ## Check package state and its planted bugs against the contract (5 min)
 	EXPLORE=all TURN=$(TURN) $(GO) test -vet=off -timeout=$(or $(TEST_TIMEOUT),60m) ./pkg/protocluster/state/internal/model/...
-simulate: ## Simulate SEEDS clusters each for safety, liveness and rolling restarts (2 min)
+simulate: ## Simulate SEEDS clusters each for safety, liveness, rolling restarts and a full view (2 min)
 	$(SIMULATE) -mode safety
 	$(SIMULATE) -mode liveness
 	$(SIMULATE) -mode liveness -profile rolling
+	$(SIMULATE) -mode liveness -profile full
 
 EACH ?= 200
 TIMES ?= 300

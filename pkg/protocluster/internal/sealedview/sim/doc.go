@@ -14,7 +14,8 @@
 //   - Processes that crash, pause, are suspended, join and leave.
 //   - Clocks with wrong offsets and rates.
 //   - A store that stalls, is unreachable, fails before or after a write, or applies a
-//     write late. In the Backup profile, it also rolls back or loses its record.
+//     write late. In the Backup profile, it also rolls back or loses its record. In the
+//     Full profile, it rejects views that are too large.
 //   - Ambushes, which wait for a view change and then combine several faults at the worst
 //     moment.
 //

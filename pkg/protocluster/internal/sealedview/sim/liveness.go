@@ -32,6 +32,9 @@ func (l *liveness) bound() time.Duration {
 	if l.queued {
 		b += l.plan.params.Suspect + l.plan.params.Outlast(l.plan.params.Lease)
 	}
+	if l.plan.profile == Full {
+		b += time.Duration(l.plan.room) * l.plan.params.Batch // each joiner needs a view change of its own
+	}
 	if l.lost || l.plan.profile == Majority || l.plan.profile == Backup {
 		b += 2 * (l.plan.params.Stale() + 10*l.plan.params.Lease)
 	}
@@ -94,14 +97,24 @@ func (l *liveness) check() {
 }
 
 // agree reports whether the running processes are exactly the members of the stored view,
-// and all have installed it.
+// and all have installed it. If the view is full, other processes may still be waiting to
+// join, but no member may be waiting to leave.
 func (l *liveness) agree() bool {
 	v := l.store.view
 	if v == nil {
 		return false
 	}
+	full := l.plan.exceedsLimit(len(v.Members) + 1)
 	for _, p := range l.procs.running {
-		if p != nil && (p.node.View() == nil || p.node.View().Stamp != v.Stamp) {
+		if p == nil {
+			continue
+		}
+		installed := p.node.View()
+		if keptOut := full && installed == nil && !v.Has(p.self.ID); keptOut {
+			continue
+		}
+		behind := installed == nil || installed.Stamp != v.Stamp
+		if behind || full && p.leaving {
 			return false
 		}
 	}

@@ -39,6 +39,8 @@ func faultKinds(profile Profile) []faultKind {
 		return []faultKind{{1, leave}, {1, join}}
 	case Churn:
 		all = append(all, faultKind{20, leave}, faultKind{25, join}, faultKind{10, crash}, faultKind{10, pause})
+	case Full:
+		all = append(all, faultKind{10, leave}, faultKind{10, join}, faultKind{10, crash})
 	case Majority:
 		all = append(all, faultKind{8, crashMost}, faultKind{8, pauseMost}, faultKind{10, exile})
 	case Backup:

@@ -27,6 +27,9 @@ const (
 	// Backup is Faults with a store that is restored from a backup, or whose record is
 	// deleted or corrupted. The store remains reachable.
 	Backup Profile = "backup"
+	// Full is Faults with more joins, leaves and crashes, and a store whose size limit keeps
+	// some machines out of the view.
+	Full Profile = "full"
 	// Calm has no faults.
 	Calm Profile = "calm"
 	// Rolling is Calm with graceful leaves and rejoins.
@@ -67,6 +70,7 @@ type plan struct {
 	identities int
 	ppm        int // maximum clock rate error, in parts per million
 	drain      time.Duration
+	room       int // the store's size limit, in members; 0 means none
 
 	latency      time.Duration
 	storeLatency time.Duration
@@ -113,6 +117,9 @@ func randomPlan(rng *rand.Rand, profile Profile, mode Mode) plan {
 		p.faultPhase += 10 * time.Second
 	case Backup:
 		p.every = between(rng, 200*time.Millisecond, 3*time.Second)
+	case Full:
+		p.room = 2 + rng.IntN(5)
+		p.machines = min(p.room+1+rng.IntN(3), maxMachines)
 	case Calm, Rolling:
 		p.every = between(rng, 300*time.Millisecond, 5*time.Second)
 		p.faultPhase, p.params = time.Minute, sealedview.Defaults()
@@ -142,14 +149,21 @@ func (p *plan) scale(rng *rand.Rand) {
 // faultFree reports whether the profile is free of faults.
 func (p *plan) faultFree() bool { return p.profile == Calm || p.profile == Rolling }
 
+// exceedsLimit reports whether a view with that many members is too large for the store.
+func (p *plan) exceedsLimit(members int) bool { return p.room > 0 && members > p.room }
+
 func between(rng *rand.Rand, low, high time.Duration) time.Duration {
 	return low + time.Duration(rng.Int64N(int64(high-low)+1))
 }
 
 // String summarizes the plan in one line.
 func (p plan) String() string {
+	profile := string(p.profile)
+	if p.room > 0 {
+		profile += fmt.Sprintf(" at %d members", p.room)
+	}
 	return fmt.Sprintf("%s, %d machines, leases of %v, suspect %v, store %v, clocks ±%d ppm, latency %v, store %v, "+
 		"a fault every %v for %v, %d identities, pulls %t",
-		p.profile, p.machines, p.params.Lease, p.params.Suspect, p.params.Store, p.ppm, p.latency, p.storeLatency,
+		profile, p.machines, p.params.Lease, p.params.Suspect, p.params.Store, p.ppm, p.latency, p.storeLatency,
 		p.every, p.lasts, p.identities, p.pulls)
 }

@@ -97,6 +97,21 @@ func TestRun_Rolling(t *testing.T) {
 	})
 }
 
+// A full view blocks neither removals nor leaves, and waiting nodes take the room that those free.
+func TestRun_FullView(t *testing.T) {
+	seeds := uint64(100)
+	if testing.Short() {
+		seeds = 8
+	}
+	for _, mode := range []sim.Mode{sim.Safety, sim.Liveness} {
+		runs(sim.Config{Mode: mode, Profile: sim.Full}, 1, seeds, func(r sim.Result) {
+			if r.Fault != "" {
+				t.Error(r)
+			}
+		})
+	}
+}
+
 // These seeds once exposed bugs. Adding a fault changes what each seed does, so some no
 // longer reproduce the original scenario. Each bug also has its own regression test.
 func TestRun_RegressionSeeds(t *testing.T) {
@@ -119,6 +134,7 @@ func TestRun_RegressionSeeds(t *testing.T) {
 		{Mode: sim.Liveness, Seed: 631814}, // a member reappeared just before its exclusion
 		// a member canceled the overrides of members that could not follow it
 		{Mode: sim.Liveness, Seed: 900809},
+		{Mode: sim.Liveness, Seed: 6378}, // recovery is too slow if an ordinary write error counts as a full view
 	} {
 		if r := sim.Run(c); r.Fault != "" {
 			t.Errorf("%s", r)
@@ -127,7 +143,7 @@ func TestRun_RegressionSeeds(t *testing.T) {
 }
 
 func TestRun_SameSeedSameRun(t *testing.T) {
-	for _, profile := range append(sim.Profiles(), sim.Calm) {
+	for _, profile := range append(sim.Profiles(), sim.Full, sim.Calm) {
 		var first, second bytes.Buffer
 		c := sim.Config{Seed: 7, Mode: sim.Safety, Profile: profile}
 		untraced := sim.Run(c)

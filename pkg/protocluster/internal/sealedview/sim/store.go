@@ -135,9 +135,13 @@ func (s *store) injectWriteFault(o *operation) bool {
 	return true
 }
 
-// write performs a compare-and-swap.
+// write performs a compare-and-swap, unless the view exceeds the size limit.
 func (s *store) write(o *operation) {
-	applied := o.version == s.version
+	var err error
+	if s.plan.exceedsLimit(len(o.write.Members)) {
+		err = sealedview.ErrTooLarge
+	}
+	applied := err == nil && o.version == s.version
 	if applied {
 		s.checker.writes(o.proc, s.view, o.write)
 		s.writes++
@@ -147,8 +151,12 @@ func (s *store) write(o *operation) {
 		s.joiners = slices.DeleteFunc(s.joiners, func(m sealedview.Member) bool { return o.write.Has(m.ID) })
 		s.notify()
 	}
-	s.trace.add(note{what: noteApply, proc: o.proc.id, view: o.write, flag: applied})
-	o.event = sealedview.Wrote{Sent: o.sent, Nonce: o.write.Nonce, Applied: applied, Version: s.version}
+	if err != nil {
+		s.trace.fault("the store has no room for the view from " + o.proc.self.ID)
+	} else {
+		s.trace.add(note{what: noteApply, proc: o.proc.id, view: o.write, flag: applied})
+	}
+	o.event = sealedview.Wrote{Sent: o.sent, Nonce: o.write.Nonce, Applied: applied, Version: s.version, Err: err}
 	if o.lost {
 		o.event = nil
 	}

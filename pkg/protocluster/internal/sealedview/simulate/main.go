@@ -26,7 +26,7 @@ func main() {
 func run(args []string, out io.Writer) error {
 	flags := flag.NewFlagSet("simulate", flag.ContinueOnError)
 	mode := flags.String("mode", "safety", "safety (faults throughout) or liveness (faults, then recovery)")
-	profile := flags.String("profile", "", "faults, churn, majority, backup, calm or rolling (default: chosen by the seed)")
+	profile := flags.String("profile", "", "faults, churn, majority, backup, full, calm or rolling (default: chosen by the seed)")
 	seed := flags.Uint64("seed", 1, "the first seed")
 	seeds := flags.Uint64("seeds", 1, "number of consecutive seeds")
 	workers := flags.Int("workers", runtime.GOMAXPROCS(0), "number of parallel runs")
