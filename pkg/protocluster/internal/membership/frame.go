@@ -15,7 +15,7 @@ import (
 
 const (
 	version  = 3       // version of the protocol in seat.proto
-	maxFrame = 1 << 20 // in bytes; a view of 1,000 members needs a fifth of this
+	maxFrame = 1 << 20 // in bytes; the same as the largest view
 	maxName  = 512     // in bytes, for an ID plus an address, or for a seal
 	maxEpoch = 1 << 62 // the same limit as for a stored view
 )

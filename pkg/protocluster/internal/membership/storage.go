@@ -5,6 +5,7 @@ import (
 	"context"
 	"encoding/json"
 	"errors"
+	"fmt"
 	"sync"
 	"time"
 
@@ -27,7 +28,8 @@ type storage struct {
 	reads     outage
 	writes    outage
 	announces outage
-	stats     Stats // counters only
+	fullAt    *uint64 // the record's version when a full view was last logged, or nil
+	stats     Stats   // counters only
 }
 
 // outage tracks the health of one kind of store operation.
@@ -153,7 +155,7 @@ func (u *storage) write(ctx context.Context, sent time.Duration, w sealedview.Wr
 	e := sealedview.Wrote{Sent: sent, Nonce: w.View.Nonce}
 	ctx, cancel := context.WithTimeout(ctx, u.bound())
 	defer cancel()
-	data, err := w.View.Encode()
+	data, err := encodeRecord(w.View)
 	if err == nil {
 		asked := time.Now()
 		e.Version, err = u.config.Store.Write(ctx, data, w.Version)
@@ -165,11 +167,39 @@ func (u *storage) write(ctx context.Context, sent time.Duration, w sealedview.Wr
 		u.answered(&u.writes, nil, func(s *Stats) { s.StoreWrites++ })
 	case errors.Is(err, u.config.Conflict):
 		u.answered(&u.writes, nil, func(s *Stats) { s.StoreConflicts++ })
+	case errors.Is(err, sealedview.ErrTooLarge):
+		e.Err = err
+		u.tooLarge(w, err)
 	default:
 		e.Err = err
 		u.answered(&u.writes, err, nil)
 	}
 	return e
+}
+
+// encodeRecord returns v's stored form. It rejects a view that is too large to parse, because
+// some stores would accept it, and every member would then find the record corrupt.
+func encodeRecord(v *sealedview.View) ([]byte, error) {
+	data, err := v.Encode()
+	if len(data) > sealedview.MaxRecord {
+		return nil, fmt.Errorf("membership: %w: a view is limited to %d bytes in any store; "+
+			"use fewer members, or fewer or shorter kind names", sealedview.ErrTooLarge, sealedview.MaxRecord)
+	}
+	return data, err
+}
+
+// tooLarge counts a write that exceeded a size limit, and logs it once for each version of the
+// record. It is not tracked as an outage, so that neither warning can suppress the other.
+func (u *storage) tooLarge(w sealedview.WriteStore, err error) {
+	u.mu.Lock()
+	u.stats.StoreErrors++
+	logged := u.fullAt != nil && *u.fullAt == w.Version
+	u.fullAt = new(w.Version)
+	u.mu.Unlock()
+	if !logged {
+		u.config.Logger.Warn("membership: the view is full; nodes that do not fit must wait to join",
+			"proposed_members", len(w.View.Members), "error", err)
+	}
 }
 
 // answered records the result of an operation. It logs when that kind of operation starts

@@ -8,8 +8,9 @@ type Store interface {
 	Read(ctx context.Context) (Record, error)
 	// Write replaces the record if its version matches, and returns the new version.
 	// Version 0 means that the record must not exist. On a mismatch, Write changes
-	// nothing and returns Config.Conflict. After any other error, the write may have been
-	// applied or may still be applied.
+	// nothing and returns Config.Conflict. If data exceeds a size limit, the error should wrap
+	// sealedview.ErrTooLarge. After any other error, the write may have been applied or may
+	// still be applied.
 	Write(ctx context.Context, data []byte, version uint64) (uint64, error)
 	// Wait blocks until the contents may differ from since. It may also return
 	// spuriously.
